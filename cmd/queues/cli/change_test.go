@@ -79,7 +79,7 @@ func TestSendLinesOfASlowWriter(t *testing.T) {
 	p := w.run(env, "send jobs --lines")
 	for range 2 {
 		fmt.Fprintln(writer, "line")
-		p.out.Wait(t, "message_id")
+		p.out.Wait(t, "messageId")
 		p.out.Take()
 	}
 	p.interrupt()

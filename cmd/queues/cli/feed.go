@@ -35,7 +35,7 @@ type delivery struct {
 	Messages int64     `json:"messages"`
 	Result   string    `json:"result"`
 	Status   int       `json:"status,omitempty"`
-	TookMS   int64     `json:"took_ms"`
+	TookMS   int64     `json:"tookMs"`
 	Text     string    `json:"text,omitempty"`
 	Test     bool      `json:"test,omitempty"`
 	relay.Settled

@@ -16,7 +16,7 @@ import (
 
 type sent struct {
 	ID        string
-	MessageID string `json:"message_id"`
+	MessageID string `json:"messageId"`
 	Body      string
 }
 
@@ -139,7 +139,7 @@ func TestTailTellsOfOtherNodes(t *testing.T) {
 			r.Body.Close()
 			r.Header.Del("Content-Length")
 			r.Header.Del("Content-Encoding")
-			r.Body = io.NopCloser(strings.NewReader(`{"other_nodes":2}`))
+			r.Body = io.NopCloser(strings.NewReader(`{"otherNodes":2}`))
 		}
 	}))
 	p := w.run(typed(""), "tail jobs")

@@ -25,7 +25,7 @@ type Counts struct{ Visible, InFlight, Delayed int }
 
 // Message is a message that was sent. Binary attributes are in base64.
 type Message struct {
-	ID          string `json:"message_id"`
+	ID          string `json:"messageId"`
 	Body, Group string
 	Attributes  map[string]string
 }
@@ -70,7 +70,7 @@ func (q *Queue) Send(t testing.TB, body string) string {
 func (q *Queue) Wait(t testing.TB, want Counts) {
 	t.Helper()
 	q.get(t, "wait", url.Values{
-		"visible": {strconv.Itoa(want.Visible)}, "in_flight": {strconv.Itoa(want.InFlight)},
+		"visible": {strconv.Itoa(want.Visible)}, "inFlight": {strconv.Itoa(want.InFlight)},
 		"delayed": {strconv.Itoa(want.Delayed)}, "timeout": {q.Timeout.String()},
 	}, nil)
 }

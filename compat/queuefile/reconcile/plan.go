@@ -18,9 +18,9 @@ type Caller struct {
 type Request struct {
 	Name           string `json:"name"`
 	Text           string `json:"text"`
-	DryRun         bool   `json:"dry_run,omitempty"`
+	DryRun         bool   `json:"dryRun,omitempty"`
 	Prune          bool   `json:"prune,omitempty"`
-	DeleteMessages bool   `json:"delete_messages,omitempty"`
+	DeleteMessages bool   `json:"deleteMessages,omitempty"`
 }
 
 // Plan is what a file has changed, or would change.

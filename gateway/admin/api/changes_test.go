@@ -112,11 +112,17 @@ func TestRevisionOfAPlainGetIsCurrent(t *testing.T) {
 	e := newEnv(t)
 	e.create("dlq")
 	e.create("q", redrive("dlq", 1))
-	for _, page := range [][3]string{{"queues", "queues"}, {"queues/q", "queue", "&queue=q"}, {"dead-letters", "dead_letters"}, {"wiring", "wiring"}} {
-		changes := "/api/changes?view=" + page[1] + page[2] + "&since=" + e.get("/api/"+page[0]).at("rev")
-		e.get(changes).has(page[1], nil)
-		if e.letDie("q", 1); e.get(changes).at(page[1]) == "<nil>" {
-			t.Errorf("%s: got no change", page[0])
+	for _, page := range []struct{ path, query, field string }{
+		{path: "queues", query: "view=queues", field: "queues"},
+		{path: "queues/q", query: "view=queue&queue=q", field: "queue"},
+		{path: "dead-letters", query: "view=dead_letters", field: "deadLetters"},
+		{path: "wiring", query: "view=wiring", field: "wiring"},
+	} {
+		changes := "/api/changes?" + page.query + "&since=" + e.get("/api/"+page.path).at("rev")
+		e.get(changes).has(page.field, nil)
+		e.letDie("q", 1)
+		if e.get(changes).at(page.field) == "<nil>" {
+			t.Errorf("%s: got no change", page.path)
 		}
 	}
 	for _, query := range []string{"since=AAAA", "wait=26", "view=x", "view=queue", "view=wiring&queue=q"} {

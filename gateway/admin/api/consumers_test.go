@@ -72,7 +72,7 @@ func TestConsumerFromSubscribeToDelete(t *testing.T) {
 		const at = "/api/queues/q/subscription"
 		const body = `{"endpoint":"https://example.com/answered?key=hunter2","headers":{"Authorization":"hunter2"},"batchTimeoutSeconds":0,"maxRetries":2}`
 		e.do("POST", at, `{"endpoint":"http://example.com/"}`).fails(400, "invalid_endpoint")
-		secret := e.do("POST", at, body).status(201).has("settings.maxRetries", 2, "header_names", "[Authorization]").at("secret")
+		secret := e.do("POST", at, body).status(201).has("settings.maxRetries", 2, "headerNames", "[Authorization]").at("secret")
 		e.do("POST", at, body).fails(409, "subscription_exists")
 		e.do("PATCH", at, `{"maxRetries":-2}`).fails(400, "invalid_request")
 		e.do("PATCH", at, `{"maxRetries":null,"retryDelaySeconds":1,"retryBackoff":"exponential"}`).status(200).has("settings.maxRetries", nil, "settings.retryBackoff", "exponential", "secret", nil)
@@ -152,7 +152,7 @@ func TestConsumerNamesItsStoppedGroup(t *testing.T) {
 		head := e.send("q.fifo", "m")[0].Sequence
 		e.do("POST", q+"/subscription", `{"endpoint":"https://example.com/failed","maxRetries":0,"onExhausted":"stopGroup"}`).status(201)
 		e.letConsume(10 * time.Minute)
-		e.get(q).has("notice.code", "group_stopped", "notice.link", "/q/q.fifo/c/subscription", "consumers.0.stopped_groups.0.head", head)
+		e.get(q).has("notice.code", "group_stopped", "notice.link", "/q/q.fifo/c/subscription", "consumers.0.stoppedGroups.0.head", head)
 		e.get(fmt.Sprint(q, "/messages/", head)).has("why.code", "stops_group")
 		e.do("DELETE", fmt.Sprint(q, "/messages/", head), nil).status(204)
 		e.letConsume(2 * time.Minute)
@@ -173,13 +173,13 @@ func TestConsumersShowOnlyWhatTheCallerMaySee(t *testing.T) {
 		e.putFunction("stranded", "misspelled", consumer.NewWorkers(e.clock), consumer.Settings{})
 		e.send("q", "m")
 		e.letConsume(time.Second)
-		e.get("/api/consumers").has("consumers.*.queue", "[q misspelled theirs]", "consumers.1.notice.code", "no_queue", "consumers.0.last_error", "card 4242 is declined")
+		e.get("/api/consumers").has("consumers.*.queue", "[q misspelled theirs]", "consumers.1.notice.code", "no_queue", "consumers.0.lastError", "card 4242 is declined")
 		const f = "/api/queues/theirs/consumers/f"
 		e.get(f).has("connected.*.client", "[aws-lambda-go]", "run", "docker run --restart always --network host -e AWS_LAMBDA_RUNTIME_API=localhost:9401 IMAGE")
 
 		mine := e.as("sqs:ListQueues", "sqs:GetQueueAttributes@q")
 		mine.get("/api/consumers").has("consumers.*.queue", "[q]", "all", 1)
-		if shown := mine.get("/api/queues/q").has("consumers.0.can_manage", false, "consumers.0.deliveries.#", 1).Body.String(); strings.Contains(shown, "declined") {
+		if shown := mine.get("/api/queues/q").has("consumers.0.canManage", false, "consumers.0.deliveries.#", 1).Body.String(); strings.Contains(shown, "declined") {
 			t.Errorf("an error is shown: %s", shown)
 		}
 		for _, verb := range []string{"/pause", "/resume", "/test"} {

@@ -46,8 +46,8 @@ func settingEffects(was, is *engine.Queue, holds engine.Counts, now time.Time) [
 	} else {
 		add(was.Redrive != nil, "redrive", "A message that fails comes back until it expires.")
 	}
-	add(!was.OnHold && is.OnHold, "on_hold", "The queue is on hold: receives get nothing. Sends are taken, and messages still expire.")
-	add(was.OnHold && !is.OnHold, "on_hold", "The hold ends: receives get messages again.")
+	add(!was.OnHold && is.OnHold, "onHold", "The queue is on hold: receives get nothing. Sends are taken, and messages still expire.")
+	add(was.OnHold && !is.OnHold, "onHold", "The hold ends: receives get messages again.")
 	return effects
 }
 

@@ -28,7 +28,7 @@ const (
 // may hide that. No parser of JSON or CSV accepts the open quote.
 const cutOff = "\n\"THIS EXPORT WAS CUT OFF: MESSAGES ARE MISSING"
 
-const csvHead = "id,message_id,state,sent,arrived,receives,size,source,group,dedup,sender,trace,attributes,body\r\n"
+const csvHead = "id,messageId,state,sent,arrived,receives,size,source,group,dedup,sender,trace,attributes,body\r\n"
 
 func (a *API) exportMessages(r *request) (any, error) {
 	filter, errFilter := r.filter()

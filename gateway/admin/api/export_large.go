@@ -22,7 +22,7 @@ type exportFormat struct {
 
 var (
 	jsonFormat = exportFormat{
-		line: jsonLine, end: "}\n", beforeText: `,"body":"`, beforeBinary: `,"body_base64":"`, after: "\"}\n",
+		line: jsonLine, end: "}\n", beforeText: `,"body":"`, beforeBinary: `,"bodyBase64":"`, after: "\"}\n",
 		escape: strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\n", `\n`, "\r", `\r`, "\t", `\t`),
 	}
 	// The apostrophe is that of csvLine. It is always there, so the start need not be known.

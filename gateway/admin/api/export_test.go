@@ -88,7 +88,7 @@ func TestWhatArrivesDuringAnExportIsNotDeletedAfterIt(t *testing.T) {
 	if got := strings.Count(file.Body.String(), "\n"); got != 300 {
 		t.Errorf("want 300 lines, got %d", got)
 	}
-	e.do("POST", "/api/queues/q/delete", map[string]any{"all": true, "dry_run": true, "until": file.Header().Get("Queues-Until")}).has("count", 300)
+	e.do("POST", "/api/queues/q/delete", map[string]any{"all": true, "dryRun": true, "until": file.Header().Get("Queues-Until")}).has("count", 300)
 }
 
 func TestCutOffExportDoesNotLookWhole(t *testing.T) {

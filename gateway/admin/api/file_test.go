@@ -43,7 +43,7 @@ func TestFileRoundTrip(t *testing.T) {
 	data, err := os.ReadFile("../../../compat/queuefile/testdata/full.yaml")
 	e.must(err)
 	file := string(data)
-	e.apply(file, "dry_run").status(200).has("changes.*.action", "[create create create create]").mentions("function charge is not applied")
+	e.apply(file, "dryRun").status(200).has("changes.*.action", "[create create create create]").mentions("function charge is not applied")
 	e.get("/api/queues").has("queues.#", 0)
 	e.apply(file).status(200)
 	e.wantLogged("create orders, create orders-dead")
@@ -97,7 +97,7 @@ queues: {dead: , again: , a: {attributes: {DelaySeconds: 1}, tags: {x: y},
 	e.get("/api/queues/a").has("settings.delaySeconds", 1, "consumers.#", 1)
 
 	e.do("PATCH", "/api/queues/again", `{"settings":{"redrive":null}}`).status(200)
-	e.apply(file, "prune", "delete_messages").has("changes.*.queue", "[a dead]", "changes.1.messages", 1)
+	e.apply(file, "prune", "deleteMessages").has("changes.*.queue", "[a dead]", "changes.1.messages", 1)
 	e.get("/api/file").has("text", "account: \"000000000000\"\nregion: us-east-1\nqueues:\n  a: {}\n  again: {}\n  theirs: {}\n")
 	e.apply(file, "prune").has("changes.#", 0, "notes", nil)
 }
@@ -108,8 +108,8 @@ func TestRefusedFileChangesNothing(t *testing.T) {
 	const two, pushed = "{owner: shop, queues: {a: , b: }}", `queues: {a: {subscription: {endpoint: "https://example.com"}}}`
 	operator, author := e.as("sqs:*", "queue:Operate"), e.as("sqs:Get*", "sqs:List*", "sqs:*@a")
 	e.apply(two).fails(403, "read_only")
-	e.as("sqs:*@a").apply(two, "dry_run").fails(403, "access_denied")
-	author.apply(two, "dry_run").status(200)
+	e.as("sqs:*@a").apply(two, "dryRun").fails(403, "access_denied")
+	author.apply(two, "dryRun").status(200)
 	author.apply(two).fails(403, "access_denied").mentions("sqs:CreateQueue")
 	author.apply(pushed).fails(403, "access_denied").mentions("queue:Operate")
 	author.apply("{account: 111111111111, queues: {a: }}").fails(403, "access_denied")
@@ -165,18 +165,18 @@ func TestFileKeepsMessagesFromAShorterRetention(t *testing.T) {
 	e.apply(fmt.Sprintf(file, 6*day)).status(200)
 	e.apply(fmt.Sprintf(file, day)).status(400).mentions("would delete messages", "518400")
 	e.apply("{owner: shop, queues: {a: }}", "prune").status(400).mentions("would delete messages") // the default is 4 days
-	e.apply(fmt.Sprintf(file, day), "delete_messages").has("changes.#", 1)
+	e.apply(fmt.Sprintf(file, day), "deleteMessages").has("changes.#", 1)
 }
 
 func TestFileOfACallerIsBounded(t *testing.T) {
 	e := setup{api: withFiles}.start(t)
 	for _, part := range []string{"a,", `""`, "- a\n", "a:\n", "&a ", "\n..."} {
-		e.apply("["+strings.Repeat(part, 50_000), "dry_run").status(400).mentions("split it")
+		e.apply("["+strings.Repeat(part, 50_000), "dryRun").status(400).mentions("split it")
 	}
 	var queues, regions strings.Builder
 	for i := range 100 {
 		fmt.Fprintf(&queues, "q%d,", i)
 		fmt.Fprintf(&regions, "{region: r%d, queues: *q},", i)
 	}
-	e.apply(fmt.Sprintf("{queues: &q {%s}, namespaces: [%s]}", &queues, &regions), "dry_run").status(400).mentions("split it")
+	e.apply(fmt.Sprintf("{queues: &q {%s}, namespaces: [%s]}", &queues, &regions), "dryRun").status(400).mentions("split it")
 }

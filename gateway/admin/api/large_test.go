@@ -31,7 +31,7 @@ func withLarge(t *testing.T) (e *env, ids []string) {
 func TestLargeMessagesAreShownAndDownloaded(t *testing.T) {
 	t.Parallel()
 	e, ids := withLarge(t)
-	e.get("/api/queues/q/messages").has("messages.0.large_body.size", len(longText), "messages.1.large_body", nil, "messages.2.large_body.text", false)
+	e.get("/api/queues/q/messages").has("messages.0.largeBody.size", len(longText), "messages.1.largeBody", nil, "messages.2.largeBody.text", false)
 	e.get("/api/queues/q/messages/"+ids[0]).has("start", longText[:1024], "body", nil, "md5", nil, "attributes.0.value", "v", "group", "g")
 	e.get("/api/queues/q/messages/"+ids[2]).has("start", nil, "size", len(binary+"kStringv"))
 	for id, want := range map[string]string{ids[0]: longText, ids[2]: binary} {
@@ -61,7 +61,7 @@ func TestExportHasLargeBodies(t *testing.T) {
 	for line := range strings.Lines(e.get("/api/queues/q/messages.jsonl").Body.String()) {
 		var m struct {
 			Body   string
-			Binary []byte `json:"body_base64"`
+			Binary []byte `json:"bodyBase64"`
 		}
 		e.must(json.Unmarshal([]byte(line), &m))
 		got = append(got, m.Body+string(m.Binary))
@@ -83,9 +83,9 @@ func TestResendOfLargeMessages(t *testing.T) {
 	e, _ := withLarge(t)
 	e.create("small")
 	e.create("roomy", roomy)
-	e.do("POST", "/api/queues/q/resend", `{"all":true,"to":"small","dry_run":true}`).status(200).has("count", 2, "left_out.0.reason", "too_large")
-	e.do("POST", "/api/queues/q/resend", `{"all":true,"to":"roomy","dry_run":true,"set":{"path":"a","value":"b"}}`).status(200).
-		has("count", 1, "left_out.0.reason", "large_body", "left_out.0.count", 2)
+	e.do("POST", "/api/queues/q/resend", `{"all":true,"to":"small","dryRun":true}`).status(200).has("count", 2, "leftOut.0.reason", "too_large")
+	e.do("POST", "/api/queues/q/resend", `{"all":true,"to":"roomy","dryRun":true,"set":{"path":"a","value":"b"}}`).status(200).
+		has("count", 1, "leftOut.0.reason", "large_body", "leftOut.0.count", 2)
 	e.do("POST", "/api/queues/q/resend", `{"all":true,"to":"roomy"}`).status(200).has("count", 3)
 	if got := e.receive("roomy", 3); len(got) != 3 || got[0].Body != longText || got[2].Pointer == nil {
 		t.Errorf("got %d messages, or other bodies", len(got))
@@ -101,5 +101,5 @@ func TestTailAndWorkersMeetLargeMessages(t *testing.T) {
 	e.send("q", longText)
 	e.get("/api/queues/q/tail?full=true&after="+next).has("messages.*.cut", "[true true]", "messages.0.size", len(binary), "messages.1.start", longText[:1024])
 	e.do("PUT", "/api/workers/w", `{"name":"q","format":"queues","batchSize":1}`).status(200)
-	e.do("POST", "/api/workers/w/next?wait=20", nil).status(200).has("messages.0.large_body.url", "http://localhost:9324/live/v1/body")
+	e.do("POST", "/api/workers/w/next?wait=20", nil).status(200).has("messages.0.largeBody.url", "http://localhost:9324/live/v1/body")
 }

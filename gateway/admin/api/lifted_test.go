@@ -11,9 +11,9 @@ func TestLiftedLimits(t *testing.T) {
 	e.create("q.fifo")
 	patch := func(body string) answer { return e.do("PATCH", "/api/queues/q.fifo", body) }
 	e.get("/api/queues/q.fifo").has("lifted", nil)
-	patch(`{"tags":{"queues:max-size":"big"},"dry_run":true}`).status(400)
+	patch(`{"tags":{"queues:max-size":"big"},"dryRun":true}`).status(400)
 	patch(`{"settings":{"delaySeconds":7200},"tags":{"queues:max-delay":"2h","queues:max-size":"2KiB","queues:dedup-window":"1m"}}`).
-		has("queue.lifted.max_delay", 7200, "queue.lifted.max_size", 2048, "queue.lifted.dedup_window", 60,
+		has("queue.lifted.maxDelay", 7200, "queue.lifted.maxSize", 2048, "queue.lifted.dedupWindow", 60,
 			"effects.1.text", "A new message may have 2,048 bytes instead of 1.04 M.")
 	patch(`{"settings":{"maxMessageBytes":1024}}`).
 		has("effects.0.text", "The largest message stays at 2,048 bytes, because the tag queues:max-size overrides this setting.")
@@ -29,5 +29,5 @@ func TestALongDelayIsNoTrouble(t *testing.T) {
 	e.elapse(time.Hour)
 	e.send("q", "just sent")
 	e.get("/api/queues/q").has("visible", 1, "notice", nil)
-	e.do("PATCH", "/api/queues/q", `{"settings":{"retentionSeconds":86400},"dry_run":true}`).has("effects.0.warning", true)
+	e.do("PATCH", "/api/queues/q", `{"settings":{"retentionSeconds":86400},"dryRun":true}`).has("effects.0.warning", true)
 }

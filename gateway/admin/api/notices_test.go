@@ -97,16 +97,16 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 			e.get(q).has("notice.code", "failing", "notice.link", "/q/dlq", "notice.since", "2026-03-04T03:00:00.000Z", "notice.text",
 				"Messages fail: 19 of the last 21 receives ended by timeout, not by a delete. 19 became dead letters since 2026-03-04T03:00:00Z.")
 			e.clock.Advance(2 * time.Minute)
-			e.get(q).has("notice.code", "dead_letters", "notice.text", "19 messages became dead letters in the last hour.", "died", 0, "died_hour", 19)
+			e.get(q).has("notice.code", "dead_letters", "notice.text", "19 messages became dead letters in the last hour.", "died", 0, "diedHour", 19)
 			e.clock.Advance(59 * time.Minute)
-			e.get(q).has("notice.text", "19 messages became dead letters since 2026-03-04T03:00:30Z.", "died_hour", 0, "dead_letters.count", 19)
+			e.get(q).has("notice.text", "19 messages became dead letters since 2026-03-04T03:00:30Z.", "diedHour", 0, "deadLetters.count", 19)
 		},
 		"DeadLettersUntilHandled": func(e *env) {
 			e.letDie("q", 12)
 			e.elapse(2 * time.Minute)
 			e.get(q).has("notice.code", "dead_letters")
 			e.do("POST", "/api/queues/dlq/purge", `{"confirm":"dlq"}`).status(200)
-			e.get(q).has("notice", nil, "died_hour", 12)
+			e.get(q).has("notice", nil, "diedHour", 12)
 			e.letDie("q", 10)
 			e.elapse(2 * time.Minute)
 			e.get(q).has("notice.code", "dead_letters")
@@ -124,7 +124,7 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 			e.get(q).has("notice", nil)
 			e.clock.Advance(time.Second)
 			e.get(q).has("notice.text", "Nobody receives: the last receive was at 2026-03-04T04:00:12Z, 5 min ago. 3 messages wait.", "notice.link", "/q/q")
-			e.do("PATCH", q, `{"on_hold":true}`).status(200).has("queue.notice", nil, "queue.pace.text", "on hold")
+			e.do("PATCH", q, `{"onHold":true}`).status(200).has("queue.notice", nil, "queue.pace.text", "on hold")
 		},
 		"GroupBlocked": func(e *env) {
 			e.create("q.fifo")
@@ -159,7 +159,7 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 				e.consume("q", 5)
 				e.clock.Advance(time.Minute)
 			}
-			e.get(q).has("notice", nil, "pace.text", "empty in 6 min", "pace.empty_in", 360)
+			e.get(q).has("notice", nil, "pace.text", "empty in 6 min", "pace.emptyIn", 360)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -272,12 +272,12 @@ func TestAFullAccountShowsOnItsLargestQueue(t *testing.T) {
 	e.create("small")
 	bodies := slices.Repeat([]string{strings.Repeat("m", 10_100)}, 6)
 	e.send("large", bodies...)
-	e.get("/api/queues").has("summary.need_you", 0)
+	e.get("/api/queues").has("summary.needYou", 0)
 	e.send("small", bodies[:3]...)
-	e.get("/api/queues").has("summary.need_you", 1, "queues.0.name", "large", "queues.0.notice.code", "full", "queues.0.notice.text",
+	e.get("/api/queues").has("summary.needYou", 1, "queues.0.name", "large", "queues.0.notice.code", "full", "queues.0.notice.text",
 		"The account is 91 % full, and this queue holds 66 % of that: sends that do not fit get OverLimit, in all its queues. Make room, or raise --max-account-bytes.")
 	e.consume("small", 1)
-	e.get("/api/queues").has("summary.need_you", 0)
+	e.get("/api/queues").has("summary.needYou", 0)
 }
 
 func TestADelayIsNotWaiting(t *testing.T) {
@@ -289,7 +289,7 @@ func TestADelayIsNotWaiting(t *testing.T) {
 	e.send("delayed", "m")
 	e.elapse(10 * time.Minute)
 	e.send("plain", "m")
-	e.get("/api/queues/delayed").has("delayed", 1, "oldest", nil, "first_expires", "2026-03-08T03:00:00.000Z")
+	e.get("/api/queues/delayed").has("delayed", 1, "oldest", nil, "firstExpires", "2026-03-08T03:00:00.000Z")
 	e.elapse(6 * time.Minute)
 	e.get("/api/queues?order=oldest").has("queues.*.name", "[plain delayed]", "queues.1.oldest", "2026-03-04T03:15:00.000Z")
 }
@@ -326,7 +326,7 @@ func TestTailTellsOfOtherNodes(t *testing.T) {
 	t.Parallel()
 	e := setup{engine: engine.Options{Nodes: func() int { return 3 }}}.start(t)
 	e.create("q")
-	e.get("/api/queues/q/tail").has("other_nodes", 2)
+	e.get("/api/queues/q/tail").has("otherNodes", 2)
 }
 
 func TestTheLastMinute(t *testing.T) {
@@ -389,10 +389,10 @@ func TestTheRestOfABatchIsNotBlamedForItsFirstMessage(t *testing.T) {
 			}
 			e.get(q).has("notice.link", fmt.Sprint("/q/q.fifo/m/", sent[0].Sequence))
 			test.remove(e, sent[0].Sequence)
-			e.get(q).has("notice", nil, "in_flight", 0, "visible", 3)
+			e.get(q).has("notice", nil, "inFlight", 0, "visible", 3)
 			e.receive("q.fifo", 3)
 			e.elapse(10 * time.Second)
-			e.get(q).has("notice", nil, "in_flight", 3)
+			e.get(q).has("notice", nil, "inFlight", 3)
 			e.elapse(time.Minute)
 			e.get(q).has("notice.link", fmt.Sprint("/q/q.fifo/m/", sent[1].Sequence))
 		})
@@ -406,5 +406,5 @@ func TestRemovingALaterMessageReleasesNothing(t *testing.T) {
 	sent := e.sendMany("q.fifo", 4)
 	e.receive("q.fifo", 4)
 	e.do("DELETE", pathOf("q.fifo", sent[1].Sequence), nil).status(204)
-	e.get("/api/queues/q.fifo").has("in_flight", 3)
+	e.get("/api/queues/q.fifo").has("inFlight", 3)
 }

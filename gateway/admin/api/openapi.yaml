@@ -6,10 +6,11 @@ info:
     The console, the command line and scripts inspect and manage a Queues server through this API, on its admin port.
 
     - Reads have no side effects: no GET receives or hides a message.
+    - Fields and parameters are camelCase; error codes and the values of enums are snake_case, as in the Queues API.
     - Times are RFC 3339 in UTC with milliseconds. Times inside texts are RFC 3339 too; display them in local time. Durations are seconds.
     - A field that does not apply is absent, never null. Unknown fields and parameters in a request are refused.
     - A list has `next` while there is more: pass it as `after`.
-    - A message's `id` is its sequence number, as a string because it exceeds 2^53. Its MessageId is `message_id`.
+    - A message's `id` is its sequence number, as a string because it exceeds 2^53. Its MessageId is `messageId`.
     - Without access keys, every caller may do everything. With them a caller on the server's machine may only read, and a token
       or session may do what its policies allow.
 security: [{}, {token: []}, {session: []}]
@@ -304,7 +305,7 @@ paths:
         - $ref: '#/components/parameters/after'
         - $ref: '#/components/parameters/limit'
         - {name: order, in: query, schema: {type: string, enum: [oldest, newest]}}
-        - {name: sent_from, in: query, schema: {type: string, format: date-time}, description: "Starts at the messages that entered this queue at this time. Only when listing oldest first."}
+        - {name: sentFrom, in: query, schema: {type: string, format: date-time}, description: "Starts at the messages that entered this queue at this time. Only when listing oldest first."}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/MessageList'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -347,7 +348,7 @@ paths:
       summary: Export messages, one per line
       description: >-
         Streams the messages that the queue has at the start. A line is a MessageRow with `body`, `attributes`, `dedup`, `sender` and `trace`.
-        A binary body is in `body_base64`, and in CSV it follows `data:;base64,`.
+        A binary body is in `bodyBase64`, and in CSV it follows `data:;base64,`.
         A message that cannot be decrypted has the field `unreadable`, and in CSV that state.
         `Accept: text/csv` returns CSV, with an apostrophe before each cell that a spreadsheet would run or that begins with one.
         If the export fails, the connection is aborted: the file is complete only if the transfer ends without an error. Needs queue:Peek.
@@ -745,8 +746,8 @@ components:
         batchSize: {type: integer}
         requestTimeoutSeconds: {type: integer}
         temporary: {type: boolean}
-        ignore_order: {type: boolean}
-        item_failures: {type: string, enum: [auto, 'on', 'off']}
+        ignoreOrder: {type: boolean}
+        itemFailures: {type: string, enum: [auto, 'on', 'off']}
     WorkerQueue:
       type: object
       additionalProperties: false
@@ -758,37 +759,37 @@ components:
     WorkerBatch:
       type: object
       additionalProperties: false
-      required: [id, queue, queue_id, queue_slug, fifo, timeout_ms, visible, messages]
+      required: [id, queue, queueId, queueSlug, fifo, timeoutMs, visible, messages]
       properties:
         id: {type: string}
-        queue_id: {type: string}
-        queue_slug: {type: string}
+        queueId: {type: string}
+        queueSlug: {type: string}
         queue: {$ref: '#/components/schemas/WorkerQueue'}
         fifo: {type: boolean}
         test: {type: boolean}
         maxReceiveCount: {type: integer}
-        timeout_ms: {type: integer}
+        timeoutMs: {type: integer}
         visible: {type: integer}
-        oldest_ms: {type: integer}
+        oldestMs: {type: integer}
         messages: {type: array, items: {$ref: '#/components/schemas/WorkerMessage'}}
     WorkerMessage:
       type: object
       additionalProperties: false
-      required: [id, message_id, handle, sent, first_received, visible, receives]
+      required: [id, messageId, handle, sent, firstReceived, visible, receives]
       properties:
         id: {$ref: '#/components/schemas/Sequence'}
-        message_id: {type: string}
+        messageId: {type: string}
         handle: {type: string}
         sender: {type: string}
         trace: {type: string}
         group: {type: string}
         dedup: {type: string}
         body: {type: string, format: byte}
-        large_body: {type: object, properties: {size: {type: integer}, sha256: {type: string}, url: {type: string}}, description: Present if `body` only says where to fetch the body.}
+        largeBody: {type: object, properties: {size: {type: integer}, sha256: {type: string}, url: {type: string}}, description: Present if `body` only says where to fetch the body.}
         attributes: {type: array, items: {type: object, properties: {name: {type: string}, type: {type: string}, value: {type: string, format: byte}}}}
         source: {$ref: '#/components/schemas/WorkerQueue'}
         sent: {type: string, format: date-time}
-        first_received: {type: string, format: date-time}
+        firstReceived: {type: string, format: date-time}
         visible: {type: string, format: date-time}
         receives: {type: integer}
     WorkerAnswer:
@@ -800,7 +801,7 @@ components:
         text: {type: string}
         result: {type: string, enum: [answered, failed, timed_out, crashed, unreached, throttled, gone]}
         status: {type: integer}
-        retry_after: {type: integer}
+        retryAfter: {type: integer}
         outcomes: {type: array, items: {$ref: '#/components/schemas/WorkerOutcome'}, description: Messages that are not listed follow the result.}
         handles: {type: array, items: {type: string}, description: "Deleted if the server no longer knows the batch, as after a restart."}
     WorkerOutcome:
@@ -814,15 +815,15 @@ components:
     WorkerSettled:
       type: object
       additionalProperties: false
-      required: [acked, retried, dead_lettered, deferred, given_back, stopped, retry_in]
+      required: [acked, retried, deadLettered, deferred, givenBack, stopped, retryIn]
       properties:
         acked: {type: integer}
         retried: {type: integer}
-        dead_lettered: {type: integer}
+        deadLettered: {type: integer}
         deferred: {type: integer}
-        given_back: {type: integer}
+        givenBack: {type: integer}
         stopped: {type: integer}
-        retry_in: {type: integer}
+        retryIn: {type: integer}
     Series: {type: array, items: {type: integer}, maxItems: 60, description: "60 minutes, the current one last. Empty if all are zero."}
     Failure:
       type: object
@@ -895,9 +896,9 @@ components:
     RotatedHandles:
       type: object
       additionalProperties: false
-      required: [old_handles_end]
+      required: [oldHandlesEnd]
       properties:
-        old_handles_end: {type: string, format: date-time, description: When the last handle of an earlier secret stops working.}
+        oldHandlesEnd: {type: string, format: date-time, description: When the last handle of an earlier secret stops working.}
     Rewrapped:
       type: object
       additionalProperties: false
@@ -928,9 +929,9 @@ components:
       properties:
         name: {type: string, description: The name of the file. It is the owner unless the file names one.}
         text: {type: string, description: YAML or JSON of at most 2 MiB. Secrets must be values.}
-        dry_run: {type: boolean}
+        dryRun: {type: boolean}
         prune: {type: boolean, description: Delete what this file declared earlier and no longer names. The file must name its owner.}
-        delete_messages: {type: boolean, description: Also prune queues that have messages. Allow a shorter retention that deletes messages.}
+        deleteMessages: {type: boolean, description: Also prune queues that have messages. Allow a shorter retention that deletes messages.}
     FilePlan:
       type: object
       additionalProperties: false
@@ -971,43 +972,43 @@ components:
         state: {type: string, enum: [keeps_up, behind, fails, emptying, on_hold, idle]}
         text: {type: string}
         growth: {type: integer, description: Messages per minute.}
-        empty_in: {type: integer}
+        emptyIn: {type: integer}
     Summary:
       description: "How many queues of the namespace each value of `show` selects."
       type: object
       additionalProperties: false
-      required: [all, main, need_you, fifo, on_hold, idle, dead_letters]
+      required: [all, main, needYou, fifo, onHold, idle, deadLetters]
       properties:
         all: {type: integer}
         main: {type: integer}
-        need_you: {type: integer}
+        needYou: {type: integer}
         fifo: {type: integer}
-        on_hold: {type: integer}
+        onHold: {type: integer}
         idle: {type: integer}
-        dead_letters: {type: integer, description: Messages in dead-letter queues.}
+        deadLetters: {type: integer, description: Messages in dead-letter queues.}
     Queue:
       description: "`sent`, `received`, `deleted`, `returned` and `died` count the last minute."
       type: object
       additionalProperties: false
-      required: [name, kind, on_hold, is_dead_letter_queue, visible, delayed, in_flight, sent, received, deleted, returned, died, died_hour, history, pace]
+      required: [name, kind, onHold, isDeadLetterQueue, visible, delayed, inFlight, sent, received, deleted, returned, died, diedHour, history, pace]
       properties: &queue
         name: {type: string}
         kind: {$ref: '#/components/schemas/Kind'}
-        on_hold: {type: boolean}
-        is_dead_letter_queue: {type: boolean}
+        onHold: {type: boolean}
+        isDeadLetterQueue: {type: boolean}
         visible: {type: integer}
         delayed: {type: integer}
-        in_flight: {type: integer}
+        inFlight: {type: integer}
         oldest: {type: string, format: date-time, description: "When the oldest message was sent, plus the queue's delay. Absent if none waits or is in flight."}
         sent: {type: integer}
         received: {type: integer}
         deleted: {type: integer}
         returned: {type: integer}
         died: {type: integer}
-        died_hour: {type: integer}
+        diedHour: {type: integer}
         history: {$ref: '#/components/schemas/History'}
         pace: {$ref: '#/components/schemas/Pace'}
-        dead_letters: {$ref: '#/components/schemas/Target'}
+        deadLetters: {$ref: '#/components/schemas/Target'}
         notice: {$ref: '#/components/schemas/Notice'}
     History:
       description: "Lists have `visible` only."
@@ -1017,7 +1018,7 @@ components:
       properties:
         visible: {$ref: '#/components/schemas/Series'}
         sent: {$ref: '#/components/schemas/Series'}
-        in_flight: {$ref: '#/components/schemas/Series'}
+        inFlight: {$ref: '#/components/schemas/Series'}
         deleted: {$ref: '#/components/schemas/Series'}
         dead: {allOf: [{$ref: '#/components/schemas/Series'}], description: Messages in its dead-letter queue.}
         arrived: {allOf: [{$ref: '#/components/schemas/Series'}], description: Dead letters that came here.}
@@ -1034,29 +1035,29 @@ components:
     QueueDetail:
       type: object
       additionalProperties: false
-      required: [name, kind, on_hold, is_dead_letter_queue, visible, delayed, in_flight, sent, received, deleted, returned, died, died_hour, history, pace, settings, tags, url, arn, created, bytes, sources, arrived_hour, callers, rev, can]
+      required: [name, kind, onHold, isDeadLetterQueue, visible, delayed, inFlight, sent, received, deleted, returned, died, diedHour, history, pace, settings, tags, url, arn, created, bytes, sources, arrivedHour, callers, rev, can]
       properties:
         <<: *queue
         settings: {$ref: '#/components/schemas/Settings'}
         tags: {type: object, additionalProperties: {type: string}}
-        encrypted_by: {type: string, description: The key that encrypts new messages. Absent if they stay plain.}
+        encryptedBy: {type: string, description: The key that encrypts new messages. Absent if they stay plain.}
         lifted:
           type: object
           additionalProperties: false
           description: The limits that the queue's tags have changed, in seconds and bytes.
           properties:
-            max_delay: {type: integer}
-            max_size: {type: integer}
-            dedup_window: {type: integer}
+            maxDelay: {type: integer}
+            maxSize: {type: integer}
+            dedupWindow: {type: integer}
         url: {type: string}
         arn: {type: string}
         created: {type: string, format: date-time}
         bytes: {type: integer}
-        last_send: {type: string, format: date-time}
-        last_receive: {type: string, format: date-time}
-        first_expires: {type: string, format: date-time}
+        lastSend: {type: string, format: date-time}
+        lastReceive: {type: string, format: date-time}
+        firstExpires: {type: string, format: date-time}
         sources: {type: array, items: {type: string}, description: Up to 100 queues whose dead letters come here.}
-        arrived_hour: {type: integer, description: Dead letters that came here in the last hour.}
+        arrivedHour: {type: integer, description: Dead letters that came here in the last hour.}
         callers: {type: array, items: {$ref: '#/components/schemas/Caller'}}
         consumers: {type: array, items: {$ref: '#/components/schemas/ConsumerDetail'}}
         declared: {$ref: '#/components/schemas/Declared'}
@@ -1095,8 +1096,8 @@ components:
         receives: {type: integer}
         deletes: {type: integer}
         last: {type: string, format: date-time}
-        last_send: {type: string, format: date-time}
-        last_receive: {type: string, format: date-time, description: An empty receive counts too.}
+        lastSend: {type: string, format: date-time}
+        lastReceive: {type: string, format: date-time, description: An empty receive counts too.}
     QueueList:
       type: object
       additionalProperties: false
@@ -1126,7 +1127,7 @@ components:
         queues: {type: array, items: {$ref: '#/components/schemas/Queue'}, description: The rows that changed or may be new to the page.}
         queue: {$ref: '#/components/schemas/QueueDetail'}
         gone: {type: boolean, description: The queue does not exist any more.}
-        dead_letters: {$ref: '#/components/schemas/DeadLetterList'}
+        deadLetters: {$ref: '#/components/schemas/DeadLetterList'}
         wiring: {$ref: '#/components/schemas/Wiring'}
         consumers: {$ref: '#/components/schemas/ConsumerList'}
     NewQueue:
@@ -1143,8 +1144,8 @@ components:
       properties:
         settings: {$ref: '#/components/schemas/Settings'}
         tags: {type: object, additionalProperties: {type: string, nullable: true}, description: Null removes a tag.}
-        on_hold: {type: boolean}
-        dry_run: {type: boolean}
+        onHold: {type: boolean}
+        dryRun: {type: boolean}
     QueueUpdated:
       type: object
       additionalProperties: false
@@ -1188,7 +1189,7 @@ components:
         count: {type: integer}
         hour: {type: integer, description: How many arrived in the last hour.}
         sources: {type: array, items: {type: string}, description: Up to 100.}
-        first_expires: {type: string, format: date-time}
+        firstExpires: {type: string, format: date-time}
         notice: {$ref: '#/components/schemas/Notice'}
     Wiring:
       type: object
@@ -1204,16 +1205,16 @@ components:
     Wire:
       type: object
       additionalProperties: false
-      required: [name, on_hold, visible, sent, received, died, died_hour, senders, receivers]
+      required: [name, onHold, visible, sent, received, died, diedHour, senders, receivers]
       properties:
         name: {type: string}
-        on_hold: {type: boolean}
+        onHold: {type: boolean}
         visible: {type: integer}
         sent: {type: integer}
         received: {type: integer}
         died: {type: integer}
-        died_hour: {type: integer}
-        last_receive: {type: string, format: date-time}
+        diedHour: {type: integer}
+        lastReceive: {type: string, format: date-time}
         senders: {type: array, items: {type: string}, description: "Busiest first, from this node's memory."}
         receivers: {type: array, items: {type: string}, description: "Busiest first, from this node's memory."}
         target: {$ref: '#/components/schemas/Target'}
@@ -1240,10 +1241,10 @@ components:
     MessageRow:
       type: object
       additionalProperties: false
-      required: [id, message_id, state, sent, receives, size]
+      required: [id, messageId, state, sent, receives, size]
       properties:
         id: {$ref: '#/components/schemas/Sequence'}
-        message_id: {type: string}
+        messageId: {type: string}
         state: {$ref: '#/components/schemas/State'}
         sent: {type: string, format: date-time}
         arrived: {type: string, format: date-time, description: When a dead letter came here.}
@@ -1255,7 +1256,7 @@ components:
         start: {type: string, description: The first KB of the body.}
         fields: {type: array, items: {type: string}, description: "Field names, in place of `start` for a caller without `bodies`."}
         body: {type: string, description: Only in a full tail.}
-        large_body: {$ref: '#/components/schemas/LargeBody'}
+        largeBody: {$ref: '#/components/schemas/LargeBody'}
         unreadable: {type: string, description: "Why the message cannot be decrypted. It then has no body, attributes or trace header."}
         cut: {type: boolean, description: The message is longer than `body`.}
         attributes: {type: array, items: {$ref: '#/components/schemas/Attribute'}, description: Only in a full tail.}
@@ -1287,7 +1288,7 @@ components:
         messages: {type: array, items: {$ref: '#/components/schemas/MessageRow'}}
         missed: {type: integer, description: Sends omitted because they arrived too fast.}
         gap: {type: boolean, description: "The cursor was too old, new to this node or from before a restart, so an unknown number was missed."}
-        other_nodes: {type: integer, description: How many other nodes serve. Sends through them are not reported.}
+        otherNodes: {type: integer, description: How many other nodes serve. Sends through them are not reported.}
         next: {type: string}
         can: {$ref: '#/components/schemas/Can'}
     Attribute:
@@ -1301,17 +1302,17 @@ components:
     Message:
       type: object
       additionalProperties: false
-      required: [id, sequence, message_id, state, size, receives, attributes, sent, expires, why, events, can]
+      required: [id, sequence, messageId, state, size, receives, attributes, sent, expires, why, events, can]
       properties:
         id: {$ref: '#/components/schemas/Sequence'}
         sequence: {$ref: '#/components/schemas/Sequence'}
-        message_id: {type: string}
+        messageId: {type: string}
         state: {$ref: '#/components/schemas/State'}
         size: {type: integer}
         receives: {type: integer}
         maxReceiveCount: {type: integer}
         body: {type: string}
-        large_body: {$ref: '#/components/schemas/LargeBody'}
+        largeBody: {$ref: '#/components/schemas/LargeBody'}
         unreadable: {type: string, description: "Why the message cannot be decrypted. It then has no body, attributes or trace header."}
         start: {type: string, description: The first KB of a large body that is text.}
         fields: {type: array, items: {type: string}, description: "Field names, in place of `body` for a caller without `bodies`."}
@@ -1324,8 +1325,8 @@ components:
         source: {type: string}
         sent: {type: string, format: date-time}
         arrived: {type: string, format: date-time, description: When a dead letter came here.}
-        first_received: {type: string, format: date-time}
-        last_received: {type: string, format: date-time}
+        firstReceived: {type: string, format: date-time}
+        lastReceived: {type: string, format: date-time}
         until: {type: string, format: date-time}
         expires: {type: string, format: date-time}
         why: {$ref: '#/components/schemas/Why'}
@@ -1379,7 +1380,7 @@ components:
       additionalProperties: false
       properties:
         id: {$ref: '#/components/schemas/Sequence'}
-        message_id: {type: string}
+        messageId: {type: string}
         duplicate: {type: boolean, description: A FIFO queue did not store it again. The ids are those of the first.}
         error: {$ref: '#/components/schemas/Error'}
     EditedMessage:
@@ -1392,11 +1393,11 @@ components:
     Resent:
       type: object
       additionalProperties: false
-      required: [queue, id, message_id]
+      required: [queue, id, messageId]
       properties:
         queue: {type: string}
         id: {$ref: '#/components/schemas/Sequence'}
-        message_id: {type: string}
+        messageId: {type: string}
     Shared:
       type: object
       additionalProperties: false
@@ -1436,8 +1437,8 @@ components:
         from: {type: array, items: {type: string}}
         where: {type: array, items: {type: string}}
         all: {type: boolean}
-        in_flight: {type: boolean, description: Includes messages in flight.}
-        dry_run: {type: boolean}
+        inFlight: {type: boolean, description: Includes messages in flight.}
+        dryRun: {type: boolean}
         after: {type: string, description: "The `next` of an unfinished dry run. The counts in the response are cumulative."}
         until: {allOf: [{$ref: '#/components/schemas/Sequence'}], description: "From the dry run: later arrivals stay."}
         expect: {type: integer, description: "The dry run's `count`, to show a long task's progress. It is not checked."}
@@ -1463,7 +1464,7 @@ components:
       description: "What would happen, or what was done or begun."
       type: object
       additionalProperties: false
-      required: [matched, count, changed, scanned, of, targets, left_out, until, can]
+      required: [matched, count, changed, scanned, of, targets, leftOut, until, can]
       properties:
         matched: {type: integer}
         count: {type: integer}
@@ -1473,7 +1474,7 @@ components:
         of: {type: integer}
         targets: {type: array, items: {$ref: '#/components/schemas/PlanTarget'}}
         example: {$ref: '#/components/schemas/Example'}
-        left_out: {type: array, items: {$ref: '#/components/schemas/LeftOut'}}
+        leftOut: {type: array, items: {$ref: '#/components/schemas/LeftOut'}}
         until: {$ref: '#/components/schemas/Sequence'}
         next: {type: string}
         task: {$ref: '#/components/schemas/Task'}
@@ -1520,36 +1521,36 @@ components:
         visible: {type: integer, description: Messages in the queue.}
         oldest: {type: string, format: date-time}
         totals: {$ref: '#/components/schemas/ConsumerTotals'}
-        last_error: {type: string, description: "A handler's error may quote a message, so it needs queue:Peek or sqs:ReceiveMessage."}
-        last_error_at: {type: string, format: date-time}
+        lastError: {type: string, description: "A handler's error may quote a message, so it needs queue:Peek or sqs:ReceiveMessage."}
+        lastErrorAt: {type: string, format: date-time}
         notice: {$ref: '#/components/schemas/Notice'}
     ConsumerTotals:
       description: Since the consumer began on this node.
       type: object
       additionalProperties: false
-      required: [batches, failed_batches, acked, retried, dead_lettered, deferred, filtered]
+      required: [batches, failedBatches, acked, retried, deadLettered, deferred, filtered]
       properties:
         batches: {type: integer}
-        failed_batches: {type: integer}
+        failedBatches: {type: integer}
         acked: {type: integer}
         retried: {type: integer}
-        dead_lettered: {type: integer}
+        deadLettered: {type: integer}
         deferred: {type: integer}
         filtered: {type: integer}
     ConsumerDetail:
       type: object
       additionalProperties: false
-      required: [queue, name, kind, state, workers, busy, concurrency, visible, totals, settings, connected, deliveries, stopped_groups, can_manage]
+      required: [queue, name, kind, state, workers, busy, concurrency, visible, totals, settings, connected, deliveries, stoppedGroups, canManage]
       properties:
         <<: *consumer
         settings: {$ref: '#/components/schemas/ConsumerSettings'}
-        header_names: {type: array, items: {type: string}}
+        headerNames: {type: array, items: {type: string}}
         connected: {type: array, items: {$ref: '#/components/schemas/ConsumerWorker'}, description: Up to 100 workers.}
         deliveries: {type: array, items: {$ref: '#/components/schemas/Delivery'}, description: "The last 20 in this node's memory, newest first."}
-        stopped_groups: {type: array, items: {$ref: '#/components/schemas/StoppedGroup'}}
+        stoppedGroups: {type: array, items: {$ref: '#/components/schemas/StoppedGroup'}}
         warning: {type: string, description: Names a setting that has no effect.}
         run: {type: string, description: "The command that starts a function's image as a worker."}
-        can_manage: {type: boolean, description: "The caller may pause, resume, test and change it."}
+        canManage: {type: boolean, description: "The caller may pause, resume, test and change it."}
         secret: {type: string, description: "The signing secret, only from createSubscription and rotateSecret."}
     ConsumerSettings:
       description: Those of any consumer, under the names of SubscriptionChange. A function has wider ranges.
@@ -1597,19 +1598,19 @@ components:
     Delivery:
       type: object
       additionalProperties: false
-      required: [id, at, messages, result, took_ms, acked, retried, dead_lettered, deferred]
+      required: [id, at, messages, result, tookMs, acked, retried, deadLettered, deferred]
       properties:
         id: {type: string}
         at: {type: string, format: date-time}
         messages: {type: integer}
         result: {type: string, enum: [answered, failed, timed_out, crashed, unreached, throttled, gone]}
         status: {type: integer, description: The HTTP status of the answer.}
-        took_ms: {type: integer}
-        text: {type: string, description: "What went wrong. Needs the same permissions as `last_error`."}
+        tookMs: {type: integer}
+        text: {type: string, description: "What went wrong. Needs the same permissions as `lastError`."}
         test: {type: boolean}
         acked: {type: integer}
         retried: {type: integer}
-        dead_lettered: {type: integer}
+        deadLettered: {type: integer}
         deferred: {type: integer}
     StoppedGroup:
       type: object
@@ -1622,12 +1623,12 @@ components:
     ConsumerList:
       type: object
       additionalProperties: false
-      required: [consumers, total, all, need_you, paused, rev, can]
+      required: [consumers, total, all, needYou, paused, rev, can]
       properties:
         consumers: {type: array, items: {$ref: '#/components/schemas/Consumer'}}
         total: {type: integer, description: "Those that match. The other counts ignore `find`."}
         all: {type: integer}
-        need_you: {type: integer}
+        needYou: {type: integer}
         paused: {type: integer}
         next: {type: string}
         rev: {type: string}
@@ -1642,7 +1643,7 @@ components:
         from: {type: string}
         to: {type: string}
         targets: {type: array, items: {type: string}, description: The queues that a resend may send to.}
-        left_out: {type: array, items: {$ref: '#/components/schemas/LeftOut'}}
+        leftOut: {type: array, items: {$ref: '#/components/schemas/LeftOut'}}
         moved: {type: integer}
         of: {type: integer}
         rate: {type: integer}

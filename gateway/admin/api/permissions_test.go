@@ -26,7 +26,7 @@ var matrix = map[string]struct{ request, needs string }{
 	"getWiring":          {"GET /wiring", "sqs:ListQueues"},
 	"createQueue":        {`POST /queues {"name":"new","tags":{"a":"b"}}`, "sqs:CreateQueue@new sqs:TagQueue@new"},
 	"getQueue":           {"GET /queues/q", "sqs:GetQueueAttributes@q"},
-	"updateQueue":        {`PATCH /queues/q {"on_hold":true,"tags":{"a":"b","c":null}}`, "sqs:GetQueueAttributes@q sqs:SetQueueAttributes@q sqs:TagQueue@q sqs:UntagQueue@q"},
+	"updateQueue":        {`PATCH /queues/q {"onHold":true,"tags":{"a":"b","c":null}}`, "sqs:GetQueueAttributes@q sqs:SetQueueAttributes@q sqs:TagQueue@q sqs:UntagQueue@q"},
 	"deleteQueue":        {"DELETE /queues/q?confirm=q", "sqs:DeleteQueue@q"},
 	"purgeQueue":         {`POST /queues/q/purge {"confirm":"q"}`, "sqs:PurgeQueue@q sqs:GetQueueAttributes@q"},
 	"dismissNotice":      {`POST /queues/unread/dismiss {"code":"nobody_receives"}`, "sqs:SetQueueAttributes@unread sqs:GetQueueAttributes@unread"},
@@ -120,7 +120,7 @@ func TestPermissionMatrix(t *testing.T) {
 			for i := range needs {
 				e.as(slices.Concat(needs[:i], needs[i+1:], []string{"*@other"})...).do(method, path, body).status(refusal)
 			}
-			e.get("/api/queues/q").has("visible", 1, "in_flight", 1, "on_hold", false, "tags", "map[]")
+			e.get("/api/queues/q").has("visible", 1, "inFlight", 1, "onHold", false, "tags", "map[]")
 
 			got := e.as(needs...).do(method, path, body)
 			if got.Code/100 != 2 {
@@ -143,7 +143,7 @@ func TestListsShowOnlyWhatTheCallerMaySee(t *testing.T) {
 	e.as("*").do("PATCH", "/api/queues/mine", `{"tags":{"a":"b"}}`).status(200)
 
 	mine := e.as("sqs:ListQueues", "sqs:GetQueueAttributes@mine", "sqs:SendMessage@mine")
-	mine.get("/api/queues").has("queues.*.name", "[mine]", "summary.all", 1, "summary.dead_letters", 0, "queues.0.dead_letters.count", 0, "can.send", true)
+	mine.get("/api/queues").has("queues.*.name", "[mine]", "summary.all", 1, "summary.deadLetters", 0, "queues.0.deadLetters.count", 0, "can.send", true)
 	mine.get("/api/queues/mine").has("tags", "map[]", "history.dead", "[]", "can.bodies", false, "can.hint",
 		"To do more, you need a policy that allows queue:Peek, queue:Edit, sqs:CreateQueue, sqs:SetQueueAttributes, sqs:PurgeQueue, sqs:DeleteQueue.")
 	mine.get("/api/wiring").has("queues.*.name", "[mine]", "faults", "[]")

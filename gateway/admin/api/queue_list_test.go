@@ -39,7 +39,7 @@ func TestQueuesAreOrderedAndFiltered(t *testing.T) {
 		"show=idle":             "[left old a.fifo]",
 		"find=bUS":              "[Busy]",
 	} {
-		e.get("/api/queues?"+query).has("queues.*.name", want, "summary", "map[all:7 dead_letters:10 fifo:1 idle:3 main:6 need_you:2 on_hold:1]")
+		e.get("/api/queues?"+query).has("queues.*.name", want, "summary", "map[all:7 deadLetters:10 fifo:1 idle:3 main:6 needYou:2 onHold:1]")
 	}
 	for _, query := range []string{"order=x", "show=x", "limit=0", "limit=1001", "after=x", "fnd=a", "find=a&find=b", "in=/", "in=eu-west-1,1", "find=%zz"} {
 		e.do("GET", "/api/queues?"+query, nil).fails(400, "invalid_request")
@@ -86,9 +86,9 @@ func TestDeadLetterQueuesFullestFirst(t *testing.T) {
 	e.letDie("c", 2)
 	e.letDie("a", 1)
 	e.get("/api/dead-letters").has("count", 6, "hour", 3, "queues.*.name", "[many few]", "queues.*.count", "[5 1]", "queues.*.hour", "[2 1]",
-		"queues.0.sources", "[b c]", "queues.0.first_expires", "2026-03-08T03:00:00.000Z")
+		"queues.0.sources", "[b c]", "queues.0.firstExpires", "2026-03-08T03:00:00.000Z")
 	e.get("/api/dead-letters?find=few").has("count", 1, "total", 1)
-	e.get("/api/queues/many").has("is_dead_letter_queue", true, "arrived_hour", 2, "history.arrived.59", 2)
+	e.get("/api/queues/many").has("isDeadLetterQueue", true, "arrivedHour", 2, "history.arrived.59", 2)
 	e.get("/api/queues/b").has("history.dead.0", 3, "history.dead.59", 5)
 }
 

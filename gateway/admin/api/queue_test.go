@@ -43,11 +43,11 @@ func TestUpdateAfterItsDryRun(t *testing.T) {
 	e.create("dlq")
 	e.send("q", "old")
 	e.elapse(time.Hour)
-	const update = `{"dry_run":%t,"on_hold":true,"tags":{"team":"a"},"settings":{"retentionSeconds":60,"visibilityTimeoutSeconds":5,"delaySeconds":0,
+	const update = `{"dryRun":%t,"onHold":true,"tags":{"team":"a"},"settings":{"retentionSeconds":60,"visibilityTimeoutSeconds":5,"delaySeconds":0,
 		"receiveWaitSeconds":2,"maxMessageBytes":1024,"redrive":{"deadLetterQueue":"dlq","maxReceiveCount":5}}}`
 	before := e.get("/api/queues/q").Body.String()
 	dry := e.do("PATCH", "/api/queues/q", fmt.Sprintf(update, true)).status(200).has(
-		"effects.*.field", "[retentionSeconds visibilityTimeoutSeconds receiveWaitSeconds maxMessageBytes redrive on_hold tags]", "effects.0.warning", true,
+		"effects.*.field", "[retentionSeconds visibilityTimeoutSeconds receiveWaitSeconds maxMessageBytes redrive onHold tags]", "effects.0.warning", true,
 		"effects.0.text", "Messages are kept for 1 min instead of 4 days. Older ones are deleted at once, and the oldest has been here for 1 h.")
 	if got := e.get("/api/queues/q").Body.String(); got != before || e.log.String() != "" {
 		t.Errorf("a dry run left traces: %s\n%s", got, e.log)
@@ -58,8 +58,8 @@ func TestUpdateAfterItsDryRun(t *testing.T) {
 	if e.send("q", "new"); len(e.receive("q", 2)) != 0 {
 		t.Error("a queue on hold delivered")
 	}
-	e.do("PATCH", "/api/queues/q", `{"on_hold":false,"tags":{"team":null},"settings":{"redrive":{"deadLetterQueue":"dlq","maxReceiveCount":2}}}`).status(200).
-		has("queue.tags", "map[]", "queue.dead_letters.queue", "dlq", "queue.dead_letters.maxReceiveCount", 2)
+	e.do("PATCH", "/api/queues/q", `{"onHold":false,"tags":{"team":null},"settings":{"redrive":{"deadLetterQueue":"dlq","maxReceiveCount":2}}}`).status(200).
+		has("queue.tags", "map[]", "queue.deadLetters.queue", "dlq", "queue.deadLetters.maxReceiveCount", 2)
 	if got := e.receive("q", 2); len(got) != 1 || got[0].Body != "new" {
 		t.Errorf("got %v, want the new message", got)
 	}
@@ -84,10 +84,10 @@ func TestWrongUpdateChangesNothing(t *testing.T) {
 		tooMany + "}":     "invalid_request",
 	} {
 		for _, dry := range []bool{true, false} {
-			e.do("PATCH", "/api/queues/q", fmt.Sprintf(`{"on_hold":true,"dry_run":%t,%s}`, dry, part)).fails(400, code)
+			e.do("PATCH", "/api/queues/q", fmt.Sprintf(`{"onHold":true,"dryRun":%t,%s}`, dry, part)).fails(400, code)
 		}
 	}
-	e.get("/api/queues/q").has("on_hold", false, "tags", "map[]")
+	e.get("/api/queues/q").has("onHold", false, "tags", "map[]")
 }
 
 func TestPurgeAndDeleteNeedTheName(t *testing.T) {
@@ -98,7 +98,7 @@ func TestPurgeAndDeleteNeedTheName(t *testing.T) {
 	e.do("POST", "/api/queues/q/purge", `{}`).fails(400, "not_confirmed")
 	e.do("POST", "/api/queues/q/purge", `{"confirm":"Q"}`).fails(400, "not_confirmed")
 	e.do("DELETE", "/api/queues/q", nil).fails(400, "not_confirmed")
-	e.do("DELETE", "/api/queues/q?confirm=q", `{"dry_run":true}`).fails(400, "unknown_field")
+	e.do("DELETE", "/api/queues/q?confirm=q", `{"dryRun":true}`).fails(400, "unknown_field")
 	e.get("/api/queues/q").has("visible", 1)
 	e.do("POST", "/api/queues/q/purge", `{"confirm":"q"}`).status(200).has("visible", 0)
 	e.do("POST", "/api/queues/q/purge", `{"confirm":"q"}`).fails(429, "purge_too_soon")

@@ -23,10 +23,10 @@ func (a *API) listMessages(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.query.Has("sent_from") {
-		from, err := time.Parse(time.RFC3339, r.query.Get("sent_from"))
+	if r.query.Has("sentFrom") {
+		from, err := time.Parse(time.RFC3339, r.query.Get("sentFrom"))
 		if err != nil || order == "newest" {
-			return nil, jsonapi.Invalid("The parameter sent_from takes a time in RFC 3339, and lists the oldest first.")
+			return nil, jsonapi.Invalid("The parameter sentFrom takes a time in RFC 3339, and lists the oldest first.")
 		}
 		before, err := search.Before(r.ctx, g, from)
 		if err != nil {

@@ -56,9 +56,9 @@ func TestMessagesAreListedFromATime(t *testing.T) {
 		e.clock.Advance(time.Minute)
 	}
 	for i := range 4 {
-		e.get(fmt.Sprintf("/api/queues/q/messages?sent_from=2026-03-04T03:0%d:00Z", i)).has("messages.*.start", all[2*i:])
+		e.get(fmt.Sprintf("/api/queues/q/messages?sentFrom=2026-03-04T03:0%d:00Z", i)).has("messages.*.start", all[2*i:])
 	}
-	e.do("GET", "/api/queues/q/messages?sent_from=yesterday", nil).fails(400, "invalid_request")
+	e.do("GET", "/api/queues/q/messages?sentFrom=yesterday", nil).fails(400, "invalid_request")
 }
 
 func TestReaderWithoutPeekLearnsNoValues(t *testing.T) {
@@ -67,13 +67,13 @@ func TestReaderWithoutPeekLearnsNoValues(t *testing.T) {
 	e.payments(1)
 	reader := e.as("sqs:GetQueueAttributes", "sqs:SendMessage", "queue:Edit")
 	list := reader.get("/api/queues/dlq/messages").has("messages.0.fields", "[order provider]", "messages.0.size", 34, "messages.0.start", nil, "can.bodies", false)
-	reader.get("/api/queues/dlq/messages?find="+list.at("messages.1.message_id")).has("messages.#", 1)
+	reader.get("/api/queues/dlq/messages?find="+list.at("messages.1.messageId")).has("messages.#", 1)
 	reader.get("/api/queues/dlq/shared").has("fields.*.kind", "[source]")
 	for _, path := range []string{"messages?find=stripe", "messages?where=order%3D0", "shared?find=stripe", "messages.jsonl"} {
 		reader.do("GET", "/api/queues/dlq/"+path, nil).fails(403, "access_denied")
 	}
-	reader.do("POST", "/api/queues/dlq/delete", `{"find":"stripe","dry_run":true}`).fails(403, "access_denied")
-	reader.do("POST", "/api/queues/dlq/resend", `{"all":true,"dry_run":true,"set":{"path":"order","value":"1"}}`).fails(403, "access_denied")
+	reader.do("POST", "/api/queues/dlq/delete", `{"find":"stripe","dryRun":true}`).fails(403, "access_denied")
+	reader.do("POST", "/api/queues/dlq/resend", `{"all":true,"dryRun":true,"set":{"path":"order","value":"1"}}`).fails(403, "access_denied")
 	reader.do("POST", "/api/queues/dlq/resend", `{"all":true}`).status(200).has("count", 3)
 	e.as("sqs:SendMessage").do("GET", "/api/queues/dlq/messages", nil).fails(403, "access_denied")
 }

@@ -24,7 +24,7 @@ func TestSendFollowsTheRulesOfSQS(t *testing.T) {
 	got := e.post("q", `{"body":"\u0000"}`, `{"body":"a","delay":5,"attributes":[{"name":"n","type":"Binary.x","value":"AP8="}]}`,
 		`{"body":""}`, `{"body":"a","delay":901}`, `{"body":"a","attributes":[{"name":"n","type":"Number","value":"x"}]}`, `{"body":"b"}`,
 	).status(200).has("results.*.error.code", "[invalid_request <nil> invalid_request invalid_request invalid_request <nil>]")
-	e.get(pathOf("q", got.at("results.1.id"))).has("body", "a", "message_id", got.at("results.1.message_id"), "state", "delayed",
+	e.get(pathOf("q", got.at("results.1.id"))).has("body", "a", "messageId", got.at("results.1.messageId"), "state", "delayed",
 		"attributes.0.value", "AP8=", "md5", "0cc175b9c0f1b6a831c399e269772661", "events.*.what", "[sent due expires]")
 	e.get(pathOf("q", got.at("results.5.id"))).has("body", "b")
 

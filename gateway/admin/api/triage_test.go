@@ -30,15 +30,15 @@ func TestDeadLettersAreFoundTriedAndResent(t *testing.T) {
 		resend := func(more string) answer {
 			return e.do("POST", "/api/queues/dlq/resend", `{"where":["provider=stripe"],"set":{"path":"provider","value":"stripe-2"},`+more+`}`)
 		}
-		dry := resend(`"dry_run":true`).status(200).has("matched", 120, "count", 119, "changed", 119, "of", 122, "next", nil, "task", nil,
-			"targets.*.queue", "[payments]", "targets.0.notice.code", "failing", "left_out.*.reason", "[in_flight]",
+		dry := resend(`"dryRun":true`).status(200).has("matched", 120, "count", 119, "changed", 119, "of", 122, "next", nil, "task", nil,
+			"targets.*.queue", "[payments]", "targets.0.notice.code", "failing", "leftOut.*.reason", "[in_flight]",
 			"example.before", `"provider": "stripe"`, "example.after", `"provider": "stripe-2"`)
 		_, logged, _ := strings.Cut(e.log.String(), "action=resendMessages")
 		if !strings.Contains(logged, "reads_bodies=true") || strings.Contains(logged, "detail=") {
 			t.Errorf("want the dry run in the log as a read and not as a change, got %s", e.log)
 		}
 
-		trial := resend(`"first":true`).status(200).has("task.moved", 1, "task.to", "payments", "task.outcome", "visible").at("task.id")
+		trial := resend(`"first":true`).status(200).has("task.moved", 1, "task.to", "payments", "task.outcome", "waiting").at("task.id")
 		_, err := e.store.Acknowledge(t.Context(), engine.AcknowledgeParams{
 			Queue: e.open("payments", engine.ActionFind).ID, Refs: []engine.Ref{e.receive("payments", 1)[0].Ref},
 		})
@@ -55,7 +55,7 @@ func TestDeadLettersAreFoundTriedAndResent(t *testing.T) {
 
 		e.send("dlq", `{"provider": "stripe"}`)
 		until := fmt.Sprintf(`"to":"payments","until":%q`, dry.at("until"))
-		resend(`"dry_run":true,`+until).has("count", 113)
+		resend(`"dryRun":true,`+until).has("count", 113)
 		rest := resend(until).status(200).at("task.id")
 		synctest.Wait()
 		e.get("/api/tasks/"+rest).has("state", "done", "moved", 113)
@@ -72,12 +72,12 @@ func TestDeletingSeveralNeedsTheName(t *testing.T) {
 	e := newEnv(t)
 	e.payments(3)
 	const path = "/api/queues/dlq/delete"
-	e.do("POST", path, `{"find":"adyen","dry_run":true}`).status(200).has("count", 2)
+	e.do("POST", path, `{"find":"adyen","dryRun":true}`).status(200).has("count", 2)
 	e.do("POST", path, `{"find":"adyen"}`).fails(400, "not_confirmed")
 	e.do("POST", path, `{"find":"adyen","confirm":"dlq"}`).status(200).has("count", 2, "task", nil)
 	held := e.receive("dlq", 1)[0].Sequence
-	e.do("POST", path, fmt.Sprintf(`{"ids":["%d"]}`, held)).status(200).has("count", 0, "left_out.0.reason", "in_flight")
-	e.do("POST", path, fmt.Sprintf(`{"ids":["%d"],"in_flight":true}`, held)).status(200).has("count", 1)
+	e.do("POST", path, fmt.Sprintf(`{"ids":["%d"]}`, held)).status(200).has("count", 0, "leftOut.0.reason", "in_flight")
+	e.do("POST", path, fmt.Sprintf(`{"ids":["%d"],"inFlight":true}`, held)).status(200).has("count", 1)
 	e.get("/api/queues/dlq/messages").has("messages.#", 2)
 	e.wantLogged("deleteMessages", "2 messages")
 }
@@ -93,7 +93,7 @@ func TestATaskLeavesTheExceptions(t *testing.T) {
 		allBut := `{"confirm":"dlq","all":true,"except":["` + id + `"`
 		e.do("POST", path, allBut+`,"x"]}`).fails(400, "invalid_request")
 		e.do("POST", path, allBut+strings.Repeat(`,"1"`, engine.MaxPeek)+`]}`).fails(400, "invalid_request")
-		e.do("POST", path, allBut+`],"dry_run":true}`).status(200).has("matched", 121)
+		e.do("POST", path, allBut+`],"dryRun":true}`).status(200).has("matched", 121)
 		task := e.do("POST", path, allBut+`]}`).status(200).at("task.id")
 		synctest.Wait()
 		e.get("/api/tasks/"+task).has("state", "done", "moved", 121)
@@ -116,7 +116,7 @@ func TestExceptionsAreNeverDroppedAndGrantNothing(t *testing.T) {
 	editor.do("POST", path+"?except="+id, `{"all":true,"confirm":"q"}`).fails(400, "invalid_request")
 	editor.do("POST", path, `{"all":true,`+except+`}`).fails(400, "not_confirmed")
 	editor.do("POST", path, `{"ids":["`+id+`"],`+except+`}`).status(200).has("count", 0)
-	editor.do("POST", path, `{"find":"other","dry_run":true,`+except+`}`).fails(403, "access_denied")
+	editor.do("POST", path, `{"find":"other","dryRun":true,`+except+`}`).fails(403, "access_denied")
 	editor.do("GET", export+id, nil).fails(403, "access_denied")
 	e.get("/api/queues/q").has("visible", 2)
 
@@ -137,7 +137,7 @@ func TestWrongResendsChangeNothing(t *testing.T) {
 		editor.do("POST", path, body).fails(400, "invalid_request")
 	}
 	for _, more := range []string{
-		`"rate":-1`, `"expect":-1`, `"until":""`, `"after":"x"`, `"after":"x","dry_run":true`, `"set":{"path":"order"}`,
+		`"rate":-1`, `"expect":-1`, `"until":""`, `"after":"x"`, `"after":"x","dryRun":true`, `"set":{"path":"order"}`,
 		`"set":{"path":"order","value":"` + strings.Repeat("x", 70_000) + `"}`,
 	} {
 		editor.do("POST", path, `{"all":true,`+more+`}`).fails(400, "invalid_request")
@@ -146,7 +146,7 @@ func TestWrongResendsChangeNothing(t *testing.T) {
 	editor.do("POST", path, `{"all":true,"to":"none"}`).fails(400, "invalid_redrive")
 	e.do("POST", path, `{"all":true}`).fails(403, "read_only")
 	e.as("sqs:*", "queue:Peek").do("POST", path, `{"all":true}`).fails(403, "access_denied")
-	e.as("queue:Peek", "queue:Edit").do("POST", path, `{"all":true}`).status(200).has("count", 0, "left_out.0.reason", "not_allowed")
+	e.as("queue:Peek", "queue:Edit").do("POST", path, `{"all":true}`).status(200).has("count", 0, "leftOut.0.reason", "not_allowed")
 	e.get("/api/queues/dlq/messages").has("messages.#", 3)
 }
 

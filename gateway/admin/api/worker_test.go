@@ -93,7 +93,7 @@ func TestWorkerCanNeitherHaltAFunctionNorWriteToTheLog(t *testing.T) {
 	answer := func(result string) answer {
 		return e.do("POST", "/api/workers/w/answer", fmt.Sprintf(`{"batch":%q,"result":%s}`, batch, result))
 	}
-	for _, result := range []string{`"gone"`, `"unreached","retry_after":3600`, `"throttled"`} {
+	for _, result := range []string{`"gone"`, `"unreached","retryAfter":3600`, `"throttled"`} {
 		answer(result).fails(400, "invalid_request")
 	}
 	if answer(`"failed","text":"hunter2"`).status(200); strings.Contains(e.log.String(), "hunter2") {

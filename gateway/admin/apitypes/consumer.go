@@ -22,15 +22,15 @@ type Consumer struct {
 	Visible     int64          `json:"visible"`
 	Oldest      Time           `json:"oldest,omitzero"`
 	Totals      ConsumerTotals `json:"totals"`
-	LastError   string         `json:"last_error,omitempty"`
-	LastErrorAt Time           `json:"last_error_at,omitzero"`
+	LastError   string         `json:"lastError,omitempty"`
+	LastErrorAt Time           `json:"lastErrorAt,omitzero"`
 	Notice      *Notice        `json:"notice,omitempty"`
 }
 
 // ConsumerTotals count batches and messages since the consumer began on this node.
 type ConsumerTotals struct {
 	Batches       int64 `json:"batches"`
-	FailedBatches int64 `json:"failed_batches"`
+	FailedBatches int64 `json:"failedBatches"`
 	Outcomes
 	Filtered int64 `json:"filtered"`
 }
@@ -39,7 +39,7 @@ type ConsumerTotals struct {
 type Outcomes struct {
 	Acked        int64 `json:"acked"`
 	Retried      int64 `json:"retried"`
-	DeadLettered int64 `json:"dead_lettered"`
+	DeadLettered int64 `json:"deadLettered"`
 	Deferred     int64 `json:"deferred"`
 }
 
@@ -47,16 +47,16 @@ type Outcomes struct {
 type ConsumerDetail struct {
 	Consumer
 	Settings      ConsumerSettings `json:"settings"`
-	HeaderNames   []string         `json:"header_names,omitempty"`
+	HeaderNames   []string         `json:"headerNames,omitempty"`
 	Connected     []ConsumerWorker `json:"connected"`
 	Deliveries    []Delivery       `json:"deliveries"`
-	StoppedGroups []StoppedGroup   `json:"stopped_groups"`
+	StoppedGroups []StoppedGroup   `json:"stoppedGroups"`
 	// Warning names a setting that has no effect.
 	Warning string `json:"warning,omitempty"`
 	// Run is the command that starts a function's image as a worker.
 	Run string `json:"run,omitempty"`
 	// CanManage is true if the caller may pause, resume, test and change it.
-	CanManage bool `json:"can_manage"`
+	CanManage bool `json:"canManage"`
 	// Secret signs the requests. Only the call that creates it returns it.
 	Secret string `json:"secret,omitempty"`
 }
@@ -84,7 +84,7 @@ type Delivery struct {
 	Messages int    `json:"messages"`
 	Result   string `json:"result"`
 	Status   int    `json:"status,omitempty"`
-	TookMS   int64  `json:"took_ms"`
+	TookMS   int64  `json:"tookMs"`
 	Text     string `json:"text,omitempty"`
 	Test     bool   `json:"test,omitempty"`
 	Outcomes
@@ -103,7 +103,7 @@ type ConsumerList struct {
 	Consumers []Consumer `json:"consumers"`
 	Total     int        `json:"total"`
 	All       int        `json:"all"`
-	NeedYou   int        `json:"need_you"`
+	NeedYou   int        `json:"needYou"`
 	Paused    int        `json:"paused"`
 	Next      string     `json:"next,omitempty"`
 	Rev       string     `json:"rev"`

@@ -5,7 +5,7 @@ import "queues/engine/monitor/diagnose"
 // Message is a message in a list.
 type Message struct {
 	ID         string      `json:"id"`
-	MessageID  string      `json:"message_id"`
+	MessageID  string      `json:"messageId"`
 	State      string      `json:"state"`
 	Sent       Time        `json:"sent"`
 	Arrived    Time        `json:"arrived,omitzero"`
@@ -17,7 +17,7 @@ type Message struct {
 	Start      string      `json:"start,omitempty"`
 	Fields     []string    `json:"fields,omitempty"`
 	Body       string      `json:"body,omitempty"`
-	Large      *LargeBody  `json:"large_body,omitempty"`
+	Large      *LargeBody  `json:"largeBody,omitempty"`
 	Attributes []Attribute `json:"attributes,omitempty"`
 	// Unreadable says why the message cannot be decrypted.
 	Unreadable string `json:"unreadable,omitempty"`
@@ -47,8 +47,8 @@ type MessageDetail struct {
 	Dedup         string      `json:"dedup,omitempty"`
 	Trace         string      `json:"trace,omitempty"`
 	MD5           string      `json:"md5,omitempty"`
-	FirstReceived Time        `json:"first_received,omitzero"`
-	LastReceived  Time        `json:"last_received,omitzero"`
+	FirstReceived Time        `json:"firstReceived,omitzero"`
+	LastReceived  Time        `json:"lastReceived,omitzero"`
 	Expires       Time        `json:"expires"`
 	Why           WhyNot      `json:"why"`
 	Events        []Event     `json:"events"`
@@ -88,7 +88,7 @@ type TailPage struct {
 	Messages   []TailMessage `json:"messages"`
 	Missed     uint64        `json:"missed"`
 	Gap        bool          `json:"gap,omitempty"`
-	OtherNodes int           `json:"other_nodes,omitempty"`
+	OtherNodes int           `json:"otherNodes,omitempty"`
 	Next       string        `json:"next"`
 	Can        Can           `json:"can"`
 }
@@ -119,7 +119,7 @@ type NewMessage struct {
 // SendResult is a sent message, or the reason why it was rejected.
 type SendResult struct {
 	ID        string `json:"id,omitempty"`
-	MessageID string `json:"message_id,omitempty"`
+	MessageID string `json:"messageId,omitempty"`
 	Duplicate bool   `json:"duplicate,omitempty"`
 	Error     *Error `json:"error,omitempty"`
 }

@@ -16,7 +16,7 @@ type Changes struct {
 	Queues      []Queue         `json:"queues,omitzero"`
 	Queue       *QueueDetail    `json:"queue,omitempty"`
 	Gone        bool            `json:"gone,omitempty"`
-	DeadLetters *DeadLetterList `json:"dead_letters,omitempty"`
+	DeadLetters *DeadLetterList `json:"deadLetters,omitempty"`
 	Wiring      *Wiring         `json:"wiring,omitempty"`
 	Consumers   *ConsumerList   `json:"consumers,omitempty"`
 }
@@ -37,11 +37,11 @@ type QueueList struct {
 type Summary struct {
 	All         int   `json:"all"`
 	Main        int   `json:"main"`
-	NeedYou     int   `json:"need_you"`
+	NeedYou     int   `json:"needYou"`
 	FIFO        int   `json:"fifo"`
-	OnHold      int   `json:"on_hold"`
+	OnHold      int   `json:"onHold"`
 	Idle        int   `json:"idle"`
-	DeadLetters int64 `json:"dead_letters"`
+	DeadLetters int64 `json:"deadLetters"`
 }
 
 // DeadLetterList is a page of dead-letter queues. Count and Hour sum up all that match.
@@ -61,7 +61,7 @@ type DeadLetterQueue struct {
 	Count        int64    `json:"count"`
 	Hour         int64    `json:"hour"`
 	Sources      []string `json:"sources"`
-	FirstExpires Time     `json:"first_expires,omitzero"`
+	FirstExpires Time     `json:"firstExpires,omitzero"`
 	Notice       *Notice  `json:"notice,omitempty"`
 }
 
@@ -78,13 +78,13 @@ type Wiring struct {
 // Wire is one queue of the wiring.
 type Wire struct {
 	Name        string   `json:"name"`
-	OnHold      bool     `json:"on_hold"`
+	OnHold      bool     `json:"onHold"`
 	Visible     int64    `json:"visible"`
 	Sent        int64    `json:"sent"`
 	Received    int64    `json:"received"`
 	Died        int64    `json:"died"`
-	DiedHour    int64    `json:"died_hour"`
-	LastReceive Time     `json:"last_receive,omitzero"`
+	DiedHour    int64    `json:"diedHour"`
+	LastReceive Time     `json:"lastReceive,omitzero"`
 	Senders     []string `json:"senders"`
 	Receivers   []string `json:"receivers"`
 	Target      *Target  `json:"target,omitempty"`

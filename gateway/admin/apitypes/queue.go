@@ -9,21 +9,21 @@ import (
 type Queue struct {
 	Name              string  `json:"name"`
 	Kind              string  `json:"kind"`
-	OnHold            bool    `json:"on_hold"`
-	IsDeadLetterQueue bool    `json:"is_dead_letter_queue"`
+	OnHold            bool    `json:"onHold"`
+	IsDeadLetterQueue bool    `json:"isDeadLetterQueue"`
 	Visible           int64   `json:"visible"`
 	Delayed           int64   `json:"delayed"`
-	InFlight          int64   `json:"in_flight"`
+	InFlight          int64   `json:"inFlight"`
 	Oldest            Time    `json:"oldest,omitzero"`
 	Sent              int64   `json:"sent"`
 	Received          int64   `json:"received"`
 	Deleted           int64   `json:"deleted"`
 	Returned          int64   `json:"returned"`
 	Died              int64   `json:"died"`
-	DiedHour          int64   `json:"died_hour"`
+	DiedHour          int64   `json:"diedHour"`
 	History           History `json:"history"`
 	Pace              Pace    `json:"pace"`
-	DeadLetters       *Target `json:"dead_letters,omitempty"`
+	DeadLetters       *Target `json:"deadLetters,omitempty"`
 	Notice            *Notice `json:"notice,omitempty"`
 }
 
@@ -34,7 +34,7 @@ func (q *Queue) Messages() int64 { return q.Delayed + q.Visible + q.InFlight }
 type History struct {
 	Visible  []int64 `json:"visible"`
 	Sent     []int64 `json:"sent,omitzero"`
-	InFlight []int64 `json:"in_flight,omitzero"`
+	InFlight []int64 `json:"inFlight,omitzero"`
 	Deleted  []int64 `json:"deleted,omitzero"`
 	Dead     []int64 `json:"dead,omitzero"`
 	Arrived  []int64 `json:"arrived,omitzero"`
@@ -45,7 +45,7 @@ type Pace struct {
 	State   diagnose.State `json:"state"`
 	Text    string         `json:"text"`
 	Growth  int64          `json:"growth,omitempty"`
-	EmptyIn int64          `json:"empty_in,omitempty"`
+	EmptyIn int64          `json:"emptyIn,omitempty"`
 }
 
 // Target is where the dead letters of a queue go.
@@ -62,16 +62,16 @@ type QueueDetail struct {
 	Settings     Settings            `json:"settings"`
 	Tags         map[string]string   `json:"tags"`
 	Lifted       Lifted              `json:"lifted,omitzero"`
-	EncryptedBy  string              `json:"encrypted_by,omitempty"`
+	EncryptedBy  string              `json:"encryptedBy,omitempty"`
 	URL          string              `json:"url"`
 	ARN          string              `json:"arn"`
 	Created      Time                `json:"created"`
 	Bytes        int64               `json:"bytes"`
-	LastSend     Time                `json:"last_send,omitzero"`
-	LastReceive  Time                `json:"last_receive,omitzero"`
-	FirstExpires Time                `json:"first_expires,omitzero"`
+	LastSend     Time                `json:"lastSend,omitzero"`
+	LastReceive  Time                `json:"lastReceive,omitzero"`
+	FirstExpires Time                `json:"firstExpires,omitzero"`
 	Sources      []string            `json:"sources"`
-	ArrivedHour  int64               `json:"arrived_hour"`
+	ArrivedHour  int64               `json:"arrivedHour"`
 	Callers      []Caller            `json:"callers"`
 	Consumers    []ConsumerDetail    `json:"consumers,omitempty"`
 	Declared     *reconcile.Declared `json:"declared,omitempty"`
@@ -89,8 +89,8 @@ type Caller struct {
 	Receives    int64  `json:"receives"`
 	Deletes     int64  `json:"deletes"`
 	Last        Time   `json:"last"`
-	LastSend    Time   `json:"last_send,omitzero"`
-	LastReceive Time   `json:"last_receive,omitzero"`
+	LastSend    Time   `json:"lastSend,omitzero"`
+	LastReceive Time   `json:"lastReceive,omitzero"`
 }
 
 // NewQueue asks for a queue. A name that ends in .fifo makes a FIFO queue.
@@ -104,8 +104,8 @@ type NewQueue struct {
 type QueueUpdate struct {
 	Settings Settings           `json:"settings,omitzero"`
 	Tags     map[string]*string `json:"tags,omitempty"`
-	OnHold   *bool              `json:"on_hold,omitempty"`
-	DryRun   bool               `json:"dry_run,omitempty"`
+	OnHold   *bool              `json:"onHold,omitempty"`
+	DryRun   bool               `json:"dryRun,omitempty"`
 }
 
 // QueueUpdated says what an update has changed, or would change.

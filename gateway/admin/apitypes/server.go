@@ -49,5 +49,5 @@ type Notice struct {
 // RotatedHandles is the answer to a rotation of the secret of receipt handles.
 type RotatedHandles struct {
 	// OldHandlesEnd is when the last handle of an earlier secret stops working.
-	OldHandlesEnd Time `json:"old_handles_end"`
+	OldHandlesEnd Time `json:"oldHandlesEnd"`
 }

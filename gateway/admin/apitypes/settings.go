@@ -22,7 +22,7 @@ type Redrive struct {
 
 // Lifted holds the limits that a queue's tags have changed, in seconds and bytes.
 type Lifted struct {
-	MaxDelay    int   `json:"max_delay,omitempty"`
-	MaxSize     int64 `json:"max_size,omitempty"`
-	DedupWindow int   `json:"dedup_window,omitempty"`
+	MaxDelay    int   `json:"maxDelay,omitempty"`
+	MaxSize     int64 `json:"maxSize,omitempty"`
+	DedupWindow int   `json:"dedupWindow,omitempty"`
 }

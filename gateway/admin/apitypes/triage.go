@@ -17,8 +17,8 @@ type Selection struct {
 type DeleteRequest struct {
 	Selection
 	All      bool    `json:"all,omitempty"`
-	InFlight bool    `json:"in_flight,omitempty"`
-	DryRun   bool    `json:"dry_run,omitempty"`
+	InFlight bool    `json:"inFlight,omitempty"`
+	DryRun   bool    `json:"dryRun,omitempty"`
 	After    string  `json:"after,omitempty"`
 	Until    *string `json:"until,omitempty"`
 	Expect   int64   `json:"expect,omitempty"`
@@ -50,7 +50,7 @@ type Plan struct {
 	Of      int64        `json:"of"`
 	Targets []PlanTarget `json:"targets"`
 	Example *Example     `json:"example,omitempty"`
-	LeftOut []LeftOut    `json:"left_out"`
+	LeftOut []LeftOut    `json:"leftOut"`
 	Until   string       `json:"until"`
 	Next    string       `json:"next,omitempty"`
 	Task    *Task        `json:"task,omitempty"`
@@ -92,7 +92,7 @@ type Task struct {
 	Started Time           `json:"started"`
 	Text    string         `json:"text,omitempty"`
 	Outcome triage.Outcome `json:"outcome,omitempty"`
-	LeftOut []LeftOut      `json:"left_out,omitempty"`
+	LeftOut []LeftOut      `json:"leftOut,omitempty"`
 }
 
 // TaskList holds the running and recent tasks.

@@ -16,7 +16,7 @@ type Answer struct {
 	Result     consumer.ResultKind `json:"result"`
 	Status     int                 `json:"status,omitempty"`
 	Text       string              `json:"text,omitempty"`
-	RetryAfter uint32              `json:"retry_after,omitempty"`
+	RetryAfter uint32              `json:"retryAfter,omitempty"`
 	Outcomes   []outcome           `json:"outcomes,omitempty"`
 	// Handles are deleted if the server no longer knows the batch, as after a restart.
 	Handles []string `json:"handles,omitempty"`

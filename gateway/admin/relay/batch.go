@@ -13,13 +13,13 @@ import (
 type Batch struct {
 	ID          string    `json:"id"`
 	Queue       name      `json:"queue"`
-	QueueID     uuid.UUID `json:"queue_id"`
-	QueueSlug   string    `json:"queue_slug"`
+	QueueID     uuid.UUID `json:"queueId"`
+	QueueSlug   string    `json:"queueSlug"`
 	FIFO        bool      `json:"fifo"`
 	MaxReceives int       `json:"maxReceiveCount,omitempty"`
-	TimeoutMS   int64     `json:"timeout_ms"`
+	TimeoutMS   int64     `json:"timeoutMs"`
 	Visible     int64     `json:"visible"`
-	OldestMS    int64     `json:"oldest_ms,omitempty"`
+	OldestMS    int64     `json:"oldestMs,omitempty"`
 	Test        bool      `json:"test,omitempty"`
 	Messages    []message `json:"messages"`
 }
@@ -38,11 +38,11 @@ func (n name) full() engine.QueueName {
 
 type message struct {
 	Sequence uint64    `json:"id,string"`
-	ID       uuid.UUID `json:"message_id"`
+	ID       uuid.UUID `json:"messageId"`
 	Handle   string    `json:"handle"`
 	// Body is base64, which grows by a third. Escaped text can grow sixfold.
 	Body          []byte          `json:"body,omitempty"`
-	Pointer       *engine.Pointer `json:"large_body,omitempty"`
+	Pointer       *engine.Pointer `json:"largeBody,omitempty"`
 	Attributes    []attribute     `json:"attributes,omitempty"`
 	Sender        string          `json:"sender,omitempty"`
 	Trace         string          `json:"trace,omitempty"`
@@ -50,7 +50,7 @@ type message struct {
 	Dedup         string          `json:"dedup,omitempty"`
 	Source        name            `json:"source,omitzero"`
 	Sent          time.Time       `json:"sent"`
-	FirstReceived time.Time       `json:"first_received"`
+	FirstReceived time.Time       `json:"firstReceived"`
 	Deadline      time.Time       `json:"visible"`
 	Receives      int             `json:"receives"`
 }

@@ -69,8 +69,8 @@ type Joined struct {
 	// Endpoint is the URL of the SQS API.
 	Endpoint string `json:"endpoint"`
 	// ItemFailures and IgnoreOrder say how a function's results are read.
-	ItemFailures string `json:"item_failures,omitempty"`
-	IgnoreOrder  bool   `json:"ignore_order,omitempty"`
+	ItemFailures string `json:"itemFailures,omitempty"`
+	IgnoreOrder  bool   `json:"ignoreOrder,omitempty"`
 }
 
 var itemFailures = []string{eventsource.ItemFailuresAuto: "auto", eventsource.ItemFailuresOn: "on", eventsource.ItemFailuresOff: "off"}
@@ -89,12 +89,12 @@ func (j *Joined) Answers() eventsource.ResponseOptions {
 type Settled struct {
 	Acked        int64 `json:"acked"`
 	Retried      int64 `json:"retried"`
-	DeadLettered int64 `json:"dead_lettered"`
+	DeadLettered int64 `json:"deadLettered"`
 	Deferred     int64 `json:"deferred"`
-	GivenBack    int64 `json:"given_back"`
+	GivenBack    int64 `json:"givenBack"`
 	Stopped      int64 `json:"stopped"`
 	// RetryIn is the seconds until the first retry.
-	RetryIn int64 `json:"retry_in"`
+	RetryIn int64 `json:"retryIn"`
 }
 
 // SettledOf reads a consumer's record.

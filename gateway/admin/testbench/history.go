@@ -16,9 +16,9 @@ import (
 const maxAnswer = 8 << 20
 
 type message struct {
-	ID         string            `json:"message_id"`
+	ID         string            `json:"messageId"`
 	Body       string            `json:"body"`
-	Large      *largeBody        `json:"large_body,omitempty"`
+	Large      *largeBody        `json:"largeBody,omitempty"`
 	Attributes map[string]string `json:"attributes"`
 	Group      string            `json:"group,omitempty"`
 }

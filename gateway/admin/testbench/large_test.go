@@ -11,7 +11,7 @@ func TestLargeMessages(t *testing.T) {
 	e.call("POST /test/faults", `{"fault":"duplicate","queue":"q","count":1}`)
 	e.fill("q", strings.Repeat("x", 1<<20)+"end", "short")
 	e.call("GET /test/queues/q/wait?visible=3&timeout=0s", "").want(200) // the fault has waited for the short one
-	e.call("GET /test/queues/q/history?event=sent", "").want(200, `"body":"","large_body":{"size":1048579,`)
+	e.call("GET /test/queues/q/history?event=sent", "").want(200, `"body":"","largeBody":{"size":1048579,`)
 	e.call("GET /test/queues/q/messages/wait?body=end&timeout=0s", "").want(417, "a large body of 1048579 bytes")
 	e.call(save, "").want(200)
 	e.ack("q", e.take("q", 30)).want(200)

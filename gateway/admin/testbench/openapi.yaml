@@ -100,7 +100,7 @@ paths:
           description: Wall time, at most 5m. After it the answer is 417 with the code `timeout`, and says what was seen instead.
           schema: {type: string, default: 5s}
         - {name: visible, in: query, description: Exactly so many., schema: {type: integer, minimum: 0}}
-        - {name: in_flight, in: query, description: Exactly so many., schema: {type: integer, minimum: 0}}
+        - {name: inFlight, in: query, description: Exactly so many., schema: {type: integer, minimum: 0}}
         - {name: delayed, in: query, description: Exactly so many., schema: {type: integer, minimum: 0}}
         - {name: sent, in: query, description: At least so many., schema: {type: integer, minimum: 0}}
         - {name: received, in: query, description: At least so many., schema: {type: integer, minimum: 0}}
@@ -260,10 +260,10 @@ components:
     Counts:
       type: object
       additionalProperties: false
-      required: [visible, in_flight, delayed, sent, received, deleted]
+      required: [visible, inFlight, delayed, sent, received, deleted]
       properties:
         visible: {type: integer}
-        in_flight: {type: integer}
+        inFlight: {type: integer}
         delayed: {type: integer}
         sent: {type: integer}
         received: {type: integer}
@@ -271,11 +271,11 @@ components:
     Message:
       type: object
       additionalProperties: false
-      required: [message_id, body, attributes]
+      required: [messageId, body, attributes]
       properties:
-        message_id: {type: string}
-        body: {type: string, description: Empty if there is a `large_body`.}
-        large_body: {type: object, description: The body is binary or over 1 MiB., required: [size, sha256], properties: {size: {type: integer}, sha256: {type: string}}}
+        messageId: {type: string}
+        body: {type: string, description: Empty if there is a `largeBody`.}
+        largeBody: {type: object, description: The body is binary or over 1 MiB., required: [size, sha256], properties: {size: {type: integer}, sha256: {type: string}}}
         attributes: {type: object, additionalProperties: {type: string}, description: Binary values are in base64.}
         group: {type: string}
     Messages:
@@ -291,9 +291,9 @@ components:
       properties:
         event: {type: string, enum: [sent, deduplicated, received, undone, deleted]}
         at: {type: string, format: date-time}
-        message_id: {type: string}
+        messageId: {type: string}
         body: {type: string}
-        large_body: {$ref: '#/components/schemas/Message/properties/large_body'}
+        largeBody: {$ref: '#/components/schemas/Message/properties/largeBody'}
         attributes: {type: object, additionalProperties: {type: string}, description: Binary values are in base64.}
         group: {type: string}
         receives: {type: integer, description: The receive count of the delivery.}
@@ -314,17 +314,17 @@ components:
         account: {type: string}
         region: {type: string}
         queue: {type: string, description: Empty this queue. Account and region then default to the server's.}
-        keep_queues: {type: boolean, description: Empty the queues instead of deleting them.}
+        keepQueues: {type: boolean, description: Empty the queues instead of deleting them.}
     Namespace:
       type: object
       additionalProperties: false
-      required: [account, region, endpoint, access_key_id, secret_access_key]
+      required: [account, region, endpoint, accessKeyId, secretAccessKey]
       properties:
         account: {type: string}
         region: {type: string}
         endpoint: {type: string}
-        access_key_id: {type: string}
-        secret_access_key: {type: string}
+        accessKeyId: {type: string}
+        secretAccessKey: {type: string}
 
     # Snapshots
     Snapshot:

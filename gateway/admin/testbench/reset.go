@@ -16,7 +16,7 @@ func (b *Bench) reset(r *request) (any, error) {
 		Account    json.RawMessage `json:"account"`
 		Region     json.RawMessage `json:"region"`
 		Queue      json.RawMessage `json:"queue"`
-		KeepQueues bool            `json:"keep_queues"`
+		KeepQueues bool            `json:"keepQueues"`
 	}
 	if err := r.decode(&in); err != nil {
 		return nil, err
@@ -52,6 +52,6 @@ func (b *Bench) newNamespace(r *request) (any, error) {
 	}
 	account := fmt.Sprint(1e11 + rand.Int64N(9e11))
 	return map[string]string{
-		"account": account, "region": b.o.Home.Region, "endpoint": b.o.Endpoint(r.x.Host()), "access_key_id": account, "secret_access_key": "test",
+		"account": account, "region": b.o.Home.Region, "endpoint": b.o.Endpoint(r.x.Host()), "accessKeyId": account, "secretAccessKey": "test",
 	}, nil
 }

@@ -23,7 +23,7 @@ func TestResetAndNamespaces(t *testing.T) {
 	poll := e.longPoll("q")
 	e.call("POST /test/faults", `{"fault":"throttle","queue":"q","action":"SendMessage","count":1}`).want(200)
 	e.call("POST /test/reset", `{"queue":"q"}`).want(204)
-	e.has("q", "in_flight=0")
+	e.has("q", "inFlight=0")
 	e.call("GET /test/queues/q/history", "").want(200, `"sent":0`, `"events":[]`)
 	e.sqs("PurgeQueue", `{"QueueUrl":"q"}`).want(200)
 	e.fill("q", "next")
@@ -50,7 +50,7 @@ func TestResetEndsTheNoticeOfExpiredMessages(t *testing.T) {
 	e.call("POST /test/clock", `{"advance":"120h"}`).want(200)
 	e.has("q", "visible=0")
 	e.call("GET /api/queues/q", "").want(200, `"code":"expired"`)
-	e.call("POST /test/reset", `{"keep_queues":true}`).want(204)
+	e.call("POST /test/reset", `{"keepQueues":true}`).want(204)
 	e.call("GET /api/queues?show=need_you", "").want(200, `"queues":[]`)
 }
 
@@ -85,7 +85,7 @@ func TestResetEndsAPause(t *testing.T) {
 	e := start(t, func(c *server.Config) { c.Queues = file })
 	const consumer = " /api/queues/q/consumers/subscription"
 	e.call("POST"+consumer+"/pause", "").want(200)
-	e.call("POST /test/reset", `{"keep_queues":true}`).want(204)
+	e.call("POST /test/reset", `{"keepQueues":true}`).want(204)
 	e.call("GET"+consumer, "").want(200, `"state":"paused"`)
 	e.call("POST /test/reset", "").want(204)
 	e.fill("q", "next")

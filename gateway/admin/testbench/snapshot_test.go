@@ -43,7 +43,7 @@ func TestRestoreUnderARunningApplication(t *testing.T) {
 	(<-stays).want(200, "free")
 	(<-ends).want(400, "QueueDoesNotExist")
 	e.ack("q", handle).want(200)
-	e.has("q", "in_flight=2")
+	e.has("q", "inFlight=2")
 	e.call("GET /test/queues/q/history", "").want(200, `"sent":0,"received":1,"deleted":0`)
 	if list := e.call("GET /api/queues", "").want(200, `"name":"deleted"`).body; strings.Contains(list, `"later"`) {
 		t.Errorf("the console shows a queue from after the snapshot: %s", list)
@@ -70,7 +70,7 @@ func TestRestoreAndResetUnderLoad(t *testing.T) {
 	}
 	for range 10 {
 		e.call(save, "").want(200)
-		e.call("POST /test/reset", `{"keep_queues":true}`).want(204)
+		e.call("POST /test/reset", `{"keepQueues":true}`).want(204)
 		e.call(restore, "").want(200)
 	}
 	e.call(upload, e.call(download, "").body).want(200) // checks every invariant
@@ -93,7 +93,7 @@ func TestSnapshotKeepsTheTimeLeft(t *testing.T) {
 		clock, option := byHand(day)
 		e := start(t, option, func(c *server.Config) { c.Snapshot = file })
 		clock.Advance(30*time.Second - time.Millisecond)
-		e.has("q", "visible=1&in_flight=1&delayed=1")
+		e.has("q", "visible=1&inFlight=1&delayed=1")
 		e.sqs("ReceiveMessage", attempt).want(200, "once")
 		clock.Advance(time.Millisecond)
 		e.has("q", "visible=3")
@@ -118,7 +118,7 @@ func TestResetEndsAMoveTaskAndRestoreResumesIt(t *testing.T) {
 	e.sqs("StartMessageMoveTask", task).want(200)
 	e.gets("source", "visible=1")
 	e.call(save, "").want(200)
-	e.call("POST /test/reset", `{"keep_queues":true}`).want(204)
+	e.call("POST /test/reset", `{"keepQueues":true}`).want(204)
 	e.sqs("ListMessageMoveTasks", task).want(200, "CANCELLED")
 	clock.Advance(time.Hour)
 	e.call(restore, "").want(200)

@@ -16,7 +16,7 @@ const maxTimeout = 5 * time.Minute
 
 // figures are the numbers that a wait can ask for. The first three must be equal. The
 // others only grow, so they must be reached.
-var figures = []string{"visible", "in_flight", "delayed", "sent", "received", "deleted"}
+var figures = []string{"visible", "inFlight", "delayed", "sent", "received", "deleted"}
 
 const exactFigures = 3
 

@@ -113,7 +113,7 @@ func (w *World) yesterday(ctx context.Context) error {
 			more = len(got) > 0
 		}
 	}
-	return Admin(ctx, http.MethodPatch, w.Console+"/api/queues/newsletter", `{"on_hold":true}`, nil)
+	return Admin(ctx, http.MethodPatch, w.Console+"/api/queues/newsletter", `{"onHold":true}`, nil)
 }
 
 // lastHour plays whole minutes, which is cheap, and then short steps up to now.

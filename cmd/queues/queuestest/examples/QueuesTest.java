@@ -22,7 +22,7 @@ public class QueuesTest {
                 {"advance": "31s"}""");
             consume(queues);
 
-            queues.get("queues/orders/wait?visible=0&in_flight=0");
+            queues.get("queues/orders/wait?visible=0&inFlight=0");
             var history = queues.get("queues/orders/history");
             if (!Queues.field(history, "received").equals("2")) throw new AssertionError(history);
         }

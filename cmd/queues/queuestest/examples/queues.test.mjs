@@ -45,6 +45,6 @@ test('an order comes back after a lost delete', async t => {
   await bench('clock', { advance: '31s' })
   await consume()
 
-  await bench('queues/orders/wait?visible=0&in_flight=0')
+  await bench('queues/orders/wait?visible=0&inFlight=0')
   assert.equal((await bench('queues/orders/history')).received, 2)
 })

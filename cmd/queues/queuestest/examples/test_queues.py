@@ -55,7 +55,7 @@ class OrdersTest(unittest.TestCase):
         queues.bench("clock", {"advance": "31s"})
         consume()
 
-        queues.bench("queues/orders/wait?visible=0&in_flight=0")
+        queues.bench("queues/orders/wait?visible=0&inFlight=0")
         self.assertEqual(queues.bench("queues/orders/history")["received"], 2)
 
 

@@ -138,7 +138,7 @@ export function GoTo() {
               <a class="cut" href={href(queuePath(hit.queue, hit.id))}>
                 <b>{hit.queue}</b>{' '}
                 <code>
-                  <Excerpt text={hit.start ?? hit.message_id} find={find} />
+                  <Excerpt text={hit.start ?? hit.messageId} find={find} />
                 </code>
               </a>
             </li>

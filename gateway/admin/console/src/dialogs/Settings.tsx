@@ -50,7 +50,7 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
   const maxReceiveCount = redrive?.maxReceiveCount ?? queue.settings.redrive?.maxReceiveCount ?? MAX_RECEIVES
   const dryRun = useLoad(
     isComplete && settings,
-    signal => api('patch', '/api/queues/{name}', { name, body: { settings, dry_run: true }, signal }),
+    signal => api('patch', '/api/queues/{name}', { name, body: { settings, dryRun: true }, signal }),
     { delay: TYPING_MS },
   )
   const effects = (isComplete && dryRun.data?.effects) || []

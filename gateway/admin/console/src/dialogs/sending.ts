@@ -32,7 +32,7 @@ export async function sendCopies(name: string, message: Draft, copies: number): 
       const refusal = results.find(result => result.error)?.error
       if (refusal) throw new ApiError(refusal.code, refusal.message)
       dropped += results.filter(result => result.duplicate).length
-      if (copies === 1 && !dropped) return `Sent to ${name}: ${results[0]?.message_id}.`
+      if (copies === 1 && !dropped) return `Sent to ${name}: ${results[0]?.messageId}.`
     }
   } catch (error) {
     if (sent) (error as Error).message += ` ${exact(sent)} of ${exact(copies)} were sent.`

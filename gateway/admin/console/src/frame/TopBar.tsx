@@ -22,7 +22,7 @@ export function TopBar({ server }: { server?: Schema['Server'] }) {
   const { summary, queue } = useStore(status) ?? {}
   const isLive = useStore(live)
   const isDown = useStore(outage)
-  const above = shownQueue().consumer ? '/consumers' : queue?.is_dead_letter_queue ? '/dead' : '/'
+  const above = shownQueue().consumer ? '/consumers' : queue?.isDeadLetterQueue ? '/dead' : '/'
   const current = shownQueue().name ? above : route.get().path
   const pages = PAGES.filter(page => page.path !== '/calls' || server?.can.operate !== false)
 
@@ -35,8 +35,8 @@ export function TopBar({ server }: { server?: Schema['Server'] }) {
         {pages.map(({ path, name }) => (
           <a key={path} href={href(path)} aria-current={path === current ? 'page' : undefined}>
             {name}{' '}
-            {path === '/dead' && !!summary?.dead_letters && (
-              <span class="dead not-phone">{figure(summary.dead_letters)}</span>
+            {path === '/dead' && !!summary?.deadLetters && (
+              <span class="dead not-phone">{figure(summary.deadLetters)}</span>
             )}
           </a>
         ))}

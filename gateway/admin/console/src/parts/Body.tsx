@@ -13,18 +13,18 @@ const FIRST_BYTES = 64 * 1024
 
 interface Content {
   id: string
-  message_id: string
+  messageId: string
   size: number
   body?: string
   start?: string
-  large_body?: Schema['LargeBody']
+  largeBody?: Schema['LargeBody']
   fields?: string[]
   unreadable?: string
 }
 
 /** A message's body, or what a reader without the right to bodies may know of it. */
 export function Body({ queue, message }: { queue: string; message: Content }) {
-  const { message_id, size, body, fields, large_body: large } = message
+  const { messageId, size, body, fields, largeBody: large } = message
   if (message.unreadable)
     return (
       <>
@@ -33,7 +33,7 @@ export function Body({ queue, message }: { queue: string; message: Content }) {
       </>
     )
   if (large) return <Large queue={queue} id={message.id} start={message.start} large={large} />
-  if (body !== undefined) return <Forms key={message_id} name={message_id} body={body} />
+  if (body !== undefined) return <Forms key={messageId} name={messageId} body={body} />
   return (
     <>
       <div class="bar">

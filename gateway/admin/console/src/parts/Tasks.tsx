@@ -70,7 +70,7 @@ function TaskLine({ task, mayStop, dismiss }: { task: Task; mayStop: boolean; di
             <Sentence text={`${task.text} `} />
           </span>
         )}
-        {task.left_out?.map(({ count, text }) => `${exact(count)} left out: ${text}. `)}
+        {task.leftOut?.map(({ count, text }) => `${exact(count)} left out: ${text}. `)}
         {(mayStop || !running) && (
           <button key={running} class="link" onClick={running ? stop : dismiss}>
             {running ? 'Stop' : 'Hide'}

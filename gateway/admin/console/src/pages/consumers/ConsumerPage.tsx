@@ -29,7 +29,7 @@ export function ConsumerPage({ queue, name }: { queue: Queue; name: string }) {
   return (
     <>
       <Top consumer={consumer} />
-      {queue.on_hold && <p class="note calm above-2">The queue is on hold, so nothing is delivered.</p>}
+      {queue.onHold && <p class="note calm above-2">The queue is on hold, so nothing is delivered.</p>}
       {consumer.warning && <p class="note above-2">{consumer.warning}</p>}
       <div class="split consumer">
         <div>
@@ -57,7 +57,7 @@ export function ConsumerPage({ queue, name }: { queue: Queue; name: string }) {
 }
 
 function Top({ consumer }: { consumer: Consumer }) {
-  const { queue, kind, state, notice, last_error, last_error_at } = consumer
+  const { queue, kind, state, notice, lastError, lastErrorAt } = consumer
   const { run, error, busy } = useAction()
   const [tested, setTested] = useState<Schema['Delivery']>()
   const at = { name: queue, consumer: consumer.name }
@@ -79,12 +79,12 @@ function Top({ consumer }: { consumer: Consumer }) {
         title={kind === 'subscription' ? `Subscription of ${queue}` : consumer.name}
         about={<State consumer={consumer} />}
       >
-        {consumer.can_manage && (
+        {consumer.canManage && (
           <>
             <button onClick={test} title="Delivers a made-up message. None of the queue is touched.">
               Send a test
             </button>
-            {state !== 'paused' && consumer.stopped_groups.length > 0 && (
+            {state !== 'paused' && consumer.stoppedGroups.length > 0 && (
               <button onClick={act('resume', 'The stopped groups get another try.')}>Retry the groups</button>
             )}
             {state === 'paused' ? (
@@ -112,12 +112,12 @@ function Top({ consumer }: { consumer: Consumer }) {
           </p>
         )
       )}
-      {last_error && last_error_at && (
+      {lastError && lastErrorAt && (
         <p class="note calm above-2">
           <span class="soft">
-            Last error, <Time at={last_error_at} />:
+            Last error, <Time at={lastErrorAt} />:
           </span>{' '}
-          {last_error}
+          {lastError}
         </p>
       )}
       <Failure error={error} />
@@ -125,7 +125,7 @@ function Top({ consumer }: { consumer: Consumer }) {
         {busy && <Loading text="Waiting for the answer …" />}
         {tested && (
           <p class={`note above-2 ${tested.result === 'answered' ? 'calm' : 'bad'}`}>
-            Test: {answerOf(tested)}, after {exact(tested.took_ms)} ms{tested.text ? `: ${tested.text}` : '.'}
+            Test: {answerOf(tested)}, after {exact(tested.tookMs)} ms{tested.text ? `: ${tested.text}` : '.'}
           </p>
         )}
       </div>
@@ -133,12 +133,12 @@ function Top({ consumer }: { consumer: Consumer }) {
   )
 }
 
-function StoppedGroups({ consumer: { queue, stopped_groups } }: { consumer: Consumer }) {
-  if (!stopped_groups.length) return null
+function StoppedGroups({ consumer: { queue, stoppedGroups } }: { consumer: Consumer }) {
+  if (!stoppedGroups.length) return null
   return (
     <section>
       <h2>Stopped groups</h2>
-      {stopped_groups.map(({ group, head, since }) => (
+      {stoppedGroups.map(({ group, head, since }) => (
         <p key={group} class="above-1">
           <b>{group}</b> waits for <a href={href(queuePath(queue, head))}>its first message</a>
           {since && (
@@ -188,7 +188,7 @@ const Deliveries = ({ consumer }: { consumer: Consumer }) => (
               <td class="num not-phone">
                 <Figure n={delivery.messages} />
               </td>
-              <td class="num not-phone">{exact(delivery.took_ms)} ms</td>
+              <td class="num not-phone">{exact(delivery.tookMs)} ms</td>
               <td class={`answer ${delivery.result === 'answered' ? 'soft' : 'dead'}`}>
                 {answerOf(delivery)}
               </td>

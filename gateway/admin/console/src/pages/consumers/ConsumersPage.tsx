@@ -37,10 +37,10 @@ const Columns = () => (
   </>
 )
 
-function answer({ all, need_you, paused }: Schema['ConsumerList']) {
+function answer({ all, needYou, paused }: Schema['ConsumerList']) {
   if (!all) return { title: 'No consumers yet' }
   return {
-    title: need_you ? `${count(need_you, 'consumer needs', 'consumers need')} you` : 'No consumer needs you',
+    title: needYou ? `${count(needYou, 'consumer needs', 'consumers need')} you` : 'No consumer needs you',
     about: `${exact(all)} in all${paused ? `, ${exact(paused)} paused` : ''}.`,
   }
 }
@@ -111,7 +111,7 @@ function Row({ consumer }: { consumer: Schema['Consumer'] }) {
         </td>
         <td class="num desktop-only">{local(consumer.busy)}</td>
         <td class="num not-phone">{local(totals.acked)}</td>
-        <td class="num not-phone">{local(totals.failed_batches)}</td>
+        <td class="num not-phone">{local(totals.failedBatches)}</td>
       </tr>
       {notice && (
         <tr>

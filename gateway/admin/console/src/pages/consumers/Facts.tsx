@@ -36,7 +36,7 @@ function retryDelay({ retryDelaySeconds, retryBackoff, maxRetryDelaySeconds }: S
 export function Facts({ consumer }: { consumer: Schema['ConsumerDetail'] }) {
   const { queue, settings, totals, connected } = consumer
   const pushes = consumer.kind === 'subscription'
-  const canEdit = pushes && consumer.can_manage
+  const canEdit = pushes && consumer.canManage
   const { run, error } = useAction()
   const remove = () =>
     run(async () => {
@@ -68,11 +68,11 @@ export function Facts({ consumer }: { consumer: Schema['ConsumerDetail'] }) {
         <List
           of={{
             Batches: figure(totals.batches),
-            'Batches failed': figure(totals.failed_batches),
+            'Batches failed': figure(totals.failedBatches),
             'Under way': exact(consumer.busy),
             'Messages done': figure(totals.acked),
             'Came back': figure(totals.retried),
-            'Dead letters': totals.dead_lettered && figure(totals.dead_lettered),
+            'Dead letters': totals.deadLettered && figure(totals.deadLettered),
             'Filtered out': totals.filtered && figure(totals.filtered),
           }}
         />
@@ -101,7 +101,7 @@ export function Facts({ consumer }: { consumer: Schema['ConsumerDetail'] }) {
             'Max retries': settings.maxRetries === null ? 'as the queue allows' : exact(settings.maxRetries),
             'Retry delay': retryDelay(settings),
             'When retries end': settings.onExhausted === 'stopGroup' && 'the message group stops',
-            Headers: consumer.header_names?.join(', '),
+            Headers: consumer.headerNames?.join(', '),
           }}
         />
       </section>

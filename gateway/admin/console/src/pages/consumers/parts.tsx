@@ -51,13 +51,13 @@ export const answerOf = ({ status, result }: Schema['Delivery']) =>
   [RESULTS[result], status].filter(Boolean).join(', ')
 
 /** What an answer did to the messages. */
-export function effectOf({ test, acked, retried, dead_lettered, deferred, messages }: Schema['Delivery']) {
+export function effectOf({ test, acked, retried, deadLettered, deferred, messages }: Schema['Delivery']) {
   if (test) return 'a test'
-  const rest = messages - acked - retried - dead_lettered - deferred
+  const rest = messages - acked - retried - deadLettered - deferred
   const parts = [
     acked && count(acked, 'done', 'done'),
     retried && count(retried, 'comes back', 'come back'),
-    dead_lettered && count(dead_lettered, 'dead letter'),
+    deadLettered && count(deadLettered, 'dead letter'),
     deferred && count(deferred, 'stays in flight', 'stay in flight'),
     rest > 0 && count(rest, 'stays', 'stay'),
   ]

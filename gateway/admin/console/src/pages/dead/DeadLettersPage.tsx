@@ -25,7 +25,7 @@ export function DeadLettersPage() {
   const find = param('find')
   const after = param('after')
   const { data, error, key, pageURL } = useChanges({ view: 'dead_letters', find, after })
-  const list = data?.dead_letters
+  const list = data?.deadLetters
   if (!list) return <Pending error={error} />
   const filled = list.queues.filter(queue => queue.count).length
   const share = !after && filled && filled < list.queues.length ? `${exact(filled)} of ` : ''
@@ -87,7 +87,7 @@ const Row = ({ queue }: { queue: Schema['DeadLetterQueue'] }) => (
     </td>
     <td class="sources not-phone soft">{some(queue.sources, 4)}</td>
     <td class={`num not-phone ${queue.notice?.code === 'expiring' ? 'warn' : ''}`}>
-      {queue.first_expires ? <Age ahead at={queue.first_expires} /> : <None />}
+      {queue.firstExpires ? <Age ahead at={queue.firstExpires} /> : <None />}
     </td>
   </tr>
 )

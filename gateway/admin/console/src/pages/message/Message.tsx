@@ -30,8 +30,8 @@ export function Message({ queue, id }: { queue: Queue; id: string }) {
   return (
     <article class="message">
       <div class="head">
-        <h2 class="id">{content?.message_id ?? `Message ${id}`}</h2>
-        {content && <Copy label="Copy the message id" text={() => content.message_id} />}
+        <h2 class="id">{content?.messageId ?? `Message ${id}`}</h2>
+        {content && <Copy label="Copy the message id" text={() => content.messageId} />}
         <div class="actions">
           {queue.can.send && content?.body !== undefined && (
             <button onClick={() => dialog.set(<Send to={name} draft={draftOf(content)} />)}>Duplicate</button>
@@ -58,7 +58,7 @@ export function Message({ queue, id }: { queue: Queue; id: string }) {
           {present ? (
             <Why queue={queue} message={present} />
           ) : (
-            <Gone queue={queue} messageID={content?.message_id} />
+            <Gone queue={queue} messageID={content?.messageId} />
           )}
         </div>
       )}
@@ -90,7 +90,7 @@ interface EditsProps {
   onGone(): void
 }
 
-function Edits({ queue: { name, dead_letters: target }, message, run, onGone }: EditsProps) {
+function Edits({ queue: { name, deadLetters: target }, message, run, onGone }: EditsProps) {
   const { id } = message
   const release = () =>
     run(async () => {

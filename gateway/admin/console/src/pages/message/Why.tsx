@@ -13,7 +13,7 @@ export function Why({
 }) {
   const [, start, rest = why.text] =
     (why.until && /^(It is [a-z ]+ for )\d[\w ]*? more(.*)$/.exec(why.text)) || []
-  const target = queue.dead_letters?.queue
+  const target = queue.deadLetters?.queue
   const endsWithTarget = target && rest.endsWith(` to ${target}.`)
   const blocks = queue.notice?.link === queuePath(queue.name, id)
   return (
@@ -52,13 +52,13 @@ export function Why({
   )
 }
 
-export function Gone({ queue: { name, dead_letters }, messageID }: { queue: Queue; messageID?: string }) {
+export function Gone({ queue: { name, deadLetters }, messageID }: { queue: Queue; messageID?: string }) {
   return (
     <p>
       It is not in {name} any more: it was deleted or moved, or it expired or was purged meanwhile.{' '}
-      {messageID && !!dead_letters?.count && (
-        <a href={href(queuePath(dead_letters.queue), { find: messageID })}>
-          Look for it in {dead_letters.queue}
+      {messageID && !!deadLetters?.count && (
+        <a href={href(queuePath(deadLetters.queue), { find: messageID })}>
+          Look for it in {deadLetters.queue}
         </a>
       )}
     </p>

@@ -24,15 +24,15 @@ const ORDERS = {
 const TABS = { need_you: 'Need you', fifo: 'FIFO', on_hold: 'On hold', idle: 'Idle' }
 const NONE = { need_you: 'needs you', fifo: 'is a FIFO queue', on_hold: 'is on hold', idle: 'is idle' }
 
-function answer({ main, need_you, on_hold }: Schema['Summary']) {
-  if (need_you) {
-    const others = main - need_you
+function answer({ main, needYou, onHold }: Schema['Summary']) {
+  if (needYou) {
+    const others = main - needYou
     return {
-      title: `${count(need_you, 'queue needs', 'queues need')} you`,
+      title: `${count(needYou, 'queue needs', 'queues need')} you`,
       about: others > 0 && `${count(others, 'other is', 'others are')} well.`,
     }
   }
-  return { title: 'No queue needs you', about: on_hold > 0 && `${count(on_hold, 'is', 'are')} on hold.` }
+  return { title: 'No queue needs you', about: onHold > 0 && `${count(onHold, 'is', 'are')} on hold.` }
 }
 
 export function OverviewPage({ server }: { server?: Schema['Server'] }) {
@@ -55,9 +55,15 @@ export function OverviewPage({ server }: { server?: Schema['Server'] }) {
     queueOrder.set(order)
     go(filtered({ order }), 'replace')
   }
+  const counts = {
+    need_you: summary.needYou,
+    fifo: summary.fifo,
+    on_hold: summary.onHold,
+    idle: summary.idle,
+  }
   const tabs = Object.entries(TABS).map(([show, text]): [string, string] => [
     show,
-    `${text} ${exact(summary[show as keyof typeof TABS])}`,
+    `${text} ${exact(counts[show as keyof typeof TABS])}`,
   ])
 
   return (

@@ -57,7 +57,7 @@ function Columns() {
         Oldest
       </th>
       <th class="pace not-phone">Pace</th>
-      <th class="num not-phone" title={AWS.in_flight}>
+      <th class="num not-phone" title={AWS.inFlight}>
         In flight
       </th>
       <th class="num not-phone" title={AWS.deleted}>
@@ -104,7 +104,7 @@ function Row({ queue }: { queue: Queue }) {
         <td class="num">{queue.oldest ? <Age at={queue.oldest} /> : <None />}</td>
         <td class={`pace not-phone ${tone}`}>{pace.text}</td>
         <td class="num not-phone">
-          <Figure n={queue.in_flight} />
+          <Figure n={queue.inFlight} />
         </td>
         <td class="num not-phone">
           <Figure n={queue.deleted} />
@@ -132,16 +132,16 @@ function Row({ queue }: { queue: Queue }) {
   )
 }
 
-function Died({ queue: { dead_letters, died_hour } }: { queue: Queue }) {
-  if (!dead_letters) return <None label="It has no dead-letter queue" />
-  if (!died_hour) return <Figure n={0} />
+function Died({ queue: { deadLetters, diedHour } }: { queue: Queue }) {
+  if (!deadLetters) return <None label="It has no dead-letter queue" />
+  if (!diedHour) return <Figure n={0} />
   return (
     <a
       class="dead"
-      href={href(queuePath(dead_letters.queue))}
-      title={`${count(died_hour, 'dead letter')} in ${dead_letters.queue}`}
+      href={href(queuePath(deadLetters.queue))}
+      title={`${count(diedHour, 'dead letter')} in ${deadLetters.queue}`}
     >
-      {figure(died_hour)}
+      {figure(diedHour)}
     </a>
   )
 }

@@ -14,7 +14,7 @@ type Caller = Schema['Caller']
 
 /** The sidebar beside a queue's messages. */
 export function About({ queue }: { queue: Queue }) {
-  const { name, can, settings, lifted, dead_letters } = queue
+  const { name, can, settings, lifted, deadLetters } = queue
   const tags = Object.entries(queue.tags)
   return (
     <aside aria-label="About the queue">
@@ -43,13 +43,13 @@ export function About({ queue }: { queue: Queue }) {
             </>
           ))}
           <dt title="MaximumMessageSize">Largest message{owned(queue, 'MaximumMessageSize')}</dt>
-          <dd>{size(lifted?.max_size ?? settings.maxMessageBytes ?? 0)}</dd>
+          <dd>{size(lifted?.maxSize ?? settings.maxMessageBytes ?? 0)}</dd>
           <dt title="RedrivePolicy">Dead letters{owned(queue, 'RedrivePolicy')}</dt>
-          <dd>{dead_letters ? `after ${count(dead_letters.maxReceiveCount, 'receive')}` : 'none'}</dd>
-          {queue.encrypted_by && (
+          <dd>{deadLetters ? `after ${count(deadLetters.maxReceiveCount, 'receive')}` : 'none'}</dd>
+          {queue.encryptedBy && (
             <>
               <dt title="KmsMasterKeyId">Encrypted by</dt>
-              <dd>{queue.encrypted_by}</dd>
+              <dd>{queue.encryptedBy}</dd>
             </>
           )}
           {queue.kind === 'fifo' && (
@@ -57,7 +57,7 @@ export function About({ queue }: { queue: Queue }) {
               <dt title="ContentBasedDeduplication">Duplicates{owned(queue, 'ContentBasedDeduplication')}</dt>
               <dd>
                 {settings.contentBasedDedup ? 'by id or body' : 'by id'}
-                {lifted?.dedup_window && `, within ${period(lifted.dedup_window)}`}
+                {lifted?.dedupWindow && `, within ${period(lifted.dedupWindow)}`}
               </dd>
             </>
           )}
@@ -111,7 +111,7 @@ const Address = ({ kind, text }: { kind: string; text: string }) => (
 
 /** One row for each name and role, however many addresses it calls from. */
 function roles(callers: Caller[], role: 'sends' | 'receives') {
-  const lastOf = (caller: Caller) => (role === 'sends' ? caller.last_send : caller.last_receive)
+  const lastOf = (caller: Caller) => (role === 'sends' ? caller.lastSend : caller.lastReceive)
   const nameOf = (caller: Caller) => caller.name || caller.address
   const active = callers.filter(lastOf)
   return [...new Set(active.map(nameOf))].sort().map(name => {

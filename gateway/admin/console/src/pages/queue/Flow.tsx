@@ -9,14 +9,14 @@ import { AWS, type Queue } from './queue'
 const STAGES = {
   sent: { label: 'Sent', tone: '', bars: true },
   visible: { label: 'Visible', tone: 'ink', bars: false },
-  in_flight: { label: 'In flight', tone: 'flight', bars: false },
+  inFlight: { label: 'In flight', tone: 'flight', bars: false },
   deleted: { label: 'Deleted', tone: '', bars: true },
   dead: { label: 'Dead letters', tone: 'dead', bars: false },
 }
 
 /** The way of a message from left to right, and below it the two ways back. */
 export function Flow({ queue }: { queue: Queue }) {
-  const { dead_letters: target, returned, died } = queue
+  const { deadLetters: target, returned, died } = queue
   return (
     <section class="flow" aria-label="The way of a message">
       <Stage queue={queue} name="sent">
@@ -29,7 +29,7 @@ export function Flow({ queue }: { queue: Queue }) {
           </>
         )}
       </Stage>
-      <Stage queue={queue} name="in_flight">
+      <Stage queue={queue} name="inFlight">
         timeout {period(queue.settings.visibilityTimeoutSeconds ?? 0)}
       </Stage>
       <Stage queue={queue} name="deleted">
@@ -74,12 +74,12 @@ function Stage({
 }) {
   const { label, tone, bars } = STAGES[name]
   const history = queue.history[name]
-  const value = name === 'dead' ? queue.dead_letters?.count : queue[name]
+  const value = name === 'dead' ? queue.deadLetters?.count : queue[name]
   const at = useStore(pointed)
   return (
     <div class="stage">
       <p class="soft" title={AWS[name]}>
-        <Icon name={name} tone={tone} /> {label}
+        <Icon name={name === 'inFlight' ? 'in_flight' : name} tone={tone} /> {label}
       </p>
       <p class="figure">
         <b class="large">

@@ -14,7 +14,7 @@ import { useTail } from './useTail'
 const STATES = { visible: 'Visible', in_flight: 'In flight', delayed: 'Delayed' }
 const TONES = { visible: '', in_flight: 'flight', delayed: 'soft' }
 const ORDERS = { oldest: 'Oldest first', newest: 'Newest first', time: 'From a time …' }
-const NO_FILTER = { find: '', state: '', sent_from: '' }
+const NO_FILTER = { find: '', state: '', sentFrom: '' }
 const NO_ROWS: Row[] = []
 
 /** Adds the sends that the list lacks: it is older than they are, or they are gone already. */
@@ -31,12 +31,12 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
   const find = param('find')
   const after = param('after')
   const state = oneOf(STATES, param('state'))
-  const sent_from = Date.parse(param('sent_from') ?? '') ? param('sent_from') : undefined
+  const sentFrom = Date.parse(param('sentFrom') ?? '') ? param('sentFrom') : undefined
   const order = param('order') === 'newest' ? 'newest' : 'oldest'
   const sends = useTail(queue)
-  const list = useMessages(queue, { find, state, sent_from, order, after }, sends.total)
+  const list = useMessages(queue, { find, state, sentFrom, order, after }, sends.total)
   const page = list.data
-  const isFiltered = find || state || sent_from || after
+  const isFiltered = find || state || sentFrom || after
   const rows = useMemo(
     () =>
       page && !page.next && !isFiltered
@@ -56,11 +56,12 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
 
   const total = sizeOf(queue)
   const hasGroups = !open && (queue.kind === 'fifo' || rows.some(row => row.group))
+  const counts = { visible: queue.visible, in_flight: queue.inFlight, delayed: queue.delayed }
   const tabs = Object.entries(STATES)
     .filter(([key]) => !open || key === state)
-    .map(([key, text]): [string, string] => [key, `${text} ${exact(queue[key as keyof typeof STATES])}`])
+    .map(([key, text]): [string, string] => [key, `${text} ${exact(counts[key as keyof typeof STATES])}`])
   function showNew() {
-    go(filtered({ order: 'newest', sent_from: '' }))
+    go(filtered({ order: 'newest', sentFrom: '' }))
     list.reload()
   }
   const empty = isFiltered ? (
@@ -96,7 +97,7 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
           !open && <span class="soft reassurance">Looking does not receive.</span>
         )}
         {queue.can.bodies && <Search label="Find in bodies and attributes" />}
-        {!open && <Order order={order} from={sent_from} />}
+        {!open && <Order order={order} from={sentFrom} />}
       </div>
       <MessageTable
         list={list}
@@ -134,7 +135,7 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
           <>
             {hasGroups && <td class="not-phone soft cut">{row.group}</td>}
             <td class="received">
-              {row.gone ? 'gone' : <Receives n={row.receives} max={queue.dead_letters?.maxReceiveCount} />}
+              {row.gone ? 'gone' : <Receives n={row.receives} max={queue.deadLetters?.maxReceiveCount} />}
             </td>
             <td class="num soft">
               <Time short at={row.sent} />
@@ -154,7 +155,7 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
 
 function Order({ order, from }: { order: string; from?: string }) {
   const show = (order: string, at?: number) =>
-    go(filtered({ order, sent_from: at && new Date(at - (at % 60_000)).toISOString() }), 'replace')
+    go(filtered({ order, sentFrom: at && new Date(at - (at % 60_000)).toISOString() }), 'replace')
   const local = (at: Date) =>
     new Date(at.getTime() - at.getTimezoneOffset() * 60_000).toISOString().slice(0, 16)
   return (

@@ -12,7 +12,7 @@ import { causeOf, MAX_RETENTION, sizeOf, type Queue } from './queue'
 
 /** What is wrong with a queue, and what can be done about it from here. */
 export function Notice({ queue }: { queue: Queue }) {
-  const { name, notice, can, settings, dead_letters } = queue
+  const { name, notice, can, settings, deadLetters } = queue
   if (!notice) return null
   const cause = causeOf(queue)
   const fails = notice.code === 'failing' || notice.code === 'dead_letters'
@@ -23,11 +23,11 @@ export function Notice({ queue }: { queue: Queue }) {
     <div class="note above-2 remedies">
       <p>
         <Sentence text={notice.text} />{' '}
-        {fails && can.bodies && !!dead_letters?.count && (
-          <Clue died={queue.died_hour} from={name} letters={dead_letters.queue} />
+        {fails && can.bodies && !!deadLetters?.count && (
+          <Clue died={queue.diedHour} from={name} letters={deadLetters.queue} />
         )}
         {notice.code === 'failing' &&
-          !dead_letters &&
+          !deadLetters &&
           !queue.consumers &&
           `A receiver has ${period(settings.visibilityTimeoutSeconds ?? 0)} to delete. Without a dead-letter queue they come back until they expire.`}
         {notice.code === 'nobody_receives' && <Absent queue={queue} />}
@@ -43,7 +43,7 @@ export function Notice({ queue }: { queue: Queue }) {
       {pilesUp && can.configure && settings.retentionSeconds !== MAX_RETENTION && (
         <button onClick={keepLonger}>Keep for 14 days</button>
       )}
-      {pilesUp && sizeOf(queue) > 0 && can.edit && can.bodies && !queue.is_dead_letter_queue && (
+      {pilesUp && sizeOf(queue) > 0 && can.edit && can.bodies && !queue.isDeadLetterQueue && (
         <a class="button" href={href(queuePath(name), { as: 'triage', all: true })}>
           Move to another queue
         </a>
@@ -77,15 +77,15 @@ function Dismiss({ name, code }: { name: string; code: Dismissible }) {
 
 function Absent({ queue }: { queue: Queue }) {
   const receivers = queue.callers
-    .filter(caller => caller.last_receive)
+    .filter(caller => caller.lastReceive)
     .map(({ name, address }) => (name ? `${name} at ${address}` : address))
   return (
     <>
       Start {receivers.length ? <b>{some(receivers, 2)}</b> : 'its receiver'}
-      {queue.last_receive && ' again'}.{' '}
-      {queue.first_expires && (
+      {queue.lastReceive && ' again'}.{' '}
+      {queue.firstExpires && (
         <>
-          The first message expires in <Age ahead at={queue.first_expires} />.
+          The first message expires in <Age ahead at={queue.firstExpires} />.
         </>
       )}
     </>

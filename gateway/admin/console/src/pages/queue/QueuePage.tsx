@@ -27,7 +27,7 @@ export function QueuePage({ name, id, consumer }: { name: string; id?: string; c
   if (data?.gone || isNotFound(error)) return <NoQueue name={name} />
   const queue = data?.queue
   if (!queue) return <Pending error={error} />
-  const view = param('as') ?? (queue.is_dead_letter_queue ? 'triage' : 'queue')
+  const view = param('as') ?? (queue.isDeadLetterQueue ? 'triage' : 'queue')
 
   return (
     <>
@@ -54,17 +54,17 @@ export function QueuePage({ name, id, consumer }: { name: string; id?: string; c
   )
 }
 
-const inShort = ({ visible, in_flight, dead_letters }: Queue) =>
-  `${figure(visible)} visible, ${figure(in_flight)} in flight` +
-  (dead_letters ? `, ${count(dead_letters.count, 'dead letter')}` : '')
+const inShort = ({ visible, inFlight, deadLetters }: Queue) =>
+  `${figure(visible)} visible, ${figure(inFlight)} in flight` +
+  (deadLetters ? `, ${count(deadLetters.count, 'dead letter')}` : '')
 
 function Top({ queue }: { queue: Queue }) {
-  const { name, can, on_hold } = queue
+  const { name, can, onHold } = queue
   const { run, error } = useAction()
   const toggleHold = () =>
     run(async () => {
-      await api('patch', '/api/queues/{name}', { name, body: { on_hold: !on_hold } })
-      return on_hold ? `${name} delivers again.` : `${name} is on hold.`
+      await api('patch', '/api/queues/{name}', { name, body: { onHold: !onHold } })
+      return onHold ? `${name} delivers again.` : `${name} is on hold.`
     })
   return (
     <>
@@ -72,15 +72,13 @@ function Top({ queue }: { queue: Queue }) {
         title={name}
         about={`${queue.kind === 'fifo' ? 'FIFO' : 'standard'}, made ${day(queue.created, 'long')}`}
       >
-        {queue.is_dead_letter_queue && <ViewTabs queue={queue} current="queue" />}
+        {queue.isDeadLetterQueue && <ViewTabs queue={queue} current="queue" />}
         {can.send && <button onClick={openSend}>Send a message</button>}
-        {can.configure && (
-          <button onClick={toggleHold}>{on_hold ? 'Release the hold' : 'Put on hold'}</button>
-        )}
+        {can.configure && <button onClick={toggleHold}>{onHold ? 'Release the hold' : 'Put on hold'}</button>}
         {can.purge && <button onClick={() => dialog.set(<Purge queue={queue} />)}>Purge</button>}
       </Head>
       <Failure error={error} />
-      {on_hold && (
+      {onHold && (
         <p class="note calm above-2">
           It is on hold: sends are stored, receives get nothing. Messages still expire.
         </p>

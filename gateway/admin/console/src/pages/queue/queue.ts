@@ -16,7 +16,7 @@ export const AWS = {
   delayed: 'ApproximateNumberOfMessagesDelayed',
   visible: 'ApproximateNumberOfMessages',
   oldest: 'ApproximateAgeOfOldestMessage',
-  in_flight: 'ApproximateNumberOfMessagesNotVisible',
+  inFlight: 'ApproximateNumberOfMessagesNotVisible',
   deleted: 'NumberOfMessagesDeleted',
   dead: 'RedrivePolicy',
 }
@@ -36,12 +36,12 @@ export const DURATIONS = [
   },
 ] as const
 
-export const sizeOf = (queue: Schema['Queue']) => queue.visible + queue.in_flight + queue.delayed
+export const sizeOf = (queue: Schema['Queue']) => queue.visible + queue.inFlight + queue.delayed
 
-export const nounOf = (queue: Schema['Queue']) => (queue.is_dead_letter_queue ? 'dead letter' : 'message')
+export const nounOf = (queue: Schema['Queue']) => (queue.isDeadLetterQueue ? 'dead letter' : 'message')
 
 /** Where the cause of a queue's notice is, unless on the queue's own page. */
-export function causeOf({ name, notice, dead_letters }: Schema['Queue']) {
+export function causeOf({ name, notice, deadLetters }: Schema['Queue']) {
   const path = notice?.link
   if (!path?.startsWith('/q/') || path === queuePath(name)) return
   if (path.startsWith(`${queuePath(name)}/c/`)) return { path, label: 'See consumer' }
@@ -49,6 +49,6 @@ export function causeOf({ name, notice, dead_letters }: Schema['Queue']) {
     path,
     label: path.startsWith(`${queuePath(name)}/m/`)
       ? 'See message'
-      : `Triage ${figure(dead_letters?.count ?? 0)}`,
+      : `Triage ${figure(deadLetters?.count ?? 0)}`,
   }
 }

@@ -40,12 +40,12 @@ export function useTail({ name, arn, can, sent }: Queue): Sends {
       body: row.cut ? undefined : row.body,
       seen: performance.now(),
     }))
-    if (added.length || tail.missed || tail.other_nodes !== others)
+    if (added.length || tail.missed || tail.otherNodes !== others)
       sends.set({
         arn,
         rows: [...rows, ...added].slice(-PAGE),
         total: total + added.length + tail.missed,
-        others: tail.other_nodes,
+        others: tail.otherNodes,
       })
     return tail.next
   })

@@ -56,7 +56,7 @@ export const DryRun = ({ plan, back, tried, worksIn }: Props) => (
 
 export const LeftOut = ({ plan }: { plan: Plan }) => (
   <>
-    {plan.left_out.map(({ count: n, text }) => (
+    {plan.leftOut.map(({ count: n, text }) => (
       <Point warning>
         {count(n, 'is', 'are')} left out: {text}
       </Point>

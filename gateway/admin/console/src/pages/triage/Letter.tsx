@@ -50,7 +50,7 @@ export function Letter({ queue, id, opened, close, choose }: Props) {
   return (
     <>
       <div class="line" ref={top}>
-        <h2 class="mono grow">{message?.message_id ?? `Message ${id}`}</h2>
+        <h2 class="mono grow">{message?.messageId ?? `Message ${id}`}</h2>
         {opened && (
           <button class="plain" data-key="Escape" aria-label="Close" onClick={close}>
             <Icon name="close" />
@@ -68,7 +68,7 @@ export function Letter({ queue, id, opened, close, choose }: Props) {
           {can.edit && (
             <div class="bar above-4">
               {choose && <button onClick={choose}>Choose it</button>}
-              {can.bodies && !message.large_body && !message.unreadable && (
+              {can.bodies && !message.largeBody && !message.unreadable && (
                 <button onClick={() => edit(message)}>Edit and resend</button>
               )}
               <span class="push">

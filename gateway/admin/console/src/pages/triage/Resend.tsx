@@ -45,7 +45,7 @@ export function Resend({ queue, chosen, sample, onCount, onDone }: Props) {
     to: to || undefined,
     set: change.path && change.value ? change : undefined,
   }
-  const hasTarget = to || queue.is_dead_letter_queue
+  const hasTarget = to || queue.isDeadLetterQueue
   const dryRun = usePlan('resend', name, hasTarget ? request : undefined, queue)
   const plan = hasTarget && dryRun.phase !== 'partial' && dryRun.phase !== 'stopped' ? dryRun.data : undefined
   const n = plan?.count ?? 0
@@ -99,7 +99,7 @@ export function Resend({ queue, chosen, sample, onCount, onDone }: Props) {
       {queue.can.bodies && (
         <Field label="To">
           <QueuePicker
-            empty={queue.is_dead_letter_queue ? 'where each came from' : 'Choose a queue'}
+            empty={queue.isDeadLetterQueue ? 'where each came from' : 'Choose a queue'}
             partnerOf={name}
             value={to}
             set={setTo}

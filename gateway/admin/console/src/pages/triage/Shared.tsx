@@ -47,15 +47,15 @@ export function Shared({
   shared: Loaded<Schema['Shared']>
 }) {
   const at = useStore(pointed)
-  const arrivals = queue.is_dead_letter_queue ? queue.history.arrived : queue.history.sent
+  const arrivals = queue.isDeadLetterQueue ? queue.history.arrived : queue.history.sent
   return (
-    <aside aria-label="What they share" class={queue.is_dead_letter_queue ? 'letters' : ''}>
+    <aside aria-label="What they share" class={queue.isDeadLetterQueue ? 'letters' : ''}>
       <h2>What they share</h2>
       <Chart
         bars
         values={arrivals}
         least={1}
-        tone={queue.is_dead_letter_queue ? 'dead' : ''}
+        tone={queue.isDeadLetterQueue ? 'dead' : ''}
         label="Arrivals a minute in the last hour"
       />
       <p class="bar soft">

@@ -24,7 +24,7 @@ const NO_FILTER = { find: '', from: '', where: '', all: '', letter: '' }
 
 /** Dead letters: what they share, which are chosen, and what a resend would do. */
 export function Triage({ queue }: { queue: Queue }) {
-  const { name, can, first_expires, sources } = queue
+  const { name, can, firstExpires, sources } = queue
   const { params } = route.get()
   const filter = { find: param('find'), from: params.getAll('from'), where: params.getAll('where') }
   const list = useMessages(queue, { ...filter, order: 'newest', after: param('after') })
@@ -73,9 +73,9 @@ export function Triage({ queue }: { queue: Queue }) {
         about={
           <>
             in {name}.{' '}
-            {first_expires && (
+            {firstExpires && (
               <>
-                The first expires in <Age ahead at={first_expires} />.
+                The first expires in <Age ahead at={firstExpires} />.
               </>
             )}
           </>
@@ -97,7 +97,7 @@ export function Triage({ queue }: { queue: Queue }) {
           </button>
         )}
       </Head>
-      {queue.is_dead_letter_queue && total > 0 && (
+      {queue.isDeadLetterQueue && total > 0 && (
         <>
           <Notice queue={queue} />
           <Arrivals shared={shared.data} />
@@ -152,7 +152,7 @@ export function Triage({ queue }: { queue: Queue }) {
                   <label class="check">
                     <input
                       type="checkbox"
-                      aria-label={`Choose ${row.message_id}`}
+                      aria-label={`Choose ${row.messageId}`}
                       checked={choice.has(row.id)}
                       onClick={event => toggle(row.id, shown, event.shiftKey)}
                     />

@@ -25,7 +25,7 @@ export function usePlan(
     for (let after: string | undefined; ;) {
       const plan = await api('post', `/api/queues/{name}/${verb}`, {
         name,
-        body: { ...request, dry_run: true, after },
+        body: { ...request, dryRun: true, after },
         signal,
       })
       if (!plan.next) return plan

@@ -108,8 +108,8 @@ function Rail({ rate = 0, used = false, tone = 'soft' }) {
 }
 
 function Receivers({ queue }: { queue: Wire }) {
-  const { on_hold, notice, last_receive, received, receivers } = queue
-  if (!on_hold && notice?.code !== 'nobody_receives') {
+  const { onHold, notice, lastReceive, received, receivers } = queue
+  if (!onHold && notice?.code !== 'nobody_receives') {
     return (
       <div class="line">
         <Rail rate={received} used={receivers.length > 0} />
@@ -121,14 +121,14 @@ function Receivers({ queue }: { queue: Wire }) {
     <div class="line warn">
       <Rail tone="warn" />
       <span class="label">
-        {on_hold ? (
+        {onHold ? (
           'on hold'
         ) : (
           <>
             nobody{' '}
-            {last_receive && (
+            {lastReceive && (
               <>
-                since <Time at={last_receive} />
+                since <Time at={lastReceive} />
               </>
             )}
           </>
@@ -140,9 +140,9 @@ function Receivers({ queue }: { queue: Wire }) {
 
 function Target({ target, group }: { target: Schema['Target']; group: Wire[] }) {
   const rows = group.length
-  const died = group.reduce((sum, queue) => sum + queue.died_hour, 0)
+  const died = group.reduce((sum, queue) => sum + queue.diedHour, 0)
   const curves = group
-    .map((queue, i) => ({ y: i + 0.5, died: queue.died_hour }))
+    .map((queue, i) => ({ y: i + 0.5, died: queue.diedHour }))
     .sort((a, b) => a.died - b.died)
   return (
     <>
