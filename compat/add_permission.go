@@ -29,6 +29,8 @@ var ownersOnly = []protocol.Operation{
 
 // addPermission adds a statement to the queue's policy, which is where
 // permissions are kept.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_AddPermission.html
 func (s *Service) addPermission(ctx context.Context, c Caller, in *sqs.AddPermissionInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionAllow, in.QueueURL)
 	if err != nil {

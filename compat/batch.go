@@ -12,6 +12,8 @@ const textBadEntryID = "A batch entry id can only contain alphanumeric character
 
 // checkBatch validates a batch as a whole, before any entry takes effect. A nil slice
 // means the member was absent. entry is the entry type's name, for error texts.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SendMessageBatch.html
 func checkBatch[E any](entry string, entries []E, id func(*E) *string) *protocol.Error {
 	switch {
 	case entries == nil:

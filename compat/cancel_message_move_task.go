@@ -13,6 +13,8 @@ const textBadTask = "Value for parameter TaskHandle is invalid."
 
 // cancelMessageMoveTask stops a running task and returns the number of messages moved
 // so far. They are not moved back.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_CancelMessageMoveTask.html
 func (s *Service) cancelMessageMoveTask(ctx context.Context, c Caller, in *sqs.CancelMessageMoveTaskInput) (Result, *protocol.Error) {
 	if deref(in.TaskHandle) == "" {
 		return Result{}, missing("TaskHandle")

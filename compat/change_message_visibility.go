@@ -10,6 +10,8 @@ import (
 )
 
 // changeMessageVisibility sets a message's visibility timeout, counted from now.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_ChangeMessageVisibility.html
 func (s *Service) changeMessageVisibility(ctx context.Context, c Caller, in *sqs.ChangeMessageVisibilityInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionChangeVisibility, in.QueueURL)
 	if err != nil {

@@ -13,6 +13,8 @@ import (
 const changeEntry = "ChangeMessageVisibilityBatchRequestEntry"
 
 // changeMessageVisibilityBatch sets new timeouts and reports each result by entry id.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_ChangeMessageVisibilityBatch.html
 func (s *Service) changeMessageVisibilityBatch(ctx context.Context, c Caller, in *sqs.ChangeMessageVisibilityBatchInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionChangeVisibility, in.QueueURL)
 	if err != nil {

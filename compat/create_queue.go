@@ -13,6 +13,8 @@ import (
 
 // createQueue creates a queue, or returns the existing one if all given attributes
 // match. Tags are not compared.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_CreateQueue.html
 func (s *Service) createQueue(ctx context.Context, c Caller, in *sqs.CreateQueueInput) (Result, *protocol.Error) {
 	fifo, _ := boolean(in.Attributes[attrFifoQueue])
 	if err := checkName(in.QueueName, fifo); err != nil {

@@ -10,6 +10,8 @@ import (
 )
 
 // deleteMessage acknowledges one message.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_DeleteMessage.html
 func (s *Service) deleteMessage(ctx context.Context, c Caller, in *sqs.DeleteMessageInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionAcknowledge, in.QueueURL)
 	if err != nil {

@@ -13,6 +13,8 @@ import (
 const deleteEntry = "DeleteMessageBatchRequestEntry"
 
 // deleteMessageBatch acknowledges messages and reports each by its id.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_DeleteMessageBatch.html
 func (s *Service) deleteMessageBatch(ctx context.Context, c Caller, in *sqs.DeleteMessageBatchInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionAcknowledge, in.QueueURL)
 	if err != nil {

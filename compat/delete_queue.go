@@ -10,6 +10,8 @@ import (
 
 // deleteQueue deletes a queue, even if it holds messages or serves as a dead-letter
 // queue.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_DeleteQueue.html
 func (s *Service) deleteQueue(ctx context.Context, c Caller, in *sqs.DeleteQueueInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionDelete, in.QueueURL)
 	if err != nil {

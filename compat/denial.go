@@ -13,6 +13,8 @@ import (
 const textNoAccess = "The specified queue does not exist or you do not have access to it."
 
 // denialReasons are the endings of denial texts. %s is the action.
+//
+// https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot_access-denied.html
 var denialReasons = map[policy.Reason]string{
 	policy.NoIdentityAllows: "because no identity-based policy allows the %s action",
 	policy.NoQueueAllows:    "because no resource-based policy allows the %s action",

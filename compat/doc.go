@@ -9,4 +9,8 @@
 //   - errors.go translates engine errors to wire errors. An error with no translation
 //     becomes InternalFailure, and its text is not sent.
 //   - A request is fully validated before it takes effect.
+//
+// Each action cites its page in AWS's API reference, which has its members, limits and error
+// codes. AWS documents neither the order of its checks nor most of its error texts. Those
+// follow its observed responses, and the facts in package integration test them.
 package compat

@@ -37,6 +37,8 @@ func text(s string) func(about) string { return func(about) string { return s } 
 
 // translations has a row for each code that a caller can act on. Other codes are
 // internal errors.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/CommonErrors.html
 var translations = map[engine.Code]translation{
 	engine.QueueNotFound:        {sqs.QueueDoesNotExist, nil},
 	engine.QueueDeletedRecently: {sqs.QueueDeletedRecently, text("You must wait 60 seconds after deleting a queue before you can create another with the same name.")},

@@ -10,6 +10,8 @@ import (
 
 // getQueueAttributes returns the requested attributes that have a value. A request
 // without names gets none.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_GetQueueAttributes.html
 func (s *Service) getQueueAttributes(ctx context.Context, c Caller, in *sqs.GetQueueAttributesInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionInspect, in.QueueURL)
 	if err != nil {

@@ -10,6 +10,8 @@ import (
 )
 
 // getQueueURL looks up a queue by name. An invalid name is simply not found.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_GetQueueUrl.html
 func (s *Service) getQueueURL(ctx context.Context, c Caller, in *sqs.GetQueueURLInput) (Result, *protocol.Error) {
 	if deref(in.QueueName) == "" {
 		return Result{}, protocol.InvalidParameterValue.New(textNoQueueName)

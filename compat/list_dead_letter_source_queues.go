@@ -11,6 +11,8 @@ import (
 // listDeadLetterSourceQueues returns the URLs of the queues whose redrive policy names
 // the queue, in the order of their names. Only a request that sets MaxResults gets a
 // token for the rest.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_ListDeadLetterSourceQueues.html
 func (s *Service) listDeadLetterSourceQueues(ctx context.Context, c Caller, in *sqs.ListDeadLetterSourceQueuesInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionListSources, in.QueueURL)
 	if err != nil {

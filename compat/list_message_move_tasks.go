@@ -12,6 +12,8 @@ import (
 const textMoveResults = "Value for parameter MaxResults is invalid. Reason: You must enter a number that's between 1 and 10."
 
 // listMessageMoveTasks shows the newest tasks of a source, newest first.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_ListMessageMoveTasks.html
 func (s *Service) listMessageMoveTasks(ctx context.Context, c Caller, in *sqs.ListMessageMoveTasksInput) (Result, *protocol.Error) {
 	if deref(in.SourceARN) == "" {
 		return Result{}, missing(memberSourceARN)

@@ -9,6 +9,8 @@ import (
 )
 
 // listQueueTags shows all tags of a queue.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_ListQueueTags.html
 func (s *Service) listQueueTags(ctx context.Context, c Caller, in *sqs.ListQueueTagsInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionListTags, in.QueueURL)
 	if err != nil {

@@ -10,6 +10,8 @@ import (
 
 // listQueues returns the URLs of the caller's queues in the order of their names. Only
 // a request that sets MaxResults gets a token for the rest.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_ListQueues.html
 func (s *Service) listQueues(ctx context.Context, c Caller, in *sqs.ListQueuesInput) (Result, *protocol.Error) {
 	limit, paged, err := pageSize(in.MaxResults)
 	if err != nil {

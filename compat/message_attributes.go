@@ -21,6 +21,8 @@ const (
 
 // checkMessageAttributes validates attributes and returns them sorted by name. op
 // appears in the error for list values.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-message-metadata.html
 func checkMessageAttributes(given map[string]sqs.MessageAttributeValue, op protocol.Operation) ([]engine.Attribute, *protocol.Error) {
 	names := sortedNames(given)
 	for _, name := range names {

@@ -18,6 +18,8 @@ const textPolicyTooLarge = "Submitted policy is over max allowed size."
 // parsePolicy checks that a value is an access policy and keeps it as it is,
 // without the white space between its tokens. The empty value removes the
 // policy.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/quotas-policies.html
 func parsePolicy(r *attributeReader, value string) (setter, *protocol.Error) {
 	if value == "" {
 		return setExtra(attrPolicy, ""), nil

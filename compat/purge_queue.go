@@ -10,6 +10,8 @@ import (
 
 // purgeQueue removes every message sent before it: visible, in flight and
 // delayed.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_PurgeQueue.html
 func (s *Service) purgeQueue(ctx context.Context, c Caller, in *sqs.PurgeQueueInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionPurge, in.QueueURL)
 	if err != nil {

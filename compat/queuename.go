@@ -18,6 +18,8 @@ const (
 )
 
 // checkName validates the name of a new queue.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_CreateQueue.html
 func checkName(name *string, fifo bool) *protocol.Error {
 	switch {
 	case name == nil:

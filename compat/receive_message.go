@@ -12,6 +12,8 @@ import (
 
 // receiveMessage claims messages, optionally waiting for the first. Absent members
 // default to the queue's settings; an explicit zero does not.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_ReceiveMessage.html
 func (s *Service) receiveMessage(ctx context.Context, c Caller, in *sqs.ReceiveMessageInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionReceive, in.QueueURL)
 	if err != nil {

@@ -23,6 +23,8 @@ var allowWords = map[engine.AllowedSources]string{
 
 // parseRedriveAllowPolicy checks who may use the queue as a dead-letter queue.
 // The empty value removes the policy, which allows all.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SetQueueAttributes.html
 func parseRedriveAllowPolicy(_ *attributeReader, value string) (setter, *protocol.Error) {
 	if value == "" {
 		return func(s *engine.Settings) { s.RedriveAllow = nil }, nil

@@ -20,6 +20,8 @@ const textNotAMap = "Invalid value for the parameter RedrivePolicy. Reason: Redr
 
 // parseRedrivePolicy validates a redrive policy. The target must exist and accept
 // messages from this queue. The empty value removes the policy.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SetQueueAttributes.html
 func parseRedrivePolicy(r *attributeReader, value string) (setter, *protocol.Error) {
 	if value == "" {
 		return func(s *engine.Settings) { s.Redrive = nil }, nil

@@ -10,6 +10,8 @@ import (
 
 // removePermission removes the policy statement with the label, even if AddPermission
 // did not add it.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_RemovePermission.html
 func (s *Service) removePermission(ctx context.Context, c Caller, in *sqs.RemovePermissionInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionDisallow, in.QueueURL)
 	if err != nil {

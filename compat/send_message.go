@@ -23,6 +23,8 @@ var singleWords = sendWords{
 
 // sendMessage stores one message. A FIFO duplicate gets the original's id and sequence
 // number, but its own digests.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SendMessage.html
 func (s *Service) sendMessage(ctx context.Context, c Caller, in *sqs.SendMessageInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionSend, in.QueueURL)
 	if err != nil {

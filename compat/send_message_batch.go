@@ -28,6 +28,9 @@ func batchWords(i int) sendWords {
 	}
 }
 
+// sendMessageBatch stores the valid entries and reports each result by entry id.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SendMessageBatch.html
 func (s *Service) sendMessageBatch(ctx context.Context, c Caller, in *sqs.SendMessageBatchInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionSend, in.QueueURL)
 	if err != nil {

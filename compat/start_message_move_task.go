@@ -18,6 +18,8 @@ const (
 
 // startMessageMoveTask starts moving the messages of a dead-letter queue to
 // another queue, or each to the queue that it came from.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_StartMessageMoveTask.html
 func (s *Service) startMessageMoveTask(ctx context.Context, c Caller, in *sqs.StartMessageMoveTaskInput) (Result, *protocol.Error) {
 	if deref(in.SourceARN) == "" {
 		return Result{}, missing(memberSourceARN)

@@ -12,6 +12,8 @@ const attrTraceHeader = "AWSTraceHeader"
 
 // traceHeader validates a sender's system attributes and returns the message's trace
 // header. It falls back to the request's header, if any.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_MessageSystemAttributeValue.html
 func traceHeader(c Caller, given map[string]sqs.MessageAttributeValue) (string, *protocol.Error) {
 	for _, name := range sortedNames(given) {
 		if text := systemAttributeFault(name, given[name]); text != "" {

@@ -10,6 +10,8 @@ import (
 )
 
 // tagQueue adds tags, overwriting those with the same keys.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_TagQueue.html
 func (s *Service) tagQueue(ctx context.Context, c Caller, in *sqs.TagQueueInput) (Result, *protocol.Error) {
 	q, err := s.openWith(ctx, c, engine.Access{Action: engine.ActionTag, Tags: in.Tags}, in.QueueURL)
 	if err != nil {

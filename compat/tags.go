@@ -20,6 +20,8 @@ const (
 )
 
 // checkTags validates tags in key order.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/quotas-queues.html
 func checkTags(tags map[string]string) *protocol.Error {
 	for _, key := range slices.Sorted(maps.Keys(tags)) {
 		if text := tagFault(key, tags[key]); text != "" {

@@ -9,6 +9,8 @@ import (
 )
 
 // untagQueue removes tags by their keys; keys that are not there are ignored.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_UntagQueue.html
 func (s *Service) untagQueue(ctx context.Context, c Caller, in *sqs.UntagQueueInput) (Result, *protocol.Error) {
 	q, err := s.openWith(ctx, c, engine.Access{Action: engine.ActionUntag, TagKeys: in.TagKeys}, in.QueueURL)
 	if err != nil {

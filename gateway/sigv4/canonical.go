@@ -27,6 +27,8 @@ func payloadOf(body []byte) payload {
 // canonical appends the canonical request to b: the text whose hash is signed,
 // with one of [signedPaths] and what appendQuery returns. The value of the host is
 // left out; it belongs at b[host].
+//
+// https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_sigv-create-signed-request.html
 func (c *Claim) canonical(b []byte, signedPath string, signedQuery []byte, body payload) (_ []byte, host int) {
 	b = append(b, c.r.Method...)
 	b = append(b, '\n')

@@ -15,4 +15,6 @@
 //
 // A signature has no nonce. Anyone who can read a request can replay it within its
 // fifteen minutes. Only TLS prevents that.
+//
+// https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_sigv.html
 package sigv4

@@ -9,6 +9,8 @@ import (
 )
 
 // Code is why a request was refused. Every protocol has its own name for it.
+//
+// https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_sigv-troubleshooting.html
 type Code int
 
 const (

@@ -93,6 +93,9 @@ func Decide(r *Request) Decision {
 }
 
 // decide follows the logic that AWS describes, for one action.
+//
+// https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_evaluation-logic.html
+// https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_evaluation-logic-cross-account.html
 func (r *Request) decide(a Actions) Decision {
 	deny := func(why Reason, s *Statement) Decision { return Decision{Reason: why, Action: a, Statement: s} }
 	allow := func(why Reason, s *Statement) Decision { return Decision{true, why, a, s} }

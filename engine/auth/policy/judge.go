@@ -72,6 +72,8 @@ func (s *Statement) judgeWho(r *Request) Verdict {
 	// Only a principal listed by name is exempt from a denial: in AWS's own
 	// example the account is listed beside its one user, and the others stay
 	// denied.
+	//
+	// https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_notprincipal.html
 	case s.exceptWho && s.Deny && c != named, s.exceptWho && !s.Deny && c == notNamed:
 		return Applies
 	case s.exceptWho || c == notNamed:

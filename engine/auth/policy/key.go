@@ -37,6 +37,8 @@ const (
 )
 
 // keys are the condition keys that apply to SQS.
+//
+// https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_condition-keys.html
 var keys = []key{
 	{name: "aws:CurrentTime"},
 	{name: "aws:EpochTime"},

@@ -14,6 +14,8 @@ type Needs struct {
 // operations has the needs of the 23 operations of SQS, by their names.
 // Dead-letter queues are not among them: their redrive allow policy controls
 // who may use them.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-api-permissions-reference.html
 var operations = map[string]Needs{
 	"AddPermission":                {Queue: AddPermission},
 	"CancelMessageMoveTask":        {Queue: CancelMessageMoveTask | ReceiveMessage | DeleteMessage | GetQueueAttributes},

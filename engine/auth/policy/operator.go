@@ -19,6 +19,8 @@ type operator struct {
 
 // operators are the condition operators except Null, by their names in lower
 // case.
+//
+// https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_condition_operators.html
 var operators = map[string]operator{
 	"stringequals":              {parse: parseExact},
 	"stringnotequals":           {parse: parseExact, negated: true},

@@ -14,6 +14,8 @@ type pattern struct {
 }
 
 // placeholder is a "${key}" or "${key, 'fallback'}".
+//
+// https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_variables.html
 type placeholder struct {
 	key      key
 	fallback string

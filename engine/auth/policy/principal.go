@@ -91,6 +91,8 @@ const (
 )
 
 // whom is one entry of a policy's element Principal.
+//
+// https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_principal.html
 type whom struct {
 	kind    whomKind
 	account string // of accounts and roles
