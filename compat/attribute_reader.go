@@ -24,8 +24,8 @@ type attributeReader struct {
 	existing *engine.Queue
 	// guarded is true when policies are enforced.
 	guarded bool
-	// liftsDelay is true if the queue has, or is about to get, [engine.TagMaxDelay].
-	liftsDelay bool
+	// extendsDelay is true if the queue has, or is about to get, [engine.TagMaxDelay].
+	extendsDelay bool
 	// warning describes effects of the values that may surprise an operator.
 	warning string
 }
@@ -64,7 +64,7 @@ func (r *attributeReader) read(given map[string]string) (edit, *protocol.Error) 
 	return e, checkTogether(given)
 }
 
-// checkName refuses a name that cannot be set on this kind of queue.
+// checkName rejects a name that cannot be set on this kind of queue.
 func (r *attributeReader) checkName(name string) *protocol.Error {
 	a, ok := attributes[name]
 	switch {
@@ -76,7 +76,7 @@ func (r *attributeReader) checkName(name string) *protocol.Error {
 	return nil
 }
 
-// textTwoEncryptions refuses two kinds of encryption at once.
+// textTwoEncryptions rejects two kinds of encryption at once.
 const textTwoEncryptions = "You can use one type of server-side encryption (SSE) at one time. You can either enable KMS SSE or SQS SSE."
 
 // checkTogether rejects values that are mutually exclusive within one request.

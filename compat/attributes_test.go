@@ -73,7 +73,7 @@ func TestGetQueueAttributes(t *testing.T) {
 		})
 	}
 	for name, names := range map[string][]string{"Foobar": {"Foobar"}, "": {""}, "all": {"All", "all"}, "queuearn": {"queuearn", "All"}} {
-		e.refused(sqs.GetQueueAttributes, &sqs.GetQueueAttributesInput{QueueURL: url, AttributeNames: names}, badAttrName, "Unknown Attribute "+name+".")
+		e.rejected(sqs.GetQueueAttributes, &sqs.GetQueueAttributesInput{QueueURL: url, AttributeNames: names}, badAttrName, "Unknown Attribute "+name+".")
 	}
 }
 
@@ -132,8 +132,8 @@ func runAttributeCases(t *testing.T, cases map[string]attributeCase) {
 			e.create("dlq")
 			in := &sqs.CreateQueueInput{QueueName: new("q"), Attributes: pairs(test.name, test.value)}
 			if test.code != "" {
-				e.refused(sqs.CreateQueue, in, test.code, test.text)
-				e.refused(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("q")}, noQueue, "")
+				e.rejected(sqs.CreateQueue, in, test.code, test.text)
+				e.rejected(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("q")}, noQueue, "")
 				return
 			}
 			url := do[*sqs.CreateQueueOutput](e, sqs.CreateQueue, in).QueueURL
@@ -150,7 +150,7 @@ func runAttributeCases(t *testing.T, cases map[string]attributeCase) {
 			e.clock.Advance(5 * time.Second)
 			in := &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs(test.name, test.value)}
 			if test.code != "" {
-				e.refused(sqs.SetQueueAttributes, in, test.code, test.text)
+				e.rejected(sqs.SetQueueAttributes, in, test.code, test.text)
 				if diff := cmp.Diff(before, e.attributes(url, "All")); diff != "" {
 					t.Errorf("the queue changed (-before +after):\n%s", diff)
 				}
@@ -183,10 +183,10 @@ func TestNamesOfAttributes(t *testing.T) {
 		"ApproximateNumberOfMessages": "1", "ApproximateNumberOfMessagesDelayed": "1", "ApproximateNumberOfMessagesNotVisible": "1",
 		"FifoQueue": "false", "ContentBasedDeduplication": "false", "SenderId": "1",
 	} {
-		cases["Refuse"+name] = attributeCase{name: name, value: value, code: badAttrName, text: "Unknown Attribute " + name + "."}
+		cases["Reject"+name] = attributeCase{name: name, value: value, code: badAttrName, text: "Unknown Attribute " + name + "."}
 	}
 	for name, value := range map[string]string{"DeduplicationScope": "queue", "FifoThroughputLimit": "perQueue"} {
-		cases["Refuse"+name] = attributeCase{name: name, value: value, code: badAttrName, text: "You can specify the " + name + " only when FifoQueue is set to true."}
+		cases["Reject"+name] = attributeCase{name: name, value: value, code: badAttrName, text: "You can specify the " + name + " only when FifoQueue is set to true."}
 	}
 	runAttributeCases(t, cases)
 }
@@ -196,16 +196,16 @@ func TestSetQueueAttributes(t *testing.T) {
 	e := newEnv(t, engine.Options{})
 	url := e.create("q")
 	for _, given := range []map[string]string{nil, {}} {
-		e.refused(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: given}, missingMember, "The request must contain the parameter Attribute.Name.")
+		e.rejected(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: given}, missingMember, "The request must contain the parameter Attribute.Name.")
 	}
-	e.refused(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("FifoQueue", "true")}, badAttrName, "Unknown Attribute FifoQueue.")
+	e.rejected(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("FifoQueue", "true")}, badAttrName, "Unknown Attribute FifoQueue.")
 
 	values := []string{"DelaySeconds", "5", "MaximumMessageSize", "2048", "MessageRetentionPeriod", "604800", "ReceiveMessageWaitTimeSeconds", "1", "VisibilityTimeout", "69"}
 	policy := []string{"Policy", goodPolicy}
 	bad := pairs(append(append([]string{}, values...), "VisibilityTimeout", "43201")...)
-	e.refused(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: bad}, badAttrValue, "Invalid value for the parameter VisibilityTimeout.")
+	e.rejected(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: bad}, badAttrValue, "Invalid value for the parameter VisibilityTimeout.")
 	if diff := cmp.Diff(fresh(), e.attributes(url, "All")); diff != "" {
-		t.Errorf("a refused change changed something (-want +got):\n%s", diff)
+		t.Errorf("a rejected change changed something (-want +got):\n%s", diff)
 	}
 	e.run(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs(append(values, policy...)...)})
 	if diff := cmp.Diff(with(with(fresh(), values...), policy...), e.attributes(url, "All")); diff != "" {
@@ -213,7 +213,7 @@ func TestSetQueueAttributes(t *testing.T) {
 	}
 	// An invalid name is reported before an invalid value.
 	both := pairs("DelaySeconds", "-1", "Zzz", "1")
-	e.refused(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: both}, badAttrName, "Unknown Attribute Zzz.")
+	e.rejected(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: both}, badAttrName, "Unknown Attribute Zzz.")
 }
 
 // On a standard queue a new delay is for new messages only; a new retention is
@@ -288,10 +288,10 @@ func TestEncryptionAttributes(t *testing.T) {
 	const text = "You can use one type of server-side encryption (SSE) at one time. You can either enable KMS SSE or SQS SSE."
 	e := newEnv(t, engine.Options{})
 	both := pairs(key, "k", sse, "true")
-	e.refused(sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: new("q"), Attributes: both}, badAttrName, text)
+	e.rejected(sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: new("q"), Attributes: both}, badAttrName, text)
 	url := e.create("q")
-	e.refused(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: both}, badAttrName, text)
+	e.rejected(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: both}, badAttrName, text)
 	if diff := cmp.Diff(pairs(sse, "true"), e.attributes(url, names...)); diff != "" {
-		t.Errorf("a refused change changed something (-want +got):\n%s", diff)
+		t.Errorf("a rejected change changed something (-want +got):\n%s", diff)
 	}
 }

@@ -91,7 +91,7 @@ func TestBatchRequests(t *testing.T) {
 				t.Parallel()
 				e := newEnv(t, engine.Options{})
 				url := e.create("q")
-				e.refused(form.op, form.input(url, test.ids), test.code, strings.ReplaceAll(test.text, "%s", form.entry))
+				e.rejected(form.op, form.input(url, test.ids), test.code, strings.ReplaceAll(test.text, "%s", form.entry))
 				e.wantCounts(url, "0 0 0")
 			})
 		}

@@ -29,23 +29,23 @@ func (s *Service) changeMessageVisibility(ctx context.Context, c Caller, in *sqs
 	case handleErr != nil:
 		return Result{}, handleErr
 	}
-	outcomes, err := hide(ctx, q, []hiding{{*in.ReceiptHandle, *in.VisibilityTimeout}})
+	outcomes, err := changeVisibility(ctx, q, []visibilityChange{{*in.ReceiptHandle, *in.VisibilityTimeout}})
 	if err == nil {
 		err = outcomes[0]
 	}
 	return Result{}, err
 }
 
-// hiding is a new timeout, in seconds, for the message of a handle.
-type hiding struct {
+// visibilityChange is a new timeout, in seconds, for the message of a handle.
+type visibilityChange struct {
 	Handle  string
 	Seconds int32
 }
 
-// hide sets new timeouts and returns one outcome for each, nil on success. On a
+// changeVisibility sets new timeouts and returns one outcome for each, nil on success. On a
 // standard queue any handle of a message works, even after its timeout has expired. On
 // a FIFO queue an expired handle fails.
-func hide(ctx context.Context, q engine.Grant, list []hiding) ([]*protocol.Error, *protocol.Error) {
+func changeVisibility(ctx context.Context, q engine.Grant, list []visibilityChange) ([]*protocol.Error, *protocol.Error) {
 	changes := make([]engine.HandleChange, len(list))
 	for i, h := range list {
 		changes[i] = engine.HandleChange{Handle: h.Handle, Timeout: time.Duration(h.Seconds) * time.Second}
@@ -61,7 +61,7 @@ func hide(ctx context.Context, q engine.Grant, list []hiding) ([]*protocol.Error
 	outcomes := make([]*protocol.Error, len(results))
 	for i, err := range results {
 		if err != nil {
-			outcomes[i] = translate(err, about{Queue: q.Name.Name, Handle: list[i].Handle, Hiding: true, Timeout: list[i].Seconds})
+			outcomes[i] = translate(err, about{Queue: q.Name.Name, Handle: list[i].Handle, ChangesVisibility: true, Timeout: list[i].Seconds})
 		}
 	}
 	return outcomes, nil

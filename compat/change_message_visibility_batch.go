@@ -25,14 +25,14 @@ func (s *Service) changeMessageVisibilityBatch(ctx context.Context, c Caller, in
 	}
 	failures := make([]*protocol.Error, len(in.Entries))
 	var at []int
-	var list []hiding
+	var list []visibilityChange
 	for i, e := range in.Entries {
 		if failures[i] = checkChange(i, e); failures[i] == nil {
-			at, list = append(at, i), append(list, hiding{*e.ReceiptHandle, *e.VisibilityTimeout})
+			at, list = append(at, i), append(list, visibilityChange{*e.ReceiptHandle, *e.VisibilityTimeout})
 		}
 	}
 	if len(list) > 0 {
-		outcomes, err := hide(ctx, q, list)
+		outcomes, err := changeVisibility(ctx, q, list)
 		if err != nil {
 			return Result{}, err
 		}

@@ -30,7 +30,7 @@ func (s *Service) createQueue(ctx context.Context, c Caller, in *sqs.CreateQueue
 		return Result{}, err
 	}
 	reader := &attributeReader{ctx: ctx, service: s, queue: name, kind: kind, creating: true, existing: existing, guarded: s.engine.Guarded()}
-	reader.liftsDelay = liftsDelay(in.Tags) || existing != nil && liftsDelay(existing.Tags)
+	reader.extendsDelay = extendsDelay(in.Tags) || existing != nil && extendsDelay(existing.Tags)
 	edit, err := reader.read(in.Attributes)
 	if err != nil {
 		return Result{}, err
@@ -80,7 +80,7 @@ func (s *Service) existingQueue(ctx context.Context, c Caller, name engine.Queue
 	return nil, translate(err, about{Queue: name.Name, URL: queueURL(c, name)})
 }
 
-// created returns the answer with the URL of a queue.
+// created returns the response with the URL of a queue.
 func created(c Caller, name engine.QueueName) Result {
 	url := queueURL(c, name)
 	return Result{Output: &sqs.CreateQueueOutput{QueueURL: &url}}

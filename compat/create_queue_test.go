@@ -62,7 +62,7 @@ func TestCreateQueueNames(t *testing.T) {
 				}
 				return
 			}
-			e.refused(sqs.CreateQueue, in, test.code, test.text)
+			e.rejected(sqs.CreateQueue, in, test.code, test.text)
 			if got := do[*sqs.ListQueuesOutput](e, sqs.ListQueues, &sqs.ListQueuesInput{}); len(got.QueueURLs) != 0 {
 				t.Errorf("queues were made: %v", got.QueueURLs)
 			}
@@ -114,7 +114,7 @@ func TestCreateQueueAgain(t *testing.T) {
 			e.clock.Advance(5 * time.Second)
 			in := &sqs.CreateQueueInput{QueueName: new("q"), Attributes: pairs(test.again...)}
 			if test.code != "" {
-				e.refused(sqs.CreateQueue, in, test.code, test.text)
+				e.rejected(sqs.CreateQueue, in, test.code, test.text)
 			} else if got := do[*sqs.CreateQueueOutput](e, sqs.CreateQueue, in); *got.QueueURL != *url {
 				t.Errorf("the URL is %q, want %q", *got.QueueURL, *url)
 			}
@@ -160,12 +160,12 @@ func TestCreateQueueAfterDeletion(t *testing.T) {
 			e.send(url, "old")
 			old := e.one(url)
 			e.run(sqs.DeleteQueue, &sqs.DeleteQueueInput{QueueURL: url})
-			e.refused(sqs.SendMessage, &sqs.SendMessageInput{QueueURL: url, MessageBody: new("b")}, noQueue, noQueueText)
+			e.rejected(sqs.SendMessage, &sqs.SendMessageInput{QueueURL: url, MessageBody: new("b")}, noQueue, noQueueText)
 			in := &sqs.CreateQueueInput{QueueName: new("q")}
 			if cooldown > 0 {
 				const text = "You must wait 60 seconds after deleting a queue before you can create another with the same name."
 				e.clock.Advance(cooldown - time.Millisecond)
-				e.refused(sqs.CreateQueue, in, "AWS.SimpleQueueService.QueueDeletedRecently", text)
+				e.rejected(sqs.CreateQueue, in, "AWS.SimpleQueueService.QueueDeletedRecently", text)
 				e.clock.Advance(time.Millisecond)
 			}
 			e.run(sqs.CreateQueue, in)
@@ -176,7 +176,7 @@ func TestCreateQueueAfterDeletion(t *testing.T) {
 			if got := do[*sqs.ListQueueTagsOutput](e, sqs.ListQueueTags, &sqs.ListQueueTagsInput{QueueURL: url}).Tags; len(got) != 0 {
 				t.Errorf("the new queue has tags: %v", got)
 			}
-			e.refused(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: old.ReceiptHandle}, "ReceiptHandleIsInvalid", "")
+			e.rejected(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: old.ReceiptHandle}, "ReceiptHandleIsInvalid", "")
 		})
 	}
 }
@@ -186,12 +186,12 @@ func TestGetQueueURL(t *testing.T) {
 	e := newEnv(t, engine.Options{})
 	url := e.create("q")
 	const text = "Value for parameter QueueName is invalid. Reason: Must specify a queue name."
-	e.refused(sqs.GetQueueURL, &sqs.GetQueueURLInput{}, badValue, text)
-	e.refused(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("")}, badValue, text)
+	e.rejected(sqs.GetQueueURL, &sqs.GetQueueURLInput{}, badValue, text)
+	e.rejected(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("")}, badValue, text)
 	for _, name := range []string{"none", "a b", "a/b", "a.b", strings.Repeat("a", 1<<20), "\x00"} {
-		e.refused(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: &name}, noQueue, noQueueText)
+		e.rejected(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: &name}, noQueue, noQueueText)
 	}
-	e.refused(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("q"), QueueOwnerAWSAccountID: new("owner")}, noQueue, noQueueText)
+	e.rejected(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("q"), QueueOwnerAWSAccountID: new("owner")}, noQueue, noQueueText)
 	for _, owner := range []*string{nil, new(""), new("000000000000")} {
 		in := &sqs.GetQueueURLInput{QueueName: new("q"), QueueOwnerAWSAccountID: owner}
 		if got := do[*sqs.GetQueueURLOutput](e, sqs.GetQueueURL, in); *got.QueueURL != *url {

@@ -40,12 +40,12 @@ func DefaultAttributes(name engine.QueueName) map[string]string {
 }
 
 // WithAttributes returns a copy of the queue with the attributes set. It stores nothing,
-// and refuses RedrivePolicy, whose check needs the store.
+// and rejects RedrivePolicy, whose check needs the store.
 func WithAttributes(q *engine.Queue, given map[string]string, guarded bool) (*engine.Queue, *protocol.Error) {
 	if _, ok := given[attrRedrivePolicy]; ok {
 		return nil, badAttribute(attrRedrivePolicy)
 	}
-	reader := attributeReader{queue: q.Name, kind: q.Kind, guarded: guarded, liftsDelay: liftsDelay(q.Tags)}
+	reader := attributeReader{queue: q.Name, kind: q.Kind, guarded: guarded, extendsDelay: extendsDelay(q.Tags)}
 	e, err := reader.read(given)
 	if err != nil {
 		return nil, err

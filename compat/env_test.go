@@ -97,9 +97,9 @@ func do[O any](e *env, op protocol.Operation, input any) O {
 	return out
 }
 
-// refused performs a call that must fail and checks how: the code of the Query
+// rejected performs a call that must fail and checks how: the code of the Query
 // protocol and the text. An empty text is not compared.
-func (e *env) refused(op protocol.Operation, input any, code, text string) {
+func (e *env) rejected(op protocol.Operation, input any, code, text string) {
 	e.t.Helper()
 	res, err := e.service.Do(e.t.Context(), e.caller, protocol.Call{Operation: op, Input: input})
 	if err == nil {

@@ -17,8 +17,8 @@ type about struct {
 	Queue, URL string
 	// Handle is the receipt handle, as given.
 	Handle string
-	// Hiding is true for a change of visibility.
-	Hiding bool
+	// ChangesVisibility is true for a change of visibility.
+	ChangesVisibility bool
 	// Timeout is the visibility timeout asked for, in seconds.
 	Timeout int32
 	// Redrive is the redrive policy, as given.
@@ -93,7 +93,7 @@ func notAvailable(a about) string {
 
 // handleExpired returns the error text for an expired handle.
 func handleExpired(a about) string {
-	if a.Hiding {
+	if a.ChangesVisibility {
 		return notAvailable(a)
 	}
 	return badValue(a.Handle, "ReceiptHandle", "The receipt handle has expired.")

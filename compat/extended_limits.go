@@ -7,18 +7,18 @@ import (
 	"queues/protocol"
 )
 
-// RangeLiftedDelay is the range of a delay, in seconds, that some tag and retention allow.
-var RangeLiftedDelay = Range{Min: 0, Max: RangeRetention.Max - 1}
+// RangeExtendedDelay is the range of a delay, in seconds, that some tag and retention allow.
+var RangeExtendedDelay = Range{Min: 0, Max: RangeRetention.Max - 1}
 
 // DelayRange returns the delays, in seconds, that a message of the queue may have.
 func DelayRange(q *engine.Queue) Range { return Range{Min: 0, Max: int64(q.MaxDelay() / time.Second)} }
 
-// parseDelay gives AWS's error unless a tag lifts the limit. The engine then checks the
+// parseDelay returns AWS's error unless a tag extends the limit. The engine then checks the
 // delay against the tag and the retention, which the same request may change.
 func parseDelay(r *attributeReader, value string) (setter, *protocol.Error) {
 	allowed := rangeDelaySeconds
-	if r.liftsDelay {
-		allowed = RangeLiftedDelay
+	if r.extendsDelay {
+		allowed = RangeExtendedDelay
 	}
 	n, ok := wholeNumber(value, allowed)
 	if !ok {
@@ -27,4 +27,4 @@ func parseDelay(r *attributeReader, value string) (setter, *protocol.Error) {
 	return func(s *engine.Settings) { s.Delay = fromSeconds(int(n)) }, nil
 }
 
-func liftsDelay(tags map[string]string) bool { return tags[engine.TagMaxDelay] != "" }
+func extendsDelay(tags map[string]string) bool { return tags[engine.TagMaxDelay] != "" }

@@ -61,8 +61,8 @@ func TestCreateFIFOQueue(t *testing.T) {
 				return
 			}
 			in := &sqs.CreateQueueInput{QueueName: new("x.fifo"), Attributes: pairs(append(test.attributes, "FifoQueue", "true")...)}
-			e.refused(sqs.CreateQueue, in, test.code, test.text)
-			e.refused(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("x.fifo")}, noQueue, "")
+			e.rejected(sqs.CreateQueue, in, test.code, test.text)
+			e.rejected(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("x.fifo")}, noQueue, "")
 		})
 	}
 }
@@ -108,7 +108,7 @@ func TestSetFIFOQueueAttributes(t *testing.T) {
 			before := e.attributes(url, "All")
 			in := &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs(test.set...)}
 			if test.code != "" {
-				e.refused(sqs.SetQueueAttributes, in, test.code, test.text)
+				e.rejected(sqs.SetQueueAttributes, in, test.code, test.text)
 				if diff := cmp.Diff(before, e.attributes(url, "All")); diff != "" {
 					t.Errorf("the queue changed (-before +after):\n%s", diff)
 				}
@@ -146,7 +146,7 @@ func TestCreateFIFOQueueAgain(t *testing.T) {
 			url := e.createFIFO("x", test.first...)
 			in := &sqs.CreateQueueInput{QueueName: new("x.fifo"), Attributes: pairs(append(test.again, "FifoQueue", "true")...)}
 			if test.code != "" {
-				e.refused(sqs.CreateQueue, in, test.code, test.text)
+				e.rejected(sqs.CreateQueue, in, test.code, test.text)
 			} else if got := do[*sqs.CreateQueueOutput](e, sqs.CreateQueue, in); *got.QueueURL != *url {
 				t.Errorf("the URL is %q, want %q", *got.QueueURL, *url)
 			}
@@ -154,5 +154,5 @@ func TestCreateFIFOQueueAgain(t *testing.T) {
 	}
 	e := newEnv(t, engine.Options{})
 	e.createFIFO("x")
-	e.refused(sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: new("x.fifo")}, badValue, textName)
+	e.rejected(sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: new("x.fifo")}, badValue, textName)
 }

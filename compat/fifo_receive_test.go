@@ -74,7 +74,7 @@ func TestReceiveRequestAttemptIDFaults(t *testing.T) {
 	e.put(url, "b", "g", "d")
 	for _, id := range []string{"", "a b", "ä", "\x01", strings.Repeat("x", 129)} {
 		in := &sqs.ReceiveMessageInput{QueueURL: url, ReceiveRequestAttemptID: &id}
-		e.refused(sqs.ReceiveMessage, in, badValue, badID("ReceiveRequestAttemptId", id))
+		e.rejected(sqs.ReceiveMessage, in, badValue, badID("ReceiveRequestAttemptId", id))
 	}
 	e.wantCounts(url, "1 0 0")
 	longest := strings.Repeat("!", 128)
@@ -119,9 +119,9 @@ func TestFIFOHandles(t *testing.T) {
 		"InFlight":      {func(*env, *string, *string) {}, ok, ok, "0 0 0"},
 		"LastMoment":    {func(e *env, _, _ *string) { e.clock.Advance(30*time.Second - time.Millisecond) }, ok, ok, "0 0 0"},
 		"TimeoutOver":   {func(e *env, _, _ *string) { e.clock.Advance(30 * time.Second) }, expired, unavailable, "1 0 0"},
-		"Extended":      {func(e *env, url, h *string) { e.hide(url, h, 600); e.clock.Advance(time.Minute) }, ok, ok, "0 0 0"},
-		"Shortened":     {func(e *env, url, h *string) { e.hide(url, h, 1); e.clock.Advance(time.Second) }, expired, unavailable, "1 0 0"},
-		"Freed":         {func(e *env, url, h *string) { e.hide(url, h, 0) }, expired, unavailable, "1 0 0"},
+		"Extended":      {func(e *env, url, h *string) { e.changeVisibility(url, h, 600); e.clock.Advance(time.Minute) }, ok, ok, "0 0 0"},
+		"Shortened":     {func(e *env, url, h *string) { e.changeVisibility(url, h, 1); e.clock.Advance(time.Second) }, expired, unavailable, "1 0 0"},
+		"Freed":         {func(e *env, url, h *string) { e.changeVisibility(url, h, 0) }, expired, unavailable, "1 0 0"},
 		"ReceivedAgain": {func(e *env, url, _ *string) { e.clock.Advance(time.Minute); e.one(url) }, expired, unavailable, "0 1 0"},
 		"Deleted":       {func(e *env, url, h *string) { e.delete(url, h) }, ok, unavailable, "0 0 0"},
 		"RetentionOver": {func(e *env, _, _ *string) { e.clock.Advance(5 * 24 * time.Hour) }, ok, unavailable, "0 0 0"},
@@ -143,9 +143,9 @@ func TestFIFOHandles(t *testing.T) {
 				case ok:
 					e.run(op, in)
 				case expired:
-					e.refused(op, in, badValue, handleExpired(h))
+					e.rejected(op, in, badValue, handleExpired(h))
 				case unavailable:
-					e.refused(op, in, badValue, gone(*h))
+					e.rejected(op, in, badValue, gone(*h))
 				}
 				if !change {
 					e.wantCounts(url, test.counts)
@@ -162,7 +162,7 @@ func TestFIFOZeroTimeout(t *testing.T) {
 	url := e.createFIFO("q", "VisibilityTimeout", "0")
 	e.put(url, "b", "g", "d")
 	h := e.one(url).ReceiptHandle
-	e.refused(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: h}, badValue, handleExpired(h))
+	e.rejected(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: h}, badValue, handleExpired(h))
 	out := do[*sqs.DeleteMessageBatchOutput](e, sqs.DeleteMessageBatch, &sqs.DeleteMessageBatchInput{
 		QueueURL: url, Entries: []sqs.DeleteMessageBatchRequestEntry{{ID: new("a"), ReceiptHandle: h}},
 	})

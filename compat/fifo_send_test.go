@@ -38,7 +38,7 @@ func badIDInBatch(member string) string {
 	return member + " can only include alphanumeric and punctuation characters. 1 to 128 in length"
 }
 
-// fifoFaults are messages that a FIFO queue refuses, singly and in a batch.
+// fifoFaults are messages that a FIFO queue rejects, singly and in a batch.
 func fifoFaults() map[string]struct {
 	in              sqs.SendMessageInput
 	code, text      string
@@ -97,14 +97,14 @@ func TestFIFOSendFaults(t *testing.T) {
 			url := e.createFIFO("q", "MaximumMessageSize", "1024")
 			in := test.in
 			in.QueueURL = url
-			e.refused(sqs.SendMessage, &in, test.code, test.text)
+			e.rejected(sqs.SendMessage, &in, test.code, test.text)
 			if test.batchCode == "" {
 				test.batchCode = test.code
 			}
 			if test.more == "" {
 				test.more = test.text
 			}
-			e.refused(sqs.SendMessageBatch, &sqs.SendMessageBatchInput{QueueURL: url, Entries: []sqs.SendMessageBatchRequestEntry{
+			e.rejected(sqs.SendMessageBatch, &sqs.SendMessageBatchInput{QueueURL: url, Entries: []sqs.SendMessageBatchRequestEntry{
 				batchEntry("a", fifoSend("good", "g", "1")), batchEntry("b", test.in), batchEntry("c", fifoSend("good", "g", "2")),
 			}}, test.batchCode, test.more)
 			e.wantCounts(url, "0 0 0")
@@ -216,7 +216,7 @@ func TestFIFOSendMessageBatch(t *testing.T) {
 		batchEntry("a", fifoSend("1", "g", "d1")), batchEntry("b", fifoSend("2", "g", "d2")), batchEntry("c", fifoSend("3", "g", "d1")), batchEntry("d", fifoSend("4", "g", "d4")),
 	}})
 	if len(out.Failed) != 0 || len(out.Successful) != 4 {
-		t.Fatalf("the answer is %+v, want four successes", out)
+		t.Fatalf("the response is %+v, want four successes", out)
 	}
 	ids, numbers := make([]string, 4), make([]string, 4)
 	for i, s := range out.Successful {

@@ -34,7 +34,7 @@ func object(raw []byte, allowed ...string) (map[string]json.RawMessage, bool) {
 func isString(raw json.RawMessage) bool { return len(raw) > 0 && raw[0] == '"' }
 
 // oneOrMore reads a JSON array, or any other value as an array of one. It
-// refuses an empty array.
+// rejects an empty array.
 func oneOrMore(raw json.RawMessage) ([]json.RawMessage, bool) {
 	if len(raw) == 0 || raw[0] != '[' {
 		return []json.RawMessage{raw}, true

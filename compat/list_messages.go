@@ -58,7 +58,7 @@ func (s *Service) ListMessages(ctx context.Context, c Caller, l Listing) (Result
 			out.Messages = append(out.Messages, l.message(q.Queue, m))
 		}
 	}
-	// With an Undo, the gateway may refuse an answer for which it has no memory.
+	// With an Undo, the gateway may reject a response for which it has no memory.
 	return Result{Output: out, Undo: func(context.Context) {}}, nil
 }
 
@@ -74,7 +74,7 @@ func peekAll(ctx context.Context, c Caller, q engine.Grant) ([]engine.Peeked, *p
 		before := size
 		for i := range page.Messages {
 			m := &page.Messages[i]
-			if m.Large != nil { // a listing reads no pieces
+			if m.Large != nil { // a listing reads no chunks
 				m.Body, m.Large = engine.PointerTo(m.Large, c.BaseURL).Body(), nil
 			}
 			size += m.Size()

@@ -19,8 +19,8 @@ type outgoing struct {
 	GroupID          *string
 }
 
-// sendWords are the texts in which the single and the batch form differ.
-type sendWords struct {
+// sendTexts are the texts in which the single and the batch form differ.
+type sendTexts struct {
 	Operation protocol.Operation
 	// Body names the member of the message body.
 	Body string
@@ -48,7 +48,7 @@ const (
 
 // newMessage checks a message for a queue and builds it. The engine checks its own
 // rules again when the message is sent; checking here reports errors in AWS's order.
-func newMessage(c Caller, q *engine.Queue, m outgoing, w sendWords) (engine.NewMessage, *protocol.Error) {
+func newMessage(c Caller, q *engine.Queue, m outgoing, w sendTexts) (engine.NewMessage, *protocol.Error) {
 	var none engine.NewMessage
 	switch {
 	case deref(m.Body) == "":
@@ -89,7 +89,7 @@ func newMessage(c Caller, q *engine.Queue, m outgoing, w sendWords) (engine.NewM
 }
 
 // checkIDs rejects invalid, inapplicable or missing ids. An empty id counts as present.
-func checkIDs(q *engine.Queue, m outgoing, w sendWords) *protocol.Error {
+func checkIDs(q *engine.Queue, m outgoing, w sendTexts) *protocol.Error {
 	err := q.CheckIDs(m.GroupID, m.DedupID)
 	if err == nil {
 		return nil
@@ -109,7 +109,7 @@ func checkIDs(q *engine.Queue, m outgoing, w sendWords) *protocol.Error {
 	return translate(err, about{Queue: q.Name.Name})
 }
 
-// checkDelay refuses a delay out of range, and on a FIFO queue every delay.
+// checkDelay rejects a delay out of range, and on a FIFO queue every delay.
 func checkDelay(q *engine.Queue, seconds *int32) *protocol.Error {
 	const member = "DelaySeconds"
 	switch {

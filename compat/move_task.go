@@ -46,7 +46,7 @@ func (s *Service) openARN(ctx context.Context, c Caller, action engine.Action, t
 	name, ok := queueIn(a)
 	unknown := func() *protocol.Error {
 		err := noResource(member)
-		err.Hint = s.elsewhere(name.Name)
+		err.Hint = s.regionHint(name.Name)
 		return err
 	}
 	if !ok || name.Region != c.Region {

@@ -106,7 +106,7 @@ func TestStartMessageMoveTaskFaults(t *testing.T) {
 			url, _, _ := deadLetters(e, 1)
 			e.create("plain")
 			e.createFIFO("f")
-			e.refused(sqs.StartMessageMoveTask, &test.in, test.code, test.text)
+			e.rejected(sqs.StartMessageMoveTask, &test.in, test.code, test.text)
 			e.move()
 			e.wantCounts(url, "2 0 0")
 			if got := e.tasks(*dlq, 10); len(got) != 0 {
@@ -137,14 +137,14 @@ func TestMoveTaskHome(t *testing.T) {
 	if diff := cmp.Diff(want, e.tasks(source, 10)); diff != "" {
 		t.Errorf("the task running (-want +got):\n%s", diff)
 	}
-	e.refused(sqs.StartMessageMoveTask, &sqs.StartMessageMoveTaskInput{SourceARN: &source}, badValue, "There is already a task running. Only one active task is allowed for a source queue arn at a given time.")
+	e.rejected(sqs.StartMessageMoveTask, &sqs.StartMessageMoveTaskInput{SourceARN: &source}, badValue, "There is already a task running. Only one active task is allowed for a source queue arn at a given time.")
 
 	e.move()
 	want[0].TaskHandle, want[0].Status, want[0].ApproximateNumberOfMessagesMoved = nil, new("COMPLETED"), new(int64(4))
 	if diff := cmp.Diff(want, e.tasks(source, 10)); diff != "" {
 		t.Errorf("the task done (-want +got):\n%s", diff)
 	}
-	e.refused(sqs.CancelMessageMoveTask, &sqs.CancelMessageMoveTaskInput{TaskHandle: handle}, badValue, "Only active tasks can be cancelled.")
+	e.rejected(sqs.CancelMessageMoveTask, &sqs.CancelMessageMoveTaskInput{TaskHandle: handle}, badValue, "Only active tasks can be cancelled.")
 	e.wantCounts(dlq, "0 0 0")
 	e.wantCounts(q, "2 0 0")
 	e.wantCounts(p, "2 0 0")
@@ -271,11 +271,11 @@ func TestCancelMessageMoveTaskFaults(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := *e
 			e.t = t
-			e.refused(sqs.CancelMessageMoveTask, &sqs.CancelMessageMoveTaskInput{TaskHandle: &test.handle}, test.code, test.text)
+			e.rejected(sqs.CancelMessageMoveTask, &sqs.CancelMessageMoveTaskInput{TaskHandle: &test.handle}, test.code, test.text)
 		})
 	}
 	for _, handle := range []*string{nil, new("")} {
-		e.refused(sqs.CancelMessageMoveTask, &sqs.CancelMessageMoveTaskInput{TaskHandle: handle}, missingMember, "The request must contain the parameter TaskHandle.")
+		e.rejected(sqs.CancelMessageMoveTask, &sqs.CancelMessageMoveTaskInput{TaskHandle: handle}, missingMember, "The request must contain the parameter TaskHandle.")
 	}
 }
 
@@ -307,11 +307,11 @@ func TestListMessageMoveTasks(t *testing.T) {
 		t.Errorf("without a number (-want +got):\n%s", diff)
 	}
 	for _, n := range []int32{0, -1, 11} {
-		e.refused(sqs.ListMessageMoveTasks, &in{SourceARN: &source, MaxResults: &n}, badValue, "Value for parameter MaxResults is invalid. Reason: You must enter a number that's between 1 and 10.")
+		e.rejected(sqs.ListMessageMoveTasks, &in{SourceARN: &source, MaxResults: &n}, badValue, "Value for parameter MaxResults is invalid. Reason: You must enter a number that's between 1 and 10.")
 	}
-	e.refused(sqs.ListMessageMoveTasks, &in{}, missingMember, "The request must contain the parameter SourceArn.")
-	e.refused(sqs.ListMessageMoveTasks, &in{SourceARN: new("dlq")}, badValue, fmt.Sprintf(textFormat, "SourceArn"))
-	e.refused(sqs.ListMessageMoveTasks, &in{SourceARN: new(arnOf("none"))}, noResource, noSource)
+	e.rejected(sqs.ListMessageMoveTasks, &in{}, missingMember, "The request must contain the parameter SourceArn.")
+	e.rejected(sqs.ListMessageMoveTasks, &in{SourceARN: new("dlq")}, badValue, fmt.Sprintf(textFormat, "SourceArn"))
+	e.rejected(sqs.ListMessageMoveTasks, &in{SourceARN: new(arnOf("none"))}, noResource, noSource)
 	e.create("plain")
 	if got := e.tasks(arnOf("plain"), 10); got != nil {
 		t.Errorf("a queue without tasks: %+v", got)
@@ -329,7 +329,7 @@ func TestMoveTasksOfOtherAccounts(t *testing.T) {
 			e.caller.Account = "111111111111"
 			source := arnOf("dlq")
 			if separate {
-				e.refused(sqs.StartMessageMoveTask, &sqs.StartMessageMoveTaskInput{SourceARN: &source}, noResource, noSource)
+				e.rejected(sqs.StartMessageMoveTask, &sqs.StartMessageMoveTaskInput{SourceARN: &source}, noResource, noSource)
 				return
 			}
 			e.startMove(&sqs.StartMessageMoveTaskInput{SourceARN: &source})

@@ -58,9 +58,9 @@ func TestPermissions(t *testing.T) {
 	want(policyOf(a, b, c))
 
 	exists := "Value b for parameter Label is invalid. Reason: Already exists."
-	e.refused(sqs.AddPermission, e.allow(url, "b", "111111111111 222222222222", "SendMessage DeleteMessage"), badValue, exists)
-	e.refused(sqs.AddPermission, e.allow(url, "b", "333333333333", "SendMessage"), badValue, exists)
-	e.refused(sqs.RemovePermission, remove("x"), badValue, "Value x for parameter Label is invalid. Reason: can't find label on existing policy.")
+	e.rejected(sqs.AddPermission, e.allow(url, "b", "111111111111 222222222222", "SendMessage DeleteMessage"), badValue, exists)
+	e.rejected(sqs.AddPermission, e.allow(url, "b", "333333333333", "SendMessage"), badValue, exists)
+	e.rejected(sqs.RemovePermission, remove("x"), badValue, "Value x for parameter Label is invalid. Reason: can't find label on existing policy.")
 	want(policyOf(a, b, c))
 
 	if out := e.run(sqs.RemovePermission, remove("b")).Output; out != nil {
@@ -72,7 +72,7 @@ func TestPermissions(t *testing.T) {
 	if _, ok := e.attributes(url, "All")["Policy"]; ok {
 		t.Error("a policy without statements is shown")
 	}
-	e.refused(sqs.RemovePermission, remove("b"), badValue, "Value b for parameter Label is invalid. Reason: can't find label.")
+	e.rejected(sqs.RemovePermission, remove("b"), badValue, "Value b for parameter Label is invalid. Reason: can't find label.")
 }
 
 func TestAddPermissionFaults(t *testing.T) {
@@ -124,7 +124,7 @@ func TestAddPermissionFaults(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
 			test.in.QueueURL = e.create("q")
-			e.refused(sqs.AddPermission, &test.in, test.code, test.text)
+			e.rejected(sqs.AddPermission, &test.in, test.code, test.text)
 			if got := e.attributes(test.in.QueueURL, "Policy"); len(got) != 0 {
 				t.Errorf("there is a policy: %v", got)
 			}
@@ -133,7 +133,7 @@ func TestAddPermissionFaults(t *testing.T) {
 	e := newEnv(t, engine.Options{})
 	url := e.create("q")
 	for _, label := range []*string{nil, new("")} {
-		e.refused(sqs.RemovePermission, &sqs.RemovePermissionInput{QueueURL: url, Label: label}, missingMember, fmt.Sprintf(missing, "Label"))
+		e.rejected(sqs.RemovePermission, &sqs.RemovePermissionInput{QueueURL: url, Label: label}, missingMember, fmt.Sprintf(missing, "Label"))
 	}
 	e.run(sqs.AddPermission, &in{QueueURL: url, Label: new(long[1:]), AWSAccountIDs: many[:50], Actions: strings.Fields("ChangeMessageVisibility DeleteMessage GetQueueAttributes GetQueueUrl ListDeadLetterSourceQueues PurgeQueue ReceiveMessage")})
 }
@@ -167,7 +167,7 @@ func TestPermissionsBesideAPolicy(t *testing.T) {
 	}
 	e := newEnv(t, engine.Options{})
 	url := e.create("q", "Policy", `{"Statement":[`+named+`]}`)
-	e.refused(sqs.AddPermission, e.allow(url, "named", "111111111111", "SendMessage"), badValue, "Value named for parameter Label is invalid. Reason: Already exists.")
+	e.rejected(sqs.AddPermission, e.allow(url, "named", "111111111111", "SendMessage"), badValue, "Value named for parameter Label is invalid. Reason: Already exists.")
 	e.run(sqs.RemovePermission, &sqs.RemovePermissionInput{QueueURL: url, Label: new("named")})
 	if got := e.attributes(url, "Policy"); len(got) != 0 {
 		t.Errorf("the policy is %v, want none", got)
@@ -181,13 +181,13 @@ func TestPermissionLimits(t *testing.T) {
 	for i := range 20 {
 		e.run(sqs.AddPermission, e.allow(url, fmt.Sprint(i), "111111111111", "SendMessage"))
 	}
-	e.refused(sqs.AddPermission, e.allow(url, "20", "111111111111", "SendMessage"), "OverLimit", "21 Statements were found, maximum allowed is 20.")
+	e.rejected(sqs.AddPermission, e.allow(url, "20", "111111111111", "SendMessage"), "OverLimit", "21 Statements were found, maximum allowed is 20.")
 	e.run(sqs.RemovePermission, &sqs.RemovePermissionInput{QueueURL: url, Label: new("7")})
 	e.run(sqs.AddPermission, e.allow(url, "20", "111111111111", "SendMessage"))
 
 	long := e.create("long", "Policy", `{"Statement":{"Sid":"`+strings.Repeat("s", 8000)+`","Effect":"Allow","Principal":"*","Action":"*"}}`)
 	before := e.attributes(long, "Policy")
-	e.refused(sqs.AddPermission, e.allow(long, "l", "111111111111", "SendMessage"), "OverLimit", "")
+	e.rejected(sqs.AddPermission, e.allow(long, "l", "111111111111", "SendMessage"), "OverLimit", "")
 	if diff := cmp.Diff(before, e.attributes(long, "Policy")); diff != "" {
 		t.Errorf("the policy changed (-before +after):\n%s", diff)
 	}

@@ -85,7 +85,7 @@ func TestPolicyAttribute(t *testing.T) {
 		"Noncharacter":  statement("{\"Sid\":\"\uffff\",\"Effect\":\"Allow\",\"Principal\":\"*\",\"Action\":\"*\"}"),
 		"Nested":        statement(strings.Repeat("[", 4000)),
 	} {
-		cases["Refuse"+name] = attributeCase{name: "Policy", value: value, code: badAttrValue, text: "Invalid value for the parameter Policy."}
+		cases["Reject"+name] = attributeCase{name: "Policy", value: value, code: badAttrValue, text: "Invalid value for the parameter Policy."}
 	}
 	runAttributeCases(t, cases)
 }
@@ -102,9 +102,9 @@ func TestPolicyLimits(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
 			attributes := pairs("Policy", test.value)
-			e.refused(sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: new("q"), Attributes: attributes}, badValue, test.text)
+			e.rejected(sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: new("q"), Attributes: attributes}, badValue, test.text)
 			url := e.create("q", "Policy", goodPolicy)
-			e.refused(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: attributes}, "OverLimit", test.text)
+			e.rejected(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: attributes}, "OverLimit", test.text)
 			if got := e.attributes(url, "Policy")["Policy"]; got != goodPolicy {
 				t.Errorf("the policy is now %q", got)
 			}
@@ -166,7 +166,7 @@ func TestRedrivePolicyAttribute(t *testing.T) {
 		"BadName":      {redrive("arn:aws:sqs:us-east-1:000000000000:a b", "3"), none},
 	} {
 		text := "Value " + test.value + " for parameter RedrivePolicy is invalid. Reason: " + test.reason
-		cases["Refuse"+name] = attributeCase{value: test.value, code: badValue, text: text}
+		cases["Reject"+name] = attributeCase{value: test.value, code: badValue, text: text}
 	}
 	for name, test := range cases {
 		test.name = "RedrivePolicy"
@@ -217,7 +217,7 @@ func TestRedriveAllowPolicyAttribute(t *testing.T) {
 		"OtherService": `{"redrivePermission":"byQueue","sourceQueueArns":["arn:aws:sns:us-east-1:000000000000:q"]}`,
 		"TooLong":      strings.Repeat(" ", 20_000) + `{"redrivePermission":"allowAll"}`,
 	} {
-		cases["Refuse"+name] = attributeCase{value: value, code: badAttrValue, text: format}
+		cases["Reject"+name] = attributeCase{value: value, code: badAttrValue, text: format}
 	}
 	for name, test := range map[string]struct{ value, reason string }{
 		"ARNsOnAllowAll": {`{"redrivePermission":"allowAll","sourceQueueArns":["` + ownARN + `"]}`, notARN},
@@ -227,7 +227,7 @@ func TestRedriveAllowPolicyAttribute(t *testing.T) {
 		"Eleven":         {`{"redrivePermission":"byQueue","sourceQueueArns":` + list(11, "arn:aws:sqs:us-east-1:000000000000:q%d") + `}`, tooMany},
 	} {
 		text := "Value " + test.value + " for parameter RedriveAllowPolicy is invalid. Reason: " + test.reason
-		cases["Refuse"+name] = attributeCase{value: test.value, code: badValue, text: text}
+		cases["Reject"+name] = attributeCase{value: test.value, code: badValue, text: text}
 	}
 	for name, test := range cases {
 		test.name = "RedriveAllowPolicy"
@@ -258,7 +258,7 @@ func TestRedriveAllowed(t *testing.T) {
 				e.run(sqs.CreateQueue, in)
 				return
 			}
-			e.refused(sqs.CreateQueue, in, badValue, "")
+			e.rejected(sqs.CreateQueue, in, badValue, "")
 		})
 	}
 }

@@ -42,16 +42,16 @@ func parsePolicy(r *attributeReader, value string) (setter, *protocol.Error) {
 	if r.guarded {
 		compiled, err := policy.CompileQueue(p.document)
 		if err != nil {
-			refused := badAttribute(attrPolicy)
-			refused.Cause = err
-			return nil, refused
+			rejected := badAttribute(attrPolicy)
+			rejected.Cause = err
+			return nil, rejected
 		}
 		r.warning = strings.Join(compiled.Warnings(), "; ")
 	}
 	return setExtra(attrPolicy, p.document), nil
 }
 
-// whyMalformed explains why readPolicy refuses a document.
+// whyMalformed explains why readPolicy rejects a document.
 func whyMalformed(document string) error {
 	if _, err := policy.CompileQueue(document); err != nil {
 		return err

@@ -18,9 +18,9 @@ func TestDeleteQueue(t *testing.T) {
 		t.Errorf("the output is %v, want none", out)
 	}
 	for op, in := range queueInputs(url) {
-		e.refused(op, in, noQueue, noQueueText)
+		e.rejected(op, in, noQueue, noQueueText)
 	}
-	e.refused(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: held.ReceiptHandle}, noQueue, noQueueText)
+	e.rejected(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: held.ReceiptHandle}, noQueue, noQueueText)
 }
 
 // A purge deletes visible, in-flight and delayed messages, but none sent after it.
@@ -43,7 +43,7 @@ func TestPurgeQueue(t *testing.T) {
 	}
 	e.run(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: held.ReceiptHandle})
 	in := &sqs.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: held.ReceiptHandle, VisibilityTimeout: new(int32(5))}
-	e.refused(sqs.ChangeMessageVisibility, in, badValue, gone(*held.ReceiptHandle))
+	e.rejected(sqs.ChangeMessageVisibility, in, badValue, gone(*held.ReceiptHandle))
 	e.wantCounts(url, "0 1 0")
 }
 
@@ -55,7 +55,7 @@ func TestPurgeQueueCooldown(t *testing.T) {
 	e.run(sqs.PurgeQueue, in)
 	e.send(url, "kept")
 	e.clock.Advance(time.Minute - time.Millisecond)
-	e.refused(sqs.PurgeQueue, in, "AWS.SimpleQueueService.PurgeQueueInProgress", "Only one PurgeQueue operation on q is allowed every 60 seconds.")
+	e.rejected(sqs.PurgeQueue, in, "AWS.SimpleQueueService.PurgeQueueInProgress", "Only one PurgeQueue operation on q is allowed every 60 seconds.")
 	e.wantCounts(url, "1 0 0")
 	e.run(sqs.PurgeQueue, &sqs.PurgeQueueInput{QueueURL: other})
 	e.clock.Advance(time.Millisecond)

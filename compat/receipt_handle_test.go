@@ -34,7 +34,7 @@ func (e *env) delete(url *string, handle *string) {
 	}
 }
 
-func (e *env) hide(url *string, handle *string, seconds int32) {
+func (e *env) changeVisibility(url *string, handle *string, seconds int32) {
 	e.t.Helper()
 	in := &sqs.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: handle, VisibilityTimeout: &seconds}
 	if out := e.run(sqs.ChangeMessageVisibility, in).Output; out != nil {
@@ -71,12 +71,12 @@ func TestDeleteMessageFaults(t *testing.T) {
 	e.send(url, "b")
 	held := e.one(url)
 	for _, test := range handleFaults() {
-		e.refused(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: test.handle}, test.code, test.text)
+		e.rejected(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: test.handle}, test.code, test.text)
 	}
 	h := *held.ReceiptHandle
-	e.refused(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: other, ReceiptHandle: &h}, noHandle, foreignHandle(h))
+	e.rejected(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: other, ReceiptHandle: &h}, noHandle, foreignHandle(h))
 	for _, bad := range []string{h + "A", h[:len(h)-1], strings.ToUpper(h), " " + h} {
-		e.refused(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: &bad}, noHandle, badHandle(bad))
+		e.rejected(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: &bad}, noHandle, badHandle(bad))
 	}
 	e.wantCounts(url, "0 1 0")
 	e.delete(url, held.ReceiptHandle)
@@ -90,14 +90,17 @@ func TestDeleteMessage(t *testing.T) {
 		before func(e *env, url, handle *string)
 		counts string
 	}{
-		"InFlight":         {func(*env, *string, *string) {}, "0 0 0"},
-		"TimeoutOver":      {func(e *env, _, _ *string) { e.clock.Advance(time.Minute) }, "0 0 0"},
-		"Freed":            {func(e *env, url, h *string) { e.hide(url, h, 0) }, "0 0 0"},
-		"Extended":         {func(e *env, url, h *string) { e.hide(url, h, 600) }, "0 0 0"},
-		"AlreadyDeleted":   {func(e *env, url, h *string) { e.delete(url, h); e.delete(url, h) }, "0 0 0"},
-		"RetentionOver":    {func(e *env, _, _ *string) { e.clock.Advance(5 * 24 * time.Hour) }, "0 0 0"},
-		"ReceivedAgain":    {func(e *env, url, _ *string) { e.clock.Advance(time.Minute); e.one(url) }, "0 1 0"},
-		"ReceivedAndFreed": {func(e *env, url, h *string) { e.hide(url, h, 0); e.hide(url, e.one(url).ReceiptHandle, 0) }, "0 0 0"},
+		"InFlight":       {func(*env, *string, *string) {}, "0 0 0"},
+		"TimeoutOver":    {func(e *env, _, _ *string) { e.clock.Advance(time.Minute) }, "0 0 0"},
+		"Freed":          {func(e *env, url, h *string) { e.changeVisibility(url, h, 0) }, "0 0 0"},
+		"Extended":       {func(e *env, url, h *string) { e.changeVisibility(url, h, 600) }, "0 0 0"},
+		"AlreadyDeleted": {func(e *env, url, h *string) { e.delete(url, h); e.delete(url, h) }, "0 0 0"},
+		"RetentionOver":  {func(e *env, _, _ *string) { e.clock.Advance(5 * 24 * time.Hour) }, "0 0 0"},
+		"ReceivedAgain":  {func(e *env, url, _ *string) { e.clock.Advance(time.Minute); e.one(url) }, "0 1 0"},
+		"ReceivedAndFreed": {func(e *env, url, h *string) {
+			e.changeVisibility(url, h, 0)
+			e.changeVisibility(url, e.one(url).ReceiptHandle, 0)
+		}, "0 0 0"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -125,7 +128,7 @@ func TestDeleteMessageBatch(t *testing.T) {
 		return sqs.DeleteMessageBatchRequestEntry{ID: &id, ReceiptHandle: handle}
 	}
 	// Two entries with the same id delete nothing at all.
-	e.refused(sqs.DeleteMessageBatch, &sqs.DeleteMessageBatchInput{QueueURL: url, Entries: []sqs.DeleteMessageBatchRequestEntry{
+	e.rejected(sqs.DeleteMessageBatch, &sqs.DeleteMessageBatchInput{QueueURL: url, Entries: []sqs.DeleteMessageBatchRequestEntry{
 		entry("x", held[0].ReceiptHandle), entry("x", held[1].ReceiptHandle),
 	}}, "AWS.SimpleQueueService.BatchEntryIdsNotDistinct", "Id x repeated.")
 	e.wantCounts(url, "0 3 0")
@@ -136,7 +139,7 @@ func TestDeleteMessageBatch(t *testing.T) {
 	}})
 	want := &sqs.DeleteMessageBatchOutput{Successful: []sqs.DeleteMessageBatchResultEntry{{ID: new("b")}, {ID: new("d")}, {ID: new("g")}}, Failed: out.Failed}
 	if diff := cmp.Diff(want, out); diff != "" {
-		t.Errorf("unlike the answer wanted (-want +got):\n%s", diff)
+		t.Errorf("unlike the response wanted (-want +got):\n%s", diff)
 	}
 	const missing = "The request must contain the parameter ReceiptHandle."
 	failed := []outcome{{"a", noHandle, badHandle("garbage")}, {"c", missingMember, missing}, {"e", missingMember, missing}, {"f", noHandle, badHandle(long[:1024] + "...")}}
@@ -147,7 +150,7 @@ func TestDeleteMessageBatch(t *testing.T) {
 
 	all := do[*sqs.DeleteMessageBatchOutput](e, sqs.DeleteMessageBatch, &sqs.DeleteMessageBatchInput{QueueURL: url, Entries: []sqs.DeleteMessageBatchRequestEntry{entry("a", held[1].ReceiptHandle)}})
 	if all.Failed != nil || len(all.Successful) != 1 {
-		t.Errorf("the answer is %+v, want one success and no list of failures", all)
+		t.Errorf("the response is %+v, want one success and no list of failures", all)
 	}
 	e.wantCounts(url, "0 0 0")
 }
@@ -158,28 +161,28 @@ func TestChangeMessageVisibilityFaults(t *testing.T) {
 	url, other := e.create("q"), e.create("other")
 	e.send(url, "b")
 	h := e.one(url).ReceiptHandle
-	refused := func(handle *string, timeout *int32, code, text string) {
+	rejected := func(handle *string, timeout *int32, code, text string) {
 		t.Helper()
-		e.refused(sqs.ChangeMessageVisibility, &sqs.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: handle, VisibilityTimeout: timeout}, code, text)
+		e.rejected(sqs.ChangeMessageVisibility, &sqs.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: handle, VisibilityTimeout: timeout}, code, text)
 	}
 	for _, test := range handleFaults() {
-		refused(test.handle, new(int32(0)), test.code, test.text)
+		rejected(test.handle, new(int32(0)), test.code, test.text)
 	}
 	const noTimeout = "The request must contain the parameter VisibilityTimeout."
-	refused(nil, nil, missingMember, "The request must contain the parameter ReceiptHandle.")
-	refused(h, nil, missingMember, noTimeout)
-	refused(new("garbage"), nil, missingMember, noTimeout)
-	refused(new(strings.Repeat("A", 1025)), nil, missingMember, noTimeout)
+	rejected(nil, nil, missingMember, "The request must contain the parameter ReceiptHandle.")
+	rejected(h, nil, missingMember, noTimeout)
+	rejected(new("garbage"), nil, missingMember, noTimeout)
+	rejected(new(strings.Repeat("A", 1025)), nil, missingMember, noTimeout)
 	for _, n := range []int32{-1, 43201, 2147483647, -2147483648} {
 		text := fmt.Sprintf("Value %d for parameter VisibilityTimeout is invalid. Reason: Must be between 0 and 43200.", n)
-		refused(h, &n, badValue, text)
-		refused(new("garbage"), &n, badValue, text)
+		rejected(h, &n, badValue, text)
+		rejected(new("garbage"), &n, badValue, text)
 	}
 	in := &sqs.ChangeMessageVisibilityInput{QueueURL: other, ReceiptHandle: h, VisibilityTimeout: new(int32(0))}
-	e.refused(sqs.ChangeMessageVisibility, in, noHandle, foreignHandle(*h))
+	e.rejected(sqs.ChangeMessageVisibility, in, noHandle, foreignHandle(*h))
 	e.wantCounts(url, "0 1 0")
 	e.delete(url, h)
-	refused(h, new(int32(0)), badValue, gone(*h))
+	rejected(h, new(int32(0)), badValue, gone(*h))
 }
 
 func TestChangeMessageVisibility(t *testing.T) {
@@ -191,13 +194,13 @@ func TestChangeMessageVisibility(t *testing.T) {
 	// The new timeout counts from the call, over and over.
 	for range 8 {
 		e.clock.Advance(9 * time.Second)
-		e.hide(url, h, 10)
+		e.changeVisibility(url, h, 10)
 		e.wantCounts(url, "0 1 0")
 	}
 	e.clock.Advance(10 * time.Second)
 	e.wantCounts(url, "1 0 0")
 	// A message that is visible again is hidden again.
-	e.hide(url, h, 5)
+	e.changeVisibility(url, h, 5)
 	e.wantCounts(url, "0 1 0")
 	e.clock.Advance(5 * time.Second)
 	// The change was for that receive: the next has the queue's timeout.
@@ -205,11 +208,11 @@ func TestChangeMessageVisibility(t *testing.T) {
 	e.clock.Advance(10*time.Second - time.Millisecond)
 	e.wantCounts(url, "0 1 0")
 	// An older handle acts on the message although a newer receive holds it.
-	e.hide(url, h, 0)
+	e.changeVisibility(url, h, 0)
 	e.wantCounts(url, "1 0 0")
-	e.hide(url, second, 7)
+	e.changeVisibility(url, second, 7)
 	e.wantCounts(url, "0 1 0")
-	e.hide(url, second, 0)
+	e.changeVisibility(url, second, 0)
 	e.wantCounts(url, "1 0 0")
 }
 
@@ -224,7 +227,7 @@ func TestChangeMessageVisibilityTotal(t *testing.T) {
 	h := e.one(url).ReceiptHandle
 	e.clock.Advance(2 * time.Second)
 	for _, n := range []int32{43200, 43199} {
-		e.refused(sqs.ChangeMessageVisibility, &sqs.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: h, VisibilityTimeout: &n}, badValue, total(int(n)))
+		e.rejected(sqs.ChangeMessageVisibility, &sqs.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: h, VisibilityTimeout: &n}, badValue, total(int(n)))
 	}
 	out := do[*sqs.ChangeMessageVisibilityBatchOutput](e, sqs.ChangeMessageVisibilityBatch, &sqs.ChangeMessageVisibilityBatchInput{QueueURL: url, Entries: []sqs.ChangeMessageVisibilityBatchRequestEntry{
 		{ID: new("a"), ReceiptHandle: h, VisibilityTimeout: new(int32(43200))},
@@ -232,12 +235,12 @@ func TestChangeMessageVisibilityTotal(t *testing.T) {
 	if diff := cmp.Diff([]outcome{{"a", badValue, total(43200)}}, outcomes(out.Failed)); diff != "" {
 		t.Errorf("failed entries (-want +got):\n%s", diff)
 	}
-	// The refused changes changed nothing: the first timeout still runs.
+	// The rejected changes changed nothing: the first timeout still runs.
 	e.clock.Advance(28*time.Second - time.Millisecond)
 	e.wantCounts(url, "0 1 0")
 	e.clock.Advance(time.Millisecond)
 	e.wantCounts(url, "1 0 0")
-	e.hide(url, h, 43170)
+	e.changeVisibility(url, h, 43170)
 	e.wantCounts(url, "0 1 0")
 }
 

@@ -33,11 +33,11 @@ func (s *Service) receiveMessage(ctx context.Context, c Caller, in *sqs.ReceiveM
 	if len(res.Messages) == 0 {
 		return Result{Output: &sqs.ReceiveMessageOutput{}}, nil
 	}
-	return answerReceive(q, in, res.Messages), nil
+	return receiveResult(q, in, res.Messages), nil
 }
 
-// answerReceive is a function of its own to keep the stack of a waiting receive small.
-func answerReceive(q engine.Grant, in *sqs.ReceiveMessageInput, messages []engine.Delivery) Result {
+// receiveResult is a function of its own to keep the stack of a waiting receive small.
+func receiveResult(q engine.Grant, in *sqs.ReceiveMessageInput, messages []engine.Delivery) Result {
 	system := selectNames(slices.Concat(in.AttributeNames, in.MessageSystemAttributeNames))
 	user := selectNames(in.MessageAttributeNames)
 	out := &sqs.ReceiveMessageOutput{Messages: make([]sqs.Message, len(messages))}

@@ -48,7 +48,7 @@ func TestReceiveMessageFaults(t *testing.T) {
 			e := newEnv(t, engine.Options{})
 			test.in.QueueURL = e.create("q")
 			e.send(test.in.QueueURL, "b")
-			e.refused(sqs.ReceiveMessage, &test.in, badValue, test.text)
+			e.rejected(sqs.ReceiveMessage, &test.in, badValue, test.text)
 			e.wantCounts(test.in.QueueURL, "1 0 0")
 		})
 	}
@@ -246,7 +246,7 @@ func TestReceiveMessageAttributeNames(t *testing.T) {
 	}
 }
 
-// At the limit a short poll is refused until a message is deleted or comes back.
+// At the limit a short poll is rejected until a message is deleted or comes back.
 func TestReceiveMessageInFlightLimit(t *testing.T) {
 	t.Parallel()
 	const text = "Too many messages have been received without being deleted.\nPlease delete your received messages or let them timeout before receiving more."
@@ -260,7 +260,7 @@ func TestReceiveMessageInFlightLimit(t *testing.T) {
 		t.Fatalf("received %q, want as many as the limit leaves room for", bodies(held))
 	}
 	in := &sqs.ReceiveMessageInput{QueueURL: url}
-	e.refused(sqs.ReceiveMessage, in, "OverLimit", text)
+	e.rejected(sqs.ReceiveMessage, in, "OverLimit", text)
 	e.wantCounts(url, "1 2 0")
 	e.run(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: held[0].ReceiptHandle})
 	if got := bodies(e.receive(url)); got != "c" {

@@ -110,7 +110,7 @@ func TestReceiveWaitFreed(t *testing.T) {
 		url := e.create("q")
 		e.send(url, "b")
 		held := e.one(url)
-		defer after(2*time.Second, func() { e.hide(url, held.ReceiptHandle, 0) })()
+		defer after(2*time.Second, func() { e.changeVisibility(url, held.ReceiptHandle, 0) })()
 		got, seconds := e.took(&sqs.ReceiveMessageInput{QueueURL: url, WaitTimeSeconds: new(int32(20))})
 		if bodies(got) != "b" || seconds != 2 {
 			t.Errorf("received %q after %v s, want b after 2 s", bodies(got), seconds)
@@ -129,7 +129,7 @@ func TestReceiveWaitQueueDeleted(t *testing.T) {
 			e.send(url, "fresh")
 		})
 		start := time.Now()
-		e.refused(sqs.ReceiveMessage, &sqs.ReceiveMessageInput{QueueURL: url, WaitTimeSeconds: new(int32(20))}, noQueue, noQueueText)
+		e.rejected(sqs.ReceiveMessage, &sqs.ReceiveMessageInput{QueueURL: url, WaitTimeSeconds: new(int32(20))}, noQueue, noQueueText)
 		if passed := time.Since(start); passed != 2*time.Second {
 			t.Errorf("the wait ended after %v, want 2 s", passed)
 		}

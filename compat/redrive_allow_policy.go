@@ -14,8 +14,8 @@ const (
 	textAllowManyARNs = "Amazon SQS can't create the redrive allow policy. The maximum number of source queue ARNs you can specify is 10."
 )
 
-// allowWords holds the wire values of redrivePermission.
-var allowWords = map[engine.AllowedSources]string{
+// redrivePermissions holds the wire values of redrivePermission.
+var redrivePermissions = map[engine.AllowedSources]string{
 	engine.AllowAll:    "allowAll",
 	engine.AllowNone:   "denyAll",
 	engine.AllowListed: "byQueue",
@@ -55,7 +55,7 @@ func readRedriveAllow(text string) (p engine.RedriveAllow, ok bool) {
 	}
 	word := scalar(m["redrivePermission"])
 	ok = false
-	for who, known := range allowWords {
+	for who, known := range redrivePermissions {
 		if word == known {
 			p.Who, ok = who, true
 		}
@@ -95,7 +95,7 @@ func getRedriveAllowPolicy(q *engine.Queue, _ engine.Counts) (string, bool) {
 // renderRedriveAllow returns the compact JSON form. Its words and ARNs need no
 // escaping.
 func renderRedriveAllow(p engine.RedriveAllow) string {
-	text := `{"redrivePermission":"` + allowWords[p.Who] + `"`
+	text := `{"redrivePermission":"` + redrivePermissions[p.Who] + `"`
 	for i, source := range p.Sources {
 		if i == 0 {
 			text += `,"sourceQueueArns":["`

@@ -8,33 +8,33 @@ import (
 	"queues/engine"
 )
 
-// maxElsewhere limits the number of namespaces in a hint.
-const maxElsewhere = 3
+// maxHintedNamespaces limits the number of namespaces in a hint.
+const maxHintedNamespaces = 3
 
-// elsewhere returns a log hint that lists the namespaces with a queue of this name. A
+// regionHint returns a log hint that lists the namespaces with a queue of this name. A
 // queue that is not found usually means the client uses the wrong region. The lookup
 // runs only when the hint is called.
-func (s *Service) elsewhere(name string) func() string {
+func (s *Service) regionHint(name string) func() string {
 	name = strings.Clone(name) // do not pin the whole request
 	return func() string {
-		spaces, err := s.engine.Namespaces(context.Background(), name, maxElsewhere+1)
+		spaces, err := s.engine.Namespaces(context.Background(), name, maxHintedNamespaces+1)
 		if err != nil || len(spaces) == 0 {
 			return ""
 		}
 		more := ""
-		if len(spaces) > maxElsewhere {
-			spaces, more = spaces[:maxElsewhere], ", and elsewhere"
+		if len(spaces) > maxHintedNamespaces {
+			spaces, more = spaces[:maxHintedNamespaces], ", and elsewhere"
 		}
 		places := make([]string, len(spaces))
 		for i, space := range spaces {
-			places[i] = place(space)
+			places[i] = describeNamespace(space)
 		}
 		slices.Sort(places)
 		return "a queue of that name is in " + strings.Join(places, ", and in ") + more + ": check which region and access key the client uses"
 	}
 }
 
-// place formats a namespace for display.
-func place(space engine.Namespace) string {
+// describeNamespace formats a namespace for display.
+func describeNamespace(space engine.Namespace) string {
 	return "region " + space.Region + " of account " + space.Account
 }

@@ -8,8 +8,8 @@ import (
 	"queues/protocol/sqs"
 )
 
-// singleWords are the texts of SendMessage.
-var singleWords = sendWords{
+// singleTexts are the texts of SendMessage.
+var singleTexts = sendTexts{
 	Operation: sqs.SendMessage,
 	Body:      "MessageBody",
 	BadID: func(value, member string) *protocol.Error {
@@ -31,7 +31,7 @@ func (s *Service) sendMessage(ctx context.Context, c Caller, in *sqs.SendMessage
 		return Result{}, err
 	}
 	m := outgoing{in.MessageBody, in.DelaySeconds, in.MessageAttributes, in.MessageSystemAttributes, in.MessageDeduplicationID, in.MessageGroupID}
-	msg, err := newMessage(c, q.Queue, m, singleWords)
+	msg, err := newMessage(c, q.Queue, m, singleTexts)
 	if err != nil {
 		return Result{}, err
 	}

@@ -13,9 +13,9 @@ import (
 // sendEntry is the name of the entries of SendMessageBatch.
 const sendEntry = "SendMessageBatchRequestEntry"
 
-// batchWords returns the texts for entry i.
-func batchWords(i int) sendWords {
-	return sendWords{
+// batchTexts returns the texts for entry i.
+func batchTexts(i int) sendTexts {
+	return sendTexts{
 		Operation: sqs.SendMessageBatch,
 		Body:      entryMember(sendEntry, i, "MessageBody"),
 		BadID: func(_, member string) *protocol.Error {
@@ -45,7 +45,7 @@ func (s *Service) sendMessageBatch(ctx context.Context, c Caller, in *sqs.SendMe
 
 // NewMessage applies the rules of SendMessage to a message that another API stores.
 func NewMessage(c Caller, q *engine.Queue, e sqs.SendMessageBatchRequestEntry) (engine.NewMessage, *protocol.Error) {
-	return newMessage(c, q, outgoingOf(e), singleWords)
+	return newMessage(c, q, outgoingOf(e), singleTexts)
 }
 
 func outgoingOf(e sqs.SendMessageBatchRequestEntry) outgoing {
@@ -72,7 +72,7 @@ func SendBatch(
 	messages := make([]engine.NewMessage, 0, len(entries))
 	for i, e := range entries {
 		m := outgoingOf(e)
-		msg, err := newMessage(c, q.Queue, m, batchWords(i))
+		msg, err := newMessage(c, q.Queue, m, batchTexts(i))
 		if err != nil && q.Kind == engine.FIFO {
 			return nil, nil, wholeBatch(err)
 		}

@@ -42,7 +42,7 @@ func TestSendMessageBatch(t *testing.T) {
 		},
 	}}
 	if diff := cmp.Diff(want, out); diff != "" {
-		t.Errorf("unlike the answer wanted (-want +got):\n%s", diff)
+		t.Errorf("unlike the response wanted (-want +got):\n%s", diff)
 	}
 }
 
@@ -81,7 +81,7 @@ func TestSendMessageBatchAllFail(t *testing.T) {
 	in := &sqs.SendMessageBatchInput{QueueURL: url, Entries: []sqs.SendMessageBatchRequestEntry{batchEntry("a", sqs.SendMessageInput{})}}
 	out := do[*sqs.SendMessageBatchOutput](e, sqs.SendMessageBatch, in)
 	if out.Successful != nil || len(out.Failed) != 1 {
-		t.Errorf("the answer is %+v, want one failure and no list of successes", out)
+		t.Errorf("the response is %+v, want one failure and no list of successes", out)
 	}
 	e.wantCounts(url, "0 0 0")
 }
@@ -121,7 +121,7 @@ func TestSendMessageBatchSize(t *testing.T) {
 				}))
 			}
 			if test.code != "" {
-				e.refused(sqs.SendMessageBatch, in, test.code, test.text)
+				e.rejected(sqs.SendMessageBatch, in, test.code, test.text)
 			} else if diff := cmp.Diff(test.failed, outcomes(do[*sqs.SendMessageBatchOutput](e, sqs.SendMessageBatch, in).Failed)); diff != "" {
 				t.Errorf("failed entries (-want +got):\n%s", diff)
 			}

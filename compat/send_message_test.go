@@ -70,7 +70,7 @@ func TestSendMessage(t *testing.T) {
 			want.MD5OfMessageSystemAttributes = &test.sysattrs
 		}
 		if diff := cmp.Diff(want, out); diff != "" {
-			t.Errorf("%s: unlike the answer wanted (-want +got):\n%s", name, diff)
+			t.Errorf("%s: unlike the response wanted (-want +got):\n%s", name, diff)
 		}
 		got := e.one(url)
 		if *got.MessageID != *out.MessageID || *got.Body != *test.in.MessageBody || *got.MD5OfBody != test.body {
@@ -141,7 +141,7 @@ func TestSendMessageFaults(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
 			test.in.QueueURL = e.create("q")
-			e.refused(sqs.SendMessage, &test.in, test.code, test.text)
+			e.rejected(sqs.SendMessage, &test.in, test.code, test.text)
 			e.wantCounts(test.in.QueueURL, "0 0 0")
 		})
 	}
@@ -166,7 +166,7 @@ func TestSendMessageBodies(t *testing.T) {
 func TestSendMessageSizeComesFirst(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})
-	e.refused(sqs.SendMessage, &sqs.SendMessageInput{
+	e.rejected(sqs.SendMessage, &sqs.SendMessageInput{
 		QueueURL: e.create("q", "MaximumMessageSize", "1024"), MessageBody: new(strings.Repeat("a", 1025)),
 		MessageSystemAttributes: attrs{"AWSTraceHeader": text("")},
 	}, badValue, "One or more parameters are invalid. Reason: Message must be shorter than 1024 bytes.")
@@ -210,7 +210,7 @@ func TestSendMessageSize(t *testing.T) {
 				MessageSystemAttributes: attrs{"AWSTraceHeader": text(traceHeader)},
 			}
 			if !test.ok {
-				e.refused(sqs.SendMessage, in, badValue, fmt.Sprintf(tooLong, limit))
+				e.rejected(sqs.SendMessage, in, badValue, fmt.Sprintf(tooLong, limit))
 				e.wantCounts(url, "0 0 0")
 				return
 			}

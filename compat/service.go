@@ -9,7 +9,7 @@ import (
 	"queues/protocol/sqs"
 )
 
-// Service answers decoded calls. It is safe for concurrent use.
+// Service executes decoded calls. It is safe for concurrent use.
 type Service struct {
 	engine *engine.Engine
 }
@@ -52,7 +52,7 @@ func (s *Service) openName(ctx context.Context, c Caller, a engine.Access) (engi
 	if err != nil {
 		failure := translate(err, about{Queue: a.Name.Name, URL: queueURL(c, a.Name)})
 		if failure.Kind == sqs.QueueDoesNotExist {
-			failure.Hint = s.elsewhere(a.Name.Name)
+			failure.Hint = s.regionHint(a.Name.Name)
 		}
 		return engine.Grant{}, failure
 	}

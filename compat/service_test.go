@@ -57,7 +57,7 @@ func TestQueueBeforeMembers(t *testing.T) {
 			t.Run(name+string(op), func(t *testing.T) {
 				e := *e
 				e.t = t
-				e.refused(op, in, noQueue, noQueueText)
+				e.rejected(op, in, noQueue, noQueueText)
 			})
 		}
 	}
@@ -104,20 +104,20 @@ func TestNamespaces(t *testing.T) {
 			e := newEnv(t, separated(separate))
 			url := e.create("q")
 			e.caller.Region = "eu-west-1"
-			e.refused(sqs.PurgeQueue, &sqs.PurgeQueueInput{QueueURL: url}, noQueue, noQueueText)
-			e.refused(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("q")}, noQueue, noQueueText)
+			e.rejected(sqs.PurgeQueue, &sqs.PurgeQueueInput{QueueURL: url}, noQueue, noQueueText)
+			e.rejected(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("q")}, noQueue, noQueueText)
 			e.caller = home
 			e.caller.Account = "111111111111"
 			owner := &sqs.GetQueueURLInput{QueueName: new("q"), QueueOwnerAWSAccountID: new("000000000000")}
 			none := &sqs.PurgeQueueInput{QueueURL: new("/000000000000/none")}
 			if separate {
 				const text = "The specified queue does not exist or you do not have access to it."
-				e.refused(sqs.PurgeQueue, &sqs.PurgeQueueInput{QueueURL: url}, noQueue, text)
-				e.refused(sqs.PurgeQueue, none, noQueue, text)
-				e.refused(sqs.GetQueueURL, owner, noQueue, text)
+				e.rejected(sqs.PurgeQueue, &sqs.PurgeQueueInput{QueueURL: url}, noQueue, text)
+				e.rejected(sqs.PurgeQueue, none, noQueue, text)
+				e.rejected(sqs.GetQueueURL, owner, noQueue, text)
 				return
 			}
-			e.refused(sqs.PurgeQueue, none, noQueue, noQueueText)
+			e.rejected(sqs.PurgeQueue, none, noQueue, noQueueText)
 			if got := do[*sqs.GetQueueURLOutput](e, sqs.GetQueueURL, owner); *got.QueueURL != *url {
 				t.Errorf("the URL of another account's queue is %q, want %q", *got.QueueURL, *url)
 			}
@@ -128,7 +128,7 @@ func TestNamespaces(t *testing.T) {
 func TestImpossibleCalls(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})
-	e.refused("MakeCoffee", nil, "InvalidAction", "The action MakeCoffee is not valid for this endpoint.")
+	e.rejected("MakeCoffee", nil, "InvalidAction", "The action MakeCoffee is not valid for this endpoint.")
 	for name, in := range map[string]any{"Nil": nil, "TypedNil": (*sqs.PurgeQueueInput)(nil), "OtherType": &sqs.DeleteQueueInput{}} {
 		_, err := e.service.Do(t.Context(), e.caller, protocol.Call{Operation: sqs.PurgeQueue, Input: in})
 		if err == nil || err.Kind != protocol.InternalFailure || err.Cause == nil || err.Message != "" {

@@ -19,7 +19,7 @@ func (s *Service) setQueueAttributes(ctx context.Context, c Caller, in *sqs.SetQ
 	if len(in.Attributes) == 0 {
 		return Result{}, missing("Attribute.Name")
 	}
-	reader := &attributeReader{ctx: ctx, service: s, queue: q.Name, kind: q.Kind, guarded: s.engine.Guarded(), liftsDelay: liftsDelay(q.Tags)}
+	reader := &attributeReader{ctx: ctx, service: s, queue: q.Name, kind: q.Kind, guarded: s.engine.Guarded(), extendsDelay: extendsDelay(q.Tags)}
 	edit, err := reader.read(in.Attributes)
 	if err != nil {
 		return Result{}, err

@@ -60,7 +60,7 @@ var Settings = []Setting{
 		Name:     attrDelay,
 		JSONName: "delaySeconds",
 		Unit:     Seconds,
-		Range:    RangeLiftedDelay,
+		Range:    RangeExtendedDelay,
 		Help:     "How long a new message is delayed. Over 15 minutes needs the tag queues:max-delay.",
 		number: &field[int]{
 			get:  func(s *engine.Settings) int { return toSeconds(s.Delay) },

@@ -16,7 +16,7 @@ func ValidName(name string, kind engine.Kind) bool {
 	return checkName(&name, kind == engine.FIFO) == nil
 }
 
-// CheckTags refuses tags that no queue may have. It does not count them.
+// CheckTags rejects tags that no queue may have. It does not count them.
 func CheckTags(tags map[string]string) *protocol.Error { return checkTags(tags) }
 
 // CheckAttributes checks the attributes of a message and returns them ordered by name.

@@ -43,10 +43,10 @@ func TestTags(t *testing.T) {
 		t.Errorf("tags changed the time of the last change (-want +got):\n%s", diff)
 	}
 	for _, tags := range []map[string]string{nil, {}} {
-		e.refused(sqs.TagQueue, &sqs.TagQueueInput{QueueURL: url, Tags: tags}, missingMember, "The request must contain the parameter Tags.")
+		e.rejected(sqs.TagQueue, &sqs.TagQueueInput{QueueURL: url, Tags: tags}, missingMember, "The request must contain the parameter Tags.")
 	}
 	for _, keys := range [][]string{nil, {}} {
-		e.refused(sqs.UntagQueue, &sqs.UntagQueueInput{QueueURL: url, TagKeys: keys}, missingMember, "The request must contain the parameter TagKeys.")
+		e.rejected(sqs.UntagQueue, &sqs.UntagQueueInput{QueueURL: url, TagKeys: keys}, missingMember, "The request must contain the parameter TagKeys.")
 	}
 }
 
@@ -85,12 +85,12 @@ func TestTagForms(t *testing.T) {
 			in := &sqs.TagQueueInput{QueueURL: url, Tags: pairs(test.key, test.value, "good", "1")}
 			create := &sqs.CreateQueueInput{QueueName: new("new"), Tags: in.Tags}
 			if test.text != "" {
-				e.refused(sqs.TagQueue, in, badValue, test.text)
+				e.rejected(sqs.TagQueue, in, badValue, test.text)
 				if diff := cmp.Diff(pairs("kept", "1"), e.tags(url)); diff != "" {
 					t.Errorf("the tags changed (-want +got):\n%s", diff)
 				}
-				e.refused(sqs.CreateQueue, create, badValue, test.text)
-				e.refused(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("new")}, noQueue, "")
+				e.rejected(sqs.CreateQueue, create, badValue, test.text)
+				e.rejected(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("new")}, noQueue, "")
 				return
 			}
 			e.run(sqs.TagQueue, in)
@@ -114,7 +114,7 @@ func TestTagLimit(t *testing.T) {
 	}
 	url := do[*sqs.CreateQueueOutput](e, sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: new("q"), Tags: tags}).QueueURL
 	const text = "Too many tags added for queue q."
-	e.refused(sqs.TagQueue, &sqs.TagQueueInput{QueueURL: url, Tags: pairs("k0", "changed", "more", "v")}, badValue, text)
+	e.rejected(sqs.TagQueue, &sqs.TagQueueInput{QueueURL: url, Tags: pairs("k0", "changed", "more", "v")}, badValue, text)
 	if diff := cmp.Diff(tags, e.tags(url)); diff != "" {
 		t.Errorf("the tags changed (-want +got):\n%s", diff)
 	}
@@ -123,5 +123,5 @@ func TestTagLimit(t *testing.T) {
 	for k, v := range tags {
 		more[k] = v
 	}
-	e.refused(sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: new("q"), Tags: more}, badValue, text)
+	e.rejected(sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: new("q"), Tags: more}, badValue, text)
 }

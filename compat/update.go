@@ -72,7 +72,7 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 		return nil, nil, err
 	}
 	reader := &attributeReader{ctx: ctx, service: s, queue: name, kind: g.Kind, existing: g.Queue, guarded: s.engine.Guarded()}
-	reader.liftsDelay = liftsDelay(u.Tags) || liftsDelay(g.Tags)
+	reader.extendsDelay = extendsDelay(u.Tags) || extendsDelay(g.Tags)
 	edit, wrong := reader.read(u.Attributes)
 	if wrong == nil {
 		wrong = checkTags(u.Tags)

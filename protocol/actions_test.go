@@ -6,7 +6,7 @@ import (
 )
 
 // actionCase is what one action's golden requests must decode to, and what its
-// golden answers are made from.
+// golden responses are made from.
 type actionCase struct {
 	input, output any
 }

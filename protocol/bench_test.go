@@ -104,7 +104,7 @@ func BenchmarkDecode(b *testing.B) {
 	}
 }
 
-// BenchmarkEncode writes their answers, a receive with ten messages of 1 KB.
+// BenchmarkEncode writes their responses, a receive with ten messages of 1 KB.
 func BenchmarkEncode(b *testing.B) {
 	digest := sqs.MD5OfBody(benchmarkBody)
 	id, handle := "0f8fad5b-d9cb-469f-a165-70867728950e", benchmarkHandle
@@ -124,7 +124,7 @@ func BenchmarkEncode(b *testing.B) {
 		name  string
 		codec protocol.Codec
 	}{{"JSON", jsonCodec}, {"Query", queryCodec}} {
-		for _, answer := range []struct {
+		for _, response := range []struct {
 			op     protocol.Operation
 			output any
 		}{
@@ -136,10 +136,10 @@ func BenchmarkEncode(b *testing.B) {
 			{sqs.ChangeMessageVisibility, nil},
 			{sqs.ChangeMessageVisibilityBatch, changed},
 		} {
-			b.Run(fmt.Sprintf("%s/%v", c.name, answer.op), func(b *testing.B) {
+			b.Run(fmt.Sprintf("%s/%v", c.name, response.op), func(b *testing.B) {
 				b.ReportAllocs()
 				for b.Loop() {
-					c.codec.EncodeOutput(answer.op, answer.output, id)
+					c.codec.EncodeOutput(response.op, response.output, id)
 				}
 			})
 		}

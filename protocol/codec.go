@@ -3,7 +3,7 @@ package protocol
 // Request holds the parts of an HTTP request that a codec needs. The gateway fills it,
 // so that this package stays free of net/http.
 type Request struct {
-	// Method is GET or POST; anything else is refused by the codec.
+	// Method is GET or POST; anything else is rejected by the codec.
 	Method string
 	// Path is the decoded URL path.
 	Path string

@@ -216,7 +216,7 @@ func TestNamesForLogs(t *testing.T) {
 		}
 	}
 	if got := queryJSONCodec.Name(); got != "query" {
-		t.Errorf("Query with JSON answers is called %q", got)
+		t.Errorf("Query with JSON responses is called %q", got)
 	}
 	for want, err := range map[string]error{
 		"OverLimit: too much": sqs.OverLimit.New("too much"),

@@ -15,7 +15,7 @@ import (
 	"queues/protocol/sqs"
 )
 
-func TestEmptyAnswers(t *testing.T) {
+func TestEmptyResponses(t *testing.T) {
 	t.Parallel()
 	for _, op := range sqs.Service.OperationNames() {
 		t.Run(string(op), func(t *testing.T) {
@@ -81,19 +81,19 @@ func TestEmptyMembersLeftOut(t *testing.T) {
 	}
 }
 
-// TestAnswersDoNotShareMemory guards the buffer that answers are collected in:
-// a later answer must not write into an earlier one.
-func TestAnswersDoNotShareMemory(t *testing.T) {
+// TestResponsesDoNotShareMemory guards the buffer that responses are collected in:
+// a later response must not write into an earlier one.
+func TestResponsesDoNotShareMemory(t *testing.T) {
 	t.Parallel()
 	for _, codec := range []protocol.Codec{jsonCodec, queryCodec, queryJSONCodec} {
 		for _, size := range []int{10, protocol.MaxScratch + 1} {
-			answer := func(letter string) []byte {
+			response := func(letter string) []byte {
 				return codec.EncodeOutput(sqs.GetQueueURL, &sqs.GetQueueURLOutput{QueueURL: new(strings.Repeat(letter, size))}, "r").Body
 			}
-			first := answer("a")
+			first := response("a")
 			kept := string(first)
 			for range 100 {
-				answer("b")
+				response("b")
 			}
 			if string(first) != kept {
 				t.Errorf("format %d: a response of %d bytes was overwritten", codec.Format, size)
@@ -107,14 +107,14 @@ func TestOutputOfAnotherOperation(t *testing.T) {
 	t.Parallel()
 	defer func() {
 		if recover() == nil {
-			t.Error("a SendMessage answered with the output of CreateQueue")
+			t.Error("a SendMessage responded with the output of CreateQueue")
 		}
 	}()
 	jsonCodec.EncodeOutput(sqs.SendMessage, &sqs.CreateQueueOutput{}, "r")
 }
 
 // checkTextSurvives reads a text back through the standard library's parsers
-// from the answers of both protocols.
+// from the responses of both protocols.
 func checkTextSurvives(t *testing.T, text string) {
 	t.Helper()
 	output := &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{

@@ -14,7 +14,7 @@ import (
 	"queues/protocol/sqs"
 )
 
-var update = flag.Bool("update", false, "rewrite the answers in testdata from what the code gives")
+var update = flag.Bool("update", false, "rewrite the responses in testdata from what the code gives")
 
 // The tests use SQS as their example of a service.
 var (
@@ -56,8 +56,8 @@ func mustWriteSections(tb testing.TB, path string, sections []section) {
 	}
 }
 
-// renderAnswer writes an answer as readable text.
-func renderAnswer(r protocol.Response) string {
+// renderResponse writes a response as readable text.
+func renderResponse(r protocol.Response) string {
 	head := fmt.Sprintf("%d %s\n", r.Status, r.ContentType)
 	if r.QueryError != "" {
 		head += "x-amzn-query-error: " + r.QueryError + "\n"
@@ -67,7 +67,7 @@ func renderAnswer(r protocol.Response) string {
 
 const testRequestID = "5a3ed0b2-0f9d-5c1c-8d4e-9a0b1c2d3e4f"
 
-// TestActions holds every action's requests and answers to the texts in
+// TestActions holds every action's requests and responses to the texts in
 // testdata/actions. The requests there are written by hand; both must decode
 // to the one input in actionCases.
 func TestActions(t *testing.T) {
@@ -94,16 +94,16 @@ func TestActions(t *testing.T) {
 				}
 			}
 			got := append(stored[:2:2],
-				section{"JSON response", renderAnswer(jsonCodec.EncodeOutput(op, c.output, testRequestID))},
-				section{"Query response", renderAnswer(queryCodec.EncodeOutput(op, c.output, testRequestID))},
-				section{"Query response as JSON", renderAnswer(queryJSONCodec.EncodeOutput(op, c.output, testRequestID))},
+				section{"JSON response", renderResponse(jsonCodec.EncodeOutput(op, c.output, testRequestID))},
+				section{"Query response", renderResponse(queryCodec.EncodeOutput(op, c.output, testRequestID))},
+				section{"Query response as JSON", renderResponse(queryJSONCodec.EncodeOutput(op, c.output, testRequestID))},
 			)
 			if *update {
 				mustWriteSections(t, path, got)
 				return
 			}
 			if diff := cmp.Diff(stored, got, cmp.AllowUnexported(section{})); diff != "" {
-				t.Errorf("answers differ from %s (-want +got):\n%s", path, diff)
+				t.Errorf("responses differ from %s (-want +got):\n%s", path, diff)
 			}
 		})
 	}
@@ -144,8 +144,8 @@ func TestCatalogue(t *testing.T) {
 				codec protocol.Codec
 			}{{"JSON", jsonCodec}, {"Query", queryCodec}, {"Query as JSON", queryJSONCodec}} {
 				got = append(got,
-					section{c.name, renderAnswer(c.codec.EncodeError(kind.New("Say \"<no>\" & why."), testRequestID))},
-					section{c.name + ", own text", renderAnswer(c.codec.EncodeError(&protocol.Error{Kind: kind}, testRequestID))},
+					section{c.name, renderResponse(c.codec.EncodeError(kind.New("Say \"<no>\" & why."), testRequestID))},
+					section{c.name + ", own text", renderResponse(c.codec.EncodeError(&protocol.Error{Kind: kind}, testRequestID))},
 				)
 			}
 			if *update {
@@ -153,7 +153,7 @@ func TestCatalogue(t *testing.T) {
 				return
 			}
 			if diff := cmp.Diff(mustReadSections(t, path), got, cmp.AllowUnexported(section{})); diff != "" {
-				t.Errorf("answers differ from %s (-want +got):\n%s", path, diff)
+				t.Errorf("responses differ from %s (-want +got):\n%s", path, diff)
 			}
 		})
 	}

@@ -138,7 +138,7 @@ func decodeJSONMap[V any](d *jsonDecoder, kind jsonKind, s *shape, out *map[stri
 			return err
 		}
 		if kind == jsonNull {
-			return d.refuseNull()
+			return d.rejectNull()
 		}
 		if kind == jsonArray && s.elem.kind == kindString {
 			return Serialization.New(textListInStringMap)
@@ -173,7 +173,7 @@ func (d *jsonDecoder) list(kind jsonKind, s *shape, v reflect.Value) *Error {
 			return err
 		}
 		if kind == jsonNull {
-			return d.refuseNull()
+			return d.rejectNull()
 		}
 		if err := d.count(); err != nil {
 			return err
@@ -192,8 +192,8 @@ func appendItem(slice reflect.Value) reflect.Value {
 	return slice.Index(n)
 }
 
-// refuseNull consumes a null where a value is required and returns the error.
-func (d *jsonDecoder) refuseNull() *Error {
+// rejectNull consumes a null where a value is required and returns the error.
+func (d *jsonDecoder) rejectNull() *Error {
 	if err := d.literal(jsonNull); err != nil {
 		return err
 	}

@@ -87,7 +87,7 @@ func TestJSONDecode(t *testing.T) {
 	}
 }
 
-// A null in any map or list is refused rather than dropped silently.
+// A null in any map or list is rejected rather than dropped silently.
 func TestJSONNullValue(t *testing.T) {
 	t.Parallel()
 	const want = "400 application/x-amz-json-1.0\n" + "x-amzn-query-error: InvalidParameterValue;Sender\n" +
@@ -107,16 +107,16 @@ func TestJSONNullValue(t *testing.T) {
 			if err == nil {
 				t.Fatal("it was taken")
 			}
-			if got := renderAnswer(jsonCodec.EncodeError(err, testRequestID)); got != want {
+			if got := renderResponse(jsonCodec.EncodeError(err, testRequestID)); got != want {
 				t.Errorf("got  %s\nwant %s", got, want)
 			}
 		})
 	}
 }
 
-// TestJSONRefused holds the texts of values of the wrong type, word for word,
+// TestJSONRejected holds the texts of values of the wrong type, word for word,
 // and the code of everything malformed.
-func TestJSONRefused(t *testing.T) {
+func TestJSONRejected(t *testing.T) {
 	t.Parallel()
 	const malformed = "The request body is not valid JSON: "
 	for name, tc := range map[string]struct{ action, body, text string }{

@@ -84,7 +84,7 @@ func appendScalar(b []byte, s *shape, v reflect.Value) []byte {
 	return strconv.AppendInt(b, v.Int(), 10)
 }
 
-// eachEntry visits a map's entries, sorted by key, so that equal answers are
+// eachEntry visits a map's entries, sorted by key, so that equal responses are
 // equal bytes. The value passed is valid until the next call.
 func eachEntry(v reflect.Value, visit func(key string, elem reflect.Value)) {
 	switch m := v.Addr().Interface().(type) {

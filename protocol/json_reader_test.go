@@ -68,7 +68,7 @@ func readAny(d *jsonDecoder) (any, *Error) {
 }
 
 // FuzzJSONReaderAgainstStdlib compares with encoding/json: the same texts are
-// JSON and mean the same, but for what this reader refuses on purpose.
+// JSON and mean the same, but for what this reader rejects on purpose.
 func FuzzJSONReaderAgainstStdlib(f *testing.F) {
 	for _, text := range []string{
 		`{"a":[1,-0.5e+10,"\u00e9\ud83d\ude80\/",true,false,null,{}],"a":2}`, `[]`, ` "x" `, `0`, `-`, `01`, `1.`, `1e`, `[1,]`, `{"a":1,}`,
@@ -111,13 +111,13 @@ func FuzzJSONReaderAgainstStdlib(f *testing.F) {
 			if !reflect.DeepEqual(want, got) { // cmp takes time that doubles with each level
 				t.Errorf("read %v, the standard library %v", got, want)
 			}
-		case err != nil && stdErr == nil && !refusedOnPurpose(err):
-			t.Errorf("refused %q: %v", text, err)
+		case err != nil && stdErr == nil && !rejectedOnPurpose(err):
+			t.Errorf("rejected %q: %v", text, err)
 		}
 	})
 }
 
-func refusedOnPurpose(err *Error) bool {
+func rejectedOnPurpose(err *Error) bool {
 	return strings.Contains(err.Message, "nesting too deep") || strings.Contains(err.Message, "invalid UTF-8")
 }
 

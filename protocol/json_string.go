@@ -24,7 +24,7 @@ const noText = '\uffff'
 // str reads a string and returns its text as UTF-8. The bytes are valid until the next
 // string is read. Text that is not Unicode is never repaired: a repaired body would be
 // stored and digested as something that the caller did not send. Broken UTF-8 is
-// refused; for lone surrogates see noText.
+// rejected; for lone surrogates see noText.
 func (r *jsonReader) str() ([]byte, *Error) {
 	start := r.pos + 1
 	// out collects the text after the first escape. kept is the offset of the first input

@@ -35,7 +35,7 @@ type shape struct {
 	// elem is the shape of a list's items or of a map's values. Map keys are
 	// always strings.
 	elem *shape
-	// fields are a struct's members in the order of the answer.
+	// fields are a struct's members in the order of the response.
 	fields []field
 }
 

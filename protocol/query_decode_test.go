@@ -103,7 +103,7 @@ func TestQueryDecode(t *testing.T) {
 	}
 }
 
-func TestQueryRefused(t *testing.T) {
+func TestQueryRejected(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		form string

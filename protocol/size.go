@@ -49,7 +49,7 @@ func counts(s, some string) int {
 }
 
 // maxScratch is the size, in bytes, up to which an encoding buffer is kept for
-// the next answer.
+// the next response.
 const maxScratch = 64 << 10
 
 var scratch = sync.Pool{New: func() any { return new(make([]byte, 0, 4<<10)) }}

@@ -17,7 +17,7 @@ func mirror(r Response, requestID string) Response {
 		err = encoder.Encode(map[string]any{root.XMLName.Local: root.value()})
 	}
 	if err != nil {
-		return queryJSONError(InternalFailure.New("The answer cannot be written as JSON: "+err.Error()), requestID)
+		return queryJSONError(InternalFailure.New("The response cannot be written as JSON: "+err.Error()), requestID)
 	}
 	return Response{Status: r.Status, ContentType: "application/json", Body: body.Bytes()}
 }

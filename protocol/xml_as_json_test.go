@@ -7,7 +7,7 @@ import (
 	"queues/protocol"
 )
 
-// Errors repeat what callers sent. No such text may turn an answer into a failure of ours.
+// Errors repeat what callers sent. No such text may turn a response into a failure of ours.
 func FuzzXMLAsJSON(f *testing.F) {
 	for _, seed := range []string{"", "<a>&]]>\r\n", "\x00\xff\uffff"} {
 		f.Add(seed)
