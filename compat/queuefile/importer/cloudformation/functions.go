@@ -99,8 +99,10 @@ func (t *template) addFunction(key *yaml.Node, name string, timeout float64, pro
 	}
 	f := queuefile.Function{
 		RequestTimeoutSeconds: timeout,
-		BatchSize:             s.BatchSize, BatchTimeoutSeconds: float64(s.MaximumBatchingWindowInSeconds), MaxConcurrency: s.ScalingConfig.MaximumConcurrency,
-		ItemFailures: new(slices.Contains(s.FunctionResponseTypes, "ReportBatchItemFailures")),
+		BatchSize:             s.BatchSize,
+		BatchTimeoutSeconds:   float64(s.MaximumBatchingWindowInSeconds),
+		MaxConcurrency:        s.ScalingConfig.MaximumConcurrency,
+		ItemFailures:          new(slices.Contains(s.FunctionResponseTypes, "ReportBatchItemFailures")),
 	}
 	for _, filter := range s.FilterCriteria.Filters {
 		if !json.Valid([]byte(filter.Pattern)) {
