@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/backup"
+	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/server"
 	"queues/engine/store/sqlite"
 	"queues/gateway/admin"
@@ -46,7 +47,7 @@ func (c backupCommand) AfterApply() error {
 	if c.Admin == off {
 		return errors.New("--admin: the admin port is off, and a backup comes through it: give the address of one that is on")
 	}
-	_, err := newClient(c.Admin, "")
+	_, err := adminclient.New(c.Admin, "")
 	return errors.Join(err, require(c.To != "", "the name of the file is empty: give one, or a folder"),
 		require(c.Keep == nil || *c.Keep > 0, "--keep: use at least 1"),
 		require(c.Keep == nil || c.To != standardStream, "--keep needs a folder, not standard output"),
@@ -82,12 +83,12 @@ func (c backupCommand) single(ctx context.Context, stdout, stderr io.Writer) (er
 	if err != nil {
 		return err
 	}
-	begun := time.Now()
+	start := time.Now()
 	size, err := c.fetch(ctx, path, stderr)
 	if err != nil {
 		return err
 	}
-	took := time.Since(begun)
+	took := time.Since(start)
 	_, err = fmt.Fprintf(stdout, "%s: %s in %s, %s/s\n", path, megabytes(size), took.Round(time.Millisecond), megabytes(rate(size, took)))
 	return err
 }
@@ -145,8 +146,8 @@ func (c backupCommand) download(ctx context.Context, w, stderr io.Writer) (size 
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	_, _ = fmt.Fprintf(stderr, "waiting for the server at %s to make a copy\n", c.Admin)
-	resp, err := callOnce(ctx, c.Admin, os.Getenv(tokenVariable), http.MethodPost, admin.BackupPath, "made no backup")
-	if statusOf(err) == http.StatusNotImplemented {
+	resp, err := adminclient.CallOnce(ctx, c.Admin, os.Getenv(tokenVariable), http.MethodPost, admin.BackupPath, "made no backup")
+	if adminclient.StatusOf(err) == http.StatusNotImplemented {
 		return 0, "", fmt.Errorf("%s: %w: %w", c.Admin, backup.ErrNoCopies, cmp.Or(errors.Unwrap(err), err))
 	}
 	if err != nil {

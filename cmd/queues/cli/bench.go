@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/bench"
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/cmd/queues/loadgen"
 	"queues/cmd/queues/server"
 	"queues/compat/queuefile/importer/aws"
@@ -61,10 +62,10 @@ func (c benchCommand) Run(ctx context.Context, env Env) error {
 	}
 	c.Region = region
 	o := c.options()
-	screen := newScreen(env.Err, env.ErrWidth, false)
-	o.Progress = func(line string) { screen.progress(0, 0, "%s", line) }
+	display := terminal.New(env.Err, env.ErrWidth, false)
+	o.Progress = func(line string) { display.Progress(0, 0, "%s", line) }
 	result, failed := bench.Run(ctx, o)
-	screen.endProgress()
+	display.EndProgress()
 	if !result.Measured() {
 		return failed
 	}

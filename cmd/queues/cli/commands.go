@@ -52,26 +52,26 @@ func commandLog(to io.Writer) *slog.Logger { return slog.New(slog.NewTextHandler
 
 // clientCommands work on a running server. They use its admin API and nothing else.
 type clientCommands struct {
-	Ls      List    `cmd:"" help:"List the queues of a running server, worst first."`
-	Show    Show    `cmd:"" help:"Show a queue with its messages, or one message. Nothing is received."`
-	Tail    Tail    `cmd:"" help:"Print messages as they are sent to a queue. Nothing is received."`
-	Send    Send    `cmd:"" help:"Send a message, or one for each line of the input."`
-	Redrive Redrive `cmd:"" help:"Resend dead letters, after a dry run."`
-	Purge   Purge   `cmd:"" help:"Delete all messages of a queue."`
+	Ls      listCommand    `cmd:"" help:"List the queues of a running server, worst first."`
+	Show    showCommand    `cmd:"" help:"Show a queue with its messages, or one message. Nothing is received."`
+	Tail    tailCommand    `cmd:"" help:"Print messages as they are sent to a queue. Nothing is received."`
+	Send    sendCommand    `cmd:"" help:"Send a message, or one for each line of the input."`
+	Redrive redriveCommand `cmd:"" help:"Resend dead letters, after a dry run."`
+	Purge   purgeCommand   `cmd:"" help:"Delete all messages of a queue."`
 
-	Listen      Listen      `cmd:"" help:"Post the messages of a queue to a URL until Ctrl-C, and show the answers."`
-	Function    Function    `cmd:"" help:"Run a Lambda function on the messages of a queue."`
-	Consumers   Consumers   `cmd:"" help:"List subscriptions and functions, or show one with its last deliveries."`
-	Subscribe   Subscribe   `cmd:"" help:"Let the server push the messages of a queue to a URL, or change how it does."`
-	Unsubscribe Unsubscribe `cmd:"" help:"Delete the subscription of a queue. Its messages stay."`
-	Pause       Pause       `cmd:"" help:"Stop the deliveries to a subscription or function."`
-	Resume      Resume      `cmd:"" help:"Go on with the deliveries, and retry groups that have stopped."`
-	Test        Test        `cmd:"" help:"Deliver a made-up message to a subscription or function."`
+	Listen      listenCommand      `cmd:"" help:"Post the messages of a queue to a URL until Ctrl-C, and show the answers."`
+	Function    functionCommand    `cmd:"" help:"Run a Lambda function on the messages of a queue."`
+	Consumers   consumersCommand   `cmd:"" help:"List subscriptions and functions, or show one with its last deliveries."`
+	Subscribe   subscribeCommand   `cmd:"" help:"Let the server push the messages of a queue to a URL, or change how it does."`
+	Unsubscribe unsubscribeCommand `cmd:"" help:"Delete the subscription of a queue. Its messages stay."`
+	Pause       pauseCommand       `cmd:"" help:"Stop the deliveries to a subscription or function."`
+	Resume      resumeCommand      `cmd:"" help:"Go on with the deliveries, and retry groups that have stopped."`
+	Test        testCommand        `cmd:"" help:"Deliver a made-up message to a subscription or function."`
 
-	Plan  Plan  `cmd:"" help:"Show what a queues file would change on a running server."`
-	Apply Apply `cmd:"" help:"Apply a queues file to a running server. It deletes nothing without --prune."`
+	Plan  planCommand  `cmd:"" help:"Show what a queues file would change on a running server."`
+	Apply applyCommand `cmd:"" help:"Apply a queues file to a running server. It deletes nothing without --prune."`
 
-	Rewrap Rewrap `cmd:"" help:"Wrap a running server's data keys under the newest versions of the encryption keys, so that older ones can go."`
+	Rewrap rewrapCommand `cmd:"" help:"Wrap a running server's data keys under the newest versions of the encryption keys, so that older ones can go."`
 
-	RotateHandles RotateHandles `cmd:"" help:"Replace the secret that signs a running server's receipt handles. Old handles work for 12 more hours, plus 15 minutes on PostgreSQL."`
+	RotateHandles rotateHandlesCommand `cmd:"" help:"Replace the secret that signs a running server's receipt handles. Old handles work for 12 more hours, plus 15 minutes on PostgreSQL."`
 }

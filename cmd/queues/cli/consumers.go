@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
 	"queues/gateway/admin/apitypes"
@@ -31,7 +33,7 @@ func titleOf(c *apitypes.Consumer) string {
 	return "the command " + c.Name + " (" + c.Target + ")"
 }
 
-func stateWords(state, reason string) string {
+func describeState(state, reason string) string {
 	if reason == "" || reason == consumer.ReasonManual || state == string(consumer.Failing) {
 		return state
 	}
@@ -39,13 +41,13 @@ func stateWords(state, reason string) string {
 }
 
 // listConsumers returns the consumers whose row contains find.
-func (s *session) listConsumers(ctx context.Context, find string) (all []kept[apitypes.Consumer], err error) {
+func (s *session) listConsumers(ctx context.Context, find string) (all []verbatim[apitypes.Consumer], err error) {
 	for after := ""; ; {
 		var page struct {
 			apitypes.ConsumerList
-			Consumers []kept[apitypes.Consumer] `json:"consumers"`
+			Consumers []verbatim[apitypes.Consumer] `json:"consumers"`
 		}
-		err := s.get(ctx, "/consumers", url.Values{"find": {find}, "after": {after}, "limit": {strconv.Itoa(maxPage)}}, &page)
+		err := s.Get(ctx, "/consumers", url.Values{"find": {find}, "after": {after}, "limit": {strconv.Itoa(maxPage)}}, &page)
 		if all, after = append(all, page.Consumers...), page.Next; err != nil || after == "" {
 			return all, err
 		}
@@ -58,8 +60,8 @@ func (s *session) findConsumers(ctx context.Context, name, which string) ([]apit
 		return []apitypes.Consumer{{Queue: name, Name: which}}, nil
 	}
 	var q apitypes.QueueDetail
-	err := s.get(ctx, queuePath(name), nil, &q)
-	if len(q.Consumers) > 0 || isTemporary(err) {
+	err := s.Get(ctx, queuePath(name), nil, &q)
+	if len(q.Consumers) > 0 || adminclient.IsTemporary(err) {
 		var found []apitypes.Consumer
 		for _, c := range q.Consumers {
 			found = append(found, c.Consumer)
@@ -67,7 +69,7 @@ func (s *session) findConsumers(ctx context.Context, name, which string) ([]apit
 		return found, err
 	}
 	all, _ := s.listConsumers(ctx, name) // the queue's error says more
-	if i := slices.IndexFunc(all, func(c kept[apitypes.Consumer]) bool {
+	if i := slices.IndexFunc(all, func(c verbatim[apitypes.Consumer]) bool {
 		return c.v.Name == name && c.v.Kind != string(consumer.KindSubscription)
 	}); i >= 0 {
 		return []apitypes.Consumer{all[i].v}, nil
@@ -75,16 +77,16 @@ func (s *session) findConsumers(ctx context.Context, name, which string) ([]apit
 	return nil, cmp.Or(err, errors.New(name+" has no subscription or function"))
 }
 
-// Consumers is "queues consumers".
-type Consumers struct {
+// consumersCommand is "queues consumers".
+type consumersCommand struct {
 	Flags
 	Name     string `arg:"" optional:"" help:"A queue or a function, to show it with its last deliveries."`
 	Consumer string `arg:"" optional:"" help:"One consumer of the queue: \"subscription\", or a function."`
 }
 
-func (c *Consumers) Run(ctx context.Context, s *session) error {
+func (c *consumersCommand) Run(ctx context.Context, s *session) error {
 	var at apitypes.Server
-	if err := s.get(ctx, "/server", nil, &at); err != nil {
+	if err := s.Get(ctx, "/server", nil, &at); err != nil {
 		return err
 	}
 	if s.now = func() time.Time { return at.Now.Time }; c.Name == "" {
@@ -92,16 +94,16 @@ func (c *Consumers) Run(ctx context.Context, s *session) error {
 	}
 	found, err := s.findConsumers(ctx, c.Name, c.Consumer)
 	for i := range found {
-		var detail kept[apitypes.ConsumerDetail]
-		if err := s.get(ctx, consumerPath(&found[i]), nil, &detail); err != nil {
+		var detail verbatim[apitypes.ConsumerDetail]
+		if err := s.Get(ctx, consumerPath(&found[i]), nil, &detail); err != nil {
 			return err
 		}
 		if s.json {
-			s.out.object(detail)
+			s.out.JSON(detail)
 			continue
 		}
 		if i > 0 {
-			s.out.gap()
+			s.out.BlankLine()
 		}
 		s.printConsumer(&detail.v)
 		s.printDeliveries(&detail.v)
@@ -114,68 +116,68 @@ func (s *session) printConsumers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var rows []row
+	var rows []terminal.Row
 	for _, k := range all {
 		if c := &k.v; s.json {
-			s.out.object(k)
+			s.out.JSON(k)
 		} else {
-			rows = append(rows, row{note: s.notice(c.Notice), cells: []string{
-				c.Queue, c.Name, stateWords(c.State, c.Reason), number(c.Visible), number(c.Busy), number(c.Totals.Acked), number(c.Totals.Retried), c.Target,
+			rows = append(rows, terminal.Row{Warning: s.notice(c.Notice), Cells: []string{
+				c.Queue, c.Name, describeState(c.State, c.Reason), number(c.Visible), number(c.Busy), number(c.Totals.Acked), number(c.Totals.Retried), c.Target,
 			}})
 		}
 	}
 	if rows != nil {
-		s.out.table([]column{
-			{head: "Queue"},
-			{head: "Consumer"},
-			{head: "State"},
-			{head: "Visible", right: true},
-			{head: "Busy", right: true, spare: 3},
-			{head: "Done", right: true, spare: 1},
-			{head: "Retried", right: true, spare: 2},
-			{head: "Target", text: true},
+		s.out.Table([]terminal.Column{
+			{Title: "Queue"},
+			{Title: "Consumer"},
+			{Title: "State"},
+			{Title: "Visible", Right: true},
+			{Title: "Busy", Right: true, Optional: 3},
+			{Title: "Done", Right: true, Optional: 1},
+			{Title: "Retried", Right: true, Optional: 2},
+			{Title: "Target", FreeText: true},
 		}, rows)
-		s.out.say(soft, `"queues consumers QUEUE" shows the last deliveries.`)
+		s.out.Say(terminal.Dim, `"queues consumers QUEUE" shows the last deliveries.`)
 	} else if !s.json {
-		s.out.say(plain, `No subscriptions or functions. "queues subscribe QUEUE --to URL" makes one.`)
+		s.out.Say(terminal.Plain, `No subscriptions or functions. "queues subscribe QUEUE --to URL" makes one.`)
 	}
 	return nil
 }
 
 func (s *session) printConsumer(c *apitypes.ConsumerDetail) {
-	s.out.say(strong, "%s: %s", c.Queue, titleOf(&c.Consumer))
+	s.out.Say(terminal.Bold, "%s: %s", c.Queue, titleOf(&c.Consumer))
 	for _, warning := range []string{s.notice(c.Notice), c.Warning} {
 		if warning != "" {
-			s.out.say(warn, "! %s", warning)
+			s.out.Say(terminal.Warn, "! %s", warning)
 		}
 	}
-	state, set, sum := stateWords(c.State, c.Reason), &c.Settings, &c.Totals
+	state, set, sum := describeState(c.State, c.Reason), &c.Settings, &c.Totals
 	if !c.Since.IsZero() && c.State != string(consumer.Standby) {
 		state += " since " + s.clock(c.Since.Time)
 	}
-	rows := []row{
-		cells("State", state),
-		cells("Format", string(set.Format)),
-		cells("Settings", fmt.Sprintf("up to %s, batch timeout %s, request timeout %s, %s at once",
+	rows := []terminal.Row{
+		terminal.Cells("State", state),
+		terminal.Cells("Format", string(set.Format)),
+		terminal.Cells("Settings", fmt.Sprintf("up to %s, batch timeout %s, request timeout %s, %s at once",
 			messages(set.BatchSize), period(set.BatchTimeoutSeconds), period(set.RequestTimeoutSeconds), number(set.MaxConcurrency))),
-		cells("Retry delay", retryDelayText(set)),
-		cells("Batches", fmt.Sprintf("%s under way, %s ended, %s of them failed", number(c.Busy), number(sum.Batches), number(sum.FailedBatches))),
-		cells("Messages", fmt.Sprintf("%s visible, %s done, %s retried, %s dead-lettered, %s filtered",
+		terminal.Cells("Retry delay", retryDelayText(set)),
+		terminal.Cells("Batches", fmt.Sprintf("%s under way, %s ended, %s of them failed", number(c.Busy), number(sum.Batches), number(sum.FailedBatches))),
+		terminal.Cells("Messages", fmt.Sprintf("%s visible, %s done, %s retried, %s dead-lettered, %s filtered",
 			number(c.Visible), number(sum.Acked), number(sum.Retried), number(sum.DeadLettered), number(sum.Filtered))),
-		cells("Last error", strings.TrimSpace(s.clock(c.LastErrorAt.Time)+" "+c.LastError)),
-		cells("Run with", c.Run),
+		terminal.Cells("Last error", strings.TrimSpace(s.clock(c.LastErrorAt.Time)+" "+c.LastError)),
+		terminal.Cells("Run with", c.Run),
 	}
 	for _, w := range c.Connected {
-		rows = append(rows, cells("Worker", w.Client+" at "+w.Address))
+		rows = append(rows, terminal.Cells("Worker", w.Client+" at "+w.Address))
 	}
 	for _, g := range c.StoppedGroups {
-		rows = append(rows, cells("Stopped group", fmt.Sprintf(`%s, behind "queues show %s %s"`, g.Group, c.Queue, g.Head)))
+		rows = append(rows, terminal.Cells("Stopped group", fmt.Sprintf(`%s, behind "queues show %s %s"`, g.Group, c.Queue, g.Head)))
 	}
-	s.out.gap()
-	s.out.facts(rows...)
+	s.out.BlankLine()
+	s.out.Fields(rows...)
 	if advice := consumerAdvice(c); advice != "" {
-		s.out.gap()
-		s.out.say(plain, "%s", advice)
+		s.out.BlankLine()
+		s.out.Say(terminal.Plain, "%s", advice)
 	}
 }
 
@@ -214,18 +216,18 @@ func consumerAdvice(c *apitypes.ConsumerDetail) string {
 }
 
 func (s *session) printDeliveries(c *apitypes.ConsumerDetail) {
-	var rows []row
+	var rows []terminal.Row
 	for _, past := range c.Deliveries {
 		d := deliveryOf(past)
-		rows = append(rows, cells(s.clock(d.At), number(d.Messages), d.answer(), number(d.TookMS)+" ms", d.effect()))
+		rows = append(rows, terminal.Cells(s.clock(d.At), number(d.Messages), d.answer(), number(d.TookMS)+" ms", d.effect()))
 	}
-	s.out.gap()
+	s.out.BlankLine()
 	switch {
 	case c.Elsewhere:
-		s.out.say(plain, "Another node runs it, and has its counts and deliveries. Give that node's --admin.")
+		s.out.Say(terminal.Plain, "Another node runs it, and has its counts and deliveries. Give that node's --admin.")
 	case rows == nil:
-		s.out.say(plain, `No deliveries since the server started. "queues test %s %s" makes one.`, c.Queue, c.Name)
+		s.out.Say(terminal.Plain, `No deliveries since the server started. "queues test %s %s" makes one.`, c.Queue, c.Name)
 	default:
-		s.out.table([]column{{head: "At"}, {head: "Messages", right: true}, {head: "Answer"}, {head: "Took", right: true, spare: 1}, {head: "Effect", text: true}}, rows)
+		s.out.Table([]terminal.Column{{Title: "At"}, {Title: "Messages", Right: true}, {Title: "Answer"}, {Title: "Took", Right: true, Optional: 1}, {Title: "Effect", FreeText: true}}, rows)
 	}
 }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"io"
 	"os"
@@ -11,8 +10,8 @@ import (
 	"time"
 
 	"github.com/alecthomas/kong"
-	"golang.org/x/sys/unix"
 
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/cmd/queues/server"
 )
 
@@ -88,19 +87,9 @@ type Env struct {
 // processEnv returns the Env of this process.
 func processEnv(stdout, stderr io.Writer) Env {
 	return Env{
-		In: os.Stdin, Out: stdout, Err: stderr, OutWidth: widthOf(stdout), ErrWidth: widthOf(stderr),
-		Interactive: widthOf(os.Stdin) > 0 && widthOf(stderr) > 0,
+		In: os.Stdin, Out: stdout, Err: stderr, OutWidth: terminal.Columns(stdout), ErrWidth: terminal.Columns(stderr),
+		Interactive: terminal.Columns(os.Stdin) > 0 && terminal.Columns(stderr) > 0,
 		Color:       os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb",
 		Token:       os.Getenv(tokenVariable), Zone: time.Local,
 	}
-}
-
-// widthOf returns the columns of a terminal, and zero for anything else.
-func widthOf(stream any) int {
-	if file, ok := stream.(*os.File); ok {
-		if size, err := unix.IoctlGetWinsize(int(file.Fd()), unix.TIOCGWINSZ); err == nil {
-			return cmp.Or(int(size.Col), 80)
-		}
-	}
-	return 0
 }

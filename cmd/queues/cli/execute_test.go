@@ -85,3 +85,20 @@ func TestStopSignals(t *testing.T) {
 		t.Errorf("a backup ends by %v", signals)
 	}
 }
+
+func TestExitCodesOfRemoteCommands(t *testing.T) {
+	t.Parallel()
+	r := run(t, onFreePorts(t))
+	r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "jobs")
+	admin := "--admin=" + r.AdminAddr()
+	wantExit(t, 0, `"name":"jobs"`, "ls", admin)
+	wantExit(t, 1, "queue_not_found", "show", "other", admin)
+	wantExit(t, 2, "--confirm jobs", "purge", "jobs", admin)
+}
+
+func TestRedriveRefusesAnEmptyFilter(t *testing.T) {
+	t.Parallel()
+	for _, flag := range []string{"--find", "--from"} {
+		wantExit(t, 2, flag+" is empty", "redrive", "dead", "--yes", flag, "")
+	}
+}

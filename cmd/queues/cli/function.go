@@ -10,41 +10,42 @@ import (
 	"strings"
 	"sync"
 
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/compat/queuefile/importer/aws"
 	"queues/engine/consumer"
 	"queues/gateway/admin/relay"
 	"queues/gateway/lambda"
 )
 
-// Function is "queues function".
-type Function struct {
+// functionCommand is "queues function".
+type functionCommand struct {
 	Flags
 	Name       string   `arg:"" help:"A function of the server (--lambda), or else a queue. The command waits until it exists."`
 	Command    []string `arg:"" sep:"none" help:"After --, what starts the function, such as ./bootstrap or npx aws-lambda-ric@3 index.handler."`
 	Copies     int      `default:"1" placeholder:"N" help:"How many processes to run, each with one batch at a time (${default})."`
 	RetryDelay *Seconds `placeholder:"TIME" help:"How long a failed message waits (the queue's visibility timeout)."`
-	Work
+	workerFlags
 }
 
 // Help returns the text printed below the usage.
-func (*Function) Help() string {
+func (*functionCommand) Help() string {
 	return "It starts the command with Lambda's environment and a Runtime API of its own, kills it at its request timeout, and starts it again when it exits. " +
 		"The function does not notice when the server restarts. A function of the server has the server's batch size, batch timeout, request timeout and retry delay."
 }
 
-func (c *Function) Run(ctx context.Context, s *session) error {
+func (c *functionCommand) Run(ctx context.Context, s *session) error {
 	if c.Copies < 1 || c.Copies > relay.MaxConcurrency {
 		return usage("--copies: use 1 to %d, and run the command several times for more", relay.MaxConcurrency)
 	}
 	if _, err := exec.LookPath(c.Command[0]); err != nil {
 		return usage("the function cannot be started: %w", err)
 	}
-	f, program := &feed{s: s, bodies: c.Bodies}, filepath.Base(c.Command[0]) // its arguments may hold secrets
-	w, err := startWorker(ctx, s, f, &c.Work, relay.Join{Name: c.Name, Format: relay.Function, Target: program, MaxConcurrency: c.Copies, Options: c.options(c.RetryDelay)})
+	f, program := &deliveryLog{s: s, bodies: c.Bodies}, filepath.Base(c.Command[0]) // its arguments may hold secrets
+	w, err := startWorker(ctx, s, f, &c.workerFlags, relay.Join{Name: c.Name, Format: relay.Function, Target: program, MaxConcurrency: c.Copies, Options: c.options(c.RetryDelay)})
 	if err != nil {
 		return unlessStopped(ctx, err)
 	}
-	w.greet(ctx, "running "+count(int64(c.Copies), "copy", "copies")+" of "+program)
+	w.printIntro(ctx, "running "+count(int64(c.Copies), "copy", "copies")+" of "+program)
 	credentials := missingCredentials(ctx, s, f)
 
 	var running sync.WaitGroup
@@ -53,7 +54,7 @@ func (c *Function) Run(ctx context.Context, s *session) error {
 	defer stop()
 	var targets []consumer.Target
 	for range c.Copies {
-		i, err := c.newInstance(alive, w.joined, credentials, f)
+		i, err := c.newProcess(alive, w.joined, credentials, f)
 		if err != nil {
 			w.leave(ctx)
 			return err
@@ -66,7 +67,7 @@ func (c *Function) Run(ctx context.Context, s *session) error {
 
 // environment returns a function's environment. The user's variables override Lambda's,
 // except the address and the region. The token is withheld: it may allow more than the function needs.
-func (c *Function) environment(j relay.Joined, address string, credentials []string) []string {
+func (c *functionCommand) environment(j relay.Joined, address string, credentials []string) []string {
 	env := lambda.DefaultEnvironment(c.Name)
 	if dir, err := os.Getwd(); err == nil {
 		env = append(env, "LAMBDA_TASK_ROOT="+dir)
@@ -86,16 +87,16 @@ func (c *Function) environment(j relay.Joined, address string, credentials []str
 
 // missingCredentials returns the variables for a function whose user has no AWS credentials,
 // because on Lambda it always has some. Only a server without keys accepts made-up ones.
-func missingCredentials(ctx context.Context, s *session, f *feed) []string {
+func missingCredentials(ctx context.Context, s *session, f *deliveryLog) []string {
 	if aws.HasCredentials(ctx) {
 		return nil
 	}
 	at := s.describe(ctx)
 	if at.Keys || at.Account == "" {
-		f.say(soft, "The function has no AWS credentials. To let it call SQS, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
+		f.say(terminal.Dim, "The function has no AWS credentials. To let it call SQS, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
 		return nil
 	}
-	f.say(soft, "The function gets made-up AWS credentials, which only this server accepts.")
+	f.say(terminal.Dim, "The function gets made-up AWS credentials, which only this server accepts.")
 	// A key of 12 digits selects that account.
 	return []string{"AWS_ACCESS_KEY_ID=" + at.Account, "AWS_SECRET_ACCESS_KEY=test", "AWS_SESSION_TOKEN=test"}
 }

@@ -15,7 +15,7 @@ import (
 	"queues/gateway/gatewaytest"
 )
 
-func (w *world) function(h *handler, line string) *process {
+func (w *fixture) function(h *handler, line string) *process {
 	w.t.Helper()
 	return w.run(piped(""), "function --table "+line, "--", os.Args[0], "be-a-function", h.URL)
 }
@@ -35,7 +35,7 @@ func wantDead(t *testing.T, c *call) {
 func TestFunctionAnswersFailsAndCrashes(t *testing.T) {
 	t.Setenv("QUEUES_TOKEN", "secret")
 	t.Setenv("MINE", "kept")
-	w, h := newWorld(t, server.Config{}, "jobs"), newHandler(t)
+	w, h := newFixture(t, server.Config{}, "jobs"), newHandler(t)
 	w.sendAll("jobs", "a", "b")
 	p := w.function(h, "jobs")
 	c := h.next(`"eventSourceARN":"arn:aws:sqs:us-east-1:000000000000:jobs"`)
@@ -59,7 +59,7 @@ func TestFunctionAnswersFailsAndCrashes(t *testing.T) {
 
 func TestFunctionIsKilledAtItsTimeout(t *testing.T) {
 	t.Parallel()
-	w, h := newWorld(t, server.Config{}, "jobs"), newHandler(t)
+	w, h := newFixture(t, server.Config{}, "jobs"), newHandler(t)
 	w.sendAll("jobs", "a")
 	p := w.function(h, "jobs --request-timeout 1 --retry-delay 7s")
 	p.says("1 again in 7 s (receive 1): the function was killed at its timeout of 1s").says("The function ended (signal: killed)").stop()
@@ -68,7 +68,7 @@ func TestFunctionIsKilledAtItsTimeout(t *testing.T) {
 
 func TestFunctionThatCannotStartCostsNoReceives(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, server.Config{}, "jobs")
+	w := newFixture(t, server.Config{}, "jobs")
 	w.sendAll("jobs", "a")
 	w.run(typed(""), "function jobs false").says("starts again in 400ms").stop("starts again in 100ms")
 	w.wantLeft("jobs", "a:0")
@@ -76,7 +76,7 @@ func TestFunctionThatCannotStartCostsNoReceives(t *testing.T) {
 
 func TestCopiesWorkAtOnceAndCtrlCGivesBack(t *testing.T) {
 	t.Parallel()
-	w, h := newWorld(t, server.Config{}, "jobs"), newHandler(t)
+	w, h := newFixture(t, server.Config{}, "jobs"), newHandler(t)
 	w.sendAll("jobs", "a", "b", "c")
 	p := w.function(h, "jobs --copies 2 --batch-size 1 --grace 0s")
 	first, second := h.next(), h.next()
@@ -88,7 +88,7 @@ func TestCopiesWorkAtOnceAndCtrlCGivesBack(t *testing.T) {
 
 func TestFunctionOutlivesRestartsOfTheServer(t *testing.T) {
 	t.Parallel()
-	w, h := newWorld(t, server.Config{}, "jobs"), newHandler(t)
+	w, h := newFixture(t, server.Config{}, "jobs"), newHandler(t)
 	w.sendAll("jobs", "failed", "done")
 	p := w.function(h, "jobs --grace 1m")
 	first := h.next()
@@ -116,7 +116,7 @@ func TestFunctionOutlivesRestartsOfTheServer(t *testing.T) {
 
 func TestFunctionJoinsOneOfTheServer(t *testing.T) {
 	t.Parallel()
-	w, h := newWorld(t, server.Config{Lambda: []string{"billing=jobs@127.0.0.1:0,batch-size=1,item-failures=on"}}), newHandler(t)
+	w, h := newFixture(t, server.Config{Lambda: []string{"billing=jobs@127.0.0.1:0,batch-size=1,item-failures=on"}}), newHandler(t)
 	p := w.function(h, "billing").says("queue jobs does not exist")
 	w.sqs("CreateQueue", `{"QueueName":"jobs"}`)
 	p.says("Up to 1 message ")
@@ -134,7 +134,7 @@ func TestFunctionJoinsOneOfTheServer(t *testing.T) {
 
 func TestFunctionThatTheServerLosesTakesNoQueueOfItsName(t *testing.T) {
 	t.Parallel()
-	w, h := newWorld(t, server.Config{Lambda: []string{"billing=jobs@127.0.0.1:0"}}, "jobs", "billing"), newHandler(t)
+	w, h := newFixture(t, server.Config{Lambda: []string{"billing=jobs@127.0.0.1:0"}}, "jobs", "billing"), newHandler(t)
 	w.sendAll("billing", "a")
 	p := w.function(h, "billing").says("Up to 10 messages")
 	w.stop()
@@ -146,7 +146,7 @@ func TestFunctionThatTheServerLosesTakesNoQueueOfItsName(t *testing.T) {
 
 func TestFunctionWaitsForItsQueueAlsoAfterAReset(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, server.Config{TestBench: true})
+	w := newFixture(t, server.Config{TestBench: true})
 	h := newHandler(t)
 	p := w.function(h, "jobs").says("There is no queue jobs in us-east-1. Waiting")
 	// An init script's CreateQueue fails if the queue exists with other attributes.
@@ -180,7 +180,7 @@ func TestFunctionGetsTheRegionOfItsQueueAndCredentials(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv(c.variable, c.value)
-			w := newWorld(t, server.Config{Account: "111122223333"}, "jobs")
+			w := newFixture(t, server.Config{Account: "111122223333"}, "jobs")
 			h := newHandler(t)
 			w.sqs("SendMessage", `{"QueueUrl":"jobs","MessageBody":"a"}`)
 			p := w.function(h, "jobs --region us-east-1 --grace 0s")

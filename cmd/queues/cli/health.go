@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/server"
 	"queues/gateway/awsapi"
 )
@@ -55,7 +56,7 @@ func (c healthCommand) probe(ctx context.Context) (state string, err error) {
 		return "listening", conn.Close()
 	}
 	// Health needs no token. The address is numeric because an image may lack /etc/hosts.
-	resp, err := callOnce(ctx, server.Reachable(c.Admin, "127.0.0.1"), "", http.MethodGet, "/health/ready", "is not ready")
+	resp, err := adminclient.CallOnce(ctx, server.Reachable(c.Admin, "127.0.0.1"), "", http.MethodGet, "/health/ready", "is not ready")
 	if err != nil {
 		return "", err
 	}

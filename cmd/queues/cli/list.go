@@ -9,18 +9,19 @@ import (
 	"strings"
 	"time"
 
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/gateway/admin/apitypes"
 )
 
 const (
 	// maxPage is the API's largest page size.
 	maxPage = 1000
-	// screenful is how many queues a terminal gets: the worst must not scroll away.
-	screenful = 40
+	// terminalRows is how many queues a terminal gets: the worst must not scroll away.
+	terminalRows = 40
 )
 
-// List is "queues ls".
-type List struct {
+// listCommand is "queues ls".
+type listCommand struct {
 	Flags
 	Find  string  `arg:"" optional:"" name:"text" help:"Only queues with this in their name."`
 	Only  string  `enum:"all,need-you,fifo,on-hold,idle" default:"all" placeholder:"WHICH" help:"need-you, fifo, on-hold or idle (${default})."`
@@ -31,58 +32,58 @@ type List struct {
 // queueList keeps the JSON of each queue.
 type queueList struct {
 	apitypes.QueueList
-	Queues []kept[apitypes.Queue] `json:"queues"`
+	Queues []verbatim[apitypes.Queue] `json:"queues"`
 }
 
-func (c *List) Run(ctx context.Context, s *session) error {
+func (c *listCommand) Run(ctx context.Context, s *session) error {
 	limit := math.MaxInt
 	if c.Limit != nil {
 		limit = cmp.Or(int(*c.Limit), limit)
-	} else if !s.json && s.out.width > 0 {
-		limit = screenful
+	} else if !s.json && s.out.Columns() > 0 {
+		limit = terminalRows
 	}
 	list, err := c.fetch(ctx, s, limit)
 	if err != nil {
 		return err
 	}
 	s.now = func() time.Time { return list.Now.Time }
-	s.talk.say(dead, "%s", s.notice(list.Trouble))
+	s.errOut.Say(terminal.Alert, "%s", s.notice(list.Trouble))
 	if s.json {
 		for _, q := range list.Queues {
-			s.out.object(q)
+			s.out.JSON(q)
 		}
 		return nil
 	}
-	s.out.say(strong, "%s", list.heading())
+	s.out.Say(terminal.Bold, "%s", list.heading())
 	switch {
 	case list.Summary.All == 0:
-		return s.firstSteps(ctx)
+		return s.printEmptyHint(ctx)
 	case len(list.Queues) == 0:
-		s.out.say(plain, "No queue matches.")
+		s.out.Say(terminal.Plain, "No queue matches.")
 		return nil
 	}
-	var rows []row
+	var rows []terminal.Row
 	for _, q := range list.Queues {
-		rows = append(rows, row{append([]string{q.v.Name}, s.flow(&q.v)...), s.notice(q.v.Notice)})
+		rows = append(rows, terminal.Row{Cells: append([]string{q.v.Name}, s.flow(&q.v)...), Warning: s.notice(q.v.Notice)})
 	}
-	s.out.gap()
-	s.out.table(append([]column{{head: "Queue"}}, flowColumns...), rows)
+	s.out.BlankLine()
+	s.out.Table(append([]terminal.Column{{Title: "Queue"}}, flowColumns...), rows)
 	if more := list.Total - len(rows); more > 0 {
-		s.out.say(soft, "%s more: --limit 0 lists all.", number(more))
+		s.out.Say(terminal.Dim, "%s more: --limit 0 lists all.", number(more))
 	}
 	return nil
 }
 
 // fetch joins pages. A queue that changes its place meanwhile is listed once at most.
-func (c *List) fetch(ctx context.Context, s *session, limit int) (queueList, error) {
-	defer s.talk.endProgress()
+func (c *listCommand) fetch(ctx context.Context, s *session, limit int) (queueList, error) {
+	defer s.errOut.EndProgress()
 	query := url.Values{"find": {c.Find}, "show": {strings.ReplaceAll(c.Only, "-", "_")}, "order": {c.Order}}
-	var all []kept[apitypes.Queue]
+	var all []verbatim[apitypes.Queue]
 	seen := make(map[string]bool)
 	for {
 		var page queueList
 		query.Set("limit", strconv.Itoa(min(limit-len(all), maxPage)))
-		if err := s.get(ctx, "/queues", query, &page); err != nil {
+		if err := s.Get(ctx, "/queues", query, &page); err != nil {
 			return page, err
 		}
 		for _, q := range page.Queues {
@@ -94,7 +95,7 @@ func (c *List) fetch(ctx context.Context, s *session, limit int) (queueList, err
 			return page, nil
 		}
 		query.Set("after", page.Next)
-		s.talk.progress(int64(len(all)), int64(page.Total), "%s of %s queues", number(len(all)), number(page.Total))
+		s.errOut.Progress(int64(len(all)), int64(page.Total), "%s of %s queues", number(len(all)), number(page.Total))
 	}
 }
 
@@ -109,34 +110,34 @@ func (l *queueList) heading() string {
 	}
 }
 
-// firstSteps says where the queues are, or how to make one.
-func (s *session) firstSteps(ctx context.Context) error {
+// printEmptyHint says where the queues are, or how to make one.
+func (s *session) printEmptyHint(ctx context.Context) error {
 	var at apitypes.Server
-	if err := s.get(ctx, "/server", nil, &at); err != nil {
+	if err := s.Get(ctx, "/server", nil, &at); err != nil {
 		return err
 	}
-	s.out.say(plain, "%s", otherNamespaces(at))
-	s.out.facts(cells("Create one:", "aws --endpoint-url "+at.Endpoint+" --region "+at.Region+" sqs create-queue --queue-name jobs"))
+	s.out.Say(terminal.Plain, "%s", otherNamespaces(at))
+	s.out.Fields(terminal.Cells("Create one:", "aws --endpoint-url "+at.Endpoint+" --region "+at.Region+" sqs create-queue --queue-name jobs"))
 	return nil
 }
 
 // flowColumns follow the way of a message, from left to right.
-var flowColumns = []column{
-	{over: "Sent", head: "a min", right: true, spare: 3},
-	{head: "Delayed", right: true, spare: 5},
-	{head: "Visible", right: true},
-	{head: "Oldest", right: true},
-	{head: "Pace", spare: 2},
-	{over: "In", head: "flight", right: true, spare: 1},
-	{over: "Deleted", head: "a min", right: true, spare: 4},
-	{over: "Dead,", head: "last hour", right: true},
+var flowColumns = []terminal.Column{
+	{Above: "Sent", Title: "a min", Right: true, Optional: 3},
+	{Title: "Delayed", Right: true, Optional: 5},
+	{Title: "Visible", Right: true},
+	{Title: "Oldest", Right: true},
+	{Title: "Pace", Optional: 2},
+	{Above: "In", Title: "flight", Right: true, Optional: 1},
+	{Above: "Deleted", Title: "a min", Right: true, Optional: 4},
+	{Above: "Dead,", Title: "last hour", Right: true},
 }
 
 // flow returns the cells of flowColumns.
-func (w words) flow(q *apitypes.Queue) []string {
+func (w timeFormat) flow(q *apitypes.Queue) []string {
 	died := number(q.DiedHour)
 	if q.DeadLetters == nil && q.DiedHour == 0 {
-		died = none
+		died = terminal.None
 	}
 	return []string{number(q.Sent), number(q.Delayed), number(q.Visible), w.age(q.Oldest.Time), q.Pace.Text, number(q.InFlight), number(q.Deleted), died}
 }

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/engine"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
@@ -21,8 +23,8 @@ import (
 // dialInterval is how often listen tries the port of an endpoint that is down.
 const dialInterval = 200 * time.Millisecond
 
-// Listen is "queues listen".
-type Listen struct {
+// listenCommand is "queues listen".
+type listenCommand struct {
 	Flags
 	Name           string   `arg:"" help:"The queue. The command waits until it exists."`
 	To             string   `required:"" placeholder:"URL" help:"Where to post, such as http://localhost:3000/jobs."`
@@ -31,16 +33,16 @@ type Listen struct {
 	Header         []string `short:"H" sep:"none" placeholder:"NAME:VALUE" help:"A header for each request. Can be repeated."`
 	MaxConcurrency int      `default:"1" placeholder:"N" help:"Maximum requests at once (${default})."`
 	RetryDelay     Seconds  `default:"5s" placeholder:"TIME" help:"How long a failed message waits (${default})."`
-	Work
+	workerFlags
 }
 
 // Help returns the text printed below the usage.
-func (*Listen) Help() string {
+func (*listenCommand) Help() string {
 	return "It makes the requests of a push subscription from this machine, and obeys the answers: messages that succeed are deleted. " +
 		"While the endpoint is down, nothing is received. Ctrl-C releases the batches in flight."
 }
 
-func (c *Listen) Run(ctx context.Context, s *session) error {
+func (c *listenCommand) Run(ctx context.Context, s *session) error {
 	pusher := push.New(push.Options{})
 	defer pusher.Close()
 	sub, err := c.subscription(pusher)
@@ -52,20 +54,20 @@ func (c *Listen) Run(ctx context.Context, s *session) error {
 		return err
 	}
 	u.RawQuery = "" // it may hold a secret
-	f := &feed{s: s, bodies: c.Bodies}
-	w, err := startWorker(ctx, s, f, &c.Work, relay.Join{Name: c.Name, Format: c.Format, Target: u.String(), MaxConcurrency: c.MaxConcurrency, Options: c.options(&c.RetryDelay)})
+	f := &deliveryLog{s: s, bodies: c.Bodies}
+	w, err := startWorker(ctx, s, f, &c.workerFlags, relay.Join{Name: c.Name, Format: c.Format, Target: u.String(), MaxConcurrency: c.MaxConcurrency, Options: c.options(&c.RetryDelay)})
 	if err != nil {
 		return unlessStopped(ctx, err)
 	}
-	if w.greet(ctx, "posting to "+u.String()); c.Secret == "" {
-		f.say(soft, "Signing with %s (--secret keeps one).", sub.Secrets[0].Value)
+	if w.printIntro(ctx, "posting to "+u.String()); c.Secret == "" {
+		f.say(terminal.Dim, "Signing with %s (--secret keeps one).", sub.Secrets[0].Value)
 	}
-	e := &endpoint{target: pusher.Target(sub), address: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), u.Scheme)), feed: f}
+	e := &endpoint{target: pusher.Target(sub), address: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), u.Scheme)), log: f}
 	return w.run(ctx, slices.Repeat([]consumer.Target{e}, max(c.MaxConcurrency, 1)))
 }
 
 // subscription builds a subscription from the flags.
-func (c *Listen) subscription(p *push.Pusher) (sub subscription.Subscription, err error) {
+func (c *listenCommand) subscription(p *push.Pusher) (sub subscription.Subscription, err error) {
 	sub = subscription.Default()
 	sub.BatchSize = 1 // valid in every format; the server makes the batches
 	sub.Slug, sub.Endpoint, sub.Format, sub.Trusted = "qsb_listen000000", c.To, subscription.Format(c.Format), true
@@ -105,25 +107,25 @@ func headersOf(flags []string) (headers map[string]string, err error) {
 type endpoint struct {
 	target  consumer.Target
 	address string
-	feed    *feed
+	log     *deliveryLog
 	// up is false before the first batch, and after one that did not arrive.
 	up, complained atomic.Bool
 }
 
 func (e *endpoint) Reserve(ctx context.Context) (consumer.Slot, error) {
 	for !e.up.Load() {
-		conn, err := (&net.Dialer{Timeout: connectTimeout}).DialContext(ctx, "tcp", e.address)
+		conn, err := (&net.Dialer{Timeout: adminclient.ConnectTimeout}).DialContext(ctx, "tcp", e.address)
 		switch {
 		case err == nil:
 			_ = conn.Close() // nothing was written
 			if e.up.Store(true); e.complained.Swap(false) {
-				e.feed.say(plain, "%s answers.", e.address)
+				e.log.say(terminal.Plain, "%s answers.", e.address)
 			}
 			continue
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
 		case !e.complained.Swap(true):
-			e.feed.say(warn, "Nothing is received until %s answers: %v.", e.address, cmp.Or(errors.Unwrap(err), err))
+			e.log.say(terminal.Warn, "Nothing is received until %s answers: %v.", e.address, cmp.Or(errors.Unwrap(err), err))
 		}
 		pause(ctx, dialInterval)
 	}

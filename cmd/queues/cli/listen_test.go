@@ -41,7 +41,7 @@ func TestListenShowsWhatAnswersDid(t *testing.T) {
 
 func TestListenCreatesTheQueueAndSpeaksEachFormat(t *testing.T) {
 	t.Parallel()
-	w, h := newWorld(t, server.Config{}), newHandler(t)
+	w, h := newFixture(t, server.Config{}), newHandler(t)
 	const key = "whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="
 	for format, want := range map[string]string{"queues": `"groupId":"g"`, "lambda": `"stringValue":"shop"`, "sqsd": "<héllo>"} {
 		name := format + ".fifo"
@@ -58,7 +58,7 @@ func TestListenCreatesTheQueueAndSpeaksEachFormat(t *testing.T) {
 
 func TestListenCostsNoReceivesWhileTheEndpointIsDownOrAtCtrlC(t *testing.T) {
 	t.Parallel()
-	w, h := newWorld(t, server.Config{}, "jobs"), newHandler(t)
+	w, h := newFixture(t, server.Config{}, "jobs"), newHandler(t)
 	// The port is bound, so that no other test gets it, and refuses until it listens.
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
 	w.must(err)
@@ -82,7 +82,7 @@ func TestListenCostsNoReceivesWhileTheEndpointIsDownOrAtCtrlC(t *testing.T) {
 
 func TestWrongCommandLinesOfConsumers(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, server.Config{})
+	w := newFixture(t, server.Config{})
 	for line, want := range map[string]string{
 		"listen q --to ftp://x":                          "--to",
 		"listen q --to x:1 --secret short":               "whsec_",

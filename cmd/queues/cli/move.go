@@ -33,7 +33,7 @@ func (c moveCommand) AfterApply() error {
 }
 
 func (c moveCommand) Run(ctx context.Context, env Env) error {
-	if untouched(c.From) {
+	if hasNoData(c.From) {
 		return fmt.Errorf("there is no data in %s", c.From)
 	}
 	_, _ = fmt.Fprintf(env.Err, "checking %s\n", c.From) // nothing depends on it

@@ -7,34 +7,35 @@ import (
 	"net/http"
 	"strings"
 
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/engine/consumer"
 	"queues/gateway/admin/apitypes"
 )
 
-// Chosen names one consumer.
-type Chosen struct {
+// consumerChoice names one consumer.
+type consumerChoice struct {
 	Flags
 	Name     string `arg:"" help:"A queue or a function."`
 	Consumer string `arg:"" optional:"" help:"If the queue has several: \"subscription\", or a function."`
 }
 
 type (
-	// Pause is "queues pause".
-	Pause struct{ Chosen }
-	// Test is "queues test".
-	Test struct{ Chosen }
+	// pauseCommand is "queues pause".
+	pauseCommand struct{ consumerChoice }
+	// testCommand is "queues test".
+	testCommand struct{ consumerChoice }
 )
 
-// Resume is "queues resume".
-type Resume struct {
+// resumeCommand is "queues resume".
+type resumeCommand struct {
 	Flags
 	Name     string `arg:"" optional:"" help:"A queue or a function."`
 	Consumer string `arg:"" optional:"" help:"If the queue has several: \"subscription\", or a function."`
 	Restored bool   `help:"Resume all subscriptions that a restore has paused, in every account and region."`
 }
 
-// post makes a call on the consumer. It never guesses among several.
-func (c *Chosen) post(ctx context.Context, s *session, verb string, answer any) error {
+// act makes a call on the consumer. It never guesses among several.
+func (c *consumerChoice) act(ctx context.Context, s *session, verb string, answer any) error {
 	found, err := s.findConsumers(ctx, c.Name, c.Consumer)
 	if err != nil {
 		return err
@@ -42,32 +43,32 @@ func (c *Chosen) post(ctx context.Context, s *session, verb string, answer any) 
 	if len(found) > 1 {
 		var names []string
 		for _, one := range found {
-			names = append(names, escape(one.Name))
+			names = append(names, terminal.Escape(one.Name))
 		}
 		return usage("%s has several consumers: add one of %s", c.Name, strings.Join(names, ", "))
 	}
-	return s.send(ctx, http.MethodPost, consumerPath(&found[0])+"/"+verb, struct{}{}, answer)
+	return s.Send(ctx, http.MethodPost, consumerPath(&found[0])+"/"+verb, struct{}{}, answer)
 }
 
 // done prints the server's answer to a change, or the formatted message.
 func (s *session) done(answer any, format string, args ...any) {
 	if s.json {
-		s.out.object(answer)
+		s.out.JSON(answer)
 	} else {
-		s.out.say(plain, format, args...)
+		s.out.Say(terminal.Plain, format, args...)
 	}
 }
 
-func (c *Pause) Run(ctx context.Context, s *session) error {
-	var got kept[apitypes.ConsumerDetail]
-	if err := c.post(ctx, s, "pause", &got); err != nil {
+func (c *pauseCommand) Run(ctx context.Context, s *session) error {
+	var got verbatim[apitypes.ConsumerDetail]
+	if err := c.act(ctx, s, "pause", &got); err != nil {
 		return err
 	}
 	s.done(got, "Paused %s. Messages wait in %s until they expire.", titleOf(&got.v.Consumer), got.v.Queue)
 	return nil
 }
 
-func (c *Resume) Run(ctx context.Context, s *session) error {
+func (c *resumeCommand) Run(ctx context.Context, s *session) error {
 	named := c.Name != ""
 	if named == c.Restored {
 		return usage("name a queue or a function, or give --restored")
@@ -75,9 +76,9 @@ func (c *Resume) Run(ctx context.Context, s *session) error {
 	if c.Restored {
 		return resumeRestored(ctx, s)
 	}
-	var got kept[apitypes.ConsumerDetail]
-	chosen := Chosen{Name: c.Name, Consumer: c.Consumer}
-	if err := chosen.post(ctx, s, "resume", &got); err != nil {
+	var got verbatim[apitypes.ConsumerDetail]
+	chosen := consumerChoice{Name: c.Name, Consumer: c.Consumer}
+	if err := chosen.act(ctx, s, "resume", &got); err != nil {
 		return err
 	}
 	s.done(got, "Resumed %s.", titleOf(&got.v.Consumer))
@@ -85,8 +86,8 @@ func (c *Resume) Run(ctx context.Context, s *session) error {
 }
 
 func resumeRestored(ctx context.Context, s *session) error {
-	var got kept[apitypes.ResumedSubscriptions]
-	if err := s.send(ctx, http.MethodPost, "/consumers/resume-restored", struct{}{}, &got); err != nil {
+	var got verbatim[apitypes.ResumedSubscriptions]
+	if err := s.Send(ctx, http.MethodPost, "/consumers/resume-restored", struct{}{}, &got); err != nil {
 		return err
 	}
 	s.done(got, "Subscriptions resumed: %s.", number(got.v.Resumed))
@@ -96,9 +97,9 @@ func resumeRestored(ctx context.Context, s *session) error {
 	return nil
 }
 
-func (c *Test) Run(ctx context.Context, s *session) error {
-	var got kept[apitypes.Delivery]
-	if err := c.post(ctx, s, "test", &got); err != nil {
+func (c *testCommand) Run(ctx context.Context, s *session) error {
+	var got verbatim[apitypes.Delivery]
+	if err := c.act(ctx, s, "test", &got); err != nil {
 		return err
 	}
 	d := deliveryOf(got.v)

@@ -13,11 +13,13 @@ import (
 	"path/filepath"
 	"time"
 
+	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/gateway/admin/apitypes"
 )
 
-// Purge is "queues purge".
-type Purge struct {
+// purgeCommand is "queues purge".
+type purgeCommand struct {
 	Flags
 	Name    string `arg:"" help:"The queue."`
 	Confirm string `placeholder:"NAME" help:"The queue's name once more, in place of typing it."`
@@ -34,16 +36,16 @@ type purged struct {
 	File     string `json:"file,omitempty"`
 }
 
-func (c *Purge) Run(ctx context.Context, s *session) error {
+func (c *purgeCommand) Run(ctx context.Context, s *session) error {
 	var q apitypes.QueueDetail
-	if err := s.get(ctx, queuePath(c.Name), nil, &q); err != nil {
+	if err := s.Get(ctx, queuePath(c.Name), nil, &q); err != nil {
 		return err
 	}
-	s.story().say(plain, "A purge of %s deletes %s for good: %s delayed, %s visible, %s in flight.",
+	s.narration().Say(terminal.Plain, "A purge of %s deletes %s for good: %s delayed, %s visible, %s in flight.",
 		q.Name, messages(q.Messages()), number(q.Delayed), number(q.Visible), number(q.InFlight))
 	result := &purged{Queue: q.Name, Messages: q.Messages()}
 	if s.json {
-		defer s.out.object(result)
+		defer s.out.JSON(result)
 	}
 	if c.DryRun {
 		return nil
@@ -57,21 +59,21 @@ func (c *Purge) Run(ctx context.Context, s *session) error {
 			return fmt.Errorf("the messages were not saved, so they stay: %w", err)
 		}
 		result.Saved, result.File = saved, c.Save
-		s.story().say(plain, "Saved %s to %s.", messages(saved), c.Save)
+		s.narration().Say(terminal.Plain, "Saved %s to %s.", messages(saved), c.Save)
 	}
-	if err := s.post(ctx, queuePath(c.Name)+"/purge", map[string]string{"confirm": c.Confirm}, &q); err != nil {
+	if err := s.Post(ctx, queuePath(c.Name)+"/purge", map[string]string{"confirm": c.Confirm}, &q); err != nil {
 		return err
 	}
 	result.Purged = true
-	s.story().say(plain, "Purged %s.", q.Name)
+	s.narration().Say(terminal.Plain, "Purged %s.", q.Name)
 	return nil
 }
 
 // confirm asks for what the flags leave open, and returns nil if the purge is wanted.
-func (c *Purge) confirm(s *session, q *apitypes.QueueDetail) (err error) {
+func (c *purgeCommand) confirm(s *session, q *apitypes.QueueDetail) (err error) {
 	switch {
 	case !q.Can.Purge: // before anybody types a name or waits for a file
-		return &refusedError{Code: "access_denied", Text: "This needs a token that allows sqs:PurgeQueue on " + q.ARN + ".", status: http.StatusForbidden}
+		return &adminclient.Error{Code: "access_denied", Text: "This needs a token that allows sqs:PurgeQueue on " + q.ARN + ".", Status: http.StatusForbidden}
 	case c.Confirm == c.Name:
 		return nil
 	case c.Confirm != "" || !s.interactive:
@@ -87,7 +89,7 @@ func (c *Purge) confirm(s *session, q *apitypes.QueueDetail) (err error) {
 		}
 	}
 	if c.Save != "" {
-		s.story().say(warn, "Messages that arrive while the file is written are purged unsaved.")
+		s.narration().Say(terminal.Warn, "Messages that arrive while the file is written are purged unsaved.")
 	}
 	if c.Confirm, err = s.ask("Type the queue's name to purge it, or Enter to keep them:"); c.Confirm != c.Name {
 		return cmp.Or(err, errors.New("nothing was purged"))
@@ -117,21 +119,21 @@ func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, path string
 }
 
 func (s *session) export(ctx context.Context, q *apitypes.QueueDetail, to io.Writer) (lines int64, err error) {
-	defer s.talk.endProgress()
+	defer s.errOut.EndProgress()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	stall := time.AfterFunc(callTimeout, func() { cancel(errors.New("the server has stopped sending")) })
+	stall := time.AfterFunc(adminclient.CallTimeout, func() { cancel(errors.New("the server has stopped sending")) })
 	defer stall.Stop()
-	body, err := s.open(ctx, http.MethodGet, queuePath(q.Name)+"/messages.jsonl", url.Values{"complete": {"true"}}, nil)
+	body, err := s.Open(ctx, http.MethodGet, queuePath(q.Name)+"/messages.jsonl", url.Values{"complete": {"true"}}, nil)
 	if err != nil {
 		return 0, err
 	}
 	defer func() { _ = body.Close() }()
 	whole := true
 	_, err = io.Copy(writerFunc(func(part []byte) (int, error) {
-		stall.Reset(callTimeout)
+		stall.Reset(adminclient.CallTimeout)
 		lines, whole = lines+int64(bytes.Count(part, []byte("\n"))), bytes.HasSuffix(part, []byte("\n"))
-		s.talk.progress(lines, q.Messages(), "%s of %s saved.", number(lines), number(q.Messages()))
+		s.errOut.Progress(lines, q.Messages(), "%s of %s saved.", number(lines), number(q.Messages()))
 		return to.Write(part)
 	}), body)
 	if err == nil && !whole { // a proxy can hide that the server cut the connection

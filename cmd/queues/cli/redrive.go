@@ -11,11 +11,12 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/gateway/admin/apitypes"
 )
 
-// Redrive is "queues redrive".
-type Redrive struct {
+// redriveCommand is "queues redrive".
+type redriveCommand struct {
 	Flags
 	Name string   `arg:"" help:"The dead-letter queue."`
 	IDs  []string `arg:"" optional:"" name:"id" help:"Only these messages, by their IDs in \"queues show\"."`
@@ -30,14 +31,14 @@ type Redrive struct {
 }
 
 // Help appears below the usage.
-func (*Redrive) Help() string {
+func (*redriveCommand) Help() string {
 	return "It says what would happen, and asks. Messages that arrive after that stay. The server does the work and goes on after a restart; Ctrl-C stops it.\n\n" +
 		"Example: queues redrive payments-dead --where provider=acme --first --yes"
 }
 
 // Validate refuses an empty filter. A script with an unset variable would resend every
 // message.
-func (c *Redrive) Validate(line *kong.Context) error {
+func (c *redriveCommand) Validate(line *kong.Context) error {
 	empty := map[string]bool{"find": c.Find == "", "from": len(c.From) == 0}
 	for _, given := range line.Path {
 		if given.Flag != nil && empty[given.Flag.Name] {
@@ -53,13 +54,13 @@ type resend struct {
 	path  string
 	order apitypes.ResendRequest
 
-	Plan  kept[apitypes.Plan]  `json:"plan"`
-	Tried *kept[apitypes.Task] `json:"tried,omitempty"`
-	Task  *kept[apitypes.Task] `json:"task,omitempty"`
-	Moved int64                `json:"moved"`
+	Plan  verbatim[apitypes.Plan]  `json:"plan"`
+	Tried *verbatim[apitypes.Task] `json:"tried,omitempty"`
+	Task  *verbatim[apitypes.Task] `json:"task,omitempty"`
+	Moved int64                    `json:"moved"`
 }
 
-func (c *Redrive) Run(ctx context.Context, s *session) error {
+func (c *redriveCommand) Run(ctx context.Context, s *session) error {
 	r := &resend{session: s, path: queuePath(c.Name) + "/resend", order: apitypes.ResendRequest{To: c.To, Rate: int(min(c.Rate, math.MaxInt32))}}
 	r.order.Selection = apitypes.Selection{IDs: c.IDs, Find: c.Find, From: c.From, Where: c.Where}
 	r.order.All = len(c.IDs)+len(c.Find)+len(c.Where)+len(c.From) == 0
@@ -72,7 +73,7 @@ func (c *Redrive) Run(ctx context.Context, s *session) error {
 		return err
 	}
 	if s.json {
-		defer s.out.object(r)
+		defer s.out.JSON(r)
 	}
 	r.printPlan(c.Name)
 	switch p := &r.Plan.v; {
@@ -81,11 +82,11 @@ func (c *Redrive) Run(ctx context.Context, s *session) error {
 	case p.Count == 0:
 		return errors.New("none of them can be resent: name a dead-letter queue, or another target with --to")
 	}
-	return c.carryOut(ctx, r)
+	return c.resendChosen(ctx, r)
 }
 
-// carryOut tries one message and resends the rest, as flags and answers say.
-func (c *Redrive) carryOut(ctx context.Context, r *resend) error {
+// resendChosen tries one message and resends the rest, as flags and answers say.
+func (c *redriveCommand) resendChosen(ctx context.Context, r *resend) error {
 	first, rest := c.First, c.Yes
 	if !first && !rest {
 		if !r.interactive {
@@ -108,7 +109,7 @@ func (c *Redrive) carryOut(ctx context.Context, r *resend) error {
 		}
 	}
 	if !rest {
-		r.story().say(plain, "%s.", count(r.order.Expect, "other stays", "others stay"))
+		r.narration().Say(terminal.Plain, "%s.", count(r.order.Expect, "other stays", "others stay"))
 		return nil
 	}
 	return r.resendAll(ctx)
@@ -116,10 +117,10 @@ func (c *Redrive) carryOut(ctx context.Context, r *resend) error {
 
 // dryRun makes the plan, and binds the order to the messages that it has seen.
 func (r *resend) dryRun(ctx context.Context) error {
-	defer r.talk.endProgress()
+	defer r.errOut.EndProgress()
 	o, p := r.order, &r.Plan.v
 	for o.DryRun = true; ; o.After = p.Next {
-		if err := r.post(ctx, r.path, o, &r.Plan); err != nil {
+		if err := r.Post(ctx, r.path, o, &r.Plan); err != nil {
 			return err
 		}
 		if p.Next == "" {
@@ -127,23 +128,23 @@ func (r *resend) dryRun(ctx context.Context) error {
 			r.order.Expect = p.Count
 			return nil
 		}
-		r.looking(p.Scanned, p.Of, p.Matched)
+		r.showSearchProgress(p.Scanned, p.Of, p.Matched)
 	}
 }
 
 func (r *resend) printPlan(name string) {
-	p, out := &r.Plan.v, r.story()
-	out.say(strong, "%s of %s in %s would be resent", number(p.Count), messages(p.Of), name)
+	p, out := &r.Plan.v, r.narration()
+	out.Say(terminal.Bold, "%s of %s in %s would be resent", number(p.Count), messages(p.Of), name)
 	for _, t := range p.Targets {
-		out.say(plain, "%s to %s.", count(t.Count, "goes", "go"), t.Queue)
+		out.Say(terminal.Plain, "%s to %s.", count(t.Count, "goes", "go"), t.Queue)
 		if t.Notice != nil {
-			out.say(warn, "  ! %s", r.notice(t.Notice))
+			out.Say(terminal.Warn, "  ! %s", r.notice(t.Notice))
 		}
 	}
 	if p.Example != nil {
-		out.say(plain, "%s, the first like this:", count(p.Changed, "changes", "change"))
-		out.say(plain, "  - %s", p.Example.Before)
-		out.say(plain, "  + %s", p.Example.After)
+		out.Say(terminal.Plain, "%s, the first like this:", count(p.Changed, "changes", "change"))
+		out.Say(terminal.Plain, "  - %s", p.Example.Before)
+		out.Say(terminal.Plain, "  + %s", p.Example.After)
 	}
 	r.printLeftOut(p.LeftOut)
 	r.warnOfSkipped(p.Skipped)
@@ -151,6 +152,6 @@ func (r *resend) printPlan(name string) {
 
 func (r *resend) printLeftOut(all []apitypes.LeftOut) {
 	for _, l := range all {
-		r.story().say(warn, "%s left out: %s.", count(l.Count, "is", "are"), l.Text)
+		r.narration().Say(terminal.Warn, "%s left out: %s.", count(l.Count, "is", "are"), l.Text)
 	}
 }

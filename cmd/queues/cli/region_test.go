@@ -10,7 +10,7 @@ import (
 )
 
 func TestCommandsChooseTheRegionAsTheAWSCLIDoes(t *testing.T) {
-	w := newWorld(t, server.Config{})
+	w := newFixture(t, server.Config{})
 	config := filepath.Join(t.TempDir(), "config")
 	w.must(os.WriteFile(config, []byte("[default]\nregion = eu-west-1\n[profile shop]\nregion = eu-west-2\n"), 0o600))
 	w.run(typed(""), "ls").ends(0, "--region us-east-1 ")
@@ -29,7 +29,7 @@ func TestCommandsChooseTheRegionAsTheAWSCLIDoes(t *testing.T) {
 
 func TestMissingProfileIsNamed(t *testing.T) {
 	t.Setenv("AWS_PROFILE", "gone")
-	w := newWorld(t, server.Config{})
+	w := newFixture(t, server.Config{})
 	w.run(typed(""), "ls").ends(2, `AWS profile "gone"`)
 	w.run(typed(""), "ls --region us-east-1").ends(0)
 }
@@ -37,7 +37,7 @@ func TestMissingProfileIsNamed(t *testing.T) {
 func TestNoTwinIsCreatedInSilence(t *testing.T) {
 	t.Parallel()
 	const hint = "There are queues with --region us-east-1"
-	w := newWorld(t, server.Config{}, "jobs")
+	w := newFixture(t, server.Config{}, "jobs")
 	h := newHandler(t)
 	file := filepath.Join(t.TempDir(), "queues.yaml")
 	w.must(os.WriteFile(file, []byte("queues: {jobs: {}}"), 0o600))
@@ -50,6 +50,6 @@ func TestNoTwinIsCreatedInSilence(t *testing.T) {
 
 func TestElasticMQHasOneRegionForCommandsToo(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, server.Config{Like: awsapi.ElasticMQ}, "jobs")
+	w := newFixture(t, server.Config{Like: awsapi.ElasticMQ}, "jobs")
 	w.run(piped(""), "show jobs --region eu-west-1").ends(0, "arn:aws:sqs:elasticmq:")
 }

@@ -7,29 +7,30 @@ import (
 	"strconv"
 	"strings"
 
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/engine/store/encryption"
 )
 
-// Rewrap is "queues rewrap".
-type Rewrap struct{ Flags }
+// rewrapCommand is "queues rewrap".
+type rewrapCommand struct{ Flags }
 
 // Help appears below the usage.
-func (*Rewrap) Help() string {
+func (*rewrapCommand) Help() string {
 	return "Run it after \"queues encryption rotate\", once every node has the new key file. It changes no message, and is safe to interrupt and to repeat."
 }
 
-func (*Rewrap) Run(ctx context.Context, s *session) error {
-	var got kept[encryption.Rewrapped]
-	if err := s.send(ctx, http.MethodPost, "/rewrap", struct{}{}, &got); err != nil {
+func (*rewrapCommand) Run(ctx context.Context, s *session) error {
+	var got verbatim[encryption.Rewrapped]
+	if err := s.Send(ctx, http.MethodPost, "/rewrap", struct{}{}, &got); err != nil {
 		return err
 	}
 	if s.json {
-		s.out.object(got)
+		s.out.JSON(got)
 	} else {
 		s.printRewrapped(got.v)
 	}
 	if len(got.v.Problems) > 0 {
-		return errors.New("some data keys were not rewrapped: " + escape(strings.Join(got.v.Problems, " ")))
+		return errors.New("some data keys were not rewrapped: " + terminal.Escape(strings.Join(got.v.Problems, " ")))
 	}
 	return nil
 }
@@ -37,17 +38,17 @@ func (*Rewrap) Run(ctx context.Context, s *session) error {
 func (s *session) printRewrapped(r encryption.Rewrapped) {
 	removable := false
 	for _, k := range r.Keys {
-		s.out.say(plain, "%s: the newest version is %s. Data keys rewrapped: %s.", k.Name, number(k.Newest), number(k.Rewrapped))
+		s.out.Say(terminal.Plain, "%s: the newest version is %s. Data keys rewrapped: %s.", k.Name, number(k.Newest), number(k.Rewrapped))
 		var versions []string
 		for _, v := range k.Unneeded {
 			versions = append(versions, strconv.Itoa(v))
 		}
 		if versions != nil {
-			s.out.say(plain, "  Versions that the store no longer needs: %s", strings.Join(versions, ", "))
+			s.out.Say(terminal.Plain, "  Versions that the store no longer needs: %s", strings.Join(versions, ", "))
 			removable = true
 		}
 	}
 	if removable {
-		s.out.say(plain, "You can remove those versions from the key file. Earlier backups still need them: keep a copy of the file as long as you keep those.")
+		s.out.Say(terminal.Plain, "You can remove those versions from the key file. Earlier backups still need them: keep a copy of the file as long as you keep those.")
 	}
 }

@@ -5,27 +5,28 @@ import (
 	"net/http"
 	"time"
 
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/gateway/admin/apitypes"
 )
 
-// RotateHandles is "queues rotate-handles".
-type RotateHandles struct{ Flags }
+// rotateHandlesCommand is "queues rotate-handles".
+type rotateHandlesCommand struct{ Flags }
 
 // Help appears below the usage.
-func (*RotateHandles) Help() string {
+func (*rotateHandlesCommand) Help() string {
 	return "Run it if somebody may have both a copy of the data and one of your keys, after you have replaced that key on every node. " +
 		"It needs queue:Operate, and a server with --keys or --encryption-keys."
 }
 
-func (*RotateHandles) Run(ctx context.Context, s *session) error {
-	var got kept[apitypes.RotatedHandles]
-	if err := s.send(ctx, http.MethodPost, "/rotate-handles", struct{}{}, &got); err != nil {
+func (*rotateHandlesCommand) Run(ctx context.Context, s *session) error {
+	var got verbatim[apitypes.RotatedHandles]
+	if err := s.Send(ctx, http.MethodPost, "/rotate-handles", struct{}{}, &got); err != nil {
 		return err
 	}
 	if s.json {
-		s.out.object(got)
+		s.out.JSON(got)
 		return nil
 	}
-	s.out.say(plain, "Receipt handles have a new secret. Those of the old one work until %s.", got.v.OldHandlesEnd.UTC().Format(time.RFC3339))
+	s.out.Say(terminal.Plain, "Receipt handles have a new secret. Those of the old one work until %s.", got.v.OldHandlesEnd.UTC().Format(time.RFC3339))
 	return nil
 }

@@ -9,21 +9,25 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
+	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/gateway/admin/apitypes"
 )
 
 // The limits of SendMessageBatch.
 const (
-	maxBatch = 10
-	maxBytes = 1 << 20
+	maxBatchMessages = 10
+	maxBytes         = 1 << 20
 )
 
-// Send is "queues send".
-type Send struct {
+// sendCommand is "queues send".
+type sendCommand struct {
 	Flags
 	Name      string            `arg:"" help:"The queue."`
 	Body      *string           `arg:"" optional:"" help:"The message. Without it, standard input is sent as it is."`
@@ -44,7 +48,7 @@ type newMessage struct {
 // sender gathers messages into batches.
 type sender struct {
 	*session
-	*Send
+	*sendCommand
 	batch []newMessage
 	bytes int
 	sent  int64
@@ -52,8 +56,8 @@ type sender struct {
 	done int
 }
 
-func (c *Send) Run(ctx context.Context, s *session) error {
-	out := &sender{session: s, Send: c}
+func (c *sendCommand) Run(ctx context.Context, s *session) error {
+	out := &sender{session: s, sendCommand: c}
 	var in io.Reader = s.in
 	switch {
 	case c.Body != nil && c.Lines:
@@ -61,14 +65,14 @@ func (c *Send) Run(ctx context.Context, s *session) error {
 	case c.Body != nil:
 		in = strings.NewReader(*c.Body)
 	case s.interactive:
-		s.talk.say(soft, "Type what to send. Ctrl-D ends it.")
+		s.errOut.Say(terminal.Dim, "Type what to send. Ctrl-D ends it.")
 	}
 	if c.Lines {
 		if err := out.sendLines(ctx); err != nil {
 			return fmt.Errorf("stopped after line %d, with %s sent: %w", out.done, messages(out.sent), err)
 		}
-		if s.talk.endProgress(); !s.json {
-			s.out.say(plain, "Sent %s to %s.", messages(out.sent), c.Name)
+		if s.errOut.EndProgress(); !s.json {
+			s.out.Say(terminal.Plain, "Sent %s to %s.", messages(out.sent), c.Name)
 		}
 		return nil
 	}
@@ -89,7 +93,7 @@ func (c *Send) Run(ctx context.Context, s *session) error {
 func (s *sender) sendLines(ctx context.Context) error {
 	in := bufio.NewReaderSize(s.in, maxBytes+len("\r\n"))
 	var read int64
-	for n := 1; s.out.err == nil; n++ {
+	for n := 1; s.out.Err() == nil; n++ {
 		// Lines of a slow writer do not wait for a batch to fill.
 		if ahead, _ := in.Peek(in.Buffered()); bytes.IndexByte(ahead, '\n') < 0 {
 			if err := s.flush(ctx); err != nil {
@@ -108,11 +112,11 @@ func (s *sender) sendLines(ctx context.Context) error {
 		if end != nil {
 			return s.flush(ctx)
 		}
-		if read += int64(len(line)); !s.interactive && (!s.json || s.out.width == 0) {
-			s.talk.progress(read, s.inBytes, "%s sent", number(s.sent))
+		if read += int64(len(line)); !s.interactive && (!s.json || s.out.Columns() == 0) {
+			s.errOut.Progress(read, s.inBytes, "%s sent", number(s.sent))
 		}
 	}
-	return s.out.err
+	return s.out.Err()
 }
 
 // add appends a message to the batch, flushing first if it does not fit.
@@ -134,7 +138,7 @@ func (s *sender) add(ctx context.Context, body []byte, line int) error {
 		return cmp.Or(s.flush(ctx), errors.New("a message can have 1 MiB at most"))
 	case !utf8.Valid(body): // JSON would replace such bytes silently
 		return cmp.Or(s.flush(ctx), errors.New("a message must be text in UTF-8: send other data as base64, or with --binary"))
-	case len(s.batch) == maxBatch || s.bytes+size > maxBytes:
+	case len(s.batch) == maxBatchMessages || s.bytes+size > maxBytes:
 		if err := s.flush(ctx); err != nil {
 			return err
 		}
@@ -148,8 +152,10 @@ func (s *sender) flush(ctx context.Context) (refused error) {
 	if len(s.batch) == 0 {
 		return nil
 	}
-	var answer struct{ Results []kept[apitypes.SendResult] }
-	if err := s.post(ctx, queuePath(s.Name)+"/messages", map[string]any{"messages": s.batch}, &answer); err != nil {
+	var answer struct {
+		Results []verbatim[apitypes.SendResult]
+	}
+	if err := s.Post(ctx, queuePath(s.Name)+"/messages", map[string]any{"messages": s.batch}, &answer); err != nil {
 		return err
 	}
 	if len(answer.Results) != len(s.batch) {
@@ -159,16 +165,16 @@ func (s *sender) flush(ctx context.Context) (refused error) {
 		s.done = s.batch[i].line
 		s.report(r)
 		if r.v.Error != nil && refused == nil {
-			refused = &refusedError{Code: r.v.Error.Code, Text: r.v.Error.Message}
+			refused = &adminclient.Error{Code: r.v.Error.Code, Text: r.v.Error.Message}
 		}
 	}
 	s.batch, s.bytes = s.batch[:0], 0
 	return refused
 }
 
-func (s *sender) report(r kept[apitypes.SendResult]) {
+func (s *sender) report(r verbatim[apitypes.SendResult]) {
 	if s.json {
-		s.out.object(r)
+		s.out.JSON(r)
 	}
 	what := "The message"
 	if s.Lines {
@@ -176,12 +182,26 @@ func (s *sender) report(r kept[apitypes.SendResult]) {
 	}
 	switch {
 	case r.v.Error != nil:
-		s.talk.say(dead, "%s was refused.", what)
+		s.errOut.Say(terminal.Alert, "%s was refused.", what)
 	case r.v.Duplicate:
-		s.talk.say(warn, "%s is a duplicate, and was not stored again.", what)
+		s.errOut.Say(terminal.Warn, "%s is a duplicate, and was not stored again.", what)
 	default:
 		if s.sent++; !s.json && !s.Lines {
-			s.out.say(plain, "Sent to %s: ID %s, MessageId %s.", s.Name, r.v.ID, r.v.MessageID)
+			s.out.Say(terminal.Plain, "Sent to %s: ID %s, MessageId %s.", s.Name, r.v.ID, r.v.MessageID)
 		}
 	}
+}
+
+// stream sends one message of any size.
+func (s *sender) stream(ctx context.Context, in io.Reader, length int64) error {
+	query := url.Values{"group": {s.Group}, "dedup": {s.Dedup}}
+	if s.Delay != nil {
+		query.Set("delay", strconv.Itoa(int(*s.Delay)))
+	}
+	var result verbatim[apitypes.SendResult]
+	if err := s.Upload(ctx, queuePath(s.Name)+"/messages.bytes", query, in, length, s.Attribute, &result); err != nil {
+		return err
+	}
+	s.report(result)
+	return nil
 }

@@ -4,11 +4,14 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"net/url"
 	"strings"
 	"time"
 
 	"github.com/alecthomas/kong"
 
+	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/compat/queuefile/importer/aws"
 )
 
@@ -34,13 +37,13 @@ func clientFlagsOf(line *kong.Context) *Flags {
 
 // session is one run of a command.
 type session struct {
-	*client
-	words
+	*adminclient.Client
+	timeFormat
 	in *bufio.Reader
 	// inBytes is the size of the input, if that is a file.
 	inBytes int64
 	// out receives results. talk receives prompts and progress.
-	out, talk         *screen
+	out, errOut       *terminal.Screen
 	json, interactive bool
 }
 
@@ -48,43 +51,80 @@ type session struct {
 func withSession(ctx context.Context, f *Flags, env Env, run func(*session) error) error {
 	region, err := aws.Region(ctx, f.Region)
 	if err != nil {
-		return usage("%s; or give --region", escape(err.Error()))
+		return usage("%s; or give --region", terminal.Escape(err.Error()))
 	}
-	api, err := newClient(f.Admin, env.Token)
+	api, err := adminclient.New(f.Admin, env.Token)
 	if err != nil {
 		return usage("%w", err)
 	}
-	defer api.close()
-	api.space = region
+	defer api.Close()
 	s := &session{
-		client:      api,
-		words:       words{zone: env.Zone, now: time.Now},
+		Client:      api,
+		timeFormat:  timeFormat{zone: env.Zone, now: time.Now},
 		in:          bufio.NewReaderSize(interruptible{ctx: ctx, r: env.In}, 64<<10),
 		inBytes:     sizeOf(env.In),
-		out:         newScreen(env.Out, env.OutWidth, env.Color),
-		talk:        newScreen(env.Err, env.ErrWidth, env.Color),
+		out:         terminal.New(env.Out, env.OutWidth, env.Color),
+		errOut:      terminal.New(env.Err, env.ErrWidth, env.Color),
 		json:        f.JSON || !f.Table && env.OutWidth == 0,
 		interactive: env.Interactive,
 	}
-	err = s.useAccount(ctx, f.Account)
+	err = s.UseNamespace(ctx, region, f.Account)
 	if err == nil {
 		err = run(s)
 	}
-	s.talk.endProgress()
+	s.errOut.EndProgress()
 	switch exitCode(err) {
 	case exitOK:
-		return s.out.err
+		return s.out.Err()
 	case exitUsage:
 		return err
 	}
-	return errors.New(strings.TrimSpace(escape(err.Error()) + "\n" + escape(s.advice(ctx, err))))
+	return errors.New(strings.TrimSpace(terminal.Escape(err.Error()) + "\n" + terminal.Escape(s.advice(ctx, err))))
 }
 
-// story returns the screen that narrates a change. That is standard output, unless it
+// narration returns the screen that narrates a change. That is standard output, unless it
 // carries JSON or is redirected away from a user who must answer prompts.
-func (s *session) story() *screen {
-	if s.json || s.interactive && s.out.width == 0 {
-		return s.talk
+func (s *session) narration() *terminal.Screen {
+	if s.json || s.interactive && s.out.Columns() == 0 {
+		return s.errOut
 	}
 	return s.out
+}
+
+// tokenVariable holds the admin token. There is no flag, because other users can see
+// command lines.
+const tokenVariable = "QUEUES_TOKEN"
+
+// tokenHelp is for the help of commands that lack [Flags].
+const tokenHelp = "To a server on another machine it sends the token in the variable " + tokenVariable + ", which \"queues keys new --token\" makes."
+
+func queuePath(name string) string { return "/queues/" + url.PathEscape(name) }
+
+// getWithRetry is Get for a server that has answered before. It waits for one that restarts.
+func (s *session) getWithRetry(ctx context.Context, path string, query url.Values, answer any) error {
+	for wait := adminclient.MinBackoff; ; wait = min(2*wait, adminclient.MaxBackoff) {
+		err := s.Get(ctx, path, query, answer)
+		if err == nil && wait > adminclient.MinBackoff {
+			s.errOut.Say(terminal.Plain, "The server answers again.")
+		}
+		if !adminclient.IsTemporary(err) || ctx.Err() != nil {
+			return err
+		}
+		if wait == adminclient.MinBackoff {
+			s.errOut.Say(terminal.Warn, "No answer since %s. Trying again.", s.clock(s.now()))
+		}
+		if !pause(ctx, wait) {
+			return err
+		}
+	}
+}
+
+// pause waits, and returns false if ctx ends first.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -23,8 +24,8 @@ func (f *Filter) query() url.Values {
 	return url.Values{"find": {f.Find}, "where": f.Where, "from": f.From}
 }
 
-// Show is "queues show".
-type Show struct {
+// showCommand is "queues show".
+type showCommand struct {
 	Flags
 	Name string `arg:"" help:"The queue."`
 	ID   string `arg:"" optional:"" help:"One message, by its ID in the list or its MessageId."`
@@ -34,29 +35,29 @@ type Show struct {
 	Limit  uint16 `short:"n" default:"10" placeholder:"N" help:"Maximum messages to list (${default})."`
 }
 
-func (c *Show) Run(ctx context.Context, s *session) error {
+func (c *showCommand) Run(ctx context.Context, s *session) error {
 	var at apitypes.Server
-	if err := s.get(ctx, "/server", nil, &at); err != nil {
+	if err := s.Get(ctx, "/server", nil, &at); err != nil {
 		return err
 	}
 	s.now = func() time.Time { return at.Now.Time }
-	s.talk.say(dead, "%s", s.notice(at.Trouble))
+	s.errOut.Say(terminal.Alert, "%s", s.notice(at.Trouble))
 	if c.ID != "" {
 		return c.showMessage(ctx, s)
 	}
 	var view struct {
-		Queue    kept[apitypes.QueueDetail] `json:"queue"`
-		Shared   *kept[apitypes.Shared]     `json:"shared,omitempty"`
-		Messages []kept[apitypes.Message]   `json:"messages"`
-		Skipped  int64                      `json:"skipped,omitempty"`
+		Queue    verbatim[apitypes.QueueDetail] `json:"queue"`
+		Shared   *verbatim[apitypes.Shared]     `json:"shared,omitempty"`
+		Messages []verbatim[apitypes.Message]   `json:"messages"`
+		Skipped  int64                          `json:"skipped,omitempty"`
 	}
-	if err := s.get(ctx, queuePath(c.Name), nil, &view.Queue); err != nil {
+	if err := s.Get(ctx, queuePath(c.Name), nil, &view.Queue); err != nil {
 		return err
 	}
 	q, query := &view.Queue.v, c.query()
 	query.Set("state", strings.ReplaceAll(c.State, "-", "_"))
 	if q.IsDeadLetterQueue && q.Can.Bodies {
-		if err := s.get(ctx, queuePath(c.Name)+"/shared", query, &view.Shared); err != nil {
+		if err := s.Get(ctx, queuePath(c.Name)+"/shared", query, &view.Shared); err != nil {
 			return err
 		}
 	}
@@ -69,7 +70,7 @@ func (c *Show) Run(ctx context.Context, s *session) error {
 	}
 	defer s.warnOfSkipped(view.Skipped)
 	if s.json {
-		s.out.object(view)
+		s.out.JSON(view)
 		return nil
 	}
 	s.printQueue(q)
@@ -85,16 +86,16 @@ func (c *Show) Run(ctx context.Context, s *session) error {
 
 // search pages through the server's results until it has limit messages. It also returns
 // how many bodies the server could not search.
-func (s *session) search(ctx context.Context, name string, query url.Values, limit int, wanted func(*apitypes.Message) bool) (found []kept[apitypes.Message], skipped int64, err error) {
-	defer s.talk.endProgress()
-	found = []kept[apitypes.Message]{}
+func (s *session) search(ctx context.Context, name string, query url.Values, limit int, wanted func(*apitypes.Message) bool) (found []verbatim[apitypes.Message], skipped int64, err error) {
+	defer s.errOut.EndProgress()
+	found = []verbatim[apitypes.Message]{}
 	for scanned := int64(0); len(found) < limit; {
 		var step struct {
 			apitypes.MessageList
-			Messages []kept[apitypes.Message] `json:"messages"`
+			Messages []verbatim[apitypes.Message] `json:"messages"`
 		}
 		query.Set("limit", strconv.Itoa(min(limit-len(found), maxPage)))
-		if err := s.get(ctx, queuePath(name)+"/messages", query, &step); err != nil {
+		if err := s.Get(ctx, queuePath(name)+"/messages", query, &step); err != nil {
 			return nil, 0, err
 		}
 		skipped += int64(step.Skipped)
@@ -108,7 +109,7 @@ func (s *session) search(ctx context.Context, name string, query url.Values, lim
 		}
 		query.Set("after", step.Next)
 		scanned += int64(step.Scanned)
-		s.looking(scanned, step.Of, int64(len(found)))
+		s.showSearchProgress(scanned, step.Of, int64(len(found)))
 	}
 	return found, skipped, nil
 }
@@ -116,34 +117,34 @@ func (s *session) search(ctx context.Context, name string, query url.Values, lim
 // warnOfSkipped says that a search may have missed messages, if it has skipped any.
 func (s *session) warnOfSkipped(n int64) {
 	if n > 0 {
-		s.story().say(warn, "%s not searched: over 1 MiB, binary, or not decrypted.", count(n, "body was", "bodies were"))
+		s.narration().Say(terminal.Warn, "%s not searched: over 1 MiB, binary, or not decrypted.", count(n, "body was", "bodies were"))
 	}
 }
 
-func (s *session) looking(done, of, found int64) {
-	s.talk.progress(done, of, "Looking through %s. %s done, %s found.", messages(of), number(done), number(found))
+func (s *session) showSearchProgress(done, of, found int64) {
+	s.errOut.Progress(done, of, "Looking through %s. %s done, %s found.", messages(of), number(done), number(found))
 }
 
 func (s *session) printQueue(q *apitypes.QueueDetail) {
-	s.out.say(strong, "%s", q.Name)
+	s.out.Say(terminal.Bold, "%s", q.Name)
 	if q.Notice != nil {
-		s.out.say(warn, "! %s", s.notice(q.Notice))
+		s.out.Say(terminal.Warn, "! %s", s.notice(q.Notice))
 	}
 	declared := valueOf(q.Declared)
 	for _, d := range declared.Differences {
-		s.out.say(warn, "! %s is %s, but %s says %s.", d.Setting, cmp.Or(d.Server, "not set"), declared.Owner, cmp.Or(d.File, "none"))
+		s.out.Say(terminal.Warn, "! %s is %s, but %s says %s.", d.Setting, cmp.Or(d.Server, "not set"), declared.Owner, cmp.Or(d.File, "none"))
 	}
 	if q.OnHold {
-		s.out.say(plain, "It is on hold: receives get nothing.")
+		s.out.Say(terminal.Plain, "It is on hold: receives get nothing.")
 	}
-	s.out.gap()
-	s.out.table(flowColumns, []row{{cells: s.flow(&q.Queue)}})
+	s.out.BlankLine()
+	s.out.Table(flowColumns, []terminal.Row{{Cells: s.flow(&q.Queue)}})
 	to := valueOf(q.DeadLetters)
 	if q.Returned > 0 {
-		s.out.say(warn, "%s a minute came back.", number(q.Returned))
+		s.out.Say(terminal.Warn, "%s a minute came back.", number(q.Returned))
 	}
 	if q.Died > 0 {
-		s.out.say(dead, "%s a minute became dead letters.", number(q.Died))
+		s.out.Say(terminal.Alert, "%s a minute became dead letters.", number(q.Died))
 	}
 	target := ""
 	if to.Missing {
@@ -153,78 +154,78 @@ func (s *session) printQueue(q *apitypes.QueueDetail) {
 	}
 	var consumers []string
 	for _, c := range q.Consumers {
-		consumers = append(consumers, titleOf(&c.Consumer)+", "+stateWords(c.State, c.Reason))
+		consumers = append(consumers, titleOf(&c.Consumer)+", "+describeState(c.State, c.Reason))
 	}
-	s.out.gap()
-	s.out.facts(
-		cells("URL", q.URL),
-		cells("Settings", fmt.Sprintf("visibility timeout %s, retention %s, delay %s",
+	s.out.BlankLine()
+	s.out.Fields(
+		terminal.Cells("URL", q.URL),
+		terminal.Cells("Settings", fmt.Sprintf("visibility timeout %s, retention %s, delay %s",
 			period(valueOf(q.Settings.VisibilityTimeoutSeconds)), period(valueOf(q.Settings.RetentionSeconds)), period(valueOf(q.Settings.DelaySeconds)))),
-		cells("Encrypted by", q.EncryptedBy),
-		cells("Declared in", strings.TrimSuffix(declared.Owner+": "+strings.Join(declared.Settings, ", "), ": ")),
-		cells("Consumed by", strings.Join(consumers, "; ")),
-		cells("Dead letters to", target),
-		cells("Dead letters from", strings.Join(q.Sources, ", ")),
-		cells("First expires", s.clock(q.FirstExpires.Time)),
+		terminal.Cells("Encrypted by", q.EncryptedBy),
+		terminal.Cells("Declared in", strings.TrimSuffix(declared.Owner+": "+strings.Join(declared.Settings, ", "), ": ")),
+		terminal.Cells("Consumed by", strings.Join(consumers, "; ")),
+		terminal.Cells("Dead letters to", target),
+		terminal.Cells("Dead letters from", strings.Join(q.Sources, ", ")),
+		terminal.Cells("First expires", s.clock(q.FirstExpires.Time)),
 	)
 }
 
 func (s *session) printCallers(q *apitypes.QueueDetail) {
-	var rows []row
+	var rows []terminal.Row
 	for _, c := range q.Callers {
-		rows = append(rows, cells(cmp.Or(c.Name, none), c.Address, number(c.Sends), number(c.Receives), number(c.Deletes), s.clock(c.Last.Time)))
+		rows = append(rows, terminal.Cells(cmp.Or(c.Name, terminal.None), c.Address, number(c.Sends), number(c.Receives), number(c.Deletes), s.clock(c.Last.Time)))
 	}
 	if rows != nil {
-		s.out.gap()
-		s.out.table([]column{
-			{over: "Callers", head: "of this node"},
-			{head: "Address", spare: 1},
-			{over: "Sent", head: "a min", right: true},
-			{over: "Received", head: "a min", right: true},
-			{over: "Deleted", head: "a min", right: true},
-			{head: "Last call", spare: 2},
+		s.out.BlankLine()
+		s.out.Table([]terminal.Column{
+			{Above: "Callers", Title: "of this node"},
+			{Title: "Address", Optional: 1},
+			{Above: "Sent", Title: "a min", Right: true},
+			{Above: "Received", Title: "a min", Right: true},
+			{Above: "Deleted", Title: "a min", Right: true},
+			{Title: "Last call", Optional: 2},
 		}, rows)
 	}
 }
 
 // printShared writes what dead letters have in common as the flags that choose them.
 func (s *session) printShared(all *apitypes.Shared) {
-	var rows []row
+	var rows []terminal.Row
 	for _, f := range all.Fields {
 		for _, v := range f.Values[:min(len(f.Values), 2)] {
 			flag := "--where " + quote(f.Path+"="+v.Value)
 			if f.Kind == "source" {
 				flag = "--from " + quote(v.Value)
 			}
-			rows = append(rows, cells(number(v.Count), flag))
+			rows = append(rows, terminal.Cells(number(v.Count), flag))
 		}
 	}
 	if rows != nil {
-		s.out.gap()
-		s.out.table([]column{{head: "Of " + number(all.Sampled), right: true}, {head: "What they share"}}, rows)
+		s.out.BlankLine()
+		s.out.Table([]terminal.Column{{Title: "Of " + number(all.Sampled), Right: true}, {Title: "What they share"}}, rows)
 	}
 }
 
-func (s *session) printMessages(q *apitypes.QueueDetail, list []kept[apitypes.Message]) {
-	s.out.gap()
-	var rows []row
+func (s *session) printMessages(q *apitypes.QueueDetail, list []verbatim[apitypes.Message]) {
+	s.out.BlankLine()
+	var rows []terminal.Row
 	common := commonParts(list)
 	for _, m := range list {
-		rows = append(rows, cells(m.v.ID, s.clock(m.v.Sent.Time), strings.ReplaceAll(m.v.State, "_", " "), number(m.v.Receives), bodyLine(&m.v, common)))
+		rows = append(rows, terminal.Cells(m.v.ID, s.clock(m.v.Sent.Time), strings.ReplaceAll(m.v.State, "_", " "), number(m.v.Receives), bodyLine(&m.v, common)))
 	}
 	switch {
 	case rows == nil && q.Messages() == 0:
-		s.out.say(plain, `No messages. "queues tail %s" shows them as they are sent.`, q.Name)
+		s.out.Say(terminal.Plain, `No messages. "queues tail %s" shows them as they are sent.`, q.Name)
 	case rows == nil:
-		s.out.say(plain, "No message matches.")
+		s.out.Say(terminal.Plain, "No message matches.")
 	default:
 		if len(common) > 0 {
-			s.out.say(soft, "All %d below have %s", len(rows), strings.Join(common, ", "))
+			s.out.Say(terminal.Dim, "All %d below have %s", len(rows), strings.Join(common, ", "))
 		}
-		s.out.table([]column{{head: "ID"}, {head: "Sent", spare: 1}, {head: "State"}, {head: "Receives", right: true, spare: 2}, {head: "Body", text: true}}, rows)
-		s.out.say(soft, `%s of %s. "queues show %s ID" opens one.`, number(int64(len(rows))), messages(max(q.Messages(), int64(len(rows)))), q.Name)
+		s.out.Table([]terminal.Column{{Title: "ID"}, {Title: "Sent", Optional: 1}, {Title: "State"}, {Title: "Receives", Right: true, Optional: 2}, {Title: "Body", FreeText: true}}, rows)
+		s.out.Say(terminal.Dim, `%s of %s. "queues show %s ID" opens one.`, number(int64(len(rows))), messages(max(q.Messages(), int64(len(rows)))), q.Name)
 		if !q.Can.Bodies {
-			s.out.say(soft, "Bodies need queue:Peek.")
+			s.out.Say(terminal.Dim, "Bodies need queue:Peek.")
 		}
 	}
 }

@@ -6,12 +6,13 @@ import (
 	"net/http"
 	"strconv"
 
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/engine/consumer/subscription"
 	"queues/gateway/admin/apitypes"
 )
 
-// Subscribe is "queues subscribe". Its flags have the names of [subscription.Table].
-type Subscribe struct {
+// subscribeCommand is "queues subscribe". Its flags have the names of [subscription.Table].
+type subscribeCommand struct {
 	Flags
 	Name      string   `arg:"" help:"The queue."`
 	To        string   `placeholder:"URL" help:"Where the server posts."`
@@ -63,7 +64,7 @@ func (n *secondsOrDefault) UnmarshalText(text []byte) error {
 }
 
 // change returns the flags as the API's request.
-func (c *Subscribe) change() (subscription.Change, error) {
+func (c *subscribeCommand) change() (subscription.Change, error) {
 	change := subscription.Change{
 		Format:                c.Format,
 		BatchSize:             c.BatchSize,
@@ -86,7 +87,7 @@ func (c *Subscribe) change() (subscription.Change, error) {
 	return change, err
 }
 
-func (c *Subscribe) Run(ctx context.Context, s *session) (err error) {
+func (c *subscribeCommand) Run(ctx context.Context, s *session) (err error) {
 	method, verb, path := http.MethodPost, "Made", queuePath(c.Name)+"/subscription"
 	if c.Update {
 		method, verb = http.MethodPatch, "Changed"
@@ -97,32 +98,32 @@ func (c *Subscribe) Run(ctx context.Context, s *session) (err error) {
 	if err != nil {
 		return err
 	}
-	var got kept[apitypes.ConsumerDetail]
+	var got verbatim[apitypes.ConsumerDetail]
 	// Ctrl-C waits for the answer: it has the only copy of the secret.
-	if err = s.send(context.WithoutCancel(ctx), method, path, change, &got); err == nil && c.NewSecret {
-		err = s.post(ctx, path+"/rotate-secret", struct{}{}, &got)
+	if err = s.Send(context.WithoutCancel(ctx), method, path, change, &got); err == nil && c.NewSecret {
+		err = s.Post(ctx, path+"/rotate-secret", struct{}{}, &got)
 	}
 	if err != nil {
 		return err
 	}
 	s.done(got, `%s %s. "queues test %s" tries it.`, verb, titleOf(&got.v.Consumer), c.Name)
-	s.talk.say(warn, "%s", got.v.Warning)
+	s.errOut.Say(terminal.Warn, "%s", got.v.Warning)
 	if got.v.Secret != "" && !s.json {
-		s.out.say(plain, "Its signing secret is shown only now: %s", got.v.Secret)
+		s.out.Say(terminal.Plain, "Its signing secret is shown only now: %s", got.v.Secret)
 	}
 	return nil
 }
 
-// Unsubscribe is "queues unsubscribe".
-type Unsubscribe struct {
+// unsubscribeCommand is "queues unsubscribe".
+type unsubscribeCommand struct {
 	Flags
 	Name string `arg:"" help:"The queue."`
 }
 
-func (c *Unsubscribe) Run(ctx context.Context, s *session) error {
-	if err := s.call(ctx, http.MethodDelete, queuePath(c.Name)+"/subscription", nil, nil, &struct{}{}); err != nil {
+func (c *unsubscribeCommand) Run(ctx context.Context, s *session) error {
+	if err := s.Call(ctx, http.MethodDelete, queuePath(c.Name)+"/subscription", nil, nil, &struct{}{}); err != nil {
 		return err
 	}
-	s.story().say(plain, "Deleted the subscription of %s. Its messages stay.", c.Name)
+	s.narration().Say(terminal.Plain, "Deleted the subscription of %s. Its messages stay.", c.Name)
 	return nil
 }

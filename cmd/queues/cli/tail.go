@@ -5,11 +5,12 @@ import (
 	"net/url"
 	"strconv"
 
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/gateway/admin/apitypes"
 )
 
-// Tail is "queues tail".
-type Tail struct {
+// tailCommand is "queues tail".
+type tailCommand struct {
 	Flags
 	Name  string `arg:"" help:"The queue."`
 	Count uint   `short:"c" placeholder:"N" help:"Exit after this many messages."`
@@ -17,7 +18,7 @@ type Tail struct {
 }
 
 // Help appears below the usage.
-func (*Tail) Help() string {
+func (*tailCommand) Help() string {
 	return "It shows each send from now on, even if a consumer deletes the message at once, with up to 64 KiB of its body. " +
 		"Dead letters and moved messages are not sends. When the server restarts it goes on, and says that it may have missed some. " +
 		"Of several nodes it shows only the one that --admin names."
@@ -26,20 +27,20 @@ func (*Tail) Help() string {
 // tailPage keeps the JSON of each message.
 type tailPage struct {
 	apitypes.TailPage
-	Messages []kept[apitypes.TailMessage] `json:"messages"`
+	Messages []verbatim[apitypes.TailMessage] `json:"messages"`
 }
 
-func (c *Tail) Run(ctx context.Context, s *session) error {
-	path, full := queuePath(c.Name)+"/tail", c.Full || s.json || s.out.width == 0
+func (c *tailCommand) Run(ctx context.Context, s *session) error {
+	path, full := queuePath(c.Name)+"/tail", c.Full || s.json || s.out.Columns() == 0
 	var page tailPage
-	if err := s.get(ctx, path, nil, &page); err != nil {
+	if err := s.Get(ctx, path, nil, &page); err != nil {
 		return err
 	}
-	s.talk.say(soft, "Watching what is sent to %s. Ctrl-C stops.", c.Name)
-	for seen, warned := uint(0), false; s.out.err == nil; {
+	s.errOut.Say(terminal.Dim, "Watching what is sent to %s. Ctrl-C stops.", c.Name)
+	for seen, warned := uint(0), false; s.out.Err() == nil; {
 		if page.OtherNodes > 0 && !warned {
 			warned = true
-			s.talk.say(warn, "This is one of %d nodes. What is sent through another is not shown: watch each with its own --admin.", page.OtherNodes+1)
+			s.errOut.Say(terminal.Warn, "This is one of %d nodes. What is sent through another is not shown: watch each with its own --admin.", page.OtherNodes+1)
 		}
 		query := url.Values{"after": {page.Next}, "wait": {"25"}, "full": {strconv.FormatBool(full)}}
 		if page.OtherNodes > 0 {
@@ -47,19 +48,19 @@ func (c *Tail) Run(ctx context.Context, s *session) error {
 			query.Set("wait", "3")
 		}
 		page = tailPage{}
-		if err := s.getAgain(ctx, path, query, &page); ctx.Err() != nil && c.Count == 0 {
+		if err := s.getWithRetry(ctx, path, query, &page); ctx.Err() != nil && c.Count == 0 {
 			break // Ctrl-C is the usual end
 		} else if err != nil {
 			return err
 		}
 		switch {
 		case page.Gap && page.OtherNodes > 0:
-			s.talk.say(warn, "The watch has reached another node, or one that restarted. What was sent through it until now is not shown.")
+			s.errOut.Say(terminal.Warn, "The watch has reached another node, or one that restarted. What was sent through it until now is not shown.")
 		case page.Gap:
-			s.talk.say(warn, "The watch was interrupted. What was sent meanwhile is not shown.")
+			s.errOut.Say(terminal.Warn, "The watch was interrupted. What was sent meanwhile is not shown.")
 		}
 		if page.Missed > 0 {
-			s.talk.say(warn, "%s came too fast to be shown.", messages(page.Missed))
+			s.errOut.Say(terminal.Warn, "%s came too fast to be shown.", messages(page.Missed))
 		}
 		for _, m := range page.Messages {
 			s.printSent(m, full)
@@ -71,20 +72,20 @@ func (c *Tail) Run(ctx context.Context, s *session) error {
 	return nil
 }
 
-func (s *session) printSent(m kept[apitypes.TailMessage], full bool) {
+func (s *session) printSent(m verbatim[apitypes.TailMessage], full bool) {
 	if s.json {
-		s.out.object(m)
+		s.out.JSON(m)
 		return
 	}
-	head, body := escape(s.clock(m.v.Sent.Time)+"  "+m.v.ID+"  "), escape(bodyText(&m.v.Message))
+	head, body := terminal.Escape(s.clock(m.v.Sent.Time)+"  "+m.v.ID+"  "), terminal.Escape(bodyText(&m.v.Message))
 	if m.v.Group != "" {
-		head += escape(m.v.Group) + "  "
+		head += terminal.Escape(m.v.Group) + "  "
 	}
 	if m.v.Cut {
 		body += "…"
 	}
 	if !full {
-		body = clip(escape(bodyLine(&m.v.Message, nil)), max(s.out.width-columns(head), leastText))
+		body = terminal.Clip(terminal.Escape(bodyLine(&m.v.Message, nil)), max(s.out.Columns()-terminal.Width(head), terminal.MinTextWidth))
 	}
-	s.out.write(s.out.paint(soft, head) + body + "\n")
+	s.out.Write(s.out.Paint(terminal.Dim, head) + body + "\n")
 }

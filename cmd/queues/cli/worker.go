@@ -11,6 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/engine/consumer"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/admin/relay"
@@ -19,8 +21,8 @@ import (
 // leaveTimeout bounds each of the last calls to the server.
 const leaveTimeout = 5 * time.Second
 
-// Work are the flags that listen and function share.
-type Work struct {
+// workerFlags are the flags that listen and function share.
+type workerFlags struct {
 	Create         bool          `help:"Create the queue with default settings if it is missing, instead of waiting for it."`
 	BatchSize      *int          `placeholder:"N" help:"Maximum messages in a batch (10)."`
 	BatchTimeout   *Seconds      `placeholder:"TIME" help:"How long a message waits for its batch to fill (0s)."`
@@ -29,7 +31,7 @@ type Work struct {
 	Bodies         bool          `short:"v" help:"Show the messages of each batch."`
 }
 
-func (f *Work) options(retryDelay *Seconds) relay.Options {
+func (f *workerFlags) options(retryDelay *Seconds) relay.Options {
 	return relay.Options{
 		BatchSize:             f.BatchSize,
 		BatchTimeoutSeconds:   (*int)(f.BatchTimeout),
@@ -40,22 +42,22 @@ func (f *Work) options(retryDelay *Seconds) relay.Options {
 
 // worker takes batches from the server, hands them to targets here, and reports back.
 type worker struct {
-	api    *client
-	feed   *feed
-	path   string
-	wish   relay.Join
-	grace  time.Duration
-	create bool
+	api     *session
+	log     *deliveryLog
+	path    string
+	request relay.Join
+	grace   time.Duration
+	create  bool
 	// joined is the server's first answer.
 	joined relay.Joined
 }
 
 // startWorker joins the server, waiting until it is reachable.
-func startWorker(ctx context.Context, s *session, f *feed, flags *Work, wish relay.Join) (*worker, error) {
-	w := &worker{api: s.client, feed: f, path: "/workers/" + rand.Text(), wish: wish, grace: flags.Grace, create: flags.Create}
+func startWorker(ctx context.Context, s *session, f *deliveryLog, flags *workerFlags, request relay.Join) (*worker, error) {
+	w := &worker{api: s, log: f, path: "/workers/" + rand.Text(), request: request, grace: flags.Grace, create: flags.Create}
 	err := w.withRetry(ctx, func() (err error) { w.joined, err = w.join(ctx); return err })
-	if codeOf(err) == "invalid_request" {
-		err = usage("%s", escape(err.Error()))
+	if adminclient.CodeOf(err) == "invalid_request" {
+		err = usage("%s", terminal.Escape(err.Error()))
 	}
 	return w, err
 }
@@ -63,11 +65,11 @@ func startWorker(ctx context.Context, s *session, f *feed, flags *Work, wish rel
 // join registers the worker or sends its heartbeat. With --create it creates a missing queue
 // on every call, because "queues dev" loses its queues when it restarts.
 func (w *worker) join(ctx context.Context) (j relay.Joined, err error) {
-	err = w.api.send(ctx, http.MethodPut, w.path, w.wish, &j)
-	missing := codeOf(err) == "queue_not_found"
+	err = w.api.Send(ctx, http.MethodPut, w.path, w.request, &j)
+	missing := adminclient.CodeOf(err) == "queue_not_found"
 	wasFunction := w.joined.Queue != "" && !w.joined.Temporary
 	if wasFunction && (j.Temporary || missing) { // do not fall back to an unrelated queue of the same name
-		return j, fmt.Errorf("the server no longer has the function %s", w.wish.Name)
+		return j, fmt.Errorf("the server no longer has the function %s", w.request.Name)
 	}
 	if !w.create || !lacksOwnQueue(err) {
 		return j, err
@@ -75,47 +77,47 @@ func (w *worker) join(ctx context.Context) (j relay.Joined, err error) {
 	if err := w.createQueue(ctx); err != nil {
 		return j, err
 	}
-	err = w.api.send(ctx, http.MethodPut, w.path, w.wish, &j)
+	err = w.api.Send(ctx, http.MethodPut, w.path, w.request, &j)
 	return j, err
 }
 
 // createQueue creates the queue with default settings, unless somebody else just did.
 func (w *worker) createQueue(ctx context.Context) error {
-	err := w.api.send(ctx, http.MethodPost, "/queues", map[string]string{"name": w.wish.Name}, &struct{}{})
-	if codeOf(err) == "queue_name_taken" {
+	err := w.api.Send(ctx, http.MethodPost, "/queues", map[string]string{"name": w.request.Name}, &struct{}{})
+	if adminclient.CodeOf(err) == "queue_name_taken" {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	at := w.api.describe(ctx)
-	w.feed.say(plain, "Created the queue %s in %s.", w.wish.Name, at.Region)
-	w.feed.say(warn, "%s", otherNamespaces(at))
+	w.log.say(terminal.Plain, "Created the queue %s in %s.", w.request.Name, at.Region)
+	w.log.say(terminal.Warn, "%s", otherNamespaces(at))
 	return nil
 }
 
 // lacksOwnQueue reports whether the queue that the command names is missing.
 func lacksOwnQueue(err error) bool {
-	return codeOf(err) == "queue_not_found" || codeOf(err) == relay.CodeQueueDeleted
+	return adminclient.CodeOf(err) == "queue_not_found" || adminclient.CodeOf(err) == relay.CodeQueueDeleted
 }
 
 // withRetry repeats a call through restarts of the server, and until the queue exists.
 func (w *worker) withRetry(ctx context.Context, call func() error) error {
 	err := call()
-	for wait := firstRetry; ctx.Err() == nil; wait = min(2*wait, lastRetry) {
-		switch code := codeOf(err); {
+	for wait := adminclient.MinBackoff; ctx.Err() == nil; wait = min(2*wait, adminclient.MaxBackoff) {
+		switch code := adminclient.CodeOf(err); {
 		case lacksOwnQueue(err):
-			w.feed.missesQueue(func() string { return w.waitingText(ctx) })
+			w.log.noteMissingQueue(func() string { return w.waitingText(ctx) })
 		case code == relay.CodeNoQueueYet, code == "queue_deleted_recently":
-			w.feed.missesQueue(func() string { return err.Error() + " Waiting." })
-		case isTemporary(err), statusOf(err) == http.StatusInternalServerError:
-			w.feed.reached(err)
+			w.log.noteMissingQueue(func() string { return err.Error() + " Waiting." })
+		case adminclient.IsTemporary(err), adminclient.StatusOf(err) == http.StatusInternalServerError:
+			w.log.noteConnection(err)
 		case code != relay.CodeNoWorker:
 			return err
 		}
 		pause(ctx, wait)
 		if _, err = w.join(ctx); err == nil {
-			w.feed.reached(nil)
+			w.log.noteConnection(nil)
 			err = call()
 		}
 	}
@@ -125,7 +127,7 @@ func (w *worker) withRetry(ctx context.Context, call func() error) error {
 // waitingText says where the queue is missing, and where else it may be.
 func (w *worker) waitingText(ctx context.Context) string {
 	at := w.api.describe(ctx)
-	text := fmt.Sprintf("There is no queue %s in %s. Waiting for it; --create makes one with default settings. %s", w.wish.Name, at.Region, otherNamespaces(at))
+	text := fmt.Sprintf("There is no queue %s in %s. Waiting for it; --create makes one with default settings. %s", w.request.Name, at.Region, otherNamespaces(at))
 	return strings.TrimSpace(text)
 }
 
@@ -135,11 +137,11 @@ func (w *worker) run(ctx context.Context, targets []consumer.Target) error {
 	taking, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	working, cut := outlive(taking, w.grace)
-	var heart, lanes sync.WaitGroup
-	w.feed.state(w.joined)
-	heart.Go(func() { fail(w.beat(working)) })
+	var heartbeats, deliveries sync.WaitGroup
+	w.log.state(w.joined)
+	heartbeats.Go(func() { fail(w.sendHeartbeats(working)) })
 	for _, t := range targets {
-		lanes.Go(func() {
+		deliveries.Go(func() {
 			for taking.Err() == nil {
 				if err := w.step(taking, working, t); err != nil {
 					fail(err)
@@ -147,9 +149,9 @@ func (w *worker) run(ctx context.Context, targets []consumer.Target) error {
 			}
 		})
 	}
-	lanes.Wait()
+	deliveries.Wait()
 	cut()
-	heart.Wait()
+	heartbeats.Wait()
 	return unlessStopped(ctx, context.Cause(taking))
 }
 
@@ -168,13 +170,13 @@ func outlive(parent context.Context, by time.Duration) (context.Context, context
 	return ctx, func() { forget(); cancel() }
 }
 
-func (w *worker) beat(ctx context.Context) error {
+func (w *worker) sendHeartbeats(ctx context.Context) error {
 	for pause(ctx, relay.Heartbeat) {
 		var j relay.Joined
 		if err := w.withRetry(ctx, func() (err error) { j, err = w.join(ctx); return err }); err != nil {
 			return err
 		}
-		w.feed.state(j)
+		w.log.state(j)
 	}
 	return nil
 }
@@ -187,7 +189,7 @@ func (w *worker) step(taking, working context.Context, t consumer.Target) error 
 	}
 	var packed relay.Batch
 	err = w.withRetry(taking, func() error {
-		return w.api.call(taking, http.MethodPost, w.path+"/next", url.Values{"wait": {"25"}}, nil, &packed)
+		return w.api.Call(taking, http.MethodPost, w.path+"/next", url.Values{"wait": {"25"}}, nil, &packed)
 	})
 	if err != nil || len(packed.Messages) == 0 {
 		slot.Cancel()
@@ -198,12 +200,12 @@ func (w *worker) step(taking, working context.Context, t consumer.Target) error 
 	if result.Kind != consumer.Answered && working.Err() != nil {
 		return working.Err() // leave gives it back
 	}
-	line := lineOf(batch, result, packed.MaxReceives)
+	line := newDelivery(batch, result, packed.MaxReceives)
 	if line.Settled, err = w.answer(working, batch, result); err != nil {
-		w.feed.say(warn, "The server did not take the answer for %s, which may come again.", messages(line.Messages))
+		w.log.say(terminal.Warn, "The server did not take the answer for %s, which may come again.", messages(line.Messages))
 		return err
 	}
-	return w.feed.delivered(line, batch)
+	return w.log.delivered(line, batch)
 }
 
 // answer reports a result. If the server no longer knows the batch, it deletes the finished
@@ -212,8 +214,8 @@ func (w *worker) answer(ctx context.Context, b consumer.Batch, r consumer.Result
 	ctx, cancel := outlive(ctx, leaveTimeout)
 	defer cancel()
 	answer := relay.AnswerOf(b, r)
-	post := func() error { return w.api.send(ctx, http.MethodPost, w.path+"/answer", answer, &s) }
-	if err = w.withRetry(ctx, post); codeOf(err) != relay.CodeNoBatch {
+	post := func() error { return w.api.Send(ctx, http.MethodPost, w.path+"/answer", answer, &s) }
+	if err = w.withRetry(ctx, post); adminclient.CodeOf(err) != relay.CodeNoBatch {
 		return s, err
 	}
 	if answer.Handles = relay.Done(b, r); answer.Handles == nil {
@@ -228,28 +230,28 @@ func (w *worker) leave(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 	defer cancel()
 	var s relay.Settled
-	if err := w.api.call(ctx, http.MethodDelete, w.path, nil, nil, &s); err != nil {
-		w.feed.say(warn, "Could not notify the server. Messages in flight become visible after their timeout.")
+	if err := w.api.Call(ctx, http.MethodDelete, w.path, nil, nil, &s); err != nil {
+		w.log.say(terminal.Warn, "Could not notify the server. Messages in flight become visible after their timeout.")
 	} else if s.GivenBack > 0 {
-		w.feed.say(plain, "Gave back %s.", messages(s.GivenBack))
+		w.log.say(terminal.Plain, "Gave back %s.", messages(s.GivenBack))
 	}
 }
 
-// greet prints the queue that the command consumes, and its other consumers.
-func (w *worker) greet(ctx context.Context, doing string) {
+// printIntro prints the queue that the command consumes, and its other consumers.
+func (w *worker) printIntro(ctx context.Context, doing string) {
 	var q apitypes.QueueDetail
 	visible := ""
-	if w.api.get(ctx, queuePath(w.joined.Queue), nil, &q) == nil { // without it the greeting is only shorter
+	if w.api.Get(ctx, queuePath(w.joined.Queue), nil, &q) == nil { // without it the greeting is only shorter
 		visible = number(q.Visible) + " visible, "
 	}
-	w.feed.say(strong, "%s: %s%s", w.joined.Queue, visible, doing)
-	w.feed.say(soft, "Region %s. Up to %s and %s for each batch. Ctrl-C stops.", w.joined.Region, messages(int64(w.joined.BatchSize)), period(w.joined.RequestTimeoutSeconds))
+	w.log.say(terminal.Bold, "%s: %s%s", w.joined.Queue, visible, doing)
+	w.log.say(terminal.Dim, "Region %s. Up to %s and %s for each batch. Ctrl-C stops.", w.joined.Region, messages(int64(w.joined.BatchSize)), period(w.joined.RequestTimeoutSeconds))
 	if q.OnHold {
-		w.feed.say(warn, "The queue is on hold: nothing is delivered.")
+		w.log.say(terminal.Warn, "The queue is on hold: nothing is delivered.")
 	}
 	for _, c := range q.Consumers {
 		if c.Name != w.joined.Consumer && c.State != string(consumer.Paused) {
-			w.feed.say(warn, "It shares the messages with %s.", titleOf(&c.Consumer))
+			w.log.say(terminal.Warn, "It shares the messages with %s.", titleOf(&c.Consumer))
 		}
 	}
 }

@@ -1,0 +1,60 @@
+package cli
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"slices"
+	"strings"
+
+	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/gateway/admin/apitypes"
+)
+
+// advice says what to do about an error in terms of the command line, if anything.
+func (s *session) advice(ctx context.Context, err error) string {
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
+		return "Set SSL_CERT_FILE to the certificate of your authority."
+	}
+	switch e, ok := errors.AsType[*adminclient.Error](err); {
+	case !ok:
+	case !s.HasToken() && slices.Contains([]string{"unauthenticated", "access_denied", "read_only"}, e.Code):
+		return "Set " + tokenVariable + ` to a token, which "queues keys new NAME --token --policy FILE" makes.`
+	case e.Code == "missing_group_id":
+		return "Give it with --group."
+	case e.Code == "missing_dedup_id":
+		return "Give it with --dedup."
+	case e.Code == "subscription_exists":
+		return "--update changes it."
+	case e.Code == "queue_not_found":
+		return `"queues ls" lists the queues. ` + otherNamespaces(s.describe(ctx))
+	}
+	return ""
+}
+
+// describe returns what the server says of itself, or the zero value. An error only
+// makes the caller's hint shorter.
+func (s *session) describe(ctx context.Context) apitypes.Server {
+	var info apitypes.Server
+	_ = s.Get(ctx, "/server", nil, &info)
+	return info
+}
+
+// otherNamespaces names a few other regions and accounts that have queues, or empty if there
+// is none.
+func otherNamespaces(s apitypes.Server) string {
+	var others []string
+	for _, n := range s.Namespaces {
+		switch {
+		case n.Queues == 0 || len(others) == 3:
+		case n.Account != s.Account:
+			others = append(others, "--region "+n.Region+" --account "+n.Account)
+		case n.Region != s.Region:
+			others = append(others, "--region "+n.Region)
+		}
+	}
+	if others == nil {
+		return ""
+	}
+	return "This is " + s.Region + ", account " + s.Account + ". There are queues with " + strings.Join(others, ", and with ") + "."
+}

@@ -1,0 +1,171 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/compat/queuefile"
+	"queues/compat/queuefile/importer"
+	"queues/compat/queuefile/reconcile"
+	"queues/engine"
+	"queues/gateway/admin/apitypes"
+)
+
+// fileFlags are those of plan and apply.
+type fileFlags struct {
+	Flags
+	File           string `arg:"" default:"queues.yaml" help:"The queues file, or anything that \"queues import\" reads (${default})."`
+	Prune          bool   `help:"Delete the queues and settings that this file declared earlier and no longer names. The file must name its owner."`
+	DeleteMessages bool   `help:"Let --prune delete queues that still have messages, and a shorter retention delete old messages."`
+}
+
+// planCommand is "queues plan".
+type planCommand struct {
+	fileFlags
+	Check bool `help:"Exit with 1 if the server differs from the file."`
+	Trust bool `help:"Let the file read environment variables, hidden files and files outside its folder. The output may show them. Without it they are read only for header values and signing secrets, which go to the server and are never shown."`
+}
+
+// applyCommand is "queues apply".
+type applyCommand struct{ fileFlags }
+
+// createsQueue reports whether the plan has a new queue.
+func createsQueue(p reconcile.Plan) bool {
+	for _, c := range p.Changes {
+		if c.Action == "create" {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *planCommand) Run(ctx context.Context, s *session) error {
+	changes, err := c.submit(ctx, s, submission{dryRun: true, confined: !c.Trust})
+	if c.Check && changes > 0 {
+		return errors.New("the server differs from the file")
+	}
+	return err
+}
+
+func (c *applyCommand) Run(ctx context.Context, s *session) error {
+	_, err := c.submit(ctx, s, submission{})
+	return err
+}
+
+// submission is how plan differs from apply.
+type submission struct {
+	dryRun bool
+	// confined is [importer.Options].Confined.
+	confined bool
+}
+
+func (c *fileFlags) submit(ctx context.Context, s *session, how submission) (changes int, err error) {
+	// Report errors in the file even if no server answers.
+	var at apitypes.Server
+	unreached := s.Get(ctx, "/server", nil, &at)
+	f, err := c.read(s, at, how.confined)
+	if err != nil {
+		return 0, s.listProblems(err.Error())
+	}
+	text, err := queuefile.Marshal(f)
+	if err != nil {
+		return 0, err
+	}
+	if unreached != nil {
+		return 0, unreached
+	}
+	var plan verbatim[reconcile.Plan]
+	err = s.Post(ctx, "/file", reconcile.Request{
+		Name: filepath.Base(c.File), Text: string(text), DryRun: how.dryRun, Prune: c.Prune, DeleteMessages: c.DeleteMessages,
+	}, &plan)
+	switch refused, ok := errors.AsType[*adminclient.Error](err); {
+	case ok && strings.Contains(refused.Text, "\n"):
+		return 0, s.listProblems(refused.Text)
+	case err != nil:
+		return 0, err
+	case s.json:
+		s.out.JSON(plan)
+	default:
+		s.printFilePlan(plan.v, how.dryRun)
+	}
+	if createsQueue(plan.v) { // they may be twins of queues that the user has in mind
+		at.Account = cmp.Or(f.Account, at.Account)
+		at.Region = cmp.Or(f.Region, at.Region)
+		s.errOut.Say(terminal.Warn, "%s", otherNamespaces(at))
+	}
+	return len(plan.v.Changes), nil
+}
+
+// read returns the file with the values of its secrets.
+func (c *fileFlags) read(s *session, at apitypes.Server, confined bool) (*queuefile.File, error) {
+	f, notes, err := importer.Load(c.File, importer.Options{Account: at.Account, Region: at.Region, Confined: confined})
+	for _, note := range notes { // they may explain the error
+		s.errOut.Say(terminal.Warn, "%s", note.String())
+	}
+	if err != nil {
+		return nil, err
+	}
+	if confined {
+		if err := checkEndpointsAreWritten(f); err != nil {
+			return nil, err
+		}
+	}
+	if err := f.Resolve(func(secret queuefile.Secret) (string, error) { return secret.Read(filepath.Dir(c.File)) }); err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+// checkEndpointsAreWritten refuses an endpoint that comes from a variable or a file. A plan
+// hides the other secrets, but it shows endpoints.
+func checkEndpointsAreWritten(f *queuefile.File) error {
+	for _, e := range f.Entries(engine.Namespace{}) {
+		if e.Subscription == nil {
+			continue
+		}
+		if source := cmp.Or(e.Subscription.Endpoint.Env, e.Subscription.Endpoint.File); source != "" {
+			return fmt.Errorf("the endpoint of %s comes from %q, and the plan would show it: pass --trust to allow that", e.Name.Name, source)
+		}
+	}
+	return nil
+}
+
+func (s *session) listProblems(lines string) error {
+	for line := range strings.SplitSeq(lines, "\n") {
+		s.errOut.Write(terminal.Escape(line) + "\n")
+	}
+	return errors.New("nothing was changed")
+}
+
+func (s *session) printFilePlan(p reconcile.Plan, dryRun bool) {
+	for _, c := range p.Changes {
+		if c.Action == "delete" {
+			s.out.Say(terminal.Alert, "delete %s, with %s", c.Queue, messages(c.Messages))
+		} else {
+			s.out.Say(terminal.Bold, "%s %s", c.Action, c.Queue)
+		}
+		for _, d := range c.Differences {
+			if c.Action != "create" {
+				d.File = cmp.Or(d.Server, "none") + " -> " + cmp.Or(d.File, "none")
+			}
+			s.out.Write(terminal.Escape("  "+d.Setting+": "+d.File) + "\n")
+		}
+	}
+	for _, note := range p.Notes {
+		s.out.Say(terminal.Warn, "! %s", note)
+	}
+	switch queues := count(int64(len(p.Changes)), "queue", "queues"); {
+	case len(p.Changes) == 0:
+		s.out.Say(terminal.Plain, "Nothing to change.")
+	case dryRun:
+		s.out.Say(terminal.Plain, `"queues apply" would change %s.`, queues)
+	default:
+		s.out.Say(terminal.Plain, "Changed %s.", queues)
+	}
+}

@@ -1,0 +1,50 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"queues/cmd/queues/cli/internal/terminal"
+)
+
+// byteProgress shows how many bytes of a backup or a move are done.
+type byteProgress struct {
+	display     *terminal.Screen
+	start       time.Time
+	done, total int64
+}
+
+func newByteProgress(stderr io.Writer, totalBytes int64) *byteProgress {
+	return &byteProgress{display: terminal.New(stderr, terminal.Columns(stderr), false), start: time.Now(), total: totalBytes}
+}
+
+// Write counts the bytes.
+func (p *byteProgress) Write(b []byte) (int, error) {
+	p.update(p.done + int64(len(b)))
+	return len(b), nil
+}
+
+// update sets the number of bytes that are done.
+func (p *byteProgress) update(done int64) {
+	p.done = done
+	percent := int64(100)
+	if p.total > 0 {
+		percent = done * 100 / p.total
+	}
+	speed := rate(done, time.Since(p.start))
+	p.display.Progress(done, p.total, "%3d %%, %s of %s, %s/s", percent, megabytes(done), megabytes(p.total), megabytes(speed))
+}
+
+// end erases the progress bar.
+func (p *byteProgress) end() { p.display.EndProgress() }
+
+// rate returns bytes per second.
+func rate(bytes int64, took time.Duration) int64 {
+	return int64(float64(bytes) / max(took.Seconds(), 0.001))
+}
+
+// megabytes formats a size for display.
+func megabytes(bytes int64) string {
+	return fmt.Sprintf("%.1f MB", float64(bytes)/1e6)
+}

@@ -1,0 +1,50 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/alecthomas/kong"
+
+	"queues/cmd/queues/cli/internal/manual"
+	"queues/cmd/queues/server"
+)
+
+type completionCommand struct {
+	Shell string `arg:"" enum:"bash,zsh,fish" help:"bash, zsh or fish."`
+}
+
+func (completionCommand) Help() string {
+	return "In ~/.bashrc: eval \"$(queues completion bash)\"\n\n" +
+		"In ~/.zshrc, after compinit: eval \"$(queues completion zsh)\"\n\n" +
+		"In config.fish: queues completion fish | source"
+}
+
+func (c completionCommand) Run(env Env) error {
+	script, err := manual.Script(c.Shell)
+	if err == nil {
+		_, err = env.Out.Write(script)
+	}
+	return err
+}
+
+// completeCommand is what the completion scripts call.
+type completeCommand struct {
+	Words []string `arg:"" optional:"" sep:"none"`
+}
+
+func (c completeCommand) Run(env Env, line *kong.Context) error {
+	for _, candidate := range manual.Complete(line.Model.Node, c.Words) {
+		if _, err := fmt.Fprintln(env.Out, candidate); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+type manCommand struct{}
+
+func (manCommand) Run(env Env, line *kong.Context) error {
+	_, err := io.WriteString(env.Out, manual.Page(line.Model.Node, server.Version()))
+	return err
+}

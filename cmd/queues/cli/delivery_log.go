@@ -1,0 +1,227 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/engine/consumer"
+	"queues/gateway/admin/apitypes"
+	"queues/gateway/admin/relay"
+)
+
+// deliveryLog is the output of listen and function, which many goroutines write.
+type deliveryLog struct {
+	bodies bool
+
+	mu      sync.Mutex
+	s       *session
+	batches int
+	// unreachable is true while the server is unreachable. idle is why the consumer is not
+	// delivering.
+	unreachable bool
+	idle        string
+	// queueMissing is true while the command waits for its queue.
+	queueMissing bool
+}
+
+// delivery is a line of the feed: one batch and its result.
+type delivery struct {
+	ID       string    `json:"id"`
+	At       time.Time `json:"at"`
+	Messages int64     `json:"messages"`
+	Result   string    `json:"result"`
+	Status   int       `json:"status,omitempty"`
+	TookMS   int64     `json:"tookMs"`
+	Text     string    `json:"text,omitempty"`
+	Test     bool      `json:"test,omitempty"`
+	relay.Settled
+	// Receives is the highest receive count of the messages that failed.
+	Receives    int      `json:"receives,omitempty"`
+	MaxReceives int      `json:"maxReceiveCount,omitempty"`
+	Bodies      []string `json:"bodies,omitempty"`
+	// exhausted counts the messages that failed on their last receive.
+	exhausted int64
+}
+
+// deliveryOf converts a delivery that the server has made.
+func deliveryOf(d apitypes.Delivery) delivery {
+	return delivery{
+		ID: d.ID, At: d.At.Time, Messages: int64(d.Messages), Result: d.Result, Status: d.Status, TookMS: d.TookMS, Text: d.Text, Test: d.Test,
+		Settled: relay.Settled{Acked: d.Acked, Retried: d.Retried, DeadLettered: d.DeadLettered, Deferred: d.Deferred},
+	}
+}
+
+func newDelivery(b consumer.Batch, r consumer.Result, maxReceives int) delivery {
+	d := delivery{
+		ID: b.ID, At: b.Sent.UTC().Truncate(time.Millisecond), Messages: int64(len(b.Messages)), Result: string(r.Kind), Status: r.Status,
+		TookMS: time.Since(b.Sent).Milliseconds(), Text: r.Text, Test: b.Test, MaxReceives: maxReceives,
+	}
+	for _, m := range b.Messages {
+		if r.Kind != consumer.Answered || r.Outcomes[m.ID].Action != consumer.Ack {
+			d.Receives = max(d.Receives, m.Receives)
+			if maxReceives > 0 && m.Receives >= maxReceives {
+				d.exhausted++
+			}
+		}
+	}
+	return d
+}
+
+// answer is the HTTP status, or else the result in words.
+func (d *delivery) answer() string {
+	if d.Status != 0 {
+		return strconv.Itoa(d.Status)
+	}
+	return strings.NewReplacer("_", " ", "unreached", "not reached").Replace(d.Result)
+}
+
+// effect says what the answer did to the messages, and why.
+func (d *delivery) effect() string {
+	var parts []string
+	add := func(n int64, what string) {
+		if n > 0 && !d.Test {
+			parts = append(parts, number(n)+" "+what)
+		}
+	}
+	add(d.Acked, "done")
+	if lastAttempts := d.lastAttempts(); lastAttempts > 0 {
+		add(d.Retried-lastAttempts, "again")
+		add(lastAttempts, d.retry(lastAttempts))
+	} else {
+		add(d.Retried, d.retry(0))
+	}
+	add(d.DeadLettered, "dead-lettered")
+	add(d.Deferred, "deferred")
+	add(d.GivenBack, "given back")
+	add(d.Stopped, "stopped their group")
+	if d.Test {
+		parts = append(parts, "a test")
+	}
+	return strings.Trim(strings.Join(parts, ", ")+": "+d.Text, ": ")
+}
+
+// lastAttempts returns how many of the retried messages have no receive left, and so become dead
+// letters. It is zero if messages with another fate may be among the exhausted ones.
+func (d *delivery) lastAttempts() int64 {
+	if d.DeadLettered+d.Stopped > 0 {
+		return 0
+	}
+	return min(d.exhausted, d.Retried)
+}
+
+func (d *delivery) retry(lastAttempts int64) string {
+	text := "again"
+	if lastAttempts == 1 {
+		text = "a dead letter"
+	} else if lastAttempts > 1 {
+		text = "dead letters"
+	}
+	if d.RetryIn > 0 {
+		text += " in " + seconds(d.RetryIn)
+	}
+	switch {
+	case d.Receives == 0 || d.DeadLettered+d.Stopped > 0: // the count may be that of those
+		return text
+	case d.MaxReceives == 0:
+		return fmt.Sprintf("%s (receive %d)", text, d.Receives)
+	}
+	return fmt.Sprintf("%s (receive %d of %d)", text, d.Receives, d.MaxReceives)
+}
+
+func (f *deliveryLog) say(st terminal.Style, format string, args ...any) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.s.errOut.Say(st, format, args...)
+}
+
+// Write passes on the output of the user's own program as it is.
+func (f *deliveryLog) Write(p []byte) (int, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.s.errOut.Write(string(p))
+	return len(p), nil
+}
+
+// delivered prints a delivery. It fails if the output is closed.
+func (f *deliveryLog) delivered(d delivery, b consumer.Batch) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	out, st := f.s.out, terminal.Plain
+	for i := 0; f.bodies && i < len(b.Messages); i++ {
+		d.Bodies = append(d.Bodies, b.Messages[i].Body)
+	}
+	if f.batches++; f.s.json {
+		out.JSON(d)
+		return out.Err()
+	}
+	if d.Result != string(consumer.Answered) || d.Retried+d.DeadLettered+d.Stopped > 0 {
+		st = terminal.Warn
+	}
+	out.Say(st, "%s  #%d  %-11s → %s in %s ms  %s", f.s.clock(d.At), f.batches, messages(d.Messages), d.answer(), number(d.TookMS), d.effect())
+	if open := d.Messages - d.Acked - d.Retried - d.DeadLettered - d.Deferred - d.GivenBack - d.Stopped; open > 0 && !d.Test {
+		out.Say(terminal.Warn, "  ! The answer did not settle %s, which may come again.", messages(open))
+	}
+	for i, body := range d.Bodies {
+		line := terminal.Escape("          " + b.Messages[i].ID.String()[:8] + "  " + body)
+		out.Write(out.Paint(terminal.Dim, terminal.Clip(line, cmp.Or(out.Columns(), len(line)))) + "\n")
+	}
+	return out.Err()
+}
+
+// noteConnection prints one line when the server becomes unreachable, and one when it is back.
+func (f *deliveryLog) noteConnection(err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch unreachable := err != nil; {
+	case unreachable == f.unreachable:
+	case !unreachable:
+		f.s.errOut.Say(terminal.Plain, "The server answers again.")
+	case adminclient.StatusOf(err) == 0:
+		f.s.errOut.Say(terminal.Warn, "No server answers at %s (--admin) since %s. Trying again.", f.s.Address(), f.s.clock(f.s.now()))
+	default:
+		f.s.errOut.Say(terminal.Warn, "%v Trying again.", err)
+	}
+	f.unreachable = err != nil
+	if err == nil && f.queueMissing {
+		f.queueMissing = false
+		f.s.errOut.Say(terminal.Plain, "The queue exists now.")
+	}
+}
+
+// noteMissingQueue prints a text when the command begins to wait for its queue. Making the
+// text may call the server.
+func (f *deliveryLog) noteMissingQueue(text func() string) {
+	f.mu.Lock()
+	said := f.queueMissing && !f.unreachable
+	f.queueMissing = true
+	f.unreachable = false
+	f.mu.Unlock()
+	if !said {
+		f.say(terminal.Warn, "%s", text())
+	}
+}
+
+// state prints a line when the consumer stops or resumes delivering.
+func (f *deliveryLog) state(j relay.Joined) {
+	idle := ""
+	switch resume := fmt.Sprintf(`"queues resume %s %s"`, j.Queue, j.Consumer); {
+	case j.State == string(consumer.Paused):
+		idle = "Deliveries are " + describeState(j.State, j.Reason) + ". " + resume + " resumes them."
+	case j.State == string(consumer.Failing):
+		idle = "Deliveries keep failing. Probing with single messages. " + resume + " tries at once."
+	case j.Reason == consumer.ReasonOtherNode:
+		idle = "Another node runs this function. This worker stands by."
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if idle != f.idle {
+		f.idle = idle
+		f.s.errOut.Say(terminal.Warn, "%s", cmp.Or(idle, "Deliveries have resumed."))
+	}
+}

@@ -1,0 +1,43 @@
+package cli
+
+import (
+	"encoding/json"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/gateway/admin/apitypes"
+)
+
+// Whatever a server answers, a terminal gets only what it can print, and a program gets
+// the same value.
+func FuzzAnswers(f *testing.F) {
+	f.Add([]byte(`{"name":"\u001b]0;x\u0007","body":"a\r\nb\u009b","notice":{"text":"at 2026-01-01T00:00:00Z \u202e"},"events":[{"what":"\b"}]}`), uint8(20))
+	f.Add([]byte("{\"start\":\"\xff\u009b\U000e0041 日本\",\"callers\":[{\"name\":\"\\u001b\"}]}"), uint8(1))
+	f.Fuzz(func(t *testing.T, answer []byte, width uint8) {
+		var q apitypes.QueueDetail
+		var m verbatim[apitypes.MessageDetail]
+		var want, got any
+		if json.Unmarshal(answer, &q) != nil || json.Unmarshal(answer, &m) != nil || json.Unmarshal(answer, &want) != nil {
+			return
+		}
+		var out strings.Builder
+		s := &session{out: terminal.New(&out, int(width), false), timeFormat: timeFormat{time.UTC, time.Now}}
+		s.out.JSON(m)
+		if err := json.Unmarshal([]byte(out.String()), &got); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("got %v, %v; want %v", got, err, want)
+		}
+		s.printQueue(&q)
+		s.printCallers(&q)
+		s.printMessages(&q, []verbatim[apitypes.Message]{{v: m.v.Message}})
+		s.printMessage(&m.v)
+		s.printSent(verbatim[apitypes.TailMessage]{v: apitypes.TailMessage{Message: m.v.Message}}, false)
+		if text := out.String(); !utf8.ValidString(text) || strings.ContainsFunc(text, func(r rune) bool { return r != '\n' && unicode.In(r, unicode.Cc, unicode.Cf) }) {
+			t.Errorf("not escaped: %q", text)
+		}
+	})
+}

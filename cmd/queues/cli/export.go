@@ -1,0 +1,74 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/compat/queuefile"
+	"queues/compat/queuefile/importer/aws"
+)
+
+type exportCommand struct {
+	Server  serverExport `embed:""`
+	AWS     bool         `name:"aws" group:"From AWS" help:"Read one region of an AWS account, with the credentials of the AWS CLI."`
+	Profile string       `group:"From AWS" placeholder:"NAME" help:"Profile in the AWS configuration."`
+	Prefix  string       `group:"From AWS" placeholder:"TEXT" help:"Only queues whose names begin with this, and their dead-letter queues."`
+}
+
+// Validate is called by the parser.
+func (c exportCommand) Validate() error {
+	return errors.Join(
+		require(c.AWS || c.Profile+c.Prefix == "", "--profile and --prefix need --aws"),
+		require(!c.AWS || !c.Server.All, "--all: --aws reads one region at a time"),
+	)
+}
+
+func (c exportCommand) Run(ctx context.Context, env Env) error {
+	if !c.AWS {
+		return withSession(ctx, &c.Server.Flags, env, func(s *session) error { return c.Server.print(ctx, s) })
+	}
+	file, notes, err := aws.Export(ctx, aws.Options{Profile: c.Profile, Region: c.Server.Region, Prefix: c.Prefix})
+	writeNotes(env.Err, notes)
+	if err != nil {
+		return err
+	}
+	if want := c.Server.Account; want != "" && file.Account != "" && want != file.Account {
+		return fmt.Errorf("--account: the credentials belong to %s, not to %s", file.Account, want)
+	}
+	return writeQueuesFile(env.Out, file)
+}
+
+type schemaCommand struct{}
+
+func (schemaCommand) Run(env Env) error {
+	schema, err := queuefile.Schema()
+	if err == nil {
+		_, err = env.Out.Write(schema)
+	}
+	return err
+}
+
+// serverExport is "queues export" without --aws.
+type serverExport struct {
+	Flags
+	All bool `help:"Export every region and account of the server that you may list."`
+}
+
+func (c *serverExport) print(ctx context.Context, s *session) error {
+	var file struct{ Text string }
+	if err := s.Get(ctx, "/file", url.Values{"all": {strconv.FormatBool(c.All)}}, &file); err != nil {
+		return err
+	}
+	for line := range strings.Lines(file.Text) {
+		if s.out.Columns() > 0 {
+			line = terminal.Escape(strings.TrimSuffix(line, "\n")) + "\n"
+		}
+		s.out.Write(line)
+	}
+	return nil
+}

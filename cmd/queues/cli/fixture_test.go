@@ -1,0 +1,228 @@
+package cli_test
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/cli"
+	"queues/cmd/queues/server"
+	"queues/engine/store/storetest"
+	"queues/gateway/gatewaytest"
+)
+
+var update = flag.Bool("update", false, "write the golden files")
+
+// fixture is a real server whose clock stands still. Commands reach it through a proxy,
+// which keeps its address over a restart.
+type fixture struct {
+	t      *testing.T
+	clock  *storetest.ManualClock
+	config server.Config
+	app    atomic.Pointer[server.Server]
+	stop   func()
+	proxy  *httptest.Server
+	// bend, if set, modifies responses in transit.
+	modify atomic.Pointer[func(*http.Response)]
+}
+
+func newFixture(t *testing.T, c server.Config, queues ...string) *fixture {
+	t.Helper()
+	w := &fixture{t: t, clock: storetest.NewManualClock(time.Date(2026, 6, 15, 1, 0, 0, 0, time.UTC))}
+	c.Listen, c.Admin, c.PublicURL, c.Data, c.Dev, c.Clock = "127.0.0.1:0", "127.0.0.1:0", "http://sqs.example.com", t.TempDir(), true, w.clock
+	w.config = c
+	w.start()
+	w.proxy = httptest.NewServer(&httputil.ReverseProxy{
+		Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(&url.URL{Scheme: "http", Host: "localhost"}) },
+		Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(context.Context, string, string) (net.Conn, error) {
+			if a := w.app.Load(); a != nil {
+				return net.Dial("tcp", a.AdminAddr())
+			}
+			return nil, net.ErrClosed
+		}},
+		ModifyResponse: func(r *http.Response) error {
+			if modify := w.modify.Load(); modify != nil {
+				(*modify)(r)
+			}
+			return nil
+		},
+		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) },
+	})
+	t.Cleanup(func() { w.stop(); w.proxy.Close() })
+	for _, name := range queues {
+		w.sqs("CreateQueue", `{"QueueName":%q}`, name)
+	}
+	return w
+}
+
+func (w *fixture) must(err error) {
+	w.t.Helper()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func (w *fixture) start() {
+	w.t.Helper()
+	a, err := server.New(w.config)
+	w.must(err)
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan error)
+	go func() { ended <- a.Run(ctx) }()
+	w.app.Store(a)
+	w.stop = sync.OnceFunc(func() { w.app.Store(nil); cancel(); w.must(<-ended) })
+}
+
+type received struct {
+	Body, ReceiptHandle, MessageID string
+	Attributes                     map[string]string
+}
+
+// sqs calls the SQS API, and returns the messages of its answer.
+func (w *fixture) sqs(action, format string, args ...any) []received {
+	w.t.Helper()
+	req, err := http.NewRequest(http.MethodPost, "http://"+w.app.Load().Addr(), strings.NewReader(fmt.Sprintf(format, args...)))
+	w.must(err)
+	req.Close, req.Header = true, http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + action}}
+	resp, err := w.proxy.Client().Do(req)
+	w.must(err)
+	a := gatewaytest.ReadResponse(w.t, resp)
+	if a.StatusCode != http.StatusOK {
+		w.t.Fatalf("%s: %s", action, a.Text)
+	}
+	var answer struct{ Messages []received }
+	w.must(json.Unmarshal([]byte(cmp.Or(a.Text, "{}")), &answer))
+	return answer.Messages
+}
+
+// receive takes all that waits in a queue.
+func (w *fixture) receive(queue string) (all []received) {
+	w.t.Helper()
+	for {
+		got := w.sqs("ReceiveMessage", `{"QueueUrl":%q,"MaxNumberOfMessages":10,"AttributeNames":["All"]}`, queue)
+		if all = append(all, got...); len(got) == 0 {
+			return all
+		}
+	}
+}
+
+// withDeadLetters has dead letters of "jobs" in "dead": n of the provider acme, and one other.
+func withDeadLetters(t *testing.T, n int) *fixture {
+	t.Helper()
+	w := newFixture(t, server.Config{}, "dead")
+	w.sqs("CreateQueue", `{"QueueName":"jobs","Attributes":{"RedrivePolicy":%q}}`, `{"maxReceiveCount":1,"deadLetterTargetArn":"arn:aws:sqs:us-east-1:000000000000:dead"}`)
+	lines := ""
+	for i := range n {
+		lines += fmt.Sprintf(`{"order": %d, "provider": "acme"}`+"\n", i)
+	}
+	w.run(piped(lines+`{"provider": "it's other"}`), "send jobs --lines -a app=shop").ends(0)
+	w.receive("jobs")
+	w.clock.Advance(3 * time.Minute)
+	gatewaytest.WaitFor(t, "the dead letters", func() bool { w.receive("jobs"); return w.visible("dead") == n+1 })
+	return w
+}
+
+func (w *fixture) visible(queue string) int {
+	w.t.Helper()
+	var view struct{ Queue struct{ Visible int } }
+	w.run(piped(""), "show -n0 "+queue).ends(0).decode(&view)
+	return view.Queue.Visible
+}
+
+func (w *fixture) wantVisible(queue string, want int) {
+	w.t.Helper()
+	if got := w.visible(queue); got != want {
+		w.t.Errorf("%d wait in %s, want %d", got, queue, want)
+	}
+}
+
+// piped is how a script runs a command, and typed how a person does.
+func piped(input string) cli.Env { return cli.Env{In: strings.NewReader(input)} }
+
+func typed(input string) cli.Env {
+	return cli.Env{In: strings.NewReader(input), OutWidth: 100, ErrWidth: 100, Interactive: true}
+}
+
+// process is a running command.
+type process struct {
+	w         *fixture
+	out, err  gatewaytest.Log
+	interrupt func()
+	exit      chan int
+}
+
+// run starts a command. Arguments with spaces follow the line.
+func (w *fixture) run(env cli.Env, line string, more ...string) *process {
+	w.t.Helper()
+	run, err := cli.ParseClientCommand(append(strings.Fields(line+" --admin "+w.proxy.URL), more...))
+	w.must(err)
+	ctx, cancel := context.WithTimeout(w.t.Context(), 2*time.Minute)
+	p := &process{w: w, interrupt: cancel, exit: make(chan int, 1)}
+	env.Out, env.Err, env.Zone = &p.out, &p.err, time.FixedZone("", 2*60*60)
+	go func() {
+		defer cancel()
+		p.exit <- run(ctx, env)
+	}()
+	return p
+}
+
+// ends waits for the command, and checks its exit code and what it has said.
+func (p *process) ends(want int, texts ...string) *process {
+	p.w.t.Helper()
+	got := <-p.exit
+	said := p.out.String() + p.err.String()
+	if got != want {
+		p.w.t.Fatalf("exit code %d, want %d:\n%s", got, want, said)
+	}
+	for _, text := range texts {
+		if !strings.Contains(said, text) {
+			p.w.t.Errorf("want %q in\n%s", text, said)
+		}
+	}
+	return p
+}
+
+func (p *process) decode(into any) {
+	p.w.t.Helper()
+	p.w.must(json.Unmarshal([]byte(p.out.String()), into))
+}
+
+var uuid = regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f-]{27}`)
+
+// golden compares standard output with a file.
+func (p *process) golden(name string) {
+	p.w.t.Helper()
+	p.compare(name, uuid.ReplaceAll([]byte(p.out.String()), []byte("UUID")))
+}
+
+// goldenWithout is golden for output that varies where it matches a pattern.
+func (p *process) goldenWithout(name, pattern string) {
+	p.w.t.Helper()
+	p.compare(name, regexp.MustCompile(pattern).ReplaceAll([]byte(p.out.String()), []byte("…")))
+}
+
+func (p *process) compare(name string, got []byte) {
+	p.w.t.Helper()
+	path := "testdata/" + name + ".txt"
+	if *update {
+		p.w.must(os.WriteFile(path, got, 0o644))
+	}
+	if want, err := os.ReadFile(path); err != nil || !bytes.Equal(got, want) {
+		p.w.t.Errorf("%s: %v, got\n%s\nwant\n%s", path, err, got, want)
+	}
+}

@@ -1,0 +1,94 @@
+package cli
+
+import (
+	"regexp"
+	"strings"
+	"time"
+
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/engine/monitor/diagnose"
+	"queues/gateway/admin/apitypes"
+)
+
+// integer is a count or a number of seconds in a response.
+type integer interface{ int | int64 | uint64 }
+
+func number[N integer](n N) string { return diagnose.Number(int64(n)) }
+
+// count formats n with a singular or plural noun.
+func count[N integer](n N, one, several string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return number(n) + " " + several
+}
+
+func messages[N integer](n N) string { return count(n, "message", "messages") }
+
+func seconds(n int64) string { return diagnose.Age(time.Duration(n) * time.Second) }
+
+func period[N integer](seconds N) string {
+	return diagnose.Period(time.Duration(seconds) * time.Second)
+}
+
+// words write times for the user.
+type timeFormat struct {
+	zone *time.Location
+	now  func() time.Time
+}
+
+// clock writes a local time, with its day unless that is today.
+func (w timeFormat) clock(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	if t = t.In(w.zone); t.Format(time.DateOnly) != w.now().In(w.zone).Format(time.DateOnly) {
+		return t.Format("Jan 2 15:04:05")
+	}
+	return t.Format(time.TimeOnly)
+}
+
+func (w timeFormat) age(t time.Time) string {
+	if t.IsZero() {
+		return terminal.None
+	}
+	return diagnose.Age(max(w.now().Sub(t), 0))
+}
+
+var timeInText = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z`)
+
+// local returns a sentence of the server with local times.
+func (w timeFormat) local(sentence string) string {
+	return timeInText.ReplaceAllStringFunc(sentence, func(text string) string {
+		if t, err := time.Parse(time.RFC3339, text); err == nil {
+			return w.clock(t)
+		}
+		return text
+	})
+}
+
+// notice returns the text of a notice with local times, or "" for nil.
+func (w timeFormat) notice(n *apitypes.Notice) string {
+	if n == nil {
+		return ""
+	}
+	return w.local(n.Text)
+}
+
+// valueOf returns an optional field of a response, or zero if it is absent.
+func valueOf[T any](field *T) (value T) {
+	if field != nil {
+		value = *field
+	}
+	return value
+}
+
+var plainWord = regexp.MustCompile(`^[\w=:.,/@+-]+$`)
+
+// quote makes text safe to paste into a shell.
+func quote(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}

@@ -1,0 +1,115 @@
+package adminclient
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"syscall"
+	"time"
+
+	"queues/gateway/admin/apitypes"
+)
+
+const (
+	// CallTimeout is longer than the server lets any call wait.
+	CallTimeout = time.Minute
+	// maxResponseBytes limits the size of a response.
+	maxResponseBytes = 64 << 20
+	// MinBackoff is the wait before the first retry of a call.
+	MinBackoff = 100 * time.Millisecond
+	// MaxBackoff is the longest wait between retries.
+	MaxBackoff = 2 * time.Second
+)
+
+// Open makes a call and returns the body of its answer. Empty parameters are left out.
+func (c *Client) Open(ctx context.Context, method, path string, query url.Values, body io.Reader) (io.ReadCloser, error) {
+	all := url.Values{"in": {c.namespace}}
+	maps.Copy(all, query)
+	maps.DeleteFunc(all, func(_ string, values []string) bool { return slices.Equal(values, []string{""}) })
+	resp, err := c.do(ctx, method, "/api"+path+"?"+all.Encode(), body)
+	if err != nil {
+		return nil, err
+	}
+	return resp.Body, nil
+}
+
+// Call makes a call with a timeout, and decodes its JSON response into response.
+func (c *Client) Call(ctx context.Context, method, path string, query url.Values, body io.Reader, response any) error {
+	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
+	defer cancel()
+	r, err := c.Open(ctx, method, path, query, body)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = r.Close() }()
+	data, err := io.ReadAll(io.LimitReader(r, maxResponseBytes))
+	if err != nil {
+		return fmt.Errorf("%w at %s any more: %w", errNoResponse, c.address, err)
+	}
+	if len(data) == 0 && method != http.MethodGet {
+		return nil // 204
+	}
+	if err := json.Unmarshal(data, response); err != nil {
+		return fmt.Errorf("the server at %s is not an admin port of this version: %w", c.address, err)
+	}
+	return nil
+}
+
+// Get is [Client.Call] for GET.
+func (c *Client) Get(ctx context.Context, path string, query url.Values, response any) error {
+	return c.Call(ctx, http.MethodGet, path, query, nil, response)
+}
+
+// Send makes a call with a body of JSON, once.
+func (c *Client) Send(ctx context.Context, method, path string, request, response any) error {
+	body, err := json.Marshal(request)
+	if err != nil {
+		return err
+	}
+	return c.Call(ctx, method, path, nil, bytes.NewReader(body), response)
+}
+
+// Post retries only throttled calls, because after other errors the call may have taken
+// effect. Ctrl-C waits for a running call, so the user sees its outcome.
+func (c *Client) Post(ctx context.Context, path string, request, response any) error {
+	for wait := MinBackoff; ctx.Err() == nil; wait *= 2 {
+		err := c.Send(context.WithoutCancel(ctx), http.MethodPost, path, request, response)
+		if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); errors.Is(err, errNoResponse) && !untrusted && !errors.Is(err, syscall.ECONNREFUSED) {
+			return fmt.Errorf("the last request may have been carried out, so look before you repeat it: %w", err)
+		}
+		if !isBusy(err) || wait > MaxBackoff {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(wait):
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// UseNamespace chooses the region and account of later calls. The server's defaults apply
+// to those that are empty.
+func (c *Client) UseNamespace(ctx context.Context, region, account string) error {
+	c.namespace = region
+	if account == "" {
+		return nil
+	}
+	if region == "" { // the API needs a region with an account
+		var info apitypes.Server
+		if err := c.Get(ctx, "/server", nil, &info); err != nil {
+			return err
+		}
+		region = info.Region
+	}
+	c.namespace = region + "," + account
+	return nil
+}

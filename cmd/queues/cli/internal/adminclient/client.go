@@ -1,0 +1,104 @@
+package adminclient
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"queues/gateway/admin/relay"
+)
+
+// ConnectTimeout limits connecting, and the TLS handshake.
+const ConnectTimeout = 10 * time.Second
+
+// Client calls the admin port of a server.
+type Client struct {
+	address, base, token string
+	transport            *http.Transport
+	// namespace is the API's parameter "in": REGION, REGION,ACCOUNT or empty.
+	namespace string
+}
+
+// New checks an address, HOST:PORT with or without a scheme, and that the token may be
+// sent there. It does not connect yet.
+func New(address, token string) (*Client, error) {
+	text := address
+	if !strings.Contains(text, "://") {
+		text = "http://" + text
+	}
+	u, err := url.Parse(strings.TrimSuffix(text, "/"))
+	if err != nil || u.String() != u.Scheme+"://"+u.Host || u.Scheme != "https" && (u.Scheme != "http" || u.Port() == "") {
+		return nil, fmt.Errorf("--admin: %q is not an address: write HOST:PORT, such as 127.0.0.1:9325", address)
+	}
+	if u.Hostname() == "" || net.ParseIP(u.Hostname()).IsUnspecified() { // as the server's own --admin may be
+		u.Host = net.JoinHostPort("localhost", u.Port())
+	}
+	if token != "" && u.Scheme == "http" && u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback() {
+		return nil, fmt.Errorf("--admin: everybody on the way to %s could read the token: begin the address with https://", address)
+	}
+	// Use no proxy and follow no redirects: either would expose the token.
+	transport := &http.Transport{
+		DialContext: (&net.Dialer{Timeout: ConnectTimeout}).DialContext, TLSHandshakeTimeout: ConnectTimeout,
+		IdleConnTimeout: time.Second, ExpectContinueTimeout: ConnectTimeout, DisableCompression: true, MaxIdleConnsPerHost: relay.MaxConcurrency,
+	}
+	return &Client{address: address, base: u.String(), token: token, transport: transport}, nil
+}
+
+// Address returns the address as it was given to [New].
+func (c *Client) Address() string { return c.address }
+
+// HasToken reports whether the client sends a token.
+func (c *Client) HasToken() bool { return c.token != "" }
+
+// Close closes idle connections now, and the others once their responses are read.
+func (c *Client) Close() { c.transport.CloseIdleConnections() }
+
+// do sends a request, with a body of JSON, an upload or nil. Any status but 2xx is a
+// *Error.
+func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, method, c.base+path, body)
+	if err != nil {
+		return nil, err
+	}
+	if body != nil {
+		req.Header.Set("Content-Type", "application/json")
+	}
+	if u, ok := body.(*upload); ok {
+		u.prepare(req)
+	}
+	if c.token != "" {
+		req.Header.Set("Authorization", "Bearer "+c.token)
+	}
+	resp, err := c.transport.RoundTrip(req)
+	switch {
+	case err == nil && resp.StatusCode/100 == 2:
+		return resp, nil
+	case err == nil:
+		defer func() { _ = resp.Body.Close() }()
+		return nil, c.errorOf(resp)
+	case errors.Is(ctx.Err(), context.Canceled):
+		return nil, err
+	}
+	return nil, fmt.Errorf("%w at %s: start it, or give its --admin address: %w", errNoResponse, c.address, err)
+}
+
+// CallOnce sends one request without a body to a path outside the API. If the server gives
+// a reason for an error, the text is "the server at ADDRESS", failure and that reason.
+func CallOnce(ctx context.Context, address, token, method, path, failure string) (*http.Response, error) {
+	c, err := New(address, token)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	resp, err := c.do(ctx, method, path, nil)
+	if e, ok := errors.AsType[*Error](err); ok && e.Code == "" {
+		return nil, fmt.Errorf("the server at %s %s: %w", address, failure, err)
+	}
+	return resp, err
+}

@@ -1,0 +1,39 @@
+package terminal
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// Progress shows how far a job is, once that has taken a second: as a bar on a
+// terminal, else as a line now and then. An unknown total is zero.
+func (s *Screen) Progress(done, total int64, format string, args ...any) {
+	now := time.Now()
+	if s.due.IsZero() {
+		s.due = now.Add(time.Second)
+	}
+	if now.Before(s.due) {
+		return
+	}
+	text := Escape(fmt.Sprintf(format, args...))
+	if s.width == 0 {
+		s.Write(text + "\n")
+		s.due = now.Add(5 * time.Second)
+		return
+	}
+	if total > 0 {
+		size := min(24, s.width/5)
+		full := int(float64(size) * min(max(float64(done)/float64(total), 0), 1))
+		text = strings.Repeat("█", full) + strings.Repeat("░", size-full) + " " + text
+	}
+	s.Write(Clip(text, s.width-1))
+	s.barShown = true
+	s.due = now.Add(100 * time.Millisecond)
+}
+
+// EndProgress erases the bar.
+func (s *Screen) EndProgress() {
+	s.Write("")
+	s.due = time.Time{}
+}

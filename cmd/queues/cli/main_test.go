@@ -1,0 +1,155 @@
+package cli_test
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"queues/gateway/gatewaytest"
+)
+
+func TestMain(m *testing.M) {
+	if len(os.Args) == 3 && os.Args[1] == "be-a-function" {
+		beAFunction(os.Args[2])
+	}
+	// The developer's own region and credentials must not reach the commands.
+	for _, variable := range os.Environ() {
+		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "AWS_") {
+			os.Unsetenv(name)
+		}
+	}
+	os.Setenv("AWS_CONFIG_FILE", os.DevNull)
+	os.Setenv("AWS_SHARED_CREDENTIALS_FILE", os.DevNull)
+	// net/http waits half a second when it closes a connection, to deliver the last response.
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("net/http.(*conn).closeWriteAndWait"))
+}
+
+// beAFunction is a Lambda runtime that asks a handler in the test what to answer. Like
+// AWS's it exits at the first error.
+func beAFunction(handler string) {
+	must := func(r *http.Response, err error) (*http.Response, io.Reader) {
+		if err != nil || r.StatusCode == http.StatusTeapot {
+			os.Exit(3)
+		}
+		body, _ := io.ReadAll(r.Body)
+		return r, bytes.NewReader(body)
+	}
+	about := url.Values{"pid": {strconv.Itoa(os.Getpid())}}
+	for name := range strings.FieldsSeq("AWS_LAMBDA_FUNCTION_NAME AWS_REGION AWS_DEFAULT_REGION AWS_ACCESS_KEY_ID QUEUES_TOKEN MINE") {
+		about.Set(name, os.Getenv(name))
+	}
+	fmt.Println("a line of the function's log")
+	for api := "http://" + os.Getenv("AWS_LAMBDA_RUNTIME_API") + "/2018-06-01/runtime/invocation/"; ; {
+		next, event := must(http.Get(api + "next"))
+		answer, result := must(http.Post(handler+"?"+about.Encode(), "", event))
+		verb := map[int]string{200: "/response", 500: "/error"}[answer.StatusCode]
+		must(http.Post(api+next.Header.Get("Lambda-Runtime-Aws-Request-Id")+verb, "application/json", result))
+	}
+}
+
+// handler is an endpoint whose requests the test answers one by one.
+type handler struct {
+	*httptest.Server
+	t     *testing.T
+	calls chan *call
+}
+
+type call struct {
+	*http.Request
+	body    string
+	answers chan func(http.ResponseWriter)
+}
+
+func newHandler(t *testing.T) *handler {
+	h := &handler{t: t, calls: make(chan *call, 16)}
+	h.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		c := &call{r.Clone(r.Context()), string(body), make(chan func(http.ResponseWriter), 1)}
+		c.Body = io.NopCloser(bytes.NewReader(body))
+		h.calls <- c
+		select {
+		case answer := <-c.answers:
+			answer(w)
+		case <-t.Context().Done():
+		}
+	}))
+	t.Cleanup(h.Close)
+	return h
+}
+
+// next waits for a request, which must have the texts in its body.
+func (h *handler) next(texts ...string) *call {
+	h.t.Helper()
+	select {
+	case c := <-h.calls:
+		for _, text := range texts {
+			if !strings.Contains(c.body, text) {
+				h.t.Errorf("want %s in %s", text, c.body)
+			}
+		}
+		return c
+	case <-time.After(time.Minute):
+		h.t.Fatal("no request came")
+		return nil
+	}
+}
+
+var messageID = regexp.MustCompile(`"messageId":("[^"]+")`)
+
+// answer replaces FIRST by the id of the first message.
+func (c *call) answer(status int, body string) {
+	if id := messageID.FindStringSubmatch(c.body); id != nil {
+		body = strings.ReplaceAll(body, "FIRST", id[1])
+	}
+	c.answers <- func(w http.ResponseWriter) { w.WriteHeader(status); io.WriteString(w, body) }
+}
+
+// says waits for a text of a command that goes on.
+func (p *process) says(text string) *process {
+	p.w.t.Helper()
+	defer func() {
+		if p.w.t.Failed() {
+			p.w.t.Log(p.out.String() + p.err.String())
+		}
+	}()
+	gatewaytest.WaitFor(p.w.t, text, func() bool { return strings.Contains(p.out.String()+p.err.String(), text) })
+	return p
+}
+
+// stop is Ctrl-C.
+func (p *process) stop(texts ...string) *process {
+	p.w.t.Helper()
+	p.interrupt()
+	return p.ends(0, texts...)
+}
+
+func (w *fixture) sendAll(queue string, bodies ...string) {
+	w.t.Helper()
+	w.run(piped(strings.Join(bodies, "\n")), "send --lines "+queue).ends(0)
+}
+
+// wantLeft checks what a queue has once all claims have ended, as BODY:RECEIVES.
+func (w *fixture) wantLeft(queue, want string) {
+	w.t.Helper()
+	w.clock.Advance(time.Hour)
+	var got []string
+	for _, m := range w.receive(queue) {
+		n, _ := strconv.Atoi(m.Attributes["ApproximateReceiveCount"])
+		got = append(got, fmt.Sprintf("%s:%d", m.Body, n-1))
+	}
+	if slices.Sort(got); strings.Join(got, " ") != want {
+		w.t.Errorf("%s has %q, want %q", queue, got, want)
+	}
+}

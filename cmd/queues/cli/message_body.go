@@ -1,0 +1,60 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"queues/gateway/admin/apitypes"
+)
+
+// bodyText returns as much of the body as the server gave, or what a reader without
+// queue:Peek may know of it.
+func bodyText(m *apitypes.Message) string {
+	if m.Unreadable != "" {
+		return "(cannot be decrypted)"
+	}
+	return cmp.Or(m.Body, m.Start, "("+strings.Join(append([]string{count(m.Size, "byte", "bytes")}, m.Fields...), ", ")+")")
+}
+
+// bodyParts returns a JSON object as "name value" for each field, with numbers as they were
+// sent. It returns nil for other bodies, and for one that is cut.
+func bodyParts(m *apitypes.Message) (parts []string) {
+	var compact bytes.Buffer
+	if json.Compact(&compact, []byte(bodyText(m))) != nil || compact.Bytes()[0] != '{' {
+		return nil
+	}
+	d := json.NewDecoder(&compact)
+	_, _ = d.Token() // valid JSON decodes without errors
+	for d.More() {
+		var value json.RawMessage
+		name, _ := d.Token()
+		_ = d.Decode(&value)
+		text := string(value)
+		_ = json.Unmarshal(value, &text) // unquotes a string, and leaves all else
+		parts = append(parts, name.(string)+" "+text)
+	}
+	return parts
+}
+
+// bodyLine formats the body for a list, omitting the common parts.
+func bodyLine(m *apitypes.Message, common []string) string {
+	own := slices.DeleteFunc(bodyParts(m), func(part string) bool { return slices.Contains(common, part) })
+	return cmp.Or(strings.Join(own, "  "), bodyText(m))
+}
+
+// commonParts returns the parts that all bodies share. Omitting them leaves a narrow
+// terminal more room for the differences.
+func commonParts(list []verbatim[apitypes.Message]) []string {
+	if len(list) < 2 {
+		return nil
+	}
+	common := bodyParts(&list[0].v)
+	for _, m := range list[1:] {
+		parts := bodyParts(&m.v)
+		common = slices.DeleteFunc(common, func(part string) bool { return !slices.Contains(parts, part) })
+	}
+	return common
+}

@@ -1,0 +1,199 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/compat/queuefile/importer/aws"
+	"queues/engine"
+	"queues/engine/arn"
+	"queues/engine/auth"
+	"queues/engine/auth/keyring"
+	"queues/engine/auth/policy"
+	"queues/gateway/admin"
+)
+
+// policyCommand is "queues policy".
+type policyCommand struct {
+	Explain explainCommand `cmd:"" help:"Show whether a principal may perform an action, and the result of each statement."`
+}
+
+type explainCommand struct {
+	Who    string            `arg:"" help:"Name, ID or ARN of a principal in the file of the keys; any other ARN, or \"anonymous\", has no policies of its own."`
+	Action string            `arg:"" help:"Action, such as SendMessage, sqs:SendMessage or queue:Operate."`
+	Queue  string            `arg:"" optional:"" help:"Name, URL or ARN of the queue. Not for ListQueues and queue:Operate."`
+	Keys   string            `env:"QUEUES_KEYS" default:"keys.yaml" placeholder:"FILE" help:"File of the keys, with the policies of principals (./${default})."`
+	Policy string            `placeholder:"FILE" help:"Policy of the queue. By default it is fetched from the server."`
+	Admin  string            `env:"QUEUES_ADMIN" default:"127.0.0.1:9325" placeholder:"HOST:PORT" help:"Admin port of the server, with https:// before it if that is on another machine and speaks TLS (${default})."`
+	Region string            `env:"QUEUES_REGION" placeholder:"NAME" help:"Region of the queue (AWS_REGION, AWS_DEFAULT_REGION, the AWS profile's, or us-east-1)."`
+	With   map[string]string `placeholder:"KEY=VALUE" help:"Condition keys of the request, such as aws:SourceIp=10.0.0.1."`
+}
+
+// Help appears below the usage.
+func (explainCommand) Help() string {
+	return "Example: queues policy explain worker SendMessage jobs --with aws:SourceIp=10.0.0.1\n\n" + tokenHelp
+}
+
+func (c explainCommand) Run(ctx context.Context, env Env) error {
+	region, err := aws.Region(ctx, c.Region)
+	if err != nil {
+		return err
+	}
+	c.Region = cmp.Or(region, "us-east-1")
+	r, err := c.request(ctx)
+	if err != nil {
+		return err
+	}
+	d, all := policy.Explain(r)
+	answer := "denied"
+	if d.Allowed {
+		answer = "allowed"
+	}
+	_, err = fmt.Fprintf(env.Out, "%s: %s on %s: %s\n", answer, d.Action, r.Resource.ARN(), d.Reason)
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	table := tabwriter.NewWriter(env.Out, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(table, "\nPOLICY\tSTATEMENT\tEFFECT\tJUDGEMENT") // Flush has the error
+	for _, j := range all {
+		of, effect, why := "of the queue", "allow", j.Verdict.String()
+		if j.Policy >= 0 {
+			of = fmt.Sprintf("%d of the principal", j.Policy+1)
+		}
+		if j.Statement.Deny {
+			effect = "deny"
+		}
+		if j.Condition != "" {
+			why += ": " + j.Condition
+		}
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", of, strings.TrimPrefix(j.Statement.String(), "statement "), effect, why)
+	}
+	return table.Flush()
+}
+
+// request builds the policy request to evaluate.
+func (c explainCommand) request(ctx context.Context) (*policy.Request, error) {
+	actions, err := actionsOf(c.Action)
+	if err != nil {
+		return nil, err
+	}
+	who, err := c.principal()
+	if err != nil {
+		return nil, err
+	}
+	r := &policy.Request{Principal: who.Who, Identity: who.Policies, Actions: actions, Time: time.Now(), Values: valuesOf(c.With)}
+	r.Resource = policy.Resource{Partition: arn.Partition(c.Region), Region: c.Region, Account: who.Who.Account}
+	switch {
+	case actions == policy.Operate:
+		r.Resource.Region, r.Resource.Account = "", ""
+		return r, nil
+	case actions == policy.ListQueues:
+		return r, nil
+	case c.Queue == "":
+		return nil, errors.New("name the queue after the action")
+	}
+	c.locate(&r.Resource)
+	if r.Resource.Account == "" {
+		return nil, fmt.Errorf("%q does not name the account: give the queue's URL or ARN", c.Queue)
+	}
+	document := ""
+	if c.Policy != "" {
+		data, err := os.ReadFile(c.Policy)
+		if err != nil {
+			return nil, err
+		}
+		if _, err := policy.CompileQueue(string(data)); err != nil {
+			return nil, fmt.Errorf("%s: %w", c.Policy, err)
+		}
+		document = string(data)
+	} else if document, r.Resource.Tags, err = c.ask(ctx, r.Resource.ARN()); err != nil {
+		return nil, err
+	}
+	if document != "" {
+		r.Queue, _ = policy.CompileQueue(document) // a stored policy applies even if it has errors
+	}
+	return r, nil
+}
+
+// actionsOf returns the permissions that an action takes.
+func actionsOf(name string) (policy.Actions, error) {
+	for _, own := range []policy.Actions{policy.Peek, policy.Edit, policy.Operate} {
+		if strings.EqualFold(name, own.String()) {
+			return own, nil
+		}
+	}
+	if need, ok := policy.NeedsOf(strings.TrimPrefix(name, "sqs:")); ok {
+		return need.Queue, nil
+	}
+	return 0, fmt.Errorf("there is no action %q: write it like SendMessage or queue:Peek", name)
+}
+
+// principal looks up the principal named on the command line.
+func (c explainCommand) principal() (*auth.Identity, error) {
+	principals, _, err := keyring.List(c.Keys)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, err
+	}
+	for _, p := range principals {
+		if c.Who == p.Name() || c.Who == p.Who.ID || c.Who == p.Who.ARN {
+			return &auth.Identity{Who: p.Who, Policies: p.Policies}, nil
+		}
+	}
+	who, err := policy.ParsePrincipal(c.Who)
+	if err != nil {
+		return nil, fmt.Errorf("%s has no principal %q, and it is not an ARN: \"queues keys list\" shows them", c.Keys, c.Who)
+	}
+	return &auth.Identity{Who: who}, nil
+}
+
+// locate fills in r from the queue's name, URL or ARN.
+func (c explainCommand) locate(r *policy.Resource) {
+	if a, ok := arn.ParseSimple(c.Queue); ok {
+		*r = policy.Resource{Partition: a.Partition, Region: a.Region, Account: a.Account, Name: a.Resource}
+		return
+	}
+	parts := strings.Split(strings.TrimRight(c.Queue, "/"), "/")
+	r.Name = parts[len(parts)-1]
+	if len(parts) > 1 && engine.IsAccount(parts[len(parts)-2]) {
+		r.Account = parts[len(parts)-2]
+	}
+}
+
+// ask asks the server for the policy and the tags of a queue.
+func (c explainCommand) ask(ctx context.Context, queueARN string) (document string, tags map[string]string, err error) {
+	resp, err := adminclient.CallOnce(ctx, c.Admin, os.Getenv(tokenVariable), http.MethodGet, admin.PolicyPath+"?queue="+url.QueryEscape(queueARN), "did not return the queue's policy")
+	if err != nil {
+		return "", nil, fmt.Errorf("%w; or give the policy of the queue with --policy", err)
+	}
+	defer func() { _ = resp.Body.Close() }()
+	var q admin.QueuePolicy
+	if err := json.NewDecoder(resp.Body).Decode(&q); err != nil {
+		return "", nil, fmt.Errorf("%s does not answer like this version's admin port: %w", c.Admin, err)
+	}
+	return q.Policy, q.Tags, nil
+}
+
+// valuesOf holds case-insensitive condition keys.
+type valuesOf map[string]string
+
+// Value returns the value of a key.
+func (v valuesOf) Value(key string) (string, bool) {
+	for _, name := range slices.Sorted(maps.Keys(v)) {
+		if strings.EqualFold(name, key) {
+			return v[name], true
+		}
+	}
+	return "", false
+}

@@ -1,0 +1,141 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"time"
+
+	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/engine/triage"
+	"queues/gateway/admin/apitypes"
+)
+
+const (
+	// pollInterval is the interval for polling a task.
+	pollInterval = 200 * time.Millisecond
+	// stopTimeout bounds stopping a task after Ctrl-C.
+	stopTimeout = 5 * time.Second
+)
+
+// outcomes say what has become of a message that was tried.
+var outcomes = map[triage.Outcome]string{
+	"waiting": "waits", "in_flight": "is in flight", "came_back": "came back: its receiver did not delete it",
+	"died_again": "became a dead letter again", "unknown": "is gone, and may have been purged, moved or expired",
+}
+
+// resendPlan keeps the JSON of a plan's task.
+type resendPlan struct {
+	apitypes.Plan
+	Task *verbatim[apitypes.Task] `json:"task"`
+}
+
+// start sends the order.
+func (r *resend) start(ctx context.Context, first bool) (done resendPlan, err error) {
+	r.order.First = first
+	err = r.Post(ctx, r.path, r.order, &done)
+	return done, err
+}
+
+// follow polls a task while running returns true.
+func (r *resend) follow(ctx context.Context, t *verbatim[apitypes.Task], running func() bool) error {
+	defer r.errOut.EndProgress()
+	for running() {
+		if !pause(ctx, pollInterval) {
+			return context.Cause(ctx)
+		}
+		if err := r.getWithRetry(ctx, "/tasks/"+url.PathEscape(t.v.ID), nil, t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// tryOne resends one message, and returns nil once a receiver has deleted it.
+func (r *resend) tryOne(ctx context.Context, wait time.Duration) error {
+	done, err := r.start(ctx, true)
+	if err != nil || done.Task == nil {
+		return cmp.Or(err, errors.New("no message is left to try"))
+	}
+	r.Tried = done.Task
+	t := &r.Tried.v
+	r.narration().Say(terminal.Plain, "Trying one.")
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	err = r.follow(ctx, r.Tried, func() bool {
+		r.errOut.Progress(0, 0, "It %s.", cmp.Or(outcomes[t.Outcome], "is on its way"))
+		return t.Outcome == "waiting" || t.Outcome == "in_flight" || t.Outcome == "" && t.State == "running"
+	})
+	r.Moved, r.order.Expect = t.Moved, r.order.Expect-t.Moved
+	switch {
+	case err != nil && ctx.Err() == nil:
+		return err
+	case t.Outcome != "deleted":
+		return fmt.Errorf("the message that was tried %s. The others stay", cmp.Or(outcomes[t.Outcome], "has not moved"))
+	}
+	r.narration().Say(terminal.Plain, "It was received from %s and deleted.", t.To)
+	return nil
+}
+
+// resendAll resends what the dry run has found. The server resends a few immediately
+// and starts a task for more.
+func (r *resend) resendAll(ctx context.Context) error {
+	done, err := r.start(ctx, false)
+	if err != nil {
+		return err
+	}
+	t := &apitypes.Task{State: "done", Moved: done.Count, LeftOut: done.LeftOut}
+	if r.Task = done.Task; r.Task != nil {
+		t = &r.Task.v
+		r.narration().Say(terminal.Dim, "Resending %s. Ctrl-C stops.", number(t.Of))
+		err = r.follow(ctx, r.Task, func() bool {
+			r.errOut.Progress(t.Moved, t.Of, "%s", progressOf(t))
+			return t.State == "running"
+		})
+		if err != nil && ctx.Err() != nil {
+			err = r.stop(ctx)
+		}
+	}
+	r.Moved += t.Moved
+	switch {
+	case err != nil:
+		return fmt.Errorf("task %s may go on, and the console can stop it: %w", t.ID, err)
+	case t.State != "done":
+		return fmt.Errorf("%s after %s of %s. %s", t.State, number(t.Moved), messages(t.Of), cmp.Or(t.Text, "The others stay."))
+	}
+	r.narration().Say(terminal.Plain, "Resent %s.", messages(r.Moved))
+	if t.Moved != r.order.Expect {
+		r.printLeftOut(t.LeftOut)
+	}
+	return nil
+}
+
+// stop cancels the task, unless it has just ended.
+func (r *resend) stop(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
+	defer cancel()
+	path := "/tasks/" + url.PathEscape(r.Task.v.ID)
+	err := r.Call(ctx, http.MethodPost, path+"/cancel", nil, nil, r.Task)
+	if adminclient.StatusOf(err) == http.StatusConflict {
+		return r.Get(ctx, path, nil, r.Task)
+	}
+	return err
+}
+
+func progressOf(t *apitypes.Task) string {
+	text := number(t.Moved) + " of " + number(t.Of) + " moved"
+	if t.Text != "" {
+		return text + ". " + t.Text
+	}
+	if t.Rate > 0 {
+		text += ", " + number(t.Rate) + " a second"
+	}
+	if t.Left > 0 {
+		text += ", " + seconds(t.Left) + " left"
+	}
+	return text + "."
+}

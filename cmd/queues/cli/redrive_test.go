@@ -1,0 +1,89 @@
+package cli_test
+
+import (
+	"fmt"
+	"io"
+	"testing"
+	"time"
+
+	"queues/gateway/gatewaytest"
+)
+
+func TestRedriveAsks(t *testing.T) {
+	t.Parallel()
+	w := withDeadLetters(t, 3)
+	w.send("dead", "stray")
+	w.run(piped("r\n"), "redrive dead").ends(2, "4 go to jobs", "1 is left out", "add --yes")
+	w.run(piped(""), "redrive dead --yes --dry-run").ends(0, `"moved":0`)
+	w.run(piped(""), "redrive dead --yes --set x").ends(2, "PATH=VALUE")
+	w.run(piped(""), "redrive dead --yes --find stray").ends(1, "--to")
+	w.run(typed("\n"), "redrive dead").ends(1, "nothing was resent")
+	w.run(typed(""), "redrive dead").ends(1, "without an answer")
+	w.wantVisible("dead", 5)
+
+	env := typed("")
+	in, keys := io.Pipe()
+	env.In = in
+	p := w.run(env, "redrive dead --to jobs --where provider=acme --set provider=next")
+	p.err.Wait(t, "resend 3 (r)")
+	w.send("dead", `{"provider": "acme", "came": "after the dry run"}`)
+	fmt.Fprintln(keys, "r")
+	p.ends(0, "Resent 3 messages.")
+	if got := w.receive("jobs"); len(got) != 3 || got[0].Body != `{"order": 0, "provider": "next"}` {
+		t.Errorf("got %v, want 3 changed messages", got)
+	}
+}
+
+func TestRedriveTriesOneFirst(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		flags, keys string
+		deletes     bool
+		code, left  int
+		says        string
+	}{
+		"Asked":    {"", "t\nr\n", true, 0, 0, "Resent 3 messages."},
+		"Kept":     {"--first", "\n", true, 0, 2, "2 others stay."},
+		"Yes":      {"--first --yes --json", "", true, 0, 0, `"moved":3}`},
+		"CameBack": {"--first --yes", "", false, 1, 2, "came back"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := withDeadLetters(t, 2)
+			p := w.run(typed(test.keys), "redrive dead "+test.flags)
+			var got []received
+			gatewaytest.WaitFor(t, "the first message", func() bool { got = w.receive("jobs"); return got != nil })
+			w.wantVisible("dead", 2)
+			if test.deletes {
+				w.sqs("DeleteMessage", `{"QueueUrl":"jobs","ReceiptHandle":%q}`, got[0].ReceiptHandle)
+			} else {
+				w.clock.Advance(time.Minute)
+			}
+			p.ends(test.code, test.says)
+			w.wantVisible("dead", test.left)
+		})
+	}
+	w := withDeadLetters(t, 2)
+	w.run(piped(""), "redrive dead --first --yes --wait 1ms").ends(1, "The others stay")
+}
+
+// Ctrl-C stops a task. A restart stops neither it nor the bar.
+func TestRedriveTask(t *testing.T) {
+	t.Parallel()
+	w := withDeadLetters(t, 149)
+	p := w.run(typed(""), "redrive dead --yes --rate 10")
+	p.out.Wait(t, "Ctrl-C stops")
+	p.interrupt()
+	p.ends(1, "cancelled after")
+	left := w.visible("dead")
+
+	p = w.run(typed(""), "redrive dead --yes --rate 100")
+	p.out.Wait(t, "Ctrl-C stops")
+	w.stop()
+	p.err.Wait(t, "No answer since")
+	w.start()
+	p.err.Wait(t, fmt.Sprintf(" of %d moved, 100 a second", left))
+	gatewaytest.WaitFor(t, "the task", func() bool { w.clock.Advance(time.Second); return w.visible("dead") == 0 })
+	p.ends(0, "░", fmt.Sprintf("Resent %d messages.", left))
+	w.wantVisible("jobs", 150)
+}

@@ -1,0 +1,45 @@
+package cli_test
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/server"
+	"queues/engine/auth/keyring"
+)
+
+func TestErrorsSayWhatToDo(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	w.run(piped(""), "tail job").ends(1, "queue_not_found", `"queues ls" lists`)
+	w.run(piped(""), "show jobs --region eu-west-1").ends(1, "There are queues with --region us-east-1.")
+	w.run(piped(""), "ls --table --account 111122223333").ends(0, "No queues yet", "--account 000000000000", "create-queue")
+	w.run(piped(""), "ls", "--admin", w.app.Load().Addr()).ends(1, "is not an admin port")
+	w.run(piped(""), "ls", "--admin", "off").ends(2, "write HOST:PORT")
+	w.stop()
+	w.run(piped(""), "tail jobs").ends(1, "no server answers at")
+}
+
+func TestTokens(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	w.stop()
+	w.config.Keys = filepath.Join(t.TempDir(), "keys.yaml")
+	policy := filepath.Join(t.TempDir(), "policy.json")
+	w.must(os.WriteFile(policy, []byte(`{"Statement":{"Effect":"Allow","Action":["sqs:SendMessage","sqs:GetQueueAttributes"],"Resource":"*"}}`), 0o600))
+	issued, err := keyring.Issue(w.config.Keys, keyring.Request{Account: "000000000000", Name: "shop", Token: true, PolicyFile: policy, Now: time.Now()})
+	w.must(err)
+	w.start()
+	env := typed("")
+	w.run(env, "send jobs x").ends(1, "Set QUEUES_TOKEN")
+	env.Token = issued.Secret.Reveal()
+	w.run(env, `send jobs {"card":"secret"}`).ends(0, "Sent to jobs")
+	w.run(env, "show jobs").ends(0, "(17 bytes, card)", "Bodies need queue:Peek.")
+	w.run(env, "purge jobs").ends(1, "sqs:PurgeQueue")
+	w.run(env, "ls", "--admin", "queues.invalid:9325").ends(2, "could read the token")
+	w.modify.Store(new(func(r *http.Response) { r.StatusCode, r.Header["Location"] = 307, []string{"http://queues.invalid"} }))
+	w.run(env, "show jobs").ends(1, "307")
+}

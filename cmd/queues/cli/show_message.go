@@ -1,0 +1,105 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/gateway/admin/apitypes"
+)
+
+// maxIndented limits which JSON is indented, by its length times its bracket count. A
+// hostile body can grow to that size.
+const maxIndented = 32 << 20
+
+func (c *showCommand) showMessage(ctx context.Context, s *session) error {
+	id := c.ID
+	if _, err := strconv.ParseUint(id, 10, 64); err != nil {
+		// The search also finds messages that only quote the id.
+		found, _, err := s.search(ctx, c.Name, url.Values{"find": {id}}, 1, func(m *apitypes.Message) bool { return strings.EqualFold(m.MessageID, id) })
+		if err != nil {
+			return err
+		}
+		if len(found) == 0 {
+			return fmt.Errorf("no message in %s has the MessageId %s: it may be deleted, or a dead letter", c.Name, id)
+		}
+		id = found[0].v.ID
+	}
+	var m verbatim[apitypes.MessageDetail]
+	if err := s.Get(ctx, queuePath(c.Name)+"/messages/"+id, nil, &m); err != nil {
+		return err
+	}
+	if s.json {
+		s.out.JSON(m)
+	} else {
+		s.printMessage(&m.v)
+	}
+	return nil
+}
+
+func (s *session) printMessage(m *apitypes.MessageDetail) {
+	s.out.Say(terminal.Bold, "%s", s.local(m.Why.Text))
+	s.out.BlankLine()
+	body := bodyText(&m.Message)
+	var indented bytes.Buffer
+	if strings.Count(body, "[")+strings.Count(body, "{") <= maxIndented/len(body) && json.Indent(&indented, []byte(body), "", "  ") == nil {
+		body = indented.String()
+	}
+	for line := range strings.Lines(body) {
+		// The bar keeps a body from posing as our own lines.
+		s.out.Write(s.out.Paint(terminal.Dim, "│ ") + terminal.Escape(strings.TrimSuffix(line, "\n")) + "\n")
+	}
+	if m.Large != nil {
+		s.out.Say(terminal.Dim, "The body is binary or large, so this is at most its start. The console and the admin API download it.")
+	}
+	s.out.BlankLine()
+	facts := []terminal.Row{
+		terminal.Cells("ID", m.ID), terminal.Cells("MessageId", m.MessageID), terminal.Cells("Size", count(m.Size, "byte", "bytes")), terminal.Cells("Receives", number(m.Receives)),
+		terminal.Cells("Sender", m.Sender), terminal.Cells("Group", m.Group), terminal.Cells("Deduplication id", m.Dedup), terminal.Cells("Came from", m.Source),
+	}
+	if m.Large != nil {
+		facts = append(facts, terminal.Cells("SHA-256", m.Large.SHA256))
+	}
+	for _, a := range m.Attributes {
+		facts = append(facts, terminal.Cells("Attribute "+a.Name, strings.TrimSpace(a.Value+" ("+a.Type+")")))
+	}
+	s.out.Fields(facts...)
+	s.out.BlankLine()
+	var rows []terminal.Row
+	for _, e := range m.Events {
+		rows = append(rows, terminal.Cells(s.clock(e.At.Time), eventText(e)))
+	}
+	s.out.Table([]terminal.Column{{Right: true}, {}}, rows)
+}
+
+func eventText(e apitypes.Event) string {
+	switch e.What {
+	case "sent":
+		return "It was sent."
+	case "received":
+		text := cmp.Or(e.Who, "Somebody") + " received it."
+		if end := map[string]string{"timed_out": "timed out", "released": "was released"}[e.Ended]; end != "" {
+			text += " It " + end + " after " + seconds(int64(e.Held)) + "."
+		}
+		return text
+	case "not_kept":
+		return count(e.Count, "more receive", "more receives") + ", details not kept."
+	case "came_back":
+		return "It came back."
+	case "died":
+		return "It became a dead letter."
+	case "due":
+		return "Its delay ends."
+	case "comes_back":
+		return "It comes back, unless it is deleted."
+	case "expires":
+		return "It expires."
+	}
+	return e.What
+}

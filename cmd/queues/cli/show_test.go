@@ -1,0 +1,116 @@
+package cli_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/server"
+)
+
+type sent struct {
+	ID        string
+	MessageID string `json:"messageId"`
+	Body      string
+}
+
+func (w *fixture) send(queue string, args ...string) (m sent) {
+	w.t.Helper()
+	w.run(piped(""), "send "+queue, args...).ends(0).decode(&m)
+	return m
+}
+
+func TestTables(t *testing.T) {
+	t.Parallel()
+	w := withDeadLetters(t, 11)
+	w.sqs("CreateQueue", `{"QueueName":"mails"}`)
+	m := w.send("mails", `{"to": "ann", "total": 1.10, "text": "`+strings.Repeat("日本", 30)+`"}`, "-a", "kind=a=b;c")
+	w.receive("mails")
+	w.clock.Advance(time.Minute)
+	w.sqs("GetQueueAttributes", `{"QueueUrl":"mails","AttributeNames":["All"]}`) // applies the timeout
+	w.clock.Advance(11 * time.Minute)
+	w.receive("jobs")
+	narrow := typed("")
+	narrow.OutWidth = 50
+	w.run(typed(""), "ls").ends(0).golden("ls")
+	w.run(narrow, "ls -n2").ends(0).golden("ls-narrow")
+	w.run(typed(""), "show mails").ends(0).golden("show")
+	w.run(typed(""), "show dead -n3").ends(0).golden("show-dead")
+	w.run(typed(""), "show mails", m.ID).ends(0).golden("message")
+	w.run(typed(""), "redrive dead --dry-run --where provider=acme --set provider=next").ends(0).golden("dry-run")
+}
+
+// Programs get every queue, one a line, over more than one page of the API.
+func TestListForPrograms(t *testing.T) {
+	t.Parallel()
+	var names []string
+	n := 1001
+	if testing.Short() {
+		n = 41
+	}
+	for i := range n {
+		names = append(names, fmt.Sprintf("q%04d", i))
+	}
+	w := newFixture(t, server.Config{}, names...)
+	if got := strings.Count(w.run(piped(""), "ls").ends(0).out.String(), "}\n"); got != len(names) {
+		t.Errorf("%d lines, want %d", got, len(names))
+	}
+	var q struct{ Name, Kind string }
+	if w.run(typed(""), "ls q0007 --json").ends(0).decode(&q); q.Name != "q0007" || q.Kind != "standard" {
+		t.Errorf("got %+v, want q0007 with all fields of the API", q)
+	}
+	w.run(typed(""), "ls").ends(0, "No queue needs you", fmt.Sprint(n-40, " more"))
+	w.run(piped(""), "ls --table --only need-you").ends(0, "No queue matches.")
+}
+
+func TestShowFindsAndReceivesNothing(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	w.run(typed(""), "show jobs").ends(0, "No messages.")
+	const quoted = "00000000-0000-4000-8000-000000000000"
+	w.send("jobs", "about "+quoted, "--delay=60")
+	m := w.send("jobs", "needle")
+	for _, flags := range []string{"--find needle", "--state visible", "--newest -n1"} {
+		var view struct{ Messages []sent }
+		if w.run(piped(""), "show jobs "+flags).ends(0).decode(&view); len(view.Messages) != 1 || view.Messages[0] != m {
+			t.Errorf("%s: got %v, want %v", flags, view.Messages, m)
+		}
+	}
+	w.run(piped(""), "show jobs", m.MessageID).ends(0, `"body":"needle"`)
+	w.run(piped(""), "show jobs", quoted).ends(1, "no message in jobs has the MessageId")
+	if got := w.receive("jobs"); len(got) != 1 || got[0].Attributes["ApproximateReceiveCount"] != "1" {
+		t.Errorf("got %v, want a first receive", got)
+	}
+}
+
+// SQS refuses ESC in a body, but takes other characters that command a terminal, and
+// JSON can spell ESC.
+func TestHostileBodies(t *testing.T) {
+	t.Parallel()
+	w := withDeadLetters(t, 0)
+	const body = "{\"a\":\r\"\\u001b[2J \u009b31m \u202e \x7f\"}"
+	tails := []*process{w.run(typed(""), "tail dead -c1"), w.run(piped(""), "tail dead -c1")}
+	for _, p := range tails {
+		p.err.Wait(t, "Watching")
+	}
+	m := w.send("dead", body, "-a", "x=\u009d0;title\u009c")
+	w.send("dead", body)
+	for _, p := range append(tails, w.run(typed(""), "show dead"), w.run(typed(""), "show dead", m.ID), w.run(typed(""), "redrive dead --to jobs --set a=b --dry-run")) {
+		if got := p.ends(0, `\u009b31m`).out.String(); strings.ContainsAny(got, "\x1b\r\u009b\u009d\u202e\x7f") {
+			t.Errorf("not escaped: %q", got)
+		}
+	}
+	if tails[1].decode(&m); m.Body != body {
+		t.Errorf("a program got %q, want %q", m.Body, body)
+	}
+}
+
+func TestSearchSaysWhatItSkipped(t *testing.T) {
+	t.Parallel()
+	const warning = "1 body was not searched"
+	w := newFixture(t, server.Config{}, "jobs", "other")
+	w.run(piped("\xff needle"), "send jobs --binary").ends(0)
+	w.run(typed(""), "show jobs --find needle").ends(0, "No message matches.", warning)
+	w.run(typed(""), "redrive jobs --to other --find needle --dry-run").ends(0, warning)
+}

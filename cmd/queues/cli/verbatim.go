@@ -1,0 +1,20 @@
+package cli
+
+import (
+	"encoding/json"
+	"slices"
+)
+
+// verbatim is an API object with its raw JSON. Tables use the fields of T; JSON output
+// passes on everything that the server sent.
+type verbatim[T any] struct {
+	v   T
+	raw []byte
+}
+
+func (k *verbatim[T]) UnmarshalJSON(data []byte) error {
+	*k = verbatim[T]{raw: slices.Clone(data)}
+	return json.Unmarshal(data, &k.v)
+}
+
+func (k verbatim[T]) MarshalJSON() ([]byte, error) { return k.raw, nil }
