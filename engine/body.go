@@ -83,7 +83,7 @@ func (b *Body) Copy(ctx context.Context, w io.Writer, from, to int64) error {
 		wrongLength := int64(len(chunk)) != end-start
 		wrongDigest := whole && end == to && string(sum.Sum(nil)) != b.Digest
 		if err != nil || wrongLength || wrongDigest {
-			return &Error{Code: Internal, Text: fmt.Sprintf("checking up to piece %d", index), Err: errDamaged}
+			return &Error{Code: Internal, Text: fmt.Sprintf("checking up to chunk %d", index), Err: errDamaged}
 		}
 		if _, err := w.Write(chunk[from-start : min(to, end)-start]); err != nil {
 			return err

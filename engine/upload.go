@@ -143,7 +143,7 @@ func (g Grant) putChunk(ctx context.Context, p PutChunkParams) error {
 	p.Queue, p.Limits = g.ID, g.engine.options.MaxBytes
 	err := g.engine.store.PutChunk(ctx, p)
 	if HasCode(err, OutcomeUnknown) { // the chunk may be there, but the message is not
-		return &Error{Code: Unavailable, Text: "a piece of the body could not be stored", Err: err}
+		return &Error{Code: Unavailable, Text: "a chunk of the body could not be stored", Err: err}
 	}
 	return uploadError(err)
 }

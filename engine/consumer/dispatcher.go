@@ -95,13 +95,13 @@ func (d *dispatcher) dispatch(ctx context.Context) (err error) {
 	d.mu.Unlock()
 	// The queue may have gone before the watch began.
 	for _, err = d.open(ctx, engine.ActionInspect); err == nil && ctx.Err() == nil; {
-		heard := watch.Take()
-		if heard.Deleted {
+		activity := watch.Take()
+		if activity.Deleted {
 			return &engine.Error{Code: engine.QueueNotFound, Text: "the queue was deleted"}
 		}
 		d.mu.Lock()
 		now := d.clock.Now()
-		d.batcher.observe(heard, now)
+		d.batcher.observe(activity, now)
 		next, until := d.next(now)
 		freed, claimErr := d.memory.blocked(d.shortage), d.claimErr
 		d.mu.Unlock()

@@ -24,13 +24,13 @@ const (
 	InFlight
 	visibleBefore
 	inFlightBefore
-	figures
+	statistics
 )
 
 // minute is an [engine.Minute] in a third of the memory.
 type minute struct {
 	number int32
-	of     [figures]int32
+	of     [statistics]int32
 }
 
 func numberOf(t time.Time) int32 { return int32(t.Unix() / 60) }
@@ -42,17 +42,17 @@ type hour []minute
 
 // merge returns a copy of the hour in which the newer data replaces everything from its
 // first minute on.
-func (h hour) merge(news []engine.Minute) hour {
-	if len(news) == 0 {
+func (h hour) merge(newer []engine.Minute) hour {
+	if len(newer) == 0 {
 		return h
 	}
-	for len(h) > 0 && h[len(h)-1].number >= numberOf(news[0].Start) {
+	for len(h) > 0 && h[len(h)-1].number >= numberOf(newer[0].Start) {
 		h = h[:len(h)-1]
 	}
-	h = append(make(hour, 0, len(h)+len(news)), h...)
-	for _, n := range news {
+	h = append(make(hour, 0, len(h)+len(newer)), h...)
+	for _, n := range newer {
 		m := minute{number: numberOf(n.Start)}
-		for f, value := range [figures]int64{
+		for f, value := range [statistics]int64{
 			Sent: n.Sent, Received: n.Delivered(), Deleted: n.Deleted, Returned: n.Returned, Died: n.DeadLettered, Arrived: n.DeadArrived,
 			Visible: n.Visible, InFlight: n.InFlight, visibleBefore: n.Before.Visible, inFlightBefore: n.Before.InFlight,
 			// No total counts these: they are what the totals leave unexplained.
@@ -90,7 +90,7 @@ func (h hour) since(pass func(*minute) bool) time.Time {
 
 // Series fills into with a statistic of consecutive minutes. The last is the running one.
 func (q *Queue) Series(f Statistic, now time.Time, into []int64) {
-	quiet := [figures]int64{Visible: q.Counts.Visible, InFlight: q.Counts.InFlight}[f]
+	quiet := [statistics]int64{Visible: q.Counts.Visible, InFlight: q.Counts.InFlight}[f]
 	h, number := q.hour, numberOf(now)
 	for i := len(into) - 1; i >= 0; i, number = i-1, number-1 {
 		into[i] = quiet

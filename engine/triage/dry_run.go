@@ -21,7 +21,7 @@ const (
 // exampleBytes bounds each side of an [Example].
 const exampleBytes = 1 << 10
 
-// Plan is what an order would do, or has done.
+// Plan is what a request would do, or has done.
 type Plan struct {
 	Progress
 	// Scanned counts the messages examined, Count those to resend or delete, and
@@ -61,7 +61,7 @@ func (p *Plan) Matched() int64 {
 }
 
 // Next returns the cursor from which the dry run resumes, empty when it is
-// complete. It holds the figures so far, so any node can resume it. Forging one
+// complete. It holds the counts so far, so any node can resume it. Forging one
 // is harmless: no real run reads it.
 func (p *Plan) Next() string {
 	if p.Complete() {
@@ -106,7 +106,7 @@ func shorten(text string) string {
 	return strings.ToValidUTF8(text[:exampleBytes], "") + "…"
 }
 
-// DryRun returns what an order would do, and changes nothing. The cursor is
+// DryRun returns what a request would do, and changes nothing. The cursor is
 // empty, or the [Plan.Next] of the call before; until is as in [Approval]. It
 // requires the permissions of [Service.Do].
 func (s *Service) DryRun(ctx context.Context, who engine.Principal, o Request, until *uint64, cursor string) (Plan, error) {

@@ -8,7 +8,7 @@ import (
 	"queues/engine"
 )
 
-// Do carries out an order. If that fits in one commit, the plan is what was done and
+// Do carries out a request. If that fits in one commit, the plan is what was done and
 // the task is nil. Otherwise the plan is what was counted before the task began.
 //
 // It requires ActionEdit on the queue and ActionSend on each target. Choosing

@@ -56,7 +56,7 @@ func (p *Progress) leave(it item, why Reason) {
 type item struct {
 	engine.Edit
 	target engine.Grant
-	// bytes is its size. A commit does not touch the part that is in pieces.
+	// bytes is its size. A commit does not touch the part that is in chunks.
 	bytes, inPieces int
 	change          jsonfield.Change
 	// group is the hash of its group if its order must be kept, else zero.
@@ -140,7 +140,7 @@ func (s *selector) sort(m *engine.Peeked, held map[uint64]bool) (it item, why Re
 	return it, why, nil
 }
 
-// change sets the item's new body, if the order changes it.
+// change sets the item's new body, if the request changes it.
 func (s *selector) change(it *item, m *engine.Peeked) Reason {
 	if s.Set == nil {
 		return ""

@@ -22,7 +22,7 @@ const (
 	Failed    State = "failed"
 )
 
-// Task is an order that is carried out in steps. Its Filter and Set are empty when it is
+// Task is a request that is carried out in steps. Its Filter and Set are empty when it is
 // shown, since they hold values of messages.
 type Task struct {
 	ID string `json:"id"`

@@ -3,7 +3,7 @@
 // Principles:
 //
 //   - A dry run and the real one sort messages with the same code.
-//   - An order that fits one commit runs at once. Others are tasks: a record that commits
+//   - A request that fits one commit runs at once. Others are tasks: a record that commits
 //     with each step's messages, so its cursor and counters are exact after any kill.
 //   - The record changes by version. Any node may try a step, and only one takes it.
 //     When a node has gone, the others read the tasks again.

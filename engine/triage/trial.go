@@ -120,7 +120,7 @@ func (s *Service) outcome(ctx context.Context, t trial) (Outcome, error) {
 	return CameBack, nil
 }
 
-// settledStats returns figures that include whatever a peek before it saw. A peek can
+// settledStats returns counts that include whatever a peek before it saw. A peek can
 // see a commit, or an expiry, before Stats does; Counts waits for both.
 func settledStats(ctx context.Context, g engine.Grant) (engine.QueueStats, error) {
 	if _, err := g.Counts(ctx); err != nil {

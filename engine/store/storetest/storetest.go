@@ -3,6 +3,7 @@ package storetest
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"testing"
 
 	"queues/engine"
@@ -35,7 +36,13 @@ type Features struct {
 	// TextOnly: names, ids and bodies without a key are valid UTF-8 without zero bytes,
 	// which is all that the wires let through.
 	TextOnly bool
+	// NoLargeTests leaves out the tests whose point is more messages than a store handles in
+	// one step. It is for the model, which is slow at that size.
+	NoLargeTests bool
 }
+
+// largeTests are the names of the tests that [Features].NoLargeTests leaves out.
+var largeTests = []string{"DeepGroup", "Many", "ManyBehindALock", "ManyDeadlinesAtOnce", "ManyDueAtOnce", "SkippedNothingElse"}
 
 // area is one part of the contract.
 type area struct {
@@ -116,6 +123,9 @@ func Run(t *testing.T, h Harness) {
 		t.Run(a.name, func(t *testing.T) {
 			t.Parallel()
 			for _, tc := range a.tests {
+				if h.Features.NoLargeTests && slices.Contains(largeTests, tc.name) {
+					continue
+				}
 				t.Run(tc.name, func(t *testing.T) {
 					t.Parallel()
 					runTest(t, h, tc)
