@@ -78,16 +78,16 @@ type API struct {
 	stop    context.CancelFunc
 	// exports counts the running exports.
 	exports atomic.Int32
-	// Tasks have their own turns, since showing one may wait for the store's writer.
-	messageTurns, taskTurns turns
+	// Tasks have their own slots, since showing one may wait for the store's writer.
+	messageSlots, taskSlots semaphore
 	workers                 roster
-	fileTurn                chan struct{}
+	fileSlot                chan struct{}
 }
 
 // New returns an API. It does nothing between requests.
 func New(o Options) *API {
-	a := &API{o: o, engine: o.Engine, sqs: compat.New(o.Engine), messageTurns: make(turns, maxTurns), taskTurns: make(turns, maxTurns)}
-	a.fileTurn = make(chan struct{}, 1)
+	a := &API{o: o, engine: o.Engine, sqs: compat.New(o.Engine), messageSlots: make(semaphore, maxSlots), taskSlots: make(semaphore, maxSlots)}
+	a.fileSlot = make(chan struct{}, 1)
 	a.serving, a.stop = context.WithCancel(context.Background())
 	return a
 }
@@ -102,13 +102,13 @@ func (a *API) Drain() { a.stop() }
 // assumes that a caller without one is local.
 func (a *API) Serve(x *gateway.Exchange) {
 	r := &request{api: a, x: x, ctx: x.Request.Context(), status: http.StatusOK}
-	defer r.endTurn() // after a panic
+	defer r.release() // after a panic
 	answer, err := r.run()
 	var body []byte
 	if err == nil && answer != nil {
 		body, err = json.Marshal(answer)
 	}
-	r.endTurn()
+	r.release()
 	switch {
 	case err != nil && r.streaming:
 		logCause(x, translate(err), err)

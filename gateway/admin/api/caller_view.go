@@ -12,29 +12,29 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-// scene is the survey's view as one caller may see it.
-type scene struct {
+// callerView is the survey's view as one caller may see it.
+type callerView struct {
 	*request
 	view *monitor.View
 	// listed caches what queues returns.
 	listed []*monitor.Queue
 }
 
-// scene looks at all queues; see [monitor.Monitor.Recent].
-func (r *request) scene(maxAge time.Duration) (*scene, error) {
+// viewFor reads all queues; see [monitor.Monitor.Recent].
+func viewFor(r *request, maxAge time.Duration) (*callerView, error) {
 	view, err := r.api.o.Survey.Recent(r.ctx, maxAge)
-	return &scene{request: r, view: view}, err
+	return &callerView{request: r, view: view}, err
 }
 
 func (r *request) mayList() error { return r.api.engine.MayList(r.ctx, r.who, r.space) }
 
 // sees reports whether the queue exists and the caller may see its figures.
-func (s *scene) sees(q *monitor.Queue) bool {
+func (s *callerView) sees(q *monitor.Queue) bool {
 	return q != nil && (s.readOnly || s.api.engine.MayInspect(s.ctx, s.who, q.Queue))
 }
 
 // queues returns the queues of the namespace that the caller may list and see.
-func (s *scene) queues() []*monitor.Queue {
+func (s *callerView) queues() []*monitor.Queue {
 	all := s.view.In(s.space)
 	if s.x.Caller.Identity() == nil {
 		return all
@@ -54,7 +54,7 @@ func (s *scene) queues() []*monitor.Queue {
 const maxNamed = 100
 
 // sources returns the queues whose dead letters come to q.
-func (s *scene) sources(q *monitor.Queue) []string {
+func (s *callerView) sources(q *monitor.Queue) []string {
 	names := []string{}
 	for _, name := range q.Sources {
 		if len(names) < maxNamed && s.sees(s.view.Find(s.named(name))) {
@@ -65,7 +65,7 @@ func (s *scene) sources(q *monitor.Queue) []string {
 }
 
 // canAny returns what the caller may do with any queue, or with one of a page.
-func (s *scene) canAny(page []*monitor.Queue) apitypes.Can {
+func (s *callerView) canAny(page []*monitor.Queue) apitypes.Can {
 	queues := []*engine.Queue{{Name: s.named("*")}}
 	for _, q := range page {
 		queues = append(queues, q.Queue)
@@ -74,9 +74,9 @@ func (s *scene) canAny(page []*monitor.Queue) apitypes.Can {
 }
 
 // noticeOf returns a queue's notice with a link to the cause, or nil.
-func (s *scene) noticeOf(q *monitor.Queue) *apitypes.Notice { return s.linked(q, q.Notice) }
+func (s *callerView) noticeOf(q *monitor.Queue) *apitypes.Notice { return s.linked(q, q.Notice) }
 
-func (s *scene) linked(q *monitor.Queue, n *diagnose.Notice) *apitypes.Notice {
+func (s *callerView) linked(q *monitor.Queue, n *diagnose.Notice) *apitypes.Notice {
 	if n == nil {
 		return nil
 	}
@@ -95,8 +95,8 @@ func (s *scene) linked(q *monitor.Queue, n *diagnose.Notice) *apitypes.Notice {
 	return &apitypes.Notice{Code: n.Code, Text: n.Text, Since: stamp(n.Since), Link: link, Dismissible: n.Code.Dismissible()}
 }
 
-// trouble returns the notice shown on every page, or nil.
-func (r *request) trouble() *apitypes.Notice {
+// serverNotice returns the notice shown on every page, or nil.
+func serverNotice(r *request) *apitypes.Notice {
 	var n *diagnose.Notice
 	status := r.api.o.Store()
 	switch full, h := errors.Is(status.Err, engine.ErrDiskFull), status.VacuumBlocker; {
@@ -107,7 +107,7 @@ func (r *request) trouble() *apitypes.Notice {
 	case h != nil && r.operator:
 		n = diagnose.OfVacuumBlocker(h.Kind, h.Who, h.Remedy)
 	default:
-		return cmp.Or(r.api.keyNotice(), r.fileNotice(), r.api.benchNotice())
+		return cmp.Or(r.api.keyNotice(), fileNotice(r), r.api.benchNotice())
 	}
 	return &apitypes.Notice{Code: n.Code, Text: n.Text}
 }

@@ -21,12 +21,12 @@ type renderedPage struct {
 	commits uint64
 }
 
-// page fills in its own part. A plain GET draws a page once; getChanges draws it until
+// page fills in its own part. A plain GET renders a page once; getChanges renders it until
 // it differs from what the client has.
-type page func(*scene, *renderedPage)
+type page func(*callerView, *renderedPage)
 
-func (s *scene) draw(p page) *renderedPage {
-	c := &renderedPage{Changes: apitypes.Changes{Summary: s.summary(), Trouble: s.trouble(), Can: s.can()}}
+func (s *callerView) render(p page) *renderedPage {
+	c := &renderedPage{Changes: apitypes.Changes{Summary: s.summary(), Trouble: serverNotice(s.request), Can: s.can()}}
 	p(s, c)
 	for i := range c.Queues {
 		c.rev.rows = append(c.rev.rows, checksum(&c.Queues[i]))
@@ -47,21 +47,21 @@ func (s *scene) draw(p page) *renderedPage {
 	return c
 }
 
-// drawOnce calls open, which validates the request, and draws the resulting page.
-func (r *request) drawOnce(open func() (page, error)) (*renderedPage, error) {
-	p, err := open()
+// renderOnce calls open, which validates the request, and renders the resulting page.
+func renderOnce(r *request, open func(*request) (page, error)) (*renderedPage, error) {
+	p, err := open(r)
 	if err != nil {
 		return nil, err
 	}
-	s, err := r.scene(0)
+	s, err := viewFor(r, 0)
 	if err != nil {
 		return nil, err
 	}
-	return s.draw(p), nil
+	return s.render(p), nil
 }
 
 // followedPage returns the page that the parameters view and queue choose.
-func (r *request) followedPage() (page, error) {
+func followedPage(r *request) (page, error) {
 	view, err := r.query.Choice("view", "queues", "queue", "dead_letters", "wiring", "consumers", "summary")
 	if r.vars["name"] = r.query.Get("queue"); r.vars["name"] != "" && !r.query.Has("view") {
 		view = "queue"
@@ -72,17 +72,17 @@ func (r *request) followedPage() (page, error) {
 	case (view == "queue") != (r.vars["name"] != ""):
 		return nil, jsonapi.Invalid("The view queue needs the parameter queue, and no other view takes it.")
 	case view == "queue":
-		return r.queuePage()
+		return queuePage(r)
 	case view == "queues":
-		return r.queuesPage()
+		return queuesPage(r)
 	case view == "dead_letters":
-		return r.deadLettersPage()
+		return deadLettersPage(r)
 	case view == "wiring":
-		return r.wiringPage()
+		return wiringPage(r)
 	case view == "consumers":
-		return r.consumersPage()
+		return consumersPage(r)
 	}
-	return func(*scene, *renderedPage) {}, nil
+	return func(*callerView, *renderedPage) {}, nil
 }
 
 const (
@@ -94,13 +94,13 @@ const (
 )
 
 func (a *API) getChanges(r *request) (any, error) {
-	p, badPage := r.followedPage()
+	p, badPage := followedPage(r)
 	since, badSince := parseRevision(r.query.Get("since"))
 	wait, badWait := r.wait()
 	if err := cmp.Or(badPage, badSince, badWait); err != nil {
 		return nil, err
 	}
-	c, err := r.follow(p, since, wait)
+	c, err := followPage(r, p, since, wait)
 	if err != nil {
 		return nil, err
 	}
@@ -117,13 +117,13 @@ func (a *API) getChanges(r *request) (any, error) {
 	return c.Changes, nil
 }
 
-// follow returns the page when it differs from a revision, or when the wait ends.
-func (r *request) follow(p page, since revision, wait time.Duration) (*renderedPage, error) {
+// followPage returns the page when it differs from a revision, or when the wait ends.
+func followPage(r *request, p page, since revision, wait time.Duration) (*renderedPage, error) {
 	clock := r.api.engine.Clock()
 	end, begun := clock.Now().Add(wait), time.Now()
 	next := earliest(since.at, clock.Now()).Add(changeInterval)
 	var c *renderedPage
-	var drawn uint64
+	var rendered uint64
 	for woken := false; ; {
 		var maxAge time.Duration
 		if until := earliest(next, end); until.After(clock.Now()) {
@@ -135,12 +135,12 @@ func (r *request) follow(p page, since revision, wait time.Duration) (*renderedP
 		if err := r.reidentify(); err != nil {
 			return nil, err
 		}
-		s, err := r.scene(maxAge)
+		s, err := viewFor(r, maxAge)
 		if err != nil {
 			return nil, err
 		}
-		if c == nil || s.view.Version != drawn || !reflect.DeepEqual(r.trouble(), c.Trouble) {
-			c, drawn = s.draw(p), s.view.Version
+		if c == nil || s.view.Version != rendered || !reflect.DeepEqual(serverNotice(r), c.Trouble) {
+			c, rendered = s.render(p), s.view.Version
 		}
 		now, stopping := clock.Now(), r.api.stopping()
 		if c.rev.whole != since.whole || !now.Before(end) || stopping || clock.Frozen() && time.Since(begun) >= wait {

@@ -27,8 +27,8 @@ const (
 
 var errNoConsumer = jsonapi.Errorf(http.StatusNotFound, "consumer_not_found", "The queue has no such consumer.")
 
-// needs checks that the caller may perform all actions on the queue in the path.
-func (r *request) needs(actions ...engine.Action) error {
+// requireAll checks that the caller may perform all actions on the queue in the path.
+func requireAll(r *request, actions ...engine.Action) error {
 	for _, action := range actions {
 		if _, err := r.open(action); err != nil {
 			return err
@@ -38,8 +38,8 @@ func (r *request) needs(actions ...engine.Action) error {
 }
 
 // findConsumer returns the consumer in the path, in its survey form and its API form.
-func (r *request) findConsumer(actions ...engine.Action) (c monitor.Consumer, d apitypes.ConsumerDetail, err error) {
-	if err := r.needs(actions...); err != nil {
+func findConsumer(r *request, actions ...engine.Action) (c monitor.Consumer, d apitypes.ConsumerDetail, err error) {
+	if err := requireAll(r, actions...); err != nil {
 		return c, d, err
 	}
 	if r.vars["consumer"] == string(consumer.KindSubscription) {
@@ -48,7 +48,7 @@ func (r *request) findConsumer(actions ...engine.Action) (c monitor.Consumer, d 
 			return c, d, err
 		}
 	}
-	s, err := r.scene(0)
+	s, err := viewFor(r, 0)
 	if err != nil {
 		return c, d, err
 	}
@@ -63,13 +63,13 @@ func (r *request) findConsumer(actions ...engine.Action) (c monitor.Consumer, d 
 }
 
 func (a *API) getConsumer(r *request) (any, error) {
-	_, d, err := r.findConsumer(engine.ActionInspect)
+	_, d, err := findConsumer(r, engine.ActionInspect)
 	return d, err
 }
 
-// changedConsumer is [request.changedQueue] for a consumer.
-func (r *request) changedConsumer() (apitypes.ConsumerDetail, error) {
-	_, d, err := r.findConsumer()
+// changedConsumer is [changedQueue] for a consumer.
+func changedConsumer(r *request) (apitypes.ConsumerDetail, error) {
+	_, d, err := findConsumer(r)
 	if err != nil {
 		err = errors.Join(jsonapi.Errorf(http.StatusServiceUnavailable, "done_not_shown", "It is done, but the consumer cannot be shown now."), err)
 	}
@@ -77,9 +77,9 @@ func (r *request) changedConsumer() (apitypes.ConsumerDetail, error) {
 }
 
 // withConsumer calls do for the consumer in the path.
-func (r *request) withConsumer(do func(ctx context.Context, id string) error, actions ...engine.Action) error {
+func withConsumer(r *request, do func(ctx context.Context, id string) error, actions ...engine.Action) error {
 	r.audit("consumer %.100q", r.vars["consumer"])
-	c, _, err := r.findConsumer(actions...)
+	c, _, err := findConsumer(r, actions...)
 	if err == nil {
 		err = do(r.ctx, c.ID)
 	}
@@ -90,17 +90,17 @@ func (r *request) withConsumer(do func(ctx context.Context, id string) error, ac
 }
 
 func (a *API) pauseConsumer(r *request) (any, error) {
-	if err := r.withConsumer(a.o.Consumers.Pause, engine.ActionInspect, engine.ActionConfigure); err != nil {
+	if err := withConsumer(r, a.o.Consumers.Pause, engine.ActionInspect, engine.ActionConfigure); err != nil {
 		return nil, err
 	}
-	return r.changedConsumer()
+	return changedConsumer(r)
 }
 
 func (a *API) resumeConsumer(r *request) (any, error) {
-	if err := r.withConsumer(a.o.Consumers.Resume, managing[:]...); err != nil {
+	if err := withConsumer(r, a.o.Consumers.Resume, managing[:]...); err != nil {
 		return nil, err
 	}
-	return r.changedConsumer()
+	return changedConsumer(r)
 }
 
 func (a *API) resumeRestored(r *request) (any, error) {
@@ -117,7 +117,7 @@ func (a *API) resumeRestored(r *request) (any, error) {
 
 func (a *API) testConsumer(r *request) (any, error) {
 	var record consumer.Record
-	err := r.withConsumer(func(_ context.Context, id string) (err error) {
+	err := withConsumer(r, func(_ context.Context, id string) (err error) {
 		ctx, cancel := r.park(a.engine.Clock().Now().Add(testWait))
 		defer cancel()
 		record, err = a.o.Consumers.Test(ctx, id)
@@ -128,44 +128,50 @@ func (a *API) testConsumer(r *request) (any, error) {
 
 func (a *API) createSubscription(r *request) (any, error) {
 	r.status = http.StatusCreated
-	return r.subscribe(a.o.Subscriptions.Create)
+	return subscribe(r, a.o.Subscriptions.Create)
 }
 
 func (a *API) updateSubscription(r *request) (any, error) {
-	return r.subscribe(a.o.Subscriptions.Update)
+	return subscribe(r, a.o.Subscriptions.Update)
 }
 
-func (r *request) subscribe(
+func subscribe(
+	r *request,
 	save func(context.Context, engine.Principal, engine.QueueName, subscription.Change) (subscription.View, error),
 ) (any, error) {
-	if err := r.needs(managing[:]...); err != nil {
+	if err := requireAll(r, managing[:]...); err != nil {
 		return nil, err
 	}
 	var in subscription.Change
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	return r.changedSubscription(save(r.ctx, r.who, r.queue(), in))
+	saved, err := save(r.ctx, r.who, r.queue(), in)
+	if err != nil {
+		return nil, err
+	}
+	return changedSubscription(r, saved)
 }
 
 func (a *API) rotateSecret(r *request) (any, error) {
-	if err := r.needs(managing[:]...); err != nil {
+	if err := requireAll(r, managing[:]...); err != nil {
 		return nil, err
 	}
-	return r.changedSubscription(a.o.Subscriptions.RotateSecret(r.ctx, r.who, r.queue(), secretOverlap))
+	saved, err := a.o.Subscriptions.RotateSecret(r.ctx, r.who, r.queue(), secretOverlap)
+	if err != nil {
+		return nil, err
+	}
+	return changedSubscription(r, saved)
 }
 
 func (a *API) deleteSubscription(r *request) (any, error) {
 	return nil, a.o.Subscriptions.Delete(r.ctx, r.who, r.queue())
 }
 
-func (r *request) changedSubscription(v subscription.View, err error) (any, error) {
-	if err != nil {
-		return nil, err
-	}
+func changedSubscription(r *request, v subscription.View) (any, error) {
 	r.audit("%s pushes to %s", v.Slug, v.Status.Address)
 	r.vars["consumer"] = string(consumer.KindSubscription)
-	d, err := r.changedConsumer()
+	d, err := changedConsumer(r)
 	d.Secret = v.SigningSecret
 	return d, err
 }

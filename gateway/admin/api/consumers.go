@@ -17,7 +17,7 @@ import (
 )
 
 func (a *API) listConsumers(r *request) (any, error) {
-	c, err := r.drawOnce(r.consumersPage)
+	c, err := renderOnce(r, consumersPage)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ type placedConsumer struct {
 }
 
 // consumers returns the consumers that the caller may see, worst first.
-func (s *scene) consumers() (all []placedConsumer) {
+func (s *callerView) consumers() (all []placedConsumer) {
 	add := func(q *monitor.Queue, c monitor.Consumer) {
 		all = append(all, placedConsumer{place{first: int64(c.Notice.Rank()), name: c.Queue.Name + "," + c.Label()}, q, c})
 	}
@@ -50,9 +50,9 @@ func (s *scene) consumers() (all []placedConsumer) {
 	return all
 }
 
-func (r *request) consumersPage() (page, error) {
-	p, err := r.pager()
-	return func(s *scene, changes *renderedPage) {
+func consumersPage(r *request) (page, error) {
+	p, err := pagerOf(r)
+	return func(s *callerView, changes *renderedPage) {
 		list := &apitypes.ConsumerList{Consumers: []apitypes.Consumer{}}
 		var queues []*monitor.Queue
 		var last place
@@ -80,7 +80,7 @@ func (r *request) consumersPage() (page, error) {
 	}, cmp.Or(r.mayList(), err)
 }
 
-func (s *scene) consumerRow(q *monitor.Queue, c monitor.Consumer) apitypes.Consumer {
+func (s *callerView) consumerRow(q *monitor.Queue, c monitor.Consumer) apitypes.Consumer {
 	row := apitypes.Consumer{
 		Queue: c.Queue.Name, Name: c.Label(), Kind: string(c.Kind), Target: c.Address, State: string(c.State), Reason: c.Reason, Since: stamp(c.Since),
 		Elsewhere: !c.Here && s.api.engine.Nodes() > 1 && (c.State == consumer.Active || c.State == consumer.Failing || c.Reason == consumer.ReasonOtherNode),
@@ -99,11 +99,11 @@ func (s *scene) consumerRow(q *monitor.Queue, c monitor.Consumer) apitypes.Consu
 
 // seesErrors reports whether the caller may read the queue's messages. A handler's error
 // may quote one.
-func (s *scene) seesErrors(q *monitor.Queue) bool {
+func (s *callerView) seesErrors(q *monitor.Queue) bool {
 	return s.api.engine.May(s.ctx, s.who, engine.ActionPeek, q.Queue) || s.api.engine.May(s.ctx, s.who, engine.ActionReceive, q.Queue)
 }
 
-func (s *scene) consumerDetail(q *monitor.Queue, c monitor.Consumer) apitypes.ConsumerDetail {
+func (s *callerView) consumerDetail(q *monitor.Queue, c monitor.Consumer) apitypes.ConsumerDetail {
 	d := apitypes.ConsumerDetail{
 		Consumer: s.consumerRow(q, c), Settings: apitypes.ConsumerSettings{Settings: subscription.SettingsOf(c.Settings, q.Queue)},
 		Connected: []apitypes.ConsumerWorker{}, Deliveries: []apitypes.Delivery{}, StoppedGroups: []apitypes.StoppedGroup{},

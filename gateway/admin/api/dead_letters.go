@@ -7,16 +7,16 @@ import (
 )
 
 func (a *API) listDeadLetters(r *request) (any, error) {
-	c, err := r.drawOnce(r.deadLettersPage)
+	c, err := renderOnce(r, deadLettersPage)
 	if err != nil {
 		return nil, err
 	}
 	return c.DeadLetters, nil
 }
 
-func (r *request) deadLettersPage() (page, error) {
-	empty, err := r.pager()
-	return func(s *scene, c *renderedPage) {
+func deadLettersPage(r *request) (page, error) {
+	empty, err := pagerOf(r)
+	return func(s *callerView, c *renderedPage) {
 		p, list := empty, &apitypes.DeadLetterList{Queues: []apitypes.DeadLetterQueue{}}
 		for _, q := range s.queues() {
 			if len(q.Sources) > 0 && p.offer(q, -q.Messages(), 0) {

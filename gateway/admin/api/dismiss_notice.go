@@ -26,7 +26,7 @@ func (a *API) dismissNotice(r *request) (any, error) {
 		return nil, jsonapi.Invalid("Only the notices nobody_receives, dead_letters and expired can be dismissed. The others end with their cause.")
 	}
 	r.audit("notice %s", in.Code)
-	s, err := r.scene(0)
+	s, err := viewFor(r, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -42,5 +42,5 @@ func (a *API) dismissNotice(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.changedQueue()
+	return changedQueue(r)
 }

@@ -31,7 +31,7 @@ const cutOff = "\n\"THIS EXPORT WAS CUT OFF: MESSAGES ARE MISSING"
 const csvHead = "id,messageId,state,sent,arrived,receives,size,source,group,dedup,sender,trace,attributes,body\r\n"
 
 func (a *API) exportMessages(r *request) (any, error) {
-	filter, errFilter := r.filter()
+	filter, errFilter := queryFilter(r)
 	format, errFormat := r.query.Choice("format", "jsonl", "csv")
 	complete, errComplete := r.query.Flag("complete")
 	if err := errors.Join(errFilter, errFormat, errComplete); err != nil {
@@ -60,7 +60,7 @@ func (a *API) exportMessages(r *request) (any, error) {
 		r.x.SetHeader("Queues-Until", formatSequence(until))
 		return r.stream(contentType, g.Name.Name+"."+format)
 	}
-	r.endTurn()
+	r.release()
 	err = e.run(r, g, search.Query{Filter: filter, Until: until, BodyBytes: engine.WholeBody})
 	r.audit("exported %d messages, whole: %t", e.count, err == nil)
 	if err != nil && e.w != nil {

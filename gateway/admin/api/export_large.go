@@ -40,7 +40,7 @@ func (e *export) addLarge(r *request, g engine.Grant, m *engine.Peeked) error {
 		return err
 	}
 	begun, encoder := false, base64.NewEncoder(base64.StdEncoding, &e.part)
-	err = r.copyBody(g, body, writerFunc(func(piece []byte) (int, error) {
+	err = copyBody(r, g, body, writerFunc(func(piece []byte) (int, error) {
 		if !begun {
 			begun = true
 			e.beginLarge(m)

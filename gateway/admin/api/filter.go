@@ -20,8 +20,8 @@ func selectsNothing(s *apitypes.Selection) bool {
 	return len(s.IDs)+len(s.Find)+len(s.State)+len(s.From)+len(s.Where) == 0
 }
 
-// filter returns the filter in the query.
-func (r *request) filter() (search.Filter, error) {
+// queryFilter returns the filter in the query.
+func queryFilter(r *request) (search.Filter, error) {
 	q := r.query.Values
 	return filterOf(&apitypes.Selection{IDs: q["ids"], Find: q.Get("find"), State: q.Get("state"), From: q["from"], Where: q["where"], Except: q["except"]})
 }

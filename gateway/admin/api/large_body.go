@@ -28,7 +28,7 @@ func largeBodyOf(b *engine.LargeBody) *apitypes.LargeBody {
 }
 
 // startOfLarge returns the start of a large text. It reads one piece.
-func (r *request) startOfLarge(g engine.Grant, m *engine.Peeked) string {
+func startOfLarge(r *request, g engine.Grant, m *engine.Peeked) string {
 	if m.Large == nil || !m.Large.Text {
 		return ""
 	}
@@ -41,7 +41,7 @@ func (r *request) startOfLarge(g engine.Grant, m *engine.Peeked) string {
 }
 
 // downloadLarge streams a large body as a file.
-func (r *request) downloadLarge(g engine.Grant, m *engine.Peeked) error {
+func downloadLarge(r *request, g engine.Grant, m *engine.Peeked) error {
 	body, err := g.PeekedBody(m)
 	if err != nil {
 		return err
@@ -49,7 +49,7 @@ func (r *request) downloadLarge(g engine.Grant, m *engine.Peeked) error {
 	if refusal := r.x.BeginTransfer(body.Bytes); refusal != nil {
 		return jsonapi.Rejected(refusal)
 	}
-	r.endTurn()
+	r.release()
 	name := m.ID.String() + ".bin"
 	if m.Large.Text {
 		name = m.ID.String() + ".txt"
@@ -58,11 +58,11 @@ func (r *request) downloadLarge(g engine.Grant, m *engine.Peeked) error {
 		r.x.SetHeader("Content-Length", strconv.FormatInt(body.Bytes, 10))
 		r.beginFile("application/octet-stream", name)
 		return r.status
-	}, func(w io.Writer) error { return r.copyBody(g, body, w) })
+	}, func(w io.Writer) error { return copyBody(r, g, body, w) })
 }
 
 // copyBody writes a whole body. That may take long, so it checks the caller before each piece.
-func (r *request) copyBody(g engine.Grant, body *engine.Body, w io.Writer) error {
+func copyBody(r *request, g engine.Grant, body *engine.Body, w io.Writer) error {
 	checked := writerFunc(func(piece []byte) (int, error) {
 		if err := r.mayStillLook(g); err != nil {
 			return 0, err
@@ -78,7 +78,7 @@ func (a *API) sendBytes(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := r.streamedMessage(g.Queue)
+	m, err := streamedMessage(r, g.Queue)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +102,7 @@ func (a *API) sendBytes(r *request) (any, error) {
 }
 
 // streamedMessage reads and checks all of a message but its body.
-func (r *request) streamedMessage(q *engine.Queue) (none engine.NewMessage, err error) {
+func streamedMessage(r *request, q *engine.Queue) (none engine.NewMessage, err error) {
 	in := apitypes.NewMessage{Body: new("-")} // SQS's rules want one
 	for name, field := range map[string]**string{"group": &in.Group, "dedup": &in.Dedup} {
 		if r.query.Has(name) {

@@ -14,20 +14,20 @@ func (a *API) getMessage(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := r.wholeMessage(g)
+	m, err := wholeMessage(r, g)
 	if err != nil {
 		return nil, err
 	}
-	known, expires := r.knownReceives(g, m), m.Sent.Add(g.Retention)
+	known, expires := knownReceives(r, g, m), m.Sent.Add(g.Retention)
 	d := apitypes.MessageDetail{
-		Message: rowOf(m), Sequence: formatSequence(m.Sequence), MaxReceives: r.receiveLimit(g), Attributes: attributesOf(m.Attributes),
+		Message: rowOf(m), Sequence: formatSequence(m.Sequence), MaxReceives: receiveLimit(r, g), Attributes: attributesOf(m.Attributes),
 		Sender: m.Sender, Dedup: m.Dedup, Trace: m.Trace, FirstReceived: stamp(m.FirstReceived), LastReceived: stamp(m.LastReceived),
-		Expires: stamp(expires), Events: timeLine(m, g.Kind, r.senderName(g, m.Sender), known, expires), Can: r.can(g.Queue),
+		Expires: stamp(expires), Events: timeLine(m, g.Kind, senderName(r, g, m.Sender), known, expires), Can: r.can(g.Queue),
 	}
-	if d.Start, d.Body = r.startOfLarge(g, m), m.Body; m.Large == nil && !m.Redacted && m.KeyError == nil {
+	if d.Start, d.Body = startOfLarge(r, g, m), m.Body; m.Large == nil && !m.Redacted && m.KeyError == nil {
 		d.MD5 = sqs.MD5OfBody(m.Body)
 	}
-	d.Why, err = r.whyNot(g, m, known[m.Receives].Who, d.MaxReceives)
+	d.Why, err = whyNotDelivered(r, g, m, known[m.Receives].Who, d.MaxReceives)
 	return d, err
 }
 
@@ -36,7 +36,7 @@ func (a *API) getMessageBody(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := r.wholeMessage(g)
+	m, err := wholeMessage(r, g)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func (a *API) getMessageBody(r *request) (any, error) {
 		return nil, m.KeyError
 	}
 	if m.Large != nil {
-		return nil, r.downloadLarge(g, m)
+		return nil, downloadLarge(r, g, m)
 	}
 	if m.Bytes > smallAnswer && !r.x.Take(int64(m.Bytes)) {
 		return nil, errNoMemory
@@ -53,16 +53,16 @@ func (a *API) getMessageBody(r *request) (any, error) {
 	return nil, err
 }
 
-// wholeMessage returns the message in the path with its body, in the request's turn.
-func (r *request) wholeMessage(g engine.Grant) (*engine.Peeked, error) {
-	if err := r.takeTurn(r.api.messageTurns); err != nil {
+// wholeMessage returns the message in the path with its body. It acquires a slot for it.
+func wholeMessage(r *request, g engine.Grant) (*engine.Peeked, error) {
+	if err := r.acquire(r.api.messageSlots); err != nil {
 		return nil, err
 	}
-	return r.message(g, engine.WholeBody)
+	return peekMessage(r, g, engine.WholeBody)
 }
 
-// message returns the message in the path, or MessageGone.
-func (r *request) message(g engine.Grant, bodyBytes int) (*engine.Peeked, error) {
+// peekMessage returns the message in the path, or MessageGone.
+func peekMessage(r *request, g engine.Grant, bodyBytes int) (*engine.Peeked, error) {
 	sequence, err := parseSequence(r.vars["id"])
 	if err != nil {
 		return nil, err
@@ -79,7 +79,7 @@ func (r *request) message(g engine.Grant, bodyBytes int) (*engine.Peeked, error)
 
 // receiveLimit returns the number of receives after which a message becomes a dead
 // letter, or zero if there is no dead-letter queue.
-func (r *request) receiveLimit(g engine.Grant) int {
+func receiveLimit(r *request, g engine.Grant) int {
 	if g.Redrive == nil {
 		return 0
 	}
@@ -90,8 +90,8 @@ func (r *request) receiveLimit(g engine.Grant) int {
 	return g.Redrive.MaxReceives
 }
 
-// whyNot returns the one reason why a message is not delivered now.
-func (r *request) whyNot(g engine.Grant, m *engine.Peeked, holder string, maxReceives int) (apitypes.WhyNot, error) {
+// whyNotDelivered returns the one reason why a message is not delivered now.
+func whyNotDelivered(r *request, g engine.Grant, m *engine.Peeked, holder string, maxReceives int) (apitypes.WhyNot, error) {
 	e := r.api.engine
 	standing, err := g.Standing(r.ctx, m.Sequence)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 func (a *API) deleteMessage(r *request) (any, error) {
 	g, err := r.open(engine.ActionEdit)
 	if err == nil {
-		_, err = r.editOne(g, engine.Edit{Op: engine.EditRemove})
+		_, err = editOne(r, g, engine.Edit{Op: engine.EditRemove})
 	}
 	return nil, err
 }
@@ -24,11 +24,11 @@ func (a *API) releaseMessage(r *request) (any, error) {
 	}
 	// Read first: the timeline needs to know which receive ends, and the next may start
 	// immediately. A caller without read access can still release the message.
-	m, err := r.messageHead()
+	m, err := messageHead(r)
 	if err != nil && engine.ErrorCode(err) != engine.AccessDenied {
 		return nil, err
 	}
-	if _, err = r.editOne(g, engine.Edit{Op: engine.EditRelease}); err == nil && m != nil {
+	if _, err = editOne(r, g, engine.Edit{Op: engine.EditRelease}); err == nil && m != nil {
 		a.o.Calls.Release(m.ID, m.Receives)
 	}
 	return nil, err
@@ -42,9 +42,9 @@ func (a *API) deadLetterMessage(r *request) (any, error) {
 	if g.Redrive == nil || g.Redrive.Target == g.Name {
 		return nil, jsonapi.Errorf(http.StatusBadRequest, "invalid_redrive", "No other queue takes the dead letters of this one.")
 	}
-	to, err := r.openToMoveTo(g.Redrive.Target)
+	to, err := openToMoveTo(r, g.Redrive.Target)
 	if err == nil {
-		_, err = r.editOne(g, engine.Edit{Op: engine.EditDeadLetter}, to)
+		_, err = editOne(r, g, engine.Edit{Op: engine.EditDeadLetter}, to)
 	}
 	return nil, err
 }
@@ -63,11 +63,11 @@ func (a *API) resendMessage(r *request) (any, error) {
 	}
 	name := r.named(in.To)
 	if in.To == "" {
-		if name, err = r.messageSource(); err != nil {
+		if name, err = messageSource(r); err != nil {
 			return nil, err
 		}
 	}
-	to, err := r.openToMoveTo(name)
+	to, err := openToMoveTo(r, name)
 	if err != nil {
 		return nil, err
 	}
@@ -82,10 +82,10 @@ func (a *API) resendMessage(r *request) (any, error) {
 	if failure != nil {
 		return nil, failure
 	}
-	if content.Trace, err = r.messageTrace(g); err != nil {
+	if content.Trace, err = messageTrace(r, g); err != nil {
 		return nil, err
 	}
-	sent, err := r.editOne(g, engine.Edit{Op: engine.EditMove, Content: &content}, to)
+	sent, err := editOne(r, g, engine.Edit{Op: engine.EditMove, Content: &content}, to)
 	return struct {
 		Queue string `json:"queue"`
 		apitypes.SendResult
@@ -94,11 +94,11 @@ func (a *API) resendMessage(r *request) (any, error) {
 
 // messageTrace returns the trace header of the message in the path. It returns "" if
 // the caller may not read it, because the target queue could leak it.
-func (r *request) messageTrace(edit engine.Grant) (string, error) {
+func messageTrace(r *request, edit engine.Grant) (string, error) {
 	if !r.api.engine.May(r.ctx, r.who, engine.ActionPeek, edit.Queue) {
 		return "", nil
 	}
-	m, err := r.messageHead()
+	m, err := messageHead(r)
 	if err != nil {
 		return "", err
 	}
@@ -106,17 +106,17 @@ func (r *request) messageTrace(edit engine.Grant) (string, error) {
 }
 
 // messageHead returns the message in the path without its body.
-func (r *request) messageHead() (*engine.Peeked, error) {
+func messageHead(r *request) (*engine.Peeked, error) {
 	g, err := r.openToLook(r.queue())
 	if err != nil {
 		return nil, err
 	}
-	return r.message(g, 0)
+	return peekMessage(r, g, 0)
 }
 
 // messageSource returns the queue that the dead letter in the path came from.
-func (r *request) messageSource() (none engine.QueueName, err error) {
-	m, err := r.messageHead()
+func messageSource(r *request) (none engine.QueueName, err error) {
+	m, err := messageHead(r)
 	if err != nil {
 		return none, err
 	}
@@ -126,7 +126,7 @@ func (r *request) messageSource() (none engine.QueueName, err error) {
 	return m.Source, nil
 }
 
-func (r *request) openToMoveTo(name engine.QueueName) (engine.Grant, error) {
+func openToMoveTo(r *request, name engine.QueueName) (engine.Grant, error) {
 	to, err := r.api.engine.Open(r.ctx, r.who, engine.ActionSend, name)
 	if err != nil && engine.ErrorCode(err) == engine.QueueNotFound {
 		err = jsonapi.Errorf(http.StatusBadRequest, "invalid_redrive", "The queue %.80q does not exist.", name.Name)
@@ -136,7 +136,7 @@ func (r *request) openToMoveTo(name engine.QueueName) (engine.Grant, error) {
 
 // editOne edits the message in the path, with at most one target. Only a resend leaves a
 // message in flight alone: its receiver and the next would both do the work.
-func (r *request) editOne(g engine.Grant, e engine.Edit, to ...engine.Grant) (none engine.Sent, err error) {
+func editOne(r *request, g engine.Grant, e engine.Edit, to ...engine.Grant) (none engine.Sent, err error) {
 	if e.Sequence, err = parseSequence(r.vars["id"]); err != nil {
 		return none, err
 	}

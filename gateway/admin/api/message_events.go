@@ -17,7 +17,7 @@ const maxShownReceives = 50
 
 // knownReceives returns a message's receives by their number. The store knows when the
 // first and the last were. The rest is from this node's memory.
-func (r *request) knownReceives(g engine.Grant, m *engine.Peeked) map[int]apitypes.Event {
+func knownReceives(r *request, g engine.Grant, m *engine.Peeked) map[int]apitypes.Event {
 	known := make(map[int]apitypes.Event)
 	if m.Receives == 0 {
 		return known
@@ -58,7 +58,7 @@ func (r *request) knownReceives(g engine.Grant, m *engine.Peeked) map[int]apityp
 }
 
 // senderName returns the name that a recent caller has for a principal's id, or the id.
-func (r *request) senderName(g engine.Grant, id string) string {
+func senderName(r *request, g engine.Grant, id string) string {
 	for _, c := range r.api.o.Calls.Callers(g.ID) {
 		if id != "" && c.ID == id {
 			return cmp.Or(c.Name, id)

@@ -53,8 +53,8 @@ type placed struct {
 	queue *monitor.Queue
 }
 
-// pager reads find, after and limit.
-func (r *request) pager() (p pager, err error) {
+// pagerOf reads find, after and limit.
+func pagerOf(r *request) (p pager, err error) {
 	p.find = strings.ToLower(r.query.Get("find"))
 	if p.limit, err = r.limit(); err == nil && r.query.Get("after") != "" {
 		p.after, err = parsePlace(r.query.Get("after"))

@@ -12,7 +12,7 @@ import (
 	"queues/gateway/internal/jsonapi"
 )
 
-func (s *scene) detail(q *monitor.Queue) *apitypes.QueueDetail {
+func (s *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 	d := &apitypes.QueueDetail{
 		Queue: s.row(q), Settings: settingsOf(q.Queue), Lifted: liftedOf(q.Queue), Tags: map[string]string{},
 		URL: s.caller().QueueURL(q.Queue.Name), ARN: compat.QueueARN(q.Queue.Name), Created: stamp(q.Queue.Created), Bytes: q.Bytes,
@@ -47,12 +47,12 @@ func (s *scene) detail(q *monitor.Queue) *apitypes.QueueDetail {
 	return d
 }
 
-// queuePage draws one queue, or reports that it is gone.
-func (r *request) queuePage() (page, error) {
+// queuePage renders one queue, or reports that it is gone.
+func queuePage(r *request) (page, error) {
 	if _, err := r.open(engine.ActionInspect); err != nil && engine.ErrorCode(err) != engine.QueueNotFound {
 		return nil, err
 	}
-	return func(s *scene, c *renderedPage) {
+	return func(s *callerView, c *renderedPage) {
 		q := s.view.Find(r.queue())
 		if c.Gone = !s.sees(q); !c.Gone {
 			c.Queue = s.detail(q)
@@ -62,8 +62,8 @@ func (r *request) queuePage() (page, error) {
 }
 
 // queueDetail returns the queue in the path as it is now.
-func (r *request) queueDetail() (*apitypes.QueueDetail, error) {
-	c, err := r.drawOnce(r.queuePage)
+func queueDetail(r *request) (*apitypes.QueueDetail, error) {
+	c, err := renderOnce(r, queuePage)
 	if err != nil {
 		return nil, err
 	}
@@ -73,15 +73,15 @@ func (r *request) queueDetail() (*apitypes.QueueDetail, error) {
 	return c.Queue, nil
 }
 
-func (a *API) getQueue(r *request) (any, error) { return r.queueDetail() }
+func (a *API) getQueue(r *request) (any, error) { return queueDetail(r) }
 
 // changedQueue returns the queue after a change. Its error must not read as a refusal,
 // neither to the caller nor in the audit log.
-func (r *request) changedQueue() (*apitypes.QueueDetail, error) {
-	s, err := r.scene(0)
+func changedQueue(r *request) (*apitypes.QueueDetail, error) {
+	s, err := viewFor(r, 0)
 	if err == nil {
 		if q := s.view.Find(r.queue()); q != nil {
-			return s.draw(func(s *scene, c *renderedPage) { c.Queue = s.detail(q) }).Queue, nil
+			return s.render(func(s *callerView, c *renderedPage) { c.Queue = s.detail(q) }).Queue, nil
 		}
 	}
 	return nil, errors.Join(jsonapi.Errorf(http.StatusServiceUnavailable, "done_not_shown", "It is done, but the queue cannot be shown now."), err)
@@ -102,7 +102,7 @@ func (a *API) createQueue(r *request) (any, error) {
 	if !created {
 		return nil, jsonapi.Errorf(http.StatusConflict, "queue_name_taken", "There is a queue named %s already.", in.Name)
 	}
-	return r.changedQueue()
+	return changedQueue(r)
 }
 
 func (a *API) purgeQueue(r *request) (any, error) {
@@ -125,7 +125,7 @@ func (a *API) purgeQueue(r *request) (any, error) {
 	if err := g.Purge(r.ctx); err != nil {
 		return nil, err
 	}
-	return r.changedQueue()
+	return changedQueue(r)
 }
 
 func (a *API) deleteQueue(r *request) (any, error) {

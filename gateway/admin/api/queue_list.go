@@ -21,7 +21,7 @@ func shownBy(q *monitor.Queue) [len(showNames)]bool {
 	return [...]bool{true, main, q.Notice != nil, main && q.Queue.Kind == engine.FIFO, q.Queue.OnHold, main && q.Pace.State == diagnose.Idle}
 }
 
-func (s *scene) summary() apitypes.Summary {
+func (s *callerView) summary() apitypes.Summary {
 	var n [len(showNames)]int
 	var dead int64
 	for _, q := range s.queues() {
@@ -57,7 +57,7 @@ func orderKeys(q *monitor.Queue, order string, now time.Time) (first, second int
 }
 
 func (a *API) listQueues(r *request) (any, error) {
-	c, err := r.drawOnce(r.queuesPage)
+	c, err := renderOnce(r, queuesPage)
 	if err != nil {
 		return nil, err
 	}
@@ -66,11 +66,11 @@ func (a *API) listQueues(r *request) (any, error) {
 	}, nil
 }
 
-func (r *request) queuesPage() (page, error) {
-	empty, badPage := r.pager()
+func queuesPage(r *request) (page, error) {
+	empty, badPage := pagerOf(r)
 	show, badShow := r.query.Choice("show", showNames[:]...)
 	order, badOrder := r.query.Choice("order", "worst", "name", "visible", "oldest", "sent")
-	return func(s *scene, c *renderedPage) {
+	return func(s *callerView, c *renderedPage) {
 		p, tab := empty, slices.Index(showNames[:], show)
 		for _, q := range s.queues() {
 			if shownBy(q)[tab] {

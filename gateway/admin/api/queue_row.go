@@ -11,7 +11,7 @@ import (
 
 var kindNames = [...]string{engine.Standard: "standard", engine.FIFO: "fifo"}
 
-func (s *scene) row(q *monitor.Queue) apitypes.Queue {
+func (s *callerView) row(q *monitor.Queue) apitypes.Queue {
 	return apitypes.Queue{
 		Name: q.Queue.Name.Name, Kind: kindNames[q.Queue.Kind], OnHold: q.Queue.OnHold, IsDeadLetterQueue: len(q.Sources) > 0,
 		Visible: q.Counts.Visible, Delayed: q.Counts.Delayed, InFlight: q.Counts.InFlight, Oldest: stamp(q.WaitsSince(s.view.Now)),
@@ -21,7 +21,7 @@ func (s *scene) row(q *monitor.Queue) apitypes.Queue {
 	}
 }
 
-func (s *scene) series(q *monitor.Queue, f monitor.Statistic) []int64 {
+func (s *callerView) series(q *monitor.Queue, f monitor.Statistic) []int64 {
 	values := make([]int64, engine.KeptMinutes)
 	if q.Series(f, s.view.Now, values); slices.Max(values) == 0 {
 		return []int64{}
@@ -29,7 +29,7 @@ func (s *scene) series(q *monitor.Queue, f monitor.Statistic) []int64 {
 	return values
 }
 
-func (s *scene) target(q *monitor.Queue) *apitypes.Target {
+func (s *callerView) target(q *monitor.Queue) *apitypes.Target {
 	r := q.Queue.Redrive
 	if r == nil {
 		return nil

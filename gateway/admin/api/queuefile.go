@@ -13,10 +13,10 @@ import (
 )
 
 // withFile runs work for one request at a time, since a parsed file takes much memory.
-func (r *request) withFile(work func(reconcile.Caller) error) error {
+func withFile(r *request, work func(reconcile.Caller) error) error {
 	select {
-	case r.api.fileTurn <- struct{}{}:
-		defer func() { <-r.api.fileTurn }()
+	case r.api.fileSlot <- struct{}{}:
+		defer func() { <-r.api.fileSlot }()
 		return work(reconcile.Caller{Who: r.who, Home: r.space, Operator: r.operator})
 	case <-r.ctx.Done():
 		return r.ctx.Err()
@@ -32,7 +32,7 @@ func (a *API) applyFile(r *request) (any, error) {
 		return nil, jsonapi.Invalid("The name of the file must have 1 to 255 bytes.")
 	}
 	var plan reconcile.Plan
-	err := r.withFile(func(c reconcile.Caller) (err error) {
+	err := withFile(r, func(c reconcile.Caller) (err error) {
 		plan, err = a.o.Files.Apply(r.ctx, c, in)
 		return err
 	})
@@ -56,7 +56,7 @@ func (a *API) exportFile(r *request) (any, error) {
 	}
 	spaces := []engine.Namespace{r.space}
 	if all {
-		s, err := r.scene(0)
+		s, err := viewFor(r, 0)
 		if err != nil {
 			return nil, err
 		}
@@ -68,7 +68,7 @@ func (a *API) exportFile(r *request) (any, error) {
 		slices.SortFunc(spaces, func(a, b engine.Namespace) int { return strings.Compare(a.Account+a.Region, b.Account+b.Region) })
 	}
 	var text []byte
-	err = r.withFile(func(c reconcile.Caller) (err error) {
+	err = withFile(r, func(c reconcile.Caller) (err error) {
 		text, err = a.o.Files.Export(r.ctx, c, spaces)
 		return err
 	})
@@ -85,7 +85,7 @@ func fileError(err error) error {
 }
 
 // fileNotice tells operators that this node's file is not applied.
-func (r *request) fileNotice() *apitypes.Notice {
+func fileNotice(r *request) *apitypes.Notice {
 	if r.api.o.FileTrouble == nil || !r.operator {
 		return nil
 	}

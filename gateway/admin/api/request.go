@@ -14,7 +14,7 @@ import (
 	"queues/gateway/internal/jsonapi"
 )
 
-// request is one call of the API.
+// request is one call of the API. Its methods are what the handlers share.
 type request struct {
 	api *API
 	x   *gateway.Exchange
@@ -31,8 +31,8 @@ type request struct {
 	// status is the HTTP status on success.
 	status    int
 	streaming bool
-	// turn is the semaphore that the request holds, if any.
-	turn turns
+	// held is the semaphore in which the request has a slot, if any.
+	held semaphore
 }
 
 // run takes the request through the steps that all operations share.
@@ -136,7 +136,7 @@ func (r *request) park(until time.Time) (context.Context, context.CancelFunc) {
 // stream starts a file download. The handler must then return no value. If it returns
 // an error, the connection is aborted, so a partial file cannot pass for complete.
 func (r *request) stream(contentType, filename string) http.ResponseWriter {
-	r.endTurn()
+	r.release()
 	r.beginFile(contentType, filename)
 	w := r.x.Stream()
 	w.WriteHeader(http.StatusOK)

@@ -12,7 +12,7 @@ import (
 )
 
 func (a *API) listMessages(r *request) (any, error) {
-	filter, errFilter := r.filter()
+	filter, errFilter := queryFilter(r)
 	limit, errLimit := r.limit()
 	order, errOrder := r.query.Choice("order", "oldest", "newest")
 	after, errAfter := parseSequence(cmp.Or(r.query.Get("after"), "0"))
@@ -48,12 +48,12 @@ func (a *API) listMessages(r *request) (any, error) {
 	if progress.Next != 0 {
 		list.Next = formatSequence(progress.Next)
 	}
-	list.Of, err = r.messagesIn(g)
-	return list, cmp.Or(err, r.takeTurn(a.messageTurns))
+	list.Of, err = messagesIn(r, g)
+	return list, cmp.Or(err, r.acquire(a.messageSlots))
 }
 
 // messagesIn returns the size of a queue. Anyone who may look at its messages can count them.
-func (r *request) messagesIn(g engine.Grant) (int64, error) {
+func messagesIn(r *request, g engine.Grant) (int64, error) {
 	res, err := r.api.engine.OperatorStats(r.ctx, engine.StatsParams{Queue: g.ID})
 	if err != nil {
 		return 0, err
@@ -64,7 +64,7 @@ func (r *request) messagesIn(g engine.Grant) (int64, error) {
 var sharedKinds = []string{search.KindBody: "body", search.KindAttribute: "attribute", search.KindSource: "source"}
 
 func (a *API) getShared(r *request) (any, error) {
-	filter, err := r.filter()
+	filter, err := queryFilter(r)
 	if err != nil {
 		return nil, err
 	}
@@ -85,6 +85,6 @@ func (a *API) getShared(r *request) (any, error) {
 		}
 		answer.Fields = append(answer.Fields, field)
 	}
-	answer.Of, err = r.messagesIn(g)
+	answer.Of, err = messagesIn(r, g)
 	return answer, err
 }

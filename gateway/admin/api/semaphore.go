@@ -1,28 +1,28 @@
 package api
 
-// maxTurns is how many answers of one kind are made at once.
-const maxTurns = 2
+// maxSlots is how many responses of one kind are made at once.
+const maxSlots = 2
 
-// turns is a semaphore that limits the memory of large responses under construction.
-// The port's budget counts a response only once its size is known, and a message can
-// grow sixfold in JSON.
-type turns chan struct{}
+// semaphore limits the memory of large responses under construction. The port's budget
+// counts a response only once its size is known, and a message can grow sixfold in JSON.
+type semaphore chan struct{}
 
-// takeTurn waits for a turn. It lasts until the answer is ready to be written, so no
-// client can keep it.
-func (r *request) takeTurn(t turns) error {
+// acquire waits for a slot. The request holds it until its response is ready to be
+// written, so no client can keep it.
+func (r *request) acquire(s semaphore) error {
 	select {
-	case t <- struct{}{}:
-		r.turn = t
+	case s <- struct{}{}:
+		r.held = s
 		return nil
 	case <-r.ctx.Done():
 		return r.ctx.Err()
 	}
 }
 
-func (r *request) endTurn() {
-	if r.turn != nil {
-		<-r.turn
-		r.turn = nil
+// release frees the request's slot, if it holds one.
+func (r *request) release() {
+	if r.held != nil {
+		<-r.held
+		r.held = nil
 	}
 }

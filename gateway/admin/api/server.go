@@ -5,13 +5,13 @@ import "queues/gateway/admin/apitypes"
 const maxNamespaces = 1000
 
 func (a *API) getServer(r *request) (any, error) {
-	s, err := r.scene(0)
+	s, err := viewFor(r, 0)
 	if err != nil {
 		return nil, err
 	}
 	out := apitypes.Server{
 		Version: a.o.Version, Now: stamp(s.view.Now), Endpoint: a.o.Endpoint(r.x.Host()), Region: r.space.Region, Account: r.space.Account,
-		Namespaces: []apitypes.Namespace{{Region: r.space.Region, Account: r.space.Account}}, Keys: a.engine.Guarded(), Can: r.can(), Trouble: r.trouble(),
+		Namespaces: []apitypes.Namespace{{Region: r.space.Region, Account: r.space.Account}}, Keys: a.engine.Guarded(), Can: r.can(), Trouble: serverNotice(r),
 	}
 	if id := r.x.Caller.Identity(); id != nil {
 		out.Who = id.ARN

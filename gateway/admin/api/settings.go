@@ -73,7 +73,7 @@ func (a *API) updateQueue(r *request) (any, error) {
 	out := apitypes.QueueUpdated{Effects: append(settingEffects(before, after, stats.Counts, a.engine.Clock().Now()), tagEffects(in.Tags)...)}
 	if in.DryRun {
 		r.dryRun()
-		out.Queue, err = r.queueDetail()
+		out.Queue, err = queueDetail(r)
 		return out, err
 	}
 	var texts []string
@@ -81,6 +81,6 @@ func (a *API) updateQueue(r *request) (any, error) {
 		texts = append(texts, e.Text)
 	}
 	r.audit("%s", strings.Join(texts, " "))
-	out.Queue, err = r.changedQueue()
+	out.Queue, err = changedQueue(r)
 	return out, err
 }

@@ -30,7 +30,7 @@ func (a *API) tailMessages(r *request) (any, error) {
 		return nil, err
 	}
 	if len(res.Messages) > 0 {
-		if err := cmp.Or(r.takeTurn(a.messageTurns), r.mayStillLook(g)); err != nil {
+		if err := cmp.Or(r.acquire(a.messageSlots), r.mayStillLook(g)); err != nil {
 			return nil, err
 		}
 	}

@@ -31,11 +31,11 @@ func (a *API) taskOf(t *triage.Task) apitypes.Task {
 
 func (a *API) listTasks(r *request) (any, error) {
 	queue := r.query.Get("queue")
-	sources, own, err := r.moveSources(queue)
+	sources, own, err := moveSources(r, queue)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.takeTurn(a.taskTurns); err != nil {
+	if err := r.acquire(a.taskSlots); err != nil {
 		return nil, err
 	}
 	tasks, err := a.o.Triage.Tasks(r.ctx, r.who, r.space, sources)
@@ -51,7 +51,7 @@ func (a *API) listTasks(r *request) (any, error) {
 }
 
 func (a *API) getTask(r *request) (any, error) {
-	if err := r.takeTurn(a.taskTurns); err != nil {
+	if err := r.acquire(a.taskSlots); err != nil {
 		return nil, err
 	}
 	task, err := a.o.Triage.Task(r.ctx, r.who, r.space, r.vars["task"])
@@ -59,7 +59,7 @@ func (a *API) getTask(r *request) (any, error) {
 }
 
 func (a *API) cancelTask(r *request) (any, error) {
-	if err := r.takeTurn(a.taskTurns); err != nil {
+	if err := r.acquire(a.taskSlots); err != nil {
 		return nil, err
 	}
 	task, err := a.o.Triage.Cancel(r.ctx, r.who, r.space, r.vars["task"])
@@ -75,8 +75,8 @@ const maxMoveSources = 100
 
 // moveSources returns the fullest dead-letter queues, since only such queues start SQS
 // move tasks. The queue asked about and its own dead-letter queue are always among them.
-func (r *request) moveSources(queue string) (names []string, own string, err error) {
-	s, err := r.scene(time.Second)
+func moveSources(r *request, queue string) (names []string, own string, err error) {
+	s, err := viewFor(r, time.Second)
 	if err != nil {
 		return nil, "", err
 	}

@@ -77,16 +77,16 @@ func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request)
 	if err != nil {
 		return nil, err
 	}
-	of, err := r.messagesIn(g)
+	of, err := messagesIn(r, g)
 	if err != nil {
 		return nil, err
 	}
 	if in.DryRun {
 		plan, err := a.o.Triage.DryRun(r.ctx, r.who, o, ok.Until, in.After)
 		if err != nil {
-			return nil, r.triageError(err)
+			return nil, triageError(r, err)
 		}
-		s, err := r.scene(0)
+		s, err := viewFor(r, 0)
 		if err != nil {
 			return nil, err
 		}
@@ -96,7 +96,7 @@ func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request)
 	}
 	plan, task, err := a.o.Triage.Do(r.ctx, r.who, o, ok)
 	if err != nil {
-		return nil, r.triageError(err)
+		return nil, triageError(r, err)
 	}
 	answer := planOf(&plan, of, r.can(g.Queue), noNotice)
 	what := fmt.Sprintf("%d messages", plan.Count)
@@ -110,7 +110,7 @@ func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request)
 	return answer, nil
 }
 
-func (r *request) triageError(err error) error {
+func triageError(r *request, err error) error {
 	switch {
 	case errors.Is(err, triage.ErrNotConfirmed):
 		return r.confirm("")

@@ -34,7 +34,7 @@ func leftOutOf(counts map[triage.Reason]int64) []apitypes.LeftOut {
 }
 
 // noticeOfNamed returns the notice of a queue, or nil if it has none or the caller may not see it.
-func (s *scene) noticeOfNamed(name engine.QueueName) *apitypes.Notice {
+func (s *callerView) noticeOfNamed(name engine.QueueName) *apitypes.Notice {
 	q := s.view.Find(name)
 	if !s.sees(q) {
 		return nil

@@ -11,16 +11,16 @@ import (
 )
 
 func (a *API) getWiring(r *request) (any, error) {
-	c, err := r.drawOnce(r.wiringPage)
+	c, err := renderOnce(r, wiringPage)
 	if err != nil {
 		return nil, err
 	}
 	return c.Wiring, nil
 }
 
-func (r *request) wiringPage() (page, error) {
-	empty, err := r.pager()
-	return func(s *scene, c *renderedPage) {
+func wiringPage(r *request) (page, error) {
+	empty, err := pagerOf(r)
+	return func(s *callerView, c *renderedPage) {
 		p, w := empty, &apitypes.Wiring{Queues: []apitypes.Wire{}, Faults: []apitypes.Fault{}}
 		told := map[[2]string]bool{} // one fix of a target serves all its sources
 		for _, q := range s.queues() {
@@ -48,7 +48,7 @@ func (r *request) wiringPage() (page, error) {
 	}, cmp.Or(r.mayList(), err)
 }
 
-func (s *scene) fault(q *monitor.Queue, code monitor.FaultCode) apitypes.Fault {
+func (s *callerView) fault(q *monitor.Queue, code monitor.FaultCode) apitypes.Fault {
 	f := apitypes.Fault{Code: code}
 	target := q.Queue.Redrive.Target.Name
 	var longest, noRedrive apitypes.Settings
@@ -65,7 +65,7 @@ func (s *scene) fault(q *monitor.Queue, code monitor.FaultCode) apitypes.Fault {
 	return f
 }
 
-func (s *scene) wire(q *monitor.Queue) apitypes.Wire {
+func (s *callerView) wire(q *monitor.Queue) apitypes.Wire {
 	sends, receives, from := map[string]int64{}, map[string]int64{}, s.view.Now.Add(-time.Hour)
 	for _, c := range s.api.o.Calls.Callers(q.Queue.ID) {
 		name := cmp.Or(c.Name, c.Address)

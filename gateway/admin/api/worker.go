@@ -16,7 +16,7 @@ var errNoWorker = jsonapi.Errorf(http.StatusNotFound, relay.CodeNoWorker, "This 
 
 // openToWork checks all permissions that a worker needs, and returns the grant to
 // acknowledge. A missing queue is not an error for a function, which waits for it.
-func (r *request) openToWork(queue engine.QueueName, forFunction bool) (g engine.Grant, err error) {
+func openToWork(r *request, queue engine.QueueName, forFunction bool) (g engine.Grant, err error) {
 	r.vars["name"] = queue.Name // for the log
 	for _, action := range []engine.Action{engine.ActionReceive, engine.ActionInspect, engine.ActionChangeVisibility, engine.ActionAcknowledge} {
 		if g, err = r.api.engine.Open(r.ctx, r.who, action, queue); err != nil {
@@ -29,9 +29,9 @@ func (r *request) openToWork(queue engine.QueueName, forFunction bool) (g engine
 	return g, err
 }
 
-// worker returns the worker in the path, if the caller may still work on its queue.
-func (r *request) worker() (*worker, engine.Grant, error) {
-	w := r.api.workers.find(r.workerKey())
+// findWorker returns the worker in the path, if the caller may still work on its queue.
+func findWorker(r *request) (*worker, engine.Grant, error) {
+	w := r.api.workers.find(workerKeyOf(r))
 	if w == nil {
 		return nil, engine.Grant{}, errNoWorker
 	}
@@ -39,7 +39,7 @@ func (r *request) worker() (*worker, engine.Grant, error) {
 		w.leave() // its function was removed or replaced
 		return nil, engine.Grant{}, errNoWorker
 	}
-	g, err := r.openToWork(w.queue, !w.temporary)
+	g, err := openToWork(r, w.queue, !w.temporary)
 	if engine.ErrorCode(err) == engine.QueueNotFound {
 		err = jsonapi.Errorf(http.StatusNotFound, relay.CodeQueueDeleted, "The queue %s was deleted.", w.queue.Name)
 	}
@@ -49,7 +49,7 @@ func (r *request) worker() (*worker, engine.Grant, error) {
 func (a *API) nextBatch(r *request) (any, error) {
 	r.dryRun()
 	wait, waitErr := r.wait()
-	w, _, err := r.worker()
+	w, _, err := findWorker(r)
 	if err := cmp.Or(waitErr, err); err != nil {
 		return nil, err
 	}
@@ -63,8 +63,8 @@ func (a *API) nextBatch(r *request) (any, error) {
 	giveBack := func(context.Context) {
 		call.Answer(consumer.Result{Kind: consumer.Unreached, Text: "the batch did not reach the worker"})
 	}
-	if err = cmp.Or(r.takeTurn(a.messageTurns), r.reidentify()); err == nil {
-		_, err = r.openToWork(call.Queue.Name, !w.temporary)
+	if err = cmp.Or(r.acquire(a.messageSlots), r.reidentify()); err == nil {
+		_, err = openToWork(r, call.Queue.Name, !w.temporary)
 	}
 	if err != nil {
 		giveBack(ctx)
@@ -76,7 +76,7 @@ func (a *API) nextBatch(r *request) (any, error) {
 
 func (a *API) answerBatch(r *request) (any, error) {
 	r.dryRun()
-	w, g, err := r.worker()
+	w, g, err := findWorker(r)
 	if err != nil {
 		return nil, err
 	}
@@ -96,15 +96,15 @@ func (a *API) answerBatch(r *request) (any, error) {
 			return nil, jsonapi.Invalid("A worker cannot pause a function.")
 		}
 		result.Quoted = true
-		return r.settle(call, result)
+		return settleBatch(r, call, result)
 	}
-	return r.acknowledgeLate(g, in.Handles)
+	return acknowledgeLate(r, g, in.Handles)
 }
 
 var errNoBatch = jsonapi.Errorf(http.StatusNotFound, relay.CodeNoBatch, "The server no longer waits for this batch.")
 
-// settle answers a call and waits until its batch is settled.
-func (r *request) settle(call *consumer.Call, result consumer.Result) (relay.Settled, error) {
+// settleBatch answers a call and waits until its batch is settled.
+func settleBatch(r *request, call *consumer.Call, result consumer.Result) (relay.Settled, error) {
 	settled := make(chan consumer.Record, 1)
 	result.Settled = func(record consumer.Record) { settled <- record }
 	if !call.Answer(result) {
@@ -119,7 +119,7 @@ func (r *request) settle(call *consumer.Call, result consumer.Result) (relay.Set
 }
 
 // acknowledgeLate acknowledges messages that were processed while the server restarted.
-func (r *request) acknowledgeLate(g engine.Grant, handles []string) (s relay.Settled, err error) {
+func acknowledgeLate(r *request, g engine.Grant, handles []string) (s relay.Settled, err error) {
 	if len(handles) == 0 {
 		return s, errNoBatch
 	}
@@ -136,7 +136,7 @@ func (r *request) acknowledgeLate(g engine.Grant, handles []string) (s relay.Set
 // deleteWorker releases the worker's unanswered batches. Leaving needs no permission.
 func (a *API) deleteWorker(r *request) (any, error) {
 	var all relay.Settled
-	w := a.workers.find(r.workerKey())
+	w := a.workers.find(workerKeyOf(r))
 	if w == nil {
 		return all, nil
 	}
@@ -145,7 +145,7 @@ func (a *API) deleteWorker(r *request) (any, error) {
 	w.stopWaiting()
 	for _, call := range w.Calls() {
 		// The call ends even on error.
-		one, _ := r.settle(call, consumer.Result{Kind: consumer.Unreached, Text: "the worker was stopped and gave the batch back"})
+		one, _ := settleBatch(r, call, consumer.Result{Kind: consumer.Unreached, Text: "the worker was stopped and gave the batch back"})
 		all.GivenBack += one.GivenBack
 	}
 	return all, nil

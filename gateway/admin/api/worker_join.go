@@ -41,7 +41,7 @@ type worker struct {
 // workerKey includes the caller, so that callers cannot use each other's workers.
 type workerKey struct{ account, caller, id string }
 
-func (r *request) workerKey() workerKey { return workerKey{r.who.Account, r.who.ID, r.vars["worker"]} }
+func workerKeyOf(r *request) workerKey { return workerKey{r.who.Account, r.who.ID, r.vars["worker"]} }
 
 // roster holds the workers of this node.
 type roster struct {
@@ -62,12 +62,12 @@ func (a *API) putWorker(r *request) (any, error) {
 		return nil, err
 	}
 	r.dryRun() // a join is logged, but not each heartbeat or try
-	if a.workers.find(r.workerKey()) == nil {
-		if err := r.join(in); err != nil {
+	if a.workers.find(workerKeyOf(r)) == nil {
+		if err := joinWorker(r, in); err != nil {
 			return nil, err
 		}
 	}
-	w, _, err := r.worker()
+	w, _, err := findWorker(r)
 	if err != nil {
 		return nil, err
 	}
@@ -87,15 +87,15 @@ func (a *API) putWorker(r *request) (any, error) {
 	return j, nil
 }
 
-func (r *request) join(in relay.Join) error {
+func joinWorker(r *request, in relay.Join) error {
 	if len(r.vars["worker"]) > maxWorkerID || len(in.Name) > 80 {
 		return jsonapi.Invalid("A worker's id has at most %d characters, and a name 80.", maxWorkerID)
 	}
-	spec, pool := r.consumerToJoin(in)
+	spec, pool := consumerToJoin(r, in)
 	// Check the settings first, so that no queue is created for a join that must fail.
 	var err error
 	if spec.Settings, err = workerSettings(in); err == nil {
-		_, err = r.openToWork(spec.Queue, !spec.Temporary)
+		_, err = openToWork(r, spec.Queue, !spec.Temporary)
 	}
 	if err == nil && !spec.Temporary && in.Options != (relay.Options{}) {
 		err = jsonapi.Invalid("%s is a function of the server, which sets its batch size, batch timeout, request timeout and retry delay.", in.Name)
@@ -104,12 +104,12 @@ func (r *request) join(in relay.Join) error {
 		return err
 	}
 	r.audit("works for %s", spec.Name)
-	return r.addWorker(spec, pool, in.Format)
+	return addWorker(r, spec, pool, in.Format)
 }
 
 // consumerToJoin returns the named function, or else a temporary consumer of the named
 // queue.
-func (r *request) consumerToJoin(in relay.Join) (consumer.Spec, *consumer.Workers) {
+func consumerToJoin(r *request, in relay.Join) (consumer.Spec, *consumer.Workers) {
 	for _, c := range r.api.o.Consumers.List() {
 		if pool, ok := c.Target.(*consumer.Workers); ok && in.Format == relay.Function && c.Kind == consumer.KindFunction && c.Name == in.Name && c.Queue.Namespace == r.space {
 			return consumer.Spec{ID: c.ID, Name: c.Name, Queue: c.Queue}, pool
@@ -130,8 +130,8 @@ func commandOf(format string) string {
 }
 
 // addWorker adds the caller's worker, unless a concurrent request already did.
-func (r *request) addWorker(spec consumer.Spec, pool *consumer.Workers, format string) error {
-	s, key, consumers := &r.api.workers, r.workerKey(), r.api.o.Consumers
+func addWorker(r *request, spec consumer.Spec, pool *consumer.Workers, format string) error {
+	s, key, consumers := &r.api.workers, workerKeyOf(r), r.api.o.Consumers
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
