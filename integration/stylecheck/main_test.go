@@ -48,7 +48,7 @@ func TestRules(t *testing.T) {
 		`if err := f(); x.err != nil {}`:                hidden,
 		`if a {} else if err = f(); b && err != nil {}`: hidden,
 		`switch n := f(); kind {}`:                      hidden,
-		`switch n := f(); { case a: ; case n > 0: }`:    hidden,
+		`switch n := f(); { case a, n > 0: }`:           hidden,
 		`defer func() { f(); g() }()`:                   hidden,
 		`switch n := f(); {}`:                           hidden,
 
