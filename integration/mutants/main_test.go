@@ -32,7 +32,7 @@ func prepare(s *statement) {
 	for _, p := range []struct {
 		to   *string
 		text string
-	}{{&s.find, findSQL}} {
+	}{{to: &s.find, text: findSQL}} {
 		*p.to = p.text
 	}
 }

@@ -33,13 +33,13 @@ func (g *gatherer) query(n *ast.Ident, field string) {
 	}
 }
 
-// preparation takes a literal like {&w.find, "find", findSQL}, and is false for
-// any other.
+// preparation takes a literal like {to: &w.find, text: findSQL}, with or without keys, and is
+// false for any other.
 func (g *gatherer) preparation(n *ast.CompositeLit) bool {
 	if len(n.Elts) == 0 {
 		return false
 	}
-	to, ok := n.Elts[0].(*ast.UnaryExpr)
+	to, ok := withoutKey(n.Elts[0]).(*ast.UnaryExpr)
 	if !ok || to.Op != token.AND {
 		return false
 	}
@@ -48,9 +48,17 @@ func (g *gatherer) preparation(n *ast.CompositeLit) bool {
 		return false
 	}
 	for _, e := range n.Elts[1:] {
-		if e, ok := e.(*ast.Ident); ok {
+		if e, ok := withoutKey(e).(*ast.Ident); ok {
 			g.query(e, field.Sel.Name)
 		}
 	}
 	return true
+}
+
+// withoutKey returns the value of an element of a literal.
+func withoutKey(element ast.Expr) ast.Expr {
+	if pair, ok := element.(*ast.KeyValueExpr); ok {
+		return pair.Value
+	}
+	return element
 }

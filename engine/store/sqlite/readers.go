@@ -142,7 +142,8 @@ func (c *claim) readNow(t *tx, receiver engine.Receiver) (err error) {
 	}
 	c.wasRead = true
 	c.messages, err = t.w.stored.read(c, receiver, t.w.store)
-	if c.noMemory = err == errNoMemory; err == nil || c.noMemory { //nolint:errorlint // the very value
+	c.noMemory = err == errNoMemory //nolint:errorlint // the very value
+	if err == nil || c.noMemory {
 		return nil
 	}
 	return t.fail("read.bodies", err)
