@@ -24,7 +24,7 @@ func (b *bench) groupCount() int { return max(b.busy, 16*b.conns) }
 // a cycle over it always finds one.
 func (b *bench) standingGroups(ctx context.Context, p *process, queue string, fifo bool) error {
 	o := loadgen.Options{Conns: fillConns, Jobs: int64(standing*b.conns + b.busy)}
-	_, err := p.under(ctx, o, p.grouped(queue, loadgen.EachItsOwn, fifo).Send())
+	_, err := p.under(ctx, o, p.grouped(queue, loadgen.GroupPerMessage, fifo).Send())
 	return err
 }
 

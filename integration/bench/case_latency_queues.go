@@ -119,8 +119,8 @@ func (q *queueBench) prepare(ctx context.Context) error {
 	}
 	for _, url := range q.looked {
 		w := q.server.Wire
-		if err := q.server.done(ctx, w.TagQueue(url, lookedTags...).Judged(loadgen.Nothing),
-			w.AddPermission(url, "looked", otherAccount, "SendMessage").Judged(loadgen.Nothing)); err != nil {
+		if err := q.server.done(ctx, w.TagQueue(url, lookedTags...).Expect(loadgen.Nothing),
+			w.AddPermission(url, "looked", otherAccount, "SendMessage").Expect(loadgen.Nothing)); err != nil {
 			return err
 		}
 	}

@@ -36,7 +36,7 @@ func (t *queueTurn) tasks(ctx context.Context) error {
 	if _, err := t.server.under(ctx, loadgen.Options{Conns: 1, Jobs: 1}, loadgen.InTurn(t.starts(one), t.keepHandles(handle))); err != nil {
 		return err
 	}
-	if err := t.timed(ctx, []loadgen.Ask{t.task(t.dead, "RUNNING")}); err != nil {
+	if err := t.timed(ctx, []loadgen.Call{t.task(t.dead, "RUNNING")}); err != nil {
 		return err
 	}
 	if err := t.server.done(ctx, t.cancels(handle)...); err != nil {
@@ -51,16 +51,16 @@ func (t *queueTurn) addLetters(ctx context.Context, urls []string) error {
 	if err != nil {
 		return err
 	}
-	var asks []loadgen.Ask
+	var asks []loadgen.Call
 	for _, url := range urls {
-		asks = append(asks, small.SendBatch(url, batchSize).Judged(loadgen.Members("MessageId", batchSize)))
+		asks = append(asks, small.SendBatch(url, batchSize).Expect(loadgen.Members("MessageId", batchSize)))
 	}
 	return t.server.done(ctx, asks...)
 }
 
-func (t *queueTurn) starts(urls []string) (asks []loadgen.Ask) {
+func (t *queueTurn) starts(urls []string) (asks []loadgen.Call) {
 	for _, url := range urls {
-		asks = append(asks, t.server.Wire.StartMessageMoveTask(arnOf(url), arnOf(t.moved), letterRate).Judged(loadgen.Members("TaskHandle", 1)))
+		asks = append(asks, t.server.Wire.StartMessageMoveTask(arnOf(url), arnOf(t.moved), letterRate).Expect(loadgen.Members("TaskHandle", 1)))
 	}
 	return asks
 }
@@ -69,23 +69,23 @@ func (t *queueTurn) keepHandles(handles []string) func(i int, body []byte) {
 	return func(i int, body []byte) { handles[i] = t.server.Wire.TaskHandleIn(body) }
 }
 
-func (t *queueTurn) cancels(handles []string) (asks []loadgen.Ask) {
+func (t *queueTurn) cancels(handles []string) (asks []loadgen.Call) {
 	for _, handle := range handles {
-		asks = append(asks, t.server.Wire.CancelMessageMoveTask(handle).Judged(loadgen.Members("ApproximateNumberOfMessagesMoved", 1)))
+		asks = append(asks, t.server.Wire.CancelMessageMoveTask(handle).Expect(loadgen.Members("ApproximateNumberOfMessagesMoved", 1)))
 	}
 	return asks
 }
 
 // task is a look at a queue's newest task, which must be in a state.
-func (t *queueTurn) task(url, status string) loadgen.Ask {
-	return t.server.Wire.ListMessageMoveTasks(arnOf(url)).Judged(loadgen.Members("Status", 1), loadgen.Texts("SourceArn", arnOf(url), "Status", status))
+func (t *queueTurn) task(url, status string) loadgen.Call {
+	return t.server.Wire.ListMessageMoveTasks(arnOf(url)).Expect(loadgen.Members("Status", 1), loadgen.Texts("SourceArn", arnOf(url), "Status", status))
 }
 
 // cancelled waits until the newest tasks of queues have ended as they should:
 // they do so in the background.
 func (t *queueTurn) cancelled(ctx context.Context, urls []string) error {
 	return until(ctx, func() (bool, error) {
-		var asks []loadgen.Ask
+		var asks []loadgen.Call
 		for _, url := range urls {
 			asks = append(asks, t.task(url, "CANCELLED"))
 		}

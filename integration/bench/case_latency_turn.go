@@ -22,7 +22,7 @@ type queueTurn struct {
 func (q *queueBench) length() time.Duration { return q.duration / 8 }
 
 // once measures requests that are each made once.
-func (t *queueTurn) once(ctx context.Context, asks []loadgen.Ask, took func(i int, body []byte)) error {
+func (t *queueTurn) once(ctx context.Context, asks []loadgen.Call, took func(i int, body []byte)) error {
 	m, err := t.server.under(ctx, loadgen.Options{Conns: t.conns, Jobs: int64(len(asks))}, loadgen.InTurn(asks, took))
 	if err == nil {
 		t.keep(m, asks[0].Request.Action)
@@ -32,7 +32,7 @@ func (t *queueTurn) once(ctx context.Context, asks []loadgen.Ask, took func(i in
 
 // timed measures requests that are made again and again, a cycle for each
 // connection, for as long as its actions need.
-func (t *queueTurn) timed(ctx context.Context, cycles ...[]loadgen.Ask) error {
+func (t *queueTurn) timed(ctx context.Context, cycles ...[]loadgen.Call) error {
 	var actions []loadgen.Action
 	for _, a := range cycles[0] {
 		if !slices.Contains(actions, a.Request.Action) {
@@ -84,15 +84,15 @@ func (t *queueTurn) keep(m loadgen.Measure, a loadgen.Action) {
 func (t *queueTurn) lifetimes(ctx context.Context) error {
 	t.lives++
 	prefix, w := fmt.Sprintf("latency-life-%d-", t.lives), t.server.Wire
-	var creates, fills, purges, checks, deletes []loadgen.Ask
+	var creates, fills, purges, checks, deletes []loadgen.Call
 	for i := range t.number(t.conns) {
 		name := fmt.Sprintf("%s%d", prefix, i)
 		url := named(t.dead, name)
-		creates = append(creates, w.CreateQueue(name, false).Judged(loadgen.Queue(url)))
-		fills = append(fills, w.SendBatch(url, purged).Judged(loadgen.Members("MessageId", purged)))
-		purges = append(purges, w.PurgeQueue(url).Judged(loadgen.Nothing))
-		checks = append(checks, w.GetQueueAttributes(url).Judged(loadgen.Attributes("ApproximateNumberOfMessages", "0")))
-		deletes = append(deletes, w.DeleteQueue(url).Judged(loadgen.Nothing))
+		creates = append(creates, w.CreateQueue(name, false).Expect(loadgen.Queue(url)))
+		fills = append(fills, w.SendBatch(url, purged).Expect(loadgen.Members("MessageId", purged)))
+		purges = append(purges, w.PurgeQueue(url).Expect(loadgen.Nothing))
+		checks = append(checks, w.GetQueueAttributes(url).Expect(loadgen.Attributes("ApproximateNumberOfMessages", "0")))
+		deletes = append(deletes, w.DeleteQueue(url).Expect(loadgen.Nothing))
 	}
 	if err := t.once(ctx, creates, nil); err != nil {
 		return err
@@ -109,7 +109,7 @@ func (t *queueTurn) lifetimes(ctx context.Context) error {
 	if err := t.once(ctx, deletes, nil); err != nil {
 		return err
 	}
-	return t.server.done(ctx, w.ListQueuesOf(prefix).Judged(loadgen.Queues(prefix, 0)))
+	return t.server.done(ctx, w.ListQueuesOf(prefix).Expect(loadgen.Queues(prefix, 0)))
 }
 
 // lookedTags are the tags of the queues that are looked at.
@@ -118,16 +118,16 @@ var lookedTags = []string{"owner", "bench", "stage", "production", "cost-centre"
 // looks measures the read-only actions.
 func (t *queueTurn) looks(ctx context.Context) error {
 	w := t.server.Wire
-	lists := w.ListQueuesOf("latency-looked-").Judged(loadgen.Queues("latency-looked-", lookedAt))
-	sources := w.ListDeadLetterSourceQueues(t.dead).Judged(loadgen.Queues("latency-looked-", lookedAt))
-	var finds, attributes, tags [][]loadgen.Ask
+	lists := w.ListQueuesOf("latency-looked-").Expect(loadgen.Queues("latency-looked-", lookedAt))
+	sources := w.ListDeadLetterSourceQueues(t.dead).Expect(loadgen.Queues("latency-looked-", lookedAt))
+	var finds, attributes, tags [][]loadgen.Call
 	for i, url := range t.looked {
-		finds = append(finds, []loadgen.Ask{w.GetQueueURL(fmt.Sprintf("latency-looked-%d", i)).Judged(loadgen.Queue(url))})
-		attributes = append(attributes, []loadgen.Ask{w.GetQueueAttributes(url).Judged(
+		finds = append(finds, []loadgen.Call{w.GetQueueURL(fmt.Sprintf("latency-looked-%d", i)).Expect(loadgen.Queue(url))})
+		attributes = append(attributes, []loadgen.Call{w.GetQueueAttributes(url).Expect(
 			loadgen.Attributes("VisibilityTimeout", loadgen.Hidden, "QueueArn", arnOf(url)), loadgen.Times("Sid", 1))})
-		tags = append(tags, []loadgen.Ask{w.ListQueueTags(url).Judged(loadgen.Tags(lookedTags...))})
+		tags = append(tags, []loadgen.Call{w.ListQueueTags(url).Expect(loadgen.Tags(lookedTags...))})
 	}
-	for _, cycles := range [][][]loadgen.Ask{{{lists}}, {{sources}}, finds, attributes, tags} {
+	for _, cycles := range [][][]loadgen.Call{{{lists}}, {{sources}}, finds, attributes, tags} {
 		if err := t.timed(ctx, cycles...); err != nil {
 			return err
 		}

@@ -133,5 +133,5 @@ func (b *bench) manyLooks(ctx context.Context, few, many *process, one, all []st
 // lists is a list of the queues that begin with a prefix, which must be n. It
 // counts as one message.
 func (p *process) lists(prefix string, n int) func(int) loadgen.Job {
-	return loadgen.Cycles([]loadgen.Ask{p.Wire.ListQueuesOf(prefix).Judged(loadgen.Queues(prefix, n))})
+	return loadgen.Cycles([]loadgen.Call{p.Wire.ListQueuesOf(prefix).Expect(loadgen.Queues(prefix, n))})
 }

@@ -63,7 +63,7 @@ func arnOf(queue string) string {
 func named(url, name string) string { return url[:strings.LastIndexByte(url, '/')+1] + name }
 
 // done makes each request once and checks its response.
-func (p *process) done(ctx context.Context, asks ...loadgen.Ask) error {
+func (p *process) done(ctx context.Context, asks ...loadgen.Call) error {
 	_, err := p.under(ctx, loadgen.Options{Conns: min(fillConns, len(asks)), Jobs: int64(len(asks))}, loadgen.InTurn(asks, nil))
 	return err
 }

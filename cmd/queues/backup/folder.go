@@ -61,7 +61,7 @@ func (f Folder) Add(ctx context.Context, now time.Time) (c Copy, err error) {
 		return Copy{}, err
 	}
 	c = Copy{Taken: now, number: 1}
-	if c.store, err = prove(ctx, staged, filepath.Join(work, "data")); err != nil {
+	if c.store, err = verify(ctx, staged, filepath.Join(work, "data")); err != nil {
 		return Copy{}, fmt.Errorf("the copy failed its test restore and was discarded: %w", err)
 	}
 	if len(older) > 0 {

@@ -65,15 +65,15 @@ func (s *Schedule) resume() (time.Duration, error) {
 
 // attempt takes one copy and returns the wait for the next.
 func (s *Schedule) attempt(ctx context.Context) (time.Duration, error) {
-	begun := time.Now()
+	start := time.Now()
 	limited, cancel := context.WithTimeout(ctx, max(s.Every, minTimeout))
 	defer cancel()
-	c, err := s.Folder.Add(limited, begun)
+	c, err := s.Folder.Add(limited, start)
 	wait := min(firstRetry<<min(s.failures.Load(), 16), s.Every)
 	if c.Path != "" {
-		wait = max(s.Every-time.Since(begun), 0)
+		wait = max(s.Every-time.Since(start), 0)
 		s.proven.Store(c.Taken.Unix())
-		s.Log.Info("a backup is proven", slog.String("file", c.Path), slog.Duration("took", time.Since(begun).Round(time.Millisecond)))
+		s.Log.Info("a backup is proven", slog.String("file", c.Path), slog.Duration("took", time.Since(start).Round(time.Millisecond)))
 	}
 	switch {
 	case errors.Is(err, ErrNoCopies):

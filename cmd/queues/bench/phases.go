@@ -14,11 +14,11 @@ const (
 	// of their requests.
 	fillConns = 32
 	fillBytes = 256 << 10
-	// maxHeld and maxHeldFIFO stay well below servers' in-flight limits. maxStanding
+	// maxHeld and maxHeldFIFO stay well below servers' in-flight limits. maxBacklogBytes
 	// limits the bytes in the queue.
-	maxHeld     = 50_000
-	maxHeldFIFO = 15_000
-	maxStanding = 256 << 20
+	maxHeld         = 50_000
+	maxHeldFIFO     = 15_000
+	maxBacklogBytes = 256 << 20
 	// receiveWait makes servers that sample a queue on short polls search all of it.
 	// groupWait limits the wait while all remaining groups are locked.
 	receiveWait = time.Second
@@ -48,31 +48,31 @@ func (r *run) measure(ctx context.Context) (loadgen.Measure, error) {
 	}
 	switch r.Action {
 	case "send":
-		return r.window(ctx, w.Send())
+		return r.loadForDuration(ctx, w.Send())
 	case "attributes":
-		return r.window(ctx, w.Attributes())
+		return r.loadForDuration(ctx, w.Attributes())
 	case "cycle":
 		if err := r.fill(ctx, r.bounded(4*r.Connections*r.Batch)); err != nil {
 			return loadgen.Measure{}, err
 		}
-		return r.window(ctx, w.Cycle())
+		return r.loadForDuration(ctx, w.Cycle())
 	case "visibility":
 		held, err := r.hold(ctx, w, r.bounded(4*r.Connections*r.Batch))
 		if err != nil {
 			return loadgen.Measure{}, err
 		}
-		return r.window(ctx, w.Visibility(held))
+		return r.loadForDuration(ctx, w.Visibility(held))
 	default: // receive or delete
 		return r.rounds(ctx, w)
 	}
 }
 
-// window loads for the duration.
-func (r *run) window(ctx context.Context, newJob func(int) loadgen.Job) (loadgen.Measure, error) {
+// loadForDuration runs the measured load for [Options.Duration].
+func (r *run) loadForDuration(ctx context.Context, newJob func(int) loadgen.Job) (loadgen.Measure, error) {
 	r.progress.beginPhase()
 	before := r.memory()
 	m, err := loadgen.Run(ctx, r.server, r.options(0), newJob)
-	r.grown(before)
+	r.recordMemoryGrowth(before)
 	return m, err
 }
 
@@ -90,14 +90,14 @@ func (r *run) bounded(n int) int {
 	if r.FIFO {
 		held = maxHeldFIFO
 	}
-	return max(min(n, held, maxStanding/r.Body), r.Batch)
+	return max(min(n, held, maxBacklogBytes/r.Body), r.Batch)
 }
 
 // fill sends at least n messages.
 func (r *run) fill(ctx context.Context, n int) error {
 	w := loadgen.Work{Wire: r.server.Wire, Queues: []string{r.queue}, Groups: r.Groups, FIFO: r.FIFO}
 	if r.FIFO {
-		w.Groups = loadgen.EachItsOwn // so that no message blocks another
+		w.Groups = loadgen.GroupPerMessage // so that no message blocks another
 	}
 	size := max(min(10, fillBytes/r.Body), 1)
 	if size > 1 {
@@ -116,15 +116,15 @@ func (r *run) hold(ctx context.Context, w loadgen.Work, n int) (*loadgen.Handles
 		return nil, err
 	}
 	held := &loadgen.Handles{}
-	_, err := loadgen.Run(ctx, r.server, r.quietly(n), w.Receive(held))
+	_, err := loadgen.Run(ctx, r.server, r.unmeasured(n), w.Receive(held))
 	if err == nil && held.Len() == 0 {
 		err = fmt.Errorf("%s: nothing can be received", r.Endpoint)
 	}
 	return held, err
 }
 
-// quietly returns the options for an unmeasured load.
-func (r *run) quietly(messages int) loadgen.Options {
+// unmeasured returns the options for an unmeasured load.
+func (r *run) unmeasured(messages int) loadgen.Options {
 	return loadgen.Options{Conns: r.Connections, Jobs: int64((messages + r.Batch - 1) / r.Batch), Tolerant: true}
 }
 
@@ -160,7 +160,7 @@ func (r *run) round(ctx context.Context, w loadgen.Work, n int) (m loadgen.Measu
 		}
 		before := r.memory()
 		m, err = loadgen.Run(ctx, r.server, r.options(int64((held.Len()+r.Batch-1)/r.Batch)), w.Delete(held))
-		r.grown(before)
+		r.recordMemoryGrowth(before)
 		return m, err
 	}
 	if err := r.fill(ctx, n+n/10); err != nil {
@@ -168,11 +168,11 @@ func (r *run) round(ctx context.Context, w loadgen.Work, n int) (m loadgen.Measu
 	}
 	before := r.memory()
 	m, err = loadgen.Run(ctx, r.server, r.options(int64((n+r.Batch-1)/r.Batch)), w.Receive(held))
-	r.grown(before)
+	r.recordMemoryGrowth(before)
 	if err != nil || held.Len() == 0 {
 		return m, err
 	}
-	_, err = loadgen.Run(ctx, r.server, r.quietly(held.Len()), w.Delete(held))
+	_, err = loadgen.Run(ctx, r.server, r.unmeasured(held.Len()), w.Delete(held))
 	return m, err
 }
 
@@ -188,10 +188,10 @@ func (r *run) memory() int64 {
 	return m.Resident
 }
 
-// grown records the server's memory after a window.
-func (r *run) grown(before int64) {
+// recordMemoryGrowth records the server's memory after a measured load.
+func (r *run) recordMemoryGrowth(before int64) {
 	if s := r.result.Server; s != nil {
 		s.MemoryBytes = r.memory()
-		s.grown += s.MemoryBytes - before
+		s.recordMemoryGrowth += s.MemoryBytes - before
 	}
 }

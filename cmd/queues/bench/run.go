@@ -50,7 +50,7 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 		Endpoint: o.Endpoint, Protocol: protocolNames[o.Protocol], FIFO: o.FIFO, Groups: o.Groups, Action: o.Action, Batch: o.Batch,
 		BodyBytes: o.Body, Connections: o.Connections, Signed: o.Signer != nil,
 	}
-	r.lookAround(ctx)
+	r.inspectServer(ctx)
 	name := prefix + strings.ToLower(rand.Text()[:12])
 	if o.FIFO {
 		name += ".fifo"
@@ -74,7 +74,7 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 		return Result{}, err
 	}
 	r.result.fill(measured)
-	r.judge(measured)
+	r.warnIfMisleading(measured)
 	return r.result, nil
 }
 
@@ -101,7 +101,7 @@ func (r *run) create(ctx context.Context, name string, grace time.Duration) (str
 	}
 }
 
-// hint suggests the other protocol if the server refused this one but accepts that.
+// hint suggests the other protocol if the server rejected this one but accepts that.
 // Otherwise it returns "".
 func (r *run) hint(ctx context.Context, err error) string {
 	if refused := (*loadgen.StatusError)(nil); !errors.As(err, &refused) {
@@ -123,8 +123,8 @@ func (r *run) hint(ctx context.Context, err error) string {
 	return fmt.Sprintf("\nit answers to --protocol=%s", protocolNames[other])
 }
 
-// lookAround finds the server's process, and warns if the server is remote.
-func (r *run) lookAround(ctx context.Context) {
+// inspectServer finds the server's process, and warns if the server is remote.
+func (r *run) inspectServer(ctx context.Context) {
 	addr, local := loopback(ctx, r.server.Wire.Addr)
 	if !local {
 		r.warn("%s is not on this machine: the network is measured too, and the server's operator may charge for requests", r.server.Wire.Addr)
@@ -172,8 +172,8 @@ func (r *run) warn(format string, args ...any) {
 	r.result.Warnings = append(r.result.Warnings, fmt.Sprintf(format, args...))
 }
 
-// judge warns if the figures may not reflect the server.
-func (r *run) judge(m loadgen.Measure) {
+// warnIfMisleading warns if the results may not reflect the server.
+func (r *run) warnIfMisleading(m loadgen.Measure) {
 	g := r.result.Generator
 	if s := r.result.Server; s != nil && s.CPUMicros > 0 && s.PID != os.Getpid() && g.CPUMicros > s.CPUMicros {
 		r.warn("the generator used more CPU for a request (%.1f µs) than the server (%.1f µs): it may be the bottleneck", g.CPUMicros, s.CPUMicros)

@@ -168,7 +168,7 @@ func TestFarServerIsWarnedOf(t *testing.T) {
 	t.Parallel()
 	// A run that ends at once never reaches it.
 	r := &run{Options: Options{}, server: far(t)}
-	r.lookAround(t.Context())
+	r.inspectServer(t.Context())
 	if len(r.result.Warnings) != 1 || !strings.Contains(r.result.Warnings[0], "not on this machine") || r.result.Server != nil {
 		t.Errorf("got %q, %+v", r.result.Warnings, r.result.Server)
 	}
@@ -202,7 +202,7 @@ func TestBottleneckIsWarnedOf(t *testing.T) {
 		"Unmeasured": {Result{Generator: Generator{CoresOfAll: 2}}, false},
 	} {
 		r := &run{result: tc.result}
-		r.judge(measureOf(1))
+		r.warnIfMisleading(measureOf(1))
 		if got := len(r.result.Warnings) > 0; got != tc.want {
 			t.Errorf("%s: warnings %q", name, r.result.Warnings)
 		}

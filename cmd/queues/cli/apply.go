@@ -122,7 +122,7 @@ func (c *fileFlags) read(s *session, at apitypes.Server, confined bool) (*queuef
 	return f, nil
 }
 
-// checkEndpointsAreWritten refuses an endpoint that comes from a variable or a file. A plan
+// checkEndpointsAreWritten rejects an endpoint that comes from a variable or a file. A plan
 // hides the other secrets, but it shows endpoints.
 func checkEndpointsAreWritten(f *queuefile.File) error {
 	for _, e := range f.Entries(engine.Namespace{}) {

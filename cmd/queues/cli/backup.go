@@ -33,7 +33,7 @@ type backupCommand struct {
 	Keep    *int           `placeholder:"N" help:"Prove the copy by a test restore, add it to the folder, and keep the newest N there."`
 	Every   *time.Duration `placeholder:"TIME" help:"Keep running, and take a proven copy at this interval, such as 1h. Needs --keep."`
 	Metrics string         `placeholder:"HOST:PORT" help:"With --every, serve Prometheus metrics here: the time of the last proven copy, and failures."`
-	// Store exists only to be refused with advice.
+	// Store exists only to be rejected with advice.
 	Store string `hidden:""`
 }
 

@@ -15,7 +15,7 @@ import (
 	"queues/engine/store/sqlite"
 )
 
-// maxFindings bounds the lines below the summary.
+// maxFindings limits the lines below the summary.
 const maxFindings = 10
 
 // notChecked marks an error that kept a check from examining the data.

@@ -199,7 +199,7 @@ func retryDelayText(set *apitypes.ConsumerSettings) string {
 	}
 }
 
-// consumerAdvice names the command that helps a consumer in trouble.
+// consumerAdvice names the command that helps a consumer with a problem.
 func consumerAdvice(c *apitypes.ConsumerDetail) string {
 	resume := fmt.Sprintf(`"queues resume %s %s"`, c.Queue, c.Name)
 	switch {

@@ -81,7 +81,7 @@ func (d *delivery) answer() string {
 	return strings.NewReplacer("_", " ", "unreached", "not reached").Replace(d.Result)
 }
 
-// effect says what the answer did to the messages, and why.
+// effect says what the response did to the messages, and why.
 func (d *delivery) effect() string {
 	var parts []string
 	add := func(n int64, what string) {
@@ -91,14 +91,14 @@ func (d *delivery) effect() string {
 	}
 	add(d.Acked, "done")
 	if lastAttempts := d.lastAttempts(); lastAttempts > 0 {
-		add(d.Retried-lastAttempts, "again")
+		add(d.Retried-lastAttempts, "retried")
 		add(lastAttempts, d.retry(lastAttempts))
 	} else {
 		add(d.Retried, d.retry(0))
 	}
 	add(d.DeadLettered, "dead-lettered")
 	add(d.Deferred, "deferred")
-	add(d.GivenBack, "given back")
+	add(d.GivenBack, "released")
 	add(d.Stopped, "stopped their group")
 	if d.Test {
 		parts = append(parts, "a test")
@@ -116,7 +116,7 @@ func (d *delivery) lastAttempts() int64 {
 }
 
 func (d *delivery) retry(lastAttempts int64) string {
-	text := "again"
+	text := "retried"
 	if lastAttempts == 1 {
 		text = "a dead letter"
 	} else if lastAttempts > 1 {

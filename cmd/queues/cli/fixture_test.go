@@ -93,7 +93,7 @@ type received struct {
 	Attributes                     map[string]string
 }
 
-// sqs calls the SQS API, and returns the messages of its answer.
+// sqs calls the SQS API, and returns the messages of its response.
 func (w *fixture) sqs(action, format string, args ...any) []received {
 	w.t.Helper()
 	req, err := http.NewRequest(http.MethodPost, "http://"+w.app.Load().Addr(), strings.NewReader(fmt.Sprintf(format, args...)))

@@ -62,7 +62,7 @@ func TestFunctionIsKilledAtItsTimeout(t *testing.T) {
 	w, h := newFixture(t, server.Config{}, "jobs"), newHandler(t)
 	w.sendAll("jobs", "a")
 	p := w.function(h, "jobs --request-timeout 1 --retry-delay 7s")
-	p.says("1 again in 7 s (receive 1): the function was killed at its timeout of 1s").says("The function ended (signal: killed)").stop()
+	p.says("1 retried in 7 s (receive 1): the function was killed at its timeout of 1s").says("The function ended (signal: killed)").stop()
 	w.wantLeft("jobs", "a:1")
 }
 
@@ -80,7 +80,7 @@ func TestCopiesWorkAtOnceAndCtrlCGivesBack(t *testing.T) {
 	w.sendAll("jobs", "a", "b", "c")
 	p := w.function(h, "jobs --copies 2 --batch-size 1 --grace 0s")
 	first, second := h.next(), h.next()
-	p.stop("Gave back 2 messages.")
+	p.stop("Released 2 messages.")
 	wantDead(t, first)
 	wantDead(t, second)
 	w.wantLeft("jobs", "a:0 b:0 c:0")

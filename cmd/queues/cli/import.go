@@ -52,7 +52,7 @@ func writeQueuesFile(stdout io.Writer, file *queuefile.File) error {
 	if _, err = stdout.Write(data); err != nil {
 		return err
 	}
-	// Flags and AWS can supply values that the server refuses. Say so now, not at its start.
+	// Flags and AWS can supply values that the server rejects. Say so now, not at its start.
 	_, err = queuefile.Parse("output", data)
 	return err
 }

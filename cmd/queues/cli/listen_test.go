@@ -59,7 +59,7 @@ func TestListenCreatesTheQueueAndSpeaksEachFormat(t *testing.T) {
 func TestListenCostsNoReceivesWhileTheEndpointIsDownOrAtCtrlC(t *testing.T) {
 	t.Parallel()
 	w, h := newFixture(t, server.Config{}, "jobs"), newHandler(t)
-	// The port is bound, so that no other test gets it, and refuses until it listens.
+	// The port is bound, so that no other test gets it, and refuses connections until it listens.
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
 	w.must(err)
 	socket := os.NewFile(uintptr(fd), "endpoint")
@@ -75,7 +75,7 @@ func TestListenCostsNoReceivesWhileTheEndpointIsDownOrAtCtrlC(t *testing.T) {
 	w.must(syscall.Listen(fd, 8))
 	go http.Serve(l, h.Config.Handler)
 	h.next(`"receiveCount":1`)
-	p.stop("Gave back 2 messages.")
+	p.stop("Released 2 messages.")
 	w.wantVisible("jobs", 2)
 	w.wantLeft("jobs", "a:0 b:0")
 }

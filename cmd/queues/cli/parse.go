@@ -87,7 +87,7 @@ func withUsage(err error) error {
 	return err
 }
 
-// refusePasswords refuses a command line with a database's password in it.
+// refusePasswords rejects a command line with a database's password in it.
 func refusePasswords(args []string) error {
 	return require(!slices.ContainsFunc(args, server.HasPassword),
 		"every user of this machine can read a password on the command line: put it into ~/.pgpass or the file that PGPASSFILE names, "+

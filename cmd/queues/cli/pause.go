@@ -50,7 +50,7 @@ func (c *consumerChoice) act(ctx context.Context, s *session, verb string, answe
 	return s.Send(ctx, http.MethodPost, consumerPath(&found[0])+"/"+verb, struct{}{}, answer)
 }
 
-// done prints the server's answer to a change, or the formatted message.
+// done prints the server's response to a change, or the formatted message.
 func (s *session) done(answer any, format string, args ...any) {
 	if s.json {
 		s.out.JSON(answer)

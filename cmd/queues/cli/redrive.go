@@ -36,7 +36,7 @@ func (*redriveCommand) Help() string {
 		"Example: queues redrive payments-dead --where provider=acme --first --yes"
 }
 
-// Validate refuses an empty filter. A script with an unset variable would resend every
+// Validate rejects an empty filter. A script with an unset variable would resend every
 // message.
 func (c *redriveCommand) Validate(line *kong.Context) error {
 	empty := map[string]bool{"find": c.Find == "", "from": len(c.From) == 0}

@@ -18,7 +18,7 @@ import (
 const (
 	// pollInterval is the interval for polling a task.
 	pollInterval = 200 * time.Millisecond
-	// stopTimeout bounds stopping a task after Ctrl-C.
+	// stopTimeout limits stopping a task after Ctrl-C.
 	stopTimeout = 5 * time.Second
 )
 

@@ -17,7 +17,7 @@ type restoreCommand struct {
 	File   string `arg:"" name:"file" help:"The copy, as \"queues backup\" made it, or - for standard input."`
 	Data   string `env:"QUEUES_DATA" default:"data" placeholder:"DIR" help:"Data folder to make (./${default}). One that has data is refused."`
 	Resume bool   `help:"Let the subscriptions push at once. Without it they start paused."`
-	// Store exists only to be refused with advice.
+	// Store exists only to be rejected with advice.
 	Store string `env:"QUEUES_STORE" hidden:""`
 }
 
@@ -46,7 +46,7 @@ func (c restoreCommand) Run(ctx context.Context, env Env) error {
 	return err
 }
 
-// pausedLine tells how many subscriptions restore or renew has paused. It is empty with --resume.
+// pausedLine reports how many subscriptions restore or renew has paused. It is empty with --resume.
 func pausedLine(paused int, resume bool) string {
 	if resume {
 		return ""

@@ -101,7 +101,7 @@ func (s *sender) sendLines(ctx context.Context) error {
 			}
 		}
 		line, end := in.ReadSlice('\n')
-		if end != nil && !errors.Is(end, io.EOF) && !errors.Is(end, bufio.ErrBufferFull) { // add refuses a line that long
+		if end != nil && !errors.Is(end, io.EOF) && !errors.Is(end, bufio.ErrBufferFull) { // add rejects a line that long
 			return end
 		}
 		if body := bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("\n")), []byte("\r")); len(body) > 0 {

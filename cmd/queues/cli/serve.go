@@ -18,7 +18,7 @@ func (c *serveCommand) Run(ctx context.Context, env Env) error { return serve(ct
 type devCommand struct {
 	server.Config
 	BadDay server.BadDay `embed:""`
-	Skip   bool          `name:"skip-time" env:"QUEUES_SKIP_TIME" help:"Skip the delay of a message while a receive waits for it, no other call is under way and no message is in flight."`
+	Skip   bool          `name:"skip-time" env:"QUEUES_SKIP_TIME" help:"Skip the delay of a message while a receive waits for it, no other call is running and no message is in flight."`
 	From   string        `name:"snapshot" env:"QUEUES_SNAPSHOT" placeholder:"FILE" help:"Start with the queues and messages of a snapshot file. Its subscriptions are paused."`
 }
 

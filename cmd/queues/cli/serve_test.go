@@ -96,7 +96,7 @@ func TestSettings(t *testing.T) {
 	}
 }
 
-// Wrong values are refused in words that name the flag and say what to do.
+// Wrong values are rejected in words that name the flag and say what to do.
 func TestBadSettings(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct{ flag, want string }{

@@ -84,7 +84,7 @@ func TestShowFindsAndReceivesNothing(t *testing.T) {
 	}
 }
 
-// SQS refuses ESC in a body, but takes other characters that command a terminal, and
+// SQS rejects ESC in a body, but takes other characters that command a terminal, and
 // JSON can spell ESC.
 func TestHostileBodies(t *testing.T) {
 	t.Parallel()

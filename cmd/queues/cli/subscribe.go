@@ -99,7 +99,7 @@ func (c *subscribeCommand) Run(ctx context.Context, s *session) (err error) {
 		return err
 	}
 	var got verbatim[apitypes.ConsumerDetail]
-	// Ctrl-C waits for the answer: it has the only copy of the secret.
+	// Ctrl-C waits for the response: it has the only copy of the secret.
 	if err = s.Send(context.WithoutCancel(ctx), method, path, change, &got); err == nil && c.NewSecret {
 		err = s.Post(ctx, path+"/rotate-secret", struct{}{}, &got)
 	}

@@ -18,7 +18,7 @@ import (
 	"queues/gateway/admin/relay"
 )
 
-// leaveTimeout bounds each of the last calls to the server.
+// leaveTimeout limits each of the last calls to the server.
 const leaveTimeout = 5 * time.Second
 
 // workerFlags are the flags that listen and function share.
@@ -48,7 +48,7 @@ type worker struct {
 	request relay.Join
 	grace   time.Duration
 	create  bool
-	// joined is the server's first answer.
+	// joined is the server's first response.
 	joined relay.Joined
 }
 
@@ -131,7 +131,7 @@ func (w *worker) waitingText(ctx context.Context) string {
 	return strings.TrimSpace(text)
 }
 
-// run gives each target one batch at a time, until ctx ends or the server refuses.
+// run gives each target one batch at a time, until ctx ends or the server rejects a call.
 func (w *worker) run(ctx context.Context, targets []consumer.Target) error {
 	defer w.leave(ctx)
 	taking, fail := context.WithCancelCause(ctx)
@@ -198,7 +198,7 @@ func (w *worker) step(taking, working context.Context, t consumer.Target) error 
 	batch := packed.Unpack(time.Now())
 	result := slot.Deliver(working, batch)
 	if result.Kind != consumer.Answered && working.Err() != nil {
-		return working.Err() // leave gives it back
+		return working.Err() // leave releases it
 	}
 	line := newDelivery(batch, result, packed.MaxReceives)
 	if line.Settled, err = w.answer(working, batch, result); err != nil {
@@ -233,7 +233,7 @@ func (w *worker) leave(ctx context.Context) {
 	if err := w.api.Call(ctx, http.MethodDelete, w.path, nil, nil, &s); err != nil {
 		w.log.say(terminal.Warn, "Could not notify the server. Messages in flight become visible after their timeout.")
 	} else if s.GivenBack > 0 {
-		w.log.say(terminal.Plain, "Gave back %s.", messages(s.GivenBack))
+		w.log.say(terminal.Plain, "Released %s.", messages(s.GivenBack))
 	}
 }
 

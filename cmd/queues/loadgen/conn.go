@@ -30,8 +30,8 @@ type Conn struct {
 	unhook func() bool
 }
 
-// Answer is one HTTP answer. Its body is valid until the next exchange.
-type Answer struct {
+// Response is one HTTP response. Its body is valid until the next exchange.
+type Response struct {
 	Status int
 	Body   []byte
 }
@@ -47,15 +47,15 @@ func (c *Conn) Quit() {
 	_ = c.Close()
 }
 
-// Exchange writes one request and reads its answer.
-func (c *Conn) Exchange(request []byte) (Answer, error) {
+// Exchange writes one request and reads its response.
+func (c *Conn) Exchange(request []byte) (Response, error) {
 	if c.ended {
 		if err := c.again(); err != nil {
-			return Answer{}, err
+			return Response{}, err
 		}
 	}
 	if _, err := c.Write(request); err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	return c.read()
 }
@@ -106,55 +106,55 @@ func clip(body []byte) []byte {
 const maxAnswer = 16 << 20
 
 var (
-	errAnswerTooLong = errors.New("the answer is too long")
-	errEnded         = errors.New("the server ends connections")
+	errResponseTooLong = errors.New("the answer is too long")
+	errEnded           = errors.New("the server ends connections")
 )
 
-// read takes one answer off the connection.
-func (c *Conn) read() (Answer, error) {
+// read takes one response off the connection.
+func (c *Conn) read() (Response, error) {
 	line, err := c.until("\r\n\r\n")
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	h, err := parseHead(line)
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	c.ended = h.closing
 	if !h.chunked {
 		body, err := c.take(h.length)
-		return Answer{h.status, body}, err
+		return Response{h.status, body}, err
 	}
 	c.joined = c.joined[:0]
 	for {
 		line, err := c.until("\r\n")
 		if err != nil {
-			return Answer{}, err
+			return Response{}, err
 		}
 		size, _, _ := bytes.Cut(line, []byte(";"))
 		n, err := strconv.ParseUint(string(bytes.TrimSpace(size)), 16, 31)
 		if err != nil {
-			return Answer{}, fmt.Errorf("not the size of a chunk: %q", clip(line))
+			return Response{}, fmt.Errorf("not the size of a chunk: %q", clip(line))
 		}
 		if n == 0 {
 			break
 		}
 		chunk, err := c.take(int(n) + 2)
 		if err != nil {
-			return Answer{}, err
+			return Response{}, err
 		}
 		if len(c.joined)+len(chunk) > maxAnswer {
-			return Answer{}, errAnswerTooLong
+			return Response{}, errResponseTooLong
 		}
 		c.joined = append(c.joined, chunk[:n]...)
 	}
 	for { // the trailers, up to an empty line
 		line, err := c.until("\r\n")
 		if err != nil {
-			return Answer{}, err
+			return Response{}, err
 		}
 		if len(line) == 0 {
-			return Answer{h.status, c.joined}, nil
+			return Response{h.status, c.joined}, nil
 		}
 	}
 }
@@ -177,7 +177,7 @@ func (c *Conn) until(mark string) ([]byte, error) {
 // take takes n bytes off the connection.
 func (c *Conn) take(n int) ([]byte, error) {
 	if n > maxAnswer {
-		return nil, errAnswerTooLong
+		return nil, errResponseTooLong
 	}
 	for c.end-c.start < n {
 		if err := c.fill(); err != nil {
@@ -200,7 +200,7 @@ func (c *Conn) fill() error {
 	}
 	if c.end == len(c.buf) {
 		if len(c.buf) >= maxAnswer {
-			return errAnswerTooLong
+			return errResponseTooLong
 		}
 		c.buf = append(c.buf, make([]byte, len(c.buf))...)
 	}

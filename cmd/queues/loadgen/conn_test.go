@@ -30,34 +30,34 @@ func TestReadAnswer(t *testing.T) {
 	long := strings.Repeat("y", 100_000)
 	tests := map[string]struct {
 		chunks []string
-		want   []Answer
+		want   []Response
 	}{
 		"Whole": {
 			chunks: []string{"HTTP/1.1 200 OK\r\nContent-Type: a\r\nContent-Length: 2\r\n\r\nok"},
-			want:   []Answer{{200, []byte("ok")}},
+			want:   []Response{{200, []byte("ok")}},
 		},
 		"Empty": {
 			chunks: []string{"HTTP/1.1 200 OK\r\ncontent-length:0\r\n\r\n"},
-			want:   []Answer{{200, []byte{}}},
+			want:   []Response{{200, []byte{}}},
 		},
 		"InPieces": {
 			chunks: []string{"HTTP/1.1 4", "00 Bad Request\r\nContent-Le", "ngth: 3\r", "\n\r", "\na", "bc"},
-			want:   []Answer{{400, []byte("abc")}},
+			want:   []Response{{400, []byte("abc")}},
 		},
 		"TwoAtOnce": {
 			chunks: []string{"HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\naHTTP/1.1 503 Busy\r\nContent-Length: 1\r\n\r\nb"},
-			want:   []Answer{{200, []byte("a")}, {503, []byte("b")}},
+			want:   []Response{{200, []byte("a")}, {503, []byte("b")}},
 		},
 		"Chunked": {
 			chunks: []string{
 				"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\nA;x=y\r\n01234", "56789\r\n0\r\nTrailer: x\r\n\r\n",
 				"HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\na",
 			},
-			want: []Answer{{200, []byte("abc0123456789")}, {200, []byte("a")}},
+			want: []Response{{200, []byte("abc0123456789")}, {200, []byte("a")}},
 		},
 		"LongerThanTheBuffer": {
 			chunks: []string{"HTTP/1.1 200 OK\r\nContent-Length: 100000\r\n\r\n" + long, "HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\nz"},
-			want:   []Answer{{200, []byte(long)}, {200, []byte("z")}},
+			want:   []Response{{200, []byte(long)}, {200, []byte("z")}},
 		},
 	}
 	for name, tc := range tests {

@@ -74,11 +74,11 @@ func Run(ctx context.Context, s *Server, o Options, newJob func(i int) Job) (Mea
 		w.use(c, l)
 		l.workers = append(l.workers, w)
 	}
-	before, err := l.takeStock()
+	before, err := l.readUsage()
 	if err != nil {
 		return Measure{}, err
 	}
-	stopProgress := l.tell(ctx)
+	stopProgress := l.reportProgress(ctx)
 	var wg sync.WaitGroup
 	for i, w := range l.workers {
 		wg.Go(func() {
@@ -89,7 +89,7 @@ func Run(ctx context.Context, s *Server, o Options, newJob func(i int) Job) (Mea
 			}
 		})
 	}
-	var after stock
+	var after usage
 	if o.Jobs > 0 && o.Duration > 0 {
 		end := time.AfterFunc(o.Duration, func() { l.late.Store(true) })
 		defer end.Stop()
@@ -101,7 +101,7 @@ func Run(ctx context.Context, s *Server, o Options, newJob func(i int) Job) (Mea
 	wg.Wait()
 	stopProgress()
 	if o.Jobs > 0 {
-		after, err = l.takeStock()
+		after, err = l.readUsage()
 	}
 	if cause := context.Cause(ctx); cause != nil {
 		err = cause
@@ -113,12 +113,12 @@ func Run(ctx context.Context, s *Server, o Options, newJob func(i int) Job) (Mea
 }
 
 // window waits out the warm-up and the measurement of a timed run.
-func (l *load) window(ctx context.Context) (before, after stock, err error) {
+func (l *load) window(ctx context.Context) (before, after usage, err error) {
 	d := l.options.Duration
 	err = Pause(ctx, min(d/4, maxWarmUp))
 	l.counting.Store(true)
 	if err == nil {
-		before, err = l.takeStock()
+		before, err = l.readUsage()
 	}
 	begun := time.Now()
 	if err == nil && l.options.During != nil {
@@ -128,7 +128,7 @@ func (l *load) window(ctx context.Context) (before, after stock, err error) {
 		err = Pause(ctx, max(d-time.Since(begun), d/4, time.Millisecond))
 	}
 	if err == nil {
-		after, err = l.takeStock()
+		after, err = l.readUsage()
 	}
 	return before, after, err
 }
@@ -153,8 +153,8 @@ func (l *load) result(m Measure) (Measure, error) {
 	return m, nil
 }
 
-// tell reports progress until the returned function is called.
-func (l *load) tell(ctx context.Context) func() {
+// reportProgress reports progress until the returned function is called.
+func (l *load) reportProgress(ctx context.Context) func() {
 	if l.options.Progress == nil {
 		return func() {}
 	}
@@ -180,8 +180,8 @@ func Pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// stock is a snapshot of all counters.
-type stock struct {
+// usage is a snapshot of all counters.
+type usage struct {
 	at             time.Time
 	jobs, messages int64
 	server, self   time.Duration
@@ -189,13 +189,13 @@ type stock struct {
 	gone bool
 }
 
-func (l *load) takeStock() (stock, error) {
-	s := stock{at: time.Now(), jobs: l.done.Load(), messages: l.messages.Load()}
+func (l *load) readUsage() (usage, error) {
+	s := usage{at: time.Now(), jobs: l.done.Load(), messages: l.messages.Load()}
 	var err error
 	s.server, err = l.server.cpu()
 	s.gone = err != nil
 	if err != nil && !l.options.Tolerant {
-		return stock{}, err
+		return usage{}, err
 	}
 	if s.self, err = CPUTime(0); errors.Is(err, errors.ErrUnsupported) {
 		err = nil
@@ -203,7 +203,7 @@ func (l *load) takeStock() (stock, error) {
 	return s, err
 }
 
-func (s stock) since(before stock) Measure {
+func (s usage) since(before usage) Measure {
 	if s.gone || before.gone {
 		s.server, before.server = 0, 0
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// member is a name that is looked for in answers.
+// member is a name that is looked for in responses.
 type member struct{ json, xml []byte }
 
 func newMember(name string) member { return member{[]byte(`"` + name + `"`), []byte("<" + name + ">")} }

@@ -97,7 +97,7 @@ func (s *Server) Create(ctx context.Context, n int, request func(i int) *Request
 	return urls, nil
 }
 
-// each makes one request after the other and keeps the answers.
+// each makes one request after the other and keeps the responses.
 func (s *Server) each(ctx context.Context, n int, request func(i int) *Request) ([][]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute+time.Duration(n)*time.Second)
 	defer cancel()

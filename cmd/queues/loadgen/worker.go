@@ -48,7 +48,7 @@ func (l *load) work(ctx context.Context, w *worker, do Job) error {
 		case ctx.Err() != nil || !l.options.Tolerant:
 			return err
 		default:
-			if err := l.endure(ctx, w, err); err != nil {
+			if err := l.tolerate(ctx, w, err); err != nil {
 				return err
 			}
 		}
@@ -56,8 +56,8 @@ func (l *load) work(ctx context.Context, w *worker, do Job) error {
 	return nil
 }
 
-// endure counts a failure and reconnects the worker if necessary.
-func (l *load) endure(ctx context.Context, w *worker, err error) error {
+// tolerate counts a failure and reconnects the worker if necessary.
+func (l *load) tolerate(ctx context.Context, w *worker, err error) error {
 	if errors.Is(err, ErrEmpty) {
 		w.empty++
 		l.failures.Add(1)

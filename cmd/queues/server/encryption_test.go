@@ -49,7 +49,7 @@ func (r *running) hangUp() {
 	r.reloadOn(hangups)
 }
 
-// ask calls a route of the admin port, such as "GET /metrics", and checks the answer.
+// ask calls a route of the admin port, such as "GET /metrics", and checks the response.
 func (r *running) ask(t *testing.T, route, body string, status int, text string) string {
 	t.Helper()
 	method, path, _ := strings.Cut(route, " ")

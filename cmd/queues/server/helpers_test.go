@@ -80,7 +80,7 @@ func run(t *testing.T, c Config) *running {
 	return r
 }
 
-// end stops the server and gives Run's error.
+// end stops the server and returns Run's error.
 func (r *running) end(t *testing.T) error {
 	t.Helper()
 	r.stop()
@@ -138,7 +138,7 @@ func (r *running) call(t *testing.T, action, body string) (int, string) {
 	return resp.StatusCode, string(text)
 }
 
-// want fails the test unless the call gives the status and text.
+// want fails the test unless the call returns the status and text.
 func (r *running) want(t *testing.T, action, body string, status int, text string) {
 	t.Helper()
 	if gotStatus, got := r.call(t, action, body); gotStatus != status || !strings.Contains(got, text) {

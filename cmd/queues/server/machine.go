@@ -101,7 +101,7 @@ func (m machine) connectionsByFiles() int {
 	return max(1, m.files-storeFiles-m.adminConnections()-gateway.SpareConnections)
 }
 
-// adminConnections bounds the connections of the admin port. Each open console holds a
+// adminConnections limits the connections of the admin port. Each open console holds a
 // few, so there are more where files are not scarce.
 func (m machine) adminConnections() int {
 	if m.files > 0 && m.files <= 4096 {

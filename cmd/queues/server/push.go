@@ -52,7 +52,7 @@ func (c Config) pushOptions() (o push.Options, err error) {
 
 // pushConnections returns the limit on concurrent pushes.
 func (m machine) pushConnections() int {
-	const each = 128 << 10 // buffers, TLS, goroutines and a short answer
+	const each = 128 << 10 // buffers, TLS, goroutines and a short response
 	limit := push.MaxConnections
 	if m.files > 0 {
 		limit = min(limit, m.files/8)

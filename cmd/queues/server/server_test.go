@@ -80,7 +80,7 @@ func TestStopEndsWaiting(t *testing.T) {
 	defer conn.Close()
 	body := `{"QueueUrl":"jobs","WaitTimeSeconds":20}`
 	io.WriteString(conn, "POST / HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-amz-json-1.0\r\nX-Amz-Target: AmazonSQS.ReceiveMessage\r\nContent-Length: 40\r\n\r\n"+body)
-	// A receive that comes when the stop has begun is refused.
+	// A receive that comes when the stop has begun is rejected.
 	select {
 	case <-clock.asked:
 	case <-time.After(waitTimeout):

@@ -16,7 +16,7 @@ var units = []struct {
 	bytes int64
 }{{"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}}
 
-// UnmarshalText reads a size; negative ones are refused.
+// UnmarshalText reads a size; negative ones are rejected.
 func (s *Size) UnmarshalText(text []byte) error {
 	number, factor := strings.TrimSpace(string(text)), int64(1)
 	for _, u := range units {

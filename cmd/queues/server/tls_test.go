@@ -61,7 +61,7 @@ func TestServeTLS(t *testing.T) {
 	wantExit(t, 1, "certificate signed by unknown authority", "backup", "--admin", "https://"+r.AdminAddr(), filepath.Join(dir, "other.db"))
 }
 
-// Unusable TLS settings are refused at startup.
+// Unusable TLS settings are rejected at startup.
 func TestValidateTLS(t *testing.T) {
 	t.Parallel()
 	for want, c := range map[string]Config{

@@ -18,7 +18,7 @@ import (
 // syncModes are the values of --sync.
 var syncModes = map[string]sqlite.SyncMode{"full": sqlite.Full, "normal": sqlite.Normal, "off": sqlite.Off}
 
-// minMaxMemory is the least memory budget: the largest answer, ten messages of
+// minMaxMemory is the least memory budget: the largest response, ten messages of
 // 1 MiB with every byte escaped, must fit.
 const minMaxMemory = 96 << 20
 

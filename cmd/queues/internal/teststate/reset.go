@@ -48,7 +48,7 @@ func (s *State) Reset(ctx context.Context, name engine.QueueName, keepQueues boo
 	defer s.changing.Unlock()
 	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
-	defer s.prompt()
+	defer s.wake()
 	r := reset{scope: scope(name), keep: keepQueues}
 	if s.File != nil && !keepQueues {
 		r.file, r.applyFile = s.File, name.Account == "" || name.Account == s.File.Source.Home.Account
@@ -145,8 +145,8 @@ func resetNotices(ctx context.Context, store engine.Store, q *engine.Queue) erro
 	return err
 }
 
-// prompt tells the background work of changes that did not pass through the engine.
-func (s *State) prompt() {
+// wake notifies the background work of changes that did not pass through the engine.
+func (s *State) wake() {
 	for _, work := range []engine.Work{engine.Sweeping, engine.Moving, engine.Resuming} {
 		s.Wakeups.Wake(work)
 	}

@@ -37,7 +37,7 @@ func (s *State) Restore(ctx context.Context, name string) (testbench.Snapshot, e
 	defer s.changing.Unlock()
 	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
-	defer s.prompt()
+	defer s.wake()
 	replace := func(store engine.Store) (gone []engine.QueueID, err error) {
 		before, err := store.Stats(ctx, engine.StatsParams{})
 		if err != nil {
@@ -97,7 +97,7 @@ func portable(records []engine.Record) []engine.Record {
 	return append(subscription.Disarm(records), encryption.DataKeys(records)...)
 }
 
-// checkQueue refuses a queue that no API would have made.
+// checkQueue rejects a queue that no API would have made.
 func checkQueue(q *engine.Queue) error {
 	values := compat.ValuesOf(&q.Settings)
 	badValue := values.Check(q.Kind) != nil || q.Delay > q.MaxDelay()

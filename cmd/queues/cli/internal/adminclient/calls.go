@@ -29,7 +29,7 @@ const (
 	MaxBackoff = 2 * time.Second
 )
 
-// Open makes a call and returns the body of its answer. Empty parameters are left out.
+// Open makes a call and returns the body of its response. Empty parameters are left out.
 func (c *Client) Open(ctx context.Context, method, path string, query url.Values, body io.Reader) (io.ReadCloser, error) {
 	all := url.Values{"in": {c.namespace}}
 	maps.Copy(all, query)

@@ -12,9 +12,9 @@ import (
 	"queues/engine/store/sqlite"
 )
 
-// prove restores a copy into dir, which checks every page and rule, and opens it as a
+// verify restores a copy into dir, which checks every page and rule, and opens it as a
 // server would. It returns an id that all copies of that store share.
-func prove(ctx context.Context, path, dir string) (id string, err error) {
+func verify(ctx context.Context, path, dir string) (id string, err error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return "", err

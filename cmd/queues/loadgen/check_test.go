@@ -2,7 +2,7 @@ package loadgen
 
 import "testing"
 
-// xmlOf returns an answer as Query writes it.
+// xmlOf returns a response as Query writes it.
 func xmlOf(action, result string) string {
 	if result != "" {
 		result = "<" + action + "Result>" + result + "</" + action + "Result>"
@@ -13,7 +13,7 @@ func xmlOf(action, result string) string {
 
 // In both protocols, each judge accepts the right response, and rejects those with
 // other values or of another action.
-func TestJudges(t *testing.T) {
+func TestChecks(t *testing.T) {
 	t.Parallel()
 	const url = "http://h:1/000000000000/q-1"
 	const sent = `{"MD5OfMessageBody":"5d41402abc4b2a76b9719d911017c592","MessageId":"x"}`
@@ -22,10 +22,10 @@ func TestJudges(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		action Action
-		judge  Judge
+		check  Check
 		// right and wrong are responses. For Query they hold only the result's content.
-		right map[Protocol]string
-		wrong []map[Protocol]string
+		passes map[Protocol]string
+		wrong  []map[Protocol]string
 	}{
 		"Nothing": {TagQueue, Nothing, map[Protocol]string{JSON: "", Query: ""}, []map[Protocol]string{{JSON: "{}", Query: "<QueueUrl>x</QueueUrl>"}}},
 		"Queue":   {CreateQueue, Queue(url), made(url), []map[Protocol]string{made(url + "0"), made("http://h:1/000000000000/q"), made("")}},
@@ -82,17 +82,17 @@ func TestJudges(t *testing.T) {
 					if p == Query {
 						body = xmlOf(tc.action.String(), body)
 					}
-					return tc.judge(r, []byte(body))
+					return tc.check(r, []byte(body))
 				}
-				if !asked(tc.right[p]) {
-					t.Errorf("refuses %s", tc.right[p])
+				if !asked(tc.passes[p]) {
+					t.Errorf("refuses %s", tc.passes[p])
 				}
 				for _, wrong := range tc.wrong {
 					if asked(wrong[p]) {
 						t.Errorf("takes %s", wrong[p])
 					}
 				}
-				if name != "NoTags" && tc.judge(r, []byte(sent)) {
+				if name != "NoTags" && tc.check(r, []byte(sent)) {
 					t.Error("takes the answer to a send")
 				}
 			}

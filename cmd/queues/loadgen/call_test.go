@@ -41,8 +41,8 @@ func recording(t *testing.T, answers map[string]string) (s *Server, seen func() 
 func TestCycles(t *testing.T) {
 	t.Parallel()
 	s, seen := recording(t, nil)
-	cycle := func(queue string) []Ask {
-		return []Ask{s.Wire.TagQueue(queue, "k", "v").Judged(Nothing), s.Wire.UntagQueue(queue, "k").Judged(Nothing)}
+	cycle := func(queue string) []Call {
+		return []Call{s.Wire.TagQueue(queue, "k", "v").Expect(Nothing), s.Wire.UntagQueue(queue, "k").Expect(Nothing)}
 	}
 	m, err := Run(t.Context(), s, Options{Conns: 3, Duration: 50 * time.Millisecond}, Cycles(cycle("a"), cycle("b")))
 	if err != nil || m.Jobs == 0 || m.Messages != 2*m.Jobs || m.Actions[UntagQueue] == nil || m.Actions[ListQueueTags] != nil {
@@ -61,20 +61,20 @@ func TestCycles(t *testing.T) {
 	}
 }
 
-// Each ask is made once, whichever connection makes it, and its answer is given
+// Each call is made once, whichever connection makes it, and its response is given
 // with its number.
 func TestInTurn(t *testing.T) {
 	t.Parallel()
 	s, seen := recording(t, map[string]string{"StartMessageMoveTask": `{"TaskHandle":"e30="}`})
-	var asks []Ask
+	var calls []Call
 	want := map[string]int{}
 	for i := range 50 {
 		r := s.Wire.StartMessageMoveTask("a", "b", i)
 		want["StartMessageMoveTask"+string(r.body)]++
-		asks = append(asks, r.Judged(Members("TaskHandle", 1)))
+		calls = append(calls, r.Expect(Members("TaskHandle", 1)))
 	}
-	handles := make([]string, len(asks))
-	m, err := Run(t.Context(), s, Options{Conns: 4, Jobs: 50}, InTurn(asks, func(i int, body []byte) { handles[i] += s.Wire.TaskHandleIn(body) }))
+	handles := make([]string, len(calls))
+	m, err := Run(t.Context(), s, Options{Conns: 4, Jobs: 50}, InTurn(calls, func(i int, body []byte) { handles[i] += s.Wire.TaskHandleIn(body) }))
 	if err != nil || m.Jobs != 50 || m.Messages != 50 || m.Actions[StartMessageMoveTask].N() != 50 {
 		t.Fatalf("%d jobs, %d messages, %v", m.Jobs, m.Messages, err)
 	}
@@ -92,23 +92,23 @@ func TestInTurn(t *testing.T) {
 			t.Errorf("the handle %d is %q", i, h)
 		}
 	}
-	if _, err := Run(t.Context(), s, Options{Conns: 1, Jobs: 51}, InTurn(asks, nil)); !errors.Is(err, ErrEmpty) {
+	if _, err := Run(t.Context(), s, Options{Conns: 1, Jobs: 51}, InTurn(calls, nil)); !errors.Is(err, ErrEmpty) {
 		t.Errorf("with one job too many: %v", err)
 	}
 }
 
-// An answer that is not right ends a load, and is counted by one that goes on
+// A response that is not right ends a load, and is counted by one that goes on
 // after failures.
 func TestWrongAnswers(t *testing.T) {
 	t.Parallel()
 	s, _ := recording(t, map[string]string{"TagQueue": "{}"})
-	asks := []Ask{s.Wire.TagQueue("q", "k", "v").Judged(Nothing)}
-	for name, newJob := range map[string]func(int) Job{"Cycles": Cycles(asks), "InTurn": InTurn(asks, nil)} {
+	calls := []Call{s.Wire.TagQueue("q", "k", "v").Expect(Nothing)}
+	for name, newJob := range map[string]func(int) Job{"Cycles": Cycles(calls), "InTurn": InTurn(calls, nil)} {
 		if _, err := Run(t.Context(), s, Options{Conns: 1, Jobs: 1}, newJob); !errors.Is(err, ErrWrong) || !strings.Contains(err.Error(), "TagQueue: {}") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	m, err := Run(t.Context(), s, Options{Conns: 1, Jobs: 5, Tolerant: true}, Cycles(asks))
+	m, err := Run(t.Context(), s, Options{Conns: 1, Jobs: 5, Tolerant: true}, Cycles(calls))
 	if err != nil || m.Jobs != 0 || m.Failures[ErrWrong.Error()] != 5 {
 		t.Errorf("%d jobs, failures %v, %v", m.Jobs, m.Failures, err)
 	}

@@ -144,7 +144,7 @@ func (w Work) settle(c *Conn, single Action, queue string, handles []string) (in
 	return 1, err
 }
 
-// HandlesIn returns the receipt handles in the answer to a receive.
+// HandlesIn returns the receipt handles in the response to a receive.
 func (w *Wire) HandlesIn(body []byte) []string {
 	var got []string
 	w.Protocol.values(body, memberHandle, func(v []byte) { got = append(got, string(v)) })

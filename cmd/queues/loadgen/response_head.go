@@ -13,7 +13,7 @@ type head struct {
 	chunked, closing bool
 }
 
-// parseHead reads the head of an answer, without the empty line at its end.
+// parseHead reads the head of a response, without the empty line at its end.
 func parseHead(text []byte) (head, error) {
 	line, rest, _ := bytes.Cut(text, []byte("\r\n"))
 	if len(line) < 12 || !bytes.HasPrefix(line, []byte("HTTP/1.1 ")) {

@@ -19,7 +19,7 @@ type Work struct {
 	// Batch is how many messages each request has, at most 10.
 	Batch int
 	// Groups is the number of message groups, picked at random for each message. It is 0
-	// for no groups, or EachItsOwn.
+	// for no groups, or GroupPerMessage.
 	Groups int
 	// FIFO gives each message a deduplication id.
 	FIFO bool
@@ -27,8 +27,8 @@ type Work struct {
 	Wait time.Duration
 }
 
-// EachItsOwn as Work.Groups gives each message its own group.
-const EachItsOwn = -1
+// GroupPerMessage as Work.Groups gives each message its own group.
+const GroupPerMessage = -1
 
 // batch returns how many messages a request has.
 func (w Work) batch() int { return max(w.Batch, 1) }
