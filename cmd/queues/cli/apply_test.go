@@ -23,9 +23,9 @@ func TestPlanApplyExport(t *testing.T) {
 func TestSkippedQueueIsNotPruned(t *testing.T) {
 	t.Parallel()
 	r, script := run(t, onFreePorts(t)), filepath.Join(t.TempDir(), "init.sh")
-	allDone(t, saveText(script, "awslocal sqs create-queue --queue-name a\n"))
+	noErrors(t, saveText(script, "awslocal sqs create-queue --queue-name a\n"))
 	wantExit(t, 0, "create", "apply", script, "--admin", r.AdminAddr())
-	allDone(t, saveText(script, "awslocal sqs create-queue --queue-name $(./name)\n"))
+	noErrors(t, saveText(script, "awslocal sqs create-queue --queue-name $(./name)\n"))
 	wantExit(t, 1, "queues import", "apply", script, "--prune", "--admin", r.AdminAddr())
 	r.want(t, "GetQueueUrl", `{"QueueName":"a"}`, 200, "")
 }

@@ -22,6 +22,7 @@ import (
 
 	"queues/cmd/queues/cli"
 	"queues/cmd/queues/server"
+	"queues/engine/store/sqlite/sqlitetest"
 	"queues/engine/store/storetest"
 	"queues/gateway/gatewaytest"
 )
@@ -44,7 +45,7 @@ type fixture struct {
 func newFixture(t *testing.T, c server.Config, queues ...string) *fixture {
 	t.Helper()
 	w := &fixture{t: t, clock: storetest.NewManualClock(time.Date(2026, 6, 15, 1, 0, 0, 0, time.UTC))}
-	c.Listen, c.Admin, c.PublicURL, c.Data, c.Dev, c.Clock = "127.0.0.1:0", "127.0.0.1:0", "http://sqs.example.com", t.TempDir(), true, w.clock
+	c.Listen, c.Admin, c.PublicURL, c.Data, c.Dev, c.Clock = "127.0.0.1:0", "127.0.0.1:0", "http://sqs.example.com", sqlitetest.Dir(t), true, w.clock
 	w.config = c
 	w.start()
 	w.proxy = httptest.NewServer(&httputil.ReverseProxy{

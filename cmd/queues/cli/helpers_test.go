@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/server"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // patience is the timeout for expected events. It allows for a heavily loaded machine.
@@ -55,6 +56,10 @@ func onFreePorts(t *testing.T) server.Config {
 // run starts a server and stops it after the test.
 func run(t *testing.T, c server.Config) *running {
 	t.Helper()
+	if c.Data != "" && !c.Dev { // copying an empty store is much quicker than migrating one
+		noErrors(t, os.MkdirAll(c.Data, 0o700))
+		sqlitetest.Prepare(t, c.Data)
+	}
 	out := &output{}
 	c.Output = out
 	a, err := server.New(c)
@@ -167,7 +172,7 @@ func wantExit(t *testing.T, want int, text string, args ...string) {
 	}
 }
 
-func allDone(t *testing.T, errs ...error) {
+func noErrors(t *testing.T, errs ...error) {
 	t.Helper()
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
@@ -181,7 +186,7 @@ func saveText(path, text string) error {
 func withQueuesFile(t *testing.T, text string) server.Config {
 	c := onFreePorts(t)
 	c.Queues = filepath.Join(t.TempDir(), "queues.yaml")
-	allDone(t, saveText(c.Queues, text))
+	noErrors(t, saveText(c.Queues, text))
 	return c
 }
 

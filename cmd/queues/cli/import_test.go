@@ -131,9 +131,9 @@ func TestStrangersFilesShowNoSecrets(t *testing.T) {
 				"download/" + test.file: strings.ReplaceAll(test.text, "HOME", home) + "\n",
 			} {
 				file = filepath.Join(home, file)
-				allDone(t, os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600))
+				noErrors(t, os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600))
 			}
-			allDone(t, os.Symlink("../password", filepath.Join(home, "download", "link")))
+			noErrors(t, os.Symlink("../password", filepath.Join(home, "download", "link")))
 			for _, args := range [][]string{{"import", path}, {"plan", path, admin}} {
 				_, stdout, stderr := execute(t, args...)
 				if strings.Contains(stdout+stderr, secret) || strings.Count(stderr, "pass --trust") != 1 {
@@ -155,7 +155,7 @@ func TestInputThatIsALink(t *testing.T) {
 	admin := "--admin=" + run(t, onFreePorts(t)).AdminAddr()
 	home := t.TempDir()
 	in := func(name string) string { return filepath.Join(home, name) }
-	allDone(t,
+	noErrors(t,
 		saveText(in("private/a.sh"), create+secret),
 		saveText(in("download/.hidden"), create+secret),
 		os.Symlink("../private/a.sh", in("download/outside.sh")),
@@ -189,7 +189,7 @@ func TestPlanShowsNoHeaderValueOrSigningSecret(t *testing.T) {
 		{setting: "signingSecret: {env: SHOP_TOKEN}", value: secret, want: "must be whsec_"},
 	} {
 		t.Setenv("SHOP_TOKEN", test.value)
-		allDone(t, saveText(outside, test.value))
+		noErrors(t, saveText(outside, test.value))
 		file := withQueuesFile(t, "queues: {q: {subscription: {endpoint: 'https://hooks.example/a', "+test.setting+"}}}\n").Queues
 		_, stdout, stderr := execute(t, "plan", file, admin)
 		if output := stdout + stderr; strings.Contains(output, secret) || !strings.Contains(output, test.want) {
@@ -210,7 +210,7 @@ func TestPlanShowsNoEndpointFromTheEnvironment(t *testing.T) {
 func TestImportReadsFilesBesideTheScript(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	allDone(t,
+	noErrors(t,
 		saveText(filepath.Join(dir, "init.sh"), "awslocal sqs create-queue --queue-name $(cat name)\n"),
 		saveText(filepath.Join(dir, "name"), "orders\n"))
 	wantExit(t, 0, "orders", "import", filepath.Join(dir, "init.sh"), "--strict")

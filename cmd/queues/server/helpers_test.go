@@ -5,11 +5,14 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // waitTimeout is the timeout for expected events. It allows for a heavily loaded machine.
@@ -51,6 +54,10 @@ func onFreePorts(t *testing.T) Config {
 // run starts a server and stops it after the test.
 func run(t *testing.T, c Config) *running {
 	t.Helper()
+	if c.Data != "" && !c.Dev { // copying an empty store is much quicker than migrating one
+		noErrors(t, os.MkdirAll(c.Data, 0o700))
+		sqlitetest.Prepare(t, c.Data)
+	}
 	out := &output{}
 	c.Output = out
 	a, err := New(c)

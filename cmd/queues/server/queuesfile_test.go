@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-func allDone(t *testing.T, errs ...error) {
+func noErrors(t *testing.T, errs ...error) {
 	t.Helper()
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
@@ -26,14 +26,14 @@ func saveText(path, text string) error {
 func withQueuesFile(t *testing.T, text string) Config {
 	c := onFreePorts(t)
 	c.Queues = filepath.Join(t.TempDir(), "queues.yaml")
-	allDone(t, saveText(c.Queues, text))
+	noErrors(t, saveText(c.Queues, text))
 	return c
 }
 
 func (r *running) wantFileFailing(t *testing.T, failing int) {
 	t.Helper()
 	resp, err := r.client.Get("http://" + r.AdminAddr() + "/metrics")
-	allDone(t, err)
+	noErrors(t, err)
 	defer resp.Body.Close()
 	if got, _ := io.ReadAll(resp.Body); !strings.Contains(string(got), fmt.Sprint("\nqueues_file_failing ", failing)) {
 		t.Errorf("queues_file_failing is not %d", failing)
@@ -47,14 +47,14 @@ func TestQueuesFileIsFollowed(t *testing.T) {
 	r.want(t, "GetQueueUrl", `{"QueueName":"first"}`, 200, "")
 	in := func(name string) string { return filepath.Join(filepath.Dir(c.Queues), name) }
 
-	allDone(t, saveText(in("new"), "queues: {renamed: }\n"), os.Rename(c.Queues, in("old")), os.Rename(in("new"), c.Queues))
+	noErrors(t, saveText(in("new"), "queues: {renamed: }\n"), os.Rename(c.Queues, in("old")), os.Rename(in("new"), c.Queues))
 	r.waitOutput(t, "create renamed")
 
 	// Kubernetes swaps a link to a folder.
-	allDone(t, os.Remove(c.Queues), os.Symlink("..data/queues.yaml", c.Queues))
+	noErrors(t, os.Remove(c.Queues), os.Symlink("..data/queues.yaml", c.Queues))
 	r.waitOutput(t, "is not applied")
 	for _, name := range []string{"v1", "v2"} {
-		allDone(t, saveText(in(name+"/queues.yaml"), "queues: {"+name+": }\n"), os.Symlink(name, in("..tmp")), os.Rename(in("..tmp"), in("..data")))
+		noErrors(t, saveText(in(name+"/queues.yaml"), "queues: {"+name+": }\n"), os.Symlink(name, in("..tmp")), os.Rename(in("..tmp"), in("..data")))
 		r.waitOutput(t, "create "+name)
 	}
 	r.want(t, "GetQueueUrl", `{"QueueName":"first"}`, 200, "")
@@ -67,7 +67,7 @@ func TestBrokenQueuesFileChangesNothing(t *testing.T) {
 	r := run(t, c)
 	refused := func(text, why string) {
 		t.Helper()
-		allDone(t, saveText(c.Queues, text))
+		noErrors(t, saveText(c.Queues, text))
 		r.waitOutput(t, why)
 		r.wantFileFailing(t, 1)
 		wantExit(t, 0, why, "show", "a", "--admin", r.AdminAddr())
@@ -80,7 +80,7 @@ func TestBrokenQueuesFileChangesNothing(t *testing.T) {
 	wantExit(t, 1, "queues.yaml:6:7", "dev", "--queues", c.Queues)
 	wantExit(t, 1, "queues.yaml:6:7", "plan", c.Queues, "--admin", r.AdminAddr())
 
-	allDone(t, saveText(c.Queues, good+"  mended:\n...\n"))
+	noErrors(t, saveText(c.Queues, good+"  mended:\n...\n"))
 	r.waitOutput(t, "create mended")
 	r.wantFileFailing(t, 0)
 	wantExit(t, 0, "the queues file", "dev", "--dry-run", "--queues", c.Queues)
@@ -94,17 +94,17 @@ func TestQueuesFileRunsConsumers(t *testing.T) {
 	c.Keys, _, _ = keysFor(t) // the server needs no permission
 	c.Lambda = []string{"flagged=b@127.0.0.1:0"}
 	url := filepath.Join(filepath.Dir(c.Queues), "url")
-	allDone(t, saveText(url, "http://127.0.0.1:1/first"))
+	noErrors(t, saveText(url, "http://127.0.0.1:1/first"))
 	r := run(t, c)
 	for _, text := range []string{"127.0.0.1:1/first", "work:", "flagged:"} {
 		wantExit(t, 0, text, "export", "--admin", r.AdminAddr())
 	}
-	allDone(t, saveText(url, "http://127.0.0.1:1/second"))
+	noErrors(t, saveText(url, "http://127.0.0.1:1/second"))
 	r.waitOutput(t, "update a subscription")
 
 	// A port that is taken is tried again.
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
-	allDone(t, err, saveText(c.Queues, fmt.Sprintf(file, "c", taken.Addr())))
+	noErrors(t, err, saveText(c.Queues, fmt.Sprintf(file, "c", taken.Addr())))
 	r.waitOutput(t, "is in use")
 	taken.Close()
 	r.waitOutput(t, "b: the file no longer names")
@@ -150,7 +150,7 @@ func TestQueuesFileStopsOnlyAFirstStart(t *testing.T) {
 	r := run(t, c)
 	r.want(t, "DeleteQueue", `{"QueueUrl":"b"}`, 200, "")
 	r.want(t, "CreateQueue", `{"QueueName":"other"}`, 200, "")
-	allDone(t, r.end(t), r.Close())
+	noErrors(t, r.end(t), r.Close())
 
 	c.Cooldowns = off // the limit stands in for the cooldown, which would take a minute
 	r = run(t, c)
