@@ -261,9 +261,11 @@ func TestIntakeBellRingsSeldom(t *testing.T) {
 	b.sql.do("select pg_notify($1, 'end')", b.node.channel())
 	for {
 		n, err := ear.WaitForNotification(t.Context())
-		if b.ok(err); n.Payload == "end" {
+		b.ok(err)
+		if n.Payload == "end" {
 			break
-		} else if n.Payload == arrivalNews {
+		}
+		if n.Payload == arrivalNews {
 			rings++
 		}
 	}
