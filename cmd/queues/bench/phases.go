@@ -192,6 +192,6 @@ func (r *run) memory() int64 {
 func (r *run) recordMemoryGrowth(before int64) {
 	if s := r.result.Server; s != nil {
 		s.MemoryBytes = r.memory()
-		s.recordMemoryGrowth += s.MemoryBytes - before
+		s.totalGrownBytes += s.MemoryBytes - before
 	}
 }

@@ -61,7 +61,7 @@ type Process struct {
 	MemoryBytes int64   `json:"resident_bytes"`
 	GrownBytes  float64 `json:"resident_growth_bytes_per_request"`
 
-	recordMemoryGrowth int64
+	totalGrownBytes int64
 }
 
 // Generator holds this program's resource use. Unmeasurable values are zero.
@@ -90,7 +90,7 @@ func (r *Result) fill(m loadgen.Measure) {
 		each := func(d float64) float64 { return d / float64(r.Requests) }
 		r.Generator.CPUMicros = each(loadgen.Micros(m.Generator))
 		if r.Server != nil {
-			r.Server.CPUMicros, r.Server.GrownBytes = each(loadgen.Micros(m.Server)), each(float64(r.Server.recordMemoryGrowth))
+			r.Server.CPUMicros, r.Server.GrownBytes = each(loadgen.Micros(m.Server)), each(float64(r.Server.totalGrownBytes))
 		}
 	}
 	for a, h := range m.Actions {
