@@ -15,6 +15,7 @@ var (
 	repository = os.DirFS("../../..")
 
 	codeBlock   = regexp.MustCompile("(?ms)^ *```.*?^ *```")
+	packageTree = regexp.MustCompile("(?ms)^```tree\n(.*?)^```")
 	codeSpan    = regexp.MustCompile("`[^`]*`")
 	link        = regexp.MustCompile(`\]\(([^)\s]+)\)|(?:src|href)="([^"]+)"`)
 	heading     = regexp.MustCompile(`(?m)^#+ (.*)`)
@@ -109,8 +110,52 @@ func TestOverviewsStayShort(t *testing.T) {
 			t.Errorf("README.md has a line of over 120 characters: %s", line)
 		}
 	}
-	if n := len(read(t, "ARCHITECTURE.md")); n > 8000 {
-		t.Errorf("ARCHITECTURE.md has %d bytes, want at most 8000: move details to a DESIGN.md", n)
+	architecture := packageTree.ReplaceAllString(read(t, "ARCHITECTURE.md"), "")
+	if n := len(architecture); n > 6500 {
+		t.Errorf("ARCHITECTURE.md has %d bytes beside its tree, want at most 6500: move details to a DESIGN.md", n)
+	}
+	if rows := strings.Count(architecture, "\n| ") - 1; rows > 15 {
+		t.Errorf(`"Where do I change…" has %d rows, want at most 15: give a package a better name`, rows)
+	}
+}
+
+// listedFolders returns the paths in ARCHITECTURE.md's tree. Each line is relative to the
+// nearest line above it that is indented less.
+func listedFolders(t *testing.T) []string {
+	t.Helper()
+	var folders, parents []string
+	for line := range strings.Lines(packageTree.FindStringSubmatch(read(t, "ARCHITECTURE.md"))[1]) {
+		depth := (len(line) - len(strings.TrimLeft(line, " "))) / 2
+		parents = append(parents[:depth], strings.Fields(line)[0])
+		folders = append(folders, path.Join(parents...))
+	}
+	return folders
+}
+
+func TestTreeListsEveryPackage(t *testing.T) {
+	listed := listedFolders(t)
+	for _, folder := range listed {
+		if _, err := fs.Stat(repository, folder); err != nil {
+			t.Errorf("ARCHITECTURE.md lists %s: %v", folder, err)
+		}
+	}
+	err := fs.WalkDir(repository, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.IsDir() {
+			return err
+		}
+		// Real clients and examples are modules or programs of their own.
+		foreign := path.Dir(name) == "integration/clients" || entry.Name() == "testdata" || entry.Name() == "examples"
+		if foreign || !holdsSources(name) {
+			return fs.SkipDir
+		}
+		sources, err := fs.Glob(repository, name+"/*.go")
+		if len(sources) > 0 && !slices.Contains(listed, name) {
+			t.Errorf("ARCHITECTURE.md does not list the package %s", name)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 
