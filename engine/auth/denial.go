@@ -34,7 +34,7 @@ func (d *DeniedError) Error() string {
 // deny makes the error for a decision.
 func (z *Authorizer) deny(r *policy.Request, d policy.Decision) error {
 	foreign := r.Principal.Account == "" || r.Principal.Account != r.Resource.Account
-	if foreign && !invited(r) {
+	if foreign && !queuePolicyAllowsAny(r) {
 		// This caller must not learn whether the queue exists, what its policy
 		// denies, or its tags.
 		unknown := *r
@@ -62,9 +62,9 @@ func regionHint(r *policy.Request, d policy.Decision) string {
 	return ""
 }
 
-// invited reports whether the queue's policy would allow a required permission
+// queuePolicyAllowsAny reports whether the queue's policy would allow a required permission
 // if no statement denied it.
-func invited(r *policy.Request) bool {
+func queuePolicyAllowsAny(r *policy.Request) bool {
 	if r.Queue == nil {
 		return false
 	}

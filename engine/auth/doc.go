@@ -8,5 +8,5 @@
 //   - The policy of a queue is compiled once for each version of its settings.
 //   - A denied caller cannot tell the queue from one that does not exist, unless
 //     the queue is in the caller's account or grants it other access.
-//   - A request that is allowed costs no allocation, and a refused one has its reason.
+//   - A request that is allowed costs no allocation, and a denied one has its reason.
 package auth

@@ -3,7 +3,7 @@ package auth
 import "queues/engine"
 
 // Reader is the identity of somebody on the server's own machine who has no token. A
-// reader may look at every queue, as a backup would allow, and change nothing.
+// reader may read every queue, as a backup would allow, and change nothing.
 type Reader struct{}
 
 func (Reader) authorize(action engine.Action) error {

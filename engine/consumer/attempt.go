@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// answerGrace is how long after its deadline an answer is still accepted. The rest of
+	// responseGrace is how long after its deadline a response is still accepted. The rest of
 	// ClaimMargin is for settling.
-	answerGrace = 12 * time.Second
+	responseGrace = 12 * time.Second
 	// maxResultText limits the retained length of [Result].Text.
 	maxResultText = 1000
 )
@@ -25,12 +25,15 @@ type attempt struct {
 	// size is how many messages to claim.
 	size int
 	// round is the length of the limiter's streak at the claim.
-	round             int
-	probe, dueUnknown bool
-	reservation       reservation
+	round int
+	// probe is true if the consumer was in the state Failing at the claim.
+	probe bool
+	// dueUnknown is what [batcher.beginClaim] returned.
+	dueUnknown  bool
+	reservation reservation
 	// snapshot is the queue at the time of the claim.
-	snapshot *engine.Queue
-	claimed  time.Time
+	snapshot  *engine.Queue
+	claimedAt time.Time
 	// more is true if the queue has more messages to claim.
 	more bool
 }
@@ -47,8 +50,9 @@ func (a *attempt) execute(ctx context.Context, slot Slot) {
 	a.clock.Outside(true)
 	res, rec := a.deliver(a.registry.delivering.ctx, a.config, slot, b)
 	a.clock.Outside(false)
-	if a.registry.delivering.ctx.Err() != nil && res.Kind != Answered && res.Kind != Unreached {
-		// The server is shutting down. The target may still be processing the batch.
+	shuttingDown := a.registry.delivering.ctx.Err() != nil
+	if shuttingDown && res.Kind != Answered && res.Kind != Unreached {
+		// The target may still be processing the batch, so let the claim expire.
 		a.record(&res, rec, 0)
 		return
 	}
@@ -60,7 +64,7 @@ func (a *attempt) execute(ctx context.Context, slot Slot) {
 	if s.retryIn != nil {
 		rec.RetryIn = *s.retryIn
 	}
-	a.record(&res, rec, s.lag)
+	a.record(&res, rec, s.lagSeconds)
 }
 
 func (a *attempt) finish() {
@@ -99,9 +103,9 @@ func (a *attempt) counts(ctx context.Context) engine.Counts {
 func (c *consumer) deliver(ctx context.Context, spec *Spec, slot Slot, b Batch) (Result, Record) {
 	b.ID, b.Sent = uuid.NewString(), c.clock.Now()
 	b.Deadline = b.Sent.Add(spec.Settings.RequestTimeout)
-	timeout := spec.Settings.RequestTimeout + answerGrace
+	timeout := spec.Settings.RequestTimeout + responseGrace
 	if !b.Test {
-		timeout = b.Messages[0].Deadline.Sub(b.Sent) - (ClaimMargin - answerGrace)
+		timeout = b.Messages[0].Deadline.Sub(b.Sent) - (ClaimMargin - responseGrace)
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -123,11 +127,11 @@ func (c *consumer) addDelivering(n int) {
 	c.delivering += n
 }
 
-// addressChanged reports whether the consumer has got another address since the claim.
-// Failures of the old one do not count.
+// addressChanged reports whether the consumer has a new address since the claim.
+// Failures of the old address do not count.
 func (a *attempt) addressChanged() bool { return a.spec.Load().Address != a.config.Address }
 
-// updateLimiter tells the limiter how a batch ended.
+// updateLimiter reports the result of a batch to the limiter, and logs a change of state.
 func (a *attempt) updateLimiter(batch []engine.Delivery, s *settlement) {
 	now := a.clock.Now()
 	settings := &a.config.Settings
@@ -135,10 +139,10 @@ func (a *attempt) updateLimiter(batch []engine.Delivery, s *settlement) {
 	a.mu.Lock()
 	l := &a.limiter
 	before := l.State
-	quiet := now.Sub(l.LastErrorAt) > 2*maxWait
+	firstInAWhile := now.Sub(l.LastErrorAt) > 2*maxWait
 	switch {
 	case s.succeeded:
-		l.succeeded(settings, s.ack, a.more || a.batcher.wanted > 0, now)
+		l.succeeded(settings, s.ack, a.more || a.batcher.claimsWanted > 0, now)
 	case !a.addressChanged():
 		l.failed(settings, batch, res, a.round, now)
 	}
@@ -154,10 +158,10 @@ func (a *attempt) updateLimiter(batch []engine.Delivery, s *settlement) {
 	}
 	if !s.succeeded {
 		level := slog.LevelDebug
-		if quiet {
+		if firstInAWhile {
 			level = slog.LevelInfo
 		}
-		a.log.LogAttrs(a.life.ctx, level, "a delivery failed", slog.Any("result", res.Kind), slog.Int("messages", len(batch)), slog.String("error", text))
+		a.log.LogAttrs(a.lifetime.ctx, level, "a delivery failed", slog.Any("result", res.Kind), slog.Int("messages", len(batch)), slog.String("error", text))
 	}
 	switch after.State {
 	case before:

@@ -20,21 +20,21 @@ type batcher struct {
 	// fifo is true for FIFO queues. They do not report sends to a group that is already ready,
 	// so the batcher polls their counts while it waits for a full batch.
 	fifo bool
-	// wanted is the number of claims to start. claims is the number in progress.
-	wanted, claims int
+	// claimsWanted is the number of claims to start. claimsRunning is the number in progress.
+	claimsWanted, claimsRunning int
 	// due is when the next hidden message becomes visible. If dueUnknown is set, there may be
 	// other due times, which only a claim can find.
 	due        time.Time
 	dueUnknown bool
 
-	// since is when that wait began; zero for none.
+	// since is when the batch timeout began; zero if it is not running.
 	since time.Time
-	// visible is the last count minus later claims. reported is the number of messages
-	// announced since that count.
-	visible, reported int
-	counted           time.Time
-	// stale requests a count. urgent requests a claim regardless of the batch timeout.
-	stale, urgent bool
+	// visible is the last count minus later claims. notified is the number of messages
+	// that notifications have reported since that count.
+	visible, notified int
+	countedAt         time.Time
+	// needsCount requests a count. claimNow requests a claim regardless of the batch timeout.
+	needsCount, claimNow bool
 }
 
 // step is what a consumer does next.
@@ -48,16 +48,16 @@ const (
 
 // expect records that a message may have become ready at the given time.
 func (b *batcher) expect(at time.Time) {
-	b.wanted, b.stale, b.since = max(b.wanted, 1), true, earlier(b.since, at)
+	b.claimsWanted, b.needsCount, b.since = max(b.claimsWanted, 1), true, earlier(b.since, at)
 }
 
-func (b *batcher) observe(h engine.Activity, now time.Time) {
-	if h.Ready > 0 {
-		b.reported = min(b.reported+h.Ready, MaxBatchSize)
-		b.dueUnknown = b.dueUnknown || h.Remote // it may replace lost notifications
-		b.expect(h.At)
+func (b *batcher) observe(activity engine.Activity, now time.Time) {
+	if activity.Ready > 0 {
+		b.notified = min(b.notified+activity.Ready, MaxBatchSize)
+		b.dueUnknown = b.dueUnknown || activity.Remote // it may replace lost notifications
+		b.expect(activity.At)
 	}
-	if b.due = earlier(b.due, h.Due); !b.due.IsZero() && !b.due.After(now) {
+	if b.due = earlier(b.due, activity.Due); !b.due.IsZero() && !b.due.After(now) {
 		b.expect(b.due)
 		b.due, b.dueUnknown = time.Time{}, true
 	}
@@ -66,66 +66,66 @@ func (b *batcher) observe(h engine.Activity, now time.Time) {
 // next returns the next step and, for a wait, its end; zero for none.
 func (b *batcher) next(size int, timeout time.Duration, now time.Time) (step, time.Time) {
 	switch {
-	case b.wanted == 0 || b.claims >= maxClaims:
+	case b.claimsWanted == 0 || b.claimsRunning >= maxClaims:
 		return stepWait, b.due
-	case timeout == 0 || b.urgent || b.visible >= size:
+	case timeout == 0 || b.claimNow || b.visible >= size:
 		return stepClaim, time.Time{}
-	case b.claims > 0: // a count would include the messages being claimed
+	case b.claimsRunning > 0: // a count would include the messages being claimed
 		return stepWait, b.due
 	}
 	b.since = earlier(b.since, now)
-	end, recount := b.since.Add(timeout), b.counted.Add(countInterval)
-	if !b.stale {
-		recount = recount.Add(min(b.counted.Sub(b.since)/2, time.Second))
+	end, recount := b.since.Add(timeout), b.countedAt.Add(countInterval)
+	if !b.needsCount {
+		recount = recount.Add(min(b.countedAt.Sub(b.since)/2, time.Second))
 	}
 	switch {
 	case !end.After(now):
 		return stepClaim, time.Time{}
-	case !b.stale && !b.fifo:
+	case !b.needsCount && !b.fifo:
 		return stepWait, earlier(end, b.due)
-	case b.visible == 0 || b.visible+b.reported >= size || !recount.After(now):
+	case b.visible == 0 || b.visible+b.notified >= size || !recount.After(now):
 		return stepCount, time.Time{}
 	}
 	return stepWait, earlier(end, recount)
 }
 
-// count records the queue's counts. heavy is true if the visible bytes fill a batch.
-func (b *batcher) count(c engine.Counts, heavy bool, now time.Time) {
-	b.visible, b.reported, b.counted, b.stale, b.urgent = int(c.Visible), 0, now, false, heavy
+// count records the queue's counts. fullByBytes is true if the visible bytes fill a batch.
+func (b *batcher) count(c engine.Counts, fullByBytes bool, now time.Time) {
+	b.visible, b.notified, b.countedAt, b.needsCount, b.claimNow = int(c.Visible), 0, now, false, fullByBytes
 	switch {
 	case c.Visible > 0:
 	case b.dueUnknown && c.InFlight+c.Delayed > 0:
-		b.urgent = true
+		b.claimNow = true
 	default:
-		b.wanted, b.dueUnknown, b.since = 0, false, time.Time{}
+		b.claimsWanted, b.dueUnknown, b.since = 0, false, time.Time{}
 	}
 }
 
-// begin records the start of a claim. It clears dueUnknown and returns the old value, which
-// the caller passes to end.
-func (b *batcher) begin(size int) (dueUnknown bool) {
+// beginClaim records the start of a claim. It clears dueUnknown and returns the old value, which
+// the caller passes to endClaim.
+func (b *batcher) beginClaim(size int) (dueUnknown bool) {
 	dueUnknown = b.dueUnknown
-	b.wanted, b.claims, b.visible = max(b.wanted-1, 0), b.claims+1, max(b.visible-size, 0)
-	b.dueUnknown, b.urgent, b.stale, b.counted = false, false, true, time.Time{}
+	b.claimsWanted, b.claimsRunning, b.visible = max(b.claimsWanted-1, 0), b.claimsRunning+1, max(b.visible-size, 0)
+	b.dueUnknown, b.claimNow, b.needsCount, b.countedAt = false, false, true, time.Time{}
 	return dueUnknown
 }
 
-// end records the result of a claim. Claims end in any order, so it never lowers wanted to
-// zero.
+// end records the result of a claim. Claims end in any order, so it never lowers
+// claimsWanted to zero.
 func (b *batcher) end(res *engine.ReceiveResult, size int, dueUnknown bool) {
-	b.claims--
+	b.claimsRunning--
 	b.due = earlier(b.due, res.NextDue)
 	n := len(res.Messages)
 	if dueUnknown && (n >= size || res.More) {
-		b.dueUnknown, b.wanted = true, max(b.wanted, 1)
+		b.dueUnknown, b.claimsWanted = true, max(b.claimsWanted, 1)
 	}
 	switch {
 	case !res.More:
-		b.wanted, b.visible, b.since = min(b.wanted, 1), 0, time.Time{}
+		b.claimsWanted, b.visible, b.since = min(b.claimsWanted, 1), 0, time.Time{}
 	case n == 0:
-		b.wanted, b.urgent = max(b.wanted, 1), true
+		b.claimsWanted, b.claimNow = max(b.claimsWanted, 1), true
 	default:
 		// The remaining messages are no older than the claimed ones.
-		b.wanted, b.since = min(b.wanted+2, maxClaims), later(b.since, res.Messages[n-1].Sent)
+		b.claimsWanted, b.since = min(b.claimsWanted+2, maxClaims), later(b.since, res.Messages[n-1].Sent)
 	}
 }

@@ -22,12 +22,12 @@ func (a *attempt) claim(ctx context.Context) []engine.Delivery {
 			Carrier:    a.carrier(),
 		})
 	}
-	a.snapshot, a.claimed = q.Queue, a.clock.Now()
+	a.snapshot, a.claimedAt = q.Queue, a.clock.Now()
 	rest := settlement{attempt: a}
 	batch := a.selectBatch(a.deliverable(res.Messages, &rest), &rest)
 	res.More = res.More || len(rest.undo) > 0 || err != nil
 	rest.settle()
-	if len(batch) > 0 && !a.inTime(ctx, &batch[0]) {
+	if len(batch) > 0 && !a.canStillDeliver(ctx, &batch[0]) {
 		late := settlement{attempt: a, undo: batch}
 		late.settle()
 		batch = nil
@@ -38,22 +38,23 @@ func (a *attempt) claim(ctx context.Context) []engine.Delivery {
 	a.more, a.shortage = res.More, shortage{}
 	a.batcher.end(&res, a.size, a.dueUnknown)
 	if len(batch) > 0 && len(rest.undo) > 0 {
-		// Their batch timeout has passed. During a new one, a failing message could get ahead of them again.
-		a.batcher.urgent = true
+		// The released messages have waited out their batch timeout. If they waited again, a
+		// failing message could get ahead of them again.
+		a.batcher.claimNow = true
 	}
 	if err != nil {
 		a.claimFailed(err)
-	} else if a.here {
+	} else if a.runsHere {
 		a.standbyReason = ""
 	}
 	signal(a.wake)
 	return batch
 }
 
-// carrier says which large bodies go into a batch.
+// carrier decides which large bodies go inline into a batch. The others go as pointers.
 func (a *attempt) carrier() engine.Carrier {
 	settings, o := &a.config.Settings, &a.registry.options
-	// A body that needs more of the memory could wait for ever behind other consumers.
+	// A body that needs a larger share of the memory could wait forever behind other consumers.
 	c := engine.Carrier{BaseURL: o.BaseURL, MaxInline: a.memory.limit / 8}
 	if settings.MaxBytes > 0 {
 		c.MaxInline = min(c.MaxInline, int64(settings.MaxBytes))
@@ -62,25 +63,26 @@ func (a *attempt) carrier() engine.Carrier {
 	return c
 }
 
-// inTime reports whether a claim may still be delivered. A slow store call may have
+// canStillDeliver reports whether a claim may still be delivered. A slow store call may have
 // outlasted the dispatcher, the lease or the claim's margin.
-func (a *attempt) inTime(ctx context.Context, d *engine.Delivery) bool {
+func (a *attempt) canStillDeliver(ctx context.Context, d *engine.Delivery) bool {
 	now := a.clock.Now()
 	held, _ := a.lease.held(now)
-	return held && ctx.Err() == nil && d.Deadline.Sub(now) >= a.config.Settings.RequestTimeout+ClaimMargin-answerGrace
+	needed := a.config.Settings.RequestTimeout + ClaimMargin - responseGrace
+	return held && ctx.Err() == nil && d.Deadline.Sub(now) >= needed
 }
 
 // claimFailed handles the error of a claim. The caller holds mu.
 func (a *attempt) claimFailed(err error) {
-	switch bytes, holds := a.reservation.refusal(); {
+	switch bytes, holdsMemory := a.reservation.rejection(); {
 	case bytes == 0:
 		a.claimErr = err
 	case a.size > 1 && bytes > a.reservation.maxBytes:
 		a.sizeLimit = max(1, int(int64(a.size)*a.reservation.maxBytes/2/bytes))
-	case a.size > 1 && !holds:
+	case a.size > 1 && !holdsMemory:
 		a.sizeLimit = a.size / 2 // send a smaller batch now rather than wait for slow targets
 	default:
-		a.shortage = shortage{bytes, a.size > 1}
+		a.shortage = shortage{bytes: bytes, divisible: a.size > 1}
 	}
 }
 
@@ -88,7 +90,8 @@ func (a *attempt) claimFailed(err error) {
 // the others.
 func (a *attempt) deliverable(claimed []engine.Delivery, rest *settlement) []engine.Delivery {
 	settings := &a.config.Settings
-	if len(claimed) == 0 || settings.Filter == nil && settings.MaxRetries == nil {
+	deliversAll := settings.Filter == nil && settings.MaxRetries == nil
+	if len(claimed) == 0 || deliversAll {
 		return claimed
 	}
 	kept := make([]engine.Delivery, 0, len(claimed))
@@ -100,9 +103,7 @@ func (a *attempt) deliverable(claimed []engine.Delivery, rest *settlement) []eng
 		case settings.Filter != nil && !settings.Filter(d):
 			filtered++
 			rest.addFiltered(d)
-		// Its last attempt was never settled. Dead letters are exempt: their count includes
-		// receives from other queues.
-		case d.Source == engine.QueueName{} && !a.stopsGroups() && a.exhausted(d.Receives-1) && rest.canDeadLetter():
+		case a.exhaustedEarlier(d) && rest.canDeadLetter():
 			exhausted++
 			rest.deadLetters = append(rest.deadLetters, *d)
 		default:
@@ -118,6 +119,13 @@ func (a *attempt) deliverable(claimed []engine.Delivery, rest *settlement) []eng
 		a.log.Warn("the filter of a consumer has refused its first message", slog.Bool("deleted", settings.Filtered == FilteredDelete))
 	}
 	return kept
+}
+
+// exhaustedEarlier reports whether a message's last allowed attempt was made but never
+// settled. Dead letters are exempt: their count includes receives from other queues.
+func (a *attempt) exhaustedEarlier(d *engine.Delivery) bool {
+	isDeadLetter := d.Source != engine.QueueName{}
+	return !isDeadLetter && !a.stopsGroups() && a.exhausted(d.Receives-1)
 }
 
 // addFiltered adds a message that the filter rejected.

@@ -17,18 +17,18 @@ type consumer struct {
 	registry *Registry
 	clock    engine.SteppedClock
 	log      *slog.Logger
-	life     phase
+	lifetime phase
 	spec     atomic.Pointer[Spec]
 	memory   share
-	// changed wakes run. wake wakes the dispatcher.
+	// changed wakes [consumer.run], and wake wakes the dispatcher.
 	changed, wake         chan struct{}
 	dispatchers, attempts sync.WaitGroup
 
 	mu      sync.Mutex
-	stored  stored
+	stored  storedState
 	limiter limiter
-	// here is true while this node runs the consumer.
-	here          bool
+	// runsHere is true while this node runs the consumer.
+	runsHere      bool
 	standbyReason string
 	// cancelDispatcher is nil while no dispatcher runs.
 	cancelDispatcher context.CancelFunc
@@ -41,9 +41,9 @@ type consumer struct {
 	stats Status
 }
 
-func newConsumer(r *Registry, spec *Spec, s stored) *consumer {
+func newConsumer(r *Registry, spec *Spec, s storedState) *consumer {
 	c := &consumer{
-		id: spec.ID, registry: r, clock: r.engine.Clock(), life: newPhase(r.claiming.ctx), memory: share{budget: &r.budget},
+		id: spec.ID, registry: r, clock: r.engine.Clock(), lifetime: newPhase(r.claiming.ctx), memory: share{budget: &r.budget},
 		log:     r.options.Log.With(slog.String("consumer", spec.ID), slog.String("queue", spec.Queue.Name)),
 		changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stored: s,
 	}
@@ -57,7 +57,7 @@ func (c *consumer) change(spec *Spec) {
 	defer c.mu.Unlock()
 	c.spec.Store(spec)
 	// The change may have fixed the endpoint.
-	c.limiter.until = time.Time{}
+	c.limiter.waitUntil = time.Time{}
 	c.limiter.streak.length = min(c.limiter.streak.length, failingStreak)
 	c.stopDispatcher()
 	signal(c.changed)
@@ -71,12 +71,13 @@ func (c *consumer) stopDispatcher() {
 	}
 }
 
-func workersOf(t Target) (workers int, changed <-chan struct{}, staffed bool) {
-	s, staffed := t.(Staffed)
-	if staffed {
-		workers, changed = s.Staff()
+// workersOf returns the result of [WorkerTarget].CountWorkers, if the target has workers.
+func workersOf(t Target) (workers int, changed <-chan struct{}, usesWorkers bool) {
+	s, usesWorkers := t.(WorkerTarget)
+	if usesWorkers {
+		workers, changed = s.CountWorkers()
 	}
-	return workers, changed, staffed
+	return workers, changed, usesWorkers
 }
 
 // run keeps a dispatcher running while this node may claim, and maintains the stored state.
@@ -88,17 +89,17 @@ func (c *consumer) run() {
 			l.want(c, false)
 			l = needed
 		}
-		workers, workersChanged, staffed := workersOf(spec.Target)
-		able := !staffed || workers > 0
-		l.want(c, able)
+		workers, workersChanged, usesWorkers := workersOf(spec.Target)
+		canDeliver := !usesWorkers || workers > 0
+		l.want(c, canDeliver)
 		held, standbyReason := l.held(c.clock.Now())
-		if !staffed && standbyReason == ReasonOtherNode {
+		if !usesWorkers && standbyReason == ReasonOtherNode {
 			standbyReason = "" // one node is as good as another
 		}
-		if c.assign(able && held, standbyReason) {
+		if c.assign(canDeliver && held, standbyReason) {
 			c.startDispatcher(spec, l)
 		}
-		alive = await(c.life.ctx, c.clock, c.maintain(c.life.ctx), c.changed, workersChanged)
+		alive = await(c.lifetime.ctx, c.clock, c.maintain(c.lifetime.ctx), c.changed, workersChanged)
 	}
 	c.dispatchers.Wait()
 	c.clock.Outside(true)
@@ -112,18 +113,18 @@ func (c *consumer) run() {
 
 // assign sets whether this node runs the consumer, and reports whether a dispatcher must be
 // started.
-func (c *consumer) assign(here bool, standbyReason string) bool {
+func (c *consumer) assign(runsHere bool, standbyReason string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !here {
+	if !runsHere {
 		c.stopDispatcher()
 		c.standbyReason = standbyReason
-	} else if !c.here {
+	} else if !c.runsHere {
 		c.limiter.inherit(c.stored.health)
 		c.standbyReason = ""
 	}
-	c.here = here
-	return here && c.cancelDispatcher == nil
+	c.runsHere = runsHere
+	return runsHere && c.cancelDispatcher == nil
 }
 
 func (c *consumer) startDispatcher(spec *Spec, l *lease) {
@@ -131,14 +132,14 @@ func (c *consumer) startDispatcher(spec *Spec, l *lease) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.spec.Load() == spec {
-		p := newPhase(c.life.ctx)
-		c.cancelDispatcher = p.end
+		p := newPhase(c.lifetime.ctx)
+		c.cancelDispatcher = p.cancel
 		spawn(c.clock, &c.dispatchers, func() { c.dispatchLoop(p.ctx, spec, l) })
 	}
 }
 
-// maintain makes the due releases and updates the stored state. It returns when to do so
-// again; zero for no fixed time.
+// maintain releases the claims that are due and updates the stored state. It returns when
+// to run again; zero for no fixed time.
 func (c *consumer) maintain(ctx context.Context) time.Time {
 	next, releaseErr := c.releaseDue(ctx, c.clock.Now())
 	stopped, groupsErr := c.checkGroups(ctx)

@@ -19,7 +19,7 @@ type dispatcher struct {
 	batcher batcher
 	// sizeLimit estimates how many messages fit in the byte limit of a batch.
 	sizeLimit int
-	// singles is how many of the next messages must go alone.
+	// singles is how many of the next messages must each be delivered alone.
 	singles int
 	// shortage is the memory that the next claim waits for.
 	shortage shortage
@@ -48,7 +48,10 @@ func (c *consumer) dispatchLoop(ctx context.Context, spec *Spec, l *lease) {
 		}
 		gone := engine.HasCode(err, engine.QueueNotFound)
 		c.enterStandby(err, gone)
-		warned = warned || gone && spec.QueueID == engine.QueueID{} && c.warnOfOtherNamespace(ctx, spec.Queue)
+		boundByName := spec.QueueID == engine.QueueID{}
+		if gone && boundByName && !warned {
+			warned = c.warnOfOtherNamespace(ctx, spec.Queue)
+		}
 		var retry time.Time
 		if !gone {
 			retry, created = c.clock.Now().Add(storeRetry), nil
@@ -81,7 +84,7 @@ func (c *consumer) enterStandby(err error, gone bool) {
 	c.standbyReason = standbyReason
 	c.mu.Unlock()
 	if !known {
-		c.log.LogAttrs(c.life.ctx, level, "a consumer cannot claim", slog.Any("error", err))
+		c.log.LogAttrs(c.lifetime.ctx, level, "a consumer cannot claim", slog.Any("error", err))
 	}
 }
 
@@ -123,11 +126,12 @@ func (d *dispatcher) dispatch(ctx context.Context) (err error) {
 func (d *dispatcher) next(now time.Time) (step, time.Time) {
 	settings := &d.config.Settings
 	held, _ := d.lease.held(now)
+	paused := d.stored.State == Paused || d.limiter.State == Paused
 	switch {
-	case !held || d.stored.State == Paused || d.limiter.State == Paused || d.inFlight >= d.limiter.allowed(settings):
+	case !held || paused || d.inFlight >= d.limiter.concurrencyLimit(settings):
 		return stepWait, time.Time{}
-	case d.limiter.until.After(now):
-		return stepWait, d.limiter.until
+	case d.limiter.waitUntil.After(now):
+		return stepWait, d.limiter.waitUntil
 	case d.limiter.State == Failing || d.singles > 0:
 		return d.batcher.next(1, 0, now)
 	}
@@ -144,18 +148,18 @@ func (d *dispatcher) count(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	heavy := false
+	fullByBytes := false
 	if counts.Visible > 0 && counts.Visible < int64(d.config.Settings.BatchSize) {
 		stats, err := q.Stats(ctx)
 		if err != nil {
 			return err
 		}
-		heavy = stats.Bytes/max(stats.Messages(), 1)*counts.Visible >= int64(d.config.Settings.BatchBytes)
+		fullByBytes = stats.Bytes/max(stats.Messages(), 1)*counts.Visible >= int64(d.config.Settings.BatchBytes)
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	now := d.clock.Now()
-	d.batcher.count(counts, heavy, now)
+	d.batcher.count(counts, fullByBytes, now)
 	d.backlog, d.backlogAt, d.standbyReason = counts, now, ""
 	return nil
 }
@@ -183,7 +187,7 @@ func (d *dispatcher) startAttempt(ctx context.Context) {
 func (d *dispatcher) reserve(ctx context.Context) (Slot, error) {
 	d.clock.Outside(true)
 	defer d.clock.Outside(false)
-	if _, staffed := d.config.Target.(Staffed); !staffed || d.lease == nil {
+	if _, usesWorkers := d.config.Target.(WorkerTarget); !usesWorkers || d.lease == nil {
 		return d.config.Target.Reserve(ctx)
 	}
 	for {
@@ -221,7 +225,7 @@ func (d *dispatcher) newAttempt() *attempt {
 	if a.size > 1 {
 		a.reservation.maxBytes = max(2*int64(d.config.Settings.BatchBytes), 1<<20)
 	}
-	a.dueUnknown = d.batcher.begin(a.size)
+	a.dueUnknown = d.batcher.beginClaim(a.size)
 	d.inFlight++
 	return a
 }

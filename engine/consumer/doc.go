@@ -14,7 +14,8 @@
 //     early, for example while messages wait in a locked FIFO group.
 //   - A FIFO group is stopped by keeping its first message in flight. All nodes and pull
 //     receives respect that, and no redrive moves the message. A consumer that stops groups
-//     claims without the redrive, so a kill before that write lets no message overtake.
+//     claims without the redrive, so no message overtakes if the server is killed before
+//     that write.
 //   - All consumers that can run on any node share one lease, so renewals do not grow with
 //     their number. The lease only limits concurrency. The claim prevents two holders of
 //     one message.
@@ -28,13 +29,13 @@
 // tell them apart. It follows three rules that are right for both:
 //
 //  1. A message that fails waits for its retry, longer each time. After two failed batches it
-//     goes alone. A batch that was throttled or never arrived costs no receive.
+//     is delivered alone. A batch that was throttled or never arrived costs no receive.
 //  2. While nothing succeeds, the consumer slows down, until it sends one message a second.
 //     Without a connection it tries once a minute.
 //  3. While nothing succeeds, only the messages that were in flight at first may run out of
 //     retries, and one more a minute. For the others the last receive does not count.
 //
-// The price: a long outage leaves many messages with one receive to go.
+// The price: a long outage leaves many messages with only one receive left.
 //
 // # Locks
 //

@@ -18,16 +18,16 @@ const (
 	leaseRenewal, leaseRetry = 3 * time.Second, time.Second
 )
 
-// lease entitles this node to run a set of consumers. The node requests it while it has
-// users. A nil lease is always held.
+// lease entitles this node to run a set of consumers. The node requests it while any of
+// them needs it. A nil lease is always held.
 type lease struct {
 	registry *Registry
 	params   engine.LeaseParams
 	wake     chan struct{}
 
-	mu    sync.Mutex
-	users map[*consumer]bool
-	until time.Time
+	mu        sync.Mutex
+	consumers map[*consumer]bool
+	until     time.Time
 	// yieldUntil is when the node may request the lease again after yield.
 	yieldUntil time.Time
 	// standbyReason is why the last request failed, or empty.
@@ -40,7 +40,7 @@ func (r *Registry) leaseFor(spec *Spec) *lease {
 		return nil
 	}
 	name := "consumers"
-	if _, ok := spec.Target.(Staffed); ok {
+	if _, ok := spec.Target.(WorkerTarget); ok {
 		name = "consumer/" + spec.ID
 	}
 	r.mu.Lock()
@@ -49,7 +49,7 @@ func (r *Registry) leaseFor(spec *Spec) *lease {
 	if l == nil {
 		l = &lease{
 			registry: r, params: engine.LeaseParams{Name: name, Holder: uuid.NewString(), For: leaseTerm},
-			wake: make(chan struct{}, 1), users: map[*consumer]bool{},
+			wake: make(chan struct{}, 1), consumers: map[*consumer]bool{},
 		}
 		r.leases[name] = l
 		spawn(r.engine.Clock(), &r.background, l.run)
@@ -64,11 +64,11 @@ func (l *lease) want(c *consumer, wanted bool) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	idle := len(l.users) == 0
-	if delete(l.users, c); wanted {
-		l.users[c] = true
+	idle := len(l.consumers) == 0
+	if delete(l.consumers, c); wanted {
+		l.consumers[c] = true
 	}
-	if idle != (len(l.users) == 0) {
+	if idle != (len(l.consumers) == 0) {
 		signal(l.wake)
 	}
 }
@@ -93,27 +93,27 @@ func (l *lease) held(now time.Time) (held bool, standbyReason string) {
 
 func (l *lease) run() {
 	ctx, clock := l.registry.writing.ctx, l.registry.engine.Clock()
-	asked := false
-	var vacancy <-chan struct{}
-	for next := (time.Time{}); await(ctx, clock, next, l.wake, vacancy); {
-		vacancy = l.registry.engine.Notified(engine.FreeLeases)
+	requested := false
+	var leaseFreed <-chan struct{}
+	for next := (time.Time{}); await(ctx, clock, next, l.wake, leaseFreed); {
+		leaseFreed = l.registry.engine.Notified(engine.FreeLeases)
 		l.mu.Lock()
 		if !l.yieldUntil.After(clock.Now()) {
 			l.yieldUntil = time.Time{}
 		}
-		wanted := len(l.users) > 0 && l.yieldUntil.IsZero()
+		wanted := len(l.consumers) > 0 && l.yieldUntil.IsZero()
 		if !wanted {
 			l.until, l.standbyReason, next = time.Time{}, "", l.yieldUntil
 		}
 		l.mu.Unlock()
 		if wanted {
 			next = l.acquire(ctx, clock)
-		} else if asked {
+		} else if requested {
 			l.release()
 		}
-		asked = wanted
+		requested = wanted
 	}
-	if asked {
+	if requested {
 		l.release()
 	}
 }
@@ -130,9 +130,9 @@ func (l *lease) acquire(ctx context.Context, clock engine.Clock) time.Time {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	before, lapsed, pause := l.standbyReason, !clock.Now().Before(l.until), leaseRetry
+	before, expired, pause := l.standbyReason, !clock.Now().Before(l.until), leaseRetry
 	switch {
-	case err != nil && !lapsed:
+	case err != nil && !expired:
 	case err != nil:
 		l.standbyReason = ReasonStoreFailing
 	case has:
@@ -140,8 +140,9 @@ func (l *lease) acquire(ctx context.Context, clock engine.Clock) time.Time {
 	default:
 		l.until, l.standbyReason = time.Time{}, ReasonOtherNode
 	}
-	if l.standbyReason != before || lapsed && l.standbyReason == "" {
-		for c := range l.users {
+	acquired := expired && l.standbyReason == ""
+	if l.standbyReason != before || acquired {
+		for c := range l.consumers {
 			signal(c.changed)
 			signal(c.wake)
 		}

@@ -9,12 +9,12 @@ import (
 )
 
 const (
-	// From slowStreak on, a failure makes the whole consumer wait: firstWait, then twice as
-	// long each time. At failingStreak its state is Failing.
+	// Once a streak is slowStreak long, each failure makes the whole consumer wait: firstWait,
+	// then twice as long each time. At failingStreak its state becomes Failing.
 	slowStreak    = 5
 	failingStreak = 9
 	firstWait     = 50 * time.Millisecond
-	// maxProbeWait limits that wait while the target answers. It is short, because the next
+	// maxProbeWait limits that wait while the target responds. It is short, because the next
 	// message may be a good one.
 	maxProbeWait = time.Second
 	// maxWait limits that wait during an outage, and the default wait of a message.
@@ -28,21 +28,22 @@ const (
 	minFailingTime = 5 * time.Minute
 	// isolateAfter is the number of failed batches after which a message is delivered alone.
 	isolateAfter = 2
-	maxTracked   = 2 * MaxBatchSize
+	// maxTracked bounds the messages whose failures the limiter remembers.
+	maxTracked = 2 * MaxBatchSize
 )
 
 // limiter decides how much a consumer may claim, and when. It also limits the dead letters
 // while nothing succeeds. See "Failures" in the package comment.
 type limiter struct {
 	health
-	// extra is the concurrency limit minus one.
-	extra int
-	// until is when the consumer may claim again.
-	until  time.Time
-	streak streak
+	// extraConcurrency is the concurrency limit minus one.
+	extraConcurrency int
+	// waitUntil is when the consumer may claim again.
+	waitUntil time.Time
+	streak    streak
 	// nextExhaust is when the next message may run out of retries while nothing succeeds.
 	nextExhaust time.Time
-	// failingSince is the start of this node's failures. A long gap restarts it.
+	// failingSince is when deliveries from this node began to fail. A long gap restarts it.
 	failingSince time.Time
 	messages     map[engine.MessageID]messageFailures
 }
@@ -61,8 +62,9 @@ type streak struct {
 
 // messageFailures holds what the store does not know of a message.
 type messageFailures struct {
-	// batches counts its batches that failed as a whole. Those in which it was alone count too:
-	// its wait is long by then, and would be longer if it failed beside a bad message.
+	// batches counts its batches that failed as a whole, including those with no other
+	// message. By then its retry delay is long, and failing beside a bad message would
+	// lengthen it further.
 	batches int32
 	// uncounted is the number of its failures that cost no receive.
 	uncounted int32
@@ -90,25 +92,25 @@ func (l *limiter) enter(state State, reason string, now time.Time) {
 	l.State = state
 	l.Reason = reason
 	l.Since = now
-	l.extra = 0
+	l.extraConcurrency = 0
 }
 
-// allowed returns the current concurrency limit.
-func (l *limiter) allowed(s *Settings) int {
+// concurrencyLimit returns the current concurrency limit.
+func (l *limiter) concurrencyLimit(s *Settings) int {
 	switch {
 	case l.State != Active:
 		return 1
 	case s.FixedConcurrency:
 		return s.MaxConcurrency
 	}
-	return min(1+l.extra, s.MaxConcurrency)
+	return min(1+l.extraConcurrency, s.MaxConcurrency)
 }
 
 // succeeded records a batch that shows a working target. backlog says whether more
 // messages wait.
 func (l *limiter) succeeded(s *Settings, acknowledged []engine.Delivery, backlog bool, now time.Time) {
 	if backlog {
-		l.extra = min(l.extra+1, s.MaxConcurrency-1)
+		l.extraConcurrency = min(l.extraConcurrency+1, s.MaxConcurrency-1)
 	}
 	l.Failures = 0
 	l.endStreak(now)
@@ -142,10 +144,10 @@ func (l *limiter) failed(s *Settings, batch []engine.Delivery, res *Result, roun
 	}
 	if round >= l.streak.length {
 		l.streak.length++
-		l.extra = max(l.allowed(s)/2-1, 0)
+		l.extraConcurrency = max(l.concurrencyLimit(s)/2-1, 0)
 	}
 	l.streak.add(batch, round, reached)
-	l.until = later(l.until, now.Add(l.streak.wait(res)))
+	l.waitUntil = later(l.waitUntil, now.Add(l.streak.wait(res)))
 	if l.streak.length >= failingStreak {
 		l.enter(Failing, ReasonEndpointFailing, now)
 	}

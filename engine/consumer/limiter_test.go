@@ -21,7 +21,7 @@ func TestConcurrencyGrowsAndShrinks(t *testing.T) {
 		}
 		e.answer(byBody{"a": retry}.answer)
 		r.send("a")
-		r.equal("the window after a failure", r.status().Window, 3)
+		r.equal("the window after a failure", r.status().ConcurrencyLimit, 3)
 	})
 }
 

@@ -40,7 +40,8 @@ func (s *share) blocked(n shortage) <-chan struct{} {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.fits(n.bytes) || n.divisible && s.held == 0 {
+	smallerMayFit := n.divisible && s.held == 0
+	if s.fits(n.bytes) || smallerMayFit {
 		return nil
 	}
 	if s.freed == nil {
@@ -53,20 +54,23 @@ func (s *share) blocked(n shortage) <-chan struct{} {
 type reservation struct {
 	*share
 	// maxBytes limits the claim. Zero means no limit.
-	maxBytes       int64
-	taken, refused int64
-	released       bool
+	maxBytes        int64
+	taken, rejected int64
+	released        bool
 }
 
 func (r *reservation) Take(bytes int64) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	// A claim with large bodies takes twice. Its first part must not keep the second out.
+	// A claim with large bodies calls Take twice. Check the sum as one request, so that the
+	// first call does not count against the second.
 	before := r.taken
 	r.set(0)
-	if bytes += before; r.released || r.maxBytes > 0 && bytes > r.maxBytes || !r.fits(bytes) {
+	bytes += before
+	overLimit := r.maxBytes > 0 && bytes > r.maxBytes
+	if r.released || overLimit || !r.fits(bytes) {
 		r.set(before)
-		r.refused = bytes
+		r.rejected = bytes
 		return false
 	}
 	r.set(bytes)
@@ -82,11 +86,12 @@ func (r *reservation) set(bytes int64) {
 
 func (*reservation) Waiting(bool) {}
 
-// refusal returns the bytes that Take has refused, and whether the consumer holds any.
-func (r *reservation) refusal() (bytes int64, holds bool) {
+// rejection returns the bytes that Take has rejected, and whether other batches of the
+// consumer hold memory.
+func (r *reservation) rejection() (bytes int64, holdsMemory bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.refused, r.held > r.taken
+	return r.rejected, r.held > r.taken
 }
 
 func (r *reservation) release() {

@@ -50,19 +50,19 @@ type Registry struct {
 	mu        sync.Mutex
 	started   bool
 	consumers map[string]*consumer
-	states    map[string]stored
+	states    map[string]storedState
 	leases    map[string]*lease
 }
 
-// phase is the lifetime of some work.
+// phase is a context with its cancel function.
 type phase struct {
-	ctx context.Context
-	end context.CancelFunc
+	ctx    context.Context
+	cancel context.CancelFunc
 }
 
 func newPhase(parent context.Context) phase {
-	ctx, end := context.WithCancel(parent)
-	return phase{ctx, end}
+	ctx, cancel := context.WithCancel(parent)
+	return phase{ctx, cancel}
 }
 
 // New returns a registry without consumers.
@@ -71,7 +71,7 @@ func New(e *engine.Engine, o Options) *Registry {
 	return &Registry{
 		engine: e, options: o, budget: budget{limit: cmp.Or(o.Memory, 128<<20)},
 		claiming: newPhase(ctx), delivering: newPhase(ctx), writing: newPhase(ctx), recordLock: make(chan struct{}, 1),
-		consumers: map[string]*consumer{}, states: map[string]stored{}, leases: map[string]*lease{},
+		consumers: map[string]*consumer{}, states: map[string]storedState{}, leases: map[string]*lease{},
 	}
 }
 
@@ -95,23 +95,23 @@ func (r *Registry) Start(ctx context.Context) error {
 }
 
 // Stop stops claiming, and waits for the batches in flight until the context ends.
-// Unanswered messages become visible when their claim expires. Stop may be called more than
+// Messages without a response become visible when their claim expires. Stop may be called more than
 // once.
 func (r *Registry) Stop(ctx context.Context) {
 	r.mu.Lock()
 	r.started = false
 	r.mu.Unlock()
-	r.claiming.end()
+	r.claiming.cancel()
 	defer context.AfterFunc(ctx, func() {
-		r.delivering.end()
+		r.delivering.cancel()
 		grace, cancel := context.WithTimeout(r.writing.ctx, writeGrace)
 		defer cancel()
 		<-grace.Done()
-		r.writing.end()
+		r.writing.cancel()
 	})()
 	r.running.Wait()
-	r.delivering.end()
-	r.writing.end()
+	r.delivering.cancel()
+	r.writing.cancel()
 	r.background.Wait()
 }
 
@@ -138,7 +138,7 @@ func (r *Registry) Remove(id string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if c := r.consumers[id]; c != nil {
-		c.life.end()
+		c.lifetime.cancel()
 		delete(r.consumers, id)
 	}
 }
@@ -146,7 +146,7 @@ func (r *Registry) Remove(id string) {
 // Delete is like Remove, but also restarts stopped groups and deletes the stored state.
 func (r *Registry) Delete(ctx context.Context, id string) error {
 	r.Remove(id)
-	return r.rewrite(ctx, id, func(s stored) (*stored, error) { return nil, r.restartGroups(ctx, s) })
+	return r.rewrite(ctx, id, func(s storedState) (*storedState, error) { return nil, r.restartGroups(ctx, s) })
 }
 
 func (r *Registry) find(id string) *consumer {
@@ -186,7 +186,7 @@ func (r *Registry) Pause(ctx context.Context, id string) error {
 	}
 	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
-	return c.update(ctx, func(s *stored) error {
+	return c.update(ctx, func(s *storedState) error {
 		if s.State != Paused {
 			s.State, s.Reason, s.Since = Paused, ReasonManual, c.clock.Now()
 		}
@@ -202,7 +202,7 @@ func (r *Registry) Resume(ctx context.Context, id string) error {
 	}
 	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
-	return c.update(ctx, func(s *stored) error {
+	return c.update(ctx, func(s *storedState) error {
 		err := r.restartGroups(ctx, *s)
 		s.State, s.Reason, s.Since, s.Failures, s.Groups = Active, "", c.clock.Now(), 0, nil
 		s.Resumes++
@@ -210,7 +210,7 @@ func (r *Registry) Resume(ctx context.Context, id string) error {
 	})
 }
 
-// Test delivers a synthetic message from this node, in any state. The answer changes
+// Test delivers a synthetic message from this node, in any state. The response changes
 // neither the queue nor the state.
 func (r *Registry) Test(ctx context.Context, id string) (Record, error) {
 	c := r.find(id)
@@ -222,12 +222,12 @@ func (r *Registry) Test(ctx context.Context, id string) (Record, error) {
 	if err != nil {
 		return Record{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, spec.Settings.RequestTimeout+answerGrace)
+	ctx, cancel := context.WithTimeout(ctx, spec.Settings.RequestTimeout+responseGrace)
 	defer cancel()
 	defer context.AfterFunc(r.delivering.ctx, cancel)()
 	rec := Record{At: c.clock.Now(), Kind: Unreached, Text: "no worker is connected to this node", Test: true}
 	var res Result
-	if workers, _, staffed := workersOf(spec.Target); !staffed || workers > 0 {
+	if workers, _, usesWorkers := workersOf(spec.Target); !usesWorkers || workers > 0 {
 		rec.Text = "the other side had no room for a batch"
 		if slot, err := spec.Target.Reserve(ctx); err == nil {
 			res, rec = c.deliver(ctx, spec, slot, testBatch(q.Queue, rec.At))

@@ -122,7 +122,7 @@ func TestStateIsTheSameOnAllNodes(t *testing.T) {
 		b.ok(b.Resume(b.t.Context(), "q"))
 		pass(time.Minute)
 		b.is(consumer.Failing, consumer.ReasonEndpointFailing)
-		b.equal("the other node", []any{b.status().LastError, b.status().Here}, []any{"refused", false})
+		b.equal("the other node", []any{b.status().LastError, b.status().RunsHere}, []any{"refused", false})
 		e.answer(accept)
 		b.ok(b.Resume(b.t.Context(), "q"))
 		a.holds("q")
@@ -264,7 +264,7 @@ func TestHungWorkerDoesNotKeepTheLease(t *testing.T) {
 			call, err := w.Next(ctx)
 			cancel()
 			a.ok(err)
-			call.Answer(consumer.Result{Kind: consumer.Answered})
+			call.Respond(consumer.Result{Kind: consumer.Answered})
 		}
 	})
 }

@@ -9,7 +9,7 @@ func TestAClaimTakesTwice(t *testing.T) {
 	if !r.Take(10) || !r.Take(60) || r.Take(11) {
 		t.Errorf("took %d bytes, want 70: an idle node has room, but only for maxBytes", r.taken)
 	}
-	if bytes, holds := r.refusal(); bytes != 81 || holds {
+	if bytes, holds := r.rejection(); bytes != 81 || holds {
 		t.Errorf("refused %d bytes, with other batches: %t; want 81 without", bytes, holds)
 	}
 	if r.release(); r.used != 0 || r.held != 0 {

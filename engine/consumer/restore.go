@@ -15,7 +15,7 @@ import (
 const restorePauseKey = "restore"
 
 // stateOf returns the state that applies to a consumer.
-func stateOf(states map[string]stored, spec *Spec) stored {
+func stateOf(states map[string]storedState, spec *Spec) storedState {
 	s, hasOwn := states[spec.ID]
 	if !hasOwn && spec.Kind == KindSubscription {
 		return states[restorePauseKey]
@@ -23,11 +23,11 @@ func stateOf(states map[string]stored, spec *Spec) stored {
 	return s
 }
 
-// Suspend runs replace, which may change all records, while no consumer claims. Each then
-// goes on in the state that is stored for it.
+// Suspend runs replace, which may change all records, while no consumer claims. Each consumer
+// then continues in its stored state.
 func (r *Registry) Suspend(ctx context.Context, replace func() error) error {
 	return r.withRecordLock(ctx, func() error {
-		before := map[*consumer]stored{}
+		before := map[*consumer]storedState{}
 		r.mu.Lock()
 		for _, c := range r.consumers {
 			paused := c.stored // written only under the record lock
@@ -51,10 +51,10 @@ func (r *Registry) Suspend(ctx context.Context, replace func() error) error {
 
 // PausedRecord returns the record of a paused consumer. Of an earlier state it keeps only
 // the stopped groups, so that a resume frees them.
-func PausedRecord(id string, earlier []byte) engine.Record {
-	var s stored
-	if s.parse(earlier) != nil || len(s.Groups) > maxStoppedGroups {
-		s = stored{}
+func PausedRecord(id string, previous []byte) engine.Record {
+	var s storedState
+	if s.parse(previous) != nil || len(s.Groups) > maxStoppedGroups {
+		s = storedState{}
 	}
 	s.health = health{State: Paused, Reason: ReasonManual, Since: s.Since}
 	value, _ := json.Marshal(s) // parse has tried it
@@ -66,7 +66,7 @@ func PausedRecord(id string, earlier []byte) engine.Record {
 // Subscriptions that are made before [Registry.ResumeRestored] start in the same state.
 func PauseRestored(ctx context.Context, store engine.RecordStore, ids []string, now time.Time) (paused int, err error) {
 	for _, id := range append([]string{restorePauseKey}, ids...) {
-		s, err := stateRecords.Update(ctx, store, id, func(s stored) (*stored, error) {
+		s, err := stateRecords.Update(ctx, store, id, func(s storedState) (*storedState, error) {
 			if s.State != Paused || s.Reason == ReasonRestored {
 				s.health = health{State: Paused, Reason: ReasonRestored, Since: now}
 			}
@@ -85,7 +85,7 @@ func PauseRestored(ctx context.Context, store engine.RecordStore, ids []string, 
 // ResumeRestored resumes the consumers that are paused with ReasonRestored. It returns how
 // many it resumed, and how many stay paused because this node cannot run them. After an
 // error it can be called again.
-func (r *Registry) ResumeRestored(ctx context.Context) (resumed, left int, err error) {
+func (r *Registry) ResumeRestored(ctx context.Context) (resumed, stillPaused int, err error) {
 	if err := r.Refresh(ctx); err != nil {
 		return 0, 0, err
 	}
@@ -101,21 +101,21 @@ func (r *Registry) ResumeRestored(ctx context.Context) (resumed, left int, err e
 		}
 		switch err := r.Resume(ctx, id); {
 		case errors.Is(err, ErrNotFound):
-			left++
+			stillPaused++
 		case err != nil:
-			return resumed, left, err
+			return resumed, stillPaused, err
 		default:
 			resumed++
 		}
 	}
-	return resumed, left, r.endRestorePause(ctx)
+	return resumed, stillPaused, r.endRestorePause(ctx)
 }
 
 // endRestorePause lets new subscriptions start active again.
 func (r *Registry) endRestorePause(ctx context.Context) error {
 	return r.withRecordLock(ctx, func() error {
-		pause, lasts := r.states[restorePauseKey]
-		if !lasts {
+		pause, exists := r.states[restorePauseKey]
+		if !exists {
 			return nil
 		}
 		_, err := r.engine.PutRecord(ctx, engine.Record{Kind: RecordKind, Key: restorePauseKey, Version: pause.version})

@@ -26,21 +26,23 @@ func (s *settlement) classifyRetries(ctx context.Context) error {
 	now := s.clock.Now()
 	// The messages of a batch share their jitter, so they can come back as a batch.
 	factor := jitter()
-	// Only the first failed message of a FIFO group is to blame. AWS blames all for a function.
-	blamesFirst := s.stopsGroups() || s.snapshot.Kind == engine.FIFO && !s.config.Settings.BlameMessages
-	behind := map[string]bool{}
+	// In a FIFO group only the first failed message is charged a receive. For a function, AWS
+	// charges all of them.
+	fifo := s.snapshot.Kind == engine.FIFO
+	chargesFirstOnly := s.stopsGroups() || (fifo && !s.config.Settings.BlameMessages)
+	blockedGroups := map[string]bool{}
 	for i := range s.retry {
 		d := &s.retry[i]
-		m, there := found[d.Sequence]
-		if !there || m.Receives != d.Receives { // settled by its handle
+		m, exists := found[d.Sequence]
+		if !exists || m.Receives != d.Receives { // settled by its handle
 			continue
 		}
-		if behind[d.Group] {
+		if blockedGroups[d.Group] {
 			s.undo = append(s.undo, *d)
 			s.tally.Retried++
 			continue
 		}
-		behind[d.Group] = blamesFirst
+		blockedGroups[d.Group] = chargesFirstOnly
 		last := s.isLastTry(m.ReceivesHere)
 		switch {
 		case !s.countsReceive(d, last, now):
@@ -56,8 +58,8 @@ func (s *settlement) classifyRetries(ctx context.Context) error {
 	return nil
 }
 
-// isLastTry reports whether a failure with this receive count ends the retries. A function's
-// message meets the redrive only at its next receive, as on AWS.
+// isLastTry reports whether a failure with this receive count ends the retries. For a function,
+// the redrive applies only at the next receive, as on AWS.
 func (s *settlement) isLastTry(receives int) bool {
 	return s.exhausted(receives) || s.atRedriveLimit(receives) && !s.config.Settings.BlameMessages
 }
@@ -81,17 +83,17 @@ func (s *settlement) retryDelay(d *engine.Delivery, m *engine.Peeked, jitter flo
 	failures := m.ReceivesHere + int(s.limiter.messages[d.ID].uncounted)
 	s.mu.Unlock()
 	now := s.clock.Now()
-	asked := s.result.Outcomes[d.ID].Delay
+	requested := s.result.Outcomes[d.ID].Delay
 	var delay time.Duration
 	switch {
-	case asked != nil:
-		delay = *asked
+	case requested != nil:
+		delay = *requested
 	case !m.Until.Equal(d.Deadline): // the handler has set a visibility timeout
 		delay = m.Until.Sub(now)
 	case s.result.RetryAfter > 0:
 		delay = min(s.result.RetryAfter, maxRetryAfter)
 	default:
-		delay = s.config.Settings.retryDelay(s.snapshot, failures, now.Sub(s.claimed), jitter)
+		delay = s.config.Settings.retryDelay(s.snapshot, failures, now.Sub(s.claimedAt), jitter)
 	}
 	if failures > maxImmediateRetries {
 		delay = max(delay, firstRetryDelay)

@@ -51,12 +51,12 @@ type Spec struct {
 type Settings struct {
 	// BatchSize limits the number of messages in a batch; zero means 10.
 	BatchSize int
-	// BatchBytes bounds the sum of their sizes; zero means 1 MiB. A larger message goes
-	// alone. Size measures a message; nil means [engine.Message.Size].
+	// BatchBytes bounds the sum of their sizes; zero means 1 MiB. A larger message is
+	// delivered alone. Size measures a message; nil means [engine.Message.Size].
 	BatchBytes int
 	Size       func(*engine.Delivery) int
-	// MaxBytes, unless zero, is the size from which a message has a pointer in place of its
-	// large body.
+	// MaxBytes limits the size of one message; zero for no limit. A message over it carries a
+	// pointer in place of its large body.
 	MaxBytes int
 	// BatchTimeout is how long a message waits for its batch to fill.
 	BatchTimeout time.Duration
@@ -65,7 +65,7 @@ type Settings struct {
 	// FixedConcurrency disables the adaptive limit and always allows MaxConcurrency. It suits
 	// targets that limit concurrency in Reserve.
 	FixedConcurrency bool
-	// RequestTimeout is how long the target has to answer; zero means 30 seconds.
+	// RequestTimeout is how long the target has to respond; zero means 30 seconds.
 	RequestTimeout time.Duration
 	// Backlog fills [Batch].Backlog.
 	Backlog bool
@@ -109,7 +109,7 @@ type Filtered uint8
 const (
 	// FilteredDelete deletes it, as AWS does.
 	FilteredDelete Filtered = iota
-	// FilteredDeadLetter moves it to the dead-letter queue, or else leaves it.
+	// FilteredDeadLetter moves it to the dead-letter queue, or is FilteredLeave without one.
 	FilteredDeadLetter
 	// FilteredLeave hides it for the queue's visibility timeout. That counts a receive.
 	FilteredLeave
@@ -127,9 +127,9 @@ func (s Settings) withDefaults() Settings {
 	return s
 }
 
-// retryDelay returns the delay after a message's nth failure. ago is the time since its
-// receive.
-func (s *Settings) retryDelay(q *engine.Queue, n int, ago time.Duration, jitter float64) time.Duration {
+// retryDelay returns the delay after a message's nth failure. elapsed is the time
+// since its receive.
+func (s *Settings) retryDelay(q *engine.Queue, n int, elapsed time.Duration, jitter float64) time.Duration {
 	delay := firstRetryDelay
 	switch {
 	case s.RetryAfterVisibility:
@@ -144,7 +144,7 @@ func (s *Settings) retryDelay(q *engine.Queue, n int, ago time.Duration, jitter 
 	}
 	if s.RetryAfterVisibility {
 		// Never at once: a bad message would use up its receives in milliseconds.
-		return max(delay-ago, firstRetryDelay)
+		return max(delay-elapsed, firstRetryDelay)
 	}
 	return delay
 }

@@ -25,9 +25,9 @@ type health struct {
 	Failures    int       `json:"failures,omitempty"`
 }
 
-// stored is the consumer state that all nodes share. A consumer without a record is active,
+// storedState is the consumer state that all nodes share. A consumer without a record is active,
 // except after a restore: see [stateOf].
-type stored struct {
+type storedState struct {
 	health
 	// Resumes counts calls of Resume, so that the node running the consumer misses none.
 	Resumes int `json:"resumes,omitempty"`
@@ -38,15 +38,15 @@ type stored struct {
 }
 
 // stateRecords are the stored states, by consumer id.
-var stateRecords = engine.Records[stored]{
+var stateRecords = engine.Records[storedState]{
 	Kind: RecordKind,
-	Decode: func(rec engine.Record) stored {
+	Decode: func(rec engine.Record) storedState {
 		s, _ := decodeState(rec) // the registry logs the error, once for each version
 		return s
 	},
 }
 
-func (s *stored) parse(value []byte) error {
+func (s *storedState) parse(value []byte) error {
 	if err := json.Unmarshal(value, s); err != nil {
 		return err
 	}
@@ -58,13 +58,13 @@ func (s *stored) parse(value []byte) error {
 }
 
 // decodeState returns a paused state beside an error. Resume then writes a valid record.
-func decodeState(rec engine.Record) (s stored, err error) {
+func decodeState(rec engine.Record) (s storedState, err error) {
 	if rec.Version == 0 {
-		return stored{}, nil
+		return storedState{}, nil
 	}
 	err = s.parse(rec.Value)
 	if err != nil {
-		s = stored{health: health{State: Paused, Reason: ReasonManual, LastError: "the stored state cannot be read"}}
+		s = storedState{health: health{State: Paused, Reason: ReasonManual, LastError: "the stored state cannot be read"}}
 	}
 	s.version = rec.Version
 	return s, err
@@ -90,7 +90,7 @@ func (r *Registry) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	states := map[string]stored{}
+	states := map[string]storedState{}
 	for _, rec := range records {
 		s := r.states[rec.Key] // writers hold recordLock
 		if s.version != rec.Version {
@@ -129,7 +129,7 @@ func (r *Registry) follow(changed <-chan struct{}) {
 // rewrite replaces a record with the result of change; nil deletes it. It calls change
 // again after a conflict with another node. Unlike [engine.Records.Update] it starts from
 // the cached state, and keeps the cache current.
-func (r *Registry) rewrite(ctx context.Context, id string, change func(stored) (*stored, error)) error {
+func (r *Registry) rewrite(ctx context.Context, id string, change func(storedState) (*storedState, error)) error {
 	return r.withRecordLock(ctx, func() error {
 		for {
 			old := r.states[id]
@@ -147,7 +147,7 @@ func (r *Registry) rewrite(ctx context.Context, id string, change func(stored) (
 	})
 }
 
-func (r *Registry) write(ctx context.Context, rec engine.Record, s *stored) (err error) {
+func (r *Registry) write(ctx context.Context, rec engine.Record, s *storedState) (err error) {
 	if s != nil {
 		if rec.Value, err = json.Marshal(s); err != nil {
 			return err
@@ -171,8 +171,8 @@ func (r *Registry) write(ctx context.Context, rec engine.Record, s *stored) (err
 }
 
 // update changes the consumer's stored state, or returns ErrNotFound once it is removed.
-func (c *consumer) update(ctx context.Context, change func(*stored) error) error {
-	edit := func(s stored) (*stored, error) {
+func (c *consumer) update(ctx context.Context, change func(*storedState) error) error {
+	edit := func(s storedState) (*storedState, error) {
 		if c.registry.find(c.id) != c {
 			return nil, ErrNotFound
 		}
@@ -192,7 +192,7 @@ func (c *consumer) update(ctx context.Context, change func(*stored) error) error
 }
 
 // setStored applies a new stored state.
-func (c *consumer) setStored(s stored) {
+func (c *consumer) setStored(s storedState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if s.Resumes != c.stored.Resumes {
@@ -213,7 +213,7 @@ func (c *consumer) health() health {
 	if c.limiter.LastErrorAt.After(h.LastErrorAt) {
 		h.LastError, h.LastErrorAt, h.Failures = c.limiter.LastError, c.limiter.LastErrorAt, c.limiter.Failures
 	}
-	if c.here && h.State != Paused {
+	if c.runsHere && h.State != Paused {
 		h.State, h.Reason, h.Since, h.Failures = c.limiter.State, c.limiter.Reason, c.limiter.Since, c.limiter.Failures
 	}
 	return h
@@ -227,7 +227,7 @@ func (c *consumer) publish(ctx context.Context) error {
 	if h.State == cmp.Or(old.State, Active) {
 		return nil
 	}
-	return c.update(ctx, func(s *stored) error {
+	return c.update(ctx, func(s *storedState) error {
 		if s.State != Paused && s.Resumes == old.Resumes { // an operator's change wins
 			s.health = h
 		}

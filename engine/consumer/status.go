@@ -64,12 +64,14 @@ type Status struct {
 	// StoppedGroups has at most 200 entries. One more pauses the consumer.
 	StoppedGroups []StoppedGroup
 
-	// Here is true when this node runs the consumer. The fields below cover only this node,
+	// RunsHere is true when this node runs the consumer. The fields below cover only this node,
 	// since it started.
-	Here bool
-	// Window is the concurrency limit. Busy is the number of batches being delivered.
-	Window, Busy int
-	// Workers is the number of workers of a [Staffed] target.
+	RunsHere bool
+	// ConcurrencyLimit is how many batches may be in flight now.
+	ConcurrencyLimit int
+	// Busy is the number of batches being delivered.
+	Busy int
+	// Workers is the number of workers of a [WorkerTarget] target.
 	Workers                   int
 	LastDelivery, LastSuccess time.Time
 	// NextAttempt is the end of the wait after a failure; zero for none.
@@ -112,7 +114,7 @@ type Totals struct {
 	Batches map[ResultKind]int64
 	Partial int64
 	Tally
-	// Filtered counts the messages that the filter refused. They are in no other total.
+	// Filtered counts the messages that the filter rejected. They are in no other total.
 	Filtered int64
 	// Duration sums the time of all deliveries.
 	Duration time.Duration
@@ -140,7 +142,7 @@ type Record struct {
 const keptRecords = 20
 
 func (c *consumer) status() Status {
-	workers, _, staffed := workersOf(c.spec.Load().Target)
+	workers, _, usesWorkers := workersOf(c.spec.Load().Target)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s, spec, h := c.stats, c.spec.Load(), c.health()
@@ -148,21 +150,21 @@ func (c *consumer) status() Status {
 	s.Queue, s.QueueID, s.Settings, s.Target = spec.Queue, cmp.Or(spec.QueueID, s.QueueID), spec.Settings, spec.Target
 	s.Totals.Batches, s.Recent = maps.Clone(s.Totals.Batches), slices.Clone(s.Recent)
 	slices.Reverse(s.Recent)
-	s.Here, s.Workers, s.Busy = c.here, workers, c.delivering
+	s.RunsHere, s.Workers, s.Busy = c.runsHere, workers, c.delivering
 	s.State, s.Reason, s.Since = h.State, h.Reason, cmp.Or(h.Since, s.Since)
 	s.LastError, s.LastErrorAt, s.ConsecutiveFailures = h.LastError, h.LastErrorAt, h.Failures
 	for _, g := range c.stored.Groups {
 		s.StoppedGroups = append(s.StoppedGroups, g.StoppedGroup)
 	}
-	if c.here {
-		s.Window = c.limiter.allowed(&spec.Settings)
-		if c.limiter.until.After(c.clock.Now()) {
-			s.NextAttempt = c.limiter.until
+	if c.runsHere {
+		s.ConcurrencyLimit = c.limiter.concurrencyLimit(&spec.Settings)
+		if c.limiter.waitUntil.After(c.clock.Now()) {
+			s.NextAttempt = c.limiter.waitUntil
 		}
 	}
 	switch {
 	case s.State == Paused:
-	case staffed && workers == 0:
+	case usesWorkers && workers == 0:
 		s.State, s.Reason = Standby, ReasonNoWorkers
 	case c.standbyReason != "":
 		s.State, s.Reason = Standby, c.standbyReason
@@ -171,7 +173,7 @@ func (c *consumer) status() Status {
 }
 
 // record adds a delivery to the status, and calls res.Settled.
-func (c *consumer) record(res *Result, rec Record, lag float64) {
+func (c *consumer) record(res *Result, rec Record, lagSeconds float64) {
 	c.mu.Lock()
 	s := &c.stats
 	if len(s.Recent) == keptRecords {
@@ -183,7 +185,7 @@ func (c *consumer) record(res *Result, rec Record, lag float64) {
 		s.Totals.Batches[rec.Kind]++
 		s.Totals.add(rec.Tally)
 		s.Totals.Duration += rec.Duration
-		s.Totals.LagSeconds += lag
+		s.Totals.LagSeconds += lagSeconds
 		if rec.Kind == Answered {
 			s.LastSuccess = rec.At
 			s.Totals.Partial += min(1, rec.Retried+rec.DeadLettered+rec.Stopped)

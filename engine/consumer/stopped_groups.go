@@ -70,7 +70,7 @@ func (s *settlement) stopGroups(ctx context.Context) error {
 // storeGroups stores the groups to stop. It moves those it cannot store to s.undo.
 func (s *settlement) storeGroups(ctx context.Context) error {
 	listed, now := 0, s.clock.Now()
-	err := s.update(ctx, func(st *stored) error {
+	err := s.update(ctx, func(st *storedState) error {
 		if st.Queue.ID != uuid.UUID(s.queue) {
 			// Restart the groups of the consumer's previous queue before forgetting them.
 			if err := s.registry.restartGroups(ctx, *st); err != nil {
@@ -102,7 +102,7 @@ func (s *settlement) storeGroups(ctx context.Context) error {
 }
 
 // partitionGroups separates the groups that are still stopped from the freed ones.
-func (r *Registry) partitionGroups(ctx context.Context, s stored) (stopped, freed []stoppedHead, err error) {
+func (r *Registry) partitionGroups(ctx context.Context, s storedState) (stopped, freed []stoppedHead, err error) {
 	if len(s.Groups) == 0 {
 		return nil, nil, nil
 	}
@@ -133,7 +133,7 @@ func (c *consumer) checkGroups(ctx context.Context) (bool, error) {
 	c.mu.Unlock()
 	_, freed, err := c.registry.partitionGroups(ctx, s)
 	if len(freed) > 0 {
-		err = c.update(ctx, func(s *stored) error {
+		err = c.update(ctx, func(s *storedState) error {
 			// Check again: a group may have stopped again while update waited for recordLock.
 			_, freed, err := c.registry.partitionGroups(ctx, *s)
 			s.Groups = slices.DeleteFunc(s.Groups, func(h stoppedHead) bool { return slices.ContainsFunc(freed, h.same) })
@@ -145,7 +145,7 @@ func (c *consumer) checkGroups(ctx context.Context) (bool, error) {
 
 // restartGroups undoes the last receive of each first message, so that it gets one more
 // try and the redrive does not take it.
-func (r *Registry) restartGroups(ctx context.Context, s stored) error {
+func (r *Registry) restartGroups(ctx context.Context, s storedState) error {
 	stopped, _, err := r.partitionGroups(ctx, s)
 	if len(stopped) == 0 {
 		return err

@@ -16,7 +16,7 @@ type Target interface {
 
 // Slot is reserved capacity for one batch. Its holder calls exactly one method, once.
 type Slot interface {
-	// Deliver sends the batch and waits for the answer. The target enforces the batch's
+	// Deliver sends the batch and waits for the response. The target enforces the batch's
 	// deadline. Deliver must return when the context ends, which is shortly before the claim
 	// expires or at shutdown.
 	Deliver(ctx context.Context, b Batch) Result
@@ -24,12 +24,12 @@ type Slot interface {
 	Cancel()
 }
 
-// Staffed is a [Target] whose workers connect to one node. Its consumer has a lease of
+// WorkerTarget is a [Target] whose workers connect to one node. Its consumer has a lease of
 // its own, and holds it only while there are workers.
-type Staffed interface {
-	// Staff returns how many workers there are, waiting or busy, and a channel that is
-	// closed once that has changed from or to zero.
-	Staff() (workers int, changed <-chan struct{})
+type WorkerTarget interface {
+	// CountWorkers returns the number of workers, idle or busy, and a channel that is closed
+	// when that number changes from or to zero.
+	CountWorkers() (workers int, changed <-chan struct{})
 }
 
 // Batch holds the messages of one delivery. It is never empty.
@@ -38,7 +38,7 @@ type Batch struct {
 	ID       string
 	Queue    *engine.Queue
 	Messages []engine.Delivery
-	// Sent is now, and Deadline is when the answer is due, both by the engine's clock.
+	// Sent is now, and Deadline is when the response is due, both by the engine's clock.
 	Sent, Deadline time.Time
 	// Backlog has the queue's counts, up to a second old. See [Settings].Backlog.
 	Backlog engine.Counts
@@ -54,7 +54,7 @@ type ResultKind string
 const (
 	// Answered: the target processed the batch; see [Result].Outcomes.
 	Answered ResultKind = "answered"
-	// Failed: the target reported an error, or its answer is invalid.
+	// Failed: the target reported an error, or its response is invalid.
 	Failed   ResultKind = "failed"
 	TimedOut ResultKind = "timed_out"
 	// Crashed: the target disconnected after it got the batch.
@@ -101,7 +101,7 @@ const (
 	Undo
 )
 
-// Outcome is the answer for one message.
+// Outcome is the target's response for one message.
 type Outcome struct {
 	Action Action
 	// Delay is how long Retry and Defer hide the message, at most [MaxDelay]. Nil leaves

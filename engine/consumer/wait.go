@@ -11,13 +11,13 @@ import (
 // await waits for a time, unless that is zero, or for one of two channels, which may be
 // nil. It returns false once the context has ended.
 func await(ctx context.Context, clock engine.SteppedClock, until time.Time, a, b <-chan struct{}) bool {
-	var over <-chan struct{}
+	var fired <-chan struct{}
 	if !until.IsZero() {
 		timer := clock.NewTimer(until)
 		defer timer.Stop()
-		over = timer.C()
+		fired = timer.C()
 	}
-	clock.Select(engine.Signals{ctx.Done(), over, a, b})
+	clock.Select(engine.Signals{ctx.Done(), fired, a, b})
 	return ctx.Err() == nil
 }
 

@@ -10,8 +10,8 @@ import (
 	"queues/engine"
 )
 
-// ErrLeft ends the wait of a worker that has left its pool.
-var ErrLeft = errors.New("the worker has left")
+// ErrWorkerLeft ends the wait of a worker that has left its pool.
+var ErrWorkerLeft = errors.New("the worker has left")
 
 // Workers is a [Target] made of workers that connect to the server and request batches.
 // Messages are claimed only while a worker is waiting.
@@ -24,7 +24,7 @@ type Workers struct {
 	// particular call, so another worker can replace one that leaves.
 	waiting  []*Call
 	reserved int
-	// running are the calls without an answer, by the ids of their batches.
+	// running are the calls without a response, by the ids of their batches.
 	running map[string]*Call
 	// freed is closed when a slot may be free. emptyChanged is closed when the first worker
 	// joins or the last leaves. Each is then replaced.
@@ -64,8 +64,8 @@ func (p *Workers) Join(client, address string) *Worker {
 	return w
 }
 
-// Staff counts the workers; see [Staffed].
-func (p *Workers) Staff() (int, <-chan struct{}) {
+// CountWorkers implements [WorkerTarget].
+func (p *Workers) CountWorkers() (int, <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.joined), p.emptyChanged
@@ -83,7 +83,7 @@ func (p *Workers) List() []WorkerInfo {
 	return list
 }
 
-// Find returns the unanswered call of a batch, or nil.
+// Find returns the running call of a batch, or nil.
 func (p *Workers) Find(batchID string) *Call {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -125,12 +125,12 @@ func (s workerSlot) Cancel() {
 func (s workerSlot) Deliver(ctx context.Context, b Batch) Result {
 	c := s.pool.assign(b)
 	if c == nil {
-		return unseenByWorker()
+		return unreachedWorker()
 	}
 	select {
 	case <-c.ended:
 	case <-ctx.Done():
-		c.Answer(Result{Kind: TimedOut, Text: "the worker did not answer in time"})
+		c.Respond(Result{Kind: TimedOut, Text: "the worker did not answer in time"})
 	}
 	return c.result
 }
@@ -152,7 +152,7 @@ func (p *Workers) assign(b Batch) *Call {
 }
 
 // Next waits for a batch. A worker may have several calls at once. If the caller cannot
-// forward the batch, it must answer with [Unreached].
+// forward the batch, it must respond with [Unreached].
 func (w *Worker) Next(ctx context.Context) (*Call, error) {
 	p := w.pool
 	c := &Call{worker: w, assigned: make(chan struct{}), ended: make(chan struct{})}
@@ -162,7 +162,7 @@ func (w *Worker) Next(ctx context.Context) (*Call, error) {
 		closeAndRenew(&p.freed)
 	}
 	p.mu.Unlock()
-	err := ErrLeft
+	err := ErrWorkerLeft
 	select {
 	case <-c.assigned:
 		return c, nil
@@ -173,11 +173,11 @@ func (w *Worker) Next(ctx context.Context) (*Call, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.waiting = slices.DeleteFunc(p.waiting, func(other *Call) bool { return other == c })
-	c.end(unseenByWorker()) // a batch may have come meanwhile
+	c.end(unreachedWorker()) // a batch may have come meanwhile
 	return nil, err
 }
 
-// Leave removes the worker from the pool and ends its unanswered calls with [Crashed]. It
+// Leave removes the worker from the pool and ends its running calls with [Crashed]. It
 // may be called more than once.
 func (w *Worker) Leave() {
 	p := w.pool
@@ -199,7 +199,7 @@ func (w *Worker) Leave() {
 	}
 }
 
-// Calls returns the calls that the worker has not answered.
+// Calls returns the calls that the worker has not responded to.
 func (w *Worker) Calls() []*Call {
 	w.pool.mu.Lock()
 	defer w.pool.mu.Unlock()
@@ -212,20 +212,20 @@ func (w *Worker) Calls() []*Call {
 	return calls
 }
 
-// Answer ends the call. It reports false if the call had ended already.
-func (c *Call) Answer(r Result) bool {
+// Respond ends the call. It reports false if the call had ended already.
+func (c *Call) Respond(r Result) bool {
 	c.worker.pool.mu.Lock()
 	defer c.worker.pool.mu.Unlock()
 	return c.end(r)
 }
 
-// Overdue returns how long ago the answer was due; negative before that.
+// Overdue returns how long ago the response was due; negative before that.
 func (c *Call) Overdue() time.Duration { return c.worker.pool.clock.Now().Sub(c.Deadline) }
 
 // Done is closed when the call has ended.
 func (c *Call) Done() <-chan struct{} { return c.ended }
 
-// end is Answer under the pool's lock.
+// end is [Call.Respond] for a caller that holds the pool's lock.
 func (c *Call) end(r Result) bool {
 	running := c.worker.pool.running
 	if running[c.ID] != c {
@@ -238,7 +238,7 @@ func (c *Call) end(r Result) bool {
 	return true
 }
 
-func unseenByWorker() Result {
+func unreachedWorker() Result {
 	return Result{Kind: Unreached, Text: "the worker went away before it got the batch"}
 }
 

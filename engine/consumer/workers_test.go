@@ -21,7 +21,7 @@ func TestWorkerSlots(t *testing.T) {
 		}
 		first, second := p.Join("first", ""), p.Join("second", "")
 		go func() {
-			if _, err := first.Next(t.Context()); !errors.Is(err, ErrLeft) {
+			if _, err := first.Next(t.Context()); !errors.Is(err, ErrWorkerLeft) {
 				t.Errorf("the worker that left got %v", err)
 			}
 		}()
@@ -31,7 +31,7 @@ func TestWorkerSlots(t *testing.T) {
 				t.Errorf("workers are %+v", list)
 			}
 			second.Leave()
-			if call.Answer(Result{Kind: Answered}) {
+			if call.Respond(Result{Kind: Answered}) {
 				t.Error("a call ended twice")
 			}
 		}()
@@ -40,7 +40,7 @@ func TestWorkerSlots(t *testing.T) {
 		}
 		(<-slots).Cancel()
 		synctest.Wait()
-		_, changed := p.Staff()
+		_, changed := p.CountWorkers()
 		first.Leave()
 		for _, want := range []ResultKind{Crashed, Unreached} {
 			if got := (<-slots).Deliver(t.Context(), Batch{ID: "b"}); got.Kind != want {

@@ -18,54 +18,55 @@ func (s *Monitor) classify(q *Queue, now time.Time) {
 	q.hour = q.hour.trim(now)
 	q.Minute = diagnose.Activity{
 		Sent: q.lastMinute(Sent, now), Received: q.lastMinute(Received, now), Deleted: q.lastMinute(Deleted, now),
-		Returned: q.lastMinute(Returned, now), Dead: q.lastMinute(Died, now),
+		Returned: q.lastMinute(Returned, now), Dead: q.lastMinute(DeadLettered, now),
 	}
-	f := diagnose.Queue{
-		FIFO: q.Queue.Kind == engine.FIFO, OnHold: q.Queue.OnHold, HasDeadLetters: len(q.Sources) > 0,
+	facts := diagnose.Queue{
+		FIFO: q.Queue.Kind == engine.FIFO, OnHold: q.Queue.OnHold, IsDeadLetterQueue: len(q.Sources) > 0,
 		Visible: q.Counts.Visible, InFlight: q.Counts.InFlight, Delayed: q.Counts.Delayed, InFlightLimit: s.engine.InFlightLimit(),
 		Oldest: q.Counts.Oldest, Retention: q.Queue.Retention, Delay: q.longestDelay(), LastReceive: q.LastReceive,
 		Minute: q.Minute, VisibleBefore: q.visibleBefore(now), OneReceiver: q.probed.oneReceiver,
 		Bytes: q.Bytes, MaxBytes: s.engine.MaxBytes().Queue, Account: q.account,
-		Letters: q.knownLetters(), Expired: q.Totals.Expired - q.Queue.Dismissed.Expired, AbsenceDismissed: q.Queue.Dismissed.NobodyReceives,
+		PendingDeadLetters: q.knownDeadLetters(), Expired: q.Totals.Expired - q.Queue.Dismissed.Expired,
+		NobodyReceivesDismissed: q.Queue.Dismissed.NobodyReceives,
 	}
-	f.Damaged = q.Damaged
+	facts.Damaged = q.Damaged
 	q.keys = s.keysOf(q.Queue)
-	if lacking := s.lacking(); lacking != q.lacking {
-		// The finding stays until the next probe. Otherwise each reload would hide the notice.
-		q.lacking, q.probed.version = lacking, 0
+	if unreadableVersion := s.unreadableVersion(); unreadableVersion != q.unreadableVersion {
+		// Probe again, but keep the last result. Otherwise each reload of the keys would hide the notice.
+		q.unreadableVersion, q.probed.version = unreadableVersion, 0
 	}
 	if !q.mayBeUnreadable() {
 		q.probed.unreadable = ""
 	}
-	f.Keys, q.ArrivedHour = q.keys, 0
-	f.Keys.Receives = cmp.Or(f.Keys.Receives, q.probed.unreadable)
+	facts.Keys, q.ArrivedLastHour = q.keys, 0
+	facts.Keys.Receives = cmp.Or(facts.Keys.Receives, q.probed.unreadable)
 	for i := range q.hour {
 		m := &q.hour[i]
-		if f.DeadHour == 0 && m.of[Died] > 0 {
-			f.DeadSince = m.start()
+		if facts.DeadLetteredLastHour == 0 && m.values[DeadLettered] > 0 {
+			facts.DeadLetteredSince = m.start()
 		}
-		f.DeadHour += int64(m.of[Died])
-		q.ArrivedHour += int64(m.of[Arrived])
+		facts.DeadLetteredLastHour += int64(m.values[DeadLettered])
+		q.ArrivedLastHour += int64(m.values[DeadArrived])
 	}
-	q.DeadHour = f.DeadHour
-	f.ReturnedBeforeResend = q.returnedBeforeResend(now)
+	q.DeadLetteredLastHour = facts.DeadLetteredLastHour
+	facts.ReturnedBeforeResend = q.returnedBeforeResend(now)
 	if !q.mayBeBlocked(now) {
 		q.probed.blocked = nil
 	}
-	f.Blocked = q.probed.blocked
-	// Receivers who get nothing, as behind a blocked group, are still there.
-	if f.Visible > 0 && now.Sub(f.LastReceive) >= diagnose.Long {
-		if asked := s.receiveLog.LastAsked(q.Queue.ID); asked.After(f.LastReceive) {
-			f.LastReceive = asked
+	facts.Blocked = q.probed.blocked
+	// An empty receive, as behind a blocked group, still proves that there is a receiver.
+	if facts.Visible > 0 && now.Sub(facts.LastReceive) >= diagnose.LongWait {
+		if asked := s.receiveLog.LastReceive(q.Queue.ID); asked.After(facts.LastReceive) {
+			facts.LastReceive = asked
 		}
 	}
-	f.Consumers, q.Consumers = s.ConsumerFacts(q), slices.Clone(q.Consumers) // earlier views share them
-	for i, c := range f.Consumers {
-		q.Consumers[i].Notice = diagnose.OfConsumer(f, c, now)
+	facts.Consumers, q.Consumers = s.ConsumerFacts(q), slices.Clone(q.Consumers) // earlier views share them
+	for i, c := range facts.Consumers {
+		q.Consumers[i].Notice = diagnose.OfConsumer(facts, c, now)
 	}
-	q.Notice, q.Pace = diagnose.Judge(f, now), diagnose.PaceOf(f)
-	q.dateNotice(f.InFlightLimit)
-	switch q.due = diagnose.NextChange(f, now); {
+	q.Notice, q.Pace = diagnose.Classify(facts, now), diagnose.PaceOf(facts)
+	q.setNoticeSince(facts.InFlightLimit)
+	switch q.due = diagnose.NextChange(facts, now); {
 	case q.Minute != diagnose.Activity{}:
 		q.due = nextStep(now)
 	case len(q.hour) > 0 || q.Notice != nil:
@@ -77,46 +78,46 @@ func (s *Monitor) classify(q *Queue, now time.Time) {
 
 func nextStep(now time.Time) time.Time { return now.Truncate(Step).Add(Step) }
 
-// dateNotice finds in the history when the problem began.
-func (q *Queue) dateNotice(inFlightLimit int64) {
+// setNoticeSince finds in the history when the problem began.
+func (q *Queue) setNoticeSince(inFlightLimit int64) {
 	switch n := q.Notice; {
 	case n == nil:
 	case n.Code == diagnose.Failing:
-		n.Since = q.hour.since(func(m *minute) bool { return m.of[Returned] > m.of[Deleted] })
+		n.Since = q.hour.since(func(m *minute) bool { return m.values[Returned] > m.values[Deleted] })
 	case n.Code == diagnose.InFlightLimit:
-		n.Since = q.hour.since(func(m *minute) bool { return int64(m.of[InFlight]) >= inFlightLimit })
+		n.Since = q.hour.since(func(m *minute) bool { return int64(m.values[InFlight]) >= inFlightLimit })
 	case n.Code == diagnose.TooSlow:
-		n.Since = q.hour.since(func(m *minute) bool { return m.of[Visible] > m.of[visibleBefore] })
+		n.Since = q.hour.since(func(m *minute) bool { return m.values[Visible] > m.values[visibleBefore] })
 	}
 }
 
-// probed holds a probe's findings, which a queue's statistics do not show.
-type probed struct {
+// probeResult holds what a probe found by reading messages, and statistics do not show.
+type probeResult struct {
 	at time.Time
-	// version is the queue's at that time.
+	// version is the queue's version at that time.
 	version     uint64
 	blocked     *diagnose.Group
 	oneReceiver bool
 	unreadable  string
 }
 
-// A probe costs as much as classifying a thousand queues. An update runs one for
-// each probeEvery since the last update, within limits.
+// A probe costs as much as classifying a thousand queues. An update runs one probe
+// per probeInterval since the last update, from minProbes to maxProbes.
 const (
-	probeEvery             = 500 * time.Millisecond
-	leastProbes, maxProbes = 2, 100
+	probeInterval        = 500 * time.Millisecond
+	minProbes, maxProbes = 2, 100
 )
 
 func (q *Queue) mayBeBlocked(now time.Time) bool {
-	return q.Queue.Kind == engine.FIFO && q.Totals.Returned > 0 && q.Messages() > 1 && now.Sub(q.Counts.Oldest) >= diagnose.Long
+	return q.Queue.Kind == engine.FIFO && q.Totals.Returned > 0 && q.Messages() > 1 && now.Sub(q.Counts.Oldest) >= diagnose.LongWait
 }
 
 func (q *Queue) hasRecentDeadLetters() bool {
-	return q.Notice != nil && q.Notice.Code == diagnose.DeadLetters && q.DeadHour >= diagnose.Few
+	return q.Notice != nil && q.Notice.Code == diagnose.DeadLetters && q.DeadLetteredLastHour >= diagnose.MinCount
 }
 
 func (q *Queue) needsProbe(now time.Time) bool {
-	if q.needsLetterCount() {
+	if q.needsDeadLetterCount() {
 		return true
 	}
 	changed := q.probed.version != q.Version
@@ -124,18 +125,20 @@ func (q *Queue) needsProbe(now time.Time) bool {
 }
 
 // probe examines the queues that have waited longest for it.
-func (s *Monitor) probe(ctx context.Context, suspects []*Queue, now time.Time, rested time.Duration) error {
-	slices.SortFunc(suspects, func(a, b *Queue) int { return a.probed.at.Compare(b.probed.at) })
-	for _, q := range suspects[:min(len(suspects), int(min(max(rested/probeEvery, leastProbes), maxProbes)))] {
-		// The witness does not know the receivers of other nodes.
-		known := s.engine.Nodes() == 1
-		q.probed = probed{at: now, oneReceiver: known && q.DeadHour >= diagnose.Few && s.receiveLog.FailsAlone(q.Queue.ID, now.Add(-time.Hour))}
+func (s *Monitor) probe(ctx context.Context, candidates []*Queue, now time.Time, elapsed time.Duration) error {
+	slices.SortFunc(candidates, func(a, b *Queue) int { return a.probed.at.Compare(b.probed.at) })
+	budget := int(min(max(elapsed/probeInterval, minProbes), maxProbes))
+	for _, q := range candidates[:min(len(candidates), budget)] {
+		// The receive log does not know the receivers of other nodes.
+		singleNode := s.engine.Nodes() == 1
+		oneReceiver := singleNode && q.DeadLetteredLastHour >= diagnose.MinCount && s.receiveLog.FailedWithOneReceiver(q.Queue.ID, now.Add(-time.Hour))
+		q.probed = probeResult{at: now, oneReceiver: oneReceiver}
 		var err error
 		if q.mayBeBlocked(now) {
 			q.probed.blocked, err = s.blockedGroup(ctx, q.Queue)
 		}
-		if err == nil && q.needsLetterCount() {
-			err = s.countLetters(ctx, q)
+		if err == nil && q.needsDeadLetterCount() {
+			err = s.countDeadLetters(ctx, q)
 		}
 		if err == nil && q.mayBeUnreadable() {
 			q.probed.unreadable, err = s.unreadable(ctx, q.Queue)
@@ -157,7 +160,8 @@ func (s *Monitor) open(ctx context.Context, name engine.QueueName) (engine.Grant
 	return s.engine.Open(ctx, engine.Principal{Identity: auth.Reader{}}, engine.ActionInspect, name)
 }
 
-// blockedGroup returns the group that has waited longest, of those with the oldest heads.
+// blockedGroup returns the group that has been blocked longest. It checks only the few
+// groups whose first messages are oldest.
 func (s *Monitor) blockedGroup(ctx context.Context, q *engine.Queue) (*diagnose.Group, error) {
 	grant, err := s.open(ctx, q.Name)
 	if err != nil {

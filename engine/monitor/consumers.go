@@ -40,13 +40,14 @@ func (c Consumer) Batches() (sum int64) {
 // same reports whether the displayed fields are equal. Comparing the newest delivery covers
 // all totals except Filtered.
 func (c Consumer) same(o Consumer) bool {
-	return c.ID == o.ID && c.sameSetup(o) && c.State == o.State && c.Reason == o.Reason && c.Since.Equal(o.Since) &&
-		c.LastErrorAt.Equal(o.LastErrorAt) && c.Here == o.Here && c.Busy == o.Busy && c.Workers == o.Workers &&
-		c.Totals.Filtered == o.Totals.Filtered && slices.Equal(c.StoppedGroups, o.StoppedGroups) &&
-		slices.Equal(c.Recent[:min(1, len(c.Recent))], o.Recent[:min(1, len(o.Recent))])
+	sameState := c.State == o.State && c.Reason == o.Reason && c.Since.Equal(o.Since) && c.LastErrorAt.Equal(o.LastErrorAt)
+	sameLoad := c.RunsHere == o.RunsHere && c.Busy == o.Busy && c.Workers == o.Workers
+	sameLastDelivery := slices.Equal(c.Recent[:min(1, len(c.Recent))], o.Recent[:min(1, len(o.Recent))])
+	sameProgress := sameLastDelivery && c.Totals.Filtered == o.Totals.Filtered && slices.Equal(c.StoppedGroups, o.StoppedGroups)
+	return c.ID == o.ID && sameState && sameLoad && sameProgress && c.sameConfig(o)
 }
 
-func (c Consumer) sameSetup(o Consumer) bool {
+func (c Consumer) sameConfig(o Consumer) bool {
 	a, b := c.Settings, o.Settings
 	a.Size, a.Filter, b.Size, b.Filter = nil, nil, nil, nil // functions are never equal
 	return c.Address == o.Address && c.Pool() == o.Pool() && reflect.DeepEqual(a, b)
@@ -58,11 +59,11 @@ func (c Consumer) Pool() *consumer.Workers {
 	return pool
 }
 
-// roster has the consumers by their queues' names.
-type roster map[engine.QueueName][]Consumer
+// consumersByQueue groups the consumers by queue name.
+type consumersByQueue map[engine.QueueName][]Consumer
 
-func rosterOf(all []consumer.Status) roster {
-	r := make(roster, len(all))
+func groupByQueue(all []consumer.Status) consumersByQueue {
+	r := make(consumersByQueue, len(all))
 	for i := range all {
 		r[all[i].Queue] = append(r[all[i].Queue], Consumer{Status: &all[i]})
 	}
@@ -71,34 +72,34 @@ func rosterOf(all []consumer.Status) roster {
 
 func sameConsumers(a, b []Consumer) bool { return slices.EqualFunc(a, b, Consumer.same) }
 
-// attach assigns the consumers to their queues, and marks changed queues for reevaluation.
-func (v *View) attach() {
+// attachConsumers assigns the consumers to their queues, and marks changed queues for reevaluation.
+func (v *View) attachConsumers() {
 	for i, q := range v.Queues {
 		// A new queue does not inherit the subscription of a deleted one with the same name.
-		own := slices.DeleteFunc(slices.Clone(v.roster[q.Queue.Name]), func(c Consumer) bool {
+		own := slices.DeleteFunc(slices.Clone(v.consumers[q.Queue.Name]), func(c Consumer) bool {
 			return c.Kind == consumer.KindSubscription && c.QueueID != q.Queue.ID
 		})
 		if !sameConsumers(own, q.Consumers) {
-			q = v.own(i)
+			q = v.mutable(i)
 			q.Consumers, q.due = own, time.Time{}
 		}
 	}
 }
 
-// Stranded returns the functions whose queues do not exist, in any order.
-func (v *View) Stranded() (stranded []Consumer) {
-	for name, consumers := range v.roster {
+// Orphaned returns the functions whose queues do not exist, in any order.
+func (v *View) Orphaned() (orphaned []Consumer) {
+	for name, consumers := range v.consumers {
 		for _, c := range consumers {
 			if c.Kind == consumer.KindFunction && v.Find(name) == nil {
-				c.Notice = diagnose.OfStranded(c.Name, name.Name)
-				stranded = append(stranded, c)
+				c.Notice = diagnose.OfOrphaned(c.Name, name.Name)
+				orphaned = append(orphaned, c)
 			}
 		}
 	}
-	return stranded
+	return orphaned
 }
 
-// ConsumerFacts returns what package notice needs to know of a queue's consumers.
+// ConsumerFacts returns what package diagnose needs to know of a queue's consumers.
 func (s *Monitor) ConsumerFacts(q *Queue) (facts []diagnose.Consumer) {
 	for _, c := range q.Consumers {
 		f := diagnose.Consumer{
@@ -108,8 +109,8 @@ func (s *Monitor) ConsumerFacts(q *Queue) (facts []diagnose.Consumer) {
 		if c.Kind != consumer.KindSubscription {
 			f.Title += " " + c.Name
 		}
-		if f.Condition == diagnose.Unstaffed && q.Counts.InFlight > 0 && s.engine.Nodes() > 1 {
-			f.Condition = diagnose.Delivers // its workers may be busy on another node
+		if f.Condition == diagnose.WithoutWorkers && q.Counts.InFlight > 0 && s.engine.Nodes() > 1 {
+			f.Condition = diagnose.Delivering // its workers may be busy on another node
 		}
 		if c.Settings.Filtered == consumer.FilteredDelete {
 			f.FilterDeleted = c.Totals.Filtered
@@ -122,20 +123,20 @@ func (s *Monitor) ConsumerFacts(q *Queue) (facts []diagnose.Consumer) {
 	return facts
 }
 
-// succeeds is false on a node that has not seen it deliver.
+// succeeds reports whether this node ran the recent deliveries, and none of them failed.
 func (c Consumer) succeeds() bool {
 	failed := func(r consumer.Record) bool { return !r.Test && r.Acked < int64(r.Messages) }
-	return c.Here && len(c.Recent) > 0 && !slices.ContainsFunc(c.Recent, failed)
+	return c.RunsHere && len(c.Recent) > 0 && !slices.ContainsFunc(c.Recent, failed)
 }
 
 func (c Consumer) condition() diagnose.Condition {
 	switch {
 	case c.State == consumer.Failing:
-		return diagnose.Probes
+		return diagnose.Probing
 	case c.Reason == consumer.ReasonNoWorkers:
-		return diagnose.Unstaffed
+		return diagnose.WithoutWorkers
 	case c.State != consumer.Paused:
-		return diagnose.Delivers
+		return diagnose.Delivering
 	case c.Reason == consumer.ReasonRestored:
 		return diagnose.PausedAsRestored
 	case c.Reason == consumer.ReasonUnreadable:
@@ -147,5 +148,5 @@ func (c Consumer) condition() diagnose.Condition {
 	case c.Reason == consumer.ReasonStoppedGroups:
 		return diagnose.PausedAsStopped
 	}
-	return diagnose.PausedByHand
+	return diagnose.PausedManually
 }

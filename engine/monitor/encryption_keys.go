@@ -10,11 +10,11 @@ import (
 
 // Keys knows which queues lack an encryption key.
 type Keys interface {
-	// KeyErrors returns why sends fail, and why receives pass messages by.
+	// KeyErrors returns why sends fail, and why receives skip messages.
 	KeyErrors(*engine.Queue) (sends, receives error)
 	// UnreadableVersion is zero while every message can be decrypted. Otherwise it changes with the keys.
 	UnreadableVersion() uint64
-	// KeyErrorsVersion changes whenever a result of UnreadableVersion or KeyErrors may have.
+	// KeyErrorsVersion changes whenever the result of either other method may change.
 	KeyErrorsVersion() uint64
 }
 
@@ -25,14 +25,14 @@ func (s *Monitor) keysVersion() uint64 {
 	return s.Keys.KeyErrorsVersion()
 }
 
-func (s *Monitor) lacking() uint64 {
+func (s *Monitor) unreadableVersion() uint64 {
 	if s.Keys == nil {
 		return 0
 	}
 	return s.Keys.UnreadableVersion()
 }
 
-func (q *Queue) mayBeUnreadable() bool { return q.lacking != 0 && q.Counts.Visible > 0 }
+func (q *Queue) mayBeUnreadable() bool { return q.unreadableVersion != 0 && q.Counts.Visible > 0 }
 
 // unreadable says why the oldest visible message cannot be decrypted, if so. Only an empty
 // receive reports such a message, and a busy queue or a dead-letter queue has none.
@@ -62,12 +62,12 @@ func (s *Monitor) keysOf(q *engine.Queue) (k diagnose.Keys) {
 	return k
 }
 
-// reviewKeys makes the queues due whose keys have changed.
-func (s *Monitor) reviewKeys(v *View) {
-	lacking := s.lacking()
+// markKeyChanges marks the queues whose keys have changed for classification.
+func (s *Monitor) markKeyChanges(v *View) {
+	unreadableVersion := s.unreadableVersion()
 	for i, q := range v.Queues {
-		if q.lacking != lacking || q.keys != s.keysOf(q.Queue) {
-			v.own(i).due = time.Time{}
+		if q.unreadableVersion != unreadableVersion || q.keys != s.keysOf(q.Queue) {
+			v.mutable(i).due = time.Time{}
 		}
 	}
 }

@@ -17,8 +17,8 @@ const (
 	Received
 	Deleted
 	Returned
-	Died
-	Arrived
+	DeadLettered
+	DeadArrived
 	removed // by an operator
 	Visible
 	InFlight
@@ -30,10 +30,10 @@ const (
 // minute is an [engine.Minute] in a third of the memory.
 type minute struct {
 	number int32
-	of     [statistics]int32
+	values [statistics]int32
 }
 
-func numberOf(t time.Time) int32 { return int32(t.Unix() / 60) }
+func minuteNumber(t time.Time) int32 { return int32(t.Unix() / 60) }
 
 func (m *minute) start() time.Time { return time.Unix(int64(m.number)*60, 0).UTC() }
 
@@ -46,19 +46,19 @@ func (h hour) merge(newer []engine.Minute) hour {
 	if len(newer) == 0 {
 		return h
 	}
-	for len(h) > 0 && h[len(h)-1].number >= numberOf(newer[0].Start) {
+	for len(h) > 0 && h[len(h)-1].number >= minuteNumber(newer[0].Start) {
 		h = h[:len(h)-1]
 	}
 	h = append(make(hour, 0, len(h)+len(newer)), h...)
 	for _, n := range newer {
-		m := minute{number: numberOf(n.Start)}
-		for f, value := range [statistics]int64{
-			Sent: n.Sent, Received: n.Delivered(), Deleted: n.Deleted, Returned: n.Returned, Died: n.DeadLettered, Arrived: n.DeadArrived,
+		m := minute{number: minuteNumber(n.Start)}
+		for stat, value := range [statistics]int64{
+			Sent: n.Sent, Received: n.Delivered(), Deleted: n.Deleted, Returned: n.Returned, DeadLettered: n.DeadLettered, DeadArrived: n.DeadArrived,
 			Visible: n.Visible, InFlight: n.InFlight, visibleBefore: n.Before.Visible, inFlightBefore: n.Before.InFlight,
-			// No total counts these: they are what the totals leave unexplained.
+			// No total counts removals, so derive them from the other numbers.
 			removed: max(0, n.Before.Visible+n.Before.InFlight+n.Sent+n.DeadArrived-n.Deleted-n.DeadLettered-n.Expired-n.Visible-n.InFlight),
 		} {
-			m.of[f] = int32(min(value, math.MaxInt32))
+			m.values[stat] = int32(min(value, math.MaxInt32))
 		}
 		h = append(h, m)
 	}
@@ -68,7 +68,7 @@ func (h hour) merge(newer []engine.Minute) hour {
 // trim drops the minutes that are over an hour old.
 func (h hour) trim(now time.Time) hour {
 	for i := range h {
-		if h[i].number >= numberOf(now)-engine.KeptMinutes {
+		if h[i].number >= minuteNumber(now)-engine.KeptMinutes {
 			return h[i:]
 		}
 	}
@@ -76,7 +76,7 @@ func (h hour) trim(now time.Time) hour {
 }
 
 // since returns the start of the last unbroken run of minutes that pass a test. The
-// latest minute may be too young to pass.
+// latest minute need not pass, since it may have just begun.
 func (h hour) since(pass func(*minute) bool) time.Time {
 	if len(h) == 0 {
 		return time.Time{}
@@ -88,36 +88,36 @@ func (h hour) since(pass func(*minute) bool) time.Time {
 	return h[i].start()
 }
 
-// Series fills into with a statistic of consecutive minutes. The last is the running one.
-func (q *Queue) Series(f Statistic, now time.Time, into []int64) {
-	quiet := [statistics]int64{Visible: q.Counts.Visible, InFlight: q.Counts.InFlight}[f]
-	h, number := q.hour, numberOf(now)
+// Series fills into with one value per minute. The last is the current one.
+func (q *Queue) Series(stat Statistic, now time.Time, into []int64) {
+	unchanged := [statistics]int64{Visible: q.Counts.Visible, InFlight: q.Counts.InFlight}[stat]
+	h, number := q.hour, minuteNumber(now)
 	for i := len(into) - 1; i >= 0; i, number = i-1, number-1 {
-		into[i] = quiet
+		into[i] = unchanged
 		if last := len(h) - 1; last >= 0 && h[last].number >= number {
-			if into[i] = int64(h[last].of[f]); f >= Visible {
-				quiet = int64(h[last].of[f-Visible+visibleBefore])
+			if into[i] = int64(h[last].values[stat]); stat >= Visible {
+				unchanged = int64(h[last].values[stat-Visible+visibleBefore])
 			}
 			h = h[:last]
 		}
 	}
 }
 
-// lastMinute counts a statistic as [Queue].Minute says.
-func (q *Queue) lastMinute(f Statistic, now time.Time) int64 {
+// lastMinute estimates a statistic for the last 60 seconds; see [Queue].Minute.
+func (q *Queue) lastMinute(stat Statistic, now time.Time) int64 {
 	var two [2]int64
-	q.Series(f, now, two[:])
+	q.Series(stat, now, two[:])
 	// A new queue was there for only a part of the minute before.
 	seconds := min(max(now.Truncate(time.Minute).Unix()-q.Queue.Created.Unix(), 1), 60)
 	n := two[1] + (two[0]*min(60-now.Unix()%60, seconds)+seconds-1)/seconds
-	if f == Sent && now.Sub(q.Counts.Oldest) < time.Minute {
-		// The estimate must not contradict the messages that are there to see.
+	if stat == Sent && now.Sub(q.Counts.Oldest) < time.Minute {
+		// The estimate must not contradict the messages that are in the queue.
 		n = max(n, min(q.Messages(), two[0]+two[1]))
 	}
 	return n
 }
 
-// visibleBefore estimates how many messages waited 11 to 1 minutes before now.
+// visibleBefore estimates how many messages were visible 11, 10, ... 1 minutes before now.
 func (q *Queue) visibleBefore(now time.Time) []int64 {
 	if len(q.hour) == 0 {
 		return nil

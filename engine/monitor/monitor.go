@@ -2,7 +2,7 @@
 // notices. The admin API and the metrics both read it, so they say the same.
 //
 // A monitor works only when somebody reads it. It then asks the store for what changed since
-// the last read, and classifies only those queues and the ones that time has changed. All
+// the last read, and classifies only those queues and the ones whose status has expired. All
 // that it keeps can be read from the store again. It checks no permissions.
 package monitor
 
@@ -24,10 +24,10 @@ const Step = 5 * time.Second
 
 // ReceiveLog knows what this node saw of a queue's receivers.
 type ReceiveLog interface {
-	// LastAsked returns when somebody last asked for messages, even in vain.
-	LastAsked(engine.QueueID) time.Time
-	// FailsAlone reports whether all receives that failed since a time had one receiver.
-	FailsAlone(engine.QueueID, time.Time) bool
+	// LastReceive returns the time of the last receive, even an empty one.
+	LastReceive(engine.QueueID) time.Time
+	// FailedWithOneReceiver reports whether all receives that failed since a time had one receiver.
+	FailedWithOneReceiver(engine.QueueID, time.Time) bool
 }
 
 // Monitor keeps the latest [View]. It is safe for concurrent use.
@@ -45,8 +45,8 @@ type Monitor struct {
 }
 
 // New returns a monitor that has read nothing yet. It lists the consumers at each read.
-func New(e *engine.Engine, w ReceiveLog, consumers func() []consumer.Status, log *slog.Logger) *Monitor {
-	s := &Monitor{engine: e, receiveLog: w, consumers: consumers, log: log, latest: make(chan *View, 1)}
+func New(e *engine.Engine, receiveLog ReceiveLog, consumers func() []consumer.Status, log *slog.Logger) *Monitor {
+	s := &Monitor{engine: e, receiveLog: receiveLog, consumers: consumers, log: log, latest: make(chan *View, 1)}
 	s.latest <- &View{}
 	return s
 }
@@ -80,38 +80,40 @@ func (s *Monitor) update(ctx context.Context, old *View) (*View, error) {
 	}
 	v := *old
 	v.Now, v.Revision = res.Now, res.Revision
-	v.roster, v.keys = rosterOf(s.consumers()), s.keysVersion()
-	if res.Partial && len(res.Queues)+len(res.Deleted) == 0 && v.Now.Before(v.due) && v.keys == old.keys && maps.EqualFunc(v.roster, old.roster, sameConsumers) {
+	v.consumers, v.keys = groupByQueue(s.consumers()), s.keysVersion()
+	queuesUnchanged := res.Partial && len(res.Queues)+len(res.Deleted) == 0
+	stillValid := queuesUnchanged && v.Now.Before(v.due) && v.keys == old.keys
+	if stillValid && maps.EqualFunc(v.consumers, old.consumers, sameConsumers) {
 		return &v, nil
 	}
 	v.Version++
 	if v.merge(res) {
-		v.rewire()
+		v.linkSources()
 	}
 	if limit := s.engine.MaxBytes().Account; limit > 0 {
-		v.weighAccounts(limit)
+		v.setAccountUsage(limit)
 	}
-	if len(v.roster)+len(old.roster) > 0 {
-		v.attach()
+	if len(v.consumers)+len(old.consumers) > 0 {
+		v.attachConsumers()
 	}
 	if v.keys != old.keys {
-		s.reviewKeys(&v)
+		s.markKeyChanges(&v)
 	}
-	var suspects []*Queue
+	var candidates []*Queue
 	v.due = v.Now.Add(time.Hour)
 	for i, q := range v.Queues {
 		if !q.due.After(v.Now) || v.targetChanged(q) {
-			q = v.own(i)
-			q.triage = v.triageOf(q)
+			q = v.mutable(i)
+			q.dlq = v.dlqStateOf(q)
 			if s.classify(q, v.Now); q.needsProbe(v.Now) {
-				q.due, suspects = nextStep(v.Now), append(suspects, q)
+				q.due, candidates = nextStep(v.Now), append(candidates, q)
 			}
 		}
 		if q.due.Before(v.due) {
 			v.due = q.due
 		}
 	}
-	if err := s.probe(ctx, suspects, v.Now, v.Now.Sub(old.Now)); err != nil {
+	if err := s.probe(ctx, candidates, v.Now, v.Now.Sub(old.Now)); err != nil {
 		return nil, err
 	}
 	return &v, nil
@@ -119,7 +121,7 @@ func (s *Monitor) update(ctx context.Context, old *View) (*View, error) {
 
 // merge applies the store's changes to a copy of the list. It reports whether
 // queues or their dead-letter queues were added or removed.
-func (v *View) merge(res engine.StatsResult) (rewired bool) {
+func (v *View) merge(res engine.StatsResult) (relink bool) {
 	if !res.Partial {
 		v.Queues = nil
 	}
@@ -133,10 +135,10 @@ func (v *View) merge(res engine.StatsResult) (rewired bool) {
 		} else {
 			old := v.Queues[i]
 			if v.Queues[i], q.Sources = q, old.Sources; old.Queue.ID == stats.Queue.ID {
-				q.hour, q.probed, q.lacking = old.hour, old.probed, old.lacking
-				q.letters = old.letters
+				q.hour, q.probed, q.unreadableVersion = old.hour, old.probed, old.unreadableVersion
+				q.deadLetters = old.deadLetters
 			}
-			rewired = rewired || old.target() != q.target()
+			relink = relink || old.target() != q.target()
 		}
 		q.hour, q.Minutes = q.hour.merge(stats.Minutes), nil
 	}
@@ -150,7 +152,7 @@ func (v *View) merge(res engine.StatsResult) (rewired bool) {
 		}
 		v.Queues = slices.DeleteFunc(v.Queues, func(q *Queue) bool { return gone[q.Queue.ID] })
 	}
-	return rewired || len(added)+len(res.Deleted) > 0
+	return relink || len(added)+len(res.Deleted) > 0
 }
 
 // insert adds queues without sorting the others again.
@@ -167,8 +169,8 @@ func (v *View) insert(added []*Queue) {
 	v.Queues = append(all, v.Queues[from:]...)
 }
 
-// rewire recomputes the sources of each dead-letter queue.
-func (v *View) rewire() {
+// linkSources recomputes the sources of each dead-letter queue.
+func (v *View) linkSources() {
 	sources := map[engine.QueueName][]string{}
 	for _, q := range v.Queues {
 		if r := q.Queue.Redrive; r != nil && r.Target != q.Queue.Name {
@@ -177,14 +179,14 @@ func (v *View) rewire() {
 	}
 	for i, q := range v.Queues {
 		if names := sources[q.Queue.Name]; !slices.Equal(names, q.Sources) {
-			q = v.own(i)
+			q = v.mutable(i)
 			q.Sources, q.due = names, time.Time{}
 		}
 	}
 }
 
-// weighAccounts tells the largest queue of each namespace how full its account is.
-func (v *View) weighAccounts(limit int64) {
+// setAccountUsage stores each account's usage in the largest queue of each of its namespaces.
+func (v *View) setAccountUsage(limit int64) {
 	accounts, largest := map[string]diagnose.Usage{}, map[*Queue]bool{}
 	for space := range v.Namespaces() {
 		queues, sum := v.In(space), accounts[space.Account]
@@ -200,14 +202,14 @@ func (v *View) weighAccounts(limit int64) {
 			usage = accounts[q.Queue.Name.Account]
 		}
 		if usage != q.account {
-			q = v.own(i)
+			q = v.mutable(i)
 			q.account, q.due = usage, time.Time{}
 		}
 	}
 }
 
-// own returns a queue that may be changed: no earlier view shares it.
-func (v *View) own(i int) *Queue {
+// mutable returns a queue that may be changed. It copies one that an earlier view shares.
+func (v *View) mutable(i int) *Queue {
 	if v.Queues[i].owner != v.Version {
 		v.Queues[i] = new(*v.Queues[i])
 		v.Queues[i].owner = v.Version

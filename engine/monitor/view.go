@@ -21,8 +21,8 @@ type View struct {
 	// Version is the same in two views only if Queues is.
 	Version uint64
 	// due is when the first queue must be classified again.
-	due    time.Time
-	roster roster
+	due       time.Time
+	consumers consumersByQueue
 	// keys is [Keys.KeyErrorsVersion].
 	keys uint64
 }
@@ -31,12 +31,12 @@ type View struct {
 type Queue struct {
 	// QueueStats has no Minutes; see [Queue.Series].
 	engine.QueueStats
-	// Minute is what happened in the last minute: in the running minute of the clock, and
-	// in the share of the one before that lies within 60 seconds, rounded up. So one send
-	// shows at once, and a steady rate is steady.
+	// Minute estimates the last 60 seconds: the current clock minute, plus the matching share
+	// of the previous one, rounded up. So one send shows at once, and a steady rate is steady.
 	Minute diagnose.Activity
-	// DeadHour and ArrivedHour count the dead letters that left and came in the last hour.
-	DeadHour, ArrivedHour int64
+	// DeadLetteredLastHour and ArrivedLastHour count the dead letters that left this queue
+	// and that arrived in it.
+	DeadLetteredLastHour, ArrivedLastHour int64
 	// Notice is nil for a queue that needs no attention.
 	Notice *diagnose.Notice
 	Pace   diagnose.Pace
@@ -47,23 +47,24 @@ type Queue struct {
 	// Version is that of the first view with the queue's latest commit.
 	Version uint64
 
-	hour    hour
-	probed  probed
-	letters letters
-	account diagnose.Usage
-	keys    diagnose.Keys
-	// lacking is [Keys.UnreadableVersion] when it was last classified.
-	lacking uint64
-	// triage is that of its dead-letter queue.
-	triage triage
-	// due is when it must be classified again, and owner the version of the view that made
-	// this copy.
-	due   time.Time
+	hour        hour
+	probed      probeResult
+	deadLetters deadLetterCount
+	account     diagnose.Usage
+	keys        diagnose.Keys
+	// unreadableVersion is [Keys.UnreadableVersion] when it was last classified.
+	unreadableVersion uint64
+	// dlq is the state of its dead-letter queue.
+	dlq dlqState
+	// due is when it must be classified again.
+	due time.Time
+	// owner is the version of the view that made this copy.
 	owner uint64
 }
 
-// WaitsSince returns when the oldest message was sent or, in a queue with a delay, when
-// that ended. It is zero if none waits or is in flight. A message's own delay is not known.
+// WaitsSince returns when the oldest message was sent or, if the queue has a delay, when
+// that delay ended. It is zero if no message is visible or in flight. Per-message delays
+// are not known here.
 func (q *Queue) WaitsSince(now time.Time) time.Time {
 	if q.Counts.Visible+q.Counts.InFlight == 0 || q.Counts.Oldest.IsZero() {
 		return time.Time{}

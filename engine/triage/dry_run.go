@@ -12,10 +12,10 @@ import (
 	"queues/engine/triage/search"
 )
 
-// One call counts for this long or this many steps. A longer dry run takes more calls.
+// One call stops counting after this time or this many steps. A longer dry run takes more calls.
 const (
-	countTime  = 2 * time.Second
-	countSteps = 40
+	maxCountTime  = 2 * time.Second
+	maxCountSteps = 40
 )
 
 // exampleBytes bounds each side of an [Example].
@@ -73,8 +73,10 @@ func (p *Plan) Next() string {
 func parsePlan(cursor string) (Plan, error) {
 	var p Plan
 	text, err := base64.RawURLEncoding.DecodeString(cursor)
-	if err != nil || len(text) > engine.MaxRecordBytes || json.Unmarshal(text, &p) != nil ||
-		p.LeftOut == nil || p.Held == nil || len(p.Targets) > maxTargets {
+	if err != nil || len(text) > engine.MaxRecordBytes || json.Unmarshal(text, &p) != nil {
+		return Plan{}, ErrBadCursor
+	}
+	if p.LeftOut == nil || p.HeldGroups == nil || len(p.Targets) > maxTargets {
 		return Plan{}, ErrBadCursor
 	}
 	return p, nil
@@ -109,12 +111,12 @@ func shorten(text string) string {
 // DryRun returns what a request would do, and changes nothing. The cursor is
 // empty, or the [Plan.Next] of the call before; until is as in [Approval]. It
 // requires the permissions of [Service.Do].
-func (s *Service) DryRun(ctx context.Context, who engine.Principal, o Request, until *uint64, cursor string) (Plan, error) {
-	selector, err := s.selectorFor(ctx, who, o)
+func (s *Service) DryRun(ctx context.Context, who engine.Principal, req Request, until *uint64, cursor string) (Plan, error) {
+	selector, err := s.selectorFor(ctx, who, req)
 	if err != nil {
 		return Plan{}, err
 	}
-	plan, err := newPlan(ctx, selector.look, until)
+	plan, err := newPlan(ctx, selector.read, until)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -135,19 +137,19 @@ func (s *Service) DryRun(ctx context.Context, who engine.Principal, o Request, u
 // count advances a plan and calls visit for each message that would leave the
 // queue.
 func (s *Service) count(ctx context.Context, selector *selector, plan *Plan, visit func(item)) error {
-	end := s.clock.Now().Add(countTime)
-	for i := 0; i < countSteps && !plan.Complete() && s.clock.Now().Before(end); i++ {
+	end := s.clock.Now().Add(maxCountTime)
+	for i := 0; i < maxCountSteps && !plan.Complete() && s.clock.Now().Before(end); i++ {
 		done, err := selector.step(ctx, &plan.Progress, 0, func(it item) bool {
 			plan.add(it, 1)
 			visit(it)
-			return !selector.First
+			return !selector.TryFirst
 		})
 		if err != nil {
 			return err
 		}
 		plan.Scanned += int64(done.Scanned)
 		plan.Skipped += int64(done.Skipped)
-		if selector.First && plan.Count > 0 {
+		if selector.TryFirst && plan.Count > 0 {
 			plan.After = plan.Until
 		}
 	}

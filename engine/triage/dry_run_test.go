@@ -171,7 +171,7 @@ func FuzzParsePlan(f *testing.F) {
 		if err != nil || p.Complete() {
 			return
 		}
-		p.leave(item{group: 1}, InFlight)
+		p.leaveOut(item{group: 1}, InFlight)
 		if again, err := parsePlan(p.Next()); err != nil || again.Matched() != p.Matched() {
 			t.Errorf("want %+v, got %+v, %v", p, again, err)
 		}

@@ -16,15 +16,15 @@ import (
 // returns ErrNotConfirmed, ErrTooLong, ErrTooManyTasks, MoveInProgress while
 // the queue has a task, and NoTarget or TargetOfOtherKind for a target that was
 // named.
-func (s *Service) Do(ctx context.Context, who engine.Principal, o Request, ok Approval) (Plan, *Task, error) {
-	selector, err := s.selectorFor(ctx, who, o)
+func (s *Service) Do(ctx context.Context, who engine.Principal, req Request, approval Approval) (Plan, *Task, error) {
+	selector, err := s.selectorFor(ctx, who, req)
 	if err != nil {
 		return Plan{}, nil, err
 	}
-	if o.Kind == Delete && len(o.Filter.Sequences) != 1 && ok.Name != o.Queue.Name {
+	if req.Kind == Delete && len(req.Filter.Sequences) != 1 && approval.Name != req.Queue.Name {
 		return Plan{}, nil, ErrNotConfirmed
 	}
-	plan, err := newPlan(ctx, selector.look, ok.Until)
+	plan, err := newPlan(ctx, selector.read, approval.Until)
 	if err != nil {
 		return Plan{}, nil, err
 	}
@@ -40,59 +40,62 @@ func (s *Service) Do(ctx context.Context, who engine.Principal, o Request, ok Ap
 			first.add(it)
 		}
 	})
-	switch n := len(first.items); {
+	n := len(first.items)
+	fitsOneCommit := plan.Complete() && plan.Count <= int64(n)
+	overRate := req.Rate > 0 && n > req.Rate
+	switch {
 	case err != nil, plan.Complete() && n == 0:
 		return plan, nil, err
-	case !plan.Complete(), plan.Count > int64(n), o.Rate > 0 && n > o.Rate, o.First:
-		task, err := s.startTask(ctx, who, selector, &plan, ok.Count)
+	case !fitsOneCommit || overRate || req.TryFirst:
+		task, err := s.startTask(ctx, who, selector, &plan, approval.Count)
 		return plan, task, err
 	}
 	res, err := selector.commit(ctx, first, engine.EditParams{})
 	for i, edit := range res.Edits {
 		if edit.Err != nil {
 			plan.add(first.items[i], -1)
-			plan.leave(first.items[i], refusal(edit.Err))
+			plan.leaveOut(first.items[i], rejectionReason(edit.Err))
 		}
 	}
 	return plan, nil, err
 }
 
 // selectorFor checks that a principal may make a request.
-func (s *Service) selectorFor(ctx context.Context, who engine.Principal, o Request) (*selector, error) {
-	if len(encode(o)) > maxRequestBytes {
+func (s *Service) selectorFor(ctx context.Context, who engine.Principal, req Request) (*selector, error) {
+	if len(encode(req)) > maxRequestBytes {
 		return nil, ErrTooLong
 	}
-	st := &selector{Request: o, search: s.search, sender: who.ID, targets: map[engine.QueueName]engine.Grant{}}
+	st := &selector{Request: req, search: s.search, sender: who.ID, targets: map[engine.QueueName]engine.Grant{}}
 	st.open = func(name engine.QueueName) (engine.Grant, error) {
 		return s.engine.Open(ctx, who, engine.ActionSend, name)
 	}
 	var err error
-	if st.edit, err = s.engine.Open(ctx, who, engine.ActionEdit, o.Queue); err != nil {
+	if st.edit, err = s.engine.Open(ctx, who, engine.ActionEdit, req.Queue); err != nil {
 		return nil, err
 	}
 	// A caller who chooses the target could pick their own queue and read the
 	// bodies there.
-	if o.Set != nil || o.To.Name != "" {
-		st.look, err = s.engine.Open(ctx, who, engine.ActionPeek, o.Queue)
+	if req.Set != nil || req.To.Name != "" {
+		st.read, err = s.engine.Open(ctx, who, engine.ActionPeek, req.Queue)
 	} else {
-		st.look, err = s.engine.OpenToPeek(ctx, who, o.Queue)
+		st.read, err = s.engine.OpenToPeek(ctx, who, req.Queue)
 	}
 	if err == nil {
-		err = o.Filter.Check(st.look)
+		err = req.Filter.Check(st.read)
 	}
-	if err != nil || o.To.Name == "" {
+	if err != nil || req.To.Name == "" {
 		return st, err
 	}
-	to, err := st.open(o.To)
+	to, err := st.open(req.To)
 	switch {
 	case engine.HasCode(err, engine.QueueNotFound):
-		return nil, &engine.Error{Code: engine.NoTarget, Text: "there is no queue " + o.To.Name + " to resend to"}
+		return nil, &engine.Error{Code: engine.NoTarget, Text: "there is no queue " + req.To.Name + " to resend to"}
 	case err != nil:
 		return nil, err
-	case to.Kind != st.look.Kind:
+	case to.Kind != st.read.Kind:
 		return nil, &engine.Error{Code: engine.TargetOfOtherKind, Text: "messages cannot move between a standard queue and a FIFO queue"}
 	}
-	st.targets[o.To] = to
+	st.targets[req.To] = to
 	return st, nil
 }
 
@@ -101,48 +104,48 @@ func (s *Service) startTask(ctx context.Context, who engine.Principal, selector 
 	r := record{
 		Task: Task{
 			ID: uuid.NewString(), Request: selector.Request, Progress: newProgress(plan.Until),
-			State: Running, Of: plan.Count, Started: s.clock.Now(),
+			State: Running, Expected: plan.Count, Started: s.clock.Now(),
 		},
-		QueueID: uuid.UUID(selector.edit.ID), Starter: who.ID, SeesValues: selector.look.SeesValues(), Due: s.clock.Now(),
+		QueueID: uuid.UUID(selector.edit.ID), Starter: who.ID, SeesValues: selector.read.SeesValues(), Due: s.clock.Now(),
 	}
 	if !plan.Complete() {
 		stats, err := s.stats(ctx, selector.edit.ID)
 		if err != nil {
 			return nil, err
 		}
-		if r.Of = expected; expected == 0 {
-			r.Of = plan.Count + max(0, stats.Messages()-plan.Scanned)
+		if r.Expected = expected; expected == 0 {
+			r.Expected = plan.Count + max(0, stats.Messages()-plan.Scanned)
 		}
 		if err := s.openSources(ctx, selector); err != nil {
 			return nil, err
 		}
 	}
-	if r.First {
-		r.Of = 1
+	if r.TryFirst {
+		r.Expected = 1
 	}
 	for name, g := range selector.targets {
-		r.Targets = append(r.Targets, Pinned{Name: name, ID: uuid.UUID(g.ID)})
+		r.Targets = append(r.Targets, PinnedQueue{Name: name, ID: uuid.UUID(g.ID)})
 	}
-	defer s.kick() // also after an error: the outcome may be unknown
+	defer s.wake() // also after an error: the outcome may be unknown
 	if err := s.insert(ctx, &r); err != nil {
 		return nil, err
 	}
-	// A trial takes its step here, so that the answer has it. The runner may be faster.
-	if r.First && !s.try(ctx, &r) {
+	// A trial takes its step here, so that the response includes it. The runner may be faster.
+	if r.TryFirst && !s.tryStep(ctx, &r) {
 		if now, err := s.find(ctx, r.ID); err == nil {
 			r = now
 		}
 	}
 	// The task exists, so nothing may fail the call any more.
 	task := r.shown()
-	if r.First && r.Moved > 0 {
+	if r.TryFirst && r.Moved > 0 {
 		task.Outcome = Waiting // as of its commit
 	}
 	return &task, nil
 }
 
 // openSources opens the queues whose dead letters may be among the messages that were
-// not counted. The starter's permissions cannot be asked for later.
+// not counted. The starter's permissions cannot be checked later.
 func (s *Service) openSources(ctx context.Context, selector *selector) error {
 	if selector.Kind != Resend || selector.To.Name != "" {
 		return nil

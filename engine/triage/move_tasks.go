@@ -25,11 +25,11 @@ var (
 	}
 )
 
-// taskOf shows a move task. Its id includes its source, by which a store finds it.
+// taskOf converts a move task. Its id includes its source, by which a store finds it.
 func taskOf(m engine.MoveTask) Task {
 	t := Task{
 		ID: m.ID.String() + "." + m.Source.Name, Request: Request{Kind: Move, Queue: m.Source, Rate: m.Rate},
-		State: moveStates[m.Status], Failure: moveFailures[m.Failure], Moved: m.Moved, Of: max(m.ToMove, m.Moved), Started: m.Started,
+		State: moveStates[m.Status], Failure: moveFailures[m.Failure], Moved: m.Moved, Expected: max(m.ToMove, m.Moved), Started: m.Started,
 	}
 	if m.Target != nil {
 		t.To = *m.Target

@@ -30,8 +30,8 @@ type Request struct {
 	Set *Set `json:"set,omitempty"`
 	// Rate bounds the messages in a second; zero for no bound.
 	Rate int `json:"rate,omitempty"`
-	// First resends only the first message, and follows it; see [Outcome].
-	First bool `json:"first,omitempty"`
+	// TryFirst resends only the first message, and follows it; see [Outcome].
+	TryFirst bool `json:"first,omitempty"`
 }
 
 // Set is a new value for a field; see package jsonfield.

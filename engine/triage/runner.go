@@ -8,8 +8,8 @@ import (
 	"queues/engine"
 )
 
-// retryPause is how long a task waits after a step that failed.
-const retryPause = 2 * time.Second
+// retryDelay is how long a task waits after a step that failed.
+const retryDelay = 2 * time.Second
 
 // stall is a step that failed.
 type stall struct {
@@ -17,15 +17,15 @@ type stall struct {
 	retry time.Time
 }
 
-// kick makes the runner read the tasks again.
-func (s *Service) kick() {
+// wake makes the runner read the tasks again.
+func (s *Service) wake() {
 	select {
-	case s.kicked <- struct{}{}:
+	case s.wakeups <- struct{}{}:
 	default:
 	}
 }
 
-// run takes the steps of all tasks in turn.
+// run takes the steps of all tasks, one at a time.
 func (s *Service) run() {
 	defer close(s.done)
 	defer s.clock.End()
@@ -33,12 +33,12 @@ func (s *Service) run() {
 		tasks, err := s.load(s.ctx)
 		if err != nil && s.ctx.Err() == nil {
 			s.log.Warn("cannot read the tasks; will retry", slog.Any("error", err))
-			s.wait(s.clock.Now().Add(retryPause))
+			s.wait(s.clock.Now().Add(retryDelay))
 			continue
 		}
 		for {
 			r, due := s.earliest(tasks)
-			if !s.wait(due) || !s.try(s.ctx, r) {
+			if !s.wait(due) || !s.tryStep(s.ctx, r) {
 				break
 			}
 		}
@@ -64,7 +64,7 @@ func (s *Service) earliest(tasks []record) (next *record, at time.Time) {
 	return next, at
 }
 
-// wait reports whether at was reached before a kick or Close. A zero time is
+// wait reports whether at was reached before a wake-up or Close. A zero time is
 // never reached.
 func (s *Service) wait(at time.Time) bool {
 	var due <-chan struct{}
@@ -73,11 +73,11 @@ func (s *Service) wait(at time.Time) bool {
 		defer timer.Stop()
 		due = timer.C()
 	}
-	return s.clock.Select(engine.Signals{due, s.kicked, s.engine.Orphans(), s.ctx.Done()}) == due
+	return s.clock.Select(engine.Signals{due, s.wakeups, s.engine.Orphans(), s.ctx.Done()}) == due
 }
 
-// try takes one step, and reports whether r now matches the stored record.
-func (s *Service) try(ctx context.Context, r *record) bool {
+// tryStep takes one step, and reports whether r now matches the stored record.
+func (s *Service) tryStep(ctx context.Context, r *record) bool {
 	next, err := s.step(ctx, *r)
 	switch {
 	case err == nil:
@@ -88,7 +88,7 @@ func (s *Service) try(ctx context.Context, r *record) bool {
 				slog.Int64("messages", r.Moved), slog.Any("left_out", r.LeftOut), slog.String("failure", r.Failure))
 		}
 	case ctx.Err() == nil && !engine.HasCode(err, engine.RecordChanged):
-		if _, again := s.stalled.Swap(r.ID, stall{err, s.clock.Now().Add(retryPause)}); !again {
+		if _, again := s.stalled.Swap(r.ID, stall{err, s.clock.Now().Add(retryDelay)}); !again {
 			s.log.Warn("a task step failed and will be retried", slog.String("task", r.ID), slog.Any("error", err))
 		}
 	}

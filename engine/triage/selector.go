@@ -15,7 +15,7 @@ import (
 const (
 	maxRequestBytes = 64 << 10
 	maxTargets      = 200
-	maxHeld         = 2000
+	maxHeldGroups   = 2000
 )
 
 // batchBytes ends a batch, so that one commit does not keep others waiting.
@@ -23,32 +23,32 @@ const batchBytes = 4 << 20
 
 // Progress is how far a pass over a queue has come, from the oldest message on.
 type Progress struct {
-	// After is the last sequence number looked at, Until the last to look at.
+	// After is the last sequence number examined, Until the last to examine.
 	After uint64 `json:"after"`
 	Until uint64 `json:"until"`
 	// LeftOut counts the chosen messages that stay.
 	LeftOut map[Reason]int64 `json:"left_out"`
-	// Held has the hashes of the FIFO groups of which a chosen message stays. Once it
+	// HeldGroups has the hashes of the FIFO groups in which a chosen message was left out. Once it
 	// is full, every group counts as held.
-	Held map[uint64]bool `json:"held"`
+	HeldGroups map[uint64]bool `json:"held"`
 }
 
 func newProgress(until uint64) Progress {
-	return Progress{Until: until, LeftOut: map[Reason]int64{}, Held: map[uint64]bool{}}
+	return Progress{Until: until, LeftOut: map[Reason]int64{}, HeldGroups: map[uint64]bool{}}
 }
 
-// Complete reports whether the pass has looked at every message.
+// Complete reports whether the pass has examined every message.
 func (p *Progress) Complete() bool { return p.After >= p.Until }
 
 func (p Progress) clone() Progress {
-	p.LeftOut, p.Held = maps.Clone(p.LeftOut), maps.Clone(p.Held)
+	p.LeftOut, p.HeldGroups = maps.Clone(p.LeftOut), maps.Clone(p.HeldGroups)
 	return p
 }
 
-func (p *Progress) leave(it item, why Reason) {
+func (p *Progress) leaveOut(it item, why Reason) {
 	p.LeftOut[why]++
-	if it.group != 0 && why != Gone && len(p.Held) < maxHeld {
-		p.Held[it.group] = true
+	if it.group != 0 && why != Gone && len(p.HeldGroups) < maxHeldGroups {
+		p.HeldGroups[it.group] = true
 	}
 }
 
@@ -66,16 +66,17 @@ type item struct {
 // selector decides which of the chosen messages go, and where.
 type selector struct {
 	Request
-	search     *search.Searcher
-	look, edit engine.Grant
-	// sender becomes the sender of a changed body: the first one did not write it.
+	search *search.Searcher
+	// read and edit are the caller's grants on the source queue.
+	read, edit engine.Grant
+	// sender becomes the sender of a changed body, which the original sender did not write.
 	sender string
 	// open opens a queue to send to it.
 	open    func(engine.QueueName) (engine.Grant, error)
 	targets map[engine.QueueName]engine.Grant
 }
 
-// step sorts the next messages and passes those that go to take, until it returns
+// step classifies the next messages and passes those that go to take, until it returns
 // false. It returns how far the search came.
 func (s *selector) step(ctx context.Context, p *Progress, want int, take func(item) bool) (search.Progress, error) {
 	q := search.Query{Filter: s.Filter, After: p.After, Until: p.Until, Want: want}
@@ -83,13 +84,13 @@ func (s *selector) step(ctx context.Context, p *Progress, want int, take func(it
 		q.BodyBytes = engine.WholeBody
 	}
 	var failed error
-	done, err := s.search.Step(ctx, s.look, q, func(m *engine.Peeked) bool {
-		it, why, err := s.sort(m, p.Held)
+	done, err := s.search.Step(ctx, s.read, q, func(m *engine.Peeked) bool {
+		it, why, err := s.classify(m, p.HeldGroups)
 		if failed = err; err != nil {
 			return false
 		}
 		if why != "" {
-			p.leave(it, why)
+			p.leaveOut(it, why)
 			return true
 		}
 		return take(it)
@@ -103,13 +104,13 @@ func (s *selector) step(ctx context.Context, p *Progress, want int, take func(it
 	return done, nil
 }
 
-// sort returns what is to happen to a message, or why it stays.
-func (s *selector) sort(m *engine.Peeked, held map[uint64]bool) (it item, why Reason, err error) {
+// classify returns what is to happen to a message, or why it stays.
+func (s *selector) classify(m *engine.Peeked, held map[uint64]bool) (it item, why Reason, err error) {
 	it = item{Edit: engine.Edit{Sequence: m.Sequence, Op: engine.EditRemove}, bytes: m.Bytes}
 	if m.Large != nil {
 		it.inPieces = int(m.Large.Bytes)
 	}
-	if s.Kind == Resend && s.look.Kind == engine.FIFO {
+	if s.Kind == Resend && s.read.Kind == engine.FIFO {
 		hash := fnv.New64a()
 		_, _ = hash.Write([]byte(m.Source.Name + " " + m.Group)) // never fails
 		it.group = hash.Sum64()
@@ -134,7 +135,7 @@ func (s *selector) sort(m *engine.Peeked, held map[uint64]bool) (it item, why Re
 		why = TooLarge
 	case it.Content != nil && len(it.Content.Body) > engine.ChunkBytes:
 		why = LargeBody
-	case held[it.group] || len(held) >= maxHeld:
+	case held[it.group] || len(held) >= maxHeldGroups:
 		why = BehindGroup
 	}
 	return it, why, nil
@@ -184,7 +185,7 @@ func (s *selector) target(name engine.QueueName) (engine.Grant, Reason, error) {
 		return g, NotOpen, nil
 	case engine.HasCode(err, engine.AccessDenied):
 		return g, NotAllowed, nil
-	case engine.HasCode(err, engine.QueueNotFound), err == nil && g.Kind != s.look.Kind:
+	case engine.HasCode(err, engine.QueueNotFound), err == nil && g.Kind != s.read.Kind:
 		return g, SourceGone, nil
 	case err == nil:
 		s.targets[name] = g
@@ -206,7 +207,7 @@ func (b *batch) add(it item) {
 
 func (b *batch) full() bool { return len(b.items) >= engine.MaxEdits || b.bytes >= batchBytes }
 
-// commit carries out a batch, with the record that p may have.
+// commit carries out a batch, together with p.Record if that is set.
 func (s *selector) commit(ctx context.Context, b batch, p engine.EditParams) (engine.EditResult, error) {
 	p.InFlight = s.InFlight
 	var targets []engine.Grant
@@ -216,8 +217,8 @@ func (s *selector) commit(ctx context.Context, b batch, p engine.EditParams) (en
 	return s.edit.EditAndUnblock(ctx, p, targets...)
 }
 
-// refusal says why the store left a message out: it has changed since it was sorted.
-func refusal(err error) Reason {
+// rejectionReason says why the store left a message out: it has changed since it was classified.
+func rejectionReason(err error) Reason {
 	switch engine.ErrorCode(err) {
 	case engine.MessageGone:
 		return Gone

@@ -36,7 +36,7 @@ type record struct {
 
 	key     string
 	version int64
-	// unreadable says why the record is no task.
+	// unreadable says why the record cannot be decoded.
 	unreadable error
 }
 
@@ -64,7 +64,7 @@ func encode(v any) []byte {
 func decodeRecord(stored engine.Record) (record, error) {
 	r := record{key: stored.Key, version: stored.Version}
 	err := json.Unmarshal(stored.Value, &r)
-	complete := r.LeftOut != nil && r.Held != nil && !r.Due.IsZero()
+	complete := r.LeftOut != nil && r.HeldGroups != nil && !r.Due.IsZero()
 	knownKind := r.Kind == Resend || r.Kind == Delete
 	if err != nil || !complete || !knownKind {
 		return record{}, fmt.Errorf("the record %s/%s is no task", recordKind, stored.Key)
@@ -106,8 +106,8 @@ func (s *Service) find(ctx context.Context, id string) (record, error) {
 	return record{}, errNoTask
 }
 
-// put stores a task without moving a message. A full disk refuses that but takes an
-// empty edit, so a task that it has stalled can still be cancelled.
+// put stores a task without moving a message. On a full disk the store rejects that but
+// accepts an empty edit, so a stalled task can still be cancelled.
 func (s *Service) put(ctx context.Context, r *record) error {
 	stored := engine.Record{Kind: recordKind, Key: r.key, Version: r.version, Value: encode(r)}
 	res, err := s.engine.PutRecord(ctx, stored)

@@ -53,7 +53,7 @@ func FuzzDecodeRecord(f *testing.F) {
 		if err != nil {
 			return
 		}
-		r.leave(item{group: 1}, InFlight)
+		r.leaveOut(item{group: 1}, InFlight)
 		if n := r.stepSize(); n < 1 || n > engine.MaxEdits {
 			t.Errorf("want a step of 1 to 100, got %d", n)
 		}

@@ -36,7 +36,7 @@ func (s *Service) step(ctx context.Context, r record) (record, error) {
 		b.add(it)
 		return len(b.items) < limit && !b.full()
 	})
-	if err == nil && r.First && len(b.items) > 0 {
+	if err == nil && r.TryFirst && len(b.items) > 0 {
 		r.Trial, err = s.newTrial(ctx, selector.edit.ID, b.items[0].target)
 	}
 	if err != nil {
@@ -66,11 +66,11 @@ func (s *Service) resume(ctx context.Context, r *record) (st *selector, err erro
 		}
 		return engine.Grant{}, errNotPinned
 	}
-	look := engine.ActionInspect
+	readAction := engine.ActionInspect
 	if r.SeesValues {
-		look = engine.ActionPeek
+		readAction = engine.ActionPeek
 	}
-	if st.look, err = s.engine.Reopen(ctx, look, r.Queue, engine.QueueID(r.QueueID)); err != nil {
+	if st.read, err = s.engine.Reopen(ctx, readAction, r.Queue, engine.QueueID(r.QueueID)); err != nil {
 		return nil, err
 	}
 	st.edit, err = s.engine.Reopen(ctx, engine.ActionEdit, r.Queue, engine.QueueID(r.QueueID))
@@ -88,7 +88,7 @@ func deleted(q engine.QueueName) string { return "The queue " + q.Name + " was d
 
 func (r *record) stepSize() int {
 	switch {
-	case r.First:
+	case r.TryFirst:
 		return 1
 	case r.Rate > 0:
 		return min(max(r.Rate/stepsPerSecond, 1), engine.MaxEdits)
@@ -114,12 +114,12 @@ func (r record) after(b batch, edits []engine.Edited) record {
 		if edit.Err == nil {
 			r.Moved++
 		} else {
-			r.leave(b.items[i], refusal(edit.Err))
+			r.leaveOut(b.items[i], rejectionReason(edit.Err))
 		}
 	}
-	r.Of = max(r.Of, r.Moved)
+	r.Expected = max(r.Expected, r.Moved)
 	switch {
-	case r.First && r.Moved > 0:
+	case r.TryFirst && r.Moved > 0:
 		r.State, r.Trial.Sequence, r.Trial.Message = Done, edits[0].Sequence, uuid.UUID(edits[0].ID)
 	case r.To.Name != "" && r.LeftOut[SourceGone] > 0:
 		r.State, r.Failure = Failed, deleted(r.To)

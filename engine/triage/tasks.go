@@ -32,26 +32,26 @@ type Task struct {
 	// Failure is a sentence that says why the task failed.
 	Failure string `json:"failure,omitempty"`
 	// Moved counts the messages resent or deleted. Of is how many were expected: some
-	// may leave the queue before their turn.
-	Moved   int64     `json:"moved"`
-	Of      int64     `json:"of"`
-	Started time.Time `json:"started"`
+	// may leave the queue before the task reaches them.
+	Moved    int64     `json:"moved"`
+	Expected int64     `json:"of"`
+	Started  time.Time `json:"started"`
 	// Targets are the only queues that it sends to.
-	Targets []Pinned `json:"targets,omitempty"`
+	Targets []PinnedQueue `json:"targets,omitempty"`
 	// Outcome is empty unless a message was tried first.
 	Outcome Outcome `json:"outcome,omitempty"`
 	// Stalled is the error of the last step on this node, which will be tried again.
 	Stalled error `json:"-"`
 }
 
-// Pinned identifies one queue, excluding later queues of the same name.
-type Pinned struct {
+// PinnedQueue identifies one queue, excluding later queues of the same name.
+type PinnedQueue struct {
 	Name engine.QueueName `json:"name"`
 	ID   uuid.UUID        `json:"id"`
 }
 
-// Left estimates how long the task will still run; zero if that is not known.
-func (t *Task) Left(now time.Time) time.Duration {
+// TimeLeft estimates how long the task will still run; zero if that is not known.
+func (t *Task) TimeLeft(now time.Time) time.Duration {
 	rate := float64(t.Rate)
 	if rate == 0 && now.After(t.Started) {
 		rate = float64(t.Moved) / now.Sub(t.Started).Seconds()
@@ -59,7 +59,7 @@ func (t *Task) Left(now time.Time) time.Duration {
 	if t.State != Running || t.Stalled != nil || rate == 0 {
 		return 0
 	}
-	return time.Duration(min(float64(max(0, t.Of-t.Moved))/rate, 1e9) * float64(time.Second))
+	return time.Duration(min(float64(max(0, t.Expected-t.Moved))/rate, 1e9) * float64(time.Second))
 }
 
 // Tasks returns the tasks of a namespace on whose queue the principal has ActionInspect,
@@ -105,11 +105,11 @@ func (s *Service) Cancel(ctx context.Context, who engine.Principal, space engine
 	if source, move, ok := parseMoveID(space, id); ok {
 		return s.cancelMove(ctx, who, source, move)
 	}
-	defer s.kick()
+	defer s.wake()
 	for {
 		r, err := s.find(ctx, id)
 		if err == nil {
-			err = s.may(ctx, who, engine.ActionEdit, space, &r)
+			err = s.authorize(ctx, who, engine.ActionEdit, space, &r)
 		}
 		if err != nil {
 			return Task{}, err
@@ -127,8 +127,8 @@ func (s *Service) Cancel(ctx context.Context, who engine.Principal, space engine
 	}
 }
 
-// may asks for an action on the queue of a task, which may be gone.
-func (s *Service) may(ctx context.Context, who engine.Principal, action engine.Action, space engine.Namespace, r *record) error {
+// authorize authorizes an action on the queue of a task, which may be gone.
+func (s *Service) authorize(ctx context.Context, who engine.Principal, action engine.Action, space engine.Namespace, r *record) error {
 	if r.Queue.Namespace != space {
 		return errNoTask
 	}
@@ -139,7 +139,7 @@ func (s *Service) may(ctx context.Context, who engine.Principal, action engine.A
 }
 
 func (s *Service) showTo(ctx context.Context, who engine.Principal, space engine.Namespace, r record) (Task, error) {
-	switch err := s.may(ctx, who, engine.ActionInspect, space, &r); {
+	switch err := s.authorize(ctx, who, engine.ActionInspect, space, &r); {
 	case engine.HasCode(err, engine.AccessDenied):
 		return Task{}, errNoTask
 	case err != nil:
@@ -153,10 +153,10 @@ func (s *Service) show(ctx context.Context, r record) (Task, error) {
 	if r.State == Running {
 		if stalled, ok := s.stalled.Load(r.ID); ok {
 			r.Stalled = stalled.(stall).err
-		} else if s.clock.Now().Sub(r.Due) > retryPause {
-			s.kick() // the node that ran it may be gone
+		} else if s.clock.Now().Sub(r.Due) > retryDelay {
+			s.wake() // the node that ran it may be gone
 		}
-	} else if r.First && r.Moved > 0 && r.Outcome == "" {
+	} else if r.TryFirst && r.Moved > 0 && r.Outcome == "" {
 		var err error
 		if r.Outcome, err = s.outcome(ctx, r.Trial); err != nil && !engine.HasCode(err, engine.QueueNotFound) {
 			return Task{}, err
@@ -172,6 +172,6 @@ func (s *Service) show(ctx context.Context, r record) (Task, error) {
 }
 
 func (r record) shown() Task {
-	r.Request = Request{Kind: r.Kind, Queue: r.Queue, To: r.To, Rate: r.Rate, First: r.First}
+	r.Request = Request{Kind: r.Kind, Queue: r.Queue, To: r.To, Rate: r.Rate, TryFirst: r.TryFirst}
 	return r.Task
 }

@@ -19,7 +19,7 @@ func TestTaskKeepsItsRateAndCanBeCancelled(t *testing.T) {
 		id := w.start(resend(50))
 		task := w.after(4*time.Second, id)
 		w.wantTask("running, 205 of 405", task)
-		w.equal("left", 4*time.Second, task.Left(time.Now()))
+		w.equal("left", 4*time.Second, task.TimeLeft(time.Now()))
 
 		other, _ := w.node()
 		task, err := other.Cancel(w.t.Context(), operator, space, id)
@@ -92,7 +92,7 @@ func TestTaskRetriesWhenTheStoreFails(t *testing.T) {
 		w.kill("work", numbered("%d", 250)...)
 		w.aroundEdits(func(func() error) error { return &engine.Error{Code: engine.Unavailable} })
 		id := w.start(resend(0))
-		task := w.after(5*retryPause, id)
+		task := w.after(5*retryDelay, id)
 		w.wantTask("running, 0 of 250", task)
 		w.wantCode(engine.Unavailable, task.Stalled)
 		w.equal("tries", int64(6), w.store.edits.Load())
@@ -237,10 +237,10 @@ func TestLargestTaskFitsItsRecord(t *testing.T) {
 		r.Filter.Text = strings.Repeat("x", maxRequestBytes)
 		_, _, err := w.do(r.Request)
 		w.equal("error", ErrTooLong, err)
-		for i := range uint64(2 * maxHeld) {
-			r.leave(item{group: math.MaxUint64 - i}, InFlight)
+		for i := range uint64(2 * maxHeldGroups) {
+			r.leaveOut(item{group: math.MaxUint64 - i}, InFlight)
 		}
-		r.Targets = slices.Repeat([]Pinned{{Name: named(strings.Repeat("q", 200))}}, maxTargets)
+		r.Targets = slices.Repeat([]PinnedQueue{{Name: named(strings.Repeat("q", 200))}}, maxTargets)
 		w.equal("fits", true, len(encode(r)) < engine.MaxRecordBytes)
 	})
 }

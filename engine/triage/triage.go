@@ -2,9 +2,9 @@
 //
 // Principles:
 //
-//   - A dry run and the real one sort messages with the same code.
+//   - A dry run and the real one classify messages with the same code.
 //   - A request that fits one commit runs at once. Others are tasks: a record that commits
-//     with each step's messages, so its cursor and counters are exact after any kill.
+//     with each step's messages, so its cursor and counters are exact even after a crash.
 //   - The record changes by version. Any node may try a step, and only one takes it.
 //     When a node has gone, the others read the tasks again.
 //   - Permissions are checked at the start. A task keeps the ids of the queues that its
@@ -38,7 +38,7 @@ type Service struct {
 	log    *slog.Logger
 	// planning bounds the requests that hold a batch in memory.
 	planning chan struct{}
-	kicked   chan struct{}
+	wakeups  chan struct{}
 	// stalled has a stall for the id of each task whose last step failed on this node.
 	stalled sync.Map
 	// unreadable has the version of each bad record that was logged, by its key.
@@ -54,11 +54,11 @@ func New(e *engine.Engine, log *slog.Logger) *Service {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Service{
 		engine: e, search: search.New(e.Clock()), clock: e.Clock(), log: log,
-		planning: make(chan struct{}, 2), kicked: make(chan struct{}, 1), ctx: ctx, cancel: cancel, done: make(chan struct{}),
+		planning: make(chan struct{}, 2), wakeups: make(chan struct{}, 1), ctx: ctx, cancel: cancel, done: make(chan struct{}),
 	}
 }
 
-// Searcher returns the searcher that tasks take turns with.
+// Searcher returns the searcher that tasks use, so that other searches share its limits.
 func (s *Service) Searcher() *search.Searcher { return s.search }
 
 // Start resumes the stored tasks and runs new ones.
@@ -75,5 +75,3 @@ func (s *Service) Close() {
 	s.started.Do(func() { close(s.done) })
 	<-s.done
 }
-
-// is reports whether err has the code.

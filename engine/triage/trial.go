@@ -34,19 +34,19 @@ const trialSteps = 20
 // delete leaves no trace, so it is proved by ruling out every other way to
 // leave.
 type trial struct {
-	Target Pinned `json:"target"`
+	Target PinnedQueue `json:"target"`
 	// Sequence and Message are those of the new message.
 	Sequence uint64    `json:"sequence"`
 	Message  uuid.UUID `json:"message"`
-	// Modified, Deleted, Died and Vanished are the target's.
-	Modified time.Time `json:"modified"`
-	Deleted  int64     `json:"deleted"`
-	Died     int64     `json:"died"`
-	Vanished int64     `json:"vanished"`
-	// Dead is its dead-letter queue, with its last sequence number and its departures.
-	Dead         Pinned `json:"dead,omitzero"`
-	DeadLast     uint64 `json:"dead_last"`
-	DeadDeparted int64  `json:"dead_departed"`
+	// These four describe the target queue. Died counts its dead letters; see also [vanished].
+	Modified     time.Time `json:"modified"`
+	Deleted      int64     `json:"deleted"`
+	DeadLettered int64     `json:"died"`
+	Vanished     int64     `json:"vanished"`
+	// DLQ is its dead-letter queue, with its last sequence number and its departures.
+	DLQ             PinnedQueue `json:"dead,omitzero"`
+	DLQLastSequence uint64      `json:"dead_last"`
+	DLQDeparted     int64       `json:"dead_departed"`
 }
 
 // departed counts the messages that have left a queue in any way.
@@ -73,8 +73,8 @@ func (s *Service) newTrial(ctx context.Context, source engine.QueueID, target en
 		return trial{}, err
 	}
 	t := trial{
-		Target: Pinned{target.Name, uuid.UUID(target.ID)}, Modified: target.Modified,
-		Deleted: q.Totals.Deleted, Died: q.Totals.DeadLettered, Vanished: vanished(q),
+		Target: PinnedQueue{target.Name, uuid.UUID(target.ID)}, Modified: target.Modified,
+		Deleted: q.Totals.Deleted, DeadLettered: q.Totals.DeadLettered, Vanished: vanished(q),
 	}
 	if target.ID == source {
 		t.Vanished++ // by the move itself
@@ -82,21 +82,21 @@ func (s *Service) newTrial(ctx context.Context, source engine.QueueID, target en
 	if target.Redrive == nil {
 		return t, nil
 	}
-	dead, err := s.engine.Reopen(ctx, engine.ActionInspect, target.Redrive.Target, engine.QueueID{})
+	dlq, err := s.engine.Reopen(ctx, engine.ActionInspect, target.Redrive.Target, engine.QueueID{})
 	if engine.HasCode(err, engine.QueueNotFound) {
 		return t, nil
 	}
 	if err == nil {
-		q, err = dead.Stats(ctx)
+		q, err = dlq.Stats(ctx)
 	}
 	if err != nil {
 		return t, err
 	}
-	t.Dead, t.DeadDeparted = Pinned{dead.Name, uuid.UUID(dead.ID)}, departed(q)
-	if dead.ID == source {
-		t.DeadDeparted++
+	t.DLQ, t.DLQDeparted = PinnedQueue{dlq.Name, uuid.UUID(dlq.ID)}, departed(q)
+	if dlq.ID == source {
+		t.DLQDeparted++
 	}
-	t.DeadLast, err = search.Last(ctx, dead)
+	t.DLQLastSequence, err = search.Last(ctx, dlq)
 	return t, err
 }
 
@@ -111,7 +111,7 @@ func (s *Service) outcome(ctx context.Context, t trial) (Outcome, error) {
 	case err != nil:
 		return Unknown, err
 	case len(res.Messages) == 0:
-		return s.howItLeft(ctx, g, t)
+		return s.outcomeAfterLeaving(ctx, g, t)
 	case res.Messages[0].Receives == 0:
 		return Waiting, nil
 	case res.Messages[0].Receives == 1 && res.Messages[0].State == engine.StateInFlight:
@@ -129,13 +129,13 @@ func settledStats(ctx context.Context, g engine.Grant) (engine.QueueStats, error
 	return g.Stats(ctx)
 }
 
-func (s *Service) howItLeft(ctx context.Context, target engine.Grant, t trial) (Outcome, error) {
+func (s *Service) outcomeAfterLeaving(ctx context.Context, target engine.Grant, t trial) (Outcome, error) {
 	q, err := settledStats(ctx, target)
 	if err != nil {
 		return Unknown, err
 	}
-	if q.Totals.DeadLettered != t.Died {
-		found, certain, err := s.amongTheDead(ctx, t)
+	if q.Totals.DeadLettered != t.DeadLettered {
+		found, certain, err := s.findDeadLetter(ctx, t)
 		if found {
 			return DiedAgain, nil
 		}
@@ -150,16 +150,16 @@ func (s *Service) howItLeft(ctx context.Context, target engine.Grant, t trial) (
 	return Deleted, nil
 }
 
-// amongTheDead reports whether the message is a dead letter and, if not, whether it is
+// findDeadLetter reports whether the message is a dead letter and, if not, whether it is
 // certain that it never was.
-func (s *Service) amongTheDead(ctx context.Context, t trial) (found, certain bool, err error) {
-	dead, err := s.engine.Reopen(ctx, engine.ActionInspect, t.Dead.Name, engine.QueueID(t.Dead.ID))
+func (s *Service) findDeadLetter(ctx context.Context, t trial) (found, certain bool, err error) {
+	dlq, err := s.engine.Reopen(ctx, engine.ActionInspect, t.DLQ.Name, engine.QueueID(t.DLQ.ID))
 	if err != nil {
 		return false, false, err
 	}
-	q := search.Query{After: t.DeadLast}
+	q := search.Query{After: t.DLQLastSequence}
 	for range trialSteps {
-		progress, err := s.search.Step(ctx, dead, q, func(m *engine.Peeked) bool {
+		progress, err := s.search.Step(ctx, dlq, q, func(m *engine.Peeked) bool {
 			found = m.ID == engine.MessageID(t.Message)
 			return !found
 		})
@@ -167,8 +167,8 @@ func (s *Service) amongTheDead(ctx context.Context, t trial) (found, certain boo
 			return found, false, err
 		}
 		if q.After = progress.Next; q.After == 0 {
-			stats, err := settledStats(ctx, dead)
-			return false, err == nil && departed(stats) == t.DeadDeparted, err
+			stats, err := settledStats(ctx, dlq)
+			return false, err == nil && departed(stats) == t.DLQDeparted, err
 		}
 	}
 	return false, false, nil

@@ -31,7 +31,7 @@ func TestOutcomeOfTryingOneFirst(t *testing.T) {
 				w.send("dead", "cannot go")
 				w.kill("work", "a", "b")
 				o := resend(0)
-				o.First = true
+				o.TryFirst = true
 				_, task, err := w.do(o)
 				w.check(err)
 				w.wantTask("done, 1 of 1", *task)

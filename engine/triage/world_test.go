@@ -244,5 +244,5 @@ func (w *world) after(d time.Duration, id string) Task {
 
 func (w *world) wantTask(want string, got Task) {
 	w.t.Helper()
-	w.equal("task", want, fmt.Sprintf("%s, %d of %d", got.State, got.Moved, got.Of))
+	w.equal("task", want, fmt.Sprintf("%s, %d of %d", got.State, got.Moved, got.Expected))
 }

@@ -85,7 +85,7 @@ func (a *runtimeAPI) next(x *gateway.Exchange) {
 	// batch, and an error would make the worker exit.
 	x.ReserveResponse(len(body))
 	x.Undo = func(context.Context) {
-		call.Answer(consumer.Result{Kind: consumer.Unreached, Text: "the worker went away before it got the batch"})
+		call.Respond(consumer.Result{Kind: consumer.Unreached, Text: "the worker went away before it got the batch"})
 	}
 	queue, random := call.Queue.Name, strings.ReplaceAll(x.ID, "-", "")
 	x.SetHeader("Lambda-Runtime-Aws-Request-Id", call.ID)
@@ -119,7 +119,7 @@ func (a *runtimeAPI) complete(x *gateway.Exchange, id string, isError bool) {
 		result.Kind = consumer.TimedOut
 	}
 	switch {
-	case call == nil || !call.Answer(result):
+	case call == nil || !call.Respond(result):
 		log.Warn("a function responded for a batch that is unknown or was released: the response has no effect")
 	case late:
 		log.Warn("a function responded after its timeout: the response counts, but AWS would have stopped the function",

@@ -165,9 +165,9 @@ func (l *Log) Callers(queue engine.QueueID) []Caller {
 	return list
 }
 
-// LastAsked returns when somebody last asked a queue for messages, even if it got none.
+// LastReceive returns when somebody last asked a queue for messages, even if it got none.
 // It is zero if the log is nil or does not know.
-func (l *Log) LastAsked(queue engine.QueueID) time.Time {
+func (l *Log) LastReceive(queue engine.QueueID) time.Time {
 	if l == nil {
 		return time.Time{}
 	}

@@ -86,7 +86,7 @@ func TestAWaitingReceiverIsThereAndIsNotSlow(t *testing.T) {
 		changed := e.Changed(e.Recent()[0].Rev)
 		go e.do("worker", "ReceiveMessage", "q", `"WaitTimeSeconds":20`)
 		synctest.Wait()
-		equal(t, "last asked", e.clock.Now(), e.LastAsked(q))
+		equal(t, "last asked", e.clock.Now(), e.LastReceive(q))
 		equal(t, "caller", "worker", e.Callers(q)[0].Name)
 		time.Sleep(20 * time.Second)
 		e.clock.Advance(20 * time.Second)

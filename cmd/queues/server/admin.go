@@ -16,8 +16,8 @@ import (
 
 // openAdmin builds the HTTP server of the admin port.
 func (s *Server) openAdmin(proxies []netip.Prefix) {
-	s.survey = monitor.New(s.engine, s.calls, s.subscriptions.Consumers, s.log)
-	s.survey.Keys = s.encrypted
+	s.monitor = monitor.New(s.engine, s.calls, s.subscriptions.Consumers, s.log)
+	s.monitor.Keys = s.encrypted
 	s.admin = admin.New(admin.Options{
 		Log:            s.log,
 		Audit:          s.auditLog(),
@@ -50,7 +50,7 @@ func (s *Server) adminAPI() *api.API {
 	return api.New(api.Options{
 		Engine:        s.engine,
 		Calls:         s.calls,
-		Survey:        s.survey,
+		Monitor:       s.monitor,
 		Store:         s.store.Status,
 		Home:          s.Home(),
 		OneRegion:     s.config.Like == awsapi.ElasticMQ,

@@ -67,7 +67,7 @@ type Server struct {
 	// The HTTP servers. All but gateway are nil if the admin port is off.
 	gateway *gateway.Server
 	admin   *gateway.Server
-	survey  *monitor.Monitor
+	monitor *monitor.Monitor
 	calls   *requestlog.Log
 	commits *metrics.Commits
 }

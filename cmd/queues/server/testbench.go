@@ -89,7 +89,7 @@ func (s *Server) testBenchAPI() *testbench.Bench {
 		Log:      s.log,
 		Faults:   b.faults,
 		Clock:    b.clock,
-		KeepTime: func(ctx context.Context) error { return clock.Keep(ctx, s.store) },
+		KeepTime: func(ctx context.Context) error { return clock.Persist(ctx, s.store) },
 		History:  b.history,
 		Reset:    b.state.Reset,
 	}

@@ -48,18 +48,18 @@ const (
 	everyAction Actions = 1<<len(actionNames) - 1
 	ofSQS               = Peek - 1
 
-	// shared can be granted to other accounts. All other actions, including those
+	// crossAccount can be granted to other accounts. All other actions, including those
 	// that AWS lacks, stay with the owner, so a policy grants the same here as on
 	// AWS.
 	//
 	// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-api-permissions-reference.html
-	shared = SendMessage | ReceiveMessage | DeleteMessage | ChangeMessageVisibility |
+	crossAccount = SendMessage | ReceiveMessage | DeleteMessage | ChangeMessageVisibility |
 		GetQueueAttributes | GetQueueURL | ListDeadLetterSourceQueues | PurgeQueue
 	// withoutQueue concern no existing queue, so no queue policy applies.
 	withoutQueue = CreateQueue | ListQueues | Operate
-	// repairs are open to the account's root user whatever the queue's policy
+	// rootRecovery are open to the account's root user whatever the queue's policy
 	// denies, so that a policy which locks everybody out can be replaced.
-	repairs = SetQueueAttributes | GetQueueAttributes | GetQueueURL | ListQueues
+	rootRecovery = SetQueueAttributes | GetQueueAttributes | GetQueueURL | ListQueues
 )
 
 // actionNames has the service and the name of each action, in the order of the constants.

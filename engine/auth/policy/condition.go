@@ -51,7 +51,7 @@ func parseCondition(operator, name string, values []string, s syntax) (condition
 		return condition{}, fmt.Errorf("%q is not a condition operator", operator)
 	}
 	if c.null {
-		o.parse = parseTruth
+		o.parse = parseBool
 	}
 	c.negated = o.negated
 	for _, text := range values {
@@ -67,24 +67,24 @@ func parseCondition(operator, name string, values []string, s syntax) (condition
 // holds reports whether the request meets the condition.
 func (c *condition) holds(r *Request) bool {
 	if c.key.trait == list {
-		return c.holdForList(r)
+		return c.holdsForList(r)
 	}
 	value, ok := r.value(c.key)
 	if c.null || !ok {
-		return c.holdsFor(ok)
+		return c.holdsForPresence(ok)
 	}
 	return c.passes(r, value)
 }
 
-// holdForList is holds for a multivalued key. Without a quantifier no value
-// passes.
-func (c *condition) holdForList(r *Request) bool {
+// holdsForList evaluates the condition for a multivalued key. Without a quantifier no
+// value passes.
+func (c *condition) holdsForList(r *Request) bool {
 	values := r.TagKeys
 	if values == nil {
 		values = slices.Collect(maps.Keys(r.Tags))
 	}
 	if c.null || len(values) == 0 {
-		return c.holdsFor(len(values) > 0)
+		return c.holdsForPresence(len(values) > 0)
 	}
 	fails := func(v string) bool { return !c.passes(r, v) }
 	switch c.each {
@@ -96,12 +96,12 @@ func (c *condition) holdForList(r *Request) bool {
 	return false
 }
 
-// holdsFor evaluates the condition when only the presence of a value matters.
+// holdsForPresence evaluates the condition when only the presence of a value matters.
 // present is false unless the operator is Null.
-func (c *condition) holdsFor(present bool) bool {
+func (c *condition) holdsForPresence(present bool) bool {
 	switch {
 	case c.null:
-		return slices.Contains(c.values, operand(truth(!present)))
+		return slices.Contains(c.values, operand(boolean(!present)))
 	case c.ifExists || c.each == forAll:
 		return true
 	}
@@ -111,7 +111,7 @@ func (c *condition) holdsFor(present bool) bool {
 // passes compares one value of the request.
 func (c *condition) passes(r *Request, value string) bool {
 	for _, v := range c.values {
-		if equal(r, v, value) {
+		if matchesOperand(r, v, value) {
 			return !c.negated
 		}
 	}

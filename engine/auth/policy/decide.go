@@ -70,7 +70,7 @@ func (r Reason) String() string {
 	}[r]
 }
 
-// Decision is the answer to a [Request].
+// Decision is the result of a [Request].
 type Decision struct {
 	Allowed bool
 	Reason  Reason
@@ -81,7 +81,7 @@ type Decision struct {
 	Statement *Statement
 }
 
-// Decide answers a request. All its actions must be allowed.
+// Decide allows or denies a request. All its actions must be allowed.
 func Decide(r *Request) Decision {
 	var d Decision
 	for rest := r.Actions; rest != 0; rest &= rest - 1 {
@@ -98,33 +98,36 @@ func Decide(r *Request) Decision {
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_evaluation-logic-cross-account.html
 func (r *Request) decide(a Actions) Decision {
 	deny := func(why Reason, s *Statement) Decision { return Decision{Reason: why, Action: a, Statement: s} }
-	allow := func(why Reason, s *Statement) Decision { return Decision{true, why, a, s} }
-	owner := r.owner()
+	allow := func(why Reason, s *Statement) Decision {
+		return Decision{Allowed: true, Reason: why, Action: a, Statement: s}
+	}
+	isOwner := r.isOwner()
 
 	// Actions that cannot be shared stay with the owner, whatever policies say.
-	if !owner && a&(shared|Operate) == 0 {
+	if !isOwner && a&(crossAccount|Operate) == 0 {
 		return deny(OwnerOnly, nil)
 	}
 
 	// An explicit deny in any policy wins.
 	var identity, queue *Statement
 	for _, p := range r.Identity {
-		if identity = r.ask(p, a, identity); identity != nil && identity.Deny {
+		if identity = r.findStatement(p, a, identity); identity != nil && identity.Deny {
 			return deny(IdentityDenies, identity)
 		}
 	}
 	if r.Queue != nil && a&withoutQueue == 0 {
-		queue = r.ask(r.Queue, a, nil)
+		queue = r.findStatement(r.Queue, a, nil)
 	}
-	if repair := owner && r.Principal.Kind == Root && a&repairs != 0; !repair && queue != nil && queue.Deny {
+	rootRepairs := isOwner && r.Principal.Kind == Root && a&rootRecovery != 0
+	if !rootRepairs && queue != nil && queue.Deny {
 		return deny(QueueDenies, queue)
 	}
 
 	// Some policy must allow the action. Which one depends on the caller.
 	switch kind := r.Principal.Kind; {
-	case owner && kind == Root && a != Operate:
+	case isOwner && kind == Root && a != Operate:
 		return allow(RootUser, nil)
-	case owner || a == Operate: // either side is enough
+	case isOwner || a == Operate: // either side is enough
 		if identity != nil {
 			return allow(IdentityAllows, identity)
 		}
@@ -148,21 +151,21 @@ func (r *Request) decide(a Actions) Decision {
 	return allow(BothAllow, queue) // of another account: each account has to agree
 }
 
-// owner reports whether the caller belongs to the queue's account.
-func (r *Request) owner() bool {
+// isOwner reports whether the caller belongs to the queue's account.
+func (r *Request) isOwner() bool {
 	return r.EveryAccount || r.Principal.Account != "" && r.Principal.Account == r.Resource.Account
 }
 
-// ask returns the first statement of p that denies the action. Otherwise it
+// findStatement returns the first statement of p that denies the action. Otherwise it
 // returns allowed if that is set, or else the first statement that allows the
 // action.
-func (r *Request) ask(p *Policy, a Actions, allowed *Statement) *Statement {
+func (r *Request) findStatement(p *Policy, a Actions, allowed *Statement) *Statement {
 	for i := range p.statements {
 		s := &p.statements[i]
 		if !s.Deny && allowed != nil {
 			continue
 		}
-		if v, _ := s.judge(r, a); v == Applies {
+		if v, _ := s.evaluate(r, a); v == Applies {
 			if s.Deny {
 				return s
 			}

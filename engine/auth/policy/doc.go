@@ -7,7 +7,7 @@
 //     A decision ([Decide]) then compares, and mostly allocates nothing.
 //   - Nothing is allowed unless a statement allows it, and a statement that
 //     denies wins over all that allow.
-//   - An unknown construct is refused when it is written. If it is stored
+//   - An unknown construct is rejected when it is written. If it is stored
 //     already, it never allows and always denies.
 //   - The package knows no HTTP and no clock. The time is part of the request;
 //     other condition values are computed on demand ([Values]).

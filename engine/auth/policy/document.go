@@ -31,12 +31,12 @@ func compile(document string, s syntax) (*Policy, error) {
 		return &Policy{[]Statement{unreadable(1)}}, err
 	}
 	p := &Policy{make([]Statement, len(raw))}
-	var faults []error
+	var errs []error
 	for i := range raw {
 		p.statements[i], err = compileStatement(raw[i], i+1, s)
-		faults = append(faults, err)
+		errs = append(errs, err)
 	}
-	return p, errors.Join(faults...)
+	return p, errors.Join(errs...)
 }
 
 // readDocument checks all but the statements and returns those, with the syntax
@@ -85,7 +85,7 @@ func readObject(raw []byte, allowed ...string) (map[string]json.RawMessage, erro
 	if t, err := d.Token(); err != nil || t != json.Delim('{') {
 		return nil, fmt.Errorf("there is no object where a policy has one, but %.20s", raw)
 	}
-	var fault error
+	var memberErr error
 	m := make(map[string]json.RawMessage)
 	for d.More() {
 		t, err := d.Token()
@@ -97,14 +97,14 @@ func readObject(raw []byte, allowed ...string) (map[string]json.RawMessage, erro
 		_, twice := m[name]
 		switch {
 		case twice:
-			fault = fmt.Errorf("%q is there twice", name)
+			memberErr = fmt.Errorf("%q is there twice", name)
 			v = nil
 		case allowed != nil && !slices.Contains(allowed, name):
-			fault = fmt.Errorf("%q is not an element of a policy here", name)
+			memberErr = fmt.Errorf("%q is not an element of a policy here", name)
 		case string(v) == "null":
-			fault = fmt.Errorf("%q has no value", name)
+			memberErr = fmt.Errorf("%q has no value", name)
 		}
 		m[name] = v
 	}
-	return m, fault
+	return m, memberErr
 }

@@ -13,9 +13,9 @@ const (
 	variable = "\xfd" // the value of a condition key
 )
 
-// maxSearched is the longest text with a "?" that may stand between two "*", in
+// maxSearchedBytes is the longest text with a "?" that may stand between two "*", in
 // bytes. See find.
-const maxSearched = 64
+const maxSearchedBytes = 64
 
 // match reports whether a wildcard pattern matches all of s. Each part between
 // two "*" matches at its first occurrence, which leaves the most for the rest.
@@ -25,13 +25,13 @@ func match(text, s string) bool {
 		return true
 	}
 	part, rest, more := strings.Cut(text, anyText)
-	n := begin(s, part)
+	n := matchPrefix(s, part)
 	if n < 0 {
 		return false
 	}
 	for s = s[n:]; more; s = s[n:] {
 		if part, rest, more = strings.Cut(rest, anyText); !more {
-			return end(s, part)
+			return matchSuffix(s, part)
 		}
 		if n = find(s, part); n < 0 {
 			return false
@@ -40,8 +40,8 @@ func match(text, s string) bool {
 	return s == ""
 }
 
-// begin returns the length of the prefix of s that part matches, or -1.
-func begin(s, part string) int {
+// matchPrefix returns the length of the prefix of s that part matches, or -1.
+func matchPrefix(s, part string) int {
 	n := 0
 	for i := range len(part) {
 		switch {
@@ -59,14 +59,14 @@ func begin(s, part string) int {
 	return n
 }
 
-// end reports whether s ends with the part.
-func end(s, part string) bool {
+// matchSuffix reports whether s ends with the part.
+func matchSuffix(s, part string) bool {
 	start := len(s)
 	for range utf8.RuneCountInString(part) {
 		_, size := utf8.DecodeLastRuneInString(s[:start])
 		start -= size
 	}
-	return begin(s[start:], part) == len(s)-start
+	return matchPrefix(s[start:], part) == len(s)-start
 }
 
 // find returns the end of the first match of part in s, or -1. If part has a

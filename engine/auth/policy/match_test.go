@@ -51,7 +51,7 @@ func FuzzMatch(f *testing.F) {
 		}
 		p, err := parsePattern(text, wildcards)
 		if err != nil {
-			if len(text) <= maxSearched {
+			if len(text) <= maxSearchedBytes {
 				t.Errorf("%q: %v", text, err)
 			}
 			return

@@ -40,7 +40,7 @@ var operators = map[string]operator{
 	"datelessthanequals":        {parse: date(less | equals)},
 	"dategreaterthan":           {parse: date(greater)},
 	"dategreaterthanequals":     {parse: date(greater | equals)},
-	"bool":                      {parse: parseTruth},
+	"bool":                      {parse: parseBool},
 	"binaryequals":              {parse: parseBinary},
 	"ipaddress":                 {parse: parseNetwork},
 	"notipaddress":              {parse: parseNetwork, negated: true},
@@ -57,7 +57,7 @@ type (
 	exact   pattern
 	folded  pattern // compared without regard to case
 	like    pattern
-	truth   bool
+	boolean bool
 	binary  string
 	network netip.Prefix
 	// arnLike has the six parts of a resource name; none means that nothing
@@ -86,8 +86,8 @@ const (
 // return it, is in the set.
 func (o order) has(sign int) bool { return o&(1<<(sign+1)) != 0 }
 
-// equal reports whether a value of the request matches the operand.
-func equal(r *Request, o operand, value string) bool {
+// matchesOperand reports whether a value of the request matches the operand.
+func matchesOperand(r *Request, o operand, value string) bool {
 	switch o := o.(type) {
 	case exact:
 		text, ok := (*pattern)(&o).expand(r)
@@ -114,7 +114,7 @@ func equal(r *Request, o operand, value string) bool {
 	case instant:
 		t, err := parseTime(value)
 		return err == nil && o.accept.has(t.Compare(o.t))
-	case truth:
+	case boolean:
 		return strings.EqualFold(value, strconv.FormatBool(bool(o)))
 	case binary:
 		b, err := base64.StdEncoding.DecodeString(value)
@@ -160,12 +160,12 @@ func date(accept order) func(string, syntax) (operand, error) {
 	}
 }
 
-func parseTruth(text string, _ syntax) (operand, error) {
+func parseBool(text string, _ syntax) (operand, error) {
 	switch strings.ToLower(text) {
 	case "true":
-		return truth(true), nil
+		return boolean(true), nil
 	case "false":
-		return truth(false), nil
+		return boolean(false), nil
 	}
 	return nil, fmt.Errorf("%q is neither true nor false", text)
 }

@@ -64,7 +64,7 @@ func parsePattern(text string, s syntax) (pattern, error) {
 	p.text = b.String()
 	if parts := strings.Split(p.text, anyText); len(parts) > 2 {
 		for _, part := range parts[1 : len(parts)-1] {
-			if strings.Contains(part, anyOne) && (len(part) > maxSearched || strings.Contains(part, variable)) {
+			if strings.Contains(part, anyOne) && (len(part) > maxSearchedBytes || strings.Contains(part, variable)) {
 				return pattern{}, errors.New("a pattern has too much text around a ? between two *")
 			}
 		}

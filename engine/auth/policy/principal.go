@@ -59,7 +59,7 @@ func ParsePrincipal(text string) (Principal, error) {
 		p.Kind = Root
 		return p, nil
 	case "iam user":
-		p.Kind, p.Name = User, lastName(name)
+		p.Kind, p.Name = User, baseName(name)
 	case "sts federated-user":
 		p.Kind, p.Name = Federated, name
 	case "sts assumed-role":
@@ -73,36 +73,36 @@ func ParsePrincipal(text string) (Principal, error) {
 	return p, nil
 }
 
-// lastName is a name without the path before it.
-func lastName(s string) string { return s[strings.LastIndexByte(s, '/')+1:] }
+// baseName is a name without the path before it.
+func baseName(s string) string { return s[strings.LastIndexByte(s, '/')+1:] }
 
 // isAccount reports whether s is the number of an account.
 func isAccount(s string) bool { return len(s) == 12 && strings.Trim(s, "0123456789") == "" }
 
-// claim is how a policy's Principal element matches a caller.
-type claim uint8
+// principalMatch is how a policy's Principal element matches a caller.
+type principalMatch uint8
 
 const (
-	notNamed claim = iota
+	notNamed principalMatch = iota
 	// accountNamed matches through the caller's account. The queue then delegates
 	// the decision to that account.
 	accountNamed
 	named
 )
 
-// whom is one entry of a policy's element Principal.
+// principalPattern is one entry of a policy's element Principal.
 //
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_principal.html
-type whom struct {
-	kind    whomKind
+type principalPattern struct {
+	kind    patternKind
 	account string // of accounts and roles
 	name    string
 }
 
-type whomKind uint8
+type patternKind uint8
 
 const (
-	anybody whomKind = iota
+	anybody patternKind = iota
 	anAccount
 	aRole // every session of it
 	aService
@@ -110,30 +110,30 @@ const (
 	nobody
 )
 
-// parseWhom reads an entry under "AWS". Names cannot contain wildcards, so an
+// parsePrincipalPattern reads an entry under "AWS". Names cannot contain wildcards, so an
 // ARN with one names nobody.
-func parseWhom(text string) whom {
+func parsePrincipalPattern(text string) principalPattern {
 	// The first part is not checked, so that a stored denial with "ARN:" still applies.
 	_, rest, _ := strings.Cut(text, ":")
 	a, ok := arn.ParseSimple("arn:" + rest)
 	ofIAM := ok && a.Service == "iam" && isAccount(a.Account)
 	switch {
 	case text == "*":
-		return whom{kind: anybody}
+		return principalPattern{kind: anybody}
 	case isAccount(text):
-		return whom{kind: anAccount, account: text}
+		return principalPattern{kind: anAccount, account: text}
 	case text == "" || strings.ContainsAny(text, "*?"):
-		return whom{kind: nobody}
+		return principalPattern{kind: nobody}
 	case ofIAM && a.Resource == "root":
-		return whom{kind: anAccount, account: a.Account}
+		return principalPattern{kind: anAccount, account: a.Account}
 	case ofIAM && strings.HasPrefix(a.Resource, "role/"):
-		return whom{kind: aRole, account: a.Account, name: lastName(a.Resource)}
+		return principalPattern{kind: aRole, account: a.Account, name: baseName(a.Resource)}
 	}
-	return whom{kind: onePrincipal, name: text}
+	return principalPattern{kind: onePrincipal, name: text}
 }
 
-// claims returns how the entry matches the principal.
-func (w *whom) claims(p *Principal) claim {
+// match returns how the entry matches the principal.
+func (w *principalPattern) match(p *Principal) principalMatch {
 	var is bool
 	switch w.kind {
 	case anybody:

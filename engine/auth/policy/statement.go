@@ -19,12 +19,12 @@ type Statement struct {
 	// Deny is true if the effect is Deny.
 	Deny bool
 
-	// unclear is true if the statement has an invalid or unknown part.
-	unclear bool
+	// invalid is true if the statement has an invalid or unknown part.
+	invalid bool
 	actions Actions
-	// who is nil where it does not matter; exceptWho negates it.
-	who       []whom
-	exceptWho bool
+	// principals is nil where they do not matter; exceptPrincipals negates it.
+	principals       []principalPattern
+	exceptPrincipals bool
 	// resources is nil where they do not matter; exceptResources negates it.
 	resources       []resourcePattern
 	exceptResources bool
@@ -41,7 +41,7 @@ func (s *Statement) String() string {
 
 // unreadable stands for a statement that could be anything, also a denial.
 func unreadable(number int) Statement {
-	return Statement{Number: number, Deny: true, unclear: true, actions: everyAction}
+	return Statement{Number: number, Deny: true, invalid: true, actions: everyAction}
 }
 
 // compileStatement reads a statement. It omits invalid parts, so an error
@@ -54,26 +54,26 @@ func compileStatement(raw json.RawMessage, number int, s syntax) (Statement, err
 		// A statement only about other services never applies here. It may use
 		// condition keys that we do not know.
 		if c.actions != 0 {
-			c.compileWho(in)
+			c.compilePrincipals(in)
 			c.compileResources(in)
 			c.compileConditions(in)
 		}
 	}
-	c.unclear = c.faults != nil
-	return c.Statement, errors.Join(c.faults...)
+	c.invalid = c.errs != nil
+	return c.Statement, errors.Join(c.errs...)
 }
 
 // compiler makes one statement.
 type compiler struct {
 	Statement
 	syntax syntax
-	faults []error
+	errs   []error
 }
 
-// ok notes an error and reports whether there was none.
+// ok records an error and reports whether there was none.
 func (c *compiler) ok(err error) bool {
 	if err != nil {
-		c.faults = append(c.faults, fmt.Errorf("statement %d: %w", c.Number, err))
+		c.errs = append(c.errs, fmt.Errorf("statement %d: %w", c.Number, err))
 	}
 	return err == nil
 }
@@ -135,30 +135,30 @@ func (c *compiler) compileActions(in *elements) {
 	c.actions = found
 }
 
-func (c *compiler) compileWho(in *elements) {
+func (c *compiler) compilePrincipals(in *elements) {
 	of := cmp.Or(in.principal, in.notPrincipal)
-	c.exceptWho = in.principal == nil && in.notPrincipal != nil
+	c.exceptPrincipals = in.principal == nil && in.notPrincipal != nil
 	switch given := of != nil; {
 	case in.principal != nil && in.notPrincipal != nil:
 		c.ok(errors.New("there are both Principal and NotPrincipal"))
 	case given && c.syntax&ofQueue == 0:
 		c.ok(errors.New("only a queue's policy says for whom it is"))
 	case !given && c.syntax&ofQueue != 0:
-		c.who = []whom{} // as on AWS, it applies to nobody
+		c.principals = []principalPattern{} // as on AWS, it applies to nobody
 	case given && of.everybody:
-		c.who = []whom{{kind: anybody}}
+		c.principals = []principalPattern{{kind: anybody}}
 	case given:
 		for _, text := range of.aws {
-			c.who = append(c.who, parseWhom(text))
+			c.principals = append(c.principals, parsePrincipalPattern(text))
 		}
 		for _, text := range of.services {
-			c.who = append(c.who, whom{kind: aService, name: text})
+			c.principals = append(c.principals, principalPattern{kind: aService, name: text})
 		}
 		// Federated and canonical users do not exist here.
 		for range len(of.federated) + len(of.canonicalUsers) {
-			c.who = append(c.who, whom{kind: nobody})
+			c.principals = append(c.principals, principalPattern{kind: nobody})
 		}
-		if c.who == nil {
+		if c.principals == nil {
 			c.ok(errors.New("the Principal is empty"))
 		}
 	}

@@ -9,12 +9,12 @@ import (
 
 // Warnings returns what an author may not expect of the policy: statements that
 // open a queue to everybody, lock everybody out, or never apply. None of it is a
-// reason to refuse the policy.
+// reason to reject the policy.
 func (p *Policy) Warnings() []string {
 	var all []string
 	for i := range p.statements {
 		s := &p.statements[i]
-		if s.unclear {
+		if s.invalid {
 			continue
 		}
 		for _, w := range s.warnings() {
@@ -33,24 +33,24 @@ func (s *Statement) warnings() []string {
 	if s.actions == 0 {
 		warn("none of its actions applies to queues")
 	}
-	if s.who != nil && len(s.who) == 0 {
+	if s.principals != nil && len(s.principals) == 0 {
 		warn("it has no Principal, so it applies to nobody")
 	}
 	if s.resources != nil && len(s.resources) == 0 {
 		warn("none of its resources can be a queue")
 	}
-	if slices.ContainsFunc(s.who, func(w whom) bool { return w.kind == nobody }) {
+	if slices.ContainsFunc(s.principals, func(w principalPattern) bool { return w.kind == nobody }) {
 		warn("it names a principal that nobody here can be")
 	}
-	if slices.ContainsFunc(s.who, func(w whom) bool { return w.kind == onePrincipal && userPath.MatchString(w.name) }) {
+	if slices.ContainsFunc(s.principals, func(w principalPattern) bool { return w.kind == onePrincipal && userPath.MatchString(w.name) }) {
 		warn("it names a user by a path, and users here have none")
 	}
-	never := func(c condition) bool { return c.key.trait == absent && !c.holdsFor(false) }
+	never := func(c condition) bool { return c.key.trait == absent && !c.holdsForPresence(false) }
 	if i := slices.IndexFunc(s.conditions, never); i >= 0 {
 		warn("no request here has %s, so it never applies", s.conditions[i].key.name)
 		return all
 	}
-	if !s.Deny && s.open() {
+	if !s.Deny && s.isPublic() {
 		warn("it lets everybody in")
 	}
 	for i := range s.conditions {
@@ -61,20 +61,20 @@ func (s *Statement) warnings() []string {
 			warn("no request here has %s, so the condition keeps nobody out", c.key.name)
 		case c.key.trait == list && c.each == single && !c.null:
 			warn("%s has several values and needs ForAllValues or ForAnyValue", c.key.name)
-		case c.each == forAll && !s.Deny && !s.demands(c.key):
+		case c.each == forAll && !s.Deny && !s.requiresKey(c.key):
 			warn("%s holds for requests without %s too, unless a condition with Null demands it", c.name, c.key.name)
 		}
 	}
 	return all
 }
 
-// open reports whether the statement applies to everybody and has no condition
+// isPublic reports whether the statement applies to everybody and has no condition
 // on who calls or from where.
-func (s *Statement) open() bool {
-	everybody := s.exceptWho || slices.ContainsFunc(s.who, func(w whom) bool { return w.kind == anybody })
+func (s *Statement) isPublic() bool {
+	everybody := s.exceptPrincipals || slices.ContainsFunc(s.principals, func(w principalPattern) bool { return w.kind == anybody })
 	return everybody && !slices.ContainsFunc(s.conditions, func(c condition) bool {
 		who := c.key.trait == caller || c.key.name == "aws:PrincipalTag/"
-		return who && !c.holdsFor(false) && !slices.ContainsFunc(c.values, matchesAll)
+		return who && !c.holdsForPresence(false) && !slices.ContainsFunc(c.values, matchesAll)
 	})
 }
 
@@ -91,9 +91,9 @@ func matchesAll(o operand) bool {
 	return false
 }
 
-// demands reports whether a condition requires the key to have a value.
-func (s *Statement) demands(k key) bool {
+// requiresKey reports whether a condition requires the key to have a value.
+func (s *Statement) requiresKey(k key) bool {
 	return slices.ContainsFunc(s.conditions, func(c condition) bool {
-		return c.key == k && c.null && !c.holdsFor(false)
+		return c.key == k && c.null && !c.holdsForPresence(false)
 	})
 }

@@ -27,9 +27,9 @@ func (n NullableInt) MarshalJSON() ([]byte, error) { return json.Marshal(n.Value
 // NonDefaults returns the rows of [Table] in which the subscription differs from [Default].
 func (s Subscription) NonDefaults() Change {
 	var c Change
-	usual := Default()
+	defaults := Default()
 	for _, row := range Table {
-		row.field.copyIfDifferent(&s, &usual, &c)
+		row.field.copyIfDifferent(&s, &defaults, &c)
 	}
 	return c
 }

@@ -38,7 +38,7 @@ func (s *Service) Stored(ctx context.Context, q *engine.Queue) (*Subscription, e
 	if err != nil || e.version == 0 {
 		return nil, err
 	}
-	if err := e.usable(); err != nil {
+	if err := e.checkUsable(); err != nil {
 		return nil, err
 	}
 	return e.of(q).redacted(), nil
@@ -47,12 +47,12 @@ func (s *Service) Stored(ctx context.Context, q *engine.Queue) (*Subscription, e
 // Check reports whether the change makes a valid new subscription of the queue.
 func (c Change) Check(q *engine.Queue) error {
 	sub := c.appliedTo(Default())
-	return cmp.Or(sub.Validate(), sub.fits(q))
+	return cmp.Or(sub.Validate(), sub.checkQueue(q))
 }
 
 func (s *Service) declared(e entry, c Change) (Subscription, error) {
-	base := s.fresh()
-	if e.usable() == nil {
+	base := s.newSubscription()
+	if e.checkUsable() == nil {
 		base.ID, base.Slug, base.Secrets, base.Created, base.Modified = e.ID, e.Slug, e.Secrets, e.Created, e.Modified
 	}
 	if c.Endpoint != nil && strings.HasSuffix(*c.Endpoint, "?"+Hidden) {
@@ -65,7 +65,7 @@ func (s *Service) declared(e entry, c Change) (Subscription, error) {
 		c.Headers = c.appliedTo(e.Subscription).Headers
 	}
 	e.Subscription = base
-	return s.changed(e, c, true)
+	return s.applyChange(e, c, true)
 }
 
 func (s Subscription) redacted() *Subscription {

@@ -14,7 +14,7 @@ import (
 	"queues/engine"
 )
 
-// How long an old secret goes on signing after a rotation, by default and at most.
+// How long an old secret keeps signing after a rotation, by default and at most.
 const (
 	DefaultOverlap = 24 * time.Hour
 	MaxOverlap     = 30 * 24 * time.Hour
@@ -30,18 +30,18 @@ func (s *Service) Create(ctx context.Context, who engine.Principal, name engine.
 		if e.version != 0 {
 			return Subscription{}, &engine.Error{Code: engine.SubscriptionExists, Text: "the queue has a subscription already: change or delete that one"}
 		}
-		e.Subscription = s.fresh()
-		return s.changed(e, c, s.o.Operates(ctx, who))
+		e.Subscription = s.newSubscription()
+		return s.applyChange(e, c, s.o.IsOperator(ctx, who))
 	})
 }
 
 // Update sets the given fields. Batches in flight finish with their old settings.
 func (s *Service) Update(ctx context.Context, who engine.Principal, name engine.QueueName, c Change) (View, error) {
 	return s.edit(ctx, who, name, func(e entry) (Subscription, error) {
-		if err := e.usable(); err != nil {
+		if err := e.checkUsable(); err != nil {
 			return Subscription{}, err
 		}
-		return s.changed(e, c, s.o.Operates(ctx, who))
+		return s.applyChange(e, c, s.o.IsOperator(ctx, who))
 	})
 }
 
@@ -64,7 +64,7 @@ func (s *Service) RotateSecret(ctx context.Context, who engine.Principal, name e
 		if e.Secrets = secrets; len(secrets) > maxSecrets {
 			return Subscription{}, invalid("%d secrets sign already: wait until one ends, or end them with overlapSeconds 0", maxSecrets)
 		}
-		return e.Subscription, e.usable()
+		return e.Subscription, e.checkUsable()
 	})
 }
 
@@ -83,7 +83,7 @@ func (s *Service) Delete(ctx context.Context, who engine.Principal, name engine.
 	return err
 }
 
-func (s *Service) fresh() Subscription {
+func (s *Service) newSubscription() Subscription {
 	sub := Default()
 	_, random, _ := strings.Cut(engine.NewSlug(), "_")
 	sub.ID, sub.Slug, sub.Secrets = uuid.NewString(), slugPrefix+random, []Secret{NewSecret()}
@@ -91,14 +91,14 @@ func (s *Service) fresh() Subscription {
 	return sub
 }
 
-// changed applies a change and checks the result.
-func (s *Service) changed(old entry, c Change, operator bool) (Subscription, error) {
+// applyChange applies a change and checks the result.
+func (s *Service) applyChange(old entry, c Change, operator bool) (Subscription, error) {
 	sub := c.appliedTo(old.Subscription)
 	if err := sub.Validate(); err != nil {
 		return sub, err
 	}
 	// A redrive that was removed later must not block other changes.
-	if err := sub.fits(old.queue); err != nil && (c.MaxRetries.Given || c.OnExhausted != nil) {
+	if err := sub.checkQueue(old.queue); err != nil && (c.MaxRetries.Given || c.OnExhausted != nil) {
 		return sub, err
 	}
 	switch {
@@ -117,7 +117,7 @@ func (s *Service) changed(old entry, c Change, operator bool) (Subscription, err
 }
 
 func (s *Service) edit(ctx context.Context, who engine.Principal, name engine.QueueName, change func(entry) (Subscription, error)) (View, error) {
-	q, err := s.open(ctx, who, name, subscribing()...)
+	q, err := s.open(ctx, who, name, subscribeActions()...)
 	if err != nil {
 		return View{}, err
 	}

@@ -75,7 +75,7 @@ func (n *node) start() {
 	n.consumers = consumer.New(n.engine, consumer.Options{Log: log})
 	n.service = New(n.engine, Options{
 		Consumers: n.consumers, Pusher: n, Log: log,
-		Operates: func(_ context.Context, who engine.Principal) bool { return who == operator },
+		IsOperator: func(_ context.Context, who engine.Principal) bool { return who == operator },
 	})
 	n.check(n.consumers.Start(n.ctx))
 	n.service.Start()

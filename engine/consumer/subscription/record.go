@@ -14,7 +14,7 @@ const (
 
 	unreadableText = "the stored subscription is damaged or from a newer version, so this node delivers nothing: " +
 		"upgrade the server, or delete the subscription and create it again"
-	sealedText = "the stored subscription is encrypted under a key that this node lacks, so it delivers nothing: " +
+	undecryptableText = "the stored subscription is encrypted under a key that this node lacks, so it delivers nothing: " +
 		"give the server its file of --encryption-keys, or delete the subscription and create it again"
 )
 
@@ -24,9 +24,9 @@ type entry struct {
 	// version is zero where there is no record.
 	version    int64
 	unreadable bool
-	// sealed is true if it is unreadable because this node cannot decrypt it.
-	sealed bool
-	queue  *engine.Queue
+	// undecryptable is true if it is unreadable because this node cannot decrypt it.
+	undecryptable bool
+	queue         *engine.Queue
 	// noDeadLetters is true while the queue's redrive target cannot accept dead letters.
 	noDeadLetters bool
 }
@@ -38,15 +38,17 @@ var subscriptions = engine.Records[entry]{
 	Encode: func(e entry) ([]byte, error) { return e.encode(), nil },
 }
 
-// decode refuses unknown fields: one may say which messages must not be delivered.
+// decode rejects unknown fields: one may say which messages must not be delivered.
 func decode(r engine.Record) entry {
 	e := entry{Subscription: Default(), version: r.Version}
 	if r.Version != 0 {
 		d := json.NewDecoder(bytes.NewReader(r.Value))
 		d.DisallowUnknownFields()
-		if d.Decode(&e.Subscription) != nil || e.Validate() != nil || len(e.Secrets) == 0 || len(e.Slug) != slugLength {
+		valid := d.Decode(&e.Subscription) == nil && e.Validate() == nil
+		complete := len(e.Secrets) > 0 && len(e.Slug) == slugLength
+		if !valid || !complete {
 			e.Subscription, e.unreadable = Default(), true
-			e.sealed = r.Sealed()
+			e.undecryptable = r.Sealed()
 		}
 	}
 	if e.hasZeroRetryDelay() && !e.NoRetryDelay {
@@ -70,8 +72,8 @@ func (e entry) of(q *engine.Queue) entry {
 	return e
 }
 
-// usable is nil for a subscription that exists and can be read.
-func (e entry) usable() error {
+// checkUsable is nil for a subscription that exists and can be read.
+func (e entry) checkUsable() error {
 	switch {
 	case e.version == 0:
 		return errNotFound()
@@ -85,11 +87,11 @@ func (e entry) warning() string {
 	switch {
 	case e.version == 0:
 		return ""
-	case e.sealed:
-		return sealedText
+	case e.undecryptable:
+		return undecryptableText
 	case e.unreadable:
 		return unreadableText
-	case e.fits(e.queue) != nil || e.noDeadLetters && e.OnExhausted == DeadLetter:
+	case e.checkQueue(e.queue) != nil || e.noDeadLetters && e.OnExhausted == DeadLetter:
 		return "the queue has lost its dead-letter queue, so messages that fail are retried until their retention ends: " +
 			"give the queue a redrive to a queue that exists"
 	}

@@ -22,9 +22,9 @@ type Pusher interface {
 type Options struct {
 	Consumers *consumer.Registry
 	Pusher    Pusher
-	// Operates reports whether a principal may operate the server.
-	Operates func(context.Context, engine.Principal) bool
-	Log      *slog.Logger
+	// IsOperator reports whether a principal may operate the server.
+	IsOperator func(context.Context, engine.Principal) bool
+	Log        *slog.Logger
 }
 
 // Service manages the subscriptions of one node. Methods that take a principal may return
@@ -32,23 +32,23 @@ type Options struct {
 type Service struct {
 	engine *engine.Engine
 	o      Options
-	// turn serializes reading and applying records, so that a stale read never overwrites a
+	// reconcileLock serializes reading and applying records, so that a stale read never overwrites a
 	// newer one.
-	turn chan struct{}
-	// Writing known requires both turn and mu. Reading it requires either.
+	reconcileLock chan struct{}
+	// Writing known requires both reconcileLock and mu. Reading it requires either.
 	mu    sync.RWMutex
 	known map[engine.QueueID]entry
 
-	life    context.Context
-	end     context.CancelFunc
-	once    sync.Once
-	running sync.WaitGroup
+	lifetime context.Context
+	cancel   context.CancelFunc
+	once     sync.Once
+	running  sync.WaitGroup
 }
 
 // New returns a service. [Service.Start] starts the stored subscriptions.
 func New(e *engine.Engine, o Options) *Service {
-	s := &Service{engine: e, o: o, turn: make(chan struct{}, 1), known: map[engine.QueueID]entry{}}
-	s.life, s.end = context.WithCancel(context.Background())
+	s := &Service{engine: e, o: o, reconcileLock: make(chan struct{}, 1), known: map[engine.QueueID]entry{}}
+	s.lifetime, s.cancel = context.WithCancel(context.Background())
 	return s
 }
 
@@ -71,8 +71,8 @@ func (s *Service) open(ctx context.Context, who engine.Principal, name engine.Qu
 	return q, nil
 }
 
-// subscribing returns the permissions needed to make a subscription deliver.
-func subscribing() []engine.Action {
+// subscribeActions returns the permissions needed to make a subscription deliver.
+func subscribeActions() []engine.Action {
 	return []engine.Action{engine.ActionConfigure, engine.ActionReceive, engine.ActionAcknowledge}
 }
 
@@ -93,7 +93,7 @@ func (s *Service) find(ctx context.Context, who engine.Principal, name engine.Qu
 func (s *Service) Get(ctx context.Context, who engine.Principal, name engine.QueueName) (View, error) {
 	e, err := s.find(ctx, who, name, engine.ActionInspect)
 	if err == nil && s.engine.Nodes() > 1 {
-		err = s.o.Consumers.Refresh(ctx) // another node may have answered a pause just now
+		err = s.o.Consumers.Refresh(ctx) // another node may have paused it just now
 	}
 	if err != nil {
 		return View{}, err
@@ -124,7 +124,7 @@ func (s *Service) Pause(ctx context.Context, who engine.Principal, name engine.Q
 
 // Resume ends a pause or a wait after failures, and tries stopped groups again.
 func (s *Service) Resume(ctx context.Context, who engine.Principal, name engine.QueueName) (View, error) {
-	return s.withConsumer(ctx, who, name, s.o.Consumers.Resume, subscribing()...)
+	return s.withConsumer(ctx, who, name, s.o.Consumers.Resume, subscribeActions()...)
 }
 
 // Test sends one signed request that has no message of the queue.
@@ -132,7 +132,7 @@ func (s *Service) Test(ctx context.Context, who engine.Principal, name engine.Qu
 	_, err = s.withConsumer(ctx, who, name, func(ctx context.Context, id string) (err error) {
 		r, err = s.o.Consumers.Test(ctx, id)
 		return err
-	}, subscribing()...)
+	}, subscribeActions()...)
 	return r, err
 }
 
@@ -140,7 +140,7 @@ func (s *Service) Test(ctx context.Context, who engine.Principal, name engine.Qu
 func (s *Service) withConsumer(ctx context.Context, who engine.Principal, name engine.QueueName, do func(context.Context, string) error, actions ...engine.Action) (View, error) {
 	e, err := s.find(ctx, who, name, actions...)
 	if err == nil {
-		err = e.usable()
+		err = e.checkUsable()
 	}
 	if err == nil {
 		err = do(ctx, e.consumerID())

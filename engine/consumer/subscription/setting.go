@@ -30,8 +30,8 @@ func (s Setting) Nullable() bool {
 type field interface {
 	// apply sets the value if the change has one.
 	apply(from *Change, to *Subscription)
-	// copyIfDifferent puts the value into the change, unless usual has the same.
-	copyIfDifferent(from, usual *Subscription, to *Change)
+	// copyIfDifferent puts the value into the change, unless defaults has the same.
+	copyIfDifferent(from, defaults *Subscription, to *Change)
 	// check returns InvalidSubscription if the row does not allow the value.
 	check(of *Subscription, row Setting) error
 }
@@ -41,7 +41,9 @@ type number func(*Subscription, *Change) (*int, **int)
 
 func (f number) apply(from *Change, to *Subscription) { applyValue(f, from, to) }
 
-func (f number) copyIfDifferent(from, usual *Subscription, to *Change) { copyValue(f, from, usual, to) }
+func (f number) copyIfDifferent(from, defaults *Subscription, to *Change) {
+	copyValue(f, from, defaults, to)
+}
 
 func (f number) check(of *Subscription, row Setting) error {
 	value, _ := f(of, &Change{})
@@ -53,8 +55,8 @@ type choice[T ~string] func(*Subscription, *Change) (*T, **T)
 
 func (f choice[T]) apply(from *Change, to *Subscription) { applyValue(f, from, to) }
 
-func (f choice[T]) copyIfDifferent(from, usual *Subscription, to *Change) {
-	copyValue(f, from, usual, to)
+func (f choice[T]) copyIfDifferent(from, defaults *Subscription, to *Change) {
+	copyValue(f, from, defaults, to)
 }
 
 func (f choice[T]) check(of *Subscription, row Setting) error {
@@ -93,10 +95,10 @@ func applyValue[T any](f func(*Subscription, *Change) (*T, **T), from *Change, t
 	set(value, *change)
 }
 
-func copyValue[T comparable](f func(*Subscription, *Change) (*T, **T), from, usual *Subscription, to *Change) {
+func copyValue[T comparable](f func(*Subscription, *Change) (*T, **T), from, defaults *Subscription, to *Change) {
 	value, change := f(from, to)
-	usualValue, _ := f(usual, to)
-	if *value != *usualValue {
+	defaultValue, _ := f(defaults, to)
+	if *value != *defaultValue {
 		*change = new(*value)
 	}
 }

@@ -14,16 +14,16 @@ import (
 )
 
 const (
-	// Retries of a failed pass back off from firstRetry to lastRetry.
-	firstRetry = time.Second
-	lastRetry  = 30 * time.Second
-	// restPerHundred is the pause after a pass, per hundred subscriptions. Without it,
+	// Retries of a failed reconciliation back off from minRetryDelay to maxRetryDelay.
+	minRetryDelay = time.Second
+	maxRetryDelay = 30 * time.Second
+	// pausePerHundred is the pause after a reconciliation, per hundred subscriptions. Without it,
 	// creating n subscriptions would read all of them n times.
-	restPerHundred = 20 * time.Millisecond
+	pausePerHundred = 20 * time.Millisecond
 )
 
 // Start gives each stored subscription a consumer, and follows changes until
-// [Service.Close]. If the store fails it goes on trying in the background.
+// [Service.Close]. If the store fails it keeps trying in the background.
 func (s *Service) Start() {
 	first := make(chan struct{})
 	s.once.Do(func() {
@@ -35,37 +35,37 @@ func (s *Service) Start() {
 
 // Close stops following changes. It does not stop the consumers: their registry does.
 func (s *Service) Close() {
-	s.end()
+	s.cancel()
 	s.once.Do(func() {}) // prevent a later Start
 	s.running.Wait()
 }
 
-// supervise runs a pass after each change. It closes first after the initial pass.
+// supervise reconciles after each change. It closes first after the initial reconciliation.
 func (s *Service) supervise(first chan<- struct{}) {
 	defer s.engine.Clock().End()
-	for retry := firstRetry; ; {
+	for retry := minRetryDelay; ; {
 		records := subscriptions.Watch(s.engine)
 		queues := s.engine.Notified(engine.QueueChanges)
-		count, err := s.pass(s.life)
+		count, err := s.reconcileAll(s.lifetime)
 		if first != nil {
 			close(first)
 			first = nil
 		}
-		if s.life.Err() != nil {
+		if s.lifetime.Err() != nil {
 			return
 		}
 		if err != nil {
 			s.o.Log.Warn("subscriptions could not be brought up to date", slog.Any("error", err), slog.String("again_in", retry.String()))
 			s.rest(retry)
-			retry = min(2*retry, lastRetry)
+			retry = min(2*retry, maxRetryDelay)
 			continue
 		}
-		if retry = firstRetry; count == 0 {
+		if retry = minRetryDelay; count == 0 {
 			queues = nil
 		} else if count >= 100 {
-			s.rest(time.Duration(count/100) * restPerHundred)
+			s.rest(time.Duration(count/100) * pausePerHundred)
 		}
-		if s.engine.Clock().Select(engine.Signals{s.life.Done(), records, queues}) == s.life.Done() {
+		if s.engine.Clock().Select(engine.Signals{s.lifetime.Done(), records, queues}) == s.lifetime.Done() {
 			return
 		}
 	}
@@ -75,30 +75,30 @@ func (s *Service) rest(d time.Duration) {
 	clock := s.engine.Clock()
 	timer := clock.NewTimeout(clock.Now().Add(d))
 	defer timer.Stop()
-	clock.Select(engine.Signals{s.life.Done(), timer.C()})
+	clock.Select(engine.Signals{s.lifetime.Done(), timer.C()})
 }
 
-func (s *Service) takeTurn(ctx context.Context) error {
+func (s *Service) lockReconcile(ctx context.Context) error {
 	select {
-	case s.turn <- struct{}{}:
+	case s.reconcileLock <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-// pass reconciles all records and returns their number. One failure does not block the
+// reconcileAll applies all records and returns their number. One failure does not block the
 // others. It also deletes orphaned consumer states, which may keep groups stopped.
-func (s *Service) pass(ctx context.Context) (count int, err error) {
-	if err := s.takeTurn(ctx); err != nil {
+func (s *Service) reconcileAll(ctx context.Context) (count int, err error) {
+	if err := s.lockReconcile(ctx); err != nil {
 		return 0, err
 	}
-	defer func() { <-s.turn }()
-	states, err := engine.AllRecords(ctx, s.engine, consumer.RecordKind) // first: a state is always younger than its subscription
+	defer func() { <-s.reconcileLock }()
+	states, err := engine.AllRecords(ctx, s.engine, consumer.RecordKind) // read first: a state is written after its subscription
 	if err != nil {
 		return 0, err
 	}
-	stored, err := engine.AllRecords(ctx, s.engine, recordKind) // follow decodes only what has changed
+	stored, err := engine.AllRecords(ctx, s.engine, recordKind) // reconcile decodes only what has changed
 	if err != nil {
 		return 0, err
 	}
@@ -112,7 +112,7 @@ func (s *Service) pass(ctx context.Context) (count int, err error) {
 		}
 	}
 	for queue, r := range records {
-		err = cmp.Or(err, s.follow(ctx, queue, r))
+		err = cmp.Or(err, s.reconcile(ctx, queue, r))
 	}
 	for _, state := range states {
 		if err == nil && s.isOrphan(state.Key) {
@@ -131,21 +131,21 @@ func (s *Service) isOrphan(consumerID string) bool {
 	return ours && err == nil && !e.unreadable && e.Slug != slug
 }
 
-// refresh is a pass over one queue.
+// refresh reads and applies the record of one queue.
 func (s *Service) refresh(ctx context.Context, queue engine.QueueID) (entry, error) {
-	if err := s.takeTurn(ctx); err != nil {
+	if err := s.lockReconcile(ctx); err != nil {
 		return entry{}, err
 	}
-	defer func() { <-s.turn }()
+	defer func() { <-s.reconcileLock }()
 	r, err := s.engine.Record(ctx, recordKind, queue.String())
 	if err == nil {
-		err = s.follow(ctx, queue, r)
+		err = s.reconcile(ctx, queue, r)
 	}
 	return s.known[queue], err
 }
 
-// follow makes memory and the consumer match a queue's record.
-func (s *Service) follow(ctx context.Context, queue engine.QueueID, r engine.Record) error {
+// reconcile makes memory and the consumer match a queue's record.
+func (s *Service) reconcile(ctx context.Context, queue engine.QueueID, r engine.Record) error {
 	if r.Version == 0 {
 		return s.replace(ctx, queue, entry{})
 	}
@@ -162,7 +162,7 @@ func (s *Service) follow(ctx context.Context, queue engine.QueueID, r engine.Rec
 		return err
 	}
 	e := s.known[queue]
-	if e.version != r.Version || e.sealed { // its key may be back
+	if e.version != r.Version || e.undecryptable { // its key may be back
 		e = decode(r).of(q)
 	}
 	return s.replace(ctx, queue, s.withQueue(ctx, e, q))
@@ -182,14 +182,14 @@ func (s *Service) withQueue(ctx context.Context, e entry, q *engine.Queue) entry
 func (s *Service) replace(ctx context.Context, queue engine.QueueID, e entry) (err error) {
 	old := s.known[queue]
 	switch {
-	case old.usable() != nil || old.Slug == e.Slug:
+	case old.checkUsable() != nil || old.Slug == e.Slug:
 	case e.unreadable:
 		s.o.Consumers.Remove(old.consumerID())
 	default:
 		err = s.o.Consumers.Delete(ctx, old.consumerID())
 	}
-	changed := e.version != old.version || old.sealed
-	if changed && e.usable() == nil {
+	changed := e.version != old.version || old.undecryptable
+	if changed && e.checkUsable() == nil {
 		s.o.Consumers.Put(e.spec(s.o.Pusher))
 	}
 	if w := e.warning(); w != "" && w != old.warning() {

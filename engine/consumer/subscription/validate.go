@@ -39,8 +39,8 @@ func (s Subscription) Validate() error {
 	return cmp.Or(checkHeaders(s.Headers, s.Format), checkSecrets(s.Secrets))
 }
 
-// fits checks that the queue supports the action after the last retry.
-func (s Settings) fits(q *engine.Queue) error {
+// checkQueue checks that the queue supports the action after the last retry.
+func (s Settings) checkQueue(q *engine.Queue) error {
 	switch {
 	case s.OnExhausted == StopGroup && q.Kind != engine.FIFO:
 		return invalid("onExhausted can be stopGroup only on a FIFO queue")

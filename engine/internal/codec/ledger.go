@@ -18,9 +18,9 @@ const MinuteMS = 60_000
 // value, since every commit rewrites it.
 type Ledger struct {
 	Totals engine.Totals
-	// LastSend and LastReceive are Unix milliseconds; zero for never.
-	LastSend, LastReceive int64
-	// Open is the last minute in which the queue changed.
+	// LastSendMS and LastReceiveMS are Unix milliseconds; zero for never.
+	LastSendMS, LastReceiveMS int64
+	// Open is the last minute in which the queue changed. It has no row of its own yet.
 	Open Minute
 	// Closed is the number of the newest minute that has a row of its own; zero for none.
 	Closed int64
@@ -34,25 +34,24 @@ type Minute struct {
 	Level, Before engine.Level
 }
 
-// Record adds what a commit did at a time, in Unix milliseconds, and the level that
-// it left. The first change of a minute ends the open one: Record returns it if it is
-// recent enough to keep.
-func (l *Ledger) Record(now int64, did engine.Totals, level engine.Level) (ended Minute, keep bool) {
-	if did == (engine.Totals{}) && level == l.Open.Level {
+// Record adds a commit's totals and the level after it. The first change in a new minute
+// ends the open one. Record then returns that, and whether it is recent enough to keep.
+func (l *Ledger) Record(nowMS int64, totals engine.Totals, level engine.Level) (ended Minute, keep bool) {
+	if totals == (engine.Totals{}) && level == l.Open.Level {
 		return Minute{}, false
 	}
-	if minute := now / MinuteMS; minute > l.Open.Number {
+	if minute := nowMS / MinuteMS; minute > l.Open.Number {
 		ended, keep = l.Open, l.Open.Number >= max(1, minute-engine.KeptMinutes)
 		l.Open = Minute{Number: minute, Before: ended.Level}
 	}
-	l.Totals.Add(did)
-	l.Open.Totals.Add(did)
+	l.Totals.Add(totals)
+	l.Open.Totals.Add(totals)
 	l.Open.Level = level
-	if did.Sent > 0 {
-		l.LastSend = now
+	if totals.Sent > 0 {
+		l.LastSendMS = nowMS
 	}
-	if did.Received > 0 {
-		l.LastReceive = now
+	if totals.Received > 0 {
+		l.LastReceiveMS = nowMS
 	}
 	return ended, keep
 }
@@ -75,7 +74,7 @@ func (m *Minute) fields() [14]*int64 {
 func (l *Ledger) fields() [12]*int64 {
 	t := &l.Totals
 	return [...]*int64{
-		&l.LastSend, &l.LastReceive, &l.Closed,
+		&l.LastSendMS, &l.LastReceiveMS, &l.Closed,
 		&t.Sent, &t.Received, &t.Undone, &t.Deleted, &t.Returned, &t.DeadLettered, &t.DeadArrived, &t.Expired, &t.SentBytes,
 	}
 }
@@ -100,7 +99,7 @@ func (l *Ledger) Append(b []byte) []byte {
 func DecodeMinute(b []byte) (m Minute, err error) {
 	d := reader{rest: b}
 	for _, n := range m.fields() {
-		*n = int64(d.length())
+		*n = int64(d.uvarint())
 	}
 	if d.failed || len(d.rest) > 0 {
 		return Minute{}, ErrLedger
@@ -116,7 +115,7 @@ func DecodeLedger(b []byte) (l Ledger, err error) {
 	}
 	d := reader{rest: b}
 	for _, n := range l.fields() {
-		*n = int64(d.length())
+		*n = int64(d.uvarint())
 	}
 	// A failed reader has no bytes left, so DecodeMinute fails too.
 	if l.Open, err = DecodeMinute(d.rest); err != nil {

@@ -18,7 +18,7 @@ func TestLedgerForm(t *testing.T) {
 		v.Field(i).SetInt(int64(i + 1))
 	}
 	totals.Add(numbered)
-	want := Ledger{Totals: totals, LastSend: 11, LastReceive: 12, Closed: 13, Open: Minute{
+	want := Ledger{Totals: totals, LastSendMS: 11, LastReceiveMS: 12, Closed: 13, Open: Minute{
 		Number: 300, Totals: numbered, Level: engine.Level{Visible: 14, InFlight: 15}, Before: engine.Level{Visible: 16, InFlight: 17},
 	}}
 	stored := want.Append(nil)

@@ -14,6 +14,9 @@ const (
 	hasLarge       = 4
 )
 
+// prefixBytes is the length of the version and the id, with which every message begins.
+const prefixBytes = 1 + 16
+
 // ErrMessage is returned for bytes that [EncodeMessage] cannot have produced.
 var ErrMessage = errors.New("the stored message cannot be read")
 
@@ -21,7 +24,7 @@ var ErrMessage = errors.New("the stored message cannot be read")
 // then texts and attributes, each with its length before it. A large body's id and size,
 // and then the key, follow the id. They have fixed lengths, so that SQL can read them.
 func EncodeMessage(m *engine.Message) []byte {
-	size := 1 + 16 + len(m.Sender) + len(m.Trace) + len(m.Group) + len(m.Dedup) + 5*4
+	size := prefixBytes + len(m.Sender) + len(m.Trace) + len(m.Group) + len(m.Dedup) + 5*4
 	for _, a := range m.Attributes {
 		size += len(a.Name) + len(a.Type) + len(a.Value) + 3*4
 	}
@@ -85,7 +88,7 @@ func (d *reader) head(flags byte, m *engine.Message) {
 func (d *reader) optional(flags byte, m *engine.Message) {
 	d.head(flags, m)
 	if l := m.Large; l != nil {
-		l.Text, l.Digest, l.Secret = d.length() != 0, d.text(), d.text()
+		l.Text, l.Digest, l.Secret = d.uvarint() != 0, d.text(), d.text()
 	}
 }
 
@@ -106,19 +109,19 @@ func appendText(b []byte, s string) []byte {
 // b.
 func DecodeMessage(b []byte) (engine.Message, error) {
 	var m engine.Message
-	if len(b) < 1+16 || b[0]&^(hasKey|hasLarge) != messageVersion {
+	if len(b) < prefixBytes || b[0]&^(hasKey|hasLarge) != messageVersion {
 		return m, ErrMessage
 	}
 	copy(m.ID[:], b[1:])
-	d := reader{rest: b[17:]}
+	d := reader{rest: b[prefixBytes:]}
 	d.optional(b[0], &m)
 	m.Sender, m.Trace, m.Group, m.Dedup = d.text(), d.text(), d.text(), d.text()
 	// Each attribute takes three bytes at least, which bounds the allocation.
-	if n := d.length(); n > 0 && n-1 <= uint64(len(d.rest))/3 {
+	if n := d.uvarint(); n > 0 && n-1 <= uint64(len(d.rest))/3 {
 		m.Attributes = make([]engine.Attribute, 0, n-1)
 		for range n - 1 {
 			a := engine.Attribute{Name: d.text(), Type: d.text()}
-			if size := d.length(); size > 0 {
+			if size := d.uvarint(); size > 0 {
 				a.Value = append([]byte{}, d.take(size-1)...)
 			}
 			m.Attributes = append(m.Attributes, a)
@@ -141,13 +144,13 @@ func SetMessageID(stored []byte, id engine.MessageID) error {
 	return nil
 }
 
-// reader reads lengths and strings, and stops at the first missing one.
+// reader reads numbers and strings, and stops at the first missing one.
 type reader struct {
 	rest   []byte
 	failed bool
 }
 
-func (d *reader) length() uint64 {
+func (d *reader) uvarint() uint64 {
 	n, size := binary.Uvarint(d.rest)
 	if size <= 0 {
 		d.failed, d.rest = true, nil
@@ -167,14 +170,14 @@ func (d *reader) take(n uint64) []byte {
 	return b
 }
 
-func (d *reader) text() string { return string(d.take(d.length())) }
+func (d *reader) text() string { return string(d.take(d.uvarint())) }
 
 // refBytes is the length of a reference: four numbers of eight bytes.
 const refBytes = 32
 
 // Ref is one delivery of one message, as a store knows it.
 type Ref struct {
-	// Queue is the queue's number, Epoch the one it had between two purges.
+	// Queue is the queue's number. Epoch changes with each purge.
 	Queue, Epoch int64
 	// Message is the message's number, Stamp is random and new with each receive.
 	Message, Stamp int64

@@ -29,11 +29,11 @@ type Condition uint8
 
 // The conditions.
 const (
-	Delivers Condition = iota
-	// Probes means that the target is failing and gets only occasional probes.
-	Probes
-	Unstaffed
-	PausedByHand
+	Delivering Condition = iota
+	// Probing means that the target is failing and gets only occasional probes.
+	Probing
+	WithoutWorkers
+	PausedManually
 	PausedAsGone
 	PausedAsFailing
 	PausedAsStopped
@@ -51,10 +51,10 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 		return &Notice{Code: code, Consumer: c.Name, Since: since, Text: c.Title + " " + fmt.Sprintf(format, args...)}
 	}
 	paused := func(why string) *Notice {
-		return say(ConsumerPaused, c.Since, "paused itself at %s: %s. %s until you resume it.", clock(c.Since), why, wait(q.Visible))
+		return say(ConsumerPaused, c.Since, "paused itself at %s: %s. %s until you resume it.", timestamp(c.Since), why, wait(q.Visible))
 	}
 	switch {
-	case q.OnHold || c.Condition == PausedByHand:
+	case q.OnHold || c.Condition == PausedManually:
 		return nil
 	case c.Condition == PausedAsRestored:
 		return say(ConsumerPaused, c.Since, `is paused, because the data was restored from a backup. %s until you resume it. "queues resume --restored" resumes all.`, wait(q.Visible))
@@ -66,8 +66,8 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 		return paused("it had failed for too long")
 	case c.Condition == PausedAsStopped:
 		return paused("too many groups have stopped")
-	case c.Condition == Probes:
-		return say(ConsumerFailing, c.Since, "has been failing since %s, and only probes until that ends. %s.", clock(c.Since), wait(q.Visible))
+	case c.Condition == Probing:
+		return say(ConsumerFailing, c.Since, "has been failing since %s, and only probes until that ends. %s.", timestamp(c.Since), wait(q.Visible))
 	case len(c.Stopped) > 0:
 		first := slices.MinFunc(c.Stopped, func(a, b Group) int { return a.Since.Compare(b.Since) })
 		groups := first.Name
@@ -75,9 +75,9 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 			groups += " and others"
 		}
 		return say(GroupStopped, first.Since, "has stopped the group %s: the first message has no retries left. Retry it, or remove it.", groups)
-	case c.Condition == Unstaffed && q.Visible > 0 && !now.Before(unservedSince(q).Add(workerGrace)):
+	case c.Condition == WithoutWorkers && q.Visible > 0 && !now.Before(unservedSince(q).Add(workerGrace)):
 		return say(NoWorkers, unservedSince(q), "has no workers. %s.", wait(q.Visible))
-	case c.Condition == Delivers && !c.Succeeds && fails(q):
+	case c.Condition == Delivering && !c.Succeeds && fails(q):
 		return say(Failing, time.Time{}, "fails: %s of the last %s messages that were delivered came back.",
 			Number(q.Minute.Returned), Number(q.Minute.Returned+q.Minute.Deleted))
 	case c.FilterDeleted > 0 && !c.Delivered:
@@ -86,8 +86,8 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 	return nil
 }
 
-// OfStranded returns the notice of a function whose queue does not exist.
-func OfStranded(function, queue string) *Notice {
+// OfOrphaned returns the notice of a function whose queue does not exist.
+func OfOrphaned(function, queue string) *Notice {
 	return &Notice{Code: NoQueue, Text: "The function " + function + " waits for the queue " + queue + ", which does not exist in this region and account."}
 }
 
@@ -102,7 +102,7 @@ func unservedSince(q Queue) time.Time {
 // allPaused reports whether the queue grows because all its receivers are paused.
 func allPaused(q Queue) bool {
 	return len(q.Consumers) > 0 && q.Minute.Received == 0 &&
-		!slices.ContainsFunc(q.Consumers, func(c Consumer) bool { return c.Condition != PausedByHand })
+		!slices.ContainsFunc(q.Consumers, func(c Consumer) bool { return c.Condition != PausedManually })
 }
 
 // stopsGroup reports whether a consumer keeps the message at the head of a stopped group.
@@ -115,11 +115,11 @@ func stopsGroup(q Queue, sequence uint64) bool {
 // waitsForConsumer describes why the healthiest of a queue's consumers is waiting.
 func waitsForConsumer(consumers []Consumer) string {
 	switch c := slices.MinFunc(consumers, func(a, b Consumer) int { return int(a.Condition) - int(b.Condition) }); {
-	case c.Condition == Probes:
+	case c.Condition == Probing:
 		return c.Title + " is failing, and only probes until that ends."
-	case c.Condition == Unstaffed:
+	case c.Condition == WithoutWorkers:
 		return c.Title + " has no workers."
-	case c.Condition != Delivers:
+	case c.Condition != Delivering:
 		return c.Title + " is paused."
 	case c.BatchTimeout > 0:
 		return c.Title + " takes it when it has room. A batch waits up to " + Period(c.BatchTimeout) + " to fill."

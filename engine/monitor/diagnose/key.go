@@ -2,7 +2,7 @@ package diagnose
 
 // Keys says what a queue's encryption keys prevent. The texts are sentences, or empty.
 type Keys struct {
-	// Sends says why sends fail, and Receives why messages are passed by.
+	// Sends says why sends fail, and Receives why messages are skipped.
 	Sends, Receives string
 }
 

@@ -61,13 +61,13 @@ func (n *Notice) Rank() int {
 	return slices.Index(order, n.Code)
 }
 
-// Queue holds the facts needed to judge a queue.
+// Queue holds the facts needed to classify a queue.
 type Queue struct {
 	FIFO, OnHold bool
-	// Damaged is true if the store cannot read the queue's figures.
+	// Damaged is true if the store cannot read the queue's statistics.
 	Damaged bool
-	// HasDeadLetters is true when other queues send their dead letters here.
-	HasDeadLetters             bool
+	// IsDeadLetterQueue is true when other queues send their dead letters here.
+	IsDeadLetterQueue          bool
 	Visible, InFlight, Delayed int64
 	// InFlightLimit is the most that can be in flight.
 	InFlightLimit int64
@@ -81,20 +81,20 @@ type Queue struct {
 	Retention, Delay time.Duration
 	// LastReceive is when a message was last received, zero for never.
 	LastReceive time.Time
-	// Minute is what happened in the last minute, and DeadHour how many messages
+	// Minute is what happened in the last minute, and DeadLetteredLastHour how many messages
 	// became dead letters in the last hour.
-	Minute   Activity
-	DeadHour int64
-	// DeadSince is when the first of those died, zero for not known. OneReceiver is true
-	// if they all failed with the same receiver.
-	DeadSince   time.Time
-	OneReceiver bool
-	// Letters are its dead letters that nobody has resent, removed or dismissed.
-	Letters Letters
+	Minute               Activity
+	DeadLetteredLastHour int64
+	// DeadLetteredSince is when the first of those moved, zero for not known. OneReceiver
+	// is true if they all failed with the same receiver.
+	DeadLetteredSince time.Time
+	OneReceiver       bool
+	// PendingDeadLetters are its dead letters that nobody has resent, removed or dismissed.
+	PendingDeadLetters PendingDeadLetters
 	// Expired counts the messages that expired since that notice was last dismissed.
 	Expired int64
-	// AbsenceDismissed is when [NobodyReceives] was last dismissed, zero for never.
-	AbsenceDismissed time.Time
+	// NobodyReceivesDismissed is when [NobodyReceives] was last dismissed, zero for never.
+	NobodyReceivesDismissed time.Time
 	// ReturnedBeforeResend is the number of messages returned in the queue's last
 	// failing minute. It is zero unless resent dead letters can explain the
 	// improvement since.
@@ -109,8 +109,8 @@ type Queue struct {
 	Keys      Keys
 }
 
-// Letters counts dead letters that wait in a dead-letter queue.
-type Letters struct {
+// PendingDeadLetters counts dead letters that wait in a dead-letter queue.
+type PendingDeadLetters struct {
 	Count int64
 	// OrMore is true if not all of that queue was read.
 	OrMore bool
@@ -121,9 +121,9 @@ type Letters struct {
 // Activity counts what happened to messages.
 type Activity struct{ Sent, Received, Deleted, Returned, Dead int64 }
 
-// Fails reports whether there were enough receives to judge, and more messages
+// Fails reports whether there were enough receives to tell, and more messages
 // came back than were deleted.
-func (a Activity) Fails() bool { return a.Received >= Few && a.Returned > a.Deleted }
+func (a Activity) Fails() bool { return a.Received >= MinCount && a.Returned > a.Deleted }
 
 // Usage is what counts towards a limit of bytes. MaxBytes is zero for no limit.
 type Usage struct{ Messages, Bytes, MaxBytes int64 }
@@ -150,31 +150,42 @@ type Group struct {
 
 // Thresholds for notices.
 const (
-	soon = time.Hour
-	// firstReceive is how long messages may wait for a queue's first receiver to be deployed.
-	firstReceive = time.Hour
-	growing      = 10 // minutes
-	fewTries     = 2
+	// expiryWarning is how long before the oldest message expires the warning starts.
+	expiryWarning = time.Hour
+	// firstReceiverGrace is how long messages may wait for a queue's first receiver to be deployed.
+	firstReceiverGrace = time.Hour
+	// growingMinutes is how long a backlog must grow before receivers count as too slow.
+	growingMinutes = 10
+	// minBlockingReceives is how often a group's first message must be received to count as blocking.
+	minBlockingReceives = 2
 )
 
-// Few is the least number of receives or dead letters that is worth a notice.
-const Few = 10
+// MinCount is the least number of receives or dead letters that is worth a notice.
+const MinCount = 10
 
-// Long is how long messages wait before that is worth a notice.
-const Long = 5 * time.Minute
+// LongWait is how long messages wait before that is worth a notice.
+const LongWait = 5 * time.Minute
 
 // NextChange returns when time alone may next change the kind of a queue's notice,
-// while its figures stay as they are.
+// while its statistics stay as they are.
 func NextChange(q Queue, now time.Time) time.Time {
 	next := now.Add(24 * time.Hour)
-	var blocked, unstaffed time.Time
+	var blocked, withoutWorkers time.Time
 	if len(q.Consumers) > 0 {
-		unstaffed = unservedSince(q).Add(workerGrace)
+		withoutWorkers = unservedSince(q).Add(workerGrace)
 	}
 	if q.Blocked != nil {
-		blocked = q.Blocked.Since.Add(Long)
+		blocked = q.Blocked.Since.Add(LongWait)
 	}
-	for _, t := range [...]time.Time{warnsFrom(q), q.Oldest.Add(q.Delay + Long), q.LastReceive.Add(Long), q.Oldest.Add(q.Delay + firstReceive), blocked, unstaffed} {
+	thresholds := [...]time.Time{
+		expiryWarningAt(q),
+		q.Oldest.Add(q.Delay + LongWait),
+		q.LastReceive.Add(LongWait),
+		q.Oldest.Add(q.Delay + firstReceiverGrace),
+		blocked,
+		withoutWorkers,
+	}
+	for _, t := range thresholds {
 		if t.After(now) && t.Before(next) {
 			next = t
 		}
@@ -182,15 +193,17 @@ func NextChange(q Queue, now time.Time) time.Time {
 	return next
 }
 
-// warnsFrom returns when to start warning that the oldest message will expire.
+// expiryWarningAt returns when to start warning that the oldest message will expire.
 // The lead time is shorter for a short retention, or the warning would never
 // end.
-func warnsFrom(q Queue) time.Time { return q.Oldest.Add(q.Retention - min(soon, q.Retention/4)) }
+func expiryWarningAt(q Queue) time.Time {
+	return q.Oldest.Add(q.Retention - min(expiryWarning, q.Retention/4))
+}
 
-// Judge returns a queue's most severe notice, or nil. A queue that is on hold gets none
+// Classify returns a queue's most severe notice, or nil. A queue that is on hold gets none
 // unless it is damaged or full, or lacks a key. A notice ends with its cause or by a
 // dismissal, never because it is old.
-func Judge(q Queue, now time.Time) *Notice {
+func Classify(q Queue, now time.Time) *Notice {
 	if n := cmp.Or(damaged(q), full(q), keyUnavailable(q)); n != nil || q.OnHold {
 		return n
 	}
@@ -210,8 +223,8 @@ func Judge(q Queue, now time.Time) *Notice {
 	return worst
 }
 
-// OfStore returns the notice of a store in trouble. It leaves other causes than a full
-// disk to the log: they name the server's files.
+// OfStore returns the notice of a failing store. It leaves causes other than a full
+// disk to the log, because they name the server's files.
 func OfStore(diskFull bool) *Notice {
 	if diskFull {
 		return &Notice{Code: Store, Text: "Nothing new can be stored: the disk is full. Receiving, deleting and purging work, and make room."}
@@ -241,7 +254,7 @@ func damaged(q Queue) *Notice {
 		"Delete it, with its messages, and create it again. Only a backup has those messages."}
 }
 
-// full ignores a dead-letter queue's own limit: dead letters are never refused.
+// full ignores a dead-letter queue's own limit: dead letters are never rejected.
 // But they count towards the account's limit.
 func full(q Queue) *Notice {
 	own := Usage{Messages: q.Visible + q.InFlight + q.Delayed, Bytes: q.Bytes, MaxBytes: q.MaxBytes}
@@ -250,7 +263,7 @@ func full(q Queue) *Notice {
 		return &Notice{Code: Full, Text: fmt.Sprintf(
 			"The account is %d %% full, and this queue holds %d %% of that: sends that do not fit get OverLimit, in all its queues. "+
 				"Make room, or raise --max-account-bytes.", 100*all.Bytes/all.MaxBytes, 100*q.Bytes/all.Bytes)}
-	case own.full() && !q.HasDeadLetters:
+	case own.full() && !q.IsDeadLetterQueue:
 		return &Notice{Code: Full, Text: fmt.Sprintf(
 			"The queue is %d %% full: sends that do not fit get OverLimit. Check its receivers, or raise --max-queue-bytes.", 100*q.Bytes/q.MaxBytes)}
 	}
@@ -262,17 +275,18 @@ func expiring(q Queue, now time.Time) *Notice {
 		return nil
 	}
 	ends := q.Oldest.Add(q.Retention)
-	if warnsFrom(q).After(now) {
+	if expiryWarningAt(q).After(now) {
 		return nil
 	}
-	return &Notice{Code: Expiring, Since: warnsFrom(q), Text: fmt.Sprintf(
-		"Messages are lost from %s on: the oldest has been here for %s.", clock(ends), Age(now.Sub(q.Oldest)))}
+	return &Notice{Code: Expiring, Since: expiryWarningAt(q), Text: fmt.Sprintf(
+		"Messages are lost from %s on: the oldest has been here for %s.", timestamp(ends), Age(now.Sub(q.Oldest)))}
 }
 
 // fails stays true while deletes of resent dead letters mask continuing
 // failures.
 func fails(q Queue) bool {
-	return q.Minute.Fails() || q.ReturnedBeforeResend > 0 && q.Minute.Returned >= max(Few, q.ReturnedBeforeResend/2)
+	maskedByResend := q.ReturnedBeforeResend > 0 && q.Minute.Returned >= max(MinCount, q.ReturnedBeforeResend/2)
+	return q.Minute.Fails() || maskedByResend
 }
 
 func failing(q Queue, _ time.Time) *Notice {
@@ -284,30 +298,30 @@ func failing(q Queue, _ time.Time) *Notice {
 	if len(q.Consumers) > 0 {
 		text = fmt.Sprintf("Messages fail: %s of the last %s that were delivered came back.", Number(q.Minute.Returned), Number(ended))
 	}
-	if q.DeadHour > 1 && !q.DeadSince.IsZero() {
-		text += fmt.Sprintf(" %s became dead letters since %s.", Number(q.DeadHour), clock(q.DeadSince))
+	if q.DeadLetteredLastHour > 1 && !q.DeadLetteredSince.IsZero() {
+		text += fmt.Sprintf(" %s became dead letters since %s.", Number(q.DeadLetteredLastHour), timestamp(q.DeadLetteredSince))
 	}
 	return &Notice{Code: Failing, Text: text}
 }
 
 func deadLetters(q Queue, now time.Time) *Notice {
-	letters := q.Letters
-	if letters.Count < Few {
+	pending := q.PendingDeadLetters
+	if pending.Count < MinCount {
 		return nil
 	}
-	text := Number(letters.Count) + " messages became dead letters"
-	if letters.OrMore {
+	text := Number(pending.Count) + " messages became dead letters"
+	if pending.OrMore {
 		text = "At least " + text
 	}
 	switch {
-	case now.Sub(letters.Since) >= time.Hour:
-		text += " since " + clock(letters.Since)
+	case now.Sub(pending.Since) >= time.Hour:
+		text += " since " + timestamp(pending.Since)
 	case q.OneReceiver:
 		text += " in the last hour, all by the same receiver"
 	default:
 		text += " in the last hour"
 	}
-	return &Notice{Code: DeadLetters, Since: letters.Since, Text: text + "."}
+	return &Notice{Code: DeadLetters, Since: pending.Since, Text: text + "."}
 }
 
 func expired(q Queue, _ time.Time) *Notice {
@@ -324,13 +338,13 @@ func lacksReceivers(q Queue, now time.Time) bool {
 	}
 	waited := now.Sub(q.Oldest) - q.Delay
 	if q.LastReceive.IsZero() {
-		return waited >= firstReceive && !q.HasDeadLetters // dead letters wait for an operator
+		return waited >= firstReceiverGrace && !q.IsDeadLetterQueue // dead letters wait for an operator
 	}
-	return waited >= Long && now.Sub(q.LastReceive) >= Long
+	return waited >= LongWait && now.Sub(q.LastReceive) >= LongWait
 }
 
 func nobodyReceives(q Queue, now time.Time) *Notice {
-	dismissed := q.AbsenceDismissed.After(q.LastReceive)
+	dismissed := q.NobodyReceivesDismissed.After(q.LastReceive)
 	switch {
 	case dismissed || !lacksReceivers(q, now):
 		return nil
@@ -339,12 +353,12 @@ func nobodyReceives(q Queue, now time.Time) *Notice {
 			"Nobody receives: no message was ever received from this queue. %s.", wait(q.Visible))}
 	}
 	return &Notice{Code: NobodyReceives, Since: q.LastReceive, Text: fmt.Sprintf(
-		"Nobody receives: the last receive was at %s, %s ago. %s.", clock(q.LastReceive), Age(now.Sub(q.LastReceive)), wait(q.Visible))}
+		"Nobody receives: the last receive was at %s, %s ago. %s.", timestamp(q.LastReceive), Age(now.Sub(q.LastReceive)), wait(q.Visible))}
 }
 
 func groupBlocked(q Queue, now time.Time) *Notice {
 	g := q.Blocked
-	if g == nil || allPaused(q) || g.Receives < fewTries || g.Behind == 0 || now.Sub(g.Since) < Long {
+	if g == nil || allPaused(q) || g.Receives < minBlockingReceives || g.Behind == 0 || now.Sub(g.Since) < LongWait {
 		return nil
 	}
 	tries := fmt.Sprintf("%d times", g.Receives)
@@ -373,16 +387,18 @@ func inFlightLimit(q Queue, _ time.Time) *Notice {
 
 func tooSlow(q Queue, now time.Time) *Notice {
 	n := len(q.VisibleBefore)
-	if q.LastReceive.IsZero() || q.Oldest.IsZero() || now.Sub(q.Oldest) < q.Delay+Long || n <= growing || allPaused(q) || lacksReceivers(q, now) {
+	hasOldBacklog := !q.Oldest.IsZero() && now.Sub(q.Oldest) >= q.Delay+LongWait
+	hasReceivers := !q.LastReceive.IsZero() && !allPaused(q) && !lacksReceivers(q, now)
+	if !hasOldBacklog || !hasReceivers || n <= growingMinutes {
 		return nil
 	}
-	before := q.VisibleBefore[n-growing-1:]
-	for i := range growing {
+	before := q.VisibleBefore[n-growingMinutes-1:]
+	for i := range growingMinutes {
 		if before[i+1] < before[i] {
 			return nil
 		}
 	}
-	if before[1] == 0 || before[growing] == before[0] || q.Minute.Sent <= q.Minute.Deleted {
+	if before[1] == 0 || before[growingMinutes] == before[0] || q.Minute.Sent <= q.Minute.Deleted {
 		return nil
 	}
 	return &Notice{Code: TooSlow, Text: fmt.Sprintf(

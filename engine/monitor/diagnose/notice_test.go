@@ -34,7 +34,7 @@ func TestJudge(t *testing.T) {
 	}{
 		"nothing wrong":             {func(*Queue) {}, "", ""},
 		"room for more":             {func(q *Queue) { q.Bytes, q.MaxBytes = 900, 1000 }, "", ""},
-		"dead letters need no room": {func(q *Queue) { q.Bytes, q.MaxBytes, q.HasDeadLetters = 990, 1000, true }, "", ""},
+		"dead letters need no room": {func(q *Queue) { q.Bytes, q.MaxBytes, q.IsDeadLetterQueue = 990, 1000, true }, "", ""},
 		"nearly full on hold": {
 			func(q *Queue) { q.Bytes, q.MaxBytes, q.OnHold = 901, 1000, true }, Full,
 			"The queue is 90 % full: sends that do not fit get OverLimit. Check its receivers, or raise --max-queue-bytes.",
@@ -49,7 +49,7 @@ func TestJudge(t *testing.T) {
 		},
 		"dead letters are lost soon": {
 			func(q *Queue) {
-				q.Oldest, q.LastReceive, q.HasDeadLetters = ago(95*time.Hour+2*time.Minute), time.Time{}, true
+				q.Oldest, q.LastReceive, q.IsDeadLetterQueue = ago(95*time.Hour+2*time.Minute), time.Time{}, true
 			}, Expiring,
 			"Messages are lost from 2026-03-04T04:10:31Z on: the oldest has been here for 3 d 23 h.",
 		},
@@ -63,9 +63,9 @@ func TestJudge(t *testing.T) {
 		},
 		"as many deletes as timeouts":  {func(q *Queue) { q.Minute = Activity{Received: 20, Returned: 10, Deleted: 10} }, "", ""},
 		"nine receives say little":     {func(q *Queue) { q.Minute = Activity{Received: 9, Returned: 9} }, "", ""},
-		"nine dead letters say little": {func(q *Queue) { q.Letters = Letters{Count: 9, Since: now} }, "", ""},
+		"nine dead letters say little": {func(q *Queue) { q.PendingDeadLetters = PendingDeadLetters{Count: 9, Since: now} }, "", ""},
 		"dead letters": {
-			func(q *Queue) { q.Letters = Letters{Count: 19, Since: now} }, DeadLetters, "19 messages became dead letters in the last hour.",
+			func(q *Queue) { q.PendingDeadLetters = PendingDeadLetters{Count: 19, Since: now} }, DeadLetters, "19 messages became dead letters in the last hour.",
 		},
 		"nobody receives": {
 			func(q *Queue) {
@@ -78,16 +78,16 @@ func TestJudge(t *testing.T) {
 			"Nobody receives: the last receive was at 2026-03-04T03:07:31Z, 5 min ago. 1 message waits.",
 		},
 		"a message that has just come":      {func(q *Queue) { q.LastReceive = ago(time.Hour) }, "", ""},
-		"a delay that has just ended":       {func(q *Queue) { q.Delay, q.Oldest, q.LastReceive = Long, ago(Long), ago(time.Hour) }, "", ""},
-		"dead letters wait for an operator": {func(q *Queue) { q.Oldest, q.LastReceive, q.HasDeadLetters = ago(time.Hour), time.Time{}, true }, "", ""},
+		"a delay that has just ended":       {func(q *Queue) { q.Delay, q.Oldest, q.LastReceive = LongWait, ago(LongWait), ago(time.Hour) }, "", ""},
+		"dead letters wait for an operator": {func(q *Queue) { q.Oldest, q.LastReceive, q.IsDeadLetterQueue = ago(time.Hour), time.Time{}, true }, "", ""},
 		"old trouble hides no new": {
-			func(q *Queue) { q.Letters.Count, q.Expired, q.InFlight = 50, 1, 120_000 }, InFlightLimit,
+			func(q *Queue) { q.PendingDeadLetters.Count, q.Expired, q.InFlight = 50, 1, 120_000 }, InFlightLimit,
 			"120,000 messages are in flight, the most there can be. Receives get OverLimit.",
 		},
 		"messages have expired": {func(q *Queue) { q.Expired = 3 }, Expired, "Messages were lost: 3 expired before a receiver was done with them."},
 		"absent receivers are not slow": {
 			func(q *Queue) {
-				q.Oldest, q.LastReceive, q.AbsenceDismissed = ago(time.Hour), ago(48*time.Hour), ago(time.Minute)
+				q.Oldest, q.LastReceive, q.NobodyReceivesDismissed = ago(time.Hour), ago(48*time.Hour), ago(time.Minute)
 				q.VisibleBefore, q.Minute = growth(100, 31), Activity{Sent: 31}
 			}, "", "",
 		},
@@ -130,7 +130,7 @@ func TestJudge(t *testing.T) {
 		},
 		"a queue that stays as it is": {func(q *Queue) { q.Oldest, q.VisibleBefore = ago(6*time.Minute), growth(100, 0) }, "", ""},
 		"the worst comes first": {
-			func(q *Queue) { q.Letters.Count, q.Minute = 50, Activity{Received: 12, Returned: 12} }, Failing,
+			func(q *Queue) { q.PendingDeadLetters.Count, q.Minute = 50, Activity{Received: 12, Returned: 12} }, Failing,
 			"Messages fail: 12 of the last 12 receives ended by timeout, not by a delete.",
 		},
 	} {
@@ -138,7 +138,7 @@ func TestJudge(t *testing.T) {
 			t.Parallel()
 			q := busy()
 			test.change(&q)
-			n := Judge(q, now)
+			n := Classify(q, now)
 			if n == nil {
 				n = &Notice{}
 			}
@@ -221,7 +221,7 @@ func TestAConsumerOfAFailingQueueHasANotice(t *testing.T) {
 
 func TestDamageComesFirstEvenOnHold(t *testing.T) {
 	t.Parallel()
-	n := Judge(Queue{Damaged: true, OnHold: true}, now)
+	n := Classify(Queue{Damaged: true, OnHold: true}, now)
 	if n == nil || n.Code != Damaged || n.Rank() >= (&Notice{Code: Full}).Rank() {
 		t.Errorf("got %+v, want the notice %s, ranked before %s", n, Damaged, Full)
 	}

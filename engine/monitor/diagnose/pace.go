@@ -53,7 +53,7 @@ func PaceOf(q Queue) Pace {
 	switch growth := growthOf(q); {
 	case growth > 0:
 		return Pace{State: Behind, Growth: growth}
-	case fails(q): // few wait because they are in flight or die, not because they get done
+	case fails(q): // the backlog is small only because messages are in flight or dead-lettered
 		return Pace{State: Fails}
 	case growth < 0:
 		return Pace{State: Emptying, EmptyIn: time.Duration(q.Visible) * time.Minute / time.Duration(-growth)}

@@ -68,7 +68,7 @@ func WhyNot(q Queue, m Message, now time.Time) Why {
 	case stopsGroup(q, m.Sequence):
 		return Why{StopsGroup, "It has no retries left, and stops its group until you remove it or resume the consumer.", time.Time{}}
 	case m.Delayed:
-		return Why{Delayed, fmt.Sprintf("It is delayed for %s more, until %s.", Age(m.Until.Sub(now)), clock(m.Until)), m.Until}
+		return Why{Delayed, fmt.Sprintf("It is delayed for %s more, until %s.", Age(m.Until.Sub(now)), timestamp(m.Until)), m.Until}
 	case m.InFlight:
 		return Why{InFlight, inFlight(m, now), m.Until}
 	case m.Blocked:
@@ -89,8 +89,8 @@ func whyNotYet(q Queue, m Message, now time.Time) Why {
 	switch {
 	case q.LastReceive.IsZero():
 		return Why{NobodyAsks, "Nobody has received from this queue yet.", time.Time{}}
-	case now.Sub(q.LastReceive) >= Long:
-		return Why{NobodyAsks, fmt.Sprintf("Nobody receives: the last receive was at %s, %s ago.", clock(q.LastReceive), Age(now.Sub(q.LastReceive))), time.Time{}}
+	case now.Sub(q.LastReceive) >= LongWait:
+		return Why{NobodyAsks, fmt.Sprintf("Nobody receives: the last receive was at %s, %s ago.", timestamp(q.LastReceive), Age(now.Sub(q.LastReceive))), time.Time{}}
 	case m.Late:
 		return Why{Late, fmt.Sprintf("It can be received now, but after all others: it came back %s.", times(m.Receives)), time.Time{}}
 	case m.Noisy:
@@ -111,7 +111,7 @@ func inFlight(m Message, now time.Time) string {
 		holder = "somebody"
 	}
 	text := fmt.Sprintf("It is in flight for %s more: %s received it at %s and has until %s to delete it. If it does not, the message comes back.",
-		Age(m.Until.Sub(now)), holder, clock(m.Received), clock(m.Until))
+		Age(m.Until.Sub(now)), holder, timestamp(m.Received), timestamp(m.Until))
 	if m.MaxReceives == 0 {
 		return text
 	}

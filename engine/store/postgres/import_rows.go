@@ -29,9 +29,9 @@ type queueImport struct {
 
 func (im *importer) queue(q transfer.Queue) error {
 	im.number++
-	qi := &queueImport{importer: im, q: q, state: rules.NewState(q.Epoch, im.number, im.store.Latest)}
+	qi := &queueImport{importer: im, q: q, state: rules.NewState(q.Epoch, im.number, im.store.LastCommitMS)}
 	st := &qi.state
-	st.Purged, st.LastID, st.Renewed, st.Ledger = q.Purged, im.store.LastSequence, im.store.Renewed, q.Ledger
+	st.Purged, st.LastID, st.Renewed, st.Ledger = q.PurgedMS, im.store.LastSequence, im.store.Renewed, q.Ledger
 	for _, step := range []func() error{
 		func() error { return im.from.Messages(q, qi.message) },
 		func() error { return im.from.Groups(q, qi.group) },
@@ -59,15 +59,15 @@ func (qi *queueImport) message(t transfer.Message) error {
 		return err
 	}
 	m := rules.Message{
-		ID: t.Sequence, Arrived: t.Arrived, Sent: t.Sent, Size: int64(len(t.Meta) + len(t.Body)),
+		ID: t.Sequence, Arrived: t.ArrivedMS, Sent: t.SentMS, Size: int64(len(t.Meta) + len(t.Body)),
 		Group: rules.GroupOf(qi.q.Kind, content.Group), Origin: (*rules.Origin)(t.Origin), Large: content.Large,
 	}
 	fifo := qi.q.Kind == engine.FIFO
 	switch {
 	case t.State == engine.StateInFlight:
-		m.Place, m.Due = rules.InFlight, t.Until
+		m.Place, m.Due = rules.InFlight, t.UntilMS
 	case t.State == engine.StateDelayed:
-		m.Place, m.Due = rules.Delayed, t.Until
+		m.Place, m.Due = rules.Delayed, t.UntilMS
 	case t.Stamp != 0 || t.Receives > 0 || !fifo && content.Group != "":
 		m.Place = rules.VisiblePlace(qi.q.Kind, t.Receives)
 	}
@@ -93,26 +93,26 @@ func (qi *queueImport) message(t transfer.Message) error {
 		return err
 	}
 	return qi.add(table{"delivery", "epoch id due stamp first received previous receives place touched grp list"}, 0,
-		qi.q.Epoch, m.ID, nullIfZero(m.Due), t.Stamp, t.First, t.Last, t.Last, t.Receives, int16(m.Place), !t.Repeatable, fair, list)
+		qi.q.Epoch, m.ID, nullIfZero(m.Due), t.Stamp, t.FirstReceiveMS, t.LastReceiveMS, t.LastReceiveMS, t.Receives, int16(m.Place), !t.Repeatable, fair, list)
 }
 
 func (im *importer) pieces(l *engine.LargeBody) error {
 	if l == nil {
 		return nil
 	}
-	return im.from.Pieces(l.ID, func(index int, data []byte) error {
+	return im.from.Chunks(l.ID, func(index int, data []byte) error {
 		im.done.Bytes += int64(len(data))
 		return im.add(table{"piece", "body n data"}, len(data), [16]byte(l.ID), index, data)
 	})
 }
 
 func (qi *queueImport) group(g transfer.Group) error {
-	if g.Turn != 0 {
-		qi.state.Lists[rules.LineList].Include(g.Turn)
-		qi.state.LastTurn = max(qi.state.LastTurn, g.Turn)
+	if g.Position != 0 {
+		qi.state.Lists[rules.LineList].Include(g.Position)
+		qi.state.LastTurn = max(qi.state.LastTurn, g.Position)
 	}
 	return qi.add(table{"grp", "epoch grp version head members hidden turn"}, 0,
-		qi.q.Epoch, [16]byte(rules.GroupOf(qi.q.Kind, g.Name)), firstVersion, g.Head, g.Members, g.Hidden, nullIfZero(g.Turn))
+		qi.q.Epoch, [16]byte(rules.GroupOf(qi.q.Kind, g.Name)), firstVersion, g.Head, g.Members, g.Hidden, nullIfZero(g.Position))
 }
 
 func (qi *queueImport) minute(m codec.Minute) error {
@@ -162,7 +162,7 @@ func (im *importer) memo(epoch int64, m rules.Memo) error {
 }
 
 func (im *importer) send(s transfer.Send) error {
-	return im.memo(s.Epoch, rules.Memo{Key: rules.DedupKey(s.Group, s.Dedup), At: s.At, Until: s.Until, Value: rules.SentMemo(s.ID, s.Sequence)})
+	return im.memo(s.Epoch, rules.Memo{Key: rules.DedupKey(s.Group, s.Dedup), At: s.AtMS, Until: s.UntilMS, Value: rules.SentMemo(s.ID, s.Sequence)})
 }
 
 func (im *importer) attempt(a transfer.Attempt) error {
@@ -170,7 +170,7 @@ func (im *importer) attempt(a transfer.Attempt) error {
 	for _, d := range a.Deliveries {
 		value = binary.AppendUvarint(binary.AppendUvarint(value, uint64(d.Sequence)), uint64(d.Stamp))
 	}
-	return im.memo(a.Epoch, rules.Memo{Key: rules.AttemptKey(a.ID), At: a.At, Until: a.At + rules.MemoSpan, Value: value})
+	return im.memo(a.Epoch, rules.Memo{Key: rules.AttemptKey(a.ID), At: a.AtMS, Until: a.AtMS + rules.MemoSpan, Value: value})
 }
 
 func (im *importer) record(r engine.Record) error {
@@ -179,5 +179,5 @@ func (im *importer) record(r engine.Record) error {
 
 func (im *importer) deletedName(n transfer.DeletedName) error {
 	im.number++
-	return im.add(table{"dropped", "revision number name deleted"}, 0, im.number, im.number, droppedName(n.QueueName), n.At)
+	return im.add(table{"dropped", "revision number name deleted"}, 0, im.number, im.number, droppedName(n.QueueName), n.AtMS)
 }

@@ -205,7 +205,7 @@ func (r *statsRead) complete(ctx context.Context, c *conn, page []*queueFigures)
 func (r *statsRead) fill(q *queueFigures, oldest int64, closed [][]byte) {
 	l := &q.state.Ledger
 	q.Counts, q.Bytes, q.Totals = q.state.Counts(), q.state.Bytes, l.Totals
-	q.Counts.Oldest, q.LastSend, q.LastReceive = timeOrZero(oldest), timeOrZero(l.LastSend), timeOrZero(l.LastReceive)
+	q.Counts.Oldest, q.LastSend, q.LastReceive = timeOrZero(oldest), timeOrZero(l.LastSendMS), timeOrZero(l.LastReceiveMS)
 	r.now = max(r.now, q.state.Latest)
 	for _, figures := range closed {
 		m, err := codec.DecodeMinute(figures)

@@ -178,8 +178,8 @@ func (v *view) peeked(m rules.Message) engine.Peeked {
 	}
 	if o := m.Origin; o != nil {
 		p.Source, p.Receives = o.Source, p.Receives+int(o.Receives)
-		if o.First > 0 {
-			p.FirstReceived = timeOrZero(o.First)
+		if o.FirstReceiveMS > 0 {
+			p.FirstReceived = timeOrZero(o.FirstReceiveMS)
 		}
 	}
 	return p

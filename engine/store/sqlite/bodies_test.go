@@ -195,7 +195,7 @@ func TestCopiesKeepBodies(t *testing.T) {
 		return from.Queues(func(q transfer.Queue) error {
 			return from.Messages(q, func(m transfer.Message) error {
 				exported = append(exported, fmt.Sprintf("%x %v", m.Body, m.State == engine.StateVisible))
-				return from.Pieces(body.ID, func(i int, data []byte) error {
+				return from.Chunks(body.ID, func(i int, data []byte) error {
 					exported = append(exported, fmt.Sprint(i, " ", string(data)))
 					return nil
 				})

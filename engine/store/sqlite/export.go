@@ -61,7 +61,7 @@ func Export(ctx context.Context, dir string, use func(transfer.Source) error) er
 	return datafile.Read(ctx, dir, rowRules(), func(data datafile.Contents) error {
 		x := &export{conn: data.Conn, store: transfer.Store{Secret: data.Secret, Renewed: data.Renewed}}
 		err := x.conn.Query(exportStoreSQL, func(r sqlitedb.Row) error {
-			x.store.LastNumber, x.store.LastSequence, x.store.Latest, x.store.Bytes = r.Int(0), r.Int(1), r.Int(2), r.Int(3)
+			x.store.LastNumber, x.store.LastSequence, x.store.LastCommitMS, x.store.Bytes = r.Int(0), r.Int(1), r.Int(2), r.Int(3)
 			return nil
 		})
 		if err != nil {
@@ -86,7 +86,7 @@ func (x *export) Store() transfer.Store { return x.store }
 
 func (x *export) Queues(yield func(transfer.Queue) error) error {
 	return x.conn.Query(exportQueuesSQL, func(r sqlitedb.Row) (err error) {
-		q := transfer.Queue{Number: r.Int(0), Purged: r.Int(9), Epoch: r.Int(13), Messages: r.Int(15) - r.Int(16), Expired: r.Int(16)}
+		q := transfer.Queue{Number: r.Int(0), PurgedMS: r.Int(9), Epoch: r.Int(13), Messages: r.Int(15) - r.Int(16), Expired: r.Int(16)}
 		if q.Queue, err = readQueue(r); err != nil {
 			return err
 		}
@@ -102,7 +102,7 @@ func (x *export) undelayed(q transfer.Queue) any {
 	if q.Kind != engine.FIFO {
 		return nil
 	}
-	return x.store.Latest - spanMS(q.Delay)
+	return x.store.LastCommitMS - spanMS(q.Delay)
 }
 
 func (x *export) Messages(q transfer.Queue, yield func(transfer.Message) error) error {
@@ -110,27 +110,27 @@ func (x *export) Messages(q transfer.Queue, yield func(transfer.Message) error) 
 		stored := storedMessage{sent: r.Int(1)}
 		stored.takeOrigin(r)
 		m := transfer.Message{
-			Sequence: r.Int(0), Arrived: r.Int(1), Sent: stored.sent, Meta: r.Blob(2), Body: r.Blob(3),
-			State: engine.State(r.Int(11)), Until: r.Int(12), Stamp: r.Int(13),
-			Receives: r.Int(14), First: r.Int(15), Last: r.Int(16), Repeatable: r[17] != nil,
+			Sequence: r.Int(0), ArrivedMS: r.Int(1), SentMS: stored.sent, Meta: r.Blob(2), Body: r.Blob(3),
+			State: engine.State(r.Int(11)), UntilMS: r.Int(12), Stamp: r.Int(13),
+			Receives: r.Int(14), FirstReceiveMS: r.Int(15), LastReceiveMS: r.Int(16), Repeatable: r[17] != nil,
 		}
 		if m.State == engine.StateDelayed && q.Kind == engine.FIFO {
-			m.Until = m.Arrived + spanMS(q.Delay)
+			m.UntilMS = m.ArrivedMS + spanMS(q.Delay)
 		}
 		if o := stored.origin; o.source.Name != "" {
-			m.Origin = &transfer.Origin{Source: o.source, Receives: o.receives, First: o.first}
+			m.Origin = &transfer.Origin{Source: o.source, Receives: o.receives, FirstReceiveMS: o.first}
 		}
 		return yield(m)
 	}, q.Number, x.undelayed(q))
 }
 
-func (x *export) Pieces(body engine.BodyID, yield func(index int, data []byte) error) error {
+func (x *export) Chunks(body engine.BodyID, yield func(index int, data []byte) error) error {
 	return x.conn.Query(exportPiecesSQL, func(r sqlitedb.Row) error { return yield(int(r.Int(0)), r.Blob(1)) }, body[:])
 }
 
 func (x *export) Groups(q transfer.Queue, yield func(transfer.Group) error) error {
 	each := func(r sqlitedb.Row) error {
-		return yield(transfer.Group{Name: r.Text(0), Members: r.Int(1), Head: r.Int(2), Hidden: r.Int(3), Turn: r.Int(4)})
+		return yield(transfer.Group{Name: r.Text(0), Members: r.Int(1), Head: r.Int(2), Hidden: r.Int(3), Position: r.Int(4)})
 	}
 	if q.Kind == engine.FIFO {
 		return x.conn.Query(exportLineSQL, each, q.Number, x.undelayed(q))
@@ -145,21 +145,21 @@ func (x *export) Minutes(q transfer.Queue, yield func(codec.Minute) error) error
 			return err
 		}
 		return yield(m)
-	}, q.Number, x.store.Latest/codec.MinuteMS-engine.KeptMinutes)
+	}, q.Number, x.store.LastCommitMS/codec.MinuteMS-engine.KeptMinutes)
 }
 
 func (x *export) Sends(yield func(transfer.Send) error) error {
 	return x.conn.Query(exportSendsSQL, func(r sqlitedb.Row) error {
-		s := transfer.Send{Epoch: r.Int(0), At: min(r.Int(1), x.store.Latest), Until: r.Int(1) + forgetWindow, Group: r.Text(2), Dedup: r.Text(3), Sequence: r.Int(4)}
+		s := transfer.Send{Epoch: r.Int(0), AtMS: min(r.Int(1), x.store.LastCommitMS), UntilMS: r.Int(1) + forgetWindow, Group: r.Text(2), Dedup: r.Text(3), Sequence: r.Int(4)}
 		copy(s.ID[:], r.Blob(5))
 		return yield(s)
-	}, x.store.Latest-forgetWindow)
+	}, x.store.LastCommitMS-forgetWindow)
 }
 
 func (x *export) Attempts(yield func(transfer.Attempt) error) error {
 	stamp := x.conn.Prepare("export.stamp", exportStampSQL)
 	return x.conn.Query(exportAttemptsSQL, func(r sqlitedb.Row) error {
-		a := transfer.Attempt{Epoch: r.Int(0), At: r.Int(1), ID: r.Text(2)}
+		a := transfer.Attempt{Epoch: r.Int(0), AtMS: r.Int(1), ID: r.Text(2)}
 		for b := r.Blob(4); len(b) >= 8; b = b[8:] {
 			d, untouched := transfer.Delivery{Sequence: int64(binary.BigEndian.Uint64(b))}, false
 			err := stamp.Run(func(r sqlitedb.Row) error { d.Stamp, untouched = r.Int(0), true; return nil }, d.Sequence, r.Int(3))
@@ -169,7 +169,7 @@ func (x *export) Attempts(yield func(transfer.Attempt) error) error {
 			a.Deliveries = append(a.Deliveries, d)
 		}
 		return yield(a)
-	}, x.store.Latest-forgetWindow)
+	}, x.store.LastCommitMS-forgetWindow)
 }
 
 func (x *export) Tasks(q transfer.Queue, yield func(transfer.Task) error) error {
@@ -192,6 +192,6 @@ func (x *export) Records(yield func(engine.Record) error) error {
 func (x *export) DeletedNames(yield func(transfer.DeletedName) error) error {
 	return x.conn.Query(exportNamesSQL, func(r sqlitedb.Row) error {
 		name := engine.QueueName{Namespace: engine.Namespace{Account: r.Text(0), Region: r.Text(1)}, Name: r.Text(2)}
-		return yield(transfer.DeletedName{QueueName: name, At: r.Int(3)})
+		return yield(transfer.DeletedName{QueueName: name, AtMS: r.Int(3)})
 	})
 }

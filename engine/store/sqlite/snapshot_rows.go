@@ -200,9 +200,9 @@ func (l *loader) change(role string, value, first any) (changed any, ok bool) {
 	case "ledger":
 		packed, _ := value.([]byte)
 		old, err := codec.DecodeLedger(packed)
-		ledger := codec.Ledger{Totals: old.Totals, LastSend: l.move(old.LastSend), LastReceive: l.move(old.LastReceive)}
+		ledger := codec.Ledger{Totals: old.Totals, LastSendMS: l.move(old.LastSendMS), LastReceiveMS: l.move(old.LastReceiveMS)}
 		ledger.Open.Level = old.Open.Level
-		return ledger.Append(nil), err == nil && max(old.LastSend, old.LastReceive) < lastTime
+		return ledger.Append(nil), err == nil && max(old.LastSendMS, old.LastReceiveMS) < lastTime
 	case "epoch":
 		return l.renumber(l.epochs, n), ok
 	case "own":

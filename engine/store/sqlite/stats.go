@@ -122,7 +122,7 @@ func (c *statsRead) take(r *reader, row sqlitedb.Row) error {
 	}
 	stats := engine.QueueStats{
 		Queue: q, Counts: engine.Counts{Visible: row.Int(5), InFlight: row.Int(6), Delayed: row.Int(7), Oldest: timeOrZero(oldest)},
-		Bytes: row.Int(8), Totals: l.Totals, LastSend: timeOrZero(l.LastSend), LastReceive: timeOrZero(l.LastReceive),
+		Bytes: row.Int(8), Totals: l.Totals, LastSend: timeOrZero(l.LastSendMS), LastReceive: timeOrZero(l.LastReceiveMS),
 	}
 	if c.Minutes {
 		stats.Minutes, err = c.minutes(r, row.Int(0), &l)

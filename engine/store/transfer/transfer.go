@@ -17,9 +17,9 @@ type Source interface {
 	// Messages come by rising sequence number. Those that the source has already
 	// declared expired are left out.
 	Messages(q Queue, yield func(Message) error) error
-	// Pieces come in order, from index zero. The body is that of a message that Messages
+	// Chunks come in order, from index zero. The body is that of a message that Messages
 	// yields; see [engine.Message.Large].
-	Pieces(body engine.BodyID, yield func(index int, data []byte) error) error
+	Chunks(body engine.BodyID, yield func(index int, data []byte) error) error
 	Groups(q Queue, yield func(Group) error) error
 	Minutes(q Queue, yield func(codec.Minute) error) error
 	// Tasks come newest first.
@@ -33,12 +33,12 @@ type Source interface {
 // Store is what belongs to no single queue.
 type Store struct {
 	Secret [32]byte
-	// Latest is the time of the last commit.
-	Latest int64
+	// LastCommitMS is the time of the last commit.
+	LastCommitMS int64
 	// LastNumber is the highest queue number, epoch or record version ever given out.
 	LastNumber   int64
 	LastSequence int64
-	// Renewed: messages with a lower sequence number are from before the last restore.
+	// Renewed is the first sequence number given out after the last restore.
 	Renewed int64
 	// Bytes is about the size of all messages, with their large bodies.
 	Bytes int64
@@ -49,7 +49,7 @@ type Queue struct {
 	*engine.Queue
 	// Number and Epoch are those in its references; see [codec.Ref].
 	Number, Epoch int64
-	Purged        int64
+	PurgedMS      int64
 	// Messages is how many the source will yield. Expired is how many it leaves out; the
 	// ledger has not counted them yet.
 	Messages, Expired int64
@@ -60,15 +60,17 @@ type Queue struct {
 type Message struct {
 	Sequence int64
 	// Meta is what [codec.EncodeMessage] made. Body is never nil, and may hold any bytes.
-	Meta, Body    []byte
-	Sent, Arrived int64
-	// State is as of the queue's last commit. Until ends any state but visible.
-	State engine.State
-	Until int64
+	Meta, Body        []byte
+	SentMS, ArrivedMS int64
+	// State is as of the queue's last commit. UntilMS is when a delayed or
+	// in-flight message becomes visible.
+	State   engine.State
+	UntilMS int64
 	// Stamp is that of the latest reference.
 	Stamp int64
-	// Receives counts those in this queue, the first at First and the last at Last.
-	Receives, First, Last int64
+	// Receives counts the receives in this queue.
+	Receives                      int64
+	FirstReceiveMS, LastReceiveMS int64
 	// Repeatable is true while the last receive can be repeated by its attempt id.
 	Repeatable bool
 	// Origin is nil unless the message is a dead letter.
@@ -78,8 +80,9 @@ type Message struct {
 // Origin is a dead letter's history in earlier queues.
 type Origin struct {
 	Source engine.QueueName
-	// Receives counts those in earlier queues, and First is the time of the first.
-	Receives, First int64
+	// Receives counts the receives in earlier queues.
+	Receives       int64
+	FirstReceiveMS int64
 }
 
 // Group is a message group.
@@ -90,18 +93,19 @@ type Group struct {
 	Members, Head int64
 	// Hidden counts its messages in flight and, on a FIFO queue, the delayed ones.
 	Hidden int64
-	// Turn orders the groups that a receive can take from; zero for the others. On a
+	// Position orders the groups that a receive can take from; zero for the others. On a
 	// standard queue it is Head.
-	Turn int64
+	Position int64
 }
 
 // Send is a deduplication id that a FIFO queue remembers.
 type Send struct {
-	// At is the time of the send if the window is the default. Else it is only some time
-	// up to [Store].Latest.
-	Epoch, At int64
-	// Until is the end of its window: from then on the id is free again.
-	Until int64
+	// AtMS is the time of the send if the window is the default. Else it is only some time
+	// up to [Store].LastCommitMS.
+	AtMS  int64
+	Epoch int64
+	// UntilMS is the end of its window: from then on the id is free again.
+	UntilMS int64
 	// Group is empty unless the queue deduplicates within groups.
 	Group, Dedup string
 	ID           engine.MessageID
@@ -110,9 +114,9 @@ type Send struct {
 
 // Attempt is a receive that can be repeated.
 type Attempt struct {
-	Epoch, At  int64
-	ID         string
-	Deliveries []Delivery
+	Epoch, AtMS int64
+	ID          string
+	Deliveries  []Delivery
 }
 
 // Delivery is one receive of one message.
@@ -129,5 +133,5 @@ type Task struct {
 // DeletedName is the name of a queue that was deleted.
 type DeletedName struct {
 	engine.QueueName
-	At int64
+	AtMS int64
 }

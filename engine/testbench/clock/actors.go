@@ -8,28 +8,30 @@ import (
 	"queues/engine"
 )
 
-// patience is how long the actors get to finish the work of one moment, in wall time.
-const patience = 5 * time.Second
+// settleTimeout is how long the actors get to finish the work of one moment, in wall time.
+const settleTimeout = 5 * time.Second
 
 // actors are the goroutines that act on time.
 type actors struct {
-	// answered holds a token after a count has changed.
-	answered chan struct{}
+	// changed is signaled when a count changes.
+	changed chan struct{}
 
 	mu sync.Mutex
-	// call is closed and replaced at each roll call.
-	call chan struct{}
-	// Of all actors, resting have answered the last roll call and still wait, and
-	// outside wait for another program.
-	all, resting, outside int
-	// worked is true if any actor has worked since the last roll call.
+	// round is closed and replaced when a new round of idle checks starts.
+	round chan struct{}
+	all   int
+	// idle counts the actors that found no signal in this round, and still wait.
+	idle int
+	// outside counts the actors that wait for another program.
+	outside int
+	// worked is true if any actor has worked in this round.
 	worked bool
 }
 
-// Begin announces an actor.
+// Begin registers an actor.
 func (a *actors) Begin() { a.count(&a.all, 1) }
 
-// End takes an actor off the roll.
+// End unregisters an actor.
 func (a *actors) End() { a.count(&a.all, -1) }
 
 // Outside notes whether an actor waits for another program.
@@ -41,18 +43,18 @@ func (a *actors) Outside(waits bool) {
 	}
 }
 
-// stir notes that an actor is about to work.
-func (a *actors) stir() { a.count(&a.all, 0) }
+// markWorked notes that an actor is about to work.
+func (a *actors) markWorked() { a.count(&a.all, 0) }
 
 func (a *actors) count(n *int, by int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	*n += by
 	a.worked = true
-	nudge(a.answered)
+	signal(a.changed)
 }
 
-// Select waits for a signal, and answers roll calls meanwhile.
+// Select waits for a signal, and reports itself idle in each round meanwhile.
 func (a *actors) Select(s engine.Signals) <-chan struct{} {
 	const own = len(s) - 1
 	a.mu.Lock()
@@ -65,14 +67,14 @@ func (a *actors) Select(s engine.Signals) <-chan struct{} {
 				return c
 			}
 		}
-		s[own] = a.call
-		a.resting++
-		nudge(a.answered)
+		s[own] = a.round
+		a.idle++
+		signal(a.changed)
 		a.mu.Unlock()
 		got := s.Select()
 		a.mu.Lock()
-		if s[own] == a.call {
-			a.resting--
+		if s[own] == a.round {
+			a.idle--
 		}
 		if got != s[own] {
 			a.worked = true
@@ -91,16 +93,16 @@ const (
 	nobody
 )
 
-// settle reports whether the actors ran out of work in time. It needs the clock's turn.
+// settle reports whether the actors ran out of work in time. The caller holds the clock's moveLock.
 func (a *actors) settle(ctx context.Context, who scope) bool {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
-	for a.callRoll(); ctx.Err() == nil; {
-		switch complete, worked := a.answers(who); {
+	for a.startRound(); ctx.Err() == nil; {
+		switch complete, worked := a.roundStatus(who); {
 		case !complete:
-			engine.Signals{a.answered, ctx.Done()}.Select()
+			engine.Signals{a.changed, ctx.Done()}.Select()
 		case worked:
-			a.callRoll()
+			a.startRound()
 		default:
 			return true
 		}
@@ -108,16 +110,19 @@ func (a *actors) settle(ctx context.Context, who scope) bool {
 	return false
 }
 
-func (a *actors) callRoll() {
+func (a *actors) startRound() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	close(a.call)
-	a.call, a.resting, a.worked = make(chan struct{}), 0, false
+	close(a.round)
+	a.round, a.idle, a.worked = make(chan struct{}), 0, false
 }
 
-func (a *actors) answers(who scope) (complete, worked bool) {
+// roundStatus reports whether all actors in scope are idle, and whether any has worked in
+// this round.
+func (a *actors) roundStatus(who scope) (complete, worked bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	missing := a.all - a.resting
-	return missing == 0 || who == serverOnly && missing == a.outside, a.worked
+	busy := a.all - a.idle
+	onlyOutsideBusy := who == serverOnly && busy == a.outside
+	return busy == 0 || onlyOutsideBusy, a.worked
 }

@@ -18,17 +18,17 @@ const (
 	maxStride  = time.Hour
 )
 
-// ErrRange refuses an advance.
+// ErrRange rejects an advance that is negative or too long.
 var ErrRange = errors.New("the clock goes only forward, and at most 100 years ahead")
 
 // Advance moves the clock forward by d, rounded up to a millisecond, and returns when
 // all that fell due has happened. It reports false if it gave up waiting for something.
 // If the context ends on the way, the clock still moves by all of d.
 func (c *Clock) Advance(ctx context.Context, d time.Duration) (settled bool, err error) {
-	if err := c.takeTurn(ctx); err != nil {
+	if err := c.lockMove(ctx); err != nil {
 		return false, err
 	}
-	defer c.endTurn()
+	defer c.unlockMove()
 	if d < 0 || d > maxAhead-c.State().Ahead {
 		return false, ErrRange
 	}
@@ -79,9 +79,9 @@ func (c *Clock) nextStop(end time.Time, stride time.Duration) (time.Time, timerK
 	return end, kind
 }
 
-// Keep makes a store remember the current time, so that a restart does not undo an
+// Persist makes a store remember the current time, so that a restart does not undo an
 // advance. A store notes the time of each write, so any write will do.
-func Keep(ctx context.Context, store engine.Store) error {
+func Persist(ctx context.Context, store engine.Store) error {
 	r, err := store.PutRecord(ctx, engine.Record{Kind: "testclock", Key: rand.Text(), Value: []byte{1}})
 	if err != nil {
 		return err

@@ -187,7 +187,7 @@ func TestRestart(t *testing.T) {
 	run(t, "goes on from the advanced time", func(e *env) {
 		e.send("q", 0)
 		e.advance(10 * day)
-		want(e, clock.Keep(e.Context(), e.store), nil)
+		want(e, clock.Persist(e.Context(), e.store), nil)
 		e.stop()
 		e.start()
 		want(e, e.ahead(), 10*day)
@@ -210,7 +210,7 @@ func TestKeep(t *testing.T) {
 	run(t, "during a restore", func(e *env) {
 		snap := must(e.store.Snapshot(e.Context()))
 		restore := func() { want(e, e.store.Replace(e.Context(), snap), nil) }
-		want(e, clock.Keep(e.Context(), interrupted{e.store, restore}), nil)
+		want(e, clock.Persist(e.Context(), interrupted{e.store, restore}), nil)
 	})
 }
 

@@ -15,13 +15,13 @@ type Clock struct {
 	wall *engine.SystemClock
 	// touched lets Now skip the lock until the clock is first moved or frozen.
 	touched atomic.Bool
-	// turn is held for a whole advance, freeze or leap.
-	turn chan struct{}
-	// chance holds a token when a leap may have become possible.
-	chance chan struct{}
+	// moveLock is held for a whole advance, freeze or skip.
+	moveLock chan struct{}
+	// maySkip is signaled when a skip may have become possible.
+	maySkip chan struct{}
 
 	mu sync.Mutex
-	// The time is stopped, or if that is zero the wall's plus offset.
+	// stopped is the current time, unless it is zero. Then the time is the wall clock plus offset.
 	stopped time.Time
 	offset  time.Duration
 	frozen  bool
@@ -36,8 +36,8 @@ var _ engine.SteppedClock = (*Clock)(nil)
 // New returns a clock that shows the machine's time.
 func New() *Clock {
 	return &Clock{
-		actors: actors{call: make(chan struct{}), answered: make(chan struct{}, 1)},
-		wall:   engine.NewSystemClock(), turn: make(chan struct{}, 1), chance: make(chan struct{}, 1),
+		actors: actors{round: make(chan struct{}), changed: make(chan struct{}, 1)},
+		wall:   engine.NewSystemClock(), moveLock: make(chan struct{}, 1), maySkip: make(chan struct{}, 1),
 		timers: map[*timer]struct{}{}, receives: map[*receive]struct{}{},
 	}
 }
@@ -53,7 +53,7 @@ func (c *Clock) Now() time.Time {
 	return c.timeAt(c.wall.Now())
 }
 
-// timeAt needs the lock.
+// timeAt converts a wall time to this clock's time. The caller holds mu.
 func (c *Clock) timeAt(wall time.Time) time.Time {
 	if !c.stopped.IsZero() {
 		return c.stopped
@@ -86,7 +86,7 @@ func (c *Clock) State() State {
 	return State{Now: now, Ahead: now.Sub(wall), Frozen: c.frozen, Waiting: len(c.receives)}
 }
 
-// Hold makes the clock go on from at when it is behind, and waits for nothing. A store
+// Hold makes the clock jump to at if it is behind. It does not wait for actors. A store
 // calls it with the last time it has stored.
 func (c *Clock) Hold(at time.Time) {
 	at = at.Add(time.Millisecond - 1).UTC().Truncate(time.Millisecond)
@@ -104,17 +104,17 @@ func (c *Clock) Hold(at time.Time) {
 // Freeze stops the clock, or lets it run on from where it stands. It fails only if the
 // context ends during another caller's advance.
 func (c *Clock) Freeze(ctx context.Context, frozen bool) error {
-	if err := c.takeTurn(ctx); err != nil {
+	if err := c.lockMove(ctx); err != nil {
 		return err
 	}
-	defer c.endTurn()
+	defer c.unlockMove()
 	c.change(func(now, wall time.Time) {
 		c.frozen, c.stopped, c.offset = frozen, time.Time{}, now.Sub(wall)
 		if frozen {
 			c.stopped = now
 		}
 	})
-	nudge(c.chance)
+	signal(c.maySkip)
 	return nil
 }
 
@@ -130,19 +130,19 @@ func (c *Clock) change(edit func(now, wall time.Time)) {
 	}
 }
 
-func (c *Clock) takeTurn(ctx context.Context) error {
+func (c *Clock) lockMove(ctx context.Context) error {
 	select {
-	case c.turn <- struct{}{}:
+	case c.moveLock <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-func (c *Clock) endTurn() { <-c.turn }
+func (c *Clock) unlockMove() { <-c.moveLock }
 
-// nudge leaves a token in a channel that has room for one.
-func nudge(c chan<- struct{}) {
+// signal sends on c without blocking. c must have a buffer of one.
+func signal(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:

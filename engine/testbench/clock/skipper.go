@@ -10,9 +10,9 @@ import (
 	"queues/engine"
 )
 
-// lull is how long no queue must have changed before a leap, in wall time. Between two
-// sends of a test no call is under way either, and a leap there would reorder them.
-const lull = 100 * time.Millisecond
+// quietPeriod is how long all queues must be unchanged before a skip, in wall time. No call
+// runs between two sends of a test either, and a skip there would reorder them.
+const quietPeriod = 100 * time.Millisecond
 
 // Skipper moves a clock toward the delayed message that a receive waits for, while no
 // other call is under way and no message is in flight.
@@ -43,48 +43,48 @@ func (s *Skipper) EndCall() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.ended++
-	nudge(s.clock.chance)
+	signal(s.clock.maySkip)
 }
 
 // Run skips until the context ends.
 func (s *Skipper) Run(ctx context.Context) {
 	for ctx.Err() == nil {
-		if err := s.leapOnce(ctx); err != nil && ctx.Err() == nil {
+		if err := s.skipOnce(ctx); err != nil && ctx.Err() == nil {
 			// Time still passes, and the clients' own calls report a store that fails.
 			s.log.Debug("time was not skipped", slog.Any("error", err))
-			engine.Signals{s.clock.chance, ctx.Done()}.Select()
+			engine.Signals{s.clock.maySkip, ctx.Done()}.Select()
 		}
 	}
 }
 
-// leapOnce waits for a lull and for a chance to leap. It returns after the leap, or when
-// a queue has changed.
-func (s *Skipper) leapOnce(ctx context.Context) error {
+// skipOnce waits for a quiet period, and then until a skip is possible. It returns after
+// the skip, or when a queue has changed.
+func (s *Skipper) skipOnce(ctx context.Context) error {
 	stats, err := s.store.Stats(ctx, engine.StatsParams{})
 	if err != nil {
 		return err
 	}
 	changed := s.store.Changed(stats.Revision)
-	pause, cancel := context.WithTimeout(ctx, lull)
+	pause, cancel := context.WithTimeout(ctx, quietPeriod)
 	defer cancel()
 	<-pause.Done()
 	for ctx.Err() == nil && !ready(changed) {
-		if arrived, err := s.leap(ctx, changed); arrived || err != nil {
+		if arrived, err := s.skip(ctx, changed); arrived || err != nil {
 			return err
 		}
-		engine.Signals{s.clock.chance, changed, ctx.Done()}.Select()
+		engine.Signals{s.clock.maySkip, changed, ctx.Done()}.Select()
 	}
 	return nil
 }
 
-// leap goes from timer to timer, and checks the conditions again at each: a consumer may
+// skip goes from timer to timer, and checks the conditions again at each: a consumer may
 // have claimed a message there. It reports whether it reached its goal.
-func (s *Skipper) leap(ctx context.Context, changed <-chan struct{}) (bool, error) {
+func (s *Skipper) skip(ctx context.Context, changed <-chan struct{}) (bool, error) {
 	c := s.clock
-	if err := c.takeTurn(ctx); err != nil {
+	if err := c.lockMove(ctx); err != nil {
 		return false, err
 	}
-	defer c.endTurn()
+	defer c.unlockMove()
 	s.mu.Lock()
 	begun := s.begun
 	idle := s.idle(begun)
@@ -98,7 +98,7 @@ func (s *Skipper) leap(ctx context.Context, changed <-chan struct{}) (bool, erro
 			return false, err
 		}
 		at, _ := c.nextStop(goal, 0)
-		if _, worked := c.answers(serverOnly); worked {
+		if _, worked := c.roundStatus(serverOnly); worked {
 			continue // the goal may be out of date
 		}
 		if moved := s.step(begun, at); !moved || at.Equal(goal) {
@@ -120,13 +120,13 @@ func (s *Skipper) step(begun int, to time.Time) bool {
 }
 
 // idle reports whether the clock runs, all calls are waiting receives, and none has
-// begun since that count. It needs the lock.
+// begun since that count. The caller holds mu.
 func (s *Skipper) idle(begun int) bool {
 	state := s.clock.State()
 	return !state.Frozen && state.Waiting > 0 && s.begun == begun && s.begun-s.ended <= state.Waiting
 }
 
-// goal returns the time to leap to; zero for none.
+// goal returns the time to skip to; zero for none.
 func (s *Skipper) goal(ctx context.Context) (goal time.Time, err error) {
 	stats, err := s.store.Stats(ctx, engine.StatsParams{})
 	if err != nil || slices.ContainsFunc(stats.Queues, func(q engine.QueueStats) bool { return q.Counts.InFlight > 0 }) {
@@ -149,7 +149,7 @@ func (s *Skipper) goal(ctx context.Context) (goal time.Time, err error) {
 	return goal, nil
 }
 
-// firstDue returns the first end of a delay that its message lives to see; zero for none.
+// firstDue returns the first end of a delay that comes before its message expires; zero for none.
 func (s *Skipper) firstDue(ctx context.Context, q *engine.Queue) (due time.Time, err error) {
 	p := engine.PeekParams{Queue: q.ID, State: engine.StateDelayed, Limit: engine.MaxPeek}
 	for {

@@ -41,7 +41,7 @@ func (c *Clock) newTimer(kind timerKind, at time.Time) *timer {
 	return c.add(kind, at, c.wall.Now())
 }
 
-// add needs the lock.
+// add starts a timer. The caller holds mu.
 func (c *Clock) add(kind timerKind, at, wall time.Time) *timer {
 	t := &timer{clock: c, kind: kind, at: at, fired: make(chan struct{})}
 	if kind == timeout {
@@ -64,15 +64,15 @@ func (t *timer) schedule(wall time.Time) {
 	case !due.After(wall):
 		t.remove()
 		close(t.fired)
-		t.clock.stir()
+		t.clock.markWorked()
 	case t.alarm == nil:
-		t.alarm = time.AfterFunc(wait, t.ring)
+		t.alarm = time.AfterFunc(wait, t.onAlarm)
 	default:
 		t.alarm.Reset(wait)
 	}
 }
 
-func (t *timer) ring() {
+func (t *timer) onAlarm() {
 	t.clock.mu.Lock()
 	defer t.clock.mu.Unlock()
 	if _, pending := t.clock.timers[t]; pending {
@@ -118,7 +118,7 @@ func (c *Clock) BeginReceive(ctx context.Context, p engine.ReceiveParams) engine
 	wall := c.wall.Now()
 	r := &receive{c.add(timeout, c.timeAt(wall).Add(p.Wait), wall), p.Queue}
 	c.receives[r] = struct{}{}
-	nudge(c.chance)
+	signal(c.maySkip)
 	return r
 }
 

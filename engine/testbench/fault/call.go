@@ -2,6 +2,7 @@ package fault
 
 import (
 	"context"
+	"slices"
 
 	"queues/engine"
 )
@@ -9,7 +10,7 @@ import (
 // Client is the request of an API call. Its methods run on the request's goroutine.
 type Client interface {
 	// Injected reports a fault that has hit the call. After LostAnswer the request must
-	// go on, and then close its connection instead of answering.
+	// go on, and then close its connection instead of responding.
 	Injected(Kind)
 	// Waiting is called with true before injected latency, and with false after it.
 	Waiting(waits bool)
@@ -25,7 +26,7 @@ type Call struct {
 
 type callKey struct{}
 
-// WithCall exposes the work under the context to the faults that need a client.
+// WithCall marks a context as that of an API call. Some faults hit only such calls.
 func WithCall(ctx context.Context, c Call) context.Context {
 	return context.WithValue(ctx, callKey{}, &c)
 }
@@ -62,23 +63,23 @@ func (in *Injector) Admit(ctx context.Context, action engine.Action, queue engin
 	}
 	c.admitted = true
 	t := target{queue: queue, action: actionNames[action], client: c.Client}
-	if r := in.strike(Latency, t); r != nil {
-		r.stall(ctx, c.Client)
+	if r := in.tryInject(Latency, t); r != nil {
+		r.sleep(ctx, c.Client)
 	}
 	for _, kind := range []Kind{Throttle, InternalError, Unavailable} {
-		if in.strike(kind, t) != nil {
+		if in.tryInject(kind, t) != nil {
 			return kind.err()
 		}
 	}
-	// Calls on messages lose their answers in the store, once they have had an effect.
-	if a := t.action; a != send && a != receive && a != remove && a != change {
-		in.strike(LostAnswer, t)
+	// Calls on messages lose their responses in the store, once they have had an effect.
+	if !slices.Contains([]string{send, receive, remove, change}, t.action) {
+		in.tryInject(LostAnswer, t)
 	}
 	return nil
 }
 
-// stall waits by the wall clock, as the client's timeouts do. The engine's may be frozen.
-func (r *rule) stall(ctx context.Context, c Client) {
+// sleep waits by the wall clock, as the client's timeouts do. The engine's may be frozen.
+func (r *rule) sleep(ctx context.Context, c Client) {
 	ctx, cancel := context.WithTimeout(ctx, r.delay)
 	defer cancel()
 	c.Waiting(true)

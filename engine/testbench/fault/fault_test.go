@@ -23,7 +23,7 @@ func with(t *testing.T, rules ...Rule) *Injector {
 
 func throttled(in *Injector, account, queue, action string) bool {
 	name := engine.QueueName{Namespace: engine.Namespace{Account: account, Region: "r"}, Name: queue}
-	return in.strike(Throttle, target{queue: name, action: action}) != nil
+	return in.tryInject(Throttle, target{queue: name, action: action}) != nil
 }
 
 func TestSeedAloneDecides(t *testing.T) {

@@ -50,8 +50,8 @@ type rule struct {
 // progress is the state of one rule on one queue.
 type progress struct {
 	hits int
-	// dice has a sequence for each action, so that polling does not shift the faults of sends.
-	dice map[string]*rand.Rand
+	// random has a random sequence for each action, so that polling does not shift the faults of sends.
+	random map[string]*rand.Rand
 }
 
 // New returns an injector without rules.
@@ -118,7 +118,7 @@ func within(scope engine.QueueName) func(*rule) bool {
 		if scope.Name != "" || scope.Account != "" {
 			region = cmp.Or(region, scope.Region)
 		}
-		return fits(scope.Name, r.Queue) && fits(scope.Account, account) && fits(scope.Region, region)
+		return matchesField(scope.Name, r.Queue) && matchesField(scope.Account, account) && matchesField(scope.Region, region)
 	}
 }
 
@@ -149,13 +149,13 @@ func (in *Injector) find(kind Kind, t target, ok func(*rule) bool) *rule {
 	return nil
 }
 
-// threatens reports whether a fault could hit. It draws nothing.
-func (in *Injector) threatens(kind Kind, t target) bool {
-	return in.find(kind, t, func(r *rule) bool { return !r.spent(r.on(t.queue)) }) != nil
+// mayHit reports whether a fault could hit. It draws nothing.
+func (in *Injector) mayHit(kind Kind, t target) bool {
+	return in.find(kind, t, func(r *rule) bool { return !r.exhausted(r.progressOn(t.queue)) }) != nil
 }
 
-// strike gives a fault one chance. It returns the rule that hits, or nil.
-func (in *Injector) strike(kind Kind, t target, details ...any) *rule {
+// tryInject draws once for a kind of fault. It returns the rule that hits, or nil.
+func (in *Injector) tryInject(kind Kind, t target, details ...any) *rule {
 	r := in.find(kind, t, func(r *rule) bool { return r.draw(t) })
 	if r != nil {
 		in.report(r, t, details...)
@@ -163,7 +163,7 @@ func (in *Injector) strike(kind Kind, t target, details ...any) *rule {
 	return r
 }
 
-// isStale gives a handle a chance to go stale. It stays stale until the rule is removed.
+// isStale draws whether a handle goes stale. It then stays stale until the rule is removed.
 func (in *Injector) isStale(t target, ref engine.Ref) bool {
 	r := in.find(StaleHandle, t, func(r *rule) bool {
 		if !r.stale[ref] && r.draw(t) {
@@ -185,24 +185,27 @@ func (in *Injector) report(r *rule, t target, details ...any) {
 	}
 }
 
-func (r *rule) on(queue engine.QueueName) *progress {
+func (r *rule) progressOn(queue engine.QueueName) *progress {
 	key := queue.Account + "/" + queue.Region + "/" + queue.Name
 	if r.queues[key] == nil {
-		remember(r.queues, key, &progress{dice: map[string]*rand.Rand{}})
+		remember(r.queues, key, &progress{random: map[string]*rand.Rand{}})
 	}
 	return r.queues[key]
 }
 
-func (r *rule) spent(p *progress) bool { return r.Count != nil && p.hits >= *r.Count }
+func (r *rule) exhausted(p *progress) bool { return r.Count != nil && p.hits >= *r.Count }
 
 // draw decides whether the rule hits, and counts the hit.
 func (r *rule) draw(t target) bool {
-	p := r.on(t.queue)
-	if p.dice[t.action] == nil {
+	p := r.progressOn(t.queue)
+	if p.random[t.action] == nil {
 		sum := sha256.Sum256(fmt.Appendln(nil, r.Seed, r.Kind, t.queue.Name, t.action))
-		p.dice[t.action] = rand.New(rand.NewPCG(binary.BigEndian.Uint64(sum[:]), binary.BigEndian.Uint64(sum[8:])))
+		p.random[t.action] = rand.New(rand.NewPCG(binary.BigEndian.Uint64(sum[:]), binary.BigEndian.Uint64(sum[8:])))
 	}
-	if r.spent(p) || r.Rate != nil && p.dice[t.action].Float64() >= *r.Rate {
+	if r.exhausted(p) {
+		return false
+	}
+	if r.Rate != nil && p.random[t.action].Float64() >= *r.Rate {
 		return false
 	}
 	p.hits++

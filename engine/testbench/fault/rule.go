@@ -72,7 +72,7 @@ var traits = map[Kind]struct {
 	LostAnswer: {}, Throttle: {}, InternalError: {}, Unavailable: {}, BadDay: {},
 }
 
-// badDay loses no answers of calls that manage queues: a repeated DeleteQueue would fail a
+// badDay loses no responses of calls that manage queues: a repeated DeleteQueue would fail a
 // test in its cleanup.
 var badDay = []Rule{
 	{Kind: Duplicate, Rate: new(0.05)},
@@ -114,7 +114,7 @@ const maxDelay = 15 * time.Minute
 
 var queuePattern = regexp.MustCompile(`^[\w.-]{0,80}\*?$`)
 
-// check refuses a rule that is malformed or could never hit.
+// check rejects a rule that is malformed or could never hit.
 func (r *Rule) check() error {
 	t, known := traits[r.Kind]
 	if t.actions == nil {
@@ -180,9 +180,9 @@ type target struct {
 func (r *Rule) matches(kind Kind, t target) bool {
 	prefix, open := strings.CutSuffix(r.Queue, "*")
 	kindFits := r.Kind == kind && (!t.fifo || !traits[kind].standardOnly)
-	namespaceFits := fits(r.Account, t.queue.Account) && fits(r.Region, t.queue.Region)
-	nameFits := fits(r.Queue, t.queue.Name) || open && strings.HasPrefix(t.queue.Name, prefix)
-	return kindFits && fits(r.Action, t.action) && namespaceFits && nameFits
+	namespaceFits := matchesField(r.Account, t.queue.Account) && matchesField(r.Region, t.queue.Region)
+	nameFits := matchesField(r.Queue, t.queue.Name) || open && strings.HasPrefix(t.queue.Name, prefix)
+	return kindFits && matchesField(r.Action, t.action) && namespaceFits && nameFits
 }
 
-func fits(want, got string) bool { return want == "" || want == got }
+func matchesField(want, got string) bool { return want == "" || want == got }

@@ -17,7 +17,7 @@ type store struct {
 	in *Injector
 }
 
-func (s *store) aim(ctx context.Context, id engine.QueueID, action string) (*engine.Queue, target, error) {
+func (s *store) targetOf(ctx context.Context, id engine.QueueID, action string) (*engine.Queue, target, error) {
 	q, err := s.LookupQueue(ctx, engine.QueueKey{ID: id})
 	if err != nil {
 		return nil, target{}, err
@@ -29,19 +29,19 @@ func (s *store) aim(ctx context.Context, id engine.QueueID, action string) (*eng
 	return q, t, nil
 }
 
-// cut returns how many entries of a batch go through. The last ones fail, so that a
+// entriesToPass returns how many entries of a batch go through. The last ones fail, so that a
 // retry keeps the order of a FIFO queue.
-func (s *store) cut(t target, entries int) int {
-	if entries > 1 && t.client != nil && s.in.strike(PartialBatch, t) != nil {
+func (s *store) entriesToPass(t target, entries int) int {
+	if entries > 1 && t.client != nil && s.in.tryInject(PartialBatch, t) != nil {
 		return entries - entries/2
 	}
 	return entries
 }
 
-// committed gives a call that has had its effect a chance to lose its answer.
+// committed draws whether a call that has taken effect loses its response.
 func (s *store) committed(t target) {
 	if t.client != nil {
-		s.in.strike(LostAnswer, t)
+		s.in.tryInject(LostAnswer, t)
 	}
 }
 
@@ -49,25 +49,25 @@ func (s *store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 	if !s.in.Armed() {
 		return s.Store.Send(ctx, p)
 	}
-	q, t, err := s.aim(ctx, p.Queue, send)
+	q, t, err := s.targetOf(ctx, p.Queue, send)
 	if err != nil {
 		return nil, err
 	}
 	n := len(p.Messages)
 	if c := callOf(ctx); c != nil && c.PartialSends {
-		n = s.cut(t, n)
+		n = s.entriesToPass(t, n)
 	}
 	p.Messages = slices.Clone(p.Messages[:n])
 	for i, m := range p.Messages {
 		delay, id := *cmp.Or(m.Delay, &q.Delay), slog.String("message_id", m.ID.String())
-		if r := s.in.strike(Late, t, id); r != nil {
+		if r := s.in.tryInject(Late, t, id); r != nil {
 			delay += r.delay
 			p.Messages[i].Delay = &delay
 		}
-		if m.Large != nil { // its pieces belong to one message
+		if m.Large != nil { // its chunks belong to one message
 			continue
 		}
-		if r := s.in.strike(Duplicate, t, id); r != nil {
+		if r := s.in.tryInject(Duplicate, t, id); r != nil {
 			m.Delay = new(delay + r.delay)
 			p.Messages = append(p.Messages, m)
 		}
@@ -84,26 +84,26 @@ func (s *store) Receive(ctx context.Context, p engine.ReceiveParams) (res engine
 	if !s.in.Armed() {
 		return s.Store.Receive(ctx, p)
 	}
-	q, t, err := s.aim(ctx, p.Queue, receive)
+	q, t, err := s.targetOf(ctx, p.Queue, receive)
 	if err != nil {
 		return res, err
 	}
-	mayMiss := t.client != nil && p.Wait == 0 && p.AttemptID == "" && s.in.threatens(EmptyPoll, t)
+	mayMiss := t.client != nil && p.Wait == 0 && p.AttemptID == "" && s.in.mayHit(EmptyPoll, t)
 	if c, ok := p.Receiver.(Client); ok { // a long poll may be older than the first rule
 		t.client = c
 	}
 	// A receive that hides nothing cannot be undone, so it cannot skip a message.
 	maySkip := *cmp.Or(p.Visibility, &q.VisibilityTimeout) > 0
 	var counts engine.Counts
-	if mayMiss || s.in.threatens(OutOfOrder, t) {
+	if mayMiss || s.in.mayHit(OutOfOrder, t) {
 		// Polls of an empty queue must not use up a rule's count or random sequence.
 		if counts, err = s.Counts(ctx, p.Queue); err != nil {
 			return res, err
 		}
 	}
 	switch {
-	case mayMiss && counts.Visible > 0 && s.in.strike(EmptyPoll, t) != nil:
-	case maySkip && counts.Visible > 1 && s.in.strike(OutOfOrder, t) != nil:
+	case mayMiss && counts.Visible > 0 && s.in.tryInject(EmptyPoll, t) != nil:
+	case maySkip && counts.Visible > 1 && s.in.tryInject(OutOfOrder, t) != nil:
 		res, err = s.receiveOutOfOrder(ctx, p)
 	default:
 		res, err = s.Store.Receive(ctx, p)
@@ -114,7 +114,7 @@ func (s *store) Receive(ctx context.Context, p engine.ReceiveParams) (res engine
 	return res, err
 }
 
-// receiveOutOfOrder claims one message too many, gives back the oldest, and reverses the rest.
+// receiveOutOfOrder claims one message too many, releases the oldest, and reverses the rest.
 func (s *store) receiveOutOfOrder(ctx context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {
 	p.Max++
 	res, err := s.Store.Receive(ctx, p)
@@ -133,8 +133,8 @@ func (s *store) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]
 	if !s.in.Armed() {
 		return s.Store.Acknowledge(ctx, p)
 	}
-	return s.settle(ctx, settlement{queue: p.Queue, action: remove, refs: p.Refs}, func(spared []int) ([]error, error) {
-		p.Refs = pick(p.Refs, spared)
+	return s.settle(ctx, settlement{queue: p.Queue, action: remove, refs: p.Refs}, func(unaffected []int) ([]error, error) {
+		p.Refs = pick(p.Refs, unaffected)
 		return s.Store.Acknowledge(ctx, p)
 	})
 }
@@ -147,8 +147,8 @@ func (s *store) ChangeVisibility(ctx context.Context, p engine.ChangeVisibilityP
 	for i, c := range p.Changes {
 		refs[i] = c.Ref
 	}
-	return s.settle(ctx, settlement{queue: p.Queue, action: change, refs: refs}, func(spared []int) ([]error, error) {
-		p.Changes = pick(p.Changes, spared)
+	return s.settle(ctx, settlement{queue: p.Queue, action: change, refs: refs}, func(unaffected []int) ([]error, error) {
+		p.Changes = pick(p.Changes, unaffected)
 		return s.Store.ChangeVisibility(ctx, p)
 	})
 }
@@ -160,33 +160,33 @@ type settlement struct {
 	refs   []engine.Ref
 }
 
-// settle answers the entries that a fault hits, and passes the indexes of the others to do.
-func (s *store) settle(ctx context.Context, p settlement, do func(spared []int) ([]error, error)) ([]error, error) {
-	_, t, err := s.aim(ctx, p.queue, p.action)
+// settle fails or drops the entries that a fault hits, and passes the indexes of the others to do.
+func (s *store) settle(ctx context.Context, p settlement, do func(unaffected []int) ([]error, error)) ([]error, error) {
+	_, t, err := s.targetOf(ctx, p.queue, p.action)
 	if err != nil {
 		return nil, err
 	}
-	outcomes, n, stale := make([]error, len(p.refs)), s.cut(t, len(p.refs)), false
-	var spared []int
+	outcomes, n, stale := make([]error, len(p.refs)), s.entriesToPass(t, len(p.refs)), false
+	var unaffected []int
 	for i, ref := range p.refs {
 		switch {
 		case !s.issued(ctx, p.queue, ref): // a fault must not hide the client's own mistake
-			spared = append(spared, i)
+			unaffected = append(unaffected, i)
 		case i >= n:
 			outcomes[i] = PartialBatch.err()
 		case stale && t.fifo || s.in.isStale(t, ref): // its successors must come back with it
 			stale = true
 			outcomes[i] = StaleHandle.err()
-		case p.action != remove || s.in.strike(LostDelete, t) == nil:
-			spared = append(spared, i)
+		case p.action != remove || s.in.tryInject(LostDelete, t) == nil:
+			unaffected = append(unaffected, i)
 		}
 	}
-	if len(spared) > 0 {
-		done, err := do(spared)
+	if len(unaffected) > 0 {
+		done, err := do(unaffected)
 		if err != nil {
 			return nil, err
 		}
-		for k, i := range spared {
+		for k, i := range unaffected {
 			outcomes[i] = done[k]
 		}
 	}

@@ -18,7 +18,8 @@ import (
 type Store struct {
 	engine.Store
 	clock engine.Clock
-	// gate is shared by the calls that change messages. None of them waits for messages.
+	// gate is read-locked by the calls that change messages, and write-locked by Read and
+	// Rewrite. No holder waits for messages.
 	gate   sync.RWMutex
 	orders atomic.Uint64
 	ring   ring

@@ -32,13 +32,14 @@ type Filter struct {
 	Except []uint64 `json:"except,omitempty"`
 }
 
-// minID keeps a short text such as "42" from finding random ids.
-const minID = 8
+// minIDPrefix keeps a short text such as "42" from finding random ids.
+const minIDPrefix = 8
 
 // Check returns AccessDenied if the filter is about values that the grant hides.
 // Such a search would find nothing, and its reader would believe it.
 func (f *Filter) Check(g engine.Grant) error {
-	if g.SeesValues() || len(f.Where) == 0 && (f.Text == "" || uuid.Validate(f.Text) == nil) {
+	needsValues := len(f.Where) > 0 || (f.Text != "" && uuid.Validate(f.Text) != nil)
+	if !needsValues || g.SeesValues() {
 		return nil
 	}
 	return &engine.Error{Code: engine.AccessDenied, Text: "a search for anything but a MessageId requires the permission queue:Peek"}
@@ -68,7 +69,8 @@ func (f *matcher) admits(m *engine.Peeked) bool {
 
 // lacksBody reports whether the filter asks about a body that the peek did not return.
 func (f *matcher) lacksBody(m *engine.Peeked) bool {
-	if m.Large == nil && m.KeyError == nil || m.Redacted || !f.admits(m) {
+	bodyInline := m.Large == nil && m.KeyError == nil
+	if bodyInline || m.Redacted || !f.admits(m) {
 		return false
 	}
 	for path := range f.Where {
@@ -83,7 +85,7 @@ func (f *matcher) lacksBody(m *engine.Peeked) bool {
 func (f *matcher) hasText(m *engine.Peeked) bool {
 	in := func(text string) bool { return strings.Contains(strings.ToLower(text), f.Text) }
 	id := m.ID.String()
-	isPartOfID := len(f.Text) >= minID && (strings.HasPrefix(id, f.Text) || in(m.Dedup))
+	isPartOfID := len(f.Text) >= minIDPrefix && (strings.HasPrefix(id, f.Text) || in(m.Dedup))
 	inAttribute := func(a engine.Attribute) bool { return in(a.Name) || in(string(a.Value)) }
 	found := isPartOfID || strings.EqualFold(m.Dedup, f.Text) || in(m.Body) || in(m.Group) || slices.ContainsFunc(m.Attributes, inAttribute)
 	if !found && strings.Contains(m.Body, `\`) {

@@ -22,14 +22,14 @@ const (
 	StepTime     = 50 * time.Millisecond
 )
 
-// page is how many messages one peek returns at most.
-const page = 250
+// pageSize is how many messages one peek returns at most.
+const pageSize = 250
 
 // Searcher runs the steps of all searches of a node.
 type Searcher struct {
 	clock engine.Clock
-	// Steps that read whole bodies take turns in scans, so that they use one core
-	// however many people search. A plain list does not wait behind them.
+	// Steps that read whole bodies hold the semaphore scans, so that they use one core
+	// however many people search. Other steps hold lists, and do not wait behind them.
 	scans, lists chan struct{}
 }
 
@@ -58,7 +58,7 @@ type Query struct {
 type Progress struct {
 	// Next is the After of the next step, and zero at the end.
 	Next uint64
-	// Scanned is how many messages this step looked at.
+	// Scanned is how many messages this step examined.
 	Scanned int
 	// Skipped is how many of those did not match, but have a body that the search needed
 	// and could not read: it is large, binary or cannot be decrypted.
@@ -72,19 +72,19 @@ func (s *Searcher) Step(ctx context.Context, g engine.Grant, q Query, visit func
 	if err := q.Check(g); err != nil {
 		return Progress{}, err
 	}
-	p := engine.PeekParams{Newest: q.Newest, After: q.After, Sequences: q.Sequences, State: q.State, Limit: page, BodyBytes: q.BodyBytes}
+	p := engine.PeekParams{Newest: q.Newest, After: q.After, Sequences: q.Sequences, State: q.State, Limit: pageSize, BodyBytes: q.BodyBytes}
 	if q.Text != "" || len(q.Where) > 0 {
 		p.BodyBytes = engine.WholeBody
 	} else if q.Want > 0 && len(q.From) == 0 {
-		p.Limit = min(q.Want+1, page) // one more shows whether the end has come
+		p.Limit = min(q.Want+1, pageSize) // one more shows whether the end has come
 	}
-	turn := s.lists
+	semaphore := s.lists
 	if p.BodyBytes == engine.WholeBody {
-		turn = s.scans
+		semaphore = s.scans
 	}
 	select {
-	case turn <- struct{}{}:
-		defer func() { <-turn }()
+	case semaphore <- struct{}{}:
+		defer func() { <-semaphore }()
 	case <-ctx.Done():
 		return Progress{}, ctx.Err()
 	}

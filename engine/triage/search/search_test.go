@@ -134,7 +134,7 @@ func TestStepsAreShort(t *testing.T) {
 		t.Errorf("want steps of 10,000 and 7, got %+v and %+v", first, second)
 	}
 	slow := w.step(Query{}, func(*engine.Peeked) bool { w.clock.Advance(StepTime); return true })
-	if slow.Scanned != page || slow.Next == 0 {
+	if slow.Scanned != pageSize || slow.Next == 0 {
 		t.Errorf("want the end after one peek, got %+v", slow)
 	}
 }

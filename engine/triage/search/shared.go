@@ -10,18 +10,18 @@ import (
 	"queues/engine"
 )
 
-// The bounds of [Searcher.Shared]: of what it reads, keeps and returns.
+// These bound what [Searcher.Shared] reads, keeps and returns.
 const (
-	sampleMessages = 2000
-	sampleBytes    = 32 << 20
-	sampleSteps    = 40
+	maxSampleMessages = 2000
+	maxSampleBytes    = 32 << 20
+	maxSampleSteps    = 40
 
-	fieldsOfMessage = 100
-	valueBytes      = 200
-	countedValues   = 20_000
+	maxFieldsPerMessage = 100
+	maxValueBytes       = 200
+	maxCountedValues    = 20_000
 
-	sharedFields = 4
-	sharedValues = 5
+	maxSharedFields = 4
+	maxSharedValues = 5
 )
 
 // Kind says where a shared field is.
@@ -73,7 +73,7 @@ func (s *Searcher) Shared(ctx context.Context, g engine.Grant, f Filter, open Op
 	if g.SeesValues() {
 		q.BodyBytes = engine.WholeBody
 	}
-	for range sampleSteps {
+	for range maxSampleSteps {
 		progress, err := s.Step(ctx, g, q, c.add)
 		if err != nil {
 			return Shared{}, err
@@ -82,15 +82,15 @@ func (s *Searcher) Shared(ctx context.Context, g engine.Grant, f Filter, open Op
 			break
 		}
 	}
-	healthy := &tally{}
+	baseline := &tally{}
 	if c.source.Name != "" && g.SeesValues() {
 		var err error
-		healthy, err = s.untried(ctx, open, c.source)
+		baseline, err = s.baseline(ctx, open, c.source)
 		if err != nil {
 			return Shared{}, err
 		}
 	}
-	c.Fields = c.commonest(healthy)
+	c.Fields = c.mostCommon(baseline)
 	return c.Shared, nil
 }
 
@@ -111,7 +111,7 @@ type fieldValue struct {
 
 // full ends the sample between two messages, so that its counts are exact.
 func (c *tally) full() bool {
-	return c.Sampled >= sampleMessages || c.bytes >= sampleBytes || len(c.values) >= countedValues
+	return c.Sampled >= maxSampleMessages || c.bytes >= maxSampleBytes || len(c.values) >= maxCountedValues
 }
 
 func (c *tally) add(m *engine.Peeked) bool {
@@ -126,10 +126,10 @@ func (c *tally) add(m *engine.Peeked) bool {
 	isSNS := strings.Contains(m.Body, `"TopicArn"`)
 	count := func(kind Kind, path, value string) {
 		// Filters are written path=value, so such a path could not be chosen.
-		if seen++; seen > fieldsOfMessage || len(value) > valueBytes || strings.Contains(path, "=") {
+		if seen++; seen > maxFieldsPerMessage || len(value) > maxValueBytes || strings.Contains(path, "=") {
 			return
 		}
-		if kind == KindBody && isWrapping(isSNS, path, value) {
+		if kind == KindBody && isEnvelope(isSNS, path, value) {
 			return
 		}
 		v := c.values[fieldValue{kind, path, value}]
@@ -150,7 +150,7 @@ func (c *tally) add(m *engine.Peeked) bool {
 	return !c.full()
 }
 
-func (c *tally) commonest(healthy *tally) []SharedField {
+func (c *tally) mostCommon(baseline *tally) []SharedField {
 	byField := map[fieldValue][]SharedValue{}
 	for key, v := range c.values {
 		key.value = ""
@@ -160,13 +160,13 @@ func (c *tally) commonest(healthy *tally) []SharedField {
 	for key, values := range byField {
 		slices.SortFunc(values, func(a, b SharedValue) int { return cmp.Or(b.Count-a.Count, cmp.Compare(a.Value, b.Value)) })
 		byChance := values[0].Count < max(2, c.Sampled/10)
-		ordinary := healthy.isOrdinary(fieldValue{kind: key.kind, path: key.path, value: values[0].Value})
+		ordinary := baseline.isOrdinary(fieldValue{kind: key.kind, path: key.path, value: values[0].Value})
 		if !byChance && !ordinary {
-			all = append(all, SharedField{Kind: key.kind, Path: key.path, Values: values[:min(len(values), sharedValues)]})
+			all = append(all, SharedField{Kind: key.kind, Path: key.path, Values: values[:min(len(values), maxSharedValues)]})
 		}
 	}
 	slices.SortFunc(all, func(a, b SharedField) int {
 		return cmp.Or(b.Values[0].Count-a.Values[0].Count, cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Path, b.Path))
 	})
-	return all[:min(len(all), sharedFields)]
+	return all[:min(len(all), maxSharedFields)]
 }

@@ -37,7 +37,7 @@ func TestWhatDeadLettersShare(t *testing.T) {
 func TestSharedSamplesTheNewest(t *testing.T) {
 	w := newWorld(t)
 	w.send("q", 10, engine.Message{Body: `{"age":"old"}`})
-	w.send("q", sampleMessages, engine.Message{Body: `{"age":"new","n":#}`})
+	w.send("q", maxSampleMessages, engine.Message{Body: `{"age":"new","n":#}`})
 	if want, got := "[age new:2000/2000]", describe(must(w.Shared(t.Context(), w.open(engine.ActionPeek, "q"), Filter{}, w.look))); got != want {
 		t.Errorf("want %s, got %s", want, got)
 	}
@@ -58,7 +58,7 @@ func TestSharedLooksIntoAnEnvelope(t *testing.T) {
 		}
 	}
 	check("[Message.kind receipt:47/47][Message.locale xx:47/47][TopicArn mails:47/47][ source:47/47]", Filter{})
-	w.send("source", leastOrdinary, engine.Message{Body: fmt.Sprintf(envelope, "en")})
+	w.send("source", minBaseline, engine.Message{Body: fmt.Sprintf(envelope, "en")})
 	check("[Message.locale xx:47/47][ source:47/47]", Filter{Where: map[string][]string{"Message.locale": {"xx"}}})
 	check("", Filter{Where: map[string][]string{"Message.locale": {"en"}}})
 }

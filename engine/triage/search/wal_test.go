@@ -10,7 +10,7 @@ import (
 
 func TestSearchHoldsUpNeitherWriterNorWAL(t *testing.T) {
 	w := newWorld(t)
-	w.send("q", 3*page, engine.Message{Body: "<#>"})
+	w.send("q", 3*pageSize, engine.Message{Body: "<#>"})
 	db := must(sql.Open("sqlite3", filepath.Join(w.dir, "queues.db")))
 	defer db.Close()
 	busy, frames := -1, -1

@@ -30,8 +30,8 @@ import (
 
 // Options configure an [API].
 type Options struct {
-	Engine *engine.Engine
-	Survey *monitor.Monitor
+	Engine  *engine.Engine
+	Monitor *monitor.Monitor
 	// Store returns the store's status. It must not block.
 	Store func() engine.StoreStatus
 	// Calls is the log of the API port.

@@ -12,7 +12,7 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-// callerView is the survey's view as one caller may see it.
+// callerView is the monitor's view as one caller may see it.
 type callerView struct {
 	*request
 	view *monitor.View
@@ -22,7 +22,7 @@ type callerView struct {
 
 // viewFor reads all queues; see [monitor.Monitor.Recent].
 func viewFor(r *request, maxAge time.Duration) (*callerView, error) {
-	view, err := r.api.o.Survey.Recent(r.ctx, maxAge)
+	view, err := r.api.o.Monitor.Recent(r.ctx, maxAge)
 	return &callerView{request: r, view: view}, err
 }
 

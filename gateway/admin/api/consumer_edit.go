@@ -37,7 +37,7 @@ func requireAll(r *request, actions ...engine.Action) error {
 	return nil
 }
 
-// findConsumer returns the consumer in the path, in its survey form and its API form.
+// findConsumer returns the consumer in the path, in its monitor form and its API form.
 func findConsumer(r *request, actions ...engine.Action) (c monitor.Consumer, d apitypes.ConsumerDetail, err error) {
 	if err := requireAll(r, actions...); err != nil {
 		return c, d, err

@@ -41,7 +41,7 @@ func (s *callerView) consumers() (all []placedConsumer) {
 			add(q, c)
 		}
 	}
-	for _, c := range s.view.Stranded() {
+	for _, c := range s.view.Orphaned() {
 		if s.operator && c.Queue.Namespace == s.space {
 			add(&monitor.Queue{QueueStats: engine.QueueStats{Queue: &engine.Queue{Name: c.Queue}}}, c)
 		}
@@ -83,8 +83,8 @@ func consumersPage(r *request) (page, error) {
 func (s *callerView) consumerRow(q *monitor.Queue, c monitor.Consumer) apitypes.Consumer {
 	row := apitypes.Consumer{
 		Queue: c.Queue.Name, Name: c.Label(), Kind: string(c.Kind), Target: c.Address, State: string(c.State), Reason: c.Reason, Since: stamp(c.Since),
-		Elsewhere: !c.Here && s.api.engine.Nodes() > 1 && (c.State == consumer.Active || c.State == consumer.Failing || c.Reason == consumer.ReasonOtherNode),
-		Workers:   c.Workers, Busy: c.Busy, Concurrency: c.Window, Visible: q.Counts.Visible, Oldest: stamp(q.WaitsSince(s.view.Now)),
+		Elsewhere: !c.RunsHere && s.api.engine.Nodes() > 1 && (c.State == consumer.Active || c.State == consumer.Failing || c.Reason == consumer.ReasonOtherNode),
+		Workers:   c.Workers, Busy: c.Busy, Concurrency: c.ConcurrencyLimit, Visible: q.Counts.Visible, Oldest: stamp(q.WaitsSince(s.view.Now)),
 		Totals: apitypes.ConsumerTotals{
 			Batches: c.Batches(), FailedBatches: c.Batches() - c.Totals.Batches[consumer.Answered],
 			Outcomes: outcomesOf(c.Totals.Tally), Filtered: c.Totals.Filtered,

@@ -21,13 +21,13 @@ func deadLettersPage(r *request) (page, error) {
 		for _, q := range s.queues() {
 			if len(q.Sources) > 0 && p.offer(q, -q.Messages(), 0) {
 				list.Count += q.Messages()
-				list.Hour += q.ArrivedHour
+				list.Hour += q.ArrivedLastHour
 			}
 		}
 		queues, next := p.page()
 		for _, q := range queues {
 			list.Queues = append(list.Queues, apitypes.DeadLetterQueue{
-				Name: q.Queue.Name.Name, Count: q.Messages(), Hour: q.ArrivedHour, Sources: s.sources(q),
+				Name: q.Queue.Name.Name, Count: q.Messages(), Hour: q.ArrivedLastHour, Sources: s.sources(q),
 				FirstExpires: stamp(q.FirstExpires()), Notice: s.noticeOf(q),
 			})
 		}

@@ -137,7 +137,7 @@ func (s setup) start(t testing.TB) *env {
 	if s.api != nil {
 		s.api(&o)
 	}
-	o.Survey = monitor.New(e.engine, o.Calls, o.Consumers.List, log)
+	o.Monitor = monitor.New(e.engine, o.Calls, o.Consumers.List, log)
 	port.API = api.New(o)
 	e.server = admin.New(port)
 	t.Cleanup(func() { e.server.Close() })
@@ -147,7 +147,7 @@ func (s setup) start(t testing.TB) *env {
 func (e *env) openConsumers(log *slog.Logger) {
 	e.consumers = consumer.New(e.engine, consumer.Options{Log: log})
 	e.subscriptions = subscription.New(e.engine, subscription.Options{
-		Consumers: e.consumers, Pusher: endpoints{}, Log: log, Operates: func(context.Context, engine.Principal) bool { return false },
+		Consumers: e.consumers, Pusher: endpoints{}, Log: log, IsOperator: func(context.Context, engine.Principal) bool { return false },
 	})
 	e.t.Cleanup(func() {
 		e.subscriptions.Close()

@@ -98,13 +98,13 @@ func whyNotDelivered(r *request, g engine.Grant, m *engine.Peeked, holder string
 		return apitypes.WhyNot{}, err
 	}
 	// Anyone who may see the message may learn why it waits.
-	view, err := r.api.o.Survey.Read(r.ctx)
+	view, err := r.api.o.Monitor.Read(r.ctx)
 	if err != nil {
 		return apitypes.WhyNot{}, err
 	}
-	q := diagnose.Queue{FIFO: g.Kind == engine.FIFO, OnHold: g.OnHold, InFlightLimit: e.InFlightLimit(), LastReceive: r.api.o.Calls.LastAsked(g.ID)}
+	q := diagnose.Queue{FIFO: g.Kind == engine.FIFO, OnHold: g.OnHold, InFlightLimit: e.InFlightLimit(), LastReceive: r.api.o.Calls.LastReceive(g.ID)}
 	if s := view.Find(g.Name); s != nil {
-		q.Consumers, q.Minute = r.api.o.Survey.ConsumerFacts(s), s.Minute
+		q.Consumers, q.Minute = r.api.o.Monitor.ConsumerFacts(s), s.Minute
 		if q.InFlight = s.Counts.InFlight; s.LastReceive.After(q.LastReceive) {
 			q.LastReceive = s.LastReceive
 		}

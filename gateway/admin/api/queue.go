@@ -17,7 +17,7 @@ func (s *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 		Queue: s.row(q), Settings: settingsOf(q.Queue), Lifted: liftedOf(q.Queue), Tags: map[string]string{},
 		URL: s.caller().QueueURL(q.Queue.Name), ARN: compat.QueueARN(q.Queue.Name), Created: stamp(q.Queue.Created), Bytes: q.Bytes,
 		LastSend: stamp(q.LastSend), LastReceive: stamp(q.LastReceive), FirstExpires: stamp(q.FirstExpires()),
-		Sources: s.sources(q), ArrivedHour: q.ArrivedHour, Callers: []apitypes.Caller{}, Can: s.can(q.Queue),
+		Sources: s.sources(q), ArrivedHour: q.ArrivedLastHour, Callers: []apitypes.Caller{}, Can: s.can(q.Queue),
 	}
 	if on, unusable := s.api.engine.Encrypts(q.Queue); on || unusable != nil {
 		d.EncryptedBy = q.Queue.EncryptionKey()
@@ -31,7 +31,7 @@ func (s *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 	}
 	h := &d.History
 	h.Sent, h.InFlight, h.Deleted = s.series(q, monitor.Sent), s.series(q, monitor.InFlight), s.series(q, monitor.Deleted)
-	h.Arrived, h.Dead = s.series(q, monitor.Arrived), []int64{}
+	h.Arrived, h.Dead = s.series(q, monitor.DeadArrived), []int64{}
 	if target := s.view.Target(q); s.sees(target) {
 		h.Dead = s.series(target, monitor.Visible)
 	}

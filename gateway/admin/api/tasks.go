@@ -13,8 +13,8 @@ import (
 
 func (a *API) taskOf(t *triage.Task) apitypes.Task {
 	answer := apitypes.Task{
-		ID: t.ID, Kind: t.Kind, From: t.Queue.Name, To: t.To.Name, Moved: t.Moved, Of: t.Of, Rate: t.Rate,
-		Left:  int64(math.Ceil(t.Left(a.engine.Clock().Now()).Seconds())),
+		ID: t.ID, Kind: t.Kind, From: t.Queue.Name, To: t.To.Name, Moved: t.Moved, Of: t.Expected, Rate: t.Rate,
+		Left:  int64(math.Ceil(t.TimeLeft(a.engine.Clock().Now()).Seconds())),
 		State: t.State, Started: stamp(t.Started), Text: t.Failure, Outcome: t.Outcome, LeftOut: leftOutOf(t.LeftOut),
 	}
 	for _, target := range t.Targets {

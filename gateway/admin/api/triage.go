@@ -27,7 +27,7 @@ func (a *API) resendMessages(r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	o := triage.Request{Kind: triage.Resend, Rate: in.Rate, First: in.First}
+	o := triage.Request{Kind: triage.Resend, Rate: in.Rate, TryFirst: in.First}
 	if in.Rate < 0 || in.Rate > maxRate {
 		return nil, jsonapi.Invalid("The rate must be from 1 to %d messages a second, or 0 for no limit.", maxRate)
 	}
@@ -101,7 +101,7 @@ func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request)
 	answer := planOf(&plan, of, r.can(g.Queue), noNotice)
 	what := fmt.Sprintf("%d messages", plan.Count)
 	if task != nil {
-		answer.Task, what = new(a.taskOf(task)), fmt.Sprintf("task %s for %d messages", task.ID, task.Of)
+		answer.Task, what = new(a.taskOf(task)), fmt.Sprintf("task %s for %d messages", task.ID, task.Expected)
 	}
 	if o.Kind == triage.Resend {
 		what += fmt.Sprintf(" to %s, field changed: %t", cmp.Or(o.To.Name, "their sources"), o.Set != nil)

@@ -27,7 +27,7 @@ func wiringPage(r *request) (page, error) {
 			if len(q.Sources) > 0 && q.Queue.Redrive == nil {
 				continue
 			}
-			rank, fault := 2*int64(q.Notice.Rank()), s.view.Fault(q)
+			rank, fault := 2*int64(q.Notice.Rank()), s.view.Misconfiguration(q)
 			faulty := fault == monitor.TargetMissing || fault != "" && s.sees(s.view.Target(q))
 			if faulty {
 				rank--
@@ -48,7 +48,7 @@ func wiringPage(r *request) (page, error) {
 	}, cmp.Or(r.mayList(), err)
 }
 
-func (s *callerView) fault(q *monitor.Queue, code monitor.FaultCode) apitypes.Fault {
+func (s *callerView) fault(q *monitor.Queue, code monitor.Misconfiguration) apitypes.Fault {
 	f := apitypes.Fault{Code: code}
 	target := q.Queue.Redrive.Target.Name
 	var longest, noRedrive apitypes.Settings
@@ -81,7 +81,7 @@ func (s *callerView) wire(q *monitor.Queue) apitypes.Wire {
 	}
 	return apitypes.Wire{
 		Name: q.Queue.Name.Name, OnHold: q.Queue.OnHold, Visible: q.Counts.Visible,
-		Sent: q.Minute.Sent, Received: q.Minute.Received, Died: q.Minute.Dead, DiedHour: q.DeadHour, LastReceive: stamp(q.LastReceive),
+		Sent: q.Minute.Sent, Received: q.Minute.Received, Died: q.Minute.Dead, DiedHour: q.DeadLetteredLastHour, LastReceive: stamp(q.LastReceive),
 		Senders: busiestFirst(sends), Receivers: busiestFirst(receives), Target: s.target(q), Notice: s.noticeOf(q),
 	}
 }

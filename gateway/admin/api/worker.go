@@ -61,7 +61,7 @@ func (a *API) nextBatch(r *request) (any, error) {
 		return nil, nil
 	}
 	giveBack := func(context.Context) {
-		call.Answer(consumer.Result{Kind: consumer.Unreached, Text: "the batch did not reach the worker"})
+		call.Respond(consumer.Result{Kind: consumer.Unreached, Text: "the batch did not reach the worker"})
 	}
 	if err = cmp.Or(r.acquire(a.messageSlots), r.reidentify()); err == nil {
 		_, err = openToWork(r, call.Queue.Name, !w.temporary)
@@ -107,7 +107,7 @@ var errNoBatch = jsonapi.Errorf(http.StatusNotFound, relay.CodeNoBatch, "The ser
 func settleBatch(r *request, call *consumer.Call, result consumer.Result) (relay.Settled, error) {
 	settled := make(chan consumer.Record, 1)
 	result.Settled = func(record consumer.Record) { settled <- record }
-	if !call.Answer(result) {
+	if !call.Respond(result) {
 		return relay.Settled{}, errNoBatch
 	}
 	select {

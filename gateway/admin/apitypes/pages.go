@@ -93,10 +93,10 @@ type Wire struct {
 
 // Fault is a mistake in the wiring.
 type Fault struct {
-	Code  monitor.FaultCode `json:"code"`
-	Queue string            `json:"queue"`
-	Text  string            `json:"text"`
-	Fix   Fix               `json:"fix"`
+	Code  monitor.Misconfiguration `json:"code"`
+	Queue string                   `json:"queue"`
+	Text  string                   `json:"text"`
+	Fix   Fix                      `json:"fix"`
 }
 
 // Fix is the request that fixes a fault.

@@ -40,7 +40,7 @@ func consumers(s sink, queues []queue) {
 				messages(float64(n), append(of, outcome)...)
 			}
 			busy(float64(c.Busy), of...)
-			window(float64(c.Window), of...)
+			window(float64(c.ConcurrencyLimit), of...)
 			stopped(float64(len(c.StoppedGroups)), of...)
 			if c.Kind == consumer.KindFunction {
 				workers(float64(c.Workers), of...)

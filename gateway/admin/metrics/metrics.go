@@ -26,8 +26,8 @@ const maxScrapes = 4
 
 // Options say where the figures come from. All are required.
 type Options struct {
-	// Survey is shared with the admin API, so that both agree.
-	Survey *monitor.Monitor
+	// Monitor is shared with the admin API, so that both agree.
+	Monitor *monitor.Monitor
 	// MaxQueues is how many queues have series of their own.
 	MaxQueues int
 	// Front is the API port, and Calls its log.

@@ -22,7 +22,7 @@ type queue = *monitor.Queue
 func (o *Options) queues(s sink) {
 	ctx, cancel := context.WithTimeout(context.Background(), readTimeout)
 	defer cancel()
-	view, err := o.Survey.Read(ctx)
+	view, err := o.Monitor.Read(ctx)
 	s.gauge("queues_store_readable", "0 if this scrape could not read the queues and has no series of them.")(oneIf(err == nil))
 	if err != nil {
 		o.Log.Warn("the queues could not be read for metrics", slog.Any("error", err))

@@ -94,7 +94,7 @@ func (s *State) Import(ctx context.Context, name string, file io.Reader) (testbe
 
 // portable returns the records that a snapshot file may have.
 func portable(records []engine.Record) []engine.Record {
-	return append(subscription.Disarm(records), encryption.DataKeys(records)...)
+	return append(subscription.Sanitize(records), encryption.DataKeys(records)...)
 }
 
 // checkQueue rejects a queue that no API would have made.

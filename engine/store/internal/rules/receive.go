@@ -152,7 +152,7 @@ func (w *Window) deliver(messages []*Message, timeout int64, repeated bool) []en
 		deliveries[i] = engine.Delivery{
 			Ref:      codec.Ref{Queue: w.Number, Epoch: w.Epoch, Message: m.ID, Stamp: m.Stamp}.Encode(),
 			Sequence: uint64(m.ID), Sent: toTime(m.Sent), Deadline: toTime(w.Now + timeout),
-			FirstReceived: toTime(all.First), Receives: int(all.Receives), Source: all.Source,
+			FirstReceived: toTime(all.FirstReceiveMS), Receives: int(all.Receives), Source: all.Source,
 		}
 		w.tx.claims = append(w.tx.claims, claim{m, &deliveries[i]})
 	}
@@ -174,7 +174,7 @@ func (m *Message) history() (all Origin) {
 		all = *m.Origin
 	}
 	if all.Receives == 0 {
-		all.First = m.First
+		all.FirstReceiveMS = m.First
 	}
 	all.Receives += m.Receives
 	return all

@@ -153,8 +153,9 @@ func (m *Message) List(kind engine.Kind) Key {
 // Origin is a dead letter's history in earlier queues.
 type Origin struct {
 	Source engine.QueueName
-	// Receives counts those in earlier queues, and First is the time of the first.
-	Receives, First int64
+	// Receives counts the receives in earlier queues.
+	Receives       int64
+	FirstReceiveMS int64
 }
 
 // ErrOrigin is returned for bytes that are not a valid origin.
@@ -165,7 +166,7 @@ func (o *Origin) Encode() []byte {
 	if o == nil {
 		return nil
 	}
-	b := binary.AppendUvarint(binary.AppendUvarint(nil, uint64(o.Receives)), uint64(o.First))
+	b := binary.AppendUvarint(binary.AppendUvarint(nil, uint64(o.Receives)), uint64(o.FirstReceiveMS))
 	for _, text := range []string{o.Source.Account, o.Source.Region, o.Source.Name} {
 		b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
 	}
@@ -179,7 +180,7 @@ func DecodeOrigin(b []byte) (*Origin, error) {
 	}
 	var o Origin
 	o.Receives, b = number(b)
-	o.First, b = number(b)
+	o.FirstReceiveMS, b = number(b)
 	for _, text := range []*string{&o.Source.Account, &o.Source.Region, &o.Source.Name} {
 		size, rest := number(b)
 		if rest == nil || uint64(size) > uint64(len(rest)) {

@@ -27,7 +27,7 @@ func TestStoredState(t *testing.T) {
 		Lists: [...]Extent{
 			AllList: {24, 25}, AgedList: {26, 27}, DueList: {28, 29}, FreshList: {30, 31}, ReadyList: {32, 33}, LateList: {34, 35}, LineList: {36, 37},
 		},
-		Newer: "new", Ledger: codec.Ledger{LastSend: 38, Open: codec.Minute{Number: 39}},
+		Newer: "new", Ledger: codec.Ledger{LastSendMS: 38, Open: codec.Minute{Number: 39}},
 	}
 	if got, err := DecodeState([]byte(storedState)); err != nil || got != want || string(want.Encode()) != storedState {
 		t.Errorf("decoded %+v, %v; encoded %q", got, err, want.Encode())
@@ -53,7 +53,7 @@ func TestStoredShelves(t *testing.T) {
 }
 
 func TestStoredOrigin(t *testing.T) {
-	want := Origin{Source: engine.QueueName{Namespace: engine.Namespace{Account: "account", Region: "region"}, Name: "name"}, Receives: 3, First: 300}
+	want := Origin{Source: engine.QueueName{Namespace: engine.Namespace{Account: "account", Region: "region"}, Name: "name"}, Receives: 3, FirstReceiveMS: 300}
 	if got, err := DecodeOrigin([]byte(storedOrigin)); err != nil || *got != want || string(want.Encode()) != storedOrigin {
 		t.Errorf("decoded %+v, %v; encoded %q", got, err, want.Encode())
 	}

@@ -14,7 +14,7 @@ func (f Field) WalkEmbedded(visit func(Field)) {
 	}
 	Walk(f.Text(), func(inner Field) {
 		inner.Path = f.Path + "." + inner.Path
-		if len(inner.Path) <= maxPath {
+		if len(inner.Path) <= maxPathBytes {
 			visit(inner)
 		}
 	})

@@ -16,9 +16,9 @@ import (
 	"strings"
 )
 
-// maxPath bounds a path, in bytes. Without it a long key would be copied for each
+// maxPathBytes bounds a path, in bytes. Without it a long key would be copied for each
 // of its members.
-const maxPath = 256
+const maxPathBytes = 256
 
 // Field is one field of a body.
 type Field struct {
@@ -51,7 +51,7 @@ func members(body string, i int, prefix string, visit func(Field)) {
 		start := skip(body, keyEnd)
 		end := valueEnd(body, start)
 		switch key := unquote(body[i:keyEnd]); {
-		case len(prefix)+len(key) > maxPath, body[start] == '[':
+		case len(prefix)+len(key) > maxPathBytes, body[start] == '[':
 		case body[start] != '{':
 			visit(Field{Path: prefix + key, Raw: body[start:end], key: i, value: start})
 		case prefix == "":

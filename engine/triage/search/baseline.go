@@ -9,35 +9,35 @@ import (
 	"queues/engine/triage/internal/jsonfield"
 )
 
-// Opener opens a queue for the caller to look at, as [engine.Engine.OpenToPeek] does.
+// Opener opens a queue for the caller to peek, as [engine.Engine.OpenToPeek] does.
 type Opener func(engine.QueueName) (engine.Grant, error)
 
 // A value is ordinary if ordinaryPercent of the messages that wait for their first receive
-// have it. That takes leastOrdinary of them, and reads mostOrdinary.
+// have it. The sample has from minBaseline to maxBaseline messages.
 const (
-	ordinaryPercent             = 90
-	leastOrdinary, mostOrdinary = 5, 200
+	ordinaryPercent          = 90
+	minBaseline, maxBaseline = 5, 200
 )
 
 // snsEnvelope has the fields that Amazon SNS fills in the same way for any content:
 // https://docs.aws.amazon.com/sns/latest/dg/sns-message-and-json-formats.html.
 var snsEnvelope = []string{"Type", "Timestamp", "SignatureVersion", "Signature", "SigningCertURL", "UnsubscribeURL"}
 
-// isWrapping reports whether a field only carries the content, and says nothing about it.
-func isWrapping(isSNS bool, path, value string) bool {
+// isEnvelope reports whether a field only carries the content, and says nothing about it.
+func isEnvelope(isSNS bool, path, value string) bool {
 	holdsFields := strings.HasPrefix(value, "{") && jsonfield.Walk(value, func(jsonfield.Field) {})
 	return holdsFields || isSNS && slices.Contains(snsEnvelope, path)
 }
 
-// untried samples the messages of a queue that have not failed. The sample is empty if the
+// baseline samples the messages of a queue that have not failed. The sample is empty if the
 // queue is gone or the caller may not read it.
-func (s *Searcher) untried(ctx context.Context, open Opener, name engine.QueueName) (*tally, error) {
+func (s *Searcher) baseline(ctx context.Context, open Opener, name engine.QueueName) (*tally, error) {
 	c := &tally{values: map[fieldValue]*SharedValue{}}
 	g, err := open(name)
 	if err == nil && g.SeesValues() {
 		q := Query{Filter: Filter{State: engine.StateVisible}, Newest: true, BodyBytes: engine.WholeBody}
 		_, err = s.Step(ctx, g, q, func(m *engine.Peeked) bool {
-			return m.Receives > 0 || c.add(m) && c.Sampled < mostOrdinary
+			return m.Receives > 0 || c.add(m) && c.Sampled < maxBaseline
 		})
 	}
 	if err != nil && engine.ErrorCode(err) != engine.AccessDenied && engine.ErrorCode(err) != engine.QueueNotFound {
@@ -49,5 +49,5 @@ func (s *Searcher) untried(ctx context.Context, open Opener, name engine.QueueNa
 // isOrdinary reports whether nearly all of the sample have the value.
 func (c *tally) isOrdinary(v fieldValue) bool {
 	counted := c.values[v]
-	return counted != nil && c.Sampled >= leastOrdinary && 100*counted.Count >= ordinaryPercent*c.Sampled
+	return counted != nil && c.Sampled >= minBaseline && 100*counted.Count >= ordinaryPercent*c.Sampled
 }

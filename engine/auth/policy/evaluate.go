@@ -38,17 +38,17 @@ func (v Verdict) String() string {
 	}[v]
 }
 
-// judge reports whether the statement applies to one action of a request. If a
+// evaluate reports whether the statement applies to one action of a request. If a
 // condition fails, it returns that condition.
-func (s *Statement) judge(r *Request, a Actions) (Verdict, *condition) {
+func (s *Statement) evaluate(r *Request, a Actions) (Verdict, *condition) {
 	if s.actions&a == 0 {
 		return OtherAction, nil
 	}
-	if s.unclear && !s.Deny {
+	if s.invalid && !s.Deny {
 		return NotUnderstood, nil
 	}
-	if s.who != nil {
-		if v := s.judgeWho(r); v != Applies {
+	if s.principals != nil {
+		if v := s.evaluatePrincipal(r); v != Applies {
 			return v, nil
 		}
 	}
@@ -63,10 +63,10 @@ func (s *Statement) judge(r *Request, a Actions) (Verdict, *condition) {
 	return Applies, nil
 }
 
-func (s *Statement) judgeWho(r *Request) Verdict {
+func (s *Statement) evaluatePrincipal(r *Request) Verdict {
 	c := notNamed
-	for i := range s.who {
-		c = max(c, s.who[i].claims(&r.Principal))
+	for i := range s.principals {
+		c = max(c, s.principals[i].match(&r.Principal))
 	}
 	switch {
 	// Only a principal listed by name is exempt from a denial: in AWS's own
@@ -74,11 +74,11 @@ func (s *Statement) judgeWho(r *Request) Verdict {
 	// denied.
 	//
 	// https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_notprincipal.html
-	case s.exceptWho && s.Deny && c != named, s.exceptWho && !s.Deny && c == notNamed:
+	case s.exceptPrincipals && s.Deny && c != named, s.exceptPrincipals && !s.Deny && c == notNamed:
 		return Applies
-	case s.exceptWho || c == notNamed:
+	case s.exceptPrincipals || c == notNamed:
 		return OtherPrincipal
-	case c == accountNamed && !s.Deny && r.owner():
+	case c == accountNamed && !s.Deny && r.isOwner():
 		return OnlyAccount
 	}
 	return Applies
@@ -104,8 +104,8 @@ func (s *Statement) coversElsewhere(r *Request) bool {
 	return false
 }
 
-// Judgement is how one statement was judged.
-type Judgement struct {
+// Evaluation is the result of evaluating one statement.
+type Evaluation struct {
 	// Policy is the place of the statement's policy in Request.Identity, or -1
 	// for that of the queue.
 	Policy    int
@@ -115,15 +115,15 @@ type Judgement struct {
 	Condition string
 }
 
-// Explain decides like [Decide] and returns how each statement was judged, for
+// Explain decides like [Decide] and returns the evaluation of each statement, for
 // the action that the decision names.
-func Explain(r *Request) (Decision, []Judgement) {
+func Explain(r *Request) (Decision, []Evaluation) {
 	d := Decide(r)
-	var all []Judgement
+	var all []Evaluation
 	add := func(place int, p *Policy) {
 		for i := range p.statements {
-			j := Judgement{Policy: place, Statement: &p.statements[i]}
-			v, c := j.Statement.judge(r, d.Action)
+			j := Evaluation{Policy: place, Statement: &p.statements[i]}
+			v, c := j.Statement.evaluate(r, d.Action)
 			if v == OtherResource && j.Statement.coversElsewhere(r) {
 				v = OtherRegion
 			}

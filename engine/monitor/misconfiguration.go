@@ -8,24 +8,24 @@ import (
 	"queues/engine/monitor/diagnose"
 )
 
-// FaultCode names a way in which a dead-letter queue is set up wrongly.
-type FaultCode string
+// Misconfiguration names a way in which a dead-letter queue is set up wrongly.
+type Misconfiguration string
 
-// The faults.
+// The misconfigurations.
 const (
-	TargetMissing  FaultCode = "target_missing"
-	RedriveLoop    FaultCode = "redrive_loop"
-	ShortRetention FaultCode = "short_retention"
+	TargetMissing  Misconfiguration = "target_missing"
+	RedriveLoop    Misconfiguration = "redrive_loop"
+	ShortRetention Misconfiguration = "short_retention"
 )
 
 // LongestRetention is the best retention for a dead-letter queue.
 const LongestRetention = 14 * 24 * time.Hour
 
-// longestLoop bounds how many queues a loop is followed through.
-const longestLoop = 8
+// maxLoopLength bounds the search for a redrive loop, in queues.
+const maxLoopLength = 8
 
-// Fault returns what is wrong with where a queue's dead letters go; empty for nothing.
-func (v *View) Fault(q *Queue) FaultCode {
+// Misconfiguration returns what is wrong with where a queue's dead letters go; empty for nothing.
+func (v *View) Misconfiguration(q *Queue) Misconfiguration {
 	if q.Queue.Redrive == nil {
 		return ""
 	}
@@ -33,23 +33,23 @@ func (v *View) Fault(q *Queue) FaultCode {
 	if target == nil {
 		return TargetMissing
 	}
-	for i, next := 0, target; i < longestLoop && next != nil; i, next = i+1, v.Target(next) {
+	for i, next := 0, target; i < maxLoopLength && next != nil; i, next = i+1, v.Target(next) {
 		if next == q {
 			return RedriveLoop
 		}
 	}
-	// The age of a FIFO queue's dead letter starts again.
+	// A FIFO message's age is reset when it is dead-lettered, so only standard queues are affected.
 	if kept := target.Queue.Retention; q.Queue.Kind == engine.Standard && kept <= q.Queue.Retention && kept < LongestRetention {
 		return ShortRetention
 	}
 	return ""
 }
 
-// Explain returns a queue's fault in words, and the name of the queue that the
-// text is about.
-func (v *View) Explain(q *Queue, fault FaultCode) (about, text string) {
+// Explain describes a queue's misconfiguration, and returns the name of the queue
+// that the text is about.
+func (v *View) Explain(q *Queue, problem Misconfiguration) (about, text string) {
 	name, target := q.Queue.Name.Name, q.target().Name
-	switch fault {
+	switch problem {
 	case TargetMissing:
 		return name, fmt.Sprintf("%s sends its dead letters to %s, which does not exist. They stay in %[1]s until it does.", name, target)
 	case RedriveLoop:

@@ -30,7 +30,8 @@ type settlement struct {
 	tally Tally
 	// retryIn is nil if no retry is scheduled.
 	retryIn *time.Duration
-	lag     float64
+	// lagSeconds sums the time from send to acknowledgement.
+	lagSeconds float64
 }
 
 // settlement classifies the messages of a delivered batch.
@@ -128,7 +129,7 @@ func (s *settlement) settle() {
 // withRetry repeats step until it succeeds or the claim expires. It does nothing if
 // messages is zero.
 func (s *settlement) withRetry(messages int, step func(context.Context) error) {
-	ctx, end := s.registry.writing.ctx, s.claimed.Add(s.config.Settings.RequestTimeout+ClaimMargin)
+	ctx, end := s.registry.writing.ctx, s.claimedAt.Add(s.config.Settings.RequestTimeout+ClaimMargin)
 	for try := 0; messages > 0; try++ {
 		err := step(ctx)
 		if err == nil || engine.HasCode(err, engine.QueueNotFound) {
@@ -156,7 +157,7 @@ func (s *settlement) acknowledge(ctx context.Context) error {
 	for i, failure := range results {
 		if failure == nil || engine.HasCode(failure, engine.MessageGone) { // the handler may have deleted it
 			s.tally.Acked++
-			s.lag += max(0, now.Sub(s.ack[i].Sent).Seconds())
+			s.lagSeconds += max(0, now.Sub(s.ack[i].Sent).Seconds())
 		}
 	}
 	return err

@@ -59,8 +59,8 @@ func Period(d time.Duration) string {
 	return Number(int64(d/day)) + " days"
 }
 
-// clock writes a time for a text.
-func clock(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+// timestamp writes a time for a text.
+func timestamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // wait and waits say that messages are waiting.
 func wait(n int64) string {

@@ -1,0 +1,96 @@
+package monitor
+
+import (
+	"context"
+	"time"
+
+	"queues/engine"
+	"queues/engine/monitor/diagnose"
+)
+
+// A probe reads both ends of a dead-letter queue, so that a flood from one source hides
+// neither the older nor the newer dead letters of another. These bound each end.
+const (
+	messagesPerEnd = 500
+	pagesPerEnd    = 4
+)
+
+// deadLetterCount is a count of a queue's dead letters, and the state in which it was taken.
+type deadLetterCount struct {
+	diagnose.PendingDeadLetters
+	// version is that of the dead-letter queue.
+	version   uint64
+	dismissed time.Time
+}
+
+// mayHaveDeadLetters reports whether the statistics allow enough dead letters for a notice.
+func (q *Queue) mayHaveDeadLetters() bool {
+	return q.Totals.DeadLettered >= diagnose.MinCount && q.dlq.messages >= diagnose.MinCount
+}
+
+func (q *Queue) needsDeadLetterCount() bool {
+	isCurrent := q.deadLetters.version == q.dlq.version && q.deadLetters.dismissed.Equal(q.Queue.Dismissed.DeadLetters)
+	return q.mayHaveDeadLetters() && !isCurrent
+}
+
+// knownDeadLetters returns the last count, unless the statistics or a dismissal have outdated it.
+func (q *Queue) knownDeadLetters() diagnose.PendingDeadLetters {
+	if !q.mayHaveDeadLetters() || !q.deadLetters.dismissed.Equal(q.Queue.Dismissed.DeadLetters) {
+		return diagnose.PendingDeadLetters{}
+	}
+	known := q.deadLetters.PendingDeadLetters
+	known.Count = min(known.Count, q.dlq.messages)
+	return known
+}
+
+// countDeadLetters counts the queue's dead letters that are still there and not dismissed. It
+// keeps the previous count if it fails.
+func (s *Monitor) countDeadLetters(ctx context.Context, q *Queue) error {
+	grant, err := s.open(ctx, q.target())
+	if err != nil {
+		return err
+	}
+	found := deadLetterCount{version: q.dlq.version, dismissed: q.Queue.Dismissed.DeadLetters}
+	seen := map[uint64]bool{}
+	count := func(m *engine.Peeked) {
+		if !seen[m.Sequence] && m.Source == q.Queue.Name && m.Arrived.After(found.dismissed) {
+			found.Count++
+			if found.Since.IsZero() || m.Arrived.Before(found.Since) {
+				found.Since = m.Arrived
+			}
+		}
+		seen[m.Sequence] = true
+	}
+	for _, newest := range []bool{true, false} {
+		sawAll, err := readEnd(ctx, grant, newest, count)
+		if err != nil {
+			return err
+		}
+		found.OrMore = !sawAll && int64(len(seen)) < q.dlq.messages
+		if sawAll {
+			break
+		}
+	}
+	q.deadLetters = found
+	return nil
+}
+
+// readEnd visits the newest or the oldest messages, and reports whether those were all.
+func readEnd(ctx context.Context, grant engine.Grant, newest bool, visit func(*engine.Peeked)) (bool, error) {
+	p := engine.PeekParams{Newest: newest, Limit: messagesPerEnd}
+	for page := 0; page < pagesPerEnd && p.Limit > 0; page++ {
+		res, err := grant.Peek(ctx, p)
+		if err != nil {
+			return false, err
+		}
+		for i := range res.Messages {
+			visit(&res.Messages[i])
+		}
+		if res.Next == 0 {
+			return true, nil
+		}
+		p.After = res.Next
+		p.Limit -= len(res.Messages)
+	}
+	return false, nil
+}

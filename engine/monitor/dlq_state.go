@@ -1,0 +1,53 @@
+package monitor
+
+import (
+	"time"
+
+	"queues/engine/monitor/diagnose"
+)
+
+// dlqState is the state of a queue's dead-letter queue; zero if it has none.
+type dlqState struct {
+	messages int64
+	// removed counts the messages that operators resent or deleted in the last hour.
+	removed int64
+	version uint64
+}
+
+// targetChanged reports whether the dead-letter queue has changed in a way that can matter to q.
+func (v *View) targetChanged(q *Queue) bool {
+	if q.Totals.DeadLettered < diagnose.MinCount && q.Minute.Returned == 0 {
+		return false
+	}
+	var version uint64
+	if target := v.Target(q); target != nil {
+		version = target.Version
+	}
+	return version != q.dlq.version
+}
+
+func (v *View) dlqStateOf(q *Queue) dlqState {
+	target := v.Target(q)
+	if target == nil {
+		return dlqState{}
+	}
+	t := dlqState{messages: target.Messages(), version: target.Version}
+	for _, m := range target.hour.trim(v.Now) {
+		t.removed += int64(m.values[removed])
+	}
+	return t
+}
+
+// returnedBeforeResend computes the field of that name in [diagnose.Queue].
+func (q *Queue) returnedBeforeResend(now time.Time) int64 {
+	resent := q.dlq.removed
+	for i := len(q.hour) - 1; i >= 0 && resent > 0; i-- {
+		m := &q.hour[i]
+		a := diagnose.Activity{Received: int64(m.values[Received]), Deleted: int64(m.values[Deleted]), Returned: int64(m.values[Returned])}
+		if a.Fails() && m.number < minuteNumber(now) {
+			return a.Returned
+		}
+		resent -= a.Deleted - a.Returned
+	}
+	return 0
+}
