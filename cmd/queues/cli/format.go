@@ -31,7 +31,7 @@ func period[N integer](seconds N) string {
 	return diagnose.Period(time.Duration(seconds) * time.Second)
 }
 
-// words write times for the user.
+// timeFormat writes times for the user.
 type timeFormat struct {
 	zone *time.Location
 	now  func() time.Time

@@ -51,11 +51,11 @@ func parse(args []string, stdout, stderr io.Writer) (*kong.Context, error) {
 	case helped:
 		return nil, nil
 	case err != nil:
-		return nil, cmp.Or(refusePasswords(args), withUsage(err)) // the parser quotes arguments
+		return nil, cmp.Or(rejectPasswords(args), withUsage(err)) // the parser quotes arguments
 	case clientFlagsOf(line) != nil: // a message may look like a password
 		return line, nil
 	}
-	return line, refusePasswords(args)
+	return line, rejectPasswords(args)
 }
 
 // negative matches a number below zero.
@@ -87,8 +87,8 @@ func withUsage(err error) error {
 	return err
 }
 
-// refusePasswords rejects a command line with a database's password in it.
-func refusePasswords(args []string) error {
+// rejectPasswords rejects a command line with a database's password in it.
+func rejectPasswords(args []string) error {
 	return require(!slices.ContainsFunc(args, server.HasPassword),
 		"every user of this machine can read a password on the command line: put it into ~/.pgpass or the file that PGPASSFILE names, "+
 			"or into PGPASSWORD, or put the whole URL into QUEUES_STORE")
