@@ -110,9 +110,9 @@ func (b *batcher) beginClaim(size int) (dueUnknown bool) {
 	return dueUnknown
 }
 
-// end records the result of a claim. Claims end in any order, so it never lowers
+// endClaim records the result of a claim. Claims end in any order, so it never lowers
 // claimsWanted to zero.
-func (b *batcher) end(res *engine.ReceiveResult, size int, dueUnknown bool) {
+func (b *batcher) endClaim(res *engine.ReceiveResult, size int, dueUnknown bool) {
 	b.claimsRunning--
 	b.due = earlier(b.due, res.NextDue)
 	n := len(res.Messages)

@@ -36,7 +36,7 @@ func (a *attempt) claim(ctx context.Context) []engine.Delivery {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.more, a.shortage = res.More, shortage{}
-	a.batcher.end(&res, a.size, a.dueUnknown)
+	a.batcher.endClaim(&res, a.size, a.dueUnknown)
 	if len(batch) > 0 && len(rest.undo) > 0 {
 		// The released messages have waited out their batch timeout. If they waited again, a
 		// failing message could get ahead of them again.
@@ -147,18 +147,19 @@ func (a *attempt) selectBatch(claimed []engine.Delivery, rest *settlement) []eng
 		return nil
 	}
 	settings := &a.config.Settings
-	to, bytes := 0, 0
+	size, bytes := 0, 0
 	for i := range claimed {
 		if bytes += settings.Size(&claimed[i]); i == 0 || bytes <= settings.BatchBytes {
-			to++
+			size++
 		}
 	}
 	a.mu.Lock()
-	a.sizeLimit = int(max(1, min(MaxBatchSize, int64(settings.BatchBytes)*int64(len(claimed))/int64(max(bytes, 1)))))
+	fitAtAverageSize := int64(settings.BatchBytes) * int64(len(claimed)) / int64(max(bytes, 1))
+	a.sizeLimit = int(max(1, min(MaxBatchSize, fitAtAverageSize)))
 	n, singles := a.limiter.batchable(claimed)
 	switch {
-	case n < to:
-		to = n
+	case n < size:
+		size = n
 		a.singles = singles
 	case a.singles > 0 && a.limiter.isolated(&claimed[0]):
 		a.singles--
@@ -166,9 +167,9 @@ func (a *attempt) selectBatch(claimed []engine.Delivery, rest *settlement) []eng
 		a.singles = 0
 	}
 	a.mu.Unlock()
-	if to == len(claimed) {
+	if size == len(claimed) {
 		return claimed
 	}
-	rest.undo = append(rest.undo, claimed[to:]...)
-	return slices.Clone(claimed[:to])
+	rest.undo = append(rest.undo, claimed[size:]...)
+	return slices.Clone(claimed[:size])
 }

@@ -95,8 +95,8 @@ func (r *Registry) Start(ctx context.Context) error {
 }
 
 // Stop stops claiming, and waits for the batches in flight until the context ends.
-// Messages without a response become visible when their claim expires. Stop may be called more than
-// once.
+// Messages without a response become visible when their claim expires. Stop may be called
+// more than once.
 func (r *Registry) Stop(ctx context.Context) {
 	r.mu.Lock()
 	r.started = false

@@ -14,7 +14,7 @@ import (
 
 // classify derives a queue's status from its statistics, and how long that status
 // stays valid.
-func (s *Monitor) classify(q *Queue, now time.Time) {
+func (mon *Monitor) classify(q *Queue, now time.Time) {
 	q.hour = q.hour.trim(now)
 	q.Minute = diagnose.Activity{
 		Sent: q.lastMinute(Sent, now), Received: q.lastMinute(Received, now), Deleted: q.lastMinute(Deleted, now),
@@ -22,16 +22,16 @@ func (s *Monitor) classify(q *Queue, now time.Time) {
 	}
 	facts := diagnose.Queue{
 		FIFO: q.Queue.Kind == engine.FIFO, OnHold: q.Queue.OnHold, IsDeadLetterQueue: len(q.Sources) > 0,
-		Visible: q.Counts.Visible, InFlight: q.Counts.InFlight, Delayed: q.Counts.Delayed, InFlightLimit: s.engine.InFlightLimit(),
+		Visible: q.Counts.Visible, InFlight: q.Counts.InFlight, Delayed: q.Counts.Delayed, InFlightLimit: mon.engine.InFlightLimit(),
 		Oldest: q.Counts.Oldest, Retention: q.Queue.Retention, Delay: q.longestDelay(), LastReceive: q.LastReceive,
 		Minute: q.Minute, VisibleBefore: q.visibleBefore(now), OneReceiver: q.probed.oneReceiver,
-		Bytes: q.Bytes, MaxBytes: s.engine.MaxBytes().Queue, Account: q.account,
+		Bytes: q.Bytes, MaxBytes: mon.engine.MaxBytes().Queue, Account: q.account,
 		PendingDeadLetters: q.knownDeadLetters(), Expired: q.Totals.Expired - q.Queue.Dismissed.Expired,
 		NobodyReceivesDismissed: q.Queue.Dismissed.NobodyReceives,
 	}
 	facts.Damaged = q.Damaged
-	q.keys = s.keysOf(q.Queue)
-	if unreadableVersion := s.unreadableVersion(); unreadableVersion != q.unreadableVersion {
+	q.keys = mon.keysOf(q.Queue)
+	if unreadableVersion := mon.unreadableVersion(); unreadableVersion != q.unreadableVersion {
 		// Probe again, but keep the last result. Otherwise each reload of the keys would hide the notice.
 		q.unreadableVersion, q.probed.version = unreadableVersion, 0
 	}
@@ -56,11 +56,11 @@ func (s *Monitor) classify(q *Queue, now time.Time) {
 	facts.Blocked = q.probed.blocked
 	// An empty receive, as behind a blocked group, still proves that there is a receiver.
 	if facts.Visible > 0 && now.Sub(facts.LastReceive) >= diagnose.LongWait {
-		if asked := s.receiveLog.LastReceive(q.Queue.ID); asked.After(facts.LastReceive) {
+		if asked := mon.receiveLog.LastReceive(q.Queue.ID); asked.After(facts.LastReceive) {
 			facts.LastReceive = asked
 		}
 	}
-	facts.Consumers, q.Consumers = s.ConsumerFacts(q), slices.Clone(q.Consumers) // earlier views share them
+	facts.Consumers, q.Consumers = mon.ConsumerFacts(q), slices.Clone(q.Consumers) // earlier views share them
 	for i, c := range facts.Consumers {
 		q.Consumers[i].Notice = diagnose.OfConsumer(facts, c, now)
 	}
@@ -125,23 +125,23 @@ func (q *Queue) needsProbe(now time.Time) bool {
 }
 
 // probe examines the queues that have waited longest for it.
-func (s *Monitor) probe(ctx context.Context, candidates []*Queue, now time.Time, elapsed time.Duration) error {
+func (mon *Monitor) probe(ctx context.Context, candidates []*Queue, now time.Time, elapsed time.Duration) error {
 	slices.SortFunc(candidates, func(a, b *Queue) int { return a.probed.at.Compare(b.probed.at) })
 	budget := int(min(max(elapsed/probeInterval, minProbes), maxProbes))
 	for _, q := range candidates[:min(len(candidates), budget)] {
 		// The receive log does not know the receivers of other nodes.
-		singleNode := s.engine.Nodes() == 1
-		oneReceiver := singleNode && q.DeadLetteredLastHour >= diagnose.MinCount && s.receiveLog.FailedWithOneReceiver(q.Queue.ID, now.Add(-time.Hour))
+		singleNode := mon.engine.Nodes() == 1
+		oneReceiver := singleNode && q.DeadLetteredLastHour >= diagnose.MinCount && mon.receiveLog.FailedWithOneReceiver(q.Queue.ID, now.Add(-time.Hour))
 		q.probed = probeResult{at: now, oneReceiver: oneReceiver}
 		var err error
 		if q.mayBeBlocked(now) {
-			q.probed.blocked, err = s.blockedGroup(ctx, q.Queue)
+			q.probed.blocked, err = mon.blockedGroup(ctx, q.Queue)
 		}
 		if err == nil && q.needsDeadLetterCount() {
-			err = s.countDeadLetters(ctx, q)
+			err = mon.countDeadLetters(ctx, q)
 		}
 		if err == nil && q.mayBeUnreadable() {
-			q.probed.unreadable, err = s.unreadable(ctx, q.Queue)
+			q.probed.unreadable, err = mon.unreadable(ctx, q.Queue)
 		}
 		switch {
 		case err == nil:
@@ -149,21 +149,21 @@ func (s *Monitor) probe(ctx context.Context, candidates []*Queue, now time.Time,
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case engine.ErrorCode(err) != engine.QueueNotFound: // one damaged queue must not hide all others
-			s.log.Warn("cannot inspect the messages of a queue", slog.String("queue", q.Queue.Name.Name), slog.Any("error", err))
+			mon.log.Warn("cannot inspect the messages of a queue", slog.String("queue", q.Queue.Name.Name), slog.Any("error", err))
 		}
-		s.classify(q, now)
+		mon.classify(q, now)
 	}
 	return nil
 }
 
-func (s *Monitor) open(ctx context.Context, name engine.QueueName) (engine.Grant, error) {
-	return s.engine.Open(ctx, engine.Principal{Identity: auth.Reader{}}, engine.ActionInspect, name)
+func (mon *Monitor) open(ctx context.Context, name engine.QueueName) (engine.Grant, error) {
+	return mon.engine.Open(ctx, engine.Principal{Identity: auth.Reader{}}, engine.ActionInspect, name)
 }
 
 // blockedGroup returns the group that has been blocked longest. It checks only the few
 // groups whose first messages are oldest.
-func (s *Monitor) blockedGroup(ctx context.Context, q *engine.Queue) (*diagnose.Group, error) {
-	grant, err := s.open(ctx, q.Name)
+func (mon *Monitor) blockedGroup(ctx context.Context, q *engine.Queue) (*diagnose.Group, error) {
+	grant, err := mon.open(ctx, q.Name)
 	if err != nil {
 		return nil, err
 	}

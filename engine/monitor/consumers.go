@@ -72,7 +72,8 @@ func groupByQueue(all []consumer.Status) consumersByQueue {
 
 func sameConsumers(a, b []Consumer) bool { return slices.EqualFunc(a, b, Consumer.same) }
 
-// attachConsumers assigns the consumers to their queues, and marks changed queues for reevaluation.
+// attachConsumers assigns the consumers to their queues, and marks changed queues for
+// classification.
 func (v *View) attachConsumers() {
 	for i, q := range v.Queues {
 		// A new queue does not inherit the subscription of a deleted one with the same name.
@@ -100,7 +101,7 @@ func (v *View) Orphaned() (orphaned []Consumer) {
 }
 
 // ConsumerFacts returns what package diagnose needs to know of a queue's consumers.
-func (s *Monitor) ConsumerFacts(q *Queue) (facts []diagnose.Consumer) {
+func (mon *Monitor) ConsumerFacts(q *Queue) (facts []diagnose.Consumer) {
 	for _, c := range q.Consumers {
 		f := diagnose.Consumer{
 			Name: c.Label(), Title: "The " + string(c.Kind), Condition: c.condition(), Since: c.Since, BatchTimeout: c.Settings.BatchTimeout,
@@ -109,7 +110,7 @@ func (s *Monitor) ConsumerFacts(q *Queue) (facts []diagnose.Consumer) {
 		if c.Kind != consumer.KindSubscription {
 			f.Title += " " + c.Name
 		}
-		if f.Condition == diagnose.WithoutWorkers && q.Counts.InFlight > 0 && s.engine.Nodes() > 1 {
+		if f.Condition == diagnose.WithoutWorkers && q.Counts.InFlight > 0 && mon.engine.Nodes() > 1 {
 			f.Condition = diagnose.Delivering // its workers may be busy on another node
 		}
 		if c.Settings.Filtered == consumer.FilteredDelete {

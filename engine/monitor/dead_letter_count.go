@@ -45,8 +45,8 @@ func (q *Queue) knownDeadLetters() diagnose.PendingDeadLetters {
 
 // countDeadLetters counts the queue's dead letters that are still there and not dismissed. It
 // keeps the previous count if it fails.
-func (s *Monitor) countDeadLetters(ctx context.Context, q *Queue) error {
-	grant, err := s.open(ctx, q.target())
+func (mon *Monitor) countDeadLetters(ctx context.Context, q *Queue) error {
+	grant, err := mon.open(ctx, q.target())
 	if err != nil {
 		return err
 	}

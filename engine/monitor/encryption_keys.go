@@ -18,26 +18,26 @@ type Keys interface {
 	KeyErrorsVersion() uint64
 }
 
-func (s *Monitor) keysVersion() uint64 {
-	if s.Keys == nil {
+func (mon *Monitor) keysVersion() uint64 {
+	if mon.Keys == nil {
 		return 0
 	}
-	return s.Keys.KeyErrorsVersion()
+	return mon.Keys.KeyErrorsVersion()
 }
 
-func (s *Monitor) unreadableVersion() uint64 {
-	if s.Keys == nil {
+func (mon *Monitor) unreadableVersion() uint64 {
+	if mon.Keys == nil {
 		return 0
 	}
-	return s.Keys.UnreadableVersion()
+	return mon.Keys.UnreadableVersion()
 }
 
 func (q *Queue) mayBeUnreadable() bool { return q.unreadableVersion != 0 && q.Counts.Visible > 0 }
 
 // unreadable says why the oldest visible message cannot be decrypted, if so. Only an empty
 // receive reports such a message, and a busy queue or a dead-letter queue has none.
-func (s *Monitor) unreadable(ctx context.Context, q *engine.Queue) (string, error) {
-	grant, err := s.open(ctx, q.Name)
+func (mon *Monitor) unreadable(ctx context.Context, q *engine.Queue) (string, error) {
+	grant, err := mon.open(ctx, q.Name)
 	if err != nil {
 		return "", err
 	}
@@ -48,11 +48,11 @@ func (s *Monitor) unreadable(ctx context.Context, q *engine.Queue) (string, erro
 	return res.Messages[0].KeyError.Error(), nil
 }
 
-func (s *Monitor) keysOf(q *engine.Queue) (k diagnose.Keys) {
-	if s.Keys == nil {
+func (mon *Monitor) keysOf(q *engine.Queue) (k diagnose.Keys) {
+	if mon.Keys == nil {
 		return k
 	}
-	sends, receives := s.Keys.KeyErrors(q)
+	sends, receives := mon.Keys.KeyErrors(q)
 	if sends != nil {
 		k.Sends = sends.Error()
 	}
@@ -63,10 +63,10 @@ func (s *Monitor) keysOf(q *engine.Queue) (k diagnose.Keys) {
 }
 
 // markKeyChanges marks the queues whose keys have changed for classification.
-func (s *Monitor) markKeyChanges(v *View) {
-	unreadableVersion := s.unreadableVersion()
+func (mon *Monitor) markKeyChanges(v *View) {
+	unreadableVersion := mon.unreadableVersion()
 	for i, q := range v.Queues {
-		if q.unreadableVersion != unreadableVersion || q.keys != s.keysOf(q.Queue) {
+		if q.unreadableVersion != unreadableVersion || q.keys != mon.keysOf(q.Queue) {
 			v.mutable(i).due = time.Time{}
 		}
 	}

@@ -24,13 +24,13 @@ const (
 	InFlight
 	visibleBefore
 	inFlightBefore
-	statistics
+	numStatistics
 )
 
 // minute is an [engine.Minute] in a third of the memory.
 type minute struct {
 	number int32
-	values [statistics]int32
+	values [numStatistics]int32
 }
 
 func minuteNumber(t time.Time) int32 { return int32(t.Unix() / 60) }
@@ -52,7 +52,7 @@ func (h hour) merge(newer []engine.Minute) hour {
 	h = append(make(hour, 0, len(h)+len(newer)), h...)
 	for _, n := range newer {
 		m := minute{number: minuteNumber(n.Start)}
-		for stat, value := range [statistics]int64{
+		for stat, value := range [numStatistics]int64{
 			Sent: n.Sent, Received: n.Delivered(), Deleted: n.Deleted, Returned: n.Returned, DeadLettered: n.DeadLettered, DeadArrived: n.DeadArrived,
 			Visible: n.Visible, InFlight: n.InFlight, visibleBefore: n.Before.Visible, inFlightBefore: n.Before.InFlight,
 			// No total counts removals, so derive them from the other numbers.
@@ -90,7 +90,7 @@ func (h hour) since(pass func(*minute) bool) time.Time {
 
 // Series fills into with one value per minute. The last is the current one.
 func (q *Queue) Series(stat Statistic, now time.Time, into []int64) {
-	unchanged := [statistics]int64{Visible: q.Counts.Visible, InFlight: q.Counts.InFlight}[stat]
+	unchanged := [numStatistics]int64{Visible: q.Counts.Visible, InFlight: q.Counts.InFlight}[stat]
 	h, number := q.hour, minuteNumber(now)
 	for i := len(into) - 1; i >= 0; i, number = i-1, number-1 {
 		into[i] = unchanged
@@ -105,14 +105,17 @@ func (q *Queue) Series(stat Statistic, now time.Time, into []int64) {
 
 // lastMinute estimates a statistic for the last 60 seconds; see [Queue].Minute.
 func (q *Queue) lastMinute(stat Statistic, now time.Time) int64 {
-	var two [2]int64
-	q.Series(stat, now, two[:])
-	// A new queue was there for only a part of the minute before.
-	seconds := min(max(now.Truncate(time.Minute).Unix()-q.Queue.Created.Unix(), 1), 60)
-	n := two[1] + (two[0]*min(60-now.Unix()%60, seconds)+seconds-1)/seconds
+	var minutes [2]int64
+	q.Series(stat, now, minutes[:])
+	previous := minutes[0]
+	current := minutes[1]
+	// A new queue existed for only a part of the previous minute.
+	existedSeconds := min(max(now.Truncate(time.Minute).Unix()-q.Queue.Created.Unix(), 1), 60)
+	includedSeconds := min(60-now.Unix()%60, existedSeconds)
+	n := current + (previous*includedSeconds+existedSeconds-1)/existedSeconds // rounded up
 	if stat == Sent && now.Sub(q.Counts.Oldest) < time.Minute {
 		// The estimate must not contradict the messages that are in the queue.
-		n = max(n, min(q.Messages(), two[0]+two[1]))
+		n = max(n, min(q.Messages(), previous+current))
 	}
 	return n
 }

@@ -46,41 +46,41 @@ type Monitor struct {
 
 // New returns a monitor that has read nothing yet. It lists the consumers at each read.
 func New(e *engine.Engine, receiveLog ReceiveLog, consumers func() []consumer.Status, log *slog.Logger) *Monitor {
-	s := &Monitor{engine: e, receiveLog: receiveLog, consumers: consumers, log: log, latest: make(chan *View, 1)}
-	s.latest <- &View{}
-	return s
+	mon := &Monitor{engine: e, receiveLog: receiveLog, consumers: consumers, log: log, latest: make(chan *View, 1)}
+	mon.latest <- &View{}
+	return mon
 }
 
 // Read returns a view that has every commit made before the call.
-func (s *Monitor) Read(ctx context.Context) (*View, error) { return s.Recent(ctx, 0) }
+func (mon *Monitor) Read(ctx context.Context) (*View, error) { return mon.Recent(ctx, 0) }
 
 // Recent is Read for callers that can share a view that is younger than maxAge.
-func (s *Monitor) Recent(ctx context.Context, maxAge time.Duration) (*View, error) {
+func (mon *Monitor) Recent(ctx context.Context, maxAge time.Duration) (*View, error) {
 	var v *View
 	select {
-	case v = <-s.latest:
+	case v = <-mon.latest:
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	defer func() { s.latest <- v }()
-	if clock := s.engine.Clock(); maxAge > 0 && !clock.Frozen() && clock.Now().Sub(v.Now) < maxAge {
+	defer func() { mon.latest <- v }()
+	if clock := mon.engine.Clock(); maxAge > 0 && !clock.Frozen() && clock.Now().Sub(v.Now) < maxAge {
 		return v, nil
 	}
-	next, err := s.update(ctx, v)
+	next, err := mon.update(ctx, v)
 	if err == nil {
 		v = next
 	}
 	return next, err
 }
 
-func (s *Monitor) update(ctx context.Context, old *View) (*View, error) {
-	res, err := s.engine.OperatorStats(ctx, engine.StatsParams{Since: old.Revision, Minutes: true})
+func (mon *Monitor) update(ctx context.Context, old *View) (*View, error) {
+	res, err := mon.engine.OperatorStats(ctx, engine.StatsParams{Since: old.Revision, Minutes: true})
 	if err != nil {
 		return nil, err
 	}
 	v := *old
 	v.Now, v.Revision = res.Now, res.Revision
-	v.consumers, v.keys = groupByQueue(s.consumers()), s.keysVersion()
+	v.consumers, v.keys = groupByQueue(mon.consumers()), mon.keysVersion()
 	queuesUnchanged := res.Partial && len(res.Queues)+len(res.Deleted) == 0
 	stillValid := queuesUnchanged && v.Now.Before(v.due) && v.keys == old.keys
 	if stillValid && maps.EqualFunc(v.consumers, old.consumers, sameConsumers) {
@@ -90,14 +90,14 @@ func (s *Monitor) update(ctx context.Context, old *View) (*View, error) {
 	if v.merge(res) {
 		v.linkSources()
 	}
-	if limit := s.engine.MaxBytes().Account; limit > 0 {
+	if limit := mon.engine.MaxBytes().Account; limit > 0 {
 		v.setAccountUsage(limit)
 	}
 	if len(v.consumers)+len(old.consumers) > 0 {
 		v.attachConsumers()
 	}
 	if v.keys != old.keys {
-		s.markKeyChanges(&v)
+		mon.markKeyChanges(&v)
 	}
 	var candidates []*Queue
 	v.due = v.Now.Add(time.Hour)
@@ -105,7 +105,7 @@ func (s *Monitor) update(ctx context.Context, old *View) (*View, error) {
 		if !q.due.After(v.Now) || v.targetChanged(q) {
 			q = v.mutable(i)
 			q.dlq = v.dlqStateOf(q)
-			if s.classify(q, v.Now); q.needsProbe(v.Now) {
+			if mon.classify(q, v.Now); q.needsProbe(v.Now) {
 				q.due, candidates = nextStep(v.Now), append(candidates, q)
 			}
 		}
@@ -113,7 +113,7 @@ func (s *Monitor) update(ctx context.Context, old *View) (*View, error) {
 			v.due = q.due
 		}
 	}
-	if err := s.probe(ctx, candidates, v.Now, v.Now.Sub(old.Now)); err != nil {
+	if err := mon.probe(ctx, candidates, v.Now, v.Now.Sub(old.Now)); err != nil {
 		return nil, err
 	}
 	return &v, nil

@@ -38,7 +38,7 @@ type trial struct {
 	// Sequence and Message are those of the new message.
 	Sequence uint64    `json:"sequence"`
 	Message  uuid.UUID `json:"message"`
-	// These four describe the target queue. Died counts its dead letters; see also [vanished].
+	// The next four describe the target queue; see also [vanished].
 	Modified     time.Time `json:"modified"`
 	Deleted      int64     `json:"deleted"`
 	DeadLettered int64     `json:"died"`

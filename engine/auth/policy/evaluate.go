@@ -3,7 +3,7 @@ package policy
 // Verdict is whether a statement applies to a request, or why not.
 type Verdict uint8
 
-// The verdicts, in the order in which they are looked for.
+// The verdicts, in the order in which they are checked.
 const (
 	Applies Verdict = iota
 	// OtherAction: it is about other actions.

@@ -91,7 +91,7 @@ func (e entry) warning() string {
 		return undecryptableText
 	case e.unreadable:
 		return unreadableText
-	case e.checkQueue(e.queue) != nil || e.noDeadLetters && e.OnExhausted == DeadLetter:
+	case e.checkQueue(e.queue) != nil, e.noDeadLetters && e.OnExhausted == DeadLetter:
 		return "the queue has lost its dead-letter queue, so messages that fail are retried until their retention ends: " +
 			"give the queue a redrive to a queue that exists"
 	}

@@ -32,7 +32,8 @@ func Age(d time.Duration) string {
 		}
 		text := fmt.Sprintf("%d %s", d/unit.size, unit.name)
 		// Omit the seconds from ten minutes on.
-		if i+1 < len(units)-1 || d < 10*time.Minute && i+1 < len(units) {
+		smallerUnits := len(units) - 1 - i
+		if smallerUnits > 1 || (smallerUnits == 1 && d < 10*time.Minute) {
 			if rest := d % unit.size / units[i+1].size; rest > 0 {
 				text += fmt.Sprintf(" %d %s", rest, units[i+1].name)
 			}

@@ -8,7 +8,7 @@ import (
 // Reason is why a message is not delivered.
 type Reason string
 
-// The reasons, in the order in which they are looked for.
+// The reasons, in the order in which they are checked.
 const (
 	Unreadable         Reason = "unreadable"
 	Held               Reason = "on_hold"

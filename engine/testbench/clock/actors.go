@@ -93,7 +93,7 @@ const (
 	nobody
 )
 
-// settle reports whether the actors ran out of work in time. The caller holds the clock's moveLock.
+// settle reports whether the actors ran out of work in time. The caller holds moveLock.
 func (a *actors) settle(ctx context.Context, who scope) bool {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()

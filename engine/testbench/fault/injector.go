@@ -50,7 +50,7 @@ type rule struct {
 // progress is the state of one rule on one queue.
 type progress struct {
 	hits int
-	// random has a random sequence for each action, so that polling does not shift the faults of sends.
+	// random has a sequence for each action, so that polling does not shift the faults of sends.
 	random map[string]*rand.Rand
 }
 

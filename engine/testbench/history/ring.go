@@ -52,7 +52,8 @@ func (r *ring) add(queue engine.QueueID, e Event) {
 		l.Deleted++
 	}
 	l.events, r.owners = append(l.events, &e), append(r.owners, l)
-	for r.bytes += len(e.meta) + len(e.body); len(r.owners) > maxEvents || r.bytes > maxBytes; {
+	r.bytes += len(e.meta) + len(e.body)
+	for len(r.owners) > maxEvents || r.bytes > maxBytes {
 		owner := pop(&r.owners)
 		oldest := pop(&owner.events)
 		r.bytes -= len(oldest.meta) + len(oldest.body)

@@ -37,7 +37,10 @@ func (s *Searcher) baseline(ctx context.Context, open Opener, name engine.QueueN
 	if err == nil && g.SeesValues() {
 		q := Query{Filter: Filter{State: engine.StateVisible}, Newest: true, BodyBytes: engine.WholeBody}
 		_, err = s.Step(ctx, g, q, func(m *engine.Peeked) bool {
-			return m.Receives > 0 || c.add(m) && c.Sampled < maxBaseline
+			if m.Receives > 0 {
+				return true
+			}
+			return c.add(m) && c.Sampled < maxBaseline
 		})
 	}
 	if err != nil && engine.ErrorCode(err) != engine.AccessDenied && engine.ErrorCode(err) != engine.QueueNotFound {

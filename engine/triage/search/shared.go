@@ -45,7 +45,7 @@ type Shared struct {
 	Fields []SharedField
 }
 
-// SharedField is a field with its commonest values, the commonest first.
+// SharedField is a field with its most common values, by falling count.
 type SharedField struct {
 	Kind Kind
 	// Path is for Filter.Where. KindSource has none: its values are for Filter.From.
@@ -65,7 +65,7 @@ type SharedValue struct {
 // compares only where they came from: even a count would say that values are equal.
 //
 // It leaves out what cannot explain a failure: the envelope of an SNS notification, and
-// a field whose commonest value is ordinary in the queue that the newest dead letter came
+// a field whose most common value is ordinary in the queue that the newest dead letter came
 // from. It calls open for that queue.
 func (s *Searcher) Shared(ctx context.Context, g engine.Grant, f Filter, open Opener) (Shared, error) {
 	c := tally{hourAgo: s.clock.Now().Add(-time.Hour), values: map[fieldValue]*SharedValue{}}
