@@ -12,5 +12,5 @@ func (Reader) authorize(action engine.Action) error {
 		engine.ActionListSources, engine.ActionListMoves, engine.ActionPeek:
 		return nil
 	}
-	return &engine.Error{Code: engine.AccessDenied, Text: "without a token you can only look"}
+	return &engine.Error{Code: engine.AccessDenied, Text: "without a token, access is read-only"}
 }

@@ -86,7 +86,7 @@ func (p *port) backup(w http.ResponseWriter, r *http.Request) {
 	// Even a part of the copy may hold messages.
 	audit := cmp.Or(p.o.Audit, p.o.Log)
 	if err := sendCopy(w, made); err != nil {
-		audit.Warn("a backup was cut off", slog.String("operator", operatorOf(r)), slog.Any("error", err))
+		audit.Warn("a backup was interrupted", slog.String("operator", operatorOf(r)), slog.Any("error", err))
 		panic(http.ErrAbortHandler) // so that the client sees an incomplete copy
 	}
 	audit.Info("a backup was made", slog.String("operator", operatorOf(r)), slog.Int64("bytes", made.Size), slog.Duration("took", time.Since(begun)))

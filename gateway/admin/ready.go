@@ -88,7 +88,7 @@ func (h *healthCheck) result(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-timer.C:
-		return fmt.Errorf("the store has not answered a health check for %s: its database or its disk hangs, another program holds the data, or too much work waits",
+		return fmt.Errorf("the store has not responded to a health check for %s: its database or its disk hangs, another program holds the data, or too much work waits",
 			time.Since(c.begun).Round(100*time.Millisecond))
 	}
 }

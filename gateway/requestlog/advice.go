@@ -24,7 +24,7 @@ func (c *Call) Advice(places func(name string) []engine.Namespace) string {
 		if c.did == engine.ActionChangeVisibility {
 			what = "change"
 		}
-		return fmt.Sprintf("The message was held for %s and the %s came %s late. Raise the visibility timeout of %s, or extend it while working.",
+		return fmt.Sprintf("The message was in flight for %s and the %s came %s late. Raise the visibility timeout of %s, or extend it while working.",
 			diagnose.Age(c.held), what, diagnose.Age(c.late), c.Queue.Name)
 	}
 	return cmp.Or(adviceByMistake[f.Mistake], f.Advice, adviceOfQueuesAPI[f.Code], adviceByCause[f.Cause], adviceByCode[f.Code])
@@ -40,7 +40,7 @@ func isOldHandle(cause engine.Code) bool {
 func (c *Call) missingQueue(places []engine.Namespace) string {
 	q := c.Queue
 	if slices.Contains(places, q.Namespace) {
-		return q.Name + " exists now. It was made after this call, or the caller may not see it."
+		return q.Name + " exists now. It was created after this call, or the caller may not see it."
 	}
 	if len(places) == 0 {
 		return fmt.Sprintf("No %s was found in %s of account %s. Create it, or check the spelling: names are case-sensitive.", q.Name, q.Region, q.Account)

@@ -20,9 +20,9 @@ var adviceByMistake = map[Mistake]string{
 // adviceByCause covers errors whose engine code is more specific than their wire code.
 var adviceByCause = map[engine.Code]string{
 	engine.TooManyQueues:     "Delete queues that nobody uses, or raise --max-queues.",
-	engine.QueueFull:         "Check whether the queue's receivers run and delete what they receive. Sends work again as soon as there is room.",
+	engine.QueueFull:         "Check whether the queue's consumers run and delete what they receive. Sends work again as soon as there is room.",
 	engine.AccountFull:       "Look for the account's fullest queue, dead-letter queues too. Sends work again as soon as there is room.",
-	engine.NoGroup:           "Every message of a FIFO queue needs a group. Those with the same one keep their order.",
+	engine.NoGroup:           "Every message of a FIFO queue needs a message group id. Those with the same one keep their order.",
 	engine.NoDedup:           "Give each message a deduplication id, or let the queue make one from the body.",
 	engine.DedupNotTaken:     wrongKind,
 	engine.DelayNotTaken:     wrongKind,
@@ -31,8 +31,8 @@ var adviceByCause = map[engine.Code]string{
 	engine.StaleReceipt:      oldHandle,
 	engine.ExpiredReceipt:    oldHandle,
 	engine.InvalidReceipt:    "The handle is from another queue. Use the URL of the queue that the message was received from.",
-	engine.VisibilityLimit:   "A message can be held for 12 hours after its receive. Split longer work into several messages.",
-	engine.InFlightLimit:     "Receivers take messages and do not delete them. Delete each one when its work is done. A full disk causes this too.",
+	engine.VisibilityLimit:   "A message can stay in flight for 12 hours after its receive. Split longer work into several messages.",
+	engine.InFlightLimit:     "Consumers receive messages and do not delete them. Delete each one when its work is done. A full disk causes this too.",
 	engine.NoTarget:          "Create the dead-letter queue first, in the same region.",
 	engine.TargetOfOtherKind: "A FIFO queue needs a FIFO dead-letter queue, and a standard queue a standard one.",
 	engine.TargetRefuses:     "Add this queue to the RedriveAllowPolicy of the dead-letter queue.",

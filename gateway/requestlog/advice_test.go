@@ -39,18 +39,18 @@ func TestAdviceFitsTheCall(t *testing.T) {
 		{"SendMessage", "order-events", body, "There is an order-events in eu-west-1. This call was signed for us-east-1."},
 		{"SendMessage", "theirs", body, "There is a theirs in us-east-1 of account 111111111111. This call asked for account 000000000000."},
 		{"SendMessage", "no name", body, "The queue URL is missing or malformed."},
-		{"SendMessage", "orders.fifo", body, "Every message of a FIFO queue needs a group."},
+		{"SendMessage", "orders.fifo", body, "Every message of a FIFO queue needs a message group id."},
 		{"SendMessage", "orders.fifo", body + `,"MessageGroupId":"g"`, "Give each message a deduplication id"},
 		{"SendMessage", "q", body + `,"MessageDeduplicationId":"d"`, "Only FIFO queues take"},
 		{"SendMessage", "q", `"MessageBody":"` + strings.Repeat("x", 2000) + `"`, "Body and attributes count together."},
 		{"SendMessage", "q", `"MessageBody":"` + strings.Repeat("x", 5000) + `"`, "The request is over --max-body."},
 		{"DeleteMessage", "q", handle, "The handle is from another queue."},
-		{"DeleteMessage", "orders.fifo", handle, "The message was held for 3 min and the delete came 41 s late. Raise the visibility timeout of orders.fifo, or"},
-		{"ChangeMessageVisibility", "orders.fifo", handle + `,"VisibilityTimeout":5`, "The message was held for 3 min and the change came"},
+		{"DeleteMessage", "orders.fifo", handle, "The message was in flight for 3 min and the delete came 41 s late. Raise the visibility timeout of orders.fifo, or"},
+		{"ChangeMessageVisibility", "orders.fifo", handle + `,"VisibilityTimeout":5`, "The message was in flight for 3 min and the change came"},
 		{"SendMessage", "orders.fifo", body + `,"MessageGroupId":"g","MessageDeduplicationId":"2","DelaySeconds":1`, "Only FIFO queues take"},
-		{"SendMessageBatch", "orders.fifo", `"Entries":[{"Id":"a",` + body + `}]`, "Every message of a FIFO queue needs a group."},
+		{"SendMessageBatch", "orders.fifo", `"Entries":[{"Id":"a",` + body + `}]`, "Every message of a FIFO queue needs a message group id."},
 		{"SendMessageBatch", "q", `"Entries":[{"Id":"a",` + body + `},{"Id":"b",` + body + `,"MessageDeduplicationId":"d"}]`, "Only FIFO queues take"},
-		{"DeleteMessageBatch", "orders.fifo", `"Entries":[{"Id":"a",` + handle + `}]`, "The message was held for 3 min and the delete came"},
+		{"DeleteMessageBatch", "orders.fifo", `"Entries":[{"Id":"a",` + handle + `}]`, "The message was in flight for 3 min and the delete came"},
 		{"SendMessage", "later", body, "No later was found in us-east-1 of account 000000000000."},
 	} {
 		answer := e.do("a", c.action, c.queue, c.members)
@@ -61,5 +61,5 @@ func TestAdviceFitsTheCall(t *testing.T) {
 	if _, err := e.engine.CreateQueue(t.Context(), engine.Principal{}, engine.CreateQueueParams{Name: engine.QueueName{Namespace: home, Name: "later"}}); err != nil {
 		t.Fatal(err)
 	}
-	equal(t, "advice that is read later", "later exists now. It was made after this call, or the caller may not see it.", e.advice())
+	equal(t, "advice that is read later", "later exists now. It was created after this call, or the caller may not see it.", e.advice())
 }

@@ -49,7 +49,7 @@ func TestConsumersAreMadeAndMended(t *testing.T) {
 	gone.Store(true)
 	c.send("jobs", "d")
 	p.click("link", "Consumers")
-	p.see("2 consumers need you", "410 Gone", "resize has no workers. 2 messages wait")
+	p.see("2 consumers need you", "410 Gone", "resize has no workers. 2 messages are visible")
 	p.run("List", func(_ *testing.T, p *page) { p.audit() })
 	p.click("link", "jobs")
 	gone.Store(false)

@@ -84,12 +84,12 @@ func TestLookingChangesNothing(t *testing.T) {
 	s.send("jobs", bodies...)
 	path := s.pathOf("jobs", "oldest")
 	p := open(t, s.console, path)
-	p.see("is the next", "third")
+	p.see("and next in line", "third")
 	for range 100 {
 		p.press(input.KeyJ)
 		p.see("1 is ahead of it")
 		p.press(input.KeyK)
-		p.see("is the next")
+		p.see("and next in line")
 	}
 	look := "GET /api/queues/jobs/messages/" + path[strings.LastIndex(path, "/")+1:]
 	if n := len(slices.DeleteFunc(p.take(&p.requests), func(r string) bool { return r != look })); n < 100 {

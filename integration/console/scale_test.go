@@ -73,7 +73,7 @@ func TestScale(t *testing.T) {
 			begun = time.Now()
 		}
 		p.visit("/")
-		shows("queues", "1 queue needs you", "All "+diagnose.Number(int64(*manyQueues)), "120,000 .*are in flight, the most there can be")
+		shows("queues", "1 queue needs you", "All "+diagnose.Number(int64(*manyQueues)), "120,000 .*are in flight, which is the limit")
 		p.click("link", "Next 100")
 		shows("next page", "tenant-000150")
 		last := fmt.Sprintf("tenant-%06d", *manyQueues-1)
@@ -89,7 +89,7 @@ func TestScale(t *testing.T) {
 		p.fill("searchbox", "Find in bodies and attributes", last)
 		shows("search for the last", "order "+last)
 		p.click("link", ".*"+last+".*")
-		shows("its reason", `Why is it not delivered\? 120,000 .*are in flight, the most there can be`)
+		shows("its reason", `Why is it not delivered\? 120,000 .*are in flight, which is the limit`)
 	})
 	t.Run("OpenAndHidden", func(t *testing.T) {
 		p := open(t, s.console, "/")

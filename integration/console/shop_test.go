@@ -43,7 +43,7 @@ func TestShop(t *testing.T) {
 		})
 	}
 	repair("FailingConsumer", func(p *page, c client) {
-		p.see(`(fails|a min) \d+ \d+ 405 Messages fail: \d+ of the last \d+ receives ended by timeout`)
+		p.see(`(fails|a min) \d+ \d+ 405 Messages fail: \d+ of the last \d+ receives ended by visibility timeout`)
 		p.click("link", "Triage 412")
 		p.see("405 share provider stripe-eu")
 		p.click("checkbox", "stripe-eu 405")
@@ -58,24 +58,24 @@ func TestShop(t *testing.T) {
 		c.awaitCount("payments-dlq", 7)
 	})
 	repair("BlockedGroup", func(p *page, c client) {
-		p.see("One group stands still: the first message of customer-8841")
+		p.see("Message group customer-8841 is blocked: its first message")
 		p.click("link", "See message")
 		p.see(`"address": null`, "orders-worker", "and the group goes on")
 		p.click("button", "Move to dead letters")
 		p.see("Moved to orders-dlq.fifo")
 		c.awaitCount("orders-dlq.fifo", 4)
 		c.awaitCount("orders.fifo", 0)
-		p.seeNo("stands still")
+		p.seeNo("is blocked: its first message")
 	})
 	repair("NobodyReceives", func(p *page, _ client) {
-		p.see("Nobody receives: the last receive was at")
+		p.see("No active consumer: the last receive was at")
 		p.click("link", "Open")
 		p.see(`Start resize-worker at 10\.0\.\d+\.\d+ again`, "expires in 3 d")
 		p.click("button", "Keep for 14 days")
 		p.click("button", "Save 1 change")
 		p.see("expires in 13 d")
 		w.Mend() // a console can name the program, but not start it
-		p.seeNo("Nobody receives")
+		p.seeNo("No active consumer")
 	})
 }
 

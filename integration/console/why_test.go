@@ -47,12 +47,12 @@ func TestWhyIsItNotDelivered(t *testing.T) {
 			queue: "InFlight", attributes: []string{"RedrivePolicy", world.Redrive("dead", 3)},
 			after: func(c client, q string) { c.receive(q, 1, 900) },
 			want:  `It is in flight for 1\d min more: worker.* received it at .* 2 more receives are left`,
-			then:  func(p *page) { p.click("button", "Release now"); p.see("It can be received now") },
+			then:  func(p *page) { p.click("button", "Release now"); p.see("It is visible") },
 		},
 		{
 			queue: "BehindItsGroup.fifo", group: "anna",
 			before: func(c client, q string) { c.sendInGroup(q, "anna", "head"); c.receive(q, 1, 900) },
-			want:   "Its group anna waits for an earlier message",
+			want:   "Its message group anna is blocked by an earlier message",
 			then:   func(p *page) { p.click("link", "See that message"); p.see("It is in flight") },
 		},
 		{
@@ -60,17 +60,17 @@ func TestWhyIsItNotDelivered(t *testing.T) {
 			after: func(c client, q string) { c.receive(q, 1, 0) },
 			want:  "It was received once, as often as allowed: the next receive moves it to dead",
 		},
-		{queue: "NobodyEverAsked", want: "Nobody has .* yet"},
+		{queue: "NobodyEverAsked", want: "No consumer has .* yet"},
 		{
 			queue:  "NobodyAsks",
 			before: takeOne,
 			after:  func(client, string) { s.Clock.Advance(12 * time.Minute) },
-			want:   `Nobody .* at .*, 1\d min ago`,
+			want:   `No active consumer: .* at .*, 1\d min ago`,
 		},
 		{
 			queue: "AfterAllOthers", attributes: []string{"RedrivePolicy", world.Redrive("dead", 10)},
 			after: func(c client, q string) { c.receive(q, 3, 0) },
-			want:  "It can be received now, but after all others",
+			want:  "It is visible, but comes after all others",
 		},
 		{
 			queue: "NoisyGroup", group: "loud",
@@ -78,11 +78,11 @@ func TestWhyIsItNotDelivered(t *testing.T) {
 				c.sendInGroup(q, "loud", slices.Repeat([]string{"noise"}, 40)...)
 				c.receive(q, 40, 900)
 			},
-			want: "It can be received now, but after other groups: loud",
+			want: "It is visible, but comes after other message groups: loud",
 		},
-		{queue: "Next", before: takeOne, want: "It can be received now, and is the next"},
-		{queue: "SomeAhead", before: ahead(7), want: "It can be received now. 7 are ahead"},
-		{queue: "ManyAhead", before: ahead(1001), want: "It can be received now. More than 1,000 are ahead"},
+		{queue: "Next", before: takeOne, want: "It is visible, and next in line"},
+		{queue: "SomeAhead", before: ahead(7), want: "It is visible. 7 are ahead"},
+		{queue: "ManyAhead", before: ahead(1001), want: "It is visible. More than 1,000 are ahead"},
 	} {
 		p.run(test.queue, func(t *testing.T, p *page) {
 			c := c.in(t)

@@ -136,7 +136,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.queue }} or its account is full, or nearly."
-          description: "Sends that do not fit get OverLimit. Check its receivers, or raise --max-queue-bytes or --max-account-bytes."
+          description: "Sends that do not fit get OverLimit. Check its consumers, or raise --max-queue-bytes or --max-account-bytes."
 
       - alert: QueueMessagesExpiring
         expr: queues_notice{code="expiring"}
@@ -152,7 +152,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.queue }} lacks an encryption key."
-          description: "Sends fail, or receives pass messages by until they expire. The console names the key: enable it, or put it back into the key file."
+          description: "Sends fail, or receives skip messages until they expire. The console names the key: enable it, or put it back into the key file."
 
       - alert: QueueConsumerPaused
         expr: queues_notice{code="consumer_paused"}
@@ -216,7 +216,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.queue }} has as many messages in flight as there can be."
-          description: "Receivers take messages and do not delete them. They get no more until they do."
+          description: "Consumers receive messages and do not delete them. They get no more until they do."
 
       - alert: QueueReceiversTooSlow
         expr: queues_notice{code="too_slow"}

@@ -51,15 +51,15 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 		return &Notice{Code: code, Consumer: c.Name, Since: since, Text: c.Title + " " + fmt.Sprintf(format, args...)}
 	}
 	paused := func(why string) *Notice {
-		return say(ConsumerPaused, c.Since, "paused itself at %s: %s. %s until you resume it.", timestamp(c.Since), why, wait(q.Visible))
+		return say(ConsumerPaused, c.Since, "paused itself at %s: %s. Nothing is delivered until you resume it. %s.", timestamp(c.Since), why, visible(q.Visible))
 	}
 	switch {
 	case q.OnHold || c.Condition == PausedManually:
 		return nil
 	case c.Condition == PausedAsRestored:
-		return say(ConsumerPaused, c.Since, `is paused, because the data was restored from a backup. %s until you resume it. "queues resume --restored" resumes all.`, wait(q.Visible))
+		return say(ConsumerPaused, c.Since, `is paused, because the data was restored from a backup. Nothing is delivered until you resume it. %s. "queues resume --restored" resumes all.`, visible(q.Visible))
 	case c.Condition == PausedAsUnreadable:
-		return say(ConsumerPaused, c.Since, "delivers nothing, because this node cannot read it. It may need a key of --encryption-keys, or a newer version. %s.", wait(q.Visible))
+		return say(ConsumerPaused, c.Since, "delivers nothing, because this node cannot read it. It may need a key of --encryption-keys, or a newer version. %s.", visible(q.Visible))
 	case c.Condition == PausedAsGone:
 		return paused("its endpoint answered 410 Gone")
 	case c.Condition == PausedAsFailing:
@@ -67,21 +67,21 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 	case c.Condition == PausedAsStopped:
 		return paused("too many groups have stopped")
 	case c.Condition == Probing:
-		return say(ConsumerFailing, c.Since, "has been failing since %s, and only probes until that ends. %s.", timestamp(c.Since), wait(q.Visible))
+		return say(ConsumerFailing, c.Since, "has been failing since %s, and only probes until that ends. %s.", timestamp(c.Since), visible(q.Visible))
 	case len(c.Stopped) > 0:
 		first := slices.MinFunc(c.Stopped, func(a, b Group) int { return a.Since.Compare(b.Since) })
 		groups := first.Name
 		if len(c.Stopped) > 1 {
 			groups += " and others"
 		}
-		return say(GroupStopped, first.Since, "has stopped the group %s: the first message has no retries left. Retry it, or remove it.", groups)
+		return say(GroupStopped, first.Since, "has stopped the message group %s: the first message has no retries left. Retry it, or remove it.", groups)
 	case c.Condition == WithoutWorkers && q.Visible > 0 && !now.Before(unservedSince(q).Add(workerGrace)):
-		return say(NoWorkers, unservedSince(q), "has no workers. %s.", wait(q.Visible))
+		return say(NoWorkers, unservedSince(q), "has no workers. %s.", visible(q.Visible))
 	case c.Condition == Delivering && !c.Succeeds && fails(q):
 		return say(Failing, time.Time{}, "fails: %s of the last %s messages that were delivered came back.",
 			Number(q.Minute.Returned), Number(q.Minute.Returned+q.Minute.Deleted))
 	case c.FilterDeleted > 0 && !c.Delivered:
-		return say(FilterDeletes, time.Time{}, "has got nothing yet: its filter has deleted every message, %s so far. Check the pattern.", Number(c.FilterDeleted))
+		return say(FilterDeletes, time.Time{}, "has received nothing yet: its filter has deleted every message, %s so far. Check the pattern.", Number(c.FilterDeleted))
 	}
 	return nil
 }
@@ -122,8 +122,8 @@ func waitsForConsumer(consumers []Consumer) string {
 	case c.Condition != Delivering:
 		return c.Title + " is paused."
 	case c.BatchTimeout > 0:
-		return c.Title + " takes it when it has room. A batch waits up to " + Period(c.BatchTimeout) + " to fill."
+		return c.Title + " receives it when it has capacity. A batch waits up to " + Period(c.BatchTimeout) + " to fill."
 	default:
-		return c.Title + " takes it when it has room."
+		return c.Title + " receives it when it has capacity."
 	}
 }

@@ -63,14 +63,15 @@ func Period(d time.Duration) string {
 // timestamp writes a time for a text.
 func timestamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// wait and waits say that messages are waiting.
-func wait(n int64) string {
+// visible says how many messages are visible.
+func visible(n int64) string {
 	if n == 1 {
-		return "1 message waits"
+		return "1 message is visible"
 	}
-	return Number(n) + " messages wait"
+	return Number(n) + " messages are visible"
 }
 
+// waits says how many messages are behind another.
 func waits(n int64) string {
 	if n == 1 {
 		return "1 waits"

@@ -7,7 +7,7 @@ type Keys struct {
 }
 
 func keyUnavailable(q Queue) *Notice {
-	const passed = "Receives pass messages by, and those expire as usual. "
+	const skipped = "Receives skip messages, and those expire as usual. "
 	k := q.Keys
 	if q.Visible == 0 {
 		k.Receives = ""
@@ -19,11 +19,11 @@ func keyUnavailable(q Queue) *Notice {
 	case k.Receives == "":
 		text = "Sends fail. " + k.Sends
 	case k.Sends == "":
-		text = passed + k.Receives
+		text = skipped + k.Receives
 	case k.Sends == k.Receives:
-		text = "Sends fail. " + passed + k.Sends
+		text = "Sends fail. " + skipped + k.Sends
 	default:
-		text = "Sends fail. " + k.Sends + " " + passed + k.Receives
+		text = "Sends fail. " + k.Sends + " " + skipped + k.Receives
 	}
 	return &Notice{Code: KeyUnavailable, Text: text}
 }

@@ -237,7 +237,7 @@ func OfDatabase(diskFull bool) *Notice {
 	if diskFull {
 		return &Notice{Code: Store, Text: "Nothing new can be stored: the database's disk is full. Make room there."}
 	}
-	return &Notice{Code: Store, Text: "Nothing new can be stored: the database is away, or takes no writes. This node's log says why."}
+	return &Notice{Code: Store, Text: "Nothing new can be stored: the database is unreachable or read-only. This node's log says why."}
 }
 
 // OfVacuumBlocker returns the notice of something that keeps a database from reusing space.
@@ -250,7 +250,7 @@ func damaged(q Queue) *Notice {
 	if !q.Damaged {
 		return nil
 	}
-	return &Notice{Code: Damaged, Text: "The queue is damaged: its state cannot be read, so its figures are unknown and calls on it fail. " +
+	return &Notice{Code: Damaged, Text: "The queue is damaged: its state cannot be read, so its statistics are unknown and calls on it fail. " +
 		"Delete it, with its messages, and create it again. Only a backup has those messages."}
 }
 
@@ -265,7 +265,7 @@ func full(q Queue) *Notice {
 				"Make room, or raise --max-account-bytes.", 100*all.Bytes/all.MaxBytes, 100*q.Bytes/all.Bytes)}
 	case own.full() && !q.IsDeadLetterQueue:
 		return &Notice{Code: Full, Text: fmt.Sprintf(
-			"The queue is %d %% full: sends that do not fit get OverLimit. Check its receivers, or raise --max-queue-bytes.", 100*q.Bytes/q.MaxBytes)}
+			"The queue is %d %% full: sends that do not fit get OverLimit. Check its consumers, or raise --max-queue-bytes.", 100*q.Bytes/q.MaxBytes)}
 	}
 	return nil
 }
@@ -294,7 +294,7 @@ func failing(q Queue, _ time.Time) *Notice {
 		return nil
 	}
 	ended := q.Minute.Returned + q.Minute.Deleted
-	text := fmt.Sprintf("Messages fail: %s of the last %s receives ended by timeout, not by a delete.", Number(q.Minute.Returned), Number(ended))
+	text := fmt.Sprintf("Messages fail: %s of the last %s receives ended by visibility timeout, not by a delete.", Number(q.Minute.Returned), Number(ended))
 	if len(q.Consumers) > 0 {
 		text = fmt.Sprintf("Messages fail: %s of the last %s that were delivered came back.", Number(q.Minute.Returned), Number(ended))
 	}
@@ -317,7 +317,7 @@ func deadLetters(q Queue, now time.Time) *Notice {
 	case now.Sub(pending.Since) >= time.Hour:
 		text += " since " + timestamp(pending.Since)
 	case q.OneReceiver:
-		text += " in the last hour, all by the same receiver"
+		text += " in the last hour, all from the same consumer"
 	default:
 		text += " in the last hour"
 	}
@@ -328,7 +328,7 @@ func expired(q Queue, _ time.Time) *Notice {
 	if q.Expired <= 0 {
 		return nil
 	}
-	return &Notice{Code: Expired, Text: fmt.Sprintf("Messages were lost: %s expired before a receiver was done with them.", Number(q.Expired))}
+	return &Notice{Code: Expired, Text: fmt.Sprintf("Messages were lost: %s expired before a consumer deleted them.", Number(q.Expired))}
 }
 
 // lacksReceivers leaves a queue with consumers to their notices, which know the cause.
@@ -350,10 +350,10 @@ func nobodyReceives(q Queue, now time.Time) *Notice {
 		return nil
 	case q.LastReceive.IsZero():
 		return &Notice{Code: NobodyReceives, Since: q.Oldest, Text: fmt.Sprintf(
-			"Nobody receives: no message was ever received from this queue. %s.", wait(q.Visible))}
+			"No active consumer: no message was ever received from this queue. %s.", visible(q.Visible))}
 	}
 	return &Notice{Code: NobodyReceives, Since: q.LastReceive, Text: fmt.Sprintf(
-		"Nobody receives: the last receive was at %s, %s ago. %s.", timestamp(q.LastReceive), Age(now.Sub(q.LastReceive)), wait(q.Visible))}
+		"No active consumer: the last receive was at %s, %s ago. %s.", timestamp(q.LastReceive), Age(now.Sub(q.LastReceive)), visible(q.Visible))}
 }
 
 func groupBlocked(q Queue, now time.Time) *Notice {
@@ -370,7 +370,7 @@ func groupBlocked(q Queue, now time.Time) *Notice {
 		behind = "at least " + behind
 	}
 	return &Notice{Code: GroupBlocked, Message: g.Head, Since: g.Since, Text: fmt.Sprintf(
-		"One group stands still: the first message of %s was received %s, and %s behind it.", g.Name, tries, behind)}
+		"Message group %s is blocked: its first message was received %s, and %s behind it.", g.Name, tries, behind)}
 }
 
 func inFlightLimit(q Queue, _ time.Time) *Notice {
@@ -382,7 +382,7 @@ func inFlightLimit(q Queue, _ time.Time) *Notice {
 		answer = "Receives get nothing."
 	}
 	return &Notice{Code: InFlightLimit, Text: fmt.Sprintf(
-		"%s messages are in flight, the most there can be. %s", Number(q.InFlight), answer)}
+		"%s messages are in flight, which is the limit. %s", Number(q.InFlight), answer)}
 }
 
 func tooSlow(q Queue, now time.Time) *Notice {
@@ -402,5 +402,5 @@ func tooSlow(q Queue, now time.Time) *Notice {
 		return nil
 	}
 	return &Notice{Code: TooSlow, Text: fmt.Sprintf(
-		"Receivers are too slow: %s messages come in a minute, %s get done.", Number(q.Minute.Sent), Number(q.Minute.Deleted))}
+		"Consumers are too slow: %s messages are sent a minute, and %s deleted.", Number(q.Minute.Sent), Number(q.Minute.Deleted))}
 }

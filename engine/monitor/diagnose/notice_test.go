@@ -37,7 +37,7 @@ func TestJudge(t *testing.T) {
 		"dead letters need no room": {func(q *Queue) { q.Bytes, q.MaxBytes, q.IsDeadLetterQueue = 990, 1000, true }, "", ""},
 		"nearly full on hold": {
 			func(q *Queue) { q.Bytes, q.MaxBytes, q.OnHold = 901, 1000, true }, Full,
-			"The queue is 90 % full: sends that do not fit get OverLimit. Check its receivers, or raise --max-queue-bytes.",
+			"The queue is 90 % full: sends that do not fit get OverLimit. Check its consumers, or raise --max-queue-bytes.",
 		},
 		"messages are lost soon": {
 			func(q *Queue) { q.Oldest = ago(95*time.Hour + 2*time.Minute) }, Expiring,
@@ -59,7 +59,7 @@ func TestJudge(t *testing.T) {
 		},
 		"receives that time out": {
 			func(q *Queue) { q.Minute = Activity{Received: 164, Returned: 150, Deleted: 14} }, Failing,
-			"Messages fail: 150 of the last 164 receives ended by timeout, not by a delete.",
+			"Messages fail: 150 of the last 164 receives ended by visibility timeout, not by a delete.",
 		},
 		"as many deletes as timeouts":  {func(q *Queue) { q.Minute = Activity{Received: 20, Returned: 10, Deleted: 10} }, "", ""},
 		"nine receives say little":     {func(q *Queue) { q.Minute = Activity{Received: 9, Returned: 9} }, "", ""},
@@ -71,20 +71,20 @@ func TestJudge(t *testing.T) {
 			func(q *Queue) {
 				q.Visible, q.Oldest, q.LastReceive = 2641, ago(12*time.Minute), ago(12*time.Minute+19*time.Second)
 			}, NobodyReceives,
-			"Nobody receives: the last receive was at 2026-03-04T03:00:12Z, 12 min ago. 2,641 messages wait.",
+			"No active consumer: the last receive was at 2026-03-04T03:00:12Z, 12 min ago. 2,641 messages are visible.",
 		},
 		"nobody receives one message": {
 			func(q *Queue) { q.Visible, q.Oldest, q.LastReceive = 1, ago(5*time.Minute), ago(5*time.Minute) }, NobodyReceives,
-			"Nobody receives: the last receive was at 2026-03-04T03:07:31Z, 5 min ago. 1 message waits.",
+			"No active consumer: the last receive was at 2026-03-04T03:07:31Z, 5 min ago. 1 message is visible.",
 		},
 		"a message that has just come":      {func(q *Queue) { q.LastReceive = ago(time.Hour) }, "", ""},
 		"a delay that has just ended":       {func(q *Queue) { q.Delay, q.Oldest, q.LastReceive = LongWait, ago(LongWait), ago(time.Hour) }, "", ""},
 		"dead letters wait for an operator": {func(q *Queue) { q.Oldest, q.LastReceive, q.IsDeadLetterQueue = ago(time.Hour), time.Time{}, true }, "", ""},
 		"old trouble hides no new": {
 			func(q *Queue) { q.PendingDeadLetters.Count, q.Expired, q.InFlight = 50, 1, 120_000 }, InFlightLimit,
-			"120,000 messages are in flight, the most there can be. Receives get OverLimit.",
+			"120,000 messages are in flight, which is the limit. Receives get OverLimit.",
 		},
-		"messages have expired": {func(q *Queue) { q.Expired = 3 }, Expired, "Messages were lost: 3 expired before a receiver was done with them."},
+		"messages have expired": {func(q *Queue) { q.Expired = 3 }, Expired, "Messages were lost: 3 expired before a consumer deleted them."},
 		"absent receivers are not slow": {
 			func(q *Queue) {
 				q.Oldest, q.LastReceive, q.NobodyReceivesDismissed = ago(time.Hour), ago(48*time.Hour), ago(time.Minute)
@@ -98,11 +98,11 @@ func TestJudge(t *testing.T) {
 			func(q *Queue) {
 				q.FIFO, q.Blocked = true, &Group{Name: "customer-8841", Receives: 4, MaxReceives: 5, Behind: 63, Since: ago(9 * time.Minute)}
 			}, GroupBlocked,
-			"One group stands still: the first message of customer-8841 was received 4 of 5 times, and 63 wait behind it.",
+			"Message group customer-8841 is blocked: its first message was received 4 of 5 times, and 63 wait behind it.",
 		},
 		"a blocked group without dead letters": {
 			func(q *Queue) { q.Blocked = &Group{Name: "a", Receives: 7, Behind: 1, Since: ago(5 * time.Minute)} }, GroupBlocked,
-			"One group stands still: the first message of a was received 7 times, and 1 waits behind it.",
+			"Message group a is blocked: its first message was received 7 times, and 1 waits behind it.",
 		},
 		"a group whose first message was received once": {
 			func(q *Queue) { q.Blocked = &Group{Name: "a", Receives: 1, Behind: 1, Since: ago(time.Hour)} }, "", "",
@@ -111,16 +111,16 @@ func TestJudge(t *testing.T) {
 		"a group that has just stopped": {func(q *Queue) { q.Blocked = &Group{Receives: 3, Behind: 9, Since: ago(time.Minute)} }, "", ""},
 		"too many in flight": {
 			func(q *Queue) { q.InFlight = 120_000 }, InFlightLimit,
-			"120,000 messages are in flight, the most there can be. Receives get OverLimit.",
+			"120,000 messages are in flight, which is the limit. Receives get OverLimit.",
 		},
 		"too many in flight on a FIFO queue": {
 			func(q *Queue) { q.FIFO, q.InFlight = true, 120_000 }, InFlightLimit,
-			"120,000 messages are in flight, the most there can be. Receives get nothing.",
+			"120,000 messages are in flight, which is the limit. Receives get nothing.",
 		},
 		"receivers are too slow": {
 			func(q *Queue) {
 				q.Oldest, q.VisibleBefore, q.Minute = ago(6*time.Minute), growth(100, 31), Activity{Sent: 211, Received: 180, Deleted: 180}
-			}, TooSlow, "Receivers are too slow: 211 messages come in a minute, 180 get done.",
+			}, TooSlow, "Consumers are too slow: 211 messages are sent a minute, and 180 deleted.",
 		},
 		"a queue that shrank once in ten minutes": {
 			func(q *Queue) {
@@ -131,7 +131,7 @@ func TestJudge(t *testing.T) {
 		"a queue that stays as it is": {func(q *Queue) { q.Oldest, q.VisibleBefore = ago(6*time.Minute), growth(100, 0) }, "", ""},
 		"the worst comes first": {
 			func(q *Queue) { q.PendingDeadLetters.Count, q.Minute = 50, Activity{Received: 12, Returned: 12} }, Failing,
-			"Messages fail: 12 of the last 12 receives ended by timeout, not by a delete.",
+			"Messages fail: 12 of the last 12 receives ended by visibility timeout, not by a delete.",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

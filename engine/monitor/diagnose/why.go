@@ -72,14 +72,14 @@ func WhyNot(q Queue, m Message, now time.Time) Why {
 	case m.InFlight:
 		return Why{InFlight, inFlight(m, now), m.Until}
 	case m.Blocked:
-		return Why{BehindGroup, fmt.Sprintf("Its group %s waits for an earlier message.", m.Group), time.Time{}}
+		return Why{BehindGroup, fmt.Sprintf("Its message group %s is blocked by an earlier message.", m.Group), time.Time{}}
 	case m.MaxReceives > 0 && m.Receives >= m.MaxReceives:
 		return Why{NextReceiveMovesIt, fmt.Sprintf(
 			"It was received %s, as often as allowed: the next receive moves it to %s.", times(m.Receives), m.Target), time.Time{}}
 	case q.InFlightLimit > 0 && q.InFlight >= q.InFlightLimit:
-		return Why{LimitReached, fmt.Sprintf("%s messages are in flight, the most there can be.", Number(q.InFlight)), time.Time{}}
+		return Why{LimitReached, fmt.Sprintf("%s messages are in flight, which is the limit.", Number(q.InFlight)), time.Time{}}
 	case len(q.Consumers) > 0 && q.Minute.Deleted == 0:
-		return Why{ForConsumer, "It can be received now. " + waitsForConsumer(q.Consumers), time.Time{}}
+		return Why{ForConsumer, "It is visible. " + waitsForConsumer(q.Consumers), time.Time{}}
 	}
 	return whyNotYet(q, m, now)
 }
@@ -88,21 +88,21 @@ func WhyNot(q Queue, m Message, now time.Time) Why {
 func whyNotYet(q Queue, m Message, now time.Time) Why {
 	switch {
 	case q.LastReceive.IsZero():
-		return Why{NobodyAsks, "Nobody has received from this queue yet.", time.Time{}}
+		return Why{NobodyAsks, "No consumer has received from this queue yet.", time.Time{}}
 	case now.Sub(q.LastReceive) >= LongWait:
-		return Why{NobodyAsks, fmt.Sprintf("Nobody receives: the last receive was at %s, %s ago.", timestamp(q.LastReceive), Age(now.Sub(q.LastReceive))), time.Time{}}
+		return Why{NobodyAsks, fmt.Sprintf("No active consumer: the last receive was at %s, %s ago.", timestamp(q.LastReceive), Age(now.Sub(q.LastReceive))), time.Time{}}
 	case m.Late:
-		return Why{Late, fmt.Sprintf("It can be received now, but after all others: it came back %s.", times(m.Receives)), time.Time{}}
+		return Why{Late, fmt.Sprintf("It is visible, but comes after all others: it was received %s.", times(m.Receives)), time.Time{}}
 	case m.Noisy:
-		return Why{NoisyGroup, fmt.Sprintf("It can be received now, but after other groups: %s has many messages in flight.", m.Group), time.Time{}}
+		return Why{NoisyGroup, fmt.Sprintf("It is visible, but comes after other message groups: %s has many messages in flight.", m.Group), time.Time{}}
 	case m.Ahead == 0:
-		return Why{Ahead, "It can be received now, and is the next.", time.Time{}}
+		return Why{Ahead, "It is visible, and next in line.", time.Time{}}
 	case m.AndMore:
-		return Why{Ahead, fmt.Sprintf("It can be received now. More than %s are ahead of it.", Number(m.Ahead)), time.Time{}}
+		return Why{Ahead, fmt.Sprintf("It is visible. More than %s are ahead of it.", Number(m.Ahead)), time.Time{}}
 	case m.Ahead == 1:
-		return Why{Ahead, "It can be received now. 1 is ahead of it.", time.Time{}}
+		return Why{Ahead, "It is visible. 1 is ahead of it.", time.Time{}}
 	}
-	return Why{Ahead, fmt.Sprintf("It can be received now. %s are ahead of it.", Number(m.Ahead)), time.Time{}}
+	return Why{Ahead, fmt.Sprintf("It is visible. %s are ahead of it.", Number(m.Ahead)), time.Time{}}
 }
 
 func inFlight(m Message, now time.Time) string {
@@ -110,7 +110,7 @@ func inFlight(m Message, now time.Time) string {
 	if holder == "" {
 		holder = "somebody"
 	}
-	text := fmt.Sprintf("It is in flight for %s more: %s received it at %s and has until %s to delete it. If it does not, the message comes back.",
+	text := fmt.Sprintf("It is in flight for %s more: %s received it at %s and has until %s to delete it. If it does not, the message becomes visible again.",
 		Age(m.Until.Sub(now)), holder, timestamp(m.Received), timestamp(m.Until))
 	if m.MaxReceives == 0 {
 		return text

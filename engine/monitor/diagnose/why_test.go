@@ -8,7 +8,7 @@ import (
 func TestWhyNot(t *testing.T) {
 	t.Parallel()
 	held := Message{InFlight: true, Until: now.Add(9 * time.Second), Holder: "10.0.3.19", Received: ago(21 * time.Second), Receives: 4, MaxReceives: 5, Target: "payments-dlq"}
-	const holds = "It is in flight for 9 s more: 10.0.3.19 received it at 2026-03-04T03:12:10Z and has until 2026-03-04T03:12:40Z to delete it. If it does not, the message comes back."
+	const holds = "It is in flight for 9 s more: 10.0.3.19 received it at 2026-03-04T03:12:10Z and has until 2026-03-04T03:12:40Z to delete it. If it does not, the message becomes visible again."
 	with := func(change func(*Message)) Message { m := held; change(&m); return m }
 	for name, test := range map[string]struct {
 		queue   func(*Queue)
@@ -24,27 +24,27 @@ func TestWhyNot(t *testing.T) {
 		"no receive left":  {nil, with(func(m *Message) { m.Receives = 5 }), InFlight, holds + " No receive is left: after that it moves to payments-dlq."},
 		"receives left":    {nil, with(func(m *Message) { m.Receives = 3 }), InFlight, holds + " 2 more receives are left."},
 		"no dead letters":  {nil, with(func(m *Message) { m.MaxReceives = 0 }), InFlight, holds},
-		"behind its group": {nil, Message{Blocked: true, Group: "a", Receives: 5, MaxReceives: 5}, BehindGroup, "Its group a waits for an earlier message."},
+		"behind its group": {nil, Message{Blocked: true, Group: "a", Receives: 5, MaxReceives: 5}, BehindGroup, "Its message group a is blocked by an earlier message."},
 		"received too often": {
 			nil,
 			Message{Receives: 5, MaxReceives: 5, Target: "dlq", Late: true},
 			NextReceiveMovesIt,
 			"It was received 5 times, as often as allowed: the next receive moves it to dlq.",
 		},
-		"in-flight limit": {func(q *Queue) { q.InFlight = 120_000 }, Message{}, LimitReached, "120,000 messages are in flight, the most there can be."},
-		"never received":  {func(q *Queue) { q.LastReceive = time.Time{} }, Message{}, NobodyAsks, "Nobody has received from this queue yet."},
+		"in-flight limit": {func(q *Queue) { q.InFlight = 120_000 }, Message{}, LimitReached, "120,000 messages are in flight, which is the limit."},
+		"never received":  {func(q *Queue) { q.LastReceive = time.Time{} }, Message{}, NobodyAsks, "No consumer has received from this queue yet."},
 		"nobody receives": {
 			func(q *Queue) { q.LastReceive = ago(5 * time.Minute) },
 			Message{},
 			NobodyAsks,
-			"Nobody receives: the last receive was at 2026-03-04T03:07:31Z, 5 min ago.",
+			"No active consumer: the last receive was at 2026-03-04T03:07:31Z, 5 min ago.",
 		},
-		"late":           {nil, Message{Receives: 3, Late: true}, Late, "It can be received now, but after all others: it came back 3 times."},
-		"noisy":          {nil, Message{Noisy: true, Group: "big"}, NoisyGroup, "It can be received now, but after other groups: big has many messages in flight."},
-		"next":           {nil, Message{}, Ahead, "It can be received now, and is the next."},
-		"one ahead":      {nil, Message{Ahead: 1}, Ahead, "It can be received now. 1 is ahead of it."},
-		"some ahead":     {nil, Message{Ahead: 312}, Ahead, "It can be received now. 312 are ahead of it."},
-		"more are ahead": {nil, Message{Ahead: 1000, AndMore: true}, Ahead, "It can be received now. More than 1,000 are ahead of it."},
+		"late":           {nil, Message{Receives: 3, Late: true}, Late, "It is visible, but comes after all others: it was received 3 times."},
+		"noisy":          {nil, Message{Noisy: true, Group: "big"}, NoisyGroup, "It is visible, but comes after other message groups: big has many messages in flight."},
+		"next":           {nil, Message{}, Ahead, "It is visible, and next in line."},
+		"one ahead":      {nil, Message{Ahead: 1}, Ahead, "It is visible. 1 is ahead of it."},
+		"some ahead":     {nil, Message{Ahead: 312}, Ahead, "It is visible. 312 are ahead of it."},
+		"more are ahead": {nil, Message{Ahead: 1000, AndMore: true}, Ahead, "It is visible. More than 1,000 are ahead of it."},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

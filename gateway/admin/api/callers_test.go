@@ -31,7 +31,7 @@ func TestCallersShowInQueueWiringAndNotice(t *testing.T) {
 	e.elapse(2 * time.Minute)
 	e.witnessed("worker", engine.ActionReceive, "q", 10)
 	e.get("/api/wiring").has("queues.0.senders", "[shop billing]", "queues.0.receivers", "[worker]",
-		"queues.0.notice.text", "10 messages became dead letters in the last hour, all by the same receiver.")
+		"queues.0.notice.text", "10 messages became dead letters in the last hour, all from the same consumer.")
 	e.elapse(time.Hour)
 	e.get("/api/wiring").has("queues.0.senders", "[]", "queues.0.receivers", "[]")
 }

@@ -112,7 +112,7 @@ func TestConsumerNotices(t *testing.T) {
 		code  any
 		why   string
 	}{
-		"Without":   {func(*env) {}, "nobody_receives", "Nobody receives"},
+		"Without":   {func(*env) {}, "nobody_receives", "No active consumer"},
 		"Failing":   {func(e *env) { e.subscribe("q", consumer.Unreached) }, "consumer_failing", "The subscription is failing"},
 		"Gone":      {func(e *env) { e.subscribe("q", consumer.Gone) }, "consumer_paused", "The subscription is paused"},
 		"NoWorkers": {func(e *env) { e.putFunction("f", "q", consumer.NewWorkers(e.clock), consumer.Settings{}) }, "no_workers", "The function f has no workers"},

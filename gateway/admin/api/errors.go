@@ -13,15 +13,15 @@ import (
 	"queues/protocol/sqs"
 )
 
-var errNoMemory = jsonapi.Errorf(http.StatusServiceUnavailable, "overloaded", "The server has no room for this answer. Retry, or ask for less.")
+var errNoMemory = jsonapi.Errorf(http.StatusServiceUnavailable, "overloaded", "The server has no memory for this response. Retry, or ask for less.")
 
 // messages replaces the texts that name a field or a rule of the Queues API. Codes and
 // statuses are the same in both APIs.
 var messages = map[engine.Code]string{
 	engine.QueueNotFound:     "There is no such queue in this region and account.",
 	engine.PurgeInProgress:   "Nothing was purged: a queue can be purged only once in 60 seconds.",
-	engine.NoGroup:           "A message of a FIFO queue needs a group.",
-	engine.InvalidGroup:      "A group must be 1 to 128 printable ASCII characters without spaces.",
+	engine.NoGroup:           "A message of a FIFO queue needs a message group id.",
+	engine.InvalidGroup:      "A message group id must be 1 to 128 printable ASCII characters without spaces.",
 	engine.NoDedup:           "The message needs a deduplication id, unless its queue deduplicates by content.",
 	engine.InvalidDedup:      "A deduplication id must be 1 to 128 printable ASCII characters without spaces.",
 	engine.DedupNotTaken:     "Only FIFO queues take a deduplication id.",

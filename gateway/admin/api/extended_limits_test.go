@@ -16,7 +16,7 @@ func TestLiftedLimits(t *testing.T) {
 		has("queue.lifted.maxDelay", 7200, "queue.lifted.maxSize", 2048, "queue.lifted.dedupWindow", 60,
 			"effects.1.text", "A new message may have 2,048 bytes instead of 1.04 M.")
 	patch(`{"settings":{"maxMessageBytes":1024}}`).
-		has("effects.0.text", "The largest message stays at 2,048 bytes, because the tag queues:max-size overrides this setting.")
+		has("effects.0.text", "The maximum message size stays at 2,048 bytes, because the tag queues:max-size overrides this setting.")
 }
 
 func TestALongDelayIsNoTrouble(t *testing.T) {

@@ -53,16 +53,16 @@ func TestEveryReasonWhyAMessageIsNotDelivered(t *testing.T) {
 		"SpentWithoutTarget": {"q", redrive("dead", 1), 1, func(e *env, q string) {
 			e.must(e.open("dead", engine.ActionDelete).Delete(e.t.Context()))
 			e.timeOut(q, 1)
-		}, "ahead", "is the next"},
+		}, "ahead", "next in line"},
 		"Limit":      {"q", plain, 41, takes(40), "in_flight_limit", "40 messages"},
 		"NobodyEver": {"q", plain, 1, takes(0), "nobody_asks", "yet"},
 		"NobodyNow":  {"q", plain, 1, func(e *env, q string) { e.receive(q, 1); e.clock.Advance(time.Hour) }, "nobody_asks", "03:00:00"},
 		"AskedInVain": {"q", func(s *engine.Settings) { s.Delay = time.Second }, 1, func(e *env, q string) {
 			e.workerReceives(q)
 			e.clock.Advance(time.Second)
-		}, "ahead", "is the next"},
+		}, "ahead", "next in line"},
 		"Late":      {"q", plain, 1, fails(3), "late", "3 times"},
-		"NeverLate": {"q.fifo", plain, 1, fails(3), "ahead", "is the next"},
+		"NeverLate": {"q.fifo", plain, 1, fails(3), "ahead", "next in line"},
 		"Noisy":     {"q", plain, 31, takes(30), "noisy_group", "g has many"},
 		"Ahead":     {"q", plain, 5, takes(1), "ahead", "3 are ahead"},
 		"FarBack":   {"q", plain, 1003, takes(1), "ahead", "More than 1,000"},

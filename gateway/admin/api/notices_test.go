@@ -95,7 +95,7 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 			e.consume("q", 2)
 			e.letDie("q", 19)
 			e.get(q).has("notice.code", "failing", "notice.link", "/q/dlq", "notice.since", "2026-03-04T03:00:00.000Z", "notice.text",
-				"Messages fail: 19 of the last 21 receives ended by timeout, not by a delete. 19 became dead letters since 2026-03-04T03:00:00Z.")
+				"Messages fail: 19 of the last 21 receives ended by visibility timeout, not by a delete. 19 became dead letters since 2026-03-04T03:00:00Z.")
 			e.clock.Advance(2 * time.Minute)
 			e.get(q).has("notice.code", "dead_letters", "notice.text", "19 messages became dead letters in the last hour.", "died", 0, "diedHour", 19)
 			e.clock.Advance(59 * time.Minute)
@@ -118,12 +118,12 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 			e.clock.Advance(time.Hour - time.Second)
 			e.get(q).has("notice", nil, "pace.text", "idle")
 			e.clock.Advance(13 * time.Second)
-			e.get(q).has("notice.text", "Nobody receives: no message was ever received from this queue. 4 messages wait.")
+			e.get(q).has("notice.text", "No active consumer: no message was ever received from this queue. 4 messages are visible.")
 			e.consume("q", 1)
 			e.clock.Advance(5*time.Minute - time.Second)
 			e.get(q).has("notice", nil)
 			e.clock.Advance(time.Second)
-			e.get(q).has("notice.text", "Nobody receives: the last receive was at 2026-03-04T04:00:12Z, 5 min ago. 3 messages wait.", "notice.link", "/q/q")
+			e.get(q).has("notice.text", "No active consumer: the last receive was at 2026-03-04T04:00:12Z, 5 min ago. 3 messages are visible.", "notice.link", "/q/q")
 			e.do("PATCH", q, `{"onHold":true}`).status(200).has("queue.notice", nil, "queue.pace.text", "on hold")
 		},
 		"GroupBlocked": func(e *env) {
@@ -135,7 +135,7 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 				e.elapse(time.Minute)
 			}
 			e.get(q+".fifo").has("notice.link", fmt.Sprint("/q/q.fifo/m/", head),
-				"notice.text", "One group stands still: the first message of g was received 5 times, and 3 wait behind it.")
+				"notice.text", "Message group g is blocked: its first message was received 5 times, and 3 wait behind it.")
 			e.consume("q.fifo", 1)
 			e.get(q+".fifo").has("notice", nil)
 		},
@@ -144,7 +144,7 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 			e.receive("q", 19)
 			e.get(q).has("notice", nil)
 			e.receive("q", 1)
-			e.get(q).has("notice.text", "20 messages are in flight, the most there can be. Receives get OverLimit.")
+			e.get(q).has("notice.text", "20 messages are in flight, which is the limit. Receives get OverLimit.")
 		},
 		"TooSlowThenEmptying": func(e *env) {
 			for range 11 {
@@ -153,7 +153,7 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 				e.consume("q", 2)
 				e.clock.Advance(time.Minute)
 			}
-			e.get(q).has("notice.text", "Receivers are too slow: 7 messages come in a minute, 2 get done.",
+			e.get(q).has("notice.text", "Consumers are too slow: 7 messages are sent a minute, and 2 deleted.",
 				"notice.since", "2026-03-04T03:00:00.000Z", "pace.text", "+5 a min", "pace.growth", 5)
 			for range 5 {
 				e.consume("q", 5)
@@ -319,7 +319,7 @@ func TestTroubleOfADatabase(t *testing.T) {
 		"The database cannot reuse the space of deleted messages. A transaction has held it for over a minute: process 7. End it.")
 	user.get("/api/server").has("trouble", nil)
 	status.Err = errors.New("db.internal is read-only")
-	user.get("/api/server").has("trouble.text", "Nothing new can be stored: the database is away, or takes no writes. This node's log says why.")
+	user.get("/api/server").has("trouble.text", "Nothing new can be stored: the database is unreachable or read-only. This node's log says why.")
 }
 
 func TestTailTellsOfOtherNodes(t *testing.T) {

@@ -37,16 +37,16 @@ func settingEffects(was, is *engine.Queue, holds engine.Counts, now time.Time) [
 	add(was.MaxSize() != is.MaxSize(), "maxMessageBytes", "A new message may have %s bytes instead of %s.",
 		diagnose.Number(is.MaxSize()), diagnose.Number(was.MaxSize()))
 	add(was.MaxSize() == is.MaxSize() && was.MaxMessageBytes != is.MaxMessageBytes, "maxMessageBytes",
-		"The largest message stays at %s bytes, because the tag %s overrides this setting.", diagnose.Number(is.MaxSize()), engine.TagMaxSize)
+		"The maximum message size stays at %s bytes, because the tag %s overrides this setting.", diagnose.Number(is.MaxSize()), engine.TagMaxSize)
 	add(!was.ContentDedup && is.ContentDedup, "contentBasedDedup", "A send without a deduplication id is deduplicated by its body.")
-	add(was.ContentDedup && !is.ContentDedup, "contentBasedDedup", "A send without a deduplication id is refused.")
+	add(was.ContentDedup && !is.ContentDedup, "contentBasedDedup", "A send without a deduplication id is rejected.")
 	if r := is.Redrive; r != nil {
 		add(was.Redrive == nil || *was.Redrive != *r, "redrive",
 			"A message moves to %s when its receive number %d has failed. That includes messages that are here already.", r.Target.Name, r.MaxReceives)
 	} else {
-		add(was.Redrive != nil, "redrive", "A message that fails comes back until it expires.")
+		add(was.Redrive != nil, "redrive", "A message that fails is redelivered until it expires.")
 	}
-	add(!was.OnHold && is.OnHold, "onHold", "The queue is on hold: receives get nothing. Sends are taken, and messages still expire.")
+	add(!was.OnHold && is.OnHold, "onHold", "The queue is on hold: receives get nothing. Sends are accepted, and messages still expire.")
 	add(was.OnHold && !is.OnHold, "onHold", "The hold ends: receives get messages again.")
 	return effects
 }

@@ -145,7 +145,7 @@ func (a *API) deleteWorker(r *request) (any, error) {
 	w.stopWaiting()
 	for _, call := range w.Calls() {
 		// The call ends even on error.
-		one, _ := settleBatch(r, call, consumer.Result{Kind: consumer.Unreached, Text: "the worker was stopped and gave the batch back"})
+		one, _ := settleBatch(r, call, consumer.Result{Kind: consumer.Unreached, Text: "the worker was stopped and released the batch"})
 		all.GivenBack += one.GivenBack
 	}
 	return all, nil

@@ -21,7 +21,7 @@ func consumers(s sink, queues []queue) {
 	window := s.gauge("queues_consumer_window", "How many batches may be in flight now.", with()...)
 	workers := s.gauge("queues_consumer_workers", "Workers of a function that are connected to this node.", with()...)
 	stopped := s.gauge("queues_consumer_stopped_groups", "Message groups that wait for an operator.", with()...)
-	duration := prometheus.NewDesc("queues_consumer_batch_duration_seconds", "Time from handing a batch over to its answer.", with(), nil)
+	duration := prometheus.NewDesc("queues_consumer_batch_duration_seconds", "Time from handing a batch over to its response.", with(), nil)
 	lag := prometheus.NewDesc("queues_consumer_lag_seconds", "Time from the send of a message to its acknowledgement.", with(), nil)
 
 	for _, q := range queues {

@@ -48,13 +48,13 @@ func (o *Options) queues(s sink) {
 	total("queues_messages_sent_total", "Messages stored by sends and resends.", func(q queue) int64 { return q.Totals.Sent })
 	// Not Delivered: that can fall, which Prometheus takes for a restart.
 	total("queues_messages_received_total", "Deliveries, also to clients that had just hung up.", func(q queue) int64 { return q.Totals.Received })
-	total("queues_messages_deleted_total", "Messages deleted by receivers.", func(q queue) int64 { return q.Totals.Deleted })
-	total("queues_messages_returned_total", "Deliveries that ended by timeout.", func(q queue) int64 { return q.Totals.Returned })
+	total("queues_messages_deleted_total", "Messages deleted by consumers.", func(q queue) int64 { return q.Totals.Deleted })
+	total("queues_messages_returned_total", "Receives that ended by visibility timeout.", func(q queue) int64 { return q.Totals.Returned })
 	total("queues_messages_dead_lettered_total", "Messages that left for the dead-letter queue.", func(q queue) int64 { return q.Totals.DeadLettered })
 	total("queues_messages_expired_total", "Messages lost at the end of their retention.", func(q queue) int64 { return q.Totals.Expired })
 	total("queues_sent_bytes_total", "Size of the sent messages as stored.", func(q queue) int64 { return q.Totals.SentBytes })
 	gauge("queues_messages_visible", "Messages that can be received.", func(q queue) float64 { return float64(q.Counts.Visible) })
-	gauge("queues_messages_in_flight", "Messages that a receiver holds.", func(q queue) float64 { return float64(q.Counts.InFlight) })
+	gauge("queues_messages_in_flight", "Messages that were received and are not yet deleted or visible again.", func(q queue) float64 { return float64(q.Counts.InFlight) })
 	gauge("queues_messages_delayed", "Messages whose delay has not ended.", func(q queue) float64 { return float64(q.Counts.Delayed) })
 	gauge("queues_stored_bytes", "Size of the messages in the queue.", func(q queue) float64 { return float64(q.Bytes) })
 	gauge("queues_oldest_message_age_seconds", "Age of the oldest message; 0 for none.", func(q queue) float64 {

@@ -15,9 +15,9 @@ func (o *Options) server(s sink) {
 	status := o.Store()
 	keys := o.Encryption()
 	ready := status.Err == nil && keys.Missing == nil && !o.Front.Draining() && o.Front.Stuck() == nil
-	s.gauge("queues_ready", "0 while the store is full, damaged or away, its key is missing, requests are stuck, or the server stops.")(oneIf(ready))
+	s.gauge("queues_ready", "0 while the store is full, damaged or unreachable, its key is missing, requests are stuck, or the server stops.")(oneIf(ready))
 	s.gauge("queues_file_failing", "1 while the latest version of the file of --queues is not applied.")(oneIf(o.FileTrouble != nil && o.FileTrouble() != nil))
-	s.gauge("queues_encryption_keys_failing", "1 while the latest version of the file of --encryption-keys is refused.")(oneIf(keys.Stale))
+	s.gauge("queues_encryption_keys_failing", "1 while the latest version of the file of --encryption-keys is rejected.")(oneIf(keys.Stale))
 	s.gauge("queues_encryption_key_missing", "1 while the store has been encrypted and this node lacks its key.")(oneIf(keys.Missing != nil))
 	s.counter("queues_encryption_damaged_total", "Times that a receive met an encrypted message that is damaged.")(float64(keys.Damaged))
 	s.gauge("queues_build_info", "Always 1.", "version", "goversion")(1, o.Version, runtime.Version())
@@ -47,7 +47,7 @@ func (o *Options) server(s sink) {
 // requests collects the totals of the log of calls.
 func (o *Options) requests(s sink) {
 	requests := s.counter("queues_requests_total", "Requests on the API port, failed ones included.", "action")
-	failures := s.counter("queues_request_errors_total", "Requests that were answered with an error.", "action", "code")
+	failures := s.counter("queues_request_errors_total", "Requests that got an error response.", "action", "code")
 	duration := prometheus.NewDesc("queues_request_duration_seconds",
 		"Time that the server worked on a request, without waiting for messages or for the client.", []string{"action"}, nil)
 	var empty, entries uint64

@@ -59,7 +59,7 @@ func (b *Bench) moveClock(r *request) (any, error) {
 	}
 	settled, err := b.o.Clock.Advance(r.ctx, d)
 	if errors.Is(err, clock.ErrRange) {
-		return nil, jsonapi.Invalid("The advance is refused: %v.", err)
+		return nil, jsonapi.Invalid("The advance is rejected: %v.", err)
 	}
 	if err == nil {
 		err = b.o.KeepTime(context.WithoutCancel(r.ctx))
