@@ -91,7 +91,7 @@ func TestKeysAlone(t *testing.T) {
 	p.run("SwitchedOff", func(_ *testing.T, p *page) {
 		p.visit("/")
 		p.press('l')
-		p.has("button", "Still")
+		p.has("button", "Paused")
 		p.press('?')
 		p.tabTo("checkbox", "Single keys work.*")
 		p.press(input.Space, input.Escape)

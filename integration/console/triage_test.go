@@ -47,11 +47,11 @@ func TestResendThroughAKill(t *testing.T) {
 	}
 
 	p.click("button", "Try one first")
-	p.see("One waits in payments")
+	p.see("One is visible in payments")
 	got := s.receive("payments", 10, 600)
 	p.see("One is in flight in payments")
 	check(t, s.Delete(t.Context(), "payments", got))
-	p.see(`It works: a receiver of payments deleted it within \d+ `)
+	p.see(`It works: a consumer of payments deleted it within \d+ `)
 
 	p.click("button", "Resend the other 404")
 	moved := 0
@@ -65,10 +65,10 @@ func TestResendThroughAKill(t *testing.T) {
 	if t.Logf("killed after %d of 404", moved); moved == 404 {
 		t.Fatal("the kill came too late")
 	}
-	p.see("No answer since", `\d+ dead letters`)
+	p.see("No response since", `\d+ dead letters`)
 	s.restart()
 	p.see("404 of 404 moved", `\b7 dead letters`)
-	p.seeNo("No answer since")
+	p.seeNo("No response since")
 
 	if diff := cmp.Diff(slices.Sorted(slices.Values(resent)), sortedBodies(append(got, s.receive("payments", 1000, 600)...))); diff != "" {
 		t.Errorf("resent (-want +got):\n%s", diff)

@@ -56,7 +56,7 @@ func (s *callerView) fault(q *monitor.Queue, code monitor.Misconfiguration) apit
 	noRedrive.Redrive.Given = true
 	switch f.Queue, f.Text = s.view.Explain(q, code); code {
 	case monitor.TargetMissing:
-		f.Fix = apitypes.Fix{Label: "Make " + target, Queue: target, Create: &apitypes.NewQueue{Name: target, Settings: longest}}
+		f.Fix = apitypes.Fix{Label: "Create " + target, Queue: target, Create: &apitypes.NewQueue{Name: target, Settings: longest}}
 	case monitor.RedriveLoop:
 		f.Fix = apitypes.Fix{Label: "Keep them in " + f.Queue, Queue: f.Queue, Update: &apitypes.QueueUpdate{Settings: noRedrive}}
 	case monitor.ShortRetention:

@@ -40,7 +40,7 @@ export class ApiError extends Error {
 
 export const isNotFound = (error?: Error) => error instanceof ApiError && error.status === 404
 
-const noAnswer = () => new ApiError('no_answer', 'The server did not answer.', 0)
+const noAnswer = () => new ApiError('no_answer', 'The server did not respond.', 0)
 
 /** The admin port cuts every answer at 30 s. After that the connection is dead. */
 const TIMEOUT_MS = 35_000

@@ -30,7 +30,10 @@ interface Props {
 async function wholeFile(response: Response) {
   const file = await response.blob().catch(() => undefined)
   if (file && (!file.size || (await file.slice(-1).text()) === '\n')) return file
-  throw new ApiError('cut_off', "The file was cut off, so nothing was deleted. The server's log says why.")
+  throw new ApiError(
+    'cut_off',
+    "The download was interrupted, so nothing was deleted. The server's log says why.",
+  )
 }
 
 function Destroy({ queue, title, button, keep = 'Keep them', chosen, destroy, children }: Props) {
@@ -103,7 +106,7 @@ export function Purge({ queue }: { queue: Queue }) {
       button={`Delete ${n ? exact(n) : 'all'}`}
       destroy={purge}
     >
-      Nothing brings them back. That includes those in flight; messages sent afterwards stay.
+      This cannot be undone. That includes those in flight; messages sent afterwards stay.
     </Destroy>
   )
 }
@@ -124,7 +127,7 @@ export function DeleteQueue({ queue }: { queue: Queue }) {
       keep={n ? undefined : 'Keep it'}
       destroy={remove}
     >
-      Nothing brings it back. Its senders and receivers get QueueDoesNotExist.
+      This cannot be undone. Its senders and consumers get QueueDoesNotExist.
       {sources.length > 0 && ` The dead letters of ${some(sources, 3)} have nowhere to go then.`}
     </Destroy>
   )
@@ -149,7 +152,7 @@ export function DeleteChosen({ queue, chosen, onDone }: { queue: Queue; chosen: 
       button={plan ? `Delete ${exact(plan.count)}` : 'Delete'}
       destroy={plan?.count ? remove : undefined}
     >
-      Nothing brings them back. Those that arrive from now on stay.
+      This cannot be undone. Those that arrive from now on stay.
       <Searching search={dryRun} found={dryRun.data?.matched} />
       {plan && (
         <ul>

@@ -14,8 +14,8 @@ const KEYS = {
   'Ctrl Enter': 'do what the dialog is for',
   s: 'send a message',
   r: 'resend the chosen, after Enter',
-  l: 'live or still',
-  '?': 'all keys',
+  l: 'pause or resume live updates',
+  '?': 'all shortcuts',
   'g then o': 'queues',
   'g then d': 'dead letters',
   'g then u': 'consumers',
@@ -24,7 +24,7 @@ const KEYS = {
 }
 
 export const Keys = ({ version }: { version?: string }) => (
-  <Dialog title="Keys">
+  <Dialog title="Keyboard shortcuts">
     <dl class="keys">
       {Object.entries(KEYS).map(([key, does]) => (
         <div>

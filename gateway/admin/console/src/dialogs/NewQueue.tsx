@@ -33,7 +33,7 @@ export function NewQueue({ name: suggested = '' }: { name?: string }) {
       await api('post', '/api/queues', { body: { name, settings } })
       closeDialog()
       go(href(queuePath(name)))
-      return `Made ${name}.`
+      return `Created ${name}.`
     })
   const chooseKind = (kind: string) => {
     setKind(kind)
@@ -56,14 +56,14 @@ export function NewQueue({ name: suggested = '' }: { name?: string }) {
         />
       </Field>
       <Check checked={withDeadLetters} set={setWithDeadLetters}>
-        Also make {stem ? forLetters : 'a dead-letter queue'} for what fails {MAX_RECEIVES} times
+        Also create {stem ? forLetters : 'a dead-letter queue'} for what fails {MAX_RECEIVES} times
       </Check>
       <Failure error={error} />
-      {error && madeForLetters && <p>{madeForLetters} was made.</p>}
+      {error && madeForLetters && <p>{madeForLetters} was created.</p>}
       <div class="bar">
         <Cancel />
         <button type="submit" class="main">
-          Make {stem ? name : 'the queue'}
+          Create {stem ? name : 'the queue'}
         </button>
       </div>
     </Dialog>

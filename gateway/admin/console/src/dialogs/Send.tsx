@@ -110,7 +110,7 @@ export function Send({ replaces, makesQueue, ...props }: Props) {
       </div>
       {fifo && (
         <div class="columns">
-          <Field label="Group" hint="MessageGroupId">
+          <Field label="Message group" hint="MessageGroupId">
             <Input class="mono" required value={draft.group ?? ''} set={group => edit({ group })} />
           </Field>
           {!replaces && (

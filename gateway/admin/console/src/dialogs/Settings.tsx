@@ -72,7 +72,7 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
           </Field>
         ))}
         <Amount
-          label="Largest message"
+          label="Max message size"
           hint={'MaximumMessageSize' + owned(queue, 'MaximumMessageSize')}
           units={SIZE_UNITS}
           initial={values.maxMessageBytes ?? 0}
@@ -91,7 +91,7 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
           />
         </Field>
         {redrive && (
-          <Field label="After how many receives" hint="maxReceiveCount">
+          <Field label="Max receive count" hint="maxReceiveCount">
             <span class="line">
               <Input
                 type="number"

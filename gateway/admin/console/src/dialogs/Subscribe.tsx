@@ -103,7 +103,7 @@ export function Subscribe({ queue, was }: { queue?: string; was?: Settings }) {
         checked={shown.retryBackoff === 'exponential'}
         set={on => set({ retryBackoff: on ? 'exponential' : 'none' })}
       >
-        Double the wait with each retry
+        Double the retry delay with each retry
       </Check>
       {isFifo(name) && (
         <Check
@@ -115,7 +115,7 @@ export function Subscribe({ queue, was }: { queue?: string; was?: Settings }) {
       )}
       {!was && (
         <p class="soft">
-          Pushing starts at once, with what waits. An answer with status 2xx deletes the messages.
+          Pushing starts at once, with the visible messages. A response with status 2xx deletes the messages.
         </p>
       )}
       <Failure error={error} />
@@ -143,7 +143,7 @@ export function RotateSecret({ queue }: { queue: string }) {
       <div class="bar">
         <Cancel />
         <button type="submit" class="main">
-          Make the secret
+          Create the secret
         </button>
       </div>
     </Dialog>

@@ -38,7 +38,7 @@ function NoAnswer({ since, retryAt, reason }: { since: number; retryAt: number; 
   })
   return (
     <p class="note bad">
-      <b role="alert">No answer since {clock(since)}.</b> {reason} You see what was there then. Next try in{' '}
+      <b role="alert">No response since {clock(since)}.</b> {reason} You see what was there then. Next try in{' '}
       {age(seconds)}.{' '}
       <button class="link" onClick={retryNow}>
         Try now

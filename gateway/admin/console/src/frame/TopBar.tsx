@@ -65,10 +65,10 @@ export function TopBar({ server }: { server?: Schema['Server'] }) {
       <button
         class={`plain live ${isLive && !isDown ? '' : 'still'}`}
         data-key="l"
-        title={isLive ? 'Make the page stand still' : 'Follow the server again'}
+        title={isLive ? 'Pause live updates' : 'Resume live updates'}
         onClick={toggleLive}
       >
-        {isLive ? 'Live' : 'Still'}
+        {isLive ? 'Live' : 'Paused'}
       </button>
       <button class="plain" aria-label="Light or dark" onClick={toggleTheme}>
         <Icon name="theme" />
@@ -76,7 +76,7 @@ export function TopBar({ server }: { server?: Schema['Server'] }) {
       <button
         class="plain not-phone"
         data-key="?"
-        aria-label="Keys"
+        aria-label="Keyboard shortcuts"
         onClick={() => go(here({ keys: 1 }), 'replace')}
       >
         ?

@@ -58,7 +58,7 @@ export const CallColumns = () => (
     <th class="time not-phone">Time</th>
     <th class="action">Call</th>
     <th class="queue">Queue</th>
-    <th class="not-phone">Answer</th>
+    <th class="not-phone">Response</th>
     <th class="status num">Status</th>
     <th class="took num desktop-only">Took</th>
     <th class="caller desktop-only">Caller</th>

@@ -33,7 +33,7 @@ export function CallsPage({ server }: { server?: Schema['Server'] }) {
       ) : (
         'No errors'
       )}
-      . Half are answered within {millis(data.p50)}, 99 of 100 within {millis(data.p99)}.
+      . Half complete within {millis(data.p50)}, 99 of 100 within {millis(data.p99)}.
     </>
   )
 

@@ -99,7 +99,7 @@ function Top({ consumer }: { consumer: Consumer }) {
       </Head>
       <p class="above-1">
         From <QueueLink name={queue} /> to {targetOf(consumer)}.{' '}
-        {!notice && `${count(consumer.visible, 'message waits', 'messages wait')}.`}
+        {!notice && `${count(consumer.visible, 'message is visible', 'messages are visible')}.`}
       </p>
       {notice ? (
         <p class="note above-2">
@@ -122,7 +122,7 @@ function Top({ consumer }: { consumer: Consumer }) {
       )}
       <Failure error={error} />
       <div role="status">
-        {busy && <Loading text="Waiting for the answer …" />}
+        {busy && <Loading text="Waiting for the response …" />}
         {tested && (
           <p class={`note above-2 ${tested.result === 'answered' ? 'calm' : 'bad'}`}>
             Test: {answerOf(tested)}, after {exact(tested.tookMs)} ms{tested.text ? `: ${tested.text}` : '.'}
@@ -137,7 +137,7 @@ function StoppedGroups({ consumer: { queue, stoppedGroups } }: { consumer: Consu
   if (!stoppedGroups.length) return null
   return (
     <section>
-      <h2>Stopped groups</h2>
+      <h2>Stopped message groups</h2>
       {stoppedGroups.map(({ group, head, since }) => (
         <p key={group} class="above-1">
           <b>{group}</b> waits for <a href={href(queuePath(queue, head))}>its first message</a>
@@ -159,7 +159,7 @@ const Columns = () => (
     <th class="time">Time</th>
     <th class="num not-phone">Messages</th>
     <th class="num not-phone">Took</th>
-    <th class="answer">Answer</th>
+    <th class="answer">Response</th>
     <th>What it did</th>
   </>
 )
@@ -204,7 +204,7 @@ const Deliveries = ({ consumer }: { consumer: Consumer }) => (
     {consumer.elsewhere ? (
       <p class="soft above-1">Another node runs it now. That node's console has its deliveries.</p>
     ) : (
-      !consumer.deliveries.length && <p class="soft">None yet. Each batch shows up here with its answer.</p>
+      !consumer.deliveries.length && <p class="soft">None yet. Each batch shows up here with its response.</p>
     )}
   </section>
 )

@@ -19,12 +19,12 @@ const Columns = () => (
     <th>Queue</th>
     <th class="num">Visible</th>
     <th class="num not-phone">Oldest</th>
-    <th class="target not-phone">Goes to</th>
+    <th class="target not-phone">Target</th>
     <th class="state">State</th>
     <th class="num desktop-only">Workers</th>
     <th class="num desktop-only">
       Batches <br />
-      under way
+      in flight
     </th>
     <th class="num not-phone" title="Since this node started">
       Messages <br />

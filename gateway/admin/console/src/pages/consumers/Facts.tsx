@@ -57,7 +57,7 @@ export function Facts({ consumer }: { consumer: Schema['ConsumerDetail'] }) {
                   <div class="ink">{address}</div>
                   {client}
                 </dt>
-                <dd class={busy ? 'flight' : 'soft'}>{busy ? 'busy' : 'waits'}</dd>
+                <dd class={busy ? 'flight' : 'soft'}>{busy ? 'busy' : 'idle'}</dd>
               </>
             ))}
           </dl>
@@ -69,9 +69,9 @@ export function Facts({ consumer }: { consumer: Schema['ConsumerDetail'] }) {
           of={{
             Batches: figure(totals.batches),
             'Batches failed': figure(totals.failedBatches),
-            'Under way': exact(consumer.busy),
+            'Batches in flight': exact(consumer.busy),
             'Messages done': figure(totals.acked),
-            'Came back': figure(totals.retried),
+            'Messages retried': figure(totals.retried),
             'Dead letters': totals.deadLettered && figure(totals.deadLettered),
             'Filtered out': totals.filtered && figure(totals.filtered),
           }}

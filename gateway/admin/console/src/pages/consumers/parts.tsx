@@ -56,7 +56,7 @@ export function effectOf({ test, acked, retried, deadLettered, deferred, message
   const rest = messages - acked - retried - deadLettered - deferred
   const parts = [
     acked && count(acked, 'done', 'done'),
-    retried && count(retried, 'comes back', 'come back'),
+    retried && count(retried, 'to retry', 'to retry'),
     deadLettered && count(deadLettered, 'dead letter'),
     deferred && count(deferred, 'stays in flight', 'stay in flight'),
     rest > 0 && count(rest, 'stays', 'stay'),

@@ -14,7 +14,7 @@ import { count, exact, some } from '../../text/format'
 const Columns = () => (
   <>
     <th>Dead-letter queue</th>
-    <th class="num">Letters</th>
+    <th class="num">Messages</th>
     <th class="num">in the last hour</th>
     <th class="sources not-phone">They come from</th>
     <th class="num not-phone">First one expires in</th>

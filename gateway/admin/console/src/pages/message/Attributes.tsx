@@ -6,7 +6,7 @@ const MAX_SHOWN = 200
 const FACTS = [
   ['sender', 'Sender', 'SenderId'],
   ['source', 'Came from', 'DeadLetterQueueSourceArn'],
-  ['group', 'Group', 'MessageGroupId'],
+  ['group', 'Message group', 'MessageGroupId'],
   ['dedup', 'Deduplication id', 'MessageDeduplicationId'],
   ['trace', 'Trace', 'AWSTraceHeader'],
   ['id', 'Sequence number', 'SequenceNumber'],

@@ -95,7 +95,7 @@ function Edits({ queue: { name, deadLetters: target }, message, run, onGone }: E
   const release = () =>
     run(async () => {
       await api('post', '/api/queues/{name}/messages/{id}/release', { name, id })
-      return 'Released: it waits again.'
+      return 'Released: it is visible again.'
     })
   const takeOut = (request: () => Promise<unknown>, done: string) =>
     run(async () => {

@@ -36,7 +36,7 @@ function entryOf(event: Event, message: Message): Entry {
     case 'not_kept':
       return { icon: 'in_flight', title: `${count(n, 'more receive')}, details not kept` }
     case 'came_back':
-      return { icon: 'visible', tone: 'ink', title: 'Came back' }
+      return { icon: 'visible', tone: 'ink', title: 'Became visible again' }
     case 'died':
       return {
         icon: 'dead',
@@ -47,7 +47,7 @@ function entryOf(event: Event, message: Message): Entry {
     case 'due':
       return { icon: 'delayed', title: 'The delay ends' }
     case 'comes_back':
-      return { icon: 'visible', title: 'Comes back', detail: 'unless it is deleted' }
+      return { icon: 'visible', title: 'Becomes visible again', detail: 'unless it is deleted' }
     case 'expires': {
       const kept = Math.round((Date.parse(message.expires) - Date.parse(message.sent)) / 1000)
       return {

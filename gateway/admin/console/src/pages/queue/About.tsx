@@ -42,7 +42,7 @@ export function About({ queue }: { queue: Queue }) {
               <dd>{show(settings[key] ?? 0)}</dd>
             </>
           ))}
-          <dt title="MaximumMessageSize">Largest message{owned(queue, 'MaximumMessageSize')}</dt>
+          <dt title="MaximumMessageSize">Max message size{owned(queue, 'MaximumMessageSize')}</dt>
           <dd>{size(lifted?.maxSize ?? settings.maxMessageBytes ?? 0)}</dd>
           <dt title="RedrivePolicy">Dead letters{owned(queue, 'RedrivePolicy')}</dt>
           <dd>{deadLetters ? `after ${count(deadLetters.maxReceiveCount, 'receive')}` : 'none'}</dd>
@@ -130,11 +130,11 @@ function roles(callers: Caller[], role: 'sends' | 'receives') {
 function Callers({ queue }: { queue: Queue }) {
   const rows = [...roles(queue.callers, 'sends'), ...roles(queue.callers, 'receives')]
   if (!rows.length)
-    return <p class="soft above-1">Nobody yet. Senders and receivers show up with their first call.</p>
+    return <p class="soft above-1">Nobody yet. Senders and consumers show up with their first call.</p>
   const isMissed = (role: string) => role === 'receives' && queue.notice?.code === 'nobody_receives'
   return (
     <table class="callers">
-      <caption class="spoken">Senders and receivers</caption>
+      <caption class="spoken">Senders and consumers</caption>
       <tbody>
         {rows.map(({ name, role, addresses, details, rate, last }) => (
           <tr key={role + name} title={details}>

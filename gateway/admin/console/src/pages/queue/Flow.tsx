@@ -14,11 +14,11 @@ const STAGES = {
   dead: { label: 'Dead letters', tone: 'dead', bars: false },
 }
 
-/** The way of a message from left to right, and below it the two ways back. */
+/** Message flow from left to right, and below it the two ways back. */
 export function Flow({ queue }: { queue: Queue }) {
   const { deadLetters: target, returned, died } = queue
   return (
-    <section class="flow" aria-label="The way of a message">
+    <section class="flow" aria-label="Message flow">
       <Stage queue={queue} name="sent">
         a minute
       </Stage>

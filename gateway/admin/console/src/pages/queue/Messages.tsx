@@ -94,7 +94,7 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
             {exact(list.unseen)} new
           </button>
         ) : (
-          !open && <span class="soft reassurance">Looking does not receive.</span>
+          !open && <span class="soft reassurance">Viewing is not a receive.</span>
         )}
         {queue.can.bodies && <Search label="Find in bodies and attributes" />}
         {!open && <Order order={order} from={sentFrom} />}

@@ -29,7 +29,7 @@ export function Notice({ queue }: { queue: Queue }) {
         {notice.code === 'failing' &&
           !deadLetters &&
           !queue.consumers &&
-          `A receiver has ${period(settings.visibilityTimeoutSeconds ?? 0)} to delete. Without a dead-letter queue they come back until they expire.`}
+          `The visibility timeout is ${period(settings.visibilityTimeoutSeconds ?? 0)}. Without a dead-letter queue they are redelivered until they expire.`}
         {notice.code === 'nobody_receives' && <Absent queue={queue} />}
       </p>
       {cause && (
@@ -81,7 +81,7 @@ function Absent({ queue }: { queue: Queue }) {
     .map(({ name, address }) => (name ? `${name} at ${address}` : address))
   return (
     <>
-      Start {receivers.length ? <b>{some(receivers, 2)}</b> : 'its receiver'}
+      Start {receivers.length ? <b>{some(receivers, 2)}</b> : 'its consumer'}
       {queue.lastReceive && ' again'}.{' '}
       {queue.firstExpires && (
         <>

@@ -70,7 +70,7 @@ function Top({ queue }: { queue: Queue }) {
     <>
       <Head
         title={name}
-        about={`${queue.kind === 'fifo' ? 'FIFO' : 'standard'}, made ${day(queue.created, 'long')}`}
+        about={`${queue.kind === 'fifo' ? 'FIFO' : 'standard'}, created ${day(queue.created, 'long')}`}
       >
         {queue.isDeadLetterQueue && <ViewTabs queue={queue} current="queue" />}
         {can.send && <button onClick={openSend}>Send a message</button>}
@@ -94,11 +94,11 @@ const NoQueue = ({ name }: { name: string }) => (
   <>
     <Head title={`There is no queue ${name}`}>
       {status.get()?.can.create && (
-        <button onClick={() => dialog.set(<NewQueue name={name} />)}>Make it</button>
+        <button onClick={() => dialog.set(<NewQueue name={name} />)}>Create it</button>
       )}
     </Head>
     <p class="above-2">
-      It was deleted or never made, or it is in another region or account.{' '}
+      It was deleted or never created, or it is in another region or account.{' '}
       <a href={href('/')}>See all queues</a>
     </p>
   </>

@@ -30,7 +30,7 @@ export const DURATIONS = [
   { key: 'delaySeconds', label: 'Delay', aws: 'DelaySeconds', show: periodOrNone },
   {
     key: 'receiveWaitSeconds',
-    label: 'Receive wait',
+    label: 'Receive wait time',
     aws: 'ReceiveMessageWaitTimeSeconds',
     show: periodOrNone,
   },

@@ -44,7 +44,7 @@ export function Trial({ task }: { task: Task }) {
         <li class="point">
           <Icon name={task.outcome === 'waiting' ? 'visible' : 'in_flight'} tone="flight" />
           <p>
-            One {task.outcome === 'waiting' ? 'waits' : 'is in flight'} in {queue}. If it is deleted, the
+            One {task.outcome === 'waiting' ? 'is visible' : 'is in flight'} in {queue}. If it is deleted, the
             others can follow.
           </p>
         </li>
@@ -53,7 +53,7 @@ export function Trial({ task }: { task: Task }) {
       return (
         <Point>
           <p>
-            It works: a receiver of {queue} deleted it{within}.
+            It works: a consumer of {queue} deleted it{within}.
           </p>
         </Point>
       )

@@ -42,7 +42,7 @@ const linesOf = (group: Wire[]) =>
 export const Wires = ({ queues, source }: { queues: Wire[]; source: unknown }) => (
   <Rows
     class="wires"
-    caption="Senders, queues, receivers, dead-letter queues"
+    caption="Senders, queues, consumers, dead-letter queues"
     head={() => <Columns />}
     rows={queues}
     source={source}

@@ -44,7 +44,7 @@ export function WiringPage() {
       {unguarded.length > 0 && (
         <p class="soft above-4">
           {count(unguarded.length, 'queue has', 'queues have')} no dead-letter queue
-          {(next || after) && ' on this page'}: what fails there comes back until it expires.{' '}
+          {(next || after) && ' on this page'}: what fails there is redelivered until it expires.{' '}
           {unguarded.map((name, i) => (
             <>
               {i > 0 && ', '}
@@ -60,8 +60,8 @@ export function WiringPage() {
           </p>
         ) : (
           <p>
-            Each queue would be here, between its senders and its receivers.{' '}
-            <a href={href('/')}>Make the first</a>
+            Each queue would be here, between its senders and its consumers.{' '}
+            <a href={href('/')}>Create the first</a>
           </p>
         ))}
       <Pager next={next} pageURL={pageURL} />
@@ -73,7 +73,7 @@ function Fault({ fault: { queue, text, fix }, can }: { fault: Schema['Fault']; c
   const { run, error } = useAction()
   const mend = ({ queue: name, create, update }: Schema['Fix']) =>
     run(async () => {
-      if (create) return `Made ${(await api('post', '/api/queues', { body: create })).name}.`
+      if (create) return `Created ${(await api('post', '/api/queues', { body: create })).name}.`
       await api('patch', '/api/queues/{name}', { name, body: update ?? {} })
       return `Changed the settings of ${name}.`
     })
