@@ -25,7 +25,8 @@ func TestQueueARN(t *testing.T) {
 			t.Errorf("the ARN in %s is %q, want %q", region, got, want)
 		}
 		a, ok := parseFullARN(got)
-		if again, named := queueIn(a); !ok || !named || again != name {
+		again, named := queueIn(a)
+		if !ok || !named || again != name {
 			t.Errorf("%q stands for %+v, want %+v", got, again, name)
 		}
 	}
@@ -39,7 +40,8 @@ func TestForeignARN(t *testing.T) {
 		"ShortAccount": "arn:aws:sqs:us-east-1:12345678901:q", "LettersInAccount": "arn:aws:sqs:us-east-1:12345678901a:q", "BadName": "arn:aws:sqs:us-east-1:123456789012:a b",
 	} {
 		a, ok := parseFullARN(text)
-		if q, named := queueIn(a); ok && named {
+		q, named := queueIn(a)
+		if ok && named {
 			t.Errorf("%s: %q stands for %+v, want no queue", name, text, q)
 		}
 	}

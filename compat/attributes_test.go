@@ -107,7 +107,8 @@ func integerCases() map[string]attributeCase {
 		"VisibilityTimeout":             {0, 43200},
 	} {
 		text := "Invalid value for the parameter " + name + "."
-		least, most := strconv.Itoa(limits[0]), strconv.Itoa(limits[1])
+		least := strconv.Itoa(limits[0])
+		most := strconv.Itoa(limits[1])
 		cases[name+"Least"] = attributeCase{name: name, value: least, want: least}
 		cases[name+"Most"] = attributeCase{name: name, value: most, want: most}
 		cases[name+"LeadingZeros"] = attributeCase{name: name, value: "000" + most, want: most}
@@ -234,7 +235,11 @@ func TestSetQueueAttributesOnMessages(t *testing.T) {
 
 func TestEncryptionAttributes(t *testing.T) {
 	t.Parallel()
-	const sse, key, period = "SqsManagedSseEnabled", "KmsMasterKeyId", "KmsDataKeyReusePeriodSeconds"
+	const (
+		sse    = "SqsManagedSseEnabled"
+		key    = "KmsMasterKeyId"
+		period = "KmsDataKeyReusePeriodSeconds"
+	)
 	names := []string{sse, key, period}
 	tests := map[string]struct {
 		create []string

@@ -104,7 +104,7 @@ type outcome struct{ ID, Code, Text string }
 func outcomes(failed []sqs.BatchResultErrorEntry) []outcome {
 	var list []outcome
 	for _, f := range failed {
-		o := outcome{*f.ID, *f.Code, *f.Message}
+		o := outcome{ID: *f.ID, Code: *f.Code, Text: *f.Message}
 		if !*f.SenderFault {
 			o.Code += " (ours)"
 		}

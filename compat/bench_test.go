@@ -40,7 +40,8 @@ func BenchmarkSend(b *testing.B) {
 	}
 	free := func(model engine.Store) engine.Store { return &freeStore{Store: model, queue: queue} }
 	s := compat.New(enginetest.New(b, enginetest.Options{Wrap: free}).Engine)
-	url, body := "http://127.0.0.1:9324/000000000000/jobs", strings.Repeat("m", 1024)
+	url := "http://127.0.0.1:9324/000000000000/jobs"
+	body := strings.Repeat("m", 1024)
 	batch := &sqs.SendMessageBatchInput{QueueURL: &url}
 	for i := range 10 {
 		batch.Entries = append(batch.Entries, sqs.SendMessageBatchRequestEntry{ID: new(strconv.Itoa(i)), MessageBody: &body})

@@ -52,7 +52,8 @@ func changeVisibility(ctx context.Context, q engine.Grant, list []visibilityChan
 	}
 	p := engine.HideParams{Changes: changes, Stale: engine.StaleActs, MaxTotal: MaxTotalVisibility}
 	if q.Kind == engine.FIFO {
-		p.Stale, p.RefuseExpired = engine.StaleFails, true
+		p.Stale = engine.StaleFails
+		p.RefuseExpired = true
 	}
 	results, err := q.ChangeVisibility(ctx, p)
 	if err != nil {

@@ -28,7 +28,8 @@ func (s *Service) changeMessageVisibilityBatch(ctx context.Context, c Caller, in
 	var list []visibilityChange
 	for i, e := range in.Entries {
 		if failures[i] = checkChange(i, e); failures[i] == nil {
-			at, list = append(at, i), append(list, visibilityChange{*e.ReceiptHandle, *e.VisibilityTimeout})
+			at = append(at, i)
+			list = append(list, visibilityChange{*e.ReceiptHandle, *e.VisibilityTimeout})
 		}
 	}
 	if len(list) > 0 {

@@ -64,7 +64,8 @@ func (s *Service) createQueue(ctx context.Context, c Caller, in *sqs.CreateQueue
 		}
 	}
 	result := created(c, name)
-	result.Created, result.Warning = res.Created, reader.warning
+	result.Created = res.Created
+	result.Warning = reader.warning
 	return result, nil
 }
 

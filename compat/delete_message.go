@@ -46,7 +46,8 @@ func checkHandle(handle *string) *protocol.Error {
 func acknowledge(ctx context.Context, q engine.Grant, handles []string) ([]*protocol.Error, *protocol.Error) {
 	p := engine.SettleParams{Handles: handles, Stale: engine.StaleFailsInFlight}
 	if q.Kind == engine.FIFO {
-		p.Stale, p.RefuseExpired = engine.StaleFails, true
+		p.Stale = engine.StaleFails
+		p.RefuseExpired = true
 	}
 	results, err := q.Acknowledge(ctx, p)
 	if err != nil {

@@ -28,7 +28,8 @@ func (s *Service) deleteMessageBatch(ctx context.Context, c Caller, in *sqs.Dele
 	var handles []string
 	for i, e := range in.Entries {
 		if failures[i] = checkHandle(e.ReceiptHandle); failures[i] == nil {
-			at, handles = append(at, i), append(handles, *e.ReceiptHandle)
+			at = append(at, i)
+			handles = append(handles, *e.ReceiptHandle)
 		}
 	}
 	if len(handles) > 0 {

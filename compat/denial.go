@@ -30,7 +30,8 @@ func denied(d *auth.DeniedError, a about) *protocol.Error {
 	case d.Who.Kind == policy.Anonymous:
 		e.Message = "Access to the resource " + a.URL + " is denied."
 	case d.Permission == policy.GetQueueURL && d.Foreign:
-		e.Kind, e.Message = sqs.QueueDoesNotExist, textNoAccess
+		e.Kind = sqs.QueueDoesNotExist
+		e.Message = textNoAccess
 	default:
 		action := strings.ToLower(d.Permission.String())
 		e.Message = "User: " + d.Who.ARN + " is not authorized to perform: " + action + " on resource: " + d.Resource + " " +

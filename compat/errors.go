@@ -112,7 +112,8 @@ func translate(err error, a about) *protocol.Error {
 	}
 	t, ok := translations[engine.ErrorCode(err)]
 	if !ok && (errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)) {
-		t, ok = translations[engine.Unavailable], true
+		t = translations[engine.Unavailable]
+		ok = true
 	}
 	if !ok {
 		return internal(err)

@@ -109,20 +109,33 @@ func TestFIFOInFlightLimit(t *testing.T) {
 // not the first.
 func TestFIFOHandles(t *testing.T) {
 	t.Parallel()
-	const ok, expired, unavailable = "", "expired", "unavailable"
+	const (
+		ok          = ""
+		expired     = "expired"
+		unavailable = "unavailable"
+	)
 	tests := map[string]struct {
 		// before happens between the receive and the use of the handle.
 		before         func(e *env, url, handle *string)
 		delete, change string
 		counts         string // after a delete
 	}{
-		"InFlight":      {func(*env, *string, *string) {}, ok, ok, "0 0 0"},
-		"LastMoment":    {func(e *env, _, _ *string) { e.clock.Advance(30*time.Second - time.Millisecond) }, ok, ok, "0 0 0"},
-		"TimeoutOver":   {func(e *env, _, _ *string) { e.clock.Advance(30 * time.Second) }, expired, unavailable, "1 0 0"},
-		"Extended":      {func(e *env, url, h *string) { e.changeVisibility(url, h, 600); e.clock.Advance(time.Minute) }, ok, ok, "0 0 0"},
-		"Shortened":     {func(e *env, url, h *string) { e.changeVisibility(url, h, 1); e.clock.Advance(time.Second) }, expired, unavailable, "1 0 0"},
-		"Freed":         {func(e *env, url, h *string) { e.changeVisibility(url, h, 0) }, expired, unavailable, "1 0 0"},
-		"ReceivedAgain": {func(e *env, url, _ *string) { e.clock.Advance(time.Minute); e.one(url) }, expired, unavailable, "0 1 0"},
+		"InFlight":    {func(*env, *string, *string) {}, ok, ok, "0 0 0"},
+		"LastMoment":  {func(e *env, _, _ *string) { e.clock.Advance(30*time.Second - time.Millisecond) }, ok, ok, "0 0 0"},
+		"TimeoutOver": {func(e *env, _, _ *string) { e.clock.Advance(30 * time.Second) }, expired, unavailable, "1 0 0"},
+		"Extended": {func(e *env, url, h *string) {
+			e.changeVisibility(url, h, 600)
+			e.clock.Advance(time.Minute)
+		}, ok, ok, "0 0 0"},
+		"Shortened": {func(e *env, url, h *string) {
+			e.changeVisibility(url, h, 1)
+			e.clock.Advance(time.Second)
+		}, expired, unavailable, "1 0 0"},
+		"Freed": {func(e *env, url, h *string) { e.changeVisibility(url, h, 0) }, expired, unavailable, "1 0 0"},
+		"ReceivedAgain": {func(e *env, url, _ *string) {
+			e.clock.Advance(time.Minute)
+			e.one(url)
+		}, expired, unavailable, "0 1 0"},
 		"Deleted":       {func(e *env, url, h *string) { e.delete(url, h) }, ok, unavailable, "0 0 0"},
 		"RetentionOver": {func(e *env, _, _ *string) { e.clock.Advance(5 * 24 * time.Hour) }, ok, unavailable, "0 0 0"},
 	}
@@ -135,9 +148,13 @@ func TestFIFOHandles(t *testing.T) {
 				e.put(url, "b", "g", "d")
 				h := e.one(url).ReceiptHandle
 				test.before(e, url, h)
-				op, in, want := sqs.DeleteMessage, any(&sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: h}), test.delete
+				op := sqs.DeleteMessage
+				in := any(&sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: h})
+				want := test.delete
 				if change {
-					op, in, want = sqs.ChangeMessageVisibility, &sqs.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: h, VisibilityTimeout: new(int32(60))}, test.change
+					op = sqs.ChangeMessageVisibility
+					in = &sqs.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: h, VisibilityTimeout: new(int32(60))}
+					want = test.change
 				}
 				switch want {
 				case ok:

@@ -45,7 +45,10 @@ func fifoFaults() map[string]struct {
 	batchCode, more string // of the batch, where they differ
 } {
 	type in = sqs.SendMessageInput
-	const group, dedup = "MessageGroupId", "MessageDeduplicationId"
+	const (
+		group = "MessageGroupId"
+		dedup = "MessageDeduplicationId"
+	)
 	const noDedup = "The queue should either have ContentBasedDeduplication enabled or MessageDeduplicationId provided explicitly"
 	const noGroup = "The request must contain the parameter MessageGroupId."
 	delay := func(n int32) in {
@@ -134,7 +137,10 @@ func TestFIFOIDs(t *testing.T) {
 // A duplicate gets the original's id and sequence number, but its own digests.
 func TestFIFODuplicates(t *testing.T) {
 	t.Parallel()
-	const same, sameHash = "same", "0967115f2813a3541eaef77de9d9d5773f1c0c04314b0bbfe4ff3b3b1c55b5d5"
+	const (
+		same     = "same"
+		sameHash = "0967115f2813a3541eaef77de9d9d5773f1c0c04314b0bbfe4ff3b3b1c55b5d5"
+	)
 	type send struct {
 		body, group, dedup string
 		stored             bool
@@ -154,7 +160,9 @@ func TestFIFODuplicates(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
 			url := e.createFIFO("q", test.attributes...)
-			seen, stored, last := map[string]bool{}, 0, ""
+			seen := map[string]bool{}
+			stored := 0
+			last := ""
 			for i, s := range test.sends {
 				out := e.put(url, s.body, s.group, s.dedup)
 				if fresh := !seen[*out.MessageID]; fresh != s.stored {
@@ -218,9 +226,11 @@ func TestFIFOSendMessageBatch(t *testing.T) {
 	if len(out.Failed) != 0 || len(out.Successful) != 4 {
 		t.Fatalf("the response is %+v, want four successes", out)
 	}
-	ids, numbers := make([]string, 4), make([]string, 4)
+	ids := make([]string, 4)
+	numbers := make([]string, 4)
 	for i, s := range out.Successful {
-		ids[i], numbers[i] = *s.MessageID, *s.SequenceNumber
+		ids[i] = *s.MessageID
+		numbers[i] = *s.SequenceNumber
 	}
 	if ids[0] != ids[2] || numbers[0] != numbers[2] || ids[0] == ids[1] || numbers[0] >= numbers[1] || numbers[1] >= numbers[3] {
 		t.Errorf("ids %v and numbers %v", ids, numbers)
@@ -236,7 +246,8 @@ func TestFIFODelay(t *testing.T) {
 	e := newEnv(t, engine.Options{})
 	url := e.createFIFO("q", "DelaySeconds", "10")
 	in := fifoSend("b", "g", "d")
-	in.QueueURL, in.DelaySeconds = url, new(int32(0))
+	in.QueueURL = url
+	in.DelaySeconds = new(int32(0))
 	e.run(sqs.SendMessage, &in)
 	e.wantCounts(url, "0 0 1")
 	e.run(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("DelaySeconds", "0")})

@@ -93,7 +93,7 @@ func FuzzPolicy(f *testing.F) {
 // Only tokens made for this listing are accepted, and they survive a round trip.
 func FuzzNextToken(f *testing.F) {
 	n := engine.Namespace{Account: fuzzCaller.Account, Region: fuzzCaller.Region}
-	of := func(prefix string) listing { return listing{sqs.ListQueues, n, prefix} }
+	of := func(prefix string) listing { return listing{operation: sqs.ListQueues, Namespace: n, subject: prefix} }
 	f.Add("", "a", of("").token("a"))
 	f.Add("pre", "prefix.fifo", "AAAA")
 	f.Add(strings.Repeat("p", 80), strings.Repeat("q", 80), "=")

@@ -22,7 +22,7 @@ func (s *Service) listDeadLetterSourceQueues(ctx context.Context, c Caller, in *
 	if err != nil {
 		return Result{}, err
 	}
-	pages := listing{sqs.ListDeadLetterSourceQueues, q.Name.Namespace, q.Name.Name}
+	pages := listing{operation: sqs.ListDeadLetterSourceQueues, Namespace: q.Name.Namespace, subject: q.Name.Name}
 	after, err := pages.open(in.NextToken)
 	if err != nil {
 		return Result{}, err

@@ -43,7 +43,9 @@ func (s *Service) listMessageMoveTasks(ctx context.Context, c Caller, in *sqs.Li
 // moveTaskEntry returns the wire form of a task. Options not given at its start are
 // omitted, and only a running task has a handle.
 func moveTaskEntry(t engine.MoveTask) sqs.ListMessageMoveTasksResultEntry {
-	status, source, started := moveStatuses[t.Status], QueueARN(t.Source), t.Started.UnixMilli()
+	status := moveStatuses[t.Status]
+	source := QueueARN(t.Source)
+	started := t.Started.UnixMilli()
 	e := sqs.ListMessageMoveTasksResultEntry{
 		Status:                            &status,
 		SourceARN:                         &source,

@@ -50,7 +50,8 @@ func (s *Service) ListMessages(ctx context.Context, c Caller, l Listing) (Result
 		shown := l.Invisible || !blocked[m.Group]
 		switch m.State {
 		case engine.StateInFlight:
-			shown, blocked[m.Group] = l.Invisible, q.Kind == engine.FIFO
+			shown = l.Invisible
+			blocked[m.Group] = q.Kind == engine.FIFO
 		case engine.StateDelayed:
 			shown = l.Delayed
 		}
@@ -75,7 +76,8 @@ func peekAll(ctx context.Context, c Caller, q engine.Grant) ([]engine.Peeked, *p
 		for i := range page.Messages {
 			m := &page.Messages[i]
 			if m.Large != nil { // a listing reads no chunks
-				m.Body, m.Large = engine.PointerTo(m.Large, c.BaseURL).Body(), nil
+				m.Body = engine.PointerTo(m.Large, c.BaseURL).Body()
+				m.Large = nil
 			}
 			size += m.Size()
 		}

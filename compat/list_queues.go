@@ -22,7 +22,7 @@ func (s *Service) listQueues(ctx context.Context, c Caller, in *sqs.ListQueuesIn
 		Prefix:    deref(in.QueueNamePrefix),
 		Limit:     limit,
 	}
-	pages := listing{sqs.ListQueues, p.Namespace, p.Prefix}
+	pages := listing{operation: sqs.ListQueues, Namespace: p.Namespace, subject: p.Prefix}
 	if p.After, err = pages.open(in.NextToken); err != nil {
 		return Result{}, err
 	}

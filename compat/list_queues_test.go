@@ -69,7 +69,8 @@ func TestListQueuesPages(t *testing.T) {
 	in := &sqs.ListQueuesInput{QueueNamePrefix: prefix, MaxResults: new(int32(4))}
 	for {
 		out := e.list(in)
-		got, sizes = append(got, out.QueueURLs...), append(sizes, len(out.QueueURLs))
+		got = append(got, out.QueueURLs...)
+		sizes = append(sizes, len(out.QueueURLs))
 		if out.NextToken == nil {
 			break
 		}

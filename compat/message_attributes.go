@@ -92,7 +92,8 @@ func attributeValueFault(kind, name string, v sqs.MessageAttributeValue) string 
 	dataType := deref(v.DataType)
 	base, _, _ := strings.Cut(dataType, ".")
 	upper := "M" + kind[1:]
-	hasText, hasBytes := deref(v.StringValue) != "", len(v.BinaryValue) > 0
+	hasText := deref(v.StringValue) != ""
+	hasBytes := len(v.BinaryValue) > 0
 	switch {
 	case v.DataType == nil && v.StringValue == nil && v.BinaryValue == nil:
 		return fmt.Sprintf("The %s attribute '%s' must contain a non-empty message attribute value.", kind, name)

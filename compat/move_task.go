@@ -88,7 +88,10 @@ func taskHandle(t engine.MoveTask) string {
 // readTaskHandle parses a handle and reports whether it is well formed. It does not
 // validate the task or the source.
 func readTaskHandle(handle string) (task, source string, ok bool) {
-	const keyTask, keySource = "taskId", "sourceArn"
+	const (
+		keyTask   = "taskId"
+		keySource = "sourceArn"
+	)
 	if len(handle) > maxTaskHandle {
 		return "", "", false
 	}

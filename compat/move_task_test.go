@@ -61,7 +61,8 @@ func (e *env) move() {
 func deadLetters(e *env, messages int) (dlq, q, p *string) {
 	dlq = e.create("dlq")
 	policy := redrive(arnOf("dlq"), "1")
-	q, p = e.create("q", "VisibilityTimeout", "0", "RedrivePolicy", policy), e.create("p", "VisibilityTimeout", "0", "RedrivePolicy", policy)
+	q = e.create("q", "VisibilityTimeout", "0", "RedrivePolicy", policy)
+	p = e.create("p", "VisibilityTimeout", "0", "RedrivePolicy", policy)
 	for _, url := range []*string{q, p} {
 		for i := range messages {
 			e.send(url, fmt.Sprint((*url)[len(*url)-1:], i))
@@ -140,7 +141,9 @@ func TestMoveTaskHome(t *testing.T) {
 	e.rejected(sqs.StartMessageMoveTask, &sqs.StartMessageMoveTaskInput{SourceARN: &source}, badValue, "There is already a task running. Only one active task is allowed for a source queue arn at a given time.")
 
 	e.move()
-	want[0].TaskHandle, want[0].Status, want[0].ApproximateNumberOfMessagesMoved = nil, new("COMPLETED"), new(int64(4))
+	want[0].TaskHandle = nil
+	want[0].Status = new("COMPLETED")
+	want[0].ApproximateNumberOfMessagesMoved = new(int64(4))
 	if diff := cmp.Diff(want, e.tasks(source, 10)); diff != "" {
 		t.Errorf("the task done (-want +got):\n%s", diff)
 	}
@@ -161,7 +164,8 @@ func TestMoveTaskCancelled(t *testing.T) {
 	e := newStoredEnv(t, engine.Options{})
 	dlq, _, _ := deadLetters(e, 3)
 	target := e.create("target")
-	source, to := arnOf("dlq"), arnOf("target")
+	source := arnOf("dlq")
+	to := arnOf("target")
 	handle := e.startMove(&sqs.StartMessageMoveTaskInput{SourceARN: &source, DestinationARN: &to, MaxNumberOfMessagesPerSecond: new(int32(1))})
 	e.move()
 	running := e.tasks(source, 1)[0]

@@ -41,7 +41,8 @@ func splitExponent(s string) (mantissa string, exponent int, ok bool) {
 	if at < 0 {
 		return s, 0, true
 	}
-	mantissa, s = s[:at], s[at+1:]
+	mantissa = s[:at]
+	s = s[at+1:]
 	sign := 1
 	if s != "" && (s[0] == '-' || s[0] == '+') {
 		if s[0] == '-' {

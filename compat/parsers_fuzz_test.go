@@ -34,7 +34,8 @@ func FuzzAttributes(f *testing.F) {
 		if !ok {
 			return
 		}
-		if again, ok := set(shown); shown != "" && (!ok || again != shown) {
+		again, ok := set(shown)
+		if shown != "" && (!ok || again != shown) {
 			t.Errorf("%s %q is shown as %q, which then is %q, %t", name, value, shown, again, ok)
 		}
 	})

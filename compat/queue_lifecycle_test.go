@@ -50,7 +50,8 @@ func TestPurgeQueue(t *testing.T) {
 func TestPurgeQueueCooldown(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{PurgeCooldown: time.Minute})
-	url, other := e.create("q"), e.create("other")
+	url := e.create("q")
+	other := e.create("other")
 	in := &sqs.PurgeQueueInput{QueueURL: url}
 	e.run(sqs.PurgeQueue, in)
 	e.send(url, "kept")

@@ -67,7 +67,8 @@ func handleFaults() map[string]struct {
 func TestDeleteMessageFaults(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})
-	url, other := e.create("q"), e.create("other")
+	url := e.create("q")
+	other := e.create("other")
 	e.send(url, "b")
 	held := e.one(url)
 	for _, test := range handleFaults() {
@@ -90,13 +91,19 @@ func TestDeleteMessage(t *testing.T) {
 		before func(e *env, url, handle *string)
 		counts string
 	}{
-		"InFlight":       {func(*env, *string, *string) {}, "0 0 0"},
-		"TimeoutOver":    {func(e *env, _, _ *string) { e.clock.Advance(time.Minute) }, "0 0 0"},
-		"Freed":          {func(e *env, url, h *string) { e.changeVisibility(url, h, 0) }, "0 0 0"},
-		"Extended":       {func(e *env, url, h *string) { e.changeVisibility(url, h, 600) }, "0 0 0"},
-		"AlreadyDeleted": {func(e *env, url, h *string) { e.delete(url, h); e.delete(url, h) }, "0 0 0"},
-		"RetentionOver":  {func(e *env, _, _ *string) { e.clock.Advance(5 * 24 * time.Hour) }, "0 0 0"},
-		"ReceivedAgain":  {func(e *env, url, _ *string) { e.clock.Advance(time.Minute); e.one(url) }, "0 1 0"},
+		"InFlight":    {func(*env, *string, *string) {}, "0 0 0"},
+		"TimeoutOver": {func(e *env, _, _ *string) { e.clock.Advance(time.Minute) }, "0 0 0"},
+		"Freed":       {func(e *env, url, h *string) { e.changeVisibility(url, h, 0) }, "0 0 0"},
+		"Extended":    {func(e *env, url, h *string) { e.changeVisibility(url, h, 600) }, "0 0 0"},
+		"AlreadyDeleted": {func(e *env, url, h *string) {
+			e.delete(url, h)
+			e.delete(url, h)
+		}, "0 0 0"},
+		"RetentionOver": {func(e *env, _, _ *string) { e.clock.Advance(5 * 24 * time.Hour) }, "0 0 0"},
+		"ReceivedAgain": {func(e *env, url, _ *string) {
+			e.clock.Advance(time.Minute)
+			e.one(url)
+		}, "0 1 0"},
 		"ReceivedAndFreed": {func(e *env, url, h *string) {
 			e.changeVisibility(url, h, 0)
 			e.changeVisibility(url, e.one(url).ReceiptHandle, 0)
@@ -158,7 +165,8 @@ func TestDeleteMessageBatch(t *testing.T) {
 func TestChangeMessageVisibilityFaults(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})
-	url, other := e.create("q"), e.create("other")
+	url := e.create("q")
+	other := e.create("other")
 	e.send(url, "b")
 	h := e.one(url).ReceiptHandle
 	rejected := func(handle *string, timeout *int32, code, text string) {

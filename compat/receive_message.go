@@ -84,7 +84,8 @@ func readReceive(p *engine.ReceiveParams, q *engine.Queue, in *sqs.ReceiveMessag
 
 // received returns the wire form of one delivery.
 func received(q *engine.Queue, d *engine.Delivery, system, user selection) sqs.Message {
-	id, sum := d.ID.String(), sqs.MD5OfBody(d.Body)
+	id := d.ID.String()
+	sum := sqs.MD5OfBody(d.Body)
 	m := sqs.Message{
 		MessageID:     &id,
 		ReceiptHandle: &d.Handle,

@@ -57,7 +57,8 @@ func readRedriveAllow(text string) (p engine.RedriveAllow, ok bool) {
 	ok = false
 	for who, known := range redrivePermissions {
 		if word == known {
-			p.Who, ok = who, true
+			p.Who = who
+			ok = true
 		}
 	}
 	if !ok {

@@ -83,7 +83,8 @@ func TestRedriveFIFO(t *testing.T) {
 	e := newStoredEnv(t, engine.Options{})
 	dlq := e.createFIFO("dlq")
 	url := e.createFIFO("q", "ContentBasedDeduplication", "true", "VisibilityTimeout", "0", "RedrivePolicy", redrive(arnOf("dlq.fifo"), "1"))
-	first, second := e.put(url, "same", "g", "1"), e.put(url, "same", "g", "2")
+	first := e.put(url, "same", "g", "1")
+	second := e.put(url, "same", "g", "2")
 	e.receive(url)
 	e.clock.Advance(time.Hour)
 	if got := e.receive(url); len(got) != 0 {
@@ -135,7 +136,8 @@ func TestListDeadLetterSourceQueues(t *testing.T) {
 	t.Parallel()
 	type in = sqs.ListDeadLetterSourceQueuesInput
 	e := newStoredEnv(t, engine.Options{})
-	dlq, other := e.create("dlq"), e.create("other")
+	dlq := e.create("dlq")
+	other := e.create("other")
 	if out := e.sources(&in{QueueURL: dlq}); out.QueueURLs != nil || out.NextToken != nil {
 		t.Errorf("without sources: %+v", out)
 	}

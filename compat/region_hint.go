@@ -23,7 +23,8 @@ func (s *Service) regionHint(name string) func() string {
 		}
 		more := ""
 		if len(spaces) > maxHintedNamespaces {
-			spaces, more = spaces[:maxHintedNamespaces], ", and elsewhere"
+			spaces = spaces[:maxHintedNamespaces]
+			more = ", and elsewhere"
 		}
 		places := make([]string, len(spaces))
 		for i, space := range spaces {

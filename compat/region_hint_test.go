@@ -31,14 +31,16 @@ func TestHintOfAnotherRegion(t *testing.T) {
 		return store
 	}})
 	create := func(account, region, name string) {
-		e.caller.Account, e.caller.Region = account, region
+		e.caller.Account = account
+		e.caller.Region = region
 		do[*sqs.CreateQueueOutput](e, sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: &name})
 	}
 	create("000000000000", "us-east-1", "jobs")
 	for _, region := range []string{"a", "b", "c", "d"} {
 		create("111111111111", region, "common")
 	}
-	e.caller.Account, e.caller.Region = "000000000000", "eu-west-1"
+	e.caller.Account = "000000000000"
+	e.caller.Region = "eu-west-1"
 	const advice = ": check which region and access key the client uses"
 	missing := "http://localhost:9324/000000000000/"
 	arn := "arn:aws:sqs:us-east-1:000000000000:jobs"

@@ -17,7 +17,8 @@ func selectNames(names []string) selection {
 	}
 	s := selection{exact: make(map[string]bool), prefixes: make(map[string]bool)}
 	for _, name := range names {
-		switch prefix, pattern := strings.CutSuffix(name, ".*"); {
+		prefix, pattern := strings.CutSuffix(name, ".*")
+		switch {
 		case name == attrAll || name == "*" || name == ".*":
 			s.all = true
 		case pattern:

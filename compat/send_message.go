@@ -30,7 +30,14 @@ func (s *Service) sendMessage(ctx context.Context, c Caller, in *sqs.SendMessage
 	if err != nil {
 		return Result{}, err
 	}
-	m := outgoing{in.MessageBody, in.DelaySeconds, in.MessageAttributes, in.MessageSystemAttributes, in.MessageDeduplicationID, in.MessageGroupID}
+	m := outgoing{
+		Body:             in.MessageBody,
+		DelaySeconds:     in.DelaySeconds,
+		Attributes:       in.MessageAttributes,
+		SystemAttributes: in.MessageSystemAttributes,
+		DedupID:          in.MessageDeduplicationID,
+		GroupID:          in.MessageGroupID,
+	}
 	msg, err := newMessage(c, q.Queue, m, singleTexts)
 	if err != nil {
 		return Result{}, err

@@ -49,7 +49,14 @@ func NewMessage(c Caller, q *engine.Queue, e sqs.SendMessageBatchRequestEntry) (
 }
 
 func outgoingOf(e sqs.SendMessageBatchRequestEntry) outgoing {
-	return outgoing{e.MessageBody, e.DelaySeconds, e.MessageAttributes, e.MessageSystemAttributes, e.MessageDeduplicationID, e.MessageGroupID}
+	return outgoing{
+		Body:             e.MessageBody,
+		DelaySeconds:     e.DelaySeconds,
+		Attributes:       e.MessageAttributes,
+		SystemAttributes: e.MessageSystemAttributes,
+		DedupID:          e.MessageDeduplicationID,
+		GroupID:          e.MessageGroupID,
+	}
 }
 
 // SendBatch stores the good entries in their order and reports the bad

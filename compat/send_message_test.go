@@ -92,11 +92,21 @@ func sendFaults() map[string]sendFault {
 	body := new("b")
 	group := func(g string) sendFault {
 		const reason = "MessageGroupId can only include alphanumeric and punctuation characters. 1 to 128 in length"
-		return sendFault{sqs.SendMessageInput{MessageBody: body, MessageGroupID: &g}, badValue, "Value " + g + " for parameter MessageGroupId is invalid. Reason: " + reason + ".", reason}
+		return sendFault{
+			in:        sqs.SendMessageInput{MessageBody: body, MessageGroupID: &g},
+			code:      badValue,
+			text:      "Value " + g + " for parameter MessageGroupId is invalid. Reason: " + reason + ".",
+			batchText: reason,
+		}
 	}
 	dedup := func(d string) sendFault {
 		const reason = "The request include parameter that is not valid for this queue type"
-		return sendFault{sqs.SendMessageInput{MessageBody: body, MessageDeduplicationID: &d}, badValue, "Value " + d + " for parameter MessageDeduplicationId is invalid. Reason: " + reason + ".", reason}
+		return sendFault{
+			in:        sqs.SendMessageInput{MessageBody: body, MessageDeduplicationID: &d},
+			code:      badValue,
+			text:      "Value " + d + " for parameter MessageDeduplicationId is invalid. Reason: " + reason + ".",
+			batchText: reason,
+		}
 	}
 	delay := func(n int32) sendFault {
 		return sendFault{in: sqs.SendMessageInput{MessageBody: body, DelaySeconds: &n}, code: badValue, text: fmt.Sprintf("Value %d for parameter DelaySeconds is invalid. Reason: DelaySeconds must be >= 0 and <= 900.", n)}
@@ -202,7 +212,8 @@ func TestSendMessageSize(t *testing.T) {
 			var given []string
 			limit := "1048576"
 			if test.limit != "" {
-				limit, given = test.limit, []string{"MaximumMessageSize", test.limit}
+				limit = test.limit
+				given = []string{"MaximumMessageSize", test.limit}
 			}
 			url := e.create("q", given...)
 			in := &sqs.SendMessageInput{

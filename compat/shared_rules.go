@@ -53,5 +53,5 @@ func CheckPolicy(document string, guarded bool) (CheckedPolicy, *protocol.Error)
 	if err != nil && !wellFormed && len(document) <= maxPolicy {
 		err.Cause = whyMalformed(document)
 	}
-	return CheckedPolicy{set, r.warning, slices.ContainsFunc(form.statements, func(s statement) bool { return s.wildcard })}, err
+	return CheckedPolicy{Set: set, Warning: r.warning, Wildcard: slices.ContainsFunc(form.statements, func(s statement) bool { return s.wildcard })}, err
 }

@@ -170,9 +170,11 @@ func TestStoreFaults(t *testing.T) {
 				t.Errorf("%s succeeded over %v: %+v", op, test.fault, res.Output)
 				continue
 			}
-			want, text := test.want, test.text
+			want := test.want
+			text := test.text
 			if want == sqs.QueueDoesNotExist && strings.Contains(string(op), "MoveTask") {
-				want, text = sqs.ResourceNotFound, noSource
+				want = sqs.ResourceNotFound
+				text = noSource
 			}
 			// An error with its own wire text needs no cause.
 			if err.Kind != want || err.Message != text || want == test.want && !errors.Is(err, test.fault) {

@@ -86,7 +86,8 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 	var was, is engine.Queue
 	change := func(q *engine.Queue) error {
 		was = *q
-		q.Settings, q.Tags = q.Clone(), map[string]string{}
+		q.Settings = q.Clone()
+		q.Tags = map[string]string{}
 		if err := edit.apply(&q.Settings); err != nil {
 			return err
 		}
@@ -99,7 +100,8 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 		for _, key := range u.Untag {
 			delete(q.Tags, key)
 		}
-		if is = *q; len(q.Tags) > MaxTags {
+		is = *q
+		if len(q.Tags) > MaxTags {
 			return tooManyTags(name.Name)
 		}
 		return q.CheckLimits(was.Tags) // the engine does not see a dry run
@@ -139,7 +141,8 @@ func (s *Service) openToUpdate(ctx context.Context, c Caller, name engine.QueueN
 		needs = append(needs, engine.Access{Action: engine.ActionConfigure})
 	}
 	for _, a := range needs {
-		a.Who, a.Name = c.principal(), name
+		a.Who = c.principal()
+		a.Name = name
 		next, err := s.engine.OpenWith(ctx, a)
 		if err != nil {
 			return engine.Grant{}, err

@@ -131,7 +131,8 @@ func (e *Engine) grant(ctx context.Context, a Access) (Grant, error) {
 	}
 	// Only authorized callers learn whether the queue exists.
 	if auth := e.options.Authorizer; auth != nil {
-		if a.Queue = q; a.Action == ActionCreate {
+		a.Queue = q
+		if a.Action == ActionCreate {
 			a.Queue = nil
 		}
 		if err := auth.Authorize(ctx, a); err != nil {

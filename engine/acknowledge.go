@@ -34,14 +34,16 @@ func (g Grant) Acknowledge(ctx context.Context, p SettleParams) ([]error, error)
 // refs hold the index and reference of each valid one.
 func (e *Engine) open(n int, handle func(int) string) (results []error, at []int, refs []Ref) {
 	results = make([]error, n)
-	at, refs = make([]int, 0, n), make([]Ref, 0, n)
+	at = make([]int, 0, n)
+	refs = make([]Ref, 0, n)
 	for i := range n {
 		ref, _, err := e.sealer.open(handle(i))
 		if err != nil {
 			results[i] = err
 			continue
 		}
-		at, refs = append(at, i), append(refs, ref)
+		at = append(at, i)
+		refs = append(refs, ref)
 	}
 	return results, at, refs
 }

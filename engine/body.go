@@ -68,7 +68,9 @@ func (b *Body) Copy(ctx context.Context, w io.Writer, from, to int64) error {
 		_, err := io.WriteString(w, b.short[from:to])
 		return err
 	}
-	sum, whole, seal := sha256.New(), from == 0 && to == b.Bytes, b.large.cipher()
+	sum := sha256.New()
+	whole := from == 0 && to == b.Bytes
+	seal := b.large.cipher()
 	for index := int(from / ChunkBytes); from < to; index++ {
 		chunk, err := b.store.Chunk(ctx, b.large.ID, index)
 		if err != nil {

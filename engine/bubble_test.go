@@ -92,7 +92,8 @@ func (b *bubble) create(name string) engine.QueueName {
 // createAs makes a queue with the given settings and default durations.
 func (b *bubble) createAs(name string, kind engine.Kind, s engine.Settings) engine.QueueName {
 	b.t.Helper()
-	s.Retention, s.VisibilityTimeout = 4*24*time.Hour, 30*time.Second
+	s.Retention = 4 * 24 * time.Hour
+	s.VisibilityTimeout = 30 * time.Second
 	res, err := b.CreateQueue(b.t.Context(), who, engine.CreateQueueParams{
 		Name: engine.QueueName{Namespace: engine.Namespace{Account: who.Account, Region: "us-east-1"}, Name: name},
 		Kind: kind, Settings: s,

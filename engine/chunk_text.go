@@ -15,7 +15,8 @@ func (c *textCheck) valid() bool { return !c.invalid && len(c.open) == 0 }
 func (c *textCheck) add(chunk []byte) {
 	for len(c.open) > 0 && len(chunk) > 0 {
 		split := append(c.open, chunk[0])
-		c.open, chunk = nil, chunk[1:]
+		c.open = nil
+		chunk = chunk[1:]
 		c.add(split)
 	}
 	for i := 0; i < len(chunk) && !c.invalid; {

@@ -112,7 +112,8 @@ func (g Grant) Edit(ctx context.Context, p EditParams, targets ...Grant) (EditRe
 	if len(p.Edits) > MaxEdits {
 		return EditResult{}, &Error{Code: Internal, Text: "an edit names too many messages"}
 	}
-	p.Queue, p.AccountLimit = g.ID, g.engine.options.MaxBytes.Account
+	p.Queue = g.ID
+	p.AccountLimit = g.engine.options.MaxBytes.Account
 	for _, e := range p.Edits {
 		if err := e.check(e.target(targets)); err != nil {
 			return EditResult{}, err

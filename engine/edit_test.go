@@ -14,7 +14,10 @@ func TestHoldAnswersEmptyAfterTheWait(t *testing.T) {
 	t.Parallel()
 	inBubble(t, engine.Options{}, func(t *testing.T, b *bubble) {
 		hold := func(on bool) {
-			if err := b.to(engine.ActionConfigure).Update(t.Context(), true, func(q *engine.Queue) error { q.OnHold = on; return nil }); err != nil {
+			if err := b.to(engine.ActionConfigure).Update(t.Context(), true, func(q *engine.Queue) error {
+				q.OnHold = on
+				return nil
+			}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -43,9 +46,11 @@ func TestEditChecksGrantsAndContent(t *testing.T) {
 	t.Parallel()
 	inBubble(t, engine.Options{}, func(t *testing.T, b *bubble) {
 		b.send(0, "a")
-		from, peek := b.to(engine.ActionEdit), b.to(engine.ActionPeek)
+		from := b.to(engine.ActionEdit)
+		peek := b.to(engine.ActionPeek)
 		b.queue = b.createAs("to.fifo", engine.FIFO, engine.Settings{MaxMessageBytes: 3})
-		to, next := b.to(engine.ActionSend), b.tail("", 0).Next
+		to := b.to(engine.ActionSend)
+		next := b.tail("", 0).Next
 		move := func(body, group string) []engine.Edit {
 			return []engine.Edit{{Sequence: 1, Op: engine.EditMove, Target: to.ID, Content: &engine.NewMessage{Message: engine.Message{Body: body, Group: group}}}}
 		}
@@ -89,7 +94,8 @@ func FuzzRedactedFields(f *testing.F) {
 				t.Fatal(err)
 			}
 			m := res.Messages[0]
-			if want, ok := known[body]; m.Body != "" || m.BodyBytes != len(body) || ok && fmt.Sprint(m.Fields) != want {
+			want, ok := known[body]
+			if m.Body != "" || m.BodyBytes != len(body) || ok && fmt.Sprint(m.Fields) != want {
 				t.Errorf("got %+v, want no body and the fields %s", m, want)
 			}
 		})

@@ -36,9 +36,15 @@ var (
 	secondsIn = map[string]int64{"": 1, "s": 1, "m": 60, "h": 3600, "d": 86400}
 	bytesIn   = map[string]int64{"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30}
 
-	maxDelayTag    = limitTag{TagMaxDelay, 900, 14 * 86400, secondsIn, "a time from 15m to 14d, such as 86400 or 24h"}
-	maxSizeTag     = limitTag{TagMaxSize, 1 << 10, MaxBodyBytes, bytesIn, "a size from 1KiB to 2GiB, such as 16777216 or 16MiB"}
-	dedupWindowTag = limitTag{TagDedupWindow, 1, int64(MaxDedupWindow / time.Second), secondsIn, "a time from 1s to 1h, such as 600 or 10m"}
+	maxDelayTag    = limitTag{key: TagMaxDelay, min: 900, max: 14 * 86400, units: secondsIn, want: "a time from 15m to 14d, such as 86400 or 24h"}
+	maxSizeTag     = limitTag{key: TagMaxSize, min: 1 << 10, max: MaxBodyBytes, units: bytesIn, want: "a size from 1KiB to 2GiB, such as 16777216 or 16MiB"}
+	dedupWindowTag = limitTag{
+		key:   TagDedupWindow,
+		min:   1,
+		max:   int64(MaxDedupWindow / time.Second),
+		units: secondsIn,
+		want:  "a time from 1s to 1h, such as 600 or 10m",
+	}
 )
 
 // of returns the tag's value in seconds or bytes; zero if it is missing or invalid.
@@ -49,7 +55,8 @@ func (t *limitTag) of(tags map[string]string) int64 {
 	}
 	unit := strings.TrimLeft(text, "0123456789")
 	number, err := strconv.ParseUint(text[:len(text)-len(unit)], 10, 32)
-	if n := int64(number) * t.units[unit]; err == nil && t.min <= n && n <= t.max {
+	n := int64(number) * t.units[unit]
+	if err == nil && t.min <= n && n <= t.max {
 		return n
 	}
 	return 0

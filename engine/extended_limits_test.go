@@ -30,7 +30,8 @@ func TestLimitTags(t *testing.T) {
 		{engine.TagDedupWindow, map[string]int64{"1": 1, "010m": 600, "1h": 3600}, []string{"3601", "1d"}},
 	} {
 		for value, n := range tag.valid {
-			q, want := tagged(tag.key, value), usualLimits
+			q := tagged(tag.key, value)
+			want := usualLimits
 			want[i] = n
 			if got, err := limitsOf(q), q.CheckLimits(nil); got != want || err != nil {
 				t.Errorf("%s=%s: got %v and %v, want %v", tag.key, value, got, err, want)

@@ -25,7 +25,7 @@ type Pointer struct {
 
 // PointerTo returns the pointer to a large body on the server at baseURL.
 func PointerTo(b *LargeBody, baseURL string) *Pointer {
-	return &Pointer{b.Bytes, hex.EncodeToString([]byte(b.Digest)), baseURL + BodyPath}
+	return &Pointer{Size: b.Bytes, SHA256: hex.EncodeToString([]byte(b.Digest)), URL: baseURL + BodyPath}
 }
 
 // Body returns the text that a receiver gets in place of the body.
@@ -64,7 +64,8 @@ func (g Grant) mostToClaim(p *ReceiveParams) int {
 // memory, a receive returns fewer messages or fails with Overloaded. It keeps the first
 // ones and releases the rest, so a FIFO queue stays in order.
 func (e *Engine) present(ctx context.Context, p *ReceiveParams, res ReceiveResult) (ReceiveResult, error) {
-	most, all := e.options.MaxInline, res.Messages
+	most := e.options.MaxInline
+	all := res.Messages
 	if p.Carrier.MaxInline > 0 {
 		most = min(most, p.Carrier.MaxInline)
 	}
@@ -78,9 +79,12 @@ func (e *Engine) present(ctx context.Context, p *ReceiveParams, res ReceiveResul
 		if err = e.fill(ctx, &all[i], most, &p.Carrier); err == nil {
 			continue
 		}
-		if n, rest = i, all[i:]; errors.Is(err, errDamaged) || HasCode(err, BodyGone) {
+		n = i
+		rest = all[i:]
+		if errors.Is(err, errDamaged) || HasCode(err, BodyGone) {
 			// The receive counts, so that the message ends as a dead letter and blocks nothing.
-			rest, err = all[i+1:], e.unreadable(ctx, p.Queue, &all[i], err)
+			rest = all[i+1:]
+			err = e.unreadable(ctx, p.Queue, &all[i], err)
 		}
 		break
 	}
@@ -88,7 +92,9 @@ func (e *Engine) present(ctx context.Context, p *ReceiveParams, res ReceiveResul
 		e.releaseSurplus(context.WithoutCancel(ctx), p.Queue, rest)
 		clear(rest)
 	}
-	if res.Messages, res.More = all[:n], res.More || n < len(all); n > 0 || err == nil {
+	res.Messages = all[:n]
+	res.More = res.More || n < len(all)
+	if n > 0 || err == nil {
 		return res, nil
 	}
 	return ReceiveResult{}, err
@@ -129,26 +135,32 @@ func reserveInline(all []Delivery, most int64, r Receiver) (n int) {
 		held += int64(all[i].HeldSize())
 	}
 	for ; n < len(all); n++ {
-		inline, small := all[n].inlineBytes(most), int64(all[n].HeldSize())
+		inline := all[n].inlineBytes(most)
+		small := int64(all[n].HeldSize())
 		if n > 0 && need+inline > 0 && need+inline+kept+small > most {
 			break
 		}
-		need, kept = need+inline, kept+small
+		need += inline
+		kept += small
 	}
 	// What the store has reserved for messages that are released serves the others.
 	for ; r != nil && n > 0 && need+kept > held && !r.Take(need+kept-held); n-- {
-		need, kept = need-all[n-1].inlineBytes(most), kept-int64(all[n-1].HeldSize())
+		need -= all[n-1].inlineBytes(most)
+		kept -= int64(all[n-1].HeldSize())
 	}
 	return n
 }
 
 // fill replaces a delivery's Large by the body or by a pointer.
 func (e *Engine) fill(ctx context.Context, d *Delivery, most int64, c *Carrier) (err error) {
-	large, body, inline := d.Large, d.Message, d.inlineBytes(most) > 0
+	large := d.Large
+	body := d.Message
+	inline := d.inlineBytes(most) > 0
 	if large == nil {
 		return nil
 	}
-	if d.Large = nil; inline {
+	d.Large = nil
+	if inline {
 		if d.Body, err = e.bodyOf(&body).Start(ctx, large.Bytes); err != nil || c.Fits == nil || c.Fits(d) {
 			return err
 		}

@@ -27,7 +27,9 @@ type chunks struct {
 }
 
 func (p *chunks) PutChunk(ctx context.Context, put engine.PutChunkParams) error {
-	if p.put, p.last = p.put+1, bytes.Clone(put.Data); put.Index > 0 && p.putErr != nil {
+	p.put++
+	p.last = bytes.Clone(put.Data)
+	if put.Index > 0 && p.putErr != nil {
 		return p.putErr
 	}
 	return p.Store.PutChunk(ctx, put)
@@ -52,7 +54,10 @@ func (p *chunks) Chunk(ctx context.Context, body engine.BodyID, index int) ([]by
 func withChunks(t *testing.T, o engine.Options, kind engine.Kind, f func(t *testing.T, b *bubble, p *chunks)) {
 	t.Helper()
 	var p *chunks
-	inWrappedBubble(t, o, func(s engine.Store) engine.Store { p = &chunks{Store: s}; return p }, func(t *testing.T, b *bubble) {
+	inWrappedBubble(t, o, func(s engine.Store) engine.Store {
+		p = &chunks{Store: s}
+		return p
+	}, func(t *testing.T, b *bubble) {
 		b.queue = b.createAs("large", kind, engine.Settings{MaxMessageBytes: 4 * chunk, ContentDedup: kind == engine.FIFO})
 		f(t, b, p)
 	})
@@ -115,7 +120,8 @@ func TestAnyBodyComesBack(t *testing.T) {
 		for _, encrypted := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ", encrypted ", encrypted), func(t *testing.T) {
 				withChunks(t, encrypting(encrypted), engine.Standard, func(t *testing.T, b *bubble, p *chunks) {
-					size, length := int64(len(test.body)), int64(-1)
+					size := int64(len(test.body))
+					length := int64(-1)
 					if encrypted {
 						length = size
 					}
@@ -124,10 +130,12 @@ func TestAnyBodyComesBack(t *testing.T) {
 					if err != nil || sent.Bytes != size || sent.Digest != string(sum[:]) || p.put != test.chunks || p.dropped != 0 {
 						t.Fatalf("got %d bytes in %d chunks, %d drops, %v; want %d in %d", sent.Bytes, p.put, p.dropped, err, size, test.chunks)
 					}
-					if plain := strings.HasSuffix(test.body, string(p.last)); p.put > 0 && plain == encrypted {
+					plain := strings.HasSuffix(test.body, string(p.last))
+					if p.put > 0 && plain == encrypted {
 						t.Errorf("the last chunk is plain: %t", plain)
 					}
-					d, want := b.take(), test.body
+					d := b.take()
+					want := test.body
 					if test.pointer {
 						want = fmt.Sprintf(`{"queuesLargeBody":{"size":%d,"sha256":"%x","url":"/live/v1/body"}}`, size, sum)
 					}
@@ -238,7 +246,8 @@ func TestReceiveReturnsFewerLargeMessages(t *testing.T) {
 				got = "overloaded"
 			}
 			for _, d := range res.Messages {
-				if got += d.Body[:1]; d.Receives != 1 {
+				got += d.Body[:1]
+				if d.Receives != 1 {
 					t.Errorf("%s was received %d times", got, d.Receives)
 				}
 				b.to(engine.ActionAcknowledge).Acknowledge(t.Context(), engine.SettleParams{Handles: []string{d.Handle}})
@@ -301,7 +310,10 @@ func TestDamagedBodyIsAnError(t *testing.T) {
 	t.Parallel()
 	body := strings.Repeat("x", chunk+9)
 	for name, spoil := range map[string]func(int, []byte) ([]byte, error){
-		"a bit":     func(i int, data []byte) ([]byte, error) { data[0] ^= byte(1 - i); return data, nil },
+		"a bit": func(i int, data []byte) ([]byte, error) {
+			data[0] ^= byte(1 - i)
+			return data, nil
+		},
 		"cut short": func(i int, data []byte) ([]byte, error) { return data[i:], nil },
 		"missing":   func(int, []byte) ([]byte, error) { return nil, &engine.Error{Code: engine.BodyGone} },
 	} {
@@ -342,7 +354,8 @@ func TestReceiveOfABodyThatCannotBeReadNow(t *testing.T) {
 			purged = p.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: g.ID}) == nil
 			return nil, &engine.Error{Code: engine.BodyGone}
 		}
-		if res, err := g.Receive(t.Context(), engine.ReceiveParams{Max: 1}); !purged || err != nil || len(res.Messages) != 0 {
+		res, err := g.Receive(t.Context(), engine.ReceiveParams{Max: 1})
+		if !purged || err != nil || len(res.Messages) != 0 {
 			t.Errorf("during a purge (%t): got %d messages, %v", purged, len(res.Messages), err)
 		}
 	})

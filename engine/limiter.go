@@ -77,7 +77,8 @@ func (l *Limiter[K]) take(key K, rate Rate, now time.Time, pay payment) time.Dur
 		maps.DeleteFunc(l.buckets, func(_ K, b bucket) bool { return !b.full.After(now) })
 		l.kept = len(l.buckets)
 	}
-	b, nodes := l.buckets[key], l.Nodes.get()
+	b := l.buckets[key]
+	nodes := l.Nodes.get()
 	if b.rate != rate || b.nodes != nodes || !b.full.After(now) {
 		b = bucket{rate: rate, nodes: nodes, full: now}
 	}

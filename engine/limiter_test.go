@@ -40,7 +40,8 @@ func TestLimiter(t *testing.T) {
 func TestLimiterForgets(t *testing.T) {
 	t.Parallel()
 	var l Limiter[int]
-	now, slow := time.Unix(1e9, 0), Rate{PerSecond: 1}
+	now := time.Unix(1e9, 0)
+	slow := Rate{PerSecond: 1}
 	l.Take(-1, slow, now)
 	for key := range 900 {
 		now = now.Add(time.Millisecond)

@@ -41,7 +41,8 @@ func (q *Queue) CheckIDs(group, dedup *string) error {
 
 // CheckSize returns MessageTooLong for a message that the queue does not take.
 func (q *Queue) CheckSize(m *Message) error {
-	size, most := m.Size(), q.MaxSize()
+	size := m.Size()
+	most := q.MaxSize()
 	switch {
 	case most > 0 && int64(size) > most, m.BodySize() > MaxBodyBytes:
 		return &Error{Code: MessageTooLong, Text: "the message is longer than the queue takes"}

@@ -21,7 +21,9 @@ func wantCode(t *testing.T, what string, err error, want engine.Code) {
 // nothing.
 func TestSendRules(t *testing.T) {
 	t.Parallel()
-	id, long, blank := "id", strings.Repeat("x", 129), "a b"
+	id := "id"
+	long := strings.Repeat("x", 129)
+	blank := "a b"
 	delay := time.Duration(0)
 	tests := map[string]struct {
 		kind engine.Kind
@@ -45,7 +47,8 @@ func TestSendRules(t *testing.T) {
 				b.queue = b.createAs("ruled", test.kind, engine.Settings{MaxMessageBytes: 10})
 				good := engine.NewMessage{Message: engine.Message{Body: "1234567890"}}
 				if test.kind == engine.FIFO {
-					good.Group, good.Dedup = id, id
+					good.Group = id
+					good.Dedup = id
 				}
 				_, err := b.to(engine.ActionSend).Send(t.Context(), []engine.NewMessage{good, test.m})
 				wantCode(t, "the send", err, test.want)
@@ -115,11 +118,18 @@ func TestRedriveRules(t *testing.T) {
 				t.Errorf("creation with %s: %v", target.Name, err)
 			}
 			b.queue = source
-			if err := b.to(engine.ActionConfigure).Update(t.Context(), true, func(q *engine.Queue) error { q.Redrive = nil; return nil }); err != nil {
+			if err := b.to(engine.ActionConfigure).Update(t.Context(), true, func(q *engine.Queue) error {
+				q.Redrive = nil
+				return nil
+			}); err != nil {
 				t.Fatal(err)
 			}
-			err = b.to(engine.ActionConfigure).Update(t.Context(), true, func(q *engine.Queue) error { q.Redrive = redrive; return nil })
-			if q := b.to(engine.ActionInspect); want != 0 {
+			err = b.to(engine.ActionConfigure).Update(t.Context(), true, func(q *engine.Queue) error {
+				q.Redrive = redrive
+				return nil
+			})
+			q := b.to(engine.ActionInspect)
+			if want != 0 {
 				wantCode(t, "change to "+target.Name, err, want)
 				if q.Redrive != nil {
 					t.Errorf("change to %s: the queue redrives to %v", target.Name, q.Redrive)
@@ -139,21 +149,46 @@ func TestRedriveRules(t *testing.T) {
 func TestGrantIsForOneAction(t *testing.T) {
 	t.Parallel()
 	inBubble(t, engine.Options{}, func(t *testing.T, b *bubble) {
-		find, inspect := b.to(engine.ActionFind), b.to(engine.ActionInspect)
+		find := b.to(engine.ActionFind)
+		inspect := b.to(engine.ActionInspect)
 		nothing := func(*engine.Queue) error { return nil }
 		calls := map[string]func(g engine.Grant) error{
-			"Send":             func(g engine.Grant) error { _, err := g.Send(t.Context(), nil); return err },
-			"Receive":          func(g engine.Grant) error { _, err := g.Receive(t.Context(), engine.ReceiveParams{Max: 1}); return err },
-			"Release":          func(g engine.Grant) error { return g.Release(t.Context(), nil) },
-			"Acknowledge":      func(g engine.Grant) error { _, err := g.Acknowledge(t.Context(), engine.SettleParams{}); return err },
-			"ChangeVisibility": func(g engine.Grant) error { _, err := g.ChangeVisibility(t.Context(), engine.HideParams{}); return err },
-			"Update":           func(g engine.Grant) error { return g.Update(t.Context(), false, nothing) },
-			"Purge":            func(g engine.Grant) error { return g.Purge(t.Context()) },
-			"Delete":           func(g engine.Grant) error { return g.Delete(t.Context()) },
-			"Sources":          func(g engine.Grant) error { _, err := g.Sources(t.Context(), "", 1); return err },
-			"StartMove":        func(g engine.Grant) error { _, err := g.StartMove(t.Context(), engine.Principal{}, nil, 0); return err },
-			"CancelMove":       func(g engine.Grant) error { _, err := g.CancelMove(t.Context(), engine.MoveID{}); return err },
-			"Moves":            func(g engine.Grant) error { _, err := g.Moves(t.Context(), 1); return err },
+			"Send": func(g engine.Grant) error {
+				_, err := g.Send(t.Context(), nil)
+				return err
+			},
+			"Receive": func(g engine.Grant) error {
+				_, err := g.Receive(t.Context(), engine.ReceiveParams{Max: 1})
+				return err
+			},
+			"Release": func(g engine.Grant) error { return g.Release(t.Context(), nil) },
+			"Acknowledge": func(g engine.Grant) error {
+				_, err := g.Acknowledge(t.Context(), engine.SettleParams{})
+				return err
+			},
+			"ChangeVisibility": func(g engine.Grant) error {
+				_, err := g.ChangeVisibility(t.Context(), engine.HideParams{})
+				return err
+			},
+			"Update": func(g engine.Grant) error { return g.Update(t.Context(), false, nothing) },
+			"Purge":  func(g engine.Grant) error { return g.Purge(t.Context()) },
+			"Delete": func(g engine.Grant) error { return g.Delete(t.Context()) },
+			"Sources": func(g engine.Grant) error {
+				_, err := g.Sources(t.Context(), "", 1)
+				return err
+			},
+			"StartMove": func(g engine.Grant) error {
+				_, err := g.StartMove(t.Context(), engine.Principal{}, nil, 0)
+				return err
+			},
+			"CancelMove": func(g engine.Grant) error {
+				_, err := g.CancelMove(t.Context(), engine.MoveID{})
+				return err
+			},
+			"Moves": func(g engine.Grant) error {
+				_, err := g.Moves(t.Context(), 1)
+				return err
+			},
 		}
 		for name, call := range calls {
 			wantCode(t, name, call(inspect), engine.Internal)

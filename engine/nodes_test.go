@@ -13,7 +13,8 @@ import (
 // However many nodes there are, together they allow the rate, even one below their number.
 func TestNodesShareARate(t *testing.T) {
 	t.Parallel()
-	nodes, now := 0, time.Unix(0, 0)
+	nodes := 0
+	now := time.Unix(0, 0)
 	l := engine.Limiter[int]{Nodes: func() int { return nodes }}
 	for _, c := range []struct{ rate, nodes, burst, minute int }{{12, 1, 12, 720}, {12, 3, 4, 240}, {12, 2, 6, 360}, {1, 4, 1, 15}} {
 		take := func() (taken int) {
@@ -23,7 +24,8 @@ func TestNodesShareARate(t *testing.T) {
 			return taken
 		}
 		nodes = c.nodes
-		burst, minute := take(), 0
+		burst := take()
+		minute := 0
 		for range 600 {
 			now = now.Add(100 * time.Millisecond)
 			minute += take()
@@ -51,7 +53,8 @@ func TestWaitingReceiveStaysWhileTheDatabaseIsAway(t *testing.T) {
 	t.Parallel()
 	inBubble(t, engine.Options{Nodes: twoNodes}, func(t *testing.T, b *bubble) {
 		b.send(time.Second, "m")
-		long, short := b.poll(t.Context(), 1, 20*time.Second), b.poll(t.Context(), 1, 5*time.Second)
+		long := b.poll(t.Context(), 1, 20*time.Second)
+		short := b.poll(t.Context(), 1, 5*time.Second)
 		var looks atomic.Int64
 		b.store.onReceive(func(context.Context, engine.ReceiveParams) (engine.ReceiveResult, error) {
 			looks.Add(1)

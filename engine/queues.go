@@ -29,7 +29,8 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueuePa
 	}
 	// The name outlives the request, and must not keep its memory.
 	p.Name = QueueName{Namespace{strings.Clone(p.Name.Account), strings.Clone(p.Name.Region)}, strings.Clone(p.Name.Name)}
-	p.Cooldown, p.MaxQueues = e.options.NameCooldown, e.options.MaxQueues
+	p.Cooldown = e.options.NameCooldown
+	p.MaxQueues = e.options.MaxQueues
 	made, err := e.store.CreateQueue(ctx, p)
 	e.wakeups.notifyAfter(err, QueueChanges)
 	return made, err

@@ -28,7 +28,9 @@ func (g Grant) Receive(ctx context.Context, p ReceiveParams) (ReceiveResult, err
 	if err := g.throttle(pay); err != nil {
 		return ReceiveResult{}, err
 	}
-	p.Queue, p.InFlightLimit, p.Max = g.ID, g.engine.options.InFlightLimit, g.mostToClaim(&p)
+	p.Queue = g.ID
+	p.InFlightLimit = g.engine.options.InFlightLimit
+	p.Max = g.mostToClaim(&p)
 	res, err := g.engine.receive(ctx, &p)
 	if pay == payLater {
 		_ = g.throttle(payOwed) // never refused
@@ -69,7 +71,8 @@ func (e *Engine) receive(ctx context.Context, p *ReceiveParams) (res ReceiveResu
 		if waited && err != nil && e.options.Nodes != nil && ErrorCode(err) == Unavailable {
 			// The database may be back before the wait is over. If not, the last attempt
 			// returns the error.
-			res.NextDue, err = e.clock.Now().Add(retryPause), nil
+			res.NextDue = e.clock.Now().Add(retryPause)
+			err = nil
 		}
 		if err != nil || len(res.Messages) > 0 {
 			// A failed attempt has consumed a wake-up, so it passes one on.

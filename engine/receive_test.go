@@ -49,8 +49,12 @@ func TestPollIsWoken(t *testing.T) {
 		},
 		"DelayEndsWithTheWait": {before: func(b *bubble) { b.send(20*time.Second, "m") }, took: 20 * time.Second, bodies: []string{"m"}},
 		"TimeoutEnds": {
-			before: func(b *bubble) { b.send(0, "m"); b.take(); time.Sleep(18 * time.Second) },
-			took:   12 * time.Second, bodies: []string{"m"},
+			before: func(b *bubble) {
+				b.send(0, "m")
+				b.take()
+				time.Sleep(18 * time.Second)
+			},
+			took: 12 * time.Second, bodies: []string{"m"},
 		},
 		"NothingHappens": {took: 20 * time.Second},
 	}
@@ -327,7 +331,8 @@ func TestReceiveSaysWhenItWaits(t *testing.T) {
 					}
 					got = append(got, time.Since(begun))
 				})})
-				if diff := cmp.Diff(tt.want, got); err != nil || diff != "" {
+				diff := cmp.Diff(tt.want, got)
+				if err != nil || diff != "" {
 					t.Errorf("%v, it waited otherwise (-want +got):\n%s", err, diff)
 				}
 			})

@@ -19,7 +19,8 @@ func (g Grant) redact(messages []Peeked) {
 		for j, a := range m.Attributes {
 			names[j] = Attribute{Name: a.Name, Type: a.Type}
 		}
-		m.Redacted, m.Fields = true, fieldNames(m.Body)
+		m.Redacted = true
+		m.Fields = fieldNames(m.Body)
 		// The deduplication id goes too: it may be a hash of the body.
 		m.Message = Message{ID: m.ID, Attributes: names, Sender: m.Sender, Group: m.Group}
 	}

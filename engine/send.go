@@ -55,7 +55,8 @@ func (g Grant) send(ctx context.Context, messages []NewMessage) (sent []Sent, er
 		if err != nil {
 			return nil, &Error{Code: Internal, Text: "no random bytes for a message id", Err: err}
 		}
-		messages[i].ID, long = MessageID(id), long || messages[i].needsChunks()
+		messages[i].ID = MessageID(id)
+		long = long || messages[i].needsChunks()
 	}
 	p := SendParams{Queue: g.ID, Messages: messages, Limits: g.engine.options.MaxBytes}
 	if long {

@@ -68,7 +68,8 @@ func TestStatsNeedPermission(t *testing.T) {
 		}
 		for account, want := range map[string]bool{who.Account: true, "111111111111": false} {
 			p := engine.Principal{Account: account}
-			list, inspect := b.MayList(t.Context(), p, q.Name.Namespace) == nil, b.MayInspect(t.Context(), p, q.Queue)
+			list := b.MayList(t.Context(), p, q.Name.Namespace) == nil
+			inspect := b.MayInspect(t.Context(), p, q.Queue)
 			if list != want || inspect != want {
 				t.Errorf("%s may list: %v, inspect: %v; want %v", account, list, inspect, want)
 			}

@@ -65,7 +65,8 @@ func (s *sweeper) run() {
 		var activity, sooner <-chan struct{}
 		if s.commits != nil {
 			s.commits.forgetDue()
-			activity, sooner = s.commits.activity, s.commits.sooner
+			activity = s.commits.activity
+			sooner = s.commits.sooner
 		}
 		res, err := s.step(s.ctx)
 		switch {
@@ -74,7 +75,9 @@ func (s *sweeper) run() {
 		case err != nil:
 			s.log.Warn("background work failed and will be tried again", slog.Any("error", err))
 			// Ignore kicks during the pause: the step would fail again.
-			next, kicked, sooner = s.clock.Now().Add(sweepPause), nil, nil
+			next = s.clock.Now().Add(sweepPause)
+			kicked = nil
+			sooner = nil
 		case res.More:
 			continue
 		default:
@@ -110,7 +113,8 @@ func (s *sweeper) sleep(next time.Time, kicked, activity, sooner <-chan struct{}
 			}
 		case activity:
 			// The first commit's timer also covers the later ones.
-			activity, again = nil, true
+			activity = nil
+			again = true
 			if lag := s.clock.Now().Add(sweepLag); isSooner(lag, next) {
 				next = lag
 			}

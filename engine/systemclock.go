@@ -79,7 +79,8 @@ func (c *SystemClock) Now() time.Time {
 func (c *SystemClock) Hold(at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.step(); c.value.Before(at) {
+	c.step()
+	if c.value.Before(at) {
 		c.value = at
 		c.step()
 	}
@@ -99,7 +100,8 @@ func (c *SystemClock) step() time.Time {
 		c.value = now.wall
 	}
 	if far := c.value.Sub(now.wall) > leapAhead; far != c.ahead {
-		c.ahead, c.since = far, now.mono
+		c.ahead = far
+		c.since = now.mono
 	}
 	return c.value
 }

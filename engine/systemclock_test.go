@@ -126,7 +126,8 @@ func TestSystemClockBesideTheWall(t *testing.T) {
 	first := c.Now()
 	now.wall = now.wall.Add(-5 * time.Minute)
 	c.Now()
-	now.mono, now.wall = 15*time.Minute, now.wall.Add(15*time.Minute)
+	now.mono = 15 * time.Minute
+	now.wall = now.wall.Add(15 * time.Minute)
 	if got := c.Now().Sub(first); got != 15*time.Minute {
 		t.Errorf("the clock moved by %v in 15 minutes", got)
 	}
@@ -141,27 +142,32 @@ func TestSystemClockHold(t *testing.T) {
 	if got := c.Now(); !got.Equal(held) {
 		t.Errorf("held at %v the clock says %v", held, got)
 	}
-	now.mono, now.wall = time.Minute, now.wall.Add(time.Minute)
+	now.mono = time.Minute
+	now.wall = now.wall.Add(time.Minute)
 	if !c.Trusted() {
 		t.Error("an hour ahead of the wall is no doubt")
 	}
 	if got, want := c.Now(), held.Add(time.Minute); !got.Equal(want) {
 		t.Errorf("a minute later it says %v, want %v: time must go on", got, want)
 	}
-	now.mono, now.wall = 2*time.Hour, now.wall.Add(2*time.Hour)
+	now.mono = 2 * time.Hour
+	now.wall = now.wall.Add(2 * time.Hour)
 	c.Hold(now.wall.Add(24 * time.Hour))
 	if c.Trusted() {
 		t.Error("trusted a day ahead of the wall")
 	}
-	now.mono, now.wall = now.mono+13*24*time.Hour, now.wall.Add(13*24*time.Hour)
+	now.mono += 13 * 24 * time.Hour
+	now.wall = now.wall.Add(13 * 24 * time.Hour)
 	if c.Trusted() {
 		t.Error("trusted after 13 days, a day ahead of the wall")
 	}
-	now.mono, now.wall = now.mono+25*time.Hour, now.wall.Add(25*time.Hour)
+	now.mono += 25 * time.Hour
+	now.wall = now.wall.Add(25 * time.Hour)
 	if !c.Trusted() {
 		t.Error("not trusted after 14 days: what is left is of this clock's time")
 	}
-	now.mono, now.wall = now.mono+time.Hour, now.wall.Add(25*time.Hour)
+	now.mono += time.Hour
+	now.wall = now.wall.Add(25 * time.Hour)
 	c.Hold(held)
 	if got := c.Now(); !got.Equal(now.wall) {
 		t.Errorf("once the wall has caught up it says %v, want %v", got, now.wall)

@@ -69,7 +69,8 @@ func (g Grant) Tail(ctx context.Context, p TailParams) (TailResult, error) {
 	res, sent := t.read(own, p.Limit)
 	res.Gap = res.Gap || own == "" && p.After != ""
 	// Behind a load balancer every call may reach a new node. The caller must not spin.
-	if gap := res.Gap; len(res.Messages) == 0 && (!gap || e.Nodes() > 1) && p.Wait > 0 {
+	gap := res.Gap
+	if len(res.Messages) == 0 && (!gap || e.Nodes() > 1) && p.Wait > 0 {
 		over := e.clock.NewTimeout(e.clock.Now().Add(p.Wait))
 		defer over.Stop()
 		select {
@@ -179,7 +180,8 @@ func (ts *tails) linger(t *tail) {
 func (ts *tails) expire(t *tail) time.Time {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
-	switch now := ts.clock.Now(); {
+	now := ts.clock.Now()
+	switch {
 	case ts.queues[t.queue] != t:
 	case t.callers > 0:
 		return now.Add(TailLinger)
@@ -218,14 +220,15 @@ func justSent(q *Queue, n *NewMessage, s Sent, now time.Time) Peeked {
 		Sender: strings.Clone(n.Sender), Group: strings.Clone(n.Group),
 	}
 	for _, a := range n.Attributes {
-		m.Attributes = append(m.Attributes, Attribute{strings.Clone(a.Name), strings.Clone(a.Type), slices.Clone(a.Value)})
+		m.Attributes = append(m.Attributes, Attribute{Name: strings.Clone(a.Name), Type: strings.Clone(a.Type), Value: slices.Clone(a.Value)})
 	}
 	delay := q.Delay
 	if n.Delay != nil {
 		delay = *n.Delay
 	}
 	if delay > 0 {
-		m.State, m.Until = StateDelayed, now.Add(delay)
+		m.State = StateDelayed
+		m.Until = now.Add(delay)
 	}
 	return m
 }
@@ -269,7 +272,8 @@ func (t *tail) read(after string, limit int) (res TailResult, sent <-chan struct
 	number, ours := strings.CutPrefix(after, t.name)
 	at, err := strconv.ParseUint(number, 10, 64)
 	if !ours || err != nil || at > end {
-		at, res.Gap = end, after != ""
+		at = end
+		res.Gap = after != ""
 	}
 	if at < t.dropped {
 		at, res.Missed = t.dropped, t.dropped-at

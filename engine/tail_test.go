@@ -24,7 +24,8 @@ func (b *bubble) tail(after string, wait time.Duration) engine.TailResult {
 func TestTailLosesNothingBetweenPolls(t *testing.T) {
 	t.Parallel()
 	inBubble(t, engine.Options{}, func(t *testing.T, b *bubble) {
-		res, seen := b.tail("", 0), map[uint64]bool{}
+		res := b.tail("", 0)
+		seen := map[uint64]bool{}
 		q := b.to(engine.ActionSend)
 		for range 50 {
 			go func() {
@@ -76,10 +77,12 @@ func TestTailLeavesOutDuplicatesAndOtherQueues(t *testing.T) {
 	inBubble(t, engine.Options{}, func(t *testing.T, b *bubble) {
 		other := *b
 		b.queue = b.createAs("q.fifo", engine.FIFO, engine.Settings{ContentDedup: true})
-		next, m := b.tail("", 0).Next, engine.NewMessage{Message: engine.Message{Body: "a", Group: "g"}}
+		next := b.tail("", 0).Next
+		m := engine.NewMessage{Message: engine.Message{Body: "a", Group: "g"}}
 		other.send(0, "b")
 		_, err := b.to(engine.ActionSend).Send(t.Context(), []engine.NewMessage{m, m})
-		if got := b.tail(next, 0).Messages; err != nil || len(got) != 1 {
+		got := b.tail(next, 0).Messages
+		if err != nil || len(got) != 1 {
 			t.Errorf("got %v, %v; want one message", got, err)
 		}
 	})
@@ -93,7 +96,10 @@ func TestWatchedQueuesAreBounded(t *testing.T) {
 		for i := range cap(ended) {
 			b.queue = b.create(fmt.Sprint("q", i))
 			g := b.to(engine.ActionPeek)
-			go func() { _, err := g.Tail(ctx, engine.TailParams{Wait: time.Hour}); ended <- err }()
+			go func() {
+				_, err := g.Tail(ctx, engine.TailParams{Wait: time.Hour})
+				ended <- err
+			}()
 			synctest.Wait()
 		}
 		if n := len(ended); n != 1 || engine.ErrorCode(<-ended) != engine.Overloaded {

@@ -57,7 +57,8 @@ func (s *senders) enter(queue QueueID, limit int) bool {
 func (s *senders) leave(queue QueueID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.count[queue]--; s.count[queue] == 0 {
+	s.count[queue]--
+	if s.count[queue] == 0 {
 		delete(s.count, queue)
 	}
 }

@@ -54,7 +54,7 @@ func (g Grant) SendStream(ctx context.Context, m NewMessage, body Stream) (Strea
 		g.drop(ctx, m.Large)
 		return Streamed{}, uploadError(err)
 	}
-	return Streamed{sent[0], int64(m.BodySize()), digest}, nil
+	return Streamed{Sent: sent[0], Bytes: int64(m.BodySize()), Digest: digest}, nil
 }
 
 // sendInChunks is the store's Send for messages of which some are too long for it.
@@ -87,7 +87,10 @@ func (g Grant) upload(ctx context.Context, m *Message, body Stream) (digest stri
 	if err != nil {
 		return "", err
 	}
-	in, sum, text, seal := newCutter(body), sha256.New(), textCheck{}, large.cipher()
+	in := newCutter(body)
+	sum := sha256.New()
+	text := textCheck{}
+	seal := large.cipher()
 	begun := false
 	defer func() {
 		if err != nil && begun {
@@ -104,7 +107,8 @@ func (g Grant) upload(ctx context.Context, m *Message, body Stream) (digest stri
 			return "", err
 		}
 		sum.Write(chunk)
-		if text.add(chunk); index == 0 && last && text.valid() {
+		text.add(chunk)
+		if index == 0 && last && text.valid() {
 			m.Body = string(chunk)
 			return string(sum.Sum(nil)), nil
 		}
@@ -113,7 +117,9 @@ func (g Grant) upload(ctx context.Context, m *Message, body Stream) (digest stri
 			return "", err
 		}
 	}
-	large.Text, large.Digest, m.Large = text.valid(), string(sum.Sum(nil)), large
+	large.Text = text.valid()
+	large.Digest = string(sum.Sum(nil))
+	m.Large = large
 	return large.Digest, nil
 }
 
@@ -140,7 +146,8 @@ func (g Grant) putChunk(ctx context.Context, p PutChunkParams) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	p.Queue, p.Limits = g.ID, g.engine.options.MaxBytes
+	p.Queue = g.ID
+	p.Limits = g.engine.options.MaxBytes
 	err := g.engine.store.PutChunk(ctx, p)
 	if HasCode(err, OutcomeUnknown) { // the chunk may be there, but the message is not
 		return &Error{Code: Unavailable, Text: "a chunk of the body could not be stored", Err: err}
@@ -187,15 +194,18 @@ func newCutter(s Stream) *cutter {
 func (c *cutter) next() (chunk []byte, last bool, err error) {
 	n := 0
 	if c.read > 0 {
-		c.buffer[0], n = c.ahead, 1
+		c.buffer[0] = c.ahead
+		n = 1
 	}
 	// Not io.ReadFull: its error for a short last chunk is that of a broken HTTP body.
 	for n < len(c.buffer) && err == nil {
 		var more int
 		more, err = c.Read(c.buffer[n:])
-		n, c.read = n+more, c.read+int64(more)
+		n += more
+		c.read += int64(more)
 	}
-	switch last = n < len(c.buffer); {
+	last = n < len(c.buffer)
+	switch {
 	case err != nil && !errors.Is(err, io.EOF):
 		return nil, false, err
 	case c.Length >= 0 && (c.read > c.Length || last && c.read < c.Length):

@@ -214,7 +214,8 @@ func (w *Wakeups) arm(l *line, due time.Time) {
 	}
 	l.disarm()
 	cancel := make(chan struct{})
-	l.due, l.cancel = due, cancel
+	l.due = due
+	l.cancel = cancel
 	timer := w.clock.NewTimer(due)
 	w.clock.Begin()
 	go func() {
@@ -234,7 +235,8 @@ func (w *Wakeups) fire(l *line, cancel chan struct{}) {
 	if l.cancel != cancel {
 		return // rearmed or disarmed meanwhile
 	}
-	l.due, l.cancel = time.Time{}, nil
+	l.due = time.Time{}
+	l.cancel = nil
 	l.wakeFor(1)
 }
 
@@ -242,6 +244,7 @@ func (w *Wakeups) fire(l *line, cancel chan struct{}) {
 func (l *line) disarm() {
 	if l.cancel != nil {
 		close(l.cancel)
-		l.due, l.cancel = time.Time{}, nil
+		l.due = time.Time{}
+		l.cancel = nil
 	}
 }

@@ -43,7 +43,8 @@ func (w *Watch) add(r Report) {
 	}
 	const plenty = 1 << 29 // a store may overestimate without limit
 	h.Ready = min(h.Ready+min(r.Ready, plenty), plenty)
-	h.Deleted, h.Remote = h.Deleted || r.Deleted, h.Remote || r.Remote
+	h.Deleted = h.Deleted || r.Deleted
+	h.Remote = h.Remote || r.Remote
 	signal(w.wake)
 }
 
@@ -73,7 +74,8 @@ func (g Grant) Claim(ctx context.Context, p ReceiveParams) (ReceiveResult, error
 	if err := g.permits(ActionReceive); err != nil {
 		return ReceiveResult{}, err
 	}
-	p.Queue, p.InFlightLimit = g.ID, g.engine.options.InFlightLimit
+	p.Queue = g.ID
+	p.InFlightLimit = g.engine.options.InFlightLimit
 	res, err := g.engine.claim(ctx, &p)
 	if g.engine.Guarded() {
 		// The target's response can do both anyway.

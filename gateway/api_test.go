@@ -52,7 +52,8 @@ func (d paths) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 func TestAPIs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log gatewaytest.Log
-		a, b := paths{"a"}, paths{"b"}
+		a := paths{"a"}
+		b := paths{"b"}
 		s := gateway.New(gateway.Options{
 			Log: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug})), Account: "000000000000", Region: "us-east-1",
 			API: gateway.Choice(func(x *gateway.Exchange) gateway.API {

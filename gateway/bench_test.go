@@ -30,7 +30,8 @@ func benchRequest() string {
 // without and with its log, with a plain handler that reads the body and responds
 // a constant, all over real connections, client included.
 func BenchmarkSend(b *testing.B) {
-	id, md5 := "00000000-0000-0000-0000-000000000000", "00000000000000000000000000000000"
+	id := "00000000-0000-0000-0000-000000000000"
+	md5 := "00000000000000000000000000000000"
 	out := &sqs.SendMessageOutput{MessageID: &id, MD5OfMessageBody: &md5}
 	gateway := func(log slog.Handler) func() server {
 		o := gatewaytest.Options{

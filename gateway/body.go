@@ -43,7 +43,8 @@ func (x *Exchange) Peek() ([]byte, *Rejection) {
 	}
 	x.rejection = rejection
 	if rejection == nil {
-		x.body, x.read = body, true
+		x.body = body
+		x.read = true
 		x.Waiting(false)
 	}
 	return x.body, rejection
@@ -52,7 +53,8 @@ func (x *Exchange) Peek() ([]byte, *Rejection) {
 // readBody reads the whole body. It reserves memory in growing steps ahead of each
 // read, so a peer holds at most a few times what it has sent.
 func (x *Exchange) readBody() ([]byte, *Rejection) {
-	length, limit := x.Request.ContentLength, x.s.limits.MaxBody
+	length := x.Request.ContentLength
+	limit := x.s.limits.MaxBody
 	if length == 0 {
 		return nil, nil
 	}

@@ -53,7 +53,10 @@ func (l *pipeListener) Accept() (net.Conn, error) {
 	}
 }
 
-func (l *pipeListener) Close() error { close(l.closed); return nil }
+func (l *pipeListener) Close() error {
+	close(l.closed)
+	return nil
+}
 
 func (l *pipeListener) Addr() net.Addr { return &net.UnixAddr{Name: "pipe"} }
 
@@ -117,7 +120,8 @@ func TestLongPoll(t *testing.T) {
 				t.Fatal(err)
 			}
 			body, _ := io.ReadAll(resp.Body)
-			if took := time.Since(began); resp.StatusCode != 200 || string(body) != "{}" || took != 20*time.Second {
+			took := time.Since(began)
+			if resp.StatusCode != 200 || string(body) != "{}" || took != 20*time.Second {
 				t.Errorf("got %d %s after %v, want 200 {} after 20s", resp.StatusCode, body, took)
 			}
 			time.Sleep(30 * time.Second)

@@ -223,7 +223,8 @@ func (c *countedConn) principalOf(key, account string) string {
 		return principalOf(key, account)
 	}
 	if key != c.lastKey {
-		c.lastKey, c.lastPrincipal = key, principalOf(key, account)
+		c.lastKey = key
+		c.lastPrincipal = principalOf(key, account)
 	}
 	return c.lastPrincipal
 }

@@ -88,14 +88,16 @@ func FuzzSignature(f *testing.F) {
 			return
 		}
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", strings.NewReader(body))
-		r.URL, r.RequestURI = u, target
+		r.URL = u
+		r.RequestURI = target
 		r.Header.Set("X-Amz-Date", date)
 		if authorization != "" {
 			r.Header.Set("Authorization", authorization)
 		}
 		api.who = nil
 		w := httptest.NewRecorder()
-		if s.ServeHTTP(w, r); api.who != nil || w.Code >= 500 {
+		s.ServeHTTP(w, r)
+		if api.who != nil || w.Code >= 500 {
 			t.Errorf("status %d for %+v", w.Code, api.who)
 		}
 	})

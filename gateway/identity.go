@@ -115,7 +115,8 @@ func (x *Exchange) verify(body []byte) *Rejection {
 		return badSignature(&sigv4.Error{Code: sigv4.Invalid, Message: "The path of a signed request must have no segments of dots."}, claim.KeyID)
 	}
 	if err := claim.Verify(body, x.s.signedHosts(x.peer, x.Request.Host)...); err != nil {
-		if log := x.s.log; err.Code == sigv4.Invalid && log.Enabled(context.Background(), slog.LevelDebug) {
+		log := x.s.log
+		if err.Code == sigv4.Invalid && log.Enabled(context.Background(), slog.LevelDebug) {
 			writeLine(log, slog.LevelDebug, "signature does not match: compare with what the client signed",
 				[]slog.Attr{slog.String("request_id", x.ID), slog.String("canonical_request", claim.Explain(body))})
 		}

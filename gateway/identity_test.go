@@ -25,7 +25,10 @@ var oneKey = &sigv4.Verifier{Services: []string{"sqs"}, IsRegion: gateway.IsRegi
 
 // Stalled unauthenticated requests do not use up the connections.
 func TestStrangersMakeRoom(t *testing.T) {
-	const head, noBody = "POST / HTTP/1.1\r\nHost: h\r\n", "Content-Length: 10\r\n\r\n"
+	const (
+		head   = "POST / HTTP/1.1\r\nHost: h\r\n"
+		noBody = "Content-Length: 10\r\n\r\n"
+	)
 	for name, test := range map[string]struct {
 		send  string
 		reads bool

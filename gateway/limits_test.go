@@ -123,7 +123,8 @@ func TestManyHeaders(t *testing.T) {
 // before its body is read, with an error that every SDK retries.
 func TestMemoryLimit(t *testing.T) {
 	t.Parallel()
-	entered, leave := make(chan struct{}), make(chan struct{})
+	entered := make(chan struct{})
+	leave := make(chan struct{})
 	b := gatewaytest.Start(t, gatewaytest.Options{
 		Limits: gateway.Limits{MaxBody: 80, MaxMemory: 100},
 		Service: gatewaytest.Service(func(ctx context.Context, _ compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
@@ -308,7 +309,8 @@ func TestConnectionLimit(t *testing.T) {
 		}
 		return gatewaytest.ReadResponse(t, resp)
 	}
-	one, two := b.Dial(t), b.Dial(t)
+	one := b.Dial(t)
+	two := b.Dial(t)
 	say(one, "DeleteQueue")
 	say(two, "DeleteQueue")
 	gatewaytest.WaitFor(t, "two at work", func() bool { return b.Running() == 2 })
@@ -352,7 +354,9 @@ func TestIdleConnectionsMakeRoom(t *testing.T) {
 			resp.Body.Close()
 			return resp.StatusCode
 		}
-		older, newer, working := l.dial(), l.dial(), l.dial()
+		older := l.dial()
+		newer := l.dial()
+		working := l.dial()
 		for _, c := range []net.Conn{older, newer} {
 			if got := ask(c); got != 200 {
 				t.Fatalf("got %d, want 200", got)

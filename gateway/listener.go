@@ -56,7 +56,9 @@ type connections struct {
 func newConnections(l Limits) *connections {
 	c := &connections{max: int64(l.MaxConnections), spare: SpareConnections, minIdle: minIdle, all: make(map[*countedConn]struct{})}
 	if l.EvictAnyIdle {
-		c.spare, c.minIdle, c.servedFirst = 0, 0, true
+		c.spare = 0
+		c.minIdle = 0
+		c.servedFirst = true
 	}
 	return c
 }
@@ -144,9 +146,12 @@ func (c *connections) closeLongestIdle(eligible func(conn *countedConn, idle tim
 			better = served
 		}
 		if idle > 0 && better && eligible(conn, idle) {
-			found, longest, foundServed = conn, idle, served
+			found = conn
+			longest = idle
+			foundServed = served
 		}
-		if sampled++; sampled == evictionSample {
+		sampled++
+		if sampled == evictionSample {
 			break
 		}
 	}
@@ -197,7 +202,8 @@ func trackState(c net.Conn, state http.ConnState) {
 			conn.idle.Store(0)
 			conn.servedUnverified.Store(false)
 		case http.StateIdle:
-			conn.inHead, conn.lines = true, 0
+			conn.inHead = true
+			conn.lines = 0
 			conn.idle.Store(max(1, int64(time.Since(conn.opened))))
 		}
 	}

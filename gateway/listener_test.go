@@ -28,7 +28,10 @@ func TestServedMakeRoomFirst(t *testing.T) {
 		l := &limitedListener{Listener: incoming, conns: conns}
 		accept := func() (ours, theirs net.Conn) {
 			pipe, theirs := net.Pipe()
-			t.Cleanup(func() { pipe.Close(); theirs.Close() })
+			t.Cleanup(func() {
+				pipe.Close()
+				theirs.Close()
+			})
 			incoming <- pipe
 			ours, err := l.Accept()
 			if err != nil {

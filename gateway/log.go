@@ -69,9 +69,12 @@ func (l *logLine) write() {
 	if l.Entry.Unlogged {
 		return
 	}
-	log, sum, ctx := l.s.log, l.s.summary, l.Request.Context()
+	log := l.s.log
+	sum := l.s.summary
+	ctx := l.Request.Context()
 	isError := l.Entry.Code != ""
-	failed, slow := isError || l.gone, l.worked >= slowCall
+	failed := isError || l.gone
+	slow := l.worked >= slowCall
 	// A rejection changes nothing, and must not crowd real changes out of the log.
 	change := l.Entry.Changes && (!isError || l.status >= 500)
 	if l.Entry.Action != "" && !failed && !change && log.Enabled(ctx, slog.LevelInfo) {

@@ -257,7 +257,10 @@ func TestErrorsOfManyQueues(t *testing.T) {
 	looked := 0
 	withLog(t, slog.LevelInfo, func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {
 		err := sqs.QueueDoesNotExist.New("")
-		err.Hint = func() string { looked++; return "" }
+		err.Hint = func() string {
+			looked++
+			return ""
+		}
 		return compat.Result{}, err
 	}, func(s *logged) {
 		const total = gateway.MaxRepeats + 500
@@ -269,7 +272,8 @@ func TestErrorsOfManyQueues(t *testing.T) {
 			s.call("GetQueueUrl", fmt.Sprintf(`{"QueueName":"%d%s"}`, i, strings.Repeat("x", 1000)), "us-east-1")
 		}
 		got := lines(t, &s.log)
-		if n := remembered(); len(got) != gateway.MaxRepeats+1 || looked != len(got) || n != len(got) {
+		n := remembered()
+		if len(got) != gateway.MaxRepeats+1 || looked != len(got) || n != len(got) {
 			t.Errorf("%d lines, %d looks and %d events for %d queues, want %d", len(got), looked, n, total, gateway.MaxRepeats+1)
 		}
 		if name := got[0]["queue"].(string); len(name) > gateway.MaxLoggedName {
@@ -326,7 +330,8 @@ func TestChangesHaveLines(t *testing.T) {
 			for range 3 {
 				s.call(test.action, test.body, "eu-west-1")
 			}
-			got, want := lines(t, &s.audit), 3
+			got := lines(t, &s.audit)
+			want := 3
 			if test.queue == "" {
 				want = 0
 			}

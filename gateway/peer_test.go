@@ -100,7 +100,8 @@ func TestBaseURL(t *testing.T) {
 				head += "\n" + test.headers
 			}
 			a := b.Raw(t, "GET", head, "")
-			if want := "<QueueUrl>" + test.want + "/000000000000/q</QueueUrl>"; test.want != "" && !strings.Contains(a.Text, want) {
+			want := "<QueueUrl>" + test.want + "/000000000000/q</QueueUrl>"
+			if test.want != "" && !strings.Contains(a.Text, want) {
 				t.Errorf("got %d %s, want %s", a.StatusCode, a.Text, want)
 			}
 			if test.want == "" && a.StatusCode != 400 {

@@ -42,7 +42,8 @@ func (x *Exchange) record() {
 	if x.s.o.Calls == nil || e.Unlogged {
 		return
 	}
-	status, failure := x.status, e.Partial
+	status := x.status
+	failure := e.Partial
 	switch {
 	case x.gone: // a receiver that stops waiting is no error of the server
 		status = statusGone

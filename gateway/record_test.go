@@ -45,12 +45,15 @@ func recordRound() func() {
 	x.Caller = Caller{Account: "000000000000", Region: "us-east-1", Principal: "AIDAAAAAAAAAAAAAAAAAA", key: "worker"}
 	q := &engine.Queue{}
 	open := func(name string, action engine.Action) engine.Observer {
-		x.trace, x.Entry.Action = requestlog.Trace{}, name
+		x.trace = requestlog.Trace{}
+		x.Entry.Action = name
 		o := x.Info().(engine.Observed).Observer()
 		o.Opened(action, q.Name, q)
 		return o
 	}
-	messages, refs, outcomes := make([]engine.NewMessage, 1), []engine.Ref{"a reference of thirty-two bytes."}, []error{nil}
+	messages := make([]engine.NewMessage, 1)
+	refs := []engine.Ref{"a reference of thirty-two bytes."}
+	outcomes := []error{nil}
 	deliveries := []engine.Delivery{{Ref: refs[0], Receives: 1, Deadline: time.Now().Add(time.Hour)}}
 	return func() {
 		open("SendMessage", engine.ActionSend).Sent(messages)
@@ -71,7 +74,8 @@ func TestRecordingAllocatesNothing(t *testing.T) {
 func TestNobodyObservesWithoutCalls(t *testing.T) {
 	t.Parallel()
 	x := &Exchange{s: New(Options{Log: slog.New(slog.DiscardHandler)})}
-	if x.record(); x.Info().(engine.Observed).Observer() != nil || x.trace.Begun() {
+	x.record()
+	if x.Info().(engine.Observed).Observer() != nil || x.trace.Begun() {
 		t.Error("want no observer and no trace")
 	}
 }

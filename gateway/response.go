@@ -121,7 +121,8 @@ type stream struct {
 func (s *stream) WriteHeader(status int) {
 	if !s.x.written && status >= http.StatusOK {
 		s.x.addRetryAfter(status)
-		s.x.status, s.x.written = status, true
+		s.x.status = status
+		s.x.written = true
 	}
 	s.ResponseWriter.WriteHeader(status)
 }

@@ -37,7 +37,8 @@ func TestRetryAfter(t *testing.T) {
 					request = b.Form(t, "Action=ListQueues")
 				}
 				a := b.Do(t, request)
-				after, plain := a.Header.Get("x-amz-retry-after"), a.Header.Get("Retry-After")
+				after := a.Header.Get("x-amz-retry-after")
+				plain := a.Header.Get("Retry-After")
 				seen[after] = true
 				if test.most == 0 {
 					if after != "" || plain != "" {

@@ -149,7 +149,8 @@ func (s *Server) Serve(l net.Listener) error {
 	}
 	implied := 80
 	if s.o.Certificate != nil {
-		implied, limited.tls = 443, newTLSConfig(s.o.Certificate)
+		implied = 443
+		limited.tls = newTLSConfig(s.o.Certificate)
 	}
 	s.port = portSuffix(l, implied)
 	s.listener.Store(limited)

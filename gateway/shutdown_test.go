@@ -21,8 +21,13 @@ import (
 func TestShutdown(t *testing.T) {
 	t.Parallel()
 	s := newReceiver()
-	draining, drained := make(chan struct{}), make(chan struct{})
-	b := gatewaytest.Start(t, gatewaytest.Options{Service: s, Drain: func() { close(draining); <-drained; close(s.claim) }})
+	draining := make(chan struct{})
+	drained := make(chan struct{})
+	b := gatewaytest.Start(t, gatewaytest.Options{Service: s, Drain: func() {
+		close(draining)
+		<-drained
+		close(s.claim)
+	}})
 	open := b.Dial(t)
 	waiting := b.Dial(t)
 	io.WriteString(waiting, receive)

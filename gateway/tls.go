@@ -51,7 +51,8 @@ func (c *secureConn) Read(p []byte) (int, error) {
 		if err := c.raw.peekFirst(); err != nil {
 			return 0, err
 		}
-		c.started, c.plain = true, c.raw.first != handshakeRecord
+		c.started = true
+		c.plain = c.raw.first != handshakeRecord
 	}
 	if c.plain {
 		return c.raw.Read(p)
@@ -94,13 +95,15 @@ type rawConn struct {
 func (c *rawConn) peekFirst() error {
 	var first [1]byte
 	_, err := io.ReadFull(c.Conn, first[:])
-	c.first, c.unread = first[0], err == nil
+	c.first = first[0]
+	c.unread = err == nil
 	return err
 }
 
 func (c *rawConn) Read(p []byte) (int, error) {
 	if c.unread && len(p) > 0 {
-		p[0], c.unread = c.first, false
+		p[0] = c.first
+		c.unread = false
 		return 1, nil
 	}
 	return c.Conn.Read(p)

@@ -54,7 +54,10 @@ func TestOverTLS(t *testing.T) {
 // forwarded scheme is honored.
 func TestExposed(t *testing.T) {
 	t.Parallel()
-	const secure, plain = "https", "http"
+	const (
+		secure = "https"
+		plain  = "http"
+	)
 	for name, test := range map[string]struct {
 		server, client    string
 		require, proxy    bool
@@ -119,7 +122,8 @@ func TestNoTLSInCommon(t *testing.T) {
 		t.Parallel()
 		b := gatewaytest.Start(t, gatewaytest.Options{Certificate: gatewaytest.ShownCertificate})
 		config := b.Client.Transport.(*http.Transport).TLSClientConfig
-		config.MinVersion, config.MaxVersion = 0x0302, 0x0302
+		config.MinVersion = 0x0302
+		config.MaxVersion = 0x0302
 		if resp, err := b.Client.Get("https://" + b.Addr); err == nil {
 			resp.Body.Close()
 			t.Error("TLS 1.1 was spoken")

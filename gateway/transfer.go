@@ -70,7 +70,8 @@ type upload struct {
 }
 
 func (u *upload) Read(p []byte) (int, error) {
-	x, began := u.x, time.Now()
+	x := u.x
+	began := time.Now()
 	if !x.unread {
 		return 0, u.end()
 	}
@@ -126,12 +127,14 @@ func (x *Exchange) Download(begin func() (status int), write func(io.Writer) err
 			_ = x.conn.Close()
 		}
 	})()
-	err := write(&download{x, x.Stream(), begin})
+	err := write(&download{x: x, w: x.Stream(), begin: begin})
 	if err == nil || !x.written {
 		return err
 	}
 	if x.gone = x.gone || x.Request.Context().Err() != nil; !x.gone {
-		x.Entry.Code, x.Entry.Text, x.Entry.Cause = "cut_off", "The body could not be read to its end.", err
+		x.Entry.Code = "cut_off"
+		x.Entry.Text = "The body could not be read to its end."
+		x.Entry.Cause = err
 		if engine.ErrorCode(err) == engine.Internal {
 			x.status = http.StatusInternalServerError // for the log
 		}

@@ -36,7 +36,8 @@ func (d transfers) Serve(x *gateway.Exchange) {
 	}
 	body, done := x.Upload()
 	n, err := io.Copy(io.Discard, body)
-	if done(); err != nil {
+	done()
+	if err != nil {
 		d.Reject(x, x.Rejection())
 		return
 	}
@@ -77,7 +78,8 @@ func wantResponse(t *testing.T, c net.Conn, status int, text string) {
 		t.Fatal(err)
 	}
 	body, _ := io.ReadAll(resp.Body)
-	if c.Close(); resp.StatusCode != status || !strings.Contains(string(body), text) {
+	c.Close()
+	if resp.StatusCode != status || !strings.Contains(string(body), text) {
 		t.Errorf("got %d %s, want %d %s", resp.StatusCode, body, status, text)
 	}
 }
@@ -98,12 +100,14 @@ func TestSteadyUploadHasTime(t *testing.T) {
 
 func TestTricklingUploadEnds(t *testing.T) {
 	withTransfers(t, func(t *testing.T, _ *gateway.Server, begin func(string) net.Conn) {
-		c, began := begin("POST"), time.Now()
+		c := begin("POST")
+		began := time.Now()
 		for range 4 {
 			time.Sleep(7 * time.Second)
 			c.Write(make([]byte, 1000))
 		}
-		if wantResponse(t, c, 503, "in time"); time.Since(began) != 30*time.Second {
+		wantResponse(t, c, 503, "in time")
+		if time.Since(began) != 30*time.Second {
 			t.Errorf("it ended after %v, want 30s", time.Since(began))
 		}
 	})
@@ -124,7 +128,10 @@ func TestUnreadDownloadsEndAndLeaveRoom(t *testing.T) {
 
 func TestShutdownEndsTransfers(t *testing.T) {
 	withTransfers(t, func(t *testing.T, s *gateway.Server, begin func(string) net.Conn) {
-		up, _, began, stopped := begin("POST"), begin("GET"), time.Now(), make(chan error)
+		up := begin("POST")
+		_ = begin("GET")
+		began := time.Now()
+		stopped := make(chan error)
 		go func() { stopped <- s.Shutdown(t.Context()) }()
 		wantResponse(t, up, 503, "shutting down")
 		if err := <-stopped; err != nil || time.Since(began).Truncate(5*time.Second) != 5*time.Second {

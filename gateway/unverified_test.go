@@ -119,7 +119,10 @@ func TestStalledBodiesAreEvicted(t *testing.T) {
 // Honest uploads may together hold more than an eighth. They do not evict each other, and
 // leave unsigned calls their share.
 func TestVerifiedBodiesLeaveTheShare(t *testing.T) {
-	const uploads, size = 32, 256 << 10
+	const (
+		uploads = 32
+		size    = 256 << 10
+	)
 	withKeyedServer(t, gateway.Limits{MaxMemory: 4 * uploads * size}, func(t *testing.T, s keyedServer) {
 		request := receiveOfSize(size, knownSecret)
 		var all sync.WaitGroup
@@ -184,7 +187,10 @@ func TestUnverifiedConnectionsAreEvicted(t *testing.T) {
 // When memory or connections run out, the request that has taken longest is evicted, and no other.
 func TestSlowestIsEvictedFirst(t *testing.T) {
 	t.Parallel()
-	const stalled, size = 4, 64 << 10
+	const (
+		stalled = 4
+		size    = 64 << 10
+	)
 	for name, o := range map[string]gatewaytest.Options{
 		"Memory":                 {Signatures: oneKey, Limits: gateway.Limits{MaxMemory: 8 * stalled * size}},
 		"Connections":            {Signatures: oneKey, Limits: gateway.Limits{MaxConnections: stalled}},

@@ -59,7 +59,10 @@ func loadVectors(t *testing.T) map[string]vector {
 // knowingVectors returns a server that has the keys of the vectors. It denies anonymous
 // callers, and tells all others that their queue does not exist.
 func knowingVectors(rate engine.Rate) gatewaytest.Options {
-	const secret, token = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", "FwoGZXIvYXdzEXAMPLE//token+with/odd==characters"
+	const (
+		secret = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"
+		token  = "FwoGZXIvYXdzEXAMPLE//token+with/odd==characters"
+	)
 	id := &gateway.Identity{Principal: "known", Rate: rate}
 	keys := map[string]*sigv4.Key{
 		"AKIAIOSFODNN7EXAMPLE": sigv4.NewKey(secret, id),
@@ -81,7 +84,8 @@ func knowingVectors(rate engine.Rate) gatewaytest.Options {
 // send sends the changed vector, checks the code of the response and returns its headers.
 func (v vector) send(t *testing.T, l *pipeListener, c change) http.Header {
 	t.Helper()
-	header, body := http.Header{}, *cmp.Or(c.Body, &v.Body)
+	header := http.Header{}
+	body := *cmp.Or(c.Body, &v.Body)
 	for _, h := range v.Headers {
 		header.Add(h[0], h[1])
 	}
@@ -137,7 +141,8 @@ func TestKeyRate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubbleWith(t, knowingVectors(engine.Rate{PerSecond: 3, Burst: 2}), func(t *testing.T, l *pipeListener) {
 				time.Sleep(time.Until(signedAt))
-				v, ok := vectors[name], change{Expect: "ok"}
+				v := vectors[name]
+				ok := change{Expect: "ok"}
 				for range 2 {
 					v.send(t, l, change{Set: map[string]string{"Host": "forged"}, Expect: "SignatureDoesNotMatch"})
 					vectors["SessionToken"].send(t, l, ok)

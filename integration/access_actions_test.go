@@ -24,11 +24,20 @@ var permissionsOf = map[string]string{
 func TestPermissionsOfActions(t *testing.T) {
 	forEachGuarded(t, func(t *testing.T, g *guarded, w wire) {
 		var all []holder
-		with, without := map[string]holder{}, map[string]holder{}
+		with := map[string]holder{}
+		without := map[string]holder{}
 		for action, permissions := range permissionsOf {
 			names := `"sqs:` + strings.Join(strings.Fields(permissions), `","sqs:`) + `"`
-			with[action] = holder{homeAccount, "with" + action, `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":[` + names + `],"Resource":"*"}}`}
-			without[action] = holder{homeAccount, "without" + action, `{"Version":"2012-10-17","Statement":{"Effect":"Allow","NotAction":[` + names + `],"Resource":"*"}}`}
+			with[action] = holder{
+				account: homeAccount,
+				name:    "with" + action,
+				policy:  `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":[` + names + `],"Resource":"*"}}`,
+			}
+			without[action] = holder{
+				account: homeAccount,
+				name:    "without" + action,
+				policy:  `{"Version":"2012-10-17","Statement":{"Effect":"Allow","NotAction":[` + names + `],"Resource":"*"}}`,
+			}
 			all = append(all, with[action], without[action])
 		}
 		g.write(t, append(all, root))

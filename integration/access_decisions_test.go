@@ -58,9 +58,13 @@ func (d *decision) prepare(account string) bool {
 	for _, raw := range d.Identity {
 		policies = append(policies, policyDocument(raw))
 	}
-	d.caller, d.owner = holder{who[1], who[2], strings.Join(policies, "\n      - ")}, holder{account, "maker", may("sqs:*")}
-	d.Action, d.Queue = cmp.Or(d.Action, "SendMessage"), cmp.Or(d.Queue, "jobs")
-	d.header, d.tags, d.queueTags = http.Header{"User-Agent": nil}, map[string]string{}, map[string]string{}
+	d.caller = holder{account: who[1], name: who[2], policy: strings.Join(policies, "\n      - ")}
+	d.owner = holder{account: account, name: "maker", policy: may("sqs:*")}
+	d.Action = cmp.Or(d.Action, "SendMessage")
+	d.Queue = cmp.Or(d.Queue, "jobs")
+	d.header = http.Header{"User-Agent": nil}
+	d.tags = map[string]string{}
+	d.queueTags = map[string]string{}
 	for key, value := range d.Values {
 		text, _ := value.(string)
 		switch name, tag, _ := strings.Cut(key, "/"); name {
@@ -136,18 +140,21 @@ func loadDecisions(t *testing.T) (cases []*decision, holders []holder) {
 		t.Fatal(err)
 	}
 	for i, raw := range all {
-		d, home := &decision{}, fmt.Sprintf("1111%04d3333", i)
+		d := &decision{}
+		home := fmt.Sprintf("1111%04d3333", i)
 		if err := json.Unmarshal([]byte(strings.NewReplacer(homeAccount, home, awayAccount, fmt.Sprintf("4444%04d6666", i)).Replace(string(raw))), d); err != nil {
 			t.Fatal(err)
 		}
 		if d.prepare(home) {
-			cases, holders = append(cases, d), append(holders, d.owner)
+			cases = append(cases, d)
+			holders = append(holders, d.owner)
 			if d.caller.name != "" {
 				holders = append(holders, d.caller)
 			}
 		}
 	}
-	if t.Logf("%d of %d cases can be requests", len(cases), len(all)); len(cases) < len(all)/2 {
+	t.Logf("%d of %d cases can be requests", len(cases), len(all))
+	if len(cases) < len(all)/2 {
 		t.Error("that is too few")
 	}
 	return cases, holders

@@ -15,7 +15,8 @@ func TestQueueRatesOnTheWire(t *testing.T) {
 	clock := storetest.NewManualClock(time.Now())
 	g := startGuardedWith(t, server.Config{StandardRate: 2, FIFORate: 1, Clock: clock})
 	home := g.as(t, wireJSON, root)
-	standard, fifo := home.create(t, nil), home.createNamed(t, "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"})
+	standard := home.create(t, nil)
+	fifo := home.createNamed(t, "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"})
 	for _, w := range wires {
 		for _, test := range []struct {
 			action string
@@ -33,7 +34,8 @@ func TestQueueRatesOnTheWire(t *testing.T) {
 				call(ann).wantOK(t)
 			}
 			got := call(ann).wantCode(t, "RequestThrottled")
-			if wait := got.Header.Get("x-amz-retry-after"); got.Status != 403 || wait != test.wait {
+			wait := got.Header.Get("x-amz-retry-after")
+			if got.Status != 403 || wait != test.wait {
 				t.Errorf("%s: status %d, retry after %s ms; want 403 and %s", test.action, got.Status, wait, test.wait)
 			}
 		}
@@ -45,7 +47,7 @@ func TestQueueRatesOnTheWire(t *testing.T) {
 func TestHintAtAnotherRegion(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)
-	abroad := holder{homeAccount, "abroad", `{"Statement":{"Effect":"Allow","Action":"sqs:*","Resource":"arn:aws:sqs:eu-west-1:*:jobs"}}`}
+	abroad := holder{account: homeAccount, name: "abroad", policy: `{"Statement":{"Effect":"Allow","Action":"sqs:*","Resource":"arn:aws:sqs:eu-west-1:*:jobs"}}`}
 	g.write(t, []holder{abroad})
 	for queue, want := range map[string]bool{"jobs": true, "other": false} {
 		g.log.Take()

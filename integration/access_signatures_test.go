@@ -28,8 +28,10 @@ func bend(old, with string) func(*http.Request) {
 // leaves no message.
 func TestSignatureFaults(t *testing.T) {
 	const (
-		incomplete, invalid, unknown = "IncompleteSignatureException", "InvalidSignatureException", "UnrecognizedClientException"
-		notMatching                  = "The request signature we calculated does not match the signature you provided."
+		incomplete  = "IncompleteSignatureException"
+		invalid     = "InvalidSignatureException"
+		unknown     = "UnrecognizedClientException"
+		notMatching = "The request signature we calculated does not match the signature you provided."
 	)
 	codes := map[string]string{
 		incomplete: "IncompleteSignature", invalid: "SignatureDoesNotMatch", unknown: "InvalidClientTokenId",
@@ -61,7 +63,7 @@ func TestSignatureFaults(t *testing.T) {
 			"ShortScope":     {bend: bend("/sqs/", "/"), shape: incomplete, status: 400, text: "Credential must have exactly 5 slash-delimited elements"},
 			"ScopeOfNothing": {bend: bend(today+"/us-east-1/sqs/aws4_request", "20150101//s3/aws3"), shape: invalid, status: 403, text: "Credential should be scoped to a valid region, not ''. " +
 				"Credential should be scoped to correct service: 'sqs'. Credential should be scoped with a valid terminator: 'aws4_request', not 'aws3'. Date in Credential scope does not match"},
-			"UnknownKey": {who: holder{homeAccount, "stranger", ""}, shape: unknown, status: 403, text: "The security token included in the request is invalid."},
+			"UnknownKey": {who: holder{account: homeAccount, name: "stranger", policy: ""}, shape: unknown, status: 403, text: "The security token included in the request is invalid."},
 			"OtherBody": {bend: func(r *http.Request) {
 				r.Body = io.NopCloser(strings.NewReader(strings.Repeat("x", int(r.ContentLength))))
 			}, shape: invalid, status: 403, text: notMatching},
@@ -99,7 +101,7 @@ func TestSignatureFaults(t *testing.T) {
 				t.Errorf("%s: the clock of a client cannot be set by %v", name, err)
 			}
 		}
-		g.as(t, w, root).wantCounts(t, url, counts{"0", "0", "0"})
+		g.as(t, w, root).wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		g.do(t, g.sign(t, w, ann, now, "SendMessage", args{"QueueUrl": url, "MessageBody": "b"})).wantOK(t)
 	})
 }
@@ -125,7 +127,9 @@ func TestSignedHosts(t *testing.T) {
 			}
 			r.Header = jsonHeader("ListQueues")
 			signAs(t, r, ann, []byte("{}"), time.Now(), "sqs")
-			r.URL.Scheme, r.URL.Host, r.Host = "http", g.host, "upstream"
+			r.URL.Scheme = "http"
+			r.URL.Host = g.host
+			r.Host = "upstream"
 			r.Header.Set("X-Forwarded-Host", "sqs.example.com")
 			if got := g.do(t, r); (got.Status == 200) != test.ok {
 				t.Errorf("%d %s %s", got.Status, got.Code, got.Message)
@@ -165,7 +169,7 @@ func TestPresignedURL(t *testing.T) {
 func TestBodyOfAStranger(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)
-	r := g.sign(t, wireJSON, holder{homeAccount, "stranger", ""}, time.Now(), "SendMessage", args{"MessageBody": "b"})
+	r := g.sign(t, wireJSON, holder{account: homeAccount, name: "stranger", policy: ""}, time.Now(), "SendMessage", args{"MessageBody": "b"})
 	c := g.connect(t)
 	if _, err := io.WriteString(c, "POST / HTTP/1.1\r\nHost: "+g.host+"\r\nContent-Length: 1000000\r\nExpect: 100-continue\r\nX-Amz-Target: AmazonSQS.SendMessage\r\n"+
 		"X-Amz-Date: "+r.Header.Get("X-Amz-Date")+"\r\nAuthorization: "+r.Header.Get("Authorization")+"\r\n\r\n"); err != nil {

@@ -23,8 +23,11 @@ func TestWhoMaySend(t *testing.T) {
 		account := func(effect, account string) string {
 			return `{"Effect":"` + effect + `","Principal":{"AWS":"` + account + `"},"Action":"sqs:SendMessage"}`
 		}
-		const noIdentity, noQueue, queueDenies = "because no identity-based policy allows the sqs:sendmessage action",
-			"because no resource-based policy allows the sqs:sendmessage action", "with an explicit deny in a resource-based policy"
+		const (
+			noIdentity  = "because no identity-based policy allows the sqs:sendmessage action"
+			noQueue     = "because no resource-based policy allows the sqs:sendmessage action"
+			queueDenies = "with an explicit deny in a resource-based policy"
+		)
 		for name, test := range map[string]struct {
 			who    holder
 			policy attrs
@@ -94,7 +97,8 @@ func TestOwnerOnly(t *testing.T) {
 // Queues are found by their owner's account, and by nobody who may not use them.
 func TestQueuesOfAccounts(t *testing.T) {
 	forEachGuarded(t, func(t *testing.T, g *guarded, w wire) {
-		home, stranger := g.as(t, w, ann), g.as(t, w, bob)
+		home := g.as(t, w, ann)
+		stranger := g.as(t, w, bob)
 		open := home.createNamed(t, "open", policyOf(`{"Effect":"Allow","Principal":{"AWS":"`+awayAccount+`"},"Action":"sqs:*"}`))
 		home.createNamed(t, "closed", nil)
 		own := stranger.createNamed(t, "open", nil)
@@ -134,8 +138,8 @@ func TestQueuesOfAccounts(t *testing.T) {
 func TestPermissionsOfCreationsAndMoves(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)
-	maker := holder{homeAccount, "maker", may("sqs:CreateQueue")}
-	mover := holder{homeAccount, "mover", `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"sqs:*","Resource":"*"},` +
+	maker := holder{account: homeAccount, name: "maker", policy: may("sqs:CreateQueue")}
+	mover := holder{account: homeAccount, name: "mover", policy: `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"sqs:*","Resource":"*"},` +
 		`{"Effect":"Deny","Action":"sqs:SendMessage","Resource":"arn:aws:sqs:*:*:source"}]}`}
 	g.write(t, append(everybody, maker, mover))
 	home := g.as(t, wireJSON, ann)
@@ -143,7 +147,8 @@ func TestPermissionsOfCreationsAndMoves(t *testing.T) {
 	home.createNamed(t, "source", attrs{"RedrivePolicy": redriveTo(home.arn(t, dead), 1)})
 	home.createNamed(t, "elsewhere", nil)
 
-	plain, tagged := "plain", "tagged"
+	plain := "plain"
+	tagged := "tagged"
 	if _, err := g.as(t, wireJSON, maker).sqs.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: &plain}); err != nil {
 		t.Errorf("CreateQueue: %v", err)
 	}
@@ -192,7 +197,8 @@ func TestRotation(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)
 	url := g.as(t, wireJSON, root).create(t, nil)
-	stop, failed := make(chan struct{}), make(chan error, 4)
+	stop := make(chan struct{})
+	failed := make(chan error, 4)
 	for i := range cap(failed) {
 		e := g.as(t, wires[i%len(wires)], ann)
 		go func() {
@@ -210,7 +216,7 @@ func TestRotation(t *testing.T) {
 			}
 		}()
 	}
-	next := holder{homeAccount, "next", may("sqs:*")}
+	next := holder{account: homeAccount, name: "next", policy: may("sqs:*")}
 	for range 5 {
 		g.write(t, append(everybody, next))
 		g.as(t, wireJSON, next).send(t, url, "b")

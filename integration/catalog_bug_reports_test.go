@@ -129,7 +129,8 @@ func reportOnFact(t *testing.T, id string) string {
 // Every report of the collection is a test or on a fact, once, under its own kind.
 func TestReportsAreComplete(t *testing.T) {
 	t.Parallel()
-	want, got := map[string]int{}, map[string]int{}
+	want := map[string]int{}
+	got := map[string]int{}
 	for i, ids := range reportIDs {
 		if kindNames[i] == "" {
 			t.Errorf("kind %d has no name", i+1)
@@ -141,7 +142,8 @@ func TestReportsAreComplete(t *testing.T) {
 	for _, id := range reportsOnFacts {
 		got[id] = kindOfReport(id)
 	}
-	form, number := regexp.MustCompile(`^[A-Z][A-Za-z0-9]+$`), regexp.MustCompile(`^B[0-9]{3}$`)
+	form := regexp.MustCompile(`^[A-Z][A-Za-z0-9]+$`)
+	number := regexp.MustCompile(`^B[0-9]{3}$`)
 	for _, r := range allReports() {
 		if !number.MatchString(r.id) || !form.MatchString(r.name) || r.run == nil && r.alone == nil {
 			t.Errorf("%q %q is no report", r.id, r.name)

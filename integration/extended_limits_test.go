@@ -33,7 +33,7 @@ func TestLiftedDelayOfAMessage(t *testing.T) {
 		refuses(901, "900")
 
 		time.Sleep(172800*time.Second - time.Millisecond)
-		e.wantCounts(t, url, counts{"0", "0", "2"})
+		e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "2"})
 		e.delete(t, url, e.receiveOne(t, url, waitFor(1)))
 		time.Sleep(172798 * time.Second)
 		e.wantNothing(t, url)
@@ -44,7 +44,8 @@ func TestLiftedDelayOfAMessage(t *testing.T) {
 func TestLiftedDelayOfAQueue(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		const needs = "The queue's delay of 7200 seconds needs a tag queues:max-delay of at least that, and a longer retention."
-		name, settings := freshName()+".fifo", attrs{"FifoQueue": "true", "DelaySeconds": "7200"}
+		name := freshName() + ".fifo"
+		settings := attrs{"FifoQueue": "true", "DelaySeconds": "7200"}
 		create := func(most string) *reply {
 			return e.call(t, "CreateQueue", args{"QueueName": name, "Attributes": settings, "tags": attrs{engine.TagMaxDelay: most}})
 		}
@@ -96,7 +97,7 @@ func TestLiftedSizeBoundsMessagesAndBatches(t *testing.T) {
 		}
 		batch(1025).wantCode(t, "AWS.SimpleQueueService.BatchRequestTooLong").wantText(t, "longer than 1049600 bytes")
 		batch(1024).wantOK(t)
-		e.wantCounts(t, url, counts{"3", "0", "0"})
+		e.wantCounts(t, url, counts{Visible: "3", InFlight: "0", Delayed: "0"})
 	})
 }
 

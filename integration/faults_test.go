@@ -42,12 +42,13 @@ func startFaulty(t *testing.T, w wire) faulty {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { log.Close() })
-	api, admin := newPipeListener(), newPipeListener()
+	api := newPipeListener()
+	admin := newPipeListener()
 	stop := runApp(t, server.Config{Dev: true, TestBench: true, Data: emptyData(t), Listener: api, AdminListener: admin, Output: log, LogFormat: "json"})
 	e := newEnv(t, &testServer{url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: api.dial, bubble: true}, w)
 	return faulty{
-		e, admin, e.createNamed(t, "q", nil), e.createNamed(t, "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"}),
-		func() string {
+		env: e, admin: admin, standard: e.createNamed(t, "q", nil), fifo: e.createNamed(t, "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"}),
+		stop: func() string {
 			stop()
 			text, _ := os.ReadFile(log.Name())
 			return string(text)
@@ -138,12 +139,12 @@ func TestFaultsOfDelivery(t *testing.T) {
 		e.consume(t, q, "long", waitFor(1), upTo(1))
 		e.consume(t, q, "")
 		e.consume(t, q, "short")
-		e.wantCounts(t, q, counts{"0", "0", "0"})
+		e.wantCounts(t, q, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 
 		// The first four rules have hits left for this queue, and must not use them.
 		e.tryBatch(t, e.fifo, "a", "b", "c")
 		e.consume(t, e.fifo, "a b c")
-		e.wantCounts(t, e.fifo, counts{"0", "0", "0"})
+		e.wantCounts(t, e.fifo, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	})
 }
 
@@ -208,12 +209,12 @@ func TestFaultLostAnswer(t *testing.T) {
 		e.wantNothing(t, e.standard)
 		e.send(t, e.standard, "b")
 		wantLost(e.sqs.ReceiveMessage(t.Context(), &sqs.ReceiveMessageInput{QueueUrl: &e.standard, VisibilityTimeout: 5}))
-		e.wantCounts(t, e.standard, counts{"0", "1", "0"})
+		e.wantCounts(t, e.standard, counts{Visible: "0", InFlight: "1", Delayed: "0"})
 		held := e.receive(t, e.standard, waitFor(20))
 
 		e.inject(t, `{"fault":"lost_answer","count":1}`)
 		wantLost(e.tryDelete(t, e.standard, held))
-		e.wantCounts(t, e.standard, counts{"0", "0", "0"})
+		e.wantCounts(t, e.standard, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		wantLost(e.sqs.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: new("q2")}))
 		e.wantNothing(t, e.standard+"2")
 	})
@@ -324,8 +325,11 @@ func TestFaultsReachPush(t *testing.T) {
 		r.subscription("POST", "/pause", nil, 200)
 		r.send("a b")
 		r.stop()
-		api, admin := newPipeListener(), newPipeListener()
-		r.config.TestBench, r.config.Listener, r.config.AdminListener = true, api, admin
+		api := newPipeListener()
+		admin := newPipeListener()
+		r.config.TestBench = true
+		r.config.Listener = api
+		r.config.AdminListener = admin
 		runApp(t, r.config)
 		r.client = (&testServer{url: "http://" + apiAddr.String(), dial: api.dial}).client(t, wireJSON, homeAccount, "us-east-1").api()
 		for _, kind := range []string{"out_of_order", "lost_delete", "duplicate", "empty_poll", "partial_batch"} {

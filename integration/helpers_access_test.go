@@ -29,7 +29,10 @@ import (
 )
 
 // The accounts of guarded servers.
-const homeAccount, awayAccount = "111122223333", "444455556666"
+const (
+	homeAccount = "111122223333"
+	awayAccount = "444455556666"
+)
 
 // guarded is a server that knows its callers by their keys.
 type guarded struct {
@@ -59,12 +62,12 @@ func may(actions ...string) string {
 }
 
 var (
-	root      = holder{homeAccount, "root", ""}
-	ann       = holder{homeAccount, "ann", may("sqs:*")}
-	sender    = holder{homeAccount, "sender", may("sqs:SendMessage", "sqs:GetQueueUrl")}
-	nobody    = holder{homeAccount, "nobody", ""}
-	bob       = holder{awayAccount, "bob", may("sqs:*")}
-	away      = holder{awayAccount, "root", ""}
+	root      = holder{account: homeAccount, name: "root", policy: ""}
+	ann       = holder{account: homeAccount, name: "ann", policy: may("sqs:*")}
+	sender    = holder{account: homeAccount, name: "sender", policy: may("sqs:SendMessage", "sqs:GetQueueUrl")}
+	nobody    = holder{account: homeAccount, name: "nobody", policy: ""}
+	bob       = holder{account: awayAccount, name: "bob", policy: may("sqs:*")}
+	away      = holder{account: awayAccount, name: "root", policy: ""}
 	everybody = []holder{root, ann, sender, nobody, bob, away}
 )
 
@@ -122,8 +125,14 @@ func startGuardedWith(t *testing.T, c server.Config) *guarded {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Data, c.Sync, c.Cooldowns, c.Admin = t.TempDir(), "normal", "off", "off"
-	c.Listener, c.Keys, c.LogLevel, c.Output = l, g.keys, "debug", g.log
+	c.Data = t.TempDir()
+	c.Sync = "normal"
+	c.Cooldowns = "off"
+	c.Admin = "off"
+	c.Listener = l
+	c.Keys = g.keys
+	c.LogLevel = "debug"
+	c.Output = g.log
 	runApp(t, c)
 	g.testServer = &testServer{url: "http://" + l.Addr().String(), host: l.Addr().String()}
 	return g

@@ -103,7 +103,8 @@ func readReply(t *testing.T, res *http.Response) *reply {
 		if err := xml.Unmarshal(body, &x); err != nil {
 			t.Fatalf("an error that is no XML: %v\n%s", err, body)
 		}
-		r.Code, r.Message = x.Error.Code, x.Error.Message
+		r.Code = x.Error.Code
+		r.Message = x.Error.Message
 		return r
 	}
 	var j struct {
@@ -113,7 +114,8 @@ func readReply(t *testing.T, res *http.Response) *reply {
 	if err := json.Unmarshal(body, &j); err != nil {
 		t.Fatalf("an error that is no JSON: %v\n%s", err, body)
 	}
-	r.Shape, r.Message = j.Type, j.Message
+	r.Shape = j.Type
+	r.Message = j.Message
 	r.Code, _, _ = strings.Cut(res.Header.Get("X-Amzn-Query-Error"), ";")
 	return r
 }
@@ -177,9 +179,11 @@ var formHeader = http.Header{"Content-Type": {"application/x-www-form-urlencoded
 // callUnderHost posts a call under a Host of the caller's choice.
 func callUnderHost(t *testing.T, e *env, host, action, jsonBody, form string) *reply {
 	t.Helper()
-	header, body := jsonHeader(action), jsonBody
+	header := jsonHeader(action)
+	body := jsonBody
 	if e.wire.query {
-		header, body = formHeader.Clone(), "Action="+action+"&"+form
+		header = formHeader.Clone()
+		body = "Action=" + action + "&" + form
 	}
 	header.Set("Host", host)
 	return e.post(t, "/", header, body)

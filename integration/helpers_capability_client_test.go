@@ -43,7 +43,8 @@ type capClient struct {
 func (c *capClient) env() *env {
 	if c.running == nil {
 		s, stop := startInProcessWith(c.t, c.config)
-		c.running, c.stop = s.client(c.t, wireJSON, capAccount, "us-east-1"), stop
+		c.running = s.client(c.t, wireJSON, capAccount, "us-east-1")
+		c.stop = stop
 	}
 	return c.running
 }

@@ -37,14 +37,15 @@ func (c *capClient) fifo() capQueue {
 // withDead makes a queue and its dead-letter queue.
 func (c *capClient) withDead(receives int, settings ...string) (q, dead capQueue) {
 	c.t.Helper()
-	q, dead = c.queue(settings...), c.queue(settings...)
+	q = c.queue(settings...)
+	dead = c.queue(settings...)
 	q.redrive(dead, receives).ok()
 	return q, dead
 }
 
 func (r capAnswer) queue() capQueue {
 	r.c.t.Helper()
-	return capQueue{r.c, r.ok().text("id"), r.text("name"), r.text("sqs.url"), r.text("sqs.arn")}
+	return capQueue{c: r.c, id: r.ok().text("id"), name: r.text("name"), url: r.text("sqs.url"), arn: r.text("sqs.arn")}
 }
 
 // api calls a route below the queue, such as "GET" or "POST /purge".
@@ -197,7 +198,7 @@ type capMessage struct {
 }
 
 func (q capQueue) message(m capAnswer) capMessage {
-	return capMessage{m, q, m.text(q.c.either("messageId", "MessageId")), m.text(q.c.either("receiptHandle", "ReceiptHandle"))}
+	return capMessage{capAnswer: m, q: q, id: m.text(q.c.either("messageId", "MessageId")), handle: m.text(q.c.either("receiptHandle", "ReceiptHandle"))}
 }
 
 func (m capMessage) ack() capAnswer {

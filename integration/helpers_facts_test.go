@@ -144,6 +144,6 @@ func entryFails(action, name string, bad args, code, text string) fact {
 		if len(failed) == 1 && text == anyText && failed[0].Message != "" {
 			failed[0].Message = anyText
 		}
-		wantEntries(t, failed, batchEntry{"bad", code, text, true})
+		wantEntries(t, failed, batchEntry{ID: "bad", Code: code, Message: text, SenderFault: true})
 	}}
 }

@@ -118,7 +118,9 @@ func runApp(t *testing.T, c server.Config) (stop func()) {
 func startInProcessWith(t *testing.T, c server.Config) (s *testServer, stop func()) {
 	t.Helper()
 	l := newPipeListener()
-	c.Sync, c.Listener, c.Admin = "normal", l, "off"
+	c.Sync = "normal"
+	c.Listener = l
+	c.Admin = "off"
 	stop = runApp(t, c)
 	return &testServer{
 		url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: l.dial, vanishing: l.vanishing, data: c.Data, bubble: true,

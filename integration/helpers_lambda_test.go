@@ -35,7 +35,8 @@ func startLambda(t *testing.T, queue, settings string, c server.Config) *lambdaR
 	port := newPipeListener()
 	c.Data = emptyData(t)
 	c.Cooldowns = "off"
-	c.Lambda, c.LambdaListeners = []string{"fn=" + queue + "@127.0.0.1:0" + settings}, []net.Listener{port}
+	c.Lambda = []string{"fn=" + queue + "@127.0.0.1:0" + settings}
+	c.LambdaListeners = []net.Listener{port}
 	s, stop := startInProcessWith(t, c)
 	return &lambdaRig{env: s.client(t, wireJSON, "000000000000", "us-east-1"), t: t, port: port, stop: stop, data: c.Data}
 }
@@ -45,7 +46,8 @@ func withLambda(t *testing.T, queue, settings string, body func(t *testing.T, r 
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r, a := startLambda(t, queue, settings, server.Config{}), attrs{"VisibilityTimeout": "60"}
+		r := startLambda(t, queue, settings, server.Config{})
+		a := attrs{"VisibilityTimeout": "60"}
 		if strings.HasSuffix(queue, ".fifo") {
 			a["FifoQueue"] = "true"
 		}
@@ -57,7 +59,7 @@ func withLambda(t *testing.T, queue, settings string, body func(t *testing.T, r 
 func (r *lambdaRig) wantLeft(url string, visible, inFlight int) {
 	r.t.Helper()
 	time.Sleep(100 * time.Millisecond)
-	r.wantCounts(r.t, url, counts{fmt.Sprint(visible), fmt.Sprint(inFlight), "0"})
+	r.wantCounts(r.t, url, counts{Visible: fmt.Sprint(visible), InFlight: fmt.Sprint(inFlight), Delayed: "0"})
 }
 
 // connFrom is the server's end of a connection from an address.

@@ -68,7 +68,9 @@ func (l *ledger) note(set map[string]bool, acknowledged bool, bodies ...string) 
 // that is no success ends a client.
 func (l *ledger) run(t *testing.T, s *testServer, e *env, queue string, until int64, random *rand.Rand) <-chan struct{} {
 	t.Helper()
-	l.target, l.acknowledged, l.reached = until, 0, make(chan struct{})
+	l.target = until
+	l.acknowledged = 0
+	l.reached = make(chan struct{})
 	var work sync.WaitGroup
 	for i := range 3 {
 		producer := s.client(t, wires[i%2], e.account, e.region)
@@ -159,8 +161,9 @@ func (l *ledger) check(t *testing.T, e *env, url string) {
 			t.Errorf("%q was acknowledged and is lost", b)
 		}
 	}
-	e.wantCounts(t, url, counts{"0", "0", "0"})
+	e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	for b := range found {
-		l.deleting[b], l.deleted[b] = true, true
+		l.deleting[b] = true
+		l.deleted[b] = true
 	}
 }

@@ -109,7 +109,8 @@ func idle(t *testing.T, w wire, queues, polls int) float64 {
 				if ctx.Err() != nil {
 					return
 				}
-				if took := time.Since(start); err != nil || took < 19*time.Second {
+				took := time.Since(start)
+				if err != nil || took < 19*time.Second {
 					t.Errorf("a poll ended after %v: %v", took, err)
 					return
 				}
@@ -126,7 +127,8 @@ func idle(t *testing.T, w wire, queues, polls int) float64 {
 		if all {
 			// A long poll serves as the timer, since tests must not sleep.
 			e.receive(t, "beacon", waitFor(2))
-			from, start := p.cpu(t), time.Now()
+			from := p.cpu(t)
+			start := time.Now()
 			e.receive(t, "beacon", waitFor(3))
 			used = float64(p.cpu(t)-from) / float64(time.Since(start))
 		}

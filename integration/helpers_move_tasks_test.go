@@ -51,7 +51,8 @@ func (e *env) over(t *testing.T, source string) task {
 			if got.SourceArn != source || got.StartedTimestamp == 0 {
 				t.Errorf("the task is %+v", got)
 			}
-			got.SourceArn, got.StartedTimestamp = "", 0
+			got.SourceArn = ""
+			got.StartedTimestamp = 0
 			return got
 		}
 		time.Sleep(100 * time.Millisecond)
@@ -99,7 +100,7 @@ func (e *env) deadLettered(t *testing.T, dlq string, list ...string) string {
 	for range 2 {
 		e.receive(t, url)
 	}
-	e.wantCounts(t, url, counts{"0", "0", "0"})
+	e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	return url
 }
 

@@ -78,7 +78,9 @@ func overStore(t *testing.T, c server.Config) server.Config {
 		return c
 	}
 	c.Database = server.Database{Store: *storeURL, StoreSchema: borrowSchema(t, c.Data)}
-	c.Data, c.Sync, c.NoListen = "", "", true
+	c.Data = ""
+	c.Sync = ""
+	c.NoListen = true
 	if c.Clock == nil {
 		c.Clock = engine.NewSystemClock()
 	}

@@ -54,7 +54,8 @@ func withPush(t *testing.T, queueType string, settings args, body func(t *testin
 
 func (r *pushRig) start() {
 	s, stop := startInProcessWith(r.t, r.config)
-	r.client, r.stop = s.client(r.t, wireJSON, homeAccount, "us-east-1").api(), stop
+	r.client = s.client(r.t, wireJSON, homeAccount, "us-east-1").api()
+	r.stop = stop
 }
 
 type pushSubscription struct {
@@ -86,7 +87,8 @@ func (r *pushRig) send(words string) {
 	for body := range strings.FieldsSeq(words) {
 		m := args{"body": body}
 		if r.fifo {
-			m["groupId"], m["dedupId"] = body[:1], body
+			m["groupId"] = body[:1]
+			m["dedupId"] = body
 		}
 		messages = append(messages, m)
 	}
@@ -151,7 +153,7 @@ func (r *pushRig) wantSilence(d time.Duration) {
 func (r *pushRig) wantEmpty() {
 	r.t.Helper()
 	r.wantSilence(time.Second)
-	r.client.wantCounts(r.t, r.queue.SQS.URL, counts{"0", "0", "0"})
+	r.client.wantCounts(r.t, r.queue.SQS.URL, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 }
 
 func (r *pushRig) wantPulled(q apiQueue, messages string) {

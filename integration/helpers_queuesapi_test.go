@@ -52,7 +52,7 @@ func (c apiClient) try(ctx context.Context, method, path string, body any) (apiA
 	}
 	defer resp.Body.Close()
 	read, err := io.ReadAll(resp.Body)
-	return apiAnswer{resp.StatusCode, resp.Header, read}, err
+	return apiAnswer{status: resp.StatusCode, header: resp.Header, body: read}, err
 }
 
 func (c apiClient) call(t *testing.T, method, path string, body any) apiAnswer {
@@ -80,7 +80,8 @@ func (a apiAnswer) want(t *testing.T, status int, into any) {
 func (a apiAnswer) fails(t *testing.T, status int, code string) {
 	t.Helper()
 	var got struct{ Error struct{ Code string } }
-	if a.want(t, status, &got); got.Error.Code != code {
+	a.want(t, status, &got)
+	if got.Error.Code != code {
 		t.Fatalf("got %s, want %s", a.body, code)
 	}
 }

@@ -73,7 +73,8 @@ func (r *reply) attributes(t *testing.T) attrs {
 func (r *reply) wantAnswer(t *testing.T, e *env, action, jsonBody, xmlResult string) {
 	t.Helper()
 	id := r.Header.Get("X-Amzn-Requestid")
-	want, contentType := jsonBody, "application/x-amz-json-1.0"
+	want := jsonBody
+	contentType := "application/x-amz-json-1.0"
 	if e.wire.query {
 		contentType = "text/xml"
 		want = `<?xml version="1.0"?><` + action + `Response xmlns="http://queue.amazonaws.com/doc/2012-11-05/">` + xmlResult +

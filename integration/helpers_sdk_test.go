@@ -149,7 +149,11 @@ type counts struct{ Visible, InFlight, Delayed string }
 func (e *env) wantCounts(t *testing.T, url string, want counts) {
 	t.Helper()
 	a := e.attributes(t, url, "ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible", "ApproximateNumberOfMessagesDelayed")
-	got := counts{a["ApproximateNumberOfMessages"], a["ApproximateNumberOfMessagesNotVisible"], a["ApproximateNumberOfMessagesDelayed"]}
+	got := counts{
+		Visible:  a["ApproximateNumberOfMessages"],
+		InFlight: a["ApproximateNumberOfMessagesNotVisible"],
+		Delayed:  a["ApproximateNumberOfMessagesDelayed"],
+	}
 	if got != want {
 		t.Errorf("counters are %+v, want %+v", got, want)
 	}
@@ -192,7 +196,8 @@ func (e *env) took(t *testing.T, since time.Time, want time.Duration) {
 	early := time.Duration(0)
 	if !e.bubble {
 		// Two clocks that count milliseconds may differ by one or two.
-		slack, early = patience, 5*time.Millisecond
+		slack = patience
+		early = 5 * time.Millisecond
 	}
 	if got := time.Since(since); got < want-early || got > want+slack {
 		t.Errorf("it took %v, want %v", got, want)

@@ -81,7 +81,8 @@ func TestLambdaHandlesAreLive(t *testing.T) {
 	withLambda(t, "q", "", func(t *testing.T, r *lambdaRig, url string) {
 		r.send(t, url, "a")
 		r.send(t, url, "b")
-		w, began := r.worker(), time.Now()
+		w := r.worker()
+		began := time.Now()
 		call := w.ask().take("a#1 b#1")
 		r.delete(t, url, types.Message{ReceiptHandle: &call.Records[0].ReceiptHandle})
 		r.changeVisibility(t, url, types.Message{ReceiptHandle: &call.Records[1].ReceiptHandle}, 100)
@@ -126,7 +127,8 @@ func TestLambdaClosedConnections(t *testing.T) {
 			w := r.workerFrom("127.0.0.1", client)
 			w.ask().take("a#1")
 			w.Close()
-			w, began := r.worker(), time.Now()
+			w = r.worker()
+			began := time.Now()
 			w.post(w.ask().take("a#2"), "response", "")
 			r.took(t, began, wait)
 		}
@@ -139,7 +141,9 @@ func TestLambdaBatches(t *testing.T) {
 			r.send(t, url, "a")
 		}
 		r.wantLeft(url, 25, 0)
-		first, second, full := r.worker(), r.worker(), strings.Repeat("a#1 ", 12)
+		first := r.worker()
+		second := r.worker()
+		full := strings.Repeat("a#1 ", 12)
 		call := first.ask().take(full)
 		r.wantLeft(url, 13, 12) // no worker waits
 		second.ask().take(full)
@@ -196,7 +200,8 @@ func TestLambdaWaitsForItsQueue(t *testing.T) {
 		for range 2 {
 			w.ask()
 			time.Sleep(time.Minute)
-			url, began := r.createNamed(t, "q", nil), time.Now()
+			url := r.createNamed(t, "q", nil)
+			began := time.Now()
 			r.send(t, url, "a")
 			call := w.take("a#1")
 			if waited := time.Since(began); waited > 2*time.Second {
@@ -205,7 +210,8 @@ func TestLambdaWaitsForItsQueue(t *testing.T) {
 			r.deleteQueue(t, url)
 			w.post(call, "response", "")
 		}
-		if r.stop(); !strings.Contains(log.String(), "found=eu-west-1") {
+		r.stop()
+		if !strings.Contains(log.String(), "found=eu-west-1") {
 			t.Errorf("the log does not tell of the other region:\n%s", &log)
 		}
 	})
@@ -221,7 +227,8 @@ func TestLambdaErrorStaysOutOfTheLog(t *testing.T) {
 		w := r.worker()
 		w.post(w.ask().take("hunter2#1"), "error", `{"errorType":"SyntaxError","errorMessage":"hunter2 is not valid JSON"}`)
 		r.wantLeft(url, 0, 1)
-		if r.stop(); strings.Contains(log.String(), "hunter2") || !strings.Contains(log.String(), "a delivery failed") {
+		r.stop()
+		if strings.Contains(log.String(), "hunter2") || !strings.Contains(log.String(), "a delivery failed") {
 			t.Errorf("want the failure without the body:\n%s", &log)
 		}
 	})

@@ -66,7 +66,8 @@ func TestLambdaRefusesPages(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		r := startLambda(t, "q", "", server.Config{AllowOrigin: []string{"http://app.example.com"}, LambdaHost: []string{"ours.example.com"}})
-		url, w := r.createNamed(t, "q", nil), r.worker()
+		url := r.createNamed(t, "q", nil)
+		w := r.worker()
 		ask := func(head string) *rawWorker {
 			fmt.Fprintf(w, "GET %snext HTTP/1.1\r\nHost: %s\r\n\r\n", runtimeCalls, head)
 			return w
@@ -99,6 +100,6 @@ func TestLambdaStops(t *testing.T) {
 		idle.wantDismissed()
 		time.Sleep(time.Minute)
 		s, _ := startInProcessWith(t, server.Config{Data: r.data})
-		s.client(t, wireJSON, "000000000000", "us-east-1").wantCounts(t, url, counts{"0", "0", "0"})
+		s.client(t, wireJSON, "000000000000", "us-east-1").wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	})
 }

@@ -55,7 +55,7 @@ func exchangeRaw(t *testing.T, e *env, method, path string, body io.Reader, head
 	if err != nil {
 		t.Fatal(err)
 	}
-	return apiAnswer{resp.StatusCode, resp.Header, read}
+	return apiAnswer{status: resp.StatusCode, header: resp.Header, body: read}
 }
 
 // uploadBody sends in chunks, with curl's Content-Type and without a token.
@@ -89,10 +89,13 @@ func wantMD5(t *testing.T, m types.Message) {
 
 func TestLargeMessagesOverSQS(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
-		q, text, binary := e.api().createLarge(t, "standard"), textOf("text", mebibyte+1), "Action=SendMessage&\x00\xff"
+		q := e.api().createLarge(t, "standard")
+		text := textOf("text", mebibyte+1)
+		binary := "Action=SendMessage&\x00\xff"
 		e.send(t, q.SQS.URL, text)
 		m := e.receiveOne(t, q.SQS.URL)
-		if wantMD5(t, m); *m.Body != text {
+		wantMD5(t, m)
+		if *m.Body != text {
 			t.Errorf("got %d bytes, want the %d that were sent", len(*m.Body), len(text))
 		}
 		uploadBody(t, e, q, "", binary).want(t, 200, nil)
@@ -109,7 +112,8 @@ func TestLargestMessageOverSQS(t *testing.T) {
 		t.Skip("long: make test-long runs it")
 	}
 	eachWire(t, []place{inBubble}, wires[:1], func(t *testing.T, e *env) {
-		q, text := e.api().createLarge(t, "standard"), strings.Repeat("x", 16*mebibyte-1024)
+		q := e.api().createLarge(t, "standard")
+		text := strings.Repeat("x", 16*mebibyte-1024)
 		e.send(t, q.SQS.URL, text)
 		uploadBody(t, e, q, "", text+text[:1025]).want(t, 200, nil)
 		got := e.receive(t, q.SQS.URL, upTo(10))
@@ -128,7 +132,8 @@ func TestPointersOfTheExtendedClientPassThrough(t *testing.T) {
 			in.MessageAttributes = map[string]types.MessageAttributeValue{"ExtendedPayloadSize": {DataType: aws.String("Number"), StringValue: aws.String("2147483648")}}
 		})
 		m := e.receiveOne(t, url, func(in *sqs.ReceiveMessageInput) { in.MessageAttributeNames = []string{"ExtendedPayloadSize"} })
-		if size := m.MessageAttributes["ExtendedPayloadSize"]; *m.Body != pointer || aws.ToString(size.StringValue) != "2147483648" || *size.DataType != "Number" {
+		size := m.MessageAttributes["ExtendedPayloadSize"]
+		if *m.Body != pointer || aws.ToString(size.StringValue) != "2147483648" || *size.DataType != "Number" {
 			t.Errorf("got %s with %+v", *m.Body, m.MessageAttributes)
 		}
 	})
@@ -139,9 +144,11 @@ func TestPointersOfTheExtendedClientPassThrough(t *testing.T) {
 func TestLargeMessagesNeverWedgeASmallServer(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		c, most := server.Config{Data: t.TempDir(), MaxMemory: 96 * mebibyte}, 12*mebibyte
+		c := server.Config{Data: t.TempDir(), MaxMemory: 96 * mebibyte}
+		most := 12 * mebibyte
 		if testing.Short() {
-			c.MaxBody, most = mebibyte+1, mebibyte+1
+			c.MaxBody = mebibyte + 1
+			most = mebibyte + 1
 		}
 		s, _ := startInProcessWith(t, c)
 		e := newEnv(t, s, wireJSON.other())
@@ -151,7 +158,8 @@ func TestLargeMessagesNeverWedgeASmallServer(t *testing.T) {
 			uploadBody(t, e, q, fmt.Sprint("?groupId=g&dedupId=", i), body).want(t, 200, nil)
 		}
 		m := e.receiveOne(t, q.SQS.URL, upTo(10))
-		if e.delete(t, q.SQS.URL, m); *m.Body != sent[0] {
+		e.delete(t, q.SQS.URL, m)
+		if *m.Body != sent[0] {
 			t.Fatalf("got %.100s, want the first", *m.Body)
 		}
 		last := e.api().receive(t, q, args{"maxMessages": 10})
@@ -176,7 +184,8 @@ func TestUploadIsRefusedBeforeItsBody(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if resp.Body.Close(); resp.StatusCode != want || continued != (want == 200) {
+		resp.Body.Close()
+		if resp.StatusCode != want || continued != (want == 200) {
 			t.Errorf("%d bytes: got %d, told to continue: %t", length, resp.StatusCode, continued)
 		}
 	}
@@ -187,7 +196,8 @@ func TestAHangUpFreesTheRoomOfItsUpload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _ := startInProcessWith(t, server.Config{Data: t.TempDir(), MaxQueueBytes: 3 * mebibyte})
 		e := newEnv(t, s, wireJSON)
-		q, body := e.api().createLarge(t, "standard"), strings.Repeat("\x00", 2*mebibyte+1)
+		q := e.api().createLarge(t, "standard")
+		body := strings.Repeat("\x00", 2*mebibyte+1)
 		c, _ := s.dial(t.Context(), "", "")
 		fmt.Fprintf(c, "POST %s/messages/bytes HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s", q.path, len(body)+1, body)
 		synctest.Wait()
@@ -216,7 +226,8 @@ func TestLargeBodyFollowsItsKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Each start reads the key file. The data stays.
-	c, stop := server.Config{Data: t.TempDir(), EncryptionKeys: keys}, func() {}
+	c := server.Config{Data: t.TempDir(), EncryptionKeys: keys}
+	stop := func() {}
 	start := func(enabled bool) *env {
 		stop()
 		if err := encryption.SetEnabled(keys, "own", enabled); err != nil {
@@ -226,7 +237,8 @@ func TestLargeBodyFollowsItsKey(t *testing.T) {
 		s, stop = startInProcessWith(t, c)
 		return s.client(t, wireJSON, homeAccount, "us-east-1")
 	}
-	e, body := start(true), textOf("\x00", mebibyte+1)
+	e := start(true)
+	body := textOf("\x00", mebibyte+1)
 	q := e.api().createLarge(t, "standard")
 	e.setAttributes(t, q.SQS.URL, attrs{"KmsMasterKeyId": "own"})
 	uploadBody(t, e, q, "", body).want(t, 200, nil)
@@ -268,7 +280,8 @@ func TestLargeMessagesReachAFunction(t *testing.T) {
 			return string(text)
 		}
 		// The last is under 6 MiB, but not once the event has escaped it.
-		long, tooLong := strings.Repeat("x", mebibyte), object(false, strings.Repeat(`"`, 3*mebibyte/2))
+		long := strings.Repeat("x", mebibyte)
+		tooLong := object(false, strings.Repeat(`"`, 3*mebibyte/2))
 		w := r.worker()
 		r.send(t, url, object(false, long))
 		r.send(t, url, object(true, long))

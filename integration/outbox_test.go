@@ -21,10 +21,12 @@ func TestOutboxGuide(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	url, schema := pgtest.URL(t), pgtest.Schema(t)
+	url := pgtest.URL(t)
+	schema := pgtest.Schema(t)
 	e := startBinary(t, "serve", "--listen=127.0.0.1:0", "--admin=off", "--store", url, "--store-schema", schema).
 		testServer().client(t, wires[0], "000000000000", "us-east-1")
-	shipping, payments := e.createNamed(t, "shipping", nil), e.createNamed(t, "payments.fifo", attrs{"FifoQueue": "true"})
+	shipping := e.createNamed(t, "shipping", nil)
+	payments := e.createNamed(t, "payments.fifo", attrs{"FifoQueue": "true"})
 	app, err := pgx.Connect(t.Context(), url)
 	if err != nil {
 		t.Fatal(err)
@@ -63,7 +65,8 @@ func TestOutboxGuide(t *testing.T) {
 		if *m.MessageId != ids[i] || *m.Body != want.body || *m.MD5OfBody != bodyDigest(want.body) {
 			t.Errorf("got %s %q with the digest %s, want %s %q", *m.MessageId, *m.Body, *m.MD5OfBody, ids[i], want.body)
 		}
-		if sum := attributeDigest(want.attributes); want.attributes != nil && (attributeDigest(m.MessageAttributes) != sum || *m.MD5OfMessageAttributes != sum) {
+		sum := attributeDigest(want.attributes)
+		if want.attributes != nil && (attributeDigest(m.MessageAttributes) != sum || *m.MD5OfMessageAttributes != sum) {
 			t.Errorf("got the attributes %v, want %v with the digest %s", m.MessageAttributes, want.attributes, sum)
 		}
 		e.delete(t, want.url, m)

@@ -27,7 +27,8 @@ func pushCallers(t *testing.T, c server.Config) (user, operator apiClient) {
 		keys += fmt.Sprintf("%s    tokens: [{id: %s, sha256: '%x'}]\n", strings.TrimPrefix(keysFile([]holder{h}), "principals:\n"), id, sha256.Sum256([]byte(token)))
 		return apiClient{g.as(t, wireJSON, h), token}
 	}
-	user, operator = caller(ann), caller(holder{homeAccount, "ops", may("sqs:*", "queue:Operate")})
+	user = caller(ann)
+	operator = caller(holder{account: homeAccount, name: "ops", policy: may("sqs:*", "queue:Operate")})
 	g.writeText(t, keys, 2)
 	return user, operator
 }

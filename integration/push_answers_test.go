@@ -134,7 +134,7 @@ func TestPush410Pauses(t *testing.T) {
 	withPush(t, "standard", nil, func(t *testing.T, r *pushRig) {
 		r.send("a")
 		r.want("a:1").answer(410, "")
-		r.client.wantCounts(t, r.queue.SQS.URL, counts{"1", "0", "0"})
+		r.client.wantCounts(t, r.queue.SQS.URL, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 		r.stop()
 		r.start()
 		r.wantSilence(5 * time.Second)

@@ -11,7 +11,7 @@ func TestPushWindowClosesBySize(t *testing.T) {
 	withPush(t, "standard", args{"batchSize": 3, "batchTimeoutSeconds": 60}, func(t *testing.T, r *pushRig) {
 		r.send("a b")
 		r.wantSilence(5 * time.Second)
-		r.client.wantCounts(t, r.queue.SQS.URL, counts{"2", "0", "0"})
+		r.client.wantCounts(t, r.queue.SQS.URL, counts{Visible: "2", InFlight: "0", Delayed: "0"})
 		r.send("c d")
 		r.wantAfter(0, "a:1 b:1 c:1").answer(204, "")
 	})
@@ -90,7 +90,8 @@ func TestPushMaxConcurrencyIsRespected(t *testing.T) {
 		r.widen()
 		r.send("a b c d e f g h i j")
 		for left := 10; left > 0; left-- {
-			if time.Sleep(time.Second); len(r.requests) != min(left, 3) {
+			time.Sleep(time.Second)
+			if len(r.requests) != min(left, 3) {
 				t.Fatalf("%d requests are open with %d messages left", len(r.requests), left)
 			}
 			r.next().answer(204, "")
@@ -127,7 +128,7 @@ func TestPushAndPullCompeteWithoutDoubleOwnership(t *testing.T) {
 			t.Errorf("shares: %v", shares)
 		}
 		r.wantSilence(time.Second)
-		r.client.wantCounts(t, r.queue.SQS.URL, counts{"0", fmt.Sprint(shares["pull"]), "0"})
+		r.client.wantCounts(t, r.queue.SQS.URL, counts{Visible: "0", InFlight: fmt.Sprint(shares["pull"]), Delayed: "0"})
 	})
 }
 
@@ -149,7 +150,8 @@ func TestPushGracefulStopGivesUpOnASilentEndpoint(t *testing.T) {
 		r.send("a")
 		r.want("a:1")
 		since := time.Now()
-		if r.stop(); time.Since(since) > 11*time.Second {
+		r.stop()
+		if time.Since(since) > 11*time.Second {
 			t.Errorf("stopping took %s", time.Since(since))
 		}
 		r.start()

@@ -44,7 +44,8 @@ func TestPushFIFODeadLetterLetsTheGroupGoOn(t *testing.T) {
 		r.next().retry("a1")
 		r.next().retry("a1")
 		p := r.next()
-		if p.answer(204, ""); len(p.Messages) != 1 || p.Messages[0].Body != "a2" {
+		p.answer(204, "")
+		if len(p.Messages) != 1 || p.Messages[0].Body != "a2" {
 			t.Errorf("pushed %q, want a2", pushSummary(p.Messages))
 		}
 		r.wantEmpty()
@@ -65,7 +66,8 @@ func TestPushFIFOStoppedGroupWaitsForAnOperator(t *testing.T) {
 		r.wantPulled(r.letters, "")
 		r.subscription("POST", "/resume", nil, 200)
 		p := r.next()
-		if p.answer(204, ""); p.Messages[0].Body != "a1" {
+		p.answer(204, "")
+		if p.Messages[0].Body != "a1" {
 			t.Errorf("pushed %q, want a1", pushSummary(p.Messages))
 		}
 		r.want("a2:1").answer(204, "")

@@ -13,7 +13,10 @@ func TestAPIAndSQSLoseNothing(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		c := e.api()
 		q := c.create(t, `{"name":"both","type":"fifo"}`)
-		const body, trace = "<a>&\"é\r\n\t😀\u2028\\", "Root=1-5759e988-bd862e3fe1be46a994272793"
+		const (
+			body  = "<a>&\"é\r\n\t😀\u2028\\"
+			trace = "Root=1-5759e988-bd862e3fe1be46a994272793"
+		)
 		attributes := map[string]types.MessageAttributeValue{
 			"s": {DataType: new("String"), StringValue: new("ü\"")},
 			"n": {DataType: new("Number.float"), StringValue: new("1.50")},
@@ -43,7 +46,8 @@ func TestAPIAndSQSLoseNothing(t *testing.T) {
 			t.Fatal(got, err)
 		}
 		back := got.Messages[0]
-		if system := back.Attributes; *back.Body != body || !reflect.DeepEqual(back.MessageAttributes, attributes) ||
+		system := back.Attributes
+		if *back.Body != body || !reflect.DeepEqual(back.MessageAttributes, attributes) ||
 			system["AWSTraceHeader"] != trace || system["MessageGroupId"] != "g" || system["MessageDeduplicationId"] != "second" || system["SenderId"] == "" {
 			t.Errorf("SQS got %q %v %v", *back.Body, back.MessageAttributes, system)
 		}

@@ -26,7 +26,8 @@ type capPush struct {
 
 // endpoint takes all pushes of the server. Call it before the server starts.
 func (c *capClient) endpoint() *capEndpoint {
-	e, l := &capEndpoint{c, make(chan capPush, 100)}, newPipeListener()
+	e := &capEndpoint{c, make(chan capPush, 100)}
+	l := newPipeListener()
 	c.config.PushDial = l.dial
 	s := &http.Server{Handler: e}
 	go s.Serve(l)
@@ -109,7 +110,8 @@ func capPushSetting(c *capClient, name string, usual any, least, most int) {
 
 var capsOfPush = []capability{
 	{"106", "ASubscriptionPushesWhatEitherAPISent", func(c *capClient) {
-		e, q := c.endpoint(), c.queue()
+		e := c.endpoint()
+		q := c.queue()
 		slug := q.subscribe("").like("slug", "^qsb_[0-9a-z]{12}$").like("signingSecret", "^whsec_").text("slug")
 		q.get().has("subscription: %s", slug)
 		q.api("GET /subscription", "").has("state: active, signingSecret: null")
@@ -135,7 +137,9 @@ var capsOfPush = []capability{
 		}
 	}},
 	{"109", "AFullBatchLeavesAtOnce", func(c *capClient) {
-		e, q, hundred := c.endpoint(), c.queue(), strings.Join(capWords(100), " ")
+		e := c.endpoint()
+		q := c.queue()
+		hundred := strings.Join(capWords(100), " ")
 		capPushSetting(c, "batchSize", 10, 1, 100)
 		q.subscribe("batchSize: 100").ok()
 		q.put(hundred + " more")
@@ -143,7 +147,8 @@ var capsOfPush = []capability{
 		e.gets("more").answer("")
 	}},
 	{"110", "TheWindowCountsFromTheOldestReadyMessage", func(c *capClient) {
-		e, q := c.endpoint(), c.queue()
+		e := c.endpoint()
+		q := c.queue()
 		capPushSetting(c, "batchTimeoutSeconds", 5, 0, 60)
 		q.subscribe("").ok()
 		q.send("a", "delaySeconds: 10").ok()
@@ -161,7 +166,8 @@ var capsOfPush = []capability{
 		dead.gives("a")
 	}},
 	{"112", "ConcurrencyGrowsToItsBound", func(c *capClient) {
-		e, q := c.endpoint(), c.queue()
+		e := c.endpoint()
+		q := c.queue()
 		capPushSetting(c, "maxConcurrency", 10, 1, 250)
 		q.put(strings.Repeat("a ", 30)).subscribe("batchSize: 1, maxConcurrency: 7").ok()
 		most := 0
@@ -172,7 +178,8 @@ var capsOfPush = []capability{
 		c.want(most == 7, "%d pushes were open at once, want 7", most)
 	}},
 	{"113", "ARetryWaitsInFlight", func(c *capClient) {
-		e, q := c.endpoint(), c.queue()
+		e := c.endpoint()
+		q := c.queue()
 		capPushSetting(c, "retryDelaySeconds", "null", 0, 43_200)
 		q.put("a").subscribe(capAtOnce + "retryDelaySeconds: 7").ok()
 		e.gets("a").answer("a: retry")
@@ -189,14 +196,16 @@ var capsOfPush = []capability{
 		dead.next("a").has("deadLetterSource: %q", q.id)
 	}},
 	{"115", "TheFirstResultForAMessageCounts", func(c *capClient) {
-		e, q := c.endpoint(), c.queue()
+		e := c.endpoint()
+		q := c.queue()
 		q.put("a b c").subscribe(capAtOnce).ok()
 		e.gets("a b c").answer("a: ack; a: retry; b: retry, delaySeconds: 9; b: ack")
 		c.takes(9, func() { e.gets("b").answer("") })
 		q.counts(0, 0, 0)
 	}},
 	{"116", "TheStatusSettlesWhatIsLeft", func(c *capClient) {
-		e, q := c.endpoint(), c.queue()
+		e := c.endpoint()
+		q := c.queue()
 		q.put("a b c").subscribe("").ok()
 		p := e.gets("a b c")
 		q.message(p.at("messages.0")).ack().ok()
@@ -205,14 +214,16 @@ var capsOfPush = []capability{
 		q.counts(0, 0, 0)
 	}},
 	{"117", "SilenceIsOneFailedDelivery", func(c *capClient) {
-		e, q := c.endpoint(), c.queue("visibilityTimeoutSeconds: 1")
+		e := c.endpoint()
+		q := c.queue("visibilityTimeoutSeconds: 1")
 		q.put("a").subscribe("requestTimeoutSeconds: 61").ok()
 		e.gets("a")
 		e.silent()
 		e.gets("a").has("messages: [{receiveCount: 2}]")
 	}},
 	{"118", "NoBackoffUnlessAskedFor", func(c *capClient) {
-		e, q := c.endpoint(), c.queue()
+		e := c.endpoint()
+		q := c.queue()
 		q.put("a").subscribe(capAtOnce + "retryDelaySeconds: 4").has("retryBackoff: none")
 		e.gets("a").answer("a: retry")
 		for range 3 {
@@ -226,8 +237,10 @@ var capsOfPush = []capability{
 		c.want(waited >= 0.8*64 && waited <= 1.2*64, "the fifth retry waited %v s, want 64 s ± 20 %%", waited)
 	}},
 	{"119", "WhatABatchSays", func(c *capClient) {
-		e, q := c.endpoint(), c.fifo()
-		id, slug := q.send("a", "groupId: g, attributes: {k: v}").text("messages.0.messageId"), q.subscribe("").text("slug")
+		e := c.endpoint()
+		q := c.fifo()
+		id := q.send("a", "groupId: g, attributes: {k: v}").text("messages.0.messageId")
+		slug := q.subscribe("").text("slug")
 		p := e.gets("a")
 		p.has("type: queues.batch, batchId: %q, subscription: %s, queue: {id: %q, name: %s, type: fifo}, metrics: {}", p.header.Get("Webhook-Id"), slug, q.id, q.name)
 		p.has("messages: [{messageId: %q, groupId: g, attributes: {k: v}, receiveCount: 1}]", id).like("messages.0.sentAt", `^2000-.*:00\.\d{3}Z$`)
@@ -244,7 +257,8 @@ var capsOfPush = []capability{
 		q.counts(0, 0, 0)
 	}},
 	{"121", "PullWorksBesidePush", func(c *capClient) {
-		e, q := c.endpoint(), c.queue()
+		e := c.endpoint()
+		q := c.queue()
 		q.put("a b c").subscribe("batchSize: 1, maxConcurrency: 1").ok()
 		e.gets("a")
 		q.next("b")

@@ -66,7 +66,9 @@ var capsOfQueues = []capability{
 		c.sqs("GetQueueUrl", "QueueName: a").has("QueueUrl: %q", url)
 	}},
 	{"10", "ListsByPrefixInPages", func(c *capClient) {
-		a1, a2, _ := c.create("name: a1").queue(), c.create("name: a2").queue(), c.create("name: b").ok()
+		a1 := c.create("name: a1").queue()
+		a2 := c.create("name: a2").queue()
+		_ = c.create("name: b").ok()
 		const route = "GET " + capQueues + "?prefix=a&limit=1"
 		cursor := c.api(route, "").has("queues: [{name: a1, counts: null}]").text("nextCursor")
 		c.api(route+"&include=counts&cursor="+cursor, "").has("queues: [{name: a2, counts: {visible: 0}}], nextCursor: null")
@@ -151,7 +153,8 @@ var capsOfQueues = []capability{
 		q.api("GET /dead-letter-sources", "").has("queues: []")
 	}},
 	{"21", "TheNumberOfQueuesIsBounded", func(c *capClient) {
-		c.config.MaxProjectQueues, c.config.MaxQueues = 1, 2
+		c.config.MaxProjectQueues = 1
+		c.config.MaxQueues = 2
 		c.queue()
 		c.create("name: a").is("409 queue_limit_exceeded")
 		c.sqs("CreateQueue", "QueueName: a").ok()
@@ -204,7 +207,8 @@ var capsOfSettings = []capability{
 	{"26", "VisibilityTimeout", capBoth(func(c *capClient) { capSetting(c, "visibilityTimeoutSeconds", 30, 0, 43_200) })},
 	{"27", "Retention", capBoth(func(c *capClient) { capSetting(c, "retentionSeconds", 345_600, 60, 1_209_600) })},
 	{"28", "ANewDelayMovesOnlyFIFOMessages", capBoth(func(c *capClient) {
-		q, f := capSetting(c, "delaySeconds", 0, 0, 900).put("a"), c.queue("type: fifo, contentBasedDedup: true, delaySeconds: 900").put("a")
+		q := capSetting(c, "delaySeconds", 0, 0, 900).put("a")
+		f := c.queue("type: fifo, contentBasedDedup: true, delaySeconds: 900").put("a")
 		q.set("delaySeconds", 0).ok()
 		f.set("delaySeconds", 0).ok()
 		q.gives("")
@@ -264,7 +268,8 @@ var capsOfSettings = []capability{
 		q.attributes().has(ofAWS)
 	})},
 	{"37", "AttributesThatAreOnlyRead", func(c *capClient) {
-		q, created := c.queue(), time.Now().Unix()
+		q := c.queue()
+		created := time.Now().Unix()
 		c.pass(5)
 		q.set("delaySeconds", 1).like("createdAt", `:00\.\d{3}Z$`).like("updatedAt", `:05\.\d{3}Z$`)
 		q.attributes().has("QueueArn: %q, CreatedTimestamp: '%d', LastModifiedTimestamp: '%d'", q.arn, created, created+5)

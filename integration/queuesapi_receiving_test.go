@@ -39,7 +39,8 @@ var capsOfReceiving = []capability{
 	{"78", "AnExtensionCountsFromNow", capBoth(func(c *capClient) {
 		m := c.queue().put("a").next("a")
 		c.pass(25)
-		if r := m.hide(15).ok(); !c.overSQS {
+		r := m.hide(15).ok()
+		if !c.overSQS {
 			r.like("visibleAt", `:40\.\d{3}Z$`)
 		}
 		c.takes(15, func() { m.q.next("a", "waitSeconds: 20") })
@@ -55,21 +56,24 @@ var capsOfReceiving = []capability{
 		c.pass(10)
 		m.hide(100).ok()
 		c.pass(10)
-		if r := m.hide(43_181).ends("400 visibility_limit_exceeded", badParam); !c.overSQS {
+		r := m.hide(43_181).ends("400 visibility_limit_exceeded", badParam)
+		if !c.overSQS {
 			r.has("error: {details: {maxSeconds: 43180}}")
 		}
 		m.hide(43_180).ok()
 	})},
 	{"81", "EachReceiveHasItsOwnHandle", capBoth(func(c *capClient) {
 		q := c.queue().put("a")
-		first, second := q.next("a", "visibilityTimeoutSeconds: 0"), q.next("a")
+		first := q.next("a", "visibilityTimeoutSeconds: 0")
+		second := q.next("a")
 		c.want(first.handle != second.handle, "two receives have one handle")
 		c.overSQS = !c.overSQS
 		second.ack().ok()
 		q.counts(0, 0, 0)
 	})},
 	{"82", "AHandleOutlivesItsTimeout", capBoth(func(c *capClient) {
-		standard, fifo := c.queue().put("a").next("a"), c.fifo().put("a").next("a")
+		standard := c.queue().put("a").next("a")
+		fifo := c.fifo().put("a").next("a")
 		c.pass(31)
 		standard.ack().ok()
 		standard.q.gives("")
@@ -78,7 +82,8 @@ var capsOfReceiving = []capability{
 	})},
 	{"83", "AStaleHandleChangesNothing", capBoth(func(c *capClient) {
 		q := c.queue().put("a")
-		old, fresh := q.next("a", "visibilityTimeoutSeconds: 0"), q.next("a")
+		old := q.next("a", "visibilityTimeoutSeconds: 0")
+		fresh := q.next("a")
 		old.ack().ends(capStale, capOK)
 		if !c.overSQS { // AWS lets an older handle change the visibility
 			old.hide(0).is(capStale)
@@ -138,7 +143,8 @@ var capsOfReceiving = []capability{
 		c.takes(20, func() { (<-waiting).carries("") })
 	})},
 	{"90", "AStopAnswersWaitingReceives", capBoth(func(c *capClient) {
-		waiting, begun := c.queue().poll(), time.Now()
+		waiting := c.queue().poll()
+		begun := time.Now()
 		c.stop()
 		(<-waiting).carries("")
 		c.want(time.Since(begun) <= 2*time.Second, "the stop took %v", time.Since(begun))
@@ -146,7 +152,8 @@ var capsOfReceiving = []capability{
 	})},
 	{"91", "MessagesInFlightAreBounded", capBoth(func(c *capClient) {
 		c.config.InFlightLimit = 1
-		standard, fifo := c.queue().put("a b").next("a"), c.fifo().put("a b").next("a")
+		standard := c.queue().put("a b").next("a")
+		fifo := c.fifo().put("a b").next("a")
 		standard.q.receive().ends("429 in_flight_limit", "OverLimit")
 		fifo.q.receive().ends("429 in_flight_limit", capOK).has("Messages: null")
 		standard.ack().ok()
@@ -236,7 +243,8 @@ var capsOfDeadLetters = []capability{
 		}
 	}},
 	{"98", "WithoutADeadLetterQueueAMessageStays", func(c *capClient) {
-		e, q := c.endpoint(), c.queue().put("a")
+		e := c.endpoint()
+		q := c.queue().put("a")
 		q.subscribe(capAtOnce).ok()
 		for range 6 {
 			e.gets("a").answer("a: retry")
@@ -245,7 +253,8 @@ var capsOfDeadLetters = []capability{
 		e.gets("a").answer("")
 	}},
 	{"99", "ADeadLetterQueueIsAnotherOfTheSameType", capBoth(func(c *capClient) {
-		q, f := c.queue(), c.fifo()
+		q := c.queue()
+		f := c.fifo()
 		q.redrive(f, 1).ends("400 invalid_redrive", badParam)
 		f.redrive(q, 1).ends("400 invalid_redrive", badParam)
 		q.redrive(q, 1).ends("400 invalid_redrive", capOK) // AWS allows it

@@ -14,7 +14,8 @@ func capAdmitted(c *capClient, want int, call func() capAnswer) {
 	for range want {
 		call().ok()
 	}
-	if r := call().ends("429 throttled", "RequestThrottled"); !c.overSQS {
+	r := call().ends("429 throttled", "RequestThrottled")
+	if !c.overSQS {
 		r.retryAfter(1, 1)
 	}
 }
@@ -54,7 +55,8 @@ var capsOfSending = []capability{
 		c.queue().get().has("maxMessageBytes: 262144")
 		c.sqs("CreateQueue", "QueueName: large").ok()
 		c.api("GET "+capQueues+"?name=large", "").has("queues: [{maxMessageBytes: 1048576}]")
-		q, fits := c.queue("maxMessageBytes: 1024"), strings.Repeat("x", 1024-len("k"+"String"+"v"))
+		q := c.queue("maxMessageBytes: 1024")
+		fits := strings.Repeat("x", 1024-len("k"+"String"+"v"))
 		q.sendLabelled(fits, "k").ok()
 		q.sendLabelled(fits+"x", "k").ends("413 message_too_large", badParam)
 	})},
@@ -65,7 +67,8 @@ var capsOfSending = []capability{
 		q.sendLabelled("a", strings.Repeat("n", 257)).ends("413 attribute_name_too_long", badParam)
 	})},
 	{"45", "AQueueMayTakeLargeBodies", func(c *capClient) {
-		q, body := c.queue(), strings.Repeat("\x00", 1<<20+1)
+		q := c.queue()
+		body := strings.Repeat("\x00", 1<<20+1)
 		at := apiQueue{path: capQueues + "/" + q.id}
 		uploadBody(c.t, c.env(), at, "", body[:256<<10+1]).fails(c.t, 413, "message_too_large")
 		q.api("PUT /tags", "tags: {'queues:max-size': 2GiB}").ok()
@@ -118,14 +121,16 @@ var capsOfSending = []capability{
 			has("MD5OfMessageBody: %q, MD5OfMessageAttributes: null", bodyDigest("a"))
 	}},
 	{"51", "OnlySQSStoresAPartOfABatch", func(c *capClient) {
-		q, large := c.queue("maxMessageBytes: 1024"), strings.Repeat("x", 1025)
+		q := c.queue("maxMessageBytes: 1024")
+		large := strings.Repeat("x", 1025)
 		q.sendBatch("a", large).is("413 message_too_large").has("error: {details: {index: 1}}")
 		c.overSQS = true
 		q.sendBatch("b", large).has("Successful: [{Id: '0'}], Failed: [{Id: '1', Code: %s, SenderFault: true}]", badParam)
 		q.gives("b")
 	}},
 	{"52", "TheSizeOfABatch", func(c *capClient) {
-		q, half := c.queue(), strings.Repeat("x", 128<<10)
+		q := c.queue()
+		half := strings.Repeat("x", 128<<10)
 		q.sendBatch(half, half).ok()
 		q.sendBatch(half, half, "x").is("413 batch_too_large")
 		c.overSQS = true
@@ -135,7 +140,8 @@ var capsOfSending = []capability{
 	}},
 	{"53", "TheTraceHeaderIsTheOnlySystemAttribute", func(c *capClient) {
 		c.overSQS = true
-		q, full := c.queue("maxMessageBytes: 1024"), strings.Repeat("x", 1024)
+		q := c.queue("maxMessageBytes: 1024")
+		full := strings.Repeat("x", 1024)
 		q.send("a", "MessageSystemAttributes: {Other: {DataType: String, StringValue: v}}").is(badParam)
 		q.send(full, "MessageSystemAttributes: {AWSTraceHeader: {DataType: String, StringValue: '"+trace+"'}}").ok()
 		q.next(full).has("Attributes: {AWSTraceHeader: %q}", trace)
@@ -152,7 +158,8 @@ var capsOfSending = []capability{
 		disk := newStalled()
 		defer disk.goOn()
 		c.config.Fault = disk.fault
-		q, answers := c.queue(), make(chan capAnswer, most+1)
+		q := c.queue()
+		answers := make(chan capAnswer, most+1)
 		disk.armed.Store(true)
 		for range most + 1 {
 			go func() { answers <- q.send("a") }()
@@ -196,8 +203,10 @@ var capsOfSending = []capability{
 		}
 	}},
 	{"61", "TheOperatorSetsTheThroughput", capBoth(func(c *capClient) {
-		c.config.StandardRate, c.config.FIFORate = 3, 2
-		q, f := c.queue(), c.fifo()
+		c.config.StandardRate = 3
+		c.config.FIFORate = 2
+		q := c.queue()
+		f := c.fifo()
 		capAdmitted(c, 3, func() capAnswer { return q.sendBatch("a", "b") })
 		capAdmitted(c, 2, func() capAnswer { return f.send("a", "groupId: g") })
 	})},
@@ -249,7 +258,8 @@ var capsOfGroups = []capability{
 	{"68", "ADuplicateIsAnsweredAsItsOriginal", func(c *capClient) {
 		q := c.fifo()
 		first := q.send("a", "groupId: g").at("messages.0")
-		id, sequence := first.text("messageId"), first.text("sequence")
+		id := first.text("messageId")
+		sequence := first.text("sequence")
 		q.send("a", "groupId: g").has("messages: [{messageId: %q, sequence: %q, deduplicated: true}]", id, sequence)
 		q.sqs("SendMessage", "MessageBody: a, MessageGroupId: g").has("MessageId: %q", id).like("SequenceNumber", "^0*"+sequence+"$")
 	}},

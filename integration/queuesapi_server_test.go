@@ -33,7 +33,9 @@ func (c *capClient) guard(callers ...holder) {
 		keys = fmt.Appendf(keys, "%s    tokens: [{id: %s, sha256: '%x'}]\n",
 			strings.TrimPrefix(keysFile([]holder{h}), "principals:\n"), capToken(h)[:20], sha256.Sum256([]byte(capToken(h))))
 	}
-	c.config.Keys, c.config.Account, c.token = c.file(keys), homeAccount, capToken(callers[0])
+	c.config.Keys = c.file(keys)
+	c.config.Account = homeAccount
+	c.token = capToken(callers[0])
 }
 
 // rule gives the queue a policy of one statement.
@@ -138,14 +140,18 @@ var capsOfOperation = []capability{
 	{"126", "PlainHTTPCanBeRefused", func(c *capClient) {
 		certificate, key, err := gatewaytest.NewCertificate("queues")
 		c.must(err)
-		c.config.TLSCert, c.config.TLSKey, c.config.RequireTLS = c.file(certificate), c.file(key), true
+		c.config.TLSCert = c.file(certificate)
+		c.config.TLSKey = c.file(key)
+		c.config.RequireTLS = true
 		c.sqs("ListQueues", "").is("InvalidSecurity")
 		c.want(c.create("name: a").status == 403, "the Queues API answers in the clear")
 		c.want(c.api("POST /live/v1/acknowledge", "receiptHandle: h").status == 403, "a live route answers in the clear")
 	}},
 	{"127", "MetricsOfAQueue", func(c *capClient) {
-		api, admin := newPipeListener(), newPipeListener()
-		c.config.Listener, c.config.AdminListener = api, capLoopback{admin}
+		api := newPipeListener()
+		admin := newPipeListener()
+		c.config.Listener = api
+		c.config.AdminListener = capLoopback{admin}
 		runApp(c.t, c.config)
 		clientOf := func(l *pipeListener) *env {
 			return (&testServer{url: "http://" + apiAddr.String(), dial: l.dial}).client(c.t, wireJSON, capAccount, "us-east-1")
@@ -182,11 +188,14 @@ var capsOfOperation = []capability{
 		}
 	}},
 	{"131", "AStopWaitsTenSecondsForPushes", func(c *capClient) {
-		e, quick, slow := c.endpoint(), c.queue(), c.queue()
+		e := c.endpoint()
+		quick := c.queue()
+		slow := c.queue()
 		slow.put("slow").subscribe(capAtOnce).ok()
 		e.gets("slow")
 		quick.put("quick").subscribe(capAtOnce).ok()
-		p, begun := e.gets("quick"), time.Now()
+		p := e.gets("quick")
+		begun := time.Now()
 		time.AfterFunc(3*time.Second, func() { p.answerStatus(204) })
 		c.restart()
 		c.want(time.Since(begun) < 11*time.Second, "the stop took %v", time.Since(begun))

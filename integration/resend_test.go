@@ -87,9 +87,11 @@ func resendWithKills(t *testing.T, rate int) (outlived int) {
 	for i := range 412 {
 		body := func(provider string) string { return fmt.Sprintf(`{"amount": %d.10, "provider": %q}`, i, provider) }
 		if i%60 == 0 {
-			all, wantLeft = append(all, body("adyen")), append(wantLeft, body("adyen"))
+			all = append(all, body("adyen"))
+			wantLeft = append(wantLeft, body("adyen"))
 		} else {
-			all, wantResent = append(all, body("stripe")), append(wantResent, body("stripe-2"))
+			all = append(all, body("stripe"))
+			wantResent = append(wantResent, body("stripe-2"))
 		}
 	}
 	for batch := range slices.Chunk(all, 10) {
@@ -97,7 +99,7 @@ func resendWithKills(t *testing.T, rate int) (outlived int) {
 		e.receive(t, payments)
 	}
 	e.wantNothing(t, payments)
-	e.wantCounts(t, dlq, counts{"412", "0", "0"})
+	e.wantCounts(t, dlq, counts{Visible: "412", InFlight: "0", Delayed: "0"})
 
 	task := p.startResend(t, "dlq", in, fmt.Sprintf(`{"where":["provider=stripe"],"set":{"path":"provider","value":"stripe-2"},"rate":%d}`, rate))
 	path := "/api/tasks/" + task.ID + in
@@ -112,7 +114,7 @@ func resendWithKills(t *testing.T, rate int) (outlived int) {
 			outlived++
 		}
 	}
-	if got, want := p.awaitMoved(t, path, 412), (resendTask{task.ID, "done", 405, 405}); got != want {
+	if got, want := p.awaitMoved(t, path, 412), (resendTask{ID: task.ID, State: "done", Moved: 405, Of: 405}); got != want {
 		t.Errorf("want %+v, got %+v", want, got)
 	}
 	for queue, want := range map[string][]string{"payments": wantResent, "dlq": wantLeft} {

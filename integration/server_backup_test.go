@@ -86,7 +86,7 @@ func TestHandlesFromBeforeARestore(t *testing.T) {
 			p = startBinary(t, serveArgs(data)...)
 			e = p.testServer().client(t, w, e.account, e.region)
 			url = e.url + "/" + e.account + "/jobs"
-			e.wantCounts(t, url, counts{"1", "1", "0"})
+			e.wantCounts(t, url, counts{Visible: "1", InFlight: "1", Delayed: "0"})
 			e.sendBatch(t, url, "new-1", "new-2", "new-3")
 			if len(e.receive(t, url, hideFor(3600))) != 4 {
 				t.Fatal("not all messages of the restored server came")
@@ -99,11 +99,11 @@ func TestHandlesFromBeforeARestore(t *testing.T) {
 						t.Errorf("the handle of %q changed a visibility to %d: %d %s", *old.Body, seconds, r.Status, r.Body)
 					}
 				}
-				e.wantCounts(t, url, counts{"0", "5", "0"})
+				e.wantCounts(t, url, counts{Visible: "0", InFlight: "5", Delayed: "0"})
 			}
 			e.changeVisibility(t, url, held, 3600)
 			e.delete(t, url, held)
-			e.wantCounts(t, url, counts{"0", "4", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "4", Delayed: "0"})
 			if got := e.send(t, url+".fifo", "last", inGroup("g"), as("last")); *got.SequenceNumber <= *last.SequenceNumber || len(*got.SequenceNumber) != len(*last.SequenceNumber) {
 				t.Errorf("the sequence number %s after %s", *got.SequenceNumber, *last.SequenceNumber)
 			}

@@ -78,10 +78,12 @@ func jumped(t *testing.T, e *env, leap func(), jump time.Duration) {
 	wantBodies(t, e.receive(t, fifo, upTo(1)), "g-1")
 	purged := e.create(t, nil)
 	e.call(t, "PurgeQueue", args{"QueueUrl": purged}).wantOK(t)
-	letters, target := e.create(t, nil), e.create(t, nil)
+	letters := e.create(t, nil)
+	target := e.create(t, nil)
 	e.create(t, attrs{"RedrivePolicy": redriveTo(e.arn(t, letters), 1)})
 	e.sendBatch(t, letters, "1", "2", "3", "4", "5")
-	from, to := e.arn(t, letters), e.arn(t, target)
+	from := e.arn(t, letters)
+	to := e.arn(t, target)
 	e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &from, DestinationArn: &to, MaxNumberOfMessagesPerSecond: aws.Int32(1)})
 	idle := e.create(t, nil)
 	waited := make(chan []sqsMessage, 1)
@@ -149,7 +151,7 @@ func jumped(t *testing.T, e *env, leap func(), jump time.Duration) {
 		want = append(want, "later")
 		wants("after the delay", want...)
 	}
-	e.wantCounts(t, jobs, counts{"0", "0", "0"})
+	e.wantCounts(t, jobs, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 
 	got = nil
 	take(fifo)
@@ -167,7 +169,7 @@ func jumped(t *testing.T, e *env, leap func(), jump time.Duration) {
 	if fmt.Sprint(got) != "[1 2 3 4 5]" {
 		t.Errorf("%q moved, want each of five once", got)
 	}
-	e.wantCounts(t, letters, counts{"0", "0", "0"})
+	e.wantCounts(t, letters, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 }
 
 // count returns how many messages of a queue are visible.
@@ -188,7 +190,8 @@ func TestWrongClockDeletesNothing(t *testing.T) {
 		t.Helper()
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
-			wrong, data := newWrongClock(), t.TempDir()
+			wrong := newWrongClock()
+			data := t.TempDir()
 			s, stop := startInProcessWith(t, server.Config{Data: data, Clock: wrong.clock()})
 			e := newEnv(t, s, wireJSON)
 			body(t, e, wrong, func() *env {
@@ -238,11 +241,11 @@ func TestWrongClockDeletesNothing(t *testing.T) {
 			url := e.create(t, nil)
 			e.send(t, url, "a")
 			wrong.set(30 * day)
-			e.wantCounts(t, url, counts{"1", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 			time.Sleep(9 * time.Minute)
-			e.wantCounts(t, url, counts{"1", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 			time.Sleep(70 * time.Second)
-			e.wantCounts(t, url, counts{"0", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 			e.wantNothing(t, url)
 		})
 	})

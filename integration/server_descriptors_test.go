@@ -37,7 +37,8 @@ func TestFewDescriptors(t *testing.T) {
 			t.Fatalf("health: %v", err)
 		}
 		res.Body.Close()
-		if took := time.Since(began); res.StatusCode != http.StatusOK || took > 2*time.Second {
+		took := time.Since(began)
+		if res.StatusCode != http.StatusOK || took > 2*time.Second {
 			t.Errorf("health: %s after %v, want 200 within 2s", res.Status, took)
 		}
 	}

@@ -67,7 +67,7 @@ var reportsOfDurability = []report{
 			k.delete(t, "dlq", k.receiveOne(t, "dlq", hideFor(1)))
 			k.again(t, kill)
 			for _, name := range []string{"q", "dlq"} {
-				k.wantCounts(t, name, counts{"0", "0", "0"})
+				k.wantCounts(t, name, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 				k.wantNothing(t, name)
 			}
 			// Longer than the message was hidden for.
@@ -80,7 +80,8 @@ var reportsOfDurability = []report{
 		const n = 200
 		k.flood(t, "q", "m", n)
 		var receives atomic.Int64
-		half, ended := make(chan struct{}), make(chan struct{})
+		half := make(chan struct{})
+		ended := make(chan struct{})
 		go func(e *env) {
 			defer close(ended)
 			url := "q"
@@ -116,9 +117,11 @@ var reportsOfDurability = []report{
 		}
 		standard := attrs{"RedrivePolicy": redriveTo(k.arn(t, "dlq"), 5)}
 		for name, value := range common {
-			standard[name], fifo[name] = value, value
+			standard[name] = value
+			fifo[name] = value
 		}
-		given, tags := map[string]attrs{"q": standard, "q.fifo": fifo}, attrs{"k": "v", "empty": ""}
+		given := map[string]attrs{"q": standard, "q.fifo": fifo}
+		tags := attrs{"k": "v", "empty": ""}
 		before := map[string]attrs{}
 		for name, a := range given {
 			k.createNamed(t, name, a)
@@ -184,10 +187,10 @@ var reportsOfDurability = []report{
 			if diff := cmp.Diff(map[string]string{"held": "3", "delayed": "1"}, seen); diff != "" {
 				t.Errorf("receive counts (-want +got):\n%s", diff)
 			}
-			k.wantCounts(t, "long", counts{"1", "1", "1"})
+			k.wantCounts(t, "long", counts{Visible: "1", InFlight: "1", Delayed: "1"})
 			wantBodies(t, k.receive(t, "long"), "visible")
 			k.delete(t, "long", held)
-			k.wantCounts(t, "long", counts{"0", "1", "1"})
+			k.wantCounts(t, "long", counts{Visible: "0", InFlight: "1", Delayed: "1"})
 
 			wantBodies(t, locked, "g-1")
 			wantBodies(t, k.receive(t, "order.fifo"), "h-1")

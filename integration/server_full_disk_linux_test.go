@@ -73,7 +73,7 @@ func TestNeighbourFillsDisk(t *testing.T) {
 			consumeAll(t, e, url("stopped"), messages)
 			consumeAll(t, e, url("letters"), messages)
 			for _, name := range []string{"served", "killed", "stopped", "purged", "letters"} {
-				e.wantCounts(t, url(name), counts{"0", "0", "0"})
+				e.wantCounts(t, url(name), counts{Visible: "0", InFlight: "0", Delayed: "0"})
 			}
 
 			leave()
@@ -164,7 +164,8 @@ func neighbour(t *testing.T, path string) (leave func()) {
 		t.Fatal(err)
 	}
 	var left atomic.Bool
-	full, gone := make(chan struct{}), make(chan struct{})
+	full := make(chan struct{})
+	gone := make(chan struct{})
 	go func() {
 		defer close(gone)
 		block := make([]byte, 4096)

@@ -107,9 +107,11 @@ func (c *tally) work(ctx context.Context, client *sqs.Client, queue *string) err
 // an upgrade.
 func TestRestartsUnnoticed(t *testing.T) {
 	t.Parallel()
-	clients, restarts := 50, 10
+	clients := 50
+	restarts := 10
 	if testing.Short() {
-		clients, restarts = 20, 1
+		clients = 20
+		restarts = 1
 	}
 	for name, restart := range map[string]func(t *testing.T, program installed) (url string, again func()){
 		"Replaced": func(t *testing.T, program installed) (string, func()) {
@@ -231,7 +233,10 @@ func TestBrokenUpgrade(t *testing.T) {
 	}
 	for i, fault := range []func(){
 		func() { program.replace(t, "/bin/false") },
-		func() { program.replace(t, built); writeKeys("principles:") },
+		func() {
+			program.replace(t, built)
+			writeKeys("principles:")
+		},
 	} {
 		fault()
 		restart()

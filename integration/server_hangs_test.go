@@ -88,7 +88,8 @@ func TestLogThatHangs(t *testing.T) {
 		"ToTheEnd": func(*testing.T, *process, <-chan string) {},
 		"Gone":     func(_ *testing.T, p *process, _ <-chan string) { p.CloseLog() },
 		"ForAWhile": func(t *testing.T, p *process, log <-chan string) {
-			lines, missing := 0, 0
+			lines := 0
+			missing := 0
 			for lines+missing < sends {
 				var line string
 				select {

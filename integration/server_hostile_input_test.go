@@ -47,7 +47,7 @@ func TestNoHeaderIsInjected(t *testing.T) {
 				t.Errorf("%s: %d %s", name, r.Status, r.Message)
 			}
 		}
-		e.wantCounts(t, queue, counts{"0", "0", "0"})
+		e.wantCounts(t, queue, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	})
 }
 
@@ -118,6 +118,6 @@ func TestHardTexts(t *testing.T) {
 				r.wantForm(t, e.wire)
 			}
 		}
-		e.wantCounts(t, queue, counts{"0", "0", "0"})
+		e.wantCounts(t, queue, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	})
 }

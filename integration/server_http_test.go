@@ -25,7 +25,8 @@ func TestPagesOfOtherSitesAreRefused(t *testing.T) {
 			body := form
 			if !e.wire.query {
 				post = sent.Clone()
-				post["Content-Type"], post["X-Amz-Target"] = []string{"application/x-amz-json-1.0"}, []string{"AmazonSQS.SendMessage"}
+				post["Content-Type"] = []string{"application/x-amz-json-1.0"}
+				post["X-Amz-Target"] = []string{"AmazonSQS.SendMessage"}
 				body = `{"QueueUrl":"` + url + `","MessageBody":"b"}`
 			}
 			for how, r := range map[string]*reply{
@@ -40,7 +41,7 @@ func TestPagesOfOtherSitesAreRefused(t *testing.T) {
 				}
 			}
 		}
-		e.wantCounts(t, url, counts{"0", "0", "0"})
+		e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		for name, sent := range map[string]http.Header{
 			"OwnOrigin":  {"Origin": {"http://" + e.host}},
 			"AddressBar": {"Sec-Fetch-Site": {"none"}},
@@ -57,7 +58,10 @@ func TestPagesOfOtherSitesAreRefused(t *testing.T) {
 // wrong the request is.
 func TestMalformedRequests(t *testing.T) {
 	t.Parallel()
-	const jsonType, formType = "application/x-amz-json-1.0", "application/x-www-form-urlencoded"
+	const (
+		jsonType = "application/x-amz-json-1.0"
+		formType = "application/x-www-form-urlencoded"
+	)
 	for name, tt := range map[string]struct {
 		contentType, target, body string
 	}{
@@ -82,7 +86,7 @@ func TestMalformedRequests(t *testing.T) {
 				if r.Status >= 500 {
 					t.Errorf("%d %s %q", r.Status, r.Code, r.Message)
 				}
-				e.wantCounts(t, e.url+"/"+e.account+"/q", counts{"0", "0", "0"})
+				e.wantCounts(t, e.url+"/"+e.account+"/q", counts{Visible: "0", InFlight: "0", Delayed: "0"})
 			})
 		})
 	}
@@ -94,9 +98,11 @@ func TestOversizedRequests(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		url := e.create(t, nil)
 		big := strings.Repeat("x", 40<<20)
-		header, body := jsonHeader("SendMessage"), `{"QueueUrl":"`+url+`","MessageBody":"`+big+`"}`
+		header := jsonHeader("SendMessage")
+		body := `{"QueueUrl":"` + url + `","MessageBody":"` + big + `"}`
 		if e.wire.query {
-			header, body = formHeader, "Action=SendMessage&QueueUrl="+url+"&MessageBody="+big
+			header = formHeader
+			body = "Action=SendMessage&QueueUrl=" + url + "&MessageBody=" + big
 		}
 		head := "POST / HTTP/1.1\r\nHost: " + e.host + "\r\n"
 		for k := range header {
@@ -107,7 +113,7 @@ func TestOversizedRequests(t *testing.T) {
 		if r.Status < 400 || r.Status >= 500 || r.Code == "" {
 			t.Errorf("%d %s", r.Status, r.Code)
 		}
-		e.wantCounts(t, url, counts{"0", "0", "0"})
+		e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	})
 }
 
@@ -156,6 +162,6 @@ func TestDiff10PagesOfOtherSitesAreRefused(t *testing.T) {
 			t.Errorf("status %d, want 403", r.Status)
 		}
 		r.wantCode(t, "AccessDenied")
-		e.wantCounts(t, url, counts{"0", "0", "0"})
+		e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	})
 }

@@ -45,7 +45,7 @@ var reportsOfLoad = []report{
 			}
 			sizes = append(sizes, sizeOf(t, e.data, "queues.db"))
 		}
-		e.wantCounts(t, u, counts{"0", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		if sizes[5] > sizes[1]*5/4 {
 			t.Errorf("the data grows: %v", sizes)
 		}
@@ -115,7 +115,9 @@ var reportsOfLoad = []report{
 		var mu sync.Mutex
 		const producers = 4
 		each := fullOrShort(25, 8)
-		sent, seen, done := map[string]bool{}, map[string]bool{}, map[string]int{}
+		sent := map[string]bool{}
+		seen := map[string]bool{}
+		done := map[string]int{}
 		for p := range producers {
 			work.Go(func() {
 				for i := range each {
@@ -139,17 +141,20 @@ var reportsOfLoad = []report{
 					if len(ms) == 0 {
 						return
 					}
-					remove, change := list{}, list{}
+					remove := list{}
+					change := list{}
 					var removed, changed outcome
 					mu.Lock()
 					for i, m := range ms {
 						id := fmt.Sprint(i)
 						seen[*m.MessageId] = true
 						if (i+n+c)%2 == 0 {
-							remove, removed.OK = append(remove, args{"Id": id, "ReceiptHandle": *m.ReceiptHandle}), append(removed.OK, id)
+							remove = append(remove, args{"Id": id, "ReceiptHandle": *m.ReceiptHandle})
+							removed.OK = append(removed.OK, id)
 							done[*m.MessageId]++
 						} else {
-							change, changed.OK = append(change, args{"Id": id, "ReceiptHandle": *m.ReceiptHandle, "VisibilityTimeout": i % 3}), append(changed.OK, id)
+							change = append(change, args{"Id": id, "ReceiptHandle": *m.ReceiptHandle, "VisibilityTimeout": i % 3})
+							changed.OK = append(changed.OK, id)
 						}
 					}
 					mu.Unlock()
@@ -171,8 +176,8 @@ var reportsOfLoad = []report{
 		if want := producers * each * 10; len(sent) != want || len(seen) != want {
 			t.Errorf("%d sent and %d seen, want %d", len(sent), len(seen), want)
 		}
-		e.wantCounts(t, u, counts{"0", "0", "0"})
-		e.wantCounts(t, dlq, counts{"0", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
+		e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	}, nil},
 	{22, "B191", "OthersLookAtTheData", nil, func(t *testing.T, w wire) {
 		k := startKept(t, w)
@@ -187,10 +192,14 @@ var reportsOfLoad = []report{
 			if err != nil {
 				t.Fatal(err)
 			}
-			t.Cleanup(func() { c.Close(); db.Close() })
+			t.Cleanup(func() {
+				c.Close()
+				db.Close()
+			})
 			return c
 		}
-		reader, checkpointer := outside(), outside()
+		reader := outside()
+		checkpointer := outside()
 		if _, err := reader.ExecContext(t.Context(), "BEGIN"); err != nil {
 			t.Fatal(err)
 		}

@@ -17,7 +17,9 @@ import (
 // The folder of a killed server moves into PostgreSQL, and its clients go on with their handles.
 func TestMoveToPostgreSQL(t *testing.T) {
 	t.Parallel()
-	data, store, schema := t.TempDir(), pgtest.URL(t), "--store-schema="+pgtest.Schema(t)
+	data := t.TempDir()
+	store := pgtest.URL(t)
+	schema := "--store-schema=" + pgtest.Schema(t)
 	serve := []string{"serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0"}
 	move := []string{"move", "--from", data, "--to", store, schema}
 	refused := func(want string) {
@@ -48,7 +50,8 @@ func TestMoveToPostgreSQL(t *testing.T) {
 	}
 
 	node := startBinary(t, append(serve, "--store", store, schema)...)
-	e, url = newEnv(t, node.testServer(), wireJSON), strings.Replace(url, p.URL(), node.URL(), 1)
+	e = newEnv(t, node.testServer(), wireJSON)
+	url = strings.Replace(url, p.URL(), node.URL(), 1)
 	if d := cmp.Diff(before, e.attributes(t, url, "All")); d != "" {
 		t.Errorf("attributes (-before +after):\n%s", d)
 	}

@@ -39,7 +39,8 @@ func TestPostgresNodesKnowEachOther(t *testing.T) {
 	c.Database = server.Database{Store: pgtest.URL(t), StoreSchema: pgtest.Schema(t)}
 	c.Clock = storetest.NewManualClock(time.Now())
 	for range 2 {
-		c.Listener, c.AdminListener = listen(), listen()
+		c.Listener = listen()
+		c.AdminListener = listen()
 		runApp(t, c)
 	}
 	g.testServer = &testServer{url: "http://" + c.Listener.Addr().String(), host: c.Listener.Addr().String()}
@@ -47,7 +48,8 @@ func TestPostgresNodesKnowEachOther(t *testing.T) {
 	var said strings.Builder
 	for i := range 20 {
 		got := g.do(t, g.sign(t, wireJSON, root, time.Now(), "SendMessage", send))
-		if wait := got.Header.Get("x-amz-retry-after"); i == 1 && wait != "2000" {
+		wait := got.Header.Get("x-amz-retry-after")
+		if i == 1 && wait != "2000" {
 			t.Errorf("the second send must wait %q ms, want 2000: half of the queue's rate", wait)
 		}
 		fmt.Fprintf(&said, "%s\n", got.Body)

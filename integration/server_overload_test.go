@@ -48,7 +48,10 @@ func TestTooMuchWaitsForTheDisk(t *testing.T) {
 		t.Run(w.name, func(t *testing.T) {
 			// Large messages may use 48 of the 64 MiB. Each one here is 1 MiB plus
 			// overhead.
-			const room, more = 47, 12
+			const (
+				room = 47
+				more = 12
+			)
 			disk := newStalled()
 			l := newPipeListener()
 			a, err := server.New(server.Config{Data: t.TempDir(), Sync: "off", Listener: l, Admin: "127.0.0.1:0", Fault: disk.fault})
@@ -121,7 +124,7 @@ func TestTooMuchWaitsForTheDisk(t *testing.T) {
 			if n := stored.Load(); n != 1+room {
 				t.Errorf("%d sends were stored, want the one in progress and the %d large ones that may wait", n, room)
 			}
-			e.wantCounts(t, url, counts{fmt.Sprint(stored.Load()), "0", "0"})
+			e.wantCounts(t, url, counts{Visible: fmt.Sprint(stored.Load()), InFlight: "0", Delayed: "0"})
 		})
 	}
 }

@@ -19,14 +19,16 @@ func TestKilledServerKeepsOrder(t *testing.T) {
 	e.put(t, url, "g-1", "g-2", "g-3", "g-4", "h-1", "h-2", "i-1")
 	first := e.send(t, url, "j-1", inGroup("j"), as("j-1"))
 	attempt := func(in *sqs.ReceiveMessageInput) {
-		in.ReceiveRequestAttemptId, in.MaxNumberOfMessages = aws.String("again"), 3
+		in.ReceiveRequestAttemptId = aws.String("again")
+		in.MaxNumberOfMessages = 3
 	}
 	held := e.receive(t, url, attempt)
 	wantBodies(t, held, "g-1", "g-2", "g-3")
 	e.changeVisibility(t, url, held[0], 3600) // ends the attempt
 	e.delete(t, url, held[1])
 	repeatable := func(in *sqs.ReceiveMessageInput) {
-		in.ReceiveRequestAttemptId, in.MaxNumberOfMessages = aws.String("kept"), 2
+		in.ReceiveRequestAttemptId = aws.String("kept")
+		in.MaxNumberOfMessages = 2
 	}
 	others := e.receive(t, url, repeatable)
 	wantBodies(t, others, "h-1", "h-2")
@@ -45,7 +47,7 @@ func TestKilledServerKeepsOrder(t *testing.T) {
 		if *duplicate.MessageId != *first.MessageId || *duplicate.SequenceNumber != *first.SequenceNumber {
 			t.Errorf("a duplicate is %s %s, want %s %s", *duplicate.MessageId, *duplicate.SequenceNumber, *first.MessageId, *first.SequenceNumber)
 		}
-		e.wantCounts(t, url, counts{"3", "4", "0"})
+		e.wantCounts(t, url, counts{Visible: "3", InFlight: "4", Delayed: "0"})
 	}
 	e.changeVisibility(t, url, held[2], 0)
 	wantBodies(t, e.receive(t, url, upTo(1)), "i-1")
@@ -64,7 +66,8 @@ func TestKilledServerResumesAMoveTask(t *testing.T) {
 	data := t.TempDir()
 	p := startBinary(t, serveArgs(data)...)
 	e := newEnv(t, p.testServer(), wireJSON)
-	dlq, target := e.createNamed(t, "dlq", nil), e.createNamed(t, "target", nil)
+	dlq := e.createNamed(t, "dlq", nil)
+	target := e.createNamed(t, "target", nil)
 	origin := e.createNamed(t, "origin", attrs{"VisibilityTimeout": "0", "RedrivePolicy": redriveTo(e.arn(t, dlq), 1)})
 	const n = 300
 	e.flood(t, origin, "m", n)
@@ -72,8 +75,9 @@ func TestKilledServerResumesAMoveTask(t *testing.T) {
 		e.receive(t, origin)
 	}
 	e.wantNothing(t, origin)
-	e.wantCounts(t, dlq, counts{fmt.Sprint(n), "0", "0"})
-	source, to := e.arn(t, dlq), e.arn(t, target)
+	e.wantCounts(t, dlq, counts{Visible: fmt.Sprint(n), InFlight: "0", Delayed: "0"})
+	source := e.arn(t, dlq)
+	to := e.arn(t, target)
 	handle := e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source, DestinationArn: &to, MaxNumberOfMessagesPerSecond: aws.Int32(100)})
 	started := e.moveTasks(t, source)[0].StartedTimestamp
 	for round, least := range []int64{1, 100} {
@@ -89,7 +93,8 @@ func TestKilledServerResumesAMoveTask(t *testing.T) {
 		p.Kill()
 		p = startBinary(t, serveArgs(data)...)
 		e = p.testServer().client(t, wires[round%2], e.account, e.region)
-		dlq, target = e.url+"/"+e.account+"/dlq", e.url+"/"+e.account+"/target"
+		dlq = e.url + "/" + e.account + "/dlq"
+		target = e.url + "/" + e.account + "/target"
 		if task := e.moveTasks(t, source)[0]; task.StartedTimestamp != started || *task.Status == "RUNNING" && *task.TaskHandle != handle {
 			t.Errorf("after a kill the task is %+v", task)
 		}
@@ -97,8 +102,8 @@ func TestKilledServerResumesAMoveTask(t *testing.T) {
 	if task := e.ended(t, source); *task.Status != "COMPLETED" || task.ApproximateNumberOfMessagesMoved != n {
 		t.Errorf("the task is %+v", task)
 	}
-	e.wantCounts(t, dlq, counts{"0", "0", "0"})
-	e.wantCounts(t, target, counts{fmt.Sprint(n), "0", "0"})
+	e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "0", Delayed: "0"})
+	e.wantCounts(t, target, counts{Visible: fmt.Sprint(n), InFlight: "0", Delayed: "0"})
 	seen := map[string]bool{}
 	for deadline := time.Now().Add(patience); len(seen) < n; {
 		got := e.receive(t, target)
@@ -132,11 +137,12 @@ func TestKilledServerKeepsDeadLetters(t *testing.T) {
 	p.Kill()
 	p = startBinary(t, serveArgs(data)...)
 	e = p.testServer().client(t, wireQuery, e.account, e.region)
-	dlq, url = e.url+"/"+e.account+"/dlq", e.url+"/"+e.account+"/origin"
+	dlq = e.url + "/" + e.account + "/dlq"
+	url = e.url + "/" + e.account + "/origin"
 	got := e.receiveOne(t, dlq, waitFor(20))
 	if *got.Body != "kept" || got.Attributes["DeadLetterQueueSourceArn"] != e.arn(t, url) || receiveCount(got) != "3" {
 		t.Errorf("it came as %s with %v", *got.Body, got.Attributes)
 	}
-	e.wantCounts(t, url, counts{"0", "0", "0"})
-	e.wantCounts(t, dlq, counts{"0", "1", "0"})
+	e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
+	e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "1", Delayed: "0"})
 }

@@ -72,10 +72,10 @@ func TestKilledServerKeepsItsPromises(t *testing.T) {
 		e = p.testServer().client(t, wires[round%2], e.account, e.region)
 		held = e.url + "/" + e.account + "/held"
 		e.wantNothing(t, held)
-		e.wantCounts(t, held, counts{"0", fmt.Sprint(len(handles)), "1"})
+		e.wantCounts(t, held, counts{Visible: "0", InFlight: fmt.Sprint(len(handles)), Delayed: "1"})
 		e.delete(t, held, handles[0])
 		handles = handles[1:]
-		e.wantCounts(t, held, counts{"0", fmt.Sprint(len(handles)), "1"})
+		e.wantCounts(t, held, counts{Visible: "0", InFlight: fmt.Sprint(len(handles)), Delayed: "1"})
 		l.check(t, e, e.url+"/"+e.account+"/load")
 	}
 	t.Logf("%d sends and %d deletes were acknowledged", len(l.sent), len(l.deleted))
@@ -127,7 +127,8 @@ func TestRestartChangesNothing(t *testing.T) {
 		e.wantTags(t, url, attrs{"k": "v", "empty": ""})
 		e.createNamed(t, "all", given)
 		e.call(t, "GetQueueUrl", args{"QueueName": "gone"}).wantCode(t, "AWS.SimpleQueueService.NonExistentQueue")
-		if r := e.call(t, "CreateQueue", args{"QueueName": "gone"}); time.Since(deleted) < time.Minute {
+		r := e.call(t, "CreateQueue", args{"QueueName": "gone"})
+		if time.Since(deleted) < time.Minute {
 			r.wantCode(t, "AWS.SimpleQueueService.QueueDeletedRecently")
 		}
 	}
@@ -143,7 +144,7 @@ func TestRestartChangesNothing(t *testing.T) {
 	}
 	e.delete(t, url, third[0])
 	wantBodies(t, e.receive(t, url), "visible")
-	e.wantCounts(t, url, counts{"0", "1", "1"})
+	e.wantCounts(t, url, counts{Visible: "0", InFlight: "1", Delayed: "1"})
 }
 
 // One data folder has one owner, and the second is told so.

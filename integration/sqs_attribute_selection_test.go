@@ -80,7 +80,8 @@ var reportsOfSelection = []report{
 		e.send(t, u, "b", func(in *sqs.SendMessageInput) { in.MessageAttributes = all })
 		for ask, want := range map[string][]string{".*": {"General", "Hello", "Help.Me"}, "Hel.*": {"Hello", "Help.Me"}, "All": {"General", "Hello", "Help.Me"}, "hello": nil} {
 			m := e.receiveOne(t, u, func(in *sqs.ReceiveMessageInput) { in.MessageAttributeNames = []string{ask} })
-			chosen, digest := map[string]messageAttribute{}, ""
+			chosen := map[string]messageAttribute{}
+			digest := ""
 			for _, name := range want {
 				chosen[name] = all[name]
 				digest = attributeDigest(chosen)
@@ -91,7 +92,8 @@ var reportsOfSelection = []report{
 		}
 	}, nil},
 	{7, "B066", "SystemAttributesAreFiltered", func(t *testing.T, e *env) {
-		standard, fifo := e.create(t, attrs{"VisibilityTimeout": "0"}), e.createFIFO(t, attrs{"VisibilityTimeout": "0"})
+		standard := e.create(t, attrs{"VisibilityTimeout": "0"})
+		fifo := e.createFIFO(t, attrs{"VisibilityTimeout": "0"})
 		e.send(t, standard, "b")
 		e.put(t, fifo, "g-1")
 		got := func(u string, in args) []string {
@@ -139,7 +141,8 @@ var reportsOfSelection = []report{
 			if !regexp.MustCompile(`^[0-9]{20}$`).MatchString(number) || number <= last {
 				t.Errorf("the number %s follows %s", number, last)
 			}
-			sent[body], last = number, number
+			sent[body] = number
+			last = number
 		}
 		seen := 0
 		for seen < 12 {

@@ -86,19 +86,20 @@ var reportsOfBatches = []report{
 			h := *e.receiveOne(t, u).ReceiptHandle
 			e.call(t, action, args{"QueueUrl": u, "Entries": list{batches[action]("a", h), batches[action]("b", "garbage")}}).wantOutcome(t, want)
 		}
-		e.wantCounts(t, u, counts{"0", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	}, nil},
 	{9, "B084", "SizeOfBatches", func(t *testing.T, e *env) {
-		u, half := e.create(t, nil), strings.Repeat("x", 1<<19)
+		u := e.create(t, nil)
+		half := strings.Repeat("x", 1<<19)
 		both := outcome{OK: []string{"a", "b"}}
 		e.call(t, "SendMessageBatch", args{"QueueUrl": u, "Entries": list{sendEntry("a", half), sendEntry("b", half+"x")}}).wantStatus(t, 400).
 			wantCode(t, "AWS.SimpleQueueService.BatchRequestTooLong").wantShape(t, sqsShape+"BatchRequestTooLong").
 			wantMessage(t, "Batch requests cannot be longer than 1048576 bytes. You have sent 1048577 bytes.")
-		e.wantCounts(t, u, counts{"0", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		e.call(t, "SendMessageBatch", args{"QueueUrl": u, "Entries": list{sendEntry("a", half), sendEntry("b", half)}}).wantOutcome(t, both)
 		small := e.create(t, attrs{"MaximumMessageSize": "2048"})
 		e.call(t, "SendMessageBatch", args{"QueueUrl": small, "Entries": list{sendEntry("a", half[:2048]), sendEntry("b", "x")}}).wantOutcome(t, both)
-		e.wantCounts(t, small, counts{"2", "0", "0"})
+		e.wantCounts(t, small, counts{Visible: "2", InFlight: "0", Delayed: "0"})
 	}, nil},
 	{9, "B087", "NumbersOutOfOrder", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
@@ -111,7 +112,7 @@ var reportsOfBatches = []report{
 			form += fmt.Sprintf("&DeleteMessageBatchRequestEntry.%d.ReceiptHandle=%s&DeleteMessageBatchRequestEntry.%d.Id=id%d", n, *m.ReceiptHandle, n, n)
 		}
 		e.query(t, form).wantOutcome(t, want)
-		e.wantCounts(t, u, counts{"0", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	}, nil},
 	{9, "B088", "EntriesOneByOne", func(t *testing.T, e *env) {
 		u := e.create(t, attrs{"MaximumMessageSize": "1024"})
@@ -123,7 +124,7 @@ var reportsOfBatches = []report{
 		}}).wantOutcome(t, outcome{
 			OK: []string{"good1", "good2"}, Failed: []string{"empty InvalidParameterValue", "late InvalidParameterValue", "big InvalidParameterValue"},
 		})
-		e.wantCounts(t, u, counts{"2", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "2", InFlight: "0", Delayed: "0"})
 		wantBodies(t, e.receive(t, u), "1", "2")
 	}, nil},
 }

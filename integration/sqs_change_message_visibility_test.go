@@ -65,7 +65,7 @@ func TestFactsOfChangeMessageVisibility(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			e.call(t, action, change(url, handle, 30)).wantOK(t)
 			e.wantNothing(t, url)
-			e.wantCounts(t, url, counts{"0", "1", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "1", Delayed: "0"})
 			time.Sleep(30 * time.Second)
 			e.receiveOne(t, url)
 		}},
@@ -112,7 +112,7 @@ func TestFactsOfChangeMessageVisibility(t *testing.T) {
 		{action: action, name: "ZeroMakesVisibleAtOnce", run: func(t *testing.T, e *env) {
 			url, handle := held(t, e, "30")
 			e.call(t, action, change(url, handle, 0)).wantOK(t)
-			e.wantCounts(t, url, counts{"1", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 			e.receiveOne(t, url)
 		}},
 		{action: action, name: "ItMayShortenToo", run: func(t *testing.T, e *env) {
@@ -149,8 +149,13 @@ func TestFactsOfChangeMessageVisibilityBatch(t *testing.T) {
 			}}).batch(t, e, action)
 			wantList(t, ok, "free keep")
 			wantEntries(t, failed,
-				batchEntry{"total", badParam, "Value 43200 for parameter VisibilityTimeout is invalid. Reason: Total VisibilityTimeout for the message is beyond the limit [43200 seconds]", true},
-				batchEntry{"gone", badHandle, "Message does not exist or is not available for visibility timeout change", true})
+				batchEntry{
+					ID:          "total",
+					Code:        badParam,
+					Message:     "Value 43200 for parameter VisibilityTimeout is invalid. Reason: Total VisibilityTimeout for the message is beyond the limit [43200 seconds]",
+					SenderFault: true,
+				},
+				batchEntry{ID: "gone", Code: badHandle, Message: "Message does not exist or is not available for visibility timeout change", SenderFault: true})
 			wantBodies(t, e.receive(t, url), "1")
 		}},
 	})

@@ -42,7 +42,10 @@ func (h *holders) give(id string, deleted bool) {
 // Many producers and consumers in both protocols on one queue: every message
 // that was acknowledged is deleted once, and never has two holders.
 func TestEveryMessageHasOneHolderAtATime(t *testing.T) {
-	const producers, consumers = 4, 8
+	const (
+		producers = 4
+		consumers = 8
+	)
 	perProducer := fullOrShort(60, 20)
 	forServers(t, func(t *testing.T, s *testServer) {
 		base := newEnv(t, s, wireJSON)
@@ -99,7 +102,7 @@ func TestEveryMessageHasOneHolderAtATime(t *testing.T) {
 				t.Errorf("message %s was deleted %d times; sent by us: %v", id, n, ok)
 			}
 		}
-		base.wantCounts(t, url, counts{"0", "0", "0"})
+		base.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	})
 }
 

@@ -21,7 +21,8 @@ const (
 
 func TestFactsOfQueueNames(t *testing.T) {
 	const action = "CreateQueue"
-	long, fifo := strings.Repeat("n", 80), attrs{"FifoQueue": "true"}
+	long := strings.Repeat("n", 80)
+	fifo := attrs{"FifoQueue": "true"}
 	named := func(name string, a attrs) args {
 		in := args{"QueueName": name}
 		if a != nil {
@@ -48,7 +49,8 @@ func TestFactsOfQueueNames(t *testing.T) {
 		refused(action, "FIFOOnlyTheSuffix", named(".fifo", fifo), badParam, badFIFOName),
 		refused(action, "FIFOTwoDots", named("a.b.fifo", fifo), badParam, badFIFOName),
 		{action: action, name: "NamesAreCaseSensitive", run: func(t *testing.T, e *env) {
-			lower, upper := e.createNamed(t, "orders", attrs{"DelaySeconds": "1"}), e.createNamed(t, "Orders", attrs{"DelaySeconds": "2"})
+			lower := e.createNamed(t, "orders", attrs{"DelaySeconds": "1"})
+			upper := e.createNamed(t, "Orders", attrs{"DelaySeconds": "2"})
 			if lower == upper {
 				t.Errorf("both are %s", lower)
 			}
@@ -111,9 +113,9 @@ func TestFactsOfCreateQueue(t *testing.T) {
 			e.send(t, url, "later", delayed(600))
 			held := e.receive(t, url, upTo(2))
 			e.createNamed(t, "again", nil)
-			e.wantCounts(t, url, counts{"3", "2", "1"})
+			e.wantCounts(t, url, counts{Visible: "3", InFlight: "2", Delayed: "1"})
 			e.delete(t, url, held[0])
-			e.wantCounts(t, url, counts{"3", "1", "1"})
+			e.wantCounts(t, url, counts{Visible: "3", InFlight: "1", Delayed: "1"})
 		}},
 		{action: action, name: "AgainWithOtherTagsKeepsTheTags", run: func(t *testing.T, e *env) {
 			e.call(t, action, args{"QueueName": "again", "tags": attrs{"k": "v"}}).wantOK(t)
@@ -169,7 +171,7 @@ func recreated(t *testing.T, e *env) {
 		t.Errorf("the URL is %s, it was %s", again, url)
 	}
 	e.wantTags(t, url, nil)
-	e.wantCounts(t, url, counts{"0", "0", "0"})
+	e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	if got := e.attributes(t, url, "All"); got["VisibilityTimeout"] != "30" || got["ReceiveMessageWaitTimeSeconds"] != "0" {
 		t.Errorf("old attributes are there: %v", got)
 	}
@@ -177,7 +179,7 @@ func recreated(t *testing.T, e *env) {
 	if _, err := e.sqs.DeleteMessage(t.Context(), &sqs.DeleteMessageInput{QueueUrl: &url, ReceiptHandle: old.ReceiptHandle}); err != nil {
 		e.wantError(t, err, badHandle, 404)
 	}
-	e.wantCounts(t, url, counts{"1", "0", "0"})
+	e.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 	wantBodies(t, e.receive(t, url), "new")
 }
 
@@ -185,8 +187,10 @@ func recreated(t *testing.T, e *env) {
 // whatever has become of its dead-letter queue since.
 func TestCreateQueueAgainWithItsRedrivePolicy(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
-		dlq, name := e.create(t, nil), freshName()
-		policy, other := redriveTo(e.arn(t, dlq), 3), redriveTo(e.arn(t, dlq), 4)
+		dlq := e.create(t, nil)
+		name := freshName()
+		policy := redriveTo(e.arn(t, dlq), 3)
+		other := redriveTo(e.arn(t, dlq), 4)
 		e.createNamed(t, name, attrs{"RedrivePolicy": policy})
 		again := func(what string) {
 			t.Helper()
@@ -228,7 +232,8 @@ func TestDiff24MostQueues(t *testing.T) {
 	p := startBinary(t, append(serveArgs(t.TempDir()), "--max-queues=2")...)
 	for _, w := range wires {
 		e := newEnv(t, p.testServer(), w)
-		first, second := e.create(t, nil), e.create(t, nil)
+		first := e.create(t, nil)
+		second := e.create(t, nil)
 		r := e.call(t, "CreateQueue", args{"QueueName": "third"})
 		r.wantExactly(t, 403, "OverLimit", "The server has as many queues as it may have. Delete queues that are not used, or raise its limit.")
 		e.send(t, first, "b")

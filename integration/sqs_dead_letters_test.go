@@ -19,11 +19,11 @@ func TestFactsOfRedrive(t *testing.T) {
 				if m := e.pullOne(t, url, all); m.Attributes["ApproximateReceiveCount"] != count {
 					t.Errorf("it came with %v", m.Attributes)
 				}
-				e.wantCounts(t, dlq, counts{"0", "0", "0"})
+				e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 			}
 			wantTaken(t, e.pull(t, url, all), "")
-			e.wantCounts(t, url, counts{"0", "0", "0"})
-			e.wantCounts(t, dlq, counts{"1", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
+			e.wantCounts(t, dlq, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 		}},
 		{action: receive, name: "WhatIsKeptOfADeadLetter", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
@@ -39,7 +39,8 @@ func TestFactsOfRedrive(t *testing.T) {
 			got := e.pullOne(t, dlq, all)
 			want := last
 			want.ReceiptHandle = got.ReceiptHandle
-			want.Attributes["ApproximateReceiveCount"], want.Attributes["DeadLetterQueueSourceArn"] = "2", e.arn(t, url)
+			want.Attributes["ApproximateReceiveCount"] = "2"
+			want.Attributes["DeadLetterQueueSourceArn"] = e.arn(t, url)
 			if diff := cmp.Diff(fmt.Sprint(want), fmt.Sprint(got)); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
@@ -68,7 +69,8 @@ func TestFactsOfRedrive(t *testing.T) {
 			wantTaken(t, e.pull(t, dlq, all), "1")
 		}},
 		{action: receive, name: "ANewPolicyCountsTheReceivesThatWere", run: func(t *testing.T, e *env) {
-			dlq, url := e.create(t, nil), e.create(t, attrs{"VisibilityTimeout": "0"})
+			dlq := e.create(t, nil)
+			url := e.create(t, attrs{"VisibilityTimeout": "0"})
 			e.send(t, url, "b")
 			for range 5 {
 				wantTaken(t, e.pull(t, url, all), "b")
@@ -87,11 +89,12 @@ func TestFactsOfRedrive(t *testing.T) {
 			for range 3 {
 				wantTaken(t, e.pull(t, url, all), "b")
 			}
-			e.wantCounts(t, dlq, counts{"0", "0", "0"})
+			e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}},
 		{action: receive, name: "DeadLettersHaveTheirSource", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
-			a, b := e.deadLettered(t, dlq, "a"), e.deadLettered(t, dlq, "b")
+			a := e.deadLettered(t, dlq, "a")
+			b := e.deadLettered(t, dlq, "b")
 			e.send(t, dlq, "straight")
 			got := e.pull(t, dlq, args{"AttributeNames": list{"DeadLetterQueueSourceArn"}, "MaxNumberOfMessages": 10})
 			wantTaken(t, got, "a b straight")
@@ -150,9 +153,9 @@ func TestFactsOfRedrive(t *testing.T) {
 			e.pull(t, url, all)
 			e.pull(t, url, all)
 			time.Sleep(3*day - time.Second)
-			e.wantCounts(t, dlq, counts{"1", "0", "0"})
+			e.wantCounts(t, dlq, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 			time.Sleep(time.Second)
-			e.wantCounts(t, dlq, counts{"0", "0", "0"})
+			e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}},
 		{action: receive, name: "RetentionOfFIFODeadLettersBeginsAnew", run: func(t *testing.T, e *env) {
 			day := 24 * time.Hour
@@ -162,9 +165,9 @@ func TestFactsOfRedrive(t *testing.T) {
 			e.pull(t, url, all)
 			e.pull(t, url, all)
 			time.Sleep(4*day - time.Second)
-			e.wantCounts(t, dlq, counts{"1", "0", "0"})
+			e.wantCounts(t, dlq, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 			time.Sleep(time.Second)
-			e.wantCounts(t, dlq, counts{"0", "0", "0"})
+			e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}},
 		{action: receive, name: "FIFODeadLettersAreDeduplicatedByTheirId", run: func(t *testing.T, e *env) {
 			dlq := e.createFIFO(t, nil)
@@ -191,7 +194,8 @@ func TestFactsOfRedrive(t *testing.T) {
 			e.pull(t, url, all)
 			got := e.pull(t, dlq, all)
 			wantTaken(t, got, "g-1 g-2")
-			a, b := got[0].Attributes["SequenceNumber"], got[1].Attributes["SequenceNumber"]
+			a := got[0].Attributes["SequenceNumber"]
+			b := got[1].Attributes["SequenceNumber"]
 			if len(a) != 20 || a >= b || a == was[0].Attributes["SequenceNumber"] {
 				t.Errorf("numbers %s and %s, were %s and %s", a, b, was[0].Attributes["SequenceNumber"], was[1].Attributes["SequenceNumber"])
 			}
@@ -256,7 +260,7 @@ func TestFactsOfRedrive(t *testing.T) {
 			for range 2 * n {
 				e.pull(t, url, most(1, 0))
 			}
-			e.wantCounts(t, dlq, counts{fmt.Sprint(n), "0", "0"})
+			e.wantCounts(t, dlq, counts{Visible: fmt.Sprint(n), InFlight: "0", Delayed: "0"})
 		}})
 	}
 	runFacts(t, facts)
@@ -272,10 +276,10 @@ var reportsOfDeadLetters = []report{
 				if m := e.receiveOne(t, u); receiveCount(m) != fmt.Sprint(i+1) {
 					t.Errorf("receive count %s, want %d", receiveCount(m), i+1)
 				}
-				e.wantCounts(t, u, counts{"1", "0", "0"})
+				e.wantCounts(t, u, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 			}
 			e.wantNothing(t, u)
-			e.wantCounts(t, u, counts{"0", "0", "0"})
+			e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 			wantBodies(t, e.receive(t, dlq), "m")
 		}
 	}, nil},
@@ -285,11 +289,11 @@ var reportsOfDeadLetters = []report{
 		e.send(t, u, "m")
 		e.receiveOne(t, u)
 		time.Sleep(5 * time.Second)
-		e.wantCounts(t, u, counts{"1", "0", "0"})
-		e.wantCounts(t, dlq, counts{"0", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "1", InFlight: "0", Delayed: "0"})
+		e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		e.wantNothing(t, u)
-		e.wantCounts(t, u, counts{"0", "0", "0"})
-		e.wantCounts(t, dlq, counts{"1", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
+		e.wantCounts(t, dlq, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 		wantBodies(t, e.receive(t, dlq), "m")
 	}, nil},
 	{18, "B166", "NoDeadLetterQueue", func(t *testing.T, e *env) {
@@ -310,7 +314,7 @@ var reportsOfDeadLetters = []report{
 		for range 5 {
 			wantBodies(t, e.receive(t, u), "m")
 		}
-		e.wantCounts(t, u, counts{"1", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 	}, nil},
 	// The reports would keep the deduplication ids; AWS documents that a moved
 	// message has its own id for one.
@@ -326,7 +330,7 @@ var reportsOfDeadLetters = []report{
 		sent := e.receive(t, u)
 		wantBodies(t, sent, "same", "same")
 		e.wantNothing(t, u)
-		e.wantCounts(t, u, counts{"0", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		got := e.receive(t, dlq)
 		wantBodies(t, got, "same", "same")
 		for i, m := range got {
@@ -364,7 +368,8 @@ func TestDeadLetter(t *testing.T) {
 		e.wantNothing(t, url)
 		got := e.receiveOne(t, dlq)
 		want := last.Attributes
-		want["ApproximateReceiveCount"], want["DeadLetterQueueSourceArn"] = "3", e.arn(t, url)
+		want["ApproximateReceiveCount"] = "3"
+		want["DeadLetterQueueSourceArn"] = e.arn(t, url)
 		if diff := cmp.Diff(want, got.Attributes); diff != "" {
 			t.Errorf("attributes (-want +got):\n%s", diff)
 		}
@@ -372,7 +377,7 @@ func TestDeadLetter(t *testing.T) {
 			t.Errorf("it came as %+v", got)
 		}
 		e.delete(t, dlq, got)
-		e.wantCounts(t, dlq, counts{"0", "0", "0"})
+		e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	})
 }
 

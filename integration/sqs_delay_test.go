@@ -10,13 +10,13 @@ func TestDelayOfAMessage(t *testing.T) {
 		url := e.create(t, nil)
 		e.send(t, url, "later", delayed(900))
 		e.send(t, url, "now")
-		e.wantCounts(t, url, counts{"1", "0", "1"})
+		e.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "1"})
 		wantBodies(t, e.receive(t, url), "now")
-		e.wantCounts(t, url, counts{"0", "1", "1"})
+		e.wantCounts(t, url, counts{Visible: "0", InFlight: "1", Delayed: "1"})
 		time.Sleep(899*time.Second + 999*time.Millisecond)
 		wantBodies(t, e.receive(t, url), "now")
 		time.Sleep(time.Millisecond)
-		e.wantCounts(t, url, counts{"1", "1", "0"})
+		e.wantCounts(t, url, counts{Visible: "1", InFlight: "1", Delayed: "0"})
 		wantBodies(t, e.receive(t, url), "later")
 	})
 }
@@ -32,7 +32,7 @@ func TestDelayOfAQueue(t *testing.T) {
 			args{"Id": "b", "MessageBody": "own in a batch", "DelaySeconds": 4},
 			args{"Id": "c", "MessageBody": "queue's in a batch"},
 		}}).wantOK(t)
-		e.wantCounts(t, url, counts{"2", "0", "4"})
+		e.wantCounts(t, url, counts{Visible: "2", InFlight: "0", Delayed: "4"})
 		wantBodies(t, e.receive(t, url), "none", "none in a batch")
 		start := time.Now()
 		for _, want := range []struct {
@@ -113,11 +113,12 @@ var reportsOfPrecedence = []report{
 		wantBodies(t, e.receive(t, u), "1", "2")
 	}, nil},
 	{14, "B132", "ChangedDelay", func(t *testing.T, e *env) {
-		u, fifo := e.create(t, attrs{"DelaySeconds": "10"}), e.createFIFO(t, attrs{"DelaySeconds": "10"})
+		u := e.create(t, attrs{"DelaySeconds": "10"})
+		fifo := e.createFIFO(t, attrs{"DelaySeconds": "10"})
 		start := time.Now()
 		e.send(t, u, "b")
 		e.put(t, fifo, "g-1")
-		e.wantCounts(t, fifo, counts{"0", "0", "1"})
+		e.wantCounts(t, fifo, counts{Visible: "0", InFlight: "0", Delayed: "1"})
 		e.wantNothing(t, fifo)
 		e.setAttributes(t, u, attrs{"DelaySeconds": "0"})
 		e.setAttributes(t, fifo, attrs{"DelaySeconds": "0"})

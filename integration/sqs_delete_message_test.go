@@ -14,7 +14,7 @@ func TestFactsOfDeleteMessage(t *testing.T) {
 		return fact{action: action, name: name, run: func(t *testing.T, e *env) {
 			in := e.world(t, action, args{"ReceiptHandle": "%HANDLE"})
 			e.call(t, action, handled("q", change(in["ReceiptHandle"].(string)))).wantRefusal(t, e, badHandle, anyText)
-			e.wantCounts(t, "q", counts{"0", "1", "0"})
+			e.wantCounts(t, "q", counts{Visible: "0", InFlight: "1", Delayed: "0"})
 		}}
 	}
 	runFacts(t, []fact{
@@ -33,14 +33,14 @@ func TestFactsOfDeleteMessage(t *testing.T) {
 			e.send(t, other, "b")
 			handle := *e.receiveOne(t, other).ReceiptHandle
 			e.call(t, action, handled("q", handle)).wantRefusal(t, e, badHandle, `The receipt handle "`+handle+`" is not valid for this queue.`)
-			e.wantCounts(t, other, counts{"0", "1", "0"})
+			e.wantCounts(t, other, counts{Visible: "0", InFlight: "1", Delayed: "0"})
 		}},
 		fact{action: action, name: "AMessageMayBeDeletedManyTimes", run: func(t *testing.T, e *env) {
 			in := e.world(t, action, args{"ReceiptHandle": "%HANDLE"})
 			for range 4 {
 				e.call(t, action, in).wantOK(t)
 			}
-			e.wantCounts(t, "q", counts{"0", "0", "0"})
+			e.wantCounts(t, "q", counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}}.reportedAs("B122"),
 		{action: action, name: "AMessageThatHasExpired", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"MessageRetentionPeriod": "60"})
@@ -55,7 +55,7 @@ func TestFactsOfDeleteMessage(t *testing.T) {
 			m := e.receiveOne(t, url)
 			time.Sleep(2 * time.Second)
 			e.call(t, action, handled(url, *m.ReceiptHandle)).wantOK(t)
-			e.wantCounts(t, url, counts{"0", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}},
 		{action: action, name: "AHandleFromBeforeTheLastReceive", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"VisibilityTimeout": "1"})
@@ -64,7 +64,7 @@ func TestFactsOfDeleteMessage(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			e.receiveOne(t, url, hideFor(30))
 			e.call(t, action, handled(url, *first.ReceiptHandle)).wantOK(t)
-			e.wantCounts(t, url, counts{"0", "1", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "1", Delayed: "0"})
 		}},
 		fact{action: action, name: "FIFOAfterTheTimeout", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"VisibilityTimeout": "1"})
@@ -72,7 +72,7 @@ func TestFactsOfDeleteMessage(t *testing.T) {
 			handle := *e.receiveOne(t, url).ReceiptHandle
 			time.Sleep(2 * time.Second)
 			e.call(t, action, handled(url, handle)).wantRefusal(t, e, badParam, "Value "+handle+" for parameter ReceiptHandle is invalid. Reason: The receipt handle has expired.")
-			e.wantCounts(t, url, counts{"1", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 		}}.reportedAs("B118"),
 		{action: action, name: "FIFOWithinAnExtendedTimeout", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"VisibilityTimeout": "1"})
@@ -81,7 +81,7 @@ func TestFactsOfDeleteMessage(t *testing.T) {
 			e.changeVisibility(t, url, m, 30)
 			time.Sleep(20 * time.Second)
 			e.call(t, action, handled(url, *m.ReceiptHandle)).wantOK(t)
-			e.wantCounts(t, url, counts{"0", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}},
 		{action: action, name: "AHandleFromBeforeAPurge", run: func(t *testing.T, e *env) {
 			in := e.world(t, action, args{"ReceiptHandle": "%HANDLE"})
@@ -115,21 +115,33 @@ func TestFactsOfDeleteMessageBatch(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			ok, failed := e.call(t, action, args{"QueueUrl": url, "Entries": list{args{"Id": "a", "ReceiptHandle": handle}}}).batch(t, e, action)
 			wantList(t, ok, "")
-			wantEntries(t, failed, batchEntry{"a", badParam, "Value " + handle + " for parameter ReceiptHandle is invalid. Reason: The receipt handle has expired.", true})
-			e.wantCounts(t, url, counts{"1", "0", "0"})
+			wantEntries(t, failed, batchEntry{
+				ID:          "a",
+				Code:        badParam,
+				Message:     "Value " + handle + " for parameter ReceiptHandle is invalid. Reason: The receipt handle has expired.",
+				SenderFault: true,
+			})
+			e.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 		}},
 		{action: action, name: "HandlesOfAnotherQueueFailAlone", run: func(t *testing.T, e *env) {
-			url, elsewhere := e.create(t, nil), e.create(t, nil)
+			url := e.create(t, nil)
+			elsewhere := e.create(t, nil)
 			e.sendBatch(t, url, "1", "2", "3")
 			e.send(t, elsewhere, "4")
-			ms, foreign := e.receive(t, url), *e.receiveOne(t, elsewhere).ReceiptHandle
+			ms := e.receive(t, url)
+			foreign := *e.receiveOne(t, elsewhere).ReceiptHandle
 			ok, failed := e.call(t, action, args{"QueueUrl": url, "Entries": list{
 				args{"Id": "msg-id-1", "ReceiptHandle": *ms[0].ReceiptHandle}, args{"Id": "foreign", "ReceiptHandle": foreign}, args{"Id": "_", "ReceiptHandle": *ms[1].ReceiptHandle},
 			}}).batch(t, e, action)
 			wantList(t, ok, "msg-id-1 _")
-			wantEntries(t, failed, batchEntry{"foreign", badHandle, `The receipt handle "` + foreign + `" is not valid for this queue.`, true})
-			e.wantCounts(t, url, counts{"0", "1", "0"})
-			e.wantCounts(t, elsewhere, counts{"0", "1", "0"})
+			wantEntries(t, failed, batchEntry{
+				ID:          "foreign",
+				Code:        badHandle,
+				Message:     `The receipt handle "` + foreign + `" is not valid for this queue.`,
+				SenderFault: true,
+			})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "1", Delayed: "0"})
+			e.wantCounts(t, elsewhere, counts{Visible: "0", InFlight: "1", Delayed: "0"})
 		}},
 	})
 }
@@ -143,7 +155,7 @@ func TestFactsOfDeletes(t *testing.T) {
 			first := e.hold(t, url, 0)
 			e.hold(t, url, 0)
 			e.remove(t, url, first).wantVoid(t, del)
-			e.wantCounts(t, url, counts{"0", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}},
 		{action: del, name: "OlderHandleOnAFIFOQueue", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
@@ -152,7 +164,7 @@ func TestFactsOfDeletes(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			second := e.hold(t, url, 30)
 			e.remove(t, url, first).wantHandleRefused(t, first, expiredText)
-			e.wantCounts(t, url, counts{"0", "1", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "1", Delayed: "0"})
 			e.remove(t, url, second).wantVoid(t, del)
 		}},
 		{action: del, name: "DeletedOnAFIFOQueue", run: func(t *testing.T, e *env) {

@@ -20,7 +20,8 @@ func TestFactsOfDeleteQueue(t *testing.T) {
 			e.call(t, action, in).wantOK(t)
 		}},
 		{action: action, name: "ItIsGoneAtOnceInEveryAnswer", run: func(t *testing.T, e *env) {
-			witness, url := e.create(t, nil), e.createNamed(t, "gone", nil)
+			witness := e.create(t, nil)
+			url := e.createNamed(t, "gone", nil)
 			e.send(t, url, "b")
 			e.deleteQueue(t, url)
 			if diff := cmp.Diff([]string{witness}, e.listed(t, &sqs.ListQueuesInput{})); diff != "" {

@@ -51,7 +51,10 @@ func TestFactsOfDigests(t *testing.T) {
 		}}
 	}
 	type of = map[string]messageAttribute
-	const traceDigest, userDigest = "5ae4d5d7636402d80f4eb6d213245a88", "235c5c510d26fb653d073faed50ae77c"
+	const (
+		traceDigest = "5ae4d5d7636402d80f4eb6d213245a88"
+		userDigest  = "235c5c510d26fb653d073faed50ae77c"
+	)
 	runFacts(t, []fact{
 		given("AString", "da1b33cc3cbfe8b1630921e78e6b9880", of{"color": text("String", "blue")}),
 		given("AllThreeTypes", "d838729972a4b70e2d2acd9d59ac847c", of{"color": text("String", "blue"), "count": text("Number", "3"), "blob": blob("Binary", 1, 2, 3)}),

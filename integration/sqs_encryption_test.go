@@ -18,7 +18,11 @@ import (
 )
 
 func TestFactsOfEncryption(t *testing.T) {
-	const key, period, sse = "KmsMasterKeyId", "KmsDataKeyReusePeriodSeconds", "SqsManagedSseEnabled"
+	const (
+		key    = "KmsMasterKeyId"
+		period = "KmsDataKeyReusePeriodSeconds"
+		sse    = "SqsManagedSseEnabled"
+	)
 	// after is the fact of what a change makes of a queue created in some way.
 	after := func(name string, first, second, want attrs) fact {
 		return fact{action: "SetQueueAttributes", name: name, timeless: true, run: func(t *testing.T, e *env) {
@@ -94,7 +98,8 @@ func (r *keyedRig) restartAfter(err error) {
 	}
 	r.stop()
 	s, stop := startInProcessWith(r.t, r.config)
-	r.env, r.stop = s.client(r.t, r.wire, homeAccount, "us-east-1"), stop
+	r.env = s.client(r.t, r.wire, homeAccount, "us-east-1")
+	r.stop = stop
 }
 
 // wantKMS checks the error of both kinds of sends, and of a receive if that is to fail too.
@@ -137,7 +142,7 @@ func TestKMSErrors(t *testing.T) {
 		r.config.EncryptionKeys = keys
 		r.restartAfter(encryption.SetEnabled(keys, "own", false))
 		r.wantKMS(url, &types.KmsDisabled{}, "KMS.DisabledException", true)
-		r.wantCounts(t, url, counts{"1", "0", "0"})
+		r.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 
 		enableOwn(t, r.config, true)
 		if m := r.receiveOne(t, url, waitFor(20)); *m.Body != "kept" || receiveCount(m) != "1" {
@@ -186,7 +191,8 @@ func TestDiff04KeysComeFromAFile(t *testing.T) {
 		r.send(t, url, "b")
 		enableOwn(t, r.config, false)
 		// A receive takes no time, so this ends as soon as the server has seen the change.
-		got, end := &reply{}, time.Now().Add(time.Minute)
+		got := &reply{}
+		end := time.Now().Add(time.Minute)
 		for got.Code == "" && time.Now().Before(end) {
 			got = r.call(t, "ReceiveMessage", args{"QueueUrl": url, "VisibilityTimeout": 0})
 		}

@@ -57,9 +57,11 @@ func TestFactsOfTheErrorTable(t *testing.T) {
 		refused("ReceiveMessage", "", args{"WaitTimeSeconds": list{}}, malformed, anyText).about(anyAction, "SerializationException").only(onlyJSON),
 		refused("FooBar", "", args{}, "InvalidAction", anyText).about(anyAction, "UnknownOperationException"),
 		{action: anyAction, name: "AccessDeniedException", run: func(t *testing.T, e *env) {
-			h, body := jsonHeader("ListQueues"), "{}"
+			h := jsonHeader("ListQueues")
+			body := "{}"
 			if e.wire.query {
-				h, body = formHeader.Clone(), "Action=ListQueues"
+				h = formHeader.Clone()
+				body = "Action=ListQueues"
 			}
 			h.Set("Origin", "https://elsewhere.example")
 			// In JSON this one error spells its text with a capital.

@@ -72,7 +72,7 @@ func TestFactsOfDeduplication(t *testing.T) {
 			first := e.sendTo(t, url, ofContent("b", "g"))
 			e.sendTo(t, url, ofContent("b", "h"))
 			wantDuplicate(t, first, e.sendTo(t, url, ofContent("b", "g")), "b")
-			e.wantCounts(t, url, counts{"2", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "2", InFlight: "0", Delayed: "0"})
 		}},
 		{action: send, name: "ContentIsTheSHA256OfTheBody", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, content)
@@ -196,7 +196,7 @@ var reportsOfDuplicates = []report{
 				t.Fatalf("round %d: two ids", i)
 			}
 		}
-		e.wantCounts(t, race, counts{fmt.Sprint(rounds), "0", "0"})
+		e.wantCounts(t, race, counts{Visible: fmt.Sprint(rounds), InFlight: "0", Delayed: "0"})
 	}, nil},
 	{17, "B158", "PurgeForgets", func(t *testing.T, e *env) {
 		u := e.createFIFO(t, nil)
@@ -232,14 +232,15 @@ var reportsOfDuplicates = []report{
 		}
 		for i := range 3 {
 			m := e.receiveOne(t, u, upTo(1))
-			if _, numbered := m.Attributes["SequenceNumber"]; *m.Body != fmt.Sprint(i+1) || m.Attributes["MessageGroupId"] != "tenant-1" || numbered {
+			_, numbered := m.Attributes["SequenceNumber"]
+			if *m.Body != fmt.Sprint(i+1) || m.Attributes["MessageGroupId"] != "tenant-1" || numbered {
 				t.Errorf("%s with %v", *m.Body, m.Attributes)
 			}
 		}
 		e.call(t, "SendMessage", args{"QueueUrl": u, "MessageBody": "4", "MessageDeduplicationId": "d"}).wantStatus(t, 400).wantCode(t, "InvalidParameterValue")
 		e.call(t, "SendMessageBatch", args{"QueueUrl": u, "Entries": list{args{"Id": "a", "MessageBody": "5", "MessageDeduplicationId": "d"}}}).
 			wantOutcome(t, outcome{Failed: []string{"a InvalidParameterValue"}})
-		e.wantCounts(t, u, counts{"0", "3", "0"})
+		e.wantCounts(t, u, counts{Visible: "0", InFlight: "3", Delayed: "0"})
 	}, nil},
 }
 
@@ -249,7 +250,7 @@ func TestDeduplicationScope(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		for scope, other := range map[string]string{"queue": "messageGroup", "messageGroup": "queue"} {
 			url := e.createFIFO(t, attrs{"DeduplicationScope": scope})
-			want := counts{"1", "0", "0"}
+			want := counts{Visible: "1", InFlight: "0", Delayed: "0"}
 			if scope == "messageGroup" {
 				want.Visible = "2"
 			}
@@ -275,7 +276,10 @@ func TestDeduplicationScope(t *testing.T) {
 func TestConcurrentDuplicates(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		url := e.createFIFO(t, nil)
-		const rounds, senders = 20, 4
+		const (
+			rounds  = 20
+			senders = 4
+		)
 		for round := range rounds {
 			var ids [senders]string
 			var wg sync.WaitGroup
@@ -292,7 +296,7 @@ func TestConcurrentDuplicates(t *testing.T) {
 				}
 			}
 		}
-		e.wantCounts(t, url, counts{fmt.Sprint(rounds), "0", "0"})
+		e.wantCounts(t, url, counts{Visible: fmt.Sprint(rounds), InFlight: "0", Delayed: "0"})
 	})
 }
 

@@ -28,7 +28,7 @@ func TestFactsOfFIFOIds(t *testing.T) {
 				// call reads the error as XML, which would fail on the character.
 				e.call(t, send, in).wantCode(t, "InvalidParameterValue").wantText(t, member+" can only include alphanumeric and punctuation characters. 1 to 128 in length.")
 			}
-			e.wantCounts(t, url, counts{"0", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}},
 		{action: send, name: "SequenceNumbers", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
@@ -56,7 +56,7 @@ func TestFactsOfFIFOIds(t *testing.T) {
 			}
 			// Its timeout began again.
 			time.Sleep(29 * time.Second)
-			e.wantCounts(t, url, counts{"2", "2", "0"})
+			e.wantCounts(t, url, counts{Visible: "2", InFlight: "2", Delayed: "0"})
 			wantTaken(t, e.pull(t, url, args{"ReceiveRequestAttemptId": "other", "MaxNumberOfMessages": 10}), "h-1")
 		}},
 		{action: "ReceiveMessage", name: "AttemptsEndAfterFiveMinutes", run: func(t *testing.T, e *env) {

@@ -133,7 +133,7 @@ var reportsOfGroups = []report{
 				}
 				remove(u, m)
 			}
-			e.wantCounts(t, u, counts{"0", "0", "0"})
+			e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}
 	}, nil},
 	{16, "B151", "ReleasedInTheMiddle", func(t *testing.T, e *env) {
@@ -178,7 +178,7 @@ func TestFIFO(t *testing.T) {
 		if !slices.IsSorted(numbers) || len(numbers[0]) != 20 || numbers[0] == numbers[1] {
 			t.Errorf("the numbers are %v, want 20 digits that grow", numbers)
 		}
-		e.wantCounts(t, url, counts{"3", "0", "0"})
+		e.wantCounts(t, url, counts{Visible: "3", InFlight: "0", Delayed: "0"})
 		got := e.receive(t, url)
 		wantBodies(t, got, "g-1", "g-2", "g-3")
 		want := []string{
@@ -194,14 +194,15 @@ func TestFIFO(t *testing.T) {
 			}
 			e.delete(t, url, m)
 		}
-		e.wantCounts(t, url, counts{"0", "0", "0"})
+		e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	})
 }
 
 // All of a fresh FIFO queue: what a standard queue has, and four more.
 func TestFIFOAttributes(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
-		standard, fifo := e.attributes(t, e.create(t, nil), "All"), e.attributes(t, e.createFIFO(t, nil), "All")
+		standard := e.attributes(t, e.create(t, nil), "All")
+		fifo := e.attributes(t, e.createFIFO(t, nil), "All")
 		want := append(names(standard), "ContentBasedDeduplication", "DeduplicationScope", "FifoQueue", "FifoThroughputLimit")
 		slices.Sort(want)
 		if diff := cmp.Diff(want, names(fifo)); diff != "" {

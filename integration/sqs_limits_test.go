@@ -43,7 +43,7 @@ var reportsOfLimits = []report{
 		e.call(t, "SendMessage", args{
 			"QueueUrl": u, "MessageBody": strings.Repeat("x", 1024), "MessageSystemAttributes": map[string]args{"AWSTraceHeader": {"DataType": "String", "StringValue": trace}},
 		}).wantOK(t)
-		e.wantCounts(t, u, counts{"4", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "4", InFlight: "0", Delayed: "0"})
 	}, nil},
 	{8, "B074", "NumberOfMessages", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
@@ -52,7 +52,7 @@ var reportsOfLimits = []report{
 			e.call(t, "ReceiveMessage", args{"QueueUrl": u, "MaxNumberOfMessages": n}).wantStatus(t, 400).wantCode(t, "InvalidParameterValue").
 				wantMessage(t, fmt.Sprintf("Value %d for parameter MaxNumberOfMessages is invalid. Reason: Must be between 1 and 10, if provided.", n))
 		}
-		e.wantCounts(t, u, counts{"2", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "2", InFlight: "0", Delayed: "0"})
 		if n := len(e.call(t, "ReceiveMessage", args{"QueueUrl": u}).messages(t)); n != 1 {
 			t.Errorf("%d messages", n)
 		}
@@ -92,8 +92,10 @@ func TestByteLimits(t *testing.T) {
 	body := strings.Repeat("x", 4000) // a queue holds two, the account three
 	p := startBinary(t, append(serveArgs(t.TempDir()), "--max-queue-bytes=10KiB", "--max-account-bytes=14KiB")...)
 	for _, w := range wires {
-		e, name := newEnv(t, p.testServer(), w), freshName()
-		full, other := e.createNamed(t, name, nil), e.create(t, nil)
+		e := newEnv(t, p.testServer(), w)
+		name := freshName()
+		full := e.createNamed(t, name, nil)
+		other := e.create(t, nil)
 		queueFull := "The queue " + name + " would hold more bytes than it may. " +
 			"Receive and delete its messages, purge it, or raise the server's --max-queue-bytes."
 		one := func(url string) *reply { return e.call(t, "SendMessage", args{"QueueUrl": url, "MessageBody": body}) }

@@ -36,7 +36,8 @@ func TestFactsOfListDeadLetterSourceQueues(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				got, in.NextToken = append(got, out.QueueUrls...), out.NextToken
+				got = append(got, out.QueueUrls...)
+				in.NextToken = out.NextToken
 				if (out.NextToken == nil) != (n == 2) {
 					t.Errorf("page %d ended with the token %v", n, aws.ToString(out.NextToken))
 				}

@@ -120,8 +120,8 @@ func separate(t *testing.T, e *env) {
 		t.Errorf("another account lists %q", got)
 	}
 	e.send(t, here, "here")
-	abroad.wantCounts(t, there, counts{"0", "0", "0"})
-	e.wantCounts(t, here, counts{"1", "0", "0"})
+	abroad.wantCounts(t, there, counts{Visible: "0", InFlight: "0", Delayed: "0"})
+	e.wantCounts(t, here, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 	for region, url := range map[string]string{"us-east-1": here, "eu-west-1": there} {
 		arn := e.client(t, e.wire, e.account, region).attributes(t, url, "QueueArn")["QueueArn"]
 		if want := "arn:aws:sqs:" + region + ":" + e.account + ":same"; arn != want {

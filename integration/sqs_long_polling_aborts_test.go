@@ -43,7 +43,7 @@ func TestAbortedPollsTakeNothing(t *testing.T) {
 		}
 		synctest.Wait()
 		e.send(t, url, "b")
-		e.wantCounts(t, url, counts{"1", "0", "0"})
+		e.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 		if m := e.receiveOne(t, url); receiveCount(m) != "1" {
 			t.Errorf("receive count %s, want 1", receiveCount(m))
 		}
@@ -59,7 +59,8 @@ func TestPollsAbortedAllAtOnceTakeNothing(t *testing.T) {
 		var all []<-chan string
 		for range 100 {
 			abort, got := e.abortable(t, url)
-			aborts, all = append(aborts, abort), append(all, got)
+			aborts = append(aborts, abort)
+			all = append(all, got)
 		}
 		synctest.Wait()
 		for _, abort := range aborts {
@@ -103,7 +104,8 @@ func TestAbortRacingWithASendLosesNothing(t *testing.T) {
 			}
 			// A timeout later it is there, whoever had it.
 			m := e.receiveOne(t, url, waitFor(20), hideFor(60))
-			if n := receiveCount(m); arrived == 1 && n != "2" || n != "1" && n != "2" {
+			n := receiveCount(m)
+			if arrived == 1 && n != "2" || n != "1" && n != "2" {
 				t.Errorf("receive count %s after %d arrived", n, arrived)
 			}
 			e.delete(t, url, m)

@@ -57,7 +57,8 @@ var wakes = map[string]func(t *testing.T, e *env, url string) func(){
 		source := e.create(t, nil)
 		e.withDeadLetters(t, source, 1)
 		e.send(t, source, "b")
-		from, to := e.arn(t, source), e.arn(t, url)
+		from := e.arn(t, source)
+		to := e.arn(t, url)
 		return func() { e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &from, DestinationArn: &to}) }
 	},
 	"DeadLetter": func(t *testing.T, e *env, url string) func() {
@@ -319,7 +320,7 @@ var reportsOfPolling = []report{
 		start := time.Now()
 		for i := range 4 {
 			m := e.receiveOne(t, u, waitFor(20), upTo(1))
-			e.wantCounts(t, u, counts{fmt.Sprint(3 - i), "1", "0"})
+			e.wantCounts(t, u, counts{Visible: fmt.Sprint(3 - i), InFlight: "1", Delayed: "0"})
 			e.delete(t, u, m)
 		}
 		e.took(t, start, 0)
@@ -380,6 +381,6 @@ func TestAPollWithABacklogReturnsAtOnce(t *testing.T) {
 			e.delete(t, url, m)
 		}
 		e.took(t, start, 0)
-		e.wantCounts(t, url, counts{"0", "0", "0"})
+		e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	})
 }

@@ -210,7 +210,10 @@ var reportsOfMessageAttributes = []report{
 		wantRoundTrip(t, e, "b", "", odd, attributeDigest(odd))
 	}, nil},
 	{6, "B060", "DigestOfSystemAttributes", func(t *testing.T, e *env) {
-		const system, user = "5ae4d5d7636402d80f4eb6d213245a88", "235c5c510d26fb653d073faed50ae77c"
+		const (
+			system = "5ae4d5d7636402d80f4eb6d213245a88"
+			user   = "235c5c510d26fb653d073faed50ae77c"
+		)
 		u := e.create(t, nil)
 		header := map[string]args{"AWSTraceHeader": {"DataType": "String", "StringValue": trace}}
 		stamp := map[string]args{"timestamp": {"DataType": "Number", "StringValue": "1493147359900"}}

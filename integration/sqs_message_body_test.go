@@ -67,7 +67,7 @@ func TestFactsOfMessageBodies(t *testing.T) {
 					t.Errorf("%s: %d %s", body, r.Status, r.Code)
 				}
 			}
-			e.wantCounts(t, "q", counts{"0", "0", "0"})
+			e.wantCounts(t, "q", counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}},
 		fact{action: action, name: "BodyWithASurrogatePair", in: onlyJSON, timeless: true, run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
@@ -130,7 +130,7 @@ var reportsOfText = []report{
 		for _, bad := range []string{"a%00b", "%08", "%0b", "%1f", "%ef%bf%be", "%ef%bf%bf"} {
 			e.query(t, "Action=SendMessage&QueueUrl="+u+"&MessageBody="+bad).wantStatus(t, 400).wantCode(t, "InvalidMessageContents")
 		}
-		e.wantCounts(t, u, counts{"0", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		e.post(t, "/", jsonHeader("SendMessageBatch"), `{"QueueUrl":"`+u+`","Entries":[{"Id":"half","MessageBody":"\ud800"},{"Id":"good","MessageBody":"b"}]}`).
 			wantOutcome(t, outcome{OK: []string{"good"}, Failed: []string{"half InvalidMessageContents"}})
 		wantBodies(t, e.receive(t, u), "b")

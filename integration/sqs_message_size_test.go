@@ -49,11 +49,12 @@ func bodySized(name, body string, with map[string]args, fits bool) fact {
 		if with != nil {
 			in["MessageAttributes"] = with
 		}
-		if r := e.call(t, "SendMessage", in); fits {
+		r := e.call(t, "SendMessage", in)
+		if fits {
 			r.wantOK(t)
 		} else {
 			r.wantRefusal(t, e, badParam, "One or more parameters are invalid. Reason: Message must be shorter than 1024 bytes.")
-			e.wantCounts(t, url, counts{"0", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}
 	}}
 }
@@ -76,7 +77,7 @@ func TestTheLargestMessage(t *testing.T) {
 		}
 		e.call(t, "SendMessage", args{"QueueUrl": url, "MessageBody": strings.Repeat("x", limit+1)}).
 			wantCode(t, "InvalidParameterValue").wantText(t, "Message must be shorter than 1048576 bytes.")
-		e.wantCounts(t, url, counts{"0", "0", "0"})
+		e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	})
 }
 
@@ -132,13 +133,13 @@ func TestBatchSize(t *testing.T) {
 			wantText(t, "Batch requests cannot be longer than 1048576 bytes. You have sent 1048577 bytes.")
 		e.call(t, "SendMessageBatch", args{"QueueUrl": url, "Entries": list{entry("a", half+half+"x")}}).
 			wantCode(t, "AWS.SimpleQueueService.BatchRequestTooLong")
-		e.wantCounts(t, url, counts{"0", "0", "0"})
+		e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		e.call(t, "SendMessageBatch", args{"QueueUrl": url, "Entries": list{entry("a", half), entry("b", half)}}).wantOK(t)
-		e.wantCounts(t, url, counts{"2", "0", "0"})
+		e.wantCounts(t, url, counts{Visible: "2", InFlight: "0", Delayed: "0"})
 
 		small := e.create(t, attrs{"MaximumMessageSize": "2048"})
 		e.call(t, "SendMessageBatch", args{"QueueUrl": small, "Entries": list{entry("a", half[:2048]), entry("b", "x")}}).wantOK(t)
-		e.wantCounts(t, small, counts{"2", "0", "0"})
+		e.wantCounts(t, small, counts{Visible: "2", InFlight: "0", Delayed: "0"})
 	})
 }
 

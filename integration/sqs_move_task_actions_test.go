@@ -51,7 +51,8 @@ func TestFactsOfStartMessageMoveTask(t *testing.T) {
 			for k, v := range e.world(t, action, with) {
 				in[k] = v
 			}
-			if r := e.call(t, action, in); code != "" {
+			r := e.call(t, action, in)
+			if code != "" {
 				r.wantRefusal(t, e, code, text)
 			} else {
 				r.wantOK(t)
@@ -112,8 +113,8 @@ func TestFactsOfCancelMessageMoveTask(t *testing.T) {
 			if *task.Status != "CANCELLED" || task.TaskHandle != nil || moved == 0 || moved == 5 {
 				t.Errorf("the task is %+v", task)
 			}
-			e.wantCounts(t, "source", counts{decimal(moved), "0", "0"})
-			e.wantCounts(t, "q", counts{decimal(5 - moved), "0", "0"})
+			e.wantCounts(t, "source", counts{Visible: decimal(moved), InFlight: "0", Delayed: "0"})
+			e.wantCounts(t, "q", counts{Visible: decimal(5 - moved), InFlight: "0", Delayed: "0"})
 		}},
 		refused(action, "WithoutAHandle", args{}, noParam, "The request must contain the parameter TaskHandle."),
 		refused(action, "AHandleThatHoldsNothing", args{"TaskHandle": "foobared"}, badParam, badTask),
@@ -195,11 +196,14 @@ var reportsOfMoveTasks = []report{
 	{19, "B171", "SeveralOrigins", func(t *testing.T, e *env) {
 		for _, straight := range []bool{false, true} {
 			dlq := e.create(t, nil)
-			a, b := e.deadLettered(t, dlq, "a1", "a2"), e.deadLettered(t, dlq, "b1", "b2")
-			status, reason := "COMPLETED", ""
+			a := e.deadLettered(t, dlq, "a1", "a2")
+			b := e.deadLettered(t, dlq, "b1", "b2")
+			status := "COMPLETED"
+			reason := ""
 			if straight {
 				e.send(t, dlq, "straight")
-				status, reason = "FAILED", "CouldNotDetermineMessageSource"
+				status = "FAILED"
+				reason = "CouldNotDetermineMessageSource"
 			}
 			source := e.arn(t, dlq)
 			e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source})
@@ -215,9 +219,11 @@ var reportsOfMoveTasks = []report{
 		}
 	}, nil},
 	{19, "B173", "ListedTasks", func(t *testing.T, e *env) {
-		dlq, to := e.create(t, nil), e.create(t, nil)
+		dlq := e.create(t, nil)
+		to := e.create(t, nil)
 		e.deadLettered(t, dlq, "1", "2", "3")
-		source, target := e.arn(t, dlq), e.arn(t, to)
+		source := e.arn(t, dlq)
+		target := e.arn(t, to)
 		began := time.Now().UnixMilli()
 		handle := e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source, DestinationArn: &target, MaxNumberOfMessagesPerSecond: aws.Int32(1)})
 		running := e.moveTasks(t, source)[0]
@@ -257,14 +263,17 @@ var reportsOfMoveTasks = []report{
 			wantShape(t, sqsShape+"ResourceNotFoundException")
 	}, nil},
 	{19, "B174", "ArrivalsDuringAMove", func(t *testing.T, e *env) {
-		const n, more = 1000, 200
+		const (
+			n    = 1000
+			more = 200
+		)
 		dlq := e.create(t, nil)
 		u := e.withDeadLetters(t, dlq, 1)
 		e.flood(t, u, "old", n)
 		for range n / 10 * 2 {
 			e.receive(t, u)
 		}
-		e.wantCounts(t, dlq, counts{fmt.Sprint(n), "0", "0"})
+		e.wantCounts(t, dlq, counts{Visible: fmt.Sprint(n), InFlight: "0", Delayed: "0"})
 		source := e.arn(t, dlq)
 		handle := e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source, MaxNumberOfMessagesPerSecond: aws.Int32(200)})
 		time.Sleep(time.Second)
@@ -288,8 +297,8 @@ var reportsOfMoveTasks = []report{
 			t.Errorf("the task is %+v, was cancelled after %d", task, out.ApproximateNumberOfMessagesMoved)
 		}
 		time.Sleep(5 * time.Second) // and nothing moves any more
-		e.wantCounts(t, u, counts{fmt.Sprint(moved), "0", "0"})
-		e.wantCounts(t, dlq, counts{fmt.Sprint(n + more - moved - deleted), "0", "0"})
+		e.wantCounts(t, u, counts{Visible: fmt.Sprint(moved), InFlight: "0", Delayed: "0"})
+		e.wantCounts(t, dlq, counts{Visible: fmt.Sprint(n + more - moved - deleted), InFlight: "0", Delayed: "0"})
 		for _, url := range []string{u, dlq} {
 			for {
 				ms := e.receive(t, url, hideFor(600))
@@ -325,7 +334,8 @@ func TestDiff23AnyNumberOfMoveTasks(t *testing.T) {
 			for range 2 { // the first moves at once, the second a second later
 				e.send(t, dlq, "b")
 			}
-			source, to := e.arn(t, dlq), e.arn(t, target)
+			source := e.arn(t, dlq)
+			to := e.arn(t, target)
 			e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source, DestinationArn: &to, MaxNumberOfMessagesPerSecond: aws.Int32(1)})
 			sources = append(sources, source)
 		}

@@ -19,19 +19,22 @@ func TestFactsOfMoveTasks(t *testing.T) {
 	runFacts(t, []fact{
 		{action: start, name: "BackToEachSource", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
-			a, b := e.deadLettered(t, dlq, "a1", "a2"), e.deadLettered(t, dlq, "b1", "b2")
+			a := e.deadLettered(t, dlq, "a1", "a2")
+			b := e.deadLettered(t, dlq, "b1", "b2")
 			source := e.arn(t, dlq)
 			e.move(t, args{"SourceArn": source})
 			wantTask(t, e.over(t, source), task{Status: "COMPLETED", ApproximateNumberOfMessagesMoved: new(4), ApproximateNumberOfMessagesToMove: new(4)})
-			e.wantCounts(t, dlq, counts{"0", "0", "0"})
+			e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 			wantTaken(t, e.pull(t, a, all), "a1 a2")
 			wantTaken(t, e.pull(t, b, all), "b1 b2")
 		}},
 		{action: start, name: "ToTheDestination", run: func(t *testing.T, e *env) {
-			dlq, target := e.create(t, nil), e.create(t, nil)
+			dlq := e.create(t, nil)
+			target := e.create(t, nil)
 			e.deadLettered(t, dlq, "1", "2")
 			e.send(t, dlq, "straight")
-			source, to := e.arn(t, dlq), e.arn(t, target)
+			source := e.arn(t, dlq)
+			to := e.arn(t, target)
 			e.move(t, args{"SourceArn": source, "DestinationArn": to, "MaxNumberOfMessagesPerSecond": 500})
 			wantTask(t, e.over(t, source), task{Status: "COMPLETED", DestinationArn: to, MaxNumberOfMessagesPerSecond: 500, ApproximateNumberOfMessagesMoved: new(3), ApproximateNumberOfMessagesToMove: new(3)})
 			wantTaken(t, e.pull(t, target, all), "1 2 straight")
@@ -53,15 +56,16 @@ func TestFactsOfMoveTasks(t *testing.T) {
 			wantNames(t, m.Attributes, "ApproximateFirstReceiveTimestamp", "ApproximateReceiveCount", "SenderId", "SentTimestamp")
 		}},
 		{action: start, name: "FullRetentionAgain", run: func(t *testing.T, e *env) {
-			dlq, target := e.create(t, nil), e.create(t, attrs{"MessageRetentionPeriod": "3600"})
+			dlq := e.create(t, nil)
+			target := e.create(t, attrs{"MessageRetentionPeriod": "3600"})
 			e.deadLettered(t, dlq, "b")
 			time.Sleep(2 * time.Hour)
 			e.move(t, args{"SourceArn": e.arn(t, dlq), "DestinationArn": e.arn(t, target)})
 			e.over(t, e.arn(t, dlq))
 			time.Sleep(59 * time.Minute)
-			e.wantCounts(t, target, counts{"1", "0", "0"})
+			e.wantCounts(t, target, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 			time.Sleep(time.Minute)
-			e.wantCounts(t, target, counts{"0", "0", "0"})
+			e.wantCounts(t, target, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}},
 		{action: start, name: "OldestFirst", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
@@ -76,7 +80,8 @@ func TestFactsOfMoveTasks(t *testing.T) {
 			}
 		}},
 		{action: start, name: "OnlyVisibleMessagesAreMoved", run: func(t *testing.T, e *env) {
-			dlq, target := e.create(t, nil), e.create(t, nil)
+			dlq := e.create(t, nil)
+			target := e.create(t, nil)
 			e.deadLettered(t, dlq, "held", "visible")
 			e.send(t, dlq, "delayed", delayed(900))
 			e.pull(t, dlq, most(1, 600))
@@ -86,7 +91,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 				t.Errorf("the task is %+v", got)
 			}
 			wantTaken(t, e.pull(t, target, all), "visible")
-			e.wantCounts(t, dlq, counts{"0", "1", "1"})
+			e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "1", Delayed: "1"})
 		}},
 		{action: start, name: "TheRateIsKept", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
@@ -98,7 +103,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 				t.Errorf("four messages at one a second took %v", took)
 			}
 			wantTask(t, got, task{Status: "COMPLETED", MaxNumberOfMessagesPerSecond: 1, ApproximateNumberOfMessagesMoved: new(4), ApproximateNumberOfMessagesToMove: new(4)})
-			e.wantCounts(t, dlq, counts{"0", "0", "0"})
+			e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}},
 		{action: start, name: "WithoutASourceItFails", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
@@ -111,9 +116,11 @@ func TestFactsOfMoveTasks(t *testing.T) {
 			wantTaken(t, e.pull(t, dlq, all), "straight")
 		}},
 		{action: start, name: "ADeletedDestinationFailsIt", run: func(t *testing.T, e *env) {
-			dlq, target := e.create(t, nil), e.create(t, nil)
+			dlq := e.create(t, nil)
+			target := e.create(t, nil)
 			e.deadLettered(t, dlq, "1", "2", "3", "4")
-			source, to := e.arn(t, dlq), e.arn(t, target)
+			source := e.arn(t, dlq)
+			to := e.arn(t, target)
 			e.move(t, args{"SourceArn": source, "DestinationArn": to, "MaxNumberOfMessagesPerSecond": 1})
 			time.Sleep(1500 * time.Millisecond)
 			began := time.Now()
@@ -180,7 +187,8 @@ func TestFactsOfMoveTasks(t *testing.T) {
 			wantTaken(t, e.pull(t, url, all), "g-1")
 		}},
 		{action: start, name: "OneTaskForEachSource", run: func(t *testing.T, e *env) {
-			dlq, other := e.create(t, nil), e.create(t, nil)
+			dlq := e.create(t, nil)
+			other := e.create(t, nil)
 			e.deadLettered(t, dlq, "1", "2", "3", "4")
 			e.deadLettered(t, other, "1")
 			source := args{"SourceArn": e.arn(t, dlq), "MaxNumberOfMessagesPerSecond": 1}
@@ -201,9 +209,11 @@ func TestFactsOfMoveTasks(t *testing.T) {
 			}
 		}},
 		{action: "ListMessageMoveTasks", name: "ARunningTask", run: func(t *testing.T, e *env) {
-			dlq, target := e.create(t, nil), e.create(t, nil)
+			dlq := e.create(t, nil)
+			target := e.create(t, nil)
 			e.deadLettered(t, dlq, "1", "2", "3", "4")
-			source, to := e.arn(t, dlq), e.arn(t, target)
+			source := e.arn(t, dlq)
+			to := e.arn(t, target)
 			began := time.Now().UnixMilli()
 			handle := e.move(t, args{"SourceArn": source, "DestinationArn": to, "MaxNumberOfMessagesPerSecond": 1})
 			time.Sleep(500 * time.Millisecond)
@@ -219,14 +229,15 @@ func TestFactsOfMoveTasks(t *testing.T) {
 			handle := e.move(t, args{"SourceArn": source, "DestinationArn": e.arn(t, url), "MaxNumberOfMessagesPerSecond": 1})
 			time.Sleep(2500 * time.Millisecond)
 			r := e.call(t, "CancelMessageMoveTask", args{"TaskHandle": handle}).wantOK(t)
-			if want := `{"ApproximateNumberOfMessagesMoved":3}`; !e.wire.query && r.Body != want {
+			want := `{"ApproximateNumberOfMessagesMoved":3}`
+			if !e.wire.query && r.Body != want {
 				t.Errorf("the answer is %s, want %s", r.Body, want)
 			}
 			got := e.over(t, source)
 			moved := *got.ApproximateNumberOfMessagesMoved
 			wantTask(t, got, task{Status: "CANCELLED", DestinationArn: e.arn(t, url), MaxNumberOfMessagesPerSecond: 1, ApproximateNumberOfMessagesMoved: &moved, ApproximateNumberOfMessagesToMove: new(10)})
-			e.wantCounts(t, url, counts{fmt.Sprint(moved), "0", "0"})
-			e.wantCounts(t, dlq, counts{fmt.Sprint(10 - moved), "0", "0"})
+			e.wantCounts(t, url, counts{Visible: fmt.Sprint(moved), InFlight: "0", Delayed: "0"})
+			e.wantCounts(t, dlq, counts{Visible: fmt.Sprint(10 - moved), InFlight: "0", Delayed: "0"})
 			if n := len(e.pull(t, dlq, all)); n != 10-moved || moved < 3 || moved > 8 {
 				t.Errorf("%d can be received after %d moved", n, moved)
 			}
@@ -239,7 +250,8 @@ func TestFactsOfMoveTasks(t *testing.T) {
 func TestMoveTaskBackToTheSources(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		dlq := e.create(t, nil)
-		a, b := e.deadLettered(t, dlq, "a1", "a2"), e.deadLettered(t, dlq, "b1", "b2")
+		a := e.deadLettered(t, dlq, "a1", "a2")
+		b := e.deadLettered(t, dlq, "b1", "b2")
 		source := e.arn(t, dlq)
 		if tasks := e.moveTasks(t, source); len(tasks) != 0 {
 			t.Errorf("tasks before any: %v", tasks)
@@ -254,7 +266,7 @@ func TestMoveTaskBackToTheSources(t *testing.T) {
 			task.TaskHandle != nil || task.DestinationArn != nil || task.MaxNumberOfMessagesPerSecond != nil || task.FailureReason != nil || *task.SourceArn != source {
 			t.Errorf("the task is %+v", task)
 		}
-		e.wantCounts(t, dlq, counts{"0", "0", "0"})
+		e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		for url, want := range map[string]string{a: "a1 a2", b: "b1 b2"} {
 			got := e.receive(t, url)
 			wantList(t, bodies(got), want)
@@ -293,8 +305,10 @@ func TestMoveTaskErrors(t *testing.T) {
 // queue holds, so that a group is in order wherever its messages go.
 func TestMoveTaskKeepsGroupsInOrder(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
-		dlq, target := e.createFIFO(t, nil), e.createFIFO(t, nil)
-		source, destination := e.arn(t, dlq), e.arn(t, target)
+		dlq := e.createFIFO(t, nil)
+		target := e.createFIFO(t, nil)
+		source := e.arn(t, dlq)
+		destination := e.arn(t, target)
 		e.createFIFO(t, attrs{"RedrivePolicy": redriveTo(source, 1)})
 		e.put(t, dlq, "a-1", "a-2", "b-1", "b-2")
 		move := func(want int64, rate int32) {
@@ -310,11 +324,11 @@ func TestMoveTaskKeepsGroupsInOrder(t *testing.T) {
 		}
 		held := e.receiveOne(t, dlq, upTo(1))
 		move(2, 0)
-		e.wantCounts(t, dlq, counts{"1", "1", "0"})
+		e.wantCounts(t, dlq, counts{Visible: "1", InFlight: "1", Delayed: "0"})
 		wantList(t, e.peek(t, target, 10), "b-1 b-2")
 		e.changeVisibility(t, dlq, held, 0)
 		move(2, 0)
-		e.wantCounts(t, dlq, counts{"0", "0", "0"})
+		e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		wantList(t, e.peek(t, target, 10), "b-1 b-2 a-1 a-2")
 
 		// A group that is freed while a task runs moves whole.

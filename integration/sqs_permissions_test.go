@@ -189,7 +189,8 @@ var reportsOfPermissions = []report{
 		e.call(t, "RemovePermission", remove).wantOK(t)
 		e.wantAttributes(t, u, attrs{"Policy": ""})
 		e.call(t, "RemovePermission", remove).wantStatus(t, 400).wantCode(t, "InvalidParameterValue")
-		add["QueueUrl"], remove["QueueUrl"] = u+"-none", u+"-none"
+		add["QueueUrl"] = u + "-none"
+		remove["QueueUrl"] = u + "-none"
 		e.call(t, "AddPermission", add).wantStatus(t, 400).wantCode(t, noQueue)
 		e.call(t, "RemovePermission", remove).wantStatus(t, 400).wantCode(t, noQueue)
 	}, nil},

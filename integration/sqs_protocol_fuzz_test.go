@@ -116,7 +116,8 @@ func checkAnswer(t *testing.T, res *http.Response, body []byte) {
 			t.Errorf("the header %s: %q", name, values)
 		}
 	}
-	switch kind, _, _ := strings.Cut(res.Header.Get("Content-Type"), ";"); {
+	kind, _, _ := strings.Cut(res.Header.Get("Content-Type"), ";")
+	switch {
 	case len(body) == 0:
 	case slices.Contains([]string{"application/x-amz-json-1.0", "application/json"}, kind):
 		if !json.Valid(body) {

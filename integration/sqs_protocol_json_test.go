@@ -13,7 +13,7 @@ func jsonSays(name, action, body, text string) fact {
 	return fact{action: anyAction, name: name, in: onlyJSON, timeless: true, run: func(t *testing.T, e *env) {
 		e.world(t, action, args{})
 		e.post(t, "/", jsonHeader(action), body).wantRefusal(t, e, malformed, text)
-		e.wantCounts(t, "q", counts{"0", "0", "0"})
+		e.wantCounts(t, "q", counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	}}
 }
 
@@ -27,7 +27,10 @@ func jsonStores(name, body string) fact {
 }
 
 func TestFactsOfJSONRequests(t *testing.T) {
-	const noList, noMap = "Start of list found where not expected", "Start of structure or map found where not expected."
+	const (
+		noList = "Start of list found where not expected"
+		noMap  = "Start of structure or map found where not expected."
+	)
 	const send = `{"QueueUrl":"q","MessageBody":"b","MessageAttributes":{"a":`
 	// with is the fact that a request with another header is served.
 	with := func(name, contentType, path string) fact {

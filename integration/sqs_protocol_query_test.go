@@ -77,9 +77,11 @@ func TestFactsOfQueryRequests(t *testing.T) {
 		}},
 		{action: anyAction, name: "TheQueueURLWinsOverThePath", run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
-			header, body := jsonHeader("GetQueueAttributes"), `{"AttributeNames":["QueueArn"],"QueueUrl":"q"}`
+			header := jsonHeader("GetQueueAttributes")
+			body := `{"AttributeNames":["QueueArn"],"QueueUrl":"q"}`
 			if e.wire.query {
-				header, body = formHeader, "Action=GetQueueAttributes&AttributeName.1=QueueArn&QueueUrl=q"
+				header = formHeader
+				body = "Action=GetQueueAttributes&AttributeName.1=QueueArn&QueueUrl=q"
 			}
 			if r := e.post(t, "/"+e.account+"/q.fifo", header, body).wantOK(t); !strings.Contains(r.Body, ":q"+e.closing()) {
 				t.Errorf("the queue of the path answered: %s", r.Body)
@@ -186,7 +188,7 @@ func TestFactsOfQueryRequests(t *testing.T) {
 					t.Errorf("%s: status %d", bad, r.Status)
 				}
 			}
-			e.wantCounts(t, "q", counts{"0", "0", "0"})
+			e.wantCounts(t, "q", counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}},
 		{action: "SendMessage", name: "BinaryIsBase64ThenPercentCoded", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})

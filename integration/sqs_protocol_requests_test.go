@@ -76,7 +76,7 @@ var reportsOfDecoding = []report{
 		if n := len(r.messages(t)); n != 5 {
 			t.Errorf("received %d, want 5", n)
 		}
-		e.wantCounts(t, u, counts{"1", "5", "0"})
+		e.wantCounts(t, u, counts{Visible: "1", InFlight: "5", Delayed: "0"})
 	}, nil},
 }
 
@@ -91,7 +91,7 @@ var demandsOfRequests = []demand{
 			wantType(t, r, "text/xml")
 			wantType(t, e.post(t, path, jsonHeader("SendMessage"), `{"MessageBody":"b","QueueUrl":"`+u+`"}`).wantOK(t), "application/x-amz-json-1.0")
 		}
-		e.wantCounts(t, u, counts{"6", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "6", InFlight: "0", Delayed: "0"})
 	}},
 	{2, "TheLastSegmentIsTheQueue", "boto 2, fog, KEDA, proxies", func(t *testing.T, e *env) {
 		e.createNamed(t, "jobs", nil)
@@ -101,7 +101,7 @@ var demandsOfRequests = []demand{
 		}
 		e.post(t, "/"+own, formHeader, "Action=SendMessage&MessageBody=b").wantOK(t)
 		e.post(t, "/http://"+e.host+"/"+own, formHeader, "Action=SendMessage&MessageBody=b").wantOK(t)
-		e.wantCounts(t, e.url+"/"+own, counts{"7", "0", "0"})
+		e.wantCounts(t, e.url+"/"+own, counts{Visible: "7", InFlight: "0", Delayed: "0"})
 	}},
 	{3, "QueueURLsAreOnTheCallersHost", "JavaScript v2, Perl, Ruby, PHP, Java v1, Terraform", func(t *testing.T, e *env) {
 		want := "http://queues.example:4566/" + e.account + "/jobs"
@@ -134,7 +134,7 @@ var demandsOfRequests = []demand{
 			e.post(t, "/", formHeader, form).wantOK(t)
 			e.get(t, "/?"+form, nil).wantOK(t)
 		}
-		e.wantCounts(t, u, counts{"4", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "4", InFlight: "0", Delayed: "0"})
 	}},
 	{15, "SignaturesAreTakenAsTheyAre", "Go v2 without a region, Perl, boto 2, sqs of npm", func(t *testing.T, e *env) {
 		const head = "AWS4-HMAC-SHA256 Credential=KEY/20260101/"
@@ -168,9 +168,11 @@ func (e *env) path(url string) string { return strings.TrimPrefix(url, e.url) }
 // createUnderHost makes a queue by a request that names a host of its own.
 func createUnderHost(t *testing.T, e *env, name, host string) *reply {
 	t.Helper()
-	header, body := jsonHeader("CreateQueue"), `{"QueueName":"`+name+`"}`
+	header := jsonHeader("CreateQueue")
+	body := `{"QueueName":"` + name + `"}`
 	if e.wire.query {
-		header, body = formHeader.Clone(), "Action=CreateQueue&QueueName="+name
+		header = formHeader.Clone()
+		body = "Action=CreateQueue&QueueName=" + name
 	}
 	header.Set("Host", host)
 	return e.post(t, "/", header, body).wantOK(t)
@@ -200,7 +202,7 @@ func TestMessagesCrossTheProtocols(t *testing.T) {
 			}
 			e.delete(t, url, got)
 		}
-		e.wantCounts(t, url, counts{"0", "0", "0"})
+		e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	})
 }
 
@@ -220,7 +222,7 @@ func TestStateCrossesTheProtocols(t *testing.T) {
 		e.changeVisibility(t, url, m, 0)
 		m = e.receiveOne(t, url)
 		other.delete(t, url, m)
-		e.wantCounts(t, url, counts{"0", "0", "0"})
+		e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		if diff := cmp.Diff(e.listed(t, &sqs.ListQueuesInput{}), other.listed(t, &sqs.ListQueuesInput{})); diff != "" {
 			t.Errorf("lists differ:\n%s", diff)
 		}

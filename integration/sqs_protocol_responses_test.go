@@ -87,9 +87,11 @@ var demandsOfAnswers = []demand{
 		}
 	}},
 	{11, "ErrorsAreInTheProtocol", "JavaScript v3, Go v1, Go v2", func(t *testing.T, e *env) {
-		header, kind := jsonHeader("NoSuch"), "application/x-amz-json-1.0"
+		header := jsonHeader("NoSuch")
+		kind := "application/x-amz-json-1.0"
 		if e.wire.query {
-			header, kind = formHeader, "text/xml"
+			header = formHeader
+			kind = "text/xml"
 		}
 		for _, path := range []string{"/", "/no/such/path/at/all", "/" + e.account + "/no"} {
 			r := e.post(t, path, header, "Action=NoSuch")
@@ -122,7 +124,8 @@ var demandsOfAnswers = []demand{
 		e.send(t, u, "next")
 		// Outside a bubble we cannot know when the server has noticed, and a
 		// response sent before then counts as a receive.
-		if m := e.receiveOne(t, u, waitFor(20)); e.bubble && receiveCount(m) != "1" {
+		m := e.receiveOne(t, u, waitFor(20))
+		if e.bubble && receiveCount(m) != "1" {
 			t.Errorf("receive count %s, want 1", receiveCount(m))
 		}
 	}},

@@ -14,12 +14,12 @@ func TestFactsOfPurgeQueue(t *testing.T) {
 			e.sendBatch(t, url, "in flight", "visible")
 			e.send(t, url, "delayed", delayed(5))
 			e.receiveOne(t, url, upTo(1), hideFor(5))
-			e.wantCounts(t, url, counts{"1", "1", "1"})
+			e.wantCounts(t, url, counts{Visible: "1", InFlight: "1", Delayed: "1"})
 			e.purge(t, url)
-			e.wantCounts(t, url, counts{"0", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 			e.wantNothing(t, url)
 			time.Sleep(10 * time.Second)
-			e.wantCounts(t, url, counts{"0", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 			e.wantNothing(t, url)
 		}},
 		{action: action, name: "WhatIsSentAfterItIsKept", run: func(t *testing.T, e *env) {
@@ -29,7 +29,7 @@ func TestFactsOfPurgeQueue(t *testing.T) {
 			e.send(t, url, "after")
 			wantBodies(t, e.receive(t, url, hideFor(600)), "after")
 			time.Sleep(10 * time.Second)
-			e.wantCounts(t, url, counts{"0", "1", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "1", Delayed: "0"})
 		}},
 		{action: action, name: "FIFOIdsAreForgotten", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
@@ -44,10 +44,10 @@ func TestFactsOfPurgeQueue(t *testing.T) {
 			e.send(t, "q", "b")
 			time.Sleep(59 * time.Second)
 			e.call(t, action, in).wantRefusal(t, e, batchPrefix+"PurgeQueueInProgress", "Only one PurgeQueue operation on q is allowed every 60 seconds.")
-			e.wantCounts(t, "q", counts{"1", "0", "0"})
+			e.wantCounts(t, "q", counts{Visible: "1", InFlight: "0", Delayed: "0"})
 			time.Sleep(2 * time.Second)
 			e.call(t, action, in).wantOK(t)
-			e.wantCounts(t, "q", counts{"0", "0", "0"})
+			e.wantCounts(t, "q", counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}}.reportedAs("B178"),
 	})
 }

@@ -20,10 +20,13 @@ func badValue(name string) string { return "Invalid value for the parameter " + 
 // deniedBoth are the facts that attributes are refused, when a queue is created
 // and when they are set. The queue is a FIFO queue if they are to be FIFO's.
 func deniedBoth(name string, fifo bool, given attrs, code, text string) []fact {
-	created, set := attrs{}, "q"
+	created := attrs{}
+	set := "q"
 	queue := "new"
 	if fifo {
-		created["FifoQueue"], set, queue = "true", "q.fifo", "new.fifo"
+		created["FifoQueue"] = "true"
+		set = "q.fifo"
+		queue = "new.fifo"
 	}
 	for k, v := range given {
 		created[k] = v
@@ -56,7 +59,8 @@ func keptBoth(name string, fifo bool, given, want attrs) []fact {
 			given := e.world(t, "CreateQueue", args{"a": given})["a"].(attrs)
 			queue := "new"
 			if fifo {
-				queue, given["FifoQueue"] = "new.fifo", "true"
+				queue = "new.fifo"
+				given["FifoQueue"] = "true"
 			}
 			url := e.createNamed(t, queue, given)
 			check(t, e, url)

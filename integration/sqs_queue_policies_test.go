@@ -108,21 +108,24 @@ func TestFactsOfRedrivePolicies(t *testing.T) {
 		facts, removes("RedrivePolicy", want),
 		accepted("SetQueueAttributes", "RedrivePolicyToItself", args{"Attributes": attrs{"RedrivePolicy": target("%ARN")}}),
 		fact{action: "SetQueueAttributes", name: "RedrivePolicyToOneThatDeniesAll", run: func(t *testing.T, e *env) {
-			closed, url := e.create(t, attrs{"RedriveAllowPolicy": `{"redrivePermission":"denyAll"}`}), e.create(t, nil)
+			closed := e.create(t, attrs{"RedriveAllowPolicy": `{"redrivePermission":"denyAll"}`})
+			url := e.create(t, nil)
 			in := args{"QueueUrl": url, "Attributes": attrs{"RedrivePolicy": redriveTo(e.arn(t, closed), 1)}}
 			e.call(t, "SetQueueAttributes", in).wantRefusal(t, e, badParam, anyText)
 			e.setAttributes(t, closed, attrs{"RedriveAllowPolicy": ""})
 			e.call(t, "SetQueueAttributes", in).wantOK(t)
 		}},
 		fact{action: "SetQueueAttributes", name: "RedrivePolicyToOneThatAllowsByQueue", run: func(t *testing.T, e *env) {
-			mine, other := e.create(t, nil), e.create(t, nil)
+			mine := e.create(t, nil)
+			other := e.create(t, nil)
 			open := e.create(t, attrs{"RedriveAllowPolicy": `{"redrivePermission":"byQueue","sourceQueueArns":["` + e.arn(t, mine) + `"]}`})
 			policy := attrs{"RedrivePolicy": redriveTo(e.arn(t, open), 1)}
 			e.call(t, "SetQueueAttributes", args{"QueueUrl": other, "Attributes": policy}).wantRefusal(t, e, badParam, anyText)
 			e.setAttributes(t, mine, policy)
 		}},
 		fact{action: "SetQueueAttributes", name: "RedrivePolicyInACycle", run: func(t *testing.T, e *env) {
-			a, b := e.create(t, nil), e.create(t, nil)
+			a := e.create(t, nil)
+			b := e.create(t, nil)
 			e.setAttributes(t, a, attrs{"RedrivePolicy": redriveTo(e.arn(t, b), 1)})
 			e.setAttributes(t, b, attrs{"RedrivePolicy": redriveTo(e.arn(t, a), 1)})
 		}},

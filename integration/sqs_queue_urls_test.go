@@ -18,7 +18,7 @@ func TestFactsOfQueueURLs(t *testing.T) {
 			e.world(t, "SendMessage", args{})
 			given := strings.NewReplacer("HOST", e.host, "ACCOUNT", e.account).Replace(form)
 			e.send(t, given, "b")
-			e.wantCounts(t, given, counts{"1", "0", "0"})
+			e.wantCounts(t, given, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 			e.delete(t, "q", e.receiveOne(t, given))
 		}}
 	}
@@ -26,9 +26,11 @@ func TestFactsOfQueueURLs(t *testing.T) {
 	path := func(name, form string) fact {
 		return fact{action: anyAction, name: "Path" + name, timeless: true, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
-			header, body := jsonHeader("GetQueueAttributes"), `{"AttributeNames":["QueueArn"]}`
+			header := jsonHeader("GetQueueAttributes")
+			body := `{"AttributeNames":["QueueArn"]}`
 			if e.wire.query {
-				header, body = formHeader, "Action=GetQueueAttributes&AttributeName.1=QueueArn"
+				header = formHeader
+				body = "Action=GetQueueAttributes&AttributeName.1=QueueArn"
 			}
 			r := e.post(t, strings.NewReplacer("HOST", e.host, "ACCOUNT", e.account).Replace(form), header, body).wantOK(t)
 			if arn := "arn:aws:sqs:us-east-1:" + e.account + ":q" + e.closing(); !strings.Contains(r.Body, arn) {
@@ -39,9 +41,11 @@ func TestFactsOfQueueURLs(t *testing.T) {
 	// nowhere is the fact that requests to a path are about no queue.
 	nowhere := func(name, path string) fact {
 		return fact{action: anyAction, name: "PathOfNoQueue" + name, timeless: true, run: func(t *testing.T, e *env) {
-			header, body := jsonHeader("SendMessage"), `{"MessageBody":"b"}`
+			header := jsonHeader("SendMessage")
+			body := `{"MessageBody":"b"}`
 			if e.wire.query {
-				header, body = formHeader, "Action=SendMessage&MessageBody=b"
+				header = formHeader
+				body = "Action=SendMessage&MessageBody=b"
 			}
 			e.post(t, strings.Replace(path, "ACCOUNT", e.account, 1), header, body).wantRefusal(t, e, noQueue, "")
 		}}
@@ -67,9 +71,11 @@ func TestFactsOfQueueURLs(t *testing.T) {
 				"mq.internal:18080": "mq.internal:18080", "127.0.0.1:52478": "127.0.0.1:52478", "[::1]:9324": "[::1]:9324",
 				"mq.internal": "mq.internal:" + port, "127.0.0.1": "127.0.0.1:" + port, "[::1]": "[::1]:" + port, "queues": "queues:" + port,
 			} {
-				h, body := jsonHeader(action), `{"QueueName":"q","QueueNamePrefix":"q"}`
+				h := jsonHeader(action)
+				body := `{"QueueName":"q","QueueNamePrefix":"q"}`
 				if e.wire.query {
-					h, body = formHeader.Clone(), "QueueName=q&QueueNamePrefix=q&Action="+action
+					h = formHeader.Clone()
+					body = "QueueName=q&QueueNamePrefix=q&Action=" + action
 				}
 				h.Set("Host", given)
 				if r, want := e.post(t, "/", h, body).wantOK(t), "http://"+host+"/"+e.account+"/q"+e.closing(); !strings.Contains(r.Body, want) {
@@ -183,11 +189,11 @@ var reportsOfURLs = []report{
 	{3, "B027", "BareNameAsUrl", func(t *testing.T, e *env) {
 		u := e.createNamed(t, "TestQueue", nil)
 		e.send(t, "TestQueue", "b")
-		e.wantCounts(t, "TestQueue", counts{"1", "0", "0"})
+		e.wantCounts(t, "TestQueue", counts{Visible: "1", InFlight: "0", Delayed: "0"})
 		wantBodies(t, e.receive(t, "TestQueue"), "b")
-		e.wantCounts(t, u, counts{"0", "1", "0"})
+		e.wantCounts(t, u, counts{Visible: "0", InFlight: "1", Delayed: "0"})
 		e.purge(t, "TestQueue")
-		e.wantCounts(t, u, counts{"0", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	}, nil},
 	{3, "B029", "DotInTheNameOfAFIFOQueue", func(t *testing.T, e *env) {
 		u := e.createNamed(t, "status.fifo", attrs{"FifoQueue": "true"})

@@ -93,7 +93,7 @@ func TestForgedHandlesDeleteNothing(t *testing.T) {
 				t.Fatalf("character %d changed: %v", at, err)
 			}
 		}
-		e.wantCounts(t, url, counts{"0", "1", "0"})
+		e.wantCounts(t, url, counts{Visible: "0", InFlight: "1", Delayed: "0"})
 	})
 }
 
@@ -104,7 +104,8 @@ func TestNoHandleInTheLog(t *testing.T) {
 	var handles []string
 	for _, w := range wires {
 		e := newEnv(t, p.testServer(), w)
-		queue, other := e.create(t, nil), e.create(t, nil)
+		queue := e.create(t, nil)
+		other := e.create(t, nil)
 		e.send(t, other, "b")
 		handle := *e.receiveOne(t, other).ReceiptHandle
 		for action, in := range map[string]args{
@@ -144,6 +145,6 @@ func TestDiff12OldHandlesDeleteNothing(t *testing.T) {
 		e.changeVisibility(t, url, first, 0)
 		e.receiveOne(t, url)
 		e.delete(t, url, first)
-		e.wantCounts(t, url, counts{"0", "1", "0"})
+		e.wantCounts(t, url, counts{Visible: "0", InFlight: "1", Delayed: "0"})
 	})
 }

@@ -10,9 +10,11 @@ import (
 // The semantics of receives are elsewhere; this is what a request may say.
 func TestFactsOfReceiveMessage(t *testing.T) {
 	const action = "ReceiveMessage"
-	const most, wait, hidden = " for parameter MaxNumberOfMessages is invalid. Reason: Must be between 1 and 10, if provided.",
-		" for parameter WaitTimeSeconds is invalid. Reason: Must be >= 0 and <= 20, if provided.",
-		" for parameter VisibilityTimeout is invalid. Reason: Must be >= 0 and <= 43200, if provided."
+	const (
+		most   = " for parameter MaxNumberOfMessages is invalid. Reason: Must be between 1 and 10, if provided."
+		wait   = " for parameter WaitTimeSeconds is invalid. Reason: Must be >= 0 and <= 20, if provided."
+		hidden = " for parameter VisibilityTimeout is invalid. Reason: Must be >= 0 and <= 43200, if provided."
+	)
 	// received is the fact of how many of eleven messages one call gives.
 	received := func(name string, in args, want int) fact {
 		return fact{action: action, name: name, timeless: true, run: func(t *testing.T, e *env) {
@@ -119,7 +121,7 @@ func TestFactsOfReceive(t *testing.T) {
 			e.send(t, url, "visible")
 			e.send(t, url, "delayed", delayed(90))
 			time.Sleep(61 * time.Second)
-			e.wantCounts(t, url, counts{"0", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 			wantTaken(t, e.pull(t, url, all), "")
 			e.call(t, "DeleteMessage", args{"QueueUrl": url, "ReceiptHandle": held.ReceiptHandle}).wantVoid(t, "DeleteMessage")
 		}},
@@ -155,21 +157,21 @@ func TestFactsOfReceive(t *testing.T) {
 		{action: "GetQueueAttributes", name: "CountersFollowTheStates", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"DelaySeconds": "1", "VisibilityTimeout": "1"})
 			e.send(t, url, "b")
-			e.wantCounts(t, url, counts{"0", "0", "1"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "1"})
 			time.Sleep(time.Second)
-			e.wantCounts(t, url, counts{"1", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 			m := e.receiveOne(t, url)
-			e.wantCounts(t, url, counts{"0", "1", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "1", Delayed: "0"})
 			time.Sleep(time.Second)
-			e.wantCounts(t, url, counts{"1", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 			e.delete(t, url, m)
-			e.wantCounts(t, url, counts{"0", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}},
 		fact{action: "GetQueueAttributes", name: "MessagesOfALockedGroupCountAsVisible", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			e.put(t, url, "g-1", "g-2", "g-3")
 			wantTaken(t, e.pull(t, url, nil), "g-1")
-			e.wantCounts(t, url, counts{"2", "1", "0"})
+			e.wantCounts(t, url, counts{Visible: "2", InFlight: "1", Delayed: "0"})
 			wantTaken(t, e.pull(t, url, all), "")
 		}}.reportedAs("B176"),
 	})

@@ -124,7 +124,9 @@ var reportsOfShapes = []report{
 		u := e.create(t, nil)
 		e.send(t, u, "b")
 		a := e.receiveOne(t, u).Attributes
-		sent, first, now := a["SentTimestamp"], a["ApproximateFirstReceiveTimestamp"], fmt.Sprint(time.Now().UnixMilli()+5)
+		sent := a["SentTimestamp"]
+		first := a["ApproximateFirstReceiveTimestamp"]
+		now := fmt.Sprint(time.Now().UnixMilli() + 5)
 		if digits := regexp.MustCompile(`^[0-9]{13}$`); !digits.MatchString(sent) || !digits.MatchString(first) || sent > first || first > now {
 			t.Errorf("sent %s, first received %s, now %s", sent, first, now)
 		}

@@ -19,7 +19,10 @@ func TestFactsOfSendMessageBatch(t *testing.T) {
 		return fmt.Sprintf("Batch requests cannot be longer than 1048576 bytes. You have sent %d bytes.", n)
 	}
 	in := func(entries ...any) args { return args{"Entries": list(entries)} }
-	body := func(with args) args { with["MessageBody"] = "b"; return with }
+	body := func(with args) args {
+		with["MessageBody"] = "b"
+		return with
+	}
 	// whole is the fact that one entry makes a FIFO queue refuse all of them.
 	whole := func(name string, with args, text string) fact {
 		bad := toFIFO(with)
@@ -65,12 +68,17 @@ func TestFactsOfSendMessageBatch(t *testing.T) {
 			url := e.create(t, attrs{"MaximumMessageSize": "1024"})
 			ok, failed := e.call(t, action, args{"QueueUrl": url, "Entries": list{sized("a", half[:1024]), sized("b", half[:1025])}}).batch(t, e, action)
 			wantList(t, ok, "a")
-			wantEntries(t, failed, batchEntry{"b", badParam, "One or more parameters cannot be validated. Reason: Message must be shorter than 1024 bytes.", true})
+			wantEntries(t, failed, batchEntry{
+				ID:          "b",
+				Code:        badParam,
+				Message:     "One or more parameters cannot be validated. Reason: Message must be shorter than 1024 bytes.",
+				SenderFault: true,
+			})
 		}},
 		{action: action, name: "TheSumMayBeAboveTheQueuesMost", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"MaximumMessageSize": "1024"})
 			e.call(t, action, args{"QueueUrl": url, "Entries": list{sized("a", half[:1024]), sized("b", half[:1024])}}).wantOK(t)
-			e.wantCounts(t, url, counts{"2", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "2", InFlight: "0", Delayed: "0"})
 		}},
 		entryFails(action, "AnIllegalCharacter", args{"MessageBody": "a\x01b"}, "InvalidMessageContents", badBody),
 		entryFails(action, "AnEmptyBody", args{"MessageBody": ""}, noParam, "The request must contain the parameter SendMessageBatchRequestEntry.2.MessageBody."),
@@ -98,7 +106,7 @@ func TestFactsOfSendMessageBatch(t *testing.T) {
 		{action: action, name: "DelaysOfEntries", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"DelaySeconds": "10"})
 			e.call(t, action, args{"QueueUrl": url, "Entries": list{body(args{"Id": "a", "DelaySeconds": 0}), body(args{"Id": "b", "DelaySeconds": 4}), body(args{"Id": "c"})}}).wantOK(t)
-			e.wantCounts(t, url, counts{"1", "0", "2"})
+			e.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "2"})
 		}},
 		whole("WithoutAGroup", args{"MessageGroupId": nil}, "The request must contain the parameter MessageGroupId."),
 		whole("WithoutAnId", args{"MessageDeduplicationId": nil}, noDedup),
@@ -181,6 +189,6 @@ func TestSendMessageBatchFailsInPart(t *testing.T) {
 			t.Errorf("outcome (-want +got):\n%s", diff)
 		}
 		wantBodies(t, e.receive(t, url), "1", "2")
-		e.wantCounts(t, url, counts{"0", "2", "0"})
+		e.wantCounts(t, url, counts{Visible: "0", InFlight: "2", Delayed: "0"})
 	})
 }

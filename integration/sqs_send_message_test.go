@@ -38,10 +38,16 @@ func toFIFO(with args) args {
 
 func TestFactsOfSendMessage(t *testing.T) {
 	const action = "SendMessage"
-	const noGroup, noBody = "The request must contain the parameter MessageGroupId.", "The request must contain the parameter MessageBody."
+	const (
+		noGroup = "The request must contain the parameter MessageGroupId."
+		noBody  = "The request must contain the parameter MessageBody."
+	)
 	const delay = " for parameter DelaySeconds is invalid. Reason: DelaySeconds must be >= 0 and <= 900."
 	long := strings.Repeat("i", 129)
-	body := func(with args) args { with["MessageBody"] = "b"; return with }
+	body := func(with args) args {
+		with["MessageBody"] = "b"
+		return with
+	}
 	// shows is the fact of the optional members that an answer has.
 	shows := func(name string, in args, members ...string) fact {
 		return fact{action: action, name: name, run: func(t *testing.T, e *env) {
@@ -110,7 +116,7 @@ func TestFactsOfSendMessage(t *testing.T) {
 		{action: action, name: "FIFOADelayOfZeroIsTheQueues", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"DelaySeconds": "5"})
 			e.call(t, action, toFIFO(args{"QueueUrl": url, "DelaySeconds": 0})).wantOK(t)
-			e.wantCounts(t, url, counts{"0", "0", "1"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "1"})
 		}},
 		refused(action, "ADelayOf901", body(args{"DelaySeconds": 901}), badParam, "Value 901"+delay),
 		refused(action, "ANegativeDelay", body(args{"DelaySeconds": -1}), badParam, "Value -1"+delay),
@@ -119,7 +125,7 @@ func TestFactsOfSendMessage(t *testing.T) {
 			url := e.create(t, attrs{"DelaySeconds": "10"})
 			e.call(t, action, body(args{"QueueUrl": url, "DelaySeconds": 0})).wantOK(t)
 			e.send(t, url, "queue's")
-			e.wantCounts(t, url, counts{"1", "0", "1"})
+			e.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "1"})
 		}},
 		refused(action, "AListOfTexts", body(args{"MessageAttributes": map[string]args{"a": {"DataType": "String", "StringListValues": list{"x"}}}}), unsupported, listValues).only(onlyJSON),
 		refused(action, "AListOfBytes", body(args{"MessageAttributes": map[string]args{"a": {"DataType": "Binary", "BinaryListValues": list{"AA=="}}}}), unsupported, listValues).only(onlyJSON),
@@ -139,9 +145,11 @@ func TestFactsOfSendMessage(t *testing.T) {
 		}},
 		{action: action, name: "TheTraceOfTheRequestBecomesTheMessages", run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
-			header, text := jsonHeader(action), `{"QueueUrl":"q","MessageBody":"b"}`
+			header := jsonHeader(action)
+			text := `{"QueueUrl":"q","MessageBody":"b"}`
 			if e.wire.query {
-				header, text = formHeader.Clone(), "Action=SendMessage&QueueUrl=q&MessageBody=b"
+				header = formHeader.Clone()
+				text = "Action=SendMessage&QueueUrl=q&MessageBody=b"
 			}
 			header.Set("X-Amzn-Trace-Id", trace)
 			e.post(t, "/", header, text).wantOK(t)

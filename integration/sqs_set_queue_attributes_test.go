@@ -80,7 +80,7 @@ func TestFactsOfChangedAttributes(t *testing.T) {
 			time.Sleep(61 * time.Second)
 			e.setAttributes(t, url, attrs{"MessageRetentionPeriod": "60"})
 			e.wantNothing(t, url)
-			e.wantCounts(t, url, counts{"0", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}},
 		{action: action, name: "MaximumMessageSizeIsForLaterSends", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
@@ -174,7 +174,8 @@ var reportsOfQueueAttributes = []report{
 			t.Helper()
 			return e.call(t, "SetQueueAttributes", args{"QueueUrl": u, "Attributes": a})
 		}
-		u, fifo := e.create(t, nil), e.createFIFO(t, nil)
+		u := e.create(t, nil)
+		fifo := e.createFIFO(t, nil)
 		set(u, attrs{"FifoQueue": "true"}).wantStatus(t, 400).wantCode(t, "InvalidAttributeName").wantMessage(t, "Unknown Attribute FifoQueue.")
 		set(u, attrs{"FifoQueue": "false"}).wantStatus(t, 400).wantCode(t, "InvalidAttributeName").wantMessage(t, "Unknown Attribute FifoQueue.")
 		set(fifo, attrs{"FifoQueue": "false"}).wantStatus(t, 400).wantCode(t, "InvalidAttributeValue").

@@ -16,9 +16,11 @@ func signed(name, account, region string, headers ...string) fact {
 		}
 		e = e.client(t, e.wire, e.account, region)
 		e.createNamed(t, "q", nil)
-		h, body := jsonHeader("SendMessage"), `{"QueueUrl":"q","MessageBody":"b"}`
+		h := jsonHeader("SendMessage")
+		body := `{"QueueUrl":"q","MessageBody":"b"}`
 		if e.wire.query {
-			h, body = formHeader.Clone(), "Action=SendMessage&Version=2012-11-05&QueueUrl=q&MessageBody=b"
+			h = formHeader.Clone()
+			body = "Action=SendMessage&Version=2012-11-05&QueueUrl=q&MessageBody=b"
 		}
 		h["Authorization"] = nil
 		for i := 0; i+1 < len(headers); i += 2 {
@@ -43,7 +45,10 @@ func inAccount(text, account string) string {
 // The server does not verify signatures; it takes account and region from them
 // and is lenient about their form.
 func TestFactsOfSignatures(t *testing.T) {
-	const nobody, rest = "000000000000", ", SignedHeaders=host;x-amz-date, Signature=00"
+	const (
+		nobody = "000000000000"
+		rest   = ", SignedHeaders=host;x-amz-date, Signature=00"
+	)
 	runFacts(t, []fact{
 		signed("Unsigned", nobody, "us-east-1"),
 		signed("AccountAndRegionOfTheScope", "ACCOUNT", "eu-central-1", "Authorization", "AWS4-HMAC-SHA256 Credential=ACCOUNT/20260101/eu-central-1/sqs/aws4_request"+rest),
@@ -91,9 +96,11 @@ func TestFactsOfSignatures(t *testing.T) {
 func TestDiff06SignaturesAreNotVerified(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		url := e.create(t, nil)
-		header, body := jsonHeader("SendMessage"), `{"QueueUrl":"`+url+`","MessageBody":"b"}`
+		header := jsonHeader("SendMessage")
+		body := `{"QueueUrl":"` + url + `","MessageBody":"b"}`
 		if e.wire.query {
-			header, body = formHeader, "Action=SendMessage&MessageBody=b&QueueUrl="+url
+			header = formHeader
+			body = "Action=SendMessage&MessageBody=b&QueueUrl=" + url
 		}
 		for _, authorization := range [][]string{
 			nil,
@@ -106,7 +113,7 @@ func TestDiff06SignaturesAreNotVerified(t *testing.T) {
 			h[http.CanonicalHeaderKey("X-Amz-Date")] = []string{"20150101T000000Z"}
 			e.post(t, "/", h, body).wantOK(t)
 		}
-		e.wantCounts(t, url, counts{"4", "0", "0"})
+		e.wantCounts(t, url, counts{Visible: "4", InFlight: "0", Delayed: "0"})
 	})
 }
 

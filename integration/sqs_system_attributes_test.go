@@ -21,7 +21,8 @@ func TestFactsOfMessageSystemAttributes(t *testing.T) {
 		{action: action, name: "SystemAttributesAreNotPartOfTheSize", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"MaximumMessageSize": "1024"})
 			in := system("AWSTraceHeader", value("String", trace))
-			in["QueueUrl"], in["MessageBody"] = url, strings.Repeat("x", 1024)
+			in["QueueUrl"] = url
+			in["MessageBody"] = strings.Repeat("x", 1024)
 			e.call(t, action, in).wantOK(t)
 		}},
 		fact{action: "ReceiveMessage", name: "TheTraceComesBack", run: func(t *testing.T, e *env) {
@@ -93,7 +94,9 @@ func TestFactsOfSystemAttributes(t *testing.T) {
 			other.send(t, url, "of another")
 			e.send(t, url, "again")
 			got := e.pull(t, url, all)
-			a, b, c := got[0].Attributes["SenderId"], got[1].Attributes["SenderId"], got[2].Attributes["SenderId"]
+			a := got[0].Attributes["SenderId"]
+			b := got[1].Attributes["SenderId"]
+			c := got[2].Attributes["SenderId"]
 			if !regexp.MustCompile(`^AIDA[A-Z0-9]{17}$`).MatchString(a) || a != c || a == b {
 				t.Errorf("the senders are %q, %q and %q", a, b, c)
 			}

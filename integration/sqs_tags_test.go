@@ -56,7 +56,8 @@ func TestTagsAreSetChangedAndRemoved(t *testing.T) {
 		url := *created.QueueUrl
 		e.wantTags(t, url, attrs{"k1": "v1", "k2": "v2"})
 
-		odd, value := "a b_.:/=+-@é", "ü 世 _.:/=+-@"
+		odd := "a b_.:/=+-@é"
+		value := "ü 世 _.:/=+-@"
 		given := attrs{"k2": "new", "K1": "other case", "empty": "", odd: value}
 		if _, err := e.sqs.TagQueue(t.Context(), &sqs.TagQueueInput{QueueUrl: &url, Tags: given}); err != nil {
 			t.Fatal(err)

@@ -133,7 +133,8 @@ func TestMissingQueueIsATypedErrorOfEveryAction(t *testing.T) {
 
 func TestTypedErrors(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
-		url, elsewhere := e.createNamed(t, "errors", nil), e.create(t, nil)
+		url := e.createNamed(t, "errors", nil)
+		elsewhere := e.create(t, nil)
 		e.send(t, elsewhere, "b")
 		foreign := e.receiveOne(t, elsewhere).ReceiptHandle
 		ids := func(ids ...string) []types.SendMessageBatchRequestEntry {
@@ -185,7 +186,7 @@ func TestTypedErrors(t *testing.T) {
 				t.Errorf("%s: %v has not the SDK's type", name, tt.err)
 			}
 		}
-		e.wantCounts(t, url, counts{"0", "0", "0"})
-		e.wantCounts(t, elsewhere, counts{"0", "1", "0"})
+		e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
+		e.wantCounts(t, elsewhere, counts{Visible: "0", InFlight: "1", Delayed: "0"})
 	})
 }

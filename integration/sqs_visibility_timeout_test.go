@@ -33,10 +33,10 @@ func TestFactsOfVisibility(t *testing.T) {
 			e.send(t, url, "b")
 			handle := e.hold(t, url, 100)
 			e.change(t, url, handle, 0).wantOK(t)
-			e.wantCounts(t, url, counts{"1", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 			// Its handle still deletes it.
 			e.remove(t, url, handle).wantOK(t)
-			e.wantCounts(t, url, counts{"0", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}}.reportedAs("B120").alsoOnBinary(),
 		{action: change, name: "ReceivedForTwelveHours", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
@@ -71,7 +71,7 @@ func TestFactsOfVisibility(t *testing.T) {
 			e.wantNothing(t, url)
 			e.change(t, url, handle, 1).wantHandleRefused(t, handle, goneText)
 			e.remove(t, url, handle).wantVoid(t, "DeleteMessage")
-			e.wantCounts(t, dlq, counts{"1", "0", "0"})
+			e.wantCounts(t, dlq, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 		}},
 		{action: change, name: "OlderHandleOnAFIFOQueue", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
@@ -87,7 +87,7 @@ func TestFactsOfVisibility(t *testing.T) {
 			url := e.create(t, attrs{"VisibilityTimeout": "2"})
 			e.send(t, url, "b")
 			e.receiveOne(t, url)
-			e.wantCounts(t, url, counts{"0", "1", "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "1", Delayed: "0"})
 			time.Sleep(1999 * time.Millisecond)
 			e.wantNothing(t, url)
 			time.Sleep(time.Millisecond)
@@ -111,7 +111,7 @@ func TestFactsOfVisibility(t *testing.T) {
 			url := e.create(t, nil)
 			e.send(t, url, "b")
 			first := e.pullOne(t, url, args{"VisibilityTimeout": 0})
-			e.wantCounts(t, url, counts{"1", "0", "0"})
+			e.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 			again := e.pullOne(t, url, args{"VisibilityTimeout": 0, "AttributeNames": list{"All"}})
 			if again.ReceiptHandle == first.ReceiptHandle || again.MessageId != first.MessageId || again.Attributes["ApproximateReceiveCount"] != "2" {
 				t.Errorf("first %+v, then %+v", first, again)
@@ -171,9 +171,9 @@ var reportsOfVisibility = []report{
 		e.put(t, u, "g-1")
 		e.call(t, "DeleteMessage", args{"QueueUrl": u, "ReceiptHandle": *e.receiveOne(t, u).ReceiptHandle}).wantStatus(t, 400).
 			wantCode(t, "InvalidParameterValue").wantText(t, "Reason: The receipt handle has expired.")
-		e.wantCounts(t, u, counts{"1", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 		e.call(t, "DeleteMessage", args{"QueueUrl": u, "ReceiptHandle": *e.receiveOne(t, u, hideFor(30)).ReceiptHandle}).wantOK(t)
-		e.wantCounts(t, u, counts{"0", "0", "0"})
+		e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	}, nil},
 	{13, "B125", "OnceInAnAnswer", func(t *testing.T, e *env) {
 		for _, want := range []int{1, 3} {
@@ -194,7 +194,7 @@ var reportsOfVisibility = []report{
 					t.Errorf("%d messages, %d different, want %d", len(ms), len(seen), want)
 				}
 			}
-			e.wantCounts(t, u, counts{fmt.Sprint(want), "0", "0"})
+			e.wantCounts(t, u, counts{Visible: fmt.Sprint(want), InFlight: "0", Delayed: "0"})
 			if n := len(e.call(t, "ReceiveMessage", args{"QueueUrl": u, "MaxNumberOfMessages": 10, "VisibilityTimeout": 0}).messages(t)); n != want {
 				t.Errorf("%d messages by the request's own timeout", n)
 			}
@@ -233,7 +233,7 @@ func TestNoMessageStandsTwiceInAnAnswer(t *testing.T) {
 		for range 20 {
 			wantBodies(t, e.receive(t, url), "only")
 		}
-		e.wantCounts(t, url, counts{"1", "0", "0"})
+		e.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 		if m := e.receiveOne(t, url); receiveCount(m) != "21" {
 			t.Errorf("receive count %s, want 21", receiveCount(m))
 		}

@@ -302,7 +302,8 @@ func (c *stormWorker) message(queue string) args {
 	in := args{"MessageBody": fmt.Sprintf("%s/%s/%d", queue, c.name, c.made)}
 	switch {
 	case strings.HasSuffix(queue, ".fifo"):
-		in["MessageGroupId"], in["MessageDeduplicationId"] = fmt.Sprint("g", c.random.IntN(5)), in["MessageBody"]
+		in["MessageGroupId"] = fmt.Sprint("g", c.random.IntN(5))
+		in["MessageDeduplicationId"] = in["MessageBody"]
 	case queue == "fair":
 		in["MessageGroupId"] = fmt.Sprint("g", c.random.IntN(5))
 	case c.random.IntN(5) == 0:

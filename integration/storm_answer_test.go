@@ -71,7 +71,7 @@ func (r *reply) outcomes(t *testing.T, n int) []result {
 			continue
 		}
 		seen[i] = true
-		all[i] = result{l.Code, l.MessageID, l.SequenceNumber}
+		all[i] = result{code: l.Code, id: l.MessageID, number: l.SequenceNumber}
 	}
 	if err != nil || len(seen) != n {
 		t.Errorf("there are %d of %d entries in %s: %v", len(seen), n, r.Body, err)
@@ -100,7 +100,7 @@ func (r *reply) task(t *testing.T) (newest moving) {
 		t.Errorf("%v in %s", err, r.Body)
 	}
 	if len(j.Results) > 0 {
-		newest = moving{j.Results[0].Status, j.Results[0].Moved, j.Results[0].ToMove}
+		newest = moving{status: j.Results[0].Status, moved: j.Results[0].Moved, toMove: j.Results[0].ToMove}
 	}
 	return newest
 }

@@ -31,7 +31,8 @@ type held struct {
 func (m held) elsewhere(newID bool) held {
 	n := held{body: m.body, group: m.group, id: m.id, was: m.was, key: m.key + "'"}
 	if newID {
-		n.id, n.was = "", m.id
+		n.id = ""
+		n.was = m.id
 	}
 	return n
 }
@@ -49,7 +50,7 @@ type baseQueue struct {
 }
 
 func (q *baseQueue) copy() baseQueue {
-	n := baseQueue{slices.Clone(q.messages), maps.Clone(q.handles), q.most, nil}
+	n := baseQueue{messages: slices.Clone(q.messages), handles: maps.Clone(q.handles), most: q.most, letters: nil}
 	if n.handles == nil {
 		n.handles = map[int]string{}
 	}
@@ -96,7 +97,9 @@ func (q *baseQueue) give(s step, want []*held, got []taken) bool {
 		m.receives++
 		m.hidden = s.hidden
 		if len(got) == 0 || got[0].body != m.body {
-			if m.handle, m.missed = 0, true; !s.besides {
+			m.handle = 0
+			m.missed = true
+			if !s.besides {
 				return false
 			}
 			continue

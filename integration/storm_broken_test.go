@@ -57,7 +57,11 @@ func stored(numbers ...string) (a answer) {
 	return a
 }
 
-var good, counting, purging = answer{}, step{do: "count"}, step{do: "purge"}
+var (
+	good     = answer{}
+	counting = step{do: "count"}
+	purging  = step{do: "purge"}
+)
 
 // The checker accepts valid histories. It rejects those of a queue that loses,
 // duplicates, reorders, miscounts or resurrects messages.
@@ -66,16 +70,16 @@ func TestStormCheckerCanFail(t *testing.T) {
 	runScripts(t, map[string]scripted{
 		"OneAfterTheOther": {true, "q", func(s *script) {
 			s.then(sends("a", "b"), good)
-			s.then(takes(1), gives(taken{"a", 1, ""}))
+			s.then(takes(1), gives(taken{body: "a", handle: 1, id: ""}))
 			s.then(counting, answer{counts: [3]int{1, 1, 0}})
 			s.then(deletes(1), good)
-			s.then(takes(2), gives(taken{"b", 2, ""}))
+			s.then(takes(2), gives(taken{body: "b", handle: 2, id: ""}))
 		}},
 		"EitherOrder": {true, "q", func(s *script) {
 			s.beside(sends("a"), good, sends("b"), good)
-			s.then(takes(2), gives(taken{"b", 1, ""}, taken{"a", 2, ""}))
+			s.then(takes(2), gives(taken{body: "b", handle: 1, id: ""}, taken{body: "a", handle: 2, id: ""}))
 		}},
-		"TakenBesideItsSend":     {true, "q", func(s *script) { s.beside(sends("a"), good, takes(1), gives(taken{"a", 1, ""})) }},
+		"TakenBesideItsSend":     {true, "q", func(s *script) { s.beside(sends("a"), good, takes(1), gives(taken{body: "a", handle: 1, id: ""})) }},
 		"LateAfterThreeReceives": {true, "q", thrice("b")},
 		"MissedBesideAPurge": {true, "q", func(s *script) {
 			s.then(sends("a", "b"), good)
@@ -84,46 +88,58 @@ func TestStormCheckerCanFail(t *testing.T) {
 		}},
 		"TakenAgainBesideAPurge": {true, "q", func(s *script) {
 			s.then(sends("a", "b"), good)
-			s.write(takes(1), gives(taken{"c", 1, ""}), s.at+10, s.at+99)
+			s.write(takes(1), gives(taken{body: "c", handle: 1, id: ""}), s.at+10, s.at+99)
 			s.then(counting, answer{counts: [3]int{1, 1, 0}})
 			s.then(purging, good)
 			s.then(sends("c"), good)
 		}},
-		"Lost": {false, "q", func(s *script) { s.then(sends("a"), good); s.then(takes(1), gives()) }},
+		"Lost": {false, "q", func(s *script) {
+			s.then(sends("a"), good)
+			s.then(takes(1), gives())
+		}},
 		"Reordered": {false, "q", func(s *script) {
 			s.then(sends("a"), good)
 			s.then(sends("b"), good)
-			s.then(takes(1), gives(taken{"b", 1, ""}))
+			s.then(takes(1), gives(taken{body: "b", handle: 1, id: ""}))
 		}},
 		"HalfABatch": {false, "q", func(s *script) { s.beside(sends("a", "b"), good, counting, answer{counts: [3]int{1, 0, 0}}) }},
 		"HeldTwice": {false, "q", func(s *script) {
 			s.then(sends("a"), good)
-			s.beside(takes(1), gives(taken{"a", 1, ""}), takes(1), gives(taken{"a", 2, ""}))
+			s.beside(takes(1), gives(taken{body: "a", handle: 1, id: ""}), takes(1), gives(taken{body: "a", handle: 2, id: ""}))
 		}},
-		"Invented":               {false, "q", func(s *script) { s.then(takes(1), gives(taken{"a", 1, ""})); s.then(sends("a"), good) }},
-		"FewerThanThereAre":      {false, "q", func(s *script) { s.then(sends("a", "b"), good); s.then(takes(2), gives(taken{"a", 1, ""})) }},
+		"Invented": {false, "q", func(s *script) {
+			s.then(takes(1), gives(taken{body: "a", handle: 1, id: ""}))
+			s.then(sends("a"), good)
+		}},
+		"FewerThanThereAre": {false, "q", func(s *script) {
+			s.then(sends("a", "b"), good)
+			s.then(takes(2), gives(taken{body: "a", handle: 1, id: ""}))
+		}},
 		"TheFourthInItsOldPlace": {false, "q", thrice("a")},
 		"BackAfterDelete": {false, "q", func(s *script) {
 			s.then(sends("a"), good)
-			s.then(step{do: "receive", most: 1}, gives(taken{"a", 1, ""}))
+			s.then(step{do: "receive", most: 1}, gives(taken{body: "a", handle: 1, id: ""}))
 			s.then(deletes(1), good)
-			s.then(takes(1), gives(taken{"a", 2, ""}))
+			s.then(takes(1), gives(taken{body: "a", handle: 2, id: ""}))
 		}},
 		"BackAfterPurge": {false, "q", func(s *script) {
 			s.then(sends("a"), good)
 			s.then(purging, good)
-			s.then(takes(1), gives(taken{"a", 1, ""}))
+			s.then(takes(1), gives(taken{body: "a", handle: 1, id: ""}))
 		}},
-		"Miscounted": {false, "q", func(s *script) { s.then(sends("a"), good); s.then(counting, good) }},
+		"Miscounted": {false, "q", func(s *script) {
+			s.then(sends("a"), good)
+			s.then(counting, good)
+		}},
 		"MissedAndStillThere": {false, "q", func(s *script) {
 			s.then(sends("a", "b"), good)
-			s.then(takes(1), gives(taken{"a", 1, ""}))
+			s.then(takes(1), gives(taken{body: "a", handle: 1, id: ""}))
 			s.beside(takes(1), gives(), deletes(1), good)
 			s.then(counting, answer{counts: [3]int{0, 1, 0}})
 		}},
 		"HandleOfAnotherLife": {false, "q", func(s *script) {
 			s.then(sends("a"), good)
-			s.then(takes(1), gives(taken{"a", 1, ""}))
+			s.then(takes(1), gives(taken{body: "a", handle: 1, id: ""}))
 			s.then(step{do: "remove"}, good)
 			s.then(step{do: "create"}, good)
 			s.then(deletes(1), good)
@@ -132,25 +148,25 @@ func TestStormCheckerCanFail(t *testing.T) {
 			s.then(sendsTo("a1", "a"), stored("1"))
 			s.then(sendsTo("b1", "b"), stored("2"))
 			s.then(sendsTo("a2", "a"), stored("3"))
-			s.then(takes(2), gives(taken{"a1", 1, ""}, taken{"a2", 2, ""}))
+			s.then(takes(2), gives(taken{body: "a1", handle: 1, id: ""}, taken{body: "a2", handle: 2, id: ""}))
 			s.then(frees(1), good)
-			s.then(takes(3), gives(taken{"b1", 3, ""}, taken{"a1", 4, ""}))
+			s.then(takes(3), gives(taken{body: "b1", handle: 3, id: ""}, taken{body: "a1", handle: 4, id: ""}))
 		}},
 		"BehindALock": {false, "q.fifo", func(s *script) {
 			s.then(sendsTo("a1", "a"), stored("1"))
 			s.then(sendsTo("a2", "a"), stored("2"))
-			s.then(takes(1), gives(taken{"a1", 1, ""}))
-			s.then(takes(1), gives(taken{"a2", 2, ""}))
+			s.then(takes(1), gives(taken{body: "a1", handle: 1, id: ""}))
+			s.then(takes(1), gives(taken{body: "a2", handle: 2, id: ""}))
 		}},
 		"GroupReordered": {false, "q.fifo", func(s *script) {
 			s.then(sendsTo("a1", "a"), stored("1"))
 			s.then(sendsTo("a2", "a"), stored("2"))
-			s.then(takes(2), gives(taken{"a2", 1, ""}, taken{"a1", 2, ""}))
+			s.then(takes(2), gives(taken{body: "a2", handle: 1, id: ""}, taken{body: "a1", handle: 2, id: ""}))
 		}},
 		"OutOfTurn": {false, "q.fifo", func(s *script) {
 			s.then(sendsTo("a1", "a"), stored("1"))
 			s.then(sendsTo("b1", "b"), stored("2"))
-			s.then(takes(1), gives(taken{"b1", 1, ""}))
+			s.then(takes(1), gives(taken{body: "b1", handle: 1, id: ""}))
 		}},
 		"StoredTwice": {false, "q.fifo", func(s *script) {
 			s.then(sendsTo("a1", "a"), stored("1"))
@@ -163,7 +179,7 @@ func TestStormCheckerCanFail(t *testing.T) {
 		"AttemptForgotten": {false, "q.fifo", func(s *script) {
 			try := step{do: "receive", most: 1, hidden: true, attempt: "try"}
 			s.then(sendsTo("a1", "a"), stored("1"))
-			s.then(try, gives(taken{"a1", 1, ""}))
+			s.then(try, gives(taken{body: "a1", handle: 1, id: ""}))
 			s.then(try, gives())
 		}},
 	})
@@ -198,9 +214,9 @@ func thrice(then string) func(s *script) {
 	return func(s *script) {
 		s.then(sends("a"), good)
 		for handle := 1; handle <= 3; handle++ {
-			s.then(step{do: "receive", most: 1}, gives(taken{"a", handle, ""}))
+			s.then(step{do: "receive", most: 1}, gives(taken{body: "a", handle: handle, id: ""}))
 		}
 		s.then(sends("b"), good)
-		s.then(takes(1), gives(taken{then, 4, ""}))
+		s.then(takes(1), gives(taken{body: then, handle: 4, id: ""}))
 	}
 }

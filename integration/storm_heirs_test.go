@@ -10,13 +10,15 @@ import (
 // came.
 func (s *storm) emptyLives() map[string]int {
 	s.t.Helper()
-	c, came := s.worker[0], map[string]int{}
+	c := s.worker[0]
+	came := map[string]int{}
 	deadline := time.Now().Add(patience)
 	for _, queue := range stormPassing {
 		c.call("CreateQueue", "", args{"QueueName": queue, "Attributes": s.attributes(queue)}, "QueueAlreadyExists")
 		for sum := 1; sum > 0; {
 			for _, m := range c.call("ReceiveMessage", queue, args{"MaxNumberOfMessages": 10, "VisibilityTimeout": 60, "WaitTimeSeconds": 1}).messages(s.t) {
-				if came[m.Body]++; came[m.Body] > 1 {
+				came[m.Body]++
+				if came[m.Body] > 1 {
 					s.t.Errorf("%s came %d times at the end", m.Body, came[m.Body])
 				}
 				c.call("DeleteMessage", queue, args{"ReceiptHandle": m.ReceiptHandle}).wantOK(s.t)
@@ -44,7 +46,8 @@ func (c *stormWorker) outlive(queue string) {
 		c.call("CreateQueue", "", args{"QueueName": queue, "Attributes": c.attributes(queue)}).wantOK(c.t)
 		in := args{"MessageBody": "heir of " + queue}
 		if strings.HasSuffix(queue, ".fifo") {
-			in["MessageGroupId"], in["MessageDeduplicationId"] = "g", "heir"
+			in["MessageGroupId"] = "g"
+			in["MessageDeduplicationId"] = "heir"
 		}
 		c.call("SendMessage", queue, in).wantOK(c.t)
 		got := c.call("ReceiveMessage", queue, args{"VisibilityTimeout": 60}).messages(c.t)
@@ -67,10 +70,10 @@ func TestStormJudgesLives(t *testing.T) {
 	t.Parallel()
 	const q = "life-1"
 	sent := func(l *lives, body, id string, called, answered int64) {
-		l.sends[body] = append(l.sends[body], lifeSend{span{called, answered}, q, id})
+		l.sends[body] = append(l.sends[body], lifeSend{span: span{called, answered}, queue: q, id: id})
 	}
 	seen := func(l *lives, body string, called, answered int64) {
-		l.deliveries = append(l.deliveries, lifeDelivery{span{called, answered}, q, body})
+		l.deliveries = append(l.deliveries, lifeDelivery{span: span{called, answered}, queue: q, body: body})
 		l.came["of "+body] = span{called, answered}
 	}
 	ended := func(l *lives, called, answered int64) {
@@ -78,18 +81,41 @@ func TestStormJudgesLives(t *testing.T) {
 		l.ends[q] = append(l.ends[q], span{called, answered})
 	}
 	used := func(l *lives, handle, code string, called, answered int64) {
-		l.settles = append(l.settles, lifeSettle{span{called, answered}, q, "DeleteMessage", handle, code})
+		l.settles = append(l.settles, lifeSettle{span: span{called, answered}, queue: q, action: "DeleteMessage", handle: handle, code: code})
 	}
 	for name, tc := range map[string]struct {
 		want  bool // a fault
 		build func(l *lives)
 	}{
-		"SentAndSeen":        {false, func(l *lives) { sent(l, "a", "1", 1, 2); seen(l, "a", 3, 4); ended(l, 5, 6) }},
-		"SeenAfterDeletion":  {true, func(l *lives) { sent(l, "a", "1", 1, 2); ended(l, 3, 4); seen(l, "a", 5, 6) }},
-		"SeenBesideDeletion": {false, func(l *lives) { sent(l, "a", "1", 1, 2); ended(l, 3, 5); seen(l, "a", 4, 6) }},
-		"SentBesideDeletion": {false, func(l *lives) { sent(l, "a", "1", 1, 3); ended(l, 2, 4); seen(l, "a", 5, 6) }},
-		"NeverSent":          {true, func(l *lives) { seen(l, "a", 1, 2); ended(l, 3, 4) }},
-		"SeenBeforeItsSend":  {true, func(l *lives) { seen(l, "a", 1, 2); sent(l, "a", "1", 3, 4); ended(l, 5, 6) }},
+		"SentAndSeen": {false, func(l *lives) {
+			sent(l, "a", "1", 1, 2)
+			seen(l, "a", 3, 4)
+			ended(l, 5, 6)
+		}},
+		"SeenAfterDeletion": {true, func(l *lives) {
+			sent(l, "a", "1", 1, 2)
+			ended(l, 3, 4)
+			seen(l, "a", 5, 6)
+		}},
+		"SeenBesideDeletion": {false, func(l *lives) {
+			sent(l, "a", "1", 1, 2)
+			ended(l, 3, 5)
+			seen(l, "a", 4, 6)
+		}},
+		"SentBesideDeletion": {false, func(l *lives) {
+			sent(l, "a", "1", 1, 3)
+			ended(l, 2, 4)
+			seen(l, "a", 5, 6)
+		}},
+		"NeverSent": {true, func(l *lives) {
+			seen(l, "a", 1, 2)
+			ended(l, 3, 4)
+		}},
+		"SeenBeforeItsSend": {true, func(l *lives) {
+			seen(l, "a", 1, 2)
+			sent(l, "a", "1", 3, 4)
+			ended(l, 5, 6)
+		}},
 		"OldHandle": {true, func(l *lives) {
 			sent(l, "a", "1", 1, 2)
 			seen(l, "a", 3, 4)
@@ -115,10 +141,26 @@ func TestStormJudgesLives(t *testing.T) {
 			ended(l, 5, 7)
 			used(l, "of a", "", 6, 8)
 		}},
-		"KnownAfterDeletion": {true, func(l *lives) { sent(l, "a", "1", 1, 2); ended(l, 3, 4); sent(l, "a", "1", 5, 6); ended(l, 7, 8) }},
-		"StoredAnew":         {false, func(l *lives) { sent(l, "a", "1", 1, 2); ended(l, 3, 4); sent(l, "a", "2", 5, 6); ended(l, 7, 8) }},
-		"Lost":               {true, func(l *lives) { ended(l, 1, 2); sent(l, "a", "1", 3, 4) }},
-		"LostBesideDeletion": {false, func(l *lives) { ended(l, 1, 3); sent(l, "a", "1", 2, 4) }},
+		"KnownAfterDeletion": {true, func(l *lives) {
+			sent(l, "a", "1", 1, 2)
+			ended(l, 3, 4)
+			sent(l, "a", "1", 5, 6)
+			ended(l, 7, 8)
+		}},
+		"StoredAnew": {false, func(l *lives) {
+			sent(l, "a", "1", 1, 2)
+			ended(l, 3, 4)
+			sent(l, "a", "2", 5, 6)
+			ended(l, 7, 8)
+		}},
+		"Lost": {true, func(l *lives) {
+			ended(l, 1, 2)
+			sent(l, "a", "1", 3, 4)
+		}},
+		"LostBesideDeletion": {false, func(l *lives) {
+			ended(l, 1, 3)
+			sent(l, "a", "1", 2, 4)
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -31,9 +31,10 @@ type tried struct {
 }
 
 func (q *line) clone() single {
-	n := &line{q.baseQueue.copy(), slices.Clone(q.turns), maps.Clone(q.sent), maps.Clone(q.tries), q.number, 0}
+	n := &line{baseQueue: q.baseQueue.copy(), turns: slices.Clone(q.turns), sent: maps.Clone(q.sent), tries: maps.Clone(q.tries), number: q.number, together: 0}
 	if n.sent == nil {
-		n.sent, n.tries = map[string]result{}, map[string][]tried{}
+		n.sent = map[string]result{}
+		n.tries = map[string][]tried{}
 	}
 	return n
 }
@@ -73,7 +74,8 @@ func (q *line) next(s step, a answer) (sequential, bool) {
 	case "end":
 		return n, q.whole()
 	case "purge":
-		n.messages, n.turns = nil, nil
+		n.messages = nil
+		n.turns = nil
 		clear(n.sent) // a purge forgets what was sent
 	}
 	return n, a.code == ""
@@ -255,7 +257,8 @@ func (q *line) again(s step, before []tried, got []taken) bool {
 		m := &q.messages[q.at(b.key)]
 		switch {
 		case len(got) > 0 && got[0].body == m.body && b.handle == 0: // the first time it was missed
-			m.handle, before[i].handle = got[0].handle, got[0].handle
+			m.handle = got[0].handle
+			before[i].handle = got[0].handle
 			q.handles[m.handle] = m.key
 			got = got[1:]
 		case len(got) > 0 && got[0].body == m.body && got[0].handle == b.handle && m.known(got[0].id):

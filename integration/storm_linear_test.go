@@ -56,7 +56,8 @@ func TestStormIsLinearizable(t *testing.T) {
 			begun := time.Now()
 			result, info := porcupine.CheckOperationsVerbose(linear, part, stormPatience)
 			took := time.Since(begun)
-			longest, all = max(longest, took), all+took
+			longest = max(longest, took)
+			all += took
 			histories++
 			switch result {
 			case porcupine.Illegal:

@@ -97,20 +97,21 @@ func (c *stormWorker) witness(action, queue string, in args, r *reply, called in
 		}
 	case "SendMessage":
 		for i, e := range entries {
-			if body := e.(args)["MessageBody"].(string); results[i].code == "" {
-				l.sends[body] = append(l.sends[body], lifeSend{at, queue, results[i].id})
+			body := e.(args)["MessageBody"].(string)
+			if results[i].code == "" {
+				l.sends[body] = append(l.sends[body], lifeSend{span: at, queue: queue, id: results[i].id})
 			}
 		}
 	case "ReceiveMessage":
 		for _, m := range got {
-			l.deliveries = append(l.deliveries, lifeDelivery{at, queue, m.Body})
+			l.deliveries = append(l.deliveries, lifeDelivery{span: at, queue: queue, body: m.Body})
 			if _, again := l.came[m.ReceiptHandle]; !again { // it is, for a repeated attempt
 				l.came[m.ReceiptHandle] = at
 			}
 		}
 	case "DeleteMessage", "ChangeMessageVisibility":
 		for i, e := range entries {
-			l.settles = append(l.settles, lifeSettle{at, queue, action, e.(args)["ReceiptHandle"].(string), results[i].code})
+			l.settles = append(l.settles, lifeSettle{span: at, queue: queue, action: action, handle: e.(args)["ReceiptHandle"].(string), code: results[i].code})
 		}
 	}
 }
@@ -153,7 +154,8 @@ func (l *lives) faults(came map[string]int, removed map[string]bool) (faults []s
 		if !between(l.came[u.handle], l.ends[u.queue], u.span) {
 			continue
 		}
-		if old++; u.code != badHandle && u.code != noQueue {
+		old++
+		if u.code != badHandle && u.code != noQueue {
 			add("%s with a handle of a deleted queue %s was answered with %q", u.action, u.queue, u.code)
 		}
 	}
@@ -164,7 +166,8 @@ func (l *lives) faults(came map[string]int, removed map[string]bool) (faults []s
 				if !between(a.span, removals, b.span) {
 					continue
 				}
-				if repeats++; a.id == b.id {
+				repeats++
+				if a.id == b.id {
 					add("%s was known as a duplicate after %s had been purged or deleted", body, b.queue)
 				}
 			}

@@ -136,9 +136,13 @@ type state struct {
 
 // begin is a queue, or a pair, that was just made.
 func begin(queue string) sequential {
-	var source, dead single = &plain{}, &plain{}
+	var (
+		source single = &plain{}
+		dead   single = &plain{}
+	)
 	if strings.HasSuffix(queue, ".fifo") {
-		source, dead = &line{}, &line{}
+		source = &line{}
+		dead = &line{}
 	}
 	most := redriven(queue)
 	if most == 0 {
@@ -179,7 +183,8 @@ var linear = (&porcupine.NondeterministicModel{
 	},
 	Init: func() []any { return []any{state{}} },
 	Step: func(from, input, output any) (all []any) {
-		s, q := input.(step), from.(state).sequential
+		s := input.(step)
+		q := from.(state).sequential
 		if q == nil {
 			q = begin(family(s.queue))
 		}

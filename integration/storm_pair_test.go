@@ -18,7 +18,9 @@ type moving struct {
 	moved, toMove int
 }
 
-func (p *pair) copy() *pair { return &pair{p.source.clone(), p.dead.clone(), p.task} }
+func (p *pair) copy() *pair {
+	return &pair{source: p.source.clone(), dead: p.dead.clone(), task: p.task}
+}
 
 func (p *pair) text() string {
 	return fmt.Sprint(p.source.text(), "\n-\n", p.dead.text(), p.task)
@@ -46,7 +48,7 @@ func redriven(queue string) (most int) {
 }
 
 func (p *pair) next(s step, a answer) (sequential, bool) {
-	n := &pair{p.source, p.dead, p.task}
+	n := &pair{source: p.source, dead: p.dead, task: p.task}
 	switch s.do {
 	case "move":
 		if p.task.status == "RUNNING" {
@@ -85,7 +87,7 @@ func (p *pair) next(s step, a answer) (sequential, bool) {
 func (p *pair) orders() (all []sequential) {
 	for _, source := range p.source.orders() {
 		for _, dead := range p.dead.orders() {
-			all = append(all, &pair{source, dead, p.task})
+			all = append(all, &pair{source: source, dead: dead, task: p.task})
 		}
 	}
 	return all
@@ -94,7 +96,8 @@ func (p *pair) orders() (all []sequential) {
 // alone moves one message after the other, as far as the task may have got, and
 // ends the task when none is left that may move.
 func (p *pair) alone() []sequential {
-	all, seen := []*pair{p}, map[string]bool{}
+	all := []*pair{p}
+	seen := map[string]bool{}
 	add := func(n *pair) {
 		if text := n.text(); !seen[text] {
 			seen[text] = true

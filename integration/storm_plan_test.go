@@ -12,7 +12,8 @@ import (
 // choose fills in what to do, and returns the handles that it needs. With lives
 // a standard queue is deleted and made again too.
 func (s *step) choose(random *rand.Rand, r *recorder, name string, lives bool) (handles []string) {
-	fifo, paired := strings.HasSuffix(s.queue, ".fifo"), redriven(s.queue) > 0
+	fifo := strings.HasSuffix(s.queue, ".fifo")
+	paired := redriven(s.queue) > 0
 	n := random.IntN(100) // sends are few: what nobody receives can stand in any order
 	if paired && n >= 26 && random.IntN(3) == 0 {
 		s.queue = deadOf(s.queue)
@@ -20,7 +21,8 @@ func (s *step) choose(random *rand.Rand, r *recorder, name string, lives bool) (
 	if n >= 62 && n < 88 {
 		for range 1 + random.IntN(4)/3*2 { // some in a batch
 			if number, handle := r.recent(random, s.queue); number > 0 && !slices.Contains(s.handles, number) {
-				s.handles, handles = append(s.handles, number), append(handles, handle)
+				s.handles = append(s.handles, number)
+				handles = append(handles, handle)
 			}
 		}
 		if len(handles) == 0 {
@@ -31,21 +33,28 @@ func (s *step) choose(random *rand.Rand, r *recorder, name string, lives bool) (
 	case n < 26:
 		s.fill(random, name, fifo)
 	case n < 62:
-		s.do, s.most, s.hidden = "receive", 1+random.IntN(3), random.IntN(3) > 0
+		s.do = "receive"
+		s.most = 1 + random.IntN(3)
+		s.hidden = random.IntN(3) > 0
 		if paired && s.queue == family(s.queue) {
 			s.hidden = random.IntN(3) == 0 // else nothing is received often enough
 		}
 		if fifo && random.IntN(4) == 0 {
-			s.most, s.hidden, s.attempt = 3, true, fmt.Sprint("try-", random.IntN(2))
+			s.most = 3
+			s.hidden = true
+			s.attempt = fmt.Sprint("try-", random.IntN(2))
 		}
 	case n < 77:
 		s.do = "delete"
 	case n < 88:
-		s.do, s.hidden = "change", random.IntN(2) == 0
+		s.do = "change"
+		s.hidden = random.IntN(2) == 0
 	case paired && n < 92:
-		s.do, s.queue = "move", deadOf(family(s.queue))
+		s.do = "move"
+		s.queue = deadOf(family(s.queue))
 	case paired && n < 95:
-		s.do, s.queue = "tasks", deadOf(family(s.queue))
+		s.do = "tasks"
+		s.queue = deadOf(family(s.queue))
 	case n < 95 || (fifo || paired) && n < 98:
 		s.do = "count"
 	case !lives || fifo || paired || n < 97:
@@ -60,7 +69,8 @@ func (s *step) choose(random *rand.Rand, r *recorder, name string, lives bool) (
 
 // fill chooses what is sent: one message or a batch, which may have a bad entry.
 func (s *step) fill(random *rand.Rand, name string, fifo bool) {
-	s.do, s.entries = "send", []parcel{{body: name}}
+	s.do = "send"
+	s.entries = []parcel{{body: name}}
 	if random.IntN(4) == 0 {
 		s.entries = []parcel{{body: name + "x"}, {body: name + "y"}, {body: name + "z"}}
 		s.entries[1].bad = random.IntN(4) == 0

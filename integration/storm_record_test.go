@@ -45,7 +45,8 @@ func (r *recorder) number(queue, handle string) int {
 // count counts what was done.
 func (r *recorder) count(did map[string]int) {
 	for _, o := range r.history {
-		s, a := o.Input.(step), o.Output.(answer)
+		s := o.Input.(step)
+		a := o.Output.(answer)
 		did[strings.TrimSuffix(s.do+"/"+a.code, "/")]++
 		if s.queue != family(s.queue) {
 			did["dead letters"] += len(a.got)
@@ -83,7 +84,7 @@ func (r *recorder) take(t *testing.T, e *env, client int, s step, handles ...str
 		a.entries = reply.outcomes(t, len(s.entries)+len(s.handles))
 	case s.do == "receive":
 		for _, m := range reply.messages(t) {
-			a.got = append(a.got, taken{m.Body, r.number(s.queue, m.ReceiptHandle), m.MessageId})
+			a.got = append(a.got, taken{body: m.Body, handle: r.number(s.queue, m.ReceiptHandle), id: m.MessageId})
 		}
 	case s.do == "send":
 		a.entries = []result{{id: reply.text(t, "MessageId")}}
@@ -138,7 +139,8 @@ func (s step) args(e *env, handles []string) args {
 			entries = append(entries, entry)
 		}
 	case "receive":
-		in["MaxNumberOfMessages"], in["VisibilityTimeout"] = s.most, timeout
+		in["MaxNumberOfMessages"] = s.most
+		in["VisibilityTimeout"] = timeout
 		if s.attempt != "" {
 			in["ReceiveRequestAttemptId"] = s.attempt
 		}
@@ -174,7 +176,8 @@ func (m parcel) args(delayed bool) args {
 		in["DelaySeconds"] = 900
 	}
 	if m.group != "" {
-		in["MessageGroupId"], in["MessageDeduplicationId"] = m.group, m.dedup
+		in["MessageGroupId"] = m.group
+		in["MessageDeduplicationId"] = m.dedup
 	}
 	return in
 }
@@ -193,7 +196,8 @@ func (r *recorder) finish() {
 		if s.besides {
 			// A receive that finds all its claimed messages gone claims again.
 			s.do = "again"
-			o.Input, o.Output = s, answer{}
+			o.Input = s
+			o.Output = answer{}
 			again = append(again, o)
 		}
 	}

@@ -31,8 +31,10 @@ func (q *plain) next(s step, a answer) (sequential, bool) {
 	n := q.clone().(*plain)
 	switch {
 	case s.do == "create":
-		if n.absent = false; q.absent {
-			n.messages, n.handles = nil, map[int]string{}
+		n.absent = false
+		if q.absent {
+			n.messages = nil
+			n.handles = map[int]string{}
 		}
 		return n, a.code == ""
 	case s.do == "end":
@@ -57,7 +59,8 @@ func (q *plain) next(s step, a answer) (sequential, bool) {
 	case "purge":
 		n.messages = nil
 	case "remove":
-		n.absent, n.messages = true, nil
+		n.absent = true
+		n.messages = nil
 	}
 	return n, a.code == ""
 }

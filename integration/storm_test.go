@@ -221,7 +221,8 @@ func (s *storm) settle() {
 	}
 	all := 0
 	for body, n := range came {
-		if all += n; n > 1 || !s.sent[body] {
+		all += n
+		if n > 1 || !s.sent[body] {
 			s.t.Errorf("%s came %d times at the end; sent: %v", body, n, s.sent[body])
 		}
 	}

@@ -62,7 +62,10 @@ func TestSubscriptionIsTakenOver(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*process) error{
 		"Stop": (*process).Stop,
-		"Kill": func(p *process) error { p.Kill(); return nil },
+		"Kill": func(p *process) error {
+			p.Kill()
+			return nil
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -86,7 +89,8 @@ func TestSubscriptionIsTakenOver(t *testing.T) {
 
 func TestMoveKeepsSubscriptions(t *testing.T) {
 	t.Parallel()
-	data, schema := t.TempDir(), pgtest.Schema(t)
+	data := t.TempDir()
+	schema := pgtest.Schema(t)
 	p := startBinary(t, "serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--data", data)
 	u := newSubscriber(t, p.testServer())
 	u.pause(p.testServer())

@@ -38,7 +38,7 @@ func newSubscriber(t *testing.T, s *testServer) *subscriber {
 	u := &subscriber{t: t, env: newEnv(t, s, wireJSON), calls: make(chan heldCall, 100)}
 	endpoint := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		call := heldCall{r.Header, body, make(chan struct{})}
+		call := heldCall{header: r.Header, body: body, done: make(chan struct{})}
 		u.calls <- call
 		select {
 		case <-call.done:
@@ -68,7 +68,8 @@ func (u *subscriber) send(s *testServer, body string) {
 func (u *subscriber) wantState(s *testServer, want string) {
 	u.t.Helper()
 	var got struct{ State string }
-	if u.call(s, "GET", "", nil).want(u.t, 200, &got); got.State != want {
+	u.call(s, "GET", "", nil).want(u.t, 200, &got)
+	if got.State != want {
 		u.t.Fatalf("the subscription is %s, want %s", got.State, want)
 	}
 }
@@ -100,7 +101,8 @@ func (u *subscriber) awaitCounts(s *testServer, visible int) {
 	c := u.at(s)
 	for begun := time.Now(); ; time.Sleep(5 * time.Millisecond) {
 		var got struct{ Visible, InFlight int }
-		if c.call(u.t, "GET", u.queue.path+"/counts", nil).want(u.t, 200, &got); got.Visible == visible && got.InFlight == 0 {
+		c.call(u.t, "GET", u.queue.path+"/counts", nil).want(u.t, 200, &got)
+		if got.Visible == visible && got.InFlight == 0 {
 			return
 		} else if time.Since(begun) > harness.StartTimeout {
 			u.t.Fatalf("the queue has %+v, want %d visible and none in flight", got, visible)
@@ -139,7 +141,8 @@ func TestBackupKeepsSubscriptions(t *testing.T) {
 	p := startBinary(t, serveArgs(t.TempDir())...)
 	u := newSubscriber(t, p.testServer())
 	u.pause(p.testServer())
-	file, data := filepath.Join(t.TempDir(), "copy.db"), filepath.Join(t.TempDir(), "data")
+	file := filepath.Join(t.TempDir(), "copy.db")
+	data := filepath.Join(t.TempDir(), "data")
 	queues(t, "backup", "--admin", p.Addresses().Admin, file)
 	queues(t, "restore", file, "--data", data)
 	u.resume(startBinary(t, serveArgs(data)...).testServer())

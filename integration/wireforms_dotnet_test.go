@@ -50,7 +50,8 @@ var dotNetForms = []wireForm{
 		c.createNamed(t, c.queue, nil)
 		r := c.queueForm(t, "Action=GetQueueAttributes&AttributeName.1=All&Version=2012-11-05").wantOK(t)
 		const attribute = "GetQueueAttributesResponse/GetQueueAttributesResult/Attribute/"
-		keys, values := r.xpath(t, attribute+"Name"), r.xpath(t, attribute+"Value")
+		keys := r.xpath(t, attribute+"Name")
+		values := r.xpath(t, attribute+"Value")
 		if len(keys) != len(values) || len(keys) != len(standardAttributes) {
 			t.Fatalf("%d names, %d values", len(keys), len(values))
 		}

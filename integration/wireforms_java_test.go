@@ -67,7 +67,7 @@ var javaForms = []wireForm{
 		}
 		c.queueForm(t, "Action=ChangeMessageVisibility&Version=2012-11-05&ReceiptHandle=$H$&VisibilityTimeout=60", "H", m.ReceiptHandle).wantVoid(t, "ChangeMessageVisibility")
 		c.queueForm(t, "Action=DeleteMessage&Version=2012-11-05&ReceiptHandle=$H$", "H", m.ReceiptHandle).wantVoid(t, "DeleteMessage")
-		c.wantCounts(t, c.url, counts{"0", "0", "0"})
+		c.wantCounts(t, c.url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	}},
 	{"JavaSDKv1", "BareNameAsPath", false, javaV1Head, func(t *testing.T, c *wireClient) {
 		c.createNamed(t, c.queue, nil)
@@ -137,7 +137,8 @@ var javaForms = []wireForm{
 		}
 		var entries, ids []string
 		for i := range 10 {
-			entries, ids = append(entries, fmt.Sprintf(`{"Id":"%d","MessageBody":"body-%d"}`, i, i)), append(ids, fmt.Sprint(i))
+			entries = append(entries, fmt.Sprintf(`{"Id":"%d","MessageBody":"body-%d"}`, i, i))
+			ids = append(ids, fmt.Sprint(i))
 		}
 		sent := decode[batchAnswer](t, c.rootJSON(t, "SendMessageBatch", `{"QueueUrl":"$URL$","Entries":[`+strings.Join(entries, ",")+`]}`))
 		sent.wantIDs(t, ids...)
@@ -150,7 +151,7 @@ var javaForms = []wireForm{
 		}
 		decode[batchAnswer](t, c.rootJSON(t, "ChangeMessageVisibilityBatch", `{"QueueUrl":"$URL$","Entries":[`+strings.Join(change, ",")+`]}`)).wantIDs(t, ids...)
 		decode[batchAnswer](t, c.rootJSON(t, "DeleteMessageBatch", `{"QueueUrl":"$URL$","Entries":[`+strings.Join(del, ",")+`]}`)).wantIDs(t, ids...)
-		c.wantCounts(t, c.url, counts{"0", "0", "0"})
+		c.wantCounts(t, c.url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	}},
 	{"JMS", "TypesOfProperties", false, javaV2Head, func(t *testing.T, c *wireClient) {
 		c.rootJSON(t, "GetQueueUrl", `{"QueueName":"$QUEUE$","QueueOwnerAWSAccountId":"$ACCOUNT$"}`).wantNoQueue(t)
@@ -195,7 +196,7 @@ var javaForms = []wireForm{
 			quoted := strings.ReplaceAll(pointer, `"`, `\"`)
 			decode[sendAnswer](t, c.rootJSON(t, "SendMessage", `{"QueueUrl":"$URL$","MessageBody":"`+quoted+`","MessageAttributes":{"own":{"StringValue":"v","DataType":"String"},"`+size+`":{"StringValue":"2097152","DataType":"Number"}}}`)).check(t, pointer, attributes)
 			m := c.rootJSON(t, "ReceiveMessage", `{"QueueUrl":"$URL$","MaxNumberOfMessages":10,"MessageAttributeNames":["own","SQSLargePayloadSize","ExtendedPayloadSize"]}`).only(t)
-			if m.Body != pointer || m.MessageAttributes[size] != (receivedValue{"Number", "2097152", ""}) {
+			if m.Body != pointer || m.MessageAttributes[size] != (receivedValue{DataType: "Number", StringValue: "2097152", BinaryValue: ""}) {
 				t.Errorf("it came as %+v", m)
 			}
 			// The client puts markers around the handle, and takes them off again.

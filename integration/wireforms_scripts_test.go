@@ -88,7 +88,7 @@ var phpForms = []wireForm{
 		}
 		c.toQueue(t, "DeleteMessage", `{"QueueUrl":"$E$","ReceiptHandle":"$H$"}`, "E", c.escaped(), "H", m.ReceiptHandle).wantVoid(t, "DeleteMessage")
 		c.toQueue(t, "PurgeQueue", `{"QueueUrl":"$E$"}`, "E", c.escaped()).wantVoid(t, "PurgeQueue")
-		c.wantCounts(t, c.url, counts{"0", "0", "0"})
+		c.wantCounts(t, c.url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		r := c.toQueue(t, "ReceiveMessage", `{"QueueUrl":"$E$","AttributeNames":["ApproximateReceiveCount"]}`, "E", c.escaped()).wantOK(t)
 		if r.Body != "{}" {
 			t.Errorf("an empty pop is %s", r.Body)

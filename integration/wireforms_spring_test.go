@@ -10,9 +10,11 @@ import (
 var springForms = []wireForm{
 	{"SpringCloudAWS", "CreatesWhatIsMissing", false, javaV2Head, func(t *testing.T, c *wireClient) {
 		for _, fifo := range []bool{false, true} {
-			name, create := c.queue, `{"QueueName":"$N$"}`
+			name := c.queue
+			create := `{"QueueName":"$N$"}`
 			if fifo {
-				name, create = c.queue+".fifo", `{"QueueName":"$N$","Attributes":{"FifoQueue":"true"}}`
+				name = c.queue + ".fifo"
+				create = `{"QueueName":"$N$","Attributes":{"FifoQueue":"true"}}`
 			}
 			c.rootJSON(t, "GetQueueUrl", `{"QueueName":"$N$"}`, "N", name).wantNoQueue(t)
 			url := decode[urlAnswer](t, c.rootJSON(t, "CreateQueue", create, "N", name)).QueueUrl
@@ -58,7 +60,8 @@ var springForms = []wireForm{
 			var entries, ids []string
 			for _, m := range ms {
 				m.checkDigests(t)
-				entries, ids = append(entries, fmt.Sprintf(`{"Id":"%s","ReceiptHandle":"%s"}`, m.MessageId, m.ReceiptHandle)), append(ids, m.MessageId)
+				entries = append(entries, fmt.Sprintf(`{"Id":"%s","ReceiptHandle":"%s"}`, m.MessageId, m.ReceiptHandle))
+				ids = append(ids, m.MessageId)
 			}
 			if ids != nil {
 				decode[batchAnswer](t, c.rootJSON(t, "DeleteMessageBatch", `{"QueueUrl":"$U$","Entries":[`+strings.Join(entries, ",")+`]}`, "U", url)).wantIDs(t, ids...)

@@ -38,7 +38,7 @@ var terraformForms = func() []wireForm {
 	for client, program := range providers {
 		head := strings.ReplaceAll(providerHead, "$PROGRAM$", program)
 		for _, p := range plans {
-			forms = append(forms, wireForm{client, p.name, p.bubble, head, p.run})
+			forms = append(forms, wireForm{client: client, name: p.name, bubble: p.bubble, head: head, run: p.run})
 		}
 	}
 	return forms

@@ -47,7 +47,7 @@ func TestWireForms(t *testing.T) {
 					p.run(t, func(t *testing.T, s *testServer) {
 						e := newEnv(t, s, wireJSON)
 						queue := freshName()
-						f.run(t, &wireClient{e, f.head, queue, e.url + "/" + e.account + "/" + queue})
+						f.run(t, &wireClient{env: e, head: f.head, queue: queue, url: e.url + "/" + e.account + "/" + queue})
 					})
 				})
 			}
@@ -97,7 +97,8 @@ func (c *wireClient) write(t *testing.T, path, action, body string, more []strin
 	var plain, escaped []string
 	for i := 0; i+1 < len(known); i += 2 {
 		word := "$" + known[i] + "$"
-		plain, escaped = append(plain, word, known[i+1]), append(escaped, word, escape(known[i+1]))
+		plain = append(plain, word, known[i+1])
+		escaped = append(escaped, word, escape(known[i+1]))
 	}
 	plain = append(plain, "$PATH$", path, "$ACTION$", action)
 	body = strings.NewReplacer(escaped...).Replace(body)
@@ -205,7 +206,8 @@ func (b batchAnswer) wantIDs(t *testing.T, want ...string) {
 // clients look for its kind.
 func (r *reply) wantFault(t *testing.T, status int, shape, queryError string) {
 	t.Helper()
-	if got := r.Header.Get("X-Amzn-Query-Error"); r.Status != status || r.Shape != shape || got != queryError || r.Message == "" {
+	got := r.Header.Get("X-Amzn-Query-Error")
+	if r.Status != status || r.Shape != shape || got != queryError || r.Message == "" {
 		t.Errorf("answer is %d %s %q %q, want %d %s %q", r.Status, r.Shape, got, r.Message, status, shape, queryError)
 	}
 }

@@ -107,9 +107,12 @@ func BenchmarkDecode(b *testing.B) {
 // BenchmarkEncode writes their responses, a receive with ten messages of 1 KB.
 func BenchmarkEncode(b *testing.B) {
 	digest := sqs.MD5OfBody(benchmarkBody)
-	id, handle := "0f8fad5b-d9cb-469f-a165-70867728950e", benchmarkHandle
-	received, sent := &sqs.ReceiveMessageOutput{}, &sqs.SendMessageBatchOutput{}
-	deleted, changed := &sqs.DeleteMessageBatchOutput{}, &sqs.ChangeMessageVisibilityBatchOutput{}
+	id := "0f8fad5b-d9cb-469f-a165-70867728950e"
+	handle := benchmarkHandle
+	received := &sqs.ReceiveMessageOutput{}
+	sent := &sqs.SendMessageBatchOutput{}
+	deleted := &sqs.DeleteMessageBatchOutput{}
+	changed := &sqs.ChangeMessageVisibilityBatchOutput{}
 	for i := range 10 {
 		name := fmt.Sprint("m", i)
 		received.Messages = append(received.Messages, sqs.Message{
@@ -158,7 +161,8 @@ func BenchmarkDigest(b *testing.B) {
 			}
 		})
 	}
-	text, kind := "a value of some length", "String"
+	text := "a value of some length"
+	kind := "String"
 	attributes := map[string]sqs.MessageAttributeValue{}
 	for i := range 10 {
 		attributes[fmt.Sprint("attribute-", i)] = sqs.MessageAttributeValue{StringValue: &text, DataType: &kind}

@@ -14,7 +14,10 @@ import (
 
 func TestDetect(t *testing.T) {
 	t.Parallel()
-	const form, amzJSON = "application/x-www-form-urlencoded", "application/x-amz-json-1.0"
+	const (
+		form    = "application/x-www-form-urlencoded"
+		amzJSON = "application/x-amz-json-1.0"
+	)
 	for name, tc := range map[string]struct {
 		request protocol.Request
 		want    protocol.Codec
@@ -133,12 +136,16 @@ func TestQueueURLFromPath(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			jsonBody, form := `{}`, "Action=DeleteQueue"
+			jsonBody := `{}`
+			form := "Action=DeleteQueue"
 			if tc.given != nil {
-				jsonBody, form = `{"QueueUrl":"`+*tc.given+`"}`, form+"&QueueUrl="+*tc.given
+				jsonBody = `{"QueueUrl":"` + *tc.given + `"}`
+				form = form + "&QueueUrl=" + *tc.given
 			}
-			byJSON, byForm := jsonRequest("DeleteQueue", jsonBody), formRequest(form)
-			byJSON.Path, byForm.Path = tc.path, tc.path
+			byJSON := jsonRequest("DeleteQueue", jsonBody)
+			byForm := formRequest(form)
+			byJSON.Path = tc.path
+			byForm.Path = tc.path
 			for _, r := range []*protocol.Request{byJSON, byForm} {
 				codec := sqs.Service.Detect(r)
 				call, err := sqs.Decode(codec, r, false)

@@ -24,10 +24,12 @@ func TestEmptyResponses(t *testing.T) {
 				return `<?xml version="1.0"?><` + string(op) + `Response xmlns="http://queue.amazonaws.com/doc/2012-11-05/">` + inside +
 					`<ResponseMetadata><RequestId>r&amp;1</RequestId></ResponseMetadata></` + string(op) + `Response>`
 			}
-			wantJSON, wantXML := "", frame("")
+			wantJSON := ""
+			wantXML := frame("")
 			outputs := []any{nil}
 			if outputType := sqs.Service.OutputType(op); outputType != nil {
-				wantJSON, wantXML = "{}", frame("<"+string(op)+"Result/>")
+				wantJSON = "{}"
+				wantXML = frame("<" + string(op) + "Result/>")
 				outputs = append(outputs, reflect.New(outputType.Elem()).Interface(), reflect.Zero(outputType).Interface())
 			}
 			for _, output := range outputs {

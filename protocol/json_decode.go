@@ -26,7 +26,8 @@ type jsonDecoder struct {
 // decodeJSON reads a request body into v, a struct.
 func decodeJSON(body []byte, s *shape, v reflect.Value) *Error {
 	d := jsonDecoder{jsonReader: jsonReader{data: body}}
-	if d.space(); d.pos == len(body) {
+	d.space()
+	if d.pos == len(body) {
 		return nil
 	}
 	kind, err := d.next()
@@ -201,7 +202,8 @@ func (d *jsonDecoder) rejectNull() *Error {
 }
 
 func (d *jsonDecoder) count() *Error {
-	if d.values++; d.values > maxValues {
+	d.values++
+	if d.values > maxValues {
 		return Serialization.New("The request has more than " + strconv.Itoa(maxValues) + " list items and map entries.")
 	}
 	return nil

@@ -199,7 +199,8 @@ func TestManyTexts(t *testing.T) {
 	var body strings.Builder
 	var want sqs.DeleteMessageBatchInput
 	for i := range 200 {
-		id, handle := strconv.Itoa(i), strings.Repeat("h\n", i)
+		id := strconv.Itoa(i)
+		handle := strings.Repeat("h\n", i)
 		fmt.Fprintf(&body, `,{"Id":%q,"ReceiptHandle":%q}`, id, handle)
 		want.Entries = append(want.Entries, sqs.DeleteMessageBatchRequestEntry{ID: &id, ReceiptHandle: &handle})
 	}

@@ -61,7 +61,8 @@ func (r *jsonReader) space() byte {
 
 // end checks that nothing but white space is left.
 func (r *jsonReader) end() *Error {
-	if r.space(); r.pos < len(r.data) {
+	r.space()
+	if r.pos < len(r.data) {
 		return r.errorAt(r.pos, "unexpected character after the value")
 	}
 	return nil
@@ -81,7 +82,8 @@ func (r *jsonReader) next() (jsonKind, *Error) {
 
 // enter reads the opening bracket that next has seen.
 func (r *jsonReader) enter() *Error {
-	if r.depth++; r.depth > maxJSONDepth {
+	r.depth++
+	if r.depth > maxJSONDepth {
 		return r.errorAt(r.pos, "nesting too deep")
 	}
 	r.pos++

@@ -35,7 +35,8 @@ func readAny(d *jsonDecoder) (any, *Error) {
 	if err := d.enter(); err != nil {
 		return nil, err
 	}
-	object, list := map[string]any{}, []any{}
+	object := map[string]any{}
+	list := []any{}
 	closing := byte(']')
 	if kind == jsonObject {
 		closing = '}'

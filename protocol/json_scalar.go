@@ -122,9 +122,11 @@ const maxIntText = 64
 
 // integer reads a whole number, or a string that holds one in decimal.
 func (d *jsonDecoder) integer(kind jsonKind, s *shape, v reflect.Value) *Error {
-	to, bits := "an Integer", 32
+	to := "an Integer"
+	bits := 32
 	if s.kind == kindInt64 {
-		to, bits = "a Long", 64
+		to = "a Long"
+		bits = 64
 	}
 	var text []byte
 	var err *Error

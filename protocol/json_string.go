@@ -30,7 +30,8 @@ func (r *jsonReader) str() ([]byte, *Error) {
 	// out collects the text after the first escape. kept is the offset of the first input
 	// byte not yet copied to out.
 	var out []byte
-	kept, ascii := start, true
+	kept := start
+	ascii := true
 	r.pos = start + plainRun(r.data[start:])
 	for r.pos < len(r.data) {
 		c := r.data[r.pos]
@@ -128,7 +129,8 @@ func (r *jsonReader) unicode(at int, out []byte) ([]byte, *Error) {
 	if !utf16.IsSurrogate(c) {
 		return utf8.AppendRune(out, c), nil
 	}
-	if next := r.pos; r.at('\\') && next+1 < len(r.data) && r.data[next+1] == 'u' {
+	next := r.pos
+	if r.at('\\') && next+1 < len(r.data) && r.data[next+1] == 'u' {
 		r.pos += 2
 		low, ok := r.hex4()
 		if !ok {

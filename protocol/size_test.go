@@ -22,7 +22,8 @@ func TestBufferSize(t *testing.T) {
 			}},
 		}}
 		for form, codec := range map[string]protocol.Codec{"JSON": jsonCodec, "Query": queryCodec, "QueryJSON": queryJSONCodec} {
-			length, room := len(codec.EncodeOutput(sqs.ReceiveMessage, output, "id").Body), codec.BufferSize(output)
+			length := len(codec.EncodeOutput(sqs.ReceiveMessage, output, "id").Body)
+			room := codec.BufferSize(output)
 			if room < length || room > length+200<<10 {
 				t.Errorf("%s in %s: room for %d bytes, want %d or a little more", name, form, room, length)
 			}

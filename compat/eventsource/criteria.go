@@ -35,7 +35,8 @@ func newCriteria(queue engine.QueueName, patterns []string) (*criteria, error) {
 		for _, path := range p.Paths() {
 			switch key, _, nested := strings.Cut(path, "."); key {
 			case "body":
-				needsJSON, c.needsBody = needsJSON || nested, true
+				needsJSON = needsJSON || nested
+				c.needsBody = true
 			case "messageId", "attributes", "messageAttributes", "eventSource", "eventSourceARN", "awsRegion":
 				c.needsRecord = true
 			default: // it would match nothing, and so empty the queue

@@ -18,7 +18,8 @@ func named(name string) engine.QueueName {
 }
 
 func delivery(id byte, m engine.Message) engine.Delivery {
-	m.ID, m.Sender = engine.MessageID{id}, "000000000000"
+	m.ID = engine.MessageID{id}
+	m.Sender = "000000000000"
 	return engine.Delivery{
 		Message: m, Handle: "handle", Sequence: 2, Receives: 1, Sent: time.UnixMilli(1797493188137), FirstReceived: time.UnixMilli(1797493188475),
 	}
@@ -36,7 +37,8 @@ func TestGolden(t *testing.T) {
 		"fifo":     Append(nil, &engine.Queue{Name: named("f.fifo"), Kind: engine.FIFO}, []engine.Delivery{fifo}),
 	} {
 		want, err := os.ReadFile("testdata/" + file + ".json")
-		if want = bytes.Join(bytes.Fields(want), nil); err != nil || !bytes.Equal(got, want) {
+		want = bytes.Join(bytes.Fields(want), nil)
+		if err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s: %v\n got %s\nwant %s", file, err, got, want)
 		}
 	}

@@ -59,9 +59,12 @@ func ValidateFunctions(functions []Function) error {
 // splitOutsideJSON splits text at each separator that is not inside JSON.
 func splitOutsideJSON(text string, separator byte) []string {
 	var parts []string
-	start, depth, quoted := 0, 0, false
+	start := 0
+	depth := 0
+	quoted := false
 	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
+		c := text[i]
+		switch {
 		case quoted && c == '\\':
 			i++
 		case c == '"':
@@ -72,7 +75,8 @@ func splitOutsideJSON(text string, separator byte) []string {
 		case c == '}':
 			depth--
 		case c == separator && depth == 0:
-			parts, start = append(parts, strings.TrimSpace(text[start:i])), i+1
+			parts = append(parts, strings.TrimSpace(text[start:i]))
+			start = i + 1
 		}
 	}
 	return append(parts, strings.TrimSpace(text[start:]))

@@ -26,7 +26,8 @@ func TestParse(t *testing.T) {
 		Name: "b", Queue: engine.QueueName{Namespace: engine.Namespace{Account: "111111111111", Region: "eu-west-1"}, Name: "f.fifo"},
 		Listen: "[::1]:2", Backoff: true, Response: ResponseOptions{ItemFailures: ItemFailuresOff, IgnoreOrder: true}, StopGroupAfter: 3,
 	}}
-	if diff := cmp.Diff(want, got); err != nil || diff != "" {
+	diff := cmp.Diff(want, got)
+	if err != nil || diff != "" {
 		t.Error(err, diff)
 	}
 }

@@ -131,12 +131,15 @@ func DefaultSettings() consumer.Settings {
 // ConsumerSettings returns the settings of the function's consumer. It fails for an invalid filter.
 func (f Function) ConsumerSettings() (consumer.Settings, error) {
 	s := DefaultSettings()
-	s.BatchSize, s.MaxConcurrency = cmp.Or(f.BatchSize, s.BatchSize), cmp.Or(f.MaxConcurrency, s.MaxConcurrency)
+	s.BatchSize = cmp.Or(f.BatchSize, s.BatchSize)
+	s.MaxConcurrency = cmp.Or(f.MaxConcurrency, s.MaxConcurrency)
 	s.BatchTimeout = f.BatchTimeout
 	s.RequestTimeout = cmp.Or(f.RequestTimeout, s.RequestTimeout)
-	s.Backoff, s.Filtered = f.Backoff, f.Filtered
+	s.Backoff = f.Backoff
+	s.Filtered = f.Filtered
 	if f.StopGroupAfter > 0 {
-		s.MaxRetries, s.Exhausted = new(f.StopGroupAfter-1), consumer.ExhaustedStopGroup
+		s.MaxRetries = new(f.StopGroupAfter - 1)
+		s.Exhausted = consumer.ExhaustedStopGroup
 	}
 	if len(f.Filters) > 0 {
 		c, err := newCriteria(f.Queue, f.Filters)

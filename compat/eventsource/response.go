@@ -38,7 +38,8 @@ func (o ResponseOptions) Result(body []byte, b consumer.Batch, log *slog.Logger)
 	switch {
 	case o.ItemFailures == ItemFailuresOff && (err != nil || len(failed) > 0):
 		log.Warn("a function listed batchItemFailures, and they are deleted because of item-failures=off")
-		failed, err = nil, nil
+		failed = nil
+		err = nil
 	case o.ItemFailures == ItemFailuresOn && len(bytes.TrimSpace(body)) > 0 && json.Unmarshal(body, &struct{}{}) != nil:
 		err = errors.New("the response is not a JSON object, which item-failures=on requires")
 	}

@@ -70,7 +70,8 @@ func (p *Pattern) add(prefix string, value any) error {
 	}
 	for _, key := range slices.Sorted(maps.Keys(object)) {
 		var err error
-		switch list, isList := object[key].([]any); {
+		list, isList := object[key].([]any)
+		switch {
 		case key == "$or":
 			err = p.addOr(prefix, list)
 		case isList:

@@ -80,7 +80,8 @@ func onString(matches func(string) bool) predicate {
 func stringPredicate(name string, operand any) (predicate, error) {
 	fold := func(text string) string { return text }
 	if inner, text := operator(operand); inner == ignoreCase && (name == "prefix" || name == "suffix") {
-		operand, fold = text, strings.ToLower
+		operand = text
+		fold = strings.ToLower
 	}
 	var compare func(text, want string) bool
 	switch name {
@@ -159,7 +160,8 @@ func numeric(operand any) (predicate, error) {
 		}
 		bounds = append(bounds, bound{sign, limit})
 	}
-	low, high := bounds[0], bounds[len(bounds)-1]
+	low := bounds[0]
+	high := bounds[len(bounds)-1]
 	if len(bounds) == 2 && (low.sign[0] != '>' || high.sign[0] != '<' || low.limit >= high.limit) {
 		return nil, invalid
 	}
@@ -219,7 +221,8 @@ func splitAtStars(pattern string) ([]string, error) {
 		case strings.HasPrefix(rest, "**"):
 			return nil, errors.New("a wildcard may not have two stars in a row")
 		case rest[0] == '*':
-			literals, literal = append(literals, string(literal)), nil
+			literals = append(literals, string(literal))
+			literal = nil
 		default:
 			literal = append(literal, rest[0])
 		}

@@ -26,7 +26,7 @@ func (f *File) Entries(home engine.Namespace) (all []Entry) {
 	add := func(n Namespace, at path) {
 		namespace := engine.Namespace{Account: cmp.Or(n.Account, f.Account, home.Account), Region: cmp.Or(n.Region, f.Region, home.Region)}
 		for _, name := range slices.Sorted(maps.Keys(n.Queues)) {
-			all = append(all, Entry{engine.QueueName{Namespace: namespace, Name: name}, cmp.Or(n.Queues[name], &Queue{}), at.to("queues", name)})
+			all = append(all, Entry{Name: engine.QueueName{Namespace: namespace, Name: name}, Queue: cmp.Or(n.Queues[name], &Queue{}), at: at.to("queues", name)})
 		}
 	}
 	add(f.Namespace, nil)
@@ -46,7 +46,9 @@ func (r *reader) failAt(at path, format string, args ...any) {
 
 // check applies the rules that the grammar cannot state.
 func (r *reader) check(f *File) {
-	entries, declared, taken := f.Entries(engine.Namespace{}), map[engine.QueueName]bool{}, map[string]bool{}
+	entries := f.Entries(engine.Namespace{})
+	declared := map[engine.QueueName]bool{}
+	taken := map[string]bool{}
 	for _, e := range entries {
 		if declared[e.Name] {
 			r.failAt(e.at, "the queue %s is declared twice in one account and region", e.Name.Name)
@@ -57,7 +59,8 @@ func (r *reader) check(f *File) {
 		q := compat.DefaultQueue(e.Name)
 		r.checkSettings(e, q)
 		if e.Redrive != nil {
-			target, at := engine.QueueName{Namespace: e.Name.Namespace, Name: e.Redrive.DeadLetterQueue}, e.at.to("redrive", "deadLetterQueue")
+			target := engine.QueueName{Namespace: e.Name.Namespace, Name: e.Redrive.DeadLetterQueue}
+			at := e.at.to("redrive", "deadLetterQueue")
 			if !declared[target] {
 				r.failAt(at, `the file has no queue %s in this account and region: add "%[1]s: {}" to its queues`, target.Name)
 			} else if compat.DefaultQueue(target).Kind != q.Kind {
@@ -150,5 +153,6 @@ func (r *reader) checkFunction(at path, f eventsource.Function, taken map[string
 	if taken[f.Name] || taken[f.Listen] {
 		r.failAt(at, "each function needs a name and a port of its own")
 	}
-	taken[f.Name], taken[f.Listen] = true, !strings.HasSuffix(f.Listen, ":0")
+	taken[f.Name] = true
+	taken[f.Listen] = !strings.HasSuffix(f.Listen, ":0")
 }

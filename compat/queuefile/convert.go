@@ -28,7 +28,8 @@ var filteredWords = []string{consumer.FilteredDelete: "delete", consumer.Filtere
 // FromAttributes converts SQS attributes and tags to a queue. It omits read-only attributes
 // and default values.
 func FromAttributes(attributes, tags map[string]string) (*Queue, error) {
-	q, known := &Queue{Attributes: map[string]string{}, Tags: tags}, attributesShape().fields
+	q := &Queue{Attributes: map[string]string{}, Tags: tags}
+	known := attributesShape().fields
 	defaults := compat.AttributesOf(compat.DefaultQueue(engine.QueueName{Name: "any.fifo"}))
 	for name, value := range attributes {
 		if known[name] != nil && value != defaults[name] && name != "FifoQueue" {
@@ -58,7 +59,8 @@ func FromAttributes(attributes, tags map[string]string) (*Queue, error) {
 // AsChange converts the subscription for its service. Resolve the file first.
 func (s *Subscription) AsChange() subscription.Change {
 	c := s.Change
-	c.Endpoint, c.Headers = &s.Endpoint.Value, map[string]string{}
+	c.Endpoint = &s.Endpoint.Value
+	c.Headers = map[string]string{}
 	for name, value := range s.Headers {
 		c.Headers[name] = value.Value
 	}
@@ -97,7 +99,8 @@ func (e Entry) EventSources() (all []eventsource.Function) {
 			Response: eventsource.ResponseOptions{IgnoreOrder: f.KeepOrder != nil && !*f.KeepOrder},
 		}
 		if f.ItemFailures != nil {
-			if l.Response.ItemFailures = eventsource.ItemFailuresOff; *f.ItemFailures {
+			l.Response.ItemFailures = eventsource.ItemFailuresOff
+			if *f.ItemFailures {
 				l.Response.ItemFailures = eventsource.ItemFailuresOn
 			}
 		}

@@ -46,7 +46,8 @@ func nodeOf(d *json.Decoder, s *shape) *yaml.Node {
 			var field *shape
 			if n.Kind == yaml.MappingNode {
 				key := nodeOf(d, &shape{})
-				n.Content, field = append(n.Content, key), s.fields[key.Value]
+				n.Content = append(n.Content, key)
+				field = s.fields[key.Value]
 			}
 			n.Content = append(n.Content, nodeOf(d, cmp.Or(field, s.each, &shape{})))
 		}

@@ -19,7 +19,8 @@ const (
 	// MaxBytes bounds a file.
 	MaxBytes = 2 << 20
 	// maxExpanded and maxDepth limit the expansion of aliases.
-	maxExpanded, maxDepth = 8 * MaxBytes, 40
+	maxExpanded = 8 * MaxBytes
+	maxDepth    = 40
 )
 
 // Parse reads a file. Its error is [configfile.Problems], with up to 100 problems
@@ -85,7 +86,8 @@ func (p path) last() string {
 // visit follows an alias. It returns an empty node once a limit is exceeded.
 func (r *reader) visit(n *yaml.Node, depth int) *yaml.Node {
 	n = cmp.Or(n.Alias, n)
-	if r.expanded += 32 + len(n.Value); depth > maxDepth || r.expanded > maxExpanded {
+	r.expanded += 32 + len(n.Value)
+	if depth > maxDepth || r.expanded > maxExpanded {
 		r.expanded = maxExpanded + 1
 		return &yaml.Node{}
 	}
@@ -95,7 +97,8 @@ func (r *reader) visit(n *yaml.Node, depth int) *yaml.Node {
 // value returns nil for an invalid node. Errors never quote a value, which may be secret.
 func (r *reader) value(n *yaml.Node, s *shape, at path) any {
 	n = r.visit(n, len(at))
-	tag, free := n.ShortTag(), &shape{kind: anything}
+	tag := n.ShortTag()
+	free := &shape{kind: anything}
 	switch {
 	case !strings.HasPrefix(tag, "!!"):
 		r.Fail(n, "YAML tags mean nothing here: put a text that begins with ! in quotes")
@@ -126,7 +129,8 @@ func (r *reader) value(n *yaml.Node, s *shape, at path) any {
 func itemKey(i int) string { return "item " + strconv.Itoa(i+1) }
 
 func (s *shape) scalar(n *yaml.Node) (any, bool) {
-	numeric, isBool := n.ShortTag() == "!!int" || n.ShortTag() == "!!float", n.ShortTag() == "!!bool"
+	numeric := n.ShortTag() == "!!int" || n.ShortTag() == "!!float"
+	isBool := n.ShortTag() == "!!bool"
 	f, err := strconv.ParseFloat(n.Value, 64)
 	numeric = numeric && err == nil
 	if seconds, ok := s.asSeconds(n.Value); ok {
@@ -167,7 +171,8 @@ func (s *shape) wanted(n *yaml.Node) string {
 }
 
 func (r *reader) mapping(n *yaml.Node, s *shape, at path) any {
-	out, given := map[string]any{}, map[string]bool{}
+	out := map[string]any{}
+	given := map[string]bool{}
 	for _, e := range r.entries(n, len(at)) {
 		key := e.key.Value
 		if given[key] { // by a merge
@@ -194,7 +199,8 @@ func (r *reader) mapping(n *yaml.Node, s *shape, at path) any {
 	}
 	complete := s.kind != secret || len(out) == 1
 	for _, key := range s.required {
-		if complete = complete && out[key] != nil; !given[key] {
+		complete = complete && out[key] != nil
+		if !given[key] {
 			r.Fail(n, "%s needs %s", at.last(), key)
 		}
 	}

@@ -7,7 +7,8 @@ import "encoding/json"
 // by [Parse] alone.
 func Schema() ([]byte, error) {
 	root := grammar().schema()
-	root["$schema"], root["title"] = "http://json-schema.org/draft-07/schema#", "Queues file"
+	root["$schema"] = "http://json-schema.org/draft-07/schema#"
+	root["title"] = "Queues file"
 	data, err := json.MarshalIndent(root, "", "  ")
 	return append(data, '\n'), err
 }
@@ -35,9 +36,11 @@ func (s *shape) schema() map[string]any {
 	}
 	switch {
 	case s.kind == integer || s.kind == number:
-		out["minimum"], out["maximum"] = s.span.Min, s.span.Max
+		out["minimum"] = s.span.Min
+		out["maximum"] = s.span.Max
 	case s.words != nil:
-		out["type"], out["enum"] = "string", s.words
+		out["type"] = "string"
+		out["enum"] = s.words
 	case s.pattern != nil:
 		out["pattern"] = s.pattern.String()
 	case s.kind == list:
@@ -49,7 +52,8 @@ func (s *shape) schema() map[string]any {
 		for name, field := range s.fields {
 			properties[name] = field.schema()
 		}
-		out["properties"], out["additionalProperties"] = properties, false
+		out["properties"] = properties
+		out["additionalProperties"] = false
 	}
 	switch {
 	case s.keys != nil:
@@ -57,7 +61,8 @@ func (s *shape) schema() map[string]any {
 	case s.required != nil:
 		out["required"] = s.required
 	case s.kind == secret:
-		out["minProperties"], out["maxProperties"] = 1, 1
+		out["minProperties"] = 1
+		out["maxProperties"] = 1
 	}
 	return out
 }

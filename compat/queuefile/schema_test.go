@@ -31,7 +31,8 @@ func probes(s *shape) []any {
 			for _, needed := range s.required {
 				m[needed] = 1
 			}
-			if m[key] = v; s.kind == list {
+			m[key] = v
+			if s.kind == list {
 				all = append(all, []any{v})
 			} else {
 				all = append(all, m)
@@ -46,12 +47,16 @@ func TestSchemaAndParserAgree(t *testing.T) {
 	if err := c.AddResource("schema.json", must(jsonschema.UnmarshalJSON(bytes.NewReader(must(Schema()))))); err != nil {
 		t.Fatal(err)
 	}
-	schema, g, verdicts := c.MustCompile("schema.json"), grammar(), map[bool]int{}
+	schema := c.MustCompile("schema.json")
+	g := grammar()
+	verdicts := map[bool]int{}
 	for _, probe := range probes(g) {
-		data, r := encode(probe), &reader{places: map[string]*yaml.Node{}}
+		data := encode(probe)
+		r := &reader{places: map[string]*yaml.Node{}}
 		r.value(r.Load(data).Content[0], g, nil)
 		err := schema.Validate(must(jsonschema.UnmarshalJSON(bytes.NewReader(data))))
-		if verdicts[err == nil]++; (err == nil) != (r.Err() == nil) {
+		verdicts[err == nil]++
+		if (err == nil) != (r.Err() == nil) {
 			t.Errorf("%s\nschema: %v\nparser: %v", data, err, r.Err())
 		}
 	}

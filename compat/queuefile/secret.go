@@ -47,7 +47,8 @@ func (s Secret) Path(dir string) string {
 
 // Read returns the value of a reference in this process, for a queues file in dir.
 func (s Secret) Read(dir string) (string, error) {
-	value, source := os.Getenv(s.Env), "the variable "+s.Env
+	value := os.Getenv(s.Env)
+	source := "the variable " + s.Env
 	if s.File != "" {
 		f, err := os.Open(s.Path(dir))
 		if err != nil {
@@ -57,7 +58,8 @@ func (s Secret) Read(dir string) (string, error) {
 		if err := errors.Join(err, f.Close()); err != nil {
 			return "", err
 		}
-		value, source = strings.TrimSpace(string(data)), f.Name()
+		value = strings.TrimSpace(string(data))
+		source = f.Name()
 	}
 	if value == "" {
 		return "", fmt.Errorf("%s holds no value", source)
@@ -69,7 +71,8 @@ func (s Secret) Read(dir string) (string, error) {
 func (f *File) Resolve(read func(Secret) (string, error)) error {
 	var errs []error
 	for _, e := range f.Entries(engine.Namespace{}) {
-		sub, q := e.Subscription, compat.DefaultQueue(e.Name)
+		sub := e.Subscription
+		q := compat.DefaultQueue(e.Name)
 		if sub == nil {
 			continue
 		}
@@ -87,7 +90,8 @@ func (f *File) Resolve(read func(Secret) (string, error)) error {
 			}
 			return s
 		}
-		sub.Endpoint, sub.SigningSecret = resolve(sub.Endpoint), resolve(sub.SigningSecret)
+		sub.Endpoint = resolve(sub.Endpoint)
+		sub.SigningSecret = resolve(sub.SigningSecret)
 		for name, value := range sub.Headers {
 			sub.Headers[name] = resolve(value)
 		}

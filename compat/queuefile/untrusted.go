@@ -9,7 +9,11 @@ import (
 
 // Bounds of a caller's file. Bytes alone are no bound: the YAML library takes over 1 GB
 // for 2 MiB of "a,a,a", and a plan takes some kilobytes for each queue.
-const maxUntrustedTokens, maxUntrustedQueues, maxUntrustedExpanded = 50_000, 10_000, 3 * MaxBytes
+const (
+	maxUntrustedTokens   = 50_000
+	maxUntrustedQueues   = 10_000
+	maxUntrustedExpanded = 3 * MaxBytes
+)
 
 // ParseUntrusted is [Parse] for a file from a caller, who must not exhaust the server's memory.
 func ParseUntrusted(name string, data []byte) (*File, error) {

@@ -57,7 +57,8 @@ var needs = func() map[engine.Action]policy.Needs {
 	for action, operation := range operations {
 		all[action], _ = policy.NeedsOf(operation)
 	}
-	all[engine.ActionPeek], all[engine.ActionEdit] = policy.Needs{Queue: policy.Peek}, policy.Needs{Queue: policy.Edit}
+	all[engine.ActionPeek] = policy.Needs{Queue: policy.Peek}
+	all[engine.ActionEdit] = policy.Needs{Queue: policy.Edit}
 	return all
 }()
 
@@ -99,13 +100,17 @@ func (z *Authorizer) request(a *engine.Access, need policy.Needs) policy.Request
 		r.Actions |= need.Tags
 	}
 	if who, ok := a.Who.Identity.(*Identity); ok {
-		r.Principal, r.Identity, r.EveryAccount = who.Who, who.Policies, who.EveryAccount
+		r.Principal = who.Who
+		r.Identity = who.Policies
+		r.EveryAccount = who.EveryAccount
 	}
 	if a.Who.Request != nil {
-		r.Time, r.Values = a.Who.Request.Time(), a.Who.Request
+		r.Time = a.Who.Request.Time()
+		r.Values = a.Who.Request
 	}
 	if a.Queue != nil {
-		r.Resource.Tags, r.Queue = a.Queue.Tags, z.compiled.of(a.Queue, z.options.PolicyOf(a.Queue))
+		r.Resource.Tags = a.Queue.Tags
+		r.Queue = z.compiled.of(a.Queue, z.options.PolicyOf(a.Queue))
 	}
 	return r
 }

@@ -14,7 +14,10 @@ import (
 	"queues/engine/auth/policy"
 )
 
-const owner, stranger = "111122223333", "444455556666"
+const (
+	owner    = "111122223333"
+	stranger = "444455556666"
+)
 
 var jobs = engine.QueueName{Namespace: engine.Namespace{Account: owner, Region: "us-east-1"}, Name: "jobs"}
 
@@ -167,7 +170,8 @@ func TestDenialOfTheInvited(t *testing.T) {
 func TestPolicyOfAVersion(t *testing.T) {
 	t.Parallel()
 	z := newAuthorizer(slog.New(slog.DiscardHandler))
-	open, closed := queueWith(statement("Allow", `"Principal":"*","Action":"sqs:SendMessage"`)), queueWith("")
+	open := queueWith(statement("Allow", `"Principal":"*","Action":"sqs:SendMessage"`))
+	closed := queueWith("")
 	for range 2 {
 		if err := z.Authorize(t.Context(), ask(nil, engine.ActionSend, open)); err != nil {
 			t.Error(err)
@@ -179,7 +183,8 @@ func TestPolicyOfAVersion(t *testing.T) {
 	}
 	runtime.KeepAlive(open)
 	for deadline := time.Now().Add(time.Minute); z.Compiled() > 0; runtime.Gosched() {
-		if runtime.GC(); time.Now().After(deadline) {
+		runtime.GC()
+		if time.Now().After(deadline) {
 			t.Fatal("the policy outlives its queue")
 		}
 	}

@@ -38,7 +38,8 @@ func (z *Authorizer) deny(r *policy.Request, d policy.Decision) error {
 		// This caller must not learn whether the queue exists, what its policy
 		// denies, or its tags.
 		unknown := *r
-		unknown.Queue, unknown.Resource.Tags = nil, nil
+		unknown.Queue = nil
+		unknown.Resource.Tags = nil
 		d = policy.Decide(&unknown)
 	}
 	return &engine.Error{Code: engine.AccessDenied, Text: "the access is denied", Err: &DeniedError{

@@ -29,7 +29,8 @@ func Change(path, template string, edit func(data []byte) ([]byte, error)) (err 
 
 	data, _, err := resolved.read(path)
 	if template != "" && errors.Is(err, fs.ErrNotExist) {
-		data, err = []byte(template), nil
+		data = []byte(template)
+		err = nil
 	}
 	if err != nil {
 		return err

@@ -29,7 +29,8 @@ func resolveWith(path string, check func(folder, entry string, info fs.FileInfo)
 		return nil, err
 	}
 	var resolved resolvedPath
-	at, rest := "/", split(path)
+	at := "/"
+	rest := split(path)
 	for len(rest) > 0 {
 		name := rest[0]
 		rest = rest[1:]
@@ -96,9 +97,11 @@ func checkFolder(folder, entry string, info fs.FileInfo) error {
 // A group with the owner's id counts as the owner: Linux distributions create
 // such a group for each user and let it write.
 func othersCanWrite(info fs.FileInfo) bool {
-	owner, group := uint32(0), uint32(0)
+	owner := uint32(0)
+	group := uint32(0)
 	if s, ok := info.Sys().(*syscall.Stat_t); ok {
-		owner, group = s.Uid, s.Gid
+		owner = s.Uid
+		group = s.Gid
 	}
 	own := owner == group && owner != 0
 	return info.Mode()&0o002 != 0 || info.Mode()&0o020 != 0 && !own

@@ -88,7 +88,8 @@ func (w *Watcher) run(ctx context.Context) {
 	var events <-chan fsnotify.Event
 	var overflows <-chan error
 	if w.notify != nil {
-		events, overflows = w.notify.Events, w.notify.Errors
+		events = w.notify.Events
+		overflows = w.notify.Errors
 	}
 	var debounced <-chan time.Time
 	for {
@@ -145,7 +146,8 @@ func (w *Watcher) Read(path string) (data []byte, warnings []string, err error) 
 			return resolved.read(path)
 		}
 		w.watch(resolved)
-		w.paths[path], watched = resolved, resolved
+		w.paths[path] = resolved
+		watched = resolved
 	}
 }
 
@@ -179,7 +181,9 @@ func (w *Watcher) Add(path string) {
 			return // Load reports what it cannot read
 		default:
 			w.watch(resolved)
-			w.paths[path], watched, at = resolved, resolved, path
+			w.paths[path] = resolved
+			watched = resolved
+			at = path
 		}
 	}
 }

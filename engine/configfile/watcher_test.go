@@ -14,11 +14,15 @@ func TestReadWhenWritten(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const path = "/etc/queues/keys.yaml"
-		pieces, read := 0, []int(nil)
+		pieces := 0
+		read := []int(nil)
 		events := make(chan fsnotify.Event)
 		w := &Watcher{
-			options: Options{Load: func(*Watcher) error { read = append(read, pieces); return nil }},
-			notify:  &fsnotify.Watcher{Events: events}, paths: map[string]resolvedPath{path: {path}}, done: make(chan struct{}),
+			options: Options{Load: func(*Watcher) error {
+				read = append(read, pieces)
+				return nil
+			}},
+			notify: &fsnotify.Watcher{Events: events}, paths: map[string]resolvedPath{path: {path}}, done: make(chan struct{}),
 		}
 		go w.run(t.Context())
 		for pieces < 10 {

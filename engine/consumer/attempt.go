@@ -43,7 +43,8 @@ func (a *attempt) execute(ctx context.Context, slot Slot) {
 	defer a.finish()
 	b := Batch{Backlog: a.counts(ctx)}
 	b.Messages = a.claim(ctx)
-	if b.Queue = a.snapshot; len(b.Messages) == 0 {
+	b.Queue = a.snapshot
+	if len(b.Messages) == 0 {
 		slot.Cancel()
 		return
 	}
@@ -82,7 +83,8 @@ func (a *attempt) counts(ctx context.Context) engine.Counts {
 	}
 	now := a.clock.Now()
 	a.mu.Lock()
-	counts, age := a.backlog, now.Sub(a.backlogAt)
+	counts := a.backlog
+	age := now.Sub(a.backlogAt)
 	a.mu.Unlock()
 	if age < time.Second && counts.Visible > 0 {
 		return counts
@@ -95,13 +97,15 @@ func (a *attempt) counts(ctx context.Context) engine.Counts {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.backlog, a.backlogAt = counts, now
+	a.backlog = counts
+	a.backlogAt = now
 	return counts
 }
 
 // deliver delivers a batch, and returns its record without the tally.
 func (c *consumer) deliver(ctx context.Context, spec *Spec, slot Slot, b Batch) (Result, Record) {
-	b.ID, b.Sent = uuid.NewString(), c.clock.Now()
+	b.ID = uuid.NewString()
+	b.Sent = c.clock.Now()
 	b.Deadline = b.Sent.Add(spec.Settings.RequestTimeout)
 	timeout := spec.Settings.RequestTimeout + responseGrace
 	if !b.Test {

@@ -154,7 +154,10 @@ func TestFilter(t *testing.T) {
 func TestHoldAndPurge(t *testing.T) {
 	run(t, setup{}, func(r *rig) {
 		hold := func(on bool) {
-			r.ok(r.open("q", engine.ActionConfigure).Update(r.t.Context(), true, func(q *engine.Queue) error { q.OnHold = on; return nil }))
+			r.ok(r.open("q", engine.ActionConfigure).Update(r.t.Context(), true, func(q *engine.Queue) error {
+				q.OnHold = on
+				return nil
+			}))
 		}
 		e := r.consume(consumer.Settings{BatchSize: 1, BatchTimeout: time.Second}, after(time.Second, fail))
 		hold(true)
@@ -180,7 +183,8 @@ func TestRecordsAndTestDelivery(t *testing.T) {
 		r.send(numbered(25, "")...)
 		pass(time.Minute)
 		e.answer(always(consumer.Result{Kind: consumer.Gone, Status: 410}))
-		rec, s := must(r.Test(r.t.Context(), "q")), r.status()
+		rec := must(r.Test(r.t.Context(), "q"))
+		s := r.status()
 		r.equal("figures", []any{backlog, settled, len(s.Recent), s.Recent[0], rec.Status, rec.Test}, []any{int64(25), 25, 20, rec, 410, true})
 		r.equal("totals", s.Totals, consumer.Totals{
 			Batches: map[consumer.ResultKind]int64{consumer.Answered: 25}, Tally: consumer.Tally{Acked: 25}, Duration: 25 * time.Second, LagSeconds: 325,

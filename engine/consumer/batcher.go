@@ -48,7 +48,9 @@ const (
 
 // expect records that a message may have become ready at the given time.
 func (b *batcher) expect(at time.Time) {
-	b.claimsWanted, b.needsCount, b.since = max(b.claimsWanted, 1), true, earlier(b.since, at)
+	b.claimsWanted = max(b.claimsWanted, 1)
+	b.needsCount = true
+	b.since = earlier(b.since, at)
 }
 
 func (b *batcher) observe(activity engine.Activity, now time.Time) {
@@ -59,7 +61,8 @@ func (b *batcher) observe(activity engine.Activity, now time.Time) {
 	}
 	if b.due = earlier(b.due, activity.Due); !b.due.IsZero() && !b.due.After(now) {
 		b.expect(b.due)
-		b.due, b.dueUnknown = time.Time{}, true
+		b.due = time.Time{}
+		b.dueUnknown = true
 	}
 }
 
@@ -74,7 +77,8 @@ func (b *batcher) next(size int, timeout time.Duration, now time.Time) (step, ti
 		return stepWait, b.due
 	}
 	b.since = earlier(b.since, now)
-	end, recount := b.since.Add(timeout), b.countedAt.Add(countInterval)
+	end := b.since.Add(timeout)
+	recount := b.countedAt.Add(countInterval)
 	if !b.needsCount {
 		recount = recount.Add(min(b.countedAt.Sub(b.since)/2, time.Second))
 	}
@@ -91,13 +95,19 @@ func (b *batcher) next(size int, timeout time.Duration, now time.Time) (step, ti
 
 // count records the queue's counts. fullByBytes is true if the visible bytes fill a batch.
 func (b *batcher) count(c engine.Counts, fullByBytes bool, now time.Time) {
-	b.visible, b.notified, b.countedAt, b.needsCount, b.claimNow = int(c.Visible), 0, now, false, fullByBytes
+	b.visible = int(c.Visible)
+	b.notified = 0
+	b.countedAt = now
+	b.needsCount = false
+	b.claimNow = fullByBytes
 	switch {
 	case c.Visible > 0:
 	case b.dueUnknown && c.InFlight+c.Delayed > 0:
 		b.claimNow = true
 	default:
-		b.claimsWanted, b.dueUnknown, b.since = 0, false, time.Time{}
+		b.claimsWanted = 0
+		b.dueUnknown = false
+		b.since = time.Time{}
 	}
 }
 
@@ -105,8 +115,13 @@ func (b *batcher) count(c engine.Counts, fullByBytes bool, now time.Time) {
 // the caller passes to endClaim.
 func (b *batcher) beginClaim(size int) (dueUnknown bool) {
 	dueUnknown = b.dueUnknown
-	b.claimsWanted, b.claimsRunning, b.visible = max(b.claimsWanted-1, 0), b.claimsRunning+1, max(b.visible-size, 0)
-	b.dueUnknown, b.claimNow, b.needsCount, b.countedAt = false, false, true, time.Time{}
+	b.claimsWanted = max(b.claimsWanted-1, 0)
+	b.claimsRunning++
+	b.visible = max(b.visible-size, 0)
+	b.dueUnknown = false
+	b.claimNow = false
+	b.needsCount = true
+	b.countedAt = time.Time{}
 	return dueUnknown
 }
 
@@ -117,15 +132,20 @@ func (b *batcher) endClaim(res *engine.ReceiveResult, size int, dueUnknown bool)
 	b.due = earlier(b.due, res.NextDue)
 	n := len(res.Messages)
 	if dueUnknown && (n >= size || res.More) {
-		b.dueUnknown, b.claimsWanted = true, max(b.claimsWanted, 1)
+		b.dueUnknown = true
+		b.claimsWanted = max(b.claimsWanted, 1)
 	}
 	switch {
 	case !res.More:
-		b.claimsWanted, b.visible, b.since = min(b.claimsWanted, 1), 0, time.Time{}
+		b.claimsWanted = min(b.claimsWanted, 1)
+		b.visible = 0
+		b.since = time.Time{}
 	case n == 0:
-		b.claimsWanted, b.claimNow = max(b.claimsWanted, 1), true
+		b.claimsWanted = max(b.claimsWanted, 1)
+		b.claimNow = true
 	default:
 		// The remaining messages are no older than the claimed ones.
-		b.claimsWanted, b.since = min(b.claimsWanted+2, maxClaims), later(b.since, res.Messages[n-1].Sent)
+		b.claimsWanted = min(b.claimsWanted+2, maxClaims)
+		b.since = later(b.since, res.Messages[n-1].Sent)
 	}
 }

@@ -22,7 +22,8 @@ func (a *attempt) claim(ctx context.Context) []engine.Delivery {
 			Carrier:    a.carrier(),
 		})
 	}
-	a.snapshot, a.claimedAt = q.Queue, a.clock.Now()
+	a.snapshot = q.Queue
+	a.claimedAt = a.clock.Now()
 	rest := settlement{attempt: a}
 	batch := a.selectBatch(a.deliverable(res.Messages, &rest), &rest)
 	res.More = res.More || len(rest.undo) > 0 || err != nil
@@ -35,7 +36,8 @@ func (a *attempt) claim(ctx context.Context) []engine.Delivery {
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.more, a.shortage = res.More, shortage{}
+	a.more = res.More
+	a.shortage = shortage{}
 	a.batcher.endClaim(&res, a.size, a.dueUnknown)
 	if len(batch) > 0 && len(rest.undo) > 0 {
 		// The released messages have waited out their batch timeout. If they waited again, a
@@ -53,7 +55,8 @@ func (a *attempt) claim(ctx context.Context) []engine.Delivery {
 
 // carrier decides which large bodies go inline into a batch. The others go as pointers.
 func (a *attempt) carrier() engine.Carrier {
-	settings, o := &a.config.Settings, &a.registry.options
+	settings := &a.config.Settings
+	o := &a.registry.options
 	// A body that needs a larger share of the memory could wait forever behind other consumers.
 	c := engine.Carrier{BaseURL: o.BaseURL, MaxInline: a.memory.limit / 8}
 	if settings.MaxBytes > 0 {
@@ -147,9 +150,11 @@ func (a *attempt) selectBatch(claimed []engine.Delivery, rest *settlement) []eng
 		return nil
 	}
 	settings := &a.config.Settings
-	size, bytes := 0, 0
+	size := 0
+	bytes := 0
 	for i := range claimed {
-		if bytes += settings.Size(&claimed[i]); i == 0 || bytes <= settings.BatchBytes {
+		bytes += settings.Size(&claimed[i])
+		if i == 0 || bytes <= settings.BatchBytes {
 			size++
 		}
 	}

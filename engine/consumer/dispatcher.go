@@ -39,7 +39,7 @@ func (c *consumer) dispatchLoop(ctx context.Context, spec *Spec, l *lease) {
 		created := e.Notified(engine.QueueChanges)
 		q, err := e.Reopen(ctx, engine.ActionInspect, spec.Queue, spec.QueueID)
 		if err == nil {
-			d := &dispatcher{consumer: c, source: source{e, q.Name, q.ID}, config: spec, lease: l, sizeLimit: MaxBatchSize}
+			d := &dispatcher{consumer: c, source: source{engine: e, name: q.Name, queue: q.ID}, config: spec, lease: l, sizeLimit: MaxBatchSize}
 			d.batcher.fifo = q.Kind == engine.FIFO
 			err = d.dispatch(ctx)
 		}
@@ -54,7 +54,8 @@ func (c *consumer) dispatchLoop(ctx context.Context, spec *Spec, l *lease) {
 		}
 		var retry time.Time
 		if !gone {
-			retry, created = c.clock.Now().Add(storeRetry), nil
+			retry = c.clock.Now().Add(storeRetry)
+			created = nil
 		}
 		if !await(ctx, c.clock, retry, created, nil) {
 			return
@@ -75,9 +76,11 @@ func (c *consumer) warnOfOtherNamespace(ctx context.Context, name engine.QueueNa
 }
 
 func (c *consumer) enterStandby(err error, gone bool) {
-	standbyReason, level := ReasonStoreFailing, slog.LevelWarn
+	standbyReason := ReasonStoreFailing
+	level := slog.LevelWarn
 	if gone {
-		standbyReason, level = ReasonNoQueue, slog.LevelInfo
+		standbyReason = ReasonNoQueue
+		level = slog.LevelInfo
 	}
 	c.mu.Lock()
 	known := c.standbyReason == standbyReason
@@ -93,7 +96,8 @@ func (d *dispatcher) dispatch(ctx context.Context) (err error) {
 	watch := d.engine.Watch(d.queue, d.wake)
 	defer watch.Close()
 	d.mu.Lock()
-	d.stats.QueueID, d.batcher.dueUnknown = d.queue, true
+	d.stats.QueueID = d.queue
+	d.batcher.dueUnknown = true
 	d.batcher.expect(d.clock.Now())
 	d.mu.Unlock()
 	// The queue may have gone before the watch began.
@@ -106,7 +110,8 @@ func (d *dispatcher) dispatch(ctx context.Context) (err error) {
 		now := d.clock.Now()
 		d.batcher.observe(activity, now)
 		next, until := d.next(now)
-		freed, claimErr := d.memory.blocked(d.shortage), d.claimErr
+		freed := d.memory.blocked(d.shortage)
+		claimErr := d.claimErr
 		d.mu.Unlock()
 		switch {
 		case claimErr != nil:
@@ -160,7 +165,9 @@ func (d *dispatcher) count(ctx context.Context) error {
 	defer d.mu.Unlock()
 	now := d.clock.Now()
 	d.batcher.count(counts, fullByBytes, now)
-	d.backlog, d.backlogAt, d.standbyReason = counts, now, ""
+	d.backlog = counts
+	d.backlogAt = now
+	d.standbyReason = ""
 	return nil
 }
 

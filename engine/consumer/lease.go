@@ -13,9 +13,11 @@ import (
 
 const (
 	// A lease lasts leaseTerm. Its holder stops claiming leaseMargin before the end.
-	leaseTerm, leaseMargin = 10 * time.Second, 2 * time.Second
+	leaseTerm   = 10 * time.Second
+	leaseMargin = 2 * time.Second
 	// The holder renews after leaseRenewal. Other nodes retry after leaseRetry.
-	leaseRenewal, leaseRetry = 3 * time.Second, time.Second
+	leaseRenewal = 3 * time.Second
+	leaseRetry   = time.Second
 )
 
 // lease entitles this node to run a set of consumers. The node requests it while any of
@@ -65,7 +67,8 @@ func (l *lease) want(c *consumer, wanted bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	idle := len(l.consumers) == 0
-	if delete(l.consumers, c); wanted {
+	delete(l.consumers, c)
+	if wanted {
 		l.consumers[c] = true
 	}
 	if idle != (len(l.consumers) == 0) {
@@ -92,7 +95,8 @@ func (l *lease) held(now time.Time) (held bool, standbyReason string) {
 }
 
 func (l *lease) run() {
-	ctx, clock := l.registry.writing.ctx, l.registry.engine.Clock()
+	ctx := l.registry.writing.ctx
+	clock := l.registry.engine.Clock()
 	requested := false
 	var leaseFreed <-chan struct{}
 	for next := (time.Time{}); await(ctx, clock, next, l.wake, leaseFreed); {
@@ -103,7 +107,9 @@ func (l *lease) run() {
 		}
 		wanted := len(l.consumers) > 0 && l.yieldUntil.IsZero()
 		if !wanted {
-			l.until, l.standbyReason, next = time.Time{}, "", l.yieldUntil
+			l.until = time.Time{}
+			l.standbyReason = ""
+			next = l.yieldUntil
 		}
 		l.mu.Unlock()
 		if wanted {
@@ -130,15 +136,20 @@ func (l *lease) acquire(ctx context.Context, clock engine.Clock) time.Time {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	before, expired, pause := l.standbyReason, !clock.Now().Before(l.until), leaseRetry
+	before := l.standbyReason
+	expired := !clock.Now().Before(l.until)
+	pause := leaseRetry
 	switch {
 	case err != nil && !expired:
 	case err != nil:
 		l.standbyReason = ReasonStoreFailing
 	case has:
-		l.until, l.standbyReason, pause = start.Add(leaseTerm-leaseMargin), "", leaseRenewal
+		l.until = start.Add(leaseTerm - leaseMargin)
+		l.standbyReason = ""
+		pause = leaseRenewal
 	default:
-		l.until, l.standbyReason = time.Time{}, ReasonOtherNode
+		l.until = time.Time{}
+		l.standbyReason = ReasonOtherNode
 	}
 	acquired := expired && l.standbyReason == ""
 	if l.standbyReason != before || acquired {

@@ -188,7 +188,9 @@ func (r *Registry) Pause(ctx context.Context, id string) error {
 	defer cancel()
 	return c.update(ctx, func(s *storedState) error {
 		if s.State != Paused {
-			s.State, s.Reason, s.Since = Paused, ReasonManual, c.clock.Now()
+			s.State = Paused
+			s.Reason = ReasonManual
+			s.Since = c.clock.Now()
 		}
 		return nil
 	})
@@ -204,7 +206,11 @@ func (r *Registry) Resume(ctx context.Context, id string) error {
 	defer cancel()
 	return c.update(ctx, func(s *storedState) error {
 		err := r.restartGroups(ctx, *s)
-		s.State, s.Reason, s.Since, s.Failures, s.Groups = Active, "", c.clock.Now(), 0, nil
+		s.State = Active
+		s.Reason = ""
+		s.Since = c.clock.Now()
+		s.Failures = 0
+		s.Groups = nil
 		s.Resumes++
 		return err
 	})
@@ -243,7 +249,8 @@ func testBatch(q *engine.Queue, now time.Time) Batch {
 		Handle:  "test", Sequence: 1, Sent: now, FirstReceived: now, Receives: 1, Deadline: now,
 	}
 	if q.Kind == engine.FIFO {
-		d.Group, d.Dedup = "test", d.ID.String()
+		d.Group = "test"
+		d.Dedup = d.ID.String()
 	}
 	return Batch{Queue: q, Messages: []engine.Delivery{d}, Test: true}
 }

@@ -90,7 +90,8 @@ func TestDeletedQueue(t *testing.T) {
 func TestOneNodeAtATime(t *testing.T) {
 	run(t, setup{shared: true}, func(a *rig) {
 		b := a.node()
-		first, second := a.consume(consumer.Settings{}, accept), b.consume(consumer.Settings{}, accept)
+		first := a.consume(consumer.Settings{}, accept)
+		second := b.consume(consumer.Settings{}, accept)
 		b.is(consumer.Active, "")
 		a.store.noLeases.Store(true)
 		pass(7 * time.Second)
@@ -154,7 +155,8 @@ func TestLeaseFollowsTheWorkers(t *testing.T) {
 			return pool.Join("", "")
 		}
 		b := a.node()
-		first, second := join(a), join(b)
+		first := join(a)
+		second := join(b)
 		b.is(consumer.Standby, consumer.ReasonOtherNode)
 		a.send("m")
 		a.holds("q", "m#0") // no worker waits
@@ -201,7 +203,10 @@ func (r *rig) interfere(dice *rand.Rand) {
 		must(r.open("q", engine.ActionReceive).Claim(r.t.Context(), engine.ReceiveParams{Max: 3, Visibility: &span}))
 	case 2:
 		for _, hold := range []bool{true, false} {
-			r.ok(r.open("q", engine.ActionConfigure).Update(r.t.Context(), false, func(q *engine.Queue) error { q.OnHold = hold; return nil }))
+			r.ok(r.open("q", engine.ActionConfigure).Update(r.t.Context(), false, func(q *engine.Queue) error {
+				q.OnHold = hold
+				return nil
+			}))
 			pass(span / 4)
 		}
 	}
@@ -235,10 +240,12 @@ func (w *witness) answer(_ context.Context, b consumer.Batch) consumer.Result {
 	retried := map[string]bool{}
 	for _, m := range b.Messages {
 		key := cmp.Or(m.Group, m.Body)
-		switch delete(w.out, key); {
+		delete(w.out, key)
+		switch {
 		case res.Kind != consumer.Answered || retried[key]:
 		case w.dice.IntN(6) == 0:
-			res.Outcomes[m.ID], retried[key] = retry, true
+			res.Outcomes[m.ID] = retry
+			retried[key] = true
 		case w.last[key] >= m.Body:
 			w.t.Errorf("%s came after %s", m.Body, w.last[key])
 		default:
@@ -257,7 +264,8 @@ func TestHungWorkerDoesNotKeepTheLease(t *testing.T) {
 			defer pass(time.Second)
 			return pool.Join("", "")
 		}
-		first, second := join(a), join(a.node())
+		first := join(a)
+		second := join(a.node())
 		for _, w := range []*consumer.Worker{second, first} { // the other one asks for nothing
 			a.send("m")
 			ctx, cancel := context.WithTimeout(a.t.Context(), time.Minute)

@@ -12,7 +12,8 @@ func TestAClaimTakesTwice(t *testing.T) {
 	if bytes, holds := r.rejection(); bytes != 81 || holds {
 		t.Errorf("refused %d bytes, with other batches: %t; want 81 without", bytes, holds)
 	}
-	if r.release(); r.used != 0 || r.held != 0 {
+	r.release()
+	if r.used != 0 || r.held != 0 {
 		t.Errorf("%d and %d bytes are left", r.used, r.held)
 	}
 }

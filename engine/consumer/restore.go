@@ -31,7 +31,8 @@ func (r *Registry) Suspend(ctx context.Context, replace func() error) error {
 		r.mu.Lock()
 		for _, c := range r.consumers {
 			paused := c.stored // written only under the record lock
-			before[c], paused.State = paused, Paused
+			before[c] = paused
+			paused.State = Paused
 			c.setStored(paused)
 		}
 		r.mu.Unlock()

@@ -55,7 +55,8 @@ type shakyStore struct {
 }
 
 func shaky[T any](down bool, calls *atomic.Int64, call func() (T, error)) (none T, err error) {
-	if calls.Add(1); down {
+	calls.Add(1)
+	if down {
 		return none, &engine.Error{Code: engine.Unavailable, Text: "down"}
 	}
 	return call()
@@ -86,7 +87,10 @@ func (s *shakyStore) Lease(ctx context.Context, p engine.LeaseParams) (bool, err
 }
 
 func (s *shakyStore) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
-	defer s.nodes.Range(func(w, _ any) bool { w.(*engine.Wakeups).Notify(engine.RecordsOf(r.Kind)); return true })
+	defer s.nodes.Range(func(w, _ any) bool {
+		w.(*engine.Wakeups).Notify(engine.RecordsOf(r.Kind))
+		return true
+	})
 	return shaky(s.down.Load(), &s.writes, func() (engine.Record, error) { return s.Store.PutRecord(ctx, r) })
 }
 
@@ -178,8 +182,10 @@ func (r *rig) send(bodies ...string) { r.sendTo("q", 0, bodies...) }
 func (r *rig) sendTo(name string, delay time.Duration, bodies ...string) {
 	messages := make([]engine.NewMessage, len(bodies))
 	for i, body := range bodies {
-		if messages[i].Body = body; r.kind == engine.FIFO {
-			messages[i].Group, messages[i].Dedup = body[:len(body)-1], body
+		messages[i].Body = body
+		if r.kind == engine.FIFO {
+			messages[i].Group = body[:len(body)-1]
+			messages[i].Dedup = body
 		} else {
 			messages[i].Delay = &delay
 		}
@@ -202,7 +208,8 @@ func pass(d time.Duration) {
 
 func (r *rig) ok(err error) {
 	r.t.Helper()
-	if synctest.Wait(); err != nil {
+	synctest.Wait()
+	if err != nil {
 		r.t.Fatal(err)
 	}
 }
@@ -284,7 +291,8 @@ func (e *endpoint) Deliver(ctx context.Context, b consumer.Batch) consumer.Resul
 		words = append(words, strings.TrimSuffix(fmt.Sprintf("%.8s#%d", m.Body, m.Receives), "#1"))
 	}
 	e.mu.Lock()
-	e.batches, e.sizes = append(e.batches, strings.Join(words, " ")), append(e.sizes, len(b.Messages))
+	e.batches = append(e.batches, strings.Join(words, " "))
+	e.sizes = append(e.sizes, len(b.Messages))
 	e.mu.Unlock()
 	return (*e.handler.Load())(ctx, b)
 }
@@ -293,7 +301,10 @@ func (e *endpoint) Deliver(ctx context.Context, b consumer.Batch) consumer.Resul
 func (e *endpoint) take() (batches []string, sizes []int) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	batches, sizes, e.batches, e.sizes = e.batches, e.sizes, nil, nil
+	batches = e.batches
+	sizes = e.sizes
+	e.batches = nil
+	e.sizes = nil
 	return batches, sizes
 }
 

@@ -129,7 +129,8 @@ func (s *settlement) settle() {
 // withRetry repeats step until it succeeds or the claim expires. It does nothing if
 // messages is zero.
 func (s *settlement) withRetry(messages int, step func(context.Context) error) {
-	ctx, end := s.registry.writing.ctx, s.claimedAt.Add(s.config.Settings.RequestTimeout+ClaimMargin)
+	ctx := s.registry.writing.ctx
+	end := s.claimedAt.Add(s.config.Settings.RequestTimeout + ClaimMargin)
 	for try := 0; messages > 0; try++ {
 		err := step(ctx)
 		if err == nil || engine.HasCode(err, engine.QueueNotFound) {

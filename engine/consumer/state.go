@@ -115,7 +115,8 @@ func (r *Registry) load(ctx context.Context) error {
 
 // follow reads the states whenever another node may have changed one.
 func (r *Registry) follow(changed <-chan struct{}) {
-	ctx, clock := r.claiming.ctx, r.engine.Clock()
+	ctx := r.claiming.ctx
+	clock := r.engine.Clock()
 	for retry := (time.Time{}); await(ctx, clock, retry, changed, nil); {
 		changed = stateRecords.Watch(r.engine)
 		retry = time.Time{}
@@ -211,10 +212,15 @@ func (c *consumer) health() health {
 	h := c.stored.health
 	h.State = cmp.Or(h.State, Active)
 	if c.limiter.LastErrorAt.After(h.LastErrorAt) {
-		h.LastError, h.LastErrorAt, h.Failures = c.limiter.LastError, c.limiter.LastErrorAt, c.limiter.Failures
+		h.LastError = c.limiter.LastError
+		h.LastErrorAt = c.limiter.LastErrorAt
+		h.Failures = c.limiter.Failures
 	}
 	if c.runsHere && h.State != Paused {
-		h.State, h.Reason, h.Since, h.Failures = c.limiter.State, c.limiter.Reason, c.limiter.Since, c.limiter.Failures
+		h.State = c.limiter.State
+		h.Reason = c.limiter.Reason
+		h.Since = c.limiter.Since
+		h.Failures = c.limiter.Failures
 	}
 	return h
 }
@@ -222,7 +228,8 @@ func (c *consumer) health() health {
 // publish stores a change of state that deliveries have caused.
 func (c *consumer) publish(ctx context.Context) error {
 	c.mu.Lock()
-	h, old := c.health(), c.stored
+	h := c.health()
+	old := c.stored
 	c.mu.Unlock()
 	if h.State == cmp.Or(old.State, Active) {
 		return nil

@@ -145,14 +145,29 @@ func (c *consumer) status() Status {
 	workers, _, usesWorkers := workersOf(c.spec.Load().Target)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s, spec, h := c.stats, c.spec.Load(), c.health()
-	s.ID, s.Kind, s.Name, s.Address = spec.ID, spec.Kind, spec.Name, spec.Address
-	s.Queue, s.QueueID, s.Settings, s.Target = spec.Queue, cmp.Or(spec.QueueID, s.QueueID), spec.Settings, spec.Target
-	s.Totals.Batches, s.Recent = maps.Clone(s.Totals.Batches), slices.Clone(s.Recent)
+	s := c.stats
+	spec := c.spec.Load()
+	h := c.health()
+	s.ID = spec.ID
+	s.Kind = spec.Kind
+	s.Name = spec.Name
+	s.Address = spec.Address
+	s.Queue = spec.Queue
+	s.QueueID = cmp.Or(spec.QueueID, s.QueueID)
+	s.Settings = spec.Settings
+	s.Target = spec.Target
+	s.Totals.Batches = maps.Clone(s.Totals.Batches)
+	s.Recent = slices.Clone(s.Recent)
 	slices.Reverse(s.Recent)
-	s.RunsHere, s.Workers, s.Busy = c.runsHere, workers, c.delivering
-	s.State, s.Reason, s.Since = h.State, h.Reason, cmp.Or(h.Since, s.Since)
-	s.LastError, s.LastErrorAt, s.ConsecutiveFailures = h.LastError, h.LastErrorAt, h.Failures
+	s.RunsHere = c.runsHere
+	s.Workers = workers
+	s.Busy = c.delivering
+	s.State = h.State
+	s.Reason = h.Reason
+	s.Since = cmp.Or(h.Since, s.Since)
+	s.LastError = h.LastError
+	s.LastErrorAt = h.LastErrorAt
+	s.ConsecutiveFailures = h.Failures
 	for _, g := range c.stored.Groups {
 		s.StoppedGroups = append(s.StoppedGroups, g.StoppedGroup)
 	}
@@ -165,9 +180,11 @@ func (c *consumer) status() Status {
 	switch {
 	case s.State == Paused:
 	case usesWorkers && workers == 0:
-		s.State, s.Reason = Standby, ReasonNoWorkers
+		s.State = Standby
+		s.Reason = ReasonNoWorkers
 	case c.standbyReason != "":
-		s.State, s.Reason = Standby, c.standbyReason
+		s.State = Standby
+		s.Reason = c.standbyReason
 	}
 	return s
 }

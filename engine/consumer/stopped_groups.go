@@ -44,7 +44,7 @@ type storedQueue struct {
 
 func (q storedQueue) in(e *engine.Engine) source {
 	space := engine.Namespace{Account: q.Account, Region: q.Region}
-	return source{e, engine.QueueName{Namespace: space, Name: q.Name}, engine.QueueID(q.ID)}
+	return source{engine: e, name: engine.QueueName{Namespace: space, Name: q.Name}, queue: engine.QueueID(q.ID)}
 }
 
 // stopGroups hides the messages in s.stop indefinitely. It stores their groups first, so
@@ -69,7 +69,8 @@ func (s *settlement) stopGroups(ctx context.Context) error {
 
 // storeGroups stores the groups to stop. It moves those it cannot store to s.undo.
 func (s *settlement) storeGroups(ctx context.Context) error {
-	listed, now := 0, s.clock.Now()
+	listed := 0
+	now := s.clock.Now()
 	err := s.update(ctx, func(st *storedState) error {
 		if st.Queue.ID != uuid.UUID(s.queue) {
 			// Restart the groups of the consumer's previous queue before forgetting them.
@@ -78,16 +79,18 @@ func (s *settlement) storeGroups(ctx context.Context) error {
 			}
 			st.Groups = nil
 		}
-		st.Queue = storedQueue{s.name.Account, s.name.Region, s.name.Name, uuid.UUID(s.queue)}
+		st.Queue = storedQueue{Account: s.name.Account, Region: s.name.Region, Name: s.name.Name, ID: uuid.UUID(s.queue)}
 		for listed = 0; listed < len(s.stop); listed++ {
 			d := &s.stop[listed]
 			st.Groups = slices.DeleteFunc(st.Groups, func(h stoppedHead) bool { return h.Sequence == d.Sequence })
 			if len(st.Groups) >= maxStoppedGroups {
-				st.State, st.Reason, st.Since = Paused, ReasonStoppedGroups, now
+				st.State = Paused
+				st.Reason = ReasonStoppedGroups
+				st.Since = now
 				break
 			}
 			group := StoppedGroup{Group: strings.Clone(d.Group), MessageID: d.ID.String(), Sequence: d.Sequence, Since: now}
-			st.Groups = append(st.Groups, stoppedHead{group, []byte(d.Ref), d.Deadline})
+			st.Groups = append(st.Groups, stoppedHead{StoppedGroup: group, Ref: []byte(d.Ref), Deadline: d.Deadline})
 		}
 		return nil
 	})

@@ -94,7 +94,8 @@ func (p *Workers) Find(batchID string) *Call {
 func (p *Workers) Reserve(ctx context.Context) (Slot, error) {
 	for {
 		p.mu.Lock()
-		free, freed := len(p.waiting) > p.reserved, p.freed
+		free := len(p.waiting) > p.reserved
+		freed := p.freed
 		if free {
 			p.reserved++
 		}
@@ -145,7 +146,8 @@ func (p *Workers) assign(b Batch) *Call {
 	}
 	c := p.waiting[0]
 	p.waiting = slices.Delete(p.waiting, 0, 1)
-	c.Batch, p.running[b.ID] = b, c
+	c.Batch = b
+	p.running[b.ID] = c
 	c.worker.calls++
 	close(c.assigned)
 	return c

@@ -19,7 +19,8 @@ func TestWorkerSlots(t *testing.T) {
 				slots <- s
 			}()
 		}
-		first, second := p.Join("first", ""), p.Join("second", "")
+		first := p.Join("first", "")
+		second := p.Join("second", "")
 		go func() {
 			if _, err := first.Next(t.Context()); !errors.Is(err, ErrWorkerLeft) {
 				t.Errorf("the worker that left got %v", err)
@@ -35,7 +36,8 @@ func TestWorkerSlots(t *testing.T) {
 				t.Error("a call ended twice")
 			}
 		}()
-		if synctest.Wait(); len(slots) != 2 {
+		synctest.Wait()
+		if len(slots) != 2 {
 			t.Fatalf("%d slots for two workers", len(slots))
 		}
 		(<-slots).Cancel()

@@ -33,12 +33,14 @@ func (mon *Monitor) classify(q *Queue, now time.Time) {
 	q.keys = mon.keysOf(q.Queue)
 	if unreadableVersion := mon.unreadableVersion(); unreadableVersion != q.unreadableVersion {
 		// Probe again, but keep the last result. Otherwise each reload of the keys would hide the notice.
-		q.unreadableVersion, q.probed.version = unreadableVersion, 0
+		q.unreadableVersion = unreadableVersion
+		q.probed.version = 0
 	}
 	if !q.mayBeUnreadable() {
 		q.probed.unreadable = ""
 	}
-	facts.Keys, q.ArrivedLastHour = q.keys, 0
+	facts.Keys = q.keys
+	q.ArrivedLastHour = 0
 	facts.Keys.Receives = cmp.Or(facts.Keys.Receives, q.probed.unreadable)
 	for i := range q.hour {
 		m := &q.hour[i]
@@ -60,13 +62,17 @@ func (mon *Monitor) classify(q *Queue, now time.Time) {
 			facts.LastReceive = asked
 		}
 	}
-	facts.Consumers, q.Consumers = mon.ConsumerFacts(q), slices.Clone(q.Consumers) // earlier views share them
+	// earlier views share them.
+	facts.Consumers = mon.ConsumerFacts(q)
+	q.Consumers = slices.Clone(q.Consumers)
 	for i, c := range facts.Consumers {
 		q.Consumers[i].Notice = diagnose.OfConsumer(facts, c, now)
 	}
-	q.Notice, q.Pace = diagnose.Classify(facts, now), diagnose.PaceOf(facts)
+	q.Notice = diagnose.Classify(facts, now)
+	q.Pace = diagnose.PaceOf(facts)
 	q.setNoticeSince(facts.InFlightLimit)
-	switch q.due = diagnose.NextChange(facts, now); {
+	q.due = diagnose.NextChange(facts, now)
+	switch {
 	case q.Minute != diagnose.Activity{}:
 		q.due = nextStep(now)
 	case len(q.hour) > 0 || q.Notice != nil:
@@ -104,8 +110,9 @@ type probeResult struct {
 // A probe costs as much as classifying a thousand queues. An update runs one probe
 // per probeInterval since the last update, from minProbes to maxProbes.
 const (
-	probeInterval        = 500 * time.Millisecond
-	minProbes, maxProbes = 2, 100
+	probeInterval = 500 * time.Millisecond
+	minProbes     = 2
+	maxProbes     = 100
 )
 
 func (q *Queue) mayBeBlocked(now time.Time) bool {
@@ -208,7 +215,8 @@ func withoutExcused(ctx context.Context, grant engine.Grant, removals []engine.R
 // longestDelay returns how long the oldest message may have been delayed. One that is
 // delayed for days must not make a healthy queue look slow.
 func (q *Queue) longestDelay() time.Duration {
-	if most := q.Queue.MaxDelay(); q.Counts.Delayed > 0 && most > engine.DefaultMaxDelay {
+	most := q.Queue.MaxDelay()
+	if q.Counts.Delayed > 0 && most > engine.DefaultMaxDelay {
 		return most
 	}
 	return q.Queue.Delay

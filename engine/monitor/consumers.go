@@ -48,8 +48,13 @@ func (c Consumer) same(o Consumer) bool {
 }
 
 func (c Consumer) sameConfig(o Consumer) bool {
-	a, b := c.Settings, o.Settings
-	a.Size, a.Filter, b.Size, b.Filter = nil, nil, nil, nil // functions are never equal
+	a := c.Settings
+	b := o.Settings
+	// functions are never equal.
+	a.Size = nil
+	a.Filter = nil
+	b.Size = nil
+	b.Filter = nil
 	return c.Address == o.Address && c.Pool() == o.Pool() && reflect.DeepEqual(a, b)
 }
 
@@ -82,7 +87,8 @@ func (v *View) attachConsumers() {
 		})
 		if !sameConsumers(own, q.Consumers) {
 			q = v.mutable(i)
-			q.Consumers, q.due = own, time.Time{}
+			q.Consumers = own
+			q.due = time.Time{}
 		}
 	}
 }

@@ -91,11 +91,13 @@ func (h hour) since(pass func(*minute) bool) time.Time {
 // Series fills into with one value per minute. The last is the current one.
 func (q *Queue) Series(stat Statistic, now time.Time, into []int64) {
 	unchanged := [numStatistics]int64{Visible: q.Counts.Visible, InFlight: q.Counts.InFlight}[stat]
-	h, number := q.hour, minuteNumber(now)
+	h := q.hour
+	number := minuteNumber(now)
 	for i := len(into) - 1; i >= 0; i, number = i-1, number-1 {
 		into[i] = unchanged
 		if last := len(h) - 1; last >= 0 && h[last].number >= number {
-			if into[i] = int64(h[last].values[stat]); stat >= Visible {
+			into[i] = int64(h[last].values[stat])
+			if stat >= Visible {
 				unchanged = int64(h[last].values[stat-Visible+visibleBefore])
 			}
 			h = h[:last]

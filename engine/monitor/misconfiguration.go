@@ -39,7 +39,8 @@ func (v *View) Misconfiguration(q *Queue) Misconfiguration {
 		}
 	}
 	// A FIFO message's age is reset when it is dead-lettered, so only standard queues are affected.
-	if kept := target.Queue.Retention; q.Queue.Kind == engine.Standard && kept <= q.Queue.Retention && kept < LongestRetention {
+	kept := target.Queue.Retention
+	if q.Queue.Kind == engine.Standard && kept <= q.Queue.Retention && kept < LongestRetention {
 		return ShortRetention
 	}
 	return ""
@@ -48,7 +49,8 @@ func (v *View) Misconfiguration(q *Queue) Misconfiguration {
 // Explain describes a queue's misconfiguration, and returns the name of the queue
 // that the text is about.
 func (v *View) Explain(q *Queue, problem Misconfiguration) (about, text string) {
-	name, target := q.Queue.Name.Name, q.target().Name
+	name := q.Queue.Name.Name
+	target := q.target().Name
 	switch problem {
 	case TargetMissing:
 		return name, fmt.Sprintf("%s sends its dead letters to %s, which does not exist. They stay in %[1]s until it does.", name, target)

@@ -63,7 +63,8 @@ func (mon *Monitor) Recent(ctx context.Context, maxAge time.Duration) (*View, er
 		return nil, ctx.Err()
 	}
 	defer func() { mon.latest <- v }()
-	if clock := mon.engine.Clock(); maxAge > 0 && !clock.Frozen() && clock.Now().Sub(v.Now) < maxAge {
+	clock := mon.engine.Clock()
+	if maxAge > 0 && !clock.Frozen() && clock.Now().Sub(v.Now) < maxAge {
 		return v, nil
 	}
 	next, err := mon.update(ctx, v)
@@ -79,8 +80,10 @@ func (mon *Monitor) update(ctx context.Context, old *View) (*View, error) {
 		return nil, err
 	}
 	v := *old
-	v.Now, v.Revision = res.Now, res.Revision
-	v.consumers, v.keys = groupByQueue(mon.consumers()), mon.keysVersion()
+	v.Now = res.Now
+	v.Revision = res.Revision
+	v.consumers = groupByQueue(mon.consumers())
+	v.keys = mon.keysVersion()
 	queuesUnchanged := res.Partial && len(res.Queues)+len(res.Deleted) == 0
 	stillValid := queuesUnchanged && v.Now.Before(v.due) && v.keys == old.keys
 	if stillValid && maps.EqualFunc(v.consumers, old.consumers, sameConsumers) {
@@ -105,8 +108,10 @@ func (mon *Monitor) update(ctx context.Context, old *View) (*View, error) {
 		if !q.due.After(v.Now) || v.targetChanged(q) {
 			q = v.mutable(i)
 			q.dlq = v.dlqStateOf(q)
-			if mon.classify(q, v.Now); q.needsProbe(v.Now) {
-				q.due, candidates = nextStep(v.Now), append(candidates, q)
+			mon.classify(q, v.Now)
+			if q.needsProbe(v.Now) {
+				q.due = nextStep(v.Now)
+				candidates = append(candidates, q)
 			}
 		}
 		if q.due.Before(v.due) {
@@ -134,13 +139,18 @@ func (v *View) merge(res engine.StatsResult) (relink bool) {
 			added = append(added, q)
 		} else {
 			old := v.Queues[i]
-			if v.Queues[i], q.Sources = q, old.Sources; old.Queue.ID == stats.Queue.ID {
-				q.hour, q.probed, q.unreadableVersion = old.hour, old.probed, old.unreadableVersion
+			v.Queues[i] = q
+			q.Sources = old.Sources
+			if old.Queue.ID == stats.Queue.ID {
+				q.hour = old.hour
+				q.probed = old.probed
+				q.unreadableVersion = old.unreadableVersion
 				q.deadLetters = old.deadLetters
 			}
 			relink = relink || old.target() != q.target()
 		}
-		q.hour, q.Minutes = q.hour.merge(stats.Minutes), nil
+		q.hour = q.hour.merge(stats.Minutes)
+		q.Minutes = nil
 	}
 	if len(added) > 0 {
 		v.insert(added)
@@ -161,10 +171,12 @@ func (v *View) insert(added []*Queue) {
 	slices.Reverse(added)
 	slices.SortStableFunc(added, func(a, b *Queue) int { return compare(a, b.Queue.Name) })
 	added = slices.CompactFunc(added, func(a, b *Queue) bool { return a.Queue.Name == b.Queue.Name })
-	all, from := make([]*Queue, 0, len(v.Queues)+len(added)), 0
+	all := make([]*Queue, 0, len(v.Queues)+len(added))
+	from := 0
 	for _, q := range added {
 		to, _ := v.index(q.Queue.Name)
-		all, from = append(append(all, v.Queues[from:to]...), q), to
+		all = append(append(all, v.Queues[from:to]...), q)
+		from = to
 	}
 	v.Queues = append(all, v.Queues[from:]...)
 }
@@ -180,16 +192,19 @@ func (v *View) linkSources() {
 	for i, q := range v.Queues {
 		if names := sources[q.Queue.Name]; !slices.Equal(names, q.Sources) {
 			q = v.mutable(i)
-			q.Sources, q.due = names, time.Time{}
+			q.Sources = names
+			q.due = time.Time{}
 		}
 	}
 }
 
 // setAccountUsage stores each account's usage in the largest queue of each of its namespaces.
 func (v *View) setAccountUsage(limit int64) {
-	accounts, largest := map[string]diagnose.Usage{}, map[*Queue]bool{}
+	accounts := map[string]diagnose.Usage{}
+	largest := map[*Queue]bool{}
 	for space := range v.Namespaces() {
-		queues, sum := v.In(space), accounts[space.Account]
+		queues := v.In(space)
+		sum := accounts[space.Account]
 		for _, q := range queues {
 			sum = diagnose.Usage{Messages: sum.Messages + q.Messages(), Bytes: sum.Bytes + q.Bytes, MaxBytes: limit}
 		}
@@ -203,7 +218,8 @@ func (v *View) setAccountUsage(limit int64) {
 		}
 		if usage != q.account {
 			q = v.mutable(i)
-			q.account, q.due = usage, time.Time{}
+			q.account = usage
+			q.due = time.Time{}
 		}
 	}
 }

@@ -36,7 +36,9 @@ func describe(v *monitor.View) string {
 // that it has returned.
 func TestUpdatedViewEqualsAFreshOne(t *testing.T) {
 	t.Parallel()
-	ctx, random, log := t.Context(), rand.New(rand.NewPCG(1, 2)), slog.New(slog.DiscardHandler)
+	ctx := t.Context()
+	random := rand.New(rand.NewPCG(1, 2))
+	log := slog.New(slog.DiscardHandler)
 	clock := storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC))
 	node := enginetest.New(t, enginetest.Options{Engine: engine.Options{Clock: clock, MaxBytes: engine.ByteLimits{Account: 1000}}})
 	e := node.Engine
@@ -49,12 +51,15 @@ func TestUpdatedViewEqualsAFreshOne(t *testing.T) {
 		return v
 	}
 	followed := monitor.New(e, requestlog.New(clock), noConsumers, log)
-	last, said, ranks := look(followed), "", map[int]bool{}
+	last := look(followed)
+	said := ""
+	ranks := map[int]bool{}
 	for step := range 1500 {
 		space := engine.Namespace{Account: "1", Region: fmt.Sprint(random.IntN(2))}
 		name := func() engine.QueueName { return engine.QueueName{Namespace: space, Name: fmt.Sprint(random.IntN(3))} }
 		made, err := store.CreateQueue(ctx, engine.CreateQueueParams{Name: name(), Settings: engine.Settings{Retention: 3 * time.Hour, VisibilityTimeout: time.Second}})
-		switch n := random.IntN(20); {
+		n := random.IntN(20)
+		switch {
 		case err != nil:
 		case n < 1:
 			err = store.DeleteQueue(ctx, engine.DeleteQueueParams{Queue: made.Queue.ID})
@@ -91,7 +96,8 @@ func TestUpdatedViewEqualsAFreshOne(t *testing.T) {
 		if describe(last) != said {
 			t.Fatalf("step %d changed an earlier view", step)
 		}
-		last, said = v, describe(v)
+		last = v
+		said = describe(v)
 		if want := describe(look(monitor.New(e, (*requestlog.Log)(nil), noConsumers, log))); said != want {
 			t.Fatalf("step %d (-want +got):\n%s", step, cmp.Diff(want, said))
 		}

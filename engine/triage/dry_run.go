@@ -90,13 +90,15 @@ func (p *Plan) add(it item, n int64) {
 	}
 	i := slices.IndexFunc(p.Targets, func(t Target) bool { return t.Queue == it.target.Name })
 	if i < 0 {
-		i, p.Targets = len(p.Targets), append(p.Targets, Target{Queue: it.target.Name})
+		i = len(p.Targets)
+		p.Targets = append(p.Targets, Target{Queue: it.target.Name})
 	}
 	p.Targets[i].Count += n
 	if it.Content == nil {
 		return
 	}
-	if p.Changed += n; p.Example == nil {
+	p.Changed += n
+	if p.Example == nil {
 		p.Example = &Example{Before: shorten(it.change.Before), After: shorten(it.change.After)}
 	}
 }

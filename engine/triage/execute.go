@@ -113,7 +113,8 @@ func (s *Service) startTask(ctx context.Context, who engine.Principal, selector 
 		if err != nil {
 			return nil, err
 		}
-		if r.Expected = expected; expected == 0 {
+		r.Expected = expected
+		if expected == 0 {
 			r.Expected = plan.Count + max(0, stats.Messages()-plan.Scanned)
 		}
 		if err := s.openSources(ctx, selector); err != nil {

@@ -58,7 +58,8 @@ func (s *Service) earliest(tasks []record) (next *record, at time.Time) {
 			due = stalled.(stall).retry
 		}
 		if next == nil || due.Before(at) {
-			next, at = r, due
+			next = r
+			at = due
 		}
 	}
 	return next, at

@@ -41,7 +41,8 @@ func newProgress(until uint64) Progress {
 func (p *Progress) Complete() bool { return p.After >= p.Until }
 
 func (p Progress) clone() Progress {
-	p.LeftOut, p.HeldGroups = maps.Clone(p.LeftOut), maps.Clone(p.HeldGroups)
+	p.LeftOut = maps.Clone(p.LeftOut)
+	p.HeldGroups = maps.Clone(p.HeldGroups)
 	return p
 }
 
@@ -86,7 +87,8 @@ func (s *selector) step(ctx context.Context, p *Progress, want int, take func(it
 	var failed error
 	done, err := s.search.Step(ctx, s.read, q, func(m *engine.Peeked) bool {
 		it, why, err := s.classify(m, p.HeldGroups)
-		if failed = err; err != nil {
+		failed = err
+		if err != nil {
 			return false
 		}
 		if why != "" {
@@ -128,7 +130,8 @@ func (s *selector) classify(m *engine.Peeked, held map[uint64]bool) (it item, wh
 	if it.target, why, err = s.target(to); why != "" || err != nil {
 		return it, why, err
 	}
-	it.Op, it.Target = engine.EditMove, it.target.ID
+	it.Op = engine.EditMove
+	it.Target = it.target.ID
 	switch why = s.change(&it, m); {
 	case why != "":
 	case it.target.MaxSize() > 0 && int64(it.bytes) > it.target.MaxSize():
@@ -159,8 +162,10 @@ func (s *selector) change(it *item, m *engine.Peeked) Reason {
 	case err != nil:
 		return NoField
 	case change.Before != change.After:
-		it.change, it.Content = change, &engine.NewMessage{Message: m.Message}
-		it.Content.Body, it.Content.Sender = change.Body, s.sender
+		it.change = change
+		it.Content = &engine.NewMessage{Message: m.Message}
+		it.Content.Body = change.Body
+		it.Content.Sender = s.sender
 		it.bytes = it.Content.Size()
 	}
 	return ""
@@ -212,7 +217,8 @@ func (s *selector) commit(ctx context.Context, b batch, p engine.EditParams) (en
 	p.InFlight = s.InFlight
 	var targets []engine.Grant
 	for _, it := range b.items {
-		p.Edits, targets = append(p.Edits, it.Edit), append(targets, it.target)
+		p.Edits = append(p.Edits, it.Edit)
+		targets = append(targets, it.target)
 	}
 	return s.edit.EditAndUnblock(ctx, p, targets...)
 }

@@ -134,7 +134,8 @@ func (s *Service) insert(ctx context.Context, r *record) error {
 			if other.State != Running || other.Queue.Account != r.Queue.Account {
 				continue
 			}
-			if running++; other.QueueID == r.QueueID {
+			running++
+			if other.QueueID == r.QueueID {
 				return &engine.Error{Code: engine.MoveInProgress, Text: "the queue has a task that is still running"}
 			}
 		}
@@ -143,9 +144,11 @@ func (s *Service) insert(ctx context.Context, r *record) error {
 		case running >= maxRunning, len(all) >= maxTasks && ended < 0:
 			return ErrTooManyTasks
 		case len(all) >= maxTasks:
-			r.key, r.version = all[ended].key, all[ended].version
+			r.key = all[ended].key
+			r.version = all[ended].version
 		default:
-			r.key, r.version = freeKey(all), 0
+			r.key = freeKey(all)
+			r.version = 0
 		}
 		if err := s.put(ctx, r); !engine.HasCode(err, engine.RecordChanged) {
 			return err

@@ -79,7 +79,8 @@ func (s *Service) resume(ctx context.Context, r *record) (st *selector, err erro
 
 // fail ends a task because a queue is gone.
 func (s *Service) fail(ctx context.Context, r record, gone engine.QueueName) (record, error) {
-	r.State, r.Failure = Failed, deleted(gone)
+	r.State = Failed
+	r.Failure = deleted(gone)
 	err := s.put(ctx, &r)
 	return r, err
 }
@@ -120,9 +121,12 @@ func (r record) after(b batch, edits []engine.Edited) record {
 	r.Expected = max(r.Expected, r.Moved)
 	switch {
 	case r.TryFirst && r.Moved > 0:
-		r.State, r.Trial.Sequence, r.Trial.Message = Done, edits[0].Sequence, uuid.UUID(edits[0].ID)
+		r.State = Done
+		r.Trial.Sequence = edits[0].Sequence
+		r.Trial.Message = uuid.UUID(edits[0].ID)
 	case r.To.Name != "" && r.LeftOut[SourceGone] > 0:
-		r.State, r.Failure = Failed, deleted(r.To)
+		r.State = Failed
+		r.Failure = deleted(r.To)
 	case r.Complete():
 		r.State = Done
 	}

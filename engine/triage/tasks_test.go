@@ -36,7 +36,8 @@ func TestTaskGoesOnAfterARestart(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.kill("work", slices.Concat(numbered(`{"n":%d,"p":"a"}`, 150), []string{`{"p":"z"}`})...)
 		o := resend(50)
-		o.Filter.Where, o.Set = map[string][]string{"p": {"a"}}, &Set{"p", "b"}
+		o.Filter.Where = map[string][]string{"p": {"a"}}
+		o.Set = &Set{"p", "b"}
 		id := w.start(o)
 		w.after(time.Second, id)
 		w.Close()

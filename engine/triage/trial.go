@@ -92,7 +92,8 @@ func (s *Service) newTrial(ctx context.Context, source engine.QueueID, target en
 	if err != nil {
 		return t, err
 	}
-	t.DLQ, t.DLQDeparted = PinnedQueue{dlq.Name, uuid.UUID(dlq.ID)}, departed(q)
+	t.DLQ = PinnedQueue{dlq.Name, uuid.UUID(dlq.ID)}
+	t.DLQDeparted = departed(q)
 	if dlq.ID == source {
 		t.DLQDeparted++
 	}

@@ -60,7 +60,8 @@ func (p *probe) PutRecord(ctx context.Context, r engine.Record) (engine.Record, 
 }
 
 func (p *probe) Peek(ctx context.Context, r engine.PeekParams) (engine.PeekResult, error) {
-	if p.reads.Add(1); p.slow.Load() {
+	p.reads.Add(1)
+	if p.slow.Load() {
 		time.Sleep(time.Second)
 	}
 	return p.Store.Peek(ctx, r)
@@ -72,7 +73,10 @@ func (p *probe) Edit(ctx context.Context, e engine.EditParams) (res engine.EditR
 	if f == nil {
 		return p.Store.Edit(ctx, e)
 	}
-	if err := (*f)(func() error { res, err = p.Store.Edit(ctx, e); return err }); err != nil {
+	if err := (*f)(func() error {
+		res, err = p.Store.Edit(ctx, e)
+		return err
+	}); err != nil {
 		return engine.EditResult{}, err
 	}
 	return res, nil
@@ -143,7 +147,8 @@ func (w *world) wantCode(code engine.Code, err error) {
 func (w *world) create(name, dead string) {
 	p := engine.CreateQueueParams{Name: named(name), Settings: engine.Settings{Retention: 24 * time.Hour, VisibilityTimeout: time.Hour, MaxMessageBytes: 100}}
 	if strings.HasSuffix(name, ".fifo") {
-		p.Kind, p.Settings.ContentDedup = engine.FIFO, true
+		p.Kind = engine.FIFO
+		p.Settings.ContentDedup = true
 	}
 	if dead != "" {
 		p.Settings.Redrive = &engine.Redrive{Target: named(dead), MaxReceives: 1}
@@ -165,7 +170,8 @@ func (w *world) send(queue string, bodies ...string) {
 	g := w.open(engine.ActionSend, queue)
 	messages := make([]engine.NewMessage, len(bodies))
 	for i, body := range bodies {
-		if messages[i].Body = body; g.Kind == engine.FIFO {
+		messages[i].Body = body
+		if g.Kind == engine.FIFO {
 			messages[i].Group = body[:1]
 		}
 	}

@@ -110,7 +110,8 @@ func sendCopy(w http.ResponseWriter, made Copy) error {
 		if _, err := w.Write(chunk[:n]); err != nil {
 			return err
 		}
-		if sent += int64(n); n < len(chunk) {
+		sent += int64(n)
+		if n < len(chunk) {
 			w.Header().Set(BackupSHA256, hex.EncodeToString(hash.Sum(nil)))
 			return nil
 		}

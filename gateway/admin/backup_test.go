@@ -23,7 +23,10 @@ type madeCopy struct {
 	closed bool
 }
 
-func (c *madeCopy) Close() error { c.closed = true; return nil }
+func (c *madeCopy) Close() error {
+	c.closed = true
+	return nil
+}
 
 // serveBackup runs a server with the given backup function.
 func serveBackup(t *testing.T, backup func(context.Context) (Copy, error)) string {
@@ -142,7 +145,10 @@ func TestBackupForeignPage(t *testing.T) {
 		})
 	}
 	o := options()
-	o.Backup = func(context.Context) (Copy, error) { t.Error("a GET made a copy"); return Copy{}, nil }
+	o.Backup = func(context.Context) (Copy, error) {
+		t.Error("a GET made a copy")
+		return Copy{}, nil
+	}
 	if code, _ := get(t, o, "GET", BackupPath, "localhost"); code != 405 {
 		t.Errorf("GET: status %d, want 405", code)
 	}

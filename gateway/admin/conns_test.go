@@ -84,7 +84,11 @@ func (l pipes) Accept() (net.Conn, error) {
 	}
 	return nil, net.ErrClosed
 }
-func (l pipes) Close() error   { l.close(); return nil }
+
+func (l pipes) Close() error {
+	l.close()
+	return nil
+}
 func (l pipes) Addr() net.Addr { return &net.UnixAddr{} }
 
 // Clients that never read their responses do not block health checks either.

@@ -31,7 +31,8 @@ func TestCounts(t *testing.T) {
 			if got.Goroutines == 0 || got.HeapBytes == 0 {
 				t.Errorf("got %+v, want goroutines and a heap", got)
 			}
-			got.Goroutines, got.HeapBytes = 0, 0
+			got.Goroutines = 0
+			got.HeapBytes = 0
 			if got != test.want {
 				t.Errorf("got %+v, want %+v", got, test.want)
 			}

@@ -63,11 +63,13 @@ func TestForwardedByNginx(t *testing.T) {
 	t.Parallel()
 	local := net.TCPAddrFromAddrPort(netip.MustParseAddrPort("127.0.0.1:9325"))
 	r := httptest.NewRequestWithContext(context.WithValue(t.Context(), http.LocalAddrContextKey, local), "POST", BackupPath, nil)
-	r.RemoteAddr, r.Host = "127.0.0.1:1", "127.0.0.1:9325"
+	r.RemoteAddr = "127.0.0.1:1"
+	r.Host = "127.0.0.1:9325"
 	if !isLocal(r) {
 		t.Error("a caller on this machine is none")
 	}
-	r.Proto, r.ProtoMinor = "HTTP/1.0", 0
+	r.Proto = "HTTP/1.0"
+	r.ProtoMinor = 0
 	w := httptest.NewRecorder()
 	localOnly(func(http.ResponseWriter, *http.Request) { t.Error("a backup was made for whom nginx forwards") }).ServeHTTP(w, r)
 	if w.Code != http.StatusForbidden || isLocal(r) {

@@ -15,7 +15,8 @@ func (p *port) serveAPI(x *gateway.Exchange) {
 	r := x.Request
 	code, reason := p.admit(x)
 	if isCrossSite(r, x.Host()) {
-		code, reason = http.StatusForbidden, textCrossSite
+		code = http.StatusForbidden
+		reason = textCrossSite
 	}
 	if code != 0 {
 		api.Reject(x, jsonapi.StatusError(code, reason))
@@ -27,7 +28,10 @@ func (p *port) serveAPI(x *gateway.Exchange) {
 		select {
 		case p.protected <- struct{}{}:
 			x.PreventEviction()
-			defer func() { x.AllowEviction(); <-p.protected }()
+			defer func() {
+				x.AllowEviction()
+				<-p.protected
+			}()
 		default:
 		}
 	}
@@ -38,7 +42,8 @@ func (p *port) serveAPI(x *gateway.Exchange) {
 // where there are tokens, being on this machine is not enough.
 func (p *port) serveBench(x *gateway.Exchange) {
 	code, reason := p.admit(x)
-	switch id := x.Caller.Identity(); {
+	id := x.Caller.Identity()
+	switch {
 	case p.o.Bench == nil:
 		api.Reject(x, jsonapi.StatusError(http.StatusNotFound, `Only "queues dev" has the test bench.`))
 	case isCrossSite(x.Request, x.Host()):

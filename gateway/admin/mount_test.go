@@ -14,8 +14,10 @@ func TestOnlyTheConsoleIsOpenWithoutAToken(t *testing.T) {
 	t.Parallel()
 	o := options()
 	o.Tokens = func(string) (*gateway.Identity, error) { return nil, errors.New("it is unknown") }
-	o.Console, o.IsConsole = reply(http.StatusOK, status{Status: "ok"}), func(path string) bool { return path == "/q/a" }
-	o.Metrics, o.API = o.Console, api.New(api.Options{})
+	o.Console = reply(http.StatusOK, status{Status: "ok"})
+	o.IsConsole = func(path string) bool { return path == "/q/a" }
+	o.Metrics = o.Console
+	o.API = api.New(api.Options{})
 	for path, want := range map[string]int{"/q/a": 200, "/api/server": 401, "/metrics": 403} {
 		if got, _ := get(t, o, "GET", path, "queues.example.com"); got != want {
 			t.Errorf("%s: got %d, want %d", path, got, want)

@@ -23,7 +23,8 @@ func isHealth(r *http.Request) bool { return r.URL.Path == livePath || r.URL.Pat
 // a token. It returns the request to serve, or a handler that rejects it.
 func (p *port) authorize(x *gateway.Exchange) (*http.Request, http.Handler) {
 	r := x.Request
-	switch id := x.Caller.Identity(); {
+	id := x.Caller.Identity()
+	switch {
 	case isHealth(r):
 		return r, nil
 	case id != nil:
@@ -45,7 +46,8 @@ func (p *port) authorize(x *gateway.Exchange) (*http.Request, http.Handler) {
 // admit returns the status and reason for rejecting a caller without a token, or zero to
 // admit the caller.
 func (p *port) admit(x *gateway.Exchange) (code int, reason string) {
-	switch r := x.Request; {
+	r := x.Request
+	switch {
 	case x.Caller.Identity() != nil:
 	case !p.isOwnHost(r.Host) && (p.o.Tokens == nil || !api.Owns(r.URL.Path)): // else the console asks to sign in
 		return http.StatusForbidden, "the Host of the request is not a name of this server: use its address, or name it with --admin-host"

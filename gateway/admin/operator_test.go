@@ -25,7 +25,10 @@ func TestWhoNeedsAToken(t *testing.T) {
 	}
 	o.Policy = func(context.Context, string) (QueuePolicy, error) { return QueuePolicy{}, nil }
 	o.Backup = func(context.Context) (Copy, error) { return Copy{}, errors.New("asked for a backup") }
-	const here, afar = "127.0.0.1:1", "10.1.1.1:1"
+	const (
+		here = "127.0.0.1:1"
+		afar = "10.1.1.1:1"
+	)
 	for name, test := range map[string]struct {
 		method, path, peer, token, host string
 		status                          int
@@ -52,7 +55,8 @@ func TestWhoNeedsAToken(t *testing.T) {
 			t.Parallel()
 			local := &net.TCPAddr{IP: net.ParseIP("127.0.0.1"), Port: 9325}
 			r := httptest.NewRequestWithContext(context.WithValue(t.Context(), http.LocalAddrContextKey, net.Addr(local)), test.method, test.path, nil)
-			r.RemoteAddr, r.Host = test.peer, test.host
+			r.RemoteAddr = test.peer
+			r.Host = test.host
 			if test.token != "" {
 				r.Header.Set("Authorization", "Bearer "+test.token)
 			}

@@ -53,7 +53,8 @@ func (p *port) ready(w http.ResponseWriter, r *http.Request) {
 // logReadiness logs that readiness has changed. When the disk hangs, this may be the only sign
 // in the log.
 func (p *port) logReadiness(err error) {
-	switch was := p.unready.Swap(err != nil); {
+	was := p.unready.Swap(err != nil)
+	switch {
 	case err != nil && !was:
 		p.o.Log.Warn("not ready", slog.String("reason", err.Error()))
 	case err == nil && was:
@@ -107,7 +108,8 @@ func (h *healthCheck) join() *checkRun {
 		err := h.check(context.Background())
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		c.err, h.running = err, nil
+		c.err = err
+		h.running = nil
 		close(c.done)
 	}()
 	return c

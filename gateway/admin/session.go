@@ -58,7 +58,8 @@ func (p *port) signIn(x *gateway.Exchange) http.Handler {
 
 // setCookie responds with a cookie that browsers send to the API alone.
 func setCookie(c *http.Cookie, maxAge int) http.Handler {
-	c.Path, c.MaxAge = "/api", maxAge
+	c.Path = "/api"
+	c.MaxAge = maxAge
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		http.SetCookie(w, c)
 		w.Header().Set("Cache-Control", "no-store")

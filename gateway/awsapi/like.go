@@ -47,7 +47,9 @@ func (s *SQS) callerOf(c *call) compat.Caller {
 			caller.BaseURL += "/queue/" + caller.Region
 		}
 	}
-	c.Caller.Account, c.Caller.Region = caller.Account, caller.Region // for the log
+	// For the log.
+	c.Caller.Account = caller.Account
+	c.Caller.Region = caller.Region
 	return caller
 }
 

@@ -30,7 +30,8 @@ func (c *call) detectListing() {
 	if !ok || rest != "" && rest[0] != '/' {
 		return
 	}
-	c.listing, c.req.Path = true, "/"
+	c.listing = true
+	c.req.Path = "/"
 	if len(rest) > 1 {
 		c.req.Path = "/queue" + rest // /REGION/ACCOUNT/NAME, as a queue URL
 	}
@@ -41,12 +42,14 @@ func (c *call) detectListing() {
 
 // list serves the listing. Without an action, a request is read as a ReceiveMessage.
 func (s *SQS) list(c *call) protocol.Response {
-	query, form := []byte(c.req.RawQuery), c.req.Body
+	query := []byte(c.req.RawQuery)
+	form := c.req.Body
 	if !namesAction(query) && !namesAction(form) {
 		c.req.RawQuery += "&Action=ReceiveMessage"
 	}
 	err := c.decode(false)
-	c.Entry.Action, c.Entry.Changes = "ListMessages", false
+	c.Entry.Action = "ListMessages"
+	c.Entry.Changes = false
 	switch {
 	case s.o.Lister == nil:
 		return c.fail(errNoListing)

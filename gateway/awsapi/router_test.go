@@ -29,7 +29,8 @@ func FuzzOwns(f *testing.F) {
 	f.Add("POST", "X=%zz&Action=%zz", form, "Action")
 	f.Fuzz(func(t *testing.T, method, query, contentType, body string) {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/v1/queues", strings.NewReader(body))
-		r.Method, r.URL.RawQuery = method, query
+		r.Method = method
+		r.URL.RawQuery = query
 		r.Header.Set("Content-Type", contentType)
 		var owns asked
 		gateway.New(gateway.Options{API: &owns, Log: discard, Account: "000000000000", Region: "us-east-1"}).ServeHTTP(httptest.NewRecorder(), r)

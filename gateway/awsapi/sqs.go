@@ -127,7 +127,8 @@ func (s *SQS) respond(c *call) protocol.Response {
 			c.Entry.Mistake = requestlog.NoAction
 		}
 		if err.Kind == protocol.MissingAction {
-			err.Cause, err.Hint = errNoAction, func() string { return s.healthHint(c) }
+			err.Cause = errNoAction
+			err.Hint = func() string { return s.healthHint(c) }
 		}
 		return c.fail(err)
 	}
@@ -139,7 +140,8 @@ func (c *call) encode(result compat.Result, err *protocol.Error) protocol.Respon
 	if err != nil {
 		return c.fail(err)
 	}
-	c.Undo, c.Entry.Partial = result.Undo, failedEntries(&result)
+	c.Undo = result.Undo
+	c.Entry.Partial = failedEntries(&result)
 	c.Entry.Changes = c.Entry.Changes || result.Created
 	if result.Warning != "" {
 		c.Entry.Cause = errors.New(result.Warning)
@@ -188,7 +190,8 @@ func (c *call) decode(anyRoot bool) (err *protocol.Error) {
 	}
 	c.decoded, err = sqs.Decode(c.codec, &c.req, anyRoot)
 	c.req.Body = nil // the decoded call retains what it needs
-	c.Entry.Action, c.Entry.Changes = string(c.decoded.Operation), changes[c.decoded.Operation]
+	c.Entry.Action = string(c.decoded.Operation)
+	c.Entry.Changes = changes[c.decoded.Operation]
 	return err
 }
 
@@ -199,7 +202,9 @@ func (c *call) mayHaveEscapes() bool {
 
 // fail returns the response for an error and keeps the error for the log.
 func (c *call) fail(err *protocol.Error) protocol.Response {
-	c.Entry.Code, c.Entry.Cause, c.Entry.Hint = err.Kind.Shape, err.Cause, err.Hint
+	c.Entry.Code = err.Kind.Shape
+	c.Entry.Cause = err.Cause
+	c.Entry.Hint = err.Hint
 	c.Entry.Text = cmp.Or(err.Message, err.Kind.Message)
 	switch err.Kind {
 	case sqs.RequestThrottled, protocol.Throttling, sqs.KmsThrottled:

@@ -53,7 +53,8 @@ func (r *reminder) remind() {
 	expires := r.expires
 	r.schedule()
 	r.mu.Unlock()
-	switch left := time.Until(expires); {
+	left := time.Until(expires)
+	switch {
 	case expires.IsZero() || left > warnBefore: // stopped or renewed meanwhile
 	case left > 0:
 		r.log.LogAttrs(context.Background(), slog.LevelWarn, "the certificate expires soon: renew it", slog.Time("expires", expires))

@@ -138,7 +138,8 @@ func (s *Functions) List() []eventsource.Function {
 func (s *Functions) Close() error {
 	s.mu.Lock()
 	ports := s.ports
-	s.ports, s.closed = nil, true
+	s.ports = nil
+	s.closed = true
 	s.mu.Unlock()
 	errs := make([]error, len(ports))
 	for i, p := range ports {

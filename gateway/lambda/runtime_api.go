@@ -46,7 +46,8 @@ func (a *runtimeAPI) Serve(x *gateway.Exchange) {
 	}
 	rest, isCall := strings.CutPrefix(r.URL.Path, invocationPath)
 	id, verb, _ := strings.Cut(rest, "/")
-	switch post := r.Method == http.MethodPost; {
+	post := r.Method == http.MethodPost
+	switch {
 	case r.Method == http.MethodGet && isCall && rest == "next":
 		a.next(x)
 	case post && isCall && (verb == "response" || verb == "error"):
@@ -87,7 +88,8 @@ func (a *runtimeAPI) next(x *gateway.Exchange) {
 	x.Undo = func(context.Context) {
 		call.Respond(consumer.Result{Kind: consumer.Unreached, Text: "the worker went away before it got the batch"})
 	}
-	queue, random := call.Queue.Name, strings.ReplaceAll(x.ID, "-", "")
+	queue := call.Queue.Name
+	random := strings.ReplaceAll(x.ID, "-", "")
 	x.SetHeader("Lambda-Runtime-Aws-Request-Id", call.ID)
 	x.SetHeader("Lambda-Runtime-Deadline-Ms", strconv.FormatInt(deadline.UnixMilli(), 10))
 	x.SetHeader("Lambda-Runtime-Invoked-Function-Arn", arn.New("lambda", queue.Region, queue.Account, "function:"+a.name).String())
@@ -103,14 +105,17 @@ func (a *runtimeAPI) complete(x *gateway.Exchange, id string, isError bool) {
 	body, rejection := x.Body()
 	call := a.pool.Find(id)
 	result := consumer.Result{Kind: consumer.Failed}
-	switch r := x.Request; {
+	r := x.Request
+	switch {
 	case call == nil:
 	case rejection != nil:
 		result.Text = "the function's response was not read: " + rejection.Text
 	case isError:
-		result.Text, result.Quoted = errorText(body, r.Header), true
+		result.Text = errorText(body, r.Header)
+		result.Quoted = true
 	case r.Trailer.Get(errorTypeHeader) != "": // a stream that failed half way
-		result.Text, result.Quoted = streamErrorText(r.Trailer), true
+		result.Text = streamErrorText(r.Trailer)
+		result.Quoted = true
 	default:
 		result = a.responseOptions.Load().Result(body, call.Batch, log)
 	}
@@ -134,7 +139,9 @@ func accept(x *gateway.Exchange) {
 }
 
 func fail(x *gateway.Exchange, status int, code, text string) {
-	x.Entry.Code, x.Entry.Cause = code, errors.New(text) // clients do not show the text
+	// clients do not show the text.
+	x.Entry.Code = code
+	x.Entry.Cause = errors.New(text)
 	body := protocol.AppendJSONString([]byte(`{"errorMessage":`), text)
 	body = protocol.AppendJSONString(append(body, `,"errorType":`...), code)
 	x.Write(gateway.Response{Status: status, ContentType: jsonType, Body: append(body, '}')})

@@ -79,7 +79,8 @@ func (s *workerSet) watch(conn context.Context, w *worker) {
 	}
 	s.mu.Lock()
 	delete(s.byConnection, conn)
-	dead, deadline := s.isDead(w), w.deadline
+	dead := s.isDead(w)
+	deadline := w.deadline
 	s.mu.Unlock()
 	if dead {
 		return

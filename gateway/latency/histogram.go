@@ -44,7 +44,8 @@ func (h *Histogram) Quantile(q float64) time.Duration {
 	rank = min(max(rank, 1), h.n)
 	var seen uint64
 	for i, c := range h.counts {
-		if seen += uint64(c); seen >= rank {
+		seen += uint64(c)
+		if seen >= rank {
 			return min(time.Duration(valueOf(i)), h.max)
 		}
 	}

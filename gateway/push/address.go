@@ -73,7 +73,8 @@ var (
 
 // embedded returns the IPv4 address inside a translated or tunneled address, or else a.
 func embedded(a netip.Addr) netip.Addr {
-	switch b := a.As16(); {
+	b := a.As16()
+	switch {
 	case endsInIPv4.contain(a) && !a.IsLoopback():
 		return netip.AddrFrom4([4]byte(b[12:]))
 	case sixToFour.Contains(a):
@@ -188,7 +189,8 @@ func parseEndpoint(endpoint string) (*url.URL, uint16, error) {
 	if err := checkHost(u.Hostname()); err != nil {
 		return nil, 0, err
 	}
-	switch port, err := strconv.ParseUint(u.Port(), 10, 16); {
+	port, err := strconv.ParseUint(u.Port(), 10, 16)
+	switch {
 	case u.Port() == "" && u.Scheme == "https":
 		return u, 443, nil
 	case u.Port() == "":

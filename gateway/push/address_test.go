@@ -37,7 +37,9 @@ func TestAddresses(t *testing.T) {
 			[2002:a9fe:a9fe::] [2001::5601:5601] 0.0.0.0 [::] 224.0.0.1 [ff02::1] Metadata.Google.Internal.`},
 	} {
 		for host := range strings.FieldsSeq(c.hosts) {
-			trusted, https, http := p.CheckEndpoint("http://"+host, true), p.CheckEndpoint("https://"+host, false), p.CheckEndpoint("http://"+host, false)
+			trusted := p.CheckEndpoint("http://"+host, true)
+			https := p.CheckEndpoint("https://"+host, false)
+			http := p.CheckEndpoint("http://"+host, false)
 			if !errors.Is(trusted, c.trusted) || !errors.Is(https, c.https) || !errors.Is(http, c.http) {
 				t.Errorf("%s\ntrusted: %v\nhttps: %v\nhttp: %v", host, trusted, https, http)
 			}
@@ -71,7 +73,8 @@ func FuzzEndpoint(f *testing.F) {
 			return
 		}
 		u, _, _ := parseEndpoint(endpoint)
-		if a, _ := netip.ParseAddr(u.Hostname()); u.Scheme != "https" || !a.IsGlobalUnicast() || a.IsPrivate() {
+		a, _ := netip.ParseAddr(u.Hostname())
+		if u.Scheme != "https" || !a.IsGlobalUnicast() || a.IsPrivate() {
 			t.Errorf("%q is allowed", endpoint)
 		}
 	})

@@ -56,7 +56,8 @@ func (q *quota) release(owner string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.used--
-	if q.held[owner]--; q.held[owner] == 0 {
+	q.held[owner]--
+	if q.held[owner] == 0 {
 		delete(q.held, owner)
 	}
 	q.waiting = slices.DeleteFunc(q.waiting, func(w *waiter) bool {

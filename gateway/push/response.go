@@ -62,7 +62,8 @@ func (t *target) resultOf(ctx context.Context, response *http.Response, batch []
 		result.Outcomes, invalid = outcomes(body, declaresJSON, t.sub.Format, batch)
 	}
 	if invalid != nil {
-		result.Kind, result.Text = consumer.Failed, invalid.Error()
+		result.Kind = consumer.Failed
+		result.Text = invalid.Error()
 	}
 	return result, nil
 }
@@ -152,7 +153,8 @@ func addResults(all map[engine.MessageID]consumer.Outcome, list []byte, batch []
 		}
 		id, knownID := ids[r.MessageID]
 		action, knownAction := actions[r.Outcome]
-		outcome, seconds := consumer.Outcome{Action: action}, r.DelaySeconds
+		outcome := consumer.Outcome{Action: action}
+		seconds := r.DelaySeconds
 		if action == consumer.Defer {
 			seconds = r.VisibilityTimeoutSeconds
 		}

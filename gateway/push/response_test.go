@@ -48,7 +48,8 @@ var responses = []struct {
 const isJSON = "Content-Type: application/json; charset=utf-8"
 
 func TestResponses(t *testing.T) {
-	batch, p := sample().Messages, New(Options{})
+	batch := sample().Messages
+	p := New(Options{})
 	for _, c := range responses {
 		name, value, _ := strings.Cut(c.header, ": ")
 		body := strings.NewReader(strings.ReplaceAll(c.body, "ID", batch[0].ID.String()))
@@ -114,7 +115,8 @@ func TestLongListInAResponseTakesLittleMemory(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		_, err := outcomes(body, true, subscription.FormatQueues, nil)
 		runtime.ReadMemStats(&after)
-		if took := after.TotalAlloc - before.TotalAlloc; err == nil || took > 8*maxResponseBytes {
+		took := after.TotalAlloc - before.TotalAlloc
+		if err == nil || took > 8*maxResponseBytes {
 			t.Errorf("%s: %d bytes, error %v", list, took, err)
 		}
 	}

@@ -152,7 +152,8 @@ func describeError(err error) string {
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		return errno.Error()
 	}
-	switch network, ok := errors.AsType[net.Error](err); {
+	network, ok := errors.AsType[net.Error](err)
+	switch {
 	case errors.Is(err, context.Canceled):
 		return "the delivery was stopped"
 	case is[*net.DNSError](err):

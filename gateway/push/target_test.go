@@ -83,15 +83,19 @@ func TestSignatureVectors(t *testing.T) {
 func TestGoldenRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for name, format := range map[string]subscription.Format{"queues": "queues", "ping": "queues", "lambda": "lambda", "sqsd": "sqsd"} {
-			s, b := subscribed("https://example.com/jobs?a=1", false), sample()
-			s.Format, s.Headers, b.Test = format, map[string]string{"x-env": "prod"}, name == "ping"
+			s := subscribed("https://example.com/jobs?a=1", false)
+			b := sample()
+			s.Format = format
+			s.Headers = map[string]string{"x-env": "prod"}
+			b.Test = name == "ping"
 			r, err := New(Options{}).Target(s).(*target).request(t.Context(), &b)
 			if err != nil {
 				t.Fatal(err)
 			}
 			var sent bytes.Buffer
 			r.Write(&sent)
-			got, file := strings.ReplaceAll(sent.String(), "\r\n", "\n")+"\n", "testdata/"+name+".http"
+			got := strings.ReplaceAll(sent.String(), "\r\n", "\n") + "\n"
+			file := "testdata/" + name + ".http"
 			if *update {
 				os.WriteFile(file, []byte(got), 0o644)
 			}

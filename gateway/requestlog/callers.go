@@ -154,8 +154,8 @@ func (l *Log) Callers(queue engine.QueueID) []Caller {
 		c.advance(now)
 		list = append(list, Caller{
 			Who:    c.who.Value(),
-			Total:  Counts{c.total[sent], c.total[received], c.total[deleted]},
-			Minute: Counts{c.minute(sent, now), c.minute(received, now), c.minute(deleted, now)},
+			Total:  Counts{Sends: c.total[sent], Receives: c.total[received], Deletes: c.total[deleted]},
+			Minute: Counts{Sends: c.minute(sent, now), Receives: c.minute(received, now), Deletes: c.minute(deleted, now)},
 			Last:   timeOf(c.latest()), LastSend: timeOf(c.last[sent]), LastReceive: timeOf(c.last[received]),
 		})
 	}

@@ -35,7 +35,8 @@ type env struct {
 func newEnv(t *testing.T, o gatewaytest.Options) *env {
 	clock := storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC))
 	e := enginetest.New(t, enginetest.Options{Engine: engine.Options{Clock: clock}}).Engine
-	o.Service, o.Calls = compat.New(e), requestlog.New(clock)
+	o.Service = compat.New(e)
+	o.Calls = requestlog.New(clock)
 	return &env{Log: o.Calls, t: t, clock: clock, engine: e, front: gatewaytest.New(o)}
 }
 

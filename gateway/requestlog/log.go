@@ -70,7 +70,9 @@ func (l *Log) add(c *Call, f fold) {
 	}
 	if c.Folded > 0 {
 		if s := l.folds[f]; s != nil {
-			c.ID, c.First, c.Folded = s.ID, s.First, s.Folded+1
+			c.ID = s.ID
+			c.First = s.First
+			c.Folded = s.Folded + 1
 			s.Call = *c
 			return
 		}
@@ -81,7 +83,8 @@ func (l *Log) add(c *Call, f fold) {
 	if s.Folded > 0 {
 		delete(l.folds, s.fold)
 	}
-	s.Call, s.fold = *c, f
+	s.Call = *c
+	s.fold = f
 	if c.Folded > 0 {
 		l.folds[f] = s
 	}

@@ -91,7 +91,8 @@ func TestAWaitingReceiverIsThereAndIsNotSlow(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		e.clock.Advance(20 * time.Second)
 		<-changed
-		c, totals := e.Recent()[0], e.Actions()["ReceiveMessage"]
+		c := e.Recent()[0]
+		totals := e.Actions()["ReceiveMessage"]
 		equal(t, "took and waited", []time.Duration{0, 20 * time.Second}, []time.Duration{c.Took, c.Waited})
 		equal(t, "calls within 0.1 ms", 1, totals.Buckets()[0.0001])
 	})
@@ -145,7 +146,10 @@ func TestConcurrentCallsAreAllCounted(t *testing.T) {
 			for range 10 {
 				e.do("a", "SendMessage", "q", body)
 				e.do("a", "ReceiveMessage", "q")
-				_, _, _, _ = e.Recent(), e.Actions(), e.Callers(q), e.Receives(idOf(1))
+				_ = e.Recent()
+				_ = e.Actions()
+				_ = e.Callers(q)
+				_ = e.Receives(idOf(1))
 			}
 		})
 	}

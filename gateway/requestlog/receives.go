@@ -99,7 +99,8 @@ func (rs *receives) take() int32 {
 		rs.free = rs.row(i).next
 		return i
 	}
-	if rs.used++; int(rs.used/blockSize) == len(rs.blocks) {
+	rs.used++
+	if int(rs.used/blockSize) == len(rs.blocks) {
 		rs.blocks = append(rs.blocks, new(block))
 	}
 	return rs.used
@@ -110,7 +111,8 @@ func (rs *receives) remove(i int32) {
 	rs.row(r.prev).next = r.next
 	rs.row(r.next).prev = r.prev
 	delete(rs.byRef, r.ref)
-	*r, rs.free = receive{next: rs.free}, i
+	*r = receive{next: rs.free}
+	rs.free = i
 }
 
 // update lets change edit the receive of a reference, if that is known, and removes it
@@ -164,7 +166,8 @@ func (l *Log) Receives(message engine.MessageID) []Receive {
 	// The message may have been released through another node.
 	for i := 1; i < len(list); i++ {
 		if r := &list[i-1]; list[i].At.Before(r.Until) {
-			r.Until, r.End = list[i].At, Released
+			r.Until = list[i].At
+			r.End = Released
 		}
 	}
 	return list
@@ -178,7 +181,8 @@ func (l *Log) Release(message engine.MessageID, number int) {
 	now := l.clock.Now().UnixMilli()
 	l.receives.scan(func(r *receive, _ unique.Handle[Who]) {
 		if r.message == message && int(r.number) == number && r.until > now {
-			r.until, r.end = now, Released
+			r.until = now
+			r.end = Released
 		}
 	})
 }
@@ -189,7 +193,8 @@ func (l *Log) FailedWithOneReceiver(queue engine.QueueID, since time.Time) bool 
 	if l == nil {
 		return false
 	}
-	from, now := since.UnixMilli(), l.clock.Now().UnixMilli()
+	from := since.UnixMilli()
+	now := l.clock.Now().UnixMilli()
 	var last unique.Handle[Who]
 	changes := 0
 	l.receives.scan(func(r *receive, who unique.Handle[Who]) {

@@ -37,7 +37,8 @@ func TestReceivesReportWhoHeldAMessage(t *testing.T) {
 	var got []string
 	var ends []requestlog.End
 	for _, r := range e.Receives(id) {
-		got, ends = append(got, fmt.Sprint(r.Number, " ", r.Name, " ", r.At.Sub(start), r.Until.Sub(r.At), r.Queue == q)), append(ends, r.End)
+		got = append(got, fmt.Sprint(r.Number, " ", r.Name, " ", r.At.Sub(start), r.Until.Sub(r.At), r.Queue == q))
+		ends = append(ends, r.End)
 	}
 	equal(t, "receives", []string{"1 a 0s 30s true", "2 b 1m0s 1s true", "3 c 1m1s 50s true", "4 d 2m1s 30s false"}, got)
 	equal(t, "ends", []requestlog.End{requestlog.DeletedLate, requestlog.Released, requestlog.TimedOut, requestlog.Held}, ends)

@@ -22,7 +22,8 @@ import (
 func (e *env) hides(secret string) {
 	e.t.Helper()
 	c := e.Recent()[0]
-	if kept := fmt.Sprintf("%+v %+v %s", c, c.Failure, e.advice()); c.Failure == nil || strings.Contains(kept, secret) {
+	kept := fmt.Sprintf("%+v %+v %s", c, c.Failure, e.advice())
+	if c.Failure == nil || strings.Contains(kept, secret) {
 		e.t.Errorf("want a failure without %q, got %s", secret, kept)
 	}
 }
@@ -75,7 +76,8 @@ func TestNoMemoryOfARequestIsKept(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, gatewaytest.Options{})
 	large := strings.Repeat("x", 1<<20)
-	memory, s := weak.Make(unsafe.StringData(large)), large[:12]
+	memory := weak.Make(unsafe.StringData(large))
+	s := large[:12]
 	name := engine.QueueName{Namespace: engine.Namespace{Account: s, Region: s}, Name: s}
 	for range 2 { // without the queue, and with it
 		r := &observed{trace: e.Begin(requestlog.Who{Name: s, Address: s, Client: s, ID: s, Namespace: name.Namespace})}

@@ -66,9 +66,11 @@ func (l *Log) count(c *Call) {
 	a.buckets[bucket]++
 	a.Took += c.Took
 	a.Empty += uint64(c.Folded)
-	if f := c.Failure; c.Failed() {
+	f := c.Failure
+	if c.Failed() {
 		s.Errors++
-		if a.FailedEntries += uint64(f.Entries); f.Entries == 0 {
+		a.FailedEntries += uint64(f.Entries)
+		if f.Entries == 0 {
 			a.Errors[f.Code]++
 		}
 	}

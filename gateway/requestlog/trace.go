@@ -43,7 +43,8 @@ func (t *Trace) Opened(action engine.Action, name engine.QueueName, q *engine.Qu
 	if t.queue != nil {
 		return
 	}
-	t.queue, t.did = q, action
+	t.queue = q
+	t.did = action
 	switch {
 	case q == nil:
 		t.missed = &engine.QueueName{
@@ -57,7 +58,9 @@ func (t *Trace) Opened(action engine.Action, name engine.QueueName, q *engine.Qu
 
 // Sent implements [engine.Observer].
 func (t *Trace) Sent(messages []engine.NewMessage) {
-	t.atMS, t.messages, t.span = t.now(), len(messages), t.queue.Delay
+	t.atMS = t.now()
+	t.messages = len(messages)
+	t.span = t.queue.Delay
 	if len(messages) > 0 && messages[0].Delay != nil {
 		t.span = *messages[0].Delay
 	}
@@ -66,7 +69,8 @@ func (t *Trace) Sent(messages []engine.NewMessage) {
 
 // Received implements [engine.Observer].
 func (t *Trace) Received(deliveries []engine.Delivery) {
-	t.atMS, t.messages = t.now(), len(deliveries)
+	t.atMS = t.now()
+	t.messages = len(deliveries)
 	t.log.callers.note(t.queue.ID, t.who, t.atMS, received, t.messages)
 	for i := range deliveries {
 		t.log.receives.add(t.queue.ID, t.who, t.atMS, &deliveries[i])
@@ -110,7 +114,8 @@ func (t *Trace) Changed(changes []engine.Change, outcomes []error) {
 		t.log.receives.update(change.Ref, func(r *receive) bool {
 			t.noteLateness(r)
 			if outcomes[i] == nil {
-				r.until, r.end = t.atMS+change.Timeout.Milliseconds(), Held
+				r.until = t.atMS + change.Timeout.Milliseconds()
+				r.end = Held
 				if change.Timeout == 0 {
 					r.end = Released
 				}
@@ -126,7 +131,8 @@ func (t *Trace) noteLateness(r *receive) (late bool) {
 	if r.queue != t.queue.ID || r.end == Released || t.atMS <= r.until {
 		return false
 	}
-	t.held, t.late = time.Duration(t.atMS-r.at)*time.Millisecond, time.Duration(t.atMS-r.until)*time.Millisecond
+	t.held = time.Duration(t.atMS-r.at) * time.Millisecond
+	t.late = time.Duration(t.atMS-r.until) * time.Millisecond
 	return true
 }
 
@@ -150,13 +156,15 @@ func (t *Trace) End(action string, status int, took time.Duration, f *Failure) {
 		f.Code = strings.TrimSuffix(f.Code, "Exception")
 		f.Text = keep(redact(f.Code, f.Text))
 	}
-	if waited := time.Duration(t.atMS-t.askedMS)*time.Millisecond - took; t.askedMS != 0 && waited >= shortestWait {
+	waited := time.Duration(t.atMS-t.askedMS)*time.Millisecond - took
+	if t.askedMS != 0 && waited >= shortestWait {
 		c.Waited = waited
 	}
 	same := fold{who: t.who}
 	switch {
 	case t.queue != nil:
-		c.Queue, same.queue = t.queue.Name, t.queue.ID
+		c.Queue = t.queue.Name
+		same.queue = t.queue.ID
 		if ok := status < 300; ok && t.did == engine.ActionDelete {
 			t.log.callers.forget(t.queue.ID)
 		} else if ok && t.did == engine.ActionReceive && t.messages == 0 && t.Injected == nil {

@@ -97,7 +97,8 @@ func TestHandleAllowsNoMoreThanItsReceiverMay(t *testing.T) {
 		e.as("").call("POST", liveVisibility, `{"receiptHandle":`+handle+`,"visibilityTimeoutSeconds":60}`).want(want[0])
 		e.as("").call("POST", liveAcknowledge, `{"receiptHandle":`+handle+`}`).want(want[1])
 	}
-	weak, strong := e.as("sqs:SendMessage sqs:ReceiveMessage").held(q), e.held(q)
+	weak := e.as("sqs:SendMessage sqs:ReceiveMessage").held(q)
+	strong := e.held(q)
 	raised := strong[:5] + weak[5:] // the quote, the version and the rights
 	e.as("").call("POST", liveAcknowledge, `{"receiptHandles":[`+strong+`,`+weak+`,`+raised+`]}`).
 		want(200, "results.0.ok", true, "results.1.error.code", "access_denied", "results.2.error.code", "receipt_handle_invalid")

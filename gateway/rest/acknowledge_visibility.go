@@ -74,12 +74,14 @@ func (api *API) changeVisibility(r *request) (any, error) {
 	} else if in.visibilityChange != (visibilityChange{}) {
 		return nil, jsonapi.Invalid("Give either entries, or receiptHandle and visibilityTimeoutSeconds.")
 	}
-	handles, changes := make([]string, len(in.Entries)), make([]engine.HandleChange, len(in.Entries))
+	handles := make([]string, len(in.Entries))
+	changes := make([]engine.HandleChange, len(in.Entries))
 	for i, h := range in.Entries {
 		if err := h.check(); err != nil {
 			return nil, atIndex(i, err)
 		}
-		handles[i], changes[i] = *h.Handle, engine.HandleChange{Handle: *h.Handle, Timeout: *duration(h.Timeout)}
+		handles[i] = *h.Handle
+		changes[i] = engine.HandleChange{Handle: *h.Handle, Timeout: *duration(h.Timeout)}
 	}
 	now := r.engine.Clock().Now() // before the commit, so that visibleAt is never too late
 	results, err := api.settle(r, engine.ActionChangeVisibility, handles, func(p part) ([]error, error) {
@@ -132,14 +134,16 @@ func (api *API) settle(r *request, action engine.Action, handles []string, do fu
 			return nil, err
 		}
 		for k, i := range p.entries {
-			if outcomes[i] = err; err == nil {
+			outcomes[i] = err
+			if err == nil {
 				outcomes[i] = done[k]
 			}
 		}
 	}
 	results := make([]result, len(handles))
 	for i, err := range outcomes {
-		if results[i] = (result{Index: i, OK: err == nil}); err == nil {
+		results[i] = (result{Index: i, OK: err == nil})
+		if err == nil {
 			continue
 		}
 		if engine.ErrorCode(err) == engine.QueueNotFound {
@@ -164,11 +168,13 @@ func (api *API) split(r *request, action engine.Action, handles []string, outcom
 	forged := 0
 	for i, handle := range handles {
 		g, err := r.engine.OpenHandle(r.ctx, r.who, action, handle)
-		switch outcomes[i] = err; {
+		outcomes[i] = err
+		switch {
 		case err == nil:
 			k := slices.IndexFunc(parts, func(p part) bool { return p.ID == g.ID })
 			if k < 0 {
-				k, parts = len(parts), append(parts, part{Grant: g})
+				k = len(parts)
+				parts = append(parts, part{Grant: g})
 			}
 			parts[k].entries = append(parts[k].entries, i)
 			r.queue = parts[0].Queue // for the log

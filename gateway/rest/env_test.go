@@ -65,7 +65,8 @@ func (s setup) start(t testing.TB) *env {
 	front := gateway.Options{Log: log, Account: account, Region: "us-east-1", Calls: e.calls}
 	if s.keys {
 		s.engine.Authorizer = auth.New(auth.Options{PolicyOf: compat.PolicyOf, Log: log})
-		front.Tokens, front.Signatures = ownerOf, &sigv4.Verifier{}
+		front.Tokens = ownerOf
+		front.Signatures = &sigv4.Verifier{}
 	}
 	s.engine.Clock = e.clock
 	s.engine.Log = log
@@ -170,7 +171,8 @@ func walk(value any, path []string) any {
 		return walk(v[path[0]], path[1:])
 	case []any:
 		for i := range v {
-			if v[i] = walk(v[i], path[1:]); path[0] == strconv.Itoa(i) {
+			v[i] = walk(v[i], path[1:])
+			if path[0] == strconv.Itoa(i) {
 				return v[i]
 			}
 		}

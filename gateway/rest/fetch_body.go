@@ -28,11 +28,13 @@ func (api *API) fetchBody(r *request) (any, error) {
 	if err != nil {
 		return nil, goneAsStale(err)
 	}
-	tag, status := `"`+hex.EncodeToString([]byte(body.Digest))+`"`, http.StatusOK
+	tag := `"` + hex.EncodeToString([]byte(body.Digest)) + `"`
+	status := http.StatusOK
 	from, to, ranged := parseRange(x.Request.Header.Get("Range"), body.Bytes)
 	switch {
 	case !ranged || cmp.Or(x.Request.Header.Get("If-Range"), tag) != tag:
-		from, to = 0, body.Bytes
+		from = 0
+		to = body.Bytes
 	case from >= to:
 		x.SetHeader("Content-Range", fmt.Sprintf("bytes */%d", body.Bytes))
 		return nil, jsonapi.Errorf(http.StatusRequestedRangeNotSatisfiable, "invalid_range", "The body has %d bytes.", body.Bytes)
@@ -92,7 +94,8 @@ func parseRange(header string, size int64) (from, to int64, ok bool) {
 	case firstText == "" && lastErr == nil: // the last bytes
 		return max(0, size-int64(last)), size, true
 	case lastText == "":
-		last, lastErr = math.MaxInt64, nil
+		last = math.MaxInt64
+		lastErr = nil
 	}
 	return min(int64(first), size), min(int64(last), size-1) + 1, firstErr == nil && lastErr == nil && first <= last
 }

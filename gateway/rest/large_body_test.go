@@ -38,8 +38,10 @@ func (e *env) fetch(handle string, headers ...string) answer {
 func TestBytesUpAndDown(t *testing.T) {
 	t.Parallel()
 	e := setup{keys: true}.start(t)
-	q, body := e.create(largeQueue), strings.Repeat("\x00\x01\xfe\xff", 1<<18)+"end"
-	sum, size := fmt.Sprintf("%x", sha256.Sum256([]byte(body))), len(body)
+	q := e.create(largeQueue)
+	body := strings.Repeat("\x00\x01\xfe\xff", 1<<18) + "end"
+	sum := fmt.Sprintf("%x", sha256.Sum256([]byte(body)))
+	size := len(body)
 	e.with("POST", q+"/messages/bytes?groupId=g&traceHeader=Root", body, "Queues-Attributes", `{"n":"1"}`, "Queues-Attribute-Types", `{"n":"Number"}`).
 		want(200, "size", size, "sha256", sum, "state", "visible")
 	handle := e.as("sqs:ReceiveMessage").receive(q, "").want(200,
@@ -89,7 +91,8 @@ func TestGoldenBytes(t *testing.T) {
 func TestBytesAreRefused(t *testing.T) {
 	t.Parallel()
 	e := setup{keys: true}.start(t)
-	q, fifo := e.create(largeQueue)+"/messages/bytes", e.create(`{"name":"f","type":"fifo"}`)+"/messages/bytes"
+	q := e.create(largeQueue) + "/messages/bytes"
+	fifo := e.create(`{"name":"f","type":"fifo"}`) + "/messages/bytes"
 	e.as("").with("POST", q, "x").fails(401, "unauthenticated")
 	e.as("sqs:ReceiveMessage").with("POST", q, "x").fails(403, "access_denied")
 	e.with("POST", q, "").fails(400, "invalid_request")
@@ -105,7 +108,8 @@ func TestBytesAreRefused(t *testing.T) {
 func TestJSONSendsFollowTheTag(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)
-	q, body := e.create(largeQueue), strings.Repeat("x", 1<<20+1)
+	q := e.create(largeQueue)
+	body := strings.Repeat("x", 1<<20+1)
 	e.send(q, `{"body":"`+body+`"}`, `{"body":"`+body+`"}`).fails(413, "batch_too_large")
 	e.send(q, `{"body":"x","attributes":{"a":"`+body+`"}}`).fails(413, "message_too_large")
 	e.send(q, `{"body":"`+body+`"}`).want(200)
@@ -120,7 +124,8 @@ func TestFetchNeedsACurrentHandle(t *testing.T) {
 	q := e.create(`{"name":"q","visibilityTimeoutSeconds":0}`)
 	handle := strings.Trim(e.held(q), `"`)
 	a := e.fetch(handle).want(200)
-	if a.hasHeader("Repr-Digest", "sha-256=:"+digestOf("secret body")+":"); a.Body.String() != "secret body" {
+	a.hasHeader("Repr-Digest", "sha-256=:"+digestOf("secret body")+":")
+	if a.Body.String() != "secret body" {
 		t.Errorf("got %s", a.Body)
 	}
 	e.raw(e.request("GET", engine.BodyPath+"?receiptHandle="+handle, "")).fails(400, "invalid_request")
@@ -147,7 +152,10 @@ func (s *holed) Chunk(ctx context.Context, body engine.BodyID, index int) ([]byt
 func TestDamagedBodyIsCutOff(t *testing.T) {
 	t.Parallel()
 	store := &holed{}
-	e := setup{store: func(s engine.Store) engine.Store { store.Store = s; return store }}.start(t)
+	e := setup{store: func(s engine.Store) engine.Store {
+		store.Store = s
+		return store
+	}}.start(t)
 	q := e.create(largeQueue)
 	e.with("POST", q+"/messages/bytes", strings.Repeat("\x00", 1<<20+1)).want(200)
 	handle := e.receive(q, "").get("messages.0.receiptHandle")

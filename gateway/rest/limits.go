@@ -42,9 +42,13 @@ func (l *Limits) on(g engine.Grant) engine.Grant {
 
 // countLive applies the rate limit to a call under /live/v1.
 func (api *API) countLive(r *request, forged bool) error {
-	limiter, rate, what := &api.live, api.o.Limits.LiveRate, "calls"
+	limiter := &api.live
+	rate := api.o.Limits.LiveRate
+	what := "calls"
 	if forged {
-		limiter, rate, what = &api.forged, api.o.Limits.ForgedRate, "calls with invalid receipt handles"
+		limiter = &api.forged
+		rate = api.o.Limits.ForgedRate
+		what = "calls with invalid receipt handles"
 	}
 	address, _ := r.who.Request.Value("aws:SourceIp")
 	wait := limiter.Take(address, engine.Rate{PerSecond: rate}, r.engine.Clock().Now())

@@ -31,7 +31,8 @@ func (r *request) page() (after string, limit int, err error) {
 
 func (api *API) listQueues(r *request) (any, error) {
 	after, limit, err := r.page()
-	kind, include := r.query.Get("type"), r.query.Get("include")
+	kind := r.query.Get("type")
+	include := r.query.Get("include")
 	if err := cmp.Or(err, checkType(kind)); err != nil {
 		return nil, err
 	}

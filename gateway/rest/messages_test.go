@@ -25,7 +25,8 @@ func bodyOf(size int) string { return `{"body":"` + strings.Repeat("b", size) + 
 func TestSendIsWholeOrNotAtAll(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)
-	q, fifo := e.create(`{"name":"q","maxMessageBytes":1024}`), e.create(`{"name":"f","type":"fifo"}`)
+	q := e.create(`{"name":"q","maxMessageBytes":1024}`)
+	fifo := e.create(`{"name":"f","type":"fifo"}`)
 	good := map[string]string{q: bodyOf(1024), fifo: `{"body":"b","groupId":"g","dedupId":"d","delaySeconds":0}`}
 	for _, test := range []struct {
 		queue, message string
@@ -61,7 +62,9 @@ func TestSendIsWholeOrNotAtAll(t *testing.T) {
 func TestHandlesOfSeveralQueuesInOneCall(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)
-	q, r, gone := e.create(`{"name":"q"}`), e.create(`{"name":"r"}`), e.create(`{"name":"gone"}`)
+	q := e.create(`{"name":"q"}`)
+	r := e.create(`{"name":"r"}`)
+	gone := e.create(`{"name":"gone"}`)
 	handles := []string{e.held(q), e.held(gone), e.held(r), `"forged"`, e.held(q)}
 	e.call("DELETE", gone, "")
 	e.call("POST", r+"/messages/acknowledge", `{"receiptHandle":`+handles[0]+`}`).fails(400, "receipt_handle_invalid")
@@ -114,8 +117,10 @@ func TestReceiveWithoutAReaderIsUndone(t *testing.T) {
 func TestRates(t *testing.T) {
 	t.Parallel()
 	e := setup{limits: Limits{Rates: engine.QueueRates{Standard: 2, FIFO: 1}, LiveRate: 1, ForgedRate: 1}}.start(t)
-	q, fifo := e.create(`{"name":"q"}`), e.create(`{"name":"f","type":"fifo"}`)
-	first, second := e.held(q), e.held(q)
+	q := e.create(`{"name":"q"}`)
+	fifo := e.create(`{"name":"f","type":"fifo"}`)
+	first := e.held(q)
+	second := e.held(q)
 	e.send(q, plain).fails(429, "throttled")
 	if _, err := e.grant(engine.ActionReceive, "q").Receive(t.Context(), engine.ReceiveParams{Max: 1}); err != nil {
 		t.Errorf("the door's rate holds for others: %v", err)

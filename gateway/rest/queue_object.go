@@ -51,7 +51,8 @@ type counts struct {
 // describe returns the object of a queue that the caller may know of.
 func (api *API) describe(r *request, q *engine.Queue, counted bool) (o queueObject, err error) {
 	o = queueObject{ID: q.ID.String(), Slug: q.Slug, Name: wire.Name(q), Type: wire.Type(q), Tags: r.tagsOf(q)}
-	o.SQS.URL, o.SQS.ARN = compat.Caller{BaseURL: r.x.BaseURL()}.QueueURL(q.Name), compat.QueueARN(q.Name)
+	o.SQS.URL = compat.Caller{BaseURL: r.x.BaseURL()}.QueueURL(q.Name)
+	o.SQS.ARN = compat.QueueARN(q.Name)
 	if !r.may(engine.ActionInspect, q) {
 		return o, nil
 	}

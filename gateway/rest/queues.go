@@ -35,7 +35,9 @@ func (api *API) createQueue(r *request) (any, error) {
 		Settings: compat.DefaultSettings(), Tags: in.Tags, MaxInNamespace: api.o.Limits.MaxQueues,
 	}
 	if in.Type == "fifo" {
-		p.Kind, p.Name.Name, p.Rival = engine.FIFO, p.Rival, in.Name
+		p.Kind = engine.FIFO
+		p.Name.Name = p.Rival
+		p.Rival = in.Name
 	}
 	if !compat.ValidName(p.Name.Name, p.Kind) {
 		return nil, jsonapi.Invalid(`name must be 1 to 80 letters, digits, "-" and "_". A FIFO queue has "type":"fifo" instead of a suffix, and 75 at most.`)
@@ -49,7 +51,8 @@ func (api *API) createQueue(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.queue = made.Queue; !made.Created {
+	r.queue = made.Queue
+	if !made.Created {
 		return nil, jsonapi.Errorf(http.StatusConflict, "queue_name_taken", "The project has a queue named %s.", in.Name)
 	}
 	r.x.SetHeader("Location", pathOf(r.queue))

@@ -60,7 +60,8 @@ func TestSettingsHaveRanges(t *testing.T) {
 func TestCreateRefuses(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)
-	fifo, far := e.create(`{"name":"f","type":"fifo"}`), e.call("POST", project+"?region=eu-west-1", `{"name":"far"}`).get("id")
+	fifo := e.create(`{"name":"f","type":"fifo"}`)
+	far := e.call("POST", project+"?region=eu-west-1", `{"name":"far"}`).get("id")
 	for body, code := range map[string]string{
 		``:                                      "invalid_request",
 		`{"name":"q.fifo","type":"fifo"}`:       "invalid_request",
@@ -113,7 +114,8 @@ func TestListPages(t *testing.T) {
 		got := ""
 		for cursor := ""; cursor != "<nil>"; {
 			a := e.call("GET", project+"?"+query+"&cursor="+cursor, "").want(200)
-			got, cursor = got+a.get("queues.*.name"), a.get("nextCursor")
+			got += a.get("queues.*.name")
+			cursor = a.get("nextCursor")
 		}
 		if got != want {
 			t.Errorf("%s lists %s, want %s", query, got, want)

@@ -69,7 +69,9 @@ func (api *API) answer(x *gateway.Exchange) (none gateway.Response, err error) {
 	if err != nil {
 		return none, err
 	}
-	x.Entry.Action, x.Entry.Changes, x.Entry.Queue = to.action, to.changes, r
+	x.Entry.Action = to.action
+	x.Entry.Changes = to.changes
+	x.Entry.Queue = r
 	if err := r.read(to); err != nil {
 		return none, err
 	}

@@ -163,7 +163,8 @@ func FuzzRequest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, n uint8, query, body string) {
 		e := newEnv(t)
 		e.engine.Drain() // no receive waits
-		q, to := e.create(`{"name":"q"}`), routes[int(n)%len(routes)]
+		q := e.create(`{"name":"q"}`)
+		to := routes[int(n)%len(routes)]
 		fill := strings.NewReplacer("{project}", "default", "{queue}", path.Base(q), "{redrive}", path.Base(q), "QUEUE", path.Base(q), "HANDLE", e.held(q))
 		r := e.request(to.method, fill.Replace(to.path), fill.Replace(body))
 		r.URL.RawQuery = query

@@ -33,7 +33,7 @@ type sentMessage struct {
 }
 
 func sentAs(s engine.Sent, delay time.Duration) sentMessage {
-	out := sentMessage{s.ID.String(), s.Sequence, "visible", s.Duplicate}
+	out := sentMessage{ID: s.ID.String(), Sequence: s.Sequence, State: "visible", Deduplicated: s.Duplicate}
 	if delay > 0 {
 		out.State = "delayed"
 	}
@@ -54,7 +54,8 @@ func (api *API) sendMessages(r *request) (any, error) {
 	if err := inRange("The number of messages", new(len(in.Messages)), compat.RangeBatch); err != nil {
 		return nil, err
 	}
-	messages, size := make([]engine.NewMessage, len(in.Messages)), 0
+	messages := make([]engine.NewMessage, len(in.Messages))
+	size := 0
 	for i := range messages {
 		if messages[i], err = in.Messages[i].check(g.Queue); err != nil {
 			return nil, atIndex(i, err)
@@ -108,7 +109,10 @@ func (m *newMessage) checkHead(q *engine.Queue) (out engine.NewMessage, err erro
 
 // tooLarge adds the queue's limit to a sentence about a message.
 func tooLarge(q *engine.Queue, sentence string) error {
-	const status, code = http.StatusRequestEntityTooLarge, "message_too_large"
+	const (
+		status = http.StatusRequestEntityTooLarge
+		code   = "message_too_large"
+	)
 	if q.MaxSize() == int64(q.MaxMessageBytes) {
 		return jsonapi.Errorf(status, code, "%s The queue's maxMessageBytes is %d.", sentence, q.MaxMessageBytes)
 	}

@@ -56,7 +56,7 @@ func (api *API) sendBytes(r *request) (any, error) {
 		sentMessage
 		Size   int64  `json:"size"`
 		SHA256 string `json:"sha256"`
-	}{sentAs(sent.Sent, or(m.Delay, g.Delay)), sent.Bytes, hex.EncodeToString([]byte(sent.Digest))}, err
+	}{sentMessage: sentAs(sent.Sent, or(m.Delay, g.Delay)), Size: sent.Bytes, SHA256: hex.EncodeToString([]byte(sent.Digest))}, err
 }
 
 // streamedMessage reads all of a message but its body. Attributes are in headers, because
@@ -71,7 +71,8 @@ func (r *request) streamedMessage() (m newMessage, err error) {
 	m = newMessage{Group: given("groupId"), Dedup: given("dedupId"), Trace: r.query.Get("traceHeader")}
 	if text := given("delaySeconds"); text != nil {
 		n, err := strconv.Atoi(*text)
-		if m.Delay = &n; err != nil {
+		m.Delay = &n
+		if err != nil {
 			return m, jsonapi.Invalid("delaySeconds must be a whole number.")
 		}
 	}

@@ -118,7 +118,8 @@ func describeSubscription(v subscription.View, err error) (any, error) {
 	case st.Reason == consumer.ReasonStoreFailing:
 		o.State = consumer.Failing
 	case st.State == consumer.Standby: // callers do not care which node delivers
-		o.State, o.StateReason = consumer.Active, nil
+		o.State = consumer.Active
+		o.StateReason = nil
 	}
 	for _, record := range st.Recent {
 		if !record.Test {
@@ -127,7 +128,7 @@ func describeSubscription(v subscription.View, err error) (any, error) {
 		}
 	}
 	for _, g := range st.StoppedGroups {
-		o.StoppedGroups = append(o.StoppedGroups, stoppedGroupObject{g.Group, g.MessageID, wire.Time(g.Since)})
+		o.StoppedGroups = append(o.StoppedGroups, stoppedGroupObject{GroupID: g.Group, MessageID: g.MessageID, Since: wire.Time(g.Since)})
 	}
 	return o, nil
 }

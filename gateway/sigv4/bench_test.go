@@ -17,7 +17,8 @@ func BenchmarkSend(b *testing.B) {
 		"Content-Type", "application/x-amz-json-1.0",
 		"X-Amz-Target", "AmazonSQS.SendMessage",
 		"X-Amzn-Query-Mode", "true"), body, permanent)
-	v, received := sqs(), []byte(body)
+	v := sqs()
+	received := []byte(body)
 	b.ReportAllocs()
 	for b.Loop() {
 		c, err := v.Claim(r, noon)

@@ -77,7 +77,8 @@ func (c *Claim) appendHeader(b []byte, name string, bodyLength int) []byte {
 
 // appendFolded appends a header value with white space trimmed and collapsed.
 func appendFolded(b []byte, value string) []byte {
-	start, space := len(b), false
+	start := len(b)
+	space := false
 	for i := range len(value) {
 		switch c := value[i]; c {
 		case ' ', '\t', '\n', '\v', '\f', '\r':
@@ -137,7 +138,8 @@ func appendQuery(b []byte, query string) []byte {
 	params := make([]param, 0, 1+strings.Count(query, "&"))
 	for pair := range strings.SplitSeq(query, "&") {
 		name, value, _ := strings.Cut(pair, "=")
-		if name = unescape(name); pair != "" && name != "X-Amz-Signature" {
+		name = unescape(name)
+		if pair != "" && name != "X-Amz-Signature" {
 			params = append(params, param{escape(name, ""), escape(unescape(value), "")})
 		}
 	}

@@ -122,7 +122,8 @@ func (v *Verifier) readScope(c *Claim) *Error {
 	date, rest, _ := strings.Cut(c.scope, "/")
 	region, rest, _ := strings.Cut(rest, "/")
 	service, end, _ := strings.Cut(rest, "/")
-	c.Region, c.Service = region, service
+	c.Region = region
+	c.Service = service
 
 	var faults string
 	if !v.IsRegion(region) {

@@ -183,7 +183,8 @@ func TestSQSVectors(t *testing.T) {
 			}
 			for _, change := range vector.Changes {
 				r := read(t, vector.Method, vector.Target, vector.Headers)
-				body, now := vector.Body, noon
+				body := vector.Body
+				now := noon
 				if change.Target != nil {
 					r.RequestURI = *change.Target
 				}
@@ -194,7 +195,8 @@ func TestSQSVectors(t *testing.T) {
 					now = change.Now
 				}
 				for name, value := range change.Set {
-					if r.Header.Set(name, value); name == "Host" {
+					r.Header.Set(name, value)
+					if name == "Host" {
 						r.Host = value
 						r.Header.Del(name)
 					}
@@ -209,7 +211,8 @@ func TestSQSVectors(t *testing.T) {
 					continue
 				}
 				want, known := codes[change.Expect]
-				if err := v.check(r, body, now); !known || codeOf(err) != want {
+				err := v.check(r, body, now)
+				if !known || codeOf(err) != want {
 					t.Errorf("%s: got %v, want %s", change.Name, err, change.Expect)
 				}
 			}

@@ -93,7 +93,8 @@ func TestPaths(t *testing.T) {
 		{signed: "/", sent: "*", want: Invalid},
 	} {
 		r := sign(t, request(t, http.MethodPost, "http://localhost:9324"+test.signed, ""), "", permanent)
-		r.Host, r.RequestURI = "localhost", test.sent
+		r.Host = "localhost"
+		r.RequestURI = test.sent
 		r = r.WithContext(context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{Port: 9324}))
 		if err := sqs().check(r, "", noon); codeOf(err) != test.want {
 			t.Errorf("signed for %s, sent to %s: got %v, want code %d", test.signed, test.sent, err, test.want)
@@ -190,7 +191,8 @@ func TestTampering(t *testing.T) {
 // A session token belongs to its key: a permanent key has none.
 func TestSessionTokens(t *testing.T) {
 	t.Parallel()
-	other, permanentWithToken := session, permanent
+	other := session
+	permanentWithToken := permanent
 	other.SessionToken = "other"
 	permanentWithToken.SessionToken = exampleToken
 	for _, form := range []func(testing.TB, *http.Request, string, credentials) *http.Request{sign, presign} {

@@ -147,7 +147,8 @@ func (b *bench) launch(ctx context.Context, data, removed string, flags ...strin
 	if err != nil {
 		return nil, err
 	}
-	p.admin, p.data = admin, data
+	p.admin = admin
+	p.data = data
 	return p, nil
 }
 

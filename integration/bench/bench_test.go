@@ -148,7 +148,8 @@ func TestEmptyAnswersFail(t *testing.T) {
 		t.Fatal(err)
 	}
 	// The null handler answers everything as if it were a send.
-	one, ten := null.on("q"), null.by(batchSize, "q")
+	one := null.on("q")
+	ten := null.by(batchSize, "q")
 	held := &loadgen.Handles{}
 	for name, newJob := range map[string]func(int) loadgen.Job{
 		"Receive":     one.Receive(held),
@@ -200,7 +201,8 @@ func TestServerThatDoesNotStart(t *testing.T) {
 	if err := os.WriteFile(script, []byte("#!/bin/sh\necho no such flag >&2\nexit 3\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	b.server, b.run = script, regexp.MustCompile("^"+rowStart+"$")
+	b.server = script
+	b.run = regexp.MustCompile("^" + rowStart + "$")
 	err := b.measured(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "exit status 3") || !strings.Contains(err.Error(), "no such flag") {
 		t.Errorf("got %v", err)
@@ -274,7 +276,8 @@ func TestFailuresFailTheRun(t *testing.T) {
 	t.Parallel()
 	b := newTestBench(t)
 	b.rows = []row{{title: "A row"}}
-	b.server, b.run = os.Args[0], regexp.MustCompile("^$")
+	b.server = os.Args[0]
+	b.run = regexp.MustCompile("^$")
 	b.fail("the generator is too slow")
 	report, err := b.whole(t.Context(), "the command")
 	if err == nil || !strings.Contains(err.Error(), "too slow") || !bytes.Contains(report, []byte("**Failure:** the generator is too slow.")) {

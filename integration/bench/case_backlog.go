@@ -20,7 +20,8 @@ func measureBacklog(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	shallow, deep := queues[0], queues[1]
+	shallow := queues[0]
+	deep := queues[1]
 	empty, err := server.settled(ctx, b.settle)
 	if err != nil {
 		return err
@@ -43,8 +44,8 @@ func measureBacklog(ctx context.Context, b *bench) error {
 		}
 	}
 	b.add(rowMemory, row{
-		fmt.Sprintf("Memory at a backlog of %d", b.deep), atMost(64, 0, "≤ 64 MB more than empty"), more,
-		fmt.Sprintf("%.1f MB more (%.1f MB, %.1f MB)", more, mega(full.Resident), mega(empty.Resident)),
+		title: fmt.Sprintf("Memory at a backlog of %d", b.deep), target: atMost(64, 0, "≤ 64 MB more than empty"), value: more,
+		measured: fmt.Sprintf("%.1f MB more (%.1f MB, %.1f MB)", more, mega(full.Resident), mega(empty.Resident)),
 	})
 	return nil
 }
@@ -69,7 +70,8 @@ func (b *bench) depths(ctx context.Context, server *process, shallow, deep strin
 			return []loadgen.Measure{received}, server.fill(ctx, queue, got.Len())
 		}}
 	}
-	phaseShallow, phaseDeep := fmt.Sprintf("ReceiveMessage of 1 at %d", b.shallow), fmt.Sprintf("ReceiveMessage of 1 at %d", b.deep)
+	phaseShallow := fmt.Sprintf("ReceiveMessage of 1 at %d", b.shallow)
+	phaseDeep := fmt.Sprintf("ReceiveMessage of 1 at %d", b.deep)
 	got, err := b.turns(ctx, at(phaseShallow, shallow), at(phaseDeep, deep))
 	if err != nil {
 		return err
@@ -85,8 +87,8 @@ func costRow(title string, t target, s, base series) row {
 	cpu := s.ratio(base, loadgen.Measure.CPU)
 	time := s.ratio(base, func(m loadgen.Measure) float64 { return 1 / m.JobRate() })
 	return row{
-		title, t, max(cpu, time),
-		fmt.Sprintf("CPU %s (%.1f µs, %.1f µs), time %s (%.0f/s, %.0f/s)",
+		title: title, target: t, value: max(cpu, time),
+		measured: fmt.Sprintf("CPU %s (%.1f µs, %.1f µs), time %s (%.0f/s, %.0f/s)",
 			times(cpu), s.over(loadgen.Measure.CPU), base.over(loadgen.Measure.CPU), times(time), s.over(loadgen.Measure.JobRate), base.over(loadgen.Measure.JobRate)),
 	}
 }
@@ -120,7 +122,8 @@ func measureBusyQueues(ctx context.Context, b *bench) error {
 		}
 	}
 	o := loadgen.Options{Conns: b.conns, Duration: b.duration}
-	phaseOne, phaseMany := "send, receive, delete on 1 queue", fmt.Sprintf("send, receive, delete over %d queues", b.busy)
+	phaseOne := "send, receive, delete on 1 queue"
+	phaseMany := fmt.Sprintf("send, receive, delete over %d queues", b.busy)
 	got, err := b.turns(ctx,
 		b.under(phaseOne, server, o, server.on(one...).Cycle()),
 		b.under(phaseMany, server, o, server.on(many...).Cycle()),

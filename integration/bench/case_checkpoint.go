@@ -47,7 +47,10 @@ func measureCheckpoints(ctx context.Context, b *bench) error {
 		seen += n
 		return err
 	}}
-	const phaseDisk, phaseSends = "4 KB overwrite + fdatasync, beside checkpoints", "SendMessage across checkpoints, 8 connections"
+	const (
+		phaseDisk  = "4 KB overwrite + fdatasync, beside checkpoints"
+		phaseSends = "SendMessage across checkpoints, 8 connections"
+	)
 	got, err := b.turns(ctx,
 		side{phases: []string{phaseDisk}, bare: true, run: func(ctx context.Context) ([]loadgen.Measure, error) {
 			m, err := file.measure(ctx, b.duration)
@@ -58,15 +61,16 @@ func measureCheckpoints(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	sends, disk := got[phaseSends], got[phaseDisk]
+	sends := got[phaseSends]
+	disk := got[phaseDisk]
 	var stalls []float64
 	for i := range sends {
 		stalls = append(stalls, (maximum(sends[i])-maximum(disk[i]))/1e3)
 	}
 	longest := median(stalls)
 	b.add(rowCheckpoint, row{
-		"Longest send across checkpoints", atMost(20, 0, "≤ 20 ms more than the longest 4 KB overwrite + fdatasync"), longest,
-		fmt.Sprintf("%.1f ms more (%.1f ms, %.1f ms; p99.9 %.1f ms, %.1f ms; %d checkpoints)", longest, sends.over(maximum)/1e3, disk.over(maximum)/1e3,
+		title: "Longest send across checkpoints", target: atMost(20, 0, "≤ 20 ms more than the longest 4 KB overwrite + fdatasync"), value: longest,
+		measured: fmt.Sprintf("%.1f ms more (%.1f ms, %.1f ms; p99.9 %.1f ms, %.1f ms; %d checkpoints)", longest, sends.over(maximum)/1e3, disk.over(maximum)/1e3,
 			sends.over(loadgen.Measure.P999)/1e3, disk.over(loadgen.Measure.P999)/1e3, seen),
 	})
 	return nil
@@ -90,7 +94,8 @@ func countCheckpoints(ctx context.Context, dir string, d time.Duration) (n int, 
 			}
 			return err
 		})
-		switch waited := time.Since(begun); {
+		waited := time.Since(begun)
+		switch {
 		case err != nil:
 			return n, err
 		case n >= leastCheckpoints && waited >= d:

@@ -25,7 +25,8 @@ func measureConsole(ctx context.Context, b *bench) (err error) {
 	for i := range names {
 		names[i] = fmt.Sprintf("queue-%d", i)
 	}
-	each, busy := max(1, b.deepest/b.many), min(b.busy, b.many)
+	each := max(1, b.deepest/b.many)
+	busy := min(b.busy, b.many)
 	b.say("  creating %d queues with %d messages each", b.many, each)
 	if err := prepare(ctx, dir, withHistory(names, each, busy)); err != nil {
 		return err
@@ -88,8 +89,18 @@ func (b *bench) consoleAtRest(ctx context.Context, server *process, title string
 		return err
 	}
 	b.note("Console: the first page after the start took %v.", page.loaded.Round(time.Millisecond))
-	b.add(rowConsoleClosed, row{title + ": closed", atMost(0.001, 0, "no CPU (≤ 0.1 % of a core)"), closed, fmt.Sprintf("%.3f %%", 100*closed)})
-	b.add(rowConsoleOpen, row{title + ": open, at rest", atMost(0.01, 0, "≤ 1 % of a core"), open, fmt.Sprintf("%.2f %%", 100*open)})
+	b.add(rowConsoleClosed, row{
+		title:    title + ": closed",
+		target:   atMost(0.001, 0, "no CPU (≤ 0.1 % of a core)"),
+		value:    closed,
+		measured: fmt.Sprintf("%.3f %%", 100*closed),
+	})
+	b.add(rowConsoleOpen, row{
+		title:    title + ": open, at rest",
+		target:   atMost(0.01, 0, "≤ 1 % of a core"),
+		value:    open,
+		measured: fmt.Sprintf("%.2f %%", 100*open),
+	})
 	return nil
 }
 
@@ -116,14 +127,16 @@ func (b *bench) consoleBusy(ctx context.Context, server *process, title string, 
 		}
 		// Both did the same work, though on a busy machine not in the same time.
 		b.say("  closed %s, open %s with %d changes", percent(without/took), percent(with/took), page.changes)
-		closed, more, changes = append(closed, without/took), append(more, (with-without)/took), changes+page.changes
+		closed = append(closed, without/took)
+		more = append(more, (with-without)/took)
+		changes += page.changes
 	}
 	if changes == 0 {
 		b.fail("the console saw no change of the busy queues")
 	}
 	b.add(rowConsoleBusy, row{
-		fmt.Sprintf("%s: open, %d busy queues", title, len(urls)), atMost(0.05, 0, "≤ 5 % of a core more than closed"), median(more),
-		fmt.Sprintf("%s more (%s to %s) than %s", percent(median(more)), percent(slices.Min(more)), percent(slices.Max(more)), percent(median(closed))),
+		title: fmt.Sprintf("%s: open, %d busy queues", title, len(urls)), target: atMost(0.05, 0, "≤ 5 % of a core more than closed"), value: median(more),
+		measured: fmt.Sprintf("%s more (%s to %s) than %s", percent(median(more)), percent(slices.Min(more)), percent(slices.Max(more)), percent(median(closed))),
 	})
 	return nil
 }

@@ -30,7 +30,8 @@ const deepQueue = "backlog"
 // has returned; it comes first, and covers all that a turn takes from the
 // shallow queue.
 func measureVeryDeep(ctx context.Context, b *bench) (err error) {
-	shallow, deep := filepath.Join(b.dir, "shallow"), filepath.Join(b.dir, "deep")
+	shallow := filepath.Join(b.dir, "shallow")
+	deep := filepath.Join(b.dir, "deep")
 	defer func() { err = errors.Join(err, b.stopAll(), os.RemoveAll(shallow), os.RemoveAll(deep)) }()
 	// The turns work off some of it.
 	few := b.shallow + b.rounds*b.shallow/2
@@ -67,9 +68,9 @@ func measureVeryDeep(ctx context.Context, b *bench) (err error) {
 	much, err := ofDeep.settled(ctx, b.settle)
 	more := mega(much.Resident - less.Resident)
 	b.add(rowDeepMemory, row{
-		fmt.Sprintf("Memory after work at a backlog of %d small messages", b.deepest),
-		atMost(64, 0, fmt.Sprintf("≤ 64 MB more than at %d", few)), more,
-		fmt.Sprintf("%.1f MB more (%.1f MB, %.1f MB)", more, mega(much.Resident), mega(less.Resident)),
+		title:  fmt.Sprintf("Memory after work at a backlog of %d small messages", b.deepest),
+		target: atMost(64, 0, fmt.Sprintf("≤ 64 MB more than at %d", few)), value: more,
+		measured: fmt.Sprintf("%.1f MB more (%.1f MB, %.1f MB)", more, mega(much.Resident), mega(less.Resident)),
 	})
 	return err
 }
@@ -77,7 +78,8 @@ func measureVeryDeep(ctx context.Context, b *bench) (err error) {
 // fillDeep makes a backlog of n small messages, some of them returned and one
 // of a hundred in flight, and returns a description.
 func (b *bench) fillDeep(ctx context.Context, dir string, n, returned int) (note string, err error) {
-	begun, held := time.Now(), min(n/100, maxInFlight)
+	begun := time.Now()
+	held := min(n/100, maxInFlight)
 	err = prepare(ctx, dir, func(ctx context.Context, f *filler) error {
 		queue, err := f.create(ctx, deepQueue)
 		if err != nil {
@@ -143,8 +145,8 @@ func (b *bench) deepStarts(ctx context.Context, dir string) error {
 	}
 	first := median(messages)
 	b.add(rowDeepStart, row{
-		fmt.Sprintf("Start to first message, %d messages, not in the system's cache", b.deepest), atMost(1e6, 0, "≤ 1 s"), first,
-		fmt.Sprintf("%.1f ms (first answer %.1f ms, %d times)", first/1e3, median(answers)/1e3, len(messages)),
+		title: fmt.Sprintf("Start to first message, %d messages, not in the system's cache", b.deepest), target: atMost(1e6, 0, "≤ 1 s"), value: first,
+		measured: fmt.Sprintf("%.1f ms (first answer %.1f ms, %d times)", first/1e3, median(answers)/1e3, len(messages)),
 	})
 	return nil
 }
@@ -164,7 +166,8 @@ func (b *bench) life(ctx context.Context, server *process, depth int) (side, err
 	for _, action := range deepActions {
 		s.phases = append(s.phases, fmt.Sprintf("%s, small, at %d", action, depth))
 	}
-	o, work := loadgen.Options{Conns: b.conns, Jobs: int64(b.shallow / 2)}, loadgen.Work{Wire: wire, Queues: urls}
+	o := loadgen.Options{Conns: b.conns, Jobs: int64(b.shallow / 2)}
+	work := loadgen.Work{Wire: wire, Queues: urls}
 	s.run = func(ctx context.Context) ([]loadgen.Measure, error) {
 		held := &loadgen.Handles{}
 		var all []loadgen.Measure

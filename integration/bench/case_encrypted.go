@@ -17,7 +17,10 @@ func measureEncryptedSends(ctx context.Context, b *bench) error {
 	if err := encryption.AddKey(keys, encryption.NewKey{}); err != nil {
 		return err
 	}
-	const plain, encrypted = "SendMessage (beside encrypted ones)", "SendMessage, encrypted"
+	const (
+		plain     = "SendMessage (beside encrypted ones)"
+		encrypted = "SendMessage, encrypted"
+	)
 	var sides []side
 	for _, one := range [][]string{{plain}, {encrypted, "--encryption-keys", keys}} {
 		server, err := b.serve(ctx, one[1:]...)
@@ -36,8 +39,8 @@ func measureEncryptedSends(ctx context.Context, b *bench) error {
 	}
 	cpu := got[encrypted].ratio(got[plain], loadgen.Measure.CPU)
 	b.add(rowEncrypted, row{
-		"Durable SendMessage, 1 KB, encrypted: server CPU", atMost(1.1, 0, "≤ 1.1 × without encryption"), cpu,
-		fmt.Sprintf("%s (%.1f µs, %.1f µs)", times(cpu), got[encrypted].over(loadgen.Measure.CPU), got[plain].over(loadgen.Measure.CPU)),
+		title: "Durable SendMessage, 1 KB, encrypted: server CPU", target: atMost(1.1, 0, "≤ 1.1 × without encryption"), value: cpu,
+		measured: fmt.Sprintf("%s (%.1f µs, %.1f µs)", times(cpu), got[encrypted].over(loadgen.Measure.CPU), got[plain].over(loadgen.Measure.CPU)),
 	})
 	return nil
 }

@@ -43,7 +43,9 @@ func measureGroups(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	plain, grouped, fifo := standards[0], standards[1], fifos[0]
+	plain := standards[0]
+	grouped := standards[1]
+	fifo := fifos[0]
 	if err := server.fill(ctx, plain, standing*b.conns+b.busy+batchSize); err != nil {
 		return err
 	}
@@ -54,7 +56,8 @@ func measureGroups(ctx context.Context, b *bench) error {
 		return err
 	}
 	o := loadgen.Options{Conns: b.conns, Duration: b.duration}
-	phasePlain, phaseGrouped := "cycle, standard queue", fmt.Sprintf("cycle, standard queue, %d groups", b.groupCount())
+	phasePlain := "cycle, standard queue"
+	phaseGrouped := fmt.Sprintf("cycle, standard queue, %d groups", b.groupCount())
 	phaseFIFO := fmt.Sprintf("cycle, FIFO queue, %d groups", b.groupCount())
 	got, err := b.turns(ctx,
 		b.under(phasePlain, server, o, server.on(plain).Cycle()),
@@ -80,7 +83,8 @@ func measureLockedGroup(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	free, locked := fifos[0], fifos[1]
+	free := fifos[0]
+	locked := fifos[1]
 	many := max(b.deep/5, batchSize)
 	b.say("  locking a group of %d messages", many)
 	// One group.
@@ -97,7 +101,8 @@ func measureLockedGroup(ctx context.Context, b *bench) error {
 		}
 	}
 	o := loadgen.Options{Conns: b.conns, Duration: b.duration}
-	phaseFree, phaseLocked := "cycle, FIFO queue", fmt.Sprintf("cycle, FIFO queue, %d messages behind a lock", many)
+	phaseFree := "cycle, FIFO queue"
+	phaseLocked := fmt.Sprintf("cycle, FIFO queue, %d messages behind a lock", many)
 	got, err := b.turns(ctx,
 		b.under(phaseFree, server, o, server.grouped(free, b.groupCount(), true).Cycle()),
 		b.under(phaseLocked, server, o, server.grouped(locked, b.groupCount(), true).Cycle()),

@@ -52,7 +52,8 @@ func (b *bench) largeBody(ctx context.Context, name, title string, flags ...stri
 	if err != nil {
 		return err
 	}
-	path, sent := queuesPath+"/"+q.Slug+"/messages", sha256.New()
+	path := queuesPath + "/" + q.Slug + "/messages"
+	sent := sha256.New()
 	body := io.TeeReader(io.LimitReader(mathrand.NewChaCha8([32]byte{}), int64(b.body)<<20), sent)
 	up, upTook, err := peakDuring(server, func() error { return api.post(path+"/bytes", body, new(struct{})) })
 	if err != nil {
@@ -62,9 +63,15 @@ func (b *bench) largeBody(ctx context.Context, name, title string, flags ...stri
 	if err != nil {
 		return server.failed(err)
 	}
-	up, down = up-before.Resident, down-before.Resident
+	up -= before.Resident
+	down -= before.Resident
 	b.note("%s: %.1f s up, %.1f s down; VmRSS of the server was %.1f MiB before.", title, upTook.Seconds(), downTook.Seconds(), mega(before.Resident))
-	b.add(name, row{title + ": peak growth of memory", atMost(64, 0, "≤ 64 MiB"), mega(max(up, down)), fmt.Sprintf("%.0f MiB up, %.0f MiB down", mega(up), mega(down))})
+	b.add(name, row{
+		title:    title + ": peak growth of memory",
+		target:   atMost(64, 0, "≤ 64 MiB"),
+		value:    mega(max(up, down)),
+		measured: fmt.Sprintf("%.0f MiB up, %.0f MiB down", mega(up), mega(down)),
+	})
 	return b.stop(server)
 }
 

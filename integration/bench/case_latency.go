@@ -128,7 +128,8 @@ func (b *bench) reportLatencies(w func(format string, args ...any)) {
 		return
 	}
 	w("\nLatency in µs, p50 / p99 / p99.9, medians of %d rounds; of fewer than a thousand requests in a round p99.9 is the slowest.\n", b.rounds)
-	head, rule := "| Action |", "| --- |"
+	head := "| Action |"
+	rule := "| --- |"
 	for _, conns := range latencyConns {
 		head += fmt.Sprintf(" %d connections |", conns)
 		rule += " ---: |"

@@ -108,7 +108,8 @@ func (q *queueBench) prepare(ctx context.Context) error {
 	}
 	ends := create("latency-end-", 2, nil)
 	if err == nil {
-		q.dead, q.moved = ends[0], ends[1]
+		q.dead = ends[0]
+		q.moved = ends[1]
 	}
 	q.looked = create("latency-looked-", lookedAt, func(int) string { return q.dead })
 	q.changed = create("latency-changed-", latencyConns[len(latencyConns)-1], nil)

@@ -32,7 +32,8 @@ func (t *queueTurn) tasks(ctx context.Context) error {
 	if err := t.cancelled(ctx, letters); err != nil {
 		return err
 	}
-	one, handle := []string{t.dead}, make([]string, 1)
+	one := []string{t.dead}
+	handle := make([]string, 1)
 	if _, err := t.server.under(ctx, loadgen.Options{Conns: 1, Jobs: 1}, loadgen.InTurn(t.starts(one), t.keepHandles(handle))); err != nil {
 		return err
 	}

@@ -75,7 +75,9 @@ func whole(actions []loadgen.Action, window func() (loadgen.Measure, error)) (lo
 // keep keeps what a measure says of one action. Rates and CPU are those of all
 // requests beside it.
 func (t *queueTurn) keep(m loadgen.Measure, a loadgen.Action) {
-	m.Latency, m.Jobs, m.Messages = m.Actions[a], m.Requests(), m.Requests()
+	m.Latency = m.Actions[a]
+	m.Jobs = m.Requests()
+	m.Messages = m.Requests()
 	t.got[a] = m
 }
 
@@ -83,7 +85,8 @@ func (t *queueTurn) keep(m loadgen.Measure, a loadgen.Action) {
 // within a minute, and no name used again.
 func (t *queueTurn) lifetimes(ctx context.Context) error {
 	t.lives++
-	prefix, w := fmt.Sprintf("latency-life-%d-", t.lives), t.server.Wire
+	prefix := fmt.Sprintf("latency-life-%d-", t.lives)
+	w := t.server.Wire
 	var creates, fills, purges, checks, deletes []loadgen.Call
 	for i := range t.number(t.conns) {
 		name := fmt.Sprintf("%s%d", prefix, i)

@@ -37,7 +37,8 @@ func measureVeryManyQueues(ctx context.Context, b *bench) (err error) {
 		}
 		servers = append(servers, server)
 	}
-	few, many := servers[0], servers[1]
+	few := servers[0]
+	many := servers[1]
 	one, err := few.urls(ctx, names[0]...)
 	if err != nil {
 		return err
@@ -60,8 +61,8 @@ func measureVeryManyQueues(ctx context.Context, b *bench) (err error) {
 	}
 	more := mega(memory[1].Resident - memory[0].Resident)
 	b.add(rowManyMemory, row{
-		fmt.Sprintf("Memory of %d queues after work in all of them", b.many), atMost(64, 0, "≤ 64 MB more than with one"), more,
-		fmt.Sprintf("%.1f MB more (%.1f MB, %.1f MB)", more, mega(memory[1].Resident), mega(memory[0].Resident)),
+		title: fmt.Sprintf("Memory of %d queues after work in all of them", b.many), target: atMost(64, 0, "≤ 64 MB more than with one"), value: more,
+		measured: fmt.Sprintf("%.1f MB more (%.1f MB, %.1f MB)", more, mega(memory[1].Resident), mega(memory[0].Resident)),
 	})
 	return nil
 }
@@ -92,7 +93,8 @@ func (b *bench) manyCycles(ctx context.Context, few, many *process, one, all []s
 		return nil
 	}
 	o := loadgen.Options{Conns: b.conns, Duration: b.duration}
-	phaseOne, phaseMany := "send, receive, delete on the only queue", fmt.Sprintf("send, receive, delete over %d queues", b.many)
+	phaseOne := "send, receive, delete on the only queue"
+	phaseMany := fmt.Sprintf("send, receive, delete over %d queues", b.many)
 	got, err := b.turns(ctx,
 		b.under(phaseOne, few, o, few.on(one...).Cycle()),
 		b.under(phaseMany, many, o, many.on(all...).Cycle()),
@@ -112,8 +114,10 @@ func (b *bench) manyLooks(ctx context.Context, few, many *process, one, all []st
 		return nil
 	}
 	o := loadgen.Options{Conns: b.conns, Duration: b.duration / 2}
-	countsOne, countsMany := "GetQueueAttributes of the only queue", fmt.Sprintf("GetQueueAttributes over %d queues", b.many)
-	listFew, listMany := fmt.Sprintf("ListQueues of %d among %d", listed, listed+1), fmt.Sprintf("ListQueues of %d among %d", listed, listed+b.many)
+	countsOne := "GetQueueAttributes of the only queue"
+	countsMany := fmt.Sprintf("GetQueueAttributes over %d queues", b.many)
+	listFew := fmt.Sprintf("ListQueues of %d among %d", listed, listed+1)
+	listMany := fmt.Sprintf("ListQueues of %d among %d", listed, listed+b.many)
 	got, err := b.turns(ctx,
 		b.under(countsOne, few, o, few.on(one...).Attributes()),
 		b.under(countsMany, many, o, many.on(all...).Attributes()),

@@ -113,7 +113,8 @@ func besideRow(title string, quiet, busy loadgen.Measure, took time.Duration) ro
 	worst := 0.0
 	measured := ""
 	for i, a := range neighbourActions {
-		alone, with := quiet.Actions[a], busy.Actions[a]
+		alone := quiet.Actions[a]
+		with := busy.Actions[a]
 		worst = max(worst, millis(with.Quantile(0.99)-alone.Quantile(0.99)))
 		if i > 0 {
 			measured += ", "
@@ -121,8 +122,8 @@ func besideRow(title string, quiet, busy loadgen.Measure, took time.Duration) ro
 		measured += fmt.Sprintf("%s %.1f / %.1f / %.1f (%.1f)", a, millis(with.Quantile(0.5)), millis(with.Quantile(0.99)), millis(with.Max()), millis(alone.Quantile(0.99)))
 	}
 	return row{
-		title, atMost(20, 0, "≤ 20 ms more than without"), worst,
-		fmt.Sprintf("%.1f ms more; p50 / p99 / max, in parentheses p99 without, ms: %s; the job took %.1f s", worst, measured, took.Seconds()),
+		title: title, target: atMost(20, 0, "≤ 20 ms more than without"), value: worst,
+		measured: fmt.Sprintf("%.1f ms more; p50 / p99 / max, in parentheses p99 without, ms: %s; the job took %.1f s", worst, measured, took.Seconds()),
 	}
 }
 

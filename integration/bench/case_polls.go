@@ -75,8 +75,8 @@ func measureIdlePolls(ctx context.Context, b *bench) error {
 	b.note("Idle polls: VmRSS of the server %.1f MB before, %.1f MB with %d polls over %d queues; CPU watched for %v.",
 		mega(before.Resident), mega(after.Resident), polls, len(queues), b.window)
 	title := fmt.Sprintf("%d idle long polls", polls)
-	b.add(rowPollCPU, row{title + ": CPU", atMost(0.01, 0, "≤ 1 % of a core"), share, fmt.Sprintf("%.2f %%", 100*share)})
-	b.add(rowPollMemory, row{title + ": memory", atMost(40, 0, "≤ 40 KB each"), each, fmt.Sprintf("%.1f KB each", each)})
+	b.add(rowPollCPU, row{title: title + ": CPU", target: atMost(0.01, 0, "≤ 1 % of a core"), value: share, measured: fmt.Sprintf("%.2f %%", 100*share)})
+	b.add(rowPollMemory, row{title: title + ": memory", target: atMost(40, 0, "≤ 40 KB each"), value: each, measured: fmt.Sprintf("%.1f KB each", each)})
 	return nil
 }
 

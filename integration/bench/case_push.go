@@ -102,8 +102,8 @@ func measurePushCost(ctx context.Context, b *bench) error {
 		b.fail("%d full batches were pushed, and %d pulled", got, want)
 	}
 	b.add(rowPushCPU, row{
-		"Push of 10, against receive and delete of 10: server CPU", atMost(1.5, 0, "≤ 1.5 ×"), median(ratios),
-		fmt.Sprintf("%s (%.0f µs against %.0f µs)", times(median(ratios)), median(micros[1]), median(micros[0])),
+		title: "Push of 10, against receive and delete of 10: server CPU", target: atMost(1.5, 0, "≤ 1.5 ×"), value: median(ratios),
+		measured: fmt.Sprintf("%s (%.0f µs against %.0f µs)", times(median(ratios)), median(micros[1]), median(micros[0])),
 	})
 	return nil
 }

@@ -33,7 +33,11 @@ func measureSendLoad(ctx context.Context, b *bench) error {
 		return err
 	}
 	o := loadgen.Options{Conns: b.conns, Duration: b.duration}
-	const phaseNull, phaseServer, phaseInstant = "null handler", "SendMessage", "SendMessage, instant store"
+	const (
+		phaseNull    = "null handler"
+		phaseServer  = "SendMessage"
+		phaseInstant = "SendMessage, instant store"
+	)
 	got, err := b.turns(ctx,
 		b.under(phaseNull, null, o, null.on(queue).Send()),
 		b.under(phaseServer, server, o, server.on(queue).Send()),
@@ -42,20 +46,23 @@ func measureSendLoad(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	base, sends := got[phaseNull], got[phaseServer]
-	rate, cpu, own := sends.ratio(base, loadgen.Measure.Rate), sends.ratio(base, loadgen.Measure.CPU), sends.ratio(got[phaseInstant], loadgen.Measure.Rate)
+	base := got[phaseNull]
+	sends := got[phaseServer]
+	rate := sends.ratio(base, loadgen.Measure.Rate)
+	cpu := sends.ratio(base, loadgen.Measure.CPU)
+	own := sends.ratio(got[phaseInstant], loadgen.Measure.Rate)
 	title := fmt.Sprintf("Durable SendMessage, 1 KB, %d connections", b.conns)
 	b.add(rowSendRate, row{
-		title + ": rate", atLeast(0.35, 0.5, "≥ 35 % of the null handler, aim 50 %"), rate,
-		fmt.Sprintf("%s (%.0f/s of %.0f/s)", percent(rate), sends.over(loadgen.Measure.Rate), base.over(loadgen.Measure.Rate)),
+		title: title + ": rate", target: atLeast(0.35, 0.5, "≥ 35 % of the null handler, aim 50 %"), value: rate,
+		measured: fmt.Sprintf("%s (%.0f/s of %.0f/s)", percent(rate), sends.over(loadgen.Measure.Rate), base.over(loadgen.Measure.Rate)),
 	})
 	b.add(rowSendCPU, row{
-		title + ": server CPU", atMost(3, 2, "≤ 3 × the null handler, aim 2 ×"), cpu,
-		fmt.Sprintf("%s (%.1f µs, %.1f µs)", times(cpu), sends.over(loadgen.Measure.CPU), base.over(loadgen.Measure.CPU)),
+		title: title + ": server CPU", target: atMost(3, 2, "≤ 3 × the null handler, aim 2 ×"), value: cpu,
+		measured: fmt.Sprintf("%s (%.1f µs, %.1f µs)", times(cpu), sends.over(loadgen.Measure.CPU), base.over(loadgen.Measure.CPU)),
 	})
 	b.add(rowSendInstant, row{
-		title + ": rate", atLeast(0.6, 0, "≥ 60 % of our handler over an instant store"), own,
-		fmt.Sprintf("%s (of %.0f/s)", percent(own), got[phaseInstant].over(loadgen.Measure.Rate)),
+		title: title + ": rate", target: atLeast(0.6, 0, "≥ 60 % of our handler over an instant store"), value: own,
+		measured: fmt.Sprintf("%s (of %.0f/s)", percent(own), got[phaseInstant].over(loadgen.Measure.Rate)),
 	})
 	b.checkNull(base, sends)
 	return nil
@@ -90,7 +97,11 @@ func measureSendOne(ctx context.Context, b *bench) error {
 	}
 	defer file.close()
 	o := loadgen.Options{Conns: 1, Duration: b.duration}
-	const phaseNull, phaseServer, phaseDisk = "null handler, 1 connection", "SendMessage, 1 connection", "4 KB overwrite + fdatasync"
+	const (
+		phaseNull   = "null handler, 1 connection"
+		phaseServer = "SendMessage, 1 connection"
+		phaseDisk   = "4 KB overwrite + fdatasync"
+	)
 	got, err := b.turns(ctx,
 		side{phases: []string{phaseDisk}, bare: true, run: func(ctx context.Context) ([]loadgen.Measure, error) {
 			m, err := file.measure(ctx, b.duration)
@@ -102,11 +113,12 @@ func measureSendOne(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	sends, disk := got[phaseServer], got[phaseDisk]
+	sends := got[phaseServer]
+	disk := got[phaseDisk]
 	ratio := sends.ratio(disk, loadgen.Measure.P50)
 	b.add(rowSendOne, row{
-		"Durable SendMessage, 1 KB, 1 connection: p50", atMost(2, 1.5, "≤ 2 × a 4 KB overwrite + fdatasync, aim 1.5 ×"), ratio,
-		fmt.Sprintf("%s (%.0f µs, %.0f µs)", times(ratio), sends.over(loadgen.Measure.P50), disk.over(loadgen.Measure.P50)),
+		title: "Durable SendMessage, 1 KB, 1 connection: p50", target: atMost(2, 1.5, "≤ 2 × a 4 KB overwrite + fdatasync, aim 1.5 ×"), value: ratio,
+		measured: fmt.Sprintf("%s (%.0f µs, %.0f µs)", times(ratio), sends.over(loadgen.Measure.P50), disk.over(loadgen.Measure.P50)),
 	})
 	return nil
 }
@@ -122,7 +134,10 @@ func measureSendBatches(ctx context.Context, b *bench) error {
 		return err
 	}
 	o := loadgen.Options{Conns: b.conns, Duration: b.duration}
-	const single, batch = "SendMessage (beside batches)", "SendMessageBatch of 10"
+	const (
+		single = "SendMessage (beside batches)"
+		batch  = "SendMessageBatch of 10"
+	)
 	got, err := b.turns(ctx,
 		b.under(single, server, o, server.on(queue).Send()),
 		b.under(batch, server, o, server.by(batchSize, queue).Send()),
@@ -138,8 +153,8 @@ func measureSendBatches(ctx context.Context, b *bench) error {
 func againstSingle(title string, batch, single series) row {
 	ratio := batch.ratio(single, loadgen.Measure.Rate)
 	return row{
-		title + ": messages/s", atLeast(3, 0, "≥ 3 × the single form"), ratio,
-		fmt.Sprintf("%s (%.0f/s, %.0f/s)", times(ratio), batch.over(loadgen.Measure.Rate), single.over(loadgen.Measure.Rate)),
+		title: title + ": messages/s", target: atLeast(3, 0, "≥ 3 × the single form"), value: ratio,
+		measured: fmt.Sprintf("%s (%.0f/s, %.0f/s)", times(ratio), batch.over(loadgen.Measure.Rate), single.over(loadgen.Measure.Rate)),
 	}
 }
 
@@ -161,7 +176,10 @@ func measureSignedSends(ctx context.Context, b *bench) error {
 		return err
 	}
 	o := loadgen.Options{Conns: b.conns, Duration: b.duration}
-	const plain, signed = "SendMessage (beside signed ones)", "SendMessage, signed"
+	const (
+		plain  = "SendMessage (beside signed ones)"
+		signed = "SendMessage, signed"
+	)
 	got, err := b.turns(ctx,
 		b.under(plain, server, o, server.on(queue).Send()),
 		b.under(signed, server, o, loadgen.Work{Wire: wire, Queues: []string{queue}}.Send()),

@@ -29,8 +29,14 @@ func measureSettleBatches(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	const receiveOne, receiveTen = "ReceiveMessage of 1", "ReceiveMessage of 10"
-	const deleteOne, deleteTen = "DeleteMessage", "DeleteMessageBatch of 10"
+	const (
+		receiveOne = "ReceiveMessage of 1"
+		receiveTen = "ReceiveMessage of 10"
+	)
+	const (
+		deleteOne = "DeleteMessage"
+		deleteTen = "DeleteMessageBatch of 10"
+	)
 	form := func(phases []string, queue string, perSecond, n int) side {
 		return side{phases: phases, run: func(ctx context.Context) ([]loadgen.Measure, error) {
 			messages := min(max(int(b.duration.Seconds()*float64(perSecond)), 10*n), maxInFlight) / n * n

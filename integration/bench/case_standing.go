@@ -27,7 +27,8 @@ type state struct {
 
 // states are the queues that are compared; the first three are the bases.
 func (b *bench) states() (bases, states []state) {
-	few, n := b.groupCount(), b.standing
+	few := b.groupCount()
+	n := b.standing
 	some := standing*b.conns + b.busy
 	groups := func(n int) func(context.Context, *filler, engine.QueueID) error {
 		return func(ctx context.Context, f *filler, queue engine.QueueID) error {
@@ -40,7 +41,8 @@ func (b *bench) states() (bases, states []state) {
 		return err
 	}
 	delayed := func(ctx context.Context, f *filler, queue engine.QueueID) error {
-		delay, shape := hold, plain(loadgen.DefaultBody)
+		delay := hold
+		shape := plain(loadgen.DefaultBody)
 		_, err := f.send(ctx, queue, n, func(i int) engine.NewMessage {
 			m := shape(i)
 			m.Delay = &delay
@@ -60,10 +62,10 @@ func (b *bench) states() (bases, states []state) {
 		{queue: "ordered.fifo", fill: groups(few), groups: few},
 	}
 	states = []state{
-		{rowManyFIFO, "groups.fifo", fmt.Sprintf("FIFO queue of %d groups", n), "ordered.fifo", groups(n), n},
-		{rowManyFair, "groups", fmt.Sprintf("standard queue of %d groups", n), "fair", groups(n), n},
-		{rowManyDelayed, "delayed", fmt.Sprintf("queue with %d delayed messages", n), "plain", delayed, 0},
-		{rowManyInFlight, "held", fmt.Sprintf("queue with %d messages in flight", n), "plain", held, 0},
+		{row: rowManyFIFO, queue: "groups.fifo", title: fmt.Sprintf("FIFO queue of %d groups", n), base: "ordered.fifo", fill: groups(n), groups: n},
+		{row: rowManyFair, queue: "groups", title: fmt.Sprintf("standard queue of %d groups", n), base: "fair", fill: groups(n), groups: n},
+		{row: rowManyDelayed, queue: "delayed", title: fmt.Sprintf("queue with %d delayed messages", n), base: "plain", fill: delayed, groups: 0},
+		{row: rowManyInFlight, queue: "held", title: fmt.Sprintf("queue with %d messages in flight", n), base: "plain", fill: held, groups: 0},
 	}
 	return bases, states
 }
@@ -113,8 +115,8 @@ func measureStandingState(ctx context.Context, b *bench) (err error) {
 	}
 	more := mega(after.Resident - before.Resident)
 	b.add(rowManyHeld, row{
-		fmt.Sprintf("Memory of all these, %d each, after the cycles", b.standing), atMost(64, 0, "≤ 64 MB more than without"), more,
-		fmt.Sprintf("%.1f MB more (%.1f MB, %.1f MB)", more, mega(after.Resident), mega(before.Resident)),
+		title: fmt.Sprintf("Memory of all these, %d each, after the cycles", b.standing), target: atMost(64, 0, "≤ 64 MB more than without"), value: more,
+		measured: fmt.Sprintf("%.1f MB more (%.1f MB, %.1f MB)", more, mega(after.Resident), mega(before.Resident)),
 	})
 	return nil
 }

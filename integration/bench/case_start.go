@@ -24,13 +24,15 @@ func measureStart(ctx context.Context, b *bench) error {
 		}
 	}
 	middle := median(took)
-	lowest, highest := took[0], took[0]
+	lowest := took[0]
+	highest := took[0]
 	for _, t := range took {
-		lowest, highest = min(lowest, t), max(highest, t)
+		lowest = min(lowest, t)
+		highest = max(highest, t)
 	}
 	b.add(rowStart, row{
-		"Start to first answer, empty store", atMost(100e3, 0, "≤ 100 ms"), middle,
-		fmt.Sprintf("%.1f ms (%.1f to %.1f ms, %d times)", middle/1e3, lowest/1e3, highest/1e3, b.starts),
+		title: "Start to first answer, empty store", target: atMost(100e3, 0, "≤ 100 ms"), value: middle,
+		measured: fmt.Sprintf("%.1f ms (%.1f to %.1f ms, %d times)", middle/1e3, lowest/1e3, highest/1e3, b.starts),
 	})
 	return nil
 }

@@ -66,7 +66,8 @@ func measureManySubscriptions(ctx context.Context, b *bench) error {
 	if err := errors.Join(server.fill(ctx, queues[0], b.shallow), server.fill(ctx, queues[1], b.shallow), s.look()); err != nil {
 		return err
 	}
-	memory, files := s.memory, s.files
+	memory := s.memory
+	files := s.files
 	if err := errors.Join(s.subscribe(ctx, endpoint.URL, s.healthy...), s.burst(ctx)); err != nil {
 		return err
 	}
@@ -88,12 +89,22 @@ func measureManySubscriptions(ctx context.Context, b *bench) error {
 	title := fmt.Sprintf("%d subscriptions, one dead, one that takes %v: ", len(queues), s.slowness)
 	p99 := func(sorted []float64) float64 { return sorted[len(sorted)*99/100] }
 	b.add(rowPushDelay, row{
-		title + "send to push of the others", atMost(5, 0, "p99 ≤ 5 ms more than without the two"), p99(troubled) - p99(calm),
-		fmt.Sprintf("p99 %.1f ms against %.1f ms, p50 %.2f ms against %.2f ms", p99(troubled), p99(calm), median(troubled), median(calm)),
+		title: title + "send to push of the others", target: atMost(5, 0, "p99 ≤ 5 ms more than without the two"), value: p99(troubled) - p99(calm),
+		measured: fmt.Sprintf("p99 %.1f ms against %.1f ms, p50 %.2f ms against %.2f ms", p99(troubled), p99(calm), median(troubled), median(calm)),
 	})
 	each := float64(s.memory-memory) / 1024 / float64(len(queues))
-	b.add(rowPushMemory, row{title + "most memory", atMost(100, 0, "≤ 100 KB each"), each, fmt.Sprintf("%.1f KB each, %.1f MB in all", each, mega(s.memory))})
-	b.add(rowPushConns, row{title + "most connections", atMost(float64(len(queues)), 0, "≤ 1 each"), float64(s.files - files), fmt.Sprintf("%d in all", s.files-files)})
+	b.add(rowPushMemory, row{
+		title:    title + "most memory",
+		target:   atMost(100, 0, "≤ 100 KB each"),
+		value:    each,
+		measured: fmt.Sprintf("%.1f KB each, %.1f MB in all", each, mega(s.memory)),
+	})
+	b.add(rowPushConns, row{
+		title:    title + "most connections",
+		target:   atMost(float64(len(queues)), 0, "≤ 1 each"),
+		value:    float64(s.files - files),
+		measured: fmt.Sprintf("%d in all", s.files-files),
+	})
 	return nil
 }
 
@@ -113,7 +124,8 @@ func (s *subscribers) look() error {
 		return err
 	}
 	m, err := s.server.memory()
-	s.memory, s.files = max(s.memory, m.Resident), max(s.files, len(files))
+	s.memory = max(s.memory, m.Resident)
+	s.files = max(s.files, len(files))
 	return err
 }
 

@@ -42,7 +42,8 @@ func measureWakeUp(ctx context.Context, b *bench) error {
 		return err
 	}
 	defer sender.Quit()
-	poll, send := server.Wire.Receive(queue, 1, maxWait).Bytes(), server.Wire.Send(queue).Bytes()
+	poll := server.Wire.Receive(queue, 1, maxWait).Bytes()
+	send := server.Wire.Send(queue).Bytes()
 	latency := &loadgen.Histogram{}
 	warmUp := b.wakes / 10
 	for i := range b.wakes + warmUp {
@@ -56,10 +57,11 @@ func measureWakeUp(ctx context.Context, b *bench) error {
 	}
 	b.note("Beside the wake-ups: a plain exchange with the null handler, at the same pace, took p50 %.2f ms, p99 %.2f ms, max %.2f ms.",
 		loadgen.Micros(exchanges.Quantile(0.5))/1e3, loadgen.Micros(exchanges.Quantile(0.99))/1e3, loadgen.Micros(exchanges.Max())/1e3)
-	p50, p99 := latency.Quantile(0.5), latency.Quantile(0.99)
+	p50 := latency.Quantile(0.5)
+	p99 := latency.Quantile(0.99)
 	b.add(rowWakeUp, row{
-		"Long-poll wake-up after a send, without fsync: p99", atMost(5e3, 0, "≤ 5 ms"), loadgen.Micros(p99),
-		fmt.Sprintf("%.2f ms (p50 %.2f ms, max %.2f ms, %d times)", loadgen.Micros(p99)/1e3, loadgen.Micros(p50)/1e3, loadgen.Micros(latency.Max())/1e3, b.wakes),
+		title: "Long-poll wake-up after a send, without fsync: p99", target: atMost(5e3, 0, "≤ 5 ms"), value: loadgen.Micros(p99),
+		measured: fmt.Sprintf("%.2f ms (p50 %.2f ms, max %.2f ms, %d times)", loadgen.Micros(p99)/1e3, loadgen.Micros(p50)/1e3, loadgen.Micros(latency.Max())/1e3, b.wakes),
 	})
 	return nil
 }
@@ -72,7 +74,8 @@ func (b *bench) pacedExchanges(ctx context.Context, null *process) (*loadgen.His
 		return nil, err
 	}
 	defer c.Quit()
-	request, latency := null.Wire.Send("queue").Bytes(), &loadgen.Histogram{}
+	request := null.Wire.Send("queue").Bytes()
+	latency := &loadgen.Histogram{}
 	for range b.wakes {
 		if err := loadgen.Pause(ctx, parkTime); err != nil {
 			return nil, err
@@ -97,7 +100,7 @@ func oneWake(ctx context.Context, w *loadgen.Wire, queue string, poller, sender 
 	arrived := make(chan arrival, 1)
 	go func() {
 		body, err := poller.Do(loadgen.ReceiveMessage, poll)
-		arrived <- arrival{time.Now(), body, err}
+		arrived <- arrival{at: time.Now(), body: body, err: err}
 	}()
 	if err := loadgen.Pause(ctx, parkTime); err != nil {
 		return 0, err

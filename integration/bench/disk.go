@@ -63,6 +63,7 @@ func (s *syncFile) measure(ctx context.Context, d time.Duration) (loadgen.Measur
 		s.next++
 		m.Jobs++
 	}
-	m.Messages, m.Elapsed = m.Jobs, time.Since(begun)
+	m.Messages = m.Jobs
+	m.Elapsed = time.Since(begun)
 	return m, ctx.Err()
 }

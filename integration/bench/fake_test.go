@@ -84,7 +84,8 @@ func TestMissedTargetFailsTheRun(t *testing.T) {
 		t.Fatalf("a missed target lets the run succeed:\n%s", out.String())
 	}
 	lines := strings.Split(err.Error(), "\n")
-	if last := lines[len(lines)-1]; len(lines) < 2 || lines[len(lines)-2] != "1 of 1 rows missed their target:" ||
+	last := lines[len(lines)-1]
+	if len(lines) < 2 || lines[len(lines)-2] != "1 of 1 rows missed their target:" ||
 		!strings.HasPrefix(last, "  Start to first answer, empty store: ") || !strings.HasSuffix(last, "the target is ≤ 100 ms") {
 		t.Errorf("the error ends with %q", lines)
 	}

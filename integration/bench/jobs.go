@@ -34,20 +34,21 @@ type victim struct {
 // The jobs. One that only marks rows as dead ends when the last row has left
 // the data file.
 var jobs = []job{
-	{rowBesideBackup, "a backup", func(_ context.Context, v victim) (func(context.Context) error, error) {
+	{row: rowBesideBackup, title: "a backup", begin: func(_ context.Context, v victim) (func(context.Context) error, error) {
 		return func(ctx context.Context) error {
 			size, err := v.server.backup(ctx)
-			if least := int64(v.n) * loadgen.DefaultBody; err == nil && size < least {
+			least := int64(v.n) * loadgen.DefaultBody
+			if err == nil && size < least {
 				err = fmt.Errorf("a backup of %d bytes, want %d at least", size, least)
 			}
 			return err
 		}, nil
 	}},
-	{rowBesideSearch, "a search", searching},
-	{rowBesidePurge, "a purge", removing("PurgeQueue", nil)},
-	{rowBesideDelete, "a deletion", removing("DeleteQueue", nil)},
-	{rowBesideExpiry, "an expiry", removing("SetQueueAttributes", args{"Attributes": args{"MessageRetentionPeriod": "60"}})},
-	{rowBesideDrain, "a dead-letter drain", drain},
+	{row: rowBesideSearch, title: "a search", begin: searching},
+	{row: rowBesidePurge, title: "a purge", begin: removing("PurgeQueue", nil)},
+	{row: rowBesideDelete, title: "a deletion", begin: removing("DeleteQueue", nil)},
+	{row: rowBesideExpiry, title: "an expiry", begin: removing("SetQueueAttributes", args{"Attributes": args{"MessageRetentionPeriod": "60"}})},
+	{row: rowBesideDrain, title: "a dead-letter drain", begin: drain},
 }
 
 // searching looks through all bodies for a text that none has, as the console does.
@@ -62,7 +63,8 @@ func searching(_ context.Context, v victim) (func(context.Context) error, error)
 			if err := v.server.getAdmin(ctx, "/api/queues/"+path.Base(v.queue)+"/messages?find=no+such+text&after="+after, &step); err != nil {
 				return err
 			}
-			scanned, after = scanned+step.Scanned, step.Next
+			scanned += step.Scanned
+			after = step.Next
 		}
 		if scanned != v.n {
 			return fmt.Errorf("the search looked at %d messages, want %d", scanned, v.n)

@@ -51,7 +51,8 @@ func fileSystem(dir string) string {
 	for line := range strings.Lines(string(text)) {
 		// 36 35 98:0 /root /mount options - type source super-options
 		fields, rest, ok := strings.Cut(line, " - ")
-		before, after := strings.Fields(fields), strings.Fields(rest)
+		before := strings.Fields(fields)
+		after := strings.Fields(rest)
 		if !ok || len(before) < 3 || len(after) < 1 {
 			continue
 		}
@@ -95,7 +96,7 @@ func workSoFar() (work, error) {
 		return work{}, err
 	}
 	self, err := loadgen.CPUTime(0)
-	return work{time.Now(), busy, self + time.Duration(children.Utime.Nano()+children.Stime.Nano())}, err
+	return work{at: time.Now(), busy: busy, ours: self + time.Duration(children.Utime.Nano()+children.Stime.Nano())}, err
 }
 
 // other processesShare is the share of all cores that went to others since

@@ -34,7 +34,8 @@ type page struct {
 
 // openPage returns when the page has loaded.
 func openPage(ctx context.Context, server *process) (*page, error) {
-	p, begun := &page{server: server, ended: make(chan error, 1)}, time.Now()
+	p := &page{server: server, ended: make(chan error, 1)}
+	begun := time.Now()
 	rev, err := p.get(ctx, pageChanges)
 	if err != nil {
 		return nil, err
@@ -54,7 +55,9 @@ func (p *page) follow(ctx context.Context, rev string) error {
 		if next == rev {
 			continue
 		}
-		if rev, p.changes = next, p.changes+1; time.Since(tasksAt) >= tasksRest {
+		rev = next
+		p.changes++
+		if time.Since(tasksAt) >= tasksRest {
 			if _, err := p.get(ctx, pageTasks); err != nil {
 				return err
 			}

@@ -24,16 +24,16 @@ type peerCase struct {
 
 // peerCases are in the order of the table.
 var peerCases = []peerCase{
-	{"send", "Send", false, func(r *peersRun, ctx context.Context, e *entry, round int) (loadgen.Measure, error) {
+	{name: "send", title: "Send", alone: false, turn: func(r *peersRun, ctx context.Context, e *entry, round int) (loadgen.Measure, error) {
 		return r.send(ctx, e, round, r.conns, 1)
 	}},
-	{"send-one", "Send, 1 connection", true, func(r *peersRun, ctx context.Context, e *entry, round int) (loadgen.Measure, error) {
+	{name: "send-one", title: "Send, 1 connection", alone: true, turn: func(r *peersRun, ctx context.Context, e *entry, round int) (loadgen.Measure, error) {
 		return r.send(ctx, e, round, 1, 1)
 	}},
-	{"send-batch", "Send by 10", false, func(r *peersRun, ctx context.Context, e *entry, round int) (loadgen.Measure, error) {
+	{name: "send-batch", title: "Send by 10", alone: false, turn: func(r *peersRun, ctx context.Context, e *entry, round int) (loadgen.Measure, error) {
 		return r.send(ctx, e, round, r.conns, batchSize)
 	}},
-	{"settle", "Receive and delete by 10", false, (*peersRun).settle},
+	{name: "settle", title: "Receive and delete by 10", alone: false, turn: (*peersRun).settle},
 }
 
 // turnPatience is how much longer than its load a turn may take, fillPatience

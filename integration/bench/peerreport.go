@@ -162,7 +162,7 @@ func (r *peersRun) reportGoals(w func(string, ...any)) {
 			name  string
 			keeps storage
 			goal  target
-		}{{"durable", synced, goalDurable}, {"memory only", inMemory, goalMemory}} {
+		}{{name: "durable", keeps: synced, goal: goalDurable}, {name: "memory only", keeps: inMemory, goal: goalMemory}} {
 			best, ratio := r.fastest(c.name, kind.keeps)
 			if c.alone && kind.keeps == inMemory {
 				kind.goal = goalAlone
@@ -189,8 +189,10 @@ func (r *peersRun) fastest(name string, keeps storage) (best string, ratio float
 		if e.ours || e.keeps != keeps || o == nil || o.failed != "" || len(o.series) == 0 {
 			continue
 		}
-		if v := own.got[name].ratio(o.series, loadgen.Measure.Rate); best == "" || v < ratio {
-			best, ratio = e.name, v
+		v := own.got[name].ratio(o.series, loadgen.Measure.Rate)
+		if best == "" || v < ratio {
+			best = e.name
+			ratio = v
 		}
 	}
 	return best, ratio

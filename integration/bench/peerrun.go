@@ -164,7 +164,9 @@ func (r *peersRun) start(ctx context.Context, e *entry) error {
 		return err
 	}
 	r.running = append(r.running, p)
-	e.process, e.queue, e.stand = p, "", 0
+	e.process = p
+	e.queue = ""
+	e.stand = 0
 	if err := p.ready(ctx); err != nil {
 		return fmt.Errorf("does not start: %w", err)
 	}

@@ -52,7 +52,8 @@ func TestOwnFormsAreStartedOnLoopback(t *testing.T) {
 			t.Fatal(err)
 		}
 		argv, err := r.argv("1234", "/data")
-		if got := strings.Join(argv, " "); err != nil || argv[0] != "/bin/queues" || !strings.Contains(got, "--listen=127.0.0.1:1234") || !strings.Contains(got, "--data=/data") {
+		got := strings.Join(argv, " ")
+		if err != nil || argv[0] != "/bin/queues" || !strings.Contains(got, "--listen=127.0.0.1:1234") || !strings.Contains(got, "--data=/data") {
 			t.Errorf("%s: %s, %v", c.name, got, err)
 		}
 	}

@@ -150,7 +150,8 @@ func grouped(size, n int) func(int) engine.NewMessage {
 	shape := plain(size)
 	return func(i int) engine.NewMessage {
 		m := shape(i)
-		m.Group, m.Dedup = fmt.Sprintf("g%d", i%n), fmt.Sprintf("d%d", i)
+		m.Group = fmt.Sprintf("g%d", i%n)
+		m.Dedup = fmt.Sprintf("d%d", i)
 		return m
 	}
 }

@@ -137,7 +137,10 @@ func buildRef(ctx context.Context, ref, dir string, progress io.Writer) (binary 
 	return binary, harness.Build(ctx, tree, binary)
 }
 
-const sideOld, sideNew = "old", "new"
+const (
+	sideOld = "old"
+	sideNew = "new"
+)
 
 // compare lets both take turns: many connections, one, and receives that wait.
 func (c *comparison) compare(ctx context.Context) (map[string]series, error) {
@@ -174,13 +177,16 @@ func (c *comparison) serveBinary(ctx context.Context, binary string) (*process, 
 	b := *c.bench
 	b.server = binary
 	p, err := b.serve(ctx)
-	c.running, c.started = b.running, b.started
+	c.running = b.running
+	c.started = b.started
 	return p, err
 }
 
 // turn sends, receives and deletes messages one by one.
 func (c *comparison) turn(ctx context.Context, p *process, queue string, conns, messages int) ([]loadgen.Measure, error) {
-	o, work, held := loadgen.Options{Conns: conns, Jobs: int64(messages)}, p.on(queue), &loadgen.Handles{}
+	o := loadgen.Options{Conns: conns, Jobs: int64(messages)}
+	work := p.on(queue)
+	held := &loadgen.Handles{}
 	var all []loadgen.Measure
 	for _, newJob := range []func(int) loadgen.Job{work.Send(), work.Receive(held), work.Delete(held)} {
 		m, err := p.under(ctx, o, newJob)

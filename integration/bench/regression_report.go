@@ -29,7 +29,7 @@ func figures(got map[string]series) []figure {
 	for _, kind := range []struct {
 		name, phase string
 		value       func(loadgen.Measure) float64
-	}{{"CPU of ", "", loadgen.Measure.CPU}, {"p50 over one connection of ", lonely, loadgen.Measure.P50}} {
+	}{{name: "CPU of ", phase: "", value: loadgen.Measure.CPU}, {name: "p50 over one connection of ", phase: lonely, value: loadgen.Measure.P50}} {
 		for _, request := range comparedRequests {
 			phase := request + kind.phase + ", "
 			all = append(all, figure{

@@ -50,7 +50,8 @@ func madeUp(name string, factor float64) []figure {
 	for i := range all {
 		f := &all[i]
 		for range ofRounds {
-			f.old, f.now = append(f.old, 100), append(f.now, 100)
+			f.old = append(f.old, 100)
+			f.now = append(f.now, 100)
 			if f.name == name {
 				f.now[len(f.now)-1] *= factor
 			}

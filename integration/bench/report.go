@@ -59,9 +59,11 @@ func (s series) rangeOf(figure func(loadgen.Measure) float64) (low, high float64
 	for i, m := range s {
 		v := figure(m)
 		if i == 0 {
-			low, high = v, v
+			low = v
+			high = v
 		}
-		low, high = min(low, v), max(high, v)
+		low = min(low, v)
+		high = max(high, v)
 	}
 	return low, high
 }

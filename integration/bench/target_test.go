@@ -50,7 +50,8 @@ func TestRatioIsTheMedianOfTheRounds(t *testing.T) {
 		return s
 	}
 	// The second round was disturbed as a whole; the third on one side.
-	a, b := of(100, 10, 400), of(200, 20, 200)
+	a := of(100, 10, 400)
+	b := of(200, 20, 200)
 	if got := a.ratio(b, loadgen.Measure.Rate); got != 0.5 {
 		t.Errorf("ratio %v, want 0.5", got)
 	}

@@ -81,7 +81,8 @@ func (g grant) judge(log string) (why []string) {
 		}
 		if l.Principal == "arn:aws:iam::000000000000:user/client" {
 			// A decision names only one of the permissions that it required.
-			used[l.Action], used[strings.TrimPrefix(l.Permission, "sqs:")] = true, true
+			used[l.Action] = true
+			used[strings.TrimPrefix(l.Permission, "sqs:")] = true
 		}
 	}
 	for action := range strings.FieldsSeq(g.actions) {

@@ -96,7 +96,8 @@ func (p *program) try(ctx context.Context, c client) result {
 	var gone *unavailableError
 	switch {
 	case errors.As(err, &gone):
-		r.Outcome, r.Reason = skipped, gone.reason
+		r.Outcome = skipped
+		r.Reason = gone.reason
 		return r
 	case err != nil:
 		return r.fail(err.Error())
@@ -129,7 +130,8 @@ func (p *program) roundTrip(ctx context.Context, c client, home string, r *resul
 	}
 	keys := c.refused == nil
 	p.serve(ctx, c, home, keys, r, func(said account, exit error, log string) []string {
-		r.Version, r.Steps = said.version, slices.Concat(r.Steps, said.steps)
+		r.Version = said.version
+		r.Steps = slices.Concat(r.Steps, said.steps)
 		var required []string
 		if c.full {
 			required = fullSteps

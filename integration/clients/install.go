@@ -41,7 +41,8 @@ func (p *program) install(ctx context.Context, c client, home string) error {
 // spec was installed there. An empty spec needs no work.
 func (p *program) once(home, spec string, work func() error) error {
 	mark := filepath.Join(home, "installed")
-	if old, err := os.ReadFile(mark); spec == "[]" || err == nil && string(old) == spec {
+	old, err := os.ReadFile(mark)
+	if spec == "[]" || err == nil && string(old) == spec {
 		return nil
 	}
 	if err := os.RemoveAll(home); err != nil {

@@ -32,7 +32,8 @@ func (p *program) startNodes(dir, keys string) (*nodes, error) {
 	if err != nil {
 		return nil, err
 	}
-	n, schema := &nodes{url: d.URL(), balancer: d}, "client_"+strings.ToLower(rand.Text())
+	n := &nodes{url: d.URL(), balancer: d}
+	schema := "client_" + strings.ToLower(rand.Text())
 	for _, address := range d.Nodes() {
 		s, err := startServer(p.server, keys, "--listen="+address, "--store="+p.store, "--store-schema="+schema)
 		if err != nil {

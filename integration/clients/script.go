@@ -43,7 +43,8 @@ func (p *program) script(ctx context.Context, c client, home, work, url string) 
 		cmd.Env = append(cmd.Env, place(s))
 	}
 	var out, errs bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &errs
+	cmd.Stdout = &out
+	cmd.Stderr = &errs
 	err := cmd.Run()
 	if cause := context.Cause(ctx); cause != nil {
 		err = cause

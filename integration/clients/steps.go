@@ -65,11 +65,11 @@ func parse(r io.Reader) account {
 		case verb == "version":
 			a.version = rest
 		case verb == "ok" && rest != "":
-			a.steps = append(a.steps, step{rest, passed, ""})
+			a.steps = append(a.steps, step{Name: rest, Outcome: passed, Reason: ""})
 		case verb == "not" && strings.HasPrefix(rest, "ok "):
-			a.steps = append(a.steps, step{name, failed, reason})
+			a.steps = append(a.steps, step{Name: name, Outcome: failed, Reason: reason})
 		case verb == "skip" && reason != "":
-			a.steps = append(a.steps, step{name, skipped, reason})
+			a.steps = append(a.steps, step{Name: name, Outcome: skipped, Reason: reason})
 		case test != nil:
 			s := step{Name: test[2], Outcome: testOutcomes[test[1]]}
 			if s.Outcome == skipped {

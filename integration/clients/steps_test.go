@@ -133,7 +133,8 @@ func files(c client) []string {
 	for _, arg := range c.run {
 		arg = strings.TrimPrefix(arg, "$scripts/")
 		arg = strings.Replace(arg, "$home/js/", "js/", 1)
-		if ext := filepath.Ext(arg); !strings.Contains(arg, "$") && slices.Contains([]string{".py", ".mjs", ".rb", ".php", ".pl"}, ext) {
+		ext := filepath.Ext(arg)
+		if !strings.Contains(arg, "$") && slices.Contains([]string{".py", ".mjs", ".rb", ".php", ".pl"}, ext) {
 			list = append(list, arg)
 		}
 	}

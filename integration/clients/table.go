@@ -79,7 +79,7 @@ var clients = []client{
 	{
 		name: "perl-sqs-simple", protocol: "Query", full: true, apt: []string{"libamazon-sqs-simple-perl"},
 		may:     grant{manage + "SetQueueAttributes PurgeQueue", usualQueues},
-		refused: &refusal{"SignatureDoesNotMatch", "Credential should be scoped to correct service", "it signs for s3"},
+		refused: &refusal{code: "SignatureDoesNotMatch", text: "Credential should be scoped to correct service", why: "it signs for s3"},
 		run:     []string{"/usr/bin/perl", "$scripts/perl/simple.pl"},
 	},
 	{
@@ -167,7 +167,7 @@ var clients = []client{
 	{
 		name: "npm-sqs", protocol: "Query",
 		may:     grant{basics + "GetQueueUrl DeleteQueue", "jobs"},
-		refused: &refusal{"InvalidSecurity", "must be signed with Signature Version 4", "it signs with Signature Version 2"},
+		refused: &refusal{code: "InvalidSecurity", text: "must be signed with Signature Version 4", why: "it signs with Signature Version 2"},
 		npm:     []string{"sqs@2.0.2"},
 		run:     []string{"node", "$home/js/sqs.mjs"},
 	},

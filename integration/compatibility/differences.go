@@ -68,7 +68,8 @@ func parseDifference(line string) (difference, error) {
 	d := difference{number: test[1], text: cells[0]}
 	actions := cells[1]
 	if m := only.FindStringSubmatch(actions); m != nil {
-		actions, d.protocol = m[1], m[2]
+		actions = m[1]
+		d.protocol = m[2]
 	}
 	if actions == "every action" {
 		d.actions = []string{anyAction}

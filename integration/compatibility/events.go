@@ -22,7 +22,8 @@ type attributes map[string]map[string]string
 // readEvents reads the output of go test -json. A run that did not come to its
 // end is an error, and so is one without a test.
 func readEvents(r io.Reader) (outcomes, attributes, error) {
-	ended, said := outcomes{}, attributes{}
+	ended := outcomes{}
+	said := attributes{}
 	whole := ""
 	var printed []string
 	lines := bufio.NewScanner(r)

@@ -58,7 +58,8 @@ func (r *report) writeActions(b *bytes.Buffer) {
 		"What holds for every action is counted once, in the first row.\n\n" +
 		"| Action | JSON covered | different | n/a | Query covered | different | n/a |\n|---|---:|---:|---:|---:|---:|---:|\n")
 	for _, a := range r.actions() {
-		j, q := r.figures(a, "JSON"), r.figures(a, "Query")
+		j := r.figures(a, "JSON")
+		q := r.figures(a, "Query")
 		name := a
 		if a == anyAction {
 			name = "every action"

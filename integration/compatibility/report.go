@@ -51,8 +51,11 @@ var (
 // kind as its attribute "kind". A fact may say that it tests a bug report, as its
 // attribute "report": KindNN/Bnnn.
 func (r *report) take(ended outcomes, said attributes) error {
-	r.facts, r.cases, r.kinds = map[string]map[string]cover{}, map[int]map[string]cover{}, map[int]string{}
-	r.demands, r.forms = nil, map[string]int{}
+	r.facts = map[string]map[string]cover{}
+	r.cases = map[int]map[string]cover{}
+	r.kinds = map[int]string{}
+	r.demands = nil
+	r.forms = map[string]int{}
 	errs := []error{ended.notPassed()}
 	from := map[string]string{} // the test that a fact is in
 	for _, name := range slices.Sorted(maps.Keys(ended)) {

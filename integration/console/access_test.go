@@ -21,7 +21,8 @@ func guarded(t *testing.T, actions ...string) (s *process, keys string, tokens [
 	s = start(t, t.TempDir())
 	s.deadLetter("jobs", `{"card":"top-secret","n":1}`, `{"card":"top-secret","n":2}`, `{"card":"top-secret","n":3}`)
 	s.send("jobs", `{"card":"top-secret"}`)
-	keys, policy := filepath.Join(t.TempDir(), "keys.yaml"), filepath.Join(t.TempDir(), "policy.yaml")
+	keys = filepath.Join(t.TempDir(), "keys.yaml")
+	policy := filepath.Join(t.TempDir(), "policy.yaml")
 	for i, list := range actions {
 		check(t, os.WriteFile(policy, []byte(`{Version: "2012-10-17", Statement: [{Effect: Allow, Resource: "*", Action: [`+list+`]}]}`), 0o600))
 		token, err := keyring.Issue(keys, keyring.Request{Account: "000000000000", Name: fmt.Sprint("user", i), Token: true, PolicyFile: policy, Now: time.Now()})

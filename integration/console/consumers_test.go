@@ -24,7 +24,7 @@ func TestConsumersAreMadeAndMended(t *testing.T) {
 	s, err := world.Serve(server.Config{Listen: anyPort, Admin: anyPort, Lambda: []string{"resize=images@" + anyPort}}, time.Now())
 	check(t, err)
 	t.Cleanup(func() { check(t, s.Close()) })
-	c := client{t, s.As("shop"), s.Console}
+	c := client{t: t, Caller: s.As("shop"), console: s.Console}
 	c.create("images")
 	c.send("images", "a", "b")
 	s.Clock.Advance(2 * time.Minute)

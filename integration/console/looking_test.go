@@ -65,7 +65,8 @@ func TestSentByCLIShowsWithinASecond(t *testing.T) {
 	}
 	t.Logf("from the send to the page: %v", took)
 	// The median, since a busy machine may hold up any one.
-	if slices.Sort(took); took[1] > time.Second {
+	slices.Sort(took)
+	if took[1] > time.Second {
 		t.Errorf("got %v, want a second at most", took)
 	}
 

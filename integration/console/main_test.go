@@ -55,7 +55,10 @@ func startBrowser() (stop func(), err error) {
 	}
 	cmd.Env = append(os.Environ(), "TMPDIR="+profile)
 	line, kill, err := launch(cmd, "DevTools listening on ")
-	stop = func() { kill(); os.RemoveAll(profile) }
+	stop = func() {
+		kill()
+		os.RemoveAll(profile)
+	}
 	if err == nil {
 		_, url, _ := strings.Cut(line, "ws://")
 		browser = rod.New().NoDefaultDevice().ControlURL("ws://" + url)

@@ -46,7 +46,8 @@ func (tr *traffic) note(list *[]string, text string) {
 func (tr *traffic) take(list *[]string) (had []string) {
 	tr.mu.Lock()
 	defer tr.mu.Unlock()
-	had, *list = *list, nil
+	had = *list
+	*list = nil
 	return had
 }
 
@@ -108,7 +109,8 @@ func (p *page) watch(ctx context.Context) {
 func (p *page) run(name string, test func(*testing.T, *page)) {
 	p.t.Run(name, func(t *testing.T) {
 		sub := *p
-		sub.t, sub.clicks = t, 0
+		sub.t = t
+		sub.clicks = 0
 		defer func() {
 			if t.Failed() {
 				sub.picture("failed")

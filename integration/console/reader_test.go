@@ -106,7 +106,10 @@ func (p *page) with(role, name string, do func(*rod.Element) error) {
 // check fails.
 func (p *page) ask(role, name, function string) {
 	p.t.Helper()
-	p.with(role, name, func(e *rod.Element) error { _, err := e.Eval(function); return err })
+	p.with(role, name, func(e *rod.Element) error {
+		_, err := e.Eval(function)
+		return err
+	})
 }
 
 func (p *page) has(role, name string) {

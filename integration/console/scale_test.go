@@ -26,7 +26,8 @@ var (
 // than requests. The deep one is at the in-flight limit.
 func prepare(t *testing.T) (data string) {
 	t.Helper()
-	data, ctx := t.TempDir(), t.Context()
+	data = t.TempDir()
+	ctx := t.Context()
 	store, err := sqlite.Open(ctx, sqlite.Options{Dir: data, Clock: engine.NewSystemClock(), Sync: sqlite.Off})
 	check(t, err)
 	defer func() { check(t, store.Close()) }()
@@ -129,7 +130,8 @@ func (s *process) wantCPU(t *testing.T, state string, limit float64) {
 		before := used()
 		time.Sleep(*cpuWindow)
 		percent := 100 * (used() - before).Seconds() / cpuWindow.Seconds()
-		if t.Logf("page %s: the server uses %.3f %% of a core", state, percent); percent >= limit {
+		t.Logf("page %s: the server uses %.3f %% of a core", state, percent)
+		if percent >= limit {
 			return fmt.Errorf("want less than %v %%", limit)
 		}
 		return nil

@@ -31,7 +31,7 @@ func inProcess(t *testing.T) (client, *world.Server) {
 	check(t, err)
 	t.Cleanup(func() { check(t, s.Close()) })
 	s.RunClock()
-	return client{t, s.As("worker"), s.Console}, s
+	return client{t: t, Caller: s.As("worker"), console: s.Console}, s
 }
 
 // process is the built server.
@@ -62,7 +62,10 @@ func (s *process) restart(args ...string) {
 }
 
 // in returns the client for a subtest.
-func (c client) in(t *testing.T) client { c.t = t; return c }
+func (c client) in(t *testing.T) client {
+	c.t = t
+	return c
+}
 
 func (c client) call(action, queue string, in request.Args) world.Answer {
 	c.t.Helper()
@@ -76,7 +79,8 @@ func (c client) create(queue string, attributes ...string) {
 	c.t.Helper()
 	all := map[string]string{}
 	if strings.HasSuffix(queue, ".fifo") {
-		all["FifoQueue"], all["ContentBasedDeduplication"] = "true", "true"
+		all["FifoQueue"] = "true"
+		all["ContentBasedDeduplication"] = "true"
 	}
 	for i := 0; i < len(attributes); i += 2 {
 		all[attributes[i]] = attributes[i+1]
@@ -93,7 +97,8 @@ func (c client) sendInGroup(queue, group string, bodies ...string) {
 	c.t.Helper()
 	entries := make([]request.Args, len(bodies))
 	for i, body := range bodies {
-		if entries[i] = (request.Args{"MessageBody": body}); group != "" {
+		entries[i] = (request.Args{"MessageBody": body})
+		if group != "" {
 			entries[i]["MessageGroupId"] = group
 		}
 	}
@@ -105,7 +110,8 @@ func (c client) receive(queue string, n, seconds int) (all []world.Message) {
 	c.t.Helper()
 	for len(all) < n {
 		got, err := c.Receive(c.t.Context(), queue, min(10, n-len(all)), seconds)
-		if check(c.t, err); len(got) == 0 {
+		check(c.t, err)
+		if len(got) == 0 {
 			break
 		}
 		all = append(all, got...)
@@ -156,7 +162,8 @@ func (c client) awaitCount(queue string, want int) {
 func (c client) pathOf(queue, order string) string {
 	c.t.Helper()
 	var list struct{ Messages []struct{ ID string } }
-	if c.admin("GET", "/queues/"+queue+"/messages?limit=1&order="+order, "", &list); len(list.Messages) == 0 {
+	c.admin("GET", "/queues/"+queue+"/messages?limit=1&order="+order, "", &list)
+	if len(list.Messages) == 0 {
 		c.t.Fatalf("%s has no messages", queue)
 	}
 	return "/q/" + queue + "/m/" + list.Messages[0].ID

@@ -27,7 +27,7 @@ func TestShop(t *testing.T) {
 		stop()
 		check(t, errors.Join(<-ended, w.Close()))
 	})
-	c := client{t, w.As("test"), w.Console}
+	c := client{t: t, Caller: w.As("test"), console: w.Console}
 	p := open(t, w.Console, "/")
 	p.run("Screenshots", takeScreenshots)
 	p.run("Views", auditViews)
@@ -37,7 +37,8 @@ func TestShop(t *testing.T) {
 		p.run("Repair/"+name, func(t *testing.T, p *page) {
 			p.visit("/")
 			steps(p, c.in(t))
-			if t.Logf("%d clicks", p.clicks); p.clicks > 6 {
+			t.Logf("%d clicks", p.clicks)
+			if p.clicks > 6 {
 				t.Error("want 6 clicks at most")
 			}
 		})

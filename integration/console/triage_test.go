@@ -29,9 +29,11 @@ func TestResendThroughAKill(t *testing.T) {
 	var letters, resent, kept []string
 	for i := range 412 {
 		if i%60 == 30 {
-			letters, kept = append(letters, world.Payment(i, "adyen")), append(kept, world.Payment(i, "adyen"))
+			letters = append(letters, world.Payment(i, "adyen"))
+			kept = append(kept, world.Payment(i, "adyen"))
 		} else {
-			letters, resent = append(letters, world.Payment(i, "stripe-eu")), append(resent, world.Payment(i, "stripe-eu-2"))
+			letters = append(letters, world.Payment(i, "stripe-eu"))
+			resent = append(resent, world.Payment(i, "stripe-eu-2"))
 		}
 	}
 	s.deadLetter("payments", letters...)
@@ -62,7 +64,8 @@ func TestResendThroughAKill(t *testing.T) {
 		return nil
 	})
 	s.Kill()
-	if t.Logf("killed after %d of 404", moved); moved == 404 {
+	t.Logf("killed after %d of 404", moved)
+	if moved == 404 {
 		t.Fatal("the kill came too late")
 	}
 	p.see("No response since", `\d+ dead letters`)

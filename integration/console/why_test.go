@@ -47,13 +47,22 @@ func TestWhyIsItNotDelivered(t *testing.T) {
 			queue: "InFlight", attributes: []string{"RedrivePolicy", world.Redrive("dead", 3)},
 			after: func(c client, q string) { c.receive(q, 1, 900) },
 			want:  `It is in flight for 1\d min more: worker.* received it at .* 2 more receives are left`,
-			then:  func(p *page) { p.click("button", "Release now"); p.see("It is visible") },
+			then: func(p *page) {
+				p.click("button", "Release now")
+				p.see("It is visible")
+			},
 		},
 		{
 			queue: "BehindItsGroup.fifo", group: "anna",
-			before: func(c client, q string) { c.sendInGroup(q, "anna", "head"); c.receive(q, 1, 900) },
-			want:   "Its message group anna is blocked by an earlier message",
-			then:   func(p *page) { p.click("link", "See that message"); p.see("It is in flight") },
+			before: func(c client, q string) {
+				c.sendInGroup(q, "anna", "head")
+				c.receive(q, 1, 900)
+			},
+			want: "Its message group anna is blocked by an earlier message",
+			then: func(p *page) {
+				p.click("link", "See that message")
+				p.see("It is in flight")
+			},
 		},
 		{
 			queue: "NextReceiveMovesIt", attributes: []string{"RedrivePolicy", world.Redrive("dead", 1)},

@@ -33,7 +33,8 @@ func startMapping(t *testing.T, queue, settings string) *mapping {
 	m.awaitServing()
 	attributes := map[string]string{"VisibilityTimeout": "1"}
 	if strings.HasSuffix(queue, ".fifo") {
-		attributes["FifoQueue"], attributes["ContentBasedDeduplication"] = "true", "true"
+		attributes["FifoQueue"] = "true"
+		attributes["ContentBasedDeduplication"] = "true"
 	}
 	m.call("CreateQueue", request.Args{"QueueName": "dead-" + queue, "Attributes": attributes})
 	attributes["RedrivePolicy"] = `{"maxReceiveCount":2,"deadLetterTargetArn":"arn:aws:sqs:us-east-1:000000000000:dead-` + queue + `"}`
@@ -79,7 +80,8 @@ func (m *mapping) awaitServing() {
 	for said.Msg != "serving" {
 		json.Unmarshal([]byte(m.await(m.log)), &said)
 	}
-	m.api, m.runtimeAPI = said.Endpoint, said.RuntimeAPI
+	m.api = said.Endpoint
+	m.runtimeAPI = said.RuntimeAPI
 }
 
 // call calls SQS, and returns the attributes of the response.

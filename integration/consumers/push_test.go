@@ -29,7 +29,8 @@ func TestPushRecipes(t *testing.T) {
 			_, recipe, _ := strings.Cut(string(guide), "```"+language+"\n")
 			recipe, _, _ = strings.Cut(recipe, "```")
 			m := startMapping(t, "q", "") // its function has no worker, and so takes nothing
-			secret, ports := subscription.NewSecret().Value, make(chan string, 1)
+			secret := subscription.NewSecret().Value
+			ports := make(chan string, 1)
 			m.run("listening on ", ports, append(strings.Fields("env PORT=0 PYTHONUTF8=1 QUEUES_SIGNING_SECRET="+secret+" "+interpreter), recipe)...)
 			endpoint := "http://127.0.0.1:" + m.await(ports)
 

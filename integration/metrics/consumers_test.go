@@ -50,7 +50,10 @@ func TestConsumersAreMeasured(t *testing.T) {
 	t.Parallel()
 	s := start(t, withFunction("idle"))
 	s.withConsumers()
-	const who, where = `{account="000000000000",consumer="subscription",`, `queue="pushed",region="us-east-1"}`
+	const (
+		who   = `{account="000000000000",consumer="subscription",`
+		where = `queue="pushed",region="us-east-1"}`
+	)
 	s.scrape().has(t, map[string]float64{
 		"queues_consumer_batches_total" + who + `outcome="ok",` + where:     1,
 		"queues_consumer_batches_total" + who + `outcome="failed",` + where: 0,

@@ -58,7 +58,10 @@ func TestFiguresOfAQueueSurviveARestart(t *testing.T) {
 	}
 	got.has(t, want)
 	must(0, s.Close())
-	start(t, func(c *server.Config) { c.Data, c.Clock = s.data, s.clock }).scrape().has(t, want)
+	start(t, func(c *server.Config) {
+		c.Data = s.data
+		c.Clock = s.clock
+	}).scrape().has(t, want)
 }
 
 func TestRequestsAreCountedUnderTheServersOwnNames(t *testing.T) {
@@ -162,12 +165,20 @@ func TestAScrapeAndTheWriterDoNotWaitForEachOther(t *testing.T) {
 		n = 300
 	}
 	clock := &tappedClock{}
-	s := start(t, func(c *server.Config) { c.MetricsQueues, clock.Clock, c.Clock = n, c.Clock, clock })
+	s := start(t, func(c *server.Config) {
+		c.MetricsQueues = n
+		clock.Clock = c.Clock
+		c.Clock = clock
+	})
 	inParallel(n, func(i int) { s.create(fmt.Sprint("q", i)) })
 
 	// The writer hangs in a commit for the whole of the first scrape, which reads all.
-	hangs, resume := make(chan struct{}), make(chan struct{})
-	hang := sync.OnceFunc(func() { close(hangs); <-resume })
+	hangs := make(chan struct{})
+	resume := make(chan struct{})
+	hang := sync.OnceFunc(func() {
+		close(hangs)
+		<-resume
+	})
 	s.onDisk(func(point string) error {
 		if point == "commit" {
 			hang()
@@ -197,7 +208,8 @@ func TestAScrapeAndTheWriterDoNotWaitForEachOther(t *testing.T) {
 			sends.Add(1)
 		}
 	}))
-	if s.scrapeNow(); sends.Load() == 0 {
+	s.scrapeNow()
+	if sends.Load() == 0 {
 		t.Error("no send was made during the scrape")
 	}
 }
@@ -208,7 +220,8 @@ func TestTheGuideIsWhatTheServerSays(t *testing.T) {
 	s.withConsumers()
 	s.abandon("orders")
 	s.try("ReceiveMessage", "none")
-	got, guide := s.scrape()+backupScrape(0), shipped("guide/metrics.md")
+	got := s.scrape() + backupScrape(0)
+	guide := shipped("guide/metrics.md")
 	metrics := all(`^# TYPE (queues_\w+) (\w+)`, got)
 	if runtime.GOOS != "linux" {
 		metrics = append(metrics, "queues_store_disk_free_bytes gauge")

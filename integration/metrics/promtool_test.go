@@ -25,7 +25,8 @@ const freeDisk = "queues_store_disk_free_bytes"
 func promtool(t *testing.T, input string, args ...string) {
 	t.Helper()
 	cmd := exec.Command(cmp.Or(os.Getenv("PROMTOOL"), "promtool"), args...)
-	cmd.Dir, cmd.Stdin = t.TempDir(), strings.NewReader(input)
+	cmd.Dir = t.TempDir()
+	cmd.Stdin = strings.NewReader(input)
 	for name, text := range map[string]string{"input": input, "alerts.yml": shipped("package/alerts.yml"), "queues.token": "token"} {
 		must(0, os.WriteFile(filepath.Join(cmd.Dir, name), []byte(text), 0o600))
 	}
@@ -72,7 +73,9 @@ func TestPromtoolFiresEachAlertForItsTroubleOnly(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := start(t, func(c *server.Config) {
-				c.MetricsQueues, c.InFlightLimit, c.MaxQueueBytes = 2, inFlightLimit, trouble.maxBytes
+				c.MetricsQueues = 2
+				c.InFlightLimit = inFlightLimit
+				c.MaxQueueBytes = trouble.maxBytes
 				c.Lambda = trouble.functions
 			})
 			s.create("orders")
@@ -80,8 +83,10 @@ func TestPromtoolFiresEachAlertForItsTroubleOnly(t *testing.T) {
 			trouble.cause(s)
 			after := s.scrape().values()
 			// How full and how slow this machine's disk is must not count.
-			after["up"], after[freeDisk] = 1, after[freeDisk]+1<<30
-			if sum := "queues_store_sync_duration_seconds_sum"; name != "DiskSlow" {
+			after["up"] = 1
+			after[freeDisk] += 1 << 30
+			sum := "queues_store_sync_duration_seconds_sum"
+			if name != "DiskSlow" {
 				after[sum] = min(after[sum], before[sum]+0.1)
 			}
 			maps.Copy(after, trouble.series)

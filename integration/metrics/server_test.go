@@ -177,7 +177,8 @@ func (s *testServer) scrape() scrape {
 func (s scrape) values() map[string]float64 {
 	values := map[string]float64{}
 	for line := range strings.Lines(string(s)) {
-		if i := strings.LastIndexByte(line, ' '); line[0] != '#' {
+		i := strings.LastIndexByte(line, ' ')
+		if line[0] != '#' {
 			values[line[:i]] = must(strconv.ParseFloat(strings.TrimSpace(line[i:]), 64))
 		}
 	}

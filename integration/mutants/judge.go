@@ -18,9 +18,12 @@ func groups(units []*unit, most time.Duration) (all []group) {
 	var sum time.Duration
 	for _, u := range units {
 		if len(g) > 0 && (g[0].program != u.program || sum+u.work > most || len(g) == 20) {
-			all, g, sum = append(all, g), nil, 0
+			all = append(all, g)
+			g = nil
+			sum = 0
 		}
-		g, sum = append(g, u), sum+u.work
+		g = append(g, u)
+		sum += u.work
 	}
 	if len(g) > 0 {
 		all = append(all, g)
@@ -59,7 +62,8 @@ func alone(ctx context.Context, number int, units []*unit) bool {
 	var sum time.Duration
 	for _, u := range units {
 		if u.reached[number] && (len(near) == 0 || sum+u.work < quick) {
-			near, sum = append(near, u), sum+u.work
+			near = append(near, u)
+			sum += u.work
 		}
 	}
 	return slices.ContainsFunc(groups(near, quick/4), func(g group) bool { return g.notices(ctx, number) })

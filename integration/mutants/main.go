@@ -149,7 +149,8 @@ func run(ctx context.Context, s scope, args []string, out, progress io.Writer) e
 		if chosen, err = pick(all, s.fixed); err != nil {
 			return err
 		}
-		s.near, s.far = []*program{s.by}, nil
+		s.near = []*program{s.by}
+		s.far = nil
 	} else {
 		all = slices.DeleteFunc(all, func(c *change) bool { return !o.which.MatchString(c.String()) })
 		chosen = sample(all, o.seed, o.n)

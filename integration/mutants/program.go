@@ -123,7 +123,8 @@ func (u *unit) try(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%s fails without a change: %w\n%s", u.pattern, err, out)
 	}
-	u.took, u.work = time.Since(start), work
+	u.took = time.Since(start)
+	u.work = work
 	text, err := os.ReadFile(f.Name())
 	u.reached = map[int]bool{}
 	for line := range bytes.Lines(text) {

@@ -29,7 +29,8 @@ func (g *gatherer) query(n *ast.Ident, field string) {
 		}
 		g.replace(n.Pos(), n.End(), text[:at[0]]+other+text[at[1]:])
 		last := g.changes[len(g.changes)-1]
-		last.query, last.field = text, field
+		last.query = text
+		last.field = field
 	}
 }
 

@@ -84,7 +84,8 @@ func (p *pkg) changes() (code, texts []*change) {
 	for _, f := range p.files {
 		for _, d := range f.tree.Decls {
 			if fn, ok := d.(*ast.FuncDecl); ok && fn.Body != nil {
-				g.file, g.fn = f, fn
+				g.file = f
+				g.fn = fn
 				g.walk(fn.Body)
 			}
 		}

@@ -87,7 +87,8 @@ type copied struct{ number, start, end int }
 // render returns the files of a package with the changes switched off, by their
 // paths, and where the copies of functions are in them.
 func (p *pkg) render(changes []*change) (texts map[string][]byte, copies map[string][]copied) {
-	texts, copies = map[string][]byte{}, map[string][]copied{}
+	texts = map[string][]byte{}
+	copies = map[string][]copied{}
 	for _, f := range p.files {
 		texts[f.path()], copies[f.path()] = f.render(changes)
 	}
@@ -105,14 +106,14 @@ func (f *source) render(changes []*change) (text []byte, copies []copied) {
 		number := i + 1
 		for _, m := range c.marks {
 			if m.file == f {
-				edits = append(edits, edit{m.at, m.at, fmt.Sprintf("mutantHere(%d); ", number)})
+				edits = append(edits, edit{at: m.at, end: m.at, text: fmt.Sprintf("mutantHere(%d); ", number)})
 			}
 		}
 		switch {
 		case c.file != f:
 			continue
 		case c.query != "":
-			edits = append(edits, edit{c.at, c.end, fmt.Sprintf("mutantText(%d, %s, %s)", number, f.text[c.at:c.end], c.text)})
+			edits = append(edits, edit{at: c.at, end: c.end, text: fmt.Sprintf("mutantText(%d, %s, %s)", number, f.text[c.at:c.end], c.text)})
 			continue
 		}
 		names, call := forward(f, c.fn, number)
@@ -121,10 +122,10 @@ func (f *source) render(changes []*change) (text []byte, copies []copied) {
 			edits = append(edits, names...)
 		}
 		body := f.offset(c.fn.Body.Lbrace) + 1
-		edits = append(edits, edit{body, body, fmt.Sprintf(" if mutantOn[%d] { %s }; ", number, call)})
+		edits = append(edits, edit{at: body, end: body, text: fmt.Sprintf(" if mutantOn[%d] { %s }; ", number, call)})
 		name := f.offset(c.fn.Name.End())
 		behind = append(behind, apply(f.text, f.offset(c.fn.Pos()), f.offset(c.fn.End()),
-			append(names, edit{name, name, fmt.Sprintf("Mutant%d", number)}, edit{c.at, c.end, c.text})))
+			append(names, edit{at: name, end: name, text: fmt.Sprintf("Mutant%d", number)}, edit{at: c.at, end: c.end, text: c.text})))
 		copies = append(copies, copied{number: number})
 	}
 	text = []byte(apply(f.text, 0, len(f.text), edits))
@@ -148,11 +149,11 @@ func forward(f *source, fn *ast.FuncDecl, number int) (names []edit, call string
 				continue
 			}
 			all = append(all, fmt.Sprintf("unnamed%d", n.Pos()))
-			names = append(names, edit{f.offset(n.Pos()), f.offset(n.End()), all[len(all)-1]})
+			names = append(names, edit{at: f.offset(n.Pos()), end: f.offset(n.End()), text: all[len(all)-1]})
 		}
 		if len(all) == 0 {
 			all = append(all, fmt.Sprintf("unnamed%d", field.Pos()))
-			names = append(names, edit{f.offset(field.Pos()), f.offset(field.Pos()), all[0] + " "})
+			names = append(names, edit{at: f.offset(field.Pos()), end: f.offset(field.Pos()), text: all[0] + " "})
 		}
 		return all
 	}

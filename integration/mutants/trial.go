@@ -182,9 +182,11 @@ func (c *change) String() string {
 	f := c.file
 	from := bytes.LastIndexByte(f.text[:c.at], '\n') + 1
 	to := c.end + bytes.IndexByte(f.text[c.end:], '\n')
-	before, after := string(f.text[from:to]), string(f.text[from:c.at])+c.text+string(f.text[c.end:to])
+	before := string(f.text[from:to])
+	after := string(f.text[from:c.at]) + c.text + string(f.text[c.end:to])
 	if c.query != "" {
-		before, after = c.query, c.text
+		before = c.query
+		after = c.text
 	}
 	line := 1 + bytes.Count(f.text[:c.at], []byte("\n"))
 	return fmt.Sprintf("%s:%d %s\n%s%s", f.short(), line, c.fn.Name.Name, prefixed("- ", before), prefixed("+ ", after))

@@ -89,7 +89,8 @@ func (p *running) summary(failed bool, name string) string {
 	}
 	text := ""
 	for _, test := range p.order {
-		if said := p.said[test]; test != "" && said != nil {
+		said := p.said[test]
+		if test != "" && said != nil {
 			text += said.String()
 		}
 	}

@@ -74,7 +74,9 @@ func refuse(t *testing.T, cmd *exec.Cmd, reason string) {
 func start(t *testing.T, cmd *exec.Cmd) {
 	t.Helper()
 	var log strings.Builder
-	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &log, &log, patience
+	cmd.Stdout = &log
+	cmd.Stderr = &log
+	cmd.WaitDelay = patience
 	check(t, cmd.Start())
 	t.Cleanup(func() {
 		cmd.Process.Signal(syscall.SIGTERM)

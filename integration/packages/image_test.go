@@ -51,7 +51,8 @@ func (c container) test(t *testing.T) {
 }
 
 func TestImageInChroot(t *testing.T) {
-	saved, root := t.TempDir(), t.TempDir()
+	saved := t.TempDir()
+	root := t.TempDir()
 	run(t, "tar", "-xf", dist+"queues-image.tar", "-C", saved)
 	run(t, "tar", "-xf", saved+"/layer.tar", "-C", root)
 	check(t, os.Chmod(root, 0o755))

@@ -44,7 +44,8 @@ func main() {
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := run(ctx, s, os.Stdout)
-	if stop(); err != nil {
+	stop()
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "postgresbench:", err)
 		os.Exit(1)
 	}
@@ -65,7 +66,8 @@ func run(ctx context.Context, s settings, out io.Writer) (err error) {
 		}
 		defer pprof.StopCPUProfile()
 	}
-	record, report := results.Start(ctx, "postgres-bench", os.Args[1:]), &results.Transcript{}
+	record := results.Start(ctx, "postgres-bench", os.Args[1:])
+	report := &results.Transcript{}
 	out = io.MultiWriter(report, out)
 	_, _ = fmt.Fprint(out, "| What | Target | Seen | Range | First side | Second side |\n|---|---:|---:|---:|---|---|\n")
 	var missed []error
@@ -78,7 +80,8 @@ func run(ctx context.Context, s settings, out io.Writer) (err error) {
 			return fmt.Errorf("%s: %w", t.name, err)
 		}
 		for _, r := range rows {
-			if _, _ = fmt.Fprintln(out, r); !r.met() && !s.reportOnly {
+			_, _ = fmt.Fprintln(out, r)
+			if !r.met() && !s.reportOnly {
 				missed = append(missed, fmt.Errorf("missed: %s", r.what))
 			}
 		}

@@ -51,7 +51,8 @@ func (b *bench) turns(callers int, sides ...work) [][]sample {
 	all := make([][]sample, len(sides))
 	for round := range b.rounds + 1 {
 		for i, side := range sides {
-			if s := b.once(callers, side); round > 0 {
+			s := b.once(callers, side)
+			if round > 0 {
 				all[i] = append(all[i], s)
 			}
 		}
@@ -62,20 +63,25 @@ func (b *bench) turns(callers int, sides ...work) [][]sample {
 func (b *bench) once(callers int, do work) sample {
 	times := make([][]float64, callers)
 	var running sync.WaitGroup
-	database, node, start := b.databaseCPU(), b.ownCPU(), time.Now()
+	database := b.databaseCPU()
+	node := b.ownCPU()
+	start := time.Now()
 	for caller := range callers {
 		running.Go(func() {
 			for at := start; at.Sub(start) < b.turn && b.ok(nil) && b.ok(do(caller)); {
 				now := time.Now()
-				times[caller], at = append(times[caller], float64(now.Sub(at).Microseconds())), now
+				times[caller] = append(times[caller], float64(now.Sub(at).Microseconds()))
+				at = now
 			}
 		})
 	}
 	running.Wait()
-	took, node, database := time.Since(start), b.ownCPU()-node, b.databaseCPU()-database
+	took := time.Since(start)
+	node = b.ownCPU() - node
+	database = b.databaseCPU() - database
 	all := slices.Concat(times...)
 	n := float64(len(all))
-	return sample{n / took.Seconds(), database / n, node / n, median(all)}
+	return sample{rate: n / took.Seconds(), database: database / n, node: node / n, p50: median(all)}
 }
 
 func (b *bench) ownCPU() float64 {
@@ -151,7 +157,9 @@ func (r row) met() bool {
 }
 
 func (r row) String() string {
-	values, target, verdict := r.values(), "", ""
+	values := r.values()
+	target := ""
+	verdict := ""
 	if r.least > 0 {
 		target = fmt.Sprint("≥ ", r.least)
 	} else if r.most > 0 {

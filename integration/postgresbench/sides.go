@@ -20,7 +20,10 @@ import (
 	"queues/engine/store/sqlite"
 )
 
-const callers, groups = 64, 1000
+const (
+	callers = 64
+	groups  = 1000
+)
 
 var body = strings.Repeat("x", 1024)
 
@@ -47,7 +50,8 @@ func (b *bench) store(o setup) *side {
 		if !b.ok(err) {
 			return s
 		}
-		s.nodes, b.ends = append(s.nodes, node), append([]func() error{node.Close}, b.ends...)
+		s.nodes = append(s.nodes, node)
+		b.ends = append([]func() error{node.Close}, b.ends...)
 	}
 	for i := range max(o.queues, 1) {
 		res, err := s.nodes[0].CreateQueue(b.ctx, engine.CreateQueueParams{
@@ -78,8 +82,11 @@ func (s *side) sendTo(node engine.Store, q *engine.Queue, n int) error {
 	messages := make([]engine.NewMessage, n)
 	for i := range messages {
 		m := &messages[i]
-		if m.ID, m.Body = engine.MessageID(uuid.New()), body; q.Kind == engine.FIFO {
-			m.Group, m.Dedup = strconv.Itoa(rand.N(groups)), m.ID.String()
+		m.ID = engine.MessageID(uuid.New())
+		m.Body = body
+		if q.Kind == engine.FIFO {
+			m.Group = strconv.Itoa(rand.N(groups))
+			m.Dedup = m.ID.String()
 		}
 	}
 	_, err := node.Send(s.b.ctx, engine.SendParams{Queue: q.ID, Messages: messages})
@@ -95,7 +102,8 @@ func (s *side) receive(int) error {
 
 // cycle sends, receives and deletes one message.
 func (s *side) cycle(caller int) error {
-	node, q := s.nodes[caller%len(s.nodes)], s.queues[rand.N(len(s.queues))]
+	node := s.nodes[caller%len(s.nodes)]
+	q := s.queues[rand.N(len(s.queues))]
 	err := s.sendTo(node, q, 1)
 	var res engine.ReceiveResult
 	for err == nil && len(res.Messages) == 0 { // another caller may hold the group
@@ -155,7 +163,9 @@ func (p *plain) insert(caller int) error {
 func (p *plain) cycle(caller int) error { return p.cycleOn(caller, rand.N(p.queues)) }
 
 func (p *plain) cycleOn(caller, queue int) error {
-	ctx, c, table := p.b.ctx, p.conns[caller], "q"+strconv.Itoa(queue)
+	ctx := p.b.ctx
+	c := p.conns[caller]
+	table := "q" + strconv.Itoa(queue)
 	if _, err := c.Exec(ctx, `insert into `+table+` (body) values ($1)`, []byte(body)); err != nil {
 		return err
 	}

@@ -34,29 +34,31 @@ func cycles(b *bench) []row {
 	s := b.turns(callers, b.plain(1).cycle, b.store(setup{}).cycle, b.store(setup{embedded: true}).cycle,
 		b.store(setup{kind: engine.FIFO}).cycle, b.store(setup{kind: engine.FIFO, embedded: true}).cycle)
 	return []row{
-		{"CPU of a cycle ÷ pgmq's way, 1 queue", cpu, 0, 0.3, s[1], s[0]},
-		{"Cycles/s ÷ pgmq's way, 1 queue", rate, 1.5, 0, s[1], s[0]},
-		{"Cycles/s ÷ the SQLite store's, standard", rate, 0.5, 0, s[1], s[2]},
-		{"Cycles/s ÷ the SQLite store's, FIFO", rate, 0.3, 0, s[3], s[4]},
-		{"CPU of a cycle, FIFO with 1,000 groups ÷ standard", cpu, 0, 3, s[3], s[1]},
+		{what: "CPU of a cycle ÷ pgmq's way, 1 queue", figure: cpu, least: 0, most: 0.3, first: s[1], second: s[0]},
+		{what: "Cycles/s ÷ pgmq's way, 1 queue", figure: rate, least: 1.5, most: 0, first: s[1], second: s[0]},
+		{what: "Cycles/s ÷ the SQLite store's, standard", figure: rate, least: 0.5, most: 0, first: s[1], second: s[2]},
+		{what: "Cycles/s ÷ the SQLite store's, FIFO", figure: rate, least: 0.3, most: 0, first: s[3], second: s[4]},
+		{what: "CPU of a cycle, FIFO with 1,000 groups ÷ standard", figure: cpu, least: 0, most: 3, first: s[3], second: s[1]},
 	}
 }
 
 func manyQueues(b *bench) []row {
 	s := b.turns(callers, b.plain(100).cycle, b.store(setup{queues: 100}).cycle, b.store(setup{}).cycle)
 	return []row{
-		{"CPU of a cycle ÷ pgmq's way, 100 queues", cpu, 0, 0.3, s[1], s[0]},
-		{"Cycles/s ÷ pgmq's way, 100 queues", rate, 2, 0, s[1], s[0]},
-		{"CPU of a cycle, 100 queues ÷ 1 queue", cpu, 0, 2.5, s[1], s[2]},
+		{what: "CPU of a cycle ÷ pgmq's way, 100 queues", figure: cpu, least: 0, most: 0.3, first: s[1], second: s[0]},
+		{what: "Cycles/s ÷ pgmq's way, 100 queues", figure: rate, least: 2, most: 0, first: s[1], second: s[0]},
+		{what: "CPU of a cycle, 100 queues ÷ 1 queue", figure: cpu, least: 0, most: 2.5, first: s[1], second: s[2]},
 	}
 }
 
 func sends(b *bench) []row {
-	send, insert := b.store(setup{}).send, b.plain(0).insert
-	lone, many := b.turns(1, send, insert), b.turns(callers, send, insert)
+	send := b.store(setup{}).send
+	insert := b.plain(0).insert
+	lone := b.turns(1, send, insert)
+	many := b.turns(callers, send, insert)
 	return []row{
-		{"CPU of a merged send ÷ an insert with its commit", cpu, 0, 0.4, many[0], many[1]},
-		{"A lone caller's send, p50 ÷ an insert", p50, 0, 1.8, lone[0], lone[1]},
+		{what: "CPU of a merged send ÷ an insert with its commit", figure: cpu, least: 0, most: 0.4, first: many[0], second: many[1]},
+		{what: "A lone caller's send, p50 ÷ an insert", figure: p50, least: 0, most: 1.8, first: lone[0], second: lone[1]},
 	}
 }
 
@@ -64,9 +66,9 @@ func twoNodes(b *bench) []row {
 	s := b.turns(callers, b.store(setup{nodes: 2}).cycle, b.store(setup{}).cycle, b.store(setup{noCache: true}).cycle,
 		b.store(setup{nodes: 2, kind: engine.FIFO}).cycle, b.store(setup{kind: engine.FIFO}).cycle)
 	return []row{
-		{"Cycles/s, two nodes on one queue ÷ one node", rate, 0.6, 0, s[0], s[1]},
-		{"The same on a FIFO queue", rate, 0, 0, s[3], s[4]},
-		{"Cycles/s, windows kept ÷ read anew", rate, 0, 0, s[1], s[2]},
+		{what: "Cycles/s, two nodes on one queue ÷ one node", figure: rate, least: 0.6, most: 0, first: s[0], second: s[1]},
+		{what: "The same on a FIFO queue", figure: rate, least: 0, most: 0, first: s[3], second: s[4]},
+		{what: "Cycles/s, windows kept ÷ read anew", figure: rate, least: 0, most: 0, first: s[1], second: s[2]},
 	}
 }
 
@@ -79,13 +81,13 @@ func far(b *bench) []row {
 	proxy.Delay(time.Millisecond)
 	url := pgtest.URLOf(proxy.Addr())
 	s := b.turns(callers, b.store(setup{nodes: 2, url: url}).cycle, b.store(setup{url: url}).cycle)
-	return []row{{"Cycles/s, two nodes on one queue ÷ one node, 2 ms from the database", rate, 0, 0, s[0], s[1]}}
+	return []row{{what: "Cycles/s, two nodes on one queue ÷ one node, 2 ms from the database", figure: rate, least: 0, most: 0, first: s[0], second: s[1]}}
 }
 
 func emptyReceives(b *bench) []row {
 	s := b.store(setup{})
 	b.once(1, s.cycle)
-	return []row{{"An empty receive, µs of the database's CPU", database, 0, 100, b.turns(1, s.receive)[0], nil}}
+	return []row{{what: "An empty receive, µs of the database's CPU", figure: database, least: 0, most: 100, first: b.turns(1, s.receive)[0], second: nil}}
 }
 
 func deep(b *bench) []row {
@@ -95,7 +97,7 @@ func deep(b *bench) []row {
 	}
 	b.ok(b.server.Exec(b.ctx, "vacuum analyze", "checkpoint"))
 	s := b.turns(callers, full.cycle, b.store(setup{}).cycle)
-	return []row{{fmt.Sprintf("CPU of a cycle, %d messages waiting ÷ none", b.deep), cpu, 0, 1.5, s[0], s[1]}}
+	return []row{{what: fmt.Sprintf("CPU of a cycle, %d messages waiting ÷ none", b.deep), figure: cpu, least: 0, most: 1.5, first: s[0], second: s[1]}}
 }
 
 // besideIdle has a second database, in which an open transaction holds up vacuum. The load runs
@@ -103,7 +105,9 @@ func deep(b *bench) []row {
 func besideIdle(b *bench) []row {
 	b.ok(b.server.Exec(b.ctx, "create database held"))
 	url := strings.Replace(b.server.URL(), "/postgres?", "/held?", 1)
-	standard, fifo, c := b.store(setup{url: url}), b.store(setup{url: url, kind: engine.FIFO}), b.connect(url)
+	standard := b.store(setup{url: url})
+	fifo := b.store(setup{url: url, kind: engine.FIFO})
+	c := b.connect(url)
 	if !b.ok(nil) {
 		return nil
 	}
@@ -116,7 +120,7 @@ func besideIdle(b *bench) []row {
 	s := b.turns(callers, standard.cycle, b.store(setup{}).cycle, fifo.cycle, b.store(setup{kind: engine.FIFO}).cycle)
 	const what = "Cycles/s after %v (%.0f cycles) beside an idle transaction ÷ without, %s"
 	return []row{
-		{fmt.Sprintf(what, b.idle, done[0], "standard"), rate, 0.7, 0, s[0], s[1]},
-		{fmt.Sprintf(what, b.idle, done[1], "FIFO"), rate, 0.7, 0, s[2], s[3]},
+		{what: fmt.Sprintf(what, b.idle, done[0], "standard"), figure: rate, least: 0.7, most: 0, first: s[0], second: s[1]},
+		{what: fmt.Sprintf(what, b.idle, done[1], "FIFO"), figure: rate, least: 0.7, most: 0, first: s[2], second: s[3]},
 	}
 }

@@ -28,14 +28,14 @@ func TestSkipTime(t *testing.T) {
 		t.Parallel()
 		dir := t.TempDir()
 		runIn(t, "skiptime", "go", "test", "-tags=testbench", "-vet=off", "-c", "-o", dir+"/suite")
-		userSuite{dir, []string{"./suite", "-test.v"}, "\n--- PASS"}.check(t)
+		userSuite{dir: dir, command: []string{"./suite", "-test.v"}, passed: "\n--- PASS"}.check(t)
 	})
 	t.Run("node", func(t *testing.T) {
 		t.Parallel()
 		dir := t.TempDir()
 		runIn(t, "skiptime", "cp", "package.json", "reminders.test.mjs", dir)
 		runIn(t, dir, "npm", "install", "--ignore-scripts", "--no-audit", "--no-fund")
-		userSuite{dir, []string{"node", "--test", "--test-reporter=tap"}, "\nok "}.check(t)
+		userSuite{dir: dir, command: []string{"node", "--test", "--test-reporter=tap"}, passed: "\nok "}.check(t)
 	})
 }
 

@@ -60,7 +60,8 @@ func syncedFirst(records []powercut.Record, from, to int64) bool {
 		switch r.Kind {
 		case powercut.Write:
 			if wal[r.File] {
-				wrote, synced = true, false
+				wrote = true
+				synced = false
 				clear(begun)
 			}
 		case powercut.SyncBegin:

@@ -81,7 +81,10 @@ func (o *overload) expect(want, got int, what string) {
 
 // neverRead asks for the largest answers and reads none of them.
 func neverRead(ctx context.Context, o *overload) error {
-	const clients, messages = 300, 40
+	const (
+		clients  = 300
+		messages = 40
+	)
 	if err := o.create(ctx, "large"); err != nil {
 		return err
 	}

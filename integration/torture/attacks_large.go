@@ -56,9 +56,11 @@ func (o *overload) pour(ctx context.Context, queue string, clients, n int) (sent
 // largest sends messages of 1 MiB by the thousand, from more clients than the
 // server has room for, and receives them all.
 func largest(ctx context.Context, o *overload) error {
-	messages, senders := 2000, 300
+	messages := 2000
+	senders := 300
 	if o.Short {
-		messages, senders = 300, 150
+		messages = 300
+		senders = 150
 	}
 	if err := o.create(ctx, "large"); err != nil {
 		return err
@@ -99,7 +101,8 @@ func (o *overload) drink(ctx context.Context, queue string, n int) (int, error) 
 					_ = pause(ctx, honestRest)
 					continue
 				}
-				if empty++; len(a.Messages) > 0 {
+				empty++
+				if len(a.Messages) > 0 {
 					empty = 0
 				}
 				if a.Outcome != history.Done || empty == mostEmpty && got.Load() < int64(n) {

@@ -85,7 +85,8 @@ func backups(ctx context.Context, t *torture) (err error) {
 // newBackupTrial makes the folders of a backupTrial.
 func newBackupTrial(t *torture, ballast int) (*backupTrial, error) {
 	c := &backupTrial{torture: t, dir: filepath.Join(t.dir, "backup"), ballast: ballast, load: t.newLoad(), ended: make(map[string]int)}
-	c.data, c.copies = filepath.Join(c.dir, "data"), filepath.Join(c.dir, "copies")
+	c.data = filepath.Join(c.dir, "data")
+	c.copies = filepath.Join(c.dir, "copies")
 	return c, os.MkdirAll(c.copies, 0o700)
 }
 
@@ -117,7 +118,9 @@ func (c *backupTrial) once(ctx context.Context, n int) error {
 	file := filepath.Join(c.copies, fmt.Sprintf("%d.db", n))
 	var said bytes.Buffer
 	client := exec.CommandContext(ctx, c.torture.server, "backup", "--admin="+admin, file)
-	client.Env, client.Stdout, client.Stderr = harness.Environ(), &said, &said
+	client.Env = harness.Environ()
+	client.Stdout = &said
+	client.Stderr = &said
 	client.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	before := c.load.History.Now()
 	begun := time.Now()

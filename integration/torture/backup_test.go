@@ -57,7 +57,9 @@ func (b *backupTest) remove(key string) {
 // noteRemoval writes down that a message was received and deleted.
 func (b *backupTest) noteRemoval(key string) {
 	h := b.c.load.History
-	now, call, handle := h.Now(), h.NewCall(), h.NewHandle()
+	now := h.Now()
+	call := h.NewCall()
+	handle := h.NewHandle()
 	h.Add(
 		history.Event{Op: history.Receive, Queue: "plain", Start: now, End: now, Outcome: history.Done, Call: call},
 		history.Event{Op: history.Deliver, Queue: "plain", Key: key, Start: now, End: now, Outcome: history.Done, Call: call, Handle: handle, Hidden: time.Hour},
@@ -130,7 +132,10 @@ func TestBackupCanFail(t *testing.T) {
 		"TornPage": {func(data []byte) []byte {
 			return append(append(data[:8192:8192], make([]byte, 2048)...), data[8192+2048:]...)
 		}, "check"},
-		"TornMessage": {func(data []byte) []byte { clear(data[page(data):][:100]); return data }, "without or with an altered ballast-1"},
+		"TornMessage": {func(data []byte) []byte {
+			clear(data[page(data):][:100])
+			return data
+		}, "without or with an altered ballast-1"},
 	} {
 		if got := b.judge(tc.spoil); !strings.Contains(got, tc.says) {
 			t.Errorf("%s: the judge says %q, want %q in it", name, got, tc.says)

@@ -120,7 +120,9 @@ func (c *cluster) failOver(ctx context.Context) error {
 // dropPrimary kills and removes a primary whose standby was promoted.
 func (c *cluster) dropPrimary() error {
 	old := c.primary
-	c.primary, c.standby, c.primaryHost = c.standby, nil, 1-c.primaryHost
+	c.primary = c.standby
+	c.standby = nil
+	c.primaryHost = 1 - c.primaryHost
 	c.logs.WriteString(old.Log())
 	return old.Close()
 }

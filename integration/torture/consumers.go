@@ -89,7 +89,8 @@ func (c *contest) compete(ctx context.Context) error {
 	defer c.rivals.Wait()
 	defer stop()
 	c.rivals.Start(working)
-	kills, wanted := 0, c.Kills
+	kills := 0
+	wanted := c.Kills
 	set(&wanted, 100, 8, c.Short)
 	for ; kills < wanted && !c.broken() && ctx.Err() == nil; kills++ {
 		c.server.Kill()
@@ -128,9 +129,11 @@ func (c *contest) await(ctx context.Context, complaint string, missing func() []
 // undrained names the queues that have messages. The short form does not wait for the
 // leases of killed servers, so it asks only for the visible ones of the standard queue.
 func (c *contest) undrained(ctx context.Context) (left []string) {
-	queues, counts := load.Contested, []string{"ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible", "ApproximateNumberOfMessagesDelayed"}
+	queues := load.Contested
+	counts := []string{"ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible", "ApproximateNumberOfMessagesDelayed"}
 	if c.Short {
-		queues, counts = queues[:1], counts[:1]
+		queues = queues[:1]
+		counts = counts[:1]
 	}
 	for _, queue := range queues {
 		a := c.rivals.Client.Call(ctx, "GetQueueAttributes", wire.Args{"QueueUrl": wire.QueueURL(queue), "AttributeNames": counts})

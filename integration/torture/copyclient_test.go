@@ -18,7 +18,8 @@ func TestCutClientCanFail(t *testing.T) {
 	t.Parallel()
 	const temporary = ".queues-backup-1.tmp"
 	made := []byte(strings.Repeat("whole ", 1000))
-	folder, file := uint64(1), uint64(2)
+	folder := uint64(1)
+	file := uint64(2)
 	create := []powercut.Record{{Kind: powercut.Create, File: file, Path: temporary}, {Kind: powercut.Write, File: file, Data: made}}
 	sync := []powercut.Record{{Kind: powercut.SyncBegin, File: file, ID: 1}, {Kind: powercut.SyncEnd, File: file, ID: 1}}
 	link := []powercut.Record{{Kind: powercut.Link, Path: temporary, Target: copyName}}

@@ -67,7 +67,10 @@ func cutBackups(ctx context.Context, t *torture) error {
 		return err
 	}
 	defer func() { _ = r.faults.Close() }() // the program is about to end
-	r.name, r.sync, r.args, r.ballast = "backup: power cut", "full", []string{"--admin=127.0.0.1:0"}, cutBallast
+	r.name = "backup: power cut"
+	r.sync = "full"
+	r.args = []string{"--admin=127.0.0.1:0"}
+	r.ballast = cutBallast
 	c := &copyCutter{recording: r, images: make(map[string]int)}
 	r.unfinished = c.judgeUnfinished
 	if err := c.make(ctx); err != nil {
@@ -148,7 +151,8 @@ func (c *copyCutter) copyOnce(ctx context.Context, n int, kill bool) error {
 	admin := c.server.Addresses().Admin
 	client := exec.CommandContext(ctx, c.torture.server, "backup", "--admin="+admin, file)
 	var said bytes.Buffer
-	client.Stdout, client.Stderr = &said, &said
+	client.Stdout = &said
+	client.Stderr = &said
 	client.Env = append(harness.Environ(),
 		"LD_PRELOAD="+c.library, "TORTURE_DATA="+one.dir, "TORTURE_LOG="+one.log, "TORTURE_FAULTS="+filepath.Join(c.dir, "faults"))
 	if n%4 == 1 { // as on a file system without links
@@ -158,7 +162,8 @@ func (c *copyCutter) copyOnce(ctx context.Context, n int, kill bool) error {
 		defer c.faults.Disarm()
 	}
 	client.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	one.before, one.from = c.load.History.Now(), c.length()
+	one.before = c.load.History.Now()
+	one.from = c.length()
 	if err := client.Start(); err != nil {
 		return err
 	}
@@ -171,7 +176,8 @@ func (c *copyCutter) copyOnce(ctx context.Context, n int, kill bool) error {
 		c.server.Kill()
 	}
 	failure := client.Wait()
-	one.after, one.to = c.load.History.Now(), c.length()
+	one.after = c.load.History.Now()
+	one.to = c.length()
 	if kill {
 		c.load.Shut()
 		c.load.Settle()
@@ -215,7 +221,8 @@ func (c *copyCutter) choose(random *rand.Rand, records []powercut.Record, cuts i
 			}
 		}
 	}
-	middle, end := 0, 0
+	middle := 0
+	end := 0
 	for range cuts {
 		switch n := random.IntN(10); {
 		case n < 5 && len(during) > 0:

@@ -147,7 +147,8 @@ func (c *crasher) killOnce() {
 			}
 		})
 	case "after a purge or deletion":
-		most, pause = 4*time.Second, time.Duration(c.random.Int64N(int64(40*time.Millisecond)))
+		most = 4 * time.Second
+		pause = time.Duration(c.random.Int64N(int64(40 * time.Millisecond)))
 		c.load.Watch(func(action string) {
 			if action == "PurgeQueue" || action == "DeleteQueue" {
 				reach()
@@ -155,14 +156,16 @@ func (c *crasher) killOnce() {
 		})
 	case "in an upload":
 		// The store needs a moment for the first pieces.
-		most, pause = 4*time.Second, time.Duration(c.random.Int64N(int64(40*time.Millisecond)))
+		most = 4 * time.Second
+		pause = time.Duration(c.random.Int64N(int64(40 * time.Millisecond)))
 		c.load.Watch(func(action string) {
 			if action == load.Uploading && answers.Add(1) > after%4 {
 				reach()
 			}
 		})
 	case "in a move task":
-		most, pause = 4*time.Second, time.Duration(c.random.Int64N(int64(60*time.Millisecond)))
+		most = 4 * time.Second
+		pause = time.Duration(c.random.Int64N(int64(60 * time.Millisecond)))
 		c.load.Watch(func(action string) {
 			if action == "StartMessageMoveTask" {
 				reach()

@@ -20,7 +20,11 @@ import (
 // cutAll cuts the power after chosen records of a recording.
 func (r *recording) cutAll(ctx context.Context, random *rand.Rand, records []powercut.Record, at []int, kinds string) error {
 	w := powercut.NewWorld()
-	next, opened, whole, lossy, broken := 0, 0, 0, 0, 0
+	next := 0
+	opened := 0
+	whole := 0
+	lossy := 0
+	broken := 0
 	firstLoss := ""
 	for i := range records {
 		if err := w.Apply(&records[i]); err != nil {
@@ -106,7 +110,9 @@ func choose(random *rand.Rand, records []powercut.Record, ready int64, cuts int)
 			checkpoints = append(checkpoints, i)
 		}
 	}
-	early, middle, after := 0, 0, 0
+	early := 0
+	middle := 0
+	after := 0
 	for range cuts {
 		switch n := random.IntN(10); {
 		case n < 2 && first > 0:

@@ -36,7 +36,8 @@ type logScanner struct {
 func (l *logScanner) scan(line []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.lines++; l.first == nil {
+	l.lines++
+	if l.first == nil {
 		l.first = contents.Scan("a line of the server's log", line)
 	}
 }
@@ -50,7 +51,9 @@ func encrypted(run func(context.Context, *torture) error) func(context.Context, 
 		if err := t.encrypt(); err != nil {
 			return err
 		}
-		t.Cuts, t.Copies, t.Failovers = third(t.Cuts), third(t.Copies), third(t.Failovers)
+		t.Cuts = third(t.Cuts)
+		t.Copies = third(t.Copies)
+		t.Failovers = third(t.Failovers)
 		if err := run(ctx, &t); err != nil {
 			return err
 		}
@@ -65,7 +68,8 @@ func third(n int) int { return (n + 2) / 3 }
 func (t *torture) encrypt() error {
 	dir, err := os.MkdirTemp(t.dir, "encrypted-")
 	keys := filepath.Join(dir, "keys")
-	t.dir, t.secrecy = dir, secrecy{keys: contents.Keys(keys), scanner: &logScanner{}}
+	t.dir = dir
+	t.secrecy = secrecy{keys: contents.Keys(keys), scanner: &logScanner{}}
 	if err != nil {
 		return err
 	}
@@ -87,7 +91,8 @@ func (t *torture) judgeSecrecy() {
 // killsOf returns the number of kills in a part that usually has so many.
 func (t *torture) killsOf(full, short int) int {
 	if t.keys != "" {
-		full, short = third(full), third(short)
+		full = third(full)
+		short = third(short)
 	}
 	n := t.Kills
 	set(&n, full, short, t.Short)
@@ -128,7 +133,9 @@ func (t *torture) contentsOf(ctx context.Context, dir string) (contents.Found, e
 }
 
 func (s *secrecy) tally(found contents.Found) {
-	s.looks, s.large, s.loose = s.looks+1, s.large+found.Large, s.loose+found.Loose
+	s.looks++
+	s.large += found.Large
+	s.loose += found.Loose
 }
 
 // scan fails if files of an encrypted part show plain text.

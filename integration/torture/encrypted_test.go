@@ -62,11 +62,13 @@ func TestPlainTextIsFound(t *testing.T) {
 	if _, err := part.contentsOf(t.Context(), data); !errors.Is(err, contents.ErrPlainText) || !strings.Contains(err.Error(), "queues.db") {
 		t.Errorf("got %v, want plain text in the data", err)
 	}
-	if part.judgeSecrecy(); part.broken() || part.scanner.lines == 0 {
+	part.judgeSecrecy()
+	if part.broken() || part.scanner.lines == 0 {
 		t.Fatalf("%d lines of a good log gave %q", part.scanner.lines, part.violations)
 	}
 	part.scanner.scan([]byte("level=DEBUG body=" + load.Body("k")))
-	if part.judgeSecrecy(); !part.broken() {
+	part.judgeSecrecy()
+	if !part.broken() {
 		t.Error("a body in the log passes")
 	}
 }
@@ -90,7 +92,8 @@ func TestEncryptedCanFail(t *testing.T) {
 	}
 	// The body is whole, but not the one of its key.
 	found, err := judge(t, "SELECT 1")
-	if got := found.Messages["q"]; err != nil || found.Large != 1 || found.Loose != 0 || len(got) != 1 || !got[0].Altered {
+	got := found.Messages["q"]
+	if err != nil || found.Large != 1 || found.Loose != 0 || len(got) != 1 || !got[0].Altered {
 		t.Fatalf("found %+v, %v; want one large message that is altered", found, err)
 	}
 	found, err = judge(t, `INSERT INTO bodies (id, due, pieces, bytes) VALUES (zeroblob(16), 0, 1, 1); INSERT INTO pieces VALUES (zeroblob(16), 0, x'00')`)

@@ -35,7 +35,8 @@ type breaker struct {
 // breaking runs the "faults" part.
 func breaking(ctx context.Context, t *torture) error {
 	b := &breaker{torture: t, dir: filepath.Join(t.dir, "faults"), load: t.newLoad(), results: make(map[string]int), fired: make(map[string]int)}
-	b.data, b.faultFile = filepath.Join(b.dir, "data"), filepath.Join(b.dir, "control")
+	b.data = filepath.Join(b.dir, "data")
+	b.faultFile = filepath.Join(b.dir, "control")
 	if err := os.MkdirAll(b.data, 0o700); err != nil {
 		return err
 	}
@@ -141,7 +142,8 @@ func (b *breaker) suffer(ctx context.Context, s scenario) error {
 	} else {
 		b.load.Open()
 		b.await(300*time.Millisecond, func() bool { return false })
-		if s.fault.Skip = uint32(b.random.IntN(10)); s.fault.Kind == powercut.SyncBegin {
+		s.fault.Skip = uint32(b.random.IntN(10))
+		if s.fault.Kind == powercut.SyncBegin {
 			s.fault.Skip = uint32(b.random.IntN(2)) // there are few of the database
 		}
 		if err := b.faults.Arm(s.fault); err != nil {
@@ -154,7 +156,8 @@ func (b *breaker) suffer(ctx context.Context, s scenario) error {
 	fired := b.faults.Fired()
 	b.fired[s.name] += fired
 	b.faults.Disarm()
-	switch ended := b.ended(s.stops); {
+	ended := b.ended(s.stops)
+	switch {
 	case fired == 0 && !s.starting:
 		b.violated("faults: %s: the point was not reached", s.name)
 	case ended && !s.stops && !s.may:
@@ -281,7 +284,8 @@ func (b *breaker) check(ctx context.Context, name string) error {
 	for _, text := range b.load.Failed() {
 		b.violated("faults: %s", text)
 	}
-	if b.results["told"]++; b.results["told"]%10 == 0 {
+	b.results["told"]++
+	if b.results["told"]%10 == 0 {
 		b.say("faults: %d scenarios, %d calls, %d events, %d violations", b.results["told"], b.load.Client.Calls(), b.load.History.Len(), len(b.violations)-b.before)
 	}
 	return b.start()

@@ -23,7 +23,9 @@ func (b *breaker) freshStarts(ctx context.Context) error {
 		"create": powercut.Create, "open": powercut.Open, "write": powercut.Write, "truncate": powercut.Truncate,
 		"allocate": powercut.Allocate, "sync": powercut.SyncBegin, "unlink": powercut.Unlink,
 	}
-	most, ends, starts := uint32(200), 0, 0
+	most := uint32(200)
+	ends := 0
+	starts := 0
 	for name, kind := range kinds {
 		step := uint32(1)
 		if b.Short {
@@ -42,7 +44,8 @@ func (b *breaker) freshStarts(ctx context.Context) error {
 			if !reached {
 				break
 			}
-			if starts++; ended {
+			starts++
+			if ended {
 				ends++
 			}
 		}

@@ -31,7 +31,8 @@ func (b *breaker) fillDisk(ctx context.Context) error {
 	}
 	// Another program has taken all free space.
 	b.faults.Limit(1)
-	isFull, size := false, 500_000
+	isFull := false
+	size := 500_000
 	if b.keys != "" {
 		size = 5 << 20 // the room ends between two pieces
 	}
@@ -45,7 +46,8 @@ func (b *breaker) fillDisk(ctx context.Context) error {
 		b.violated("faults: %s: the disk did not run full (%d calls found no room)\n%s", name, b.faults.Refused(), b.server.Log())
 	}
 	before := b.deletes.Load()
-	removed, receives := 0, 0
+	removed := 0
+	receives := 0
 	refused := ""
 	end := time.Now().Add(3 * time.Second)
 	for time.Now().Before(end) {

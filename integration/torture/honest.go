@@ -49,7 +49,9 @@ func newHonest(ctx context.Context, url string) (*honest, error) {
 // work makes rounds until end is called.
 func (h *honest) work(ctx context.Context) {
 	ctx, h.stop = context.WithCancel(ctx)
-	h.calls, h.again, h.took = 0, 0, nil
+	h.calls = 0
+	h.again = 0
+	h.took = nil
 	h.group.Go(func() {
 		for i := 1; h.err == nil && pause(ctx, honestPause) == nil; i++ {
 			h.err = h.round(context.WithoutCancel(ctx), i)
@@ -67,7 +69,8 @@ func (h *honest) end() error {
 
 // round sends, receives and deletes one message.
 func (h *honest) round(ctx context.Context, i int) error {
-	url, body := wire.QueueURL(h.queue), fmt.Sprintf("message %d", i)
+	url := wire.QueueURL(h.queue)
+	body := fmt.Sprintf("message %d", i)
 	if _, err := h.call(ctx, "SendMessage", wire.Args{"QueueUrl": url, "MessageBody": body}); err != nil {
 		return err
 	}
@@ -84,7 +87,8 @@ func (h *honest) round(ctx context.Context, i int) error {
 
 // call makes a call and retries it when asked to.
 func (h *honest) call(ctx context.Context, action string, in wire.Args) (wire.Answer, error) {
-	begun, rest := time.Now(), honestRest
+	begun := time.Now()
+	rest := honestRest
 	for try := 1; ; try++ {
 		a := h.client.Call(ctx, action, in)
 		if a.Outcome == history.Done {

@@ -54,7 +54,10 @@ func (l *listener) read(line string) {
 
 // chat makes enough calls for their log lines to fill all buffers.
 func (s *surrounded) chat(ctx context.Context) {
-	const connections, calls = 4, 3000
+	const (
+		connections = 4
+		calls       = 3000
+	)
 	text := strings.Repeat(request("GetQueueUrl", `{"QueueName":"plain"}`), calls)
 	for range connections {
 		c, err := s.server.dial(ctx)

@@ -195,7 +195,8 @@ func (r *replicated) restart() error {
 		r.say("litestream: its stop failed: %.200v", err)
 	}
 	err := r.start()
-	if _, missing := os.Stat(filepath.Join(r.data, "queues.db-wal")); err != nil && missing != nil {
+	_, missing := os.Stat(filepath.Join(r.data, "queues.db-wal"))
+	if err != nil && missing != nil {
 		// Follow the server's advice. The final check shows whether that lost anything.
 		r.say("litestream: it removed the killed server's WAL, and the server refused to start")
 		err = errors.Join(os.Remove(filepath.Join(r.data, "lock")), r.start())

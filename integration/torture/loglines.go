@@ -40,7 +40,9 @@ func changes(action string) bool { return action == "PurgeQueue" || action == "D
 // purges and queue deletions, and one call for the wrong region.
 func judgeLog(text string, changed int) []string {
 	var wrong []string
-	lines, helped, chatty := 0, false, ""
+	lines := 0
+	helped := false
+	chatty := ""
 	for line := range strings.Lines(text) {
 		action := logged(line, "action")
 		switch ok := logged(line, "status") == "200"; {

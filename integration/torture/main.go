@@ -108,7 +108,8 @@ func execute(ctx context.Context, args []string, out, errs io.Writer) int {
 			return exitUsage
 		}
 	}
-	record, report := results.Start(ctx, "torture", args), &results.Transcript{}
+	record := results.Start(ctx, "torture", args)
+	report := &results.Transcript{}
 	broken, err := run(ctx, s, io.MultiWriter(report, out))
 	if s.Record && err == nil {
 		err = record.Save("integration/torture", "```\n"+report.String()+"```")

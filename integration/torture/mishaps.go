@@ -36,9 +36,11 @@ func (w *wrecker) plan() (plan []mishap) {
 		}
 	}
 	kills := w.killsOf(100, 10)
-	crashes, outages := kills, kills/4
+	crashes := kills
+	outages := kills / 4
 	if w.Short {
-		crashes, outages = (kills+9)/10, kills/2
+		crashes = (kills + 9) / 10
+		outages = kills / 2
 	}
 	add(crashes, mishap{name: "lone database killed", cause: (*wrecker).killDatabase, lone: true})
 	lone := len(plan)
@@ -64,7 +66,8 @@ func (w *wrecker) plan() (plan []mishap) {
 // it.
 func (w *wrecker) moment(ctx context.Context) *node {
 	actions := []string{"SendMessage", "SendMessageBatch", "ReceiveMessage", "DeleteMessage", "StartMessageMoveTask"}
-	wanted, chosen := actions[w.random.IntN(len(actions))], w.random.IntN(len(w.nodes))
+	wanted := actions[w.random.IntN(len(actions))]
+	chosen := w.random.IntN(len(w.nodes))
 	w.watch(ctx, 2*time.Second, func(action string, a *wire.Answer) bool {
 		if i := slices.Index(w.urls(nil), a.Server); i >= 0 {
 			chosen = i

@@ -45,14 +45,19 @@ func newNeighbour(ctx context.Context, dir string, seed uint64) (*neighbour, err
 }
 
 func (n *neighbour) live(ctx context.Context, random *rand.Rand) {
-	size, holds, here, until := int64(0), false, false, time.Time{}
+	size := int64(0)
+	holds := false
+	here := false
+	until := time.Time{}
 	for pause(ctx, 3*time.Millisecond) == nil {
 		if time.Now().After(until) {
-			here, until = !here, time.Now().Add(time.Duration(random.Int64N(int64(3*time.Second))))
+			here = !here
+			until = time.Now().Add(time.Duration(random.Int64N(int64(3 * time.Second))))
 		}
 		if wants := n.wants.Load(); wants == takesNothing || wants == comesAndGoes && !here {
 			if holds && n.file.Truncate(0) == nil {
-				size, holds = 0, false
+				size = 0
+				holds = false
 			}
 			continue
 		}

@@ -56,11 +56,11 @@ func withBudget(bytes int64) int64 { return 2*bytes + 256<<20 + 128e6 }
 
 // attacks are all of them.
 var attacks = []attack{
-	{"slow clients", nil, 300e6, walBound, slowClients},
-	{"clients that never read", []string{"--max-memory=128MiB"}, withBudget(128 << 20), walBound, neverRead},
-	{"the largest messages", []string{"--max-memory=256MiB"}, withBudget(256 << 20), walBound, largest},
-	{"waiting receives", []string{"--max-waiting=" + fmt.Sprint(pollLimit)}, pollCount*40<<10 + 100e6, walBound, waiters},
-	{"connections", []string{"--max-connections=" + fmt.Sprint(connLimit)}, 200e6, walBound, crowds},
+	{name: "slow clients", args: nil, memory: 300e6, log: walBound, run: slowClients},
+	{name: "clients that never read", args: []string{"--max-memory=128MiB"}, memory: withBudget(128 << 20), log: walBound, run: neverRead},
+	{name: "the largest messages", args: []string{"--max-memory=256MiB"}, memory: withBudget(256 << 20), log: walBound, run: largest},
+	{name: "waiting receives", args: []string{"--max-waiting=" + fmt.Sprint(pollLimit)}, memory: pollCount*40<<10 + 100e6, log: walBound, run: waiters},
+	{name: "connections", args: []string{"--max-connections=" + fmt.Sprint(connLimit)}, memory: 200e6, log: walBound, run: crowds},
 }
 
 // overloading runs the "overload" part.
@@ -164,9 +164,12 @@ func (o *overload) look(ctx context.Context) {
 	defer o.mu.Unlock()
 	o.looks++
 	m := &o.most
-	m.resident, m.log, m.files = max(m.resident, u.resident), max(m.log, u.log), max(m.files, u.files)
+	m.resident = max(m.resident, u.resident)
+	m.log = max(m.log, u.log)
+	m.files = max(m.files, u.files)
 	m.reserved = max(m.reserved, u.reserved)
-	m.goroutines, m.connections = max(m.goroutines, u.goroutines), max(m.connections, u.connections)
+	m.goroutines = max(m.goroutines, u.goroutines)
+	m.connections = max(m.connections, u.connections)
 }
 
 // create makes a queue.

@@ -70,7 +70,8 @@ func points(ctx context.Context, t *torture) error {
 // newPointer makes the folder and the faults of a pointer.
 func newPointer(ctx context.Context, t *torture) (*pointer, error) {
 	p := &pointer{torture: t, dir: filepath.Join(t.dir, "points")}
-	p.data, p.faultFile = filepath.Join(p.dir, "data"), filepath.Join(p.dir, "control")
+	p.data = filepath.Join(p.dir, "data")
+	p.faultFile = filepath.Join(p.dir, "control")
 	if err := os.MkdirAll(p.dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -100,7 +101,8 @@ func (p *pointer) killAll(ctx context.Context, s *script) error {
 	if p.Short {
 		every = max(1, calls/shortPoints)
 	}
-	kills, first := 0, 0
+	kills := 0
+	first := 0
 	if every > 1 {
 		first = p.random.IntN(every)
 	}
@@ -115,7 +117,8 @@ func (p *pointer) killAll(ctx context.Context, s *script) error {
 		if !reached {
 			break // how many calls there are differs a little from run to run
 		}
-		if kills++; kills%100 == 0 {
+		kills++
+		if kills%100 == 0 {
 			p.say("points: %s: killed at %d of about %d calls", s.name, n, calls)
 		}
 	}
@@ -137,7 +140,8 @@ func (p *pointer) prepare(ctx context.Context, s *script) (*base, error) {
 	}
 	defer server.Kill()
 	before := &scribe{ctx: ctx, client: client, stored: make(map[string][]string)}
-	if s.prepare(before); before.err != nil {
+	s.prepare(before)
+	if before.err != nil {
 		return nil, before.err
 	}
 	b.states = func(answered int) []map[string]int { return s.states(before.stored, answered) }
@@ -207,7 +211,8 @@ func (p *pointer) killOnce(ctx context.Context, s *script, b *base, after int) (
 			_ = p.settled(ctx, p.data, server) // the judge says what was not done
 		}
 	}
-	calls, reached = p.faults.Seen(), p.faults.Fired() > 0
+	calls = p.faults.Seen()
+	reached = p.faults.Fired() > 0
 	server.Kill()
 	where := fmt.Sprintf("points: %s, killed at call %d", s.name, after)
 	if client == nil && !reached {

@@ -30,7 +30,8 @@ func TestStates(t *testing.T) {
 		{does: func(m map[string][]string) { delete(m, "q") }},
 	}}
 	full := map[string]int{"the queue q": 1, "a in q": 1}
-	empty, none := map[string]int{"the queue q": 1}, map[string]int{}
+	empty := map[string]int{"the queue q": 1}
+	none := map[string]int{}
 	for answered, want := range [][]map[string]int{{full, empty}, {empty, empty}, {empty, none}, {none}} {
 		if d := cmp.Diff(want, s.states(map[string][]string{"q": {"a"}}, answered)); d != "" {
 			t.Errorf("after %d answers (-want +got):\n%s", answered, d)

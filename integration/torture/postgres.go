@@ -47,7 +47,9 @@ type wrecker struct {
 // overPostgres runs the "postgres" part.
 func overPostgres(ctx context.Context, t *torture) (err error) {
 	w := &wrecker{torture: t, cluster: cluster{launch: t.startServer}, load: t.newLoad(), recoveries: make(map[string][]time.Duration)}
-	w.load.Cluster, w.load.Pace, w.load.Patience = true, 40*time.Millisecond, 200*time.Millisecond
+	w.load.Cluster = true
+	w.load.Pace = 40 * time.Millisecond
+	w.load.Patience = 200 * time.Millisecond
 	w.load.Look = func(action string, a *wire.Answer) {
 		if see := w.onAnswer.Load(); see != nil && a.Outcome == history.Done {
 			(*see)(action, a)
@@ -90,14 +92,16 @@ func (w *wrecker) wreck(ctx context.Context) error {
 		if err := w.suffer(ctx, m); err != nil {
 			return fmt.Errorf("%s: %w", m.name, err)
 		}
-		if w.faults++; w.faults%faultsPerCheck == 0 || w.faults == len(plan) {
+		w.faults++
+		if w.faults%faultsPerCheck == 0 || w.faults == len(plan) {
 			if err := w.check(ctx); err != nil || w.broken() {
 				return err
 			}
 			w.say("postgres: %d of %d faults, %d calls, %d events", w.faults, len(plan), w.load.Client.Calls(), w.load.History.Len())
 		}
 	}
-	if w.summary(); w.keys != "" {
+	w.summary()
+	if w.keys != "" {
 		return nil
 	}
 	return w.loseOnPurpose(ctx)
@@ -131,8 +135,10 @@ func (w *wrecker) work(ctx context.Context, but *node) error {
 		}
 	}
 	if w.watch(ctx, recoveryLimit, func(action string, a *wire.Answer) bool {
-		if key := a.Server + " " + action; action != "ReceiveMessage" || len(a.Messages) > 0 {
-			if owed[key]--; owed[key] <= 0 {
+		key := a.Server + " " + action
+		if action != "ReceiveMessage" || len(a.Messages) > 0 {
+			owed[key]--
+			if owed[key] <= 0 {
 				delete(owed, key)
 			}
 		}
@@ -208,7 +214,10 @@ func (w *wrecker) judge(ctx context.Context) ([]history.Violation, error) {
 	var state *history.State
 	var err error
 	// A node may still have a connection that a fault has broken.
-	if !inTime(ctx, func() bool { state, err = quiet(ctx, w.load); return err == nil }) {
+	if !inTime(ctx, func() bool {
+		state, err = quiet(ctx, w.load)
+		return err == nil
+	}) {
 		return nil, err
 	}
 	check := exec.CommandContext(ctx, w.server, "check", "--store="+w.primary.URL(), "--store-schema="+clusterSchema)

@@ -59,7 +59,8 @@ func power(ctx context.Context, t *torture) error {
 		if err != nil {
 			return err
 		}
-		r.name, r.sync = "power: sync="+mode.sync, mode.sync
+		r.name = "power: sync=" + mode.sync
+		r.sync = mode.sync
 		defer func() { _ = r.faults.Close() }() // the program is about to end
 		if err := r.record(ctx); err != nil {
 			return fmt.Errorf("sync=%s: %w", mode.sync, err)
@@ -84,7 +85,8 @@ func power(ctx context.Context, t *torture) error {
 // newRecording makes the folder of a recording.
 func newRecording(t *torture, dir, library string) (*recording, error) {
 	r := &recording{torture: t, dir: filepath.Join(t.dir, dir), library: library, load: t.newLoad()}
-	r.data, r.log = filepath.Join(r.dir, "data"), filepath.Join(r.dir, "log")
+	r.data = filepath.Join(r.dir, "data")
+	r.log = filepath.Join(r.dir, "log")
 	if err := os.MkdirAll(r.data, 0o700); err != nil {
 		return nil, err
 	}
@@ -123,7 +125,7 @@ func (r *recording) mark(before time.Duration) {
 	after := r.load.History.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.samples = append(r.samples, sample{before, after, length})
+	r.samples = append(r.samples, sample{before: before, after: after, length: length})
 }
 
 // record lets clients work while everything is recorded: over a first start, an

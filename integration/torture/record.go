@@ -47,7 +47,8 @@ func (r *record) slack() time.Duration { return steps * r.late }
 // judge returns what is wrong with it.
 func (r *record) judge() []string {
 	var wrong []string
-	shown, back := shownWithin+r.slack(), backWithin+r.slack()
+	shown := shownWithin + r.slack()
+	back := backWithin + r.slack()
 	for _, outage := range gaps(r.sent, r.from, r.until, shown) {
 		due := outage.from + shown
 		if len(within(r.unready, outage.from, due)) == 0 || len(within(r.ready, due, outage.until-ending)) > 0 {

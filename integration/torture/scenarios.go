@@ -29,22 +29,22 @@ type point struct {
 }
 
 var (
-	walWrite  = point{"wal write", powercut.Write, powercut.WAL}
-	dbWrite   = point{"db write", powercut.Write, powercut.Database}
-	walSync   = point{"wal sync", powercut.SyncBegin, powercut.WAL}
-	dbSync    = point{"db sync", powercut.SyncBegin, powercut.Database}
-	dirSync   = point{"folder sync", powercut.SyncBegin, powercut.Folder}
-	dbCut     = point{"db truncate", powercut.Truncate, powercut.Database}
-	shmOpen   = point{"shm open", powercut.Open, powercut.SharedMemory}
-	shmSize   = point{"shm allocate", powercut.Allocate, powercut.SharedMemory}
-	walOpen   = point{"wal open", powercut.Open, powercut.WAL}
-	dbOpen    = point{"db open", powercut.Open, powercut.Database}
-	lockOpen  = point{"lock open", powercut.Open, powercut.Lock}
-	reserveOp = point{"reserve open", powercut.Open, powercut.Reserve}
-	dbRoom    = point{"db allocate", powercut.Allocate, powercut.Database}
-	walRoom   = point{"wal allocate", powercut.Allocate, powercut.WAL}
-	dbRead    = point{"db read", powercut.ReadAt, powercut.Database}
-	walRead   = point{"wal read", powercut.ReadAt, powercut.WAL}
+	walWrite  = point{name: "wal write", kind: powercut.Write, class: powercut.WAL}
+	dbWrite   = point{name: "db write", kind: powercut.Write, class: powercut.Database}
+	walSync   = point{name: "wal sync", kind: powercut.SyncBegin, class: powercut.WAL}
+	dbSync    = point{name: "db sync", kind: powercut.SyncBegin, class: powercut.Database}
+	dirSync   = point{name: "folder sync", kind: powercut.SyncBegin, class: powercut.Folder}
+	dbCut     = point{name: "db truncate", kind: powercut.Truncate, class: powercut.Database}
+	shmOpen   = point{name: "shm open", kind: powercut.Open, class: powercut.SharedMemory}
+	shmSize   = point{name: "shm allocate", kind: powercut.Allocate, class: powercut.SharedMemory}
+	walOpen   = point{name: "wal open", kind: powercut.Open, class: powercut.WAL}
+	dbOpen    = point{name: "db open", kind: powercut.Open, class: powercut.Database}
+	lockOpen  = point{name: "lock open", kind: powercut.Open, class: powercut.Lock}
+	reserveOp = point{name: "reserve open", kind: powercut.Open, class: powercut.Reserve}
+	dbRoom    = point{name: "db allocate", kind: powercut.Allocate, class: powercut.Database}
+	walRoom   = point{name: "wal allocate", kind: powercut.Allocate, class: powercut.WAL}
+	dbRead    = point{name: "db read", kind: powercut.ReadAt, class: powercut.Database}
+	walRead   = point{name: "wal read", kind: powercut.ReadAt, class: powercut.WAL}
 )
 
 // scenarios returns all scenarios.
@@ -58,7 +58,8 @@ func scenarios() []scenario {
 		}
 		what := strings.ToUpper(errorName(err))
 		if err == 0 {
-			s.fault.Half, what = true, "SHORT"
+			s.fault.Half = true
+			what = "SHORT"
 		}
 		s.name = fmt.Sprintf("%s %s %s", p.name, what, often)
 		if s.starting {

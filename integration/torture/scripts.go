@@ -164,9 +164,9 @@ func scripts() []script {
 				s.send("much", 3500, 0)
 			},
 			steps: []step{
-				{"DeleteQueue", wire.Args{"QueueUrl": wire.QueueURL("line.fifo")}, func(m map[string][]string) { delete(m, "line.fifo") }},
-				{"DeleteQueue", wire.Args{"QueueUrl": wire.QueueURL("doomed")}, func(m map[string][]string) { delete(m, "doomed") }},
-				{"PurgeQueue", wire.Args{"QueueUrl": wire.QueueURL("much")}, func(m map[string][]string) { m["much"] = nil }},
+				{action: "DeleteQueue", in: wire.Args{"QueueUrl": wire.QueueURL("line.fifo")}, does: func(m map[string][]string) { delete(m, "line.fifo") }},
+				{action: "DeleteQueue", in: wire.Args{"QueueUrl": wire.QueueURL("doomed")}, does: func(m map[string][]string) { delete(m, "doomed") }},
+				{action: "PurgeQueue", in: wire.Args{"QueueUrl": wire.QueueURL("much")}, does: func(m map[string][]string) { m["much"] = nil }},
 			},
 			starting: true,
 		},
@@ -187,12 +187,12 @@ func rubbish(s *scribe) {
 // clearing purges and deletes queues, and uses them again.
 func clearing() []step {
 	return []step{
-		{"PurgeQueue", wire.Args{"QueueUrl": wire.QueueURL("purged")}, func(m map[string][]string) { m["purged"] = nil }},
+		{action: "PurgeQueue", in: wire.Args{"QueueUrl": wire.QueueURL("purged")}, does: func(m map[string][]string) { m["purged"] = nil }},
 		sending("purged", "after"),
-		{"DeleteQueue", wire.Args{"QueueUrl": wire.QueueURL("doomed")}, func(m map[string][]string) { delete(m, "doomed") }},
-		{"CreateQueue", wire.Args{"QueueName": "doomed"}, func(m map[string][]string) { m["doomed"] = nil }},
+		{action: "DeleteQueue", in: wire.Args{"QueueUrl": wire.QueueURL("doomed")}, does: func(m map[string][]string) { delete(m, "doomed") }},
+		{action: "CreateQueue", in: wire.Args{"QueueName": "doomed"}, does: func(m map[string][]string) { m["doomed"] = nil }},
 		sending("doomed", "again"),
-		{"PurgeQueue", wire.Args{"QueueUrl": wire.QueueURL("line.fifo")}, func(m map[string][]string) { m["line.fifo"] = nil }},
+		{action: "PurgeQueue", in: wire.Args{"QueueUrl": wire.QueueURL("line.fifo")}, does: func(m map[string][]string) { m["line.fifo"] = nil }},
 	}
 }
 

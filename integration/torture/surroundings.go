@@ -77,7 +77,9 @@ func surroundings(ctx context.Context, t *torture) (err error) {
 		return err
 	}
 	s.server.Kill()
-	s.load.Large, s.load.Look, s.load.Patience = largeClients, s.look, 300*time.Millisecond
+	s.load.Large = largeClients
+	s.load.Look = s.look
+	s.load.Patience = 300 * time.Millisecond
 	working, stop := context.WithCancel(ctx)
 	defer s.load.Wait()
 	defer stop()
@@ -112,7 +114,8 @@ func (s *surrounded) look(action string, a *wire.Answer) {
 	if changes(action) && a.Outcome == history.Done {
 		s.witness.count(&r.changed)
 	}
-	sends, deletes := strings.HasPrefix(action, "SendMessage"), strings.HasPrefix(action, "DeleteMessage")
+	sends := strings.HasPrefix(action, "SendMessage")
+	deletes := strings.HasPrefix(action, "DeleteMessage")
 	switch done := a.Outcome == history.Done; {
 	case done && sends && len(a.Failed) == 0:
 		s.witness.note(&r.sent)
@@ -132,7 +135,8 @@ const cannotNow = "The server cannot do this at the moment"
 
 // round starts the server, causes one trouble and stops it.
 func (s *surrounded) round(ctx context.Context, n int) error {
-	m, t := s.manners.draw(), s.troubles.draw()
+	m := s.manners.draw()
+	t := s.troubles.draw()
 	name := fmt.Sprintf("surroundings: round %d, its log %s, %s", n, m, t.name)
 	if s.neighbour != nil {
 		s.neighbour.wants.Store(comesAndGoes)
@@ -147,7 +151,8 @@ func (s *surrounded) round(ctx context.Context, n int) error {
 		}
 	}
 	s.witness = newWitness(ctx, s.server.AdminURL(), s.page)
-	s.witness.record.stalled, s.witness.record.suspended = t.stalls, t.suspends
+	s.witness.record.stalled = t.stalls
+	s.witness.record.suspended = t.suspends
 	s.load.Open()
 	s.visitAdmin(ctx, name)
 	switch m {
@@ -167,15 +172,18 @@ func (s *surrounded) round(ctx context.Context, n int) error {
 	if t.random {
 		lasts = time.Duration(s.random.Int64N(int64(lasts)))
 	}
-	if s.rest(ctx, lasts); !t.random {
+	s.rest(ctx, lasts)
+	if !t.random {
 		s.rest(ctx, s.witness.slack()) // so that it can be judged
 	}
 	// Some servers must end while it lasts.
-	if amid := s.random.IntN(3) == 0; end != nil && (t.binds || !amid) {
+	amid := s.random.IntN(3) == 0
+	if end != nil && (t.binds || !amid) {
 		if err := end(); err != nil {
 			return fmt.Errorf("%s: %w", t.name, err)
 		}
-		if end = nil; !amid {
+		end = nil
+		if !amid {
 			s.mustBeBack(ctx, name)
 		}
 	}

@@ -26,7 +26,10 @@ func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Se
 // nothing else.
 func TestRecord(t *testing.T) {
 	t.Parallel()
-	const call, probe = 100 * time.Millisecond, 200 * time.Millisecond
+	const (
+		call  = 100 * time.Millisecond
+		probe = 200 * time.Millisecond
+	)
 	join := func(parts ...[]time.Duration) []time.Duration {
 		var all []time.Duration
 		for _, p := range parts {

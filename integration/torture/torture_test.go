@@ -55,7 +55,10 @@ func TestAgain(t *testing.T) {
 // TestSyncedFirst checks that an answer before its sync is seen.
 func TestSyncedFirst(t *testing.T) {
 	t.Parallel()
-	const wal, db = 1, 2
+	const (
+		wal = 1
+		db  = 2
+	)
 	write := func(file uint64) powercut.Record { return powercut.Record{Kind: powercut.Write, File: file} }
 	begin := func(file uint64) powercut.Record {
 		return powercut.Record{Kind: powercut.SyncBegin, File: file, ID: file}

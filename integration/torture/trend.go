@@ -22,13 +22,13 @@ type gauge struct {
 // goroutine for a connection or a queue shows within minutes, as the soak
 // opens connections and makes queues all the time.
 var gauges = []gauge{
-	{"memory, MB", func(u *usage) int64 { return u.resident }, 1.15, 16e6, 1e6},
-	{"heap, MB", func(u *usage) int64 { return u.heap }, 1.15, 16e6, 1e6},
-	{"database, MB", func(u *usage) int64 { return u.database }, 1.25, 32e6, 1e6},
-	{"log, MB", func(u *usage) int64 { return u.log }, 1.25, 8e6, 1e6},
-	{"descriptors", func(u *usage) int64 { return u.files }, 1, 16, 1},
-	{"goroutines", func(u *usage) int64 { return u.goroutines }, 1, 32, 1},
-	{"threads", func(u *usage) int64 { return u.threads }, 1, 12, 1},
+	{name: "memory, MB", of: func(u *usage) int64 { return u.resident }, factor: 1.15, slack: 16e6, unit: 1e6},
+	{name: "heap, MB", of: func(u *usage) int64 { return u.heap }, factor: 1.15, slack: 16e6, unit: 1e6},
+	{name: "database, MB", of: func(u *usage) int64 { return u.database }, factor: 1.25, slack: 32e6, unit: 1e6},
+	{name: "log, MB", of: func(u *usage) int64 { return u.log }, factor: 1.25, slack: 8e6, unit: 1e6},
+	{name: "descriptors", of: func(u *usage) int64 { return u.files }, factor: 1, slack: 16, unit: 1},
+	{name: "goroutines", of: func(u *usage) int64 { return u.goroutines }, factor: 1, slack: 32, unit: 1},
+	{name: "threads", of: func(u *usage) int64 { return u.threads }, factor: 1, slack: 12, unit: 1},
 }
 
 // warmUp is the part of all samples that is left out at the beginning: pools
@@ -64,7 +64,8 @@ func trendOf(g gauge, samples []usage) trend {
 	}
 	third := len(values) / 3
 	if third > 0 {
-		t.first, t.last = median(values[:third]), median(values[len(values)-third:])
+		t.first = median(values[:third])
+		t.last = median(values[len(values)-third:])
 	}
 	return t
 }

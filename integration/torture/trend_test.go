@@ -14,7 +14,7 @@ func TestTrend(t *testing.T) {
 		}
 		return samples
 	}
-	descriptors := gauge{"descriptors", func(u *usage) int64 { return u.files }, 1, 16, 1}
+	descriptors := gauge{name: "descriptors", of: func(u *usage) int64 { return u.files }, factor: 1, slack: 16, unit: 1}
 	for name, tc := range map[string]struct {
 		samples []usage
 		grew    bool

@@ -47,9 +47,11 @@ func upgrade(ctx context.Context, t *torture) error {
 		name := strings.TrimSuffix(filepath.Base(file), ".db")
 		// The test databases are small, so every system call is tried. With much
 		// data only a sample is.
-		rounds, moments := 25, beyond
+		rounds := 25
+		moments := beyond
 		if u.Short {
-			rounds, moments = 5, 40
+			rounds = 5
+			moments = 40
 		}
 		if err := u.upgradeOne(ctx, name, data, rounds, moments); err != nil || t.broken() {
 			return err // after a violation the folder is the evidence
@@ -60,8 +62,11 @@ func upgrade(ctx context.Context, t *torture) error {
 		if data, err = u.grow(ctx, data); err != nil {
 			return err
 		}
-		if rounds, moments = 5, 150; u.Short {
-			rounds, moments = 1, 3
+		rounds = 5
+		moments = 150
+		if u.Short {
+			rounds = 1
+			moments = 3
 		}
 		if err := u.upgradeOne(ctx, name+" grown", data, rounds, moments); err != nil || t.broken() {
 			return err

@@ -25,7 +25,8 @@ func TestTally(t *testing.T) {
 	in := func(messages map[string][]history.Stored) map[string]int {
 		return tally(contents.Found{Messages: messages})
 	}
-	a, b := history.Stored{Key: "a", Group: "g"}, history.Stored{Key: "b"}
+	a := history.Stored{Key: "a", Group: "g"}
+	b := history.Stored{Key: "b"}
 	want := in(map[string][]history.Stored{"q": {a}, "letters": {b}, "target": nil})
 	for name, tc := range map[string]struct {
 		got  map[string][]history.Stored

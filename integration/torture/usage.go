@@ -86,7 +86,11 @@ func (u *usage) readCounts(ctx context.Context, admin string) error {
 	if err := json.NewDecoder(res.Body).Decode(&c); err != nil || c.Goroutines == 0 {
 		return fmt.Errorf("the counts of the admin port: status %d, %w", res.StatusCode, err)
 	}
-	u.goroutines, u.heap, u.connections, u.requests, u.reserved = c.Goroutines, c.Heap, c.Connections, c.Requests, c.Reserved
+	u.goroutines = c.Goroutines
+	u.heap = c.Heap
+	u.connections = c.Connections
+	u.requests = c.Requests
+	u.reserved = c.Reserved
 	return nil
 }
 

@@ -79,7 +79,8 @@ func (w *witness) work(ctx context.Context, file *os.File) {
 	defer runtime.UnlockOSThread()
 	page := make([]byte, 4096)
 	for pause(ctx, workEvery) == nil {
-		begun, worked := w.now(), processorTime()
+		begun := w.now()
+		worked := processorTime()
 		for processorTime() < worked+workTime {
 		}
 		_, err := file.WriteAt(page, 0)

@@ -124,7 +124,8 @@ func TestScheduleResumesRetriesAndReports(t *testing.T) {
 	for age, first := range map[time.Duration]time.Duration{20 * time.Minute: 40 * time.Minute, 1000 * time.Hour: 0, -1000 * time.Hour: 0} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &Schedule{Folder: Folder{Dir: t.TempDir(), Keep: 1}, Every: time.Hour, Log: slog.New(slog.DiscardHandler)}
-			old, due := time.Now().Add(-age), time.Now().Add(first)
+			old := time.Now().Add(-age)
+			due := time.Now().Add(first)
 			must(0, os.WriteFile(filepath.Join(s.Folder.Dir, "queues-00000000-000001-"+old.UTC().Format(timeLayout)+".db"), data, 0o600))
 			steps := []struct {
 				at       time.Duration
@@ -138,7 +139,8 @@ func TestScheduleResumesRetriesAndReports(t *testing.T) {
 				{30*time.Second + time.Hour, due.Add(30 * time.Second), 0, ErrNoCopies},
 			}
 			s.Folder.Download = func(ctx context.Context, w io.Writer) error {
-				step, scrape := steps[0], httptest.NewRecorder()
+				step := steps[0]
+				scrape := httptest.NewRecorder()
 				steps = steps[1:]
 				s.ServeHTTP(scrape, nil)
 				got := scrape.Body.String()

@@ -131,7 +131,8 @@ func (f Folder) prune(older []Copy, store string) (err error) {
 		if c.store != store {
 			continue
 		}
-		if kept++; kept > f.Keep {
+		kept++
+		if kept > f.Keep {
 			err = errors.Join(err, os.Remove(c.Path))
 		}
 	}

@@ -52,7 +52,8 @@ func listening(table string, addr netip.AddrPort) []string {
 		}
 		host, port, _ := strings.Cut(f[1], ":")
 		at, err := strconv.ParseUint(port, 16, 16)
-		if ip, ok := kernelAddr(host); err == nil && ok && uint16(at) == addr.Port() && (ip == addr.Addr() || ip.IsUnspecified()) {
+		ip, ok := kernelAddr(host)
+		if err == nil && ok && uint16(at) == addr.Port() && (ip == addr.Addr() || ip.IsUnspecified()) {
 			found = append(found, "socket:["+f[9]+"]")
 		}
 	}

@@ -75,7 +75,10 @@ type Generator struct {
 
 // fill copies the measurements into r.
 func (r *Result) fill(m loadgen.Measure) {
-	r.FailureCounts, r.EmptyAnswers, r.Messages, r.Requests = Counts{}, m.Empty, m.Messages, m.Requests()
+	r.FailureCounts = Counts{}
+	r.EmptyAnswers = m.Empty
+	r.Messages = m.Messages
+	r.Requests = m.Requests()
 	for kind, n := range m.Failures {
 		r.FailureCounts[kind] = n
 	}
@@ -83,14 +86,16 @@ func (r *Result) fill(m loadgen.Measure) {
 	r.Generator.CoresOfAll = runtime.GOMAXPROCS(0)
 	r.Seconds = m.Elapsed.Seconds()
 	if r.Seconds > 0 {
-		r.MessageRate, r.RequestRate = float64(r.Messages)/r.Seconds, float64(r.Requests)/r.Seconds
+		r.MessageRate = float64(r.Messages) / r.Seconds
+		r.RequestRate = float64(r.Requests) / r.Seconds
 		r.Generator.Cores = m.Generator.Seconds() / r.Seconds
 	}
 	if r.Requests > 0 {
 		each := func(d float64) float64 { return d / float64(r.Requests) }
 		r.Generator.CPUMicros = each(loadgen.Micros(m.Generator))
 		if r.Server != nil {
-			r.Server.CPUMicros, r.Server.GrownBytes = each(loadgen.Micros(m.Server)), each(float64(r.Server.totalGrownBytes))
+			r.Server.CPUMicros = each(loadgen.Micros(m.Server))
+			r.Server.GrownBytes = each(float64(r.Server.totalGrownBytes))
 		}
 	}
 	for a, h := range m.Actions {
@@ -98,7 +103,14 @@ func (r *Result) fill(m loadgen.Measure) {
 			continue
 		}
 		at := func(q float64) float64 { return loadgen.Micros(h.Quantile(q)) }
-		r.Latencies = append(r.Latencies, Latency{loadgen.Action(a).String(), h.N(), at(0.5), at(0.99), at(0.999), loadgen.Micros(h.Max())})
+		r.Latencies = append(r.Latencies, Latency{
+			Action:   loadgen.Action(a).String(),
+			Requests: h.N(),
+			P50:      at(0.5),
+			P99:      at(0.99),
+			P999:     at(0.999),
+			Max:      loadgen.Micros(h.Max()),
+		})
 	}
 	if r.Warnings == nil {
 		r.Warnings = []string{}

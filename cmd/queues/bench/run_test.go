@@ -141,7 +141,10 @@ func TestStopWhileNoQueueIsMade(t *testing.T) {
 	t.Parallel()
 	ctx, stop := context.WithCancel(t.Context())
 	release := make(chan struct{})
-	endpoint, _ := fake(t, map[string]func(http.ResponseWriter){"CreateQueue": func(http.ResponseWriter) { stop(); <-release }})
+	endpoint, _ := fake(t, map[string]func(http.ResponseWriter){"CreateQueue": func(http.ResponseWriter) {
+		stop()
+		<-release
+	}})
 	defer close(release)
 	wire, err := loadgen.NewWire(loadgen.WireOptions{URL: endpoint})
 	if err != nil {

@@ -160,7 +160,8 @@ func (s *session) printFilePlan(p reconcile.Plan, dryRun bool) {
 	for _, note := range p.Notes {
 		s.out.Say(terminal.Warn, "! %s", note)
 	}
-	switch queues := count(int64(len(p.Changes)), "queue", "queues"); {
+	queues := count(int64(len(p.Changes)), "queue", "queues")
+	switch {
 	case len(p.Changes) == 0:
 		s.out.Say(terminal.Plain, "Nothing to change.")
 	case dryRun:

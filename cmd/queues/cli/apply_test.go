@@ -8,7 +8,8 @@ import (
 func TestPlanApplyExport(t *testing.T) {
 	t.Parallel()
 	r := run(t, onFreePorts(t))
-	admin, file := "--admin="+r.AdminAddr(), "../../../compat/queuefile/testdata/full.yaml"
+	admin := "--admin=" + r.AdminAddr()
+	file := "../../../compat/queuefile/testdata/full.yaml"
 	wantExit(t, 1, "create orders\n  DelaySeconds: 1\n", "plan", file, admin, "--table", "--check")
 	wantExit(t, 0, "Changed 4 queues", "apply", file, admin, "--table")
 	r.want(t, "SetQueueAttributes", `{"QueueUrl":"orders","Attributes":{"DelaySeconds":"7"}}`, 200, "")
@@ -22,7 +23,8 @@ func TestPlanApplyExport(t *testing.T) {
 
 func TestSkippedQueueIsNotPruned(t *testing.T) {
 	t.Parallel()
-	r, script := run(t, onFreePorts(t)), filepath.Join(t.TempDir(), "init.sh")
+	r := run(t, onFreePorts(t))
+	script := filepath.Join(t.TempDir(), "init.sh")
 	noErrors(t, saveText(script, "awslocal sqs create-queue --queue-name a\n"))
 	wantExit(t, 0, "create", "apply", script, "--admin", r.AdminAddr())
 	noErrors(t, saveText(script, "awslocal sqs create-queue --queue-name $(./name)\n"))

@@ -96,7 +96,8 @@ func (c backupCommand) single(ctx context.Context, stdout, stderr io.Writer) (er
 // makeFolder creates a private folder unless it exists.
 func makeFolder(path string) (made bool, err error) {
 	err = os.Mkdir(path, 0o700)
-	if info, e := os.Stat(path); err != nil && e == nil && info.IsDir() {
+	info, e := os.Stat(path)
+	if err != nil && e == nil && info.IsDir() {
 		return false, nil
 	}
 	if err != nil {
@@ -178,7 +179,8 @@ func (c backupCommand) download(ctx context.Context, w, stderr io.Writer) (size 
 	if err != nil {
 		return 0, "", fmt.Errorf("the backup was cut off after %s of %s: %w", megabytes(progress.done), megabytes(size), cmp.Or(context.Cause(ctx), err))
 	}
-	if sum = hex.EncodeToString(hash.Sum(nil)); progress.done != size || sum != resp.Trailer.Get(admin.BackupSHA256) {
+	sum = hex.EncodeToString(hash.Sum(nil))
+	if progress.done != size || sum != resp.Trailer.Get(admin.BackupSHA256) {
 		return 0, "", fmt.Errorf("the copy did not arrive as it was sent (%d of %d bytes): try again", progress.done, size)
 	}
 	_, err = w.Write(last)

@@ -35,7 +35,10 @@ func TestBackupThroughAPipe(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer in.Close()
-		go func() { out.WriteString(input); out.Close() }()
+		go func() {
+			out.WriteString(input)
+			out.Close()
+		}()
 		os.Stdin = in
 		wantExit(t, code, text, "restore", "-", "--data", c.Data)
 	}
@@ -69,7 +72,10 @@ func TestBackupStopsWhileItsReaderIsStuck(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	in, out := io.Pipe()
 	defer in.Close()
-	go func() { in.Read(make([]byte, 1)); cancel() }()
+	go func() {
+		in.Read(make([]byte, 1))
+		cancel()
+	}()
 	if code := Execute(ctx, []string{"backup", "--admin", r.AdminAddr(), "-"}, out, io.Discard); code != 1 {
 		t.Errorf("exit %d", code)
 	}
@@ -77,7 +83,8 @@ func TestBackupStopsWhileItsReaderIsStuck(t *testing.T) {
 
 func TestBackupSeries(t *testing.T) {
 	t.Parallel()
-	r, dir := run(t, onFreePorts(t)), filepath.Join(t.TempDir(), "new")
+	r := run(t, onFreePorts(t))
+	dir := filepath.Join(t.TempDir(), "new")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	in, out := io.Pipe()

@@ -42,7 +42,8 @@ func (c benchCommand) options() bench.Options {
 	if c.Protocol == "query" {
 		o.Protocol = loadgen.Query
 	}
-	id, secret := os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY")
+	id := os.Getenv("AWS_ACCESS_KEY_ID")
+	secret := os.Getenv("AWS_SECRET_ACCESS_KEY")
 	if c.Sign && id != "" && secret != "" {
 		o.Signer = &loadgen.Signer{KeyID: id, Secret: secret, Token: os.Getenv("AWS_SESSION_TOKEN"), Region: o.Region}
 	}

@@ -47,10 +47,12 @@ func (c checkCommand) Run(ctx context.Context, env Env) error {
 	case err != nil:
 		return notChecked(err)
 	}
-	check, path := sqlite.CheckFile, c.Path
+	check := sqlite.CheckFile
+	path := c.Path
 	dir, folder := dataFolderOf(c.Path, info)
 	if folder {
-		check, path = sqlite.Check, dir
+		check = sqlite.Check
+		path = dir
 		if hasNoData(dir) {
 			return notChecked(fmt.Errorf("there is no data in %s", dir))
 		}

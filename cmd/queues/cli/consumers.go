@@ -48,7 +48,9 @@ func (s *session) listConsumers(ctx context.Context, find string) (all []verbati
 			Consumers []verbatim[apitypes.Consumer] `json:"consumers"`
 		}
 		err := s.Get(ctx, "/consumers", url.Values{"find": {find}, "after": {after}, "limit": {strconv.Itoa(maxPage)}}, &page)
-		if all, after = append(all, page.Consumers...), page.Next; err != nil || after == "" {
+		all = append(all, page.Consumers...)
+		after = page.Next
+		if err != nil || after == "" {
 			return all, err
 		}
 	}
@@ -89,7 +91,8 @@ func (c *consumersCommand) Run(ctx context.Context, s *session) error {
 	if err := s.Get(ctx, "/server", nil, &at); err != nil {
 		return err
 	}
-	if s.now = func() time.Time { return at.Now.Time }; c.Name == "" {
+	s.now = func() time.Time { return at.Now.Time }
+	if c.Name == "" {
 		return s.printConsumers(ctx)
 	}
 	found, err := s.findConsumers(ctx, c.Name, c.Consumer)
@@ -118,7 +121,8 @@ func (s *session) printConsumers(ctx context.Context) error {
 	}
 	var rows []terminal.Row
 	for _, k := range all {
-		if c := &k.v; s.json {
+		c := &k.v
+		if s.json {
 			s.out.JSON(k)
 		} else {
 			rows = append(rows, terminal.Row{Warning: s.notice(c.Notice), Cells: []string{
@@ -151,7 +155,9 @@ func (s *session) printConsumer(c *apitypes.ConsumerDetail) {
 			s.out.Say(terminal.Warn, "! %s", warning)
 		}
 	}
-	state, set, sum := describeState(c.State, c.Reason), &c.Settings, &c.Totals
+	state := describeState(c.State, c.Reason)
+	set := &c.Settings
+	sum := &c.Totals
 	if !c.Since.IsZero() && c.State != string(consumer.Standby) {
 		state += " since " + s.clock(c.Since.Time)
 	}

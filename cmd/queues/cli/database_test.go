@@ -74,7 +74,8 @@ func TestDatabaseIsAway(t *testing.T) {
 	wantExit(t, exitFailed, "refused", "serve", "--dry-run", "--store", nowhere)
 
 	ctx, stop := context.WithCancel(t.Context())
-	r, code := &running{output: &output{}}, make(chan int, 1)
+	r := &running{output: &output{}}
+	code := make(chan int, 1)
 	go func() {
 		code <- Execute(ctx, []string{"serve", "--listen=127.0.0.1:0", "--admin=off", "--store", nowhere}, r.output, r.output)
 	}()

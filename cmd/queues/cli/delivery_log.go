@@ -152,11 +152,13 @@ func (f *deliveryLog) Write(p []byte) (int, error) {
 func (f *deliveryLog) delivered(d delivery, b consumer.Batch) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	out, st := f.s.out, terminal.Plain
+	out := f.s.out
+	st := terminal.Plain
 	for i := 0; f.bodies && i < len(b.Messages); i++ {
 		d.Bodies = append(d.Bodies, b.Messages[i].Body)
 	}
-	if f.batches++; f.s.json {
+	f.batches++
+	if f.s.json {
 		out.JSON(d)
 		return out.Err()
 	}
@@ -210,7 +212,8 @@ func (f *deliveryLog) noteMissingQueue(text func() string) {
 // state prints a line when the consumer stops or resumes delivering.
 func (f *deliveryLog) state(j relay.Joined) {
 	idle := ""
-	switch resume := fmt.Sprintf(`"queues resume %s %s"`, j.Queue, j.Consumer); {
+	resume := fmt.Sprintf(`"queues resume %s %s"`, j.Queue, j.Consumer)
+	switch {
 	case j.State == string(consumer.Paused):
 		idle = "Deliveries are " + describeState(j.State, j.Reason) + ". " + resume + " resumes them."
 	case j.State == string(consumer.Failing):

@@ -45,7 +45,12 @@ type fixture struct {
 func newFixture(t *testing.T, c server.Config, queues ...string) *fixture {
 	t.Helper()
 	w := &fixture{t: t, clock: storetest.NewManualClock(time.Date(2026, 6, 15, 1, 0, 0, 0, time.UTC))}
-	c.Listen, c.Admin, c.PublicURL, c.Data, c.Dev, c.Clock = "127.0.0.1:0", "127.0.0.1:0", "http://sqs.example.com", sqlitetest.Dir(t), true, w.clock
+	c.Listen = "127.0.0.1:0"
+	c.Admin = "127.0.0.1:0"
+	c.PublicURL = "http://sqs.example.com"
+	c.Data = sqlitetest.Dir(t)
+	c.Dev = true
+	c.Clock = w.clock
 	w.config = c
 	w.start()
 	w.proxy = httptest.NewServer(&httputil.ReverseProxy{
@@ -64,7 +69,10 @@ func newFixture(t *testing.T, c server.Config, queues ...string) *fixture {
 		},
 		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) },
 	})
-	t.Cleanup(func() { w.stop(); w.proxy.Close() })
+	t.Cleanup(func() {
+		w.stop()
+		w.proxy.Close()
+	})
 	for _, name := range queues {
 		w.sqs("CreateQueue", `{"QueueName":%q}`, name)
 	}
@@ -86,7 +94,11 @@ func (w *fixture) start() {
 	ended := make(chan error)
 	go func() { ended <- a.Run(ctx) }()
 	w.app.Store(a)
-	w.stop = sync.OnceFunc(func() { w.app.Store(nil); cancel(); w.must(<-ended) })
+	w.stop = sync.OnceFunc(func() {
+		w.app.Store(nil)
+		cancel()
+		w.must(<-ended)
+	})
 }
 
 type received struct {
@@ -99,7 +111,8 @@ func (w *fixture) sqs(action, format string, args ...any) []received {
 	w.t.Helper()
 	req, err := http.NewRequest(http.MethodPost, "http://"+w.app.Load().Addr(), strings.NewReader(fmt.Sprintf(format, args...)))
 	w.must(err)
-	req.Close, req.Header = true, http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + action}}
+	req.Close = true
+	req.Header = http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + action}}
 	resp, err := w.proxy.Client().Do(req)
 	w.must(err)
 	a := gatewaytest.ReadResponse(w.t, resp)
@@ -116,7 +129,8 @@ func (w *fixture) receive(queue string) (all []received) {
 	w.t.Helper()
 	for {
 		got := w.sqs("ReceiveMessage", `{"QueueUrl":%q,"MaxNumberOfMessages":10,"AttributeNames":["All"]}`, queue)
-		if all = append(all, got...); len(got) == 0 {
+		all = append(all, got...)
+		if len(got) == 0 {
 			return all
 		}
 	}
@@ -134,7 +148,10 @@ func withDeadLetters(t *testing.T, n int) *fixture {
 	w.run(piped(lines+`{"provider": "it's other"}`), "send jobs --lines -a app=shop").ends(0)
 	w.receive("jobs")
 	w.clock.Advance(3 * time.Minute)
-	gatewaytest.WaitFor(t, "the dead letters", func() bool { w.receive("jobs"); return w.visible("dead") == n+1 })
+	gatewaytest.WaitFor(t, "the dead letters", func() bool {
+		w.receive("jobs")
+		return w.visible("dead") == n+1
+	})
 	return w
 }
 
@@ -174,7 +191,9 @@ func (w *fixture) run(env cli.Env, line string, more ...string) *process {
 	w.must(err)
 	ctx, cancel := context.WithTimeout(w.t.Context(), 2*time.Minute)
 	p := &process{w: w, interrupt: cancel, exit: make(chan int, 1)}
-	env.Out, env.Err, env.Zone = &p.out, &p.err, time.FixedZone("", 2*60*60)
+	env.Out = &p.out
+	env.Err = &p.err
+	env.Zone = time.FixedZone("", 2*60*60)
 	go func() {
 		defer cancel()
 		p.exit <- run(ctx, env)

@@ -40,7 +40,9 @@ func (c *functionCommand) Run(ctx context.Context, s *session) error {
 	if _, err := exec.LookPath(c.Command[0]); err != nil {
 		return usage("the function cannot be started: %w", err)
 	}
-	f, program := &deliveryLog{s: s, bodies: c.Bodies}, filepath.Base(c.Command[0]) // its arguments may hold secrets
+	// Its arguments may hold secrets.
+	f := &deliveryLog{s: s, bodies: c.Bodies}
+	program := filepath.Base(c.Command[0])
 	w, err := startWorker(ctx, s, f, &c.workerFlags, relay.Join{Name: c.Name, Format: relay.Function, Target: program, MaxConcurrency: c.Copies, Options: c.options(c.RetryDelay)})
 	if err != nil {
 		return unlessStopped(ctx, err)

@@ -57,7 +57,8 @@ func (i *functionProcess) run(ctx context.Context) {
 	served := make(chan error, 1)
 	go func() { served <- i.server.Serve(i.listener) }()
 	for wait := adminclient.MinBackoff; ctx.Err() == nil; wait = min(2*wait, lastRestart) {
-		began, end := time.Now(), i.runOnce(ctx)
+		began := time.Now()
+		end := i.runOnce(ctx)
 		if i.worked.Swap(false) || time.Since(began) > slowStart {
 			wait = adminclient.MinBackoff
 		}
@@ -115,13 +116,15 @@ func (s functionSlot) Deliver(ctx context.Context, b consumer.Batch) consumer.Re
 	case r.Kind != consumer.TimedOut && r.Kind != consumer.Crashed:
 	case !time.Now().Before(b.Deadline):
 		p.Kill()
-		r.Kind, r.Text = consumer.TimedOut, "the function was killed at its timeout of "+b.Deadline.Sub(b.Sent).String()
+		r.Kind = consumer.TimedOut
+		r.Text = "the function was killed at its timeout of " + b.Deadline.Sub(b.Sent).String()
 	default:
 		if ctx.Err() == nil {
 			pause(p.Alive(), exitGrace) // its connection closes first, and its own exit status says more than our signal
 		}
 		p.Stop(exitGrace)
-		r.Kind, r.Text = consumer.Crashed, "the function ended without an answer ("+p.Exit()+")"
+		r.Kind = consumer.Crashed
+		r.Text = "the function ended without an answer (" + p.Exit() + ")"
 	}
 	return r
 }

@@ -35,7 +35,8 @@ func wantDead(t *testing.T, c *call) {
 func TestFunctionAnswersFailsAndCrashes(t *testing.T) {
 	t.Setenv("QUEUES_TOKEN", "secret")
 	t.Setenv("MINE", "kept")
-	w, h := newFixture(t, server.Config{}, "jobs"), newHandler(t)
+	w := newFixture(t, server.Config{}, "jobs")
+	h := newHandler(t)
 	w.sendAll("jobs", "a", "b")
 	p := w.function(h, "jobs")
 	c := h.next(`"eventSourceARN":"arn:aws:sqs:us-east-1:000000000000:jobs"`)
@@ -59,7 +60,8 @@ func TestFunctionAnswersFailsAndCrashes(t *testing.T) {
 
 func TestFunctionIsKilledAtItsTimeout(t *testing.T) {
 	t.Parallel()
-	w, h := newFixture(t, server.Config{}, "jobs"), newHandler(t)
+	w := newFixture(t, server.Config{}, "jobs")
+	h := newHandler(t)
 	w.sendAll("jobs", "a")
 	p := w.function(h, "jobs --request-timeout 1 --retry-delay 7s")
 	p.says("1 retried in 7 s (receive 1): the function was killed at its timeout of 1s").says("The function ended (signal: killed)").stop()
@@ -76,10 +78,12 @@ func TestFunctionThatCannotStartCostsNoReceives(t *testing.T) {
 
 func TestCopiesWorkAtOnceAndCtrlCGivesBack(t *testing.T) {
 	t.Parallel()
-	w, h := newFixture(t, server.Config{}, "jobs"), newHandler(t)
+	w := newFixture(t, server.Config{}, "jobs")
+	h := newHandler(t)
 	w.sendAll("jobs", "a", "b", "c")
 	p := w.function(h, "jobs --copies 2 --batch-size 1 --grace 0s")
-	first, second := h.next(), h.next()
+	first := h.next()
+	second := h.next()
 	p.stop("Released 2 messages.")
 	wantDead(t, first)
 	wantDead(t, second)
@@ -88,7 +92,8 @@ func TestCopiesWorkAtOnceAndCtrlCGivesBack(t *testing.T) {
 
 func TestFunctionOutlivesRestartsOfTheServer(t *testing.T) {
 	t.Parallel()
-	w, h := newFixture(t, server.Config{}, "jobs"), newHandler(t)
+	w := newFixture(t, server.Config{}, "jobs")
+	h := newHandler(t)
 	w.sendAll("jobs", "failed", "done")
 	p := w.function(h, "jobs --grace 1m")
 	first := h.next()
@@ -116,7 +121,8 @@ func TestFunctionOutlivesRestartsOfTheServer(t *testing.T) {
 
 func TestFunctionJoinsOneOfTheServer(t *testing.T) {
 	t.Parallel()
-	w, h := newFixture(t, server.Config{Lambda: []string{"billing=jobs@127.0.0.1:0,batch-size=1,item-failures=on"}}), newHandler(t)
+	w := newFixture(t, server.Config{Lambda: []string{"billing=jobs@127.0.0.1:0,batch-size=1,item-failures=on"}})
+	h := newHandler(t)
 	p := w.function(h, "billing").says("queue jobs does not exist")
 	w.sqs("CreateQueue", `{"QueueName":"jobs"}`)
 	p.says("Up to 1 message ")
@@ -134,7 +140,8 @@ func TestFunctionJoinsOneOfTheServer(t *testing.T) {
 
 func TestFunctionThatTheServerLosesTakesNoQueueOfItsName(t *testing.T) {
 	t.Parallel()
-	w, h := newFixture(t, server.Config{Lambda: []string{"billing=jobs@127.0.0.1:0"}}, "jobs", "billing"), newHandler(t)
+	w := newFixture(t, server.Config{Lambda: []string{"billing=jobs@127.0.0.1:0"}}, "jobs", "billing")
+	h := newHandler(t)
 	w.sendAll("billing", "a")
 	p := w.function(h, "billing").says("Up to 10 messages")
 	w.stop()

@@ -17,7 +17,8 @@ func TestGuideCommand(t *testing.T) {
 	} {
 		var out strings.Builder
 		code := Execute(t.Context(), strings.Fields(c.line), &out, &out)
-		if got := out.String(); code != c.code || !strings.Contains(got, c.want) || strings.Contains(got, ".png") {
+		got := out.String()
+		if code != c.code || !strings.Contains(got, c.want) || strings.Contains(got, ".png") {
 			t.Errorf("%s: got status %d, want %d with %q and no pictures:\n%s", c.line, code, c.code, c.want, got)
 		}
 	}

@@ -34,7 +34,8 @@ func (c healthCommand) Run(ctx context.Context, env Env) error {
 			return err
 		}
 		args := strings.Split(string(line), "\x00")
-		c.Admin, c.Listen = lastFlag(args, "--admin", c.Admin), lastFlag(args, "--listen", c.Listen)
+		c.Admin = lastFlag(args, "--admin", c.Admin)
+		c.Listen = lastFlag(args, "--listen", c.Listen)
 		c.Like = lastFlag(args, "--like", c.Like)
 	}
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)

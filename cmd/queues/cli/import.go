@@ -34,7 +34,8 @@ func (c importCommand) Run(env Env) error {
 	case c.Strict && len(r.Notes) > 0:
 		return errors.New("--strict: the import has notes")
 	}
-	r.File.Account, r.File.Region = cmp.Or(r.File.Account, c.Account), cmp.Or(r.File.Region, c.Region)
+	r.File.Account = cmp.Or(r.File.Account, c.Account)
+	r.File.Region = cmp.Or(r.File.Region, c.Region)
 	return writeQueuesFile(env.Out, r.File)
 }
 

@@ -14,7 +14,8 @@ import (
 func TestKeys(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	file, policy := filepath.Join(dir, "keys.yaml"), filepath.Join(dir, "policy.json")
+	file := filepath.Join(dir, "keys.yaml")
+	policy := filepath.Join(dir, "policy.json")
 	if err := os.WriteFile(policy, []byte(`{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"s3:*","Resource":"*"}}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -26,7 +27,8 @@ func TestKeys(t *testing.T) {
 	if code != exitOK || stderr != "" || made == nil || made[1] != made[3] || made[2] != made[4] {
 		t.Fatalf("exit %d, printed\n%s\nand\n%s", code, stdout, stderr)
 	}
-	id, secret := made[1], made[2]
+	id := made[1]
+	secret := made[2]
 	code, token, stderr := execute(t, keys("new", "worker", "--token")...)
 	if code != exitOK || !regexp.MustCompile(`^TOKN[A-Z2-7]{16}_[\w-]{43}\n$`).MatchString(token) || !strings.Contains(stderr, "worker has no policy yet") {
 		t.Fatalf("exit %d, printed %q and %q", code, token, stderr)

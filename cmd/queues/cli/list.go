@@ -88,10 +88,12 @@ func (c *listCommand) fetch(ctx context.Context, s *session, limit int) (queueLi
 		}
 		for _, q := range page.Queues {
 			if !seen[q.v.Name] {
-				all, seen[q.v.Name] = append(all, q), true
+				all = append(all, q)
+				seen[q.v.Name] = true
 			}
 		}
-		if page.Queues = all; page.Next == "" || len(all) >= limit {
+		page.Queues = all
+		if page.Next == "" || len(all) >= limit {
 			return page, nil
 		}
 		query.Set("after", page.Next)

@@ -59,7 +59,8 @@ func (c *listenCommand) Run(ctx context.Context, s *session) error {
 	if err != nil {
 		return unlessStopped(ctx, err)
 	}
-	if w.printIntro(ctx, "posting to "+u.String()); c.Secret == "" {
+	w.printIntro(ctx, "posting to "+u.String())
+	if c.Secret == "" {
 		f.say(terminal.Dim, "Signing with %s (--secret keeps one).", sub.Secrets[0].Value)
 	}
 	e := &endpoint{target: pusher.Target(sub), address: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), u.Scheme)), log: f}
@@ -70,7 +71,10 @@ func (c *listenCommand) Run(ctx context.Context, s *session) error {
 func (c *listenCommand) subscription(p *push.Pusher) (sub subscription.Subscription, err error) {
 	sub = subscription.Default()
 	sub.BatchSize = 1 // valid in every format; the server makes the batches
-	sub.Slug, sub.Endpoint, sub.Format, sub.Trusted = "qsb_listen000000", c.To, subscription.Format(c.Format), true
+	sub.Slug = "qsb_listen000000"
+	sub.Endpoint = c.To
+	sub.Format = subscription.Format(c.Format)
+	sub.Trusted = true
 	if !strings.Contains(c.To, "://") {
 		sub.Endpoint = "http://" + c.To
 	}
@@ -118,7 +122,8 @@ func (e *endpoint) Reserve(ctx context.Context) (consumer.Slot, error) {
 		switch {
 		case err == nil:
 			_ = conn.Close() // nothing was written
-			if e.up.Store(true); e.complained.Swap(false) {
+			e.up.Store(true)
+			if e.complained.Swap(false) {
 				e.log.say(terminal.Plain, "%s answers.", e.address)
 			}
 			continue

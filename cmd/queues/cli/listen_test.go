@@ -17,7 +17,8 @@ var secret = regexp.MustCompile(`whsec_[\w+/=]+`)
 
 func TestListenShowsWhatAnswersDid(t *testing.T) {
 	t.Parallel()
-	w, h := withDeadLetters(t, 0), newHandler(t)
+	w := withDeadLetters(t, 0)
+	h := newHandler(t)
 	w.sqs("SetQueueAttributes", `{"QueueUrl":"jobs","Attributes":{"RedrivePolicy":%q}}`, `{"maxReceiveCount":5,"deadLetterTargetArn":"arn:aws:sqs:us-east-1:000000000000:dead"}`)
 	w.sendAll("jobs", "a", "b", "c")
 	p := w.run(piped(""), "listen --table jobs -H X-Key:1 --to "+h.URL).says("jobs: 3 visible, posting to " + h.URL)
@@ -41,7 +42,8 @@ func TestListenShowsWhatAnswersDid(t *testing.T) {
 
 func TestListenCreatesTheQueueAndSpeaksEachFormat(t *testing.T) {
 	t.Parallel()
-	w, h := newFixture(t, server.Config{}), newHandler(t)
+	w := newFixture(t, server.Config{})
+	h := newHandler(t)
 	const key = "whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="
 	for format, want := range map[string]string{"queues": `"groupId":"g"`, "lambda": `"stringValue":"shop"`, "sqsd": "<héllo>"} {
 		name := format + ".fifo"
@@ -58,7 +60,8 @@ func TestListenCreatesTheQueueAndSpeaksEachFormat(t *testing.T) {
 
 func TestListenCostsNoReceivesWhileTheEndpointIsDownOrAtCtrlC(t *testing.T) {
 	t.Parallel()
-	w, h := newFixture(t, server.Config{}, "jobs"), newHandler(t)
+	w := newFixture(t, server.Config{}, "jobs")
+	h := newHandler(t)
 	// The port is bound, so that no other test gets it, and refuses connections until it listens.
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
 	w.must(err)

@@ -76,7 +76,7 @@ func newHandler(t *testing.T) *handler {
 	h := &handler{t: t, calls: make(chan *call, 16)}
 	h.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		c := &call{r.Clone(r.Context()), string(body), make(chan func(http.ResponseWriter), 1)}
+		c := &call{Request: r.Clone(r.Context()), body: string(body), answers: make(chan func(http.ResponseWriter), 1)}
 		c.Body = io.NopCloser(bytes.NewReader(body))
 		h.calls <- c
 		select {
@@ -113,7 +113,10 @@ func (c *call) answer(status int, body string) {
 	if id := messageID.FindStringSubmatch(c.body); id != nil {
 		body = strings.ReplaceAll(body, "FIRST", id[1])
 	}
-	c.answers <- func(w http.ResponseWriter) { w.WriteHeader(status); io.WriteString(w, body) }
+	c.answers <- func(w http.ResponseWriter) {
+		w.WriteHeader(status)
+		io.WriteString(w, body)
+	}
 }
 
 // says waits for a text of a command that goes on.
@@ -149,7 +152,8 @@ func (w *fixture) wantLeft(queue, want string) {
 		n, _ := strconv.Atoi(m.Attributes["ApproximateReceiveCount"])
 		got = append(got, fmt.Sprintf("%s:%d", m.Body, n-1))
 	}
-	if slices.Sort(got); strings.Join(got, " ") != want {
+	slices.Sort(got)
+	if strings.Join(got, " ") != want {
 		w.t.Errorf("%s has %q, want %q", queue, got, want)
 	}
 }

@@ -69,7 +69,8 @@ func joinNegative(args []string) []string {
 		if arg == "--" {
 			return append(joined, args[i:]...)
 		}
-		if last := len(joined) - 1; i > 0 && negative.MatchString(arg) && strings.HasPrefix(args[i-1], "--") && !strings.Contains(args[i-1], "=") {
+		last := len(joined) - 1
+		if i > 0 && negative.MatchString(arg) && strings.HasPrefix(args[i-1], "--") && !strings.Contains(args[i-1], "=") {
 			joined[last] += "=" + arg
 			continue
 		}

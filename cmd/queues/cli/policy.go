@@ -68,7 +68,9 @@ func (c explainCommand) Run(ctx context.Context, env Env) error {
 	table := tabwriter.NewWriter(env.Out, 0, 0, 2, ' ', 0)
 	_, _ = fmt.Fprintln(table, "\nPOLICY\tSTATEMENT\tEFFECT\tJUDGEMENT") // Flush has the error
 	for _, j := range all {
-		of, effect, why := "of the queue", "allow", j.Verdict.String()
+		of := "of the queue"
+		effect := "allow"
+		why := j.Verdict.String()
 		if j.Policy >= 0 {
 			of = fmt.Sprintf("%d of the principal", j.Policy+1)
 		}
@@ -97,7 +99,8 @@ func (c explainCommand) request(ctx context.Context) (*policy.Request, error) {
 	r.Resource = policy.Resource{Partition: arn.Partition(c.Region), Region: c.Region, Account: who.Who.Account}
 	switch {
 	case actions == policy.Operate:
-		r.Resource.Region, r.Resource.Account = "", ""
+		r.Resource.Region = ""
+		r.Resource.Account = ""
 		return r, nil
 	case actions == policy.ListQueues:
 		return r, nil

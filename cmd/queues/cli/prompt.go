@@ -46,7 +46,9 @@ type interruptible struct {
 
 func (i interruptible) Read(p []byte) (int, error) {
 	var n int
-	own, done := make([]byte, len(p)), make(chan error, 1) // the read may outlive p
+	// The read may outlive p.
+	own := make([]byte, len(p))
+	done := make(chan error, 1)
 	go func() {
 		var err error
 		n, err = i.r.Read(own)

@@ -58,7 +58,8 @@ func (c *purgeCommand) Run(ctx context.Context, s *session) error {
 		if err != nil {
 			return fmt.Errorf("the messages were not saved, so they stay: %w", err)
 		}
-		result.Saved, result.File = saved, c.Save
+		result.Saved = saved
+		result.File = c.Save
 		s.narration().Say(terminal.Plain, "Saved %s to %s.", messages(saved), c.Save)
 	}
 	if err := s.Post(ctx, queuePath(c.Name)+"/purge", map[string]string{"confirm": c.Confirm}, &q); err != nil {
@@ -132,7 +133,8 @@ func (s *session) export(ctx context.Context, q *apitypes.QueueDetail, to io.Wri
 	whole := true
 	_, err = io.Copy(writerFunc(func(part []byte) (int, error) {
 		stall.Reset(adminclient.CallTimeout)
-		lines, whole = lines+int64(bytes.Count(part, []byte("\n"))), bytes.HasSuffix(part, []byte("\n"))
+		lines += int64(bytes.Count(part, []byte("\n")))
+		whole = bytes.HasSuffix(part, []byte("\n"))
 		s.errOut.Progress(lines, q.Messages(), "%s of %s saved.", number(lines), number(q.Messages()))
 		return to.Write(part)
 	}), body)

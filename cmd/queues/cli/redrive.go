@@ -76,7 +76,8 @@ func (c *redriveCommand) Run(ctx context.Context, s *session) error {
 		defer s.out.JSON(r)
 	}
 	r.printPlan(c.Name)
-	switch p := &r.Plan.v; {
+	p := &r.Plan.v
+	switch {
 	case c.DryRun || p.Matched == 0:
 		return nil
 	case p.Count == 0:
@@ -87,7 +88,8 @@ func (c *redriveCommand) Run(ctx context.Context, s *session) error {
 
 // resendChosen tries one message and resends the rest, as flags and answers say.
 func (c *redriveCommand) resendChosen(ctx context.Context, r *resend) error {
-	first, rest := c.First, c.Yes
+	first := c.First
+	rest := c.Yes
 	if !first && !rest {
 		if !r.interactive {
 			return usage("nothing was resent: add --yes to do it, --first to try one, or --dry-run to look only")
@@ -104,7 +106,8 @@ func (c *redriveCommand) resendChosen(ctx context.Context, r *resend) error {
 	}
 	if !rest && r.interactive {
 		answer, err := r.choose("Resend the other %s (r), or keep them (K)?", number(r.order.Expect))
-		if rest = answer == 'r'; err != nil {
+		rest = answer == 'r'
+		if err != nil {
 			return err
 		}
 	}
@@ -118,7 +121,8 @@ func (c *redriveCommand) resendChosen(ctx context.Context, r *resend) error {
 // dryRun makes the plan, and binds the order to the messages that it has seen.
 func (r *resend) dryRun(ctx context.Context) error {
 	defer r.errOut.EndProgress()
-	o, p := r.order, &r.Plan.v
+	o := r.order
+	p := &r.Plan.v
 	for o.DryRun = true; ; o.After = p.Next {
 		if err := r.Post(ctx, r.path, o, &r.Plan); err != nil {
 			return err
@@ -133,7 +137,8 @@ func (r *resend) dryRun(ctx context.Context) error {
 }
 
 func (r *resend) printPlan(name string) {
-	p, out := &r.Plan.v, r.narration()
+	p := &r.Plan.v
+	out := r.narration()
 	out.Say(terminal.Bold, "%s of %s in %s would be resent", number(p.Count), messages(p.Of), name)
 	for _, t := range p.Targets {
 		out.Say(terminal.Plain, "%s to %s.", count(t.Count, "goes", "go"), t.Queue)

@@ -70,7 +70,8 @@ func (r *resend) tryOne(ctx context.Context, wait time.Duration) error {
 		r.errOut.Progress(0, 0, "It %s.", cmp.Or(outcomes[t.Outcome], "is on its way"))
 		return t.Outcome == "waiting" || t.Outcome == "in_flight" || t.Outcome == "" && t.State == "running"
 	})
-	r.Moved, r.order.Expect = t.Moved, r.order.Expect-t.Moved
+	r.Moved = t.Moved
+	r.order.Expect -= t.Moved
 	switch {
 	case err != nil && ctx.Err() == nil:
 		return err

@@ -52,7 +52,10 @@ func TestRedriveTriesOneFirst(t *testing.T) {
 			w := withDeadLetters(t, 2)
 			p := w.run(typed(test.keys), "redrive dead "+test.flags)
 			var got []received
-			gatewaytest.WaitFor(t, "the first message", func() bool { got = w.receive("jobs"); return got != nil })
+			gatewaytest.WaitFor(t, "the first message", func() bool {
+				got = w.receive("jobs")
+				return got != nil
+			})
 			w.wantVisible("dead", 2)
 			if test.deletes {
 				w.sqs("DeleteMessage", `{"QueueUrl":"jobs","ReceiptHandle":%q}`, got[0].ReceiptHandle)
@@ -83,7 +86,10 @@ func TestRedriveTask(t *testing.T) {
 	p.err.Wait(t, "No answer since")
 	w.start()
 	p.err.Wait(t, fmt.Sprintf(" of %d moved, 100 a second", left))
-	gatewaytest.WaitFor(t, "the task", func() bool { w.clock.Advance(time.Second); return w.visible("dead") == 0 })
+	gatewaytest.WaitFor(t, "the task", func() bool {
+		w.clock.Advance(time.Second)
+		return w.visible("dead") == 0
+	})
 	p.ends(0, "░", fmt.Sprintf("Resent %d messages.", left))
 	w.wantVisible("jobs", 150)
 }

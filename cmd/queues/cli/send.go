@@ -71,7 +71,8 @@ func (c *sendCommand) Run(ctx context.Context, s *session) error {
 		if err := out.sendLines(ctx); err != nil {
 			return fmt.Errorf("stopped after line %d, with %s sent: %w", out.done, messages(out.sent), err)
 		}
-		if s.errOut.EndProgress(); !s.json {
+		s.errOut.EndProgress()
+		if !s.json {
 			s.out.Say(terminal.Plain, "Sent %s to %s.", messages(out.sent), c.Name)
 		}
 		return nil
@@ -112,7 +113,8 @@ func (s *sender) sendLines(ctx context.Context) error {
 		if end != nil {
 			return s.flush(ctx)
 		}
-		if read += int64(len(line)); !s.interactive && (!s.json || s.out.Columns() == 0) {
+		read += int64(len(line))
+		if !s.interactive && (!s.json || s.out.Columns() == 0) {
 			s.errOut.Progress(read, s.inBytes, "%s sent", number(s.sent))
 		}
 	}
@@ -131,7 +133,8 @@ func (s *sender) add(ctx context.Context, body []byte, line int) error {
 	size := len(body)
 	for _, name := range slices.Sorted(maps.Keys(s.Attribute)) {
 		a := apitypes.Attribute{Name: name, Type: "String", Value: s.Attribute[name]}
-		m.Attributes, size = append(m.Attributes, a), size+len(a.Name+a.Type+a.Value)
+		m.Attributes = append(m.Attributes, a)
+		size += len(a.Name + a.Type + a.Value)
 	}
 	switch {
 	case size > maxBytes:
@@ -143,7 +146,8 @@ func (s *sender) add(ctx context.Context, body []byte, line int) error {
 			return err
 		}
 	}
-	s.batch, s.bytes = append(s.batch, m), s.bytes+size
+	s.batch = append(s.batch, m)
+	s.bytes += size
 	return nil
 }
 
@@ -168,7 +172,8 @@ func (s *sender) flush(ctx context.Context) (refused error) {
 			refused = &adminclient.Error{Code: r.v.Error.Code, Text: r.v.Error.Message}
 		}
 	}
-	s.batch, s.bytes = s.batch[:0], 0
+	s.batch = s.batch[:0]
+	s.bytes = 0
 	return refused
 }
 
@@ -186,7 +191,8 @@ func (s *sender) report(r verbatim[apitypes.SendResult]) {
 	case r.v.Duplicate:
 		s.errOut.Say(terminal.Warn, "%s is a duplicate, and was not stored again.", what)
 	default:
-		if s.sent++; !s.json && !s.Lines {
+		s.sent++
+		if !s.json && !s.Lines {
 			s.out.Say(terminal.Plain, "Sent to %s: ID %s, MessageId %s.", s.Name, r.v.ID, r.v.MessageID)
 		}
 	}

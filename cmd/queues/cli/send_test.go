@@ -89,11 +89,18 @@ func TestInterruptedSend(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{}, "jobs")
 	started := make(chan *process, 1)
-	w.modify.Store(new(func(*http.Response) { w.modify.Store(nil); (<-started).interrupt() }))
+	w.modify.Store(new(func(*http.Response) {
+		w.modify.Store(nil)
+		(<-started).interrupt()
+	}))
 	p := w.run(piped(strings.Repeat("x\n", 30)), "send jobs --lines")
 	started <- p
 	p.ends(1, "stopped after line 10, with 10 messages sent")
-	w.modify.Store(new(func(r *http.Response) { w.modify.Store(nil); r.Body.Close(); panic(http.ErrAbortHandler) }))
+	w.modify.Store(new(func(r *http.Response) {
+		w.modify.Store(nil)
+		r.Body.Close()
+		panic(http.ErrAbortHandler)
+	}))
 	w.run(piped(""), "send jobs x").ends(1, "may have been carried out")
 	w.wantVisible("jobs", 11)
 }

@@ -63,7 +63,8 @@ func TestSettings(t *testing.T) {
 	for _, command := range []string{"serve", "dev"} {
 		check := func(t *testing.T, want server.Config, args ...string) {
 			t.Helper()
-			want.Dev, want.TestBench = command == "dev", command == "dev"
+			want.Dev = command == "dev"
+			want.TestBench = command == "dev"
 			got := parseConfig(t, append([]string{command}, args...)...)
 			if diff := cmp.Diff(want, got); diff != "" {
 				t.Errorf("config (-want +got):\n%s", diff)

@@ -40,6 +40,9 @@ func TestTokens(t *testing.T) {
 	w.run(env, "show jobs").ends(0, "(17 bytes, card)", "Bodies need queue:Peek.")
 	w.run(env, "purge jobs").ends(1, "sqs:PurgeQueue")
 	w.run(env, "ls", "--admin", "queues.invalid:9325").ends(2, "could read the token")
-	w.modify.Store(new(func(r *http.Response) { r.StatusCode, r.Header["Location"] = 307, []string{"http://queues.invalid"} }))
+	w.modify.Store(new(func(r *http.Response) {
+		r.StatusCode = 307
+		r.Header["Location"] = []string{"http://queues.invalid"}
+	}))
 	w.run(env, "show jobs").ends(1, "307")
 }

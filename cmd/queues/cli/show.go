@@ -54,7 +54,8 @@ func (c *showCommand) Run(ctx context.Context, s *session) error {
 	if err := s.Get(ctx, queuePath(c.Name), nil, &view.Queue); err != nil {
 		return err
 	}
-	q, query := &view.Queue.v, c.query()
+	q := &view.Queue.v
+	query := c.query()
 	query.Set("state", strings.ReplaceAll(c.State, "-", "_"))
 	if q.IsDeadLetterQueue && q.Can.Bodies {
 		if err := s.Get(ctx, queuePath(c.Name)+"/shared", query, &view.Shared); err != nil {

@@ -57,7 +57,8 @@ func TestListForPrograms(t *testing.T) {
 		t.Errorf("%d lines, want %d", got, len(names))
 	}
 	var q struct{ Name, Kind string }
-	if w.run(typed(""), "ls q0007 --json").ends(0).decode(&q); q.Name != "q0007" || q.Kind != "standard" {
+	w.run(typed(""), "ls q0007 --json").ends(0).decode(&q)
+	if q.Name != "q0007" || q.Kind != "standard" {
 		t.Errorf("got %+v, want q0007 with all fields of the API", q)
 	}
 	w.run(typed(""), "ls").ends(0, "No queue needs you", fmt.Sprint(n-40, " more"))
@@ -73,7 +74,8 @@ func TestShowFindsAndReceivesNothing(t *testing.T) {
 	m := w.send("jobs", "needle")
 	for _, flags := range []string{"--find needle", "--state visible", "--newest -n1"} {
 		var view struct{ Messages []sent }
-		if w.run(piped(""), "show jobs "+flags).ends(0).decode(&view); len(view.Messages) != 1 || view.Messages[0] != m {
+		w.run(piped(""), "show jobs "+flags).ends(0).decode(&view)
+		if len(view.Messages) != 1 || view.Messages[0] != m {
 			t.Errorf("%s: got %v, want %v", flags, view.Messages, m)
 		}
 	}
@@ -101,7 +103,8 @@ func TestHostileBodies(t *testing.T) {
 			t.Errorf("not escaped: %q", got)
 		}
 	}
-	if tails[1].decode(&m); m.Body != body {
+	tails[1].decode(&m)
+	if m.Body != body {
 		t.Errorf("a program got %q, want %q", m.Body, body)
 	}
 }

@@ -88,9 +88,12 @@ func (c *subscribeCommand) change() (subscription.Change, error) {
 }
 
 func (c *subscribeCommand) Run(ctx context.Context, s *session) (err error) {
-	method, verb, path := http.MethodPost, "Made", queuePath(c.Name)+"/subscription"
+	method := http.MethodPost
+	verb := "Made"
+	path := queuePath(c.Name) + "/subscription"
 	if c.Update {
-		method, verb = http.MethodPatch, "Changed"
+		method = http.MethodPatch
+		verb = "Changed"
 	} else if c.To == "" || c.NewSecret {
 		return usage("give --to URL for a new subscription, or --update to change one")
 	}

@@ -11,7 +11,8 @@ import (
 
 func TestLifeOfASubscription(t *testing.T) {
 	t.Parallel()
-	w, h := newFixture(t, server.Config{}, "jobs"), newHandler(t)
+	w := newFixture(t, server.Config{}, "jobs")
+	h := newHandler(t)
 	w.run(typed(""), "pause jobs").ends(1, "jobs has no subscription or function")
 	w.run(typed(""), "subscribe jobs --batch-timeout 0 -H X-Key:1 --to "+h.URL).ends(0, "whsec_")
 	w.run(typed(""), "subscribe jobs --to "+h.URL).ends(1, "--update")

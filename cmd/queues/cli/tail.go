@@ -31,7 +31,8 @@ type tailPage struct {
 }
 
 func (c *tailCommand) Run(ctx context.Context, s *session) error {
-	path, full := queuePath(c.Name)+"/tail", c.Full || s.json || s.out.Columns() == 0
+	path := queuePath(c.Name) + "/tail"
+	full := c.Full || s.json || s.out.Columns() == 0
 	var page tailPage
 	if err := s.Get(ctx, path, nil, &page); err != nil {
 		return err
@@ -48,7 +49,8 @@ func (c *tailCommand) Run(ctx context.Context, s *session) error {
 			query.Set("wait", "3")
 		}
 		page = tailPage{}
-		if err := s.getWithRetry(ctx, path, query, &page); ctx.Err() != nil && c.Count == 0 {
+		err := s.getWithRetry(ctx, path, query, &page)
+		if ctx.Err() != nil && c.Count == 0 {
 			break // Ctrl-C is the usual end
 		} else if err != nil {
 			return err
@@ -64,7 +66,8 @@ func (c *tailCommand) Run(ctx context.Context, s *session) error {
 		}
 		for _, m := range page.Messages {
 			s.printSent(m, full)
-			if seen++; seen == c.Count {
+			seen++
+			if seen == c.Count {
 				return nil
 			}
 		}
@@ -77,7 +80,8 @@ func (s *session) printSent(m verbatim[apitypes.TailMessage], full bool) {
 		s.out.JSON(m)
 		return
 	}
-	head, body := terminal.Escape(s.clock(m.v.Sent.Time)+"  "+m.v.ID+"  "), terminal.Escape(bodyText(&m.v.Message))
+	head := terminal.Escape(s.clock(m.v.Sent.Time) + "  " + m.v.ID + "  ")
+	body := terminal.Escape(bodyText(&m.v.Message))
 	if m.v.Group != "" {
 		head += terminal.Escape(m.v.Group) + "  "
 	}

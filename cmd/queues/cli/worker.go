@@ -55,7 +55,10 @@ type worker struct {
 // startWorker joins the server, waiting until it is reachable.
 func startWorker(ctx context.Context, s *session, f *deliveryLog, flags *workerFlags, request relay.Join) (*worker, error) {
 	w := &worker{api: s, log: f, path: "/workers/" + rand.Text(), request: request, grace: flags.Grace, create: flags.Create}
-	err := w.withRetry(ctx, func() (err error) { w.joined, err = w.join(ctx); return err })
+	err := w.withRetry(ctx, func() (err error) {
+		w.joined, err = w.join(ctx)
+		return err
+	})
 	if adminclient.CodeOf(err) == "invalid_request" {
 		err = usage("%s", terminal.Escape(err.Error()))
 	}
@@ -105,7 +108,8 @@ func lacksOwnQueue(err error) bool {
 func (w *worker) withRetry(ctx context.Context, call func() error) error {
 	err := call()
 	for wait := adminclient.MinBackoff; ctx.Err() == nil; wait = min(2*wait, adminclient.MaxBackoff) {
-		switch code := adminclient.CodeOf(err); {
+		code := adminclient.CodeOf(err)
+		switch {
 		case lacksOwnQueue(err):
 			w.log.noteMissingQueue(func() string { return w.waitingText(ctx) })
 		case code == relay.CodeNoQueueYet, code == "queue_deleted_recently":
@@ -166,14 +170,23 @@ func unlessStopped(ctx context.Context, err error) error {
 // outlive returns a context that ends some time after its parent.
 func outlive(parent context.Context, by time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(parent))
-	forget := context.AfterFunc(parent, func() { pause(ctx, by); cancel() })
-	return ctx, func() { forget(); cancel() }
+	forget := context.AfterFunc(parent, func() {
+		pause(ctx, by)
+		cancel()
+	})
+	return ctx, func() {
+		forget()
+		cancel()
+	}
 }
 
 func (w *worker) sendHeartbeats(ctx context.Context) error {
 	for pause(ctx, relay.Heartbeat) {
 		var j relay.Joined
-		if err := w.withRetry(ctx, func() (err error) { j, err = w.join(ctx); return err }); err != nil {
+		if err := w.withRetry(ctx, func() (err error) {
+			j, err = w.join(ctx)
+			return err
+		}); err != nil {
 			return err
 		}
 		w.log.state(j)

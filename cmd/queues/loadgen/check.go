@@ -60,7 +60,8 @@ func Attributes(attributes ...string) Check {
 // Tags accepts a response with exactly these tags, given as alternating keys and
 // values.
 func Tags(tags ...string) Check {
-	have, n := all(tags, func(key, value string) string { return "<Key>" + key + "</Key><Value>" + value + "</Value>" }), len(tags)/2
+	have := all(tags, func(key, value string) string { return "<Key>" + key + "</Key><Value>" + value + "</Value>" })
+	n := len(tags) / 2
 	return func(r *Request, body []byte) bool {
 		if !have(r, body) {
 			return false
@@ -77,7 +78,8 @@ func Tags(tags ...string) Check {
 func all(pairs []string, xml func(name, value string) string) Check {
 	var wanted [][2][]byte
 	for i := 0; i+1 < len(pairs); i += 2 {
-		name, value := pairs[i], pairs[i+1]
+		name := pairs[i]
+		value := pairs[i+1]
 		wanted = append(wanted, [2][]byte{JSON: []byte(`"` + name + `":"` + value + `"`), Query: []byte(xml(name, value))})
 	}
 	return func(r *Request, body []byte) bool {

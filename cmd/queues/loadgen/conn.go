@@ -70,7 +70,10 @@ func (c *Conn) again() error {
 	if err != nil {
 		return err
 	}
-	c.Conn, c.start, c.end, c.ended = open, 0, 0, false
+	c.Conn = open
+	c.start = 0
+	c.end = 0
+	c.ended = false
 	return nil
 }
 
@@ -193,7 +196,8 @@ func (c *Conn) take(n int) ([]byte, error) {
 func (c *Conn) fill() error {
 	switch {
 	case c.start == c.end:
-		c.start, c.end = 0, 0
+		c.start = 0
+		c.end = 0
 	case c.end == len(c.buf) && c.start > 0:
 		c.end = copy(c.buf, c.buf[c.start:c.end])
 		c.start = 0

@@ -165,7 +165,10 @@ func (l *load) reportProgress(ctx context.Context) func() {
 			l.options.Progress(l.messages.Load(), l.failures.Load())
 		}
 	})
-	return func() { stop(); wg.Wait() }
+	return func() {
+		stop()
+		wg.Wait()
+	}
 }
 
 // Pause waits, unless the context ends.
@@ -205,7 +208,8 @@ func (l *load) readUsage() (usage, error) {
 
 func (s usage) since(before usage) Measure {
 	if s.gone || before.gone {
-		s.server, before.server = 0, 0
+		s.server = 0
+		before.server = 0
 	}
 	return Measure{
 		Elapsed: s.at.Sub(before.at), Jobs: s.jobs - before.jobs, Messages: s.messages - before.messages,

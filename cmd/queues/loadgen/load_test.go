@@ -76,7 +76,10 @@ func TestStrictLoadEndsAtAFailure(t *testing.T) {
 	for name, answer := range map[string]func(w http.ResponseWriter){
 		"Status": func(w http.ResponseWriter) { w.WriteHeader(500) },
 		"Empty":  func(w http.ResponseWriter) { io.WriteString(w, "{}") },
-		"Ending": func(w http.ResponseWriter) { w.Header().Set("Connection", "close"); io.WriteString(w, sentAnswer) },
+		"Ending": func(w http.ResponseWriter) {
+			w.Header().Set("Connection", "close")
+			io.WriteString(w, sentAnswer)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -223,7 +226,10 @@ func TestCPUTimeOfServersOwn(t *testing.T) {
 	t.Parallel()
 	s := against(t, func(_ int64, w http.ResponseWriter) { io.WriteString(w, sentAnswer) })
 	calls := 0
-	s.CPU = func() (time.Duration, error) { calls++; return time.Duration(calls) * time.Second, nil }
+	s.CPU = func() (time.Duration, error) {
+		calls++
+		return time.Duration(calls) * time.Second, nil
+	}
 	m, err := Run(t.Context(), s, Options{Conns: 1, Jobs: 10}, send(s))
 	if err != nil || m.Server != time.Second {
 		t.Errorf("%v, %v", m.Server, err)

@@ -93,7 +93,8 @@ func (f *form) number(name string, n int) {
 func (f *form) next(a Action, i int) {
 	switch {
 	case f.query:
-		f.list, f.entry = entryLists[a], i+1
+		f.list = entryLists[a]
+		f.entry = i + 1
 	case i == 0:
 		f.name("Entries")
 		f.b = append(f.b, '[', '{')
@@ -136,7 +137,8 @@ func (f *form) attributes(pairs ...string) { f.pairs("Attributes", "Attribute", 
 func (f *form) pairs(json, query, key string, pairs []string) {
 	if f.query {
 		for i := 0; i+1 < len(pairs); i += 2 {
-			f.list, f.entry = query, i/2+1
+			f.list = query
+			f.entry = i/2 + 1
 			f.text(key, pairs[i])
 			f.text("Value", pairs[i+1])
 		}

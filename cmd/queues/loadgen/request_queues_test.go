@@ -5,7 +5,12 @@ import "testing"
 // Both protocols encode the same members for every queue request.
 func TestQueueRequests(t *testing.T) {
 	t.Parallel()
-	const queue, account, from, to = "http://h:1/000000000000/q", "123456789012", "arn:aws:sqs:us-east-1:000000000000:q", "arn:aws:sqs:us-east-1:000000000000:p"
+	const (
+		queue   = "http://h:1/000000000000/q"
+		account = "123456789012"
+		from    = "arn:aws:sqs:us-east-1:000000000000:q"
+		to      = "arn:aws:sqs:us-east-1:000000000000:p"
+	)
 	checkRequests(t, map[string]requestTest{
 		"CreateQueue": {
 			func(w *Wire) []byte { return w.CreateQueue("q.fifo", true).Bytes() },

@@ -76,7 +76,10 @@ func flatten(into map[string]string, prefix string, value any) {
 // Both protocols encode the same members for every request.
 func TestRequests(t *testing.T) {
 	t.Parallel()
-	const queue, handle = "http://h:1/000000000000/q", "AQEB+/x="
+	const (
+		queue  = "http://h:1/000000000000/q"
+		handle = "AQEB+/x="
+	)
 	body := bodyOf(100)
 	var scratch []byte
 	tests := map[string]requestTest{

@@ -113,7 +113,8 @@ func (s *Server) each(ctx context.Context, n int, request func(i int) *Request) 
 		}
 		r := request(i)
 		body, err := c.Do(r.Action, r.Bytes())
-		if cause := context.Cause(ctx); err != nil && cause != nil {
+		cause := context.Cause(ctx)
+		if err != nil && cause != nil {
 			err = cause // the connection error is only a consequence
 		}
 		if err != nil {

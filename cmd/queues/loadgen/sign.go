@@ -47,7 +47,8 @@ func (s *Signer) authorization(method, path string, headers []header, body []byt
 		names[i] = h.name
 		canonical.WriteString(h.name + ":" + h.value + "\n")
 	}
-	signed, hash := strings.Join(names, ";"), sha256.Sum256(body)
+	signed := strings.Join(names, ";")
+	hash := sha256.Sum256(body)
 	canonical.WriteString("\n" + signed + "\n" + hex.EncodeToString(hash[:]))
 	sum := sha256.Sum256([]byte(canonical.String()))
 	scope := s.scope(at)

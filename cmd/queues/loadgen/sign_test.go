@@ -10,7 +10,8 @@ import (
 func TestSignatures(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2015, 8, 30, 12, 36, 0, 0, time.UTC)
-	host, date := header{"host", "example.amazonaws.com"}, header{"x-amz-date", "20150830T123600Z"}
+	host := header{"host", "example.amazonaws.com"}
+	date := header{"x-amz-date", "20150830T123600Z"}
 	tests := map[string]struct {
 		method  string
 		headers []header

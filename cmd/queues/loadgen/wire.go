@@ -107,7 +107,10 @@ func NewWire(o WireOptions) (*Wire, error) {
 // bodyOf returns a body as services send them: JSON, so that it has quotes for the
 // codecs to escape and unescape. A small one is only letters.
 func bodyOf(size int) string {
-	const head, tail = `{"type":"order.created","version":3,"payload":"`, `"}`
+	const (
+		head = `{"type":"order.created","version":3,"payload":"`
+		tail = `"}`
+	)
 	if size < len(head)+len(tail) {
 		return strings.Repeat("x", size)
 	}

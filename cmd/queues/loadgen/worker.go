@@ -18,7 +18,8 @@ type worker struct {
 // use assigns a connection to w.
 func (w *worker) use(c *Conn, l *load) {
 	w.conn = c
-	c.counting, c.actions = &l.counting, &w.actions
+	c.counting = &l.counting
+	c.actions = &w.actions
 }
 
 // work runs one connection's jobs to the end.

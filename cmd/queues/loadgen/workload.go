@@ -73,7 +73,8 @@ func (w Work) sent(c *Conn, request []byte) (int, error) {
 		return 0, err
 	}
 	n, err := w.Wire.Protocol.entries(body, w.Batch)
-	if got := w.Wire.Protocol.count(body, memberMessageID); err == nil && got != n {
+	got := w.Wire.Protocol.count(body, memberMessageID)
+	if err == nil && got != n {
 		return 0, &EntryError{Done: got, Of: n, Body: string(clip(body))}
 	}
 	return n, err
@@ -87,11 +88,13 @@ func SendOne(c *Conn, w *Wire, request []byte) (int, error) {
 
 // sendGrouped sends one request's messages, each to a group.
 func (w Work) sendGrouped(c *Conn, queue int, rng *rand.Rand) (int, error) {
-	groups, dedups := make([]string, w.batch()), make([]string, w.batch())
+	groups := make([]string, w.batch())
+	dedups := make([]string, w.batch())
 	for i := range groups {
 		// Do not use rng, which repeats in every run.
 		id := strconv.FormatUint(rand.Uint64(), 36) + "-" + strconv.FormatUint(rand.Uint64(), 36)
-		if groups[i] = id; w.Groups > 0 {
+		groups[i] = id
+		if w.Groups > 0 {
 			groups[i] = "g" + strconv.Itoa(rng.IntN(w.Groups))
 		}
 		if w.FIFO {
@@ -137,7 +140,8 @@ func (w Work) Attributes() func(int) Job {
 // Cycle sends, receives and deletes on a random queue. The queues need a backlog, so
 // that a receive never depends on the preceding send.
 func (w Work) Cycle() func(int) Job {
-	send, receives := w.sender(), w.receives()
+	send := w.sender()
+	receives := w.receives()
 	return func(i int) Job {
 		rng := w.rng(i)
 		var got []string

@@ -24,7 +24,8 @@ func (s *Server) Call(t testing.TB, route string, in, out any) {
 		body, err = json.Marshal(in)
 		check(t, err)
 	}
-	if response := s.request(t, route, body); out != nil {
+	response := s.request(t, route, body)
+	if out != nil {
 		check(t, json.Unmarshal(response, out))
 	}
 }

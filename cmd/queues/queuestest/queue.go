@@ -59,7 +59,8 @@ func (q *Queue) Send(t testing.TB, body string) string {
 	t.Helper()
 	in := &sqs.SendMessageInput{QueueUrl: &q.URL, MessageBody: &body}
 	if strings.HasSuffix(q.Name, ".fifo") {
-		in.MessageGroupId, in.MessageDeduplicationId = new("queuestest"), new(rand.Text())
+		in.MessageGroupId = new("queuestest")
+		in.MessageDeduplicationId = new(rand.Text())
 	}
 	out, err := q.namespace.Client.SendMessage(contextOf(t), in)
 	check(t, err)

@@ -17,8 +17,12 @@ import (
 
 func TestClockAndFaults(t *testing.T) {
 	t.Parallel()
-	s := queuestest.Start(t, func(c *server.Config) { c.Account, c.Region = "111122223333", "eu-west-1" })
-	q, other := s.CreateQueue(t, "orders", nil), s.CreateQueue(t, "other", nil)
+	s := queuestest.Start(t, func(c *server.Config) {
+		c.Account = "111122223333"
+		c.Region = "eu-west-1"
+	})
+	q := s.CreateQueue(t, "orders", nil)
+	other := s.CreateQueue(t, "other", nil)
 	s.Freeze(t)
 	begun := s.Now(t)
 	q.Inject(t, queuestest.Fault{Kind: "late", Delay: time.Minute, Rate: 1, Seed: 7})
@@ -116,7 +120,8 @@ func TestNamespacesAndResets(t *testing.T) {
 
 func TestFilesAndSnapshots(t *testing.T) {
 	t.Parallel()
-	declared, snapshot := filepath.Join(t.TempDir(), "queues.yaml"), filepath.Join(t.TempDir(), "seeded")
+	declared := filepath.Join(t.TempDir(), "queues.yaml")
+	snapshot := filepath.Join(t.TempDir(), "seeded")
 	if err := os.WriteFile(declared, []byte("queues: {orders: {}}"), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -63,7 +63,8 @@ func (s *Server) Now(t testing.TB) time.Time {
 func (s *Server) Advance(t testing.TB, d time.Duration) {
 	t.Helper()
 	var clock struct{ Settled bool }
-	if s.Call(t, "POST /test/clock", object{"advance": d.String()}, &clock); !clock.Settled {
+	s.Call(t, "POST /test/clock", object{"advance": d.String()}, &clock)
+	if !clock.Settled {
 		t.Log("queuestest: the clock has moved, but some work that fell due is still running")
 	}
 }

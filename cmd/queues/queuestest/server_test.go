@@ -51,9 +51,14 @@ func (s *spy) Fatalf(format string, args ...any) {
 
 func mustFail(t *testing.T, want string, f func(testing.TB)) {
 	t.Helper()
-	s, done := &spy{TB: t}, make(chan struct{})
-	go func() { defer close(done); f(s) }()
-	if <-done; !strings.Contains(s.failure, want) {
+	s := &spy{TB: t}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		f(s)
+	}()
+	<-done
+	if !strings.Contains(s.failure, want) {
 		t.Errorf("the failure is %q, want %q in it", s.failure, want)
 	}
 }

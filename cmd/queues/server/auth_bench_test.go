@@ -32,7 +32,8 @@ const benchSecret = "0123456789012345678901234567890123456789"
 // signed returns a factory for a request signed as the SDKs sign it.
 func signed(action, body string) func() *http.Request {
 	now := time.Now()
-	date, scope := now.UTC().Format("20060102T150405Z"), now.UTC().Format("20060102")+"/us-east-1/sqs/aws4_request"
+	date := now.UTC().Format("20060102T150405Z")
+	scope := now.UTC().Format("20060102") + "/us-east-1/sqs/aws4_request"
 	headers := [][2]string{
 		{"amz-sdk-invocation-id", "00000000-0000-0000-0000-000000000000"},
 		{"amz-sdk-request", "attempt=1; max=3"},
@@ -43,8 +44,12 @@ func signed(action, body string) func() *http.Request {
 		{"x-amz-target", "AmazonSQS." + action},
 		{"x-amzn-query-mode", "true"},
 	}
-	hash := func(text string) string { sum := sha256.Sum256([]byte(text)); return hex.EncodeToString(sum[:]) }
-	canonical, names := "POST\n/\n\n", ""
+	hash := func(text string) string {
+		sum := sha256.Sum256([]byte(text))
+		return hex.EncodeToString(sum[:])
+	}
+	canonical := "POST\n/\n\n"
+	names := ""
 	header := make(http.Header)
 	for _, h := range headers {
 		canonical += h[0] + ":" + h[1] + "\n"
@@ -63,7 +68,8 @@ func signed(action, body string) func() *http.Request {
 	header.Set("Authorization", "AWS4-HMAC-SHA256 Credential=AKIABENCH/"+scope+", SignedHeaders="+names[1:]+", Signature="+hex.EncodeToString(key))
 	return func() *http.Request {
 		r := httptest.NewRequest(http.MethodPost, "/", strings.NewReader(body))
-		r.Host, r.Header = "127.0.0.1:9324", header
+		r.Host = "127.0.0.1:9324"
+		r.Header = header
 		return r
 	}
 }
@@ -86,7 +92,8 @@ func BenchmarkSigned(b *testing.B) {
 			defer a.Close()
 			do := func(r *http.Request) {
 				w := httptest.NewRecorder()
-				if a.gateway.ServeHTTP(w, r); w.Code != http.StatusOK {
+				a.gateway.ServeHTTP(w, r)
+				if w.Code != http.StatusOK {
 					b.Fatalf("%d %s", w.Code, w.Body)
 				}
 			}

@@ -41,7 +41,8 @@ func keysFor(t *testing.T) (file, operator, other string) {
 func TestReachableWithKeys(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
-	c.Listen, c.Admin = "0.0.0.0:0", "0.0.0.0:0"
+	c.Listen = "0.0.0.0:0"
+	c.Admin = "0.0.0.0:0"
 	if err := c.Validate(); err == nil {
 		t.Error("everybody may reach a server without keys")
 	}
@@ -57,7 +58,8 @@ func TestReachableWithKeys(t *testing.T) {
 	run(t, c).waitOutput(t, "whoever reaches the server may do everything")
 
 	c = onFreePorts(t)
-	c.Listen, c.Admin = "0.0.0.0:0", "0.0.0.0:0"
+	c.Listen = "0.0.0.0:0"
+	c.Admin = "0.0.0.0:0"
 	c.Keys, _, _ = keysFor(t)
 	guarded := run(t, c)
 	guarded.waitOutput(t, "the connections are not encrypted")
@@ -104,7 +106,8 @@ func TestReloadAtHangup(t *testing.T) {
 	for name, guarded := range map[string]bool{"Keys": true, "NoKeys": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c, want := onFreePorts(t), "there is nothing to read again"
+			c := onFreePorts(t)
+			want := "there is nothing to read again"
 			if guarded {
 				c.Keys, _, _ = keysFor(t)
 				want = "keys are read"

@@ -113,9 +113,11 @@ func (s *Server) describeFunctions(b *strings.Builder) {
 		address := p.Listener.Addr().String()
 		host, _, _ := net.SplitHostPort(address) // a listener's address has a port
 		local := Reachable(address, "127.0.0.1")
-		network, inside := "--network host", local
+		network := "--network host"
+		inside := local
 		if net.ParseIP(host).IsUnspecified() && len(s.config.LambdaFrom) > 0 {
-			network, inside = "--add-host host.docker.internal:host-gateway", Reachable(address, "host.docker.internal")
+			network = "--add-host host.docker.internal:host-gateway"
+			inside = Reachable(address, "host.docker.internal")
 		}
 		fmt.Fprintf(b, "  lambda  %s consumes the queue %s in %s. Start as many copies as you like:\n", p.Name, p.Queue.Name, p.Queue.Region)
 		fmt.Fprintf(b, "            AWS_LAMBDA_RUNTIME_API=%s ./bootstrap\n", local)

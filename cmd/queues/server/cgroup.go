@@ -39,7 +39,8 @@ func containerMemory(root fs.FS) int64 {
 // and the mount point.
 func memoryMount(line string, unified bool) (top, at string, ok bool) {
 	mount, kind, _ := strings.Cut(line, " - ")
-	of, is := strings.Fields(mount), strings.Fields(kind)
+	of := strings.Fields(mount)
+	is := strings.Fields(kind)
 	if len(of) < 5 || len(is) < 3 {
 		return "", "", false
 	}

@@ -17,7 +17,8 @@ var defaults = Config{
 // Empty fields take their command's defaults.
 func TestDefaults(t *testing.T) {
 	t.Parallel()
-	serve, dev := Config{}.withDefaults(), Config{Dev: true}.withDefaults()
+	serve := Config{}.withDefaults()
+	dev := Config{Dev: true}.withDefaults()
 	if serve.Sync != "full" || serve.Data != "data" {
 		t.Errorf("serve: sync %q, data %q; want full, data", serve.Sync, serve.Data)
 	}
@@ -40,8 +41,18 @@ func TestDefaults(t *testing.T) {
 		if c.Listen != "127.0.0.1:9324" || c.Region != "us-east-1" || c.Account != "000000000000" {
 			t.Errorf("it serves %s, %s on %s", c.Account, c.Region, c.Listen)
 		}
-		c.Listen, c.Region, c.Account, c.Admin, c.AnyAdmin = "", "", "", "", false
-		c.Dev, c.Sync, c.Data, c.Cooldowns, c.APILimits, c.Clock, c.Output = false, "", "", "", "", nil, nil
+		c.Listen = ""
+		c.Region = ""
+		c.Account = ""
+		c.Admin = ""
+		c.AnyAdmin = false
+		c.Dev = false
+		c.Sync = ""
+		c.Data = ""
+		c.Cooldowns = ""
+		c.APILimits = ""
+		c.Clock = nil
+		c.Output = nil
 		if diff := cmp.Diff(defaults, c); diff != "" {
 			t.Errorf("defaults differ from the command line's (-command line +program):\n%s", diff)
 		}

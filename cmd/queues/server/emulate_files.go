@@ -38,7 +38,8 @@ func (c *Config) adoptFiles() error {
 	if err != nil {
 		return fmt.Errorf("--queues: %w", err)
 	}
-	if host := cmp.Or(c.Listen, "127.0.0.1"); r.Server != nil && r.Server.BindPort != 0 && net.ParseIP(host) != nil {
+	host := cmp.Or(c.Listen, "127.0.0.1")
+	if r.Server != nil && r.Server.BindPort != 0 && net.ParseIP(host) != nil {
 		c.Listen = net.JoinHostPort(host, strconv.Itoa(r.Server.BindPort))
 	}
 	set(&c.Region, r.File.Region)

@@ -26,7 +26,8 @@ func mounted(t *testing.T, path, content string) string {
 func TestLikeInitScripts(t *testing.T) {
 	t.Parallel()
 	for _, folder := range []string{"/etc/localstack/init/ready.d", "/docker-entrypoint-initaws.d"} {
-		c, stdout := devLike(t, awsapi.LocalStack), &output{}
+		c := devLike(t, awsapi.LocalStack)
+		stdout := &output{}
 		c.Stdout = stdout
 		c.LikeRoot = mounted(t, folder+"/01.sh", "awslocal sqs create-queue --queue-name jobs --region us-east-1\nawslocal sns create-topic --name news\n")
 		s := transcribe(t, c)
@@ -42,8 +43,10 @@ func TestLikeElasticMQConfiguration(t *testing.T) {
 	t.Parallel()
 	const full = "queues { jobs {} }\nrest-sqs.bind-port = 4100\naws { region = eu-central-1, accountId = 123456789012 }"
 	for conf, arn := range map[string]string{full: "sqs:eu-central-1:123456789012:jobs", "queues { jobs {} }": "sqs:elasticmq:000000000000:jobs"} {
-		c, stdout := devLike(t, awsapi.ElasticMQ), &output{}
-		c.Stdout, c.LikeRoot = stdout, mounted(t, "/opt/elasticmq.conf", conf)
+		c := devLike(t, awsapi.ElasticMQ)
+		stdout := &output{}
+		c.Stdout = stdout
+		c.LikeRoot = mounted(t, "/opt/elasticmq.conf", conf)
 		s := transcribe(t, c)
 		s.expect(arn, "GET /queue/jobs"+askARN, signedAs("x", "us-east-1"))
 		if err := s.end(t); err != nil || !strings.HasPrefix(stdout.String(), "=== ElasticMQ server (Queues ") {

@@ -29,7 +29,9 @@ type transcript struct {
 
 func devLike(t *testing.T, like awsapi.Like) Config {
 	c := onFreePorts(t)
-	c.Dev, c.Like, c.Clock = true, like, storetest.NewManualClock(time.Unix(1_800_000_000, 0))
+	c.Dev = true
+	c.Like = like
+	c.Clock = storetest.NewManualClock(time.Unix(1_800_000_000, 0))
 	if like == awsapi.LocalStack {
 		c.Region = "us-east-1" // whatever AWS_DEFAULT_REGION says
 	}
@@ -85,7 +87,8 @@ func (s *transcript) compare(name string) {
 		}
 	}
 	want, err := os.ReadFile(path)
-	if diff := cmp.Diff(string(want), got); err != nil || diff != "" {
+	diff := cmp.Diff(string(want), got)
+	if err != nil || diff != "" {
 		s.t.Errorf("%s: %v (-want +got):\n%s", path, err, diff)
 	}
 }
@@ -142,7 +145,10 @@ func TestLikeProbes(t *testing.T) {
 func TestLikeLocalStackURLs(t *testing.T) {
 	t.Parallel()
 	s := transcribe(t, devLike(t, awsapi.LocalStack))
-	const create, cloud = "GET /?Action=CreateQueue&QueueName=jobs", ".localhost.localstack.cloud:4566"
+	const (
+		create = "GET /?Action=CreateQueue&QueueName=jobs"
+		cloud  = ".localhost.localstack.cloud:4566"
+	)
 	s.expect(s.Addr()+"/000000000000/jobs<", create)
 	s.expect(s.Addr()+"/queue/eu-west-1/000000000000/jobs<", create, signedAs("test", "eu-west-1"))
 	s.expect(cloud+"/000000000000/jobs<", create, signedAs("test", "us-west-2"), "Host: sqs.us-west-2"+cloud)
@@ -155,7 +161,9 @@ func TestLikeLocalStackURLs(t *testing.T) {
 		"localhost:4566":                 "us-west-2",
 		"sqs.example.com":                "us-west-2",
 	} {
-		url, arn, signed := base+"/000000000000/jobs", "sqs:"+region+":", signedAs("test", "us-west-2")
+		url := base + "/000000000000/jobs"
+		arn := "sqs:" + region + ":"
+		signed := signedAs("test", "us-west-2")
 		s.expect(arn, "GET /"+askARN+"&QueueUrl=http://"+url, signed)
 		host, path, _ := strings.Cut(url, "/")
 		s.expect(arn, "GET /"+path+askARN, signed, "Host: "+host)

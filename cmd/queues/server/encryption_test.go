@@ -30,7 +30,8 @@ import (
 func keyed(t *testing.T) Config {
 	t.Helper()
 	c := onFreePorts(t)
-	c.TestBench, c.EncryptionKeys = true, filepath.Join(t.TempDir(), "encryption.yaml")
+	c.TestBench = true
+	c.EncryptionKeys = filepath.Join(t.TempDir(), "encryption.yaml")
 	wantExit(t, exitOK, "keep a copy", "encryption", "new", "own", "--alias", "alias/mine", "--encryption-keys", c.EncryptionKeys)
 	return c
 }
@@ -70,7 +71,10 @@ func (r *running) ask(t *testing.T, route, body string, status int, text string)
 func TestOperatorsSeeAMissingKey(t *testing.T) {
 	t.Parallel()
 	r := run(t, keyed(t))
-	const q, why = "/api/queues/q", `The encryption key \"own\" is disabled.`
+	const (
+		q   = "/api/queues/q"
+		why = `The encryption key \"own\" is disabled.`
+	)
 	r.want(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
 	r.want(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"{\"a\":\"kept\"}"}`, 200, "")
 	r.ask(t, "GET "+q+"/messages?find=kept", "", 200, "kept")
@@ -172,8 +176,11 @@ func TestRewrapAndSnapshotsKeepMessagesReadable(t *testing.T) {
 	r.ask(t, "POST /test/snapshots/one", "", 200, "")
 
 	other := onFreePorts(t)
-	other.Dev, other.TestBench, other.Data = true, true, ""
-	other.EncryptionKeys, other.Snapshot = c.EncryptionKeys, filepath.Join(t.TempDir(), "snapshot")
+	other.Dev = true
+	other.TestBench = true
+	other.Data = ""
+	other.EncryptionKeys = c.EncryptionKeys
+	other.Snapshot = filepath.Join(t.TempDir(), "snapshot")
 	os.WriteFile(other.Snapshot, []byte(r.ask(t, "GET /test/snapshots/one", "", 200, "")), 0o600)
 	run(t, other).want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "kept")
 
@@ -256,7 +263,8 @@ func TestNoPlainTextInAnyFile(t *testing.T) {
 	t.Parallel()
 	const body = `{"a":"secret-body"}`
 	large := strings.Repeat("secret-large ", 90_000)
-	hash, digest := sha256.Sum256([]byte(body)), sha256.Sum256([]byte(large))
+	hash := sha256.Sum256([]byte(body))
+	digest := sha256.Sum256([]byte(large))
 	secrets := []string{
 		"secret-body", "secret-name", "secret-type", "secret-value", "secret-trace", "secret-dedup", "secret-edit", "secret-filter", "secret-large",
 		"secret-header", "secret-query", signingSecret,
@@ -265,10 +273,12 @@ func TestNoPlainTextInAnyFile(t *testing.T) {
 	for _, encrypted := range []bool{true, false} {
 		t.Run(fmt.Sprint(encrypted), func(t *testing.T) {
 			t.Parallel()
-			c, secrets := keyed(t), slices.Clone(secrets)
+			c := keyed(t)
+			secrets := slices.Clone(secrets)
 			keys, _ := os.ReadFile(c.EncryptionKeys)
 			if !encrypted {
-				c.EncryptionKeys, keys = "", nil
+				c.EncryptionKeys = ""
+				keys = nil
 			}
 			for _, found := range regexp.MustCompile(`material: (.*)`).FindAllSubmatch(keys, -1) {
 				material, _ := base64.StdEncoding.DecodeString(string(found[1]))
@@ -300,7 +310,8 @@ func TestNoPlainTextInAnyFile(t *testing.T) {
 			readAll(root, "stopped ", files)
 			files["log"] = []byte(r.output.String())
 			for _, name := range []string{"running queues.db-wal", "stopped queues.db", "stopped backup", "snapshot"} {
-				if found := bytes.Contains(files[name], []byte("secret-body")); len(files[name]) == 0 || found == encrypted {
+				found := bytes.Contains(files[name], []byte("secret-body"))
+				if len(files[name]) == 0 || found == encrypted {
 					t.Errorf("%s has %d bytes, and the body: %t", name, len(files[name]), found)
 				}
 			}

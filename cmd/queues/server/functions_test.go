@@ -19,7 +19,8 @@ func TestFunctionsChangeWhileServing(t *testing.T) {
 	defer a.startConsumers(t.Context())()
 	before := a.functionListeners()
 	var text strings.Builder
-	if a.describeFunctions(&text); !strings.Contains(text.String(), "--network host -e AWS_LAMBDA_RUNTIME_API="+before[0].Addr().String()+" IMAGE") {
+	a.describeFunctions(&text)
+	if !strings.Contains(text.String(), "--network host -e AWS_LAMBDA_RUNTIME_API="+before[0].Addr().String()+" IMAGE") {
 		t.Errorf("the start says:\n%s", &text)
 	}
 

@@ -125,7 +125,8 @@ func (o auditWriter) Write(text []byte) (int, error) {
 func (o *logWriter) add(text []byte) *chunk {
 	last := len(o.chunks) - 1
 	if last < 0 || len(o.chunks[last].text) >= chunkBytes {
-		o.chunks, last = append(o.chunks, &chunk{}), last+1
+		o.chunks = append(o.chunks, &chunk{})
+		last++
 	}
 	c := o.chunks[last]
 	c.text = append(c.text, text...)
@@ -136,7 +137,8 @@ func (o *logWriter) add(text []byte) *chunk {
 func (o *logWriter) fillGap() {
 	if o.lines > 0 {
 		o.add(o.dropped(o.lines, o.changes))
-		o.lines, o.changes = 0, 0
+		o.lines = 0
+		o.changes = 0
 	}
 }
 
@@ -193,7 +195,8 @@ func (o *logWriter) next() *chunk {
 		o.due = o.due && len(o.chunks) > 0
 		return c
 	}
-	o.writing, o.due = false, false
+	o.writing = false
+	o.due = false
 	if len(o.chunks) > 0 {
 		o.wake(false)
 		return nil
@@ -236,7 +239,8 @@ func (o *logWriter) close() {
 	if o.rest == nil {
 		o.rest = make(chan struct{})
 	}
-	rest, left := o.rest, time.Until(o.until)
+	rest := o.rest
+	left := time.Until(o.until)
 	o.mu.Unlock()
 	o.flush()
 	timer := time.NewTimer(left)

@@ -117,14 +117,18 @@ func readNumbered(t *testing.T, text string) (lines, dropped, changes, gaps int)
 		if m := missing.FindStringSubmatch(strings.TrimSpace(line)); m != nil {
 			n, _ := strconv.Atoi(m[1])
 			ofChanges, _ := strconv.Atoi(m[2])
-			next, dropped, changes, gaps = next+n, dropped+n, changes+ofChanges, gaps+1
+			next += n
+			dropped += n
+			changes += ofChanges
+			gaps++
 			continue
 		}
 		number, rest, _ := strings.Cut(line, " ")
 		if number != strconv.Itoa(next) || len(rest) != 201 {
 			t.Fatalf("%.40q where line %d was due", line, next)
 		}
-		next, lines = next+1, lines+1
+		next++
+		lines++
 	}
 	return lines, dropped, changes, gaps
 }

@@ -35,7 +35,8 @@ func sendMarked(t *testing.T, r *running, queue, mark string) (texts []string) {
 
 func TestPostgresKeepsNoPlainText(t *testing.T) {
 	t.Parallel()
-	ctx, ok := t.Context(), func(err error) {
+	ctx := t.Context()
+	ok := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
@@ -48,12 +49,14 @@ func TestPostgresKeepsNoPlainText(t *testing.T) {
 	keyless := run(t, node) // only such a node writes plain pieces
 	node.EncryptionKeys = filepath.Join(t.TempDir(), "keys.yaml")
 	ok(encryption.AddKey(node.EncryptionKeys, encryption.NewKey{}))
-	a, b := run(t, node), run(t, node)
+	a := run(t, node)
+	b := run(t, node)
 	const create = `{"QueueName":%q,"tags":{"queues:max-size":"4MiB"},"Attributes":{"FifoQueue":"true","ContentBasedDeduplication":"true"%s}}`
 	a.want(t, "CreateQueue", fmt.Sprintf(create, "secret.fifo", ""), http.StatusOK, "secret")
 	a.want(t, "CreateQueue", fmt.Sprintf(create, "open.fifo", `,"SqsManagedSseEnabled":"false"`), http.StatusOK, "open")
 	// The open queue proves that the search finds what is there.
-	hidden, shown := sendMarked(t, a, "secret.fifo", "hidden-"), sendMarked(t, keyless, "open.fifo", "shown-")
+	hidden := sendMarked(t, a, "secret.fifo", "hidden-")
+	shown := sendMarked(t, keyless, "open.fifo", "shown-")
 	b.want(t, "ReceiveMessage", `{"QueueUrl":"secret.fifo","MaxNumberOfMessages":2}`, http.StatusOK, "hidden-piecehidden-piece")
 
 	c, err := pgx.Connect(ctx, server.URL())

@@ -33,7 +33,8 @@ func (r *running) wantPage(t *testing.T, path string, status int, text string) {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	if got, _ := io.ReadAll(resp.Body); resp.StatusCode != status || !strings.Contains(string(got), text) {
+	got, _ := io.ReadAll(resp.Body)
+	if resp.StatusCode != status || !strings.Contains(string(got), text) {
 		t.Errorf("%s: got %d %s, want %d and %q", path, resp.StatusCode, got, status, text)
 	}
 }
@@ -81,7 +82,8 @@ func TestPostgresFromMigrateToCheck(t *testing.T) {
 	wantExit(t, exitOK, "nothing wrong", owner.args("check")...)
 	for _, r := range []*running{a, b} {
 		err := r.end(t)
-		if said := r.output.String(); err != nil || strings.Contains(said, "hunter2") || !strings.Contains(said, "schema "+owner.StoreSchema) {
+		said := r.output.String()
+		if err != nil || strings.Contains(said, "hunter2") || !strings.Contains(said, "schema "+owner.StoreSchema) {
 			t.Errorf("a node ended with %v, and said:\n%s", err, said)
 		}
 	}
@@ -115,7 +117,8 @@ func TestPostgresComesLateAndGoes(t *testing.T) {
 	t.Cleanup(func() { db.Close() })
 	db.Stop()
 
-	c, r := nodeOf(Database{Store: db.URL()}), &running{output: &output{}, client: &http.Client{}}
+	c := nodeOf(Database{Store: db.URL()})
+	r := &running{output: &output{}, client: &http.Client{}}
 	c.Output = r.output
 	opened := make(chan error, 1)
 	go func() {

@@ -36,7 +36,8 @@ func (c Config) validatePush() error {
 }
 
 func (c Config) pushOptions() (o push.Options, err error) {
-	o.Dial, o.MaxConnections = c.PushDial, thisMachine().pushConnections()
+	o.Dial = c.PushDial
+	o.MaxConnections = thisMachine().pushConnections()
 	if o.Allowed, err = parseNetworks("--push-to", c.PushTo); err != nil || c.PushCA == "" {
 		return o, err
 	}

@@ -118,13 +118,15 @@ func startOnRing(t *testing.T, nodes ...Config) {
 	for i := range size {
 		text += fmt.Sprintf("  q%d: {redrive: {deadLetterQueue: q%d, maxReceiveCount: 1}, subscription: {endpoint: 'http://127.0.0.1:1'}}\n", i, (i+1)%size)
 	}
-	file, servers := withQueuesFile(t, text).Queues, make([]*running, len(nodes))
+	file := withQueuesFile(t, text).Queues
+	servers := make([]*running, len(nodes))
 	var starts sync.WaitGroup
 	for i, c := range nodes {
 		c.Queues = file
 		starts.Go(func() { servers[i] = run(t, c) })
 	}
-	if starts.Wait(); t.Failed() {
+	starts.Wait()
+	if t.Failed() {
 		return
 	}
 	for _, r := range servers {
@@ -142,7 +144,8 @@ func TestQueuesFileWithCycles(t *testing.T) {
 func TestQueuesFileStopsOnlyAFirstStart(t *testing.T) {
 	t.Parallel()
 	c := withQueuesFile(t, "queues: {a: , b: }\n")
-	c.MaxQueues, c.Output = 1, io.Discard
+	c.MaxQueues = 1
+	c.Output = io.Discard
 	if a, err := New(c); err == nil {
 		t.Fatal("a first start went on without its queues", a.Close())
 	}

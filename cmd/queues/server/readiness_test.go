@@ -33,7 +33,8 @@ func (r *running) ready(t *testing.T) (status int, reason string) {
 func TestReadinessWhileTheDiskHangs(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
-	hung, answers := make(chan struct{}), make(chan struct{})
+	hung := make(chan struct{})
+	answers := make(chan struct{})
 	c.Fault = func(point string) error {
 		select {
 		case <-hung:
@@ -58,7 +59,8 @@ func TestReadinessWhileTheDiskHangs(t *testing.T) {
 		}
 	}
 	// Other tests have goroutines too.
-	if after := runtime.NumGoroutine(); first != http.StatusServiceUnavailable || after > before+80 {
+	after := runtime.NumGoroutine()
+	if first != http.StatusServiceUnavailable || after > before+80 {
 		t.Errorf("%d goroutines before 100 checks and %d after, the first said %d", before, after, first)
 	}
 	close(answers)

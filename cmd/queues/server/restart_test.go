@@ -24,7 +24,8 @@ func (p portAt) Addr() net.Addr {
 // An inherited port is subject to the same rules as --listen.
 func TestTakePorts(t *testing.T) {
 	t.Parallel()
-	here, everywhere := portAt{address: "127.0.0.1:1"}, portAt{address: "0.0.0.0:2"}
+	here := portAt{address: "127.0.0.1:1"}
+	everywhere := portAt{address: "0.0.0.0:2"}
 	for name, test := range map[string]struct {
 		ports    activation.Ports
 		insecure bool

@@ -101,7 +101,9 @@ func TestStopEndsWaiting(t *testing.T) {
 func TestDev(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
-	c.Dev, c.Data, c.Admin = true, "", "off"
+	c.Dev = true
+	c.Data = ""
+	c.Admin = "off"
 	dev := run(t, c)
 	folder := dev.dataLocation()
 	if _, err := os.Stat(folder); err != nil {
@@ -162,7 +164,8 @@ func TestAnnounce(t *testing.T) {
 	t.Run("JSON", func(t *testing.T) {
 		t.Parallel()
 		c := onFreePorts(t)
-		c.LogFormat, c.PublicURL = "json", "https://sqs.example.com/"
+		c.LogFormat = "json"
+		c.PublicURL = "https://sqs.example.com/"
 		r := run(t, c)
 		line := r.waitOutput(t, `"msg":"serving"`)
 		var got map[string]any
@@ -184,7 +187,8 @@ func TestAnyAdmin(t *testing.T) {
 	}
 	defer taken.Close()
 	c := onFreePorts(t)
-	c.Admin, c.AnyAdmin = taken.Addr().String(), true
+	c.Admin = taken.Addr().String()
+	c.AnyAdmin = true
 	r := run(t, c)
 	r.waitOutput(t, "http://"+r.AdminAddr()+"/health/ready  (a free port, because "+c.Admin+" is taken)")
 }
@@ -233,9 +237,12 @@ func TestCannotStart(t *testing.T) {
 		want   string
 		code   engine.Code
 	}{
-		"BusyPort":      {func(c *Config) { c.Listen = taken.Addr().String() }, "the address " + taken.Addr().String() + " is in use", engine.Internal},
-		"BusyAdmin":     {func(c *Config) { c.Admin = taken.Addr().String() }, "such as --admin 127.0.0.1:0", engine.Internal},
-		"OtherMachine":  {func(c *Config) { c.Listen, c.Insecure = "192.0.2.1:1", true }, "choose an address of this machine", engine.Internal},
+		"BusyPort":  {func(c *Config) { c.Listen = taken.Addr().String() }, "the address " + taken.Addr().String() + " is in use", engine.Internal},
+		"BusyAdmin": {func(c *Config) { c.Admin = taken.Addr().String() }, "such as --admin 127.0.0.1:0", engine.Internal},
+		"OtherMachine": {func(c *Config) {
+			c.Listen = "192.0.2.1:1"
+			c.Insecure = true
+		}, "choose an address of this machine", engine.Internal},
 		"LockedData":    {func(c *Config) { c.Data = owned.Data }, "in use by another process", engine.DataInUse},
 		"FolderIsFile":  {func(c *Config) { c.Data = file }, file, engine.DataUnusable},
 		"ForeignFile":   {func(c *Config) { c.Data = foreign }, foreign, engine.DataUnusable},
@@ -256,7 +263,8 @@ func TestCannotStart(t *testing.T) {
 				if _, err := os.Stat(c.Data); !errors.Is(err, fs.ErrNotExist) {
 					t.Errorf("the data folder: %v, want none", err)
 				}
-				c.Listen, c.Admin = "127.0.0.1:0", "off"
+				c.Listen = "127.0.0.1:0"
+				c.Admin = "off"
 				a, err := New(c)
 				if err != nil {
 					t.Fatalf("again: %v", err)

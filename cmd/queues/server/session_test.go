@@ -76,7 +76,10 @@ func TestWhoMayUseASession(t *testing.T) {
 	r := run(t, c)
 	cookie, _ := r.signIn(t, operator)
 	weak, _ := r.signIn(t, other)
-	const site, own = "Sec-Fetch-Site", "same-origin"
+	const (
+		site = "Sec-Fetch-Site"
+		own  = "same-origin"
+	)
 	for name, test := range map[string]struct {
 		request string
 		headers []string
@@ -114,7 +117,8 @@ func TestWhoMayUseASession(t *testing.T) {
 func TestSessionOutlivesServerNotToken(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
-	c.Data, c.AdminHost = t.TempDir(), []string{"queues.example"}
+	c.Data = t.TempDir()
+	c.AdminHost = []string{"queues.example"}
 	var token string
 	c.Keys, token, _ = keysFor(t)
 	r := run(t, c)

@@ -18,10 +18,12 @@ var units = []struct {
 
 // UnmarshalText reads a size; negative ones are rejected.
 func (s *Size) UnmarshalText(text []byte) error {
-	number, factor := strings.TrimSpace(string(text)), int64(1)
+	number := strings.TrimSpace(string(text))
+	factor := int64(1)
 	for _, u := range units {
 		if rest, ok := strings.CutSuffix(number, u.name); ok {
-			number, factor = strings.TrimSpace(rest), u.bytes
+			number = strings.TrimSpace(rest)
+			factor = u.bytes
 			break
 		}
 	}
@@ -36,7 +38,8 @@ func (s *Size) UnmarshalText(text []byte) error {
 // String writes the size with the largest unit that fits it exactly.
 func (s Size) String() string {
 	for i := len(units) - 1; i >= 0; i-- {
-		if u := units[i]; s > 0 && int64(s)%u.bytes == 0 {
+		u := units[i]
+		if s > 0 && int64(s)%u.bytes == 0 {
 			return strconv.FormatInt(int64(s)/u.bytes, 10) + u.name
 		}
 	}

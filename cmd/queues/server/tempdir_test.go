@@ -31,7 +31,10 @@ func TestStaleTempDirsAreRemoved(t *testing.T) {
 		}
 		return dir
 	}
-	const old, young = 2 * time.Hour, time.Minute
+	const (
+		old   = 2 * time.Hour
+		young = time.Minute
+	)
 	elsewhere := folder("elsewhere", old, "lock", "queues.db")
 	link := filepath.Join(parent, "queues-dev-6")
 	if err := os.Symlink(elsewhere, link); err != nil {

@@ -22,9 +22,12 @@ func TestOnlyDevMovesTime(t *testing.T) {
 func TestAdvanceLeavesTheWallClock(t *testing.T) {
 	t.Setenv("QUEUES_ACCESS_KEY_ID", "AKIABENCH")
 	t.Setenv("QUEUES_SECRET_ACCESS_KEY", benchSecret)
-	c, dir := onFreePorts(t), t.TempDir()
-	c.TestBench, c.KeyInEnvironment = true, true
-	c.TLSCert, c.TLSKey = filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key")
+	c := onFreePorts(t)
+	dir := t.TempDir()
+	c.TestBench = true
+	c.KeyInEnvironment = true
+	c.TLSCert = filepath.Join(dir, "tls.crt")
+	c.TLSKey = filepath.Join(dir, "tls.key")
 	cert, key, err := gatewaytest.NewCertificate("app")
 	if err := errors.Join(err, os.WriteFile(c.TLSCert, cert, 0o644), os.WriteFile(c.TLSKey, key, 0o600)); err != nil {
 		t.Fatal(err)
@@ -49,12 +52,15 @@ func TestAdvanceLeavesTheWallClock(t *testing.T) {
 	config.RootCAs.AppendCertsFromPEM(cert)
 	signing.client.Transport.(*http.Transport).TLSClientConfig = config
 	req := signed("ListQueues", "{}")()
-	req.RequestURI, req.URL.Scheme, req.URL.Host = "", "https", signing.Addr()
+	req.RequestURI = ""
+	req.URL.Scheme = "https"
+	req.URL.Host = signing.Addr()
 	resp, err := signing.client.Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if text := gatewaytest.ReadResponse(t, resp).Text; resp.StatusCode != http.StatusOK {
+	text := gatewaytest.ReadResponse(t, resp).Text
+	if resp.StatusCode != http.StatusOK {
 		t.Errorf("signed by the wall clock: got %s %s", resp.Status, text)
 	}
 	if date, err := http.ParseTime(resp.Header.Get("Date")); err != nil || time.Since(date).Abs() > time.Hour {

@@ -18,7 +18,8 @@ func TestServeTLS(t *testing.T) {
 	cert, key, err := gatewaytest.NewCertificate("app")
 	dir := t.TempDir()
 	c := onFreePorts(t)
-	c.TLSCert, c.TLSKey = filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key")
+	c.TLSCert = filepath.Join(dir, "tls.crt")
+	c.TLSKey = filepath.Join(dir, "tls.key")
 	if err := errors.Join(err, os.WriteFile(c.TLSCert, cert, 0o644), os.WriteFile(c.TLSKey, key, 0o600)); err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +71,8 @@ func TestValidateTLS(t *testing.T) {
 		"":                                 {RequireTLS: true, TrustedProxies: []string{"10.0.0.1"}},
 		"--tls-cert and --tls-key: one is": {TLSKey: "tls.key", RequireTLS: true, TrustedProxies: []string{"10.0.0.1"}},
 	} {
-		if err := c.Validate(); want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
+		err := c.Validate()
+		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -24,7 +24,8 @@ func versionOf(version string, info *debug.BuildInfo) string {
 	if info == nil {
 		return version
 	}
-	revision, changed := "", ""
+	revision := ""
+	changed := ""
 	for _, s := range info.Settings {
 		switch s.Key {
 		case "vcs.revision":

@@ -91,7 +91,8 @@ func TestScriptsAreNotRun(t *testing.T) {
 	script := strings.ReplaceAll("touch D/a; echo >D/b; x=$(touch D/c); cat <(touch D/d); eval 'touch D/e'; rm D/init.sh", "D", dir)
 	os.WriteFile(dir+"/init.sh", []byte(script), 0o700)
 	_, notes, err := Load(dir, options())
-	if left, _ := filepath.Glob(dir + "/*"); err != nil || len(notes) == 0 || !slices.Equal(left, []string{dir + "/init.sh"}) {
+	left, _ := filepath.Glob(dir + "/*")
+	if err != nil || len(notes) == 0 || !slices.Equal(left, []string{dir + "/init.sh"}) {
 		t.Errorf("files %v, notes %v, error %v", left, notes, err)
 	}
 }

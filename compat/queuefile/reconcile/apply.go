@@ -41,7 +41,8 @@ func (p *planner) apply(ctx context.Context) error {
 // authorize checks every permission before the first write.
 func (p *planner) authorize(ctx context.Context) error {
 	for _, s := range p.steps {
-		u, subscribes := s.update, s.setsSubscription && s.Subscription != nil
+		u := s.update
+		subscribes := s.setsSubscription && s.Subscription != nil
 		configures := s.setsRedrive || s.setsSubscription || !s.creates && (len(u.Attributes) > 0 || s.record != nil)
 		for _, need := range []struct {
 			applies bool
@@ -54,7 +55,9 @@ func (p *planner) authorize(ctx context.Context) error {
 			{subscribes, engine.Access{Action: engine.ActionReceive}},
 			{subscribes, engine.Access{Action: engine.ActionAcknowledge}},
 		} {
-			if need.Who, need.Name = p.caller.Who, s.Name; need.applies {
+			need.Who = p.caller.Who
+			need.Name = s.Name
+			if need.applies {
 				if err := p.allowed(ctx, need.Access, need.Action); err != nil {
 					return err
 				}
@@ -97,7 +100,8 @@ func (p *planner) putQueue(ctx context.Context, s *step) error {
 		if err != nil {
 			return err
 		}
-		if s.after.ID = q.ID; created.Created {
+		s.after.ID = q.ID
+		if created.Created {
 			return nil
 		}
 		// Another caller created it first, perhaps with other settings.

@@ -11,12 +11,14 @@ import (
 // every change to its settings.
 func (f *Watcher) Covers(ctx context.Context, q *engine.Queue) (declared, completely bool, err error) {
 	r, err := declarations.Get(ctx, f.Service.Engine, q.ID.String())
-	if owner := f.owner.Load(); err != nil || r.Dropped || owner == nil || r.Owner != *owner {
+	owner := f.owner.Load()
+	if err != nil || r.Dropped || owner == nil || r.Owner != *owner {
 		return false, false, err
 	}
 	sub, err := f.Service.readableSubscription(ctx, q)
 	plain := *q
-	plain.Settings, plain.Tags = compat.DefaultSettings(), nil
+	plain.Settings = compat.DefaultSettings()
+	plain.Tags = nil
 	defaults := settingsOf(&plain, nil)
 	for key, value := range settingsOf(q, sub) {
 		if _, named := r.Settings[key]; !named && value != defaults[key] {

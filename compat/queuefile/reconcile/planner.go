@@ -73,7 +73,8 @@ func (p *planner) plan(ctx context.Context, f *queuefile.File) (err error) {
 		if p.named[e.Name] != nil {
 			p.reject(e.Name, "the file declares this queue twice")
 		}
-		p.steps, p.named[e.Name] = append(p.steps, s), s
+		p.steps = append(p.steps, s)
+		p.named[e.Name] = s
 		if err := p.find(ctx, s); err != nil {
 			return err
 		}
@@ -111,7 +112,9 @@ func (p *planner) find(ctx context.Context, s *step) (err error) {
 		return err
 	}
 	if s.before, err = p.Engine.LookupName(ctx, s.Name); engine.HasCode(err, engine.QueueNotFound) {
-		s.before, s.creates, err = compat.DefaultQueue(s.Name), true, nil
+		s.before = compat.DefaultQueue(s.Name)
+		s.creates = true
+		err = nil
 	}
 	return err
 }
@@ -135,20 +138,24 @@ func (p *planner) compare(ctx context.Context, s *step) error {
 	if err != nil {
 		return err
 	}
-	have, keys := settingsOf(s.before, sub), s.keys()
+	have := settingsOf(s.before, sub)
+	keys := s.keys()
 	left := p.leftovers(s, have)
 	if p.request.Prune {
-		keys, left = append(keys, left...), nil
+		keys = append(keys, left...)
+		left = nil
 	}
 	slices.Sort(keys)
 	attributes := p.project(s, keys)
 	if sub, err = p.subscription(ctx, s, sub == nil); err != nil {
 		return err
 	}
-	want, change := settingsOf(s.after, sub), Change{Action: "update", Queue: p.displayName(s.Name)}
+	want := settingsOf(s.after, sub)
+	change := Change{Action: "update", Queue: p.displayName(s.Name)}
 	s.update = compat.Update{Attributes: map[string]string{}, Tags: map[string]string{}}
 	if s.creates {
-		have, change.Action = nil, "create"
+		have = nil
+		change.Action = "create"
 	}
 	for _, key := range keys {
 		if have[key] != want[key] {
@@ -182,7 +189,9 @@ func (p *planner) checkRetention(ctx context.Context, s *step) error {
 
 // leftovers returns the settings that this file no longer declares but that are still in effect.
 func (p *planner) leftovers(s *step, have settings) []string {
-	old, keys, defaults := p.records[s.before.ID.String()], s.keys(), settingsOf(compat.DefaultQueue(s.Name), nil)
+	old := p.records[s.before.ID.String()]
+	keys := s.keys()
+	defaults := settingsOf(compat.DefaultQueue(s.Name), nil)
 	left := slices.DeleteFunc(slices.AppendSeq(slices.Clone(old.Left), maps.Keys(old.Settings)), func(key string) bool {
 		return old.Owner != p.owner || slices.Contains(keys, key) || have[key] == defaults[key]
 	})
@@ -209,7 +218,8 @@ func (p *planner) project(s *step, keys []string) map[string]string {
 			attributes[key] = values[key]
 		}
 	}
-	if maps.Copy(s.after.Tags, s.Tags); len(s.after.Tags) > compat.MaxTags {
+	maps.Copy(s.after.Tags, s.Tags)
+	if len(s.after.Tags) > compat.MaxTags {
 		p.reject(s.Name, "the queue would have more than %d tags", compat.MaxTags)
 	}
 	if r := s.Redrive; r != nil {
@@ -246,7 +256,8 @@ func (p *planner) subscription(ctx context.Context, s *step, isNew bool) (sub *s
 // set notes that a setting must be written.
 func (s *step) set(key, attribute string) {
 	tag, isTag := strings.CutPrefix(key, tagPrefix)
-	switch value, stays := s.after.Tags[tag]; {
+	value, stays := s.after.Tags[tag]
+	switch {
 	case isTag && stays:
 		s.update.Tags[tag] = value
 	case isTag:

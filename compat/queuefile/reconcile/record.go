@@ -109,13 +109,15 @@ func (s *Service) Declared(ctx context.Context, who engine.Principal, q *engine.
 			return nil, err
 		}
 	}
-	out, now := &Declared{Owner: r.Owner, Settings: []string{}, Differences: []Difference{}}, settingsOf(q, sub)
+	out := &Declared{Owner: r.Owner, Settings: []string{}, Differences: []Difference{}}
+	now := settingsOf(q, sub)
 	seesTags := s.Engine.May(ctx, who, engine.ActionListTags, q)
 	for _, key := range slices.Sorted(maps.Keys(r.Settings)) {
 		if !seesTags && strings.HasPrefix(key, tagPrefix) {
 			continue
 		}
-		if out.Settings = append(out.Settings, key); now[key] != r.Settings[key] {
+		out.Settings = append(out.Settings, key)
+		if now[key] != r.Settings[key] {
 			out.Differences = append(out.Differences, Difference{Setting: key, Server: now[key], File: r.Settings[key]})
 		}
 	}

@@ -80,11 +80,13 @@ func (s *Service) Export(ctx context.Context, c Caller, namespaces []engine.Name
 				return nil, err
 			}
 			for _, q := range page.Queues {
-				if p.After = q.Name.Name; err == nil {
+				p.After = q.Name.Name
+				if err == nil {
 					n.Queues[q.Name.Name], err = s.export(ctx, c, q)
 				}
 			}
-			if more = page.More; err != nil {
+			more = page.More
+			if err != nil {
 				return nil, err
 			}
 		}

@@ -18,7 +18,10 @@ import (
 )
 
 // A valid file that cannot be applied is retried after minRetryDelay, slowing down to maxRetryDelay.
-const minRetryDelay, maxRetryDelay = time.Second, 30 * time.Second
+const (
+	minRetryDelay = time.Second
+	maxRetryDelay = 30 * time.Second
+)
 
 // Watcher applies a server's file at the start and after each change. It never prunes.
 type Watcher struct {
@@ -50,14 +53,16 @@ type Watcher struct {
 func (f *Watcher) Start(ctx context.Context) (err error) {
 	lifetime, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, stop)()
-	f.stop, f.retry = stop, time.NewTimer(maxRetryDelay)
+	f.stop = stop
+	f.retry = time.NewTimer(maxRetryDelay)
 	declared, err := f.Service.Engine.Records(ctx, engine.ListRecordsParams{Kind: recordKind, Limit: 1})
 	if err != nil {
 		stop()
 		return err
 	}
 	failed := func(err error) {
-		if old := f.lastError.Swap(&err); lifetime.Err() == nil && (old == nil || (*old).Error() != err.Error()) {
+		old := f.lastError.Swap(&err)
+		if lifetime.Err() == nil && (old == nil || (*old).Error() != err.Error()) {
 			f.Log.Error("the queues file is not applied", slog.String("file", f.Source.Path), slog.Any("error", err))
 		}
 	}
@@ -112,7 +117,8 @@ func (f *Watcher) apply(ctx context.Context, w *configfile.Watcher) error {
 		f.retry.Reset(f.retryDelay)
 		return err
 	}
-	f.retryDelay, f.applied = 0, l
+	f.retryDelay = 0
+	f.applied = l
 	f.lastError.Store(nil)
 	f.owner.Store(new(cmp.Or(l.file.Owner, filepath.Base(f.Source.Path))))
 	for _, note := range l.notes {

@@ -38,27 +38,34 @@ func TestUnchangedFileIsAppliedOnlyWhenNeeded(t *testing.T) {
 	e := node.Engine
 	var applies atomic.Int32
 	f := &Watcher{
-		Service:      &Service{Engine: e, Subscriptions: subscription.New(e, subscription.Options{})},
-		Source:       Source{Path: filepath.Join(t.TempDir(), "queues.yaml"), Home: engine.Namespace{Account: "000000000000", Region: "us-east-1"}},
-		SetFunctions: func([]eventsource.Function) error { applies.Add(1); return nil },
-		Log:          node.Log,
+		Service: &Service{Engine: e, Subscriptions: subscription.New(e, subscription.Options{})},
+		Source:  Source{Path: filepath.Join(t.TempDir(), "queues.yaml"), Home: engine.Namespace{Account: "000000000000", Region: "us-east-1"}},
+		SetFunctions: func([]eventsource.Function) error {
+			applies.Add(1)
+			return nil
+		},
+		Log: node.Log,
 	}
 	if err := errors.Join(os.WriteFile(f.Source.Path, []byte("queues: {a.fifo: {tags: {x: y}}}"), 0o600), f.Start(t.Context())); err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if f.files.Reload(); applies.Load() != 1 {
+	f.files.Reload()
+	if applies.Load() != 1 {
 		t.Error("an event applied the same file again")
 	}
-	if f.Reload(); applies.Load() != 2 {
+	f.Reload()
+	if applies.Load() != 2 {
 		t.Error("Reload did not apply the file")
 	}
 	store.away.Store(true)
-	if f.Reload(); !engine.HasCode(f.Err(), engine.Unavailable) {
+	f.Reload()
+	if !engine.HasCode(f.Err(), engine.Unavailable) {
 		t.Errorf("without the store: %v", f.Err())
 	}
 	store.away.Store(false)
-	if f.files.Reload(); f.Err() != nil || applies.Load() < 3 {
+	f.files.Reload()
+	if f.Err() != nil || applies.Load() < 3 {
 		t.Errorf("with the store back: %v after %d applies", f.Err(), applies.Load())
 	}
 }

@@ -167,14 +167,17 @@ func TestChangeRejected(t *testing.T) {
 		return err
 	}
 	for want, err := range map[string]error{
-		"no key or token AKIA3":                     keyring.SetDisabled(path, "AKIA3", true),
-		"no key, token or principal AKIA3":          keyring.Remove(path, "AKIA3"),
-		"arn:aws:iam::111122223333:user/worker":     keyring.Remove(path, "worker"),
-		"file does not exist":                       keyring.Remove(path+"x", "worker"),
-		"cannot be the name of a principal":         with(func(o *keyring.Request) { o.Name = "a b" }),
-		"is not an account":                         with(func(o *keyring.Request) { o.Account = "1" }),
-		"change its policies and expiry there":      with(func(o *keyring.Request) { o.Expires = noon }),
-		policy + ":1:1: policy of new: statement 1": with(func(o *keyring.Request) { o.Name, o.PolicyFile = "new", policy }),
+		"no key or token AKIA3":                 keyring.SetDisabled(path, "AKIA3", true),
+		"no key, token or principal AKIA3":      keyring.Remove(path, "AKIA3"),
+		"arn:aws:iam::111122223333:user/worker": keyring.Remove(path, "worker"),
+		"file does not exist":                   keyring.Remove(path+"x", "worker"),
+		"cannot be the name of a principal":     with(func(o *keyring.Request) { o.Name = "a b" }),
+		"is not an account":                     with(func(o *keyring.Request) { o.Account = "1" }),
+		"change its policies and expiry there":  with(func(o *keyring.Request) { o.Expires = noon }),
+		policy + ":1:1: policy of new: statement 1": with(func(o *keyring.Request) {
+			o.Name = "new"
+			o.PolicyFile = policy
+		}),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
@@ -211,7 +214,8 @@ func TestReadersCannotHoldUpAChange(t *testing.T) {
 
 func TestNewFileBelongsToTheFoldersOwner(t *testing.T) {
 	t.Parallel()
-	dir, want := t.TempDir(), os.Geteuid()
+	dir := t.TempDir()
+	want := os.Geteuid()
 	if want == 0 {
 		want = 1234
 		if err := os.Chown(dir, want, want); err != nil {

@@ -64,7 +64,8 @@ func (k *Keyring) readEnvironment(files *configfile.Watcher, r *reader) error {
 
 // variable returns the value of a variable, or of the file that it names.
 func (k *Keyring) variable(files *configfile.Watcher, r *reader, name string) (string, error) {
-	value, path := k.options.Getenv(name), k.options.Getenv(name+fileSuffix)
+	value := k.options.Getenv(name)
+	path := k.options.Getenv(name + fileSuffix)
 	switch {
 	case value != "" && path != "":
 		return "", fmt.Errorf("%s and %s%s are both set: unset one", name, name, fileSuffix)

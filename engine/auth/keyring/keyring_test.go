@@ -23,7 +23,10 @@ var noon = time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
 // logged has the lines of a log.
 type logged chan string
 
-func (l logged) Write(b []byte) (int, error) { l <- string(b); return len(b), nil }
+func (l logged) Write(b []byte) (int, error) {
+	l <- string(b)
+	return len(b), nil
+}
 
 // wait waits for a line with a text, and returns it.
 func (l logged) wait(t *testing.T, text string) string {
@@ -72,8 +75,10 @@ func issue(t *testing.T, path, name string, token bool) keyring.Issued {
 func TestFind(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "keys.yaml")
-	key, token := issue(t, path, "root", false), issue(t, path, "worker", true)
-	off, offToken := issue(t, path, "root", false), issue(t, path, "root", true)
+	key := issue(t, path, "root", false)
+	token := issue(t, path, "worker", true)
+	off := issue(t, path, "root", false)
+	offToken := issue(t, path, "root", true)
 	late, err := keyring.Issue(path, keyring.Request{Account: "111122223333", Name: "late", Expires: noon, Now: noon})
 	err = errors.Join(err, keyring.SetDisabled(path, off.ID, true), keyring.SetDisabled(path, offToken.ID, true))
 	if err != nil {
@@ -121,11 +126,13 @@ func TestFind(t *testing.T) {
 // Finding a request's principal does not allocate.
 func TestFindAllocates(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "keys.yaml")
-	key, token := issue(t, path, "root", false), issue(t, path, "root", true).Secret.Reveal()
+	key := issue(t, path, "root", false)
+	token := issue(t, path, "root", true).Secret.Reveal()
 	k, _ := open(t, keyring.Options{File: path})
 	n := testing.AllocsPerRun(100, func() {
 		_, err := k.Key(key.ID, noon)
-		if _, tokenErr := k.Token(token, noon); err != nil || tokenErr != nil {
+		_, tokenErr := k.Token(token, noon)
+		if err != nil || tokenErr != nil {
 			t.Fatal(err, tokenErr)
 		}
 	})
@@ -225,7 +232,8 @@ func TestReloadSwappedFolder(t *testing.T) {
 	if err := errors.Join(os.Mkdir(at("live"), 0o700), os.Mkdir(at("next"), 0o700)); err != nil {
 		t.Fatal(err)
 	}
-	removed, added := issue(t, at("live/keys.yaml"), "root", false), issue(t, at("next/keys.yaml"), "root", false)
+	removed := issue(t, at("live/keys.yaml"), "root", false)
+	added := issue(t, at("next/keys.yaml"), "root", false)
 	k, lines := open(t, keyring.Options{File: at("live/keys.yaml")})
 	lines.wait(t, "keys are read")
 	if err := errors.Join(os.Rename(at("live"), at("before")), os.Rename(at("next"), at("live"))); err != nil {
@@ -273,7 +281,8 @@ func TestAccess(t *testing.T) {
 				os.WriteFile(at("real/keys.yaml"), []byte(root), 0o600), os.Symlink("../real/keys.yaml", at("links/keys.yaml")))
 			path := at("links/keys.yaml")
 			if test.of == "folder" {
-				err, path = errors.Join(err, os.Mkdir(at("folder"), 0o700)), at("folder")
+				err = errors.Join(err, os.Mkdir(at("folder"), 0o700))
+				path = at("folder")
 			}
 			if err := errors.Join(err, os.Chmod(at(test.of), test.mode)); err != nil {
 				t.Fatal(err)
@@ -292,7 +301,10 @@ func TestAccess(t *testing.T) {
 // A key can come from the environment, or from the files that it names.
 func TestEnvironment(t *testing.T) {
 	t.Parallel()
-	const id, secret = "QUEUES_ACCESS_KEY_ID", "QUEUES_SECRET_ACCESS_KEY"
+	const (
+		id     = "QUEUES_ACCESS_KEY_ID"
+		secret = "QUEUES_SECRET_ACCESS_KEY"
+	)
 	file := write(t, hidden+"\n")
 	for name, test := range map[string]struct {
 		env  map[string]string

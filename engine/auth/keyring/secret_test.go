@@ -28,7 +28,7 @@ func TestSecretDoesNotPrint(t *testing.T) {
 	if s.Reveal() != hidden || (keyring.Secret{}).Reveal() != "" {
 		t.Error("a secret has another text than it was given")
 	}
-	h := holder{s, s, []keyring.Secret{s}, map[string]*keyring.Secret{"x": &s}}
+	h := holder{Open: s, hidden: s, list: []keyring.Secret{s}, pairs: map[string]*keyring.Secret{"x": &s}}
 	var out bytes.Buffer
 	for _, verb := range "vTtbcdoOqxXUeEfFgGsp" {
 		for _, flag := range []string{"", "+", "#", "-9", "08.3"} {

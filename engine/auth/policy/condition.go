@@ -38,13 +38,16 @@ func parseCondition(operator, name string, values []string, s syntax) (condition
 	c.key = k
 	op := strings.ToLower(operator)
 	if rest, ok := strings.CutPrefix(op, "forallvalues:"); ok {
-		op, c.each = rest, forAll
+		op = rest
+		c.each = forAll
 	} else if rest, ok := strings.CutPrefix(op, "foranyvalue:"); ok {
-		op, c.each = rest, forAny
+		op = rest
+		c.each = forAny
 	}
 	c.null = op == "null" && c.each == single
 	if rest, ok := strings.CutSuffix(op, "ifexists"); ok {
-		op, c.ifExists = rest, true
+		op = rest
+		c.ifExists = true
 	}
 	o, known := operators[op]
 	if !known && !c.null {

@@ -124,7 +124,8 @@ func (r *Request) decide(a Actions) Decision {
 	}
 
 	// Some policy must allow the action. Which one depends on the caller.
-	switch kind := r.Principal.Kind; {
+	kind := r.Principal.Kind
+	switch {
 	case isOwner && kind == Root && a != Operate:
 		return allow(RootUser, nil)
 	case isOwner || a == Operate: // either side is enough

@@ -83,14 +83,19 @@ func (c decision) request(t *testing.T) (r *policy.Request, refused bool) {
 	}
 	for _, raw := range c.Identity {
 		p, err := policy.CompileIdentity(document(raw))
-		r.Identity, refused = append(r.Identity, p), refused || err != nil
+		r.Identity = append(r.Identity, p)
+		refused = refused || err != nil
 	}
 	if c.Policy != nil {
 		p, err := policy.CompileQueue(document(c.Policy))
-		r.Queue, refused = p, refused || err != nil
+		r.Queue = p
+		refused = refused || err != nil
 	}
 	rest := values{}
-	r.Values, r.Tags, r.Principal.Tags, r.Resource.Tags = rest, map[string]string{}, map[string]string{}, map[string]string{}
+	r.Values = rest
+	r.Tags = map[string]string{}
+	r.Principal.Tags = map[string]string{}
+	r.Resource.Tags = map[string]string{}
 	for k, v := range c.Values {
 		text, _ := v.(string)
 		text = strings.ReplaceAll(text, "BYTES", "\xff") // which JSON cannot say
@@ -100,7 +105,8 @@ func (c decision) request(t *testing.T) (r *policy.Request, refused bool) {
 			r.Time, err = time.Parse(time.RFC3339, text)
 		case "aws:EpochTime":
 			n, wrong := strconv.ParseInt(text, 10, 64)
-			r.Time, err = time.Unix(n, 0), wrong
+			r.Time = time.Unix(n, 0)
+			err = wrong
 		case "aws:userid":
 			r.Principal.ID = text
 		case "aws:PrincipalTag":

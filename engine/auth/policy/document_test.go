@@ -12,7 +12,11 @@ import (
 func TestRefused(t *testing.T) {
 	t.Parallel()
 	// These are the parts of a valid statement.
-	const who, what, where = `"Principal":"*"`, `"Action":"sqs:*"`, `"Resource":"*"`
+	const (
+		who   = `"Principal":"*"`
+		what  = `"Action":"sqs:*"`
+		where = `"Resource":"*"`
+	)
 	statement := func(parts ...string) string {
 		return `{"Version":"2012-10-17","Statement":{` + strings.Join(parts, ",") + `}}`
 	}
@@ -90,7 +94,8 @@ func TestRefused(t *testing.T) {
 					want = policy.QueueDenies
 				}
 				r := sending(t)
-				r.Identity, r.Queue = nil, p
+				r.Identity = nil
+				r.Queue = p
 				if d := policy.Decide(r); d.Reason != want {
 					t.Errorf("%s, stored: got %v, want %v", effect, d.Reason, want)
 				}
@@ -219,9 +224,11 @@ func FuzzCompile(f *testing.F) {
 			again, _ := compile(document)
 			p.Warnings()
 			r := sending(t)
-			r.Identity, r.Queue = []*policy.Policy{p}, p
+			r.Identity = []*policy.Policy{p}
+			r.Queue = p
 			d, all := policy.Explain(r)
-			r.Identity, r.Queue = []*policy.Policy{again}, again
+			r.Identity = []*policy.Policy{again}
+			r.Queue = again
 			if d2 := policy.Decide(r); d2.Reason != d.Reason {
 				t.Errorf("%v once and %v then", d.Reason, d2.Reason)
 			}

@@ -127,7 +127,8 @@ func Explain(r *Request) (Decision, []Evaluation) {
 			if v == OtherResource && j.Statement.coversElsewhere(r) {
 				v = OtherRegion
 			}
-			if j.Verdict = v; c != nil {
+			j.Verdict = v
+			if c != nil {
 				j.Condition = c.name
 			}
 			all = append(all, j)

@@ -99,7 +99,8 @@ func findKey(name string, s syntax) (key, error) {
 		if k.trait != tagged && strings.EqualFold(name, k.name) {
 			return k, nil
 		}
-		if n := len(k.name); k.trait == tagged && len(name) > n && strings.EqualFold(name[:n], k.name) {
+		n := len(k.name)
+		if k.trait == tagged && len(name) > n && strings.EqualFold(name[:n], k.name) {
 			k.tag = name[n:]
 			if s&ofQueue != 0 && k.name == "aws:ResourceTag/" {
 				k.trait = absent
@@ -173,10 +174,12 @@ func findTag(tags map[string]string, name string) (string, bool) {
 	if v, ok := tags[name]; ok {
 		return v, true
 	}
-	first, found := "", false
+	first := ""
+	found := false
 	for k := range tags {
 		if strings.EqualFold(k, name) && (!found || k < first) {
-			first, found = k, true
+			first = k
+			found = true
 		}
 	}
 	return tags[first], found

@@ -183,7 +183,8 @@ func parseBinary(text string, _ syntax) (operand, error) {
 func parseNetwork(text string, _ syntax) (operand, error) {
 	p, err := netip.ParsePrefix(text)
 	if a, single := netip.ParseAddr(text); single == nil {
-		p, err = netip.PrefixFrom(a, a.BitLen()), nil
+		p = netip.PrefixFrom(a, a.BitLen())
+		err = nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%q is not a range of addresses", text)

@@ -59,9 +59,11 @@ func ParsePrincipal(text string) (Principal, error) {
 		p.Kind = Root
 		return p, nil
 	case "iam user":
-		p.Kind, p.Name = User, baseName(name)
+		p.Kind = User
+		p.Name = baseName(name)
 	case "sts federated-user":
-		p.Kind, p.Name = Federated, name
+		p.Kind = Federated
+		p.Name = name
 	case "sts assumed-role":
 		p.Kind = Session
 		p.Name, _, _ = strings.Cut(name, "/")

@@ -138,7 +138,8 @@ func (c *compiler) compileActions(in *elements) {
 func (c *compiler) compilePrincipals(in *elements) {
 	of := cmp.Or(in.principal, in.notPrincipal)
 	c.exceptPrincipals = in.principal == nil && in.notPrincipal != nil
-	switch given := of != nil; {
+	given := of != nil
+	switch {
 	case in.principal != nil && in.notPrincipal != nil:
 		c.ok(errors.New("there are both Principal and NotPrincipal"))
 	case given && c.syntax&ofQueue == 0:

@@ -53,7 +53,11 @@ func (c Change) Check(q *engine.Queue) error {
 func (s *Service) declared(e entry, c Change) (Subscription, error) {
 	base := s.newSubscription()
 	if e.checkUsable() == nil {
-		base.ID, base.Slug, base.Secrets, base.Created, base.Modified = e.ID, e.Slug, e.Secrets, e.Created, e.Modified
+		base.ID = e.ID
+		base.Slug = e.Slug
+		base.Secrets = e.Secrets
+		base.Created = e.Created
+		base.Modified = e.Modified
 	}
 	if c.Endpoint != nil && strings.HasSuffix(*c.Endpoint, "?"+Hidden) {
 		if *c.Endpoint != e.redacted().Endpoint {
@@ -72,6 +76,7 @@ func (s Subscription) redacted() *Subscription {
 	if s.Endpoint != s.address() {
 		s.Endpoint = s.address() + "?" + Hidden
 	}
-	s.Secrets, s.Headers = nil, hide(s.Headers)
+	s.Secrets = nil
+	s.Headers = hide(s.Headers)
 	return &s
 }

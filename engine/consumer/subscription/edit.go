@@ -52,16 +52,19 @@ func (s *Service) RotateSecret(ctx context.Context, who engine.Principal, name e
 		if overlap < 0 || overlap > MaxOverlap {
 			return Subscription{}, invalid("overlapSeconds must be from 0 to %d", MaxOverlap/time.Second)
 		}
-		now, secrets := s.engine.Clock().Now(), []Secret{NewSecret()}
+		now := s.engine.Clock().Now()
+		secrets := []Secret{NewSecret()}
 		for _, old := range e.Secrets {
-			if end := now.Add(overlap); old.Until.IsZero() || old.Until.After(end) {
+			end := now.Add(overlap)
+			if old.Until.IsZero() || old.Until.After(end) {
 				old.Until = end
 			}
 			if old.Until.After(now) {
 				secrets = append(secrets, old)
 			}
 		}
-		if e.Secrets = secrets; len(secrets) > maxSecrets {
+		e.Secrets = secrets
+		if len(secrets) > maxSecrets {
 			return Subscription{}, invalid("%d secrets sign already: wait until one ends, or end them with overlapSeconds 0", maxSecrets)
 		}
 		return e.Subscription, e.checkUsable()
@@ -86,7 +89,9 @@ func (s *Service) Delete(ctx context.Context, who engine.Principal, name engine.
 func (s *Service) newSubscription() Subscription {
 	sub := Default()
 	_, random, _ := strings.Cut(engine.NewSlug(), "_")
-	sub.ID, sub.Slug, sub.Secrets = uuid.NewString(), slugPrefix+random, []Secret{NewSecret()}
+	sub.ID = uuid.NewString()
+	sub.Slug = slugPrefix + random
+	sub.Secrets = []Secret{NewSecret()}
 	sub.Created = s.engine.Clock().Now()
 	return sub
 }

@@ -47,7 +47,8 @@ func decode(r engine.Record) entry {
 		valid := d.Decode(&e.Subscription) == nil && e.Validate() == nil
 		complete := len(e.Secrets) > 0 && len(e.Slug) == slugLength
 		if !valid || !complete {
-			e.Subscription, e.unreadable = Default(), true
+			e.Subscription = Default()
+			e.unreadable = true
 			e.undecryptable = r.Sealed()
 		}
 	}

@@ -47,8 +47,12 @@ func Sanitize(records []engine.Record) (safe []engine.Record) {
 			continue
 		}
 		if e := decode(r).of(&engine.Queue{ID: engine.QueueID(id)}); e.checkUsable() == nil {
-			e.Endpoint, e.Headers, e.Secrets, e.Trusted = e.address(), nil, []Secret{NewSecret()}, false
-			r.Key, r.Value = id.String(), e.encode()
+			e.Endpoint = e.address()
+			e.Headers = nil
+			e.Secrets = []Secret{NewSecret()}
+			e.Trusted = false
+			r.Key = id.String()
+			r.Value = e.encode()
 			safe = append(safe, r, consumer.PausedRecord(e.consumerID(), states[e.consumerID()]))
 		}
 	}

@@ -130,7 +130,8 @@ func TestRotation(t *testing.T) {
 		a := n.must(n.create(user, public)).SigningSecret
 		b := n.must(rotate(time.Hour)).SigningSecret
 		c := n.must(rotate(2 * time.Hour)).SigningSecret
-		now, s := time.Now(), n.push()
+		now := time.Now()
+		s := n.push()
 		for hours, want := range [][]string{{c, b, a}, {c, b}, {c}} {
 			n.equal("secrets", want, s.SecretsAt(now.Add(time.Duration(hours)*time.Hour)))
 		}
@@ -157,7 +158,8 @@ func TestChangesAtOnce(t *testing.T) {
 func TestDeclare(t *testing.T) {
 	onNode(t, func(n *node) {
 		made := n.must(n.create(user, public))
-		q, c := n.open(engine.ActionFind, "jobs").Queue, n.change(`{"endpoint":"http://private"}`)
+		q := n.open(engine.ActionFind, "jobs").Queue
+		c := n.change(`{"endpoint":"http://private"}`)
 		n.equal("settings", Default().Settings, n.must(n.service.Declare(n.ctx, q, c)).Settings)
 		n.equal("secrets", []Secret{{Value: made.SigningSecret}}, n.push().Secrets)
 		before := n.records(recordKind)
@@ -172,7 +174,8 @@ func FuzzDecode(f *testing.F) {
 	f.Add([]byte(`{"format":"sqsd","headers":{"A":"(hidden)"},"maxRetries":null}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		read := func(value []byte) entry { return decode(engine.Record{Version: 1, Value: value}).of(&engine.Queue{}) }
-		s, c := read(data).Subscription, Change{}
+		s := read(data).Subscription
+		c := Change{}
 		if s.Slug == "" && json.Unmarshal(data, &c) == nil {
 			s = c.appliedTo(read([]byte(storedForm)).Subscription)
 		}

@@ -60,7 +60,8 @@ func (s *Service) supervise(first chan<- struct{}) {
 			retry = min(2*retry, maxRetryDelay)
 			continue
 		}
-		if retry = minRetryDelay; count == 0 {
+		retry = minRetryDelay
+		if count == 0 {
 			queues = nil
 		} else if count >= 100 {
 			s.rest(time.Duration(count/100) * pausePerHundred)
@@ -170,7 +171,8 @@ func (s *Service) reconcile(ctx context.Context, queue engine.QueueID, r engine.
 
 // withQueue returns the entry updated with the current queue.
 func (s *Service) withQueue(ctx context.Context, e entry, q *engine.Queue) entry {
-	e.queue, e.noDeadLetters = q, false
+	e.queue = q
+	e.noDeadLetters = false
 	if q.Redrive != nil {
 		// Other errors are inconclusive and cause no warning.
 		e.noDeadLetters = engine.HasCode(s.engine.CheckRedrive(ctx, q.Name, q.Kind, q.Redrive.Target), engine.NoTarget)
@@ -198,7 +200,8 @@ func (s *Service) replace(ctx context.Context, queue engine.QueueID, e entry) (e
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.known[queue] = e; e.version == 0 {
+	s.known[queue] = e
+	if e.version == 0 {
 		delete(s.known, queue)
 	}
 	return err

@@ -88,7 +88,10 @@ func TestNothingIsLeftBehind(t *testing.T) {
 
 func TestDeadLetterQueueGoesLater(t *testing.T) {
 	redrive := func(n *node, r *engine.Redrive) {
-		n.check(n.open(engine.ActionConfigure, "jobs").Update(n.ctx, true, func(q *engine.Queue) error { q.Redrive = r; return nil }))
+		n.check(n.open(engine.ActionConfigure, "jobs").Update(n.ctx, true, func(q *engine.Queue) error {
+			q.Redrive = r
+			return nil
+		}))
 	}
 	mend := func(n *node) {
 		n.createQueue("dead")

@@ -73,10 +73,13 @@ func checkSecrets(secrets []Secret) error {
 }
 
 func checkHeaders(headers map[string]string, format Format) error {
-	size, seen := 0, map[string]bool{}
+	size := 0
+	seen := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(headers)) {
-		value, lower := headers[name], strings.ToLower(name)
-		switch size += len(name) + len(value); {
+		value := headers[name]
+		lower := strings.ToLower(name)
+		size += len(name) + len(value)
+		switch {
 		case len(headers) > maxHeaders || size > maxHeaderBytes:
 			return invalid("headers may be at most %d, with %d bytes in all", maxHeaders, maxHeaderBytes)
 		case name == "" || strings.ContainsFunc(name, isSeparator):

@@ -21,10 +21,13 @@ type View struct {
 
 func (s *Service) view(e entry) View {
 	v := View{Subscription: e.Subscription, Warning: e.warning()}
-	v.Secrets, v.Headers = nil, hide(v.Headers)
+	v.Secrets = nil
+	v.Headers = hide(v.Headers)
 	var runs bool
-	if v.Status, runs = s.o.Consumers.Status(e.consumerID()); e.unreadable {
-		v.Status.State, v.Status.Reason = consumer.Paused, ReasonUnreadable
+	v.Status, runs = s.o.Consumers.Status(e.consumerID())
+	if e.unreadable {
+		v.Status.State = consumer.Paused
+		v.Status.Reason = ReasonUnreadable
 	} else if !runs {
 		v.Status.State = consumer.Standby
 	}

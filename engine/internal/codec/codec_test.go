@@ -85,7 +85,7 @@ func FuzzDecodeMessage(f *testing.F) {
 }
 
 func FuzzDecodeRef(f *testing.F) {
-	f.Add(string(Ref{1, 2, 3, -4}.Encode()))
+	f.Add(string(Ref{Queue: 1, Epoch: 2, Message: 3, Stamp: -4}.Encode()))
 	f.Add("")
 	f.Fuzz(func(t *testing.T, s string) {
 		r, ok := DecodeRef(engine.Ref(s))

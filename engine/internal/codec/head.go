@@ -13,7 +13,8 @@ func DecodeHead(b []byte) (engine.KeyID, *engine.LargeBody) {
 	}
 	var m engine.Message
 	d := reader{rest: b[prefixBytes:]}
-	if d.head(b[0], &m); d.failed {
+	d.head(b[0], &m)
+	if d.failed {
 		return 0, nil
 	}
 	return m.Key, m.Large

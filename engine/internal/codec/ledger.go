@@ -41,7 +41,8 @@ func (l *Ledger) Record(nowMS int64, totals engine.Totals, level engine.Level) (
 		return Minute{}, false
 	}
 	if minute := nowMS / MinuteMS; minute > l.Open.Number {
-		ended, keep = l.Open, l.Open.Number >= max(1, minute-engine.KeptMinutes)
+		ended = l.Open
+		keep = l.Open.Number >= max(1, minute-engine.KeptMinutes)
 		l.Open = Minute{Number: minute, Before: ended.Level}
 	}
 	l.Totals.Add(totals)

@@ -88,7 +88,9 @@ func (d *reader) head(flags byte, m *engine.Message) {
 func (d *reader) optional(flags byte, m *engine.Message) {
 	d.head(flags, m)
 	if l := m.Large; l != nil {
-		l.Text, l.Digest, l.Secret = d.uvarint() != 0, d.text(), d.text()
+		l.Text = d.uvarint() != 0
+		l.Digest = d.text()
+		l.Secret = d.text()
 	}
 }
 
@@ -115,7 +117,10 @@ func DecodeMessage(b []byte) (engine.Message, error) {
 	copy(m.ID[:], b[1:])
 	d := reader{rest: b[prefixBytes:]}
 	d.optional(b[0], &m)
-	m.Sender, m.Trace, m.Group, m.Dedup = d.text(), d.text(), d.text(), d.text()
+	m.Sender = d.text()
+	m.Trace = d.text()
+	m.Group = d.text()
+	m.Dedup = d.text()
 	// Each attribute takes three bytes at least, which bounds the allocation.
 	if n := d.uvarint(); n > 0 && n-1 <= uint64(len(d.rest))/3 {
 		m.Attributes = make([]engine.Attribute, 0, n-1)
@@ -153,7 +158,8 @@ type reader struct {
 func (d *reader) uvarint() uint64 {
 	n, size := binary.Uvarint(d.rest)
 	if size <= 0 {
-		d.failed, d.rest = true, nil
+		d.failed = true
+		d.rest = nil
 		return 0
 	}
 	d.rest = d.rest[size:]
@@ -162,7 +168,8 @@ func (d *reader) uvarint() uint64 {
 
 func (d *reader) take(n uint64) []byte {
 	if n > uint64(len(d.rest)) {
-		d.failed, d.rest = true, nil
+		d.failed = true
+		d.rest = nil
 		return nil
 	}
 	b := d.rest[:n]

@@ -25,7 +25,8 @@ func (p *Pace) Begin(nowMS int64, rate int, moved, limit int64) int64 {
 // End sets the time of the next step.
 func (p *Pace) End(nowMS int64, rate int, moved int64) {
 	p.Due = nowMS
-	if r := int64(rate); p.allowance(nowMS, rate, moved, 1) == 0 {
+	r := int64(rate)
+	if p.allowance(nowMS, rate, moved, 1) == 0 {
 		p.Due = p.From + moved/r*1000 + (moved%r*1000+r-1)/r
 	}
 }

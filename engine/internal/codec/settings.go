@@ -53,7 +53,9 @@ type storedDismissed struct {
 	Expired        int64     `json:"expired,omitzero"`
 }
 
-func storeName(n engine.QueueName) storedName { return storedName{n.Account, n.Region, n.Name} }
+func storeName(n engine.QueueName) storedName {
+	return storedName{Account: n.Account, Region: n.Region, Name: n.Name}
+}
 
 func (n storedName) name() engine.QueueName {
 	return engine.QueueName{Namespace: engine.Namespace{Account: n.Account, Region: n.Region}, Name: n.Name}

@@ -32,11 +32,22 @@ func TestJudge(t *testing.T) {
 		want   Code
 		text   string
 	}{
-		"nothing wrong":             {func(*Queue) {}, "", ""},
-		"room for more":             {func(q *Queue) { q.Bytes, q.MaxBytes = 900, 1000 }, "", ""},
-		"dead letters need no room": {func(q *Queue) { q.Bytes, q.MaxBytes, q.IsDeadLetterQueue = 990, 1000, true }, "", ""},
+		"nothing wrong": {func(*Queue) {}, "", ""},
+		"room for more": {func(q *Queue) {
+			q.Bytes = 900
+			q.MaxBytes = 1000
+		}, "", ""},
+		"dead letters need no room": {func(q *Queue) {
+			q.Bytes = 990
+			q.MaxBytes = 1000
+			q.IsDeadLetterQueue = true
+		}, "", ""},
 		"nearly full on hold": {
-			func(q *Queue) { q.Bytes, q.MaxBytes, q.OnHold = 901, 1000, true }, Full,
+			func(q *Queue) {
+				q.Bytes = 901
+				q.MaxBytes = 1000
+				q.OnHold = true
+			}, Full,
 			"The queue is 90 % full: sends that do not fit get OverLimit. Check its consumers, or raise --max-queue-bytes.",
 		},
 		"messages are lost soon": {
@@ -44,18 +55,29 @@ func TestJudge(t *testing.T) {
 			"Messages are lost from 2026-03-04T04:10:31Z on: the oldest has been here for 3 d 23 h.",
 		},
 		"messages that nobody has ever received": {
-			func(q *Queue) { q.Oldest, q.LastReceive = ago(95*time.Hour+2*time.Minute), time.Time{} }, Expiring,
+			func(q *Queue) {
+				q.Oldest = ago(95*time.Hour + 2*time.Minute)
+				q.LastReceive = time.Time{}
+			}, Expiring,
 			"Messages are lost from 2026-03-04T04:10:31Z on: the oldest has been here for 3 d 23 h.",
 		},
 		"dead letters are lost soon": {
 			func(q *Queue) {
-				q.Oldest, q.LastReceive, q.IsDeadLetterQueue = ago(95*time.Hour+2*time.Minute), time.Time{}, true
+				q.Oldest = ago(95*time.Hour + 2*time.Minute)
+				q.LastReceive = time.Time{}
+				q.IsDeadLetterQueue = true
 			}, Expiring,
 			"Messages are lost from 2026-03-04T04:10:31Z on: the oldest has been here for 3 d 23 h.",
 		},
-		"an hour before the end is early enough": {func(q *Queue) { q.Oldest = ago(94 * time.Hour); q.VisibleBefore = nil }, "", ""},
+		"an hour before the end is early enough": {func(q *Queue) {
+			q.Oldest = ago(94 * time.Hour)
+			q.VisibleBefore = nil
+		}, "", ""},
 		"a queue that keeps messages for a minute": {
-			func(q *Queue) { q.Retention, q.Oldest = time.Minute, ago(30*time.Second) }, "", "",
+			func(q *Queue) {
+				q.Retention = time.Minute
+				q.Oldest = ago(30 * time.Second)
+			}, "", "",
 		},
 		"receives that time out": {
 			func(q *Queue) { q.Minute = Activity{Received: 164, Returned: 150, Deleted: 14} }, Failing,
@@ -69,34 +91,60 @@ func TestJudge(t *testing.T) {
 		},
 		"nobody receives": {
 			func(q *Queue) {
-				q.Visible, q.Oldest, q.LastReceive = 2641, ago(12*time.Minute), ago(12*time.Minute+19*time.Second)
+				q.Visible = 2641
+				q.Oldest = ago(12 * time.Minute)
+				q.LastReceive = ago(12*time.Minute + 19*time.Second)
 			}, NobodyReceives,
 			"No active consumer: the last receive was at 2026-03-04T03:00:12Z, 12 min ago. 2,641 messages are visible.",
 		},
 		"nobody receives one message": {
-			func(q *Queue) { q.Visible, q.Oldest, q.LastReceive = 1, ago(5*time.Minute), ago(5*time.Minute) }, NobodyReceives,
+			func(q *Queue) {
+				q.Visible = 1
+				q.Oldest = ago(5 * time.Minute)
+				q.LastReceive = ago(5 * time.Minute)
+			}, NobodyReceives,
 			"No active consumer: the last receive was at 2026-03-04T03:07:31Z, 5 min ago. 1 message is visible.",
 		},
-		"a message that has just come":      {func(q *Queue) { q.LastReceive = ago(time.Hour) }, "", ""},
-		"a delay that has just ended":       {func(q *Queue) { q.Delay, q.Oldest, q.LastReceive = LongWait, ago(LongWait), ago(time.Hour) }, "", ""},
-		"dead letters wait for an operator": {func(q *Queue) { q.Oldest, q.LastReceive, q.IsDeadLetterQueue = ago(time.Hour), time.Time{}, true }, "", ""},
+		"a message that has just come": {func(q *Queue) { q.LastReceive = ago(time.Hour) }, "", ""},
+		"a delay that has just ended": {func(q *Queue) {
+			q.Delay = LongWait
+			q.Oldest = ago(LongWait)
+			q.LastReceive = ago(time.Hour)
+		}, "", ""},
+		"dead letters wait for an operator": {func(q *Queue) {
+			q.Oldest = ago(time.Hour)
+			q.LastReceive = time.Time{}
+			q.IsDeadLetterQueue = true
+		}, "", ""},
 		"old trouble hides no new": {
-			func(q *Queue) { q.PendingDeadLetters.Count, q.Expired, q.InFlight = 50, 1, 120_000 }, InFlightLimit,
+			func(q *Queue) {
+				q.PendingDeadLetters.Count = 50
+				q.Expired = 1
+				q.InFlight = 120_000
+			}, InFlightLimit,
 			"120,000 messages are in flight, which is the limit. Receives get OverLimit.",
 		},
 		"messages have expired": {func(q *Queue) { q.Expired = 3 }, Expired, "Messages were lost: 3 expired before a consumer deleted them."},
 		"absent receivers are not slow": {
 			func(q *Queue) {
-				q.Oldest, q.LastReceive, q.NobodyReceivesDismissed = ago(time.Hour), ago(48*time.Hour), ago(time.Minute)
-				q.VisibleBefore, q.Minute = growth(100, 31), Activity{Sent: 31}
+				q.Oldest = ago(time.Hour)
+				q.LastReceive = ago(48 * time.Hour)
+				q.NobodyReceivesDismissed = ago(time.Minute)
+				q.VisibleBefore = growth(100, 31)
+				q.Minute = Activity{Sent: 31}
 			}, "", "",
 		},
 		"nobody receives on hold": {
-			func(q *Queue) { q.OnHold, q.Oldest, q.LastReceive = true, ago(time.Hour), ago(time.Hour) }, "", "",
+			func(q *Queue) {
+				q.OnHold = true
+				q.Oldest = ago(time.Hour)
+				q.LastReceive = ago(time.Hour)
+			}, "", "",
 		},
 		"a blocked group": {
 			func(q *Queue) {
-				q.FIFO, q.Blocked = true, &Group{Name: "customer-8841", Receives: 4, MaxReceives: 5, Behind: 63, Since: ago(9 * time.Minute)}
+				q.FIFO = true
+				q.Blocked = &Group{Name: "customer-8841", Receives: 4, MaxReceives: 5, Behind: 63, Since: ago(9 * time.Minute)}
 			}, GroupBlocked,
 			"Message group customer-8841 is blocked: its first message was received 4 of 5 times, and 63 wait behind it.",
 		},
@@ -114,23 +162,36 @@ func TestJudge(t *testing.T) {
 			"120,000 messages are in flight, which is the limit. Receives get OverLimit.",
 		},
 		"too many in flight on a FIFO queue": {
-			func(q *Queue) { q.FIFO, q.InFlight = true, 120_000 }, InFlightLimit,
+			func(q *Queue) {
+				q.FIFO = true
+				q.InFlight = 120_000
+			}, InFlightLimit,
 			"120,000 messages are in flight, which is the limit. Receives get nothing.",
 		},
 		"receivers are too slow": {
 			func(q *Queue) {
-				q.Oldest, q.VisibleBefore, q.Minute = ago(6*time.Minute), growth(100, 31), Activity{Sent: 211, Received: 180, Deleted: 180}
+				q.Oldest = ago(6 * time.Minute)
+				q.VisibleBefore = growth(100, 31)
+				q.Minute = Activity{Sent: 211, Received: 180, Deleted: 180}
 			}, TooSlow, "Consumers are too slow: 211 messages are sent a minute, and 180 deleted.",
 		},
 		"a queue that shrank once in ten minutes": {
 			func(q *Queue) {
-				q.Oldest, q.VisibleBefore, q.Minute = ago(6*time.Minute), growth(100, 31), Activity{Sent: 211, Deleted: 180}
+				q.Oldest = ago(6 * time.Minute)
+				q.VisibleBefore = growth(100, 31)
+				q.Minute = Activity{Sent: 211, Deleted: 180}
 				q.VisibleBefore[5] = 99
 			}, "", "",
 		},
-		"a queue that stays as it is": {func(q *Queue) { q.Oldest, q.VisibleBefore = ago(6*time.Minute), growth(100, 0) }, "", ""},
+		"a queue that stays as it is": {func(q *Queue) {
+			q.Oldest = ago(6 * time.Minute)
+			q.VisibleBefore = growth(100, 0)
+		}, "", ""},
 		"the worst comes first": {
-			func(q *Queue) { q.PendingDeadLetters.Count, q.Minute = 50, Activity{Received: 12, Returned: 12} }, Failing,
+			func(q *Queue) {
+				q.PendingDeadLetters.Count = 50
+				q.Minute = Activity{Received: 12, Returned: 12}
+			}, Failing,
 			"Messages fail: 12 of the last 12 receives ended by visibility timeout, not by a delete.",
 		},
 	} {
@@ -158,18 +219,40 @@ func TestPace(t *testing.T) {
 		"keeps up": {func(*Queue) {}, Pace{State: KeepsUp}},
 		"on hold":  {func(q *Queue) { q.OnHold = true }, Pace{State: OnHold}},
 		"idle":     {func(q *Queue) { q.Minute = Activity{} }, Pace{State: Idle}},
-		"behind":   {func(q *Queue) { q.Visible, q.VisibleBefore = 790, []int64{0, 665, 690, 715, 740, 765} }, Pace{State: Behind, Growth: 25}},
-		"emptying": {func(q *Queue) { q.Visible, q.VisibleBefore = 900, []int64{1400, 1300} }, Pace{State: Emptying, EmptyIn: 216 * time.Second}},
-		"fails":    {func(q *Queue) { q.Minute.Returned = 100 }, Pace{State: Fails}},
+		"behind": {func(q *Queue) {
+			q.Visible = 790
+			q.VisibleBefore = []int64{0, 665, 690, 715, 740, 765}
+		}, Pace{State: Behind, Growth: 25}},
+		"emptying": {func(q *Queue) {
+			q.Visible = 900
+			q.VisibleBefore = []int64{1400, 1300}
+		}, Pace{State: Emptying, EmptyIn: 216 * time.Second}},
+		"fails": {func(q *Queue) { q.Minute.Returned = 100 }, Pace{State: Fails}},
 		"empties because messages die": {
-			func(q *Queue) { q.Visible, q.VisibleBefore, q.Minute.Returned = 900, []int64{1400}, 100 }, Pace{State: Fails},
+			func(q *Queue) {
+				q.Visible = 900
+				q.VisibleBefore = []int64{1400}
+				q.Minute.Returned = 100
+			}, Pace{State: Fails},
 		},
-		"fails and grows":             {func(q *Queue) { q.Visible, q.Minute.Returned = 500, 100 }, Pace{State: Behind, Growth: 100}},
-		"a trickle that nobody takes": {func(q *Queue) { q.Visible, q.Minute = 3, Activity{Sent: 1} }, Pace{State: Behind, Growth: 1}},
+		"fails and grows": {func(q *Queue) {
+			q.Visible = 500
+			q.Minute.Returned = 100
+		}, Pace{State: Behind, Growth: 100}},
+		"a trickle that nobody takes": {func(q *Queue) {
+			q.Visible = 3
+			q.Minute = Activity{Sent: 1}
+		}, Pace{State: Behind, Growth: 1}},
 		"a new queue with much": {
-			func(q *Queue) { q.Visible, q.VisibleBefore = 900, nil }, Pace{State: KeepsUp},
+			func(q *Queue) {
+				q.Visible = 900
+				q.VisibleBefore = nil
+			}, Pace{State: KeepsUp},
 		},
-		"much, but as much as before": {func(q *Queue) { q.Visible, q.VisibleBefore = 900, growth(900, 0) }, Pace{State: KeepsUp}},
+		"much, but as much as before": {func(q *Queue) {
+			q.Visible = 900
+			q.VisibleBefore = growth(900, 0)
+		}, Pace{State: KeepsUp}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -62,24 +62,24 @@ type Message struct {
 func WhyNot(q Queue, m Message, now time.Time) Why {
 	switch {
 	case m.Unreadable != "":
-		return Why{Unreadable, "It cannot be decrypted, so no receive gets it. " + m.Unreadable, time.Time{}}
+		return Why{Reason: Unreadable, Text: "It cannot be decrypted, so no receive gets it. " + m.Unreadable, Until: time.Time{}}
 	case q.OnHold:
-		return Why{Held, "The queue is on hold: receives get nothing until it is released.", time.Time{}}
+		return Why{Reason: Held, Text: "The queue is on hold: receives get nothing until it is released.", Until: time.Time{}}
 	case stopsGroup(q, m.Sequence):
-		return Why{StopsGroup, "It has no retries left, and stops its group until you remove it or resume the consumer.", time.Time{}}
+		return Why{Reason: StopsGroup, Text: "It has no retries left, and stops its group until you remove it or resume the consumer.", Until: time.Time{}}
 	case m.Delayed:
-		return Why{Delayed, fmt.Sprintf("It is delayed for %s more, until %s.", Age(m.Until.Sub(now)), timestamp(m.Until)), m.Until}
+		return Why{Reason: Delayed, Text: fmt.Sprintf("It is delayed for %s more, until %s.", Age(m.Until.Sub(now)), timestamp(m.Until)), Until: m.Until}
 	case m.InFlight:
-		return Why{InFlight, inFlight(m, now), m.Until}
+		return Why{Reason: InFlight, Text: inFlight(m, now), Until: m.Until}
 	case m.Blocked:
-		return Why{BehindGroup, fmt.Sprintf("Its message group %s is blocked by an earlier message.", m.Group), time.Time{}}
+		return Why{Reason: BehindGroup, Text: fmt.Sprintf("Its message group %s is blocked by an earlier message.", m.Group), Until: time.Time{}}
 	case m.MaxReceives > 0 && m.Receives >= m.MaxReceives:
-		return Why{NextReceiveMovesIt, fmt.Sprintf(
-			"It was received %s, as often as allowed: the next receive moves it to %s.", times(m.Receives), m.Target), time.Time{}}
+		return Why{Reason: NextReceiveMovesIt, Text: fmt.Sprintf(
+			"It was received %s, as often as allowed: the next receive moves it to %s.", times(m.Receives), m.Target), Until: time.Time{}}
 	case q.InFlightLimit > 0 && q.InFlight >= q.InFlightLimit:
-		return Why{LimitReached, fmt.Sprintf("%s messages are in flight, which is the limit.", Number(q.InFlight)), time.Time{}}
+		return Why{Reason: LimitReached, Text: fmt.Sprintf("%s messages are in flight, which is the limit.", Number(q.InFlight)), Until: time.Time{}}
 	case len(q.Consumers) > 0 && q.Minute.Deleted == 0:
-		return Why{ForConsumer, "It is visible. " + waitsForConsumer(q.Consumers), time.Time{}}
+		return Why{Reason: ForConsumer, Text: "It is visible. " + waitsForConsumer(q.Consumers), Until: time.Time{}}
 	}
 	return whyNotYet(q, m, now)
 }
@@ -88,21 +88,29 @@ func WhyNot(q Queue, m Message, now time.Time) Why {
 func whyNotYet(q Queue, m Message, now time.Time) Why {
 	switch {
 	case q.LastReceive.IsZero():
-		return Why{NobodyAsks, "No consumer has received from this queue yet.", time.Time{}}
+		return Why{Reason: NobodyAsks, Text: "No consumer has received from this queue yet.", Until: time.Time{}}
 	case now.Sub(q.LastReceive) >= LongWait:
-		return Why{NobodyAsks, fmt.Sprintf("No active consumer: the last receive was at %s, %s ago.", timestamp(q.LastReceive), Age(now.Sub(q.LastReceive))), time.Time{}}
+		return Why{
+			Reason: NobodyAsks,
+			Text:   fmt.Sprintf("No active consumer: the last receive was at %s, %s ago.", timestamp(q.LastReceive), Age(now.Sub(q.LastReceive))),
+			Until:  time.Time{},
+		}
 	case m.Late:
-		return Why{Late, fmt.Sprintf("It is visible, but comes after all others: it was received %s.", times(m.Receives)), time.Time{}}
+		return Why{Reason: Late, Text: fmt.Sprintf("It is visible, but comes after all others: it was received %s.", times(m.Receives)), Until: time.Time{}}
 	case m.Noisy:
-		return Why{NoisyGroup, fmt.Sprintf("It is visible, but comes after other message groups: %s has many messages in flight.", m.Group), time.Time{}}
+		return Why{
+			Reason: NoisyGroup,
+			Text:   fmt.Sprintf("It is visible, but comes after other message groups: %s has many messages in flight.", m.Group),
+			Until:  time.Time{},
+		}
 	case m.Ahead == 0:
-		return Why{Ahead, "It is visible, and next in line.", time.Time{}}
+		return Why{Reason: Ahead, Text: "It is visible, and next in line.", Until: time.Time{}}
 	case m.AndMore:
-		return Why{Ahead, fmt.Sprintf("It is visible. More than %s are ahead of it.", Number(m.Ahead)), time.Time{}}
+		return Why{Reason: Ahead, Text: fmt.Sprintf("It is visible. More than %s are ahead of it.", Number(m.Ahead)), Until: time.Time{}}
 	case m.Ahead == 1:
-		return Why{Ahead, "It is visible. 1 is ahead of it.", time.Time{}}
+		return Why{Reason: Ahead, Text: "It is visible. 1 is ahead of it.", Until: time.Time{}}
 	}
-	return Why{Ahead, fmt.Sprintf("It is visible. %s are ahead of it.", Number(m.Ahead)), time.Time{}}
+	return Why{Reason: Ahead, Text: fmt.Sprintf("It is visible. %s are ahead of it.", Number(m.Ahead)), Until: time.Time{}}
 }
 
 func inFlight(m Message, now time.Time) string {

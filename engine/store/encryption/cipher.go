@@ -38,7 +38,8 @@ func (b *box) derive(nonce []byte) cipher.AEAD {
 	key := make([]byte, keyBytes)
 	for i := range 2 {
 		half := key[i*aes.BlockSize:][:aes.BlockSize]
-		half[1], half[2] = byte(i+1), 'X'
+		half[1] = byte(i + 1)
+		half[2] = 'X'
 		copy(half[4:], nonce[:nonceBytes/2])
 		subtle.XORBytes(half, half, b.mask[:])
 		b.block.Encrypt(half, half)
@@ -59,7 +60,8 @@ func (b *box) open(sealed, additionalData []byte) ([]byte, bool) {
 	if len(sealed) < nonceBytes+tagBytes {
 		return nil, false
 	}
-	nonce, text := sealed[:nonceBytes], sealed[nonceBytes:]
+	nonce := sealed[:nonceBytes]
+	text := sealed[nonceBytes:]
 	text, err := b.derive(nonce).Open(text[:0], nonce[nonceBytes/2:], text, additionalData)
 	return text, err == nil
 }

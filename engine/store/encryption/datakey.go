@@ -75,7 +75,8 @@ func readRecord(r engine.Record) (w wrapped, ok bool) {
 	if json.Unmarshal(r.Value, &w) != nil || !validName.MatchString(w.Key) || len(w.Sealed) != nonceBytes+keyBytes+tagBytes {
 		w = wrapped{}
 	}
-	w.id, w.stored = engine.KeyID(id), r.Version
+	w.id = engine.KeyID(id)
+	w.stored = r.Version
 	return w, err == nil && id > 0 && w.record().Key == r.Key
 }
 
@@ -90,7 +91,8 @@ func (w wrapped) unwrap(f *File) *dataKey {
 	if err == nil {
 		v, err = k.version(w.Version)
 	}
-	if d.err = err; err != nil {
+	d.err = err
+	if err != nil {
 		return d
 	}
 	secret, ok := v.box.open(slices.Clone(w.Sealed), w.additionalData())
@@ -98,13 +100,16 @@ func (w wrapped) unwrap(f *File) *dataKey {
 		d.err = keyError(engine.KeyInvalid, "The key file has other material for version %d of the encryption key %q than the data was encrypted with.", w.Version, w.Key)
 		return d
 	}
-	if d.secret = secret; w.id != commonID {
-		d.box, d.err = newBox(secret), k.disabled()
+	d.secret = secret
+	if w.id != commonID {
+		d.box = newBox(secret)
+		d.err = k.disabled()
 		return d
 	}
 	// It ignores a disabled server's key, which must not stop the FIFO queues of other keys.
 	derived := must(hkdf.Expand(sha256.New, secret, "common", 2*keyBytes))
-	d.box, d.hashing = newBox(derived[:keyBytes]), derived[keyBytes:]
+	d.box = newBox(derived[:keyBytes])
+	d.hashing = derived[keyBytes:]
 	return d
 }
 

@@ -23,7 +23,9 @@ func (k *dataKey) seal(m *engine.Message) engine.Message {
 	out := engine.Message{ID: m.ID, Sender: m.Sender, Group: m.Group, Key: k.id}
 	var digest, secret string
 	if l := m.Large; l != nil {
-		digest, secret, out.Large = l.Digest, l.Secret, &engine.LargeBody{ID: l.ID, Bytes: l.Bytes, Text: l.Text}
+		digest = l.Digest
+		secret = l.Secret
+		out.Large = &engine.LargeBody{ID: l.ID, Bytes: l.Bytes, Text: l.Text}
 	}
 	size := len(m.Trace) + len(m.Dedup) + len(digest) + len(secret) + 5*binary.MaxVarintLen16 + len(m.Body)
 	for _, a := range m.Attributes {
@@ -69,15 +71,21 @@ func (k *dataKey) open(m *engine.Message) error {
 
 // unpack puts the content of an envelope into its message.
 func unpack(content []byte, m *engine.Message) error {
-	r, out := parts{rest: content}, *m
-	out.Key, out.Trace = 0, string(r.next())
+	r := parts{rest: content}
+	out := *m
+	out.Key = 0
+	out.Trace = string(r.next())
 	// A move has replaced the hash with the message's id.
-	if dedup := r.next(); strings.HasPrefix(m.Dedup, hashedDedup) {
+	dedup := r.next()
+	if strings.HasPrefix(m.Dedup, hashedDedup) {
 		out.Dedup = string(dedup)
 	}
-	if digest, secret := r.next(), r.next(); m.Large != nil {
+	digest := r.next()
+	secret := r.next()
+	if m.Large != nil {
 		out.Large = new(*m.Large)
-		out.Large.Digest, out.Large.Secret = string(digest), string(secret)
+		out.Large.Digest = string(digest)
+		out.Large.Secret = string(secret)
 	}
 	for n := r.number(); n > 0 && !r.failed; n-- {
 		out.Attributes = append(out.Attributes, engine.Attribute{Name: string(r.next()), Type: string(r.next()), Value: r.next()})
@@ -92,7 +100,9 @@ func unpack(content []byte, m *engine.Message) error {
 
 // clearContent removes all of a message that is sealed.
 func clearContent(m *engine.Message) {
-	m.Body, m.Attributes, m.Trace = "", nil, ""
+	m.Body = ""
+	m.Attributes = nil
+	m.Trace = ""
 	if strings.HasPrefix(m.Dedup, hashedDedup) {
 		m.Dedup = ""
 	}
@@ -107,7 +117,8 @@ type parts struct {
 func (r *parts) number() uint64 {
 	n, size := binary.Uvarint(r.rest)
 	if size <= 0 || n > uint64(len(r.rest)-size) {
-		r.rest, r.failed = nil, true
+		r.rest = nil
+		r.failed = true
 		return 0
 	}
 	r.rest = r.rest[size:]

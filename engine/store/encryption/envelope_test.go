@@ -60,7 +60,8 @@ func TestStoredForms(t *testing.T) {
 	}
 	equal(t, r.keys[commonID].hash(engine.QueueID{3}, m.Dedup), stored.Dedup)
 	got := r.keys[7].seal(&m)
-	got.Body, got.Dedup = string(stored.Envelope), stored.Dedup
+	got.Body = string(stored.Envelope)
+	got.Dedup = stored.Dedup
 	check(t, r.open(&got))
 	equal(t, cmp.Diff(m, got), "")
 
@@ -73,7 +74,8 @@ func TestStoredForms(t *testing.T) {
 
 func TestEveryChangeOfAnEnvelopeIsNoticed(t *testing.T) {
 	t.Parallel()
-	k, m := testKey(), fullMessage()
+	k := testKey()
+	m := fullMessage()
 	sealed := k.seal(&m)
 	if k.seal(&m).Body == sealed.Body {
 		t.Error("two envelopes are the same")
@@ -120,7 +122,8 @@ func FuzzRecord(f *testing.F) {
 }
 
 func BenchmarkSeal(b *testing.B) {
-	k, m := testKey(), engine.Message{Body: strings.Repeat("x", 1024)}
+	k := testKey()
+	m := engine.Message{Body: strings.Repeat("x", 1024)}
 	b.ReportAllocs()
 	for b.Loop() {
 		k.seal(&m)

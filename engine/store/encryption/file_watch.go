@@ -63,7 +63,8 @@ func (k *Keys) load(files *configfile.Watcher) error {
 	k.stale.Store(false)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.file = f; k.changed != nil {
+	k.file = f
+	if k.changed != nil {
 		k.changed(f)
 	}
 	if k.reloaded != nil {

@@ -91,7 +91,8 @@ func blankNode(t *testing.T) *node {
 // beside starts another node, which gets no notifications from this one. An empty path is no key file.
 func (n *node) beside(path string, prepare ...func(*flaky)) *node {
 	n.t.Helper()
-	log, wakeups := slog.New(slog.DiscardHandler), engine.NewWakeups(n.clock)
+	log := slog.New(slog.DiscardHandler)
+	wakeups := engine.NewWakeups(n.clock)
 	other := &node{t: n.t, path: path, clock: n.clock, model: n.model, below: &flaky{Store: n.model.Node(n.clock, wakeups.Report)}}
 	for _, f := range prepare {
 		f(other.below)
@@ -149,7 +150,10 @@ func extra(key string) map[string]string {
 }
 
 func (n *node) update(q *engine.Queue, change func(*engine.Queue)) {
-	must(n.UpdateQueue(n.t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error { change(q); return nil }}))
+	must(n.UpdateQueue(n.t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
+		change(q)
+		return nil
+	}}))
 }
 
 func (n *node) setKey(q *engine.Queue, key string) {
@@ -160,7 +164,8 @@ func (n *node) setKey(q *engine.Queue, key string) {
 func (n *node) try(q *engine.Queue, body string) (engine.Sent, error) {
 	m := engine.Message{ID: engine.MessageID(uuid.New()), Body: body}
 	if q.Kind == engine.FIFO {
-		m.Group, m.Dedup = body[:1], body
+		m.Group = body[:1]
+		m.Dedup = body
 	}
 	sent, err := n.Send(n.t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{{Message: m}}})
 	if err != nil {

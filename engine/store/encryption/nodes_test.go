@@ -29,9 +29,11 @@ func TestNodeWithAnOldFileCountsNoReceive(t *testing.T) {
 	for _, visibility := range []time.Duration{0, time.Second} {
 		a := start(t)
 		old := a.beside(copyOf(t, a.path))
-		q, dead := a.queue("q", ""), a.queue("dead", "")
+		q := a.queue("q", "")
+		dead := a.queue("dead", "")
 		a.update(q, func(q *engine.Queue) {
-			q.Redrive, q.VisibilityTimeout = &engine.Redrive{Target: dead.Name, MaxReceives: 1}, visibility
+			q.Redrive = &engine.Redrive{Target: dead.Name, MaxReceives: 1}
+			q.VisibilityTimeout = visibility
 		})
 		a.after(Rotate(a.path, ServerName))
 		a.send(q, "new")
@@ -88,7 +90,8 @@ func TestRewrap(t *testing.T) {
 	t.Parallel()
 	n := start(t)
 	n.watch()
-	q, own := n.queue("q.fifo", ""), n.queue("own", "own")
+	q := n.queue("q.fifo", "")
+	own := n.queue("own", "own")
 	n.send(q, "a")
 	n.send(own, "b c")
 	stale := n.beside(copyOf(t, n.path))

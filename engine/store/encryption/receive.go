@@ -78,7 +78,8 @@ func (s *Store) openAll(ctx context.Context, queue engine.QueueID, res *engine.R
 			stopped[d.Group] = true
 		}
 	}
-	if res.Messages = all[:kept]; kept == len(all) {
+	res.Messages = all[:kept]
+	if kept == len(all) {
 		return nil
 	}
 	res.More = true
@@ -156,7 +157,8 @@ func (r *ring) openPeeked(m *engine.Peeked, maxBodyBytes int) {
 		clearContent(&m.Message)
 		return
 	}
-	m.BodyBytes, m.Bytes = m.BodySize(), m.Size()
+	m.BodyBytes = m.BodySize()
+	m.Bytes = m.Size()
 	if len(m.Body) > maxBodyBytes {
 		m.Body = string([]byte(m.Body[:maxBodyBytes])) // frees the rest
 	}

@@ -34,7 +34,8 @@ func (s *Store) Rewrap(ctx context.Context) (res Rewrapped, _ error) {
 	if err := s.o.Keys.Reload(); err != nil {
 		return res, keyError(engine.KeyInvalid, "The key file cannot be read: %v", err)
 	}
-	file, done := s.ring.Load().file, map[string]int{}
+	file := s.ring.Load().file
+	done := map[string]int{}
 	res.Problems = []string{}
 	rewrapAll := func(ctx context.Context) error {
 		stored, err := s.read(ctx)
@@ -59,7 +60,7 @@ func (s *Store) Rewrap(ctx context.Context) (res Rewrapped, _ error) {
 	report := func(ctx context.Context) error {
 		stored, err := s.read(ctx) // what another node has done meanwhile counts too
 		for _, k := range file.Keys {
-			res.Keys = append(res.Keys, RewrappedKey{k.Name, k.Newest().Number, done[k.Name], k.unneeded(stored)})
+			res.Keys = append(res.Keys, RewrappedKey{Name: k.Name, Newest: k.Newest().Number, Rewrapped: done[k.Name], Unneeded: k.unneeded(stored)})
 		}
 		return err
 	}
@@ -72,7 +73,8 @@ func (s *Store) Rewrap(ctx context.Context) (res Rewrapped, _ error) {
 // need it: they would be lost, even if the material turned up again.
 func (s *Store) replaceLostCommon(ctx context.Context) error {
 	r := s.ring.Load()
-	d, server := r.keys[commonID], r.file.server()
+	d := r.keys[commonID]
+	server := r.file.server()
 	if d == nil || d.err == nil || d.Key == server.Name && d.Version >= server.Newest().Number {
 		return nil
 	}
@@ -103,7 +105,8 @@ func (k *Key) unneeded(stored []wrapped) []int {
 // server with the messages that need them.
 func DataKeys(records []engine.Record) (keys []engine.Record) {
 	for _, r := range records {
-		if w, ok := readRecord(r); r.Kind == recordKind && ok && w.Key != "" {
+		w, ok := readRecord(r)
+		if r.Kind == recordKind && ok && w.Key != "" {
 			keys = append(keys, w.record())
 		}
 	}

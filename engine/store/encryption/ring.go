@@ -58,9 +58,11 @@ func (r *ring) withStored(stored []wrapped) *ring {
 	}
 	for _, w := range stored {
 		d := w.unwrap(r.file)
-		if old := keys[w.id]; d.box == nil && old != nil && old.box != nil {
+		old := keys[w.id]
+		if d.box == nil && old != nil && old.box != nil {
 			// Another node has rewrapped it under a version that our file does not have yet.
-			d, old.stored = old, w.stored
+			d = old
+			old.stored = w.stored
 		}
 		keys[w.id] = d
 	}
@@ -152,7 +154,8 @@ func (r *ring) commonSecret() []byte {
 
 // open decrypts a stored message in place. The ring must have its key.
 func (r *ring) open(m *engine.Message) error {
-	switch d := r.keys[m.Key]; {
+	d := r.keys[m.Key]
+	switch {
 	case m.Key == 0:
 		return nil
 	case m.Key == commonID:

@@ -47,14 +47,16 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 	for i := range p.Messages {
 		m := &p.Messages[i]
 		// The other form finds an earlier send from before encryption was turned on or off.
-		plain, hashed := m.Dedup, ""
+		plain := m.Dedup
+		hashed := ""
 		if hasher != nil {
 			hashed = hasher.hash(p.Queue, plain)
 			m.OtherDedup = hashed
 		}
 		if sealer != nil {
 			m.Message = sealer.seal(&m.Message)
-			m.Dedup, m.OtherDedup = hashed, plain
+			m.Dedup = hashed
+			m.OtherDedup = plain
 		}
 	}
 	return s.Store.Send(ctx, p)

@@ -34,7 +34,8 @@ func (u *unreadableStats) recordSkip(queue engine.QueueID, key engine.KeyID) {
 	if u.skipped == nil || len(u.skipped) >= maxSkippedQueues {
 		u.skipped = map[engine.QueueID]engine.KeyID{}
 	}
-	if u.skipped[queue] = key; key == 0 {
+	u.skipped[queue] = key
+	if key == 0 {
 		delete(u.skipped, queue)
 	}
 	u.version.Add(1)

@@ -119,13 +119,17 @@ func (s *Store) notifications() [2]<-chan struct{} {
 }
 
 // The delays of retries after the data keys could not be read or stored.
-const minRetryDelay, maxRetryDelay = time.Second, time.Minute
+const (
+	minRetryDelay = time.Second
+	maxRetryDelay = time.Minute
+)
 
 // watch keeps the ring up to date. err is the result of the last attempt.
 func (s *Store) watch(ctx context.Context, notifications [2]<-chan struct{}, err error) {
 	defer close(s.done)
 	for retryDelay := time.Duration(0); ctx.Err() == nil; {
-		wait, cancel := ctx, func() {}
+		wait := ctx
+		cancel := func() {}
 		if err == nil {
 			retryDelay = 0
 		} else {

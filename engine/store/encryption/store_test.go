@@ -15,8 +15,10 @@ import (
 
 func TestContentIsSealedAndComesBack(t *testing.T) {
 	t.Parallel()
-	n, ctx := start(t), t.Context()
-	q, m := n.queue("q.fifo", ""), fullMessage()
+	n := start(t)
+	ctx := t.Context()
+	q := n.queue("q.fifo", "")
+	m := fullMessage()
 	check(t, n.PutChunk(ctx, engine.PutChunkParams{Queue: q.ID, Body: m.Large.ID, Data: []byte("piece")}))
 	given := []engine.NewMessage{{Message: m}}
 	must(n.Send(ctx, engine.SendParams{Queue: q.ID, Messages: given}))
@@ -51,7 +53,8 @@ func TestTheKeyOfAQueue(t *testing.T) {
 		"": "server", "alias/aws/sqs": "server", arn + "alias/aws/sqs": "server", "none": "", "ours": "ours",
 		"own": "own", "alias/mine": "own", arn + "key/own": "own", arn + "alias/mine": "own",
 	} {
-		q, got := n.queue("q"+id, id), ""
+		q := n.queue("q"+id, id)
+		got := ""
 		n.send(q, "m")
 		if key := n.stored(q)[0].Key; key != 0 {
 			got = n.ring.Load().keys[key].Key
@@ -94,7 +97,8 @@ func TestLongPollWaitsForTheKey(t *testing.T) {
 		q := n.queue("q", "own")
 		n.send(q, "m")
 		n.after(SetEnabled(n.path, "own", false))
-		g, ended := must(n.engine.Reopen(t.Context(), engine.ActionReceive, q.Name, q.ID)), make(chan error, 1)
+		g := must(n.engine.Reopen(t.Context(), engine.ActionReceive, q.Name, q.ID))
+		ended := make(chan error, 1)
 		poll := func() {
 			go func() {
 				_, err := g.Receive(t.Context(), engine.ReceiveParams{Max: 1, Wait: time.Second})
@@ -118,7 +122,8 @@ func TestLongPollWaitsForTheKey(t *testing.T) {
 func TestWithoutTheRightFile(t *testing.T) {
 	t.Parallel()
 	n := start(t)
-	q, fifo := n.queue("q", ""), n.queue("q.fifo", "")
+	q := n.queue("q", "")
+	fifo := n.queue("q.fifo", "")
 	n.send(q, "sealed")
 
 	bare := n.beside("")
@@ -178,7 +183,9 @@ func TestNodeWithoutAFileStoresNoPlainTextOnceAnotherHasOne(t *testing.T) {
 func TestWrongFileLeavesNoTrace(t *testing.T) {
 	t.Parallel()
 	n := start(t)
-	q, own, fifo := n.queue("q", ""), n.queue("own", "own"), n.queue("q.fifo", "")
+	q := n.queue("q", "")
+	own := n.queue("own", "own")
+	fifo := n.queue("q.fifo", "")
 	n.send(fifo, "a")
 	path := keyFile(t, NewKey{Name: "own"})
 	check(t, Rotate(path, ServerName))
@@ -204,7 +211,8 @@ func (f meanwhile) Read([]byte) (int, error) {
 
 func TestEncryptionBeginsDuringAnUpload(t *testing.T) {
 	t.Parallel()
-	n, ctx := start(t), t.Context()
+	n := start(t)
+	ctx := t.Context()
 	q := n.queue("q", "none")
 	g := must(n.engine.Reopen(ctx, engine.ActionSend, q.Name, q.ID))
 	body := io.MultiReader(meanwhile(func() { n.setKey(q, "own") }), strings.NewReader("private\x00"))
@@ -246,8 +254,10 @@ func TestDeduplicationOutlivesEveryChange(t *testing.T) {
 
 func TestMovesAndEdits(t *testing.T) {
 	t.Parallel()
-	n, ctx := start(t), t.Context()
-	from, to := n.queue("from.fifo", ""), n.queue("to.fifo", "own")
+	n := start(t)
+	ctx := t.Context()
+	from := n.queue("from.fifo", "")
+	to := n.queue("to.fifo", "own")
 	n.send(from, "moved edited")
 	content := &engine.NewMessage{Message: engine.Message{Body: "private", Group: "e", Dedup: "private"}}
 	stored := n.stored(from)
@@ -276,9 +286,11 @@ func TestMovesAndEdits(t *testing.T) {
 func TestDamagedMessageBlocksOnlyItsGroup(t *testing.T) {
 	t.Parallel()
 	n := start(t)
-	q, dead := n.queue("q.fifo", ""), n.queue("dead.fifo", "")
+	q := n.queue("q.fifo", "")
+	dead := n.queue("dead.fifo", "")
 	n.update(q, func(q *engine.Queue) {
-		q.Redrive, q.VisibilityTimeout = &engine.Redrive{Target: dead.Name, MaxReceives: 1}, 0
+		q.Redrive = &engine.Redrive{Target: dead.Name, MaxReceives: 1}
+		q.VisibilityTimeout = 0
 	})
 	n.below.damage.Store(true)
 	n.send(q, "a1 a2 b1")
@@ -303,7 +315,8 @@ func TestDamagedMessageBlocksOnlyItsGroup(t *testing.T) {
 
 func TestRecordsThatQuoteMessages(t *testing.T) {
 	t.Parallel()
-	n, ctx := start(t), t.Context()
+	n := start(t)
+	ctx := t.Context()
 	const value = `{"last_error":"private","state":"failing"}`
 	for kind, without := range map[string]string{"consumer": "failing", "triage-task": `{"sealed":`} {
 		r := must(n.PutRecord(ctx, engine.Record{Kind: kind, Key: "k", Value: []byte(value)}))

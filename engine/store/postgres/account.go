@@ -120,11 +120,13 @@ func (s *Store) accountSize(ctx context.Context, a *account, name string, limit 
 func (s *Store) readAccount(ctx context.Context, name string, a *account) *accountSize {
 	z := &accountSize{read: a.reads.Add(1), at: s.now(), finished: a.finished.Load()}
 	z.err = s.with(ctx, func(ctx context.Context, c *conn) error {
-		z.total, z.byQueue = 0, make(map[int64]int64)
+		z.total = 0
+		z.byQueue = make(map[int64]int64)
 		var number, bytes int64
 		rows, _ := c.Query(ctx, accountBytesSQL, name) // the rows have the error
 		_, err := pgx.ForEachRow(rows, []any{&number, &bytes}, func() error {
-			z.total, z.byQueue[number] = z.total+bytes, bytes
+			z.total += bytes
+			z.byQueue[number] = bytes
 			return nil
 		})
 		return err

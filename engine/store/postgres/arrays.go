@@ -24,12 +24,14 @@ func (t *arrays) row() *arrays {
 	if t.columns == nil {
 		t.columns = make([]array, 0, 8)
 	}
-	t.rows, t.next = t.rows+1, 0
+	t.rows++
+	t.next = 0
 	return t
 }
 
 func (t *arrays) column() *array {
-	if t.next++; t.next > len(t.columns) {
+	t.next++
+	if t.next > len(t.columns) {
 		t.columns = append(t.columns, array{})
 	}
 	return &t.columns[t.next-1]

@@ -114,16 +114,19 @@ func (s *Store) takeArrivals(ctx context.Context, queues, numbers []int64) error
 // applies: the database has them already.
 func deliver(x *exchange, all []arrival) (r refusals) {
 	var numbers []int64
-	messages, waited := map[*rules.Window][]engine.NewMessage{}, map[*rules.Window][]int64{}
+	messages := map[*rules.Window][]engine.NewMessage{}
+	waited := map[*rules.Window][]int64{}
 	for _, a := range all {
-		if numbers = append(numbers, a.Number); a.Cleared {
+		numbers = append(numbers, a.Number)
+		if a.Cleared {
 			continue
 		}
 		w := x.window(a.Queue)
 		if m, err := a.message(w); err != nil {
-			r = refusals{append(r.numbers, a.Number), append(r.names, a.Name), append(r.reasons, err.Error())}
+			r = refusals{numbers: append(r.numbers, a.Number), names: append(r.names, a.Name), reasons: append(r.reasons, err.Error())}
 		} else {
-			messages[w], waited[w] = append(messages[w], m), append(waited[w], a.WaitedMS)
+			messages[w] = append(messages[w], m)
+			waited[w] = append(waited[w], a.WaitedMS)
 		}
 	}
 	for w, list := range messages {

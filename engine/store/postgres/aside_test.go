@@ -16,7 +16,8 @@ import (
 func keyed(n int, shape func(i int) engine.Message) (all []engine.NewMessage) {
 	for i := range n {
 		m := shape(i)
-		m.Body, m.Dedup = fmt.Sprint(i), fmt.Sprint(rand.Int64())
+		m.Body = fmt.Sprint(i)
+		m.Dedup = fmt.Sprint(rand.Int64())
 		all = append(all, engine.NewMessage{Message: m})
 	}
 	return all
@@ -41,7 +42,8 @@ func TestNodesDisagreeAboutAKey(t *testing.T) {
 	} {
 		const backlog = 2100 // more than one transaction sets aside
 		without := newBackstage(t)
-		with, q := openBackstage(t, without.o), without.create(name)
+		with := openBackstage(t, without.o)
+		q := without.create(name)
 		without.sendKeyed(q, backlog, func(i int) engine.Message { return engine.Message{Key: 7, Group: group(i)} })
 		without.sendKeyed(q, 1, func(int) engine.Message { return engine.Message{Group: "readable"} })
 		if r := without.receiveWithout(q, 1, 7); !r.More || len(r.Messages) != 0 {
@@ -73,10 +75,12 @@ func TestNodesDisagreeAboutAKey(t *testing.T) {
 func TestShelvesKeepTheOrder(t *testing.T) {
 	t.Parallel()
 	seed := rand.Uint64()
-	random, a := rand.New(rand.NewPCG(seed, 0)), newBackstage(t)
+	random := rand.New(rand.NewPCG(seed, 0))
+	a := newBackstage(t)
 	o := a.o
 	o.WindowRows = 3
-	nodes, q := []*backstage{a, openBackstage(t, o)}, a.create("q")
+	nodes := []*backstage{a, openBackstage(t, o)}
+	q := a.create("q")
 	model := storetest.NewModel(a.time, func([]engine.Report) {})
 	twin, err := model.CreateQueue(t.Context(), engine.CreateQueueParams{Name: q.Name, Settings: q.Settings})
 	a.ok(err)
@@ -104,7 +108,8 @@ func TestShelvesKeepTheOrder(t *testing.T) {
 		if got, want := receive(nodes[step/10%2], q.ID, p), receive(model, twin.Queue.ID, p); !slices.Equal(got, want) {
 			t.Fatalf("seed %d, step %d: got %v, want %v", seed, step, got, want)
 		}
-		if a.time.Advance(time.Second); step%30 == 29 {
+		a.time.Advance(time.Second)
+		if step%30 == 29 {
 			a.ok(Check(t.Context(), a.o))
 		}
 	}
@@ -128,7 +133,8 @@ func TestShelvedGroupsKeepTheirOrder(t *testing.T) {
 		t.Errorf("after its head was removed the group gave %+v", r)
 	}
 	r := b.receiveWithout(q, 1000, 8)
-	if b.ok(Check(t.Context(), b.o)); len(r.Messages) != groups-1 {
+	b.ok(Check(t.Context(), b.o))
+	if len(r.Messages) != groups-1 {
 		t.Errorf("got %d first messages, want %d", len(r.Messages), groups-1)
 	}
 	b.time.Advance(time.Hour)
@@ -142,7 +148,8 @@ func TestShelvedGroupsKeepTheirOrder(t *testing.T) {
 			last[m.Group] = body
 		}
 	}
-	if b.ok(Check(t.Context(), b.o)); len(all) != 3*groups-1 {
+	b.ok(Check(t.Context(), b.o))
+	if len(all) != 3*groups-1 {
 		t.Errorf("got %d messages, want %d", len(all), 3*groups-1)
 	}
 }

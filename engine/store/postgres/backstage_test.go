@@ -113,7 +113,8 @@ func (b *backstage) create(name string, changes ...func(*engine.CreateQueueParam
 		Settings: engine.Settings{Retention: 96 * time.Hour, VisibilityTimeout: time.Hour},
 	}
 	if strings.HasSuffix(name, ".fifo") {
-		p.Kind, p.Settings.ContentDedup = engine.FIFO, true
+		p.Kind = engine.FIFO
+		p.Settings.ContentDedup = true
 	}
 	for _, change := range changes {
 		change(&p)
@@ -143,12 +144,14 @@ func (b *backstage) consume(q *entry) (all []engine.Message) {
 	b.t.Helper()
 	for {
 		r, err := b.Receive(b.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 200})
-		if b.ok(err); len(r.Messages) == 0 {
+		b.ok(err)
+		if len(r.Messages) == 0 {
 			return all
 		}
 		p := engine.AcknowledgeParams{Queue: q.ID}
 		for _, d := range r.Messages {
-			all, p.Refs = append(all, d.Message), append(p.Refs, d.Ref)
+			all = append(all, d.Message)
+			p.Refs = append(p.Refs, d.Ref)
 		}
 		_, err = b.Acknowledge(b.t.Context(), p)
 		b.ok(err)

@@ -109,7 +109,9 @@ func (h *heart) pulse(ctx context.Context, c *conn) error {
 		if err := h.renew(ctx, c, listens, greet); err != nil {
 			return err
 		}
-		if h.renewed, h.listened = h.now, listens; greet {
+		h.renewed = h.now
+		h.listened = listens
+		if greet {
 			h.revisions.setSuspect(true) // the others may not have sent news until now
 		}
 		// While the row was expired, a migration may have locked this version out.
@@ -120,7 +122,8 @@ func (h *heart) pulse(ctx context.Context, c *conn) error {
 
 // meet records the other live nodes.
 func (h *heart) meet(ids []int64, names, versions []string) {
-	peers, living := map[int64]string{}, members{len(ids) + 1, map[string]int{h.store.o.Version: 1}}
+	peers := map[int64]string{}
+	living := members{len(ids) + 1, map[string]int{h.store.o.Version: 1}}
 	for i, id := range ids {
 		peers[id] = names[i]
 		living.versions[versions[i]]++
@@ -141,7 +144,8 @@ func (h *heart) meet(ids []int64, names, versions []string) {
 // takeOver rechecks everything after a node has left or the database was
 // unavailable.
 func (h *heart) takeOver() {
-	h.tokens, h.caughtUp = nil, ""
+	h.tokens = nil
+	h.caughtUp = ""
 	h.revisions.setSuspect(true)
 	if w := h.store.o.Wakeups; w != nil {
 		w.Wake(engine.Sweeping)
@@ -205,7 +209,8 @@ func (h *heart) waiting() []engine.QueueID {
 // messages. That receive finds what is visible or when it will be, and wakes the next.
 func (h *heart) wakeWaiting(ctx context.Context) error {
 	var reports []engine.Report
-	wake, tokens := map[int64]engine.QueueID{}, map[int64]int64{}
+	wake := map[int64]engine.QueueID{}
+	tokens := map[int64]int64{}
 	for _, id := range h.waiting() {
 		if e, err := h.store.registry.byID(ctx, id); err == nil {
 			wake[e.number] = id
@@ -234,7 +239,8 @@ func (h *heart) wakeWaiting(ctx context.Context) error {
 	for _, id := range wake {
 		reports = append(reports, engine.Report{Queue: id, Ready: 1, Remote: true})
 	}
-	if h.tokens = tokens; len(reports) > 0 {
+	h.tokens = tokens
+	if len(reports) > 0 {
 		h.store.o.Report(reports)
 	}
 	return nil

@@ -14,22 +14,31 @@ import (
 
 // The bounds of package window: on the messages settled in one transaction, and
 // on the rows between two fresh messages.
-const settleStep, freshGap = 2000, 10_000
+const (
+	settleStep = 2000
+	freshGap   = 10_000
+)
 
 func (b *backstage) configure(q *entry, change func(*engine.Queue)) {
 	b.t.Helper()
-	_, err := b.UpdateQueue(b.t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error { change(q); return nil }})
+	_, err := b.UpdateQueue(b.t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
+		change(q)
+		return nil
+	}})
 	b.ok(err)
 }
 
 // wantDrained receives and deletes until the store says that there is no more.
 func (b *backstage) wantDrained(q *entry, want int) {
 	b.t.Helper()
-	got, last := 0, map[string]uint64{}
+	got := 0
+	last := map[string]uint64{}
 	for range 100 {
 		r := b.receive(q, 1000, time.Hour)
-		if got += len(r.Messages); len(r.Messages) == 0 && !r.More {
-			if b.ok(Check(b.t.Context(), b.o)); got != want {
+		got += len(r.Messages)
+		if len(r.Messages) == 0 && !r.More {
+			b.ok(Check(b.t.Context(), b.o))
+			if got != want {
 				b.t.Fatalf("received %d messages, want %d", got, want)
 			}
 			return
@@ -39,7 +48,8 @@ func (b *backstage) wantDrained(q *entry, want int) {
 			if d.Sequence <= last[d.Group] {
 				b.t.Fatalf("message %d comes after %d", d.Sequence, last[d.Group])
 			}
-			last[d.Group], p.Refs = d.Sequence, append(p.Refs, d.Ref)
+			last[d.Group] = d.Sequence
+			p.Refs = append(p.Refs, d.Ref)
 		}
 		if len(p.Refs) > 0 {
 			_, err := b.Acknowledge(b.t.Context(), p)
@@ -92,7 +102,8 @@ func TestBoundsLeaveWorkForLater(t *testing.T) {
 func TestBoundsOfAGapHoldForAllReceivesTogether(t *testing.T) {
 	t.Parallel()
 	b := newBackstage(t)
-	q, m := b.create("q"), engine.Message{Body: "m"}
+	q := b.create("q")
+	m := engine.Message{Body: "m"}
 	b.repeat(q, 1, m, nil)
 	b.repeat(q, freshGap+2500, m, new(time.Minute))
 	b.repeat(q, 1, m, nil)
@@ -107,7 +118,8 @@ func TestBoundsOfAGapHoldForAllReceivesTogether(t *testing.T) {
 func TestBoundsBehindExpiredMessagesHoldForAllReceivesTogether(t *testing.T) {
 	t.Parallel()
 	b := newBackstage(t)
-	q, m := b.create("q", keepFor(time.Minute)), engine.Message{Body: "m"}
+	q := b.create("q", keepFor(time.Minute))
+	m := engine.Message{Body: "m"}
 	b.repeat(q, settleStep+1, m, nil)
 	b.time.Advance(time.Second)
 	b.repeat(q, 500, m, new(time.Hour))

@@ -58,7 +58,7 @@ type packedReport struct {
 func (b bulletin) encode(secret [32]byte) string {
 	reports := make([]packedReport, len(b.reports))
 	for i, r := range b.reports {
-		reports[i] = packedReport{r.Queue, max(0, r.Due.UnixMilli()), uint16(min(r.Ready, math.MaxUint16)), r.Deleted}
+		reports[i] = packedReport{Queue: r.Queue, Due: max(0, r.Due.UnixMilli()), Ready: uint16(min(r.Ready, math.MaxUint16)), Deleted: r.Deleted}
 	}
 	// Values of a fixed size always encode.
 	body, _ := binary.Append(nil, binary.BigEndian, packedHead{b.from, b.about})

@@ -39,7 +39,8 @@ func TestNewsIsMergedAndFitsItsPayloads(t *testing.T) {
 	t.Parallel()
 	ns := &newNode(&Store{}).news
 	ns.setHeard(true, 0)
-	want, got := map[engine.QueueID]engine.Report{}, map[engine.QueueID]engine.Report{}
+	want := map[engine.QueueID]engine.Report{}
+	got := map[engine.QueueID]engine.Report{}
 	for i := range 1000 {
 		id := engine.QueueID{byte(i), byte(i >> 8)}
 		ns.add(aboutCommits, []engine.Report{{Queue: id, Due: timeOrZero(5), Deleted: i == 7}, {Queue: id, Ready: i, Due: timeOrZero(9)}, {Queue: id, Ready: 1}})
@@ -65,7 +66,8 @@ func TestLoneNodeKeepsNewsForOneThatIsJoining(t *testing.T) {
 	t.Parallel()
 	ns := &newNode(&Store{}).news
 	ns.add(aboutCommits, []engine.Report{{Queue: engine.QueueID{1}, Ready: 1}})
-	mark, late := ns.mark(), []engine.Report{{Queue: engine.QueueID{2}, Ready: 1}}
+	mark := ns.mark()
+	late := []engine.Report{{Queue: engine.QueueID{2}, Ready: 1}}
 	ns.add(aboutCommits, late)
 	ns.setHeard(false, mark)
 	ns.setHeard(true, ns.mark())

@@ -16,10 +16,12 @@ type windowCache struct {
 // fails. It reports whether all are cached and probably current. A wrong guess
 // costs a round trip.
 func (c *windowCache) take(numbers []int64) (windows map[int64]*rules.Window, trusted bool) {
-	windows, trusted = make(map[int64]*rules.Window, len(numbers)), true
+	windows = make(map[int64]*rules.Window, len(numbers))
+	trusted = true
 	for _, number := range numbers {
 		w := c.remove(number)
-		windows[number], trusted = w, trusted && w != nil && w.Lasting()
+		windows[number] = w
+		trusted = trusted && w != nil && w.Lasting()
 	}
 	return windows, trusted
 }
@@ -37,12 +39,14 @@ func (c *windowCache) remove(number int64) *rules.Window {
 func (c *windowCache) keep(w *rules.Window) {
 	c.remove(w.Number)
 	w.Committed(min(maxWindowBytes, max(c.limit-c.weight, c.limit/64)))
-	c.kept[w.Number], c.weight = w, c.weight+w.Weight()
+	c.kept[w.Number] = w
+	c.weight += w.Weight()
 	if c.weight <= c.limit {
 		return
 	}
 	for number := range c.kept {
-		if c.remove(number); c.weight <= c.limit {
+		c.remove(number)
+		if c.weight <= c.limit {
 			return
 		}
 	}

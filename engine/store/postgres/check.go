@@ -38,7 +38,8 @@ func Check(ctx context.Context, o Options) error {
 		}
 		findings, err = audit.Run(ctx, c.Conn)
 		if sqlClass(err) == "XX" || sqlState(err) == stateNoTable { // PostgreSQL itself has met damage
-			findings, err = []error{err}, nil
+			findings = []error{err}
+			err = nil
 		}
 		return err
 	})

@@ -83,8 +83,10 @@ var damages = []struct {
 
 func TestCheckFindsDamage(t *testing.T) {
 	t.Parallel()
-	b, ctx := newBackstage(t), t.Context()
-	standard, fifo := b.create("q"), b.create("q.fifo")
+	b := newBackstage(t)
+	ctx := t.Context()
+	standard := b.create("q")
+	fifo := b.create("q.fifo")
 	for _, q := range []*entry{standard, fifo} {
 		b.fill(q, 4, nil)
 		_, err := b.Receive(ctx, engine.ReceiveParams{Queue: q.ID, Max: 1})
@@ -157,7 +159,8 @@ func TestCheckAndPeekBesideTraffic(t *testing.T) {
 func TestDamagedQueueHidesNoOther(t *testing.T) {
 	t.Parallel()
 	b := newBackstage(t)
-	bad, good := b.create("bad.fifo"), b.create("good")
+	bad := b.create("bad.fifo")
+	good := b.create("good")
 	b.fill(bad, 3, nil)
 	b.fill(good, 2, nil)
 	_, err := b.Receive(t.Context(), engine.ReceiveParams{Queue: bad.ID, Max: 1})

@@ -59,7 +59,8 @@ func (c *clock) Now() time.Time {
 // advance moves the clock on to a time, unless it is past it.
 func (c *clock) advance(ms int64) {
 	if at := time.UnixMilli(ms).UTC(); at.After(c.read()) {
-		c.base, c.seen = at, time.Now()
+		c.base = at
+		c.seen = time.Now()
 	}
 }
 
@@ -90,7 +91,8 @@ func (c *clock) learn(m meta, asked int64) (ahead, doubted int64) {
 	if c.seen.IsZero() || m.ahead > c.shared {
 		c.advance(m.now + m.ahead)
 	}
-	c.ahead, c.doubted = m.ahead, max(c.doubted, m.doubted)
+	c.ahead = m.ahead
+	c.doubted = max(c.doubted, m.doubted)
 	if asked > m.now+m.ahead+clockSlack {
 		c.ahead = asked - m.now
 	}

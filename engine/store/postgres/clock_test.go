@@ -35,12 +35,14 @@ func TestClockIsNeverAheadAndNeverGoesBack(t *testing.T) {
 			r.off -= 200 * time.Microsecond
 			last := r.Now()
 			r.saw(r.database().UnixMilli() - int64(i%5*900)) // most answers are late
-			if behind := r.database().Sub(r.Now()); r.Now().Before(last) || behind < 0 || behind > 5*time.Millisecond || !r.Trusted() {
+			behind := r.database().Sub(r.Now())
+			if r.Now().Before(last) || behind < 0 || behind > 5*time.Millisecond || !r.Trusted() {
 				t.Fatalf("went from %v to %v, %v behind", last, r.Now(), behind)
 			}
 		}
 		at := r.Now().Add(12 * time.Hour)
-		if <-r.NewTimer(at).C(); r.Now().Before(at) {
+		<-r.NewTimer(at).C()
+		if r.Now().Before(at) {
 			t.Errorf("the timer fired %v early", at.Sub(r.Now()))
 		}
 	})
@@ -51,7 +53,8 @@ func TestClockGoesOnWhileTheDatabaseIsSetBack(t *testing.T) {
 		for _, r.off = range []time.Duration{-48 * time.Hour, -48 * time.Hour, 0, 0} {
 			time.Sleep(time.Second)
 			for _, c := range []*clock{&r.clock, {}} {
-				if r.beat(c); time.Since(c.Now()).Abs() > 5*time.Millisecond || !c.Trusted() {
+				r.beat(c)
+				if time.Since(c.Now()).Abs() > 5*time.Millisecond || !c.Trusted() {
 					t.Fatalf("with the database off by %v a node is off by %v", r.off, time.Until(c.Now()))
 				}
 			}
@@ -67,10 +70,12 @@ func TestClockDoubts(t *testing.T) {
 		var joining clock
 		r.off = 0
 		r.beat(&r.clock)
-		if r.beat(&joining); r.Trusted() || joining.Trusted() {
+		r.beat(&joining)
+		if r.Trusted() || joining.Trusted() {
 			t.Error("trusted after a leap")
 		}
-		if time.Sleep(leapDoubt + time.Second); !r.Trusted() || !joining.Trusted() {
+		time.Sleep(leapDoubt + time.Second)
+		if !r.Trusted() || !joining.Trusted() {
 			t.Error("not trusted again")
 		}
 	})

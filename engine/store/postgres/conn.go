@@ -43,8 +43,10 @@ func (c *conn) notice(_ *pgconn.PgConn, n *pgconn.Notice) {
 // After any other error nothing has happened.
 func (c *conn) commit(ctx context.Context, b *pgx.Batch) error {
 	then := c.onCommit
-	c.unconfirmed, c.onCommit = nil, nil
-	switch status := c.PgConn().TxStatus(); {
+	c.unconfirmed = nil
+	c.onCommit = nil
+	status := c.PgConn().TxStatus()
+	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case status == 'E':
@@ -126,5 +128,6 @@ func (c *conn) close() {
 	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 	defer cancel()
 	// There is nothing left to lose. The driver would keep a failed socket for a while.
-	_, _ = c.Close(ctx), c.socket().Close()
+	_ = c.Close(ctx)
+	_ = c.socket().Close()
 }

@@ -55,7 +55,8 @@ func TestCrowd(t *testing.T) {
 			seed := cmp.Or(*crowdSeed, rand.Uint64())
 			t.Logf("-crowd.seed=%d", seed)
 			c := &crowd{backstage: newBackstage(t), random: rand.New(rand.NewPCG(seed, 0))}
-			c.dead, c.source = c.create(names[1]), c.create(names[0])
+			c.dead = c.create(names[1])
+			c.source = c.create(names[0])
 			c.configure(c.source, func(q *engine.Queue) { q.Redrive = &engine.Redrive{Target: c.dead.Name, MaxReceives: crowdReceives} })
 			c.run()
 		})
@@ -66,7 +67,8 @@ func (c *crowd) run() {
 	var lanes [2]*handLane
 	for i := range lanes {
 		o := c.o
-		o.WindowRows, o.CacheBytes = 1+c.random.IntN(3+20*i), 8000+c.random.Int64N(60_000)
+		o.WindowRows = 1 + c.random.IntN(3+20*i)
+		o.CacheBytes = 8000 + c.random.Int64N(60_000)
 		lanes[i] = openBackstage(c.t, o).handLane()
 	}
 	for round := range 120 {
@@ -96,9 +98,11 @@ func (c *crowd) run() {
 // play makes one exchange. The queue grows, or else it drains.
 func (c *crowd) play(l *handLane, grow bool) {
 	var moves []move
-	sends, receives := 2, 14
+	sends := 2
+	receives := 14
 	if grow { // only a backlog makes a window forget some rows and keep others
-		sends, receives = 10, 2
+		sends = 10
+		receives = 2
 	}
 	for range c.random.IntN(sends) {
 		moves = append(moves, c.send())
@@ -112,7 +116,8 @@ func (c *crowd) play(l *handLane, grow bool) {
 	for range 1 + c.random.IntN(receives) {
 		moves = append(moves, c.take([]*entry{c.source, c.source, c.dead}[c.random.IntN(3)]))
 	}
-	calls, errs := make([]func(), len(moves)), make([]error, len(moves))
+	calls := make([]func(), len(moves))
+	errs := make([]error, len(moves))
 	for i, m := range moves {
 		calls[i] = func() { errs[i] = m.call(l.s) }
 	}
@@ -143,7 +148,8 @@ func (c *crowd) spent(m *tracked) bool {
 }
 
 func (c *crowd) send() move {
-	p, now := engine.SendParams{Queue: c.source.ID}, c.time.Now()
+	p := engine.SendParams{Queue: c.source.ID}
+	now := c.time.Now()
 	var added []*tracked
 	for i := range 1 + c.random.IntN(4) {
 		c.sent++
@@ -160,13 +166,17 @@ func (c *crowd) send() move {
 		if i == 3 { // too large to be kept, or to be read ahead
 			m.Body += strings.Repeat(" ", 9000)
 		}
-		p.Messages, added = append(p.Messages, m), append(added, &tracked{Message: m.Message, sent: now, due: now.Add(*m.Delay)})
+		p.Messages = append(p.Messages, m)
+		added = append(added, &tracked{Message: m.Message, sent: now, due: now.Add(*m.Delay)})
 	}
 	if last := len(c.alive) - 1; last >= 0 && c.source.Kind == engine.FIFO && now.Sub(c.alive[last].sent) < time.Minute && c.random.IntN(20) == 0 {
 		p.Messages = append(p.Messages, engine.NewMessage{Message: engine.Message{Body: "duplicate", Group: "0", Dedup: c.alive[last].Dedup}})
 	}
 	return move{
-		func(s *Store) error { _, err := s.Send(c.t.Context(), p); return err },
+		func(s *Store) error {
+			_, err := s.Send(c.t.Context(), p)
+			return err
+		},
 		func() { c.alive = append(c.alive, added...) },
 	}
 }
@@ -174,7 +184,8 @@ func (c *crowd) send() move {
 // answer deletes a message that was received, or changes its deadline.
 func (c *crowd) answer(m *tracked) move {
 	var results []error
-	remove, timeout := c.random.IntN(2) == 0, c.span()
+	remove := c.random.IntN(2) == 0
+	timeout := c.span()
 	return move{func(s *Store) (err error) {
 		if remove {
 			results, err = s.Acknowledge(c.t.Context(), engine.AcknowledgeParams{Queue: m.queue.ID, Refs: []engine.Ref{m.ref}})
@@ -198,17 +209,25 @@ func (c *crowd) answer(m *tracked) move {
 func (c *crowd) take(q *entry) move {
 	var r engine.ReceiveResult
 	p := engine.ReceiveParams{Queue: q.ID, Max: 1 + c.random.IntN(8), Visibility: new(c.span())}
-	return move{func(s *Store) (err error) { r, err = s.Receive(c.t.Context(), p); return err }, func() {
+	return move{func(s *Store) (err error) {
+		r, err = s.Receive(c.t.Context(), p)
+		return err
+	}, func() {
 		var got []*tracked
 		for _, d := range r.Messages {
 			m := c.find(d.Message)
 			if m.due.After(c.time.Now()) || slices.Contains(got, m) || d.Receives != m.receives+1 || (d.Source == c.source.Name) != (d.Receives > crowdReceives) {
 				c.t.Fatalf("message %.8q is hidden until %v after %d receives; got receive %d at %v", m.Body, m.due, m.receives, d.Receives, c.time.Now())
 			}
-			if before := c.ahead(m, got); q.Kind == engine.FIFO && m.receives < crowdReceives && before != nil && before.receives < crowdReceives {
+			before := c.ahead(m, got)
+			if q.Kind == engine.FIFO && m.receives < crowdReceives && before != nil && before.receives < crowdReceives {
 				c.t.Fatalf("message %.8q has overtaken %.8q", m.Body, before.Body)
 			}
-			m.due, m.receives, m.ref, m.queue, got = d.Deadline, d.Receives, d.Ref, q, append(got, m)
+			m.due = d.Deadline
+			m.receives = d.Receives
+			m.ref = d.Ref
+			m.queue = q
+			got = append(got, m)
 		}
 		if q == c.source && !r.More {
 			c.wantNoMore(got)

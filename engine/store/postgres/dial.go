@@ -110,7 +110,10 @@ func (d *dialer) reach(ctx context.Context, c *conn, config *pgx.ConnConfig) err
 	for i := range hosts {
 		at := (first + i) % len(hosts)
 		h := hosts[at]
-		config.Host, config.Port, config.TLSConfig, config.Fallbacks = h[0].Host, h[0].Port, h[0].TLSConfig, h[1:]
+		config.Host = h[0].Host
+		config.Port = h[0].Port
+		config.TLSConfig = h[0].TLSConfig
+		config.Fallbacks = h[1:]
 		var err error
 		if c.Conn, err = pgx.ConnectConfig(ctx, config); err == nil {
 			d.first.Store(int64(at))

@@ -62,7 +62,8 @@ func (s *Store) exchange(ctx context.Context, with connector, numbers []int64, t
 	for tries, broken := 1, 0; ; tries++ {
 		x := &exchange{s: s, numbers: numbers, byNumber: make(map[int64]*rules.Window, len(numbers))}
 		err := with(ctx, func(ctx context.Context, c *conn) error {
-			x.ctx, x.conn = ctx, c
+			x.ctx = ctx
+			x.conn = c
 			return rules.Decide(func() error { return try(x) })
 		})
 		switch {
@@ -170,7 +171,8 @@ func isNewest(w *rules.Window, st *rules.State) bool {
 
 // add makes a window with the state of a queue, which is nil if the queue is gone.
 func (x *exchange) add(number int64, st *rules.State) (err error) {
-	if x.byNumber[number] = nil; st == nil {
+	x.byNumber[number] = nil
+	if st == nil {
 		return x.s.registry.refresh(x.ctx, x.conn) // its name may have a new owner
 	}
 	e := x.s.registry.known(number)
@@ -190,7 +192,8 @@ func (x *exchange) use(w *rules.Window) {
 	if mark := x.s.history.renewed.Load(); mark != 0 {
 		w.Renew(mark)
 	}
-	x.byNumber[w.Number], x.windows = w, append(x.windows, w)
+	x.byNumber[w.Number] = w
+	x.windows = append(x.windows, w)
 }
 
 // Read implements [rules.Database]. The first read of an exchange over cached
@@ -203,7 +206,8 @@ func (x *exchange) Read(asks []*rules.Ask) error {
 	if !x.locked {
 		states = x.begin(&b)
 	}
-	if queueReads(&b, asks); b.Len() == 0 {
+	queueReads(&b, asks)
+	if b.Len() == 0 {
 		return nil
 	}
 	if err := x.send(&b); err != nil || states == nil {
@@ -278,7 +282,8 @@ func (x *exchange) drop(number int64) {
 	x.last.Queue(putGarbageSQL, w.Epoch)
 	x.last.Queue(dropTasksSQL, number)
 	x.last.Queue(clearArrivalsSQL, number, w.Now)
-	x.byNumber[number], x.windows = nil, slices.DeleteFunc(x.windows, func(other *rules.Window) bool { return other == w })
+	x.byNumber[number] = nil
+	x.windows = slices.DeleteFunc(x.windows, func(other *rules.Window) bool { return other == w })
 	x.reports = append(x.reports, engine.Report{Queue: w.Queue.ID, Deleted: true})
 }
 

@@ -43,11 +43,14 @@ const collectGarbageSQL = `with
 func (s *Store) collectGarbage(ctx context.Context, c *conn) (found bool, uploadEnds int64, err error) {
 	var first, databaseTime int64
 	var until *int64
-	now, from, uploadsFrom := s.now(), s.sweeps.garbage.from(s), s.sweeps.uploads.from(s)
+	now := s.now()
+	from := s.sweeps.garbage.from(s)
+	uploadsFrom := s.sweeps.uploads.from(s)
 	if err := c.QueryRow(ctx, collectGarbageSQL, from, garbageRows, now, uploadsFrom).Scan(&found, &first, &databaseTime, &until); err != nil {
 		return false, 0, err
 	}
-	if uploadEnds = rules.Never; until != nil {
+	uploadEnds = rules.Never
+	if until != nil {
 		uploadEnds = *until
 	}
 	s.sweeps.garbage.found(from, first, databaseTime)
@@ -134,7 +137,8 @@ func (l *litter) collect(ctx context.Context, c *conn, now int64) (more bool, er
 		}
 		switch last, err := pgx.CollectOneRow(rows, pgx.CollectableRow.Values); {
 		case err == nil:
-			l.from[i], more = last, true
+			l.from[i] = last
+			more = true
 		case errors.Is(err, pgx.ErrNoRows):
 			l.from[i] = kind.kept
 		default:

@@ -119,7 +119,8 @@ func (s *Store) recheckRights(ctx context.Context, c *conn) error {
 func (s *Store) Status() engine.StoreStatus {
 	c := &s.condition
 	status := engine.StoreStatus{DataBytes: c.bytes.Load(), WALBytes: -1, FreeBytes: -1}
-	status.Nodes, status.VacuumBlocker = s.node.living.Load().versions, s.node.holdups.current.Load()
+	status.Nodes = s.node.living.Load().versions
+	status.VacuumBlocker = s.node.holdups.current.Load()
 	if err := cmp.Or(c.failed.Load(), c.trouble.Load()); err != nil {
 		status.Err = *err
 	} else if within(fullDiskMemory, c.full.Load()) {

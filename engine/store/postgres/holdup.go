@@ -65,7 +65,8 @@ func (h *holdups) look(ctx context.Context, c *conn, now int64, log *slog.Logger
 	if err != nil {
 		return err
 	}
-	switch last := h.current.Swap(found); {
+	last := h.current.Swap(found)
+	switch {
 	case found == nil && last != nil:
 		log.Info("the database can reuse the space of deleted messages again")
 	case found != nil && (last == nil || last.Who != found.Who || elapsed(h.warned, now, holdupRepeat)):
@@ -93,8 +94,10 @@ func (h *holdups) find(ctx context.Context, c *conn, now int64) (found *engine.V
 		if first, seen := h.since[key]; seen {
 			age = max(age, now-first)
 		}
-		if since[key] = now - age; found == nil && age >= holdupAge {
-			if holder.Age = time.Duration(age) * time.Millisecond; hidden {
+		since[key] = now - age
+		if found == nil && age >= holdupAge {
+			holder.Age = time.Duration(age) * time.Millisecond
+			if hidden {
 				holder.Remedy += ". To see its true age and its address here, grant pg_read_all_stats to the role that serves"
 			}
 			found = new(holder)

@@ -122,8 +122,12 @@ func (im *importer) add(to table, bytes int, row ...any) error {
 }
 
 func (im *importer) grow(bytes int) error {
-	const rowBytes, flushBytes = 400, 4 << 20
-	if im.waiting += rowBytes + bytes; im.waiting < flushBytes {
+	const (
+		rowBytes   = 400
+		flushBytes = 4 << 20
+	)
+	im.waiting += rowBytes + bytes
+	if im.waiting < flushBytes {
 		return nil
 	}
 	return im.flush()
@@ -139,7 +143,8 @@ func (im *importer) flush() error {
 		return err
 	}
 	clear(im.rows)
-	im.batch, im.waiting = pgx.Batch{}, 0
+	im.batch = pgx.Batch{}
+	im.waiting = 0
 	im.progress(im.done)
 	return nil
 }

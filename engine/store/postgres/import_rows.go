@@ -31,7 +31,10 @@ func (im *importer) queue(q transfer.Queue) error {
 	im.number++
 	qi := &queueImport{importer: im, q: q, state: rules.NewState(q.Epoch, im.number, im.store.LastCommitMS)}
 	st := &qi.state
-	st.Purged, st.LastID, st.Renewed, st.Ledger = q.PurgedMS, im.store.LastSequence, im.store.Renewed, q.Ledger
+	st.Purged = q.PurgedMS
+	st.LastID = im.store.LastSequence
+	st.Renewed = im.store.Renewed
+	st.Ledger = q.Ledger
 	for _, step := range []func() error{
 		func() error { return im.from.Messages(q, qi.message) },
 		func() error { return im.from.Groups(q, qi.group) },
@@ -65,9 +68,11 @@ func (qi *queueImport) message(t transfer.Message) error {
 	fifo := qi.q.Kind == engine.FIFO
 	switch {
 	case t.State == engine.StateInFlight:
-		m.Place, m.Due = rules.InFlight, t.UntilMS
+		m.Place = rules.InFlight
+		m.Due = t.UntilMS
 	case t.State == engine.StateDelayed:
-		m.Place, m.Due = rules.Delayed, t.UntilMS
+		m.Place = rules.Delayed
+		m.Due = t.UntilMS
 	case t.Stamp != 0 || t.Receives > 0 || !fifo && content.Group != "":
 		m.Place = rules.VisiblePlace(qi.q.Kind, t.Receives)
 	}
@@ -85,7 +90,8 @@ func (qi *queueImport) message(t transfer.Message) error {
 	if fifo {
 		run = [16]byte(m.Group)
 	} else {
-		fair, list = nullIfZero([16]byte(m.Group)), nullIfZero([16]byte(m.List(qi.q.Kind)))
+		fair = nullIfZero([16]byte(m.Group))
+		list = nullIfZero([16]byte(m.List(qi.q.Kind)))
 	}
 	err = qi.add(table{"message", "epoch id arrived sent grp origin meta body"}, int(m.Size),
 		qi.q.Epoch, m.ID, m.Arrived, sent, run, m.Origin.Encode(), t.Meta, t.Body)

@@ -53,7 +53,8 @@ func (f *folder) embedded() engine.Store {
 
 func (f *folder) options() Options {
 	if f.o.Schema == "" {
-		f.o.URL, f.o.Schema = pgtest.URL(f.t), pgtest.Schema(f.t)
+		f.o.URL = pgtest.URL(f.t)
+		f.o.Schema = pgtest.Schema(f.t)
 	}
 	return f.o
 }
@@ -87,7 +88,8 @@ func (f *folder) move() {
 // contents closes the store.
 func (f *folder) contents(s engine.Store) map[engine.QueueID][]any {
 	defer s.Close()
-	ctx, all := context.Background(), map[engine.QueueID][]any{{}: {s.Secret()}}
+	ctx := context.Background()
+	all := map[engine.QueueID][]any{{}: {s.Secret()}}
 	stats, err := s.Stats(ctx, engine.StatsParams{})
 	f.ok(err)
 	for _, q := range stats.Queues {
@@ -127,7 +129,8 @@ func TestImportSuite(t *testing.T) {
 		Open: func(t testing.TB, data string, clock engine.Clock, report engine.ReportFunc) engine.Store {
 			found, known := folders.LoadOrStore(data, &folder{t: t, dir: data, opens: 2})
 			f := found.(*folder)
-			f.o.Clock, f.o.Report = clock, report
+			f.o.Clock = clock
+			f.o.Report = report
 			if !known && strings.Contains(t.Name(), "/Walk/") {
 				f.opens += int(crc32.ChecksumIEEE([]byte(t.Name())) % 6)
 			}
@@ -138,7 +141,8 @@ func TestImportSuite(t *testing.T) {
 					}
 				})
 			}
-			switch f.opens--; {
+			f.opens--
+			switch {
 			case f.opens > 0:
 				return f.embedded()
 			case f.opens == 0:
@@ -178,7 +182,8 @@ func TestImportUnfinishedWork(t *testing.T) {
 	for name, delay := range map[string]time.Duration{"Expiry": 0, "Delay": time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			f := newFolder(t)
-			s, clock := f.embedded(), f.o.Clock.(*storetest.ManualClock)
+			s := f.embedded()
+			clock := f.o.Clock.(*storetest.ManualClock)
 			for _, kind := range []engine.Kind{engine.Standard, engine.FIFO} {
 				q := f.fill(s, kind, 5000, "old")
 				_, err := s.Receive(t.Context(), engine.ReceiveParams{Queue: q, Max: 2000})
@@ -187,7 +192,8 @@ func TestImportUnfinishedWork(t *testing.T) {
 				f.fill(s, kind, 3000, "")
 				clock.Advance(time.Minute)
 				_, err = s.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q, Change: func(q *engine.Queue) error {
-					q.Retention, q.Delay = 100*time.Hour, delay
+					q.Retention = 100 * time.Hour
+					q.Delay = delay
 					return nil
 				}})
 				f.ok(err)

@@ -95,13 +95,20 @@ func newIntake(s *Store) *intake {
 func (in *intake) start() {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
-	in.stop = func() { cancel(); <-done }
-	go func() { defer close(done); in.run(ctx) }()
+	in.stop = func() {
+		cancel()
+		<-done
+	}
+	go func() {
+		defer close(done)
+		in.run(ctx)
+	}()
 }
 
 func (in *intake) run(ctx context.Context) {
 	var echo <-chan time.Time
-	pause, failing := 2*lastEcho, false
+	pause := 2 * lastEcho
+	failing := false
 	for {
 		select {
 		case <-ctx.Done():
@@ -116,7 +123,9 @@ func (in *intake) run(ctx context.Context) {
 		if err != nil && !failing && ctx.Err() == nil && engine.ErrorCode(err) != engine.Closed {
 			in.s.log.Warn("messages sent in SQL cannot be moved into their queues now; they are kept", slog.Any("error", err))
 		}
-		if failing, echo = err != nil, nil; found {
+		failing = err != nil
+		echo = nil
+		if found {
 			pause = firstEcho
 		}
 		if !failing && pause <= lastEcho {
@@ -130,13 +139,16 @@ func (in *intake) drain(ctx context.Context) (found bool, err error) {
 	for more := true; more && err == nil; {
 		var a arrivals
 		a, err = in.step(ctx)
-		found, more = found || a.free && len(a.numbers) > 0, a.more && a.free
+		found = found || a.free && len(a.numbers) > 0
+		more = a.more && a.free
 	}
 	return found, err
 }
 
 func (in *intake) rewind(life string) {
-	in.at, in.started, in.damaged = bookmark{snapshot: "1:1:", life: life}, 0, []int64{}
+	in.at = bookmark{snapshot: "1:1:", life: life}
+	in.started = 0
+	in.damaged = []int64{}
 }
 
 // step moves the oldest arrivals. Concurrent nodes preserve the order: each
@@ -178,14 +190,20 @@ func (in *intake) look(ctx context.Context) (a arrivals, err error) {
 			Scan(&a.next.number, &a.next.snapshot, &a.next.life, &a.numbers, &a.queues, &a.sizes, &a.free)
 	})
 	a.next.number, a.more = min(a.next.number, last), a.next.number > last
-	if in.cautious = err != nil || a.more; err != nil {
+	in.cautious = err != nil || a.more
+	if err != nil {
 		return arrivals{}, err
 	}
-	queues, bytes := map[int64]bool{}, int64(0)
+	queues := map[int64]bool{}
+	bytes := int64(0)
 	for i, number := range a.numbers {
 		queues[a.queues[i]] = true
-		if bytes += a.sizes[i]; i+1 == intakeRows || bytes >= intakeBytes || len(queues) == stepQueues {
-			a.numbers, a.queues, a.next.number, a.more = a.numbers[:i+1], a.queues[:i+1], number, true
+		bytes += a.sizes[i]
+		if i+1 == intakeRows || bytes >= intakeBytes || len(queues) == stepQueues {
+			a.numbers = a.numbers[:i+1]
+			a.queues = a.queues[:i+1]
+			a.next.number = number
+			a.more = true
 			break
 		}
 	}

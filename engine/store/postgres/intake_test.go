@@ -48,7 +48,8 @@ func oneUpTo(n int) string {
 
 func TestIntakeFollowsTransactions(t *testing.T) {
 	b := newBackstage(t)
-	q, app := b.create("q"), b.session()
+	q := b.create("q")
+	app := b.session()
 	for _, level := range []string{"read committed", "repeatable read", "serializable"} {
 		begin := "begin isolation level " + level
 		app.do(begin + "; select send('q', 'never'); rollback")
@@ -174,17 +175,20 @@ func (l intakeLog) Write(line []byte) (int, error) {
 }
 
 func TestIntakeLosesNothing(t *testing.T) {
-	o, log := newBackstage(t), make(intakeLog, 10)
+	o := newBackstage(t)
+	log := make(intakeLog, 10)
 	logged := o.o
 	logged.Log = slog.New(slog.NewTextHandler(log, nil))
 	b := openBackstage(t, logged)
 	b.intake.stop()
-	q, damaged := b.create("q.fifo"), b.create("damaged")
+	q := b.create("q.fifo")
+	damaged := b.create("damaged")
 	b.sql.do(`select send('damaged', 'waits'); select send('q.fifo', body, 'g') from unnest('{first,bad,worse,last}'::text[]) body;
 		update arrival set attributes = '[1]' where body = 'bad'; update arrival set group_id = null where body = 'worse'`)
 	b.sql.do("update state set data = data || 'x' where queue = $1", damaged.number)
 	_, err := b.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
-		q.MaxMessageBytes, q.ContentDedup = 1, false
+		q.MaxMessageBytes = 1
+		q.ContentDedup = false
 		return nil
 	}})
 	b.ok(err)
@@ -257,7 +261,8 @@ func TestIntakeBellRingsSeldom(t *testing.T) {
 	for range 200 {
 		b.sql.do("select send('q', 'a')")
 	}
-	rings, most := 0, 2+int(time.Since(start)/(20*time.Millisecond))
+	rings := 0
+	most := 2 + int(time.Since(start)/(20*time.Millisecond))
 	b.sql.do("select pg_notify($1, 'end')", b.node.channel())
 	for {
 		n, err := ear.WaitForNotification(t.Context())

@@ -43,7 +43,8 @@ type lane struct {
 func (s *Store) startLanes() {
 	for range s.o.Lanes {
 		l := &lane{s: s, inbox: batch.New[*call](), done: make(chan struct{})}
-		if l.cache.kept = make(map[int64]*rules.Window); !s.o.NoCache {
+		l.cache.kept = make(map[int64]*rules.Window)
+		if !s.o.NoCache {
 			l.cache.limit = int(s.o.CacheBytes) / s.o.Lanes
 		}
 		s.lanes = append(s.lanes, l)
@@ -82,7 +83,8 @@ func (l *lane) loop() {
 	var away error
 	for len(l.next) > 0 || l.inbox.Wait() {
 		calls := l.inbox.Take(l.next)
-		l.next, l.gathered = nil, false
+		l.next = nil
+		l.gathered = false
 		if away != nil {
 			// These have waited for the database as long as those before them.
 			calls = slices.DeleteFunc(calls, func(c *call) bool {
@@ -110,10 +112,12 @@ func (l *lane) serve(calls []*call) error {
 	}
 	l.calls = calls
 	err := l.s.exchange(context.Background(), l.s.withLane, numbers, l.try)
-	calls, l.calls = l.calls, nil
+	calls = l.calls
+	l.calls = nil
 	if isDamage(context.Background(), err) && len(calls) > 1 {
 		// One damaged row must not fail the calls that do not need it.
-		_, _ = l.serve(slices.Clone(calls[:len(calls)/2])), l.serve(calls[len(calls)/2:])
+		_ = l.serve(slices.Clone(calls[:len(calls)/2]))
+		_ = l.serve(calls[len(calls)/2:])
 		return nil
 	}
 	for _, c := range calls {
@@ -179,7 +183,8 @@ func (l *lane) decide(x *exchange) {
 		}
 	}
 	for _, receives := range [...]bool{false, true} {
-		if rules.Prefetch(x.windows, !x.locked); !receives {
+		rules.Prefetch(x.windows, !x.locked)
+		if !receives {
 			for _, w := range x.windows {
 				w.Settle()
 			}

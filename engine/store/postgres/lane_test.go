@@ -148,7 +148,8 @@ func TestLaneFailsOnlyTheCallsThatNeedADamagedRow(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := newBackstage(t)
-			q, other := b.create("q"), b.create("other")
+			q := b.create("q")
+			other := b.create("other")
 			b.fill(q, 2, nil)
 			b.sql.do(damage)
 			var errs [4]error
@@ -198,7 +199,8 @@ func TestSweepReportsDeadLettersThatHaveLostTheirTarget(t *testing.T) {
 		t.Fatalf("got %+v, want a receiver that waits beside dead letters", r)
 	}
 	b.ok(b.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: dead.ID}))
-	o, ready := b.o, 0
+	o := b.o
+	ready := 0
 	o.Report = func(reports []engine.Report) {
 		for _, r := range reports {
 			if !r.Remote {
@@ -206,7 +208,8 @@ func TestSweepReportsDeadLettersThatHaveLostTheirTarget(t *testing.T) {
 			}
 		}
 	}
-	if openBackstage(t, o).sweepAll(); ready < 5 {
+	openBackstage(t, o).sweepAll()
+	if ready < 5 {
 		t.Errorf("%d of 5 messages were reported", ready)
 	}
 }
@@ -230,7 +233,10 @@ func TestExchangeOutlastsManyBusyTargets(t *testing.T) {
 // leavingReceiver makes its caller leave in the middle of the exchange.
 type leavingReceiver func()
 
-func (leave leavingReceiver) Take(int64) bool { leave(); return true }
+func (leave leavingReceiver) Take(int64) bool {
+	leave()
+	return true
+}
 
 func (leavingReceiver) Waiting(bool) {}
 
@@ -242,14 +248,19 @@ func TestLaneUndoesAReceiveButNotItsRepetition(t *testing.T) {
 	p := engine.ReceiveParams{Queue: q.ID, Max: 1, AttemptID: "a", Visibility: new(time.Hour)}
 	for want := range int64(2) {
 		ctx, cancel := context.WithCancel(t.Context())
-		left, abandoned := make(chan struct{}), p
-		abandoned.Receiver = leavingReceiver(func() { cancel(); <-left })
+		left := make(chan struct{})
+		abandoned := p
+		abandoned.Receiver = leavingReceiver(func() {
+			cancel()
+			<-left
+		})
 		if _, err := b.Receive(ctx, abandoned); err == nil {
 			t.Error("a receive whose caller has left has succeeded")
 		}
 		close(left)
 		counts, err := b.Counts(t.Context(), q.ID)
-		if b.ok(err); counts.InFlight != want {
+		b.ok(err)
+		if counts.InFlight != want {
 			t.Errorf("got %d in flight, want %d", counts.InFlight, want)
 		}
 		_, err = b.Receive(t.Context(), p)

@@ -70,12 +70,14 @@ func (l *listener) run(ctx context.Context) {
 		}
 		pause := beatPause
 		if errors.Is(l.err, errDeaf) {
-			if l.deaf++; l.deaf == 1 {
+			l.deaf++
+			if l.deaf == 1 {
 				l.store.log.Warn("waiting receives notice sends on other nodes only once a second", slog.Any("reason", l.err))
 			}
 			pause = min(quietWait<<min(l.deaf-1, 10), longestRelisten)
 		}
-		if rest(ctx, pause); ctx.Err() != nil {
+		rest(ctx, pause)
+		if ctx.Err() != nil {
 			return
 		}
 		l.store.log.Debug("listening for other nodes again", slog.Any("reason", l.err))

@@ -30,7 +30,8 @@ func onQueue[T any](ctx context.Context, s *Store, id engine.QueueID, fn func(e 
 // Send stores messages.
 func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, error) {
 	return onQueue(ctx, s, p.Queue, func(e *entry, sent *[]engine.Sent) error {
-		bytes, adds := 0, int64(0)
+		bytes := 0
+		adds := int64(0)
 		for i := range p.Messages {
 			m := &p.Messages[i]
 			bytes += m.Size()
@@ -42,7 +43,10 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 		return s.withAccountBytes(ctx, e, p.Limits.Account, adds, func(others int64) error {
 			return s.submit(ctx, e, "a send", bytes, &call{
 				expect: func(w *rules.Window) { w.ExpectSend(&p) },
-				run:    func(w *rules.Window) (err error) { *sent, err = w.Send(p, others); return err },
+				run: func(w *rules.Window) (err error) {
+					*sent, err = w.Send(p, others)
+					return err
+				},
 			})
 		})
 	})
@@ -97,7 +101,10 @@ func (s *Store) Release(ctx context.Context, queue engine.QueueID, refs []engine
 	_, err := onQueue(ctx, s, queue, func(e *entry, _ *struct{}) error {
 		return s.submit(ctx, e, "a release", 0, &call{
 			expect: func(w *rules.Window) { w.ExpectRefs(refs...) },
-			run:    func(w *rules.Window) error { w.Release(refs, false); return nil },
+			run: func(w *rules.Window) error {
+				w.Release(refs, false)
+				return nil
+			},
 		})
 	})
 	return err
@@ -108,7 +115,10 @@ func (s *Store) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]
 	return onQueue(ctx, s, p.Queue, func(e *entry, results *[]error) error {
 		return s.submit(ctx, e, "an acknowledgement", 0, &call{
 			expect: func(w *rules.Window) { w.ExpectRefs(p.Refs...) },
-			run:    func(w *rules.Window) error { *results = w.Acknowledge(p); return nil },
+			run: func(w *rules.Window) error {
+				*results = w.Acknowledge(p)
+				return nil
+			},
 		})
 	})
 }
@@ -122,7 +132,10 @@ func (s *Store) ChangeVisibility(ctx context.Context, p engine.ChangeVisibilityP
 					w.ExpectRefs(c.Ref)
 				}
 			},
-			run: func(w *rules.Window) error { *results = w.ChangeVisibility(p); return nil },
+			run: func(w *rules.Window) error {
+				*results = w.ChangeVisibility(p)
+				return nil
+			},
 		})
 	})
 }
@@ -130,7 +143,10 @@ func (s *Store) ChangeVisibility(ctx context.Context, p engine.ChangeVisibilityP
 // Counts returns the sizes of a queue.
 func (s *Store) Counts(ctx context.Context, queue engine.QueueID) (engine.Counts, error) {
 	return onQueue(ctx, s, queue, func(e *entry, counts *engine.Counts) error {
-		return s.submit(ctx, e, "a count", 0, &call{run: func(w *rules.Window) error { *counts = w.Measure(); return nil }})
+		return s.submit(ctx, e, "a count", 0, &call{run: func(w *rules.Window) error {
+			*counts = w.Measure()
+			return nil
+		}})
 	})
 }
 

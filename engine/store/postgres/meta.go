@@ -85,7 +85,9 @@ func (s *Store) join(ctx context.Context) (*conn, error) {
 // follow makes sure that the database is still this node's, notices when it was set back, and
 // agrees with the other nodes on the time.
 func (s *Store) follow(ctx context.Context, c *conn) error {
-	asked, renewed, transactions := s.now(), s.history.renewed.Load(), s.history.transactions.Load()
+	asked := s.now()
+	renewed := s.history.renewed.Load()
+	transactions := s.history.transactions.Load()
 	m, err := s.readMeta(ctx, c)
 	switch {
 	case err != nil:

@@ -43,7 +43,8 @@ func (s *Store) Move(ctx context.Context) (engine.SweepResult, error) {
 		return engine.SweepResult{}, err
 	}
 	var failures error
-	next, stepped := int64(rules.Never), false
+	next := int64(rules.Never)
+	stepped := false
 	for _, task := range tasks {
 		switch {
 		case task.Due > now:
@@ -52,7 +53,8 @@ func (s *Store) Move(ctx context.Context) (engine.SweepResult, error) {
 			next = min(next, now+busyPause)
 		default:
 			err := s.transact(ctx, []int64{task.Queue}, func(x *exchange) error { return stepTask(x, task.Queue) })
-			failures, stepped = errors.Join(failures, err), stepped || err == nil
+			failures = errors.Join(failures, err)
+			stepped = stepped || err == nil
 		}
 	}
 	if stepped {
@@ -95,7 +97,8 @@ func (t *moveTask) step(w *rules.Window) {
 	t.Moved += int64(moved)
 	t.Pace.End(w.Now, t.Rate, t.Moved)
 	if failure != engine.NoFailure {
-		t.Status, t.Failure = engine.MoveFailed, failure
+		t.Status = engine.MoveFailed
+		t.Failure = failure
 	} else if ended {
 		t.Status = engine.MoveCompleted
 	}

@@ -79,7 +79,8 @@ func (t *moveTasks) put(ctx context.Context, c *conn) error {
 	}
 	// Zero means "at once". The queue's time would not do: it may be ahead of the
 	// clock.
-	due, task := int64(0), t.active()
+	due := int64(0)
+	task := t.active()
 	if task != nil && task.Pace.Due > t.now {
 		due = task.Pace.Due
 	}
@@ -154,7 +155,8 @@ func (s *Store) CancelMove(ctx context.Context, p engine.CancelMoveParams) (engi
 		case tasks.all[i].Status != engine.MoveRunning:
 			return &engine.Error{Code: engine.MoveEnded, Text: "the move task is not running"}
 		}
-		tasks.all[i].Status, tasks.all[i].Pace.Due = engine.MoveCancelling, tasks.now
+		tasks.all[i].Status = engine.MoveCancelling
+		tasks.all[i].Pace.Due = tasks.now
 		return nil
 	})
 }

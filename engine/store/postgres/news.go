@@ -61,7 +61,8 @@ func (ns *news) add(about topics, reports []engine.Report) {
 			continue
 		}
 		old := ns.reports[r.Queue]
-		r.Ready, r.Deleted = r.Ready+old.Ready, r.Deleted || old.Deleted
+		r.Ready += old.Ready
+		r.Deleted = r.Deleted || old.Deleted
 		if r.Due.IsZero() || !old.Due.IsZero() && old.Due.Before(r.Due) {
 			r.Due = old.Due
 		}
@@ -84,7 +85,8 @@ func (ns *news) mark() uint64 {
 func (ns *news) setHeard(heard bool, mark uint64) {
 	ns.mu.Lock()
 	defer ns.mu.Unlock()
-	if ns.heard = heard; heard {
+	ns.heard = heard
+	if heard {
 		ns.ready.ring()
 		return
 	}
@@ -101,7 +103,8 @@ func (ns *news) take() (b bulletin) {
 	if !ns.heard {
 		return b
 	}
-	b.about, ns.about = ns.about, 0
+	b.about = ns.about
+	ns.about = 0
 	for id, r := range ns.reports {
 		if len(b.reports) == maxBulletinReports {
 			ns.ready.ring()

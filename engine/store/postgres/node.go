@@ -59,7 +59,8 @@ type members struct {
 
 func newNode(s *Store) *node {
 	n := &node{store: s, id: rand.Int64() | 1, hurry: make(bell, 1), census: make(chan *census, 1)}
-	n.news.reports, n.news.ready = map[engine.QueueID]newsItem{}, make(bell, 1)
+	n.news.reports = map[engine.QueueID]newsItem{}
+	n.news.ready = make(bell, 1)
 	n.revisions.latest.node = n.id
 	n.census <- &census{queues: map[int64]counted{}}
 	n.living.Store(&members{1, map[string]int{s.o.Version: 1}})
@@ -77,7 +78,8 @@ func (s *Store) Nodes() int { return s.node.living.Load().count }
 // misses nothing.
 func (s *Store) startNode(ctx context.Context) error {
 	n := s.node
-	l, h := &listener{node: n}, &heart{node: n}
+	l := &listener{node: n}
+	h := &heart{node: n}
 	if !s.o.NoListen {
 		l.open(ctx)
 	}

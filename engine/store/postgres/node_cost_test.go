@@ -41,7 +41,8 @@ func millisecondsOf(server *pgtest.Server) (sum float64) {
 // waiting on the given number of queues at each.
 func idleCost(t testing.TB, queues int, span time.Duration) (statements, wal, cpu float64) {
 	server := peerServer(t, logStatements, "full_page_writes = off") // one page would outweigh all else
-	a, b := startPeer(t, Options{URL: server.URL()}), startPeer(t, Options{URL: server.URL()})
+	a := startPeer(t, Options{URL: server.URL()})
+	b := startPeer(t, Options{URL: server.URL()})
 	for i := range queues {
 		q := a.create(i)
 		a.poll(q)
@@ -54,9 +55,13 @@ func idleCost(t testing.TB, queues int, span time.Duration) (statements, wal, cp
 	}
 	time.Sleep(span / 4) // the start is not measured
 	began := time.Now()
-	wal, statements, cpu = written(), statementsOf(server), millisecondsOf(server)
+	wal = written()
+	statements = statementsOf(server)
+	cpu = millisecondsOf(server)
 	time.Sleep(span)
-	cpu, statements, wal = millisecondsOf(server)-cpu, statementsOf(server)-statements, written()-wal
+	cpu = millisecondsOf(server) - cpu
+	statements = statementsOf(server) - statements
+	wal = written() - wal
 	seconds := 2 * time.Since(began).Seconds()
 	return statements / seconds, wal / seconds, cpu / seconds
 }
@@ -73,8 +78,10 @@ func TestNodesInSimulatedTime(t *testing.T) {
 	server := peerServer(t, logStatements)
 	synctest.Test(t, func(t *testing.T) {
 		o := Options{URL: server.URL(), Clock: engine.NewSystemClock(), NoListen: true}
-		a, b := startPeer(t, o), startPeer(t, o)
-		q, before := a.create("q"), statementsOf(server)
+		a := startPeer(t, o)
+		b := startPeer(t, o)
+		q := a.create("q")
+		before := statementsOf(server)
 		time.Sleep(14 * 24 * time.Hour)
 		if n := statementsOf(server) - before; n > 300 {
 			t.Errorf("two weeks took %v statements", n)
@@ -98,7 +105,8 @@ func BenchmarkNodeIdle(b *testing.B) {
 
 func BenchmarkNodeWake(b *testing.B) {
 	o := peerOptions(b)
-	from, to := startPeer(b, o), startPeer(b, o)
+	from := startPeer(b, o)
+	to := startPeer(b, o)
 	times := wakeTimes(from, to, from.create("q"), 500)
 	b.ReportMetric(times[250].Seconds()*1000, "p50-ms")
 	b.ReportMetric(times[495].Seconds()*1000, "p99-ms")
@@ -118,7 +126,8 @@ func BenchmarkNodeStats(b *testing.B) {
 		for range times {
 			p.put(q, 0)
 			res, err := p.Stats(b.Context(), engine.StatsParams{Since: since, Minutes: true})
-			if since = res.Revision; len(res.Queues) != want {
+			since = res.Revision
+			if len(res.Queues) != want {
 				b.Fatalf("got %d queues, %v", len(res.Queues), err)
 			}
 		}

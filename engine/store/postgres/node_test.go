@@ -34,7 +34,8 @@ func wakeTimes(from, to *peer, q *engine.Queue, n int) (times []time.Duration) {
 func TestNodeWakesWithin50ms(t *testing.T) {
 	o := peerOptions(t)
 	a := startPeer(t, o)
-	q, b := a.create("q"), startPeer(t, o)
+	q := a.create("q")
+	b := startPeer(t, o)
 	if times := wakeTimes(a, b, q, 30); times[5] > 50*time.Millisecond {
 		t.Errorf("woken after %v", times)
 	}
@@ -51,12 +52,17 @@ func TestNodeWakesWithoutNews(t *testing.T) {
 			t.Parallel()
 			o := peerOptions(t)
 			o.NoListen = noListen
-			a, b := startPeer(t, o), startPeer(t, o)
+			a := startPeer(t, o)
+			b := startPeer(t, o)
 			if !noListen {
 				a.silence()
 			}
-			now, later, gone := a.create("now"), a.create("later"), a.create("gone")
-			sent, due, deleted := b.poll(now), b.poll(later), b.poll(gone)
+			now := a.create("now")
+			later := a.create("later")
+			gone := a.create("gone")
+			sent := b.poll(now)
+			due := b.poll(later)
+			deleted := b.poll(gone)
 			a.put(now, 0)
 			a.put(later, 2*time.Second)
 			a.check(a.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: gone.ID}))
@@ -73,11 +79,15 @@ func TestNodeSeesChangesWithoutListening(t *testing.T) {
 	o := peerOptions(t)
 	o.NoListen = true
 	a := startPeer(t, o)
-	q, b := a.create("q"), startPeer(t, o)
+	q := a.create("q")
+	b := startPeer(t, o)
 	res, err := b.Stats(t.Context(), engine.StatsParams{})
 	b.check(err)
 	changed := b.Changed(res.Revision)
-	_, err = a.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error { q.OnHold = true; return nil }})
+	_, err = a.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
+		q.OnHold = true
+		return nil
+	}})
 	a.check(err)
 	b.until("the settings are known", func() bool { return b.registry.knownID(q.ID).OnHold })
 	select {
@@ -104,7 +114,8 @@ func TestNodeNotifiesSparingly(t *testing.T) {
 	t.Parallel()
 	o := peerOptions(t)
 	a := startPeer(t, o)
-	q, spy := a.create("q"), a.session(o.URL, "listen "+a.node.channel())
+	q := a.create("q")
+	spy := a.session(o.URL, "listen "+a.node.channel())
 	load := func() (bulletins, most int) {
 		began := time.Now()
 		for range 200 {
@@ -135,7 +146,8 @@ func TestNodesComeAndGo(t *testing.T) {
 	t.Parallel()
 	o := peerOptions(t)
 	o.Version = "old"
-	a, leaves := startPeer(t, o), startPeer(t, o)
+	a := startPeer(t, o)
+	leaves := startPeer(t, o)
 	o.Version = "new"
 	dies := startPeer(t, o)
 	a.until("all are known", func() bool { return maps.Equal(a.Status().Nodes, map[string]int{"old": 2, "new": 1}) })
@@ -157,7 +169,8 @@ func TestNodeKeepsItsReceivesWhileTheDatabaseIsAway(t *testing.T) {
 	a := startPeer(t, Options{URL: server.URL()})
 	a.check(err)
 	t.Cleanup(func() { proxy.Close() })
-	b, q := startPeer(t, Options{URL: pgtest.URLOf(proxy.Addr())}), a.create("q")
+	b := startPeer(t, Options{URL: pgtest.URLOf(proxy.Addr())})
+	q := a.create("q")
 	done := b.poll(q)
 	proxy.Cut()
 	a.put(q, 0)
@@ -174,7 +187,8 @@ func TestNodeKeepsItsReceivesWhileTheDatabaseIsAway(t *testing.T) {
 // The SQL plays a newer version: first its migration that adds, then the one that removes.
 func TestNodeBesideANewerVersion(t *testing.T) {
 	t.Parallel()
-	o, fatal := peerOptions(t), make(chan error, 2)
+	o := peerOptions(t)
+	fatal := make(chan error, 2)
 	o.OnFatal = func(err error) { fatal <- err }
 	running := startPeer(t, o)
 	q := running.create("q")

@@ -59,7 +59,8 @@ func newStore(o Options) (*Store, error) {
 	}
 	d := &dialer{url: o.URL, schema: o.Schema}
 	s := &Store{o: o, log: o.Log, dialer: d, shared: make(chan struct{}, sharedConnections)}
-	s.pieceWrites, s.pieceReads = make(chan struct{}, pieceWriters), make(chan struct{}, pieceReaders)
+	s.pieceWrites = make(chan struct{}, pieceWriters)
+	s.pieceReads = make(chan struct{}, pieceReaders)
 	s.pool = newPool(o.Lanes+sharedConnections+1, d.dial) // one for the watchdog
 	s.registry = newRegistry(s)
 	s.node = newNode(s)
@@ -138,7 +139,8 @@ func alone(ctx context.Context, o Options, dial func(*dialer, context.Context) (
 
 // openingError distinguishes an unavailable database from an unusable one.
 func openingError(err error) error {
-	if e, ok := errors.AsType[*engine.Error](err); err == nil || ok && e.Code != engine.OutcomeUnknown {
+	e, ok := errors.AsType[*engine.Error](err)
+	if err == nil || ok && e.Code != engine.OutcomeUnknown {
 		return err
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {

@@ -56,7 +56,8 @@ func TestOpenNodeStopsWhenTheSchemaIsNoLongerItsOwn(t *testing.T) {
 		"update %s.migration set oldest = number": engine.DataNewer,
 		"update %s.meta set secret = sha256('')":  engine.DataUnusable,
 	} {
-		o, fatal := peerOptions(t), make(chan error, 1)
+		o := peerOptions(t)
+		fatal := make(chan error, 1)
 		o.OnFatal = func(err error) { fatal <- err }
 		succeed(t, Migrate(t.Context(), o, Roles{}))
 		pgtest.Exec(t, o.URL, fmt.Sprintf("insert into %s.migration values (%d, 0)", o.Schema, schema.Version+1))
@@ -72,14 +73,16 @@ func TestOpenNodeStopsWhenTheSchemaIsNoLongerItsOwn(t *testing.T) {
 func TestOpenComparesTheClockWithTheLastCommit(t *testing.T) {
 	t.Parallel()
 	for _, off := range []time.Duration{-2 * time.Hour, -time.Minute, time.Minute} {
-		o, committed := peerOptions(t), time.Now().Add(off).Truncate(time.Second)
+		o := peerOptions(t)
+		committed := time.Now().Add(off).Truncate(time.Second)
 		o.Clock = storetest.NewManualClock(committed)
 		startPeer(t, o).create("q")
 		o.Clock = nil
 		running := startPeer(t, o)
 		o.ExpiryGrace = time.Minute
 		for _, p := range []*peer{startPeer(t, o), running} {
-			if p.check(p.with(t.Context(), p.follow)); p.mayExpire() != (off > -time.Hour) || p.Clock().Now().Before(committed) {
+			p.check(p.with(t.Context(), p.follow))
+			if p.mayExpire() != (off > -time.Hour) || p.Clock().Now().Before(committed) {
 				t.Errorf("last commit %v: the time is %v, may expire %v", committed, p.Clock().Now(), p.mayExpire())
 			}
 		}
@@ -131,7 +134,8 @@ func TestOpenWithThreeRoles(t *testing.T) {
 func TestOpenAndHealthNoticeAMissingRight(t *testing.T) {
 	t.Parallel()
 	server := peerServer(t)
-	owner, node := Options{URL: server.URL()}, Options{URL: server.URL() + "&user=server"}
+	owner := Options{URL: server.URL()}
+	node := Options{URL: server.URL() + "&user=server"}
 	succeed(t, server.Exec(t.Context(), "create user server", "create user colleague superuser"))
 	succeed(t, Migrate(t.Context(), owner, Roles{Serve: "server"}))
 	pgtest.Exec(t, server.URL()+"&user=colleague", "create table queues.spare ()")
@@ -190,7 +194,8 @@ func TestOpenWithTLSAndPassword(t *testing.T) {
 		"@" + password + verified: "not valid",
 	} {
 		err := openError(t, Options{URL: "postgres://app:" + password + rest})
-		if failWith(t, err, engine.DataUnusable, text); strings.Contains(err.Error(), password) {
+		failWith(t, err, engine.DataUnusable, text)
+		if strings.Contains(err.Error(), password) {
 			t.Errorf("the error tells the password: %v", err)
 		}
 	}

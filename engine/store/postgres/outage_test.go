@@ -38,7 +38,8 @@ func TestOutageLong(t *testing.T) {
 	server := peerServer(t)
 	p := startPeer(t, Options{URL: server.URL()})
 	q := p.create("q")
-	held, waiting := p.hold(q, "a"), p.poll(q)
+	held := p.hold(q, "a")
+	waiting := p.poll(q)
 	p.check(server.Stop())
 	for end := time.Now().Add(*outage); time.Now().Before(end); {
 		start := time.Now()
@@ -94,7 +95,8 @@ func TestOutageBlackhole(t *testing.T) {
 func TestOutageOfTheStandbyIsNoSuccess(t *testing.T) {
 	t.Parallel()
 	primary := peerServer(t, "synchronous_commit = local", "client_min_messages = error")
-	a, b := startPeer(t, Options{URL: primary.URL()}), startPeer(t, Options{URL: primary.URL()})
+	a := startPeer(t, Options{URL: primary.URL()})
+	b := startPeer(t, Options{URL: primary.URL()})
 	q := a.create("q")
 	params := engine.CreateQueueParams{Name: engine.QueueName{Name: "q.fifo"}, Kind: engine.FIFO, Settings: q.Settings}
 	fifo, err := a.CreateQueue(t.Context(), params)
@@ -112,9 +114,15 @@ func TestOutageOfTheStandbyIsNoSuccess(t *testing.T) {
 			return err
 		},
 		func(p *peer) error { return p.tryDelete(q, held) },
-		func(p *peer) error { _, err := p.CreateQueue(t.Context(), params); return err },
 		func(p *peer) error {
-			_, err := p.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error { q.OnHold = true; return nil }})
+			_, err := p.CreateQueue(t.Context(), params)
+			return err
+		},
+		func(p *peer) error {
+			_, err := p.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
+				q.OnHold = true
+				return nil
+			}})
 			return err
 		},
 		func(p *peer) error { return p.Health(t.Context()) },
@@ -197,7 +205,8 @@ func TestOutageOfDiskSpace(t *testing.T) {
 	t.Parallel()
 	server := peerServer(t)
 	p := startPeer(t, Options{URL: server.URL()})
-	q, large := p.create("q"), strings.Repeat("x", 100_000)
+	q := p.create("q")
+	large := strings.Repeat("x", 100_000)
 	p.check(p.trySend(q, "a"))
 	free := fillDisk(t, server)
 	for _, err := range []error{p.trySend(q, large), p.Health(t.Context()), p.Status().Err} {
@@ -244,11 +253,13 @@ func TestFrozenNodeLosesItsLocks(t *testing.T) {
 			freeze(t, frozen, fmt.Sprintf("select pg_advisory_xact_lock(%d)", p.lockKey(p.registry.knownID(q.ID).number)))
 			p.check(p.trySend(q, "a")) // it would fail at lock_timeout
 			took := time.Since(start)
-			if t.Logf("the send took %v", took); took < 2*time.Second {
+			t.Logf("the send took %v", took)
+			if took < 2*time.Second {
 				t.Error("the other node has not had its time")
 			}
 			var b pgx.Batch
-			if b.Queue("commit"); name == "BetweenTrips" && !retryable(frozen.commit(t.Context(), &b)) {
+			b.Queue("commit")
+			if name == "BetweenTrips" && !retryable(frozen.commit(t.Context(), &b)) {
 				t.Error("the node that wakes up does not know that nothing has happened")
 			}
 		})

@@ -36,7 +36,8 @@ func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResul
 				continue
 			}
 			res.Messages = append(res.Messages, m.Peeked)
-			if bytes += m.size; bytes >= engine.MaxPeekBytes || len(res.Messages) >= p.Limit {
+			bytes += m.size
+			if bytes >= engine.MaxPeekBytes || len(res.Messages) >= p.Limit {
 				res.Scanned = slices.Index(ids, idOf(m.Sequence)) + 1
 				break
 			}
@@ -52,8 +53,10 @@ func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResul
 // candidates returns the next ids that a peek has to look at, in its order: at least
 // limit of them, unless the queue ends before.
 func (v *view) candidates(p engine.PeekParams, limit int) (ids []int64) {
-	all, hidden := v.Lists[rules.AllList], v.Lists[rules.DueList]
-	first, last := all.Floor, v.LastID
+	all := v.Lists[rules.AllList]
+	hidden := v.Lists[rules.DueList]
+	first := all.Floor
+	last := v.LastID
 	if !p.Newest {
 		first = max(first, idOf(p.After)+1)
 	} else if p.After > 0 {
@@ -73,7 +76,8 @@ func (v *view) candidates(p engine.PeekParams, limit int) (ids []int64) {
 		return v.ids(viewOldestSQL, all, limit, first, last)
 	}
 	ids = slices.DeleteFunc(ids, func(id int64) bool { return id < first || id > last })
-	if slices.Sort(ids); p.Newest {
+	slices.Sort(ids)
+	if p.Newest {
 		slices.Reverse(ids)
 	}
 	return slices.Compact(ids)

@@ -14,7 +14,9 @@ func (b *backstage) peekAll(q *entry, state engine.State) (all []engine.Peeked) 
 	for p := (engine.PeekParams{Queue: q.ID, State: state, Limit: engine.MaxPeek, BodyBytes: 9}); ; {
 		page, err := b.Peek(b.t.Context(), p)
 		b.ok(err)
-		if all, p.After = append(all, page.Messages...), page.Next; p.After == 0 {
+		all = append(all, page.Messages...)
+		p.After = page.Next
+		if p.After == 0 {
 			return all
 		}
 	}
@@ -37,7 +39,10 @@ func TestPeekIsAheadOfTheRows(t *testing.T) {
 	const n = 2500
 	b := newBackstage(t)
 	update := func(q *entry, change func(*engine.Queue)) {
-		_, err := b.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error { change(q); return nil }})
+		_, err := b.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
+			change(q)
+			return nil
+		}})
 		b.ok(err)
 	}
 	q := b.create("q.fifo")
@@ -55,9 +60,13 @@ func TestPeekIsAheadOfTheRows(t *testing.T) {
 
 func TestAccountBytesAreExactNearTheLimit(t *testing.T) {
 	t.Parallel()
-	const near, far = ampleRoom, 400 << 20
+	const (
+		near = ampleRoom
+		far  = 400 << 20
+	)
 	b := newBackstage(t)
-	q, other := b.create("q"), b.create("other")
+	q := b.create("q")
+	other := b.create("other")
 	add := func(limit, bytes int64) (n int64) {
 		b.ok(b.withAccountBytes(t.Context(), q, limit, bytes, func(others int64) error {
 			n = others
@@ -70,7 +79,9 @@ func TestAccountBytesAreExactNearTheLimit(t *testing.T) {
 	b.fill(other, 1, nil)
 	one := others(far)
 	b.fill(other, 1, nil)
-	if old, exact := others(far), others(near); one == 0 || old != one || exact != 2*one {
+	old := others(far)
+	exact := others(near)
+	if one == 0 || old != one || exact != 2*one {
 		t.Errorf("got %d far from the limit and %d near it, want %d and twice that", old, exact, one)
 	}
 	b.fill(other, 1, nil)

@@ -92,7 +92,8 @@ func (p *peer) poll(q *engine.Queue) <-chan error {
 	p.t.Helper()
 	g, err := p.engine.Open(p.t.Context(), engine.Principal{}, engine.ActionReceive, q.Name)
 	p.check(err)
-	done, parked := make(chan error, 1), parking{make(bell, 1)}
+	done := make(chan error, 1)
+	parked := parking{make(bell, 1)}
 	go func() {
 		// The context ends first, so no last look can hide a lost wake.
 		ctx, cancel := context.WithTimeout(p.t.Context(), 2*time.Minute)

@@ -12,7 +12,10 @@ import (
 
 // Pieces pass no lane and lock no queue. Together they take less than [sharedConnections],
 // so that the heartbeat and other calls always get one.
-const pieceWriters, pieceReaders = 2, 1
+const (
+	pieceWriters = 2
+	pieceReaders = 1
+)
 
 const (
 	// These take the body, the queue, the time, the timeout, the index and the data. They
@@ -157,7 +160,10 @@ func (s *Store) Received(ctx context.Context, queue engine.QueueID, ref engine.R
 	return inView(ctx, s, queue, func(v *view) (m engine.Message) {
 		w := rules.New(v.queue, v.number, v.State)
 		w.Begin(v, &rules.Work{}, v.now, s.mayExpire())
-		v.err = rules.Decide(func() (err error) { m, err = w.Received(ref); return err })
+		v.err = rules.Decide(func() (err error) {
+			m, err = w.Received(ref)
+			return err
+		})
 		return m
 	})
 }

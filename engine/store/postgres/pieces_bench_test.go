@@ -10,7 +10,8 @@ import (
 
 func BenchmarkPieces(t *testing.B) {
 	b := newBackstage(t)
-	q, data := b.create("q"), make([]byte, engine.ChunkBytes)
+	q := b.create("q")
+	data := make([]byte, engine.ChunkBytes)
 	p := engine.PutChunkParams{Queue: q.ID, Body: engine.BodyID{1}, Data: data}
 	t.Run("Put", func(t *testing.B) {
 		for t.SetBytes(engine.ChunkBytes); t.Loop(); p.Index++ {

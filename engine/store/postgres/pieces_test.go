@@ -34,13 +34,20 @@ func (b *backstage) sendLarge(q *entry, l *engine.LargeBody) error {
 
 func TestPiecesAreSweptInSteps(t *testing.T) {
 	t.Parallel()
-	b, ctx := newBackstage(t), t.Context()
+	b := newBackstage(t)
+	ctx := t.Context()
 	kept := b.create("kept")
 	b.ok(b.sendLarge(kept, b.upload(kept, 1)))
 	for name, end := range map[string]func(*entry, *engine.LargeBody) error{
 		"dropped": func(_ *entry, l *engine.LargeBody) error { return b.DropUpload(ctx, l.ID) },
-		"late":    func(*entry, *engine.LargeBody) error { b.time.Advance(engine.UploadTimeout); return nil },
-		"done":    func(q *entry, l *engine.LargeBody) error { defer b.consume(q); return b.sendLarge(q, l) },
+		"late": func(*entry, *engine.LargeBody) error {
+			b.time.Advance(engine.UploadTimeout)
+			return nil
+		},
+		"done": func(q *entry, l *engine.LargeBody) error {
+			defer b.consume(q)
+			return b.sendLarge(q, l)
+		},
 		"purged": func(q *entry, l *engine.LargeBody) error {
 			return errors.Join(b.sendLarge(q, l), b.PurgeQueue(ctx, engine.PurgeQueueParams{Queue: q.ID}))
 		},
@@ -91,7 +98,8 @@ func TestSendWaitsForWhoEndsItsUpload(t *testing.T) {
 	t.Parallel()
 	b := newBackstage(t)
 	q := b.create("q")
-	l, sent := b.upload(q, 1), make(chan error)
+	l := b.upload(q, 1)
+	sent := make(chan error)
 	dropper := b.session().do("begin; update upload set queue = 0")
 	go func() { sent <- b.sendLarge(q, l) }()
 	b.awaitRows(1, "pg_locks where locktype = 'tuple' and relation = 'upload'::regclass")
@@ -186,7 +194,8 @@ func TestLongDedupWindowIsSweptAfterItsEnd(t *testing.T) {
 	for minute := 0; minute <= 60; minute += 3 {
 		b.sweepAll()
 		sent, err := b.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{{Message: engine.Message{Body: "b", Group: "g", Dedup: "d"}}}})
-		if b.ok(err); sent[0].Duplicate != (minute%60 != 0) {
+		b.ok(err)
+		if sent[0].Duplicate != (minute%60 != 0) {
 			t.Errorf("after %d minutes the send gave %+v", minute, sent[0])
 		}
 		b.time.Advance(3 * time.Minute)

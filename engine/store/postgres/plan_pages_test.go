@@ -12,12 +12,17 @@ import (
 // run of equal keys.
 func TestPlansSeek(t *testing.T) {
 	t.Parallel()
-	const rows, key, most = 10_000, "00000000-0000-0000-0000-000000000001", 20
+	const (
+		rows = 10_000
+		key  = "00000000-0000-0000-0000-000000000001"
+		most = 20
+	)
 	b := newBackstage(t)
 	ids := fmt.Sprintf(" from generate_series(1, %d) i, lateral (select 1 + i / %d k) k, lateral (select lpad(k::text, 32, '0')::uuid g) g", 2*rows, rows)
 	b.sql.do("insert into message select 1, i, 9, k, g, null, '', ''" + ids).do("insert into delivery select 1, i, k, 0, 0, 0, 0, 0, 2, false, g, g" + ids)
 	last := fmt.Sprintf("{%d}", rows-1)
-	inGroup, atTime := []any{"{1}", "{" + key + "}", last, "{0}", "{2}", "{0}"}, []any{"{1}", "{" + key + "}", "{1}", last, "{2}", "{0}"}
+	inGroup := []any{"{1}", "{" + key + "}", last, "{0}", "{2}", "{0}"}
+	atTime := []any{"{1}", "{" + key + "}", "{1}", last, "{2}", "{0}"}
 	for sql, args := range map[string][]any{
 		readRunSQL: inGroup, readListSQL: inGroup, readDueSQL: atTime, readAgedSQL: atTime, viewMembersSQL: {1, 2, key, rows - 1},
 	} {

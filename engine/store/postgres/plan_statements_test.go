@@ -58,7 +58,8 @@ func allStatements(t *testing.T) map[string]string {
 
 // parsePackage returns the package's files with the values of their constant expressions.
 func parsePackage(t *testing.T) (*token.FileSet, []*ast.File, *types.Info) {
-	fset, info := token.NewFileSet(), &types.Info{Types: map[ast.Expr]types.TypeAndValue{}}
+	fset := token.NewFileSet()
+	info := &types.Info{Types: map[ast.Expr]types.TypeAndValue{}}
 	var files []*ast.File
 	names, _ := filepath.Glob("*.go")
 	for _, name := range names {
@@ -74,7 +75,8 @@ func parsePackage(t *testing.T) (*token.FileSet, []*ast.File, *types.Info) {
 	// Without imports there are many errors, but the package's own constants have their values.
 	pkg, _ := (&types.Config{Error: func(error) {}}).Check("postgres", fset, files, info)
 	for _, name := range pkg.Scope().Names() {
-		if c, ok := pkg.Scope().Lookup(name).(*types.Const); strings.HasSuffix(name, "SQL") && (!ok || c.Val().Kind() != constant.String) {
+		c, ok := pkg.Scope().Lookup(name).(*types.Const)
+		if strings.HasSuffix(name, "SQL") && (!ok || c.Val().Kind() != constant.String) {
 			t.Errorf("%s is no constant text of this package, so its plan is not tested", name)
 		}
 	}

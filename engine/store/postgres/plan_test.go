@@ -152,7 +152,8 @@ func newPlanner(t *testing.T) *planner {
 			array(select pg_get_indexdef(indexrelid, generate_series(1, indnkeyatts), true))
 		from pg_class left join pg_index on indrelid = oid where relkind = 'r' and relnamespace = current_schema()::regnamespace`)
 	_, err = pgx.ForEachRow(rows, []any{&table, &index, &columns}, func() error {
-		if p.columns[index] = columns; bigTables[table] == "" && !slices.Contains(smallTables, table) {
+		p.columns[index] = columns
+		if bigTables[table] == "" && !slices.Contains(smallTables, table) {
 			t.Errorf("add %s to bigTables or smallTables", table)
 		}
 		return nil
@@ -187,7 +188,8 @@ func (p *planner) prepare(name, sql string) {
 		return
 	}
 	// A generic plan does not look at the values.
-	if p.executes[name] = "execute " + d.Name; len(d.ParamOIDs) > 0 {
+	p.executes[name] = "execute " + d.Name
+	if len(d.ParamOIDs) > 0 {
 		p.executes[name] += "(null" + strings.Repeat(", null", len(d.ParamOIDs)-1) + ")"
 	}
 }

@@ -110,7 +110,10 @@ func (p *pool) grow() {
 	} else {
 		rest(p.ctx, redialPause)
 	}
-	p.change(func() { p.dialing, p.failure = false, err })
+	p.change(func() {
+		p.dialing = false
+		p.failure = err
+	})
 }
 
 // change runs fn under the lock, and wakes the waiters.
@@ -125,8 +128,12 @@ func (p *pool) change(fn func()) {
 }
 
 func (p *pool) put(c *conn) {
-	c.used, c.onCommit = time.Now(), nil
-	p.change(func() { p.all[c], p.idle = struct{}{}, append(p.idle, c) })
+	c.used = time.Now()
+	c.onCommit = nil
+	p.change(func() {
+		p.all[c] = struct{}{}
+		p.idle = append(p.idle, c)
+	})
 }
 
 func (p *pool) discard(c *conn) {
@@ -136,7 +143,10 @@ func (p *pool) discard(c *conn) {
 
 func (p *pool) discardIdle() {
 	var idle []*conn
-	p.change(func() { idle, p.idle = p.idle, nil })
+	p.change(func() {
+		idle = p.idle
+		p.idle = nil
+	})
 	for _, c := range idle {
 		p.discard(c)
 	}

@@ -34,7 +34,8 @@ func TestPooler(t *testing.T) {
 	t.Parallel()
 	server := peerServer(t)
 	o := Options{URL: behindPooler(t, server)}
-	a, b := startPeer(t, o), startPeer(t, o)
+	a := startPeer(t, o)
+	b := startPeer(t, o)
 	t.Logf("prepared statements: %v", !a.dialer.unnamed.Load())
 	q := a.create("q")
 	waiting := b.poll(q)

@@ -40,14 +40,16 @@ func (s *Store) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 			return nil, engine.ErrNoTarget
 		}
 		edited := *w.Queue
-		edited.Settings, edited.Tags = edited.Settings.Clone(), maps.Clone(edited.Tags)
+		edited.Settings = edited.Settings.Clone()
+		edited.Tags = maps.Clone(edited.Tags)
 		// This is the caller's error. It must not be classified as a database
 		// error.
 		if refusal = p.Change(&edited); refusal != nil {
 			return nil, nil //nolint:nilerr // it is returned below
 		}
 		updated = new(*w.Queue)
-		updated.Settings, updated.Tags = edited.Settings.Clone(), maps.Clone(edited.Tags)
+		updated.Settings = edited.Settings.Clone()
+		updated.Tags = maps.Clone(edited.Tags)
 		if p.Touch {
 			updated.Modified = time.UnixMilli(w.Now).UTC()
 		}
@@ -115,7 +117,8 @@ func (s *Store) transactDamaged(ctx context.Context, numbers []int64, fn func(*e
 		} else if err != nil {
 			return err
 		}
-		x.locked, x.now = true, s.now()
+		x.locked = true
+		x.now = s.now()
 		if err := x.add(numbers[0], &st); err != nil {
 			return err
 		}

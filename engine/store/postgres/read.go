@@ -115,7 +115,10 @@ func takeMessages(rows pgx.Rows, asks []*rules.Ask) error {
 		&place, &due, &stamp, &first, &received, &previous, &receives, &touched,
 	}, func() error {
 		m := row
-		if m.Sent, m.Group, m.Body = m.Arrived, group.Bytes, string(body); sent.Valid {
+		m.Sent = m.Arrived
+		m.Group = group.Bytes
+		m.Body = string(body)
+		if sent.Valid {
 			m.Sent = sent.Int64
 		}
 		m.Delivery = rules.Delivery{
@@ -123,7 +126,8 @@ func takeMessages(rows pgx.Rows, asks []*rules.Ask) error {
 			Received: received.Int64, Previous: previous.Int64, Receives: receives.Int64, Touched: touched.Bool,
 		}
 		m.SetStoredPlace(place.Int64)
-		if m.Key, m.Large = codec.DecodeHead(meta); body != nil {
+		m.Key, m.Large = codec.DecodeHead(meta)
+		if body != nil {
 			m.Meta = bytes.Clone(meta)
 		}
 		m.Origin, m.Damage = rules.DecodeOrigin(origin)

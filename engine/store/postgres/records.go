@@ -46,7 +46,8 @@ func (s *Store) Records(ctx context.Context, p engine.ListRecordsParams) ([]engi
 		return pgx.AppendRows([]engine.Record(nil), rows, func(row pgx.CollectableRow) (r engine.Record, err error) {
 			var key []byte
 			err = row.Scan(&key, &r.Version, &r.Value)
-			r.Kind, r.Key = p.Kind, string(key)
+			r.Kind = p.Kind
+			r.Key = string(key)
 			return r, err
 		})
 	})
@@ -76,14 +77,18 @@ func (s *Store) PutRecord(ctx context.Context, r engine.Record) (engine.Record, 
 
 // putRecord is [Store.PutRecord] within the open transaction of c.
 func putRecord(ctx context.Context, c *conn, r engine.Record) (engine.Record, error) {
-	sql, args := noRecordSQL, []any{[]byte(r.Kind), []byte(r.Key)}
+	sql := noRecordSQL
+	args := []any{[]byte(r.Kind), []byte(r.Key)}
 	switch {
 	case r.Version != 0 && r.Value != nil:
-		sql, args = updateRecordSQL, append(args, r.Version, r.Value)
+		sql = updateRecordSQL
+		args = append(args, r.Version, r.Value)
 	case r.Version != 0:
-		sql, args = deleteRecordSQL, append(args, r.Version)
+		sql = deleteRecordSQL
+		args = append(args, r.Version)
 	case r.Value != nil:
-		sql, args = insertRecordSQL, append(args, r.Value)
+		sql = insertRecordSQL
+		args = append(args, r.Value)
 	}
 	err := c.QueryRow(ctx, sql, args...).Scan(&r.Version)
 	if errors.Is(err, pgx.ErrNoRows) {

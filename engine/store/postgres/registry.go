@@ -189,7 +189,9 @@ func (r *registry) scan(row pgx.CollectableRow) (*entry, error) {
 	if known := r.knownID(q.ID); known != nil && known.revision == e.revision {
 		return known, nil
 	}
-	e.Queue, q.Created, q.Modified = &q, time.UnixMilli(created).UTC(), time.UnixMilli(modified).UTC()
+	e.Queue = &q
+	q.Created = time.UnixMilli(created).UTC()
+	q.Modified = time.UnixMilli(modified).UTC()
 	if err := codec.DecodeSettings(string(settings), string(tags), &q); err != nil {
 		return nil, fmt.Errorf("queue %s: %w", q.ID, err)
 	}
@@ -202,7 +204,8 @@ func (r *registry) apply(changes ...*entry) {
 	var revision int64
 	var whole bool
 	for _, e := range changes {
-		revision, whole = max(revision, e.revision), whole || e.number == 0
+		revision = max(revision, e.revision)
+		whole = whole || e.number == 0
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -224,7 +227,8 @@ func (r *registry) apply(changes ...*entry) {
 			delete(r.numbers, old.number)
 			delete(r.ids, old.ID)
 			delete(r.slugs, old.Slug)
-			if delete(r.names[old.Name.Name], old.Name.Namespace); len(r.names[old.Name.Name]) == 0 {
+			delete(r.names[old.Name.Name], old.Name.Namespace)
+			if len(r.names[old.Name.Name]) == 0 {
 				delete(r.names, old.Name.Name)
 			}
 		}
@@ -236,6 +240,9 @@ func (r *registry) apply(changes ...*entry) {
 		if r.names[e.Name.Name] == nil {
 			r.names[e.Name.Name] = map[engine.Namespace]*entry{}
 		}
-		r.numbers[e.number], r.ids[e.ID], r.slugs[e.Slug], r.names[e.Name.Name][e.Name.Namespace] = e, e, e, e
+		r.numbers[e.number] = e
+		r.ids[e.ID] = e
+		r.slugs[e.Slug] = e
+		r.names[e.Name.Name][e.Name.Namespace] = e
 	}
 }

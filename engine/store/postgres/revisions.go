@@ -60,10 +60,12 @@ const askedFor = 60_000
 
 // Changed returns a channel that is closed once a queue may have changed after the revision.
 func (s *Store) Changed(since engine.Revision) <-chan struct{} {
-	rs, r := &s.node.revisions, decodeRevision(since)
+	rs := &s.node.revisions
+	r := decodeRevision(since)
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
-	if r.at = 0; r != rs.latest {
+	r.at = 0
+	if r != rs.latest {
 		past := make(chan struct{})
 		close(past)
 		return past
@@ -71,7 +73,8 @@ func (s *Store) Changed(since engine.Revision) <-chan struct{} {
 	if rs.next == nil {
 		rs.next = make(chan struct{})
 	}
-	if rs.asked = s.now(); rs.suspect {
+	rs.asked = s.now()
+	if rs.suspect {
 		s.node.hurry.ring()
 	}
 	return rs.next
@@ -150,7 +153,8 @@ func (cs *census) scan(ctx context.Context, s *Store) (revision, error) {
 func (cs *census) compare(numbers, tokens []int64, scan int64) (changed bool) {
 	for i, number := range numbers {
 		if q, known := cs.queues[number]; !known || q.token != tokens[i] {
-			cs.queues[number], changed = counted{q.id, tokens[i], scan}, true
+			cs.queues[number] = counted{id: q.id, token: tokens[i], scan: scan}
+			changed = true
 		}
 	}
 	if len(cs.queues) == len(numbers) {
@@ -171,7 +175,8 @@ func (cs *census) bury(id engine.QueueID, scan int64) {
 		cs.deleted = append(cs.deleted, counted{id: id, scan: scan})
 	}
 	if over := len(cs.deleted) - keptDeletions; over >= keptDeletions {
-		cs.complete, cs.deleted = cs.deleted[over-1].scan, slices.Clone(cs.deleted[over:])
+		cs.complete = cs.deleted[over-1].scan
+		cs.deleted = slices.Clone(cs.deleted[over:])
 	}
 }
 
@@ -179,7 +184,7 @@ func (cs *census) bury(id engine.QueueID, scan int64) {
 func (cs *census) name(number int64, id engine.QueueID) {
 	if q := cs.queues[number]; q.id != id {
 		cs.bury(q.id, q.scan)
-		cs.queues[number] = counted{id, q.token, q.scan}
+		cs.queues[number] = counted{id: id, token: q.token, scan: q.scan}
 	}
 }
 

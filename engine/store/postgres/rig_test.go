@@ -61,7 +61,8 @@ func openError(t testing.TB, o Options) error {
 func (p *peer) trySend(q *engine.Queue, body string) error {
 	m := engine.Message{ID: engine.MessageID(uuid.New()), Body: body}
 	if q.Kind == engine.FIFO {
-		m.Group, m.Dedup = "g", body
+		m.Group = "g"
+		m.Dedup = body
 	}
 	_, err := p.Send(p.t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{{Message: m}}})
 	return err
@@ -77,7 +78,8 @@ func (p *peer) hold(q *engine.Queue, body string) engine.Delivery {
 func (p *peer) takeOnly(q *engine.Queue, body string) engine.Delivery {
 	p.t.Helper()
 	r, err := p.Receive(p.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 10})
-	if p.check(err); len(r.Messages) != 1 || r.Messages[0].Body != body {
+	p.check(err)
+	if len(r.Messages) != 1 || r.Messages[0].Body != body {
 		p.t.Fatalf("received %+v, want only %q", r.Messages, body)
 	}
 	return r.Messages[0]

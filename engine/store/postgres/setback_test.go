@@ -21,8 +21,10 @@ func TestFailoverKeepsMessagesAndHandles(t *testing.T) {
 	standby, _ := standbyOf(t, primary, false)
 	failWith(t, openError(t, Options{URL: standby.URL()}), engine.Unavailable, "read only")
 	p := startPeer(t, Options{URL: "postgres://postgres@" + standby.Addr() + "," + primary.Addr() + "/postgres"})
-	q, other := p.create("q"), p.create("other")
-	held, waiting := p.hold(q, "a"), p.poll(other)
+	q := p.create("q")
+	other := p.create("other")
+	held := p.hold(q, "a")
+	waiting := p.poll(other)
 	p.check(p.trySend(q, "b"))
 	p.check(primary.Kill())
 	p.check(standby.Promote(t.Context()))
@@ -39,7 +41,8 @@ type setback func(t *testing.T, server *pgtest.Server, network *pgtest.Proxy) (r
 func runProgram(t *testing.T, input []byte, program string, args ...string) []byte {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), program, args...)
-	cmd.Stdin, cmd.Stderr = bytes.NewReader(input), t.Output()
+	cmd.Stdin = bytes.NewReader(input)
+	cmd.Stderr = t.Output()
 	out, err := cmd.Output()
 	succeed(t, err)
 	return out
@@ -94,13 +97,16 @@ func TestSetback(t *testing.T) {
 			server := peerServer(t)
 			network := networkTo(t, server)
 			p := startPeer(t, Options{URL: pgtest.URLOf(network.Addr())})
-			q, deleted := p.create("q"), p.create("deleted")
+			q := p.create("q")
+			deleted := p.create("deleted")
 			before := p.hold(q, "held")
 			p.check(p.trySend(q, "kept"))
 			restore := tc.copy(t, server, network)
 
 			p.awaitReady()
-			kept, lost, lostQueue := p.takeOnly(q, "kept"), p.hold(q, "lost"), p.create("lost")
+			kept := p.takeOnly(q, "kept")
+			lost := p.hold(q, "lost")
+			lostQueue := p.create("lost")
 			p.check(p.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: deleted.ID}))
 			lostRecord, err := p.PutRecord(t.Context(), engine.Record{Kind: "k", Key: "k", Value: []byte("v")})
 			p.check(err)
@@ -109,7 +115,8 @@ func TestSetback(t *testing.T) {
 				p.engine.Close()
 				p.Close()
 			}
-			if restore(); tc.byHand {
+			restore()
+			if tc.byHand {
 				p.check(Renew(t.Context(), p.o))
 			}
 			if tc.restart {
@@ -129,7 +136,8 @@ func TestSetback(t *testing.T) {
 			failWith(t, p.tryDelete(q, kept), engine.StaleReceipt, "")
 			p.check(p.tryDelete(q, before))
 			record, err := p.PutRecord(t.Context(), engine.Record{Kind: "k", Key: "k", Value: []byte("v")})
-			if p.check(err); record.Version <= lostRecord.Version {
+			p.check(err)
+			if record.Version <= lostRecord.Version {
 				t.Errorf("the record's version went from %d to %d", lostRecord.Version, record.Version)
 			}
 			p.hold(p.create("new"), "a")
@@ -149,10 +157,12 @@ func TestSetbackIsNotSeenInMaintenance(t *testing.T) {
 
 func TestRegistryCatchesUpBeyondTheHorizon(t *testing.T) {
 	t.Parallel()
-	o, clock := peerOptions(t), storetest.NewManualClock(time.Time{})
+	o := peerOptions(t)
+	clock := storetest.NewManualClock(time.Time{})
 	o.Clock = clock
 	p := startPeer(t, o)
-	kept, gone := p.create("kept"), []*engine.Queue{p.create(1), p.create(2)}
+	kept := p.create("kept")
+	gone := []*engine.Queue{p.create(1), p.create(2)}
 	late := newRegistry(p.Store)
 	p.check(p.with(t.Context(), late.refresh))
 	for _, q := range gone {

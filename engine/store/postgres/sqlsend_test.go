@@ -111,9 +111,12 @@ func TestSQLSendJudgesAsSendMessage(t *testing.T) {
 		"standard": append(sendCasesOfAllKinds(), sendCasesOfContent()...), "content.fifo": sendCasesOfAllKinds(), "ids.fifo": sendCasesOfAllKinds(),
 	} {
 		settings := func(p *engine.CreateQueueParams) {
-			p.Settings.MaxMessageBytes, p.Settings.Delay, p.Settings.ContentDedup = 1024, time.Minute, name == "content.fifo"
+			p.Settings.MaxMessageBytes = 1024
+			p.Settings.Delay = time.Minute
+			p.Settings.ContentDedup = name == "content.fifo"
 		}
-		q, twin := b.create(name, settings), b.create("twin-"+name, settings)
+		q := b.create(name, settings)
+		twin := b.create("twin-"+name, settings)
 		for i, c := range cases {
 			want := c.sendMessage(b, service, twin)
 			_, got := b.sql.Exec(t.Context(), "select send($1, $2, $3, $4, $5, $6::text::jsonb, $7)", name, c.body, c.group, c.dedup, c.delay, c.attributes, c.trace)
@@ -148,7 +151,8 @@ func TestSQLSendObeysTheTags(t *testing.T) {
 			p.Settings.MaxMessageBytes = 1500
 			p.Tags = map[string]string{engine.TagMaxDelay: value, engine.TagMaxSize: value, "a": "\x00é", `a,"` + engine.TagMaxSize: "3KiB"}
 		})
-		size, delay := min(q.MaxSize(), engine.ChunkBytes), int64(q.MaxDelay()/time.Second)
+		size := min(q.MaxSize(), engine.ChunkBytes)
+		delay := int64(q.MaxDelay() / time.Second)
 		for args, want := range map[[2]int64]string{{size, delay}: "", {size + 1, 0}: "22023", {1, delay + 1}: "22023"} {
 			if _, err := b.sql.Exec(t.Context(), "select send($1, repeat('x', $2), delay_seconds => $3)", q.Name.Name, args[0], args[1]); sqlState(err) != want {
 				t.Errorf("tags of %q, size and delay %v: got %v, want the code %q", value, args, err, want)
@@ -162,7 +166,10 @@ func TestSQLSendObeysTheTags(t *testing.T) {
 func TestSQLSendRefusesAQueueThatEncrypts(t *testing.T) {
 	t.Parallel()
 	b := newBackstage(t)
-	const sse, kms = "SqsManagedSseEnabled", "KmsMasterKeyId"
+	const (
+		sse = "SqsManagedSseEnabled"
+		kms = "KmsMasterKeyId"
+	)
 	extras := map[string]map[string]string{
 		"default": nil, "managed": {sse: "true"}, "customer": {sse: "false", kms: "alias/own"}, "plain": {sse: "false"}, "plain-again": {sse: "false", kms: ""},
 	}

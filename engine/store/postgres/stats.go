@@ -181,9 +181,12 @@ func (r *statsRead) complete(ctx context.Context, c *conn, page []*queueFigures)
 		return nil
 	}
 	for _, q := range page {
-		all, old := q.state.Lists[rules.AllList], q.state.Lists[rules.AgedList]
-		numbers, epochs = append(numbers, q.number), append(epochs, q.state.Epoch)
-		first, aged = append(first, when(all.Size > 0, all.Floor)), append(aged, when(old.Size > 0, old.Floor))
+		all := q.state.Lists[rules.AllList]
+		old := q.state.Lists[rules.AgedList]
+		numbers = append(numbers, q.number)
+		epochs = append(epochs, q.state.Epoch)
+		first = append(first, when(all.Size > 0, all.Floor))
+		aged = append(aged, when(old.Size > 0, old.Floor))
 		minutes = append(minutes, when(r.Minutes && q.state.Ledger.Open.Number > r.firstMinute, r.firstMinute))
 	}
 	var b pgx.Batch
@@ -204,8 +207,12 @@ func (r *statsRead) complete(ctx context.Context, c *conn, page []*queueFigures)
 
 func (r *statsRead) fill(q *queueFigures, oldest int64, closed [][]byte) {
 	l := &q.state.Ledger
-	q.Counts, q.Bytes, q.Totals = q.state.Counts(), q.state.Bytes, l.Totals
-	q.Counts.Oldest, q.LastSend, q.LastReceive = timeOrZero(oldest), timeOrZero(l.LastSendMS), timeOrZero(l.LastReceiveMS)
+	q.Counts = q.state.Counts()
+	q.Bytes = q.state.Bytes
+	q.Totals = l.Totals
+	q.Counts.Oldest = timeOrZero(oldest)
+	q.LastSend = timeOrZero(l.LastSendMS)
+	q.LastReceive = timeOrZero(l.LastReceiveMS)
 	r.now = max(r.now, q.state.Latest)
 	for _, figures := range closed {
 		m, err := codec.DecodeMinute(figures)

@@ -49,14 +49,16 @@ func harness(nodes int, base Options) storetest.Harness {
 			schemas.Store(data, name)
 		}
 		o := base
-		o.URL, o.Schema = pgtest.URL(t), name.(string)
+		o.URL = pgtest.URL(t)
+		o.Schema = name.(string)
 		return o
 	}
 	return storetest.Harness{
 		Open: func(t testing.TB, data string, clock engine.Clock, report engine.ReportFunc) engine.Store {
 			t.Helper()
 			o := options(t, data)
-			o.Clock, o.Report = clock, report
+			o.Clock = clock
+			o.Report = report
 			s, err := Open(t.Context(), o)
 			if err != nil {
 				t.Fatalf("Open: %v", err)

@@ -50,11 +50,14 @@ type beginning struct {
 
 // from returns the beginning of a scan. A database that was set back may have old rows again.
 func (b *beginning) from(s *Store) int64 {
-	now, renewed := s.now(), s.history.renewed.Load()
+	now := s.now()
+	renewed := s.history.renewed.Load()
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if elapsed(b.started, now, fullLook) || renewed != b.renewed {
-		b.at, b.started, b.renewed = 0, now, renewed
+		b.at = 0
+		b.started = now
+		b.renewed = renewed
 	}
 	return b.at
 }
@@ -124,7 +127,8 @@ func (s *Store) sweepQueues(ctx context.Context) (engine.SweepResult, error) {
 	var due []alarm
 	first := int64(rules.Never)
 	for _, a := range alarms {
-		if first = min(first, a.At); a.At <= now {
+		first = min(first, a.At)
+		if a.At <= now {
 			due = append(due, a)
 		}
 	}

@@ -15,7 +15,8 @@ import (
 
 func TestSweepCollectsGarbageInSteps(t *testing.T) {
 	b := newBackstage(t)
-	q, other := b.create("q"), b.create("other")
+	q := b.create("q")
+	other := b.create("other")
 	b.fill(q, 2*garbageRows+7, nil)
 	b.fill(other, 2, nil)
 	b.ok(b.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: q.ID}))
@@ -34,7 +35,8 @@ func TestSweepCollectsGarbageInSteps(t *testing.T) {
 
 func TestSweepCollectsLitter(t *testing.T) {
 	b := newBackstage(t)
-	q, gone := b.create("q.fifo"), b.create("gone")
+	q := b.create("q.fifo")
+	gone := b.create("gone")
 	b.fill(q, garbageRows+1, nil)
 	b.time.Advance(time.Minute)
 	b.consume(q)
@@ -54,7 +56,8 @@ func TestSweepCollectsLitter(t *testing.T) {
 
 func TestSweepPassesADamagedQueue(t *testing.T) {
 	b := newBackstage(t)
-	bad, good := b.create("bad"), b.create("good")
+	bad := b.create("bad")
+	good := b.create("good")
 	b.fill(bad, 1, new(time.Second))
 	b.fill(good, 2, new(time.Second))
 	b.sql.do("update state set data = '', token = 0 where queue = $1", bad.number)
@@ -67,7 +70,8 @@ func TestSweepPassesADamagedQueue(t *testing.T) {
 
 func TestDamagedQueueCanBeDeleted(t *testing.T) {
 	b := newBackstage(t)
-	bad, good := b.create("bad"), b.create("good")
+	bad := b.create("bad")
+	good := b.create("good")
 	b.fill(bad, 3, new(time.Second))
 	b.fill(good, 1, new(time.Second))
 	b.sql.do("update state set data = '', token = 0 where queue = $1", bad.number)
@@ -109,7 +113,8 @@ func TestSweepFindsALateAlarm(t *testing.T) {
 
 func TestBackgroundIsLeftToTheNodeAtIt(t *testing.T) {
 	b := newBackstage(t)
-	q, target := b.create("q"), b.create("target")
+	q := b.create("q")
+	target := b.create("target")
 	b.fill(q, 3, new(time.Second))
 	_, err := b.StartMove(t.Context(), engine.StartMoveParams{Source: q.ID, Target: &target.Name})
 	b.ok(err)
@@ -125,7 +130,8 @@ func TestBackgroundIsLeftToTheNodeAtIt(t *testing.T) {
 	b.sweepAll()
 	b.wantRows(0, "delivery where due is not null")
 	_, err = b.finish(b.Move)
-	if n := len(b.consume(target)); err != nil || n != 3 {
+	n := len(b.consume(target))
+	if err != nil || n != 3 {
 		t.Errorf("%d messages moved, %v; want 3", n, err)
 	}
 }
@@ -135,7 +141,8 @@ func TestBackgroundFallsToAnotherNode(t *testing.T) {
 	t.Parallel()
 	b := newBackstage(t)
 	b.serving()
-	q, target := b.create("q"), b.create("target")
+	q := b.create("q")
+	target := b.create("target")
 	b.fill(q, 3, new(time.Second))
 	b.time.Advance(3 * time.Second)
 	b.awaitRows(0, "delivery where due is not null")
@@ -152,7 +159,8 @@ func TestBackgroundFallsToAnotherNode(t *testing.T) {
 func TestBackgroundKeepsOnePaceOverNodes(t *testing.T) {
 	b := newBackstage(t)
 	nodes := []*backstage{b, openBackstage(t, b.o), openBackstage(t, b.o)}
-	q, target := b.create("q"), b.create("target")
+	q := b.create("q")
+	target := b.create("target")
 	b.fill(q, 50, nil)
 	_, err := b.StartMove(t.Context(), engine.StartMoveParams{Source: q.ID, Target: &target.Name, Rate: 10})
 	b.ok(err)
@@ -169,7 +177,8 @@ func TestBackgroundKeepsOnePaceOverNodes(t *testing.T) {
 		b.time.Advance(100 * time.Millisecond)
 	}
 	tasks, err := b.ListMoves(t.Context(), engine.ListMovesParams{Source: q.ID, Limit: 1})
-	if n := len(b.consume(target)); err != nil || n != 10 || tasks[0].Moved != 10 {
+	n := len(b.consume(target))
+	if err != nil || n != 10 || tasks[0].Moved != 10 {
 		t.Errorf("%d messages moved in a second, want 10: %+v, %v", n, tasks, err)
 	}
 }

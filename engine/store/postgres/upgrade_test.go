@@ -14,7 +14,8 @@ import (
 
 func TestUpgradeFromTheFirstVersion(t *testing.T) {
 	t.Parallel()
-	o, ctx := peerOptions(t), t.Context()
+	o := peerOptions(t)
+	ctx := t.Context()
 	const sender = "pg_signal_backend" // any role that exists
 	sql := fmt.Sprintf("create schema %s; set search_path = %[1]s;", o.Schema)
 	names, _ := filepath.Glob("internal/schema/migrations/0001_*")

@@ -95,7 +95,8 @@ func (s *Store) openView(ctx context.Context, c *conn, e *entry) (*view, error) 
 	case e == nil || data == nil:
 		return nil, errQueueNotFound()
 	}
-	v.queue, v.now = e.Queue, max(s.now(), v.Latest)
+	v.queue = e.Queue
+	v.now = max(s.now(), v.Latest)
 	if s.mayExpire() {
 		v.expiredUntil = v.now - rules.Millis(e.Retention)
 	}
@@ -150,7 +151,7 @@ func (v *view) live(ids ...int64) []viewed {
 		m.Origin, err = rules.DecodeOrigin(origin)
 		v.noteDamage(m.ID, err)
 		if m.Sent > v.expiredUntil && (m.ID > v.ExpiredUpToID || m.Sent > v.ExpiredUpToMS) {
-			found = append(found, viewed{v.peeked(m), m.Group, m.Size})
+			found = append(found, viewed{Peeked: v.peeked(m), group: m.Group, size: m.Size})
 		}
 		return nil
 	})
@@ -169,15 +170,19 @@ func (v *view) peeked(m rules.Message) engine.Peeked {
 	switch {
 	case m.Due <= v.now:
 	case m.Place == rules.InFlight:
-		p.State, p.Until = engine.StateInFlight, timeOrZero(m.Due)
+		p.State = engine.StateInFlight
+		p.Until = timeOrZero(m.Due)
 	default:
-		p.State, p.Until = engine.StateDelayed, timeOrZero(m.Due)
+		p.State = engine.StateDelayed
+		p.Until = timeOrZero(m.Due)
 	}
 	if m.Receives > 0 {
-		p.FirstReceived, p.LastReceived = timeOrZero(m.First), timeOrZero(m.Received)
+		p.FirstReceived = timeOrZero(m.First)
+		p.LastReceived = timeOrZero(m.Received)
 	}
 	if o := m.Origin; o != nil {
-		p.Source, p.Receives = o.Source, p.Receives+int(o.Receives)
+		p.Source = o.Source
+		p.Receives += int(o.Receives)
 		if o.FirstReceiveMS > 0 {
 			p.FirstReceived = timeOrZero(o.FirstReceiveMS)
 		}
@@ -203,7 +208,8 @@ func (v *view) fill(messages []engine.Peeked, bodyBytes int) {
 		if v.fifo() && m.Source.Name != "" {
 			m.Dedup = m.ID.String()
 		}
-		m.BodyBytes, m.Bytes = whole+m.BodySize(), whole+m.Size()
+		m.BodyBytes = whole + m.BodySize()
+		m.Bytes = whole + m.Size()
 		m.Body = string(body)
 		i++
 		return nil

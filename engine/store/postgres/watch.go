@@ -30,7 +30,10 @@ func (h *heart) followRecords(ctx context.Context, c *conn) error {
 	var version int64
 	stamps := map[string]int64{}
 	rows, _ := c.Query(ctx, listStampsSQL) // the rows have the error too
-	if _, err := pgx.ForEachRow(rows, []any{&kind, &version}, func() error { stamps[string(kind)] = version; return nil }); err != nil {
+	if _, err := pgx.ForEachRow(rows, []any{&kind, &version}, func() error {
+		stamps[string(kind)] = version
+		return nil
+	}); err != nil {
 		return err
 	}
 	// Check both, because a restored database may have lost a stamp.

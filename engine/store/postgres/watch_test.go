@@ -26,9 +26,11 @@ func TestNodeHearsOfOthers(t *testing.T) {
 	for name, noListen := range map[string]bool{"Listening": false, "NoListen": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			o, ctx := peerOptions(t), t.Context()
+			o := peerOptions(t)
+			ctx := t.Context()
 			o.NoListen = noListen
-			a, b := startPeer(t, o), startPeer(t, o)
+			a := startPeer(t, o)
+			b := startPeer(t, o)
 			other := b.engine.Notified(engine.RecordsOf("other"))
 			for range 2 {
 				b.hears(engine.RecordsOf("kind"), func() error { // a record comes and goes
@@ -40,7 +42,10 @@ func TestNodeHearsOfOthers(t *testing.T) {
 				})
 			}
 			var q *engine.Queue
-			b.hears(engine.QueueChanges, func() error { q = a.create("q"); return nil })
+			b.hears(engine.QueueChanges, func() error {
+				q = a.create("q")
+				return nil
+			})
 			b.hears(engine.QueueChanges, func() error { return a.DeleteQueue(ctx, engine.DeleteQueueParams{Queue: q.ID}) })
 			if !noListen {
 				b.hears(engine.FreeLeases, func() error {

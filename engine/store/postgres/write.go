@@ -98,7 +98,8 @@ const oneRowEach = 1 << writeParts
 // writeStatement puts the parts together whose bits are set. It returns one boolean: whether
 // the conditions hold.
 func writeStatement(parts uint) string {
-	conditions, changes := "true", ""
+	conditions := "true"
+	changes := ""
 	for p := range writeParts {
 		switch {
 		case parts&(1<<p) == 0:
@@ -109,7 +110,8 @@ func writeStatement(parts uint) string {
 		}
 	}
 	var sql strings.Builder
-	n, column := 0, "unnest($%d::%s[])"
+	n := 0
+	column := "unnest($%d::%s[])"
 	if parts&oneRowEach != 0 {
 		column = "$%d::%s"
 	}
@@ -159,7 +161,8 @@ func (t *write) add(w *rules.Window, c *rules.Changes, verify bool) {
 		}
 	}
 	if w.Alarm != c.Before.Alarm {
-		if t[oldAlarm].row().ints(c.Before.Alarm, w.Number); w.Alarm != rules.Never {
+		t[oldAlarm].row().ints(c.Before.Alarm, w.Number)
+		if w.Alarm != rules.Never {
 			t[newAlarm].row().ints(w.Alarm, w.Number)
 		}
 	}
@@ -179,9 +182,12 @@ func (t *write) addMemo(w *rules.Window, m rules.Memo) {
 }
 
 func (t *write) addMessage(w *rules.Window, m *rules.Message) {
-	run, fair, list := rules.Key{}, m.Group, m.List(w.Queue.Kind)
+	run := rules.Key{}
+	fair := m.Group
+	list := m.List(w.Queue.Kind)
 	if w.Queue.Kind == engine.FIFO {
-		run, fair = m.Group, rules.Key{}
+		run = m.Group
+		fair = rules.Key{}
 	}
 	message, delivery := m.Rows()
 	switch message {
@@ -190,7 +196,8 @@ func (t *write) addMessage(w *rules.Window, m *rules.Message) {
 	case rules.Delete:
 		t[oldMessage].row().ints(w.Epoch, m.ID)
 	}
-	part, touched := newDelivery, int64(0)
+	part := newDelivery
+	touched := int64(0)
 	switch delivery {
 	case rules.Keep:
 		return
@@ -209,14 +216,17 @@ func (t *write) addMessage(w *rules.Window, m *rules.Message) {
 // queue adds the statement to a batch, unless it has no parts. It sets holds to false if a
 // condition fails.
 func (t *write) queue(b *pgx.Batch, texts *sync.Map, holds *bool) {
-	parts, add := uint(oneRowEach), (*arrays).firstRow
+	parts := uint(oneRowEach)
+	add := (*arrays).firstRow
 	if slices.ContainsFunc(t[:], func(a arrays) bool { return a.rows > 1 }) {
-		parts, add = 0, (*arrays).args
+		parts = 0
+		add = (*arrays).args
 	}
 	args := make([]any, 0, 32)
 	for p := range t {
 		if t[p].rows > 0 {
-			parts, args = parts|1<<p, add(&t[p], args)
+			parts |= 1 << p
+			args = add(&t[p], args)
 		}
 	}
 	if len(args) == 0 {

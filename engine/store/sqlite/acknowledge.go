@@ -72,9 +72,17 @@ func (q *queue) acknowledge(t *tx, ref engine.Ref, p engine.AcknowledgeParams) (
 
 // remove removes the message with its delivery row, when the receipt is its latest.
 func (r receipt) remove(t *tx, unexpired bool) (removed bool, err error) {
-	q, state, group, size, large := r.q, fresh, int64(0), int64(0), int64(0)
+	q := r.q
+	state := fresh
+	group := int64(0)
+	size := int64(0)
+	large := int64(0)
 	take := func(row sqlitedb.Row) error {
-		removed, state, group, size, large = true, stateClass(row.Int(0)), row.Int(1), row.Int(2), row.Int(3)
+		removed = true
+		state = stateClass(row.Int(0))
+		group = row.Int(1)
+		size = row.Int(2)
+		large = row.Int(3)
 		return nil
 	}
 	// No flush is needed. Buffered removals are of other messages, and buffered

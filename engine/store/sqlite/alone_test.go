@@ -79,7 +79,8 @@ func TestCompanySharesCommits(t *testing.T) {
 	f := open(t, withFaults(fs))
 	q := f.create("q")
 	var commits atomic.Int64
-	reached, resume := make(chan struct{}), make(chan struct{})
+	reached := make(chan struct{})
+	resume := make(chan struct{})
 	fs.mu.Lock()
 	fs.stop = func(point string) {
 		if point == "commit" && commits.Add(1) == 1 {

@@ -93,14 +93,18 @@ func (q *queue) nextKey(t *tx, after int64) (key int64, err error) {
 	if q.fifo != nil {
 		next = t.w.nextGroupKey
 	}
-	err = t.run(next, func(r sqlitedb.Row) error { key = r.Int(0); return nil }, q.epoch, after)
+	err = t.run(next, func(r sqlitedb.Row) error {
+		key = r.Int(0)
+		return nil
+	}, q.epoch, after)
 	return key, err
 }
 
 // bringBack returns to their places the messages that the receive can read, and those
 // that have become dead letters. It reports whether it got through all.
 func (q *queue) bringBack(t *tx, c *claim) (all bool, err error) {
-	left, stay := int64(stepRows), false
+	left := int64(stepRows)
+	stay := false
 	for key := int64(0); left > 0; {
 		if key, err = q.nextKey(t, key); err != nil {
 			return false, err
@@ -111,7 +115,8 @@ func (q *queue) bringBack(t *tx, c *claim) (all bool, err error) {
 		}
 		receives := int64(0)
 		if !c.canRead(key) {
-			if stay = true; q.target(t) == nil {
+			stay = true
+			if q.target(t) == nil {
 				continue
 			}
 			receives = int64(max(1, q.snapshot.Redrive.MaxReceives))
@@ -120,7 +125,8 @@ func (q *queue) bringBack(t *tx, c *claim) (all bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		if left -= n; n > 0 {
+		left -= n
+		if n > 0 {
 			t.ready(q, n)
 		}
 	}
@@ -184,13 +190,13 @@ type asideStatements struct {
 
 func (w *statements) prepareAside(c *sqlitedb.Conn) {
 	prepareAll(c, []preparation{
-		{&w.metaHead, "aside.key", metaHeadSQL},
-		{&w.setAside, "aside.set", setAsideSQL},
-		{&w.nextKey, "aside.next_key", nextKeySQL},
-		{&w.bringBack, "aside.bring_back", bringBackSQL},
-		{&w.walkAside, "aside.walk", walkAsideSQL},
-		{&w.setGroupAside, "aside.set_group", setGroupAsideSQL},
-		{&w.nextGroupKey, "aside.next_group_key", nextGroupKeySQL},
-		{&w.bringGroupsBack, "aside.bring_groups_back", bringGroupsBackSQL},
+		{to: &w.metaHead, name: "aside.key", text: metaHeadSQL},
+		{to: &w.setAside, name: "aside.set", text: setAsideSQL},
+		{to: &w.nextKey, name: "aside.next_key", text: nextKeySQL},
+		{to: &w.bringBack, name: "aside.bring_back", text: bringBackSQL},
+		{to: &w.walkAside, name: "aside.walk", text: walkAsideSQL},
+		{to: &w.setGroupAside, name: "aside.set_group", text: setGroupAsideSQL},
+		{to: &w.nextGroupKey, name: "aside.next_group_key", text: nextGroupKeySQL},
+		{to: &w.bringGroupsBack, name: "aside.bring_groups_back", text: bringGroupsBackSQL},
 	})
 }

@@ -63,7 +63,8 @@ func TestPassingIsKept(t *testing.T) {
 				}
 			}
 			for i, before := range []func(){func() {}, f.reopen, func() { f.clock.advance(59 * time.Minute) }} {
-				if before(); len(cost()) > 60 {
+				before()
+				if len(cost()) > 60 {
 					t.Errorf("receive %d has met the backlog again", i)
 				}
 				if r := f.without(q, 10, 7); r.PassedBy != 7 {
@@ -72,7 +73,8 @@ func TestPassingIsKept(t *testing.T) {
 			}
 			for left := backlog - 1; left > 0; {
 				got := f.receive(q, 500)
-				if left -= len(got); len(got) == 0 {
+				left -= len(got)
+				if len(got) == 0 {
 					t.Fatalf("%d messages have not come back", left)
 				}
 				f.ack(q, got...)

@@ -66,13 +66,15 @@ func (f *fixture) noLeftovers() {
 func TestBackupUnderLoad(t *testing.T) {
 	t.Parallel()
 	f := open(t)
-	q, fifo := f.create("q"), f.createFIFO("q.fifo")
+	q := f.create("q")
+	fifo := f.createFIFO("q.fifo")
 	f.send(q, 3000)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	var workers sync.WaitGroup
 	var mu sync.Mutex
-	sent, gone := 0, make(map[uint64]bool)
+	sent := 0
+	gone := make(map[uint64]bool)
 	for worker := range 2 {
 		workers.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
@@ -80,7 +82,8 @@ func TestBackupUnderLoad(t *testing.T) {
 				p := engine.SendParams{Queue: q.ID, Messages: messages(1, body)}
 				if worker == 1 {
 					p.Queue = fifo.ID
-					p.Messages[0].Group, p.Messages[0].Dedup = "g", body
+					p.Messages[0].Group = "g"
+					p.Messages[0].Dedup = body
 				}
 				if _, err := f.Send(context.Background(), p); err != nil {
 					t.Errorf("Send: %v", err)
@@ -108,7 +111,8 @@ func TestBackupUnderLoad(t *testing.T) {
 	}
 	for range sized(5, 2) {
 		mu.Lock()
-		sentBefore, goneBefore := sent, maps.Clone(gone)
+		sentBefore := sent
+		goneBefore := maps.Clone(gone)
 		mu.Unlock()
 		path := f.backup()
 		f.noLeftovers()

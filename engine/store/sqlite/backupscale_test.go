@@ -33,7 +33,9 @@ func (s *felt) take() (p50, p99, longest time.Duration, n int) {
 	defer s.mu.Unlock()
 	slices.Sort(s.each)
 	if n = len(s.each); n > 0 {
-		p50, p99, longest = s.each[n/2], s.each[(n-1)*99/100], s.each[n-1]
+		p50 = s.each[n/2]
+		p99 = s.each[(n-1)*99/100]
+		longest = s.each[n-1]
 	}
 	s.each = nil
 	return p50, p99, longest, n
@@ -44,7 +46,8 @@ func (s *felt) take() (p50, p99, longest time.Duration, n int) {
 func TestBackupFelt(t *testing.T) {
 	t.Parallel()
 	f := open(t, func(o *Options) { o.Sync = Full })
-	q, neighbour := f.create("q"), f.create("neighbour")
+	q := f.create("q")
+	neighbour := f.create("neighbour")
 	body := strings.Repeat("x", 1024)
 	for sent := 0; sent < *backedUp; sent++ {
 		if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1000, body)}); err != nil {

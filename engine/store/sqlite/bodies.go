@@ -61,7 +61,10 @@ func (t *tx) takeBody(body *engine.LargeBody, sent engine.Sent) error {
 
 // freeBodies runs a statement that leaves bodies to the sweeper, and returns a row for each.
 func (t *tx) freeBodies(free *sqlitedb.Stmt, args ...any) error {
-	return t.runNow(free, func(sqlitedb.Row) error { t.sweepBodies(t.now); return nil }, args...)
+	return t.runNow(free, func(sqlitedb.Row) error {
+		t.sweepBodies(t.now)
+		return nil
+	}, args...)
 }
 
 // sweepBodies notes that the sweeper may find a body to remove at a time. The commit
@@ -77,11 +80,19 @@ func (s *sweep) removeBodies() error {
 	for pieces := s.left / 2 / pieceCost; ; {
 		var id []byte
 		t.w.nextBody = never
-		err := t.runNow(t.w.firstBody, func(r sqlitedb.Row) error { t.w.nextBody, id = r.Int(0), r.Blob(1); return nil })
+		err := t.runNow(t.w.firstBody, func(r sqlitedb.Row) error {
+			t.w.nextBody = r.Int(0)
+			id = r.Blob(1)
+			return nil
+		})
 		if err != nil || t.w.nextBody > t.now || pieces == 0 {
 			return err
 		}
-		err = t.runNow(t.w.removePieces, func(sqlitedb.Row) error { pieces, s.left = pieces-1, s.left-pieceCost; return nil }, id, pieces)
+		err = t.runNow(t.w.removePieces, func(sqlitedb.Row) error {
+			pieces--
+			s.left -= pieceCost
+			return nil
+		}, id, pieces)
 		if err != nil || pieces == 0 {
 			return err
 		}
@@ -115,19 +126,19 @@ type bodyStatements struct {
 
 func (w *statements) prepareBodies(c *sqlitedb.Conn) {
 	prepareAll(c, []preparation{
-		{&w.readUpload, "upload.read", readUploadSQL},
-		{&w.putUpload, "upload.put", putUploadSQL},
-		{&w.putPiece, "upload.piece", putPieceSQL},
-		{&w.uploaded, "upload.bytes", uploadedSQL},
-		{&w.dropUpload, "upload.drop", dropUploadSQL},
-		{&w.markLarge, "body.mark", markLargeSQL},
-		{&w.takeBody, "body.take", takeBodySQL},
-		{&w.moveBody, "body.move", moveBodySQL},
-		{&w.freeBody, "body.free", freeBodySQL},
-		{&w.freeFresh, "body.free_fresh", freeFreshSQL},
-		{&w.freeHeld, "body.free_held", freeHeldSQL},
-		{&w.firstBody, "sweep.first_body", firstBodySQL},
-		{&w.removePieces, "sweep.pieces", removePiecesSQL},
-		{&w.removeBody, "sweep.body", removeBodySQL},
+		{to: &w.readUpload, name: "upload.read", text: readUploadSQL},
+		{to: &w.putUpload, name: "upload.put", text: putUploadSQL},
+		{to: &w.putPiece, name: "upload.piece", text: putPieceSQL},
+		{to: &w.uploaded, name: "upload.bytes", text: uploadedSQL},
+		{to: &w.dropUpload, name: "upload.drop", text: dropUploadSQL},
+		{to: &w.markLarge, name: "body.mark", text: markLargeSQL},
+		{to: &w.takeBody, name: "body.take", text: takeBodySQL},
+		{to: &w.moveBody, name: "body.move", text: moveBodySQL},
+		{to: &w.freeBody, name: "body.free", text: freeBodySQL},
+		{to: &w.freeFresh, name: "body.free_fresh", text: freeFreshSQL},
+		{to: &w.freeHeld, name: "body.free_held", text: freeHeldSQL},
+		{to: &w.firstBody, name: "sweep.first_body", text: firstBodySQL},
+		{to: &w.removePieces, name: "sweep.pieces", text: removePiecesSQL},
+		{to: &w.removeBody, name: "sweep.body", text: removeBodySQL},
 	})
 }

@@ -33,7 +33,8 @@ const messageCopiesSQL = `SELECT m.id, m.meta, m.large, b.id, iif(d.state < 0, -
 // checkMessage checks a row of messageCopiesSQL.
 func checkMessage(r sqlitedb.Row) error {
 	m, err := codec.DecodeMessage(r.Blob(1))
-	switch l := m.Large; {
+	l := m.Large
+	switch {
 	case err != nil:
 		return fmt.Errorf("message %d: %w", r.Int(0), err)
 	case l == nil && r[2] != nil, l != nil && (l.Bytes != r.Int(2) || !bytes.Equal(l.ID[:], r.Blob(3))):

@@ -99,7 +99,8 @@ func TestStatementsOfACycle(t *testing.T) {
 	t.Parallel()
 	fs := &faults{}
 	f := open(t, withFaults(fs))
-	plain, line := f.create("q"), f.createFIFO("q.fifo")
+	plain := f.create("q")
+	line := f.createFIFO("q.fifo")
 	f.sendAll(line, engine.Message{Group: "g", Dedup: "first"})
 	f.ack(line, f.receive(line, 1)...)
 	f.sendAll(f.create("other"), engine.Message{Large: f.upload(f.create("other"), 1)})
@@ -137,7 +138,8 @@ func TestPiecesLeaveSoonAndInSteps(t *testing.T) {
 	if want := f.clock.Now().Add(engine.UploadTimeout); !due.Equal(want) {
 		t.Errorf("an upload asks for a sweep at %v, want %v", due, want)
 	}
-	if f.ack(q, f.receive(q, 1)...); !due.Equal(f.clock.Now()) {
+	f.ack(q, f.receive(q, 1)...)
+	if !due.Equal(f.clock.Now()) {
 		t.Errorf("a deletion asks for a sweep at %v, want now", due)
 	}
 	for _, want := range []int64{18, 13, 8, 3, 0} {
@@ -147,7 +149,8 @@ func TestPiecesLeaveSoonAndInSteps(t *testing.T) {
 		}
 		f.checkRows()
 	}
-	if f.sweep(); f.rows("bodies") != 0 {
+	f.sweep()
+	if f.rows("bodies") != 0 {
 		t.Error("the body is still there")
 	}
 }
@@ -155,7 +158,8 @@ func TestPiecesLeaveSoonAndInSteps(t *testing.T) {
 func TestMovesCopyNoPieces(t *testing.T) {
 	t.Parallel()
 	f := open(t)
-	letters, q := f.create("letters"), f.create("q", redriveTo("letters", 1))
+	letters := f.create("letters")
+	q := f.create("q", redriveTo("letters", 1))
 	body := f.upload(q, 3)
 	f.sendAll(q, engine.Message{Large: body})
 	before := f.number("SELECT sum(rowid) FROM pieces")
@@ -164,7 +168,8 @@ func TestMovesCopyNoPieces(t *testing.T) {
 	f.startMove(letters, "q", 0)
 	f.move()
 	f.sweep()
-	if f.wantPieces(body); f.stats(q).Totals.Sent != 2 || f.number("SELECT sum(rowid) FROM pieces") != before {
+	f.wantPieces(body)
+	if f.stats(q).Totals.Sent != 2 || f.number("SELECT sum(rowid) FROM pieces") != before {
 		t.Error("the message has not come back with the same pieces")
 	}
 }
@@ -173,7 +178,8 @@ func TestMovesCopyNoPieces(t *testing.T) {
 func TestCopiesKeepBodies(t *testing.T) {
 	t.Parallel()
 	f := open(t)
-	q, purged := f.create("q"), f.create("purged")
+	q := f.create("q")
+	purged := f.create("purged")
 	body := f.upload(q, 2)
 	f.sendAll(q, engine.Message{Body: "\x00\xff\xc3\x00", Key: 7, Large: body})
 	f.without(q, 1, 7)
@@ -186,7 +192,8 @@ func TestCopiesKeepBodies(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	loaded, backup := open(t), restored(t, f.backup(), f.clock)
+	loaded := open(t)
+	backup := restored(t, f.backup(), f.clock)
 	loaded.replace(snap)
 
 	f.finish()
@@ -202,13 +209,15 @@ func TestCopiesKeepBodies(t *testing.T) {
 			})
 		})
 	})
-	if want := []string{"00ffc300 true", "0 piece 0", "1 piece 1"}; err != nil || !slices.Equal(exported, want) {
+	want := []string{"00ffc300 true", "0 piece 0", "1 piece 1"}
+	if err != nil || !slices.Equal(exported, want) {
 		t.Errorf("the export has %q, %v; want %q", exported, err, want)
 	}
 	f.open()
 
 	for name, f := range map[string]*fixture{"restart": f, "backup": backup, "snapshot": loaded} {
-		if f.sweep(); f.rows("pieces") != 2 {
+		f.sweep()
+		if f.rows("pieces") != 2 {
 			t.Errorf("%s: %d pieces are left, want 2", name, f.rows("pieces"))
 		}
 		if got := bodies(f.receive(q, 1)); !slices.Equal(got, []string{"\x00\xff\xc3\x00"}) {

@@ -34,7 +34,8 @@ func TestReceiveGivesUp(t *testing.T) {
 	f.sendGrouped(q, "good-1")
 	f.set(q, redriveTo("dlq", 1))
 
-	begins, moves := 0, 0
+	begins := 0
+	moves := 0
 	fs.mu.Lock()
 	fs.stop = func(point string) {
 		switch point {
@@ -125,7 +126,8 @@ func TestCrashOfGroups(t *testing.T) {
 			t.Parallel()
 			const n = 1000
 			s := open(t)
-			dlq, q := make(s, "dlq"), make(s, "q")
+			dlq := make(s, "dlq")
+			q := make(s, "q")
 			s.spread(q, n, func(i int) string { return fmt.Sprint("g", i%300) })
 			s.spendAll(q, 1)
 			s.set(q, redriveTo("dlq", 1))
@@ -135,7 +137,10 @@ func TestCrashOfGroups(t *testing.T) {
 				t.Fatal(err)
 			}
 			moved := s.counts(dlq).Visible
-			f := open(t, func(o *Options) { o.Dir = copyData(t, s.o.Dir); o.Clock = s.clock })
+			f := open(t, func(o *Options) {
+				o.Dir = copyData(t, s.o.Dir)
+				o.Clock = s.clock
+			})
 			if got := f.counts(dlq).Visible; got != moved || moved <= stepMoves || moved >= n {
 				t.Fatalf("%d had moved before the crash and %d after it", moved, got)
 			}

@@ -135,10 +135,22 @@ var readings = []struct {
 	query string
 	read  func(sqlitedb.Row) error
 }{
-	{`SELECT ` + queueColumns + ` FROM queues`, func(r sqlitedb.Row) error { _, err := readQueue(r); return err }},
-	{`SELECT ` + moveColumns + ` FROM moves`, func(r sqlitedb.Row) error { _, err := readMove(r); return err }},
-	{`SELECT ledger FROM queue_state`, func(r sqlitedb.Row) error { _, err := codec.DecodeLedger(r.Blob(0)); return err }},
-	{`SELECT figures FROM minutes`, func(r sqlitedb.Row) error { _, err := codec.DecodeMinute(r.Blob(0)); return err }},
+	{`SELECT ` + queueColumns + ` FROM queues`, func(r sqlitedb.Row) error {
+		_, err := readQueue(r)
+		return err
+	}},
+	{`SELECT ` + moveColumns + ` FROM moves`, func(r sqlitedb.Row) error {
+		_, err := readMove(r)
+		return err
+	}},
+	{`SELECT ledger FROM queue_state`, func(r sqlitedb.Row) error {
+		_, err := codec.DecodeLedger(r.Blob(0))
+		return err
+	}},
+	{`SELECT figures FROM minutes`, func(r sqlitedb.Row) error {
+		_, err := codec.DecodeMinute(r.Blob(0))
+		return err
+	}},
 	{messageCopiesSQL, checkMessage},
 }
 
@@ -149,7 +161,8 @@ func checkStored(ctx context.Context, c *sqlitedb.Conn) error {
 		n := 0
 		err := c.Query(reading.query, func(r sqlitedb.Row) error {
 			if err := reading.read(r); err != nil {
-				if n++; n <= maxFindings {
+				n++
+				if n <= maxFindings {
 					findings = append(findings, err)
 				}
 			}
@@ -169,7 +182,8 @@ func checkRules(ctx context.Context, c *sqlitedb.Conn, some []rule) error {
 		}
 		n := 0
 		err := c.Query(rule.query, func(r sqlitedb.Row) error {
-			if n++; n <= maxFindings {
+			n++
+			if n <= maxFindings {
 				findings = append(findings, fmt.Errorf("%s: %s", rule.text, r.Text(0)))
 			}
 			return nil

@@ -174,7 +174,10 @@ func (f *fixture) wantFailed(q *engine.Queue, told <-chan error) {
 func TestFailedSyncOfData(t *testing.T) {
 	t.Parallel()
 	told := make(chan error, 1)
-	f := open(t, func(o *Options) { o.Sync, o.OnFatal = Full, func(err error) { told <- err } })
+	f := open(t, func(o *Options) {
+		o.Sync = Full
+		o.OnFatal = func(err error) { told <- err }
+	})
 	q := f.create("q")
 	f.writer.copier.sync = func() error { return &sqlitedb.SyncError{Err: errDisk} }
 	_ = f.fillWAL(q) // it may end before the checkpoint does

@@ -128,7 +128,8 @@ const (
 func (w *writer) checkpointIfDue(ended bool) {
 	pages, copied, err := w.store.file.WALPages()
 	if err == nil && w.copier.running && (pages-copied >= walMost || pages >= walLong) {
-		if w.awaitRound(); w.fatal != nil || w.postponed() {
+		w.awaitRound()
+		if w.fatal != nil || w.postponed() {
 			return
 		}
 		ended = true
@@ -173,7 +174,8 @@ func (w *writer) checkpointRest(before int64) error {
 
 // postponeCheckpoint postpones checkpoints for walLook transactions or walPages pages.
 func (w *writer) postponeCheckpoint() {
-	w.copyAt, w.copyGrown = w.batches+walLook, 0
+	w.copyAt = w.batches + walLook
+	w.copyGrown = 0
 }
 
 // postponed reports whether checkpoints are postponed.
@@ -187,7 +189,8 @@ func (w *writer) beginRound(copied int64) error {
 			return err
 		}
 	}
-	w.copier.running, w.copier.from = true, copied
+	w.copier.running = true
+	w.copier.from = copied
 	w.copier.begin <- struct{}{}
 	return nil
 }
@@ -242,7 +245,10 @@ func (w *writer) checkpoint(mode string) (busy bool, err error) {
 		err = w.fault("checkpoint")
 	}
 	if err == nil {
-		err = w.conn.Query("PRAGMA wal_checkpoint("+mode+")", func(r sqlitedb.Row) error { busy = r.Int(0) != 0; return nil })
+		err = w.conn.Query("PRAGMA wal_checkpoint("+mode+")", func(r sqlitedb.Row) error {
+			busy = r.Int(0) != 0
+			return nil
+		})
 	}
 	if err != nil && sqlitedb.SeverityOf(err) == sqlitedb.Fatal {
 		w.fail(err)

@@ -20,7 +20,8 @@ import (
 func TestCopyBesideTheWriter(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		goOn, fs := make(chan struct{}), &faults{}
+		goOn := make(chan struct{})
+		fs := &faults{}
 		var begun atomic.Bool
 		fs.stop = func(point string) {
 			if point == "copying" && begun.CompareAndSwap(false, true) {
@@ -72,7 +73,8 @@ func TestCloseDuringCopy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				goOn, fs := make(chan struct{}), &faults{}
+				goOn := make(chan struct{})
+				fs := &faults{}
 				fs.stop = func(point string) {
 					if point == "copying" {
 						<-goOn
@@ -144,7 +146,8 @@ func TestReaderInTheWay(t *testing.T) {
 		}
 		release()
 		// A few large transactions.
-		before, body := dataBytes(t, f), strings.Repeat("x", 100<<10)
+		before := dataBytes(t, f)
+		body := strings.Repeat("x", 100<<10)
 		for range 10 {
 			if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(10, body)}); err != nil {
 				t.Fatal(err)
@@ -160,7 +163,8 @@ func TestReaderInTheWay(t *testing.T) {
 // TestLogWaitsShortly limits how long an outside reader can block a WAL reset.
 func TestLogWaitsShortly(t *testing.T) {
 	t.Parallel()
-	f, waits := (*fixture)(nil), []int64{}
+	f := (*fixture)(nil)
+	waits := []int64{}
 	look := func() {
 		n, err := f.writer.conn.Int("PRAGMA busy_timeout")
 		if err != nil {

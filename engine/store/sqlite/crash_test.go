@@ -42,7 +42,10 @@ func TestCrash(t *testing.T) {
 		t.Fatal(err)
 	}
 	before := s.remembered()
-	f := open(t, func(o *Options) { o.Dir = copyData(t, s.o.Dir); o.Clock = s.clock })
+	f := open(t, func(o *Options) {
+		o.Dir = copyData(t, s.o.Dir)
+		o.Clock = s.clock
+	})
 	if d := cmp.Diff(before, f.remembered()); d != "" {
 		t.Errorf("the crash changed (-before +after):\n%s", d)
 	}
@@ -57,7 +60,8 @@ func TestCrash(t *testing.T) {
 func startChild(t *testing.T, env string, stdin io.Reader) (*exec.Cmd, io.ReadCloser) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
-	cmd.Env, cmd.Stdin = append(os.Environ(), env), stdin
+	cmd.Env = append(os.Environ(), env)
+	cmd.Stdin = stdin
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -80,7 +84,8 @@ func TestKill(t *testing.T) {
 		return
 	}
 	dir := t.TempDir()
-	there, gone := make(map[string]bool), make(map[string]bool)
+	there := make(map[string]bool)
+	gone := make(map[string]bool)
 	for round := range 3 {
 		cmd, out := startChild(t, crashDir+"="+dir, nil)
 		lines := bufio.NewScanner(out)
@@ -134,7 +139,8 @@ func TestKill(t *testing.T) {
 // take reads one line of the child: "+body" was sent, "?body" may be gone,
 // "-body" was acknowledged.
 func take(line string, there, gone map[string]bool) {
-	switch body := strings.TrimLeft(line, "+-?"); line[:min(1, len(line))] {
+	body := strings.TrimLeft(line, "+-?")
+	switch line[:min(1, len(line))] {
 	case "+":
 		there[body] = true
 	case "?":

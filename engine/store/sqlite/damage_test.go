@@ -191,7 +191,10 @@ func TestCopyPutInPlace(t *testing.T) {
 	remove(t, path)
 	remove(t, path+"-wal")
 	overwrite(t, path, 0, data)
-	f := open(t, func(o *Options) { o.Dir = dir; o.Clock = other.clock })
+	f := open(t, func(o *Options) {
+		o.Dir = dir
+		o.Clock = other.clock
+	})
 	q, err := f.FindQueue(t.Context(), name("q"))
 	if err != nil {
 		t.Fatal(err)
@@ -315,7 +318,10 @@ func TestOpensAfterCut(t *testing.T) {
 func TestCheckLeavesNothing(t *testing.T) {
 	t.Parallel()
 	for name, make := range map[string]func() (dir string, found bool){
-		"Closed": func() (string, bool) { dir, _ := leave(t); return dir, false },
+		"Closed": func() (string, bool) {
+			dir, _ := leave(t)
+			return dir, false
+		},
 		"NoLock": func() (string, bool) {
 			dir, _ := leave(t)
 			remove(t, filepath.Join(dir, LockName))

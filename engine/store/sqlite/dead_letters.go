@@ -104,9 +104,11 @@ func (q *queue) copyRow(t *tx, from int64, meta, group any, isFresh int64) (id i
 	id = t.w.nextID
 	t.w.nextID++
 	t.moves++
-	found, large := false, false
+	found := false
+	large := false
 	err = t.runNow(t.w.copyMessage, func(r sqlitedb.Row) error {
-		found, large = true, r[1] != nil
+		found = true
+		large = r[1] != nil
 		t.movedBytes += r.Int(0)
 		if meta == nil {
 			t.grow(q, r.Int(0)+r.Int(1))
@@ -130,7 +132,8 @@ func (q *queue) copyRow(t *tx, from int64, meta, group any, isFresh int64) (id i
 // leaveDeadLetters notes for the sweeper that a receive has skipped dead letters.
 func (q *queue) leaveDeadLetters(t *tx) {
 	if !q.deadLetters {
-		q.deadLetters, q.deadLettersAt = true, t.now
+		q.deadLetters = true
+		q.deadLettersAt = t.now
 		if q.fifo != nil {
 			q.fifo.redriven = 0
 		}

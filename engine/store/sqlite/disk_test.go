@@ -95,13 +95,15 @@ func TestFullDisk(t *testing.T) {
 	t.Parallel()
 	fs := &faults{}
 	f := open(t, withFaults(fs))
-	q, other := f.create("q"), f.create("other")
+	q := f.create("q")
+	other := f.create("other")
 	f.send(other, 5)
 	f.send(q, 2)
 	got := f.receive(q, 2)
 	full := sqlite3.Error{Code: sqlite3.ErrFull}
 	fs.mu.Lock()
-	fs.at, fs.err = "commit", full
+	fs.at = "commit"
+	fs.err = full
 	// The reserve provides space after the first failure.
 	fs.stop = func(point string) {
 		if point == "rollback" || point == "copying" || f.writer.reserve.held {

@@ -95,7 +95,10 @@ func (q *queue) growth(t *tx, e engine.Edit) (int64, error) {
 		return 0, err
 	}
 	n := int64(len(codec.EncodeMessage(&e.Content.Message)) + e.Content.BodySize())
-	err = t.run(t.w.size, func(r sqlitedb.Row) error { n -= r.Int(0) + r.Int(1); return nil }, m.id)
+	err = t.run(t.w.size, func(r sqlitedb.Row) error {
+		n -= r.Int(0) + r.Int(1)
+		return nil
+	}, m.id)
 	return n, err
 }
 
@@ -175,13 +178,15 @@ func (q *queue) transfer(t *tx, e engine.Edit, m candidate) (done engine.Edited,
 		}
 	}
 	if e.Content != nil {
-		had, has := content.Large, e.Content.Large
+		had := content.Large
+		has := e.Content.Large
 		if has != nil && (had == nil || had.ID != has.ID || had.Bytes != has.Bytes) {
 			return engine.Edited{Err: errBodyGone()}, nil
 		}
 		content = e.Content.Message
 	}
-	done.ID, done.Sequence = content.ID, uint64(t.w.nextID)
+	done.ID = content.ID
+	done.Sequence = uint64(t.w.nextID)
 	if e.Op == engine.EditDeadLetter {
 		return done, q.deadLetter(t, to, m)
 	}
@@ -189,7 +194,8 @@ func (q *queue) transfer(t *tx, e engine.Edit, m candidate) (done engine.Edited,
 	if err != nil {
 		return done, err
 	}
-	done.ID, content.ID = engine.MessageID(id), engine.MessageID(id)
+	done.ID = engine.MessageID(id)
+	content.ID = engine.MessageID(id)
 	if to.fifo != nil {
 		content.Dedup = id.String()
 	}
@@ -216,7 +222,10 @@ func (q *queue) transfer(t *tx, e engine.Edit, m candidate) (done engine.Edited,
 // metaOf returns a message without its body.
 func (t *tx) metaOf(id int64) (engine.Message, error) {
 	var meta []byte
-	if err := t.run(t.w.readMeta, func(r sqlitedb.Row) error { meta = slices.Clone(r.Blob(0)); return nil }, id); err != nil {
+	if err := t.run(t.w.readMeta, func(r sqlitedb.Row) error {
+		meta = slices.Clone(r.Blob(0))
+		return nil
+	}, id); err != nil {
 		return engine.Message{}, err
 	}
 	return codec.DecodeMessage(meta)

@@ -67,9 +67,11 @@ func TestEditWhileMuchIsDue(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	q, all := made.Queue, messages(n, "")
+	q := made.Queue
+	all := messages(n, "")
 	for i := range all {
-		all[i].Group, all[i].Dedup = "g", all[i].Body
+		all[i].Group = "g"
+		all[i].Dedup = all[i].Body
 	}
 	_, sendErr := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: all})
 	last := f.receive(q, n)[n-1]
@@ -98,9 +100,20 @@ func TestRefusedEditAfterASend(t *testing.T) {
 		var err error
 		runs := 0
 		f.together(
-			func() { f.inWriter(func(*tx) error { runs++; return nil }) },
-			func() { f.waitFor(1); f.send(q, 1) },
-			func() { f.waitFor(2); _, err = f.Edit(t.Context(), p) },
+			func() {
+				f.inWriter(func(*tx) error {
+					runs++
+					return nil
+				})
+			},
+			func() {
+				f.waitFor(1)
+				f.send(q, 1)
+			},
+			func() {
+				f.waitFor(2)
+				_, err = f.Edit(t.Context(), p)
+			},
 		)
 		if runs != 1 {
 			t.Errorf("another request of the transaction ran %d times", runs)

@@ -78,7 +78,8 @@ func (q *queue) expire(t *tx) error {
 		} else if err := q.fifo.expiring(t); err != nil {
 			return err
 		}
-		q.watermark, q.expired = last, true
+		q.watermark = last
+		q.expired = true
 		if oldest, err = q.oldest(t); err != nil {
 			return err
 		}
@@ -193,18 +194,22 @@ func removeRows(t *tx, q *queue, epoch, upTo, limit int64) (removal, error) {
 	var r removal
 	fromElsewhere := q != nil && q.moved > 0
 	if fromElsewhere {
-		err := t.run(t.w.forgetMovedUpTo, func(sqlitedb.Row) error { r.moved++; return nil }, epoch, upTo, limit)
+		err := t.run(t.w.forgetMovedUpTo, func(sqlitedb.Row) error {
+			r.moved++
+			return nil
+		}, epoch, upTo, limit)
 		if err != nil {
 			return r, err
 		}
 	}
 	for _, kind := range []struct{ count, size, free, removeDeliveries, remove *sqlitedb.Stmt }{
-		{t.w.countFresh, t.w.sizeFresh, t.w.freeFresh, t.w.removeFreshDue, t.w.removeFreshRows},
-		{t.w.countHeld, t.w.sizeHeld, t.w.freeHeld, t.w.removeHeldDue, t.w.removeHeldRows},
+		{count: t.w.countFresh, size: t.w.sizeFresh, free: t.w.freeFresh, removeDeliveries: t.w.removeFreshDue, remove: t.w.removeFreshRows},
+		{count: t.w.countHeld, size: t.w.sizeHeld, free: t.w.freeHeld, removeDeliveries: t.w.removeHeldDue, remove: t.w.removeHeldRows},
 	} {
 		var n, last int64
 		err := t.run(kind.count, func(row sqlitedb.Row) error {
-			n, last = row.Int(0), row.Int(1)
+			n = row.Int(0)
+			last = row.Int(1)
 			for c := range r.byClass {
 				r.byClass[c] += row.Int(2 + c)
 			}
@@ -222,7 +227,10 @@ func removeRows(t *tx, q *queue, epoch, upTo, limit int64) (removal, error) {
 			}
 			// Dead letters are sent fresh unless they have a group.
 			if fromElsewhere && q.groups > 0 {
-				if err := t.run(t.w.forgetMovedHeld, func(sqlitedb.Row) error { r.moved++; return nil }, epoch, last); err != nil {
+				if err := t.run(t.w.forgetMovedHeld, func(sqlitedb.Row) error {
+					r.moved++
+					return nil
+				}, epoch, last); err != nil {
 					return r, err
 				}
 			}

@@ -32,7 +32,10 @@ func (q *queue) firstKept(t *tx, behind int64) (int64, error) {
 	if q.moved == 0 {
 		return sent, nil
 	}
-	err := t.run(t.w.firstKept, func(r sqlitedb.Row) error { sent = r.Int(0); return nil }, q.epoch, behind)
+	err := t.run(t.w.firstKept, func(r sqlitedb.Row) error {
+		sent = r.Int(0)
+		return nil
+	}, q.epoch, behind)
 	return sent, err
 }
 
@@ -115,5 +118,8 @@ func (q *queue) forgetMoved(t *tx, id int64) error {
 	if q.moved == 0 {
 		return nil
 	}
-	return t.runNow(t.w.forgetMoved, func(sqlitedb.Row) error { q.moved--; return nil }, id)
+	return t.runNow(t.w.forgetMoved, func(sqlitedb.Row) error {
+		q.moved--
+		return nil
+	}, id)
 }

@@ -61,7 +61,10 @@ func Export(ctx context.Context, dir string, use func(transfer.Source) error) er
 	return datafile.Read(ctx, dir, rowRules(), func(data datafile.Contents) error {
 		x := &export{conn: data.Conn, store: transfer.Store{Secret: data.Secret, Renewed: data.Renewed}}
 		err := x.conn.Query(exportStoreSQL, func(r sqlitedb.Row) error {
-			x.store.LastNumber, x.store.LastSequence, x.store.LastCommitMS, x.store.Bytes = r.Int(0), r.Int(1), r.Int(2), r.Int(3)
+			x.store.LastNumber = r.Int(0)
+			x.store.LastSequence = r.Int(1)
+			x.store.LastCommitMS = r.Int(2)
+			x.store.Bytes = r.Int(3)
 			return nil
 		})
 		if err != nil {
@@ -161,8 +164,13 @@ func (x *export) Attempts(yield func(transfer.Attempt) error) error {
 	return x.conn.Query(exportAttemptsSQL, func(r sqlitedb.Row) error {
 		a := transfer.Attempt{Epoch: r.Int(0), AtMS: r.Int(1), ID: r.Text(2)}
 		for b := r.Blob(4); len(b) >= 8; b = b[8:] {
-			d, untouched := transfer.Delivery{Sequence: int64(binary.BigEndian.Uint64(b))}, false
-			err := stamp.Run(func(r sqlitedb.Row) error { d.Stamp, untouched = r.Int(0), true; return nil }, d.Sequence, r.Int(3))
+			d := transfer.Delivery{Sequence: int64(binary.BigEndian.Uint64(b))}
+			untouched := false
+			err := stamp.Run(func(r sqlitedb.Row) error {
+				d.Stamp = r.Int(0)
+				untouched = true
+				return nil
+			}, d.Sequence, r.Int(3))
 			if err != nil || !untouched {
 				return err
 			}

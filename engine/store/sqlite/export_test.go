@@ -41,17 +41,22 @@ func TestExportHoldsTheFolderAndChangesNothing(t *testing.T) {
 	f := open(t)
 	f.send(f.create("q"), 3)
 	f.finish()
-	path, seen := filepath.Join(f.o.Dir, DataName), ""
+	path := filepath.Join(f.o.Dir, DataName)
+	seen := ""
 	before, _ := os.ReadFile(path)
 	err := Export(t.Context(), f.o.Dir, func(from transfer.Source) error {
 		if _, err := Open(t.Context(), f.o); err == nil || engine.ErrorCode(err) != engine.DataInUse {
 			t.Errorf("Open during an export: %v", err)
 		}
 		return from.Queues(func(q transfer.Queue) error {
-			return from.Messages(q, func(m transfer.Message) error { seen += string(m.Body); return nil })
+			return from.Messages(q, func(m transfer.Message) error {
+				seen += string(m.Body)
+				return nil
+			})
 		})
 	})
-	if after, _ := os.ReadFile(path); err != nil || seen != "m0m1m2" || !bytes.Equal(before, after) {
+	after, _ := os.ReadFile(path)
+	if err != nil || seen != "m0m1m2" || !bytes.Equal(before, after) {
 		t.Errorf("got %q, %v; the file is the same: %v", seen, err, bytes.Equal(before, after))
 	}
 }

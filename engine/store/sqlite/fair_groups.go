@@ -62,15 +62,22 @@ func (q standard) noteGroup(t *tx, number int64, from, to class) {
 // messages.
 func (t *tx) putGroups() error {
 	for _, n := range t.notes {
-		quiet, removed := false, false
-		err := t.runNow(t.w.putFair, func(r sqlitedb.Row) error { quiet = r.Int(0) != 0; return nil }, n.number, n.inFlight, n.q.watermark)
+		quiet := false
+		removed := false
+		err := t.runNow(t.w.putFair, func(r sqlitedb.Row) error {
+			quiet = r.Int(0) != 0
+			return nil
+		}, n.number, n.inFlight, n.q.watermark)
 		if err != nil {
 			return err
 		}
 		if !quiet {
 			continue
 		}
-		if err := t.runNow(t.w.removeFair, func(sqlitedb.Row) error { removed = true; return nil }, n.number); err != nil {
+		if err := t.runNow(t.w.removeFair, func(sqlitedb.Row) error {
+			removed = true
+			return nil
+		}, n.number); err != nil {
 			return err
 		}
 		if removed {
@@ -112,7 +119,8 @@ func (q standard) refreshGroups(t *tx) (more bool, err error) {
 func (q standard) joinGroup(t *tx, name string, id int64, state class) (number int64, err error) {
 	hasHead := false
 	err = t.runNow(t.w.findFair, func(r sqlitedb.Row) error {
-		number, hasHead = r.Int(0), r.Int(1) > q.watermark
+		number = r.Int(0)
+		hasHead = r.Int(1) > q.watermark
 		return nil
 	}, q.epoch, name)
 	if err != nil {
@@ -137,9 +145,11 @@ func (q standard) joinGroup(t *tx, name string, id int64, state class) (number i
 // sendToGroup stores the delivery of a new message with a group, hidden for a
 // delay.
 func (q standard) sendToGroup(t *tx, name string, id, delay int64) error {
-	state, due := again, any(nil)
+	state := again
+	due := any(nil)
 	if delay > 0 {
-		state, due = delayed, t.now+delay
+		state = delayed
+		due = t.now + delay
 		t.due(q.queue, t.now+delay)
 	} else {
 		t.ready(q.queue, 1)

@@ -35,7 +35,8 @@ func (q fair) receive(t *tx, p engine.ReceiveParams, c *claim) error {
 			return err
 		}
 		due := q.nextDue <= t.now
-		visible, room := q.visible(), q.room(p)
+		visible := q.visible()
+		room := q.room(p)
 		// The in-flight count may include messages that are due or expired.
 		if room < int64(p.Max) && step < maxSteps && (q.expired || q.lagging(t) || due) {
 			continue
@@ -130,7 +131,10 @@ func (q fair) noisy(t *tx) (numbers []int64, err error) {
 	noisy := numbers[:0]
 	for _, number := range numbers {
 		live := int64(0)
-		err := t.run(t.w.liveFlights, func(r sqlitedb.Row) error { live = r.Int(0); return nil }, number, q.watermark, int64(noisyLeast))
+		err := t.run(t.w.liveFlights, func(r sqlitedb.Row) error {
+			live = r.Int(0)
+			return nil
+		}, number, q.watermark, int64(noisyLeast))
 		if err != nil {
 			return nil, err
 		}

@@ -13,7 +13,8 @@ var noisyMessages = flag.Int("sqlite.noisy", 20_000, "messages of the noisy grou
 func TestNoisyBacklog(t *testing.T) {
 	t.Parallel()
 	f := open(t)
-	alone, behind := f.create("alone"), f.create("behind")
+	alone := f.create("alone")
+	behind := f.create("behind")
 	f.fill(behind, "noisy", *noisyMessages)
 	f.hold(behind, 1000, 10*time.Hour)
 	all := cycle(f, 200, alone, behind)

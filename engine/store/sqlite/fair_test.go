@@ -29,7 +29,8 @@ func TestNoiseOverRestart(t *testing.T) {
 func TestDeadLettersKeepTheirGroup(t *testing.T) {
 	t.Parallel()
 	f := open(t)
-	q, dlq := f.create("q", redriveTo("dlq", 1)), f.create("dlq")
+	q := f.create("q", redriveTo("dlq", 1))
+	dlq := f.create("dlq")
 	f.fill(dlq, "a", 30)
 	f.hold(dlq, 30, 20*time.Hour)
 	f.sendGrouped(q, "a-1 b-1 a-2")

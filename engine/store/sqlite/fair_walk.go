@@ -80,7 +80,8 @@ func readGroups(w *walk) error {
 		w.waiting = append(g.one[:0], head)
 		g.last = w.members(head.group, head.id)
 	case len(g.begun) > 0:
-		g.last, g.begun = g.begun[0], g.begun[1:]
+		g.last = g.begun[0]
+		g.begun = g.begun[1:]
 		w.waiting = append(g.one[:0], g.last.waiting[0])
 		g.last.take()
 	default:

@@ -20,7 +20,10 @@ func storedFair(t *tx, q *queue) (rows []string, err error) {
 		`SELECT 'delivery ' || concat_ws(' ', id, grp, state, due, stamp, receives, first_receive, received)
 			FROM deliveries WHERE queue = ? AND grp IS NOT NULL ORDER BY id`,
 	} {
-		err := t.w.conn.Query(query, func(r sqlitedb.Row) error { rows = append(rows, r.Text(0)); return nil }, q.epoch)
+		err := t.w.conn.Query(query, func(r sqlitedb.Row) error {
+			rows = append(rows, r.Text(0))
+			return nil
+		}, q.epoch)
 		if err != nil {
 			return nil, err
 		}
@@ -39,7 +42,8 @@ type fairStage struct {
 func newFairStage(t *testing.T, fs *faults) *fairStage {
 	t.Helper()
 	s := &fairStage{fixture: open(t, withFaults(fs))}
-	s.q, s.letters = s.create("q"), s.create("letters")
+	s.q = s.create("q")
+	s.letters = s.create("letters")
 	s.short = s.create("short", func(q *engine.Settings) { q.Retention = 6 * time.Minute })
 	s.poison = s.create("poison", redriveTo("letters", 1))
 

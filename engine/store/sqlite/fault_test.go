@@ -46,7 +46,9 @@ func (f *faults) ask(point string) error {
 func (f *faults) arm(point string, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.at, f.err, f.points = point, err, nil
+	f.at = point
+	f.err = err
+	f.points = nil
 }
 
 // asked returns the points since the last arm, each once, in the order in which
@@ -90,7 +92,8 @@ func newStage(t *testing.T, fs *faults) *stage {
 	t.Helper()
 	s := &stage{fixture: open(t, withFaults(fs))}
 	s.deadStage = newDeadStage(s.fixture)
-	s.q, s.other = s.create("q"), s.create("other")
+	s.q = s.create("q")
+	s.other = s.create("other")
 	short := s.create("short", func(q *engine.Settings) { q.Retention = time.Minute })
 	s.send(short, 3)
 	zero := time.Duration(0)
@@ -152,7 +155,20 @@ func (f *fixture) readState() map[string]memory {
 			if _, err := t.queue(id); err != nil {
 				return err
 			}
-			m := memory{q.epoch, q.cursor, q.watermark, q.purged, q.count, q.moved, q.groups, q.snapshot, nil, nil, q.bytes, string(q.ledger)}
+			m := memory{
+				Epoch:    q.epoch,
+				Cursor:   q.cursor,
+				Cut:      q.watermark,
+				Purged:   q.purged,
+				Count:    q.count,
+				Moved:    q.moved,
+				Groups:   q.groups,
+				Snapshot: q.snapshot,
+				Tasks:    nil,
+				Grouped:  nil,
+				Bytes:    q.bytes,
+				Ledger:   string(q.ledger),
+			}
 			err := t.run(t.w.lastMove, func(r sqlitedb.Row) error {
 				task, err := readMove(r)
 				m.Tasks = append(m.Tasks, task.MoveTask)
@@ -169,20 +185,35 @@ func (f *fixture) readState() map[string]memory {
 				return err
 			}
 			all[q.snapshot.Name.Name] = m
-			m.Tasks, m.Grouped = nil, nil
+			m.Tasks = nil
+			m.Grouped = nil
 			if t.w.byName[q.snapshot.Name] != q || f.registry.find(q.snapshot.Name) != q.snapshot {
 				f.t.Errorf("queue %s is not the same by id, by name and for readers", q.snapshot.Name.Name)
 			}
 			onDisk := &queue{}
 			err = t.run(t.w.readState, func(r sqlitedb.Row) error {
 				onDisk.setState(r, 0)
-				onDisk.bytes, onDisk.ledger = r.Int(len(r)-2), r.Blob(len(r)-1)
+				onDisk.bytes = r.Int(len(r) - 2)
+				onDisk.ledger = r.Blob(len(r) - 1)
 				return nil
 			}, q.number)
 			if err != nil {
 				return err
 			}
-			if d := cmp.Diff(m, memory{onDisk.epoch, onDisk.cursor, onDisk.watermark, q.purged, onDisk.count, onDisk.moved, onDisk.groups, q.snapshot, nil, nil, onDisk.bytes, string(onDisk.ledger)}); d != "" {
+			if d := cmp.Diff(m, memory{
+				Epoch:    onDisk.epoch,
+				Cursor:   onDisk.cursor,
+				Cut:      onDisk.watermark,
+				Purged:   q.purged,
+				Count:    onDisk.count,
+				Moved:    onDisk.moved,
+				Groups:   onDisk.groups,
+				Snapshot: q.snapshot,
+				Tasks:    nil,
+				Grouped:  nil,
+				Bytes:    onDisk.bytes,
+				Ledger:   string(onDisk.ledger),
+			}); d != "" {
 				f.t.Errorf("queue %s differs (-memory +disk):\n%s", q.snapshot.Name.Name, d)
 			}
 		}
@@ -248,7 +279,8 @@ func failEverywhere[S staged](t *testing.T, newStage func(*testing.T, *faults) S
 				fs := &faults{}
 				s := newStage(t, fs)
 				before := s.readState()
-				failed, done := 0, false
+				failed := 0
+				done := false
 				for _, point := range points {
 					fs.arm(point, errDisk)
 					err := call(s, t.Context())
@@ -260,7 +292,8 @@ func failEverywhere[S staged](t *testing.T, newStage func(*testing.T, *faults) S
 					if d := cmp.Diff(before, s.readState()); d != "" {
 						t.Errorf("%s failed and changed (-before +after):\n%s", point, d)
 					}
-					if failed++; !testing.Short() {
+					failed++
+					if !testing.Short() {
 						break
 					}
 				}
@@ -289,8 +322,11 @@ func failEverywhere[S staged](t *testing.T, newStage func(*testing.T, *faults) S
 func TestOneAtFault(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]func(*tx, *queue) error{
-		"Panic":          func(*tx, *queue) error { panic("a fault") },
-		"RefusalTooLate": func(tx *tx, q *queue) error { tx.ready(q, 1); return errors.New("too late") },
+		"Panic": func(*tx, *queue) error { panic("a fault") },
+		"RefusalTooLate": func(tx *tx, q *queue) error {
+			tx.ready(q, 1)
+			return errors.New("too late")
+		},
 		"Constraint": func(tx *tx, q *queue) error {
 			return tx.run(tx.w.addGarbage, nil, "no number")
 		},
@@ -351,7 +387,10 @@ func (f *faults) hold(at string) held {
 	defer f.mu.Unlock()
 	f.stop = func(point string) {
 		if point == at {
-			once.Do(func() { close(h.reached); <-h.resume })
+			once.Do(func() {
+				close(h.reached)
+				<-h.resume
+			})
 		}
 	}
 	return h

@@ -36,7 +36,8 @@ func (q *fifo) reclass(t *tx, id, group int64, from, to class) (err error) {
 }
 
 func (q *fifo) unreceive(t *tx, id int64, d deliveryRow) (class, error) {
-	received, err := d.receives > 1, error(nil)
+	received := d.receives > 1
+	err := error(nil)
 	if !received {
 		received, err = q.cameFrom(t, id)
 	}
@@ -57,6 +58,9 @@ func (q *fifo) cameFrom(t *tx, id int64) (came bool, err error) {
 	if q.moved == 0 {
 		return false, nil
 	}
-	err = t.run(t.w.keptSent, func(sqlitedb.Row) error { came = true; return nil }, id)
+	err = t.run(t.w.keptSent, func(sqlitedb.Row) error {
+		came = true
+		return nil
+	}, id)
 	return came, err
 }

@@ -76,10 +76,16 @@ func (c *claim) repeat(t *tx, q *fifo, p engine.ReceiveParams) error {
 
 // restart renews the deadlines of a receive without raising the receive counts.
 func (c *claim) restart(t *tx, q *fifo, rows []claimedRow, number, span int64) error {
-	c.rows, c.repeated, c.deadline = rows, true, fromMS(t.now+span)
-	to, due, attempt := inFlight, any(t.now+span), any(number)
+	c.rows = rows
+	c.repeated = true
+	c.deadline = fromMS(t.now + span)
+	to := inFlight
+	due := any(t.now + span)
+	attempt := any(number)
 	if span == 0 {
-		to, due, attempt = again, nil, nil
+		to = again
+		due = nil
+		attempt = nil
 		t.ready(q.queue, int64(len(rows)))
 	} else {
 		t.due(q.queue, t.now+span)

@@ -17,7 +17,8 @@ func blocked(t *testing.T, before func(f *fixture, q *engine.Queue)) (*fixture, 
 	q := f.createFIFO("q", settingsOf(func(s *engine.Settings) { s.VisibilityTimeout = time.Hour }))
 	before(f, q)
 	f.spread(q, 250, func(i int) string { return fmt.Sprintf("g%03d", i) })
-	zero, last := engine.ReceiveParams{Queue: q.ID, Max: 250, Visibility: new(time.Duration)}, engine.ReceiveResult{}
+	zero := engine.ReceiveParams{Queue: q.ID, Max: 250, Visibility: new(time.Duration)}
+	last := engine.ReceiveResult{}
 	for range 3 {
 		var err error
 		if last, err = f.Receive(t.Context(), zero); err != nil {

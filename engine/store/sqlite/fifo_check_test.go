@@ -39,7 +39,8 @@ func TestCheckFindsFIFO(t *testing.T) {
 			f := &fixture{t: t, clock: newTestClock()}
 			f.o = Options{Dir: sqlitetest.Dir(t), Clock: f.clock, Sync: Off}
 			f.open()
-			q, slow := f.createFIFO("q"), f.createFIFO("slow", delayed10)
+			q := f.createFIFO("q")
+			slow := f.createFIFO("slow", delayed10)
 			ms := grouped("a-1 a-2 b-1 c-1")
 			for i := range ms {
 				ms[i].Dedup = ms[i].Body

@@ -93,13 +93,18 @@ func (q *fifo) remember(t *tx, messages []packedMessage, first int64) (duplicate
 			continue
 		}
 		t.forgetLater()
-		if scope, id := m.dedupScope(q.snapshot), first+int64(i); insert == t.w.remember {
+		scope := m.dedupScope(q.snapshot)
+		id := first + int64(i)
+		if insert == t.w.remember {
 			t.add(insert, generation(at), q.epoch, scope, m.dedup, t.nowArg, id, m.id[:])
 		} else {
 			t.add(insert, generation(at), q.epoch, scope, m.dedup, at, id, m.id[:], t.nowArg, q.lastGeneration, m.otherDedup, first)
 		}
 	}
-	return duplicate, t.runRows(insert, func(r sqlitedb.Row) error { duplicate[r.Int(0)-first] = false; return nil })
+	return duplicate, t.runRows(insert, func(r sqlitedb.Row) error {
+		duplicate[r.Int(0)-first] = false
+		return nil
+	})
 }
 
 // findLastGeneration looks the last generation up unless it is known.
@@ -107,7 +112,10 @@ func (q *fifo) findLastGeneration(t *tx) error {
 	if q.lastGeneration > 0 {
 		return nil
 	}
-	return t.runNow(t.w.lastGeneration, func(r sqlitedb.Row) error { q.lastGeneration = r.Int(0); return nil },
+	return t.runNow(t.w.lastGeneration, func(r sqlitedb.Row) error {
+		q.lastGeneration = r.Int(0)
+		return nil
+	},
 		generation(t.now), generation(t.now+furthestAhead), q.epoch)
 }
 

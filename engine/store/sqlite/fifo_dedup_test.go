@@ -28,7 +28,10 @@ func TestDuplicates(t *testing.T) {
 		"JustYet": {func(f *fixture, _ *engine.Queue) { f.clock.advance(engine.DedupWindow - time.Millisecond) }, true},
 		"Over":    {func(f *fixture, _ *engine.Queue) { f.clock.advance(engine.DedupWindow) }, false},
 		"Restart": {func(f *fixture, _ *engine.Queue) { f.reopen() }, true},
-		"Sweep":   {func(f *fixture, _ *engine.Queue) { f.clock.advance(engine.DedupWindow - 1e6); f.sweep() }, true},
+		"Sweep": {func(f *fixture, _ *engine.Queue) {
+			f.clock.advance(engine.DedupWindow - 1e6)
+			f.sweep()
+		}, true},
 		"NotLater": {func(f *fixture, q *engine.Queue) {
 			f.clock.advance(4 * time.Minute)
 			f.sendOnce(q, "a-1", "id")
@@ -104,7 +107,8 @@ func TestForget(t *testing.T) {
 	for round := range 3 {
 		ms := messages(900, "")
 		for i := range ms {
-			ms[i].Group, ms[i].Dedup = "g", fmt.Sprint(round, i)
+			ms[i].Group = "g"
+			ms[i].Dedup = fmt.Sprint(round, i)
 		}
 		if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: ms}); err != nil {
 			t.Fatal(err)
@@ -125,7 +129,8 @@ func TestForget(t *testing.T) {
 		t.Errorf("the next sweep is due at %v, want %v", r.Next, want)
 	}
 	f.clock.set(r.Next)
-	if f.sweep(); f.rows("dedup")+f.rows("attempts") > 0 {
+	f.sweep()
+	if f.rows("dedup")+f.rows("attempts") > 0 {
 		t.Error("not all is forgotten")
 	}
 	if err := f.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: q.ID}); err != nil {
@@ -162,7 +167,8 @@ func TestLongWindowsAfterRestart(t *testing.T) {
 		}
 	}
 	f.clock.advance(time.Hour + 5*time.Minute)
-	if f.sweep(); f.rows("dedup") != 0 {
+	f.sweep()
+	if f.rows("dedup") != 0 {
 		t.Errorf("%d ids are left", f.rows("dedup"))
 	}
 }

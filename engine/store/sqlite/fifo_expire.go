@@ -9,7 +9,10 @@ const expiredRowsSQL = `SELECT m.id, d.state, m.grp FROM messages AS m INDEXED B
 func (q *fifo) removeExpiredRows(t *tx, limit int64) (removed int64, err error) {
 	if q.moved > 0 {
 		t.touch(q.queue)
-		err := t.run(t.w.forgetMovedUpTo, func(sqlitedb.Row) error { q.moved--; return nil }, q.epoch, q.watermark, limit)
+		err := t.run(t.w.forgetMovedUpTo, func(sqlitedb.Row) error {
+			q.moved--
+			return nil
+		}, q.epoch, q.watermark, limit)
 		if err != nil {
 			return 0, err
 		}

@@ -39,7 +39,8 @@ func (q *fifo) setGroup(t *tx, g group, state groupState, head int64) error {
 		return nil
 	}
 	if g.state == groupInLine && state == groupInLine {
-		if t.writes++; q.aside {
+		t.writes++
+		if q.aside {
 			t.ready(q.queue, 1) // the new head may be readable
 		}
 		return t.run(t.w.moveHead, func(r sqlitedb.Row) error {
@@ -62,9 +63,13 @@ func (q *fifo) setGroup(t *tx, g group, state groupState, head int64) error {
 // removes a group without messages.
 func (q *fifo) regroup(t *tx, g group) error {
 	t.touch(q.queue)
-	found, head, headClass := false, int64(0), fresh
+	found := false
+	head := int64(0)
+	headClass := fresh
 	err := t.run(t.w.headOfGroup, func(r sqlitedb.Row) error {
-		found, head, headClass = true, r.Int(0), class(r.Int(1))
+		found = true
+		head = r.Int(0)
+		headClass = class(r.Int(1))
 		return nil
 	}, g.number, q.watermark)
 	switch {
@@ -88,7 +93,10 @@ func (q *fifo) correct(t *tx, number int64) error {
 // groupOf returns the number of a message's group. It must be called before the
 // message is removed.
 func (t *tx) groupOf(id int64) (number int64, err error) {
-	err = t.runNow(t.w.groupOf, func(r sqlitedb.Row) error { number = r.Int(0); return nil }, id)
+	err = t.runNow(t.w.groupOf, func(r sqlitedb.Row) error {
+		number = r.Int(0)
+		return nil
+	}, id)
 	return number, err
 }
 

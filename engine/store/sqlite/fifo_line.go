@@ -108,7 +108,10 @@ func (q *fifo) findLast(t *tx) error {
 	if q.line.last > 0 {
 		return nil
 	}
-	return t.run(t.w.lastTurn, func(r sqlitedb.Row) error { q.line.last = r.Int(0); return nil }, q.epoch)
+	return t.run(t.w.lastTurn, func(r sqlitedb.Row) error {
+		q.line.last = r.Int(0)
+		return nil
+	}, q.epoch)
 }
 
 // expiring prepares the line for messages that are about to expire.

@@ -14,7 +14,8 @@ func TestLineSkipsNothingGood(t *testing.T) {
 		good := make([]bool, 21) // by turn, from 1 on
 		var s line
 		for step := range 200 {
-			switch turn := 1 + random.Int64N(20); random.IntN(6) {
+			turn := 1 + random.Int64N(20)
+			switch random.IntN(6) {
 			case 0:
 				good[turn] = true
 				s.headChanged(turn)

@@ -75,7 +75,8 @@ func (q *fifo) walkFresh(t *tx, n int64) *walk {
 // readFreshMembers has to scan past messages in flight, so it records where the
 // next walk may start.
 func readFreshMembers(w *walk) error {
-	q, before := w.q.fifo, w.after
+	q := w.q.fifo
+	before := w.after
 	err := w.fetch(w.t.w.freshMembers, q.epoch, before, q.cursor, w.size())
 	switch {
 	case err != nil || before > max(q.watermark, q.line.received):
@@ -93,7 +94,10 @@ func (q *fifo) leads(t *tx, c candidate, gone map[int64]int64) (group int64, fir
 	if group, err = t.groupOf(c.id); err != nil {
 		return 0, false, err
 	}
-	err = t.runNow(t.w.headOfGroup, func(r sqlitedb.Row) error { first = r.Int(0) == c.id; return nil }, group, max(q.watermark, gone[group]))
+	err = t.runNow(t.w.headOfGroup, func(r sqlitedb.Row) error {
+		first = r.Int(0) == c.id
+		return nil
+	}, group, max(q.watermark, gone[group]))
 	return group, first, err
 }
 
@@ -109,7 +113,9 @@ func (q *fifo) moveHeads(t *tx, m *moveTask, n int64) error {
 		c := candidate{sent: -1}
 		err := t.run(t.w.headInLine, func(r sqlitedb.Row) error {
 			g = group{number: r.Int(0), state: groupInLine, head: r.Int(1)}
-			c.id, c.class, c.moved = g.head, q.classOf(g.head, class(r.Int(2))), r.Int(3) != 0
+			c.id = g.head
+			c.class = q.classOf(g.head, class(r.Int(2)))
+			c.moved = r.Int(3) != 0
 			return nil
 		}, q.epoch, q.watermark, m.boundary)
 		switch {
@@ -141,7 +147,10 @@ func (q *fifo) copyIn(t *tx, from candidate, meta any) (id int64, err error) {
 		return 0, err
 	}
 	name := ""
-	if err := t.runNow(t.w.groupName, func(r sqlitedb.Row) error { name = r.Text(0); return nil }, from.id); err != nil {
+	if err := t.runNow(t.w.groupName, func(r sqlitedb.Row) error {
+		name = r.Text(0)
+		return nil
+	}, from.id); err != nil {
 		return 0, err
 	}
 	g, err := q.findGroup(t, name)
@@ -170,7 +179,8 @@ func (q *fifo) copyIn(t *tx, from candidate, meta any) (id int64, err error) {
 // groups. That unblocks the groups, which go to the end of the line.
 func (q *fifo) redrive(t *tx) error {
 	var done []int64
-	ended, looks := false, 0
+	ended := false
+	looks := 0
 	for !ended && looks < stepRows && t.mayMove(q.queue) {
 		line, err := q.readLineHeads(t, q.redriven, lookRows)
 		if err != nil {

@@ -105,7 +105,10 @@ func (q *fifo) promoteMembers(t *tx, limit int64, groups *[]opened) (promoted in
 		q.count[again] += promoted
 		t.count(q.queue).Returned += promoted
 	}
-	return promoted, t.run(t.w.firstDue, func(r sqlitedb.Row) error { q.nextDue = min(q.nextDue, r.Int(0)); return nil }, q.epoch)
+	return promoted, t.run(t.w.firstDue, func(r sqlitedb.Row) error {
+		q.nextDue = min(q.nextDue, r.Int(0))
+		return nil
+	}, q.epoch)
 }
 
 // advance moves the cursor over messages whose delay is over, and notes when the next
@@ -126,7 +129,9 @@ func (q *fifo) advance(t *tx, limit int64, groups *[]opened) (passed int64, err 
 		}
 		var last, unreceived int64
 		err = t.run(t.w.countRange, func(r sqlitedb.Row) error {
-			passed, last, unreceived = r.Int(0), r.Int(1), r.Int(2)
+			passed = r.Int(0)
+			last = r.Int(1)
+			unreceived = r.Int(2)
 			return nil
 		}, q.epoch, q.cursor, to, limit)
 		if err != nil {
@@ -170,7 +175,8 @@ func (q *fifo) settingsChanged(t *tx, before *engine.Queue) error {
 		return nil
 	}
 	if q.snapshot.Delay != before.Delay {
-		q.nextDue, q.receding = 0, true
+		q.nextDue = 0
+		q.receding = true
 	}
 	if err := q.catchUp(t); err != nil {
 		return err
@@ -206,7 +212,9 @@ func (q *fifo) recede(t *tx, limit int64) (passed int64, err error) {
 	t.touch(q.queue)
 	var first, unreceived int64
 	err = t.run(t.w.countRangeBack, func(r sqlitedb.Row) error {
-		passed, first, unreceived = r.Int(0), r.Int(1), r.Int(2)
+		passed = r.Int(0)
+		first = r.Int(1)
+		unreceived = r.Int(2)
 		return nil
 	}, q.epoch, to, q.cursor, limit)
 	if err != nil {

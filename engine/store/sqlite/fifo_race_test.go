@@ -45,7 +45,12 @@ func (h *holders) give(ds []engine.Delivery) {
 // TestOneHolder lets many send to one queue and many receive from it.
 func TestOneHolder(t *testing.T) {
 	t.Parallel()
-	const senders, receivers, each, groups = 4, 16, 150, 9
+	const (
+		senders   = 4
+		receivers = 16
+		each      = 150
+		groups    = 9
+	)
 	f := open(t)
 	q := f.createFIFO("q")
 	h := &holders{t: t, by: make(map[string]int), last: make(map[string]uint64)}
@@ -59,7 +64,8 @@ func TestOneHolder(t *testing.T) {
 			for i := range each {
 				ms := messages(3, "")
 				for j := range ms {
-					ms[j].Group, ms[j].Dedup = fmt.Sprint("g", (i+j)%groups), fmt.Sprint(s, i, j)
+					ms[j].Group = fmt.Sprint("g", (i+j)%groups)
+					ms[j].Dedup = fmt.Sprint(s, i, j)
 				}
 				if _, err := f.Send(ctx, engine.SendParams{Queue: q.ID, Messages: ms}); err != nil {
 					t.Errorf("Send: %v", err)

@@ -70,7 +70,8 @@ func (q *fifo) serve(t *tx, p engine.ReceiveParams, room int64, c *claim) error 
 	if err := s.along(from); err != nil {
 		return err
 	}
-	c.more, c.unfinished = s.more, s.unfinished
+	c.more = s.more
+	c.unfinished = s.unfinished
 	c.limited = room == 0 && s.more && !c.repeated
 	if len(s.messages) == 0 {
 		return nil
@@ -97,7 +98,8 @@ func (q *fifo) relocate(t *tx, runs []groupRun, locks bool) error {
 			t.add(t.w.lockGroups, r.group.number)
 			continue
 		}
-		state, turn := groupLocked, int64(0)
+		state := groupLocked
+		turn := int64(0)
 		if !locks {
 			var err error
 			if turn, err = q.nextTurn(t); err != nil {

@@ -78,7 +78,7 @@ func cycle(f *fixture, rounds int, queues ...*engine.Queue) []costs {
 	}
 	var all []costs
 	for i := range took {
-		all = append(all, costs{quick(took[i][0]), quick(took[i][1]), quick(took[i][2])})
+		all = append(all, costs{send: quick(took[i][0]), receive: quick(took[i][1]), ack: quick(took[i][2])})
 	}
 	return all
 }
@@ -88,7 +88,9 @@ func cycle(f *fixture, rounds int, queues ...*engine.Queue) []costs {
 func TestLockedBacklog(t *testing.T) {
 	t.Parallel()
 	f := open(t)
-	plain, deep, wide := f.createFIFO("plain"), f.createFIFO("deep"), f.createFIFO("wide")
+	plain := f.createFIFO("plain")
+	deep := f.createFIFO("deep")
+	wide := f.createFIFO("wide")
 	f.lock(deep, *lockedMessages)
 	f.spread(wide, *lockedGroups, func(i int) string { return fmt.Sprint("g", i) })
 	for range *lockedGroups / 1000 {
@@ -112,7 +114,8 @@ func TestLockedBacklog(t *testing.T) {
 func TestManyGroups(t *testing.T) {
 	t.Parallel()
 	f := open(t)
-	few, many := f.createFIFO("few"), f.createFIFO("many")
+	few := f.createFIFO("few")
+	many := f.createFIFO("many")
 	f.spread(few, 2_000, func(i int) string { return fmt.Sprint("g", i) })
 	f.spread(many, *lockedGroups, func(i int) string { return fmt.Sprint("g", i) })
 	const rounds = 100
@@ -122,9 +125,11 @@ func TestManyGroups(t *testing.T) {
 		f.receive(few, 10)
 		between := time.Now()
 		f.receive(many, 10)
-		ofFew, ofMany = append(ofFew, between.Sub(start)), append(ofMany, time.Since(between))
+		ofFew = append(ofFew, between.Sub(start))
+		ofMany = append(ofMany, time.Since(between))
 	}
-	a, b := quick(ofFew), quick(ofMany)
+	a := quick(ofFew)
+	b := quick(ofMany)
 	t.Logf("a receive of 10 groups: %v of 2000 groups, %v of %d", a, b, *lockedGroups)
 	if dearer(b, a) {
 		t.Errorf("a receive of 10 takes %v with %d groups in line, %v with 2000", b, *lockedGroups, a)

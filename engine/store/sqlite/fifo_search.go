@@ -92,7 +92,8 @@ func (s *search) visit(g place) error {
 		s.skip(g.turn)
 		return nil
 	}
-	before, passed := len(s.messages), s.passed
+	before := len(s.messages)
+	passed := s.passed
 	blocked, err := s.take(g.group)
 	switch {
 	case err != nil:
@@ -129,7 +130,9 @@ func (s *search) skip(turn int64) {
 // readable. It moves the dead letters that it meets. If it cannot, it stops and sets
 // blocked. It sets the group aside if nothing comes before an unreadable message.
 func (s *search) take(g group) (blocked bool, err error) {
-	after, before, ended := s.q.watermark, len(s.messages), false
+	after := s.q.watermark
+	before := len(s.messages)
+	ended := false
 	for !ended {
 		limit := max(s.room, 1)
 		if s.stays {
@@ -152,7 +155,8 @@ func (s *search) take(g group) (blocked bool, err error) {
 		for _, m := range members {
 			after = m.id
 			key, err := s.c.missingKey(s.t, m.id)
-			switch stops := key != 0 && !s.overLimit(m); {
+			stops := key != 0 && !s.overLimit(m)
+			switch {
 			case err != nil || stops && len(s.messages) > before:
 				return false, err
 			case stops:
@@ -190,7 +194,8 @@ func (s *search) judge(m candidate) (leaves, blocked bool, err error) {
 	if !s.overLimit(m) {
 		return false, false, nil
 	}
-	q, to := s.q, s.q.target(s.t)
+	q := s.q
+	to := s.q.target(s.t)
 	if s.c.movesNone || !s.t.mayMove(q.queue) {
 		q.leaveDeadLetters(s.t)
 		return false, true, nil

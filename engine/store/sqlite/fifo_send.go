@@ -98,9 +98,13 @@ func (q *fifo) join(t *tx, g group, name string, id int64, state class) (group, 
 // revive regroups a group whose head has expired, for a new message. If all its
 // messages have expired, it goes to the end of the line.
 func (q *fifo) revive(t *tx, g group, id int64, state class) (group, error) {
-	head, headClass, found := id, state, false
+	head := id
+	headClass := state
+	found := false
 	err := t.run(t.w.headOfGroup, func(r sqlitedb.Row) error {
-		head, headClass, found = r.Int(0), class(r.Int(1)), true
+		head = r.Int(0)
+		headClass = class(r.Int(1))
+		found = true
 		return nil
 	}, g.number, q.watermark)
 	if err != nil {
@@ -113,6 +117,7 @@ func (q *fifo) revive(t *tx, g group, id int64, state class) (group, error) {
 	if err := q.setGroup(t, g, to, head); err != nil {
 		return g, err
 	}
-	g.state, g.head = to, head
+	g.state = to
+	g.head = head
 	return g, nil
 }

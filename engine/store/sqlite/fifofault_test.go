@@ -21,7 +21,10 @@ func storedFIFO(t *tx, q *queue) (rows []string, err error) {
 		`SELECT 'delivery ' || concat_ws(' ', id, state, due, stamp, receives, first_receive, received, attempt)
 			FROM deliveries WHERE queue = ? ORDER BY id`,
 	} {
-		err := t.w.conn.Query(query, func(r sqlitedb.Row) error { rows = append(rows, r.Text(0)); return nil }, q.epoch)
+		err := t.w.conn.Query(query, func(r sqlitedb.Row) error {
+			rows = append(rows, r.Text(0))
+			return nil
+		}, q.epoch)
 		if err != nil {
 			return nil, err
 		}

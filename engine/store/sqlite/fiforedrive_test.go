@@ -31,7 +31,10 @@ func (f *fixture) sendTo(q *engine.Queue, group string, bodies ...string) {
 func TestDeadLetterOfGroup(t *testing.T) {
 	t.Parallel()
 	f := open(t)
-	dlq := f.createFIFO("dlq", settingsOf(func(s *engine.Settings) { s.Delay, s.Retention = time.Minute, time.Hour }))
+	dlq := f.createFIFO("dlq", settingsOf(func(s *engine.Settings) {
+		s.Delay = time.Minute
+		s.Retention = time.Hour
+	}))
 	q := f.createFIFO("q", settingsOf(redriveTo("dlq", 1)))
 	f.sendTo(q, "a", "1", "2")
 	first := f.touch(q, 1)
@@ -57,10 +60,12 @@ func TestDeadLetterOfGroup(t *testing.T) {
 func TestMoveOfGroups(t *testing.T) {
 	t.Parallel()
 	f := open(t)
-	from, to := f.createFIFO("from"), f.createFIFO("to")
+	from := f.createFIFO("from")
+	to := f.createFIFO("to")
 	var want [2][]string
 	for i := range 120 {
-		group, body := i%2, fmt.Sprint(i)
+		group := i % 2
+		body := fmt.Sprint(i)
 		f.sendTo(from, fmt.Sprint(group), body)
 		want[group] = append(want[group], body)
 	}

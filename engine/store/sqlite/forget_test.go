@@ -39,7 +39,8 @@ func hideNothing(t *testing.T, fifo bool, groups int, random *rand.Rand) {
 	if fifo {
 		create = func(n string) *engine.Queue { return f.createFIFO(n) }
 	}
-	dlq, q := create("dlq"), create("q")
+	dlq := create("dlq")
+	q := create("q")
 	var held []engine.Delivery
 	for step := range sized(300, 150) {
 		switch n := random.IntN(20); {
@@ -72,7 +73,8 @@ func hideNothing(t *testing.T, fifo bool, groups int, random *rand.Rand) {
 		case n < 10:
 			limit := random.IntN(4)
 			f.set(q, func(s *engine.Settings) {
-				s.Redrive, s.Retention = nil, time.Duration(1+random.IntN(3))*time.Minute
+				s.Redrive = nil
+				s.Retention = time.Duration(1+random.IntN(3)) * time.Minute
 				if limit > 0 {
 					s.Redrive = &engine.Redrive{Target: dlq.Name, MaxReceives: limit}
 				}
@@ -90,7 +92,8 @@ func hideNothing(t *testing.T, fifo bool, groups int, random *rand.Rand) {
 		if random.IntN(4) > 0 {
 			continue
 		}
-		with, without := f.receivable(q, false), f.receivable(q, true)
+		with := f.receivable(q, false)
+		without := f.receivable(q, true)
 		if !slices.Equal(with, without) {
 			t.Fatalf("step %d: %d messages can be received, and %d without the memory of the queue", step, len(with), len(without))
 		}

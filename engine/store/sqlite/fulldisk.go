@@ -61,7 +61,8 @@ func (w *writer) makeRoom(err error) bool {
 		return false
 	}
 	w.reserve.spent = true
-	if w.awaitRound(); w.fatal == nil {
+	w.awaitRound()
+	if w.fatal == nil {
 		_, _ = w.restartWAL() // the retry shows whether it helped
 	}
 	return w.fatal == nil

@@ -77,7 +77,10 @@ func TestCutShort(t *testing.T) {
 	for _, bytes := range []int64{100, 3*pageSize - 1, 3 * pageSize, 50*pageSize + 1} {
 		dir, path := copyFolder(t, killed)
 		truncate(t, path, bytes+pageSize)
-		r := open(t, func(o *Options) { o.Dir, o.Clock = dir, f.clock })
+		r := open(t, func(o *Options) {
+			o.Dir = dir
+			o.Clock = f.clock
+		})
 		if got := r.receive(q, 50); len(got) != 40 || got[39].Body != longBody {
 			t.Errorf("with %d bytes of a checkpoint there are %d messages, want 40", bytes, len(got))
 		}

@@ -25,7 +25,8 @@ func nextMove(t *tx) (*moveTask, error) {
 	var next *moveTask
 	err := t.run(t.w.nextMove, func(r sqlitedb.Row) error {
 		m, err := readMove(r)
-		m.pace.Due, m.turn = r.Int(14), r.Int(15)
+		m.pace.Due = r.Int(14)
+		m.turn = r.Int(15)
 		next = &m
 		return err
 	}, int64(1))
@@ -60,7 +61,10 @@ func (m *moveTask) step(t *tx) error {
 
 func (m *moveTask) sourceQueue(t *tx) (*queue, error) {
 	var id engine.QueueID
-	err := t.run(t.w.moveQueue, func(r sqlitedb.Row) error { copy(id[:], r.Blob(0)); return nil }, m.source)
+	err := t.run(t.w.moveQueue, func(r sqlitedb.Row) error {
+		copy(id[:], r.Blob(0))
+		return nil
+	}, m.source)
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +127,8 @@ func (m *moveTask) move(t *tx, q *queue, c candidate) (moved bool, err error) {
 		return false, err
 	}
 	if failure != engine.NoFailure {
-		m.Status, m.Failure = engine.MoveFailed, failure
+		m.Status = engine.MoveFailed
+		m.Failure = failure
 		return false, nil
 	}
 	m.Moved++
@@ -133,7 +138,8 @@ func (m *moveTask) move(t *tx, q *queue, c candidate) (moved bool, err error) {
 // copyMessage moves one message to where the task says, as a new message.
 func (m *moveTask) copyMessage(t *tx, q *queue, c candidate) (engine.MoveFailure, error) {
 	var meta []byte
-	to, fromNowhere := m.Target, true
+	to := m.Target
+	fromNowhere := true
 	err := t.runNow(t.w.readMeta, func(r sqlitedb.Row) error {
 		meta = append(meta, r.Blob(0)...)
 		if r[1] != nil && m.Target == nil {
@@ -178,7 +184,8 @@ func renewMeta(meta []byte, kind engine.Kind) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		m.ID, m.Dedup = engine.MessageID(id), id.String()
+		m.ID = engine.MessageID(id)
+		m.Dedup = id.String()
 		return codec.EncodeMessage(&m), nil
 	}
 	return meta, codec.SetMessageID(meta, engine.MessageID(id))
@@ -205,8 +212,12 @@ func readMove(r sqlitedb.Row) (moveTask, error) {
 			Namespace: engine.Namespace{Account: r.Text(3), Region: r.Text(4)}, Name: r.Text(5),
 		}
 	}
-	m.Rate, m.Status, m.Failure = int(r.Int(6)), engine.MoveStatus(r.Int(7)), engine.MoveFailure(r.Int(8))
-	m.Moved, m.ToMove, m.Started = r.Int(9), r.Int(10), fromMS(r.Int(12))
+	m.Rate = int(r.Int(6))
+	m.Status = engine.MoveStatus(r.Int(7))
+	m.Failure = engine.MoveFailure(r.Int(8))
+	m.Moved = r.Int(9)
+	m.ToMove = r.Int(10)
+	m.Started = fromMS(r.Int(12))
 	return m, nil
 }
 

@@ -58,7 +58,10 @@ func TestKillMoves(t *testing.T) {
 			}
 			f.writer.turn.Lock()
 			err = f.writer.conn.Query("SELECT body FROM messages WHERE queue = (SELECT number FROM queues WHERE name = '"+n+"')",
-				func(r sqlitedb.Row) error { found[r.Text(0)]++; return nil })
+				func(r sqlitedb.Row) error {
+					found[r.Text(0)]++
+					return nil
+				})
 			f.writer.turn.Unlock()
 			if err != nil {
 				t.Fatal(err)

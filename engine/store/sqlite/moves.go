@@ -56,7 +56,10 @@ func startMove(t *tx, q *queue, task *engine.MoveTask) error {
 		return err
 	}
 	last := &moveTask{MoveTask: engine.MoveTask{Status: engine.MoveCompleted}}
-	err := t.run(t.w.lastMove, func(r sqlitedb.Row) (err error) { *last, err = readMove(r); return err }, q.number, int64(1))
+	err := t.run(t.w.lastMove, func(r sqlitedb.Row) (err error) {
+		*last, err = readMove(r)
+		return err
+	}, q.number, int64(1))
 	if err != nil {
 		return err
 	}
@@ -67,7 +70,9 @@ func startMove(t *tx, q *queue, task *engine.MoveTask) error {
 	case task.Target != nil && t.w.byName[*task.Target] == nil:
 		return errQueueNotFound()
 	case task.Target != nil:
-		account, region, name = task.Target.Account, task.Target.Region, task.Target.Name
+		account = task.Target.Account
+		region = task.Target.Region
+		name = task.Target.Name
 	}
 	if err := q.settle(t); err != nil {
 		return err
@@ -97,7 +102,10 @@ func (s *Store) CancelMove(ctx context.Context, p engine.CancelMoveParams) (engi
 			return err
 		}
 		m := moveTask{source: -1}
-		err = t.run(t.w.findMove, func(r sqlitedb.Row) (err error) { m, err = readMove(r); return err }, p.Task[:])
+		err = t.run(t.w.findMove, func(r sqlitedb.Row) (err error) {
+			m, err = readMove(r)
+			return err
+		}, p.Task[:])
 		switch {
 		case err != nil:
 			return err
@@ -106,7 +114,9 @@ func (s *Store) CancelMove(ctx context.Context, p engine.CancelMoveParams) (engi
 		case m.Status != engine.MoveRunning:
 			return &engine.Error{Code: engine.MoveEnded, Text: "the move task is not running"}
 		}
-		m.Status, m.Source, m.pace.Due = engine.MoveCancelling, q.snapshot.Name, t.now
+		m.Status = engine.MoveCancelling
+		m.Source = q.snapshot.Name
+		m.pace.Due = t.now
 		task = m.MoveTask
 		return m.put(t)
 	}})

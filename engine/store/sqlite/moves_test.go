@@ -90,7 +90,9 @@ func TestMove(t *testing.T) {
 	if r := f.move(); r != (engine.SweepResult{}) {
 		t.Errorf("the last step gave %+v", r)
 	}
-	want.Status, want.Moved = engine.MoveCompleted, 3 // one became visible meanwhile
+	// One became visible meanwhile.
+	want.Status = engine.MoveCompleted
+	want.Moved = 3
 	f.reopen()
 	if d := cmp.Diff([]engine.MoveTask{want}, f.moves(dlq)); d != "" {
 		t.Errorf("the tasks (-want +got):\n%s", d)
@@ -125,7 +127,8 @@ func TestMoveHome(t *testing.T) {
 	t.Parallel()
 	f := open(t)
 	dlq := f.create("dlq")
-	a, b := f.create("a", redriveTo("dlq", 1)), f.create("b", redriveTo("dlq", 1))
+	a := f.create("a", redriveTo("dlq", 1))
+	b := f.create("b", redriveTo("dlq", 1))
 	for i, q := range []*engine.Queue{a, b, a} {
 		p := engine.SendParams{Queue: q.ID, Messages: messages(1, fmt.Sprint(i))}
 		if _, err := f.Send(t.Context(), p); err != nil {
@@ -178,7 +181,8 @@ func TestMoveFails(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := open(t)
-			dlq, q := f.create("dlq"), f.create("q", redriveTo("dlq", 1))
+			dlq := f.create("dlq")
+			q := f.create("q", redriveTo("dlq", 1))
 			f.create("to")
 			f.send(q, 1)
 			f.touch(q, 1)

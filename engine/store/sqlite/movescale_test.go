@@ -19,7 +19,8 @@ var drained = flag.Int("sqlite.drained", 3000, "how many messages of 1 KB a move
 func TestDrain(t *testing.T) {
 	t.Parallel()
 	f := open(t, func(o *Options) { o.Sync = Full })
-	from, neighbour := f.create("from"), f.create("neighbour")
+	from := f.create("from")
+	neighbour := f.create("neighbour")
 	f.create("to")
 	body := strings.Repeat("x", 1024)
 	for sent := 0; sent < *drained; sent += 500 {

@@ -14,7 +14,8 @@ import (
 func TestMoveRate(t *testing.T) {
 	t.Parallel()
 	f := open(t)
-	from, to := f.create("from"), f.create("to")
+	from := f.create("from")
+	to := f.create("to")
 	f.send(from, 7)
 	f.startMove(from, "to", 3)
 	for i, want := range []struct {
@@ -70,7 +71,8 @@ func TestMoveTurns(t *testing.T) {
 		if r := f.step(); !r.More {
 			t.Errorf("step %d says it is over", i)
 		}
-		want[0], want[1] = min(want[0]*taskMoves, 2*taskMoves+1), want[1]*taskMoves
+		want[0] = min(want[0]*taskMoves, 2*taskMoves+1)
+		want[1] *= taskMoves
 		if got := moved(); !slices.Equal(got, want) {
 			t.Errorf("after step %d %v have moved, want %v", i, got, want)
 		}
@@ -83,7 +85,8 @@ func TestMoveTurns(t *testing.T) {
 func TestMoveTasks(t *testing.T) {
 	t.Parallel()
 	f := open(t)
-	from, to := f.create("from"), f.create("to")
+	from := f.create("from")
+	to := f.create("to")
 	f.send(from, 250)
 	if tasks := f.moves(from); len(tasks) != 0 {
 		t.Errorf("a queue without tasks has %v", tasks)
@@ -142,7 +145,8 @@ func TestMoveTasks(t *testing.T) {
 func TestMoveEndsWithItsSource(t *testing.T) {
 	t.Parallel()
 	f := open(t)
-	a, b := f.create("a"), f.create("b")
+	a := f.create("a")
+	b := f.create("b")
 	to := f.create("to")
 	for _, q := range []*engine.Queue{a, b} {
 		f.send(q, 150)

@@ -75,7 +75,8 @@ func TestOpensOnFullDisk(t *testing.T) {
 	f.finish()
 	reserve := filepath.Join(f.o.Dir, reserveName)
 	f.o.Fault = func(point string) error {
-		if info, err := os.Stat(reserve); point == "open" && err == nil && info.Size() > 0 {
+		info, err := os.Stat(reserve)
+		if point == "open" && err == nil && info.Size() > 0 {
 			return sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrSHMSize, SystemErrno: syscall.ENOSPC}
 		}
 		return nil

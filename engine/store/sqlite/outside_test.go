@@ -46,7 +46,10 @@ func TestOutsideCheckpoint(t *testing.T) {
 	checkpoint := make(chan outcome, 1)
 	go func() {
 		var o outcome
-		o.err = outsider.Query("PRAGMA wal_checkpoint(TRUNCATE)", func(r sqlitedb.Row) error { o.busy = r.Int(0); return nil })
+		o.err = outsider.Query("PRAGMA wal_checkpoint(TRUNCATE)", func(r sqlitedb.Row) error {
+			o.busy = r.Int(0)
+			return nil
+		})
 		checkpoint <- o
 	}()
 

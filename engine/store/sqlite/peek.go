@@ -32,7 +32,8 @@ func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResul
 		bytes := 0
 		err = v.each(ids[:res.Scanned], p.State, p.BodyBytes, func(m viewed) bool {
 			res.Messages = append(res.Messages, m.Peeked)
-			if bytes += m.Bytes - m.large; bytes < engine.MaxPeekBytes && len(res.Messages) < p.Limit {
+			bytes += m.Bytes - m.large
+			if bytes < engine.MaxPeekBytes && len(res.Messages) < p.Limit {
 				return true
 			}
 			res.Scanned = slices.Index(ids, idOf(m.Sequence)) + 1
@@ -51,14 +52,19 @@ func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResul
 
 // candidates returns the next ids that a peek has to look at, in its order.
 func (v *view) candidates(p engine.PeekParams, limit int) ([]int64, error) {
-	above, below, all, hidden := idOf(p.After), int64(lastID), v.all, v.hidden
+	above := idOf(p.After)
+	below := int64(lastID)
+	all := v.all
+	hidden := v.hidden
 	if p.Newest {
-		all, hidden = v.allBack, v.hiddenBack
+		all = v.allBack
+		hidden = v.hiddenBack
 		if p.After > 0 {
 			above, below = 0, above
 		}
 	}
-	switch fifo := v.snapshot.Kind == engine.FIFO; {
+	fifo := v.snapshot.Kind == engine.FIFO
+	switch {
 	case len(p.Sequences) > 0:
 		var ids []int64
 		for _, sequence := range p.Sequences {
@@ -66,7 +72,8 @@ func (v *view) candidates(p engine.PeekParams, limit int) ([]int64, error) {
 				ids = append(ids, id)
 			}
 		}
-		if slices.Sort(ids); p.Newest {
+		slices.Sort(ids)
+		if p.Newest {
 			slices.Reverse(ids)
 		}
 		return slices.Compact(ids), nil

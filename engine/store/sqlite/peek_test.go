@@ -36,7 +36,8 @@ func TestPeekPlans(t *testing.T) {
 func TestPeekIsBounded(t *testing.T) {
 	t.Parallel()
 	f := open(t)
-	small, deep := f.create("small"), f.create("deep")
+	small := f.create("small")
+	deep := f.create("deep")
 	f.send(small, 1)
 	f.send(deep, viewRows+2)
 	f.send(small, 1)
@@ -70,12 +71,21 @@ func TestPeekHoldsNothingUp(t *testing.T) {
 	}
 
 	var views sync.WaitGroup
-	inside, done := make(chan bool, 2*readerCount), make(chan bool)
+	inside := make(chan bool, 2*readerCount)
+	done := make(chan bool)
 	ctx, cancel := context.WithCancel(t.Context())
-	defer func() { cancel(); close(done); views.Wait() }()
+	defer func() {
+		cancel()
+		close(done)
+		views.Wait()
+	}()
 	for range cap(inside) {
 		views.Go(func() {
-			if err := f.view(ctx, q.ID, func(*view) error { inside <- true; <-done; return nil }); err != nil && !errors.Is(err, context.Canceled) {
+			if err := f.view(ctx, q.ID, func(*view) error {
+				inside <- true
+				<-done
+				return nil
+			}); err != nil && !errors.Is(err, context.Canceled) {
 				t.Error(err)
 			}
 		})
@@ -91,7 +101,8 @@ func TestPeekHoldsNothingUp(t *testing.T) {
 
 func BenchmarkPeek(b *testing.B) {
 	f := open(b)
-	small, deep := f.create("small"), f.create("deep")
+	small := f.create("small")
+	deep := f.create("deep")
 	for range 100 {
 		f.send(small, 1)
 		f.send(deep, 2000)

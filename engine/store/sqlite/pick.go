@@ -59,7 +59,8 @@ func (q standard) newPicker(t *tx, c *claim) *picker {
 // pick finds the messages for a receive from a queue without groups.
 func (q standard) pick(t *tx, room int64, c *claim) (*picker, error) {
 	p := q.newPicker(t, c)
-	ofAgain, ofFresh := q.walk(t, again, room), q.walk(t, fresh, room)
+	ofAgain := q.walk(t, again, room)
+	ofFresh := q.walk(t, fresh, room)
 	if c.selfFrom > 0 {
 		ofFresh.below = c.selfFrom
 	}
@@ -131,7 +132,8 @@ func (p *picker) judge(m candidate) (good, blocked bool, err error) {
 	if err != nil || key == 0 {
 		return true, false, err
 	}
-	if p.passed++; p.passed == asideRows {
+	p.passed++
+	if p.passed == asideRows {
 		p.c.unseen = true
 	}
 	return false, false, standard{p.q}.setAside(p.t, m, key)
@@ -162,7 +164,10 @@ func (p *picker) goAround(walks []*walk, m candidate, room int64) ([]*walk, erro
 	receives := int64(-1)
 	for range maxTries {
 		next := int64(-1)
-		err := p.t.run(p.t.w.tries, func(r sqlitedb.Row) error { next = r.Int(0); return nil }, p.q.epoch, int64(m.class), receives)
+		err := p.t.run(p.t.w.tries, func(r sqlitedb.Row) error {
+			next = r.Int(0)
+			return nil
+		}, p.q.epoch, int64(m.class), receives)
 		if err != nil || next < 0 || next >= limit {
 			return left, err
 		}
@@ -183,7 +188,8 @@ func (p *picker) walkReceived(behind candidate, receives, n int64) *walk {
 	}
 	w.read = func(w *walk) error {
 		if p.skipped >= stepRows {
-			p.c.unseen, w.ended = true, true
+			p.c.unseen = true
+			w.ended = true
 			return nil
 		}
 		err := w.fetch(p.t.w.belowLimit, p.q.epoch, int64(w.class), receives, w.after, w.size())
@@ -223,7 +229,8 @@ func (p *picker) end(room int64, walks ...*walk) error {
 			if err != nil {
 				return err
 			}
-			if expired, overLimit := p.mustLeave(m); looks == lookRows || !expired && !overLimit && key == 0 {
+			expired, overLimit := p.mustLeave(m)
+			if looks == lookRows || !expired && !overLimit && key == 0 {
 				c.rest = true
 				return nil
 			}
@@ -250,7 +257,8 @@ func (c *claim) takeEach(t *tx, q *queue, messages []candidate, span int64, atte
 		q.count[m.class]--
 		q.count[to]++
 	}
-	c.rows, c.deadline = make([]claimedRow, len(messages)), fromMS(t.now+span)
+	c.rows = make([]claimedRow, len(messages))
+	c.deadline = fromMS(t.now + span)
 	err := t.runRows(t.w.claimEach, func(r sqlitedb.Row) error {
 		c.rows[place[r.Int(0)]] = claimedRow{id: r.Int(0), stamp: r.Int(1), receives: r.Int(2), first: r.Int(3)}
 		return nil

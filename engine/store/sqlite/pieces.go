@@ -62,11 +62,14 @@ func (q *queue) putPiece(t *tx, p engine.PutChunkParams) error {
 	if next < 0 || p.Index != next {
 		return errBodyGone()
 	}
-	size, account := int64(len(p.Data)), q.snapshot.Name.Account
+	size := int64(len(p.Data))
+	account := q.snapshot.Name.Account
 	if p.Limits != (engine.ByteLimits{}) {
-		ofQueue, ofAccount := q.bytes+size, t.w.accountBytes[account]+size
+		ofQueue := q.bytes + size
+		ofAccount := t.w.accountBytes[account] + size
 		err := t.runNow(t.w.uploaded, func(r sqlitedb.Row) error {
-			ofQueue, ofAccount = ofQueue+r.Int(0), ofAccount+r.Int(1)
+			ofQueue += r.Int(0)
+			ofAccount += r.Int(1)
 			return nil
 		}, q.number, t.now, account)
 		if err != nil {
@@ -93,7 +96,8 @@ func (q *queue) putPiece(t *tx, p engine.PutChunkParams) error {
 // it is anything but a live upload for the queue.
 func (q *queue) nextPiece(t *tx, body engine.BodyID) (next int, err error) {
 	err = t.runNow(t.w.readUpload, func(r sqlitedb.Row) error {
-		if next = int(r.Int(0)); r.Int(1) == 0 {
+		next = int(r.Int(0))
+		if r.Int(1) == 0 {
 			next = -1
 		}
 		return nil
@@ -118,7 +122,10 @@ func (s *Store) Chunk(ctx context.Context, body engine.BodyID, index int) (data 
 	found := false
 	err = s.look(ctx, func(r *reader) error {
 		return r.piece.Run(func(row sqlitedb.Row) error {
-			found, data, row[0] = true, row.Blob(0), nil // an idle reader must not keep it
+			// An idle reader must not keep it.
+			found = true
+			data = row.Blob(0)
+			row[0] = nil
 			return nil
 		}, body[:], int64(index))
 	})

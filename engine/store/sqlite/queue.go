@@ -155,11 +155,14 @@ func (q *queue) kind() kind {
 
 // setState takes the stored state from a row, from its column i on.
 func (q *queue) setState(r sqlitedb.Row, i int) {
-	q.epoch, q.cursor, q.watermark = r.Int(i), r.Int(i+1), r.Int(i+2)
+	q.epoch = r.Int(i)
+	q.cursor = r.Int(i + 1)
+	q.watermark = r.Int(i + 2)
 	for c := range q.count {
 		q.count[c] = r.Int(i + 3 + c)
 	}
-	q.moved, q.groups = r.Int(i+3+int(classes)), r.Int(i+4+int(classes))
+	q.moved = r.Int(i + 3 + int(classes))
+	q.groups = r.Int(i + 4 + int(classes))
 }
 
 // visible is how many messages can be received, expired ones whose rows are
@@ -175,7 +178,10 @@ func (q *queue) grouped() bool { return q.fifo != nil || q.groups > 0 }
 
 // forget resets the cached hints, so that they are looked up again.
 func (q *queue) forget() {
-	q.nextDue, q.nextExpiry, q.expired, q.deadLetters = never, never, false, false
+	q.nextDue = never
+	q.nextExpiry = never
+	q.expired = false
+	q.deadLetters = false
 	q.aside = q.count[again] > 0 || q.fifo != nil && q.count[fresh] > 0
 	if q.fifo != nil {
 		*q.fifo = fifo{queue: q, receding: q.snapshot.Delay > 0 && q.rows() > 0}
@@ -184,7 +190,8 @@ func (q *queue) forget() {
 		q.nextDue = 0
 	}
 	if q.rows() > 0 {
-		q.nextExpiry, q.expired = 0, q.watermark > 0
+		q.nextExpiry = 0
+		q.expired = q.watermark > 0
 	}
 }
 
@@ -288,7 +295,8 @@ func (a *agenda) Less(i, j int) bool { return a.queues[i].at < a.queues[j].at }
 // Swap also updates the queues' indexes.
 func (a *agenda) Swap(i, j int) {
 	a.queues[i], a.queues[j] = a.queues[j], a.queues[i]
-	a.queues[i].index, a.queues[j].index = i, j
+	a.queues[i].index = i
+	a.queues[j].index = j
 }
 
 // Push adds a queue at the end.

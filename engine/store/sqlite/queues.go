@@ -50,7 +50,8 @@ func (s *Store) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 		}
 		// A copy for each run: a snapshot is never changed.
 		snapshot := *made
-		snapshot.Created, snapshot.Modified = fromMS(t.now), fromMS(t.now)
+		snapshot.Created = fromMS(t.now)
+		snapshot.Modified = fromMS(t.now)
 		r = engine.CreateQueueResult{Queue: &snapshot, Created: true}
 		return createQueue(t, &snapshot, &p)
 	}})
@@ -61,16 +62,21 @@ func (s *Store) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 }
 
 func createQueue(t *tx, snapshot *engine.Queue, p *engine.CreateQueueParams) error {
-	w, name := t.w, snapshot.Name
+	w := t.w
+	name := snapshot.Name
 	if err := t.room(); err != nil {
 		return err
 	}
 	dropped := int64(-1)
-	err := t.run(w.findName, func(r sqlitedb.Row) error { dropped = r.Int(0); return nil }, name.Account, name.Region, name.Name)
+	err := t.run(w.findName, func(r sqlitedb.Row) error {
+		dropped = r.Int(0)
+		return nil
+	}, name.Account, name.Region, name.Name)
 	if err != nil {
 		return err
 	}
-	if left := dropped + spanMS(p.Cooldown) - t.now; dropped >= 0 && left > 0 {
+	left := dropped + spanMS(p.Cooldown) - t.now
+	if dropped >= 0 && left > 0 {
 		return &engine.Error{Code: engine.QueueDeletedRecently, Text: "a queue of that name was deleted a moment ago", RetryAfter: time.Duration(left) * time.Millisecond}
 	}
 	if err := p.CheckRoom(len(w.byID), maps.Keys(w.byName)); err != nil {
@@ -103,7 +109,8 @@ func createQueue(t *tx, snapshot *engine.Queue, p *engine.CreateQueueParams) err
 	if err != nil {
 		return err
 	}
-	w.byID[snapshot.ID], w.byName[name] = q, q
+	w.byID[snapshot.ID] = q
+	w.byName[name] = q
 	t.publish = append(t.publish, func() { w.store.registry.put(q.number, snapshot) })
 	return nil
 }
@@ -141,7 +148,8 @@ func (w *writer) hasSourceOf(target *engine.Queue) bool {
 }
 
 func (q *queue) delete(t *tx) error {
-	w, name := t.w, q.snapshot.Name
+	w := t.w
+	name := q.snapshot.Name
 	t.touch(q)
 	if err := q.dropEpoch(t); err != nil {
 		return err
@@ -164,12 +172,14 @@ func (q *queue) delete(t *tx) error {
 	if err := t.run(w.trimNames, nil); err != nil {
 		return err
 	}
-	q.deleted, q.effect.report.Deleted = true, true
+	q.deleted = true
+	q.effect.report.Deleted = true
 	delete(w.byID, q.snapshot.ID)
 	delete(w.byName, name)
 	t.undo = append(t.undo, func() {
 		q.deleted = false
-		w.byID[q.snapshot.ID], w.byName[name] = q, q
+		w.byID[q.snapshot.ID] = q
+		w.byName[name] = q
 	})
 	t.publish = append(t.publish, func() { w.store.registry.remove(q.number) })
 	return nil
@@ -200,7 +210,8 @@ func (s *Store) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error
 		if err != nil {
 			return err
 		}
-		if left := q.purged + spanMS(p.Cooldown) - t.now; q.purged > 0 && left > 0 {
+		left := q.purged + spanMS(p.Cooldown) - t.now
+		if q.purged > 0 && left > 0 {
 			return &engine.Error{Code: engine.PurgeInProgress, Text: "the queue was purged a moment ago", RetryAfter: time.Duration(left) * time.Millisecond}
 		}
 		return q.purge(t)
@@ -221,7 +232,12 @@ func (q *queue) purge(t *tx) error {
 	before := q.purged
 	t.undo = append(t.undo, func() { q.purged = before })
 	q.purged = t.now
-	q.epoch, q.cursor, q.watermark, q.count, q.moved, q.groups = t.w.nextNumber, 0, 0, [classes]int64{}, 0, 0
+	q.epoch = t.w.nextNumber
+	q.cursor = 0
+	q.watermark = 0
+	q.count = [classes]int64{}
+	q.moved = 0
+	q.groups = 0
 	t.w.nextNumber++
 	q.forget()
 	return nil

@@ -74,16 +74,16 @@ func openReader(path string, o *Options) (*reader, error) {
 	r.stored.prepare(c)
 	r.view.prepare(c)
 	prepareAll(c, []preparation{
-		{&r.stats, "read.stats", statsSQL},
-		{&r.queueStats, "read.queue_stats", queueStatsSQL},
-		{&r.minutes, "read.minutes", minutesSQL},
-		{&r.list, "read.list", listQueuesSQL},
-		{&r.sources, "read.sources", listSourcesSQL},
-		{&r.moveSource, "read.move_source", moveSourceSQL},
-		{&r.moves, "read.moves", listMovesSQL},
-		{&r.piece, "read.piece", readPieceSQL},
-		{&r.record, "read.record", getRecordSQL},
-		{&r.records, "read.records", listRecordsSQL},
+		{to: &r.stats, name: "read.stats", text: statsSQL},
+		{to: &r.queueStats, name: "read.queue_stats", text: queueStatsSQL},
+		{to: &r.minutes, name: "read.minutes", text: minutesSQL},
+		{to: &r.list, name: "read.list", text: listQueuesSQL},
+		{to: &r.sources, name: "read.sources", text: listSourcesSQL},
+		{to: &r.moveSource, name: "read.move_source", text: moveSourceSQL},
+		{to: &r.moves, name: "read.moves", text: listMovesSQL},
+		{to: &r.piece, name: "read.piece", text: readPieceSQL},
+		{to: &r.record, name: "read.record", text: getRecordSQL},
+		{to: &r.records, name: "read.records", text: listRecordsSQL},
 	})
 	return r, nil
 }
@@ -152,7 +152,10 @@ func (c *claim) readNow(t *tx, receiver engine.Receiver) (err error) {
 // size returns how many bytes the messages of a claim have.
 func (s *storedStatements) size(c *claim) (size int64, err error) {
 	err = inTens(c.rows, func(args []any) error {
-		return s.sizes.Run(func(row sqlitedb.Row) error { size += row.Int(0); return nil }, args...)
+		return s.sizes.Run(func(row sqlitedb.Row) error {
+			size += row.Int(0)
+			return nil
+		}, args...)
 	})
 	return size, err
 }
@@ -220,9 +223,11 @@ func (s *storedStatements) read(c *claim, receiver engine.Receiver, store *Store
 		}
 		return nil
 	}
-	body, bodies := s.body, s.bodies
+	body := s.body
+	bodies := s.bodies
 	if c.origins {
-		body, bodies = s.originBody, s.originBodies
+		body = s.originBody
+		bodies = s.originBodies
 	}
 	var err error
 	if len(c.rows) == 1 {

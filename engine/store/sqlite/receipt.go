@@ -17,7 +17,8 @@ type receipt struct {
 // resolve decodes a reference. It sets outcome if the message cannot exist.
 func (q *queue) resolve(t *tx, ref engine.Ref) (r receipt, outcome, err error) {
 	decoded, outcome := decodeRef(ref, q.number, q.epoch)
-	if r = (receipt{q, decoded}); outcome != nil {
+	r = (receipt{q, decoded})
+	if outcome != nil {
 		return r, outcome, nil
 	}
 	expired := r.Message <= q.watermark

@@ -152,7 +152,9 @@ func (c *claim) take(t *tx, p engine.ReceiveParams, last bool) error {
 			return err
 		}
 	}
-	c.number, c.epoch, c.origins = q.number, q.epoch, q.moved > 0
+	c.number = q.number
+	c.epoch = q.epoch
+	c.origins = q.moved > 0
 	if err := c.receive(t, q, p); err != nil {
 		return err
 	}
@@ -178,7 +180,8 @@ func (q standard) receive(t *tx, p engine.ReceiveParams, c *claim) (err error) {
 				return err
 			}
 		}
-		visible, room := q.visible(), q.room(p)
+		visible := q.visible()
+		room := q.room(p)
 		// The in-flight count may include messages that are due or expired.
 		if room < int64(p.Max) && step < maxSteps && (q.expired || q.lagging(t) || q.nextDue <= t.now) {
 			if err := q.removeExpired(t); err != nil {
@@ -263,7 +266,9 @@ func (q standard) claim(t *tx, p engine.ReceiveParams, room int64, c *claim) err
 			return q.claimPicked(t, p, picker.picked, c)
 		}
 		// They are the first of their class: those before them have left.
-		nAgain, nFresh, nLate = picker.counts[again], picker.counts[fresh], picker.counts[late]
+		nAgain = picker.counts[again]
+		nFresh = picker.counts[fresh]
+		nLate = picker.counts[late]
 	} else if nAgain, nFresh, nLate, err = q.share(t, room); err != nil {
 		return err
 	}
@@ -323,7 +328,8 @@ func (q standard) share(t *tx, room int64) (nAgain, nFresh, nLate int64, err err
 		}
 	}
 	for nAgain+nFresh < room {
-		a, f := againIDs[nAgain:], freshIDs[nFresh:]
+		a := againIDs[nAgain:]
+		f := freshIDs[nFresh:]
 		switch {
 		case len(a) > 0 && (len(f) == 0 || a[0] < f[0]):
 			nAgain++

@@ -46,7 +46,8 @@ func TestDeadLetterAfterALoss(t *testing.T) {
 			q, ref, p := tc.build(f)
 			lost := 0
 			p.Receiver = receiver(func(int64) bool {
-				if lost++; lost == 1 {
+				lost++
+				if lost == 1 {
 					outcomes, err := f.Acknowledge(t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: []engine.Ref{ref}, Stale: engine.StaleActs})
 					if err != nil || outcomes[0] != nil {
 						t.Errorf("Acknowledge: %v, %v", err, outcomes)

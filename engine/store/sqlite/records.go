@@ -84,7 +84,10 @@ func (s *Store) PutRecord(ctx context.Context, r engine.Record) (engine.Record, 
 // checkRecord returns RecordChanged unless the stored record has the version of r.
 func (t *tx) checkRecord(r engine.Record) error {
 	has := int64(0)
-	if err := t.run(t.w.recordVersion, func(row sqlitedb.Row) error { has = row.Int(0); return nil }, r.Kind, r.Key); err != nil {
+	if err := t.run(t.w.recordVersion, func(row sqlitedb.Row) error {
+		has = row.Int(0)
+		return nil
+	}, r.Kind, r.Key); err != nil {
 		return err
 	}
 	if has != r.Version {

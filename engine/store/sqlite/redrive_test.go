@@ -206,7 +206,8 @@ func TestManyDeadLetters(t *testing.T) {
 			}}); err != nil {
 				t.Fatal(err)
 			}
-			moves, most := 0, 0
+			moves := 0
+			most := 0
 			fs.mu.Lock()
 			fs.stop = func(point string) {
 				switch point {
@@ -289,7 +290,8 @@ func TestDeadLetterWakes(t *testing.T) {
 			}
 		}
 	})
-	dlq, q := f.create("dlq"), f.create("q", redriveTo("dlq", 1))
+	dlq := f.create("dlq")
+	q := f.create("q", redriveTo("dlq", 1))
 	f.send(q, 3)
 	f.touch(q, 3)
 	f.touch(q, 3)

@@ -47,7 +47,9 @@ func newRegistry() *registry {
 func (r *registry) put(number int64, q *engine.Queue) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.ids[q.ID], r.slugs[q.Slug], r.numbers[number] = q, q, q
+	r.ids[q.ID] = q
+	r.slugs[q.Slug] = q
+	r.numbers[number] = q
 	n := r.queues[q.Name.Name]
 	if n.first == nil || n.first.Name == q.Name {
 		n.first = q
@@ -85,7 +87,10 @@ func (r *registry) remove(number int64) {
 func (r *registry) replace(by *registry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.queues, r.ids, r.slugs, r.numbers = by.queues, by.ids, by.slugs, by.numbers
+	r.queues = by.queues
+	r.ids = by.ids
+	r.slugs = by.slugs
+	r.numbers = by.numbers
 }
 
 func (r *registry) find(name engine.QueueName) *engine.Queue {
@@ -149,7 +154,10 @@ func readQueue(r sqlitedb.Row) (*engine.Queue, error) {
 // loadAll loads the in-memory state, which holds nothing per message.
 func (w *writer) loadAll() error {
 	err := w.conn.Query("SELECT epoch, cursor, cut, revision FROM queue_state WHERE number = 0", func(r sqlitedb.Row) error {
-		w.nextNumber, w.nextID, w.latest, w.revision = r.Int(0), r.Int(1), r.Int(2), r.Int(3)
+		w.nextNumber = r.Int(0)
+		w.nextID = r.Int(1)
+		w.latest = r.Int(2)
+		w.revision = r.Int(3)
 		return nil
 	})
 	if err != nil {
@@ -186,7 +194,8 @@ func (w *writer) loadQueues(names *registry) error {
 			return datafile.NotWhole(w.store.file.Path(), fmt.Errorf("queue %s: %w", snapshot.ID, err))
 		}
 		q.forget()
-		w.byID[snapshot.ID], w.byName[snapshot.Name] = q, q
+		w.byID[snapshot.ID] = q
+		w.byName[snapshot.Name] = q
 		names.put(q.number, snapshot)
 		w.agenda.update(q)
 		return nil

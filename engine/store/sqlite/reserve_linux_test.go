@@ -39,7 +39,8 @@ func TestDrainsOnFullDisk(t *testing.T) {
 			f.spread(q, *deep, tc.group)
 			fs.arm("reserve", syscall.ENOSPC)
 			f.fillUp(q)
-			data, log := disk(t, f.path()), disk(t, f.path()+"-wal")
+			data := disk(t, f.path())
+			log := disk(t, f.path()+"-wal")
 			fits := func() {
 				t.Helper()
 				if need := f.number("PRAGMA page_count") * pageSize; need > data {
@@ -131,7 +132,8 @@ func TestUploadFillsTheDisk(t *testing.T) {
 		err = f.PutChunk(t.Context(), p)
 	}
 	wantCode(t, "a piece", err, engine.Unavailable)
-	data, log := disk(t, f.path()), disk(t, f.path()+"-wal")
+	data := disk(t, f.path())
+	log := disk(t, f.path()+"-wal")
 	if left := data - f.number("PRAGMA page_count")*pageSize; left < 10<<20 {
 		t.Errorf("%d bytes are left of the reserve", left)
 	}
@@ -140,7 +142,8 @@ func TestUploadFillsTheDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.sweep()
-	if free := f.number("PRAGMA freelist_count") * pageSize; f.rows("pieces") > 0 || free < int64(p.Index-1)*engine.ChunkBytes {
+	free := f.number("PRAGMA freelist_count") * pageSize
+	if f.rows("pieces") > 0 || free < int64(p.Index-1)*engine.ChunkBytes {
 		t.Errorf("%d pieces are left, and %d bytes are free", f.rows("pieces"), free)
 	}
 	if f.number("PRAGMA page_count")*pageSize > data || walBytes(t, f) > log {

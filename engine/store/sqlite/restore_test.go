@@ -163,8 +163,14 @@ func TestRestoreRefuses(t *testing.T) {
 		code    engine.Code
 		advice  string
 	}{
-		"DataThere": {func(t *testing.T, dir string) string { write(t, dir, DataName, nil); return good }, engine.DataUnusable, "not overwritten"},
-		"LogThere":  {func(t *testing.T, dir string) string { write(t, dir, DataName+"-wal", nil); return good }, engine.DataUnusable, "not overwritten"},
+		"DataThere": {func(t *testing.T, dir string) string {
+			write(t, dir, DataName, nil)
+			return good
+		}, engine.DataUnusable, "not overwritten"},
+		"LogThere": {func(t *testing.T, dir string) string {
+			write(t, dir, DataName+"-wal", nil)
+			return good
+		}, engine.DataUnusable, "not overwritten"},
 		"AllThere": {func(t *testing.T, dir string) string {
 			for _, end := range []string{"", "-wal", "-journal", "-shm"} {
 				write(t, dir, DataName+end, nil)

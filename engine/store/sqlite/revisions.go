@@ -60,21 +60,24 @@ type deletion struct {
 func (rs *revisions) start(number, at int64) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
-	rs.latest, rs.complete = revision{rand.Uint64() | 1, number, at}, number
+	rs.latest = revision{opening: rand.Uint64() | 1, number: number, at: at}
+	rs.complete = number
 }
 
 // publish announces a commit, after the registry has followed it.
 func (rs *revisions) publish(number, at int64, touched []*queue) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
-	rs.latest.number, rs.latest.at = number, at
+	rs.latest.number = number
+	rs.latest.at = at
 	for _, q := range touched {
 		if q.deleted {
 			rs.deleted = append(rs.deleted, deletion{number, q.snapshot.ID})
 		}
 	}
 	if over := len(rs.deleted) - keptDeletions; over >= keptDeletions {
-		rs.complete, rs.deleted = rs.deleted[over-1].revision, slices.Clone(rs.deleted[over:])
+		rs.complete = rs.deleted[over-1].revision
+		rs.deleted = slices.Clone(rs.deleted[over:])
 	}
 	if rs.next != nil {
 		close(rs.next)
@@ -86,7 +89,9 @@ func (rs *revisions) publish(number, at int64, touched []*queue) {
 // after an earlier one.
 func (rs *revisions) since(r revision) (latest revision, deleted []engine.QueueID, known bool) {
 	rs.mu.Lock()
-	latest, all, complete := rs.latest, rs.deleted, rs.complete
+	latest = rs.latest
+	all := rs.deleted
+	complete := rs.complete
 	rs.mu.Unlock()
 	if r.opening != latest.opening || r.number < complete || r.number > latest.number {
 		return latest, nil, false
@@ -102,7 +107,8 @@ func (rs *revisions) since(r revision) (latest revision, deleted []engine.QueueI
 // Changed returns a channel that is closed by the first commit after the revision that
 // changes a queue.
 func (s *Store) Changed(since engine.Revision) <-chan struct{} {
-	rs, r := &s.revisions, decodeRevision(since)
+	rs := &s.revisions
+	r := decodeRevision(since)
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	if r != rs.latest {

@@ -66,7 +66,9 @@ func TestRulesMove(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := q.Settings
-			want.ContentDedup, want.RedriveAllow, want.Extra = test.contentDedup, test.allow, map[string]string{"Policy": "\x00é"}
+			want.ContentDedup = test.contentDedup
+			want.RedriveAllow = test.allow
+			want.Extra = map[string]string{"Policy": "\x00é"}
 			if diff := cmp.Diff(want, q.Settings); diff != "" {
 				t.Errorf("the settings (-want +got):\n%s", diff)
 			}

@@ -19,7 +19,8 @@ import (
 func TestBacklog(t *testing.T) {
 	t.Parallel()
 	f := open(t)
-	shallow, deep := f.create("shallow"), f.create("deep")
+	shallow := f.create("shallow")
+	deep := f.create("deep")
 	f.send(shallow, 1_000)
 	depth := sized(100_000, 20_000)
 	f.send(deep, depth)
@@ -30,9 +31,11 @@ func TestBacklog(t *testing.T) {
 		f.receive(shallow, 10)
 		between := time.Now()
 		f.receive(deep, 10)
-		ofShallow, ofDeep = append(ofShallow, between.Sub(start)), append(ofDeep, time.Since(between))
+		ofShallow = append(ofShallow, between.Sub(start))
+		ofDeep = append(ofDeep, time.Since(between))
 	}
-	a, b := quick(ofShallow), quick(ofDeep)
+	a := quick(ofShallow)
+	b := quick(ofDeep)
 	t.Logf("a receive of 10: %v at a depth of 1000, %v at %d", a, b, depth)
 	if b > 3*a {
 		t.Errorf("a receive of 10 takes %v at a depth of %d, %v at 1000", b, depth, a)

@@ -54,7 +54,10 @@ var schemaQueues = map[string]struct {
 // fill uses every feature of a schema version.
 func fill(f *fixture, version int) {
 	create := func(n string, change ...func(*engine.Settings)) *engine.Queue {
-		return f.create(n, append([]func(*engine.Settings){func(s *engine.Settings) { s.Retention, s.MaxMessageBytes = keptForever, 1<<20 }}, change...)...)
+		return f.create(n, append([]func(*engine.Settings){func(s *engine.Settings) {
+			s.Retention = keptForever
+			s.MaxMessageBytes = 1 << 20
+		}}, change...)...)
 	}
 	send := func(q *engine.Queue, delay time.Duration, list ...string) {
 		for _, body := range list {
@@ -84,7 +87,8 @@ func fill(f *fixture, version int) {
 	}
 	send(standard, time.Hour, "delayed")
 
-	purged, deleted := create("purged"), create("deleted")
+	purged := create("purged")
+	deleted := create("deleted")
 	send(purged, 0, "before")
 	send(deleted, 0, "gone")
 	if err := errors.Join(
@@ -123,7 +127,8 @@ func fill(f *fixture, version int) {
 
 func fillSealed(f *fixture, sealed *engine.Queue) {
 	line := f.createFIFO("sealed.fifo", func(p *engine.CreateQueueParams) {
-		p.Settings.Retention, p.Tags = keptForever, map[string]string{engine.TagDedupWindow: "1h"}
+		p.Settings.Retention = keptForever
+		p.Tags = map[string]string{engine.TagDedupWindow: "1h"}
 	})
 	f.sendAll(sealed, engine.Message{Body: "unreadable", Key: 7})
 	f.sendAll(line, engine.Message{Body: "unreadable", Key: 7, Group: "a", Dedup: "1"}, engine.Message{Body: "behind", Group: "a", Dedup: "2"})
@@ -143,7 +148,8 @@ func (f *fixture) sendSlow(q *engine.Queue, body string) {
 
 func fillFIFO(f *fixture) {
 	keep := func(p *engine.CreateQueueParams) {
-		p.Settings.Retention, p.Settings.MaxMessageBytes = keptForever, 1<<20
+		p.Settings.Retention = keptForever
+		p.Settings.MaxMessageBytes = 1 << 20
 	}
 	line := f.createFIFO("line.fifo", keep)
 	for _, word := range strings.Fields("a-1 a-2 b-1 c-1 c-2 d-1") {
@@ -211,10 +217,16 @@ func makeSchema(t *testing.T, version, newest int) {
 // transplant copies what the tables of both databases have in common.
 func transplant(c *sqlitedb.Conn) error {
 	var tables []string
-	err := c.Query("SELECT name FROM main.sqlite_schema WHERE type = 'table'", func(r sqlitedb.Row) error { tables = append(tables, r.Text(0)); return nil })
+	err := c.Query("SELECT name FROM main.sqlite_schema WHERE type = 'table'", func(r sqlitedb.Row) error {
+		tables = append(tables, r.Text(0))
+		return nil
+	})
 	for _, table := range tables {
 		columns := ""
-		err = errors.Join(err, c.Query("SELECT group_concat(name) FROM pragma_table_info('"+table+"')", func(r sqlitedb.Row) error { columns = r.Text(0); return nil }))
+		err = errors.Join(err, c.Query("SELECT group_concat(name) FROM pragma_table_info('"+table+"')", func(r sqlitedb.Row) error {
+			columns = r.Text(0)
+			return nil
+		}))
 		err = errors.Join(err, c.Exec("DELETE FROM main."+table+"; INSERT INTO main."+table+" ("+columns+") SELECT "+columns+" FROM new."+table))
 	}
 	return err
@@ -258,7 +270,10 @@ func wantOldSchema(t *testing.T, version int, data []byte) {
 	if got, err := c.Int("PRAGMA user_version"); err != nil || got != int64(version) {
 		t.Fatalf("the data has schema %d, %v, want %d", got, err, version)
 	}
-	err = errors.Join(c.Query("SELECT value FROM meta WHERE key = 'secret'", func(r sqlitedb.Row) error { secret = slices.Clone(r.Blob(0)); return nil }),
+	err = errors.Join(c.Query("SELECT value FROM meta WHERE key = 'secret'", func(r sqlitedb.Row) error {
+		secret = slices.Clone(r.Blob(0))
+		return nil
+	}),
 		c.Query("SELECT q.name, q.number, d.queue, d.id, d.stamp FROM deliveries AS d JOIN queue_state AS s ON s.epoch = d.queue JOIN queues AS q ON q.number = s.number WHERE d.state = 2",
 			func(r sqlitedb.Row) error {
 				handles[r.Text(0)] = append(handles[r.Text(0)], codec.Ref{Queue: r.Int(1), Epoch: r.Int(2), Message: r.Int(3), Stamp: r.Int(4)}.Encode())

@@ -40,7 +40,8 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 		c.bytes += len(meta) + len(m.Body)
 		c.size += c.messages[i].size
 	}
-	c.name, c.brief = "a send", true
+	c.name = "a send"
+	c.brief = true
 	c.run = c.store
 	if err := s.do(ctx, &c.request); err != nil {
 		return nil, err
@@ -108,7 +109,8 @@ func pack(m *engine.NewMessage, meta []byte) packedMessage {
 }
 
 func (q standard) send(t *tx, messages []packedMessage, sent []engine.Sent) error {
-	queueDelay, epoch := spanMS(q.snapshot.Delay), any(q.epoch)
+	queueDelay := spanMS(q.snapshot.Delay)
+	epoch := any(q.epoch)
 	for i := range messages {
 		m := &messages[i]
 		id := t.w.nextID

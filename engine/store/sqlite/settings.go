@@ -36,12 +36,14 @@ func (s *Store) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 
 func (q *queue) update(t *tx, p engine.UpdateQueueParams) (*engine.Queue, error) {
 	edited := *q.snapshot
-	edited.Settings, edited.Tags = edited.Settings.Clone(), maps.Clone(edited.Tags)
+	edited.Settings = edited.Settings.Clone()
+	edited.Tags = maps.Clone(edited.Tags)
 	if err := p.Change(&edited); err != nil {
 		return nil, err
 	}
 	updated := *q.snapshot
-	updated.Settings, updated.Tags = edited.Settings.Clone(), maps.Clone(edited.Tags)
+	updated.Settings = edited.Settings.Clone()
+	updated.Tags = maps.Clone(edited.Tags)
 	if p.Touch {
 		updated.Modified = fromMS(t.now)
 	}

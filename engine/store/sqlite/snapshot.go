@@ -45,7 +45,8 @@ func (s *Store) solo(ctx context.Context, name string, run func(*tx) error) erro
 		return err
 	}
 	defer s.calls.Done()
-	w, r := s.writer, &request{name: name, run: run}
+	w := s.writer
+	r := &request{name: name, run: run}
 	w.turn.Lock()
 	defer w.turn.Unlock()
 	r.Begin()
@@ -60,7 +61,8 @@ func (s *Store) Snapshot(ctx context.Context) (snap *Snapshot, err error) {
 		snap = &Snapshot{Saved: fromMS(t.now), Queues: int64(len(t.w.byID)), nextID: t.w.nextID}
 		var bytes int64
 		for _, q := range t.w.byID {
-			snap.Messages, bytes = snap.Messages+q.rows(), bytes+q.bytes
+			snap.Messages += q.rows()
+			bytes += q.bytes
 		}
 		if bytes > MaxSnapshotBytes {
 			return ErrSnapshotSize
@@ -131,7 +133,11 @@ func (w *writer) adopt(from *writer, names *registry) {
 		// One receive is enough: it wakes the next, and learns what falls due.
 		reports = append(reports, engine.Report{Queue: id, Ready: 1, Deleted: q == nil || q.snapshot.Name != old.snapshot.Name})
 	}
-	w.byID, w.byName, w.accountBytes, w.agenda, w.nextForget = from.byID, from.byName, from.accountBytes, from.agenda, 0
+	w.byID = from.byID
+	w.byName = from.byName
+	w.accountBytes = from.accountBytes
+	w.agenda = from.agenda
+	w.nextForget = 0
 	w.store.registry.replace(names)
 	w.store.revisions.start(w.revision, w.latest)
 	w.store.revisions.publish(w.revision, w.latest, nil)

@@ -44,7 +44,7 @@ var foreignRules = []rule{
 
 // Encode writes the snapshot with all its records. It adds no checksum.
 func (s *Snapshot) Encode(w io.Writer) error {
-	head, err := json.Marshal(snapshotHead{SchemaVersion(), toMS(s.Saved), s.nextID, s.Records})
+	head, err := json.Marshal(snapshotHead{Schema: SchemaVersion(), Saved: toMS(s.Saved), NextID: s.nextID, Records: s.Records})
 	if err != nil {
 		return err
 	}

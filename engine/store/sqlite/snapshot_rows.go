@@ -23,20 +23,24 @@ const (
 )
 
 var savedTables = []savedTable{
-	{"queues", "id number:own slug account region name kind created:time modified:time purged:time settings tags dedup_per_group", "true"},
-	{"queue_state", "number:queue epoch:epoch cursor cut fresh delayed in_flight again late moved fair_groups bytes ledger:ledger", "number > 0"},
-	{"messages", "id queue:epoch fresh arrived:time grp meta body large", notPurged},
-	{"bodies", "id message queue due pieces bytes", "id IN " + savedBodies},
-	{"pieces", "body number data", "body IN " + savedBodies},
-	{"deliveries", "id queue:epoch state due:time stamp receives first_receive:time received:time attempt grp", notPurged},
-	{"moved", "id queue:epoch sent:time prior first:time account region name", notPurged},
-	{"groups", "number queue:epoch name state turn head data_key receives", notPurged},
-	{"fair_groups", "number queue:epoch name in_flight head late_head", notPurged},
-	{"dedup", "at:time generation:generation queue:epoch grp id sequence message", notForgotten},
-	{"attempts", "at:time generation:generation queue:epoch id number members", notForgotten},
-	{"moves", "number id source:queue target_account target_region target_name rate status failure moved to_move boundary " +
-		"started:time paced:time due:time turn", "true"},
-	{"dropped_names", "number account region name deleted:time", "deleted > $forgotten"},
+	{name: "queues", columns: "id number:own slug account region name kind created:time modified:time purged:time settings tags dedup_per_group", where: "true"},
+	{
+		name:    "queue_state",
+		columns: "number:queue epoch:epoch cursor cut fresh delayed in_flight again late moved fair_groups bytes ledger:ledger",
+		where:   "number > 0",
+	},
+	{name: "messages", columns: "id queue:epoch fresh arrived:time grp meta body large", where: notPurged},
+	{name: "bodies", columns: "id message queue due pieces bytes", where: "id IN " + savedBodies},
+	{name: "pieces", columns: "body number data", where: "body IN " + savedBodies},
+	{name: "deliveries", columns: "id queue:epoch state due:time stamp receives first_receive:time received:time attempt grp", where: notPurged},
+	{name: "moved", columns: "id queue:epoch sent:time prior first:time account region name", where: notPurged},
+	{name: "groups", columns: "number queue:epoch name state turn head data_key receives", where: notPurged},
+	{name: "fair_groups", columns: "number queue:epoch name in_flight head late_head", where: notPurged},
+	{name: "dedup", columns: "at:time generation:generation queue:epoch grp id sequence message", where: notForgotten},
+	{name: "attempts", columns: "at:time generation:generation queue:epoch id number members", where: notForgotten},
+	{name: "moves", columns: "number id source:queue target_account target_region target_name rate status failure moved to_move boundary " +
+		"started:time paced:time due:time turn", where: "true"},
+	{name: "dropped_names", columns: "number account region name deleted:time", where: "deleted > $forgotten"},
 }
 
 // split returns the columns as SQL, and the role of each.
@@ -44,7 +48,8 @@ func (t savedTable) split() (list string, roles []string) {
 	var names []string
 	for column := range strings.FieldsSeq(t.columns) {
 		name, role, _ := strings.Cut(column, ":")
-		names, roles = append(names, name), append(roles, role)
+		names = append(names, name)
+		roles = append(roles, role)
 	}
 	return strings.Join(names, ", "), roles
 }
@@ -83,7 +88,8 @@ func cutValue(b []byte) (value any, rest []byte, ok bool) {
 	if size <= 0 {
 		return nil, nil, false
 	}
-	switch rest = b[1+size:]; {
+	rest = b[1+size:]
+	switch {
 	case b[0] == tagNull:
 		return nil, rest, true
 	case b[0] == tagInt:
@@ -106,7 +112,8 @@ func (s *Snapshot) dump(c *sqlitedb.Conn) error {
 			for _, value := range r {
 				s.rows = appendValue(s.rows, value)
 			}
-			if count++; count > maxSnapshotRows || len(s.rows) > MaxSnapshotBytes {
+			count++
+			if count > maxSnapshotRows || len(s.rows) > MaxSnapshotBytes {
 				return ErrSnapshotSize
 			}
 			return nil
@@ -143,7 +150,8 @@ type loader struct {
 }
 
 func (l *loader) load(c *sqlitedb.Conn, inserts []*sqlitedb.Multi, rows []byte) error {
-	l.numbers, l.epochs = map[int64]int64{}, map[int64]int64{}
+	l.numbers = map[int64]int64{}
+	l.epochs = map[int64]int64{}
 	wipe := "DELETE FROM garbage; DELETE FROM minutes; DELETE FROM records"
 	for _, t := range savedTables {
 		wipe += "; DELETE FROM " + t.name
@@ -173,7 +181,8 @@ func (l *loader) loadTable(t savedTable, insert *sqlitedb.Multi, rows []byte) (r
 			}
 		}
 		insert.Add(row)
-		if l.count++; l.count > maxSnapshotRows {
+		l.count++
+		if l.count > maxSnapshotRows {
 			return nil, ErrSnapshotSize
 		}
 		if l.count%32 == 0 {

@@ -71,15 +71,18 @@ func TestSnapshotThatFailsToCommitChangesNothing(t *testing.T) {
 			return nil
 		}
 	})
-	empty, q := f.save(), f.create("q")
+	empty := f.save()
+	q := f.create("q")
 	f.send(q, 3)
 	held := f.receive(q, 1)
-	if failing.Store(true); f.Replace(t.Context(), empty) == nil {
+	failing.Store(true)
+	if f.Replace(t.Context(), empty) == nil {
 		t.Fatal("the restore has succeeded")
 	}
 	f.ack(q, held...)
 	f.replace(f.save())
-	if f.reopen(); len(f.receive(q, 10)) != 2 {
+	f.reopen()
+	if len(f.receive(q, 10)) != 2 {
 		t.Error("the two other messages are not there")
 	}
 }
@@ -125,7 +128,10 @@ func FuzzDecodeSnapshot(f *testing.F) {
 	f.Add(seed.snapshotFile())
 	f.Fuzz(func(t *testing.T, file []byte) {
 		var queues []*engine.Queue
-		snap, err := DecodeSnapshot(t.Context(), bytes.NewReader(file), func(q *engine.Queue) error { queues = append(queues, q); return nil })
+		snap, err := DecodeSnapshot(t.Context(), bytes.NewReader(file), func(q *engine.Queue) error {
+			queues = append(queues, q)
+			return nil
+		})
 		if err != nil {
 			return
 		}

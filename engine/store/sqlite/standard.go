@@ -47,7 +47,10 @@ func (q standard) copyIn(t *tx, from candidate, meta any) (id int64, err error) 
 	}
 	group := ""
 	if from.group > 0 {
-		err := t.runNow(t.w.fairName, func(r sqlitedb.Row) error { group = r.Text(0); return nil }, from.group)
+		err := t.runNow(t.w.fairName, func(r sqlitedb.Row) error {
+			group = r.Text(0)
+			return nil
+		}, from.group)
 		if err != nil {
 			return 0, err
 		}
@@ -66,7 +69,9 @@ func (q standard) promote(t *tx, limit int64) (promoted int64, err error) {
 	}
 	var wereDelayed, nowLate int64
 	err = t.run(t.w.countDue, func(r sqlitedb.Row) error {
-		promoted, wereDelayed, nowLate = r.Int(0), r.Int(1), r.Int(2)
+		promoted = r.Int(0)
+		wereDelayed = r.Int(1)
+		nowLate = r.Int(2)
 		return nil
 	}, q.epoch, t.now, limit)
 	if err != nil {
@@ -87,7 +92,10 @@ func (q standard) promote(t *tx, limit int64) (promoted int64, err error) {
 		q.count[again] += promoted - nowLate
 	}
 	q.nextDue = never
-	return promoted, t.run(t.w.firstDue, func(r sqlitedb.Row) error { q.nextDue = r.Int(0); return nil }, q.epoch)
+	return promoted, t.run(t.w.firstDue, func(r sqlitedb.Row) error {
+		q.nextDue = r.Int(0)
+		return nil
+	}, q.epoch)
 }
 
 // enter counts a new message that is hidden for a delay, and stores its delivery row

@@ -49,8 +49,10 @@ func (s *Store) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsRe
 	case !known:
 		err = c.changedAfter(ctx, -1)
 	default:
-		res.Partial, res.Deleted = true, deleted
-		if c.firstMinute = max(c.firstMinute, since.minute()); since != latest {
+		res.Partial = true
+		res.Deleted = deleted
+		c.firstMinute = max(c.firstMinute, since.minute())
+		if since != latest {
 			err = c.changedAfter(ctx, since.number)
 		}
 	}
@@ -58,7 +60,8 @@ func (s *Store) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsRe
 		return engine.StatsResult{}, err
 	}
 	// No time in the result is later than Now.
-	res.Queues, res.Now = c.queues, fromMS(max(now, toMS(s.o.Clock.Now())))
+	res.Queues = c.queues
+	res.Now = fromMS(max(now, toMS(s.o.Clock.Now())))
 	return res, nil
 }
 
@@ -92,7 +95,8 @@ func (c *statsRead) changedAfter(ctx context.Context, revision int64) error {
 		rows = 0
 		err := c.store.readers.with(func(r *reader) error {
 			return r.stats.Run(func(row sqlitedb.Row) error {
-				last, rows = row.Int(0), rows+1
+				last = row.Int(0)
+				rows++
 				return c.take(r, row)
 			}, last, revision, int64(statsPage))
 		})

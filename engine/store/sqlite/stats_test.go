@@ -83,9 +83,13 @@ func TestStatsBesideTheWriter(t *testing.T) {
 		t.Fatalf("got %d queues, the first with %+v; want %d as of the last commit", len(during.Queues), during.Queues[0].Counts, n)
 	}
 	err := f.readers.with(func(r *reader) error {
-		return r.stats.Run(func(sqlitedb.Row) error { f.send(q, 2); return nil }, int64(0), int64(0), int64(1))
+		return r.stats.Run(func(sqlitedb.Row) error {
+			f.send(q, 2)
+			return nil
+		}, int64(0), int64(0), int64(1))
 	})
-	if r := f.statsSince(during.Revision); err != nil || len(r.Queues) != 1 || r.Queues[0].Counts.Visible != 2 {
+	r := f.statsSince(during.Revision)
+	if err != nil || len(r.Queues) != 1 || r.Queues[0].Counts.Visible != 2 {
 		t.Errorf("got %+v, %v; want the one queue that changed", r.Queues, err)
 	}
 }
@@ -93,7 +97,10 @@ func TestStatsBesideTheWriter(t *testing.T) {
 // TestStatsMissNoCommit follows queues that are written meanwhile.
 func TestStatsMissNoCommit(t *testing.T) {
 	t.Parallel()
-	const queues, sends = 4, 12
+	const (
+		queues = 4
+		sends  = 12
+	)
 	f := open(t)
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -176,7 +183,8 @@ func TestMinutesLeave(t *testing.T) {
 			t.Errorf("%s there are %d rows of minutes, want %d", when, got, want)
 		}
 	}
-	q, deleted := f.create("q"), f.create("deleted")
+	q := f.create("q")
+	deleted := f.create("deleted")
 	for range minuteSlots + 2 {
 		f.clock.advance(time.Minute)
 		f.send(q, 1)
@@ -224,7 +232,8 @@ func TestFailedSendLeavesItsRoom(t *testing.T) {
 	t.Parallel()
 	fs := &faults{}
 	f := open(t, withFaults(fs))
-	a, b := f.create("a"), f.create("b")
+	a := f.create("a")
+	b := f.create("b")
 	f.send(a, 1)
 	limits := engine.ByteLimits{Account: 2 * f.stats(a).Bytes}
 	send := func(q *engine.Queue) error {

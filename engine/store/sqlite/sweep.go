@@ -163,21 +163,29 @@ func (s *sweep) visit(q *queue) error {
 
 // collect removes rows of the first dead epoch.
 func (s *sweep) collect() error {
-	t, epoch := s.t, int64(0)
-	if err := t.run(t.w.firstGarbage, func(r sqlitedb.Row) error { epoch = r.Int(0); return nil }); err != nil {
+	t := s.t
+	epoch := int64(0)
+	if err := t.run(t.w.firstGarbage, func(r sqlitedb.Row) error {
+		epoch = r.Int(0)
+		return nil
+	}); err != nil {
 		return err
 	}
 	if epoch == 0 {
 		t.w.garbage = false
 		return nil
 	}
-	gone := func(sqlitedb.Row) error { s.left--; return nil }
+	gone := func(sqlitedb.Row) error {
+		s.left--
+		return nil
+	}
 	// Remove dependent rows before their messages.
 	if err := t.run(t.w.forgetMovedOf, gone, epoch, s.left); err != nil || s.left == 0 {
 		return err
 	}
 	removed, err := removeRows(t, nil, epoch, never, s.left)
-	if s.left -= removed.rows; err != nil || s.left == 0 {
+	s.left -= removed.rows
+	if err != nil || s.left == 0 {
 		return err
 	}
 	// Its deduplication and attempt ids leave with their generation.
@@ -191,12 +199,16 @@ func (s *sweep) collect() error {
 
 // forget removes deduplication and attempt ids of generations that are over.
 func (s *sweep) forget() error {
-	t, next := s.t, int64(never)
+	t := s.t
+	next := int64(never)
 	for _, kind := range []struct{ forget, oldest *sqlitedb.Stmt }{
 		{t.w.forgetDedup, t.w.oldestDedup},
 		{t.w.forgetAttempts, t.w.oldestAttempt},
 	} {
-		err := t.runNow(kind.forget, func(sqlitedb.Row) error { s.left--; return nil }, generation(t.now)-1, s.left)
+		err := t.runNow(kind.forget, func(sqlitedb.Row) error {
+			s.left--
+			return nil
+		}, generation(t.now)-1, s.left)
 		if err != nil {
 			return err
 		}
@@ -216,11 +228,15 @@ func (s *sweep) forget() error {
 func (s *sweep) shrink(r *engine.SweepResult) error {
 	t := s.t
 	free := int64(0)
-	if err := t.run(t.w.freePages, func(row sqlitedb.Row) error { free = row.Int(0); return nil }); err != nil {
+	if err := t.run(t.w.freePages, func(row sqlitedb.Row) error {
+		free = row.Int(0)
+		return nil
+	}); err != nil {
 		return err
 	}
 	if free <= keptPages {
-		t.w.mustTruncate, t.w.shrunk = t.w.shrunk, false
+		t.w.mustTruncate = t.w.shrunk
+		t.w.shrunk = false
 		return nil
 	}
 	r.More = true

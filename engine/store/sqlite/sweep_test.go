@@ -40,7 +40,8 @@ func TestSweepInCompany(t *testing.T) {
 			}
 			ms := messages(1000, "")
 			for i := range ms {
-				if ms[i].Group = tc.group; tc.kind == engine.FIFO {
+				ms[i].Group = tc.group
+				if tc.kind == engine.FIFO {
 					ms[i].Dedup = ms[i].Body
 				}
 			}
@@ -80,7 +81,8 @@ func (f *fixture) sweepOnce() {
 func (f *fixture) together(calls ...func()) {
 	f.t.Helper()
 	var wg sync.WaitGroup
-	reached, resume := make(chan struct{}), make(chan struct{})
+	reached := make(chan struct{})
+	resume := make(chan struct{})
 	wg.Go(func() {
 		err := f.do(context.Background(), &request{name: "a test", run: func(*tx) error {
 			close(reached)

@@ -51,7 +51,8 @@ func (t *tx) grow(q *queue, bytes int64) {
 func (t *tx) shrink(q *queue, size, free *sqlitedb.Stmt, args ...any) error {
 	large := false
 	err := t.runNow(size, func(r sqlitedb.Row) error {
-		if large = r[1] != nil; q != nil {
+		large = r[1] != nil
+		if q != nil {
 			t.grow(q, -r.Int(0)-r.Int(1))
 		}
 		return nil
@@ -90,7 +91,8 @@ func (w *writer) setTotals(q *queue, r sqlitedb.Row) error {
 	w.setBytes(q, r.Int(len(r)-2))
 	q.ledger = r.Blob(len(r) - 1)
 	l, err := codec.DecodeLedger(q.ledger)
-	if q.lastMinute = l.Closed; len(q.ledger) == 0 && q.rows() > 0 {
+	q.lastMinute = l.Closed
+	if len(q.ledger) == 0 && q.rows() > 0 {
 		// The messages are from before the store had totals.
 		l.Open.Level = q.level()
 		q.ledger = l.Append(nil)
@@ -110,7 +112,8 @@ func (q *queue) record(t *tx) error {
 		t.add(t.w.putMinutes, q.number*minuteSlots+ended.Number%minuteSlots, ended.Number, ended.Append(nil))
 		q.lastMinute = ended.Number
 	}
-	if l.Closed = q.lastMinute; l.Open.Number > 0 {
+	l.Closed = q.lastMinute
+	if l.Open.Number > 0 {
 		var packed [128]byte
 		q.ledger = append(q.ledger[:0], l.Append(packed[:0])...)
 	}

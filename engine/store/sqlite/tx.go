@@ -206,7 +206,8 @@ func (t *tx) due(q *queue, at int64) {
 		// A locked group unlocks when its head expires.
 		at = min(at, q.nextExpiry)
 	}
-	if due := fromMS(at); q.effect.report.Due.IsZero() || due.Before(q.effect.report.Due) {
+	due := fromMS(at)
+	if q.effect.report.Due.IsZero() || due.Before(q.effect.report.Due) {
 		q.effect.report.Due = due
 	}
 }
@@ -273,12 +274,17 @@ func (t *tx) rollback() error {
 		t.undo[i]()
 	}
 	t.w.conn.DropRows()
-	t.w.garbage, t.w.nextForget, t.w.nextBody = true, 0, 0 // swept rows are back
+	// swept rows are back.
+	t.w.garbage = true
+	t.w.nextForget = 0
+	t.w.nextBody = 0
 	for _, q := range t.touched {
 		// Correct the account's size now; the queue may be reloaded much later.
 		t.w.setBytes(q, q.bytes-q.effect.bytes)
-		q.effect, q.unknown = nil, true
-		q.nextDue, q.nextExpiry = 0, 0
+		q.effect = nil
+		q.unknown = true
+		q.nextDue = 0
+		q.nextExpiry = 0
 		t.w.agenda.update(q)
 	}
 	if t.begun && t.w.conn.InTransaction() {
@@ -358,6 +364,9 @@ func (t *tx) load(q *queue) error {
 
 func (t *tx) ids(s *sqlitedb.Stmt, args ...any) ([]int64, error) {
 	var ids []int64
-	err := t.run(s, func(r sqlitedb.Row) error { ids = append(ids, r.Int(0)); return nil }, args...)
+	err := t.run(s, func(r sqlitedb.Row) error {
+		ids = append(ids, r.Int(0))
+		return nil
+	}, args...)
 	return ids, err
 }

@@ -58,18 +58,18 @@ type viewStatements struct {
 
 func (v *viewStatements) prepare(c *sqlitedb.Conn) {
 	prepareAll(c, []preparation{
-		{&v.begin, "view.begin", "BEGIN"},
-		{&v.end, "view.end", "ROLLBACK"},
-		{&v.queue, "view.queue", viewQueueSQL},
-		{&v.messages, "view.messages", viewMessagesSQL},
-		{&v.groupFlights, "view.group_flights", groupFlightsSQL},
-		{&v.all, "view.all", allIDsSQL + rising},
-		{&v.allBack, "view.all_back", allIDsSQL + falling},
-		{&v.hidden, "view.hidden", hiddenIDsSQL + rising},
-		{&v.hiddenBack, "view.hidden_back", hiddenIDsSQL + falling},
-		{&v.members, "view.members", memberIDsSQL},
-		{&v.received, "view.received", receivedSQL},
-		{&v.retried, "view.retried", retriedIDsSQL},
+		{to: &v.begin, name: "view.begin", text: "BEGIN"},
+		{to: &v.end, name: "view.end", text: "ROLLBACK"},
+		{to: &v.queue, name: "view.queue", text: viewQueueSQL},
+		{to: &v.messages, name: "view.messages", text: viewMessagesSQL},
+		{to: &v.groupFlights, name: "view.group_flights", text: groupFlightsSQL},
+		{to: &v.all, name: "view.all", text: allIDsSQL + rising},
+		{to: &v.allBack, name: "view.all_back", text: allIDsSQL + falling},
+		{to: &v.hidden, name: "view.hidden", text: hiddenIDsSQL + rising},
+		{to: &v.hiddenBack, name: "view.hidden_back", text: hiddenIDsSQL + falling},
+		{to: &v.members, name: "view.members", text: memberIDsSQL},
+		{to: &v.received, name: "view.received", text: receivedSQL},
+		{to: &v.retried, name: "view.retried", text: retriedIDsSQL},
 	})
 }
 
@@ -133,8 +133,12 @@ func (v *view) takeQueue(r sqlitedb.Row) (err error) {
 	}
 	clock := v.store.o.Clock
 	v.number = r.Int(0)
-	v.epoch, v.watermark, v.delayed, v.inFlight = r.Int(13), r.Int(14), r.Int(15), r.Int(16)
-	v.now, v.expiredUntil = max(r.Int(17), toMS(clock.Now())), -1
+	v.epoch = r.Int(13)
+	v.watermark = r.Int(14)
+	v.delayed = r.Int(15)
+	v.inFlight = r.Int(16)
+	v.now = max(r.Int(17), toMS(clock.Now()))
+	v.expiredUntil = -1
 	// graceUntil does not change after Open.
 	if v.now >= v.store.writer.graceUntil && clock.Trusted() {
 		v.expiredUntil = v.now - spanMS(v.snapshot.Retention)
@@ -145,7 +149,10 @@ func (v *view) takeQueue(r sqlitedb.Row) (err error) {
 // ids returns up to limit ids of a queue or group that lie between two others.
 func (v *view) ids(s *sqlitedb.Stmt, of, above, below int64, limit int) ([]int64, error) {
 	var ids []int64
-	err := s.Run(func(r sqlitedb.Row) error { ids = append(ids, r.Int(0)); return nil }, of, max(above, v.watermark), below, int64(limit))
+	err := s.Run(func(r sqlitedb.Row) error {
+		ids = append(ids, r.Int(0))
+		return nil
+	}, of, max(above, v.watermark), below, int64(limit))
 	return ids, err
 }
 
@@ -188,7 +195,10 @@ func (v *view) each(ids []int64, state engine.State, bodyBytes int, yield func(v
 // live returns those of the ids that are live messages, without their content.
 func (v *view) live(ids ...int64) ([]viewed, error) {
 	found := slices.Grow([]viewed(nil), len(ids))
-	err := v.each(ids, engine.AnyState, noContent, func(m viewed) bool { found = append(found, m); return true })
+	err := v.each(ids, engine.AnyState, noContent, func(m viewed) bool {
+		found = append(found, m)
+		return true
+	})
 	return found, err
 }
 
@@ -215,10 +225,11 @@ func (v *view) message(r sqlitedb.Row) viewed {
 		m.Until = fromMS(r.Int(12))
 	}
 	if m.ReceivesHere > 0 {
-		m.FirstReceived, m.LastReceived = fromMS(r.Int(14)), fromMS(r.Int(15))
+		m.FirstReceived = fromMS(r.Int(14))
+		m.LastReceived = fromMS(r.Int(15))
 	}
 	if stored.origin.first > 0 {
 		m.FirstReceived = fromMS(stored.origin.first)
 	}
-	return viewed{m, r.Int(17), large}
+	return viewed{Peeked: m, group: r.Int(17), large: large}
 }

@@ -57,9 +57,11 @@ func (q *queue) changeVisibility(t *tx, change engine.Change, p engine.ChangeVis
 		left := max(0, p.MaxTotal-time.Duration(t.now-d.received)*time.Millisecond)
 		return &engine.Error{Code: engine.VisibilityLimit, Text: "the message would be hidden for too long since its receive", MaxTimeout: left}, nil
 	}
-	to, due := q.returned(d.receives), any(nil)
+	to := q.returned(d.receives)
+	due := any(nil)
 	if span > 0 {
-		to, due = inFlight, t.now+span
+		to = inFlight
+		due = t.now + span
 	}
 	if to == d.state && span == 0 {
 		return nil, nil // visible, and stays so

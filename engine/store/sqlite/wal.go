@@ -35,7 +35,8 @@ const (
 // callers have their answers.
 func (w *writer) maintain() {
 	if w.fatal != nil {
-		w.unmaintained, w.grown = 0, 0
+		w.unmaintained = 0
+		w.grown = 0
 		return // a checkpoint is unsafe now: see datafile.File.Abandon
 	}
 	w.checkFilesIfDue()
@@ -50,7 +51,8 @@ func (w *writer) checkFilesIfDue() {
 	if w.fatal != nil || w.unlooked < walLook && w.latest < w.looked+lookEvery {
 		return
 	}
-	w.unlooked, w.looked = 0, w.latest
+	w.unlooked = 0
+	w.looked = w.latest
 	_ = w.store.checkFiles() // it logs the error
 }
 
@@ -60,11 +62,13 @@ func (w *writer) maintainWAL() {
 	if w.fatal != nil || w.store.viewing.Load() {
 		return // a backup holds the WAL and checkpoints it afterwards
 	}
-	if w.copyGrown += w.grown; (w.grown > 0 || ended) && !w.postponed() {
+	w.copyGrown += w.grown
+	if (w.grown > 0 || ended) && !w.postponed() {
 		w.checkpointIfDue(ended)
 	}
 	w.grown = 0
-	if w.batches += w.unmaintained; w.batches < w.lookAt || w.fatal != nil || w.copier.running {
+	w.batches += w.unmaintained
+	if w.batches < w.lookAt || w.fatal != nil || w.copier.running {
 		return
 	}
 	w.lookAt = w.batches + walLook
@@ -91,7 +95,8 @@ func (w *writer) truncateFreed() {
 		w.shrunk = true // the next sweep asks again
 		return
 	}
-	if w.awaitRound(); w.fatal != nil {
+	w.awaitRound()
+	if w.fatal != nil {
 		return
 	}
 	busy, err := w.checkpoint("PASSIVE")

@@ -144,7 +144,10 @@ func TestLogOfLooseSync(t *testing.T) {
 			clear(log[ends[2] : ends[2]+512])
 			path := filepath.Join(dir, DataName)
 			overwrite(t, path+"-wal", 0, log)
-			f := open(t, func(o *Options) { o.Dir, o.Sync = dir, Full })
+			f := open(t, func(o *Options) {
+				o.Dir = dir
+				o.Sync = Full
+			})
 			q, err := f.FindQueue(t.Context(), name("q"))
 			if err != nil {
 				t.Fatal(err)
@@ -152,7 +155,10 @@ func TestLogOfLooseSync(t *testing.T) {
 			before := f.counts(q).Visible
 			f.send(q, 1)
 			again, _ := copyFolder(t, dir)
-			g := open(t, func(o *Options) { o.Dir, o.Sync = again, Full })
+			g := open(t, func(o *Options) {
+				o.Dir = again
+				o.Sync = Full
+			})
 			if got := g.counts(q).Visible; got != before+1 {
 				t.Errorf("%d messages, want %d and one more", got, before)
 			}
@@ -168,7 +174,10 @@ func TestLogLoosened(t *testing.T) {
 		mode SyncMode
 		want bool
 	}{{Full, true}, {Normal, false}, {Full, true}, {Off, false}} {
-		f := open(t, func(o *Options) { o.Dir, o.Sync = dir, tc.mode })
+		f := open(t, func(o *Options) {
+			o.Dir = dir
+			o.Sync = tc.mode
+		})
 		next, _ := copyFolder(t, dir)
 		if err := f.Close(); err != nil {
 			t.Fatal(err)

@@ -49,7 +49,9 @@ type walk struct {
 func (q *queue) walk(t *tx, of class, n int64) *walk {
 	w := &walk{t: t, q: q, class: of, read: readReturned, after: q.watermark, below: t.w.nextID, chunk: n, ended: q.count[of] == 0}
 	if of == fresh {
-		w.read, w.after, w.ended = readFresh, q.cursor, w.ended || t.w.reserve.short()
+		w.read = readFresh
+		w.after = q.cursor
+		w.ended = w.ended || t.w.reserve.short()
 	}
 	return w
 }
@@ -106,7 +108,10 @@ func (w *walk) peek() (candidate, bool, error) {
 func (w *walk) take() { w.waiting = w.waiting[1:] }
 
 // stop ends the walk before its next message.
-func (w *walk) stop() { w.waiting, w.ended = nil, true }
+func (w *walk) stop() {
+	w.waiting = nil
+	w.ended = true
+}
 
 // oldest returns the walk whose next message is the oldest, nil for none.
 func oldest(walks ...*walk) (*walk, candidate, error) {
@@ -118,7 +123,8 @@ func oldest(walks ...*walk) (*walk, candidate, error) {
 			return nil, c, err
 		}
 		if ok && (first == nil || c.id < of.id) {
-			first, of = w, c
+			first = w
+			of = c
 		}
 	}
 	return first, of, nil

@@ -158,7 +158,8 @@ func (w *writer) alone(r *request) bool {
 	}
 	r.Begin()
 	w.work([]*request{r})
-	if whole = true; w.maintenanceDue() {
+	whole = true
+	if w.maintenanceDue() {
 		w.inbox.Nudge() // it may take long, and the caller has its answer
 	}
 	return true

@@ -113,11 +113,13 @@ func testAckRefuseChanged(_ testing.TB, e *env) {
 }
 
 func testAckBatch(_ testing.TB, e *env) {
-	q, other := e.create("q"), e.create("other")
+	q := e.create("q")
+	other := e.create("other")
 	e.send(q, "a b c d")
 	e.send(other, "x")
 	first := e.receiveFor(q, 1, 0)
-	got, foreign := e.expect(q, "a b c d"), e.one(other, "x")
+	got := e.expect(q, "a b c d")
+	foreign := e.one(other, "x")
 	e.ack(q, engine.StaleFails, refsOf(got[1:2]), ok)
 	e.ack(q, engine.StaleFails,
 		[]engine.Ref{foreign.Ref, got[0].Ref, "", got[1].Ref, first[0].Ref, got[2].Ref},

@@ -122,7 +122,8 @@ func testAttemptOthers(_ testing.TB, e *env) {
 		}
 		return r.Messages[0].Ref
 	}
-	x, y := receive("x", "a1"), receive("y", "b1")
+	x := receive("x", "a1")
+	y := receive("y", "b1")
 	if receive("x", "a1") != x || receive("y", "b1") != y {
 		e.t.Error("a repeated receive gave other references")
 	}
@@ -171,7 +172,8 @@ func testAttemptChange(_ testing.TB, e *env) {
 }
 
 func testAttemptFailed(_ testing.TB, e *env) {
-	q, other := e.fifo("q"), e.fifo("other")
+	q := e.fifo("q")
+	other := e.fifo("other")
 	e.push(q, "a1")
 	old := refsOf(e.expectOf(q, 1, 0, "a1"))
 	first := e.attempt(q, "x", "a1")
@@ -302,7 +304,8 @@ func testAttemptRenewed(_ testing.TB, e *env) {
 }
 
 func testAttemptApart(_ testing.TB, e *env) {
-	q, other := e.fifo("q"), e.fifo("other")
+	q := e.fifo("q")
+	other := e.fifo("other")
 	e.push(q, "a1")
 	e.push(other, "b1")
 	first := e.attempt(q, "x", "a1")

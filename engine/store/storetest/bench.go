@@ -83,7 +83,8 @@ func benchReceive(b *testing.B, h Harness, size int) {
 	e := newEnv(b, h)
 	defer e.finish()
 	q := e.create("q")
-	n, left := 0, 0
+	n := 0
+	left := 0
 	for b.Loop() {
 		if left < size {
 			e.stock(b, q, 5000)

@@ -83,7 +83,8 @@ func benchMove(b *testing.B, h Harness, kind string) {
 	const stock = 2000
 	e := newEnv(b, h)
 	defer e.finish()
-	q, target := e.kind(kind, "q"), e.kind(kind, "target")
+	q := e.kind(kind, "q")
+	target := e.kind(kind, "target")
 	n := 0
 	more := false
 	for b.Loop() {

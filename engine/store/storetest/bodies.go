@@ -111,12 +111,14 @@ func testBodyMoves(t testing.TB, e kindEnv) {
 }
 
 func testBodyEdits(t testing.TB, e kindEnv) {
-	q, other := e.create("q", e.kind), e.create("other", e.kind)
+	q := e.create("q", e.kind)
+	other := e.create("other", e.kind)
 	n, sent := e.sendLarge(q, "a")
 	replace := func(from, to *engine.Queue, body *engine.LargeBody, want int) {
 		t.Helper()
 		edit := engine.Edit{Sequence: sent.Sequence, Op: engine.EditMove, Target: to.ID, Content: new(withBody(e.message("b"), body))}
-		if done := e.edit(from, true, []engine.Edit{edit}, want); want == ok {
+		done := e.edit(from, true, []engine.Edit{edit}, want)
+		if want == ok {
 			sent = done[0].Sent
 		}
 	}
@@ -144,11 +146,13 @@ func testBodyEdits(t testing.TB, e kindEnv) {
 }
 
 func testReceived(t testing.TB, e kindEnv) {
-	q, other := e.create("q", e.kind, withRetention(time.Hour)), e.create("other", e.kind)
+	q := e.create("q", e.kind, withRetention(time.Hour))
+	other := e.create("other", e.kind)
 	want := func(q *engine.Queue, d engine.Delivery, outcome int) {
 		t.Helper()
 		got, err := e.store.Received(t.Context(), q.ID, d.Ref)
-		if e.wantOutcome("Received", err, outcome); err == nil {
+		e.wantOutcome("Received", err, outcome)
+		if err == nil {
 			e.wantMessage(got, d.Message)
 		}
 	}
@@ -217,7 +221,8 @@ func testBodyAnyBytes(t testing.TB, e *env) {
 	for _, kind := range []func(*engine.CreateQueueParams){func(*engine.CreateQueueParams) {}, asFIFO} {
 		q, dead := e.deadly("q", "dead", kind)
 		n := grouped("a")
-		n.Body, n.Key = text, 1<<63-1
+		n.Body = text
+		n.Key = 1<<63 - 1
 		e.sendAll(q, n)
 		e.restart()
 		for cut := range len(text) + 1 {

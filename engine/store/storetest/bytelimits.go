@@ -28,7 +28,9 @@ func testQueueBytes(_ testing.TB, e kindEnv) {
 	const full = int(engine.QueueFull)
 	q, dead := e.deadly("q", "dead", e.kind)
 	size := e.put(q, "a")
-	limits, b, c := engine.ByteLimits{Queue: 2 * size}, e.message("b"), e.message("c")
+	limits := engine.ByteLimits{Queue: 2 * size}
+	b := e.message("b")
+	c := e.message("c")
 	e.sendWithin(limits, q, full, b, c)
 	e.sendWithin(engine.ByteLimits{Queue: 2*size - 1}, q, full, b)
 	e.wantTotals(q, engine.Totals{Sent: 1, SentBytes: size}, size)
@@ -49,13 +51,22 @@ func testQueueBytes(_ testing.TB, e kindEnv) {
 
 func testAccountBytes(_ testing.TB, e *env) {
 	const full = int(engine.AccountFull)
-	q, far, other := e.create("q"), e.create("far", inRegion, withRetention(time.Hour)), e.create("other", inAccount)
+	q := e.create("q")
+	far := e.create("far", inRegion, withRetention(time.Hour))
+	other := e.create("other", inAccount)
 	limits := engine.ByteLimits{Account: 2 * storedSize(message("a").Message)}
 	for _, free := range []func(){
 		func() { e.ackAll(far, e.receive(far, 2)) },
 		func() { e.purge(far) },
-		func() { e.clock.Advance(time.Hour); e.drain() },
-		func() { e.restart(); e.sendWithin(limits, q, full, message("c")); e.delete(far) },
+		func() {
+			e.clock.Advance(time.Hour)
+			e.drain()
+		},
+		func() {
+			e.restart()
+			e.sendWithin(limits, q, full, message("c"))
+			e.delete(far)
+		},
 	} {
 		e.sendWithin(limits, far, ok, message("a"), message("b"))
 		e.clock.Advance(time.Second) // for other nodes
@@ -87,7 +98,8 @@ func testBytesAtOnce(t testing.TB, e *env) {
 }
 
 func testEditedBytes(t testing.TB, e *env) {
-	q, size := e.create("q"), storedSize(message("a").Message)
+	q := e.create("q")
+	size := storedSize(message("a").Message)
 	e.sendWithin(engine.ByteLimits{}, q, ok, message("a"), message("b"))
 	replaceAll := func(body string, limit int64) error {
 		all, err := e.store.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 2})

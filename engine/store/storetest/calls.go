@@ -253,8 +253,11 @@ func (e *env) delete(q *engine.Queue) {
 func (e *env) update(q *engine.Queue, change func(*engine.Queue)) *engine.Queue {
 	e.t.Helper()
 	got, err := e.store.UpdateQueue(e.t.Context(), engine.UpdateQueueParams{
-		Queue:  q.ID,
-		Change: func(q *engine.Queue) error { change(q); return nil },
+		Queue: q.ID,
+		Change: func(q *engine.Queue) error {
+			change(q)
+			return nil
+		},
 	})
 	if err != nil {
 		e.t.Fatalf("UpdateQueue: %v", err)

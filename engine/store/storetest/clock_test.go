@@ -44,8 +44,10 @@ func TestManualClockMoves(t *testing.T) {
 func TestManualClockTimers(t *testing.T) {
 	t.Parallel()
 	c := storetest.NewManualClock(time.Time{})
-	past, now := c.NewTimer(storetest.Epoch.Add(-time.Hour)), c.NewTimer(storetest.Epoch)
-	soon, late := c.NewTimer(storetest.Epoch.Add(time.Second)), c.NewTimer(storetest.Epoch.Add(time.Hour))
+	past := c.NewTimer(storetest.Epoch.Add(-time.Hour))
+	now := c.NewTimer(storetest.Epoch)
+	soon := c.NewTimer(storetest.Epoch.Add(time.Second))
+	late := c.NewTimer(storetest.Epoch.Add(time.Hour))
 	stopped := c.NewTimer(storetest.Epoch.Add(time.Second))
 	stopped.Stop()
 	stopped.Stop()

@@ -30,7 +30,11 @@ func concurrentTests() []test {
 // testConcurrentOnce sends from many goroutines while others receive and
 // acknowledge: with time standing still nothing is received twice.
 func testConcurrentOnce(t testing.TB, e *env) {
-	const senders, receivers, each = 4, 4, 100
+	const (
+		senders   = 4
+		receivers = 4
+		each      = 100
+	)
 	q := e.create("q")
 	var received sync.Map
 	var sending atomic.Int64
@@ -69,7 +73,10 @@ func testConcurrentOnce(t testing.TB, e *env) {
 		}
 	})
 	count := 0
-	received.Range(func(any, any) bool { count++; return true })
+	received.Range(func(any, any) bool {
+		count++
+		return true
+	})
 	if count != senders*each {
 		t.Errorf("received %d messages, want %d", count, senders*each)
 	}
@@ -87,7 +94,11 @@ type hold struct {
 // testConcurrentHolders lets deadlines pass under many receivers and checks
 // that the times during which a message was held never overlap.
 func testConcurrentHolders(t testing.TB, e *env) {
-	const messages, workers, rounds = 30, 6, 120
+	const (
+		messages = 30
+		workers  = 6
+		rounds   = 120
+	)
 	const timeout = 10 * time.Millisecond
 	q := e.create("q", withTimeout(timeout))
 	e.sendMany(q, messages, func(int) time.Duration { return 0 })
@@ -108,7 +119,7 @@ func testConcurrentHolders(t testing.TB, e *env) {
 			}
 			mu.Lock()
 			for _, d := range r.Messages {
-				holds[d.ID] = append(holds[d.ID], hold{d.Deadline.Add(-timeout), d.Deadline, d.Receives})
+				holds[d.ID] = append(holds[d.ID], hold{from: d.Deadline.Add(-timeout), to: d.Deadline, receives: d.Receives})
 			}
 			mu.Unlock()
 		}
@@ -136,7 +147,8 @@ func wantApart(t testing.TB, id engine.MessageID, all []hold) {
 	// from what was seen: somebody else has acknowledged the message by then.
 	numbers := slices.Sorted(maps.Keys(byNumber))
 	for i := 1; i < len(numbers); i++ {
-		before, after := byNumber[numbers[i-1]], byNumber[numbers[i]]
+		before := byNumber[numbers[i-1]]
+		after := byNumber[numbers[i]]
 		if after.from.Before(before.to) {
 			t.Errorf("message %v: receive %d began at %v, while receive %d held it until %v",
 				id, after.receives, after.from, before.receives, before.to)
@@ -145,7 +157,10 @@ func wantApart(t testing.TB, id engine.MessageID, all []hold) {
 }
 
 func testConcurrentAck(t testing.TB, e *env) {
-	const workers, messages = 8, 50
+	const (
+		workers  = 8
+		messages = 50
+	)
 	q := e.create("q")
 	e.sendMany(q, messages, func(int) time.Duration { return 0 })
 	refs := refsOf(e.receive(q, messages))
@@ -173,7 +188,10 @@ func testConcurrentAck(t testing.TB, e *env) {
 }
 
 func testConcurrentCreate(t testing.TB, e *env) {
-	const workers, names = 8, 10
+	const (
+		workers = 8
+		names   = 10
+	)
 	var created atomic.Int64
 	var ids sync.Map
 	e.parallel(workers, func(int) error {
@@ -204,7 +222,10 @@ func testConcurrentCreate(t testing.TB, e *env) {
 // call either works or says that its queue is gone, and no message strays into
 // another queue.
 func testConcurrentRecreate(t testing.TB, e *env) {
-	const workers, rounds = 5, 60
+	const (
+		workers = 5
+		rounds  = 60
+	)
 	e.create("q")
 	e.parallel(workers, func(w int) error {
 		for i := range rounds {
@@ -262,7 +283,10 @@ func (e *env) useOnce(q *engine.Queue) error {
 }
 
 func testConcurrentPurge(t testing.TB, e *env) {
-	const workers, rounds = 5, 60
+	const (
+		workers = 5
+		rounds  = 60
+	)
 	q := e.create("q")
 	e.parallel(workers, func(w int) error {
 		for i := range rounds {
@@ -307,7 +331,10 @@ func (e *env) wantAll(q *engine.Queue, want int) {
 }
 
 func testConcurrentLimit(t testing.TB, e *env) {
-	const limit, workers = 25, 8
+	const (
+		limit   = 25
+		workers = 8
+	)
 	q := e.create("q")
 	e.sendMany(q, 100, func(int) time.Duration { return 0 })
 	var held atomic.Int64
@@ -337,7 +364,8 @@ func testConcurrentClose(t testing.TB, e *env) {
 	const workers = 6
 	q := e.create("q")
 	var mu sync.Mutex
-	stored, refused := make(map[string]bool), make(map[string]bool)
+	stored := make(map[string]bool)
+	refused := make(map[string]bool)
 	var total atomic.Int64
 	e.parallel(workers, func(w int) error {
 		if w == 0 {

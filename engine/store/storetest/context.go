@@ -145,7 +145,8 @@ func testContextSend(t testing.TB, e *env) {
 		}
 	}
 	for i, f := range fates {
-		if done := there[fmt.Sprint(i)]; f == happened && !done || f == refused && done {
+		done := there[fmt.Sprint(i)]
+		if f == happened && !done || f == refused && done {
 			t.Errorf("message %d: the answer was %d (0 done, 1 refused), stored: %v", i, f, done)
 		}
 	}
@@ -156,7 +157,8 @@ func testContextReceive(t testing.TB, e *env) {
 	q := e.create("q")
 	e.sendMany(q, n, func(int) time.Duration { return 0 })
 	var mu sync.Mutex
-	held, lost := make(map[string]bool), 0
+	held := make(map[string]bool)
+	lost := 0
 	e.race(n, func(ctx context.Context, _ int) error {
 		r, receiveErr := e.store.Receive(ctx, engine.ReceiveParams{Queue: q.ID, Max: 1})
 		f, err := fateOf(receiveErr)
@@ -200,7 +202,8 @@ func testContextAck(t testing.TB, e *env) {
 		there[d.Body] = true
 	}
 	for i, f := range fates {
-		if removed := !there[held[i].Body]; f == happened && !removed || f == refused && removed {
+		removed := !there[held[i].Body]
+		if f == happened && !removed || f == refused && removed {
 			t.Errorf("message %s: the answer was %d (0 done, 1 refused), removed: %v", held[i].Body, f, removed)
 		}
 	}

@@ -18,7 +18,8 @@ func countsTests() []test {
 }
 
 func testCountsPartition(_ testing.TB, e *env) {
-	q, empty := e.create("q"), e.create("empty")
+	q := e.create("q")
+	empty := e.create("empty")
 	e.fill(q)
 	e.wantSizes(q, 3, 3, 3)
 	e.wantSizes(empty, 0, 0, 0)
@@ -108,6 +109,9 @@ func testCountsOldest(t testing.TB, e *env) {
 func testCountsUpdate(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.fill(q)
-	e.update(q, func(q *engine.Queue) { q.Delay, q.VisibilityTimeout = time.Hour, time.Hour })
+	e.update(q, func(q *engine.Queue) {
+		q.Delay = time.Hour
+		q.VisibilityTimeout = time.Hour
+	})
 	e.wantSizes(q, 3, 3, 3)
 }

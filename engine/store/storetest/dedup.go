@@ -181,7 +181,8 @@ func testDedupFirst(_ testing.TB, e *env) {
 	second := withDedup("b7", "x")
 	second.Attributes = []engine.Attribute{{Name: "n", Type: "String", Value: []byte("second")}}
 	got := e.sendAll(q, second)[0]
-	if sent.Duplicate = true; got != sent {
+	sent.Duplicate = true
+	if got != sent {
 		e.t.Errorf("sent %+v, want %+v", got, sent)
 	}
 	d := e.one(q, "a1")
@@ -226,7 +227,8 @@ func testDedupRecreated(_ testing.TB, e *env) {
 }
 
 func testDedupApart(_ testing.TB, e *env) {
-	q, other := e.fifo("q"), e.fifo("other")
+	q := e.fifo("q")
+	other := e.fifo("other")
 	first := e.sendDup(q, "a1", "x", asNew)
 	second := e.sendDup(other, "a1", "x", asNew)
 	e.sendDup(q, "a2", "x", first)
@@ -290,7 +292,7 @@ func testDedupMoments(_ testing.TB, e *env) {
 			if e.clock.Now().Sub(m.at) < engine.DedupWindow {
 				e.sendDup(q, "b0", m.id, m.sent)
 			} else if j%2 == 0 {
-				all[j] = memory{m.id, e.clock.Now(), e.sendDup(q, "c0", m.id, asNew)}
+				all[j] = memory{id: m.id, at: e.clock.Now(), sent: e.sendDup(q, "c0", m.id, asNew)}
 			}
 		}
 	}

@@ -71,7 +71,9 @@ func (e *env) wantWoken(q *engine.Queue) {
 // the kind. The first has a1 in flight, and b1 and b2 visible.
 func (e *env) eachKind(run func(q, other *engine.Queue, sent []engine.Sent, held []engine.Ref)) {
 	for i, create := range []func(string, ...func(*engine.CreateQueueParams)) *engine.Queue{e.create, e.create, e.fifo} {
-		q, other, send := create(fmt.Sprint("q", i)), create(fmt.Sprint("other", i)), e.push
+		q := create(fmt.Sprint("q", i))
+		other := create(fmt.Sprint("other", i))
+		send := e.push
 		if i == 0 {
 			send = e.send
 		}
@@ -130,11 +132,14 @@ func testEditMove(t testing.TB, e *env) {
 }
 
 func testEditContent(t testing.TB, e *env) {
-	q, to, content := e.create("q"), e.fifo("to"), grouped("g1")
+	q := e.create("q")
+	to := e.fifo("to")
+	content := grouped("g1")
 	e.sendAll(to, content)
 	all := edits(engine.EditMove, to, e.send(q, "a b c")...)
 	all[0].Content = &content
-	all[1].Content, all[1].Target = &engine.NewMessage{Message: engine.Message{Body: "later"}, Delay: new(time.Minute)}, q.ID
+	all[1].Content = &engine.NewMessage{Message: engine.Message{Body: "later"}, Delay: new(time.Minute)}
+	all[1].Target = q.ID
 	done := e.edit(q, false, all, ok, ok, int(engine.TargetOfOtherKind))[0]
 	e.wantStates(q, "c", "", "later")
 	if d := e.expect(to, "g1 g1")[1]; d.ID != done.ID || d.Sequence != done.Sequence || d.Dedup != d.ID.String() || d.Group != "g" {
@@ -171,7 +176,8 @@ func testEditUnblocks(_ testing.TB, e *env) {
 }
 
 func testEditRecord(t testing.TB, e *env) {
-	q, to := e.create("q"), e.create("to")
+	q := e.create("q")
+	to := e.create("to")
 	all := edits(engine.EditMove, to, e.send(q, strings.Repeat("m ", engine.MaxEdits+1))...)
 	value := func(done []engine.Edited) []byte { return fmt.Append(nil, done) }
 	p := engine.EditParams{Queue: q.ID, Edits: all[1:], Record: &engine.Record{Kind: "task", Key: "k"}, RecordValue: value}

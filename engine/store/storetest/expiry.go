@@ -149,7 +149,8 @@ func testExpiryLonger(_ testing.TB, e *env) {
 }
 
 func testExpiryOnlyOld(t testing.TB, e *env) {
-	q, other := e.create("q", withRetention(time.Minute)), e.create("other")
+	q := e.create("q", withRetention(time.Minute))
+	other := e.create("other")
 	e.send(other, "x")
 	for i := range 10 {
 		e.send(q, fmt.Sprint(i))

@@ -217,7 +217,8 @@ func testFairDelayed(_ testing.TB, e *env) {
 	e.hold(q, "a", 30)
 	delay := 10 * time.Second
 	n := message("b1")
-	n.Group, n.Delay = "b", &delay
+	n.Group = "b"
+	n.Delay = &delay
 	e.sendAll(q, n)
 	e.sendTo(q, "a", "a1 a2")
 	e.expectOf(q, 1, 0, "a1")
@@ -266,7 +267,8 @@ func testFairLate(_ testing.TB, e *env) {
 }
 
 func testFairApart(_ testing.TB, e *env) {
-	q, other := e.create("q"), e.create("other")
+	q := e.create("q")
+	other := e.create("other")
 	e.hold(q, "a", 30)
 	e.sendTo(other, "a", "a1")
 	e.sendTo(other, "b", "b1")

@@ -274,7 +274,8 @@ func testFIFOSequence(t testing.TB, e *env) {
 			if s.Sequence <= last[groupOf(body)] || s.Duplicate {
 				t.Errorf("%s: sequence %d follows %d, duplicate %v", body, s.Sequence, last[groupOf(body)], s.Duplicate)
 			}
-			want[body], last[groupOf(body)] = s.Sequence, s.Sequence
+			want[body] = s.Sequence
+			last[groupOf(body)] = s.Sequence
 		}
 	}
 	for range 2 {
@@ -306,7 +307,8 @@ func testFIFONames(_ testing.TB, e *env) {
 }
 
 func testFIFOApart(_ testing.TB, e *env) {
-	q, other := e.fifo("q"), e.fifo("other")
+	q := e.fifo("q")
+	other := e.fifo("other")
 	e.push(q, "a1 a2")
 	e.push(other, "a3 a4")
 	got := e.expectOf(q, 1, time.Minute, "a1")
@@ -317,7 +319,10 @@ func testFIFOApart(_ testing.TB, e *env) {
 }
 
 func testFIFOManyGroups(t testing.TB, e *env) {
-	const groups, each = 400, 3
+	const (
+		groups = 400
+		each   = 3
+	)
 	q := e.fifo("q")
 	for i := range each {
 		for g := 0; g < groups; g += 50 {
@@ -376,7 +381,10 @@ func testFIFODeep(t testing.TB, e *env) {
 func testFIFOKind(t testing.TB, e *env) {
 	q := e.fifo("q", func(p *engine.CreateQueueParams) { p.DedupPerGroup = true })
 	plain := e.fifo("plain")
-	e.update(q, func(q *engine.Queue) { q.Kind, q.DedupPerGroup = engine.Standard, false })
+	e.update(q, func(q *engine.Queue) {
+		q.Kind = engine.Standard
+		q.DedupPerGroup = false
+	})
 	if got := e.find(q.Name); got.Kind != engine.FIFO || !got.DedupPerGroup {
 		t.Errorf("a FIFO queue with deduplication for each group came back as %+v", got)
 	}

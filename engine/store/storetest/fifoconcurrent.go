@@ -61,10 +61,15 @@ func numberOf(body string) int {
 // testConcurrentGroups sends and receives in many goroutines while time stands
 // still: each group has one holder at a time, and its messages come in order.
 func testConcurrentGroups(t testing.TB, e *env) {
-	const groups, consumers, each = 4, 6, 60
+	const (
+		groups    = 4
+		consumers = 6
+		each      = 60
+	)
 	q := e.fifo("q")
 	var mu sync.Mutex
-	holder, next := make(map[string]bool), make(map[string]int)
+	holder := make(map[string]bool)
+	next := make(map[string]int)
 	var left atomic.Int64
 	left.Store(groups * each)
 	late := tooLate(t)
@@ -90,7 +95,8 @@ func testConcurrentGroups(t testing.TB, e *env) {
 				if n := numberOf(d.Body); n != next[d.Group] {
 					err = fmt.Errorf("%s was received, want number %d of its group", d.Body, next[d.Group])
 				}
-				holder[d.Group], mine[d.Group] = true, true
+				holder[d.Group] = true
+				mine[d.Group] = true
 				next[d.Group]++
 			}
 			mu.Unlock()
@@ -116,7 +122,11 @@ func testConcurrentGroups(t testing.TB, e *env) {
 // testConcurrentRedelivery lets deadlines pass under many consumers:
 // acknowledgements follow each group's order.
 func testConcurrentRedelivery(t testing.TB, e *env) {
-	const groups, consumers, each = 3, 5, 40
+	const (
+		groups    = 3
+		consumers = 5
+		each      = 40
+	)
 	const timeout = 10 * time.Millisecond
 	q := e.fifo("q", withTimeout(timeout))
 	for g := range groups {
@@ -125,7 +135,8 @@ func testConcurrentRedelivery(t testing.TB, e *env) {
 		}
 	}
 	var mu sync.Mutex
-	done, holds := make(map[string]int), make(map[engine.MessageID][]hold)
+	done := make(map[string]int)
+	holds := make(map[engine.MessageID][]hold)
 	var left atomic.Int64
 	left.Store(groups * each)
 	late := tooLate(t)
@@ -144,7 +155,7 @@ func testConcurrentRedelivery(t testing.TB, e *env) {
 			}
 			mu.Lock()
 			for _, d := range r.Messages {
-				holds[d.ID] = append(holds[d.ID], hold{d.Deadline.Add(-timeout), d.Deadline, d.Receives})
+				holds[d.ID] = append(holds[d.ID], hold{from: d.Deadline.Add(-timeout), to: d.Deadline, receives: d.Receives})
 			}
 			mu.Unlock()
 			if (round+w)%3 == 0 {
@@ -182,7 +193,10 @@ func testConcurrentRedelivery(t testing.TB, e *env) {
 }
 
 func testConcurrentDedup(t testing.TB, e *env) {
-	const workers, ids = 8, 40
+	const (
+		workers = 8
+		ids     = 40
+	)
 	q := e.fifo("q")
 	var stored atomic.Int64
 	var of sync.Map
@@ -211,7 +225,10 @@ func testConcurrentDedup(t testing.TB, e *env) {
 }
 
 func testConcurrentAttempt(t testing.TB, e *env) {
-	const workers, rounds = 6, 20
+	const (
+		workers = 6
+		rounds  = 20
+	)
 	q := e.fifo("q")
 	for round := range rounds {
 		e.push(q, "a1 a2 b1")
@@ -234,7 +251,10 @@ func testConcurrentAttempt(t testing.TB, e *env) {
 // testConcurrentRedrive receives everything as often as it can be: each message
 // exactly twice, then it is a dead letter.
 func testConcurrentRedrive(t testing.TB, e *env) {
-	const workers, n = 6, 120
+	const (
+		workers = 6
+		n       = 120
+	)
 	dead := e.create("dead")
 	q := e.create("q", withRedrive("dead", 2), withTimeout(0))
 	e.sendMany(q, n, func(int) time.Duration { return 0 })
@@ -271,8 +291,12 @@ func testConcurrentRedrive(t testing.TB, e *env) {
 // testConcurrentMove moves messages while others send to the target and
 // receive from it: each arrives once.
 func testConcurrentMove(t testing.TB, e *env) {
-	const n, sent = 300, 100
-	dead, target := e.create("dead"), e.create("target")
+	const (
+		n    = 300
+		sent = 100
+	)
+	dead := e.create("dead")
+	target := e.create("target")
 	e.sendMany(dead, n, func(int) time.Duration { return 0 })
 	task := e.startMove(dead, target, 0)
 	var mu sync.Mutex
@@ -326,7 +350,8 @@ func testConcurrentMove(t testing.TB, e *env) {
 // testConcurrentMovers steps the tasks from several goroutines.
 func testConcurrentMovers(t testing.TB, e *env) {
 	const n = 400
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.sendMany(dead, n, func(int) time.Duration { return 0 })
 	task := e.startMove(dead, target, 0)
 	e.parallel(4, func(int) error {

@@ -35,7 +35,8 @@ func testFIFODelay(t testing.TB, e *env) {
 	e.push(q, "a1 a2 b1")
 	e.wantSizes(q, 0, 0, 3)
 	r := e.receiveAll(engine.ReceiveParams{Queue: q.ID, Max: 10})
-	if want := e.clock.Now().Add(10 * time.Second); len(r.Messages) > 0 || r.More || r.NextDue.IsZero() || r.NextDue.After(want) {
+	want := e.clock.Now().Add(10 * time.Second)
+	if len(r.Messages) > 0 || r.More || r.NextDue.IsZero() || r.NextDue.After(want) {
 		t.Errorf("a receive of delayed messages gave %+v", r)
 	}
 	e.clock.Advance(10*time.Second - time.Millisecond)
@@ -129,9 +130,13 @@ func testFIFODelayFromZero(_ testing.TB, e *env) {
 
 func testFIFODelayOwn(_ testing.TB, e *env) {
 	q := e.fifo("q", withDelay(10*time.Second))
-	long, none := time.Hour, time.Duration(0)
-	first, second, third := grouped("a1"), grouped("b1"), grouped("b2")
-	first.Delay, second.Delay = &long, &none
+	long := time.Hour
+	none := time.Duration(0)
+	first := grouped("a1")
+	second := grouped("b1")
+	third := grouped("b2")
+	first.Delay = &long
+	second.Delay = &none
 	e.sendAll(q, first, second, third)
 	e.wantSizes(q, 0, 0, 3)
 	e.clock.Advance(10 * time.Second)

@@ -76,7 +76,8 @@ func testFIFOReportExpiry(_ testing.TB, e *env) {
 	e.push(q, "a2 a3")
 	e.expectOf(q, 1, time.Hour, "a1")
 	r := e.drain()
-	if at := Epoch.Add(time.Minute); r.Next.IsZero() || r.Next.After(at) {
+	at := Epoch.Add(time.Minute)
+	if r.Next.IsZero() || r.Next.After(at) {
 		e.t.Errorf("the next sweep is announced for %v, want at most %v", r.Next, at)
 	}
 	e.log.take()

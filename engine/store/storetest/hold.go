@@ -28,7 +28,8 @@ func (e *env) wantHeld(p engine.ReceiveParams) {
 	e.t.Helper()
 	e.log.take()
 	got := e.receiveAll(p)
-	if r := e.log.take()[p.Queue]; !reflect.DeepEqual(got, engine.ReceiveResult{}) || r.Ready > 0 {
+	r := e.log.take()[p.Queue]
+	if !reflect.DeepEqual(got, engine.ReceiveResult{}) || r.Ready > 0 {
 		e.t.Fatalf("a receive on hold gave %+v and reported %+v, want nothing", got, r)
 	}
 }

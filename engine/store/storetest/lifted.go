@@ -79,11 +79,13 @@ func testWindows(_ testing.TB, e *env) {
 // testWindowKept has ids end in another order than they were sent in.
 func testWindowKept(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	sent, ends := make(map[string]engine.Sent), make(map[string]time.Time)
+	sent := make(map[string]engine.Sent)
+	ends := make(map[string]time.Time)
 	for _, window := range []time.Duration{time.Hour, 10 * time.Second, engine.DedupWindow, 20 * time.Minute} {
 		e.setWindow(q, window)
 		id := window.String()
-		sent[id], ends[id] = e.sendDup(q, "a1", id, asNew), e.clock.Now().Add(window)
+		sent[id] = e.sendDup(q, "a1", id, asNew)
+		ends[id] = e.clock.Now().Add(window)
 	}
 	e.setWindow(q, 2*time.Minute)
 	for _, id := range []string{"10s", "5m0s", "20m0s", "1h0m0s"} {
@@ -153,7 +155,8 @@ func testOtherDedup(t testing.TB, e *env) {
 }
 
 func testOtherDedupScope(_ testing.TB, e *env) {
-	whole, standard := e.fifo("whole"), e.create("standard")
+	whole := e.fifo("whole")
+	standard := e.create("standard")
 	apart := e.fifo("apart", func(p *engine.CreateQueueParams) { p.DedupPerGroup = true })
 	e.sendAlso(whole, "b1", "y", "x", e.sendDup(whole, "a1", "x", asNew))
 	e.sendAlso(apart, "a1", "z", "x", asNew)

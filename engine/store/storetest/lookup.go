@@ -31,7 +31,8 @@ func testLookup(t testing.TB, e *env) {
 			}
 		}
 	}
-	if found(); e.h.Features.Persistent {
+	found()
+	if e.h.Features.Persistent {
 		e.reopen()
 		found()
 	}

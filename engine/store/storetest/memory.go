@@ -23,7 +23,11 @@ func (*receiver) Waiting(bool) {}
 
 // Messages that do not fit the receiver's memory stay unreceived.
 func testReceiveMemory(t testing.TB, e *env) {
-	const n, size, head = 13, 10_000, 1000
+	const (
+		n    = 13
+		size = 10_000
+		head = 1000
+	)
 	q := e.create("q")
 	if _, err := e.store.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: n, Receiver: &receiver{}}); err != nil {
 		t.Errorf("without messages: %v", err)

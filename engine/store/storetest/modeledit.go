@@ -32,7 +32,8 @@ func (m *Model) Edit(ctx context.Context, p engine.EditParams) (res engine.EditR
 	report := m.settled(q, now)
 	res.Edits = make([]engine.Edited, len(p.Edits))
 	for i, e := range p.Edits {
-		begin, done := q.turn(now), &res.Edits[i]
+		begin := q.turn(now)
+		done := &res.Edits[i]
 		if done.Sent, done.Err = m.edit(q, e, p.InFlight, now); done.Err == nil {
 			report.Ready++
 			m.relined(q, &report, begin, now)
@@ -50,7 +51,8 @@ func (m *Model) edit(q *modelQueue, e engine.Edit, evenHeld bool, now time.Time)
 	if i < 0 {
 		return none, fail(engine.MessageGone, "the message is gone")
 	}
-	msg, target := q.messages[i], m.world.queues[e.Target]
+	msg := q.messages[i]
+	target := m.world.queues[e.Target]
 	switch {
 	case e.Op == engine.EditRelease && msg.place != inFlight:
 		return none, fail(engine.MessageNotInFlight, "the message is not in flight")

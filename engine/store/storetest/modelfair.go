@@ -16,7 +16,8 @@ const (
 
 // noisy returns the groups of a standard queue whose messages go last.
 func (q *modelQueue) noisy(now time.Time) map[string]bool {
-	held, total := make(map[string]int), 0
+	held := make(map[string]int)
+	total := 0
 	for _, msg := range q.messages {
 		if msg.place == inFlight && !q.over(msg, now) {
 			held[msg.Group]++

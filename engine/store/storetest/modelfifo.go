@@ -82,17 +82,22 @@ func (q *modelQueue) line(now time.Time, place func(was *modelGroup, head *model
 		was := q.groups[head.Group]
 		g := &modelGroup{name: head.Group, head: head, open: head.place == visible}
 		groups[g.name] = g
-		switch earliest, latest := place(was, head); {
+		earliest, latest := place(was, head)
+		switch {
 		case !g.open:
 		case was == nil || !was.open:
-			g.earliest, g.latest = earliest, latest
+			g.earliest = earliest
+			g.latest = latest
 		case was.head != head:
-			g.earliest, g.latest = was.earliest, latest
+			g.earliest = was.earliest
+			g.latest = latest
 		default:
-			g.earliest, g.latest = was.earliest, was.latest
+			g.earliest = was.earliest
+			g.latest = was.latest
 		}
 	}
-	q.groups, q.lined = groups, now
+	q.groups = groups
+	q.lined = now
 }
 
 // pass lets time pass in the line.
@@ -170,14 +175,16 @@ func (q *modelQueue) foremost(waiting [][]*modelMessage, rank func(*modelMessage
 			first = latest
 		}
 	}
-	best, bestRank := -1, 0
+	best := -1
+	bestRank := 0
 	for i, run := range waiting {
 		if first.compare(q.groupOf(run).earliest) < 0 {
 			continue
 		}
 		least := rankOf(run, rank)
 		if best < 0 || least < bestRank {
-			best, bestRank = i, least
+			best = i
+			bestRank = least
 		}
 	}
 	return best
@@ -187,7 +194,8 @@ func (q *modelQueue) foremost(waiting [][]*modelMessage, rank func(*modelMessage
 // chosen. A group of which only dead letters were chosen comes before all
 // others.
 func rankOf(run []*modelMessage, rank func(*modelMessage) int) int {
-	least, dead := rankedLast, false
+	least := rankedLast
+	dead := false
 	for _, msg := range run {
 		if r := rank(msg); r >= 0 {
 			least = min(least, r)

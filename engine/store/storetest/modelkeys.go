@@ -24,7 +24,8 @@ func (m *Model) readable(q *modelQueue, offered []*modelMessage, keys []engine.K
 		switch {
 		case waits[msg.Group]:
 		case slices.Contains(keys, msg.Key) && m.deadLetters(q, msg) == nil:
-			waits[msg.Group], first = q.Kind == engine.FIFO, cmp.Or(first, msg.Key)
+			waits[msg.Group] = q.Kind == engine.FIFO
+			first = cmp.Or(first, msg.Key)
 		default:
 			left = append(left, msg)
 		}

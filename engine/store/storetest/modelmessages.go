@@ -24,7 +24,8 @@ func (m *Model) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 	if err := m.world.checkUploads(q, p.Messages, now); err != nil {
 		return nil, err
 	}
-	report, last := m.settled(q, now), q.sequence
+	report := m.settled(q, now)
+	last := q.sequence
 	sent := make([]engine.Sent, 0, len(p.Messages))
 	turns := make(map[string]modelTurn)
 	for _, n := range p.Messages {
@@ -45,7 +46,7 @@ func (m *Model) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 			delay = *n.Delay
 		}
 		q.postpone(msg, delay, &report, now)
-		q.sends[q.dedupKey(msg.Message)] = modelSend{msg.ID, msg.sequence, now, q.DedupWindow()}
+		q.sends[q.dedupKey(msg.Message)] = modelSend{id: msg.ID, sequence: msg.sequence, at: now, window: q.DedupWindow()}
 		sent = append(sent, engine.Sent{ID: msg.ID, Sequence: msg.sequence})
 		if _, known := turns[msg.Group]; !known {
 			turns[msg.Group] = q.turn(now)
@@ -102,7 +103,8 @@ func copyMessage(msg engine.Message) engine.Message {
 // hide puts a message in flight for the timeout, or makes it visible when that
 // is zero.
 func (msg *modelMessage) hide(now time.Time, timeout time.Duration) {
-	msg.place, msg.due = visible, now.Add(timeout)
+	msg.place = visible
+	msg.due = now.Add(timeout)
 	if timeout > 0 {
 		msg.place = inFlight
 	}

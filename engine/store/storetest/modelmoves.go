@@ -117,7 +117,8 @@ func (q *modelQueue) leading(all []*modelMessage, now time.Time) []*modelMessage
 	}
 	hidden := make(map[string]uint64)
 	for _, msg := range q.messages {
-		if first, ok := hidden[msg.Group]; msg.place != visible && !q.over(msg, now) && (!ok || msg.sequence < first) {
+		first, ok := hidden[msg.Group]
+		if msg.place != visible && !q.over(msg, now) && (!ok || msg.sequence < first) {
 			hidden[msg.Group] = msg.sequence
 		}
 	}
@@ -196,7 +197,8 @@ func (m *Model) Move(ctx context.Context) (engine.SweepResult, error) {
 func (m *Model) advance(t *modelMove, now time.Time) {
 	q := m.world.queues[t.queue]
 	m.tell(m.settled(q, now))
-	stop, ends := t.Moved+maxMoved, true
+	stop := t.Moved + maxMoved
+	ends := true
 	if m.pace != nil {
 		stop, ends = m.pace(t.ID)
 	}
@@ -234,12 +236,14 @@ func (m *Model) destination(t *modelMove, q *modelQueue, msg *modelMessage) *mod
 		name = *t.Target
 	}
 	if name == (engine.QueueName{}) {
-		t.Status, t.Failure = engine.MoveFailed, engine.SourceUnknown
+		t.Status = engine.MoveFailed
+		t.Failure = engine.SourceUnknown
 		return nil
 	}
 	target := m.named(name)
 	if target == nil || target.Kind != q.Kind {
-		t.Status, t.Failure = engine.MoveFailed, engine.TargetGone
+		t.Status = engine.MoveFailed
+		t.Failure = engine.TargetGone
 		return nil
 	}
 	if !target.TakesMoved(msg.Large) {
@@ -261,7 +265,8 @@ func (m *Model) moveAs(q, target *modelQueue, msg *modelMessage, n engine.NewMes
 	there := m.settled(target, now)
 	begin := target.turn(now)
 	q.remove(msg)
-	content, delay := copyMessage(n.Message), target.Delay
+	content := copyMessage(n.Message)
+	delay := target.Delay
 	content.ID = engine.MessageID(uuid.New())
 	if target.Kind == engine.FIFO {
 		content.Dedup = content.ID.String()

@@ -17,9 +17,11 @@ func (msg *modelMessage) peeked(bodyBytes int) engine.Peeked {
 	p.Body = p.Body[:min(bodyBytes, len(p.Body))]
 	switch msg.place {
 	case inFlight:
-		p.State, p.Until = engine.StateInFlight, msg.due
+		p.State = engine.StateInFlight
+		p.Until = msg.due
 	case delayed:
-		p.State, p.Until = engine.StateDelayed, msg.due
+		p.State = engine.StateDelayed
+		p.Until = msg.due
 	}
 	return p
 }
@@ -38,7 +40,8 @@ func (m *Model) Peek(ctx context.Context, p engine.PeekParams) (res engine.PeekR
 		return res, err
 	}
 	m.tell(m.settled(q, now))
-	order, bytes := slices.All(q.messages), 0
+	order := slices.All(q.messages)
+	bytes := 0
 	if p.Newest {
 		order = slices.Backward(q.messages)
 	}
@@ -52,7 +55,8 @@ func (m *Model) Peek(ctx context.Context, p engine.PeekParams) (res engine.PeekR
 			break
 		}
 		res.Scanned++
-		if found := msg.peeked(p.BodyBytes); p.State == engine.AnyState || p.State == found.State {
+		found := msg.peeked(p.BodyBytes)
+		if p.State == engine.AnyState || p.State == found.State {
 			res.Messages = append(res.Messages, found)
 			bytes += inlineSize(&msg.Message)
 		}
@@ -73,7 +77,8 @@ func (m *Model) Standing(ctx context.Context, queue engine.QueueID, sequence uin
 	if i < 0 {
 		return st, fail(engine.MessageGone, "the message is gone")
 	}
-	group, fifo := q.messages[i].Group, q.Kind == engine.FIFO
+	group := q.messages[i].Group
+	fifo := q.Kind == engine.FIFO
 	for _, msg := range slices.Backward(q.messages[:i]) {
 		if msg.place == visible && (fifo || msg.here <= keptReturns) {
 			st.Ahead++

@@ -24,7 +24,10 @@ func (b *modelBody) alive(queue engine.QueueID, now time.Time) bool {
 	return b != nil && b.queue == queue && now.Before(b.until)
 }
 
-func (b *modelBody) end(taken bool) { b.until, b.taken = time.Time{}, taken }
+func (b *modelBody) end(taken bool) {
+	b.until = time.Time{}
+	b.taken = taken
+}
 
 // inlineSize returns the size of a message without its pieces.
 func inlineSize(m *engine.Message) int { return m.Size() - m.BodySize() + len(m.Body) }
@@ -48,7 +51,9 @@ func (m *Model) PutChunk(ctx context.Context, p engine.PutChunkParams) error {
 	if err := p.Limits.Check(q.stats.Bytes+queue+size, m.world.accountBytes(q)+account+size); err != nil {
 		return err
 	}
-	b.pieces, b.bytes, b.until = append(b.pieces, slices.Clone(p.Data)), b.bytes+size, now.Add(engine.UploadTimeout)
+	b.pieces = append(b.pieces, slices.Clone(p.Data))
+	b.bytes += size
+	b.until = now.Add(engine.UploadTimeout)
 	m.world.bodies[p.Body] = b
 	return nil
 }
@@ -86,7 +91,8 @@ func (m *Model) DropUpload(ctx context.Context, body engine.BodyID) error {
 	m.world.mu.Lock()
 	defer m.world.mu.Unlock()
 	_, err := m.begin(ctx)
-	if b := m.world.bodies[body]; err == nil && b != nil && !b.taken {
+	b := m.world.bodies[body]
+	if err == nil && b != nil && !b.taken {
 		b.end(false)
 	}
 	return err

@@ -158,13 +158,15 @@ func (m *Model) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 	}
 	report := m.settled(q, now)
 	if q.OnHold && !changed.OnHold {
-		report.Ready, report.Due = len(q.messages), q.next(now)
+		report.Ready = len(q.messages)
+		report.Due = q.next(now)
 	}
 	q.Settings = changed.Settings.Clone()
 	q.Tags = maps.Clone(changed.Tags)
 	if q.Kind == engine.FIFO {
 		m.relay(q, now)
-		report.Ready, report.Due = len(q.inLine(nil, now)), q.next(now)
+		report.Ready = len(q.inLine(nil, now))
+		report.Due = q.next(now)
 	}
 	m.world.change(q.ID)
 	m.tell(report)

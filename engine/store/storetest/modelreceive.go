@@ -25,7 +25,8 @@ func (m *Model) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 	if err != nil || p.Receiver == nil || len(r.Messages) == 0 {
 		return r, err
 	}
-	size, refs := 0, make([]engine.Ref, 0, len(r.Messages))
+	size := 0
+	refs := make([]engine.Ref, 0, len(r.Messages))
 	for i := range r.Messages {
 		size += inlineSize(&r.Messages[i].Message)
 		refs = append(refs, r.Messages[i].Ref)
@@ -79,7 +80,8 @@ func (m *Model) receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 			msg := rest[0]
 			if redrives && m.deadLetters(q, msg) != nil {
 				if len(dead) == maxDeadLetters {
-					q.spent, rest = true, m.passBy(q, rest)
+					q.spent = true
+					rest = m.passBy(q, rest)
 					continue
 				}
 				rest = rest[1:]
@@ -151,7 +153,8 @@ func (m *Model) goOn(q *modelQueue, now time.Time) (more bool) {
 			dead = append(dead, msg)
 		}
 	}
-	if q.spent = len(dead) == maxDeadLetters; len(dead) > 0 {
+	q.spent = len(dead) == maxDeadLetters
+	if len(dead) > 0 {
 		m.tell(m.deadLetter(q, m.deadLetters(q, dead[0]), dead, now), engine.Report{Queue: q.ID})
 	}
 	return q.spent
@@ -196,8 +199,10 @@ func (m *Model) last(msg *modelMessage, noisy map[string]bool) int {
 // older compares the places of two messages of a standard queue, ignoring the
 // noise of their groups.
 func (m *Model) older(a, b *modelMessage) int {
-	aLast, bLast := a.here > keptReturns, b.here > keptReturns
-	aPlace, bPlace := cmp.Or(a.batch, a.sequence), cmp.Or(b.batch, b.sequence)
+	aLast := a.here > keptReturns
+	bLast := b.here > keptReturns
+	aPlace := cmp.Or(a.batch, a.sequence)
+	bPlace := cmp.Or(b.batch, b.sequence)
 	switch {
 	case aLast != bLast && aLast:
 		return 1
@@ -246,8 +251,10 @@ func (m *Model) deliver(q *modelQueue, msg *modelMessage, now time.Time, timeout
 	if msg.receives == 1 {
 		msg.first = now
 	}
-	msg.before, msg.last = msg.last, now
-	msg.touched, msg.passed = false, false
+	msg.before = msg.last
+	msg.last = now
+	msg.touched = false
+	msg.passed = false
 	msg.hide(now, timeout)
 
 	msg.ref = engine.Ref(uuid.NewString())

@@ -74,7 +74,8 @@ func (m *Model) storeRecord(r engine.Record) engine.Record {
 		return r
 	}
 	m.world.versions++
-	r.Version, r.Value = m.world.versions, bytes.Clone(r.Value)
+	r.Version = m.world.versions
+	r.Value = bytes.Clone(r.Value)
 	m.world.records[name] = r
 	return r
 }

@@ -28,8 +28,11 @@ func (m *Model) deadLetter(q, target *modelQueue, dead []*modelMessage, now time
 	for _, msg := range dead {
 		q.remove(msg)
 		letter := m.arrive(target, msg.Message, now)
-		letter.receives, letter.first, letter.source = msg.receives, msg.first, q.Name
-		letter.due, letter.size = now, msg.size
+		letter.receives = msg.receives
+		letter.first = msg.first
+		letter.source = q.Name
+		letter.due = now
+		letter.size = msg.size
 		q.did.DeadLettered++
 		target.did.DeadArrived++
 		if target.Kind == engine.FIFO {

@@ -52,7 +52,8 @@ func (m *Model) Release(ctx context.Context, queue engine.QueueID, refs []engine
 		if err != nil || !latest || msg.place != inFlight {
 			continue
 		}
-		msg.place, msg.due = visible, now
+		msg.place = visible
+		msg.due = now
 		q.did.Undone++
 		msg.delivery = 0
 		msg.receives--

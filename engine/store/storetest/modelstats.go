@@ -32,9 +32,12 @@ func (q *modelQueue) measure() (c engine.Counts, bytes int64) {
 
 // record ends a commit for a queue: what it did goes into the totals and the minute.
 func (w *world) record(q *modelQueue) {
-	s, did, before := &q.stats, q.did, q.stats.Counts
+	s := &q.stats
+	did := q.did
+	before := q.stats.Counts
 	q.did = engine.Totals{}
-	if s.Counts, s.Bytes = q.measure(); did == (engine.Totals{}) && s.Counts == before {
+	s.Counts, s.Bytes = q.measure()
+	if did == (engine.Totals{}) && s.Counts == before {
 		return
 	}
 	w.change(q.ID)
@@ -45,7 +48,8 @@ func (w *world) record(q *modelQueue) {
 	if did.Received > 0 {
 		s.LastReceive = w.latest
 	}
-	if start := w.latest.Truncate(time.Minute); len(s.Minutes) == 0 || s.Minutes[len(s.Minutes)-1].Start.Before(start) {
+	start := w.latest.Truncate(time.Minute)
+	if len(s.Minutes) == 0 || s.Minutes[len(s.Minutes)-1].Start.Before(start) {
 		s.Minutes = append(s.Minutes, engine.Minute{Start: start, Before: before.Level()})
 	}
 	minute := &s.Minutes[len(s.Minutes)-1]
@@ -105,7 +109,8 @@ func (m *Model) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsRe
 	since, malformed := strconv.Atoi(string(p.Since))
 	res.Partial = malformed == nil && since <= m.world.revision
 	for id, revision := range m.world.changed {
-		switch q := m.world.queues[id]; {
+		q := m.world.queues[id]
+		switch {
 		case res.Partial && revision <= since:
 		case res.Partial && q == nil:
 			res.Deleted = append(res.Deleted, id)
@@ -119,7 +124,8 @@ func (m *Model) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsRe
 // figures returns a copy of the queue's figures.
 func (q *modelQueue) figures(minutes bool, now time.Time) engine.QueueStats {
 	s := q.stats
-	s.Queue, s.Minutes = copyQueue(q.Queue), nil
+	s.Queue = copyQueue(q.Queue)
+	s.Minutes = nil
 	if minutes {
 		s.Minutes = mergeMinutes(slices.Clone(q.stats.Minutes), nil, now)
 	}

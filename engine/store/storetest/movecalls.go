@@ -80,7 +80,9 @@ func (e *env) task(q *engine.Queue, task engine.MoveTask) engine.MoveTask {
 func (e *env) wantTask(q *engine.Queue, started engine.MoveTask, status engine.MoveStatus, failure engine.MoveFailure, moved int64) {
 	e.t.Helper()
 	want := started
-	want.Status, want.Failure, want.Moved = status, failure, moved
+	want.Status = status
+	want.Failure = failure
+	want.Moved = moved
 	if d := cmp.Diff(want, e.task(q, started), cmpopts.EquateApproxTime(0)); d != "" {
 		e.t.Fatalf("the task differs (-want +got):\n%s", d)
 	}

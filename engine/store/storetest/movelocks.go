@@ -36,7 +36,8 @@ func (e *env) pushRun(q *engine.Queue, group string, n int) {
 // testMoveHeldHead holds a group's head while a task runs, then releases it.
 // The group must be in order at the target.
 func testMoveHeldHead(_ testing.TB, e *env) {
-	dead, target := e.fifo("dead"), e.fifo("target")
+	dead := e.fifo("dead")
+	target := e.fifo("target")
 	e.push(dead, "a1 b1 a2 b2")
 	held := e.expectOf(dead, 1, time.Minute, "a1")
 	task := e.startMove(dead, target, 0)
@@ -52,7 +53,8 @@ func testMoveHeldHead(_ testing.TB, e *env) {
 }
 
 func testMoveHeldMiddle(_ testing.TB, e *env) {
-	dead, target := e.fifo("dead"), e.fifo("target")
+	dead := e.fifo("dead")
+	target := e.fifo("target")
 	e.push(dead, "a1 a2 a3 a4")
 	got := e.expectOf(dead, 2, time.Minute, "a1 a2")
 	e.change(dead, engine.StaleFails, 0, refsOf(got[:1]), ok)
@@ -84,7 +86,8 @@ func testMoveDelayedHead(_ testing.TB, e *env) {
 }
 
 func testMoveGroupFreed(_ testing.TB, e *env) {
-	dead, target := e.fifo("dead"), e.fifo("target")
+	dead := e.fifo("dead")
+	target := e.fifo("target")
 	e.push(dead, "a1 a2 b1 b2 b3")
 	e.expectOf(dead, 1, 1500*time.Millisecond, "a1")
 	task := e.startMove(dead, target, 1)
@@ -97,7 +100,8 @@ func testMoveGroupFreed(_ testing.TB, e *env) {
 }
 
 func testMoveExpiredHead(_ testing.TB, e *env) {
-	dead, target := e.fifo("dead", withRetention(time.Minute)), e.fifo("target")
+	dead := e.fifo("dead", withRetention(time.Minute))
+	target := e.fifo("target")
 	e.push(dead, "a1")
 	e.clock.Advance(30 * time.Second)
 	e.push(dead, "a2 a3")
@@ -112,8 +116,12 @@ func testMoveExpiredHead(_ testing.TB, e *env) {
 // testMoveBehindMany puts several movable groups behind a locked group that is
 // longer than one step can scan.
 func testMoveBehindMany(t testing.TB, e *env) {
-	const locked, groups = 1500, 40
-	dead, target := e.fifo("dead"), e.fifo("target")
+	const (
+		locked = 1500
+		groups = 40
+	)
+	dead := e.fifo("dead")
+	target := e.fifo("target")
 	e.pushRun(dead, "a", locked)
 	held := e.expectOf(dead, 1, time.Hour, "a0")
 	want := make(map[string]string)
@@ -142,7 +150,8 @@ func testMoveBehindMany(t testing.TB, e *env) {
 }
 
 func testMoveLockedRate(_ testing.TB, e *env) {
-	dead, target := e.fifo("dead"), e.fifo("target")
+	dead := e.fifo("dead")
+	target := e.fifo("target")
 	e.pushRun(dead, "a", 300)
 	e.expectOf(dead, 1, time.Hour, "a0")
 	e.push(dead, "b1 b2 b3")

@@ -42,7 +42,8 @@ func testMoveLater(_ testing.TB, e *env) {
 }
 
 func testMoveHidden(_ testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.send(dead, "a b c")
 	held := e.expectOf(dead, 2, time.Minute, "a b")
 	e.sendLater(dead, time.Minute, "d")
@@ -61,7 +62,8 @@ func testMoveHidden(_ testing.TB, e *env) {
 }
 
 func testMoveFreed(_ testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.send(dead, "a b c")
 	e.expectOf(dead, 1, time.Second, "a")
 	task := e.startMove(dead, target, 1)
@@ -80,7 +82,8 @@ func testMoveFreed(_ testing.TB, e *env) {
 // not much less.
 func testMoveRate(t testing.TB, e *env) {
 	for _, rate := range []int{1, 2, 10, 100} {
-		dead, target := e.create(fmt.Sprint("dead", rate)), e.create(fmt.Sprint("target", rate))
+		dead := e.create(fmt.Sprint("dead", rate))
+		target := e.create(fmt.Sprint("target", rate))
 		n := 4 * rate
 		e.sendMany(dead, n, func(int) time.Duration { return 0 })
 		task := e.startMove(dead, target, rate)
@@ -106,7 +109,8 @@ func testMoveRate(t testing.TB, e *env) {
 }
 
 func testMovePause(t testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.sendMany(dead, 50, func(int) time.Duration { return 0 })
 	task := e.startMove(dead, target, 2)
 	e.moveAll()
@@ -120,7 +124,8 @@ func testMovePause(t testing.TB, e *env) {
 
 func testMoveMany(t testing.TB, e *env) {
 	const n = 2500
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.sendMany(dead, n, func(int) time.Duration { return 0 })
 	task := e.startMove(dead, target, 0)
 	e.moveAll()
@@ -135,12 +140,15 @@ func testMoveMany(t testing.TB, e *env) {
 
 func testMoveWhole(t testing.TB, e *env) {
 	const n = 400
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.sendMany(dead, n, func(int) time.Duration { return 0 })
 	task := e.startMove(dead, target, 0)
 	for range maxSweeps {
 		r := e.moveOn()
-		from, to, moved := e.counts(dead), e.counts(target), e.task(dead, task).Moved
+		from := e.counts(dead)
+		to := e.counts(target)
+		moved := e.task(dead, task).Moved
 		if from.Visible != n-moved || to.Visible != moved {
 			t.Fatalf("the task has moved %d of %d; the source has %d, the target %d", moved, n, from.Visible, to.Visible)
 		}

@@ -36,7 +36,8 @@ func moveTests() []test {
 }
 
 func testMoveAll(t testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.sendMany(dead, 25, func(int) time.Duration { return 0 })
 	e.clock.Advance(time.Second)
 	task := e.startMove(dead, target, 0)
@@ -60,7 +61,9 @@ func testMoveAll(t testing.TB, e *env) {
 func testMoveIdentity(t testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead")
 	n := message("body")
-	n.Sender, n.Trace, n.Group = "me", "trace", "group"
+	n.Sender = "me"
+	n.Trace = "trace"
+	n.Group = "group"
 	n.Attributes = []engine.Attribute{{Name: "b", Type: "Binary", Value: []byte{0}}, {Name: "a", Type: "Number.x", Value: []byte("1")}}
 	e.sendAll(q, n)
 	e.expectFor(q, 0, "body")
@@ -84,7 +87,8 @@ func testMoveIdentity(t testing.TB, e *env) {
 }
 
 func testMoveRefs(_ testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.send(dead, "a")
 	held := refsOf(e.expectFor(dead, 0, "a"))
 	e.startMove(dead, target, 0)
@@ -153,7 +157,8 @@ func testMoveOriginRecreated(_ testing.TB, e *env) {
 }
 
 func testMoveTargetGone(_ testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.send(dead, "a b c d")
 	task := e.startMove(dead, target, 1)
 	e.moveUntil(e.clock.Now().Add(1500*time.Millisecond), func() {})
@@ -174,7 +179,8 @@ func testMoveTargetGone(_ testing.TB, e *env) {
 }
 
 func testMoveTargetKind(_ testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.send(dead, "a")
 	task := e.startMove(dead, target, 0)
 	e.delete(target)
@@ -186,7 +192,8 @@ func testMoveTargetKind(_ testing.TB, e *env) {
 }
 
 func testMoveOrder(_ testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.send(dead, "a b c d e")
 	for range 2 {
 		e.expectOf(dead, 2, 0, "a b")
@@ -199,7 +206,8 @@ func testMoveOrder(_ testing.TB, e *env) {
 }
 
 func testMoveEmpty(_ testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	task := e.startMove(dead, target, 0)
 	e.moveAll()
 	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 0)
@@ -213,7 +221,8 @@ func testMoveEmpty(_ testing.TB, e *env) {
 }
 
 func testMoveExpired(_ testing.TB, e *env) {
-	dead, target := e.create("dead", withRetention(time.Minute)), e.create("target")
+	dead := e.create("dead", withRetention(time.Minute))
+	target := e.create("target")
 	e.send(dead, "a b")
 	e.clock.Advance(30 * time.Second)
 	e.send(dead, "c")
@@ -228,7 +237,8 @@ func testMoveExpired(_ testing.TB, e *env) {
 }
 
 func testMoveRetention(_ testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target", withRetention(time.Minute))
+	dead := e.create("dead")
+	target := e.create("target", withRetention(time.Minute))
 	e.send(dead, "a")
 	e.clock.Advance(time.Hour)
 	e.startMove(dead, target, 0)
@@ -243,7 +253,8 @@ func testMoveRetention(_ testing.TB, e *env) {
 }
 
 func testMoveDelay(_ testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target", withDelay(10*time.Second))
+	dead := e.create("dead")
+	target := e.create("target", withDelay(10*time.Second))
 	e.send(dead, "a")
 	e.startMove(dead, target, 0)
 	e.log.take()
@@ -276,7 +287,8 @@ func testMoveReceives(_ testing.TB, e *env) {
 }
 
 func testMoveReports(_ testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.send(dead, "a b c")
 	e.startMove(dead, target, 0)
 	e.expect(target, "")
@@ -286,7 +298,8 @@ func testMoveReports(_ testing.TB, e *env) {
 }
 
 func testMoveFIFO(_ testing.TB, e *env) {
-	dead, target := e.fifo("dead"), e.fifo("target")
+	dead := e.fifo("dead")
+	target := e.fifo("target")
 	n := withDedup("a1", "x")
 	e.sendAll(dead, n)
 	e.push(dead, "b1 a2 b2 a3")
@@ -339,7 +352,8 @@ func isRest(bodies, of string) bool { return strings.HasSuffix(of, bodies) }
 // next task moves them.
 func testMoveReleased(_ testing.TB, e *env) {
 	for _, kind := range kinds {
-		q, target := e.kind(kind, kind), e.kind(kind, kind+"-target")
+		q := e.kind(kind, kind)
+		target := e.kind(kind, kind+"-target")
 		e.sendAll(q, grouped("a1"), grouped("b1"))
 		held := e.expectOf(q, 2, time.Hour, "a1 b1")
 		e.sendAll(q, grouped("c1"))
@@ -372,7 +386,8 @@ func testMoveReleased(_ testing.TB, e *env) {
 // its group.
 func testMoveBehindExpired(_ testing.TB, e *env) {
 	for _, kind := range kinds {
-		q, target := e.kind(kind, kind, withRetention(time.Hour)), e.kind(kind, kind+"-target")
+		q := e.kind(kind, kind, withRetention(time.Hour))
+		target := e.kind(kind, kind+"-target")
 		e.sendAll(q, grouped("a1"))
 		e.clock.Advance(time.Minute)
 		e.sendAll(q, grouped("a2"))

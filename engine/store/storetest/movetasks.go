@@ -24,7 +24,8 @@ func moveTaskTests() []test {
 }
 
 func testTaskCancel(t testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.send(dead, "a b c d e")
 	task := e.startMove(dead, target, 1)
 	e.moveOn()
@@ -53,7 +54,8 @@ func testTaskCancel(t testing.TB, e *env) {
 }
 
 func testTaskCancelErrors(_ testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.send(dead, "a")
 	_, err := e.cancelMove(dead, engine.MoveTask{ID: engine.MoveID(uuid.New())})
 	e.wantCode("CancelMove of no task", err, engine.MoveNotFound)
@@ -75,7 +77,8 @@ func testTaskCancelErrors(_ testing.TB, e *env) {
 }
 
 func testTaskActive(t testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.send(dead, "a b c")
 	task := e.startMove(dead, target, 1)
 	p := engine.StartMoveParams{Source: dead.ID, Target: &target.Name}
@@ -95,11 +98,15 @@ func testTaskActive(t testing.TB, e *env) {
 }
 
 func testTaskSources(_ testing.TB, e *env) {
-	a, b, c, target := e.create("a"), e.create("b"), e.create("c"), e.create("target")
+	a := e.create("a")
+	b := e.create("b")
+	c := e.create("c")
+	target := e.create("target")
 	e.sendMany(a, 150, func(int) time.Duration { return 0 })
 	e.send(b, "b1 b2 b3 b4")
 	e.send(c, "c1")
-	first, slow := e.startMove(a, target, 0), e.startMove(b, target, 1)
+	first := e.startMove(a, target, 0)
+	slow := e.startMove(b, target, 1)
 	failing := e.startMove(c, nil, 0)
 	e.moveAll()
 	e.wantTask(a, first, engine.MoveCompleted, engine.NoFailure, 150)
@@ -111,9 +118,11 @@ func testTaskSources(_ testing.TB, e *env) {
 }
 
 func testTaskErrors(t testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.send(dead, "a")
-	nobody, region := named("nobody"), target.Name
+	nobody := named("nobody")
+	region := target.Name
 	region.Region = "eu-west-1"
 	e.startMoveCode(engine.StartMoveParams{Source: dead.ID, Target: &nobody}, engine.QueueNotFound)
 	e.startMoveCode(engine.StartMoveParams{Source: dead.ID, Target: &region}, engine.QueueNotFound)
@@ -130,7 +139,9 @@ func testTaskErrors(t testing.TB, e *env) {
 }
 
 func testTaskList(t testing.TB, e *env) {
-	dead, target, other := e.create("dead"), e.create("target"), e.create("other")
+	dead := e.create("dead")
+	target := e.create("target")
+	other := e.create("other")
 	if all := e.tasks(dead, 10); len(all) != 0 {
 		t.Errorf("a new queue has the tasks %+v", all)
 	}
@@ -158,7 +169,8 @@ func testTaskList(t testing.TB, e *env) {
 }
 
 func testTaskKept(t testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	var started []engine.MoveTask
 	for range 13 {
 		started = append(started, e.startMove(dead, target, 0))
@@ -178,7 +190,8 @@ func testTaskKept(t testing.TB, e *env) {
 }
 
 func testTaskSourceDeleted(t testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.send(dead, "a b c")
 	e.startMove(dead, target, 1)
 	e.moveOn()
@@ -202,7 +215,8 @@ func testTaskSourceDeleted(t testing.TB, e *env) {
 }
 
 func testTaskSnapshots(t testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.send(dead, "a b")
 	name := target.Name
 	task, err := e.store.StartMove(t.Context(), engine.StartMoveParams{Source: dead.ID, Target: &name})

@@ -16,7 +16,8 @@ var errNeighbour = errors.New("refused")
 func (e *env) failBeside(q *engine.Queue, i int) error {
 	ctx := e.t.Context()
 	change := func(q *engine.Queue) error {
-		q.Tags, q.Retention = map[string]string{"spoilt": "yes"}, time.Millisecond
+		q.Tags = map[string]string{"spoilt": "yes"}
+		q.Retention = time.Millisecond
 		if i%5 == 0 {
 			panic("in Change")
 		}
@@ -57,7 +58,10 @@ func (e *env) failBeside(q *engine.Queue, i int) error {
 // testConcurrentFailures mixes calls that fail with calls that succeed: a store
 // that runs several in one transaction must keep them apart.
 func testConcurrentFailures(t testing.TB, e *env) {
-	const workers, rounds = 8, 50
+	const (
+		workers = 8
+		rounds  = 50
+	)
 	q := e.create("q")
 	e.delete(e.create("deleted"))
 	e.purge(q)

@@ -27,7 +27,8 @@ func orderTests() []test {
 }
 
 func testOldestFirst(_ testing.TB, e *env) {
-	q, other := e.create("q"), e.create("other")
+	q := e.create("q")
+	other := e.create("other")
 	for i := range 30 {
 		e.send(q, fmt.Sprint(i))
 		e.send(other, fmt.Sprint(100+i))
@@ -44,7 +45,8 @@ func testOrderSameInstant(_ testing.TB, e *env) {
 	q := e.create("q")
 	var want []string
 	for i := range 50 {
-		a, b := fmt.Sprintf("%d.0", i), fmt.Sprintf("%d.1", i)
+		a := fmt.Sprintf("%d.0", i)
+		b := fmt.Sprintf("%d.1", i)
 		e.send(q, a+" "+b)
 		want = append(want, a, b)
 	}

@@ -30,7 +30,8 @@ func peekTests() []test {
 // peek returns all pages of a peek, with whole bodies.
 func (e *env) peek(q *engine.Queue, p engine.PeekParams) (all []engine.Peeked) {
 	e.t.Helper()
-	p.Queue, p.BodyBytes = q.ID, engine.WholeBody
+	p.Queue = q.ID
+	p.BodyBytes = engine.WholeBody
 	if p.Limit == 0 {
 		p.Limit = engine.MaxPeek
 	}
@@ -88,7 +89,8 @@ func testPeekChangesNothing(t testing.TB, e *env) {
 }
 
 func testPeekOrder(_ testing.TB, e *env) {
-	q, other := e.create("q"), e.create("other")
+	q := e.create("q")
+	other := e.create("other")
 	a := e.send(q, "a")[0].Sequence
 	e.sendLater(q, time.Minute, "b")
 	foreign := e.send(other, "u v w x y z")[5].Sequence
@@ -131,8 +133,11 @@ func testPeekFIFODelay(_ testing.TB, e *env) {
 
 func testPeekDeadLetter(t testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead", withRetention(time.Hour))
-	n, start := message("body"), e.clock.Now()
-	n.Sender, n.Trace, n.Attributes = "me", "trace", []engine.Attribute{{Name: "n", Type: "String", Value: []byte("v")}}
+	n := message("body")
+	start := e.clock.Now()
+	n.Sender = "me"
+	n.Trace = "trace"
+	n.Attributes = []engine.Attribute{{Name: "n", Type: "String", Value: []byte("v")}}
 	e.sendAll(q, n)
 	for _, bodies := range []string{"body", ""} {
 		e.clock.Advance(time.Second)
@@ -176,11 +181,13 @@ func testPeekHides(t testing.TB, e *env) {
 }
 
 func testPeekBytes(t testing.TB, e *env) {
-	q, body := e.create("q"), strings.Repeat("ü", engine.MaxPeekBytes/8)
+	q := e.create("q")
+	body := strings.Repeat("ü", engine.MaxPeekBytes/8)
 	e.sendAll(q, message(body), message(body), message(body), message(body), message("last"))
 	for _, cut := range []int{0, 3} {
 		page, err := e.store.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 10, BodyBytes: cut})
-		if n := len(page.Messages); err != nil || n < 1 || n > 4 || page.Next == 0 {
+		n := len(page.Messages)
+		if err != nil || n < 1 || n > 4 || page.Next == 0 {
 			t.Fatalf("got %d messages, next %d, %v; want 1 to 4 and a next page", n, page.Next, err)
 		}
 		if m := page.Messages[0]; m.Body != body[:cut] || m.BodyBytes != len(body) {

@@ -88,7 +88,8 @@ func (e *env) wantWhole(body *engine.LargeBody) {
 	e.drain()
 	for i := range body.Chunks() {
 		got, err := e.store.Chunk(e.t.Context(), body.ID, i)
-		if want := pieceOf(body, i); err != nil || !bytes.Equal(got, want) {
+		want := pieceOf(body, i)
+		if err != nil || !bytes.Equal(got, want) {
 			e.t.Fatalf("piece %d is %q (%v), want %q", i, got, err, want)
 		}
 		clear(got)

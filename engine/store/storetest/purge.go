@@ -113,7 +113,8 @@ func testPurgeCooldown(t testing.TB, e *env) {
 }
 
 func testPurgeCooldownQueue(t testing.TB, e *env) {
-	q, other := e.create("q"), e.create("other")
+	q := e.create("q")
+	other := e.create("other")
 	e.purge(q)
 	if err := e.purgeWith(other); err != nil {
 		t.Errorf("PurgeQueue of another queue: %v", err)

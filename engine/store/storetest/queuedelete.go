@@ -10,7 +10,8 @@ import (
 )
 
 func testDelete(t testing.TB, e *env) {
-	q, other := e.create("q"), e.create("other")
+	q := e.create("q")
+	other := e.create("other")
 	e.send(q, "a b c")
 	e.send(other, "x")
 	held := e.receive(q, 1)
@@ -123,10 +124,12 @@ func queueCalls(id engine.QueueID, ref engine.Ref) map[string]func(context.Conte
 }
 
 func testCallsOnDeleted(t testing.TB, e *env) {
-	deleted, renewed := e.create("deleted"), e.create("renewed")
+	deleted := e.create("deleted")
+	renewed := e.create("renewed")
 	e.send(deleted, "a")
 	e.send(renewed, "a")
-	ref, renewedRef := e.one(deleted, "a").Ref, e.one(renewed, "a").Ref
+	ref := e.one(deleted, "a").Ref
+	renewedRef := e.one(renewed, "a").Ref
 	e.delete(deleted)
 	e.delete(renewed)
 	heir := e.create("renewed")

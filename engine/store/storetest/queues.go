@@ -111,8 +111,12 @@ func testCreateExisting(t testing.TB, e *env) {
 }
 
 func testCreateCopies(t testing.TB, e *env) {
-	settings, tags := fullSettings(), map[string]string{"k": "v"}
-	q := e.create("q", func(p *engine.CreateQueueParams) { p.Settings, p.Tags = settings, tags })
+	settings := fullSettings()
+	tags := map[string]string{"k": "v"}
+	q := e.create("q", func(p *engine.CreateQueueParams) {
+		p.Settings = settings
+		p.Tags = tags
+	})
 	settings.Redrive.MaxReceives = 99
 	settings.Extra["Policy"] = "changed"
 	maps.Copy(tags, map[string]string{"k": "changed", "more": "x"})
@@ -239,7 +243,8 @@ func testUnknownName(t testing.TB, e *env) {
 
 func testIdentity(t testing.TB, e *env) {
 	form := regexp.MustCompile(`^que_[a-z0-9]{12}$`)
-	ids, slugs := map[engine.QueueID]bool{{}: true}, map[string]bool{}
+	ids := map[engine.QueueID]bool{{}: true}
+	slugs := map[string]bool{}
 	for range 20 {
 		q := e.create("q")
 		if ids[q.ID] {
@@ -248,7 +253,8 @@ func testIdentity(t testing.TB, e *env) {
 		if !form.MatchString(q.Slug) || slugs[q.Slug] {
 			t.Errorf("slug %q has a bad form or was given twice", q.Slug)
 		}
-		ids[q.ID], slugs[q.Slug] = true, true
+		ids[q.ID] = true
+		slugs[q.Slug] = true
 		e.delete(q)
 	}
 }

@@ -141,7 +141,8 @@ func (e *env) wantNextDue(q *engine.Queue, in time.Duration) {
 		e.t.Fatalf("received %q, want nothing", bodiesOf(r.Messages))
 	}
 	now := e.clock.Now()
-	if want := now.Add(in); r.NextDue.IsZero() || r.NextDue.After(want) || !r.NextDue.After(now) {
+	want := now.Add(in)
+	if r.NextDue.IsZero() || r.NextDue.After(want) || !r.NextDue.After(now) {
 		e.t.Fatalf("it is %v and the next message falls due at %v, NextDue is %v", now, want, r.NextDue)
 	}
 }

@@ -170,7 +170,10 @@ func testRecordValue(_ testing.TB, e *env) {
 
 // testRecordRace counts up in a record from many goroutines: no count is lost.
 func testRecordRace(t testing.TB, e *env) {
-	const workers, each = 6, 20
+	const (
+		workers = 6
+		each    = 20
+	)
 	e.put(record("a", "n", strings.Repeat("x", 0)))
 	e.parallel(workers, func(int) error {
 		for done := 0; done < each; {
@@ -199,7 +202,8 @@ func testRecordRestart(_ testing.TB, e *env) {
 	if !e.h.Features.Persistent {
 		return
 	}
-	kept, gone := e.put(record("a", "kept", "v")), e.put(record("a", "gone", "v"))
+	kept := e.put(record("a", "kept", "v"))
+	gone := e.put(record("a", "gone", "v"))
 	gone.Value = nil
 	e.put(gone)
 	e.reopen()

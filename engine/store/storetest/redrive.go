@@ -91,7 +91,10 @@ func testRedriveKept(t testing.TB, e *env) {
 	dead := e.create("dead", withDelay(time.Hour))
 	q := e.create("q", withRedrive("dead", 2))
 	n := message("body")
-	n.Sender, n.Trace, n.Group, n.Dedup = "me", "trace", "group", "dedup"
+	n.Sender = "me"
+	n.Trace = "trace"
+	n.Group = "group"
+	n.Dedup = "dedup"
 	n.Attributes = []engine.Attribute{{Name: "b", Type: "Binary", Value: []byte{0, 1}}, {Name: "a", Type: "Number.x", Value: []byte("1")}}
 	e.sendAll(q, n)
 	sent := e.clock.Now()
@@ -290,7 +293,8 @@ func testRedriveHandle(_ testing.TB, e *env) {
 	e.send(q, "a b")
 	held := e.expectFor(q, 0, "a b")
 	e.expectLook(q, 10, 0, "")
-	gone, invalid := int(engine.MessageGone), int(engine.InvalidReceipt)
+	gone := int(engine.MessageGone)
+	invalid := int(engine.InvalidReceipt)
 	for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs} {
 		e.ack(q, rule, refsOf(held), gone, gone)
 		e.change(q, rule, time.Hour, refsOf(held), gone, gone)
@@ -324,7 +328,8 @@ func testRedriveNeverInBoth(t testing.TB, e *env) {
 	e.sendMany(q, n, func(int) time.Duration { return 0 })
 	for range 2 * n {
 		e.receiveFor(q, 1, time.Hour)
-		a, b := e.counts(q), e.counts(dead)
+		a := e.counts(q)
+		b := e.counts(dead)
 		if total := a.Visible + a.InFlight + b.Visible; total != 2*n {
 			t.Fatalf("%d messages in both queues, want %d: %+v, %+v", total, 2*n, a, b)
 		}

@@ -33,12 +33,14 @@ func (e *env) spentGroups(q *engine.Queue, n int) []engine.Delivery {
 // others that a receive has skipped: the next one of the group is received.
 func testRedriveNewHead(_ testing.TB, e *env) {
 	const n = 250
-	dead, q := e.fifo("dead"), e.fifo("q")
+	dead := e.fifo("dead")
+	q := e.fifo("q")
 	held := e.spentGroups(q, n)
 	e.setRedrive(q, dead.Name.Name, 1)
 	e.expectLook(q, 10, time.Hour, "")
 	m := message("good")
-	m.Group, m.Dedup = held[n-10].Group, "good"
+	m.Group = held[n-10].Group
+	m.Dedup = "good"
 	e.sendAll(q, m)
 	e.ackAll(q, held[n-10:n-9])
 	e.expectLook(q, 10, time.Hour, "good")
@@ -47,7 +49,8 @@ func testRedriveNewHead(_ testing.TB, e *env) {
 // testRedriveRaised raises the receive limit while many dead letters are
 // pending. Messages below the new limit are received again.
 func testRedriveRaised(_ testing.TB, e *env) {
-	dead, q := e.fifo("dead"), e.fifo("q")
+	dead := e.fifo("dead")
+	q := e.fifo("q")
 	e.push(q, "once")
 	once := e.receiveFor(q, 1, time.Hour)
 	e.spentGroups(q, 250)

@@ -68,7 +68,8 @@ func testRedriveFIFOOrder(_ testing.TB, e *env) {
 func testRedriveFIFOKept(t testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead", asFIFO, withRetention(time.Hour))
 	n := withDedup("a1", "x")
-	n.Sender, n.Trace = "me", "trace"
+	n.Sender = "me"
+	n.Trace = "trace"
 	n.Attributes = []engine.Attribute{{Name: "n", Type: "String", Value: []byte("v")}}
 	e.sendAll(q, n)
 	e.clock.Advance(20 * time.Minute)

@@ -16,12 +16,14 @@ import (
 // not in force yet.
 func (e *env) mixed(kind string, n int) (q, dead *engine.Queue) {
 	e.t.Helper()
-	dead, q = e.kind(kind, kind+"-dead"), e.kind(kind, kind)
+	dead = e.kind(kind, kind+"-dead")
+	q = e.kind(kind, kind)
 	batch := func(name string, n int) {
 		var messages []engine.NewMessage
 		for i := range n {
 			m := grouped(fmt.Sprint(name, i))
-			if m.Group = fmt.Sprint(name, i%40); kind == "plain" {
+			m.Group = fmt.Sprint(name, i%40)
+			if kind == "plain" {
 				m.Group = ""
 			}
 			messages = append(messages, m)
@@ -109,7 +111,8 @@ func testRedriveGetThrough(t testing.TB, e *env) {
 // good ones, three before them and two behind.
 func (e *env) ten(kind string) (q, dead *engine.Queue) {
 	e.t.Helper()
-	dead, q = e.kind(kind, kind+"-dead"), e.kind(kind, kind, withRedrive(kind+"-dead", 1))
+	dead = e.kind(kind, kind+"-dead")
+	q = e.kind(kind, kind, withRedrive(kind+"-dead", 1))
 	send := func(bodies string) {
 		if kind == "plain" {
 			e.send(q, bodies)
@@ -165,7 +168,8 @@ func testRedriveTenRace(t testing.TB, e *env) {
 					return err
 				}
 				for _, d := range r.Messages {
-					if good.Add(1); d.Receives > 1 {
+					good.Add(1)
+					if d.Receives > 1 {
 						bad.Add(1)
 					}
 				}
@@ -199,14 +203,19 @@ func testRedriveRank(_ testing.TB, e *env) {
 // moves. Behind them are some that may still be received, which have come from
 // the same queue.
 func testRedriveChainMany(t testing.TB, e *env) {
-	const n, good = 250, 10
+	const (
+		n    = 250
+		good = 10
+	)
 	for _, kind := range kinds {
-		last, middle := e.kind(kind, kind+"-last"), e.kind(kind, kind+"-middle")
+		last := e.kind(kind, kind+"-last")
+		middle := e.kind(kind, kind+"-middle")
 		q := e.kind(kind, kind, withRedrive(middle.Name.Name, 1))
 		var messages []engine.NewMessage
 		for i := range n + good {
 			m := grouped(fmt.Sprint(i))
-			if m.Group = fmt.Sprint("g", i); kind == "plain" {
+			m.Group = fmt.Sprint("g", i)
+			if kind == "plain" {
 				m.Group = ""
 			}
 			messages = append(messages, m)

@@ -58,7 +58,8 @@ func testRedriveRecreated(_ testing.TB, e *env) {
 }
 
 func testRedriveKind(_ testing.TB, e *env) {
-	fifo, standard := e.fifo("fifo"), e.create("standard")
+	fifo := e.fifo("fifo")
+	standard := e.create("standard")
 	a := e.create("a", withRedrive("fifo", 1))
 	b := e.fifo("b", withRedrive("standard", 1))
 	e.send(a, "a1")
@@ -103,7 +104,8 @@ func testRedriveSource(_ testing.TB, e *env) {
 }
 
 func testRedriveChanged(_ testing.TB, e *env) {
-	dead, other := e.create("dead"), e.create("other")
+	dead := e.create("dead")
+	other := e.create("other")
 	q := e.create("q", withTimeout(0))
 	e.send(q, "a")
 	for range 2 {

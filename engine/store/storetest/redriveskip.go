@@ -104,7 +104,8 @@ func (s *skipWalk) send(n int) {
 	var messages []engine.NewMessage
 	for range n {
 		m := grouped(fmt.Sprint(s.sent))
-		if m.Group = ""; s.grouped {
+		m.Group = ""
+		if s.grouped {
 			m.Group = fmt.Sprint("g", s.sent%skipGroups)
 		}
 		s.messages = append(s.messages, &skipMessage{body: m.Body, group: m.Group})
@@ -135,7 +136,10 @@ func (s *skipWalk) receive(n int, timeout time.Duration) (received []*skipMessag
 		case here && s.spent(m):
 			s.e.t.Fatalf("%s: %s was received %d times, and the limit is %d", s.name, m.body, m.receives+1, s.limit)
 		case here:
-			m.receives, m.ref, m.held, m.mayBeGone = m.receives+1, ref, timeout > 0, false
+			m.receives++
+			m.ref = ref
+			m.held = timeout > 0
+			m.mayBeGone = false
 			received = append(received, m)
 		case len(got) < n && !r.More && !m.held && !m.mayBeGone && !blocked[m.group]:
 			s.e.t.Fatalf("%s: received %d messages and no more, but %s can be received", s.name, len(got), m.body)
@@ -156,7 +160,9 @@ func (s *skipWalk) release(messages ...*skipMessage) {
 	var refs []engine.Ref
 	for _, m := range messages {
 		refs = append(refs, m.ref)
-		m.receives, m.held, m.ref = m.receives-1, false, ""
+		m.receives--
+		m.held = false
+		m.ref = ""
 	}
 	s.e.release(s.q, refs...)
 }
@@ -167,7 +173,9 @@ func (s *skipWalk) settle() {
 	i := s.rng.IntN(len(s.messages))
 	m := s.messages[i]
 	var err error
-	switch ctx, way := s.e.t.Context(), s.rng.IntN(3); {
+	ctx := s.e.t.Context()
+	way := s.rng.IntN(3)
+	switch {
 	case m.ref == "":
 	case m.held && way == 0:
 		s.release(m)

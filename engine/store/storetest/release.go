@@ -111,10 +111,12 @@ func testReleaseVisible(_ testing.TB, e *env) {
 }
 
 func testReleaseOthers(_ testing.TB, e *env) {
-	q, other := e.create("q"), e.create("other")
+	q := e.create("q")
+	other := e.create("other")
 	e.send(q, "acked purged")
 	e.send(other, "x")
-	got, foreign := e.expect(q, "acked purged"), e.one(other, "x")
+	got := e.expect(q, "acked purged")
+	foreign := e.one(other, "x")
 	e.ack(q, engine.StaleFails, refsOf(got[:1]), ok)
 	e.purge(q)
 	e.send(q, "a b")

@@ -28,7 +28,9 @@ func reopenTests() []test {
 
 func testReopenQueues(t testing.TB, e *env) {
 	full := e.create("full", func(p *engine.CreateQueueParams) {
-		p.Settings, p.Tags, p.Kind = fullSettings(), map[string]string{"k": "v", "": "ü"}, engine.Standard
+		p.Settings = fullSettings()
+		p.Tags = map[string]string{"k": "v", "": "ü"}
+		p.Kind = engine.Standard
 	})
 	changed := e.create("changed")
 	e.create("deleted")
@@ -37,7 +39,8 @@ func testReopenQueues(t testing.TB, e *env) {
 	changed, err := e.store.UpdateQueue(t.Context(), engine.UpdateQueueParams{
 		Queue: changed.ID, Touch: true,
 		Change: func(q *engine.Queue) error {
-			q.Settings, q.Tags = fullSettings(), map[string]string{"x": ""}
+			q.Settings = fullSettings()
+			q.Tags = map[string]string{"x": ""}
 			return nil
 		},
 	})
@@ -59,7 +62,10 @@ func testReopenQueues(t testing.TB, e *env) {
 func testReopenMessages(t testing.TB, e *env) {
 	q := e.create("q")
 	n := message("a")
-	n.Sender, n.Trace, n.Group, n.Dedup = "me", "trace", "group", "dedup"
+	n.Sender = "me"
+	n.Trace = "trace"
+	n.Group = "group"
+	n.Dedup = "dedup"
 	n.Attributes = []engine.Attribute{{Name: "n", Type: "Binary.x", Value: []byte{0, 1}}}
 	sent := e.sendAll(q, n)
 	at := e.clock.Now()
@@ -79,7 +85,8 @@ func testReopenMessages(t testing.TB, e *env) {
 }
 
 func testReopenHeld(_ testing.TB, e *env) {
-	q, other := e.create("q"), e.create("other")
+	q := e.create("q")
+	other := e.create("other")
 	e.send(q, "a b c d")
 	old := e.expectFor(q, 0, "a b c d")
 	e.clock.Advance(time.Second)
@@ -134,7 +141,8 @@ func testReopenOrder(_ testing.TB, e *env) {
 }
 
 func testReopenRemoved(_ testing.TB, e *env) {
-	q, purged := e.create("q"), e.create("purged")
+	q := e.create("q")
+	purged := e.create("purged")
 	e.send(q, "a b c")
 	held := e.fill(purged)
 	got := e.expect(q, "a b c")
@@ -214,7 +222,8 @@ func testReopenSequence(t testing.TB, e *env) {
 			}
 			last = s.Sequence
 		}
-		if got := e.receive(q, 10); round%2 == 0 {
+		got := e.receive(q, 10)
+		if round%2 == 0 {
 			e.ack(q, engine.StaleActs, refsOf(got), ok, ok)
 		} else {
 			e.purge(q)
@@ -224,7 +233,8 @@ func testReopenSequence(t testing.TB, e *env) {
 }
 
 func testReopenGarbage(t testing.TB, e *env) {
-	q, doomed := e.create("q"), e.create("doomed")
+	q := e.create("q")
+	doomed := e.create("doomed")
 	none := func(int) time.Duration { return 0 }
 	e.sendMany(q, 2200, none)
 	e.sendMany(doomed, 2200, none)

@@ -107,7 +107,8 @@ func testReopenFIFODelay(_ testing.TB, e *env) {
 
 func testReopenDedup(_ testing.TB, e *env) {
 	perGroup := func(p *engine.CreateQueueParams) { p.DedupPerGroup = true }
-	q, narrow := e.fifo("q"), e.fifo("narrow", perGroup)
+	q := e.fifo("q")
+	narrow := e.fifo("narrow", perGroup)
 	first := e.sendDup(q, "a1", "x", asNew)
 	e.clock.Advance(time.Minute)
 	second := e.sendDup(q, "a2", "y", asNew)
@@ -163,7 +164,8 @@ func testReopenAttempts(_ testing.TB, e *env) {
 func testReopenAttemptsEnded(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1 b1 c1")
-	hour, minute := time.Hour, time.Minute
+	hour := time.Hour
+	minute := time.Minute
 	var refs []engine.Ref
 	for _, id := range []string{"x", "y", "z"} {
 		r := e.receiveAll(engine.ReceiveParams{Queue: q.ID, Max: 1, Visibility: &minute, AttemptID: id})
@@ -258,7 +260,8 @@ func testReopenMove(_ testing.TB, e *env) {
 }
 
 func testReopenMoveRate(_ testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.send(dead, "a b c d")
 	task := e.startMove(dead, target, 1)
 	e.moveUntil(e.clock.Now().Add(1500*time.Millisecond), func() {})
@@ -276,7 +279,8 @@ func testReopenMoveRate(_ testing.TB, e *env) {
 }
 
 func testReopenMoveCancelled(t testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.send(dead, "a b c d")
 	task := e.startMove(dead, target, 1)
 	e.moveOn()
@@ -295,7 +299,8 @@ func testReopenMoveCancelled(t testing.TB, e *env) {
 }
 
 func testReopenMoves(_ testing.TB, e *env) {
-	dead, target := e.create("dead"), e.create("target")
+	dead := e.create("dead")
+	target := e.create("target")
 	e.send(dead, "a")
 	first := e.startMove(dead, target, 7)
 	e.moveAll()

@@ -32,21 +32,27 @@ func (e *env) wantReport(q *engine.Queue, ready int, in time.Duration) {
 	if in == 0 {
 		return
 	}
-	if want := e.clock.Now().Add(in); r.Due.IsZero() || r.Due.After(want) {
+	want := e.clock.Now().Add(in)
+	if r.Due.IsZero() || r.Due.After(want) {
 		e.t.Errorf("the earliest due time reported is %v, want %v", r.Due, want)
 	}
 }
 
 func testReportSend(t testing.TB, e *env) {
-	q, other := e.create("q"), e.create("other")
+	q := e.create("q")
+	other := e.create("other")
 	e.log.take()
 	e.send(q, "a b c")
 	e.wantReport(q, 3, 0)
 	e.sendLater(q, time.Minute, "d")
 	e.wantReport(q, 0, time.Minute)
-	long, short := time.Hour, time.Second
-	x, y, z := message("x"), message("y"), message("z")
-	x.Delay, z.Delay = &long, &short
+	long := time.Hour
+	short := time.Second
+	x := message("x")
+	y := message("y")
+	z := message("z")
+	x.Delay = &long
+	z.Delay = &short
 	e.sendAll(q, x, y, z)
 	e.wantReport(q, 1, time.Second)
 	e.send(other, "a")
@@ -173,7 +179,8 @@ func testReportLateChange(_ testing.TB, e *env) {
 }
 
 func testReportDelete(t testing.TB, e *env) {
-	q, other := e.create("q"), e.create("other")
+	q := e.create("q")
+	other := e.create("other")
 	e.send(q, "a")
 	e.log.take()
 	e.delete(q)

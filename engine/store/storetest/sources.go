@@ -110,7 +110,8 @@ func testSourcesNamespace(t testing.TB, e *env) {
 	away := engine.Namespace{Account: home.Account, Region: "eu-west-1"}
 	e.create("a", withRedrive("dead", 1))
 	e.create("b", withRedrive("dead", 1), func(p *engine.CreateQueueParams) {
-		p.Name.Namespace, p.Settings.Redrive.Target.Namespace = away, away
+		p.Name.Namespace = away
+		p.Settings.Redrive.Target.Namespace = away
 	})
 	e.create("c", withRedrive("dead", 1), func(p *engine.CreateQueueParams) { p.Name.Namespace = away })
 	e.wantSources("dead", 10, "a")

@@ -103,7 +103,8 @@ func testStaleEvery(_ testing.TB, e *env) {
 func testStaleVisible(_ testing.TB, e *env) {
 	q := e.create("q", withTimeout(0))
 	e.send(q, "a")
-	old, latest := e.one(q, "a").Ref, e.one(q, "a").Ref
+	old := e.one(q, "a").Ref
+	latest := e.one(q, "a").Ref
 	e.ack(q, engine.StaleFails, []engine.Ref{old}, int(engine.StaleReceipt))
 	e.wantSizes(q, 1, 0, 0)
 	e.change(q, engine.StaleActs, time.Minute, []engine.Ref{old}, ok)

@@ -36,7 +36,8 @@ func inRegion(p *engine.CreateQueueParams)  { p.Name.Region = "eu-west-1" }
 func inAccount(p *engine.CreateQueueParams) { p.Name.Account = "111111111111" }
 
 func testStatsChoice(t testing.TB, e *env) {
-	a, far := e.create("a"), e.create("far", inRegion)
+	a := e.create("a")
+	far := e.create("far", inRegion)
 	e.create("b")
 	e.create("other", inAccount)
 	e.send(a, "m")
@@ -56,8 +57,12 @@ func testStatsChoice(t testing.TB, e *env) {
 
 func testStatsMinutes(t testing.TB, e *env) {
 	q := e.create("q", withTimeout(12*time.Hour))
-	start, size := e.clock.Now().Truncate(time.Minute).Add(time.Minute), storedSize(message("a").Message)
-	at := func(d time.Duration) { e.clock.Set(start.Add(d)); e.drain() }
+	start := e.clock.Now().Truncate(time.Minute).Add(time.Minute)
+	size := storedSize(message("a").Message)
+	at := func(d time.Duration) {
+		e.clock.Set(start.Add(d))
+		e.drain()
+	}
 	at(0)
 	e.send(q, "a b c")
 	at(time.Minute - time.Millisecond)
@@ -70,7 +75,8 @@ func testStatsMinutes(t testing.TB, e *env) {
 	at(5 * time.Minute)
 	e.purge(q)
 	e.restart()
-	first, second := engine.Level{Visible: 1, InFlight: 2}, engine.Level{Visible: 1, InFlight: 1}
+	first := engine.Level{Visible: 1, InFlight: 2}
+	second := engine.Level{Visible: 1, InFlight: 1}
 	want := []engine.Minute{
 		{Start: start, Totals: engine.Totals{Sent: 3, SentBytes: 3 * size, Received: 2}, Level: first},
 		{Start: start.Add(time.Minute), Totals: engine.Totals{Deleted: 1}, Level: second, Before: first},
@@ -111,7 +117,8 @@ type mirror struct {
 func (m *mirror) update(e *env) engine.StatsResult {
 	e.t.Helper()
 	r := e.statsOf(engine.StatsParams{Since: m.revision, Minutes: true})
-	if m.revision = r.Revision; !r.Partial {
+	m.revision = r.Revision
+	if !r.Partial {
 		m.queues = make(map[engine.QueueID]engine.QueueStats)
 	}
 	for id, s := range m.queues {
@@ -131,7 +138,8 @@ func (m *mirror) update(e *env) engine.StatsResult {
 // follow updates the mirror, which must then be what a whole result has.
 func (m *mirror) follow(e *env) engine.StatsResult {
 	e.t.Helper()
-	r, whole := m.update(e), mirror{}
+	r := m.update(e)
+	whole := mirror{}
 	whole.update(e)
 	if d := cmp.Diff(whole.queues, m.queues, cmpopts.EquateEmpty()); d != "" {
 		e.t.Fatalf("partial results differ from a whole one (-whole +partial):\n%s", d)
@@ -145,8 +153,15 @@ func (e *env) everyChange() []func() {
 	return []func(){
 		func() { q = e.create("q") },
 		func() { e.send(q, "a b") },
-		func() { e.send(q, "c"); e.clock.Advance(time.Minute); e.receive(q, 1) },
-		func() { e.clock.Advance(time.Minute); e.drain() },
+		func() {
+			e.send(q, "c")
+			e.clock.Advance(time.Minute)
+			e.receive(q, 1)
+		},
+		func() {
+			e.clock.Advance(time.Minute)
+			e.drain()
+		},
 		func() { e.ackAll(q, e.receive(q, 1)) },
 		func() { e.update(q, func(q *engine.Queue) { q.Delay = time.Second }) },
 		func() { e.purge(q) },

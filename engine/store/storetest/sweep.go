@@ -32,13 +32,15 @@ func (e *env) wantNext(in time.Duration) {
 	e.t.Helper()
 	r := e.drain()
 	now := e.clock.Now()
-	if want := now.Add(in); r.Next.IsZero() || r.Next.After(want) || !r.Next.After(now) {
+	want := now.Add(in)
+	if r.Next.IsZero() || r.Next.After(want) || !r.Next.After(now) {
 		e.t.Fatalf("it is %v and something falls due at %v, the next sweep is at %v", now, want, r.Next)
 	}
 }
 
 func testSweepNext(_ testing.TB, e *env) {
-	q, other := e.create("q"), e.create("other")
+	q := e.create("q")
+	other := e.create("other")
 	e.sendLater(q, time.Hour, "a")
 	e.wantNext(time.Hour)
 	e.sendLater(other, time.Minute, "b")

@@ -39,9 +39,9 @@ func forKinds(tests []kindTest) (all []test) {
 	}
 	for _, tc := range tests {
 		all = append(all,
-			test{tc.name, func(t testing.TB, e *env) { tc.run(t, kindEnv{e, standard, message}) }},
-			test{tc.name + "Fair", func(t testing.TB, e *env) { tc.run(t, kindEnv{e, standard, fair}) }},
-			test{tc.name + "FIFO", func(t testing.TB, e *env) { tc.run(t, kindEnv{e, asFIFO, grouped}) }})
+			test{tc.name, func(t testing.TB, e *env) { tc.run(t, kindEnv{env: e, kind: standard, message: message}) }},
+			test{tc.name + "Fair", func(t testing.TB, e *env) { tc.run(t, kindEnv{env: e, kind: standard, message: fair}) }},
+			test{tc.name + "FIFO", func(t testing.TB, e *env) { tc.run(t, kindEnv{env: e, kind: asFIFO, message: grouped}) }})
 	}
 	return all
 }
@@ -114,7 +114,8 @@ func testTotalsCycle(t testing.TB, e kindEnv) {
 	e.expect(q, "")
 	e.ack(q, engine.StaleFails, []engine.Ref{got[0].Ref, got[0].Ref}, ok, int(engine.MessageGone))
 	e.release(q, got[0].Ref, got[1].Ref, got[1].Ref)
-	want.Deleted, want.Undone = 1, 1
+	want.Deleted = 1
+	want.Undone = 1
 	e.restart()
 	e.wantTotals(q, want, 2*size)
 	e.purge(q)
@@ -139,7 +140,8 @@ func testTotalsReturned(_ testing.TB, e kindEnv) {
 	refs := refsOf(e.expect(q, "a b"))
 	e.change(q, engine.StaleFails, time.Minute, refs, ok, ok)
 	e.change(q, engine.StaleFails, 0, []engine.Ref{refs[0], refs[0]}, ok, ok)
-	want.Received, want.Returned = 2, 1
+	want.Received = 2
+	want.Returned = 1
 	e.wantTotals(q, want, 2*size)
 	e.clock.Advance(time.Minute)
 	e.drain()
@@ -148,7 +150,8 @@ func testTotalsReturned(_ testing.TB, e kindEnv) {
 
 	e.expectFor(q, 0, "a b")
 	e.ack(q, engine.StaleFails, refs, int(engine.StaleReceipt), int(engine.StaleReceipt))
-	want.Received, want.Returned = 4, 4
+	want.Received = 4
+	want.Returned = 4
 	e.wantTotals(q, want, 2*size)
 }
 
@@ -182,7 +185,8 @@ func testTotalsDeadLetters(_ testing.TB, e kindEnv) {
 }
 
 func testTotalsEdits(t testing.TB, e kindEnv) {
-	q, other := e.create("q", e.kind), e.create("other", e.kind)
+	q := e.create("q", e.kind)
+	other := e.create("other", e.kind)
 	size := e.put(q, "abcd")
 	got := e.expect(q, "a b c d")
 	_, err := e.store.Edit(t.Context(), engine.EditParams{Queue: q.ID, InFlight: true, Edits: []engine.Edit{
@@ -200,7 +204,8 @@ func testTotalsEdits(t testing.TB, e kindEnv) {
 }
 
 func testTotalsRepeats(_ testing.TB, e *env) {
-	q, m := e.fifo("q"), grouped("a1")
+	q := e.fifo("q")
+	m := grouped("a1")
 	e.sendAll(q, m, m)
 	e.sendAll(q, m)
 	for range 2 {

@@ -78,7 +78,8 @@ func (e *env) wantPassedBy(q *engine.Queue, want engine.KeyID, keys ...engine.Ke
 }
 
 func testUnreadable(t testing.TB, e kindEnv) {
-	q, other := e.create("q", e.kind), e.create("other", e.kind)
+	q := e.create("q", e.kind)
+	other := e.create("other", e.kind)
 	e.wantPassedBy(q, 0, 7)
 	e.sendKeyed(q, "a:7 b c:7 d:8 e:7")
 	e.expectWithout(q, "b d", 3, 7, 9)
@@ -94,7 +95,8 @@ func testUnreadable(t testing.TB, e kindEnv) {
 	// A waiting receive would spin if looking woke it.
 	e.log.take()
 	e.wantPassedBy(q, 7, 7)
-	if e.drain(); e.log.take()[q.ID].Ready > 0 {
+	e.drain()
+	if e.log.take()[q.ID].Ready > 0 {
 		t.Error("looking again at unreadable messages reports them as ready")
 	}
 	e.setHold(q, true)
@@ -161,7 +163,11 @@ func testUnreadableEnds(t testing.TB, e kindEnv) {
 		func(sent []engine.Sent) { e.edit(q, false, edits(engine.EditRemove, nil, sent...), ok, ok) },
 		func([]engine.Sent) { e.purge(q) },
 		func([]engine.Sent) { e.clock.Advance(time.Hour) },
-		func([]engine.Sent) { e.wantNext(time.Hour); e.clock.Advance(time.Hour); e.drain() },
+		func([]engine.Sent) {
+			e.wantNext(time.Hour)
+			e.clock.Advance(time.Hour)
+			e.drain()
+		},
 	} {
 		sent := e.sendKeyed(q, "a:7 b:7")
 		e.wantPassedBy(q, 7, 7)
@@ -171,7 +177,8 @@ func testUnreadableEnds(t testing.TB, e kindEnv) {
 		end(sent)
 		e.wantPassedBy(q, 0, 7)
 		e.expectWithout(q, "")
-		if e.wantSizes(q, 0, 0, 0); e.stats(q).Bytes != 0 {
+		e.wantSizes(q, 0, 0, 0)
+		if e.stats(q).Bytes != 0 {
 			t.Errorf("an empty queue has %d bytes", e.stats(q).Bytes)
 		}
 	}
@@ -185,7 +192,8 @@ func testUnreadableEnds(t testing.TB, e kindEnv) {
 }
 
 func testUnreadableMoves(_ testing.TB, e kindEnv) {
-	q, target := e.create("q", e.kind), e.create("target", e.kind)
+	q := e.create("q", e.kind)
+	target := e.create("target", e.kind)
 	sent := e.sendKeyed(q, "a:7 b:7 c:7 d:7")
 	e.wantPassedBy(q, 7, 7)
 	e.edit(q, false, edits(engine.EditMove, target, sent[0]), ok)
@@ -221,12 +229,14 @@ func testUnreadableLimit(t testing.TB, e kindEnv) {
 	e.sendKeyed(q, "a:7 b:7 c d e")
 	p := engine.ReceiveParams{Queue: q.ID, Max: 1, InFlightLimit: 2, Unreadable: []engine.KeyID{7}}
 	got := slices.Concat(e.receiveOn(p).Messages, e.receiveOn(p).Messages)
-	if r := e.receiveOn(p); bodiesOf(got) != "c d" || !r.Limited {
+	r := e.receiveOn(p)
+	if bodiesOf(got) != "c d" || !r.Limited {
 		t.Fatalf("received %q and then %+v, want c, d and the limit", bodiesOf(got), r)
 	}
 	e.ackAll(q, got)
 	e.expectWithout(q, "e", 7)
-	p.InFlightLimit, p.Unreadable = 1, nil
+	p.InFlightLimit = 1
+	p.Unreadable = nil
 	if r := e.receiveOn(p); !r.Limited {
 		t.Errorf("messages came back to a queue at its limit, and a receive gave %+v", r)
 	}
@@ -268,7 +278,8 @@ func testUnreadableBacklog(t testing.TB, e kindEnv) {
 }
 
 func testUnreadablePlace(_ testing.TB, e *env) {
-	q, k := e.create("q"), kindEnv{env: e, message: message}
+	q := e.create("q")
+	k := kindEnv{env: e, message: message}
 	k.sendKeyed(q, "a:7 b c:8 d:7 e f:8")
 	e.release(q, refsOf(e.expectWithout(q, "b e", 7, 8))...)
 	k.sendKeyed(q, "g:7 h")
@@ -277,7 +288,8 @@ func testUnreadablePlace(_ testing.TB, e *env) {
 }
 
 func testUnreadableNoisy(_ testing.TB, e *env) {
-	q, k := e.create("q"), kindEnv{env: e, message: grouped}
+	q := e.create("q")
+	k := kindEnv{env: e, message: grouped}
 	e.hold(q, "a", noisyHeld)
 	k.sendKeyed(q, "a1:7 a2 b1:7 b2 c1:7 a3:7")
 	e.expectWithout(q, "b2 a2", 7)

@@ -16,7 +16,7 @@ func unreadableFIFOTests() (all []test) {
 		{"LongerDelay", testUnreadableDelay},
 		{"Attempt", testUnreadableAttempt},
 	} {
-		all = append(all, test{tc.name, func(t testing.TB, e *env) { tc.run(t, kindEnv{e, asFIFO, grouped}) }})
+		all = append(all, test{tc.name, func(t testing.TB, e *env) { tc.run(t, kindEnv{env: e, kind: asFIFO, message: grouped}) }})
 	}
 	return all
 }
@@ -47,14 +47,19 @@ func testUnreadableGroupKeys(_ testing.TB, e kindEnv) {
 }
 
 func testUnreadableHeadEnds(_ testing.TB, e kindEnv) {
-	q, other := e.fifo("q", withRetention(time.Hour)), e.fifo("other")
+	q := e.fifo("q", withRetention(time.Hour))
+	other := e.fifo("other")
 	for _, end := range []func(head engine.Delivery, sent engine.Sent){
 		func(head engine.Delivery, _ engine.Sent) { e.ack(q, engine.StaleFails, []engine.Ref{head.Ref}, ok) },
 		func(_ engine.Delivery, sent engine.Sent) { e.edit(q, false, edits(engine.EditRemove, nil, sent), ok) },
 		func(_ engine.Delivery, sent engine.Sent) { e.edit(q, false, edits(engine.EditMove, other, sent), ok) },
-		func(engine.Delivery, engine.Sent) { e.clock.Advance(time.Hour - time.Minute); e.drain() },
+		func(engine.Delivery, engine.Sent) {
+			e.clock.Advance(time.Hour - time.Minute)
+			e.drain()
+		},
 	} {
-		sent, head := e.sendKeyed(q, "a1:7")[0], e.one(q, "a1")
+		sent := e.sendKeyed(q, "a1:7")[0]
+		head := e.one(q, "a1")
 		e.clock.Advance(time.Minute)
 		e.sendKeyed(q, "a2 a3")
 		e.wantPassedBy(q, 7, 7)

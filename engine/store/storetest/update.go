@@ -30,11 +30,13 @@ func testUpdate(t testing.TB, e *env) {
 	e.create("other")
 	e.send(before, "a")
 	want := *before
-	want.Settings, want.Tags = fullSettings(), map[string]string{"k": "v", "": ""}
+	want.Settings = fullSettings()
+	want.Tags = map[string]string{"k": "v", "": ""}
 	want.Delay = 0
 
 	got := e.update(before, func(q *engine.Queue) {
-		q.Settings, q.Tags = fullSettings(), map[string]string{"k": "v", "": ""}
+		q.Settings = fullSettings()
+		q.Tags = map[string]string{"k": "v", "": ""}
 		q.Delay = 0
 	})
 	if d := diffQueues(&want, got); d != "" {
@@ -44,10 +46,15 @@ func testUpdate(t testing.TB, e *env) {
 		t.Errorf("found (-want +got):\n%s", d)
 	}
 
-	want.Tags, want.Redrive, want.Extra, want.OnHold = nil, nil, nil, false
+	want.Tags = nil
+	want.Redrive = nil
+	want.Extra = nil
+	want.OnHold = false
 	e.update(before, func(q *engine.Queue) {
 		clear(q.Tags)
-		q.Redrive, q.Extra, q.OnHold = nil, nil, false
+		q.Redrive = nil
+		q.Extra = nil
+		q.OnHold = false
 	})
 	if d := diffQueues(&want, e.find(named("q"))); d != "" {
 		t.Errorf("found after taking things away (-want +got):\n%s", d)
@@ -89,7 +96,10 @@ func testUpdateFails(t testing.TB, e *env) {
 	sentinel := errors.New("no")
 	e.clock.Advance(time.Hour)
 	_, err := e.store.UpdateQueue(t.Context(), engine.UpdateQueueParams{
-		Queue: before.ID, Touch: true, Change: func(q *engine.Queue) error { spoil(q); return sentinel },
+		Queue: before.ID, Touch: true, Change: func(q *engine.Queue) error {
+			spoil(q)
+			return sentinel
+		},
 	})
 	if err != sentinel { //nolint:errorlint // The contract promises the very error.
 		t.Errorf("the error is %v, want the one of Change itself", err)
@@ -132,7 +142,10 @@ func testUpdatePanics(t testing.TB, e *env) {
 			}
 		}()
 		_, err = e.store.UpdateQueue(t.Context(), engine.UpdateQueueParams{
-			Queue: q.ID, Touch: true, Change: func(q *engine.Queue) error { spoil(q); panic("in Change") },
+			Queue: q.ID, Touch: true, Change: func(q *engine.Queue) error {
+				spoil(q)
+				panic("in Change")
+			},
 		})
 		return err
 	}()
@@ -145,8 +158,12 @@ func testUpdatePanics(t testing.TB, e *env) {
 func testUpdateIdentity(t testing.TB, e *env) {
 	before := e.create("q")
 	e.update(before, func(q *engine.Queue) {
-		q.ID, q.Slug, q.Name, q.Kind = engine.QueueID(uuid.New()), "que_000000000000", named("stolen"), engine.FIFO
-		q.Created, q.Modified = q.Created.Add(time.Hour), q.Modified.Add(time.Hour)
+		q.ID = engine.QueueID(uuid.New())
+		q.Slug = "que_000000000000"
+		q.Name = named("stolen")
+		q.Kind = engine.FIFO
+		q.Created = q.Created.Add(time.Hour)
+		q.Modified = q.Modified.Add(time.Hour)
 		q.Delay = time.Second
 	})
 	want := *before
@@ -160,9 +177,14 @@ func testUpdateIdentity(t testing.TB, e *env) {
 
 func testUpdateCopies(t testing.TB, e *env) {
 	q := e.create("q")
-	settings, tags := fullSettings(), map[string]string{"k": "v"}
+	settings := fullSettings()
+	tags := map[string]string{"k": "v"}
 	var escaped *engine.Queue
-	e.update(q, func(q *engine.Queue) { q.Settings, q.Tags, escaped = settings, tags, q })
+	e.update(q, func(q *engine.Queue) {
+		q.Settings = settings
+		q.Tags = tags
+		escaped = q
+	})
 	settings.Redrive.MaxReceives = 99
 	settings.Extra["Policy"] = "changed"
 	tags["k"] = "changed"
@@ -184,7 +206,10 @@ func testUpdateSnapshots(t testing.TB, e *env) {
 	old := e.find(named("q"))
 	keep := copyQueue(old)
 	e.update(old, func(q *engine.Queue) {
-		q.Redrive.MaxReceives, q.Extra["Policy"], q.Tags["k"], q.Delay = 99, "new", "new", time.Hour
+		q.Redrive.MaxReceives = 99
+		q.Extra["Policy"] = "new"
+		q.Tags["k"] = "new"
+		q.Delay = time.Hour
 	})
 	if d := diffQueues(keep, old); d != "" {
 		t.Errorf("a snapshot changed (-want +got):\n%s", d)
@@ -192,7 +217,10 @@ func testUpdateSnapshots(t testing.TB, e *env) {
 }
 
 func testUpdateConcurrent(t testing.TB, e *env) {
-	const workers, rounds = 8, 25
+	const (
+		workers = 8
+		rounds  = 25
+	)
 	q := e.create("q")
 	e.parallel(workers, func(w int) error {
 		for range rounds {

@@ -19,8 +19,12 @@ func (e *env) putWithin(limits engine.ByteLimits, q *engine.Queue, body *engine.
 
 func testUploadQueueLimit(_ testing.TB, e *env) {
 	const full = int(engine.QueueFull)
-	q, limits := e.create("q"), engine.ByteLimits{Queue: twoPieces}
-	a, b, c, d := newBody(1), newBody(2), newBody(2), newBody(2)
+	q := e.create("q")
+	limits := engine.ByteLimits{Queue: twoPieces}
+	a := newBody(1)
+	b := newBody(2)
+	c := newBody(2)
+	d := newBody(2)
 	e.putWithin(limits, q, a, 0, ok)
 	e.putWithin(limits, q, b, 0, ok)
 	e.putWithin(limits, q, b, 1, full)
@@ -41,8 +45,12 @@ func testUploadQueueLimit(_ testing.TB, e *env) {
 }
 
 func testUploadAccountLimit(_ testing.TB, e *env) {
-	q, far, other := e.create("q"), e.create("far", inRegion), e.create("other", inAccount)
-	limits, a, b := engine.ByteLimits{Account: twoPieces}, newBody(1), newBody(1)
+	q := e.create("q")
+	far := e.create("far", inRegion)
+	other := e.create("other", inAccount)
+	limits := engine.ByteLimits{Account: twoPieces}
+	a := newBody(1)
+	b := newBody(1)
 	e.sendBody(far, "x", e.upload(far, 1), ok)
 	e.putWithin(limits, far, a, 0, ok)
 	e.clock.Advance(time.Second) // for other nodes

@@ -27,7 +27,9 @@ func uploadTests() []test {
 }
 
 func testUploadOrder(_ testing.TB, e *env) {
-	q, a, b := e.create("q"), newBody(3), newBody(1)
+	q := e.create("q")
+	a := newBody(3)
+	b := newBody(1)
 	e.putPiece(q, a, 1, bodyGone)
 	e.putPiece(q, a, 0, ok)
 	e.putPiece(q, b, 0, ok)
@@ -47,7 +49,8 @@ func testUploadOrder(_ testing.TB, e *env) {
 }
 
 func testUploadWholePieces(t testing.TB, e *env) {
-	q, body := e.create("q"), newBody(2)
+	q := e.create("q")
+	body := newBody(2)
 	body.Bytes = engine.ChunkBytes + 1
 	pieces := [][]byte{randomBytes(engine.ChunkBytes + 28), {0}}
 	for i, data := range pieces {
@@ -63,7 +66,8 @@ func testUploadWholePieces(t testing.TB, e *env) {
 }
 
 func testUploadNeeded(_ testing.TB, e *env) {
-	q, other := e.create("q"), e.create("other")
+	q := e.create("q")
+	other := e.create("other")
 	body := e.upload(q, 2)
 	e.sendBody(q, "unknown", newBody(2), bodyGone)
 	e.sendBody(other, "foreign", body, bodyGone)
@@ -92,7 +96,9 @@ func testUploadTakenOnce(_ testing.TB, e *env) {
 
 func testUploadBatch(_ testing.TB, e *env) {
 	for _, q := range []*engine.Queue{e.create("q"), e.fifo("f")} {
-		a, b, c := withBody(grouped("a1"), e.upload(q, 1)), grouped("a2"), withBody(grouped("a3"), newBody(2))
+		a := withBody(grouped("a1"), e.upload(q, 1))
+		b := grouped("a2")
+		c := withBody(grouped("a3"), newBody(2))
 		e.putPiece(q, c.Large, 0, ok)
 		e.sendWithin(engine.ByteLimits{}, q, bodyGone, a, b, c)
 		e.wantTotals(q, engine.Totals{}, 0)
@@ -108,7 +114,8 @@ func testUploadBatch(_ testing.TB, e *env) {
 
 func testUploadDropped(t testing.TB, e *env) {
 	q := e.create("q")
-	body, kept := e.upload(q, 2), e.upload(q, 1)
+	body := e.upload(q, 2)
+	kept := e.upload(q, 1)
 	e.dropUpload(newBody(1))
 	e.dropUpload(body)
 	e.dropUpload(body)
@@ -123,7 +130,8 @@ func testUploadDropped(t testing.TB, e *env) {
 }
 
 func testUploadTimeout(t testing.TB, e *env) {
-	q, body := e.create("q"), newBody(3)
+	q := e.create("q")
+	body := newBody(3)
 	for i := range body.Chunks() {
 		e.putPiece(q, body, i, ok)
 		e.wantNext(engine.UploadTimeout)
@@ -150,7 +158,9 @@ func testUploadTimeout(t testing.TB, e *env) {
 
 func testUploadDuplicate(t testing.TB, e *env) {
 	q := e.fifo("q")
-	first, second, third := e.upload(q, 2), e.upload(q, 1), e.upload(q, 2)
+	first := e.upload(q, 2)
+	second := e.upload(q, 1)
+	third := e.upload(q, 2)
 	sent := e.sendAll(q, withBody(withDedup("a1", "x"), first), withBody(withDedup("a2", "x"), second))
 	sent = append(sent, e.sendAll(q, withBody(withDedup("a3", "x"), third))...)
 	if sent[0].Duplicate || !sent[1].Duplicate || !sent[2].Duplicate {

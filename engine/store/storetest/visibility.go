@@ -107,10 +107,12 @@ func testChangeNoReceive(_ testing.TB, e *env) {
 }
 
 func testChangeBatch(_ testing.TB, e *env) {
-	q, other := e.create("q"), e.create("other")
+	q := e.create("q")
+	other := e.create("other")
 	e.send(q, "a b c d")
 	e.send(other, "x")
-	got, foreign := e.expect(q, "a b c d"), e.one(other, "x")
+	got := e.expect(q, "a b c d")
+	foreign := e.one(other, "x")
 	e.ack(q, engine.StaleFails, refsOf(got[1:2]), ok)
 	e.changeWith(engine.ChangeVisibilityParams{
 		Queue: q.ID,

@@ -127,7 +127,8 @@ func runWalk(t testing.TB, h Harness, seed uint64, steps int) {
 		}
 		n := w.rng.IntN(total)
 		for _, op := range ops {
-			if n -= op.weight; n < 0 {
+			n -= op.weight
+			if n < 0 {
 				op.run(w)
 				break
 			}

@@ -37,14 +37,16 @@ func (w *walk) upload() {
 	for u.next < u.Chunks() && !w.chance(8) && w.putPiece(u, u.next+pick(w, 0, 0, 0, 0, 0, 1)) {
 		continue
 	}
-	switch n := w.newMessage(u.queue); {
+	n := w.newMessage(u.queue)
+	switch {
 	case w.chance(8):
 		w.dropUpload(u)
 	case w.chance(4):
 	default:
 		if b := w.model.world.bodies[u.ID]; !b.alive(u.queue.model, w.e.clock.Now()) || u.next < u.Chunks() {
 			// Whether a duplicate without its upload is refused is open.
-			n.Dedup, n.OtherDedup = n.Body, ""
+			n.Dedup = n.Body
+			n.OtherDedup = ""
 		}
 		n.Large = u.LargeBody
 		w.note("%s has body%d", n.Body, u.number)
@@ -107,7 +109,9 @@ func (w *walk) received() {
 		got, err := w.e.store.Received(w.t.Context(), q.real, h.real)
 		want, wantErr := w.model.Received(w.t.Context(), q.model, h.model)
 		if w.sameError(err, wantErr) {
-			want.ID, want.Dedup = got.ID, got.Dedup // each store has its own after a move
+			// Each store has its own after a move.
+			want.ID = got.ID
+			want.Dedup = got.Dedup
 			w.e.wantMessage(got, want)
 		}
 	}

@@ -41,12 +41,14 @@ func (w *walk) edit() {
 	m := engine.EditParams{Queue: q.model, InFlight: p.InFlight}
 	var bodies []string
 	for range pick(w, 1, 2, 6) {
-		i, to := w.rng.IntN(len(found)), pick(w, q, pick(w, w.queues...), pick(w, w.queues...))
+		i := w.rng.IntN(len(found))
+		to := pick(w, q, pick(w, w.queues...), pick(w, w.queues...))
 		op := pick(w, engine.EditRemove, engine.EditRelease, engine.EditMove, engine.EditMove, engine.EditDeadLetter)
 		var content *engine.NewMessage
 		if op == engine.EditMove && w.chance(2) {
 			content = new(w.newMessage(to))
-			if content.Large = found[i].Large; w.chance(4) {
+			content.Large = found[i].Large
+			if w.chance(4) {
 				content.Large = nil
 			}
 			w.ids[content.Body] = content.ID

@@ -37,7 +37,9 @@ func (w *walk) tryAttempt(q *walkQueue, p *engine.ReceiveParams) {
 		return
 	}
 	timeout := walkAttempts[id].timeout
-	p.AttemptID, p.Max, p.Visibility = id, walkAttempts[id].most, &timeout
+	p.AttemptID = id
+	p.Max = walkAttempts[id].most
+	p.Visibility = &timeout
 }
 
 // repeat makes a receive again that can be repeated.
@@ -48,7 +50,8 @@ func (w *walk) repeat() {
 	}
 	timeout := time.Minute
 	p := engine.ReceiveParams{Max: 10, Visibility: &timeout}
-	if w.tryAttempt(q, &p); p.AttemptID != "" && w.receive(q, p) > 0 && w.chance(2) {
+	w.tryAttempt(q, &p)
+	if p.AttemptID != "" && w.receive(q, p) > 0 && w.chance(2) {
 		w.e.clock.Advance(pick(w, time.Millisecond, 500*time.Millisecond))
 		w.receive(q, p)
 	}
@@ -93,7 +96,8 @@ func (w *walk) crowd() {
 	group := pick(w, "g", "h")
 	for range 32 {
 		n := w.newMessage(q)
-		n.Group, n.Delay = group, nil
+		n.Group = group
+		n.Delay = nil
 		w.sendAll(q, []engine.NewMessage{n})
 	}
 	hour := time.Hour
@@ -120,6 +124,7 @@ func (w *walk) released(q *walkQueue) bool {
 // delayedAgain reports whether the release of a delivery would meet a delay that
 // has become longer since. What that does is open too.
 func (w *walk) delayedAgain(q *walkQueue, h walkHandle) bool {
-	mq, msg := w.model.world.queues[q.model], w.message(h)
+	mq := w.model.world.queues[q.model]
+	msg := w.message(h)
 	return mq != nil && msg != nil && mq.Kind == engine.FIFO && w.e.clock.Now().Before(msg.sent.Add(mq.Delay))
 }

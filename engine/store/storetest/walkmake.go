@@ -74,9 +74,11 @@ func (w *walk) newMessage(q *walkQueue) engine.NewMessage {
 	}}
 	if q.kind == engine.FIFO {
 		n.Group = pick(w, "g", "h", "i", "j")
-		n.Dedup, n.OtherDedup = fmt.Sprint("d", w.bodies), pick(w, "", "", "", "x", "never")
+		n.Dedup = fmt.Sprint("d", w.bodies)
+		n.OtherDedup = pick(w, "", "", "", "x", "never")
 		if w.chance(3) {
-			n.Dedup, n.OtherDedup = pick(w, "x", "y", "z"), ""
+			n.Dedup = pick(w, "x", "y", "z")
+			n.OtherDedup = ""
 		}
 	}
 	if w.chance(3) {

@@ -50,7 +50,7 @@ func (w *walk) startMove() {
 	if !w.sameError(err, wantErr) {
 		return
 	}
-	w.tasks = append(w.tasks, walkTask{q, got.ID, want.ID})
+	w.tasks = append(w.tasks, walkTask{queue: q, real: got.ID, model: want.ID})
 	w.sameTask(got, want)
 	if q.kind == engine.FIFO {
 		w.drainMoves()
@@ -66,7 +66,8 @@ func (w *walk) unsettled(q *walkQueue) bool {
 	}
 	batches := make(map[uint64]int)
 	for _, msg := range mq.messages {
-		if batches[msg.batch]++; msg.batch > 0 && batches[msg.batch] > 1 || msg.batch > 0 && mq.Kind == engine.FIFO {
+		batches[msg.batch]++
+		if msg.batch > 0 && batches[msg.batch] > 1 || msg.batch > 0 && mq.Kind == engine.FIFO {
 			return true
 		}
 	}
@@ -119,7 +120,8 @@ func (w *walk) stepMoves() engine.SweepResult {
 	come := make(map[engine.MoveID]engine.MoveTask)
 	for _, t := range w.tasks {
 		got, _, there := w.listMoves(t.queue)
-		if i := slices.IndexFunc(got, func(m engine.MoveTask) bool { return m.ID == t.real }); there && i >= 0 {
+		i := slices.IndexFunc(got, func(m engine.MoveTask) bool { return m.ID == t.real })
+		if there && i >= 0 {
 			come[t.model] = got[i]
 		}
 	}
@@ -159,7 +161,8 @@ func (w *walk) rated(t engine.MoveTask) {
 	now := w.e.clock.Now()
 	come := w.paces[t.ID]
 	if !come.at.Equal(now) {
-		come.at, come.from = now, come.moved
+		come.at = now
+		come.from = come.moved
 	}
 	come.moved = t.Moved
 	w.paces[t.ID] = come

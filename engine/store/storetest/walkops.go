@@ -123,14 +123,17 @@ func (w *walk) update() {
 	// Sweep first: a longer retention must not meet expired messages that are
 	// still stored.
 	w.e.drain()
-	settings, touch, fails := w.settings(q.kind), w.chance(2), w.chance(4)
+	settings := w.settings(q.kind)
+	touch := w.chance(2)
+	fails := w.chance(4)
 	if w.released(q) {
 		settings.Delay = 0
 	}
 	if len(w.lost) > 0 {
 		delete(w.parked, q) // a redrive decides which keys the waiter lacks
 	}
-	refusal, tags := errors.New("refused"), w.tags("u")
+	refusal := errors.New("refused")
+	tags := w.tags("u")
 	change := func(q *engine.Queue) error {
 		q.Settings = settings
 		q.Tags = maps.Clone(tags)
@@ -270,7 +273,8 @@ func (w *walk) acknowledge() {
 	p := engine.AcknowledgeParams{Queue: q.real, Stale: rule, RefuseExpired: refuse}
 	m := engine.AcknowledgeParams{Queue: q.model, Stale: rule, RefuseExpired: refuse}
 	for _, h := range handles {
-		p.Refs, m.Refs = append(p.Refs, h.real), append(m.Refs, h.model)
+		p.Refs = append(p.Refs, h.real)
+		m.Refs = append(m.Refs, h.model)
 	}
 	w.note("Acknowledge %v, rule %d, refuse expired %v: %v", q, rule, refuse, handles)
 	got, err := w.e.store.Acknowledge(w.t.Context(), p)
@@ -329,7 +333,8 @@ func (w *walk) release() {
 		if w.delayedAgain(q, h) {
 			continue
 		}
-		got, want = append(got, h.real), append(want, h.model)
+		got = append(got, h.real)
+		want = append(want, h.model)
 		w.drop(h, engine.StaleFails)
 	}
 	w.note("Release %v: %v", q, handles)

@@ -41,7 +41,8 @@ func (w *walk) receive(q *walkQueue, p engine.ReceiveParams) int {
 		}
 		w.sameDelivery(got.Messages[i], want.Messages[i])
 		if w.refs[h.model] == "" {
-			q.handles, w.handles = append(q.handles, h), append(w.handles, h)
+			q.handles = append(q.handles, h)
+			w.handles = append(w.handles, h)
 		} else if w.refs[h.model] != h.real {
 			w.failf("%v was received again under another reference", h)
 		}

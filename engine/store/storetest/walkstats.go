@@ -9,7 +9,8 @@ const followEvery = 100
 func (w *walk) checkStats(q *walkQueue) {
 	w.t.Helper()
 	model := w.model.world.queues[q.model]
-	got, want := w.e.statsOf(engine.StatsParams{Queue: q.real}).Queues[0], model.stats
+	got := w.e.statsOf(engine.StatsParams{Queue: q.real}).Queues[0]
+	want := model.stats
 	// A timeout or an expiry counts only if the store applied it before a call removed or
 	// hid the message, and stores may apply them at different times.
 	got.Totals.Returned = want.Totals.Returned

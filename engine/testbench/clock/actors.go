@@ -114,7 +114,9 @@ func (a *actors) startRound() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	close(a.round)
-	a.round, a.idle, a.worked = make(chan struct{}), 0, false
+	a.round = make(chan struct{})
+	a.idle = 0
+	a.worked = false
 }
 
 // roundStatus reports whether all actors in scope are idle, and whether any has worked in

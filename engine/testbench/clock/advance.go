@@ -32,14 +32,19 @@ func (c *Clock) Advance(ctx context.Context, d time.Duration) (settled bool, err
 	if d < 0 || d > maxAhead-c.State().Ahead {
 		return false, ErrRange
 	}
-	c.change(func(now, _ time.Time) { c.stopped, c.advancing = now, make(chan struct{}) })
+	c.change(func(now, _ time.Time) {
+		c.stopped = now
+		c.advancing = make(chan struct{})
+	})
 	defer c.change(func(_, _ time.Time) {
 		close(c.advancing)
-		if c.advancing = nil; !c.frozen {
+		c.advancing = nil
+		if !c.frozen {
 			c.stopped = time.Time{}
 		}
 	})
-	end, who := c.Now().Add(d), everybody
+	end := c.Now().Add(d)
+	who := everybody
 	var stride time.Duration
 	for stops := 0; who != nobody; {
 		if !c.settle(ctx, who) {
@@ -50,7 +55,8 @@ func (c *Clock) Advance(ctx context.Context, d time.Duration) (settled bool, err
 			break
 		}
 		at, kind := c.nextStop(end, stride)
-		if c.Hold(at); kind == plain {
+		c.Hold(at)
+		if kind == plain {
 			stops++
 		}
 		if stops == exactStops {
@@ -66,14 +72,16 @@ func (c *Clock) Advance(ctx context.Context, d time.Duration) (settled bool, err
 func (c *Clock) nextStop(end time.Time, stride time.Duration) (time.Time, timerKind) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	soonest, kind := c.timeAt(c.wall.Now()).Add(stride), plain
+	soonest := c.timeAt(c.wall.Now()).Add(stride)
+	kind := plain
 	for t := range c.timers {
 		at := t.at
 		if t.kind == plain && at.Before(soonest) {
 			at = soonest
 		}
 		if at.Before(end) {
-			end, kind = at, t.kind
+			end = at
+			kind = t.kind
 		}
 	}
 	return end, kind

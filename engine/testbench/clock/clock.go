@@ -45,7 +45,8 @@ func New() *Clock {
 // Now is the current time, truncated to the millisecond, in UTC.
 func (c *Clock) Now() time.Time {
 	// The wall is read first, so that a concurrent freeze cannot stop at an earlier time.
-	if now := c.wall.Now(); !c.touched.Load() {
+	now := c.wall.Now()
+	if !c.touched.Load() {
 		return now
 	}
 	c.mu.Lock()
@@ -95,7 +96,8 @@ func (c *Clock) Hold(at time.Time) {
 	}
 	c.change(func(now, _ time.Time) {
 		d := max(at.Sub(now), 0)
-		if c.offset += d; !c.stopped.IsZero() {
+		c.offset += d
+		if !c.stopped.IsZero() {
 			c.stopped = now.Add(d)
 		}
 	})
@@ -109,7 +111,9 @@ func (c *Clock) Freeze(ctx context.Context, frozen bool) error {
 	}
 	defer c.unlockMove()
 	c.change(func(now, wall time.Time) {
-		c.frozen, c.stopped, c.offset = frozen, time.Time{}, now.Sub(wall)
+		c.frozen = frozen
+		c.stopped = time.Time{}
+		c.offset = now.Sub(wall)
 		if frozen {
 			c.stopped = now
 		}

@@ -111,15 +111,21 @@ func (e *env) open(name string, action engine.Action) engine.Grant {
 
 func (e *env) set(name string, change func(*engine.Queue)) {
 	must(e.store.UpdateQueue(e.Context(), engine.UpdateQueueParams{
-		Queue: e.open(name, engine.ActionInspect).ID, Change: func(q *engine.Queue) error { change(q); return nil },
+		Queue: e.open(name, engine.ActionInspect).ID, Change: func(q *engine.Queue) error {
+			change(q)
+			return nil
+		},
 	}))
 }
 
 // send sends a message whose body is its delay.
 func (e *env) send(name string, delay time.Duration) engine.Sent {
-	q, m := e.open(name, engine.ActionSend), engine.NewMessage{Message: engine.Message{Body: delay.String()}, Delay: &delay}
+	q := e.open(name, engine.ActionSend)
+	m := engine.NewMessage{Message: engine.Message{Body: delay.String()}, Delay: &delay}
 	if q.Kind == engine.FIFO {
-		m.Group, m.Dedup, m.Delay = "g", m.Body, nil
+		m.Group = "g"
+		m.Dedup = m.Body
+		m.Delay = nil
 	}
 	return must(q.Send(e.Context(), []engine.NewMessage{m}))[0]
 }

@@ -76,21 +76,48 @@ func TestSkip(t *testing.T) {
 
 func TestNoSkip(t *testing.T) {
 	for name, prepare := range map[string]func(*env){
-		"an empty long poll":       func(*env) {},
-		"a visibility timeout":     func(e *env) { e.send("q", 0); e.receive("q", 0); time.Sleep(20 * sec) },
+		"an empty long poll": func(*env) {},
+		"a visibility timeout": func(e *env) {
+			e.send("q", 0)
+			e.receive("q", 0)
+			time.Sleep(20 * sec)
+		},
 		"a delay in another queue": func(e *env) { e.send("other", 10*sec) },
-		"a short poll":             func(e *env) { e.send("other", 10*sec); e.receive("other", 0) },
-		"a subscription":           func(e *env) { e.push("other", sec, endpoint{0, consumer.Answered}); e.send("other", 10*sec) },
-		"a message in flight":      func(e *env) { e.send("q", 10*sec); e.send("other", 0); e.receive("other", 0) },
-		"a purged message":         func(e *env) { e.send("q", 10*sec); want(e, e.open("q", engine.ActionPurge).Purge(e.Context()), nil) },
-		"a queue on hold":          func(e *env) { e.send("q", 10*sec); e.set("q", func(q *engine.Queue) { q.OnHold = true }) },
-		"a message that expires":   func(e *env) { e.send("q", 90*sec); e.set("q", func(q *engine.Queue) { q.Retention = time.Minute }) },
-		"a frozen clock":           func(e *env) { e.send("q", 10*sec); e.freeze(true) },
+		"a short poll": func(e *env) {
+			e.send("other", 10*sec)
+			e.receive("other", 0)
+		},
+		"a subscription": func(e *env) {
+			e.push("other", sec, endpoint{0, consumer.Answered})
+			e.send("other", 10*sec)
+		},
+		"a message in flight": func(e *env) {
+			e.send("q", 10*sec)
+			e.send("other", 0)
+			e.receive("other", 0)
+		},
+		"a purged message": func(e *env) {
+			e.send("q", 10*sec)
+			want(e, e.open("q", engine.ActionPurge).Purge(e.Context()), nil)
+		},
+		"a queue on hold": func(e *env) {
+			e.send("q", 10*sec)
+			e.set("q", func(q *engine.Queue) { q.OnHold = true })
+		},
+		"a message that expires": func(e *env) {
+			e.send("q", 90*sec)
+			e.set("q", func(q *engine.Queue) { q.Retention = time.Minute })
+		},
+		"a frozen clock": func(e *env) {
+			e.send("q", 10*sec)
+			e.freeze(true)
+		},
 	} {
 		run(t, name, func(e *env) {
 			e.skip()
 			prepare(e)
-			if e.receive("q", 20*sec); e.ahead() > 0 {
+			e.receive("q", 20*sec)
+			if e.ahead() > 0 {
 				e.Errorf("the clock leapt by %v", e.ahead())
 			}
 		})

@@ -54,12 +54,14 @@ func (c *Clock) add(kind timerKind, at, wall time.Time) *timer {
 
 // schedule fires the timer, or sets the alarm for when it would be due.
 func (t *timer) schedule(wall time.Time) {
-	left, due := t.at.Sub(t.clock.timeAt(wall)), t.limit
+	left := t.at.Sub(t.clock.timeAt(wall))
+	due := t.limit
 	if left <= 0 || t.clock.stopped.IsZero() {
 		due = earlier(due, wall.Add(left))
 	}
 	// The clock goes in milliseconds, so an earlier alarm would find nothing new.
-	switch wait := max(due.Sub(wall), time.Millisecond); {
+	wait := max(due.Sub(wall), time.Millisecond)
+	switch {
 	case due.IsZero():
 	case !due.After(wall):
 		t.remove()
@@ -81,7 +83,8 @@ func (t *timer) onAlarm() {
 }
 
 func (t *timer) remove() {
-	if delete(t.clock.timers, t); t.alarm != nil {
+	delete(t.clock.timers, t)
+	if t.alarm != nil {
 		t.alarm.Stop()
 	}
 }

@@ -83,7 +83,8 @@ func TestNoRulesNoCost(t *testing.T) {
 	in.Forget(engine.QueueName{})
 	in.mu.Lock() // a call that took the lock would hang
 	defer in.mu.Unlock()
-	s, ctx := in.Store(bare{}), WithCall(t.Context(), Call{})
+	s := in.Store(bare{})
+	ctx := WithCall(t.Context(), Call{})
 	if n := testing.AllocsPerRun(10, func() {
 		in.Admit(ctx, engine.ActionSend, engine.QueueName{})
 		s.Send(ctx, engine.SendParams{})

@@ -77,7 +77,7 @@ func (in *Injector) Add(given Rule) ([]Status, error) {
 		r.Delay = cmp.Or(r.Delay, traits[r.Kind].delay)
 		delay, _ := engine.ParseDuration(r.Delay) // valid or empty
 		added[i] = Status{ID: in.lastID, Rule: r}
-		in.rules = append(in.rules, &rule{added[i], delay, make(chan struct{}), map[string]*progress{}, map[engine.Ref]bool{}})
+		in.rules = append(in.rules, &rule{Status: added[i], delay: delay, removed: make(chan struct{}), queues: map[string]*progress{}, stale: map[engine.Ref]bool{}})
 	}
 	in.armed.Store(true)
 	return added, nil
@@ -111,7 +111,8 @@ func (in *Injector) Reset(scope engine.QueueName) {
 
 func within(scope engine.QueueName) func(*rule) bool {
 	return func(r *rule) bool {
-		account, region := r.Account, r.Region
+		account := r.Account
+		region := r.Region
 		if scope.Name != "" {
 			account = cmp.Or(account, scope.Account)
 		}

@@ -60,10 +60,10 @@ var traits = map[Kind]struct {
 	// delay is the default; empty for a kind that takes none.
 	delay string
 }{
-	Duplicate:    {[]string{send}, true, "0s"},
-	Late:         {[]string{send}, true, "5s"},
-	OutOfOrder:   {[]string{receive}, true, ""},
-	LostDelete:   {[]string{remove}, true, ""},
+	Duplicate:    {actions: []string{send}, standardOnly: true, delay: "0s"},
+	Late:         {actions: []string{send}, standardOnly: true, delay: "5s"},
+	OutOfOrder:   {actions: []string{receive}, standardOnly: true, delay: ""},
+	LostDelete:   {actions: []string{remove}, standardOnly: true, delay: ""},
 	StaleHandle:  {actions: []string{remove, change}},
 	PartialBatch: {actions: []string{send, remove, change}},
 	EmptyPoll:    {actions: []string{receive}},
@@ -159,7 +159,10 @@ func expand(r Rule) ([]Rule, error) {
 	}
 	var rules []Rule
 	for _, part := range badDay {
-		part.Queue, part.Account, part.Region, part.Seed = r.Queue, r.Account, r.Region, r.Seed
+		part.Queue = r.Queue
+		part.Account = r.Account
+		part.Region = r.Region
+		part.Seed = r.Seed
 		part.Lasting = r.Lasting
 		if part.check() == nil { // leaves out what a FIFO queue cannot have
 			rules = append(rules, part)

@@ -59,7 +59,8 @@ func (s *store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 	}
 	p.Messages = slices.Clone(p.Messages[:n])
 	for i, m := range p.Messages {
-		delay, id := *cmp.Or(m.Delay, &q.Delay), slog.String("message_id", m.ID.String())
+		delay := *cmp.Or(m.Delay, &q.Delay)
+		id := slog.String("message_id", m.ID.String())
 		if r := s.in.tryInject(Late, t, id); r != nil {
 			delay += r.delay
 			p.Messages[i].Delay = &delay
@@ -120,7 +121,8 @@ func (s *store) receiveOutOfOrder(ctx context.Context, p engine.ReceiveParams) (
 	res, err := s.Store.Receive(ctx, p)
 	if len(res.Messages) == p.Max {
 		err = s.Release(context.WithoutCancel(ctx), p.Queue, []engine.Ref{res.Messages[0].Ref})
-		res.Messages, res.More = res.Messages[1:], true
+		res.Messages = res.Messages[1:]
+		res.More = true
 	}
 	if err != nil {
 		return engine.ReceiveResult{}, err
@@ -166,7 +168,9 @@ func (s *store) settle(ctx context.Context, p settlement, do func(unaffected []i
 	if err != nil {
 		return nil, err
 	}
-	outcomes, n, stale := make([]error, len(p.refs)), s.entriesToPass(t, len(p.refs)), false
+	outcomes := make([]error, len(p.refs))
+	n := s.entriesToPass(t, len(p.refs))
+	stale := false
 	var unaffected []int
 	for i, ref := range p.refs {
 		switch {

@@ -39,10 +39,14 @@ type Event struct {
 // large body it keeps the size and the digest.
 func (e Event) with(m *engine.Message) Event {
 	if m.Large != nil {
-		large, copied := *m.Large, *m
-		large.Secret, copied.Large, m = "", &large, &copied
+		large := *m.Large
+		copied := *m
+		large.Secret = ""
+		copied.Large = &large
+		m = &copied
 	}
-	e.meta, e.body = codec.EncodeMessage(m), strings.Clone(m.Body)
+	e.meta = codec.EncodeMessage(m)
+	e.body = strings.Clone(m.Body)
 	return e
 }
 
@@ -80,7 +84,9 @@ func (p Page) InOrder() []Event {
 		if e := &p.Events[i]; e.Kind == Received {
 			receives[e.ref] = e
 		} else if r := receives[e.ref]; r != nil {
-			e.meta, e.body, e.Receives = r.meta, r.body, r.Receives
+			e.meta = r.meta
+			e.body = r.body
+			e.Receives = r.Receives
 		}
 	}
 	return p.Events

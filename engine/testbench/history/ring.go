@@ -51,7 +51,8 @@ func (r *ring) add(queue engine.QueueID, e Event) {
 	case Deleted:
 		l.Deleted++
 	}
-	l.events, r.owners = append(l.events, &e), append(r.owners, l)
+	l.events = append(l.events, &e)
+	r.owners = append(r.owners, l)
 	r.bytes += len(e.meta) + len(e.body)
 	for len(r.owners) > maxEvents || r.bytes > maxBytes {
 		owner := pop(&r.owners)

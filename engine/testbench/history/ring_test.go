@@ -10,7 +10,8 @@ import (
 func TestRingIsBounded(t *testing.T) {
 	for body, room := range map[string]int{"x": maxEvents, strings.Repeat("x", 1<<20): 32} {
 		r := ring{logs: map[engine.QueueID]*log{}}
-		quiet, busy := engine.QueueID{1}, engine.QueueID{2}
+		quiet := engine.QueueID{1}
+		busy := engine.QueueID{2}
 		r.add(quiet, Event{Kind: Sent, body: body})
 		start := r.read(busy, Cursor{}).Next
 		for range room + 5 {

@@ -61,8 +61,10 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 		if !one.Duplicate && slices.ContainsFunc(sent[:i], func(s engine.Sent) bool { return s.ID == one.ID }) {
 			continue // a fault has doubled it
 		}
-		e, m := begun, p.Messages[i].Message
-		if m.ID = one.ID; one.Duplicate {
+		e := begun
+		m := p.Messages[i].Message
+		m.ID = one.ID
+		if one.Duplicate {
 			e.Kind = Deduplicated
 		}
 		s.ring.add(p.Queue, e.with(&m))
@@ -77,7 +79,8 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 	res, err := s.Store.Receive(ctx, p)
 	for _, d := range res.Messages {
 		e := s.event(Received).with(&d.Message)
-		e.ref, e.Receives = d.Ref, d.Receives
+		e.ref = d.Ref
+		e.Receives = d.Receives
 		s.ring.add(p.Queue, e)
 	}
 	return res, err

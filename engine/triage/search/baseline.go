@@ -15,8 +15,9 @@ type Opener func(engine.QueueName) (engine.Grant, error)
 // A value is ordinary if ordinaryPercent of the messages that wait for their first receive
 // have it. The sample has from minBaseline to maxBaseline messages.
 const (
-	ordinaryPercent          = 90
-	minBaseline, maxBaseline = 5, 200
+	ordinaryPercent = 90
+	minBaseline     = 5
+	maxBaseline     = 200
 )
 
 // snsEnvelope has the fields that Amazon SNS fills in the same way for any content:

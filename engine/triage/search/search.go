@@ -88,7 +88,8 @@ func (s *Searcher) Step(ctx context.Context, g engine.Grant, q Query, visit func
 	case <-ctx.Done():
 		return Progress{}, ctx.Err()
 	}
-	matcher, end := q.compile(), s.clock.Now().Add(StepTime)
+	matcher := q.compile()
+	end := s.clock.Now().Add(StepTime)
 	skipped := 0
 	for scanned := 0; ; {
 		res, err := g.Peek(ctx, p)
@@ -97,7 +98,8 @@ func (s *Searcher) Step(ctx context.Context, g engine.Grant, q Query, visit func
 		}
 		scanned += res.Scanned
 		for i := range res.Messages {
-			m, unread := &res.Messages[i], len(res.Messages)-i-1
+			m := &res.Messages[i]
+			unread := len(res.Messages) - i - 1
 			if q.Until != 0 && m.Sequence > q.Until {
 				return Progress{Scanned: scanned - unread - 1, Skipped: skipped}, nil
 			}

@@ -47,7 +47,8 @@ func newWorld(t *testing.T) *world {
 	t.Cleanup(func() { store.Close() })
 	p := engine.CreateQueueParams{Name: engine.QueueName{Name: "q"}, Settings: engine.Settings{Retention: 24 * time.Hour}}
 	must(store.CreateQueue(t.Context(), p))
-	p.Name.Name, p.Settings.Redrive = "source", &engine.Redrive{Target: engine.QueueName{Name: "q"}, MaxReceives: 1}
+	p.Name.Name = "source"
+	p.Settings.Redrive = &engine.Redrive{Target: engine.QueueName{Name: "q"}, MaxReceives: 1}
 	must(store.CreateQueue(t.Context(), p))
 	return w
 }
@@ -85,7 +86,10 @@ func TestFilters(t *testing.T) {
 	w.kill(1, `{"attribute:tenant":"Acme"}`)
 	must(w.open(engine.ActionReceive, "q").Receive(t.Context(), engine.ReceiveParams{Max: 1, Visibility: new(time.Hour)}))
 	var all []uint64
-	w.step(Query{}, func(m *engine.Peeked) bool { all = append(all, m.Sequence); return true })
+	w.step(Query{}, func(m *engine.Peeked) bool {
+		all = append(all, m.Sequence)
+		return true
+	})
 	type where = map[string][]string
 	for name, c := range map[string]struct {
 		Filter
@@ -109,7 +113,10 @@ func TestFilters(t *testing.T) {
 			var got []int
 			// One a step, so that the cursor must lose and repeat nothing.
 			for q := (Query{Filter: c.Filter, Newest: newest, Want: 1}); ; {
-				q.After = w.step(q, func(m *engine.Peeked) bool { got = append(got, slices.Index(all, m.Sequence)); return false }).Next
+				q.After = w.step(q, func(m *engine.Peeked) bool {
+					got = append(got, slices.Index(all, m.Sequence))
+					return false
+				}).Next
 				if q.After == 0 {
 					break
 				}
@@ -130,10 +137,14 @@ func TestStepsAreShort(t *testing.T) {
 	q := Query{Filter: Filter{Text: "needle"}}
 	first := w.step(q, nil)
 	q.After = first.Next
-	if second := w.step(q, nil); first.Scanned != StepMessages || second != (Progress{Scanned: 7}) {
+	second := w.step(q, nil)
+	if first.Scanned != StepMessages || second != (Progress{Scanned: 7}) {
 		t.Errorf("want steps of 10,000 and 7, got %+v and %+v", first, second)
 	}
-	slow := w.step(Query{}, func(*engine.Peeked) bool { w.clock.Advance(StepTime); return true })
+	slow := w.step(Query{}, func(*engine.Peeked) bool {
+		w.clock.Advance(StepTime)
+		return true
+	})
 	if slow.Scanned != pageSize || slow.Next == 0 {
 		t.Errorf("want the end after one peek, got %+v", slow)
 	}
@@ -142,7 +153,8 @@ func TestStepsAreShort(t *testing.T) {
 func TestScansTakeTurnsAndListsPass(t *testing.T) {
 	w := newWorld(t)
 	w.send("q", 1, engine.Message{Body: "a"})
-	scan, listed := Query{Filter: Filter{Text: "a"}}, 0
+	scan := Query{Filter: Filter{Text: "a"}}
+	listed := 0
 	w.step(scan, func(*engine.Peeked) bool {
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 		defer cancel()
@@ -165,7 +177,10 @@ func TestSearchIsNoOracle(t *testing.T) {
 	g := w.open(engine.ActionInspect, "q")
 	for text, want := range map[string]int{secret: 0, id.String(): 1} {
 		got := 0
-		must(w.Step(t.Context(), g, Query{Filter: Filter{Text: text}}, func(*engine.Peeked) bool { got++; return true }))
+		must(w.Step(t.Context(), g, Query{Filter: Filter{Text: text}}, func(*engine.Peeked) bool {
+			got++
+			return true
+		}))
 		if got != want {
 			t.Errorf("%s: want %d found, got %d", text, want, got)
 		}

@@ -117,28 +117,33 @@ func (c *tally) full() bool {
 func (c *tally) add(m *engine.Peeked) bool {
 	c.Sampled++
 	c.bytes += m.HeldSize()
-	recent, seen := 0, 0
+	recent := 0
+	seen := 0
 	if m.Arrived.After(c.hourAgo) {
-		recent, c.Since = 1, m.Arrived
+		recent = 1
+		c.Since = m.Arrived
 		c.Recent++
 	}
 	c.source = cmp.Or(c.source, m.Source)
 	isSNS := strings.Contains(m.Body, `"TopicArn"`)
 	count := func(kind Kind, path, value string) {
 		// Filters are written path=value, so such a path could not be chosen.
-		if seen++; seen > maxFieldsPerMessage || len(value) > maxValueBytes || strings.Contains(path, "=") {
+		seen++
+		if seen > maxFieldsPerMessage || len(value) > maxValueBytes || strings.Contains(path, "=") {
 			return
 		}
 		if kind == KindBody && isEnvelope(isSNS, path, value) {
 			return
 		}
-		v := c.values[fieldValue{kind, path, value}]
+		v := c.values[fieldValue{kind: kind, path: path, value: value}]
 		if v == nil {
 			v = &SharedValue{Value: strings.Clone(value)} // or the whole body would stay
-			c.values[fieldValue{kind, strings.Clone(path), v.Value}] = v
+			c.values[fieldValue{kind: kind, path: strings.Clone(path), value: v.Value}] = v
 		}
 		if v.last != m.Sequence {
-			v.Count, v.Recent, v.last = v.Count+1, v.Recent+recent, m.Sequence
+			v.Count++
+			v.Recent += recent
+			v.last = m.Sequence
 		}
 	}
 	if m.Source.Name != "" {

@@ -13,7 +13,8 @@ func TestSearchHoldsUpNeitherWriterNorWAL(t *testing.T) {
 	w.send("q", 3*pageSize, engine.Message{Body: "<#>"})
 	db := must(sql.Open("sqlite3", filepath.Join(w.dir, "queues.db")))
 	defer db.Close()
-	busy, frames := -1, -1
+	busy := -1
+	frames := -1
 	w.step(Query{Filter: Filter{Text: "<300>"}}, func(*engine.Peeked) bool {
 		w.send("q", 1, engine.Message{Body: "in the middle of a step"})
 		// Any open read would keep this from emptying the WAL.

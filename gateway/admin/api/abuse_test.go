@@ -27,7 +27,8 @@ func changingToken(t *testing.T) (*env, *atomic.Value) {
 func TestWaitingRequestsEndWithTheirPermission(t *testing.T) {
 	t.Parallel()
 	const tail = "/api/queues/q/tail?full=true"
-	bearer, cookie := []string{"Authorization", "Bearer t"}, []string{"Cookie", "queues_session_9325=t", "Sec-Fetch-Site", "same-origin"}
+	bearer := []string{"Authorization", "Bearer t"}
+	cookie := []string{"Cookie", "queues_session_9325=t", "Sec-Fetch-Site", "same-origin"}
 	for _, c := range []struct {
 		path, parameter, cursor string
 		header                  []string
@@ -42,7 +43,8 @@ func TestWaitingRequestsEndWithTheirPermission(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			e, token := changingToken(t)
-			path, answered := c.path+"&wait=25&"+c.parameter+"="+e.get(c.path).at(c.cursor), make(chan answer)
+			path := c.path + "&wait=25&" + c.parameter + "=" + e.get(c.path).at(c.cursor)
+			answered := make(chan answer)
 			go func() { answered <- e.do("GET", path, nil, c.header...) }()
 			synctest.Wait()
 			token.Store(c.then)
@@ -126,7 +128,10 @@ func TestLargeAnswersTakeTurns(t *testing.T) {
 	for _, path := range []string{"MESSAGE", "MESSAGE/body", "/api/tasks"} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &heldReads{free: make(chan struct{})}
-			e := setup{store: func(model engine.Store, _ engine.Clock, _ *engine.Wakeups) engine.Store { s.Store = model; return s }}.start(t)
+			e := setup{store: func(model engine.Store, _ engine.Clock, _ *engine.Wakeups) engine.Store {
+				s.Store = model
+				return s
+			}}.start(t)
 			e.create("q")
 			path := strings.Replace(path, "MESSAGE", pathOf("q", e.send("q", "m")[0].Sequence), 1)
 			synctest.Wait()
@@ -150,7 +155,8 @@ func TestEditsCannotPassTheAccountsLimit(t *testing.T) {
 	t.Parallel()
 	e := setup{engine: engine.Options{MaxBytes: engine.ByteLimits{Account: 1000}}}.start(t)
 	e.create("q")
-	path, large := pathOf("q", e.send("q", `{"a":1}`)[0].Sequence), strings.Repeat("x", 1000)
+	path := pathOf("q", e.send("q", `{"a":1}`)[0].Sequence)
+	large := strings.Repeat("x", 1000)
 	e.do("POST", path+"/resend", `{"to":"q","message":{"body":"`+large+`"}}`).fails(429, "storage_limit")
 	e.do("POST", "/api/queues/q/resend", `{"all":true,"to":"q","set":{"path":"a","value":"`+large+`"}}`).fails(429, "storage_limit")
 	e.get(path).has("body", `{"a":1}`)

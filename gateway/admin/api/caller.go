@@ -21,7 +21,8 @@ const textReadOnly = `Without a token, access is read-only. Make one with "queue
 // identify determines the caller and the namespace.
 func (r *request) identify() error {
 	id := r.x.Caller.Identity()
-	if r.space = r.api.o.Home; id != nil {
+	r.space = r.api.o.Home
+	if id != nil {
 		r.space.Account = id.Account
 	}
 	if in := r.query.Get("in"); in != "" {
@@ -38,14 +39,20 @@ func (r *request) identify() error {
 	}
 	r.who = engine.Principal{Account: r.space.Account, ID: nameless, Request: r.x.Info()}
 	if id == nil {
-		r.who.Identity, r.operator, r.readOnly = auth.Reader{}, true, r.api.engine.Guarded()
+		r.who.Identity = auth.Reader{}
+		r.operator = true
+		r.readOnly = r.api.engine.Guarded()
 	} else {
 		r.operator = r.api.o.MayOperate(r.ctx, id, r.x.Info()) == nil
 		own := *id.Principal.(*auth.Identity)
 		own.EveryAccount = r.operator
-		r.who.ID, r.who.Identity = id.ID, &own
+		r.who.ID = id.ID
+		r.who.Identity = &own
 	}
-	r.x.Caller.Account, r.x.Caller.Region, r.x.Caller.Principal = r.space.Account, r.space.Region, r.who.ID // for the log
+	// For the log.
+	r.x.Caller.Account = r.space.Account
+	r.x.Caller.Region = r.space.Region
+	r.x.Caller.Principal = r.who.ID
 	switch {
 	case r.readOnly && r.changes():
 		return jsonapi.Errorf(http.StatusForbidden, "read_only", textReadOnly)

@@ -99,7 +99,9 @@ func (s *callerView) linked(q *monitor.Queue, n *diagnose.Notice) *apitypes.Noti
 func serverNotice(r *request) *apitypes.Notice {
 	var n *diagnose.Notice
 	status := r.api.o.Store()
-	switch full, h := errors.Is(status.Err, engine.ErrDiskFull), status.VacuumBlocker; {
+	full := errors.Is(status.Err, engine.ErrDiskFull)
+	h := status.VacuumBlocker
+	switch {
 	case status.Err != nil && status.Nodes != nil:
 		n = diagnose.OfDatabase(full)
 	case status.Err != nil:

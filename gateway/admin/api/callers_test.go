@@ -11,7 +11,8 @@ import (
 // witnessed sends or receives n messages as somebody on the API port does.
 func (e *env) witnessed(by string, action engine.Action, queue string, n int) {
 	trace := e.calls.Begin(requestlog.Who{Name: by, Address: "10.0.3.17", Namespace: home})
-	if trace.Opened(action, named(queue), e.open(queue, action).Queue); action == engine.ActionSend {
+	trace.Opened(action, named(queue), e.open(queue, action).Queue)
+	if action == engine.ActionSend {
 		trace.Sent(make([]engine.NewMessage, len(e.sendMany(queue, n))))
 	} else {
 		trace.Received(e.receive(queue, n))

@@ -33,8 +33,11 @@ func (s *callerView) render(p page) *renderedPage {
 	}
 	rest := *c
 	rest.Queues = nil
-	c.rev.at, c.rev.whole = s.api.engine.Clock().Now(), checksum(&rest, c.rev.rows, c.commits)
-	switch c.Rev, c.Now = c.rev.String(), stamp(c.rev.at); {
+	c.rev.at = s.api.engine.Clock().Now()
+	c.rev.whole = checksum(&rest, c.rev.rows, c.commits)
+	c.Rev = c.rev.String()
+	c.Now = stamp(c.rev.at)
+	switch {
 	case c.Queue != nil:
 		c.Queue.Rev = c.Rev
 	case c.DeadLetters != nil:
@@ -120,7 +123,8 @@ func (a *API) getChanges(r *request) (any, error) {
 // followPage returns the page when it differs from a revision, or when the wait ends.
 func followPage(r *request, p page, since revision, wait time.Duration) (*renderedPage, error) {
 	clock := r.api.engine.Clock()
-	end, begun := clock.Now().Add(wait), time.Now()
+	end := clock.Now().Add(wait)
+	begun := time.Now()
 	next := earliest(since.at, clock.Now()).Add(changeInterval)
 	var c *renderedPage
 	var rendered uint64
@@ -140,9 +144,11 @@ func followPage(r *request, p page, since revision, wait time.Duration) (*render
 			return nil, err
 		}
 		if c == nil || s.view.Version != rendered || !reflect.DeepEqual(serverNotice(r), c.Trouble) {
-			c, rendered = s.render(p), s.view.Version
+			c = s.render(p)
+			rendered = s.view.Version
 		}
-		now, stopping := clock.Now(), r.api.stopping()
+		now := clock.Now()
+		stopping := r.api.stopping()
 		if c.rev.whole != since.whole || !now.Before(end) || stopping || clock.Frozen() && time.Since(begun) >= wait {
 			return c, nil
 		}

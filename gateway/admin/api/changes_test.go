@@ -33,7 +33,8 @@ func (f *follower) ask() {
 func (f *follower) after(seconds int) answer {
 	f.t.Helper()
 	for i := range seconds {
-		if synctest.Wait(); len(f.answers) > 0 {
+		synctest.Wait()
+		if len(f.answers) > 0 {
 			f.t.Fatalf("got an answer after %d s, want %d: %s", i, seconds, (<-f.answers).Body)
 		}
 		f.clock.Advance(time.Second)
@@ -162,7 +163,10 @@ func TestOpenPagesShareOneReadAndClosedOnesCostNothing(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var store meteredStore
-		e := setup{store: func(s engine.Store, _ engine.Clock, _ *engine.Wakeups) engine.Store { store.Store = s; return &store }}.start(t)
+		e := setup{store: func(s engine.Store, _ engine.Clock, _ *engine.Wakeups) engine.Store {
+			store.Store = s
+			return &store
+		}}.start(t)
 		e.create("busy")
 		e.create("quiet")
 		pages := []*follower{e.openPage(""), e.openPage("queue=busy"), e.openPage("view=wiring")}
@@ -176,7 +180,8 @@ func TestOpenPagesShareOneReadAndClosedOnesCostNothing(t *testing.T) {
 		timers := e.clock.Timers()
 		e.send("busy", "m")
 		e.clock.Advance(time.Hour)
-		if synctest.Wait(); store.calls.Load() != 1 || store.queues.Load() != 1 || timers != 0 {
+		synctest.Wait()
+		if store.calls.Load() != 1 || store.queues.Load() != 1 || timers != 0 {
 			t.Errorf("got %d reads of %d queues and %d timers, want 1, 1 and 0", store.calls.Load(), store.queues.Load(), timers)
 		}
 	})

@@ -34,7 +34,7 @@ type placedConsumer struct {
 // consumers returns the consumers that the caller may see, worst first.
 func (s *callerView) consumers() (all []placedConsumer) {
 	add := func(q *monitor.Queue, c monitor.Consumer) {
-		all = append(all, placedConsumer{place{first: int64(c.Notice.Rank()), name: c.Queue.Name + "," + c.Label()}, q, c})
+		all = append(all, placedConsumer{place: place{first: int64(c.Notice.Rank()), name: c.Queue.Name + "," + c.Label()}, queue: q, consumer: c})
 	}
 	for _, q := range s.queues() {
 		for _, c := range q.Consumers {
@@ -58,7 +58,8 @@ func consumersPage(r *request) (page, error) {
 		var last place
 		for _, at := range s.consumers() {
 			c := at.consumer
-			if list.All++; c.Notice != nil {
+			list.All++
+			if c.Notice != nil {
 				list.NeedYou++
 			}
 			if c.State == consumer.Paused {
@@ -67,16 +68,20 @@ func consumersPage(r *request) (page, error) {
 			if p.find != "" && !strings.Contains(strings.ToLower(at.name+" "+string(c.Kind)+" "+string(c.State)+" "+c.Address), p.find) {
 				continue
 			}
-			switch list.Total++; {
+			list.Total++
+			switch {
 			case p.after != nil && at.compare(*p.after) <= 0:
 			case len(queues) == p.limit:
 				list.Next = last.String()
 			default:
-				list.Consumers, queues, last = append(list.Consumers, s.consumerRow(at.queue, c)), append(queues, at.queue), at.place
+				list.Consumers = append(list.Consumers, s.consumerRow(at.queue, c))
+				queues = append(queues, at.queue)
+				last = at.place
 			}
 		}
 		list.Can = s.canAny(queues)
-		changes.Consumers, changes.Can = list, list.Can
+		changes.Consumers = list
+		changes.Can = list.Can
 	}, cmp.Or(r.mayList(), err)
 }
 

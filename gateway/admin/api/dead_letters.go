@@ -17,7 +17,8 @@ func (a *API) listDeadLetters(r *request) (any, error) {
 func deadLettersPage(r *request) (page, error) {
 	empty, err := pagerOf(r)
 	return func(s *callerView, c *renderedPage) {
-		p, list := empty, &apitypes.DeadLetterList{Queues: []apitypes.DeadLetterQueue{}}
+		p := empty
+		list := &apitypes.DeadLetterList{Queues: []apitypes.DeadLetterQueue{}}
 		for _, q := range s.queues() {
 			if len(q.Sources) > 0 && p.offer(q, -q.Messages(), 0) {
 				list.Count += q.Messages()
@@ -31,7 +32,10 @@ func deadLettersPage(r *request) (page, error) {
 				FirstExpires: stamp(q.FirstExpires()), Notice: s.noticeOf(q),
 			})
 		}
-		list.Total, list.Next, list.Can = p.total, next, s.canAny(queues)
-		c.DeadLetters, c.Can = list, list.Can
+		list.Total = p.total
+		list.Next = next
+		list.Can = s.canAny(queues)
+		c.DeadLetters = list
+		c.Can = list.Can
 	}, cmp.Or(r.mayList(), err)
 }

@@ -100,7 +100,8 @@ func (s setup) start(t testing.TB) *env {
 	port := admin.Options{Log: log, Endpoint: func(string) string { return "http://localhost:9324" }}
 	if s.keys {
 		authorizer := auth.New(auth.Options{PolicyOf: compat.PolicyOf, Log: log})
-		s.engine.Authorizer, port.Tokens = authorizer, ownerOf
+		s.engine.Authorizer = authorizer
+		port.Tokens = ownerOf
 		if s.tokens != nil {
 			port.Tokens = s.tokens
 		}
@@ -130,10 +131,12 @@ func (s setup) start(t testing.TB) *env {
 	o.Triage = triage.New(e.engine, log)
 	o.Triage.Start()
 	t.Cleanup(o.Triage.Close)
-	if e.openConsumers(log); s.store == nil { // another store may hang or count its reads
+	e.openConsumers(log)
+	if s.store == nil { // another store may hang or count its reads
 		e.must(e.consumers.Start(t.Context()))
 	}
-	o.Consumers, o.Subscriptions = e.consumers, e.subscriptions
+	o.Consumers = e.consumers
+	o.Subscriptions = e.subscriptions
 	if s.api != nil {
 		s.api(&o)
 	}
@@ -196,7 +199,8 @@ func (e *env) request(method, path string, body any, header ...string) *http.Req
 	}
 	ctx := context.WithValue(e.t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 9325})
 	r := httptest.NewRequestWithContext(ctx, method, path, strings.NewReader(text))
-	r.Host, r.RemoteAddr = "localhost:9325", "127.0.0.1:50000"
+	r.Host = "localhost:9325"
+	r.RemoteAddr = "127.0.0.1:50000"
 	if text != "" {
 		r.Header.Set("Content-Type", "application/json")
 	}
@@ -293,7 +297,8 @@ func descend(v any, path []string) any {
 	case map[string]any:
 		return descend(v[path[0]], path[1:])
 	case []any:
-		switch i, err := strconv.Atoi(path[0]); {
+		i, err := strconv.Atoi(path[0])
+		switch {
 		case path[0] == "#":
 			return len(v)
 		case path[0] == "*":

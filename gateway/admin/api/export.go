@@ -53,7 +53,9 @@ func (a *API) exportMessages(r *request) (any, error) {
 	e := export{exportFormat: jsonFormat, complete: complete}
 	contentType := "application/jsonl"
 	if format == "csv" || !r.query.Has("format") && strings.HasPrefix(r.x.Request.Header.Get("Accept"), "text/csv") {
-		e.exportFormat, format, contentType = csvFormat, "csv", "text/csv; charset=utf-8"
+		e.exportFormat = csvFormat
+		format = "csv"
+		contentType = "text/csv; charset=utf-8"
 		e.part.WriteString(csvHead)
 	}
 	e.begin = func() http.ResponseWriter {
@@ -96,7 +98,8 @@ func (e *export) run(r *request, g engine.Grant, q search.Query) error {
 		}
 		progress, err := r.api.o.Triage.Searcher().Step(r.ctx, g, q, e.add)
 		if err == nil && e.large != nil {
-			err, e.large = e.addLarge(r, g, e.large), nil
+			err = e.addLarge(r, g, e.large)
+			e.large = nil
 		}
 		if err := cmp.Or(err, e.unreadable); err != nil {
 			return err
@@ -129,7 +132,9 @@ func undecryptable(m *engine.Peeked) error {
 
 func (e *export) addLine(m *engine.Peeked) {
 	row := apitypes.ExportedMessage{Message: rowOf(m), Dedup: m.Dedup, Sender: m.Sender, Trace: m.Trace}
-	row.Start, row.Body, row.Attributes = "", m.Body, attributesOf(m.Attributes)
+	row.Start = ""
+	row.Body = m.Body
+	row.Attributes = attributesOf(m.Attributes)
 	e.line(&e.part, &row)
 	e.count++
 }

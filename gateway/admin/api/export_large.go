@@ -39,7 +39,8 @@ func (e *export) addLarge(r *request, g engine.Grant, m *engine.Peeked) error {
 	if err != nil {
 		return err
 	}
-	begun, encoder := false, base64.NewEncoder(base64.StdEncoding, &e.part)
+	begun := false
+	encoder := base64.NewEncoder(base64.StdEncoding, &e.part)
 	err = copyBody(r, g, body, writerFunc(func(piece []byte) (int, error) {
 		if !begun {
 			begun = true

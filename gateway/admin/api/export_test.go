@@ -33,7 +33,8 @@ func TestExportForms(t *testing.T) {
 	e.must(err)
 	for file, got := range map[string]answer{"export.jsonl": e.get(exportPath), "export.csv": e.do("GET", exportPath, nil, "Accept", "text/csv")} {
 		want, err := os.ReadFile("testdata/" + file)
-		if e.must(err); got.Body.String() != string(want) {
+		e.must(err)
+		if got.Body.String() != string(want) {
 			t.Errorf("%s: want\n%s\ngot\n%s", file, want, got.Body)
 		}
 	}
@@ -83,7 +84,10 @@ func longExport(t *testing.T, bytes int, between func(*env) error) (e *env) {
 
 func TestWhatArrivesDuringAnExportIsNotDeletedAfterIt(t *testing.T) {
 	t.Parallel()
-	e := longExport(t, 10_000, func(e *env) error { e.send("q", "late"); return nil })
+	e := longExport(t, 10_000, func(e *env) error {
+		e.send("q", "late")
+		return nil
+	})
 	file := e.get(exportPath)
 	if got := strings.Count(file.Body.String(), "\n"); got != 300 {
 		t.Errorf("want 300 lines, got %d", got)

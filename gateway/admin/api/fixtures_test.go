@@ -46,7 +46,8 @@ func (e *env) send(name string, bodies ...string) (sent []engine.Sent) {
 	for _, body := range bodies {
 		m := engine.Message{Body: body}
 		if g.Kind == engine.FIFO {
-			m.Group, m.Dedup = "g", uuid.NewString()
+			m.Group = "g"
+			m.Dedup = uuid.NewString()
 		}
 		res, err := g.Send(e.t.Context(), []engine.NewMessage{{Message: m}})
 		e.must(err)

@@ -125,7 +125,8 @@ func streamedMessage(r *request, q *engine.Queue) (none engine.NewMessage, err e
 		return none, err
 	}
 	m, failure := compat.NewMessage(r.caller(), q, entry)
-	if m.Body = ""; failure != nil {
+	m.Body = ""
+	if failure != nil {
 		return none, failure
 	}
 	return m, nil

@@ -18,13 +18,16 @@ func (a *API) getMessage(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	known, expires := knownReceives(r, g, m), m.Sent.Add(g.Retention)
+	known := knownReceives(r, g, m)
+	expires := m.Sent.Add(g.Retention)
 	d := apitypes.MessageDetail{
 		Message: rowOf(m), Sequence: formatSequence(m.Sequence), MaxReceives: receiveLimit(r, g), Attributes: attributesOf(m.Attributes),
 		Sender: m.Sender, Dedup: m.Dedup, Trace: m.Trace, FirstReceived: stamp(m.FirstReceived), LastReceived: stamp(m.LastReceived),
 		Expires: stamp(expires), Events: timeLine(m, g.Kind, senderName(r, g, m.Sender), known, expires), Can: r.can(g.Queue),
 	}
-	if d.Start, d.Body = startOfLarge(r, g, m), m.Body; m.Large == nil && !m.Redacted && m.KeyError == nil {
+	d.Start = startOfLarge(r, g, m)
+	d.Body = m.Body
+	if m.Large == nil && !m.Redacted && m.KeyError == nil {
 		d.MD5 = sqs.MD5OfBody(m.Body)
 	}
 	d.Why, err = whyNotDelivered(r, g, m, known[m.Receives].Who, d.MaxReceives)
@@ -104,8 +107,10 @@ func whyNotDelivered(r *request, g engine.Grant, m *engine.Peeked, holder string
 	}
 	q := diagnose.Queue{FIFO: g.Kind == engine.FIFO, OnHold: g.OnHold, InFlightLimit: e.InFlightLimit(), LastReceive: r.api.o.Calls.LastReceive(g.ID)}
 	if s := view.Find(g.Name); s != nil {
-		q.Consumers, q.Minute = r.api.o.Monitor.ConsumerFacts(s), s.Minute
-		if q.InFlight = s.Counts.InFlight; s.LastReceive.After(q.LastReceive) {
+		q.Consumers = r.api.o.Monitor.ConsumerFacts(s)
+		q.Minute = s.Minute
+		q.InFlight = s.Counts.InFlight
+		if s.LastReceive.After(q.LastReceive) {
 			q.LastReceive = s.LastReceive
 		}
 	}

@@ -41,12 +41,14 @@ func knownReceives(r *request, g engine.Grant, m *engine.Peeked) map[int]apitype
 		if mayName[c.Queue] {
 			e.Who = receiverName(c.Who)
 		}
-		switch held := c.Until.Sub(c.At).Seconds(); {
+		held := c.Until.Sub(c.At).Seconds()
+		switch {
 		case c.Number == m.Receives && m.State == engine.StateInFlight:
 		case c.End == requestlog.Held, c.Queue != g.ID && c.Until.After(m.Arrived):
 			e.Ended = "released" // through another node, or made a dead letter by an operator
 		case c.End == requestlog.Released:
-			e.Ended, e.Held = "released", held
+			e.Ended = "released"
+			e.Held = held
 		default:
 			// A timeout is whole seconds, but the receive was noted a moment after it began.
 			e.Ended = "timed_out"
@@ -77,17 +79,20 @@ func receiverName(who requestlog.Who) string {
 // timeLine returns a message's past and future events. Unknown receives are counted,
 // not guessed at.
 func timeLine(m *engine.Peeked, kind engine.Kind, sender string, known map[int]apitypes.Event, expires time.Time) []apitypes.Event {
-	events, told := []apitypes.Event{{At: stamp(m.Sent), What: "sent", Who: sender}}, 0
+	events := []apitypes.Event{{At: stamp(m.Sent), What: "sent", Who: sender}}
+	told := 0
 	skipTo := func(number int) {
 		if number > told {
-			events, told = append(events, apitypes.Event{What: "not_kept", Count: number - told}), number
+			events = append(events, apitypes.Event{What: "not_kept", Count: number - told})
+			told = number
 		}
 	}
 	tellUpTo := func(last int) {
 		for _, number := range slices.Sorted(maps.Keys(known)) {
 			if number > told && number <= last {
 				skipTo(number - 1)
-				events, told = append(events, known[number]), number
+				events = append(events, known[number])
+				told = number
 			}
 		}
 		skipTo(last)

@@ -24,7 +24,8 @@ func rowOf(m *engine.Peeked) apitypes.Message {
 		Start: strings.Clone(strings.ToValidUTF8(m.Body[:min(len(m.Body), startBytes)], "")),
 	}
 	if m.KeyError != nil {
-		row.Unreadable, row.Large = m.KeyError.Error(), nil
+		row.Unreadable = m.KeyError.Error()
+		row.Large = nil
 	}
 	if row.Source != "" {
 		row.Arrived = stamp(m.Arrived)
@@ -35,7 +36,8 @@ func rowOf(m *engine.Peeked) apitypes.Message {
 func attributesOf(all []engine.Attribute) []apitypes.Attribute {
 	list := make([]apitypes.Attribute, len(all))
 	for i, a := range all {
-		if list[i] = (apitypes.Attribute{Name: a.Name, Type: a.Type, Value: string(a.Value)}); strings.HasPrefix(a.Type, "Binary") {
+		list[i] = (apitypes.Attribute{Name: a.Name, Type: a.Type, Value: string(a.Value)})
+		if strings.HasPrefix(a.Type, "Binary") {
 			list[i].Value = base64.StdEncoding.EncodeToString(a.Value)
 		}
 	}

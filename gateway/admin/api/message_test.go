@@ -56,7 +56,10 @@ func TestEveryReasonWhyAMessageIsNotDelivered(t *testing.T) {
 		}, "ahead", "next in line"},
 		"Limit":      {"q", plain, 41, takes(40), "in_flight_limit", "40 messages"},
 		"NobodyEver": {"q", plain, 1, takes(0), "nobody_asks", "yet"},
-		"NobodyNow":  {"q", plain, 1, func(e *env, q string) { e.receive(q, 1); e.clock.Advance(time.Hour) }, "nobody_asks", "03:00:00"},
+		"NobodyNow": {"q", plain, 1, func(e *env, q string) {
+			e.receive(q, 1)
+			e.clock.Advance(time.Hour)
+		}, "nobody_asks", "03:00:00"},
 		"AskedInVain": {"q", func(s *engine.Settings) { s.Delay = time.Second }, 1, func(e *env, q string) {
 			e.workerReceives(q)
 			e.clock.Advance(time.Second)
@@ -74,7 +77,8 @@ func TestEveryReasonWhyAMessageIsNotDelivered(t *testing.T) {
 			e.create(tc.queue, tc.settings, func(s *engine.Settings) { s.ContentDedup = true })
 			messages := make([]engine.NewMessage, tc.sent)
 			for i := range messages {
-				messages[i].Body, messages[i].Group = fmt.Sprint(i), "g"
+				messages[i].Body = fmt.Sprint(i)
+				messages[i].Group = "g"
 			}
 			sent, err := e.open(tc.queue, engine.ActionSend).Send(t.Context(), messages)
 			e.must(err)
@@ -133,10 +137,12 @@ func TestTimeLineGuessesNothing(t *testing.T) {
 
 func TestBodyIsAnAttachment(t *testing.T) {
 	t.Parallel()
-	e, body := newEnv(t), "<script>alert(1)</script>"+strings.Repeat("ü", 100_000)
+	e := newEnv(t)
+	body := "<script>alert(1)</script>" + strings.Repeat("ü", 100_000)
 	e.create("q")
 	got := e.get(pathOf("q", e.send("q", body)[0].Sequence) + "/body")
-	if h := got.Header(); got.Body.String() != body || !strings.HasPrefix(h.Get("Content-Disposition"), "attachment") || h.Get("X-Content-Type-Options") != "nosniff" {
+	h := got.Header()
+	if got.Body.String() != body || !strings.HasPrefix(h.Get("Content-Disposition"), "attachment") || h.Get("X-Content-Type-Options") != "nosniff" {
 		t.Errorf("got %d bytes with %v, want %d as an attachment", got.Body.Len(), h, len(body))
 	}
 }

@@ -314,7 +314,8 @@ func TestTroubleOfADatabase(t *testing.T) {
 	t.Parallel()
 	status := engine.StoreStatus{Nodes: map[string]int{"1": 2}, VacuumBlocker: &engine.VacuumBlocker{Kind: "transaction", Who: "process 7", Remedy: "End it"}}
 	e := setup{keys: true, api: func(o *api.Options) { o.Store = func() engine.StoreStatus { return status } }}.start(t)
-	operator, user := e.as("sqs:*", "queue:Operate"), e.as("sqs:*")
+	operator := e.as("sqs:*", "queue:Operate")
+	user := e.as("sqs:*")
 	operator.get("/api/server").has("trouble.text",
 		"The database cannot reuse the space of deleted messages. A transaction has held it for over a minute: process 7. End it.")
 	user.get("/api/server").has("trouble", nil)

@@ -65,7 +65,7 @@ func pagerOf(r *request) (p pager, err error) {
 // offer adds a queue with the keys of its order, smallest first. It reports whether the
 // queue matches.
 func (p *pager) offer(q *monitor.Queue, first, second int64) bool {
-	at := place{first, second, q.Queue.Name.Name}
+	at := place{first: first, second: second, name: q.Queue.Name.Name}
 	if p.find != "" && !strings.Contains(strings.ToLower(at.name), p.find) {
 		return false
 	}
@@ -82,7 +82,8 @@ func (p *pager) offer(q *monitor.Queue, first, second int64) bool {
 func (p *pager) trim() {
 	slices.SortFunc(p.best, func(a, b placed) int { return a.compare(b.place) })
 	if len(p.best) > p.limit {
-		p.best, p.cut = p.best[:p.limit], true
+		p.best = p.best[:p.limit]
+		p.cut = true
 	}
 }
 

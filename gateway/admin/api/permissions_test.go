@@ -84,22 +84,27 @@ func TestPermissionMatrix(t *testing.T) {
 			}
 			e.create("dlq")
 			e.create("q", redrive("dlq", 5))
-			sent, task := e.send("q", `{"a":"private"}`, `{"a":"private"}`), ""
+			sent := e.send("q", `{"a":"private"}`, `{"a":"private"}`)
+			task := ""
 			e.receive("q", 1)
 			if strings.Contains(row.request, "TASK") {
 				e.create("long")
 				e.sendMany("long", 101)
 				task = e.as("*").do("POST", "/api/queues/long/resend", `{"all":true,"to":"dlq","rate":1}`).status(200).at("task.id")
 			}
-			if e.create("pushed"); id != "createSubscription" {
+			e.create("pushed")
+			if id != "createSubscription" {
 				e.subscribe("pushed", "answered")
 			}
 			if strings.Contains(row.request, "/workers/w") { // its window keeps the messages where they are
 				e.as("*").do("PUT", "/api/workers/w", `{"name":"q","format":"queues","batchTimeoutSeconds":300}`).status(200)
 			}
 			filled := strings.NewReplacer("HELD", fmt.Sprint(sent[0].Sequence), "ID", fmt.Sprint(sent[1].Sequence), "TASK", task).Replace(row.request)
-			parts, needs := append(strings.Fields(filled), ""), strings.Fields(row.needs)
-			method, path, body := parts[0], "/api"+parts[1], parts[2]
+			parts := append(strings.Fields(filled), "")
+			needs := strings.Fields(row.needs)
+			method := parts[0]
+			path := "/api" + parts[1]
+			body := parts[2]
 
 			e.do(method, path, body, "Authorization", "Bearer wrong").fails(401, "unauthenticated")
 			e.as("*", "queue:Operate").do(method, path, body, "Sec-Fetch-Site", "same-site").fails(403, "access_denied")
@@ -107,7 +112,8 @@ func TestPermissionMatrix(t *testing.T) {
 				remote := e.request(method, path, body)
 				remote.RemoteAddr = "10.0.0.7:50000"
 				e.serve(remote).fails(401, "unauthenticated")
-				if local := e.do(method, path, body); method == "GET" {
+				local := e.do(method, path, body)
+				if method == "GET" {
 					local.status(200)
 				} else {
 					local.fails(403, "read_only")
@@ -126,7 +132,8 @@ func TestPermissionMatrix(t *testing.T) {
 			if got.Code/100 != 2 {
 				t.Errorf("with %v: got %d %s", needs, got.Code, got.Body)
 			}
-			if shown := got.Body.String(); strings.Contains(e.log.String(), "private") || strings.Contains(shown, "private") && !strings.Contains(row.needs, "Peek") {
+			shown := got.Body.String()
+			if strings.Contains(e.log.String(), "private") || strings.Contains(shown, "private") && !strings.Contains(row.needs, "Peek") {
 				t.Errorf("a body is shown: %.500s\n%s", shown, e.log)
 			}
 		})

@@ -30,8 +30,11 @@ func (s *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 		d.Declared, _ = files.Declared(s.ctx, s.who, q.Queue)
 	}
 	h := &d.History
-	h.Sent, h.InFlight, h.Deleted = s.series(q, monitor.Sent), s.series(q, monitor.InFlight), s.series(q, monitor.Deleted)
-	h.Arrived, h.Dead = s.series(q, monitor.DeadArrived), []int64{}
+	h.Sent = s.series(q, monitor.Sent)
+	h.InFlight = s.series(q, monitor.InFlight)
+	h.Deleted = s.series(q, monitor.Deleted)
+	h.Arrived = s.series(q, monitor.DeadArrived)
+	h.Dead = []int64{}
 	if target := s.view.Target(q); s.sees(target) {
 		h.Dead = s.series(target, monitor.Visible)
 	}
@@ -56,7 +59,8 @@ func queuePage(r *request) (page, error) {
 		q := s.view.Find(r.queue())
 		if c.Gone = !s.sees(q); !c.Gone {
 			c.Queue = s.detail(q)
-			c.Can, c.commits = c.Queue.Can, q.Version
+			c.Can = c.Queue.Can
+			c.commits = q.Version
 		}
 	}, nil
 }
@@ -92,7 +96,8 @@ func (a *API) createQueue(r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	r.vars["name"], r.status = in.Name, http.StatusCreated
+	r.vars["name"] = in.Name
+	r.status = http.StatusCreated
 	u := updateOf(in.Settings, r.space)
 	u.Tags = in.Tags
 	created, err := a.sqs.Create(r.ctx, r.caller(), engine.QueueName{Namespace: r.space, Name: in.Name}, u)

@@ -71,7 +71,8 @@ func queuesPage(r *request) (page, error) {
 	show, badShow := r.query.Choice("show", showNames[:]...)
 	order, badOrder := r.query.Choice("order", "worst", "name", "visible", "oldest", "sent")
 	return func(s *callerView, c *renderedPage) {
-		p, tab := empty, slices.Index(showNames[:], show)
+		p := empty
+		tab := slices.Index(showNames[:], show)
 		for _, q := range s.queues() {
 			if shownBy(q)[tab] {
 				first, second := orderKeys(q, order, s.view.Now)
@@ -79,9 +80,14 @@ func queuesPage(r *request) (page, error) {
 			}
 		}
 		queues, next := p.page()
-		c.Total, c.Next, c.Can, c.Names, c.Queues = &p.total, next, s.canAny(queues), make([]string, len(queues)), make([]apitypes.Queue, len(queues))
+		c.Total = &p.total
+		c.Next = next
+		c.Can = s.canAny(queues)
+		c.Names = make([]string, len(queues))
+		c.Queues = make([]apitypes.Queue, len(queues))
 		for i, q := range queues {
-			c.Names[i], c.Queues[i] = q.Queue.Name.Name, s.row(q)
+			c.Names[i] = q.Queue.Name.Name
+			c.Queues[i] = s.row(q)
 		}
 	}, cmp.Or(r.mayList(), badPage, badShow, badOrder)
 }

@@ -23,7 +23,8 @@ func (s *callerView) row(q *monitor.Queue) apitypes.Queue {
 
 func (s *callerView) series(q *monitor.Queue, f monitor.Statistic) []int64 {
 	values := make([]int64, engine.KeptMinutes)
-	if q.Series(f, s.view.Now, values); slices.Max(values) == 0 {
+	q.Series(f, s.view.Now, values)
+	if slices.Max(values) == 0 {
 		return []int64{}
 	}
 	return values

@@ -55,7 +55,8 @@ func TestUpdateAfterItsDryRun(t *testing.T) {
 	e.do("PATCH", "/api/queues/q", fmt.Sprintf(update, false)).status(200).has("effects", dry.at("effects"), "queue.tags.team", "a", "queue.settings",
 		"map[contentBasedDedup:false delaySeconds:0 maxMessageBytes:1024 receiveWaitSeconds:2 "+
 			"redrive:map[deadLetterQueue:dlq maxReceiveCount:5] retentionSeconds:60 visibilityTimeoutSeconds:5]")
-	if e.send("q", "new"); len(e.receive("q", 2)) != 0 {
+	e.send("q", "new")
+	if len(e.receive("q", 2)) != 0 {
 		t.Error("a queue on hold delivered")
 	}
 	e.do("PATCH", "/api/queues/q", `{"onHold":false,"tags":{"team":null},"settings":{"redrive":{"deadLetterQueue":"dlq","maxReceiveCount":2}}}`).status(200).

@@ -36,7 +36,8 @@ func (a *API) applyFile(r *request) (any, error) {
 		plan, err = a.o.Files.Apply(r.ctx, c, in)
 		return err
 	})
-	if r.audit("%q: %s", in.Name, plan.Summary()); in.DryRun {
+	r.audit("%q: %s", in.Name, plan.Summary())
+	if in.DryRun {
 		r.dryRun()
 	}
 	if partly, ok := errors.AsType[*reconcile.PartlyAppliedError](err); ok {

@@ -105,8 +105,12 @@ queues: {dead: , again: , a: {attributes: {DelaySeconds: 1}, tags: {x: y},
 func TestRefusedFileChangesNothing(t *testing.T) {
 	e := setup{keys: true, api: withFiles}.start(t)
 	t.Setenv("SERVER_SECRET", "https://example.com/hunter2")
-	const two, pushed = "{owner: shop, queues: {a: , b: }}", `queues: {a: {subscription: {endpoint: "https://example.com"}}}`
-	operator, author := e.as("sqs:*", "queue:Operate"), e.as("sqs:Get*", "sqs:List*", "sqs:*@a")
+	const (
+		two    = "{owner: shop, queues: {a: , b: }}"
+		pushed = `queues: {a: {subscription: {endpoint: "https://example.com"}}}`
+	)
+	operator := e.as("sqs:*", "queue:Operate")
+	author := e.as("sqs:Get*", "sqs:List*", "sqs:*@a")
 	e.apply(two).fails(403, "read_only")
 	e.as("sqs:*@a").apply(two, "dryRun").fails(403, "access_denied")
 	author.apply(two, "dryRun").status(200)
@@ -158,7 +162,10 @@ func TestFileLeavesSharedQueueToTheLast(t *testing.T) {
 
 func TestFileKeepsMessagesFromAShorterRetention(t *testing.T) {
 	e := setup{api: withFiles}.start(t)
-	const file, day = "{owner: shop, queues: {a: {attributes: {MessageRetentionPeriod: %d}}}}", 86400
+	const (
+		file = "{owner: shop, queues: {a: {attributes: {MessageRetentionPeriod: %d}}}}"
+		day  = 86400
+	)
 	e.apply(fmt.Sprintf(file, 14*day)).status(200)
 	e.send("a", "m")
 	e.clock.Advance(5 * day * time.Second)

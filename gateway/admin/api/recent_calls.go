@@ -34,7 +34,8 @@ func (a *API) listCalls(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	recent, now := a.o.Calls.Recent(), a.engine.Clock().Now()
+	recent := a.o.Calls.Recent()
+	now := a.engine.Clock().Now()
 	var latest uint64
 	if len(recent) > 0 {
 		latest = recent[0].Rev
@@ -94,22 +95,26 @@ func (a *API) awaitCalls(r *request) (uint64, error) {
 // the retained ones.
 func summarizeCalls(l *apitypes.CallList, recent []requestlog.Call, history [requestlog.Seconds]requestlog.Second, now time.Time) {
 	for i, s := range history {
-		l.History.Calls[i], l.History.Errors[i] = s.Calls, s.Errors
+		l.History.Calls[i] = s.Calls
+		l.History.Errors[i] = s.Errors
 		if i >= requestlog.Seconds-60 {
-			l.Rate, l.Errors = l.Rate+s.Calls, l.Errors+s.Errors
+			l.Rate += s.Calls
+			l.Errors += s.Errors
 		}
 	}
 	var took []time.Duration
 	for i := range recent {
 		if c := &recent[i]; now.Unix()-c.At.Unix() < 60 {
-			if took = append(took, c.Took); c.Took > slowCall {
+			took = append(took, c.Took)
+			if c.Took > slowCall {
 				l.Slow++
 			}
 		}
 	}
 	if n := len(took); n > 0 {
 		slices.Sort(took)
-		l.P50, l.P99 = milliseconds(took[(n*50-1)/100]), milliseconds(took[(n*99-1)/100])
+		l.P50 = milliseconds(took[(n*50-1)/100])
+		l.P99 = milliseconds(took[(n*99-1)/100])
 	}
 }
 
@@ -136,7 +141,8 @@ func callRowOf(c *requestlog.Call, places func(string) []engine.Namespace) apity
 		row.Text = "The client got " + c.Failure.Code + "."
 	}
 	if c.Folded > 1 {
-		row.Folded, row.Since = c.Folded, stamp(c.First)
+		row.Folded = c.Folded
+		row.Since = stamp(c.First)
 	}
 	return row
 }

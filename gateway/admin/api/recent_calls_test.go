@@ -14,7 +14,8 @@ import (
 func (e *env) called(by string, name engine.QueueName, took time.Duration) {
 	trace := e.calls.Begin(requestlog.Who{Name: by, Address: "10.0.9.2", Client: "aws-cli/2", Namespace: name.Namespace})
 	q, err := e.store.FindQueue(e.t.Context(), name)
-	if trace.Opened(engine.ActionSend, name, q); err != nil {
+	trace.Opened(engine.ActionSend, name, q)
+	if err != nil {
 		trace.End("SendMessage", 400, took, &requestlog.Failure{Code: "QueueDoesNotExist", Text: "No such queue."})
 		return
 	}
@@ -80,7 +81,8 @@ func TestCallsWaitForNews(t *testing.T) {
 			go func() { got <- e.do("GET", "/api/calls?wait=25&after="+next, nil) }()
 			synctest.Wait()
 			first()
-			if synctest.Wait(); len(got) > 0 {
+			synctest.Wait()
+			if len(got) > 0 {
 				t.Error("want the request to wait, got an answer")
 			}
 			then()

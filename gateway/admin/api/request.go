@@ -67,12 +67,16 @@ func (r *request) String() string { return r.vars["name"] }
 // audit adds a detail to the request's audit line, and forces a line even for a GET.
 // The detail must not contain message content.
 func (r *request) audit(format string, args ...any) {
-	r.x.Entry.Changes, r.x.Entry.Unlogged = true, false
+	r.x.Entry.Changes = true
+	r.x.Entry.Unlogged = false
 	r.x.Entry.Hint = func() string { return fmt.Sprintf(format, args...) }
 }
 
 // dryRun keeps the request out of the audit log.
-func (r *request) dryRun() { r.x.Entry.Changes, r.x.Entry.Unlogged = false, true }
+func (r *request) dryRun() {
+	r.x.Entry.Changes = false
+	r.x.Entry.Unlogged = true
+}
 
 // named returns the full name of a queue in the request's namespace.
 func (r *request) named(name string) engine.QueueName {
@@ -130,7 +134,10 @@ func (r *request) park(until time.Time) (context.Context, context.CancelFunc) {
 		case <-ctx.Done():
 		}
 	}()
-	return ctx, func() { timer.Stop(); cancel() }
+	return ctx, func() {
+		timer.Stop()
+		cancel()
+	}
 }
 
 // stream starts a file download. The handler must then return no value. If it returns

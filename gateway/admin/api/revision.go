@@ -37,7 +37,8 @@ func parseRevision(text string) (v revision, err error) {
 	if err != nil || len(b) < 12 || len(b)%4 != 0 {
 		return v, jsonapi.Invalid("The parameter since must be the rev of an earlier response.")
 	}
-	v.at, v.whole = time.UnixMilli(int64(binary.BigEndian.Uint64(b))), binary.BigEndian.Uint32(b[8:])
+	v.at = time.UnixMilli(int64(binary.BigEndian.Uint64(b)))
+	v.whole = binary.BigEndian.Uint32(b[8:])
 	for b = b[12:]; len(b) > 0; b = b[4:] {
 		v.rows = append(v.rows, binary.BigEndian.Uint32(b))
 	}

@@ -67,7 +67,8 @@ func (a *API) sendMessages(r *request) (any, error) {
 		if j := slices.IndexFunc(out.Failed, func(f sqs.BatchResultErrorEntry) bool { return *f.ID == *e.ID }); j >= 0 {
 			results[i].Error = jsonapi.Invalid("%s", jsonapi.Sentence(*out.Failed[j].Message))
 		} else {
-			results[i], sent = resultOf(sent[0]), sent[1:]
+			results[i] = resultOf(sent[0])
+			sent = sent[1:]
 		}
 	}
 	return map[string]any{"results": results}, nil

@@ -28,7 +28,10 @@ func TestSendFollowsTheRulesOfSQS(t *testing.T) {
 		"attributes.0.value", "AP8=", "md5", "0cc175b9c0f1b6a831c399e269772661", "events.*.what", "[sent due expires]")
 	e.get(pathOf("q", got.at("results.5.id"))).has("body", "b")
 
-	const good, n = `{"body":"a","group":"g","dedup":"d"}`, `{"name":"n","type":"String","value":"v"}`
+	const (
+		good = `{"body":"a","group":"g","dedup":"d"}`
+		n    = `{"name":"n","type":"String","value":"v"}`
+	)
 	e.post("q").fails(400, "invalid_request")
 	e.post("q", slices.Repeat([]string{`{"body":"a"}`}, 11)...).fails(400, "invalid_request")
 	e.post("q", `{"body":"a","attributes":[`+n+`,`+n+`]}`).fails(400, "invalid_request")
@@ -49,7 +52,10 @@ func TestEditAndResend(t *testing.T) {
 	e.post("q.fifo", `{"body":"broken","group":"g","dedup":"d"}`).status(200)
 	e.timeOut("q.fifo", 2)
 	letter := pathOf("dead.fifo", e.receive("dead.fifo", 1)[0].Sequence)
-	resend := func(body string) answer { t.Helper(); return e.do("POST", letter+"/resend", body) }
+	resend := func(body string) answer {
+		t.Helper()
+		return e.do("POST", letter+"/resend", body)
+	}
 	const mended = `{"message":{"body":"mended","group":"g","dedup":"d"}}`
 	resend(mended).fails(409, "in_flight")
 	e.clock.Advance(30 * time.Second)

@@ -23,7 +23,8 @@ func settingEffects(was, is *engine.Queue, holds engine.Counts, now time.Time) [
 		add(from != to, field, "%s %s instead of %s.", text, diagnose.Period(to), diagnose.Period(from))
 	}
 	span("retentionSeconds", "Messages are kept for", was.Retention, is.Retention)
-	if age := now.Sub(holds.Oldest); is.Retention < was.Retention && !holds.Oldest.IsZero() && age >= is.Retention {
+	age := now.Sub(holds.Oldest)
+	if is.Retention < was.Retention && !holds.Oldest.IsZero() && age >= is.Retention {
 		effects[0].Warning = true
 		effects[0].Text += " Older ones are deleted at once, and the oldest has been here for " + diagnose.Age(age) + "."
 	}

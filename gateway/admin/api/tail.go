@@ -23,7 +23,8 @@ func (a *API) tailMessages(r *request) (any, error) {
 	if p.After != "" && wait > 0 {
 		parked, cancel := r.park(a.engine.Clock().Now().Add(wait))
 		defer cancel()
-		ctx, p.Wait = parked, wait
+		ctx = parked
+		p.Wait = wait
 	}
 	res, err := g.Tail(ctx, p)
 	if err != nil && ctx.Err() == nil {
@@ -38,9 +39,13 @@ func (a *API) tailMessages(r *request) (any, error) {
 	page := apitypes.TailPage{Messages: make([]apitypes.TailMessage, len(res.Messages)), Missed: res.Missed, Gap: res.Gap, Next: cmp.Or(res.Next, p.After), Can: r.can(g.Queue)}
 	page.OtherNodes = a.engine.Nodes() - 1
 	for i := range res.Messages {
-		m, row := &res.Messages[i], &page.Messages[i]
-		if row.Message = rowOf(m); full {
-			row.Body, row.Attributes, row.Cut = strings.ToValidUTF8(m.Body, ""), attributesOf(m.Attributes), !m.Redacted && len(m.Body) < m.BodyBytes
+		m := &res.Messages[i]
+		row := &page.Messages[i]
+		row.Message = rowOf(m)
+		if full {
+			row.Body = strings.ToValidUTF8(m.Body, "")
+			row.Attributes = attributesOf(m.Attributes)
+			row.Cut = !m.Redacted && len(m.Body) < m.BodyBytes
 		}
 	}
 	return page, nil

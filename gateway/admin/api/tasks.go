@@ -20,7 +20,8 @@ func (a *API) taskOf(t *triage.Task) apitypes.Task {
 	for _, target := range t.Targets {
 		answer.Targets = append(answer.Targets, target.Name.Name)
 	}
-	if slices.Sort(answer.Targets); len(answer.Targets) == 1 {
+	slices.Sort(answer.Targets)
+	if len(answer.Targets) == 1 {
 		answer.To = answer.Targets[0]
 	}
 	if t.Stalled != nil {
@@ -81,7 +82,8 @@ func moveSources(r *request, queue string) (names []string, own string, err erro
 		return nil, "", err
 	}
 	if q := s.view.Find(r.named(queue)); s.sees(q) {
-		if names = append(names, queue); q.Queue.Redrive != nil {
+		names = append(names, queue)
+		if q.Queue.Redrive != nil {
 			own = q.Queue.Redrive.Target.Name
 			names = append(names, own)
 		}

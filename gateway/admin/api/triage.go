@@ -71,7 +71,9 @@ func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request)
 	if err := errors.Join(errFilter, errApproval); err != nil {
 		return nil, err
 	}
-	o.Queue, o.Filter, o.InFlight = r.queue(), filter, in.InFlight
+	o.Queue = r.queue()
+	o.Filter = filter
+	o.InFlight = in.InFlight
 	// Do this first: an error after the change would suggest that nothing happened.
 	g, err := r.openToLook(o.Queue)
 	if err != nil {
@@ -101,7 +103,8 @@ func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request)
 	answer := planOf(&plan, of, r.can(g.Queue), noNotice)
 	what := fmt.Sprintf("%d messages", plan.Count)
 	if task != nil {
-		answer.Task, what = new(a.taskOf(task)), fmt.Sprintf("task %s for %d messages", task.ID, task.Expected)
+		answer.Task = new(a.taskOf(task))
+		what = fmt.Sprintf("task %s for %d messages", task.ID, task.Expected)
 	}
 	if o.Kind == triage.Resend {
 		what += fmt.Sprintf(" to %s, field changed: %t", cmp.Or(o.To.Name, "their sources"), o.Set != nil)

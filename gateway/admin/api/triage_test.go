@@ -106,8 +106,12 @@ func TestExceptionsAreNeverDroppedAndGrantNothing(t *testing.T) {
 	e := setup{keys: true}.start(t)
 	e.create("q")
 	id := fmt.Sprint(e.send("q", "spared", "other")[0].Sequence)
-	const path, export = "/api/queues/q/delete", "/api/queues/q/messages.jsonl?except="
-	editor, except := e.as("sqs:*", "queue:Edit"), `"except":["`+id+`"]`
+	const (
+		path   = "/api/queues/q/delete"
+		export = "/api/queues/q/messages.jsonl?except="
+	)
+	editor := e.as("sqs:*", "queue:Edit")
+	except := `"except":["` + id + `"]`
 	for _, wrong := range []string{
 		except + `,"except":[]`, except + `,"EXCEPT":[]`, `"except":[null]`, `"except":["-1"]`, `"except":["1,2"]`, `"except":["18446744073709551616"]`,
 	} {

@@ -21,13 +21,15 @@ func (a *API) getWiring(r *request) (any, error) {
 func wiringPage(r *request) (page, error) {
 	empty, err := pagerOf(r)
 	return func(s *callerView, c *renderedPage) {
-		p, w := empty, &apitypes.Wiring{Queues: []apitypes.Wire{}, Faults: []apitypes.Fault{}}
+		p := empty
+		w := &apitypes.Wiring{Queues: []apitypes.Wire{}, Faults: []apitypes.Fault{}}
 		told := map[[2]string]bool{} // one fix of a target serves all its sources
 		for _, q := range s.queues() {
 			if len(q.Sources) > 0 && q.Queue.Redrive == nil {
 				continue
 			}
-			rank, fault := 2*int64(q.Notice.Rank()), s.view.Misconfiguration(q)
+			rank := 2 * int64(q.Notice.Rank())
+			fault := s.view.Misconfiguration(q)
 			faulty := fault == monitor.TargetMissing || fault != "" && s.sees(s.view.Target(q))
 			if faulty {
 				rank--
@@ -36,15 +38,19 @@ func wiringPage(r *request) (page, error) {
 				continue
 			}
 			if key := [2]string{string(fault), q.Queue.Redrive.Target.Name}; !told[key] {
-				told[key], w.Faults = true, append(w.Faults, s.fault(q, fault))
+				told[key] = true
+				w.Faults = append(w.Faults, s.fault(q, fault))
 			}
 		}
 		queues, next := p.page()
 		for _, q := range queues {
 			w.Queues = append(w.Queues, s.wire(q))
 		}
-		w.Total, w.Next, w.Can = p.total, next, s.canAny(queues)
-		c.Wiring, c.Can = w, w.Can
+		w.Total = p.total
+		w.Next = next
+		w.Can = s.canAny(queues)
+		c.Wiring = w
+		c.Can = w.Can
 	}, cmp.Or(r.mayList(), err)
 }
 
@@ -54,7 +60,8 @@ func (s *callerView) fault(q *monitor.Queue, code monitor.Misconfiguration) apit
 	var longest, noRedrive apitypes.Settings
 	longest.RetentionSeconds = inSeconds(monitor.LongestRetention)
 	noRedrive.Redrive.Given = true
-	switch f.Queue, f.Text = s.view.Explain(q, code); code {
+	f.Queue, f.Text = s.view.Explain(q, code)
+	switch code {
 	case monitor.TargetMissing:
 		f.Fix = apitypes.Fix{Label: "Create " + target, Queue: target, Create: &apitypes.NewQueue{Name: target, Settings: longest}}
 	case monitor.RedriveLoop:
@@ -66,7 +73,9 @@ func (s *callerView) fault(q *monitor.Queue, code monitor.Misconfiguration) apit
 }
 
 func (s *callerView) wire(q *monitor.Queue) apitypes.Wire {
-	sends, receives, from := map[string]int64{}, map[string]int64{}, s.view.Now.Add(-time.Hour)
+	sends := map[string]int64{}
+	receives := map[string]int64{}
+	from := s.view.Now.Add(-time.Hour)
 	for _, c := range s.api.o.Calls.Callers(q.Queue.ID) {
 		name := cmp.Or(c.Name, c.Address)
 		if c.LastSend.After(from) {

@@ -20,7 +20,10 @@ import (
 )
 
 // maxWorkers bounds the workers of a node, and maxWorkerID the length of their ids.
-const maxWorkers, maxWorkerID = 64, 64
+const (
+	maxWorkers  = 64
+	maxWorkerID = 64
+)
 
 // worker is a command that takes batches through the API.
 type worker struct {
@@ -41,7 +44,9 @@ type worker struct {
 // workerKey includes the caller, so that callers cannot use each other's workers.
 type workerKey struct{ account, caller, id string }
 
-func workerKeyOf(r *request) workerKey { return workerKey{r.who.Account, r.who.ID, r.vars["worker"]} }
+func workerKeyOf(r *request) workerKey {
+	return workerKey{account: r.who.Account, caller: r.who.ID, id: r.vars["worker"]}
+}
 
 // roster holds the workers of this node.
 type roster struct {
@@ -115,7 +120,8 @@ func consumerToJoin(r *request, in relay.Join) (consumer.Spec, *consumer.Workers
 			return consumer.Spec{ID: c.ID, Name: c.Name, Queue: c.Queue}, pool
 		}
 	}
-	pool, name := consumer.NewWorkers(r.api.engine.Clock()), commandOf(in.Format)+"-"+strings.ToLower(rand.Text()[:8])
+	pool := consumer.NewWorkers(r.api.engine.Clock())
+	name := commandOf(in.Format) + "-" + strings.ToLower(rand.Text()[:8])
 	return consumer.Spec{
 		ID: "worker/" + name, Kind: consumer.KindListener, Name: name, Address: fmt.Sprintf("%.200s", in.Target),
 		Queue: r.named(in.Name), Target: pool, Temporary: true,
@@ -131,7 +137,9 @@ func commandOf(format string) string {
 
 // addWorker adds the caller's worker, unless a concurrent request already did.
 func addWorker(r *request, spec consumer.Spec, pool *consumer.Workers, format string) error {
-	s, key, consumers := &r.api.workers, workerKeyOf(r), r.api.o.Consumers
+	s := &r.api.workers
+	key := workerKeyOf(r)
+	consumers := r.api.o.Consumers
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
@@ -144,7 +152,8 @@ func addWorker(r *request, spec consumer.Spec, pool *consumer.Workers, format st
 	}
 	w := &worker{Worker: pool.Join("queues "+commandOf(format), r.x.Request.RemoteAddr), pool: pool, consumerID: spec.ID, queue: spec.Queue, temporary: spec.Temporary}
 	w.waiting, w.stopWaiting = context.WithCancel(context.Background())
-	if s.all[key] = w; w.temporary {
+	s.all[key] = w
+	if w.temporary {
 		consumers.Put(spec)
 	}
 	var forget func() bool
@@ -154,29 +163,35 @@ func addWorker(r *request, spec consumer.Spec, pool *consumer.Workers, format st
 		delete(s.all, key)
 		forget()
 		w.silence.Stop()
-		if w.Leave(); w.temporary {
+		w.Leave()
+		if w.temporary {
 			consumers.Remove(spec.ID)
 		}
 	})
-	w.silence, forget = time.AfterFunc(relay.Silence, w.leave), context.AfterFunc(r.api.serving, w.leave)
+	w.silence = time.AfterFunc(relay.Silence, w.leave)
+	forget = context.AfterFunc(r.api.serving, w.leave)
 	return nil
 }
 
 // workerSettings applies the worker's options to the defaults of a function or
 // subscription.
 func workerSettings(in relay.Join) (consumer.Settings, error) {
-	s, largest := eventsource.DefaultSettings(), consumer.MaxBatchSize
+	s := eventsource.DefaultSettings()
+	largest := consumer.MaxBatchSize
 	if strings.HasSuffix(in.Name, ".fifo") {
 		largest = 10
 	}
 	if in.Format != relay.Function {
 		sub := subscription.Default()
-		sub.Format, sub.BatchTimeoutSeconds, largest = subscription.Format(in.Format), 0, 100
+		sub.Format = subscription.Format(in.Format)
+		sub.BatchTimeoutSeconds = 0
+		largest = 100
 		if !slices.Contains([]subscription.Format{subscription.FormatQueues, subscription.FormatLambda, subscription.FormatSQSD}, sub.Format) {
 			return s, jsonapi.Invalid("The format must be queues, lambda, sqsd or function.")
 		}
 		if sub.Format == subscription.FormatSQSD {
-			sub.BatchSize, largest = 1, 1
+			sub.BatchSize = 1
+			largest = 1
 		}
 		s = sub.ConsumerSettings()
 		s.MaxBytes = relay.MaxMessageBytes

@@ -96,7 +96,8 @@ func TestWorkerCanNeitherHaltAFunctionNorWriteToTheLog(t *testing.T) {
 	for _, result := range []string{`"gone"`, `"unreached","retryAfter":3600`, `"throttled"`} {
 		answer(result).fails(400, "invalid_request")
 	}
-	if answer(`"failed","text":"hunter2"`).status(200); strings.Contains(e.log.String(), "hunter2") {
+	answer(`"failed","text":"hunter2"`).status(200)
+	if strings.Contains(e.log.String(), "hunter2") {
 		t.Errorf("the log quotes the worker: %s", e.log)
 	}
 }

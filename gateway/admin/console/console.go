@@ -112,9 +112,11 @@ func (h handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	f := open()
-	content, tag := f.plain, f.digest
+	content := f.plain
+	tag := f.digest
 	if f.gzipped != nil && acceptsGzip(r.Header.Get("Accept-Encoding")) {
-		content, tag = f.gzipped, f.digest+"-gzip"
+		content = f.gzipped
+		tag = f.digest + "-gzip"
 		header.Set("Content-Encoding", "gzip")
 	}
 	header.Set("Content-Type", f.contentType)

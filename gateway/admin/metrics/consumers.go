@@ -29,7 +29,8 @@ func consumers(s sink, queues []queue) {
 			if c.Kind == consumer.KindListener {
 				continue
 			}
-			t, of := c.Totals, []string{c.Queue.Account, c.Queue.Region, c.Queue.Name, c.Label()}
+			t := c.Totals
+			of := []string{c.Queue.Account, c.Queue.Region, c.Queue.Name, c.Label()}
 			state(1, append(of, string(c.State))...)
 			for outcome, n := range batchOutcomes(c) {
 				batches(float64(n), append(of, outcome)...)

@@ -28,7 +28,8 @@ func (o *Options) queues(s sink) {
 		o.Log.Warn("the queues could not be read for metrics", slog.Any("error", err))
 		return
 	}
-	all, now := view.Queues, view.Now
+	all := view.Queues
+	now := view.Now
 	shown := choose(all, o.MaxQueues, now)
 	s.gauge("queues_queues", "Queues of all accounts and regions.")(float64(len(all)))
 	s.gauge("queues_queues_left_out", "Queues without series of their own, because of --metrics-queues.")(float64(len(all) - len(shown)))
@@ -68,7 +69,8 @@ func (o *Options) queues(s sink) {
 
 	notices := s.gauge("queues_notice", "1 for a queue's worst problem; absent if it has none.", append(labels, "code")...)
 	for _, q := range shown {
-		if name := q.Queue.Name; q.Notice != nil {
+		name := q.Queue.Name
+		if q.Notice != nil {
 			notices(1, name.Account, name.Region, name.Name, string(q.Notice.Code))
 		}
 	}

@@ -58,7 +58,8 @@ func (o *Options) requests(s sink) {
 			failures(float64(n), name, code)
 		}
 		s <- prometheus.MustNewConstHistogram(duration, a.Calls, a.Took.Seconds(), a.Buckets(), name)
-		empty, entries = empty+a.Empty, entries+a.FailedEntries
+		empty += a.Empty
+		entries += a.FailedEntries
 	}
 	s.counter("queues_empty_receives_total", "Receives that returned no message.")(float64(empty))
 	s.counter("queues_batch_entries_failed_total", "Entries that failed in batches with status 200.")(float64(entries))

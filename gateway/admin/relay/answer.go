@@ -51,7 +51,8 @@ func AnswerOf(b consumer.Batch, r consumer.Result) Answer {
 		}
 		at := slices.IndexFunc(a.Outcomes, func(other outcome) bool { return other.Action == o.Action && other.Delay == o.Delay })
 		if at < 0 {
-			at, a.Outcomes = len(a.Outcomes), append(a.Outcomes, o)
+			at = len(a.Outcomes)
+			a.Outcomes = append(a.Outcomes, o)
 		}
 		a.Outcomes[at].Messages = append(a.Outcomes[at].Messages, i)
 	}

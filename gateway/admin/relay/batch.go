@@ -30,7 +30,7 @@ type name struct {
 	Name    string `json:"name"`
 }
 
-func nameOf(n engine.QueueName) name { return name{n.Account, n.Region, n.Name} }
+func nameOf(n engine.QueueName) name { return name{Account: n.Account, Region: n.Region, Name: n.Name} }
 
 func (n name) full() engine.QueueName {
 	return engine.QueueName{Namespace: engine.Namespace{Account: n.Account, Region: n.Region}, Name: n.Name}

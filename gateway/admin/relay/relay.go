@@ -77,7 +77,8 @@ var itemFailures = []string{eventsource.ItemFailuresAuto: "auto", eventsource.It
 
 // SetAnswers sets how a function's results are interpreted.
 func (j *Joined) SetAnswers(a eventsource.ResponseOptions) {
-	j.ItemFailures, j.IgnoreOrder = itemFailures[a.ItemFailures], a.IgnoreOrder
+	j.ItemFailures = itemFailures[a.ItemFailures]
+	j.IgnoreOrder = a.IgnoreOrder
 }
 
 // Answers returns the value passed to SetAnswers, or the default.
@@ -99,5 +100,13 @@ type Settled struct {
 
 // SettledOf reads a consumer's record.
 func SettledOf(r consumer.Record) Settled {
-	return Settled{r.Acked, r.Retried, r.DeadLettered, r.Deferred, r.Undone, r.Stopped, int64(r.RetryIn.Round(time.Second).Seconds())}
+	return Settled{
+		Acked:        r.Acked,
+		Retried:      r.Retried,
+		DeadLettered: r.DeadLettered,
+		Deferred:     r.Deferred,
+		GivenBack:    r.Undone,
+		Stopped:      r.Stopped,
+		RetryIn:      int64(r.RetryIn.Round(time.Second).Seconds()),
+	}
 }

@@ -15,7 +15,8 @@ import (
 
 // batch has messages of the groups a, a, a and b, with the handles 0 to 3.
 func batch(kind engine.Kind) consumer.Batch {
-	now, home := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), engine.Namespace{Account: "1", Region: "r"}
+	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+	home := engine.Namespace{Account: "1", Region: "r"}
 	b := consumer.Batch{
 		ID: "id", Queue: &engine.Queue{ID: engine.QueueID{9}, Slug: "que_x", Kind: kind, Name: engine.QueueName{Namespace: home, Name: "q"}},
 		Sent: now, Deadline: now.Add(time.Minute), Backlog: engine.Counts{Visible: 7, Oldest: now.Add(-time.Hour)}, Test: true,

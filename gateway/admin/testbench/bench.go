@@ -69,7 +69,10 @@ func New(o Options) *Bench {
 	b.handle("POST /test/reset", b.reset)
 	b.handle("POST /test/namespaces", b.newNamespace)
 	b.handle("GET /test/openapi.yaml", func(*request) (any, error) {
-		return file{"application/yaml", func(w io.Writer) error { _, err := io.WriteString(w, OpenAPI); return err }}, nil
+		return file{"application/yaml", func(w io.Writer) error {
+			_, err := io.WriteString(w, OpenAPI)
+			return err
+		}}, nil
 	})
 	return b
 }

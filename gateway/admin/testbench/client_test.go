@@ -60,7 +60,8 @@ func blocked(function string, call func() answer) <-chan answer {
 		}
 		return n
 	}
-	before, done := count(), make(chan answer, 1)
+	before := count()
+	done := make(chan answer, 1)
 	go func() { done <- call() }()
 	for count() <= before && len(done) == 0 {
 		time.Sleep(time.Millisecond)

@@ -78,17 +78,19 @@ func TestClockSignsPushesByTheWall(t *testing.T) {
 	e := start(t)
 	e.call("POST /test/clock", `{"freeze":true,"advance":"336h"}`).want(200)
 	post := func(path, body string) answer {
-		r, w := e.request(http.MethodPost, "/v1/projects/default/queues"+path, "application/json", body), httptest.NewRecorder()
+		r := e.request(http.MethodPost, "/v1/projects/default/queues"+path, "application/json", body)
+		w := httptest.NewRecorder()
 		r.Header.Set("Authorization", "Bearer dev")
 		port(e.app.Addr()).ServeHTTP(w, r)
-		return answer{t, w.Code / 100 * 100, w.Body.String()}
+		return answer{t: t, status: w.Code / 100 * 100, body: w.Body.String()}
 	}
 	var q struct{ Slug string }
 	post("", `{"name":"q"}`).into(&q)
 	post("/"+q.Slug+"/subscription", `{"endpoint":"`+endpoint.URL+`","batchTimeoutSeconds":30}`).want(200)
 	e.sqs("SendMessage", `{"QueueUrl":"q","MessageBody":"a"}`).want(200)
 	for want, d := range []string{"29s", "1s"} {
-		if e.call("POST /test/clock", `{"advance":"`+d+`"}`).want(200, `"settled":true`); len(pushes) != want {
+		e.call("POST /test/clock", `{"advance":"`+d+`"}`).want(200, `"settled":true`)
+		if len(pushes) != want {
 			t.Fatalf("%d pushes after another %s, want %d", len(pushes), d, want)
 		}
 	}
@@ -101,12 +103,14 @@ func TestClockLeavesLambdaDeadlines(t *testing.T) {
 		t.Fatal(err)
 	}
 	e := start(t, func(c *server.Config) {
-		c.Lambda, c.LambdaListeners = []string{"f=q@" + l.Addr().String()}, []net.Listener{l}
+		c.Lambda = []string{"f=q@" + l.Addr().String()}
+		c.LambdaListeners = []net.Listener{l}
 	})
 	e.call("POST /test/clock", `{"advance":"336h"}`).want(200, `"settled":true`)
 	e.sqs("CreateQueue", `{"QueueName":"q"}`).want(200)
 	e.sqs("SendMessage", `{"QueueUrl":"q","MessageBody":"a"}`).want(200)
-	runtime, client := "http://"+l.Addr().String()+"/2018-06-01/runtime/invocation/", &http.Client{Transport: &http.Transport{}}
+	runtime := "http://" + l.Addr().String() + "/2018-06-01/runtime/invocation/"
+	client := &http.Client{Transport: &http.Transport{}}
 	defer client.CloseIdleConnections()
 	next, err := client.Get(runtime + "next")
 	if err != nil {

@@ -48,7 +48,7 @@ func start(t testing.TB, changes ...func(*server.Config)) *env {
 			t.Error(err)
 		}
 	})
-	return &env{t, a, http.Header{}}
+	return &env{t: t, app: a, header: http.Header{}}
 }
 
 // port passes requests to an address.
@@ -71,7 +71,8 @@ func (e *env) request(method, path, contentType, body string) *http.Request {
 func (e *env) call(line, body string) answer {
 	e.t.Helper()
 	method, path, _ := strings.Cut(line, " ")
-	r, w := e.request(method, path, "application/json", body), httptest.NewRecorder()
+	r := e.request(method, path, "application/json", body)
+	w := httptest.NewRecorder()
 	if method == http.MethodPut {
 		r.Header.Set("Content-Type", "application/octet-stream")
 	}
@@ -81,15 +82,16 @@ func (e *env) call(line, body string) answer {
 	} else if w, err = contract.Serve(port(e.app.AdminAddr()), r); err != nil {
 		e.t.Errorf("%v\n%.500s", err, w.Body)
 	}
-	return answer{e.t, w.Code, w.Body.String()}
+	return answer{t: e.t, status: w.Code, body: w.Body.String()}
 }
 
 // sqs calls an action. A queue's name will do for its URL.
 func (e *env) sqs(action, format string, args ...any) answer {
-	r, w := e.request(http.MethodPost, "/", "application/x-amz-json-1.0", fmt.Sprintf(format, args...)), httptest.NewRecorder()
+	r := e.request(http.MethodPost, "/", "application/x-amz-json-1.0", fmt.Sprintf(format, args...))
+	w := httptest.NewRecorder()
 	r.Header.Set("X-Amz-Target", "AmazonSQS."+action)
 	port(e.app.Addr()).ServeHTTP(w, r)
-	return answer{e.t, w.Code, w.Body.String()}
+	return answer{t: e.t, status: w.Code, body: w.Body.String()}
 }
 
 type answer struct {

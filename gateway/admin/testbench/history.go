@@ -35,7 +35,8 @@ func messageOf(m engine.Message) *message {
 		out.Large = &largeBody{l.Bytes, hex.EncodeToString([]byte(l.Digest))}
 	}
 	for _, a := range m.Attributes {
-		if out.Attributes[a.Name] = string(a.Value); strings.HasPrefix(a.Type, "Binary") {
+		out.Attributes[a.Name] = string(a.Value)
+		if strings.HasPrefix(a.Type, "Binary") {
 			out.Attributes[a.Name] = base64.StdEncoding.EncodeToString(a.Value)
 		}
 	}
@@ -71,15 +72,17 @@ func (b *Bench) history(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	past, bytes := b.o.History.Read(q.ID, history.Cursor{}), 0
-	out := historyAnswer{past.Sent, past.Received, past.Deleted, past.Dropped == 0, []historyEvent{}}
+	past := b.o.History.Read(q.ID, history.Cursor{})
+	bytes := 0
+	out := historyAnswer{Sent: past.Sent, Received: past.Received, Deleted: past.Deleted, Complete: past.Dropped == 0, Events: []historyEvent{}}
 	for _, e := range slices.Backward(past.InOrder()) {
 		if kind != "" && e.Kind != kind {
 			continue
 		}
 		shown := historyEvent{Event: e.Kind, At: wire.Time(e.At), Receives: e.Receives}
 		if m, known := e.Message(); known {
-			shown.message, bytes = messageOf(m), bytes+m.HeldSize()
+			shown.message = messageOf(m)
+			bytes += m.HeldSize()
 		}
 		if len(out.Events) == limit || bytes > maxAnswer {
 			out.Complete = false

@@ -19,7 +19,8 @@ func TestWithKeysOnlyOperatorsGetIn(t *testing.T) {
 		}
 		return "Bearer " + strings.TrimSpace(out.String())
 	}
-	user, operator := token("user", "sqs:*"), token("operator", "queue:Operate")
+	user := token("user", "sqs:*")
+	operator := token("operator", "queue:Operate")
 	e := start(t, func(c *server.Config) { c.Keys = keys })
 	e.call("POST /test/reset", "").want(401)
 	e.header.Set("Authorization", user)

@@ -32,7 +32,8 @@ func (b *Bench) reset(r *request) (any, error) {
 	}
 	space, err := b.namespace(scope.Account, scope.Region)
 	if err == nil && scope.Name != "" {
-		scope.Namespace, in.KeepQueues = space, true
+		scope.Namespace = space
+		in.KeepQueues = true
 		_, err = r.lookup(scope)
 	}
 	if err != nil {

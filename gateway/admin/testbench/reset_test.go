@@ -64,11 +64,15 @@ func tempFile(t *testing.T, name, content string) string {
 
 func TestResetKeepsTheQueuesFile(t *testing.T) {
 	file := tempFile(t, "queues.yaml", "owner: shop\nqueues:\n  q: {attributes: {VisibilityTimeout: 7}}\n  f.fifo: {}\n  changed: {}\n")
-	e := start(t, func(c *server.Config) { c.Queues, c.Cooldowns = file, "on" })
+	e := start(t, func(c *server.Config) {
+		c.Queues = file
+		c.Cooldowns = "on"
+	})
 	e.fill("extra")
 	e.sqs("SetQueueAttributes", `{"QueueUrl":"q","Attributes":{"VisibilityTimeout":"1"}}`).want(200)
 	e.sqs("SetQueueAttributes", `{"QueueUrl":"changed","Attributes":{"DelaySeconds":"9"}}`).want(200)
-	poll, fifoPoll := e.longPoll("q"), e.longPoll("f.fifo")
+	poll := e.longPoll("q")
+	fifoPoll := e.longPoll("f.fifo")
 	e.call("POST /test/reset", "").want(204)
 	e.sqs("GetQueueUrl", `{"QueueName":"extra"}`).want(400)
 	e.sqs("GetQueueAttributes", `{"QueueUrl":"q","AttributeNames":["All"]}`).want(200, `"VisibilityTimeout":"7"`)

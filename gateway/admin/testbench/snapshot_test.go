@@ -37,7 +37,8 @@ func TestRestoreUnderARunningApplication(t *testing.T) {
 	e.fill("later")
 	e.call("GET /api/queues", "").want(200, `"later"`)
 	e.sqs("DeleteQueue", `{"QueueUrl":"deleted"}`).want(200)
-	stays, ends := e.longPoll("q"), e.longPoll("later")
+	stays := e.longPoll("q")
+	ends := e.longPoll("later")
 
 	e.call(restore, "").want(200)
 	(<-stays).want(200, "free")
@@ -58,7 +59,10 @@ func TestRestoreAndResetUnderLoad(t *testing.T) {
 	e.fill("q", "a")
 	var stop atomic.Bool
 	var clients sync.WaitGroup
-	defer func() { stop.Store(true); clients.Wait() }()
+	defer func() {
+		stop.Store(true)
+		clients.Wait()
+	}()
 	for _, action := range []string{"SendMessage", "ReceiveMessage", "GetQueueAttributes"} {
 		clients.Go(func() {
 			for !stop.Load() {
@@ -151,8 +155,10 @@ func TestBadSnapshotChangesNothing(t *testing.T) {
 	e.fill("orders", "a")
 	e.call(save, "").want(200)
 	good := e.call(download, "").body
-	plain, flipped := unzip(t, good), []byte(good)
-	if flipped[len(good)-6]++; strings.Contains(plain, "purged") {
+	plain := unzip(t, good)
+	flipped := []byte(good)
+	flipped[len(good)-6]++
+	if strings.Contains(plain, "purged") {
 		t.Error("the file has a purged message")
 	}
 	for _, bad := range []string{
@@ -221,7 +227,7 @@ func TestRestoreAndAFunction(t *testing.T) {
 		w := httptest.NewRecorder()
 		r := e.request(http.MethodGet, "/2018-06-01/runtime/invocation/next", "", "")
 		port(address).ServeHTTP(w, r)
-		answer{t, w.Code, w.Body.String()}.want(200, `"body":"a"`)
+		answer{t: t, status: w.Code, body: w.Body.String()}.want(200, `"body":"a"`)
 		e.call("POST"+consumer+"/pause", "").want(200)
 		e.call(restore, "").want(200)
 		path := "/2018-06-01/runtime/invocation/" + w.Header().Get("Lambda-Runtime-Aws-Request-Id") + "/response"
@@ -238,7 +244,11 @@ func TestRestoreAppliesTheQueuesFile(t *testing.T) {
 	other.call(save, "").want(200)
 	snapshot := tempFile(t, "bug.snapshot", other.call(download, "").want(200).body)
 	file := tempFile(t, "queues.yaml", "queues:\n  q: {attributes: {VisibilityTimeout: 7}}\n  declared: {}\n")
-	e := start(t, func(c *server.Config) { c.Queues, c.Snapshot, c.Cooldowns = file, snapshot, "on" })
+	e := start(t, func(c *server.Config) {
+		c.Queues = file
+		c.Snapshot = snapshot
+		c.Cooldowns = "on"
+	})
 	wantBoth := func() {
 		t.Helper()
 		e.sqs("GetQueueAttributes", `{"QueueUrl":"q","AttributeNames":["All"]}`).want(200, `"VisibilityTimeout":"7"`)

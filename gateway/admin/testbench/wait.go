@@ -71,7 +71,8 @@ func (r *request) await(look func(engine.QueueStats) (missing string, err error)
 		if err != nil {
 			return err
 		}
-		if now := res.Queues[0]; over || now.Queue != last.Queue || now.Counts != last.Counts || now.Totals != last.Totals {
+		now := res.Queues[0]
+		if over || now.Queue != last.Queue || now.Counts != last.Counts || now.Totals != last.Totals {
 			last = now
 			if missing, err := look(now); err != nil || missing == "" {
 				return err
@@ -90,7 +91,8 @@ func (r *request) await(look func(engine.QueueStats) (missing string, err error)
 }
 
 func (b *Bench) waitForCounts(r *request) (any, error) {
-	want, got := map[string]int64{}, map[string]int64{}
+	want := map[string]int64{}
+	got := map[string]int64{}
 	for _, name := range figures {
 		if n, err := r.query.Number(name, -1, 0, 1e9); err != nil {
 			return nil, err

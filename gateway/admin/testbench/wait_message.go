@@ -63,7 +63,7 @@ func (b *Bench) waitForMessages(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := search{pattern: pattern{r.query.Values["body"], r.query.Values["attribute"], r.query.Get("group")}, count: count}
+	s := search{pattern: pattern{texts: r.query.Values["body"], attributes: r.query.Values["attribute"], group: r.query.Get("group")}, count: count}
 	err = r.await(func(q engine.QueueStats) (string, error) { return s.look(r.ctx, b.o.History, q.Queue.ID) })
 	return map[string]any{"messages": s.found}, err
 }
@@ -90,7 +90,8 @@ func (s *search) look(ctx context.Context, store *history.Store, queue engine.Qu
 			}
 			s.sequence = m.Sequence
 		}
-		s.sequence, more = max(s.sequence, page.Next), page.Next != 0
+		s.sequence = max(s.sequence, page.Next)
+		more = page.Next != 0
 	}
 	switch {
 	case s.bytes > maxAnswer:
@@ -111,7 +112,8 @@ func (s *search) consider(stored engine.Message) {
 	same := func(other *message) bool { return other.ID == m.ID }
 	switch matches := s.matches(m); {
 	case matches && !slices.ContainsFunc(s.found, same):
-		s.found, s.bytes = append(s.found, m), s.bytes+stored.HeldSize()
+		s.found = append(s.found, m)
+		s.bytes += stored.HeldSize()
 	case !matches && !slices.ContainsFunc(s.misses, same):
 		s.misses = append(s.misses[max(0, len(s.misses)+1-shownMisses):], m)
 	}

@@ -71,7 +71,8 @@ func TestWaitForMessages(t *testing.T) {
 func TestHistory(t *testing.T) {
 	e := start(t)
 	e.fill("q", "a")
-	stale, latest := e.take("q", 0), e.take("q", 30)
+	stale := e.take("q", 0)
+	latest := e.take("q", 30)
 	for _, handle := range []string{stale, latest, latest} {
 		e.ack("q", handle).want(200)
 	}
@@ -85,7 +86,8 @@ func TestHistory(t *testing.T) {
 			Complete                bool
 			Events                  []struct{ Event, Body string }
 		}
-		if e.call("GET /test/queues/q/history?"+query, "").into(&got); fmt.Sprint(got) != want {
+		e.call("GET /test/queues/q/history?"+query, "").into(&got)
+		if fmt.Sprint(got) != want {
 			t.Errorf("?%s: got %v, want %s", query, got, want)
 		}
 	}

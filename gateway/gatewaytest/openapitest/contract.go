@@ -58,7 +58,8 @@ func (c *Contract) Serve(h http.Handler, r *http.Request) (*httptest.ResponseRec
 		return w, err
 	}
 	sent := r.Clone(context.Background())
-	r.Body, sent.Body = io.NopCloser(bytes.NewReader(body)), io.NopCloser(bytes.NewReader(body))
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	sent.Body = io.NopCloser(bytes.NewReader(body))
 	h.ServeHTTP(w, r)
 	if err := c.check(sent, w); err != nil {
 		return w, fmt.Errorf("%s %s, answered %d, breaks the contract: %w", r.Method, r.URL, w.Code, err)

@@ -24,7 +24,10 @@ components:
 
 func TestWhatIsUndocumentedFails(t *testing.T) {
 	t.Parallel()
-	const good, more = `{"a":1}`, `{"a":1,"b":1}`
+	const (
+		good = `{"a":1}`
+		more = `{"a":1,"b":1}`
+	)
 	for name, test := range map[string]struct {
 		path, request, answer string
 		status                int
@@ -39,7 +42,8 @@ func TestWhatIsUndocumentedFails(t *testing.T) {
 		"MissingField":   {"/a", good, `{}`, 200, false},
 		"Status":         {"/a", good, good, 404, false},
 	} {
-		c, r := MustLoad(file), httptest.NewRequest("POST", test.path, strings.NewReader(test.request))
+		c := MustLoad(file)
+		r := httptest.NewRequest("POST", test.path, strings.NewReader(test.request))
 		r.Header.Set("Content-Type", "application/json")
 		_, err := c.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
@@ -49,7 +53,8 @@ func TestWhatIsUndocumentedFails(t *testing.T) {
 		if (err == nil) != test.passes {
 			t.Errorf("%s: got %v", name, err)
 		}
-		if got := c.Uncalled(); test.passes && (len(got) == 0) != (test.status == 200) {
+		got := c.Uncalled()
+		if test.passes && (len(got) == 0) != (test.status == 200) {
 			t.Errorf("%s: got %v as uncalled", name, got)
 		}
 	}

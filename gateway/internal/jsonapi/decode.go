@@ -52,7 +52,8 @@ func Decode(text []byte, into any) error {
 	s := scanner{Decoder: json.NewDecoder(bytes.NewReader(text))}
 	s.UseNumber()
 	err := s.value(0)
-	if _, end := s.Token(); err == nil && !errors.Is(end, io.EOF) {
+	_, end := s.Token()
+	if err == nil && !errors.Is(end, io.EOF) {
 		err = errors.New("something follows the object")
 	}
 	if err == nil {
@@ -113,11 +114,13 @@ type scanner struct {
 }
 
 func (s *scanner) value(depth int) error {
-	if s.values++; s.values > MaxValues || depth > maxDepth {
+	s.values++
+	if s.values > MaxValues || depth > maxDepth {
 		return errors.New("it has too many values or levels")
 	}
 	first, err := s.Token()
-	if _, opens := first.(json.Delim); err != nil || !opens {
+	_, opens := first.(json.Delim)
+	if err != nil || !opens {
 		return err
 	}
 	for seen := map[json.Token]bool{}; s.More(); {

@@ -84,7 +84,9 @@ func (f *flow) send(ctx context.Context, w *World, minute float64, n int) error 
 
 // work receives up to limit messages, and deletes those on which it does not fail.
 func (f *flow) work(ctx context.Context, w *World, limit int) error {
-	receiver, done, batch := w.As(f.receiver), f.held, 10
+	receiver := w.As(f.receiver)
+	done := f.held
+	batch := 10
 	f.held = nil
 	if f.group != nil {
 		batch = 1 // or those behind a failing message would fail with it
@@ -97,7 +99,8 @@ func (f *flow) work(ctx context.Context, w *World, limit int) error {
 		if err != nil {
 			return err
 		}
-		if limit -= len(got); len(got) < batch {
+		limit -= len(got)
+		if len(got) < batch {
 			limit = 0
 		}
 		if done, err = f.handle(ctx, w, got); err != nil {
@@ -109,7 +112,8 @@ func (f *flow) work(ctx context.Context, w *World, limit int) error {
 // handle returns the messages that are to be deleted now.
 func (f *flow) handle(ctx context.Context, w *World, got []Message) (done []Message, err error) {
 	for _, m := range got {
-		failed, backoff := false, 0
+		failed := false
+		backoff := 0
 		if f.fails != nil && !w.fixed.Load() {
 			failed, backoff = f.fails(m)
 		}

@@ -25,13 +25,18 @@ type Server struct {
 func Serve(c server.Config, at time.Time) (*Server, error) {
 	s := &Server{Clock: storetest.NewManualClock(at)}
 	// Callers claim their addresses as if they came through a proxy.
-	c.Dev, c.Clock, c.TrustedProxies = true, s.Clock, []string{"127.0.0.1"}
+	c.Dev = true
+	c.Clock = s.Clock
+	c.TrustedProxies = []string{"127.0.0.1"}
 	a, err := server.New(c)
 	if err != nil {
 		return nil, err
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	s.Endpoint, s.Console, s.stop, s.stopped = "http://"+a.Addr(), "http://"+a.AdminAddr(), stop, ctx.Done()
+	s.Endpoint = "http://" + a.Addr()
+	s.Console = "http://" + a.AdminAddr()
+	s.stop = stop
+	s.stopped = ctx.Done()
 	s.running.Go(func() { s.err = a.Run(ctx) })
 	return s, nil
 }

@@ -60,7 +60,8 @@ func outage(from, to, after float64) func(float64) float64 {
 
 // Payment returns the body of the i-th payment.
 func Payment(i int, provider string) string {
-	kind, currency := "charge.capture", []string{"EUR", "EUR", "SEK"}[i%3]
+	kind := "charge.capture"
+	currency := []string{"EUR", "EUR", "SEK"}[i%3]
 	if i%5 == 3 {
 		kind = "refund.create"
 	}
@@ -108,7 +109,8 @@ func orders() *flow {
 		body: func(i int, minute float64) string {
 			address := `{"city":"Malmö","country":"SE"}`
 			if poison == 0 && minute > -10 {
-				poison, address = i, "null"
+				poison = i
+				address = "null"
 			}
 			return fmt.Sprintf(`{"event":"order.placed","order":"A-%d","customer":%q,"items":[{"sku":%d,"count":2}],"address":%s}`,
 				70000+i, customer(i, minute), 40000+i%300, address)

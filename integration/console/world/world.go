@@ -75,7 +75,8 @@ func (w *World) create(ctx context.Context) error {
 	var errs []error
 	create := func(name string, attributes map[string]string) {
 		if isFIFO(name) {
-			attributes["FifoQueue"], attributes["ContentBasedDeduplication"] = "true", "true"
+			attributes["FifoQueue"] = "true"
+			attributes["ContentBasedDeduplication"] = "true"
 		}
 		_, err := w.As("terraform").Call(ctx, "CreateQueue", "", request.Args{"QueueName": name, "Attributes": attributes})
 		errs = append(errs, err)

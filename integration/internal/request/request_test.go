@@ -28,7 +28,8 @@ func TestEncode(t *testing.T) {
 		t.Fatalf("Query: %v, %v", header, err)
 	}
 	got, err := url.ParseQuery(string(body))
-	if d := cmp.Diff(want, got); err != nil || d != "" {
+	d := cmp.Diff(want, got)
+	if err != nil || d != "" {
 		t.Errorf("Query: %v (-want +got):\n%s", err, d)
 	}
 	body, header, err = Encode("TagQueue", Args{"Tags": map[string]string{"k": "v"}}, false)

@@ -64,7 +64,7 @@ func newQueue(t *testing.T) queue {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return queue{t, client, out.QueueUrl}
+	return queue{t: t, client: client, url: out.QueueUrl}
 }
 
 func (q queue) send(body string, delay int32) {

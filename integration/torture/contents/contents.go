@@ -97,7 +97,10 @@ func (r *reader) read(ctx context.Context) error {
 	}
 	for _, q := range list.Queues {
 		// This receive must not turn messages into dead letters.
-		_, err := s.UpdateQueue(ctx, engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error { q.Redrive = nil; return nil }})
+		_, err := s.UpdateQueue(ctx, engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
+			q.Redrive = nil
+			return nil
+		}})
 		if err != nil {
 			return err
 		}
@@ -112,7 +115,8 @@ func (r *reader) read(ctx context.Context) error {
 }
 
 func (r *reader) readQueue(ctx context.Context, q *engine.Queue) error {
-	s, hidden := r.store, time.Hour
+	s := r.store
+	hidden := time.Hour
 	for {
 		got, err := s.Receive(ctx, engine.ReceiveParams{Queue: q.ID, Max: 100, Visibility: &hidden})
 		if err != nil {

@@ -19,7 +19,8 @@ import (
 // server has not closed it.
 func TestOf(t *testing.T) {
 	t.Parallel()
-	dir, copied := t.TempDir(), filepath.Join(t.TempDir(), "copy")
+	dir := t.TempDir()
+	copied := filepath.Join(t.TempDir(), "copy")
 	s, err := sqlite.Open(t.Context(), sqlite.Options{Dir: dir, Clock: &later{at: time.Now().UTC()}, Sync: sqlite.Off})
 	if err != nil {
 		t.Fatal(err)

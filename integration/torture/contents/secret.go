@@ -86,7 +86,8 @@ func (k Keys) decrypt(ctx context.Context, clock engine.Clock, s engine.Store) (
 		return found, err
 	}
 	defer layer.Stop()
-	r.store, r.engine = layer, engine.New(layer, engine.Options{Clock: clock, Log: o.Log, Wakeups: o.Wakeups})
+	r.store = layer
+	r.engine = engine.New(layer, engine.Options{Clock: clock, Log: o.Log, Wakeups: o.Wakeups})
 	err = r.read(ctx)
 	return r.Found, err
 }
@@ -101,7 +102,8 @@ func (r *reader) identify(ctx context.Context, q *engine.Queue, m engine.Message
 		r.Loose -= m.Large.Chunks()
 	}
 	key, altered = load.Key(m.Body)
-	if a := m.Attributes; r.engine != nil && !strings.HasPrefix(key, load.Ballast) {
+	a := m.Attributes
+	if r.engine != nil && !strings.HasPrefix(key, load.Ballast) {
 		altered = altered || len(a) != 1 || a[0].Name != load.AttributeName || string(a[0].Value) != load.Attribute(key)
 	}
 	return key, altered, nil

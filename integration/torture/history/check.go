@@ -43,7 +43,8 @@ type findings struct {
 }
 
 func (f *findings) add(rule, format string, args ...any) {
-	if f.each[rule]++; f.each[rule] <= maxOfEach {
+	f.each[rule]++
+	if f.each[rule] <= maxOfEach {
 		f.all = append(f.all, Violation{rule, fmt.Sprintf(format, args...)})
 	}
 }
@@ -98,7 +99,8 @@ func (x *index) checkMessage(f *findings, m *message) {
 			}
 			// Of two receives at the same time either may have been the first.
 			first := before.End <= d.Start || x.heldUntil(m, d, before.End) > before.End+margin
-			if until := x.heldUntil(m, before, d.End); first && until > d.End+margin {
+			until := x.heldUntil(m, before, d.End)
+			if first && until > d.End+margin {
 				f.add(HeldTwice, "%s was delivered at %v and again by %v, held until %v", m.key, before.Start, d.End, until)
 			}
 		}
@@ -226,10 +228,12 @@ func (x *index) checkCounts(f *findings, s *State, held map[string]int) {
 			x.checkKept(f, s.At, queue, kept, c)
 			continue
 		}
-		n, sum := len(s.Contents[queue]), c.Visible+c.Hidden+c.Delayed
+		n := len(s.Contents[queue])
+		sum := c.Visible + c.Hidden + c.Delayed
 		if letters := x.h.Queues[queue].DeadLetters; letters != "" {
 			c := s.Counts[letters]
-			n, sum = n+len(s.Contents[letters]), sum+c.Visible+c.Hidden+c.Delayed
+			n += len(s.Contents[letters])
+			sum = sum + c.Visible + c.Hidden + c.Delayed
 		}
 		if n != sum {
 			f.add(Miscounted, "%s has %d messages at %v and counts %d, %+v", queue, n, s.At, sum, c)

@@ -139,7 +139,8 @@ func TestBroken(t *testing.T) {
 		"CountsTooManyOfAFamily": {Miscounted, func(s *script) {
 			s.send("source", "a", Done)
 			state := s.state(contents{"source": {"a"}, "dead": nil})
-			state.Counts["source"], state.Counts["dead"] = Counts{Visible: 1}, Counts{Visible: 1}
+			state.Counts["source"] = Counts{Visible: 1}
+			state.Counts["dead"] = Counts{Visible: 1}
 		}},
 		"CountsTheHeldAsVisible": {Miscounted, func(s *script) {
 			s.send("q", "a", Done)
@@ -275,7 +276,8 @@ func TestWhole(t *testing.T) {
 			s.deliver("source", "a", 0)
 			s.deliver("source", "a", 0)
 			state := s.state(contents{"source": nil, "dead": {"a"}})
-			state.Counts["source"], state.Counts["dead"] = Counts{Visible: 1}, Counts{}
+			state.Counts["source"] = Counts{Visible: 1}
+			state.Counts["dead"] = Counts{}
 		},
 		"DeadAfterALostReceive": func(s *script) {
 			s.send("source", "a", Done)

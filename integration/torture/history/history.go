@@ -227,7 +227,8 @@ func (h *History) Delivered(since time.Duration) map[string]int {
 func (h *History) Tally() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	total, unknown := make(map[Op]int), make(map[Op]int)
+	total := make(map[Op]int)
+	unknown := make(map[Op]int)
 	for i := range h.events {
 		e := &h.events[i]
 		total[e.Op]++
@@ -283,7 +284,8 @@ func (h *History) Until(answered, begun time.Duration) *History {
 			if e.Op == Deliver {
 				continue // nobody had seen it; its receive stands for it
 			}
-			e.End, e.Outcome = min(e.End, begun), Unknown
+			e.End = min(e.End, begun)
+			e.Outcome = Unknown
 		}
 		cut.events = append(cut.events, e)
 	}

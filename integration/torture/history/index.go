@@ -94,7 +94,10 @@ func (x *index) message(key string) *message {
 func (x *index) addSend(e *Event) {
 	m := x.message(e.Key)
 	if m.start < 0 {
-		m.queue, m.group, m.start, m.outcome = e.Queue, e.Group, e.Start, e.Outcome
+		m.queue = e.Queue
+		m.group = e.Group
+		m.start = e.Start
+		m.outcome = e.Outcome
 		if x.h.Queues[e.Queue].FIFO {
 			name := e.Queue + "/" + e.Group
 			m.order = len(x.groups[name])
@@ -104,7 +107,8 @@ func (x *index) addSend(e *Event) {
 	m.end = max(m.end, e.End)
 	switch {
 	case e.Outcome == Done:
-		m.outcome, m.sequence = Done, e.Sequence
+		m.outcome = Done
+		m.sequence = e.Sequence
 		m.addID(e.ID)
 	case e.Outcome == Unknown && m.outcome == Refused:
 		m.outcome = Unknown
@@ -166,10 +170,12 @@ func (x *index) certain(m *message, d *Event) bool {
 // mayBeGone returns the earliest time at which a message may have been removed,
 // if any.
 func (x *index) mayBeGone(m *message) (time.Duration, bool) {
-	at, may := time.Duration(0), false
+	at := time.Duration(0)
+	may := false
 	note := func(t time.Duration) {
 		if !may || t < at {
-			at, may = t, true
+			at = t
+			may = true
 		}
 	}
 	for _, d := range m.deletes {
@@ -192,7 +198,8 @@ func (x *index) mayBeGone(m *message) (time.Duration, bool) {
 func (x *index) mustBeGone(m *message) (at time.Duration, by *Event) {
 	note := func(e *Event) {
 		if by == nil || e.End < at {
-			at, by = e.End, e
+			at = e.End
+			by = e
 		}
 	}
 	for _, d := range m.deletes {

@@ -10,7 +10,8 @@ const counting = 5 * time.Second
 
 // checkKept checks the size of a queue that loses messages only by expiry.
 func (x *index) checkKept(f *findings, at time.Duration, queue string, kept time.Duration, c Counts) {
-	least, most := 0, 0
+	least := 0
+	most := 0
 	for _, m := range x.messages {
 		if m.queue != queue || m.outcome == Refused || m.start > at {
 			continue

@@ -107,7 +107,8 @@ func (x *index) checkSequences(f *findings) {
 		byEnd := slices.Clone(sent)
 		slices.SortFunc(byEnd, func(a, b *message) int { return cmp.Compare(a.end, b.end) })
 		slices.SortFunc(sent, func(a, b *message) int { return cmp.Compare(a.start, b.start) })
-		highest, next := "", 0
+		highest := ""
+		next := 0
 		for _, m := range sent {
 			for ; next < len(byEnd) && byEnd[next].end < m.start; next++ {
 				highest = max(highest, padded(byEnd[next].sequence))

@@ -29,7 +29,8 @@ func newScript() *script {
 
 func (s *script) do(e Event) Event {
 	s.at += second
-	e.Start, e.End = s.at, s.at+second/10
+	e.Start = s.at
+	e.End = s.at + second/10
 	s.Add(e)
 	return e
 }
@@ -39,7 +40,8 @@ func (s *script) send(queue, key string, o Outcome) {
 }
 
 func (s *script) deliver(queue, key string, hidden time.Duration) int {
-	handle, call := s.NewHandle(), s.NewCall()
+	handle := s.NewHandle()
+	call := s.NewCall()
 	s.do(Event{Op: Deliver, Queue: queue, Key: key, ID: "id-" + key, Handle: handle, Call: call, Hidden: hidden, Outcome: Done})
 	return handle
 }

@@ -95,7 +95,7 @@ func (w *worker) receive(queue string, hidden time.Duration, attempt string) ([]
 		if attempt != "" { // it may come again
 			w.numbers[m.ReceiptHandle] = number
 		}
-		got[i] = holding{queue, key, m.ReceiptHandle, number}
+		got[i] = holding{queue: queue, key: key, handle: m.ReceiptHandle, number: number}
 		events = append(events, history.Event{
 			Op: history.Deliver, Queue: queue, Key: key, ID: m.MessageId, Start: start, End: end, Outcome: history.Done,
 			Call: call, Position: i, Handle: number, Hidden: hidden, Altered: altered, Attempt: attempt,
@@ -116,7 +116,8 @@ func attempter(queue string) func(*worker) {
 			more := w.random.IntN(3)
 			for done := false; more >= 0 && w.rest(w.Pace); more-- {
 				now, answered := w.receive(queue, 20*time.Second, "try-"+strconv.Itoa(n))
-				if done = done || answered; answered {
+				done = done || answered
+				if answered {
 					got = now
 				}
 				if !done {

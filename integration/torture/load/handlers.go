@@ -20,7 +20,8 @@ import (
 // of the messages that failed, and whether the handler broke down. The server never says
 // what it made of an answer, so the outcome of each is unknown.
 func (r *Rivals) handle(queue, way string, batch []wire.Message, deadline time.Time) (failed []string, broke bool) {
-	arrived, call := r.History.Now(), r.History.NewCall()
+	arrived := r.History.Now()
+	call := r.History.NewCall()
 	claimed := arrived + min(0, time.Until(deadline)-BatchTimeout)
 	time.Sleep(rand.N(3 * r.Pace))
 	good := len(batch)
@@ -34,7 +35,8 @@ func (r *Rivals) handle(queue, way string, batch []wire.Message, deadline time.T
 		key, altered := Key(m.Body)
 		settled := history.Event{Op: history.Delete, Queue: queue, Key: key, Handle: r.History.NewHandle(), Start: answered, End: answered}
 		if i >= good {
-			settled.Op, failed = history.Change, append(failed, m.MessageId)
+			settled.Op = history.Change
+			failed = append(failed, m.MessageId)
 		}
 		r.History.Add(settled, history.Event{
 			Op: history.Deliver, Queue: queue, Key: key, ID: m.MessageId, Start: claimed, End: arrived, Outcome: history.Done,

@@ -43,7 +43,8 @@ func NewSecret(client *wire.Client, seed uint64) *Load {
 	all := queues()
 	maps.Copy(all, hugeQueues())
 	l := over(all, client, seed)
-	l.secrets, l.perform = &secrets{ids: make(map[string]string)}, l.performHuge
+	l.secrets = &secrets{ids: make(map[string]string)}
+	l.perform = l.performHuge
 	l.Pace *= 3 // small messages must leave room for the huge ones
 	return l
 }
@@ -61,10 +62,13 @@ func (l *Load) Create(ctx context.Context) error {
 		return err
 	}
 	for _, queue := range []string{dead(huge), huge, hugeOrders, hugePurged} {
-		rule, url := l.History.Queues[queue], wire.QueueURL(queue)
-		in, set := wire.Args{"name": strings.TrimSuffix(queue, ".fifo")}, map[string]string{"SqsManagedSseEnabled": "true"}
+		rule := l.History.Queues[queue]
+		url := wire.QueueURL(queue)
+		in := wire.Args{"name": strings.TrimSuffix(queue, ".fifo")}
+		set := map[string]string{"SqsManagedSseEnabled": "true"}
 		if rule.FIFO {
-			in["type"], set = "fifo", map[string]string{"KmsMasterKeyId": CustomerKey}
+			in["type"] = "fifo"
+			set = map[string]string{"KmsMasterKeyId": CustomerKey}
 		}
 		if rule.DeadLetters != "" {
 			set["RedrivePolicy"] = redrivePolicy(rule)
@@ -101,7 +105,8 @@ func hugeSender(queue string) func(*worker) {
 			if w.live[queue].Load() > mostHuge && !w.chance(10) {
 				continue
 			}
-			m, fifo := w.next(queue, ""), w.History.Queues[queue].FIFO
+			m := w.next(queue, "")
+			fifo := w.History.Queues[queue].FIFO
 			if fifo {
 				m.group = fmt.Sprint("g", w.sent/3) // a kill blocks the groups in flight
 			}

@@ -170,7 +170,8 @@ func setter(queue string) func(*worker) {
 			var ok bool
 			if w.chance(2) {
 				value = value%43200 + 1
-				e.Op, e.Value = history.Set, value
+				e.Op = history.Set
+				e.Value = value
 				a, e.Start, e.End, ok = w.call("SetQueueAttributes", wire.Args{
 					"QueueUrl": wire.QueueURL(queue), "Attributes": map[string]string{"VisibilityTimeout": strconv.Itoa(value)},
 				})
@@ -181,7 +182,8 @@ func setter(queue string) func(*worker) {
 			if !ok {
 				return
 			}
-			e.Outcome, e.Error = a.Outcome, a.Code
+			e.Outcome = a.Outcome
+			e.Error = a.Code
 			w.addSetting(e)
 		}
 	}
@@ -192,21 +194,28 @@ func tagger(queue string) func(*worker) {
 	return func(w *worker) {
 		for value := 1; w.rest(2 * w.Pace); {
 			e := history.Event{Op: history.Read, Queue: queue}
-			action, in := "ListQueueTags", wire.Args{"QueueUrl": wire.QueueURL(queue)}
+			action := "ListQueueTags"
+			in := wire.Args{"QueueUrl": wire.QueueURL(queue)}
 			switch w.random.IntN(4) {
 			case 0:
-				e.Op, action = history.Set, "UntagQueue"
+				e.Op = history.Set
+				action = "UntagQueue"
 				in["TagKeys"] = []string{"value"}
 			case 1:
 				value++
-				e.Op, e.Value, action = history.Set, value, "TagQueue"
+				e.Op = history.Set
+				e.Value = value
+				action = "TagQueue"
 				in["Tags"] = map[string]string{"value": strconv.Itoa(value)}
 			}
 			a, start, end, ok := w.call(action, in)
 			if !ok {
 				return
 			}
-			e.Start, e.End, e.Outcome, e.Error = start, end, a.Outcome, a.Code
+			e.Start = start
+			e.End = end
+			e.Outcome = a.Outcome
+			e.Error = a.Code
 			if e.Op == history.Read {
 				e.Value, _ = strconv.Atoi(a.Tags["value"]) // none is zero
 			}
@@ -274,7 +283,8 @@ func drainer(from, to string) func(*worker) {
 			if w.live[from].Load() > 1500 {
 				continue
 			}
-			least, unknown := 0, 0
+			least := 0
+			unknown := 0
 			for range 5 + w.random.IntN(40) {
 				var messages []outgoing
 				for range 10 {
@@ -298,7 +308,8 @@ func drainer(from, to string) func(*worker) {
 				}
 				if newest.StartedTimestamp > last {
 					last = newest.StartedTimestamp
-					task.Status, task.Moved = newest.Status, newest.ApproximateNumberOfMessagesMoved
+					task.Status = newest.Status
+					task.Moved = newest.ApproximateNumberOfMessagesMoved
 				}
 				break
 			}

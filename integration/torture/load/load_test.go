@@ -36,7 +36,8 @@ func TestQueues(t *testing.T) {
 			t.Errorf("%s is FIFO: %v", name, rule.FIFO)
 		}
 		for _, other := range []string{rule.DeadLetters, rule.MovesTo} {
-			if target, ok := all[other]; other != "" && (!ok || target.FIFO != rule.FIFO) {
+			target, ok := all[other]
+			if other != "" && (!ok || target.FIFO != rule.FIFO) {
 				t.Errorf("%s has the target %s, which is missing or of another kind", name, other)
 			}
 		}

@@ -52,7 +52,8 @@ func NewRivals(client *wire.Client, seed uint64) *Rivals {
 	}
 	r.Load = over(queues, client, seed)
 	// A kill blocks the groups that are in flight, so new ones must keep coming.
-	r.perform, r.groupLife = r.overEitherAPI, 60
+	r.perform = r.overEitherAPI
+	r.groupLife = 60
 	return r
 }
 
@@ -65,7 +66,8 @@ func (r *Rivals) Create(ctx context.Context, endpoint string) error {
 		}
 		var made struct{ ID string }
 		a := r.Client.Native(ctx, wire.Queues, in, &made)
-		if r.ids[wire.QueueURL(queue)] = made.ID; a.Outcome == history.Done {
+		r.ids[wire.QueueURL(queue)] = made.ID
+		if a.Outcome == history.Done {
 			a = r.Client.Native(ctx, wire.Queues+"/"+made.ID+"/subscription", wire.Args{
 				"endpoint": endpoint + "/" + queue, "batchTimeoutSeconds": 0, "maxConcurrency": 3, "requestTimeoutSeconds": int(BatchTimeout / time.Second),
 			}, &made)
@@ -110,11 +112,13 @@ func (r *Rivals) count(queue, way string, n int) {
 
 // overEitherAPI chooses for each call, so handles cross from one API to the other.
 func (r *Rivals) overEitherAPI(ctx context.Context, action string, in wire.Args) (a wire.Answer) {
-	url, way := fmt.Sprint(in["QueueUrl"]), bySQS
+	url := fmt.Sprint(in["QueueUrl"])
+	way := bySQS
 	if rand.IntN(2) == 0 {
 		a = r.Client.Call(ctx, action, in)
 	} else {
-		a, way = r.Client.CallNative(ctx, r.ids[url], action, in), byNative
+		a = r.Client.CallNative(ctx, r.ids[url], action, in)
+		way = byNative
 	}
 	if action == "ReceiveMessage" {
 		r.count(strings.TrimPrefix(url, wire.QueueURL("")), way, len(a.Messages))

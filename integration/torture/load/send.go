@@ -54,9 +54,11 @@ func (w *worker) sendAll(queue string, messages []outgoing, delays bool) []histo
 			entries[i]["DelaySeconds"] = w.random.IntN(3)
 		}
 	}
-	action, in := "SendMessageBatch", wire.Args{"QueueUrl": wire.QueueURL(queue), "Entries": entries}
+	action := "SendMessageBatch"
+	in := wire.Args{"QueueUrl": wire.QueueURL(queue), "Entries": entries}
 	if len(messages) == 1 {
-		action, in = "SendMessage", entries[0]
+		action = "SendMessage"
+		in = entries[0]
 		delete(in, "Id")
 		in["QueueUrl"] = wire.QueueURL(queue)
 	}
@@ -77,10 +79,12 @@ func (w *worker) sendAll(queue string, messages []outgoing, delays bool) []histo
 		e.Outcome, e.Error = outcomeOf(&a, strconv.Itoa(i))
 		if e.Outcome == history.Done {
 			entry := find(a.Successful, strconv.Itoa(i))
-			e.ID, e.Sequence = entry.MessageId, entry.SequenceNumber
+			e.ID = entry.MessageId
+			e.Sequence = entry.SequenceNumber
 			w.live[queue].Add(1)
 		}
-		events[i], outcomes[i] = e, e.Outcome
+		events[i] = e
+		outcomes[i] = e.Outcome
 	}
 	w.History.Add(events...)
 	return outcomes

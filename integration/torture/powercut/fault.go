@@ -96,7 +96,17 @@ func (f *Faults) Arm(faults ...Fault) error {
 		case fault.Kill:
 			how = 2
 		}
-		*s = slot{0, uint32(fault.Kind), uint32(fault.Class), uint32(fault.Error), fault.Skip, fault.Times, how, 0, 0}
+		*s = slot{
+			armed: 0,
+			kind:  uint32(fault.Kind),
+			class: uint32(fault.Class),
+			errno: uint32(fault.Error),
+			skip:  fault.Skip,
+			times: fault.Times,
+			how:   how,
+			seen:  0,
+			fired: 0,
+		}
 		atomic.StoreUint32(&s.armed, 1)
 	}
 	return nil

@@ -20,7 +20,8 @@ func Build(ctx context.Context, dir string) (string, error) {
 	if err := errors.Join(os.RemoveAll(filepath.Join(dir, "preload")), os.CopyFS(dir, sources)); err != nil {
 		return "", err
 	}
-	file, library := filepath.Join(dir, "preload", "record.c"), filepath.Join(dir, "record.so")
+	file := filepath.Join(dir, "preload", "record.c")
+	library := filepath.Join(dir, "record.so")
 	out, err := exec.CommandContext(ctx, "gcc", "-Wall", "-O2", "-shared", "-fPIC", "-o", library, file).CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("cannot build the recorder: %w\n%s", err, out)
@@ -82,7 +83,8 @@ func Read(file string) ([]Record, error) {
 	for at := 0; at+headLen <= len(log); {
 		h := log[at : at+headLen]
 		n := binary.NativeEndian
-		pathLen, dataLen := int(n.Uint32(h[4:])), int(n.Uint64(h[8:]))
+		pathLen := int(n.Uint32(h[4:]))
+		dataLen := int(n.Uint64(h[8:]))
 		end := at + headLen + pathLen + dataLen
 		if pathLen < 0 || dataLen < 0 || end > len(log) {
 			break
@@ -93,7 +95,8 @@ func Read(file string) ([]Record, error) {
 			Offset: int64(n.Uint64(h[24:])), Result: int64(n.Uint64(h[32:])), ID: n.Uint64(h[40:]), Data: data, End: int64(end),
 		}
 		if r.Kind == Rename || r.Kind == Link {
-			r.Target, r.Data = string(data), nil
+			r.Target = string(data)
+			r.Data = nil
 		}
 		records = append(records, r)
 		at = end

@@ -62,7 +62,9 @@ func NewWorld() *World {
 // Place adds a file that was already durable when the recording began.
 func (w *World) Place(name string, inode uint64, data []byte) {
 	f := &file{durable: data}
-	w.names[name], w.byID[inode], w.durable[name] = f, f, f
+	w.names[name] = f
+	w.byID[inode] = f
+	w.durable[name] = f
 }
 
 // Apply does what a record says.
@@ -71,7 +73,8 @@ func (w *World) Apply(r *Record) error {
 	switch r.Kind {
 	case Create:
 		f := &file{}
-		w.names[r.Path], w.byID[r.File] = f, f
+		w.names[r.Path] = f
+		w.byID[r.File] = f
 		w.pending = append(w.pending, change{kind: Create, at: w.count, name: r.Path, file: f})
 	case Open:
 		if r.Path == "" {
@@ -88,7 +91,8 @@ func (w *World) Apply(r *Record) error {
 	case SyncBegin:
 		w.beginSync(r)
 	case SyncEnd:
-		if m := w.syncs[r.ID]; r.Result == 0 {
+		m := w.syncs[r.ID]
+		if r.Result == 0 {
 			w.endSync(m)
 		} else if m.file != nil {
 			for i := range m.upTo - m.file.done {
@@ -110,7 +114,8 @@ func (w *World) Apply(r *Record) error {
 }
 
 func (w *World) beginSync(r *Record) {
-	switch f := w.byID[r.File]; {
+	f := w.byID[r.File]
+	switch {
 	case r.File == w.folder:
 		w.syncs[r.ID] = mark{nil, w.done + len(w.pending)}
 	case f != nil:

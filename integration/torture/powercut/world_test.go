@@ -102,7 +102,8 @@ func TestTear(t *testing.T) {
 		text[i] = byte('a' + i/sector)
 	}
 	w := world(t, join(Record{Kind: Open, File: folder}, Record{Kind: Create, File: data, Path: "f"}, synced(folder, 1, 0), write(0, string(text)))...)
-	kept, lost := 0, 0
+	kept := 0
+	lost := 0
 	for seed := range uint64(50) {
 		s := &Survival{Mode: "all", Tear: true, Random: rand.New(rand.NewPCG(seed, 0))}
 		b := w.Image(s)["f"]

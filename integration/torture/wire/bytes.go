@@ -33,10 +33,12 @@ func (c *Client) SendBytes(ctx context.Context, id string, s Stream) Answer {
 	if err != nil {
 		panic(err) // the arguments are ours
 	}
-	req.ContentLength, req.Header = s.Length, http.Header{"Queues-Attributes": {string(attributes)}}
+	req.ContentLength = s.Length
+	req.Header = http.Header{"Queues-Attributes": {string(attributes)}}
 	var sent struct{ MessageID, Sequence string }
 	a := c.native(req, func(text []byte) error { return json.Unmarshal(text, &sent) })
-	a.MessageId, a.SequenceNumber = sent.MessageID, sent.Sequence
+	a.MessageId = sent.MessageID
+	a.SequenceNumber = sent.Sequence
 	return a
 }
 
@@ -47,6 +49,9 @@ func (c *Client) Fetch(ctx context.Context, handle string) (body string, a Answe
 		return "", Answer{Outcome: history.Refused, Message: err.Error()}
 	}
 	req.Header.Set("Queues-Receipt-Handle", handle)
-	a = c.native(req, func(text []byte) error { body = string(text); return nil })
+	a = c.native(req, func(text []byte) error {
+		body = string(text)
+		return nil
+	})
 	return body, a
 }

@@ -73,7 +73,8 @@ func (a *Answer) decode(text []byte, query bool) error {
 		return err
 	}
 	r := &x.Result
-	a.Code, a.Message = x.Error.Code, x.Error.Message
+	a.Code = x.Error.Code
+	a.Message = x.Error.Message
 	a.Result = Result{
 		MessageId: r.MessageId, SequenceNumber: r.SequenceNumber, TaskHandle: r.TaskHandle, Messages: r.Messages,
 		Successful: slices.Concat(r.Sent, r.Deleted, r.Changed), Failed: r.Failed, Results: r.Results,

@@ -66,7 +66,8 @@ func (c *Client) native(req *http.Request, read func(text []byte) error) Answer 
 	if err != nil {
 		return Answer{Status: http.StatusInternalServerError, Message: fmt.Sprintf("an answer of status %d that cannot be read: %.200s", a.Status, text)}
 	}
-	a.Code, a.Message = failed.Error.Code, failed.Error.Message
+	a.Code = failed.Error.Code
+	a.Message = failed.Error.Message
 	return a
 }
 
@@ -87,18 +88,21 @@ func (c *Client) CallNative(ctx context.Context, id, action string, in Args) Ans
 	path, body := translate(id, action, in)
 	a := c.Native(ctx, path, body, &out)
 	for i, m := range out.Messages {
-		a.MessageId, a.SequenceNumber = m.MessageId, m.Sequence
+		a.MessageId = m.MessageId
+		a.SequenceNumber = m.Sequence
 		a.Messages = append(a.Messages, m.Message)
 		a.Successful = append(a.Successful, Entry{Id: strconv.Itoa(i), MessageId: m.MessageId, SequenceNumber: m.Sequence})
 	}
 	for _, r := range out.Results {
-		switch e := (Entry{Id: strconv.Itoa(r.Index), Code: r.Error.Code}); {
+		e := (Entry{Id: strconv.Itoa(r.Index), Code: r.Error.Code})
+		switch {
 		case r.OK:
 			a.Successful = append(a.Successful, e)
 		case strings.HasSuffix(action, "Batch"):
 			a.Failed = append(a.Failed, e)
 		default:
-			a.Outcome, a.Code = history.Refused, e.Code
+			a.Outcome = history.Refused
+			a.Code = e.Code
 		}
 	}
 	return a
@@ -109,9 +113,11 @@ func translate(id, action string, in Args) (path string, body Args) {
 	if !isBatch {
 		given = []Args{in}
 	}
-	entries, handles := make([]Args, len(given)), make([]any, len(given))
+	entries := make([]Args, len(given))
+	handles := make([]any, len(given))
 	for i, entry := range given {
-		entries[i], handles[i] = Args{}, entry["ReceiptHandle"]
+		entries[i] = Args{}
+		handles[i] = entry["ReceiptHandle"]
 		for name, value := range entry {
 			if native, ok := nativeNames[name]; ok {
 				entries[i][native] = value

@@ -163,7 +163,8 @@ func read(res *http.Response, text []byte, query bool) Answer {
 	a := Answer{Status: res.StatusCode}
 	err := a.decode(text, query)
 	if err != nil {
-		a.Status, a.Message = http.StatusInternalServerError, fmt.Sprintf("an answer of status %d that cannot be read: %v: %.200s", res.StatusCode, err, text)
+		a.Status = http.StatusInternalServerError
+		a.Message = fmt.Sprintf("an answer of status %d that cannot be read: %v: %.200s", res.StatusCode, err, text)
 		return a
 	}
 	if code, _, ok := strings.Cut(res.Header.Get("X-Amzn-Query-Error"), ";"); ok && !query {

@@ -75,7 +75,8 @@ func TestUnanswered(t *testing.T) {
 func TestReceive(t *testing.T) {
 	t.Parallel()
 	var a, b Answer
-	a.Status, b.Status = 200, 200
+	a.Status = 200
+	b.Status = 200
 	if err := a.decode([]byte(`{"Messages":[{"MessageId":"1","ReceiptHandle":"h","Body":"<b>"},{"MessageId":"2"}]}`), false); err != nil {
 		t.Fatal(err)
 	}

@@ -55,7 +55,8 @@ func Receive() (Ports, error) {
 			if err != nil {
 				return Ports{}, fmt.Errorf("%s: %w", ownVariable, err)
 			}
-			numbers, names = append(numbers, number), append(names, name)
+			numbers = append(numbers, number)
+			names = append(names, name)
 		}
 	} else if os.Getenv(pidVariable) == pid {
 		count, err := strconv.Atoi(os.Getenv(countVariable))
@@ -65,7 +66,8 @@ func Receive() (Ports, error) {
 		for i := range count {
 			numbers = append(numbers, firstSocket+i)
 		}
-		names, stay = strings.Split(os.Getenv(namesVariable), ":"), count > 0
+		names = strings.Split(os.Getenv(namesVariable), ":")
+		stay = count > 0
 	}
 	var errs []error
 	for _, name := range []string{ownVariable, pidVariable, countVariable, namesVariable} {
@@ -87,7 +89,8 @@ func assign(numbers []int, names []string) (Ports, error) {
 		if err != nil {
 			return p, err
 		}
-		switch isAdmin := i < len(names) && names[i] == adminName; {
+		isAdmin := i < len(names) && names[i] == adminName
+		switch {
 		case i < len(names) && names[i] == functionName:
 			p.Functions = append(p.Functions, l)
 		case !isAdmin && p.API == nil:

@@ -45,7 +45,8 @@ func TestAssign(t *testing.T) {
 		{names: "a:b:c", err: "3 sockets were passed on"},
 	} {
 		names := strings.Split(test.names, ":")
-		numbers, addresses := make([]int, len(names)), make([]string, len(names))
+		numbers := make([]int, len(names))
+		addresses := make([]string, len(names))
 		for i := range names {
 			numbers[i], addresses[i] = socket(t)
 		}

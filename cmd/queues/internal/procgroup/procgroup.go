@@ -32,7 +32,10 @@ func Start(args, env []string, output io.Writer) (*Process, error) {
 		return nil, err
 	}
 	cmd := exec.Command(args[0], args[1:]...) //nolint:noctx // Stop ends the whole group
-	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = env, output, output, lastOutput
+	cmd.Env = env
+	cmd.Stdout = output
+	cmd.Stderr = output
+	cmd.WaitDelay = lastOutput
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: group}
 	if err := cmd.Start(); err != nil {
 		dismiss()
@@ -66,7 +69,10 @@ func startGuard() (group int, dismiss func(), err error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	return guard.Process.Pid, func() { _, _ = pipe.Close(), guard.Wait() }, nil // it always dies of a signal
+	return guard.Process.Pid, func() {
+		_ = pipe.Close()
+		_ = guard.Wait()
+	}, nil // it always dies of a signal
 }
 
 // Alive ends when the program has exited and its group is killed.

@@ -37,7 +37,10 @@ func TestNothingIsLeftBehind(t *testing.T) {
 		"ParentIsKilled": func(out *os.File) (func(), error) {
 			parent := exec.Command(os.Args[0], "be-a-parent")
 			parent.Stdout = out
-			return func() { parent.Process.Kill(); parent.Wait() }, parent.Start()
+			return func() {
+				parent.Process.Kill()
+				parent.Wait()
+			}, parent.Start()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -48,7 +51,8 @@ func TestNothingIsLeftBehind(t *testing.T) {
 			}
 			defer r.Close()
 			end, err := start(w)
-			if w.Close(); err != nil {
+			w.Close()
+			if err != nil {
 				t.Fatal(err)
 			}
 			r.SetReadDeadline(time.Now().Add(time.Minute))

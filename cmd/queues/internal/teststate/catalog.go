@@ -35,7 +35,8 @@ func (s *catalog) put(name string, build func() (*sqlite.Snapshot, error)) (test
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	next, bytes := map[string]*sqlite.Snapshot{}, 0
+	next := map[string]*sqlite.Snapshot{}
+	bytes := 0
 	maps.Copy(next, s.saved)
 	next[name] = snap
 	for _, one := range next {

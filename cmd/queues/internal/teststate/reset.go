@@ -51,7 +51,8 @@ func (s *State) Reset(ctx context.Context, name engine.QueueName, keepQueues boo
 	defer s.wake()
 	r := reset{scope: scope(name), keep: keepQueues}
 	if s.File != nil && !keepQueues {
-		r.file, r.applyFile = s.File, name.Account == "" || name.Account == s.File.Source.Home.Account
+		r.file = s.File
+		r.applyFile = name.Account == "" || name.Account == s.File.Source.Home.Account
 	}
 	err := s.History.Rewrite(func(store engine.Store) ([]engine.QueueID, error) { return r.run(ctx, store) })
 	if err == nil && s.Embedded != nil {
@@ -108,7 +109,8 @@ func (r *reset) clear(ctx context.Context, store engine.Store, q *engine.Queue) 
 		if err != nil {
 			return err
 		}
-		keep, r.applyFile = wholly, r.applyFile || declared
+		keep = wholly
+		r.applyFile = r.applyFile || declared
 	}
 	if !keep {
 		return store.DeleteQueue(ctx, engine.DeleteQueueParams{Queue: q.ID})

@@ -44,7 +44,8 @@ func Export(ctx context.Context, o Options) (*queuefile.File, []configfile.Probl
 		return nil, nil, errors.New("no AWS region: set --region or AWS_REGION")
 	}
 	e := &export{client: sqs.NewFromConfig(settings)}
-	e.file.Region, e.file.Queues = settings.Region, map[string]*queuefile.Queue{}
+	e.file.Region = settings.Region
+	e.file.Queues = map[string]*queuefile.Queue{}
 	input := &sqs.ListQueuesInput{MaxResults: new(int32(pageSize))}
 	if o.Prefix != "" {
 		input.QueueNamePrefix = &o.Prefix
@@ -89,7 +90,8 @@ func (e *export) add(ctx context.Context, url string) error {
 	if err != nil {
 		return err
 	}
-	if e.file.Queues[name] = q; q.Redrive == nil {
+	e.file.Queues[name] = q
+	if q.Redrive == nil {
 		return nil
 	}
 	dead := q.Redrive.DeadLetterQueue

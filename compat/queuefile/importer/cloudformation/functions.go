@@ -77,7 +77,8 @@ func (t *template) source(properties *yaml.Node) (s source, err error) {
 		switch key.Value {
 		case "FunctionName":
 		case "Queue", "EventSourceArn", "Enabled", "BatchSize", "MaximumBatchingWindowInSeconds", "FunctionResponseTypes", "FilterCriteria", "ScalingConfig":
-			known.Line, known.Content = properties.Line, append(known.Content, key, value)
+			known.Line = properties.Line
+			known.Content = append(known.Content, key, value)
 		default:
 			t.skipOn(errors.New("functions have no such setting here"), key)
 		}
@@ -114,7 +115,8 @@ func (t *template) addFunction(key *yaml.Node, name string, timeout float64, pro
 	for base, n := name, 2; t.functions[name]; n++ {
 		name = fmt.Sprint(base, "-", n)
 	}
-	t.functions[name], q.Functions[name] = true, f
+	t.functions[name] = true
+	q.Functions[name] = f
 	t.Note(t.at(key), "the code of %s is not imported: run it with queues function %[1]s -- COMMAND", name)
 	return nil
 }

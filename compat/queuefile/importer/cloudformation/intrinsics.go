@@ -243,7 +243,8 @@ func (t *template) substitute(n *yaml.Node) (_ any, err error) {
 			err = fmt.Errorf("%s is not text", match)
 		}
 		if !t.Spend(t.at(n), len(part)) {
-			part, err = "", errLimit
+			part = ""
+			err = errLimit
 		}
 		return part
 	})

@@ -113,7 +113,8 @@ func (t *template) physicalName(id string) (string, error) {
 	if err != nil || name != "" {
 		return name, err
 	}
-	if err = t.decode(configfile.Field(resource, "Properties", "FifoQueue"), &fifo); strings.EqualFold(fifo, "true") {
+	err = t.decode(configfile.Field(resource, "Properties", "FifoQueue"), &fifo)
+	if strings.EqualFold(fifo, "true") {
 		id += ".fifo"
 	}
 	return id, err

@@ -115,7 +115,9 @@ func (t *template) queue(id, properties *yaml.Node) {
 		t.Note(t.at(id), "%s has no QueueName: it is named %q", id.Value, name)
 	}
 	q := t.Declare(t.at(id), "", name)
-	t.queues[name], t.queues[q.ARN], t.queues[q.URL] = q, q, q
+	t.queues[name] = q
+	t.queues[q.ARN] = q
+	t.queues[q.URL] = q
 	for key, value := range configfile.Fields(properties) {
 		t.skipOn(t.property(q, key, value), key)
 	}

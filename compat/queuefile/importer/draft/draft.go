@@ -70,7 +70,10 @@ type Queue struct {
 }
 
 // Set sets an SQS attribute.
-func (q *Queue) Set(at Place, name, value string) { q.attributes[name], q.places[name] = value, at }
+func (q *Queue) Set(at Place, name, value string) {
+	q.attributes[name] = value
+	q.places[name] = at
+}
 
 // Note reports something that is left out or changed.
 func (d *Draft) Note(at Place, format string, args ...any) {
@@ -97,7 +100,8 @@ func (d *Draft) Spend(at Place, size int) bool {
 
 // Enter is Spend for a step that may recurse. Each call needs a Leave.
 func (d *Draft) Enter(at Place) bool {
-	if d.depth++; d.depth > maxDepth {
+	d.depth++
+	if d.depth > maxDepth {
 		return d.Spend(at, budget)
 	}
 	return d.Spend(at, 0)

@@ -44,7 +44,8 @@ func (d *Draft) Finish() (*queuefile.File, []configfile.Problem, error) {
 	file.Queues = map[string]*queuefile.Queue{}
 	for _, region := range slices.Sorted(maps.Keys(regions)) {
 		if region == d.Home.Region || len(regions) == 1 {
-			file.Region, file.Queues = region, regions[region]
+			file.Region = region
+			file.Queues = regions[region]
 		} else {
 			file.Namespaces = append(file.Namespaces, queuefile.Namespace{Region: region, Queues: regions[region]})
 		}
@@ -67,7 +68,8 @@ func (d *Draft) unifyRegions() {
 func (d *Draft) convert(q *Queue) *queuefile.Queue {
 	out := &queuefile.Queue{Attributes: map[string]string{}, Tags: q.Tags, Functions: q.Functions}
 	for name, value := range q.attributes {
-		switch at := q.places[name]; {
+		at := q.places[name]
+		switch {
 		case value == "" && (strings.HasSuffix(name, "Policy") || name == "KmsMasterKeyId"): // removes it
 		case name == "FifoQueue":
 			if !strings.EqualFold(value, strconv.FormatBool(strings.HasSuffix(q.Name, ".fifo"))) {
@@ -113,10 +115,12 @@ func (d *Draft) check(q *Queue, out *queuefile.Queue) {
 	}
 	alone.Queues[q.Name] = out
 	for _, p := range validate(&queuefile.File{Namespace: alone}) {
-		at, match := q.at, ""
+		at := q.at
+		match := ""
 		for name, place := range q.places {
 			if cmp.Or(len(name)-len(match), strings.Compare(name, match)) > 0 && strings.Contains(p.Text, name) {
-				at, match = place, name
+				at = place
+				match = name
 			}
 		}
 		d.Fail(at, "queue %q: %s", q.Name, p.Text)

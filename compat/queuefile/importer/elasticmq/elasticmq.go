@@ -30,7 +30,8 @@ func Read(d *draft.Draft, path string, data []byte) *Server {
 		return &Server{}
 	}
 	server := r.server()
-	d.Home.Account, d.Home.Region = server.Account, server.Region
+	d.Home.Account = server.Account
+	d.Home.Region = server.Region
 	queues := maps.Collect(r.section("queues"))
 	for name, n := range queues {
 		d.Declare(n.at, "", name)

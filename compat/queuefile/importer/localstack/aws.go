@@ -87,11 +87,13 @@ func (s *shell) listQueues(r request, region string) string {
 }
 
 func (s *shell) sqs(r request, region string) status {
-	action, name := r.words[1], cmp.Or(r.options["--queue-name"], path.Base(r.options["--queue-url"]))
+	action := r.words[1]
+	name := cmp.Or(r.options["--queue-name"], path.Base(r.options["--queue-url"]))
 	if name == "." || !known(name+region) {
 		return s.skip("%s: the queue's name or region is unknown", action)
 	}
-	q, reads := s.Find(region, name), strings.HasPrefix(action, "get-")
+	q := s.Find(region, name)
+	reads := strings.HasPrefix(action, "get-")
 	switch {
 	case action == "create-queue":
 		q = s.Declare(s.at, region, name)
@@ -146,7 +148,8 @@ func (s *shell) configure(q *draft.Queue, r request) {
 		if name, ok := strings.CutPrefix(value, "file://"); ok {
 			value = s.file(name)
 		}
-		switch pairs, err := parseMap(value); {
+		pairs, err := parseMap(value)
+		switch {
 		case !known(value):
 			s.Note(s.at, "skipped %s of %q: it depends on a skipped command or a missing file", option, q.Name)
 		case err != nil:

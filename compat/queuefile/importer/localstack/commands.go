@@ -28,10 +28,14 @@ func (s *shell) call(c *syntax.CallExpr) status {
 	if !ok {
 		return s.builtin(path.Base(args[0]), args[1:])
 	}
-	outerArgs, outerScope := s.args, s.shadowed
-	s.args, s.shadowed, s.at.File = args[1:], scope, f.file
+	outerArgs := s.args
+	outerScope := s.shadowed
+	s.args = args[1:]
+	s.shadowed = scope
+	s.at.File = f.file
 	result := s.statement(f.body)
-	s.args, s.shadowed = outerArgs, outerScope
+	s.args = outerArgs
+	s.shadowed = outerScope
 	s.land("return")
 	return result
 }
@@ -61,7 +65,8 @@ func (s *shell) builtin(name string, args []string) status {
 	case name == "false":
 		return failed
 	case name == "exit", name == "return", (name == "break" || name == "continue") && first == "":
-		if s.jump = name; name == "exit" && first != "" && first != "0" {
+		s.jump = name
+		if name == "exit" && first != "" && first != "0" {
 			s.Note(s.at, "the script fails here: the rest is not read")
 		}
 		return statusOf(first == "" || first == "0")
@@ -156,7 +161,8 @@ func (s *shell) read(args []string) status {
 	if len(names) == 0 || strings.Trim(flags, "-ra") != "" || strings.ContainsAny(line, "\n"+unknown) || !s.Spend(s.at, len(line)) {
 		return s.skip("read: its input is not one known line")
 	}
-	config, raw := &expand.Config{Env: s}, strings.Contains(flags, "r")
+	config := &expand.Config{Env: s}
+	raw := strings.Contains(flags, "r")
 	if strings.Contains(flags, "a") {
 		s.variables[names[0]] = array(expand.ReadFields(config, line, -1, raw))
 		return succeeded

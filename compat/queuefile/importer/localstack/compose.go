@@ -25,7 +25,8 @@ func ReadCompose(d *draft.Draft, path string, data []byte) (scripts []string) {
 		case scripts != nil:
 			d.Note(host.at, "skipped %q: only the first service with init scripts is read", name.Value)
 		default:
-			scripts, variables = mounted, host.environment(service)
+			scripts = mounted
+			variables = host.environment(service)
 		}
 	}
 	if scripts == nil {
@@ -56,7 +57,8 @@ func (s *shell) environment(service *yaml.Node) map[string]string {
 	if n := configfile.Field(service, "env_file"); n != nil {
 		s.Note(draft.Place{File: s.at.File, Line: n.Line}, "skipped env_file: only environment is read")
 	}
-	variables, given := map[string]string{}, configfile.Field(service, "environment")
+	variables := map[string]string{}
+	given := configfile.Field(service, "environment")
 	set := func(n *yaml.Node, name, value string, hasValue bool) {
 		if hasValue {
 			variables[name] = s.interpolate(n, value)

@@ -27,7 +27,10 @@ const maxScriptBytes = 256 << 10
 type shallowReader struct{ io.Reader }
 
 func (r shallowReader) Read(p []byte) (int, error) {
-	const maxFrames, chunk = 10000, 1024
+	const (
+		maxFrames = 10000
+		chunk     = 1024
+	)
 	if _, _, _, tooDeep := runtime.Caller(maxFrames); tooDeep {
 		return 0, errors.New("it nests too deeply")
 	}
@@ -114,7 +117,8 @@ func (s *shell) script(path string, data []byte) status {
 	}
 	file, err := syntax.NewParser().Parse(shallowReader{bytes.NewReader(data)}, "")
 	if e, ok := errors.AsType[syntax.ParseError](err); ok {
-		s.at.Line, err = int(e.Pos.Line()), errors.New(e.Text)
+		s.at.Line = int(e.Pos.Line())
+		err = errors.New(e.Text)
 	}
 	if err != nil {
 		s.Fail(s.at, "not a valid shell script: %v", err)
@@ -134,7 +138,9 @@ func (s *shell) list(statements []*syntax.Stmt) (result status) {
 }
 
 func (s *shell) statement(statement *syntax.Stmt) status {
-	at, stdin, stdout := s.at, s.stdin, s.stdout
+	at := s.at
+	stdin := s.stdin
+	stdout := s.stdout
 	s.at.Line = int(statement.Pos().Line())
 	defer s.Leave()
 	if !s.Enter(s.at) {
@@ -144,10 +150,13 @@ func (s *shell) statement(statement *syntax.Stmt) status {
 	for _, r := range statement.Redirs {
 		s.redirect(r)
 	}
-	if s.last = s.command(statement.Cmd); statement.Negated {
+	s.last = s.command(statement.Cmd)
+	if statement.Negated {
 		s.last = s.last.not()
 	}
-	s.at, s.stdin, s.stdout = at, stdin, stdout
+	s.at = at
+	s.stdin = stdin
+	s.stdout = stdout
 	return s.last
 }
 
@@ -173,7 +182,8 @@ func (s *shell) redirect(r *syntax.Redirect) {
 		s.stdout = s.written[name]
 		s.Note(s.at, "no file is written: only this script sees the output")
 	default:
-		s.stdin, s.stdout = unknown, nil
+		s.stdin = unknown
+		s.stdout = nil
 		s.Note(s.at, "skipped the redirection %s", r.Op)
 	}
 }
@@ -218,7 +228,10 @@ func (s *shell) subshell(stdin string, statements ...*syntax.Stmt) string {
 		return unknown
 	}
 	sub := *s
-	sub.variables, sub.shadowed, sub.stdin, sub.stdout = maps.Clone(s.variables), nil, stdin, &strings.Builder{}
+	sub.variables = maps.Clone(s.variables)
+	sub.shadowed = nil
+	sub.stdin = stdin
+	sub.stdout = &strings.Builder{}
 	s.last = sub.list(statements)
 	return sub.stdout.String()
 }
@@ -265,7 +278,8 @@ func (s *shell) loop(c *syntax.ForClause) (result status) {
 	for _, item := range items {
 		s.variables[over.Name.Value] = text(item)
 		result = s.list(c.Do)
-		if s.land("continue"); s.jump != "" {
+		s.land("continue")
+		if s.jump != "" {
 			break
 		}
 	}

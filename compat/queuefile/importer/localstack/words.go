@@ -92,7 +92,8 @@ func (s *shell) prepare(word *syntax.Word) *expand.Config {
 		}
 		return ok
 	})
-	if s.tainted = false; !ok {
+	s.tainted = false
+	if !ok {
 		return nil
 	}
 	return &expand.Config{Env: s, CmdSubst: func(w io.Writer, c *syntax.CmdSubst) error {
@@ -134,7 +135,8 @@ func (s *shell) literal(word *syntax.Word) string {
 // fields expands and splits words. A word that cannot be expanded becomes one unknown field.
 func (s *shell) fields(words ...*syntax.Word) (all []string) {
 	for _, word := range words {
-		config, start := s.prepare(word), len(all)
+		config := s.prepare(word)
+		start := len(all)
 		s.tainted = config == nil || braces(word) > maxBraces
 		if !s.tainted {
 			for field, err := range expand.FieldsSeq(config, word) {
@@ -212,7 +214,8 @@ func (s *shell) save(scope map[string]expand.Variable, name string) {
 
 func (s *shell) restore(scope map[string]expand.Variable) {
 	for name, v := range scope {
-		if s.variables[name] = v; !v.IsSet() {
+		s.variables[name] = v
+		if !v.IsSet() {
 			delete(s.variables, name)
 		}
 	}

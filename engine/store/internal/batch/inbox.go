@@ -118,7 +118,8 @@ func New[R Request]() *Inbox[R] { return &Inbox[R]{wake: make(chan struct{}, 1)}
 // Put adds a request. An urgent one is the store's own and always finds room.
 func (b *Inbox[R]) Put(r R, size int, urgent bool) error {
 	t := r.ticket()
-	t.bytes, t.done = size, make(chan struct{})
+	t.bytes = size
+	t.done = make(chan struct{})
 	b.mu.Lock()
 	if err := b.refusal(size, urgent); err != nil {
 		b.mu.Unlock()
@@ -229,7 +230,8 @@ func (b *Inbox[R]) share(batch []R) []R {
 // take moves requests into batch until it holds most requests or the moved ones
 // would exceed mostBytes. The first is taken whatever its size.
 func (l *lane[R]) take(batch []R, most, mostBytes int) []R {
-	n, bytes := 0, 0
+	n := 0
+	bytes := 0
 	for _, r := range l.queue {
 		t := r.ticket()
 		if n > 0 && (len(batch) >= most || bytes+t.bytes > mostBytes) {

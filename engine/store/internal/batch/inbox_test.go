@@ -53,7 +53,8 @@ func TestOverload(t *testing.T) {
 			t.Parallel()
 			b := New[*Ticket]()
 			stuff(t, b, tc.waiting, tc.each)
-			if got := b.Busy(int64(tc.next)); !tc.urgent && got != (tc.want != 0) {
+			got := b.Busy(int64(tc.next))
+			if !tc.urgent && got != (tc.want != 0) {
 				t.Errorf("busy: %v, want %v", got, !got)
 			}
 			err := b.Put(&Ticket{}, tc.next, tc.urgent)

@@ -57,7 +57,8 @@ func rowChange(was, is, differs bool) RowChange {
 // succeeds, [Window.Committed] must follow.
 func (w *Window) Changes() Changes {
 	c := Changes{Before: &w.stored, Assumed: w.tx.assumed, Messages: w.tx.messages, Bodies: w.tx.bodies, Report: w.tx.report}
-	if c.Report.Queue = w.Queue.ID; !w.offers() && w.nextSweep() > w.Now && w.Epoch == w.stored.Epoch {
+	c.Report.Queue = w.Queue.ID
+	if !w.offers() && w.nextSweep() > w.Now && w.Epoch == w.stored.Epoch {
 		c.Report.Ready = 0 // a receive that woke would find nothing
 	}
 	for _, g := range w.tx.groups {
@@ -73,10 +74,13 @@ func (w *Window) Changes() Changes {
 	w.storeShelves()
 	w.Alarm = min(w.Alarm, w.nextSweep())
 	if ended, keep := w.Ledger.Record(w.Now, w.tx.totals, w.Counts().Level()); keep {
-		c.Minute, w.Ledger.Closed = ended, ended.Number
+		c.Minute = ended
+		w.Ledger.Closed = ended.Number
 	}
 	if c.Write = w.tx.confirm || len(c.Messages) > 0 || w.State != w.stored; c.Write {
-		w.Version, w.Token, w.Latest = w.Version+1, rand.Int64(), w.Now
+		w.Version++
+		w.Token = rand.Int64()
+		w.Latest = w.Now
 	}
 	return c
 }
@@ -97,12 +101,18 @@ func (w *Window) Committed(weight int) {
 		if m.gone {
 			delete(w.messages, m.ID)
 		}
-		m.stored, m.isNew, m.dirty = m.Delivery, false, false
+		m.stored = m.Delivery
+		m.isNew = false
+		m.dirty = false
 	}
 	for _, g := range w.tx.groups {
-		g.Version, g.dirty = w.Version, false
+		g.Version = w.Version
+		g.dirty = false
 	}
-	w.stored, w.db, w.work, w.tx = w.State, nil, nil, transaction{}
+	w.stored = w.State
+	w.db = nil
+	w.work = nil
+	w.tx = transaction{}
 	w.commits++
 	if w.Weight() > weight {
 		w.shrink(weight * 3 / 4)
@@ -111,12 +121,16 @@ func (w *Window) Committed(weight int) {
 
 func (w *Window) dropContent(m *Message) {
 	w.contentBytes -= len(m.Meta) + len(m.Body)
-	m.Meta, m.Body = nil, ""
+	m.Meta = nil
+	m.Body = ""
 }
 
 // Weight returns about how many bytes of memory the window holds.
 func (w *Window) Weight() int {
-	const own, row = 2500, 320
+	const (
+		own = 2500
+		row = 320
+	)
 	return own + row*(len(w.messages)+len(w.groups)) + w.contentBytes
 }
 

@@ -44,7 +44,8 @@ func (w *Window) loadEdited(edits []engine.Edit) {
 		if m == nil {
 			continue
 		}
-		if all = append(all, m); e.Op >= engine.EditMove && e.Content == nil {
+		all = append(all, m)
+		if e.Op >= engine.EditMove && e.Content == nil {
 			moving = append(moving, m)
 		}
 	}

@@ -14,7 +14,8 @@ func (w *Window) groupSlot(key Key) *group {
 	g := w.groups[key]
 	if g == nil {
 		g = &group{Group: Group{Key: key}}
-		if g.run = (list{kind: FairList, key: key, Extent: &g.Members}); w.fifo() {
+		g.run = (list{kind: FairList, key: key, Extent: &g.Members})
+		if w.fifo() {
 			g.run.kind = RunList
 		}
 		put(&w.groups, key, g)
@@ -38,7 +39,9 @@ func (w *Window) adoptGroup(row Group) {
 	if g.loaded {
 		return
 	}
-	g.Group, g.loaded, g.run.unread = row, true, Position{Key: row.Members.Floor}
+	g.Group = row
+	g.loaded = true
+	g.run.unread = Position{Key: row.Members.Floor}
 	if g.Turn != 0 {
 		w.lists[LineList].hold(g.entry())
 	}
@@ -51,12 +54,14 @@ func (w *Window) countInGroup(m *Message, n int64) {
 		g.Hidden += n
 	}
 	if !g.dirty {
-		g.dirty, w.tx.groups = true, append(w.tx.groups, g)
+		g.dirty = true
+		w.tx.groups = append(w.tx.groups, g)
 	}
 	// A message appended behind others does not change the group's place in line.
 	behind := n > 0 && m.ID == w.LastID && g.Members.Size > 0
 	if (w.fifo() || m.Place == Ready) && !behind && !g.disturbed {
-		g.disturbed, w.tx.disturbed = true, append(w.tx.disturbed, g)
+		g.disturbed = true
+		w.tx.disturbed = append(w.tx.disturbed, g)
 	}
 }
 
@@ -112,7 +117,8 @@ func (w *Window) setTurn(g *group, turn int64) {
 	if g.Turn != 0 {
 		w.lists[LineList].remove(g.entry())
 	}
-	if g.Turn = turn; turn != 0 {
+	g.Turn = turn
+	if turn != 0 {
 		w.lists[LineList].add(g.entry())
 	}
 }

@@ -91,7 +91,8 @@ func (l *list) add(e entry) {
 }
 
 func (l *list) remove(e entry) {
-	if l.cut(e.Position); e.Position == l.unread {
+	l.cut(e.Position)
+	if e.Position == l.unread {
 		l.unread = e.next()
 	}
 	l.Size--
@@ -107,7 +108,8 @@ func (l *list) forget(e entry) {
 
 func (l *list) cut(p Position) {
 	if i := l.index(p); i == 0 && len(l.entries) > 1 {
-		l.entries[0], l.entries = entry{}, l.entries[1:]
+		l.entries[0] = entry{}
+		l.entries = l.entries[1:]
 	} else {
 		l.entries = slices.Delete(l.entries, i, i+1)
 	}

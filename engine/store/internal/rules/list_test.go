@@ -33,7 +33,8 @@ func TestListIsLikeASlice(t *testing.T) {
 }
 
 func walkList(t *testing.T, seed uint64, kind ListKind) {
-	random, db := rand.New(rand.NewPCG(seed, 0)), &table{}
+	random := rand.New(rand.NewPCG(seed, 0))
+	db := &table{}
 	w := New(&engine.Queue{}, 1, NewState(1, 1, 1))
 	w.MaxRead = 1 + random.IntN(4)
 	w.Begin(db, &Work{}, 1, false)

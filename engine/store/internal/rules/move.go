@@ -22,7 +22,8 @@ func (w *Window) mayMove(m *Message) bool {
 // target returns the queue of a name if it is of this queue's kind, else nil.
 func (w *Window) target(name engine.QueueName) *Window {
 	to, err := w.db.Named(name)
-	if Check(err); to == nil || to.Queue.Kind != w.Queue.Kind {
+	Check(err)
+	if to == nil || to.Queue.Kind != w.Queue.Kind {
 		return nil
 	}
 	return to
@@ -79,7 +80,8 @@ func (w *Window) loadMoving(to *Window, messages []*Message) {
 
 // moveDeadLetter moves a message to a dead-letter queue of the same kind.
 func (w *Window) moveDeadLetter(m *Message, to *Window) engine.Sent {
-	content, origin := w.content(m), m.history()
+	content := w.content(m)
+	origin := m.history()
 	origin.Source = w.Queue.Name
 	letter := &Message{Sent: min(m.Sent, to.Now), Group: m.Group, Origin: &origin, Key: m.Key, Large: m.Large, Meta: m.Meta, Body: m.Body}
 	if to.fifo() {
@@ -99,7 +101,8 @@ func (w *Window) moveDeadLetter(m *Message, to *Window) engine.Sent {
 // Content returns what a receiver gets of a message that was read with Meta and Body.
 func (m *Message) Content(kind engine.Kind) (engine.Message, error) {
 	content, err := codec.DecodeMessage(m.Meta)
-	if content.Body = m.Body; kind == engine.FIFO && m.Origin != nil {
+	content.Body = m.Body
+	if kind == engine.FIFO && m.Origin != nil {
 		content.Dedup = content.ID.String()
 	}
 	return content, cmp.Or(m.Damage, err)
@@ -107,7 +110,8 @@ func (m *Message) Content(kind engine.Kind) (engine.Message, error) {
 
 // resend replaces a message by a new one in some queue.
 func (w *Window) resend(m *Message, to *Window, n engine.NewMessage) engine.Sent {
-	if n.ID = engine.MessageID(uuid.New()); to.fifo() {
+	n.ID = engine.MessageID(uuid.New())
+	if to.fifo() {
 		n.Dedup = n.ID.String()
 	}
 	w.remove(m)

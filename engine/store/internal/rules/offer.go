@@ -14,7 +14,10 @@ const (
 
 // A group is noisy if it has at least noisyHeld messages in flight, and more
 // than 1/noisyShare of the queue's.
-const noisyHeld, noisyShare = 30, 10
+const (
+	noisyHeld  = 30
+	noisyShare = 10
+)
 
 // offer passes the receivable messages to judge in order, and reports whether
 // it reached the end. It leaves out the shelves of unreadable keys. judge must not
@@ -82,7 +85,8 @@ func (w *Window) offerBehindExpired(judge func(*Message) verdict) {
 			}
 			from = m.ID + 1
 		}
-		if looked += len(page); len(page) == 0 {
+		looked += len(page)
+		if len(page) == 0 {
 			return
 		}
 	}

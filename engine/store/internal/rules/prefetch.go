@@ -36,7 +36,9 @@ func (w *Window) ExpectReceive(p *engine.ReceiveParams) {
 		return
 	}
 	e := &w.tx.expected
-	e.messages, e.most, e.unreadable = min(e.messages+p.Max, maxRead), max(e.most, p.Max), p.Unreadable
+	e.messages = min(e.messages+p.Max, maxRead)
+	e.most = max(e.most, p.Max)
+	e.unreadable = p.Unreadable
 	if w.fifo() && p.AttemptID != "" {
 		e.memos = append(e.memos, AttemptKey(p.AttemptID))
 	}
@@ -120,7 +122,8 @@ func (w *Window) askOffered(as *asks) {
 		}
 	}
 	before := len(*as)
-	if w.askRuns(as, want); len(*as) > before && ahead > want {
+	w.askRuns(as, want)
+	if len(*as) > before && ahead > want {
 		*as = (*as)[:before]
 		w.askRuns(as, ahead)
 	}
@@ -139,7 +142,8 @@ func (w *Window) askRuns(as *asks, want int) {
 			return
 		}
 		as.first(w, &e.group.run, each, inlineBytes)
-		if want--; w.fifo() {
+		want--
+		if w.fifo() {
 			want -= min(each, int(e.group.Members.Size)) - 1
 		}
 	}
@@ -156,7 +160,8 @@ func (w *Window) loadGroups(messages []*Message) {
 
 // loadRuns also reads the start of each of these groups, on a FIFO queue.
 func (w *Window) loadRuns(messages []*Message) {
-	if w.loadGroups(messages); !w.fifo() {
+	w.loadGroups(messages)
+	if !w.fifo() {
 		return
 	}
 	count := make(map[Key]int)

@@ -17,9 +17,11 @@ func (w *Window) Measure() engine.Counts {
 // Configure applies new settings.
 func (w *Window) Configure(q *engine.Queue, revision int64) {
 	old := w.Queue
-	w.Queue, w.Settings = q, revision
+	w.Queue = q
+	w.Settings = revision
 	if w.fifo() && q.Delay != old.Delay && w.Lists[AllList].Size > 0 {
-		w.RedelayBelowID, w.RedelaySpanMS = w.LastID+1, max(w.RedelaySpanMS, Millis(old.Delay), Millis(q.Delay))
+		w.RedelayBelowID = w.LastID + 1
+		w.RedelaySpanMS = max(w.RedelaySpanMS, Millis(old.Delay), Millis(q.Delay))
 		w.redelay()
 	}
 	// A hold may have ended, or a shorter retention may free a group.
@@ -31,7 +33,8 @@ func (w *Window) Configure(q *engine.Queue, revision int64) {
 
 // Purge empties the queue by giving it a new epoch. The caller puts the old one into garbage.
 func (w *Window) Purge(epoch int64, cooldown time.Duration) error {
-	if left := w.Purged + Millis(cooldown) - w.Now; w.Purged != 0 && left > 0 {
+	left := w.Purged + Millis(cooldown) - w.Now
+	if w.Purged != 0 && left > 0 {
 		return &engine.Error{Code: engine.PurgeInProgress, Text: "the last purge of the queue is too recent", RetryAfter: time.Duration(left) * time.Millisecond}
 	}
 	w.tx = transaction{mayExpire: w.tx.mayExpire, totals: w.tx.totals, report: engine.Report{Ready: int(w.Count[InFlight])}}
@@ -68,10 +71,12 @@ func (w *Window) Sweep() (more bool) {
 
 // sweepDeadLetters looks at a bounded number of messages. Receives find what lies behind.
 func (w *Window) sweepDeadLetters() {
-	dead, looked := deadLetters{from: w}, 0
+	dead := deadLetters{from: w}
+	looked := 0
 	w.DeadLettersPending = 0
 	w.offer(nil, func(m *Message) verdict {
-		switch looked++; {
+		looked++
+		switch {
 		case looked > 2*maxStep:
 			return stop
 		case !dead.is(m):

@@ -94,7 +94,8 @@ func Decide(rules func() error) (err error) {
 type asks []*Ask
 
 func (as *asks) add(w *Window, a Ask) {
-	a.window, a.Epoch = w, w.Epoch
+	a.window = w
+	a.Epoch = w.Epoch
 	*as = append(*as, &a)
 }
 
@@ -116,7 +117,8 @@ func (as *asks) first(w *Window, l *list, n int, inline int64) {
 }
 
 func (as *asks) message(w *Window, id int64) {
-	if all := &w.lists[AllList]; w.messages[id] == nil && !all.complete() && id >= all.unread.Key && !w.tx.absent[id] {
+	all := &w.lists[AllList]
+	if w.messages[id] == nil && !all.complete() && id >= all.unread.Key && !w.tx.absent[id] {
 		as.add(w, Ask{Kind: OneMessage, From: Position{Key: id}})
 	}
 }
@@ -158,7 +160,8 @@ func (as asks) read() {
 func (w *Window) take(a *Ask) {
 	var last Position
 	for i, m := range a.Messages {
-		last, a.Messages[i] = a.Kind.position(m), w.adopt(m)
+		last = a.Kind.position(m)
+		a.Messages[i] = w.adopt(m)
 	}
 	for _, row := range a.Groups {
 		last = Position{Key: row.Turn}
@@ -194,11 +197,13 @@ func (w *Window) adopt(row *Message) *Message {
 	m := w.messages[row.ID]
 	switch {
 	case m == nil:
-		m, row.stored = row, row.Delivery
+		m = row
+		row.stored = row.Delivery
 		w.messages[m.ID] = m
 		w.allLists(m, (*list).hold)
 	case m.Meta == nil:
-		m.Meta, m.Body = row.Meta, row.Body
+		m.Meta = row.Meta
+		m.Body = row.Body
 	default:
 		return m
 	}
@@ -231,7 +236,8 @@ func (w *Window) reach(l *list, i int, bounded bool) bool {
 		}
 		var as asks
 		as.more(w, l, n, 0)
-		if as.read(); counts {
+		as.read()
+		if counts {
 			w.work.searched += len(as[0].Messages)
 		}
 	}

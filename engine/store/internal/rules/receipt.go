@@ -59,7 +59,8 @@ func (w *Window) ChangeVisibility(p engine.ChangeVisibilityParams) []error {
 	results := make([]error, len(p.Changes))
 	for i, c := range p.Changes {
 		m, err := w.resolve(c.Ref, p.Stale, p.RefuseExpired)
-		switch due := w.Now + Millis(c.Timeout); {
+		due := w.Now + Millis(c.Timeout)
+		switch {
 		case m == nil:
 			results[i] = err
 		case c.Timeout <= 0:
@@ -85,12 +86,15 @@ func (w *Window) Release(refs []engine.Ref, always bool) {
 		if m == nil {
 			continue
 		}
-		if m.Receives--; m.Receives == 0 {
+		m.Receives--
+		if m.Receives == 0 {
 			m.First = 0
 		}
-		m.Stamp, m.Received = rand.Int64(), m.Previous
+		m.Stamp = rand.Int64()
+		m.Received = m.Previous
 		w.tx.totals.Undone++
-		if w.reveal(m); w.fifo() {
+		w.reveal(m)
+		if w.fifo() {
 			w.applyDelay(m)
 		}
 	}

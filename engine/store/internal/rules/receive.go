@@ -25,7 +25,9 @@ func (w *Window) Receive(p engine.ReceiveParams) (res engine.ReceiveResult, err 
 		return engine.ReceiveResult{More: true, Sweep: true}, nil
 	}
 	taken := w.repeated(&p)
-	repeated, room, all := taken != nil, w.room(&p), false
+	repeated := taken != nil
+	room := w.room(&p)
+	all := false
 	var passedBy engine.KeyID
 	if !repeated && room > 0 {
 		taken, all, passedBy = w.choose(room, &p)
@@ -94,7 +96,10 @@ func fits(r engine.Receiver, messages []*Message) bool {
 func (w *Window) choose(n int, p *engine.ReceiveParams) (taken []*Message, all bool, passedBy engine.KeyID) {
 	unreadable := keys(p.Unreadable)
 	noRedrive := p.NoRedrive && w.fifo()
-	dead, pass, passed, most := deadLetters{from: w}, w.passing(), 0, w.work.skips()
+	dead := deadLetters{from: w}
+	pass := w.passing()
+	passed := 0
+	most := w.work.skips()
 	all = w.offer(unreadable, func(m *Message) verdict {
 		if w.expired(m) { // a dead letter that has arrived in this transaction
 			return goOn
@@ -112,7 +117,8 @@ func (w *Window) choose(n int, p *engine.ReceiveParams) (taken []*Message, all b
 			return goOn
 		}
 		w.DeadLettersPending = 1
-		switch passed++; {
+		passed++
+		switch {
 		case passed > 2*most:
 			return stop
 		case passed > most || w.fifo():
@@ -135,10 +141,14 @@ func (w *Window) deliver(messages []*Message, timeout int64, repeated bool) []en
 	deliveries := make([]engine.Delivery, len(messages))
 	for i, m := range messages {
 		if !repeated {
-			if m.Receives++; m.Receives == 1 {
+			m.Receives++
+			if m.Receives == 1 {
 				m.First = w.Now
 			}
-			m.Stamp, m.Previous, m.Received, m.Touched = rand.Int64(), m.Received, w.Now, false
+			m.Stamp = rand.Int64()
+			m.Previous = m.Received
+			m.Received = w.Now
+			m.Touched = false
 			w.tx.totals.Received++
 		}
 		if timeout > 0 {

@@ -131,7 +131,10 @@ func (d *Delivery) StoredPlace() int64 {
 }
 
 // SetStoredPlace reads what [Delivery.StoredPlace] returned.
-func (d *Delivery) SetStoredPlace(n int64) { d.Place, d.Aside = Place(n&^asideBit), n&asideBit != 0 }
+func (d *Delivery) SetStoredPlace(n int64) {
+	d.Place = Place(n &^ asideBit)
+	d.Aside = n&asideBit != 0
+}
 
 // List returns what the column delivery.list has for a message; zero for none.
 func (m *Message) List(kind engine.Kind) Key {
@@ -186,7 +189,8 @@ func DecodeOrigin(b []byte) (*Origin, error) {
 		if rest == nil || uint64(size) > uint64(len(rest)) {
 			return nil, ErrOrigin
 		}
-		*text, b = string(rest[:size]), rest[size:]
+		*text = string(rest[:size])
+		b = rest[size:]
 	}
 	return &o, nil
 }

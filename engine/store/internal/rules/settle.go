@@ -32,7 +32,8 @@ func (w *Window) expire() {
 			return false
 		}
 		left--
-		if w.work.expiredBytes += m.Size; w.work.expiredBytes >= maxExpiredBytes {
+		w.work.expiredBytes += m.Size
+		if w.work.expiredBytes >= maxExpiredBytes {
 			left = 0
 		}
 		return true
@@ -49,11 +50,13 @@ func (w *Window) expire() {
 	w.reline()
 	switch {
 	case left > 0:
-		w.ExpiredUpToID, w.ExpiredUpToMS = 0, 0
+		w.ExpiredUpToID = 0
+		w.ExpiredUpToMS = 0
 		w.findOldest()
 	case w.lastExpired() >= w.ExpiredUpToMS:
 		// A longer retention must not bring the rest back.
-		w.ExpiredUpToID, w.ExpiredUpToMS = w.LastID, w.lastExpired()
+		w.ExpiredUpToID = w.LastID
+		w.ExpiredUpToMS = w.lastExpired()
 	}
 }
 
@@ -77,7 +80,8 @@ func (w *Window) promote() {
 	w.work.settled += len(due)
 	w.loadRuns(due)
 	for _, m := range due {
-		if w.giveBack(m); w.fifo() {
+		w.giveBack(m)
+		if w.fifo() {
 			w.reline() // groups line up in the order in which their heads fell due
 		}
 	}
@@ -94,7 +98,8 @@ func (w *Window) redelay() {
 			w.applyDelay(m)
 		}
 		if len(page) == 0 || page[len(page)-1].Arrived+w.RedelaySpanMS <= w.Now {
-			w.RedelayBelowID, w.RedelaySpanMS = 0, 0
+			w.RedelayBelowID = 0
+			w.RedelaySpanMS = 0
 		}
 		left -= len(page)
 		w.work.settled += len(page)
@@ -105,7 +110,8 @@ func (w *Window) redelay() {
 // applyDelay applies the FIFO queue's current delay to a message that was never
 // received.
 func (w *Window) applyDelay(m *Message) {
-	switch due := m.Sent + Millis(w.Queue.Delay); {
+	due := m.Sent + Millis(w.Queue.Delay)
+	switch {
 	case m.gone || m.Receives > 0 || m.Origin != nil || m.Place == InFlight:
 	case due > w.Now:
 		w.place(m, Delayed, due)

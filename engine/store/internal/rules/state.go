@@ -111,12 +111,14 @@ func DecodeState(b []byte) (s State, err error) {
 	if uint64(size) > uint64(len(b)) {
 		return State{}, ErrState
 	}
-	added, b := b[:size], b[size:]
+	added := b[:size]
+	b = b[size:]
 	if len(added) > 0 && added[0] == asideTag {
 		if size, added = number(added[1:]); size <= 0 || size > int64(len(added)) {
 			return State{}, ErrState
 		}
-		s.Aside, added = string(added[:size]), added[size:]
+		s.Aside = string(added[:size])
+		added = added[size:]
 	}
 	s.Newer = string(added)
 	if s.Ledger, err = codec.DecodeLedger(b); err != nil || len(b) == 0 {

@@ -44,7 +44,8 @@ func TestStoredShelves(t *testing.T) {
 	stored := strings.Replace(storedState, "\x03new", "\x0e\x01\x09\x07\x03\xac\x02\x05\x08\x04\x01\x02new", 1)
 	st, err := DecodeState([]byte(stored))
 	want := map[Shelf]Extent{{7, Ready}: {300, 5}, {8, Late}: {1, 2}}
-	if got := maps.Collect(st.Shelves); err != nil || !maps.Equal(got, want) || st.Newer != "new" || string(st.Encode()) != stored {
+	got := maps.Collect(st.Shelves)
+	if err != nil || !maps.Equal(got, want) || st.Newer != "new" || string(st.Encode()) != stored {
 		t.Errorf("decoded %v and %q, %v; encoded %q", got, st.Newer, err, st.Encode())
 	}
 	if _, err := DecodeState([]byte(strings.Replace(stored, "\x0e\x01\x09", "\x0e\x01\x0d", 1))); !errors.Is(err, ErrState) {

@@ -30,7 +30,8 @@ func (s *State) Tally(m *Message, kind engine.Kind) {
 
 // Include counts an entry with this key.
 func (e *Extent) Include(key int64) {
-	if e.Size++; e.Size == 1 || key < e.Floor {
+	e.Size++
+	if e.Size == 1 || key < e.Floor {
 		e.Floor = key
 	}
 }

@@ -67,7 +67,9 @@ func New(q *engine.Queue, number int64, st State) *Window {
 
 // empty forgets all rows.
 func (w *Window) empty() {
-	w.messages, w.groups, w.contentBytes = make(map[int64]*Message), nil, 0
+	w.messages = make(map[int64]*Message)
+	w.groups = nil
+	w.contentBytes = 0
 	for kind := range queueLists {
 		w.lists[kind] = list{kind: kind, key: kind.Key(), Extent: &w.Lists[kind], unread: Position{Key: w.Lists[kind].Floor}}
 	}
@@ -79,7 +81,10 @@ func (w *Window) empty() {
 
 // Begin starts a transaction, whose windows share one Work. [Window.Settle] must follow before any call.
 func (w *Window) Begin(db Database, work *Work, now int64, mayExpire bool) {
-	w.db, w.work, w.Now, w.tx.mayExpire = db, work, max(now, w.Latest), mayExpire
+	w.db = db
+	w.work = work
+	w.Now = max(now, w.Latest)
+	w.tx.mayExpire = mayExpire
 }
 
 // Lasting reports that the window has lived through several commits. Then other nodes seldom
@@ -130,14 +135,16 @@ func (l *list) with(m *Message, visit func(*list, entry)) {
 func (w *Window) count(m *Message, n int64) {
 	w.Count[m.Place] += n
 	if !m.dirty {
-		m.dirty, w.tx.messages = true, append(w.tx.messages, m)
+		m.dirty = true
+		w.tx.messages = append(w.tx.messages, m)
 	}
 	if m.Group != (Key{}) {
 		w.countInGroup(m, n)
 	}
 	switch {
 	case n > 0 && m.Place.Hidden():
-		if due := toTime(m.Due); w.tx.report.Due.IsZero() || due.Before(w.tx.report.Due) {
+		due := toTime(m.Due)
+		if w.tx.report.Due.IsZero() || due.Before(w.tx.report.Due) {
 			w.tx.report.Due = due
 		}
 	case n > 0:
@@ -150,10 +157,14 @@ func (w *Window) count(m *Message, n int64) {
 // insert puts a new message at the end of the queue.
 func (w *Window) insert(m *Message, delay time.Duration) {
 	w.LastID++
-	m.ID, m.Arrived, m.Size, m.isNew = w.LastID, w.Now, int64(len(m.Meta)+len(m.Body)), true
+	m.ID = w.LastID
+	m.Arrived = w.Now
+	m.Size = int64(len(m.Meta) + len(m.Body))
+	m.isNew = true
 	switch {
 	case delay > 0:
-		m.Place, m.Due = Delayed, w.Now+Millis(delay)
+		m.Place = Delayed
+		m.Due = w.Now + Millis(delay)
 	case m.Group != Key{} && !w.fifo():
 		m.Place = Ready
 	}
@@ -188,7 +199,9 @@ func (w *Window) place(m *Message, p Place, due int64) { w.shift(m, p, due, fals
 func (w *Window) shift(m *Message, p Place, due int64, aside bool) {
 	w.count(m, -1)
 	w.placeList(m).with(m, (*list).remove)
-	m.Place, m.Due, m.Aside = p, due, aside
+	m.Place = p
+	m.Due = due
+	m.Aside = aside
 	w.count(m, 1)
 	w.placeList(m).with(m, (*list).add)
 }

@@ -5,15 +5,20 @@ package rules
 const (
 	// maxStep bounds the messages of one queue that expire, fall due or are
 	// delayed again. After maxSettled in all, each further queue gets minStep.
-	minStep, maxStep, maxSettled = 20, 2000, 4000
+	minStep    = 20
+	maxStep    = 2000
+	maxSettled = 4000
 	// After maxExpiredBytes each further queue expires one message.
 	maxExpiredBytes = 16 << 20
 	// After maxMovedBytes no message moves by redrive or task. maxMoved is for each queue.
 	// A small message counts as minMovedBytes.
-	maxMoved, minMovedBytes, maxMovedBytes = 100, 2 << 10, 8 << 20
+	maxMoved      = 100
+	minMovedBytes = 2 << 10
+	maxMovedBytes = 8 << 20
 	// maxSkipped bounds the dead letters that a receive skips, one at a time.
 	// After maxSkippedInAll each further receive gets minStep.
-	maxSkipped, maxSkippedInAll = 1000, 20_000
+	maxSkipped      = 1000
+	maxSkippedInAll = 20_000
 	// maxGap bounds the rows that receives read on their way to visible messages. The first
 	// read of each search is free.
 	maxGap = 10_000

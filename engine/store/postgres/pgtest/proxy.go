@@ -119,7 +119,8 @@ func (p *Proxy) Close() error {
 func (p *Proxy) serve(client net.Conn) {
 	defer func() { _ = client.Close() }() // nobody is left to tell
 	p.mu.Lock()
-	wire, target := p.wire, p.target
+	wire := p.wire
+	target := p.target
 	p.mu.Unlock()
 	ctx, end := context.WithCancel(wire)
 	defer end()
@@ -131,8 +132,14 @@ func (p *Proxy) serve(client net.Conn) {
 		return
 	}
 	defer func() { _ = server.Close() }()
-	p.work.Go(func() { p.forward(ctx, toServer, client, server); end() })
-	p.work.Go(func() { p.forward(ctx, toClient, server, client); end() })
+	p.work.Go(func() {
+		p.forward(ctx, toServer, client, server)
+		end()
+	})
+	p.work.Go(func() {
+		p.forward(ctx, toClient, server, client)
+		end()
+	})
 	<-ctx.Done()
 }
 
@@ -172,7 +179,8 @@ func (p *Proxy) forward(ctx context.Context, d direction, from, to net.Conn) {
 // it never will.
 func (p *Proxy) pass(ctx context.Context, d direction, sent time.Time) bool {
 	p.mu.Lock()
-	healed, arrival := p.held[d], sent.Add(p.delay)
+	healed := p.held[d]
+	arrival := sent.Add(p.delay)
 	p.mu.Unlock()
 	if healed != nil {
 		select {

@@ -26,7 +26,8 @@ func URL(t testing.TB) string {
 // name when the test ends.
 func Schema(t testing.TB) string {
 	t.Helper()
-	url, name := URL(t), "test_"+strings.ToLower(rand.Text())
+	url := URL(t)
+	name := "test_" + strings.ToLower(rand.Text())
 	t.Cleanup(func() { Exec(t, url, "drop schema if exists "+name+" cascade") })
 	return name
 }

@@ -63,7 +63,8 @@ func FuzzSet(f *testing.F) {
 		if err != nil {
 			return
 		}
-		before, after := fields(body), fields(change.Body)
+		before := fields(body)
+		after := fields(change.Body)
 		if !json.Valid([]byte(change.Body)) || len(before) != len(after) {
 			t.Fatalf("want valid JSON with %d fields, got %q", len(before), change.Body)
 		}

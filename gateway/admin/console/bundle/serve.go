@@ -31,8 +31,11 @@ func overlay(o api.BuildOptions, server string) (_ http.Handler, stop func(), _ 
 	if err != nil {
 		return nil, nil, err
 	}
-	o.MinifyWhitespace, o.MinifyIdentifiers, o.MinifySyntax = false, false, false
-	o.Sourcemap, o.LogLevel = api.SourceMapInline, api.LogLevelWarning
+	o.MinifyWhitespace = false
+	o.MinifyIdentifiers = false
+	o.MinifySyntax = false
+	o.Sourcemap = api.SourceMapInline
+	o.LogLevel = api.LogLevelWarning
 	o.Banner = map[string]string{"js": reloadScript}
 	builder, invalid := api.Context(o)
 	if invalid != nil {

@@ -20,7 +20,8 @@ func Complete(command *kong.Node, words []string) []string {
 	if len(words) == 0 {
 		words = []string{""}
 	}
-	before, current := words[:len(words)-1], words[len(words)-1]
+	before := words[:len(words)-1]
+	current := words[len(words)-1]
 	var pending *kong.Flag // waits for its value
 	for _, word := range before {
 		switch {
@@ -37,9 +38,11 @@ func Complete(command *kong.Node, words []string) []string {
 		}
 	}
 	var found []string
-	switch name, _, joined := strings.Cut(current, "="); {
+	name, _, joined := strings.Cut(current, "=")
+	switch {
 	case pending != nil:
-		found, current = choices("", pending.Value), strings.TrimPrefix(current, "=")
+		found = choices("", pending.Value)
+		current = strings.TrimPrefix(current, "=")
 	case joined:
 		if flag := valueFlag(command, name); flag != nil {
 			found = choices(name+"=", flag.Value)

@@ -42,7 +42,8 @@ func Width(text string) (n int) {
 func Clip(text string, limit int) string {
 	if Width(text) > limit {
 		for i, r := range text {
-			if limit -= Width(string(r)); limit < 1 {
+			limit -= Width(string(r))
+			if limit < 1 {
 				return text[:i] + "…"
 			}
 		}

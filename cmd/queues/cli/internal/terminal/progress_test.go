@@ -18,7 +18,8 @@ func TestProgress(t *testing.T) {
 				s.Progress(i, 4, "%d", i)
 				time.Sleep(time.Second)
 			}
-			if s.Say(Warn, "done"); out.String() != want {
+			s.Say(Warn, "done")
+			if out.String() != want {
 				t.Errorf("got %q, want %q", &out, want)
 			}
 		})

@@ -36,7 +36,8 @@ func Cells(texts ...string) Row { return Row{Cells: texts} }
 func (s *Screen) Table(cols []Column, rows []Row) {
 	var over, head Row
 	for _, c := range cols {
-		over.Cells, head.Cells = append(over.Cells, c.Above), append(head.Cells, c.Title)
+		over.Cells = append(over.Cells, c.Above)
+		head.Cells = append(head.Cells, c.Title)
 	}
 	rows = append([]Row{over, head}, rows...)
 	widths := s.fit(cols, rows)
@@ -46,11 +47,13 @@ func (s *Screen) Table(cols []Column, rows []Row) {
 			if widths[i] == 0 {
 				continue
 			}
-			cell, st := Clip(Escape(cell), widths[i]), Plain
+			cell := Clip(Escape(cell), widths[i])
+			st := Plain
 			if n < 2 || cell == "0" || cell == None {
 				st = Dim
 			}
-			before, after := "", strings.Repeat(" ", widths[i]-Width(cell))
+			before := ""
+			after := strings.Repeat(" ", widths[i]-Width(cell))
 			if cols[i].Right {
 				before, after = after, before
 			}
@@ -67,7 +70,8 @@ func (s *Screen) Table(cols []Column, rows []Row) {
 
 // fit returns the width of each column, zero for one that is left out.
 func (s *Screen) fit(cols []Column, rows []Row) []int {
-	widths, spare := make([]int, len(cols)), make([]int, len(cols))
+	widths := make([]int, len(cols))
+	spare := make([]int, len(cols))
 	excess := -gutter - s.width
 	for i, c := range cols {
 		for _, r := range rows {
@@ -79,14 +83,16 @@ func (s *Screen) fit(cols []Column, rows []Row) []int {
 	if s.width == 0 {
 		return widths
 	}
-	last, slack := len(cols)-1, 0
+	last := len(cols) - 1
+	slack := 0
 	if cols[last].FreeText {
 		slack = max(widths[last]-MinTextWidth, 0)
 	}
 	for excess > slack && slices.Max(spare) > 0 {
 		i := slices.Index(spare, slices.Max(spare))
 		excess -= widths[i] + gutter
-		widths[i], spare[i] = 0, 0
+		widths[i] = 0
+		spare[i] = 0
 	}
 	widths[last] -= min(max(excess, 0), slack)
 	return widths

@@ -89,14 +89,18 @@ func Run(ctx context.Context, c *pgx.Conn) (findings []error, err error) {
 // each adds a query to the batch. Its rows will be scanned and visited one by one.
 func (a *audit) each(query string, scans []any, visit func()) {
 	a.batch.Queue(query).Query(func(rows pgx.Rows) error {
-		_, err := pgx.ForEachRow(rows, scans, func() error { visit(); return nil })
+		_, err := pgx.ForEachRow(rows, scans, func() error {
+			visit()
+			return nil
+		})
 		return err
 	})
 }
 
 // report notes a broken rule, and where.
 func (a *audit) report(rule, format string, args ...any) {
-	if a.broken[rule]++; a.broken[rule] <= maxFindings {
+	a.broken[rule]++
+	if a.broken[rule] <= maxFindings {
 		a.findings = append(a.findings, fmt.Errorf("%s: %s", rule, fmt.Sprintf(format, args...)))
 	}
 }
@@ -109,7 +113,9 @@ func (a *audit) queues() {
 	var kind int16
 	a.each(queuesSQL, []any{&number, &row.revision, &row.name, &kind, &settings, &tags, &a.lastNumber}, func() {
 		q := row
-		q.Kind, q.counted, q.shelves = engine.Kind(kind), rules.NewState(0, 0, 0), map[rules.Shelf]rules.Extent{}
+		q.Kind = engine.Kind(kind)
+		q.counted = rules.NewState(0, 0, 0)
+		q.shelves = map[rules.Shelf]rules.Extent{}
 		if codec.DecodeSettings(string(settings), string(tags), &q.Queue) != nil || q.Kind > engine.FIFO {
 			a.report("a queue that cannot be read", "queue %s", q.name)
 		}
@@ -144,7 +150,8 @@ func (a *audit) states() {
 		case max(number, epoch, q.revision) > a.lastNumber:
 			a.report("a number from the future", "queue %s", q.name)
 		}
-		q.stored, a.byEpoch[st.Epoch] = &st, q
+		q.stored = &st
+		a.byEpoch[st.Epoch] = q
 	})
 }
 
@@ -207,7 +214,8 @@ func (a *audit) compare(q *queue) {
 	if q.damaged {
 		return
 	}
-	st, rows := q.stored, &q.counted
+	st := q.stored
+	rows := &q.counted
 	if st == nil {
 		a.report("a queue without a state", "queue %s", q.name)
 		return
@@ -245,7 +253,8 @@ func covers(stored, counted rules.Extent) bool {
 
 // lastAlarm returns the latest time at which a sweep must look at the queue.
 func (q *queue) lastAlarm() int64 {
-	st, at := q.stored, int64(rules.Never)
+	st := q.stored
+	at := int64(rules.Never)
 	if st.ExpiredUpToID != 0 || st.RedelayBelowID != 0 || st.DeadLettersPending != 0 {
 		return st.Latest
 	}

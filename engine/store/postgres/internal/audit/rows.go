@@ -57,18 +57,23 @@ func (a *audit) messages() {
 		if q == nil {
 			return
 		}
-		if m.Sent, m.Due, m.Size = m.Arrived, m.due.Int64, m.Size+int64(len(m.Meta)); m.sent.Valid {
+		m.Sent = m.Arrived
+		m.Due = m.due.Int64
+		m.Size += int64(len(m.Meta))
+		if m.sent.Valid {
 			m.Sent = m.sent.Int64
 		}
 		m.SetStoredPlace(place)
 		m.Key, m.Large = codec.DecodeHead(m.Meta)
-		if m.Group = m.fair.Bytes; q.fifo() {
+		m.Group = m.fair.Bytes
+		if q.fifo() {
 			m.Group = m.run.Bytes
 		}
 		if rule := m.breaks(q); rule != "" {
 			a.report(rule, "queue %s, message %d", q.name, m.ID)
 		}
-		if q.arrived = m.Arrived; m.hasPlace() {
+		q.arrived = m.Arrived
+		if m.hasPlace() {
 			q.counted.Tally(&m.Message, q.Kind)
 		}
 		if m.Aside {
@@ -135,7 +140,8 @@ type groupRow struct {
 func (a *audit) groups() {
 	var epoch int64
 	var g groupRow
-	s, c := &g.stored, &g.counted
+	s := &g.stored
+	c := &g.counted
 	scans := []any{
 		&epoch, (*[16]byte)(&s.Key), &s.Version, &s.Members.Floor, &s.Members.Size, &s.Hidden, &g.turn, &g.emptied,
 		&c.Members.Floor, &c.Members.Size, &c.Hidden, &g.open, &g.versions, &g.turnBefore,

@@ -137,7 +137,8 @@ func plan(ctx context.Context, tx pgx.Tx, name string, all []migration) ([]migra
 	case !exists:
 		all[0].sql = "create schema " + quote(name) + ";" + all[0].sql
 	}
-	switch pending := all[min(version, len(all)):]; {
+	pending := all[min(version, len(all)):]
+	switch {
 	case oldest > len(all):
 		return nil, ErrNewer
 	case mayCreate && ours:

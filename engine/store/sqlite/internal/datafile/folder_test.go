@@ -213,7 +213,8 @@ func execOn(t *testing.T, dir, statements string) {
 
 func wantCode(t *testing.T, call string, err error, code engine.Code) {
 	t.Helper()
-	if got := engine.ErrorCode(err); err == nil || got != code {
+	got := engine.ErrorCode(err)
+	if err == nil || got != code {
 		t.Fatalf("%s gave code %d, want %d: %v", call, got, code, err)
 	}
 }

@@ -94,7 +94,8 @@ func readWALPages(path string, page, from int64) (pages int64, inWAL map[int64]b
 	if err != nil || head == nil || int64(binary.BigEndian.Uint32(head[8:])) != page {
 		return 0, nil, err
 	}
-	salt, sum := binary.BigEndian.Uint64(head[16:]), binary.BigEndian.Uint64(head[24:])
+	salt := binary.BigEndian.Uint64(head[16:])
+	sum := binary.BigEndian.Uint64(head[24:])
 	inWAL = make(map[int64]bool)
 	var begun []int64
 	for frame := make([]byte, frameHeaderSize+page); ; {

@@ -119,7 +119,8 @@ func (f *Folder) noteUnsynced() error {
 
 // noteClosed clears the marks. Call it before the WAL is removed.
 func (f *Folder) noteClosed() error {
-	f.unclean, f.synced = false, false
+	f.unclean = false
+	f.synced = false
 	return errors.Join(f.note(""), f.lock.Sync())
 }
 

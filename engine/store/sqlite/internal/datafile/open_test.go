@@ -81,7 +81,8 @@ func killedStore(t *testing.T, transactions int) (dir string) {
 func TestOpenAgain(t *testing.T) {
 	t.Parallel()
 	o := options(killedStore(t, 3))
-	configure, full := o.Configure, true
+	configure := o.Configure
+	full := true
 	o.Configure = func(c *sqlitedb.Conn) error {
 		if full {
 			return syscall.ENOSPC

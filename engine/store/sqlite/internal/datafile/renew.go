@@ -40,7 +40,8 @@ func renew(c *sqlitedb.Conn, now time.Time) error {
 	}
 	var id, latest int64
 	err = c.Query("SELECT cursor, cut FROM queue_state WHERE number = 0", func(r sqlitedb.Row) error {
-		id, latest = r.Int(0), r.Int(1)
+		id = r.Int(0)
+		latest = r.Int(1)
 		return nil
 	})
 	if err != nil {

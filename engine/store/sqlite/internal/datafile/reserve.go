@@ -48,7 +48,8 @@ func newReserve(f *File) Reserve {
 func (r *Reserve) Take() error {
 	err := r.fill(false)
 	if errors.Is(err, errors.ErrUnsupported) {
-		r.apart, r.left = true, dataRoom
+		r.apart = true
+		r.left = dataRoom
 		r.file.folder.o.Log.Warn("this file system cannot keep room for removals within the data: when the disk is full, another program may take it",
 			slog.String("dir", r.file.folder.o.Dir))
 		return r.fill(false)
@@ -106,8 +107,14 @@ func (r *Reserve) apartPath() string { return filepath.Join(r.file.folder.o.Dir,
 func (r *Reserve) measure() (end int64, err error) {
 	var pages, free int64
 	err = errors.Join(
-		r.pages.Run(func(row sqlitedb.Row) error { pages = row.Int(0); return nil }),
-		r.free.Run(func(row sqlitedb.Row) error { free = row.Int(0); return nil }),
+		r.pages.Run(func(row sqlitedb.Row) error {
+			pages = row.Int(0)
+			return nil
+		}),
+		r.free.Run(func(row sqlitedb.Row) error {
+			free = row.Int(0)
+			return nil
+		}),
 	)
 	if err != nil {
 		return 0, err

@@ -84,6 +84,9 @@ func OpenScratch(version int64) (*sqlitedb.Conn, error) {
 // readSchema returns the text of everything in a schema.
 func readSchema(c *sqlitedb.Conn) (map[string]string, error) {
 	schema := make(map[string]string)
-	err := c.Query(readSchemaSQL, func(r sqlitedb.Row) error { schema[r.Text(0)] = r.Text(1); return nil })
+	err := c.Query(readSchemaSQL, func(r sqlitedb.Row) error {
+		schema[r.Text(0)] = r.Text(1)
+		return nil
+	})
 	return schema, err
 }

@@ -28,7 +28,8 @@ func (f *File) takeWAL() (err error) {
 		return err
 	}
 	dir := filepath.Dir(f.path)
-	wal, index := filepath.Join(dir, reserveName), filepath.Join(dir, reserveIndexName)
+	wal := filepath.Join(dir, reserveName)
+	index := filepath.Join(dir, reserveIndexName)
 	for _, file := range []string{wal, index} {
 		if size, err := sizeOf(file); err != nil || size <= 0 {
 			return err

@@ -58,7 +58,10 @@ func (f *File) resetWAL() error {
 		return nil
 	}
 	busy := true
-	err := f.Conn.Query("PRAGMA wal_checkpoint(RESTART)", func(r sqlitedb.Row) error { busy = r.Int(0) != 0; return nil })
+	err := f.Conn.Query("PRAGMA wal_checkpoint(RESTART)", func(r sqlitedb.Row) error {
+		busy = r.Int(0) != 0
+		return nil
+	})
 	if err != nil || busy {
 		f.synced = false
 		if sqlitedb.SeverityOf(err) == sqlitedb.Fatal || Damaged(err) {
@@ -72,7 +75,11 @@ func (f *File) resetWAL() error {
 // WALPages returns how many pages the WAL has, and how many of them are in the
 // data file already.
 func (f *File) WALPages() (pages, copied int64, err error) {
-	err = f.walPages.Run(func(r sqlitedb.Row) error { pages, copied = r.Int(1), r.Int(2); return nil })
+	err = f.walPages.Run(func(r sqlitedb.Row) error {
+		pages = r.Int(1)
+		copied = r.Int(2)
+		return nil
+	})
 	return pages, copied, err
 }
 
@@ -108,7 +115,8 @@ func emptyWAL(path string) (err error) {
 // walSum extends a checksum over data, whose length must be a multiple of
 // eight. sum packs SQLite's two 32-bit checksums.
 func walSum(order binary.ByteOrder, sum uint64, data []byte) uint64 {
-	a, b := uint32(sum>>32), uint32(sum)
+	a := uint32(sum >> 32)
+	b := uint32(sum)
 	for ; len(data) >= 8; data = data[8:] {
 		a += order.Uint32(data) + b
 		b += order.Uint32(data[4:]) + a

@@ -53,9 +53,11 @@ func TestWALDamaged(t *testing.T) {
 	for at := 0; at < last; {
 		// Page number, size, salt, checksum, first and last byte of the page; of the
 		// header: magic, page size, salts, checksum.
-		places, next := []int{0, 4, 8, 16, frameHeaderSize, frameSize - 1}, at+frameSize
+		places := []int{0, 4, 8, 16, frameHeaderSize, frameSize - 1}
+		next := at + frameSize
 		if at == 0 {
-			places, next = []int{0, 8, 16, 20, 24}, walHeaderSize
+			places = []int{0, 8, 16, 20, 24}
+			next = walHeaderSize
 		}
 		for _, place := range places {
 			if next == last && place < frameHeaderSize {

@@ -36,10 +36,12 @@ func checkWAL(path string) (err error) {
 		order = binary.BigEndian
 	}
 	whole := binary.BigEndian.Uint32(head)&^1 == walMagic && walSum(order, 0, head[:24]) == binary.BigEndian.Uint64(head[24:])
-	headWhole, salt := whole, binary.BigEndian.Uint64(head[16:])
+	headWhole := whole
+	salt := binary.BigEndian.Uint64(head[16:])
 	// before is the previous frame's checksum; committed is true if that frame
 	// ended a transaction.
-	before, committed := binary.BigEndian.Uint64(head[24:]), false
+	before := binary.BigEndian.Uint64(head[24:])
+	committed := false
 	for frame := make([]byte, frameHeaderSize+pageSize); ; {
 		if _, err := io.ReadFull(r, frame); err != nil {
 			return endOfWAL(err)
@@ -53,9 +55,11 @@ func checkWAL(path string) (err error) {
 			return errWALDamaged
 		}
 		if !headWhole {
-			salt, same = binary.BigEndian.Uint64(frame[8:]), true
+			salt = binary.BigEndian.Uint64(frame[8:])
+			same = true
 		}
-		before, committed = sum, same && binary.BigEndian.Uint32(frame[4:]) > 0
+		before = sum
+		committed = same && binary.BigEndian.Uint32(frame[4:]) > 0
 	}
 }
 

@@ -74,14 +74,20 @@ func (c *Conn) Exec(query string) error {
 // Int returns a query's single integer, or zero if there is no row.
 func (c *Conn) Int(query string, args ...any) (int64, error) {
 	var n int64
-	err := c.Query(query, func(r Row) error { n = r.Int(0); return nil }, args...)
+	err := c.Query(query, func(r Row) error {
+		n = r.Int(0)
+		return nil
+	}, args...)
 	return n, err
 }
 
 // Text returns a query's single string.
 func (c *Conn) Text(query string) (string, error) {
 	var s string
-	err := c.Query(query, func(r Row) error { s = r.Text(0); return nil })
+	err := c.Query(query, func(r Row) error {
+		s = r.Text(0)
+		return nil
+	})
 	return s, err
 }
 

@@ -155,10 +155,19 @@ func (s *Stmt) Step(each func(Row) error) (err error) {
 type Row []driver.Value
 
 // Int returns a number, zero for NULL.
-func (r Row) Int(i int) int64 { n, _ := r[i].(int64); return n }
+func (r Row) Int(i int) int64 {
+	n, _ := r[i].(int64)
+	return n
+}
 
 // Text returns a string, empty for NULL.
-func (r Row) Text(i int) string { s, _ := r[i].(string); return s }
+func (r Row) Text(i int) string {
+	s, _ := r[i].(string)
+	return s
+}
 
 // Blob returns bytes, nil for NULL.
-func (r Row) Blob(i int) []byte { b, _ := r[i].([]byte); return b }
+func (r Row) Blob(i int) []byte {
+	b, _ := r[i].([]byte)
+	return b
+}
