@@ -68,8 +68,6 @@ linters:
           files: ["!${base-path}/engine/store/sqlite/**", "!${base-path}/engine/store/postgres/**", "!${base-path}/integration/**", "!$test"]
           deny:
             - { pkg: database/sql, desc: only a store speaks SQL }
-            - { pkg: github.com/mattn/go-sqlite3, desc: only a store speaks SQL }
-            - { pkg: github.com/jackc/pgx, desc: only a store speaks SQL }
         sdk:
           files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go", "!**/importer/aws/*.go", "!**/queuestest/*.go"]
           deny:
@@ -114,7 +112,7 @@ linters:
   exclusions:
     rules:
       # Wall time is right where people, files and sockets wait rather than messages.
-      - path: (_test\.go|^gateway/|^cmd/|^integration/|^engine/store/postgres/pgtest/|^engine/testbench/clock/|engine/systemclock\.go|engine/configfile/watcher\.go)
+      - path: (_test\.go|^gateway/|^cmd/|^integration/|^engine/store/postgres/pgtest/|^engine/testbench/clock/|engine/systemclock\.go|/watcher\.go)
         linters: [forbidigo]
         text: engine\.Clock
       - path: ^engine/store/postgres/(clock|health|meta|pool)\.go

@@ -75,9 +75,10 @@ test-long: ## run all tests in full
 race: ## run all tests in full under the race detector (ARGS=-short)
 	CGO_CFLAGS=-O1 GORACE="halt_on_error=1 atexit_sleep_ms=0" $(TEST) -race -shuffle=on -count=1 -timeout=30m $(PKG) $(ARGS)
 
-lint: ## check formatting, module files and the rules in .golangci.yml
+lint: ## check formatting, module files, the style and the rules in .golangci.yml
 	@test -z "$$(gofmt -l .)" || { gofmt -d .; exit 1; }
 	$(GO) mod tidy -diff
+	$(GO) run ./integration/stylecheck
 	GO="$(GO)" .ci/golangci-lint run --allow-serial-runners
 
 fmt: ## format the code

@@ -64,7 +64,7 @@ func (api *API) sendMessages(r *request) (any, error) {
 		size += messages[i].Size()
 	}
 	if limit := max(defaultMessageBytes, g.MaxSize()); int64(size) > limit {
-		return nil, jsonapi.Errorf(http.StatusRequestEntityTooLarge, "batch_too_large", "The messages have %d bytes together. One call takes %api.", size, limit)
+		return nil, jsonapi.Errorf(http.StatusRequestEntityTooLarge, "batch_too_large", "The messages have %d bytes together. One call takes %d.", size, limit)
 	}
 	sent, err := api.o.Limits.on(g).Send(r.ctx, messages)
 	out := make([]sentMessage, len(sent))

@@ -1,10 +1,11 @@
 package sqlite
 
 import (
-	"queues/engine/store/sqlite/sqlitetest"
 	"strings"
 	"testing"
 	"time"
+
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // TestCheckFindsFair breaks each rule of the groups of standard queues and
