@@ -4,8 +4,8 @@ info:
   version: "1"
   description: |
     Queues and messages as plain HTTP and JSON, on the same port and the same queues as the SQS API.
-    Unknown fields and parameters are refused. An empty body is treated as `{}`.
-    Every answer has the header `Queues-Request-Id`.
+    Unknown fields and parameters are rejected. An empty body is treated as `{}`.
+    Every response has the header `Queues-Request-Id`.
 security:
   - token: []
 paths:
@@ -486,7 +486,7 @@ components:
       additionalProperties: false
       required: [deadLetterQueue, maxReceiveCount]
       properties:
-        deadLetterQueue: {type: string, nullable: true, description: An id or slug. Null in an answer if SQS has deleted that queue.}
+        deadLetterQueue: {type: string, nullable: true, description: An id or slug. Null in a response if SQS has deleted that queue.}
         maxReceiveCount: {type: integer, minimum: 1, maximum: 1000}
     Counts:
       type: object
@@ -588,7 +588,7 @@ components:
         sha256: {type: string, description: Their SHA-256 in hexadecimal.}
     LargeBody:
       type: object
-      description: Present if the body is binary or too large for this answer. `body` then holds the same, as JSON under `queuesLargeBody`.
+      description: Present if the body is binary or too large for this response. `body` then holds the same, as JSON under `queuesLargeBody`.
       additionalProperties: false
       required: [size, sha256, url]
       properties:
@@ -731,7 +731,7 @@ components:
       required: [at, status, durationMs, error]
       properties:
         at: {type: string, format: date-time}
-        status: {type: integer, nullable: true, description: Null if no answer came.}
+        status: {type: integer, nullable: true, description: Null if no response came.}
         durationMs: {type: integer}
         error: {type: string, nullable: true}
     StoppedGroup:

@@ -7,7 +7,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer scrapes."
+          summary: "{{ $labels.instance }} does not respond to scrapes."
           description: "Check that the server runs, and that the token of the scrape is still valid."
 
       - alert: QueuesNotReady
@@ -89,7 +89,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has met an encrypted message that is damaged."
-          description: "Nobody gets it. The log has its id. Check the disk, then delete the message or restore a backup."
+          description: "No consumer gets it. The log has its id. Check the disk, then delete the message or restore a backup."
 
       - alert: QueuesLeftOut
         expr: queues_queues_left_out > 0
@@ -168,7 +168,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The consumer of {{ $labels.queue }} fails, and only probes."
-          description: "The console has its last error. Messages wait, and go on when the endpoint answers."
+          description: "The console has its last error. Messages stay in the queue, and delivery resumes when the endpoint responds."
 
       - alert: QueueGroupStopped
         expr: queues_notice{code="group_stopped"}
@@ -183,7 +183,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Messages wait in {{ $labels.queue }}, and its function has no workers."
+          summary: "{{ $labels.queue }} has visible messages, and its function has no workers."
           description: "Workers exit when the server restarts, so give them a restart policy. The console has the command."
 
       - alert: QueueMessagesFailing
@@ -191,23 +191,23 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Most receives from {{ $labels.queue }} end by timeout, not by a delete."
-          description: "Read the receivers' logs. If they are only slow, raise the visibility timeout."
+          summary: "Most receives from {{ $labels.queue }} end by visibility timeout, not by a delete."
+          description: "Read the consumers' logs. If they are only slow, raise the visibility timeout."
 
       - alert: QueueNobodyReceives
         expr: queues_notice{code="nobody_receives"}
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Messages wait in {{ $labels.queue }}, and nobody receives them."
-          description: "Start the receivers. If they are meant to rest, put the queue on hold or dismiss the notice."
+          summary: "{{ $labels.queue }} has visible messages, and no active consumer."
+          description: "Start the consumers. If they are stopped on purpose, put the queue on hold or dismiss the notice."
 
       - alert: QueueGroupBlocked
         expr: queues_notice{code="group_blocked"}
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "A message group of {{ $labels.queue }} stands still."
+          summary: "A message group of {{ $labels.queue }} is blocked."
           description: "Its first message keeps failing. The console shows it, and can move or delete it."
 
       - alert: QueueInFlightLimit
@@ -215,7 +215,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.queue }} has as many messages in flight as there can be."
+          summary: "{{ $labels.queue }} has reached its limit of messages in flight."
           description: "Consumers receive messages and do not delete them. They get no more until they do."
 
       - alert: QueueReceiversTooSlow
@@ -224,7 +224,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.queue }} has grown for ten minutes."
-          description: "Add receivers, or let them use batches."
+          description: "Add consumers, or let them use batches."
 
       - alert: QueueFilterDeletes
         expr: queues_notice{code="filter_deletes"}
@@ -248,4 +248,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Messages of {{ $labels.queue }} have expired, and are lost."
-          description: "Find out why no receiver was done with them in time. Then dismiss the notice in the console."
+          description: "Find out why no consumer deleted them in time. Then dismiss the notice in the console."

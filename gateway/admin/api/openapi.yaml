@@ -5,10 +5,10 @@ info:
   description: |
     The console, the command line and scripts inspect and manage a Queues server through this API, on its admin port.
 
-    - Reads have no side effects: no GET receives or hides a message.
+    - Reads have no side effects: no GET receives a message or changes its visibility.
     - Fields and parameters are camelCase; error codes and the values of enums are snake_case, as in the Queues API.
     - Times are RFC 3339 in UTC with milliseconds. Times inside texts are RFC 3339 too; display them in local time. Durations are seconds.
-    - A field that does not apply is absent, never null. Unknown fields and parameters in a request are refused.
+    - A field that does not apply is absent, never null. Unknown fields and parameters in a request are rejected.
     - A list has `next` while there is more: pass it as `after`.
     - A message's `id` is its sequence number, as a string because it exceeds 2^53. Its MessageId is `messageId`.
     - Without access keys, every caller may do everything. With them a caller on the server's machine may only read, and a token
@@ -58,7 +58,7 @@ paths:
       summary: Wait until a page changes
       description: >-
         Returns when the view has changed since `since`, at most once a second. If `wait` expires first, it returns no view data.
-        Without `since` it answers at once with the whole view. Takes the parameters and permissions of the call that it follows.
+        Without `since` it responds at once with the whole view. Takes the parameters and permissions of the call that it follows.
       parameters:
         - $ref: '#/components/parameters/wait'
         - $ref: '#/components/parameters/find'
@@ -66,7 +66,7 @@ paths:
         - $ref: '#/components/parameters/order'
         - $ref: '#/components/parameters/after'
         - $ref: '#/components/parameters/limit'
-        - {name: since, in: query, schema: {type: string}, description: "The `rev` of the last answer."}
+        - {name: since, in: query, schema: {type: string}, description: "The `rev` of the last response."}
         - {name: view, in: query, schema: {type: string, enum: [queues, queue, dead_letters, wiring, consumers, summary]}, description: "The default is `queue` if one is named, else `queues`."}
         - {name: queue, in: query, schema: {type: string}}
       responses:
@@ -206,7 +206,7 @@ paths:
       operationId: answerBatch
       summary: Report the result of a batch
       description: >-
-        Answers once the messages are settled. Needs the same permissions as putWorker.
+        Responds once the messages are settled. Needs the same permissions as putWorker.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/WorkerAnswer'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/WorkerSettled'}}}}
@@ -393,7 +393,7 @@ paths:
       operationId: getMessage
       summary: One message, and why it is not delivered
       description: >-
-        A deleted, moved, expired or purged message returns 404 with the code message_gone. Its receivers come from this node's memory only.
+        A deleted, moved, expired or purged message returns 404 with the code message_gone. Its consumers come from this node's memory only.
         Values need queue:Peek.
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}}
@@ -483,7 +483,7 @@ paths:
       operationId: resendMessages
       summary: Resend chosen messages
       description: >-
-        Up to 100 messages or 4 MiB go in one commit, and the answer says what was done. A selection above these limits or `rate`, or one with `first`, starts a
+        Up to 100 messages or 4 MiB go in one commit, and the response says what was done. A selection above these limits or `rate`, or one with `first`, starts a
         `task`. Needs queue:Edit, the permissions of listMessages, and sqs:SendMessage on each target; `to` and `set` need queue:Peek.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Resend'}}}}
       responses:
@@ -578,7 +578,7 @@ paths:
       operationId: testConsumer
       summary: Make a test delivery
       description: >-
-        No message of the queue is touched. A delivery that fails is answered with 200 too. Needs the same permissions as createSubscription.
+        No message of the queue is touched. A delivery that fails returns 200 too. Needs the same permissions as createSubscription.
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Delivery'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -697,7 +697,7 @@ components:
     find: {name: find, in: query, schema: {type: string}, description: "Text to search for, ignoring case."}
     show: {name: show, in: query, schema: {type: string, enum: [all, main, need_you, fifo, on_hold, idle]}, description: "`main`, `fifo` and `idle` leave out dead-letter queues that need no attention. The default is `all`."}
     order: {name: order, in: query, schema: {type: string, enum: [worst, name, visible, oldest, sent]}, description: "The default is `worst`: by notice, then age of the oldest message, then name."}
-    after: {name: after, in: query, schema: {type: string}, description: "The `next` of the last answer."}
+    after: {name: after, in: query, schema: {type: string}, description: "The `next` of the last response."}
     limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
     wait: {name: wait, in: query, schema: {type: integer, minimum: 0, maximum: 25, default: 0}, description: Seconds to wait for a change.}
     state: {name: state, in: query, schema: {$ref: '#/components/schemas/State'}}
@@ -840,7 +840,7 @@ components:
         message: {type: string, description: A human-readable message. It may change.}
         requestId: {type: string, description: Finds the request in the server's log.}
     Can:
-      description: "What the caller may do with the queue, or, in an answer about many, with any queue or one of those shown."
+      description: "What the caller may do with the queue, or, in a response about many, with any queue or one of those shown."
       type: object
       additionalProperties: false
       required: [bodies, edit, send, create, configure, purge, delete, operate]
@@ -1604,7 +1604,7 @@ components:
         at: {type: string, format: date-time}
         messages: {type: integer}
         result: {type: string, enum: [answered, failed, timed_out, crashed, unreached, throttled, gone]}
-        status: {type: integer, description: The HTTP status of the answer.}
+        status: {type: integer, description: The HTTP status of the response.}
         tookMs: {type: integer}
         text: {type: string, description: "What went wrong. Needs the same permissions as `lastError`."}
         test: {type: boolean}
@@ -1684,7 +1684,7 @@ components:
         folded: {type: integer, description: How many empty receives the row stands for.}
         since: {type: string, format: date-time, description: The first of them.}
     CallList:
-      description: "The figures cover the last minute; `slow`, `p50` and `p99` (milliseconds) are computed from the retained calls."
+      description: "The statistics cover the last minute; `slow`, `p50` and `p99` (milliseconds) are computed from the retained calls."
       type: object
       additionalProperties: false
       required: [calls, rate, errors, slow, p50, p99, history, next, can]

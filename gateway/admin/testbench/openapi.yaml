@@ -6,7 +6,7 @@ info:
     Tests control `queues dev` through this API, on its admin port. `queues serve` does not have it.
 
     - Times are RFC 3339 in UTC with milliseconds. Durations are texts such as `500ms`, `31s` or `4d`.
-    - Unknown fields and parameters are refused. Content-Type is ignored.
+    - Unknown fields and parameters are rejected. Content-Type is ignored.
     - With access keys, every call needs a token whose policy allows `queue:Operate`.
 security: [{}, {token: []}]
 x-errors: &errors
@@ -97,7 +97,7 @@ paths:
         - &timeout
           name: timeout
           in: query
-          description: Wall time, at most 5m. After it the answer is 417 with the code `timeout`, and says what was seen instead.
+          description: Wall time, at most 5m. After it the response is 417 with the code `timeout`, and says what was seen instead.
           schema: {type: string, default: 5s}
         - {name: visible, in: query, description: Exactly so many., schema: {type: integer, minimum: 0}}
         - {name: inFlight, in: query, description: Exactly so many., schema: {type: integer, minimum: 0}}
