@@ -55,6 +55,10 @@ func translate(err error) *jsonapi.Error {
 	}
 	e := jsonapi.Translate(err)
 	e.Message = cmp.Or(messages[engine.ErrorCode(err)], e.Message)
+	// An operator needs to know why: a retry does not bring back a lost file.
+	if cause, ok := errors.AsType[*engine.Error](err); ok && cause.Code == engine.Unavailable && cause.Text != "" {
+		e.Message = jsonapi.Sentence(cause.Text)
+	}
 	return e
 }
 

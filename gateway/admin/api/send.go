@@ -19,8 +19,8 @@ func resultOf(s engine.Sent) apitypes.SendResult {
 
 // batchEntry returns the message as entry i of a SendMessageBatch.
 func batchEntry(q *engine.Queue, m apitypes.NewMessage, i int) (e sqs.SendMessageBatchRequestEntry, err error) {
-	// SQS's rules check the ids too, but their errors have no code of their own.
-	if err := q.CheckIDs(m.Group, m.Dedup); err != nil {
+	// On a FIFO queue a wrong id fails the whole batch by SQS's rules too, but without a code of its own.
+	if err := q.CheckIDs(m.Group, m.Dedup); err != nil && q.Kind == engine.FIFO {
 		return e, err
 	}
 	e = sqs.SendMessageBatchRequestEntry{

@@ -38,7 +38,7 @@ export function Failure({ error }: { error?: Error }) {
 /** Stands for a page that has no data yet. */
 export function Pending({ error }: { error?: Error }) {
   if (!error) return <Loading />
-  const forbidden = error instanceof ApiError && error.status === 403
+  const forbidden = error instanceof ApiError && error.code === 'access_denied'
   return (
     <>
       <Head title={forbidden ? 'You may not see this' : 'The server cannot show this'} />

@@ -1,0 +1,15 @@
+package api
+
+import (
+	"testing"
+
+	"queues/engine"
+)
+
+func TestUnavailableSaysWhy(t *testing.T) {
+	t.Parallel()
+	got := translate(&engine.Error{Code: engine.Unavailable, Text: "a file of the data is gone"})
+	if want := "A file of the data is gone."; got.Code != "unavailable" || got.Message != want {
+		t.Errorf("got %s %q, want unavailable %q", got.Code, got.Message, want)
+	}
+}
