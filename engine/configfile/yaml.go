@@ -67,6 +67,8 @@ func (r *Reader) Err() error {
 // child, the top node.
 func (r *Reader) Load(data []byte) *yaml.Node {
 	var document *yaml.Node
+	// With CRLF the library would write a blank line after each line of a comment.
+	data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
 	loader, err := yaml.NewLoader(bytes.NewReader(data))
 	for err == nil {
 		next := &yaml.Node{}

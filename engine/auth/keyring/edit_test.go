@@ -90,6 +90,9 @@ func TestChangeKeepsCommentsAndOrder(t *testing.T) {
 	}
 	between := func(from, to string) string { return tidy[strings.Index(tidy, from):strings.Index(tidy, to)] }
 	check(keyring.SetDisabled(path, "AKIA1", true), "id: AKIA1\n", "id: AKIA1\n        disabled: true\n")
+	if err := os.WriteFile(path, []byte(strings.ReplaceAll(byHand, "\n", "\r\n")), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	check(keyring.Remove(path, "AKIA1"), between("# laptop", "# phone"), "")
 	check(keyring.Remove(path, "AKIA2"), between("      # phone", "    # end of"), "")
 	check(keyring.Remove(path, "worker"), between("  # nobody knows", "# the end"), "")

@@ -27,7 +27,7 @@ func TestSendFollowsTheRulesOfSQS(t *testing.T) {
 	e.get(pathOf("q", got.at("results.1.id"))).has("body", "a", "messageId", got.at("results.1.messageId"), "state", "delayed",
 		"attributes.0.value", "AP8=", "md5", "0cc175b9c0f1b6a831c399e269772661", "events.*.what", "[sent due expires]")
 	e.get(pathOf("q", got.at("results.5.id"))).has("body", "b")
-	e.post("q", `{"body":"a","dedup":"d"}`, `{"body":"b"}`).status(200).has("results.*.error.code", "[invalid_request <nil>]")
+	e.post("q", `{"body":"a","dedup":"d"}`, `{"body":"c","delay":5}`).status(200).has("results.*.error.code", "[invalid_request <nil>]")
 
 	const (
 		good = `{"body":"a","group":"g","dedup":"d"}`
