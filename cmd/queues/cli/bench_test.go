@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -14,7 +15,8 @@ import (
 )
 
 // Every action measures what it says, in both protocols, on both kinds of
-// queue, one by one and in batches, and leaves no queue.
+// queue, one by one and in batches, and leaves no queue. With -short the
+// protocols and kinds take turns.
 func TestBench(t *testing.T) {
 	t.Parallel()
 	r := run(t, onFreePorts(t))
@@ -26,9 +28,15 @@ func TestBench(t *testing.T) {
 		"attributes": {{"GetQueueAttributes"}, {"GetQueueAttributes"}},
 		"cycle":      {{"SendMessage", "ReceiveMessage", "DeleteMessage"}, {"SendMessageBatch", "ReceiveMessage", "DeleteMessageBatch"}},
 	}
-	for action, names := range made {
+	forms := [][]string{{"--protocol=json"}, {"--protocol=query", "--fifo"}, {"--protocol=query", "--groups=20"}, {"--fifo"}}
+	for n, action := range slices.Sorted(maps.Keys(made)) {
+		names := made[action]
 		for i, batch := range []string{"1", "10"} {
-			for _, form := range [][]string{{"--protocol=json"}, {"--protocol=query", "--fifo"}, {"--protocol=query", "--groups=20"}, {"--fifo"}} {
+			for j, form := range forms {
+				hasTurn := j == (n+i)%len(forms)
+				if testing.Short() && !hasTurn {
+					continue
+				}
 				args := append([]string{
 					"bench", "--endpoint=http://" + r.Addr(), "--json", "--action=" + action, "--batch=" + batch,
 					"--connections=4", "--duration=30ms", "--body=100",
