@@ -18,9 +18,9 @@ import (
 // or "queues-*".
 var kubernetes = regexp.MustCompile(`^QUEUES_(.+_)?(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)?)$`)
 
-// variables returns the names of all settings in the environment.
+// variables returns the names of the settings in the environment for the parser's commands.
 func variables(parser *kong.Kong) []string {
-	var names []string
+	names := append([]string{tokenVariable}, keyring.Variables()...)
 	for _, command := range parser.Model.Leaves(true) {
 		for _, flag := range command.Flags {
 			names = append(names, flag.Envs...)
@@ -41,15 +41,24 @@ func dropEmpty(names []string) error {
 	return errors.Join(errs...)
 }
 
-// warnOfUnknown warns about unknown QUEUES_ variables, which are probably typos.
-func warnOfUnknown(known []string, w io.Writer) {
+// unknownVariables returns the QUEUES_ variables in the environment that are not among known.
+func unknownVariables(known []string) []string {
+	var unknown []string
 	for _, variable := range os.Environ() {
 		name, _, _ := strings.Cut(variable, "=")
 		ours := strings.HasPrefix(name, "QUEUES_") && !strings.HasPrefix(name, "QUEUES_TEST_")
 		if ours && !slices.Contains(known, name) && !kubernetes.MatchString(name) {
-			// There is nowhere to report a write error.
-			_, _ = fmt.Fprintf(w, "queues: %s is not a setting and is ignored: \"queues serve --help\" lists them\n", name)
+			unknown = append(unknown, name)
 		}
+	}
+	return unknown
+}
+
+// warnOfUnknown warns about unknown QUEUES_ variables, which are probably typos.
+func warnOfUnknown(known []string, w io.Writer) {
+	for _, name := range unknownVariables(known) {
+		// There is nowhere to report a write error.
+		_, _ = fmt.Fprintf(w, "queues: %s is not a setting and is ignored: \"queues serve --help\" lists them\n", name)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -13,7 +14,6 @@ import (
 	"github.com/alecthomas/kong"
 
 	"queues/cmd/queues/server"
-	"queues/engine/auth/keyring"
 )
 
 // parse reads the command line and the environment. It returns nil and no error if it
@@ -21,7 +21,7 @@ import (
 func parse(args []string, stdout, stderr io.Writer) (*kong.Context, error) {
 	var c commands
 	helped := false
-	parser, err := kong.New(&c,
+	options := []kong.Option{
 		kong.Name("queues"),
 		kong.Description("A message-queue server that speaks Amazon SQS. Every flag of the server can be set in the environment too: --log-level is QUEUES_LOG_LEVEL."),
 		kong.Writers(stdout, stderr),
@@ -33,11 +33,15 @@ func parse(args []string, stdout, stderr io.Writer) (*kong.Context, error) {
 			"max_memory":      server.DefaultMaxMemory().String(),
 			"max_connections": strconv.Itoa(server.DefaultMaxConnections()),
 		},
-	)
+	}
+	parser, err := kong.New(&c, append(options, onlyCommandOf(args))...)
+	if err == nil && len(unknownVariables(variables(parser))) > 0 {
+		parser, err = kong.New(&c, options...) // another command may know them
+	}
 	if err != nil {
 		return nil, err
 	}
-	names := slices.Concat(variables(parser), []string{tokenVariable}, keyring.Variables())
+	names := variables(parser)
 	warnOfUnknown(names, stderr)
 	if err := dropEmpty(names); err != nil {
 		return nil, err
@@ -56,6 +60,28 @@ func parse(args []string, stdout, stderr io.Writer) (*kong.Context, error) {
 		return line, nil
 	}
 	return line, rejectPasswords(args)
+}
+
+// onlyCommandOf leaves out all commands but the one that args begin with, because kong
+// takes longer to read them than most commands take to run. It leaves out none if args
+// begin with no command, or with one that describes the others.
+func onlyCommandOf(args []string) kong.Option {
+	if len(args) == 0 || args[0] == "complete" || args[0] == "manpage" {
+		return kong.IgnoreFields()
+	}
+	var names []string
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[commands]()) {
+		if _, isCommand := field.Tag.Lookup("cmd"); isCommand {
+			names = append(names, field.Name)
+		}
+	}
+	wanted := strings.ReplaceAll(args[0], "-", "")
+	chosen := slices.IndexFunc(names, func(name string) bool { return strings.ToLower(name) == wanted })
+	if chosen < 0 || strings.HasPrefix(args[0], "-") {
+		return kong.IgnoreFields()
+	}
+	others := slices.Delete(names, chosen, chosen+1)
+	return kong.IgnoreFields(`^commands\.(` + strings.Join(others, "|") + `)$`)
 }
 
 // negative matches a number below zero.
