@@ -3,8 +3,8 @@
 GO        ?= go
 ARGS      ?=
 FUZZTIME  ?= 30s
-# The package that waits most starts first, so the others can use the CPUs meanwhile.
-PKG       ?= ./integration ./...
+# The slowest packages start first, so the others can use the CPUs while these wait.
+PKG       ?= ./integration ./engine/store/sqlite ./...
 # make test leaves the tests of these tools to make test-long: they test no part of the product.
 TOOLS      = queues/integration/bench% queues/integration/mutants% queues/integration/torture%
 TEST_PKG   = $(if $(filter file,$(origin PKG)),$(filter-out $(TOOLS),$(shell $(GO) list $(PKG))),$(PKG))
@@ -65,8 +65,11 @@ package-test: dist ## run the image, the units, the completions and the man page
 
 # GOGC is the server's own default, and saves the tests and the linker time. make lint runs vet.
 # Go's test cache skips the packages that an edit cannot affect, unless ARGS has -shuffle or -count.
+# Tests often wait, so more packages run at once than there are CPUs. Package integration
+# is all tests, and compiles in half the time without optimization.
 test: ## run the tests, the long ones in a short form (PKG=./engine/... for some)
-	@GOGC=400 $(TEST) -vet=off -short -timeout=20m $(TEST_PKG) $(ARGS)
+	@GOGC=400 $(TEST) -vet=off -short -timeout=20m -p $$(($$(getconf _NPROCESSORS_ONLN) + 2)) \
+		-gcflags='queues/integration=-N -l -dwarf=false' $(TEST_PKG) $(ARGS)
 
 test-long: ## run all tests in full
 	GOGC=400 $(TEST) -shuffle=on -timeout=20m $(PKG) $(ARGS)
