@@ -19,7 +19,7 @@ func (s *Server) onCommit() engine.CommitFunc {
 // metrics returns the handler for /metrics.
 func (s *Server) metrics() http.Handler {
 	return metrics.New(metrics.Options{
-		Monitor: s.monitor, MaxQueues: s.config.MetricsQueues, Front: s.gateway, Calls: s.calls,
+		Monitor: s.monitor, MaxQueues: s.config.MetricsQueues, Gateway: s.gateway, Calls: s.calls,
 		Store: s.store.Status, Commits: s.commits, Version: Version(), Log: s.log, FileTrouble: s.queuesFileError,
 		Encryption: s.encrypted.Status,
 	})

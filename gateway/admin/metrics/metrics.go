@@ -30,9 +30,9 @@ type Options struct {
 	Monitor *monitor.Monitor
 	// MaxQueues is how many queues have series of their own.
 	MaxQueues int
-	// Front is the API port, and Calls its log.
-	Front *gateway.Server
-	Calls *requestlog.Log
+	// Gateway is the API port, and Calls its log.
+	Gateway *gateway.Server
+	Calls   *requestlog.Log
 	// Store must not wait for the store's writer.
 	Store      func() engine.StoreStatus
 	Commits    *Commits

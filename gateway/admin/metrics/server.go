@@ -14,16 +14,16 @@ import (
 func (o *Options) server(s sink) {
 	status := o.Store()
 	keys := o.Encryption()
-	ready := status.Err == nil && keys.Missing == nil && !o.Front.Draining() && o.Front.Stuck() == nil
+	ready := status.Err == nil && keys.Missing == nil && !o.Gateway.Draining() && o.Gateway.Stuck() == nil
 	s.gauge("queues_ready", "0 while the store is full, damaged or unreachable, its key is missing, requests are stuck, or the server stops.")(oneIf(ready))
 	s.gauge("queues_file_failing", "1 while the latest version of the file of --queues is not applied.")(oneIf(o.FileTrouble != nil && o.FileTrouble() != nil))
 	s.gauge("queues_encryption_keys_failing", "1 while the latest version of the file of --encryption-keys is rejected.")(oneIf(keys.Stale))
 	s.gauge("queues_encryption_key_missing", "1 while the store has been encrypted and this node lacks its key.")(oneIf(keys.Missing != nil))
 	s.counter("queues_encryption_damaged_total", "Times that a receive met an encrypted message that is damaged.")(float64(keys.Damaged))
 	s.gauge("queues_build_info", "Always 1.", "version", "goversion")(1, o.Version, runtime.Version())
-	s.gauge("queues_connections", "Open connections on the API port.")(float64(o.Front.Connections()))
-	s.gauge("queues_requests_running", "Requests in progress, including waiting receives.")(float64(o.Front.Running()))
-	s.gauge("queues_request_memory_bytes", "The part of --max-memory that is in use.")(float64(o.Front.Reserved()))
+	s.gauge("queues_connections", "Open connections on the API port.")(float64(o.Gateway.Connections()))
+	s.gauge("queues_requests_running", "Requests in progress, including waiting receives.")(float64(o.Gateway.Running()))
+	s.gauge("queues_request_memory_bytes", "The part of --max-memory that is in use.")(float64(o.Gateway.Reserved()))
 	size := func(name, help string, bytes int64) {
 		if bytes >= 0 {
 			s.gauge(name, help)(float64(bytes))
