@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path/filepath"
 	"sync"
 	"testing"
 	"time"
@@ -96,8 +97,18 @@ func (f *fixture) finish() {
 	if err := f.Close(); err != nil {
 		f.t.Errorf("Close: %v", err)
 	}
-	if err := Check(context.Background(), f.o.Dir); err != nil {
-		f.t.Errorf("Check: %v", err)
+	CheckClosed(f.t, f.o.Dir)
+}
+
+// CheckClosed checks what a closed store has left. With -short a sound data file without
+// a WAL is enough: [Check] would read it twice.
+func CheckClosed(t testing.TB, dir string) {
+	t.Helper()
+	if testing.Short() && CheckFile(context.Background(), filepath.Join(dir, DataName)) == nil {
+		return
+	}
+	if err := Check(context.Background(), dir); err != nil {
+		t.Errorf("Check: %v", err)
 	}
 }
 

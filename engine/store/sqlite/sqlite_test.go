@@ -1,7 +1,6 @@
 package sqlite_test
 
 import (
-	"context"
 	"testing"
 
 	"queues/engine"
@@ -31,12 +30,7 @@ func harness() storetest.Harness {
 			}
 			return s
 		},
-		Check: func(t testing.TB, dir string) {
-			t.Helper()
-			if err := sqlite.Check(context.Background(), dir); err != nil {
-				t.Errorf("Check: %v", err)
-			}
-		},
+		Check:    sqlite.CheckClosed,
 		Features: storetest.Features{Persistent: true},
 	}
 }
