@@ -9,7 +9,8 @@ import (
 func TestUnavailableSaysWhy(t *testing.T) {
 	t.Parallel()
 	got := translate(&engine.Error{Code: engine.Unavailable, Text: "a file of the data is gone"})
-	if want := "A file of the data is gone."; got.Code != "unavailable" || got.Message != want {
+	want := "A file of the data is gone."
+	if got.Code != "unavailable" || got.Message != want {
 		t.Errorf("got %s %q, want unavailable %q", got.Code, got.Message, want)
 	}
 }
