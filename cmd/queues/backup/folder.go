@@ -26,7 +26,7 @@ const (
 
 var copyName = regexp.MustCompile(`^queues-([0-9a-f]{8})-([0-9]{6,18})-([0-9]{8}T[0-9]{6}Z)\.db$`)
 
-// Copy is a proven copy in a folder.
+// Copy is a proven backup in a folder.
 type Copy struct {
 	Path string
 	// Taken is when the server was asked for it.
@@ -38,7 +38,7 @@ type Copy struct {
 // Folder holds a series of copies.
 type Folder struct {
 	Dir string
-	// Keep is the number of copies to keep of each store. The newest always stays.
+	// Keep is the number of backups to keep of each store. The newest always stays.
 	Keep int
 	// Download writes a complete copy of the server's data, or fails.
 	Download func(context.Context, io.Writer) error
@@ -62,7 +62,7 @@ func (f Folder) Add(ctx context.Context, now time.Time) (c Copy, err error) {
 	}
 	c = Copy{Taken: now, number: 1}
 	if c.store, err = verify(ctx, staged, filepath.Join(work, "data")); err != nil {
-		return Copy{}, fmt.Errorf("the copy failed its test restore and was discarded: %w", err)
+		return Copy{}, fmt.Errorf("the backup failed its test restore and was discarded: %w", err)
 	}
 	if len(older) > 0 {
 		c.number = older[0].number + 1
@@ -72,7 +72,7 @@ func (f Folder) Add(ctx context.Context, now time.Time) (c Copy, err error) {
 		return Copy{}, err
 	}
 	if err := f.prune(older, c.store); err != nil {
-		return c, fmt.Errorf("%s is proven, but an old copy cannot be removed: %w", c.Path, err)
+		return c, fmt.Errorf("%s is proven, but an old backup cannot be removed: %w", c.Path, err)
 	}
 	return c, nil
 }

@@ -88,7 +88,7 @@ func (s *Schedule) attempt(ctx context.Context) (time.Duration, error) {
 }
 
 // ErrNoCopies is the error of a download from a server whose data is in PostgreSQL.
-var ErrNoCopies = errors.New("this server makes no copies")
+var ErrNoCopies = errors.New("this server does not take backups")
 
 // ServeHTTP serves the schedule's state as Prometheus metrics.
 func (s *Schedule) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
@@ -96,7 +96,7 @@ func (s *Schedule) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	gauge := func(name, help string, value int64) {
 		_, _ = fmt.Fprintf(w, "# HELP %[1]s %[2]s\n# TYPE %[1]s gauge\n%[1]s %[3]d\n", name, help, value) // the scraper sees a cut answer
 	}
-	gauge("queues_backup_last_proven_timestamp_seconds", "When the newest proven copy was taken; 0 for never.", s.proven.Load())
+	gauge("queues_backup_last_proven_timestamp_seconds", "When the newest proven backup was taken; 0 for never.", s.proven.Load())
 	gauge("queues_backup_consecutive_failures", "Attempts that failed since the last success.", s.failures.Load())
-	gauge("queues_backup_interval_seconds", "The time between two copies.", int64(s.Every.Seconds()))
+	gauge("queues_backup_interval_seconds", "The time between two backups.", int64(s.Every.Seconds()))
 }

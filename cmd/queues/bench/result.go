@@ -128,7 +128,7 @@ func (r Result) Err() error {
 	}
 	switch {
 	case failures > 0 || r.EmptyAnswers > 0:
-		return fmt.Errorf("%d requests failed and %d answers were empty", failures, r.EmptyAnswers)
+		return fmt.Errorf("%d requests failed and %d responses were empty", failures, r.EmptyAnswers)
 	case r.Messages == 0:
 		return errors.New("nothing was done")
 	default:

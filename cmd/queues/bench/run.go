@@ -60,7 +60,7 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 	}
 	defer func() {
 		// Clean up even if ctx has ended.
-		ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), cleanUpTime, fmt.Errorf("no answer in %v", cleanUpTime))
+		ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), cleanUpTime, fmt.Errorf("no response in %v", cleanUpTime))
 		defer cancel()
 		if e := r.server.Once(ctx, wire.DeleteQueue(r.queue)); e != nil {
 			err = errors.Join(err, fmt.Errorf("the queue %s is left: %w", r.queue, e))
@@ -87,7 +87,7 @@ func (r *run) create(ctx context.Context, name string, grace time.Duration) (str
 	call, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer cancel(nil)
 	defer context.AfterFunc(ctx, func() {
-		late := time.AfterFunc(grace, func() { cancel(fmt.Errorf("no answer in %v", grace)) })
+		late := time.AfterFunc(grace, func() { cancel(fmt.Errorf("no response in %v", grace)) })
 		context.AfterFunc(call, func() { late.Stop() })
 	})()
 	queues, err := r.server.Create(call, 1, func(int) *loadgen.Request { return r.server.Wire.CreateQueue(name, r.FIFO) })
@@ -120,7 +120,7 @@ func (r *run) hint(ctx context.Context, err error) string {
 	if (&loadgen.Server{Name: r.Endpoint, Wire: wire}).Once(ctx, wire.ListQueues()) != nil {
 		return ""
 	}
-	return fmt.Sprintf("\nit answers to --protocol=%s", protocolNames[other])
+	return fmt.Sprintf("\nit responds to --protocol=%s", protocolNames[other])
 }
 
 // inspectServer finds the server's process, and warns if the server is remote.

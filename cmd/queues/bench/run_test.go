@@ -152,7 +152,7 @@ func TestStopWhileNoQueueIsMade(t *testing.T) {
 	}
 	r := &run{Options: optionsFor(endpoint, "send"), server: &loadgen.Server{Name: endpoint, Wire: wire}}
 	_, err = r.create(ctx, "queues-bench-x", time.Millisecond)
-	if !errors.Is(err, errStopped) || !strings.Contains(err.Error(), "queues-bench-x may be left") || !strings.Contains(err.Error(), "no answer in 1ms") {
+	if !errors.Is(err, errStopped) || !strings.Contains(err.Error(), "queues-bench-x may be left") || !strings.Contains(err.Error(), "no response in 1ms") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -246,7 +246,7 @@ func TestSlowDeletionIsToldAsSuch(t *testing.T) {
 	defer cancel(nil)
 	release := make(chan struct{})
 	endpoint, _ := fake(t, map[string]func(http.ResponseWriter){"DeleteQueue": func(http.ResponseWriter) {
-		cancel(errors.New("no answer in time"))
+		cancel(errors.New("no response in time"))
 		<-release
 	}})
 	defer close(release)
@@ -254,7 +254,7 @@ func TestSlowDeletionIsToldAsSuch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := (&loadgen.Server{Name: endpoint, Wire: wire}).Once(ctx, wire.DeleteQueue("q")); err == nil || err.Error() != "no answer in time" {
+	if err := (&loadgen.Server{Name: endpoint, Wire: wire}).Once(ctx, wire.DeleteQueue("q")); err == nil || err.Error() != "no response in time" {
 		t.Errorf("got %v", err)
 	}
 }

@@ -66,7 +66,7 @@ type submission struct {
 }
 
 func (c *fileFlags) submit(ctx context.Context, s *session, how submission) (changes int, err error) {
-	// Report errors in the file even if no server answers.
+	// Report errors in the file even if no server responds.
 	var at apitypes.Server
 	unreached := s.Get(ctx, "/server", nil, &at)
 	f, err := c.read(s, at, how.confined)

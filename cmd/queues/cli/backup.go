@@ -30,9 +30,9 @@ const backupStall = time.Minute
 type backupCommand struct {
 	Admin   string         `env:"QUEUES_ADMIN" default:"127.0.0.1:9325" placeholder:"HOST:PORT" help:"Admin port of the server, with https:// before it if that is on another machine and speaks TLS (${default})."`
 	To      string         `arg:"" name:"file" help:"File, folder, or - for standard output. A name that ends in a slash creates the folder. Nothing is overwritten."`
-	Keep    *int           `placeholder:"N" help:"Prove the copy by a test restore, add it to the folder, and keep the newest N there."`
-	Every   *time.Duration `placeholder:"TIME" help:"Keep running, and take a proven copy at this interval, such as 1h. Needs --keep."`
-	Metrics string         `placeholder:"HOST:PORT" help:"With --every, serve Prometheus metrics here: the time of the last proven copy, and failures."`
+	Keep    *int           `placeholder:"N" help:"Prove the backup by a test restore, add it to the folder, and keep the newest N there."`
+	Every   *time.Duration `placeholder:"TIME" help:"Keep running, and take a proven backup at this interval, such as 1h. Needs --keep."`
+	Metrics string         `placeholder:"HOST:PORT" help:"With --every, serve Prometheus metrics here: the time of the last proven backup, and failures."`
 	// Store exists only to be rejected with advice.
 	Store string `hidden:""`
 }
@@ -52,7 +52,7 @@ func (c backupCommand) AfterApply() error {
 		require(c.Keep == nil || *c.Keep > 0, "--keep: use at least 1"),
 		require(c.Keep == nil || c.To != standardStream, "--keep needs a folder, not standard output"),
 		require(c.Every == nil || *c.Every >= time.Second, "--every: use at least 1s"),
-		require(c.Every == nil || c.Keep != nil, "--every needs --keep, the number of copies to keep"),
+		require(c.Every == nil || c.Keep != nil, "--every needs --keep, the number of backups to keep"),
 		require(c.Metrics == "" || c.Every != nil, "--metrics needs --every"))
 }
 
@@ -101,7 +101,7 @@ func makeFolder(path string) (made bool, err error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("the folder %s cannot be made: check its parent folder: %w", path, err)
+		return false, fmt.Errorf("the folder %s cannot be created: check its parent folder: %w", path, err)
 	}
 	return true, nil
 }
@@ -118,7 +118,7 @@ func (c backupCommand) destination(now time.Time) (string, error) {
 	case err == nil:
 		return "", fmt.Errorf("%s exists already and is not overwritten: give another name", path)
 	case !errors.Is(err, fs.ErrNotExist):
-		return "", fmt.Errorf("%s cannot be made: %w", path, err)
+		return "", fmt.Errorf("%s cannot be created: %w", path, err)
 	}
 	return path, nil
 }
@@ -127,7 +127,7 @@ func (c backupCommand) destination(now time.Time) (string, error) {
 func (c backupCommand) fetch(ctx context.Context, path string, stderr io.Writer) (size int64, err error) {
 	file, err := os.CreateTemp(filepath.Dir(path), sqlite.PartialCopy)
 	if err != nil {
-		return 0, fmt.Errorf("%s cannot be made: check that this user may write there: %w", path, err)
+		return 0, fmt.Errorf("%s cannot be created: check that this user may write there: %w", path, err)
 	}
 	defer func() { err = errors.Join(err, os.Remove(file.Name())) }()
 	defer func() { _ = file.Close() }()
@@ -146,7 +146,7 @@ func (c backupCommand) fetch(ctx context.Context, path string, stderr io.Writer)
 func (c backupCommand) download(ctx context.Context, w, stderr io.Writer) (size int64, sum string, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	_, _ = fmt.Fprintf(stderr, "waiting for the server at %s to make a copy\n", c.Admin)
+	_, _ = fmt.Fprintf(stderr, "waiting for the server at %s to take a backup\n", c.Admin)
 	resp, err := adminclient.CallOnce(ctx, c.Admin, os.Getenv(tokenVariable), http.MethodPost, admin.BackupPath, "made no backup")
 	if adminclient.StatusOf(err) == http.StatusNotImplemented {
 		return 0, "", fmt.Errorf("%s: %w: %w", c.Admin, backup.ErrNoCopies, cmp.Or(errors.Unwrap(err), err))
@@ -156,7 +156,7 @@ func (c backupCommand) download(ctx context.Context, w, stderr io.Writer) (size 
 	}
 	defer func() { _ = resp.Body.Close() }()
 	if size, err = strconv.ParseInt(resp.Header.Get(admin.BackupSize), 10, 64); err != nil {
-		return 0, "", fmt.Errorf("%s does not answer like this version's admin port", c.Admin)
+		return 0, "", fmt.Errorf("%s does not respond like this version's admin port", c.Admin)
 	}
 	stall := time.AfterFunc(backupStall, func() {
 		cancel(fmt.Errorf("the transfer from %s stalled for %s", c.Admin, backupStall))
@@ -181,7 +181,7 @@ func (c backupCommand) download(ctx context.Context, w, stderr io.Writer) (size 
 	}
 	sum = hex.EncodeToString(hash.Sum(nil))
 	if progress.done != size || sum != resp.Trailer.Get(admin.BackupSHA256) {
-		return 0, "", fmt.Errorf("the copy did not arrive as it was sent (%d of %d bytes): try again", progress.done, size)
+		return 0, "", fmt.Errorf("the backup did not arrive as it was sent (%d of %d bytes): try again", progress.done, size)
 	}
 	_, err = w.Write(last)
 	return size, sum, err

@@ -114,16 +114,16 @@ func TestBackupCutOff(t *testing.T) {
 		})
 	}
 	none := filepath.Join(t.TempDir(), "none")
-	wantExit(t, 1, "no server answers", "backup", "--admin", nobody, none+"/")
+	wantExit(t, 1, "no server responds", "backup", "--admin", nobody, none+"/")
 	if _, err := os.Stat(none); !os.IsNotExist(err) {
 		t.Errorf("the folder that was made is left: %v", err)
 	}
-	wantExit(t, 1, "the folder "+none+"/in/ cannot be made", "backup", "--admin", nobody, none+"/in/")
+	wantExit(t, 1, "the folder "+none+"/in/ cannot be created", "backup", "--admin", nobody, none+"/in/")
 	wantExit(t, 2, "is empty", "backup", "")
-	wantExit(t, 1, "no server answers", "backup", "--admin", nobody, t.TempDir())
+	wantExit(t, 1, "no server responds", "backup", "--admin", nobody, t.TempDir())
 	wantExit(t, 2, "admin port is off", "backup", "--admin", "off", t.TempDir())
 	wantExit(t, 2, "not an address", "backup", "--admin", "nowhere", t.TempDir())
-	wantExit(t, 1, "cannot be made", "backup", "--admin", nobody, filepath.Join(t.TempDir(), "none", "copy.db"))
+	wantExit(t, 1, "cannot be created", "backup", "--admin", nobody, filepath.Join(t.TempDir(), "none", "copy.db"))
 }
 
 // An interrupted backup leaves no files on the client or the server.

@@ -85,7 +85,7 @@ func TestBenchForPeople(t *testing.T) {
 	}
 	for _, want := range []string{
 		"cycle by 1, 1024 bytes each, json, standard queue, 2 connections, signed", " messages/s, ", "p99.9", " SendMessage  ",
-		"Failures: none", "Empty answers: 0",
+		"Failures: none", "Empty responses: 0",
 	} {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("%q is not in\n%s", want, stdout)

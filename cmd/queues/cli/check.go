@@ -17,7 +17,7 @@ import (
 
 // checkCommand looks for damage.
 type checkCommand struct {
-	Path     string          `arg:"" optional:"" name:"file-or-folder" help:"A copy, or the data folder of a server that is stopped. Without it the database of --store is checked, whose servers may run."`
+	Path     string          `arg:"" optional:"" name:"file-or-folder" help:"A backup, or the data folder of a server that is stopped. Without it the database of --store is checked, whose servers may run."`
 	Database server.Database `embed:""`
 }
 

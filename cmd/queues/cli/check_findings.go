@@ -38,9 +38,9 @@ func explainCheckError(path string, folder bool, err error) error {
 	case folder:
 		head = "is incomplete, and a server cannot start with it"
 	case damaged(err):
-		head = "is damaged: do not use it; take another copy"
+		head = "is damaged: do not use it; take another backup"
 	default:
-		head = "is not a complete copy: do not use it; take another"
+		head = "is not a complete backup: do not use it; take another"
 	}
 	return withFindings(path+" "+head, err)
 }

@@ -26,7 +26,7 @@ func TestCheckFinds(t *testing.T) {
 	if err := os.WriteFile(file, data[:len(data)/2], 0o600); err != nil {
 		t.Fatal(err)
 	}
-	wantExit(t, 1, "queues: "+file+" is damaged: do not use it; take another copy\n", "check", file)
+	wantExit(t, 1, "queues: "+file+" is damaged: do not use it; take another backup\n", "check", file)
 	wantExit(t, 1, "not restored", "restore", file, "--data", filepath.Join(t.TempDir(), "d"))
 	wantExit(t, 3, "does not exist", "check", file+"x")
 	wantExit(t, 1, "missing", "check", brokenFolder(t))
@@ -56,12 +56,12 @@ func TestCheckExplainsItsResult(t *testing.T) {
 		code  int
 		first string
 	}{
-		"HolesInACopy": {func(path string) error { return os.WriteFile(path, holes(whole), 0o600) }, 1, "%s is damaged: do not use it; take another copy"},
+		"HolesInACopy": {func(path string) error { return os.WriteFile(path, holes(whole), 0o600) }, 1, "%s is damaged: do not use it; take another backup"},
 		"HolesInData": {func(path string) error {
 			return errors.Join(os.Mkdir(path, 0o700), os.WriteFile(filepath.Join(path, "queues.db"), holes(whole), 0o600))
 		}, 1, "%s is damaged: stop serving from it, and restore a backup with \"queues restore\" into another folder"},
-		"Foreign":     {func(path string) error { return os.WriteFile(path, bytes.Repeat([]byte("x"), 8192), 0o600) }, 1, "%s is not a complete copy: do not use it; take another"},
-		"Empty":       {func(path string) error { return os.WriteFile(path, nil, 0o600) }, 1, "%s is not a complete copy: do not use it; take another"},
+		"Foreign":     {func(path string) error { return os.WriteFile(path, bytes.Repeat([]byte("x"), 8192), 0o600) }, 1, "%s is not a complete backup: do not use it; take another"},
+		"Empty":       {func(path string) error { return os.WriteFile(path, nil, 0o600) }, 1, "%s is not a complete backup: do not use it; take another"},
 		"EmptyFolder": {func(path string) error { return os.Mkdir(path, 0o700) }, 3, "there is no data in %s"},
 		"OnlyALock": {func(path string) error {
 			return errors.Join(os.Mkdir(path, 0o700), os.WriteFile(filepath.Join(path, "lock"), nil, 0o600))

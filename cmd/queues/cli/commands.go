@@ -71,7 +71,7 @@ type clientCommands struct {
 	Plan  planCommand  `cmd:"" help:"Show what a queues file would change on a running server."`
 	Apply applyCommand `cmd:"" help:"Apply a queues file to a running server. It deletes nothing without --prune."`
 
-	Rewrap rewrapCommand `cmd:"" help:"Wrap a running server's data keys under the newest versions of the encryption keys, so that older ones can go."`
+	Rewrap rewrapCommand `cmd:"" help:"Wrap a running server's data keys under the newest versions of the encryption keys, so that older ones can be removed."`
 
 	RotateHandles rotateHandlesCommand `cmd:"" help:"Replace the secret that signs a running server's receipt handles. Old handles work for 12 more hours, plus 15 minutes on PostgreSQL."`
 }

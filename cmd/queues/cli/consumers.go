@@ -167,7 +167,7 @@ func (s *session) printConsumer(c *apitypes.ConsumerDetail) {
 		terminal.Cells("Settings", fmt.Sprintf("up to %s, batch timeout %s, request timeout %s, %s at once",
 			messages(set.BatchSize), period(set.BatchTimeoutSeconds), period(set.RequestTimeoutSeconds), number(set.MaxConcurrency))),
 		terminal.Cells("Retry delay", retryDelayText(set)),
-		terminal.Cells("Batches", fmt.Sprintf("%s under way, %s ended, %s of them failed", number(c.Busy), number(sum.Batches), number(sum.FailedBatches))),
+		terminal.Cells("Batches", fmt.Sprintf("%s in flight, %s ended, %s of them failed", number(c.Busy), number(sum.Batches), number(sum.FailedBatches))),
 		terminal.Cells("Messages", fmt.Sprintf("%s visible, %s done, %s retried, %s dead-lettered, %s filtered",
 			number(c.Visible), number(sum.Acked), number(sum.Retried), number(sum.DeadLettered), number(sum.Filtered))),
 		terminal.Cells("Last error", strings.TrimSpace(s.clock(c.LastErrorAt.Time)+" "+c.LastError)),
@@ -234,6 +234,6 @@ func (s *session) printDeliveries(c *apitypes.ConsumerDetail) {
 	case rows == nil:
 		s.out.Say(terminal.Plain, `No deliveries since the server started. "queues test %s %s" makes one.`, c.Queue, c.Name)
 	default:
-		s.out.Table([]terminal.Column{{Title: "At"}, {Title: "Messages", Right: true}, {Title: "Answer"}, {Title: "Took", Right: true, Optional: 1}, {Title: "Effect", FreeText: true}}, rows)
+		s.out.Table([]terminal.Column{{Title: "At"}, {Title: "Messages", Right: true}, {Title: "Response"}, {Title: "Took", Right: true, Optional: 1}, {Title: "Effect", FreeText: true}}, rows)
 	}
 }

@@ -167,7 +167,7 @@ func (f *deliveryLog) delivered(d delivery, b consumer.Batch) error {
 	}
 	out.Say(st, "%s  #%d  %-11s → %s in %s ms  %s", f.s.clock(d.At), f.batches, messages(d.Messages), d.answer(), number(d.TookMS), d.effect())
 	if open := d.Messages - d.Acked - d.Retried - d.DeadLettered - d.Deferred - d.GivenBack - d.Stopped; open > 0 && !d.Test {
-		out.Say(terminal.Warn, "  ! The answer did not settle %s, which may come again.", messages(open))
+		out.Say(terminal.Warn, "  ! The response did not settle %s, which may be delivered again.", messages(open))
 	}
 	for i, body := range d.Bodies {
 		line := terminal.Escape("          " + b.Messages[i].ID.String()[:8] + "  " + body)
@@ -183,9 +183,9 @@ func (f *deliveryLog) noteConnection(err error) {
 	switch unreachable := err != nil; {
 	case unreachable == f.unreachable:
 	case !unreachable:
-		f.s.errOut.Say(terminal.Plain, "The server answers again.")
+		f.s.errOut.Say(terminal.Plain, "The server responds again.")
 	case adminclient.StatusOf(err) == 0:
-		f.s.errOut.Say(terminal.Warn, "No server answers at %s (--admin) since %s. Trying again.", f.s.Address(), f.s.clock(f.s.now()))
+		f.s.errOut.Say(terminal.Warn, "No server responds at %s (--admin) since %s. Trying again.", f.s.Address(), f.s.clock(f.s.now()))
 	default:
 		f.s.errOut.Say(terminal.Warn, "%v Trying again.", err)
 	}

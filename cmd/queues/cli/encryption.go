@@ -51,7 +51,7 @@ func (c newEncryptionKey) Run(env Env) error {
 	_, before := os.Stat(c.File)
 	switch err := encryption.AddKey(c.File, c.key()); {
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("%s cannot be created: make its folder first: %w", c.File, err)
+		return fmt.Errorf("%s cannot be created: create its folder first: %w", c.File, err)
 	case err != nil:
 		return err
 	case before != nil: // whoever forgot the flag, or lost the file, must not take this for the server's
@@ -95,7 +95,7 @@ func (c rotateEncryptionKey) Run(env Env) error {
 	if err := encryption.Rotate(c.File, cmp.Or(c.Name, engine.ServerKey)); err != nil {
 		return err
 	}
-	printLines(env.Err, "the key has a new version: copy "+c.File+" again; \"queues rewrap\" says when older versions can go")
+	printLines(env.Err, "the key has a new version: copy "+c.File+" again; \"queues rewrap\" says when older versions can be removed")
 	return nil
 }
 

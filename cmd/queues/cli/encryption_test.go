@@ -15,7 +15,7 @@ func TestEncryptionCommands(t *testing.T) {
 	wantExit(t, exitFailed, "queues encryption new", with("dev --dry-run")...)
 	wantExit(t, exitFailed, "does not exist", with("encryption rotate")...)
 	wantExit(t, exitOK, "is a new file", with("encryption new")...)
-	wantExit(t, exitFailed, "make its folder", "encryption", "new", "--encryption-keys", filepath.Join(file+".d", "keys"))
+	wantExit(t, exitFailed, "create its folder", "encryption", "new", "--encryption-keys", filepath.Join(file+".d", "keys"))
 	wantExit(t, exitFailed, "already", with("encryption new")...)
 	wantExit(t, exitUsage, "an alias is", with("encryption new own --alias mine")...)
 	wantExit(t, exitUsage, "needs a name", with("encryption new --account 000000000001")...)

@@ -23,7 +23,7 @@ type functionCommand struct {
 	Name       string   `arg:"" help:"A function of the server (--lambda), or else a queue. The command waits until it exists."`
 	Command    []string `arg:"" sep:"none" help:"After --, what starts the function, such as ./bootstrap or npx aws-lambda-ric@3 index.handler."`
 	Copies     int      `default:"1" placeholder:"N" help:"How many processes to run, each with one batch at a time (${default})."`
-	RetryDelay *Seconds `placeholder:"TIME" help:"How long a failed message waits (the queue's visibility timeout)."`
+	RetryDelay *Seconds `placeholder:"TIME" help:"Delay before a failed message is retried (the queue's visibility timeout)."`
 	workerFlags
 }
 
@@ -98,7 +98,7 @@ func missingCredentials(ctx context.Context, s *session, f *deliveryLog) []strin
 		f.say(terminal.Dim, "The function has no AWS credentials. To let it call SQS, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
 		return nil
 	}
-	f.say(terminal.Dim, "The function gets made-up AWS credentials, which only this server accepts.")
+	f.say(terminal.Dim, "The function gets dummy AWS credentials, which only this server accepts.")
 	// A key of 12 digits selects that account.
 	return []string{"AWS_ACCESS_KEY_ID=" + at.Account, "AWS_SECRET_ACCESS_KEY=test", "AWS_SESSION_TOKEN=test"}
 }

@@ -124,7 +124,7 @@ func (s functionSlot) Deliver(ctx context.Context, b consumer.Batch) consumer.Re
 		}
 		p.Stop(exitGrace)
 		r.Kind = consumer.Crashed
-		r.Text = "the function ended without an answer (" + p.Exit() + ")"
+		r.Text = "the function ended without a response (" + p.Exit() + ")"
 	}
 	return r
 }

@@ -102,7 +102,7 @@ func TestFunctionOutlivesRestartsOfTheServer(t *testing.T) {
 	w.must(w.app.Swap(nil).Close())
 	w.stop()
 	first.answer(200, `{"batchItemFailures":[{"itemIdentifier":FIRST}]}`)
-	p.says("No server answers")
+	p.says("No server responds")
 	w.start()
 	p.says("1 done").says("did not settle 1 message")
 
@@ -115,7 +115,7 @@ func TestFunctionOutlivesRestartsOfTheServer(t *testing.T) {
 	}
 	p.interrupt() // within the grace an answer counts
 	last.answer(200, "")
-	p.ends(0, "The server answers again.", "#2")
+	p.ends(0, "The server responds again.", "#2")
 	w.wantLeft("jobs", "failed:1")
 }
 

@@ -22,7 +22,7 @@ type keysCommand struct {
 // Help appears below the usage.
 func (keysCommand) Help() string {
 	return "The keys are in a file that you can also write yourself: your comments and the order stay. " +
-		"To change a key while clients use it, make a second one, give it to them, disable the first, and remove it when nobody misses it."
+		"To change a key while clients use it, create a second one, give it to them, disable the first, and remove it when no client needs it."
 }
 
 // keysFile is the flag that all keys subcommands share.
@@ -34,7 +34,7 @@ type newKeyCommand struct {
 	keysFile
 	Name    string `arg:"" help:"Name of the principal, such as that of a service. \"root\" may do everything in its account; all others need a policy."`
 	Account string `env:"QUEUES_ACCOUNT" default:"000000000000" placeholder:"DIGITS" help:"Account of the principal (${default})."`
-	Token   bool   `help:"Make a token, sent as \"Authorization: Bearer TOKEN\", instead of an AWS-style access key."`
+	Token   bool   `help:"Create a token, sent as \"Authorization: Bearer TOKEN\", instead of an AWS-style access key."`
 	Policy  string `placeholder:"FILE" help:"Policy of a new principal, as for an IAM user, in JSON or YAML. Later it is changed in the file of the keys."`
 	Expires string `placeholder:"DATE" help:"When the keys of a new principal expire, such as 2027-01-31 or 2027-01-31T18:00:00Z (never)."`
 }
@@ -72,7 +72,7 @@ func (c newKeyCommand) Run(env Env) error {
 		return err
 	}
 	if _, err := io.WriteString(env.Out, c.describe(issued)); err != nil {
-		return fmt.Errorf("the secret could not be printed and is lost: remove the key with \"queues keys remove %s\" and make another: %w", issued.ID, err)
+		return fmt.Errorf("the secret could not be printed and is lost: remove the key with \"queues keys remove %s\" and create another: %w", issued.ID, err)
 	}
 	printLines(env.Err, issued.Warnings...)
 	if c.Name != "root" && len(issued.Owner.Policies) == 0 {

@@ -51,7 +51,7 @@ func TestKeys(t *testing.T) {
 	wantExit(t, exitUsage, "--expires: \"soon\": write a date", keys("new", "late", "--expires", "soon")...)
 	wantExit(t, exitUsage, "expected one of", "keys")
 	wantExit(t, exitFailed, "file does not exist", "keys", "list", "--keys", filepath.Join(dir, "none.yaml"))
-	wantExit(t, exitOK, "make a second one", "keys", "--help")
+	wantExit(t, exitOK, "create a second one", "keys", "--help")
 }
 
 // brokenWriter is an output that is gone.

@@ -32,13 +32,13 @@ type listenCommand struct {
 	Secret         string   `env:"QUEUES_SIGNING_SECRET" placeholder:"whsec_…" help:"Sign with this secret (a new one, which is printed)."`
 	Header         []string `short:"H" sep:"none" placeholder:"NAME:VALUE" help:"A header for each request. Can be repeated."`
 	MaxConcurrency int      `default:"1" placeholder:"N" help:"Maximum requests at once (${default})."`
-	RetryDelay     Seconds  `default:"5s" placeholder:"TIME" help:"How long a failed message waits (${default})."`
+	RetryDelay     Seconds  `default:"5s" placeholder:"TIME" help:"Delay before a failed message is retried (${default})."`
 	workerFlags
 }
 
 // Help returns the text printed below the usage.
 func (*listenCommand) Help() string {
-	return "It makes the requests of a push subscription from this machine, and obeys the answers: messages that succeed are deleted. " +
+	return "It sends the requests of a push subscription from this machine. The responses decide: messages that succeed are deleted. " +
 		"While the endpoint is down, nothing is received. Ctrl-C releases the batches in flight."
 }
 
@@ -124,13 +124,13 @@ func (e *endpoint) Reserve(ctx context.Context) (consumer.Slot, error) {
 			_ = conn.Close() // nothing was written
 			e.up.Store(true)
 			if e.complained.Swap(false) {
-				e.log.say(terminal.Plain, "%s answers.", e.address)
+				e.log.say(terminal.Plain, "%s responds.", e.address)
 			}
 			continue
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
 		case !e.complained.Swap(true):
-			e.log.say(terminal.Warn, "Nothing is received until %s answers: %v.", e.address, cmp.Or(errors.Unwrap(err), err))
+			e.log.say(terminal.Warn, "Nothing is received until %s responds: %v.", e.address, cmp.Or(errors.Unwrap(err), err))
 		}
 		pause(ctx, dialInterval)
 	}

@@ -35,7 +35,7 @@ func (c migrateCommand) Run(ctx context.Context, env Env) error {
 // renewCommand marks a database as restored to an earlier state.
 type renewCommand struct {
 	Database server.Database `embed:""`
-	Resume   bool            `help:"Let the subscriptions push at once. Without it they start paused."`
+	Resume   bool            `help:"Let the subscriptions push immediately. Without it they start paused."`
 }
 
 // Help appears below the usage.

@@ -16,7 +16,7 @@ import (
 type moveCommand struct {
 	From        string `required:"" placeholder:"DIR" help:"Data folder of a server that is stopped. Its data stays as it is."`
 	To          string `required:"" env:"QUEUES_STORE" placeholder:"URL" help:"PostgreSQL database: postgres://USER@HOST/DATABASE. The password comes from PGPASSFILE or PGPASSWORD."`
-	StoreSchema string `env:"QUEUES_STORE_SCHEMA" placeholder:"NAME" help:"Schema in that database (queues). One that has queues or running nodes is refused."`
+	StoreSchema string `env:"QUEUES_STORE_SCHEMA" placeholder:"NAME" help:"Schema in that database (queues). One that has queues or running nodes is rejected."`
 }
 
 // Help appears below the usage.
@@ -53,7 +53,7 @@ func (c moveCommand) Run(ctx context.Context, env Env) error {
 			return fmt.Errorf("nothing was moved to %s: %w", c.database(), errors.Join(err, unmark()))
 		}
 		_, err = fmt.Fprintf(env.Out, "moved to %s, and checked: queues %d, messages %d, %s\n"+
-			"Start the nodes with --store. A server now refuses %s: it still has the same messages.\n",
+			"Start the nodes with --store. A server now rejects %s: it still has the same messages.\n",
 			c.database(), moved.Queues, moved.Messages, megabytes(moved.Bytes), c.From)
 		return err
 	})

@@ -64,7 +64,7 @@ func (c *pauseCommand) Run(ctx context.Context, s *session) error {
 	if err := c.act(ctx, s, "pause", &got); err != nil {
 		return err
 	}
-	s.done(got, "Paused %s. Messages wait in %s until they expire.", titleOf(&got.v.Consumer), got.v.Queue)
+	s.done(got, "Paused %s. Messages stay in %s until they expire.", titleOf(&got.v.Consumer), got.v.Queue)
 	return nil
 }
 
@@ -103,7 +103,7 @@ func (c *testCommand) Run(ctx context.Context, s *session) error {
 		return err
 	}
 	d := deliveryOf(got.v)
-	s.done(got, "A made-up message → %s in %s ms.", d.answer(), number(d.TookMS))
+	s.done(got, "A test message → %s in %s ms.", d.answer(), number(d.TookMS))
 	if d.Result != string(consumer.Answered) || d.Retried+d.DeadLettered > 0 {
 		return errors.New("the test failed: " + cmp.Or(d.Text, "the message was not acknowledged"))
 	}

@@ -183,7 +183,7 @@ func (c explainCommand) ask(ctx context.Context, queueARN string) (document stri
 	defer func() { _ = resp.Body.Close() }()
 	var q admin.QueuePolicy
 	if err := json.NewDecoder(resp.Body).Decode(&q); err != nil {
-		return "", nil, fmt.Errorf("%s does not answer like this version's admin port: %w", c.Admin, err)
+		return "", nil, fmt.Errorf("%s does not respond like this version's admin port: %w", c.Admin, err)
 	}
 	return q.Policy, q.Tags, nil
 }

@@ -22,9 +22,9 @@ import (
 type purgeCommand struct {
 	Flags
 	Name    string `arg:"" help:"The queue."`
-	Confirm string `placeholder:"NAME" help:"The queue's name once more, in place of typing it."`
+	Confirm string `placeholder:"NAME" help:"The queue's name again, to confirm without a prompt."`
 	Save    string `placeholder:"FILE" help:"Save the messages to this new file first, one a line. If one cannot be saved, nothing is purged. Messages sent meanwhile are purged unsaved."`
-	DryRun  bool   `help:"Only say what would be deleted."`
+	DryRun  bool   `help:"Only show what would be deleted."`
 }
 
 // purged is the JSON output. Messages is counted before the purge.

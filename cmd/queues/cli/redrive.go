@@ -24,15 +24,15 @@ type redriveCommand struct {
 	To     string        `placeholder:"QUEUE" help:"Target queue (each message's source queue)."`
 	Set    string        `placeholder:"PATH=VALUE" help:"Change one field of the JSON in all of them."`
 	Rate   uint          `placeholder:"N" help:"Maximum messages a second (no limit)."`
-	DryRun bool          `help:"Only say what would happen."`
-	First  bool          `help:"Try one, and follow it. With --yes the rest go if a receiver deletes it."`
+	DryRun bool          `help:"Only show what would happen."`
+	First  bool          `help:"Resend one message first, and follow it. With --yes the rest are resent if a consumer deletes it."`
 	Wait   time.Duration `default:"5m" placeholder:"TIME" help:"How long to follow the one that is tried (${default})."`
-	Yes    bool          `short:"y" help:"Do not ask."`
+	Yes    bool          `short:"y" help:"Do not ask for confirmation."`
 }
 
 // Help appears below the usage.
 func (*redriveCommand) Help() string {
-	return "It says what would happen, and asks. Messages that arrive after that stay. The server does the work and goes on after a restart; Ctrl-C stops it.\n\n" +
+	return "It shows what would happen, and asks for confirmation. Messages that arrive after that stay. The server does the work and continues after a restart; Ctrl-C stops it.\n\n" +
 		"Example: queues redrive payments-dead --where provider=acme --first --yes"
 }
 
@@ -92,7 +92,7 @@ func (c *redriveCommand) resendChosen(ctx context.Context, r *resend) error {
 	rest := c.Yes
 	if !first && !rest {
 		if !r.interactive {
-			return usage("nothing was resent: add --yes to do it, --first to try one, or --dry-run to look only")
+			return usage("nothing was resent: add --yes to do it, --first to try one, or --dry-run to preview it")
 		}
 		answer, err := r.choose("Try one first (t), resend %s (r), or keep them (K)?", number(r.order.Expect))
 		if first, rest = answer == 't', answer == 'r'; !first && !rest {

@@ -24,7 +24,7 @@ const (
 
 // outcomes say what has become of a message that was tried.
 var outcomes = map[triage.Outcome]string{
-	"waiting": "waits", "in_flight": "is in flight", "came_back": "came back: its receiver did not delete it",
+	"waiting": "is visible", "in_flight": "is in flight", "came_back": "came back: its consumer did not delete it",
 	"died_again": "became a dead letter again", "unknown": "is gone, and may have been purged, moved or expired",
 }
 
@@ -104,7 +104,7 @@ func (r *resend) resendAll(ctx context.Context) error {
 	r.Moved += t.Moved
 	switch {
 	case err != nil:
-		return fmt.Errorf("task %s may go on, and the console can stop it: %w", t.ID, err)
+		return fmt.Errorf("task %s may still be running, and the console can stop it: %w", t.ID, err)
 	case t.State != "done":
 		return fmt.Errorf("%s after %s of %s. %s", t.State, number(t.Moved), messages(t.Of), cmp.Or(t.Text, "The others stay."))
 	}

@@ -83,7 +83,7 @@ func TestRedriveTask(t *testing.T) {
 	p = w.run(typed(""), "redrive dead --yes --rate 100")
 	p.out.Wait(t, "Ctrl-C stops")
 	w.stop()
-	p.err.Wait(t, "No answer since")
+	p.err.Wait(t, "No response since")
 	w.start()
 	p.err.Wait(t, fmt.Sprintf(" of %d moved, 100 a second", left))
 	gatewaytest.WaitFor(t, "the task", func() bool {

@@ -14,19 +14,19 @@ import (
 
 // restoreCommand makes a data folder of a copy.
 type restoreCommand struct {
-	File   string `arg:"" name:"file" help:"The copy, as \"queues backup\" made it, or - for standard input."`
-	Data   string `env:"QUEUES_DATA" default:"data" placeholder:"DIR" help:"Data folder to make (./${default}). One that has data is refused."`
-	Resume bool   `help:"Let the subscriptions push at once. Without it they start paused."`
+	File   string `arg:"" name:"file" help:"The backup, as \"queues backup\" wrote it, or - for standard input."`
+	Data   string `env:"QUEUES_DATA" default:"data" placeholder:"DIR" help:"Data folder to create (./${default}). One that has data is rejected."`
+	Resume bool   `help:"Let the subscriptions push immediately. Without it they start paused."`
 	// Store exists only to be rejected with advice.
 	Store string `env:"QUEUES_STORE" hidden:""`
 }
 
 func (c restoreCommand) AfterApply() error {
 	if c.Store != "" || server.IsDatabaseURL(c.Data) {
-		return fmt.Errorf("%w\nto take a copy of a data folder there, restore it without --store and QUEUES_STORE, and run \"queues move\"", server.ErrNoBackups)
+		return fmt.Errorf("%w\nto load the backup of a data folder there, restore it without --store and QUEUES_STORE, and run \"queues move\"", server.ErrNoBackups)
 	}
 	return errors.Join(
-		require(c.File != "", "the name of the copy is empty: give one"),
+		require(c.File != "", "the name of the backup is empty: give one"),
 		require(c.Data != "", "--data: the name of the folder is empty: give one, or leave the flag out for ./data"))
 }
 
@@ -42,7 +42,7 @@ func (c restoreCommand) Run(ctx context.Context, env Env) error {
 	if err := c.restore(ctx, o); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(env.Out, "the copy is restored into %s: start the server with --data %s\n%s", c.Data, c.Data, pausedLine(paused, c.Resume))
+	_, err := fmt.Fprintf(env.Out, "the backup is restored into %s: start the server with --data %s\n%s", c.Data, c.Data, pausedLine(paused, c.Resume))
 	return err
 }
 
@@ -59,7 +59,7 @@ func (c restoreCommand) restore(ctx context.Context, o sqlite.Options) error {
 		return sqlite.Restore(ctx, c.File, o)
 	}
 	if isTerminal(os.Stdin) {
-		return errors.New("standard input has no copy: pipe one in, or name a file")
+		return errors.New("standard input has no backup: pipe one in, or name a file")
 	}
 	in := interruptibleStdin(ctx)
 	return errors.Join(sqlite.RestoreStream(ctx, in, o), in.Close())

@@ -32,7 +32,7 @@ type sendCommand struct {
 	Name      string            `arg:"" help:"The queue."`
 	Body      *string           `arg:"" optional:"" help:"The message. Without it, standard input is sent as it is."`
 	Lines     bool              `xor:"dedup,binary" help:"Send each line of standard input as a message, and skip empty ones."`
-	Binary    bool              `xor:"binary" help:"Allow a body that is not text. One over 1 MiB may always be."`
+	Binary    bool              `xor:"binary" help:"Allow a body that is not text. A body over 1 MiB may always be binary."`
 	Attribute map[string]string `short:"a" mapsep:"none" placeholder:"NAME=VALUE" help:"A message attribute of type String. Can be repeated."`
 	Delay     *int32            `placeholder:"SECONDS" help:"Delay the message (the queue's delay)."`
 	Group     string            `placeholder:"ID" help:"Message group. FIFO queues need one."`
@@ -163,7 +163,7 @@ func (s *sender) flush(ctx context.Context) (refused error) {
 		return err
 	}
 	if len(answer.Results) != len(s.batch) {
-		return fmt.Errorf("the server answered for %d of %d messages", len(answer.Results), len(s.batch))
+		return fmt.Errorf("the server returned results for %d of %d messages", len(answer.Results), len(s.batch))
 	}
 	for i, r := range answer.Results {
 		s.done = s.batch[i].line
@@ -187,7 +187,7 @@ func (s *sender) report(r verbatim[apitypes.SendResult]) {
 	}
 	switch {
 	case r.v.Error != nil:
-		s.errOut.Say(terminal.Alert, "%s was refused.", what)
+		s.errOut.Say(terminal.Alert, "%s was rejected.", what)
 	case r.v.Duplicate:
 		s.errOut.Say(terminal.Warn, "%s is a duplicate, and was not stored again.", what)
 	default:

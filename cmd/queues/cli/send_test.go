@@ -21,13 +21,13 @@ func TestSend(t *testing.T) {
 		says, stored string
 	}{
 		{"", "a\nb\n", 0, "Sent to jobs: ID", "a\nb\n|"},
-		{"", "", 1, "refused", ""},
+		{"", "", 1, "rejected", ""},
 		{"", large + "x", 1, "queues:max-size", ""},
 		{"x --lines", "", 2, "leave out the body", ""},
 		{"--lines", "a\r\n\n" + large + "\nb", 0, "Sent 3 messages", "a|" + large + "|b|"},
 		{"--lines", "a\n" + large + "xyz\nb", 1, "stopped after line 1", "a|"},
 		{"--lines", "a\n\xff\nb\n", 1, "stopped after line 1, with 1 message sent: a message must be text", "a|"},
-		{"--lines", "a\n\x00\nb\n", 1, "Line 2 was refused", "a|b|"},
+		{"--lines", "a\n\x00\nb\n", 1, "Line 2 was rejected", "a|b|"},
 	} {
 		w.run(piped(test.input), "send --table jobs "+test.flags).ends(test.code, test.says)
 		got := ""

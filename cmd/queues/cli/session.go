@@ -96,7 +96,7 @@ func (s *session) narration() *terminal.Screen {
 const tokenVariable = "QUEUES_TOKEN"
 
 // tokenHelp is for the help of commands that lack [Flags].
-const tokenHelp = "To a server on another machine it sends the token in the variable " + tokenVariable + ", which \"queues keys new --token\" makes."
+const tokenHelp = "To a server on another machine it sends the token in the variable " + tokenVariable + ", which \"queues keys new --token\" creates."
 
 func queuePath(name string) string { return "/queues/" + url.PathEscape(name) }
 
@@ -105,13 +105,13 @@ func (s *session) getWithRetry(ctx context.Context, path string, query url.Value
 	for wait := adminclient.MinBackoff; ; wait = min(2*wait, adminclient.MaxBackoff) {
 		err := s.Get(ctx, path, query, answer)
 		if err == nil && wait > adminclient.MinBackoff {
-			s.errOut.Say(terminal.Plain, "The server answers again.")
+			s.errOut.Say(terminal.Plain, "The server responds again.")
 		}
 		if !adminclient.IsTemporary(err) || ctx.Err() != nil {
 			return err
 		}
 		if wait == adminclient.MinBackoff {
-			s.errOut.Say(terminal.Warn, "No answer since %s. Trying again.", s.clock(s.now()))
+			s.errOut.Say(terminal.Warn, "No response since %s. Trying again.", s.clock(s.now()))
 		}
 		if !pause(ctx, wait) {
 			return err

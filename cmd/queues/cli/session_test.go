@@ -20,7 +20,7 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 	w.run(piped(""), "ls", "--admin", w.app.Load().Addr()).ends(1, "is not an admin port")
 	w.run(piped(""), "ls", "--admin", "off").ends(2, "write HOST:PORT")
 	w.stop()
-	w.run(piped(""), "tail jobs").ends(1, "no server answers at")
+	w.run(piped(""), "tail jobs").ends(1, "no server responds at")
 }
 
 func TestTokens(t *testing.T) {

@@ -17,7 +17,7 @@ type subscribeCommand struct {
 	Name      string   `arg:"" help:"The queue."`
 	To        string   `placeholder:"URL" help:"Where the server posts."`
 	Update    bool     `help:"Change the subscription that the queue has. Other settings keep their values."`
-	NewSecret bool     `help:"With --update: make a new signing secret. The old one also signs for a day."`
+	NewSecret bool     `help:"With --update: create a new signing secret. The old one also signs for a day."`
 	Header    []string `short:"H" sep:"none" placeholder:"NAME:VALUE" help:"A header for each request. Can be repeated."`
 
 	Format         *subscription.Format     `enum:"queues,lambda,sqsd" placeholder:"FORMAT" help:"queues, lambda or sqsd (queues)."`
@@ -26,9 +26,9 @@ type subscribeCommand struct {
 	MaxConcurrency *int                     `placeholder:"N" help:"Maximum requests at once (10)."`
 	RequestTimeout *Seconds                 `placeholder:"TIME" help:"How long a request may take (30s)."`
 	MaxRetries     numberOrDefault          `placeholder:"N" help:"Maximum retries of a message, or \"default\" (as the queue's redrive policy says)."`
-	RetryDelay     secondsOrDefault         `placeholder:"TIME" help:"How long a failed message waits, or \"default\" (1s, doubling up to 1m)."`
-	RetryBackoff   *subscription.Backoff    `enum:"none,exponential" placeholder:"KIND" help:"none, or exponential to double that wait with each receive (none)."`
-	MaxRetryDelay  *Seconds                 `placeholder:"TIME" help:"Where the doubling ends (1h)."`
+	RetryDelay     secondsOrDefault         `placeholder:"TIME" help:"Delay before a failed message is retried, or \"default\" (1s, doubling up to 1m)."`
+	RetryBackoff   *subscription.Backoff    `enum:"none,exponential" placeholder:"KIND" help:"none, or exponential to double the retry delay with each receive (none)."`
+	MaxRetryDelay  *Seconds                 `placeholder:"TIME" help:"Maximum retry delay with exponential backoff (1h)."`
 	OnExhausted    *subscription.Exhaustion `enum:"deadLetter,stopGroup" placeholder:"ACTION" help:"After a message's last retry: deadLetter, or stopGroup to stop its FIFO message group (deadLetter)."`
 }
 
@@ -89,7 +89,7 @@ func (c *subscribeCommand) change() (subscription.Change, error) {
 
 func (c *subscribeCommand) Run(ctx context.Context, s *session) (err error) {
 	method := http.MethodPost
-	verb := "Made"
+	verb := "Created"
 	path := queuePath(c.Name) + "/subscription"
 	if c.Update {
 		method = http.MethodPatch

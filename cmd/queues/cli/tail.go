@@ -20,7 +20,7 @@ type tailCommand struct {
 // Help appears below the usage.
 func (*tailCommand) Help() string {
 	return "It shows each send from now on, even if a consumer deletes the message at once, with up to 64 KiB of its body. " +
-		"Dead letters and moved messages are not sends. When the server restarts it goes on, and says that it may have missed some. " +
+		"Dead letters and moved messages are not sends. When the server restarts it continues, and says that it may have missed some. " +
 		"Of several nodes it shows only the one that --admin names."
 }
 

@@ -17,7 +17,7 @@ func TestTailSurvivesARestart(t *testing.T) {
 	w.send("jobs", "before")
 	p.out.Wait(t, "before")
 	w.stop()
-	p.err.Wait(t, "No answer since")
+	p.err.Wait(t, "No response since")
 	w.start()
 	p.err.Wait(t, "What was sent meanwhile is not shown.")
 	w.send("jobs", "after")

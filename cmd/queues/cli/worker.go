@@ -131,7 +131,7 @@ func (w *worker) withRetry(ctx context.Context, call func() error) error {
 // waitingText says where the queue is missing, and where else it may be.
 func (w *worker) waitingText(ctx context.Context) string {
 	at := w.api.describe(ctx)
-	text := fmt.Sprintf("There is no queue %s in %s. Waiting for it; --create makes one with default settings. %s", w.request.Name, at.Region, otherNamespaces(at))
+	text := fmt.Sprintf("There is no queue %s in %s. Waiting for it; --create creates it with default settings. %s", w.request.Name, at.Region, otherNamespaces(at))
 	return strings.TrimSpace(text)
 }
 
@@ -215,7 +215,7 @@ func (w *worker) step(taking, working context.Context, t consumer.Target) error 
 	}
 	line := newDelivery(batch, result, packed.MaxReceives)
 	if line.Settled, err = w.answer(working, batch, result); err != nil {
-		w.log.say(terminal.Warn, "The server did not take the answer for %s, which may come again.", messages(line.Messages))
+		w.log.say(terminal.Warn, "The server did not accept the result for %s, which may be delivered again.", messages(line.Messages))
 		return err
 	}
 	return w.log.delivered(line, batch)

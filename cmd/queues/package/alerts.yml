@@ -115,7 +115,7 @@ groups:
         for: 15m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has proven no copy for two intervals."
+          summary: "{{ $labels.instance }} has proven no backup for two intervals."
           description: "Read the log of queues backup, and check its clock."
 
   # The server judges each queue, so these say what the console says. A queue has one

@@ -22,10 +22,10 @@ const cooldown = 60 * time.Second
 type Config struct {
 	Listen         string      `env:"QUEUES_LISTEN" placeholder:"HOST:PORT" help:"Address of the SQS API. An IP address alone gets the usual port (127.0.0.1:9324)."`
 	Like           awsapi.Like `env:"QUEUES_LIKE" placeholder:"SERVER" help:"Stand in for \"localstack\" or \"elasticmq\": use its port, health checks and queue URLs, and read its init scripts or configuration."`
-	Admin          string      `env:"QUEUES_ADMIN" placeholder:"HOST:PORT" help:"Address of health checks, counts and backups, or \"off\" for none (127.0.0.1:9325; dev: any free port if that is taken)."`
+	Admin          string      `env:"QUEUES_ADMIN" placeholder:"HOST:PORT" help:"Address of the admin port: console, health checks, metrics and backups, or \"off\" for none (127.0.0.1:9325; dev: any free port if that is taken)."`
 	AdminHost      []string    `env:"QUEUES_ADMIN_HOST" placeholder:"NAME" help:"Host names that the admin port accepts without a token, besides IP addresses and localhost."`
-	Keys           string      `env:"QUEUES_KEYS" placeholder:"FILE" help:"File of access keys, made by \"queues keys new\": callers must sign, and policies say what they may do."`
-	EncryptionKeys string      `env:"QUEUES_ENCRYPTION_KEYS" placeholder:"FILE" help:"File of encryption keys, made by \"queues encryption new\": messages are encrypted at rest. It is reloaded when it changes."`
+	Keys           string      `env:"QUEUES_KEYS" placeholder:"FILE" help:"File of access keys, created by \"queues keys new\": callers must sign, and policies say what they may do."`
+	EncryptionKeys string      `env:"QUEUES_ENCRYPTION_KEYS" placeholder:"FILE" help:"File of encryption keys, created by \"queues encryption new\": messages are encrypted at rest. It is reloaded when it changes."`
 	Insecure       bool        `env:"QUEUES_INSECURE" help:"Allow addresses that other machines can reach without access keys: whoever reaches the port may do everything."`
 	Queues         string      `env:"QUEUES_QUEUES" placeholder:"FILE" help:"File that declares queues, or anything that \"queues import\" reads. It is applied at the start and when it changes, and deletes nothing."`
 	DryRun         bool        `help:"Check the settings, the queues file, the keys, the certificate and the database of --store, and exit. Neither ports nor a data folder are opened."`
@@ -40,7 +40,7 @@ type Config struct {
 	AllowOrigin    []string    `env:"QUEUES_ALLOW_ORIGIN" placeholder:"ORIGIN" help:"Origins whose web pages may use the API, such as https://app.example.com."`
 	TLSCert        string      `name:"tls-cert" env:"QUEUES_TLS_CERT" placeholder:"FILE" help:"Certificate chain for both ports, in PEM. It is reloaded when it changes."`
 	TLSKey         string      `name:"tls-key" env:"QUEUES_TLS_KEY" placeholder:"FILE" help:"Private key of the certificate, in PEM."`
-	RequireTLS     bool        `name:"require-tls" env:"QUEUES_REQUIRE_TLS" help:"Refuse requests sent without TLS to this server, or to a trusted proxy in front of it."`
+	RequireTLS     bool        `name:"require-tls" env:"QUEUES_REQUIRE_TLS" help:"Reject requests sent without TLS to this server, or to a trusted proxy in front of it."`
 	PushTo         []string    `env:"QUEUES_PUSH_TO" placeholder:"CIDR" help:"Networks that every subscription may push to, also by plain HTTP. Elsewhere only public HTTPS is allowed without queue:Operate."`
 	PushCA         string      `name:"push-ca" env:"QUEUES_PUSH_CA" placeholder:"FILE" help:"Authorities to trust for the certificates of push endpoints, beside the system's, in PEM."`
 	LogLevel       string      `env:"QUEUES_LOG_LEVEL" default:"info" placeholder:"LEVEL" help:"debug (a line for every request), info, warn or error (${default})."`
@@ -51,9 +51,9 @@ type Config struct {
 	FIFORate       int         `name:"fifo-rate" env:"QUEUES_FIFO_RATE" placeholder:"N" help:"The same for each FIFO queue; AWS has 300 (no limit)."`
 	MetricsQueues  int         `env:"QUEUES_METRICS_QUEUES" default:"1000" placeholder:"N" help:"Maximum queues that have series of their own at /metrics, 15 each (${default})."`
 	MaxBody        Size        `env:"QUEUES_MAX_BODY" default:"16MiB" placeholder:"SIZE" help:"Largest body of a request (${default})."`
-	MaxMemory      Size        `env:"QUEUES_MAX_MEMORY" default:"${max_memory}" placeholder:"SIZE" help:"Maximum bytes of requests and answers in memory at once (${default} here, based on available memory)."`
+	MaxMemory      Size        `env:"QUEUES_MAX_MEMORY" default:"${max_memory}" placeholder:"SIZE" help:"Maximum bytes of requests and responses in memory at once (${default} here, based on available memory)."`
 	MaxConnections int         `env:"QUEUES_MAX_CONNECTIONS" default:"${max_connections}" placeholder:"N" help:"Maximum open connections (${default} here, based on memory and the open file limit)."`
-	MaxWaiting     int         `env:"QUEUES_MAX_WAITING" default:"16384" placeholder:"N" help:"Maximum waiting receives; further ones return immediately (${default})."`
+	MaxWaiting     int         `env:"QUEUES_MAX_WAITING" default:"16384" placeholder:"N" help:"Maximum long-polling receives that wait at once; further ones return immediately (${default})."`
 	MaxQueues      int         `env:"QUEUES_MAX_QUEUES" default:"100000" placeholder:"N" help:"Maximum queues, of all accounts and regions together; each takes 2 to 4 KB of memory (${default})."`
 
 	MaxQueueBytes   Size `env:"QUEUES_MAX_QUEUE_BYTES" placeholder:"SIZE" help:"Maximum bytes of messages in each queue; past it sends to that queue get OverLimit (no limit)."`

@@ -72,7 +72,7 @@ func (s *Server) openFolder(report engine.ReportFunc) error {
 		removeStaleDirs(os.TempDir(), time.Now())
 		dir, err := os.MkdirTemp("", tempDirPrefix)
 		if err != nil {
-			return fmt.Errorf("no temporary folder can be made: give one with --data: %w", err)
+			return fmt.Errorf("no temporary folder can be created: give one with --data: %w", err)
 		}
 		s.tempDir = dir
 		c.Data = dir

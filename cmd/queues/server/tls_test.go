@@ -67,7 +67,7 @@ func TestValidateTLS(t *testing.T) {
 	t.Parallel()
 	for want, c := range map[string]Config{
 		"give both, or neither":            {TLSCert: "tls.crt"},
-		"every request would be refused":   {RequireTLS: true},
+		"every request would be rejected":  {RequireTLS: true},
 		"":                                 {RequireTLS: true, TrustedProxies: []string{"10.0.0.1"}},
 		"--tls-cert and --tls-key: one is": {TLSKey: "tls.key", RequireTLS: true, TrustedProxies: []string{"10.0.0.1"}},
 	} {

@@ -81,7 +81,7 @@ func (c Config) validateAddress(flag, address string, given net.Listener) error 
 	}
 	if !isLoopback(host) && !c.Insecure && !c.hasAccessKeys() {
 		return fmt.Errorf("%s: other machines can reach %s, and requests are not authenticated: "+
-			"make an access key with \"queues keys new root\" and name its file with --keys, "+
+			"create an access key with \"queues keys new root\" and name its file with --keys, "+
 			"listen on 127.0.0.1, or pass --insecure to give everyone who reaches it full access", flag, address)
 	}
 	return nil
@@ -172,6 +172,6 @@ func (c Config) validateTLS() error {
 	return errors.Join(
 		require((c.TLSCert == "") == (c.TLSKey == ""), "--tls-cert and --tls-key: one is useless without the other: give both, or neither"),
 		require(!c.RequireTLS || c.TLSCert != "" || len(c.TrustedProxies) > 0,
-			"--require-tls: nothing speaks TLS here, and every request would be refused: give --tls-cert and --tls-key, or name the proxy that speaks it with --trusted-proxies"),
+			"--require-tls: nothing speaks TLS here, and every request would be rejected: give --tls-cert and --tls-key, or name the proxy that speaks it with --trusted-proxies"),
 	)
 }

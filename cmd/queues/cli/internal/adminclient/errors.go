@@ -61,7 +61,7 @@ func IsTemporary(err error) bool {
 }
 
 // errNoResponse marks a request that may or may not have arrived.
-var errNoResponse = errors.New("no server answers")
+var errNoResponse = errors.New("no server responds")
 
 // errorOf reads an error response. The API sends a code and a message. The port's other
 // paths, such as /backup, send only a reason.
