@@ -184,7 +184,7 @@ func testReceived(t testing.TB, e kindEnv) {
 	want(q, purged, int(engine.QueueNotFound))
 }
 
-// testBodyBudgets: pieces are read later, so they take no memory from a receive or a peek.
+// testBodyBudgets: chunks are read later, so they take no memory from a receive or a peek.
 func testBodyBudgets(t testing.TB, e *env) {
 	q := e.create("q")
 	for _, name := range []string{"a", "b", "c"} {

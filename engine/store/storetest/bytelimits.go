@@ -34,7 +34,7 @@ func testQueueBytes(_ testing.TB, e kindEnv) {
 	e.sendWithin(limits, q, full, b, c)
 	e.sendWithin(engine.ByteLimits{Queue: 2*size - 1}, q, full, b)
 	e.wantTotals(q, engine.Totals{Sent: 1, SentBytes: size}, size)
-	e.sendWithin(limits, q, ok, b) // a refused message is no duplicate
+	e.sendWithin(limits, q, ok, b) // a rejected message is no duplicate
 	e.sendWithin(limits, dead, ok, e.message("x"), e.message("y"))
 
 	got := e.expect(q, "a b")

@@ -85,13 +85,13 @@ func testConcurrentOnce(t testing.TB, e *env) {
 	e.expect(q, "")
 }
 
-// hold is a time during which a receiver held a message.
+// hold is a time during which a consumer held a message.
 type hold struct {
 	from, to time.Time
 	receives int
 }
 
-// testConcurrentHolders lets deadlines pass under many receivers and checks
+// testConcurrentHolders lets deadlines pass under many consumers and checks
 // that the times during which a message was held never overlap.
 func testConcurrentHolders(t testing.TB, e *env) {
 	const (
@@ -143,7 +143,7 @@ func wantApart(t testing.TB, id engine.MessageID, all []hold) {
 		}
 		byNumber[h.receives] = h
 	}
-	// A receive whose deadline passed before its answer was made may be missing
+	// A receive whose deadline passed before its result was built may be missing
 	// from what was seen: somebody else has acknowledged the message by then.
 	numbers := slices.Sorted(maps.Keys(byNumber))
 	for i := 1; i < len(numbers); i++ {
@@ -359,7 +359,7 @@ func testConcurrentLimit(t testing.TB, e *env) {
 }
 
 // testConcurrentClose closes the store under load: acknowledged sends are
-// stored, and refused ones are not.
+// stored, and rejected ones are not.
 func testConcurrentClose(t testing.TB, e *env) {
 	const workers = 6
 	q := e.create("q")

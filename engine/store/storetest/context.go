@@ -98,7 +98,7 @@ func (e *env) tryEnded(ctx context.Context) {
 	e.wantFate("DeleteQueue", err, findErr != nil)
 }
 
-// wantFate compares the answer of a call with what became of it.
+// wantFate compares the result of a call with what became of it.
 func (e *env) wantFate(call string, err error, done bool) {
 	e.t.Helper()
 	got, err := fateOf(err)

@@ -8,10 +8,10 @@
 //     things is its own affair.
 //   - Time is a [ManualClock]. No test sleeps, so the suite runs as fast as the
 //     store and finds the same faults on a slow machine.
-//   - Spans of time are half open. A message is hidden until just before its
+//   - Spans of time are half open. A message is in flight until just before its
 //     deadline and visible from it on; it is kept until just before its
 //     retention is over and gone from then on.
-//   - Where the contract leaves a choice the suite accepts any answer: the
+//   - Where the contract leaves a choice the suite accepts any result: the
 //     order of messages among those that were returned three times and more,
 //     of groups that became available at one time, of dead letters that came
 //     together, of groups that waited for a key; reports that promise too much, lower bounds that are too low.

@@ -31,7 +31,7 @@ func fairTests() []test {
 	}
 }
 
-// testFairExpired receives a message that stands behind an expired one of its
+// testFairExpired receives a message that is behind an expired one of its
 // group, when the same is true of many groups before it.
 func testFairExpired(_ testing.TB, e *env) {
 	const n = 400

@@ -46,7 +46,7 @@ func (e *env) expectOf(q *engine.Queue, n int, timeout time.Duration, bodies str
 	return e.expectAny(q, n, timeout, bodies)
 }
 
-// expectAny is expectOf where one of several answers is right.
+// expectAny is expectOf where one of several results is right.
 func (e *env) expectAny(q *engine.Queue, n int, timeout time.Duration, allowed ...string) []engine.Delivery {
 	e.t.Helper()
 	got := e.receiveFor(q, n, timeout)

@@ -162,7 +162,7 @@ func testConcurrentRedelivery(t testing.TB, e *env) {
 				continue
 			}
 			for _, d := range r.Messages {
-				// The lock keeps the order of the answers for the check.
+				// The lock keeps the order of the results for the check.
 				mu.Lock()
 				results, err := e.store.Acknowledge(t.Context(), engine.AcknowledgeParams{
 					Queue: q.ID, Refs: []engine.Ref{d.Ref}, RefuseExpired: true,

@@ -23,7 +23,7 @@ func (e *env) setHold(q *engine.Queue, on bool) {
 	e.update(q, func(q *engine.Queue) { q.OnHold = on })
 }
 
-// wantHeld wants a receive to give no reason to look again.
+// wantHeld wants a receive to give no reason to retry.
 func (e *env) wantHeld(p engine.ReceiveParams) {
 	e.t.Helper()
 	e.log.take()

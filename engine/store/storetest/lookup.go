@@ -62,7 +62,7 @@ func testNamespaceLimit(t testing.TB, e *env) {
 	e.create("b", one)
 }
 
-// Refusals say how much is left of a cooldown, and of the time that a message may be held.
+// Rejections say how much is left of a cooldown, and of the time that a message may be held.
 func testTimeLeft(t testing.TB, e *env) {
 	q := e.create("q")
 	e.delete(e.create("gone"))

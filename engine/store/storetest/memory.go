@@ -7,7 +7,7 @@ import (
 	"queues/engine"
 )
 
-// receiver has a memory budget, and counts what it was asked for.
+// consumer has a memory budget, and counts what it was asked for.
 type receiver struct{ has, asked int64 }
 
 func (r *receiver) Take(bytes int64) bool {
@@ -21,7 +21,7 @@ func (r *receiver) Take(bytes int64) bool {
 
 func (*receiver) Waiting(bool) {}
 
-// Messages that do not fit the receiver's memory stay unreceived.
+// Messages that do not fit the consumer's memory stay unreceived.
 func testReceiveMemory(t testing.TB, e *env) {
 	const (
 		n    = 13

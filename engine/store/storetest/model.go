@@ -168,7 +168,7 @@ func fail(code engine.Code, text string) error {
 	return &engine.Error{Code: code, Text: text}
 }
 
-// begin returns the time of a call, or the error that refuses it. The lock must
+// begin returns the time of a call, or the error that rejects it. The lock must
 // be held.
 func (m *Model) begin(ctx context.Context) (time.Time, error) {
 	if m.closed {
@@ -279,7 +279,7 @@ func (m *Model) settled(q *modelQueue, now time.Time) engine.Report {
 	return engine.Report{Queue: q.ID, Ready: ready}
 }
 
-// next returns the earliest time at which a hidden message of the queue falls
+// next returns the earliest time at which an in-flight or delayed message falls
 // due, zero for none.
 func (q *modelQueue) next(now time.Time) time.Time {
 	var at time.Time

@@ -139,7 +139,7 @@ func (m *Model) relay(q *modelQueue, now time.Time) {
 }
 
 // inLine returns the messages that can be received in the order of the line: of
-// each group the visible ones before the first hidden one.
+// each group the visible ones before the first that is in flight or delayed.
 func (q *modelQueue) inLine(rank func(*modelMessage) int, now time.Time) []*modelMessage {
 	var waiting [][]*modelMessage
 	for _, run := range q.runs(now) {

@@ -109,7 +109,7 @@ func (q *modelQueue) movable(last uint64, now time.Time) []*modelMessage {
 	return all
 }
 
-// leading drops the messages behind a hidden one of their group on a FIFO
+// leading drops the messages behind an invisible one of their group on a FIFO
 // queue: a message moves only when it is the first of its group by then.
 func (q *modelQueue) leading(all []*modelMessage, now time.Time) []*modelMessage {
 	if q.Kind != engine.FIFO {

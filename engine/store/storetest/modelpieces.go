@@ -29,10 +29,10 @@ func (b *modelBody) end(taken bool) {
 	b.taken = taken
 }
 
-// inlineSize returns the size of a message without its pieces.
+// inlineSize returns the size of a message without its chunks.
 func inlineSize(m *engine.Message) int { return m.Size() - m.BodySize() + len(m.Body) }
 
-// PutChunk adds a piece to an upload.
+// PutChunk adds a chunk to an upload.
 func (m *Model) PutChunk(ctx context.Context, p engine.PutChunkParams) error {
 	m.world.mu.Lock()
 	defer m.world.mu.Unlock()
@@ -71,7 +71,7 @@ func (w *world) uploading(q *modelQueue, now time.Time) (queue, account int64) {
 	return queue, account
 }
 
-// checkUploads refuses a send unless each large body has a whole upload of its own.
+// checkUploads rejects a send unless each large body has a complete upload of its own.
 func (w *world) checkUploads(q *modelQueue, messages []engine.NewMessage, now time.Time) error {
 	var seen []*modelBody
 	for i := range messages {
@@ -128,7 +128,7 @@ func (m *Model) Received(ctx context.Context, queue engine.QueueID, ref engine.R
 	return copyMessage(msg.Message), nil
 }
 
-// sweepBodies removes the pieces that belong to no message and no live upload. It returns
+// sweepBodies removes the chunks that belong to no message and no live upload. It returns
 // when the next upload times out.
 func (w *world) sweepBodies(now time.Time) (next time.Time) {
 	owned := make(map[engine.BodyID]bool)

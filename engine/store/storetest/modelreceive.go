@@ -19,7 +19,7 @@ const (
 	maxDeadLetters = 100
 )
 
-// Receive claims messages, if the receiver has memory for them.
+// Receive claims messages, if the consumer has memory for them.
 func (m *Model) Receive(ctx context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {
 	r, err := m.receive(ctx, p)
 	if err != nil || p.Receiver == nil || len(r.Messages) == 0 {

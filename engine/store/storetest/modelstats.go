@@ -67,7 +67,7 @@ func (w *world) change(queue engine.QueueID) {
 	w.waiting = nil
 }
 
-// room refuses a send that would exceed its limits.
+// room rejects a send that would exceed its limits.
 func (w *world) room(q *modelQueue, p engine.SendParams) error {
 	if p.Limits == (engine.ByteLimits{}) {
 		return nil
@@ -89,7 +89,7 @@ func (w *world) accountBytes(q *modelQueue) (account int64) {
 	return account
 }
 
-// Stats returns the figures of queues.
+// Stats returns the statistics of queues.
 func (m *Model) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsResult, error) {
 	m.world.mu.Lock()
 	defer m.world.mu.Unlock()
@@ -121,7 +121,7 @@ func (m *Model) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsRe
 	return res, nil
 }
 
-// figures returns a copy of the queue's figures.
+// figures returns a copy of the queue's statistics.
 func (q *modelQueue) figures(minutes bool, now time.Time) engine.QueueStats {
 	s := q.stats
 	s.Queue = copyQueue(q.Queue)

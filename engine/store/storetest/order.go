@@ -106,7 +106,7 @@ var giveBack = map[string]func(e *env, q *engine.Queue, held []engine.Delivery){
 	"TimeoutZero": nil,
 }
 
-// take receives n messages and gives them back in one of the ways.
+// take receives n messages and releases them in one of the ways.
 func (e *env) take(q *engine.Queue, n int, back func(*env, *engine.Queue, []engine.Delivery)) string {
 	e.t.Helper()
 	if back == nil {

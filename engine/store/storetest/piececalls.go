@@ -14,7 +14,7 @@ import (
 
 const bodyGone = int(engine.BodyGone)
 
-// newBody describes a large body of that many pieces.
+// newBody describes a large body of that many chunks.
 func newBody(pieces int) *engine.LargeBody {
 	return &engine.LargeBody{
 		ID: engine.BodyID(uuid.New()), Bytes: int64(pieces)*engine.ChunkBytes - 7, Text: true,
@@ -22,7 +22,7 @@ func newBody(pieces int) *engine.LargeBody {
 	}
 }
 
-// pieceOf returns the data of a piece. It is short, since stores do not check lengths.
+// pieceOf returns the data of a chunk. It is short, since stores do not check lengths.
 func pieceOf(body *engine.LargeBody, index int) []byte {
 	return fmt.Appendf(nil, "\x00\xff%s/%d", body.ID[:], index)
 }
@@ -54,7 +54,7 @@ func (e *env) putPiece(q *engine.Queue, body *engine.LargeBody, index, want int)
 	}
 }
 
-// upload puts all pieces of a new body.
+// upload puts all chunks of a new body.
 func (e *env) upload(q *engine.Queue, pieces int) *engine.LargeBody {
 	e.t.Helper()
 	body := newBody(pieces)
@@ -70,7 +70,7 @@ func (e *env) sendBody(q *engine.Queue, name string, body *engine.LargeBody, wan
 	e.sendWithin(engine.ByteLimits{}, q, want, withBody(grouped(name), body))
 }
 
-// sendLarge uploads a body of two pieces and sends it.
+// sendLarge uploads a body of two chunks and sends it.
 func (e kindEnv) sendLarge(q *engine.Queue, name string) (engine.NewMessage, engine.Sent) {
 	e.t.Helper()
 	n := withBody(e.message(name), e.upload(q, 2))
@@ -82,7 +82,7 @@ func (e *env) dropUpload(body *engine.LargeBody) {
 	e.wantOutcome("DropUpload", e.store.DropUpload(e.t.Context(), body.ID), ok)
 }
 
-// wantWhole wants a body to have exactly its pieces, also after all sweeping.
+// wantWhole wants a body to have exactly its chunks, also after all sweeping.
 func (e *env) wantWhole(body *engine.LargeBody) {
 	e.t.Helper()
 	e.drain()
@@ -98,7 +98,7 @@ func (e *env) wantWhole(body *engine.LargeBody) {
 	e.wantCode("Piece after the last", err, engine.BodyGone)
 }
 
-// wantSwept wants sweeping to leave no piece of the bodies.
+// wantSwept wants sweeping to leave no chunk of the bodies.
 func (e *env) wantSwept(bodies ...*engine.LargeBody) {
 	e.t.Helper()
 	e.drain()

@@ -132,7 +132,7 @@ func testReceiveMoreZero(t testing.TB, e *env) {
 }
 
 // wantNextDue receives and wants nothing, and a next due time that a waiting
-// receiver can rely on: not behind the true one, and not so early that it would
+// consumer can rely on: not behind the true one, and not so early that it would
 // try again at once.
 func (e *env) wantNextDue(q *engine.Queue, in time.Duration) {
 	e.t.Helper()

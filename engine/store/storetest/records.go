@@ -239,7 +239,7 @@ func testLeaseHolder(t testing.TB, e *env) {
 		{"n", "a", time.Minute, true},
 		{"n", "b", time.Minute, false},
 		{"other", "b", time.Minute, true},
-		{"n", "b", 0, false}, // not b's to give back
+		{"n", "b", 0, false}, // not b's to release
 		{"n", "b", time.Minute, false},
 		{"n", "a", time.Minute, true},
 		{"n", "a", 0, false},
@@ -304,7 +304,7 @@ func testNodeReports(t testing.TB, e *env) {
 	}()
 	expect := func(what string, holds func(engine.Report) bool) {
 		t.Helper()
-		limit := time.NewTimer(30 * time.Second) //nolint:forbidigo // news of other nodes travels in real time
+		limit := time.NewTimer(30 * time.Second) //nolint:forbidigo // notifications from other nodes travel in real time
 		defer limit.Stop()
 		for {
 			select {

@@ -156,7 +156,7 @@ func testRedriveTen(t testing.TB, e *env) {
 	}
 }
 
-// testRedriveTenRace is the same with many receivers at once.
+// testRedriveTenRace is the same with many consumers at once.
 func testRedriveTenRace(t testing.TB, e *env) {
 	for _, kind := range kinds {
 		q, dead := e.ten(kind)

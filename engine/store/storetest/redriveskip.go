@@ -83,7 +83,7 @@ func (s *skipWalk) setLimit(n int) {
 }
 
 // gone reports whether a message has moved. It probes with a change that is
-// refused if the message is still there.
+// rejected if the message is still there.
 func (s *skipWalk) gone(m *skipMessage) bool {
 	s.e.t.Helper()
 	if !m.mayBeGone || m.ref == "" {
@@ -115,7 +115,7 @@ func (s *skipWalk) send(n int) {
 	s.e.sendAll(s.q, messages...)
 }
 
-// spent is true for a message that has to move instead of being received.
+// spent is true for a message over its receive limit, which must move instead of being received.
 func (s *skipWalk) spent(m *skipMessage) bool { return s.limit > 0 && m.receives >= s.limit }
 
 // receive returns what it has received.
@@ -149,7 +149,7 @@ func (s *skipWalk) receive(n int, timeout time.Duration) (received []*skipMessag
 	return received
 }
 
-// look receives everything and gives it back.
+// look receives everything and releases it.
 func (s *skipWalk) look() {
 	s.e.t.Helper()
 	s.release(s.receive(2*skipGroups, time.Hour)...)

@@ -144,7 +144,7 @@ func Run(t *testing.T, h Harness) {
 	})
 }
 
-// Walk runs only the walk of one seed: random calls, whose answers it compares with a model's.
+// Walk runs only the walk of one seed: random calls, whose results it compares with a model's.
 // The flag that names a seed overrides it.
 func Walk(t *testing.T, h Harness, seed uint64) {
 	steps := *walkSteps

@@ -64,7 +64,7 @@ func (e *env) statsOf(p engine.StatsParams) engine.StatsResult {
 	return r
 }
 
-// stats returns the figures of a queue, with its minutes.
+// stats returns the statistics of a queue, with its minutes.
 func (e *env) stats(q *engine.Queue) engine.QueueStats {
 	e.t.Helper()
 	r := e.statsOf(engine.StatsParams{Queue: q.ID, Minutes: true})

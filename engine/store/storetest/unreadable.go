@@ -129,7 +129,7 @@ func testUnreadableKeys(t testing.TB, e kindEnv) {
 	e.expectWithout(q, "b d e", 1)
 }
 
-// testUnreadableHidden: a hidden message is nothing that a receive passes by.
+// testUnreadableHidden: a receive does not count an invisible message as skipped.
 func testUnreadableHidden(t testing.TB, e kindEnv) {
 	q := e.create("q", e.kind, withDelay(time.Minute))
 	e.sendKeyed(q, "a:7")
@@ -145,7 +145,7 @@ func testUnreadableHidden(t testing.TB, e kindEnv) {
 		e.clock.Advance(time.Minute)
 		e.wantPassedBy(q, 7, 7)
 	}
-	// Its last receiver may still hide it and delete it.
+	// Its last consumer may still change its visibility and delete it.
 	e.change(q, engine.StaleFails, time.Minute, []engine.Ref{d.Ref}, ok)
 	e.wantPassedBy(q, 0, 7)
 	e.expectWithout(q, "")

@@ -7,10 +7,10 @@ import (
 	"queues/engine"
 )
 
-// twoPieces is a limit that takes two whole pieces and a little more.
+// twoPieces is a limit that takes two full chunks and a little more.
 const twoPieces = 5 * engine.ChunkBytes / 2
 
-// putWithin puts a whole piece under limits, and wants an outcome.
+// putWithin puts a full chunk under limits, and wants an outcome.
 func (e *env) putWithin(limits engine.ByteLimits, q *engine.Queue, body *engine.LargeBody, index, want int) {
 	e.t.Helper()
 	p := engine.PutChunkParams{Queue: q.ID, Body: body.ID, Index: index, Data: make([]byte, engine.ChunkBytes), Limits: limits}

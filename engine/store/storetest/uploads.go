@@ -169,7 +169,7 @@ func testUploadDuplicate(t testing.TB, e *env) {
 	e.sendBody(q, "b", second, bodyGone)
 	e.sendBody(q, "c", third, bodyGone)
 	e.wantSwept(second, third)
-	// A sender that repeats its call may get either answer, but harms nothing.
+	// A sender that repeats its call may get either result, but harms nothing.
 	_, _ = e.store.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{withBody(withDedup("a1", "x"), first)}})
 	e.expectBody(q, "a1", first)
 }

@@ -26,7 +26,7 @@ func walkSeeds() []uint64 {
 }
 
 // walk makes random calls to a store and the same calls to a model, under one
-// clock, and compares every answer.
+// clock, and compares every result.
 type walk struct {
 	t      testing.TB
 	e      *env

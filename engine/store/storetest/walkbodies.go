@@ -11,7 +11,7 @@ type walkUpload struct {
 	*engine.LargeBody
 	number int
 	queue  *walkQueue
-	// next is how many pieces both stores have taken.
+	// next is how many chunks both stores have taken.
 	next int
 }
 
@@ -44,7 +44,7 @@ func (w *walk) upload() {
 	case w.chance(4):
 	default:
 		if b := w.model.world.bodies[u.ID]; !b.alive(u.queue.model, w.e.clock.Now()) || u.next < u.Chunks() {
-			// Whether a duplicate without its upload is refused is open.
+			// Whether a duplicate without its upload is rejected is open.
 			n.Dedup = n.Body
 			n.OtherDedup = ""
 		}
@@ -54,7 +54,7 @@ func (w *walk) upload() {
 	}
 }
 
-// putPiece reports whether both stores took the piece.
+// putPiece reports whether both stores took the chunk.
 func (w *walk) putPiece(u *walkUpload, index int) bool {
 	w.t.Helper()
 	w.note("PutChunk %v, body%d, %d of %d", u.queue, u.number, index, u.Chunks())
@@ -79,7 +79,7 @@ func (w *walk) readBody() {
 	}
 }
 
-// checkBodies sweeps both stores and compares the pieces that are left.
+// checkBodies sweeps both stores and compares the chunks that are left.
 func (w *walk) checkBodies(uploads ...*walkUpload) {
 	w.t.Helper()
 	w.e.drain()

@@ -106,8 +106,8 @@ func (w *walk) crowd() {
 	}
 }
 
-// released reports whether a message of a FIFO queue was received and given back
-// as if it had not been. Whether a longer delay hides it again is open.
+// released reports whether a message of a FIFO queue was received and released
+// as if it had not been. Whether a longer delay delays it again is open.
 func (w *walk) released(q *walkQueue) bool {
 	mq := w.model.world.queues[q.model]
 	if mq == nil || mq.Kind != engine.FIFO {

@@ -6,7 +6,7 @@ import (
 	"queues/engine"
 )
 
-// loseKeys changes what receives cannot read. Whoever waits looks again, as the layer
+// loseKeys changes what receives cannot read. Waiting receives try again, as the layer
 // that encrypts sees to.
 func (w *walk) loseKeys() {
 	w.lost = pick(w, nil, nil, nil, []engine.KeyID{1}, []engine.KeyID{2, 3}, []engine.KeyID{1, 2})

@@ -257,7 +257,7 @@ func (w *walk) deliveries(q *walkQueue) []walkHandle {
 	return handles
 }
 
-// rule chooses a stale rule and whether expired deliveries are refused.
+// rule chooses a stale rule and whether expired deliveries are rejected.
 func (w *walk) rule() (engine.StaleRule, bool) {
 	rule := pick(w, engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs)
 	return rule, rule != engine.StaleFailsInFlight && w.chance(3)

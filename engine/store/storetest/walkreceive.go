@@ -85,7 +85,7 @@ func (w *walk) follow(q *walkQueue, got []engine.Delivery) {
 }
 
 // deadLettered asks the store which dead letters it has moved, since the contract
-// leaves their order open. It probes with a change that is refused for every
+// leaves their order open. It probes with a change that is rejected for every
 // message still there.
 func (w *walk) deadLettered(q *walkQueue) map[uint64]bool {
 	gone := make(map[uint64]bool)

@@ -5,7 +5,7 @@ import "queues/engine"
 // followEvery is how many steps of a walk lie between two partial results.
 const followEvery = 100
 
-// checkStats compares the figures of a queue that both stores have just counted.
+// checkStats compares the statistics of a queue that both stores have just counted.
 func (w *walk) checkStats(q *walkQueue) {
 	w.t.Helper()
 	model := w.model.world.queues[q.model]
