@@ -25,3 +25,89 @@ func TestTargetCannotBeLookedUp(t *testing.T) {
 		t.Errorf("got %v, want what the store says", err)
 	}
 }
+
+// racingStore lets another call come between the engine's check and its change. Each hook
+// runs once, after the store has answered.
+type racingStore struct {
+	engine.Store
+	afterListSources func()
+	// afterFind runs when the queue "dead" was looked up.
+	afterFind func()
+}
+
+func (s *racingStore) wrap(model engine.Store) engine.Store {
+	s.Store = model
+	return s
+}
+
+func (s *racingStore) ListSources(ctx context.Context, p engine.ListSourcesParams) (engine.ListQueuesResult, error) {
+	defer runOnce(&s.afterListSources)
+	return s.Store.ListSources(ctx, p)
+}
+
+func (s *racingStore) FindQueue(ctx context.Context, name engine.QueueName) (*engine.Queue, error) {
+	if name.Name == "dead" {
+		defer runOnce(&s.afterFind)
+	}
+	return s.Store.FindQueue(ctx, name)
+}
+
+func runOnce(hook *func()) {
+	if run := *hook; run != nil {
+		*hook = nil
+		run()
+	}
+}
+
+func TestDeleteUnusedKeepsAQueueThatJustBecameATarget(t *testing.T) {
+	t.Parallel()
+	var store racingStore
+	inWrappedBubble(t, engine.Options{}, store.wrap, func(t *testing.T, b *bubble) {
+		store.afterListSources = func() {
+			b.createAs("source", engine.Standard, engine.Settings{Redrive: &engine.Redrive{Target: b.queue, MaxReceives: 1}})
+		}
+		sources, err := b.to(engine.ActionDelete).DeleteUnused(t.Context())
+		if err != nil || len(sources) != 1 {
+			t.Errorf("got %v, %v; want the new source", sources, err)
+		}
+		if _, err := store.FindQueue(t.Context(), b.queue); err != nil {
+			t.Errorf("the target is gone: %v", err)
+		}
+	})
+}
+
+func TestRedriveIsRefusedIfItsTargetWasJustDeleted(t *testing.T) {
+	t.Parallel()
+	for name, setRedrive := range map[string]func(*bubble, *engine.Redrive) error{
+		"Create": func(b *bubble, r *engine.Redrive) error {
+			settings := b.to(engine.ActionInspect).Settings
+			settings.Redrive = r
+			source := engine.QueueName{Namespace: b.queue.Namespace, Name: "source"}
+			_, err := b.CreateQueue(b.t.Context(), who, engine.CreateQueueParams{Name: source, Settings: settings})
+			return err
+		},
+		"Update": func(b *bubble, r *engine.Redrive) error {
+			return b.to(engine.ActionConfigure).Update(b.t.Context(), true, func(q *engine.Queue) error {
+				q.Redrive = r
+				return nil
+			})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var store racingStore
+			inWrappedBubble(t, engine.Options{}, store.wrap, func(t *testing.T, b *bubble) {
+				dead, err := b.Open(t.Context(), who, engine.ActionDelete, b.create("dead"))
+				if err != nil {
+					t.Fatal(err)
+				}
+				store.afterFind = func() {
+					if err := dead.Delete(t.Context()); err != nil {
+						t.Error(err)
+					}
+				}
+				wantCode(t, name, setRedrive(b, &engine.Redrive{Target: dead.Name, MaxReceives: 1}), engine.NoTarget)
+			})
+		})
+	}
+}

@@ -116,6 +116,26 @@ func TestStalledBodiesAreEvicted(t *testing.T) {
 	}
 }
 
+// A body with a signature may be larger than an eighth of the memory, but only one at a time.
+func TestOnlyOneUnverifiedBodyExceedsTheShare(t *testing.T) {
+	const size = 2 * mebibyte
+	// There is room for a new body beside an evicted one that has not yet freed its memory.
+	withKeyedServer(t, gateway.Limits{MaxMemory: 7 * size}, func(t *testing.T, s keyedServer) {
+		stalled := strings.TrimSuffix(receiveOfSize(size, "a wrong secret"), "}")
+		for range 4 {
+			go io.WriteString(s.dial(), stalled)
+			time.Sleep(time.Second)
+			synctest.Wait()
+			if got := s.Reserved(); got != size {
+				t.Errorf("stalled bodies hold %d bytes, want the %d of one", got, size)
+			}
+		}
+		if got := statusOf(s.dial(), receiveOfSize(100, knownSecret)); got != http.StatusOK {
+			t.Errorf("a valid call: got %d, want 200", got)
+		}
+	})
+}
+
 // Honest uploads may together hold more than an eighth. They do not evict each other, and
 // leave unsigned calls their share.
 func TestVerifiedBodiesLeaveTheShare(t *testing.T) {

@@ -126,6 +126,15 @@ func (u *subscriber) resume(s *testServer) {
 	u.awaitCounts(s, 0)
 }
 
+// wantDelivering checks that the subscription is active, and delivers a new message.
+func (u *subscriber) wantDelivering(s *testServer) {
+	u.t.Helper()
+	u.wantState(s, "active")
+	u.send(s, "new")
+	close(u.hold("new"))
+	u.awaitCounts(s, 0)
+}
+
 func TestSubscriptionSurvivesAKill(t *testing.T) {
 	t.Parallel()
 	args := serveArgs(t.TempDir())
@@ -133,7 +142,10 @@ func TestSubscriptionSurvivesAKill(t *testing.T) {
 	u := newSubscriber(t, p.testServer())
 	u.pause(p.testServer())
 	p.Kill()
-	u.resume(startBinary(t, args...).testServer())
+	p = startBinary(t, args...)
+	u.resume(p.testServer())
+	p.Kill()
+	u.wantDelivering(startBinary(t, args...).testServer())
 }
 
 func TestBackupKeepsSubscriptions(t *testing.T) {

@@ -2,6 +2,7 @@ package consumer_test
 
 import (
 	"context"
+	"math"
 	"testing"
 	"time"
 
@@ -70,12 +71,18 @@ func TestBackoff(t *testing.T) {
 	run(t, setup{}, func(r *rig) {
 		r.consume(consumer.Settings{RetryDelay: new(10 * time.Second), Backoff: true, MaxRetryDelay: time.Minute}, byBody{"a": retry}.answer)
 		r.send("a")
+		jittered := false
 		for _, want := range []float64{10, 20, 40, 60, 60} {
 			wait := time.Until(r.peek("q")[0].Until)
 			if got := wait.Seconds(); got < 0.79*want || got > min(1.21*want, 60) {
 				t.Errorf("the retry comes after %v, want about %v s", wait, want)
 			}
+			// By chance the first three waits are all this close once in eight billion runs.
+			jittered = jittered || math.Abs(wait.Seconds()-want) > 0.002
 			pass(wait + time.Millisecond)
+		}
+		if !jittered {
+			t.Error("the waits have no jitter")
 		}
 	})
 }

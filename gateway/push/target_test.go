@@ -196,6 +196,9 @@ func TestBrokenEndpoints(t *testing.T) {
 		{"HTTP/1.1 200 OK\r\nA: " + strings.Repeat("hush", maxHeaderBytes) + "\r\n\r\n", consumer.Crashed, "no complete response"},
 		{"HTTP/1.1 307 hush\r\nLocation: /hush\r\n\r\n", consumer.Failed, "redirects"},
 		{"HTTP/1.1 101 hush\r\nConnection: upgrade\r\nUpgrade: x\r\n\r\n", consumer.Failed, "101"},
+		{"HTTP/1.1 500 Error\r\n\r\nhush", consumer.Failed, "500"},
+		{"HTTP/1.1 200 OK\r\n\r\n" + `{"results":[{"messageId":"hush","outcome":"ack"}]}`, consumer.Failed, "results[0]"},
+		{"HTTP/1.1 200 OK\r\n\r\n" + `{"batchItemFailures":[{"itemIdentifier":"hush"}]}`, consumer.Failed, "batchItemFailures[0]"},
 	} {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			io.Copy(io.Discard, r.Body)

@@ -94,6 +94,12 @@ func TestStaleHandleChangesNothing(t *testing.T) {
 	e.call("POST", liveVisibility, release).fails(409, "receipt_handle_stale")
 	e.call("POST", liveAcknowledge, `{"receiptHandle":`+old+`}`).fails(409, "receipt_handle_stale")
 	e.call("GET", q+"/counts", "").want(200, "inFlight", 1)
+
+	// Unlike in SQS, the handle stays stale when no receive holds the message.
+	e.clock.Advance(time.Hour)
+	e.call("GET", q+"/counts", "").want(200, "visible", 1)
+	e.call("POST", liveAcknowledge, `{"receiptHandle":`+old+`}`).fails(409, "receipt_handle_stale")
+	e.call("GET", q+"/counts", "").want(200, "visible", 1)
 }
 
 type brokenWriter struct{ http.ResponseWriter }

@@ -38,6 +38,16 @@ func TestBodyOfOneMiB(t *testing.T) {
 	}
 }
 
+func TestSearchSaysWhatItSkipped(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.call("CreateQueue", "", request.Args{"QueueName": "large", "tags": request.Args{"queues:max-size": "2097152"}})
+	s.send("large", "a small needle")
+	var sent any
+	s.admin("POST", "/queues/large/messages.bytes", strings.Repeat("x", 1<<20)+"needle", &sent)
+	p := open(t, s.console, "/q/large?find=needle")
+	p.see("a small needle", "1 body was not searched")
+}
+
 func TestBodiesInXMLAndBase64(t *testing.T) {
 	s := start(t, t.TempDir())
 	s.create("jobs")

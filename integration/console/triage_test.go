@@ -4,6 +4,8 @@ package console
 
 import (
 	"errors"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -120,5 +122,30 @@ func TestPurgeNeedsTheName(t *testing.T) {
 	s.awaitCount("jobs", 0)
 	if file := p.saved(); strings.Count(file, "\n") != 3 || !strings.Contains(file, `"three"`) {
 		t.Errorf("saved %q, want the three messages", file)
+	}
+}
+
+func TestPurgeKeepsWhatItCannotSave(t *testing.T) {
+	keys := "--encryption-keys=" + filepath.Join(t.TempDir(), "encryption.yaml")
+	changeKey := func(verb string) {
+		t.Helper()
+		if out, err := exec.CommandContext(t.Context(), *binary, "encryption", verb, "own", keys).CombinedOutput(); err != nil {
+			t.Fatalf("encryption %s: %v: %s", verb, err, out)
+		}
+	}
+	changeKey("new")
+	s := start(t, t.TempDir(), keys)
+	s.create("jobs", "KmsMasterKeyId", "own")
+	s.send("jobs", "one", "two", "three")
+	changeKey("disable")
+	s.restart(keys)
+
+	p := open(t, s.console, "/q/jobs")
+	p.click("button", "Purge")
+	p.fill("textbox", "Type jobs to confirm", "jobs")
+	p.click("button", "Delete 3")
+	p.see(`Message \d+ cannot be decrypted`)
+	if n := s.count("jobs"); n != 3 {
+		t.Errorf("%d messages are left, want 3", n)
 	}
 }

@@ -199,3 +199,35 @@ func TestFunctionGetsTheRegionOfItsQueueAndCredentials(t *testing.T) {
 		})
 	}
 }
+
+func TestFunctionGetsTheDocumentedEnvironment(t *testing.T) {
+	t.Setenv("TZ", "") // restores the developer's own, which would override the default
+	os.Unsetenv("TZ")
+	folder, err := os.Getwd()
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := newFixture(t, server.Config{}, "jobs")
+	h := newHandler(t)
+	w.send("jobs", "a")
+	p := w.function(h, "jobs --grace 0s")
+	env := h.next().URL.Query()
+	for name, want := range map[string]string{
+		"AWS_LAMBDA_FUNCTION_NAME":        "jobs",
+		"AWS_LAMBDA_FUNCTION_VERSION":     "$LATEST",
+		"AWS_LAMBDA_FUNCTION_MEMORY_SIZE": "512",
+		"AWS_LAMBDA_INITIALIZATION_TYPE":  "on-demand",
+		"AWS_LAMBDA_LOG_GROUP_NAME":       "/aws/lambda/jobs",
+		"AWS_LAMBDA_LOG_STREAM_NAME":      "[$LATEST]local",
+		"AWS_XRAY_CONTEXT_MISSING":        "LOG_ERROR",
+		"TZ":                              ":UTC",
+		"LAMBDA_TASK_ROOT":                folder,
+		"AWS_SECRET_ACCESS_KEY":           "test",
+		"AWS_SESSION_TOKEN":               "test",
+	} {
+		if got := env.Get(name); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+	p.stop()
+}

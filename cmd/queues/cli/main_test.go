@@ -47,7 +47,11 @@ func beAFunction(handler string) {
 		return r, bytes.NewReader(body)
 	}
 	about := url.Values{"pid": {strconv.Itoa(os.Getpid())}}
-	for name := range strings.FieldsSeq("AWS_LAMBDA_FUNCTION_NAME AWS_REGION AWS_DEFAULT_REGION AWS_ACCESS_KEY_ID QUEUES_TOKEN MINE") {
+	const reported = `AWS_LAMBDA_FUNCTION_NAME AWS_LAMBDA_FUNCTION_VERSION AWS_LAMBDA_FUNCTION_MEMORY_SIZE
+		AWS_LAMBDA_INITIALIZATION_TYPE AWS_LAMBDA_LOG_GROUP_NAME AWS_LAMBDA_LOG_STREAM_NAME AWS_XRAY_CONTEXT_MISSING
+		TZ LAMBDA_TASK_ROOT AWS_REGION AWS_DEFAULT_REGION AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN
+		QUEUES_TOKEN MINE`
+	for name := range strings.FieldsSeq(reported) {
 		about.Set(name, os.Getenv(name))
 	}
 	fmt.Println("a line of the function's log")

@@ -36,6 +36,13 @@ func TestPurge(t *testing.T) {
 	if len(files) != 1 {
 		t.Fatalf("got the files %v, want one", files)
 	}
+	info, err := os.Stat(files[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := info.Mode().Perm(); got != 0o600 {
+		t.Errorf("the file has the mode %#o, want 0600", got)
+	}
 	w.run(piped(""), "purge jobs --confirm jobs", "--save", files[0]).ends(1, "file exists")
 	if got, err := os.ReadFile(files[0]); err != nil || !strings.Contains(string(got), `"body":"precious"`) {
 		t.Errorf("saved %s, %v; want the first message", got, err)

@@ -108,6 +108,27 @@ func TestPostgresRenewPausesSubscriptions(t *testing.T) {
 	wantExit(t, exitOK, `"resumed":0`, "resume", "--restored", "--admin", r.AdminAddr())
 }
 
+func TestPostgresDamagedQueueHidesNoOther(t *testing.T) {
+	t.Parallel()
+	d := Database{Store: pgtest.URL(t), StoreSchema: pgtest.Schema(t)}
+	r := run(t, nodeOf(d))
+	for _, name := range []string{"bad", "good"} {
+		r.want(t, "CreateQueue", fmt.Sprintf(`{"QueueName":%q}`, name), http.StatusOK, name)
+		r.want(t, "SendMessage", fmt.Sprintf(`{"QueueUrl":%q,"MessageBody":"hello"}`, name), http.StatusOK, "MessageId")
+	}
+	if err := r.end(t); err != nil {
+		t.Fatal(err)
+	}
+	const damage = "update %s.state set data = '' where queue = (select number from %[1]s.queue where name = 'bad')"
+	pgtest.Exec(t, d.Store, fmt.Sprintf(damage, d.StoreSchema))
+
+	r = run(t, nodeOf(d))
+	r.wantPage(t, "/api/queues", http.StatusOK, `"name":"good"`)
+	r.wantPage(t, "/api/queues", http.StatusOK, `"code":"damaged"`)
+	r.wantPage(t, "/metrics", http.StatusOK, `queues_messages_visible{account="000000000000",queue="good",region="us-east-1"} 1`)
+	wantExit(t, exitFailed, "the others are sound: delete the queues below", d.args("check")...)
+}
+
 func TestPostgresComesLateAndGoes(t *testing.T) {
 	t.Parallel()
 	db, err := pgtest.NewServer(t.Context(), pgtest.ServerOptions{Settings: []string{"fsync = off"}})

@@ -71,6 +71,8 @@ func TestSessionCookie(t *testing.T) {
 func TestWhoMayUseASession(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
+	const listed = "https://app.example.com"
+	c.AllowOrigin = []string{listed}
 	var operator, other string
 	c.Keys, operator, other = keysFor(t)
 	r := run(t, c)
@@ -89,6 +91,8 @@ func TestWhoMayUseASession(t *testing.T) {
 		"AddressBar":       {"GET /counts", []string{site, "none"}, 200},
 		"Prefetch":         {"GET /counts", []string{site, "none", "Sec-Purpose", "prefetch"}, 403},
 		"OtherSite":        {"GET /counts", []string{site, "cross-site"}, 403},
+		"ListedOrigin":     {"GET /api/queues", []string{site, "cross-site", "Origin", listed}, 403},
+		"ListedWithToken":  {"GET /api/queues", []string{site, "cross-site", "Origin", listed, "Authorization", "Bearer " + operator}, 403},
 		"OtherPort":        {"GET /counts", []string{site, "same-site"}, 403},
 		"PlainOwnPage":     {"GET /counts", []string{"Referer", "http://queues.example:9325/q/jobs"}, 200},
 		"PlainOwnOrigin":   {"GET /counts", []string{"Origin", "http://queues.example:9325"}, 200},

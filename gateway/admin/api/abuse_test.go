@@ -87,19 +87,24 @@ func TestExportEndsWithItsToken(t *testing.T) {
 
 func TestLargeBodyEndsWithItsToken(t *testing.T) {
 	t.Parallel()
-	for name, path := range map[string]string{"Export": "messages.jsonl", "Download": "messages/1/body"} {
+	for name, c := range map[string]struct{ path, then string }{
+		"ExportRemoved":   {path: "messages.jsonl", then: "removed"},
+		"ExportDenied":    {path: "messages.jsonl", then: "may+sqs:*"},
+		"DownloadRemoved": {path: "messages/1/body", then: "removed"},
+		"DownloadDenied":  {path: "messages/1/body", then: "may+sqs:*"},
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			e, token := changingToken(t)
 			e.create("large", roomy)
 			e.send("large", strings.Repeat("x", engine.ChunkBytes)+"secret")
-			client := watchedClient{ResponseRecorder: httptest.NewRecorder(), read: func() { token.Store("removed") }}
+			client := watchedClient{ResponseRecorder: httptest.NewRecorder(), read: func() { token.Store(c.then) }}
 			defer func() {
 				if cut := recover(); cut != any(http.ErrAbortHandler) || strings.Contains(client.Body.String(), "secret") {
 					t.Errorf("the body went on; it ended with %v", cut)
 				}
 			}()
-			e.server.ServeHTTP(client, e.as().request("GET", "/api/queues/large/"+path, nil))
+			e.server.ServeHTTP(client, e.as().request("GET", "/api/queues/large/"+c.path, nil))
 		})
 	}
 }

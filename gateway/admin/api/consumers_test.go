@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -141,6 +142,31 @@ func TestConsumerNotices(t *testing.T) {
 			})
 		})
 	}
+}
+
+// unreliableTarget fails two batches of three, so its consumer never slows down to probes.
+type unreliableTarget struct{ batches atomic.Int64 }
+
+func (u *unreliableTarget) Reserve(context.Context) (consumer.Slot, error) { return u, nil }
+func (*unreliableTarget) Cancel()                                          {}
+
+func (u *unreliableTarget) Deliver(context.Context, consumer.Batch) consumer.Result {
+	if u.batches.Add(1)%3 == 0 {
+		return consumer.Result{Kind: consumer.Answered}
+	}
+	return consumer.Result{Kind: consumer.Failed}
+}
+
+func TestConsumerThatMostlyFailsHasANotice(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnv(t)
+		e.create("q")
+		e.sendMany("q", 60)
+		e.putFunction("f", "q", &unreliableTarget{}, consumer.Settings{BatchSize: 1, MaxConcurrency: 1, RetryDelay: new(time.Second)})
+		e.letConsume(40 * time.Second)
+		e.get("/api/queues/q").has("consumers.0.state", "active", "consumers.0.notice.code", "failing")
+	})
 }
 
 func TestConsumerNamesItsStoppedGroup(t *testing.T) {
