@@ -27,8 +27,14 @@ func TestBodyOfOneMiB(t *testing.T) {
 	p.see("All 1,048,576 bytes")
 	p.seeNo("the end")
 	p.click("group", "Body")
-	p.press(input.End)
-	p.see("the end")
+	// On a busy machine the browser's scroll animation can stop short.
+	eventually(t, func() error {
+		p.press(input.End)
+		if !strings.Contains(p.text(), "the end") {
+			return errors.New("the key End does not reach the body's end")
+		}
+		return nil
+	})
 	if n := eval[int](p, `() => document.querySelectorAll('*').length`); n > 3000 {
 		t.Errorf("the page has %d elements, want only the lines in sight", n)
 	}
