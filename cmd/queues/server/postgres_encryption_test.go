@@ -33,6 +33,18 @@ func sendMarked(t *testing.T, r *running, queue, mark string) (texts []string) {
 	return []string{mark + "body", mark + "piece", mark + "name", mark + "value", hex.EncodeToString(digest[:])}
 }
 
+// withoutPageHeaders joins the pages of a WAL file, since a text may begin on one and end on
+// the next. The header is PostgreSQL's XLogPageHeaderData.
+func withoutPageHeaders(wal []byte) []byte {
+	const pageBytes = 8192
+	const headerBytes = 24
+	joined := make([]byte, 0, len(wal))
+	for page := range slices.Chunk(wal, pageBytes) {
+		joined = append(joined, page[min(headerBytes, len(page)):]...)
+	}
+	return joined
+}
+
 func TestPostgresKeepsNoPlainText(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
@@ -101,6 +113,9 @@ func TestPostgresKeepsNoPlainText(t *testing.T) {
 		data, err := fs.ReadFile(root, path)
 		folder, _, _ := strings.Cut(path, "/")
 		search(folder, data)
+		if folder == "pg_wal" {
+			search(folder, withoutPageHeaders(data))
+		}
 		return err
 	}))
 	for _, text := range shown {
