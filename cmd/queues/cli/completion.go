@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/alecthomas/kong"
-
 	"queues/cmd/queues/cli/internal/manual"
 	"queues/cmd/queues/server"
 )
@@ -33,8 +31,12 @@ type completeCommand struct {
 	Words []string `arg:"" optional:"" sep:"none"`
 }
 
-func (c completeCommand) Run(env Env, line *kong.Context) error {
-	for _, candidate := range manual.Complete(line.Model.Node, c.Words) {
+func (c completeCommand) Run(env Env) error {
+	all, err := newParser(&commands{})
+	if err != nil {
+		return err
+	}
+	for _, candidate := range manual.Complete(all.Model.Node, c.Words) {
 		if _, err := fmt.Fprintln(env.Out, candidate); err != nil {
 			return err
 		}
@@ -44,7 +46,11 @@ func (c completeCommand) Run(env Env, line *kong.Context) error {
 
 type manCommand struct{}
 
-func (manCommand) Run(env Env, line *kong.Context) error {
-	_, err := io.WriteString(env.Out, manual.Page(line.Model.Node, server.Version()))
+func (manCommand) Run(env Env) error {
+	all, err := newParser(&commands{})
+	if err != nil {
+		return err
+	}
+	_, err = io.WriteString(env.Out, manual.Page(all.Model.Node, server.Version()))
 	return err
 }

@@ -21,22 +21,11 @@ import (
 func parse(args []string, stdout, stderr io.Writer) (*kong.Context, error) {
 	var c commands
 	helped := false
-	options := []kong.Option{
-		kong.Name("queues"),
-		kong.Description("A message-queue server that speaks Amazon SQS. Every flag of the server can be set in the environment too: --log-level is QUEUES_LOG_LEVEL."),
-		kong.Writers(stdout, stderr),
-		durationsWithDays(),
-		kong.Exit(func(int) { helped = true }),
-		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
-		kong.Vars{
-			"version":         versionLine(),
-			"max_memory":      server.DefaultMaxMemory().String(),
-			"max_connections": strconv.Itoa(server.DefaultMaxConnections()),
-		},
-	}
-	parser, err := kong.New(&c, append(options, onlyCommandOf(args))...)
+	output := kong.Writers(stdout, stderr)
+	noteHelp := kong.Exit(func(int) { helped = true })
+	parser, err := newParser(&c, output, noteHelp, onlyCommandOf(args))
 	if err == nil && len(unknownVariables(variables(parser))) > 0 {
-		parser, err = kong.New(&c, options...) // another command may know them
+		parser, err = newParser(&c, output, noteHelp) // another command may know them
 	}
 	if err != nil {
 		return nil, err
@@ -62,11 +51,27 @@ func parse(args []string, stdout, stderr io.Writer) (*kong.Context, error) {
 	return line, rejectPasswords(args)
 }
 
+// newParser returns a parser that fills c. Without options it knows all commands.
+func newParser(c *commands, options ...kong.Option) (*kong.Kong, error) {
+	common := []kong.Option{
+		kong.Name("queues"),
+		kong.Description("A message-queue server that speaks Amazon SQS. Every flag of the server can be set in the environment too: --log-level is QUEUES_LOG_LEVEL."),
+		durationsWithDays(),
+		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
+		kong.Vars{
+			"version":         versionLine(),
+			"max_memory":      server.DefaultMaxMemory().String(),
+			"max_connections": strconv.Itoa(server.DefaultMaxConnections()),
+		},
+	}
+	return kong.New(c, append(common, options...)...)
+}
+
 // onlyCommandOf leaves out all commands but the one that args begin with, because kong
 // takes longer to read them than most commands take to run. It leaves out none if args
-// begin with no command, or with one that describes the others.
+// begin with no command.
 func onlyCommandOf(args []string) kong.Option {
-	if len(args) == 0 || args[0] == "complete" || args[0] == "manpage" {
+	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
 		return kong.IgnoreFields()
 	}
 	var names []string
@@ -77,7 +82,7 @@ func onlyCommandOf(args []string) kong.Option {
 	}
 	wanted := strings.ReplaceAll(args[0], "-", "")
 	chosen := slices.IndexFunc(names, func(name string) bool { return strings.ToLower(name) == wanted })
-	if chosen < 0 || strings.HasPrefix(args[0], "-") {
+	if chosen < 0 {
 		return kong.IgnoreFields()
 	}
 	others := slices.Delete(names, chosen, chosen+1)

@@ -5,17 +5,22 @@ import (
 	"testing"
 )
 
-// Only the commands that describe the others pay for reading them.
+// A command does not pay for reading the others.
 func TestParserKnowsOnlyTheCommand(t *testing.T) {
 	t.Parallel()
-	for command, wantAlone := range map[string]bool{"version": true, "rotate-handles": true, "complete": false, "manpage": false} {
+	for _, command := range []string{"version", "rotate-handles"} {
 		line, err := parse([]string{command}, io.Discard, io.Discard)
 		if err != nil {
 			t.Fatal(err)
 		}
-		known := len(line.Model.Children)
-		if alone := known == 1; alone != wantAlone {
-			t.Errorf("the parser for %s knows %d commands", command, known)
+		if known := len(line.Model.Children); known != 1 {
+			t.Errorf("the parser for %s knows %d commands, want 1", command, known)
 		}
 	}
+}
+
+func TestManPageAndCompletionKnowTheOtherCommands(t *testing.T) {
+	t.Parallel()
+	wantExit(t, exitOK, "unsubscribe", "manpage")
+	wantExit(t, exitOK, "unsubscribe", "complete", "--", "unsub")
 }
