@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 
 	"queues/cmd/queues/server"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // capability is one numbered promise of the Queues domain, with its test.
@@ -38,7 +39,9 @@ func TestCapability(t *testing.T) {
 	for _, one := range allCapabilities() {
 		t.Run(one.number+"_"+one.name, func(t *testing.T) {
 			t.Parallel()
-			run := func(t *testing.T) { one.run(&capClient{t: t, token: "any", config: server.Config{Data: emptyData(t)}}) }
+			run := func(t *testing.T) {
+				one.run(&capClient{t: t, token: "any", config: server.Config{Data: sqlitetest.Dir(t)}})
+			}
 			if slices.Contains(capabilitiesInRealTime, one.number) {
 				run(t)
 			} else {

@@ -8,6 +8,7 @@ import (
 
 	"queues/cmd/queues/server"
 	"queues/engine"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 func setTag(t *testing.T, e *env, url, key, value string) *reply {
@@ -115,7 +116,7 @@ func TestLiftedTagsAreChecked(t *testing.T) {
 func TestLiftedLimitsInTheQueuesAPI(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		c := &capClient{t: t, token: "any", config: server.Config{Data: emptyData(t)}}
+		c := &capClient{t: t, token: "any", config: server.Config{Data: sqlitetest.Dir(t)}}
 		q := c.queue(`delaySeconds: 3600, tags: {"queues:max-delay": 2h}`)
 		q.api("PUT /tags", `tags: {"queues:dedup-window": 2h}`).is(capInvalid)
 		q.api("DELETE /tags?key=queues:max-delay", "").is(capInvalid)

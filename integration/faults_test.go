@@ -18,6 +18,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"queues/cmd/queues/server"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // faulty is "queues dev" in a bubble, with two empty queues.
@@ -44,7 +45,7 @@ func startFaulty(t *testing.T, w wire) faulty {
 	t.Cleanup(func() { log.Close() })
 	api := newPipeListener()
 	admin := newPipeListener()
-	stop := runApp(t, server.Config{Dev: true, TestBench: true, Data: emptyData(t), Listener: api, AdminListener: admin, Output: log, LogFormat: "json"})
+	stop := runApp(t, server.Config{Dev: true, TestBench: true, Data: sqlitetest.Dir(t), Listener: api, AdminListener: admin, Output: log, LogFormat: "json"})
 	e := newEnv(t, &testServer{url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: api.dial, bubble: true}, w)
 	return faulty{
 		env: e, admin: admin, standard: e.createNamed(t, "q", nil), fifo: e.createNamed(t, "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"}),

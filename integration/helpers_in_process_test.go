@@ -3,15 +3,14 @@ package integration
 import (
 	"context"
 	"net"
-	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"queues/cmd/queues/server"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // apiAddr is the address that a server in a bubble reports.
@@ -89,7 +88,7 @@ func (c *unreachable) Write(p []byte) (int, error) {
 // keeps the promises of production, except that it does not wait for the disk.
 func startInProcess(t *testing.T) *testServer {
 	t.Helper()
-	s, _ := startInProcessWith(t, server.Config{Data: emptyData(t)})
+	s, _ := startInProcessWith(t, server.Config{Data: sqlitetest.Dir(t)})
 	return s
 }
 
@@ -168,31 +167,4 @@ func (s *sharedApp) stop() error {
 	}
 	s.cancel()
 	return <-s.ended
-}
-
-var makeEmptyData sync.Once
-
-// emptyData returns a data folder without queues. Call it at the start of a bubble.
-// The folder is a copy, since creating the schema is most of a server's start.
-func emptyData(t *testing.T) string {
-	t.Helper()
-	dir := t.TempDir()
-	// The copy stores the time of its first caller, and every later server would go on from it.
-	inBubble := time.Now().UTC().Year() == 2000
-	if *storeURL != "" || !inBubble {
-		return dir
-	}
-	original := filepath.Join(binaryDir, "empty")
-	makeEmptyData.Do(func() {
-		_, stop := startInProcessWith(t, server.Config{Data: original})
-		stop()
-	})
-	data, err := os.ReadFile(filepath.Join(original, "queues.db"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(dir, "queues.db"), data, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return dir
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/server"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 const (
@@ -33,7 +34,7 @@ type lambdaRig struct {
 func startLambda(t *testing.T, queue, settings string, c server.Config) *lambdaRig {
 	t.Helper()
 	port := newPipeListener()
-	c.Data = emptyData(t)
+	c.Data = sqlitetest.Dir(t)
 	c.Cooldowns = "off"
 	c.Lambda = []string{"fn=" + queue + "@127.0.0.1:0" + settings}
 	c.LambdaListeners = []net.Listener{port}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/server"
+	"queues/engine/store/sqlite/sqlitetest"
 	"queues/gateway/push/verify"
 )
 
@@ -36,7 +37,7 @@ func withPush(t *testing.T, queueType string, settings args, body func(t *testin
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l := newPipeListener()
-		r := &pushRig{t: t, fifo: queueType == "fifo", requests: make(chan *pushRequest, 100), config: server.Config{Data: emptyData(t), PushDial: l.dial}}
+		r := &pushRig{t: t, fifo: queueType == "fifo", requests: make(chan *pushRequest, 100), config: server.Config{Data: sqlitetest.Dir(t), PushDial: l.dial}}
 		r.config.Cooldowns = "off"
 		endpoint := &http.Server{Handler: r}
 		go endpoint.Serve(l)
