@@ -71,9 +71,9 @@ const (
 	MoveEnded
 	// RecordChanged: the record has another version than the caller has seen.
 	RecordChanged
-	// MessageInFlight: a receiver holds the message.
+	// MessageInFlight: a consumer holds the message.
 	MessageInFlight
-	// MessageNotInFlight: no receiver holds the message.
+	// MessageNotInFlight: no consumer holds the message.
 	MessageNotInFlight
 	// SubscriptionNotFound: the queue has no subscription.
 	SubscriptionNotFound

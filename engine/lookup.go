@@ -64,7 +64,7 @@ func (e *Engine) OpenHandle(ctx context.Context, who Principal, action Action, h
 	}
 	if e.Guarded() && rights&right == 0 {
 		return Grant{}, &Error{Code: AccessDenied, Text: "this receipt handle needs a credential to " + string(action) +
-			": its receiver lacked that permission, or received by the SQS API"}
+			": its consumer lacked that permission, or received by the SQS API"}
 	}
 	q, err := e.store.LookupQueue(ctx, QueueKey{Ref: ref})
 	if err != nil {

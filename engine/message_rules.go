@@ -26,9 +26,9 @@ func (q *Queue) CheckIDs(group, dedup *string) error {
 	fifo := q.Kind == FIFO
 	switch {
 	case fifo && group == nil:
-		return &Error{Code: NoGroup, Text: "a message of a FIFO queue needs a group"}
+		return &Error{Code: NoGroup, Text: "a message of a FIFO queue needs a message group id"}
 	case group != nil && !ValidID(*group):
-		return &Error{Code: InvalidGroup, Text: "the group id is not 1 to 128 printable characters"}
+		return &Error{Code: InvalidGroup, Text: "the message group id is not 1 to 128 printable characters"}
 	case fifo && dedup == nil && !q.ContentDedup:
 		return &Error{Code: NoDedup, Text: "the queue does not make deduplication ids of bodies, and the message has none"}
 	case fifo && dedup != nil && !ValidID(*dedup):

@@ -140,6 +140,6 @@ func functionShape() *shape {
 		"retryBackoff":          oneOf("Whether the wait for a retry doubles with each receive.", string(subscription.BackoffNone), string(subscription.BackoffExponential)),
 		"itemFailures":          plain(boolean, "ReportBatchItemFailures. Default: decided by each response."),
 		"keepOrder":             plain(boolean, "FIFO: retry the messages that follow a failed one too. Default: true."),
-		"stopGroupAfter":        between(1, 1<<31-1, "FIFO: stop a group whose first message has failed this often."),
+		"stopGroupAfter":        between(1, 1<<31-1, "FIFO: stop a message group whose first message has failed this often."),
 	}}
 }

@@ -210,7 +210,7 @@ func (l *limiter) recordFailure(res *Result, now time.Time) {
 // failureText describes a batch in which nothing succeeded.
 func failureText(res *Result) string {
 	if res.Kind == Answered {
-		return "the answer asked to retry every message"
+		return "the response asked to retry every message"
 	}
 	return cmp.Or(res.Text, string(res.Kind))
 }

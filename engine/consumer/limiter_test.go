@@ -77,7 +77,7 @@ func TestShortOutageReportedAsRetriesCostsNoMessage(t *testing.T) {
 		r.send(numbered(500, "")...)
 		pass(10 * time.Second)
 		r.is(consumer.Failing, consumer.ReasonEndpointFailing)
-		r.equal("the error", r.status().LastError, "the answer asked to retry every message")
+		r.equal("the error", r.status().LastError, "the response asked to retry every message")
 		e.answer(accept)
 		pass(time.Minute)
 		r.equal("acknowledged", r.status().Totals.Acked, int64(500))

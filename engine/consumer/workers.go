@@ -131,7 +131,7 @@ func (s workerSlot) Deliver(ctx context.Context, b Batch) Result {
 	select {
 	case <-c.ended:
 	case <-ctx.Done():
-		c.Respond(Result{Kind: TimedOut, Text: "the worker did not answer in time"})
+		c.Respond(Result{Kind: TimedOut, Text: "the worker did not respond in time"})
 	}
 	return c.result
 }
@@ -196,7 +196,7 @@ func (w *Worker) Leave() {
 	p.waiting = slices.DeleteFunc(p.waiting, func(c *Call) bool { return c.worker == w })
 	for _, c := range p.running {
 		if c.worker == w {
-			c.end(Result{Kind: Crashed, Text: "the worker went away without an answer"})
+			c.end(Result{Kind: Crashed, Text: "the worker went away without a response"})
 		}
 	}
 }

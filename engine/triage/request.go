@@ -22,7 +22,7 @@ type Request struct {
 	Kind   Kind             `json:"kind"`
 	Queue  engine.QueueName `json:"queue"`
 	Filter search.Filter    `json:"filter"`
-	// InFlight also takes messages that a receiver holds.
+	// InFlight also takes messages that are in flight.
 	InFlight bool `json:"in_flight,omitempty"`
 	// To is where a resend goes; zero for where each message came from.
 	To engine.QueueName `json:"to,omitzero"`
@@ -74,7 +74,7 @@ const (
 )
 
 var reasonTexts = map[Reason]string{
-	InFlight:      "in flight: a receiver holds them",
+	InFlight:      "in flight: a consumer has received them",
 	NotJSON:       "the body is no JSON object",
 	NoField:       "the body lacks the field, or has it twice",
 	Unreadable:    "they cannot be decrypted, and so cannot be changed",
@@ -85,7 +85,7 @@ var reasonTexts = map[Reason]string{
 	NotAllowed:    "no permission to send to the queue that they came from",
 	NotOpen:       "the queue that they came from was gone, not allowed or no longer a source when the task began",
 	TooManyQueues: "from more queues than one resend takes",
-	BehindGroup:   "they would overtake a message of their group that stays",
+	BehindGroup:   "they would overtake a message that stays in their message group",
 	Gone:          "no longer in the queue",
 }
 

@@ -17,7 +17,7 @@ type Outcome string
 // The outcomes. The last three are final.
 const (
 	Waiting Outcome = "waiting"
-	// Received: its first receiver holds it.
+	// Received: its first consumer holds it.
 	Received Outcome = "in_flight"
 	// CameBack: a receive ended without a delete.
 	CameBack  Outcome = "came_back"

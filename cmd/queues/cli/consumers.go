@@ -210,7 +210,7 @@ func consumerAdvice(c *apitypes.ConsumerDetail) string {
 	resume := fmt.Sprintf(`"queues resume %s %s"`, c.Queue, c.Name)
 	switch {
 	case len(c.StoppedGroups) > 0:
-		return resume + " retries the stopped groups. Or delete their first messages in the console."
+		return resume + " retries the stopped message groups. Or delete their first messages in the console."
 	case c.Reason == consumer.ReasonUnreadable:
 		return "" // its warning says what helps
 	case c.State == string(consumer.Paused):

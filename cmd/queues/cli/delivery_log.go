@@ -99,7 +99,7 @@ func (d *delivery) effect() string {
 	add(d.DeadLettered, "dead-lettered")
 	add(d.Deferred, "deferred")
 	add(d.GivenBack, "released")
-	add(d.Stopped, "stopped their group")
+	add(d.Stopped, "stopped their message group")
 	if d.Test {
 		parts = append(parts, "a test")
 	}

@@ -91,13 +91,13 @@ func eventText(e apitypes.Event) string {
 	case "not_kept":
 		return count(e.Count, "more receive", "more receives") + ", details not kept."
 	case "came_back":
-		return "It came back."
+		return "It became visible again."
 	case "died":
 		return "It became a dead letter."
 	case "due":
 		return "Its delay ends."
 	case "comes_back":
-		return "It comes back, unless it is deleted."
+		return "It becomes visible again, unless it is deleted."
 	case "expires":
 		return "It expires."
 	}

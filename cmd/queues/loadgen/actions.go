@@ -48,8 +48,8 @@ func (a Action) String() string { return actionNames[a] }
 
 // Errors for 200 responses with a missing or a wrong result.
 var (
-	ErrEmpty = errors.New("an answer without messages")
-	ErrWrong = errors.New("an answer that is not what was asked for")
+	ErrEmpty = errors.New("a response without messages")
+	ErrWrong = errors.New("a response that is not what was asked for")
 )
 
 // StatusError is a response with a status other than 200.
@@ -88,7 +88,7 @@ func kindOf(err error) (kind string, fatal bool) {
 	case errors.As(err, &entry) && entry.Code != "":
 		return entry.Code, false
 	case errors.As(err, &entry):
-		return "answers that lack entries", false
+		return "responses that lack entries", false
 	case errors.Is(err, ErrWrong):
 		return ErrWrong.Error(), false
 	default:

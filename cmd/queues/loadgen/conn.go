@@ -109,7 +109,7 @@ func clip(body []byte) []byte {
 const maxAnswer = 16 << 20
 
 var (
-	errResponseTooLong = errors.New("the answer is too long")
+	errResponseTooLong = errors.New("the response is too long")
 	errEnded           = errors.New("the server ends connections")
 )
 

@@ -17,7 +17,7 @@ type head struct {
 func parseHead(text []byte) (head, error) {
 	line, rest, _ := bytes.Cut(text, []byte("\r\n"))
 	if len(line) < 12 || !bytes.HasPrefix(line, []byte("HTTP/1.1 ")) {
-		return head{}, fmt.Errorf("not an HTTP answer: %q", clip(line))
+		return head{}, fmt.Errorf("not an HTTP response: %q", clip(line))
 	}
 	h := head{length: -1}
 	var err error
@@ -41,7 +41,7 @@ func parseHead(text []byte) (head, error) {
 		}
 	}
 	if h.length < 0 && !h.chunked {
-		return head{}, errors.New("the answer has neither a length nor chunks")
+		return head{}, errors.New("the response has neither a length nor chunks")
 	}
 	return h, nil
 }

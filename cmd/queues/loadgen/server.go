@@ -91,7 +91,7 @@ func (s *Server) Create(ctx context.Context, n int, request func(i int) *Request
 	urls := make([]string, n)
 	for i, body := range bodies {
 		if urls[i] = s.Wire.Protocol.first(body, memberQueueURL); urls[i] == "" {
-			return nil, fmt.Errorf("the answer to CreateQueue names no queue: %s", clip(body))
+			return nil, fmt.Errorf("the response to CreateQueue names no queue: %s", clip(body))
 		}
 	}
 	return urls, nil

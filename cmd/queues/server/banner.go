@@ -10,7 +10,7 @@ import (
 
 // durabilities describes each sync mode.
 var durabilities = map[string]string{
-	"full":   "on disk before every answer",
+	"full":   "on disk before every response",
 	"normal": "a crash of the machine may lose the last moments",
 	"off":    "a crash of the machine may ruin it",
 }
@@ -41,10 +41,10 @@ func (s *Server) printBanner() {
 	}
 	durability := fmt.Sprintf("sync=%s: %s%s", c.Sync, durabilities[c.Sync], kept)
 	if c.Database.Given() {
-		durability = "committed before every answer"
+		durability = "committed before every response"
 	}
 	fmt.Fprintf(&b, "  data    %s (%s)\n", s.dataLocation(), durability)
-	fmt.Fprintf(&b, "  limits  %s of requests and answers, %d connections (%s, %d open files)\n", c.MaxMemory, c.MaxConnections, thisMachine(), thisMachine().files)
+	fmt.Fprintf(&b, "  limits  %s of requests and responses, %d connections (%s, %d open files)\n", c.MaxMemory, c.MaxConnections, thisMachine(), thisMachine().files)
 	if s.adminListener != nil {
 		moved := ""
 		if s.adminMoved {

@@ -65,7 +65,7 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 	case c.Condition == PausedAsFailing:
 		return paused("it had failed for too long")
 	case c.Condition == PausedAsStopped:
-		return paused("too many groups have stopped")
+		return paused("too many message groups have stopped")
 	case c.Condition == Probing:
 		return say(ConsumerFailing, c.Since, "has been failing since %s, and only probes until that ends. %s.", timestamp(c.Since), visible(q.Visible))
 	case len(c.Stopped) > 0:

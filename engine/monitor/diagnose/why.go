@@ -66,7 +66,7 @@ func WhyNot(q Queue, m Message, now time.Time) Why {
 	case q.OnHold:
 		return Why{Reason: Held, Text: "The queue is on hold: receives get nothing until it is released.", Until: time.Time{}}
 	case stopsGroup(q, m.Sequence):
-		return Why{Reason: StopsGroup, Text: "It has no retries left, and stops its group until you remove it or resume the consumer.", Until: time.Time{}}
+		return Why{Reason: StopsGroup, Text: "It has no retries left, and stops its message group until you remove it or resume the consumer.", Until: time.Time{}}
 	case m.Delayed:
 		return Why{Reason: Delayed, Text: fmt.Sprintf("It is delayed for %s more, until %s.", Age(m.Until.Sub(now)), timestamp(m.Until)), Until: m.Until}
 	case m.InFlight:
