@@ -58,6 +58,7 @@ func TestConsumersAreMadeAndMended(t *testing.T) {
 	p.run("Subscription", func(_ *testing.T, p *page) { p.audit() })
 	p.click("button", "Resume")
 	c.awaitCount("jobs", 0)
+	p.seeNo("Resume") // the page moves when that button goes
 	p.click("button", "Edit")
 	p.fill("spinbutton", "Batch size", "7")
 	p.click("button", "Save")

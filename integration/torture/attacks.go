@@ -228,8 +228,9 @@ func crowds(ctx context.Context, o *overload) error {
 	o.mu.Lock()
 	most := o.most.connections
 	o.mu.Unlock()
-	// One that has its answer makes room for the next.
-	if served < connLimit/2 || most > connLimit+connSpare {
+	// One that has its answer makes room for the next. The server must accept one more
+	// connection before it can decide which to close.
+	if served < connLimit/2 || most > connLimit+connSpare+1 {
 		o.violated("overload: of %d connections with room for %d, %d were served, %d refused and %d closed; %d were open at most",
 			crowd, connLimit, served, refused, closed, most)
 	}
