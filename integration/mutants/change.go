@@ -17,9 +17,8 @@ type change struct {
 	text    string
 	// marks are the statements whose execution reaches the change.
 	marks []mark
-	// query is the text of an SQL statement that is changed, field where the
-	// statement is kept.
-	query, field string
+	// query is the text of an SQL statement that is changed.
+	query string
 }
 
 // mark is the start of a statement.
@@ -34,8 +33,6 @@ type gatherer struct {
 	// other is the neighbour of each numbered constant, queries the text of each
 	// constant that is an SQL statement.
 	other, queries map[string]string
-	// uses are the statements that use a field of that name.
-	uses map[string][]mark
 
 	file *source
 	fn   *ast.FuncDecl
@@ -89,13 +86,10 @@ func (g *gatherer) walk(n ast.Node) {
 			if other := g.other[n.Name]; other != "" {
 				g.replace(n.Pos(), n.End(), other)
 			}
-			g.query(n, "")
+			g.query(n)
 		case *ast.SelectorExpr:
-			g.uses[n.Sel.Name] = append(g.uses[n.Sel.Name], g.mark)
 			g.walk(n.X)
 			return false
-		case *ast.CompositeLit:
-			return !g.preparation(n)
 		case *ast.CallExpr:
 			return !isLog(n)
 		}

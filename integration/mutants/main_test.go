@@ -24,20 +24,11 @@ const (
 	high
 )
 
-const findSQL = "SELECT a FROM t WHERE a > 1 AND b <= ?1"
+const columns = "a"
 
-type statement struct{ find string }
+const findSQL = ` + "`SELECT ` + columns + ` FROM t WHERE a > 1 AND b <= ?1`" + `
 
-func prepare(s *statement) {
-	for _, p := range []struct {
-		to   *string
-		text string
-	}{{to: &s.find, text: findSQL}} {
-		*p.to = p.text
-	}
-}
-
-func (s *statement) use() string { return s.find }
+func find() string { return findSQL }
 
 // Calls counts.
 var Calls int
@@ -76,10 +67,8 @@ func TestOf(t *testing.T) {
 }
 
 func TestStatement(t *testing.T) {
-	var s statement
-	prepare(&s)
-	if s.use() != "SELECT a FROM t WHERE a > 1 AND b <= ?1" {
-		t.Errorf("got %s", s.use())
+	if find() != "SELECT a FROM t WHERE a > 1 AND b <= ?1" {
+		t.Errorf("got %s", find())
 	}
 }
 `,
@@ -121,8 +110,8 @@ func TestSurvivors(t *testing.T) {
 	for _, tc := range []struct{ name, change, want string }{
 		{"Negation", `!\(n > 4\)`, "0 of 1"},
 		{"SeenNear", `\+ .*n >= 4`, "0 of 1"},
-		{"SeenFarAndNowhere", `Calls|return b \|\| a`, "no test comes by: p/p.go:43 unused\n- \t\treturn b && a\n+ \t\treturn b || a\n\n1 of 2"},
-		{"AtAnEdge", `\+ .*n >= 9`, "no test notices: p/p.go:32 Of\n- \tif n < 0 || n > 9 {\n+ \tif n < 0 || n >= 9 {\n\n1 of 1"},
+		{"SeenFarAndNowhere", `Calls|return b \|\| a`, "no test comes by: p/p.go:34 unused\n- \t\treturn b && a\n+ \t\treturn b || a\n\n1 of 2"},
+		{"AtAnEdge", `\+ .*n >= 9`, "no test notices: p/p.go:23 Of\n- \tif n < 0 || n > 9 {\n+ \tif n < 0 || n >= 9 {\n\n1 of 1"},
 		{"Statement", `a >= 1`, "0 of 1"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -73,7 +73,7 @@ func load(ctx context.Context, patterns []string) ([]*pkg, error) {
 // changes returns all changes of a package, in the order of its files: those of
 // the code, and those of SQL statements.
 func (p *pkg) changes() (code, texts []*change) {
-	g := &gatherer{other: map[string]string{}, queries: map[string]string{}, uses: map[string][]mark{}}
+	g := &gatherer{other: map[string]string{}, queries: map[string]string{}}
 	for _, f := range p.files {
 		for _, d := range f.tree.Decls {
 			if d, ok := d.(*ast.GenDecl); ok && d.Tok == token.CONST {
@@ -91,9 +91,6 @@ func (p *pkg) changes() (code, texts []*change) {
 		}
 	}
 	for _, c := range g.changes {
-		if c.field != "" {
-			c.marks = g.uses[c.field]
-		}
 		if c.query != "" {
 			texts = append(texts, c)
 		} else {
