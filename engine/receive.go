@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"time"
 )
@@ -52,7 +53,7 @@ const retryPause = time.Second
 // outgrows 8 KiB, its memory grows by a third; "make regression" measures it.
 func (e *Engine) receive(ctx context.Context, p *ReceiveParams) (res ReceiveResult, err error) {
 	if p.Wait <= 0 || !e.park() {
-		res, err = e.receiveNow(ctx, p)
+		err = e.receiveNow(ctx, p, &res)
 		res.Short = p.Wait > 0
 		return res, err
 	}
@@ -67,7 +68,7 @@ func (e *Engine) receive(ctx context.Context, p *ReceiveParams) (res ReceiveResu
 		if !e.wakeups.beginAttempt(x) {
 			return ReceiveResult{}, &Error{Code: QueueNotFound, Text: "the queue was deleted while a receive waited on it"}
 		}
-		res, err = e.claim(ctx, p)
+		err = e.claim(ctx, p, &res)
 		if waited && err != nil && e.options.Nodes != nil && ErrorCode(err) == Unavailable {
 			// The database may be back before the wait is over. If not, the last attempt
 			// returns the error.
@@ -89,7 +90,7 @@ func (e *Engine) receive(ctx context.Context, p *ReceiveParams) (res ReceiveResu
 		case over.C():
 			p.waiting(false)
 			// A message that arrived right at the deadline still counts.
-			res, err = e.claim(ctx, p)
+			err = e.claim(ctx, p, &res)
 			more = res.More || err != nil
 			return res, err
 		case e.wakeups.drained:
@@ -122,37 +123,43 @@ func (e *Engine) park() bool {
 }
 
 // receiveNow receives without waiting.
-func (e *Engine) receiveNow(ctx context.Context, p *ReceiveParams) (ReceiveResult, error) {
-	res, err := e.claim(ctx, p)
+func (e *Engine) receiveNow(ctx context.Context, p *ReceiveParams, res *ReceiveResult) error {
+	err := e.claim(ctx, p, res)
 	if err == nil && res.Limited && p.Wait <= 0 {
-		return ReceiveResult{}, &Error{Code: InFlightLimit, Text: "too many messages of the queue are in flight"}
+		*res = ReceiveResult{}
+		return &Error{Code: InFlightLimit, Text: "too many messages of the queue are in flight"}
 	}
-	return res, err
+	return err
 }
 
-// claim receives from the store and seals the handles. Claims for a context
-// that ended meanwhile are undone.
-func (e *Engine) claim(ctx context.Context, p *ReceiveParams) (ReceiveResult, error) {
-	res, err := e.store.Receive(ctx, *p)
-	if err != nil {
-		return ReceiveResult{}, err
+// claim receives from the store into res, which is zero after an error.
+func (e *Engine) claim(ctx context.Context, p *ReceiveParams, res *ReceiveResult) (err error) {
+	*res, err = e.store.Receive(ctx, *p)
+	if err == nil {
+		err = e.deliver(ctx, p, res)
 	}
+	if err != nil {
+		*res = ReceiveResult{}
+	}
+	return err
+}
+
+// deliver seals the handles of a claim. It undoes one whose context has ended meanwhile.
+func (e *Engine) deliver(ctx context.Context, p *ReceiveParams, res *ReceiveResult) (err error) {
 	if res.Sweep {
 		e.sweeper.kick()
 	}
 	if err := ctx.Err(); err != nil && len(res.Messages) > 0 {
-		if undo := e.release(context.WithoutCancel(ctx), p.Queue, res.Messages); undo != nil {
-			return ReceiveResult{}, undo
-		}
-		return ReceiveResult{}, err
+		return cmp.Or(e.release(context.WithoutCancel(ctx), p.Queue, res.Messages), err)
 	}
 	e.sealer.sealAll(res.Messages, plainHandle)
 	for i := range res.Messages {
 		if res.Messages[i].Large != nil {
-			return e.present(ctx, p, res)
+			*res, err = e.present(ctx, p, *res)
+			return err
 		}
 	}
-	return res, nil
+	return nil
 }
 
 // releaseTimeout bounds the undoing of a receive whose caller is gone.

@@ -76,7 +76,8 @@ func (g Grant) Claim(ctx context.Context, p ReceiveParams) (ReceiveResult, error
 	}
 	p.Queue = g.ID
 	p.InFlightLimit = g.engine.options.InFlightLimit
-	res, err := g.engine.claim(ctx, &p)
+	var res ReceiveResult
+	err := g.engine.claim(ctx, &p, &res)
 	if g.engine.Guarded() {
 		// The target's response can do both anyway.
 		g.engine.sealer.sealAll(res.Messages, mayAcknowledge|mayChangeVisibility)

@@ -17,11 +17,11 @@ const (
 )
 
 // Receive decrypts the messages, and skips those whose key cannot be used.
-func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {
+func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (res engine.ReceiveResult, err error) {
 	for range maxClaims {
 		r := s.ring.Load()
 		p.Unreadable = r.unreadable
-		res, err := s.Store.Receive(ctx, p)
+		res, err = s.Store.Receive(ctx, p)
 		if err != nil {
 			return res, err
 		}
