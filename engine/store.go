@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"iter"
 	"time"
 )
 
@@ -300,21 +299,14 @@ type CreateQueueParams struct {
 // RivalName returns the full name of the Rival.
 func (p *CreateQueueParams) RivalName() QueueName { return QueueName{p.Name.Namespace, p.Rival} }
 
-// CheckRoom returns TooManyQueues if the queues that exist leave no room for the new
-// one. It reads their names only when their count does not decide.
-func (p *CreateQueueParams) CheckRoom(count int, names iter.Seq[QueueName]) error {
-	if p.MaxQueues > 0 && count >= p.MaxQueues {
+// CheckRoom returns TooManyQueues if the queues that exist, in all and in the new one's
+// namespace, leave no room for it.
+func (p *CreateQueueParams) CheckRoom(all, inNamespace int) error {
+	switch {
+	case p.MaxQueues > 0 && all >= p.MaxQueues:
 		return &Error{Code: TooManyQueues, Text: "there are as many queues as there may be; delete some"}
-	}
-	if room := p.MaxInNamespace; room > 0 && count >= room {
-		for name := range names {
-			if name.Namespace == p.Name.Namespace {
-				room--
-			}
-		}
-		if room <= 0 {
-			return &Error{Code: TooManyQueues, Text: "the account has as many queues in this region as it may; delete some"}
-		}
+	case p.MaxInNamespace > 0 && inNamespace >= p.MaxInNamespace:
+		return &Error{Code: TooManyQueues, Text: "the account has as many queues in this region as it may; delete some"}
 	}
 	return nil
 }

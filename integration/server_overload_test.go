@@ -26,7 +26,7 @@ func newStalled() *stalled {
 // fault lets other commits pass. If the sweep at startup hung instead, one more send
 // would wait than the tests expect.
 func (s *stalled) fault(point string) error {
-	if point == "statement:send.messages" && s.armed.Load() {
+	if point == "statement:messages.insert" && s.armed.Load() {
 		s.sending.Store(true)
 	}
 	if point == "commit" && s.sending.Load() {

@@ -54,14 +54,14 @@ func withHistory(names []string, each, busy int) func(context.Context, *filler) 
 			if queues[i], err = f.create(ctx, name); err != nil {
 				return err
 			}
-			if _, err := f.send(ctx, queues[i], each, plain(smallBody)); err != nil {
+			if err := f.send(ctx, queues[i], each, plain(smallBody)); err != nil {
 				return err
 			}
 		}
 		for range past/time.Minute - 2 {
 			f.clock.pass(time.Minute)
 			for _, queue := range queues[:busy] {
-				if _, err := f.send(ctx, queue, 1, plain(smallBody)); err != nil {
+				if err := f.send(ctx, queue, 1, plain(smallBody)); err != nil {
 					return err
 				}
 			}

@@ -85,7 +85,7 @@ func (b *bench) fillDeep(ctx context.Context, dir string, n, returned int) (note
 		if err != nil {
 			return err
 		}
-		if _, err := f.send(ctx, queue, n, plain(smallBody)); err != nil {
+		if err := f.send(ctx, queue, n, plain(smallBody)); err != nil {
 			return err
 		}
 		if err := f.receive(ctx, queue, held, hold); err != nil {

@@ -80,7 +80,7 @@ func manyQueues(names []string, messages int) func(context.Context, *filler) err
 			if err != nil {
 				return err
 			}
-			if _, err := f.send(ctx, queue, messages, plain(loadgen.DefaultBody)); err != nil {
+			if err := f.send(ctx, queue, messages, plain(loadgen.DefaultBody)); err != nil {
 				return err
 			}
 		}

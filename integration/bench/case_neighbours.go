@@ -46,18 +46,17 @@ func measureNeighbours(ctx context.Context, b *bench) error {
 func (b *bench) beside(ctx context.Context, j job) (err error) {
 	dir := filepath.Join(b.dir, "neighbours")
 	defer func() { err = errors.Join(err, b.stopAll(), os.RemoveAll(dir)) }()
-	var mass extent
 	err = prepare(ctx, dir, func(ctx context.Context, f *filler) error {
 		queue, err := f.create(ctx, "mass")
 		if err != nil {
 			return err
 		}
-		if mass, err = f.send(ctx, queue, b.mass, plain(loadgen.DefaultBody)); err != nil {
+		if err := f.send(ctx, queue, b.mass, plain(loadgen.DefaultBody)); err != nil {
 			return err
 		}
 		neighbour, err := f.create(ctx, "neighbour")
 		if err == nil {
-			_, err = f.send(ctx, neighbour, standing*neighbourConns, plain(loadgen.DefaultBody))
+			err = f.send(ctx, neighbour, standing*neighbourConns, plain(loadgen.DefaultBody))
 		}
 		return err
 	})
@@ -72,7 +71,7 @@ func (b *bench) beside(ctx context.Context, j job) (err error) {
 	if err != nil {
 		return err
 	}
-	run, err := j.begin(ctx, victim{server: server, queue: urls[0], mass: mass, n: b.mass})
+	run, err := j.begin(ctx, victim{server: server, queue: urls[0], n: b.mass})
 	if err != nil {
 		return err
 	}

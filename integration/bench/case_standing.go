@@ -32,18 +32,16 @@ func (b *bench) states() (bases, states []state) {
 	some := standing*b.conns + b.busy
 	groups := func(n int) func(context.Context, *filler, engine.QueueID) error {
 		return func(ctx context.Context, f *filler, queue engine.QueueID) error {
-			_, err := f.send(ctx, queue, max(n, some), grouped(loadgen.DefaultBody, n))
-			return err
+			return f.send(ctx, queue, max(n, some), grouped(loadgen.DefaultBody, n))
 		}
 	}
 	visible := func(ctx context.Context, f *filler, queue engine.QueueID) error {
-		_, err := f.send(ctx, queue, some, plain(loadgen.DefaultBody))
-		return err
+		return f.send(ctx, queue, some, plain(loadgen.DefaultBody))
 	}
 	delayed := func(ctx context.Context, f *filler, queue engine.QueueID) error {
 		delay := hold
 		shape := plain(loadgen.DefaultBody)
-		_, err := f.send(ctx, queue, n, func(i int) engine.NewMessage {
+		err := f.send(ctx, queue, n, func(i int) engine.NewMessage {
 			m := shape(i)
 			m.Delay = &delay
 			return m
@@ -51,7 +49,7 @@ func (b *bench) states() (bases, states []state) {
 		return errors.Join(err, visible(ctx, f, queue))
 	}
 	held := func(ctx context.Context, f *filler, queue engine.QueueID) error {
-		if _, err := f.send(ctx, queue, n, plain(loadgen.DefaultBody)); err != nil {
+		if err := f.send(ctx, queue, n, plain(loadgen.DefaultBody)); err != nil {
 			return err
 		}
 		return errors.Join(f.receive(ctx, queue, n, hold), visible(ctx, f, queue))

@@ -27,7 +27,6 @@ type job struct {
 type victim struct {
 	server *process
 	queue  string
-	mass   extent
 	n      int
 }
 
@@ -113,6 +112,10 @@ func until(ctx context.Context, over func() (bool, error)) error {
 	}
 }
 
+// leftSQL asks whether a queue has messages, or the rows of an earlier epoch are still there.
+const leftSQL = `SELECT EXISTS (SELECT 1 FROM garbage) OR EXISTS (
+	SELECT 1 FROM messages WHERE epoch = (SELECT epoch FROM states JOIN queues ON number = queue WHERE name = ?))`
+
 // removed waits until no row of the messages is left. It looks into the data
 // file, since to callers they are gone at once.
 func (v victim) removed(ctx context.Context) (err error) {
@@ -124,7 +127,7 @@ func (v victim) removed(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, db.Close()) }()
 	return until(ctx, func() (bool, error) {
 		left := true
-		err := db.QueryRowContext(ctx, "SELECT EXISTS (SELECT 1 FROM messages WHERE id BETWEEN ? AND ?)", int64(v.mass.first), int64(v.mass.last)).Scan(&left)
+		err := db.QueryRowContext(ctx, leftSQL, path.Base(v.queue)).Scan(&left)
 		return !left, err
 	})
 }

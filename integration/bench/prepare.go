@@ -115,28 +115,19 @@ func (f *filler) create(ctx context.Context, name string) (engine.QueueID, error
 	return got.Queue.ID, nil
 }
 
-// extent is the first and the last of some messages, by their sequence numbers.
-type extent struct{ first, last uint64 }
-
-// send sends n messages that shape makes, and returns their extent.
-func (f *filler) send(ctx context.Context, queue engine.QueueID, n int, shape func(i int) engine.NewMessage) (extent, error) {
-	var e extent
+// send sends n messages that shape makes.
+func (f *filler) send(ctx context.Context, queue engine.QueueID, n int, shape func(i int) engine.NewMessage) error {
 	for done := 0; done < n; {
 		messages := make([]engine.NewMessage, min(n-done, writtenAtOnce))
 		for i := range messages {
 			messages[i] = shape(done + i)
 		}
-		sent, err := f.store.Send(ctx, engine.SendParams{Queue: queue, Messages: messages})
-		if err != nil {
-			return e, err
+		if _, err := f.store.Send(ctx, engine.SendParams{Queue: queue, Messages: messages}); err != nil {
+			return err
 		}
-		if done == 0 {
-			e.first = sent[0].Sequence
-		}
-		e.last = sent[len(sent)-1].Sequence
 		done += len(messages)
 	}
-	return e, nil
+	return nil
 }
 
 // plain returns a generator of plain messages of the given size.

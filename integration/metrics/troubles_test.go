@@ -61,7 +61,7 @@ var troubles = map[string]trouble{
 	"Unreadable": {alerts: []string{"QueuesStoreUnreadable"}, cause: func(s *testServer) {
 		s.send("orders", 1)
 		s.clock.Advance(time.Minute)
-		must(s.intrude().Exec("ALTER TABLE queues RENAME TO lost"))
+		must(s.intrude().Exec("ALTER TABLE states RENAME TO lost"))
 	}},
 	"LongReader": {alerts: []string{"QueuesWALLarge"}, cause: func(s *testServer) {
 		must(s.intrude().QueryContext(s.t.Context(), "SELECT * FROM queues")).Next() // and stays open

@@ -36,8 +36,16 @@ type scope struct {
 
 func queues() scope {
 	return scope{
-		changed: []string{"./engine", "./engine/store/sqlite", "./engine/store/sqlite/internal/datafile", "./compat"},
-		near:    []*program{{path: "compat"}, {path: "engine"}, {path: "engine/store/sqlite", suites: []string{"TestStore"}}},
+		changed: []string{
+			"./compat", "./engine", "./engine/store", "./engine/store/internal/rules",
+			"./engine/store/sqlite", "./engine/store/sqlite/internal/datafile",
+		},
+		near: []*program{
+			{path: "compat"},
+			{path: "engine"},
+			{path: "engine/store/internal/rules"},
+			{path: "engine/store/sqlite", suites: []string{"TestStore"}},
+		},
 		// Without the tests of the built binary, which has no changes in it.
 		far: []*program{{path: "integration", skip: "Killed|Restart|SecondServer|Backup|TooMuchWaits|/Binary|//Binary|///Binary|////Binary"}},
 		by:  &program{path: "engine"},
@@ -48,16 +56,6 @@ func queues() scope {
 			`engine/wakeups.go:\d+ beginAttempt\n.*\n\+ \treturn x.deleted`,
 			`engine/visibility.go:\d+ ChangeVisibility\n.*\n\+ .* len\(refs\) != 0`,
 		},
-	}
-}
-
-// storeRules is the scope of the queue rules without SQL. Only the PostgreSQL store runs
-// them, so its tests need a server in QUEUES_TEST_POSTGRES.
-func storeRules() scope {
-	return scope{
-		changed: []string{"./engine/store/internal/rules"},
-		near:    []*program{{path: "engine/store/internal/rules"}},
-		far:     []*program{{path: "engine/store/postgres", tags: "postgres", suites: []string{"TestSuite", "TestSuiteTwoNodes"}}},
 	}
 }
 
@@ -81,8 +79,6 @@ type options struct {
 	which, in, only *regexp.Regexp
 	jobs            int
 	show, fixed     bool
-	// rules chooses [storeRules] in place of the usual scope.
-	rules bool
 }
 
 func parse(ctx context.Context, args []string, progress io.Writer) (options, error) {
@@ -95,7 +91,6 @@ func parse(ctx context.Context, args []string, progress io.Writer) (options, err
 	flags.IntVar(&o.jobs, "jobs", runtime.GOMAXPROCS(0), "how many tests run at a time")
 	flags.BoolVar(&o.show, "show", false, "print the sample and run nothing")
 	flags.BoolVar(&o.fixed, "fixed", false, "try a few fixed changes that the tests must notice, to see that this works")
-	flags.BoolVar(&o.rules, "rules", false, "change the queue rules of engine/store/internal/rules, and test them over PostgreSQL")
 	pattern := func(to **regexp.Regexp) func(string) error {
 		return func(s string) (err error) {
 			*to, err = regexp.Compile(s)
@@ -110,12 +105,6 @@ func parse(ctx context.Context, args []string, progress io.Writer) (options, err
 	}
 	if flags.NArg() > 0 {
 		return o, fmt.Errorf("unexpected argument %q", flags.Arg(0))
-	}
-	if o.rules && o.fixed {
-		return o, errors.New("-rules has no fixed changes")
-	}
-	if o.rules && !o.show && os.Getenv("QUEUES_TEST_POSTGRES") == "" {
-		return o, errors.New("-rules needs PostgreSQL: run .ci/postgres newest make mutants ARGS=-rules")
 	}
 	if o.seed == "" {
 		head, err := command(ctx, "git", "rev-parse", "HEAD")
@@ -132,9 +121,6 @@ func run(ctx context.Context, s scope, args []string, out, progress io.Writer) e
 	o, err := parse(ctx, args, progress)
 	if err != nil {
 		return err
-	}
-	if o.rules {
-		s = storeRules()
 	}
 	packages, err := load(ctx, s.changed)
 	if err != nil {

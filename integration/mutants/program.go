@@ -19,8 +19,6 @@ import (
 type program struct {
 	// path is the package below the module's folder.
 	path string
-	// tags are the build tags that its tests need.
-	tags string
 	// suites are the tests whose subtests count as tests of their own.
 	suites []string
 	// skip is a pattern of tests that cannot see a change.
@@ -42,7 +40,7 @@ type unit struct {
 // build compiles the tests into a folder.
 func (p *program) build(ctx context.Context, overlay, dir string) error {
 	p.file = filepath.Join(dir, strings.ReplaceAll(p.path, "/", "_")+".test")
-	_, err := command(ctx, "go", "test", "-c", "-tags="+p.tags, "-overlay", overlay, "-o", p.file, "./"+p.path)
+	_, err := command(ctx, "go", "test", "-c", "-overlay", overlay, "-o", p.file, "./"+p.path)
 	return err
 }
 

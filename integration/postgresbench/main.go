@@ -24,10 +24,10 @@ import (
 
 // settings size a run.
 type settings struct {
-	turn, idle          time.Duration
-	rounds, deep, lanes int
-	only, profile       string
-	reportOnly, record  bool
+	turn, idle            time.Duration
+	rounds, deep, workers int
+	only, profile         string
+	reportOnly, record    bool
 }
 
 func main() {
@@ -36,7 +36,7 @@ func main() {
 	flag.DurationVar(&s.idle, "idle", 10*time.Minute, "time under load beside an idle transaction")
 	flag.IntVar(&s.rounds, "rounds", 7, "turns of each side")
 	flag.IntVar(&s.deep, "deep", 1_000_000, "messages in the deep queue")
-	flag.IntVar(&s.lanes, "lanes", 0, "lanes of each node; 0 for the default")
+	flag.IntVar(&s.workers, "workers", 0, "workers of each node; 0 for the default")
 	flag.StringVar(&s.only, "run", "", "only the trials whose name matches this `regexp`")
 	flag.StringVar(&s.profile, "cpuprofile", "", "write a profile of this process to a `file`")
 	flag.BoolVar(&s.reportOnly, "report-only", false, "succeed although targets are missed")

@@ -67,7 +67,7 @@ func (b *bench) store(o setup) *side {
 func (b *bench) open(o setup) (engine.Store, error) {
 	if !o.embedded {
 		return postgres.Open(b.ctx, postgres.Options{
-			URL: cmp.Or(o.url, b.server.URL()), Schema: fmt.Sprint("s", b.schemas), Lanes: b.lanes, NoCache: o.noCache,
+			URL: cmp.Or(o.url, b.server.URL()), Schema: fmt.Sprint("s", b.schemas), Workers: b.workers, NoCache: o.noCache,
 		})
 	}
 	dir, err := os.MkdirTemp("", "postgresbench")

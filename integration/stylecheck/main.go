@@ -41,27 +41,9 @@ type source struct {
 }
 
 // rule checks the files of one package.
-type rule struct {
-	check func(files []source, report reporter)
-	// exempt lists the folders that the rule skips, with those below them.
-	exempt []string
-}
+type rule func(files []source, report reporter)
 
-// The stores' exemptions end when their two sets of queue rules have become one.
-var rules = []rule{
-	{check: checkHeaders},
-	{check: checkSemicolons},
-	{check: checkTuples},
-	{check: checkLiterals},
-	{check: checkMethods, exempt: []string{"engine/store"}},
-	{check: checkWords, exempt: []string{"engine/store/sqlite", "engine/store/postgres", "engine/store/internal"}},
-}
-
-func (r rule) appliesTo(folder string) bool {
-	return !slices.ContainsFunc(r.exempt, func(exempt string) bool {
-		return strings.HasPrefix(folder+"/", exempt+"/")
-	})
-}
+var rules = []rule{checkHeaders, checkSemicolons, checkTuples, checkLiterals, checkMethods, checkWords}
 
 // finding is one violation of a rule.
 type finding struct {
@@ -82,11 +64,9 @@ func check(tree fs.FS) ([]finding, error) {
 	report := func(at token.Pos, format string, args ...any) {
 		findings = append(findings, finding{at: positions.Position(at), text: fmt.Sprintf(format, args...)})
 	}
-	for id, files := range packages {
-		for _, r := range rules {
-			if r.appliesTo(id.folder) {
-				r.check(files, report)
-			}
+	for _, files := range packages {
+		for _, checkRule := range rules {
+			checkRule(files, report)
 		}
 	}
 	slices.SortStableFunc(findings, func(a, b finding) int {

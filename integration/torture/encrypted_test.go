@@ -58,7 +58,7 @@ func leaveMessage(t *testing.T, encrypts string, markers int) (*torture, string)
 // TestPlainTextIsFound has a real server write plain text in spite of its keys.
 func TestPlainTextIsFound(t *testing.T) {
 	t.Parallel()
-	part, data := leaveMessage(t, "false", 1) // with keys, pieces are never plain
+	part, data := leaveMessage(t, "false", 1) // with keys, chunks are never plain
 	if _, err := part.contentsOf(t.Context(), data); !errors.Is(err, contents.ErrPlainText) || !strings.Contains(err.Error(), "queues.db") {
 		t.Errorf("got %v, want plain text in the data", err)
 	}
@@ -96,14 +96,14 @@ func TestEncryptedCanFail(t *testing.T) {
 	if err != nil || found.Large != 1 || found.Loose != 0 || len(got) != 1 || !got[0].Altered {
 		t.Fatalf("found %+v, %v; want one large message that is altered", found, err)
 	}
-	found, err = judge(t, `INSERT INTO bodies (id, due, pieces, bytes) VALUES (zeroblob(16), 0, 1, 1); INSERT INTO pieces VALUES (zeroblob(16), 0, x'00')`)
+	found, err = judge(t, `INSERT INTO uploads (body, queue, chunks, bytes, until) VALUES (zeroblob(16), 0, 1, 1, 1); INSERT INTO chunks VALUES (zeroblob(16), 0, x'00')`)
 	if err != nil || found.Loose != 1 {
-		t.Errorf("found %+v, %v; want one piece that waits for the sweep", found, err)
+		t.Errorf("found %+v, %v; want one chunk that waits for the sweep", found, err)
 	}
 	for damage, says := range map[string]string{
-		"DELETE FROM pieces WHERE number = 1":                                    "without its whole body",
-		"UPDATE pieces SET data = zeroblob(octet_length(data)) WHERE number = 1": "is without its body",
-		"INSERT INTO pieces VALUES (zeroblob(16), 0, x'00')":                     "piece without its body",
+		"DELETE FROM chunks WHERE number = 1":                                    "without its whole body",
+		"UPDATE chunks SET data = zeroblob(octet_length(data)) WHERE number = 1": "is without its body",
+		"INSERT INTO chunks VALUES (zeroblob(16), 0, x'00')":                     "body without its message",
 	} {
 		if _, err := judge(t, damage); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s: got %v, want %q in it", damage, err, says)

@@ -260,7 +260,7 @@ func (p *pointer) settled(ctx context.Context, data string, server *server) erro
 	defer func() { _ = db.Close() }() // it was only read
 	var left int
 	for end := time.Now().Add(settleLimit); time.Now().Before(end); {
-		err = db.QueryRowContext(ctx, "SELECT (SELECT count(*) FROM garbage) + (SELECT count(*) FROM moves WHERE status < 2)").Scan(&left)
+		err = db.QueryRowContext(ctx, "SELECT (SELECT count(*) FROM garbage) + (SELECT count(*) FROM move_tasks WHERE due IS NOT NULL)").Scan(&left)
 		if err == nil && left == 0 {
 			return nil
 		}

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -23,6 +24,8 @@ import (
 type upgrader struct {
 	*torture
 	dir, library string
+	// old is the file that the upgrade must keep; nil if the data needs none.
+	old []byte
 	// killed counts the starts that were killed before they served, images the
 	// states that were checked, and records the recorded calls.
 	killed, images, records int
@@ -82,6 +85,10 @@ func (u *upgrader) upgradeOne(ctx context.Context, name string, data []byte, rou
 	want, err := u.whole(ctx, data)
 	if err != nil {
 		return fmt.Errorf("%s as it is: %w", name, err)
+	}
+	u.old = nil
+	if len(keptFiles(filepath.Join(u.dir, "whole"))) > 0 {
+		u.old = data
 	}
 	if err := u.killStarts(ctx, name, data, want, rounds); err != nil || u.broken() {
 		return err
@@ -164,7 +171,25 @@ func (u *upgrader) judge(ctx context.Context, where, dir string, want map[string
 		u.violated("upgrade: %s: %v", where, err)
 	} else if d := difference(want, tally(found)); d != "" {
 		u.violated("upgrade: %s: %s", where, d)
+	} else if u.old != nil && !keeps(dir, u.old) {
+		u.violated("upgrade: %s: the old file is lost or has changed", where)
 	}
+}
+
+// keptFiles returns the files that an upgrade has left in a folder.
+func keptFiles(dir string) []string {
+	paths, _ := filepath.Glob(filepath.Join(dir, "queues.db.schema-*")) // the pattern is valid
+	return paths
+}
+
+// keeps reports whether a folder has the old data, and nothing else under such a name.
+func keeps(dir string, old []byte) bool {
+	paths := keptFiles(dir)
+	differs := func(path string) bool {
+		data, err := os.ReadFile(path)
+		return err != nil || !bytes.Equal(data, old)
+	}
+	return len(paths) > 0 && !slices.ContainsFunc(paths, differs)
 }
 
 // killStarts kills the real server in its first starts on old data, several

@@ -97,4 +97,13 @@ func TestUpgradeCanFail(t *testing.T) {
 			t.Errorf("%s data is taken for whole", name)
 		}
 	}
+	if dir, err = u.place("changed", old); err != nil {
+		t.Fatal(err)
+	}
+	before := len(tor.violations)
+	u.old = []byte("other data")
+	u.judge(t.Context(), "changed", dir, want)
+	if len(tor.violations) == before {
+		t.Error("a kept file that has changed is taken for the old one")
+	}
 }

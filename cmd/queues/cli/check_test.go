@@ -105,7 +105,9 @@ func holes(whole []byte) []byte {
 func brokenFolder(t *testing.T) string {
 	t.Helper()
 	c := onFreePorts(t)
-	if err := run(t, c).end(t); err != nil {
+	r := run(t, c)
+	r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	if err := r.end(t); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Remove(filepath.Join(c.Data, "queues.db")); err != nil {

@@ -43,7 +43,7 @@ func (c moveCommand) Run(ctx context.Context, env Env) error {
 		if err != nil {
 			return fmt.Errorf("nothing was moved: %s cannot be marked as moved: %w", c.From, err)
 		}
-		progress := newByteProgress(env.Err, from.Store().Bytes)
+		progress := newByteProgress(env.Err, from.Bytes)
 		moved, err := postgres.Import(ctx, c.database().Options(nil), from, func(done postgres.Imported) { progress.update(done.Bytes) })
 		progress.end()
 		switch {

@@ -39,7 +39,7 @@ func TestExplainPolicy(t *testing.T) {
 	}
 	wantExit(t, exitFailed, `there is no action "Dance"`, explain("root", "Dance", "jobs")...)
 	wantExit(t, exitFailed, `has no principal "who"`, explain("who", "SendMessage", "jobs")...)
-	wantExit(t, exitFailed, "has that name", explain("root", "SendMessage", "none")...)
+	wantExit(t, exitFailed, "the queue does not exist", explain("root", "SendMessage", "none")...)
 	wantExit(t, exitFailed, "name the queue", explain("root", "SendMessage")...)
 	wantExit(t, exitFailed, "give the queue's URL or ARN", explain("anonymous", "SendMessage", "jobs")...)
 }

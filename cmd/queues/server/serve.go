@@ -19,6 +19,9 @@ func Serve(ctx context.Context, c Config) error {
 	}
 	Tune(c.MaxMemory)
 	s, err := newContext(ctx, c)
+	if !c.Database.Given() && errors.Is(err, context.Canceled) {
+		return nil // a stop during the start is no failure
+	}
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ func (c Config) validateStore() error {
 func (s *Server) openStore(ctx context.Context) (*engine.Wakeups, error) {
 	if !s.config.Database.Given() {
 		wakeups := engine.NewWakeups(s.config.Clock)
-		return wakeups, s.openFolder(wakeups.Report)
+		return wakeups, s.openFolder(ctx, wakeups.Report)
 	}
 	// The store needs the wakeups, and they need its clock, but only once a receive waits.
 	var later struct{ engine.Clock }
@@ -66,7 +66,7 @@ func (s *Server) openStore(ctx context.Context) (*engine.Wakeups, error) {
 	return wakeups, nil
 }
 
-func (s *Server) openFolder(report engine.ReportFunc) error {
+func (s *Server) openFolder(ctx context.Context, report engine.ReportFunc) error {
 	c := &s.config
 	if c.Data == "" {
 		removeStaleDirs(os.TempDir(), time.Now())
@@ -77,7 +77,7 @@ func (s *Server) openFolder(report engine.ReportFunc) error {
 		s.tempDir = dir
 		c.Data = dir
 	}
-	opened, err := sqlite.Open(context.Background(), sqlite.Options{
+	opened, err := sqlite.Open(ctx, sqlite.Options{
 		Dir: c.Data, Clock: c.Clock, Report: report, OnCommit: s.onCommit(), Log: s.log, OnFatal: s.onFatal,
 		Sync: syncModes[c.Sync], ExpiryGrace: ExpiryGrace, Fault: c.Fault, CacheBytes: thisMachine().pageCache(),
 	})

@@ -7,6 +7,9 @@ import (
 	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
+
+	"queues/engine/store"
+	"queues/engine/store/internal/rules"
 )
 
 const accountBytesSQL = `select q.number, s.bytes from queue q
@@ -46,7 +49,7 @@ type accountSize struct {
 	read, at, total int64
 	// finished is [account].finished before the read. It has seen those calls.
 	finished int64
-	byQueue  map[int64]int64
+	byQueue  map[rules.Number]int64
 	err      error
 }
 
@@ -75,30 +78,29 @@ func (all *accounts) admit(name string, now, adds int64) *account {
 	return a
 }
 
-// withAccountBytes runs a call that adds up to so many bytes to a queue. It passes the size
-// of the other queues of the account, or zero if limit is zero. Near the limit the size
-// includes everything committed before the call. Far from it, it may be a second old.
-func (s *Store) withAccountBytes(ctx context.Context, e *entry, limit, adds int64, call func(others int64) error) error {
-	if limit == 0 {
-		return call(0)
-	}
-	a := s.accounts.admit(e.Name.Account, s.now(), adds)
-	defer a.finished.Add(adds)
-	z, err := s.accountSize(ctx, a, e.Name.Account, limit)
+// Without implements [store.AccountSize].
+func (z *accountSize) Without(queue rules.Number) int64 { return z.total - z.byQueue[queue] }
+
+// WithAccountSize implements [store.Driver]. Near the limit the size includes everything
+// committed before the call. Far from it, it may be a second old.
+func (d *driver) WithAccountSize(ctx context.Context, p store.AccountParams, fn func(store.AccountSize) error) error {
+	a := d.accounts.admit(p.Account, d.now(), p.Adds)
+	defer a.finished.Add(p.Adds)
+	z, err := d.accountSize(ctx, a, p)
 	if err != nil {
 		return err
 	}
-	return call(z.total - z.byQueue[e.number])
+	return fn(z)
 }
 
 // accountSize returns the last size of an account if that will do, else a new one.
-func (s *Store) accountSize(ctx context.Context, a *account, name string, limit int64) (*accountSize, error) {
+func (d *driver) accountSize(ctx context.Context, a *account, p store.AccountParams) (*accountSize, error) {
 	begun := a.reads.Load()
 	usable := func(z *accountSize) bool {
-		room := limit - z.total
+		room := p.Limit - z.total
 		unseen := a.admitted.Load() - z.finished
-		ample := room > ampleRoom && unseen <= room/roomShares
-		return z.read > begun || z.err == nil && z.recent(s.now()) && ample
+		ample := !p.Exact && room > ampleRoom && unseen <= room/roomShares
+		return z.read > begun || z.err == nil && z.recent(d.now()) && ample
 	}
 	if !usable(a.size.Load()) {
 		select {
@@ -110,23 +112,23 @@ func (s *Store) accountSize(ctx context.Context, a *account, name string, limit 
 		if !usable(a.size.Load()) {
 			// Other callers share the result, so this caller must not cancel the
 			// read.
-			a.size.Store(s.readAccount(context.WithoutCancel(ctx), name, a))
+			a.size.Store(d.readAccount(context.WithoutCancel(ctx), p.Account, a))
 		}
 	}
 	z := a.size.Load()
 	return z, z.err
 }
 
-func (s *Store) readAccount(ctx context.Context, name string, a *account) *accountSize {
-	z := &accountSize{read: a.reads.Add(1), at: s.now(), finished: a.finished.Load()}
-	z.err = s.with(ctx, func(ctx context.Context, c *conn) error {
+func (d *driver) readAccount(ctx context.Context, name string, a *account) *accountSize {
+	z := &accountSize{read: a.reads.Add(1), at: d.now(), finished: a.finished.Load()}
+	z.err = d.with(ctx, func(ctx context.Context, c *conn) error {
 		z.total = 0
-		z.byQueue = make(map[int64]int64)
+		z.byQueue = make(map[rules.Number]int64)
 		var number, bytes int64
 		rows, _ := c.Query(ctx, accountBytesSQL, name) // the rows have the error
 		_, err := pgx.ForEachRow(rows, []any{&number, &bytes}, func() error {
 			z.total += bytes
-			z.byQueue[number] = bytes
+			z.byQueue[rules.Number(number)] = bytes
 			return nil
 		})
 		return err

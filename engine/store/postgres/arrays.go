@@ -92,3 +92,12 @@ func (t *arrays) firstRow(args []any) []any {
 	}
 	return args
 }
+
+// bigints returns queue numbers as a parameter that pgx encodes without reflection.
+func bigints(queues []rules.Number) []int64 {
+	values := make([]int64, len(queues))
+	for i, number := range queues {
+		values[i] = int64(number)
+	}
+	return values
+}

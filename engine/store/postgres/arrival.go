@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"queues/engine"
+	"queues/engine/store"
 	"queues/engine/store/internal/rules"
 )
 
@@ -34,7 +35,9 @@ const (
 
 // arrival is a message that was sent in SQL.
 type arrival struct {
-	Number, Queue, WaitedMS   int64
+	Number                    int64
+	Queue                     rules.Number
+	WaitedMS                  int64
 	ID                        [16]byte
 	Name, Sender, Trace, Body string
 	Group, Dedup              *string
@@ -47,11 +50,11 @@ type arrival struct {
 // message returns the message to send, or why it is invalid. It ignores the
 // queue's settings: the SQL function checked them while it could still fail the
 // application's call.
-func (a *arrival) message(w *rules.Window) (m engine.NewMessage, err error) {
-	if w == nil {
+func (a *arrival) message(q *rules.Queue) (m engine.NewMessage, err error) {
+	if q == nil {
 		return m, errors.New("the queue was deleted before the transaction committed")
 	}
-	if err := (&engine.Queue{Kind: w.Queue.Kind}).CheckIDs(a.Group, a.Dedup); err != nil {
+	if err := (&engine.Queue{Kind: q.Kind}).CheckIDs(a.Group, a.Dedup); err != nil {
 		return m, err
 	}
 	m.Message = engine.Message{ID: a.ID, Body: a.Body, Sender: a.Sender, Trace: a.Trace}
@@ -86,56 +89,68 @@ type refusals struct {
 
 // takeArrivals moves the listed arrivals into the given queues in one
 // transaction. It skips those that are gone or belong to other queues.
-func (s *Store) takeArrivals(ctx context.Context, queues, numbers []int64) error {
+func (d *driver) takeArrivals(ctx context.Context, queues []rules.Number, numbers []int64) error {
 	var refused refusals
-	err := s.transact(ctx, queues, func(x *exchange) error {
+	err := d.store.Transact(ctx, queues, func(t *store.Transaction) error {
+		tx := t.Driver().(*transaction)
 		var all []arrival
-		b := &pgx.Batch{}
-		b.Queue(markIntakeSQL)
-		b.Queue(readArrivalsSQL, numbers, queues).Query(func(rows pgx.Rows) (err error) {
+		tx.batch().Queue(markIntakeSQL)
+		tx.batch().Queue(readArrivalsSQL, numbers, bigints(queues)).Query(func(rows pgx.Rows) (err error) {
 			all, err = pgx.CollectRows(rows, pgx.RowToStructByPos[arrival])
 			return err
 		})
-		if err := x.send(b); err != nil {
+		err := tx.send()
+		if err != nil {
 			return err
 		}
-		refused = deliver(x, all)
+		if refused, err = deliver(t, all); err != nil {
+			return err
+		}
+		var taken []int64
+		for _, a := range all {
+			taken = append(taken, a.Number)
+		}
+		tx.write(removeArrivalsSQL, taken, refused.numbers, refused.reasons)
 		return nil
 	})
 	// Warn after an unknown outcome too: a spurious warning is better than none.
 	if len(refused.numbers) > 0 && (err == nil || engine.ErrorCode(err) == engine.OutcomeUnknown) {
-		s.log.Warn("messages sent in SQL were put into the table undelivered", slog.Int("messages", len(refused.numbers)),
+		d.log.Warn("messages sent in SQL were put into the table undelivered", slog.Int("messages", len(refused.numbers)),
 			slog.String("queue", refused.names[0]), slog.String("reason", refused.reasons[0]))
 	}
 	return err
 }
 
-// deliver sends arrivals and deletes their rows. As for dead letters, no byte limit
-// applies: the database has them already.
-func deliver(x *exchange, all []arrival) (r refusals) {
-	var numbers []int64
-	messages := map[*rules.Window][]engine.NewMessage{}
-	waited := map[*rules.Window][]int64{}
+// admission is an arrival that its queue will take.
+type admission struct {
+	queue   *rules.Queue
+	message engine.NewMessage
+	waited  time.Duration
+}
+
+// deliver sends arrivals. As for dead letters, no byte limit applies: the database has them
+// already.
+func deliver(t *store.Transaction, all []arrival) (r refusals, err error) {
+	var admissions []admission
 	for _, a := range all {
-		numbers = append(numbers, a.Number)
 		if a.Cleared {
 			continue
 		}
-		w := x.window(a.Queue)
-		if m, err := a.message(w); err != nil {
-			r = refusals{numbers: append(r.numbers, a.Number), names: append(r.names, a.Name), reasons: append(r.reasons, err.Error())}
-		} else {
-			messages[w] = append(messages[w], m)
-			waited[w] = append(waited[w], a.WaitedMS)
+		q, err := t.Queue(a.Queue)
+		if err != nil && engine.ErrorCode(err) != engine.QueueNotFound {
+			return refusals{}, err
 		}
+		m, err := a.message(q)
+		if err != nil {
+			r = refusals{numbers: append(r.numbers, a.Number), names: append(r.names, a.Name), reasons: append(r.reasons, err.Error())}
+			continue
+		}
+		q.ExpectSend(m)
+		admissions = append(admissions, admission{queue: q, message: m, waited: time.Duration(a.WaitedMS) * time.Millisecond})
 	}
-	for w, list := range messages {
-		w.ExpectSend(&engine.SendParams{Messages: list})
+	t.Prefetch()
+	for _, a := range admissions {
+		a.queue.Admit(a.message, a.waited)
 	}
-	rules.Prefetch(x.windows, false)
-	for w, list := range messages {
-		w.Admit(list, waited[w])
-	}
-	x.last.Queue(removeArrivalsSQL, numbers, r.numbers, r.reasons)
-	return r
+	return r, nil
 }

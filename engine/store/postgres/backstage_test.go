@@ -14,6 +14,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/enginetest"
+	"queues/engine/store"
 	"queues/engine/store/postgres/pgtest"
 	"queues/engine/store/storetest"
 )
@@ -21,6 +22,7 @@ import (
 // backstage is a node whose background work the test does by hand, and a session beside it.
 type backstage struct {
 	*Store
+	o    Options
 	t    testing.TB
 	time *storetest.ManualClock
 	sql  appSession
@@ -36,7 +38,7 @@ func newBackstage(t testing.TB) *backstage {
 	clock := storetest.NewManualClock(time.Time{})
 	b := openBackstage(t, Options{URL: pgtest.URL(t), Schema: pgtest.Schema(t), Clock: clock, NoListen: true})
 	b.time = clock
-	b.intake.stop()
+	b.driver.intake.stop()
 	return b
 }
 
@@ -45,6 +47,7 @@ func openBackstage(t testing.TB, o Options) *backstage {
 	s, err := Open(t.Context(), o)
 	b := &backstage{Store: s, t: t}
 	b.ok(err)
+	b.o = s.driver.o
 	t.Cleanup(func() { s.Close() })
 	b.sql = b.session()
 	return b
@@ -107,7 +110,7 @@ func (b *backstage) awaitRows(n int, table string) {
 	b.wantRows(n, table)
 }
 
-func (b *backstage) create(name string, changes ...func(*engine.CreateQueueParams)) *entry {
+func (b *backstage) create(name string, changes ...func(*engine.CreateQueueParams)) *store.Entry {
 	p := engine.CreateQueueParams{
 		Name:     engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Name: name},
 		Settings: engine.Settings{Retention: 96 * time.Hour, VisibilityTimeout: time.Hour},
@@ -121,13 +124,13 @@ func (b *backstage) create(name string, changes ...func(*engine.CreateQueueParam
 	}
 	r, err := b.CreateQueue(b.t.Context(), p)
 	b.ok(err)
-	e, err := b.registry.byID(b.t.Context(), r.Queue.ID)
+	e, err := b.driver.store.Entry(b.t.Context(), r.Queue.ID)
 	b.ok(err)
 	return e
 }
 
 // fill sends n messages, each in a group of its own.
-func (b *backstage) fill(q *entry, n int, delay *time.Duration) {
+func (b *backstage) fill(q *store.Entry, n int, delay *time.Duration) {
 	p := engine.SendParams{Queue: q.ID}
 	for i := range n {
 		id := uuid.New()
@@ -140,7 +143,7 @@ func (b *backstage) fill(q *entry, n int, delay *time.Duration) {
 }
 
 // consume receives and deletes all that is visible.
-func (b *backstage) consume(q *entry) (all []engine.Message) {
+func (b *backstage) consume(q *store.Entry) (all []engine.Message) {
 	b.t.Helper()
 	for {
 		r, err := b.Receive(b.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 200})
@@ -183,7 +186,7 @@ func (b *backstage) pages(sql string, args ...any) int {
 	for _, arg := range args {
 		values = append(values, fmt.Sprintf("'%v'", arg))
 	}
-	b.ok(b.with(b.t.Context(), func(ctx context.Context, c *conn) error {
+	b.ok(b.driver.with(b.t.Context(), func(ctx context.Context, c *conn) error {
 		run := "execute measured(" + strings.Join(values, ",") + ")"
 		if _, err := c.Exec(ctx, "prepare measured as "+sql+";"+run); err != nil {
 			return err

@@ -10,16 +10,17 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/store"
 )
 
-// The bounds of package window: on the messages settled in one transaction, and
+// The bounds of package rules: on the messages settled in one transaction, and
 // on the rows between two fresh messages.
 const (
 	settleStep = 2000
 	freshGap   = 10_000
 )
 
-func (b *backstage) configure(q *entry, change func(*engine.Queue)) {
+func (b *backstage) configure(q *store.Entry, change func(*engine.Queue)) {
 	b.t.Helper()
 	_, err := b.UpdateQueue(b.t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
 		change(q)
@@ -29,7 +30,7 @@ func (b *backstage) configure(q *entry, change func(*engine.Queue)) {
 }
 
 // wantDrained receives and deletes until the store says that there is no more.
-func (b *backstage) wantDrained(q *entry, want int) {
+func (b *backstage) wantDrained(q *store.Entry, want int) {
 	b.t.Helper()
 	got := 0
 	last := map[string]uint64{}
@@ -63,11 +64,11 @@ func TestBoundsLeaveWorkForLater(t *testing.T) {
 	// A change of settings and a receive do one step each.
 	const many = 2*settleStep + 100
 	delay := func(d time.Duration) func(*engine.Queue) { return func(q *engine.Queue) { q.Delay = d } }
-	fill := func(b *backstage, q *entry) {
+	fill := func(b *backstage, q *store.Entry) {
 		b.fill(q, 100, nil)
 		b.repeat(q, many-100, engine.Message{Body: "m", Group: "g"}, nil)
 	}
-	expired := func(b *backstage, q *entry) {
+	expired := func(b *backstage, q *store.Entry) {
 		fill(b, q)
 		b.time.Advance(time.Minute)
 		b.repeat(q, 3, engine.Message{Body: "young", Group: "g"}, nil)
@@ -75,20 +76,20 @@ func TestBoundsLeaveWorkForLater(t *testing.T) {
 		b.configure(q, func(q *engine.Queue) { q.Retention *= 2 }) // brings nothing back
 		b.wantDrained(q, 3)
 	}
-	due := func(b *backstage, q *entry) {
+	due := func(b *backstage, q *store.Entry) {
 		b.configure(q, delay(time.Minute))
 		fill(b, q)
 		b.time.Advance(time.Minute)
 		b.wantDrained(q, many)
 	}
-	delayed := func(b *backstage, q *entry) {
+	delayed := func(b *backstage, q *store.Entry) {
 		fill(b, q)
 		b.configure(q, delay(time.Minute))
 		b.wantDrained(q, 0)
 		b.configure(q, delay(0))
 		b.wantDrained(q, many)
 	}
-	for name, test := range map[string]func(*backstage, *entry){
+	for name, test := range map[string]func(*backstage, *store.Entry){
 		"expired": expired, "expired.fifo": expired, "due": due, "due.fifo": due, "delayed.fifo": delayed,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -125,8 +126,8 @@ func TestBoundsBehindExpiredMessagesHoldForAllReceivesTogether(t *testing.T) {
 	b.repeat(q, 500, m, new(time.Hour))
 	b.repeat(q, 30, m, nil)
 	b.time.Advance(time.Minute - time.Second)
-	if _, rows := b.traffic(func() { b.receiveTogether(slices.Repeat([]*entry{q}, 30)...) }); rows > 3*settleStep {
-		t.Errorf("the exchange has read %d rows", rows)
+	if _, rows := b.traffic(func() { b.receiveTogether(slices.Repeat([]*store.Entry{q}, 30)...) }); rows > 3*settleStep {
+		t.Errorf("the transaction has read %d rows", rows)
 	}
 	b.wantRows(30, "delivery where receives = 1")
 }
@@ -135,7 +136,7 @@ func TestBoundsBehindExpiredMessagesHoldForAllReceivesTogether(t *testing.T) {
 func TestBoundsHoldForAllQueuesTogether(t *testing.T) {
 	t.Parallel()
 	b := newBackstage(t)
-	var queues []*entry
+	var queues []*store.Entry
 	for i := range 4 {
 		queues = append(queues, b.create(fmt.Sprint(i), keepFor(time.Minute)))
 		b.repeat(queues[i], settleStep, engine.Message{Body: "m"}, nil)
@@ -147,7 +148,7 @@ func TestBoundsHoldForAllQueuesTogether(t *testing.T) {
 		}
 	}
 	if left := b.sql.count("message"); left < settleStep {
-		t.Errorf("one exchange has left only %d messages", left)
+		t.Errorf("one transaction has left only %d messages", left)
 	}
 	b.sweepAll()
 	b.wantRows(0, "message")
@@ -157,7 +158,7 @@ func TestBoundsCountBytes(t *testing.T) {
 	t.Parallel()
 	b := newBackstage(t)
 	dead := b.create("dead")
-	queues := []*entry{b.create("a", redriveTo(dead, 1)), b.create("b", redriveTo(dead, 1))}
+	queues := []*store.Entry{b.create("a", redriveTo(dead, 1)), b.create("b", redriveTo(dead, 1))}
 	large := engine.Message{Body: strings.Repeat("m", 1<<20)}
 	for _, q := range queues {
 		b.repeat(q, 5, large, nil)
@@ -165,7 +166,7 @@ func TestBoundsCountBytes(t *testing.T) {
 	}
 	b.receiveTogether(queues...)
 	if moved := b.sql.count("message where origin is not null"); moved != 8 {
-		t.Errorf("one exchange has moved %d MiB", moved)
+		t.Errorf("one transaction has moved %d MiB", moved)
 	}
 	b.sweepAll()
 	b.wantRows(10, "message where origin is not null")
@@ -191,7 +192,7 @@ func TestBoundsOfDeadLettersHoldForAllReceivesTogether(t *testing.T) {
 	_, err := b.Send(t.Context(), p)
 	b.ok(err)
 	b.receive(q, 1000, 0)
-	if r := b.receiveTogether(slices.Repeat([]*entry{q}, 250)...); r[0].More || !r[249].More {
+	if r := b.receiveTogether(slices.Repeat([]*store.Entry{q}, 250)...); r[0].More || !r[249].More {
 		t.Errorf("the first receive must look at all and the last give up; got %+v and %+v", r[0], r[249])
 	}
 	b.sweepAll()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"queues/engine/store/internal/check"
 	"queues/engine/store/postgres/internal/audit"
 	"queues/engine/store/postgres/internal/schema"
 )
@@ -21,17 +22,17 @@ const schemaVersionSQL = `select max(number) from migration`
 // It returns an [engine.Error] only if the check could not run.
 func Check(ctx context.Context, o Options) error {
 	var findings []error
-	err := alone(ctx, o, (*dialer).dial, func(s *Store, c *conn) (err error) {
+	err := alone(ctx, o, (*dialer).dial, func(d *driver, c *conn) (err error) {
 		var version int
 		switch err := c.QueryRow(ctx, schemaVersionSQL).Scan(&version); {
 		case sqlState(err) == stateNoTable:
-			return unusable("there is no data in the schema "+s.o.Schema+", or this role may not see it", nil)
+			return unusable("there is no data in the schema "+d.o.Schema+", or this role may not see it", nil)
 		case err != nil:
 			return err
 		case version > schema.Version:
 			return schema.ErrNewer
-		case version < piecesSince:
-			return unusable("the schema "+s.o.Schema+" is of an older version; run `queues migrate` first", nil)
+		case version < chunksSince:
+			return unusable("the schema "+d.o.Schema+" is of an older version; run `queues migrate` first", nil)
 		}
 		if _, err := c.Exec(ctx, "begin isolation level repeatable read read only"+patient); err != nil {
 			return err
@@ -50,5 +51,5 @@ func Check(ctx context.Context, o Options) error {
 // all its findings.
 func CuredByDeleting(err error) bool {
 	findings, ok := err.(interface{ Unwrap() []error })
-	return ok && !slices.ContainsFunc(findings.Unwrap(), func(finding error) bool { return !errors.Is(finding, audit.ErrDamagedQueue) })
+	return ok && !slices.ContainsFunc(findings.Unwrap(), func(finding error) bool { return !errors.Is(finding, check.ErrDamagedQueue) })
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"queues/engine"
+	"queues/engine/store"
 	"queues/engine/store/internal/rules"
 	"queues/engine/store/postgres/internal/audit"
 	"queues/engine/store/postgres/pgtest"
@@ -30,10 +31,10 @@ var damages = []struct {
 	{"an epoch used twice", `insert into garbage (epoch) select epoch from state`},
 	{"other settings", `update queue set revision = revision + 1`},
 	{"a number from the future", `alter sequence number restart`},
-	{"an alarm without a queue", `insert into alarm values (1, 999)`},
-	{"several alarms", `insert into alarm select at + 1, queue from alarm`},
-	{"an alarm that differs", `delete from alarm`},
-	{"an alarm that is too late", func(s *rules.State) { s.Alarm++ }},
+	{"a sweep without a queue", `insert into alarm values (1, 999)`},
+	{"several sweeps", `insert into alarm select at + 1, queue from alarm`},
+	{"a sweep that differs", `delete from alarm`},
+	{"a sweep that is too late", func(s *rules.State) { s.SweepAt++ }},
 	{"counters that differ", `delete from delivery where place = 2`},
 	{"bytes that differ", `update message set body = body || 'x'`},
 	{"older than the oldest", func(s *rules.State) { s.Oldest++ }},
@@ -61,7 +62,7 @@ var damages = []struct {
 	{"wrongly as empty", `update grp set emptied = 1`},
 	{"missing from the line", `update grp set turn = null`},
 	{"has nothing to receive", `update grp set turn = 1 where turn is null`},
-	{"the wrong place", func(s *rules.State) { s.LastTurn = 1 }},
+	{"the wrong place", func(s *rules.State) { s.LastPosition = 1 }},
 	{"the wrong place", `update grp set turn = 2 where turn > 2 and grp in (select grp from message)`},
 	{"the wrong place", `update grp set turn = turn + 9 where grp in (select grp from delivery)`},
 	{"attempt that cannot be", `update memo set generation = 1`},
@@ -72,8 +73,8 @@ var damages = []struct {
 	{"without its whole body", `update piece set n = 2 where n = 1`},
 	{"several owners", `insert into upload (body, until) select body, 1 from piece where n = 1`},
 	{"an upload that differs", `update upload set pieces = 2`},
-	{"shelves that differ", `update delivery set place = 3 where place = 11`},
-	{"shelves that differ", func(s *rules.State) { s.Aside = "\x07\x03\x01\x01" }},
+	{"parked messages that differ", `update delivery set place = 3 where place = 11`},
+	{"parked messages that differ", func(s *rules.State) { s.Parked = "\x07\x03\x01\x01" }},
 	{"the wrong list", `update delivery set list = null where place = 11`},
 	{"a minute that cannot be read", `insert into minute values (1, 1, 'x')`},
 	{"without its source", `update move set queue = 999`},
@@ -87,7 +88,7 @@ func TestCheckFindsDamage(t *testing.T) {
 	ctx := t.Context()
 	standard := b.create("q")
 	fifo := b.create("q.fifo")
-	for _, q := range []*entry{standard, fifo} {
+	for _, q := range []*store.Entry{standard, fifo} {
 		b.fill(q, 4, nil)
 		_, err := b.Receive(ctx, engine.ReceiveParams{Queue: q.ID, Max: 1})
 		b.ok(err)
@@ -106,10 +107,10 @@ func TestCheckFindsDamage(t *testing.T) {
 			b.sql.do(do)
 		case func(*rules.State):
 			var data []byte
-			b.ok(b.sql.QueryRow(ctx, viewStateSQL, fifo.number).Scan(&data))
+			b.ok(b.sql.QueryRow(ctx, "select data from state where queue = $1", fifo.Number).Scan(&data))
 			st, _ := rules.DecodeState(data)
 			do(&st)
-			b.sql.do("update state set data = $2 where queue = $1", fifo.number, st.Encode())
+			b.sql.do("update state set data = $2 where queue = $1", fifo.Number, st.Encode())
 		}
 		if findings, err := audit.Run(ctx, b.sql.Conn); err != nil || !strings.Contains(fmt.Sprint(findings), d.want) {
 			t.Errorf("%v: found %v, %v; want %q", d.do, findings, err, d.want)
@@ -167,7 +168,7 @@ func TestDamagedQueueHidesNoOther(t *testing.T) {
 	b.ok(err)
 	before, err := b.Stats(t.Context(), engine.StatsParams{})
 	b.ok(err)
-	b.sql.do("update state set data = '' where queue = $1", bad.number)
+	b.sql.do("update state set data = '' where queue = $1", bad.Number)
 
 	changed, err := b.Stats(t.Context(), engine.StatsParams{Since: before.Revision})
 	b.ok(err)
@@ -180,12 +181,12 @@ func TestDamagedQueueHidesNoOther(t *testing.T) {
 		t.Errorf("got %+v, want the first damaged and the second with 2 messages", q)
 	}
 	if _, err := b.Stats(t.Context(), engine.StatsParams{Queue: bad.ID}); err == nil {
-		t.Error("the damaged queue has figures of its own")
+		t.Error("the damaged queue has statistics of its own")
 	}
 	if err := Check(t.Context(), b.o); !CuredByDeleting(err) {
 		t.Errorf("got %v, want only findings that deleting cures", err)
 	}
-	b.sql.do("update state set bytes = 0 where queue = $1", good.number)
+	b.sql.do("update state set bytes = 0 where queue = $1", good.Number)
 	if err := Check(t.Context(), b.o); err == nil || CuredByDeleting(err) {
 		t.Errorf("got %v, want a finding that deleting does not cure", err)
 	}

@@ -138,40 +138,40 @@ func (t *clockTimer) C() <-chan struct{} { return t.fired }
 func (t *clockTimer) Stop() { t.timer.Stop() }
 
 // startClock compares the time with that of the last commit.
-func (s *Store) startClock(ctx context.Context, c *conn) error {
+func (d *driver) startClock(ctx context.Context, c *conn) error {
 	var latest int64
 	if err := c.QueryRow(ctx, lastCommitSQL).Scan(&latest); err != nil || latest == 0 {
 		return err
 	}
-	now := s.now()
-	s.clock.mu.Lock()
-	defer s.clock.mu.Unlock()
-	if now-latest > clockDoubt.Milliseconds() && s.o.ExpiryGrace > 0 {
-		s.clock.doubted = max(s.clock.doubted, now+s.o.ExpiryGrace.Milliseconds())
+	now := d.now()
+	d.clock.mu.Lock()
+	defer d.clock.mu.Unlock()
+	if now-latest > clockDoubt.Milliseconds() && d.o.ExpiryGrace > 0 {
+		d.clock.doubted = max(d.clock.doubted, now+d.o.ExpiryGrace.Milliseconds())
 	}
-	s.clock.opened = latest
-	s.clock.advance(latest)
+	d.clock.opened = latest
+	d.clock.advance(latest)
 	return nil
 }
 
-// Clock returns the store's clock, which the engine must use too.
-func (s *Store) Clock() engine.Clock {
-	if s.o.Clock != nil {
-		return s.o.Clock
+// storeClock returns the clock that the store goes by.
+func (d *driver) storeClock() engine.Clock {
+	if d.o.Clock != nil {
+		return d.o.Clock
 	}
-	return &s.clock
+	return &d.clock
 }
 
 // now is the store's time in Unix milliseconds.
-func (s *Store) now() int64 { return s.Clock().Now().UnixMilli() }
+func (d *driver) now() int64 { return d.storeClock().Now().UnixMilli() }
 
 // mayExpire reports whether the time is reliable enough to remove messages by
 // it.
-func (s *Store) mayExpire() bool { return s.Clock().Trusted() && !s.clock.doubts(s.now()) }
+func (d *driver) mayExpire() bool { return d.storeClock().Trusted() && !d.clock.doubts(d.now()) }
 
 // sawTime records [databaseNow] from a response that has just arrived.
-func (s *Store) sawTime(databaseMS int64) {
-	if s.o.Clock == nil {
-		s.clock.saw(databaseMS)
+func (d *driver) sawTime(databaseMS int64) {
+	if d.o.Clock == nil {
+		d.clock.saw(databaseMS)
 	}
 }

@@ -15,7 +15,7 @@ type clockRig struct {
 
 func (r *clockRig) database() time.Time { return time.Now().Add(r.off) }
 
-func (r *clockRig) beat(c *clock) {
+func (r *clockRig) heartbeat(c *clock) {
 	r.meta.now = r.database().UnixMilli()
 	r.meta.ahead, r.meta.doubted = c.learn(r.meta, c.Now().UnixMilli())
 }
@@ -23,7 +23,7 @@ func (r *clockRig) beat(c *clock) {
 func withClock(t *testing.T, off time.Duration, test func(*testing.T, *clockRig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &clockRig{off: off}
-		r.beat(&r.clock)
+		r.heartbeat(&r.clock)
 		test(t, r)
 	})
 }
@@ -53,7 +53,7 @@ func TestClockGoesOnWhileTheDatabaseIsSetBack(t *testing.T) {
 		for _, r.off = range []time.Duration{-48 * time.Hour, -48 * time.Hour, 0, 0} {
 			time.Sleep(time.Second)
 			for _, c := range []*clock{&r.clock, {}} {
-				r.beat(c)
+				r.heartbeat(c)
 				if time.Since(c.Now()).Abs() > 5*time.Millisecond || !c.Trusted() {
 					t.Fatalf("with the database off by %v a node is off by %v", r.off, time.Until(c.Now()))
 				}
@@ -69,8 +69,8 @@ func TestClockDoubts(t *testing.T) {
 		}
 		var joining clock
 		r.off = 0
-		r.beat(&r.clock)
-		r.beat(&joining)
+		r.heartbeat(&r.clock)
+		r.heartbeat(&joining)
 		if r.Trusted() || joining.Trusted() {
 			t.Error("trusted after a leap")
 		}

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	insertPulseSQL = `insert into pulse values ($1)`
-	deletePulseSQL = `delete from pulse where id = $1`
+	insertConfirmationSQL = `insert into pulse values ($1)`
+	deleteConfirmationSQL = `delete from pulse where id = $1`
 )
 
 // conn is a connection to the primary that has the store's settings.
@@ -25,8 +25,6 @@ type conn struct {
 	pooler bool
 	// unconfirmed is the database's warning that it has stopped waiting for its standby.
 	unconfirmed error
-	// onCommit applies the open transaction's queue change to the registry.
-	onCommit func()
 	// used is when the connection last came back to its pool.
 	used time.Time
 }
@@ -42,9 +40,7 @@ func (c *conn) notice(_ *pgconn.PgConn, n *pgconn.Notice) {
 // returns nil only if the commit is durable, and OutcomeUnknown if it may have happened.
 // After any other error nothing has happened.
 func (c *conn) commit(ctx context.Context, b *pgx.Batch) error {
-	then := c.onCommit
 	c.unconfirmed = nil
-	c.onCommit = nil
 	status := c.PgConn().TxStatus()
 	switch {
 	case ctx.Err() != nil:
@@ -64,8 +60,6 @@ func (c *conn) commit(ctx context.Context, b *pgx.Batch) error {
 		return outcomeUnknown("the database has not answered a commit; it may have happened", err)
 	case c.PgConn().TxStatus() != 'I':
 		return internal("a batch has left its transaction open")
-	case then != nil:
-		then()
 	}
 	return nil
 }
@@ -85,8 +79,8 @@ func rolledBack(err error) bool {
 // this: it may have seen a commit whose wait for the standby was cancelled.
 func confirm(b *pgx.Batch) {
 	id := rand.Int64()
-	b.Queue(insertPulseSQL, id)
-	b.Queue(deletePulseSQL, id)
+	b.Queue(insertConfirmationSQL, id)
+	b.Queue(deleteConfirmationSQL, id)
 }
 
 func (c *conn) socket() net.Conn {
@@ -127,7 +121,7 @@ func (c *conn) answers() bool {
 func (c *conn) close() {
 	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 	defer cancel()
-	// There is nothing left to lose. The driver would keep a failed socket for a while.
+	// There is nothing left to lose. pgx would keep a failed socket for a while.
 	_ = c.Close(ctx)
 	_ = c.socket().Close()
 }

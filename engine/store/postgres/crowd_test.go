@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/store"
 )
 
 var crowdSeed = flag.Uint64("crowd.seed", 0, "the seed of TestCrowd; 0 for a random one")
@@ -24,7 +25,7 @@ const crowdReceives = 4
 type crowd struct {
 	*backstage
 	random       *rand.Rand
-	source, dead *entry
+	source, dead *store.Entry
 	// alive has the messages that must still be there, in the order of their sends.
 	alive []*tracked
 	sent  int
@@ -37,17 +38,17 @@ type tracked struct {
 	receives  int
 	// ref is from its last receive, in queue.
 	ref   engine.Ref
-	queue *entry
+	queue *store.Entry
 }
 
-// move is a call, and the function that checks its result after the exchange.
+// move is a call, and the function that checks its result after the transaction.
 type move struct {
-	call  func(*Store) error
+	call  func(engine.Store) error
 	judge func()
 }
 
-// The suite makes one call per exchange. Here many change the same rows in one, on two nodes
-// whose windows are too small.
+// The suite makes one call per transaction. Here many change the same rows in one, on two nodes
+// whose working sets are too small.
 func TestCrowd(t *testing.T) {
 	for _, names := range [][2]string{{"q", "dead"}, {"q.fifo", "dead.fifo"}, {"self", "self"}, {"self.fifo", "self.fifo"}} {
 		t.Run(names[0], func(t *testing.T) {
@@ -64,23 +65,23 @@ func TestCrowd(t *testing.T) {
 }
 
 func (c *crowd) run() {
-	var lanes [2]*handLane
-	for i := range lanes {
+	var workers [2]*handWorker
+	for i := range workers {
 		o := c.o
-		o.WindowRows = 1 + c.random.IntN(3+20*i)
+		o.ReadRows = 1 + c.random.IntN(3+20*i)
 		o.CacheBytes = 8000 + c.random.Int64N(60_000)
-		lanes[i] = openBackstage(c.t, o).handLane()
+		workers[i] = openBackstage(c.t, o).handWorker()
 	}
 	for round := range 120 {
-		if c.random.IntN(8) == 0 { // seldom, so that windows are kept and trusted
-			lanes[0], lanes[1] = lanes[1], lanes[0]
+		if c.random.IntN(8) == 0 { // seldom, so that working sets are kept and trusted
+			workers[0], workers[1] = workers[1], workers[0]
 		}
-		c.play(lanes[0], round%40 < 12)
+		c.play(workers[0], round%40 < 12)
 		c.time.Advance(c.span() / 4)
 		if round%40 == 39 {
 			c.time.Advance(keptGroups * 2 * time.Millisecond)
-			c.play(lanes[0], false)
-			c.sweepAll() // takes empty groups away under the kept windows
+			c.play(workers[0], false)
+			c.sweepAll() // takes empty groups away under the kept working sets
 			c.ok(Check(c.t.Context(), c.o))
 		}
 	}
@@ -95,12 +96,12 @@ func (c *crowd) run() {
 	}
 }
 
-// play makes one exchange. The queue grows, or else it drains.
-func (c *crowd) play(l *handLane, grow bool) {
+// play makes one transaction. The queue grows, or else it drains.
+func (c *crowd) play(w *handWorker, grow bool) {
 	var moves []move
 	sends := 2
 	receives := 14
-	if grow { // only a backlog makes a window forget some rows and keep others
+	if grow { // only a backlog makes a working set forget some rows and keep others
 		sends = 10
 		receives = 2
 	}
@@ -114,14 +115,14 @@ func (c *crowd) play(l *handLane, grow bool) {
 	}
 	c.random.Shuffle(len(moves), func(i, j int) { moves[i], moves[j] = moves[j], moves[i] })
 	for range 1 + c.random.IntN(receives) {
-		moves = append(moves, c.take([]*entry{c.source, c.source, c.dead}[c.random.IntN(3)]))
+		moves = append(moves, c.take([]*store.Entry{c.source, c.source, c.dead}[c.random.IntN(3)]))
 	}
-	calls := make([]func(), len(moves))
+	calls := make([]func(engine.Store), len(moves))
 	errs := make([]error, len(moves))
 	for i, m := range moves {
-		calls[i] = func() { errs[i] = m.call(l.s) }
+		calls[i] = func(s engine.Store) { errs[i] = m.call(s) }
 	}
-	l.together(calls...)
+	w.together(calls...)
 	for i, m := range moves {
 		c.ok(errs[i])
 		m.judge()
@@ -173,7 +174,7 @@ func (c *crowd) send() move {
 		p.Messages = append(p.Messages, engine.NewMessage{Message: engine.Message{Body: "duplicate", Group: "0", Dedup: c.alive[last].Dedup}})
 	}
 	return move{
-		func(s *Store) error {
+		func(s engine.Store) error {
 			_, err := s.Send(c.t.Context(), p)
 			return err
 		},
@@ -186,7 +187,7 @@ func (c *crowd) answer(m *tracked) move {
 	var results []error
 	remove := c.random.IntN(2) == 0
 	timeout := c.span()
-	return move{func(s *Store) (err error) {
+	return move{func(s engine.Store) (err error) {
 		if remove {
 			results, err = s.Acknowledge(c.t.Context(), engine.AcknowledgeParams{Queue: m.queue.ID, Refs: []engine.Ref{m.ref}})
 		} else {
@@ -206,10 +207,10 @@ func (c *crowd) answer(m *tracked) move {
 	}}
 }
 
-func (c *crowd) take(q *entry) move {
+func (c *crowd) take(q *store.Entry) move {
 	var r engine.ReceiveResult
 	p := engine.ReceiveParams{Queue: q.ID, Max: 1 + c.random.IntN(8), Visibility: new(c.span())}
-	return move{func(s *Store) (err error) {
+	return move{func(s engine.Store) (err error) {
 		r, err = s.Receive(c.t.Context(), p)
 		return err
 	}, func() {

@@ -34,7 +34,7 @@ func (d *dialer) config() (*pgx.ConnConfig, error) {
 	}
 	// An @ in the host or the database is from a password that was not escaped.
 	if err != nil || strings.Contains(config.Host+config.Database, "@") {
-		// The driver's error quotes the URL, and cannot find the password in one that is malformed.
+		// The error of pgx quotes the URL, and cannot find the password in one that is malformed.
 		return nil, unusable("the database's URL or a PG… variable is not valid; the form is postgres://user@host:5432/database?sslmode=verify-full", nil)
 	}
 	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, 3*time.Second)
@@ -93,7 +93,7 @@ func (d *dialer) connect(ctx context.Context) (*conn, error) {
 	return d.connect(ctx)
 }
 
-// reach tries the hosts in turn. The driver would begin with the first each time, and wait
+// reach tries the hosts in turn. pgx would begin with the first each time, and wait
 // for it as long as it is dead.
 func (d *dialer) reach(ctx context.Context, c *conn, config *pgx.ConnConfig) error {
 	// A host has two entries when TLS is optional.
@@ -120,7 +120,7 @@ func (d *dialer) reach(ctx context.Context, c *conn, config *pgx.ConnConfig) err
 			return nil
 		}
 		if sqlState(err) == stateBadPassword && config.Password == "" {
-			// The driver ignores a password file that it cannot read, and tries an
+			// pgx ignores a password file that it cannot read, and tries an
 			// empty password.
 			err = fmt.Errorf("%w; no password was found: this user must be able to read PGPASSFILE or ~/.pgpass, and a line there must match", err)
 		}

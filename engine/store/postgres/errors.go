@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"queues/engine"
+	"queues/engine/store"
 )
 
 // The SQLSTATE codes that the store tells apart.
@@ -24,6 +25,8 @@ const (
 )
 
 const lacksRight = "this node's role lacks a right in the database; its log says which"
+
+var errDiskFull = fmt.Errorf("%w; nothing was done, free some space for the database", engine.ErrDiskFull)
 
 // sqlState returns the code of an error that the database has sent, else "".
 func sqlState(err error) string {
@@ -46,7 +49,7 @@ func broken(err error) bool {
 }
 
 // retryable reports whether nothing happened and a retry on a new connection
-// may succeed. It accepts errors from inside [Store.with] and those it returns.
+// may succeed. It accepts errors from inside [driver.with] and those it returns.
 // Timeouts are not retried.
 func retryable(err error) bool {
 	if e, ok := errors.AsType[*engine.Error](err); ok && e.Code != engine.Unavailable {
@@ -62,6 +65,16 @@ func retryable(err error) bool {
 	return broken(err) || sqlState(err) == stateReadOnly || sqlState(err) == stateIdleTooLong
 }
 
+// isOutage reports whether an error shows that the database is not well. An error without a
+// cause is this node's own refusal, or a conflict with another node.
+func isOutage(err error) bool {
+	e, ok := errors.AsType[*engine.Error](err)
+	if !ok {
+		return false
+	}
+	return e.Code == engine.OutcomeUnknown || e.Code == engine.Unavailable && e.Err != nil && !retryable(err)
+}
+
 // classify assigns a code to an error. The failed operation must have had no
 // effect.
 func classify(err error) error {
@@ -70,13 +83,15 @@ func classify(err error) error {
 	}
 	switch sqlState(err) {
 	case stateDiskFull:
-		return fmt.Errorf("%w; nothing was done, free some space for the database: %w", engine.ErrDiskFull, err)
+		return fmt.Errorf("%w: %w", errDiskFull, err)
 	case stateReadOnly, stateIdleTooLong, stateNoRight, stateNoTable:
 		return unavailable(err)
 	}
 	switch sqlClass(err) {
-	case "08", "28", "3D", "40", "53", "55", "57", "58", "XX":
+	case "08", "28", "3D", "40", "53", "55", "57", "58":
 		return unavailable(err)
+	case "XX":
+		return unavailable(fmt.Errorf("%w: %w", store.ErrDamaged, err))
 	}
 	if broken(err) || errors.Is(err, context.Canceled) {
 		return unavailable(err)
@@ -105,14 +120,6 @@ func outcomeUnknown(text string, err error) error {
 
 func unusable(text string, err error) error {
 	return &engine.Error{Code: engine.DataUnusable, Text: text, Err: err}
-}
-
-func errClosed() error {
-	return &engine.Error{Code: engine.Closed, Text: "the store is closed"}
-}
-
-func errQueueNotFound() error {
-	return &engine.Error{Code: engine.QueueNotFound, Text: "the queue does not exist"}
 }
 
 func internal(format string, args ...any) error {

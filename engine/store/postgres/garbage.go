@@ -16,6 +16,8 @@ import (
 // garbageRows is how many rows of one table a step deletes.
 const garbageRows = 500
 
+const insertGarbageSQL = `insert into garbage (epoch) values ($1)`
+
 // collectGarbageSQL does a step for the epoch that has waited longest and that
 // no other node is collecting. Unless that was its last step, the epoch goes to
 // the end of the line. It finds a message's large body as codec.DecodeHead does. To spare
@@ -38,14 +40,30 @@ const collectGarbageSQL = `with
 	select exists (select from g), least((select at from garbage where at >= $1 order by at, epoch limit 1), ` + databaseNow + `), ` + databaseNow + `,
 		(select until from upload where until > 0 and until >= $4 order by until limit 1)`
 
+// Collect implements [store.Tx]. The first two steps commit by themselves, so that their rows
+// stay deleted whatever fails later.
+func (t *transaction) Collect(now rules.Time, _ bool) (engine.SweepResult, error) {
+	d := t.driver
+	garbage, uploadEnds, err := d.collectGarbage(t.ctx, t.conn, int64(now))
+	if err != nil {
+		return engine.SweepResult{}, err
+	}
+	old, err := d.sweeps.oldRows.collect(t.ctx, t.conn, int64(now))
+	if err != nil {
+		return engine.SweepResult{}, err
+	}
+	result, err := t.collectChunks(rules.Time(uploadEnds), now)
+	result.More = result.More || garbage || old
+	return result, err
+}
+
 // collectGarbage deletes some rows that a purge or a deletion has left, and reports whether
 // there were any. It returns when the first upload ends, too.
-func (s *Store) collectGarbage(ctx context.Context, c *conn) (found bool, uploadEnds int64, err error) {
+func (d *driver) collectGarbage(ctx context.Context, c *conn, now int64) (found bool, uploadEnds int64, err error) {
 	var first, databaseTime int64
 	var until *int64
-	now := s.now()
-	from := s.sweeps.garbage.from(s)
-	uploadsFrom := s.sweeps.uploads.from(s)
+	from := d.sweeps.garbage.from(d)
+	uploadsFrom := d.sweeps.uploads.from(d)
 	if err := c.QueryRow(ctx, collectGarbageSQL, from, garbageRows, now, uploadsFrom).Scan(&found, &first, &databaseTime, &until); err != nil {
 		return false, 0, err
 	}
@@ -53,16 +71,16 @@ func (s *Store) collectGarbage(ctx context.Context, c *conn) (found bool, upload
 	if until != nil {
 		uploadEnds = *until
 	}
-	s.sweeps.garbage.found(from, first, databaseTime)
-	s.sweeps.uploads.found(uploadsFrom, uploadEnds, now)
+	d.sweeps.garbage.found(from, first, databaseTime)
+	d.sweeps.uploads.found(uploadsFrom, uploadEnds, now)
 	return found, uploadEnds, nil
 }
 
-// Durations for litter collection, in milliseconds.
+// Durations for the deletion of old rows, in milliseconds.
 const (
-	litterPause    = codec.MinuteMS
-	litterFullLook = 60 * codec.MinuteMS
-	keptGroups     = 5 * codec.MinuteMS
+	oldRowsPause    = codec.MinuteMS
+	oldRowsFullLook = 60 * codec.MinuteMS
+	keptGroups      = 5 * codec.MinuteMS
 	// keptCleared is far longer than the intake needs to drop what a purge has covered.
 	keptCleared = 14 * 24 * 60 * codec.MinuteMS
 )
@@ -86,51 +104,51 @@ const (
 		select at from old offset $1 - 1`
 )
 
-// litterKind is a kind of row that expires by age alone.
-type litterKind struct {
+// oldRowKind is a kind of row that expires by age alone.
+type oldRowKind struct {
 	sql string
 	// kept is the lowest key that must stay.
 	kept []any
 }
 
-const litterKinds = 4
+const oldRowKinds = 4
 
-func litterAt(now int64) [litterKinds]litterKind {
-	now -= lateCommit // a running exchange uses an earlier time
-	return [...]litterKind{
-		{oldMemosSQL, []any{now/rules.MemoSpan - 1, 0, uuid.Nil}},
+func oldRowsAt(now int64) [oldRowKinds]oldRowKind {
+	now -= lateCommit // a running transaction uses an earlier time
+	return [...]oldRowKind{
+		{oldMemosSQL, []any{rules.Generation(rules.Time(now)) - 1, 0, uuid.Nil}},
 		{oldGroupsSQL, []any{now - keptGroups}},
 		{oldMinutesSQL, []any{now/codec.MinuteMS - engine.KeptMinutes - 1, 0}},
 		{oldClearedSQL, []any{now - keptCleared}},
 	}
 }
 
-// litter deletes old rows, in at most one round per minute.
-type litter struct {
+// oldRows deletes old rows, in at most one round per minute.
+type oldRows struct {
 	// busy is true during a step, which owns from and started.
 	busy atomic.Bool
 	// from holds the key at which each kind resumes. It was last reset at
 	// started.
-	from    [litterKinds][]any
+	from    [oldRowKinds][]any
 	started int64
 	// ended is when the last round ended.
 	ended atomic.Int64
 }
 
 // collect does one step, and reports whether the round goes on.
-func (l *litter) collect(ctx context.Context, c *conn, now int64) (more bool, err error) {
-	if !elapsed(l.ended.Load(), now, litterPause) || l.busy.Swap(true) {
+func (l *oldRows) collect(ctx context.Context, c *conn, now int64) (more bool, err error) {
+	if !elapsed(l.ended.Load(), now, oldRowsPause) || l.busy.Swap(true) {
 		return false, nil
 	}
 	defer l.busy.Store(false)
 	// Start over now and then to find rows that were skipped while locked.
-	if l.started == 0 || elapsed(l.started, now, litterFullLook) {
+	if l.started == 0 || elapsed(l.started, now, oldRowsFullLook) {
 		l.started = now
-		for i, kind := range litterAt(0) {
+		for i, kind := range oldRowsAt(0) {
 			l.from[i] = kind.kept
 		}
 	}
-	for i, kind := range litterAt(now) {
+	for i, kind := range oldRowsAt(now) {
 		rows, err := c.Query(ctx, kind.sql, append([]any{garbageRows, kind.kept[0]}, l.from[i]...)...)
 		if err != nil {
 			return false, err

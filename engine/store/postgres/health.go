@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"queues/engine"
+	"queues/engine/store/internal/rules"
 	"queues/engine/store/postgres/internal/schema"
 )
 
@@ -19,6 +20,9 @@ const (
 	// said so. The database does not report free space, and a small write can
 	// succeed where a message fails.
 	fullDiskMemory = 10 * time.Second
+	// drainTime is how long the node then refuses new data without asking. Only a write
+	// can show that there is room again.
+	drainTime = time.Second
 	// sizeAge is how long the data size is cached.
 	sizeAge = 10 * time.Second
 
@@ -42,93 +46,107 @@ func within(span time.Duration, since *time.Time) bool {
 }
 
 // note records the result of an operation.
-func (s *Store) note(err error) {
-	c := &s.condition
+func (d *driver) note(err error) {
+	c := &d.condition
 	switch {
 	case err == nil:
-		s.watchdog.answers.Add(1)
+		d.watchdog.answers.Add(1)
 		// Reads succeed even while no commit reaches the standby.
 		if c.trouble.Load() != nil && c.checking.CompareAndSwap(false, true) {
-			s.pool.background(func(ctx context.Context) {
+			d.pool.background(func(ctx context.Context) {
 				defer c.checking.Store(false)
-				_ = s.Health(ctx) // it notes what it finds
+				_ = d.store.Health(ctx) // it notes what it finds
 			})
 		}
-	case errors.Is(err, errAgain): // another writer was first; the database is well
 	case sqlState(err) == stateDiskFull:
 		if !within(fullDiskMemory, c.full.Swap(new(time.Now()))) {
-			s.log.Error("the database's disk is full", slog.Any("error", err))
+			d.log.Error("the database's disk is full", slog.Any("error", err))
 		}
-	case engine.ErrorCode(err) == engine.OutcomeUnknown, engine.ErrorCode(err) == engine.Unavailable && !retryable(err):
+	case isOutage(err):
 		if sqlState(err) == stateNoRight {
 			c.denied.Store(true)
 		}
 		if c.trouble.Swap(new(err)) == nil {
-			s.log.Error("the database is not available", slog.Any("error", err))
+			d.log.Error("the database is not available", slog.Any("error", err))
 		}
 	}
 }
 
 // fail makes the store refuse everything from now on, and returns the error that calls get.
-func (s *Store) fail(cause error) error {
+func (d *driver) fail(cause error) error {
 	err := unavailable(cause)
-	if s.condition.failed.CompareAndSwap(nil, &err) && s.o.OnFatal != nil {
-		go s.o.OnFatal(cause)
+	if d.condition.failed.CompareAndSwap(nil, &err) && d.o.OnFatal != nil {
+		go d.o.OnFatal(cause)
 	}
 	return err
 }
 
+// Failed implements [store.Driver].
+func (d *driver) Failed() error {
+	if err := d.condition.failed.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// Room implements [store.Tx]. After a full disk it refuses new data for a moment, so that
+// receives and deletes do not share their transactions with sends that fail.
+func (t *transaction) Room() (rules.Room, error) {
+	if within(drainTime, t.driver.condition.full.Load()) {
+		return rules.RoomToDrain, errDiskFull
+	}
+	return rules.RoomForAll, nil
+}
+
 // Health performs a write and returns nil if it succeeds and reaches the
 // synchronous standby.
-func (s *Store) Health(ctx context.Context) error {
-	_, err := ask(ctx, s, func(ctx context.Context, c *conn) (any, error) {
+func (d *driver) Health(ctx context.Context) error {
+	err := retrying(ctx, d.with, func(ctx context.Context, c *conn) error {
 		ctx, cancel := context.WithTimeout(ctx, silence)
 		defer cancel()
-		if err := s.recheckRights(ctx, c); err != nil {
-			return nil, err
+		if err := d.recheckRights(ctx, c); err != nil {
+			return err
 		}
 		var b pgx.Batch
 		confirm(&b)
-		return nil, c.commit(ctx, &b)
+		return c.commit(ctx, &b)
 	})
-	if err == nil && s.condition.trouble.Swap(nil) != nil {
-		s.log.Info("the database is available again")
+	if err == nil && d.condition.trouble.Swap(nil) != nil {
+		d.log.Info("the database is available again")
 	}
-	if err == nil && within(fullDiskMemory, s.condition.full.Load()) {
+	if err == nil && within(fullDiskMemory, d.condition.full.Load()) {
 		return engine.ErrDiskFull
 	}
 	return err
 }
 
 // recheckRights fails while a right is still missing. The write of a health check needs only one table.
-func (s *Store) recheckRights(ctx context.Context, c *conn) error {
-	if !s.condition.denied.Load() {
+func (d *driver) recheckRights(ctx context.Context, c *conn) error {
+	if !d.condition.denied.Load() {
 		return nil
 	}
-	err := schema.CheckRights(ctx, c.Conn, s.o.Schema)
+	err := schema.CheckRights(ctx, c.Conn, d.o.Schema)
 	if err == nil {
-		s.condition.denied.Store(false)
+		d.condition.denied.Store(false)
 	} else if engine.ErrorCode(err) == engine.DataUnusable {
 		return &engine.Error{Code: engine.Unavailable, Text: lacksRight, Err: err}
 	}
 	return err
 }
 
-// Status returns the size of the schema and known trouble. It never waits for the database:
-// if the size is old, the next call gets a new one.
-func (s *Store) Status() engine.StoreStatus {
-	c := &s.condition
+func (d *driver) status() engine.StoreStatus {
+	c := &d.condition
 	status := engine.StoreStatus{DataBytes: c.bytes.Load(), WALBytes: -1, FreeBytes: -1}
-	status.Nodes = s.node.living.Load().versions
-	status.VacuumBlocker = s.node.holdups.current.Load()
+	status.Nodes = d.node.living.Load().versions
+	status.VacuumBlocker = d.node.vacuumBlockers.current.Load()
 	if err := cmp.Or(c.failed.Load(), c.trouble.Load()); err != nil {
 		status.Err = *err
 	} else if within(fullDiskMemory, c.full.Load()) {
 		status.Err = engine.ErrDiskFull
 	}
 	if last := c.measured.Load(); !within(sizeAge, last) && c.measured.CompareAndSwap(last, new(time.Now())) {
-		s.pool.background(func(ctx context.Context) {
-			if err := s.with(ctx, s.measure); err != nil && !errors.Is(err, context.Canceled) {
+		d.pool.background(func(ctx context.Context) {
+			if err := d.with(ctx, d.measure); err != nil && !errors.Is(err, context.Canceled) {
 				c.bytes.Store(-1)
 			}
 		})
@@ -136,12 +154,12 @@ func (s *Store) Status() engine.StoreStatus {
 	return status
 }
 
-func (s *Store) measure(ctx context.Context, c *conn) error {
+func (d *driver) measure(ctx context.Context, c *conn) error {
 	var bytes int64
-	if err := c.QueryRow(ctx, sizeSQL, s.o.Schema).Scan(&bytes); err != nil {
+	if err := c.QueryRow(ctx, sizeSQL, d.o.Schema).Scan(&bytes); err != nil {
 		return err
 	}
-	s.condition.bytes.Store(bytes)
-	s.condition.measured.Store(new(time.Now()))
+	d.condition.bytes.Store(bytes)
+	d.condition.measured.Store(new(time.Now()))
 	return nil
 }

@@ -21,7 +21,7 @@ const (
 	importClearSQL = `delete from garbage; delete from message; delete from delivery; delete from grp; delete from memo;
 		delete from minute; delete from dropped; delete from cleared; delete from upload; delete from piece;
 		delete from record where kind = 'handle-keys'`
-	importSecretSQL = `update meta set secret = $1 where one`
+	importMetaSQL   = `update meta set secret = $1, renewed = greatest(renewed, $2) where one`
 	importNumberSQL = `select setval('number', $1)`
 )
 
@@ -35,30 +35,26 @@ type Imported struct{ Queues, Messages, Bytes int64 }
 // It returns DataInUse if the schema has queues, records or living nodes. It calls progress
 // now and then.
 func Import(ctx context.Context, o Options, from transfer.Source, progress func(Imported)) (Imported, error) {
-	s, err := newStore(o)
+	d, err := newDriver(o)
 	if err != nil {
 		return Imported{}, err
 	}
-	c, err := s.dialer.dial(ctx)
+	c, err := d.dialer.dial(ctx)
 	if err != nil {
 		return Imported{}, openingError(err)
 	}
 	defer c.close()
-	if err := schema.Migrate(ctx, c.Conn, s.o.Schema, Roles{}); err != nil {
+	if err := schema.Migrate(ctx, c.Conn, d.o.Schema, Roles{}); err != nil {
 		return Imported{}, openingError(err)
 	}
-	im := &importer{ctx: ctx, conn: c, from: from, store: from.Store(), progress: progress, rows: map[table][][]any{}}
+	im := &importer{ctx: ctx, conn: c, header: from.Header, progress: progress, rows: map[table][][]any{}}
 	for _, step := range []func() error{
 		im.refuseUsed, // the lock would stop nodes that serve
 		func() error { return im.exec("begin" + patient + "; lock table meta, node, queue") },
 		im.refuseUsed,
 		im.refuseOlder,
 		func() error { return im.exec(importClearSQL) },
-		func() error { return from.Queues(im.queue) },
-		func() error { return from.Sends(im.send) },
-		func() error { return from.Attempts(im.attempt) },
-		func() error { return from.Records(im.record) },
-		func() error { return from.DeletedNames(im.deletedName) },
+		func() error { return from.Rows(im.row) },
 		im.commit,
 	} {
 		if err := step(); err != nil {
@@ -72,8 +68,7 @@ func Import(ctx context.Context, o Options, from transfer.Source, progress func(
 type importer struct {
 	ctx      context.Context
 	conn     *conn
-	from     transfer.Source
-	store    transfer.Store
+	header   transfer.Header
 	progress func(Imported)
 	done     Imported
 	// number is the last one that either store has used.
@@ -100,13 +95,13 @@ func (im *importer) refuseUsed() error {
 	case served:
 		return &engine.Error{Code: engine.DataInUse, Text: "nodes are running on the schema; stop them first. One that was killed counts for some seconds more"}
 	}
-	im.number = max(im.number, im.store.LastNumber)
+	im.number = max(im.number, im.header.LastNumber)
 	return nil
 }
 
 func (im *importer) refuseOlder() error {
 	var oldest int
-	if err := im.conn.QueryRow(im.ctx, oldestVersionSQL).Scan(&oldest); err != nil || oldest >= piecesSince {
+	if err := im.conn.QueryRow(im.ctx, oldestVersionSQL).Scan(&oldest); err != nil || oldest >= chunksSince {
 		return err
 	}
 	return unusable("the schema's upgrade is not finished; run `queues migrate` first", nil)
@@ -150,7 +145,7 @@ func (im *importer) flush() error {
 }
 
 func (im *importer) commit() error {
-	im.batch.Queue(importSecretSQL, im.store.Secret[:])
+	im.batch.Queue(importMetaSQL, im.header.Secret[:], im.header.Renewed)
 	im.batch.Queue(importNumberSQL, im.number)
 	if err := im.flush(); err != nil {
 		return err

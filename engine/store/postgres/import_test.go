@@ -200,12 +200,17 @@ func TestImportUnfinishedWork(t *testing.T) {
 			}
 			f.ok(s.Close())
 			f.ok(sqlite.Export(t.Context(), f.dir, func(from transfer.Source) error {
-				return from.Queues(func(q transfer.Queue) error {
-					if q.Expired == 0 || q.Messages != 3000 {
-						t.Errorf("%d messages and %d expired ones, want 3000 and some", q.Messages, q.Expired)
+				rows := 0
+				err := from.Rows(func(row transfer.Row) error {
+					if _, ok := row.(transfer.Message); ok {
+						rows++
 					}
 					return nil
 				})
+				if rows <= 2*3000 {
+					t.Errorf("%d messages, want 3000 in each queue and some expired ones", rows)
+				}
+				return err
 			}))
 			f.move()
 		})
@@ -237,27 +242,22 @@ func TestImportRefusesASchemaInUse(t *testing.T) {
 	refused("already has queues")
 }
 
-// faultySource gets one part wrong.
-type faultySource struct {
-	transfer.Source
-	part string
-}
-
-func (s faultySource) Messages(q transfer.Queue, yield func(transfer.Message) error) error {
-	if s.part == "messages" {
-		return nil
-	}
-	return s.Source.Messages(q, yield)
-}
-
-func (s faultySource) Groups(q transfer.Queue, yield func(transfer.Group) error) error {
-	switch s.part {
-	case "groups":
-		return nil
-	case "disk":
-		return errors.New("the disk has failed")
-	}
-	return s.Source.Groups(q, yield)
+// withFault returns a source that gets one part wrong.
+func withFault(from transfer.Source, part string) transfer.Source {
+	return transfer.Source{Header: from.Header, Rows: func(yield func(transfer.Row) error) error {
+		err := from.Rows(func(row transfer.Row) error {
+			_, isMessage := row.(transfer.Message)
+			_, isGroup := row.(transfer.Group)
+			if isMessage && part == "messages" || isGroup && part == "groups" {
+				return nil
+			}
+			return yield(row)
+		})
+		if err == nil && part == "disk" {
+			return errors.New("the disk has failed")
+		}
+		return err
+	}}
 }
 
 func TestImportIsAllOrNothing(t *testing.T) {
@@ -267,9 +267,9 @@ func TestImportIsAllOrNothing(t *testing.T) {
 	f.fill(s, engine.FIFO, 9, strings.Repeat("x", 1<<20))
 	f.ok(s.Close())
 	empty := f.contents(f.node())
-	for part, want := range map[string]string{"messages": "0 were read", "groups": "did not pass its check", "disk": "the disk has failed"} {
+	for part, want := range map[string]string{"messages": "counters that differ", "groups": "did not pass its check", "disk": "the disk has failed"} {
 		flushes := 0
-		err := f.try(func(from transfer.Source) transfer.Source { return faultySource{from, part} }, func(Imported) { flushes++ })
+		err := f.try(func(from transfer.Source) transfer.Source { return withFault(from, part) }, func(Imported) { flushes++ })
 		if err == nil || !strings.Contains(err.Error(), want) || part == "disk" && flushes != 2 {
 			t.Errorf("got %v after %d flushes, want %q", err, flushes, want)
 		}

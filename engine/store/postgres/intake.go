@@ -8,11 +8,12 @@ import (
 
 	"queues/engine"
 	"queues/engine/internal/codec"
+	"queues/engine/store"
 	"queues/engine/store/internal/rules"
 )
 
-// arrivalNews is the NOTIFY payload of the SQL function send.
-const arrivalNews = "arrival"
+// arrivalPayload is the NOTIFY payload of the SQL function send.
+const arrivalPayload = "arrival"
 
 // Commits that closely follow a notification send none of their own. So the
 // intake scans again after firstEcho, doubling the delay up to lastEcho.
@@ -62,19 +63,20 @@ type bookmark struct {
 // arrivals is the result of one scan, ordered by number.
 type arrivals struct {
 	// next is the bookmark to use once they are moved.
-	next                   bookmark
-	numbers, queues, sizes []int64
+	next           bookmark
+	numbers, sizes []int64
+	queues         []rules.Number
 	// free is false while another node takes arrivals: see [busyPause].
 	free, more bool
 }
 
 // intake moves what applications have sent in SQL into the queues. Every node has one.
 type intake struct {
-	s *Store
-	// bell signals that an application has committed a message.
-	bell bell
+	driver *driver
+	// notified signals that an application has committed a message.
+	notified signal
 	// glance requests a single scan, without follow-up scans.
-	glance bell
+	glance signal
 	stop   func()
 
 	// The rest belongs to the goroutine.
@@ -86,8 +88,8 @@ type intake struct {
 	cautious bool
 }
 
-func newIntake(s *Store) *intake {
-	in := &intake{s: s, bell: make(bell, 1), glance: make(bell, 1), stop: func() {}}
+func newIntake(d *driver) *intake {
+	in := &intake{driver: d, notified: make(signal, 1), glance: make(signal, 1), stop: func() {}}
 	in.rewind("")
 	return in
 }
@@ -113,7 +115,7 @@ func (in *intake) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-in.bell:
+		case <-in.notified:
 			pause = firstEcho
 		case <-in.glance:
 		case <-echo:
@@ -121,7 +123,7 @@ func (in *intake) run(ctx context.Context) {
 		}
 		found, err := in.drain(ctx)
 		if err != nil && !failing && ctx.Err() == nil && engine.ErrorCode(err) != engine.Closed {
-			in.s.log.Warn("messages sent in SQL cannot be moved into their queues now; they are kept", slog.Any("error", err))
+			in.driver.log.Warn("messages sent in SQL cannot be moved into their queues now; they are kept", slog.Any("error", err))
 		}
 		failing = err != nil
 		echo = nil
@@ -155,12 +157,12 @@ func (in *intake) rewind(life string) {
 // finds all earlier arrivals and, under the queues' locks, moves those that
 // remain.
 func (in *intake) step(ctx context.Context) (arrivals, error) {
-	if err := in.s.enter(ctx); err != nil {
+	if err := in.driver.store.Enter(ctx); err != nil {
 		return arrivals{}, err
 	}
-	defer in.s.calls.Done()
+	defer in.driver.store.Leave()
 	// An occasional full scan finds rows that a tool has copied in.
-	if now := in.s.now(); elapsed(in.started, now, litterFullLook) || len(in.damaged) > 0 && elapsed(in.started, now, codec.MinuteMS) {
+	if now := in.driver.now(); elapsed(in.started, now, oldRowsFullLook) || len(in.damaged) > 0 && elapsed(in.started, now, codec.MinuteMS) {
 		in.rewind(in.at.life)
 		in.started = now
 	}
@@ -185,7 +187,7 @@ func (in *intake) look(ctx context.Context) (a arrivals, err error) {
 	if in.cautious {
 		last = in.at.number + cautiousSpan
 	}
-	err = in.s.with(ctx, func(ctx context.Context, c *conn) error {
+	err = in.driver.with(ctx, func(ctx context.Context, c *conn) error {
 		return c.QueryRow(ctx, findArrivalsSQL, in.at.number, in.at.snapshot, intakeRows, in.damaged, last).
 			Scan(&a.next.number, &a.next.snapshot, &a.next.life, &a.numbers, &a.queues, &a.sizes, &a.free)
 	})
@@ -194,12 +196,12 @@ func (in *intake) look(ctx context.Context) (a arrivals, err error) {
 	if err != nil {
 		return arrivals{}, err
 	}
-	queues := map[int64]bool{}
+	queues := map[rules.Number]bool{}
 	bytes := int64(0)
 	for i, number := range a.numbers {
 		queues[a.queues[i]] = true
 		bytes += a.sizes[i]
-		if i+1 == intakeRows || bytes >= intakeBytes || len(queues) == stepQueues {
+		if i+1 == intakeRows || bytes >= intakeBytes || len(queues) == store.StepQueues {
 			a.numbers = a.numbers[:i+1]
 			a.queues = a.queues[:i+1]
 			a.next.number = number
@@ -213,14 +215,14 @@ func (in *intake) look(ctx context.Context) (a arrivals, err error) {
 // take moves arrivals into their queues. One damaged queue does not stop the others.
 func (in *intake) take(ctx context.Context, a arrivals) error {
 	queues := slices.Compact(slices.Sorted(slices.Values(a.queues)))
-	err := in.s.takeArrivals(ctx, queues, a.numbers)
-	if !isDamage(ctx, err) {
+	err := in.driver.takeArrivals(ctx, queues, a.numbers)
+	if !store.IsDamage(ctx, err) {
 		return err
 	}
 	for _, queue := range queues {
-		if err := in.s.takeArrivals(ctx, []int64{queue}, a.numbers); isDamage(ctx, err) {
-			in.damaged = append(in.damaged, queue)
-			in.s.log.Error("a queue rejects its messages sent in SQL; they are kept", slog.Int64("queue_number", queue), slog.Any("error", err))
+		if err := in.driver.takeArrivals(ctx, []rules.Number{queue}, a.numbers); store.IsDamage(ctx, err) {
+			in.damaged = append(in.damaged, int64(queue))
+			in.driver.log.Error("a queue rejects its messages sent in SQL; they are kept", slog.Int64("queue_number", int64(queue)), slog.Any("error", err))
 		} else if err != nil {
 			return err
 		}

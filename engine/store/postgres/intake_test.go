@@ -11,17 +11,18 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/store"
 	"queues/engine/store/internal/rules"
 	"queues/engine/store/postgres/pgtest"
 )
 
 func (b *backstage) takeIn() {
 	b.t.Helper()
-	_, err := b.intake.drain(b.t.Context())
+	_, err := b.driver.intake.drain(b.t.Context())
 	b.ok(err)
 }
 
-func (b *backstage) wantBodies(q *entry, want string) {
+func (b *backstage) wantBodies(q *store.Entry, want string) {
 	b.t.Helper()
 	var got []string
 	for _, m := range b.consume(q) {
@@ -32,7 +33,7 @@ func (b *backstage) wantBodies(q *entry, want string) {
 	}
 }
 
-func (b *backstage) wantArrived(q *entry, want string) {
+func (b *backstage) wantArrived(q *store.Entry, want string) {
 	b.t.Helper()
 	b.takeIn()
 	b.wantBodies(q, want)
@@ -72,7 +73,7 @@ func TestIntakeKeepsOrder(t *testing.T) {
 	b.wantArrived(q, "quick")
 	first.do("commit")
 	last.do("select send('q.fifo', 'last', 'g'), send('q.fifo', 'last', 'g'); commit")
-	_, err := b.intake.step(t.Context())
+	_, err := b.driver.intake.step(t.Context())
 	b.ok(err)
 	b.wantRows(intakeRows, "message")
 	b.wantArrived(q, oneUpTo(2*intakeRows+1)+" last")
@@ -110,7 +111,7 @@ func TestIntakeBoundsBytes(t *testing.T) {
 	b := newBackstage(t)
 	b.create("q")
 	b.sql.do("select send('q', repeat('x', 1 << 20)) from generate_series(1, 5)")
-	_, err := b.intake.step(t.Context())
+	_, err := b.driver.intake.step(t.Context())
 	b.ok(err)
 	b.wantRows(4, "message")
 	b.takeIn()
@@ -180,12 +181,12 @@ func TestIntakeLosesNothing(t *testing.T) {
 	logged := o.o
 	logged.Log = slog.New(slog.NewTextHandler(log, nil))
 	b := openBackstage(t, logged)
-	b.intake.stop()
+	b.driver.intake.stop()
 	q := b.create("q.fifo")
 	damaged := b.create("damaged")
 	b.sql.do(`select send('damaged', 'waits'); select send('q.fifo', body, 'g') from unnest('{first,bad,worse,last}'::text[]) body;
 		update arrival set attributes = '[1]' where body = 'bad'; update arrival set group_id = null where body = 'worse'`)
-	b.sql.do("update state set data = data || 'x' where queue = $1", damaged.number)
+	b.sql.do("update state set data = data || 'x' where queue = $1", damaged.Number)
 	_, err := b.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
 		q.MaxMessageBytes = 1
 		q.ContentDedup = false
@@ -197,7 +198,7 @@ func TestIntakeLosesNothing(t *testing.T) {
 	if len(log) != 2 {
 		t.Errorf("%d lines in the log, want one for the rows and one for the queue", len(log))
 	}
-	b.sql.do("update state set data = substr(data, 1, length(data) - 1) where queue = $1", damaged.number)
+	b.sql.do("update state set data = substr(data, 1, length(data) - 1) where queue = $1", damaged.Number)
 	b.sql.do("select send('damaged', 'behind')")
 	b.wantArrived(damaged, "")
 	o.time.Advance(time.Minute)
@@ -215,7 +216,7 @@ func TestIntakeAfterARestore(t *testing.T) {
 		update arrival set xid = case body when 'low' then '5' else '99999999999' end::xid8;
 		set constraints all immediate; alter table arrival rename to dumped`)
 	b.sql.do(`create table arrival (like dumped including all); insert into arrival table dumped; drop table dumped`)
-	b.sql.do("insert into cleared values ($1, '88888888888:88888888888:', 10, 1)", q.number)
+	b.sql.do("insert into cleared values ($1, '88888888888:88888888888:', 10, 1)", q.Number)
 	b.sql.do("select send('q', 'new')")
 	b.wantArrived(q, "low high new")
 }
@@ -230,11 +231,11 @@ func TestIntakeWalksDeletedRowsOnce(t *testing.T) {
 	look := func(at bookmark) int {
 		return b.pages(findArrivalsSQL, at.number, at.snapshot, intakeRows, "{}", int64(rules.Never))
 	}
-	start := b.intake.at
+	start := b.driver.intake.at
 	b.takeIn()
 	b.consume(q)
 	long.do("commit")
-	if all, next := look(start), look(b.intake.at); all < 250 || next > all/5 {
+	if all, next := look(start), look(b.driver.intake.at); all < 250 || next > all/5 {
 		t.Errorf("a look reads %d pages, and %d from the start", next, all)
 	}
 	b.wantArrived(q, "long")
@@ -245,40 +246,40 @@ func TestIntakeGoesOnCautiously(t *testing.T) {
 	q := b.create("q")
 	b.sql.do("select send('q', 'a'), setval('arrival_number', $1), send('q', 'b')", 3*cautiousSpan)
 	b.sql.do("alter table arrival rename to away")
-	if _, err := b.intake.drain(t.Context()); err == nil {
+	if _, err := b.driver.intake.drain(t.Context()); err == nil {
 		t.Fatal("no error without the table")
 	}
 	b.sql.do("alter table away rename to arrival")
 	b.wantArrived(q, "a b")
 }
 
-func TestIntakeBellRingsSeldom(t *testing.T) {
+func TestIntakeIsNotifiedSeldom(t *testing.T) {
 	b := openBackstage(t, Options{URL: pgtest.URL(t), Schema: pgtest.Schema(t)})
-	b.intake.stop()
+	b.driver.intake.stop()
 	b.create("q")
-	ear := b.session().do("listen " + b.node.channel())
+	ear := b.session().do("listen " + b.driver.node.channel())
 	start := time.Now()
 	for range 200 {
 		b.sql.do("select send('q', 'a')")
 	}
-	rings := 0
+	notifications := 0
 	most := 2 + int(time.Since(start)/(20*time.Millisecond))
-	b.sql.do("select pg_notify($1, 'end')", b.node.channel())
+	b.sql.do("select pg_notify($1, 'end')", b.driver.node.channel())
 	for {
 		n, err := ear.WaitForNotification(t.Context())
 		b.ok(err)
 		if n.Payload == "end" {
 			break
 		}
-		if n.Payload == arrivalNews {
-			rings++
+		if n.Payload == arrivalPayload {
+			notifications++
 		}
 	}
-	if rings < 1 || rings > most {
-		t.Errorf("%d notifications, want 1 to %d", rings, most)
+	if notifications < 1 || notifications > most {
+		t.Errorf("%d notifications, want 1 to %d", notifications, most)
 	}
 	select {
-	case <-b.intake.bell:
+	case <-b.driver.intake.notified:
 	case <-time.After(time.Minute):
 		t.Error("the node has not heard it")
 	}

@@ -18,7 +18,7 @@ const (
 	longestRelisten = 30 * time.Minute
 )
 
-var errDeaf = errors.New("LISTEN needs a connection to the database without a pooler in between")
+var errNoDelivery = errors.New("LISTEN needs a connection to the database without a pooler in between")
 
 // listener receives other nodes' notifications on a dedicated connection.
 type listener struct {
@@ -28,20 +28,20 @@ type listener struct {
 	err  error
 	// on is the channel that it listens on.
 	on string
-	// deaf counts the connections in a row that delivered nothing.
-	deaf int
+	// undelivered counts the connections in a row that delivered nothing.
+	undelivered int
 }
 
 func (l *listener) open(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, quietWait)
 	defer cancel()
-	if l.conn, l.err = l.store.dialer.connect(ctx); l.err != nil {
+	if l.conn, l.err = l.driver.dialer.connect(ctx); l.err != nil {
 		return
 	}
 	if l.conn.pooler {
 		// Do not even try: the pooler would hand the listening session to its other
 		// clients.
-		l.err = errDeaf
+		l.err = errNoDelivery
 	} else {
 		l.on = l.channel()
 		l.err = l.exec(ctx, "listen "+l.on)
@@ -50,7 +50,7 @@ func (l *listener) open(ctx context.Context) {
 		l.close()
 		return
 	}
-	l.listens.Store(l.deaf == 0)
+	l.listens.Store(l.undelivered == 0)
 }
 
 func (l *listener) close() {
@@ -68,40 +68,40 @@ func (l *listener) run(ctx context.Context) {
 			l.err = l.listen(ctx)
 			l.close()
 		}
-		pause := beatPause
-		if errors.Is(l.err, errDeaf) {
-			l.deaf++
-			if l.deaf == 1 {
-				l.store.log.Warn("waiting receives notice sends on other nodes only once a second", slog.Any("reason", l.err))
+		pause := heartbeatPause
+		if errors.Is(l.err, errNoDelivery) {
+			l.undelivered++
+			if l.undelivered == 1 {
+				l.driver.log.Warn("waiting receives notice sends on other nodes only once a second", slog.Any("reason", l.err))
 			}
-			pause = min(quietWait<<min(l.deaf-1, 10), longestRelisten)
+			pause = min(quietWait<<min(l.undelivered-1, 10), longestRelisten)
 		}
 		rest(ctx, pause)
 		if ctx.Err() != nil {
 			return
 		}
-		l.store.log.Debug("listening for other nodes again", slog.Any("reason", l.err))
+		l.driver.log.Debug("listening for other nodes again", slog.Any("reason", l.err))
 		l.open(ctx)
 	}
 }
 
 // listen first proves that the connection delivers, by a notification over another one.
 func (l *listener) listen(ctx context.Context) error {
-	if err := l.tell(ctx, bulletin{}); err != nil {
+	if err := l.tell(ctx, notification{}); err != nil {
 		return err
 	}
 	if heard, err := l.next(ctx, echoWait); err != nil {
 		return err
 	} else if !heard {
-		return errDeaf
+		return errNoDelivery
 	}
-	if l.deaf > 0 {
-		l.store.log.Info("waiting receives notice sends on other nodes at once again")
+	if l.undelivered > 0 {
+		l.driver.log.Info("waiting receives notice sends on other nodes at once again")
 	}
-	l.deaf = 0
+	l.undelivered = 0
 	l.listens.Store(true)
-	l.revisions.setSuspect(true)
-	l.hurry.ring()
+	l.driver.changes.suspect.Store(true)
+	l.hurry.raise()
 	for l.on == l.channel() {
 		if _, err := l.next(ctx, quietWait); err != nil {
 			return err
@@ -133,24 +133,24 @@ func (l *listener) exec(ctx context.Context, sql string) error {
 }
 
 func (l *listener) hear(payload string) {
-	if payload == arrivalNews {
-		l.store.intake.bell.ring()
+	if payload == arrivalPayload {
+		l.driver.intake.notified.raise()
 		return
 	}
-	b, ok := decodeBulletin(l.store.Secret(), payload)
+	b, ok := decodeNotification(l.driver.Secret(), payload)
 	if !ok || b.from == l.id {
 		return
 	}
 	if len(b.reports) > 0 {
-		l.store.o.Report(b.reports)
+		l.driver.o.Report(b.reports)
 	}
 	if b.about&aboutCommits != 0 {
-		l.revisions.setSuspect(true)
+		l.driver.changes.suspect.Store(true)
 	}
 	if b.about&aboutLeases != 0 {
-		l.store.tellEngine(engine.FreeLeases)
+		l.driver.tellEngine(engine.FreeLeases)
 	}
-	if b.about&(aboutQueues|aboutNodes|aboutRecords) != 0 || l.revisions.wantScan(l.store.now()) {
-		l.hurry.ring()
+	if b.about&(aboutQueues|aboutNodes|aboutRecords) != 0 || l.driver.changes.wanted() {
+		l.hurry.raise()
 	}
 }

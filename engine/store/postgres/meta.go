@@ -36,8 +36,8 @@ type meta struct {
 	now                     int64
 }
 
-func (s *Store) readMeta(ctx context.Context, c *conn) (m meta, err error) {
-	err = c.QueryRow(ctx, readMetaSQL, s.o.Schema).
+func (d *driver) readMeta(ctx context.Context, c *conn) (m meta, err error) {
+	err = c.QueryRow(ctx, readMetaSQL, d.o.Schema).
 		Scan(&m.secret, &m.renewed, &m.ahead, &m.doubted, &m.schemaOID, &m.witnessed, &m.transactions, &m.oldestVersion, &m.now)
 	return m, err
 }
@@ -54,28 +54,28 @@ type history struct {
 }
 
 // attach reads what a node keeps in memory. It writes nothing.
-func (s *Store) attach(ctx context.Context, c *conn) error {
-	m, err := s.readMeta(ctx, c)
+func (d *driver) attach(ctx context.Context, c *conn) error {
+	m, err := d.readMeta(ctx, c)
 	if err != nil {
 		return err
 	}
 	if m.oldestVersion > schema.Version {
 		return schema.ErrNewer
 	}
-	copy(s.secret[:], m.secret)
-	s.lockBase.Store(m.schemaOID << 32)
-	s.history.renewed.Store(m.renewed)
-	s.clock.learn(m, 0)
-	return s.registry.refresh(ctx, c)
+	copy(d.secret[:], m.secret)
+	d.lockBase.Store(m.schemaOID << 32)
+	d.history.renewed.Store(m.renewed)
+	d.clock.learn(m, 0)
+	return d.refreshRegistry(ctx, c)
 }
 
 // join returns a new connection for the pool. It may lead to another server than the last.
-func (s *Store) join(ctx context.Context) (*conn, error) {
-	c, err := s.dialer.dial(ctx)
+func (d *driver) join(ctx context.Context) (*conn, error) {
+	c, err := d.dialer.dial(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.follow(ctx, c); err != nil {
+	if err := d.follow(ctx, c); err != nil {
 		c.close()
 		return nil, err
 	}
@@ -84,69 +84,69 @@ func (s *Store) join(ctx context.Context) (*conn, error) {
 
 // follow makes sure that the database is still this node's, notices when it was set back, and
 // agrees with the other nodes on the time.
-func (s *Store) follow(ctx context.Context, c *conn) error {
-	asked := s.now()
-	renewed := s.history.renewed.Load()
-	transactions := s.history.transactions.Load()
-	m, err := s.readMeta(ctx, c)
+func (d *driver) follow(ctx context.Context, c *conn) error {
+	asked := d.now()
+	renewed := d.history.renewed.Load()
+	transactions := d.history.transactions.Load()
+	m, err := d.readMeta(ctx, c)
 	switch {
 	case err != nil:
 		return err
-	case string(m.secret) != string(s.secret[:]):
-		return s.fail(unusable("the schema now holds another store than this node has opened; start the node again", nil))
+	case string(m.secret) != string(d.secret[:]):
+		return d.fail(unusable("the schema now holds another store than this node has opened; start the node again", nil))
 	case m.oldestVersion > schema.Version:
-		return s.fail(schema.ErrNewer)
+		return d.fail(schema.ErrNewer)
 	}
-	s.lockBase.Store(m.schemaOID << 32) // a restored schema has a new one
-	if err := s.shareClock(ctx, c, m, asked); err != nil {
+	d.lockBase.Store(m.schemaOID << 32) // a restored schema has a new one
+	if err := d.shareClock(ctx, c, m, asked); err != nil {
 		return err
 	}
 	if !m.witnessed || m.renewed < renewed || m.renewed == renewed && m.transactions < transactions {
-		if err := s.renew(ctx, c, m.renewed); err != nil {
+		if err := d.renew(ctx, c, m.renewed); err != nil {
 			return err
 		}
-		if m, err = s.readMeta(ctx, c); err != nil {
+		if m, err = d.readMeta(ctx, c); err != nil {
 			return err
 		}
 	}
-	s.history.transactions.Store(m.transactions)
+	d.history.transactions.Store(m.transactions)
 	if m.renewed == renewed {
 		return nil
 	}
-	if err := s.registry.refresh(ctx, c); err != nil {
+	if err := d.refreshRegistry(ctx, c); err != nil {
 		return err
 	}
-	if s.history.renewed.CompareAndSwap(renewed, m.renewed) {
-		s.pool.cut(c) // they may lead to the former primary
-		s.log.Warn("the database has recovered, failed over or been restored; new sequence numbers leap ahead, so that none is used twice")
+	if d.history.renewed.CompareAndSwap(renewed, m.renewed) {
+		d.pool.cut(c) // they may lead to the former primary
+		d.log.Warn("the database has recovered, failed over or been restored; new sequence numbers leap ahead, so that none is used twice")
 	}
 	return nil
 }
 
 // renew marks the database as set back, unless another node has changed the mark since.
-func (s *Store) renew(ctx context.Context, c *conn, mark int64) error {
+func (d *driver) renew(ctx context.Context, c *conn, mark int64) error {
 	var b pgx.Batch
-	b.Queue(lockCatalogSQL, s.lockKey(0))
-	b.Queue(renewSQL, mark, max(s.now(), s.history.renewed.Load()+1))
+	b.Queue(lockCatalogSQL, d.lockKey(0))
+	b.Queue(renewSQL, mark, max(d.now(), d.history.renewed.Load()+1))
 	return c.commit(ctx, &b)
 }
 
 // shareClock publishes this node's clock corrections. asked is its time before
 // it read m.
-func (s *Store) shareClock(ctx context.Context, c *conn, m meta, asked int64) error {
-	if s.o.Clock != nil {
+func (d *driver) shareClock(ctx context.Context, c *conn, m meta, asked int64) error {
+	if d.o.Clock != nil {
 		asked = 0
 	}
-	ahead, doubted := s.clock.learn(m, asked)
-	if s.o.Clock == nil && s.clock.newlyDoubtful() {
-		s.log.Warn("the clock may be wrong, so no message expires for now",
-			slog.Time("store", s.clock.Now()), slog.Time("database", time.UnixMilli(m.now)), slog.Time("node", time.Now()))
+	ahead, doubted := d.clock.learn(m, asked)
+	if d.o.Clock == nil && d.clock.newlyDoubtful() {
+		d.log.Warn("the clock may be wrong, so no message expires for now",
+			slog.Time("store", d.clock.Now()), slog.Time("database", time.UnixMilli(m.now)), slog.Time("node", time.Now()))
 	}
 	if ahead == m.ahead && doubted == m.doubted {
 		return nil
 	}
 	if ahead > m.ahead {
-		s.log.Warn("the database's clock was set back; the store's clock keeps running ahead of it", slog.Duration("ahead", time.Duration(ahead)*time.Millisecond))
+		d.log.Warn("the database's clock was set back; the store's clock keeps running ahead of it", slog.Duration("ahead", time.Duration(ahead)*time.Millisecond))
 	}
 	var b pgx.Batch
 	b.Queue(shareClockSQL, m.ahead, ahead, doubted)
@@ -157,10 +157,10 @@ func (s *Store) shareClock(ctx context.Context, c *conn, m meta, asked int64) er
 // except in one case: the files of a stopped server are restored while no node
 // runs.
 func Renew(ctx context.Context, o Options) error {
-	return alone(ctx, o, (*dialer).dial, func(s *Store, c *conn) error {
-		if err := s.attach(ctx, c); err != nil {
+	return alone(ctx, o, (*dialer).dial, func(d *driver, c *conn) error {
+		if err := d.attach(ctx, c); err != nil {
 			return err
 		}
-		return s.renew(ctx, c, s.history.renewed.Load())
+		return d.renew(ctx, c, d.history.renewed.Load())
 	})
 }

@@ -21,8 +21,8 @@ const (
 	hastySQL     = `select set_config('synchronous_commit', 'off', true)`
 	renewNodeSQL = `insert into node (id, name, version, schema, listens, expires) values ($1, $2, $3, $4, $5, clock_timestamp() + $6)
 		on conflict (id) do update set listens = excluded.listens, expires = excluded.expires`
-	leaveSQL     = `delete from node where id = $1`
-	buryNodesSQL = `delete from node where id = any(array(
+	leaveSQL           = `delete from node where id = $1`
+	deleteDeadNodesSQL = `delete from node where id = any(array(
 		select id from node where id > 0 and expires < clock_timestamp() for update skip locked))`
 )
 
@@ -35,20 +35,17 @@ const (
 // node is this store's membership in the cluster. Notifications announce its
 // commits within milliseconds. The heartbeat finds missed ones within a second.
 type node struct {
-	store *Store
-	id    int64
-	// listens is true while news of other nodes can arrive.
+	driver *driver
+	id     int64
+	// listens is true while notifications of other nodes can arrive.
 	listens atomic.Bool
 	living  atomic.Pointer[members]
-	// hurry asks for a beat now.
-	hurry     bell
-	news      news
-	revisions revisions
-	// census acts as a lock: it holds the value while the value is not in use.
-	census  chan *census
-	holdups holdups
-	stop    context.CancelFunc
-	running sync.WaitGroup
+	// hurry asks for a heartbeat now.
+	hurry          signal
+	notifier       notifier
+	vacuumBlockers vacuumBlockers
+	stop           context.CancelFunc
+	running        sync.WaitGroup
 }
 
 // members are the living nodes, this one included.
@@ -57,65 +54,60 @@ type members struct {
 	versions map[string]int
 }
 
-func newNode(s *Store) *node {
-	n := &node{store: s, id: rand.Int64() | 1, hurry: make(bell, 1), census: make(chan *census, 1)}
-	n.news.reports = map[engine.QueueID]newsItem{}
-	n.news.ready = make(bell, 1)
-	n.revisions.latest.node = n.id
-	n.census <- &census{queues: map[int64]counted{}}
-	n.living.Store(&members{1, map[string]int{s.o.Version: 1}})
+func newNode(d *driver) *node {
+	n := &node{driver: d, id: rand.Int64() | 1, hurry: make(signal, 1)}
+	n.notifier.reports = map[engine.QueueID]pendingReport{}
+	n.notifier.ready = make(signal, 1)
+	n.living.Store(&members{1, map[string]int{d.o.Version: 1}})
 	return n
 }
 
 // channel is what the nodes of one schema notify each other on. It changes when the schema
 // is restored from a dump.
-func (n *node) channel() string { return fmt.Sprintf("queues_%d", uint64(n.store.lockKey(0))>>32) }
-
-// Nodes returns how many nodes were alive at the last beat, this one included.
-func (s *Store) Nodes() int { return s.node.living.Load().count }
+func (n *node) channel() string { return fmt.Sprintf("queues_%d", uint64(n.driver.lockKey(0))>>32) }
 
 // startNode joins the other nodes. It listens before it announces itself, so it
 // misses nothing.
-func (s *Store) startNode(ctx context.Context) error {
-	n := s.node
+func (d *driver) startNode(ctx context.Context) error {
+	n := d.node
 	l := &listener{node: n}
-	h := &heart{node: n}
-	if !s.o.NoListen {
+	h := &heartbeat{node: n}
+	if !d.o.NoListen {
 		l.open(ctx)
 	}
-	if err := s.with(ctx, h.pulse); err != nil {
+	if err := d.with(ctx, h.checkIn); err != nil {
 		l.close()
 		return err
 	}
 	ctx, n.stop = context.WithCancel(context.WithoutCancel(ctx))
 	n.running.Go(func() { h.run(ctx) })
 	n.running.Go(func() { n.publish(ctx) })
-	if !s.o.NoListen {
+	if !d.o.NoListen {
 		n.running.Go(func() { l.run(ctx) })
 	}
 	return nil
 }
 
 // stopNode leaves, so that the others take over its share and its work at once.
-func (s *Store) stopNode() {
-	n := s.node
+func (d *driver) stopNode() {
+	n := d.node
 	if n.stop == nil {
 		return
 	}
 	n.stop()
 	n.running.Wait()
-	last := n.news.take()
+	last := n.notifier.take()
 	last.about |= aboutNodes
-	ctx, cancel := context.WithTimeout(context.Background(), beatPause)
+	ctx, cancel := context.WithTimeout(context.Background(), heartbeatPause)
 	defer cancel()
-	err := s.with(ctx, func(_ context.Context, c *conn) error {
+	err := d.with(ctx, func(_ context.Context, c *conn) error {
 		var b pgx.Batch
 		b.Queue(leaveSQL, n.id)
 		n.notify(&b, last)
 		return c.SendBatch(ctx, &b).Close()
 	})
 	if err != nil {
-		s.log.Debug("the node could not sign off, and its row will expire", slog.Any("error", err))
+		d.log.Debug("the node could not sign off, and its row will expire", slog.Any("error", err))
 	}
 }
 
@@ -123,22 +115,22 @@ func (s *Store) stopNode() {
 func (n *node) renew(ctx context.Context, c *conn, listens, greet bool) error {
 	host, _ := os.Hostname() // the name is only for people
 	var b pgx.Batch
-	b.Queue(renewNodeSQL, n.id, fmt.Sprintf("%s, process %d", host, os.Getpid()), n.store.o.Version, schema.Version, listens, nodeLife)
+	b.Queue(renewNodeSQL, n.id, fmt.Sprintf("%s, process %d", host, os.Getpid()), n.driver.o.Version, schema.Version, listens, nodeLife)
 	if greet {
-		b.Queue(buryNodesSQL)
-		n.notify(&b, bulletin{about: aboutNodes})
+		b.Queue(deleteDeadNodesSQL)
+		n.notify(&b, notification{about: aboutNodes})
 	} else {
 		b.Queue(hastySQL)
 	}
 	return c.SendBatch(ctx, &b).Close()
 }
 
-// bell holds a token after it has rung.
-type bell chan struct{}
+// signal holds a token once it is raised.
+type signal chan struct{}
 
-func (b bell) ring() {
+func (s signal) raise() {
 	select {
-	case b <- struct{}{}:
+	case s <- struct{}{}:
 	default:
 	}
 }

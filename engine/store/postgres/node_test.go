@@ -29,7 +29,7 @@ func wakeTimes(from, to *peer, q *engine.Queue, n int) (times []time.Duration) {
 	return times
 }
 
-// Woken by the beat, all but the first would take a second. So a few quick ones are proof
+// Woken by the heartbeat, all but the first would take a second. So a few quick ones are proof
 // enough, and a busy machine may delay the rest.
 func TestNodeWakesWithin50ms(t *testing.T) {
 	o := peerOptions(t)
@@ -39,13 +39,13 @@ func TestNodeWakesWithin50ms(t *testing.T) {
 	if times := wakeTimes(a, b, q, 30); times[5] > 50*time.Millisecond {
 		t.Errorf("woken after %v", times)
 	}
-	pgtest.Exec(t, o.URL, "select pg_terminate_backend(pid) from pg_stat_activity where query = 'listen "+a.node.channel()+"'")
+	pgtest.Exec(t, o.URL, "select pg_terminate_backend(pid) from pg_stat_activity where query = 'listen "+a.driver.node.channel()+"'")
 	if times := wakeTimes(a, b, q, 30); times[5] > 50*time.Millisecond {
 		t.Errorf("after the loss of the listening connections: woken after %v", times)
 	}
 }
 
-func TestNodeWakesWithoutNews(t *testing.T) {
+func TestNodeWakesWithoutNotifications(t *testing.T) {
 	t.Parallel()
 	for name, noListen := range map[string]bool{"NoListen": true, "SenderDies": false} {
 		t.Run(name, func(t *testing.T) {
@@ -89,7 +89,7 @@ func TestNodeSeesChangesWithoutListening(t *testing.T) {
 		return nil
 	}})
 	a.check(err)
-	b.until("the settings are known", func() bool { return b.registry.knownID(q.ID).OnHold })
+	b.until("the settings are known", func() bool { return b.driver.store.Registry().ByID(q.ID).OnHold })
 	select {
 	case <-changed:
 	case <-time.After(30 * time.Second):
@@ -101,11 +101,11 @@ func TestNodeNoticesThatNothingIsDelivered(t *testing.T) {
 	t.Parallel()
 	p := startPeer(t, peerOptions(t))
 	p.silence()
-	l := &listener{node: p.node}
+	l := &listener{node: p.driver.node}
 	l.open(t.Context())
 	defer l.close()
 	p.check(l.exec(t.Context(), "unlisten *"))
-	if err := l.listen(t.Context()); !errors.Is(err, errDeaf) {
+	if err := l.listen(t.Context()); !errors.Is(err, errNoDelivery) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -115,30 +115,30 @@ func TestNodeNotifiesSparingly(t *testing.T) {
 	o := peerOptions(t)
 	a := startPeer(t, o)
 	q := a.create("q")
-	spy := a.session(o.URL, "listen "+a.node.channel())
-	load := func() (bulletins, most int) {
+	spy := a.session(o.URL, "listen "+a.driver.node.channel())
+	load := func() (notifications, most int) {
 		began := time.Now()
 		for range 200 {
 			a.put(q, 0)
 		}
-		pgtest.Exec(t, o.URL, "notify "+a.node.channel()+", 'the end'")
+		pgtest.Exec(t, o.URL, "notify "+a.driver.node.channel()+", 'the end'")
 		for most = int(time.Since(began)/(10*time.Millisecond)) + 2; ; {
 			n, err := spy.WaitForNotification(t.Context())
 			a.check(err)
-			if b, ok := decodeBulletin(a.Secret(), n.Payload); !ok {
-				return bulletins, most
-			} else if b.from == a.node.id && len(b.reports) > 0 {
-				bulletins++
+			if b, ok := decodeNotification(a.Secret(), n.Payload); !ok {
+				return notifications, most
+			} else if b.from == a.driver.node.id && len(b.reports) > 0 {
+				notifications++
 			}
 		}
 	}
 	if n, _ := load(); n > 0 {
-		t.Errorf("a lone node sent %d bulletins", n)
+		t.Errorf("a lone node sent %d notifications", n)
 	}
 	startPeer(t, o)
 	a.until("the second node is known", func() bool { return a.Nodes() == 2 })
 	if n, most := load(); n == 0 || n > most {
-		t.Errorf("one of two sent %d bulletins, want 1 to %d", n, most)
+		t.Errorf("one of two sent %d notifications, want 1 to %d", n, most)
 	}
 }
 

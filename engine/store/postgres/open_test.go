@@ -81,9 +81,9 @@ func TestOpenComparesTheClockWithTheLastCommit(t *testing.T) {
 		running := startPeer(t, o)
 		o.ExpiryGrace = time.Minute
 		for _, p := range []*peer{startPeer(t, o), running} {
-			p.check(p.with(t.Context(), p.follow))
-			if p.mayExpire() != (off > -time.Hour) || p.Clock().Now().Before(committed) {
-				t.Errorf("last commit %v: the time is %v, may expire %v", committed, p.Clock().Now(), p.mayExpire())
+			p.check(p.driver.with(t.Context(), p.driver.follow))
+			if p.driver.mayExpire() != (off > -time.Hour) || p.Clock().Now().Before(committed) {
+				t.Errorf("last commit %v: the time is %v, may expire %v", committed, p.Clock().Now(), p.driver.mayExpire())
 			}
 		}
 	}
@@ -108,7 +108,7 @@ func TestOpenWithThreeRoles(t *testing.T) {
 	const send = `select "order".send('q', 'b')`
 	waiting := p.poll(q)
 	p.session(as("The%20App").URL, send)
-	p.check(errors.Join(<-waiting, p.Health(t.Context()), p.with(t.Context(), p.evict), p.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: q.ID})))
+	p.check(errors.Join(<-waiting, p.Health(t.Context()), p.driver.with(t.Context(), p.driver.evict), p.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: q.ID})))
 	for role, statements := range map[string][]string{
 		"server":    {`create table "order".t ()`, `drop table "order".message`, `truncate "order".message`},
 		"The%20App": {`table "order".message`, `table "order".meta`, `delete from "order".arrival`},
@@ -120,7 +120,7 @@ func TestOpenWithThreeRoles(t *testing.T) {
 			}
 		}
 	}
-	p.check(p.with(t.Context(), func(ctx context.Context, c *conn) error {
+	p.check(p.driver.with(t.Context(), func(ctx context.Context, c *conn) error {
 		_, err := c.Exec(ctx, `do $$ begin
 			assert current_setting('synchronous_commit') = 'on' and current_setting('transaction_isolation') = 'read committed';
 			assert not exists (table pg_db_role_setting), 'a role was changed'; end $$`, pgx.QueryExecModeSimpleProtocol)
@@ -208,7 +208,7 @@ func TestOpenWithTLSAndPassword(t *testing.T) {
 
 	p.check(server.Exec(t.Context(), "alter user app password 'new'"))
 	p.until("the node says that its login is refused", func() bool {
-		p.pool.cut(nil)
+		p.driver.pool.cut(nil)
 		return strings.Contains(fmt.Sprint(p.Health(t.Context())), "refuses this node's login")
 	})
 	p.check(os.WriteFile(passwords, []byte("*:*:*:app:new"), 0o600))

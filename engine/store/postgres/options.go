@@ -42,13 +42,13 @@ type Options struct {
 	OnFatal func(error)
 	// NoListen makes the node poll for changes instead of using LISTEN.
 	NoListen bool
-	// Lanes is how many exchanges run at a time; zero for 2.
-	Lanes int
-	// CacheBytes bounds the rows kept between exchanges; zero for 16 MiB.
+	// Workers is how many transactions on messages run at a time; zero for 2.
+	Workers int
+	// CacheBytes bounds the rows kept between transactions; zero for 16 MiB.
 	CacheBytes int64
-	// WindowRows is for tests: the most rows that one read takes from a list.
-	WindowRows int
-	// NoCache is for tests: no rows are kept between exchanges.
+	// ReadRows is for tests: the most rows that one read takes from a list.
+	ReadRows int
+	// NoCache is for tests: no rows are kept between transactions.
 	NoCache bool
 }
 
@@ -61,7 +61,7 @@ var schemaName = regexp.MustCompile(`^[a-z_][a-z0-9_]{0,62}$`)
 func (o *Options) complete() error {
 	o.Schema = cmp.Or(o.Schema, DefaultSchema)
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
-	o.Lanes = cmp.Or(max(o.Lanes, 0), 2)
+	o.Workers = cmp.Or(max(o.Workers, 0), 2)
 	o.CacheBytes = cmp.Or(o.CacheBytes, 16<<20)
 	if o.Report == nil {
 		o.Report = func([]engine.Report) {}

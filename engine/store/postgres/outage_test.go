@@ -28,7 +28,7 @@ func TestOutageShortOnlyDelaysCalls(t *testing.T) {
 	p := startPeer(t, Options{URL: pgtest.URLOf(network.Addr())})
 	q := p.create("q")
 	network.Cut()
-	p.until("the node has noticed", func() bool { return !p.node.listens.Load() })
+	p.until("the node has noticed", func() bool { return !p.driver.node.listens.Load() })
 	time.AfterFunc(time.Second, network.Heal)
 	p.hold(q, "a")
 }
@@ -69,9 +69,9 @@ func TestOutageBlackhole(t *testing.T) {
 	q := p.create("q")
 	// The next call must get the connection of the last, which has its statements prepared.
 	p.silence()
-	p.intake.stop()
+	p.driver.intake.stop()
 	p.until("no connection is being made", func() (done bool) {
-		p.pool.change(func() { done = !p.pool.dialing })
+		p.driver.pool.change(func() { done = !p.driver.pool.dialing })
 		return done
 	})
 	lease := func() error {
@@ -214,10 +214,16 @@ func TestOutageOfDiskSpace(t *testing.T) {
 			t.Errorf("got %v, want a full disk", err)
 		}
 	}
+	// Even a send that would fit is refused now, so it cannot fail the transaction of a delete.
+	p.driver.condition.full.Store(new(time.Now().Add(time.Hour))) // however slow the test is
+	if err := p.trySend(q, "b"); !errors.Is(err, engine.ErrDiskFull) || sqlState(err) != "" {
+		t.Errorf("got %v, want the node's own refusal", err)
+	}
 	p.check(p.tryDelete(q, p.takeOnly(q, "a")))
 	p.check(free())
+	p.driver.condition.full.Store(new(time.Now().Add(-drainTime)))
 	p.hold(q, large)
-	p.condition.full.Store(new(time.Now().Add(-fullDiskMemory)))
+	p.driver.condition.full.Store(new(time.Now().Add(-fullDiskMemory)))
 	p.check(errors.Join(p.Health(t.Context()), p.Status().Err))
 }
 
@@ -246,11 +252,11 @@ func TestFrozenNodeLosesItsLocks(t *testing.T) {
 			t.Parallel()
 			p := startPeer(t, peerOptions(t))
 			q := p.create("q")
-			frozen, err := p.dialer.dial(t.Context())
+			frozen, err := p.driver.dialer.dial(t.Context())
 			p.check(err)
 			defer frozen.close()
 			start := time.Now()
-			freeze(t, frozen, fmt.Sprintf("select pg_advisory_xact_lock(%d)", p.lockKey(p.registry.knownID(q.ID).number)))
+			freeze(t, frozen, fmt.Sprintf("select pg_advisory_xact_lock(%d)", p.driver.lockKey(p.driver.store.Registry().ByID(q.ID).Number)))
 			p.check(p.trySend(q, "a")) // it would fail at lock_timeout
 			took := time.Since(start)
 			t.Logf("the send took %v", took)

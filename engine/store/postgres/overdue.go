@@ -5,7 +5,7 @@ import "queues/engine"
 // overdueAfter is how long work may wait, in milliseconds, before every node tries it.
 const overdueAfter = 1000
 
-// overdueColumns are a part of [beatSQL]: the times of the first alarm, garbage, step
+// overdueColumns are a part of [heartbeatSQL]: the times of the first sweep, garbage, step
 // of a move task and end of an upload, and whether anybody has ever sent in SQL.
 const overdueColumns = `least((select at from alarm where at >= $3 and at < $2 order by at, queue limit 1), $2),
 	least((select at from garbage where at >= $4 order by at, epoch limit 1), ` + databaseNow + `),
@@ -16,31 +16,31 @@ const overdueColumns = `least((select at from alarm where at >= $3 and at < $2 o
 // overdue is the heartbeat's check for abandoned background work: the node that
 // knew of it has died, or a notification was lost.
 type overdue struct {
-	now, alarmsFrom, garbageFrom, uploadsFrom int64
-	alarm, garbage, task, upload              int64
+	now, sweepsFrom, garbageFrom, uploadsFrom int64
+	sweep, garbage, task, upload              int64
 	arrivals                                  bool
 }
 
-func (s *Store) newOverdue() overdue {
-	return overdue{now: s.now(), alarmsFrom: s.sweeps.alarms.from(s), garbageFrom: s.sweeps.garbage.from(s), uploadsFrom: s.sweeps.uploads.from(s)}
+func (d *driver) newOverdue() overdue {
+	return overdue{now: d.now(), sweepsFrom: d.sweeps.queues.from(d), garbageFrom: d.sweeps.garbage.from(d), uploadsFrom: d.sweeps.uploads.from(d)}
 }
 
 // wake wakes the workers that have work. written is true if transactions have
 // ended since the last check.
-func (o overdue) wake(s *Store, databaseTime int64, written bool) {
-	s.sweeps.alarms.found(o.alarmsFrom, o.alarm, o.now)
-	s.sweeps.garbage.found(o.garbageFrom, o.garbage, databaseTime)
-	s.sweeps.uploads.found(o.uploadsFrom, o.upload, o.now)
+func (o overdue) wake(d *driver, databaseTime int64, written bool) {
+	d.sweeps.queues.found(o.sweepsFrom, o.sweep, o.now)
+	d.sweeps.garbage.found(o.garbageFrom, o.garbage, databaseTime)
+	d.sweeps.uploads.found(o.uploadsFrom, o.upload, o.now)
 	if o.arrivals && written {
-		s.intake.glance.ring()
+		d.intake.glance.raise()
 	}
-	if s.o.Wakeups == nil {
+	if d.o.Wakeups == nil {
 		return
 	}
-	if min(o.alarm, o.upload) < o.now-overdueAfter || o.garbage < databaseTime-overdueAfter || elapsed(s.sweeps.litter.ended.Load(), o.now, fullLook) {
-		s.o.Wakeups.Wake(engine.Sweeping)
+	if min(o.sweep, o.upload) < o.now-overdueAfter || o.garbage < databaseTime-overdueAfter || elapsed(d.sweeps.oldRows.ended.Load(), o.now, fullLook) {
+		d.o.Wakeups.Wake(engine.Sweeping)
 	}
 	if o.task < o.now-overdueAfter {
-		s.o.Wakeups.Wake(engine.Moving)
+		d.o.Wakeups.Wake(engine.Moving)
 	}
 }

@@ -7,10 +7,11 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/store"
 )
 
 // peekAll returns all pages of the messages in a state.
-func (b *backstage) peekAll(q *entry, state engine.State) (all []engine.Peeked) {
+func (b *backstage) peekAll(q *store.Entry, state engine.State) (all []engine.Peeked) {
 	for p := (engine.PeekParams{Queue: q.ID, State: state, Limit: engine.MaxPeek, BodyBytes: 9}); ; {
 		page, err := b.Peek(b.t.Context(), p)
 		b.ok(err)
@@ -27,7 +28,7 @@ func TestPeekShowsDamageAndWaitsForNoLock(t *testing.T) {
 	b := newBackstage(t)
 	q := b.create("q")
 	b.fill(q, 1, nil)
-	b.sql.do(`update message set meta = 'x', origin = '\xff'`).do("select pg_advisory_lock($1)", b.lockKey(q.number))
+	b.sql.do(`update message set meta = 'x', origin = '\xff'`).do("select pg_advisory_lock($1)", b.driver.lockKey(q.Number))
 	if got := b.peekAll(q, engine.AnyState); len(got) != 1 || got[0].Body != "0" {
 		t.Errorf("got %+v", got)
 	}
@@ -38,7 +39,7 @@ func TestPeekIsAheadOfTheRows(t *testing.T) {
 	t.Parallel()
 	const n = 2500
 	b := newBackstage(t)
-	update := func(q *entry, change func(*engine.Queue)) {
+	update := func(q *store.Entry, change func(*engine.Queue)) {
 		_, err := b.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
 			change(q)
 			return nil
@@ -68,8 +69,9 @@ func TestAccountBytesAreExactNearTheLimit(t *testing.T) {
 	q := b.create("q")
 	other := b.create("other")
 	add := func(limit, bytes int64) (n int64) {
-		b.ok(b.withAccountBytes(t.Context(), q, limit, bytes, func(others int64) error {
-			n = others
+		p := store.AccountParams{Account: q.Name.Account, Limit: limit, Adds: bytes}
+		b.ok(b.driver.WithAccountSize(t.Context(), p, func(size store.AccountSize) error {
+			n = size.Without(q.Number)
 			return nil
 		}))
 		return n

@@ -19,6 +19,7 @@ import (
 // peer is a node with its engine.
 type peer struct {
 	*Store
+	o      Options
 	t      testing.TB
 	engine *engine.Engine
 }
@@ -45,8 +46,9 @@ func startPeer(t testing.TB, o Options) *peer {
 	s, err := Open(t.Context(), o)
 	p := &peer{Store: s, t: t}
 	p.check(err)
+	p.o = s.driver.o
 	t.Cleanup(func() { s.Close() })
-	p.engine = enginetest.New(t, enginetest.Options{Engine: engine.Options{Clock: clock, Log: s.log, Wakeups: o.Wakeups, Nodes: s.Nodes}, Store: s}).Engine
+	p.engine = enginetest.New(t, enginetest.Options{Engine: engine.Options{Clock: clock, Log: s.driver.log, Wakeups: o.Wakeups, Nodes: s.Nodes}, Store: s}).Engine
 	p.engine.Start()
 	return p
 }
@@ -58,11 +60,11 @@ func (p *peer) check(err error) {
 	}
 }
 
-// silence stops the node's beat and news, as its death would. It still commits.
+// silence stops the node's heartbeat and notifications, as its death would. It still commits.
 func (p *peer) silence() {
 	p.engine.Close()
-	p.node.stop()
-	p.node.running.Wait()
+	p.driver.node.stop()
+	p.driver.node.running.Wait()
 }
 
 func (p *peer) create(name any) *engine.Queue {
@@ -82,10 +84,10 @@ func (p *peer) put(q *engine.Queue, delay time.Duration) {
 }
 
 // parking is a receiver that signals when it waits.
-type parking struct{ bell }
+type parking struct{ signal }
 
 func (parking) Take(int64) bool { return true }
-func (p parking) Waiting(bool)  { p.ring() }
+func (p parking) Waiting(bool)  { p.raise() }
 
 // poll returns once a receive waits. The channel gets nil if a message ends the wait.
 func (p *peer) poll(q *engine.Queue) <-chan error {
@@ -93,7 +95,7 @@ func (p *peer) poll(q *engine.Queue) <-chan error {
 	g, err := p.engine.Open(p.t.Context(), engine.Principal{}, engine.ActionReceive, q.Name)
 	p.check(err)
 	done := make(chan error, 1)
-	parked := parking{make(bell, 1)}
+	parked := parking{make(signal, 1)}
 	go func() {
 		// The context ends first, so no last look can hide a lost wake.
 		ctx, cancel := context.WithTimeout(p.t.Context(), 2*time.Minute)
@@ -102,7 +104,7 @@ func (p *peer) poll(q *engine.Queue) <-chan error {
 		done <- err
 	}()
 	select {
-	case <-parked.bell:
+	case <-parked.signal:
 	case err := <-done:
 		p.t.Fatalf("the receive did not wait: %v", err)
 	}

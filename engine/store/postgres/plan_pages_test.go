@@ -24,7 +24,7 @@ func TestPlansSeek(t *testing.T) {
 	inGroup := []any{"{1}", "{" + key + "}", last, "{0}", "{2}", "{0}"}
 	atTime := []any{"{1}", "{" + key + "}", "{1}", last, "{2}", "{0}"}
 	for sql, args := range map[string][]any{
-		readRunSQL: inGroup, readListSQL: inGroup, readDueSQL: atTime, readAgedSQL: atTime, viewMembersSQL: {1, 2, key, rows - 1},
+		readMembersSQL: inGroup, readListSQL: inGroup, readDueSQL: atTime, readAgedSQL: atTime, readDueIDsSQL: atTime,
 	} {
 		if got := b.pages(sql, args...); got > most {
 			t.Errorf("%d pages, want at most %d, for %s", got, most, sql)

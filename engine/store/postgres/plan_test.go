@@ -22,14 +22,13 @@ import (
 // excused has the faults that a statement may have, by their beginning, and says why.
 var excused = map[string][]string{
 	// The index has found the row, or the few rows, that the filter tests.
-	"deleteRecordSQL": {"filter on record_pkey (version = $3)"},
-	"updateRecordSQL": {"filter on record_pkey (version = $3)"},
-	"returnLeaseSQL":  {"filter on lease_pkey (holder = $2)"},
-	"readArrivalsSQL": {"filter on arrival_pkey (queue = ANY"},
-	"nextPieceSQL":    {"filter on upload_pkey ("},
-	"trimDroppedSQL":  {"filter on dropped_pkey (deleted < $1)"},
+	"deleteRecordSQL":  {"filter on record_pkey (version = $3)"},
+	"updateRecordSQL":  {"filter on record_pkey (version = $3)"},
+	"returnLeaseSQL":   {"filter on lease_pkey (holder = $2)"},
+	"readArrivalsSQL":  {"filter on arrival_pkey (queue = ANY"},
+	"trimDeletionsSQL": {"filter on dropped_pkey (deleted < $1)"},
 	// They read all active move tasks.
-	"beatSQL":      {"no start in moving_pkey"},
+	"heartbeatSQL": {"no start in moving_pkey"},
 	"nextTasksSQL": {"no start in moving_pkey", "sort"},
 	// It skips queues that have failed, and sorts the rows that have committed
 	// late since the last scan.
@@ -139,7 +138,7 @@ func TestPlansFindFaults(t *testing.T) {
 
 func newPlanner(t *testing.T) *planner {
 	p := &planner{t: t, executes: map[string]string{}, columns: map[string][]string{}, faults: map[[2]string][]string{}}
-	s, err := newStore(Options{URL: pgtest.URL(t), Schema: pgtest.Schema(t)})
+	s, err := newDriver(Options{URL: pgtest.URL(t), Schema: pgtest.Schema(t)})
 	p.ok(err)
 	p.conn, err = s.dialer.dial(t.Context())
 	p.ok(err)

@@ -18,7 +18,7 @@ const (
 	redialPause = 100 * time.Millisecond
 	// A connection must answer before it is used if it was idle for longer than idleDoubt.
 	idleDoubt = 3 * time.Second
-	// sharedConnections limits the connections in use outside the lanes.
+	// sharedConnections limits the connections in use outside the workers.
 	sharedConnections = 4
 )
 
@@ -27,7 +27,7 @@ var errNoConnection = errors.New("no connection to the database")
 // pool keeps the connections of a node. It dials one at a time, in the
 // background, and a call takes the first that is free. So a database that
 // admits no more clients only slows the node down, and a recovering one sees no
-// connection storm. The driver's pool would fail the call instead.
+// connection storm. The pool of pgx would fail the call instead.
 type pool struct {
 	dial  func(context.Context) (*conn, error)
 	most  int
@@ -129,7 +129,6 @@ func (p *pool) change(fn func()) {
 
 func (p *pool) put(c *conn) {
 	c.used = time.Now()
-	c.onCommit = nil
 	p.change(func() {
 		p.all[c] = struct{}{}
 		p.idle = append(p.idle, c)
@@ -199,60 +198,51 @@ func (p *pool) close() {
 // with runs fn with a connection, and rolls back what fn leaves open. The caller's context
 // ends only the wait for the connection: a commit that is cancelled has no known outcome.
 // Every error but that of the context has a code.
-func (s *Store) with(ctx context.Context, fn func(ctx context.Context, c *conn) error) error {
+func (d *driver) with(ctx context.Context, fn func(ctx context.Context, c *conn) error) error {
 	wait, cancel := context.WithTimeout(ctx, connectionWait)
 	defer cancel()
 	select {
-	case s.shared <- struct{}{}:
-		defer func() { <-s.shared }()
+	case d.shared <- struct{}{}:
+		defer func() { <-d.shared }()
 	case <-wait.Done():
 	}
-	return s.work(ctx, wait, fn)
+	return d.work(ctx, wait, fn)
 }
 
-// withLane is [Store.with] for a lane, which has a reserved connection.
-func (s *Store) withLane(ctx context.Context, fn func(ctx context.Context, c *conn) error) error {
+// withReserved is [driver.with] for a worker, which has a reserved connection.
+func (d *driver) withReserved(ctx context.Context, fn func(ctx context.Context, c *conn) error) error {
 	wait, cancel := context.WithTimeout(ctx, connectionWait)
 	defer cancel()
-	return s.work(ctx, wait, fn)
+	return d.work(ctx, wait, fn)
 }
 
-func (s *Store) work(ctx, wait context.Context, fn func(ctx context.Context, c *conn) error) (err error) {
-	c, err := s.pool.take(wait)
+func (d *driver) work(ctx, wait context.Context, fn func(ctx context.Context, c *conn) error) (err error) {
+	c, err := d.pool.take(wait)
 	if err != nil {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		s.note(err)
+		d.note(err)
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), workTime)
 	defer cancel()
-	defer time.AfterFunc(slowWork, func() { s.watch(ctx) }).Stop()
-	defer func() { s.pool.release(ctx, c, err) }()
+	defer time.AfterFunc(slowWork, func() { d.watch(ctx) }).Stop()
+	defer func() { d.pool.release(ctx, c, err) }()
 	err = classify(fn(ctx, c))
-	s.note(err)
+	d.note(err)
 	return err
 }
 
-// ask runs a call that needs one connection. It retries fn if the connection
-// fails before anything has happened.
-func ask[T any](ctx context.Context, s *Store, fn func(ctx context.Context, c *conn) (T, error)) (T, error) {
-	var result, none T
-	if err := s.enter(ctx); err != nil {
-		return none, err
+// connector is [driver.with] or one of its kind.
+type connector func(context.Context, func(context.Context, *conn) error) error
+
+// retrying runs fn with a connection, and again if that fails before anything has happened.
+func retrying(ctx context.Context, with connector, fn func(context.Context, *conn) error) error {
+	const maxTries = 3
+	for tries := 1; ; tries++ {
+		if err := with(ctx, fn); err == nil || !retryable(err) || tries == maxTries {
+			return err
+		}
 	}
-	defer s.calls.Done()
-	try := func(ctx context.Context, c *conn) (err error) {
-		result, err = fn(ctx, c)
-		return err
-	}
-	err := s.with(ctx, try)
-	if retryable(err) {
-		err = s.with(ctx, try)
-	}
-	if err != nil {
-		return none, err
-	}
-	return result, nil
 }

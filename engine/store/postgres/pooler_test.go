@@ -36,7 +36,7 @@ func TestPooler(t *testing.T) {
 	o := Options{URL: behindPooler(t, server)}
 	a := startPeer(t, o)
 	b := startPeer(t, o)
-	t.Logf("prepared statements: %v", !a.dialer.unnamed.Load())
+	t.Logf("prepared statements: %v", !a.driver.dialer.unnamed.Load())
 	q := a.create("q")
 	waiting := b.poll(q)
 	a.check(a.trySend(q, "a"))
@@ -50,7 +50,7 @@ func TestPooler(t *testing.T) {
 	held := a.hold(q, "b")
 	a.check(server.Kill())
 	a.check(server.Start(t.Context()))
-	b.until("the node has noticed the recovery", func() bool { return b.history.renewed.Load() != 0 })
+	b.until("the node has noticed the recovery", func() bool { return b.driver.history.renewed.Load() != 0 })
 	b.awaitReady()
 	b.check(b.tryDelete(q, held))
 }

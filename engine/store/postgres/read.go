@@ -10,29 +10,33 @@ import (
 	"queues/engine/store/internal/rules"
 )
 
-// Each statement answers all asks of one kind. Every look-up is lateral and has a limit, which
+// Each statement answers all queries of one kind. Every look-up is lateral and has a limit, which
 // leaves the planner no choice.
 const (
-	fromAsks = ` from unnest($1::bigint[], $2::uuid[], $3::bigint[], $4::bigint[], $5::bigint[], $6::bigint[])
-		with ordinality a(epoch, key, start, start_id, most, inline, n) cross join lateral `
-	messageSize = `octet_length(m.meta) + octet_length(m.body)`
+	fromQueries = ` from unnest($1::bigint[], $2::uuid[], $3::bigint[], $4::bigint[], $5::bigint[], $6::bigint[])
+		with ordinality a(epoch, key, start, start_id, most, inline, n) `
+	forEachQuery    = fromQueries + `cross join lateral `
+	messageSize     = `octet_length(m.meta) + octet_length(m.body)`
+	messageColumns  = `a.n, m.id, m.arrived, m.sent, ` + messageSize + `, coalesce(m.grp, d.grp), m.origin`
+	deliveryColumns = `d.place, d.due, d.stamp, d.first, d.received, d.previous, d.receives, d.touched`
 	// Without its content a message comes with codec.HeadBytes of meta.
-	selectMessages = `select a.n, m.id, m.arrived, m.sent, ` + messageSize + `, coalesce(m.grp, d.grp), m.origin,
+	selectMessages = `select ` + messageColumns + `,
 		case when ` + messageSize + ` <= a.inline then m.meta else substr(m.meta, 1, 49) end,
-		case when ` + messageSize + ` <= a.inline then m.body end,
-		d.place, d.due, d.stamp, d.first, d.received, d.previous, d.receives, d.touched` + fromAsks
+		case when ` + messageSize + ` <= a.inline then m.body end, ` + deliveryColumns + forEachQuery
 	withDelivery = ` m left join lateral (select * from delivery where epoch = a.epoch and id = m.id limit 1) d on true`
 	withMessage  = ` d cross join lateral (select * from message where epoch = a.epoch and id = d.id limit 1) m`
-	selectGroups = `select a.n, g.grp, g.version, g.head, g.members, g.hidden, coalesce(g.turn, 0)` + fromAsks
+	selectGroups = `select a.n, g.grp, g.version, g.head, g.members, g.hidden, coalesce(g.turn, 0)` + forEachQuery
 
-	readMessageSQL = selectMessages + `(select * from message where epoch = a.epoch and id = a.start limit 1)` + withDelivery
+	oneMessage     = `(select * from message where epoch = a.epoch and id = a.start limit 1)` + withDelivery
+	readMessageSQL = selectMessages + oneMessage
+	readPrefixSQL  = `select ` + messageColumns + `, m.meta, substr(m.body, 1, a.most::int), ` + deliveryColumns + forEachQuery + oneMessage
 	readAllSQL     = selectMessages + `(select * from message where epoch = a.epoch and id >= a.start order by id limit a.most)` + withDelivery
 	readNewestSQL  = selectMessages + `(select * from message where epoch = a.epoch and id <= a.start and id >= a.start_id
 		order by id desc limit a.most)` + withDelivery
 	readAgedSQL = selectMessages + `(select * from message where epoch = a.epoch and sent is not null
 		and (sent, id) >= (a.start, a.start_id) order by sent, id limit a.most)` + withDelivery
 	// With "grp = a.key" the primary key could give the order too.
-	readRunSQL = selectMessages + `(select * from message where epoch = a.epoch and (grp, id) >= (a.key, a.start) and grp <= a.key
+	readMembersSQL = selectMessages + `(select * from message where epoch = a.epoch and (grp, id) >= (a.key, a.start) and grp <= a.key
 		order by grp, id limit a.most)` + withDelivery
 	readDueSQL = selectMessages + `(select * from delivery where epoch = a.epoch and due is not null
 		and (due, id) >= (a.start, a.start_id) order by due, id limit a.most)` + withMessage
@@ -48,15 +52,22 @@ const (
 			where generation = a.start / 300000 - back.n and epoch = a.epoch and key = a.key
 			order by version desc limit 1) m
 		where m.until > a.start limit 1) m`
-	readMemoSQL = `select a.n, m.at, m.until, m.value` + fromAsks + newestMemo
+	readMemoSQL = `select a.n, m.at, m.until, m.value` + forEachQuery + newestMemo
 
-	// The lock keeps a sweep, a drop and a further piece away until the send has committed.
-	readUploadSQL = `select a.n, u.*` + fromAsks + `(select queue, pieces, until from upload where body = a.key limit 1 for update) u`
+	// The lock keeps a sweep, a drop and a further chunk away until the transaction has ended.
+	readUploadSQL = `select a.n, coalesce(u.queue, 0), coalesce(u.pieces, 0), coalesce(u.bytes, 0), coalesce(u.until, 0),
+			u.until is null and (select n from piece where body = a.key and n = 0) is not null` + fromQueries + `
+		left join lateral (select * from upload where body = a.key limit 1 for update) u on true`
+
+	readDueIDsSQL = `select a.n, array(select id from delivery where epoch = a.epoch and due is not null
+		and (due, id) >= (a.start, a.start_id) order by due, id limit a.most)` + fromQueries
+	readRetriedIDsSQL = `select a.n, array(select id from (
+		select id, receives from delivery where epoch = a.epoch and id >= a.start order by id limit a.most) d where receives >= 2)` + fromQueries
 )
 
-// readStatement returns the statement for a kind of ask, and the function that
+// readStatement returns the statement for a kind of query, and the function that
 // scans its rows.
-func readStatement(kind rules.ListKind) (string, func(pgx.Rows, []*rules.Ask) error) {
+func readStatement(kind rules.QueryKind) (string, func(pgx.Rows, []*rules.Query) error) {
 	switch kind {
 	case rules.AllList, rules.FreshList:
 		return readAllSQL, takeMessages
@@ -64,8 +75,8 @@ func readStatement(kind rules.ListKind) (string, func(pgx.Rows, []*rules.Ask) er
 		return readNewestSQL, takeMessages
 	case rules.AgedList:
 		return readAgedSQL, takeMessages
-	case rules.RunList:
-		return readRunSQL, takeMessages
+	case rules.GroupList:
+		return readMembersSQL, takeMessages
 	case rules.DueList:
 		return readDueSQL, takeMessages
 	case rules.ReadyList, rules.LateList, rules.FairList:
@@ -78,30 +89,40 @@ func readStatement(kind rules.ListKind) (string, func(pgx.Rows, []*rules.Ask) er
 		return readMemoSQL, takeMemos
 	case rules.OneUpload:
 		return readUploadSQL, takeUploads
+	case rules.BodyPrefix:
+		return readPrefixSQL, takeMessages
+	case rules.DueIDs:
+		return readDueIDsSQL, takeIDs
+	case rules.RetriedIDs:
+		return readRetriedIDsSQL, takeIDs
 	}
 	return readMessageSQL, takeMessages
 }
 
-// queueReads adds the statements that answer the asks.
-func queueReads(b *pgx.Batch, all []*rules.Ask) {
-	var byKind [rules.Kinds][]*rules.Ask
-	for _, a := range all {
-		byKind[a.Kind] = append(byKind[a.Kind], a)
+// Read implements [rules.Reader].
+func (r *reader) Read(all []*rules.Query) error {
+	if len(all) == 0 {
+		return nil
 	}
-	for kind, asks := range byKind {
-		if len(asks) == 0 {
+	var byKind [rules.QueryKinds][]*rules.Query
+	for _, q := range all {
+		byKind[q.Kind] = append(byKind[q.Kind], q)
+	}
+	for kind, queries := range byKind {
+		if len(queries) == 0 {
 			continue
 		}
 		var t arrays
-		for _, a := range asks {
-			t.row().ints(a.Epoch).keys(a.Key).ints(a.From.Key, a.From.ID, a.Limit, a.Inline)
+		for _, q := range queries {
+			t.row().ints(int64(q.Epoch)).keys(q.Key).ints(q.From.Key, int64(q.From.ID), q.Limit, q.ContentUpTo)
 		}
-		sql, take := readStatement(rules.ListKind(kind))
-		b.Queue(sql, t.args(nil)...).Query(func(rows pgx.Rows) error { return take(rows, asks) })
+		sql, take := readStatement(rules.QueryKind(kind))
+		r.batch().Queue(sql, t.args(nil)...).Query(func(rows pgx.Rows) error { return take(rows, queries) })
 	}
+	return r.send()
 }
 
-func takeMessages(rows pgx.Rows, asks []*rules.Ask) error {
+func takeMessages(rows pgx.Rows, queries []*rules.Query) error {
 	var (
 		n                                                            int64
 		row                                                          rules.Message
@@ -111,7 +132,7 @@ func takeMessages(rows pgx.Rows, asks []*rules.Ask) error {
 		touched                                                      pgtype.Bool
 	)
 	_, err := pgx.ForEachRow(rows, []any{
-		&n, &row.ID, &row.Arrived, &sent, &row.Size, &group, &origin, &meta, &body,
+		&n, (*int64)(&row.ID), (*int64)(&row.Arrived), &sent, &row.Size, &group, &origin, &meta, &body,
 		&place, &due, &stamp, &first, &received, &previous, &receives, &touched,
 	}, func() error {
 		m := row
@@ -119,51 +140,66 @@ func takeMessages(rows pgx.Rows, asks []*rules.Ask) error {
 		m.Group = group.Bytes
 		m.Body = string(body)
 		if sent.Valid {
-			m.Sent = sent.Int64
+			m.Sent = rules.Time(sent.Int64)
 		}
 		m.Delivery = rules.Delivery{
-			Due: due.Int64, Stamp: stamp.Int64, First: first.Int64,
-			Received: received.Int64, Previous: previous.Int64, Receives: receives.Int64, Touched: touched.Bool,
+			Due: rules.Time(due.Int64), Stamp: stamp.Int64, Receives: receives.Int64, Touched: touched.Bool,
+			FirstReceived: rules.Time(first.Int64), LastReceived: rules.Time(received.Int64), PreviousReceived: rules.Time(previous.Int64),
 		}
 		m.SetStoredPlace(place.Int64)
-		m.Key, m.Large = codec.DecodeHead(meta)
+		m.DataKey, m.Large = codec.DecodeHead(meta)
 		if body != nil {
 			m.Meta = bytes.Clone(meta)
 		}
 		m.Origin, m.Damage = rules.DecodeOrigin(origin)
-		asks[n-1].Messages = append(asks[n-1].Messages, &m)
+		queries[n-1].Messages = append(queries[n-1].Messages, &m)
 		return nil
 	})
 	return err
 }
 
-func takeGroups(rows pgx.Rows, asks []*rules.Ask) error {
+func takeGroups(rows pgx.Rows, queries []*rules.Query) error {
 	var n int64
 	var key pgtype.UUID
 	var g rules.Group
-	_, err := pgx.ForEachRow(rows, []any{&n, &key, &g.Version, &g.Members.Floor, &g.Members.Size, &g.Hidden, &g.Turn}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&n, &key, &g.Version, &g.Members.Floor, &g.Members.Size, &g.Hidden, &g.Position}, func() error {
 		g.Key = key.Bytes
-		asks[n-1].Groups = append(asks[n-1].Groups, g)
+		queries[n-1].Groups = append(queries[n-1].Groups, g)
 		return nil
 	})
 	return err
 }
 
-func takeMemos(rows pgx.Rows, asks []*rules.Ask) error {
+func takeMemos(rows pgx.Rows, queries []*rules.Query) error {
 	var n int64
 	var m rules.Memo
 	_, err := pgx.ForEachRow(rows, []any{&n, &m.At, &m.Until, &m.Value}, func() error {
-		asks[n-1].Memo = m
+		queries[n-1].Memo = m
 		return nil
 	})
 	return err
 }
 
-func takeUploads(rows pgx.Rows, asks []*rules.Ask) error {
+func takeUploads(rows pgx.Rows, queries []*rules.Query) error {
 	var n int64
 	var u rules.Upload
-	_, err := pgx.ForEachRow(rows, []any{&n, &u.Queue, &u.Pieces, &u.Until}, func() error {
-		asks[n-1].Upload = u
+	var taken bool
+	_, err := pgx.ForEachRow(rows, []any{&n, &u.Queue, &u.Chunks, &u.Bytes, &u.Until, &taken}, func() error {
+		queries[n-1].Upload = u
+		queries[n-1].Taken = taken
+		return nil
+	})
+	return err
+}
+
+func takeIDs(rows pgx.Rows, queries []*rules.Query) error {
+	var n int64
+	var ids []int64
+	_, err := pgx.ForEachRow(rows, []any{&n, &ids}, func() error {
+		q := queries[n-1]
+		for _, id := range ids {
+			q.IDs = append(q.IDs, rules.ID(id))
+		}
 		return nil
 	})
 	return err

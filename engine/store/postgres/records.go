@@ -2,12 +2,12 @@ package postgres
 
 import (
 	"context"
-	"errors"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"queues/engine"
+	"queues/engine/store"
 )
 
 const (
@@ -27,56 +27,32 @@ const (
 	returnLeaseSQL = `delete from lease where name = $1 and holder = $2`
 )
 
-// Record returns one record, with version zero if it is absent.
-func (s *Store) Record(ctx context.Context, kind, key string) (engine.Record, error) {
-	return ask(ctx, s, func(ctx context.Context, c *conn) (engine.Record, error) {
-		r := engine.Record{Kind: kind, Key: key}
-		err := c.QueryRow(ctx, getRecordSQL, []byte(kind), []byte(key)).Scan(&r.Version, &r.Value)
-		if errors.Is(err, pgx.ErrNoRows) {
-			return r, nil
-		}
-		return r, err
-	})
+// Record implements [store.Reader].
+func (r *reader) Record(kind, key string) (engine.Record, error) {
+	record := engine.Record{Kind: kind, Key: key}
+	_, err := r.row(getRecordSQL, []any{[]byte(kind), []byte(key)}, &record.Version, &record.Value)
+	return record, err
 }
 
-// Records returns one page of the records of a kind.
-func (s *Store) Records(ctx context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
-	return ask(ctx, s, func(ctx context.Context, c *conn) ([]engine.Record, error) {
-		rows, _ := c.Query(ctx, listRecordsSQL, []byte(p.Kind), []byte(p.After), max(1, p.Limit)) // the rows have the error too
-		return pgx.AppendRows([]engine.Record(nil), rows, func(row pgx.CollectableRow) (r engine.Record, err error) {
-			var key []byte
-			err = row.Scan(&key, &r.Version, &r.Value)
-			r.Kind = p.Kind
-			r.Key = string(key)
-			return r, err
-		})
+// Records implements [store.Reader].
+func (r *reader) Records(p engine.ListRecordsParams) (page []engine.Record, err error) {
+	var key, value []byte
+	var version int64
+	r.each(listRecordsSQL, []any{[]byte(p.Kind), []byte(p.After), p.Limit}, []any{&key, &version, &value}, func() error {
+		page = append(page, engine.Record{Kind: p.Kind, Key: string(key), Version: version, Value: value})
+		return nil
 	})
+	err = r.send()
+	return page, err
 }
 
-// PutRecord stores or removes a record that still has the version given.
-func (s *Store) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
+// PutRecord implements [store.Tx].
+func (t *transaction) PutRecord(r engine.Record) (engine.Record, error) {
 	if r.Kind == dataKeyKind {
-		if err := s.needUpgrade(ctx, "encryption"); err != nil {
-			return engine.Record{}, err
+		if err := t.needUpgrade("encryption"); err != nil {
+			return r, err
 		}
 	}
-	return ask(ctx, s, func(ctx context.Context, c *conn) (stored engine.Record, err error) {
-		if _, err := c.Exec(ctx, "begin"); err != nil {
-			return stored, err
-		}
-		if stored, err = putRecord(ctx, c, r); err != nil {
-			return stored, err
-		}
-		var b pgx.Batch
-		b.Queue(stampKindSQL, []byte(r.Kind))
-		b.Queue("commit")
-		defer s.node.news.add(aboutRecords, nil)
-		return stored, c.commit(ctx, &b)
-	})
-}
-
-// putRecord is [Store.PutRecord] within the open transaction of c.
-func putRecord(ctx context.Context, c *conn, r engine.Record) (engine.Record, error) {
 	sql := noRecordSQL
 	args := []any{[]byte(r.Kind), []byte(r.Key)}
 	switch {
@@ -90,31 +66,35 @@ func putRecord(ctx context.Context, c *conn, r engine.Record) (engine.Record, er
 		sql = insertRecordSQL
 		args = append(args, r.Value)
 	}
-	err := c.QueryRow(ctx, sql, args...).Scan(&r.Version)
-	if errors.Is(err, pgx.ErrNoRows) {
-		err = &engine.Error{Code: engine.RecordChanged, Text: "the record " + r.Kind + "/" + r.Key + " was changed by somebody else; read it again"}
+	switch found, err := t.row(sql, args, &r.Version); {
+	case err != nil:
+		return r, err
+	case !found:
+		return r, store.ErrRecordChanged(r)
 	}
-	return r, err
+	t.write(stampKindSQL, []byte(r.Kind))
+	t.about |= aboutRecords
+	return r, nil
 }
 
-// Lease acquires, renews or releases a lease.
-func (s *Store) Lease(ctx context.Context, p engine.LeaseParams) (bool, error) {
-	return ask(ctx, s, func(ctx context.Context, c *conn) (held bool, err error) {
+// Lease implements [store.Driver].
+func (d *driver) Lease(ctx context.Context, p engine.LeaseParams) (held bool, err error) {
+	err = retrying(ctx, d.with, func(ctx context.Context, c *conn) error {
 		var b pgx.Batch
 		if p.For <= 0 {
 			b.Queue(returnLeaseSQL, []byte(p.Name), []byte(p.Holder))
-			defer s.node.news.add(aboutLeases, nil)
-			return false, c.commit(ctx, &b)
+			defer d.node.notifier.add(aboutLeases, nil)
+			return c.commit(ctx, &b)
 		}
 		var now *int64
-		if s.o.Clock != nil {
-			now = new(s.now())
+		if d.o.Clock != nil {
+			now = new(d.now())
 		}
 		b.Queue(takeLeaseSQL, []byte(p.Name), []byte(p.Holder), now, max(1, p.For.Milliseconds())).Exec(func(tag pgconn.CommandTag) error {
 			held = tag.RowsAffected() == 1
 			return nil
 		})
-		err = c.commit(ctx, &b)
-		return held, err
+		return c.commit(ctx, &b)
 	})
+	return held, err
 }

@@ -110,7 +110,7 @@ func TestSetback(t *testing.T) {
 			p.check(p.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: deleted.ID}))
 			lostRecord, err := p.PutRecord(t.Context(), engine.Record{Kind: "k", Key: "k", Value: []byte("v")})
 			p.check(err)
-			p.check(p.with(t.Context(), p.follow)) // as the next beat would
+			p.check(p.driver.with(t.Context(), p.driver.follow)) // as the next heartbeat would
 			if tc.restart {
 				p.engine.Close()
 				p.Close()
@@ -122,7 +122,7 @@ func TestSetback(t *testing.T) {
 			if tc.restart {
 				p = startPeer(t, p.o)
 			}
-			p.until("the node has noticed", func() bool { return p.history.renewed.Load() != 0 })
+			p.until("the node has noticed", func() bool { return p.driver.history.renewed.Load() != 0 })
 			p.awaitReady()
 
 			_, err = p.FindQueue(t.Context(), lostQueue.Name)
@@ -150,7 +150,7 @@ func TestSetbackIsNotSeenInMaintenance(t *testing.T) {
 	o := peerOptions(t)
 	succeed(t, openError(t, o))
 	pgtest.Exec(t, o.URL, "vacuum (full, freeze) "+o.Schema+".witness")
-	if mark := startPeer(t, o).history.renewed.Load(); mark != 0 {
+	if mark := startPeer(t, o).driver.history.renewed.Load(); mark != 0 {
 		t.Errorf("the store was renewed at %d", mark)
 	}
 }
@@ -163,15 +163,16 @@ func TestRegistryCatchesUpBeyondTheHorizon(t *testing.T) {
 	p := startPeer(t, o)
 	kept := p.create("kept")
 	gone := []*engine.Queue{p.create(1), p.create(2)}
-	late := newRegistry(p.Store)
-	p.check(p.with(t.Context(), late.refresh))
+	late, err := newDriver(o)
+	p.check(err)
+	p.check(p.driver.with(t.Context(), late.refreshRegistry))
 	for _, q := range gone {
-		clock.Advance(2 * droppedMemory)
+		clock.Advance(2 * deletionMemory)
 		p.check(p.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: q.ID}))
 	}
 	p.session(o.URL, "do 'begin assert (select count(*) from "+o.Schema+".dropped) = 1; end'")
-	p.check(p.with(t.Context(), late.refresh))
-	if all := late.all(); len(all) != 1 || all[0].ID != kept.ID {
+	p.check(p.driver.with(t.Context(), late.refreshRegistry))
+	if all := late.store.Registry().All(); len(all) != 1 || all[0].ID != kept.ID {
 		t.Errorf("the registry has %v", all)
 	}
 }

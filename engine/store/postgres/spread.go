@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// spreadWait is longer than a beat, so that it is enough for a node that gets no news.
-	spreadWait = 2 * beatPause
+	// spreadWait is longer than a heartbeat, so that it is enough for a node that gets no notifications.
+	spreadWait = 2 * heartbeatPause
 
 	knowRevisionSQL = `update node set revision = $2 where id = $1`
 	nodeLagsSQL     = `select exists (select from node where id > 0 and id <> $1 and revision < $2 and expires > clock_timestamp())`
@@ -19,16 +19,16 @@ const (
 // catalog. Then a client that has changed or deleted a queue sees that,
 // whichever node it asks next. The change is durable already, so a failure here
 // does not fail the call.
-func (s *Store) awaitSpread(ctx context.Context, revision int64) {
-	if s.o.NoListen {
+func (d *driver) awaitSpread(ctx context.Context, revision int64) {
+	if d.o.NoListen {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, spreadWait)
 	defer cancel()
 	for pause := 2 * time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
 		var lags bool
-		err := s.with(ctx, func(ctx context.Context, c *conn) error {
-			return c.QueryRow(ctx, nodeLagsSQL, s.node.id, revision).Scan(&lags)
+		err := d.with(ctx, func(ctx context.Context, c *conn) error {
+			return c.QueryRow(ctx, nodeLagsSQL, d.node.id, revision).Scan(&lags)
 		})
 		if err != nil || !lags {
 			return
@@ -38,17 +38,17 @@ func (s *Store) awaitSpread(ctx context.Context, revision int64) {
 }
 
 // followCatalog brings the registry up to date, and says so in the node's row.
-func (h *heart) followCatalog(ctx context.Context, c *conn) error {
+func (h *heartbeat) followCatalog(ctx context.Context, c *conn) error {
 	// Behind a pooler another server may have taken over without a new connection.
 	if c.pooler {
-		if err := h.store.follow(ctx, c); err != nil {
+		if err := h.driver.follow(ctx, c); err != nil {
 			return err
 		}
 	}
-	if err := h.store.registry.refresh(ctx, c); err != nil {
+	if err := h.driver.refreshRegistry(ctx, c); err != nil {
 		return err
 	}
-	_, revision := h.store.registry.extent()
+	revision := h.driver.store.Registry().Revision()
 	if revision == h.knows || len(h.peers) == 0 {
 		return nil
 	}

@@ -18,8 +18,8 @@ const sendKB = "select send('q', repeat('x', 1000))"
 // BenchmarkSQLSendLatency measures from the call in SQL until a receive, woken as the
 // engine wakes it, has the message.
 func BenchmarkSQLSendLatency(t *testing.B) {
-	ready := make(bell, 1)
-	b := openBackstage(t, Options{URL: pgtest.URL(t), Schema: pgtest.Schema(t), Report: func([]engine.Report) { ready.ring() }})
+	ready := make(signal, 1)
+	b := openBackstage(t, Options{URL: pgtest.URL(t), Schema: pgtest.Schema(t), Report: func([]engine.Report) { ready.raise() }})
 	q := b.create("q")
 	measure := func(least time.Duration) func(*testing.B) {
 		return func(t *testing.B) {

@@ -18,6 +18,7 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/engine/enginetest"
+	"queues/engine/store"
 	"queues/protocol"
 	"queues/protocol/sqs"
 )
@@ -84,7 +85,7 @@ func sendCasesOfContent() (all []sendCase) {
 }
 
 // sendMessage returns why SendMessage refuses the case, if it does.
-func (c sendCase) sendMessage(b *backstage, service *compat.Service, q *entry) error {
+func (c sendCase) sendMessage(b *backstage, service *compat.Service, q *store.Entry) error {
 	in := &sqs.SendMessageInput{
 		QueueURL: new("http://localhost/000000000000/" + q.Name.Name), MessageBody: &c.body,
 		MessageGroupID: c.group, MessageDeduplicationID: c.dedup, DelaySeconds: c.delay,

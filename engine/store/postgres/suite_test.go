@@ -17,14 +17,14 @@ func TestSuite(t *testing.T) { storetest.Run(t, harness(1, Options{})) }
 
 func TestSuiteTwoNodes(t *testing.T) { storetest.Run(t, harness(2, Options{})) }
 
-// The end of a small window is easily taken for the end of the queue.
-func TestSuiteWindowOfOne(t *testing.T) { variant(t, Options{WindowRows: 1}) }
+// The end of a small read is easily taken for the end of the queue.
+func TestSuiteReadsOfOneRow(t *testing.T) { variant(t, Options{ReadRows: 1}) }
 
-func TestSuiteWindowOfThree(t *testing.T) { variant(t, Options{WindowRows: 3}) }
+func TestSuiteReadsOfThreeRows(t *testing.T) { variant(t, Options{ReadRows: 3}) }
 
 func TestSuiteNoCache(t *testing.T) { variant(t, Options{NoCache: true}) }
 
-var wholeVariants = flag.Bool("variants", false, "run the whole suite with small windows and without the cache, not only one walk")
+var wholeVariants = flag.Bool("variants", false, "run the whole suite with small reads and without the cache, not only one walk")
 
 func variant(t *testing.T, o Options) {
 	t.Parallel()
@@ -71,6 +71,6 @@ func harness(nodes int, base Options) storetest.Harness {
 				t.Errorf("Check: %v", err)
 			}
 		},
-		Features: storetest.Features{Persistent: true, Nodes: nodes},
+		Features: storetest.Features{Persistent: true, Nodes: nodes, Bounded: true},
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/store/internal/rules"
 	"queues/engine/store/postgres/pgtest"
 )
 
@@ -33,7 +34,7 @@ func TestSweepCollectsGarbageInSteps(t *testing.T) {
 	b.wantRows(0, "garbage")
 }
 
-func TestSweepCollectsLitter(t *testing.T) {
+func TestSweepCollectsOldRows(t *testing.T) {
 	b := newBackstage(t)
 	q := b.create("q.fifo")
 	gone := b.create("gone")
@@ -60,7 +61,7 @@ func TestSweepPassesADamagedQueue(t *testing.T) {
 	good := b.create("good")
 	b.fill(bad, 1, new(time.Second))
 	b.fill(good, 2, new(time.Second))
-	b.sql.do("update state set data = '', token = 0 where queue = $1", bad.number)
+	b.sql.do("update state set data = '', token = 0 where queue = $1", bad.Number)
 	b.time.Advance(time.Second)
 	if _, err := b.finish(b.Sweep); err == nil {
 		t.Error("the damage is not told")
@@ -74,7 +75,7 @@ func TestDamagedQueueCanBeDeleted(t *testing.T) {
 	good := b.create("good")
 	b.fill(bad, 3, new(time.Second))
 	b.fill(good, 1, new(time.Second))
-	b.sql.do("update state set data = '', token = 0 where queue = $1", bad.number)
+	b.sql.do("update state set data = '', token = 0 where queue = $1", bad.Number)
 	b.ok(b.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: bad.ID}))
 	b.ok(Check(t.Context(), b.o))
 	b.sweepAll()
@@ -88,21 +89,21 @@ func TestSweepWalksDeletedRowsOnce(t *testing.T) {
 		insert into memo select 1, n, gen_random_uuid(), 1, 1, '' from generate_series(1, 10000) n`)
 	b.sql.do("delete from alarm; delete from garbage; delete from memo")
 	look := func() [2]int {
-		o := b.newOverdue()
-		return [...]int{b.pages(nextAlarmsSQL, o.alarmsFrom, o.now, 1), b.pages(collectGarbageSQL, o.garbageFrom, 1, o.now, o.uploadsFrom)}
+		o := b.driver.newOverdue()
+		return [...]int{b.pages(nextSweepsSQL, o.sweepsFrom, o.now, 1), b.pages(collectGarbageSQL, o.garbageFrom, 1, o.now, o.uploadsFrom)}
 	}
-	if n := b.pages(nextAlarmsSQL, 0, b.now(), 1); n < 50 {
+	if n := b.pages(nextSweepsSQL, 0, b.driver.now(), 1); n < 50 {
 		t.Fatalf("the deleted rows cost only %d pages", n)
 	}
 	b.time.Advance(time.Hour)
 	b.sweepAll()
-	memos := b.pages(oldMemosSQL, append([]any{1, b.now()}, b.sweeps.litter.from[0]...)...)
+	memos := b.pages(oldMemosSQL, append([]any{1, b.driver.now()}, b.driver.sweeps.oldRows.from[0]...)...)
 	if n := look(); max(n[0], n[1], memos) > 15 {
 		t.Errorf("the next sweep reads %v and %d pages", n, memos)
 	}
 }
 
-func TestSweepFindsALateAlarm(t *testing.T) {
+func TestSweepFindsALateCommit(t *testing.T) {
 	b := newBackstage(t)
 	b.sweepAll()
 	b.sql.do("insert into alarm values (1, 999)")
@@ -119,10 +120,10 @@ func TestBackgroundIsLeftToTheNodeAtIt(t *testing.T) {
 	_, err := b.StartMove(t.Context(), engine.StartMoveParams{Source: q.ID, Target: &target.Name})
 	b.ok(err)
 	b.time.Advance(time.Second)
-	node := b.session().do("begin").do("select pg_advisory_xact_lock($1)", b.lockKey(q.number)).
-		do("select pg_advisory_xact_lock('alarm'::regclass::int, 0)").do(markTaskSQL, q.number)
+	node := b.session().do("begin").do("select pg_advisory_xact_lock($1)", b.driver.lockKey(q.Number)).
+		do("select pg_advisory_xact_lock('alarm'::regclass::int, 0)").do(markTaskSQL, q.Number)
 	for _, step := range []func(context.Context) (engine.SweepResult, error){b.Sweep, b.Move} {
-		if r, err := step(t.Context()); err != nil || r != sweepAt(b.now()+busyPause) {
+		if r, err := step(t.Context()); err != nil || r != (engine.SweepResult{Next: rules.Time(b.driver.now() + busyPause).UTC()}) {
 			t.Fatalf("got %+v, %v; want a later try", r, err)
 		}
 	}

@@ -16,16 +16,16 @@ const (
 	listStampsSQL = `select key, version from record where kind = '\x00'`
 )
 
-// tellEngine passes on news of other nodes.
-func (s *Store) tellEngine(t engine.Topic) {
-	if w := s.o.Wakeups; w != nil {
+// tellEngine passes on what other nodes have done.
+func (d *driver) tellEngine(t engine.Topic) {
+	if w := d.o.Wakeups; w != nil {
 		w.Notify(t)
 	}
 }
 
-// followRecords announces the record kinds that changed since the last poll. A bulletin
-// only triggers it early, so a lost bulletin causes a delay of one second.
-func (h *heart) followRecords(ctx context.Context, c *conn) error {
+// followRecords announces the record kinds that changed since the last poll. A notification
+// only triggers it early, so a lost notification causes a delay of one second.
+func (h *heartbeat) followRecords(ctx context.Context, c *conn) error {
 	var kind []byte
 	var version int64
 	stamps := map[string]int64{}
@@ -40,7 +40,7 @@ func (h *heart) followRecords(ctx context.Context, c *conn) error {
 	for _, kinds := range []map[string]int64{stamps, h.stamps} {
 		for kind := range kinds {
 			if stamps[kind] != h.stamps[kind] {
-				h.store.tellEngine(engine.RecordsOf(kind))
+				h.driver.tellEngine(engine.RecordsOf(kind))
 			}
 		}
 	}

@@ -9,15 +9,15 @@ import (
 	"queues/engine"
 )
 
-// hears fails the test unless news of the topic follows the deed.
+// hears fails the test unless a notification of the topic follows the deed.
 func (p *peer) hears(topic engine.Topic, deed func() error) {
 	p.t.Helper()
-	news := p.engine.Notified(topic)
+	notified := p.engine.Notified(topic)
 	p.check(deed())
 	select {
-	case <-news:
+	case <-notified:
 	case <-time.After(time.Minute):
-		p.t.Fatalf("no news of %v", topic)
+		p.t.Fatalf("no notification of %v", topic)
 	}
 }
 
@@ -56,7 +56,7 @@ func TestNodeHearsOfOthers(t *testing.T) {
 			b.hears(engine.FreeLeases, a.Close)
 			select {
 			case <-other:
-				t.Error("news of a kind that nobody has changed")
+				t.Error("a notification of a kind that nobody has changed")
 			default:
 			}
 		})

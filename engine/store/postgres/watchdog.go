@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"queues/engine/store/internal/rules"
 )
 
 const (
@@ -44,42 +46,42 @@ type watchdog struct {
 }
 
 // watch runs until the context of some slow work ends.
-func (s *Store) watch(work context.Context) {
+func (d *driver) watch(work context.Context) {
 	for work.Err() == nil {
-		if s.watchdog.looking.CompareAndSwap(false, true) {
-			s.pool.background(s.examine)
+		if d.watchdog.looking.CompareAndSwap(false, true) {
+			d.pool.background(d.examine)
 		}
 		rest(work, watchPause)
 	}
 }
 
-func (s *Store) examine(ctx context.Context) {
-	defer s.watchdog.looking.Store(false)
+func (d *driver) examine(ctx context.Context) {
+	defer d.watchdog.looking.Store(false)
 	ctx, cancel := context.WithTimeout(ctx, silence)
 	defer cancel()
-	answers := s.watchdog.answers.Load()
-	c, err := s.pool.take(ctx)
+	answers := d.watchdog.answers.Load()
+	c, err := d.pool.take(ctx)
 	if err == nil {
-		err = s.evict(ctx, c)
-		s.pool.release(ctx, c, err)
+		err = d.evict(ctx, c)
+		d.pool.release(ctx, c, err)
 	}
 	switch {
 	case err == nil:
 	case sqlState(err) != "":
-		s.log.Warn("cannot find out why the database is slow", slog.Any("error", err))
+		d.log.Warn("cannot find out why the database is slow", slog.Any("error", err))
 		<-ctx.Done()
-	case errors.Is(ctx.Err(), context.DeadlineExceeded) && answers == s.watchdog.answers.Load():
-		s.note(errSilent)
-		s.pool.cut(nil)
+	case errors.Is(ctx.Err(), context.DeadlineExceeded) && answers == d.watchdog.answers.Load():
+		d.note(errSilent)
+		d.pool.cut(nil)
 	}
 }
 
-func (s *Store) evict(ctx context.Context, c *conn) error {
-	_, revision := s.registry.extent()
-	rows, _ := c.Query(ctx, evictSQL, s.lockKey(0), s.lockKey(revision)) // the rows have the error too
+func (d *driver) evict(ctx context.Context, c *conn) error {
+	last := rules.Number(d.store.Registry().Revision())              // no queue has a higher number
+	rows, _ := c.Query(ctx, evictSQL, d.lockKey(0), d.lockKey(last)) // the rows have the error too
 	ended, err := pgx.CollectRows(rows, pgx.RowTo[int])
 	for _, pid := range ended {
-		s.log.Warn("ended the database session of a node that has stalled while it held a lock", slog.Int("pid", pid))
+		d.log.Warn("ended the database session of a node that has stalled while it held a lock", slog.Int("pid", pid))
 	}
 	return err
 }

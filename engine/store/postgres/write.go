@@ -6,20 +6,11 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/jackc/pgx/v5"
-
 	"queues/engine"
 	"queues/engine/store/internal/rules"
 )
 
-const insertStateSQL = `insert into state (queue, version, token, epoch, latest, bytes, data) values ($1, $2, $3, $4, $5, $6, $7)`
-
-// insertState stores the first state of a queue.
-func insertState(b *pgx.Batch, number int64, st rules.State) {
-	b.Queue(insertStateSQL, number, st.Version, st.Token, st.Epoch, st.Latest, st.Bytes, st.Encode())
-}
-
-// writePart is a part of the one statement that writes an exchange. A statement has only
+// writePart is a part of the one statement that writes a transaction. A statement has only
 // the parts that it has rows for, since each costs the database time even without any.
 type writePart int
 
@@ -39,9 +30,9 @@ const (
 	newMemo
 	timedMemo
 	takenBody
-	looseBody
-	newAlarm
-	oldAlarm
+	orphanedBody
+	newSweep
+	oldSweep
 	newMinute
 	writeParts
 )
@@ -80,14 +71,14 @@ func (p writePart) text() string {
 		newGroup: `insert into grp (epoch, grp, version, head, members, hidden, turn, emptied)
 			select epoch, grp, version, head, members, hidden, nullif(turn, 0), case when members + hidden = 0 then now end
 			from (select #, %, #, #, #, #, #, #) a(epoch, grp, version, head, members, hidden, turn, now)` + ok,
-		oldGroup:  remove("grp", "#, %, #", "epoch, grp, version"),
-		newMemo:   `insert into memo (generation, epoch, version, at, key, value) select * from (select #, #, #, #, %, &) a` + ok,
-		timedMemo: `insert into memo (generation, epoch, version, at, until, key, value) select * from (select #, #, #, #, #, %, &) a` + ok,
-		takenBody: `delete from upload where body = any (array(select * from (select %) a` + ok + `))`,
-		looseBody: `insert into upload (until, body) select * from (select #, %) a` + ok + ` on conflict (body) do update set queue = 0, until = excluded.until`,
-		newAlarm:  `insert into alarm (at, queue) select * from (select #, #) a` + ok,
-		oldAlarm:  remove("alarm", "#, #", "at, queue"),
-		newMinute: `insert into minute (queue, minute, figures) select * from (select #, #, &) a` + ok,
+		oldGroup:     remove("grp", "#, %, #", "epoch, grp, version"),
+		newMemo:      `insert into memo (generation, epoch, version, at, key, value) select * from (select #, #, #, #, %, &) a` + ok,
+		timedMemo:    `insert into memo (generation, epoch, version, at, until, key, value) select * from (select #, #, #, #, #, %, &) a` + ok,
+		takenBody:    `delete from upload where body = any (array(select * from (select %) a` + ok + `))`,
+		orphanedBody: `insert into upload (until, body) select * from (select #, %) a` + ok + ` on conflict (body) do update set queue = 0, until = excluded.until`,
+		newSweep:     `insert into alarm (at, queue) select * from (select #, #) a` + ok,
+		oldSweep:     remove("alarm", "#, #", "at, queue"),
+		newMinute:    `insert into minute (queue, minute, figures) select * from (select #, #, &) a` + ok,
 	}[p]
 }
 
@@ -129,72 +120,79 @@ func writeStatement(parts uint) string {
 // write has the rows for each part.
 type write [writeParts]arrays
 
-// add adds the changes of a window. With verify they apply only if its state
-// was the newest.
-func (t *write) add(w *rules.Window, c *rules.Changes, verify bool) {
+// add adds the changes of a queue. With verify they apply only if its state was the newest.
+func (t *write) add(c *rules.Changes, verify bool) {
+	queue := int64(c.Queue)
+	now := int64(c.Now)
+	before := c.Before
 	if verify {
-		t[ifState].row().ints(w.Number, c.Before.Version, c.Before.Token)
+		t[ifState].row().ints(queue, before.Version, before.Token)
 	}
 	for _, key := range c.Assumed {
-		t[ifNoMemo].row().ints(w.Epoch, w.Now).keys(key)
+		t[ifNoMemo].row().ints(int64(before.Epoch), now).keys(key)
 	}
-	if !c.Write {
+	st := c.After
+	if st == nil {
 		return
 	}
-	t[newState].row().ints(w.Number, w.Version, w.Token, w.Epoch, w.Latest, w.Bytes).bytes(w.Encode())
-	t[oldState].row().ints(w.Number, c.Before.Version)
+	epoch := int64(st.Epoch)
+	t[newState].row().ints(queue, st.Version, st.Token, epoch, int64(st.Committed), st.Bytes).bytes(st.Encode())
+	t[oldState].row().ints(queue, before.Version)
 	for _, m := range c.Messages {
-		t.addMessage(w, m)
+		t.addMessage(epoch, c.Kind, m)
 	}
 	for _, g := range c.Groups {
-		t[newGroup].row().ints(w.Epoch).keys(g.Key).ints(w.Version, g.Members.Floor, g.Members.Size, g.Hidden, g.Turn, w.Now)
-		t[oldGroup].row().ints(w.Epoch).keys(g.Key).ints(g.Version)
+		t[newGroup].row().ints(epoch).keys(g.Key).ints(st.Version, g.Members.Floor, g.Members.Size, g.Hidden, g.Position, now)
+		t[oldGroup].row().ints(epoch).keys(g.Key).ints(g.Version)
 	}
 	for _, m := range c.Memos {
-		t.addMemo(w, m)
+		t.addMemo(st, m)
 	}
 	for id, body := range c.Bodies {
-		if body.Loose {
-			t[looseBody].row().ints(w.Now).keys(rules.Key(id))
+		if body.Orphaned {
+			t[orphanedBody].row().ints(now).keys(rules.Key(id))
 		} else if body.Taken {
 			t[takenBody].row().keys(rules.Key(id))
 		}
 	}
-	if w.Alarm != c.Before.Alarm {
-		t[oldAlarm].row().ints(c.Before.Alarm, w.Number)
-		if w.Alarm != rules.Never {
-			t[newAlarm].row().ints(w.Alarm, w.Number)
+	if st.SweepAt != before.SweepAt {
+		t[oldSweep].row().ints(int64(before.SweepAt), queue)
+		if st.SweepAt != rules.Never {
+			t[newSweep].row().ints(int64(st.SweepAt), queue)
 		}
 	}
 	if c.Minute.Number != 0 {
-		t[newMinute].row().ints(w.Number, c.Minute.Number).bytes(c.Minute.Append(nil))
+		t[newMinute].row().ints(queue, c.Minute.Number).bytes(c.Minute.Append(nil))
 	}
 }
 
-func (t *write) addMemo(w *rules.Window, m rules.Memo) {
-	if m.Until-m.At == rules.MemoSpan {
-		t[newMemo].row().ints(m.At/rules.MemoSpan, w.Epoch, w.Version, m.At).keys(m.Key).bytes(m.Value)
+func (t *write) addMemo(st *rules.State, m rules.Memo) {
+	if m.Until.Sub(m.At) == rules.MemoSpan {
+		t[newMemo].row().ints(rules.Generation(m.At), int64(st.Epoch), st.Version, int64(m.At)).keys(m.Key).bytes(m.Value)
 		return
 	}
 	for generation := range m.Generations {
-		t[timedMemo].row().ints(generation, w.Epoch, w.Version, m.At, m.Until).keys(m.Key).bytes(m.Value)
+		t[timedMemo].row().ints(generation, int64(st.Epoch), st.Version, int64(m.At), int64(m.Until)).keys(m.Key).bytes(m.Value)
 	}
 }
 
-func (t *write) addMessage(w *rules.Window, m *rules.Message) {
-	run := rules.Key{}
-	fair := m.Group
-	list := m.List(w.Queue.Kind)
-	if w.Queue.Kind == engine.FIFO {
-		run = m.Group
-		fair = rules.Key{}
+// groupColumns returns the column grp of a message's row, and that of its delivery row.
+func groupColumns(m *rules.Message, kind engine.Kind) (fifoGroup, fairGroup rules.Key) {
+	if kind == engine.FIFO {
+		return m.Group, rules.Key{}
 	}
-	message, delivery := m.Rows()
+	return rules.Key{}, m.Group
+}
+
+func (t *write) addMessage(epoch int64, kind engine.Kind, m *rules.Message) {
+	id := int64(m.ID)
+	fifoGroup, fairGroup := groupColumns(m, kind)
+	message, delivery := m.RowChanges()
 	switch message {
 	case rules.Insert:
-		t[newMessage].row().ints(w.Epoch, m.ID, m.Arrived, m.Sent).keys(run).bytes(m.Origin.Encode(), m.Meta, []byte(m.Body))
+		t[newMessage].row().ints(epoch, id, int64(m.Arrived), int64(m.Sent)).keys(fifoGroup).bytes(m.Origin.Encode(), m.Meta, []byte(m.Body))
 	case rules.Delete:
-		t[oldMessage].row().ints(w.Epoch, m.ID)
+		t[oldMessage].row().ints(epoch, id)
 	}
 	part := newDelivery
 	touched := int64(0)
@@ -202,7 +200,7 @@ func (t *write) addMessage(w *rules.Window, m *rules.Message) {
 	case rules.Keep:
 		return
 	case rules.Delete:
-		t[oldDelivery].row().ints(w.Epoch, m.ID)
+		t[oldDelivery].row().ints(epoch, id)
 		return
 	case rules.Update:
 		part = changedDelivery
@@ -210,12 +208,12 @@ func (t *write) addMessage(w *rules.Window, m *rules.Message) {
 	if m.Touched {
 		touched = 1
 	}
-	t[part].row().ints(w.Epoch, m.ID, m.Due, m.Stamp, m.First, m.Received, m.Previous, m.Receives, m.StoredPlace(), touched).keys(fair, list)
+	t[part].row().ints(epoch, id, int64(m.Due), m.Stamp, int64(m.FirstReceived), int64(m.LastReceived), int64(m.PreviousReceived)).
+		ints(m.Receives, m.StoredPlace(), touched).keys(fairGroup, m.ListKey(kind))
 }
 
-// queue adds the statement to a batch, unless it has no parts. It sets holds to false if a
-// condition fails.
-func (t *write) queue(b *pgx.Batch, texts *sync.Map, holds *bool) {
+// statement returns the SQL with its arguments; an empty text if no part has rows.
+func (t *write) statement(texts *sync.Map) (string, []any) {
 	parts := uint(oneRowEach)
 	add := (*arrays).firstRow
 	if slices.ContainsFunc(t[:], func(a arrays) bool { return a.rows > 1 }) {
@@ -230,12 +228,12 @@ func (t *write) queue(b *pgx.Batch, texts *sync.Map, holds *bool) {
 		}
 	}
 	if len(args) == 0 {
-		return
+		return "", nil
 	}
 	sql, known := texts.Load(parts)
 	if !known {
 		sql = writeStatement(parts)
 		texts.Store(parts, sql)
 	}
-	b.Queue(sql.(string), args...).QueryRow(func(row pgx.Row) error { return row.Scan(holds) })
+	return sql.(string), args
 }

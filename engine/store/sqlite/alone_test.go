@@ -46,9 +46,9 @@ func TestLoneCallerPanics(t *testing.T) {
 	})
 }
 
-// TestLoneCallersLog checks that the WAL stays short when every transaction
+// TestLoneCallersWAL checks that the WAL stays short when every transaction
 // runs on its caller's goroutine.
-func TestLoneCallersLog(t *testing.T) {
+func TestLoneCallersWAL(t *testing.T) {
 	t.Parallel()
 	f := open(t)
 	q := f.create("q")
@@ -66,7 +66,7 @@ func TestLoneCallersLog(t *testing.T) {
 			t.Fatal(err)
 		}
 		if info.Size() > bound {
-			t.Fatalf("the log has %d bytes after %d sends, want %d at most", info.Size(), i+1, bound)
+			t.Fatalf("the WAL has %d bytes after %d sends, want %d at most", info.Size(), i+1, bound)
 		}
 	}
 }

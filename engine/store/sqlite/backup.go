@@ -50,10 +50,10 @@ func (c *Copy) Close() error { return c.close() }
 // there is no room for it, the WAL has grown too long meanwhile or a file of the
 // data is gone, Closed when the store closes, and the context's error.
 func (s *Store) Backup(ctx context.Context) (*Copy, error) {
-	if err := s.enter(ctx); err != nil {
+	if err := s.Enter(ctx); err != nil {
 		return nil, err
 	}
-	defer s.calls.Done()
+	defer s.Leave()
 	if !s.copying.CompareAndSwap(false, true) {
 		return nil, &engine.Error{Code: engine.Overloaded, Text: "a backup is being made: wait for it and try again"}
 	}
@@ -107,15 +107,10 @@ func (s *Store) copyFile(ctx context.Context) (*os.File, error) {
 
 // mayContinue returns an error if a copy of size bytes must stop.
 func (s *Store) mayContinue(ctx context.Context, size int64) error {
-	if err := ctx.Err(); err != nil {
-		return err
+	if err := s.Enter(ctx); err != nil {
+		return err // the context has ended, or the store closes
 	}
-	s.mu.RLock()
-	closing := s.closing
-	s.mu.RUnlock()
-	if closing {
-		return errClosed()
-	}
+	s.Leave()
 	if s.scarce.Load() || !s.file.HasRoom(backupSpare) {
 		return errBackupRoom(0)
 	}
@@ -150,7 +145,7 @@ func (s *Store) catchUpWAL(c *sqlitedb.Conn) error {
 	if sqlitedb.SeverityOf(err) != sqlitedb.Fatal {
 		return nil
 	}
-	return s.do(context.Background(), &request{name: "a backup", run: func(t *tx) error { return t.fail("checkpoint", err) }})
+	return s.writer.update(true, func(*tx) error { return &storageError{point: "checkpoint", err: err} })
 }
 
 func errBackupRoom(need int64) error {
@@ -169,7 +164,7 @@ func (s *Store) translateBackup(err error) error {
 	case sqlitedb.FullDisk(err):
 		return errBackupRoom(0)
 	}
-	s.noteDamage(err)
+	s.noteFailure(err)
 	if datafile.Damaged(err) {
 		return &engine.Error{Code: engine.Unavailable, Text: "the data is damaged and cannot be backed up", Err: err}
 	}

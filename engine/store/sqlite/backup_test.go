@@ -209,8 +209,8 @@ func TestBackupEnds(t *testing.T) {
 	})
 }
 
-// TestLogAfterBackup checks that the WAL does not stay long once a copy is made.
-func TestLogAfterBackup(t *testing.T) {
+// TestWALAfterBackup checks that the WAL does not stay long once a copy is made.
+func TestWALAfterBackup(t *testing.T) {
 	t.Parallel()
 	f := open(t)
 	q := f.create("q")
@@ -230,7 +230,7 @@ func TestLogAfterBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	if info.Size() > walWanted/2 {
-		t.Errorf("the log has %d bytes beside a copy that is only read", info.Size())
+		t.Errorf("the WAL has %d bytes beside a copy that is only read", info.Size())
 	}
 }
 
@@ -240,14 +240,14 @@ func TestRestoredOnce(t *testing.T) {
 	f := open(t)
 	f.send(f.create("q"), 1)
 	r := restored(t, f.backup(), f.clock)
-	first := r.writer.renewed
-	if want := toMS(f.clock.Now()) << 14; first != want || r.writer.nextID != want {
-		t.Errorf("ids go on from %d (%d), want %d", r.writer.nextID, first, want)
+	first := r.file.Renewed
+	if want := f.clock.Now().UnixMilli(); first != want {
+		t.Errorf("it was renewed at %d, want %d", first, want)
 	}
 	f.clock.advance(time.Hour)
 	r.reopen()
-	if r.writer.renewed != first || r.writer.nextID != first {
-		t.Errorf("a second opening moved the ids to %d (%d)", r.writer.nextID, r.writer.renewed)
+	if r.file.Renewed != first {
+		t.Errorf("a second opening renewed it at %d", r.file.Renewed)
 	}
 	if mode, err := r.writer.conn.Text("PRAGMA journal_mode"); err != nil || mode != "wal" {
 		t.Errorf("the journal mode is %s, %v", mode, err)

@@ -88,12 +88,12 @@ func TestBackupFelt(t *testing.T) {
 	tell := func(when string, began time.Time) {
 		took := time.Since(began)
 		p50, p99, longest, n := feel.take()
-		log, err := sizeOf(f.path() + "-wal")
+		wal, err := sizeOf(f.path() + "-wal")
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Logf("%-7s %8s: %6.0f sends/s, %8s (median) %8s (99 of 100) %8s (longest), log %3d MiB", when, took.Round(time.Millisecond),
-			float64(n)/took.Seconds(), p50.Round(time.Microsecond), p99.Round(time.Microsecond), longest.Round(time.Microsecond), log>>20)
+		t.Logf("%-7s %8s: %6.0f sends/s, %8s (median) %8s (99 of 100) %8s (longest), WAL %3d MiB", when, took.Round(time.Millisecond),
+			float64(n)/took.Seconds(), p50.Round(time.Microsecond), p99.Round(time.Microsecond), longest.Round(time.Microsecond), wal>>20)
 	}
 	began := time.Now()
 	wait(100 * *backedUp)
@@ -115,7 +115,7 @@ func TestBackupFelt(t *testing.T) {
 	tell("after", began)
 	close(over)
 	senders.Wait()
-	if log, err := sizeOf(f.path() + "-wal"); err != nil || log > 2*walWanted+int64(*backedUp)<<21 {
-		t.Errorf("the log has %d bytes, %v", log, err)
+	if wal, err := sizeOf(f.path() + "-wal"); err != nil || wal > 2*walWanted+int64(*backedUp)<<21 {
+		t.Errorf("the WAL has %d bytes, %v", wal, err)
 	}
 }

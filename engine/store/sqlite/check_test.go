@@ -1,86 +1,193 @@
 package sqlite
 
 import (
+	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"queues/engine"
-	"queues/engine/store/sqlite/sqlitetest"
+	"queues/engine/store/internal/rules"
 )
 
-// TestCheckFinds breaks each rule and wants it found.
-func TestCheckFinds(t *testing.T) {
+// Each damage is SQL, or a change to the state of the stage's FIFO queue.
+var damages = []struct {
+	want string
+	do   any
+}{
+	{"a queue that cannot be read", `UPDATE queues SET settings = '{'`},
+	{"a queue that cannot be read", `UPDATE queues SET tags = 'x'`},
+	{"a queue that cannot be read", `UPDATE queues SET id = x'01' WHERE name = 'plain'`},
+	{"a queue that cannot be read", `UPDATE queues SET kind = 7`},
+	{"a queue without a name", `UPDATE queues SET name = '' WHERE name = 'plain'`},
+	{"a queue without a state", `DELETE FROM states`},
+	{"a state without a queue", `DELETE FROM queues`},
+	{"a state that cannot be read", `UPDATE states SET data = x'01'`},
+	{"differs from its columns", `UPDATE states SET bytes = 0`},
+	{"differs from its columns", `UPDATE states SET epoch = epoch + 1`},
+	{"differs from its columns", `UPDATE states SET committed = 1`},
+	{"an epoch used twice", `INSERT INTO garbage SELECT epoch FROM states`},
+	{"other settings", `UPDATE queues SET revision = revision + 1`},
+	{"a number from the future: queue", `UPDATE counters SET last_number = 1`},
+	{"a number from the future: record", `UPDATE records SET version = 999`},
+	{"a sweep without a queue", `INSERT INTO sweeps VALUES (999, 1)`},
+	{"a sweep that differs", `DELETE FROM sweeps`},
+	{"a sweep that is too late", func(s *rules.State) { s.SweepAt += 1 << 30 }},
+	{"counters that differ", `DELETE FROM deliveries WHERE place = 2`},
+	{"bytes that differ", `UPDATE messages SET body = body || 'x'`},
+	{"older than the oldest", func(s *rules.State) { s.Oldest++ }},
+	{"a list that differs", func(s *rules.State) { s.Lists[rules.AllList].Floor = 2 }},
+	{"a list that differs", func(s *rules.State) { s.Lists[rules.LineList].Size-- }},
+	{"a list that differs", `UPDATE deliveries SET due = 1 WHERE due IS NOT NULL`},
+	{"a message of no queue", `UPDATE messages SET epoch = epoch + 999`},
+	{"a delivery without its message", `DELETE FROM messages WHERE id = 1`},
+	{"a message that cannot be read", `UPDATE messages SET meta = x'01'`},
+	{"a message that cannot be read", `UPDATE messages SET origin = x'ff'`},
+	{"a message from the future", func(s *rules.State) { s.LastID-- }},
+	{"a message from the future", `UPDATE deliveries SET last_received = 1 << 50`},
+	{"a message before its time", `UPDATE messages SET arrived = arrived - id`},
+	{"a past that cannot be", `UPDATE messages SET sent = 1`},
+	{"a past that cannot be", `UPDATE messages SET sent = arrived WHERE sent IS NOT NULL`},
+	{"the wrong group", `UPDATE messages SET grp = NULL`},
+	{"the wrong group", `UPDATE deliveries SET grp = NULL`},
+	{"a delivery in a state that cannot be", `UPDATE deliveries SET due = NULL`},
+	{"a delivery in a state that cannot be", `UPDATE deliveries SET place = 1 WHERE place = 2`},
+	{"a delivery in a state that cannot be", `UPDATE deliveries SET place = 11 WHERE place = 3`},
+	{"a delivery in a state that cannot be", `UPDATE deliveries SET place = 4 WHERE place = 3`},
+	{"a delivery in a state that cannot be", `UPDATE deliveries SET first_received = 0`},
+	{"the wrong list", `UPDATE deliveries SET list = NULL WHERE place = 3`},
+	{"the wrong list", `UPDATE deliveries SET list = NULL WHERE place = 11`},
+	{"a group of no queue", `UPDATE groups SET epoch = epoch + 999`},
+	{"a group that differs", `DELETE FROM groups WHERE position IS NULL`},
+	{"a group that differs", `UPDATE groups SET hidden = 0`},
+	{"a group that differs", `UPDATE groups SET floor = 99`},
+	{"missing from the line", `UPDATE groups SET position = NULL`},
+	{"has nothing to receive", `UPDATE groups SET position = 1 WHERE position IS NULL`},
+	{"the wrong place: queue", func(s *rules.State) { s.LastPosition = 1 }},
+	{"the wrong place: queue", `UPDATE groups SET position = position + 9 WHERE grp IN (SELECT grp FROM deliveries)`},
+	{"the wrong place: epoch", `UPDATE groups SET position = 1 WHERE position IS NOT NULL`},
+	{"attempt that cannot be", `UPDATE memos SET generation = generation + 5`},
+	{"attempt that cannot be", `UPDATE memos SET until = at + 7200000`},
+	{"attempt that cannot be", `UPDATE memos SET value = x''`},
+	{"a body without its message", `DELETE FROM uploads`},
+	{"a body without its message", `DELETE FROM messages WHERE body = ''`},
+	{"without its whole body", `DELETE FROM chunks WHERE number = 1`},
+	{"without its whole body", `UPDATE chunks SET number = 2 WHERE number = 1`},
+	{"several owners", `INSERT INTO uploads SELECT body, 0, 0, 0, 1 FROM chunks WHERE number = 1`},
+	{"an upload that differs", `UPDATE uploads SET chunks = 2`},
+	{"parked messages that differ", `UPDATE deliveries SET place = 3 WHERE place = 11`},
+	{"parked messages that differ", func(s *rules.State) { s.Parked = "\x07\x03\x01\x01" }},
+	{"a minute that cannot be read", `INSERT INTO minutes VALUES (1, 1, x'01')`},
+	{"without its source", `UPDATE move_tasks SET source = 999`},
+	{"tasks that cannot be read", `UPDATE move_tasks SET tasks = x'5b'`},
+	{"listed wrongly", `UPDATE move_tasks SET due = NULL`},
+	{"a move task that cannot be", `UPDATE move_tasks SET tasks = CAST(replace(tasks, '"Moved":0', '"Moved":-1') AS BLOB)`},
+}
+
+// TestCheckFindsDamage breaks each rule and wants it found.
+func TestCheckFindsDamage(t *testing.T) {
 	t.Parallel()
-	for name, tc := range map[string]struct{ breakIt, want string }{
-		"Counters":       {"UPDATE queue_state SET fresh = fresh + 1 WHERE number = 1", "counters that differ"},
-		"LostMessage":    {"UPDATE queue_state SET cursor = cursor + 1 WHERE number = 1", "no receive finds"},
-		"TwiceReceived":  {"UPDATE queue_state SET cursor = 0 WHERE number = 1", "received twice"},
-		"NoMessage":      {"DELETE FROM messages WHERE id IN (SELECT id FROM deliveries)", "without its message"},
-		"NoDelivery":     {"DELETE FROM deliveries WHERE state = 1", "held message without"},
-		"NoState":        {"DELETE FROM queue_state WHERE number = 1", "queue without a state"},
-		"NoQueue":        {"DELETE FROM queues WHERE number = 1", "state without a queue"},
-		"UnknownEpoch":   {"UPDATE messages SET queue = 77", "message of no queue"},
-		"DeadAndAlive":   {"INSERT INTO garbage VALUES (1)", "epoch used twice"},
-		"FutureMessage":  {"UPDATE messages SET id = 1000 WHERE id = 1", "from the future"},
-		"FutureNumber":   {"UPDATE queue_state SET epoch = 1 WHERE number = 0", "number from the future"},
-		"BackwardsTime":  {"UPDATE messages SET arrived = 1 WHERE id = 2", "before its time"},
-		"CutPastCursor":  {"UPDATE queue_state SET cut = cursor + 1 WHERE number = 1", "watermark past the cursor"},
-		"VisibleWithDue": {"UPDATE deliveries SET state = 3 WHERE state = 2", "state that cannot be"},
-		"PastAlone":      {"UPDATE moved SET id = 99", "origin without its message"},
-		"PastElsewhere":  {"UPDATE moved SET queue = 77", "origin without its message"},
-		"PastSentLater":  {"UPDATE moved SET sent = 9999999999999", "invalid dead-letter origin"},
-		"PastNotSent":    {"UPDATE moved SET sent = NULL", "invalid dead-letter origin"},
-		"PastUnreceived": {"UPDATE moved SET prior = 0", "invalid dead-letter origin"},
-		"PastCounted":    {"UPDATE queue_state SET moved = 0", "counted wrong"},
-		"MoveOfNoQueue":  {"UPDATE moves SET source = 77", "move task without its source"},
-		"TwoMoves": {
-			"INSERT INTO moves SELECT number + 1, randomblob(16), source, NULL, NULL, NULL, 0, 0, 0, 0, 0, 1, 1, 1, 1, 1 FROM moves",
-			"too many move tasks",
-		},
-		"NotSettings":     {"UPDATE queues SET settings = '[]' WHERE number = 1", "settings"},
-		"NotTags":         {"UPDATE queues SET tags = 'x' WHERE number = 1", "tags"},
-		"NoID":            {"UPDATE queues SET id = x'01' WHERE number = 1", "has no id"},
-		"NoKind":          {"UPDATE queues SET kind = 7 WHERE number = 1", "queue of no kind"},
-		"NoName":          {"UPDATE queues SET name = '' WHERE number = 1", "queue without a name"},
-		"Unreadable":      {"UPDATE messages SET meta = x'01' WHERE id = 2", "message 2: the stored message cannot be read"},
-		"MoveOfNoID":      {"UPDATE moves SET id = x'01'", "move task 1 has no id"},
-		"SharedEpoch":     {"UPDATE queue_state SET epoch = 1 WHERE number = 2", "epoch used twice"},
-		"Bytes":           {"UPDATE queue_state SET bytes = bytes + 1 WHERE number = 1", "bytes that differ"},
-		"Ledger":          {"UPDATE queue_state SET ledger = x'01' WHERE number = 1", "totals cannot be read"},
-		"Minute":          {"REPLACE INTO minutes VALUES (64, 0, x'01')", "totals cannot be read"},
-		"StrayMinute":     {"INSERT INTO minutes VALUES (64000, 0, zeroblob(14))", "minutes without their queue"},
-		"FarFuture":       {"UPDATE queue_state SET cut = 9223372036854775807 WHERE number = 0", "missing or invalid"},
-		"FarNumber":       {"UPDATE queue_state SET cursor = 9223372036854775807 WHERE number = 0", "missing or invalid"},
-		"MoveFailedWell":  {"UPDATE moves SET failure = 1", "move task that cannot be"},
-		"MoveFromFuture":  {"UPDATE moves SET boundary = 1000", "move task that cannot be"},
-		"DelayedReceived": {"UPDATE deliveries SET state = 1 WHERE state = 2", "state that cannot be"},
-	} {
+	s := newStage(t)
+	number := int64(s.Registry().ByName(name("q.fifo")).Number)
+	s.writer.mu.Lock()
+	defer s.writer.mu.Unlock()
+	c := s.writer.conn
+	changeState := func(change func(*rules.State)) error {
+		stored, err := reader{session: newSession(c)}.state(rules.Number(number))
+		if err != nil {
+			return err
+		}
+		change(stored.State)
+		return c.Query("UPDATE states SET data = ? WHERE queue = ?", nil, stored.State.Encode(), number)
+	}
+	for _, d := range damages {
+		err := c.Exec("BEGIN")
+		switch do := d.do.(type) {
+		case string:
+			err = errors.Join(err, c.Exec(do))
+		case func(*rules.State):
+			err = errors.Join(err, changeState(do))
+		}
+		found := rowRules().All(t.Context(), c, true)
+		if found == nil || !strings.Contains(found.Error(), d.want) {
+			t.Errorf("%v: found %v, want %q", d.do, found, d.want)
+		}
+		if err := errors.Join(err, c.Exec("ROLLBACK")); err != nil {
+			t.Fatalf("%v: %v", d.do, err)
+		}
+	}
+}
+
+// TestDamagedQueue checks that a state that cannot be read harms only its queue, and that
+// deleting the queue cures it.
+func TestDamagedQueue(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	bad := f.createFIFO("bad.fifo")
+	good := f.create("good")
+	f.sendGrouped(bad, "a-1 a-2 b-1")
+	f.receive(bad, 1)
+	f.send(good, 2)
+	f.receive(good, 1)
+	f.finish()
+	execOn(t, f.o.Dir, "UPDATE states SET data = x'01' WHERE queue = (SELECT number FROM queues WHERE name = 'bad.fifo')")
+	f.open()
+	ctx := t.Context()
+	var sent error
+	f.together(func() { f.send(good, 1) }, func() { _, sent = f.Send(ctx, engine.SendParams{Queue: bad.ID, Messages: grouped("c-1")}) })
+	wantCode(t, "a send", sent, engine.Internal)
+	wantCode(t, "a peek", errorOf(f.Peek(ctx, engine.PeekParams{Queue: bad.ID, Limit: 1})), engine.Internal)
+	wantCode(t, "Health", f.Health(ctx), engine.Unavailable)
+	all, err := f.Stats(ctx, engine.StatsParams{})
+	q := all.Queues
+	if err != nil || len(q) != 2 || !q[0].Damaged || q[1].Damaged {
+		t.Errorf("got %+v, %v; want only the first queue damaged", q, err)
+	}
+
+	f.clock.advance(time.Minute)
+	for more := true; more; {
+		var r engine.SweepResult
+		r, err = f.Sweep(ctx)
+		more = r.More
+	}
+	if c := f.stats(good).Counts; c.Visible != 3 || err == nil {
+		t.Errorf("the sweeps left %+v and gave %v, want 3 visible and the damage", c, err)
+	}
+	if err := f.DeleteQueue(ctx, engine.DeleteQueueParams{Queue: bad.ID}); err != nil {
+		t.Fatal(err)
+	}
+	f.sweep()
+	f.reopen()
+	if err := f.Health(ctx); err != nil || f.rows("messages") != 3 {
+		t.Errorf("after the deletion: %v, and %d messages; want 3", err, f.rows("messages"))
+	}
+}
+
+// TestDamagedMessage checks that receives leave out a message that cannot be read, until it
+// becomes a dead letter.
+func TestDamagedMessage(t *testing.T) {
+	t.Parallel()
+	for name, body := range map[string]string{"Small": "m", "ReadAfterTheCommit": longBody} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f := &fixture{t: t, clock: newTestClock()}
-			f.o = Options{Dir: sqlitetest.Dir(t), Clock: f.clock, Sync: Off}
-			f.open()
-			q := f.create("q", func(s *engine.Settings) { s.Delay = 1 })
-			f.send(q, 1)
-			zero := f.clock.Now().Sub(f.clock.Now())
-			p := engine.SendParams{Queue: q.ID, Messages: messages(4, "")}
-			for i := range p.Messages {
-				p.Messages[i].Delay = &zero
-			}
-			if _, err := f.Send(t.Context(), p); err != nil {
-				t.Fatal(err)
-			}
-			f.receive(q, 1)
-			source := f.create("source", redriveTo("q", 1))
-			f.send(source, 1)
-			f.touch(source, 1)
-			f.touch(source, 1)
-			f.startMove(q, "source", 0)
+			f := open(t)
+			letters := f.create("letters")
+			q := f.create("q", redriveTo("letters", 1))
+			f.sendAll(q, engine.Message{Body: body}, engine.Message{Body: body}, engine.Message{Body: body})
 			f.finish()
-			execOn(t, f.o.Dir, tc.breakIt)
-			err := Check(t.Context(), f.o.Dir)
-			if err == nil || !strings.Contains(err.Error(), tc.want) {
-				t.Errorf("Check found %v, want %q", err, tc.want)
+			execOn(t, f.o.Dir, "UPDATE messages SET meta = zeroblob(length(meta)) WHERE id = 2")
+			f.open()
+			got := f.receive(q, 10)
+			if len(got) != 2 || got[0].Sequence != 1 || got[1].Sequence != 3 {
+				t.Fatalf("received %d messages, want the first and the third", len(got))
+			}
+			f.ack(q, got...)
+			f.clock.advance(time.Minute)
+			f.expect(q, 10, 0, "")
+			f.wantSizes(q, 0, 0, 0)
+			f.wantSizes(letters, 1, 0, 0)
+			if err := f.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: letters.ID}); err != nil {
+				t.Fatal(err)
 			}
 		})
 	}

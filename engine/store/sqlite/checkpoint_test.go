@@ -51,14 +51,14 @@ func (f *fixture) fillWAL(q *engine.Queue) error {
 	return nil
 }
 
-// copyPoints are the fault points of checkpoints.
-var copyPoints = []string{"checkpoint", "copy", "copying"}
+// checkpointPoints are the fault points of checkpoints.
+var checkpointPoints = []string{"checkpoint", "copy", "copying"}
 
-// TestFailedCheckpoint fails checkpoints in the writer and the copier. A failed
+// TestFailedCheckpoint fails checkpoints in the writer and the checkpointer. A failed
 // sync is fatal; other errors only postpone the checkpoint.
 func TestFailedCheckpoint(t *testing.T) {
 	t.Parallel()
-	for _, point := range copyPoints {
+	for _, point := range checkpointPoints {
 		t.Run(point+"Sync", func(t *testing.T) {
 			t.Parallel()
 			fs := &faults{}
@@ -75,8 +75,8 @@ func TestFailedCheckpoint(t *testing.T) {
 				t.Errorf("Close: %v", err)
 			}
 			for _, after := range fs.since(point)[1:] {
-				if slices.Contains(copyPoints, after) {
-					t.Errorf("after a failed sync the log was copied (%s)", after)
+				if slices.Contains(checkpointPoints, after) {
+					t.Errorf("after a failed sync the WAL was copied (%s)", after)
 				}
 			}
 		})
@@ -91,7 +91,7 @@ func TestFailedCheckpoint(t *testing.T) {
 			}
 			fs.arm(point, sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrWrite})
 			if err := f.fillWAL(q); err != nil {
-				t.Fatalf("a send while the log cannot be copied: %v", err)
+				t.Fatalf("a send while the WAL cannot be copied: %v", err)
 			}
 			if !slices.Contains(fs.asked(), point) {
 				t.Fatal("nothing failed")
@@ -107,7 +107,7 @@ func TestFailedCheckpoint(t *testing.T) {
 					return
 				}
 			}
-			t.Errorf("the data had %d bytes and has %d, though its log can be copied again", before, dataBytes(t, f))
+			t.Errorf("the data had %d bytes and has %d, though its WAL can be copied again", before, dataBytes(t, f))
 		})
 	}
 }
@@ -179,7 +179,7 @@ func TestFailedSyncOfData(t *testing.T) {
 		o.OnFatal = func(err error) { told <- err }
 	})
 	q := f.create("q")
-	f.writer.copier.sync = func() error { return &sqlitedb.SyncError{Err: errDisk} }
+	f.writer.checkpointer.sync = func() error { return &sqlitedb.SyncError{Err: errDisk} }
 	_ = f.fillWAL(q) // it may end before the checkpoint does
 	f.wantFailed(q, told)
 }

@@ -3,6 +3,8 @@ package sqlite
 import (
 	"log/slog"
 	"time"
+
+	"queues/engine/store/internal/rules"
 )
 
 const (
@@ -20,19 +22,30 @@ type holder interface{ Hold(at time.Time) }
 // startClock compares the clock with the last time stored.
 func (w *writer) startClock() {
 	o := &w.store.o
-	if w.latest == 0 {
+	stored := rules.Time(w.latest.Load()).UTC()
+	if stored.IsZero() {
 		return
 	}
-	stored := fromMS(w.latest)
 	now := o.Clock.Now()
 	switch behind := now.Sub(stored); {
 	case behind < -aheadWarning:
 		w.log.Warn("the clock is behind the last time stored; deadlines count from the stored time until it has caught up",
 			slog.Time("stored", stored), slog.Time("clock", now))
 	case behind > behindDoubt && o.ExpiryGrace > 0:
-		w.graceUntil = toMS(now) + spanMS(o.ExpiryGrace)
+		w.graceUntil = int64(rules.TimeOf(now).Add(o.ExpiryGrace))
 	}
 	if h, ok := o.Clock.(holder); ok {
 		h.Hold(stored)
+	}
+}
+
+// now returns the store's time. It never goes back.
+func (w *writer) now() rules.Time {
+	now := w.store.o.Clock.Now().UnixMilli()
+	for {
+		latest := w.latest.Load()
+		if now <= latest || w.latest.CompareAndSwap(latest, now) {
+			return rules.Time(max(now, latest))
+		}
 	}
 }

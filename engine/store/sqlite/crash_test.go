@@ -36,23 +36,17 @@ func copyData(t *testing.T, from string) (to string) {
 // TestCrash opens the files of a store that was never closed.
 func TestCrash(t *testing.T) {
 	t.Parallel()
-	s := newStage(t, &faults{})
-	s.receive(s.q, 2)
-	if err := s.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: s.other.ID}); err != nil {
-		t.Fatal(err)
-	}
-	before := s.remembered()
-	f := open(t, func(o *Options) {
-		o.Dir = copyData(t, s.o.Dir)
-		o.Clock = s.clock
-	})
-	if d := cmp.Diff(before, f.remembered()); d != "" {
+	s := newStage(t)
+	after := s.clone(t, &faults{})
+	if d := cmp.Diff(s.visible(), after.visible()); d != "" {
 		t.Errorf("the crash changed (-before +after):\n%s", d)
 	}
-	if f.Secret() != s.Secret() {
+	if after.Secret() != s.Secret() {
 		t.Error("the crash changed the secret")
 	}
-	f.ack(s.q, engine.Delivery{Ref: s.held[0]})
+	for _, q := range s.mixed {
+		after.ack(q.Queue, q.held...)
+	}
 }
 
 // startChild runs the calling test once more, in a process of its own that has
@@ -109,7 +103,7 @@ func TestKill(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f.remembered()
+		f.checkRows()
 		visibility := time.Duration(0)
 		found := make(map[string]bool)
 		r, err := f.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 100_000, Visibility: &visibility})

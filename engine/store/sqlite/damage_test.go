@@ -86,7 +86,7 @@ func truncate(t *testing.T, path string, size int64) {
 // do, and leave it unchanged.
 func TestDamaged(t *testing.T) {
 	t.Parallel()
-	foreignLog := func(t *testing.T) []byte {
+	foreignWAL := func(t *testing.T) []byte {
 		t.Helper()
 		_, path := killedStore(t)
 		data, err := os.ReadFile(path + "-wal")
@@ -118,17 +118,17 @@ func TestDamaged(t *testing.T) {
 		"FileEmptied":       {leave, func(t *testing.T, _, path string) { truncate(t, path, 0) }, []string{"empty", restore}},
 		"FileCutToOneByte":  {leave, func(t *testing.T, _, path string) { truncate(t, path, 1) }, []string{"empty", restore}},
 		"FileCutToHeader":   {leave, func(t *testing.T, _, path string) { truncate(t, path, 100) }, []string{"damaged", restore}},
-		"FileLostBesideLog": {killedStore, func(t *testing.T, _, path string) { remove(t, path) }, []string{"missing", restore}},
-		"EmptyFileBesideLog": {killedStore, func(t *testing.T, dir, path string) {
+		"FileLostBesideWAL": {killedStore, func(t *testing.T, _, path string) { remove(t, path) }, []string{"missing", restore}},
+		"EmptyFileBesideWAL": {killedStore, func(t *testing.T, dir, path string) {
 			truncate(t, path, 0)
 			remove(t, filepath.Join(dir, LockName))
 		}, []string{"empty", restore}},
-		"LogLost": {killedStore, func(t *testing.T, _, path string) { remove(t, path+"-wal") }, []string{"WAL", "missing", "put it back", restore}},
-		"LogOfAnotherStore": {
-			leave, func(t *testing.T, _, path string) { overwrite(t, path+"-wal", 0, foreignLog(t)) },
+		"WALLost": {killedStore, func(t *testing.T, _, path string) { remove(t, path+"-wal") }, []string{"WAL", "missing", "put it back", restore}},
+		"WALOfAnotherStore": {
+			leave, func(t *testing.T, _, path string) { overwrite(t, path+"-wal", 0, foreignWAL(t)) },
 			[]string{"belongs to another", "move the WAL away"},
 		},
-		"LogBesideCopy": {killedStore, func(t *testing.T, _, path string) {
+		"WALBesideCopy": {killedStore, func(t *testing.T, _, path string) {
 			f := open(t)
 			f.send(f.create("q"), 3)
 			data, err := os.ReadFile(f.backup())
@@ -139,19 +139,19 @@ func TestDamaged(t *testing.T) {
 			overwrite(t, path, 0, data)
 		}, []string{"belongs to another", "move the WAL away"}},
 		"NoSecret":     {leave, func(t *testing.T, dir, _ string) { execOn(t, dir, "DELETE FROM meta") }, []string{"secret", restore}},
-		"NoStoreState": {leave, func(t *testing.T, dir, _ string) { execOn(t, dir, "DELETE FROM queue_state WHERE number = 0") }, []string{"state", restore}},
-		"NoQueueState": {leave, func(t *testing.T, dir, _ string) { execOn(t, dir, "DELETE FROM queue_state WHERE number = 1") }, []string{"state", restore}},
-		"FarFuture":    {leave, func(t *testing.T, dir, _ string) { execOn(t, dir, "UPDATE queue_state SET cut = 1 << 62") }, []string{"state", restore}},
+		"NoCounters":   {leave, func(t *testing.T, dir, _ string) { execOn(t, dir, "DELETE FROM counters") }, []string{"counters", restore}},
+		"NoQueueState": {leave, func(t *testing.T, dir, _ string) { execOn(t, dir, "DELETE FROM states") }, []string{"state", restore}},
+		"FarFuture":    {leave, func(t *testing.T, dir, _ string) { execOn(t, dir, "UPDATE states SET committed = 1 << 62") }, []string{"time", restore}},
 		"NotSettings":  {leave, func(t *testing.T, dir, _ string) { execOn(t, dir, "UPDATE queues SET settings = '[]'") }, []string{"settings", restore}},
 		"NotTags":      {leave, func(t *testing.T, dir, _ string) { execOn(t, dir, "UPDATE queues SET tags = 'x'") }, []string{"tags", restore}},
-		"NoTable":      {leave, func(t *testing.T, dir, _ string) { execOn(t, dir, "DROP TABLE moved") }, []string{"moved", restore}},
+		"NoTable":      {leave, func(t *testing.T, dir, _ string) { execOn(t, dir, "DROP TABLE deliveries") }, []string{"deliveries", restore}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir, path := tc.make(t)
 			tc.damage(t, dir, path)
 			before, _ := os.ReadFile(path)
-			log, _ := os.ReadFile(path + "-wal")
+			wal, _ := os.ReadFile(path + "-wal")
 			for range 2 { // it is refused again
 				s, err := Open(t.Context(), Options{Dir: dir, Clock: newTestClock()})
 				if err == nil {
@@ -169,8 +169,8 @@ func TestDamaged(t *testing.T) {
 				t.Error("Check finds nothing")
 			}
 			after, _ := os.ReadFile(path)
-			logAfter, _ := os.ReadFile(path + "-wal")
-			if !bytes.Equal(before, after) || !bytes.Equal(log, logAfter) {
+			walAfter, _ := os.ReadFile(path + "-wal")
+			if !bytes.Equal(before, after) || !bytes.Equal(wal, walAfter) {
 				t.Error("the refused files were changed")
 			}
 		})
@@ -256,15 +256,19 @@ func TestDamagedIndex(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	secrets, err := c.Int("SELECT rootpage FROM sqlite_schema WHERE name = 'meta'")
+	tables := make(map[int64]bool)
+	err = c.Query("SELECT rootpage FROM sqlite_schema WHERE type = 'table'", func(r sqlitedb.Row) error {
+		tables[r.Int(0)] = true
+		return nil
+	})
 	if err := errors.Join(err, c.Close()); err != nil {
 		t.Fatal(err)
 	}
 	leaves := 0
 	for at := 2 * pageSize; at < len(whole); at += pageSize {
 		const indexLeaf = 10
-		if int64(at/pageSize+1) == secrets {
-			continue // arbitrary bytes
+		if tables[int64(at/pageSize+1)] {
+			continue // a table without row ids ends in a value
 		}
 		entries := int(whole[at+3])<<8 | int(whole[at+4])
 		if whole[at] != indexLeaf || entries == 0 {
@@ -297,7 +301,7 @@ func TestOpensAfterCut(t *testing.T) {
 		t.Fatalf("Check: %v", err)
 	}
 	if size, err := sizeOf(path + "-wal"); err != nil || size <= 0 {
-		t.Errorf("Check left a log of %d bytes, %v", size, err)
+		t.Errorf("Check left a WAL of %d bytes, %v", size, err)
 	}
 	for range 2 {
 		f := open(t, func(o *Options) { o.Dir = dir })

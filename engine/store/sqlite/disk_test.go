@@ -39,13 +39,13 @@ func TestFailedFsyncIsFatal(t *testing.T) {
 	wantCode(t, "FindQueue", err, engine.Unavailable)
 }
 
-// TestFailedFsyncLeavesTheLog checks that neither the writer nor Close
+// TestFailedFsyncLeavesTheWAL checks that neither the writer nor Close
 // checkpoints a failed store.
-func TestFailedFsyncLeavesTheLog(t *testing.T) {
+func TestFailedFsyncLeavesTheWAL(t *testing.T) {
 	t.Parallel()
 	body := strings.Repeat("x", 100<<10)
 	// About 1000 WAL pages, where a checkpoint starts.
-	for n := 30; n < 46; n++ {
+	for n := 30; n < 46; n += sized(1, 3) {
 		fs := &faults{}
 		f := &fixture{t: t, clock: newTestClock()}
 		f.o = Options{Dir: sqlitetest.Dir(t), Clock: f.clock, Sync: Off, Fault: fs.ask}
@@ -69,10 +69,10 @@ func TestFailedFsyncLeavesTheLog(t *testing.T) {
 			t.Fatalf("after %d sends no commit failed", n)
 		}
 		if slices.Contains(points, "checkpoint") || slices.Contains(points, "copy") {
-			t.Errorf("after %d sends and a failed sync the log was copied", n)
+			t.Errorf("after %d sends and a failed sync the WAL was copied", n)
 		}
 		if after := walBytes(t, f); after != before {
-			t.Errorf("after %d sends, a failed sync and closing the log has %d bytes, had %d", n, after, before)
+			t.Errorf("after %d sends, a failed sync and closing the WAL has %d bytes, had %d", n, after, before)
 		}
 	}
 }
@@ -207,4 +207,52 @@ func TestHurry(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.send(q, 1)
+}
+
+func TestEditOnAFullDisk(t *testing.T) {
+	t.Parallel()
+	fs := &faults{}
+	f := open(t, withFaults(fs))
+	q := f.create("q")
+	f.send(q, 2)
+	held := f.receive(q, 2)
+	record, err := f.PutRecord(t.Context(), engine.Record{Kind: "task", Key: "k", Value: []byte("v")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := engine.EditParams{Queue: q.ID, InFlight: true, Record: &record, Edits: []engine.Edit{
+		{Sequence: held[0].Sequence, Op: engine.EditRemove}, {Sequence: held[1].Sequence, Op: engine.EditMove, Target: q.ID},
+	}}
+	for _, point := range []string{"commit", "reserve"} {
+		fs.arm(point, syscall.ENOSPC)
+		_, err = f.Edit(t.Context(), p)
+		wantCode(t, "a move", err, engine.Unavailable)
+	}
+	p.Edits[1].Op = engine.EditRelease
+	if _, err := f.Edit(t.Context(), p); err != nil {
+		t.Fatal(err)
+	}
+	if c := f.counts(q); c.Visible != 1 || c.InFlight != 0 {
+		t.Errorf("got %+v, want one visible message", c)
+	}
+}
+
+// TestTotalsOnAFullDisk counts on, but spends none of the reserve on minutes.
+func TestTotalsOnAFullDisk(t *testing.T) {
+	t.Parallel()
+	fs := &faults{}
+	f := open(t, withFaults(fs))
+	q := f.create("q")
+	f.send(q, 1)
+	held := f.receive(q, 1)
+	for _, point := range []string{"commit", "reserve"} {
+		fs.arm(point, syscall.ENOSPC)
+		_, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, "")})
+		wantCode(t, "a send", err, engine.Unavailable)
+	}
+	f.clock.advance(time.Minute)
+	f.ack(q, held...)
+	if s, rows := f.stats(q), f.rows("minutes"); s.Totals.Sent != 1 || s.Totals.Deleted != 1 || s.Bytes != 0 || rows != 0 {
+		t.Errorf("got %+v and %d rows of minutes; want one sent, one deleted and no row", s, rows)
+	}
 }

@@ -2,75 +2,41 @@ package sqlite
 
 import (
 	"context"
-	"encoding/binary"
 
-	"queues/engine"
 	"queues/engine/internal/codec"
+	"queues/engine/store/internal/rules"
 	"queues/engine/store/sqlite/internal/datafile"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 	"queues/engine/store/transfer"
 )
 
 const (
-	exportStoreSQL  = `SELECT epoch - 1, cursor - 1, cut, (SELECT sum(bytes) FROM queue_state WHERE number > 0) FROM queue_state WHERE number = 0`
-	exportQueuesSQL = `SELECT ` + queueColumns + `, epoch, ledger, s.fresh + delayed + in_flight + again + late,
-			(SELECT count(*) FROM messages AS m WHERE m.queue = s.epoch AND m.fresh = 1 AND m.id <= s.cut)
-			+ (SELECT count(*) FROM messages AS m WHERE m.queue = s.epoch AND m.fresh = 0 AND m.id <= s.cut)
-			+ (SELECT count(*) FROM moved AS b WHERE b.queue = s.epoch AND b.sent = 0 AND b.id > s.cut)
-		FROM queues JOIN queue_state AS s USING (number) ORDER BY number`
+	selectMemos = `SELECT generation, epoch, key, at, until, value FROM memos`
 
-	// ?1 is the number of a queue. On a FIFO queue ?2 is the last time of arrival whose
-	// delay is over: the cursor may lag behind a delay that has grown. Else it is NULL.
-	exportState = `CASE WHEN d.state = 2 THEN 2
-		WHEN d.state = 1 OR ?2 IS NOT NULL AND d.id IS NULL AND (m.id > s.cursor OR m.arrived > ?2) THEN 3 ELSE 1 END`
-	exportMessages = `SELECT m.id, m.arrived, m.meta, CAST(m.body AS BLOB)` + originColumns + `,
-			` + exportState + `, d.due, d.stamp, d.receives, d.first_receive, d.received, d.attempt
-		FROM queue_state AS s CROSS JOIN messages AS m ON m.queue = s.epoch AND m.id > s.cut
-			LEFT JOIN deliveries AS d ON d.id = m.id LEFT JOIN moved AS b ON b.id = m.id
-		WHERE s.number = ?1 AND b.sent IS NOT 0 AND m.fresh = `
-	exportMessagesSQL = exportMessages + `1 UNION ALL ` + exportMessages + `0 ORDER BY 1`
-
-	// Beside min(), SQLite takes a bare column from the row of the minimum: the head. A
-	// group whose stored head has expired may have no turn yet. It goes to the end.
-	exportLineSQL = `SELECT g.name, count(*), min(m.id), sum(` + exportState + ` > 1),
-			CASE WHEN ` + exportState + ` > 1 THEN 0 WHEN g.state = 1 THEN abs(g.turn)
-				ELSE m.id + coalesce((SELECT max(abs(turn)) FROM groups WHERE queue = s.epoch AND state = 1), 0) END
-		FROM queue_state AS s CROSS JOIN groups AS g ON g.queue = s.epoch CROSS JOIN messages AS m ON m.grp = g.number AND m.id > s.cut
-			LEFT JOIN deliveries AS d ON d.id = m.id
-		WHERE s.number = ?1 GROUP BY g.name`
-	exportInPlace  = `(d.state = 3 OR d.state < 0 AND d.receives <= 2)`
-	exportFairHead = `min(iif(` + exportInPlace + `, d.id, NULL))`
-	exportFairSQL  = `SELECT g.name, sum(` + exportInPlace + `), ` + exportFairHead + `, sum(d.state = 2), ` + exportFairHead + `
-		FROM queue_state AS s CROSS JOIN fair_groups AS g ON g.queue = s.epoch CROSS JOIN deliveries AS d ON d.grp = g.number AND d.id > s.cut
-			LEFT JOIN moved AS b ON b.id = d.id
-		WHERE s.number = ?1 AND b.sent IS NOT 0 AND (d.state = 2 OR ` + exportInPlace + `) GROUP BY g.name`
-
-	exportRecent      = ` WHERE at > ? AND queue IN (SELECT epoch FROM queue_state WHERE number > 0)`
-	exportSendsSQL    = `SELECT queue, at, grp, id, sequence, message FROM dedup` + exportRecent
-	exportAttemptsSQL = `SELECT queue, at, id, number, members FROM attempts` + exportRecent
-	exportStampSQL    = `SELECT stamp FROM deliveries WHERE id = ? AND attempt = ?`
-	exportPiecesSQL   = `SELECT number, data FROM pieces WHERE body = ? ORDER BY number`
-	exportTasksSQL    = `SELECT ` + moveColumns + `, due FROM moves WHERE source = ? ORDER BY number DESC`
-	exportRecordsSQL  = `SELECT kind, key, version, value FROM records`
-	exportNamesSQL    = `SELECT account, region, name, deleted FROM dropped_names ORDER BY number`
+	exportHeaderSQL = `SELECT last_number, max(committed, coalesce((SELECT max(committed) FROM states), 0)), (SELECT sum(bytes) FROM states)
+		FROM counters`
+	exportQueuesSQL   = `SELECT ` + queueColumns + `, data FROM queues JOIN states ON queue = number ORDER BY number`
+	exportMessagesSQL = `SELECT ` + beforeContent + `m.meta, m.body` + afterContent + `
+		FROM messages AS m INDEXED BY messages_all` + withDelivery + ` WHERE m.epoch = ? ORDER BY m.id`
+	exportChunksSQL  = `SELECT number, data FROM chunks WHERE body = ? ORDER BY number`
+	exportGroupsSQL  = selectGroups + ` WHERE epoch = ?`
+	exportMemosSQL   = selectMemos + ` WHERE until > ? AND +epoch IN (SELECT epoch FROM states)`
+	exportMinutesSQL = `SELECT queue, data FROM minutes`
+	exportTasksSQL   = `SELECT source, tasks FROM move_tasks`
+	exportNamesSQL   = `SELECT account, region, name, deleted FROM deleted_names ORDER BY number`
 )
 
 // Export checks a data folder that no process has open and passes its contents
 // to use. It leaves the data as it is. Its own errors are as for [Open].
 func Export(ctx context.Context, dir string, use func(transfer.Source) error) error {
 	return datafile.Read(ctx, dir, rowRules(), func(data datafile.Contents) error {
-		x := &export{conn: data.Conn, store: transfer.Store{Secret: data.Secret, Renewed: data.Renewed}}
-		err := x.conn.Query(exportStoreSQL, func(r sqlitedb.Row) error {
-			x.store.LastNumber = r.Int(0)
-			x.store.LastSequence = r.Int(1)
-			x.store.LastCommitMS = r.Int(2)
-			x.store.Bytes = r.Int(3)
-			return nil
-		})
+		source, err := sourceOf(data.Conn)
 		if err != nil {
 			return err
 		}
-		return use(x)
+		source.Secret = data.Secret
+		source.Renewed = rules.Time(data.Renewed)
+		return use(source)
 	})
 }
 
@@ -79,127 +45,102 @@ func Export(ctx context.Context, dir string, use func(transfer.Source) error) er
 // undo takes the mark back, unless an earlier move made it.
 func MarkMoved(dir, to string) (undo func() error, err error) { return datafile.MarkMoved(dir, to) }
 
-// export is a data folder as a [transfer.Source].
+// sourceOf returns the rows of a database that does not change meanwhile. The header lacks
+// Secret and Renewed.
+func sourceOf(c *sqlitedb.Conn) (source transfer.Source, err error) {
+	err = c.Query(exportHeaderSQL, func(r sqlitedb.Row) error {
+		source.Header = transfer.Header{LastNumber: r.Int(0), Committed: rules.Time(r.Int(1)), Bytes: r.Int(2)}
+		return nil
+	})
+	committed := source.Committed
+	source.Rows = func(yield func(transfer.Row) error) error { return export{conn: c, yield: yield}.all(committed) }
+	return source, err
+}
+
+// export is one pass over the rows of a database.
 type export struct {
 	conn  *sqlitedb.Conn
-	store transfer.Store
+	yield func(transfer.Row) error
 }
 
-func (x *export) Store() transfer.Store { return x.store }
-
-func (x *export) Queues(yield func(transfer.Queue) error) error {
-	return x.conn.Query(exportQueuesSQL, func(r sqlitedb.Row) (err error) {
-		q := transfer.Queue{Number: r.Int(0), PurgedMS: r.Int(9), Epoch: r.Int(13), Messages: r.Int(15) - r.Int(16), Expired: r.Int(16)}
-		if q.Queue, err = readQueue(r); err != nil {
+func (x export) all(committed rules.Time) error {
+	for _, table := range []struct {
+		query string
+		each  func(sqlitedb.Row) error
+		args  []any
+	}{
+		{query: exportQueuesSQL, each: x.queue},
+		{query: exportMemosSQL, each: func(r sqlitedb.Row) error { return x.yield(scanMemo(r)) }, args: []any{int64(committed)}},
+		{query: exportMinutesSQL, each: x.minute},
+		{query: exportTasksSQL, each: x.moveTasks},
+		{query: selectRecords, each: func(r sqlitedb.Row) error { return x.yield(transfer.Record{Record: scanRecord(r)}) }},
+		{query: exportNamesSQL, each: x.deletedName},
+	} {
+		if err := x.conn.Query(table.query, table.each, table.args...); err != nil {
 			return err
 		}
-		if q.Ledger, err = codec.DecodeLedger(r.Blob(14)); err != nil {
-			return err
-		}
-		return yield(q)
-	})
-}
-
-// undelayed returns the second parameter of exportState.
-func (x *export) undelayed(q transfer.Queue) any {
-	if q.Kind != engine.FIFO {
-		return nil
 	}
-	return x.store.LastCommitMS - spanMS(q.Delay)
+	return nil
 }
 
-func (x *export) Messages(q transfer.Queue, yield func(transfer.Message) error) error {
-	return x.conn.Query(exportMessagesSQL, func(r sqlitedb.Row) error {
-		stored := storedMessage{sent: r.Int(1)}
-		stored.takeOrigin(r)
-		m := transfer.Message{
-			Sequence: r.Int(0), ArrivedMS: r.Int(1), SentMS: stored.sent, Meta: r.Blob(2), Body: r.Blob(3),
-			State: engine.State(r.Int(11)), UntilMS: r.Int(12), Stamp: r.Int(13),
-			Receives: r.Int(14), FirstReceiveMS: r.Int(15), LastReceiveMS: r.Int(16), Repeatable: r[17] != nil,
-		}
-		if m.State == engine.StateDelayed && q.Kind == engine.FIFO {
-			m.UntilMS = m.ArrivedMS + spanMS(q.Delay)
-		}
-		if o := stored.origin; o.source.Name != "" {
-			m.Origin = &transfer.Origin{Source: o.source, Receives: o.receives, FirstReceiveMS: o.first}
-		}
-		return yield(m)
-	}, q.Number, x.undelayed(q))
-}
-
-func (x *export) Chunks(body engine.BodyID, yield func(index int, data []byte) error) error {
-	return x.conn.Query(exportPiecesSQL, func(r sqlitedb.Row) error { return yield(int(r.Int(0)), r.Blob(1)) }, body[:])
-}
-
-func (x *export) Groups(q transfer.Queue, yield func(transfer.Group) error) error {
-	each := func(r sqlitedb.Row) error {
-		return yield(transfer.Group{Name: r.Text(0), Members: r.Int(1), Head: r.Int(2), Hidden: r.Int(3), Position: r.Int(4)})
+// queue yields a queue, and then its messages and groups.
+func (x export) queue(r sqlitedb.Row) error {
+	e, err := scanQueue(r)
+	if err != nil {
+		return err
 	}
-	if q.Kind == engine.FIFO {
-		return x.conn.Query(exportLineSQL, each, q.Number, x.undelayed(q))
+	state, err := rules.DecodeState(r.Blob(13))
+	if err != nil {
+		return err
 	}
-	return x.conn.Query(exportFairSQL, each, q.Number)
+	if err := x.yield(transfer.Queue{Queue: e.Queue, Number: e.Number, State: state}); err != nil {
+		return err
+	}
+	err = x.conn.Query(exportMessagesSQL, func(r sqlitedb.Row) error {
+		return x.message(transfer.Message{Epoch: state.Epoch, Kind: e.Kind, Message: scanMessage(r)})
+	}, int64(state.Epoch))
+	if err != nil {
+		return err
+	}
+	return x.conn.Query(exportGroupsSQL, func(r sqlitedb.Row) error {
+		return x.yield(transfer.Group{Epoch: state.Epoch, Group: scanGroup(r)})
+	}, int64(state.Epoch))
 }
 
-func (x *export) Minutes(q transfer.Queue, yield func(codec.Minute) error) error {
-	return x.conn.Query(minutesSQL, func(r sqlitedb.Row) error {
-		m, err := codec.DecodeMinute(r.Blob(0))
-		if err != nil {
-			return err
-		}
-		return yield(m)
-	}, q.Number, x.store.LastCommitMS/codec.MinuteMS-engine.KeptMinutes)
+func (x export) message(m transfer.Message) error {
+	if m.Damage != nil {
+		return m.Damage
+	}
+	if err := x.yield(m); err != nil || m.Large == nil {
+		return err
+	}
+	return x.conn.Query(exportChunksSQL, func(r sqlitedb.Row) error {
+		return x.yield(transfer.Chunk{Body: m.Large.ID, Index: int(r.Int(0)), Data: blobColumn(r.Blob(1))})
+	}, m.Large.ID[:])
 }
 
-func (x *export) Sends(yield func(transfer.Send) error) error {
-	return x.conn.Query(exportSendsSQL, func(r sqlitedb.Row) error {
-		s := transfer.Send{Epoch: r.Int(0), AtMS: min(r.Int(1), x.store.LastCommitMS), UntilMS: r.Int(1) + forgetWindow, Group: r.Text(2), Dedup: r.Text(3), Sequence: r.Int(4)}
-		copy(s.ID[:], r.Blob(5))
-		return yield(s)
-	}, x.store.LastCommitMS-forgetWindow)
+// scanMemo reads the columns of selectMemos.
+func scanMemo(r sqlitedb.Row) transfer.Memo {
+	memo := rules.Memo{Key: keyOf(r.Blob(2)), At: rules.Time(r.Int(3)), Until: rules.Time(r.Int(4)), Value: r.Blob(5)}
+	return transfer.Memo{Generation: r.Int(0), Epoch: rules.Epoch(r.Int(1)), Memo: memo}
 }
 
-func (x *export) Attempts(yield func(transfer.Attempt) error) error {
-	stamp := x.conn.Prepare("export.stamp", exportStampSQL)
-	return x.conn.Query(exportAttemptsSQL, func(r sqlitedb.Row) error {
-		a := transfer.Attempt{Epoch: r.Int(0), AtMS: r.Int(1), ID: r.Text(2)}
-		for b := r.Blob(4); len(b) >= 8; b = b[8:] {
-			d := transfer.Delivery{Sequence: int64(binary.BigEndian.Uint64(b))}
-			untouched := false
-			err := stamp.Run(func(r sqlitedb.Row) error {
-				d.Stamp = r.Int(0)
-				untouched = true
-				return nil
-			}, d.Sequence, r.Int(3))
-			if err != nil || !untouched {
-				return err
-			}
-			a.Deliveries = append(a.Deliveries, d)
-		}
-		return yield(a)
-	}, x.store.LastCommitMS-forgetWindow)
+func (x export) minute(r sqlitedb.Row) error {
+	m, err := codec.DecodeMinute(r.Blob(1))
+	if err != nil {
+		return err
+	}
+	return x.yield(transfer.Minute{Queue: rules.Number(r.Int(0)), Minute: m})
 }
 
-func (x *export) Tasks(q transfer.Queue, yield func(transfer.Task) error) error {
-	return x.conn.Query(exportTasksSQL, func(r sqlitedb.Row) error {
-		m, err := readMove(r)
-		if err != nil {
-			return err
-		}
-		m.Source = q.Name
-		return yield(transfer.Task{MoveTask: m.MoveTask, LastSequence: m.boundary, Pace: codec.Pace{From: r.Int(13), Due: r.Int(14)}})
-	}, q.Number)
+func (x export) moveTasks(r sqlitedb.Row) error {
+	tasks, err := rules.DecodeMoveTasks(r.Blob(1))
+	if err != nil {
+		return err
+	}
+	return x.yield(transfer.MoveTasks{Source: rules.Number(r.Int(0)), Tasks: tasks})
 }
 
-func (x *export) Records(yield func(engine.Record) error) error {
-	return x.conn.Query(exportRecordsSQL, func(r sqlitedb.Row) error {
-		return yield(engine.Record{Kind: r.Text(0), Key: r.Text(1), Version: r.Int(2), Value: append([]byte{}, r.Blob(3)...)})
-	})
-}
-
-func (x *export) DeletedNames(yield func(transfer.DeletedName) error) error {
-	return x.conn.Query(exportNamesSQL, func(r sqlitedb.Row) error {
-		name := engine.QueueName{Namespace: engine.Namespace{Account: r.Text(0), Region: r.Text(1)}, Name: r.Text(2)}
-		return yield(transfer.DeletedName{QueueName: name, AtMS: r.Int(3)})
-	})
+func (x export) deletedName(r sqlitedb.Row) error {
+	return x.yield(transfer.DeletedName{Name: scanName(r), At: rules.Time(r.Int(3))})
 }

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"queues/engine"
-	"queues/engine/store/sqlite/internal/sqlitedb"
 	"queues/engine/store/transfer"
 )
 
@@ -25,9 +24,9 @@ func TestExportRefuses(t *testing.T) {
 		return f.o.Dir
 	}
 	for dir, want := range map[string]string{
-		open(t).o.Dir:                       "in use",
-		makeOld(t, SchemaVersion()-1).o.Dir: "start the server on it once",
-		changed("DELETE FROM messages"):     "counters that differ",
+		makeOld(t, 9).o.Dir:             "start the server on it once",
+		open(t).o.Dir:                   "in use",
+		changed("DELETE FROM messages"): "counters that differ",
 		changed("INSERT INTO meta VALUES ('copied', x'0000000000000001')"): "start the server on it once",
 	} {
 		if err := Export(t.Context(), dir, func(transfer.Source) error { return nil }); err == nil || !strings.Contains(err.Error(), want) {
@@ -48,41 +47,16 @@ func TestExportHoldsTheFolderAndChangesNothing(t *testing.T) {
 		if _, err := Open(t.Context(), f.o); err == nil || engine.ErrorCode(err) != engine.DataInUse {
 			t.Errorf("Open during an export: %v", err)
 		}
-		return from.Queues(func(q transfer.Queue) error {
-			return from.Messages(q, func(m transfer.Message) error {
-				seen += string(m.Body)
-				return nil
-			})
+		return from.Rows(func(row transfer.Row) error {
+			if m, ok := row.(transfer.Message); ok {
+				seen += m.Body
+			}
+			return nil
 		})
 	})
 	after, _ := os.ReadFile(path)
 	if err != nil || seen != "m0m1m2" || !bytes.Equal(before, after) {
 		t.Errorf("got %q, %v; the file is the same: %v", seen, err, bytes.Equal(before, after))
-	}
-}
-
-// Per-queue statements must neither read all queues' rows nor sort bodies.
-func TestExportPlans(t *testing.T) {
-	t.Parallel()
-	f := open(t)
-	f.finish()
-	err := Export(t.Context(), f.o.Dir, func(from transfer.Source) error {
-		for query, args := range map[string]int{exportQueuesSQL: 0, exportMessagesSQL: 2, exportLineSQL: 2, exportFairSQL: 1, exportTasksSQL: 1} {
-			err := from.(*export).conn.Query("EXPLAIN QUERY PLAN "+query, func(r sqlitedb.Row) error {
-				step := r.Text(3)
-				if strings.Contains(step, "TEMP") || strings.HasPrefix(step, "SCAN") && step != "SCAN queues" || strings.Contains(step, "KEY (rowid") && !strings.Contains(step, "rowid=") {
-					t.Errorf("%s in\n%s", step, query)
-				}
-				return nil
-			}, make([]any, args)...)
-			if err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 }
 

@@ -1,9 +1,11 @@
 package sqlite
 
 import (
+	"errors"
 	"log/slog"
 
 	"queues/engine"
+	"queues/engine/store/internal/rules"
 	"queues/engine/store/sqlite/internal/datafile"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 )
@@ -20,7 +22,6 @@ func (w *writer) fail(err error) {
 		Err:  err,
 	}
 	w.store.failed.Store(&refusal)
-	w.inbox.Close(refusal)
 	w.log.Error("the disk failed to make a write durable; the store refuses everything, check the disk and start again",
 		slog.Any("error", err))
 	if onFatal := w.store.o.OnFatal; onFatal != nil {
@@ -47,12 +48,15 @@ func (s *Store) checkFiles() error {
 	return err
 }
 
-// noteDamage marks the store unhealthy if err shows corruption. The store keeps
-// serving intact data.
-func (s *Store) noteDamage(err error) {
-	if err == nil || !datafile.Damaged(err) {
-		return
+// noteFailure is noteDamage for an error that shows corruption, and ignores others.
+func (s *Store) noteFailure(err error) {
+	if datafile.Damaged(err) || errors.Is(err, rules.ErrMissing) {
+		s.noteDamage(err)
 	}
+}
+
+// noteDamage marks the store unhealthy. It keeps serving intact data.
+func (s *Store) noteDamage(err error) {
 	var found error = &engine.Error{
 		Code: engine.Unavailable,
 		Text: "the data in " + s.o.Dir + " is damaged: stop the server, " + datafile.AdviceDamaged, Err: err,
@@ -70,7 +74,7 @@ func (w *writer) lackRoom(err error) bool {
 	if !sqlitedb.FullDisk(err) {
 		return false
 	}
-	r.retry = w.latest + reserveRetry
+	r.retry = w.latest.Load() + reserveRetry
 	if !r.held {
 		return true
 	}

@@ -1,7 +1,7 @@
 package sqlite
 
 import (
-	"queues/engine"
+	"queues/engine/store/internal/rules"
 	"queues/engine/store/sqlite/internal/datafile"
 )
 
@@ -41,7 +41,7 @@ func (w *writer) maintainReserve() {
 		return
 	}
 	r.grown = 0
-	if !r.held && w.latest < r.retry {
+	if !r.held && w.latest.Load() < r.retry {
 		r.Look()
 		return
 	}
@@ -68,40 +68,13 @@ func (w *writer) makeRoom(err error) bool {
 	return w.fatal == nil
 }
 
-// room refuses new data while the disk is full or a file is missing.
-func (t *tx) room() error {
-	if err := t.w.store.lost.Load(); err != nil {
-		return &engine.Error{
-			Code: engine.Unavailable,
-			Text: "a file of the server's data is gone, and what is stored now could be lost; nothing was done, look at the server's log",
-			Err:  *err,
-		}
+// room says what the disk can still take.
+func (r *reserve) room() rules.Room {
+	switch {
+	case r.held:
+		return rules.RoomForAll
+	case r.Left() >= receiveRoom:
+		return rules.RoomToDrain
 	}
-	if t.w.reserve.held {
-		return nil
-	}
-	return &engine.Error{
-		Code: engine.Unavailable,
-		Text: "the disk is full; nothing was done, free some space and try again",
-	}
-}
-
-// short reports whether only the space for deletions is left.
-func (r *reserve) short() bool { return !r.held && r.Left() < receiveRoom }
-
-// roomToReceive refuses a receive that would use the space for deletions.
-// Messages received before already have rows and need no space, but queues with
-// groups do not search for them.
-func (t *tx) roomToReceive(q *queue) error {
-	if !t.w.reserve.short() || q.visible() == 0 {
-		return nil
-	}
-	returned := q.count[again]+q.count[late] > 0 || q.nextDue <= t.now
-	if returned && q.fifo == nil && q.groups == 0 {
-		return nil
-	}
-	return &engine.Error{
-		Code: engine.InFlightLimit,
-		Text: "the disk is full, and what is left of it is for deleting what was received",
-	}
+	return rules.RoomToDelete
 }

@@ -36,7 +36,7 @@ func TestHealthOfLostData(t *testing.T) {
 			t.Errorf("Close: %v", err)
 		}
 	})
-	t.Run("LogRemoved", func(t *testing.T) {
+	t.Run("WALRemoved", func(t *testing.T) {
 		t.Parallel()
 		f := open(t)
 		q := f.create("q")

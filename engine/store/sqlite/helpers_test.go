@@ -97,12 +97,12 @@ func (f *fixture) finish() {
 	if err := f.Close(); err != nil {
 		f.t.Errorf("Close: %v", err)
 	}
-	CheckClosed(f.t, f.o.Dir)
+	checkClosed(f.t, f.o.Dir)
 }
 
-// CheckClosed checks what a closed store has left. With -short a sound data file without
+// checkClosed checks what a closed store has left. With -short a sound data file without
 // a WAL is enough: [Check] would read it twice.
-func CheckClosed(t testing.TB, dir string) {
+func checkClosed(t testing.TB, dir string) {
 	t.Helper()
 	if testing.Short() && CheckFile(context.Background(), filepath.Join(dir, DataName)) == nil {
 		return
@@ -189,8 +189,8 @@ func refs(ds []engine.Delivery) []engine.Ref {
 // it meanwhile: its maintenance runs after the caller has its answer.
 func (f *fixture) number(query string) int64 {
 	f.t.Helper()
-	f.writer.turn.Lock()
-	defer f.writer.turn.Unlock()
+	f.writer.mu.Lock()
+	defer f.writer.mu.Unlock()
 	n, err := f.writer.conn.Int(query)
 	if err != nil {
 		f.t.Fatal(err)

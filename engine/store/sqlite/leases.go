@@ -20,14 +20,9 @@ type lease struct {
 	until  time.Time
 }
 
-// Lease acquires, renews or releases a lease.
-func (s *Store) Lease(ctx context.Context, p engine.LeaseParams) (bool, error) {
-	if err := s.enter(ctx); err != nil {
-		return false, err
-	}
-	defer s.calls.Done()
-	now := s.o.Clock.Now()
-	l := &s.leases
+func (d driver) Lease(_ context.Context, p engine.LeaseParams) (bool, error) {
+	now := d.s.o.Clock.Now()
+	l := &d.s.leases
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if has, ok := l.held[p.Name]; ok && has.holder != p.Holder && now.Before(has.until) {

@@ -69,7 +69,7 @@ func TestCutShort(t *testing.T) {
 				return // its WAL says where it ends
 			}
 			_, err = Open(t.Context(), Options{Dir: change(later), Clock: f.clock})
-			refused("Open beside a log", err)
+			refused("Open beside a WAL", err)
 		})
 	}
 	// All data is still in the WAL, so the file may have any length, as after an
@@ -88,9 +88,9 @@ func TestCutShort(t *testing.T) {
 	}
 }
 
-// TestLogEmptied empties the WAL of a new store that has all its data there.
+// TestWALEmptied empties the WAL of a new store that has all its data there.
 // Open must refuse it.
-func TestLogEmptied(t *testing.T) {
+func TestWALEmptied(t *testing.T) {
 	t.Parallel()
 	for name, size := range map[string]int64{"Empty": 0, "HeaderOnly": walHeaderSize, "NoWholeChange": 3 * pageSize} {
 		t.Run(name, func(t *testing.T) {

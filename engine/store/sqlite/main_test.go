@@ -7,16 +7,9 @@ import (
 	"go.uber.org/goleak"
 )
 
-// shortSizes replace the defaults of the size flags with -short. Each still takes its
-// tests through more than one step, and still shows a scan of the backlog.
+// shortSizes replace the defaults of the size flags with -short.
 var shortSizes = map[string]string{
 	"sqlite.backup":   "2",
-	"sqlite.bounded":  "1200",
-	"sqlite.drained":  "500",
-	"sqlite.groups":   "8000",
-	"sqlite.locked":   "5000",
-	"sqlite.members":  "2000",
-	"sqlite.noisy":    "5000",
 	"sqlite.saturate": "500ms",
 }
 

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/store/sqlite/internal/sqlitedb"
 )
 
 // moveCrashDir passes the data folder to the child process.
@@ -45,26 +44,15 @@ func TestKillMoves(t *testing.T) {
 
 		f := open(t, func(o *Options) { o.Dir = dir })
 		f.clock.set(time.Now().Add(time.Duration(round+1) * time.Hour))
-		f.remembered()
+		f.checkRows()
 		found := make(map[string]int)
 		for _, n := range []string{"from", "to"} {
 			q, err := f.FindQueue(t.Context(), name(n))
 			if err != nil {
 				t.Fatal(err)
 			}
-			rows := f.number("SELECT count(*) FROM messages WHERE queue = (SELECT number FROM queues WHERE name = '" + n + "')")
-			if c := f.counts(q); c.Visible != rows {
-				t.Errorf("round %d: %s counts %d messages and has %d", round, n, c.Visible, rows)
-			}
-			f.writer.turn.Lock()
-			err = f.writer.conn.Query("SELECT body FROM messages WHERE queue = (SELECT number FROM queues WHERE name = '"+n+"')",
-				func(r sqlitedb.Row) error {
-					found[r.Text(0)]++
-					return nil
-				})
-			f.writer.turn.Unlock()
-			if err != nil {
-				t.Fatal(err)
+			for _, m := range f.peekAll(q) {
+				found[m.Body]++
 			}
 		}
 		for i := range moveCrashMessages {

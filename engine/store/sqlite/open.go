@@ -6,10 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 
-	"queues/engine"
+	"queues/engine/store"
 	"queues/engine/store/sqlite/internal/datafile"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 )
@@ -27,17 +26,21 @@ const (
 // SchemaVersion is the version of the data that this program writes.
 func SchemaVersion() int { return datafile.SchemaVersion() }
 
-// Store is the embedded store.
-type Store struct {
-	o        Options
-	log      *slog.Logger
-	file     *datafile.File
-	writer   *writer
-	readers  *readers
-	registry *registry
-	leases   leases
+// workingSetBytes bounds the rows that stay in memory between transactions. Reading them
+// again from SQLite's own cache is cheap.
+const workingSetBytes = 4 << 20
 
-	revisions revisions
+// Store is the store over a data folder, with what only this driver can do.
+type Store struct {
+	// An embedded interface would add a frame to the stack of each long poll.
+	*store.Store
+
+	o       Options
+	log     *slog.Logger
+	file    *datafile.File
+	writer  *writer
+	readers *readers
+	leases  leases
 
 	// failed is set after a fatal error, damaged after corruption was found, and lost
 	// while a file is missing.
@@ -47,33 +50,33 @@ type Store struct {
 	copying, viewing, scarce atomic.Bool
 	// hurried is true while the process stops.
 	hurried atomic.Bool
-
-	mu      sync.RWMutex
-	closing bool
-	calls   sync.WaitGroup
-	close   func() error
 }
-
-var _ engine.Store = (*Store)(nil)
 
 // Open opens the data folder, and creates the store if there is none. It
 // returns DataInUse when another process has it, DataNewer when a newer version
 // wrote it, DataCorrupt when it is damaged, and DataUnusable when it cannot be
 // opened, read or written.
+//
+// It upgrades data of a schema before 10, which takes long if there is much. The end of ctx
+// stops that, and leaves the data as it was.
 func Open(ctx context.Context, o Options) (*Store, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	s := &Store{o: o, log: o.logger(), registry: newRegistry()}
-	s.close = sync.OnceValue(s.closeAll)
+	s := &Store{o: o, log: o.logger()}
+	core := store.Options{CacheBytes: workingSetBytes, Limits: limits, Report: o.Report, Log: o.Log}
+	if o.adjust != nil {
+		o.adjust(&core)
+	}
+	s.Store = store.New(driver{s}, core)
 	folder, err := datafile.Own(o.folder())
 	if err != nil {
 		return nil, err
 	}
-	err = s.openData(folder)
+	err = s.openData(ctx, folder)
 	if sqlitedb.FullDisk(err) {
 		folder.MakeRoom()
-		err = s.openData(folder)
+		err = s.openData(ctx, folder)
 	}
 	if err != nil {
 		return nil, folder.GiveUp(err)
@@ -81,12 +84,12 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	return s, nil
 }
 
-// openData opens the parts in dependency order: the file, the writer (which
-// loads the queues and takes the reserve), then the other connections. Only
+// openData opens the parts in dependency order: the file, the queues, the writer
+// (which takes the reserve), then the other connections. Only
 // then does it mark the data as in use and start goroutines, so a failure has
 // nothing to stop.
-func (s *Store) openData(folder *datafile.Folder) (err error) {
-	if s.file, err = folder.Open(); err != nil {
+func (s *Store) openData(ctx context.Context, folder *datafile.Folder) (err error) {
+	if s.file, err = folder.Open(ctx); err != nil {
 		return err
 	}
 	defer func() {
@@ -94,22 +97,31 @@ func (s *Store) openData(folder *datafile.Folder) (err error) {
 			s.file.Discard()
 		}
 	}()
-	w, err := newWriter(s.file.Conn, s)
+	catalog, err := reader{session: newSession(s.file.Conn)}.Catalog(0)
+	if errors.Is(err, errQueueRow) {
+		return datafile.NotWhole(s.file.Path(), err)
+	}
+	if err != nil {
+		return err
+	}
+	w, err := newWriter(s)
 	if err != nil {
 		return err
 	}
 	if s.readers, err = openReaders(s.file.Path(), &s.o, s.noteDamage); err != nil {
 		return err
 	}
-	if w.copier, err = openCopier(s.file, &s.o); err != nil {
+	if w.checkpointer, err = openCheckpointer(s.file, &s.o); err != nil {
 		return errors.Join(err, s.readers.close())
 	}
 	if err := s.file.Begin(); err != nil {
-		return errors.Join(err, s.readers.close(), w.copier.conn.Close())
+		return errors.Join(err, s.readers.close(), w.checkpointer.conn.Close())
 	}
 	s.writer = w
-	go w.loop()
-	go w.copier.loop(w.inbox.Nudge)
+	w.startMaintainer()
+	go w.checkpointer.loop(w.wakeMaintainer)
+	s.Registry().Apply(catalog)
+	s.Start()
 	return nil
 }
 
@@ -159,6 +171,6 @@ func writable(c *sqlitedb.Conn) error {
 func (o *Options) folder() datafile.Options {
 	return datafile.Options{
 		Dir: o.Dir, Synced: o.Sync == Full, Rules: rowRules(), Configure: o.configureWriter,
-		OnRestore: o.onRestore, Now: o.Clock.Now, Log: o.logger(), Fault: o.Fault,
+		OnRestore: o.onRestore, Legacy: legacyData(), Now: o.Clock.Now, Log: o.logger(), Fault: o.Fault,
 	}
 }

@@ -126,7 +126,7 @@ func TestSeverity(t *testing.T) {
 		"Full":       {sqlite3.Error{Code: sqlite3.ErrFull}, sqlitedb.Passing},
 		"SHM":        {sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrSHMSize}, sqlitedb.Doubtful},
 		"TooBig":     {sqlite3.Error{Code: sqlite3.ErrTooBig}, sqlitedb.Culpable},
-		"Constraint": {&storageError{"x", sqlite3.Error{Code: sqlite3.ErrConstraint}}, sqlitedb.Culpable},
+		"Constraint": {&storageError{point: "x", err: sqlite3.Error{Code: sqlite3.ErrConstraint}}, sqlitedb.Culpable},
 		"Other":      {errors.New("other"), sqlitedb.Passing},
 	} {
 		t.Run(name, func(t *testing.T) {

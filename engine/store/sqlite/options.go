@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/store"
 )
 
 // SyncMode is the durability of acknowledged writes.
@@ -68,8 +69,12 @@ type Options struct {
 	//   - "begin", "commit", or "statement:" and a name, in a transaction;
 	//   - "checkpoint" before the writer's own checkpoint;
 	//   - "copy" before a background checkpoint, and "copying" on its goroutine;
-	//   - "reserve" before allocating disk space.
+	//   - "reserve" before allocating disk space;
+	//   - "upgrade:" and a name, before each step of an upgrade.
 	Fault func(point string) error
+
+	// adjust, unless nil, lets a test change the limits and the cache.
+	adjust func(*store.Options)
 }
 
 // cacheSize limits the pages that a connection keeps to a share of CacheBytes.

@@ -1,86 +1,150 @@
 package sqlite
 
 import (
+	"fmt"
+	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"queues/engine"
 	"queues/engine/store/sqlite/internal/sqlitedb"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
-// TestPlans checks that the common statements use their indexes. A table scan
-// or a sort would make calls slower as the backlog grows.
-func TestPlans(t *testing.T) {
-	t.Parallel()
-	checkPlans(t, map[string]plan{
-		"ReturnedIDs":   {returnedIDsSQL, "deliveries_ready (queue=? AND state=? AND rowid>?)"},
-		"FreshIDs":      {freshIDsSQL, "COVERING INDEX messages_fresh (queue=? AND rowid>?)"},
-		"ClaimFresh":    {claimFreshSQL, "COVERING INDEX messages_fresh (queue=? AND rowid>?)"},
-		"ClaimReturned": {claimReturnedSQL, "deliveries_ready (queue=? AND state=? AND rowid>?)"},
-		"CountDue":      {countDueSQL, "deliveries_due (queue=? AND due<?)"},
-		"PromoteDue":    {promoteDueSQL, "COVERING INDEX deliveries_due (queue=? AND due<?)"},
-		"FirstDue":      {firstDueSQL, "COVERING INDEX deliveries_due (queue=? AND due>?)"},
-		"OldestFresh":   {oldestFreshSQL, "messages_fresh (queue=? AND rowid>?)"},
-		"OldestHeld":    {oldestHeldSQL, "messages_held (queue=? AND rowid>?)"},
-		"MessageFrom":   {messageFromSQL, "INTEGER PRIMARY KEY (rowid>?)"},
-		"CountFresh":    {countFreshSQL, "COVERING INDEX messages_fresh (queue=? AND rowid<?)"},
-		"CountHeld":     {countHeldSQL, "COVERING INDEX messages_held (queue=? AND rowid<?)"},
-		"RemoveFresh":   {removeFreshSQL, "messages_fresh (queue=? AND rowid<?)"},
-		"FirstKept":     {firstKeptSQL, "COVERING INDEX moved_sent (queue=? AND sent>?)"},
-		"KeptOver":      {outlivedSQL, "COVERING INDEX moved_sent (queue=? AND sent<?)"},
-		"KeptSent":      {keptSentSQL, "moved USING INTEGER PRIMARY KEY (rowid=?)"},
-		"WalkMembers":   {freshMembersSQL, "COVERING INDEX messages_fresh (queue=? AND rowid>? AND rowid<?)"},
-		"EndKept":       {endOutlivedSQL, "moved_sent (queue=? AND sent>? AND sent<?)"},
-		"ForgetUpTo":    {forgetMovedUpToSQL, "COVERING INDEX messages_fresh (queue=? AND rowid<?)"},
-		"ForgetOf":      {forgetMovedOfSQL, "COVERING INDEX moved_sent (queue=?)"},
-		"WalkReturned":  {walkReturnedSQL, "deliveries_ready (queue=? AND state=? AND rowid>?)"},
-		"WalkFresh":     {walkFreshSQL, "COVERING INDEX messages_fresh (queue=? AND rowid>?)"},
-		"Tries":         {triesSQL, "deliveries_tries (queue=? AND state=? AND receives>?)"},
-		"Unspent":       {belowLimitSQL, "deliveries_tries (queue=? AND state=? AND receives=? AND rowid>?)"},
-		"Spent":         {deadLettersSQL, "deliveries_tries (queue=? AND state=? AND receives>?)"},
-		"CopyMessage":   {copyMessageSQL, "messages USING INTEGER PRIMARY KEY (rowid=?)"},
-		"InsertMoved":   {insertMovedSQL, "m USING INTEGER PRIMARY KEY (rowid=?)"},
-		"ReadPast":      {readOriginBodiesSQL, "b USING INTEGER PRIMARY KEY (rowid=?)"},
-		"ListSources":   {listSourcesSQL, "queues_redrive (<expr>=? AND <expr>=? AND <expr>=? AND account=? AND region=? AND name>?)"},
-		"LastMoves":     {listMovesSQL, "moves_source (source=?)"},
-		"TrimMoves":     {trimMovesSQL, "moves_source (source=?"},
-		"FindMove":      {findMoveSQL, "(id=?)"},
-		"NextMove":      {nextMoveSQL, "moves_active (due>?)"},
-		"RemoveMoves":   {removeMovesSQL, "moves_source (source=?)"},
-		"GetRecord":     {getRecordSQL, "(kind=? AND key=?)"},
-		"ListRecords":   {listRecordsSQL, "(kind=? AND key>?)"},
-		"ListQueues":    {listQueuesSQL, "(account=? AND region=? AND name>? AND name<?)"},
-	})
+// scans are the steps that may read a whole table or sort, by statement.
+var scans = map[string][]string{
+	"queues.read":  {"SCAN queues"},                        // at the start
+	"counters.put": {"SCAN counters"},                      // it has one row
+	"message.read": {"SCAN wanted VIRTUAL TABLE INDEX 1:"}, // the ids
+	// These read the front of an index.
+	"sweeps.due":           {"SCAN sweeps USING COVERING INDEX sweeps_due"},
+	"collect.first_upload": {"SCAN uploads USING COVERING INDEX uploads_end"},
+	// The index has only the active tasks.
+	"move_tasks.due": {"USE TEMP B-TREE FOR ORDER BY"},
+	"export.queues":  {"SCAN queues", "SCAN states"},
 }
 
-// plan is a statement and a step that its plan must have.
-type plan struct{ query, want string }
+// seeks are the keys that the reads of lists must seek by. With a shorter one, each read would
+// walk all rows of a queue, or all that have the same time.
+var seeks = map[string]string{
+	"message.read":      "messages_all (epoch=? AND id=?)",
+	"messages.all":      "messages_all (epoch=? AND id>?)",
+	"messages.newest":   "messages_all (epoch=? AND id>? AND id<?)",
+	"messages.aged":     "messages_aged (epoch=? AND (sent,id)>(?,?))",
+	"messages.group":    "messages_group (epoch=? AND grp=? AND id>?)",
+	"messages.due":      "deliveries_due (epoch=? AND (due,id)>(?,?))",
+	"messages.listed":   "deliveries_list (epoch=? AND list=? AND id>?)",
+	"ids.due":           "deliveries_due (epoch=? AND due>?)",
+	"ids.retried":       "PRIMARY KEY (epoch=? AND id>?)",
+	"groups.line":       "groups_line (epoch=? AND position>?)",
+	"memo.read":         "PRIMARY KEY (generation=? AND epoch=? AND key=?)",
+	"messages.delete":   "messages_all (epoch=? AND id>? AND id<?)",
+	"deliveries.delete": "PRIMARY KEY (epoch=? AND id>? AND id<?)",
+	"collect.groups":    "PRIMARY KEY (epoch=? AND grp=?)",
+	"collect.memos":     "PRIMARY KEY (generation=? AND epoch=? AND key=?)",
+	"collect.minutes":   "PRIMARY KEY (queue=? AND minute=?)",
+}
 
-func checkPlans(t *testing.T, plans map[string]plan) {
-	t.Helper()
-	f := open(t)
-	f.create("q")
-	c, err := sqlitedb.Open(f.path(), "query_only = ON")
+// TestPlans checks that no statement gets slower as the data grows.
+func TestPlans(t *testing.T) {
+	t.Parallel()
+	c, err := sqlitedb.Open(filepath.Join(sqlitetest.Dir(t), DataName))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = c.Close() }()
-	for name, p := range plans {
+	all := append([]*statement{
+		{name: "export.queues", text: exportQueuesSQL},
+		{name: "export.messages", text: exportMessagesSQL},
+		{name: "export.chunks", text: exportChunksSQL},
+		{name: "export.groups", text: exportGroupsSQL},
+	}, statements...)
+	unseen := maps.Clone(seeks)
+	for _, s := range all {
+		delete(unseen, s.name)
 		var steps []string
-		err := c.Query("EXPLAIN QUERY PLAN "+sqlitedb.Unpeeked.Replace(p.query), func(r sqlitedb.Row) error {
+		err := c.Query("EXPLAIN QUERY PLAN "+sqlitedb.Unpeeked.Replace(s.text+s.row), func(r sqlitedb.Row) error {
 			steps = append(steps, r.Text(3))
 			return nil
 		})
 		if err != nil {
-			t.Fatal(err)
+			t.Fatalf("%s: %v", s.name, err)
 		}
 		for _, step := range steps {
-			if strings.HasPrefix(step, "SCAN") && step != "SCAN ahead" && !strings.Contains(step, "(subquery") && !strings.Contains(step, "VIRTUAL TABLE") && !strings.Contains(step, "CONSTANT ROW") || strings.Contains(step, "TEMP B-TREE") {
-				t.Errorf("%s: %s", name, step)
+			scansTable := strings.HasPrefix(step, "SCAN") && !strings.Contains(step, "(subquery")
+			sorts := strings.Contains(step, "TEMP B-TREE") || strings.Contains(step, "AUTOMATIC")
+			if (scansTable || sorts) && !slices.Contains(scans[s.name], step) {
+				t.Errorf("%s: %s", s.name, step)
 			}
 		}
-		if !slices.ContainsFunc(steps, func(s string) bool { return strings.Contains(s, p.want) }) {
-			t.Errorf("%s: no step has %q: %q", name, p.want, steps)
+		if plan := strings.Join(steps, "; "); !strings.Contains(plan, seeks[s.name]) {
+			t.Errorf("%s does not seek by %s: %s", s.name, seeks[s.name], plan)
 		}
+	}
+	if len(unseen) > 0 {
+		t.Errorf("there are no such statements: %v", unseen)
+	}
+}
+
+// Ordinary and encrypted messages pay for none of the features that they do not use. With the
+// cache they read only memos, and only the first call of a minute stores the one before.
+func TestStatementsOfACycle(t *testing.T) {
+	t.Parallel()
+	fs := &faults{}
+	f := open(t, withFaults(fs))
+	plain := f.create("q")
+	fifo := f.createFIFO("q.fifo")
+	cycle := func(q *engine.Queue, m engine.Message) string {
+		return strings.Join(fs.statements(func() {
+			f.sendAll(q, m)
+			f.ack(q, f.receive(q, 1)...)
+		}), " ")
+	}
+	for i, tc := range []struct {
+		q           *engine.Queue
+		group, want string
+	}{
+		{plain, "", `states.put messages.insert
+			states.put deliveries.insert
+			messages.delete deliveries.delete states.put`},
+		{fifo, "g", `memo.read states.put groups.put memos.put messages.insert
+			states.put groups.put deliveries.insert
+			group.delete messages.delete deliveries.delete states.put`},
+	} {
+		cycle(tc.q, engine.Message{Group: tc.group, Dedup: tc.group})
+		for _, key := range []engine.KeyID{0, 7} {
+			m := engine.Message{Body: "m", Key: key, Group: tc.group, Dedup: strings.Repeat(tc.group, 2+int(key))}
+			if got := cycle(tc.q, m); !slices.Equal(strings.Fields(got), strings.Fields(tc.want)) {
+				t.Errorf("queue %d with key %d: got %s, want %s", i, key, got, tc.want)
+			}
+		}
+	}
+	f.clock.advance(time.Minute)
+	if got := cycle(plain, engine.Message{}); strings.Count(got, "minutes.put") != 1 {
+		t.Errorf("in a new minute: got %s, want one minute stored", got)
+	}
+}
+
+func TestIdleQueuesAreFree(t *testing.T) {
+	t.Parallel()
+	fs := &faults{}
+	f := open(t, withFaults(fs))
+	for i := range 50 {
+		q := f.create(fmt.Sprint("q", i))
+		f.send(q, 1)
+		f.receive(q, 1)
+	}
+	f.reopen()
+	var next time.Time
+	for _, name := range fs.statements(func() { next = f.sweep().Next }) {
+		if !strings.HasPrefix(name, "collect.") {
+			t.Errorf("a sweep with nothing due runs %s", name)
+		}
+	}
+	if want := f.clock.Now().Add(30 * time.Second); !next.Equal(want) {
+		t.Errorf("the next sweep is due at %v, want %v", next, want)
 	}
 }

@@ -19,7 +19,7 @@ import (
 func TestFilesGone(t *testing.T) {
 	t.Parallel()
 	other := name("other")
-	for name, file := range map[string]string{"Data": DataName, "Log": DataName + "-wal", "Lock": LockName} {
+	for name, file := range map[string]string{"Data": DataName, "WAL": DataName + "-wal", "Lock": LockName} {
 		for how, notice := range map[string]func(f *fixture, q *engine.Queue){
 			"Writing": func(f *fixture, q *engine.Queue) {
 				for range walLook {
@@ -82,7 +82,7 @@ func TestFilesGone(t *testing.T) {
 // new ones in their place: a start must see that they are missing.
 func TestBackupOfFilesGone(t *testing.T) {
 	t.Parallel()
-	for name, file := range map[string]string{"Data": DataName, "Log": DataName + "-wal"} {
+	for name, file := range map[string]string{"Data": DataName, "WAL": DataName + "-wal"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := &fixture{t: t, clock: newTestClock()}

@@ -36,18 +36,18 @@ func TestDrainsOnFullDisk(t *testing.T) {
 			if tc.fifo {
 				q = f.createFIFO("q.fifo")
 			}
-			f.spread(q, *deep, tc.group)
+			f.spread(q, sized(*deep, 1200), tc.group)
 			fs.arm("reserve", syscall.ENOSPC)
 			f.fillUp(q)
 			data := disk(t, f.path())
-			log := disk(t, f.path()+"-wal")
+			wal := disk(t, f.path()+"-wal")
 			fits := func() {
 				t.Helper()
 				if need := f.number("PRAGMA page_count") * pageSize; need > data {
 					t.Fatalf("the data needs %d bytes and has %d", need, data)
 				}
-				if need := walBytes(t, f); need > log {
-					t.Fatalf("the log needs %d bytes and has %d", need, log)
+				if need := walBytes(t, f); need > wal {
+					t.Fatalf("the WAL needs %d bytes and has %d", need, wal)
 				}
 			}
 			// Further receives may be refused, but deletions may not.
@@ -118,7 +118,7 @@ func TestRoomIsForDeletions(t *testing.T) {
 }
 
 // TestUploadFillsTheDisk has an upload take all the room. It fails before it has used the
-// reserve, and its pieces leave without needing more.
+// reserve, and its chunks leave without needing more.
 func TestUploadFillsTheDisk(t *testing.T) {
 	t.Parallel()
 	fs := &faults{}
@@ -131,9 +131,9 @@ func TestUploadFillsTheDisk(t *testing.T) {
 	for ; err == nil && p.Index < 20; p.Index++ {
 		err = f.PutChunk(t.Context(), p)
 	}
-	wantCode(t, "a piece", err, engine.Unavailable)
+	wantCode(t, "a chunk", err, engine.Unavailable)
 	data := disk(t, f.path())
-	log := disk(t, f.path()+"-wal")
+	wal := disk(t, f.path()+"-wal")
 	if left := data - f.number("PRAGMA page_count")*pageSize; left < 10<<20 {
 		t.Errorf("%d bytes are left of the reserve", left)
 	}
@@ -143,10 +143,10 @@ func TestUploadFillsTheDisk(t *testing.T) {
 	}
 	f.sweep()
 	free := f.number("PRAGMA freelist_count") * pageSize
-	if f.rows("pieces") > 0 || free < int64(p.Index-1)*engine.ChunkBytes {
-		t.Errorf("%d pieces are left, and %d bytes are free", f.rows("pieces"), free)
+	if f.rows("chunks") > 0 || free < int64(p.Index-1)*engine.ChunkBytes {
+		t.Errorf("%d chunks are left, and %d bytes are free", f.rows("chunks"), free)
 	}
-	if f.number("PRAGMA page_count")*pageSize > data || walBytes(t, f) > log {
+	if f.number("PRAGMA page_count")*pageSize > data || walBytes(t, f) > wal {
 		t.Error("the removal needed more room than there was")
 	}
 	fs.arm("", nil)
@@ -158,9 +158,10 @@ func TestUploadFillsTheDisk(t *testing.T) {
 // fillUp sends until the store reports a full disk.
 func (f *fixture) fillUp(q *engine.Queue) {
 	f.t.Helper()
-	for range 100 {
+	for i := range 100 {
 		m := messages(1, strings.Repeat("x", 100_000))
 		m[0].Group = "last"
+		m[0].Dedup = fmt.Sprint(i)
 		if _, err := f.Send(f.t.Context(), engine.SendParams{Queue: q.ID, Messages: m}); err != nil {
 			wantCode(f.t, "a send", err, engine.Unavailable)
 			return

@@ -52,9 +52,9 @@ func TestReserveApart(t *testing.T) {
 	wantReserve(-1)
 }
 
-// TestLogIsKept reopens a store, killed or not, and finds its data. The frames
+// TestWALIsKept reopens a store, killed or not, and finds its data. The frames
 // of a kept WAL are ignored, and a WAL that was not kept is no loss.
-func TestLogIsKept(t *testing.T) {
+func TestWALIsKept(t *testing.T) {
 	t.Parallel()
 	f := open(t, func(o *Options) { o.Sync = Full })
 	q := f.create("q")
@@ -62,12 +62,12 @@ func TestLogIsKept(t *testing.T) {
 	f.ack(q, f.receive(q, 3)...)
 	f.finish()
 	if size, err := sizeOf(filepath.Join(f.o.Dir, reserveName)); err != nil || size <= 0 {
-		t.Errorf("the log was not kept: %d bytes, %v", size, err)
+		t.Errorf("the WAL was not kept: %d bytes, %v", size, err)
 	}
 	execOn(t, f.o.Dir, "INSERT INTO meta VALUES ('later', x'01')")
 	f.open()
 	if f.number("SELECT count(*) FROM meta WHERE key = 'later'") != 1 {
-		t.Error("what was changed in the data while it was closed is undone by its last log")
+		t.Error("what was changed in the data while it was closed is undone by its last WAL")
 	}
 	killed := f.o
 	killed.Dir = copyData(t, f.o.Dir) // nothing was written to the WAL yet

@@ -119,7 +119,7 @@ func TestTwoRestores(t *testing.T) {
 }
 
 // TestRestoreBesideAnIndex restores into a folder that has only the index of a
-// log that is gone: no data is in that.
+// WAL that is gone: no data is in that.
 func TestRestoreBesideAnIndex(t *testing.T) {
 	t.Parallel()
 	source := open(t)
@@ -167,7 +167,7 @@ func TestRestoreRefuses(t *testing.T) {
 			write(t, dir, DataName, nil)
 			return good
 		}, engine.DataUnusable, "not overwritten"},
-		"LogThere": {func(t *testing.T, dir string) string {
+		"WALThere": {func(t *testing.T, dir string) string {
 			write(t, dir, DataName+"-wal", nil)
 			return good
 		}, engine.DataUnusable, "not overwritten"},
@@ -190,8 +190,8 @@ func TestRestoreRefuses(t *testing.T) {
 		"Empty":      {func(t *testing.T, dir string) string { return write(t, dir, "x", nil) }, engine.DataUnusable, "empty"},
 		"NoDatabase": {func(t *testing.T, dir string) string { return write(t, dir, "x", make([]byte, 10_000)) }, engine.DataUnusable, "take another copy"},
 		"Truncated":  {func(t *testing.T, dir string) string { return write(t, dir, "x", read(t)[:5*pageSize]) }, engine.DataUnusable, "take another copy"},
-		"WithLog": {func(t *testing.T, dir string) string {
-			write(t, dir, "x-wal", []byte("log"))
+		"WithWAL": {func(t *testing.T, dir string) string {
+			write(t, dir, "x-wal", []byte("wal"))
 			return write(t, dir, "x", read(t))
 		}, engine.DataUnusable, "not a finished copy"},
 		// These copies are intact, but their names mark them as unfinished.
@@ -210,7 +210,7 @@ func TestRestoreRefuses(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := c.Exec("UPDATE queue_state SET fresh = 77 WHERE number = 1"); err != nil {
+			if err := c.Exec("DELETE FROM messages WHERE id = 2"); err != nil {
 				t.Fatal(err)
 			}
 			if err := c.Close(); err != nil {

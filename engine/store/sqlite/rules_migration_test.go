@@ -1,14 +1,11 @@
 package sqlite
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/engine/store/sqlite/internal/sqlitedb"
 )
 
 // Schema 6 moves two queue rules out of the SQS-specific settings.
@@ -36,35 +33,14 @@ func TestRulesMove(t *testing.T) {
 	for title, test := range tests {
 		t.Run(title, func(t *testing.T) {
 			t.Parallel()
-			f := &fixture{t: t, clock: newTestClock()}
-			f.o = Options{Dir: t.TempDir(), Clock: f.clock, Sync: Off}
-			data, err := os.ReadFile(schemaFile(5))
-			if err != nil {
-				t.Fatal(err)
-			}
-			path := filepath.Join(f.o.Dir, DataName)
-			overwrite(t, path, 0, data)
-			c, err := sqlitedb.Open(path)
-			if err != nil {
-				t.Fatal(err)
-			}
 			extra := `"Policy": "\u0000é"`
 			if test.extra != "" {
 				extra += "," + test.extra
 			}
-			s := c.Prepare("test", "UPDATE queues SET settings = json_set(settings, '$.extra', json(?)) WHERE name = 'standard'")
-			if err := s.Run(nil, "{"+extra+"}"); err != nil {
-				t.Fatal(err)
-			}
-			if err := c.Close(); err != nil {
-				t.Fatal(err)
-			}
-			f.open()
-			t.Cleanup(f.finish)
-			q, err := f.FindQueue(t.Context(), name("standard"))
-			if err != nil {
-				t.Fatal(err)
-			}
+			f := makeOld(t, 5)
+			execOn(t, f.o.Dir, "UPDATE queues SET settings = json_set(settings, '$.extra', json('{"+extra+"}')) WHERE name = 'standard'")
+			f.start()
+			q := f.find("standard")
 			want := q.Settings
 			want.ContentDedup = test.contentDedup
 			want.RedriveAllow = test.allow

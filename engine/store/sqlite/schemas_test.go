@@ -16,12 +16,13 @@ import (
 
 	"queues/engine"
 	"queues/engine/internal/codec"
+	"queues/engine/store/sqlite/internal/legacy"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 )
 
-// makeSchemas writes the files of testdata that are missing. Existing files
+// makeSchemas writes the current schema's file of testdata if it is missing. Existing files
 // come from older versions and are never rewritten.
-var makeSchemas = flag.Bool("sqlite.schemas", false, "write the missing database of testdata for each schema version")
+var makeSchemas = flag.Bool("sqlite.schemas", false, "write the missing database of testdata for the current schema")
 
 // schemaFile is the database of a schema version.
 func schemaFile(version int) string {
@@ -51,8 +52,8 @@ var schemaQueues = map[string]struct {
 	"sealed.fifo": {9, "unreadable behind"},
 }
 
-// fill uses every feature of a schema version.
-func fill(f *fixture, version int) {
+// fill uses every feature of the current schema.
+func fill(f *fixture) {
 	create := func(n string, change ...func(*engine.Settings)) *engine.Queue {
 		return f.create(n, append([]func(*engine.Settings){func(s *engine.Settings) {
 			s.Retention = keptForever
@@ -75,7 +76,9 @@ func fill(f *fixture, version int) {
 	send(standard, 0, "again", "held")
 	again := f.expect(standard, 1, time.Hour, "again")
 	f.expect(standard, 1, time.Hour, "held")
-	f.change(standard, 0, again...)
+	if _, err := f.ChangeVisibility(f.t.Context(), engine.ChangeVisibilityParams{Queue: standard.ID, Changes: []engine.Change{{Ref: again[0].Ref}}}); err != nil {
+		f.t.Fatal(err)
+	}
 	zero := time.Duration(0)
 	attributes := engine.NewMessage{Message: engine.Message{
 		Body: "attributes", Sender: "000000000000", Trace: "Root=1-5759e988-bd862e3fe1be46a994272793",
@@ -101,28 +104,20 @@ func fill(f *fixture, version int) {
 	paused := create("paused", func(s *engine.Settings) { s.Delay = 10 * time.Minute })
 	f.sendSlow(paused, "hidden")
 	send(paused, 0, "shown")
-	if version >= 2 {
-		fillFIFO(f)
-	}
-	if version >= 3 {
-		fillDeadLetters(f, create, send)
-	}
-	if version >= 4 {
-		shared := create("shared")
-		f.sendGrouped(shared, "a-1 a-2 b-1")
-		f.expect(shared, 1, time.Hour, "a-1")
-		f.expect(shared, 1, 0, "a-2")
-		send(shared, 0, "plain")
-	}
-	if version >= 8 {
-		counted := create("counted")
-		send(counted, 0, "first")
-		f.clock.advance(time.Minute)
-		send(counted, 0, "second")
-	}
-	if version >= 9 {
-		fillSealed(f, create("sealed"))
-	}
+	fillFIFO(f)
+	fillDeadLetters(f, create, send)
+
+	shared := create("shared")
+	f.sendGrouped(shared, "a-1 a-2 b-1")
+	f.expect(shared, 1, time.Hour, "a-1")
+	f.expect(shared, 1, 0, "a-2")
+	send(shared, 0, "plain")
+
+	counted := create("counted")
+	send(counted, 0, "first")
+	f.clock.advance(time.Minute)
+	send(counted, 0, "second")
+	fillSealed(f, create("sealed"))
 }
 
 func fillSealed(f *fixture, sealed *engine.Queue) {
@@ -152,14 +147,11 @@ func fillFIFO(f *fixture) {
 		p.Settings.MaxMessageBytes = 1 << 20
 	}
 	line := f.createFIFO("line.fifo", keep)
-	for _, word := range strings.Fields("a-1 a-2 b-1 c-1 c-2 d-1") {
-		f.sendOnce(line, word, word)
-	}
+	f.sendGrouped(line, "a-1 a-2 b-1 c-1 c-2 d-1")
 	f.receiveAttempt(line, "attempt", 2)
 	f.expect(line, 1, time.Hour, "b-1")
 	slow := f.createFIFO("slow.fifo", keep, func(p *engine.CreateQueueParams) { p.Settings.Delay = 10 * time.Minute })
-	f.sendOnce(slow, "a-1", "1")
-	f.sendOnce(slow, "b-1", "2")
+	f.sendGrouped(slow, "a-1 b-1")
 }
 
 func fillDeadLetters(f *fixture, create func(string, ...func(*engine.Settings)) *engine.Queue, send func(*engine.Queue, time.Duration, ...string)) {
@@ -170,8 +162,8 @@ func fillDeadLetters(f *fixture, create func(string, ...func(*engine.Settings)) 
 	f.expect(source, 2, 0, "dead-1 dead-2")
 	f.expect(source, 2, 0, "")
 	send(source, 0, "stays")
-	f.startMove(letters, "target", 0)
-	if _, err := f.CancelMove(f.t.Context(), engine.CancelMoveParams{Source: letters.ID, Task: f.moves(letters)[0].ID}); err != nil {
+	cancelled := f.startMove(letters, "target", 0)
+	if _, err := f.CancelMove(f.t.Context(), engine.CancelMoveParams{Source: letters.ID, Task: cancelled.ID}); err != nil {
 		f.t.Fatal(err)
 	}
 	f.step()
@@ -179,57 +171,16 @@ func fillDeadLetters(f *fixture, create func(string, ...func(*engine.Settings)) 
 	f.startMove(letters, "target", 1)
 }
 
-// makeSchema writes the database of a schema version. For an older version, the
-// current code writes that version's features, which are then copied into its
-// tables.
-func makeSchema(t *testing.T, version, newest int) {
+// makeSchema writes the database of the current schema.
+func makeSchema(t *testing.T) {
 	t.Helper()
 	f := &fixture{t: t, clock: newTestClock()}
 	f.o = Options{Dir: t.TempDir(), Clock: f.clock, Sync: Off}
 	f.open()
-	fill(f, version)
+	fill(f)
 	f.finish()
-	if version < newest {
-		old := makeOld(t, version)
-		c, err := sqlitedb.Open(filepath.Join(old.o.Dir, DataName))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := errors.Join(c.Exec("ATTACH '"+filepath.Join(f.o.Dir, DataName)+"' AS new; BEGIN"), transplant(c), c.Exec("COMMIT"), c.Close()); err != nil {
-			t.Fatal(err)
-		}
-		f = old
-	}
-	c, err := sqlitedb.Open(filepath.Join(f.o.Dir, DataName))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := errors.Join(c.Exec("VACUUM; PRAGMA wal_checkpoint(TRUNCATE)"), c.Close()); err != nil {
-		t.Fatal(err)
-	}
-	data, err := os.ReadFile(filepath.Join(f.o.Dir, DataName))
-	if err != nil {
-		t.Fatal(err)
-	}
-	overwrite(t, schemaFile(version), 0, data)
-}
-
-// transplant copies what the tables of both databases have in common.
-func transplant(c *sqlitedb.Conn) error {
-	var tables []string
-	err := c.Query("SELECT name FROM main.sqlite_schema WHERE type = 'table'", func(r sqlitedb.Row) error {
-		tables = append(tables, r.Text(0))
-		return nil
-	})
-	for _, table := range tables {
-		columns := ""
-		err = errors.Join(err, c.Query("SELECT group_concat(name) FROM pragma_table_info('"+table+"')", func(r sqlitedb.Row) error {
-			columns = r.Text(0)
-			return nil
-		}))
-		err = errors.Join(err, c.Exec("DELETE FROM main."+table+"; INSERT INTO main."+table+" ("+columns+") SELECT "+columns+" FROM new."+table))
-	}
-	return err
+	execOn(t, f.o.Dir, "VACUUM; PRAGMA wal_checkpoint(TRUNCATE)")
+	overwrite(t, schemaFile(SchemaVersion()), 0, readFile(t, f.dataFile()))
 }
 
 // TestOldSchemas opens data of older versions. It must migrate intact, and
@@ -240,30 +191,37 @@ func TestOldSchemas(t *testing.T) {
 	for version := 1; version <= newest; version++ {
 		t.Run(fmt.Sprint(version), func(t *testing.T) {
 			t.Parallel()
-			data, err := os.ReadFile(schemaFile(version))
-			if *makeSchemas && errors.Is(err, os.ErrNotExist) {
-				makeSchema(t, version, newest)
-				data, err = os.ReadFile(schemaFile(version))
-			}
-			if err != nil {
+			_, err := os.Stat(schemaFile(version))
+			if err != nil && *makeSchemas && version == newest {
+				makeSchema(t)
+			} else if err != nil {
 				t.Fatalf("%v: write it with go test ./engine/store/sqlite -run TestOldSchemas -sqlite.schemas, once, and keep it", err)
 			}
-			wantOldSchema(t, version, data)
+			wantOldSchema(t, version)
 		})
 	}
 }
 
-func wantOldSchema(t *testing.T, version int, data []byte) {
+// inFlightSQL returns a query for the messages in flight: the name of the queue, and the
+// parts of a reference.
+func inFlightSQL(version int) string {
+	if version <= legacy.LastVersion {
+		return `SELECT q.name, q.number, d.queue, d.id, d.stamp FROM deliveries AS d
+			JOIN queue_state AS s ON s.epoch = d.queue JOIN queues AS q ON q.number = s.number WHERE d.state = 2`
+	}
+	return `SELECT q.name, q.number, d.epoch, d.id, d.stamp FROM deliveries AS d
+		JOIN states AS s ON s.epoch = d.epoch JOIN queues AS q ON q.number = s.queue WHERE d.place = 2`
+}
+
+func wantOldSchema(t *testing.T, version int) {
 	t.Helper()
-	f := &fixture{t: t, clock: newTestClock()}
-	f.o = Options{Dir: t.TempDir(), Clock: f.clock, Sync: Off}
-	overwrite(t, filepath.Join(f.o.Dir, DataName), 0, data)
+	f := makeOld(t, version)
 	if err := Check(t.Context(), f.o.Dir); err != nil {
 		t.Errorf("Check of the old data: %v", err)
 	}
 	secret := make([]byte, 0)
 	handles := make(map[string][]engine.Ref) // by queue
-	c, err := sqlitedb.OpenAs(sqlitedb.ToReadAlone, filepath.Join(f.o.Dir, DataName))
+	c, err := sqlitedb.OpenAs(sqlitedb.ToReadAlone, f.dataFile())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -274,7 +232,7 @@ func wantOldSchema(t *testing.T, version int, data []byte) {
 		secret = slices.Clone(r.Blob(0))
 		return nil
 	}),
-		c.Query("SELECT q.name, q.number, d.queue, d.id, d.stamp FROM deliveries AS d JOIN queue_state AS s ON s.epoch = d.queue JOIN queues AS q ON q.number = s.number WHERE d.state = 2",
+		c.Query(inFlightSQL(version),
 			func(r sqlitedb.Row) error {
 				handles[r.Text(0)] = append(handles[r.Text(0)], codec.Ref{Queue: r.Int(1), Epoch: r.Int(2), Message: r.Int(3), Stamp: r.Int(4)}.Encode())
 				return nil
@@ -309,10 +267,7 @@ func wantOldSchema(t *testing.T, version int, data []byte) {
 // given handles where there are any.
 func wantQueue(f *fixture, n, want string, handles []engine.Ref) {
 	f.t.Helper()
-	q, err := f.FindQueue(context.Background(), name(n))
-	if err != nil {
-		f.t.Fatalf("%s: %v", n, err)
-	}
+	q := f.find(n)
 	// Of a FIFO queue only what is locked comes first.
 	outcomes, err := f.ChangeVisibility(context.Background(), engine.ChangeVisibilityParams{Queue: q.ID, Changes: changes(handles)})
 	if err != nil || slices.ContainsFunc(outcomes, func(err error) bool { return err != nil }) {
@@ -331,7 +286,10 @@ func wantQueue(f *fixture, n, want string, handles []engine.Ref) {
 				f.t.Errorf("%s: the message came as %+v", n, d.Message)
 			}
 			if d.Body == "large" {
-				f.wantPieces(d.Large)
+				// Versions have used different words before the number.
+				if got, err := f.Chunk(context.Background(), d.Large.ID, 0); err != nil || !strings.HasSuffix(string(got), " 0") {
+					f.t.Errorf("%s: the large body is %q, %v", n, got, err)
+				}
 			}
 			if strings.HasPrefix(d.Body, "dead") && (d.Source.Name != "source" || d.Receives != 2) {
 				f.t.Errorf("%s: the dead letter %s is of %q, received %d times", n, d.Body, d.Source.Name, d.Receives)
@@ -363,13 +321,13 @@ func changes(refs []engine.Ref) (all []engine.Change) {
 func wantOldTotals(f *fixture, version int) {
 	f.t.Helper()
 	if version >= 8 {
-		s := f.stats(f.registry.find(name("counted")))
+		s := f.stats(f.find("counted"))
 		if s.Totals.Sent != 2 || len(s.Minutes) != 2 || s.Minutes[0].Visible != 1 {
 			f.t.Errorf("got %+v, want one send in each of two minutes", s)
 		}
 		return
 	}
-	q := f.registry.find(name("purged"))
+	q := f.find("purged")
 	f.receive(q, 1)
 	if s := f.stats(q); s.Totals != (engine.Totals{Received: 1}) || len(s.Minutes) != 1 || s.Minutes[0].Before.Visible != 1 {
 		f.t.Errorf("got %+v, want one receive of a message that was there before", s)

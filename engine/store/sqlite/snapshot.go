@@ -6,165 +6,204 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/store"
+	"queues/engine/store/internal/rules"
+	"queues/engine/store/internal/snapshot"
 	"queues/engine/store/sqlite/internal/sqlitedb"
+	"queues/engine/store/transfer"
 )
 
-// The bounds of one snapshot.
-const (
-	MaxSnapshotBytes = 128 << 20
-	maxSnapshotRows  = 1_000_000
-)
+// MaxSnapshotBytes bounds the rows of one snapshot.
+const MaxSnapshotBytes = snapshot.MaxBytes
 
 // ErrSnapshotSize is the error of a state that is too large for a snapshot.
-var ErrSnapshotSize = errors.New("a snapshot holds at most 128 MiB and a million rows")
+var ErrSnapshotSize = snapshot.ErrSize
+
+// wipeSQL empties all tables but meta and counters.
+const wipeSQL = `DELETE FROM queues; DELETE FROM states; DELETE FROM messages; DELETE FROM deliveries; DELETE FROM groups;
+	DELETE FROM memos; DELETE FROM sweeps; DELETE FROM minutes; DELETE FROM move_tasks; DELETE FROM garbage;
+	DELETE FROM uploads; DELETE FROM chunks; DELETE FROM records; DELETE FROM deleted_names`
+
+var forgetDeletedName = newStatement("name.forget", `DELETE FROM deleted_names WHERE account = ? AND region = ? AND name = ?`)
 
 // Snapshot is the state of a store at one moment, in memory, for the test bench. It lacks
-// the store's secret, purged messages, uploads and the figures of single minutes.
+// the store's secret, purged messages, uploads and the statistics of single minutes.
 type Snapshot struct {
 	Saved            time.Time
 	Queues, Messages int64
 	// Records are apart from the rows, because only their features know what is secret.
 	Records []engine.Record
 
-	nextID int64
-	rows   []byte
+	rows *snapshot.Rows
+}
+
+func newSnapshot(rows *snapshot.Rows, records []engine.Record) *Snapshot {
+	return &Snapshot{Saved: rows.Saved.UTC(), Queues: rows.Queues, Messages: rows.Messages, Records: records, rows: rows}
 }
 
 // Bytes returns about how much memory the snapshot takes.
 func (s *Snapshot) Bytes() int {
-	n := len(s.rows)
+	n := len(s.rows.Packed)
 	for _, r := range s.Records {
 		n += len(r.Value)
 	}
 	return n
 }
 
-// solo runs a request in a transaction that no other request shares.
-func (s *Store) solo(ctx context.Context, name string, run func(*tx) error) error {
-	if err := s.enter(ctx); err != nil {
-		return err
+// Snapshot saves the state, or returns [ErrSnapshotSize]. Writes wait meanwhile.
+func (s *Store) Snapshot(ctx context.Context) (*Snapshot, error) {
+	if err := s.Enter(ctx); err != nil {
+		return nil, err
 	}
-	defer s.calls.Done()
-	w := s.writer
-	r := &request{name: name, run: run}
-	w.turn.Lock()
-	defer w.turn.Unlock()
-	r.Begin()
-	w.work([]*request{r})
-	w.inbox.Nudge()
-	return r.Err()
+	defer s.Leave()
+	var snap *Snapshot
+	err := s.writer.update(true, func(t *tx) (err error) {
+		snap, err = t.save()
+		if err != nil && !errors.Is(err, ErrSnapshotSize) { // that is no failure of the store
+			return &storageError{point: "snapshot", err: err}
+		}
+		return t.Commit(&store.Changes{Calls: 1})
+	})
+	if err == nil && snap == nil {
+		return nil, ErrSnapshotSize
+	}
+	return snap, err
 }
 
-// Snapshot saves the state. Writes wait meanwhile.
-func (s *Store) Snapshot(ctx context.Context) (snap *Snapshot, err error) {
-	err = s.solo(ctx, "a snapshot", func(t *tx) error {
-		snap = &Snapshot{Saved: fromMS(t.now), Queues: int64(len(t.w.byID)), nextID: t.w.nextID}
-		var bytes int64
-		for _, q := range t.w.byID {
-			snap.Messages += q.rows()
-			bytes += q.bytes
-		}
-		if bytes > MaxSnapshotBytes {
-			return ErrSnapshotSize
-		}
-		snap.rows = make([]byte, 0, bytes+32*snap.Messages+512*snap.Queues)
-		if err := snap.dump(t.w.conn); err != nil {
-			return err
-		}
-		return (&export{conn: t.w.conn}).Records(func(r engine.Record) error {
-			snap.Records = append(snap.Records, r)
-			return nil
-		})
-	})
-	return snap, err
+func (t *tx) save() (*Snapshot, error) {
+	source, err := sourceOf(t.w.conn)
+	if err != nil {
+		return nil, err
+	}
+	var records []engine.Record
+	rows, err := snapshot.Save(source, t.w.now(), func(r transfer.Record) { records = append(records, r.Record) })
+	if err != nil {
+		return nil, err
+	}
+	return newSnapshot(rows, records), nil
 }
 
 // Replace makes a snapshot the whole state, in one transaction. All its times move by its
 // age. Every queue gets a new epoch, so earlier references are as after a purge. The
 // caller must prompt the background work, and refresh what it has cached of records.
 func (s *Store) Replace(ctx context.Context, snap *Snapshot) error {
-	return s.solo(ctx, "the restore of a snapshot", func(t *tx) error {
-		if err := t.room(); err != nil {
+	return s.Store.Replace(ctx, func() (catalog store.CatalogUpdate, err error) {
+		err = s.writer.update(true, func(t *tx) (err error) {
+			catalog, err = t.replace(snap)
 			return err
-		}
-		if err := t.begin(); err != nil {
-			return err
-		}
-		if err := t.replace(snap); err != nil {
-			return t.fail("replace", err)
-		}
-		return nil
+		})
+		return catalog, err
 	})
 }
 
-func (t *tx) replace(snap *Snapshot) error {
-	w := t.w
-	if w.inserts == nil {
-		w.inserts = prepareInserts(w.conn)
+// replace commits, and returns the new catalog.
+func (t *tx) replace(snap *Snapshot) (none store.CatalogUpdate, err error) {
+	if _, err := t.Room(); err != nil {
+		return none, err
 	}
-	l := loader{shift: t.now - toMS(snap.Saved), next: &w.nextNumber, live: w.byID}
-	if err := l.load(w.conn, w.inserts, snap.rows); err != nil {
-		return err
+	target, err := t.wipe()
+	if err != nil {
+		return none, err
 	}
-	for _, r := range snap.Records {
-		if _, err := t.storeRecord(r); err != nil {
-			return err
-		}
+	source := snap.rows.Restore(target, snap.Records)
+	if err := t.load(source); err != nil {
+		return none, err
 	}
-	t.writes++
-	t.movedBytes += int64(len(snap.rows))
-	w.nextID = max(w.nextID, snap.nextID)
+	t.lastNumber = source.LastNumber
 
-	// The queues are read aside, so that a failure leaves memory as it was.
-	aside := &writer{
-		store: w.store, conn: w.conn,
-		byID: map[engine.QueueID]*queue{}, byName: map[engine.QueueName]*queue{}, accountBytes: map[string]int64{},
+	// Memory changes only after the commit, and nothing can fail then.
+	catalog, err := t.Catalog(0)
+	if err != nil {
+		return none, err
 	}
-	names := newRegistry()
-	t.publish = append(t.publish, func() { w.adopt(aside, names) })
-	return aside.loadQueues(names)
+	catalog.Revision = source.LastNumber
+	var restored sizes
+	if _, err := restored.load(t.w.conn); err != nil {
+		return none, &storageError{point: "sizes", err: err}
+	}
+	if err := t.Commit(&store.Changes{Calls: 1}); err != nil {
+		return none, err
+	}
+	t.w.sizes = restored
+	return catalog, nil
 }
 
-// adopt replaces the queues in memory, and wakes all who wait for one.
-func (w *writer) adopt(from *writer, names *registry) {
-	var reports []engine.Report
-	for id, old := range w.byID {
-		q := from.byID[id]
-		// One receive is enough: it wakes the next, and learns what falls due.
-		reports = append(reports, engine.Report{Queue: id, Ready: 1, Deleted: q == nil || q.snapshot.Name != old.snapshot.Name})
+// wipe deletes everything, and returns what a restore must know of it.
+func (t *tx) wipe() (none snapshot.Target, err error) {
+	w := t.w
+	numbers := map[engine.QueueID]rules.Number{}
+	for _, e := range w.store.Registry().All() {
+		stored, err := t.state(e.Number)
+		if err != nil {
+			return none, err
+		}
+		numbers[e.ID] = e.Number
+		w.retire(stored.State)
 	}
-	w.byID = from.byID
-	w.byName = from.byName
-	w.accountBytes = from.accountBytes
-	w.agenda = from.agenda
-	w.nextForget = 0
-	w.store.registry.replace(names)
-	w.store.revisions.start(w.revision, w.latest)
-	w.store.revisions.publish(w.revision, w.latest, nil)
-	if report := w.store.o.Report; report != nil {
-		report(reports)
+	if err := w.beforeStatement("wipe"); err != nil {
+		return none, err
+	}
+	if err := w.conn.Exec(wipeSQL); err != nil {
+		return none, &storageError{point: "wipe", err: err}
+	}
+	return snapshot.Target{Now: w.now(), LastNumber: t.lastNumber, LastID: w.retiredID, Numbers: numbers}, nil
+}
+
+// retire notes the last state of a queue that a snapshot may bring back.
+func (w *writer) retire(last *rules.State) {
+	if last != nil {
+		w.retiredID = max(w.retiredID, last.LastID)
 	}
 }
 
 // EndCooldowns lets the chosen queues be created and purged again at once.
 func (s *Store) EndCooldowns(ctx context.Context, chosen func(engine.QueueName) bool) error {
-	return s.solo(ctx, "the end of cooldowns", func(t *tx) error {
-		var names []engine.QueueName
-		err := t.w.conn.Query(exportNamesSQL, func(r sqlitedb.Row) error {
-			names = append(names, engine.QueueName{Namespace: engine.Namespace{Account: r.Text(0), Region: r.Text(1)}, Name: r.Text(2)})
-			return nil
+	return s.Rewrite(ctx, func() error {
+		return s.writer.update(true, func(t *tx) error {
+			if err := t.forgetDeletions(chosen); err != nil {
+				return err
+			}
+			if err := t.forgetPurges(chosen); err != nil {
+				return err
+			}
+			return t.Commit(&store.Changes{Calls: 1})
 		})
-		for _, name := range names {
-			if err == nil && chosen(name) {
-				err = t.run(t.w.forgetName, nil, name.Account, name.Region, name.Name)
-			}
-		}
-		for name, q := range t.w.byName {
-			if err == nil && q.purged > 0 && chosen(name) {
-				err = t.run(t.w.purgeQueue, nil, q.number, nil)
-				t.publish = append(t.publish, func() { q.purged = 0 })
-			}
-		}
-		return err
 	})
+}
+
+func (t *tx) forgetDeletions(chosen func(engine.QueueName) bool) error {
+	var names []engine.QueueName
+	err := t.w.conn.Query(exportNamesSQL, func(r sqlitedb.Row) error {
+		if name := scanName(r); chosen(name) {
+			names = append(names, name)
+		}
+		return nil
+	})
+	if err != nil {
+		return &storageError{point: "names", err: err}
+	}
+	for _, name := range names {
+		if err := t.session.exec(forgetDeletedName, name.Account, name.Region, name.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *tx) forgetPurges(chosen func(engine.QueueName) bool) error {
+	for _, e := range t.w.store.Registry().All() {
+		if !chosen(e.Name) {
+			continue
+		}
+		stored, err := t.state(e.Number)
+		if err != nil {
+			return err
+		}
+		if state := stored.State; state != nil && state.Purged != 0 {
+			state.Purged = 0
+			state.Version++
+			t.putState(e.Number, state)
+		}
+	}
+	return nil
 }

@@ -9,6 +9,8 @@ import (
 	"io"
 
 	"queues/engine"
+	"queues/engine/store/internal/rules"
+	"queues/engine/store/internal/snapshot"
 	"queues/engine/store/sqlite/internal/datafile"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 )
@@ -18,39 +20,26 @@ import (
 const (
 	snapshotMagic   = "queues snapshot 1\n"
 	maxSnapshotHead = 2 << 20
+	// lastSave, in the year 6429, leaves room for deadlines before the year 10000.
+	lastSave = 1 << 47
 )
 
 type snapshotHead struct {
-	Schema        int
-	Saved, NextID int64
-	Records       []engine.Record
-}
-
-// foreignRules find values that no damage would cause, but that an author could choose.
-var foreignRules = []rule{
-	{"a number out of range", `SELECT 'number ' || n FROM (SELECT id AS n FROM messages
-		UNION ALL SELECT number FROM groups UNION ALL SELECT number FROM fair_groups UNION ALL SELECT grp FROM messages
-		UNION ALL SELECT cut FROM queue_state WHERE number > 0 AND cut <> 0)
-		WHERE n < 1 OR n >= (SELECT cursor FROM queue_state WHERE number = 0)`},
-	{"a message that cannot be", `SELECT 'message ' || id FROM messages WHERE fresh NOT IN (0, 1) OR ` + sizeColumn + ` > 2 << 20
-		OR large > 2 << 30`},
-	{"a count out of range", `SELECT 'count ' || n FROM (SELECT receives AS n FROM deliveries UNION ALL SELECT prior FROM moved
-		UNION ALL SELECT iif(turn < 0, -turn, turn) FROM groups
-		UNION ALL SELECT rate FROM moves UNION ALL SELECT moved FROM moves) WHERE n NOT BETWEEN 0 AND 1 << 40`},
-	{"a body that no message has", `SELECT 'body ' || hex(id) FROM bodies WHERE coalesce(queue, due) IS NOT NULL`},
-	{"a piece that cannot be", `SELECT 'body ' || hex(body) FROM pieces WHERE octet_length(data) > 2 << 20`},
-	{"a group in line without a turn", `SELECT 'group ' || number FROM groups WHERE state = 1 AND turn = 0`},
+	Schema  int
+	Saved   rules.Time
+	Records []engine.Record
 }
 
 // Encode writes the snapshot with all its records. It adds no checksum.
 func (s *Snapshot) Encode(w io.Writer) error {
-	head, err := json.Marshal(snapshotHead{Schema: SchemaVersion(), Saved: toMS(s.Saved), NextID: s.nextID, Records: s.Records})
+	head, err := json.Marshal(snapshotHead{Schema: SchemaVersion(), Saved: s.rows.Saved, Records: s.Records})
 	if err != nil {
 		return err
 	}
-	if _, err = fmt.Fprintf(w, "%s%s\n", snapshotMagic, head); err == nil {
-		_, err = w.Write(s.rows)
+	if _, err := fmt.Fprintf(w, "%s%s\n", snapshotMagic, head); err != nil {
+		return err
 	}
+	_, err = w.Write(s.rows.Packed)
 	return err
 }
 
@@ -58,54 +47,64 @@ func (s *Snapshot) Encode(w io.Writer) error {
 // a scratch database and checks that as [Check] does. The caller judges each queue's name
 // and settings with accept, and must judge the records.
 func DecodeSnapshot(ctx context.Context, r io.Reader, accept func(*engine.Queue) error) (*Snapshot, error) {
+	head, packed, err := readSnapshotFile(r)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := snapshot.Load(packed, head.Saved)
+	if err != nil {
+		return nil, err
+	}
+	scratch, err := datafile.OpenScratch(int64(head.Schema))
+	if err != nil {
+		return nil, err
+	}
+	if err := errors.Join(prove(ctx, scratch, rows, accept), scratch.Close()); err != nil {
+		return nil, err
+	}
+	return newSnapshot(rows, head.Records), nil
+}
+
+func readSnapshotFile(r io.Reader) (head snapshotHead, packed []byte, err error) {
 	magic := make([]byte, len(snapshotMagic))
 	if _, err := io.ReadFull(r, magic); err != nil || string(magic) != snapshotMagic {
-		return nil, errors.New("it does not begin like a snapshot")
+		return head, nil, errors.New("it does not begin like a snapshot")
 	}
 	const most = MaxSnapshotBytes + maxSnapshotHead
 	data, err := io.ReadAll(io.LimitReader(r, most))
 	if err != nil {
-		return nil, err
+		return head, nil, err
 	}
-	var h snapshotHead
-	head, rows, _ := bytes.Cut(data, []byte("\n"))
+	line, packed, _ := bytes.Cut(data, []byte("\n"))
 	switch {
 	case len(data) == most:
-		return nil, ErrSnapshotSize
-	case len(head) > maxSnapshotHead || json.Unmarshal(head, &h) != nil || h.Saved < 1 || h.Saved >= lastTime || h.NextID < 1 || h.NextID > 1<<60:
-		return nil, errors.New("its head cannot be read")
-	case h.Schema != SchemaVersion():
-		return nil, fmt.Errorf("it has schema %d and this server has %d: use the version that saved it", h.Schema, SchemaVersion())
+		return head, nil, ErrSnapshotSize
+	case len(line) > maxSnapshotHead || json.Unmarshal(line, &head) != nil || head.Saved < 1 || head.Saved >= lastSave:
+		return head, nil, errors.New("its head cannot be read")
+	case head.Schema != SchemaVersion():
+		return head, nil, fmt.Errorf("it has schema %d and this server has %d: use the version that saved it", head.Schema, SchemaVersion())
 	}
-	c, err := datafile.OpenScratch(int64(h.Schema))
-	if err != nil {
-		return nil, err
-	}
-	s := &Snapshot{Saved: fromMS(h.Saved), Records: h.Records, nextID: h.NextID, rows: rows}
-	return s, errors.Join(s.prove(ctx, c, accept), c.Close())
+	return head, packed, nil
 }
 
-func (s *Snapshot) prove(ctx context.Context, c *sqlitedb.Conn, accept func(*engine.Queue) error) (err error) {
-	l := loader{next: new(int64(1))}
-	if err := l.load(c, prepareInserts(c), s.rows); err != nil {
+// prove restores rows into an empty database, and checks it. It never commits.
+func prove(ctx context.Context, scratch *sqlitedb.Conn, rows *snapshot.Rows, accept func(*engine.Queue) error) error {
+	s := newSession(scratch)
+	s.before = func(string) error { return ctx.Err() }
+	if err := s.exec(beginTx); err != nil {
 		return err
 	}
-	const stateSQL = `INSERT INTO queue_state (number, epoch, cursor, cut, fresh, delayed, in_flight, again, late) VALUES (0, ?, ?, ?, 0, 0, 0, 0, 0)`
-	if err := c.Query(stateSQL, nil, *l.next, s.nextID, toMS(s.Saved)); err != nil {
+	if err := (rowWriter{s}).load(rows.Restore(snapshot.Target{Now: rows.Saved}, nil)); err != nil {
 		return err
 	}
-	if err := errors.Join(checkRules(ctx, c, foreignRules), rowRules().All(ctx, c, true)); err != nil {
+	if err := rowRules().All(ctx, scratch, true); err != nil {
 		return err
 	}
-	if s.Messages, err = c.Int(`SELECT count(*) FROM messages`); err != nil {
-		return err
-	}
-	return c.Query(`SELECT `+queueColumns+` FROM queues`, func(r sqlitedb.Row) error {
-		q, err := readQueue(r)
+	return scratch.Query(readQueues.text, func(r sqlitedb.Row) error {
+		e, err := scanQueue(r)
 		if err != nil {
 			return err
 		}
-		s.Queues++
-		return accept(q)
+		return accept(e.Queue)
 	})
 }

@@ -2,15 +2,22 @@ package sqlite
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
-	"slices"
+	"fmt"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"queues/engine"
+	"queues/engine/store/internal/rules"
+	"queues/engine/store/internal/snapshot"
 	"queues/engine/store/sqlite/internal/sqlitedb"
+	"queues/engine/store/transfer"
 )
 
 func (f *fixture) save() *Snapshot {
@@ -29,39 +36,180 @@ func (f *fixture) replace(snap *Snapshot) {
 	}
 }
 
-func (f *fixture) snapshotFile() []byte {
+func fileOf(t testing.TB, snap *Snapshot) []byte {
 	var file bytes.Buffer
-	if err := f.save().Encode(&file); err != nil {
-		f.t.Fatal(err)
+	if err := snap.Encode(&file); err != nil {
+		t.Fatal(err)
 	}
 	return file.Bytes()
 }
 
 func anyQueue(*engine.Queue) error { return nil }
 
-func TestSnapshotHasEveryColumn(t *testing.T) {
-	known := []string{"queue_state.revision"}
-	for _, table := range savedTables {
-		list, _ := table.split()
-		for column := range strings.SplitSeq(list, ", ") {
-			known = append(known, table.name+"."+column)
-		}
-	}
-	err := open(t).solo(t.Context(), "a test", func(x *tx) error {
-		return x.w.conn.Query(`SELECT t.name || '.' || c.name FROM sqlite_schema AS t, pragma_table_info(t.name) AS c
-			WHERE t.type = 'table' AND t.name NOT IN ('meta', 'garbage', 'minutes', 'records')`, func(r sqlitedb.Row) error {
-			if !slices.Contains(known, r.Text(0)) {
-				t.Errorf("savedTables lacks %s", r.Text(0))
-			}
-			return nil
-		})
+// varied is a store with every kind of row, and of time in a row.
+type varied struct {
+	*fixture
+	plain, dead, fifo *engine.Queue
+	body              *engine.LargeBody
+}
+
+func openVaried(t testing.TB) varied {
+	f := open(t)
+	v := varied{fixture: f, dead: f.create("dead"), fifo: f.createFIFO("q.fifo", func(p *engine.CreateQueueParams) {
+		p.Tags = map[string]string{engine.TagDedupWindow: "1h"}
+	})}
+	v.plain = f.create("q", redriveTo("dead", 1), func(s *engine.Settings) {
+		now := f.clock.Now()
+		s.Dismissed = engine.Dismissed{DeadLetters: now, NobodyReceives: now}
+		s.Removals = []engine.Removal{{Group: "g", LastReceived: now}}
 	})
+	_, err := f.PutRecord(t.Context(), engine.Record{Kind: "kind", Key: "key", Value: []byte("value")})
+	err = errors.Join(err, f.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: v.plain.ID}))
+	if err := errors.Join(err, f.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: f.create("gone").ID})); err != nil {
+		t.Fatal(err)
+	}
+	f.sendOnce(v.fifo, "a-1", "early")
+	f.send(v.plain, 2)
+	f.touch(v.plain, 2)
+	f.clock.advance(22 * time.Minute)
+	f.touch(v.plain, 2) // they become dead letters
+	f.touch(v.dead, 1)
+	f.hold(v.dead, 1, time.Hour)
+	f.startMove(v.dead, "", 1)
+	f.receiveAttempt(v.fifo, "attempt", 1)
+	f.sendAll(v.plain, engine.Message{Body: "parked", Key: 7}, engine.Message{Body: "\x00\xff", Group: "g"})
+	f.without(v.plain, 1, 7)
+	v.body = f.upload(v.plain, 2)
+	f.sendAll(v.plain, engine.Message{Large: v.body})
+	f.upload(v.plain, 1)
+	return v
+}
+
+// rowsAsJSON returns a line for each row of the store.
+func rowsAsJSON(f *fixture) (lines []string) {
+	f.writer.mu.Lock()
+	defer f.writer.mu.Unlock()
+	source, err := sourceOf(f.writer.conn)
+	err = errors.Join(err, source.Rows(func(row transfer.Row) error {
+		text, err := json.Marshal(row)
+		lines = append(lines, fmt.Sprintf("%T %s", row, text))
+		return err
+	}))
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	return lines
+}
+
+func TestSnapshotFileRestoresAtAnotherTime(t *testing.T) {
+	t.Parallel()
+	v := openVaried(t)
+	snap, err := DecodeSnapshot(t.Context(), bytes.NewReader(fileOf(t, v.save())), anyQueue)
 	if err != nil {
 		t.Fatal(err)
+	}
+	const decade = 3653*24*time.Hour + 3*time.Minute
+	for _, age := range []time.Duration{0, decade, -decade} {
+		f := open(t)
+		f.clock.set(v.clock.Now().Add(age))
+		f.replace(snap)
+		f.checkRows()
+		ofTheSave := regexp.MustCompile(`\b177\d{10}\b|"2026-`)
+		for _, row := range rowsAsJSON(f) {
+			if age != 0 && ofTheSave.MatchString(row) {
+				t.Errorf("a time has not moved: %s", row)
+			}
+		}
+		moved := cmp.Comparer(func(a, b time.Time) bool { return a.IsZero() && b.IsZero() || a.Sub(b).Abs() == age.Abs() })
+		for _, q := range []*engine.Queue{v.plain, v.dead, v.fifo} {
+			if diff := cmp.Diff(v.peekAll(q), f.peekAll(q), moved); diff != "" {
+				t.Errorf("%s after %v (-want +got):\n%s", q.Name.Name, age, diff)
+			}
+		}
+		f.wantChunks(v.body)
+		if chunks := f.rows("chunks"); chunks != 2 {
+			t.Errorf("got %d chunks, want 2: none of an upload", chunks)
+		}
+		if len(f.receiveAttempt(v.fifo, "attempt", 1)) != 1 {
+			t.Errorf("after %v the attempt is forgotten", age)
+		}
+		f.clock.advance(38*time.Minute - time.Millisecond)
+		within := f.sendOnce(v.fifo, "a-2", "early")
+		f.clock.advance(time.Millisecond)
+		after := f.sendOnce(v.fifo, "a-3", "early")
+		if !within.Duplicate || after.Duplicate {
+			t.Errorf("after %v: got %+v within the deduplication window and %+v after it", age, within, after)
+		}
+	}
+}
+
+func TestRestoreEmptiesEveryTable(t *testing.T) {
+	t.Parallel()
+	v := openVaried(t)
+	v.replace(open(t).save())
+	var tables []string
+	v.writer.mu.Lock()
+	err := v.writer.conn.Query(`SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT IN ('meta', 'counters')`, func(r sqlitedb.Row) error {
+		tables = append(tables, r.Text(0))
+		return nil
+	})
+	v.writer.mu.Unlock()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, table := range tables {
+		if !strings.Contains(wipeSQL, "FROM "+table) || v.rows(table) != 0 {
+			t.Errorf("a restore leaves %s", table)
+		}
+	}
+	if _, err := v.FindQueue(t.Context(), v.plain.Name); engine.ErrorCode(err) != engine.QueueNotFound {
+		t.Errorf("got %v, want QueueNotFound", err)
+	}
+}
+
+func TestRestoreUsesNoSequenceNumberTwice(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	empty := f.save()
+	q := f.create("q")
+	snap := f.save()
+	for what, between := range map[string]func(){
+		"nothing":         func() {},
+		"another restore": func() { f.replace(empty) },
+		"a deletion": func() {
+			if err := f.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: q.ID}); err != nil {
+				t.Fatal(err)
+			}
+		},
+	} {
+		used := f.sendGrouped(q, "a")[0].Sequence
+		between()
+		f.replace(snap)
+		if got := f.sendGrouped(q, "b")[0].Sequence; got <= used {
+			t.Errorf("after %s: got %d, want more than %d", what, got, used)
+		}
+	}
+}
+
+func TestRestoreSetsTheSizeOfAnAccount(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	full := f.create("full")
+	other := f.create("other")
+	without := f.save()
+	f.sendAll(full, engine.Message{Body: strings.Repeat("x", 2000)})
+	with := f.save()
+	for _, snap := range []*Snapshot{without, with} {
+		f.replace(snap)
+		_, err := f.Send(t.Context(), engine.SendParams{Queue: other.ID, Messages: messages(1, ""), Limits: engine.ByteLimits{Account: 1000}})
+		if refused := err != nil; refused != (snap == with) {
+			t.Errorf("with %d messages: got %v", snap.Messages, err)
+		}
 	}
 }
 
 func TestSnapshotThatFailsToCommitChangesNothing(t *testing.T) {
+	t.Parallel()
 	var failing atomic.Bool
 	f := open(t, func(o *Options) {
 		o.Fault = func(point string) error {
@@ -87,45 +235,87 @@ func TestSnapshotThatFailsToCommitChangesNothing(t *testing.T) {
 	}
 }
 
-func TestSnapshotWithBrokenRulesIsRefused(t *testing.T) {
+func TestStateThatIsTooLargeForASnapshot(t *testing.T) {
+	t.Parallel()
 	f := open(t)
-	f.send(f.create("q"), 2)
-	good := f.save()
-	for change, want := range map[string]string{
-		`UPDATE queue_state SET fresh = 9`:         "counters that differ",
-		`UPDATE messages SET id = -1 WHERE id = 1`: "out of range",
-		`UPDATE messages SET meta = x'ff'`:         "message cannot be read",
-		`UPDATE queues SET created = 1 << 62`:      "row cannot be read",
-	} {
-		if err := f.solo(t.Context(), "a test", func(x *tx) error { return x.w.conn.Exec(change) }); err != nil {
+	q := f.create("q")
+	f.sendAll(q, engine.Message{Large: f.upload(q, MaxSnapshotBytes/engine.ChunkBytes+1)})
+	if _, err := f.Snapshot(t.Context()); !errors.Is(err, ErrSnapshotSize) {
+		t.Errorf("got %v, want %v", err, ErrSnapshotSize)
+	}
+}
+
+// forge returns a file of a snapshot in which change has edited each row of one type.
+func forge[R transfer.Row](change func(*R)) func(*testing.T, *Snapshot) []byte {
+	return func(t *testing.T, good *Snapshot) []byte {
+		now := good.rows.Saved
+		source := good.rows.Restore(snapshot.Target{Now: now}, nil)
+		forged := transfer.Source{Rows: func(yield func(transfer.Row) error) error {
+			return source.Rows(func(row transfer.Row) error {
+				if r, ok := row.(R); ok {
+					change(&r)
+					row = r
+				}
+				return yield(row)
+			})
+		}}
+		rows, err := snapshot.Save(forged, now, nil)
+		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := DecodeSnapshot(t.Context(), bytes.NewReader(f.snapshotFile()), anyQueue); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("after %s: got %v, want %s", change, err, want)
+		return fileOf(t, newSnapshot(rows, nil))
+	}
+}
+
+func TestForgedSnapshotIsRefused(t *testing.T) {
+	t.Parallel()
+	good := openVaried(t).save()
+	const outOfRange = "out of range"
+	for i, c := range []struct {
+		file func(*testing.T, *Snapshot) []byte
+		want string
+	}{
+		{forge(func(q *transfer.Queue) { q.State.Count[rules.Fresh] = 9 }), "counters that differ"},
+		{forge(func(q *transfer.Queue) { q.State.Bytes++ }), "bytes that differ"},
+		{forge(func(q *transfer.Queue) { q.State.Lists[rules.AllList].Size = 1 << 50 }), "a list that differs"},
+		{forge(func(q *transfer.Queue) { q.State.Lists[rules.AllList].Floor = -1 }), outOfRange},
+		{forge(func(q *transfer.Queue) { q.State.LastID = rules.Never - 1 }), outOfRange},
+		{forge(func(q *transfer.Queue) { q.State.LastPosition = rules.Never }), outOfRange},
+		{forge(func(q *transfer.Queue) { q.State.Expired.ID = 1 << 50 }), outOfRange},
+		{forge(func(q *transfer.Queue) { q.State.Redelay.Below = 1 }), outOfRange},
+		{forge(func(q *transfer.Queue) { q.State.Parked += q.State.Parked }), outOfRange},
+		{forge(func(q *transfer.Queue) { q.State.Newer = "x" }), outOfRange},
+		{forge(func(q *transfer.Queue) { q.State.Ledger.Totals.Sent = -1 }), outOfRange},
+		{forge(func(q *transfer.Queue) { q.Created = q.Created.Add(time.Hour) }), outOfRange},
+		{forge(func(q *transfer.Queue) { q.Kind = 2 }), "row cannot be read"},
+		{forge(func(q *transfer.Queue) { q.ID = engine.QueueID{1} }), "UNIQUE"},
+		{forge(func(m *transfer.Message) { m.ID -= 100 }), "a message from the future"},
+		{forge(func(m *transfer.Message) { m.Epoch = 99 }), "no queue"},
+		{forge(func(m *transfer.Message) { m.Meta = []byte{0xff} }), "a message that cannot be read"},
+		{forge(func(m *transfer.Message) { m.Receives = rules.Never }), outOfRange},
+		{forge(func(m *transfer.Message) { m.Due <<= 20 }), outOfRange},
+		{forge(func(m *transfer.Message) { m.Body = strings.Repeat("x", 2<<20) }), outOfRange},
+		{forge(func(c *transfer.Chunk) { c.Index++ }), "without its whole body"},
+		{forge(func(g *transfer.Group) { g.Key = rules.Key{} }), outOfRange},
+		{forge(func(m *transfer.Memo) { m.Until += 1 << 40 }), outOfRange},
+		{forge(func(m *transfer.MoveTasks) { m.Tasks[0].Status = 9 }), outOfRange},
+		{forge(func(m *transfer.MoveTasks) { m.Tasks = append(m.Tasks, m.Tasks...) }), outOfRange},
+		{forge(func(n *transfer.DeletedName) { n.At += 1 << 30 }), outOfRange},
+		{func(*testing.T, *Snapshot) []byte {
+			return []byte(snapshotMagic + `{"Schema":9,"Saved":1,"NextID":1}` + "\n")
+		}, "it has schema 9 and this server has"},
+	} {
+		_, err := DecodeSnapshot(t.Context(), bytes.NewReader(c.file(t, good)), anyQueue)
+		if err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("case %d: got %v, want %s", i, err, c.want)
 		}
-		f.replace(good)
 	}
 }
 
 // FuzzDecodeSnapshot requires that a file which is accepted makes a store that works.
 func FuzzDecodeSnapshot(f *testing.F) {
-	seed := open(f)
-	plain := seed.create("q")
-	fifo, err := seed.CreateQueue(f.Context(), engine.CreateQueueParams{Name: name("q.fifo"), Kind: engine.FIFO, Settings: plain.Settings})
-	if err != nil {
-		f.Fatal(err)
-	}
-	seed.send(plain, 1)
-	for _, q := range []*engine.Queue{plain, fifo.Queue} {
-		two := []engine.NewMessage{{Message: engine.Message{Body: "a", Group: "g", Dedup: "1"}}, {Message: engine.Message{Body: "b", Group: "h", Dedup: "2"}}}
-		if _, err := seed.Send(f.Context(), engine.SendParams{Queue: q.ID, Messages: two}); err != nil {
-			f.Fatal(err)
-		}
-		seed.receive(q, 1)
-	}
-	f.Add(seed.snapshotFile())
-	fillSealed(seed, plain)
-	f.Add(seed.snapshotFile())
+	f.Add(fileOf(f, open(f).save()))
+	f.Add(fileOf(f, openVaried(f).save()))
 	f.Fuzz(func(t *testing.T, file []byte) {
 		var queues []*engine.Queue
 		snap, err := DecodeSnapshot(t.Context(), bytes.NewReader(file), func(q *engine.Queue) error {
@@ -139,6 +329,7 @@ func FuzzDecodeSnapshot(f *testing.F) {
 		store := open(t)
 		store.replace(snap)
 		store.clock.advance(time.Minute)
+		store.step()
 		for _, q := range queues {
 			store.receive(q, 10)
 		}

@@ -1,10 +1,12 @@
-package sqlite_test
+package sqlite
 
 import (
+	"flag"
+	"math/rand/v2"
 	"testing"
 
 	"queues/engine"
-	"queues/engine/store/sqlite"
+	"queues/engine/store"
 	"queues/engine/store/sqlite/sqlitetest"
 	"queues/engine/store/storetest"
 )
@@ -12,25 +14,55 @@ import (
 // TestStore proves the store by the suite that every store must pass.
 func TestStore(t *testing.T) {
 	t.Parallel()
-	storetest.Run(t, harness())
+	h := harness(nil)
+	h.Features.Bounded = true
+	storetest.Run(t, h)
+}
+
+var wholeVariants = flag.Bool("sqlite.variants", false, "run the whole suite with short reads and without the cache, not only walks")
+
+// TestVariants looks for faults in the working set. The end of a short read is easily taken
+// for the end of a list, and the cache hides a row that was not written.
+func TestVariants(t *testing.T) {
+	t.Parallel()
+	for name, adjust := range map[string]func(*store.Options){
+		"ReadsOfOne":   func(o *store.Options) { o.Limits.ReadRows = 1 },
+		"ReadsOfThree": func(o *store.Options) { o.Limits.ReadRows = 3 },
+		"NoCache":      func(o *store.Options) { o.CacheBytes = 0 },
+		"ReadsOfOneNoCache": func(o *store.Options) {
+			o.Limits.ReadRows = 1
+			o.CacheBytes = 0
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			if *wholeVariants {
+				storetest.Run(t, harness(adjust))
+				return
+			}
+			for range sized(3, 1) {
+				storetest.Walk(t, harness(adjust), rand.Uint64())
+			}
+		})
+	}
 }
 
 // BenchmarkContract measures the store as every store is measured, without the
 // sync.
-func BenchmarkContract(b *testing.B) { storetest.Benchmark(b, harness()) }
+func BenchmarkContract(b *testing.B) { storetest.Benchmark(b, harness(nil)) }
 
-func harness() storetest.Harness {
+func harness(adjust func(*store.Options)) storetest.Harness {
 	return storetest.Harness{
 		Open: func(t testing.TB, dir string, clock engine.Clock, report engine.ReportFunc) engine.Store {
 			t.Helper()
 			sqlitetest.Prepare(t, dir)
-			s, err := sqlite.Open(t.Context(), sqlite.Options{Dir: dir, Clock: clock, Report: report, Sync: sqlite.Off})
+			s, err := Open(t.Context(), Options{Dir: dir, Clock: clock, Report: report, Sync: Off, adjust: adjust})
 			if err != nil {
 				t.Fatalf("Open: %v", err)
 			}
 			return s
 		},
-		Check:    sqlite.CheckClosed,
+		Check:    checkClosed,
 		Features: storetest.Features{Persistent: true},
 	}
 }

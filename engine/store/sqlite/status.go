@@ -3,7 +3,6 @@ package sqlite
 import (
 	"cmp"
 	"os"
-	"time"
 
 	"queues/engine"
 )
@@ -11,7 +10,7 @@ import (
 // Status returns the store's sizes and known trouble. Unlike Health it writes nothing
 // and never waits for the writer.
 func (s *Store) Status() engine.StoreStatus {
-	status := engine.StoreStatus{DataBytes: -1, WALBytes: s.file.WALSize(), FreeBytes: s.file.FreeSpace()}
+	status := engine.StoreStatus{DataBytes: -1, WALBytes: s.file.WALSize(), FreeBytes: s.file.FreeSpace(), OldDataFile: s.file.Kept()}
 	if info, err := os.Stat(s.file.Path()); err == nil {
 		status.DataBytes = info.Size()
 	}
@@ -21,22 +20,4 @@ func (s *Store) Status() engine.StoreStatus {
 		status.Err = engine.ErrDiskFull
 	}
 	return status
-}
-
-// beginSync notes that the transaction is about to be made durable.
-func (w *writer) beginSync() {
-	if w.store.o.OnCommit != nil {
-		w.syncBegan = time.Now() //nolint:forbidigo // times the disk, not a message
-	}
-}
-
-// reportCommit reports a transaction that has just ended.
-func (w *writer) reportCommit(t *tx, requests int, failure error) {
-	switch tell := w.store.o.OnCommit; {
-	case tell == nil:
-	case failure != nil:
-		tell(engine.Commit{Requests: requests, Failed: true})
-	case t.begun && t.writes > 0:
-		tell(engine.Commit{Requests: requests, Sync: time.Since(w.syncBegan)}) //nolint:forbidigo // as in beginSync
-	}
 }

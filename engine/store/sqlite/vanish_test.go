@@ -24,12 +24,12 @@ func TestVanishedReceivers(t *testing.T) {
 			f.send(q, 5)
 			for range 20 {
 				f.vanishFor(fs, q, 3, &visibility)
-				// The undo runs before the next request.
+				// The undo runs before the next call.
 				if c := f.counts(q); c.Visible != 5 {
 					t.Fatalf("counts are %+v, want 5 visible", c)
 				}
 			}
-			f.remembered()
+			f.checkRows()
 			got := f.receive(q, 10)
 			if len(got) != 5 {
 				t.Fatalf("%d messages are left, want 5", len(got))
@@ -100,12 +100,11 @@ func TestGivenUpWaiting(t *testing.T) {
 	}
 }
 
-// waitForGone returns when n waiting requests are cancelled.
+// waitForGone returns when n waiting calls are cancelled.
 func (f *fixture) waitForGone(n int) {
 	f.t.Helper()
-	b := f.writer.inbox
 	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
-		if _, left := b.Len(); left >= n {
+		if _, left := f.Waiting(); left >= n {
 			return
 		}
 		runtime.Gosched()
@@ -173,5 +172,77 @@ func TestCloseFinishes(t *testing.T) {
 	f.open()
 	if c := f.counts(q); c.Visible != sent {
 		t.Errorf("%d messages are there, %d were sent", c.Visible, sent)
+	}
+}
+
+// TestVanishedFIFO cancels a receive while its transaction commits: its group
+// is in line again with all its messages. One that repeats another is left as
+// it is.
+func TestVanishedFIFO(t *testing.T) {
+	t.Parallel()
+	fs := &faults{}
+	f := open(t, withFaults(fs))
+	q := f.createFIFO("q")
+	f.sendGrouped(q, "a-1 a-2 b-1")
+	giveUp := func(attempt string) {
+		h := fs.hold("commit")
+		ctx, cancel := context.WithCancel(t.Context())
+		var wg sync.WaitGroup
+		wg.Go(func() {
+			p := engine.ReceiveParams{Queue: q.ID, Max: 2, AttemptID: attempt}
+			if _, err := f.Receive(ctx, p); engine.ErrorCode(err) != engine.OutcomeUnknown {
+				t.Errorf("the receive gave %v, want an unknown outcome", err)
+			}
+		})
+		<-h.reached
+		cancel()
+		wg.Wait()
+		close(h.resume)
+	}
+	giveUp("id")
+	f.wantSizes(q, 3, 0, 0)
+	f.expect(q, 1, 0, "b-1")
+	got := f.receiveAttempt(q, "id", 2)
+	if len(got) != 2 || got[0].Body != "a-1" || got[0].Receives != 1 {
+		t.Fatalf("received %+v, want the first receive of a-1 and a-2", got)
+	}
+	giveUp("id")
+	f.wantSizes(q, 1, 2, 0)
+	f.ack(q, got...)
+}
+
+// TestVanishedReceiversOfGroups cancels receives of queues with groups while
+// their transaction commits: the messages are there again and their groups stand
+// open, as noisy or quiet as before.
+func TestVanishedReceiversOfGroups(t *testing.T) {
+	t.Parallel()
+	for name, make := range map[string]func(*fixture) *engine.Queue{
+		"Fair": func(f *fixture) *engine.Queue { return f.create("q") },
+		"FIFO": func(f *fixture) *engine.Queue { return f.createFIFO("q") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			fs := &faults{}
+			f := open(t, withFaults(fs))
+			q := make(f)
+			f.sendGrouped(q, "a-1 a-2 b-1 c-1")
+			for range 10 {
+				f.vanish(fs, q, 3)
+				if c := f.counts(q); c.Visible != 4 || c.InFlight != 0 {
+					t.Fatalf("counts are %+v, want 4 visible", c)
+				}
+			}
+			f.checkRows()
+			f.reopen()
+			got := f.receive(q, 10)
+			if len(got) != 4 {
+				t.Fatalf("received %v", bodies(got))
+			}
+			for _, d := range got {
+				if d.Receives != 1 {
+					t.Errorf("%s has %d receives", d.Body, d.Receives)
+				}
+			}
+		})
 	}
 }

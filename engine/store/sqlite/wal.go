@@ -31,9 +31,81 @@ const (
 	lookEvery = 1000
 )
 
+// walState is what the writer knows of its WAL and files between transactions.
+type walState struct {
+	// unmaintained counts the transactions since the last maintenance. grown estimates the
+	// pages that they added to the WAL.
+	unmaintained, grown int
+	// maintenanceOwed is true while maintenance that was due is left to the maintainer.
+	maintenanceOwed bool
+	// transactions counts them all. At lookAt the WAL's size is checked next. Checkpoints are
+	// postponed until postponedTo, or until postponedPages, those added meanwhile, reach walPages.
+	transactions, lookAt, postponedTo, postponedPages int
+	// looked is the time of the last check that the files exist. unlooked counts the
+	// transactions since.
+	looked   int64
+	unlooked int
+	// shrunk is true while the file may still hold vacuumed pages. mustTruncate requests the
+	// checkpoint that truncates it.
+	shrunk, mustTruncate bool
+}
+
+// noteCommit counts a transaction that has added about so many pages to the WAL. Rows next to
+// each other share pages, and one statement may touch many. maintainAfter bounds the error.
+func (w *writer) noteCommit(pages int) {
+	w.unmaintained++
+	w.grown += pages
+	w.reserve.grown += pages
+	w.reserve.spent = false
+}
+
+// maintenanceDue reports whether file maintenance is due.
+func (w *writer) maintenanceDue() bool {
+	walGrew := w.grown >= maintainGrown && !w.store.viewing.Load() // a backup keeps the WAL
+	reserveNeedsLook := !w.reserve.held || w.reserve.grown >= maintainGrown
+	filesNeedLook := w.latest.Load() >= w.looked+lookEvery
+	return w.unmaintained >= maintainAfter || walGrew || reserveNeedsLook || filesNeedLook || w.checkpointer.ended()
+}
+
+// maintainer is the goroutine that maintains the files when no transaction's goroutine can.
+type maintainer struct{ wake, stop, stopped chan struct{} }
+
+func (w *writer) startMaintainer() {
+	m := maintainer{wake: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{})}
+	w.maintainer = m
+	go func() {
+		defer close(m.stopped)
+		for {
+			select {
+			case <-m.stop:
+				return
+			case <-m.wake:
+			}
+			w.mu.Lock()
+			if w.maintenanceDue() {
+				w.maintain()
+			}
+			w.mu.Unlock()
+		}
+	}()
+}
+
+func (w *writer) wakeMaintainer() {
+	select {
+	case w.maintainer.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (w *writer) stopMaintainer() {
+	close(w.maintainer.stop)
+	<-w.maintainer.stopped
+}
+
 // maintain does the file maintenance. It runs between transactions, when the
 // callers have their answers.
 func (w *writer) maintain() {
+	w.maintenanceOwed = false
 	if w.fatal != nil {
 		w.unmaintained = 0
 		w.grown = 0
@@ -48,11 +120,11 @@ func (w *writer) maintain() {
 // checkFilesIfDue checks that the files still exist.
 func (w *writer) checkFilesIfDue() {
 	w.unlooked += w.unmaintained
-	if w.fatal != nil || w.unlooked < walLook && w.latest < w.looked+lookEvery {
+	if w.fatal != nil || w.unlooked < walLook && w.latest.Load() < w.looked+lookEvery {
 		return
 	}
 	w.unlooked = 0
-	w.looked = w.latest
+	w.looked = w.latest.Load()
 	_ = w.store.checkFiles() // it logs the error
 }
 
@@ -62,16 +134,16 @@ func (w *writer) maintainWAL() {
 	if w.fatal != nil || w.store.viewing.Load() {
 		return // a backup holds the WAL and checkpoints it afterwards
 	}
-	w.copyGrown += w.grown
+	w.postponedPages += w.grown
 	if (w.grown > 0 || ended) && !w.postponed() {
 		w.checkpointIfDue(ended)
 	}
 	w.grown = 0
-	w.batches += w.unmaintained
-	if w.batches < w.lookAt || w.fatal != nil || w.copier.running {
+	w.transactions += w.unmaintained
+	if w.transactions < w.lookAt || w.fatal != nil || w.checkpointer.running {
 		return
 	}
-	w.lookAt = w.batches + walLook
+	w.lookAt = w.transactions + walLook
 	size := w.store.file.WALSize()
 	if size < walWanted {
 		return

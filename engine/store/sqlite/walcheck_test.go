@@ -12,7 +12,7 @@ import (
 
 // killedStoreAs returns the folder of a store killed after some single sends, its
 // WAL, and the offsets where the transactions end.
-func killedStoreAs(t *testing.T, mode SyncMode, sends int) (dir string, log []byte, ends []int) {
+func killedStoreAs(t *testing.T, mode SyncMode, sends int) (dir string, wal []byte, ends []int) {
 	t.Helper()
 	f := open(t, func(o *Options) { o.Sync = mode })
 	q := f.create("q")
@@ -20,32 +20,32 @@ func killedStoreAs(t *testing.T, mode SyncMode, sends int) (dir string, log []by
 		f.send(q, 1)
 	}
 	dir, path := copyFolder(t, f.o.Dir)
-	log, err := os.ReadFile(path + "-wal")
+	wal, err := os.ReadFile(path + "-wal")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for at := walHeaderSize; at < len(log); at += frameSize {
-		if binary.BigEndian.Uint32(log[at+4:]) > 0 {
+	for at := walHeaderSize; at < len(wal); at += frameSize {
+		if binary.BigEndian.Uint32(wal[at+4:]) > 0 {
 			ends = append(ends, at+frameSize)
 		}
 	}
-	return dir, log, ends
+	return dir, wal, ends
 }
 
 // openWith opens a copy of a folder with another WAL, and counts the messages.
-func openWith(t *testing.T, dir string, log []byte) (visible int64, err error) {
+func openWith(t *testing.T, dir string, wal []byte) (visible int64, err error) {
 	t.Helper()
 	dir, path := copyFolder(t, dir)
 	remove(t, path+"-wal")
-	overwrite(t, path+"-wal", 0, log)
+	overwrite(t, path+"-wal", 0, wal)
 	if checked := Check(t.Context(), dir); checked != nil {
 		err = checked
 	}
 	s, opened := Open(t.Context(), Options{Dir: dir, Clock: newTestClock()})
 	if opened != nil {
 		wantBadData(t, "Open", opened)
-		if after, _ := os.ReadFile(path + "-wal"); !bytes.Equal(after, log) {
-			t.Error("the refused log was changed")
+		if after, _ := os.ReadFile(path + "-wal"); !bytes.Equal(after, wal) {
+			t.Error("the refused WAL was changed")
 		}
 		for _, advice := range []string{"damaged", adviceRestore, LockName} {
 			if !strings.Contains(opened.Error(), advice) {
@@ -74,12 +74,12 @@ func openWith(t *testing.T, dir string, log []byte) (visible int64, err error) {
 	return c.Visible, nil
 }
 
-// TestLogDamaged damages a WAL in several places. All but the last transaction
+// TestWALDamaged damages a WAL in several places. All but the last transaction
 // were synced, so starting without them would lose data.
-func TestLogDamaged(t *testing.T) {
+func TestWALDamaged(t *testing.T) {
 	t.Parallel()
 	const sends = 6
-	dir, log, ends := killedStoreAs(t, Full, sends)
+	dir, wal, ends := killedStoreAs(t, Full, sends)
 	last := ends[len(ends)-2]
 	for name, at := range map[string]int{
 		"Salts":         16,
@@ -89,7 +89,7 @@ func TestLogDamaged(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			damaged := bytes.Clone(log)
+			damaged := bytes.Clone(wal)
 			damaged[at] ^= 0x40
 			if visible, err := openWith(t, dir, damaged); err == nil {
 				t.Errorf("it was opened with %d messages of %d", visible, sends)
@@ -98,52 +98,52 @@ func TestLogDamaged(t *testing.T) {
 	}
 }
 
-// TestLogCutOff builds what a power cut may leave of the last transaction: that
+// TestWALCutOff builds what a power cut may leave of the last transaction: that
 // is no damage.
-func TestLogCutOff(t *testing.T) {
+func TestWALCutOff(t *testing.T) {
 	t.Parallel()
 	const sends = 4
-	dir, log, ends := killedStoreAs(t, Full, sends)
+	dir, wal, ends := killedStoreAs(t, Full, sends)
 	last := ends[len(ends)-2]
-	cut := func(from, to int) []byte { return append(bytes.Clone(log[:from]), make([]byte, to-from)...) }
+	cut := func(from, to int) []byte { return append(bytes.Clone(wal[:from]), make([]byte, to-from)...) }
 	hole := func(at int) []byte {
-		b := bytes.Clone(log)
+		b := bytes.Clone(wal)
 		copy(b[at:at+512], bytes.Repeat([]byte{0xa5}, 512)) // whatever was there before
 		return b
 	}
 	for name, tc := range map[string]struct {
-		log  []byte
+		wal  []byte
 		want int64
 	}{
-		"Whole":         {log, sends},
-		"Missing":       {log[:last], sends - 1},
-		"FrameCutShort": {log[:last+frameSize-7], sends - 1},
-		"Empty":         {cut(last, len(log)), sends - 1},
+		"Whole":         {wal, sends},
+		"Missing":       {wal[:last], sends - 1},
+		"FrameCutShort": {wal[:last+frameSize-7], sends - 1},
+		"Empty":         {cut(last, len(wal)), sends - 1},
 		"HoleAtFirst":   {hole(last), sends - 1},
 		"HoleInFirst":   {hole(last + 2048), sends - 1},
-		"HoleInLast":    {hole(len(log) - 600), sends - 1},
+		"HoleInLast":    {hole(len(wal) - 600), sends - 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if got, err := openWith(t, dir, tc.log); err != nil || got != tc.want {
+			if got, err := openWith(t, dir, tc.wal); err != nil || got != tc.want {
 				t.Errorf("opened with %d messages, %v, want %d", got, err, tc.want)
 			}
 		})
 	}
 }
 
-// TestLogOfLooseSync checks that a hole in an unsynced WAL counts as a power
+// TestWALOfLooseSync checks that a hole in an unsynced WAL counts as a power
 // cut. A store that syncs must also ignore the frames after the hole when it is
 // killed again.
-func TestLogOfLooseSync(t *testing.T) {
+func TestWALOfLooseSync(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []SyncMode{Normal, Off} {
 		t.Run(fmt.Sprint(mode), func(t *testing.T) {
 			t.Parallel()
-			dir, log, ends := killedStoreAs(t, mode, 6)
-			clear(log[ends[2] : ends[2]+512])
+			dir, wal, ends := killedStoreAs(t, mode, 6)
+			clear(wal[ends[2] : ends[2]+512])
 			path := filepath.Join(dir, DataName)
-			overwrite(t, path+"-wal", 0, log)
+			overwrite(t, path+"-wal", 0, wal)
 			f := open(t, func(o *Options) {
 				o.Dir = dir
 				o.Sync = Full
@@ -166,8 +166,8 @@ func TestLogOfLooseSync(t *testing.T) {
 	}
 }
 
-// TestLogLoosened checks that a store that syncs less says so before it writes.
-func TestLogLoosened(t *testing.T) {
+// TestWALLoosened checks that a store that syncs less says so before it writes.
+func TestWALLoosened(t *testing.T) {
 	t.Parallel()
 	dir, _, _ := killedStoreAs(t, Full, 2)
 	for _, tc := range []struct {

@@ -3,249 +3,186 @@ package sqlite
 import (
 	"errors"
 	"log/slog"
-	"runtime"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"queues/engine"
-	"queues/engine/store/internal/batch"
+	"queues/engine/store/internal/rules"
+	"queues/engine/store/sqlite/internal/datafile"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 )
 
-// writer changes the database: on its own goroutine, or on that of a caller
-// that is alone. Only the holder of turn may use its state.
+var (
+	beginTx    = newStatement("begin", "BEGIN IMMEDIATE")
+	rollbackTx = newStatement("rollback", "ROLLBACK")
+)
+
+// writer is the one connection that changes the database, with the state of its files.
 type writer struct {
 	store *Store
-	conn  *sqlitedb.Conn
-	inbox *batch.Inbox[*request]
-	// callers counts the calls that wait for the writer or are the writer.
-	callers atomic.Int32
-	// turn is held during a transaction and the maintenance after it. Only the
-	// writer's goroutine and Store.solo ever block on it.
-	turn  sync.Mutex
-	fault func(string) error
 	log   *slog.Logger
-	// stopped is closed when the goroutine has ended.
-	stopped chan struct{}
-
-	statements
-	// inserts restore snapshots; nil before the first.
-	inserts []*sqlitedb.Multi
-
-	byID   map[engine.QueueID]*queue
-	byName map[engine.QueueName]*queue
-	agenda agenda
-	// accountBytes is the size of each account's queues together, unless that is zero.
-	accountBytes map[string]int64
-	// effects are those of the last transactions, for reuse.
-	effects []*effect
-	// revision counts the transactions that have written.
-	revision int64
-	// garbage is true while dead epochs may have rows.
-	garbage bool
-	// nextNumber and nextID are the next queue or epoch number and message id.
-	nextNumber, nextID int64
-	// nextForget is when deduplication and attempt ids are looked at next.
-	nextForget int64
-	// nextBody is a lower bound on when a large body is to be removed.
-	nextBody int64
-	// latest is the time of the latest transaction.
-	latest int64
-	// graceUntil is when expiry begins after an opening that found the stored
-	// clock far behind.
+	// latest is the latest time that the store has used, and graceUntil when expiry begins
+	// after a start that found the stored time far behind. Both are Unix milliseconds.
+	latest     atomic.Int64
 	graceUntil int64
-	// renewed is the first id after the last restore from a copy, or zero.
-	renewed int64
-	// unmaintained counts the transactions since the last maintenance. grown estimates
-	// the pages that they added to the WAL.
-	unmaintained, grown int
-	// batches counts transactions. At lookAt the WAL's size is checked next.
-	// Checkpoints are postponed until copyAt, or until copyGrown, the pages added
-	// meanwhile, reaches walPages.
-	batches, lookAt, copyAt, copyGrown int
-	// looked is the time of the last check that the files exist. unlooked counts
-	// the transactions since.
-	looked   int64
-	unlooked int
+	maintainer maintainer
 
-	// shrunk is true while the file may still hold vacuumed pages. mustTruncate requests
-	// the checkpoint that truncates it.
-	shrunk, mustTruncate bool
-
+	// mu is held during a transaction and during maintenance, and guards the rest.
+	mu   sync.Mutex
+	conn *sqlitedb.Conn
+	// session begins the transaction before its first statement. control begins and ends it.
+	session, control *session
+	begun            bool
+	lastNumber       int64
+	sizes            sizes
+	// retiredID is the highest sequence number of the queues that this process has deleted
+	// or replaced. Restored queues count on from there.
+	retiredID rules.ID
 	// hurries is true once transactions wait only briefly for the lock.
 	hurries bool
-	// syncBegan is when the last commit began, if somebody times commits.
-	syncBegan time.Time
-
-	reserve reserve
-	copier  *copier
-
-	// undoing holds the requests that undo the work of callers that left.
-	undoing []*request
 	fatal   error
+
+	reserve      reserve
+	checkpointer *checkpointer
+	walState
 }
 
-// newWriter prepares the statements and loads the queues. It starts nothing.
-func newWriter(c *sqlitedb.Conn, s *Store) (*writer, error) {
-	w := &writer{
-		store: s, conn: c, inbox: batch.New[*request](), fault: s.o.Fault, log: s.log,
-		stopped: make(chan struct{}),
-		byID:    make(map[engine.QueueID]*queue),
-		byName:  make(map[engine.QueueName]*queue),
-
-		accountBytes: make(map[string]int64),
-	}
-	w.prepare(c)
-	if err := w.loadAll(); err != nil {
+// newWriter reads what the store keeps in memory. It starts nothing.
+func newWriter(s *Store) (*writer, error) {
+	c := s.file.Conn
+	w := &writer{store: s, log: s.log, conn: c, session: newSession(c), control: newSession(c)}
+	w.session.before = w.beforeStatement
+	if err := w.loadCounters(); err != nil {
 		return nil, err
 	}
-	w.renewed = s.file.Renewed
 	w.startClock()
 	w.openReserve()
 	return w, w.endUploads()
 }
 
-// manyAnswered is the batch size from which the writer yields before taking the
-// next batch. Larger batches cost less per request: 64 senders gained 2 to 5%
-// ("queues bench --action=send", medians of alternating runs). Always yielding
-// slowed 8 senders by 7%. Sleeping until four fifths of the callers were back
-// gained nothing, and cost 8% with 10,000 queues.
-const manyAnswered = 8
-
-// loop runs batches until the inbox is closed and empty.
-func (w *writer) loop() {
-	defer close(w.stopped)
-	var batch []*request
-	for w.inbox.Wait() {
-		w.turn.Lock()
-		batch = w.inbox.Take(batch[:0])
-		w.work(batch)
-		if w.maintenanceDue() {
-			w.maintain()
-		}
-		w.turn.Unlock()
-		many := len(batch) >= manyAnswered
-		clear(batch) // release the bodies: the next batch may be far off
-		if many {
-			// Let the callers run, so that their next requests join the next batch.
-			runtime.Gosched()
-		}
+// loadCounters reads the last number, the last time and the sizes of the queues.
+func (w *writer) loadCounters() error {
+	var latest int64
+	err := w.conn.Query(`SELECT last_number, committed FROM counters`, func(r sqlitedb.Row) error {
+		w.lastNumber = r.Int(0)
+		latest = r.Int(1)
+		return nil
+	})
+	if err != nil {
+		return err
 	}
+	committed, err := w.sizes.load(w.conn)
+	w.latest.Store(max(w.latest.Load(), latest, committed))
+	return err
 }
 
-// alone runs a request on its caller's goroutine if the writer is idle. The
-// handoff costs a lone caller as much as SQLite does: without it a send takes
-// 300 µs instead of 330 ("queues bench --connections=1", medians of alternating
-// runs). It reports false if there are other callers to share a sync with.
-//
-// The request runs to completion even if its context ends.
-func (w *writer) alone(r *request) bool {
-	if w.callers.Load() > 1 || !w.turn.TryLock() {
-		return false
+// fault lets a test make a step fail.
+func (w *writer) fault(point string) error {
+	if inject := w.store.o.Fault; inject != nil {
+		if err := inject(point); err != nil {
+			return &storageError{point: point, err: err}
+		}
 	}
-	// A panic that gets here has left the transaction in the middle.
-	whole := false
+	return nil
+}
+
+func (w *writer) beforeStatement(point string) error {
+	if err := w.begin(); err != nil {
+		return err
+	}
+	return w.fault(point)
+}
+
+// begin starts SQLite's transaction if necessary.
+func (w *writer) begin() error {
+	if w.begun {
+		return nil
+	}
+	if err := w.fault("begin"); err != nil {
+		return err
+	}
+	if err := w.control.exec(beginTx); err != nil {
+		return err
+	}
+	w.begun = true
+	return nil
+}
+
+// update runs fn, which must commit unless it fails. Then it maintains the files, on another
+// goroutine if a caller waits.
+func (w *writer) update(callerWaits bool, fn func(*tx) error) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	finished := false
 	defer func() {
-		if !whole {
+		if !finished { // a panic
 			w.fail(errors.New("the writer was left within a transaction"))
 		}
-		w.turn.Unlock()
 	}()
-	if !w.inbox.Idle() {
-		whole = true
-		return false
+	if w.maintenanceOwed {
+		w.maintain() // a caller that never pauses would keep the maintainer out
 	}
-	r.Begin()
-	w.work([]*request{r})
-	whole = true
-	if w.maintenanceDue() {
-		w.inbox.Nudge() // it may take long, and the caller has its answer
+	again, err := w.attempt(fn)
+	if again {
+		_, err = w.attempt(fn)
 	}
-	return true
+	finished = true
+	switch {
+	case !w.maintenanceDue():
+	case callerWaits:
+		w.maintenanceOwed = true
+		w.wakeMaintainer()
+	default:
+		w.maintain()
+	}
+	return err
 }
 
-// work runs a batch, then undoes the requests of callers that left.
-func (w *writer) work(batch []*request) {
-	w.runAll(batch)
-	for len(w.undoing) > 0 {
-		undoing := w.undoing
-		w.undoing = nil
-		w.runAll(undoing)
-	}
-}
-
-// runAll runs a batch in one transaction. When one request is at fault rather
-// than the database, or the disk was full and now has some room, each runs
-// again in a transaction of its own.
-func (w *writer) runAll(batch []*request) {
+// attempt runs one transaction. again means that the disk was full and now has some room.
+func (w *writer) attempt(fn func(*tx) error) (again bool, err error) {
 	if w.fatal != nil {
-		for _, r := range batch {
-			w.answer(r, unavailable(w.fatal))
-		}
-		return
+		return false, unavailable(w.fatal)
 	}
 	if w.store.hurried.Load() && !w.hurries {
 		if err := w.waitForLock(); err != nil {
 			w.log.Warn("the wait for the lock could not be set", slog.Any("error", err))
 		}
 	}
-	again, err := w.runBatch(batch)
-	if again {
-		for _, r := range batch {
-			w.runAll([]*request{r})
-		}
-		return
-	}
-	if err != nil {
-		for _, r := range batch {
-			w.answer(r, err)
-		}
-	}
-}
-
-// runBatch runs requests in one transaction and answers them on success. An
-// error is the outcome of them all. again means that nothing happened and each
-// request should be retried alone.
-func (w *writer) runBatch(batch []*request) (again bool, err error) {
-	t := w.newTx()
-	t.alone = len(batch) == 1
-	for _, r := range batch {
-		t.runRequest(r)
-		if t.broken != nil {
-			break
-		}
-	}
-	failure := t.commit()
-	w.reportCommit(t, len(batch), failure)
+	s := w.session
+	s.writes = 0
+	s.bytes = 0
+	t := &tx{reader: reader{session: s, damaged: w.store.noteDamage}, rowWriter: rowWriter{s}, session: s, w: w, lastNumber: w.lastNumber}
+	failure := fn(t)
 	if failure == nil {
-		w.unmaintained++
-		grown := pagesOf(t, batch)
-		w.grown += grown
-		w.reserve.grown += grown
-		w.reserve.spent = false
-		if w.mustTruncate {
-			w.truncateFreed()
-		}
-		reports := t.done()
-		if w.store.o.Report != nil && len(reports) > 0 {
-			w.store.o.Report(reports)
-		}
-		for _, r := range batch {
-			w.answer(r, r.err)
-		}
+		w.noteCommit(s.writes + s.bytes/datafile.PageSize)
+		w.truncateFreed()
 		return false, nil
 	}
-	return w.undo(t, batch, failure)
+	w.rollback()
+	if isRefusal(failure) {
+		return false, failure
+	}
+	if report := w.store.o.OnCommit; report != nil {
+		report(engine.Commit{Requests: max(t.calls, 1), Failed: true})
+	}
+	return w.classify(failure)
 }
 
-// undo rolls back a failed transaction and classifies the failure.
-func (w *writer) undo(t *tx, batch []*request, failure error) (again bool, err error) {
-	severity := sqlitedb.SeverityOf(failure)
-	w.store.noteDamage(failure)
-	if err := t.rollback(); err != nil {
+func (w *writer) rollback() {
+	w.session.discard()
+	w.begun = false
+	if !w.conn.InTransaction() {
+		return
+	}
+	if err := w.control.exec(rollbackTx); err != nil {
 		w.fail(err)
 	}
+}
+
+// classify returns the error of a transaction that was rolled back.
+func (w *writer) classify(failure error) (again bool, err error) {
+	w.store.noteFailure(failure)
+	severity := severityOf(failure)
 	switch {
 	case severity == sqlitedb.Fatal:
 		w.fail(failure)
@@ -256,42 +193,14 @@ func (w *writer) undo(t *tx, batch []*request, failure error) (again bool, err e
 		return false, outcomeUnknown("the store failed while it was writing", failure)
 	case w.fatal != nil:
 		return false, unavailable(failure)
-	case severity == sqlitedb.Culpable && len(batch) > 1, w.makeRoom(failure):
-		return true, nil
 	case severity == sqlitedb.Culpable:
-		w.log.Error("a request cannot be done", slog.String("request", batch[0].name), slog.Any("error", failure))
-		return false, &engine.Error{Code: engine.Internal, Text: batch[0].name + " failed; nothing was done", Err: failure}
+		w.log.Error("a request cannot be done", slog.Any("error", failure))
+		return false, internal(failure)
 	}
 	err = unavailable(failure)
-	w.log.Warn("a transaction failed and was undone", slog.Any("error", err))
-	return false, err
-}
-
-// answer hands a request its outcome. If the caller has left, it schedules the
-// undo.
-func (w *writer) answer(r *request, err error) {
-	if !r.Answer(err) && err == nil && r.vanished != nil {
-		w.undoing = append(w.undoing, &request{name: r.name + " undone", run: r.vanished})
+	again = w.makeRoom(failure)
+	if !again {
+		w.log.Warn("a transaction failed and was undone", slog.Any("error", err))
 	}
-}
-
-// pagesOf is roughly how many pages a transaction has added to the WAL. Rows that
-// are written next to each other share them, and one statement may touch many;
-// maintainAfter bounds how often the latter counts too little.
-func pagesOf(t *tx, batch []*request) int {
-	if !t.begun || t.writes == 0 {
-		return 0
-	}
-	bytes := int(t.movedBytes)
-	for _, r := range batch {
-		bytes += r.bytes
-	}
-	return t.writes + bytes/4096
-}
-
-// maintenanceDue reports whether file maintenance is due.
-func (w *writer) maintenanceDue() bool {
-	long := w.grown >= maintainGrown && !w.store.viewing.Load() // a backup keeps the WAL
-	return w.unmaintained >= maintainAfter || long || len(w.copier.results) > 0 || w.latest >= w.looked+lookEvery ||
-		!w.reserve.held || w.reserve.grown >= maintainGrown
+	return again, err
 }

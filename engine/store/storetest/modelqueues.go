@@ -29,14 +29,13 @@ func (m *Model) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 	if at, ok := m.world.deleted[p.Name]; ok && now.Sub(at) < p.Cooldown {
 		return engine.CreateQueueResult{}, &engine.Error{Code: engine.QueueDeletedRecently, Text: "the name is blocked", RetryAfter: p.Cooldown - now.Sub(at)}
 	}
-	names := func(yield func(engine.QueueName) bool) {
-		for _, q := range m.world.queues {
-			if !yield(q.Name) {
-				return
-			}
+	inNamespace := 0
+	for _, q := range m.world.queues {
+		if q.Name.Namespace == p.Name.Namespace {
+			inNamespace++
 		}
 	}
-	if err := p.CheckRoom(len(m.world.queues), names); err != nil {
+	if err := p.CheckRoom(len(m.world.queues), inNamespace); err != nil {
 		return engine.CreateQueueResult{}, err
 	}
 	q := &engine.Queue{

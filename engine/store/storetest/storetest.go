@@ -39,6 +39,9 @@ type Features struct {
 	// NoLargeTests leaves out the tests whose point is more messages than a store handles in
 	// one step. It is for the model, which is slow at that size.
 	NoLargeTests bool
+	// Bounded: a call does a bounded amount of work, however large its queue is. The areas
+	// Bounds and Costs need it.
+	Bounded bool
 }
 
 // largeTests are the names of the tests that [Features].NoLargeTests leaves out.
@@ -107,6 +110,12 @@ func areas(f Features) []area {
 		{"Context", contextTests()},
 		{"Records", recordTests()},
 		{"Leases", leaseTests()},
+	}
+	if !f.NoLargeTests {
+		all = append(all, area{"Steps", stepTests()})
+	}
+	if f.Bounded {
+		all = append(all, area{"Bounds", boundTests(f)}, area{"Costs", costTests()})
 	}
 	if f.Nodes > 1 {
 		all = append(all, area{"Nodes", nodeTests()})

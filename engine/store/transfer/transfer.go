@@ -1,137 +1,100 @@
-// Package transfer defines the format for copying one store into another.
-// Neither store knows the other. Times are Unix milliseconds, and zero means
-// never.
+// Package transfer defines the rows by which one store is copied into another: by "queues
+// move", by the upgrade of old data, and by a snapshot. Neither side knows the other.
 package transfer
 
 import (
 	"queues/engine"
 	"queues/engine/internal/codec"
+	"queues/engine/store/internal/rules"
 )
 
-// Source is a store that does not change while it is read. Each method calls yield for
-// one item after the other, and stops with its first error. Yield may keep the item and
-// may call the source.
-type Source interface {
-	Store() Store
-	Queues(yield func(Queue) error) error
-	// Messages come by rising sequence number. Those that the source has already
-	// declared expired are left out.
-	Messages(q Queue, yield func(Message) error) error
-	// Chunks come in order, from index zero. The body is that of a message that Messages
-	// yields; see [engine.Message.Large].
-	Chunks(body engine.BodyID, yield func(index int, data []byte) error) error
-	Groups(q Queue, yield func(Group) error) error
-	Minutes(q Queue, yield func(codec.Minute) error) error
-	// Tasks come newest first.
-	Tasks(q Queue, yield func(Task) error) error
-	Sends(yield func(Send) error) error
-	Attempts(yield func(Attempt) error) error
-	Records(yield func(engine.Record) error) error
-	DeletedNames(yield func(DeletedName) error) error
+// Source is a store that does not change while it is read. It leaves out purged messages
+// and uploads.
+type Source struct {
+	Header
+	// Rows calls yield for one row after the other, in no order, and stops with its first
+	// error. Yield may keep the row.
+	Rows func(yield func(Row) error) error
 }
 
-// Store is what belongs to no single queue.
-type Store struct {
+// Header is what belongs to no single queue.
+type Header struct {
 	Secret [32]byte
-	// LastCommitMS is the time of the last commit.
-	LastCommitMS int64
-	// LastNumber is the highest queue number, epoch or record version ever given out.
-	LastNumber   int64
-	LastSequence int64
-	// Renewed is the first sequence number given out after the last restore.
-	Renewed int64
+	// LastNumber is the highest queue number, epoch, revision or record version ever given out.
+	LastNumber int64
+	// Committed is the time of the last commit.
+	Committed rules.Time
+	// Renewed is when the data was last restored from a backup; zero for never.
+	Renewed rules.Time
 	// Bytes is about the size of all messages, with their large bodies.
 	Bytes int64
 }
 
-// Queue is a queue without its messages.
+// Row is one of the types below.
+type Row interface{ isRow() }
+
+// Queue is a queue with its state. The state has the revision and the time of the next sweep.
 type Queue struct {
 	*engine.Queue
-	// Number and Epoch are those in its references; see [codec.Ref].
-	Number, Epoch int64
-	PurgedMS      int64
-	// Messages is how many the source will yield. Expired is how many it leaves out; the
-	// ledger has not counted them yet.
-	Messages, Expired int64
-	Ledger            codec.Ledger
+	Number rules.Number
+	State  rules.State
 }
 
-// Message is a message with all that has happened to it.
+// Message is a message with its content and its delivery row.
 type Message struct {
-	Sequence int64
-	// Meta is what [codec.EncodeMessage] made. Body is never nil, and may hold any bytes.
-	Meta, Body        []byte
-	SentMS, ArrivedMS int64
-	// State is as of the queue's last commit. UntilMS is when a delayed or
-	// in-flight message becomes visible.
-	State   engine.State
-	UntilMS int64
-	// Stamp is that of the latest reference.
-	Stamp int64
-	// Receives counts the receives in this queue.
-	Receives                      int64
-	FirstReceiveMS, LastReceiveMS int64
-	// Repeatable is true while the last receive can be repeated by its attempt id.
-	Repeatable bool
-	// Origin is nil unless the message is a dead letter.
-	Origin *Origin
+	Epoch rules.Epoch
+	// Kind is that of its queue.
+	Kind engine.Kind
+	*rules.Message
 }
 
-// Origin is a dead letter's history in earlier queues.
-type Origin struct {
-	Source engine.QueueName
-	// Receives counts the receives in earlier queues.
-	Receives       int64
-	FirstReceiveMS int64
+// Chunk is a part of a message's large body.
+type Chunk struct {
+	Body  engine.BodyID
+	Index int
+	Data  []byte
 }
 
-// Group is a message group.
+// Group is a message group that is not empty. Its Version means nothing.
 type Group struct {
-	Name string
-	// Members counts all its messages on a FIFO queue. On a standard queue it counts the
-	// visible ones that have kept their place. Head is the sequence number of the first.
-	Members, Head int64
-	// Hidden counts its messages in flight and, on a FIFO queue, the delayed ones.
-	Hidden int64
-	// Position orders the groups that a receive can take from; zero for the others. On a
-	// standard queue it is Head.
-	Position int64
+	Epoch rules.Epoch
+	rules.Group
 }
 
-// Send is a deduplication id that a FIFO queue remembers.
-type Send struct {
-	// AtMS is the time of the send if the window is the default. Else it is only some time
-	// up to [Store].LastCommitMS.
-	AtMS  int64
-	Epoch int64
-	// UntilMS is the end of its window: from then on the id is free again.
-	UntilMS int64
-	// Group is empty unless the queue deduplicates within groups.
-	Group, Dedup string
-	ID           engine.MessageID
-	Sequence     int64
+// Memo is the row of a memo in one of its [rules.Memo.Generations].
+type Memo struct {
+	Epoch      rules.Epoch
+	Generation int64
+	rules.Memo
 }
 
-// Attempt is a receive that can be repeated.
-type Attempt struct {
-	Epoch, AtMS int64
-	ID          string
-	Deliveries  []Delivery
+// Minute is a closed minute of a queue's statistics.
+type Minute struct {
+	Queue rules.Number
+	codec.Minute
 }
 
-// Delivery is one receive of one message.
-type Delivery struct{ Sequence, Stamp int64 }
-
-// Task is a move task.
-type Task struct {
-	engine.MoveTask
-	// LastSequence bounds what it moves.
-	LastSequence int64
-	Pace         codec.Pace
+// MoveTasks are the tasks of a source that has any.
+type MoveTasks struct {
+	Source rules.Number
+	Tasks  rules.MoveTasks
 }
+
+// Record is a record with its version.
+type Record struct{ engine.Record }
 
 // DeletedName is the name of a queue that was deleted.
 type DeletedName struct {
-	engine.QueueName
-	AtMS int64
+	Name engine.QueueName
+	At   rules.Time
 }
+
+func (Queue) isRow()       {}
+func (Message) isRow()     {}
+func (Chunk) isRow()       {}
+func (Group) isRow()       {}
+func (Memo) isRow()        {}
+func (Minute) isRow()      {}
+func (MoveTasks) isRow()   {}
+func (Record) isRow()      {}
+func (DeletedName) isRow() {}

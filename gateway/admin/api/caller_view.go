@@ -109,9 +109,18 @@ func serverNotice(r *request) *apitypes.Notice {
 	case h != nil && r.operator:
 		n = diagnose.OfVacuumBlocker(h.Kind, h.Who, h.Remedy)
 	default:
-		return cmp.Or(r.api.keyNotice(), fileNotice(r), r.api.benchNotice())
+		return cmp.Or(r.api.keyNotice(), fileNotice(r), r.api.benchNotice(), oldDataNotice(r, status.OldDataFile))
 	}
 	return &apitypes.Notice{Code: n.Code, Text: n.Text}
+}
+
+// oldDataNotice is for operators only, because it names one of the server's files.
+func oldDataNotice(r *request, file string) *apitypes.Notice {
+	if file == "" || !r.operator {
+		return nil
+	}
+	return &apitypes.Notice{Code: "old_data", Text: "The data from before the upgrade is still on the disk. " +
+		"Remove " + file + " once you need no way back to the previous version."}
 }
 
 // benchNotice keeps readers from taking a test's faults or clock for real ones.

@@ -323,6 +323,18 @@ func TestTroubleOfADatabase(t *testing.T) {
 	user.get("/api/server").has("trouble.text", "Nothing new can be stored: the database is unreachable or read-only. This node's log says why.")
 }
 
+func TestNoticeOfOldData(t *testing.T) {
+	t.Parallel()
+	status := engine.StoreStatus{OldDataFile: "/data/queues.db.schema-9"}
+	e := setup{keys: true, api: func(o *api.Options) { o.Store = func() engine.StoreStatus { return status } }}.start(t)
+	operator := e.as("sqs:*", "queue:Operate")
+	operator.get("/api/server").has("trouble.code", "old_data", "trouble.text",
+		"The data from before the upgrade is still on the disk. Remove /data/queues.db.schema-9 once you need no way back to the previous version.")
+	e.as("sqs:*").get("/api/server").has("trouble", nil)
+	status.OldDataFile = ""
+	operator.get("/api/server").has("trouble", nil)
+}
+
 func TestTailTellsOfOtherNodes(t *testing.T) {
 	t.Parallel()
 	e := setup{engine: engine.Options{Nodes: func() int { return 3 }}}.start(t)

@@ -882,7 +882,7 @@ components:
       additionalProperties: false
       required: [code, text]
       properties:
-        code: {type: string, enum: [store, holdup, queues_file, test_bench, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, nobody_receives, group_blocked, in_flight_limit, too_slow, filter_deletes, dead_letters, expired]}
+        code: {type: string, enum: [store, holdup, queues_file, test_bench, old_data, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, nobody_receives, group_blocked, in_flight_limit, too_slow, filter_deletes, dead_letters, expired]}
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID or /q/NAME/c/CONSUMER, without `in`."}

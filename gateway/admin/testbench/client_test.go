@@ -54,7 +54,7 @@ func blocked(function string, call func() answer) <-chan answer {
 	stacks := make([]byte, 1<<20)
 	count := func() (n int) {
 		for stack := range strings.SplitSeq(string(stacks[:runtime.Stack(stacks, true)]), "\n\n") {
-			if strings.Contains(stack, "[select") && strings.Contains(stack, function+"(") && !strings.Contains(stack, "engine/store/sqlite") {
+			if strings.Contains(stack, "[select") && strings.Contains(stack, function+"(") && !strings.Contains(stack, "engine/store") {
 				n++
 			}
 		}

@@ -4,7 +4,7 @@
 // It reads through the store, since only messages that the store finds can
 // reach a client. It opens a copy of the folder under a clock that is hours
 // ahead, so that whatever was in flight or delayed is visible, and receives
-// everything. Then it sweeps, and no piece of a large body may be left.
+// everything. Then it sweeps, and no chunk of a large body may be left.
 package contents
 
 import (
@@ -32,9 +32,9 @@ type Found struct {
 	Messages map[string][]history.Stored
 	// Total is the number of messages.
 	Total int
-	// Large is how many of them have their body in pieces.
+	// Large is how many of them have their body in chunks.
 	Large int
-	// Loose is how many pieces belonged to none of them, and waited for a sweep.
+	// Loose is how many chunks belonged to none of them, and waited for a sweep.
 	Loose int
 }
 
@@ -68,14 +68,14 @@ func (k Keys) Of(ctx context.Context, dir string) (found Found, err error) {
 		return found, fmt.Errorf("the data is broken: %w", err)
 	}
 	clock.at = clock.at.Add(ahead)
-	return k.readAll(ctx, clock, piecesInFile(filepath.Join(dir, "queues.db")), open)
+	return k.readAll(ctx, clock, chunksInFile(filepath.Join(dir, "queues.db")), open)
 }
 
 // OfDatabase looks into a schema that no node has open. The schema cannot be
 // reused.
 func (k Keys) OfDatabase(ctx context.Context, url, schema string) (Found, error) {
 	clock := &later{at: time.Now().UTC().Truncate(time.Millisecond).Add(ahead)}
-	return k.readAll(ctx, clock, piecesInSchema(url, schema), func() (engine.Store, error) {
+	return k.readAll(ctx, clock, chunksInSchema(url, schema), func() (engine.Store, error) {
 		return postgres.Open(ctx, postgres.Options{URL: url, Schema: schema, Clock: clock, NoListen: true})
 	})
 }

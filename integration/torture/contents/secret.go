@@ -9,29 +9,29 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
-	_ "github.com/mattn/go-sqlite3" // to count pieces
+	_ "github.com/mattn/go-sqlite3" // to count chunks
 
 	"queues/engine"
 	"queues/engine/store/encryption"
 	"queues/integration/torture/load"
 )
 
-// pieceCounter counts all pieces of large bodies in a store's table: no call of a store
+// chunkCounter counts all chunks of large bodies in a store's table: no call of a store
 // shows those without a message.
-type pieceCounter func(ctx context.Context) (int, error)
+type chunkCounter func(ctx context.Context) (int, error)
 
-func piecesInFile(file string) pieceCounter {
+func chunksInFile(file string) chunkCounter {
 	return func(ctx context.Context) (n int, err error) {
 		db, err := sql.Open("sqlite3", "file:"+file)
 		if err != nil {
 			return 0, err
 		}
-		err = db.QueryRowContext(ctx, "SELECT count(*) FROM pieces").Scan(&n)
+		err = db.QueryRowContext(ctx, "SELECT count(*) FROM chunks").Scan(&n)
 		return n, errors.Join(err, db.Close())
 	}
 }
 
-func piecesInSchema(url, schema string) pieceCounter {
+func chunksInSchema(url, schema string) chunkCounter {
 	return func(ctx context.Context) (n int, err error) {
 		conn, err := pgx.Connect(ctx, url)
 		if err != nil {
@@ -42,9 +42,9 @@ func piecesInSchema(url, schema string) pieceCounter {
 	}
 }
 
-// readAll takes every message out of a store and closes it. No piece may be left then.
-func (k Keys) readAll(ctx context.Context, clock engine.Clock, pieces pieceCounter, open func() (engine.Store, error)) (found Found, err error) {
-	before, err := pieces(ctx)
+// readAll takes every message out of a store and closes it. No chunk may be left then.
+func (k Keys) readAll(ctx context.Context, clock engine.Clock, chunks chunkCounter, open func() (engine.Store, error)) (found Found, err error) {
+	before, err := chunks(ctx)
 	if err != nil {
 		return found, err
 	}
@@ -62,9 +62,9 @@ func (k Keys) readAll(ctx context.Context, clock engine.Clock, pieces pieceCount
 		return found, err
 	}
 	found.Loose += before
-	left, err := pieces(ctx)
+	left, err := chunks(ctx)
 	if left > 0 {
-		err = fmt.Errorf("%d pieces are left without any message, after all sweeping", left)
+		err = fmt.Errorf("%d chunks are left without any message, after all sweeping", left)
 	}
 	return found, err
 }

@@ -1,4 +1,4 @@
-// Package batch holds the calls that wait for the writer of a store, which takes many of
+// Package batch holds the calls that wait for a worker of the store, which takes many of
 // them into one transaction.
 package batch
 
@@ -10,7 +10,7 @@ import (
 	"queues/engine"
 )
 
-// Limits on the requests that wait for the writer. Beyond them a call fails as
+// Limits on the requests that wait for the worker. Beyond them a call fails as
 // overloaded. Large requests cannot use all the bytes, so they never crowd out
 // small ones.
 const (
@@ -31,14 +31,14 @@ const (
 // smallBytes is the size up to which a request is small.
 const smallBytes = 16 << 10
 
-// The phases of a request. The caller and the writer move it on with a compare
+// The phases of a request. The caller and the worker move it on with a compare
 // and swap, so that exactly one of them wins.
 const (
 	// waiting: the caller may still take it back.
 	waiting int32 = iota
-	// taken: the writer has it.
+	// taken: the worker has it.
 	taken
-	// answered: the writer is done and the caller reads the outcome.
+	// answered: the worker is done and the caller reads the outcome.
 	answered
 	// gone: the caller left, before or after the request was taken.
 	gone
@@ -47,7 +47,7 @@ const (
 // Request is a pointer to a struct that embeds a [Ticket].
 type Request interface{ ticket() *Ticket }
 
-// Ticket is where a caller and the writer meet.
+// Ticket is where a caller and the worker meet.
 type Ticket struct {
 	bytes int
 	phase atomic.Int32
@@ -57,7 +57,7 @@ type Ticket struct {
 
 func (t *Ticket) ticket() *Ticket { return t }
 
-// Begin claims the request for the writer. It returns false if the caller has
+// Begin claims the request for the worker. It returns false if the caller has
 // left.
 func (t *Ticket) Begin() bool { return t.phase.CompareAndSwap(waiting, taken) }
 
@@ -75,7 +75,7 @@ func (t *Ticket) Answer(err error) bool {
 func (t *Ticket) Err() error { return t.err }
 
 // Await waits for the outcome or for the end of the context. A patient caller stays once
-// the writer has its request. The name is for errors.
+// the worker has its request. The name is for errors.
 func (t *Ticket) Await(ctx context.Context, name string, patient bool) error {
 	select {
 	case <-t.done:
@@ -92,22 +92,20 @@ func (t *Ticket) Await(ctx context.Context, name string, patient bool) error {
 	return t.err
 }
 
-// Inbox queues requests for the writer. Small requests overtake large ones:
-// callers can send bodies much faster than the writer stores them, so a small
+// Inbox queues requests for the worker. Small requests overtake large ones:
+// callers can send bodies much faster than the worker stores them, so a small
 // send or a delete would otherwise wait behind megabytes. Concurrent calls have
 // no defined order, so callers cannot observe this.
 type Inbox[R Request] struct {
 	mu           sync.Mutex
-	small, large lane[R]
+	small, large sizeClass[R]
 	closed       error
-	// nudged is true when the writer should maintain its files.
-	nudged bool
-	// wake holds one token when the writer should check for work.
+	// wake holds one token when the worker should check for work.
 	wake chan struct{}
 }
 
-// lane is a part of the inbox, first in, first out.
-type lane[R Request] struct {
+// sizeClass is a part of the inbox, first in, first out.
+type sizeClass[R Request] struct {
 	queue []R
 	bytes int
 }
@@ -115,17 +113,17 @@ type lane[R Request] struct {
 // New returns an empty inbox.
 func New[R Request]() *Inbox[R] { return &Inbox[R]{wake: make(chan struct{}, 1)} }
 
-// Put adds a request. An urgent one is the store's own and always finds room.
-func (b *Inbox[R]) Put(r R, size int, urgent bool) error {
+// Put adds a request of a size in bytes. It returns Overloaded if too much is waiting.
+func (b *Inbox[R]) Put(r R, size int) error {
 	t := r.ticket()
 	t.bytes = size
 	t.done = make(chan struct{})
 	b.mu.Lock()
-	if err := b.refusal(size, urgent); err != nil {
+	if err := b.refusal(size); err != nil {
 		b.mu.Unlock()
 		return err
 	}
-	to := b.laneOf(size)
+	to := b.classOf(size)
 	to.queue = append(to.queue, r)
 	to.bytes += size
 	b.mu.Unlock()
@@ -134,23 +132,23 @@ func (b *Inbox[R]) Put(r R, size int, urgent bool) error {
 }
 
 // refusal returns the error that rejects a request, or nil.
-func (b *Inbox[R]) refusal(size int, urgent bool) error {
+func (b *Inbox[R]) refusal(size int) error {
 	large := b.large.bytes
 	bytes := b.small.bytes + large
 	tooManyBytes := bytes > 0 && bytes+size > maxWaitingBytes
-	tooManyLargeBytes := b.laneOf(size) == &b.large && large > 0 && large+size > maxLargeWaitingBytes
+	tooManyLargeBytes := b.classOf(size) == &b.large && large > 0 && large+size > maxLargeWaitingBytes
 	full := b.rest() >= maxWaiting || tooManyBytes || tooManyLargeBytes
 	switch {
 	case b.closed != nil:
 		return b.closed
-	case full && !urgent:
+	case full:
 		return &engine.Error{Code: engine.Overloaded, Text: "too much is waiting for the disk; nothing was done, try again"}
 	}
 	return nil
 }
 
-// laneOf returns the lane for a request of the given size.
-func (b *Inbox[R]) laneOf(size int) *lane[R] {
+// classOf returns the size class of a request of the given size.
+func (b *Inbox[R]) classOf(size int) *sizeClass[R] {
 	if size > smallBytes {
 		return &b.large
 	}
@@ -162,7 +160,7 @@ func (b *Inbox[R]) laneOf(size int) *lane[R] {
 func (b *Inbox[R]) Busy(bytes int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.closed == nil && b.refusal(int(bytes), false) != nil
+	return b.closed == nil && b.refusal(int(bytes)) != nil
 }
 
 func (b *Inbox[R]) notify() {
@@ -172,32 +170,23 @@ func (b *Inbox[R]) notify() {
 	}
 }
 
-// Idle reports whether the inbox is open and the writer has nothing to do.
+// Idle reports whether the inbox is open and the worker has nothing to do.
 func (b *Inbox[R]) Idle() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.closed == nil && !b.nudged && b.rest() == 0
+	return b.closed == nil && b.rest() == 0
 }
 
 // rest is how many requests wait. b.mu must be held.
 func (b *Inbox[R]) rest() int { return len(b.small.queue) + len(b.large.queue) }
 
-// Nudge wakes the writer to maintain its files.
-func (b *Inbox[R]) Nudge() {
-	b.mu.Lock()
-	b.nudged = true
-	b.mu.Unlock()
-	b.notify()
-}
-
-// Wait blocks until there is something for the writer to do. It returns false
+// Wait blocks until there is something for the worker to do. It returns false
 // when there never will be.
 func (b *Inbox[R]) Wait() bool {
 	for {
 		b.mu.Lock()
-		some := b.nudged || b.rest() > 0
+		some := b.rest() > 0
 		closed := b.closed != nil
-		b.nudged = false
 		b.mu.Unlock()
 		if some || closed {
 			return some
@@ -214,7 +203,7 @@ func (b *Inbox[R]) Take(batch []R) []R {
 	return b.share(batch)
 }
 
-// share fills one transaction from both lanes. b.mu must be held.
+// share fills one transaction from both size classes. b.mu must be held.
 func (b *Inbox[R]) share(batch []R) []R {
 	if len(b.large.queue) == 0 {
 		return b.small.take(batch, maxBatch, maxBatchBytes)
@@ -229,7 +218,7 @@ func (b *Inbox[R]) share(batch []R) []R {
 
 // take moves requests into batch until it holds most requests or the moved ones
 // would exceed mostBytes. The first is taken whatever its size.
-func (l *lane[R]) take(batch []R, most, mostBytes int) []R {
+func (l *sizeClass[R]) take(batch []R, most, mostBytes int) []R {
 	n := 0
 	bytes := 0
 	for _, r := range l.queue {

@@ -12,7 +12,7 @@ import (
 func stuff(t *testing.T, b *Inbox[*Ticket], n, bytes int) {
 	t.Helper()
 	for range n {
-		if err := b.Put(&Ticket{}, bytes, false); err != nil {
+		if err := b.Put(&Ticket{}, bytes); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -34,30 +34,28 @@ func TestOverload(t *testing.T) {
 	for name, tc := range map[string]struct {
 		waiting, each int
 		next          int
-		urgent        bool
 		want          engine.Code
 	}{
-		"LargeFits":            {47, large, large, false, 0},
-		"LargeTooMany":         {48, large, large, false, engine.Overloaded},
-		"LargeIsJustLarge":     {48, large, smallBytes + 1, false, engine.Overloaded},
-		"SmallBesideLarge":     {48, large, smallBytes, false, 0},
-		"SmallTooMany":         {maxWaitingBytes / smallBytes, smallBytes, 1, false, engine.Overloaded},
-		"EmptyBesideAllBytes":  {maxWaitingBytes / smallBytes, smallBytes, 0, false, 0},
-		"LargeBesideSmallOnes": {maxWaitingBytes / smallBytes, smallBytes, large, false, engine.Overloaded},
-		"RequestTooMany":       {maxWaiting, 0, 0, false, engine.Overloaded},
-		"Urgent":               {maxWaiting, 0, 0, true, 0},
-		"HugeAlone":            {0, 0, 2 * maxWaitingBytes, false, 0},
-		"HugeInCompany":        {1, large, 2 * maxWaitingBytes, false, engine.Overloaded},
+		"LargeFits":            {47, large, large, 0},
+		"LargeTooMany":         {48, large, large, engine.Overloaded},
+		"LargeIsJustLarge":     {48, large, smallBytes + 1, engine.Overloaded},
+		"SmallBesideLarge":     {48, large, smallBytes, 0},
+		"SmallTooMany":         {maxWaitingBytes / smallBytes, smallBytes, 1, engine.Overloaded},
+		"EmptyBesideAllBytes":  {maxWaitingBytes / smallBytes, smallBytes, 0, 0},
+		"LargeBesideSmallOnes": {maxWaitingBytes / smallBytes, smallBytes, large, engine.Overloaded},
+		"RequestTooMany":       {maxWaiting, 0, 0, engine.Overloaded},
+		"HugeAlone":            {0, 0, 2 * maxWaitingBytes, 0},
+		"HugeInCompany":        {1, large, 2 * maxWaitingBytes, engine.Overloaded},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := New[*Ticket]()
 			stuff(t, b, tc.waiting, tc.each)
 			got := b.Busy(int64(tc.next))
-			if !tc.urgent && got != (tc.want != 0) {
+			if got != (tc.want != 0) {
 				t.Errorf("busy: %v, want %v", got, !got)
 			}
-			err := b.Put(&Ticket{}, tc.next, tc.urgent)
+			err := b.Put(&Ticket{}, tc.next)
 			if tc.want == 0 {
 				if err != nil {
 					t.Errorf("it was refused: %v", err)
@@ -102,7 +100,7 @@ func TestOverloadOfBoth(t *testing.T) {
 	b := New[*Ticket]()
 	stuff(t, b, maxLargeWaitingBytes>>20, 1<<20)
 	stuff(t, b, (maxWaitingBytes-maxLargeWaitingBytes)/smallBytes, smallBytes)
-	wantCode(t, "one more", b.Put(&Ticket{}, 1, false), engine.Overloaded)
+	wantCode(t, "one more", b.Put(&Ticket{}, 1), engine.Overloaded)
 }
 
 func wantCode(t *testing.T, what string, err error, want engine.Code) {

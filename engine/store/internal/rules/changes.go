@@ -7,20 +7,25 @@ import (
 	"queues/engine/internal/codec"
 )
 
-// Changes is what a transaction must write for one window.
+// Changes is what a transaction must write for one queue. It is valid until [Queue.Committed].
 type Changes struct {
-	// Before is the state that the rules started from. Their result is valid only
-	// if it is still current and no key in Assumed has a live memo.
+	Queue Number
+	Kind  engine.Kind
+	// Now is the time of the transaction in this queue.
+	Now Time
+	// Before is the state that the rules started from. Their result is valid only if it is
+	// still current, and if no key in Assumed has a valid memo.
 	Before  *State
 	Assumed []Key
-	// Write is false if nothing has changed. Else the window has the new state.
-	Write    bool
+	// After is the state to write; nil if nothing is to be written. If its epoch is new, the
+	// rows of the old one are garbage.
+	After    *State
 	Messages []*Message
 	// Groups have the Version of the row that they replace.
 	Groups []Group
 	Memos  []Memo
 	Bodies map[engine.BodyID]BodyChange
-	// Minute is one that has ended; its Number is zero for none.
+	// Minute is one that has ended. Its Number is zero for none.
 	Minute codec.Minute
 	Report engine.Report
 }
@@ -36,117 +41,114 @@ const (
 	Delete
 )
 
-// Rows reports what happens to the two rows of a message in [Changes].
-func (m *Message) Rows() (message, delivery RowChange) {
-	return rowChange(!m.isNew, !m.gone, false), rowChange(m.stored.Place != Fresh, !m.gone && m.Place != Fresh, m.stored != m.Delivery)
+// RowChanges reports what happens to the two rows of a message in [Changes].
+func (m *Message) RowChanges() (message, delivery RowChange) {
+	message = rowChange(!m.isNew, !m.gone)
+	hadDelivery := m.stored.Place != Fresh
+	hasDelivery := !m.gone && m.Place != Fresh
+	if hadDelivery && hasDelivery && m.stored != m.Delivery {
+		return message, Update
+	}
+	return message, rowChange(hadDelivery, hasDelivery)
 }
 
-func rowChange(was, is, differs bool) RowChange {
+func rowChange(existed, exists bool) RowChange {
 	switch {
-	case is && !was:
+	case exists && !existed:
 		return Insert
-	case was && !is:
+	case existed && !exists:
 		return Delete
-	case is && differs:
-		return Update
 	}
 	return Keep
 }
 
-// Changes finishes the rules' work and returns what to write. If the write
-// succeeds, [Window.Committed] must follow.
-func (w *Window) Changes() Changes {
-	c := Changes{Before: &w.stored, Assumed: w.tx.assumed, Messages: w.tx.messages, Bodies: w.tx.bodies, Report: w.tx.report}
-	c.Report.Queue = w.Queue.ID
-	if !w.offers() && w.nextSweep() > w.Now && w.Epoch == w.stored.Epoch {
-		c.Report.Ready = 0 // a receive that woke would find nothing
+// Changes finishes the transaction's work and returns what to write. If the write succeeds,
+// [Queue.Committed] must follow.
+//
+// An answer such as "a duplicate" rests on an earlier commit, which a standby may lack. Only
+// a new commit waits for the standby. So with replicated such an answer writes the state.
+func (q *Queue) Changes(replicated bool) Changes {
+	w := &q.rows
+	c := Changes{
+		Queue: q.Number, Kind: q.Kind, Now: q.now, Before: &q.stored, Assumed: w.memos.assumed,
+		Messages: w.changedMessages, Bodies: q.bodies, Report: q.report,
 	}
-	for _, g := range w.tx.groups {
-		g.run.storeFloor()
+	for _, g := range w.changedGroups {
+		g.members.saveFloor()
 		c.Groups = append(c.Groups, g.Group)
 	}
-	for key := range w.tx.newMemos {
-		c.Memos = append(c.Memos, w.tx.memos[key])
+	for key := range w.memos.added {
+		c.Memos = append(c.Memos, w.memos.known[key])
 	}
 	for i := range w.lists {
-		w.lists[i].storeFloor()
+		w.lists[i].saveFloor()
 	}
-	w.storeShelves()
-	w.Alarm = min(w.Alarm, w.nextSweep())
-	if ended, keep := w.Ledger.Record(w.Now, w.tx.totals, w.Counts().Level()); keep {
+	w.saveParked()
+
+	state := &q.State
+	nextSweep := q.retention().nextSweep()
+	state.SweepAt = min(state.SweepAt, nextSweep)
+	c.Report.Queue = q.ID
+	purged := state.Epoch != q.stored.Epoch
+	worthWaking := offering{q: q}.any() || nextSweep <= q.now || purged
+	if !worthWaking {
+		c.Report.Ready = 0
+	}
+	if ended, keep := state.Ledger.Record(int64(q.now), q.totals, state.Counts().Level()); keep {
 		c.Minute = ended
-		w.Ledger.Closed = ended.Number
+		state.Ledger.Closed = ended.Number
 	}
-	if c.Write = w.tx.confirm || len(c.Messages) > 0 || w.State != w.stored; c.Write {
-		w.Version++
-		w.Token = rand.Int64()
-		w.Latest = w.Now
+
+	changed := len(c.Messages) > 0 || len(c.Bodies) > 0 || *state != q.stored
+	if changed || replicated && q.confirm {
+		state.Version++
+		state.Token = rand.Int64()
+		state.Committed = q.now
+		c.After = state
 	}
 	return c
 }
 
-func (l *list) storeFloor() {
-	if l.Size > 0 {
-		l.Floor = l.floor()
-	}
-}
-
-// Committed prepares the window for another transaction and shrinks its
-// [Window.Weight] to about weight bytes or less.
-func (w *Window) Committed(weight int) {
-	for _, m := range w.tx.messages {
-		if m.gone || m.Place.Hidden() || m.Aside || m.Size > inlineBytes {
-			w.dropContent(m)
-		}
-		if m.gone {
-			delete(w.messages, m.ID)
-		}
+// Committed prepares the queue for another transaction. It shrinks its [Queue.Weight] to
+// about weight bytes or less.
+func (q *Queue) Committed(weight int) {
+	w := &q.rows
+	for _, m := range w.changedMessages {
+		wasNew := m.isNew
 		m.stored = m.Delivery
 		m.isNew = false
-		m.dirty = false
+		m.changed = false
+		switch {
+		case m.gone:
+			w.unloadContent(m)
+			delete(w.messages, m.ID)
+		case wasNew && !q.consumed: // nobody may ask for it in a long time
+			w.unload(m)
+		case m.Place.Hidden() || m.Parked || m.Size > smallBytes:
+			w.unloadContent(m)
+		}
 	}
-	for _, g := range w.tx.groups {
-		g.Version = w.Version
-		g.dirty = false
+	for _, g := range w.changedGroups {
+		g.Version = q.State.Version
+		g.changed = false
 	}
-	w.stored = w.State
-	w.db = nil
-	w.work = nil
-	w.tx = transaction{}
-	w.commits++
-	if w.Weight() > weight {
+	q.stored = q.State
+	q.pending = pending{}
+	q.commits++
+	w.endTx()
+	if w.weight() > weight {
 		w.shrink(weight * 3 / 4)
 	}
 }
 
-func (w *Window) dropContent(m *Message) {
-	w.contentBytes -= len(m.Meta) + len(m.Body)
-	m.Meta = nil
-	m.Body = ""
-}
+// Weight returns about how many bytes of memory the queue holds.
+func (q *Queue) Weight() int { return q.rows.weight() }
 
-// Weight returns about how many bytes of memory the window holds.
-func (w *Window) Weight() int {
-	const (
-		own = 2500
-		row = 320
-	)
-	return own + row*(len(w.messages)+len(w.groups)) + w.contentBytes
-}
-
-// shrink forgets the newest messages, which are needed last. If that is not enough, or
-// mostly groups are left, it forgets all.
-func (w *Window) shrink(weight int) {
-	for all := &w.lists[AllList]; len(all.entries) > 0 && w.Weight() > weight; {
-		m := all.entries[len(all.entries)-1].message
-		if m.Place == InFlight {
-			break
-		}
-		w.allLists(m, (*list).forget)
-		w.dropContent(m)
-		delete(w.messages, m.ID)
-	}
-	if w.Weight() > weight || len(w.groups) > 2*len(w.messages) {
-		w.empty()
-	}
+// endTx forgets what lasts only until the commit.
+func (w *workingSet) endTx() {
+	w.tx = nil
+	w.changedMessages = nil
+	w.changedGroups = nil
+	w.absent = nil
+	w.memos = memos{}
 }

@@ -1,21 +1,24 @@
-// Package rules has the rules of the PostgreSQL store. It has no SQL and no clock.
+// Package rules says what a queue does: order, visibility, message groups, deduplication,
+// dead letters, expiry and fairness. It has no SQL, no clock and no locks.
 //
-// A [Window] holds the state of one queue and some of its rows. The rules
-// change them in memory, and [Window.Changes] returns what to write. Each
-// ordered list in a window knows how far it is complete and reads on when a
-// rule asks for more, so no rule can mistake the end of the window for the end
-// of the queue. [Prefetch] only saves round trips.
+// A [Queue] has the [State] of one queue and a working set of its rows. Calls change both
+// in memory, and [Queue.Changes] returns what to write. Each ordered list in the working
+// set knows how far it is complete, and reads on when a rule asks for more. So no rule can
+// mistake the end of the working set for the end of the queue. [Prefetch] only saves round
+// trips.
 //
-// A window stays valid after its commit for as long as nobody else writes the
-// queue. After an error it must be dropped.
+// A Queue stays valid after its commit for as long as nobody else writes that queue. After
+// a transaction that failed, it must be dropped. A call that returns an error leaves it
+// valid. A read that fails ends the whole transaction: see [Run].
 //
 // Read the files in this order:
 //
-//   - state.go, rows.go: what is stored
-//   - list.go, read.go, prefetch.go: how rows come into a window
-//   - window.go, group.go: how rows change
-//   - settle.go, work.go: what time does, and how much at once
-//   - send.go, offer.go, merge.go, receive.go, receipt.go, move.go, edit.go, queue.go: the calls
-//   - aside.go, bodies.go: messages that a receive cannot read, and who owns a large body
-//   - changes.go: how rows leave a window
+//   - time.go, rows.go, state.go, memo.go: what is stored
+//   - query.go, list.go, workingset.go, prefetch.go: how rows come into memory
+//   - tx.go, queue.go, line.go: how rows change
+//   - settle.go: what time does
+//   - send.go, receive.go, claim.go, receipt.go, deadletter.go, movetask.go, edit.go, manage.go: the calls
+//   - offer.go, merge.go, parked.go: the order in which receives get messages
+//   - changes.go: how rows leave memory
+//   - view.go, peek.go: looking without changing anything
 package rules

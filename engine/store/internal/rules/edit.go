@@ -1,46 +1,45 @@
 package rules
 
-import "queues/engine"
+import (
+	"queues/engine"
+	"queues/engine/internal/codec"
+)
 
-// Edit removes, releases and moves chosen messages; see [engine.Store]. The
-// caller must store the record. A target that has no window here does not
-// exist.
-func (w *Window) Edit(p engine.EditParams, otherAccountBytes int64, targets []*Window) ([]engine.Edited, error) {
-	w.loadEdited(p.Edits)
-	err := p.CheckGrowth(otherAccountBytes+w.Bytes, func(e engine.Edit) (int64, error) {
-		if m := w.find(int64(e.Sequence)); m != nil && m.keepsBody(e.Content) {
-			return storedSize(&e.Content.Message) - m.Bytes(), nil
-		}
-		return 0, nil
-	})
-	if err != nil {
+// Edit removes, releases and moves chosen messages; see [engine.Store]. The caller stores
+// the record. otherBytes is the size of the account's other queues. A target that is not
+// in targets does not exist.
+func (q *Queue) Edit(p *engine.EditParams, otherBytes int64, targets map[engine.QueueID]*Queue) ([]engine.Edited, error) {
+	ed := editor{q: q, evenInFlight: p.InFlight}
+	ed.load(p.Edits)
+	if err := p.CheckGrowth(otherBytes+q.State.Bytes, ed.growth); err != nil {
 		return nil, err
 	}
 	results := make([]engine.Edited, len(p.Edits))
 	for i, e := range p.Edits {
-		var to *Window
-		for _, target := range targets {
-			if target.Queue.ID == e.Target {
-				to = target
-			}
-		}
-		results[i].Sent, results[i].Err = w.edit(e, to, p.InFlight)
-		w.reline()
+		results[i].Sent, results[i].Err = ed.apply(e, targets[e.Target])
+		line{q}.update()
 	}
-	w.tx.confirm = true
+	q.confirm = true
 	return results, nil
 }
 
-// loadEdited reads what edits need in a few trips.
-func (w *Window) loadEdited(edits []engine.Edit) {
-	var as asks
+// editor is one call of [Queue.Edit].
+type editor struct {
+	q            *Queue
+	evenInFlight bool
+}
+
+// load reads what the edits need, in a few round trips.
+func (ed editor) load(edits []engine.Edit) {
+	w := &ed.q.rows
+	var qs queries
 	for _, e := range edits {
-		as.message(w, int64(e.Sequence))
+		qs.message(w, ID(e.Sequence))
 	}
-	as.read()
+	qs.read()
 	var all, moving []*Message
 	for _, e := range edits {
-		m := w.find(int64(e.Sequence))
+		m := ed.q.find(ID(e.Sequence))
 		if m == nil {
 			continue
 		}
@@ -49,45 +48,64 @@ func (w *Window) loadEdited(edits []engine.Edit) {
 			moving = append(moving, m)
 		}
 	}
-	w.loadRuns(all)
+	w.loadGroupHeads(all)
 	w.loadContents(moving...)
 }
 
-func (w *Window) edit(e engine.Edit, to *Window, evenHeld bool) (none engine.Sent, err error) {
-	switch m := w.find(int64(e.Sequence)); {
-	case m == nil:
-		err = refuse(engine.MessageGone, "the message is gone")
-	case e.Op == engine.EditRelease && !w.held(m):
-		err = refuse(engine.MessageNotInFlight, "the message is not in flight")
-	case e.Op == engine.EditRelease:
-		m.Touched = true
-		w.giveBack(m)
-	case w.held(m) && !evenHeld:
-		err = refuse(engine.MessageInFlight, "the message is in flight")
-	case e.Op == engine.EditRemove:
-		w.remove(m)
-	case w.fifo() && !evenHeld && w.held(w.head(w.group(m.Group))):
-		err = refuse(engine.MessageInFlight, "the first message of its group is in flight")
-	default:
-		return w.editMove(e, m, to)
+// growth returns by how many bytes an edit's content is larger than its message.
+func (ed editor) growth(e engine.Edit) (int64, error) {
+	m := ed.q.find(ID(e.Sequence))
+	if m == nil || !m.keepsBody(e.Content) {
+		return 0, nil
 	}
-	return none, err
+	return storedSize(&e.Content.Message) - m.Bytes(), nil
 }
 
-func (w *Window) editMove(e engine.Edit, m *Message, to *Window) (none engine.Sent, err error) {
+// keepsBody reports whether new content has no large body but that of the message.
+func (m *Message) keepsBody(content *engine.NewMessage) bool {
+	l := content.Large
+	return l == nil || m.Large != nil && l.ID == m.Large.ID && l.Bytes == m.Large.Bytes
+}
+
+func (ed editor) apply(e engine.Edit, to *Queue) (none engine.Sent, err error) {
+	q := ed.q
+	m := q.find(ID(e.Sequence))
 	switch {
-	case to == nil || to == w && e.Op == engine.EditDeadLetter:
+	case m == nil:
+		return none, refuse(engine.MessageGone, "the message is gone")
+	case e.Op == engine.EditRelease && !q.inFlight(m):
+		return none, refuse(engine.MessageNotInFlight, "the message is not in flight")
+	case e.Op == engine.EditRelease:
+		m.Touched = true
+		q.endHiding(m)
+		return none, nil
+	case !ed.evenInFlight && q.inFlight(m):
+		return none, refuse(engine.MessageInFlight, "the message is in flight")
+	case e.Op == engine.EditRemove:
+		q.remove(m)
+		return none, nil
+	case !ed.evenInFlight && q.fifo() && q.inFlight(q.retention().liveHead(m)):
+		return none, refuse(engine.MessageInFlight, "the first message of its group is in flight")
+	}
+	return ed.move(e, m, to)
+}
+
+func (ed editor) move(e engine.Edit, m *Message, to *Queue) (none engine.Sent, err error) {
+	q := ed.q
+	switch {
+	case to == nil || to == q && e.Op == engine.EditDeadLetter:
 		return none, refuse(engine.NoTarget, "there is no other queue with the target's id")
 	case e.Content != nil && !m.keepsBody(e.Content):
 		return none, refuse(engine.BodyGone, "the large body is not that of the message")
 	case e.Content != nil:
-		return w.resend(m, to, *e.Content), nil
-	case to.Queue.Kind != w.Queue.Kind:
+		return sender{q}.resend(m, to, *e.Content), nil
+	case to.Kind != q.Kind:
 		return none, refuse(engine.TargetOfOtherKind, "the target is of another kind")
 	case e.Op == engine.EditMove:
-		return w.resend(m, to, engine.NewMessage{Message: w.content(m)}), nil
+		return sender{q}.resendAsItIs(m, to), nil
 	}
-	sent := w.moveDeadLetter(m, to)
-	to.reline()
-	return sent, nil
+	letter := moveDeadLetter(q, to, m)
+	line{to}.update()
+	decoded, _ := codec.DecodeMessage(letter.Meta) // a damaged message moves too, and has no id
+	return engine.Sent{ID: decoded.ID, Sequence: uint64(letter.ID)}, nil
 }

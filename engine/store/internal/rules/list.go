@@ -5,57 +5,73 @@ import (
 	"slices"
 )
 
-// Position is a place in a list. ID is zero in lists whose keys are unique.
-type Position struct{ Key, ID int64 }
-
-func (p Position) compare(q Position) int {
-	if p.Key != q.Key {
-		return cmp.Compare(p.Key, q.Key)
-	}
-	return cmp.Compare(p.ID, q.ID)
+// SortKey is a place in a list. Key is an id, a time or a position in line. ID is zero in
+// lists whose keys are unique.
+type SortKey struct {
+	Key int64
+	ID  ID
 }
 
-// next returns the first position after p.
-func (p Position) next() Position {
-	if p.ID == 0 {
-		return Position{Key: p.Key + 1}
+func (s SortKey) compare(o SortKey) int {
+	if s.Key != o.Key {
+		return cmp.Compare(s.Key, o.Key)
 	}
-	return Position{p.Key, p.ID + 1}
+	return cmp.Compare(s.ID, o.ID)
 }
 
-// position returns where a list of this kind has a message.
-func (k ListKind) position(m *Message) Position {
+// successor returns the first sort key after s.
+func (s SortKey) successor() SortKey {
+	if s.ID == 0 {
+		return SortKey{Key: s.Key + 1}
+	}
+	return SortKey{Key: s.Key, ID: s.ID + 1}
+}
+
+// sortKey returns where a list of this kind has a message.
+func (k QueryKind) sortKey(m *Message) SortKey {
 	switch k {
 	case AgedList:
-		return Position{m.Sent, m.ID}
+		return SortKey{Key: int64(m.Sent), ID: m.ID}
 	case DueList:
-		return Position{m.Due, m.ID}
+		return SortKey{Key: int64(m.Due), ID: m.ID}
 	}
-	return Position{Key: m.ID}
+	return SortKey{Key: int64(m.ID)}
 }
 
 // entry is a message or, in the line, a group.
 type entry struct {
-	Position
+	SortKey
 	message *Message
 	group   *group
 }
 
-// list is the part of a stored list that a window has.
+// list is the part of a stored list that is in memory.
 type list struct {
-	kind ListKind
+	kind QueryKind
 	key  Key
 	*Extent
-	// entries are all rows of the window that belong to the list, in order. Before unread
-	// they have no gaps.
+	// entries are all rows in memory that belong to the list, in order. Before unread they
+	// have no gaps.
 	entries []entry
-	unread  Position
+	unread  SortKey
+}
+
+func newList(kind QueryKind, key Key, extent *Extent) list {
+	return list{kind: kind, key: key, Extent: extent, unread: SortKey{Key: extent.Floor}}
 }
 
 func (l *list) complete() bool { return int64(len(l.entries)) >= l.Size || l.unread.Key == Never }
 
-func (l *list) index(p Position) int {
-	i, _ := slices.BinarySearchFunc(l.entries, p, func(e entry, p Position) int { return e.compare(p) })
+func (l *list) index(s SortKey) int {
+	// Most changes are at one of the ends.
+	n := len(l.entries)
+	switch {
+	case n == 0 || s.compare(l.entries[0].SortKey) <= 0:
+		return 0
+	case s.compare(l.entries[n-1].SortKey) > 0:
+		return n
+	}
+	i, _ := slices.BinarySearchFunc(l.entries, s, func(e entry, s SortKey) int { return e.compare(s) })
 	return i
 }
 
@@ -65,7 +81,7 @@ func (l *list) known() []entry {
 		return l.entries
 	}
 	i := l.index(l.unread)
-	if i < len(l.entries) && l.entries[i].Position == l.unread {
+	if i < len(l.entries) && l.entries[i].SortKey == l.unread {
 		i++
 	}
 	return l.entries[:i]
@@ -82,35 +98,52 @@ func (l *list) floor() int64 {
 	return l.unread.Key
 }
 
-// hold puts a row that the list already counts into the window.
-func (l *list) hold(e entry) { l.entries = slices.Insert(l.entries, l.index(e.Position), e) }
+// saveFloor puts the floor into the extent, which is stored.
+func (l *list) saveFloor() {
+	if l.Size > 0 {
+		l.Floor = l.floor()
+	}
+}
+
+// load puts a row into memory that the list already counts.
+func (l *list) load(e entry) { l.entries = slices.Insert(l.entries, l.index(e.SortKey), e) }
+
+// unload takes a stored row out of memory. It stays in the list.
+func (l *list) unload(e entry) {
+	if l.complete() || e.compare(l.unread) < 0 {
+		l.unread = e.SortKey
+	}
+	l.drop(e.SortKey)
+}
 
 func (l *list) add(e entry) {
-	l.hold(e)
+	l.load(e)
 	l.Size++
 }
 
 func (l *list) remove(e entry) {
-	l.cut(e.Position)
-	if e.Position == l.unread {
-		l.unread = e.next()
+	l.drop(e.SortKey)
+	if e.SortKey == l.unread {
+		l.unread = e.successor()
 	}
 	l.Size--
 }
 
-// forget takes a stored row out of the window. It stays in the list.
-func (l *list) forget(e entry) {
-	if l.complete() || e.compare(l.unread) < 0 {
-		l.unread = e.Position
+// drop deletes an entry by moving the shorter side.
+func (l *list) drop(s SortKey) {
+	i := l.index(s)
+	if i >= len(l.entries)/2 {
+		l.entries = slices.Delete(l.entries, i, i+1)
+		return
 	}
-	l.cut(e.Position)
+	copy(l.entries[1:], l.entries[:i])
+	l.entries[0] = entry{}
+	l.entries = l.entries[1:]
 }
 
-func (l *list) cut(p Position) {
-	if i := l.index(p); i == 0 && len(l.entries) > 1 {
-		l.entries[0] = entry{}
-		l.entries = l.entries[1:]
-	} else {
-		l.entries = slices.Delete(l.entries, i, i+1)
+// apply does an operation with a message's entry. A nil list does nothing.
+func (l *list) apply(op func(*list, entry), m *Message) {
+	if l != nil {
+		op(l, entry{SortKey: l.kind.sortKey(m), message: m})
 	}
 }

@@ -10,14 +10,13 @@ import (
 
 // table is a database that has the rows of one list, in order.
 type table struct {
-	Database
 	rows []Message
 }
 
-func (t *table) Read(asks []*Ask) error {
-	for _, a := range asks {
+func (t *table) Read(queries []*Query) error {
+	for _, a := range queries {
 		for _, row := range t.rows {
-			if a.Kind.position(&row).compare(a.From) >= 0 && int64(len(a.Messages)) < a.Limit {
+			if a.Kind.sortKey(&row).compare(a.From) >= 0 && int64(len(a.Messages)) < a.Limit {
 				a.Messages = append(a.Messages, &row)
 			}
 		}
@@ -25,49 +24,50 @@ func (t *table) Read(asks []*Ask) error {
 	return nil
 }
 
-// Whatever part of a list a window has, it must look like the whole.
+// Whatever part of a list is in memory, it must look like the whole.
 func TestListIsLikeASlice(t *testing.T) {
 	for seed := range uint64(100) {
-		walkList(t, seed, []ListKind{AllList, DueList}[seed%2])
+		walkList(t, seed, []QueryKind{AllList, DueList}[seed%2])
 	}
 }
 
-func walkList(t *testing.T, seed uint64, kind ListKind) {
+func walkList(t *testing.T, seed uint64, kind QueryKind) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	db := &table{}
-	w := New(&engine.Queue{}, 1, NewState(1, 1, 1))
-	w.MaxRead = 1 + random.IntN(4)
-	w.Begin(db, &Work{}, 1, false)
-	l := &w.lists[kind]
+	q := New(&engine.Queue{}, 1, NewState(1, 1, 1))
+	tx := Tx{Reader: db, Now: 1, Limits: Limits{ReadRows: 1 + random.IntN(4)}}
+	q.consumed = seed%4 < 2
+	q.Begin(new(tx))
+	l := &q.rows.lists[kind]
 	var want []Message
 	for step := range 300 {
 		i := random.IntN(len(want) + 1)
 		switch op := random.IntN(8); {
 		case op == 0: // keeps all rows, some or none
-			w.Changes()
-			w.Committed(w.Weight() * (8 + random.IntN(4)) / 10)
+			q.Changes(false)
+			q.Committed(q.Weight() * (8 + random.IntN(4)) / 10)
 			db.rows = slices.Clone(want)
-			w.Begin(db, &Work{}, 1, false)
+			q.Begin(new(tx))
 		case op == 1:
-			if _, ok := w.at(l, i); ok != (i < len(want)) || ok && len(l.known()) <= i {
+			if _, ok := q.rows.at(l, i); ok != (i < len(want)) || ok && len(l.known()) <= i {
 				t.Fatalf("seed %d, step %d: entry %d of %d: %t", seed, step, i, len(want), ok)
 			}
 		case op < 5 || i == len(want):
-			m := &Message{Sent: w.Now}
-			w.insert(m, 1e7)
+			m := &Message{Sent: q.Now()}
+			q.insert(m, 1e7)
 			want = append(want, Message{ID: m.ID, Delivery: m.Delivery})
 		case op == 5:
-			m := w.adopt(new(want[i]))
-			w.place(m, Delayed, 2+random.Int64N(20))
+			m := q.rows.takeMessage(new(want[i]))
+			q.relocate(m, location{place: Delayed, due: Time(2 + random.Int64N(20))})
 			want[i].Due = m.Due
 		default:
-			w.remove(w.adopt(new(want[i])))
+			q.remove(q.rows.takeMessage(new(want[i])))
 			want = slices.Delete(want, i, i+1)
 		}
-		slices.SortFunc(want, func(a, b Message) int { return kind.position(&a).compare(kind.position(&b)) })
+		slices.SortFunc(want, func(a, b Message) int { return kind.sortKey(&a).compare(kind.sortKey(&b)) })
 		known := l.known()
-		begins := slices.EqualFunc(known, want[:min(len(known), len(want))], func(e entry, m Message) bool { return e.Position == kind.position(&m) })
-		if !begins || l.Size != int64(len(want)) || l.complete() && len(known) < len(want) || len(want) > 0 && l.floor() > kind.position(&want[0]).Key {
+		begins := slices.EqualFunc(known, want[:min(len(known), len(want))], func(e entry, m Message) bool { return e.SortKey == kind.sortKey(&m) })
+		if !begins || l.Size != int64(len(want)) || l.complete() && len(known) < len(want) || len(want) > 0 && l.floor() > kind.sortKey(&want[0]).Key {
 			t.Fatalf("seed %d, step %d: the list is %+v, want %+v", seed, step, l, want)
 		}
 	}

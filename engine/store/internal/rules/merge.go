@@ -7,26 +7,27 @@ import (
 
 // merge walks several lists of a standard queue together, the lowest id first.
 type merge struct {
-	w *Window
-	// cursors have not loaded their next message yet. Those in sorted have, and
-	// are ordered by its id.
-	cursors, sorted []cursor
-	// If line is set, quiet groups join when their turn comes. The next fields
-	// count the groups visited and hold the noisy ones.
-	line   bool
-	joined int
-	noisy  []cursor
+	q *Queue
+	// The cursors in unread have not found their next message yet. Those in sorted have,
+	// and are ordered by its id.
+	unread, sorted []cursor
+	// With withLine, each quiet group joins when its first message is next. joined counts
+	// the groups of the line that were looked at, and noisy has those that did not join.
+	withLine bool
+	joined   int
+	noisy    []cursor
 }
 
+// cursor is a merge's place in one list.
 type cursor struct {
-	list *list
-	next int
-	head *Message
-	side side
+	list  *list
+	index int
+	head  *Message
+	side  side
 }
 
-// side chooses messages of a list that mixes quiet and noisy groups. Far back in the list
-// all count as noisy, which bounds the search.
+// side chooses among the messages of a list that mixes quiet and noisy groups. Far back in
+// the list all count as noisy, which bounds the search.
 type side uint8
 
 const (
@@ -35,44 +36,44 @@ const (
 	noisySide
 )
 
-// withShelves adds the readable shelves of a place.
-func (m *merge) withShelves(p Place, of side, unreadable keys) *merge {
-	for _, s := range m.w.shelves {
-		if s.Place == p && !unreadable.has(s.Key) {
-			m.cursors = append(m.cursors, cursor{list: &s.list, side: of})
+// addParked adds the readable lists of parked messages of a place.
+func (m *merge) addParked(place Place, of side, unreadable dataKeys) {
+	for _, parked := range m.q.rows.parked {
+		if parked.Place == place && !unreadable.has(parked.DataKey) {
+			m.unread = append(m.unread, cursor{list: &parked.list, side: of})
 		}
 	}
-	return m
 }
 
-func (m *merge) run(judge func(*Message) verdict) bool {
+// walk visits the messages, and reports whether it has reached the end.
+func (m *merge) walk(visit visitor) bool {
 	for m.sort() {
-		id := int64(Never)
+		next := ID(Never)
 		if len(m.sorted) > 0 {
-			id = m.sorted[0].head.ID
+			next = m.sorted[0].head.ID
 		}
-		if m.line && m.join(id) {
+		if m.withLine && m.joinGroup(next) {
 			continue
 		}
-		if id == Never {
+		if next == Never {
 			return true
 		}
 		c := m.sorted[0]
 		m.sorted = slices.Delete(m.sorted, 0, 1)
-		switch judge(c.head) {
+		switch visit(c.head) {
 		case stop:
 			return false
 		case goOn:
-			m.cursors = append(m.cursors, cursor{list: c.list, next: c.next + 1, side: c.side})
+			m.unread = append(m.unread, cursor{list: c.list, index: c.index + 1, side: c.side})
 		}
 	}
 	return false
 }
 
-// sort moves the cursors into sorted. It returns false if a search gives up.
+// sort moves the unread cursors into sorted. It returns false if a search gives up.
 func (m *merge) sort() bool {
-	for _, c := range m.cursors {
-		if !m.w.seek(&c) {
+	for _, c := range m.unread {
+		if !m.seek(&c) {
 			return false
 		}
 		if c.head != nil {
@@ -80,38 +81,63 @@ func (m *merge) sort() bool {
 			m.sorted = slices.Insert(m.sorted, i, c)
 		}
 	}
-	m.cursors = m.cursors[:0]
+	m.unread = m.unread[:0]
 	return true
 }
 
 // seek finds the next message of a cursor, if it has one. It returns false if it gives up.
-func (w *Window) seek(c *cursor) bool {
-	for ; c.side != quietSide || c.next < maxStep; c.next++ {
-		if !w.reach(c.list, c.next, true) {
+func (m *merge) seek(c *cursor) bool {
+	for ; c.side != quietSide || c.index < maxLook; c.index++ {
+		if !m.q.rows.reach(c.list, c.index, true) {
 			return false
 		}
 		known := c.list.known()
-		if c.next >= len(known) {
+		if c.index >= len(known) {
 			break
 		}
-		if c.side == bothSides || (c.side == noisySide) == (c.next >= maxStep || w.noisy(known[c.next:])) {
-			c.head = known[c.next].message
+		if c.side == bothSides || c.side == m.sideOf(known, c.index) {
+			c.head = known[c.index].message
 			break
 		}
 	}
 	return true
 }
 
-// join adds the next group of the line if it has a message before an id.
-func (m *merge) join(before int64) bool {
-	e, ok := m.w.at(&m.w.lists[LineList], m.joined)
-	if !ok || e.Key > before {
+// sideOf returns the side of entry i. If it must read that entry's group, it also reads
+// those of the entries behind it.
+func (m *merge) sideOf(entries []entry, i int) side {
+	w := &m.q.rows
+	key := entries[i].message.Group
+	switch {
+	case i >= maxLook:
+		return noisySide
+	case key == Key{} || w.state.Count[InFlight] < noisyInFlight:
+		return quietSide
+	}
+	if !w.groupSlot(key).loaded {
+		var qs queries
+		for _, e := range entries[i:] {
+			qs.group(w, e.message.Group)
+		}
+		qs.read()
+	}
+	if w.state.isNoisy(&w.group(key).Group) {
+		return noisySide
+	}
+	return quietSide
+}
+
+// joinGroup looks at the next group in line if its first message is before an id.
+func (m *merge) joinGroup(before ID) bool {
+	w := &m.q.rows
+	e, ok := w.at(&w.lists[LineList], m.joined)
+	if !ok || ID(e.Key) > before {
 		return false
 	}
-	if m.w.Noisy(e.group.Hidden) {
-		m.noisy = append(m.noisy, cursor{list: &e.group.run})
+	if w.state.isNoisy(&e.group.Group) {
+		m.noisy = append(m.noisy, cursor{list: &e.group.members})
 	} else {
-		m.cursors = append(m.cursors, cursor{list: m.w.runInLine(m.joined)})
+		m.unread = append(m.unread, cursor{list: line{m.q}.members(m.joined)})
 	}
 	m.joined++
 	return true

@@ -1,8 +1,8 @@
 package rules
 
-import "sort"
+import "slices"
 
-// verdict says how a walk over the offered messages continues.
+// verdict says how a walk over the offered messages goes on.
 type verdict uint8
 
 const (
@@ -12,113 +12,92 @@ const (
 	stop
 )
 
-// A group is noisy if it has at least noisyHeld messages in flight, and more
-// than 1/noisyShare of the queue's.
-const (
-	noisyHeld  = 30
-	noisyShare = 10
-)
+// visitor decides about one offered message. It must not change the queue.
+type visitor func(*Message) verdict
 
-// offer passes the receivable messages to judge in order, and reports whether
-// it reached the end. It leaves out the shelves of unreadable keys. judge must not
-// change anything.
-func (w *Window) offer(unreadable keys, judge func(*Message) verdict) bool {
-	if w.fifo() {
-		return w.offerShelvedRuns(unreadable, judge) && w.offerRuns(judge)
-	}
-	if w.ExpiredUpToID != 0 {
-		w.offerBehindExpired(judge)
-		return false
-	}
-	quiet := merge{w: w, line: true, cursors: []cursor{{list: &w.lists[FreshList]}, {list: &w.lists[ReadyList]}}}
-	return quiet.withShelves(Ready, quietSide, unreadable).run(judge) &&
-		w.offerLate(quietSide, unreadable, judge) &&
-		(&merge{w: w, cursors: quiet.noisy}).withShelves(Ready, noisySide, unreadable).run(judge) &&
-		w.offerLate(noisySide, unreadable, judge)
+// offering walks the messages that can be received, in their order.
+type offering struct {
+	q *Queue
+	// Parked messages with these keys are left out.
+	unreadable dataKeys
 }
 
-// offerLate offers the late messages of one side. It returns false when told to stop.
-func (w *Window) offerLate(of side, unreadable keys, judge func(*Message) verdict) bool {
-	if w.Count[Late] == 0 {
+// any reports whether a receive that can read all keys may find a message.
+func (o offering) any() bool {
+	w := &o.q.rows
+	if !w.fifo || w.state.expiring() {
+		return w.state.visible() > 0
+	}
+	hasParked := slices.ContainsFunc(w.parked, func(l *parkedList) bool { return l.Size > 0 })
+	return w.state.Lists[LineList].Size > 0 || hasParked
+}
+
+// walk visits the messages, and reports whether it has reached the end.
+func (o offering) walk(visit visitor) bool {
+	switch {
+	case o.q.State.expiring():
+		o.walkBehindExpired(visit)
+		return false
+	case o.q.fifo():
+		return o.walkParkedGroups(visit) && o.walkLine(visit)
+	}
+	return o.walkStandard(visit)
+}
+
+// walkStandard visits the messages of quiet groups and then those of noisy ones. Each side
+// has its late messages last.
+func (o offering) walkStandard(visit visitor) bool {
+	w := &o.q.rows
+	quiet := merge{q: o.q, withLine: true, unread: []cursor{{list: &w.lists[FreshList]}, {list: &w.lists[ReadyList]}}}
+	quiet.addParked(Ready, quietSide, o.unreadable)
+	if !quiet.walk(visit) || !o.walkLate(quietSide, visit) {
+		return false
+	}
+	noisy := merge{q: o.q, unread: quiet.noisy}
+	noisy.addParked(Ready, noisySide, o.unreadable)
+	return noisy.walk(visit) && o.walkLate(noisySide, visit)
+}
+
+func (o offering) walkLate(of side, visit visitor) bool {
+	if o.q.State.Count[Late] == 0 {
 		return true
 	}
-	late := merge{w: w, cursors: []cursor{{list: &w.lists[LateList], side: of}}}
-	return late.withShelves(Late, of, unreadable).run(judge)
+	late := merge{q: o.q, unread: []cursor{{list: &o.q.rows.lists[LateList], side: of}}}
+	late.addParked(Late, of, o.unreadable)
+	return late.walk(visit)
 }
 
-// noisy reports whether the first entry's group is noisy. If it must read that
-// group, it also reads those of the other entries.
-func (w *Window) noisy(entries []entry) bool {
-	key := entries[0].message.Group
-	if key == (Key{}) || w.Count[InFlight] < noisyHeld {
-		return false
-	}
-	if !w.groupSlot(key).loaded {
-		var as asks
-		for _, e := range entries {
-			as.group(w, e.message.Group)
-		}
-		as.read()
-	}
-	return w.Noisy(w.group(key).Hidden)
-}
-
-// offerBehindExpired keeps a standard queue going while its lists begin with more expired
-// messages than a transaction removes. It goes by id alone.
-func (w *Window) offerBehindExpired(judge func(*Message) verdict) {
-	if w.tx.alive == 0 {
-		floor := w.lists[AllList].floor()
-		w.tx.alive = floor + int64(sort.Search(int(max(0, w.ExpiredUpToID+1-floor)), func(i int) bool {
-			page := w.page(AllList, floor+int64(i), 1)
-			return len(page) == 0 || page[0].Arrived > w.ExpiredUpToMS
-		}))
-	}
-	for from, looked := w.tx.alive, 0; looked == 0 || looked < maxStep && w.work.searched < maxGap; {
-		page := w.page(AllList, from, 16+3*looked)
-		w.work.searched += len(page)
-		for _, m := range page {
-			switch offered := !m.gone && !m.Place.Hidden() && !w.expired(m); {
-			case !offered && from == w.tx.alive:
-				w.tx.alive = m.ID + 1
-			case offered && judge(m) != goOn:
-				return
-			}
-			from = m.ID + 1
-		}
-		looked += len(page)
-		if len(page) == 0 {
-			return
-		}
-	}
-}
-
-// offerRuns offers the visible messages of each group in line, up to its first
-// hidden one.
-func (w *Window) offerRuns(judge func(*Message) verdict) bool {
+// walkLine visits the groups of a FIFO queue that are in line.
+func (o offering) walkLine(visit visitor) bool {
+	w := &o.q.rows
 	for i := 0; ; i++ {
 		if _, ok := w.at(&w.lists[LineList], i); !ok {
 			return true
 		}
-		if !w.offerRun(w.runInLine(i), judge) {
+		if !o.walkGroup(line{o.q}.members(i), visit) {
 			return false
 		}
 	}
 }
 
-// offerShelvedRuns is offerRuns for the groups on readable shelves. They come first: they
-// were at the front of the line when they left it.
-func (w *Window) offerShelvedRuns(unreadable keys, judge func(*Message) verdict) bool {
-	const ahead = 10
-	for _, s := range w.shelves {
-		for i := 0; !unreadable.has(s.Key); i++ {
-			if i%ahead == 0 {
-				w.loadRuns(w.leading(&s.list, i+ahead, func(*Message) bool { return true }))
+// walkParkedGroups visits the groups whose first message is parked and readable again. They
+// come first: they were at the front of the line when they left it.
+func (o offering) walkParkedGroups(visit visitor) bool {
+	const readAhead = 10
+	w := &o.q.rows
+	for _, parked := range w.parked {
+		if o.unreadable.has(parked.DataKey) {
+			continue
+		}
+		for i := 0; ; i++ {
+			if i%readAhead == 0 {
+				w.loadGroupHeads(w.leading(&parked.list, i+readAhead, func(*Message) bool { return true }))
 			}
-			e, ok := w.at(&s.list, i)
+			e, ok := w.at(&parked.list, i)
 			if !ok {
 				break
 			}
-			if !w.offerRun(&w.group(e.message.Group).run, judge) {
+			if !o.walkGroup(&w.group(e.message.Group).members, visit) {
 				return false
 			}
 		}
@@ -126,30 +105,111 @@ func (w *Window) offerShelvedRuns(unreadable keys, judge func(*Message) verdict)
 	return true
 }
 
-// offerRun returns false when told to stop.
-func (w *Window) offerRun(run *list, judge func(*Message) verdict) bool {
+// walkGroup visits a FIFO group's messages up to its first hidden one. It returns false
+// when told to stop.
+func (o offering) walkGroup(members *list, visit visitor) bool {
 	for i := 0; ; i++ {
-		e, ok := w.at(run, i)
+		e, ok := o.q.rows.at(members, i)
 		if !ok || e.message.Place.Hidden() {
 			return true
 		}
-		if v := judge(e.message); v != goOn {
+		if v := visit(e.message); v != goOn {
 			return v != stop
 		}
 	}
 }
 
-// runInLine returns the members of group i of the line. If they must be read, so are those
-// of the next groups: a long walk takes few trips.
-func (w *Window) runInLine(i int) *list {
-	line := w.lists[LineList].known()
-	run := &line[i].group.run
-	if len(run.known()) == 0 {
-		var as asks
-		for _, e := range line[i:min(len(line), 2*i+4)] {
-			as.first(w, &e.group.run, 2, 0)
+// walkNewest keeps new messages flowing while the queue begins with more dead letters than a
+// receive may skip. It visits those of the newest messages that were never received, oldest
+// first. On a FIFO queue it visits their groups, if these are in line.
+func (o offering) walkNewest(visit visitor) {
+	q := o.q
+	var newest []*Message
+	for from := q.State.LastID; len(newest) < maxLook && q.tx.searched < maxSearched; {
+		page := q.rows.page(NewestList, Key{}, from, maxLook-len(newest))
+		if len(page) == 0 {
+			break
 		}
-		as.read()
+		q.tx.searched += len(page)
+		newest = append(newest, page...)
+		from = page[len(page)-1].ID - 1
 	}
-	return run
+	newest = slices.DeleteFunc(newest, func(m *Message) bool { return m.gone || m.Receives > 0 || m.Place.Hidden() })
+	q.rows.loadGroupHeads(newest)
+	visited := make(map[Key]bool)
+	for _, m := range slices.Backward(newest) {
+		if !q.fifo() {
+			if visit(m) == stop {
+				return
+			}
+			continue
+		}
+		g := q.rows.group(m.Group)
+		if g.Position == 0 || visited[m.Group] {
+			continue
+		}
+		visited[m.Group] = true
+		if !o.walkGroup(&g.members, visit) {
+			return
+		}
+	}
+}
+
+// walkBehindExpired keeps a queue going while its lists begin with more expired messages
+// than a transaction removes. It goes by id alone, and gives up after a bounded search.
+func (o offering) walkBehindExpired(visit visitor) {
+	q := o.q
+	retention := q.retention()
+	visited := make(map[Key]bool)
+	q.searchFrom = max(q.searchFrom, retention.firstLive())
+	from := q.searchFrom
+	for looked := 0; looked == 0 || looked < maxLook && q.tx.searched < maxSearched; {
+		page := q.rows.page(AllList, Key{}, from, 16+3*looked)
+		if len(page) == 0 {
+			return
+		}
+		looked += len(page)
+		q.tx.searched += len(page)
+		for _, m := range page {
+			// A FIFO queue's hidden message still matters: it blocks its group.
+			irrelevant := m.gone || retention.expired(m) || m.Place.Hidden() && !q.fifo()
+			if irrelevant && from == q.searchFrom {
+				q.searchFrom = m.ID + 1
+			}
+			from = m.ID + 1
+			if irrelevant || visited[m.Group] {
+				continue
+			}
+			if q.fifo() {
+				visited[m.Group] = true // m is its first live message
+			}
+			if !m.Place.Hidden() && !o.walkFrom(m, visit) {
+				return
+			}
+		}
+	}
+}
+
+// walkFrom visits a visible message and, on a FIFO queue, the visible ones behind it in its
+// group. It returns false when told to stop.
+func (o offering) walkFrom(first *Message, visit visitor) bool {
+	if !o.q.fifo() {
+		return visit(first) == goOn
+	}
+	from := first.ID
+	for page := []*Message{first}; len(page) > 0; page = o.q.rows.page(GroupList, first.Group, from, minStep) {
+		for _, m := range page {
+			from = m.ID + 1
+			if m.gone {
+				continue
+			}
+			if m.Place.Hidden() {
+				return true
+			}
+			if v := visit(m); v != goOn {
+				return v != stop
+			}
+		}
+	}
+	return true
 }

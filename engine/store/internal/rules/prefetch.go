@@ -5,181 +5,164 @@ import (
 	"queues/engine/internal/codec"
 )
 
+// maxReadAhead bounds the messages that a warm queue reads for later receives.
+const maxReadAhead = 256
+
 // expected is what the calls of a transaction will need.
 type expected struct {
-	ids           []int64
+	ids           []ID
 	groups, memos []Key
 	// messages is how many the receives want together, and most what the largest wants.
 	messages, most int
-	unreadable     keys
+	unreadable     dataKeys
 }
 
-// ExpectSend announces a send to [Prefetch].
-func (w *Window) ExpectSend(p *engine.SendParams) {
-	for i := range p.Messages {
-		m := &p.Messages[i]
+// ExpectSend announces new messages to [Prefetch].
+func (q *Queue) ExpectSend(messages ...engine.NewMessage) {
+	e := &q.expected
+	for i := range messages {
+		m := &messages[i]
 		if m.Group != "" {
-			w.tx.expected.groups = append(w.tx.expected.groups, GroupKey(m.Group))
+			e.groups = append(e.groups, GroupKey(q.Kind, m.Group))
 		}
-		if w.fifo() {
-			w.tx.expected.memos = append(w.tx.expected.memos, w.dedupKey(m.Group, m.Dedup))
+		if q.fifo() {
+			e.memos = append(e.memos, sender{q}.dedupKey(m.Group, m.Dedup))
 		}
-		if w.fifo() && m.OtherDedup != "" {
-			w.tx.expected.memos = append(w.tx.expected.memos, w.dedupKey(m.Group, m.OtherDedup))
+		if q.fifo() && m.OtherDedup != "" {
+			e.memos = append(e.memos, sender{q}.dedupKey(m.Group, m.OtherDedup))
 		}
 	}
 }
 
 // ExpectReceive announces a receive to [Prefetch].
-func (w *Window) ExpectReceive(p *engine.ReceiveParams) {
-	if w.Queue.OnHold {
+func (q *Queue) ExpectReceive(p *engine.ReceiveParams) {
+	if q.OnHold {
 		return
 	}
-	e := &w.tx.expected
+	e := &q.expected
 	e.messages = min(e.messages+p.Max, maxRead)
 	e.most = max(e.most, p.Max)
 	e.unreadable = p.Unreadable
-	if w.fifo() && p.AttemptID != "" {
+	if q.fifo() && p.AttemptID != "" {
 		e.memos = append(e.memos, AttemptKey(p.AttemptID))
 	}
 }
 
 // ExpectRefs announces a call with references to [Prefetch].
-func (w *Window) ExpectRefs(refs ...engine.Ref) {
+func (q *Queue) ExpectRefs(refs ...engine.Ref) {
 	for _, ref := range refs {
-		if r, ok := codec.DecodeRef(ref); ok && r.Epoch == w.Epoch {
-			w.tx.expected.ids = append(w.tx.expected.ids, r.Message)
+		if r, ok := codec.DecodeRef(ref); ok && Epoch(r.Epoch) == q.State.Epoch {
+			q.expected.ids = append(q.expected.ids, ID(r.Message))
 		}
 	}
 }
 
-// Prefetch reads what the announced calls will probably need, for all windows together.
-// With guess it makes no trip for memos alone. It assumes that there are none, and the write
-// must check that: see [Changes].Assumed.
-func Prefetch(windows []*Window, guess bool) {
+// Prefetch reads what the announced calls will probably need, for all queues together.
+// With guess it makes no round trip for memos alone. It assumes that there are none, and
+// the write must check that: see [Changes].Assumed.
+func Prefetch(queues []*Queue, guess bool) {
 	for range 2 { // the first answers name the groups that matter
-		var as asks
-		for _, w := range windows {
-			w.askNamed(&as)
-			w.askOffered(&as)
+		var p prefetch
+		for _, q := range queues {
+			p.named(q)
+			p.offered(q)
 		}
-		guess = guess && len(as) == 0
-		for _, w := range windows {
-			w.askMemos(&as, guess)
+		guess = guess && len(p.queries) == 0
+		for _, q := range queues {
+			p.memos(q, guess)
 		}
-		if len(as) == 0 {
+		if len(p.queries) == 0 {
 			return
 		}
-		as.read()
+		p.read()
 	}
 }
 
-func (w *Window) askMemos(as *asks, guess bool) {
-	for _, key := range w.tx.expected.memos {
+// prefetch is one round trip of [Prefetch].
+type prefetch struct{ queries }
+
+func (p *prefetch) memos(q *Queue, guess bool) {
+	for _, key := range q.expected.memos {
 		if guess {
-			put(&w.tx.memos, key, Memo{})
-			w.tx.assumed = append(w.tx.assumed, key)
+			q.rows.memos.assumeAbsent(key)
 		}
-		as.memo(w, key)
+		p.memo(&q.rows, key)
 	}
-	w.tx.expected.memos = nil
+	q.expected.memos = nil
 }
 
-func (w *Window) askNamed(as *asks) {
-	if due := &w.lists[DueList]; due.floor() <= w.Now && len(due.known()) == 0 {
-		as.first(w, due, 8, 0)
+// named asks for the messages and groups that calls name, and for the first due messages.
+func (p *prefetch) named(q *Queue) {
+	const firstDue = 8
+	w := &q.rows
+	due := &w.lists[DueList]
+	if w.firstDue() <= q.now && len(due.known()) == 0 {
+		p.first(w, due, firstDue, 0)
 	}
-	for _, id := range w.tx.expected.ids {
-		as.message(w, id)
+	for _, id := range q.expected.ids {
+		p.message(w, id)
 		if m := w.messages[id]; m != nil {
-			as.group(w, m.Group)
+			p.group(w, m.Group)
 		}
 	}
-	for _, key := range w.tx.expected.groups {
-		as.group(w, key)
+	for _, key := range q.expected.groups {
+		p.group(w, key)
 	}
 }
 
-// askOffered asks for the messages that the receives will get.
-func (w *Window) askOffered(as *asks) {
-	want := w.tx.expected.messages
-	if want == 0 {
+// offered asks for the messages that the receives will get.
+func (p *prefetch) offered(q *Queue) {
+	want := q.expected.messages
+	if want == 0 || q.State.lagging() {
 		return
 	}
 	ahead := want
-	if w.Lasting() {
-		ahead = max(want, min(8*want, 256))
+	if q.Warm() {
+		ahead = max(want, min(8*want, maxReadAhead))
 	}
-	for _, kind := range [...]ListKind{FreshList, ReadyList, LateList, LineList} {
-		l := &w.lists[kind]
-		if len(l.known()) < want && (kind != LateList || w.Count[Fresh]+w.Count[Ready] < int64(want)) {
-			as.first(w, l, ahead, inlineBytes)
+	w := &q.rows
+	fill := func(l *list) {
+		if len(l.known()) < want {
+			p.first(w, l, ahead, smallBytes)
 		}
 	}
-	for _, s := range w.shelves {
-		if len(s.known()) < want && !w.tx.expected.unreadable.has(s.Key) {
-			as.first(w, &s.list, ahead, inlineBytes)
+	fill(&w.lists[FreshList])
+	fill(&w.lists[ReadyList])
+	fill(&w.lists[LineList])
+	if q.State.Count[Fresh]+q.State.Count[Ready] < int64(want) {
+		fill(&w.lists[LateList])
+	}
+	for _, parked := range w.parked {
+		if !q.expected.unreadable.has(parked.DataKey) {
+			fill(&parked.list)
 		}
 	}
-	before := len(*as)
-	w.askRuns(as, want)
-	if len(*as) > before && ahead > want {
-		*as = (*as)[:before]
-		w.askRuns(as, ahead)
+	// Read ahead only if there is a read anyway.
+	before := len(p.queries)
+	p.members(q, want)
+	if len(p.queries) > before && ahead > want {
+		p.queries = p.queries[:before]
+		p.members(q, ahead)
 	}
 }
 
-// askRuns asks for want messages of the first groups in line.
-func (w *Window) askRuns(as *asks, want int) {
-	line := w.lists[LineList].known()
-	each := w.tx.expected.most
-	if !w.fifo() {
+// members asks for want messages of the first groups in line.
+func (p *prefetch) members(q *Queue, want int) {
+	groups := q.rows.lists[LineList].known()
+	each := q.expected.most
+	if !q.fifo() {
 		// The groups share the receives, and each must know its next message afterwards.
-		each = want/max(len(line), 1) + 2
+		each = want/max(len(groups), 1) + 2
 	}
-	for _, e := range line {
+	for _, e := range groups {
 		if want <= 0 {
 			return
 		}
-		as.first(w, &e.group.run, each, inlineBytes)
-		want--
-		if w.fifo() {
-			want -= min(each, int(e.group.Members.Size)) - 1
+		p.first(&q.rows, &e.group.members, each, smallBytes)
+		if q.fifo() {
+			want -= min(each, int(e.group.Members.Size))
+		} else {
+			want--
 		}
 	}
-}
-
-// loadGroups reads the groups of messages that are about to change, in one trip.
-func (w *Window) loadGroups(messages []*Message) {
-	var as asks
-	for _, m := range messages {
-		as.group(w, m.Group)
-	}
-	as.read()
-}
-
-// loadRuns also reads the start of each of these groups, on a FIFO queue.
-func (w *Window) loadRuns(messages []*Message) {
-	w.loadGroups(messages)
-	if !w.fifo() {
-		return
-	}
-	count := make(map[Key]int)
-	for _, m := range messages {
-		count[m.Group]++
-	}
-	var as asks
-	for key, n := range count {
-		as.first(w, &w.group(key).run, n+1, 0)
-	}
-	as.read()
-}
-
-// loadContents reads the contents of messages in one trip.
-func (w *Window) loadContents(messages ...*Message) {
-	var as asks
-	for _, m := range messages {
-		as.content(w, m)
-	}
-	as.read()
 }

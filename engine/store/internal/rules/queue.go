@@ -6,89 +6,190 @@ import (
 	"queues/engine"
 )
 
-// Measure returns the sizes of the queue, with Oldest.
-func (w *Window) Measure() engine.Counts {
-	w.findOldest()
-	counts := w.Counts()
-	counts.Oldest = toTime(w.Oldest)
-	return counts
+// Queue is one queue as a transaction sees it. Callers may read its exported fields.
+type Queue struct {
+	*engine.Queue
+	Number Number
+	State  State
+
+	// stored is the state in the database.
+	stored State
+	rows   workingSet
+	// commits counts the transactions that the queue has lived through in memory. consumed
+	// is true if one of them had a receive.
+	commits  int
+	consumed bool
+	pending
 }
 
-// Configure applies new settings.
-func (w *Window) Configure(q *engine.Queue, revision int64) {
-	old := w.Queue
-	w.Queue = q
-	w.Settings = revision
-	if w.fifo() && q.Delay != old.Delay && w.Lists[AllList].Size > 0 {
-		w.RedelayBelowID = w.LastID + 1
-		w.RedelaySpanMS = max(w.RedelaySpanMS, Millis(old.Delay), Millis(q.Delay))
-		w.redelay()
-	}
-	// A hold may have ended, or a shorter retention may free a group.
-	if old.OnHold && !q.OnHold || w.fifo() || w.behind() {
-		w.tx.report.Ready += int(w.Counts().Visible)
-		w.tx.report.Due = toTime(w.lists[DueList].floor())
-	}
+// pending is what a queue knows only until the commit.
+type pending struct {
+	tx *Tx
+	// now is the time of the transaction in this queue. It is never before the last commit.
+	now      Time
+	expected expected
+	// misplaced are the groups that may need another position in line.
+	misplaced []*group
+	claims    []*Claim
+	bodies    map[engine.BodyID]BodyChange
+	// firstLive: all messages before this id have expired. It is zero until it is needed.
+	firstLive ID
+	// searchFrom: during a mass expiry, the next receive finds nothing before this id.
+	searchFrom ID
+	// moved counts the messages that have left for other queues.
+	moved int
+	// confirm is true if an answer rests on earlier commits: see [Queue.Changes].
+	confirm bool
+	totals  engine.Totals
+	report  engine.Report
 }
 
-// Purge empties the queue by giving it a new epoch. The caller puts the old one into garbage.
-func (w *Window) Purge(epoch int64, cooldown time.Duration) error {
-	left := w.Purged + Millis(cooldown) - w.Now
-	if w.Purged != 0 && left > 0 {
-		return &engine.Error{Code: engine.PurgeInProgress, Text: "the last purge of the queue is too recent", RetryAfter: time.Duration(left) * time.Millisecond}
-	}
-	w.tx = transaction{mayExpire: w.tx.mayExpire, totals: w.tx.totals, report: engine.Report{Ready: int(w.Count[InFlight])}}
-	w.State = State{
-		Version: w.Version, Token: w.Token, Epoch: epoch, Settings: w.Settings, Latest: w.Latest, Purged: w.Now,
-		LastID: w.LastID, Oldest: Never, Alarm: Never, Ledger: w.Ledger, Newer: w.Newer,
-	}
-	w.empty()
-	return nil
+// New returns a queue that has none of its rows in memory.
+func New(settings *engine.Queue, number Number, state State) *Queue {
+	q := &Queue{Queue: settings, Number: number, State: state, stored: state}
+	q.rows.state = &q.State
+	q.rows.fifo = q.fifo()
+	q.rows.clear()
+	return q
 }
 
-// Renew marks the queue, once, with the time at which the database was found
-// set back. New ids skip all that the lost history may have used: 16 million
-// for each second since 1970.
-func (w *Window) Renew(at int64) {
-	if w.Renewed <= at<<14 {
-		w.LastID = max(w.LastID, at<<14)
-		w.Renewed = w.LastID + 1
-	}
+// Begin starts a transaction. [Queue.Settle] must follow before any call.
+func (q *Queue) Begin(tx *Tx) {
+	q.tx = tx
+	q.now = max(tx.Now, q.State.Committed)
+	q.rows.tx = tx
+	q.rows.now = q.now
 }
 
-// Sweep moves dead letters that receives have left, and sets the alarm. It reports whether
-// another sweep has something to do at once.
-func (w *Window) Sweep() (more bool) {
-	if w.DeadLettersPending != 0 && !w.behind() {
-		w.sweepDeadLetters()
+// Now returns the time of the transaction in this queue.
+func (q *Queue) Now() Time { return q.now }
+
+// Warm reports that the queue has lived through several commits in memory. Then other nodes
+// seldom write it, and it is worth reading ahead.
+func (q *Queue) Warm() bool { return q.commits > 2 }
+
+// Stored returns the state that the database has. It must not be modified.
+func (q *Queue) Stored() *State { return &q.stored }
+
+// HasTaken reports whether a send in this transaction has taken an upload.
+func (q *Queue) HasTaken(body engine.BodyID) bool { return q.bodies[body].Taken }
+
+func (q *Queue) fifo() bool { return q.Kind == engine.FIFO }
+
+// inFlight reports whether a receive holds a message, also while promotion lags.
+func (q *Queue) inFlight(m *Message) bool { return m.Place == InFlight && m.Due > q.now }
+
+// find returns a message; nil if it is gone or has expired.
+func (q *Queue) find(id ID) *Message {
+	m := q.rows.message(id)
+	if m == nil || q.retention().expired(m) {
+		return nil
 	}
-	// These advance the floors of their lists, which helps read-only views.
-	w.findOldest()
-	w.at(&w.lists[DueList], 0)
-	w.Alarm = w.nextSweep()
-	return w.Alarm <= w.Now
+	return m
 }
 
-// sweepDeadLetters looks at a bounded number of messages. Receives find what lies behind.
-func (w *Window) sweepDeadLetters() {
-	dead := deadLetters{from: w}
-	looked := 0
-	w.DeadLettersPending = 0
-	w.offer(nil, func(m *Message) verdict {
-		looked++
-		switch {
-		case looked > 2*maxStep:
-			return stop
-		case !dead.is(m):
-			w.tx.report.Ready++ // receives may have skipped it while it had a target
-			if w.fifo() || m.Place == Fresh || looked > maxStep {
-				return skipList
-			}
-		case !dead.add(m):
-			w.DeadLettersPending = 1
-			return stop
+// count adds a message to the counters of its place, or takes it off with -1. It comes
+// before any change to the lists, since it reads the message's group.
+func (q *Queue) count(m *Message, n int64) {
+	q.State.Count[m.Place] += n
+	if !m.changed {
+		m.changed = true
+		q.rows.changedMessages = append(q.rows.changedMessages, m)
+	}
+	if m.Group != (Key{}) {
+		line{q}.count(m, n)
+	}
+	switch {
+	case n > 0 && m.Place.Hidden():
+		due := m.Due.UTC()
+		if q.report.Due.IsZero() || due.Before(q.report.Due) {
+			q.report.Due = due
 		}
-		return goOn
-	})
-	dead.move()
+	case n > 0:
+		q.report.Ready++
+	case m.Place.Hidden():
+		q.State.MoveFrom = min(q.State.MoveFrom, m.ID)
+	}
+}
+
+// insert puts a new message at the end of the queue.
+func (q *Queue) insert(m *Message, delay time.Duration) {
+	q.State.LastID++
+	m.ID = q.State.LastID
+	m.Arrived = q.now
+	m.Size = int64(len(m.Meta) + len(m.Body))
+	m.isNew = true
+	switch {
+	case delay > 0:
+		m.Place = Delayed
+		m.Due = q.now.Add(delay)
+	case m.Group != Key{} && !q.fifo():
+		m.Place = Ready
+	}
+	q.count(m, 1)
+	q.rows.inAllLists((*list).add, m)
+	put(&q.rows.messages, m.ID, m)
+	q.rows.contentBytes += int(m.Size)
+	q.State.Bytes += m.Bytes()
+	q.State.Oldest = min(q.State.Oldest, m.Sent)
+}
+
+// remove takes a message out of the queue. It stays in memory until the commit, since reads
+// still find its row.
+func (q *Queue) remove(m *Message) {
+	q.count(m, -1)
+	q.rows.inAllLists((*list).remove, m)
+	m.gone = true
+	q.State.Bytes -= m.Bytes()
+	q.setOrphaned(m.Large, true)
+	freesRoom := m.Place == InFlight
+	mayFreeGroup := m.DataKey != 0 && q.fifo() // the group may have waited for that key
+	if freesRoom || mayFreeGroup {
+		q.report.Ready++
+	}
+	if q.State.Lists[AllList].Size == 0 {
+		q.State.Oldest = Never
+	}
+}
+
+// location is the part of a delivery that decides which list has its message.
+type location struct {
+	place  Place
+	due    Time
+	parked bool
+}
+
+func (q *Queue) relocate(m *Message, to location) {
+	q.count(m, -1)
+	q.rows.placeList(m).apply((*list).remove, m)
+	m.Place = to.place
+	m.Due = to.due
+	m.Parked = to.parked
+	q.count(m, 1)
+	q.rows.placeList(m).apply((*list).add, m)
+}
+
+func (q *Queue) makeVisible(m *Message) {
+	q.relocate(m, location{place: VisiblePlace(q.Kind, m.Receives)})
+}
+
+// endHiding makes a message visible, and counts its return if it was in flight.
+func (q *Queue) endHiding(m *Message) {
+	if m.Place == InFlight {
+		q.totals.Returned++
+	}
+	q.makeVisible(m)
+}
+
+// BodyChange says how a transaction changes the owner of a large body.
+type BodyChange struct {
+	// Taken: a send has used up its upload. Orphaned: no message has it any more.
+	Taken, Orphaned bool
+}
+
+// setOrphaned notes that a large body has lost its message, or has gone on with it to some queue.
+func (p *pending) setOrphaned(l *engine.LargeBody, orphaned bool) {
+	if l != nil {
+		put(&p.bodies, l.ID, BodyChange{Taken: p.bodies[l.ID].Taken, Orphaned: orphaned})
+	}
 }

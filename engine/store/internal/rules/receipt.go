@@ -8,95 +8,122 @@ import (
 	"queues/engine/internal/codec"
 )
 
-// held reports whether a message is in flight, also when promotion lags.
-func (w *Window) held(m *Message) bool { return m.Place == InFlight && m.Due > w.Now }
-
-// resolve returns the message that a reference may act on.
-func (w *Window) resolve(ref engine.Ref, stale engine.StaleRule, refuseExpired bool) (*Message, error) {
-	r, ok := codec.DecodeRef(ref)
-	switch {
-	case !ok:
-		return nil, refuse(engine.InvalidReceipt, "the reference is malformed")
-	case r.Queue != w.Number:
-		return nil, refuse(engine.InvalidReceipt, "the reference belongs to another queue")
-	case r.Epoch != w.Epoch:
-		return nil, refuse(engine.MessageGone, "the message was purged")
-	}
-	if r.Message < w.Renewed {
-		// The reference may be from the history that the database has lost.
-		stale = engine.StaleFails
-	}
-	switch m := w.find(r.Message); {
-	case m == nil || m.Stamp == 0:
-		return nil, refuse(engine.MessageGone, "the message is acknowledged or gone")
-	case m.Stamp != r.Stamp && stale == engine.StaleFails,
-		m.Stamp != r.Stamp && stale == engine.StaleFailsInFlight && w.held(m):
-		return nil, refuse(engine.StaleReceipt, "the message was received again since")
-	case refuseExpired && !w.held(m):
-		return nil, refuse(engine.ExpiredReceipt, "the deadline has passed")
-	default:
-		return m, nil
-	}
-}
-
 // Acknowledge removes received messages; see [engine.Store].
-func (w *Window) Acknowledge(p engine.AcknowledgeParams) []error {
+func (q *Queue) Acknowledge(p *engine.AcknowledgeParams) []error {
+	rs := receipts{q: q, stale: p.Stale, refuseExpired: p.RefuseExpired}
 	results := make([]error, len(p.Refs))
 	for i, ref := range p.Refs {
-		var m *Message
-		if m, results[i] = w.resolve(ref, p.Stale, p.RefuseExpired); m != nil {
-			w.remove(m)
-			w.tx.totals.Deleted++
-		}
+		results[i] = rs.acknowledge(ref)
 	}
-	w.reline()
-	w.tx.confirm = true
+	line{q}.update()
+	q.confirm = true
 	return results
 }
 
 // ChangeVisibility sets new deadlines; see [engine.Store].
-func (w *Window) ChangeVisibility(p engine.ChangeVisibilityParams) []error {
+func (q *Queue) ChangeVisibility(p *engine.ChangeVisibilityParams) []error {
+	rs := receipts{q: q, stale: p.Stale, refuseExpired: p.RefuseExpired}
 	results := make([]error, len(p.Changes))
 	for i, c := range p.Changes {
-		m, err := w.resolve(c.Ref, p.Stale, p.RefuseExpired)
-		due := w.Now + Millis(c.Timeout)
-		switch {
-		case m == nil:
-			results[i] = err
-		case c.Timeout <= 0:
-			m.Touched = true
-			w.giveBack(m)
-		case p.MaxTotal > 0 && due > m.Received+Millis(p.MaxTotal):
-			left := max(0, p.MaxTotal-time.Duration(w.Now-m.Received)*time.Millisecond)
-			results[i] = &engine.Error{Code: engine.VisibilityLimit, Text: "the message would be hidden for too long", MaxTimeout: left}
-		default:
-			m.Touched = true
-			w.place(m, InFlight, due)
-		}
+		results[i] = rs.changeVisibility(c, p.MaxTotal)
 	}
-	w.reline()
+	line{q}.update()
 	return results
 }
 
-// Release undoes receives; see [engine.Store]. With always it also undoes those whose
-// deadline has passed.
-func (w *Window) Release(refs []engine.Ref, always bool) {
+// Release undoes receives; see [engine.Store].
+func (q *Queue) Release(refs []engine.Ref) {
 	for _, ref := range refs {
-		m, _ := w.resolve(ref, engine.StaleFails, !always) // all others are left alone
-		if m == nil {
-			continue
-		}
-		m.Receives--
-		if m.Receives == 0 {
-			m.First = 0
-		}
-		m.Stamp = rand.Int64()
-		m.Received = m.Previous
-		w.tx.totals.Undone++
-		w.reveal(m)
-		if w.fifo() {
-			w.applyDelay(m)
-		}
+		receipts{q: q, stale: engine.StaleFails, refuseExpired: true}.release(ref)
 	}
-	w.reline()
+	line{q}.update()
+}
+
+// receipts acts on the messages that references name.
+type receipts struct {
+	q             *Queue
+	stale         engine.StaleRule
+	refuseExpired bool
+}
+
+// resolve returns the message that a reference may act on.
+func (rs receipts) resolve(ref engine.Ref) (*Message, error) {
+	q := rs.q
+	r, ok := codec.DecodeRef(ref)
+	switch {
+	case !ok:
+		return nil, refuse(engine.InvalidReceipt, "the reference is malformed")
+	case Number(r.Queue) != q.Number:
+		return nil, refuse(engine.InvalidReceipt, "the reference belongs to another queue")
+	case Epoch(r.Epoch) != q.State.Epoch:
+		return nil, refuse(engine.MessageGone, "the message was purged")
+	}
+	m := q.find(ID(r.Message))
+	switch {
+	case m == nil || m.Stamp == 0:
+		return nil, refuse(engine.MessageGone, "the message is acknowledged or gone")
+	case m.Stamp != r.Stamp && !rs.staleActs(m):
+		return nil, refuse(engine.StaleReceipt, "the message was received again since")
+	case rs.refuseExpired && !q.inFlight(m):
+		return nil, refuse(engine.ExpiredReceipt, "the deadline has passed")
+	}
+	return m, nil
+}
+
+// staleActs reports whether a reference that is not the latest may act on a message.
+func (rs receipts) staleActs(m *Message) bool {
+	if m.ID < rs.q.State.RenewedID {
+		return false // it may be from the history that the database has lost
+	}
+	return rs.stale == engine.StaleActs || rs.stale == engine.StaleFailsInFlight && !rs.q.inFlight(m)
+}
+
+func (rs receipts) acknowledge(ref engine.Ref) error {
+	m, err := rs.resolve(ref)
+	if err != nil {
+		return err
+	}
+	rs.q.remove(m)
+	rs.q.totals.Deleted++
+	return nil
+}
+
+func (rs receipts) changeVisibility(c engine.Change, maxTotal time.Duration) error {
+	m, err := rs.resolve(c.Ref)
+	if err != nil {
+		return err
+	}
+	q := rs.q
+	due := q.now.Add(c.Timeout)
+	switch {
+	case c.Timeout <= 0:
+		q.endHiding(m)
+	case maxTotal > 0 && due > m.LastReceived.Add(maxTotal):
+		left := max(0, maxTotal-q.now.Sub(m.LastReceived))
+		return &engine.Error{Code: engine.VisibilityLimit, Text: "the message would be hidden for too long", MaxTimeout: left}
+	default:
+		q.relocate(m, location{place: InFlight, due: due})
+	}
+	m.Touched = true
+	return nil
+}
+
+// release undoes a receive, unless its reference may not act.
+func (rs receipts) release(ref engine.Ref) {
+	m, err := rs.resolve(ref)
+	if err != nil {
+		return
+	}
+	q := rs.q
+	m.Receives--
+	if m.Receives == 0 {
+		m.FirstReceived = 0
+	}
+	m.Stamp = rand.Int64()
+	m.LastReceived = m.PreviousReceived
+	q.totals.Undone++
+	q.makeVisible(m)
+	if q.fifo() {
+		delays{q}.applyDelay(m)
+	}
 }

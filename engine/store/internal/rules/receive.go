@@ -1,241 +1,256 @@
 package rules
 
 import (
-	"encoding/binary"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"queues/engine"
 	"queues/engine/internal/codec"
 )
 
-// claim is a delivery that waits for its content.
-type claim struct {
-	message  *Message
-	delivery *engine.Delivery
-}
-
-// Receive claims messages; see [engine.Store]. Their contents are there after [Fill].
-func (w *Window) Receive(p engine.ReceiveParams) (res engine.ReceiveResult, err error) {
-	if w.Queue.OnHold {
-		return res, nil
+// Receive claims messages; see [engine.Store]. [Fill] must follow in the same transaction.
+func (q *Queue) Receive(p *engine.ReceiveParams) (*Claim, error) {
+	q.consumed = true
+	c := &Claim{epoch: q.State.Epoch}
+	switch {
+	case q.OnHold:
+		return c, nil
+	case q.State.redelaying():
+		q.report.Ready++
+		c.result = engine.ReceiveResult{More: true, Sweep: true}
+		return c, nil
 	}
-	if w.behind() && w.fifo() {
-		w.tx.report.Ready++
-		return engine.ReceiveResult{More: true, Sweep: true}, nil
-	}
-	taken := w.repeated(&p)
-	repeated := taken != nil
-	room := w.room(&p)
-	all := false
-	var passedBy engine.KeyID
-	if !repeated && room > 0 {
-		taken, all, passedBy = w.choose(room, &p)
-	}
-	if !fits(p.Receiver, taken) {
-		return res, refuse(engine.Overloaded, "the receiver has no memory for the messages; nothing was received, try again")
-	}
-	timeout := Millis(w.Queue.VisibilityTimeout)
+	r := receive{q: q, params: p, timeout: q.VisibilityTimeout}
 	if p.Visibility != nil {
-		timeout = Millis(*p.Visibility)
+		r.timeout = *p.Visibility
 	}
-	res.Limited = room == 0 && w.offersReadable(p.Unreadable, nil)
-	res.Messages = w.deliver(taken, timeout, repeated)
-	if !repeated {
-		w.rememberAttempt(p.AttemptID, taken)
+	r.taken = r.repeat()
+	c.repeated = r.taken != nil
+	room := r.room()
+	if !c.repeated && room > 0 {
+		r.choose(room)
 	}
-	due := w.lists[DueList].floor()
-	moreVisible := !all && w.room(&p) > 0 && w.offersReadable(p.Unreadable, taken)
-	moreDue := due <= w.Now
-	res.More = moreVisible || moreDue
-	if timeout == 0 && w.Counts().Visible == int64(len(taken)) && !moreDue {
-		res.More = false // the same messages do not count as more
+	if r.lacksDisk && len(r.taken) == 0 {
+		return nil, refuse(engine.InFlightLimit, "the disk is full, and what is left of it is for deleting what was received")
 	}
-	res.Sweep = w.DeadLettersPending != 0 || w.behind()
-	if len(taken) < p.Max {
-		res.NextDue = toTime(max(due, w.Now+1))
+	if !r.reserveMemory() {
+		return nil, refuse(engine.Overloaded, "the receiver has no memory for the messages; nothing was received, try again")
 	}
-	if !res.More && len(taken) == 0 {
-		res.PassedBy = passedBy
+	c.result.Limited = room == 0 && r.offersOthers()
+	c.result.Messages = r.deliver(c.repeated)
+	r.describeRest(&c.result)
+	if len(r.taken) > 0 {
+		c.messages = r.taken
+		c.hidden = r.timeout > 0
+		q.claims = append(q.claims, c)
 	}
-	if res.More && len(taken) == 0 {
-		w.tx.report.Ready++
-		w.tx.confirm = true // only a write is reported
-	}
-	return res, nil
+	return c, nil
 }
 
-// room returns how many messages a receive may take.
-func (w *Window) room(p *engine.ReceiveParams) int {
+// receive is one call of [Queue.Receive].
+type receive struct {
+	q       *Queue
+	params  *engine.ReceiveParams
+	timeout time.Duration
+
+	taken []*Message
+	// sawAll is true if taken has all that can be received.
+	sawAll bool
+	// lacksDisk is true if the receive has left a message because the disk is full.
+	lacksDisk bool
+	// unreadable is the key of a message that it has passed by; zero for none.
+	unreadable engine.KeyID
+}
+
+// room returns how many messages the receive may take.
+func (r *receive) room() int {
+	p := r.params
 	if p.InFlightLimit > 0 {
-		return int(max(0, min(int64(p.Max), p.InFlightLimit-w.Count[InFlight])))
+		free := p.InFlightLimit - r.q.State.Count[InFlight]
+		return int(max(0, min(int64(p.Max), free)))
 	}
 	return p.Max
 }
 
-// offers reports whether a receive that can read all keys would find a message.
-func (w *Window) offers() bool {
-	if w.fifo() {
-		return w.Lists[LineList].Size > 0 || slices.ContainsFunc(w.shelves, func(s *shelf) bool { return s.Size > 0 })
-	}
-	return w.Counts().Visible > 0
-}
-
-// fits reserves the receiver's memory for the messages and reports whether it
-// could.
-func fits(r engine.Receiver, messages []*Message) bool {
+// reserveMemory reports whether the receiver has memory for the messages.
+func (r *receive) reserveMemory() bool {
 	var size int64
-	for _, m := range messages {
+	for _, m := range r.taken {
 		size += m.Size
 	}
-	return r == nil || size == 0 || r.Take(size)
+	return r.params.Receiver == nil || size == 0 || r.params.Receiver.Take(size)
 }
 
-// choose returns up to n messages to deliver, and moves the dead letters that it meets. It
-// reports whether they are all that can be received, and an unreadable key that it has passed by.
-func (w *Window) choose(n int, p *engine.ReceiveParams) (taken []*Message, all bool, passedBy engine.KeyID) {
-	unreadable := keys(p.Unreadable)
-	noRedrive := p.NoRedrive && w.fifo()
-	dead := deadLetters{from: w}
-	pass := w.passing()
-	passed := 0
-	most := w.work.skips()
-	all = w.offer(unreadable, func(m *Message) verdict {
-		if w.expired(m) { // a dead letter that has arrived in this transaction
-			return goOn
-		}
-		if noRedrive || !dead.is(m) {
-			if unreadable.has(m.Key) {
-				return pass.by(m)
-			}
-			if taken = append(taken, m); len(taken) == n {
-				return stop
-			}
-			return goOn
-		}
-		if dead.add(m) {
-			return goOn
-		}
-		w.DeadLettersPending = 1
-		passed++
+// choose takes up to n messages, and moves the dead letters that it meets.
+func (r *receive) choose(n int) {
+	q := r.q
+	offer := offering{q: q, unreadable: r.params.Unreadable}
+	retention := q.retention()
+	redrives := !r.params.NoRedrive || !q.fifo()
+	dead := deadLetters{from: q, most: maxMoved, maySkip: q.tx.skips()}
+	passed := newPassing(q)
+	reachedEnd := offer.walk(func(m *Message) verdict {
 		switch {
-		case passed > 2*most:
-			return stop
-		case passed > most || w.fifo():
-			return skipList
+		case retention.expired(m): // a dead letter that has arrived in this transaction
+			return goOn
+		case redrives && dead.is(m):
+			return dead.addOrSkip(m)
+		case offer.unreadable.has(m.DataKey):
+			return passed.add(m)
 		}
-		return goOn
+		return r.take(m, n)
 	})
 	dead.move()
-	pass.setAside()
-	w.work.skipped += passed
-	return taken, all && passed <= most && dead.to != w, pass.key(unreadable)
+	passed.park()
+	r.sawAll = reachedEnd && !dead.mayHideOthers()
+	r.unreadable = passed.key(offer.unreadable)
+	if len(r.taken) > 0 || !dead.tooMany() {
+		return
+	}
+	offer.walkNewest(func(m *Message) verdict {
+		if retention.expired(m) || dead.is(m) || offer.unreadable.has(m.DataKey) {
+			return skipList
+		}
+		return r.take(m, n)
+	})
 }
 
-// deliver hides messages for their receiver.
-func (w *Window) deliver(messages []*Message, timeout int64, repeated bool) []engine.Delivery {
-	if len(messages) == 0 {
+// take adds a message to those taken, and stops the walk at n.
+func (r *receive) take(m *Message, n int) verdict {
+	if m.Place == Fresh && r.q.tx.Room == RoomToDelete {
+		r.lacksDisk = true
+		if r.q.fifo() {
+			return stop // every other group may begin with a fresh message too
+		}
+		return skipList
+	}
+	r.taken = append(r.taken, m)
+	if len(r.taken) == n {
+		return stop
+	}
+	return goOn
+}
+
+// offersOthers reports whether a receive may find a message that this one has not taken.
+func (r *receive) offersOthers() bool {
+	offer := offering{q: r.q, unreadable: r.params.Unreadable}
+	if len(offer.unreadable) == 0 || !offer.any() {
+		return offer.any()
+	}
+	passed := newPassing(r.q)
+	none := offer.walk(func(m *Message) verdict {
+		switch {
+		case offer.unreadable.has(m.DataKey):
+			return passed.add(m)
+		case slices.Contains(r.taken, m):
+			return goOn
+		}
+		return stop
+	})
+	passed.park()
+	return !none
+}
+
+// deliver hides the taken messages. The deliveries lack their content.
+func (r *receive) deliver(repeated bool) []engine.Delivery {
+	if len(r.taken) == 0 {
 		return nil
 	}
-	w.loadGroups(messages)
-	deliveries := make([]engine.Delivery, len(messages))
-	for i, m := range messages {
+	q := r.q
+	q.rows.loadGroups(r.taken)
+	deadline := q.now.Add(r.timeout)
+	deliveries := make([]engine.Delivery, len(r.taken))
+	for i, m := range r.taken {
 		if !repeated {
-			m.Receives++
-			if m.Receives == 1 {
-				m.First = w.Now
-			}
-			m.Stamp = rand.Int64()
-			m.Previous = m.Received
-			m.Received = w.Now
-			m.Touched = false
-			w.tx.totals.Received++
+			r.countReceive(m)
 		}
-		if timeout > 0 {
-			w.place(m, InFlight, w.Now+timeout)
+		if r.timeout > 0 {
+			q.relocate(m, location{place: InFlight, due: deadline})
 		} else {
-			w.tx.totals.Returned++
-			w.reveal(m)
-			w.toEndOfLine(m)
+			q.totals.Returned++
+			q.makeVisible(m)
+			line{q}.leave(m)
 		}
-		all := m.history()
+		ref := codec.Ref{Queue: int64(q.Number), Epoch: int64(q.State.Epoch), Message: int64(m.ID), Stamp: m.Stamp}
+		history := m.history()
 		deliveries[i] = engine.Delivery{
-			Ref:      codec.Ref{Queue: w.Number, Epoch: w.Epoch, Message: m.ID, Stamp: m.Stamp}.Encode(),
-			Sequence: uint64(m.ID), Sent: toTime(m.Sent), Deadline: toTime(w.Now + timeout),
-			FirstReceived: toTime(all.FirstReceiveMS), Receives: int(all.Receives), Source: all.Source,
+			Ref: ref.Encode(), Sequence: uint64(m.ID), Sent: m.Sent.UTC(), Deadline: deadline.UTC(),
+			FirstReceived: history.FirstReceived.UTC(), Receives: int(history.Receives), Source: history.Source,
 		}
-		w.tx.claims = append(w.tx.claims, claim{m, &deliveries[i]})
 	}
-	w.reline()
+	line{q}.update()
+	if !repeated {
+		r.rememberAttempt()
+	}
 	return deliveries
 }
 
-// toEndOfLine takes the FIFO group of a message that has just changed out of line. The next
-// reline puts it at the end.
-func (w *Window) toEndOfLine(m *Message) {
-	if w.fifo() {
-		w.setTurn(w.group(m.Group), 0)
+func (r *receive) countReceive(m *Message) {
+	now := r.q.now
+	m.Receives++
+	if m.Receives == 1 {
+		m.FirstReceived = now
+	}
+	m.Stamp = rand.Int64()
+	m.PreviousReceived = m.LastReceived
+	m.LastReceived = now
+	m.Touched = false
+	r.q.totals.Received++
+}
+
+// describeRest tells the caller what the receive has left in the queue.
+func (r *receive) describeRest(res *engine.ReceiveResult) {
+	q := r.q
+	due := q.rows.firstDue()
+	moreVisible := !r.sawAll && r.room() > 0 && r.offersOthers()
+	onlyItsOwn := r.timeout == 0 && q.State.visible() == int64(len(r.taken))
+	moreDue := due <= q.now
+	res.More = moreVisible && !onlyItsOwn || moreDue
+	res.Sweep = q.State.HasWork()
+	if len(r.taken) < r.params.Max {
+		res.NextDue = max(due, q.now+1).UTC()
+	}
+	switch {
+	case len(r.taken) > 0:
+	case res.More:
+		q.report.Ready++ // it gave up, and the next receive must go on
+	default:
+		res.PassedBy = r.unreadable
 	}
 }
 
-// history returns the origin of a message with its receives in this queue added.
-func (m *Message) history() (all Origin) {
-	if m.Origin != nil {
-		all = *m.Origin
-	}
-	if all.Receives == 0 {
-		all.FirstReceiveMS = m.First
-	}
-	all.Receives += m.Receives
-	return all
-}
+func (r *receive) hasAttempt() bool { return r.params.AttemptID != "" && r.q.fifo() }
 
-// Fill puts the contents into the deliveries of all receives, in one trip at most.
-func Fill(windows []*Window) {
-	var as asks
-	for _, w := range windows {
-		for _, c := range w.tx.claims {
-			as.content(w, c.message)
-		}
-	}
-	as.read()
-	for _, w := range windows {
-		for _, c := range w.tx.claims {
-			c.delivery.Message = w.content(c.message)
-		}
-	}
-}
-
-// Repeats reports whether a receive would repeat an earlier one.
-func (w *Window) Repeats(p *engine.ReceiveParams) bool { return w.repeated(p) != nil }
-
-// repeated returns the messages of an earlier receive with the same attempt id, if all are
-// still in flight, untouched and readable.
-func (w *Window) repeated(p *engine.ReceiveParams) (messages []*Message) {
-	if p.AttemptID == "" || !w.fifo() {
+// repeat returns the messages of an earlier receive with the same attempt id, if all are
+// still in flight, untouched and readable. Else it returns nil.
+func (r *receive) repeat() (messages []*Message) {
+	if !r.hasAttempt() {
 		return nil
 	}
-	for memo := w.recall(AttemptKey(p.AttemptID)).Value; len(memo) > 0; {
-		var id, stamp int64
-		id, memo = number(memo)
-		stamp, memo = number(memo)
-		m := w.find(id)
-		if m == nil || !w.held(m) || m.Stamp != stamp || m.Touched || keys(p.Unreadable).has(m.Key) {
+	q := r.q
+	memo := decoder{rest: q.rows.recall(AttemptKey(r.params.AttemptID)).Value}
+	for len(memo.rest) > 0 {
+		m := q.find(ID(memo.number()))
+		stamp := memo.number()
+		untouched := m != nil && q.inFlight(m) && m.Stamp == stamp && !m.Touched
+		if !untouched || dataKeys(r.params.Unreadable).has(m.DataKey) {
 			return nil
 		}
 		messages = append(messages, m)
 	}
-	w.tx.confirm = w.tx.confirm || messages != nil
+	q.confirm = q.confirm || messages != nil
 	return messages
 }
 
-func (w *Window) rememberAttempt(attempt string, messages []*Message) {
-	if attempt == "" || !w.fifo() || len(messages) == 0 {
+func (r *receive) rememberAttempt() {
+	if !r.hasAttempt() {
 		return
 	}
-	var memo []byte
-	for _, m := range messages {
-		memo = binary.AppendUvarint(binary.AppendUvarint(memo, uint64(m.ID)), uint64(m.Stamp))
+	var value []byte
+	for _, m := range r.taken {
+		value = AppendAttempt(value, m.ID, m.Stamp)
 	}
-	w.remember(AttemptKey(attempt), MemoSpan, memo)
+	now := r.q.now
+	r.q.rows.memos.add(Memo{Key: AttemptKey(r.params.AttemptID), At: now, Until: now.Add(MemoSpan), Value: value})
 }

@@ -1,14 +1,43 @@
 package rules
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 
 	"queues/engine"
+	"queues/engine/internal/codec"
 )
 
-// Place is where a message is in its life.
+// Number identifies a queue for as long as it lives. A store never uses one twice.
+type Number int64
+
+// Epoch identifies a queue's messages since its last purge. Epochs and queue numbers come
+// from one counter.
+type Epoch int64
+
+// ID is a message's sequence number. It rises with each message that arrives in a queue.
+type ID int64
+
+// Key is the hash of a message group's name, or of what a memo is about. Zero means none.
+type Key [16]byte
+
+func hash(text string) Key {
+	sum := sha256.Sum256([]byte(text))
+	return Key(sum[:16])
+}
+
+// GroupKey returns the key of a message group in a queue of some kind.
+func GroupKey(kind engine.Kind, name string) Key {
+	// The engine refuses a FIFO message without a group, but one must not be left out of line.
+	if name == "" && kind != engine.FIFO {
+		return Key{}
+	}
+	return hash(name)
+}
+
+// Place is where a message is in its life. The numbers are stored.
 type Place int16
 
 // The places.
@@ -19,86 +48,54 @@ const (
 	InFlight
 	// Ready is visible. A message with a group on a standard queue is never Fresh.
 	Ready
-	// Late is visible on a standard queue and was received more than twice.
+	// Late is visible on a standard queue, behind all others.
 	Late
 	places
 )
 
+// keptReturns is how often a standard queue's message may return and keep its place.
+const keptReturns = 2
+
+// VisiblePlace returns the place of a visible message that has a delivery row.
+func VisiblePlace(kind engine.Kind, receives int64) Place {
+	if receives > keptReturns && kind != engine.FIFO {
+		return Late
+	}
+	return Ready
+}
+
 // Hidden reports whether a message in this place waits for its due time.
 func (p Place) Hidden() bool { return p == Delayed || p == InFlight }
 
-// ListKind names an order of rows that the database has an index for.
-type ListKind uint8
+// Valid reports whether p is one of the places.
+func (p Place) Valid() bool { return p >= Fresh && p < places }
 
-// The lists.
-const (
-	// AllList has all messages, by id.
-	AllList ListKind = iota
-	// AgedList has the messages that were sent before they arrived, by that time.
-	AgedList
-	// DueList has the hidden messages, by due time.
-	DueList
-	// FreshList, ReadyList and LateList have the messages of a standard queue in these
-	// places, by id. ReadyList leaves out those with a group.
-	FreshList
-	ReadyList
-	LateList
-	// LineList has the groups that a receive can take from, by turn.
-	LineList
-	// RunList has the messages of one group of a FIFO queue, by id.
-	RunList
-	// FairList has the ready messages of one group of a standard queue, by id.
-	FairList
-	// NewestList has all messages, the highest id first.
-	NewestList
-
-	queueLists = RunList
-)
-
-// Key is the hash of a group's name or of what a memo is about; zero for none.
-type Key [16]byte
-
-func hash(text string) Key {
-	sum := sha256.Sum256([]byte(text))
-	return Key(sum[:16])
-}
-
-// GroupKey returns the key of a message group.
-func GroupKey(name string) Key {
-	if name == "" {
-		return Key{}
-	}
-	return hash(name)
-}
-
-// Key returns what the column delivery.list has for ReadyList and LateList.
-func (k ListKind) Key() Key { return Key{15: byte(k)} }
-
-// Message is a row of the table message with its row of the table delivery.
+// Message is a message row, which is written once, together with its delivery row.
 type Message struct {
-	ID            int64
-	Arrived, Sent int64
-	// Size is that of Meta and Body together.
-	Size   int64
-	Group  Key
+	ID ID
+	// Sent starts the retention. It is before Arrived for a standard queue's dead letter.
+	Arrived, Sent Time
+	// Size is that of Meta and Body together, in bytes.
+	Size  int64
+	Group Key
+	// Origin is nil unless the message is a dead letter.
 	Origin *Origin
-	// Key and the ID and Bytes of Large repeat what Meta has.
-	Key   engine.KeyID
-	Large *engine.LargeBody
-	// Damage reports why Origin could not be read. It fails only the calls that
-	// need the content.
-	Damage error
-	// Meta is nil until it is read, together with Body.
+	// DataKey and the ID and Bytes of Large repeat what Meta has: see [codec.DecodeHead].
+	DataKey engine.KeyID
+	Large   *engine.LargeBody
+	// Damage says why Origin could not be read.
+	Damage error `json:"-"`
+	// Meta and Body are the content. Meta is nil until both are read.
 	Meta []byte
 	Body string
 	Delivery
 
 	// stored is what the database has, unless the message is new.
-	stored             Delivery
-	isNew, gone, dirty bool
+	stored               Delivery
+	isNew, gone, changed bool
 }
 
-// Bytes returns what a message counts against the limits.
+// Bytes returns what a message counts against the byte limits.
 func (m *Message) Bytes() int64 {
 	if m.Large != nil {
 		return m.Size + m.Large.Bytes
@@ -106,59 +103,100 @@ func (m *Message) Bytes() int64 {
 	return m.Size
 }
 
-// Delivery is what changes about a message. It is zero for a fresh one.
-type Delivery struct {
-	Place Place
-	// Due is zero unless the message is hidden.
-	Due, Stamp int64
-	// First, Received and Previous are the times of the first, the last and the last but
-	// one of its Receives in this queue.
-	First, Received, Previous, Receives int64
-	Touched                             bool
-	// Aside is true while a visible message is on a [Shelf].
-	Aside bool
+// IsAged reports whether the message is in [AgedList].
+func (m *Message) IsAged() bool { return m.Sent < m.Arrived }
+
+// ListKey returns the key under which the database lists a visible message's delivery row;
+// zero for none. A query for [ReadyList], [LateList] or [FairList] asks for such a key.
+func (m *Message) ListKey(kind engine.Kind) Key {
+	switch {
+	case m.Parked:
+		return m.Parking().listKey()
+	case kind == engine.FIFO:
+		return Key{}
+	case m.Place == Late:
+		return LateList.listKey()
+	case m.Place != Ready:
+		return Key{}
+	case m.Group == Key{}:
+		return ReadyList.listKey()
+	}
+	return m.Group
 }
 
-// asideBit is added to the place of a message on a shelf.
-const asideBit = 8
+// history returns the origin of a message with its receives in this queue added.
+func (m *Message) history() (all Origin) {
+	if m.Origin != nil {
+		all = *m.Origin
+	}
+	if all.Receives == 0 {
+		all.FirstReceived = m.FirstReceived
+	}
+	all.Receives += m.Receives
+	return all
+}
 
-// StoredPlace returns what the column delivery.place has.
+// content is what it takes to hand a message to a receiver.
+type content struct {
+	meta []byte
+	body string
+	// dedupByID is true for a FIFO queue's dead letter.
+	dedupByID bool
+	damage    error
+}
+
+func (m *Message) content(kind engine.Kind) content {
+	return content{meta: m.Meta, body: m.Body, dedupByID: kind == engine.FIFO && m.Origin != nil, damage: m.Damage}
+}
+
+func (c content) decode() (engine.Message, error) {
+	m, err := codec.DecodeMessage(c.meta)
+	m.Body = c.body
+	if c.dedupByID {
+		m.Dedup = m.ID.String()
+	}
+	return m, cmp.Or(c.damage, err)
+}
+
+// Delivery is what changes about a message. A fresh message has no such row, and zeros here.
+type Delivery struct {
+	Place Place
+	// Due is when a hidden message becomes visible; zero for a visible one.
+	Due Time
+	// Stamp is random, and new with each receive. It tells the latest reference from older ones.
+	Stamp int64
+	// Receives counts those in this queue. The times are of the first, the last and the last but one.
+	Receives                                      int64
+	FirstReceived, LastReceived, PreviousReceived Time
+	// Touched is true if its visibility has changed since the last receive.
+	Touched bool
+	// Parked is true while receives cannot read a visible message: see [Parking].
+	Parked bool
+}
+
+// parkedBit is added to the stored place of a parked message.
+const parkedBit = 8
+
+// StoredPlace returns Place and Parked as one number.
 func (d *Delivery) StoredPlace() int64 {
-	if d.Aside {
-		return int64(d.Place) | asideBit
+	if d.Parked {
+		return int64(d.Place) | parkedBit
 	}
 	return int64(d.Place)
 }
 
 // SetStoredPlace reads what [Delivery.StoredPlace] returned.
 func (d *Delivery) SetStoredPlace(n int64) {
-	d.Place = Place(n &^ asideBit)
-	d.Aside = n&asideBit != 0
-}
-
-// List returns what the column delivery.list has for a message; zero for none.
-func (m *Message) List(kind engine.Kind) Key {
-	switch {
-	case m.Aside:
-		return m.Shelf().List()
-	case kind == engine.FIFO:
-		return Key{}
-	case m.Place == Late:
-		return LateList.Key()
-	case m.Place != Ready:
-		return Key{}
-	case m.Group == Key{}:
-		return ReadyList.Key()
-	}
-	return m.Group
+	d.Place = Place(n &^ parkedBit)
+	d.Parked = n&parkedBit != 0
 }
 
 // Origin is a dead letter's history in earlier queues.
 type Origin struct {
-	Source engine.QueueName
-	// Receives counts the receives in earlier queues.
-	Receives       int64
-	FirstReceiveMS int64
+	// Source is the last of these queues.
+	Source        engine.QueueName
+	Receives      int64
+	FirstReceived Time
 }
 
 // ErrOrigin is returned for bytes that are not a valid origin.
@@ -169,9 +207,9 @@ func (o *Origin) Encode() []byte {
 	if o == nil {
 		return nil
 	}
-	b := binary.AppendUvarint(binary.AppendUvarint(nil, uint64(o.Receives)), uint64(o.FirstReceiveMS))
+	b := appendNumbers(nil, o.Receives, int64(o.FirstReceived))
 	for _, text := range []string{o.Source.Account, o.Source.Region, o.Source.Name} {
-		b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
+		b = appendText(b, text)
 	}
 	return b
 }
@@ -181,63 +219,85 @@ func DecodeOrigin(b []byte) (*Origin, error) {
 	if b == nil {
 		return nil, nil
 	}
-	var o Origin
-	o.Receives, b = number(b)
-	o.FirstReceiveMS, b = number(b)
-	for _, text := range []*string{&o.Source.Account, &o.Source.Region, &o.Source.Name} {
-		size, rest := number(b)
-		if rest == nil || uint64(size) > uint64(len(rest)) {
-			return nil, ErrOrigin
-		}
-		*text = string(rest[:size])
-		b = rest[size:]
+	d := decoder{rest: b}
+	o := Origin{Receives: d.number(), FirstReceived: Time(d.number())}
+	o.Source.Account = d.text()
+	o.Source.Region = d.text()
+	o.Source.Name = d.text()
+	if d.failed {
+		return nil, ErrOrigin
 	}
 	return &o, nil
 }
 
-// Group is a row of the table grp.
+// Group is the row of a message group.
 type Group struct {
 	Key Key
 	// Version is that of the state which was written with it; zero without a row.
 	Version int64
-	// Members is the extent of its RunList or FairList.
+	// Members is the extent of its [GroupList] or [FairList].
 	Members Extent
-	// Hidden counts its messages in flight and, on a FIFO queue, those delayed or on a shelf.
+	// Hidden counts its messages in flight and, on a FIFO queue, those delayed or parked.
 	Hidden int64
-	// Turn is its place in line; zero for none. On a standard queue it is the id of its
+	// Position is its place in line; zero for none. On a standard queue it is the id of its
 	// first member.
-	Turn int64
+	Position int64
 }
 
-// MemoSpan is how long a memo is valid by default, and the length of a generation, in milliseconds.
-const MemoSpan = int64(engine.DedupWindow / 1e6)
+// Empty reports whether the row says no more than its absence would.
+func (g *Group) Empty() bool { return g.Members.Size == 0 && g.Hidden == 0 }
 
-// Memo is a row of the table memo.
-type Memo struct {
-	Key Key
-	// It is valid from At to just before Until.
-	At, Until int64
-	Value     []byte
+// Upload is the row of a large body that no message has: not yet, or no longer.
+type Upload struct {
+	// Queue may take the body. It is zero once the upload has ended.
+	Queue         Number
+	Chunks, Bytes int64
+	// Until is when it times out. From then on its chunks are garbage.
+	Until Time
 }
 
-// Generations returns those in which the memo needs a row. A look-up reads the current
-// generation and the one before it.
-func (m Memo) Generations(yield func(int64) bool) {
-	for g := m.At / MemoSpan; g*MemoSpan < m.Until && yield(g); {
-		g += 2
+// IsLive reports whether a queue may add to the upload, or take it.
+func (u Upload) IsLive(queue Number, now Time) bool { return u.Queue == queue && u.Until > now }
+
+func appendNumbers(b []byte, numbers ...int64) []byte {
+	for _, n := range numbers {
+		b = binary.AppendUvarint(b, uint64(n))
 	}
+	return b
 }
 
-// DedupKey returns the key of the memo of a send. The group is empty unless the queue
-// deduplicates within groups. It is a hash of that text, so a group cannot run into an id.
-func DedupKey(group, id string) Key { return hash("d" + group + "\x00" + id) }
-
-// SentMemo returns the value of the memo of a send. How long the message has waited may
-// follow: see [Window.Admit].
-func SentMemo(id engine.MessageID, sequence int64) []byte {
-	return binary.AppendUvarint(id[:], uint64(sequence))
+func appendText(b []byte, text string) []byte {
+	return append(appendNumbers(b, int64(len(text))), text...)
 }
 
-// AttemptKey returns the key of the memo of a receive. Its value has the id and the stamp
-// of each delivery, as unsigned varints.
-func AttemptKey(id string) Key { return hash("a" + id) }
+// decoder reads what appendNumbers and appendText wrote. After a failure it returns zeros.
+type decoder struct {
+	rest   []byte
+	failed bool
+}
+
+func (d *decoder) fail() {
+	d.rest = nil
+	d.failed = true
+}
+
+func (d *decoder) number() int64 {
+	n, size := binary.Uvarint(d.rest)
+	if size <= 0 {
+		d.fail()
+		return 0
+	}
+	d.rest = d.rest[size:]
+	return int64(n)
+}
+
+func (d *decoder) text() string {
+	size := uint64(d.number())
+	if size > uint64(len(d.rest)) {
+		d.fail()
+		return ""
+	}
+	text := string(d.rest[:size])
+	d.rest = d.rest[size:]
+	return text
+}

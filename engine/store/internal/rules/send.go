@@ -2,7 +2,7 @@ package rules
 
 import (
 	"cmp"
-	"encoding/binary"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -10,103 +10,153 @@ import (
 	"queues/engine/internal/codec"
 )
 
-// Send stores messages; see [engine.Store]. otherAccountBytes is the size of
-// the account's other queues.
-func (w *Window) Send(p engine.SendParams, otherAccountBytes int64) ([]engine.Sent, error) {
-	if p.Limits != (engine.ByteLimits{}) {
-		size := w.Bytes
-		for i := range p.Messages {
-			size += storedSize(&p.Messages[i].Message)
-		}
-		if err := p.Limits.Check(size, otherAccountBytes+size); err != nil {
-			return nil, err
-		}
+// Send stores messages; see [engine.Store]. otherBytes is the size of the account's other queues.
+func (q *Queue) Send(p *engine.SendParams, otherBytes int64) ([]engine.Sent, error) {
+	s := sender{q}
+	if err := s.checkLimits(p, otherBytes); err != nil {
+		return nil, err
 	}
-	if err := w.checkUploads(p.Messages); err != nil {
+	if err := s.checkUploads(p.Messages); err != nil {
 		return nil, err
 	}
 	sent := make([]engine.Sent, len(p.Messages))
+	// OtherDedup comes first, since only earlier calls count for it.
 	for i := range p.Messages {
-		if n := &p.Messages[i]; n.OtherDedup != "" && w.fifo() { // first: only earlier calls count
-			sent[i] = w.earlier(w.dedupKey(n.Group, n.OtherDedup), 0)
+		if n := &p.Messages[i]; n.OtherDedup != "" && q.fifo() {
+			sent[i] = s.original(s.dedupKey(n.Group, n.OtherDedup), 0)
 		}
 	}
 	for i, n := range p.Messages {
-		sent[i] = w.storeOnce(n, 0, sent[i])
-		w.takeUpload(n.Large, sent[i].Duplicate)
+		sent[i] = s.storeOnce(n, 0, sent[i])
+		if n.Large != nil {
+			put(&q.bodies, n.Large.ID, BodyChange{Taken: true, Orphaned: sent[i].Duplicate})
+		}
 	}
-	w.reline()
-	w.tx.confirm = true
+	line{q}.update()
+	q.confirm = true
 	return sent, nil
 }
 
-// Admit stores messages whose sends were acknowledged waited milliseconds ago.
-// No limit applies. Deduplication uses the original send time: messages sent
-// far apart must not merge because they waited together.
-func (w *Window) Admit(messages []engine.NewMessage, waited []int64) {
-	for i, n := range messages {
-		w.storeOnce(n, waited[i], engine.Sent{})
-	}
-	w.reline()
+// Admit stores a message whose send was acknowledged a while ago. No limit applies.
+// Deduplication goes by the time of that send: messages that were sent far apart must not
+// merge because they waited together.
+func (q *Queue) Admit(n engine.NewMessage, waited time.Duration) {
+	sender{q}.storeOnce(n, waited, engine.Sent{})
+	line{q}.update()
 }
+
+// sender puts new messages into a queue.
+type sender struct{ q *Queue }
 
 func storedSize(m *engine.Message) int64 { return int64(len(codec.EncodeMessage(m)) + m.BodySize()) }
 
-func (w *Window) dedupKey(group, id string) Key {
-	if w.Queue.DedupPerGroup {
+func (s sender) checkLimits(p *engine.SendParams, otherBytes int64) error {
+	if p.Limits == (engine.ByteLimits{}) {
+		return nil
+	}
+	size := s.q.State.Bytes
+	for i := range p.Messages {
+		size += storedSize(&p.Messages[i].Message)
+	}
+	return p.Limits.Check(size, otherBytes+size)
+}
+
+// checkUploads locks the uploads of new messages, and returns BodyGone unless all can be taken.
+func (s sender) checkUploads(messages []engine.NewMessage) error {
+	q := s.q
+	var qs queries
+	var bodies []*engine.LargeBody
+	for i := range messages {
+		if l := messages[i].Large; l != nil {
+			bodies = append(bodies, l)
+			qs.add(&q.rows, Query{Kind: OneUpload, Key: Key(l.ID)})
+		}
+	}
+	qs.read()
+	var seen map[engine.BodyID]bool
+	for i, l := range bodies {
+		upload := qs[i].Upload
+		complete := upload.IsLive(q.Number, q.now) && upload.Chunks == int64(l.Chunks())
+		taken := seen[l.ID] || q.HasTaken(l.ID)
+		if !complete || taken {
+			return refuse(engine.BodyGone, "the upload of the body has ended or is not complete")
+		}
+		put(&seen, l.ID, true)
+	}
+	return nil
+}
+
+func (s sender) dedupKey(group, id string) Key {
+	if s.q.DedupPerGroup {
 		return DedupKey(group, id)
 	}
 	return DedupKey("", id)
 }
 
-// earlier returns the send that a message would repeat; zero for none.
-func (w *Window) earlier(key Key, waited int64) (none engine.Sent) {
-	memo := w.recall(key)
-	if len(memo.Value) <= len(none.ID) {
-		return none
+// original returns the send that a message would repeat; zero for none.
+func (s sender) original(key Key, waited time.Duration) engine.Sent {
+	memo := s.q.rows.recall(key)
+	first, ok := decodeSentMemo(memo.Value)
+	apart := s.q.now.Back(waited).Sub(memo.At.Back(first.Waited)).Abs()
+	if !ok || apart >= memo.Until.Sub(memo.At) {
+		return engine.Sent{}
 	}
-	sequence, rest := number(memo.Value[len(none.ID):])
-	firstWaited, _ := number(rest) // zero if it is left out
-	if apart := (w.Now - waited) - (memo.At - firstWaited); max(apart, -apart) >= memo.Until-memo.At {
-		return none
-	}
-	return engine.Sent{ID: engine.MessageID(memo.Value), Sequence: uint64(sequence), Duplicate: true}
+	return engine.Sent{ID: first.MessageID, Sequence: uint64(first.ID), Duplicate: true}
 }
 
 // storeOnce stores a message unless it is a duplicate. other is the send that its
 // OtherDedup repeats.
-func (w *Window) storeOnce(n engine.NewMessage, waited int64, other engine.Sent) engine.Sent {
-	if !w.fifo() {
-		return w.store(n)
+func (s sender) storeOnce(n engine.NewMessage, waited time.Duration, other engine.Sent) engine.Sent {
+	q := s.q
+	if !q.fifo() {
+		return s.store(n)
 	}
-	key := w.dedupKey(n.Group, n.Dedup)
-	if first := cmp.Or(w.earlier(key, waited), other); first.Duplicate {
+	key := s.dedupKey(n.Group, n.Dedup)
+	if first := cmp.Or(s.original(key, waited), other); first.Duplicate {
 		return first
 	}
-	sent := w.store(n)
-	w.remember(key, Millis(w.Queue.DedupWindow()), binary.AppendUvarint(SentMemo(sent.ID, int64(sent.Sequence)), uint64(waited)))
+	sent := s.store(n)
+	value := SentMemo{MessageID: sent.ID, ID: ID(sent.Sequence), Waited: waited}
+	q.rows.memos.add(Memo{Key: key, At: q.now, Until: q.now.Add(q.DedupWindow()), Value: value.Encode()})
 	return sent
 }
 
-func (w *Window) store(n engine.NewMessage) engine.Sent {
+func (s sender) store(n engine.NewMessage) engine.Sent {
+	q := s.q
 	if n.ID == (engine.MessageID{}) {
 		n.ID = engine.MessageID(uuid.New())
 	}
-	delay := w.Queue.Delay
-	if n.Delay != nil && !w.fifo() {
+	delay := q.Delay
+	if n.Delay != nil && !q.fifo() {
 		delay = *n.Delay
 	}
-	m := &Message{Sent: w.Now, Group: GroupOf(w.Queue.Kind, n.Group), Key: n.Key, Large: n.Large, Meta: codec.EncodeMessage(&n.Message), Body: n.Body}
-	w.insert(m, delay)
-	w.tx.totals.Sent++
-	w.tx.totals.SentBytes += m.Bytes()
+	m := &Message{
+		Sent: q.now, Group: GroupKey(q.Kind, n.Group), DataKey: n.Key, Large: n.Large,
+		Meta: codec.EncodeMessage(&n.Message), Body: n.Body,
+	}
+	q.insert(m, delay)
+	q.totals.Sent++
+	q.totals.SentBytes += m.Bytes()
 	return engine.Sent{ID: n.ID, Sequence: uint64(m.ID)}
 }
 
-// content returns what the sender of a message gave.
-func (w *Window) content(m *Message) engine.Message {
-	w.loadContents(m)
-	content, err := m.Content(w.Queue.Kind)
-	Check(err)
-	return content
+// resend replaces a message by a new one in some queue.
+func (s sender) resend(m *Message, to *Queue, n engine.NewMessage) engine.Sent {
+	n.ID = engine.MessageID(uuid.New())
+	if to.fifo() {
+		n.Dedup = n.ID.String()
+	}
+	s.q.remove(m)
+	s.q.setOrphaned(n.Large, false)
+	sent := sender{to}.store(n)
+	line{to}.update()
+	return sent
+}
+
+// resendAsItIs is resend with the message's own content. It aborts for a damaged one.
+func (s sender) resendAsItIs(m *Message, to *Queue) engine.Sent {
+	s.q.rows.loadContents(m)
+	decoded, err := m.content(s.q.Kind).decode()
+	Abort(err)
+	return s.resend(m, to, engine.NewMessage{Message: decoded})
 }

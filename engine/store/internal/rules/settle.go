@@ -1,145 +1,208 @@
 package rules
 
-// Settle applies elapsed time to the queue, doing a bounded amount of work.
-func (w *Window) Settle() {
-	w.expire()
-	w.redelay()
-	w.promote()
+import (
+	"sort"
+	"time"
+)
+
+// Settle applies the time that has passed, with a bounded amount of work: messages expire,
+// get a FIFO queue's new delay, and become visible.
+func (q *Queue) Settle() {
+	q.retention().removeExpired()
+	delays{q}.redelay()
+	delays{q}.promote()
 }
 
-// behind reports that the lists still offer messages which must not be received.
-func (w *Window) behind() bool { return w.ExpiredUpToID != 0 || w.RedelayBelowID != 0 }
+// retention decides which messages of a queue have expired.
+type retention struct {
+	q *Queue
+	// upTo is the latest send time whose retention is over; zero while nothing may expire.
+	upTo Time
+}
 
-// lastExpired returns the latest send time of a message whose retention is over.
-func (w *Window) lastExpired() int64 {
-	if !w.tx.mayExpire {
-		return 0
+func (q *Queue) retention() retention {
+	if !q.tx.MayExpire {
+		return retention{q: q}
 	}
-	return w.Now - Millis(w.Queue.Retention)
+	return retention{q: q, upTo: q.now.Back(q.Retention)}
 }
 
-func (w *Window) expired(m *Message) bool {
-	return m.Sent <= w.lastExpired() || m.ID <= w.ExpiredUpToID && m.Sent <= w.ExpiredUpToMS
+func (r retention) expired(m *Message) bool {
+	mark := r.q.State.Expired
+	return m.Sent <= r.upTo || m.ID <= mark.ID && m.Sent <= mark.Sent
 }
 
-func (w *Window) expire() {
-	if w.Oldest > w.lastExpired() && w.ExpiredUpToID == 0 {
+// removeExpired removes one step of expired messages, and sets the watermark if more may follow.
+func (r retention) removeExpired() {
+	q := r.q
+	if q.State.Oldest > r.upTo && !q.State.expiring() {
 		return
 	}
-	left := w.work.step()
-	goes := func(m *Message) bool {
-		if left == 0 || !w.expired(m) {
+	left := q.tx.step()
+	leaves := func(m *Message) bool {
+		if left == 0 || !r.expired(m) {
 			return false
 		}
 		left--
-		w.work.expiredBytes += m.Size
-		if w.work.expiredBytes >= maxExpiredBytes {
+		q.tx.expiredBytes += m.Size
+		if q.tx.expiredBytes >= maxExpiredBytes {
 			left = 0
 		}
 		return true
 	}
-	for _, kind := range [...]ListKind{AgedList, AllList} {
-		over := w.leading(&w.lists[kind], left, goes)
-		w.loadGroups(over)
-		for _, m := range over {
-			w.remove(m)
+	for _, kind := range [...]QueryKind{AgedList, AllList} {
+		expired := q.rows.leading(&q.rows.lists[kind], left, leaves)
+		q.rows.loadGroups(expired)
+		for _, m := range expired {
+			q.remove(m)
 		}
-		w.tx.totals.Expired += int64(len(over))
-		w.work.settled += len(over)
+		q.totals.Expired += int64(len(expired))
+		q.tx.settled += len(expired)
 	}
-	w.reline()
+	line{q}.update()
 	switch {
 	case left > 0:
-		w.ExpiredUpToID = 0
-		w.ExpiredUpToMS = 0
-		w.findOldest()
-	case w.lastExpired() >= w.ExpiredUpToMS:
-		// A longer retention must not bring the rest back.
-		w.ExpiredUpToID = w.LastID
-		w.ExpiredUpToMS = w.lastExpired()
+		q.State.Expired = Watermark{}
+		r.findOldest()
+	case r.upTo >= q.State.Expired.Sent:
+		q.State.Expired = Watermark{ID: q.State.LastID, Sent: r.upTo}
 	}
 }
 
 // findOldest makes Oldest exact.
-func (w *Window) findOldest() {
-	w.Oldest = Never
-	for _, kind := range [...]ListKind{AgedList, AllList} {
+func (r retention) findOldest() {
+	w := &r.q.rows
+	w.state.Oldest = Never
+	for _, kind := range [...]QueryKind{AgedList, AllList} {
 		if e, ok := w.at(&w.lists[kind], 0); ok {
-			w.Oldest = min(w.Oldest, e.message.Sent)
+			w.state.Oldest = min(w.state.Oldest, e.message.Sent)
 		}
 	}
 }
 
-// promote makes due messages visible.
-func (w *Window) promote() {
-	l := &w.lists[DueList]
-	if l.floor() > w.Now {
-		return
+// firstLive returns an id before which all messages have expired. It finds the end of a
+// mass expiry by binary search, since messages arrive in the order of their ids.
+func (r retention) firstLive() ID {
+	q := r.q
+	if q.firstLive != 0 {
+		return q.firstLive
 	}
-	due := w.leading(l, w.work.step(), func(m *Message) bool { return m.Due <= w.Now })
-	w.work.settled += len(due)
-	w.loadRuns(due)
-	for _, m := range due {
-		w.giveBack(m)
-		if w.fifo() {
-			w.reline() // groups line up in the order in which their heads fell due
-		}
-	}
-	w.reline()
+	mark := q.State.Expired
+	first := q.rows.firstID()
+	expired := sort.Search(int(max(0, mark.ID-first+1)), func(i int) bool {
+		page := q.rows.page(AllList, Key{}, first+ID(i), 1)
+		return len(page) == 0 || page[0].Arrived > mark.Sent
+	})
+	q.firstLive = first + ID(expired)
+	return q.firstLive
 }
 
-// redelay applies a FIFO queue's new delay to its messages, newest first.
-func (w *Window) redelay() {
-	for left := w.work.step(); left > 0 && w.RedelayBelowID != 0; {
-		page := w.page(NewestList, w.RedelayBelowID-1, left)
-		w.loadGroups(page)
+// liveHead returns the first message of a FIFO group that has not expired, given one that has not.
+func (r retention) liveHead(member *Message) *Message {
+	w := &r.q.rows
+	if !w.state.expiring() {
+		return w.head(w.group(member.Group))
+	}
+	for from := r.firstLive(); ; {
+		page := w.page(GroupList, member.Group, from, minStep)
+		if len(page) == 0 {
+			return member
+		}
 		for _, m := range page {
-			w.RedelayBelowID = m.ID
-			w.applyDelay(m)
+			if !m.gone && !r.expired(m) {
+				return m
+			}
+			from = m.ID + 1
 		}
-		if len(page) == 0 || page[len(page)-1].Arrived+w.RedelaySpanMS <= w.Now {
-			w.RedelayBelowID = 0
-			w.RedelaySpanMS = 0
-		}
-		left -= len(page)
-		w.work.settled += len(page)
-	}
-	w.reline()
-}
-
-// applyDelay applies the FIFO queue's current delay to a message that was never
-// received.
-func (w *Window) applyDelay(m *Message) {
-	due := m.Sent + Millis(w.Queue.Delay)
-	switch {
-	case m.gone || m.Receives > 0 || m.Origin != nil || m.Place == InFlight:
-	case due > w.Now:
-		w.place(m, Delayed, due)
-	case m.Place == Delayed:
-		w.reveal(m)
 	}
 }
 
 // nextSweep returns when the queue needs a sweep; Never for no time.
-func (w *Window) nextSweep() int64 {
+func (r retention) nextSweep() Time {
 	const (
 		// Calls do not wait for a sweep to expire messages, so it can take many together.
-		expiryPause = 1000
-		doubtPause  = 60_000
+		expiryPause = time.Second
+		// distrustPause is how often a sweep looks whether the clock is trusted again.
+		distrustPause = time.Minute
 	)
-	if w.behind() || w.DeadLettersPending != 0 {
-		return w.Now
+	q := r.q
+	if q.State.HasWork() {
+		return q.now
 	}
-	next := max(w.Now, w.lists[DueList].floor())
-	if w.Oldest == Never {
-		return next
+	next := q.rows.firstDue()
+	if q.State.Oldest != Never {
+		end := q.State.Oldest.Add(q.Retention)
+		switch {
+		case !q.tx.MayExpire:
+			end = max(end, q.now.Add(distrustPause))
+		case q.totals.Expired > 0:
+			end = max(end, q.now.Add(expiryPause))
+		}
+		next = min(next, end)
 	}
-	end := w.Oldest + Millis(w.Queue.Retention)
+	return max(next, q.now)
+}
+
+// delays ends the delays and visibility timeouts of a queue's messages.
+type delays struct{ q *Queue }
+
+// promote makes one step of due messages visible.
+func (d delays) promote() {
+	q := d.q
+	if q.rows.firstDue() > q.now {
+		return
+	}
+	step := q.tx.step()
+	if q.expected.messages > 0 {
+		step = min(4*step, maxLook) // a receive would rather wait than find nothing
+	}
+	due := q.rows.leading(&q.rows.lists[DueList], step, func(m *Message) bool { return m.Due <= q.now })
+	q.tx.settled += len(due)
+	q.rows.loadGroupHeads(due)
+	for _, m := range due {
+		q.endHiding(m)
+		if q.fifo() {
+			line{q}.update() // groups line up in the order in which their heads fell due
+		}
+	}
+	line{q}.update()
+}
+
+// redelay applies a FIFO queue's new delay to one step of its messages, newest first.
+func (d delays) redelay() {
+	q := d.q
+	todo := &q.State.Redelay
+	for left := q.tx.step(); left > 0 && q.State.redelaying(); {
+		page := q.rows.page(NewestList, Key{}, todo.Below-1, left)
+		q.rows.loadGroups(page)
+		for _, m := range page {
+			todo.Below = m.ID
+			d.applyDelay(m)
+		}
+		done := len(page) == 0 || page[len(page)-1].Arrived+Time(todo.LongestMS) <= q.now
+		if done {
+			*todo = Redelay{}
+		}
+		left -= len(page)
+		q.tx.settled += len(page)
+	}
+	line{q}.update()
+}
+
+// followsDelay reports whether a FIFO queue's current delay applies to a message.
+func (m *Message) followsDelay() bool {
+	return m.Receives == 0 && m.Origin == nil && m.Place != InFlight
+}
+
+// applyDelay applies a FIFO queue's current delay to a message.
+func (d delays) applyDelay(m *Message) {
+	q := d.q
+	due := m.Sent.Add(q.Delay)
 	switch {
-	case !w.tx.mayExpire:
-		end = max(end, w.Now+doubtPause)
-	case w.tx.totals.Expired > 0:
-		end = max(end, w.Now+expiryPause)
+	case m.gone || !m.followsDelay():
+	case due > q.now:
+		q.relocate(m, location{place: Delayed, due: due})
+	case m.Place == Delayed:
+		q.makeVisible(m)
 	}
-	return min(next, max(end, w.Now))
 }

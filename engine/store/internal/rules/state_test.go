@@ -6,6 +6,7 @@ import (
 	"maps"
 	"strings"
 	"testing"
+	"time"
 
 	"queues/engine"
 	"queues/engine/internal/codec"
@@ -13,7 +14,7 @@ import (
 
 // Databases have these bytes, and nodes of other versions read them. They must not change.
 const (
-	storedState = "\x01\x02\x03\x04\x05\x06\x07\x08\x09\xac\x02\x0b\x0c\x0d\x0e\x0f\x10\x11\xff\xff\xff\xff\xff\xff\xff\xff\x7f" +
+	storedState = "\x01\x02\x03\x04\x05\x06\x07\x08\x09\xac\x02\x0b\x0c\x0d\x0e\x0f\x01\x11\xff\xff\xff\xff\xff\xff\xff\xff\x7f" +
 		"\x13\x14\x15\x16\x17" + "\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f\x20\x21\x22\x23\x24\x25" + "\x03new" +
 		"\x26\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00" + "\x27\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"
 	storedOrigin = "\x03\xac\x02\x07account\x06region\x04name"
@@ -21,8 +22,8 @@ const (
 
 func TestStoredState(t *testing.T) {
 	want := State{
-		Version: 1, Token: 2, Epoch: 3, Settings: 4, Latest: 5, Purged: 6, LastID: 7, LastTurn: 8, Renewed: 9, Bytes: 300,
-		Oldest: 11, ExpiredUpToID: 12, ExpiredUpToMS: 13, RedelayBelowID: 14, RedelaySpanMS: 15, DeadLettersPending: 16, MoveFrom: 17, Alarm: Never,
+		Version: 1, Token: 2, Epoch: 3, Revision: 4, Committed: 5, Purged: 6, LastID: 7, LastPosition: 8, RenewedID: 9, Bytes: 300,
+		Oldest: 11, Expired: Watermark{12, 13}, Redelay: Redelay{14, 15}, DeadLettersPending: true, MoveFrom: 17, SweepAt: Never,
 		Count: [...]int64{Fresh: 19, Delayed: 20, InFlight: 21, Ready: 22, Late: 23},
 		Lists: [...]Extent{
 			AllList: {24, 25}, AgedList: {26, 27}, DueList: {28, 29}, FreshList: {30, 31}, ReadyList: {32, 33}, LateList: {34, 35}, LineList: {36, 37},
@@ -39,22 +40,22 @@ func TestStoredState(t *testing.T) {
 	}
 }
 
-// The first version must find the shelves inside what it takes for Newer.
-func TestStoredShelves(t *testing.T) {
+// The first version must find the parked lists inside what it takes for Newer.
+func TestStoredParkings(t *testing.T) {
 	stored := strings.Replace(storedState, "\x03new", "\x0e\x01\x09\x07\x03\xac\x02\x05\x08\x04\x01\x02new", 1)
 	st, err := DecodeState([]byte(stored))
-	want := map[Shelf]Extent{{7, Ready}: {300, 5}, {8, Late}: {1, 2}}
-	got := maps.Collect(st.Shelves)
+	want := map[Parking]Extent{{7, Ready}: {300, 5}, {8, Late}: {1, 2}}
+	got := maps.Collect(st.Parkings)
 	if err != nil || !maps.Equal(got, want) || st.Newer != "new" || string(st.Encode()) != stored {
 		t.Errorf("decoded %v and %q, %v; encoded %q", got, st.Newer, err, st.Encode())
 	}
 	if _, err := DecodeState([]byte(strings.Replace(stored, "\x0e\x01\x09", "\x0e\x01\x0d", 1))); !errors.Is(err, ErrState) {
-		t.Errorf("shelves that are too long: %v", err)
+		t.Errorf("parked lists that are too long: %v", err)
 	}
 }
 
 func TestStoredOrigin(t *testing.T) {
-	want := Origin{Source: engine.QueueName{Namespace: engine.Namespace{Account: "account", Region: "region"}, Name: "name"}, Receives: 3, FirstReceiveMS: 300}
+	want := Origin{Source: engine.QueueName{Namespace: engine.Namespace{Account: "account", Region: "region"}, Name: "name"}, Receives: 3, FirstReceived: 300}
 	if got, err := DecodeOrigin([]byte(storedOrigin)); err != nil || *got != want || string(want.Encode()) != storedOrigin {
 		t.Errorf("decoded %+v, %v; encoded %q", got, err, want.Encode())
 	}
@@ -67,13 +68,13 @@ func TestStoredOrigin(t *testing.T) {
 
 func TestStoredKeys(t *testing.T) {
 	for want, got := range map[string]any{
-		"cd0aa9856147b6c5b4ff2b7dfee5da20":     GroupKey("g"),
-		"19c269dd8d1b70262d60b80e6be8eab6":     DedupKey("g", "id"),
-		"109d79437bb9079b50bca1cf364a334f":     AttemptKey("id"),
-		"00000000000000000000000000000004":     ReadyList.Key(),
-		"00000000000000000000000000000005":     LateList.Key(),
-		"000000000000012c0000000000000004":     Shelf{300, Late}.List(),
-		"01000000000000000000000000000000ac02": SentMemo(engine.MessageID{1}, 300),
+		"cd0aa9856147b6c5b4ff2b7dfee5da20":       GroupKey(engine.Standard, "g"),
+		"19c269dd8d1b70262d60b80e6be8eab6":       DedupKey("g", "id"),
+		"109d79437bb9079b50bca1cf364a334f":       AttemptKey("id"),
+		"00000000000000000000000000000004":       ReadyList.listKey(),
+		"00000000000000000000000000000005":       LateList.listKey(),
+		"000000000000012c0000000000000004":       Parking{300, Late}.listKey(),
+		"01000000000000000000000000000000ac0207": SentMemo{MessageID: engine.MessageID{1}, ID: 300, Waited: 7 * time.Millisecond}.Encode(),
 	} {
 		if fmt.Sprintf("%x", got) != want {
 			t.Errorf("got %x, want %s", got, want)
@@ -86,7 +87,7 @@ func FuzzDecodeState(f *testing.F) {
 	f.Add([]byte(strings.Replace(storedState, "\x03new", "\x06\x01\x04\x07\x03\x01\x01", 1)))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if s, err := DecodeState(b); err == nil {
-			New(&engine.Queue{}, 1, s) // it reads the shelves
+			New(&engine.Queue{}, 1, s) // it reads the parked lists
 			if again, err := DecodeState(s.Encode()); err != nil || again != s {
 				t.Errorf("%+v comes back as %+v, %v", s, again, err)
 			}

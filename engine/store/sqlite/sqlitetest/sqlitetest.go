@@ -4,6 +4,7 @@ package sqlitetest
 
 import (
 	"bytes"
+	"context"
 	"crypto/rand"
 	"errors"
 	"io/fs"
@@ -64,7 +65,7 @@ var emptyStore = sync.OnceValues(func() (template, error) {
 	if err != nil {
 		return template{}, err
 	}
-	file, err := folder.Open()
+	file, err := folder.Open(context.Background())
 	if err != nil {
 		return template{}, folder.GiveUp(err)
 	}

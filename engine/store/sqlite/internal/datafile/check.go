@@ -81,5 +81,9 @@ func checkAll(ctx context.Context, c *sqlitedb.Conn, rules Rules) error {
 	if err := c.Exec("BEGIN"); err != nil {
 		return err
 	}
-	return errors.Join(checkSchema(c, version), checkMeta(c), rules.All(ctx, c, version == int64(SchemaVersion())), c.Exec("COMMIT"))
+	var tables error
+	if !isLegacy(version) {
+		tables = errors.Join(checkSchema(c, version), checkCounters(c))
+	}
+	return errors.Join(tables, checkMeta(c), rules.All(ctx, c, version == int64(SchemaVersion())), c.Exec("COMMIT"))
 }

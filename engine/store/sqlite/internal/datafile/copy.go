@@ -15,10 +15,12 @@ import (
 const (
 	copyName    = "backup.tmp"
 	restoreName = "restore.tmp"
+	upgradeName = "upgrade.tmp"
 )
 
-// leftovers match the files of an interrupted backup or restore.
-var leftovers = []string{copyName + "*", restoreName + "*"}
+// leftovers match the files of an interrupted backup, restore or upgrade. The last is
+// for SQLite's temporary files, which have a name only for a moment.
+var leftovers = []string{copyName + "*", restoreName + "*", upgradeName + "*", "etilqs_*"}
 
 // PartialCopy is the [os.CreateTemp] pattern that names a copy until it is
 // complete and synced.
@@ -75,7 +77,7 @@ func copyPages(from, to *sqlitedb.Conn, mayContinue func(size int64) error) (err
 	}
 	defer func() { err = errors.Join(err, b.Finish()) }()
 	for {
-		if err := mayContinue(int64(b.PageCount()) * pageSize); err != nil {
+		if err := mayContinue(int64(b.PageCount()) * PageSize); err != nil {
 			return err
 		}
 		before := b.Remaining()
@@ -109,10 +111,12 @@ func refusePartial(path string) error {
 }
 
 // removeLeftovers removes unfinished copies from the folder.
-func (f *Folder) removeLeftovers() error {
+func (f *Folder) removeLeftovers() error { return removeMatching(f.o.Dir, leftovers...) }
+
+func removeMatching(dir string, patterns ...string) error {
 	var errs []error
-	for _, pattern := range leftovers {
-		paths, err := filepath.Glob(filepath.Join(escapeGlob(f.o.Dir), pattern))
+	for _, pattern := range patterns {
+		paths, err := filepath.Glob(filepath.Join(escapeGlob(dir), pattern))
 		errs = append(errs, err)
 		for _, path := range paths {
 			errs = append(errs, os.Remove(path))

@@ -14,6 +14,7 @@
 //     space beyond their ends, which no other program can take.
 //   - A copy is a store at an earlier time. It is marked, and the first open
 //     renews it.
+//   - Data of a schema before 10 is copied into a new file, and the old one is kept.
 //
 // Start reading at [Own] and [Folder.Open].
 package datafile

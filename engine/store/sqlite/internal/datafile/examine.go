@@ -39,7 +39,7 @@ func (f *Folder) examine() error {
 	if journal, err := sizeOf(path + "-journal"); err != nil || journal > 0 {
 		// A rollback journal comes from another journal mode or from a renewal. SQLite
 		// must roll it back, which needs a writable connection.
-		return errors.Join(err, recoverJournal(path))
+		return errors.Join(err, f.recoverJournal(path))
 	}
 	if f.synced && walSize > 0 {
 		if err := f.checkWAL(); err != nil {
@@ -98,6 +98,7 @@ func (f *Folder) examineData(c *sqlitedb.Conn, path string, size, walSize int64)
 	if err != nil {
 		return err
 	}
+	f.version = version
 	if version == 0 && f.unclean { // the previous owner had finished creating the store
 		return unusable("the last server on "+path+" was killed, and now there is no data in the file or in its WAL "+path+
 			"-wal: put them back, or "+adviceRestore+"; "+adviceEmpty, nil)
@@ -113,11 +114,14 @@ func (f *Folder) examineData(c *sqlitedb.Conn, path string, size, walSize int64)
 	if err := checkLength(path, size, walSize); err != nil {
 		return err
 	}
+	if isLegacy(version) {
+		return nil // its upgrade checks all of it
+	}
 	if err := quickCheck(c, size+max(walSize, 0)); err != nil {
 		return err
 	}
 	// At any size, check the rows that the store loads into memory.
-	err = errors.Join(checkSchema(c, version), checkMeta(c), f.o.Rules.ToStart(context.Background(), c))
+	err = errors.Join(checkSchema(c, version), checkMeta(c), checkCounters(c), f.o.Rules.ToStart(context.Background(), c))
 	if err != nil {
 		return NotWhole(path, err)
 	}
@@ -154,13 +158,21 @@ func walBelongs(c *sqlitedb.Conn, path string) error {
 
 // quickCheck looks for damage in bounded time.
 func quickCheck(c *sqlitedb.Conn, size int64) error {
-	checks := []string{"PRAGMA integrity_check(1)"}
-	if size > fullCheckLimit {
-		checks = []string{"PRAGMA quick_check(meta)", "PRAGMA quick_check(queues)", "PRAGMA quick_check(queue_state)"}
+	if size <= fullCheckLimit {
+		return checkPages(context.Background(), c, fullCheck)
 	}
+	return checkPages(context.Background(), c,
+		"PRAGMA quick_check(meta)", "PRAGMA quick_check(queues)", "PRAGMA quick_check(states)", "PRAGMA quick_check(counters)")
+}
+
+// fullCheck reads every page, and compares every index with its table.
+const fullCheck = "PRAGMA integrity_check(1)"
+
+// checkPages runs some of SQLite's own checks, and returns the first finding.
+func checkPages(ctx context.Context, c *sqlitedb.Conn, checks ...string) error {
 	for _, check := range checks {
 		found := ""
-		err := c.Query(check, func(r sqlitedb.Row) error {
+		err := c.QueryContext(ctx, check, func(r sqlitedb.Row) error {
 			if text := r.Text(0); text != "ok" && found == "" {
 				found = text
 			}
@@ -177,11 +189,11 @@ func quickCheck(c *sqlitedb.Conn, size int64) error {
 }
 
 // recoverJournal lets SQLite roll back an interrupted transaction.
-func recoverJournal(path string) error {
+func (f *Folder) recoverJournal(path string) error {
 	c, err := sqlitedb.Open(path)
 	if err != nil {
 		return err
 	}
-	_, err = identify(c)
+	f.version, err = identify(c)
 	return errors.Join(err, c.Close())
 }

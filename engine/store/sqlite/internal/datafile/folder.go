@@ -31,21 +31,23 @@ type Options struct {
 	Configure func(*sqlitedb.Conn) error
 	// OnRestore, unless nil, changes a restored copy before it is moved into place.
 	OnRestore func(context.Context, *sqlitedb.Conn) error
+	// Legacy is needed only for data of a schema before 10.
+	Legacy Legacy
 	// Now is the store's clock.
 	Now func() time.Time
 	Log *slog.Logger
 	// Fault injects errors in tests and may be nil. It is called with "open" before
-	// opening the data, and with "reserve" before allocating disk space. Its result
-	// is treated as a system error.
+	// opening the data, with "reserve" before allocating disk space, and with "upgrade:"
+	// and a name before each step of an upgrade. Its result is treated as a system error.
 	Fault func(point string) error
 }
 
 // Rules check a store's rows. This package checks the files and the schema.
 type Rules struct {
-	// ToStart checks the rows needed at startup, for any size and schema version.
+	// ToStart checks the rows needed at startup, for any size and any schema from 10 on.
 	ToStart func(context.Context, *sqlitedb.Conn) error
 	// All checks everything. If current is false, the schema is older than the
-	// rules, and it checks only the file's integrity.
+	// rules, and it checks the file's integrity and what it can of the rows.
 	All func(ctx context.Context, c *sqlitedb.Conn, current bool) error
 }
 
@@ -63,6 +65,8 @@ type Folder struct {
 	// synced is true when that owner also synced every transaction in the WAL before
 	// it wrote the next.
 	synced bool
+	// version is the schema that examine found; zero for none.
+	version int64
 }
 
 // Own creates the folder if necessary and locks it. It returns DataInUse when
@@ -147,7 +151,16 @@ func sizeOf(path string) (int64, error) {
 
 // MakeRoom frees the reserve file after Open failed on a full disk. Even
 // reading needs a little free space.
-func (f *Folder) MakeRoom() { _ = os.Truncate(filepath.Join(f.o.Dir, reserveName), 0) }
+func (f *Folder) MakeRoom() {
+	path := filepath.Join(f.o.Dir, reserveName)
+	reserve, reserveErr := os.Stat(path)
+	wal, walErr := os.Stat(f.path() + "-wal")
+	// After keepWAL and a close that could not checkpoint, the two are one file.
+	if reserveErr == nil && walErr == nil && os.SameFile(reserve, wal) {
+		return
+	}
+	_ = os.Truncate(path, 0)
+}
 
 // GiveUp releases a folder whose data could not be opened, and returns the
 // domain's error for it.

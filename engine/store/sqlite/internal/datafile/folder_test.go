@@ -126,12 +126,12 @@ func TestRefusedData(t *testing.T) {
 		"NoSecret": {
 			ours(func(t *testing.T, dir string) { execOn(t, dir, "DELETE FROM meta") }), engine.DataCorrupt, "",
 		},
-		"NoStoreState": {
-			ours(func(t *testing.T, dir string) { execOn(t, dir, "DELETE FROM queue_state") }), engine.DataCorrupt, "",
+		"NoCounters": {
+			ours(func(t *testing.T, dir string) { execOn(t, dir, "DELETE FROM counters") }), engine.DataCorrupt, "",
 		},
 		"Truncated": {
 			ours(func(t *testing.T, dir string) {
-				if err := os.Truncate(filepath.Join(dir, DataName), 3*pageSize); err != nil {
+				if err := os.Truncate(filepath.Join(dir, DataName), 3*PageSize); err != nil {
 					t.Fatal(err)
 				}
 			}), engine.DataCorrupt, "damaged",

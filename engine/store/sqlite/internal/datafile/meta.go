@@ -40,17 +40,21 @@ func readSecret(c *sqlitedb.Conn) (secret [32]byte, err error) {
 	return secret, err
 }
 
-// checkMeta checks the store's metadata and its own state row.
+// checkMeta checks the store's metadata.
 func checkMeta(c *sqlitedb.Conn) error {
 	_, err := readSecret(c)
 	for _, key := range []string{metaCopied, metaRenewed} {
 		_, wrong := readNumber(c, key)
 		err = errors.Join(err, wrong)
 	}
+	return err
+}
+
+func checkCounters(c *sqlitedb.Conn) error {
 	// No counter can reach these limits, and no time is after the year 9999.
-	n, wrong := c.Int("SELECT count(*) FROM queue_state WHERE number = 0 AND epoch BETWEEN 1 AND 1 << 62 AND cursor BETWEEN 1 AND 1 << 62 AND cut BETWEEN 0 AND 253402300799999")
-	if wrong == nil && n != 1 {
-		wrong = errors.New("the state of the store is missing or invalid")
+	n, err := c.Int("SELECT count(*) FROM counters WHERE last_number BETWEEN 0 AND 1 << 62 AND committed BETWEEN 0 AND 253402300799999")
+	if err == nil && n != 1 {
+		return errors.New("the counters of the store are missing or invalid")
 	}
-	return errors.Join(err, wrong)
+	return err
 }

@@ -20,24 +20,28 @@ const applicationID = 0x51554555
 
 // Changing either requires rewriting the file.
 const (
-	pageSize = 4096
+	// PageSize is the size of a page, in bytes.
+	PageSize = 4096
 	// autoVacuum is INCREMENTAL: the file can be made smaller in small steps.
 	autoVacuum = 2
 )
 
+// firstVersion is the version that the first migration makes. Data of earlier versions has
+// other tables, and is copied into a new file.
+const firstVersion = 10
+
+// isLegacy reports whether data needs an upgrade before any migration.
+func isLegacy(version int64) bool { return version > 0 && version < firstVersion }
+
 // SchemaVersion is the version of the data that this program writes.
 func SchemaVersion() int {
 	entries, _ := migrationFiles.ReadDir("migrations") // embedded: it is there
-	return len(entries)
+	return firstVersion - 1 + len(entries)
 }
 
 // identify returns the schema version of a database, zero for an empty one. One
 // that is not ours or too new is refused.
 func identify(c *sqlitedb.Conn) (version int64, err error) {
-	files, err := migrations()
-	if err != nil {
-		return 0, err
-	}
 	id, err := c.Int("PRAGMA application_id")
 	if err != nil {
 		return 0, err
@@ -54,10 +58,10 @@ func identify(c *sqlitedb.Conn) (version int64, err error) {
 		return 0, nil
 	case id != applicationID:
 		return 0, unusable("the data file is a database of another program: give another folder", nil)
-	case version > int64(len(files)):
+	case version > int64(SchemaVersion()):
 		return 0, &engine.Error{
 			Code: engine.DataNewer,
-			Text: fmt.Sprintf("the data was written by a newer version (schema %d, this version knows %d): use that version, or another folder", version, len(files)),
+			Text: fmt.Sprintf("the data was written by a newer version (schema %d, this version knows %d): use that version, or another folder", version, SchemaVersion()),
 		}
 	case version < 1:
 		return 0, corrupt("the data has lost its schema version", nil)
@@ -77,10 +81,13 @@ func migrate(c *sqlitedb.Conn) error {
 		return err
 	}
 	if version == 0 {
-		return create(c, files)
+		return create(c)
 	}
-	for i := version; i < int64(len(files)); i++ {
-		if err := inTransaction(c, files[i], fmt.Sprintf("PRAGMA user_version = %d", i+1)); err != nil {
+	if isLegacy(version) { // the file was replaced since it was examined
+		return fmt.Errorf("the data has schema %d, and was not upgraded", version)
+	}
+	for next := version + 1; next <= int64(SchemaVersion()); next++ {
+		if err := inTransaction(c, files[next-firstVersion], fmt.Sprintf("PRAGMA user_version = %d", next)); err != nil {
 			return err
 		}
 	}
@@ -89,12 +96,11 @@ func migrate(c *sqlitedb.Conn) error {
 
 // create makes the whole store in one transaction, so that a crash leaves
 // either a store or an empty file.
-func create(c *sqlitedb.Conn, files []string) error {
-	// These take effect only while the file is empty; WAL cannot be entered
-	// inside a transaction.
-	if err := c.Exec(fmt.Sprintf("PRAGMA page_size = %d; PRAGMA auto_vacuum = %d", pageSize, autoVacuum)); err != nil {
+func create(c *sqlitedb.Conn) error {
+	if err := setLayout(c); err != nil {
 		return err
 	}
+	// WAL cannot be entered inside a transaction.
 	if err := enterWAL(c); err != nil {
 		return err
 	}
@@ -106,10 +112,23 @@ func create(c *sqlitedb.Conn, files []string) error {
 	if err := c.Exec("PRAGMA synchronous = FULL"); err != nil {
 		return err
 	}
-	return inTransaction(c, append(slices.Clone(files),
+	return createTables(c, secret)
+}
+
+// setLayout takes effect only while the file is empty.
+func setLayout(c *sqlitedb.Conn) error {
+	return c.Exec(fmt.Sprintf("PRAGMA page_size = %d; PRAGMA auto_vacuum = %d", PageSize, autoVacuum))
+}
+
+func createTables(c *sqlitedb.Conn, secret [32]byte) error {
+	files, err := migrations()
+	if err != nil {
+		return err
+	}
+	return inTransaction(c, append(files,
 		fmt.Sprintf("INSERT INTO meta VALUES ('secret', x'%x')", secret),
 		fmt.Sprintf("PRAGMA application_id = %d", applicationID),
-		fmt.Sprintf("PRAGMA user_version = %d", len(files)))...)
+		fmt.Sprintf("PRAGMA user_version = %d", SchemaVersion()))...)
 }
 
 // enterWAL switches a file to WAL mode, which is persistent.

@@ -1,6 +1,7 @@
 package datafile
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"log/slog"
@@ -18,7 +19,7 @@ type File struct {
 	Conn *sqlitedb.Conn
 	// Secret holds random bytes created with the store.
 	Secret [32]byte
-	// Renewed is the first id after the last restore from a copy, or zero.
+	// Renewed is when the data was last restored from a copy, in Unix milliseconds; zero for never.
 	Renewed int64
 	// Reserve is unusable until the caller calls [Reserve.Take].
 	Reserve Reserve
@@ -38,6 +39,8 @@ type File struct {
 	// process's locks on the file, so it closes after the last connection. A failed
 	// store never closes it.
 	data *os.File
+	// kept are the files from before an upgrade that were there at the start.
+	kept []string
 }
 
 // Open opens the data file, or creates it in an empty folder. The file counts
@@ -46,11 +49,14 @@ type File struct {
 // The order of the steps keeps the data safe. Checks come first, so refused
 // data stays unchanged. Work on the raw files follows, because SQLite trusts
 // the WAL that it finds. Only then does Open connect and migrate.
-func (f *Folder) Open() (*File, error) {
+//
+// The end of ctx stops only the upgrade of legacy data, which may take minutes.
+func (f *Folder) Open(ctx context.Context) (*File, error) {
 	if err := f.fault("open"); err != nil {
 		return nil, err
 	}
 	file := &File{folder: f, path: f.path(), synced: f.o.Synced}
+	upgrade := func() error { return file.upgrade(ctx) }
 	for _, step := range []func() error{
 		file.refuseElsewhere, // no other process may have the data
 		f.refuseMoved,        // nor another store
@@ -58,9 +64,10 @@ func (f *Folder) Open() (*File, error) {
 		f.examine,            // the store is intact or empty
 
 		file.loosen,     // before anything is written without a sync
-		file.create,     // for its owner's eyes only
 		file.rewriteWAL, // before any append or checkpoint
-		file.takeWAL,    // before SQLite makes another
+		upgrade,
+		file.create,  // for its owner's eyes only
+		file.takeWAL, // before SQLite makes another
 
 		file.connect,
 		file.migrate,
@@ -70,6 +77,7 @@ func (f *Folder) Open() (*File, error) {
 		file.readMeta,
 		file.resetWAL, // before appending to a WAL that may have holes
 		file.openData,
+		file.findKept,
 	} {
 		if err := step(); err != nil {
 			file.Discard()

@@ -34,7 +34,7 @@ func tryOpen(o Options) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, err := folder.Open()
+	f, err := folder.Open(context.Background())
 	if err == nil {
 		err = f.Begin()
 	}
@@ -93,11 +93,11 @@ func TestOpenAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := folder.Open(); !errors.Is(err, syscall.ENOSPC) {
+	if _, err := folder.Open(t.Context()); !errors.Is(err, syscall.ENOSPC) {
 		t.Fatalf("Open on a full disk: %v", err)
 	}
 	full = false
-	f, err := folder.Open()
+	f, err := folder.Open(t.Context())
 	if err != nil {
 		t.Fatal(folder.GiveUp(err))
 	}
@@ -121,5 +121,18 @@ func TestFailedSync(t *testing.T) {
 	}
 	if err := f.Sync(); sqlitedb.SeverityOf(err) != sqlitedb.Fatal || !errors.Is(err, fs.ErrClosed) && !errors.Is(err, syscall.EBADF) {
 		t.Errorf("a sync of a closed file: %v", err)
+	}
+}
+
+func TestMakeRoomSparesTheWAL(t *testing.T) {
+	t.Parallel()
+	dir := killedStore(t, 1)
+	path := filepath.Join(dir, DataName)
+	if err := os.Link(path+"-wal", filepath.Join(dir, reserveName)); err != nil {
+		t.Fatal(err)
+	}
+	(&Folder{o: options(dir)}).MakeRoom()
+	if size, err := sizeOf(path + "-wal"); err != nil || size <= 0 {
+		t.Errorf("the WAL has %d bytes, %v", size, err)
 	}
 }

@@ -9,19 +9,15 @@ import (
 
 // A copy is the same store at an earlier time. It would reuse ids that the
 // original has issued since, so a receipt handle could name the wrong message.
-// Every copy is therefore marked. The first open renews it: it removes the mark
-// and skips past all ids that the original or another copy can have issued.
+// Every copy is therefore marked. The first open renews it: it replaces the mark by
+// the time, from which each queue's ids skip past all that the original or another copy can
+// have issued.
 const (
 	// metaCopied is the mark; its value is when the copy was made.
 	metaCopied = "copied"
-	// metaRenewed is the first id after the last renewal.
+	// metaRenewed is the time of the last renewal.
 	metaRenewed = "renewed"
 )
-
-// renewalShift converts milliseconds to an id. To overtake it, a store would
-// need 16 million messages a second since 1970. A row id still fits in eight
-// bytes until the year 2109.
-const renewalShift = 14
 
 // markCopy marks a database as a copy, so that the next open renews it.
 func markCopy(c *sqlitedb.Conn, at time.Time) error { return putNumber(c, metaCopied, at.UnixMilli()) }
@@ -38,19 +34,16 @@ func renew(c *sqlitedb.Conn, now time.Time) error {
 	if err := c.Exec("PRAGMA journal_mode = DELETE; PRAGMA synchronous = FULL"); err != nil {
 		return err
 	}
-	var id, latest int64
-	err = c.Query("SELECT cursor, cut FROM queue_state WHERE number = 0", func(r sqlitedb.Row) error {
-		id = r.Int(0)
-		latest = r.Int(1)
-		return nil
-	})
+	before, err := readNumber(c, metaRenewed)
 	if err != nil {
 		return err
 	}
-	id = max(id, max(latest, now.UnixMilli())<<renewalShift)
+	committed, err := c.Int("SELECT max(committed) FROM (SELECT committed FROM counters UNION ALL SELECT committed FROM states)")
+	if err != nil {
+		return err
+	}
 	if err := inTransaction(c,
-		fmt.Sprintf("UPDATE queue_state SET cursor = %d WHERE number = 0", id),
-		fmt.Sprintf("REPLACE INTO meta VALUES ('%s', x'%016x')", metaRenewed, id),
+		fmt.Sprintf("REPLACE INTO meta VALUES ('%s', x'%016x')", metaRenewed, max(before+1, committed, now.UnixMilli())),
 		fmt.Sprintf("DELETE FROM meta WHERE key = '%s'", metaCopied)); err != nil {
 		return err
 	}

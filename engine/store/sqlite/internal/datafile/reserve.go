@@ -120,8 +120,8 @@ func (r *Reserve) measure() (end int64, err error) {
 		return 0, err
 	}
 	has, err := allocated(r.file.data)
-	end = (pages - free) * pageSize
-	r.left = max(has, pages*pageSize) - end
+	end = (pages - free) * PageSize
+	r.left = max(has, pages*PageSize) - end
 	return end, err
 }
 
@@ -150,7 +150,7 @@ func (r *Reserve) fillWAL() error {
 		return err
 	}
 	defer func() { _ = file.Close() }()
-	end := walHeaderSize + pages*(frameHeaderSize+pageSize)
+	end := walHeaderSize + pages*(frameHeaderSize+PageSize)
 	if has, err := allocated(file); err != nil || has >= end+walRoom/2 {
 		return err
 	}

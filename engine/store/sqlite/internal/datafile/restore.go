@@ -135,6 +135,9 @@ func (f *Folder) makeReady(ctx context.Context, path string) (err error) {
 	if err := checkLength(path, size, 0); err != nil {
 		return err
 	}
+	if err := f.upgradeCopy(ctx, path); err != nil {
+		return err
+	}
 	c, err := sqlitedb.Open(path, "synchronous = FULL")
 	if err != nil {
 		return err
@@ -148,10 +151,7 @@ func (f *Folder) makeReady(ctx context.Context, path string) (err error) {
 	if err := checkAll(ctx, c, f.o.Rules); err != nil {
 		return err
 	}
-	if err := migrate(c); err != nil {
-		return err
-	}
-	if err := checkAll(ctx, c, f.o.Rules); err != nil {
+	if err := f.migrateCopy(ctx, c); err != nil {
 		return err
 	}
 	if f.o.OnRestore != nil {
@@ -160,6 +160,18 @@ func (f *Folder) makeReady(ctx context.Context, path string) (err error) {
 		}
 	}
 	return markCopy(c, f.o.Now())
+}
+
+// migrateCopy migrates a copy if necessary, and checks the result.
+func (f *Folder) migrateCopy(ctx context.Context, c *sqlitedb.Conn) error {
+	version, err := identify(c)
+	if err != nil || version == int64(SchemaVersion()) {
+		return err
+	}
+	if err := migrate(c); err != nil {
+		return err
+	}
+	return checkAll(ctx, c, f.o.Rules)
 }
 
 // writeFile copies in to a new file and syncs it.

@@ -73,7 +73,7 @@ func OpenScratch(version int64) (*sqlitedb.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, file := range files[:version] {
+	for _, file := range files[:version-firstVersion+1] {
 		if err := c.Exec(file); err != nil {
 			return nil, errors.Join(err, c.Close())
 		}

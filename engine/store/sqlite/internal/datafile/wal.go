@@ -102,7 +102,7 @@ func emptyWAL(path string) (err error) {
 	defer func() { err = errors.Join(err, file.Close()) }()
 	const version = 3007000
 	head := make([]byte, 0, walHeaderSize)
-	for _, n := range []uint32{walMagic, version, pageSize, 0, rand.Uint32(), rand.Uint32()} {
+	for _, n := range []uint32{walMagic, version, PageSize, 0, rand.Uint32(), rand.Uint32()} {
 		head = binary.BigEndian.AppendUint32(head, n)
 	}
 	head = binary.BigEndian.AppendUint64(head, walSum(binary.LittleEndian, 0, head))

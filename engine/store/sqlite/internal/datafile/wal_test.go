@@ -35,7 +35,7 @@ func TestWALIsRewritten(t *testing.T) {
 // explain damage in them.
 func TestWALDamaged(t *testing.T) {
 	t.Parallel()
-	const frameSize = frameHeaderSize + pageSize
+	const frameSize = frameHeaderSize + PageSize
 	wal, err := os.ReadFile(filepath.Join(killedStore(t, 6), DataName+"-wal"))
 	if err != nil {
 		t.Fatal(err)

@@ -42,7 +42,7 @@ func checkWAL(path string) (err error) {
 	// ended a transaction.
 	before := binary.BigEndian.Uint64(head[24:])
 	committed := false
-	for frame := make([]byte, frameHeaderSize+pageSize); ; {
+	for frame := make([]byte, frameHeaderSize+PageSize); ; {
 		if _, err := io.ReadFull(r, frame); err != nil {
 			return endOfWAL(err)
 		}

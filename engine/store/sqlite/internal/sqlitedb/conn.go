@@ -1,10 +1,12 @@
 package sqlitedb
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/url"
 	"path/filepath"
+	"strings"
 
 	"github.com/mattn/go-sqlite3"
 )
@@ -15,7 +17,6 @@ import (
 type Conn struct {
 	c          *sqlite3.SQLiteConn
 	Statements []*Stmt
-	multis     []*Multi
 }
 
 // How a file is opened.
@@ -93,23 +94,23 @@ func (c *Conn) Text(query string) (string, error) {
 
 // Query runs a statement once, without keeping it.
 func (c *Conn) Query(query string, each func(Row) error, args ...any) error {
+	return c.QueryContext(context.Background(), query, each, args...)
+}
+
+// QueryContext is Query, and interrupts SQLite when ctx ends. That costs a goroutine for each
+// row, so it suits a statement that runs long and returns little.
+func (c *Conn) QueryContext(ctx context.Context, query string, each func(Row) error, args ...any) error {
 	ds, err := c.c.Prepare(query)
 	if err != nil {
 		return err
 	}
 	s := &Stmt{S: ds.(*sqlite3.SQLiteStmt)}
-	return errors.Join(s.Run(each, args...), ds.Close())
+	s.Bind(args)
+	return errors.Join(s.step(ctx, each), ds.Close())
 }
 
 // InTransaction is false when SQLite has rolled back by itself.
 func (c *Conn) InTransaction() bool { return !c.c.AutoCommit() }
-
-// DropRows discards the buffered rows of every [Multi].
-func (c *Conn) DropRows() {
-	for _, m := range c.multis {
-		m.drop()
-	}
-}
 
 // Raw returns the driver's connection.
 func (c *Conn) Raw() *sqlite3.SQLiteConn { return c.c }
@@ -122,4 +123,14 @@ func (c *Conn) Close() error {
 		}
 	}
 	return c.c.Close()
+}
+
+// SetTempFolder says where all connections of the process put their sorts and temporary
+// tables. Empty means the system's folder, which may be small or in memory.
+func SetTempFolder(dir string) error {
+	c, err := OpenMemory()
+	if err != nil {
+		return err
+	}
+	return errors.Join(c.Exec("PRAGMA temp_store_directory = '"+strings.ReplaceAll(dir, "'", "''")+"'"), c.Close())
 }

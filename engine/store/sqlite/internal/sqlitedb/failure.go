@@ -23,9 +23,6 @@ const (
 
 // SeverityOf classifies an error by its type and SQLite code.
 func SeverityOf(err error) Severity {
-	if errors.As(err, new(*RequestError)) {
-		return Culpable
-	}
 	if errors.As(err, new(*SyncError)) {
 		return Fatal
 	}
@@ -54,14 +51,6 @@ func FullDisk(err error) bool {
 	return ok && (e.Code == sqlite3.ErrFull || e.SystemErrno == syscall.ENOSPC || e.SystemErrno == syscall.EDQUOT) ||
 		errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
-
-// RequestError is a fault of one request's own code: it panicked, or it failed
-// after it had written.
-type RequestError struct{ Err error }
-
-func (e *RequestError) Error() string { return e.Err.Error() }
-
-func (e *RequestError) Unwrap() error { return e.Err }
 
 // SyncError is a sync of a file that failed outside of SQLite.
 type SyncError struct{ Err error }

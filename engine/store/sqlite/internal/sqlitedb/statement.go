@@ -25,15 +25,13 @@ type Multi struct {
 // multiSizes are the numbers of rows that statements are prepared for.
 var multiSizes = []int{32, 16, 8, 4, 2, 1}
 
-// PrepareMulti prepares a statement for each size: head, params once per row,
-// and tail.
-func (c *Conn) PrepareMulti(name, head, params, tail string) *Multi {
+// PrepareMulti prepares a statement for each size: head, and params once per row.
+func (c *Conn) PrepareMulti(name, head, params string) *Multi {
 	m := &Multi{sizes: multiSizes, width: strings.Count(params, "?")}
 	for _, size := range m.sizes {
 		rows := strings.TrimSuffix(strings.Repeat(params+", ", size), ", ")
-		m.stmts = append(m.stmts, c.Prepare(name, head+rows+tail))
+		m.stmts = append(m.stmts, c.Prepare(name, head+rows))
 	}
-	c.multis = append(c.multis, m)
 	return m
 }
 
@@ -44,12 +42,12 @@ func (m *Multi) Add(row []any) { m.waiting = append(m.waiting, row...) }
 // Flush writes the buffered rows in as few statements as possible. It passes
 // each to run, bound and ready for [Stmt.Step]. An error discards the rest.
 func (m *Multi) Flush(run func(*Stmt) error) error {
-	defer m.drop()
+	defer m.Drop()
 	rows := m.waiting
 	for i, size := range m.sizes {
 		for values := size * m.width; len(rows) >= values; rows = rows[values:] {
 			s := m.stmts[i]
-			s.bind(rows[:values])
+			s.Bind(rows[:values])
 			if err := run(s); err != nil {
 				return err
 			}
@@ -58,8 +56,11 @@ func (m *Multi) Flush(run func(*Stmt) error) error {
 	return nil
 }
 
-// drop discards the buffered rows and releases their values.
-func (m *Multi) drop() {
+// Empty reports whether no rows are buffered.
+func (m *Multi) Empty() bool { return len(m.waiting) == 0 }
+
+// Drop discards the buffered rows and releases their values.
+func (m *Multi) Drop() {
 	clear(m.waiting)
 	m.waiting = m.waiting[:0]
 }
@@ -76,8 +77,8 @@ func (c *Conn) Prepare(name, query string) *Stmt {
 	return s
 }
 
-// Stmt is a prepared statement. It is compiled when it first runs: there are
-// hundreds, of which most servers need a few.
+// Stmt is a prepared statement. It is compiled when it first runs: most
+// servers need only a few.
 type Stmt struct {
 	// Point is its name for faults and errors.
 	Point string
@@ -110,12 +111,12 @@ func (s *Stmt) Compile() error {
 // It always uses the driver's Query, which binds and steps in one cgo call.
 // Exec makes one call per argument.
 func (s *Stmt) Run(each func(Row) error, args ...any) (err error) {
-	s.bind(args)
+	s.Bind(args)
 	return s.Step(each)
 }
 
-// bind sets the arguments for Step.
-func (s *Stmt) bind(args []any) {
+// Bind sets the arguments for Step.
+func (s *Stmt) Bind(args []any) {
 	s.args = s.args[:0]
 	for i, arg := range args {
 		s.args = append(s.args, driver.NamedValue{Ordinal: i + 1, Value: arg})
@@ -123,16 +124,21 @@ func (s *Stmt) bind(args []any) {
 }
 
 // Step is like Run but uses the arguments already bound.
-func (s *Stmt) Step(each func(Row) error) (err error) {
+func (s *Stmt) Step(each func(Row) error) error { return s.step(context.Background(), each) }
+
+func (s *Stmt) step(ctx context.Context, each func(Row) error) (err error) {
 	if err := s.Compile(); err != nil {
 		return err
 	}
-	rows, err := s.S.QueryContext(context.Background(), s.args)
+	rows, err := s.S.QueryContext(ctx, s.args)
 	clear(s.args) // let go of bodies
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, rows.Close()) }()
+	defer func() {
+		clear(s.row) // an idle statement must not keep a body
+		err = errors.Join(err, rows.Close())
+	}()
 	if s.row == nil {
 		s.row = make(Row, len(rows.Columns()))
 	}

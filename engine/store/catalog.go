@@ -1,0 +1,106 @@
+package store
+
+import (
+	"slices"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+// catalog is the list of queues as a transaction sees it: the registry, with the changes
+// that the transaction has made so far.
+type catalog struct{ t *Transaction }
+
+// lockCatalog locks the catalog and brings the registry up to date.
+func (t *Transaction) lockCatalog() catalog {
+	if !t.catalogLocked {
+		t.catalogLocked = true
+		rules.Abort(t.driver.LockCatalog())
+		rules.Abort(t.store.registry.Refresh(t.driver))
+	}
+	return catalog{t}
+}
+
+// lastChange returns the transaction's last change to a queue of a name; nil for none.
+func (c catalog) lastChange(name engine.QueueName) *CatalogChange {
+	changes := c.t.changes.Catalog
+	for i := range slices.Backward(changes) {
+		if changes[i].Entry.Name == name {
+			return &changes[i]
+		}
+	}
+	return nil
+}
+
+// byName returns the queue of a name; nil for none.
+func (c catalog) byName(name engine.QueueName) *Entry {
+	switch change := c.lastChange(name); {
+	case change == nil:
+		return c.t.store.registry.ByName(name)
+	case change.Op == Deleted:
+		return nil
+	default:
+		return change.Entry
+	}
+}
+
+// require returns NoTarget unless a queue exists. The zero name requires nothing.
+func (c catalog) require(name engine.QueueName) error {
+	if name != (engine.QueueName{}) && c.byName(name) == nil {
+		return engine.ErrNoTarget
+	}
+	return nil
+}
+
+// deletedAt returns when a queue of a free name was last deleted; zero if not recently.
+func (c catalog) deletedAt(name engine.QueueName) rules.Time {
+	if change := c.lastChange(name); change != nil {
+		return change.At
+	}
+	return must(c.t.driver.DeletedAt(name))
+}
+
+// count returns how many queues there are, and how many of them are in a namespace.
+func (c catalog) count(space engine.Namespace) (all, inSpace int) {
+	all, inSpace = c.t.store.registry.count(space)
+	for _, change := range c.t.changes.Catalog {
+		added := [...]int{Created: 1, Updated: 0, Deleted: -1}[change.Op]
+		all += added
+		if change.Entry.Name.Namespace == space {
+			inSpace += added
+		}
+	}
+	return all, inSpace
+}
+
+// hasSource reports whether another queue sends its dead letters to target.
+func (c catalog) hasSource(target *engine.Queue) bool {
+	isSource := func(e *Entry) bool { return e != nil && e.IsSourceOf(target) }
+	for _, change := range c.t.changes.Catalog {
+		if isSource(c.byName(change.Entry.Name)) {
+			return true
+		}
+	}
+	isUnchangedSource := func(e *Entry) bool { return isSource(e) && c.lastChange(e.Name) == nil }
+	sources := c.t.store.registry.page(engine.ListQueuesParams{Namespace: target.Name.Namespace}, isUnchangedSource)
+	return len(sources.Queues) > 0
+}
+
+func (c catalog) add(change CatalogChange) {
+	c.t.changes.Catalog = append(c.t.changes.Catalog, change)
+}
+
+// update returns what the registry must apply after the commit.
+func (c catalog) update() (u CatalogUpdate) {
+	for _, change := range c.t.changes.Catalog {
+		e := change.Entry
+		u.Revision = max(u.Revision, e.Revision)
+		u.Queues = slices.DeleteFunc(u.Queues, func(earlier *Entry) bool { return earlier.Number == e.Number })
+		if change.Op == Deleted {
+			u.Deleted = append(u.Deleted, e.Number)
+		} else {
+			u.Queues = append(u.Queues, e)
+		}
+	}
+	return u
+}

@@ -1,0 +1,82 @@
+package store
+
+import (
+	"context"
+	"slices"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+// PutChunk adds the next chunk to an upload. It locks no queue, so in a cluster chunks that
+// are written at the same time may pass a limit together. Their sends check again.
+func (s *Store) PutChunk(ctx context.Context, p engine.PutChunkParams) error {
+	_, err := onQueue(ctx, s, p.Queue, func(e *Entry, _ *nothing) error {
+		account := AccountParams{Account: e.Name.Account, Limit: p.Limits.Account, Adds: int64(len(p.Data)), Exact: true}
+		return s.withAccountSize(ctx, account, func(size AccountSize) error {
+			return s.submit(ctx, &call{
+				name: "a chunk of a body", purpose: ForChunk, bytes: len(p.Data),
+				run: func(t *Transaction, _ *rules.Queue) error { return t.putChunk(e, &p, size) },
+			})
+		})
+	})
+	return err
+}
+
+func (t *Transaction) putChunk(e *Entry, p *engine.PutChunkParams, size AccountSize) error {
+	states := must(t.driver.States([]rules.Number{e.Number}))
+	switch {
+	case len(states) == 0:
+		return ErrQueueNotFound
+	case states[0].Damaged:
+		return errDamagedState
+	case t.noRoom != nil:
+		return t.noRoom
+	}
+	query := &rules.Query{Kind: rules.OneUpload, Key: rules.Key(p.Body)}
+	rules.Abort(t.driver.Read([]*rules.Query{query}))
+	upload := query.Upload
+	now := t.rules.Now
+	taken := query.Taken || slices.ContainsFunc(t.queues, func(q *rules.Queue) bool { return q.HasTaken(p.Body) })
+	begins := upload == rules.Upload{}
+	open := !taken && (begins || upload.IsLive(e.Number, now))
+	if !open || int64(p.Index) != upload.Chunks {
+		return &engine.Error{Code: engine.BodyGone, Text: "the upload has ended, or this is not its next chunk"}
+	}
+	bytes := int64(len(p.Data))
+	if p.Limits != (engine.ByteLimits{}) {
+		ofQueue, ofAccount, err := t.driver.UploadBytes(e, now)
+		rules.Abort(err)
+		own := states[0].State.Bytes + bytes
+		others := t.otherBytes(size, e.Name.Account, e.Number)
+		if err := p.Limits.Check(own+ofQueue, own+others+ofAccount); err != nil {
+			return err
+		}
+	}
+	upload = rules.Upload{Queue: e.Number, Chunks: upload.Chunks + 1, Bytes: upload.Bytes + bytes, Until: now.Add(engine.UploadTimeout)}
+	rules.Abort(t.driver.PutChunk(p.Body, upload, p.Data))
+	t.collectFrom(upload.Until)
+	return nil
+}
+
+// DropUpload ends an upload.
+func (s *Store) DropUpload(ctx context.Context, body engine.BodyID) error {
+	_, err := entered(ctx, s, func(*nothing) error {
+		return s.submit(ctx, &call{name: "the end of an upload", run: func(t *Transaction, _ *rules.Queue) error {
+			rules.Abort(t.driver.EndUpload(body, t.rules.Now))
+			t.collectFrom(t.rules.Now)
+			return nil
+		}})
+	})
+	return err
+}
+
+// Chunk returns one chunk of a message's body. Each is a read of its own, so that a slow
+// download holds nothing.
+func (s *Store) Chunk(ctx context.Context, body engine.BodyID, index int) ([]byte, error) {
+	data, err := viewed(ctx, s, ForChunk, func(r Reader) ([]byte, error) { return r.Chunk(body, index) })
+	if err == nil && data == nil {
+		return nil, &engine.Error{Code: engine.BodyGone, Text: "no message has this chunk of a body"}
+	}
+	return data, err
+}

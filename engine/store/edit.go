@@ -1,0 +1,76 @@
+package store
+
+import (
+	"context"
+	"slices"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+// Edit removes, releases and moves chosen messages, and stores a record in the same commit.
+func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResult, error) {
+	return onQueue(ctx, s, p.Queue, func(e *Entry, result *engine.EditResult) error {
+		targets, err := editTargets(ctx, s, p.Edits)
+		if err != nil {
+			return err
+		}
+		account := AccountParams{Account: e.Name.Account, Limit: p.AccountLimit}
+		for _, edit := range p.Edits {
+			if edit.Content != nil {
+				account.Adds += int64(edit.Content.Size())
+			}
+		}
+		return s.withAccountSize(ctx, account, func(size AccountSize) error {
+			return s.submit(ctx, &call{
+				name: "an edit", queue: e.Number, others: targets, bytes: int(account.Adds),
+				run: func(t *Transaction, q *rules.Queue) (err error) {
+					*result, err = t.edit(q, &p, targets, size)
+					return err
+				},
+			})
+		})
+	})
+}
+
+// editTargets returns the numbers of the targets that exist.
+func editTargets(ctx context.Context, s *Store, edits []engine.Edit) (numbers []rules.Number, err error) {
+	seen := map[engine.QueueID]bool{{}: true}
+	for _, edit := range edits {
+		if seen[edit.Target] {
+			continue
+		}
+		seen[edit.Target] = true
+		switch e, err := s.Entry(ctx, edit.Target); {
+		case err == nil:
+			numbers = append(numbers, e.Number)
+		case engine.ErrorCode(err) != engine.QueueNotFound:
+			return nil, err
+		}
+	}
+	return numbers, nil
+}
+
+func (t *Transaction) edit(q *rules.Queue, p *engine.EditParams, targets []rules.Number, size AccountSize) (result engine.EditResult, err error) {
+	// A task that removes messages makes room, so its record may change on a full disk.
+	moves := slices.ContainsFunc(p.Edits, func(e engine.Edit) bool { return e.Op >= engine.EditMove })
+	addsRecord := p.Record != nil && p.Record.Version == 0
+	if t.noRoom != nil && (moves || addsRecord) {
+		return result, t.noRoom
+	}
+	byID := make(map[engine.QueueID]*rules.Queue)
+	for _, number := range targets {
+		switch target, err := t.Queue(number); {
+		case err == nil:
+			byID[target.ID] = target
+		case engine.ErrorCode(err) != engine.QueueNotFound:
+			return result, err
+		}
+	}
+	result.Edits, err = q.Edit(p, t.otherBytes(size, q.Name.Account, q.Number), byID)
+	if err == nil && p.Record != nil {
+		// RecordChanged must undo the edits, so it ends the transaction.
+		result.Record = must(t.driver.PutRecord(p.RecordAfter(result.Edits)))
+	}
+	return result, err
+}

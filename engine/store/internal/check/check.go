@@ -1,0 +1,254 @@
+// Package check verifies that the rows of a store agree with each other and with the queue
+// rules. A driver scans its tables in one snapshot and passes the rows to a [Checker]. Memory
+// grows with the queues and the large bodies, not with messages or groups.
+package check
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+	"queues/engine/store/internal/rules"
+)
+
+// ErrDamagedQueue is the cause of a finding that concerns one queue alone, and that deleting
+// the queue cures.
+var ErrDamagedQueue = errors.New("a state that cannot be read")
+
+// maxFindings bounds how often one rule is reported.
+const maxFindings = 10
+
+// Checker collects findings. Pass it all garbage, then all queues, then all states, and then
+// the other rows. [Checker.Findings] comes last.
+type Checker struct {
+	lastNumber int64
+	byNumber   map[rules.Number]*queue
+	byEpoch    map[rules.Epoch]*queue
+	garbage    map[rules.Epoch]bool
+	bodies     map[engine.BodyID]*body
+	group      groupTally
+
+	findings []error
+	broken   map[string]int
+}
+
+// queue is what the checker knows of one queue.
+type queue struct {
+	engine.Queue
+	name     string
+	revision int64
+	// damaged is true if its state cannot be read.
+	damaged bool
+	// stored is nil unless a state was read. counted is what the rows add up to.
+	stored  *rules.State
+	counted rules.State
+	parked  map[rules.Parking]rules.Extent
+	// arrived is the time of arrival of the last message seen.
+	arrived rules.Time
+}
+
+func (q *queue) fifo() bool { return q.Kind == engine.FIFO }
+
+// New returns a checker for a store that has given out the numbers up to lastNumber.
+func New(lastNumber int64) *Checker {
+	return &Checker{
+		lastNumber: lastNumber, byNumber: map[rules.Number]*queue{}, byEpoch: map[rules.Epoch]*queue{},
+		garbage: map[rules.Epoch]bool{}, bodies: map[engine.BodyID]*body{}, broken: map[string]int{},
+	}
+}
+
+// Report notes a broken rule, and where. A driver calls it for the rules of its own tables.
+func (c *Checker) Report(rule, format string, args ...any) {
+	c.broken[rule]++
+	if c.broken[rule] <= maxFindings {
+		c.findings = append(c.findings, fmt.Errorf("%s: %s", rule, fmt.Sprintf(format, args...)))
+	}
+}
+
+// Garbage takes an epoch whose rows wait to be removed.
+func (c *Checker) Garbage(epoch rules.Epoch) { c.garbage[epoch] = true }
+
+// Queue takes the row of a queue. damage says why a part of it could not be decoded.
+func (c *Checker) Queue(number rules.Number, revision int64, settings *engine.Queue, damage error) {
+	name := settings.Name
+	q := &queue{
+		Queue: *settings, name: name.Account + "/" + name.Region + "/" + name.Name, revision: revision,
+		counted: rules.NewState(0, 0, 0), parked: map[rules.Parking]rules.Extent{},
+	}
+	c.byNumber[number] = q
+	switch {
+	case damage != nil || q.Kind > engine.FIFO:
+		c.Report("a queue that cannot be read", "queue %s", q.name)
+	case slices.Contains([]string{q.Slug, name.Account, name.Region, name.Name}, ""):
+		c.Report("a queue without a name", "number %d", number)
+	}
+}
+
+// StateRow is the row of a state. The other fields repeat a part of Data.
+type StateRow struct {
+	Queue     rules.Number
+	Epoch     rules.Epoch
+	Committed rules.Time
+	Bytes     int64
+	Data      []byte
+}
+
+// State takes the row of a state. It returns the state, or nil if it has reported it as useless.
+func (c *Checker) State(row StateRow) *rules.State {
+	q := c.byNumber[row.Queue]
+	st, err := rules.DecodeState(row.Data)
+	switch {
+	case q == nil:
+		c.Report("a state without a queue", "number %d", row.Queue)
+		return nil
+	case err != nil:
+		// Its rows have nothing to be compared with, and go when the queue is deleted.
+		q.damaged = true
+		c.garbage[row.Epoch] = true
+		c.findings = append(c.findings, fmt.Errorf("%w: queue %s", ErrDamagedQueue, q.name))
+		return nil
+	case q.stored != nil:
+		c.Report("a queue with several states", "queue %s", q.name)
+	case st.Epoch != row.Epoch || st.Committed != row.Committed || st.Bytes != row.Bytes:
+		c.Report("a state that differs from its columns", "queue %s", q.name)
+	case c.byEpoch[st.Epoch] != nil || c.garbage[st.Epoch]:
+		c.Report("an epoch used twice", "queue %s, epoch %d", q.name, st.Epoch)
+	case st.Revision != q.revision:
+		c.Report("a state of other settings", "queue %s has revision %d, its state %d", q.name, q.revision, st.Revision)
+	case max(int64(row.Queue), int64(st.Epoch), q.revision) > c.lastNumber:
+		c.Report("a number from the future", "queue %s", q.name)
+	}
+	q.stored = &st
+	c.byEpoch[st.Epoch] = q
+	return &st
+}
+
+// Owner returns the kind and the state of the queue that has an epoch; a nil state for none.
+func (c *Checker) Owner(epoch rules.Epoch) (engine.Kind, *rules.State) {
+	if q := c.byEpoch[epoch]; q != nil {
+		return q.Kind, q.stored
+	}
+	return engine.Standard, nil
+}
+
+// Sweep takes the row that says when a queue needs a sweep.
+func (c *Checker) Sweep(number rules.Number, at rules.Time) {
+	switch q := c.byNumber[number]; {
+	case q == nil:
+		c.Report("a sweep without a queue", "number %d", number)
+	case q.counted.SweepAt != rules.Never:
+		c.Report("a queue with several sweeps", "queue %s", q.name)
+	default:
+		q.counted.SweepAt = at
+	}
+}
+
+// Memo takes the row of a memo. Those of other epochs leave by their age.
+func (c *Checker) Memo(epoch rules.Epoch, generation int64, m rules.Memo) {
+	q := c.byEpoch[epoch]
+	if q == nil {
+		return
+	}
+	brief := m.At >= 0 && m.Until <= m.At.Add(engine.MaxDedupWindow)
+	timely := brief && m.At <= q.stored.Committed && slices.Contains(slices.Collect(m.Generations), generation)
+	if !q.fifo() || !timely || len(m.Value) == 0 {
+		c.Report("a deduplication id or attempt that cannot be", "queue %s, from %d to %d", q.name, m.At, m.Until)
+	}
+}
+
+// Minute takes the row of a closed minute.
+func (c *Checker) Minute(number rules.Number, minute int64, stored []byte) {
+	if m, err := codec.DecodeMinute(stored); err != nil || m.Number != minute {
+		c.Report("a minute that cannot be read", "number %d, minute %d", number, minute)
+	}
+}
+
+// MoveTasks takes the tasks of a source. active is whether the driver lists it for steps.
+func (c *Checker) MoveTasks(source rules.Number, stored []byte, active bool) {
+	tasks, err := rules.DecodeMoveTasks(stored)
+	switch q := c.byNumber[source]; {
+	case q == nil:
+		c.Report("a move task without its source", "number %d", source)
+	case err != nil || len(tasks) == 0:
+		c.Report("move tasks that cannot be read", "queue %s", q.name)
+	case active != (tasks.Active() != nil):
+		c.Report("a move task that is listed wrongly", "queue %s", q.name)
+	case len(tasks) > rules.KeptTasks || slices.ContainsFunc(tasks, isImpossible):
+		c.Report("a move task that cannot be", "queue %s", q.name)
+	}
+}
+
+func isImpossible(t rules.MoveTask) bool {
+	failed := t.Status == engine.MoveFailed
+	return t.Moved < 0 || t.ToMove < 0 || t.Rate < 0 || failed != (t.Failure != engine.NoFailure)
+}
+
+// Findings compares each queue with the totals of its rows, and returns all that is wrong.
+func (c *Checker) Findings() []error {
+	c.finishGroup(rules.Group{})
+	for _, number := range slices.Sorted(maps.Keys(c.byNumber)) {
+		if q := c.byNumber[number]; !q.damaged {
+			c.compare(q)
+		}
+	}
+	c.compareBodies()
+	return c.findings
+}
+
+func (c *Checker) compare(q *queue) {
+	st := q.stored
+	rows := &q.counted
+	if st == nil {
+		c.Report("a queue without a state", "queue %s", q.name)
+		return
+	}
+	if st.Count != rows.Count {
+		c.Report("counters that differ from the rows", "queue %s counts %v, has %v", q.name, st.Count, rows.Count)
+	}
+	if st.Bytes != rows.Bytes {
+		c.Report("bytes that differ from the rows", "queue %s counts %d, has %d", q.name, st.Bytes, rows.Bytes)
+	}
+	if st.Oldest > rows.Oldest {
+		c.Report("a message older than the oldest", "queue %s", q.name)
+	}
+	for kind, list := range st.Lists {
+		if !covers(list, rows.Lists[kind]) {
+			c.Report("a list that differs from the rows", "queue %s, list %d says %+v, is %+v", q.name, kind, list, rows.Lists[kind])
+		}
+	}
+	if !maps.EqualFunc(maps.Collect(st.Parkings), q.parked, covers) {
+		c.Report("parked messages that differ from the rows", "queue %s", q.name)
+	}
+	if st.SweepAt != rows.SweepAt {
+		c.Report("a sweep that differs from the state", "queue %s", q.name)
+	}
+	if needed := q.latestSweep(); st.SweepAt > needed {
+		c.Report("a sweep that is too late", "queue %s has %d, needs %d", q.name, st.SweepAt, needed)
+	}
+}
+
+// covers reports whether a read that keeps to the stored extent finds exactly the counted rows.
+func covers(stored, counted rules.Extent) bool {
+	return stored.Size == counted.Size && (counted.Size == 0 || stored.Floor <= counted.Floor)
+}
+
+// latestSweep returns the latest time at which a sweep must look at the queue.
+func (q *queue) latestSweep() rules.Time {
+	st := q.stored
+	if st.HasWork() {
+		return st.Committed
+	}
+	at := rules.Time(rules.Never)
+	if q.counted.Oldest != rules.Never {
+		// Expiry may be put off for a minute.
+		at = max(q.counted.Oldest.Add(q.Retention), st.Committed.Add(time.Minute))
+	}
+	if due := q.counted.Lists[rules.DueList]; due.Size > 0 {
+		at = min(at, max(rules.Time(due.Floor), st.Committed))
+	}
+	return at
+}

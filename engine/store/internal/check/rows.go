@@ -1,0 +1,240 @@
+package check
+
+import (
+	"github.com/google/uuid"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+	"queues/engine/store/internal/rules"
+)
+
+// owner returns the queue of an epoch; nil for garbage, and for an epoch that it reports.
+func (c *Checker) owner(epoch rules.Epoch, rule string) *queue {
+	q := c.byEpoch[epoch]
+	if q == nil && !c.garbage[epoch] {
+		c.Report(rule, "epoch %d", epoch)
+	}
+	return q
+}
+
+// MessageRow is a message with its Meta but without its Body, and with the columns that
+// repeat something for an index.
+type MessageRow struct {
+	Epoch rules.Epoch
+	// The checker sets Group, DataKey and Large.
+	rules.Message
+	HasDelivery bool
+	// Aged is true if the row is in the index of [rules.AgedList].
+	Aged bool
+	// FIFOGroup is in the message row. FairGroup and ListKey are in the delivery row.
+	FIFOGroup, FairGroup, ListKey rules.Key
+}
+
+// Message takes the next message in the order of epoch and id.
+func (c *Checker) Message(m *MessageRow) {
+	m.DataKey, m.Large = codec.DecodeHead(m.Meta)
+	if m.Large != nil {
+		b := c.body(m.Large.ID)
+		b.messages++
+		b.wanted = int64(m.Large.Chunks())
+	}
+	q := c.owner(m.Epoch, "a message of no queue")
+	if q == nil {
+		return
+	}
+	m.Group = m.FairGroup
+	if q.fifo() {
+		m.Group = m.FIFOGroup
+	}
+	if rule := m.breaks(q); rule != "" {
+		c.Report(rule, "queue %s, message %d", q.name, m.ID)
+	}
+	q.arrived = m.Arrived
+	if m.Place.Valid() {
+		q.counted.Tally(&m.Message, q.Kind)
+	}
+	if m.Parked {
+		extent := q.parked[m.Parking()]
+		extent.Include(int64(m.ID))
+		q.parked[m.Parking()] = extent
+	}
+}
+
+// breaks returns the first rule that a message breaks; empty for none.
+func (m *MessageRow) breaks(q *queue) string {
+	content, err := codec.DecodeMessage(m.Meta)
+	otherGroup := m.FIFOGroup
+	if q.fifo() {
+		otherGroup = m.FairGroup
+	}
+	mayBeAged := m.Origin != nil && !q.fifo()
+	switch {
+	case err != nil || m.Damage != nil:
+		return "a message that cannot be read"
+	case m.ID < 1 || m.ID > q.stored.LastID || max(m.Arrived, m.LastReceived) > q.stored.Committed:
+		return "a message from the future"
+	case m.Arrived < q.arrived:
+		return "a message before its time"
+	case m.Aged != m.IsAged() || m.Aged && !mayBeAged:
+		return "a past that cannot be"
+	case m.Group != rules.GroupKey(q.Kind, content.Group) || otherGroup != rules.Key{}:
+		return "a message in the wrong group"
+	case !m.placeFits(q):
+		return "a delivery in a state that cannot be"
+	case m.ListKey != m.Message.ListKey(q.Kind):
+		return "a message in the wrong list"
+	}
+	return ""
+}
+
+func (m *MessageRow) placeFits(q *queue) bool {
+	dueFits := (m.Due != 0) == m.Place.Hidden()
+	receivesFit := m.Receives >= 0 && (m.Receives == 0) == (m.FirstReceived == 0)
+	parkedFits := !m.Parked || m.DataKey != 0 && !m.Place.Hidden()
+	switch {
+	case !dueFits || !receivesFit || !parkedFits:
+		return false
+	case m.Place == rules.Fresh:
+		return !m.HasDelivery
+	case m.Place == rules.Delayed:
+		return m.Receives == 0
+	}
+	return m.Place == rules.InFlight || m.Place == rules.VisiblePlace(q.Kind, m.Receives)
+}
+
+// groupTally is what the messages of one group add up to.
+type groupTally struct {
+	epoch rules.Epoch
+	// Key is zero between groups.
+	rules.Group
+	// available is true if a receive can take from the group.
+	available bool
+}
+
+// startGroup finishes the group before, which then had no row.
+func (c *Checker) startGroup(epoch rules.Epoch, key rules.Key) {
+	if c.group.epoch != epoch || c.group.Key != key {
+		c.finishGroup(rules.Group{})
+		c.group = groupTally{epoch: epoch, Group: rules.Group{Key: key}}
+	}
+}
+
+// Member takes a message that has a group, with the place that its delivery row has stored.
+// Members and groups come together in the order of epoch and key: first a group's members by
+// id, then its row.
+func (c *Checker) Member(epoch rules.Epoch, key rules.Key, id rules.ID, storedPlace int64) {
+	c.startGroup(epoch, key)
+	kind, _ := c.Owner(epoch)
+	var d rules.Delivery
+	d.SetStoredPlace(storedPlace)
+	g := &c.group
+	isMember := d.Place == rules.Ready && !d.Parked
+	hidden := d.Place == rules.InFlight
+	if kind == engine.FIFO {
+		isMember = true
+		hidden = d.Place.Hidden() || d.Parked
+	}
+	if isMember {
+		g.available = g.available || g.Members.Size == 0 && !hidden
+		g.Members.Include(int64(id))
+	}
+	if hidden {
+		g.Hidden++
+	}
+}
+
+// Group takes the row of a group; see [Checker.Member].
+func (c *Checker) Group(epoch rules.Epoch, row rules.Group) {
+	c.startGroup(epoch, row.Key)
+	c.finishGroup(row)
+}
+
+func (c *Checker) finishGroup(stored rules.Group) {
+	counted := c.group
+	c.group = groupTally{}
+	if counted.Key == (rules.Key{}) {
+		return
+	}
+	q := c.owner(counted.epoch, "a group of no queue")
+	if q == nil {
+		return
+	}
+	if rule := counted.breaks(q, stored); rule != "" {
+		c.Report(rule, "queue %s, group %x says %+v and %d hidden, is %+v and %d",
+			q.name, counted.Key, stored.Members, stored.Hidden, counted.Members, counted.Hidden)
+	}
+	if stored.Position != 0 {
+		q.counted.Lists[rules.LineList].Include(stored.Position)
+	}
+}
+
+// breaks returns the first rule that the row of a group breaks; empty for none.
+func (g *groupTally) breaks(q *queue, stored rules.Group) string {
+	inLine := stored.Position != 0
+	misplaced := stored.Position != g.Members.Floor
+	if q.fifo() {
+		misplaced = stored.Position < 0 || stored.Position > q.stored.LastPosition
+	}
+	switch {
+	case !covers(stored.Members, g.Members) || stored.Hidden != g.Hidden:
+		return "a group that differs from its messages"
+	case g.available && !inLine:
+		return "a group that is missing from the line"
+	case inLine && !g.available:
+		return "a group in line that has nothing to receive"
+	case inLine && misplaced:
+		return "a group in the wrong place"
+	}
+	return ""
+}
+
+// body is what the checker knows of one large body.
+type body struct {
+	// messages counts its owners, and wanted is how many chunks they say it has.
+	messages, wanted int64
+	// upload is nil if it has no such row.
+	upload *rules.Upload
+	chunks int64
+	// gapless is true if its chunks count from zero without a gap.
+	gapless bool
+}
+
+func (c *Checker) body(id engine.BodyID) *body {
+	if c.bodies[id] == nil {
+		c.bodies[id] = &body{}
+	}
+	return c.bodies[id]
+}
+
+// Upload takes the row of an upload.
+func (c *Checker) Upload(id engine.BodyID, u rules.Upload) { c.body(id).upload = &u }
+
+// Chunks takes how many chunks a body has, and the lowest and the highest index.
+func (c *Checker) Chunks(id engine.BodyID, count, first, last int64) {
+	b := c.body(id)
+	b.chunks = count
+	b.gapless = first == 0 && last == count-1
+}
+
+func (c *Checker) compareBodies() {
+	for id, b := range c.bodies {
+		if rule := b.breaks(); rule != "" {
+			c.Report(rule, "body %s", uuid.UUID(id))
+		}
+	}
+}
+
+func (b *body) breaks() string {
+	has := func(chunks int64) bool { return b.gapless && b.chunks == chunks }
+	switch {
+	case b.messages > 1 || b.messages == 1 && b.upload != nil:
+		return "a body with several owners"
+	case b.messages == 0 && b.upload == nil:
+		return "a body without its message"
+	case b.messages == 1 && !has(b.wanted):
+		return "a message without its whole body"
+	case b.upload != nil && b.upload.Queue != 0 && !has(b.upload.Chunks):
+		return "an upload that differs from its chunks"
+	}
+	return ""
+}

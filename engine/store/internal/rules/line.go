@@ -1,0 +1,101 @@
+package rules
+
+// line keeps the groups of a queue in the order in which receives serve them.
+//
+// On a FIFO queue a group joins at the end when its first message becomes visible. On a
+// standard queue its position is the id of its first ready message.
+type line struct{ q *Queue }
+
+// count is the part of [Queue.count] for the group of a message.
+func (l line) count(m *Message, n int64) {
+	q := l.q
+	g := q.rows.group(m.Group)
+	blocksGroup := q.fifo() && (m.Place == Delayed || m.Parked)
+	if m.Place == InFlight || blocksGroup {
+		g.Hidden += n
+	}
+	if !g.changed {
+		g.changed = true
+		q.rows.changedGroups = append(q.rows.changedGroups, g)
+	}
+	isMember := q.fifo() || m.Place == Ready
+	behindOthers := n > 0 && m.ID == q.State.LastID && g.Members.Size > 0
+	if isMember && !behindOthers && !g.misplaced {
+		g.misplaced = true
+		q.misplaced = append(q.misplaced, g)
+	}
+}
+
+// update gives each changed group its position. Every call ends with it.
+func (l line) update() {
+	q := l.q
+	var qs queries
+	for _, g := range q.misplaced {
+		if !q.fifo() || g.mixed() {
+			qs.first(&q.rows, &g.members, 1, 0)
+		}
+	}
+	qs.read()
+	for _, g := range q.misplaced {
+		g.misplaced = false
+		switch {
+		case !q.fifo():
+			head, _ := q.rows.at(&g.members, 0)
+			l.setPosition(g, head.Key)
+		case !l.available(g):
+			l.setPosition(g, 0)
+		case g.Position == 0:
+			q.State.LastPosition++
+			l.setPosition(g, q.State.LastPosition)
+			q.report.Ready++
+		}
+	}
+	q.misplaced = q.misplaced[:0]
+}
+
+// mixed reports whether a FIFO group has both hidden and visible messages.
+func (g *group) mixed() bool { return g.Hidden > 0 && g.Hidden < g.Members.Size }
+
+// available reports whether the first message of a FIFO group is visible and not parked.
+func (l line) available(g *group) bool {
+	if g.mixed() {
+		head := l.q.rows.head(g)
+		return !head.Place.Hidden() && !head.Parked
+	}
+	return g.Hidden < g.Members.Size
+}
+
+// leave takes the FIFO group of a message that has just changed out of line. The next
+// update puts it at the end.
+func (l line) leave(m *Message) {
+	if l.q.fifo() {
+		l.setPosition(l.q.rows.group(m.Group), 0)
+	}
+}
+
+func (l line) setPosition(g *group, position int64) {
+	groups := &l.q.rows.lists[LineList]
+	if g.Position != 0 {
+		groups.remove(g.entry())
+	}
+	g.Position = position
+	if position != 0 {
+		groups.add(g.entry())
+	}
+}
+
+// members returns those of group i in line. If they must be read, so are those of the next
+// groups: a long walk takes few round trips.
+func (l line) members(i int) *list {
+	w := &l.q.rows
+	groups := w.lists[LineList].known()
+	members := &groups[i].group.members
+	if len(members.known()) == 0 {
+		var qs queries
+		for _, e := range groups[i:min(len(groups), 2*i+4)] {
+			qs.first(w, &e.group.members, 2, 0)
+		}
+		qs.read()
+	}
+	return members
+}

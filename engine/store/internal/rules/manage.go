@@ -1,0 +1,86 @@
+package rules
+
+import (
+	"time"
+
+	"queues/engine"
+)
+
+// Measure returns the sizes of the queue.
+func (q *Queue) Measure() engine.Counts {
+	q.retention().findOldest()
+	counts := q.State.Counts()
+	counts.Oldest = q.State.Oldest.UTC()
+	return counts
+}
+
+// Configure applies new settings. No call on messages may share its transaction.
+func (q *Queue) Configure(settings *engine.Queue, revision int64) {
+	old := q.Queue
+	q.Queue = settings
+	q.State.Revision = revision
+	if q.fifo() && q.Delay != old.Delay && q.State.Lists[AllList].Size > 0 {
+		longest := max(q.State.Redelay.LongestMS, millis(old.Delay), millis(q.Delay))
+		q.State.Redelay = Redelay{Below: q.State.LastID + 1, LongestMS: longest}
+		delays{q}.redelay()
+	}
+	holdEnded := old.OnHold && !q.OnHold
+	mayFreeGroups := q.fifo() // by a shorter retention
+	if holdEnded || mayFreeGroups || q.State.lagging() {
+		q.report.Ready += int(q.State.visible())
+		q.report.Due = q.rows.firstDue().UTC()
+	}
+}
+
+// Purge empties the queue by giving it a new epoch. The rows of the old one are garbage
+// then. No call on messages may share its transaction.
+func (q *Queue) Purge(epoch Epoch, cooldown time.Duration) error {
+	old := q.State
+	left := old.Purged.Add(cooldown).Sub(q.now)
+	if old.Purged != 0 && left > 0 {
+		return &engine.Error{Code: engine.PurgeInProgress, Text: "the queue was purged a moment ago", RetryAfter: left}
+	}
+	q.State = NewState(epoch, old.Revision, old.Committed)
+	q.State.Version = old.Version
+	q.State.Token = old.Token
+	q.State.Purged = q.now
+	q.State.LastID = old.LastID
+	q.State.Ledger = old.Ledger
+	q.State.Newer = old.Newer
+	q.pending = pending{tx: q.tx, now: q.now, totals: q.totals}
+	q.report.Ready = int(old.Count[InFlight]) // room under an in-flight limit
+	q.rows.endTx()
+	q.rows.clear()
+	q.Begin(q.tx)
+	return nil
+}
+
+// renewalShift makes an id of a time. To overtake it, a queue would need 16 million
+// messages for each second since 1970.
+const renewalShift = 14
+
+// RenewedAt returns a time for which [Queue.Renew] leaves a queue with this RenewedID alone.
+func RenewedAt(id ID) Time { return Time(max(0, id-1) >> renewalShift) }
+
+// Renew marks the queue, once, with the time at which its database was found set back. New
+// ids then skip all that the lost history may have used. Zero does nothing.
+func (q *Queue) Renew(at Time) {
+	skipped := ID(at << renewalShift)
+	if at != 0 && q.State.RenewedID <= skipped {
+		q.State.LastID = max(q.State.LastID, skipped)
+		q.State.RenewedID = q.State.LastID + 1
+	}
+}
+
+// Sweep moves one step of the dead letters that receives have left, and sets SweepAt.
+func (q *Queue) Sweep() {
+	if q.State.DeadLettersPending && !q.State.lagging() {
+		dead := deadLetters{from: q, most: q.tx.Limits.moveStep()}
+		dead.sweep()
+	}
+	// These two advance the floors of their lists, which helps views.
+	retention := q.retention()
+	retention.findOldest()
+	q.rows.at(&q.rows.lists[DueList], 0)
+	q.State.SweepAt = retention.nextSweep()
+}

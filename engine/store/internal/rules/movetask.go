@@ -1,0 +1,179 @@
+package rules
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+)
+
+// KeptTasks is how many move tasks of a source are kept.
+const KeptTasks = 10
+
+// MoveTask is a task as it is stored: in JSON, under the names of its fields.
+type MoveTask struct {
+	engine.MoveTask
+	// LastID is the id of the source's last message when the task started.
+	LastID ID
+	Pace   codec.Pace
+}
+
+// MoveTasks are the tasks of one source, the newest first.
+type MoveTasks []MoveTask
+
+// Encode returns the stored form.
+func (ts MoveTasks) Encode() ([]byte, error) { return json.Marshal(ts) }
+
+// DecodeMoveTasks reads what [MoveTasks.Encode] wrote.
+func DecodeMoveTasks(b []byte) (ts MoveTasks, err error) {
+	if err := json.Unmarshal(b, &ts); err != nil {
+		return nil, fmt.Errorf("the stored move tasks cannot be read: %w", err)
+	}
+	return ts, nil
+}
+
+// Active returns the task that runs or is being cancelled; nil for none.
+func (ts MoveTasks) Active() *MoveTask {
+	if len(ts) == 0 {
+		return nil
+	}
+	if status := ts[0].Status; status != engine.MoveRunning && status != engine.MoveCancelling {
+		return nil
+	}
+	return &ts[0]
+}
+
+// Start adds a task that moves the messages which the source has now. The caller checks
+// that the target exists.
+func (ts *MoveTasks) Start(source *Queue, p engine.StartMoveParams) error {
+	if ts.Active() != nil {
+		return refuse(engine.MoveInProgress, "a move task of the queue is active")
+	}
+	task := MoveTask{
+		MoveTask: engine.MoveTask{
+			ID: engine.MoveID(uuid.New()), Source: source.Name, Rate: p.Rate,
+			Started: source.now.UTC(), ToMove: source.State.visible(),
+		},
+		LastID: source.State.LastID,
+		Pace:   codec.Pace{From: int64(source.now), Due: int64(source.now)},
+	}
+	if p.Target != nil {
+		task.Target = new(*p.Target)
+	}
+	source.State.MoveFrom = 0
+	*ts = slices.Insert((*ts)[:min(len(*ts), KeptTasks-1)], 0, task)
+	return nil
+}
+
+// Cancel makes a running task stop with its next step.
+func (ts MoveTasks) Cancel(id engine.MoveID, now Time) error {
+	i := slices.IndexFunc(ts, func(t MoveTask) bool { return t.ID == id })
+	switch {
+	case i < 0:
+		return refuse(engine.MoveNotFound, "the queue has no such move task")
+	case ts[i].Status != engine.MoveRunning:
+		return refuse(engine.MoveEnded, "the move task is not running")
+	}
+	ts[i].Status = engine.MoveCancelling
+	ts[i].Pace.Due = int64(now)
+	return nil
+}
+
+// Step does one step of an active task. It may move nothing without being the last.
+func (t *MoveTask) Step(source *Queue) {
+	if t.Status == engine.MoveCancelling {
+		t.Status = engine.MoveCancelled
+		return
+	}
+	now := int64(source.now)
+	allowed := t.Pace.Begin(now, t.Rate, t.Moved, int64(source.tx.Limits.moveStep()))
+	if !source.State.lagging() {
+		t.moveSome(source, int(allowed))
+	}
+	t.Pace.End(now, t.Rate, t.Moved)
+}
+
+func (t *MoveTask) moveSome(source *Queue, most int) {
+	messages, last := t.movable(source, most)
+	var loadedFor *Queue
+	for i, m := range messages {
+		to, failure := t.targetOf(source, m)
+		if failure != engine.NoFailure {
+			t.Status = engine.MoveFailed
+			t.Failure = failure
+			break
+		}
+		if to != loadedFor {
+			loadMoving(source, to, messages[i:])
+			loadedFor = to
+		}
+		sender{source}.resendAsItIs(m, to)
+		t.Moved++
+	}
+	line{source}.update()
+	promotionLags := source.rows.firstDue() <= source.now
+	if last && !promotionLags && t.Status == engine.MoveRunning {
+		t.Status = engine.MoveCompleted
+	}
+}
+
+// targetOf returns the queue that a message goes to, or why it cannot go.
+func (t *MoveTask) targetOf(source *Queue, m *Message) (*Queue, engine.MoveFailure) {
+	var name engine.QueueName
+	switch {
+	case t.Target != nil:
+		name = *t.Target
+	case m.Origin != nil:
+		name = m.Origin.Source
+	default:
+		return nil, engine.SourceUnknown
+	}
+	to := sameKindTarget(source, name)
+	switch {
+	case to == nil:
+		return nil, engine.TargetGone
+	case !to.TakesMoved(m.Large):
+		return nil, engine.TooLarge
+	}
+	return to, engine.NoFailure
+}
+
+// movable returns the next messages of the task, and whether they are its last.
+func (t *MoveTask) movable(source *Queue, most int) (found []*Message, last bool) {
+	w := &source.rows
+	// leaving counts the found messages of each group.
+	leaving := make(map[Key]int)
+	isNextOfGroup := func(m *Message) bool {
+		if !w.fifo {
+			return true
+		}
+		next, _ := w.at(&w.group(m.Group).members, leaving[m.Group])
+		return next.message == m
+	}
+	for looked := 0; looked < maxLook; {
+		page := w.page(AllList, Key{}, max(w.state.MoveFrom, w.firstID()), most+1+3*looked)
+		if len(page) == 0 {
+			return found, true
+		}
+		w.loadGroupHeads(page)
+		for _, m := range page {
+			if m.ID > t.LastID {
+				return found, true
+			}
+			if !m.gone && !m.Place.Hidden() && isNextOfGroup(m) {
+				if len(found) == most || !source.tx.mayMove(m) {
+					return found, false
+				}
+				found = append(found, m)
+				leaving[m.Group]++
+			}
+			w.state.MoveFrom = m.ID + 1
+		}
+		looked += len(page)
+	}
+	return found, false
+}

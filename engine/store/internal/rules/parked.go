@@ -1,0 +1,141 @@
+package rules
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"queues/engine"
+)
+
+// keptInPlace is how many unreadable messages a receive may pass and leave where they are.
+// There they keep their group's position, and a new redrive policy finds them.
+const keptInPlace = 16
+
+// Parking names a list of messages that receives have parked, because they could not read
+// their data key. Nothing is ever put back: a receive that can read the key takes from the
+// list. So nodes that disagree about a key never undo each other's work.
+//
+// On a FIFO queue only the first messages of groups are parked. These groups are not in line.
+type Parking struct {
+	DataKey engine.KeyID
+	// Place is Ready or Late.
+	Place Place
+}
+
+// Parking returns where a visible message is parked, or would be.
+func (m *Message) Parking() Parking { return Parking{DataKey: m.DataKey, Place: m.Place} }
+
+func (p Parking) listKey() (key Key) {
+	binary.BigEndian.PutUint64(key[:], uint64(p.DataKey))
+	key[15] = byte(p.Place)
+	return key
+}
+
+// Parkings yields the extents of the lists of parked messages. None of them is empty.
+func (s *State) Parkings(yield func(Parking, Extent) bool) {
+	d := decoder{rest: []byte(s.Parked)}
+	for len(d.rest) > 0 {
+		p := Parking{DataKey: engine.KeyID(d.number()), Place: Place(d.number())}
+		extent := Extent{Floor: d.number(), Size: d.number()}
+		if d.failed || !yield(p, extent) {
+			return
+		}
+	}
+}
+
+// parkedList is a list of parked messages in memory.
+type parkedList struct {
+	Parking
+	list
+}
+
+func (w *workingSet) addParkedList(p Parking, extent Extent) *list {
+	added := &parkedList{Parking: p, list: newList(ReadyList, p.listKey(), &extent)}
+	w.parked = append(w.parked, added)
+	return &added.list
+}
+
+func (w *workingSet) parkedList(p Parking) *list {
+	for _, parked := range w.parked {
+		if parked.Parking == p {
+			return &parked.list
+		}
+	}
+	return w.addParkedList(p, Extent{})
+}
+
+// saveParked puts the extents of the lists into the state, and drops the empty lists.
+func (w *workingSet) saveParked() {
+	w.parked = slices.DeleteFunc(w.parked, func(l *parkedList) bool { return l.Size == 0 })
+	var b []byte
+	for _, l := range w.parked {
+		l.saveFloor()
+		b = appendNumbers(b, int64(l.DataKey), int64(l.Place), l.Floor, l.Size)
+	}
+	w.state.Parked = string(b)
+}
+
+// dataKeys are in ascending order.
+type dataKeys []engine.KeyID
+
+func (ks dataKeys) has(key engine.KeyID) bool {
+	_, found := slices.BinarySearch(ks, key)
+	return found
+}
+
+// passing gathers the unreadable messages that one walk meets.
+type passing struct {
+	q        *Queue
+	most     int
+	messages []*Message
+}
+
+func newPassing(q *Queue) passing { return passing{q: q, most: q.tx.step()} }
+
+func (p *passing) add(m *Message) verdict {
+	p.messages = append(p.messages, m)
+	switch {
+	case len(p.messages) >= p.most:
+		return stop
+	case p.q.fifo():
+		return skipList
+	}
+	return goOn
+}
+
+// park keeps the progress of the walk.
+func (p *passing) park() {
+	if len(p.messages) == 0 {
+		return
+	}
+	q := p.q
+	few := len(p.messages) <= keptInPlace
+	var leaving []*Message
+	for _, m := range p.messages {
+		holdsFreshFloor := !q.fifo() && m.Receives == 0
+		if !m.Parked && (!few || holdsFreshFloor) {
+			leaving = append(leaving, m)
+		}
+	}
+	q.rows.loadGroups(leaving)
+	for _, m := range leaving {
+		if !q.fifo() || q.rows.head(q.rows.group(m.Group)) == m {
+			q.relocate(m, location{place: VisiblePlace(q.Kind, m.Receives), parked: true})
+		}
+	}
+	q.tx.settled += len(leaving)
+	line{q}.update()
+}
+
+// key returns the key of a message that the walk has passed or has left parked; zero for none.
+func (p *passing) key(unreadable dataKeys) engine.KeyID {
+	if len(p.messages) > 0 {
+		return p.messages[0].DataKey
+	}
+	for _, parked := range p.q.rows.parked {
+		if parked.Size > 0 && unreadable.has(parked.DataKey) {
+			return parked.DataKey
+		}
+	}
+	return 0
+}

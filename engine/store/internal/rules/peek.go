@@ -1,0 +1,151 @@
+package rules
+
+import (
+	"slices"
+
+	"queues/engine"
+)
+
+const (
+	// maxLookIDs is how many messages a view looks at if it needs only their ids.
+	maxLookIDs = 150_000
+	// maxSuspects is how many groups BlockedGroups looks into.
+	maxSuspects = 100
+)
+
+// idOf returns the id of a sequence number that a caller gave.
+func idOf(sequence uint64) ID { return ID(min(sequence, Never-1)) }
+
+// Peek returns one page of the queue's messages; see [engine.Store].
+func (v View) Peek(p engine.PeekParams) (res engine.PeekResult) {
+	rows := maxLook
+	if p.State == engine.AnyState && len(p.Sequences) == 0 {
+		rows = min(rows, max(p.Limit, 1))
+	}
+	ids, messages := v.candidates(p, rows+1) // one more shows whether the queue goes on
+	var found []*Message
+	var bytes int64
+	for _, m := range messages[:min(rows, len(messages))] {
+		res.Scanned++
+		if !v.isLive(m) {
+			continue
+		}
+		state, _ := v.state(m)
+		if p.State != engine.AnyState && p.State != state {
+			continue
+		}
+		found = append(found, m)
+		bytes += m.Size
+		if bytes >= engine.MaxPeekBytes || len(found) >= p.Limit {
+			break
+		}
+	}
+	if res.Scanned < len(ids) {
+		res.Next = uint64(ids[res.Scanned-1])
+	}
+	res.Messages = v.describe(found, p.BodyBytes)
+	return res
+}
+
+// candidates returns up to limit ids that a peek has to look at, in its order, with their
+// messages. An absent one is nil.
+func (v View) candidates(p engine.PeekParams, limit int) (ids []ID, messages []*Message) {
+	state := &v.q.State
+	all := state.Lists[AllList]
+	first := ID(all.Floor)
+	last := state.LastID
+	if !p.Newest {
+		first = max(first, idOf(p.After)+1)
+	} else if p.After > 0 {
+		last = idOf(p.After) - 1
+	}
+	hidden := state.Lists[DueList]
+	onlyHidden := p.State == engine.StateInFlight || p.State == engine.StateDelayed && !state.redelaying()
+	switch {
+	case len(p.Sequences) > 0:
+		for _, sequence := range p.Sequences {
+			ids = append(ids, idOf(sequence))
+		}
+	case onlyHidden && hidden.Size <= maxLookIDs:
+		// A few hidden messages are found without a walk through a deep backlog.
+		ids = v.list(Query{Kind: DueIDs, From: SortKey{Key: hidden.Floor}}, hidden, maxLookIDs).IDs
+	case p.Newest:
+		return withIDs(v.list(Query{Kind: NewestList, From: SortKey{Key: int64(last), ID: first}}, all, limit).Messages)
+	default:
+		return withIDs(v.list(Query{Kind: AllList, From: SortKey{Key: int64(first)}}, all, limit).Messages)
+	}
+	ids = slices.DeleteFunc(ids, func(id ID) bool { return id < first || id > last })
+	slices.Sort(ids)
+	if p.Newest {
+		slices.Reverse(ids)
+	}
+	ids = slices.Compact(ids)
+	ids = ids[:min(limit, len(ids))]
+	return ids, v.byIDs(ids)
+}
+
+func withIDs(messages []*Message) ([]ID, []*Message) {
+	ids := make([]ID, len(messages))
+	for i, m := range messages {
+		ids[i] = m.ID
+	}
+	return ids, messages
+}
+
+// Standing reports what delays a message's next receive; see [engine.Store].
+func (v View) Standing(sequence uint64) (engine.Standing, error) {
+	m := v.byIDs([]ID{idOf(sequence)})[0]
+	if !v.isLive(m) {
+		return engine.Standing{}, refuse(engine.MessageGone, "the message is gone")
+	}
+	isLate := func(m *Message) bool { return VisiblePlace(v.q.Kind, m.Receives) == Late }
+	// It counts backwards, since the front of a busy queue is in flight.
+	_, before := v.candidates(engine.PeekParams{Newest: true, After: sequence}, maxLook)
+	ahead := 0
+	for _, other := range v.live(before) {
+		if v.isVisible(other) && !isLate(other) {
+			ahead++
+		}
+	}
+	st := engine.Standing{Late: isLate(m), Ahead: min(ahead, engine.MaxCounted), More: ahead > engine.MaxCounted}
+	switch {
+	case v.q.fifo():
+		members := v.members(m.Group)
+		i := slices.IndexFunc(members, func(member *Message) bool { return !v.isVisible(member) })
+		if i >= 0 && members[i].ID < m.ID {
+			st.WaitsFor = uint64(members[i].ID)
+		}
+	case m.Group != Key{}:
+		st.Noisy = v.q.State.isNoisy(new(v.group(m.Group)))
+	}
+	return st, nil
+}
+
+// BlockedGroups returns groups whose first message keeps coming back; see [engine.Store].
+func (v View) BlockedGroups(limit int) (blocked []engine.BlockedGroup) {
+	if !v.q.fifo() {
+		return nil
+	}
+	deliveries := v.q.State.Lists[AllList]
+	deliveries.Size -= v.q.State.Count[Fresh]
+	retried := v.list(Query{Kind: RetriedIDs, From: SortKey{Key: deliveries.Floor}}, deliveries, maxLookIDs).IDs
+	seen := make(map[Key]bool)
+	for _, m := range v.live(v.byIDs(retried[:min(len(retried), maxLook)])) {
+		if len(seen) == maxSuspects || len(blocked) >= limit {
+			break
+		}
+		if seen[m.Group] {
+			continue
+		}
+		seen[m.Group] = true
+		members := v.members(m.Group)
+		if len(members) < 2 || members[0].ID != m.ID {
+			continue
+		}
+		head := v.describe([]*Message{m}, 0)[0]
+		blocked = append(blocked, engine.BlockedGroup{
+			Group: head.Group, Head: head.Sequence, Receives: head.ReceivesHere, Behind: len(members) - 1, Since: members[1].Arrived.UTC(),
+		})
+	}
+	return blocked
+}

@@ -1,0 +1,40 @@
+package rules
+
+import (
+	"math"
+	"time"
+)
+
+// Never is later than every time, and higher than every id and sort key.
+const Never = math.MaxInt64
+
+// Time is a moment in Unix milliseconds. Zero means that something has not happened.
+type Time int64
+
+// TimeOf returns the millisecond that has t.
+func TimeOf(t time.Time) Time { return Time(t.UnixMilli()) }
+
+// Add returns the time d later. It rounds d up, so that no message is visible too early.
+// A negative d counts as zero.
+func (t Time) Add(d time.Duration) Time { return t + Time(millis(d)) }
+
+// Back returns the time d earlier. It rounds d up, so that no message expires too early.
+func (t Time) Back(d time.Duration) Time { return t - Time(millis(d)) }
+
+// Sub returns the time from u to t.
+func (t Time) Sub(u Time) time.Duration { return time.Duration(t-u) * time.Millisecond }
+
+// UTC returns t as a [time.Time], which is zero for zero and for [Never].
+func (t Time) UTC() time.Time {
+	if t == 0 || t == Never {
+		return time.Time{}
+	}
+	return time.UnixMilli(int64(t)).UTC()
+}
+
+func millis(d time.Duration) int64 {
+	if d <= 0 {
+		return 0
+	}
+	return int64((d-1)/time.Millisecond) + 1
+}

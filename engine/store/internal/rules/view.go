@@ -1,0 +1,181 @@
+package rules
+
+import (
+	"queues/engine"
+	"queues/engine/internal/codec"
+)
+
+// View is one queue in a snapshot of the database. It changes nothing. It derives from the
+// time what no transaction has promoted or expired yet. Use it inside [Run].
+type View struct {
+	q *Queue
+	// damaged gets each message of which a part cannot be read. The view shows it without
+	// that part, so that an operator can find and remove it.
+	damaged func(ID, error)
+}
+
+// NewView returns a view of a queue that has begun a transaction and is not settled.
+func NewView(q *Queue, damaged func(ID, error)) View { return View{q: q, damaged: damaged} }
+
+// Received returns the message of a delivery; see [engine.ChunkStore].
+func (v View) Received(ref engine.Ref) (engine.Message, error) {
+	m, err := receipts{q: v.q, stale: engine.StaleFails}.resolve(ref)
+	if err != nil {
+		return engine.Message{}, err
+	}
+	v.q.rows.loadContents(m)
+	return m.content(v.q.Kind).decode()
+}
+
+// read runs queries without keeping their rows.
+func (v View) read(qs ...*Query) {
+	for _, q := range qs {
+		q.Epoch = v.q.State.Epoch
+	}
+	if len(qs) > 0 {
+		Abort(v.q.tx.Reader.Read(qs))
+	}
+}
+
+// list runs a query for up to limit rows of a list. It stops at the size of the list, since
+// only deleted rows lie beyond.
+func (v View) list(q Query, extent Extent, limit int) *Query {
+	q.Limit = min(int64(limit), extent.Size)
+	if q.Limit > 0 {
+		v.read(&q)
+	}
+	return &q
+}
+
+// byIDs returns the messages that have these ids, in their order. It has nil for an absent one.
+func (v View) byIDs(ids []ID) []*Message {
+	qs := make([]*Query, len(ids))
+	for i, id := range ids {
+		qs[i] = new(messageQuery(id, 0))
+	}
+	v.read(qs...)
+	messages := make([]*Message, len(ids))
+	for i, q := range qs {
+		if len(q.Messages) > 0 {
+			messages[i] = q.Messages[0]
+		}
+	}
+	return messages
+}
+
+// isLive reports whether a message is there and has not expired.
+func (v View) isLive(m *Message) bool { return m != nil && !v.q.retention().expired(m) }
+
+func (v View) live(messages []*Message) (found []*Message) {
+	for _, m := range messages {
+		if v.isLive(m) {
+			found = append(found, m)
+		}
+	}
+	return found
+}
+
+// group returns the row of a group; zero for none.
+func (v View) group(key Key) Group {
+	q := Query{Kind: OneGroup, Key: key}
+	v.read(&q)
+	if len(q.Groups) == 0 {
+		return Group{}
+	}
+	return q.Groups[0]
+}
+
+// members returns the first live messages of a FIFO group.
+func (v View) members(key Key) []*Message {
+	extent := v.group(key).Members
+	q := Query{Kind: GroupList, Key: key, From: SortKey{Key: extent.Floor}}
+	return v.live(v.list(q, extent, engine.MaxCounted+1).Messages)
+}
+
+// state returns the state that a message has now, and until when it is hidden.
+func (v View) state(m *Message) (engine.State, Time) {
+	due := m.Due
+	if v.q.fifo() && m.followsDelay() {
+		due = m.Arrived.Add(v.q.Delay)
+	}
+	switch {
+	case due <= v.q.now:
+		return engine.StateVisible, 0
+	case m.Place == InFlight:
+		return engine.StateInFlight, due
+	}
+	return engine.StateDelayed, due
+}
+
+func (v View) isVisible(m *Message) bool {
+	state, _ := v.state(m)
+	return state == engine.StateVisible
+}
+
+// describe returns messages with their state, their content and up to bodyBytes of each body.
+func (v View) describe(messages []*Message, bodyBytes int) (all []engine.Peeked) {
+	qs := make([]*Query, len(messages))
+	for i, m := range messages {
+		qs[i] = &Query{Kind: BodyPrefix, From: SortKey{Key: int64(m.ID)}, Limit: int64(min(max(bodyBytes, 0), engine.WholeBody))}
+	}
+	v.read(qs...)
+	for i, m := range messages {
+		if len(qs[i].Messages) == 0 {
+			Abort(ErrMissing)
+		}
+		m.Meta = qs[i].Messages[0].Meta
+		all = append(all, v.peeked(m, qs[i].Messages[0].Body))
+	}
+	return all
+}
+
+// peeked describes a message that has its Meta but no Body.
+func (v View) peeked(m *Message, prefix string) engine.Peeked {
+	message, err := m.content(v.q.Kind).decode()
+	if err != nil {
+		v.damaged(m.ID, err)
+	}
+	state, until := v.state(m)
+	history := m.history()
+	inlineBody := int(m.Size) - len(m.Meta)
+	p := engine.Peeked{
+		Message: message, Sequence: uint64(m.ID), State: state, Until: until.UTC(),
+		BodyBytes: inlineBody + message.BodySize(), Bytes: inlineBody + message.Size(),
+		Sent: m.Sent.UTC(), Arrived: m.Arrived.UTC(), Source: history.Source,
+		Receives: int(history.Receives), ReceivesHere: int(m.Receives), FirstReceived: history.FirstReceived.UTC(),
+	}
+	p.Body = prefix
+	if m.Receives > 0 {
+		p.LastReceived = m.LastReceived.UTC()
+	}
+	return p
+}
+
+// OldestQueries returns the queries whose first messages include the oldest of a queue.
+func (s *State) OldestQueries() (qs []*Query) {
+	for _, kind := range [...]QueryKind{AgedList, AllList} {
+		if extent := s.Lists[kind]; extent.Size > 0 {
+			qs = append(qs, &Query{Kind: kind, Epoch: s.Epoch, From: SortKey{Key: extent.Floor}, Limit: 1})
+		}
+	}
+	return qs
+}
+
+// Stats returns the statistics that a state has, with the answers to its OldestQueries.
+func (s *State) Stats(oldest []*Query) engine.QueueStats {
+	first := Time(Never)
+	for _, q := range oldest {
+		for _, m := range q.Messages {
+			first = min(first, m.Sent)
+		}
+	}
+	stats := engine.QueueStats{
+		Counts: s.Counts(), Bytes: s.Bytes, Totals: s.Ledger.Totals,
+		LastSend: Time(s.Ledger.LastSendMS).UTC(), LastReceive: Time(s.Ledger.LastReceiveMS).UTC(),
+	}
+	stats.Counts.Oldest = first.UTC()
+	return stats
+}
+
+// Minute returns the number of the minute that has t, as [codec.Minute] counts them.
+func (t Time) Minute() int64 { return int64(t) / codec.MinuteMS }

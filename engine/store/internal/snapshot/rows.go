@@ -1,0 +1,112 @@
+// Package snapshot keeps the rows of a store in memory, and gives them back for a later time.
+// It has no SQL: [Save] reads a [transfer.Source], and [Rows.Restore] returns one.
+package snapshot
+
+import (
+	"errors"
+	"time"
+
+	"queues/engine/store/internal/rules"
+	"queues/engine/store/transfer"
+)
+
+// The bounds of one snapshot.
+const (
+	MaxBytes = 128 << 20
+	maxRows  = 1_000_000
+)
+
+// ErrSize is the error of a store that is too large for a snapshot.
+var ErrSize = errors.New("a snapshot holds at most 128 MiB and a million rows")
+
+// keptNames is how long a deleted name may matter. No cooldown is longer.
+const keptNames = time.Hour
+
+// Rows are those of a store at one moment, without its minutes and records. They never change.
+type Rows struct {
+	Saved            rules.Time
+	Queues, Messages int64
+	// Packed is what [Load] reads.
+	Packed []byte
+
+	count int
+}
+
+// Save packs the rows of a source, which must yield each queue before the rows that belong
+// to it. It passes the records to keep. now is the source's time.
+func Save(from transfer.Source, now rules.Time, keep func(transfer.Record)) (*Rows, error) {
+	if from.Bytes > MaxBytes {
+		return nil, ErrSize
+	}
+	rows := &Rows{Saved: now}
+	p := packer{bytes: make([]byte, 0, from.Bytes+from.Bytes/8)}
+	err := from.Rows(func(row transfer.Row) error {
+		if record, ok := row.(transfer.Record); ok {
+			keep(record)
+			return nil
+		}
+		if !isNeeded(row, now) {
+			return nil
+		}
+		if err := p.row(row); err != nil {
+			return err
+		}
+		if len(p.bytes) >= MaxBytes {
+			return ErrSize
+		}
+		return rows.tally(row)
+	})
+	if err != nil {
+		return nil, err
+	}
+	p.number(tagEnd)
+	rows.Packed = p.bytes
+	return rows, nil
+}
+
+func isNeeded(row transfer.Row, now rules.Time) bool {
+	switch r := row.(type) {
+	case transfer.Minute:
+		return false
+	case transfer.DeletedName:
+		return r.At > now.Back(keptNames)
+	case transfer.Memo:
+		// Of a memo's rows, a look-up reads exactly one.
+		current := rules.Generation(now)
+		return r.Until > now && (r.Generation == current || r.Generation == current-1)
+	}
+	return true
+}
+
+// Load reads a stranger's packed rows, and checks the range of each value. The caller must
+// still restore them somewhere, and check that they agree with each other.
+func Load(packed []byte, saved rules.Time) (*Rows, error) {
+	if len(packed) > MaxBytes {
+		return nil, ErrSize
+	}
+	rows := &Rows{Saved: saved, Packed: packed}
+	err := unpack(packed, func(row transfer.Row) error {
+		if err := checkRanges(row, saved); err != nil {
+			return err
+		}
+		return rows.tally(row)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return rows, nil
+}
+
+func (rs *Rows) tally(row transfer.Row) error {
+	switch row.(type) {
+	case transfer.Queue:
+		rs.Queues++
+	case transfer.Message:
+		rs.Messages++
+	}
+	rs.count++
+	if rs.count > maxRows {
+		return ErrSize
+	}
+	return nil
+}

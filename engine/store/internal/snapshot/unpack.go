@@ -1,0 +1,161 @@
+package snapshot
+
+import (
+	"encoding/binary"
+	"errors"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+	"queues/engine/store/internal/rules"
+	"queues/engine/store/transfer"
+)
+
+var errRow = errors.New("a row cannot be read")
+
+// maxJSONBytes bounds settings, tags and move tasks. Decoding JSON can take many times its size.
+const maxJSONBytes = 1 << 20
+
+// unpack passes the rows to yield. Their bytes point into packed. A memo has no Generation.
+func unpack(packed []byte, yield func(transfer.Row) error) error {
+	u := unpacker{rest: packed}
+	for {
+		row := u.row()
+		if u.failed || row == nil && len(u.rest) > 0 {
+			return errRow
+		}
+		if row == nil {
+			return nil
+		}
+		if err := yield(row); err != nil {
+			return err
+		}
+	}
+}
+
+// unpacker reads what a [packer] wrote. After a failure its results mean nothing.
+type unpacker struct {
+	rest   []byte
+	failed bool
+}
+
+// row returns nil after the last one.
+func (u *unpacker) row() transfer.Row {
+	switch u.upTo(tagDeletedName) {
+	case tagQueue:
+		return u.queue()
+	case tagMessage:
+		return u.message()
+	case tagChunk:
+		return transfer.Chunk{Index: int(u.upTo(engine.MaxBodyBytes / engine.ChunkBytes)), Body: engine.BodyID(u.key()), Data: u.blob()}
+	case tagGroup:
+		return transfer.Group{Epoch: rules.Epoch(u.number()), Group: rules.Group{
+			Members: rules.Extent{Floor: u.number(), Size: u.number()}, Hidden: u.number(), Position: u.number(), Key: u.key(),
+		}}
+	case tagMemo:
+		return transfer.Memo{Epoch: rules.Epoch(u.number()), Memo: rules.Memo{At: u.time(), Until: u.time(), Key: u.key(), Value: u.blob()}}
+	case tagMoveTasks:
+		source := rules.Number(u.number())
+		tasks, err := rules.DecodeMoveTasks(u.json())
+		u.require(err == nil)
+		return transfer.MoveTasks{Source: source, Tasks: tasks}
+	case tagDeletedName:
+		return transfer.DeletedName{At: u.time(), Name: u.name()}
+	}
+	return nil
+}
+
+func (u *unpacker) queue() transfer.Queue {
+	number := rules.Number(u.number())
+	q := &engine.Queue{
+		Kind: u.kind(), Created: u.time().UTC(), Modified: u.time().UTC(), DedupPerGroup: u.flag(),
+		ID: engine.QueueID(u.key()), Name: u.name(), Slug: u.text(),
+	}
+	settings := string(u.json())
+	tags := string(u.json())
+	u.require(codec.DecodeSettings(settings, tags, q) == nil)
+	state, err := rules.DecodeState(u.blob())
+	u.require(err == nil)
+	return transfer.Queue{Queue: q, Number: number, State: state}
+}
+
+func (u *unpacker) message() transfer.Message {
+	epoch := rules.Epoch(u.number())
+	kind := u.kind()
+	m := &rules.Message{ID: rules.ID(u.number()), Arrived: u.time(), Sent: u.time(), Group: u.key()}
+	if origin := u.blob(); len(origin) > 0 {
+		m.Origin, m.Damage = rules.DecodeOrigin(origin)
+		u.require(m.Damage == nil)
+	}
+	m.Meta = u.blob()
+	m.Body = u.text()
+	m.Size = int64(len(m.Meta) + len(m.Body))
+	m.DataKey, m.Large = codec.DecodeHead(m.Meta)
+	if place := rules.Place(u.upTo(int64(rules.Late))); place != rules.Fresh {
+		m.Delivery = rules.Delivery{
+			Place: place, Due: u.time(), Stamp: u.number(), Receives: u.number(),
+			FirstReceived: u.time(), LastReceived: u.time(), PreviousReceived: u.time(), Touched: u.flag(), Parked: u.flag(),
+		}
+	}
+	return transfer.Message{Epoch: epoch, Kind: kind, Message: m}
+}
+
+func (u *unpacker) require(ok bool) {
+	if !ok {
+		u.failed = true
+		u.rest = nil
+	}
+}
+
+func (u *unpacker) number() int64 {
+	n, size := binary.Varint(u.rest)
+	u.require(size > 0)
+	if u.failed {
+		return 0
+	}
+	u.rest = u.rest[size:]
+	return n
+}
+
+// upTo reads a number from zero to most.
+func (u *unpacker) upTo(most int64) int64 {
+	n := u.number()
+	u.require(within(n, 0, most))
+	return n
+}
+
+func (u *unpacker) blob() []byte {
+	size := u.number()
+	u.require(within(size, 0, int64(len(u.rest))))
+	if u.failed {
+		return nil
+	}
+	b := u.rest[:size:size]
+	u.rest = u.rest[size:]
+	return b
+}
+
+func (u *unpacker) json() []byte {
+	b := u.blob()
+	u.require(len(b) <= maxJSONBytes)
+	if u.failed {
+		return nil
+	}
+	return b
+}
+
+// key reads a key or an id.
+func (u *unpacker) key() (key rules.Key) {
+	b := u.blob()
+	u.require(len(b) == 0 || len(b) == len(key))
+	copy(key[:], b)
+	return key
+}
+
+func (u *unpacker) name() engine.QueueName {
+	return engine.QueueName{Namespace: engine.Namespace{Account: u.text(), Region: u.text()}, Name: u.text()}
+}
+
+func (u *unpacker) text() string      { return string(u.blob()) }
+func (u *unpacker) flag() bool        { return u.upTo(1) == 1 }
+func (u *unpacker) kind() engine.Kind { return engine.Kind(u.upTo(int64(engine.FIFO))) }
+func (u *unpacker) time() rules.Time  { return rules.Time(u.number()) }

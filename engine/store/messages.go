@@ -1,0 +1,155 @@
+package store
+
+import (
+	"context"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+// withAccountSize is that of the driver. Without a limit it passes nil.
+func (s *Store) withAccountSize(ctx context.Context, p AccountParams, fn func(AccountSize) error) error {
+	if p.Limit == 0 {
+		return fn(nil)
+	}
+	return s.driver.WithAccountSize(ctx, p, fn)
+}
+
+// messageOverhead is about how many bytes a message has beside its body and attributes.
+const messageOverhead = 64
+
+// Send stores messages.
+func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, error) {
+	return onQueue(ctx, s, p.Queue, func(e *Entry, sent *[]engine.Sent) error {
+		account := AccountParams{Account: e.Name.Account, Limit: p.Limits.Account}
+		held := 0
+		for i := range p.Messages {
+			m := &p.Messages[i]
+			account.Adds += int64(m.Size())
+			held += m.HeldSize() + messageOverhead
+		}
+		return s.withAccountSize(ctx, account, func(size AccountSize) error {
+			return s.submit(ctx, &call{
+				name: "a send", purpose: ForMessages, queue: e.Number, bytes: held,
+				expect: func(q *rules.Queue) { q.ExpectSend(p.Messages...) },
+				run: func(t *Transaction, q *rules.Queue) (err error) {
+					if t.noRoom != nil {
+						return t.noRoom
+					}
+					*sent, err = q.Send(&p, t.otherBytes(size, e.Name.Account, e.Number))
+					return err
+				},
+			})
+		})
+	})
+}
+
+// Receive claims messages. It reads large contents after the commit, so that the other calls
+// of the worker need not wait for them.
+//
+// A long poll keeps the stack that this call has needed. The frames of [onQueue] would
+// double that, from 8 to 16 KiB.
+func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (result engine.ReceiveResult, err error) {
+	if err := s.Enter(ctx); err != nil {
+		return result, err
+	}
+	defer s.Leave()
+	e, err := s.Entry(ctx, p.Queue)
+	if err != nil {
+		return result, err
+	}
+	if p.Receiver != nil {
+		p.Receiver = &takeOnce{Receiver: p.Receiver}
+	}
+	var claim *rules.Claim
+	c := &call{
+		name: "a receive", purpose: ForMessages, queue: e.Number,
+		expect: func(q *rules.Queue) { q.ExpectReceive(&p) },
+		run: func(_ *Transaction, q *rules.Queue) (err error) {
+			claim, err = q.Receive(&p)
+			return err
+		},
+		undo: func(q *rules.Queue) { claim.Undo(q) },
+	}
+	if err := s.submit(ctx, c); err != nil {
+		return result, err
+	}
+	if !claim.Complete() {
+		if err := s.driver.View(ctx, ForMessages, func(r Reader) error { return claim.ReadRest(r) }); err != nil {
+			_ = s.submit(context.WithoutCancel(ctx), undoCall(c)) // else the claim ends with its deadline
+			return result, err
+		}
+	}
+	return claim.Result(s.noteDamage(e)), nil
+}
+
+// takeOnce lets a receive that is tried again reuse the memory that the last attempt reserved.
+type takeOnce struct {
+	engine.Receiver
+	taken int64
+}
+
+func (r *takeOnce) Take(bytes int64) bool {
+	if bytes > r.taken && !r.Receiver.Take(bytes-r.taken) {
+		return false
+	}
+	r.taken = max(r.taken, bytes)
+	return true
+}
+
+// Release undoes receives.
+func (s *Store) Release(ctx context.Context, queue engine.QueueID, refs []engine.Ref) error {
+	_, err := onQueue(ctx, s, queue, func(e *Entry, _ *nothing) error {
+		return s.submit(ctx, &call{
+			name: "a release", purpose: ForMessages, queue: e.Number,
+			expect: func(q *rules.Queue) { q.ExpectRefs(refs...) },
+			run: func(_ *Transaction, q *rules.Queue) error {
+				q.Release(refs)
+				return nil
+			},
+		})
+	})
+	return err
+}
+
+// Acknowledge removes received messages.
+func (s *Store) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]error, error) {
+	return onQueue(ctx, s, p.Queue, func(e *Entry, results *[]error) error {
+		return s.submit(ctx, &call{
+			name: "an acknowledgement", purpose: ForMessages, queue: e.Number,
+			expect: func(q *rules.Queue) { q.ExpectRefs(p.Refs...) },
+			run: func(_ *Transaction, q *rules.Queue) error {
+				*results = q.Acknowledge(&p)
+				return nil
+			},
+		})
+	})
+}
+
+// ChangeVisibility sets new deadlines.
+func (s *Store) ChangeVisibility(ctx context.Context, p engine.ChangeVisibilityParams) ([]error, error) {
+	return onQueue(ctx, s, p.Queue, func(e *Entry, results *[]error) error {
+		return s.submit(ctx, &call{
+			name: "a change of visibility", purpose: ForMessages, queue: e.Number,
+			expect: func(q *rules.Queue) {
+				for _, c := range p.Changes {
+					q.ExpectRefs(c.Ref)
+				}
+			},
+			run: func(_ *Transaction, q *rules.Queue) error {
+				*results = q.ChangeVisibility(&p)
+				return nil
+			},
+		})
+	})
+}
+
+// Counts returns the sizes of a queue.
+func (s *Store) Counts(ctx context.Context, queue engine.QueueID) (engine.Counts, error) {
+	return onQueue(ctx, s, queue, func(e *Entry, counts *engine.Counts) error {
+		return s.submit(ctx, &call{name: "a count", purpose: ForMessages, queue: e.Number, run: func(_ *Transaction, q *rules.Queue) error {
+			*counts = q.Measure()
+			return nil
+		}})
+	})
+}

@@ -1,0 +1,105 @@
+package store
+
+import (
+	"context"
+	"errors"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+// stepTasks is how many tasks one call of Move serves.
+const stepTasks = 16
+
+// changeTasks applies change to the tasks of a source, stores them and returns the newest.
+func changeTasks(ctx context.Context, s *Store, source engine.QueueID, change func(*Transaction, *rules.Queue, *rules.MoveTasks) error) (engine.MoveTask, error) {
+	return onQueue(ctx, s, source, func(e *Entry, newest *engine.MoveTask) error {
+		return s.submit(ctx, &call{name: "the change of a move task", queue: e.Number, run: func(t *Transaction, q *rules.Queue) error {
+			tasks := must(t.driver.MoveTasks(q.Number))
+			if err := change(t, q, &tasks); err != nil {
+				return err
+			}
+			rules.Abort(t.driver.PutMoveTasks(q.Number, tasks, q.Now()))
+			*newest = tasks[0].MoveTask
+			return nil
+		}})
+	})
+}
+
+// StartMove starts a task that moves the messages of a queue.
+func (s *Store) StartMove(ctx context.Context, p engine.StartMoveParams) (engine.MoveTask, error) {
+	return changeTasks(ctx, s, p.Source, func(t *Transaction, source *rules.Queue, tasks *rules.MoveTasks) error {
+		if t.noRoom != nil {
+			return t.noRoom
+		}
+		if p.Target != nil && tasks.Active() == nil {
+			rules.Abort(s.registry.Refresh(t.driver))
+			if s.registry.ByName(*p.Target) == nil {
+				return ErrQueueNotFound
+			}
+		}
+		return tasks.Start(source, p)
+	})
+}
+
+// CancelMove makes a running task stop with its next step.
+func (s *Store) CancelMove(ctx context.Context, p engine.CancelMoveParams) (engine.MoveTask, error) {
+	return changeTasks(ctx, s, p.Source, func(_ *Transaction, source *rules.Queue, tasks *rules.MoveTasks) error {
+		return tasks.Cancel(p.Task, source.Now())
+	})
+}
+
+// ListMoves returns the newest tasks of a source.
+func (s *Store) ListMoves(ctx context.Context, p engine.ListMovesParams) ([]engine.MoveTask, error) {
+	return onQueue(ctx, s, p.Source, func(e *Entry, list *[]engine.MoveTask) error {
+		return s.driver.View(ctx, ForOther, func(r Reader) error {
+			tasks, err := r.MoveTasks(e.Number)
+			for _, task := range tasks[:min(len(tasks), max(1, p.Limit))] {
+				*list = append(*list, task.MoveTask)
+			}
+			return err
+		})
+	})
+}
+
+// Move does one bounded step of the active tasks, each as a call of its own.
+func (s *Store) Move(ctx context.Context) (engine.SweepResult, error) {
+	if err := s.Enter(ctx); err != nil {
+		return engine.SweepResult{}, err
+	}
+	defer s.Leave()
+	due, err := s.due(ctx, ForMove, stepTasks)
+	if err != nil {
+		return engine.SweepResult{}, err
+	}
+	var failures error
+	stepped := false
+	for _, source := range due.Queues {
+		err := s.submit(ctx, &call{name: "a step of a move task", purpose: ForMove, queue: source.Number, run: stepTask})
+		if engine.ErrorCode(err) == engine.QueueNotFound {
+			continue // its tasks went with it
+		}
+		failures = errors.Join(failures, err)
+		stepped = stepped || err == nil
+	}
+	if stepped {
+		// A task that has failed must not slow the others down. It fails again once they are idle.
+		return engine.SweepResult{More: true}, nil
+	}
+	return engine.SweepResult{Next: due.Next.UTC()}, failures
+}
+
+// stepTask does one step of the active task of a source, unless another node has ended it.
+func stepTask(t *Transaction, source *rules.Queue) error {
+	tasks := must(t.driver.MoveTasks(source.Number))
+	task := tasks.Active()
+	switch {
+	case task == nil:
+		return nil
+	case task.Status == engine.MoveRunning && t.noRoom != nil:
+		return t.noRoom
+	}
+	task.Step(source)
+	rules.Abort(t.driver.PutMoveTasks(source.Number, tasks, source.Now()))
+	return nil
+}

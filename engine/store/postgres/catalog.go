@@ -1,0 +1,195 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+	"queues/engine/store"
+	"queues/engine/store/internal/rules"
+)
+
+// deletionMemory is how long a deleted queue is remembered at least, and so the longest cooldown.
+const deletionMemory = 7 * 24 * time.Hour
+
+const (
+	queueColumns = `number, revision, id, slug, account, region, name, kind, dedup_per_group, settings, tags, created, modified`
+
+	// catalogChangesSQL returns what has changed after a revision. A row without
+	// a slug is a deleted queue. A row that also lacks a number marks the result
+	// as the full list of queues.
+	catalogChangesSQL = `with since as (select horizon, case when horizon > $1 then 0 else $1 end as revision from meta where one)
+		select ` + queueColumns + ` from queue where revision > 0 and revision > (select revision from since)
+		union all
+		select number, revision, '00000000000000000000000000000000', '', '', '', '', 0::smallint, false, '', '', 0, 0 from (
+			select number, revision from dropped where revision > $1
+			union all select 0, horizon from since where horizon > $1) gone`
+
+	lockCatalogSQL = `select pg_advisory_xact_lock($1)`
+	nextNumberSQL  = `select nextval('number'), ` + databaseNow
+	putQueueSQL    = `insert into queue (` + queueColumns + `, target) values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14)
+		on conflict (number) do update set revision = $2, settings = $10, tags = $11, modified = $13, target = $14`
+	insertStateSQL = `insert into state (queue, version, token, epoch, latest, bytes, data) values ($1, $2, $3, $4, $5, $6, $7)`
+
+	deleteQueueSQL = `delete from queue where number = $1`
+	deleteStateSQL = `delete from state where queue = $1 and version = $2`
+	// With "name = $1" the primary key could give the order too.
+	lastDeletionSQL   = `select deleted from dropped where name between $1 and $1 order by name desc, revision desc limit 1`
+	insertDeletionSQL = `insert into dropped values ($1, $2, $3, $4)`
+	trimDeletionsSQL  = `with trimmed as (
+			delete from dropped where deleted < $1 and revision = any (array(
+				select revision from dropped where revision > 0 order by revision limit 10))
+			returning revision)
+		update meta set horizon = (select max(revision) from trimmed) where one and horizon < (select max(revision) from trimmed)`
+)
+
+// Catalog implements [store.Reader].
+func (r *reader) Catalog(after int64) (u store.CatalogUpdate, err error) {
+	var (
+		row               store.Entry
+		q                 engine.Queue
+		settings, tags    []byte
+		created, modified rules.Time
+	)
+	scans := []any{
+		&row.Number, &row.Revision, (*[16]byte)(&q.ID), &q.Slug, &q.Name.Account, &q.Name.Region, &q.Name.Name,
+		(*uint8)(&q.Kind), &q.DedupPerGroup, &settings, &tags, &created, &modified,
+	}
+	r.each(catalogChangesSQL, []any{after}, scans, func() error {
+		u.Revision = max(u.Revision, row.Revision)
+		switch {
+		case row.Number == 0:
+			u.Complete = true
+		case q.Slug == "":
+			u.Deleted = append(u.Deleted, row.Number)
+		default:
+			e := &store.Entry{Queue: new(q), Number: row.Number, Revision: row.Revision}
+			e.Created = time.UnixMilli(int64(created)).UTC()
+			e.Modified = time.UnixMilli(int64(modified)).UTC()
+			if err := codec.DecodeSettings(string(settings), string(tags), e.Queue); err != nil {
+				return fmt.Errorf("queue %s: %w", q.ID, err)
+			}
+			u.Queues = append(u.Queues, e)
+		}
+		return nil
+	})
+	err = r.send()
+	return u, err
+}
+
+// refreshRegistry catches up with the other nodes, in one statement that mostly finds nothing.
+func (d *driver) refreshRegistry(ctx context.Context, c *conn) error {
+	return d.store.Registry().Refresh(d.reader(ctx, c))
+}
+
+// CatalogChanged implements [store.Cluster].
+func (d *driver) CatalogChanged() { d.tellEngine(engine.QueueChanges) }
+
+// LockCatalog implements [store.Tx]. It takes a number too, since most changes need one.
+func (t *transaction) LockCatalog() error {
+	t.batch().Queue(lockCatalogSQL, t.driver.lockKey(0))
+	t.takeNumber()
+	return nil
+}
+
+func (t *transaction) takeNumber() {
+	var now int64
+	t.each(nextNumberSQL, nil, []any{&t.number, &now}, func() error {
+		t.driver.sawTime(now)
+		return nil
+	})
+}
+
+// NextNumber implements [store.Tx].
+func (t *transaction) NextNumber() (int64, error) {
+	if t.number == 0 {
+		t.takeNumber()
+	}
+	err := t.send()
+	number := t.number
+	t.number = 0
+	return number, err
+}
+
+// DeletedAt implements [store.Tx].
+func (t *transaction) DeletedAt(name engine.QueueName) (at rules.Time, err error) {
+	_, err = t.row(lastDeletionSQL, []any{deletedName(name)}, &at)
+	return at, err
+}
+
+func deletedName(n engine.QueueName) []byte {
+	return fmt.Appendf(nil, "%q%q%q", n.Account, n.Region, n.Name)
+}
+
+func (t *transaction) writeCatalog(changes []store.CatalogChange) error {
+	for _, c := range changes {
+		t.wrote = true
+		t.about |= aboutCommits | aboutQueues
+		if c.Op != store.Created { // a node that misses a queue asks the database
+			t.mustSpread = c.Entry.Revision
+		}
+		if c.Op == store.Deleted {
+			t.deleteQueue(c)
+			continue
+		}
+		if err := putQueue(t.batch(), c.Entry); err != nil {
+			return err
+		}
+		if c.Op == store.Created {
+			insertState(t.batch(), c.Entry.Number, c.State.State)
+		}
+	}
+	return nil
+}
+
+// putQueue adds the statement that stores a new or changed queue.
+func putQueue(b *pgx.Batch, e *store.Entry) error {
+	settings, tags, err := codec.EncodeSettings(e.Queue)
+	if err != nil {
+		return err
+	}
+	// Only older nodes read this column.
+	var target *string
+	if r := e.Redrive; r != nil && r.Target.Namespace == e.Name.Namespace && isText(r.Target.Name) {
+		target = &r.Target.Name
+	}
+	b.Queue(putQueueSQL, e.Number, e.Revision, [16]byte(e.ID), e.Slug, e.Name.Account, e.Name.Region, e.Name.Name,
+		int16(e.Kind), e.DedupPerGroup, []byte(settings), []byte(tags), e.Created.UnixMilli(), e.Modified.UnixMilli(), target)
+	return nil
+}
+
+// isText reports whether the database accepts s as text. Every queue name is valid text.
+func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }
+
+// insertState adds the statement that stores the first state of a queue.
+func insertState(b *pgx.Batch, number rules.Number, st *rules.State) {
+	b.Queue(insertStateSQL, number, st.Version, st.Token, st.Epoch, st.Committed, st.Bytes, st.Encode())
+}
+
+func (t *transaction) deleteQueue(c store.CatalogChange) {
+	number := c.Entry.Number
+	st := c.State.State
+	t.write(deleteStateSQL, number, st.Version)
+	if c.State.Damaged {
+		t.write(deleteAnySweepSQL, number)
+	} else {
+		t.write(deleteSweepSQL, st.SweepAt, number)
+	}
+	t.write(deleteTasksSQL, number)
+	t.discardMessages(number, st.Epoch, c.At)
+	t.write(deleteQueueSQL, number)
+	t.write(trimDeletionsSQL, c.At.Back(deletionMemory))
+	t.write(insertDeletionSQL, c.Entry.Revision, number, deletedName(c.Entry.Name), c.At)
+}
+
+// discardMessages leaves the rows of an epoch to the sweeps. It covers what was sent in SQL too.
+func (t *transaction) discardMessages(queue rules.Number, epoch rules.Epoch, now rules.Time) {
+	t.write(insertGarbageSQL, epoch)
+	t.write(clearArrivalsSQL, queue, now)
+}

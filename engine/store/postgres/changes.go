@@ -1,0 +1,121 @@
+package postgres
+
+import (
+	"context"
+	"sync/atomic"
+
+	"queues/engine/store/internal/rules"
+)
+
+// tokensSQL reads nothing while no transaction has ended since the snapshot $1. No index
+// orders the queues by their last change: every commit would pay for it. The token is mixed
+// with the row's transaction, so that a row that was changed by hand counts as changed too.
+const tokensSQL = `select pg_current_snapshot()::text, array_agg(q.number), array_agg(s.token)
+	from queue q cross join lateral (select token # xmin::text::bigint as token from state where queue = q.number order by version desc limit 1) s
+	where q.number >= 0 and pg_current_snapshot()::text <> $1`
+
+// watchedFor is how long, in milliseconds, a call of Watch makes the node scan. The node
+// cannot see that a caller has left, so after that time it wakes the caller for nothing.
+const watchedFor = 60_000
+
+// changeScan finds the queues that other nodes have changed, by the tokens of their states.
+// It costs nothing until somebody asks for the statistics of all queues.
+type changeScan struct {
+	driver *driver
+	// suspect is true if another node may have committed since the last scan began.
+	suspect atomic.Bool
+	// watched is the time of the last call of Watch.
+	watched atomic.Int64
+
+	// running is a lock. It guards what the last scan saw.
+	running  chan struct{}
+	snapshot string
+	tokens   map[int64]int64
+}
+
+func newChangeScan(d *driver) *changeScan {
+	return &changeScan{driver: d, running: make(chan struct{}, 1)}
+}
+
+// Watch implements [store.Cluster].
+func (d *driver) Watch() {
+	d.changes.watched.Store(d.now())
+	if d.changes.suspect.Load() {
+		d.node.hurry.raise()
+	}
+}
+
+// FindChanges implements [store.Cluster].
+func (d *driver) FindChanges(ctx context.Context) error {
+	select {
+	case d.changes.running <- struct{}{}:
+		return d.changes.runAndUnlock(ctx)
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// wanted reports whether somebody waits for what a scan could find.
+func (cs *changeScan) wanted() bool {
+	if !cs.suspect.Load() {
+		return false
+	}
+	log := cs.driver.store.ChangeLog()
+	if cs.driver.now()-cs.watched.Load() > watchedFor {
+		log.Wake()
+	}
+	return log.Awaited()
+}
+
+// runIfWanted wakes those who wait for a change, if another node has made one. A notification
+// alone must not wake them: they may have seen that commit already.
+func (cs *changeScan) runIfWanted(ctx context.Context) error {
+	if !cs.wanted() {
+		return nil
+	}
+	select {
+	case cs.running <- struct{}{}:
+		return cs.runAndUnlock(ctx)
+	default:
+		return nil // the next heartbeat tries again
+	}
+}
+
+// runAndUnlock compares all queues with what the last scan saw.
+func (cs *changeScan) runAndUnlock(ctx context.Context) error {
+	defer func() { <-cs.running }()
+	d := cs.driver
+	cs.suspect.Store(false)
+	now := d.Now().Now
+	var snapshot string
+	var numbers, tokens []int64
+	err := retrying(ctx, d.with, func(ctx context.Context, c *conn) error {
+		r := d.reader(ctx, c)
+		r.each(tokensSQL, []any{cs.snapshot}, []any{&snapshot, &numbers, &tokens}, func() error { return nil })
+		return d.store.Registry().Refresh(r) // in the same round trip; it finds the deletions
+	})
+	if err != nil {
+		cs.suspect.Store(true)
+		return err
+	}
+	if snapshot != cs.snapshot {
+		cs.snapshot = snapshot
+		d.store.ChangeLog().NoteChanged(cs.compare(numbers, tokens), now)
+	}
+	return nil
+}
+
+// compare keeps the tokens, and returns the living queues that have a new one.
+func (cs *changeScan) compare(numbers, tokens []int64) (changed []rules.Number) {
+	before := cs.tokens
+	cs.tokens = make(map[int64]int64, len(numbers))
+	for i, number := range numbers {
+		cs.tokens[number] = tokens[i]
+		token, known := before[number]
+		isNew := !known || token != tokens[i]
+		if isNew && cs.driver.store.Registry().ByNumber(rules.Number(number)) != nil {
+			changed = append(changed, rules.Number(number))
+		}
+	}
+	return changed
+}

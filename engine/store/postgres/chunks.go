@@ -1,0 +1,96 @@
+package postgres
+
+import (
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"queues/engine"
+	"queues/engine/store"
+	"queues/engine/store/internal/rules"
+)
+
+// stepChunks is how many chunks a step deletes.
+const stepChunks = 8
+
+const (
+	// These take the body, the columns of its upload and the data. They return whether the
+	// chunk was stored.
+	insertChunk   = `, p as (insert into piece (body, n, data) select $1, $3 - 1, $6 from u) select exists (select from u)`
+	firstChunkSQL = `with u as (insert into upload (body, queue, pieces, bytes, until)
+		select $1::uuid, $2::bigint, $3::bigint, $4::bigint, $5::bigint where not exists (select from piece where body = $1 and n = 0)
+		on conflict do nothing returning body)` + insertChunk
+	nextChunkSQL = `with u as (update upload set queue = $2, pieces = $3, bytes = $4, until = $5 where body = $1 returning body)` + insertChunk
+
+	uploadBytesSQL = `select coalesce(sum(u.bytes) filter (where u.queue = $1), 0)::bigint, coalesce(sum(u.bytes) filter (where q.account = $2), 0)::bigint
+		from upload u cross join lateral (select account from queue where number = u.queue limit 1) q where u.until > 0 and u.until > $3`
+	endUploadSQL = `update upload set queue = 0, until = least(until, $2) where body = $1`
+
+	// A chunk comes in slices: for one long row pgx would keep buffers of twice its size.
+	readChunkSQL = `select octet_length(data), at, substr(data, at + 1, 120000) from piece, generate_series(0, octet_length(data), 120000) at
+		where body = $1 and n = $2 and not exists (select from upload where body = $1)`
+
+	// The lock is a statement of its own, so that the next one sees every chunk.
+	lockEndedUploadSQL = `select body from upload where until > 0 and until >= $1 and until <= $2 order by until limit 1 for update skip locked`
+	// A body with more chunks goes to the end of the line. No send can take it then,
+	// whatever the clock of its node says.
+	collectChunksSQL = `with
+		p as (delete from piece where ctid = any(array(select ctid from piece where body = $1 order by n limit $2)) returning n),
+		again as (update upload set queue = 0, until = $3 where body = $1 and (select count(*) from p) = $2)
+		delete from upload where body = $1 and (select count(*) from p) < $2`
+)
+
+// PutChunk implements [store.Tx]. The chunk goes with the commit, which then returns the
+// conflict. That commit waits for the standby like any other. Otherwise the standby would
+// fall behind, and all sends would wait for it.
+func (t *transaction) PutChunk(body engine.BodyID, u rules.Upload, data []byte) error {
+	if err := t.needUpgrade("a large message"); err != nil {
+		return err
+	}
+	sql := nextChunkSQL
+	if u.Chunks == 1 {
+		sql = firstChunkSQL
+	}
+	t.write(sql, [16]byte(body), u.Queue, u.Chunks, u.Bytes, u.Until, data).QueryRow(t.require)
+	return nil
+}
+
+// UploadBytes implements [store.Tx].
+func (t *transaction) UploadBytes(e *store.Entry, now rules.Time) (ofQueue, ofAccount int64, err error) {
+	_, err = t.row(uploadBytesSQL, []any{e.Number, e.Name.Account, now}, &ofQueue, &ofAccount)
+	return ofQueue, ofAccount, err
+}
+
+// EndUpload implements [store.Tx].
+func (t *transaction) EndUpload(body engine.BodyID, now rules.Time) error {
+	t.write(endUploadSQL, [16]byte(body), now)
+	return nil
+}
+
+// Chunk implements [store.Reader].
+func (r *reader) Chunk(body engine.BodyID, index int) (data []byte, err error) {
+	var size, at int
+	var slice pgtype.DriverBytes
+	r.each(readChunkSQL, []any{[16]byte(body), index}, []any{&size, &at, &slice}, func() error {
+		if data == nil {
+			data = make([]byte, size)
+		}
+		copy(data[at:], slice)
+		return nil
+	})
+	err = r.send()
+	return data, err
+}
+
+// collectChunks deletes some chunks of a body that no message has or will have. first is when
+// the first upload ends.
+func (t *transaction) collectChunks(first, now rules.Time) (engine.SweepResult, error) {
+	if first > now {
+		return engine.SweepResult{Next: first.UTC()}, nil
+	}
+	var body [16]byte
+	found, err := t.row(lockEndedUploadSQL, []any{first, now}, &body)
+	if !found { // other nodes are at work
+		return engine.SweepResult{Next: (now + busyPause).UTC()}, err
+	}
+	t.write(collectChunksSQL, body, stepChunks, now)
+	return engine.SweepResult{More: true}, err
+}

@@ -1,0 +1,208 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"errors"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+	"queues/engine/store"
+	"queues/engine/store/postgres/pgtest"
+	"queues/engine/store/storetest"
+)
+
+// upload stores a body whose chunks have one byte each: their index.
+func (b *backstage) upload(q *store.Entry, chunks int) *engine.LargeBody {
+	b.t.Helper()
+	l := &engine.LargeBody{ID: engine.BodyID(uuid.New()), Bytes: int64(chunks) * engine.ChunkBytes}
+	for i := range chunks {
+		b.ok(b.PutChunk(b.t.Context(), engine.PutChunkParams{Queue: q.ID, Body: l.ID, Index: i, Data: []byte{byte(i)}}))
+	}
+	return l
+}
+
+func (b *backstage) sendLarge(q *store.Entry, l *engine.LargeBody) error {
+	id := uuid.New()
+	m := engine.Message{ID: engine.MessageID(id), Large: l, Group: "large", Dedup: id.String()}
+	_, err := b.Send(b.t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{{Message: m}}})
+	return err
+}
+
+func TestChunksAreSweptInSteps(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	ctx := t.Context()
+	kept := b.create("kept")
+	b.ok(b.sendLarge(kept, b.upload(kept, 1)))
+	for name, end := range map[string]func(*store.Entry, *engine.LargeBody) error{
+		"dropped": func(_ *store.Entry, l *engine.LargeBody) error { return b.DropUpload(ctx, l.ID) },
+		"late": func(*store.Entry, *engine.LargeBody) error {
+			b.time.Advance(engine.UploadTimeout)
+			return nil
+		},
+		"done": func(q *store.Entry, l *engine.LargeBody) error {
+			defer b.consume(q)
+			return b.sendLarge(q, l)
+		},
+		"purged": func(q *store.Entry, l *engine.LargeBody) error {
+			return errors.Join(b.sendLarge(q, l), b.PurgeQueue(ctx, engine.PurgeQueueParams{Queue: q.ID}))
+		},
+		"deleted": func(q *store.Entry, l *engine.LargeBody) error {
+			return errors.Join(b.sendLarge(q, l), b.DeleteQueue(ctx, engine.DeleteQueueParams{Queue: q.ID}))
+		},
+	} {
+		q := b.create(name)
+		b.ok(end(q, b.upload(q, stepChunks+2)))
+		for range 5 {
+			if b.sql.count("piece") == 1+stepChunks+2 {
+				_, err := b.Sweep(ctx)
+				b.ok(err)
+			}
+		}
+		b.wantRows(1+2, "piece")
+		b.ok(Check(ctx, b.o))
+		b.sweepAll()
+		b.wantRows(1, "piece")
+		b.wantRows(0, "upload")
+	}
+}
+
+func TestSendLosesToASweepWhoseClockIsAhead(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q")
+	l := b.upload(q, stepChunks+1)
+	o := b.o
+	o.Clock = storetest.NewManualClock(b.time.Now().Add(engine.UploadTimeout))
+	ahead := openBackstage(t, o)
+
+	sender := b.session().do("begin; select from upload for update")
+	if r, err := ahead.finish(ahead.Sweep); err != nil || r.Next.IsZero() {
+		t.Errorf("a sweep beside a send gave %+v, %v; want a time to try again", r, err)
+	}
+	b.wantRows(stepChunks+1, "piece")
+	sender.do("rollback")
+
+	_, err := ahead.Sweep(t.Context())
+	b.ok(err)
+	b.wantRows(1, "piece")
+	failWith(t, b.sendLarge(q, l), engine.BodyGone, "")
+	failWith(t, b.PutChunk(t.Context(), engine.PutChunkParams{Queue: q.ID, Body: l.ID, Index: l.Chunks(), Data: []byte{1}}), engine.BodyGone, "")
+}
+
+func TestSendWaitsForWhoEndsItsUpload(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q")
+	l := b.upload(q, 1)
+	sent := make(chan error)
+	dropper := b.session().do("begin; update upload set queue = 0")
+	go func() { sent <- b.sendLarge(q, l) }()
+	b.awaitRows(1, "pg_locks where locktype = 'tuple' and relation = 'upload'::regclass")
+	dropper.do("commit")
+	failWith(t, <-sent, engine.BodyGone, "")
+	b.wantRows(0, "message")
+}
+
+// No commit tells the other node of the upload.
+func TestUploadOfADeadNodeIsSwept(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q")
+	other := b.serving()
+	b.upload(q, 2)
+	b.sql.do("update upload set until = $1", b.driver.now()-overdueAfter-1)
+	other.driver.node.hurry.raise()
+	b.awaitRows(0, "piece")
+}
+
+func TestChunksLeaveConnectionsToOthers(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q")
+	stored := b.upload(q, 1)
+	b.ok(b.sendLarge(q, stored))
+	holder := b.session().do("begin; lock table piece in share mode")
+	var uploads sync.WaitGroup
+	for range 2 * sharedConnections {
+		uploads.Go(func() {
+			if err := b.PutChunk(t.Context(), engine.PutChunkParams{Queue: q.ID, Body: engine.BodyID(uuid.New()), Data: []byte{1}}); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	b.awaitRows(chunkWriters, "pg_locks where relation = 'piece'::regclass and not granted")
+	b.fill(q, 1, nil)
+	_, err := b.Chunk(t.Context(), stored.ID, 0)
+	_, peekErr := b.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 1})
+	holder.do("rollback")
+	uploads.Wait()
+	b.ok(errors.Join(err, peekErr))
+}
+
+func TestBodySurvivesALostAnswer(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	direct := openBackstage(t, Options{URL: server.URL(), NoListen: true})
+	network := networkTo(t, server)
+	far := openBackstage(t, Options{URL: pgtest.URLOf(network.Addr()), NoListen: true})
+	q := direct.create("q")
+	l := far.upload(q, 2)
+	// The send stops in its commit, and gets no answer from there on.
+	direct.sql.do(`create function halt() returns trigger language plpgsql as 'begin perform pg_advisory_xact_lock(7); return null; end';
+		create constraint trigger halt after insert on message initially deferred for each row execute function halt();
+		select pg_advisory_lock(7)`)
+	sent := make(chan error)
+	go func() { sent <- far.sendLarge(q, l) }()
+	direct.awaitRows(1, "pg_locks where locktype = 'advisory' and not granted")
+	network.HoldAnswers()
+	direct.sql.do("select pg_advisory_unlock(7)")
+	direct.awaitRows(1, "message")
+	network.Cut()
+	failWith(t, <-sent, engine.OutcomeUnknown, "")
+
+	direct.ok(direct.DropUpload(t.Context(), l.ID))
+	failWith(t, direct.sendLarge(q, l), engine.BodyGone, "")
+	direct.sweepAll()
+	if data, err := direct.Chunk(t.Context(), l.ID, 1); err != nil || string(data) != "\x01" {
+		t.Errorf("the last chunk is %q, %v", data, err)
+	}
+	direct.ok(Check(t.Context(), direct.o))
+	network.Heal()
+}
+
+// A failover to an asynchronous standby loses the last chunks. No send may take the rest.
+func TestUploadEndsWithItsLostChunks(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q")
+	l := b.upload(q, 3)
+	b.sql.do("delete from piece where n = 2; update upload set pieces = 2")
+	failWith(t, b.sendLarge(q, l), engine.BodyGone, "")
+	failWith(t, b.PutChunk(t.Context(), engine.PutChunkParams{Queue: q.ID, Body: l.ID, Index: 3, Data: []byte{3}}), engine.BodyGone, "")
+}
+
+func TestLongDedupWindowIsSweptAfterItsEnd(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q.fifo", func(p *engine.CreateQueueParams) { p.Tags = map[string]string{engine.TagDedupWindow: "1h"} })
+	b.time.Advance(4 * time.Minute)
+	for minute := 0; minute <= 60; minute += 3 {
+		b.sweepAll()
+		sent, err := b.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{{Message: engine.Message{Body: "b", Group: "g", Dedup: "d"}}}})
+		b.ok(err)
+		if sent[0].Duplicate != (minute%60 != 0) {
+			t.Errorf("after %d minutes the send gave %+v", minute, sent[0])
+		}
+		b.time.Advance(3 * time.Minute)
+	}
+	b.ok(Check(t.Context(), b.o))
+	b.time.Advance(time.Hour + 10*time.Minute)
+	b.sweepAll()
+	b.wantRows(0, "memo")
+}

@@ -1,0 +1,160 @@
+package postgres
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+
+	"queues/engine"
+	"queues/engine/store"
+	"queues/engine/store/internal/rules"
+)
+
+// Calls that carry much data wait for these few places first. So no crowd of them stands
+// between the heartbeat and one of the [sharedConnections].
+const (
+	chunkWriters   = 2
+	chunkReaders   = 1
+	contentReaders = 2
+)
+
+// driver is the database of one node.
+type driver struct {
+	o      Options
+	log    *slog.Logger
+	store  *store.Store
+	secret [32]byte
+	// lockBase keeps the advisory locks of this schema apart from all others.
+	lockBase atomic.Int64
+
+	dialer *dialer
+	pool   *pool
+	// shared is a semaphore for the connections used outside the workers.
+	shared chan struct{}
+	// These leave some of those to other calls.
+	chunkWrites, chunkReads, contentReads chan struct{}
+	// writeTexts has the result of writeStatement for each set of parts.
+	writeTexts sync.Map
+
+	watchdog  watchdog
+	condition condition
+	history   history
+	// upgraded is true once the schema is known to admit no node that lacks large and encrypted messages.
+	upgraded atomic.Bool
+
+	clock    clock
+	node     *node
+	changes  *changeScan
+	accounts accounts
+	sweeps   sweeps
+	intake   *intake
+}
+
+var (
+	_ store.Driver  = (*driver)(nil)
+	_ store.Cluster = (*driver)(nil)
+)
+
+// newDriver returns a driver that has no connection yet and runs nothing.
+func newDriver(o Options) (*driver, error) {
+	if err := o.complete(); err != nil {
+		return nil, err
+	}
+	d := &driver{
+		o: o, log: o.Log, dialer: &dialer{url: o.URL, schema: o.Schema},
+		shared:       make(chan struct{}, sharedConnections),
+		chunkWrites:  make(chan struct{}, chunkWriters),
+		chunkReads:   make(chan struct{}, chunkReaders),
+		contentReads: make(chan struct{}, contentReaders),
+	}
+	d.store = store.New(d, d.storeOptions())
+	d.pool = newPool(o.Workers+sharedConnections+1, d.dialer.dial) // one for the watchdog
+	d.node = newNode(d)
+	d.changes = newChangeScan(d)
+	d.intake = newIntake(d)
+	return d, nil
+}
+
+func (d *driver) storeOptions() store.Options {
+	o := store.Options{Cluster: d, Workers: d.o.Workers, Limits: rules.Limits{ReadRows: d.o.ReadRows}, Report: d.o.Report, Log: d.log}
+	if !d.o.NoCache {
+		o.CacheBytes = int(d.o.CacheBytes)
+	}
+	return o
+}
+
+// Update implements [store.Driver].
+func (d *driver) Update(ctx context.Context, o store.TxOptions, fn func(store.Tx) error) error {
+	with := d.with
+	switch o.Purpose {
+	case store.ForMessages:
+		with = d.withReserved
+	case store.ForChunk:
+		with = d.limitedBy(d.chunkWrites)
+	}
+	var mustSpread int64
+	err := retrying(ctx, with, func(ctx context.Context, c *conn) error {
+		t := newTransaction(ctx, d, c, o.Purpose)
+		err := fn(t)
+		if !t.committed {
+			return err
+		}
+		mustSpread = t.mustSpread
+		return nil
+	})
+	if mustSpread != 0 {
+		d.awaitSpread(ctx, mustSpread)
+	}
+	return err
+}
+
+// View implements [store.Driver].
+func (d *driver) View(ctx context.Context, p store.Purpose, fn func(store.Reader) error) error {
+	with := d.with
+	switch p {
+	case store.ForChunk:
+		with = d.limitedBy(d.chunkReads)
+	case store.ForMessages:
+		with = d.limitedBy(d.contentReads)
+	}
+	return retrying(ctx, with, func(ctx context.Context, c *conn) error { return fn(&view{reader: d.reader(ctx, c)}) })
+}
+
+// limitedBy returns [driver.with] for work that must first pass a semaphore.
+func (d *driver) limitedBy(semaphore chan struct{}) connector {
+	return func(ctx context.Context, fn func(context.Context, *conn) error) error {
+		select {
+		case semaphore <- struct{}{}:
+			defer func() { <-semaphore }()
+			return d.with(ctx, fn)
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-after(workTime):
+			return &engine.Error{Code: engine.Overloaded, Text: "too many large bodies wait for the database; nothing was done, try again"}
+		}
+	}
+}
+
+// Now implements [store.Driver].
+func (d *driver) Now() store.Moment {
+	now := max(d.now(), d.clock.opened) // a test's clock may be set back
+	return store.Moment{Now: rules.Time(now), MayExpire: d.mayExpire(), Renewed: rules.Time(d.history.renewed.Load())}
+}
+
+// Secret returns the 32 random bytes made with the schema.
+func (d *driver) Secret() [32]byte { return d.secret }
+
+// NoteDamage does nothing. The store logs the damage, and the node goes on.
+func (d *driver) NoteDamage(error) {}
+
+// Close leaves the cluster and closes the connections.
+func (d *driver) Close() error {
+	d.intake.stop()
+	d.stopNode()
+	d.pool.close()
+	return nil
+}
+
+// lockKey returns the key of a queue's advisory lock. The number 0 stands for the catalog.
+func (d *driver) lockKey(number rules.Number) int64 { return d.lockBase.Load() + int64(number) }

@@ -1,0 +1,229 @@
+package postgres
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store"
+	"queues/engine/store/internal/rules"
+)
+
+// heartbeatSQL is the only query of an idle node. The snapshot changes whenever a
+// transaction that wrote has ended.
+const heartbeatSQL = `select ` + databaseNow + `, pg_current_snapshot()::text,
+		array_agg(id), array_agg(name), array_agg(version), coalesce(bool_or(listens), false), ` + overdueColumns + `
+	from node where id > 0 and id <> $1 and expires > clock_timestamp()`
+
+// heartbeatPause is the time between two heartbeats.
+const heartbeatPause = time.Second
+
+// heartbeat keeps a node in the cluster. Its fields last from one run to the next.
+type heartbeat struct {
+	*node
+	// now is the database's time at the last heartbeat, and renewed that of the node's row.
+	now, renewed int64
+	// listened and knows mirror that row.
+	listened bool
+	knows    int64
+	// snapshot is that of the last heartbeat, and caughtUp the last one that was followed up.
+	snapshot, caughtUp string
+	// peers has the names of the other nodes.
+	peers map[int64]string
+	// tokens holds the last seen token of each queue with waiting receives.
+	tokens map[rules.Number]int64
+	// stamps holds the last seen stamp of each record kind.
+	stamps map[string]int64
+	away   bool
+}
+
+// run repeats the heartbeat until the context ends.
+func (h *heartbeat) run(ctx context.Context) {
+	for pause := heartbeatPause; ; {
+		var joined <-chan struct{}
+		if pause > heartbeatPause && h.driver.o.Wakeups != nil {
+			joined = h.driver.o.Wakeups.FirstWaiter()
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-joined:
+			pause = heartbeatPause
+		case <-h.hurry:
+			h.once(ctx)
+		case <-after(pause):
+			before := h.now
+			h.once(ctx)
+			pause = h.nextPause(pause, time.Duration(h.now-before)*time.Millisecond)
+		}
+	}
+}
+
+// nextPause slows the heartbeat in a test whose time runs much faster than the database's,
+// unless receives wait for other nodes. Days then pass in a few heartbeats.
+func (h *heartbeat) nextPause(pause, passed time.Duration) time.Duration {
+	if h.driver.o.Clock == nil || h.away || passed > pause/2 || len(h.peers) > 0 && len(h.waiting()) > 0 {
+		return heartbeatPause
+	}
+	return min(4*pause, 30*24*time.Hour)
+}
+
+func (h *heartbeat) once(ctx context.Context) {
+	err := h.driver.with(ctx, h.checkIn)
+	if err == nil && h.away {
+		h.takeOver()
+	}
+	if h.away = err != nil; !h.away {
+		err = h.catchUp(ctx)
+	}
+	if err != nil && ctx.Err() == nil {
+		h.driver.log.Debug("a heartbeat failed", slog.Any("error", err))
+	}
+}
+
+// checkIn reads the node table and keeps this node in it.
+func (h *heartbeat) checkIn(ctx context.Context, c *conn) error {
+	var (
+		ids             []int64
+		names, versions []string
+		heard           bool
+	)
+	mark := h.notifier.mark()
+	work := h.driver.newOverdue()
+	err := c.QueryRow(ctx, heartbeatSQL, h.id, work.now, work.sweepsFrom, work.garbageFrom, work.uploadsFrom).
+		Scan(&h.now, &h.snapshot, &ids, &names, &versions, &heard, &work.sweep, &work.garbage, &work.task, &work.upload, &work.arrivals)
+	if err != nil {
+		return err
+	}
+	h.driver.sawTime(h.now)
+	work.wake(h.driver, h.now, h.snapshot != h.caughtUp)
+	h.notifier.setHeard(heard, mark)
+	h.meet(ids, names, versions)
+	listens := h.listens.Load()
+	if greet := h.away || listens != h.listened || elapsed(h.renewed, h.now, nodeLife.Milliseconds()); greet ||
+		elapsed(h.renewed, h.now, renewPause.Milliseconds()) {
+		if err := h.renew(ctx, c, listens, greet); err != nil {
+			return err
+		}
+		h.renewed = h.now
+		h.listened = listens
+		if greet {
+			h.driver.changes.suspect.Store(true) // the others may not have sent notifications until now
+		}
+		// While the row was expired, a migration may have locked this version out.
+		return h.driver.follow(ctx, c)
+	}
+	return nil
+}
+
+// meet records the other live nodes.
+func (h *heartbeat) meet(ids []int64, names, versions []string) {
+	peers := map[int64]string{}
+	living := members{len(ids) + 1, map[string]int{h.driver.o.Version: 1}}
+	for i, id := range ids {
+		peers[id] = names[i]
+		living.versions[versions[i]]++
+		if _, known := h.peers[id]; !known {
+			h.driver.log.Info("another node serves", slog.String("node", names[i]), slog.String("version", versions[i]), slog.Int("nodes", living.count))
+		}
+	}
+	for id, name := range h.peers {
+		if _, lives := peers[id]; !lives {
+			h.driver.log.Info("a node has gone", slog.String("node", name), slog.Int("nodes", living.count))
+			h.takeOver()
+		}
+	}
+	h.peers = peers
+	h.living.Store(&living)
+}
+
+// takeOver rechecks everything after a node has left or the database was
+// unavailable.
+func (h *heartbeat) takeOver() {
+	h.tokens = nil
+	h.caughtUp = ""
+	h.driver.changes.suspect.Store(true)
+	if w := h.driver.o.Wakeups; w != nil {
+		w.Wake(engine.Sweeping)
+		w.Wake(engine.Moving)
+		w.Wake(engine.Resuming)
+		w.Notify(engine.FreeLeases)
+	}
+}
+
+// catchUp finds the commits that were not announced: the notification was lost,
+// its node died first, the commit's outcome was unknown, or this node cannot
+// listen.
+func (h *heartbeat) catchUp(ctx context.Context) error {
+	d := h.driver
+	if h.snapshot != h.caughtUp {
+		if len(h.peers) > 0 && !h.listened {
+			h.driver.changes.suspect.Store(true)
+		}
+		if err := d.with(ctx, h.followCatalog); err != nil {
+			return err
+		}
+		if err := h.wakeWaiting(ctx); err != nil {
+			return err
+		}
+		if err := d.with(ctx, h.followRecords); err != nil {
+			return err
+		}
+		h.caughtUp = h.snapshot
+	}
+	if err := d.changes.runIfWanted(ctx); err != nil || !elapsed(h.vacuumBlockers.looked, h.now, blockerPause) {
+		return err
+	}
+	return d.with(ctx, func(ctx context.Context, c *conn) error { return h.vacuumBlockers.look(ctx, c, h.now, d.log) })
+}
+
+func (h *heartbeat) waiting() []engine.QueueID {
+	if w := h.driver.o.Wakeups; w != nil {
+		return w.Waiting()
+	}
+	return nil
+}
+
+// wakeWaiting wakes one receive of each queue that is gone, or has changed and has
+// messages. That receive finds what is visible or when it will be, and wakes the next.
+func (h *heartbeat) wakeWaiting(ctx context.Context) error {
+	var reports []engine.Report
+	wake := map[rules.Number]engine.QueueID{}
+	tokens := map[rules.Number]int64{}
+	for _, id := range h.waiting() {
+		if e, err := h.driver.store.Entry(ctx, id); err == nil {
+			wake[e.Number] = id
+		} else if engine.ErrorCode(err) == engine.QueueNotFound {
+			reports = append(reports, engine.Report{Queue: id, Deleted: true, Remote: true})
+		} else {
+			return err
+		}
+	}
+	if len(wake) > 0 {
+		err := h.driver.with(ctx, func(ctx context.Context, c *conn) error {
+			r := h.driver.reader(ctx, c)
+			r.eachState(slices.Sorted(maps.Keys(wake)), func(s store.QueueState) {
+				tokens[s.Number] = s.State.Token
+				quiet := s.State.Token == h.tokens[s.Number] || s.State.Counts() == (engine.Counts{})
+				if quiet && !s.Damaged { // a receive on a damaged queue wakes to get its error
+					delete(wake, s.Number)
+				}
+			})
+			return r.send()
+		})
+		if err != nil {
+			return err
+		}
+	}
+	for _, id := range wake {
+		reports = append(reports, engine.Report{Queue: id, Ready: 1, Remote: true})
+	}
+	h.tokens = tokens
+	if len(reports) > 0 {
+		h.driver.o.Report(reports)
+	}
+	return nil
+}

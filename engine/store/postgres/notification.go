@@ -1,0 +1,94 @@
+package postgres
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/binary"
+	"math"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+// topics say what a notification is about, beside its reports. A node ignores those that it
+// does not know.
+type topics uint8
+
+const (
+	// aboutCommits: the statistics of some queue have changed.
+	aboutCommits topics = 1 << iota
+	// aboutQueues: a queue was created, changed or deleted.
+	aboutQueues
+	// aboutNodes: the sender has joined, has left, or listens again.
+	aboutNodes
+	// aboutRecords: a record was stored or removed.
+	aboutRecords
+	// aboutLeases: a lease was released.
+	aboutLeases
+)
+
+// notification is the payload of one NOTIFY. It is signed, since any role may notify.
+type notification struct {
+	from    int64
+	about   topics
+	reports []engine.Report
+}
+
+const (
+	// maxNotificationReports keeps a payload below PostgreSQL's 8,000 bytes.
+	maxNotificationReports = 200
+	signatureBytes         = 16
+	// notificationFormat is signed too, so a node ignores other formats and relies on
+	// its heartbeat.
+	notificationFormat = "news 1"
+)
+
+type packedHead struct {
+	From  int64
+	About topics
+}
+
+type packedReport struct {
+	Queue   engine.QueueID
+	Due     int64
+	Ready   uint16
+	Deleted bool
+}
+
+func (b notification) encode(secret [32]byte) string {
+	reports := make([]packedReport, len(b.reports))
+	for i, r := range b.reports {
+		reports[i] = packedReport{Queue: r.Queue, Due: max(0, r.Due.UnixMilli()), Ready: uint16(min(r.Ready, math.MaxUint16)), Deleted: r.Deleted}
+	}
+	// Values of a fixed size always encode.
+	body, _ := binary.Append(nil, binary.BigEndian, packedHead{b.from, b.about})
+	body, _ = binary.Append(body, binary.BigEndian, reports)
+	return base64.RawStdEncoding.EncodeToString(append(signNotification(secret, body), body...))
+}
+
+func signNotification(secret [32]byte, body []byte) []byte {
+	mac := hmac.New(sha256.New, secret[:])
+	mac.Write([]byte(notificationFormat))
+	mac.Write(body)
+	return mac.Sum(nil)[:signatureBytes]
+}
+
+// decodeNotification reports false for a payload that no node has sent.
+func decodeNotification(secret [32]byte, payload string) (notification, bool) {
+	raw, err := base64.RawStdEncoding.DecodeString(payload)
+	if err != nil || len(raw) < signatureBytes || !hmac.Equal(raw[:signatureBytes], signNotification(secret, raw[signatureBytes:])) {
+		return notification{}, false
+	}
+	var head packedHead
+	size, err := binary.Decode(raw[signatureBytes:], binary.BigEndian, &head)
+	b := notification{from: head.From, about: head.About}
+	for raw = raw[signatureBytes+size:]; err == nil && len(raw) > 0; raw = raw[size:] {
+		var r packedReport
+		size, err = binary.Decode(raw, binary.BigEndian, &r)
+		b.reports = append(b.reports, engine.Report{
+			Queue: r.Queue, Ready: int(r.Ready), Due: rules.Time(max(0, r.Due)).UTC(), Deleted: r.Deleted, Remote: true,
+		})
+	}
+	return b, err == nil
+}

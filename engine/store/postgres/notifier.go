@@ -1,0 +1,140 @@
+package postgres
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine"
+)
+
+// notifySQL waits for neither disk nor standby: a NOTIFY holds a lock of the whole server
+// until it has committed.
+const notifySQL = hastySQL + `, pg_notify($1, $2)`
+
+// notifyPause is the least time between two notifications of a node.
+const notifyPause = 10 * time.Millisecond
+
+// notifier holds the changes not yet announced to other nodes. A lone node keeps it
+// until its next heartbeat, since another may have joined that it has not heard of
+// yet.
+type notifier struct {
+	mu      sync.Mutex
+	about   topics
+	reports map[engine.QueueID]pendingReport
+	// added counts the calls of add.
+	added uint64
+	// heard is true while another node listens. ready then holds a token if there is something to send.
+	heard bool
+	ready signal
+}
+
+type pendingReport struct {
+	engine.Report
+	added uint64
+}
+
+func (nf *notifier) add(about topics, reports []engine.Report) {
+	nf.mu.Lock()
+	defer nf.mu.Unlock()
+	nf.added++
+	nf.about |= about
+	for _, r := range reports {
+		if r == (engine.Report{Queue: r.Queue}) {
+			continue
+		}
+		old := nf.reports[r.Queue]
+		r.Ready += old.Ready
+		r.Deleted = r.Deleted || old.Deleted
+		if r.Due.IsZero() || !old.Due.IsZero() && old.Due.Before(r.Due) {
+			r.Due = old.Due
+		}
+		nf.reports[r.Queue] = pendingReport{r, nf.added}
+	}
+	if nf.heard {
+		nf.ready.raise()
+	}
+}
+
+// mark is called before the node table is read.
+func (nf *notifier) mark() uint64 {
+	nf.mu.Lock()
+	defer nf.mu.Unlock()
+	return nf.added
+}
+
+// setHeard records whether another node listens. If none does, it drops the
+// changes up to mark.
+func (nf *notifier) setHeard(heard bool, mark uint64) {
+	nf.mu.Lock()
+	defer nf.mu.Unlock()
+	nf.heard = heard
+	if heard {
+		nf.ready.raise()
+		return
+	}
+	maps.DeleteFunc(nf.reports, func(_ engine.QueueID, r pendingReport) bool { return r.added <= mark })
+	if nf.added == mark {
+		nf.about = 0
+	}
+}
+
+// take removes as much as fits into one notification.
+func (nf *notifier) take() (b notification) {
+	nf.mu.Lock()
+	defer nf.mu.Unlock()
+	if !nf.heard {
+		return b
+	}
+	b.about = nf.about
+	nf.about = 0
+	for id, r := range nf.reports {
+		if len(b.reports) == maxNotificationReports {
+			nf.ready.raise()
+			break
+		}
+		b.reports = append(b.reports, r.Report)
+		delete(nf.reports, id)
+	}
+	return b
+}
+
+// publish sends notifications until the context ends.
+func (n *node) publish(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-n.notifier.ready:
+		}
+		b := n.notifier.take()
+		if b.about == 0 && len(b.reports) == 0 {
+			continue
+		}
+		pause := notifyPause
+		if err := n.tell(ctx, b); err != nil {
+			n.driver.log.Debug("cannot notify the other nodes of commits", slog.Any("error", err))
+			n.notifier.add(b.about, b.reports)
+			pause = heartbeatPause
+		}
+		rest(ctx, pause)
+	}
+}
+
+// tell sends a notification in a transaction of its own.
+func (n *node) tell(ctx context.Context, what notification) error {
+	return n.driver.with(ctx, func(ctx context.Context, c *conn) error {
+		var b pgx.Batch
+		n.notify(&b, what)
+		return c.SendBatch(ctx, &b).Close()
+	})
+}
+
+func (n *node) notify(b *pgx.Batch, what notification) {
+	what.from = n.id
+	b.Queue(notifySQL, n.channel(), what.encode(n.driver.Secret()))
+}

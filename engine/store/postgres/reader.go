@@ -1,0 +1,140 @@
+package postgres
+
+import (
+	"context"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"queues/engine/internal/codec"
+	"queues/engine/store"
+	"queues/engine/store/internal/rules"
+)
+
+const (
+	readStatesSQL = `select a.queue, s.version, s.epoch, s.latest, s.data, ` + databaseNow + ` from unnest($1::bigint[]) a(queue)
+		cross join lateral (select * from state where queue = a.queue order by version desc limit 1) s`
+	readMinutesSQL = `select a.queue, array(select figures from minute where queue = a.queue and minute >= $2 order by minute)
+		from unnest($1::bigint[]) a(queue)`
+)
+
+// reader is a [store.Reader] over one connection. It collects statements, and sends them
+// when an answer is needed.
+type reader struct {
+	driver *driver
+	ctx    context.Context
+	conn   *conn
+	// unsent goes with the next round trip.
+	unsent *pgx.Batch
+	// begin adds what must come before the first statement. It is nil once it has run.
+	begin func()
+	// conflict is true once an answer has shown that another transaction was first. The
+	// callback of a statement must not say so by an error: pgx would prepare its batch again.
+	conflict bool
+}
+
+func (d *driver) reader(ctx context.Context, c *conn) *reader {
+	return &reader{driver: d, ctx: ctx, conn: c, unsent: &pgx.Batch{}}
+}
+
+// batch returns the next round trip, for more statements.
+func (r *reader) batch() *pgx.Batch {
+	if begin := r.begin; begin != nil {
+		r.begin = nil
+		begin()
+	}
+	return r.unsent
+}
+
+// each adds a query to the next round trip. Its rows will be scanned and visited one by one.
+func (r *reader) each(sql string, args, scans []any, visit func() error) {
+	r.batch().Queue(sql, args...).Query(func(rows pgx.Rows) error {
+		_, err := pgx.ForEachRow(rows, scans, visit)
+		return err
+	})
+}
+
+// send makes the next round trip, if it has statements.
+func (r *reader) send() error {
+	if r.unsent.Len() == 0 {
+		return nil
+	}
+	b := r.unsent
+	r.unsent = &pgx.Batch{}
+	return r.outcome(r.conn.SendBatch(r.ctx, b).Close())
+}
+
+func (r *reader) outcome(err error) error {
+	if err == nil && r.conflict {
+		return store.ErrConflict
+	}
+	return err
+}
+
+// row runs a query that has at most one row, and reports whether it had one.
+func (r *reader) row(sql string, args []any, scans ...any) (found bool, err error) {
+	r.each(sql, args, scans, func() error {
+		found = true
+		return nil
+	})
+	err = r.send()
+	return found, err
+}
+
+// eachState adds a read of the newest states to the next round trip. A damaged state does
+// not hide the others.
+func (r *reader) eachState(queues []rules.Number, visit func(store.QueueState)) {
+	var number, version, epoch, committed, now int64
+	var data pgtype.DriverBytes
+	r.each(readStatesSQL, []any{bigints(queues)}, []any{&number, &version, &epoch, &committed, &data, &now}, func() error {
+		r.driver.sawTime(now)
+		st, err := rules.DecodeState(data)
+		if err != nil {
+			st = rules.State{Version: version, Epoch: rules.Epoch(epoch), Committed: rules.Time(committed)}
+		}
+		visit(store.QueueState{Number: rules.Number(number), State: &st, Damaged: err != nil})
+		return nil
+	})
+}
+
+// States implements [store.Reader].
+func (r *reader) States(queues []rules.Number) (states []store.QueueState, err error) {
+	r.eachState(queues, func(s store.QueueState) { states = append(states, s) })
+	err = r.send()
+	return states, err
+}
+
+// Minutes implements [store.Reader].
+func (r *reader) Minutes(queues []rules.Number, from int64) (map[rules.Number][]codec.Minute, error) {
+	if len(queues) == 0 {
+		return nil, nil
+	}
+	minutes := make(map[rules.Number][]codec.Minute, len(queues))
+	var number rules.Number
+	var stored [][]byte
+	r.each(readMinutesSQL, []any{bigints(queues), from}, []any{&number, &stored}, func() error {
+		for _, data := range stored {
+			// A hole in the history must not hide the rest. "queues check" reports it.
+			if m, err := codec.DecodeMinute(data); err == nil {
+				minutes[number] = append(minutes[number], m)
+			}
+		}
+		return nil
+	})
+	return minutes, r.send()
+}
+
+// view is the reader of [driver.View]. Without a snapshot each statement stands alone.
+type view struct {
+	*reader
+	inSnapshot bool
+}
+
+// States begins the snapshot, which ends when the connection is released.
+func (v *view) States(queues []rules.Number) ([]store.QueueState, error) {
+	if !v.inSnapshot {
+		v.inSnapshot = true
+		v.batch().Queue("begin isolation level repeatable read read only")
+	}
+	return v.reader.States(queues)
+}

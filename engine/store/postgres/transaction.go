@@ -1,0 +1,229 @@
+package postgres
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine"
+	"queues/engine/store"
+	"queues/engine/store/internal/rules"
+)
+
+const (
+	// The locks are a statement of their own, so that the next one sees what their last holder
+	// has committed. They are taken in ascending order.
+	lockQueuesSQL   = `select count(pg_advisory_xact_lock(key)) from unnest($1::bigint[]) key`
+	lockQueueSQL    = `select pg_advisory_xact_lock($1)`
+	tryLockQueueSQL = `select pg_try_advisory_xact_lock($1)`
+)
+
+// maxLockWait is how long an optimistic transaction may wait for its locks, in milliseconds.
+// Its deadlines count from before. [ifState] has the same bound.
+const maxLockWait = 250
+
+// transaction is a [store.Tx]. It sends nothing before an answer is needed, not even "begin".
+type transaction struct {
+	*reader
+	purpose store.Purpose
+	// trusted are the cached states that Lock has not checked, and trustedAt is its time.
+	trusted   []store.Lock
+	trustedAt int64
+	// number came with the catalog's lock; zero once it is used.
+	number int64
+
+	// wrote is true if the transaction has something to make durable.
+	wrote     bool
+	committed bool
+	// about is what the other nodes learn after the commit.
+	about topics
+	// mustSpread is a revision that they must know before the call returns; zero for none.
+	mustSpread int64
+}
+
+func newTransaction(ctx context.Context, d *driver, c *conn, p store.Purpose) *transaction {
+	t := &transaction{reader: d.reader(ctx, c), purpose: p}
+	t.begin = func() {
+		t.unsent.Queue("begin")
+		t.checkTrusted()
+	}
+	return t
+}
+
+func (t *transaction) begun() bool { return t.begin == nil }
+
+// write adds a statement that changes something to the next round trip.
+func (t *transaction) write(sql string, args ...any) *pgx.QueuedQuery {
+	t.wrote = true
+	return t.batch().Queue(sql, args...)
+}
+
+// require scans the answer of a statement that says whether the transaction may go on.
+func (t *transaction) require(row pgx.Row) error {
+	var holds bool
+	err := row.Scan(&holds)
+	t.conflict = t.conflict || !holds
+	return err
+}
+
+// Optimistic implements [store.Tx].
+func (t *transaction) Optimistic() bool { return t.trusted != nil && !t.begun() }
+
+// Lock implements [store.Tx].
+func (t *transaction) Lock(queues []store.Lock) error {
+	doubtful := func(l store.Lock) bool { return l.State == nil || !l.Warm }
+	switch {
+	case t.begun() || t.trusted != nil:
+		// A wait for a lock out of order could deadlock.
+		for _, l := range queues {
+			t.batch().Queue(tryLockQueueSQL, t.driver.lockKey(l.Number)).QueryRow(t.require)
+		}
+	case slices.ContainsFunc(queues, doubtful):
+		t.waitForLocks(t.batch(), queues)
+		t.markWork(queues)
+	default:
+		t.trusted = queues
+		t.trustedAt = t.driver.now()
+		return nil
+	}
+	states, err := t.States(numbersOf(queues))
+	if err != nil {
+		return err
+	}
+	for i := range queues {
+		l := &queues[i]
+		stored := store.QueueState{Number: l.Number}
+		if len(states) > 0 && states[0].Number == l.Number {
+			stored = states[0]
+			states = states[1:]
+		}
+		if !isCurrent(l.State, stored) {
+			l.QueueState = stored
+		}
+		if stored.State == nil && t.purpose == store.ForMove {
+			t.write(deleteTasksSQL, l.Number) // a stray row would stay due for ever
+		}
+	}
+	return nil
+}
+
+func numbersOf(queues []store.Lock) []rules.Number {
+	numbers := make([]rules.Number, len(queues))
+	for i, l := range queues {
+		numbers[i] = l.Number
+	}
+	return numbers
+}
+
+func isCurrent(cached *rules.State, stored store.QueueState) bool {
+	return cached != nil && stored.State != nil && !stored.Damaged && cached.SameCommit(stored.State)
+}
+
+func (t *transaction) waitForLocks(b *pgx.Batch, queues []store.Lock) {
+	if len(queues) == 1 {
+		b.Queue(lockQueueSQL, t.driver.lockKey(queues[0].Number))
+		return
+	}
+	keys := make([]int64, len(queues))
+	for i, l := range queues {
+		keys[i] = t.driver.lockKey(l.Number)
+	}
+	b.Queue(lockQueuesSQL, keys)
+}
+
+// markWork lets the other nodes skip this background work: see [busyPause].
+func (t *transaction) markWork(queues []store.Lock) {
+	switch t.purpose {
+	case store.ForSweep:
+		t.batch().Queue(markSweepSQL)
+	case store.ForMove:
+		t.batch().Queue(markTaskSQL, queues[0].Number)
+	}
+}
+
+// checkTrusted makes the first read of an optimistic transaction take the locks, and compare
+// the states.
+func (t *transaction) checkTrusted() {
+	if t.trusted == nil {
+		return
+	}
+	t.waitForLocks(t.unsent, t.trusted)
+	t.conflict = true // until all states have come, and are current
+	unconfirmed := t.trusted
+	t.eachState(numbersOf(t.trusted), func(stored store.QueueState) {
+		if next := unconfirmed[0]; next.Number == stored.Number && isCurrent(next.State, stored) {
+			unconfirmed = unconfirmed[1:]
+		}
+		t.conflict = len(unconfirmed) > 0 || t.driver.now() > t.trustedAt+maxLockWait
+	})
+}
+
+// Commit implements [store.Tx].
+func (t *transaction) Commit(c *store.Changes) error {
+	if err := t.writeCatalog(c.Catalog); err != nil {
+		return err
+	}
+	for _, stale := range c.StaleSweeps {
+		t.write(deleteSweepSQL, stale.At, stale.Number)
+	}
+	t.writeQueues(c.Queues)
+	switch {
+	case !t.begun(): // the batch is a transaction by itself
+	case t.wrote:
+		t.unsent.Queue("commit")
+	default:
+		// A row lock or a number would make a commit wait for the disk and the standby.
+		t.unsent.Queue("rollback")
+	}
+	if c.Confirm && !t.wrote {
+		confirm(t.unsent)
+	}
+	if err := t.finish(c); err != nil {
+		return err
+	}
+	t.committed = true
+	if t.about != 0 || len(c.Reports) > 0 {
+		t.driver.node.notifier.add(t.about, c.Reports)
+	}
+	return nil
+}
+
+// writeQueues adds the one statement that writes the rows of all queues.
+func (t *transaction) writeQueues(queues []rules.Changes) {
+	var rows write
+	changed := false
+	for i := range queues {
+		c := &queues[i]
+		rows.add(c, t.Optimistic())
+		changed = changed || c.After != nil
+		if c.After != nil && c.After.Epoch != c.Before.Epoch {
+			t.discardMessages(c.Queue, c.Before.Epoch, c.Now)
+		}
+	}
+	if changed {
+		t.wrote = true
+		t.about |= aboutCommits
+	}
+	if changed && t.Optimistic() {
+		t.waitForLocks(t.unsent, t.trusted)
+	}
+	if sql, args := rows.statement(&t.driver.writeTexts); sql != "" {
+		t.unsent.Queue(sql, args...).QueryRow(t.require)
+	}
+}
+
+// finish makes the last round trip. A condition that fails there has let nothing be written.
+func (t *transaction) finish(c *store.Changes) error {
+	if !t.wrote && !c.Confirm {
+		return t.send()
+	}
+	start := time.Now() //nolint:forbidigo // the database takes real time
+	err := t.conn.commit(t.ctx, t.unsent)
+	lost := err == nil && t.conflict
+	if observe := t.driver.o.OnCommit; observe != nil && !lost && t.wrote && len(c.Reports) > 0 {
+		observe(engine.Commit{Requests: c.Calls, Sync: time.Since(start), Failed: err != nil}) //nolint:forbidigo // the database takes real time
+	}
+	return t.outcome(err)
+}

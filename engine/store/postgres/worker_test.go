@@ -1,0 +1,337 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"queues/engine"
+	"queues/engine/store"
+	"queues/engine/store/internal/rules"
+)
+
+// handWorker is a store with one worker, whose transactions the test puts together.
+type handWorker struct {
+	*driver
+	b     *backstage
+	store *store.Store
+	// gate takes a value when the worker is held up, and another one to let it go on.
+	gate   chan struct{}
+	closed atomic.Bool
+}
+
+func (b *backstage) handWorker() *handWorker {
+	w := &handWorker{driver: b.driver, b: b, gate: make(chan struct{})}
+	o := b.driver.storeOptions()
+	o.Workers = 1
+	w.store = store.New(w, o)
+	w.store.Start()
+	b.t.Cleanup(func() { w.store.Close() })
+	return w
+}
+
+// Update gives up the transaction that meets the closed gate.
+func (w *handWorker) Update(ctx context.Context, o store.TxOptions, fn func(store.Tx) error) error {
+	if !w.closed.Swap(false) {
+		return w.driver.Update(ctx, o, fn)
+	}
+	<-w.gate
+	<-w.gate
+	return errors.New("the gate was closed")
+}
+
+// Close leaves the driver to its own store.
+func (w *handWorker) Close() error { return nil }
+
+// together makes one transaction of functions that each call the store once, in their order.
+func (w *handWorker) together(calls ...func(engine.Store)) {
+	var callers sync.WaitGroup
+	w.closed.Store(true)
+	callers.Go(func() { _, _ = w.store.Counts(w.b.t.Context(), w.driver.store.Registry().All()[0].ID) })
+	w.gate <- struct{}{}
+	for i, c := range calls {
+		callers.Go(func() { c(w.store) })
+		for n := i; n == i; n, _ = w.store.Waiting() {
+			runtime.Gosched()
+		}
+	}
+	w.gate <- struct{}{}
+	callers.Wait()
+}
+
+// receiveTogether receives once from each queue, in one transaction.
+func (b *backstage) receiveTogether(queues ...*store.Entry) []engine.ReceiveResult {
+	results := make([]engine.ReceiveResult, len(queues))
+	var calls []func(engine.Store)
+	for i, q := range queues {
+		calls = append(calls, func(s engine.Store) {
+			var err error
+			if results[i], err = s.Receive(b.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1}); err != nil {
+				b.t.Error(err)
+			}
+		})
+	}
+	b.handWorker().together(calls...)
+	return results
+}
+
+// repeat sends a message n times.
+func (b *backstage) repeat(q *store.Entry, n int, m engine.Message, delay *time.Duration) {
+	b.t.Helper()
+	for ; n > 0; n -= 1000 {
+		p := engine.SendParams{Queue: q.ID}
+		for range min(n, 1000) {
+			if q.Kind == engine.FIFO {
+				m.Dedup = uuid.NewString()
+			}
+			p.Messages = append(p.Messages, engine.NewMessage{Message: m, Delay: delay})
+		}
+		_, err := b.Send(b.t.Context(), p)
+		b.ok(err)
+	}
+}
+
+func (b *backstage) receive(q *store.Entry, most int, visibility time.Duration) engine.ReceiveResult {
+	b.t.Helper()
+	r, err := b.Receive(b.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: most, Visibility: &visibility})
+	b.ok(err)
+	return r
+}
+
+// traffic stops the node's heartbeat, and returns how many trips fn takes and how many rows it gets.
+func (b *backstage) traffic(fn func()) (trips, rows int) {
+	b.driver.node.stop()
+	b.driver.node.running.Wait()
+	b.awaitIdleConnections()
+	c, err := b.driver.pool.take(b.t.Context())
+	b.ok(err)
+	var trace bytes.Buffer
+	c.PgConn().Frontend().Trace(&trace, pgproto3.TracerOptions{SuppressTimestamps: true})
+	defer c.PgConn().Frontend().Untrace()
+	b.driver.pool.put(c) // the pool hands out the last one first
+	fn()
+	b.awaitIdleConnections()
+	return bytes.Count(trace.Bytes(), []byte("\tReadyForQuery")), bytes.Count(trace.Bytes(), []byte("\tDataRow"))
+}
+
+// awaitIdleConnections waits for the workers, which answer before they release their connections.
+func (b *backstage) awaitIdleConnections() {
+	p := b.driver.pool
+	for idle := false; !idle; runtime.Gosched() {
+		p.change(func() { idle = !p.dialing && len(p.idle) == len(p.all) })
+	}
+}
+
+func redriveTo(target *store.Entry, receives int) func(*engine.CreateQueueParams) {
+	return func(p *engine.CreateQueueParams) {
+		p.Settings.Redrive = &engine.Redrive{Target: target.Name, MaxReceives: receives}
+	}
+}
+
+func keepFor(retention time.Duration) func(*engine.CreateQueueParams) {
+	return func(p *engine.CreateQueueParams) { p.Settings.Retention = retention }
+}
+
+func TestWorkerWritesNothingForAnEmptyReceive(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	for _, q := range []*store.Entry{b.create("q"), b.create("q.fifo")} {
+		b.fill(q, 3, nil)
+		b.receive(q, 3, time.Hour)
+		const versions = "state, generate_series(1, version)"
+		before := b.sql.count(versions)
+		for range 5 {
+			b.time.Advance(time.Minute)
+			b.receive(q, 1, time.Hour)
+			b.receiveTogether(q) // without a kept working set
+		}
+		b.wantRows(before, versions)
+	}
+}
+
+func TestWorkerTakesOneTripForAWarmCall(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	for _, q := range []*store.Entry{b.create("q"), b.create("q.fifo")} {
+		// The first cycles warm up, and a slow machine makes a transaction begin again.
+		for cycle, trips := 0, 0; trips != 4; cycle++ {
+			if cycle == 50 {
+				t.Fatalf("%s: a send, a receive, a delete and an empty receive take %d trips", q.Name.Name, trips)
+			}
+			trips, _ = b.traffic(func() {
+				b.repeat(q, 1, engine.Message{Body: "m", Group: "g"}, nil)
+				b.consume(q)
+			})
+		}
+	}
+}
+
+func TestWorkerFailsOnlyTheCallsThatNeedADamagedRow(t *testing.T) {
+	for name, damage := range map[string]string{
+		"content": `update message set meta = '\xff' where id = 2`,
+		"origin":  `update message set origin = '\xff' where id = 2`,
+		"page": `create function torn() returns trigger language plpgsql as 'begin raise data_corrupted; end';
+			create trigger torn before insert on delivery for each row when (new.id = 2) execute function torn()`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := newBackstage(t)
+			q := b.create("q")
+			other := b.create("other")
+			b.fill(q, 2, nil)
+			b.sql.do(damage)
+			var errs [4]error
+			send := func(i int, q *store.Entry) func(engine.Store) {
+				return func(s engine.Store) {
+					_, errs[i] = s.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{{Message: engine.Message{Body: "m"}}}})
+				}
+			}
+			var received [4]engine.ReceiveResult
+			receive := func(i int) func(engine.Store) {
+				return func(s engine.Store) {
+					received[i], errs[i] = s.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1})
+				}
+			}
+			b.handWorker().together(send(0, q), receive(1), receive(2), send(3, other))
+			// A receive leaves out a message that it cannot decode. Only the database's error fails it.
+			for i, err := range errs {
+				if (err != nil) != (i == 2 && name == "page") {
+					t.Errorf("call %d: %v", i, err)
+				}
+			}
+			if len(received[1].Messages) != 1 || len(received[2].Messages) != 0 {
+				t.Errorf("received %+v, want only the first message", received)
+			}
+			b.wantRows(4, "message")
+			b.time.Advance(q.Retention)
+			b.sweepAll()
+			b.wantRows(0, "message")
+		})
+	}
+}
+
+func TestWorkerDeletesBesideASendThatFillsTheDisk(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q")
+	b.fill(q, 1, nil)
+	held := b.receive(q, 1, time.Hour).Messages[0]
+	b.sql.do(`create function no_room() returns trigger language plpgsql as 'begin raise disk_full; end';
+		create trigger no_room before insert on message for each row execute function no_room()`)
+	var sendErr, deleteErr error
+	b.handWorker().together(func(s engine.Store) {
+		_, sendErr = s.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{{Message: engine.Message{Body: "m"}}}})
+	}, func(s engine.Store) {
+		_, deleteErr = s.Acknowledge(t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: []engine.Ref{held.Ref}})
+	})
+	if !errors.Is(sendErr, engine.ErrDiskFull) || deleteErr != nil {
+		t.Errorf("the send got %v and the delete %v, want a full disk and nil", sendErr, deleteErr)
+	}
+	b.wantRows(0, "message")
+}
+
+func TestWorkerDeliversNoDeadLetterThatArrivesExpired(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	dead := b.create("dead", keepFor(time.Minute))
+	q := b.create("q", redriveTo(dead, 1))
+	b.fill(q, 1, nil)
+	b.receive(q, 1, 0)
+	b.time.Advance(time.Minute)
+	if got := b.receiveTogether(q, dead)[1].Messages; len(got) > 0 {
+		t.Errorf("received %+v", got)
+	}
+}
+
+func TestSweepReportsDeadLettersThatHaveLostTheirTarget(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	dead := b.create("dead")
+	q := b.create("q", redriveTo(dead, 1))
+	b.fill(q, 105, nil)
+	b.receive(q, 105, 0)
+	if r := b.receive(q, 1, 0); len(r.Messages) > 0 || r.More || !r.Sweep {
+		t.Fatalf("got %+v, want a receiver that waits beside dead letters", r)
+	}
+	b.ok(b.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: dead.ID}))
+	o := b.o
+	ready := 0
+	o.Report = func(reports []engine.Report) {
+		for _, r := range reports {
+			if !r.Remote {
+				ready += r.Ready
+			}
+		}
+	}
+	openBackstage(t, o).sweepAll()
+	if ready < 5 {
+		t.Errorf("%d of 5 messages were reported", ready)
+	}
+}
+
+// Each try finds one more dead-letter queue that another node has locked.
+func TestTransactionOutlastsManyBusyTargets(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	const targets = 12
+	first := b.create("q").Number
+	var busy rules.Number
+	b.ok(b.driver.store.Transact(t.Context(), []rules.Number{first}, func(tx *store.Transaction) error {
+		if busy == targets {
+			return nil
+		}
+		busy++
+		b.sql.do("select pg_advisory_lock($1)", b.driver.lockKey(first+busy))
+		defer b.sql.do("select pg_advisory_unlock_all()")
+		_, err := tx.Queue(first + busy)
+		return err
+	}))
+}
+
+// leavingReceiver makes its caller leave in the middle of the transaction.
+type leavingReceiver func()
+
+func (leave leavingReceiver) Take(int64) bool {
+	leave()
+	return true
+}
+
+func (leavingReceiver) Waiting(bool) {}
+
+func TestWorkerUndoesAReceiveButNotItsRepetition(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q.fifo")
+	b.repeat(q, 1, engine.Message{Body: "m", Group: "g"}, nil)
+	p := engine.ReceiveParams{Queue: q.ID, Max: 1, AttemptID: "a", Visibility: new(time.Hour)}
+	for want := range int64(2) {
+		ctx, cancel := context.WithCancel(t.Context())
+		left := make(chan struct{})
+		abandoned := p
+		abandoned.Receiver = leavingReceiver(func() {
+			cancel()
+			<-left
+		})
+		if _, err := b.Receive(ctx, abandoned); err == nil {
+			t.Error("a receive whose caller has left has succeeded")
+		}
+		close(left)
+		counts, err := b.Counts(t.Context(), q.ID)
+		b.ok(err)
+		if counts.InFlight != want {
+			t.Errorf("got %d in flight, want %d", counts.InFlight, want)
+		}
+		_, err = b.Receive(t.Context(), p)
+		b.ok(err)
+	}
+}

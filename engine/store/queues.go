@@ -1,0 +1,220 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+// Entry returns the queue of an id, or QueueNotFound.
+func (s *Store) Entry(ctx context.Context, id engine.QueueID) (*Entry, error) {
+	return s.find(ctx, func() *Entry { return s.registry.ByID(id) })
+}
+
+// find asks the database only after a miss in the registry.
+func (s *Store) find(ctx context.Context, look func() *Entry) (*Entry, error) {
+	if e := look(); e != nil {
+		return e, nil
+	}
+	if err := s.refresh(ctx); err != nil {
+		return nil, err
+	}
+	if e := look(); e != nil {
+		return e, nil
+	}
+	return nil, ErrQueueNotFound
+}
+
+func (s *Store) refresh(ctx context.Context) error {
+	if !s.inCluster() {
+		return nil
+	}
+	return s.driver.View(ctx, ForOther, s.registry.Refresh)
+}
+
+func findQueue(ctx context.Context, s *Store, look func() *Entry) (*engine.Queue, error) {
+	if err := s.Enter(ctx); err != nil {
+		return nil, err
+	}
+	defer s.Leave()
+	e, err := s.find(ctx, look)
+	if err != nil {
+		return nil, err
+	}
+	return e.Queue, nil
+}
+
+// FindQueue returns the queue that has the name.
+func (s *Store) FindQueue(ctx context.Context, name engine.QueueName) (*engine.Queue, error) {
+	return findQueue(ctx, s, func() *Entry { return s.registry.ByName(name) })
+}
+
+// LookupQueue returns the queue that has the key.
+func (s *Store) LookupQueue(ctx context.Context, key engine.QueueKey) (*engine.Queue, error) {
+	return findQueue(ctx, s, func() *Entry { return s.registry.byKey(key) })
+}
+
+// Namespaces returns the namespaces that have a queue of the name.
+func (s *Store) Namespaces(ctx context.Context, name string, limit int) ([]engine.Namespace, error) {
+	return entered(ctx, s, func(found *[]engine.Namespace) error {
+		*found = s.registry.namespacesOf(name, limit)
+		return nil
+	})
+}
+
+// ListQueues returns one page of a namespace's queues.
+func (s *Store) ListQueues(ctx context.Context, p engine.ListQueuesParams) (engine.ListQueuesResult, error) {
+	return listQueues(ctx, s, p, func(*Entry) bool { return true })
+}
+
+// ListSources returns one page of the queues whose redrive names the target.
+func (s *Store) ListSources(ctx context.Context, p engine.ListSourcesParams) (engine.ListQueuesResult, error) {
+	page := engine.ListQueuesParams{Namespace: p.Target.Namespace, After: p.After, Limit: p.Limit}
+	return listQueues(ctx, s, page, func(e *Entry) bool { return e.Redrive != nil && e.Redrive.Target == p.Target })
+}
+
+func listQueues(ctx context.Context, s *Store, p engine.ListQueuesParams, pass func(*Entry) bool) (engine.ListQueuesResult, error) {
+	return entered(ctx, s, func(page *engine.ListQueuesResult) error {
+		if err := s.refresh(ctx); err != nil {
+			return err
+		}
+		*page = s.registry.page(p, pass)
+		return nil
+	})
+}
+
+// CreateQueue makes a queue, or finds the one that has the name.
+func (s *Store) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (engine.CreateQueueResult, error) {
+	return entered(ctx, s, func(result *engine.CreateQueueResult) error {
+		return s.submit(ctx, &call{name: "the creation of a queue", purpose: ForCatalog, run: func(t *Transaction, _ *rules.Queue) (err error) {
+			*result, err = t.lockCatalog().createQueue(&p)
+			return err
+		}})
+	})
+}
+
+func (c catalog) createQueue(p *engine.CreateQueueParams) (none engine.CreateQueueResult, err error) {
+	t := c.t
+	if e := cmp.Or(c.byName(p.Name), c.byName(p.RivalName())); e != nil {
+		t.changes.Confirm = true
+		return engine.CreateQueueResult{Queue: e.Queue}, nil
+	}
+	if err := cmp.Or(c.require(p.Requires), t.noRoom); err != nil {
+		return none, err
+	}
+	deleted := c.deletedAt(p.Name)
+	t.readClock()
+	now := t.rules.Now
+	if deleted != 0 && max(now, deleted) < deleted.Add(p.Cooldown) {
+		left := deleted.Add(p.Cooldown).Sub(now)
+		return none, &engine.Error{Code: engine.QueueDeletedRecently, Text: "a queue of that name was deleted a moment ago", RetryAfter: left}
+	}
+	if err := p.CheckRoom(c.count(p.Name.Namespace)); err != nil {
+		return none, err
+	}
+	number := must(t.driver.NextNumber())
+	e := &Entry{Number: rules.Number(number), Revision: number, Queue: &engine.Queue{
+		ID: engine.QueueID(uuid.New()), Slug: engine.NewSlug(), Name: p.Name,
+		Kind: p.Kind, DedupPerGroup: p.Kind == engine.FIFO && p.DedupPerGroup,
+		Settings: p.Settings.Clone(), Tags: maps.Clone(p.Tags), Created: now.UTC(), Modified: now.UTC(),
+	}}
+	state := rules.NewState(rules.Epoch(number), e.Revision, now)
+	c.add(CatalogChange{Op: Created, Entry: e, State: QueueState{Number: e.Number, State: &state}, At: now})
+	return engine.CreateQueueResult{Queue: e.Queue, Created: true}, nil
+}
+
+// UpdateQueue changes settings and tags.
+func (s *Store) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*engine.Queue, error) {
+	return onQueue(ctx, s, p.Queue, func(e *Entry, updated **engine.Queue) error {
+		return s.submit(ctx, &call{
+			// The caller's Change must not run after the call has returned.
+			name: "the update of a queue", purpose: ForCatalog, queue: e.Number, patient: true,
+			run: func(t *Transaction, q *rules.Queue) (err error) {
+				*updated, err = t.lockCatalog().updateQueue(q, &p)
+				return err
+			},
+		})
+	})
+}
+
+func (c catalog) updateQueue(q *rules.Queue, p *engine.UpdateQueueParams) (*engine.Queue, error) {
+	if err := c.require(p.Requires); err != nil {
+		return nil, err
+	}
+	edited := withSettingsOf(q.Queue, q.Queue)
+	if err := p.Change(edited); err != nil {
+		return nil, err
+	}
+	updated := withSettingsOf(q.Queue, edited)
+	if p.Touch {
+		updated.Modified = q.Now().UTC()
+	}
+	if reflect.DeepEqual(updated, q.Queue) {
+		c.t.changes.Confirm = true
+		return updated, nil
+	}
+	e := &Entry{Queue: updated, Number: q.Number, Revision: must(c.t.driver.NextNumber())}
+	q.Configure(updated, e.Revision)
+	c.add(CatalogChange{Op: Updated, Entry: e, At: q.Now()})
+	return updated, nil
+}
+
+// withSettingsOf returns a copy of q with a deep copy of the settings and tags of from.
+func withSettingsOf(q, from *engine.Queue) *engine.Queue {
+	copied := *q
+	copied.Settings = from.Settings.Clone()
+	copied.Tags = maps.Clone(from.Tags)
+	return &copied
+}
+
+// DeleteQueue removes the queue and all its messages. It works on a damaged queue too.
+func (s *Store) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) error {
+	_, err := onQueue(ctx, s, p.Queue, func(e *Entry, _ *nothing) error {
+		return s.submit(ctx, &call{
+			name: "the deletion of a queue", purpose: ForCatalog, others: []rules.Number{e.Number},
+			run: func(t *Transaction, _ *rules.Queue) error { return t.lockCatalog().deleteQueue(e, p.IfUnused) },
+		})
+	})
+	return err
+}
+
+func (c catalog) deleteQueue(e *Entry, ifUnused bool) error {
+	t := c.t
+	now := t.rules.Now
+	stored := t.damagedState(e.Number)
+	q := t.byNumber[e.Number]
+	switch {
+	case q != nil:
+		now = q.Now()
+		stored = &QueueState{Number: e.Number, State: q.Stored()}
+	case stored == nil:
+		return ErrQueueNotFound
+	}
+	if ifUnused && c.hasSource(e.Queue) {
+		return engine.ErrQueueInUse
+	}
+	deleted := &Entry{Queue: e.Queue, Number: e.Number, Revision: must(t.driver.NextNumber())}
+	c.add(CatalogChange{Op: Deleted, Entry: deleted, State: *stored, At: now})
+	t.byNumber[e.Number] = nil
+	t.queues = slices.DeleteFunc(t.queues, func(other *rules.Queue) bool { return other == q })
+	t.damaged = slices.DeleteFunc(t.damaged, func(other QueueState) bool { return other.Number == e.Number })
+	t.changes.Reports = append(t.changes.Reports, engine.Report{Queue: e.ID, Deleted: true})
+	return nil
+}
+
+// PurgeQueue removes all messages of a queue.
+func (s *Store) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error {
+	_, err := onQueue(ctx, s, p.Queue, func(e *Entry, _ *nothing) error {
+		return s.submit(ctx, &call{name: "a purge", purpose: ForCatalog, queue: e.Number, run: func(t *Transaction, q *rules.Queue) error {
+			return q.Purge(rules.Epoch(must(t.driver.NextNumber())), p.Cooldown)
+		}})
+	})
+	return err
+}

@@ -1,0 +1,48 @@
+package store
+
+import (
+	"context"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+// Record returns one record, with version zero if it is absent.
+func (s *Store) Record(ctx context.Context, kind, key string) (engine.Record, error) {
+	return viewed(ctx, s, ForOther, func(r Reader) (engine.Record, error) { return r.Record(kind, key) })
+}
+
+// Records returns one page of the records of a kind.
+func (s *Store) Records(ctx context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
+	p.Limit = max(1, p.Limit)
+	return viewed(ctx, s, ForOther, func(r Reader) ([]engine.Record, error) { return r.Records(p) })
+}
+
+// PutRecord stores or removes a record that still has the version given.
+func (s *Store) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
+	return entered(ctx, s, func(stored *engine.Record) error {
+		return s.submit(ctx, &call{name: "the change of a record", run: func(t *Transaction, _ *rules.Queue) (err error) {
+			if t.noRoom != nil && r.Value != nil {
+				return t.noRoom
+			}
+			*stored, err = t.driver.PutRecord(r)
+			if engine.ErrorCode(err) != engine.RecordChanged {
+				rules.Abort(err)
+			}
+			return err
+		}})
+	})
+}
+
+// ErrRecordChanged returns the error of a record that has another version.
+func ErrRecordChanged(r engine.Record) error {
+	return &engine.Error{Code: engine.RecordChanged, Text: "the record " + r.Kind + "/" + r.Key + " was changed by somebody else; read it again"}
+}
+
+// Lease acquires, renews or releases a lease.
+func (s *Store) Lease(ctx context.Context, p engine.LeaseParams) (bool, error) {
+	return entered(ctx, s, func(held *bool) (err error) {
+		*held, err = s.driver.Lease(ctx, p)
+		return err
+	})
+}

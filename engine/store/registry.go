@@ -1,0 +1,225 @@
+package store
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+	"queues/engine/store/internal/rules"
+)
+
+// Entry is a queue as of one revision. It never changes.
+type Entry struct {
+	*engine.Queue
+	Number rules.Number
+	// Revision is that of the queue's last change, and is in its state too.
+	Revision int64
+}
+
+// Registry has all queues in memory, as they were at one revision of the catalog. Its
+// look-ups return nil for a queue that it does not have.
+type Registry struct {
+	changes *ChangeLog
+	// cluster is nil if the registry is always up to date.
+	cluster Cluster
+
+	mu       sync.RWMutex
+	revision int64
+	numbers  map[rules.Number]*Entry
+	ids      map[engine.QueueID]*Entry
+	slugs    map[string]*Entry
+	// namespaces has the queues of each, ordered by name. namesakes has those of each name.
+	namespaces map[engine.Namespace][]*Entry
+	namesakes  map[string][]*Entry
+}
+
+func newRegistry(changes *ChangeLog, cluster Cluster) *Registry {
+	return &Registry{
+		changes: changes, cluster: cluster,
+		numbers: map[rules.Number]*Entry{}, ids: map[engine.QueueID]*Entry{}, slugs: map[string]*Entry{},
+		namespaces: map[engine.Namespace][]*Entry{}, namesakes: map[string][]*Entry{},
+	}
+}
+
+// Revision returns the last revision that the registry has applied.
+func (r *Registry) Revision() int64 {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.revision
+}
+
+// ByNumber returns the queue of a number.
+func (r *Registry) ByNumber(number rules.Number) *Entry {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.numbers[number]
+}
+
+// ByID returns the queue of an id.
+func (r *Registry) ByID(id engine.QueueID) *Entry {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.ids[id]
+}
+
+// ByName returns the queue of a name.
+func (r *Registry) ByName(name engine.QueueName) *Entry {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	sorted := r.namespaces[name.Namespace]
+	if i, found := indexOf(sorted, name.Name); found {
+		return sorted[i]
+	}
+	return nil
+}
+
+func indexOf(sorted []*Entry, name string) (int, bool) {
+	return slices.BinarySearchFunc(sorted, name, func(e *Entry, name string) int { return strings.Compare(e.Name.Name, name) })
+}
+
+func (r *Registry) byKey(key engine.QueueKey) *Entry {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	if ref, ok := codec.DecodeRef(key.Ref); ok {
+		return r.numbers[rules.Number(ref.Queue)]
+	}
+	return cmp.Or(r.ids[key.ID], r.slugs[key.Slug])
+}
+
+// All returns the queues, in no order.
+func (r *Registry) All() []*Entry {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return slices.Collect(maps.Values(r.numbers))
+}
+
+// count returns how many queues there are, and how many of them are in a namespace.
+func (r *Registry) count(space engine.Namespace) (all, inSpace int) {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return len(r.numbers), len(r.namespaces[space])
+}
+
+// namespacesOf returns up to limit namespaces that have a queue of a name.
+func (r *Registry) namespacesOf(name string, limit int) (found []engine.Namespace) {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	all := r.namesakes[name]
+	for _, e := range all[:min(len(all), max(limit, 0))] {
+		found = append(found, e.Name.Namespace)
+	}
+	return found
+}
+
+// page returns a page of the queues that pass a test.
+func (r *Registry) page(p engine.ListQueuesParams, pass func(*Entry) bool) (page engine.ListQueuesResult) {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	sorted := r.namespaces[p.Namespace]
+	first, _ := indexOf(sorted, max(p.Prefix, p.After))
+	for _, e := range sorted[first:] {
+		switch {
+		case !strings.HasPrefix(e.Name.Name, p.Prefix):
+			return page
+		case e.Name.Name == p.After || !pass(e):
+		case len(page.Queues) >= max(p.Limit, 1):
+			page.More = true
+			return page
+		default:
+			page.Queues = append(page.Queues, e.Queue)
+		}
+	}
+	return page
+}
+
+// Refresh catches up with the other nodes, in one read that mostly finds nothing.
+func (r *Registry) Refresh(from Reader) error {
+	if r.cluster == nil {
+		return nil
+	}
+	update, err := from.Catalog(r.Revision())
+	if err == nil {
+		r.Apply(update)
+	}
+	return err
+}
+
+// current returns the entry that belongs to a state; nil if the queue is gone.
+func (r *Registry) current(from Reader, stored QueueState) (*Entry, error) {
+	e := r.ByNumber(stored.Number)
+	if e != nil && stored.State != nil && (stored.Damaged || e.Revision == stored.State.Revision) {
+		return e, nil
+	}
+	if err := r.Refresh(from); err != nil || stored.State == nil {
+		return nil, err
+	}
+	return r.ByNumber(stored.Number), nil
+}
+
+// Apply applies an update. It must go on, without a gap, from a revision that the registry
+// has had.
+func (r *Registry) Apply(u CatalogUpdate) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if u.Revision <= r.revision {
+		return // somebody has looked later
+	}
+	r.revision = u.Revision
+	replaced := u.Deleted
+	if u.Complete {
+		replaced = slices.Collect(maps.Keys(r.numbers))
+	}
+	var changed []rules.Number
+	for _, e := range u.Queues {
+		changed = append(changed, e.Number)
+	}
+	// A name may have passed from one queue to another, so all old entries leave first.
+	var removed []engine.QueueID
+	for _, number := range slices.Concat(replaced, changed) {
+		if old := r.numbers[number]; old != nil {
+			r.remove(old)
+			removed = append(removed, old.ID)
+		}
+	}
+	// In this order a large update only appends.
+	byName := func(a, b *Entry) int { return strings.Compare(a.Name.Name, b.Name.Name) }
+	for _, e := range slices.SortedFunc(slices.Values(u.Queues), byName) {
+		r.add(e)
+	}
+	deleted := slices.DeleteFunc(removed, func(id engine.QueueID) bool { return r.ids[id] != nil })
+	r.changes.noteCatalog(replaced, changed, deleted)
+	if r.cluster != nil {
+		r.cluster.CatalogChanged()
+	}
+}
+
+func (r *Registry) add(e *Entry) {
+	r.numbers[e.Number] = e
+	r.ids[e.ID] = e
+	r.slugs[e.Slug] = e
+	sorted := r.namespaces[e.Name.Namespace]
+	i, _ := indexOf(sorted, e.Name.Name)
+	r.namespaces[e.Name.Namespace] = slices.Insert(sorted, i, e)
+	r.namesakes[e.Name.Name] = append(r.namesakes[e.Name.Name], e)
+}
+
+func (r *Registry) remove(e *Entry) {
+	delete(r.numbers, e.Number)
+	delete(r.ids, e.ID)
+	delete(r.slugs, e.Slug)
+	i, _ := indexOf(r.namespaces[e.Name.Namespace], e.Name.Name)
+	removeAt(r.namespaces, e.Name.Namespace, i)
+	removeAt(r.namesakes, e.Name.Name, slices.Index(r.namesakes[e.Name.Name], e))
+}
+
+// removeAt removes entry i of a list, and the list with its last entry.
+func removeAt[K comparable](lists map[K][]*Entry, key K, i int) {
+	lists[key] = slices.Delete(lists[key], i, i+1)
+	if len(lists[key]) == 0 {
+		delete(lists, key)
+	}
+}

@@ -1,0 +1,74 @@
+package sqlite
+
+import (
+	"queues/engine/store"
+	"queues/engine/store/internal/rules"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+const sizesSQL = `SELECT q.number, q.account, s.bytes, s.committed FROM queues AS q JOIN states AS s ON s.queue = q.number`
+
+// sizes has the committed bytes of each queue and account. It implements [store.AccountSize].
+type sizes struct {
+	queues map[rules.Number]queueSize
+	// accounts leaves out those without bytes.
+	accounts map[string]int64
+}
+
+type queueSize struct {
+	account string
+	bytes   int64
+}
+
+// load reads all sizes. On its way it finds the time of the last commit.
+func (s *sizes) load(c *sqlitedb.Conn) (committed int64, err error) {
+	*s = sizes{queues: map[rules.Number]queueSize{}, accounts: map[string]int64{}}
+	var account string
+	err = c.Query(sizesSQL, func(r sqlitedb.Row) error {
+		if r.Text(1) != account { // most queues can share the string of the one before
+			account = r.Text(1)
+		}
+		number := rules.Number(r.Int(0))
+		s.queues[number] = queueSize{account: account}
+		s.set(number, r.Int(2))
+		committed = max(committed, r.Int(3))
+		return nil
+	})
+	return committed, err
+}
+
+func (s *sizes) set(queue rules.Number, bytes int64) {
+	q := s.queues[queue]
+	if q.bytes == bytes {
+		return
+	}
+	s.accounts[q.account] += bytes - q.bytes
+	if s.accounts[q.account] == 0 {
+		delete(s.accounts, q.account)
+	}
+	s.queues[queue] = queueSize{account: q.account, bytes: bytes}
+}
+
+// apply follows a commit.
+func (s *sizes) apply(c *store.Changes) {
+	for _, change := range c.Catalog {
+		e := change.Entry
+		switch change.Op {
+		case store.Created:
+			s.queues[e.Number] = queueSize{account: e.Name.Account}
+		case store.Deleted:
+			s.set(e.Number, 0)
+			delete(s.queues, e.Number)
+		}
+	}
+	for i := range c.Queues {
+		if q := &c.Queues[i]; q.After != nil && q.After.Bytes != q.Before.Bytes {
+			s.set(q.Queue, q.After.Bytes)
+		}
+	}
+}
+
+func (s *sizes) Without(queue rules.Number) int64 {
+	q := s.queues[queue]
+	return s.accounts[q.account] - q.bytes
+}

@@ -1,0 +1,113 @@
+package sqlite
+
+import (
+	"errors"
+	"fmt"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+	"queues/engine/store"
+	"queues/engine/store/internal/rules"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+const queueColumns = `number, revision, id, slug, account, region, name, kind, dedup_per_group, settings, tags, created, modified`
+
+var (
+	readQueues = newStatement("queues.read", `SELECT `+queueColumns+` FROM queues`)
+	putQueue   = newStatement("queue.put", `INSERT INTO queues (`+queueColumns+`) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+		ON CONFLICT (number) DO UPDATE SET (revision, settings, tags, modified) = (excluded.revision, excluded.settings, excluded.tags, excluded.modified)`)
+	deleteQueue        = newStatement("queue.delete", `DELETE FROM queues WHERE number = ?`)
+	deleteState        = newStatement("state.delete", `DELETE FROM states WHERE queue = ?`)
+	deleteMoveTasks    = newStatement("move_tasks.delete", `DELETE FROM move_tasks WHERE source = ?`)
+	deleteQueueMinutes = newStatement("minutes.delete", `DELETE FROM minutes WHERE queue = ?`)
+
+	readDeletedName  = newStatement("name.read", `SELECT deleted FROM deleted_names WHERE account = ? AND region = ? AND name = ?`)
+	putDeletedName   = newStatement("name.put", `REPLACE INTO deleted_names (account, region, name, deleted) VALUES (?, ?, ?, ?)`)
+	trimDeletedNames = newStatement("names.trim", `DELETE FROM deleted_names WHERE number <= (SELECT max(number) FROM deleted_names) - 100000`)
+)
+
+var errQueueRow = errors.New("a queue cannot be read")
+
+// Catalog returns all queues, whatever the revision. The store asks only at its start.
+func (r reader) Catalog(int64) (store.CatalogUpdate, error) {
+	all := store.CatalogUpdate{Complete: true}
+	var space engine.Namespace
+	err := r.query(readQueues, func(row sqlitedb.Row) error {
+		e, err := scanQueue(row)
+		// Most queues can share the strings of the one before.
+		if e.Name.Namespace != space {
+			space = e.Name.Namespace
+		}
+		e.Name.Namespace = space
+		all.Queues = append(all.Queues, e)
+		all.Revision = max(all.Revision, e.Revision)
+		return err
+	})
+	return all, err
+}
+
+// scanQueue reads queueColumns. Beside an error it returns what it could read.
+func scanQueue(row sqlitedb.Row) (*store.Entry, error) {
+	q := &engine.Queue{
+		Slug: row.Text(3), Name: scanName(row[4:]), Kind: engine.Kind(row.Int(7)), DedupPerGroup: row.Int(8) != 0,
+		Created: rules.Time(row.Int(11)).UTC(), Modified: rules.Time(row.Int(12)).UTC(),
+	}
+	e := &store.Entry{Queue: q, Number: rules.Number(row.Int(0)), Revision: row.Int(1)}
+	if copy(q.ID[:], row.Blob(2)) != len(q.ID) || e.Revision < 1 {
+		return e, fmt.Errorf("%w: number %d has no id or revision", errQueueRow, e.Number)
+	}
+	if err := codec.DecodeSettings(row.Text(9), row.Text(10), q); err != nil {
+		return e, fmt.Errorf("%w: %s: %w", errQueueRow, q.ID, err)
+	}
+	return e, nil
+}
+
+// scanName reads the columns account, region and name.
+func scanName(row sqlitedb.Row) engine.QueueName {
+	return engine.QueueName{Namespace: engine.Namespace{Account: row.Text(0), Region: row.Text(1)}, Name: row.Text(2)}
+}
+
+func (w rowWriter) putQueue(e *store.Entry) error {
+	settings, tags, err := codec.EncodeSettings(e.Queue)
+	if err != nil {
+		return err
+	}
+	return w.exec(putQueue, int64(e.Number), e.Revision, e.ID[:], e.Slug, e.Name.Account, e.Name.Region, e.Name.Name,
+		int64(e.Kind), boolColumn(e.DedupPerGroup), settings, tags, e.Created.UnixMilli(), e.Modified.UnixMilli())
+}
+
+func (w rowWriter) putDeletedName(name engine.QueueName, at rules.Time) error {
+	return w.exec(putDeletedName, name.Account, name.Region, name.Name, int64(at))
+}
+
+func (t *tx) DeletedAt(name engine.QueueName) (rules.Time, error) {
+	at, err := t.session.number(readDeletedName, 0, name.Account, name.Region, name.Name)
+	return rules.Time(at), err
+}
+
+func (t *tx) changeCatalog(c *store.CatalogChange) error {
+	switch c.Op {
+	case store.Deleted:
+		return t.deleteQueue(c)
+	case store.Created:
+		t.putState(c.Entry.Number, c.State.State)
+	}
+	return t.putQueue(c.Entry)
+}
+
+func (t *tx) deleteQueue(c *store.CatalogChange) error {
+	t.w.retire(c.State.State)
+	for _, sql := range [...]*statement{deleteQueue, deleteState, deleteSweep, deleteMoveTasks, deleteQueueMinutes} {
+		if err := t.session.exec(sql, int64(c.Entry.Number)); err != nil {
+			return err
+		}
+	}
+	if err := t.session.exec(addGarbage, int64(c.State.State.Epoch)); err != nil {
+		return err
+	}
+	if err := t.putDeletedName(c.Entry.Name, c.At); err != nil {
+		return err
+	}
+	return t.session.exec(trimDeletedNames)
+}

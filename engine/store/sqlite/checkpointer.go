@@ -1,0 +1,265 @@
+package sqlite
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"queues/engine/store/sqlite/internal/datafile"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// checkpointer checkpoints the WAL in the background while the writer appends to it.
+// Newer pages are left to the next round or to the writer. This keeps the
+// writer's own checkpoints short, since they block every caller.
+//
+// SQLite allows a checkpoint concurrently with a writer. It copies only
+// complete transactions, which are already on disk if commits are synced. A
+// failed sync in the writer therefore cannot affect them.
+type checkpointer struct {
+	conn *sqlitedb.Conn
+	// sync makes what was copied durable; nil when nothing is synced.
+	sync  func() error
+	fault func(string) error
+	// begin asks for a round, results has its outcome.
+	begin   chan struct{}
+	results chan error
+	// stopped is closed when the goroutine has ended.
+	stopped chan struct{}
+
+	// running is true from the request of a round until its result is collected.
+	// from counts the pages checkpointed before it. The writer owns both.
+	running bool
+	from    int64
+}
+
+// openCheckpointer opens the checkpointer's connection to the data file. It starts nothing.
+func openCheckpointer(file *datafile.File, o *Options) (*checkpointer, error) {
+	c, err := sqlitedb.Open(file.Path(), "query_only = ON", "wal_autocheckpoint = 0", "checkpoint_fullfsync = ON", o.cacheSize(8),
+		fmt.Sprintf("synchronous = %d", o.Sync.pragma()))
+	if err != nil {
+		return nil, err
+	}
+	// The WAL is opened with the first read.
+	if _, err := c.Int("SELECT count(*) FROM meta"); err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
+	cp := &checkpointer{
+		conn: c, fault: o.Fault,
+		begin: make(chan struct{}, 1), results: make(chan error, 1), stopped: make(chan struct{}),
+	}
+	if o.Sync != Off {
+		cp.sync = file.Sync
+	}
+	return cp, nil
+}
+
+// loop runs the requested rounds and calls ended after each.
+func (c *checkpointer) loop(ended func()) {
+	defer close(c.stopped)
+	for range c.begin {
+		c.results <- c.round()
+		ended()
+	}
+}
+
+// round runs one checkpoint and syncs the data file. SQLite itself syncs only
+// if nothing was appended meanwhile, which would leave the wait to the writer.
+func (c *checkpointer) round() error {
+	if c.fault != nil {
+		if err := c.fault("copying"); err != nil {
+			return err
+		}
+	}
+	if err := c.conn.Query("PRAGMA wal_checkpoint(PASSIVE)", nil); err != nil {
+		return err
+	}
+	if c.sync == nil {
+		return nil
+	}
+	return c.sync()
+}
+
+// stop waits for the current round and closes the connection.
+func (c *checkpointer) stop() error {
+	close(c.begin)
+	<-c.stopped
+	return c.conn.Close()
+}
+
+// ended reports whether a round has an outcome to collect.
+func (c *checkpointer) ended() bool { return len(c.results) > 0 }
+
+const (
+	// walWait is how long a WAL reset waits for readers. It blocks all writes.
+	walWait = time.Second
+	// lockWait is how long a transaction waits for a lock held by another program.
+	// A backup tool's checkpoint holds it while waiting for readers, usually up to
+	// 5 seconds. Callers should wait rather than fail, but the wait must fit within
+	// the shutdown timeout.
+	lockWait = 8 * time.Second
+	// lastLockWait is the same while the process stops.
+	lastLockWait = 200 * time.Millisecond
+)
+
+const (
+	// walPages is the number of pending WAL pages that starts a round.
+	walPages = 1000
+	// walRestart is the WAL length, in pages, at which the writer resets it if less
+	// than a round is pending.
+	walRestart = 3 * walPages
+	// walLittle is the number of pending pages below which the writer checkpoints
+	// at once. A lone sender writes about that many during a round, and is faster
+	// with a short WAL: p50 was 494 µs with three rounds, 457 µs with one, and 481
+	// µs without the checkpointer.
+	walLittle = 100
+	// walMost limits the pending pages during a round. At the limit the writer is
+	// outrunning the disk and waits for the round.
+	walMost = 3 * walPages
+	// walLong is the WAL length at which the writer waits for the current round and
+	// checkpoints the rest.
+	walLong = walRestart + walMost
+)
+
+// checkpointIfDue starts a round if the WAL is long enough, or checkpoints the rest
+// itself. The next commit then resets the WAL, unless a reader blocks it. ended
+// is true if a round has just finished.
+func (w *writer) checkpointIfDue(ended bool) {
+	pages, copied, err := w.store.file.WALPages()
+	if err == nil && w.checkpointer.running && (pages-copied >= walMost || pages >= walLong) {
+		w.awaitRound()
+		if w.fatal != nil || w.postponed() {
+			return
+		}
+		ended = true
+		pages, copied, err = w.store.file.WALPages()
+	}
+	rest := pages - copied
+	switch {
+	case w.checkpointer.running:
+	case err != nil:
+	case pages >= walPages && !w.reserve.held:
+		// Disk space is short: reset the WAL now.
+		var busy bool
+		if busy, err = w.restartWAL(); busy {
+			w.postponeCheckpoint()
+		}
+	case pages >= walPages && rest < walLittle, pages >= walRestart && rest < walPages, pages >= walLong:
+		err = w.checkpointRest(copied)
+	case rest < walPages:
+	case ended && copied <= w.checkpointer.from:
+		// A reader blocks the checkpoint, or another program is running one.
+		w.postponeCheckpoint()
+	default:
+		err = w.beginRound(copied)
+	}
+	if err != nil {
+		w.checkpointFailed(err)
+	}
+}
+
+// checkpointRest checkpoints the rest of the WAL, blocking all callers. before counts
+// the pages already checkpointed.
+func (w *writer) checkpointRest(before int64) error {
+	if _, err := w.checkpoint("PASSIVE"); err != nil {
+		return err
+	}
+	pages, copied, err := w.store.file.WALPages()
+	if err == nil && copied <= before && copied < pages {
+		w.postponeCheckpoint() // a reader is in the way
+	}
+	return err
+}
+
+// postponeCheckpoint postpones checkpoints for walLook transactions or walPages pages.
+func (w *writer) postponeCheckpoint() {
+	w.postponedTo = w.transactions + walLook
+	w.postponedPages = 0
+}
+
+// postponed reports whether checkpoints are postponed.
+func (w *writer) postponed() bool {
+	return w.transactions < w.postponedTo && w.postponedPages < walPages
+}
+
+// beginRound asks the checkpointer for a round. copied counts the pages already
+// checkpointed.
+func (w *writer) beginRound(copied int64) error {
+	if err := w.fault("copy"); err != nil {
+		return err
+	}
+	w.checkpointer.running = true
+	w.checkpointer.from = copied
+	w.checkpointer.begin <- struct{}{}
+	return nil
+}
+
+// collectRound takes the outcome of a round that has ended. It reports whether
+// there was one.
+func (w *writer) collectRound() bool {
+	if !w.checkpointer.ended() {
+		return false
+	}
+	w.awaitRound()
+	return true
+}
+
+// awaitRound waits for the current round, if there is one.
+func (w *writer) awaitRound() {
+	if !w.checkpointer.running {
+		return
+	}
+	err := <-w.checkpointer.results
+	w.checkpointer.running = false
+	if err != nil {
+		w.checkpointFailed(err)
+	}
+}
+
+// checkpointFailed postpones the next checkpoint and notes a full disk. A failed sync
+// is fatal, as in a commit.
+func (w *writer) checkpointFailed(err error) {
+	if sqlitedb.SeverityOf(err) == sqlitedb.Fatal {
+		w.fail(err)
+		return
+	}
+	w.lackRoom(err)
+	w.postponeCheckpoint()
+	w.log.Warn("a WAL checkpoint failed", slog.Any("error", err))
+}
+
+// waitForLock sets how long transactions wait for the lock.
+func (w *writer) waitForLock() error {
+	wait := lockWait
+	if w.hurries = w.store.hurried.Load(); w.hurries {
+		wait = lastLockWait
+	}
+	return w.conn.Exec(fmt.Sprintf("PRAGMA busy_timeout = %d", wait.Milliseconds()))
+}
+
+// checkpoint copies the WAL into the data file. It reports whether a reader was
+// in the way. A failed sync is fatal, as in a commit.
+func (w *writer) checkpoint(mode string) (busy bool, err error) {
+	err = w.fault("checkpoint")
+	if err == nil {
+		err = w.conn.Query("PRAGMA wal_checkpoint("+mode+")", func(r sqlitedb.Row) error {
+			busy = r.Int(0) != 0
+			return nil
+		})
+	}
+	if err != nil && sqlitedb.SeverityOf(err) == sqlitedb.Fatal {
+		w.fail(err)
+	}
+	return busy, err
+}
+
+// restartWAL waits for the readers, whose reads are short, and resets the WAL.
+// The next commit truncates it to walKept. busy is true if the wait timed out.
+func (w *writer) restartWAL() (busy bool, err error) {
+	if err := w.conn.Exec(fmt.Sprintf("PRAGMA busy_timeout = %d", walWait.Milliseconds())); err != nil {
+		return false, err
+	}
+	busy, err = w.checkpoint("RESTART")
+	return busy, errors.Join(err, w.waitForLock())
+}

@@ -1,0 +1,209 @@
+package sqlite
+
+import (
+	"queues/engine"
+	"queues/engine/internal/codec"
+	"queues/engine/store/internal/rules"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+var (
+	firstUpload  = newStatement("collect.first_upload", `SELECT until, body FROM uploads INDEXED BY uploads_end ORDER BY until LIMIT 1`)
+	deleteChunks = newStatement("collect.chunks", `DELETE FROM chunks WHERE rowid IN (SELECT rowid FROM chunks WHERE body = ? LIMIT ?) RETURNING 1`)
+
+	firstGarbage          = newStatement("collect.first_epoch", `SELECT min(epoch) FROM garbage`)
+	deleteGarbageMessages = newStatement("collect.messages", `DELETE FROM messages WHERE rowid IN (
+		SELECT rowid FROM messages INDEXED BY messages_all WHERE epoch = ? ORDER BY id LIMIT ?) RETURNING id, substr(meta, 1, 49)`)
+	deleteGarbageGroups = newStatement("collect.groups", `DELETE FROM groups WHERE epoch = ?1 AND grp IN (
+		SELECT grp FROM groups WHERE epoch = ?1 LIMIT ?2) RETURNING 1`)
+	deleteGarbage = newStatement("collect.epoch", `DELETE FROM garbage WHERE epoch = ?`)
+
+	firstGeneration = newStatement("collect.first_generation", `SELECT min(generation) FROM memos`)
+	deleteMemos     = newStatement("collect.memos", `DELETE FROM memos WHERE (generation, epoch, key) IN (
+		SELECT generation, epoch, key FROM memos WHERE generation = ? LIMIT ?) RETURNING 1`)
+
+	firstMinute   = newStatement("collect.first_minute", `SELECT min(minute) FROM minutes`)
+	lastMinute    = newStatement("collect.last_minute", `SELECT max(minute) FROM minutes`)
+	deleteMinutes = newStatement("collect.minutes", `DELETE FROM minutes WHERE (queue, minute) IN (
+		SELECT queue, minute FROM minutes INDEXED BY minutes_age WHERE minute < ? LIMIT ?) RETURNING 1`)
+
+	freePages = newStatement("collect.free_pages", `PRAGMA freelist_count`)
+	vacuum    = newStatement("collect.vacuum", `PRAGMA incremental_vacuum(256)`)
+)
+
+const (
+	// idleRows bounds the rows of one step. busyRows applies while other calls wait for it.
+	idleRows = 250
+	busyRows = 100
+	// chunkRows is what removing a chunk costs, in rows.
+	chunkRows = 25
+	// keptPages is how many free pages the data file keeps: to return pages to the file
+	// system and take them again costs more.
+	keptPages = 4096
+)
+
+// collector is one step of [tx.Collect].
+type collector struct {
+	*session
+	now rules.Time
+	// left is how many rows the step may still remove.
+	left int64
+	// next is when there will be more to remove.
+	next rules.Time
+}
+
+func (t *tx) Collect(now rules.Time, idle bool) (engine.SweepResult, error) {
+	c := collector{session: t.session, now: now, left: busyRows, next: rules.Never}
+	if idle {
+		c.left = idleRows
+	}
+	writes := c.writes
+	for _, step := range [...]func() error{c.chunks, c.epochs, c.memos, c.minutes} {
+		if err := step(); err != nil {
+			return engine.SweepResult{}, err
+		}
+		if c.left <= 0 {
+			break
+		}
+	}
+	if c.writes > writes {
+		return engine.SweepResult{More: true}, nil // the last step returns the space to the file system
+	}
+	more := false
+	var err error
+	if idle {
+		more, err = t.shrink()
+	}
+	return engine.SweepResult{More: more, Next: c.next.UTC()}, err
+}
+
+// remove runs a statement that deletes up to limit rows, and returns how many there were.
+func (c *collector) remove(sql *statement, key any, limit int64) (removed int64, err error) {
+	err = c.query(sql, func(sqlitedb.Row) error {
+		removed++
+		return nil
+	}, key, limit)
+	return removed, err
+}
+
+// chunks removes those of ended uploads, with up to half of the step.
+func (c *collector) chunks() error {
+	for most := c.left / 2 / chunkRows; most > 0; {
+		var body []byte
+		until := rules.Time(rules.Never)
+		err := c.query(firstUpload, func(row sqlitedb.Row) error {
+			until = rules.Time(row.Int(0))
+			body = row.Blob(1)
+			return nil
+		})
+		if err != nil || until > c.now {
+			c.next = min(c.next, until)
+			return err
+		}
+		removed, err := c.remove(deleteChunks, body, most)
+		c.left -= removed * chunkRows
+		if err != nil {
+			return err
+		}
+		if removed == most {
+			return c.exec(endUpload, body, int64(c.now)) // one that timed out must not look whole
+		}
+		most -= max(removed, 1)
+		if err := c.exec(deleteUpload, body); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// epochs removes rows of purged and deleted queues. Their memos leave with their generation.
+func (c *collector) epochs() error {
+	for c.left > 0 {
+		epoch, err := c.number(firstGarbage, 0)
+		if err != nil || epoch == 0 {
+			return err
+		}
+		if err := c.messages(epoch); err != nil || c.left == 0 {
+			return err
+		}
+		removed, err := c.remove(deleteGarbageGroups, epoch, c.left)
+		c.left -= removed
+		if err != nil || c.left == 0 {
+			return err
+		}
+		c.left--
+		if err := c.exec(deleteGarbage, epoch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// messages removes the first ones of an epoch, and leaves their large bodies to later steps.
+func (c *collector) messages(epoch int64) error {
+	var last int64
+	var bodies []engine.BodyID
+	err := c.query(deleteGarbageMessages, func(row sqlitedb.Row) error {
+		c.left--
+		last = max(last, row.Int(0))
+		if _, large := codec.DecodeHead(row.Blob(1)); large != nil {
+			bodies = append(bodies, large.ID)
+		}
+		return nil
+	}, epoch, c.left)
+	if err != nil {
+		return err
+	}
+	for _, body := range bodies {
+		if err := (rowWriter{c.session}).changeOwner(body, rules.BodyChange{Orphaned: true}, c.now); err != nil {
+			return err
+		}
+	}
+	return c.exec(deleteDeliveries, epoch, int64(0), last)
+}
+
+// memos removes those of generations that no look-up reads any more.
+func (c *collector) memos() error {
+	generation, err := c.number(firstGeneration, -1)
+	if err != nil || generation < 0 {
+		return err
+	}
+	if end := rules.Time((generation + 2) * rules.MemoSpan.Milliseconds()); end > c.now {
+		c.next = min(c.next, end)
+		return nil
+	}
+	removed, err := c.remove(deleteMemos, generation, c.left)
+	c.left -= removed
+	return err
+}
+
+// minutes removes those of more than an hour ago. An idle store wakes only for the last one.
+func (c *collector) minutes() error {
+	first, err := c.number(firstMinute, -1)
+	if err != nil || first < 0 {
+		return err
+	}
+	if kept := c.now.Minute() - engine.KeptMinutes; first < kept {
+		_, err := c.remove(deleteMinutes, kept, c.left)
+		return err
+	}
+	last, err := c.number(lastMinute, first)
+	c.next = min(c.next, rules.Time((last+engine.KeptMinutes+1)*codec.MinuteMS))
+	return err
+}
+
+// shrink returns some free pages to the file system when there are many, and reports whether it did.
+func (t *tx) shrink() (bool, error) {
+	free, err := t.session.number(freePages, 0)
+	if err != nil {
+		return false, err
+	}
+	w := t.w
+	if free <= keptPages {
+		w.mustTruncate = w.shrunk
+		w.shrunk = false
+		return false, nil
+	}
+	w.shrunk = true
+	return true, t.session.exec(vacuum)
+}

@@ -1,0 +1,196 @@
+package sqlite
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/transfer"
+)
+
+// TestCollectInCompany removes a purged queue's rows alone and beside another call, which waits
+// for the end of the step: it must be a small one.
+func TestCollectInCompany(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	other := f.create("other")
+	q := f.createFIFO("q.fifo")
+	f.spread(q, 600, func(i int) string { return fmt.Sprint(i) })
+	f.receive(q, 600)
+	if err := f.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: q.ID}); err != nil {
+		t.Fatal(err)
+	}
+	f.together(func() { f.counts(other) }, f.sweepOnce)
+	f.wantRows("messages", 600-busyRows)
+	f.sweepOnce()
+	f.wantRows("messages", 600-busyRows-idleRows)
+	f.checkRows()
+	f.sweep()
+	for _, table := range []string{"messages", "deliveries", "groups", "garbage"} {
+		f.wantRows(table, 0)
+	}
+}
+
+func (f *fixture) wantRows(table string, want int64) {
+	f.t.Helper()
+	if got := f.rows(table); got != want {
+		f.t.Errorf("%s has %d rows, want %d", table, got, want)
+	}
+}
+
+func (f *fixture) sweepOnce() {
+	if _, err := f.Sweep(context.Background()); err != nil {
+		f.t.Errorf("Sweep: %v", err)
+	}
+}
+
+// TestMemosLeave removes old generations in bounded steps, and asks for a sweep when the next
+// one is over.
+func TestMemosLeave(t *testing.T) {
+	t.Parallel()
+	const each = idleRows + 50
+	f := open(t)
+	q := f.createFIFO("q")
+	begin := f.clock.Now().Truncate(engine.DedupWindow)
+	for range 3 {
+		f.spread(q, each, func(int) string { return "g" })
+		f.clock.advance(engine.DedupWindow)
+	}
+	f.receiveAttempt(f.createFIFO("empty"), "finds nothing", 1)
+	f.reopen()
+	f.sweepOnce()
+	f.wantRows("memos", 3*each-idleRows)
+	next := f.sweep().Next
+	f.wantRows("memos", each)
+	if want := begin.Add(4 * engine.DedupWindow); !next.Equal(want) {
+		t.Errorf("the next sweep is due at %v, want %v", next, want)
+	}
+	f.clock.set(next)
+	f.sweep()
+	f.wantRows("memos", 0)
+}
+
+func TestMinutesLeave(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	q := f.create("q")
+	for range engine.KeptMinutes + 5 {
+		f.clock.advance(time.Minute)
+		f.send(q, 1)
+	}
+	f.reopen()
+	next := f.sweep().Next
+	f.wantRows("minutes", engine.KeptMinutes)
+	if want := f.clock.Now().Truncate(time.Minute).Add(time.Hour); !next.Equal(want) {
+		t.Errorf("the next sweep is at %v, want %v", next, want)
+	}
+	f.clock.set(next)
+	f.sweep()
+	f.wantRows("minutes", 0)
+}
+
+func TestChunksLeaveSoonAndInSteps(t *testing.T) {
+	t.Parallel()
+	var due time.Time
+	f := open(t, func(o *Options) {
+		o.Report = func(reports []engine.Report) {
+			if r := reports[len(reports)-1]; r.Queue == (engine.QueueID{}) {
+				due = r.Due
+			}
+		}
+	})
+	q := f.create("q")
+	f.sendAll(q, engine.Message{Large: f.upload(q, 23)})
+	if want := f.clock.Now().Add(engine.UploadTimeout); !due.Equal(want) {
+		t.Errorf("an upload asks for a sweep at %v, want %v", due, want)
+	}
+	f.ack(q, f.receive(q, 1)...)
+	if !due.Equal(f.clock.Now()) {
+		t.Errorf("a deletion asks for a sweep at %v, want now", due)
+	}
+	for _, want := range []int64{18, 13, 8, 3, 0} {
+		r, err := f.Sweep(t.Context())
+		if got := f.rows("chunks"); got != want || !r.More || err != nil {
+			t.Fatalf("a step left %d chunks, with %+v, %v; want %d and more to do", got, r, err, want)
+		}
+		f.checkRows()
+	}
+	f.sweep()
+	if f.rows("uploads") != 0 {
+		t.Error("the body is still there")
+	}
+
+	f.upload(q, 7)
+	f.clock.advance(engine.UploadTimeout)
+	f.sweepOnce()
+	if left := f.rows("chunks"); left == 0 || left == 7 {
+		t.Fatalf("a step left %d of 7 chunks", left)
+	}
+	f.checkRows() // what is left of an upload that timed out
+}
+
+func TestMovesCopyNoChunks(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	letters := f.create("letters")
+	q := f.create("q", redriveTo("letters", 1))
+	body := f.upload(q, 3)
+	f.sendAll(q, engine.Message{Large: body})
+	before := f.number("SELECT sum(rowid) FROM chunks")
+	f.touch(q, 1)
+	f.touch(q, 1)
+	f.startMove(letters, "q", 0)
+	f.move()
+	f.sweep()
+	f.wantChunks(body)
+	if f.stats(q).Totals.Sent != 2 || f.number("SELECT sum(rowid) FROM chunks") != before {
+		t.Error("the message has not come back with the same chunks")
+	}
+}
+
+// A restart, a backup and an export keep bodies, and no uploads.
+func TestCopiesKeepBodies(t *testing.T) {
+	t.Parallel()
+	const binary = "\x00\xff\xc3\x00"
+	f := open(t)
+	q := f.create("q")
+	purged := f.create("purged")
+	body := f.upload(q, 2)
+	f.sendAll(q, engine.Message{Body: binary, Key: 7, Large: body})
+	f.without(q, 1, 7)
+	f.sendAll(purged, engine.Message{Large: f.upload(purged, 1)})
+	if err := f.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: purged.ID}); err != nil {
+		t.Fatal(err)
+	}
+	f.upload(q, 1)
+	backup := restored(t, f.backup(), f.clock)
+
+	f.finish()
+	var exported []string
+	err := Export(t.Context(), f.o.Dir, func(from transfer.Source) error {
+		return from.Rows(func(row transfer.Row) error {
+			switch r := row.(type) {
+			case transfer.Message:
+				exported = append(exported, r.Body)
+			case transfer.Chunk:
+				exported = append(exported, fmt.Sprint(r.Index, " ", string(r.Data)))
+			}
+			return nil
+		})
+	})
+	want := []string{binary, "0 chunk 0", "1 chunk 1"}
+	if err != nil || !slices.Equal(exported, want) {
+		t.Errorf("the export has %q, %v; want %q", exported, err, want)
+	}
+	f.open()
+
+	for _, f := range []*fixture{f, backup} {
+		f.sweep()
+		f.wantRows("chunks", 2)
+		f.expect(q, 1, time.Minute, binary)
+		f.wantChunks(body)
+	}
+}

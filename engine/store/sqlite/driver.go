@@ -1,0 +1,93 @@
+package sqlite
+
+import (
+	"context"
+	"errors"
+
+	"queues/engine/store"
+	"queues/engine/store/internal/rules"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// limits keep transactions short, since every queue waits for the same writer. At 100 a move
+// task is 50% faster than at 25, but other calls wait three times as long.
+var limits = rules.Limits{Step: 250, MoveStep: 25}
+
+// driver is the side of a [Store] that package store sees.
+type driver struct{ s *Store }
+
+var _ store.Driver = driver{}
+
+func (d driver) Update(_ context.Context, o store.TxOptions, fn func(store.Tx) error) error {
+	return d.s.writer.update(o.CallerWaits, func(t *tx) error { return fn(t) })
+}
+
+func (d driver) View(ctx context.Context, p store.Purpose, fn func(store.Reader) error) error {
+	err := d.s.readers.with(ctx, p, fn)
+	if err == nil || isRefusal(err) {
+		return err
+	}
+	d.s.noteFailure(err)
+	if severityOf(err) == sqlitedb.Culpable {
+		return internal(err)
+	}
+	return unavailable(err)
+}
+
+func (d driver) Now() store.Moment {
+	w := d.s.writer
+	now := w.now()
+	mayExpire := int64(now) >= w.graceUntil && d.s.o.Clock.Trusted()
+	return store.Moment{Now: now, MayExpire: mayExpire, Renewed: rules.Time(d.s.file.Renewed)}
+}
+
+func (d driver) WithAccountSize(_ context.Context, _ store.AccountParams, fn func(store.AccountSize) error) error {
+	return fn(&d.s.writer.sizes)
+}
+
+func (d driver) Secret() [32]byte { return d.s.file.Secret }
+
+// Health performs a write and returns its error. It also fails if the data is known to be
+// damaged or a file is missing.
+func (d driver) Health(ctx context.Context) error {
+	s := d.s
+	if err := s.damaged.Load(); err != nil {
+		return *err
+	}
+	if err := s.checkFiles(); err != nil {
+		return err
+	}
+	// The worker takes the call, so it shares a sync and ends with its context.
+	var noRoom error // the check's small write may fit where a message would not
+	err := s.Transact(ctx, nil, func(t *store.Transaction) error {
+		own := t.Driver().(*tx)
+		_, noRoom = own.Room()
+		own.mustWrite = own.mustWrite || noRoom == nil
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return noRoom
+}
+
+func (d driver) NoteDamage(err error) { d.s.noteDamage(err) }
+
+func (d driver) Failed() error {
+	if err := d.s.failed.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+func (d driver) Close() error {
+	s := d.s
+	w := s.writer
+	w.stopMaintainer()
+	err := errors.Join(w.checkpointer.stop(), s.readers.close())
+	w.collectRound()
+	if w.fatal != nil {
+		return errors.Join(err, s.file.Abandon())
+	}
+	return errors.Join(err, s.file.Close())
+}

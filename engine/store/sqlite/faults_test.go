@@ -1,0 +1,180 @@
+package sqlite
+
+import (
+	"context"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mattn/go-sqlite3"
+
+	"queues/engine/store"
+)
+
+// faults decides at which point a store fails. It remembers all points asked.
+type faults struct {
+	mu     sync.Mutex
+	at     string
+	err    error
+	points []string
+	// countdown is how many points of transactions are left until one fails; zero for none.
+	// hit is that point.
+	countdown int
+	hit       string
+	// stop, when set, is called at every point.
+	stop func(point string)
+}
+
+func (f *faults) ask(point string) error {
+	f.mu.Lock()
+	stop := f.stop
+	f.points = append(f.points, point)
+	var err error
+	if point == f.at {
+		err = f.err
+	}
+	inTransaction := point == "begin" || point == "commit" || strings.HasPrefix(point, "statement:")
+	if inTransaction && f.countdown > 0 {
+		f.countdown--
+		if f.countdown == 0 {
+			f.hit = point
+			err = f.err
+		}
+	}
+	f.mu.Unlock()
+	if stop != nil {
+		stop(point)
+	}
+	return err
+}
+
+// arm lets the store fail at a point; an empty one disarms.
+func (f *faults) arm(point string, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.at = point
+	f.err = err
+	f.points = nil
+}
+
+// armNth lets the nth point of the next transactions fail, once.
+func (f *faults) armNth(n int, err error) {
+	f.arm("", err)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.countdown = n
+	f.hit = ""
+}
+
+// disarmNth returns the point that has failed; empty for none.
+func (f *faults) disarmNth() string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.countdown = 0
+	return f.hit
+}
+
+// asked returns the points since the last arm, each once, in the order in which
+// they were first asked.
+func (f *faults) asked() (points []string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, point := range f.points {
+		if !slices.Contains(points, point) {
+			points = append(points, point)
+		}
+	}
+	return points
+}
+
+// since returns the points from the first of this name since the last arm on, in
+// their order.
+func (f *faults) since(point string) []string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	at := slices.Index(f.points, point)
+	if at < 0 {
+		return nil
+	}
+	return slices.Clone(f.points[at:])
+}
+
+func withFaults(f *faults) func(*Options) { return func(o *Options) { o.Fault = f.ask } }
+
+var errDisk = sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrWrite}
+
+// held is a pause of the writer. It closes reached and waits until resume is
+// closed.
+type held struct{ reached, resume chan struct{} }
+
+// hold stops the writer at a point, once.
+func (f *faults) hold(at string) held {
+	h := held{make(chan struct{}), make(chan struct{})}
+	var once sync.Once
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.stop = func(point string) {
+		if point == at {
+			once.Do(func() {
+				close(h.reached)
+				<-h.resume
+			})
+		}
+	}
+	return h
+}
+
+// statements returns the names of the statements that the writer runs for a call.
+func (f *faults) statements(call func()) (names []string) {
+	f.arm("", nil)
+	call()
+	for _, point := range f.since("begin") {
+		if name, ok := strings.CutPrefix(point, "statement:"); ok {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// waitFor returns when n calls wait for the writer.
+func (f *fixture) waitFor(n int) {
+	f.t.Helper()
+	for deadline := time.Now().Add(patience); ; {
+		waiting, _ := f.Waiting()
+		if waiting >= n {
+			return
+		}
+		if time.Now().After(deadline) {
+			f.t.Fatalf("%d calls wait, want %d", waiting, n)
+		}
+		runtime.Gosched()
+	}
+}
+
+// together runs calls in one transaction, by queuing them while the writer is
+// busy.
+func (f *fixture) together(calls ...func()) {
+	f.t.Helper()
+	var wg sync.WaitGroup
+	reached := make(chan struct{})
+	resume := make(chan struct{})
+	wg.Go(func() {
+		err := f.Transact(context.Background(), nil, func(*store.Transaction) error {
+			close(reached)
+			<-resume
+			return nil
+		})
+		if err != nil {
+			f.t.Error(err)
+		}
+	})
+	<-reached
+	for _, call := range calls {
+		wg.Go(call)
+	}
+	f.waitFor(len(calls))
+	close(resume)
+	wg.Wait()
+}

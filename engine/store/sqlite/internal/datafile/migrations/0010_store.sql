@@ -1,0 +1,166 @@
+-- Times are Unix milliseconds. Package rules describes the values.
+
+CREATE TABLE meta (
+  key   TEXT PRIMARY KEY,
+  value BLOB NOT NULL
+) STRICT, WITHOUT ROWID;
+
+-- One row. Queue numbers, epochs, revisions and the versions of records all come from
+-- last_number. The store's last commit is the latest of committed here and in states.
+CREATE TABLE counters (
+  last_number INTEGER NOT NULL,
+  committed   INTEGER NOT NULL,
+  writes      INTEGER NOT NULL -- makes every update a real write
+) STRICT;
+INSERT INTO counters VALUES (0, 0, 0);
+
+CREATE TABLE queues (
+  number          INTEGER PRIMARY KEY,
+  revision        INTEGER NOT NULL,
+  id              BLOB NOT NULL UNIQUE,
+  slug            TEXT NOT NULL UNIQUE,
+  account         TEXT NOT NULL,
+  region          TEXT NOT NULL,
+  name            TEXT NOT NULL,
+  kind            INTEGER NOT NULL, -- 0 standard, 1 FIFO
+  dedup_per_group INTEGER NOT NULL,
+  settings        TEXT NOT NULL,    -- JSON
+  tags            TEXT NOT NULL,    -- JSON
+  created         INTEGER NOT NULL,
+  modified        INTEGER NOT NULL,
+  UNIQUE (account, region, name)
+) STRICT;
+
+-- Each commit rewrites the state of the queues that it changes. The other columns repeat a
+-- part of data, for the start and for deleting a queue whose data is damaged.
+CREATE TABLE states (
+  queue     INTEGER PRIMARY KEY,
+  epoch     INTEGER,
+  committed INTEGER,
+  bytes     INTEGER,
+  data      BLOB -- rules.State
+) STRICT;
+
+-- A message is written once and deleted once. The row id is one sequence over all queues,
+-- so that every send appends to the table.
+CREATE TABLE messages (
+  epoch   INTEGER NOT NULL,
+  id      INTEGER NOT NULL,
+  arrived INTEGER NOT NULL,
+  sent    INTEGER,       -- of a dead letter that is older than its arrival
+  grp     BLOB,          -- on a FIFO queue: the key of its group
+  origin  BLOB,          -- of a dead letter: rules.Origin
+  meta    BLOB NOT NULL,
+  body    TEXT NOT NULL  -- any bytes: measure it with octet_length, and cast it before substr
+) STRICT;
+CREATE UNIQUE INDEX messages_all ON messages (epoch, id);
+CREATE INDEX messages_group ON messages (epoch, grp, id) WHERE grp IS NOT NULL;
+CREATE INDEX messages_aged ON messages (epoch, sent, id) WHERE sent IS NOT NULL;
+
+-- What has happened to a message since. A message without a row is visible.
+CREATE TABLE deliveries (
+  epoch             INTEGER,
+  id                INTEGER,
+  place             INTEGER NOT NULL, -- 1 delayed, 2 in flight, 3 ready, 4 late; 8 more if parked
+  due               INTEGER,          -- while it is delayed or in flight
+  stamp             INTEGER NOT NULL,
+  receives          INTEGER NOT NULL,
+  first_received    INTEGER NOT NULL,
+  last_received     INTEGER NOT NULL,
+  previous_received INTEGER NOT NULL,
+  touched           INTEGER NOT NULL,
+  grp               BLOB,             -- on a standard queue: the key of its group
+  list              BLOB,             -- while it is visible: rules.Message.ListKey
+  PRIMARY KEY (epoch, id)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX deliveries_due ON deliveries (epoch, due) WHERE due IS NOT NULL;
+CREATE INDEX deliveries_list ON deliveries (epoch, list) WHERE list IS NOT NULL;
+
+-- The message groups that are not empty.
+CREATE TABLE groups (
+  epoch    INTEGER,
+  grp      BLOB,
+  floor    INTEGER NOT NULL, -- no member has a lower id
+  members  INTEGER NOT NULL,
+  hidden   INTEGER NOT NULL,
+  position INTEGER,          -- its place in line, while a receive can take from it
+  PRIMARY KEY (epoch, grp)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX groups_line ON groups (epoch, position) WHERE position IS NOT NULL;
+
+-- The deduplication ids and receive attempts of FIFO queues.
+CREATE TABLE memos (
+  generation INTEGER,
+  epoch      INTEGER,
+  key        BLOB,
+  at         INTEGER NOT NULL,
+  until      INTEGER NOT NULL,
+  value      BLOB NOT NULL,
+  PRIMARY KEY (generation, epoch, key)
+) STRICT, WITHOUT ROWID;
+
+-- When a queue needs a sweep at the latest.
+CREATE TABLE sweeps (
+  queue INTEGER PRIMARY KEY,
+  at    INTEGER NOT NULL
+) STRICT;
+CREATE INDEX sweeps_due ON sweeps (at);
+
+-- The closed minutes of the last hour.
+CREATE TABLE minutes (
+  queue  INTEGER,
+  minute INTEGER,       -- since 1970
+  data   BLOB NOT NULL, -- codec.Minute
+  PRIMARY KEY (queue, minute)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX minutes_age ON minutes (minute);
+
+CREATE TABLE move_tasks (
+  source  INTEGER PRIMARY KEY,
+  due     INTEGER,          -- of the active task's next step; NULL without one
+  stepped INTEGER NOT NULL, -- the time of the last change
+  tasks   BLOB NOT NULL     -- rules.MoveTasks
+) STRICT;
+CREATE INDEX move_tasks_due ON move_tasks (due) WHERE due IS NOT NULL;
+
+-- Epochs whose rows wait to be removed.
+CREATE TABLE garbage (
+  epoch INTEGER PRIMARY KEY
+) STRICT;
+
+-- A large body belongs either to the one message whose meta names it, or to a row here.
+CREATE TABLE uploads (
+  body   BLOB PRIMARY KEY,
+  queue  INTEGER NOT NULL, -- whose send may take it; 0 once it has ended
+  chunks INTEGER NOT NULL,
+  bytes  INTEGER NOT NULL,
+  until  INTEGER NOT NULL  -- from then on its chunks are garbage
+) STRICT, WITHOUT ROWID;
+CREATE INDEX uploads_end ON uploads (until);
+
+CREATE TABLE chunks (
+  body   BLOB NOT NULL,
+  number INTEGER NOT NULL, -- from 0
+  data   BLOB NOT NULL,
+  PRIMARY KEY (body, number)
+) STRICT;
+
+-- Small things of every feature that is built above queues.
+CREATE TABLE records (
+  kind    TEXT NOT NULL,
+  key     TEXT NOT NULL,
+  version INTEGER NOT NULL,
+  value   BLOB NOT NULL,
+  PRIMARY KEY (kind, key)
+) STRICT;
+
+-- The names of deleted queues, for their cooldown. The number grows with each deletion and
+-- bounds the table.
+CREATE TABLE deleted_names (
+  number  INTEGER PRIMARY KEY,
+  account TEXT NOT NULL,
+  region  TEXT NOT NULL,
+  name    TEXT NOT NULL,
+  deleted INTEGER NOT NULL,
+  UNIQUE (account, region, name)
+) STRICT;

@@ -1,0 +1,178 @@
+package sqlite
+
+import (
+	"strconv"
+
+	"queues/engine/internal/codec"
+	"queues/engine/store/internal/rules"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+const (
+	// SQLite reads the sizes from the head of a row, and touches no page of a body.
+	messageSize = `octet_length(m.meta) + octet_length(m.body)`
+	// beforeContent and afterContent are the columns of scanMessage around meta and body.
+	beforeContent = `m.id, m.arrived, m.sent, ` + messageSize + `, coalesce(m.grp, d.grp), m.origin, `
+	afterContent  = `, d.place, d.due, d.stamp, d.receives, d.first_received, d.last_received, d.previous_received, d.touched`
+	withDelivery  = ` LEFT JOIN deliveries AS d ON d.epoch = m.epoch AND d.id = m.id`
+	withMessage   = ` CROSS JOIN messages AS m INDEXED BY messages_all ON m.epoch = d.epoch AND m.id = d.id`
+
+	// The lists of messages take the size up to which content is wanted, the epoch, the limit,
+	// and two more. Without its content a message comes with codec.HeadBytes of meta.
+	selectMessages = `SELECT ` + beforeContent + `iif(` + messageSize + ` <= ?1, m.meta, substr(m.meta, 1, 49)),
+		iif(` + messageSize + ` <= ?1, m.body, NULL)` + afterContent
+	fromAllMessages = ` FROM messages AS m INDEXED BY messages_all` + withDelivery + ` WHERE m.epoch = ?2`
+	selectGroups    = `SELECT grp, floor, members, hidden, position FROM groups`
+)
+
+var (
+	// readByIDs takes a JSON array. Its last column is the index of the message's id there.
+	readByIDs = newStatement("message.read", selectMessages+`, wanted.key FROM json_each(?3) AS wanted
+		CROSS JOIN messages AS m INDEXED BY messages_all ON m.epoch = ?2 AND m.id = wanted.value`+withDelivery)
+	readAll    = newStatement("messages.all", selectMessages+fromAllMessages+` AND m.id >= ?4 ORDER BY m.id LIMIT ?3`)
+	readNewest = newStatement("messages.newest", selectMessages+fromAllMessages+` AND m.id <= ?4 AND m.id >= ?5 ORDER BY m.id DESC LIMIT ?3`)
+	readAged   = newStatement("messages.aged", selectMessages+` FROM messages AS m INDEXED BY messages_aged`+withDelivery+`
+		WHERE m.epoch = ?2 AND m.sent IS NOT NULL AND (m.sent, m.id) >= (?4, ?5) ORDER BY m.sent, m.id LIMIT ?3`)
+	readGroupMembers = newStatement("messages.group", selectMessages+` FROM messages AS m INDEXED BY messages_group`+withDelivery+`
+		WHERE m.epoch = ?2 AND m.grp = ?5 AND m.id >= ?4 ORDER BY m.id LIMIT ?3`)
+	readDue = newStatement("messages.due", selectMessages+` FROM deliveries AS d INDEXED BY deliveries_due`+withMessage+`
+		WHERE d.epoch = ?2 AND d.due IS NOT NULL AND (d.due, d.id) >= (?4, ?5) ORDER BY d.due, d.id LIMIT ?3`)
+	readListed = newStatement("messages.listed", selectMessages+` FROM deliveries AS d INDEXED BY deliveries_list`+withMessage+`
+		WHERE d.epoch = ?2 AND d.list = ?5 AND d.id >= ?4 ORDER BY d.id LIMIT ?3`)
+	readPrefix = newStatement("message.prefix", `SELECT meta, iif(?3 > 0, substr(CAST(body AS BLOB), 1, ?3), NULL)
+		FROM messages INDEXED BY messages_all WHERE epoch = ?1 AND id = ?2`)
+
+	readDueIDs = newStatement("ids.due", `SELECT id FROM deliveries INDEXED BY deliveries_due
+		WHERE epoch = ?1 AND due >= ?2 ORDER BY due LIMIT ?3`)
+	readRetriedIDs = newStatement("ids.retried", `SELECT id FROM (
+		SELECT id, receives FROM deliveries WHERE epoch = ?1 AND id >= ?2 ORDER BY id LIMIT ?3) WHERE receives >= 2`)
+
+	readGroup = newStatement("group.read", selectGroups+` WHERE epoch = ?1 AND grp = ?2`)
+	readLine  = newStatement("groups.line", selectGroups+` INDEXED BY groups_line WHERE epoch = ?1 AND position >= ?2 ORDER BY position LIMIT ?3`)
+
+	readMemo = newStatement("memo.read", `SELECT at, until, value FROM memos WHERE generation = ?1 AND epoch = ?2 AND key = ?3 AND until > ?4
+		UNION ALL SELECT at, until, value FROM memos WHERE generation = ?1 - 1 AND epoch = ?2 AND key = ?3 AND until > ?4 LIMIT 1`)
+)
+
+// Read implements [rules.Reader].
+func (r reader) Read(queries []*rules.Query) error {
+	for len(queries) > 0 {
+		var err error
+		n := 1
+		if first := queries[0]; first.Kind == rules.OneMessage {
+			for n < len(queries) && asksAlike(first, queries[n]) {
+				n++
+			}
+			err = r.answerMessages(queries[:n])
+		} else {
+			err = r.answer(first)
+		}
+		if err != nil {
+			return err
+		}
+		queries = queries[n:]
+	}
+	return nil
+}
+
+func asksAlike(a, b *rules.Query) bool {
+	return a.Kind == b.Kind && a.Epoch == b.Epoch && a.ContentUpTo == b.ContentUpTo
+}
+
+// answerMessages answers queries for one message each with a single statement. Starting a
+// statement costs more than reading a row.
+func (r reader) answerMessages(queries []*rules.Query) error {
+	ids := []byte{'['}
+	for _, q := range queries {
+		ids = append(strconv.AppendInt(ids, q.From.Key, 10), ',')
+	}
+	ids[len(ids)-1] = ']'
+	return r.query(readByIDs, func(row sqlitedb.Row) error {
+		asked := queries[row.Int(len(row)-1)]
+		asked.Messages = []*rules.Message{scanMessage(row)}
+		return nil
+	}, queries[0].ContentUpTo, int64(queries[0].Epoch), string(ids))
+}
+
+func (r reader) answer(q *rules.Query) error {
+	epoch := int64(q.Epoch)
+	from := q.From.Key
+	messages := func(sql *statement, args ...any) error {
+		return r.query(sql, func(row sqlitedb.Row) error {
+			q.Messages = append(q.Messages, scanMessage(row))
+			return nil
+		}, args...)
+	}
+	groups := func(row sqlitedb.Row) error {
+		q.Groups = append(q.Groups, scanGroup(row))
+		return nil
+	}
+	ids := func(row sqlitedb.Row) error {
+		q.IDs = append(q.IDs, rules.ID(row.Int(0)))
+		return nil
+	}
+	switch q.Kind {
+	case rules.AllList, rules.FreshList:
+		return messages(readAll, q.ContentUpTo, epoch, q.Limit, from)
+	case rules.NewestList:
+		return messages(readNewest, q.ContentUpTo, epoch, q.Limit, from, int64(q.From.ID))
+	case rules.AgedList:
+		return messages(readAged, q.ContentUpTo, epoch, q.Limit, from, int64(q.From.ID))
+	case rules.DueList:
+		return messages(readDue, q.ContentUpTo, epoch, q.Limit, from, int64(q.From.ID))
+	case rules.GroupList:
+		return messages(readGroupMembers, q.ContentUpTo, epoch, q.Limit, from, q.Key[:])
+	case rules.ReadyList, rules.LateList, rules.FairList:
+		return messages(readListed, q.ContentUpTo, epoch, q.Limit, from, q.Key[:])
+	case rules.BodyPrefix:
+		return r.query(readPrefix, func(row sqlitedb.Row) error {
+			q.Messages = []*rules.Message{{ID: rules.ID(from), Meta: blobColumn(row.Blob(0)), Body: string(row.Blob(1))}}
+			return nil
+		}, epoch, from, q.Limit)
+	case rules.DueIDs:
+		return r.query(readDueIDs, ids, epoch, from, q.Limit)
+	case rules.RetriedIDs:
+		return r.query(readRetriedIDs, ids, epoch, from, q.Limit)
+	case rules.LineList:
+		return r.query(readLine, groups, epoch, from, q.Limit)
+	case rules.OneGroup:
+		return r.query(readGroup, groups, epoch, q.Key[:])
+	case rules.OneMemo:
+		return r.query(readMemo, func(row sqlitedb.Row) error {
+			q.Memo = rules.Memo{Key: q.Key, At: rules.Time(row.Int(0)), Until: rules.Time(row.Int(1)), Value: row.Blob(2)}
+			return nil
+		}, rules.Generation(rules.Time(from)), epoch, q.Key[:], from)
+	}
+	return r.answerUpload(q)
+}
+
+// scanMessage reads the columns of selectMessages.
+func scanMessage(row sqlitedb.Row) *rules.Message {
+	m := &rules.Message{
+		ID: rules.ID(row.Int(0)), Arrived: rules.Time(row.Int(1)), Sent: rules.Time(row.Int(1)),
+		Size: row.Int(3), Group: keyOf(row.Blob(4)), Body: row.Text(7),
+	}
+	if row[2] != nil {
+		m.Sent = rules.Time(row.Int(2))
+	}
+	m.Origin, m.Damage = rules.DecodeOrigin(row.Blob(5))
+	m.DataKey, m.Large = codec.DecodeHead(row.Blob(6))
+	if row[7] != nil {
+		m.Meta = blobColumn(row.Blob(6))
+	}
+	if row[8] != nil {
+		m.Delivery = rules.Delivery{
+			Due: rules.Time(row.Int(9)), Stamp: row.Int(10), Receives: row.Int(11), FirstReceived: rules.Time(row.Int(12)),
+			LastReceived: rules.Time(row.Int(13)), PreviousReceived: rules.Time(row.Int(14)), Touched: row.Int(15) != 0,
+		}
+		m.SetStoredPlace(row.Int(8))
+	}
+	return m
+}
+
+// scanGroup reads the columns of selectGroups.
+func scanGroup(row sqlitedb.Row) rules.Group {
+	return rules.Group{
+		Key: keyOf(row.Blob(0)), Members: rules.Extent{Floor: row.Int(1), Size: row.Int(2)}, Hidden: row.Int(3), Position: row.Int(4),
+	}
+}

@@ -1,0 +1,122 @@
+package sqlite
+
+import (
+	"slices"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+	"queues/engine/store/internal/rules"
+)
+
+// With OR FAIL SQLite keeps no journal for the statement. Any failure rolls back the whole
+// transaction anyway.
+var (
+	putStates      = newInsert("states.put", `REPLACE INTO states (queue, epoch, committed, bytes, data) VALUES `, `(?, ?, ?, ?, ?)`)
+	insertMessages = newInsert("messages.insert", `INSERT OR FAIL INTO messages (epoch, id, arrived, sent, grp, origin, meta, body) VALUES `,
+		`(?, ?, ?, ?, ?, ?, ?, ?)`)
+	insertDeliveries  = newInsert("deliveries.insert", `INSERT OR FAIL`+intoDeliveries, deliveryRow)
+	replaceDeliveries = newInsert("deliveries.replace", `REPLACE`+intoDeliveries, deliveryRow)
+	putGroups         = newInsert("groups.put", `REPLACE INTO groups (epoch, grp, floor, members, hidden, position) VALUES `, `(?, ?, ?, ?, ?, ?)`)
+	putMemos          = newInsert("memos.put", `REPLACE INTO memos (generation, epoch, key, at, until, value) VALUES `, `(?, ?, ?, ?, ?, ?)`)
+	putMinutes        = newInsert("minutes.put", `REPLACE INTO minutes (queue, minute, data) VALUES `, `(?, ?, ?)`)
+	putSweeps         = newInsert("sweeps.put", `REPLACE INTO sweeps (queue, at) VALUES `, `(?, ?)`)
+
+	deleteMessages   = newStatement("messages.delete", `DELETE FROM messages INDEXED BY messages_all WHERE epoch = ? AND id BETWEEN ? AND ?`)
+	deleteDeliveries = newStatement("deliveries.delete", `DELETE FROM deliveries WHERE epoch = ? AND id BETWEEN ? AND ?`)
+	deleteGroup      = newStatement("group.delete", `DELETE FROM groups WHERE epoch = ? AND grp = ?`)
+	deleteSweep      = newStatement("sweep.delete", `DELETE FROM sweeps WHERE queue = ?`)
+	putMoveTasks     = newStatement("move_tasks.put", `REPLACE INTO move_tasks (source, due, stepped, tasks) VALUES (?, ?, ?, ?)`)
+)
+
+const (
+	intoDeliveries = ` INTO deliveries (epoch, id, place, due, stamp, receives, first_received, last_received, previous_received,
+		touched, grp, list) VALUES `
+	deliveryRow = `(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
+)
+
+// rowWriter writes rows, for a commit and for a copy of a whole store. Its methods without an
+// error only buffer them: see [session.flush].
+type rowWriter struct{ *session }
+
+func (w rowWriter) putState(queue rules.Number, s *rules.State) {
+	w.add(putStates, int64(queue), int64(s.Epoch), int64(s.Committed), s.Bytes, s.Encode())
+}
+
+func (w rowWriter) putSweep(queue rules.Number, at rules.Time) error {
+	if at == rules.Never {
+		return w.exec(deleteSweep, int64(queue))
+	}
+	w.add(putSweeps, int64(queue), int64(at))
+	return nil
+}
+
+func (w rowWriter) insertMessage(epoch rules.Epoch, kind engine.Kind, m *rules.Message) {
+	var sent, group, origin any
+	if m.IsAged() {
+		sent = int64(m.Sent)
+	}
+	if kind == engine.FIFO {
+		group = keyColumn(m.Group)
+	}
+	if m.Origin != nil {
+		origin = m.Origin.Encode()
+	}
+	w.add(insertMessages, int64(epoch), int64(m.ID), int64(m.Arrived), sent, group, origin, m.Meta, m.Body)
+	w.bytes += int(m.Size)
+}
+
+// putDelivery takes insertDeliveries or replaceDeliveries.
+func (w rowWriter) putDelivery(sql *statement, epoch rules.Epoch, kind engine.Kind, m *rules.Message) {
+	var group any
+	if kind != engine.FIFO {
+		group = keyColumn(m.Group)
+	}
+	w.add(sql, int64(epoch), int64(m.ID), m.StoredPlace(), nullable(m.Due), m.Stamp, m.Receives, int64(m.FirstReceived),
+		int64(m.LastReceived), int64(m.PreviousReceived), boolColumn(m.Touched), group, keyColumn(m.ListKey(kind)))
+}
+
+// deleteByIDs takes deleteMessages or deleteDeliveries, and runs it for each run of ids.
+func (w rowWriter) deleteByIDs(sql *statement, epoch rules.Epoch, ids []rules.ID) error {
+	slices.Sort(ids)
+	for len(ids) > 0 {
+		n := 1
+		for n < len(ids) && ids[n] == ids[n-1]+1 {
+			n++
+		}
+		if err := w.exec(sql, int64(epoch), int64(ids[0]), int64(ids[n-1])); err != nil {
+			return err
+		}
+		w.writes += n - 1
+		ids = ids[n:]
+	}
+	return nil
+}
+
+func (w rowWriter) putGroup(epoch rules.Epoch, g *rules.Group) error {
+	if g.Empty() {
+		return w.exec(deleteGroup, int64(epoch), g.Key[:])
+	}
+	w.add(putGroups, int64(epoch), g.Key[:], g.Members.Floor, g.Members.Size, g.Hidden, nullable(g.Position))
+	return nil
+}
+
+func (w rowWriter) putMemo(epoch rules.Epoch, generation int64, m *rules.Memo) {
+	w.add(putMemos, generation, int64(epoch), m.Key[:], int64(m.At), int64(m.Until), m.Value)
+}
+
+func (w rowWriter) putMinute(queue rules.Number, m *codec.Minute) {
+	w.add(putMinutes, int64(queue), m.Number, m.Append(nil))
+}
+
+// PutMoveTasks implements [store.Tx].
+func (w rowWriter) PutMoveTasks(source rules.Number, tasks rules.MoveTasks, now rules.Time) error {
+	stored, err := tasks.Encode()
+	if err != nil {
+		return err
+	}
+	var due any
+	if active := tasks.Active(); active != nil {
+		due = active.Pace.Due
+	}
+	return w.exec(putMoveTasks, int64(source), due, int64(now), stored)
+}

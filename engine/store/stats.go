@@ -1,0 +1,159 @@
+package store
+
+import (
+	"context"
+	"slices"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+const (
+	// statsPage is how many queues one snapshot reads. A long one would hold a connection,
+	// and keep the database from reusing space.
+	statsPage = 250
+	// lateMinutes allows for a commit that becomes visible long after it read the time.
+	lateMinutes = 2
+)
+
+// Stats returns the statistics of queues. It reads their stored states and takes no lock.
+func (s *Store) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsResult, error) {
+	return entered(ctx, s, func(result *engine.StatsResult) error {
+		now := s.driver.Now().Now
+		r := statsRead{store: s, result: result, withMinutes: p.Minutes, now: now, firstMinute: now.Minute() - engine.KeptMinutes}
+		var err error
+		if p.Queue == (engine.QueueID{}) {
+			err = r.all(ctx, p.Since)
+		} else {
+			err = r.one(ctx, p.Queue)
+		}
+		// No time in the result is later than Now.
+		result.Now = max(r.now, s.driver.Now().Now).UTC()
+		return err
+	})
+}
+
+// statsRead is one call of Stats.
+type statsRead struct {
+	store       *Store
+	result      *engine.StatsResult
+	withMinutes bool
+	firstMinute int64
+	now         rules.Time
+}
+
+func (r *statsRead) one(ctx context.Context, id engine.QueueID) error {
+	r.result.Revision = r.store.changes.after("").latest
+	e, err := r.store.Entry(ctx, id)
+	if err != nil {
+		return err
+	}
+	if err := r.addPage(ctx, ForOther, []rules.Number{e.Number}); err != nil {
+		return err
+	}
+	switch found := r.result.Queues; {
+	case len(found) == 0 || found[0].Queue.ID != id: // a database that was set back uses numbers again
+		return ErrQueueNotFound
+	case found[0].Damaged:
+		return errDamagedState
+	}
+	return nil
+}
+
+func (r *statsRead) all(ctx context.Context, since engine.Revision) error {
+	s := r.store
+	if s.inCluster() {
+		if err := s.o.Cluster.FindChanges(ctx); err != nil {
+			return err
+		}
+	}
+	// The revision comes before the states, so that the next result includes concurrent commits.
+	changed := s.changes.after(since)
+	r.result.Revision = changed.latest
+	r.result.Partial = changed.known
+	r.result.Deleted = changed.deleted
+	numbers := changed.queues
+	if changed.known {
+		r.firstMinute = max(r.firstMinute, changed.from.Minute()-lateMinutes)
+	} else {
+		for _, e := range s.registry.All() {
+			numbers = append(numbers, e.Number)
+		}
+	}
+	slices.Sort(numbers)
+	for page := range slices.Chunk(numbers, statsPage) {
+		if err := r.addPage(ctx, ForInspection, page); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addPage reads queues from one snapshot. It leaves out those that are gone.
+func (r *statsRead) addPage(ctx context.Context, p Purpose, numbers []rules.Number) error {
+	var page []engine.QueueStats
+	err := r.store.driver.View(ctx, p, func(from Reader) (err error) {
+		page, err = r.read(from, numbers)
+		return err
+	})
+	r.result.Queues = append(r.result.Queues, page...)
+	return err
+}
+
+func (r *statsRead) read(from Reader, numbers []rules.Number) (page []engine.QueueStats, err error) {
+	states, err := from.States(numbers)
+	if err != nil {
+		return nil, err
+	}
+	oldest := make([][]*rules.Query, len(states))
+	var withClosedMinutes []rules.Number
+	for i, stored := range states {
+		if stored.Damaged {
+			continue
+		}
+		oldest[i] = stored.State.OldestQueries()
+		if r.withMinutes && stored.State.Ledger.Open.Number > r.firstMinute {
+			withClosedMinutes = append(withClosedMinutes, stored.Number)
+		}
+	}
+	if err := from.Read(slices.Concat(oldest...)); err != nil {
+		return nil, err
+	}
+	closed, err := from.Minutes(withClosedMinutes, r.firstMinute)
+	if err != nil {
+		return nil, err
+	}
+	for i, stored := range states {
+		e, err := r.store.registry.current(from, stored)
+		if err != nil {
+			return nil, err
+		}
+		if e == nil {
+			continue
+		}
+		stats := engine.QueueStats{Damaged: true}
+		if !stored.Damaged {
+			stats = stored.State.Stats(oldest[i])
+			r.now = max(r.now, stored.State.Committed)
+			for _, m := range closed[stored.Number] {
+				stats.Minutes = append(stats.Minutes, m.Minute())
+			}
+			open := stored.State.Ledger.Open
+			if r.withMinutes && open.Number >= r.firstMinute {
+				stats.Minutes = append(stats.Minutes, open.Minute())
+			}
+		}
+		stats.Queue = e.Queue
+		page = append(page, stats)
+	}
+	return page, nil
+}
+
+// Changed returns a channel that is closed once a queue may have changed after the revision.
+func (s *Store) Changed(since engine.Revision) <-chan struct{} {
+	next, waits := s.changes.await(since)
+	if waits && s.inCluster() {
+		s.o.Cluster.Watch()
+	}
+	return next
+}

@@ -1,0 +1,83 @@
+package store
+
+import (
+	"context"
+	"errors"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+// StepQueues is how many queues one transaction of background work locks.
+const StepQueues = 32
+
+func (s *Store) due(ctx context.Context, p Purpose, limit int) (due Due, err error) {
+	err = s.driver.View(ctx, ForOther, func(r Reader) (err error) {
+		due, err = r.Due(p, s.driver.Now().Now, limit)
+		return err
+	})
+	return due, err
+}
+
+// Sweep does one bounded step of background work.
+func (s *Store) Sweep(ctx context.Context) (engine.SweepResult, error) {
+	if err := s.Enter(ctx); err != nil {
+		return engine.SweepResult{}, err
+	}
+	defer s.Leave()
+	swept, failure := sweepDue(ctx, s)
+	// Also after a failure: a damaged queue must not fill the disk.
+	var collected engine.SweepResult
+	err := s.submit(ctx, &call{name: "a sweep", run: func(t *Transaction, _ *rules.Queue) error {
+		idle := !swept.More && t.changes.Calls == 1
+		collected = must(t.driver.Collect(t.rules.Now, idle))
+		return nil
+	}})
+	switch {
+	case err != nil:
+		return engine.SweepResult{}, errors.Join(failure, err)
+	case swept.More || collected.More:
+		return engine.SweepResult{More: true}, nil // a failed step fails again in the last one
+	case swept.Next.IsZero() || !collected.Next.IsZero() && collected.Next.Before(swept.Next):
+		return collected, failure
+	}
+	return swept, failure
+}
+
+// sweepDue serves the first queues that are due. A queue with more to do stays due.
+func sweepDue(ctx context.Context, s *Store) (engine.SweepResult, error) {
+	due, err := s.due(ctx, ForSweep, StepQueues)
+	if err != nil || len(due.Queues) == 0 {
+		return engine.SweepResult{Next: due.Next.UTC()}, err
+	}
+	err = s.submit(ctx, sweepCall(due.Queues))
+	result := engine.SweepResult{More: err == nil}
+	if len(due.Queues) > 1 && IsDamage(ctx, err) {
+		// One damaged queue must not stop the others.
+		for i := range due.Queues {
+			result.More = s.submit(ctx, sweepCall(due.Queues[i:i+1])) == nil || result.More
+		}
+	}
+	return result, err
+}
+
+func sweepCall(due []DueQueue) *call {
+	c := &call{name: "a sweep", purpose: ForSweep}
+	for _, d := range due {
+		c.others = append(c.others, d.Number)
+	}
+	c.run = func(t *Transaction, _ *rules.Queue) (damage error) {
+		for _, d := range due {
+			switch q, err := t.Queue(d.Number); {
+			case err == nil && q.State.SweepAt == d.At:
+				q.Sweep()
+			case err == nil || engine.ErrorCode(err) == engine.QueueNotFound: // somebody was quicker
+				t.changes.StaleSweeps = append(t.changes.StaleSweeps, d)
+			default:
+				damage = err
+			}
+		}
+		return damage
+	}
+	return c
+}
