@@ -3,7 +3,6 @@ package main
 import (
 	"go/ast"
 	"go/token"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -159,9 +158,6 @@ func acts(s ast.Stmt) bool {
 // negated, an else is left out.
 func (g *gatherer) condition(n *ast.IfStmt) {
 	if isErrorCheck(n.Cond) {
-		if inTransaction(g.fn) {
-			return
-		}
 		g.replace(n.Cond.Pos(), n.Cond.End(), "false && "+g.source(n.Cond.Pos(), n.Cond.End()))
 	} else if !isPlain(n.Cond) {
 		g.replace(n.Cond.Pos(), n.Cond.End(), "!("+g.source(n.Cond.Pos(), n.Cond.End())+")")
@@ -213,24 +209,6 @@ func fails(r *ast.ReturnStmt) bool {
 	}
 	last, ok := r.Results[len(r.Results)-1].(*ast.Ident)
 	return ok && (last.Name == "err" || last.Name == "false")
-}
-
-// inTransaction is true for methods of a store's transaction and for functions
-// that take one. A transaction remembers its first failure and commits nothing
-// after that, even if the caller ignores the error.
-func inTransaction(fn *ast.FuncDecl) bool {
-	fields := fn.Type.Params.List
-	if fn.Recv != nil {
-		fields = append(fn.Recv.List, fields...)
-	}
-	return slices.ContainsFunc(fields, func(f *ast.Field) bool {
-		of, ok := f.Type.(*ast.StarExpr)
-		if !ok {
-			return false
-		}
-		name, ok := of.X.(*ast.Ident)
-		return ok && name.Name == "tx"
-	})
 }
 
 func isPanic(call *ast.CallExpr) bool {
