@@ -72,6 +72,10 @@ func (r retention) removeExpired() {
 // findOldest makes Oldest exact.
 func (r retention) findOldest() {
 	w := &r.q.rows
+	var qs queries
+	qs.first(w, &w.lists[AgedList], 1, 0)
+	qs.first(w, &w.lists[AllList], 1, 0)
+	qs.read()
 	w.state.Oldest = Never
 	for _, kind := range [...]QueryKind{AgedList, AllList} {
 		if e, ok := w.at(&w.lists[kind], 0); ok {
