@@ -60,6 +60,10 @@ var tableRules = []tableRule{
 		WHERE NOT EXISTS (SELECT 1 FROM messages AS m WHERE m.epoch = d.epoch AND m.id = d.id)`},
 	{"a group in the wrong place", `SELECT 'epoch ' || epoch || ', position ' || position FROM groups
 		WHERE position IS NOT NULL GROUP BY epoch, position HAVING count(*) > 1`},
+	{"a message under the wrong group number", `SELECT 'epoch ' || epoch || ', message ' || id FROM (
+			SELECT epoch, id, grp, group_number FROM messages WHERE grp IS NOT NULL OR group_number IS NOT NULL
+			UNION ALL SELECT epoch, id, grp, group_number FROM deliveries WHERE group_number IS NOT NULL) AS m
+		WHERE NOT EXISTS (SELECT 1 FROM groups AS g WHERE g.number = m.group_number AND g.epoch = m.epoch AND g.grp = m.grp)`},
 	{"a number from the future", `SELECT 'record ' || kind FROM records WHERE version > (SELECT last_number FROM counters)`},
 }
 
@@ -82,11 +86,12 @@ func checkTables(ctx context.Context, c *sqlitedb.Conn, some []tableRule) error 
 }
 
 const (
-	checkMessagesSQL = `SELECT ` + beforeContent + `m.meta, ''` + afterContent + `, m.epoch, m.grp, d.grp, d.list
+	checkMessagesSQL = `SELECT ` + beforeContent + `m.meta, ''` + afterContent + `, m.epoch, m.grp, d.grp,
+			iif(d.group_number IS NULL, d.list, d.grp)
 		FROM messages AS m INDEXED BY messages_all` + withDelivery + ` ORDER BY m.epoch, m.id`
 	// The row of a group has no id, and comes after its members.
 	checkGroupsSQL = `SELECT m.grp, NULL, NULL, NULL, NULL, m.epoch, m.id, d.place, 0
-			FROM messages AS m INDEXED BY messages_group` + withDelivery + ` WHERE m.grp IS NOT NULL
+			FROM messages AS m INDEXED BY messages_group` + withDelivery + ` WHERE m.group_number IS NOT NULL
 		UNION ALL SELECT grp, NULL, NULL, NULL, NULL, epoch, id, place, 0 FROM deliveries WHERE grp IS NOT NULL
 		UNION ALL SELECT grp, floor, members, hidden, position, epoch, NULL, NULL, 1 FROM groups
 		ORDER BY 6, 1, 9, 7`

@@ -14,8 +14,8 @@ var (
 	firstGarbage          = newStatement("collect.first_epoch", `SELECT min(epoch) FROM garbage`)
 	deleteGarbageMessages = newStatement("collect.messages", `DELETE FROM messages WHERE rowid IN (
 		SELECT rowid FROM messages INDEXED BY messages_all WHERE epoch = ? ORDER BY id LIMIT ?) RETURNING id, substr(meta, 1, 49)`)
-	deleteGarbageGroups = newStatement("collect.groups", `DELETE FROM groups WHERE epoch = ?1 AND grp IN (
-		SELECT grp FROM groups WHERE epoch = ?1 LIMIT ?2) RETURNING 1`)
+	deleteGarbageGroups = newStatement("collect.groups", `DELETE FROM groups WHERE number IN (
+		SELECT number FROM groups INDEXED BY groups_key WHERE epoch = ? LIMIT ?) RETURNING 1`)
 	deleteGarbage = newStatement("collect.epoch", `DELETE FROM garbage WHERE epoch = ?`)
 
 	firstGeneration = newStatement("collect.first_generation", `SELECT min(generation) FROM memos`)

@@ -3,6 +3,7 @@ package sqlite
 import (
 	"fmt"
 
+	"queues/engine"
 	"queues/engine/store"
 	"queues/engine/store/internal/rules"
 	"queues/engine/store/transfer"
@@ -48,6 +49,9 @@ func (w rowWriter) put(row transfer.Row, now rules.Time) error {
 		}
 		return w.putQueue(&store.Entry{Queue: r.Queue, Number: r.Number, Revision: r.State.Revision})
 	case transfer.Message:
+		if r.Kind == engine.FIFO || inFairList(r.Kind, r.Message) {
+			w.add(numberGroups, int64(r.Epoch), keyColumn(r.Group))
+		}
 		w.insertMessage(r.Epoch, r.Kind, r.Message)
 		if r.Place != rules.Fresh {
 			w.putDelivery(insertDeliveries, r.Epoch, r.Kind, r.Message)
@@ -55,7 +59,7 @@ func (w rowWriter) put(row transfer.Row, now rules.Time) error {
 	case transfer.Chunk:
 		return w.insertChunk(r.Body, int64(r.Index), r.Data)
 	case transfer.Group:
-		return w.putGroup(r.Epoch, &r.Group)
+		return w.putGroup(r.Epoch, &rules.GroupChange{Group: r.Group, Moved: true})
 	case transfer.Memo:
 		w.putMemo(r.Epoch, r.Generation, &r.Memo)
 	case transfer.Minute:

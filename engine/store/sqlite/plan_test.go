@@ -34,7 +34,8 @@ var seeks = map[string]string{
 	"messages.all":      "messages_all (epoch=? AND id>?)",
 	"messages.newest":   "messages_all (epoch=? AND id>? AND id<?)",
 	"messages.aged":     "messages_aged (epoch=? AND (sent,id)>(?,?))",
-	"messages.group":    "messages_group (epoch=? AND grp=? AND id>?)",
+	"messages.group":    "messages_group (group_number=? AND id>?)",
+	"messages.fair":     "deliveries_group (group_number=? AND epoch=? AND id>?)",
 	"messages.due":      "deliveries_due (epoch=? AND (due,id)>(?,?))",
 	"messages.listed":   "deliveries_list (epoch=? AND list=? AND id>?)",
 	"ids.due":           "deliveries_due (epoch=? AND due>?)",
@@ -43,7 +44,7 @@ var seeks = map[string]string{
 	"memo.read":         "PRIMARY KEY (generation=? AND epoch=? AND key=?)",
 	"messages.delete":   "messages_all (epoch=? AND id>? AND id<?)",
 	"deliveries.delete": "PRIMARY KEY (epoch=? AND id>? AND id<?)",
-	"collect.groups":    "PRIMARY KEY (epoch=? AND grp=?)",
+	"collect.groups":    "groups_key (epoch=?)",
 	"collect.memos":     "PRIMARY KEY (generation=? AND epoch=? AND key=?)",
 	"collect.minutes":   "PRIMARY KEY (queue=? AND minute=?)",
 }
@@ -66,7 +67,7 @@ func TestPlans(t *testing.T) {
 	for _, s := range all {
 		delete(unseen, s.name)
 		var steps []string
-		err := c.Query("EXPLAIN QUERY PLAN "+sqlitedb.Unpeeked.Replace(s.text+s.row), func(r sqlitedb.Row) error {
+		err := c.Query("EXPLAIN QUERY PLAN "+sqlitedb.Unpeeked.Replace(s.text+s.row+s.tail), func(r sqlitedb.Row) error {
 			steps = append(steps, r.Text(3))
 			return nil
 		})
@@ -110,7 +111,7 @@ func TestStatementsOfACycle(t *testing.T) {
 		{plain, "", `states.put messages.insert
 			states.put deliveries.insert
 			messages.delete deliveries.delete states.put`},
-		{fifo, "g", `memo.read states.put groups.put memos.put messages.insert
+		{fifo, "g", `memo.read states.put groups.put members.insert memos.put
 			states.put groups.put deliveries.insert
 			group.delete messages.delete deliveries.delete states.put`},
 	} {

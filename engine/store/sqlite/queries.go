@@ -22,6 +22,7 @@ const (
 	selectMessages = `SELECT ` + beforeContent + `iif(` + messageSize + ` <= ?1, m.meta, substr(m.meta, 1, 49)),
 		iif(` + messageSize + ` <= ?1, m.body, NULL)` + afterContent
 	fromAllMessages = ` FROM messages AS m INDEXED BY messages_all` + withDelivery + ` WHERE m.epoch = ?2`
+	wantedGroup     = `(SELECT number FROM groups WHERE epoch = ?2 AND grp = ?5)`
 	selectGroups    = `SELECT grp, floor, members, hidden, position FROM groups`
 )
 
@@ -34,11 +35,13 @@ var (
 	readAged   = newStatement("messages.aged", selectMessages+` FROM messages AS m INDEXED BY messages_aged`+withDelivery+`
 		WHERE m.epoch = ?2 AND m.sent IS NOT NULL AND (m.sent, m.id) >= (?4, ?5) ORDER BY m.sent, m.id LIMIT ?3`)
 	readGroupMembers = newStatement("messages.group", selectMessages+` FROM messages AS m INDEXED BY messages_group`+withDelivery+`
-		WHERE m.epoch = ?2 AND m.grp = ?5 AND m.id >= ?4 ORDER BY m.id LIMIT ?3`)
+		WHERE m.group_number = `+wantedGroup+` AND m.epoch = ?2 AND m.id >= ?4 ORDER BY m.id LIMIT ?3`)
 	readDue = newStatement("messages.due", selectMessages+` FROM deliveries AS d INDEXED BY deliveries_due`+withMessage+`
 		WHERE d.epoch = ?2 AND d.due IS NOT NULL AND (d.due, d.id) >= (?4, ?5) ORDER BY d.due, d.id LIMIT ?3`)
 	readListed = newStatement("messages.listed", selectMessages+` FROM deliveries AS d INDEXED BY deliveries_list`+withMessage+`
 		WHERE d.epoch = ?2 AND d.list = ?5 AND d.id >= ?4 ORDER BY d.id LIMIT ?3`)
+	readFair = newStatement("messages.fair", selectMessages+` FROM deliveries AS d INDEXED BY deliveries_group`+withMessage+`
+		WHERE d.group_number = `+wantedGroup+` AND d.epoch = ?2 AND d.id >= ?4 ORDER BY d.id LIMIT ?3`)
 	readPrefix = newStatement("message.prefix", `SELECT meta, iif(?3 > 0, substr(CAST(body AS BLOB), 1, ?3), NULL)
 		FROM messages INDEXED BY messages_all WHERE epoch = ?1 AND id = ?2`)
 
@@ -122,7 +125,9 @@ func (r reader) answer(q *rules.Query) error {
 		return messages(readDue, q.ContentUpTo, epoch, q.Limit, from, int64(q.From.ID))
 	case rules.GroupList:
 		return messages(readGroupMembers, q.ContentUpTo, epoch, q.Limit, from, q.Key[:])
-	case rules.ReadyList, rules.LateList, rules.FairList:
+	case rules.FairList:
+		return messages(readFair, q.ContentUpTo, epoch, q.Limit, from, q.Key[:])
+	case rules.ReadyList, rules.LateList:
 		return messages(readListed, q.ContentUpTo, epoch, q.Limit, from, q.Key[:])
 	case rules.BodyPrefix:
 		return r.query(readPrefix, func(row sqlitedb.Row) error {

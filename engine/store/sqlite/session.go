@@ -1,6 +1,8 @@
 package sqlite
 
 import (
+	"slices"
+
 	"queues/engine/store/internal/rules"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 )
@@ -9,8 +11,9 @@ import (
 type statement struct {
 	// name is its point for faults and errors.
 	name, text string
-	// row is empty unless the statement takes many rows. It then follows text once for each.
-	row string
+	// row is empty unless the statement takes many rows. It then follows text once for each,
+	// and tail comes last.
+	row, tail string
 	// index is its place in statements.
 	index int
 }
@@ -26,6 +29,13 @@ func newInsert(name, text, row string) *statement {
 	return s
 }
 
+// newUpsert is newInsert with the clause for rows that exist.
+func newUpsert(name, text, row, onConflict string) *statement {
+	s := newInsert(name, text, row)
+	s.tail = " ON CONFLICT " + onConflict
+	return s
+}
+
 // session runs statements on one connection. It is used by one goroutine at a time.
 type session struct {
 	conn *sqlitedb.Conn
@@ -34,8 +44,8 @@ type session struct {
 
 	prepared []*sqlitedb.Stmt
 	inserts  []*sqlitedb.Multi
-	// buffering are the inserts that have rows waiting.
-	buffering []*sqlitedb.Multi
+	// buffering has the indexes of the inserts that have rows waiting.
+	buffering []int
 	// writes counts the rows and statements that change something, and bytes their contents.
 	writes, bytes int
 }
@@ -90,21 +100,23 @@ func (s *session) number(sql *statement, none int64, args ...any) (int64, error)
 func (s *session) add(sql *statement, row ...any) {
 	m := s.inserts[sql.index]
 	if m == nil {
-		m = s.conn.PrepareMulti(sql.name, sql.text, sql.row)
+		m = s.conn.PrepareMulti(sql.name, sql.text, sql.row, sql.tail)
 		s.inserts[sql.index] = m
 	}
 	if m.Empty() {
-		s.buffering = append(s.buffering, m)
+		s.buffering = append(s.buffering, sql.index)
 	}
 	m.Add(row)
 	s.writes++
 }
 
-// flush writes the buffered rows. After an error it discards the rest.
+// flush writes the buffered rows, in the order in which their statements are declared. After
+// an error it discards the rest.
 func (s *session) flush() (err error) {
-	for _, m := range s.buffering {
+	slices.Sort(s.buffering)
+	for _, i := range s.buffering {
 		if err == nil {
-			err = m.Flush(func(stmt *sqlitedb.Stmt) error { return s.step(stmt, nil) })
+			err = s.inserts[i].Flush(func(stmt *sqlitedb.Stmt) error { return s.step(stmt, nil) })
 		}
 	}
 	s.discard()
@@ -113,8 +125,8 @@ func (s *session) flush() (err error) {
 
 // discard drops the buffered rows.
 func (s *session) discard() {
-	for _, m := range s.buffering {
-		m.Drop()
+	for _, i := range s.buffering {
+		s.inserts[i].Drop()
 	}
 	s.buffering = s.buffering[:0]
 }

@@ -9,17 +9,24 @@ import (
 )
 
 // With OR FAIL SQLite keeps no journal for the statement. Any failure rolls back the whole
-// transaction anyway.
+// transaction anyway. Groups come before the rows that look up their numbers.
 var (
-	putStates      = newInsert("states.put", `REPLACE INTO states (queue, epoch, committed, bytes, data) VALUES `, `(?, ?, ?, ?, ?)`)
-	insertMessages = newInsert("messages.insert", `INSERT OR FAIL INTO messages (epoch, id, arrived, sent, grp, origin, meta, body) VALUES `,
-		`(?, ?, ?, ?, ?, ?, ?, ?)`)
-	insertDeliveries  = newInsert("deliveries.insert", `INSERT OR FAIL`+intoDeliveries, deliveryRow)
-	replaceDeliveries = newInsert("deliveries.replace", `REPLACE`+intoDeliveries, deliveryRow)
-	putGroups         = newInsert("groups.put", `REPLACE INTO groups (epoch, grp, floor, members, hidden, position) VALUES `, `(?, ?, ?, ?, ?, ?)`)
-	putMemos          = newInsert("memos.put", `REPLACE INTO memos (generation, epoch, key, at, until, value) VALUES `, `(?, ?, ?, ?, ?, ?)`)
-	putMinutes        = newInsert("minutes.put", `REPLACE INTO minutes (queue, minute, data) VALUES `, `(?, ?, ?)`)
-	putSweeps         = newInsert("sweeps.put", `REPLACE INTO sweeps (queue, at) VALUES `, `(?, ?)`)
+	putStates = newInsert("states.put", `REPLACE INTO states (queue, epoch, committed, bytes, data) VALUES `, `(?, ?, ?, ?, ?)`)
+	// numberGroups numbers the groups of a copy, whose members may come before their rows.
+	numberGroups = newInsert("groups.number", `INSERT OR IGNORE`+intoGroups, `(?, ?, 0, 0, 0, NULL)`)
+	putGroups    = newUpsert("groups.put", `INSERT OR FAIL`+intoGroups, `(?, ?, ?, ?, ?, ?)`, updateCounts+`, position = excluded.position`)
+	// countGroups leaves the index of the line alone.
+	countGroups    = newUpsert("groups.count", `INSERT OR FAIL`+intoGroups, `(?, ?, ?, ?, ?, ?)`, updateCounts)
+	insertMessages = newInsert("messages.insert", `INSERT OR FAIL INTO messages (epoch, id, arrived, sent, origin, meta, body) VALUES `,
+		`(?, ?, ?, ?, ?, ?, ?)`)
+	insertMembers = newInsert("members.insert", `INSERT OR FAIL INTO messages (epoch, id, arrived, sent, origin, meta, body, grp, group_number) VALUES `,
+		`(?, ?, ?, ?, ?, ?, ?, ?, `+groupNumber+`)`)
+	insertDeliveries    = newInsert("deliveries.insert", `INSERT OR FAIL`+intoDeliveries, deliveryRow)
+	replaceDeliveries   = newInsert("deliveries.replace", `REPLACE`+intoDeliveries, deliveryRow)
+	putMemberDeliveries = newInsert("deliveries.member", `REPLACE`+intoDeliveries, memberDeliveryRow)
+	putMemos            = newInsert("memos.put", `REPLACE INTO memos (generation, epoch, key, at, until, value) VALUES `, `(?, ?, ?, ?, ?, ?)`)
+	putMinutes          = newInsert("minutes.put", `REPLACE INTO minutes (queue, minute, data) VALUES `, `(?, ?, ?)`)
+	putSweeps           = newInsert("sweeps.put", `REPLACE INTO sweeps (queue, at) VALUES `, `(?, ?)`)
 
 	deleteMessages   = newStatement("messages.delete", `DELETE FROM messages INDEXED BY messages_all WHERE epoch = ? AND id BETWEEN ? AND ?`)
 	deleteDeliveries = newStatement("deliveries.delete", `DELETE FROM deliveries WHERE epoch = ? AND id BETWEEN ? AND ?`)
@@ -29,9 +36,15 @@ var (
 )
 
 const (
+	intoGroups   = ` INTO groups (epoch, grp, floor, members, hidden, position) VALUES `
+	updateCounts = `(epoch, grp) DO UPDATE SET floor = excluded.floor, members = excluded.members, hidden = excluded.hidden`
+	// groupNumber takes the epoch and the key.
+	groupNumber = `(SELECT number FROM groups WHERE epoch = ? AND grp = ?)`
+
 	intoDeliveries = ` INTO deliveries (epoch, id, place, due, stamp, receives, first_received, last_received, previous_received,
-		touched, grp, list) VALUES `
-	deliveryRow = `(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
+		touched, grp, list, group_number) VALUES `
+	deliveryRow       = `(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, NULL)`
+	memberDeliveryRow = `(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, NULL, ` + groupNumber + `)`
 )
 
 // rowWriter writes rows, for a commit and for a copy of a whole store. Its methods without an
@@ -51,17 +64,20 @@ func (w rowWriter) putSweep(queue rules.Number, at rules.Time) error {
 }
 
 func (w rowWriter) insertMessage(epoch rules.Epoch, kind engine.Kind, m *rules.Message) {
-	var sent, group, origin any
+	var sent, origin any
 	if m.IsAged() {
 		sent = int64(m.Sent)
-	}
-	if kind == engine.FIFO {
-		group = keyColumn(m.Group)
 	}
 	if m.Origin != nil {
 		origin = m.Origin.Encode()
 	}
-	w.add(insertMessages, int64(epoch), int64(m.ID), int64(m.Arrived), sent, group, origin, m.Meta, m.Body)
+	row := append(make([]any, 0, 10), int64(epoch), int64(m.ID), int64(m.Arrived), sent, origin, m.Meta, m.Body)
+	if kind == engine.FIFO {
+		group := keyColumn(m.Group)
+		w.add(insertMembers, append(row, group, int64(epoch), group)...)
+	} else {
+		w.add(insertMessages, row...)
+	}
 	w.bytes += int(m.Size)
 }
 
@@ -71,8 +87,18 @@ func (w rowWriter) putDelivery(sql *statement, epoch rules.Epoch, kind engine.Ki
 	if kind != engine.FIFO {
 		group = keyColumn(m.Group)
 	}
-	w.add(sql, int64(epoch), int64(m.ID), m.StoredPlace(), nullable(m.Due), m.Stamp, m.Receives, int64(m.FirstReceived),
-		int64(m.LastReceived), int64(m.PreviousReceived), boolColumn(m.Touched), group, keyColumn(m.ListKey(kind)))
+	row := append(make([]any, 0, 13), int64(epoch), int64(m.ID), m.StoredPlace(), nullable(m.Due), m.Stamp, m.Receives,
+		int64(m.FirstReceived), int64(m.LastReceived), int64(m.PreviousReceived), boolColumn(m.Touched), group)
+	if inFairList(kind, m) {
+		w.add(putMemberDeliveries, append(row, int64(epoch), group)...)
+	} else {
+		w.add(sql, append(row, keyColumn(m.ListKey(kind)))...)
+	}
+}
+
+// inFairList reports whether a message is listed under its group: see [rules.FairList].
+func inFairList(kind engine.Kind, m *rules.Message) bool {
+	return m.Group != rules.Key{} && m.ListKey(kind) == m.Group
 }
 
 // deleteByIDs takes deleteMessages or deleteDeliveries, and runs it for each run of ids.
@@ -92,11 +118,15 @@ func (w rowWriter) deleteByIDs(sql *statement, epoch rules.Epoch, ids []rules.ID
 	return nil
 }
 
-func (w rowWriter) putGroup(epoch rules.Epoch, g *rules.Group) error {
+func (w rowWriter) putGroup(epoch rules.Epoch, g *rules.GroupChange) error {
 	if g.Empty() {
 		return w.exec(deleteGroup, int64(epoch), g.Key[:])
 	}
-	w.add(putGroups, int64(epoch), g.Key[:], g.Members.Floor, g.Members.Size, g.Hidden, nullable(g.Position))
+	sql := countGroups
+	if g.Moved {
+		sql = putGroups
+	}
+	w.add(sql, int64(epoch), g.Key[:], g.Members.Floor, g.Members.Size, g.Hidden, nullable(g.Position))
 	return nil
 }
 

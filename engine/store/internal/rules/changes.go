@@ -22,12 +22,19 @@ type Changes struct {
 	After    *State
 	Messages []*Message
 	// Groups have the Version of the row that they replace.
-	Groups []Group
+	Groups []GroupChange
 	Memos  []Memo
 	Bodies map[engine.BodyID]BodyChange
 	// Minute is one that has ended. Its Number is zero for none.
 	Minute codec.Minute
 	Report engine.Report
+}
+
+// GroupChange is the new row of a group.
+type GroupChange struct {
+	Group
+	// Moved is false if the group has kept its position.
+	Moved bool
 }
 
 // RowChange is what happens to a row.
@@ -75,7 +82,7 @@ func (q *Queue) Changes(replicated bool) Changes {
 	}
 	for _, g := range w.changedGroups {
 		g.members.saveFloor()
-		c.Groups = append(c.Groups, g.Group)
+		c.Groups = append(c.Groups, GroupChange{Group: g.Group, Moved: g.moved})
 	}
 	for key := range w.memos.added {
 		c.Memos = append(c.Memos, w.memos.known[key])
@@ -131,6 +138,7 @@ func (q *Queue) Committed(weight int) {
 	for _, g := range w.changedGroups {
 		g.Version = q.State.Version
 		g.changed = false
+		g.moved = false
 	}
 	q.stored = q.State
 	q.pending = pending{}

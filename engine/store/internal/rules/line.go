@@ -78,6 +78,7 @@ func (l line) setPosition(g *group, position int64) {
 	if g.Position != 0 {
 		groups.remove(g.entry())
 	}
+	g.moved = g.moved || g.Position != position
 	g.Position = position
 	if position != 0 {
 		groups.add(g.entry())

@@ -27,8 +27,8 @@ type group struct {
 	Group
 	members                  list
 	queried, loaded, changed bool
-	// misplaced is true while it may need another position in line.
-	misplaced bool
+	// misplaced is true while it may need another position in line. moved is true once it has one.
+	misplaced, moved bool
 }
 
 func (g *group) entry() entry { return entry{SortKey: SortKey{Key: g.Position}, group: g} }

@@ -25,12 +25,12 @@ type Multi struct {
 // multiSizes are the numbers of rows that statements are prepared for.
 var multiSizes = []int{32, 16, 8, 4, 2, 1}
 
-// PrepareMulti prepares a statement for each size: head, and params once per row.
-func (c *Conn) PrepareMulti(name, head, params string) *Multi {
+// PrepareMulti prepares a statement for each size: head, params once per row, and tail.
+func (c *Conn) PrepareMulti(name, head, params, tail string) *Multi {
 	m := &Multi{sizes: multiSizes, width: strings.Count(params, "?")}
 	for _, size := range m.sizes {
 		rows := strings.TrimSuffix(strings.Repeat(params+", ", size), ", ")
-		m.stmts = append(m.stmts, c.Prepare(name, head+rows))
+		m.stmts = append(m.stmts, c.Prepare(name, head+rows+tail))
 	}
 	return m
 }

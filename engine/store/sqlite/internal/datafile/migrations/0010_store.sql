@@ -44,17 +44,18 @@ CREATE TABLE states (
 -- A message is written once and deleted once. The row id is one sequence over all queues,
 -- so that every send appends to the table.
 CREATE TABLE messages (
-  epoch   INTEGER NOT NULL,
-  id      INTEGER NOT NULL,
-  arrived INTEGER NOT NULL,
-  sent    INTEGER,       -- of a dead letter that is older than its arrival
-  grp     BLOB,          -- on a FIFO queue: the key of its group
-  origin  BLOB,          -- of a dead letter: rules.Origin
-  meta    BLOB NOT NULL,
-  body    TEXT NOT NULL  -- any bytes: measure it with octet_length, and cast it before substr
+  epoch        INTEGER NOT NULL,
+  id           INTEGER NOT NULL,
+  arrived      INTEGER NOT NULL,
+  sent         INTEGER,       -- of a dead letter that is older than its arrival
+  grp          BLOB,          -- on a FIFO queue: the key of its group
+  group_number INTEGER,       -- and that group's number
+  origin       BLOB,          -- of a dead letter: rules.Origin
+  meta         BLOB NOT NULL,
+  body         TEXT NOT NULL  -- any bytes: measure it with octet_length, and cast it before substr
 ) STRICT;
 CREATE UNIQUE INDEX messages_all ON messages (epoch, id);
-CREATE INDEX messages_group ON messages (epoch, grp, id) WHERE grp IS NOT NULL;
+CREATE INDEX messages_group ON messages (group_number, id) WHERE group_number IS NOT NULL;
 CREATE INDEX messages_aged ON messages (epoch, sent, id) WHERE sent IS NOT NULL;
 
 -- What has happened to a message since. A message without a row is visible.
@@ -70,22 +71,26 @@ CREATE TABLE deliveries (
   previous_received INTEGER NOT NULL,
   touched           INTEGER NOT NULL,
   grp               BLOB,             -- on a standard queue: the key of its group
-  list              BLOB,             -- while it is visible: rules.Message.ListKey
+  list              BLOB,             -- while it is visible: rules.Message.ListKey, unless that is its group
+  group_number      INTEGER,          -- in that case the group's number
   PRIMARY KEY (epoch, id)
 ) STRICT, WITHOUT ROWID;
 CREATE INDEX deliveries_due ON deliveries (epoch, due) WHERE due IS NOT NULL;
 CREATE INDEX deliveries_list ON deliveries (epoch, list) WHERE list IS NOT NULL;
+CREATE INDEX deliveries_group ON deliveries (group_number) WHERE group_number IS NOT NULL;
 
--- The message groups that are not empty.
+-- The message groups that are not empty. Keys are hashes, and would scatter their rows and
+-- members over many pages. Numbers are in the order in which the groups began.
 CREATE TABLE groups (
-  epoch    INTEGER,
-  grp      BLOB,
+  number   INTEGER PRIMARY KEY,
+  epoch    INTEGER NOT NULL,
+  grp      BLOB NOT NULL,
   floor    INTEGER NOT NULL, -- no member has a lower id
   members  INTEGER NOT NULL,
   hidden   INTEGER NOT NULL,
-  position INTEGER,          -- its place in line, while a receive can take from it
-  PRIMARY KEY (epoch, grp)
-) STRICT, WITHOUT ROWID;
+  position INTEGER           -- its place in line, while a receive can take from it
+) STRICT;
+CREATE UNIQUE INDEX groups_key ON groups (epoch, grp);
 CREATE INDEX groups_line ON groups (epoch, position) WHERE position IS NOT NULL;
 
 -- The deduplication ids and receive attempts of FIFO queues.
