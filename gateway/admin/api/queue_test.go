@@ -75,17 +75,19 @@ func TestWrongUpdateChangesNothing(t *testing.T) {
 	for i := range 50 {
 		tooMany += fmt.Sprintf(`,"%d":""`, i)
 	}
-	for part, code := range map[string]string{
-		`"settings":{"retentionSeconds":59}`:                                      "invalid_request",
-		`"settings":{"contentBasedDedup":true}`:                                   "unsupported_for_queue_type",
-		`"settings":{"redrive":{"deadLetterQueue":"q"}}`:                          "invalid_request",
-		`"settings":{"redrive":{"deadLetterQueue":"none","maxReceiveCount":3}}`:   "invalid_redrive",
-		`"settings":{"redrive":{"deadLetterQueue":"q.fifo","maxReceiveCount":3}}`: "invalid_redrive",
-		`"tags":{"":"a"}`: "invalid_request",
-		tooMany + "}":     "invalid_request",
+	for _, wrong := range []struct{ part, code, text string }{
+		{`"settings":{"retentionSeconds":59}`, "invalid_request", "retentionSeconds"},
+		{`"settings":{"contentBasedDedup":true}`, "unsupported_for_queue_type", "FIFO"},
+		{`"settings":{"redrive":{"deadLetterQueue":"q"}}`, "invalid_request", "maxReceiveCount"},
+		{`"settings":{"redrive":{"maxReceiveCount":3}}`, "invalid_redrive", "does not exist"},
+		{`"settings":{"redrive":{"deadLetterQueue":"none","maxReceiveCount":3}}`, "invalid_redrive", "does not exist"},
+		{`"settings":{"redrive":{"deadLetterQueue":"q.fifo","maxReceiveCount":3}}`, "invalid_redrive", "FIFO"},
+		{`"tags":{"":"a"}`, "invalid_request", "Tag keys"},
+		{tooMany + "}", "invalid_request", "tags"},
 	} {
 		for _, dry := range []bool{true, false} {
-			e.do("PATCH", "/api/queues/q", fmt.Sprintf(`{"onHold":true,"dryRun":%t,%s}`, dry, part)).fails(400, code)
+			body := fmt.Sprintf(`{"onHold":true,"dryRun":%t,%s}`, dry, wrong.part)
+			e.do("PATCH", "/api/queues/q", body).fails(400, wrong.code).mentions(wrong.text)
 		}
 	}
 	e.get("/api/queues/q").has("onHold", false, "tags", "map[]")
