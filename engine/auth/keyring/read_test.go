@@ -48,7 +48,7 @@ func TestInvalidFiles(t *testing.T) {
 		"HalfAFile":        {"{}", `:1: there is no "principals:"`},
 		"NotYAML":          {root + "    keys: [{", ":6: this is not YAML"},
 		"TwoDocuments":     {root + "---\n" + root, "a second document"},
-		"WrongTag":         {root + "    id: !!int SECRET", ""},
+		"WrongTag":         {root + "    expires: !!int SECRET", ":5: expected a date"},
 		"OtherLines":       {"principals:\r  - name: root", "line endings"},
 		"OtherEncoding":    {"principals: # \xff", "UTF-8"},
 		"UnknownAlias":     {root + "    keys: *SECRET", ":5: this is not YAML: an alias"},
