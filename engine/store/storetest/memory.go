@@ -7,7 +7,7 @@ import (
 	"queues/engine"
 )
 
-// consumer has a memory budget, and counts what it was asked for.
+// receiver has a memory budget, and counts what it was asked for.
 type receiver struct{ has, asked int64 }
 
 func (r *receiver) Take(bytes int64) bool {
