@@ -68,7 +68,7 @@ var capsOfQueues = []capability{
 	{"10", "ListsByPrefixInPages", func(c *capClient) {
 		a1 := c.create("name: a1").queue()
 		a2 := c.create("name: a2").queue()
-		_ = c.create("name: b").ok()
+		c.create("name: b").ok()
 		const route = "GET " + capQueues + "?prefix=a&limit=1"
 		cursor := c.api(route, "").has("queues: [{name: a1, counts: null}]").text("nextCursor")
 		c.api(route+"&include=counts&cursor="+cursor, "").has("queues: [{name: a2, counts: {visible: 0}}], nextCursor: null")

@@ -150,7 +150,7 @@ func testEvents(ctx context.Context, file string, progress io.Writer) ([]byte, e
 	run := exec.CommandContext(ctx, "go", "test", "-json", "-count=1", "-timeout=20m", "-run", "^Test(Facts|Reports|Diff|Demands|WireForms)", "./integration")
 	run.Stderr = progress
 	events, err := run.Output()
-	failed := (*exec.ExitError)(nil)
+	var failed *exec.ExitError
 	if err != nil && (!errors.As(err, &failed) || len(events) == 0 || ctx.Err() != nil) {
 		return nil, fmt.Errorf("running the tests: %w", err)
 	}

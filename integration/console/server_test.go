@@ -97,7 +97,7 @@ func (c client) sendInGroup(queue, group string, bodies ...string) {
 	c.t.Helper()
 	entries := make([]request.Args, len(bodies))
 	for i, body := range bodies {
-		entries[i] = (request.Args{"MessageBody": body})
+		entries[i] = request.Args{"MessageBody": body}
 		if group != "" {
 			entries[i]["MessageGroupId"] = group
 		}

@@ -233,7 +233,7 @@ func (x *index) checkCounts(f *findings, s *State, held map[string]int) {
 		if letters := x.h.Queues[queue].DeadLetters; letters != "" {
 			c := s.Counts[letters]
 			n += len(s.Contents[letters])
-			sum = sum + c.Visible + c.Hidden + c.Delayed
+			sum += c.Visible + c.Hidden + c.Delayed
 		}
 		if n != sum {
 			f.add(Miscounted, "%s has %d messages at %v and counts %d, %+v", queue, n, s.At, sum, c)

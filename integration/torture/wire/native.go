@@ -94,7 +94,7 @@ func (c *Client) CallNative(ctx context.Context, id, action string, in Args) Ans
 		a.Successful = append(a.Successful, Entry{Id: strconv.Itoa(i), MessageId: m.MessageId, SequenceNumber: m.Sequence})
 	}
 	for _, r := range out.Results {
-		e := (Entry{Id: strconv.Itoa(r.Index), Code: r.Error.Code})
+		e := Entry{Id: strconv.Itoa(r.Index), Code: r.Error.Code}
 		switch {
 		case r.OK:
 			a.Successful = append(a.Successful, e)
