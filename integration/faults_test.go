@@ -45,7 +45,7 @@ func startFaulty(t *testing.T, w wire) faulty {
 	t.Cleanup(func() { log.Close() })
 	api := newPipeListener()
 	admin := newPipeListener()
-	stop := runApp(t, server.Config{Dev: true, TestBench: true, Data: sqlitetest.Dir(t), Listener: api, AdminListener: admin, Output: log, LogFormat: "json"})
+	stop := runInProcess(t, server.Config{Dev: true, TestBench: true, Data: sqlitetest.Dir(t), Listener: api, AdminListener: admin, Output: log, LogFormat: "json"})
 	e := newEnv(t, &testServer{url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: api.dial, bubble: true}, w)
 	return faulty{
 		env: e, admin: admin, standard: e.createNamed(t, "q", nil), fifo: e.createNamed(t, "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"}),
@@ -331,7 +331,7 @@ func TestFaultsReachPush(t *testing.T) {
 		r.config.TestBench = true
 		r.config.Listener = api
 		r.config.AdminListener = admin
-		runApp(t, r.config)
+		runInProcess(t, r.config)
 		r.client = (&testServer{url: "http://" + apiAddr.String(), dial: api.dial}).client(t, wireJSON, homeAccount, "us-east-1").api()
 		for _, kind := range []string{"out_of_order", "lost_delete", "duplicate", "empty_poll", "partial_batch"} {
 			faulty{admin: admin}.inject(t, fmt.Sprintf(`{"fault":%q,"count":1}`, kind))

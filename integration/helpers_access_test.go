@@ -133,7 +133,7 @@ func startGuardedWith(t *testing.T, c server.Config) *guarded {
 	c.Keys = g.keys
 	c.LogLevel = "debug"
 	c.Output = g.log
-	runApp(t, c)
+	runInProcess(t, c)
 	g.testServer = &testServer{url: "http://" + l.Addr().String(), host: l.Addr().String()}
 	return g
 }

@@ -49,9 +49,9 @@ func (l *pipeListener) Addr() net.Addr { return apiAddr }
 
 // dial returns the client's end of a new connection.
 func (l *pipeListener) dial(ctx context.Context, _, _ string) (net.Conn, error) {
-	client, testServer := net.Pipe()
+	client, serverEnd := net.Pipe()
 	select {
-	case l.conns <- testServer:
+	case l.conns <- serverEnd:
 		return client, nil
 	case <-l.done:
 		return nil, net.ErrClosed
@@ -64,8 +64,8 @@ func (l *pipeListener) dial(ctx context.Context, _, _ string) (net.Conn, error) 
 // as by a power cut: it sends nothing more, not even a close, and only a write
 // reveals that it is gone.
 func (l *pipeListener) vanishing() (c net.Conn, vanish func()) {
-	client, testServer := net.Pipe()
-	s := &unreachable{Conn: testServer}
+	client, serverEnd := net.Pipe()
+	s := &unreachable{Conn: serverEnd}
 	l.conns <- s
 	return client, func() { s.gone.Store(true) }
 }
@@ -92,8 +92,8 @@ func startInProcess(t *testing.T) *testServer {
 	return s
 }
 
-// runApp runs a server in this process until stop, or until the test ends.
-func runApp(t *testing.T, c server.Config) (stop func()) {
+// runInProcess runs a server in this process until stop, or until the test ends.
+func runInProcess(t *testing.T, c server.Config) (stop func()) {
 	t.Helper()
 	a, err := server.New(overStore(t, c))
 	if err != nil {
@@ -120,14 +120,14 @@ func startInProcessWith(t *testing.T, c server.Config) (s *testServer, stop func
 	c.Sync = "normal"
 	c.Listener = l
 	c.Admin = "off"
-	stop = runApp(t, c)
+	stop = runInProcess(t, c)
 	return &testServer{
 		url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: l.dial, vanishing: l.vanishing, data: c.Data, bubble: true,
 	}, stop
 }
 
-// sharedApp is the server of the place inShared, started for the first test there.
-type sharedApp struct {
+// sharedInProcessServer is the server of the place inShared, started for the first test there.
+type sharedInProcessServer struct {
 	once     sync.Once
 	listener *pipeListener
 	err      error
@@ -135,10 +135,10 @@ type sharedApp struct {
 	ended    chan error
 }
 
-var sharedInProcess sharedApp
+var sharedInProcess sharedInProcessServer
 
 // get returns the shared server. Call it outside a bubble.
-func (s *sharedApp) get(t *testing.T) *testServer {
+func (s *sharedInProcessServer) get(t *testing.T) *testServer {
 	t.Helper()
 	s.once.Do(func() { s.err = s.start() })
 	if s.err != nil {
@@ -147,7 +147,7 @@ func (s *sharedApp) get(t *testing.T) *testServer {
 	return &testServer{url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: s.listener.dial}
 }
 
-func (s *sharedApp) start() error {
+func (s *sharedInProcessServer) start() error {
 	s.listener = newPipeListener()
 	a, err := server.New(server.Config{Data: filepath.Join(binaryDir, "shared"), Sync: "off", Listener: s.listener, Admin: "off"})
 	if err != nil {
@@ -161,7 +161,7 @@ func (s *sharedApp) start() error {
 }
 
 // stop stops the shared server, if there is one.
-func (s *sharedApp) stop() error {
+func (s *sharedInProcessServer) stop() error {
 	if s.cancel == nil {
 		return nil
 	}

@@ -152,7 +152,7 @@ var capsOfOperation = []capability{
 		admin := newPipeListener()
 		c.config.Listener = api
 		c.config.AdminListener = capLoopback{admin}
-		runApp(c.t, c.config)
+		runInProcess(c.t, c.config)
 		clientOf := func(l *pipeListener) *env {
 			return (&testServer{url: "http://" + apiAddr.String(), dial: l.dial}).client(c.t, wireJSON, capAccount, "us-east-1")
 		}

@@ -41,7 +41,7 @@ func TestPostgresNodesKnowEachOther(t *testing.T) {
 	for range 2 {
 		c.Listener = listen()
 		c.AdminListener = listen()
-		runApp(t, c)
+		runInProcess(t, c)
 	}
 	g.testServer = &testServer{url: "http://" + c.Listener.Addr().String(), host: c.Listener.Addr().String()}
 	send := args{"QueueUrl": g.as(t, wireJSON, root).create(t, nil), "MessageBody": "b"}

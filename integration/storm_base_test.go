@@ -123,7 +123,7 @@ func (m *held) known(id string) bool {
 	return m.id == id || id == ""
 }
 
-// write appends a text that identifies the baseQueue's state.
+// write appends a text that identifies the queue's state.
 func (q *baseQueue) write(b *strings.Builder) {
 	for i := range q.messages {
 		m := &q.messages[i]

@@ -96,7 +96,7 @@ func stormServer(t *testing.T, data string, log *bytes.Buffer) (url string, stop
 	if err != nil {
 		t.Fatal(err)
 	}
-	stop = runApp(t, server.Config{Data: data, Sync: "normal", Cooldowns: "off", Admin: "off", Listener: l, Output: log, LogLevel: "warn"})
+	stop = runInProcess(t, server.Config{Data: data, Sync: "normal", Cooldowns: "off", Admin: "off", Listener: l, Output: log, LogLevel: "warn"})
 	return "http://" + l.Addr().String(), stop
 }
 

@@ -99,8 +99,7 @@ func workSoFar() (work, error) {
 	return work{at: time.Now(), busy: busy, ours: self + time.Duration(children.Utime.Nano()+children.Stime.Nano())}, err
 }
 
-// other processesShare is the share of all cores that went to others since
-// before.
+// othersShare is the share of all cores that went to other processes since before.
 func (w work) othersShare(before work) float64 {
 	others := w.busy - before.busy - (w.ours - before.ours)
 	return max(float64(others)/float64(w.at.Sub(before.at))/float64(runtime.NumCPU()), 0)

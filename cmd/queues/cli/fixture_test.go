@@ -38,7 +38,7 @@ type fixture struct {
 	app    atomic.Pointer[server.Server]
 	stop   func()
 	proxy  *httptest.Server
-	// bend, if set, modifies responses in transit.
+	// modify, if set, changes responses in transit.
 	modify atomic.Pointer[func(*http.Response)]
 }
 
