@@ -37,7 +37,7 @@ func TestWindow(t *testing.T) {
 	})
 }
 
-// SQLite does not report what is sent to a group that is ready.
+// The store does not report what is sent to a group that is ready.
 func TestWindowOfAFIFOQueueClosesBySize(t *testing.T) {
 	run(t, setup{kind: engine.FIFO, sqlite: true}, func(r *rig) {
 		r.consume(consumer.Settings{BatchSize: 2, BatchTimeout: time.Minute}, accept)

@@ -118,7 +118,7 @@ func sendCopy(w http.ResponseWriter, made Copy) error {
 	}
 }
 
-// refuseBackup says why there is no copy.
+// rejectBackup says why there is no backup.
 func (p *port) rejectBackup(w http.ResponseWriter, r *http.Request, err error) {
 	if errors.Is(err, context.Canceled) {
 		return // the client is gone

@@ -24,7 +24,7 @@ const ExpiryGrace = 10 * time.Minute
 // over.
 const databaseWait = time.Minute
 
-// store is what the server needs of either store.
+// store is what the server needs of the store, over either driver.
 type store interface {
 	engine.Store
 	Status() engine.StoreStatus

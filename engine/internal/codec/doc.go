@@ -1,4 +1,4 @@
-// Package codec defines the stored formats that all stores share: messages,
+// Package codec defines the stored formats that both drivers share: messages,
 // references to deliveries, settings of queues.
 //
 // Every version reads what earlier versions wrote. Decoding damaged data

@@ -8,5 +8,6 @@
 //   - session.go, read.go, queries.go, readers.go, write.go: the SQL
 //   - catalog.go, records.go, uploads.go, accounts.go, leases.go: all but messages
 //   - wal.go, checkpointer.go, fulldisk.go, failure.go, errors.go: the files and their failures
-//   - backup.go, check.go, export.go, load.go, snapshot.go: copies and checks
+//   - backup.go, restore_records.go, check.go: backups and checks
+//   - export.go, load.go, upgrade.go, snapshot.go, snapshot_file.go: all rows, out and in
 package sqlite

@@ -10,7 +10,7 @@ create table state (
   epoch   bigint not null, -- the key of the queue's rows; a purge takes a new one
   latest  bigint not null, -- the time of the commit
   bytes   bigint not null,
-  data    bytea not null,  -- window.State, whole
+  data    bytea not null,  -- rules.State, whole
   primary key (queue, version));
 
 -- A message is written once and deleted once.
@@ -20,7 +20,7 @@ create table message (
   arrived bigint not null,
   sent    bigint,           -- of a dead letter that is older than its arrival
   grp     uuid,             -- on a FIFO queue: the hash of its group
-  origin  bytea,            -- of a dead letter: window.Origin
+  origin  bytea,            -- of a dead letter: rules.Origin
   meta    bytea not null,
   body    bytea not null,
   primary key (epoch, id));
@@ -38,10 +38,10 @@ create table delivery (
   received bigint not null, -- the last one
   previous bigint not null, -- the one before it
   receives bigint not null, -- in this queue
-  place    smallint not null, -- window.Place: 1 delayed, 2 in flight, 3 ready, 4 late
+  place    smallint not null, -- rules.Place: 1 delayed, 2 in flight, 3 ready, 4 late
   touched  boolean not null,  -- the deadline was changed since the last receive
   grp      uuid,              -- on a standard queue: the hash of its group
-  list     uuid,              -- on a standard queue, while it is visible: window.Message.List
+  list     uuid,              -- on a standard queue, while it is visible: rules.Message.ListKey
   primary key (epoch, id));
 create index delivery_due  on delivery (epoch, due, id) where due is not null;
 create index delivery_list on delivery (epoch, list, id) where list is not null;
@@ -63,7 +63,7 @@ create index grp_empty on grp (emptied) where emptied is not null;
 
 -- What a FIFO queue remembers for five minutes: deduplication ids and receive attempts.
 create table memo (
-  generation bigint, -- at / window.MemoSpan
+  generation bigint, -- at / rules.MemoSpan
   epoch      bigint,
   key        uuid,
   version    bigint,
