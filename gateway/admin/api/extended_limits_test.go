@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-func TestLiftedLimits(t *testing.T) {
+func TestExtendedLimits(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)
 	e.create("q.fifo")
 	patch := func(body string) answer { return e.do("PATCH", "/api/queues/q.fifo", body) }
-	e.get("/api/queues/q.fifo").has("lifted", nil)
+	e.get("/api/queues/q.fifo").has("extendedLimits", nil)
 	patch(`{"tags":{"queues:max-size":"big"},"dryRun":true}`).status(400)
 	patch(`{"settings":{"delaySeconds":7200},"tags":{"queues:max-delay":"2h","queues:max-size":"2KiB","queues:dedup-window":"1m"}}`).
-		has("queue.lifted.maxDelay", 7200, "queue.lifted.maxSize", 2048, "queue.lifted.dedupWindow", 60,
+		has("queue.extendedLimits.maxDelay", 7200, "queue.extendedLimits.maxSize", 2048, "queue.extendedLimits.dedupWindow", 60,
 			"effects.1.text", "A new message may have 2,048 bytes instead of 1.04 M.")
 	patch(`{"settings":{"maxMessageBytes":1024}}`).
 		has("effects.0.text", "The maximum message size stays at 2,048 bytes, because the tag queues:max-size overrides this setting.")

@@ -1041,7 +1041,7 @@ components:
         settings: {$ref: '#/components/schemas/Settings'}
         tags: {type: object, additionalProperties: {type: string}}
         encryptedBy: {type: string, description: The key that encrypts new messages. Absent if they stay plain.}
-        lifted:
+        extendedLimits:
           type: object
           additionalProperties: false
           description: The limits that the queue's tags have changed, in seconds and bytes.

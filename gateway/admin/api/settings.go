@@ -29,7 +29,7 @@ func updateOf(s apitypes.Settings, space engine.Namespace) compat.Update {
 	return u
 }
 
-func liftedOf(q *engine.Queue) (l apitypes.Lifted) {
+func extendedLimitsOf(q *engine.Queue) (l apitypes.ExtendedLimits) {
 	if q.MaxDelay() != engine.DefaultMaxDelay {
 		l.MaxDelay = *inSeconds(q.MaxDelay())
 	}

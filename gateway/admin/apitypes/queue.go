@@ -59,24 +59,24 @@ type Target struct {
 // QueueDetail is all that is known of one queue.
 type QueueDetail struct {
 	Queue
-	Settings     Settings            `json:"settings"`
-	Tags         map[string]string   `json:"tags"`
-	Lifted       Lifted              `json:"lifted,omitzero"`
-	EncryptedBy  string              `json:"encryptedBy,omitempty"`
-	URL          string              `json:"url"`
-	ARN          string              `json:"arn"`
-	Created      Time                `json:"created"`
-	Bytes        int64               `json:"bytes"`
-	LastSend     Time                `json:"lastSend,omitzero"`
-	LastReceive  Time                `json:"lastReceive,omitzero"`
-	FirstExpires Time                `json:"firstExpires,omitzero"`
-	Sources      []string            `json:"sources"`
-	ArrivedHour  int64               `json:"arrivedHour"`
-	Callers      []Caller            `json:"callers"`
-	Consumers    []ConsumerDetail    `json:"consumers,omitempty"`
-	Declared     *reconcile.Declared `json:"declared,omitempty"`
-	Rev          string              `json:"rev"`
-	Can          Can                 `json:"can"`
+	Settings       Settings            `json:"settings"`
+	Tags           map[string]string   `json:"tags"`
+	ExtendedLimits ExtendedLimits      `json:"extendedLimits,omitzero"`
+	EncryptedBy    string              `json:"encryptedBy,omitempty"`
+	URL            string              `json:"url"`
+	ARN            string              `json:"arn"`
+	Created        Time                `json:"created"`
+	Bytes          int64               `json:"bytes"`
+	LastSend       Time                `json:"lastSend,omitzero"`
+	LastReceive    Time                `json:"lastReceive,omitzero"`
+	FirstExpires   Time                `json:"firstExpires,omitzero"`
+	Sources        []string            `json:"sources"`
+	ArrivedHour    int64               `json:"arrivedHour"`
+	Callers        []Caller            `json:"callers"`
+	Consumers      []ConsumerDetail    `json:"consumers,omitempty"`
+	Declared       *reconcile.Declared `json:"declared,omitempty"`
+	Rev            string              `json:"rev"`
+	Can            Can                 `json:"can"`
 }
 
 // Caller is somebody who has used a queue through this node. The counts are messages

@@ -20,8 +20,8 @@ type Redrive struct {
 	MaxReceiveCount int    `json:"maxReceiveCount"`
 }
 
-// Lifted holds the limits that a queue's tags have changed, in seconds and bytes.
-type Lifted struct {
+// ExtendedLimits holds the limits that a queue's tags have changed, in seconds and bytes.
+type ExtendedLimits struct {
 	MaxDelay    int   `json:"maxDelay,omitempty"`
 	MaxSize     int64 `json:"maxSize,omitempty"`
 	DedupWindow int   `json:"dedupWindow,omitempty"`

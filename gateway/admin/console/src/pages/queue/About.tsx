@@ -14,7 +14,7 @@ type Caller = Schema['Caller']
 
 /** The sidebar beside a queue's messages. */
 export function About({ queue }: { queue: Queue }) {
-  const { name, can, settings, lifted, deadLetters } = queue
+  const { name, can, settings, extendedLimits, deadLetters } = queue
   const tags = Object.entries(queue.tags)
   return (
     <aside aria-label="About the queue">
@@ -43,7 +43,7 @@ export function About({ queue }: { queue: Queue }) {
             </>
           ))}
           <dt title="MaximumMessageSize">Max message size{owned(queue, 'MaximumMessageSize')}</dt>
-          <dd>{size(lifted?.maxSize ?? settings.maxMessageBytes ?? 0)}</dd>
+          <dd>{size(extendedLimits?.maxSize ?? settings.maxMessageBytes ?? 0)}</dd>
           <dt title="RedrivePolicy">Dead letters{owned(queue, 'RedrivePolicy')}</dt>
           <dd>{deadLetters ? `after ${count(deadLetters.maxReceiveCount, 'receive')}` : 'none'}</dd>
           {queue.encryptedBy && (
@@ -57,7 +57,7 @@ export function About({ queue }: { queue: Queue }) {
               <dt title="ContentBasedDeduplication">Duplicates{owned(queue, 'ContentBasedDeduplication')}</dt>
               <dd>
                 {settings.contentBasedDedup ? 'by id or body' : 'by id'}
-                {lifted?.dedupWindow && `, within ${period(lifted.dedupWindow)}`}
+                {extendedLimits?.dedupWindow && `, within ${period(extendedLimits.dedupWindow)}`}
               </dd>
             </>
           )}
