@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"runtime"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -28,6 +29,8 @@ type handWorker struct {
 	// gate takes a value when the worker is held up, and another one to let it go on.
 	gate   chan struct{}
 	closed atomic.Bool
+	// contentReads counts the reads of contents outside its transactions.
+	contentReads atomic.Int64
 }
 
 func (b *backstage) handWorker() *handWorker {
@@ -48,6 +51,13 @@ func (w *handWorker) Update(ctx context.Context, o store.TxOptions, fn func(stor
 	<-w.gate
 	<-w.gate
 	return errors.New("the gate was closed")
+}
+
+func (w *handWorker) View(ctx context.Context, p store.Purpose, fn func(store.Reader) error) error {
+	if p == store.ForMessages {
+		w.contentReads.Add(1)
+	}
+	return w.driver.View(ctx, p, fn)
 }
 
 // Close leaves the driver to its own store.
@@ -172,6 +182,24 @@ func TestWorkerTakesOneTripForAWarmCall(t *testing.T) {
 				b.repeat(q, 1, engine.Message{Body: "m", Group: "g"}, nil)
 				b.consume(q)
 			})
+		}
+	}
+}
+
+func TestWorkerLeavesLargeContentsToTheCaller(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q")
+	for size, want := range map[int]int64{7 << 10: 0, 9 << 10: 1} {
+		body := strings.Repeat("x", size)
+		b.repeat(q, 1, engine.Message{Body: body}, nil)
+		w := b.handWorker()
+		r, err := w.store.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1})
+		if err != nil || len(r.Messages) != 1 || r.Messages[0].Body != body {
+			t.Fatalf("%d bytes: got %d messages and %v, want the whole body", size, len(r.Messages), err)
+		}
+		if got := w.contentReads.Load(); got != want {
+			t.Errorf("%d bytes: %d reads after the commit, want %d", size, got, want)
 		}
 	}
 }

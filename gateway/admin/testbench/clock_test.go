@@ -29,6 +29,7 @@ func TestClock(t *testing.T) {
 	e.call("POST /test/clock", `{"freeze":true,"advance":"30s"}`).want(200, `"frozen":true`)
 	e.sqs("ReceiveMessage", `{"QueueUrl":"q"}`).want(200, "late")
 	e.call("POST /test/clock", `{"freeze":false}`).want(200, `"frozen":false`)
+	e.call("POST /test/clock", `{"advance":"3d"}`).want(200, `"ahead":"72h15m`)
 }
 
 func TestClockOfAnotherOwner(t *testing.T) {
