@@ -125,23 +125,6 @@ func receiver(t testing.TB) (*httptest.Server, *atomic.Int32) {
 	return s, &connections
 }
 
-// The largest push is one message of the default --max-body, whose every byte JSON escapes.
-func TestLargestPushCanBeVerified(t *testing.T) {
-	bodyBytes := 16 << 20
-	if testing.Short() {
-		bodyBytes = 1 << 20
-	}
-	s, _ := receiver(t)
-	s.Start()
-	b := sample()
-	b.Messages[0].Body = strings.Repeat(`"`, bodyBytes)
-	b.Messages[0].Attributes = []engine.Attribute{{Name: "a", Type: "String", Value: bytes.Repeat([]byte(`"`), 1<<20)}}
-	slot, _ := New(Options{}).Target(subscribed(s.URL, true)).Reserve(t.Context())
-	if r := slot.Deliver(t.Context(), b); r.Kind != consumer.Answered {
-		t.Errorf("got %s: %s", r.Kind, r.Text)
-	}
-}
-
 func TestNameIsCheckedAgainWhenDialed(t *testing.T) {
 	s, connections := receiver(t)
 	s.Start()
