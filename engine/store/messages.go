@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"errors"
 
 	"queues/engine"
 	"queues/engine/store/internal/rules"
@@ -74,14 +75,33 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (result eng
 	if err := s.submit(ctx, c); err != nil {
 		return result, err
 	}
-	if !claim.Complete() {
-		if err := s.driver.View(ctx, ForMessages, func(r Reader) error { return claim.ReadRest(r) }); err != nil {
-			_ = s.submit(context.WithoutCancel(ctx), undoCall(c)) // else the claim ends with its deadline
-			return result, err
-		}
+	if err := s.readRest(ctx, c, claim); err != nil {
+		return result, err
 	}
-	return claim.Result(s.noteDamage(e)), nil
+	result = claim.Result(s.noteDamage(e))
+	if len(result.Messages) == 0 && result.More && claim.Advanced() {
+		s.reportReady(e) // all its messages were left out, and a long poll must try the next ones
+	}
+	return result, nil
 }
+
+// readRest reads the contents that a claim lacks. If it cannot, it undoes the receive.
+func (s *Store) readRest(ctx context.Context, receive *call, claim *rules.Claim) error {
+	if claim.Complete() {
+		return nil
+	}
+	failure := s.driver.View(ctx, ForMessages, func(r Reader) error { return claim.ReadRest(r) })
+	if failure == nil {
+		return nil
+	}
+	if err := s.submit(context.WithoutCancel(ctx), undoCall(receive)); err != nil {
+		const text = "messages were received, and could be neither read nor released; they return after their visibility timeout"
+		return &engine.Error{Code: engine.OutcomeUnknown, Text: text, Err: errors.Join(failure, err)}
+	}
+	return failure
+}
+
+func (s *Store) reportReady(e *Entry) { s.o.Report([]engine.Report{{Queue: e.ID, Ready: 1}}) }
 
 // takeOnce lets a receive that is tried again reuse the memory that the last attempt reserved.
 type takeOnce struct {

@@ -166,7 +166,7 @@ func TestDamagedQueue(t *testing.T) {
 }
 
 // TestDamagedMessage checks that receives leave out a message that cannot be read, until it
-// becomes a dead letter.
+// becomes a dead letter. There it must not hold up a move task.
 func TestDamagedMessage(t *testing.T) {
 	t.Parallel()
 	for name, body := range map[string]string{"Small": "m", "ReadAfterTheCommit": longBody} {
@@ -188,9 +188,46 @@ func TestDamagedMessage(t *testing.T) {
 			f.expect(q, 10, 0, "")
 			f.wantSizes(q, 0, 0, 0)
 			f.wantSizes(letters, 1, 0, 0)
-			if err := f.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: letters.ID}); err != nil {
+
+			f.send(letters, 1)
+			f.startMove(letters, "q", 0)
+			f.move()
+			f.wantSizes(q, 2, 0, 0)
+			f.expect(q, 10, time.Minute, "m0")
+			if err := f.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: q.ID}); err != nil {
 				t.Fatal(err)
 			}
 		})
+	}
+}
+
+// TestReceiveOfOnlyDamagedMessages checks that a long poll hears of the messages behind them.
+// It must not if it would take the same ones again: it would never rest.
+func TestReceiveOfOnlyDamagedMessages(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	q := f.createFIFO("q.fifo")
+	f.sendGrouped(q, "a-1 b-1 c-1")
+	f.finish()
+	execOn(t, f.o.Dir, "UPDATE messages SET meta = zeroblob(length(meta))")
+	ready := 0
+	f.o.Report = func(reports []engine.Report) {
+		for _, r := range reports {
+			ready += r.Ready
+		}
+	}
+	f.open()
+	for _, tc := range []struct {
+		name  string
+		ready int
+	}{{"the first receive", 1}, {"its repetition", 0}} {
+		ready = 0
+		r, err := f.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1, AttemptID: "attempt"})
+		if err != nil || len(r.Messages) != 0 || !r.More || ready != tc.ready {
+			t.Errorf("%s gave %+v, %v and reported %d ready; want nothing but more, and %d", tc.name, r, err, ready, tc.ready)
+		}
+	}
+	if err := f.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: q.ID}); err != nil {
+		t.Fatal(err)
 	}
 }

@@ -131,6 +131,41 @@ func TestContentsAfterTheCommit(t *testing.T) {
 	}
 }
 
+// TestFailedReadAfterTheCommit checks that the claim is undone. If that fails too, the error
+// must not say that nothing happened.
+func TestFailedReadAfterTheCommit(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		thenFails string
+		want      engine.Code
+		inFlight  int64
+	}{
+		"Undone":    {"", engine.Unavailable, 0},
+		"NoWayBack": {"commit", engine.OutcomeUnknown, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			fs := &faults{}
+			f := open(t, withFaults(fs))
+			q := f.create("q")
+			f.sendAll(q, engine.Message{Body: longBody})
+			for range readerCount {
+				v := <-f.readers.idle
+				v.before = func(point string) error {
+					fs.arm(tc.thenFails, errDisk)
+					return &storageError{point: point, err: errDisk}
+				}
+				f.readers.idle <- v
+			}
+			wantCode(t, "the receive", errorOf(f.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1})), tc.want)
+			fs.arm("", nil)
+			if got := f.counts(q).InFlight; got != tc.inFlight {
+				t.Errorf("got %d in flight, want %d", got, tc.inFlight)
+			}
+		})
+	}
+}
+
 func BenchmarkPeek(b *testing.B) {
 	f := open(b)
 	small := f.create("small")

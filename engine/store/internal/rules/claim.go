@@ -50,6 +50,10 @@ func (c *Claim) Complete() bool {
 	return true
 }
 
+// Advanced reports whether the claim has hidden messages that were visible, so that the next
+// receive takes others.
+func (c *Claim) Advanced() bool { return c.hidden && !c.repeated }
+
 // ReadRest reads the contents that [Fill] has left. It runs after the commit.
 func (c *Claim) ReadRest(r Reader) error {
 	var qs []*Query

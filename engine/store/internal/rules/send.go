@@ -134,10 +134,15 @@ func (s sender) store(n engine.NewMessage) engine.Sent {
 		Sent: q.now, Group: GroupKey(q.Kind, n.Group), DataKey: n.Key, Large: n.Large,
 		Meta: codec.EncodeMessage(&n.Message), Body: n.Body,
 	}
-	q.insert(m, delay)
-	q.totals.Sent++
-	q.totals.SentBytes += m.Bytes()
+	s.insert(m, delay)
 	return engine.Sent{ID: n.ID, Sequence: uint64(m.ID)}
+}
+
+// insert adds a message, and counts it as sent.
+func (s sender) insert(m *Message, delay time.Duration) {
+	s.q.insert(m, delay)
+	s.q.totals.Sent++
+	s.q.totals.SentBytes += m.Bytes()
 }
 
 // resend replaces a message by a new one in some queue.
@@ -153,10 +158,23 @@ func (s sender) resend(m *Message, to *Queue, n engine.NewMessage) engine.Sent {
 	return sent
 }
 
-// resendAsItIs is resend with the message's own content. It aborts for a damaged one.
+// resendAsItIs is resend with the message's own content.
 func (s sender) resendAsItIs(m *Message, to *Queue) engine.Sent {
 	s.q.rows.loadContents(m)
 	decoded, err := m.content(s.q.Kind).decode()
-	Abort(err)
+	if err != nil {
+		return s.resendDamaged(m, to)
+	}
 	return s.resend(m, to, engine.NewMessage{Message: decoded})
+}
+
+// resendDamaged moves the stored bytes, so that the message does not hold up those behind it.
+// The result has no message id.
+func (s sender) resendDamaged(m *Message, to *Queue) engine.Sent {
+	moved := &Message{Sent: to.now, Group: m.Group, DataKey: m.DataKey, Large: m.Large, Meta: m.Meta, Body: m.Body}
+	s.q.remove(m)
+	s.q.setOrphaned(m.Large, false)
+	sender{to}.insert(moved, to.Delay)
+	line{to}.update()
+	return engine.Sent{Sequence: uint64(moved.ID)}
 }
