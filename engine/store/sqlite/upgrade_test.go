@@ -189,29 +189,26 @@ func TestUpgradeLogsItsProgress(t *testing.T) {
 func TestUpgradeRefuses(t *testing.T) {
 	t.Parallel()
 	purged := ` WHERE epoch = ` + oldQueue("purged", "epoch")
-	for title, test := range map[string]struct {
-		change, want string
-		// found is whether a check finds it too.
-		found bool
-	}{
-		"LostMessage": {`DELETE FROM messages WHERE body = 'after'`, "queue purged: counters that differ", true},
-		"LostState":   {`DELETE FROM queue_state` + purged, "without a state", true},
-		"LostQueue":   {`DELETE FROM queues WHERE name = 'purged'`, "without a queue", true},
-		"LostTable":   {`DROP TABLE records`, "no such table", true},
-		"BadMessage":  {`UPDATE messages SET meta = x'ff' WHERE body = 'after'`, "queue purged: message", true},
+	for title, test := range map[string]struct{ change, want string }{
+		"LostMessage": {`DELETE FROM messages WHERE body = 'after'`, "queue purged: counters that differ"},
+		"LostState":   {`DELETE FROM queue_state` + purged, "without a state"},
+		"LostQueue":   {`DELETE FROM queues WHERE name = 'purged'`, "without a queue"},
+		"LostTable":   {`DROP TABLE records`, "no such table"},
+		"BadMessage":  {`UPDATE messages SET meta = x'ff' WHERE body = 'after'`, "queue purged: message"},
+		"Advice":      {`UPDATE messages SET meta = x'ff'`, "drain and purge this queue"},
 		"BadIndex": {
 			`PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = replace(sql, '(source)', '(rate)') WHERE name = 'moves_source'`,
-			"missing from index", true,
+			"missing from index",
 		},
-		"LostChunk": {`DELETE FROM pieces`, "a message without its whole body", false},
+		"LostChunk": {`DELETE FROM pieces`, "queue sealed: a message without its whole body"},
+		"BadChunk":  {`UPDATE pieces SET number = number + 1000`, "queue sealed: a message without its whole body"},
 	} {
 		t.Run(title, func(t *testing.T) {
 			t.Parallel()
 			f := makeOld(t, 9)
 			execOn(t, f.o.Dir, test.change)
 			before := readFile(t, f.dataFile())
-			err := Check(t.Context(), f.o.Dir)
-			if test.found && (err == nil || !strings.Contains(err.Error(), test.want)) {
+			if err := Check(t.Context(), f.o.Dir); err == nil || !strings.Contains(err.Error(), test.want) {
 				t.Errorf("Check: got %v, want %q", err, test.want)
 			}
 			if _, err := Open(t.Context(), f.o); err == nil || !strings.Contains(err.Error(), test.want) {

@@ -3,7 +3,6 @@ package legacy
 import (
 	"fmt"
 
-	"queues/engine"
 	"queues/engine/internal/codec"
 	"queues/engine/store/internal/rules"
 	"queues/engine/store/sqlite/internal/sqlitedb"
@@ -23,7 +22,7 @@ const (
 	messagesSQL = someMessagesSQL + `1 UNION ALL ` + someMessagesSQL + `0 ORDER BY 1`
 )
 
-const chunksSQL = `SELECT number, data FROM pieces WHERE body = ? ORDER BY number`
+const chunksSQL = `SELECT number, data FROM pieces WHERE body = ? AND number BETWEEN 0 AND ? - 1 ORDER BY number`
 
 // bounds returns the epoch, the last id that has expired, and the last id and time of arrival
 // whose delay is over. The last two are NULL on a standard queue.
@@ -39,7 +38,7 @@ func (q *queue) messages() error { return q.conn.Query(messagesSQL, q.message, q
 func (q *queue) message(r sqlitedb.Row) error {
 	content, err := codec.DecodeMessage(r.Blob(2))
 	if err != nil {
-		return fmt.Errorf("message %d: %w", r.Int(0), err)
+		return fmt.Errorf("message %d: %w"+advicePurge, r.Int(0), err)
 	}
 	kind := q.settings.Kind
 	m := &rules.Message{
@@ -58,7 +57,7 @@ func (q *queue) message(r sqlitedb.Row) error {
 	if err := q.tallyGroup(m); err != nil {
 		return err
 	}
-	if err := q.chunks(m.Large); err != nil {
+	if err := q.chunks(m); err != nil {
 		return err
 	}
 	return q.yield(transfer.Message{Epoch: q.state.Epoch, Kind: kind, Message: m})
@@ -83,11 +82,19 @@ func (q *queue) delivery(m *rules.Message, r sqlitedb.Row) rules.Delivery {
 	return d
 }
 
-func (q *queue) chunks(body *engine.LargeBody) error {
+// chunks fails unless a large body has all its chunks.
+func (q *queue) chunks(m *rules.Message) error {
+	body := m.Large
 	if body == nil {
 		return nil
 	}
-	return q.conn.Query(chunksSQL, func(r sqlitedb.Row) error {
+	found := 0
+	err := q.conn.Query(chunksSQL, func(r sqlitedb.Row) error {
+		found++
 		return q.yield(transfer.Chunk{Body: body.ID, Index: int(r.Int(0)), Data: r.Blob(1)})
-	}, body.ID[:])
+	}, body.ID[:], int64(body.Chunks()))
+	if err == nil && found != body.Chunks() {
+		return fmt.Errorf("a message without its whole body: message %d has %d of %d chunks"+advicePurge, m.ID, found, body.Chunks())
+	}
+	return err
 }

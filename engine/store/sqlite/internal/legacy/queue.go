@@ -25,6 +25,9 @@ const (
 		FROM moves WHERE source = ? ORDER BY number DESC`
 )
 
+// advicePurge ends a finding in the messages of one queue. A backup would lose much more.
+const advicePurge = "; to keep all other messages, serve the data with the previous version, and drain and purge this queue"
+
 // queue is the reading of one queue. Its state grows with the rows.
 type queue struct {
 	*pass
@@ -83,7 +86,7 @@ func (q *queue) fifo() bool { return q.settings.Kind == engine.FIFO }
 func (q *queue) compare() error {
 	found := q.state.Lists[rules.AllList].Size + q.expired
 	if found != q.counted {
-		return fmt.Errorf("counters that differ from the rows: it counts %d messages, and has %d", q.counted, found)
+		return fmt.Errorf("counters that differ from the rows: it counts %d messages, and has %d"+advicePurge, q.counted, found)
 	}
 	return nil
 }
