@@ -69,7 +69,7 @@ func sweepCall(due []DueQueue) *call {
 	c.run = func(t *Transaction, _ *rules.Queue) (damage error) {
 		for _, d := range due {
 			switch q, err := t.Queue(d.Number); {
-			case err == nil && q.State.SweepAt == d.At:
+			case err == nil && q.Stored().SweepAt == d.At:
 				q.Sweep()
 			case err == nil || engine.ErrorCode(err) == engine.QueueNotFound: // somebody was quicker
 				t.changes.StaleSweeps = append(t.changes.StaleSweeps, d)

@@ -34,6 +34,21 @@ func TestCollectInCompany(t *testing.T) {
 	}
 }
 
+// TestTwoSweepsInOneTransaction has a receive beside them that makes the queue due again at the
+// same time. Its row must stay.
+func TestTwoSweepsInOneTransaction(t *testing.T) {
+	t.Parallel()
+	const n = 200
+	f := open(t)
+	letters := f.create("letters")
+	q := f.create("q", redriveTo("letters", 1))
+	f.send(q, n)
+	f.hold(q, n, time.Minute)
+	f.clock.advance(time.Minute)
+	f.together(f.sweepOnce, f.sweepOnce, func() { f.touch(q, 1) })
+	f.wantSizes(letters, n, 0, 0)
+}
+
 func (f *fixture) wantRows(table string, want int64) {
 	f.t.Helper()
 	if got := f.rows(table); got != want {
