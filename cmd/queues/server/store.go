@@ -79,7 +79,7 @@ func (s *Server) openFolder(ctx context.Context, report engine.ReportFunc) error
 	}
 	opened, err := sqlite.Open(ctx, sqlite.Options{
 		Dir: c.Data, Clock: c.Clock, Report: report, OnCommit: s.onCommit(), Log: s.log, OnFatal: s.onFatal,
-		Sync: syncModes[c.Sync], ExpiryGrace: ExpiryGrace, Fault: c.Fault, CacheBytes: thisMachine().pageCache(),
+		Sync: syncModes[c.Sync], ExpiryGrace: ExpiryGrace, ExactExpiry: c.TestBench, Fault: c.Fault, CacheBytes: thisMachine().pageCache(),
 	})
 	if err != nil {
 		return err

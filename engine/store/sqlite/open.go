@@ -65,6 +65,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	}
 	s := &Store{o: o, log: o.logger()}
 	core := store.Options{CacheBytes: workingSetBytes, Limits: limits, Report: o.Report, Log: o.Log}
+	core.Limits.ExactExpiry = o.ExactExpiry
 	if o.adjust != nil {
 		o.adjust(&core)
 	}

@@ -57,6 +57,9 @@ type Options struct {
 	// an hour ago: either the store was down, or the clock is wrong. Zero disables
 	// it.
 	ExpiryGrace time.Duration
+	// ExactExpiry is for a test clock: sweeps remove each message when it expires. Otherwise
+	// statistics may count it for up to a second more, which saves commits.
+	ExactExpiry bool
 	// OnFatal, if not nil, is called in a new goroutine when the store fails
 	// permanently. The process should exit.
 	OnFatal func(error)

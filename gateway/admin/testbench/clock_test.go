@@ -32,6 +32,19 @@ func TestClock(t *testing.T) {
 	e.call("POST /test/clock", `{"advance":"3d"}`).want(200, `"ahead":"72h15m`)
 }
 
+// Metrics show only what the background work has done.
+func TestClockExpiresEachMessageOnTime(t *testing.T) {
+	e := start(t)
+	e.call("POST /test/clock", `{"freeze":true}`).want(200)
+	e.sqs("CreateQueue", `{"QueueName":"q","Attributes":{"MessageRetentionPeriod":"60"}}`).want(200)
+	for range 2 {
+		e.call("POST /test/clock", `{"advance":"1ms"}`).want(200)
+		e.sqs("SendMessage", `{"QueueUrl":"q","MessageBody":"m"}`).want(200)
+	}
+	e.call("POST /test/clock", `{"advance":"60s"}`).want(200)
+	e.call("GET /metrics", "").want(200, `queues_messages_expired_total{account="000000000000",queue="q",region="us-east-1"} 2`)
+}
+
 func TestClockOfAnotherOwner(t *testing.T) {
 	e := start(t, func(c *server.Config) { c.Clock = engine.NewSystemClock() })
 	e.call("GET /test/clock", "").want(409, "not_embedded")

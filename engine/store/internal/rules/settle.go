@@ -139,7 +139,7 @@ func (r retention) nextSweep() Time {
 		switch {
 		case !q.tx.MayExpire:
 			end = max(end, q.now.Add(distrustPause))
-		case q.totals.Expired > 0:
+		case q.totals.Expired > 0 && !q.tx.Limits.ExactExpiry:
 			end = max(end, q.now.Add(expiryPause))
 		}
 		next = min(next, end)

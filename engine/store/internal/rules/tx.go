@@ -48,6 +48,9 @@ type Limits struct {
 	MoveStep int
 	// ReadRows bounds the rows of one query; the default is 1,000. Tests make it small.
 	ReadRows int
+	// ExactExpiry asks for a sweep whenever a message expires. By default one sweep takes
+	// those of a second.
+	ExactExpiry bool
 }
 
 func (l Limits) rows(wanted int) int64 { return int64(min(wanted, cmp.Or(l.ReadRows, maxRead))) }
