@@ -133,9 +133,9 @@ type Store interface {
 	// An empty result is not an error; it means that nothing could be received, or,
 	// with More, that the receive gave up before it had looked at everything. A
 	// receive does bounded work. It runs out only if very many messages have
-	// expired or become due at once, or if it skips very many FIFO groups. Its
-	// progress is kept, so repeated receives get through, and the store reports the
-	// queue as ready.
+	// expired or become due at once, or if it skips very many hidden messages or
+	// FIFO groups. Its progress is kept, so repeated receives get through, and the
+	// store reports the queue as ready.
 	//
 	// When the context ends after the work was handed over, the
 	// store undoes the claim itself, as Release would.

@@ -19,6 +19,7 @@ func boundTests(f Features) []test {
 		[]test{
 			{"LargeDeadLetters", testBoundLargeDeadLetters},
 			{"ReceiveGivesUp", testBoundGivesUp},
+			{"SearchKeepsWhatItFound", testBoundSearch},
 			{"MoveTasksTakeTurns", testBoundMoveTasks},
 			{"Peek", testBoundPeek},
 		},
@@ -155,6 +156,16 @@ func testBoundGivesUp(t testing.TB, e *env) {
 		t.Error("nobody is told that a receive may go on")
 	}
 	e.expectLook(q, 1, time.Hour, "good")
+}
+
+// testBoundSearch has more messages with a group between two without one than a receive reads.
+// It cannot find the last, but must return those that come first.
+func testBoundSearch(_ testing.TB, e *env) {
+	q := e.create("q")
+	e.send(q, "first")
+	layout{groups: 1}.fill(e, q, 6*mostLooked)
+	e.send(q, "last")
+	e.expectOf(q, 3, time.Hour, "first m0 m1")
 }
 
 // testBoundMoveTasks checks that each task gets a bounded step, and a slow one holds nobody up.

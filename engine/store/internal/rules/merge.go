@@ -16,6 +16,8 @@ type merge struct {
 	withLine bool
 	joined   int
 	noisy    []cursor
+	// horizon is the lowest id at which a search has given up; Never for none.
+	horizon ID
 }
 
 // cursor is a merge's place in one list.
@@ -47,16 +49,18 @@ func (m *merge) addParked(place Place, of side, unreadable dataKeys) {
 
 // walk visits the messages, and reports whether it has reached the end.
 func (m *merge) walk(visit visitor) bool {
-	for m.sort() {
-		next := ID(Never)
+	m.horizon = Never
+	for {
+		m.sort()
+		next := m.horizon
 		if len(m.sorted) > 0 {
-			next = m.sorted[0].head.ID
+			next = min(next, m.sorted[0].head.ID)
 		}
 		if m.withLine && m.joinGroup(next) {
 			continue
 		}
-		if next == Never {
-			return true
+		if next == m.horizon {
+			return m.horizon == Never
 		}
 		c := m.sorted[0]
 		m.sorted = slices.Delete(m.sorted, 0, 1)
@@ -67,29 +71,26 @@ func (m *merge) walk(visit visitor) bool {
 			m.unread = append(m.unread, cursor{list: c.list, index: c.index + 1, side: c.side})
 		}
 	}
-	return false
 }
 
-// sort moves the unread cursors into sorted. It returns false if a search gives up.
-func (m *merge) sort() bool {
+// sort moves the unread cursors into sorted.
+func (m *merge) sort() {
 	for _, c := range m.unread {
-		if !m.seek(&c) {
-			return false
-		}
+		m.seek(&c)
 		if c.head != nil {
 			i := sort.Search(len(m.sorted), func(i int) bool { return m.sorted[i].head.ID > c.head.ID })
 			m.sorted = slices.Insert(m.sorted, i, c)
 		}
 	}
 	m.unread = m.unread[:0]
-	return true
 }
 
-// seek finds the next message of a cursor, if it has one. It returns false if it gives up.
-func (m *merge) seek(c *cursor) bool {
+// seek finds the next message of a cursor, if it has one. If it gives up, it lowers the horizon.
+func (m *merge) seek(c *cursor) {
 	for ; c.side != quietSide || c.index < maxLook; c.index++ {
 		if !m.q.rows.reach(c.list, c.index, true) {
-			return false
+			m.horizon = min(m.horizon, ID(c.list.unread.Key))
+			break
 		}
 		known := c.list.known()
 		if c.index >= len(known) {
@@ -100,7 +101,6 @@ func (m *merge) seek(c *cursor) bool {
 			break
 		}
 	}
-	return true
 }
 
 // sideOf returns the side of entry i. If it must read that entry's group, it also reads
