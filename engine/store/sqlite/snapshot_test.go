@@ -235,6 +235,16 @@ func TestSnapshotThatFailsToCommitChangesNothing(t *testing.T) {
 	}
 }
 
+func TestSnapshotFileHoldsTheLargestMessage(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	most := strings.Repeat("x", engine.ChunkBytes)
+	f.sendAll(f.create("q"), engine.Message{Body: most, Attributes: []engine.Attribute{{Value: []byte(most)}}})
+	if _, err := DecodeSnapshot(t.Context(), bytes.NewReader(fileOf(t, f.save())), anyQueue); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestStateThatIsTooLargeForASnapshot(t *testing.T) {
 	t.Parallel()
 	f := open(t)
@@ -294,7 +304,7 @@ func TestForgedSnapshotIsRefused(t *testing.T) {
 		{forge(func(m *transfer.Message) { m.Meta = []byte{0xff} }), "a message that cannot be read"},
 		{forge(func(m *transfer.Message) { m.Receives = rules.Never }), outOfRange},
 		{forge(func(m *transfer.Message) { m.Due <<= 20 }), outOfRange},
-		{forge(func(m *transfer.Message) { m.Body = strings.Repeat("x", 2<<20) }), outOfRange},
+		{forge(func(m *transfer.Message) { m.Body = strings.Repeat("x", 3<<20) }), outOfRange},
 		{forge(func(c *transfer.Chunk) { c.Index++ }), "without its whole body"},
 		{forge(func(g *transfer.Group) { g.Key = rules.Key{} }), outOfRange},
 		{forge(func(m *transfer.Memo) { m.Until += 1 << 40 }), outOfRange},

@@ -15,11 +15,12 @@ import (
 // The bounds of values that no damage would cause, but that an author could choose. They
 // leave room to count on without an overflow.
 const (
-	maxID      = 1 << 60
-	maxCount   = 1 << 40
-	maxContent = 2 << 20
-	maxMemo    = 64 << 10
-	maxName    = 1 << 10
+	maxID    = 1 << 60
+	maxCount = 1 << 40
+	maxMemo  = 64 << 10
+	maxName  = 1 << 10
+	// maxContent has room for a body and attributes of 1 MiB each, and for what is stored with them.
+	maxContent = 3 << 20
 	// longest is the longest delay, timeout or retention.
 	longest time.Duration = math.MaxInt64
 )
