@@ -51,8 +51,8 @@ type Settings struct {
 type Dismissed struct {
 	// DeadLetters covers the dead letters that arrived until then.
 	DeadLetters time.Time
-	// NobodyReceives covers the absence of receivers, until one comes after that time.
-	NobodyReceives time.Time
+	// NoConsumer covers the absence of consumers, until one comes after that time.
+	NoConsumer time.Time
 	// Expired covers that many of [Totals].Expired.
 	Expired int64
 }

@@ -16,7 +16,7 @@ type Totals struct {
 	// Undone counts those of them that never reached their receiver; see
 	// [Store].Release.
 	Undone int64
-	// Deleted counts the messages that receivers acknowledged. Messages that an
+	// Deleted counts the messages that consumers acknowledged. Messages that an
 	// operator purges, removes or moves away count in none of this queue's totals.
 	Deleted int64
 	// Returned counts the deliveries that ended with the message visible again: by its

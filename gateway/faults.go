@@ -32,5 +32,5 @@ func (x *Exchange) Injected(kind fault.Kind) {
 		x.injected.Faults = append(x.injected.Faults, string(kind))
 	}
 	x.injected.Failed = x.injected.Failed || kind.Fails()
-	x.dropsResponse = x.dropsResponse || kind == fault.LostAnswer
+	x.dropsResponse = x.dropsResponse || kind == fault.LostResponse
 }

@@ -192,7 +192,7 @@ func TestFaultPartialBatch(t *testing.T) {
 	})
 }
 
-func TestFaultLostAnswer(t *testing.T) {
+func TestFaultLostResponse(t *testing.T) {
 	forEachFaulty(t, func(t *testing.T, e faulty) {
 		wantLost := func(_ any, err error) {
 			t.Helper()
@@ -200,20 +200,20 @@ func TestFaultLostAnswer(t *testing.T) {
 				t.Fatalf("got %v, want a broken connection", err)
 			}
 		}
-		e.inject(t, `{"fault":"lost_answer","action":"SendMessage","count":1}`)
+		e.inject(t, `{"fault":"lost_response","action":"SendMessage","count":1}`)
 		for q, want := range map[string]string{e.standard: "a a", e.fifo: "a"} {
 			wantLost(e.tryBatch(t, q, "a"))
 			e.tryBatch(t, q, "a")
 			e.consume(t, q, want)
 		}
-		e.inject(t, `{"fault":"lost_answer","action":"ReceiveMessage","count":1}`)
+		e.inject(t, `{"fault":"lost_response","action":"ReceiveMessage","count":1}`)
 		e.wantNothing(t, e.standard)
 		e.send(t, e.standard, "b")
 		wantLost(e.sqs.ReceiveMessage(t.Context(), &sqs.ReceiveMessageInput{QueueUrl: &e.standard, VisibilityTimeout: 5}))
 		e.wantCounts(t, e.standard, counts{Visible: "0", InFlight: "1", Delayed: "0"})
 		held := e.receive(t, e.standard, waitFor(20))
 
-		e.inject(t, `{"fault":"lost_answer","count":1}`)
+		e.inject(t, `{"fault":"lost_response","count":1}`)
 		wantLost(e.tryDelete(t, e.standard, held))
 		e.wantCounts(t, e.standard, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		wantLost(e.sqs.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: new("q2")}))
@@ -313,7 +313,7 @@ func TestBadDayKeepsPromises(t *testing.T) {
 			}
 		}
 		log := e.stop()
-		for kind := range strings.FieldsSeq("duplicate late out_of_order lost_delete stale_handle partial_batch empty_poll lost_answer throttle internal_error unavailable latency") {
+		for kind := range strings.FieldsSeq("duplicate late out_of_order lost_delete stale_handle partial_batch empty_poll lost_response throttle internal_error unavailable latency") {
 			if !strings.Contains(log, `"fault":"`+kind) {
 				t.Errorf("%s never hit", kind)
 			}

@@ -27,7 +27,7 @@ func (mon *Monitor) classify(q *Queue, now time.Time) {
 		Minute: q.Minute, VisibleBefore: q.visibleBefore(now), OneReceiver: q.probed.oneReceiver,
 		Bytes: q.Bytes, MaxBytes: mon.engine.MaxBytes().Queue, Account: q.account,
 		PendingDeadLetters: q.knownDeadLetters(), Expired: q.Totals.Expired - q.Queue.Dismissed.Expired,
-		NobodyReceivesDismissed: q.Queue.Dismissed.NobodyReceives,
+		NoConsumerDismissed: q.Queue.Dismissed.NoConsumer,
 	}
 	facts.Damaged = q.Damaged
 	q.keys = mon.keysOf(q.Queue)

@@ -89,8 +89,8 @@ func (q *Queue) Dismiss(d engine.Dismissed, now time.Time) engine.Dismissed {
 	switch q.Notice.Code {
 	case diagnose.DeadLetters:
 		d.DeadLetters = now
-	case diagnose.NobodyReceives:
-		d.NobodyReceives = now
+	case diagnose.NoConsumer:
+		d.NoConsumer = now
 	case diagnose.Expired:
 		d.Expired = q.Totals.Expired
 	}

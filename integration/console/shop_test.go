@@ -68,7 +68,7 @@ func TestShop(t *testing.T) {
 		c.awaitCount("orders.fifo", 0)
 		p.seeNo("is blocked: its first message")
 	})
-	repair("NobodyReceives", func(p *page, _ client) {
+	repair("NoConsumer", func(p *page, _ client) {
 		p.see("No active consumer: the last receive was at")
 		p.click("link", "Open")
 		p.see(`Start resize-worker at 10\.0\.\d+\.\d+ again`, "expires in 3 d")

@@ -70,8 +70,8 @@ var troubles = map[string]trouble{
 		}
 	}},
 	"BrokenFile": {alerts: []string{"QueuesFileNotApplied"}, cause: func(*testServer) {}, series: map[string]float64{"queues_file_failing": 1}},
-	"HeldUp": {alerts: []string{"QueuesDatabaseHeldUp"}, cause: func(*testServer) {}, series: map[string]float64{
-		`queues_store_holdup_seconds{kind="transaction",who="process 7"}`: 90,
+	"VacuumBlocked": {alerts: []string{"QueuesVacuumBlocked"}, cause: func(*testServer) {}, series: map[string]float64{
+		`queues_store_vacuum_blocked_seconds{kind="transaction",who="process 7"}`: 90,
 	}},
 	"BackupFails": {alerts: []string{"QueuesBackupFailing"}, cause: func(*testServer) {}, series: map[string]float64{"queues_backup_consecutive_failures": 1}},
 	// The time of a replay starts at 0, which is that of the last copy.
@@ -104,11 +104,11 @@ var troubles = map[string]trouble{
 			s.pass(25*time.Hour, "orders")
 		}
 	}},
-	"NobodyReceives": {alerts: []string{"QueueNobodyReceives"}, cause: func(s *testServer) {
+	"NoConsumer": {alerts: []string{"QueueNoConsumer"}, cause: func(s *testServer) {
 		s.abandon("orders")
 		s.pass(25*time.Hour, "orders")
 	}},
-	"NeverRead": {alerts: []string{"QueueNobodyReceives"}, cause: func(s *testServer) {
+	"NeverRead": {alerts: []string{"QueueNoConsumer"}, cause: func(s *testServer) {
 		s.send("orders", 1)
 		s.pass(time.Hour, "orders")
 	}},
@@ -152,7 +152,7 @@ var troubles = map[string]trouble{
 	"KeysRefused":    {alerts: []string{"QueuesEncryptionKeysRefused"}, cause: func(*testServer) {}, series: map[string]float64{"queues_encryption_keys_failing": 1}},
 	"MessageDamaged": {alerts: []string{"QueuesMessageDamaged"}, cause: func(*testServer) {}, series: map[string]float64{"queues_encryption_damaged_total": 1}},
 	"FilterDeletes":  {alerts: []string{"QueueFilterDeletes"}, cause: func(*testServer) {}, series: map[string]float64{`queues_notice{code="filter_deletes"}`: 1}},
-	"TooSlow": {alerts: []string{"QueueReceiversTooSlow"}, cause: func(s *testServer) {
+	"TooSlow": {alerts: []string{"QueueConsumersTooSlow"}, cause: func(s *testServer) {
 		for range 13 {
 			s.send("orders", 10)
 			s.consume("orders", 1)

@@ -98,7 +98,7 @@ func (d *delivery) effect() string {
 	}
 	add(d.DeadLettered, "dead-lettered")
 	add(d.Deferred, "deferred")
-	add(d.GivenBack, "released")
+	add(d.Released, "released")
 	add(d.Stopped, "stopped their message group")
 	if d.Test {
 		parts = append(parts, "a test")
@@ -166,7 +166,7 @@ func (f *deliveryLog) delivered(d delivery, b consumer.Batch) error {
 		st = terminal.Warn
 	}
 	out.Say(st, "%s  #%d  %-11s → %s in %s ms  %s", f.s.clock(d.At), f.batches, messages(d.Messages), d.answer(), number(d.TookMS), d.effect())
-	if open := d.Messages - d.Acked - d.Retried - d.DeadLettered - d.Deferred - d.GivenBack - d.Stopped; open > 0 && !d.Test {
+	if open := d.Messages - d.Acked - d.Retried - d.DeadLettered - d.Deferred - d.Released - d.Stopped; open > 0 && !d.Test {
 		out.Say(terminal.Warn, "  ! The response did not settle %s, which may be delivered again.", messages(open))
 	}
 	for i, body := range d.Bodies {

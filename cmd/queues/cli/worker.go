@@ -245,8 +245,8 @@ func (w *worker) leave(ctx context.Context) {
 	var s relay.Settled
 	if err := w.api.Call(ctx, http.MethodDelete, w.path, nil, nil, &s); err != nil {
 		w.log.say(terminal.Warn, "Could not notify the server. Messages in flight become visible after their timeout.")
-	} else if s.GivenBack > 0 {
-		w.log.say(terminal.Plain, "Released %s.", messages(s.GivenBack))
+	} else if s.Released > 0 {
+		w.log.say(terminal.Plain, "Released %s.", messages(s.Released))
 	}
 }
 

@@ -60,8 +60,8 @@ groups:
           summary: "The write-ahead log of {{ $labels.instance }} has {{ $value | humanize1024 }}B."
           description: "A backup or another program has been reading the data for long. The log grows until that ends."
 
-      - alert: QueuesDatabaseHeldUp
-        expr: max without (instance) (queues_store_holdup_seconds) > 0
+      - alert: QueuesVacuumBlocked
+        expr: max without (instance) (queues_store_vacuum_blocked_seconds) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -194,8 +194,8 @@ groups:
           summary: "Most receives from {{ $labels.queue }} end by visibility timeout, not by a delete."
           description: "Read the consumers' logs. If they are only slow, raise the visibility timeout."
 
-      - alert: QueueNobodyReceives
-        expr: queues_notice{code="nobody_receives"}
+      - alert: QueueNoConsumer
+        expr: queues_notice{code="no_consumer"}
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -218,7 +218,7 @@ groups:
           summary: "{{ $labels.queue }} has reached its limit of messages in flight."
           description: "Consumers receive messages and do not delete them. They get no more until they do."
 
-      - alert: QueueReceiversTooSlow
+      - alert: QueueConsumersTooSlow
         expr: queues_notice{code="too_slow"}
         for: 5m
         labels: {severity: warning}

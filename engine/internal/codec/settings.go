@@ -48,9 +48,9 @@ type storedRemoval struct {
 }
 
 type storedDismissed struct {
-	DeadLetters    time.Time `json:"dead_letters,omitzero"`
-	NobodyReceives time.Time `json:"nobody_receives,omitzero"`
-	Expired        int64     `json:"expired,omitzero"`
+	DeadLetters time.Time `json:"dead_letters,omitzero"`
+	NoConsumer  time.Time `json:"nobody_receives,omitzero"` // stored under its first name
+	Expired     int64     `json:"expired,omitzero"`
 }
 
 func storeName(n engine.QueueName) storedName {

@@ -1,5 +1,5 @@
 // Package diagnose describes a queue's health in words: what is wrong with it and
-// since when, whether its receivers keep up, and why one message is not
+// since when, whether its consumers keep up, and why one message is not
 // delivered. The console, the command line and alerts share its texts, so they
 // agree.
 //

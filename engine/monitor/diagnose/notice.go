@@ -13,7 +13,7 @@ type Code string
 // The kinds of notices, worst first.
 const (
 	Store           Code = "store"
-	VacuumBlocked   Code = "holdup"
+	VacuumBlocked   Code = "vacuum_blocked"
 	Damaged         Code = "damaged"
 	Full            Code = "full"
 	KeyUnavailable  Code = "key_unavailable"
@@ -24,7 +24,7 @@ const (
 	NoWorkers       Code = "no_workers"
 	NoQueue         Code = "no_queue"
 	Failing         Code = "failing"
-	NobodyReceives  Code = "nobody_receives"
+	NoConsumer      Code = "no_consumer"
 	GroupBlocked    Code = "group_blocked"
 	InFlightLimit   Code = "in_flight_limit"
 	TooSlow         Code = "too_slow"
@@ -35,7 +35,7 @@ const (
 )
 
 // Dismissible reports whether an operator can end such a notice while its cause remains.
-func (c Code) Dismissible() bool { return c == NobodyReceives || c == DeadLetters || c == Expired }
+func (c Code) Dismissible() bool { return c == NoConsumer || c == DeadLetters || c == Expired }
 
 // Notice is what is wrong with a queue.
 type Notice struct {
@@ -53,7 +53,7 @@ type Notice struct {
 func (n *Notice) Rank() int {
 	order := []Code{
 		Store, VacuumBlocked, Damaged, Full, KeyUnavailable, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers, NoQueue,
-		Failing, NobodyReceives, GroupBlocked, InFlightLimit, TooSlow, FilterDeletes, DeadLetters, Expired,
+		Failing, NoConsumer, GroupBlocked, InFlightLimit, TooSlow, FilterDeletes, DeadLetters, Expired,
 	}
 	if n == nil {
 		return len(order)
@@ -93,8 +93,8 @@ type Queue struct {
 	PendingDeadLetters PendingDeadLetters
 	// Expired counts the messages that expired since that notice was last dismissed.
 	Expired int64
-	// NobodyReceivesDismissed is when [NobodyReceives] was last dismissed, zero for never.
-	NobodyReceivesDismissed time.Time
+	// NoConsumerDismissed is when [NoConsumer] was last dismissed, zero for never.
+	NoConsumerDismissed time.Time
 	// ReturnedBeforeResend is the number of messages returned in the queue's last
 	// failing minute. It is zero unless resent dead letters can explain the
 	// improvement since.
@@ -209,7 +209,7 @@ func Classify(q Queue, now time.Time) *Notice {
 	}
 	var worst *Notice
 	for _, rule := range []func(Queue, time.Time) *Notice{
-		expiring, failing, nobodyReceives, groupBlocked, inFlightLimit, tooSlow, deadLetters, expired,
+		expiring, failing, noConsumer, groupBlocked, inFlightLimit, tooSlow, deadLetters, expired,
 	} {
 		if worst = rule(q, now); worst != nil {
 			break
@@ -343,16 +343,16 @@ func lacksReceivers(q Queue, now time.Time) bool {
 	return waited >= LongWait && now.Sub(q.LastReceive) >= LongWait
 }
 
-func nobodyReceives(q Queue, now time.Time) *Notice {
-	dismissed := q.NobodyReceivesDismissed.After(q.LastReceive)
+func noConsumer(q Queue, now time.Time) *Notice {
+	dismissed := q.NoConsumerDismissed.After(q.LastReceive)
 	switch {
 	case dismissed || !lacksReceivers(q, now):
 		return nil
 	case q.LastReceive.IsZero():
-		return &Notice{Code: NobodyReceives, Since: q.Oldest, Text: fmt.Sprintf(
+		return &Notice{Code: NoConsumer, Since: q.Oldest, Text: fmt.Sprintf(
 			"No active consumer: no message was ever received from this queue. %s.", visible(q.Visible))}
 	}
-	return &Notice{Code: NobodyReceives, Since: q.LastReceive, Text: fmt.Sprintf(
+	return &Notice{Code: NoConsumer, Since: q.LastReceive, Text: fmt.Sprintf(
 		"No active consumer: the last receive was at %s, %s ago. %s.", timestamp(q.LastReceive), Age(now.Sub(q.LastReceive)), visible(q.Visible))}
 }
 

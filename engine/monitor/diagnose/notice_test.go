@@ -89,20 +89,20 @@ func TestJudge(t *testing.T) {
 		"dead letters": {
 			func(q *Queue) { q.PendingDeadLetters = PendingDeadLetters{Count: 19, Since: now} }, DeadLetters, "19 messages became dead letters in the last hour.",
 		},
-		"nobody receives": {
+		"no consumer": {
 			func(q *Queue) {
 				q.Visible = 2641
 				q.Oldest = ago(12 * time.Minute)
 				q.LastReceive = ago(12*time.Minute + 19*time.Second)
-			}, NobodyReceives,
+			}, NoConsumer,
 			"No active consumer: the last receive was at 2026-03-04T03:00:12Z, 12 min ago. 2,641 messages are visible.",
 		},
-		"nobody receives one message": {
+		"no consumer for one message": {
 			func(q *Queue) {
 				q.Visible = 1
 				q.Oldest = ago(5 * time.Minute)
 				q.LastReceive = ago(5 * time.Minute)
-			}, NobodyReceives,
+			}, NoConsumer,
 			"No active consumer: the last receive was at 2026-03-04T03:07:31Z, 5 min ago. 1 message is visible.",
 		},
 		"a message that has just come": {func(q *Queue) { q.LastReceive = ago(time.Hour) }, "", ""},
@@ -125,16 +125,16 @@ func TestJudge(t *testing.T) {
 			"120,000 messages are in flight, which is the limit. Receives get OverLimit.",
 		},
 		"messages have expired": {func(q *Queue) { q.Expired = 3 }, Expired, "Messages were lost: 3 expired before a consumer deleted them."},
-		"absent receivers are not slow": {
+		"absent consumers are not slow": {
 			func(q *Queue) {
 				q.Oldest = ago(time.Hour)
 				q.LastReceive = ago(48 * time.Hour)
-				q.NobodyReceivesDismissed = ago(time.Minute)
+				q.NoConsumerDismissed = ago(time.Minute)
 				q.VisibleBefore = growth(100, 31)
 				q.Minute = Activity{Sent: 31}
 			}, "", "",
 		},
-		"nobody receives on hold": {
+		"no consumer while on hold": {
 			func(q *Queue) {
 				q.OnHold = true
 				q.Oldest = ago(time.Hour)
@@ -168,7 +168,7 @@ func TestJudge(t *testing.T) {
 			}, InFlightLimit,
 			"120,000 messages are in flight, which is the limit. Receives get nothing.",
 		},
-		"receivers are too slow": {
+		"consumers are too slow": {
 			func(q *Queue) {
 				q.Oldest = ago(6 * time.Minute)
 				q.VisibleBefore = growth(100, 31)

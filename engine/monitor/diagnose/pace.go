@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// State summarizes how well a queue's receivers keep up.
+// State summarizes how well a queue's consumers keep up.
 type State string
 
 // The states of a queue.
@@ -18,7 +18,7 @@ const (
 	Idle     State = "idle"
 )
 
-// Pace is whether receivers keep up with senders.
+// Pace is whether consumers keep up with senders.
 type Pace struct {
 	State State
 	// Growth is how many more messages are visible each minute, for [Behind].

@@ -37,7 +37,7 @@ func TestWhyNot(t *testing.T) {
 		},
 		"in-flight limit": {func(q *Queue) { q.InFlight = 120_000 }, Message{}, LimitReached, "120,000 messages are in flight, which is the limit."},
 		"never received":  {func(q *Queue) { q.LastReceive = time.Time{} }, Message{}, NobodyAsks, "No consumer has received from this queue yet."},
-		"nobody receives": {
+		"no consumer": {
 			func(q *Queue) { q.LastReceive = ago(5 * time.Minute) },
 			Message{},
 			NobodyAsks,

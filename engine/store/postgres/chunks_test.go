@@ -145,7 +145,7 @@ func TestChunksLeaveConnectionsToOthers(t *testing.T) {
 	b.ok(errors.Join(err, peekErr))
 }
 
-func TestBodySurvivesALostAnswer(t *testing.T) {
+func TestBodySurvivesALostResponse(t *testing.T) {
 	t.Parallel()
 	server := peerServer(t)
 	direct := openBackstage(t, Options{URL: server.URL(), NoListen: true})

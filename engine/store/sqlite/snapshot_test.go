@@ -60,7 +60,7 @@ func openVaried(t testing.TB) varied {
 	})}
 	v.plain = f.create("q", redriveTo("dead", 1), func(s *engine.Settings) {
 		now := f.clock.Now()
-		s.Dismissed = engine.Dismissed{DeadLetters: now, NobodyReceives: now}
+		s.Dismissed = engine.Dismissed{DeadLetters: now, NoConsumer: now}
 		s.Removals = []engine.Removal{{Group: "g", LastReceived: now}}
 	})
 	_, err := f.PutRecord(t.Context(), engine.Record{Kind: "kind", Key: "key", Value: []byte("value")})

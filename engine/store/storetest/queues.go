@@ -58,7 +58,7 @@ func fullSettings() engine.Settings {
 			{Namespace: engine.Namespace{Account: "222222222222", Region: "eu-west-1"}, Name: "one"},
 			{Namespace: engine.Namespace{Account: "222222222222", Region: "eu-west-1"}, Name: "two"},
 		}},
-		Dismissed: engine.Dismissed{DeadLetters: time.UnixMilli(1_700_000_000_001).UTC(), NobodyReceives: time.UnixMilli(1_700_000_000_002).UTC(), Expired: 3},
+		Dismissed: engine.Dismissed{DeadLetters: time.UnixMilli(1_700_000_000_001).UTC(), NoConsumer: time.UnixMilli(1_700_000_000_002).UTC(), Expired: 3},
 		Removals:  []engine.Removal{{Group: "g", Sequence: 1 << 62, Receives: 4, LastReceived: time.UnixMilli(1_700_000_000_123).UTC()}},
 		Extra:     map[string]string{"Policy": `{"a": "ü\u0000"}`, "": "no name", "empty": ""},
 	}

@@ -9,7 +9,7 @@ import (
 
 // Client is the request of an API call. Its methods run on the request's goroutine.
 type Client interface {
-	// Injected reports a fault that has hit the call. After LostAnswer the request must
+	// Injected reports a fault that has hit the call. After LostResponse the request must
 	// go on, and then close its connection instead of responding.
 	Injected(Kind)
 	// Waiting is called with true before injected latency, and with false after it.
@@ -73,7 +73,7 @@ func (in *Injector) Admit(ctx context.Context, action engine.Action, queue engin
 	}
 	// Calls on messages lose their responses in the store, once they have had an effect.
 	if !slices.Contains([]string{send, receive, remove, change}, t.action) {
-		in.tryInject(LostAnswer, t)
+		in.tryInject(LostResponse, t)
 	}
 	return nil
 }

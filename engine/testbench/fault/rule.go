@@ -25,7 +25,7 @@ const (
 	StaleHandle   Kind = "stale_handle"
 	PartialBatch  Kind = "partial_batch"
 	EmptyPoll     Kind = "empty_poll"
-	LostAnswer    Kind = "lost_answer"
+	LostResponse  Kind = "lost_response"
 	Throttle      Kind = "throttle"
 	InternalError Kind = "internal_error"
 	Unavailable   Kind = "unavailable"
@@ -69,7 +69,7 @@ var traits = map[Kind]struct {
 	EmptyPoll:    {actions: []string{receive}},
 	Latency:      {delay: "1s"},
 
-	LostAnswer: {}, Throttle: {}, InternalError: {}, Unavailable: {}, BadDay: {},
+	LostResponse: {}, Throttle: {}, InternalError: {}, Unavailable: {}, BadDay: {},
 }
 
 // badDay loses no responses of calls that manage queues: a repeated DeleteQueue would fail a
@@ -82,9 +82,9 @@ var badDay = []Rule{
 	{Kind: StaleHandle, Rate: new(0.01)},
 	{Kind: PartialBatch, Rate: new(0.05)},
 	{Kind: EmptyPoll, Rate: new(0.2)},
-	{Kind: LostAnswer, Rate: new(0.01), Action: send},
-	{Kind: LostAnswer, Rate: new(0.01), Action: receive},
-	{Kind: LostAnswer, Rate: new(0.01), Action: remove},
+	{Kind: LostResponse, Rate: new(0.01), Action: send},
+	{Kind: LostResponse, Rate: new(0.01), Action: receive},
+	{Kind: LostResponse, Rate: new(0.01), Action: remove},
 	{Kind: Throttle, Rate: new(0.02)},
 	{Kind: InternalError, Rate: new(0.01)},
 	{Kind: Unavailable, Rate: new(0.01)},

@@ -41,7 +41,7 @@ func (s *store) entriesToPass(t target, entries int) int {
 // committed draws whether a call that has taken effect loses its response.
 func (s *store) committed(t target) {
 	if t.client != nil {
-		s.in.tryInject(LostAnswer, t)
+		s.in.tryInject(LostResponse, t)
 	}
 }
 

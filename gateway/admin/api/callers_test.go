@@ -31,10 +31,10 @@ func TestCallersShowInQueueWiringAndNotice(t *testing.T) {
 	e.get("/api/queues/q").has("callers.*.name", "[billing shop worker]", "callers.*.sends", "[1 9 0]", "callers.2.receives", 10)
 	e.elapse(2 * time.Minute)
 	e.witnessed("worker", engine.ActionReceive, "q", 10)
-	e.get("/api/wiring").has("queues.0.senders", "[shop billing]", "queues.0.receivers", "[worker]",
+	e.get("/api/wiring").has("queues.0.senders", "[shop billing]", "queues.0.consumers", "[worker]",
 		"queues.0.notice.text", "10 messages became dead letters in the last hour, all from the same consumer.")
 	e.elapse(time.Hour)
-	e.get("/api/wiring").has("queues.0.senders", "[]", "queues.0.receivers", "[]")
+	e.get("/api/wiring").has("queues.0.senders", "[]", "queues.0.consumers", "[]")
 }
 
 func TestReceiverWhoAsksInVainIsSomebody(t *testing.T) {
@@ -47,7 +47,7 @@ func TestReceiverWhoAsksInVainIsSomebody(t *testing.T) {
 	e.witnessed("worker", engine.ActionReceive, "q.fifo", 1)
 	e.get("/api/queues/q.fifo").has("notice", nil)
 	e.clock.Advance(5 * time.Minute)
-	e.get("/api/queues/q.fifo").has("notice.code", "nobody_receives")
+	e.get("/api/queues/q.fifo").has("notice.code", "no_consumer")
 }
 
 func TestReleaseByAnOperatorNeverBecomesATimeout(t *testing.T) {

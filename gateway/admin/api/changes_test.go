@@ -99,7 +99,7 @@ func TestChangesWithoutACommit(t *testing.T) {
 		e.clock.Advance(40 * time.Second)
 		e.openPage("").after(5).has("queues.0.sent", 11)
 		e.clock.Advance(4 * time.Minute)
-		e.openPage("").after(15).has("queues.0.notice.code", "nobody_receives")
+		e.openPage("").after(15).has("queues.0.notice.code", "no_consumer")
 		f := e.openPage("view=summary")
 		e.clock.Advance(time.Second)
 		synctest.Wait()

@@ -93,7 +93,7 @@ func TestConsumerFromSubscribeToDelete(t *testing.T) {
 		if strings.Contains(shown, "hunter2") || strings.Contains(shown, "whsec_") {
 			t.Errorf("a secret is shown: %s", shown)
 		}
-		e.get("/api/wiring").has("queues.0.receivers", "[subscription]")
+		e.get("/api/wiring").has("queues.0.consumers", "[subscription]")
 
 		e.do("DELETE", at, nil).status(204)
 		e.do("GET", subscriptionOfQ, nil).fails(404, "subscription_not_found")
@@ -113,7 +113,7 @@ func TestConsumerNotices(t *testing.T) {
 		code  any
 		why   string
 	}{
-		"Without":   {func(*env) {}, "nobody_receives", "No active consumer"},
+		"Without":   {func(*env) {}, "no_consumer", "No active consumer"},
 		"Failing":   {func(e *env) { e.subscribe("q", consumer.Unreached) }, "consumer_failing", "The subscription is failing"},
 		"Gone":      {func(e *env) { e.subscribe("q", consumer.Gone) }, "consumer_paused", "The subscription is paused"},
 		"NoWorkers": {func(e *env) { e.putFunction("f", "q", consumer.NewWorkers(e.clock), consumer.Settings{}) }, "no_workers", "The function f has no workers"},

@@ -85,7 +85,7 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 			e.letDie("q", 1)
 			e.send("q", "m")
 			e.elapse(95*time.Hour - 31*time.Second)
-			e.get("/api/queues?show=main").has("queues.*.name", "[q]", "queues.0.notice.code", "nobody_receives")
+			e.get("/api/queues?show=main").has("queues.*.name", "[q]", "queues.0.notice.code", "no_consumer")
 			e.clock.Advance(time.Second)
 			e.get("/api/queues?show=main").has("queues.0.name", "dlq", "queues.0.notice.code", "expiring",
 				"queues.0.notice.text", "Messages are lost from 2026-03-08T03:00:00Z on: the oldest has been here for 3 d 23 h.")
@@ -113,7 +113,7 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 			e.consume("dlq", 10)
 			e.get(q).has("notice", nil)
 		},
-		"NobodyReceives": func(e *env) {
+		"NoConsumer": func(e *env) {
 			e.sendMany("q", 4)
 			e.clock.Advance(time.Hour - time.Second)
 			e.get(q).has("notice", nil, "pace.text", "idle")
@@ -177,7 +177,7 @@ func TestOnlyADismissalEndsANoticeWhoseCauseRemains(t *testing.T) {
 	const q = "/api/queues/q"
 	for code, cause := range map[string]func(*env){
 		"dead_letters": func(e *env) { e.letDie("q", 12) },
-		"nobody_receives": func(e *env) {
+		"no_consumer": func(e *env) {
 			e.sendMany("q", 2)
 			e.consume("q", 1)
 		},

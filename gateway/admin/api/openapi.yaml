@@ -815,13 +815,13 @@ components:
     WorkerSettled:
       type: object
       additionalProperties: false
-      required: [acked, retried, deadLettered, deferred, givenBack, stopped, retryIn]
+      required: [acked, retried, deadLettered, deferred, released, stopped, retryIn]
       properties:
         acked: {type: integer}
         retried: {type: integer}
         deadLettered: {type: integer}
         deferred: {type: integer}
-        givenBack: {type: integer}
+        released: {type: integer}
         stopped: {type: integer}
         retryIn: {type: integer}
     Series: {type: array, items: {type: integer}, maxItems: 60, description: "60 minutes, the current one last. Empty if all are zero."}
@@ -882,7 +882,7 @@ components:
       additionalProperties: false
       required: [code, text]
       properties:
-        code: {type: string, enum: [store, holdup, queues_file, test_bench, old_data, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, nobody_receives, group_blocked, in_flight_limit, too_slow, filter_deletes, dead_letters, expired]}
+        code: {type: string, enum: [store, vacuum_blocked, queues_file, test_bench, old_data, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, no_consumer, group_blocked, in_flight_limit, too_slow, filter_deletes, dead_letters, expired]}
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID or /q/NAME/c/CONSUMER, without `in`."}
@@ -892,7 +892,7 @@ components:
       additionalProperties: false
       required: [code]
       properties:
-        code: {type: string, enum: [nobody_receives, dead_letters, expired]}
+        code: {type: string, enum: [no_consumer, dead_letters, expired]}
     RotatedHandles:
       type: object
       additionalProperties: false
@@ -1205,7 +1205,7 @@ components:
     Wire:
       type: object
       additionalProperties: false
-      required: [name, onHold, visible, sent, received, died, diedHour, senders, receivers]
+      required: [name, onHold, visible, sent, received, died, diedHour, senders, consumers]
       properties:
         name: {type: string}
         onHold: {type: boolean}
@@ -1216,7 +1216,7 @@ components:
         diedHour: {type: integer}
         lastReceive: {type: string, format: date-time}
         senders: {type: array, items: {type: string}, description: "Busiest first, from this node's memory."}
-        receivers: {type: array, items: {type: string}, description: "Busiest first, from this node's memory."}
+        consumers: {type: array, items: {type: string}, description: "Busiest first, from this node's memory."}
         target: {$ref: '#/components/schemas/Target'}
         notice: {$ref: '#/components/schemas/Notice'}
     Fault:

@@ -29,7 +29,7 @@ var matrix = map[string]struct{ request, needs string }{
 	"updateQueue":        {`PATCH /queues/q {"onHold":true,"tags":{"a":"b","c":null}}`, "sqs:GetQueueAttributes@q sqs:SetQueueAttributes@q sqs:TagQueue@q sqs:UntagQueue@q"},
 	"deleteQueue":        {"DELETE /queues/q?confirm=q", "sqs:DeleteQueue@q"},
 	"purgeQueue":         {`POST /queues/q/purge {"confirm":"q"}`, "sqs:PurgeQueue@q sqs:GetQueueAttributes@q"},
-	"dismissNotice":      {`POST /queues/unread/dismiss {"code":"nobody_receives"}`, "sqs:SetQueueAttributes@unread sqs:GetQueueAttributes@unread"},
+	"dismissNotice":      {`POST /queues/unread/dismiss {"code":"no_consumer"}`, "sqs:SetQueueAttributes@unread sqs:GetQueueAttributes@unread"},
 	"sendMessages":       {`POST /queues/q/messages {"messages":[{"body":"m"}]}`, "sqs:SendMessage@q"},
 	"listMessages":       {"GET /queues/q/messages", "sqs:GetQueueAttributes@q"},
 	"tailMessages":       {"GET /queues/q/tail", "sqs:GetQueueAttributes@q"},

@@ -146,7 +146,7 @@ func (a *API) deleteWorker(r *request) (any, error) {
 	for _, call := range w.Calls() {
 		// The call ends even on error.
 		one, _ := settleBatch(r, call, consumer.Result{Kind: consumer.Unreached, Text: "the worker was stopped and released the batch"})
-		all.GivenBack += one.GivenBack
+		all.Released += one.Released
 	}
 	return all, nil
 }

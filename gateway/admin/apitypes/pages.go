@@ -65,7 +65,7 @@ type DeadLetterQueue struct {
 	Notice       *Notice  `json:"notice,omitempty"`
 }
 
-// Wiring is a page of queues with their senders, receivers and dead-letter queues.
+// Wiring is a page of queues with their senders, consumers and dead-letter queues.
 type Wiring struct {
 	Queues []Wire  `json:"queues"`
 	Faults []Fault `json:"faults"`
@@ -86,7 +86,7 @@ type Wire struct {
 	DiedHour    int64    `json:"diedHour"`
 	LastReceive Time     `json:"lastReceive,omitzero"`
 	Senders     []string `json:"senders"`
-	Receivers   []string `json:"receivers"`
+	Consumers   []string `json:"consumers"`
 	Target      *Target  `json:"target,omitempty"`
 	Notice      *Notice  `json:"notice,omitempty"`
 }

@@ -40,7 +40,7 @@ type History struct {
 	Arrived  []int64 `json:"arrived,omitzero"`
 }
 
-// Pace reports whether receivers keep up.
+// Pace reports whether consumers keep up.
 type Pace struct {
 	State   diagnose.State `json:"state"`
 	Text    string         `json:"text"`

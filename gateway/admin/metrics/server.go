@@ -40,7 +40,7 @@ func (o *Options) server(s sink) {
 		nodes(float64(n), version)
 	}
 	h := cmp.Or(status.VacuumBlocker, &engine.VacuumBlocker{})
-	blocked := s.gauge("queues_store_holdup_seconds", "How long something has kept the database from reusing space; 0 below a minute.", "kind", "who")
+	blocked := s.gauge("queues_store_vacuum_blocked_seconds", "How long something has kept the database from reusing space; 0 below a minute.", "kind", "who")
 	blocked(h.Age.Seconds(), h.Kind, strings.ToValidUTF8(h.Who, "?"))
 }
 

@@ -92,7 +92,7 @@ type Settled struct {
 	Retried      int64 `json:"retried"`
 	DeadLettered int64 `json:"deadLettered"`
 	Deferred     int64 `json:"deferred"`
-	GivenBack    int64 `json:"givenBack"`
+	Released     int64 `json:"released"`
 	Stopped      int64 `json:"stopped"`
 	// RetryIn is the seconds until the first retry.
 	RetryIn int64 `json:"retryIn"`
@@ -105,7 +105,7 @@ func SettledOf(r consumer.Record) Settled {
 		Retried:      r.Retried,
 		DeadLettered: r.DeadLettered,
 		Deferred:     r.Deferred,
-		GivenBack:    r.Undone,
+		Released:     r.Undone,
 		Stopped:      r.Stopped,
 		RetryIn:      int64(r.RetryIn.Round(time.Second).Seconds()),
 	}

@@ -79,7 +79,7 @@ func TestConsoleNamesEachFault(t *testing.T) {
 	receive := func(q string) { e.sqs("ReceiveMessage", `{"QueueUrl":%q}`, q) }
 	ack := func(q string) { e.ack(q, e.take(q, 600)) }
 	for kind, provoke := range map[string]func(string){
-		"duplicate": send, "late": send, "partial_batch": send, "lost_answer": send, "throttle": send, "unavailable": send,
+		"duplicate": send, "late": send, "partial_batch": send, "lost_response": send, "throttle": send, "unavailable": send,
 		"out_of_order": receive, "empty_poll": receive, "lost_delete": ack, "stale_handle": ack,
 	} {
 		q := kind[1:] // a name that the search below does not find

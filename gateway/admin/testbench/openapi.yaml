@@ -244,7 +244,7 @@ components:
         fault:
           type: string
           description: "`queues guide testing` describes each."
-          enum: [duplicate, late, out_of_order, lost_delete, stale_handle, partial_batch, empty_poll, lost_answer, throttle, internal_error, unavailable, latency, bad_day]
+          enum: [duplicate, late, out_of_order, lost_delete, stale_handle, partial_batch, empty_poll, lost_response, throttle, internal_error, unavailable, latency, bad_day]
         queue: {type: string, description: "A name, or a prefix followed by `*`. The default is every queue."}
         account: {type: string, description: The default is every account.}
         region: {type: string, description: The default is every region.}

@@ -137,7 +137,7 @@ func (w *World) lastHour(ctx context.Context) error {
 func (w *World) dismiss(ctx context.Context) error {
 	return errors.Join(
 		Admin(ctx, http.MethodPost, w.Console+"/api/queues/webhooks-out/dismiss", `{"code":"dead_letters"}`, nil),
-		Admin(ctx, http.MethodPost, w.Console+"/api/queues/jordan-test/dismiss", `{"code":"nobody_receives"}`, nil),
+		Admin(ctx, http.MethodPost, w.Console+"/api/queues/jordan-test/dismiss", `{"code":"no_consumer"}`, nil),
 	)
 }
 

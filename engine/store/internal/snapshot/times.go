@@ -43,7 +43,7 @@ func (f timeMap) settings(q transfer.Queue) {
 	mapDate(&q.Modified, f.past)
 	// These do not come from the store's clock.
 	mapDate(&q.Dismissed.DeadLetters, f.deadline)
-	mapDate(&q.Dismissed.NobodyReceives, f.deadline)
+	mapDate(&q.Dismissed.NoConsumer, f.deadline)
 	for i := range q.Removals {
 		mapDate(&q.Removals[i].LastReceived, f.deadline)
 	}

@@ -45,7 +45,7 @@ export function Send({ replaces, makesQueue, ...props }: Props) {
   const { attributes = [] } = draft
   const edit = (change: Partial<Draft>) => setDraft({ ...draft, ...change })
   const verdict = useMemo(() => check(draft, queue?.settings.maxMessageBytes), [draft, queue])
-  // The id lasts as long as the draft, so that a second try after a lost answer sends nothing twice.
+  // The id lasts as long as the draft, so that a second try after a lost response sends nothing twice.
   const dedup = useMemo(randomID, [draft])
   const fifo = isFifo(to)
   const message: Draft = {

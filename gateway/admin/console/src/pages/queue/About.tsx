@@ -131,7 +131,7 @@ function Callers({ queue }: { queue: Queue }) {
   const rows = [...roles(queue.callers, 'sends'), ...roles(queue.callers, 'receives')]
   if (!rows.length)
     return <p class="soft above-1">Nobody yet. Senders and consumers show up with their first call.</p>
-  const isMissed = (role: string) => role === 'receives' && queue.notice?.code === 'nobody_receives'
+  const isMissed = (role: string) => role === 'receives' && queue.notice?.code === 'no_consumer'
   return (
     <table class="callers">
       <caption class="spoken">Senders and consumers</caption>

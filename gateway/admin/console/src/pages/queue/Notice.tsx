@@ -16,7 +16,7 @@ export function Notice({ queue }: { queue: Queue }) {
   if (!notice) return null
   const cause = causeOf(queue)
   const fails = notice.code === 'failing' || notice.code === 'dead_letters'
-  const pilesUp = ['nobody_receives', 'expiring', 'too_slow', 'expired'].includes(notice.code)
+  const pilesUp = ['no_consumer', 'expiring', 'too_slow', 'expired'].includes(notice.code)
   const keepLonger = () => dialog.set(<Settings name={name} proposed={{ retentionSeconds: MAX_RETENTION }} />)
 
   return (
@@ -30,7 +30,7 @@ export function Notice({ queue }: { queue: Queue }) {
           !deadLetters &&
           !queue.consumers &&
           `The visibility timeout is ${period(settings.visibilityTimeoutSeconds ?? 0)}. Without a dead-letter queue they are redelivered until they expire.`}
-        {notice.code === 'nobody_receives' && <Absent queue={queue} />}
+        {notice.code === 'no_consumer' && <Absent queue={queue} />}
       </p>
       {cause && (
         <a class="button" href={href(cause.path)}>
@@ -76,12 +76,12 @@ function Dismiss({ name, code }: { name: string; code: Dismissible }) {
 }
 
 function Absent({ queue }: { queue: Queue }) {
-  const receivers = queue.callers
+  const consumers = queue.callers
     .filter(caller => caller.lastReceive)
     .map(({ name, address }) => (name ? `${name} at ${address}` : address))
   return (
     <>
-      Start {receivers.length ? <b>{some(receivers, 2)}</b> : 'its consumer'}
+      Start {consumers.length ? <b>{some(consumers, 2)}</b> : 'its consumer'}
       {queue.lastReceive && ' again'}.{' '}
       {queue.firstExpires && (
         <>

@@ -84,7 +84,7 @@ export function Letter({ queue, id, opened, close, choose }: Props) {
 }
 
 function Story({ message: { source, sent, receives, events } }: { message: Schema['Message'] }) {
-  const receivers = [...new Set(events.flatMap(event => (event.what === 'received' && event.who) || []))]
+  const consumers = [...new Set(events.flatMap(event => (event.what === 'received' && event.who) || []))]
   return (
     <>
       Sent{' '}
@@ -95,7 +95,7 @@ function Story({ message: { source, sent, receives, events } }: { message: Schem
       )}{' '}
       at <Time at={sent} />.
       {receives > 0 &&
-        ` Received ${count(receives, 'time')}${receivers.length ? `, by ${some(receivers)},` : ''} and never deleted.`}
+        ` Received ${count(receives, 'time')}${consumers.length ? `, by ${some(consumers)},` : ''} and never deleted.`}
     </>
   )
 }

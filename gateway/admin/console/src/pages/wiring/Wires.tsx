@@ -67,7 +67,7 @@ export const Wires = ({ queues, source }: { queues: Wire[]; source: unknown }) =
                 </a>
               </td>
               <td class="not-phone">
-                <Receivers queue={queue} />
+                <Consumers queue={queue} />
               </td>
               {queue.target ? (
                 i === 0 && <Target target={queue.target} group={group} />
@@ -107,13 +107,13 @@ function Rail({ rate = 0, used = false, tone = 'soft' }) {
   )
 }
 
-function Receivers({ queue }: { queue: Wire }) {
-  const { onHold, notice, lastReceive, received, receivers } = queue
-  if (!onHold && notice?.code !== 'nobody_receives') {
+function Consumers({ queue }: { queue: Wire }) {
+  const { onHold, notice, lastReceive, received, consumers } = queue
+  if (!onHold && notice?.code !== 'no_consumer') {
     return (
       <div class="line">
-        <Rail rate={received} used={receivers.length > 0} />
-        <Names names={receivers} rate={received} />
+        <Rail rate={received} used={consumers.length > 0} />
+        <Names names={consumers} rate={received} />
       </div>
     )
   }

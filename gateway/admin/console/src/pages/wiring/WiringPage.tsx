@@ -22,7 +22,7 @@ export function WiringPage() {
     .map(queue => queue.name)
     .sort()
   const hasLines = (queue: Schema['Wire']) =>
-    queue.target || queue.notice || queue.sent || queue.senders.length || queue.receivers.length
+    queue.target || queue.notice || queue.sent || queue.senders.length || queue.consumers.length
 
   return (
     <>
