@@ -91,11 +91,11 @@ func testBodyMoves(t testing.TB, e kindEnv) {
 	refused := e.startMove(dead, last, 0)
 	e.moveAll()
 	e.wantTask(dead, refused, engine.MoveFailed, engine.TooLarge, 0)
-	lift := engine.UpdateQueueParams{Queue: last.ID, Change: func(q *engine.Queue) error {
+	extend := engine.UpdateQueueParams{Queue: last.ID, Change: func(q *engine.Queue) error {
 		q.Tags = map[string]string{engine.TagMaxSize: strconv.FormatInt(n.Large.Bytes, 10)}
 		return nil
 	}}
-	if _, err := e.store.UpdateQueue(t.Context(), lift); err != nil {
+	if _, err := e.store.UpdateQueue(t.Context(), extend); err != nil {
 		t.Fatal(err)
 	}
 	e.startMove(dead, last, 0)

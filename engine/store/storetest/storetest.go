@@ -104,7 +104,7 @@ func areas(f Features) []area {
 		{"Bodies", bodyTests()},
 		{"Unreadable", unreadableTests()},
 		{"UnreadableFIFO", unreadableFIFOTests()},
-		{"Lifted", liftedTests()},
+		{"ExtendedLimits", extendedLimitTests()},
 		{"Concurrent", concurrentTests()},
 		{"FIFOConcurrent", fifoConcurrentTests()},
 		{"Context", contextTests()},

@@ -7,8 +7,8 @@ import (
 	"queues/engine"
 )
 
-// twoPieces is a limit that takes two full chunks and a little more.
-const twoPieces = 5 * engine.ChunkBytes / 2
+// twoChunks is a limit that takes two full chunks and a little more.
+const twoChunks = 5 * engine.ChunkBytes / 2
 
 // putWithin puts a full chunk under limits, and wants an outcome.
 func (e *env) putWithin(limits engine.ByteLimits, q *engine.Queue, body *engine.LargeBody, index, want int) {
@@ -20,7 +20,7 @@ func (e *env) putWithin(limits engine.ByteLimits, q *engine.Queue, body *engine.
 func testUploadQueueLimit(_ testing.TB, e *env) {
 	const full = int(engine.QueueFull)
 	q := e.create("q")
-	limits := engine.ByteLimits{Queue: twoPieces}
+	limits := engine.ByteLimits{Queue: twoChunks}
 	a := newBody(1)
 	b := newBody(2)
 	c := newBody(2)
@@ -48,7 +48,7 @@ func testUploadAccountLimit(_ testing.TB, e *env) {
 	q := e.create("q")
 	far := e.create("far", inRegion)
 	other := e.create("other", inAccount)
-	limits := engine.ByteLimits{Account: twoPieces}
+	limits := engine.ByteLimits{Account: twoChunks}
 	a := newBody(1)
 	b := newBody(1)
 	e.sendBody(far, "x", e.upload(far, 1), ok)

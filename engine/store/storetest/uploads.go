@@ -12,7 +12,7 @@ import (
 func uploadTests() []test {
 	return []test{
 		{"InOrder", testUploadOrder},
-		{"WholePieces", testUploadWholePieces},
+		{"FullChunks", testUploadFullChunks},
 		{"SendNeedsAllOfIt", testUploadNeeded},
 		{"TakenOnce", testUploadTakenOnce},
 		{"BatchIsAllOrNothing", testUploadBatch},
@@ -30,15 +30,15 @@ func testUploadOrder(_ testing.TB, e *env) {
 	q := e.create("q")
 	a := newBody(3)
 	b := newBody(1)
-	e.putPiece(q, a, 1, bodyGone)
-	e.putPiece(q, a, 0, ok)
-	e.putPiece(q, b, 0, ok)
-	e.putPiece(q, a, 0, bodyGone)
-	e.putPiece(q, a, 2, bodyGone)
-	e.putPiece(q, a, 1, ok)
-	e.putPiece(q, a, 1, bodyGone)
+	e.putChunk(q, a, 1, bodyGone)
+	e.putChunk(q, a, 0, ok)
+	e.putChunk(q, b, 0, ok)
+	e.putChunk(q, a, 0, bodyGone)
+	e.putChunk(q, a, 2, bodyGone)
+	e.putChunk(q, a, 1, ok)
+	e.putChunk(q, a, 1, bodyGone)
 	e.drain()
-	e.putPiece(q, a, 2, ok)
+	e.putChunk(q, a, 2, ok)
 	e.wantTotals(q, engine.Totals{}, 0)
 	e.expect(q, "")
 	e.sendBody(q, "a", a, ok)
@@ -48,19 +48,19 @@ func testUploadOrder(_ testing.TB, e *env) {
 	e.wantSwept(newBody(1))
 }
 
-func testUploadWholePieces(t testing.TB, e *env) {
+func testUploadFullChunks(t testing.TB, e *env) {
 	q := e.create("q")
 	body := newBody(2)
 	body.Bytes = engine.ChunkBytes + 1
-	pieces := [][]byte{randomBytes(engine.ChunkBytes + 28), {0}}
-	for i, data := range pieces {
+	chunks := [][]byte{randomBytes(engine.ChunkBytes + 28), {0}}
+	for i, data := range chunks {
 		e.wantOutcome("PutChunk", e.store.PutChunk(t.Context(), engine.PutChunkParams{Queue: q.ID, Body: body.ID, Index: i, Data: data}), ok)
 	}
 	e.sendBody(q, "", body, ok)
 	e.restart()
-	for i, want := range pieces {
+	for i, want := range chunks {
 		if got, err := e.store.Chunk(t.Context(), body.ID, i); err != nil || !bytes.Equal(got, want) {
-			t.Errorf("piece %d came back with %d of %d bytes, or other ones: %v", i, len(got), len(want), err)
+			t.Errorf("chunk %d came back with %d of %d bytes, or other ones: %v", i, len(got), len(want), err)
 		}
 	}
 }
@@ -87,8 +87,8 @@ func testUploadTakenOnce(_ testing.TB, e *env) {
 	e.sendWithin(engine.ByteLimits{}, q, bodyGone, withBody(message("x"), body), withBody(message("y"), body))
 	e.sendBody(q, "a", body, ok)
 	e.sendBody(q, "b", body, bodyGone)
-	e.putPiece(q, body, 0, bodyGone)
-	e.putPiece(q, body, 2, bodyGone)
+	e.putChunk(q, body, 0, bodyGone)
+	e.putChunk(q, body, 2, bodyGone)
 	e.dropUpload(body)
 	e.clock.Advance(2 * engine.UploadTimeout)
 	e.expectBody(q, "a", body)
@@ -99,11 +99,11 @@ func testUploadBatch(_ testing.TB, e *env) {
 		a := withBody(grouped("a1"), e.upload(q, 1))
 		b := grouped("a2")
 		c := withBody(grouped("a3"), newBody(2))
-		e.putPiece(q, c.Large, 0, ok)
+		e.putChunk(q, c.Large, 0, ok)
 		e.sendWithin(engine.ByteLimits{}, q, bodyGone, a, b, c)
 		e.wantTotals(q, engine.Totals{}, 0)
 		e.drain()
-		e.putPiece(q, c.Large, 1, ok)
+		e.putChunk(q, c.Large, 1, ok)
 		e.sendWithin(engine.ByteLimits{Queue: engine.ChunkBytes}, q, int(engine.QueueFull), a, b, c)
 		e.sendWithin(engine.ByteLimits{}, q, ok, a, b, c)
 		e.expect(q, "a1 a2 a3")
@@ -120,7 +120,7 @@ func testUploadDropped(t testing.TB, e *env) {
 	e.dropUpload(body)
 	e.dropUpload(body)
 	e.sendBody(q, "a", body, bodyGone)
-	e.putPiece(q, body, 2, bodyGone)
+	e.putChunk(q, body, 2, bodyGone)
 	e.restart()
 	e.wantSwept(body)
 	e.dropUpload(kept)
@@ -133,7 +133,7 @@ func testUploadTimeout(t testing.TB, e *env) {
 	q := e.create("q")
 	body := newBody(3)
 	for i := range body.Chunks() {
-		e.putPiece(q, body, i, ok)
+		e.putChunk(q, body, i, ok)
 		e.wantNext(engine.UploadTimeout)
 		e.clock.Advance(engine.UploadTimeout - time.Millisecond)
 		e.drain()
@@ -142,7 +142,7 @@ func testUploadTimeout(t testing.TB, e *env) {
 	late := e.upload(q, 2)
 	e.clock.Advance(engine.UploadTimeout)
 	e.sendBody(q, "b", late, bodyGone)
-	e.putPiece(q, late, 2, bodyGone)
+	e.putChunk(q, late, 2, bodyGone)
 	e.wantSwept(late)
 	e.ackAll(q, []engine.Delivery{e.expectBody(q, "a", body)})
 
@@ -178,8 +178,8 @@ func testUploadDeletedQueue(_ testing.TB, e *env) {
 	q := e.create("q")
 	body := e.upload(q, 1)
 	e.delete(q)
-	e.putPiece(q, body, 1, int(engine.QueueNotFound))
-	e.putPiece(q, newBody(1), 0, int(engine.QueueNotFound))
+	e.putChunk(q, body, 1, int(engine.QueueNotFound))
+	e.putChunk(q, newBody(1), 0, int(engine.QueueNotFound))
 	e.sendBody(e.create("q"), "a", body, bodyGone)
 	e.dropUpload(body)
 	e.wantSwept(body)

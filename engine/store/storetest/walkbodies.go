@@ -32,9 +32,9 @@ func (w *walk) upload() {
 	} else {
 		u.ID = engine.BodyID(w.id())
 		w.uploads = append(w.uploads, u)
-		w.putPiece(u, 0)
+		w.putChunk(u, 0)
 	}
-	for u.next < u.Chunks() && !w.chance(8) && w.putPiece(u, u.next+pick(w, 0, 0, 0, 0, 0, 1)) {
+	for u.next < u.Chunks() && !w.chance(8) && w.putChunk(u, u.next+pick(w, 0, 0, 0, 0, 0, 1)) {
 		continue
 	}
 	n := w.newMessage(u.queue)
@@ -54,11 +54,11 @@ func (w *walk) upload() {
 	}
 }
 
-// putPiece reports whether both stores took the chunk.
-func (w *walk) putPiece(u *walkUpload, index int) bool {
+// putChunk reports whether both stores took the chunk.
+func (w *walk) putChunk(u *walkUpload, index int) bool {
 	w.t.Helper()
 	w.note("PutChunk %v, body%d, %d of %d", u.queue, u.number, index, u.Chunks())
-	p := engine.PutChunkParams{Queue: u.queue.real, Body: u.ID, Index: index, Data: pieceOf(u.LargeBody, index)}
+	p := engine.PutChunkParams{Queue: u.queue.real, Body: u.ID, Index: index, Data: chunkOf(u.LargeBody, index)}
 	err := w.e.store.PutChunk(w.t.Context(), p)
 	p.Queue = u.queue.model
 	if !w.sameError(err, w.model.PutChunk(w.t.Context(), p)) {
@@ -89,11 +89,11 @@ func (w *walk) checkBodies(uploads ...*walkUpload) {
 			continue // whether an upload can be read is open
 		}
 		index := w.rng.IntN(u.Chunks())
-		w.note("Piece body%d, %d", u.number, index)
+		w.note("Chunk body%d, %d", u.number, index)
 		got, err := w.e.store.Chunk(w.t.Context(), u.ID, index)
 		want, wantErr := w.model.Chunk(w.t.Context(), u.ID, index)
 		if w.sameError(err, wantErr) && !bytes.Equal(got, want) {
-			w.failf("the piece is %q, want %q", got, want)
+			w.failf("the chunk is %q, want %q", got, want)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 // modelBody is an upload, and later the body of a message.
 type modelBody struct {
 	queue  engine.QueueID
-	pieces [][]byte
+	chunks [][]byte
 	bytes  int64
 	// until is when the upload times out; zero once it has ended.
 	until time.Time
@@ -43,15 +43,15 @@ func (m *Model) PutChunk(ctx context.Context, p engine.PutChunkParams) error {
 	b := m.world.bodies[p.Body]
 	if b == nil && p.Index == 0 {
 		b = &modelBody{queue: q.ID}
-	} else if !b.alive(q.ID, now) || p.Index != len(b.pieces) {
-		return fail(engine.BodyGone, "the upload has ended, or the piece is not its next")
+	} else if !b.alive(q.ID, now) || p.Index != len(b.chunks) {
+		return fail(engine.BodyGone, "the upload has ended, or the chunk is not its next")
 	}
 	size := int64(len(p.Data))
 	queue, account := m.world.uploading(q, now)
 	if err := p.Limits.Check(q.stats.Bytes+queue+size, m.world.accountBytes(q)+account+size); err != nil {
 		return err
 	}
-	b.pieces = append(b.pieces, slices.Clone(p.Data))
+	b.chunks = append(b.chunks, slices.Clone(p.Data))
 	b.bytes += size
 	b.until = now.Add(engine.UploadTimeout)
 	m.world.bodies[p.Body] = b
@@ -77,7 +77,7 @@ func (w *world) checkUploads(q *modelQueue, messages []engine.NewMessage, now ti
 	for i := range messages {
 		if large := messages[i].Large; large != nil {
 			b := w.bodies[large.ID]
-			if !b.alive(q.ID, now) || len(b.pieces) != large.Chunks() || slices.Contains(seen, b) {
+			if !b.alive(q.ID, now) || len(b.chunks) != large.Chunks() || slices.Contains(seen, b) {
 				return fail(engine.BodyGone, "the body has no whole upload")
 			}
 			seen = append(seen, b)
@@ -106,10 +106,10 @@ func (m *Model) Chunk(ctx context.Context, body engine.BodyID, index int) ([]byt
 		return nil, err
 	}
 	b := m.world.bodies[body]
-	if b == nil || !b.taken || index < 0 || index >= len(b.pieces) {
-		return nil, fail(engine.BodyGone, "no message has that piece")
+	if b == nil || !b.taken || index < 0 || index >= len(b.chunks) {
+		return nil, fail(engine.BodyGone, "no message has that chunk")
 	}
-	return slices.Clone(b.pieces[index]), nil
+	return slices.Clone(b.chunks[index]), nil
 }
 
 // Received returns the message of a delivery.

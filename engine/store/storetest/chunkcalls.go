@@ -15,15 +15,15 @@ import (
 const bodyGone = int(engine.BodyGone)
 
 // newBody describes a large body of that many chunks.
-func newBody(pieces int) *engine.LargeBody {
+func newBody(chunks int) *engine.LargeBody {
 	return &engine.LargeBody{
-		ID: engine.BodyID(uuid.New()), Bytes: int64(pieces)*engine.ChunkBytes - 7, Text: true,
+		ID: engine.BodyID(uuid.New()), Bytes: int64(chunks)*engine.ChunkBytes - 7, Text: true,
 		Digest: strings.Repeat("\x00\xff", 16), Secret: strings.Repeat("\xfe\x00", 16),
 	}
 }
 
-// pieceOf returns the data of a chunk. It is short, since stores do not check lengths.
-func pieceOf(body *engine.LargeBody, index int) []byte {
+// chunkOf returns the data of a chunk. It is short, since stores do not check lengths.
+func chunkOf(body *engine.LargeBody, index int) []byte {
 	return fmt.Appendf(nil, "\x00\xff%s/%d", body.ID[:], index)
 }
 
@@ -43,10 +43,10 @@ func (e *env) wantOutcome(call string, err error, want int) {
 	}
 }
 
-// putPiece wants an outcome. Afterwards it overwrites the data, as a caller may.
-func (e *env) putPiece(q *engine.Queue, body *engine.LargeBody, index, want int) {
+// putChunk wants an outcome. Afterwards it overwrites the data, as a caller may.
+func (e *env) putChunk(q *engine.Queue, body *engine.LargeBody, index, want int) {
 	e.t.Helper()
-	data := pieceOf(body, index)
+	data := chunkOf(body, index)
 	err := e.store.PutChunk(e.t.Context(), engine.PutChunkParams{Queue: q.ID, Body: body.ID, Index: index, Data: data})
 	e.wantOutcome(fmt.Sprintf("PutChunk(%d)", index), err, want)
 	if err == nil {
@@ -55,11 +55,11 @@ func (e *env) putPiece(q *engine.Queue, body *engine.LargeBody, index, want int)
 }
 
 // upload puts all chunks of a new body.
-func (e *env) upload(q *engine.Queue, pieces int) *engine.LargeBody {
+func (e *env) upload(q *engine.Queue, chunks int) *engine.LargeBody {
 	e.t.Helper()
-	body := newBody(pieces)
-	for i := range pieces {
-		e.putPiece(q, body, i, ok)
+	body := newBody(chunks)
+	for i := range chunks {
+		e.putChunk(q, body, i, ok)
 	}
 	return body
 }
@@ -88,14 +88,14 @@ func (e *env) wantWhole(body *engine.LargeBody) {
 	e.drain()
 	for i := range body.Chunks() {
 		got, err := e.store.Chunk(e.t.Context(), body.ID, i)
-		want := pieceOf(body, i)
+		want := chunkOf(body, i)
 		if err != nil || !bytes.Equal(got, want) {
-			e.t.Fatalf("piece %d is %q (%v), want %q", i, got, err, want)
+			e.t.Fatalf("chunk %d is %q (%v), want %q", i, got, err, want)
 		}
 		clear(got)
 	}
 	_, err := e.store.Chunk(e.t.Context(), body.ID, body.Chunks())
-	e.wantCode("Piece after the last", err, engine.BodyGone)
+	e.wantCode("Chunk after the last", err, engine.BodyGone)
 }
 
 // wantSwept wants sweeping to leave no chunk of the bodies.
@@ -105,7 +105,7 @@ func (e *env) wantSwept(bodies ...*engine.LargeBody) {
 	for _, body := range bodies {
 		for i := range body.Chunks() {
 			_, err := e.store.Chunk(e.t.Context(), body.ID, i)
-			e.wantCode("Piece after the sweep", err, engine.BodyGone)
+			e.wantCode("Chunk after the sweep", err, engine.BodyGone)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"queues/engine"
 )
 
-func liftedTests() []test {
+func extendedLimitTests() []test {
 	return append(forKinds([]kindTest{{"DelayOfDays", testDelayOfDays}}), []test{
 		{"OwnDelayOfDays", testOwnDelayOfDays},
 		{"Windows", testWindows},
