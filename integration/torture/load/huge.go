@@ -38,7 +38,7 @@ type secrets struct {
 }
 
 // NewSecret is [New] for a server that encrypts. Each message has an attribute, and more
-// lanes carry bodies of some MiB.
+// scenarios carry bodies of some MiB.
 func NewSecret(client *wire.Client, seed uint64) *Load {
 	all := queues()
 	maps.Copy(all, hugeQueues())

@@ -52,7 +52,7 @@ type Load struct {
 	live    map[string]*atomic.Int64
 }
 
-// New makes a load over all lanes. Nothing runs before [Load.Start].
+// New makes a load over all scenarios. Nothing runs before [Load.Start].
 func New(client *wire.Client, seed uint64) *Load { return over(queues(), client, seed) }
 
 func over(queues map[string]history.Queue, client *wire.Client, seed uint64) *Load {
@@ -74,7 +74,7 @@ func over(queues map[string]history.Queue, client *wire.Client, seed uint64) *Lo
 	return l
 }
 
-// Start starts the clients of all lanes. They wait until [Load.Open] and end
+// Start starts the clients of all scenarios. They wait until [Load.Open] and end
 // with ctx, each after its call.
 func (l *Load) Start(ctx context.Context) {
 	all := clients()

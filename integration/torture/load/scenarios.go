@@ -11,7 +11,7 @@ import (
 	"queues/integration/torture/wire"
 )
 
-// The queues of the lanes.
+// The queues of the scenarios.
 const (
 	plain      = "plain"
 	fair       = "fair"
@@ -68,7 +68,7 @@ var Tasked = []string{dead(round), drain}
 // dead letters and move tasks are at work.
 var Telling = []string{plain, fair, orders, attempts, dead(letters), dead(failures), drained}
 
-// clients are the clients of all lanes.
+// clients are the clients of all scenarios.
 func clients() []func(*worker) {
 	return []func(*worker){
 		sender(plain, 0, 400), sender(plain, 0, 400), consumer(plain, diligent), consumer(plain, diligent),
