@@ -25,7 +25,7 @@ var storeURL = flag.String("store", "", "run over the PostgreSQL database at thi
 // aboutFolders are the tests that -store leaves out: they are about the files of the
 // embedded store, or about the machine's clock, which only that store follows.
 var aboutFolders = []string{
-	"TestBackup", "TestHandlesFromBeforeARestore", "TestNeighbourFillsDisk", "TestUpgradeOnFullDisk", "TestReadinessOfAHungStore",
+	"TestBackup", "TestHandlesFromBeforeARestore", "TestNeighbourFillsDisk", "TestOldReserveFileOnFullDisk", "TestReadinessOfAHungStore",
 	"TestSecondServerOnTheSameDataIsRefused", "TestTooMuchWaitsForTheDisk", "TestClockJumps", "TestWrongClockDeletesNothing",
 	"TestRestorePausesSubscriptions", "TestReports/Kind22/(B185|B187|B188|B191)", "TestCapability/^(47|56)_",
 	// These would only run once more, and take long.

@@ -87,10 +87,10 @@ func TestNeighbourFillsDisk(t *testing.T) {
 	}
 }
 
-// TestUpgradeOnFullDisk opens data of an earlier version, which kept its room in a
+// TestOldReserveFileOnFullDisk opens data of an earlier version, which kept its room in a
 // file of its own. That is less than the server wants now, and enough to receive and
 // delete everything.
-func TestUpgradeOnFullDisk(t *testing.T) {
+func TestOldReserveFileOnFullDisk(t *testing.T) {
 	t.Parallel()
 	messages := fullOrShort(1000, 200)
 	disk := smallDisk(t, "tmpfs")
