@@ -64,6 +64,11 @@ func translate(err error) *jsonapi.Error {
 
 var errNoQueue = &engine.Error{Code: engine.QueueNotFound, Text: "there is no such queue"}
 
+// errNoTarget names the queue, because the path of the request names another one.
+func errNoTarget(name engine.QueueName) error {
+	return jsonapi.Errorf(http.StatusNotFound, "queue_not_found", "The target queue %.80q does not exist.", name.Name)
+}
+
 // Fail answers a request to the admin port with any error.
 func Fail(x *gateway.Exchange, err error) {
 	e := translate(err)
@@ -88,6 +93,9 @@ func logCause(x *gateway.Exchange, e *jsonapi.Error, cause error) {
 
 // Reject answers a request that the admin port does not let in.
 func Reject(x *gateway.Exchange, e *jsonapi.Error) {
+	if e.Code == "batch_too_large" {
+		e.Code = "too_large" // only the Queues API may assume that a long body is a batch
+	}
 	Record(&x.Entry, e)
 	jsonapi.Protect(x)
 	x.Write(jsonapi.ErrorResponse(x, *e))

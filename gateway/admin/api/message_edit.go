@@ -129,7 +129,7 @@ func messageSource(r *request) (none engine.QueueName, err error) {
 func openToMoveTo(r *request, name engine.QueueName) (engine.Grant, error) {
 	to, err := r.api.engine.Open(r.ctx, r.who, engine.ActionSend, name)
 	if err != nil && engine.ErrorCode(err) == engine.QueueNotFound {
-		err = jsonapi.Errorf(http.StatusBadRequest, "invalid_redrive", "The queue %.80q does not exist.", name.Name)
+		err = errNoTarget(name)
 	}
 	return to, err
 }

@@ -21,7 +21,7 @@ func TestCreateQueue(t *testing.T) {
 	for _, body := range []string{``, `{}`, `{"name":"a b"}`, `{"name":"a","settings":{"delaySeconds":901}}`} {
 		e.do("POST", "/api/queues", body).fails(400, "invalid_request")
 	}
-	e.do("POST", "/api/queues", strings.Repeat(" ", 7<<20+1)).fails(413, "batch_too_large")
+	e.do("POST", "/api/queues", strings.Repeat(" ", 7<<20+1)).fails(413, "too_large")
 	e.do("POST", "/api/queues?in=eu-west-1,111111111111", `{"name":"q.fifo","settings":{"contentBasedDedup":true},"tags":{"team":"a"}}`).status(201).
 		has("kind", "fifo", "settings.contentBasedDedup", true, "tags.team", "a", "arn", "arn:aws:sqs:eu-west-1:111111111111:q.fifo")
 	e.do("POST", "/api/queues", `{"name":"third"}`).fails(409, "queue_limit_exceeded")

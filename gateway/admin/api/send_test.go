@@ -62,7 +62,7 @@ func TestEditAndResend(t *testing.T) {
 	e.clock.Advance(30 * time.Second)
 	resend(`{"message":{"body":"no group"}}`).fails(400, "missing_group_id")
 	resend(`{"message":{"body":"much too long","group":"g"}}`).fails(413, "message_too_large")
-	resend(`{"to":"nowhere","message":{"body":"b"}}`).fails(400, "invalid_redrive")
+	resend(`{"to":"nowhere","message":{"body":"b"}}`).fails(404, "queue_not_found")
 	path := pathOf("q.fifo", resend(mended).status(200).has("queue", "q.fifo").at("id"))
 	e.get(path).has("body", "mended", "receives", 0, "source", nil)
 	resend(mended).fails(404, "message_gone")

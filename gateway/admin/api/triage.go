@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"queues/engine"
 	"queues/engine/triage"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
@@ -86,7 +87,7 @@ func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request)
 	if in.DryRun {
 		plan, err := a.o.Triage.DryRun(r.ctx, r.who, o, ok.Until, in.After)
 		if err != nil {
-			return nil, triageError(r, err)
+			return nil, triageError(r, o.To, err)
 		}
 		s, err := viewFor(r, 0)
 		if err != nil {
@@ -98,7 +99,7 @@ func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request)
 	}
 	plan, task, err := a.o.Triage.Do(r.ctx, r.who, o, ok)
 	if err != nil {
-		return nil, triageError(r, err)
+		return nil, triageError(r, o.To, err)
 	}
 	answer := planOf(&plan, of, r.can(g.Queue), noNotice)
 	what := fmt.Sprintf("%d messages", plan.Count)
@@ -113,8 +114,10 @@ func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request)
 	return answer, nil
 }
 
-func triageError(r *request, err error) error {
+func triageError(r *request, to engine.QueueName, err error) error {
 	switch {
+	case engine.HasCode(err, engine.NoTarget):
+		return errNoTarget(to)
 	case errors.Is(err, triage.ErrNotConfirmed):
 		return r.confirm("")
 	case errors.Is(err, triage.ErrTooManyTasks):

@@ -147,7 +147,7 @@ func TestWrongResendsChangeNothing(t *testing.T) {
 		editor.do("POST", path, `{"all":true,`+more+`}`).fails(400, "invalid_request")
 	}
 	editor.do("POST", path, `{"all":true,"dry":true}`).fails(400, "unknown_field")
-	editor.do("POST", path, `{"all":true,"to":"none"}`).fails(400, "invalid_redrive")
+	editor.do("POST", path, `{"all":true,"to":"none"}`).fails(404, "queue_not_found")
 	e.do("POST", path, `{"all":true}`).fails(403, "read_only")
 	e.as("sqs:*", "queue:Peek").do("POST", path, `{"all":true}`).fails(403, "access_denied")
 	e.as("queue:Peek", "queue:Edit").do("POST", path, `{"all":true}`).status(200).has("count", 0, "leftOut.0.reason", "not_allowed")
