@@ -155,7 +155,7 @@ func (c *crasher) killOnce() {
 			}
 		})
 	case "in an upload":
-		// The store needs a moment for the first pieces.
+		// The store needs a moment for the first chunks.
 		most = 4 * time.Second
 		pause = time.Duration(c.random.Int64N(int64(40 * time.Millisecond)))
 		c.load.Watch(func(action string) {

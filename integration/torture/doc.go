@@ -25,7 +25,7 @@
 //   - encrypted-crash, encrypted-power, encrypted-faults, encrypted-backup: a third
 //     of those parts again, with a key file whose keys rotate, and with bodies of some
 //     MiB over SQS and as streams. Kills come in the middle of uploads, and clients
-//     abandon some. Every message must have its whole body, and no piece may outlast
+//     abandon some. Every message must have its whole body, and no chunk may outlast
 //     the sweep without a message. No file, image, copy or log line may show plain text.
 //   - overload: more clients, larger messages and slower peers than a server has
 //     room for. Honest clients must go on, and memory and WAL stay bounded.

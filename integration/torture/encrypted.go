@@ -21,7 +21,7 @@ type secrecy struct {
 	// loads are those that the part has made.
 	loads []*load.Load
 	// looks counts the stores that were read, large and loose their large bodies and the
-	// pieces that waited for a sweep.
+	// chunks that waited for a sweep.
 	looks, large, loose int
 	scanner             *logScanner
 }
@@ -84,7 +84,7 @@ func (t *torture) judgeSecrecy() {
 	for _, l := range t.loads {
 		t.say("large bodies: %s", l.Huge())
 	}
-	t.say("stores: %d were searched for plain text and read; they had %d large bodies, and %d loose pieces for the sweep; %d log lines were searched",
+	t.say("stores: %d were searched for plain text and read; they had %d large bodies, and %d loose chunks for the sweep; %d log lines were searched",
 		t.looks, t.large, t.loose, t.scanner.lines)
 }
 

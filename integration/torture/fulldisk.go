@@ -34,7 +34,7 @@ func (b *breaker) fillDisk(ctx context.Context) error {
 	isFull := false
 	size := 500_000
 	if b.keys != "" {
-		size = 5 << 20 // the room ends between two pieces
+		size = 5 << 20 // the room ends between two chunks
 	}
 	in := wire.Args{"QueueUrl": wire.QueueURL(ballast), "MessageBody": strings.Repeat(load.Marker, size/len(load.Marker))}
 	b.await(30*time.Second, func() bool {
@@ -67,7 +67,7 @@ func (b *breaker) fillDisk(ctx context.Context) error {
 		b.violated("faults: %s: %d purges, then %q; %d deletes by the clients, want 50\n%s", name, removed, refused, receives, b.server.Log())
 	}
 	still := b.load.Client.Call(ctx, "CreateQueue", wire.Args{"QueueName": "no-room"})
-	// The pieces of one refused or deleted body make room for many queues.
+	// The chunks of one refused or deleted body make room for many queues.
 	if still.Status != 503 && b.keys == "" {
 		b.violated("faults: %s: a creation was answered with %d on a full disk", name, still.Status)
 	}

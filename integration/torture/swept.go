@@ -15,7 +15,7 @@ import (
 // sweepLimit is the longest that awaitSweep lets a server idle.
 const sweepLimit = 20 * time.Second
 
-// awaitSweep wants the server itself to remove the pieces that a kill or a client has left
+// awaitSweep wants the server itself to remove the chunks that a kill or a client has left
 // without a message. Only its end shows them, so it gets more and more time.
 func (c *crasher) awaitSweep(ctx context.Context) error {
 	copied := filepath.Join(c.dir, "copy")
@@ -32,7 +32,7 @@ func (c *crasher) awaitSweep(ctx context.Context) error {
 		case found.Loose == 0:
 			return os.RemoveAll(copied)
 		case idle >= sweepLimit:
-			return fmt.Errorf("after %v of rest the server has %d pieces without a message", sweepLimit, found.Loose)
+			return fmt.Errorf("after %v of rest the server has %d chunks without a message", sweepLimit, found.Loose)
 		}
 		if err := os.RemoveAll(copied); err != nil {
 			return err

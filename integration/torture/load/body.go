@@ -50,7 +50,7 @@ func Body(key string) string {
 		return (key + "|" + strings.Repeat(text(random, ballastPart), largeSize/ballastPart+1))[:largeSize]
 	}
 	if strings.HasPrefix(key, huge+"-") {
-		// Half are no text, and half end near the end of a piece.
+		// Half are no text, and half end near the end of a chunk.
 		block := text(random, ballastPart-len(binary)) + []string{binary, "zz"}[random.IntN(2)]
 		size = []int{largeSize + 1 + random.IntN(2*largeSize), 2*largeSize - 1 + random.IntN(3)}[random.IntN(2)]
 		return (key + "|" + strings.Repeat(block, size/ballastPart+1))[:size]

@@ -12,7 +12,7 @@ import (
 	"queues/integration/torture/wire"
 )
 
-// The queues whose bodies the server keeps in pieces. Their keys begin with huge.
+// The queues whose bodies the server keeps in chunks. Their keys begin with huge.
 const (
 	huge       = "huge"
 	hugeOrders = "huge-orders.fifo"
@@ -23,7 +23,7 @@ const (
 	// CustomerKey encrypts one queue of a secret load. The server's key file must have it.
 	CustomerKey = "torture"
 	// Uploading is the action that [Load.Watch] sees in the middle of a stream, once the
-	// server has been given more than a piece.
+	// server has been given more than a chunk.
 	Uploading = "Uploading"
 	// mostHuge is how many messages a huge queue has before its sender rests.
 	mostHuge = 3

@@ -48,7 +48,7 @@ func (l *Load) performHuge(ctx context.Context, action string, in wire.Args) wir
 	return a
 }
 
-// stream sends a body as plain bytes, with a pause after its first piece.
+// stream sends a body as plain bytes, with a pause after its first chunk.
 func (l *Load) stream(ctx context.Context, id string, hangUp bool, body string, in wire.Args) wire.Answer {
 	var begun atomic.Bool
 	pause := readerFunc(func() error {
