@@ -16,7 +16,7 @@ func setTag(t *testing.T, e *env, url, key, value string) *reply {
 	return e.call(t, "TagQueue", args{"QueueUrl": url, "Tags": attrs{key: value}})
 }
 
-func TestLiftedDelayOfAMessage(t *testing.T) {
+func TestExtendedDelayOfAMessage(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		url := e.create(t, nil)
 		refuses := func(seconds int, most string) {
@@ -42,7 +42,7 @@ func TestLiftedDelayOfAMessage(t *testing.T) {
 	})
 }
 
-func TestLiftedDelayOfAQueue(t *testing.T) {
+func TestExtendedDelayOfAQueue(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		const needs = "The queue's delay of 7200 seconds needs a tag queues:max-delay of at least that, and a longer retention."
 		name := freshName() + ".fifo"
@@ -65,7 +65,7 @@ func TestLiftedDelayOfAQueue(t *testing.T) {
 	})
 }
 
-func TestLiftedDedupWindow(t *testing.T) {
+func TestExtendedDedupWindow(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		for value, window := range map[string]time.Duration{"1": time.Second, "1h": time.Hour} {
 			url := e.createFIFO(t, nil)
@@ -80,7 +80,7 @@ func TestLiftedDedupWindow(t *testing.T) {
 	})
 }
 
-func TestLiftedSizeBoundsMessagesAndBatches(t *testing.T) {
+func TestExtendedSizeBoundsMessagesAndBatches(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		url := e.create(t, attrs{"MaximumMessageSize": "1024"})
 		setTag(t, e, url, engine.TagMaxSize, "2KiB").wantOK(t)
@@ -102,7 +102,7 @@ func TestLiftedSizeBoundsMessagesAndBatches(t *testing.T) {
 	})
 }
 
-func TestLiftedTagsAreChecked(t *testing.T) {
+func TestExtendedTagsAreChecked(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		const text = "The tag queues:max-size must be a size from 1KiB to 2GiB, such as 16777216 or 16MiB."
 		name := freshName()
@@ -113,7 +113,7 @@ func TestLiftedTagsAreChecked(t *testing.T) {
 	})
 }
 
-func TestLiftedLimitsInTheQueuesAPI(t *testing.T) {
+func TestExtendedLimitsInTheQueuesAPI(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := &capClient{t: t, token: "any", config: server.Config{Data: sqlitetest.Dir(t)}}

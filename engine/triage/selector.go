@@ -58,7 +58,7 @@ type item struct {
 	engine.Edit
 	target engine.Grant
 	// bytes is its size. A commit does not touch the part that is in chunks.
-	bytes, inPieces int
+	bytes, inChunks int
 	change          jsonfield.Change
 	// group is the hash of its group if its order must be kept, else zero.
 	group uint64
@@ -110,7 +110,7 @@ func (s *selector) step(ctx context.Context, p *Progress, want int, take func(it
 func (s *selector) classify(m *engine.Peeked, held map[uint64]bool) (it item, why Reason, err error) {
 	it = item{Edit: engine.Edit{Sequence: m.Sequence, Op: engine.EditRemove}, bytes: m.Bytes}
 	if m.Large != nil {
-		it.inPieces = int(m.Large.Bytes)
+		it.inChunks = int(m.Large.Bytes)
 	}
 	if s.Kind == Resend && s.read.Kind == engine.FIFO {
 		hash := fnv.New64a()
@@ -207,7 +207,7 @@ type batch struct {
 // add also counts the value that a change replaces, which stays in memory with the item.
 func (b *batch) add(it item) {
 	b.items = append(b.items, it)
-	b.bytes += it.bytes - it.inPieces + len(it.change.Before)
+	b.bytes += it.bytes - it.inChunks + len(it.change.Before)
 }
 
 func (b *batch) full() bool { return len(b.items) >= engine.MaxEdits || b.bytes >= batchBytes }

@@ -331,8 +331,8 @@ func expired(q Queue, _ time.Time) *Notice {
 	return &Notice{Code: Expired, Text: fmt.Sprintf("Messages were lost: %s expired before a consumer deleted them.", Number(q.Expired))}
 }
 
-// lacksReceivers leaves a queue with consumers to their notices, which know the cause.
-func lacksReceivers(q Queue, now time.Time) bool {
+// lacksConsumers leaves a queue with consumers to their notices, which know the cause.
+func lacksConsumers(q Queue, now time.Time) bool {
 	if q.Visible == 0 || len(q.Consumers) > 0 {
 		return false
 	}
@@ -346,7 +346,7 @@ func lacksReceivers(q Queue, now time.Time) bool {
 func noConsumer(q Queue, now time.Time) *Notice {
 	dismissed := q.NoConsumerDismissed.After(q.LastReceive)
 	switch {
-	case dismissed || !lacksReceivers(q, now):
+	case dismissed || !lacksConsumers(q, now):
 		return nil
 	case q.LastReceive.IsZero():
 		return &Notice{Code: NoConsumer, Since: q.Oldest, Text: fmt.Sprintf(
@@ -388,8 +388,8 @@ func inFlightLimit(q Queue, _ time.Time) *Notice {
 func tooSlow(q Queue, now time.Time) *Notice {
 	n := len(q.VisibleBefore)
 	hasOldBacklog := !q.Oldest.IsZero() && now.Sub(q.Oldest) >= q.Delay+LongWait
-	hasReceivers := !q.LastReceive.IsZero() && !allPaused(q) && !lacksReceivers(q, now)
-	if !hasOldBacklog || !hasReceivers || n <= growingMinutes {
+	hasConsumers := !q.LastReceive.IsZero() && !allPaused(q) && !lacksConsumers(q, now)
+	if !hasOldBacklog || !hasConsumers || n <= growingMinutes {
 		return nil
 	}
 	before := q.VisibleBefore[n-growingMinutes-1:]
