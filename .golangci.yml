@@ -67,7 +67,16 @@ linters:
         sql:
           files: ["!${base-path}/engine/store/sqlite/**", "!${base-path}/engine/store/postgres/**", "!${base-path}/integration/**", "!$test"]
           deny:
-            - { pkg: database/sql, desc: only a store speaks SQL }
+            - { pkg: database/sql, desc: only a driver speaks SQL }
+        store:
+          files: ["${base-path}/engine/store/*.go", "${base-path}/engine/store/internal/**"]
+          deny:
+            - { pkg: github.com/jackc, desc: only a driver speaks SQL }
+            - { pkg: github.com/mattn/go-sqlite3, desc: only a driver speaks SQL }
+        model:
+          files: ["${base-path}/engine/store/storetest/**", "!$test"]
+          deny:
+            - { pkg: queues/engine/store, desc: the model is the oracle and shares no code with the store }
         sdk:
           files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go", "!**/importer/aws/*.go", "!**/queuestest/*.go"]
           deny:

@@ -24,7 +24,7 @@ func (mon *Monitor) classify(q *Queue, now time.Time) {
 		FIFO: q.Queue.Kind == engine.FIFO, OnHold: q.Queue.OnHold, IsDeadLetterQueue: len(q.Sources) > 0,
 		Visible: q.Counts.Visible, InFlight: q.Counts.InFlight, Delayed: q.Counts.Delayed, InFlightLimit: mon.engine.InFlightLimit(),
 		Oldest: q.Counts.Oldest, Retention: q.Queue.Retention, Delay: q.longestDelay(), LastReceive: q.LastReceive,
-		Minute: q.Minute, VisibleBefore: q.visibleBefore(now), OneReceiver: q.probed.oneReceiver,
+		Minute: q.Minute, VisibleBefore: q.visibleBefore(now), OneConsumer: q.probed.oneConsumer,
 		Bytes: q.Bytes, MaxBytes: mon.engine.MaxBytes().Queue, Account: q.account,
 		PendingDeadLetters: q.knownDeadLetters(), Expired: q.Totals.Expired - q.Queue.Dismissed.Expired,
 		NoConsumerDismissed: q.Queue.Dismissed.NoConsumer,
@@ -56,7 +56,7 @@ func (mon *Monitor) classify(q *Queue, now time.Time) {
 		q.probed.blocked = nil
 	}
 	facts.Blocked = q.probed.blocked
-	// An empty receive, as behind a blocked group, still proves that there is a receiver.
+	// An empty receive, as behind a blocked group, still proves that there is a consumer.
 	if facts.Visible > 0 && now.Sub(facts.LastReceive) >= diagnose.LongWait {
 		if asked := mon.receiveLog.LastReceive(q.Queue.ID); asked.After(facts.LastReceive) {
 			facts.LastReceive = asked
@@ -103,7 +103,7 @@ type probeResult struct {
 	// version is the queue's version at that time.
 	version     uint64
 	blocked     *diagnose.Group
-	oneReceiver bool
+	oneConsumer bool
 	unreadable  string
 }
 
@@ -136,10 +136,10 @@ func (mon *Monitor) probe(ctx context.Context, candidates []*Queue, now time.Tim
 	slices.SortFunc(candidates, func(a, b *Queue) int { return a.probed.at.Compare(b.probed.at) })
 	budget := int(min(max(elapsed/probeInterval, minProbes), maxProbes))
 	for _, q := range candidates[:min(len(candidates), budget)] {
-		// The receive log does not know the receivers of other nodes.
+		// The receive log does not know the consumers of other nodes.
 		singleNode := mon.engine.Nodes() == 1
-		oneReceiver := singleNode && q.DeadLetteredLastHour >= diagnose.MinCount && mon.receiveLog.FailedWithOneReceiver(q.Queue.ID, now.Add(-time.Hour))
-		q.probed = probeResult{at: now, oneReceiver: oneReceiver}
+		oneConsumer := singleNode && q.DeadLetteredLastHour >= diagnose.MinCount && mon.receiveLog.FailedWithOneConsumer(q.Queue.ID, now.Add(-time.Hour))
+		q.probed = probeResult{at: now, oneConsumer: oneConsumer}
 		var err error
 		if q.mayBeBlocked(now) {
 			q.probed.blocked, err = mon.blockedGroup(ctx, q.Queue)

@@ -22,12 +22,12 @@ import (
 // Step is how often time alone may change a queue's statistics.
 const Step = 5 * time.Second
 
-// ReceiveLog knows what this node saw of a queue's receivers.
+// ReceiveLog knows what this node saw of a queue's consumers.
 type ReceiveLog interface {
 	// LastReceive returns the time of the last receive, even an empty one.
 	LastReceive(engine.QueueID) time.Time
-	// FailedWithOneReceiver reports whether all receives that failed since a time had one receiver.
-	FailedWithOneReceiver(engine.QueueID, time.Time) bool
+	// FailedWithOneConsumer reports whether all receives that failed since a time had one consumer.
+	FailedWithOneConsumer(engine.QueueID, time.Time) bool
 }
 
 // Monitor keeps the latest [View]. It is safe for concurrent use.

@@ -187,9 +187,9 @@ func (l *Log) Release(message engine.MessageID, number int) {
 	})
 }
 
-// FailedWithOneReceiver reports whether all known receives from queue that ended without a delete
+// FailedWithOneConsumer reports whether all known receives from queue that ended without a delete
 // since the given time belong to exactly one caller.
-func (l *Log) FailedWithOneReceiver(queue engine.QueueID, since time.Time) bool {
+func (l *Log) FailedWithOneConsumer(queue engine.QueueID, since time.Time) bool {
 	if l == nil {
 		return false
 	}

@@ -24,7 +24,7 @@ func TestReceivesReportWhoHeldAMessage(t *testing.T) {
 	id, stale := e.receive("a", "q")
 	e.clock.Advance(time.Minute)
 	_, handle := e.receive("b", "q")
-	equal(t, "one alone failed at first", true, e.FailedWithOneReceiver(q, start))
+	equal(t, "one alone failed at first", true, e.FailedWithOneConsumer(q, start))
 	e.do("a", "DeleteMessage", "q", stale) // succeeds and deletes nothing
 	e.clock.Advance(time.Second)
 	e.do("b", "ChangeMessageVisibility", "q", handle, `"VisibilityTimeout":0`)
@@ -42,7 +42,7 @@ func TestReceivesReportWhoHeldAMessage(t *testing.T) {
 	}
 	equal(t, "receives", []string{"1 a 0s 30s true", "2 b 1m0s 1s true", "3 c 1m1s 50s true", "4 d 2m1s 30s false"}, got)
 	equal(t, "ends", []requestlog.End{requestlog.DeletedLate, requestlog.Released, requestlog.TimedOut, requestlog.Held}, ends)
-	equal(t, "one alone failed", false, e.FailedWithOneReceiver(q, start))
+	equal(t, "one alone failed", false, e.FailedWithOneConsumer(q, start))
 	e.do("d", "DeleteMessage", "dead", handle)
 	equal(t, "receives after a delete", 3, len(e.Receives(id)))
 }

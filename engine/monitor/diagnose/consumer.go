@@ -99,7 +99,7 @@ func unservedSince(q Queue) time.Time {
 	return q.LastReceive
 }
 
-// allPaused reports whether the queue grows because all its receivers are paused.
+// allPaused reports whether the queue grows because all its consumers are paused.
 func allPaused(q Queue) bool {
 	return len(q.Consumers) > 0 && q.Minute.Received == 0 &&
 		!slices.ContainsFunc(q.Consumers, func(c Consumer) bool { return c.Condition != PausedManually })

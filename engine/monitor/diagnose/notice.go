@@ -85,10 +85,10 @@ type Queue struct {
 	// became dead letters in the last hour.
 	Minute               Activity
 	DeadLetteredLastHour int64
-	// DeadLetteredSince is when the first of those moved, zero for not known. OneReceiver
-	// is true if they all failed with the same receiver.
+	// DeadLetteredSince is when the first of those moved, zero for not known. OneConsumer
+	// is true if they all failed with the same consumer.
 	DeadLetteredSince time.Time
-	OneReceiver       bool
+	OneConsumer       bool
 	// PendingDeadLetters are its dead letters that nobody has resent, removed or dismissed.
 	PendingDeadLetters PendingDeadLetters
 	// Expired counts the messages that expired since that notice was last dismissed.
@@ -152,9 +152,9 @@ type Group struct {
 const (
 	// expiryWarning is how long before the oldest message expires the warning starts.
 	expiryWarning = time.Hour
-	// firstReceiverGrace is how long messages may wait for a queue's first receiver to be deployed.
-	firstReceiverGrace = time.Hour
-	// growingMinutes is how long a backlog must grow before receivers count as too slow.
+	// firstConsumerGrace is how long messages may wait for a queue's first consumer to be deployed.
+	firstConsumerGrace = time.Hour
+	// growingMinutes is how long a backlog must grow before consumers count as too slow.
 	growingMinutes = 10
 	// minBlockingReceives is how often a group's first message must be received to count as blocking.
 	minBlockingReceives = 2
@@ -181,7 +181,7 @@ func NextChange(q Queue, now time.Time) time.Time {
 		expiryWarningAt(q),
 		q.Oldest.Add(q.Delay + LongWait),
 		q.LastReceive.Add(LongWait),
-		q.Oldest.Add(q.Delay + firstReceiverGrace),
+		q.Oldest.Add(q.Delay + firstConsumerGrace),
 		blocked,
 		withoutWorkers,
 	}
@@ -316,7 +316,7 @@ func deadLetters(q Queue, now time.Time) *Notice {
 	switch {
 	case now.Sub(pending.Since) >= time.Hour:
 		text += " since " + timestamp(pending.Since)
-	case q.OneReceiver:
+	case q.OneConsumer:
 		text += " in the last hour, all from the same consumer"
 	default:
 		text += " in the last hour"
@@ -338,7 +338,7 @@ func lacksConsumers(q Queue, now time.Time) bool {
 	}
 	waited := now.Sub(q.Oldest) - q.Delay
 	if q.LastReceive.IsZero() {
-		return waited >= firstReceiverGrace && !q.IsDeadLetterQueue // dead letters wait for an operator
+		return waited >= firstConsumerGrace && !q.IsDeadLetterQueue // dead letters wait for an operator
 	}
 	return waited >= LongWait && now.Sub(q.LastReceive) >= LongWait
 }
