@@ -39,6 +39,7 @@ type driver struct {
 
 	watchdog  watchdog
 	condition condition
+	reserve   reserve
 	history   history
 	// upgraded is true once the schema is known to admit no node that lacks large and encrypted messages.
 	upgraded atomic.Bool

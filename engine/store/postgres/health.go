@@ -20,8 +20,7 @@ const (
 	// said so. The database does not report free space, and a small write can
 	// succeed where a message fails.
 	fullDiskMemory = 10 * time.Second
-	// drainTime is how long the node then refuses new data without asking. Only a write
-	// can show that there is room again.
+	// drainTime is how long the node then refuses new data by itself, until the [reserve] decides.
 	drainTime = time.Second
 	// sizeAge is how long the data size is cached.
 	sizeAge = 10 * time.Second
@@ -59,6 +58,7 @@ func (d *driver) note(err error) {
 			})
 		}
 	case sqlState(err) == stateDiskFull:
+		d.reserve.needed.Store(true)
 		if !within(fullDiskMemory, c.full.Swap(new(time.Now()))) {
 			d.log.Error("the database's disk is full", slog.Any("error", err))
 		}
@@ -89,10 +89,15 @@ func (d *driver) Failed() error {
 	return nil
 }
 
-// Room implements [store.Tx]. After a full disk it refuses new data for a moment, so that
-// receives and deletes do not share their transactions with sends that fail.
+// diskFull reports whether all nodes refuse new data, or this one has met a full disk within a span.
+func (d *driver) diskFull(span time.Duration) bool {
+	return d.reserve.draining.Load() || within(span, d.condition.full.Load())
+}
+
+// Room implements [store.Tx]. On a full disk it refuses new data, which would take the
+// reserve's space or fail the receives and deletes of its transaction.
 func (t *transaction) Room() (rules.Room, error) {
-	if within(drainTime, t.driver.condition.full.Load()) {
+	if t.driver.diskFull(drainTime) {
 		return rules.RoomToDrain, errDiskFull
 	}
 	return rules.RoomForAll, nil
@@ -114,7 +119,7 @@ func (d *driver) Health(ctx context.Context) error {
 	if err == nil && d.condition.trouble.Swap(nil) != nil {
 		d.log.Info("the database is available again")
 	}
-	if err == nil && within(fullDiskMemory, d.condition.full.Load()) {
+	if err == nil && d.diskFull(fullDiskMemory) {
 		return engine.ErrDiskFull
 	}
 	return err
@@ -141,7 +146,7 @@ func (d *driver) status() engine.StoreStatus {
 	status.VacuumBlocker = d.node.vacuumBlockers.current.Load()
 	if err := cmp.Or(c.failed.Load(), c.trouble.Load()); err != nil {
 		status.Err = *err
-	} else if within(fullDiskMemory, c.full.Load()) {
+	} else if d.diskFull(fullDiskMemory) {
 		status.Err = engine.ErrDiskFull
 	}
 	if last := c.measured.Load(); !within(sizeAge, last) && c.measured.CompareAndSwap(last, new(time.Now())) {

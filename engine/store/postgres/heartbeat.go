@@ -73,6 +73,7 @@ func (h *heartbeat) nextPause(pause, passed time.Duration) time.Duration {
 
 func (h *heartbeat) once(ctx context.Context) {
 	err := h.driver.with(ctx, h.checkIn)
+	h.driver.maintainReserve(h.snapshot != h.caughtUp)
 	if err == nil && h.away {
 		h.takeOver()
 	}

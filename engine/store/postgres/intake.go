@@ -214,6 +214,9 @@ func (in *intake) look(ctx context.Context) (a arrivals, err error) {
 
 // take moves arrivals into their queues. One damaged queue does not stop the others.
 func (in *intake) take(ctx context.Context, a arrivals) error {
+	if in.driver.reserve.draining.Load() {
+		return errDiskFull
+	}
 	queues := slices.Compact(slices.Sorted(slices.Values(a.queues)))
 	err := in.driver.takeArrivals(ctx, queues, a.numbers)
 	if !store.IsDamage(ctx, err) {

@@ -57,7 +57,7 @@ func (d *driver) start(ctx context.Context, c *conn) error {
 	if err := schema.Migrate(ctx, c.Conn, d.o.Schema, Roles{}); err != nil {
 		return err
 	}
-	for _, step := range []func(context.Context, *conn) error{d.attach, d.startClock, d.follow, d.measure} {
+	for _, step := range []func(context.Context, *conn) error{d.attach, d.startClock, d.follow, d.joinDraining, d.measure} {
 		if err := step(ctx, c); err != nil {
 			return err
 		}

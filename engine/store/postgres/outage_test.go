@@ -178,22 +178,33 @@ func TestOutageOfWrites(t *testing.T) {
 	p.hold(q, "a")
 }
 
+// smallTablespace makes the tablespace "small" on a disk of its own. It returns the error of the mount.
+func smallTablespace(t *testing.T, server *pgtest.Server, size string) (disk string, err error) {
+	t.Helper()
+	disk = filepath.Join(filepath.Dir(server.Dir()), "small")
+	succeed(t, os.Mkdir(disk, 0o700))
+	var owner syscall.Stat_t
+	succeed(t, syscall.Stat(server.Dir(), &owner))
+	if err := syscall.Mount("none", disk, "tmpfs", 0, fmt.Sprintf("size=%s,uid=%d", size, owner.Uid)); err != nil {
+		return "", err
+	}
+	t.Cleanup(func() { syscall.Unmount(disk, syscall.MNT_DETACH) })
+	succeed(t, server.Exec(t.Context(), "create tablespace small location '"+disk+"'"))
+	return disk, nil
+}
+
 // fillDisk leaves the table of messages no room to grow. Where the test may mount no file
 // system, a trigger raises the error of a full one.
 func fillDisk(t *testing.T, server *pgtest.Server) (free func() error) {
 	t.Helper()
-	disk := filepath.Join(filepath.Dir(server.Dir()), "small")
-	succeed(t, os.Mkdir(disk, 0o700))
-	var owner syscall.Stat_t
-	succeed(t, syscall.Stat(server.Dir(), &owner))
-	if err := syscall.Mount("none", disk, "tmpfs", 0, fmt.Sprintf("size=1m,uid=%d", owner.Uid)); err != nil {
+	disk, err := smallTablespace(t, server, "1m")
+	if err != nil {
 		t.Logf("the full disk is simulated: %v", err)
 		succeed(t, server.Exec(t.Context(), "create function no_room() returns trigger language plpgsql as 'begin raise disk_full; end'",
 			"create trigger no_room before insert on queues.message for each row execute function no_room()"))
 		return func() error { return server.Exec(t.Context(), "drop function no_room cascade") }
 	}
-	t.Cleanup(func() { syscall.Unmount(disk, syscall.MNT_DETACH) })
-	succeed(t, server.Exec(t.Context(), "create tablespace small location '"+disk+"'", "alter table queues.message set tablespace small"))
+	succeed(t, server.Exec(t.Context(), "alter table queues.message set tablespace small"))
 	ballast := filepath.Join(disk, "ballast")
 	if err := os.WriteFile(ballast, make([]byte, 1<<20), 0o600); !errors.Is(err, syscall.ENOSPC) {
 		t.Fatalf("filling the disk: %v", err)
@@ -206,6 +217,7 @@ func TestOutageOfDiskSpace(t *testing.T) {
 	server := peerServer(t)
 	p := startPeer(t, Options{URL: server.URL()})
 	q := p.create("q")
+	p.silence() // the node is on its own until its next heartbeat
 	large := strings.Repeat("x", 100_000)
 	p.check(p.trySend(q, "a"))
 	free := fillDisk(t, server)

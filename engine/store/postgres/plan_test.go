@@ -40,10 +40,11 @@ var excused = map[string][]string{
 // unplanned are the texts that have no plan to test.
 var unplanned = []string{
 	"importClearSQL", // several statements, which empty their tables
+	"refillSQL",      // several statements, which read no big table
 }
 
 // smallTables have a few rows at most, or are never searched.
-var smallTables = []string{"migration", "meta", "witness", "node", "undelivered"}
+var smallTables = []string{"migration", "meta", "witness", "node", "undelivered", "full_disk"}
 
 // bigTables say how to make row i of each other table. It belongs to the queue or epoch q
 // and the group g. With rare it is in the partial indexes.

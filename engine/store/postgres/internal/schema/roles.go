@@ -18,6 +18,7 @@ type Roles struct {
 const (
 	serverSQL = `grant usage on schema %[1]s to %[2]s;
 		grant select, insert, update, delete on all tables in schema %[1]s to %[2]s;
+		grant execute on function resize_reserve to %[2]s;
 		grant usage, update on all sequences in schema %[1]s to %[2]s;
 		alter default privileges in schema %[1]s grant select, insert, update, delete on tables to %[2]s;
 		alter default privileges in schema %[1]s grant usage, update on sequences to %[2]s;`
@@ -27,7 +28,8 @@ const (
 	// table.
 	missingSQL = `select coalesce(min(case when not has_schema_privilege(n.oid, 'usage') then 'usage of the schema'
 			when not case c.relkind when 'S' then has_sequence_privilege(c.oid, need) else has_table_privilege(c.oid, need) end
-			then need || ' on ' || c.relname end), '')
+			then need || ' on ' || c.relname end), (select min('execute on resize_reserve') from pg_proc p join pg_namespace n on n.oid = pronamespace
+			where nspname = $1 and proname = 'resize_reserve' and not has_function_privilege(p.oid, 'execute')), '')
 		from pg_namespace n join pg_class ours on ours.relnamespace = n.oid and ours.relname = 'witness'
 		join pg_class c on c.relnamespace = n.oid and c.relowner = ours.relowner,
 		unnest(case c.relkind when 'S' then array['usage', 'update'] when 'r' then array['select', 'insert', 'update', 'delete'] end) need

@@ -93,6 +93,23 @@ func TestFailedMigrationLeavesNothing(t *testing.T) {
 	s.upgrade(Version+1, "", addition)
 }
 
+func TestOlderSchemaGetsTheReserve(t *testing.T) {
+	s := newSite(t)
+	const role = "pg_signal_backend" // any that exists
+	if err := Migrate(t.Context(), s.conn, s.name, Roles{Serve: role}); err != nil {
+		t.Fatal(err)
+	}
+	s.exec("drop table full_disk; drop function resize_reserve")
+	server := s.another()
+	server.exec("set role " + role)
+	server.upgrade(Version, "needs a migration")
+	s.upgrade(Version, "")
+	server.upgrade(Version, "")
+	server.exec("select resize_reserve(8192)")
+	s.exec("revoke execute on function resize_reserve from " + role)
+	server.upgrade(Version, "execute on resize_reserve")
+}
+
 func TestServerGetsLaterTables(t *testing.T) {
 	s := newSite(t)
 	const role = "pg_signal_backend" // any that exists

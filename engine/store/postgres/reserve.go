@@ -1,0 +1,160 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"math/bits"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+const (
+	// The reserve grows with the tables of messages, from minReserve to maxReserve bytes.
+	minReserve = 1 << 20
+	maxReserve = 64 << 20
+	// reserveMargin is how many bytes a refill must leave free.
+	reserveMargin = 2 << 20
+
+	// releaseDelay lets every node stop its sends before they could take the reserve's space.
+	releaseDelay = 2 * heartbeatPause
+	// A refill that fails fills the disk for a moment, so the next one waits.
+	drainingRefillPause = 5 * time.Second
+	refillPause         = time.Minute
+)
+
+const (
+	backlogSQL = `(select coalesce(sum(s.bytes), 0) from queue q cross join lateral (
+		select bytes from state where queue = q.number order by version desc limit 1) s where q.number > 0)`
+	startDrainingSQL = `update full_disk set draining = now(), since = coalesce(since, now()), bytes = greatest(bytes, ` + backlogSQL + `),
+		refill = now() + $1 where one and draining is null`
+	readDrainingSQL = `select draining is not null from full_disk where one`
+	readReserveSQL  = `select draining is not null, coalesce(draining + $1 < now(), false), refill < now(),
+		coalesce(pg_relation_size(to_regclass('reserve')), 0),
+		pg_total_relation_size('message') + pg_total_relation_size('piece') from full_disk where one`
+	claimRefillSQL = `update full_disk set refill = now() + $1 where one and refill < now()`
+
+	releaseSQL = `select resize_reserve(0)`
+	// The first call only tests for room. A refill that fails leaves the reserve as it was.
+	refillSQL = `savepoint test; select resize_reserve(%d); rollback to test; select resize_reserve(%d);
+		update full_disk set draining = null, since = null, bytes = 0, refill = now() where one`
+	// Tables keep the space of deleted messages, so draining alone never makes room for a
+	// refill. But after a vacuum new messages can use that space.
+	reuseTablesSQL = `update full_disk set draining = null where one and ` + backlogSQL + ` <= bytes / 2 and since < (
+		select max(greatest(pg_stat_get_last_vacuum_time(t), pg_stat_get_last_autovacuum_time(t)))
+		from pg_class, unnest(array[oid, reltoastrelid]) t where oid in ('message'::regclass, 'piece'::regclass))`
+)
+
+// reserve is a node's part in keeping the space that consumers need on a full disk. The
+// state is in the table full_disk.
+type reserve struct {
+	// needed is true from a full disk until the database knows of it.
+	needed atomic.Bool
+	// draining is true while all nodes refuse new data.
+	draining atomic.Bool
+	// settled is true if only a write can give the reserve more work.
+	settled atomic.Bool
+	busy    atomic.Bool
+}
+
+// joinDraining keeps a node that starts from taking the reserve's space.
+func (d *driver) joinDraining(ctx context.Context, c *conn) error {
+	var draining bool
+	err := c.QueryRow(ctx, readDrainingSQL).Scan(&draining)
+	d.setDraining(draining)
+	return err
+}
+
+// maintainReserve starts a step if there may be work. written is true if transactions have
+// ended since the last heartbeat.
+func (d *driver) maintainReserve(written bool) {
+	r := &d.reserve
+	idle := !written && r.settled.Load() && !r.needed.Load()
+	if idle || r.busy.Swap(true) {
+		return
+	}
+	d.pool.background(func(ctx context.Context) {
+		defer r.busy.Store(false)
+		_ = d.with(ctx, d.stepReserve) // it notes an outage, and the next heartbeat tries again
+	})
+}
+
+// stepReserve shares what this node knows of the disk, and releases or refills the reserve.
+func (d *driver) stepReserve(ctx context.Context, c *conn) error {
+	r := &d.reserve
+	r.settled.Store(false)
+	if r.needed.Load() {
+		if _, err := c.Exec(ctx, startDrainingSQL, drainingRefillPause); err != nil {
+			return err
+		}
+		r.needed.Store(false)
+	}
+	var draining, mayRelease, mayRefill bool
+	var held, tables int64
+	if err := c.QueryRow(ctx, readReserveSQL, releaseDelay).Scan(&draining, &mayRelease, &mayRefill, &held, &tables); err != nil {
+		return err
+	}
+	d.setDraining(draining)
+	wanted := reserveFor(tables)
+	switch {
+	case !draining && held >= wanted:
+		r.settled.Store(true)
+	case mayRelease && held > 0:
+		_, err := d.changeReserve(ctx, c, releaseSQL)
+		return err
+	case mayRefill:
+		return d.refillReserve(ctx, c, wanted, draining)
+	}
+	return nil
+}
+
+// reserveFor returns the size of the reserve for tables of a size. It grows by doubling.
+func reserveFor(tables int64) int64 {
+	if tables < minReserve {
+		return 0
+	}
+	return min(int64(1)<<(bits.Len64(uint64(tables))-1), maxReserve)
+}
+
+func (d *driver) setDraining(draining bool) {
+	was := d.reserve.draining.Swap(draining)
+	switch {
+	case draining && !was:
+		d.log.Info("all nodes refuse new data until the database's disk has room")
+	case was && !draining:
+		d.log.Info("the database's disk has room again")
+		d.intake.glance.raise()
+	}
+}
+
+// refillReserve tries a refill, unless another node does. It ends the draining if there is room.
+func (d *driver) refillReserve(ctx context.Context, c *conn, bytes int64, draining bool) error {
+	pause := refillPause
+	if draining {
+		pause = drainingRefillPause
+	}
+	claim, err := c.Exec(ctx, claimRefillSQL, pause)
+	if err != nil || claim.RowsAffected() == 0 {
+		return err
+	}
+	done, err := d.changeReserve(ctx, c, fmt.Sprintf(refillSQL, bytes+reserveMargin, bytes))
+	if err == nil && !done && draining {
+		_, err = c.Exec(ctx, reuseTablesSQL)
+	}
+	return err
+}
+
+// changeReserve runs statements in a transaction. A full disk or a locked table is no error.
+func (d *driver) changeReserve(ctx context.Context, c *conn, sql string) (done bool, err error) {
+	err = pgx.BeginFunc(ctx, c, func(tx pgx.Tx) error {
+		_, err := tx.Exec(ctx, sql)
+		return err
+	})
+	if state := sqlState(err); state == stateDiskFull || state == stateLockTimeout {
+		d.log.Debug("the reserve cannot change now", slog.Any("error", err))
+		return false, nil
+	}
+	return err == nil, err
+}

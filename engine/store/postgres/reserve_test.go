@@ -1,0 +1,91 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"queues/engine"
+)
+
+func TestFullDiskDrains(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	if _, err := smallTablespace(t, server, "8m"); err != nil {
+		t.Skipf("cannot mount a small disk: %v", err)
+	}
+	succeed(t, server.Exec(t.Context(), "alter database postgres set default_tablespace = small"))
+	a := startPeer(t, Options{URL: server.URL()})
+	b := startPeer(t, Options{URL: server.URL()})
+	a.silence()
+	b.silence()
+	q := a.create("q")
+	body := strings.Repeat("x", 10_000)
+	step := func(peers ...*peer) {
+		t.Helper()
+		for _, p := range peers {
+			p.check(p.driver.with(t.Context(), p.driver.stepReserve))
+		}
+	}
+	// later ends all pauses.
+	later := func() {
+		t.Helper()
+		a.driver.condition.full.Store(nil)
+		a.check(server.Exec(t.Context(), "update queues.full_disk set draining = draining - interval '1h', refill = '-infinity'"))
+		step(a, b)
+	}
+	wantRefusal := func(p *peer) {
+		t.Helper()
+		if err := p.trySend(q, "small"); !errors.Is(err, engine.ErrDiskFull) || sqlState(err) != "" {
+			t.Fatalf("got %v, want the node's own refusal", err)
+		}
+	}
+	drain := func(n int) {
+		t.Helper()
+		for range n {
+			r, err := b.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1})
+			b.check(err)
+			b.check(b.tryDelete(q, r.Messages[0]))
+		}
+	}
+
+	sent := 0
+	for a.trySend(q, body) == nil {
+		sent++
+		step(a)
+	}
+	step(a, b)
+	wantRefusal(b)
+	if _, err := b.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1}); !errors.Is(err, engine.ErrDiskFull) {
+		t.Fatalf("a receive before the release got %v, want a full disk", err)
+	}
+	b.driver.condition.full.Store(nil)
+	later()
+	newcomer := startPeer(t, Options{URL: server.URL()})
+	newcomer.silence()
+	wantRefusal(newcomer)
+
+	// Neither a vacuum nor a drained queue alone makes room.
+	drain(sent / 4)
+	a.check(server.Exec(t.Context(), "vacuum"))
+	later()
+	wantRefusal(b)
+	drain(sent - sent/4)
+	a.check(server.Exec(t.Context(), "select pg_stat_reset()"))
+	later()
+	wantRefusal(b)
+	a.check(server.Exec(t.Context(), "vacuum"))
+	later()
+	b.hold(q, body)
+}
+
+func TestReserveReturnsWithRoom(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	b.ok(b.PutChunk(t.Context(), engine.PutChunkParams{Queue: b.create("q").ID, Body: engine.BodyID{1}, Data: make([]byte, minReserve)}))
+	b.sql.do("update full_disk set draining = now(), since = now()")
+	b.awaitRows(1, "full_disk where draining is null and since is null and pg_relation_size(to_regclass('reserve')) = 1 << 20")
+	b.wantRows(0, "reserve") // nothing for a dump
+}
