@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -211,47 +212,69 @@ func testStepsContentsBesidePurges(t testing.TB, e *env) {
 	})
 }
 
-// testStepsStats follows the changes of queues that are written meanwhile.
+// testStepsStats follows the changes of queues that are written meanwhile. It looks only when
+// Changed says so, and must find each send in a minute.
 func testStepsStats(t testing.TB, e *env) {
 	const (
-		queues = 4
-		sends  = 12
+		queues  = 4
+		minutes = 3
+		sends   = 4
 	)
 	var all []*engine.Queue
 	for i := range queues {
 		all = append(all, e.create(fmt.Sprint("q", i)))
 	}
-	var r engine.StatsResult
-	seen := make(map[engine.QueueID]int64)
 	// One node, since a revision means nothing to another.
 	follower := e.store
 	if many, ok := follower.(*nodes); ok {
 		follower = many.all[0]
 	}
-	follow := func() (err error) {
-		r, err = follower.Stats(t.Context(), engine.StatsParams{Since: r.Revision})
-		for _, s := range r.Queues {
-			if s.Totals.Sent != s.Counts.Visible {
-				return fmt.Errorf("%+v and %+v are not from one commit", s.Totals, s.Counts)
+	type minute struct {
+		queue engine.QueueID
+		start int64
+	}
+	seen := make(map[minute]int64)
+	var r engine.StatsResult
+	var sum int64
+	follow := func(want int64) (err error) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		for sum != want && err == nil {
+			select {
+			case <-follower.Changed(r.Revision):
+			case <-ctx.Done():
+				return fmt.Errorf("saw %d sends, want %d", sum, want)
 			}
-			seen[s.Queue.ID] = s.Totals.Sent
+			r, err = follower.Stats(ctx, engine.StatsParams{Since: r.Revision, Minutes: true})
+			for _, s := range r.Queues {
+				if s.Totals.Sent != s.Counts.Visible {
+					return fmt.Errorf("%+v and %+v are not from one commit", s.Totals, s.Counts)
+				}
+				for _, m := range s.Minutes {
+					key := minute{queue: s.Queue.ID, start: m.Start.Unix()}
+					sum += m.Sent - seen[key]
+					seen[key] = m.Sent
+				}
+			}
 		}
 		return err
 	}
-	e.parallel(queues+1, func(worker int) (err error) {
-		for i := 0; i < sends && err == nil; i++ {
+	for range minutes {
+		want := sum + queues*sends
+		e.parallel(queues+1, func(worker int) (err error) {
 			if worker == queues {
-				err = follow()
-			} else {
+				return follow(want)
+			}
+			for i := 0; i < sends && err == nil; i++ {
 				_, err = e.store.Send(t.Context(), engine.SendParams{Queue: all[worker].ID, Messages: []engine.NewMessage{message("m")}})
 			}
-		}
-		return err
-	})
-	e.wantOutcome("Stats", follow(), ok)
-	for _, q := range all {
-		if seen[q.ID] != sends {
-			t.Errorf("saw %d sends to %s, want %d", seen[q.ID], q.Name.Name, sends)
+			return err
+		})
+		e.clock.Advance(time.Minute)
+	}
+	for key, sent := range seen {
+		if sent != sends {
+			t.Errorf("saw %d sends in %+v, want %d", sent, key, sends)
 		}
 	}
 }
