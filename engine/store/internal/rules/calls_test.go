@@ -1,0 +1,228 @@
+package rules_test
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+	"queues/engine/store/internal/rules"
+)
+
+// send sends a message for each of the groups in a text such as "a b a". A dash means no group.
+func (q *queue) send(groups string) {
+	q.w.Helper()
+	q.do(func(open *rules.Queue) {
+		var p engine.SendParams
+		for i, group := range strings.Fields(groups) {
+			p.Messages = append(p.Messages, message(strings.Trim(group, "-"), fmt.Sprint(open.State.LastID, "+", i)))
+		}
+		_, err := open.Send(&p, 0)
+		rules.Abort(err)
+	})
+}
+
+func message(group, dedup string) engine.NewMessage {
+	return engine.NewMessage{Message: engine.Message{Group: group, Dedup: dedup, Body: "body"}}
+}
+
+func (q *queue) trySend(p engine.SendParams, otherBytes int64) (sent []engine.Sent, err error) {
+	q.w.Helper()
+	q.w.together(func() {
+		open := q.join(func(open *rules.Queue) { open.ExpectSend(p.Messages...) })
+		sent, err = open.Send(&p, otherBytes)
+	})
+	return sent, err
+}
+
+func (q *queue) sendAll(messages ...engine.NewMessage) []engine.Sent {
+	q.w.Helper()
+	sent, err := q.trySend(engine.SendParams{Messages: messages}, 0)
+	if err != nil {
+		q.w.Fatal(err)
+	}
+	return sent
+}
+
+// received is the answer to a receive.
+type received struct {
+	engine.ReceiveResult
+	err     error
+	claim   *rules.Claim
+	damaged []rules.ID
+}
+
+func (r *received) ids() string {
+	var ids []uint64
+	for _, d := range r.Messages {
+		ids = append(ids, d.Sequence)
+	}
+	return runs(ids)
+}
+
+// finish does what the store does after the commit.
+func (r *received) finish(w *world) {
+	if r.err == nil && !r.claim.Complete() {
+		r.err = r.claim.ReadRest(w)
+	}
+	if r.err == nil {
+		r.ReceiveResult = r.claim.Result(func(id rules.ID, _ error) { r.damaged = append(r.damaged, id) })
+	}
+}
+
+// claim is a receive that is not finished.
+func (q *queue) claim(p engine.ReceiveParams) *received {
+	q.w.Helper()
+	r := &received{}
+	q.w.together(func() {
+		open := q.join(func(open *rules.Queue) { open.ExpectReceive(&p) })
+		q.w.prefetch()
+		r.claim, r.err = open.Receive(&p)
+	})
+	return r
+}
+
+func (q *queue) receiveWith(p engine.ReceiveParams) (r *received) {
+	q.w.Helper()
+	q.w.together(func() {
+		r = q.claim(p)
+		q.w.afterCommit = append(q.w.afterCommit, func() { r.finish(q.w) })
+	})
+	return r
+}
+
+func (q *queue) receive(n int, unreadable ...engine.KeyID) *received {
+	q.w.Helper()
+	return q.receiveWith(engine.ReceiveParams{Max: n, Unreadable: unreadable})
+}
+
+func (q *queue) receiveFor(n int, d time.Duration) *received {
+	q.w.Helper()
+	return q.receiveWith(engine.ReceiveParams{Max: n, Visibility: &d})
+}
+
+// ref returns the reference of the last committed receive of a message.
+func (q *queue) ref(id rules.ID) engine.Ref { return q.refWith(id, q.message(id).Stamp) }
+
+func (q *queue) refWith(id rules.ID, stamp int64) engine.Ref {
+	return codec.Ref{Queue: int64(q.number), Epoch: int64(q.state.Epoch), Message: int64(id), Stamp: stamp}.Encode()
+}
+
+func (q *queue) acknowledgeWith(p engine.AcknowledgeParams) (first engine.Code) {
+	q.w.Helper()
+	q.w.together(func() {
+		open := q.join(func(open *rules.Queue) { open.ExpectRefs(p.Refs...) })
+		first = code(open.Acknowledge(&p)[0])
+	})
+	return first
+}
+
+func (q *queue) acknowledge(id rules.ID) {
+	q.w.Helper()
+	equal(q.w, "the acknowledgement", q.acknowledgeWith(engine.AcknowledgeParams{Refs: []engine.Ref{q.ref(id)}}), noError)
+}
+
+func (q *queue) changeVisibility(id rules.ID, d, maxTotal time.Duration) (err error) {
+	q.w.Helper()
+	p := engine.ChangeVisibilityParams{Changes: []engine.Change{{Ref: q.ref(id), Timeout: d}}, MaxTotal: maxTotal}
+	q.do(func(open *rules.Queue) { err = open.ChangeVisibility(&p)[0] })
+	return err
+}
+
+func (q *queue) hide(id rules.ID, d time.Duration) {
+	q.w.Helper()
+	equal(q.w, "the change of visibility", q.changeVisibility(id, d, 0), nil)
+}
+
+func (q *queue) release(id rules.ID) {
+	q.w.Helper()
+	q.do(func(open *rules.Queue) { open.Release([]engine.Ref{q.ref(id)}) })
+}
+
+func (q *queue) configure(change func(*engine.Queue)) {
+	q.w.Helper()
+	settings := *q.settings
+	change(&settings)
+	q.do(func(open *rules.Queue) { open.Configure(&settings, open.State.Revision+1) })
+}
+
+func (q *queue) setDelay(d time.Duration) {
+	q.w.Helper()
+	q.configure(func(s *engine.Queue) { s.Delay = d })
+}
+
+func (q *queue) setRetention(d time.Duration) {
+	q.w.Helper()
+	q.configure(func(s *engine.Queue) { s.Retention = d })
+}
+
+// redrive gives the queue a new target for its dead letters, without a transaction.
+func (q *queue) redrive(maxReceives int) (target *queue) {
+	target = q.w.create(q.kind)
+	q.redriveTo(target, maxReceives)
+	return target
+}
+
+func (q *queue) redriveTo(target *queue, maxReceives int) {
+	q.settings.Redrive = &engine.Redrive{Target: target.settings.Name, MaxReceives: maxReceives}
+}
+
+func (q *queue) purge(cooldown time.Duration) (err error) {
+	q.w.Helper()
+	q.do(func(open *rules.Queue) { err = open.Purge(open.State.Epoch+1, cooldown) })
+	return err
+}
+
+func (q *queue) sweep() {
+	q.w.Helper()
+	q.do((*rules.Queue).Sweep)
+}
+
+func (q *queue) measure() (counts engine.Counts) {
+	q.w.Helper()
+	q.do(func(open *rules.Queue) { counts = open.Measure() })
+	return counts
+}
+
+func (q *queue) editWith(p engine.EditParams, otherBytes int64) (results []engine.Edited, err error) {
+	q.w.Helper()
+	q.do(func(open *rules.Queue) {
+		targets := make(map[engine.QueueID]*rules.Queue)
+		for _, target := range q.w.queues {
+			targets[target.settings.ID] = target.join(nil)
+		}
+		results, err = open.Edit(&p, otherBytes, targets)
+	})
+	return results, err
+}
+
+// edit applies one edit. A nil target is one that does not exist.
+func (q *queue) edit(op engine.EditOp, id uint64, target *queue) engine.Edited {
+	q.w.Helper()
+	e := engine.Edit{Op: op, Sequence: id}
+	if target != nil {
+		e.Target = target.settings.ID
+	}
+	results, err := q.editWith(engine.EditParams{Edits: []engine.Edit{e}}, 0)
+	if err != nil {
+		q.w.Fatal(err)
+	}
+	return results[0]
+}
+
+func (q *queue) peek(p engine.PeekParams) (res engine.PeekResult) {
+	q.w.Helper()
+	q.view(func(v rules.View) { res = v.Peek(p) })
+	return res
+}
+
+func (q *queue) standing(id uint64) (st engine.Standing) {
+	q.w.Helper()
+	q.view(func(v rules.View) {
+		var err error
+		st, err = v.Standing(id)
+		rules.Abort(err)
+	})
+	return st
+}

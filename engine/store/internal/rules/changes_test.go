@@ -1,0 +1,210 @@
+package rules_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+func TestWhichCommitsWakeAReceive(t *testing.T) {
+	inFlight := row{group: "a", inFlight: time.Hour}
+	visible := row{group: "a", receives: 1}
+	acknowledge := func(q *queue) { q.acknowledge(1) }
+	reconfigure := func(q *queue) { q.setRetention(time.Hour) }
+	for name, c := range map[string]struct {
+		kind engine.Kind
+		rows []row
+		call func(*queue)
+		want bool
+	}{
+		"a send":                       {standard, nil, func(q *queue) { q.send("-") }, true},
+		"a send to a new group":        {fifo, nil, func(q *queue) { q.send("a") }, true},
+		"a send to a blocked group":    {fifo, []row{inFlight}, func(q *queue) { q.send("a") }, false},
+		"a return":                     {standard, []row{{inFlight: -ms}}, (*queue).settle, true},
+		"the end of a delay":           {standard, []row{{delayed: -ms}}, (*queue).settle, true},
+		"a return to a parked group":   {fifo, []row{{group: "a", key: 7, parked: true}, {group: "a", inFlight: -ms}}, (*queue).settle, true},
+		"a release":                    {standard, []row{inFlight}, func(q *queue) { q.release(1) }, true},
+		"a longer timeout":             {standard, []row{inFlight, {}}, func(q *queue) { q.hide(1, time.Hour) }, false},
+		"a receive":                    {standard, []row{{n: 2}}, func(q *queue) { q.receive(1) }, false},
+		"an empty receive":             {standard, []row{{key: 7, parked: true}}, func(q *queue) { q.receive(1, 7) }, false},
+		"room under a limit":           {standard, []row{inFlight, {}}, acknowledge, true},
+		"room that nobody can use":     {standard, []row{inFlight}, acknowledge, false},
+		"a visible message leaves":     {standard, []row{{receives: 1, key: 7}, {}}, acknowledge, false},
+		"a group's first leaves":       {fifo, []row{visible, visible}, acknowledge, false},
+		"a group's encrypted one":      {fifo, []row{{group: "a", receives: 1, key: 7}, visible}, acknowledge, true},
+		"a group is freed":             {fifo, []row{{group: "a", delayed: time.Hour}, visible}, func(q *queue) { q.edit(engine.EditRemove, 1, nil) }, true},
+		"the last parked one leaves":   {fifo, []row{{group: "a", receives: 1, key: 7, parked: true}}, acknowledge, false},
+		"a purge that frees room":      {standard, []row{inFlight}, func(q *queue) { _ = q.purge(0) }, true},
+		"a purge that frees none":      {standard, []row{{}}, func(q *queue) { _ = q.purge(0) }, false},
+		"settings of a standard queue": {standard, []row{visible}, reconfigure, false},
+		"settings of a FIFO queue":     {fifo, []row{visible}, reconfigure, true},
+		"a shorter retention frees a group": {
+			fifo, []row{{group: "a", inFlight: time.Hour, age: time.Hour}, visible}, reconfigure, true,
+		},
+		"one that frees it later": {fifo, []row{{group: "a", inFlight: time.Hour, age: time.Hour - ms}, visible}, reconfigure, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			everyWay(t, func(w *world) {
+				q := w.create(c.kind, c.rows...)
+				c.call(q)
+				equal(w, "woke", q.woke(), c.want)
+				equal(w, "Queue", q.last.Report.Queue, q.settings.ID)
+			})
+		})
+	}
+}
+
+func TestACommitWakesAReceiveForEachMessage(t *testing.T) {
+	q := newWorld(t).standard()
+	q.send("- a -")
+	equal(t, "after a send", q.last.Report.Ready, 3)
+	q.receive(3)
+	equal(t, "the purge", q.purge(0), nil)
+	equal(t, "after a purge", q.last.Report.Ready, 3)
+}
+
+func TestAReceiveIsWokenWhileDueMessagesAreLeft(t *testing.T) {
+	w := newWorld(t)
+	w.limits.Step = 1
+	q := w.fifo(row{group: "a", inFlight: time.Hour}, row{n: 4, group: "a", inFlight: ms}, row{group: "b", inFlight: ms})
+	w.pass(ms)
+	r := q.receive(1)
+	equal(t, "it must go on", r.ids() == "" && r.More && q.woke(), true)
+	equal(t, "the next receive", q.receive(1).ids(), "6")
+}
+
+func TestOnlyTheEndOfAHoldReportsWhatIsReadyAndDue(t *testing.T) {
+	q := newWorld(t).standard(row{n: 2}, row{inFlight: time.Second})
+	quiet := engine.Report{Queue: q.settings.ID}
+	for _, c := range []struct {
+		onHold bool
+		want   engine.Report
+	}{{true, quiet}, {true, quiet}, {false, engine.Report{Queue: q.settings.ID, Ready: 2, Due: q.w.in(time.Second)}}, {false, quiet}} {
+		q.configure(func(s *engine.Queue) { s.OnHold = c.onHold })
+		equal(t, "the report", q.last.Report, c.want)
+	}
+}
+
+func TestNewSettingsWakeReceivesDuringAMassExpiry(t *testing.T) {
+	q := massExpiry(newWorld(t), standard, row{})
+	q.setRetention(2 * retention)
+	equal(t, "woke", q.woke(), true)
+}
+
+func TestACommitReportsTheEarliestDeadlineThatItSet(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.standard(row{inFlight: ms}, row{n: 3})
+		w.together(func() {
+			for _, d := range []time.Duration{time.Minute, time.Second, time.Hour} {
+				q.receiveFor(1, d)
+			}
+		})
+		equal(w, "after receives", q.last.Report.Due, w.in(time.Second))
+		q.hide(1, time.Hour)
+		equal(w, "after a longer timeout", q.last.Report.Due, w.in(time.Hour))
+		q.acknowledge(2)
+		equal(w, "after an acknowledgement", q.last.Report.Due, time.Time{})
+	})
+}
+
+func TestAnAnswerThatRestsOnAnEarlierCommitWaitsForTheStandby(t *testing.T) {
+	for name, c := range map[string]struct {
+		call func(*queue)
+		want bool
+	}{
+		"a duplicate":        {func(q *queue) { q.sendAll(message("a", "id")) }, true},
+		"a message is gone":  {func(q *queue) { q.acknowledgeWith(engine.AcknowledgeParams{Refs: []engine.Ref{q.refWith(9, 9)}}) }, true},
+		"an edit finds none": {func(q *queue) { q.edit(engine.EditRemove, 9, nil) }, true},
+		"an empty receive":   {func(q *queue) { q.receiveWith(engine.ReceiveParams{Max: 1, AttemptID: "other"}) }, false},
+		"a count":            {func(q *queue) { q.measure() }, false},
+		"a duplicate, then an empty receive": {func(q *queue) {
+			q.w.together(func() {
+				q.sendAll(message("a", "id"))
+				q.receiveWith(engine.ReceiveParams{Max: 1, AttemptID: "other"})
+			})
+		}, true},
+	} {
+		for _, replicated := range []bool{false, true} {
+			w := newWorld(t)
+			w.keep = 1 << 20
+			w.replicated = replicated
+			q := w.fifo()
+			q.sendAll(message("a", "id"))
+			q.receive(1)
+			c.call(q)
+			equal(t, name, q.wrote(), c.want && replicated)
+		}
+	}
+}
+
+func TestOnlyRowsThatDifferAreWritten(t *testing.T) {
+	w := newWorld(t)
+	q := w.fifo(row{group: "a", receives: 1}, row{group: "b", inFlight: time.Hour})
+	q.send("a")
+	equal(t, "the group has moved", q.last.Groups[0].Moved, false)
+	q.hide(2, time.Hour)
+	q.hide(2, time.Hour)
+	message, delivery := q.last.Messages[0].RowChanges()
+	equal(t, "the same deadline again", [2]rules.RowChange{message, delivery}, [2]rules.RowChange{rules.Keep, rules.Keep})
+}
+
+func TestAChangeThatLeavesTheStateAsItIsIsWritten(t *testing.T) {
+	q := newWorld(t).standard(row{inFlight: time.Second}, row{inFlight: time.Minute})
+	q.hide(2, time.Hour)
+	equal(t, "Due", q.message(2).Due, start.Add(time.Hour))
+}
+
+func TestAMessageMayComeAndGoInOneTransaction(t *testing.T) {
+	for _, kind := range []engine.Kind{standard, fifo} {
+		everyWay(t, func(w *world) {
+			q := w.create(kind)
+			var r *received
+			w.together(func() {
+				q.send("a a a")
+				q.edit(engine.EditRemove, 1, nil)
+				r = q.receive(1)
+			})
+			equal(w, "received", r.ids(), "2")
+			equal(w, "stored", q.stored(), "2-3")
+		})
+	}
+}
+
+func TestAFailedReadEndsTheTransaction(t *testing.T) {
+	w := newWorld(t)
+	q := w.standard(row{})
+	w.readError = errors.New("no answer")
+	equal(t, "a receive", w.try(func() { q.receive(1) }), w.readError)
+	equal(t, "a view", w.try(func() { rules.NewView(q.join(nil), nil).Peek(engine.PeekParams{Limit: 1}) }), w.readError)
+}
+
+func TestALostRowEndsTheTransaction(t *testing.T) {
+	w := newWorld(t)
+	w.noPrefetch = true
+	q := w.standard(row{})
+	err := w.try(func() {
+		q.receive(1)
+		q.messages = nil
+	})
+	equal(t, "a message without content", err, rules.ErrMissing)
+	q = w.fifo(row{n: 2, group: "a"})
+	err = w.try(func() {
+		q.join(nil).Measure()
+		q.messages = nil
+		q.groups[rules.GroupKey(fifo, "a")] = rules.Group{Key: rules.GroupKey(fifo, "a"), Members: rules.Extent{Floor: 1, Size: 2}}
+		q.edit(engine.EditMove, 1, q)
+	})
+	equal(t, "a message that moves", err, rules.ErrMissing)
+}
+
+func TestRunReturnsErrorsAndPanics(t *testing.T) {
+	failure := errors.New("a failure")
+	equal(t, "an error", rules.Run(func() error { return failure }), failure)
+	equal(t, "no error", rules.Run(func() error { return nil }), nil)
+	err := rules.Run(func() error { panic("a bug") })
+	equal(t, "a panic is named", err != nil && strings.Contains(err.Error(), "a bug"), true)
+}

@@ -1,0 +1,319 @@
+package rules_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+func TestAMessageIsGoneAtExactlyTheEndOfItsRetention(t *testing.T) {
+	everyWay(t, func(w *world) {
+		source := w.standard()
+		q := w.standard(
+			row{age: retention - ms}, row{age: retention - ms, group: "a"}, row{age: retention - ms, inFlight: time.Hour},
+			row{age: retention - 2*ms}, row{sentAge: retention - ms, source: source}, row{sentAge: retention - 3*ms, source: source},
+		)
+		equal(w, "before", q.measure(), engine.Counts{Visible: 5, InFlight: 1, Oldest: w.in(ms - retention)})
+		w.pass(ms)
+		q.settle()
+		equal(w, "stored", q.stored(), "4 6")
+		equal(w, "Expired", q.totals().Expired, 4)
+		equal(w, "the work", w.work.Settled, 4)
+		w.pass(ms)
+		equal(w, "with a dead letter left", q.measure(), engine.Counts{Visible: 1, Oldest: w.in(ms - retention)})
+		w.pass(ms)
+		equal(w, "at last", q.measure(), engine.Counts{})
+	})
+}
+
+func TestNothingExpiresWhileTheClockIsNotTrusted(t *testing.T) {
+	everyWay(t, func(w *world) {
+		w.distrusted = true
+		equal(w, "received", w.standard(row{age: 2 * retention}).receive(1).ids(), "1")
+	})
+}
+
+func TestAnExpiredMessageFreesItsGroup(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.fifo(row{group: "a", age: retention, inFlight: time.Hour}, row{group: "a"})
+		q.settle()
+		equal(w, "woke", q.woke(), true)
+		equal(w, "received", q.receive(1).ids(), "2")
+	})
+}
+
+func TestAQueueGetsASmallerStepOnceOthersHaveHadTheirs(t *testing.T) {
+	for _, c := range []struct{ step, settled, want int }{
+		{50, 0, 50}, {50, 50, 50}, {50, 70, 30}, {50, 100, rules.MinStep}, {5, 100, 5}, {0, 2*rules.MaxLook - 40, 40},
+	} {
+		w := newWorld(t)
+		w.limits.Step = c.step
+		w.before.Settled = c.settled
+		expiring := w.standard(row{n: 60, age: retention})
+		expiring.settle()
+		equal(t, "expired", expiring.totals().Expired, int64(c.want))
+		due := w.standard(row{n: 60, inFlight: -ms})
+		due.settle()
+		equal(t, "returned", due.totals().Returned, int64(c.want))
+		equal(t, "the work", w.work.Settled, c.settled+c.want)
+	}
+}
+
+func TestDeadLettersAndOtherMessagesShareOneStepOfExpiry(t *testing.T) {
+	w := newWorld(t)
+	w.limits.Step = 3
+	q := w.standard(row{n: 3, age: retention}, row{n: 2, sentAge: retention, source: w.standard()})
+	q.settle()
+	equal(t, "stored", q.stored(), "2-3")
+}
+
+func TestExpiryStopsAtItsBoundOfBytes(t *testing.T) {
+	for left, want := range map[int64]string{0: "2-5", 200: "3-5", 201: "4-5"} {
+		w := newWorld(t)
+		w.before.ExpiredBytes = rules.MaxExpiredBytes - left
+		q := w.standard(row{n: 5, age: retention, size: 100})
+		q.settle()
+		equal(t, "stored", q.stored(), want)
+		equal(t, "HasWork", q.state.HasWork(), true)
+	}
+}
+
+// massExpiry returns a queue that begins with ten expired messages, of which a transaction
+// removes two. On a FIFO queue they are in flight in the group "a".
+func massExpiry(w *world, kind engine.Kind, rows ...row) *queue {
+	w.limits.Step = 2
+	expired := row{n: 10, age: retention}
+	if kind == fifo {
+		expired.group = "a"
+		expired.inFlight = time.Hour
+	}
+	return w.create(kind, slices.Insert(rows, 0, expired)...)
+}
+
+func TestDuringAMassExpiryAStandardQueueDeliversByID(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := massExpiry(w, standard,
+			row{receives: late, age: retention - ms}, row{inFlight: time.Hour}, row{group: "a"}, row{delayed: time.Hour}, row{group: "a"},
+			row{key: 7}, row{}, row{key: 8, parked: true}, row{},
+		)
+		r := q.receive(2, 7)
+		equal(w, "the first receive", r.ids(), "11 13")
+		equal(w, "More", r.More, true)
+		equal(w, "Sweep", r.Sweep, true)
+		var second, third *received
+		w.together(func() {
+			second = q.receive(2, 7)
+			third = q.receive(10)
+		})
+		equal(w, "the second", second.ids(), "15 17")
+		equal(w, "the third", third.ids(), "16 18-19")
+	})
+}
+
+func TestDuringAMassExpiryTheFirstLiveMessageIsFoundAtOnce(t *testing.T) {
+	for expired := 2; expired < 60; expired += 3 {
+		w := newWorld(t)
+		w.limits.Step = 1
+		w.before.Searched = rules.MaxSearched
+		q := w.standard(row{n: expired, age: retention}, row{n: 2, age: retention - ms})
+		equal(t, "received", q.receive(10).ids(), span(expired+1, expired+2))
+	}
+}
+
+func TestDuringAMassExpiryAMessageIsFoundBehindAGapOrSentLater(t *testing.T) {
+	everyWay(t, func(w *world) {
+		w.limits.Step = 1
+		w.before.Searched = rules.MaxSearched
+		q := w.standard(row{n: 40, age: retention - ms}, row{n: 8, receives: 1})
+		for id := range rules.ID(8) {
+			q.acknowledge(41 + id)
+		}
+		w.pass(ms)
+		equal(w, "the first receive", q.receive(10).ids(), "")
+		q.send("-")
+		equal(w, "the second", q.receive(10).ids(), "49")
+	})
+}
+
+func TestDuringAMassExpiryExpiredDeadLettersAreLeftOut(t *testing.T) {
+	everyWay(t, func(w *world) {
+		w.limits.Step = 1
+		expired := row{n: 3, sentAge: retention, source: w.standard()}
+		equal(w, "received", w.standard(row{}, expired, row{}, expired).receive(10).ids(), "1 5")
+	})
+}
+
+func TestDuringAMassExpiryTheSearchIsBounded(t *testing.T) {
+	const firstPage = 16
+	for _, c := range []struct {
+		left, hidden int
+		found        bool
+	}{
+		{0, firstPage - 1, true}, {0, firstPage, false}, {firstPage, firstPage, false}, {firstPage + 1, firstPage, true},
+		{rules.MaxSearched, rules.MaxLook - 1, true}, {rules.MaxSearched, rules.MaxLook + 1000, false},
+	} {
+		w := newWorld(t)
+		w.before.Searched = rules.MaxSearched - c.left
+		q := massExpiry(w, standard, row{n: c.hidden, inFlight: time.Hour}, row{})
+		r := q.receive(1)
+		if found := len(r.Messages) > 0; found != c.found || !r.More || !found && !q.woke() {
+			t.Errorf("%+v: received %q, More is %t, woke is %t", c, r.ids(), r.More, q.woke())
+		}
+	}
+}
+
+func TestDuringAMassExpiryAReceiveGoesOnWhereAnotherGaveUp(t *testing.T) {
+	w := newWorld(t)
+	w.before.Searched = rules.MaxSearched
+	q := massExpiry(w, standard, row{n: 16, inFlight: time.Hour}, row{n: 2})
+	var first, second *received
+	w.together(func() {
+		first = q.receive(10)
+		second = q.receive(10)
+	})
+	equal(t, "the first receive", first.ids(), "")
+	equal(t, "the second", second.ids(), "27-28")
+}
+
+func TestDuringAMassExpiryAFIFOQueueKeepsTheOrderOfEachGroup(t *testing.T) {
+	rows := []row{
+		{group: "b", inFlight: time.Hour}, {group: "a"}, {group: "b"}, {group: "c"}, {group: "a"}, // 11-15
+		{group: "c", inFlight: time.Hour}, {group: "c"}, {group: "d", key: 7}, {group: "d"}, {n: 25, group: "e"}, // 16-44
+	}
+	everyWay(t, func(w *world) {
+		for n, want := range map[int]string{1: "12", 2: "12 15", 3: "12 15 14", 5: "12 15 14 20-21", 50: "12 15 14 20-44"} {
+			r := massExpiry(w, fifo, rows...).receive(n, 7)
+			equal(w, "received", r.ids(), want)
+			equal(w, "More", r.More, true)
+		}
+	})
+}
+
+func TestDuringAMassExpiryAReceiveSeesWhatItsTransactionHasDone(t *testing.T) {
+	for _, kind := range []engine.Kind{standard, fifo} {
+		everyWay(t, func(w *world) {
+			q := massExpiry(w, kind, row{group: "a", receives: 1}, row{group: "a"}, row{group: "a", receives: 1}, row{group: "a"})
+			var r *received
+			w.together(func() {
+				q.acknowledge(11)
+				q.acknowledge(13)
+				r = q.receive(10)
+			})
+			equal(w, "received", r.ids(), "12 14")
+		})
+	}
+}
+
+func TestDuringAMassExpiryAnExpiredMessageIsGoneForEveryCall(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := massExpiry(w, fifo)
+		equal(w, "an acknowledgement", q.acknowledgeWith(engine.AcknowledgeParams{Refs: []engine.Ref{q.ref(10)}}), engine.MessageGone)
+		equal(w, "an edit", code(q.edit(engine.EditRelease, 10, nil).Err), engine.MessageGone)
+		equal(w, "a peek", len(q.peek(engine.PeekParams{Limit: 10}).Messages), 0)
+	})
+}
+
+func TestExpiredMessagesDoNotComeBack(t *testing.T) {
+	for name, change := range map[string]func(*queue){
+		"with a longer retention":        func(q *queue) { q.setRetention(2 * retention) },
+		"when the clock loses its trust": func(q *queue) { q.w.distrusted = true },
+	} {
+		t.Run(name, func(t *testing.T) {
+			everyWay(t, func(w *world) {
+				w.limits.Step = 2
+				live := w.standard(row{n: 11, age: retention}, row{age: retention - ms})
+				allExpired := w.standard(row{n: 11, age: retention})
+				for q, want := range map[*queue]string{live: "12", allExpired: ""} {
+					w.distrusted = false
+					q.settle()
+					change(q)
+					equal(w, "received", q.receive(10).ids(), want)
+					for range 5 {
+						q.sweep()
+					}
+					equal(w, "stored", q.stored(), want)
+					equal(w, "HasWork", q.state.HasWork(), false)
+				}
+			})
+		})
+	}
+}
+
+func TestAnOldDeadLetterThatArrivesAfterAMassExpiryHasTheNewRetention(t *testing.T) {
+	everyWay(t, func(w *world) {
+		source := w.standard(row{age: retention + time.Hour})
+		source.settings.Retention = 2 * retention
+		q := massExpiry(w, standard)
+		q.setRetention(2 * retention)
+		equal(w, "the move", source.edit(engine.EditDeadLetter, 1, q).Err, nil)
+		equal(w, "received", q.receive(10).ids(), "11")
+	})
+}
+
+func TestWhatExpiresDuringAMassExpiryStaysExpiredToo(t *testing.T) {
+	everyWay(t, func(w *world) {
+		source := w.standard(row{age: retention})
+		source.settings.Retention = 2 * retention
+		q := massExpiry(w, standard, row{age: retention - ms})
+		q.settle()
+		source.edit(engine.EditDeadLetter, 1, q)
+		source.send("-")
+		w.pass(ms)
+		q.setRetention(2 * retention)
+		equal(w, "received", q.receive(10).ids(), "")
+	})
+}
+
+func TestWhenAQueueNeedsItsNextSweep(t *testing.T) {
+	const never = -1
+	for name, c := range map[string]struct {
+		rows       []row
+		limits     rules.Limits
+		distrusted bool
+		want       time.Duration
+	}{
+		"it is empty":            {rows: []row{{age: retention}}, want: never},
+		"a message expires":      {rows: []row{{age: retention - ms}}, want: ms},
+		"a message falls due":    {rows: []row{{inFlight: time.Hour}, {delayed: time.Minute}}, want: time.Minute},
+		"expiry comes first":     {rows: []row{{age: retention - ms, inFlight: time.Hour}}, want: ms},
+		"one has just expired":   {rows: []row{{age: retention}, {age: retention - ms}}, want: time.Second},
+		"the next expires later": {rows: []row{{age: retention}, {age: retention - time.Hour}}, want: time.Hour},
+		"expiry is exact":        {rows: []row{{age: retention}, {age: retention - ms}}, limits: rules.Limits{ExactExpiry: true}, want: ms},
+		"the clock is suspect":   {rows: []row{{age: retention}}, distrusted: true, want: time.Minute},
+		"more have expired":      {rows: []row{{n: 3, age: retention}}, limits: rules.Limits{Step: 1}},
+		"more are due":           {rows: []row{{n: 3, inFlight: -time.Hour}}, limits: rules.Limits{Step: 1}},
+	} {
+		w := newWorld(t)
+		w.limits = c.limits
+		w.distrusted = c.distrusted
+		q := w.standard(c.rows...)
+		q.sweep()
+		want := w.now.Add(c.want)
+		if c.want == never {
+			want = rules.Never
+		}
+		equal(t, name, q.state.SweepAt, want)
+	}
+}
+
+func TestOnlyASweepPutsTheNextSweepOff(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.standard()
+		q.send("-")
+		equal(w, "after a send", q.state.SweepAt, start.Add(retention))
+		w.pass(time.Second)
+		q.send("- -")
+		q.receiveFor(1, time.Minute)
+		q.receiveFor(1, time.Hour)
+		q.acknowledge(1)
+		equal(w, "after calls", q.state.SweepAt, w.now.Add(time.Minute))
+		q.sweep()
+		equal(w, "after a sweep", q.state.SweepAt, w.now.Add(time.Hour))
+		q.acknowledge(2)
+		q.sweep()
+		equal(w, "after the next", q.state.SweepAt, w.now.Add(retention))
+	})
+}

@@ -1,0 +1,176 @@
+package rules_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+func TestAPurgeForgetsTheMessagesButNotTheNumbers(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.fifo(row{group: "b", age: retention - ms}, row{group: "a", inFlight: time.Hour}, row{group: "c", key: 7, parked: true})
+		q.state.Newer = "newer"
+		q.sendAll(message("a", "id"))
+		totals := q.totals()
+		totals.Expired++
+		w.pass(ms)
+		equal(w, "the purge", q.purge(time.Minute), nil)
+		equal(w, "the counts", q.measure(), engine.Counts{})
+		equal(w, "the totals", q.totals(), totals)
+		equal(w, "Newer", q.state.Newer, "newer")
+		equal(w, "Revision", q.state.Revision, 1)
+		equal(w, "sent again", sequences(q.sendAll(message("a", "id"))), "5")
+		equal(w, "received", q.receive(10).ids(), "5")
+	})
+}
+
+func TestAPurgeIsRefusedUntilItsCooldownIsOver(t *testing.T) {
+	const cooldown = time.Minute
+	w := newWorld(t)
+	w.now = 1 // a queue that was never purged has no cooldown, however early it is
+	q := w.standard()
+	equal(t, "the first", q.purge(cooldown), nil)
+	equal(t, "one without a cooldown", q.purge(0), nil)
+	w.pass(cooldown - ms)
+	refusal, _ := errors.AsType[*engine.Error](q.purge(cooldown))
+	if refusal == nil || refusal.Code != engine.PurgeInProgress || refusal.RetryAfter != ms || q.wrote() {
+		t.Errorf("a millisecond early: got %#v", refusal)
+	}
+	w.pass(ms)
+	equal(t, "on time", q.purge(cooldown), nil)
+}
+
+func TestARenewalSkipsTheIDsOfALostHistoryOnce(t *testing.T) {
+	q := newWorld(t).standard(row{})
+	renew := func(at rules.Time) { q.do(func(open *rules.Queue) { open.Renew(at) }) }
+	renew(0)
+	equal(t, "zero wrote", q.wrote(), false)
+	equal(t, "RenewedAt of none", rules.RenewedAt(0), 0)
+	renew(start)
+	first := q.sendAll(message("", ""))[0].Sequence
+	equal(t, "the next id", first, uint64(start)<<14+1)
+	equal(t, "RenewedAt", rules.RenewedAt(q.state.RenewedID), start)
+	equal(t, "RenewedAt of the id before", rules.RenewedAt(q.state.RenewedID-1), start-1)
+	for _, at := range []rules.Time{start, start - 1} {
+		renew(at)
+		equal(t, "another renewal wrote", q.wrote(), false)
+	}
+	q.state.RenewedID = rules.ID(start+1) << 14
+	q.state.LastID = q.state.RenewedID + 5
+	renew(start + 1)
+	equal(t, "ids never go back", q.state.RenewedID, rules.ID(start+1)<<14+6)
+}
+
+func TestTheMessagesOfAFIFOQueueFollowItsCurrentDelay(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.fifo(
+			row{group: "a", age: time.Minute}, row{group: "b", age: time.Minute - ms}, row{group: "c", age: time.Second},
+			row{group: "d", receives: 1}, row{group: "e", inFlight: time.Hour}, row{group: "f", source: w.fifo()}, row{group: "g"},
+		)
+		q.setDelay(time.Minute)
+		equal(w, "Revision", q.state.Revision, 2)
+		equal(w, "delayed by a minute", q.at(rules.Delayed), "2-3 7")
+		equal(w, "Due", q.message(2).Due, w.now+1)
+		equal(w, "HasWork", q.state.HasWork(), false)
+		q.setDelay(time.Second)
+		equal(w, "delayed by a second", q.at(rules.Delayed), "7")
+		q.setDelay(0)
+		equal(w, "delayed by nothing", q.at(rules.Delayed), "")
+		equal(w, "received", q.receive(10).ids(), "1 4 6 3 2 7")
+	})
+}
+
+func TestANewDelayReachesTheOnlyMessageOfAFIFOQueueAndNoneOfAStandardOne(t *testing.T) {
+	for kind, want := range map[engine.Kind]string{standard: "", fifo: "1"} {
+		q := newWorld(t).create(kind, row{group: "a"})
+		q.setDelay(time.Minute)
+		equal(t, "delayed", q.at(rules.Delayed), want)
+	}
+}
+
+func TestAFIFOQueueDeliversNothingUntilAllItsMessagesHaveTheNewDelay(t *testing.T) {
+	everyWay(t, func(w *world) {
+		w.limits.Step = 2
+		q := w.fifo(row{n: 20, group: "a", age: time.Minute}, row{n: 6, group: "b"})
+		q.setDelay(time.Minute)
+		equal(w, "after the change", q.at(rules.Delayed), "25-26")
+		equal(w, "the work", w.work.Settled, 2)
+		equal(w, "a peek", peekedIDs(q.peek(engine.PeekParams{State: engine.StateDelayed, Limit: 10})), "21-26")
+		for _, delayed := range []string{"23-26", "21-26"} {
+			r := q.receive(10)
+			equal(w, "it must go on", r.ids() == "" && r.More && r.Sweep && q.woke(), true)
+			equal(w, "delayed", q.at(rules.Delayed), delayed)
+		}
+		equal(w, "once the old messages are reached", q.receive(10).ids(), "1-10")
+	})
+}
+
+func TestASecondChangeOfTheDelayReachesAllThatTheFirstHasNot(t *testing.T) {
+	everyWay(t, func(w *world) {
+		w.limits.Step = 1
+		q := w.fifo(row{n: 6, group: ownGroup, age: time.Minute, delayed: time.Hour - time.Minute})
+		q.settings.Delay = time.Hour
+		q.setDelay(time.Second)
+		q.setDelay(0)
+		for range 6 {
+			q.sweep()
+		}
+		equal(w, "delayed", q.at(rules.Delayed), "")
+	})
+}
+
+func TestOtherSettingsStartNoWorkOnTheDelay(t *testing.T) {
+	w := newWorld(t)
+	w.limits.Step = 1
+	q := w.fifo(row{n: 3, group: "a", delayed: time.Minute})
+	q.settings.Delay = time.Minute
+	q.setRetention(time.Hour)
+	equal(t, "HasWork", q.state.HasWork(), false)
+}
+
+func TestANewDelayLeavesAMessageAloneThatHasJustExpired(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.fifo(row{group: "a", age: retention}, row{group: "a"})
+		q.setDelay(2 * retention)
+		equal(w, "delayed", q.at(rules.Delayed), "2")
+	})
+}
+
+func TestTheOldestMessageIsKnownAfterItsPredecessorHasLeft(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.standard(row{age: time.Hour, receives: 1}, row{age: time.Second}, row{sentAge: time.Minute, source: w.standard(), receives: 1})
+		for _, c := range []struct {
+			leaves rules.ID
+			age    time.Duration
+		}{{1, time.Minute}, {3, time.Second}} {
+			q.acknowledge(c.leaves)
+			queries := q.state.OldestQueries()
+			equal(w, "the read", w.Read(queries), nil)
+			equal(w, "in the statistics", q.state.Stats(queries).Counts.Oldest, w.in(-c.age))
+			equal(w, "in the counts", q.measure().Oldest, w.in(-c.age))
+		}
+	})
+}
+
+func TestTheStatisticsOfAQueue(t *testing.T) {
+	w := newWorld(t)
+	q := w.standard()
+	equal(t, "queries of an empty queue", len(q.state.OldestQueries()), 0)
+	q.send("- - -")
+	w.pass(time.Second)
+	q.receive(1)
+	stats := q.state.Stats(nil)
+	equal(t, "Counts", stats.Counts, engine.Counts{Visible: 2, InFlight: 1})
+	equal(t, "Bytes", stats.Bytes, 3*q.message(1).Size)
+	equal(t, "Totals", stats.Totals, engine.Totals{Sent: 3, Received: 1, SentBytes: stats.Bytes})
+	equal(t, "LastSend", stats.LastSend, start.UTC())
+	equal(t, "LastReceive", stats.LastReceive, w.now.UTC())
+	equal(t, "the minute that has ended", q.last.Minute.Number, 0)
+	w.pass(time.Minute)
+	q.send("-")
+	equal(t, "the minute that has ended then", q.last.Minute.Number, start.Minute())
+	equal(t, "Closed", q.state.Ledger.Closed, start.Minute())
+}

@@ -1,0 +1,215 @@
+package rules_test
+
+import (
+	"reflect"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+func tryStart(q *queue, tasks *rules.MoveTasks, p engine.StartMoveParams) (err error) {
+	q.w.Helper()
+	q.do(func(open *rules.Queue) { err = tasks.Start(open, p) })
+	return err
+}
+
+// startMove starts a task. Without a target each message goes where it came from.
+func startMove(q *queue, target *queue, rate int) *rules.MoveTask {
+	q.w.Helper()
+	p := engine.StartMoveParams{Rate: rate}
+	if target != nil {
+		p.Target = &target.settings.Name
+	}
+	var tasks rules.MoveTasks
+	equal(q.w, "the start", tryStart(q, &tasks, p), nil)
+	return tasks.Active()
+}
+
+func TestATaskMovesWhatWasVisibleAtItsStartInSteps(t *testing.T) {
+	everyWay(t, func(w *world) {
+		w.limits.MoveStep = 2
+		q := w.standard(row{}, row{inFlight: time.Hour}, row{group: "a"}, row{delayed: time.Hour}, row{receives: late}, row{key: 7, parked: true})
+		target := w.standard()
+		task := startMove(q, target, 0)
+		equal(w, "it is described", task.ToMove == 4 && task.Source == q.settings.Name && task.Started.Equal(start.UTC()), true)
+		q.send("-")
+		q.do(task.Step)
+		equal(w, "after a step", q.stored(), "2 4-7")
+		equal(w, "Status", task.Status, engine.MoveRunning)
+		q.do(task.Step)
+		equal(w, "after two", q.stored(), "2 4 7")
+		equal(w, "Status then", task.Status, engine.MoveCompleted)
+		equal(w, "Moved", task.Moved, 4)
+		equal(w, "received in the target", target.receive(10).ids(), "1-4")
+	})
+}
+
+func TestATaskMovesAFIFOMessageOnlyAfterThoseBeforeItInItsGroup(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.fifo(row{group: "a"}, row{group: "b", inFlight: time.Hour}, row{n: 2, group: "a"}, row{group: "b"},
+			row{group: "a", inFlight: time.Hour}, row{group: "a"}, row{group: "c"})
+		task := startMove(q, w.fifo(), 0)
+		q.do(task.Step)
+		equal(w, "stored", q.stored(), "2 5-7")
+		equal(w, "Status", task.Status, engine.MoveCompleted)
+	})
+}
+
+func TestATaskGoesBackForMessagesThatCanMoveNow(t *testing.T) {
+	for name, c := range map[string]struct {
+		kind engine.Kind
+		free func(*queue)
+	}{
+		"one returns":         {standard, func(q *queue) { q.w.pass(time.Second) }},
+		"a group is released": {fifo, func(q *queue) { q.release(1) }},
+		"a group is freed":    {fifo, func(q *queue) { q.acknowledge(1) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			everyWay(t, func(w *world) {
+				w.limits.MoveStep = 3
+				q := w.create(c.kind, row{group: "a", inFlight: time.Second}, row{group: "a"}, row{n: 4, group: "b"})
+				task := startMove(q, w.create(c.kind), 0)
+				q.do(task.Step)
+				c.free(q)
+				q.do(task.Step)
+				equal(w, "stored", q.stored(), "")
+			})
+		})
+	}
+}
+
+func TestATaskSkipsWhatItsTransactionHasRemoved(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.standard(row{}, row{receives: 1}, row{})
+		task := startMove(q, w.standard(), 0)
+		w.together(func() {
+			q.acknowledge(2)
+			q.do(task.Step)
+		})
+		equal(w, "Moved", task.Moved, 2)
+	})
+}
+
+func TestANewTaskBeginsAtTheFront(t *testing.T) {
+	w := newWorld(t)
+	q := w.standard(row{n: 2})
+	q.do(startMove(q, nil, 0).Step)
+	q.do(startMove(q, w.standard(), 0).Step)
+	equal(t, "stored", q.stored(), "")
+}
+
+func TestATaskKeepsToItsRate(t *testing.T) {
+	w := newWorld(t)
+	q := w.standard(row{n: 3})
+	task := startMove(q, w.standard(), 10)
+	for _, c := range []struct {
+		after time.Duration
+		moved int64
+		due   rules.Time
+	}{{0, 1, start + 100}, {99 * ms, 1, start + 100}, {ms, 2, start + 200}} {
+		w.pass(c.after)
+		q.do(task.Step)
+		equal(t, "Moved", task.Moved, c.moved)
+		equal(t, "Due", rules.Time(task.Pace.Due), c.due)
+	}
+}
+
+func TestAStepIsBounded(t *testing.T) {
+	w := newWorld(t)
+	q := w.standard(row{n: rules.MaxLook + 1000, inFlight: time.Hour}, row{n: rules.MaxMoved + 3})
+	task := startMove(q, w.standard(), 0)
+	step := func(what string, moved int64) {
+		q.do(task.Step)
+		equal(t, what, task.Moved, moved)
+		equal(t, what+": Status", task.Status, engine.MoveRunning)
+	}
+	step("by the messages that it looks at", 0)
+	step("by those that it moves", rules.MaxMoved)
+	w.before.MovedBytes = rules.MaxMovedBytes - 1
+	step("by their bytes", rules.MaxMoved+1)
+}
+
+func TestATaskWaitsForExpiryAndPromotion(t *testing.T) {
+	w := newWorld(t)
+	expiring := massExpiry(w, standard, row{})
+	task := startMove(expiring, w.standard(), 0)
+	expiring.do(task.Step)
+	equal(t, "it waits for expiry", task.Moved == 0 && task.Status == engine.MoveRunning, true)
+
+	w.limits.Step = 1
+	due := w.standard(row{n: 2, inFlight: ms})
+	task = startMove(due, w.standard(), 0)
+	w.pass(ms)
+	due.do(task.Step)
+	equal(t, "it waits for promotion", task.Moved == 1 && task.Status == engine.MoveRunning, true)
+	due.do(task.Step)
+	equal(t, "it completes", task.Moved == 2 && task.Status == engine.MoveCompleted, true)
+}
+
+func TestATaskWithoutATargetReturnsEachMessageToItsSource(t *testing.T) {
+	everyWay(t, func(w *world) {
+		a := w.fifo()
+		b := w.fifo()
+		q := w.fifo(row{group: "g", source: a}, row{group: "g", source: b}, row{group: "h", source: a})
+		q.do(startMove(q, nil, 0).Step)
+		equal(w, "in the first source", a.receive(10).ids(), "1-2")
+		equal(w, "in the second", b.receive(10).ids(), "1")
+	})
+}
+
+func TestATaskFailsAtTheFirstMessageThatCannotMove(t *testing.T) {
+	w := newWorld(t)
+	source := w.standard()
+	source.settings.MaxMessageBytes = 1024
+	for want, r := range map[engine.MoveFailure]row{
+		engine.SourceUnknown: {}, engine.TargetGone: {source: w.fifo()}, engine.TooLarge: {source: source, large: largeBody(1)},
+	} {
+		q := w.standard(row{source: source, group: "a"}, r, row{source: source, group: "a"})
+		task := startMove(q, nil, 0)
+		q.do(task.Step)
+		equal(t, "Failure", task.Failure, want)
+		equal(t, "Status", task.Status, engine.MoveFailed)
+		equal(t, "stored", q.stored(), "2-3")
+	}
+}
+
+func TestACancelledTaskIsActiveUntilItsNextStep(t *testing.T) {
+	w := newWorld(t)
+	q := w.standard(row{})
+	var tasks rules.MoveTasks
+	p := engine.StartMoveParams{Target: &w.standard().settings.Name}
+	equal(t, "the start", tryStart(q, &tasks, p), nil)
+	equal(t, "a second start", code(tryStart(q, &tasks, p)), engine.MoveInProgress)
+	id := tasks[0].ID
+	equal(t, "cancelling another", code(tasks.Cancel(engine.MoveID{}, start)), engine.MoveNotFound)
+	equal(t, "cancelling it", tasks.Cancel(id, start+5), nil)
+	equal(t, "Due", rules.Time(tasks[0].Pace.Due), start+5)
+	equal(t, "cancelling it again", code(tasks.Cancel(id, start)), engine.MoveEnded)
+	equal(t, "a start meanwhile", code(tryStart(q, &tasks, p)), engine.MoveInProgress)
+	q.do(tasks.Active().Step)
+	equal(t, "Status", tasks[0].Status, engine.MoveCancelled)
+	equal(t, "Active", tasks.Active(), nil)
+	equal(t, "stored", q.stored(), "1")
+}
+
+func TestTheNewestTasksAreKeptAndStored(t *testing.T) {
+	q := newWorld(t).standard()
+	var tasks rules.MoveTasks
+	for rate := range rules.KeptTasks + 2 {
+		equal(t, "the start", tryStart(q, &tasks, engine.StartMoveParams{Rate: rate}), nil)
+		q.do(tasks.Active().Step)
+	}
+	equal(t, "kept", len(tasks), rules.KeptTasks)
+	equal(t, "the newest", tasks[0].Rate, rules.KeptTasks+1)
+	equal(t, "the oldest", tasks[len(tasks)-1].Rate, 2)
+	stored, err := tasks.Encode()
+	equal(t, "encoding", err, nil)
+	if got, err := rules.DecodeMoveTasks(stored); err != nil || !reflect.DeepEqual(got, tasks) {
+		t.Errorf("decoded %+v, %v; want %+v", got, err, tasks)
+	}
+	if got, err := rules.DecodeMoveTasks(stored[1:]); err == nil {
+		t.Errorf("damaged bytes are decoded as %+v", got)
+	}
+}

@@ -1,0 +1,117 @@
+package rules_test
+
+import (
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+func TestAReceiveParksUnreadableMessagesUnlessTheyAreFewAndCheapToPass(t *testing.T) {
+	const few = rules.KeptInPlace
+	for name, c := range map[string]struct {
+		kind engine.Kind
+		row  row
+		want string
+	}{
+		"one that was never received": {standard, row{n: 1}, "1"},
+		"a few that have returned":    {standard, row{n: few, receives: 1}, ""},
+		"many that have returned":     {standard, row{n: few + 1, receives: 1, group: "a"}, span(1, few+1)},
+		"many late ones":              {standard, row{n: few + 1, receives: late}, span(1, few+1)},
+		"a few groups":                {fifo, row{n: few, group: ownGroup}, ""},
+		"many groups":                 {fifo, row{n: few + 1, group: ownGroup}, span(1, few+1)},
+		"one long group":              {fifo, row{n: few + 1, group: "a"}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			everyWay(t, func(w *world) {
+				c.row.key = 7
+				q := w.create(c.kind, c.row)
+				for range 2 {
+					r := q.receive(10, 5, 7, 9)
+					equal(w, "it got nothing and is done", r.ids() == "" && !r.More, true)
+					equal(w, "PassedBy", r.PassedBy, 7)
+					equal(w, "parked", q.parked(), c.want)
+				}
+				equal(w, "the second receive wrote", q.wrote(), false)
+				equal(w, "with the key", q.receive(50).ids(), span(1, c.row.n))
+				equal(w, "the parked lists", q.state.Parked, "")
+			})
+		})
+	}
+}
+
+func TestAnUnreadableMessageBlocksOnlyWhatIsBehindItInItsFIFOGroup(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.fifo(
+			row{group: "a"}, row{group: "a", key: 7}, row{group: "a"}, row{n: rules.KeptInPlace, group: ownGroup, key: 7}, row{group: "b"},
+		)
+		r := q.receive(10, 7)
+		equal(w, "received", r.ids(), "1 20")
+		equal(w, "PassedBy", r.PassedBy, 0)
+		equal(w, "only first messages are parked", q.parked(), "4-19")
+	})
+}
+
+func TestPassingIsBoundedAndKeepsItsProgress(t *testing.T) {
+	everyWay(t, func(w *world) {
+		w.limits.Step = 20
+		q := w.standard(row{n: 85, key: 7}, row{})
+		for _, parked := range []string{"1-40", "1-80"} { // a step to receive, and one to look for more
+			r := q.receive(1, 7)
+			equal(w, "it gave up", r.ids() == "" && r.More && r.PassedBy == 0 && q.woke(), true)
+			equal(w, "parked", q.parked(), parked)
+		}
+		equal(w, "received", q.receive(1, 7).ids(), "86")
+	})
+}
+
+func TestLookingForMoreParksTooAndCountsAsWork(t *testing.T) {
+	w := newWorld(t)
+	q := w.standard(row{}, row{n: 3, key: 7})
+	equal(t, "More", q.receive(1, 7).More, false)
+	equal(t, "parked", q.parked(), "2-4")
+	equal(t, "the work", w.work.Settled, 3)
+}
+
+func TestPassedByNamesAKeyThatHoldsAMessageBack(t *testing.T) {
+	for name, c := range map[string]struct {
+		rows []row
+		want engine.KeyID
+	}{
+		"the first that it passes": {[]row{{key: 8}, {key: 7}}, 8},
+		"a parked one":             {[]row{{key: 8, parked: true}}, 8},
+		"none that is hidden":      {[]row{{key: 8, inFlight: time.Hour}}, 0},
+		"none that has expired":    {[]row{{key: 7, parked: true, age: retention}}, 0},
+		"not an emptied list":      {[]row{{key: 7, parked: true, age: retention}, {key: 8, parked: true}}, 8},
+	} {
+		equal(t, name, newWorld(t).standard(c.rows...).receive(1, 7, 8).PassedBy, c.want)
+	}
+}
+
+func TestAParkedMessageThatLeavesFreesItsGroup(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.fifo(row{group: "a", key: 7, parked: true}, row{group: "a"})
+		equal(w, "before", q.receive(1, 7).ids(), "")
+		q.edit(engine.EditRemove, 1, nil)
+		equal(w, "woke", q.woke(), true)
+		equal(w, "after", q.receive(1, 7).ids(), "2")
+	})
+}
+
+func TestParkedListsStayApartAndMoveTheirFloors(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.standard(row{n: 2, key: 7}, row{n: 2, key: 8}, row{n: 20, key: 7, receives: late})
+		q.receive(1, 7, 8)
+		equal(w, "with one key", q.receive(1, 7).ids(), "3")
+		want := map[rules.Parking]rules.Extent{
+			{DataKey: 7, Place: rules.Ready}: {Floor: 1, Size: 2},
+			{DataKey: 8, Place: rules.Ready}: {Floor: 4, Size: 1},
+			{DataKey: 7, Place: rules.Late}:  {Floor: 5, Size: 20},
+		}
+		for p, extent := range q.state.Parkings {
+			equal(w, "an extent", extent, want[p])
+		}
+		equal(w, "with both", q.receive(30).ids(), "1-2 4-24")
+	})
+}

@@ -1,0 +1,175 @@
+package rules_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+	"queues/engine/store/internal/rules"
+)
+
+func TestWhichReferencesMayAct(t *testing.T) {
+	// Message 1 is in flight, 2 has returned, and 3 and 4 were never received.
+	rows := []row{{inFlight: ms}, {receives: 1}, {}, {delayed: time.Hour}}
+	ref := func(id, stamp int64) engine.Ref {
+		return codec.Ref{Queue: 1, Epoch: 100, Message: id, Stamp: stamp}.Encode()
+	}
+	const old = 99
+	for name, c := range map[string]struct {
+		ref           engine.Ref
+		stale         engine.StaleRule
+		refuseExpired bool
+		want          engine.Code
+	}{
+		"the latest":                 {ref(1, 1), engine.StaleFails, true, noError},
+		"the latest, expired":        {ref(2, 2), engine.StaleFails, false, noError},
+		"expired and refused":        {ref(2, 2), engine.StaleActs, true, engine.ExpiredReceipt},
+		"stale":                      {ref(2, old), engine.StaleFails, true, engine.StaleReceipt},
+		"stale while in flight":      {ref(1, old), engine.StaleFailsInFlight, false, engine.StaleReceipt},
+		"stale while visible":        {ref(2, old), engine.StaleFailsInFlight, false, noError},
+		"stale and allowed":          {ref(1, old), engine.StaleActs, false, noError},
+		"never received":             {ref(3, old), engine.StaleActs, false, engine.MessageGone},
+		"never received, no stamp":   {ref(3, 0), engine.StaleFails, false, engine.MessageGone},
+		"never received and delayed": {ref(4, old), engine.StaleFailsInFlight, false, engine.MessageGone},
+		"never sent":                 {ref(5, old), engine.StaleActs, false, engine.MessageGone},
+		"before the first":           {ref(0, old), engine.StaleActs, false, engine.MessageGone},
+		"malformed":                  {"ref", engine.StaleActs, false, engine.InvalidReceipt},
+		"of another queue":           {codec.Ref{Queue: 2, Epoch: 100, Message: 1, Stamp: 1}.Encode(), engine.StaleActs, false, engine.InvalidReceipt},
+		"from before a purge":        {codec.Ref{Queue: 1, Epoch: 99, Message: 1, Stamp: 1}.Encode(), engine.StaleActs, false, engine.MessageGone},
+	} {
+		t.Run(name, func(t *testing.T) {
+			everyWay(t, func(w *world) {
+				q := w.standard(rows...)
+				changes := []engine.Change{{Ref: c.ref, Timeout: time.Hour}}
+				q.do(func(open *rules.Queue) {
+					errs := open.ChangeVisibility(&engine.ChangeVisibilityParams{Changes: changes, Stale: c.stale, RefuseExpired: c.refuseExpired})
+					equal(w, "a change of visibility", code(errs[0]), c.want)
+				})
+				equal(w, "wrote", q.wrote(), c.want == noError)
+			})
+			q := newWorld(t).standard(rows...)
+			p := engine.AcknowledgeParams{Refs: []engine.Ref{c.ref}, Stale: c.stale, RefuseExpired: c.refuseExpired}
+			equal(t, "an acknowledgement", q.acknowledgeWith(p), c.want)
+			equal(t, "it has deleted one", q.totals().Deleted == 1 && len(q.messages) == 3, c.want == noError)
+		})
+	}
+}
+
+func TestAMessageIsAcknowledgedOnce(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.standard(row{n: 3, inFlight: time.Hour})
+		p := engine.AcknowledgeParams{Refs: []engine.Ref{q.ref(2), q.ref(2)}}
+		q.do(func(open *rules.Queue) {
+			errs := open.Acknowledge(&p)
+			equal(w, "the first", errs[0], nil)
+			equal(w, "the second", code(errs[1]), engine.MessageGone)
+		})
+		equal(w, "in a later call", q.acknowledgeWith(p), engine.MessageGone)
+	})
+}
+
+func TestAReferenceExpiresAtItsDeadlineAlsoWhilePromotionLags(t *testing.T) {
+	w := newWorld(t)
+	w.limits.Step = 1
+	q := w.standard(row{n: 3, inFlight: ms})
+	w.pass(ms)
+	equal(t, "the code", q.acknowledgeWith(engine.AcknowledgeParams{Refs: []engine.Ref{q.ref(3)}, RefuseExpired: true}), engine.ExpiredReceipt)
+}
+
+func TestAStaleReferenceNeverActsOnAMessageFromBeforeARenewal(t *testing.T) {
+	q := newWorld(t).standard(row{receives: 1})
+	q.do(func(open *rules.Queue) { open.Renew(start) })
+	q.send("-")
+	q.receive(2)
+	for id, want := range map[rules.ID]engine.Code{1: engine.StaleReceipt, q.state.LastID: noError} {
+		equal(t, "the code", q.acknowledgeWith(engine.AcknowledgeParams{Refs: []engine.Ref{q.refWith(id, 99)}, Stale: engine.StaleActs}), want)
+	}
+}
+
+func TestAMessageIsHiddenForAtMostTheLimitSinceItsLastReceive(t *testing.T) {
+	const limit = time.Hour
+	for _, c := range []struct {
+		since, timeout, limit time.Duration
+		refused               bool
+		left                  time.Duration
+	}{
+		{time.Minute, limit - time.Minute, limit, false, 0},
+		{time.Minute, limit - time.Minute + ms, limit, true, limit - time.Minute},
+		{limit + ms, ms, limit, true, 0},
+		{limit + ms, 0, limit, false, 0},
+		{time.Minute, 2 * limit, 0, false, 0},
+		{0, 2 * ms, time.Nanosecond, true, time.Nanosecond},
+	} {
+		w := newWorld(t)
+		q := w.standard(row{receives: 1, age: 2 * limit})
+		q.receiveFor(1, 2*limit)
+		w.pass(c.since)
+		refusal, refused := errors.AsType[*engine.Error](q.changeVisibility(1, c.timeout, c.limit))
+		if refused != c.refused || refused && (refusal.Code != engine.VisibilityLimit || refusal.MaxTimeout != c.left) {
+			t.Errorf("%+v: got %#v", c, refusal)
+		}
+		equal(t, "wrote", q.wrote(), !c.refused)
+	}
+}
+
+func TestAChangeOfVisibilityHidesOrFreesAGroup(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.fifo(row{group: "a", receives: 1}, row{group: "a"})
+		q.hide(1, 0)
+		equal(w, "Returned, of a visible message", q.totals().Returned, 0)
+		q.hide(1, time.Nanosecond)
+		equal(w, "while hidden", q.receive(10).ids(), "")
+		q.hide(1, 0)
+		equal(w, "the totals", q.totals(), engine.Totals{Returned: 1})
+		equal(w, "afterwards", q.receive(10).ids(), "1-2")
+	})
+}
+
+func TestAReleaseUndoesItsReceive(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.standard(row{receives: late - 1, age: time.Hour}, row{receives: 1, age: time.Hour}, row{})
+		q.receive(3)
+		ref := q.ref(1)
+		for id := range rules.ID(3) {
+			q.release(id + 1)
+		}
+		equal(w, "the totals", q.totals(), engine.Totals{Received: 3, Undone: 3})
+		equal(w, "its reference", q.acknowledgeWith(engine.AcknowledgeParams{Refs: []engine.Ref{ref}}), engine.StaleReceipt)
+		for i, want := range []time.Time{w.in(-time.Hour), w.in(-time.Hour), {}} {
+			p := q.peek(engine.PeekParams{Limit: 3}).Messages[i]
+			equal(w, "Receives", p.Receives, late-1-i)
+			equal(w, "FirstReceived", p.FirstReceived, want)
+			equal(w, "LastReceived", p.LastReceived, want)
+		}
+		equal(w, "received", q.receive(3).ids(), "1-3")
+	})
+}
+
+func TestAReleaseLeavesOtherDeliveriesAlone(t *testing.T) {
+	q := newWorld(t).standard(row{inFlight: time.Hour}, row{receives: 1})
+	q.do(func(open *rules.Queue) { open.Release([]engine.Ref{q.refWith(1, 99), q.ref(2), "malformed"}) })
+	equal(t, "wrote", q.wrote(), false)
+}
+
+func TestAnUndoLeavesALaterReceiveAlone(t *testing.T) {
+	w := newWorld(t)
+	q := w.standard(row{})
+	first := q.receiveFor(1, 0)
+	q.receiveFor(1, 0)
+	q.do(first.claim.Undo)
+	equal(t, "wrote", q.wrote(), false)
+}
+
+func TestAReleasedMessageGetsTheNewDelayOnlyOnAFIFOQueue(t *testing.T) {
+	for kind, want := range map[engine.Kind]string{standard: "", fifo: "1"} {
+		everyWay(t, func(w *world) {
+			q := w.create(kind, row{group: "a"})
+			q.receive(1)
+			q.setDelay(time.Minute)
+			q.release(1)
+			equal(w, "delayed", q.at(rules.Delayed), want)
+		})
+	}
+}

@@ -1,0 +1,292 @@
+package rules_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+func TestADeliveryHasTheHistoryOfItsMessage(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.standard(row{age: time.Hour})
+		first := q.receive(1).Messages[0]
+		w.pass(timeout)
+		d := q.receiveFor(1, time.Minute).Messages[0]
+		equal(w, "ID", d.ID, messageID(1))
+		equal(w, "Body", d.Body, "body")
+		equal(w, "Sent", d.Sent, start.UTC().Add(-time.Hour))
+		equal(w, "FirstReceived", d.FirstReceived, start.UTC())
+		equal(w, "Receives", d.Receives, 2)
+		equal(w, "Deadline", d.Deadline, w.in(time.Minute))
+		equal(w, "the reference is new", d.Ref == q.ref(1) && d.Ref != first.Ref, true)
+		equal(w, "the totals", q.totals(), engine.Totals{Received: 2, Returned: 1})
+	})
+}
+
+func TestAMessageIsVisibleAtExactlyItsDeadline(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.standard(row{inFlight: 2 * ms}, row{delayed: 2 * ms}, row{inFlight: 3 * ms})
+		w.pass(ms)
+		equal(w, "before", q.receive(10).ids(), "")
+		w.pass(ms)
+		equal(w, "then", q.receive(10).ids(), "1-2")
+		equal(w, "Returned", q.totals().Returned, 1)
+	})
+}
+
+func TestTimeInAQueueNeverGoesBack(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.standard(row{})
+		w.now -= 5000
+		equal(w, "Deadline", q.receive(1).Messages[0].Deadline, start.UTC().Add(timeout))
+		q.do(func(open *rules.Queue) { equal(w, "Now", open.Now(), start) })
+		equal(w, "the purge", q.purge(0), nil)
+		equal(w, "its time", q.last.Now, start)
+	})
+}
+
+func TestAReceiveMakesMoreMessagesVisibleThanOtherCalls(t *testing.T) {
+	w := newWorld(t)
+	w.limits.Step = 3
+	q := w.standard(row{n: 20, inFlight: -ms})
+	q.receive(1)
+	equal(t, "Returned", q.totals().Returned, 12)
+}
+
+func TestWhatAReceiveSaysAboutTheRest(t *testing.T) {
+	type rest struct {
+		ids           string
+		more, limited bool
+		nextDue       time.Duration
+	}
+	type params = engine.ReceiveParams
+	zero := new(time.Duration(0))
+	hidden := row{inFlight: time.Second}
+	for name, c := range map[string]struct {
+		rows []row
+		p    params
+		want rest
+	}{
+		"it is empty":           {nil, params{Max: 1}, rest{}},
+		"one is left":           {[]row{{n: 2}}, params{Max: 1}, rest{ids: "1", more: true}},
+		"it takes all":          {[]row{{n: 2}, hidden}, params{Max: 2}, rest{ids: "1-2"}},
+		"it could take more":    {[]row{{}, hidden}, params{Max: 2}, rest{ids: "1", nextDue: time.Second}},
+		"its own are due first": {[]row{{}, {inFlight: time.Hour}}, params{Max: 2}, rest{ids: "1", nextDue: timeout}},
+		"one is due next":       {[]row{{delayed: ms}}, params{Max: 1}, rest{nextDue: ms}},
+		"its own stay visible":  {[]row{{n: 2}}, params{Max: 2, Visibility: zero}, rest{ids: "1-2"}},
+		"others stay visible":   {[]row{{n: 2}}, params{Max: 1, Visibility: zero}, rest{ids: "1", more: true}},
+		"it hides them briefly": {[]row{{n: 2}}, params{Max: 1, Visibility: new(time.Nanosecond)}, rest{ids: "1", more: true}},
+		"only unreadable ones are left": {
+			[]row{{}, {key: 7}}, params{Max: 1, Visibility: zero, Unreadable: []engine.KeyID{7}}, rest{ids: "1"},
+		},
+		"a readable one is behind them": {
+			[]row{{}, {key: 7}, {}}, params{Max: 1, Visibility: zero, Unreadable: []engine.KeyID{7}}, rest{ids: "1", more: true},
+		},
+		"the limit leaves room":      {[]row{{n: 3}, hidden}, params{Max: 1, InFlightLimit: 3}, rest{ids: "1", more: true}},
+		"it reaches the limit":       {[]row{{n: 3}, hidden}, params{Max: 3, InFlightLimit: 3}, rest{ids: "1-2", nextDue: time.Second}},
+		"the limit is reached":       {[]row{{}, hidden}, params{Max: 1, InFlightLimit: 1}, rest{limited: true, nextDue: time.Second}},
+		"the limit is exceeded":      {[]row{{}, hidden, hidden}, params{Max: 1, InFlightLimit: 1}, rest{limited: true, nextDue: time.Second}},
+		"the limit holds none back":  {[]row{hidden}, params{Max: 1, InFlightLimit: 1}, rest{nextDue: time.Second}},
+		"it holds back only unknown": {[]row{{key: 7}, hidden}, params{Max: 1, InFlightLimit: 1, Unreadable: []engine.KeyID{7}}, rest{nextDue: time.Second}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			everyWay(t, func(w *world) {
+				r := w.standard(c.rows...).receiveWith(c.p)
+				got := rest{ids: r.ids(), more: r.More, limited: r.Limited}
+				if !r.NextDue.IsZero() {
+					got.nextDue = r.NextDue.Sub(w.now.UTC())
+				}
+				equal(w, "the result", got, c.want)
+				equal(w, "Sweep", r.Sweep, false)
+			})
+		})
+	}
+}
+
+func TestAReceiveSaysMoreWhileMessagesAreOverdue(t *testing.T) {
+	for _, overdue := range []time.Duration{0, time.Second} {
+		w := newWorld(t)
+		w.limits.Step = 1
+		q := w.standard(row{n: 5, inFlight: ms})
+		w.pass(ms + overdue)
+		r := q.receive(10)
+		equal(t, "received", r.ids(), "1-4")
+		equal(t, "More", r.More, true)
+		equal(t, "NextDue", r.NextDue, w.in(ms))
+	}
+}
+
+func TestATimeoutOfZeroCountsAReceiveAndAReturn(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.standard(row{})
+		r := q.receiveFor(1, 0)
+		equal(w, "Advanced", r.claim.Advanced(), false)
+		equal(w, "ready", q.at(rules.Ready), "1")
+		equal(w, "the totals", q.totals(), engine.Totals{Received: 1, Returned: 1})
+		r = q.receiveFor(1, time.Nanosecond)
+		equal(w, "Advanced with the shortest timeout", r.claim.Advanced(), true)
+		equal(w, "in flight", q.at(rules.InFlight), "1")
+	})
+}
+
+func TestAQueueOnHoldDeliversNothing(t *testing.T) {
+	q := newWorld(t).standard(row{}, row{inFlight: time.Second})
+	q.settings.OnHold = true
+	r := q.receive(10)
+	equal(t, "the result is zero", r.ids() == "" && !r.More && r.NextDue.IsZero() && r.err == nil, true)
+	equal(t, "wrote", q.wrote(), false)
+}
+
+// budget is a receiver with some bytes of memory.
+type budget struct {
+	left  int64
+	calls int
+}
+
+func (b *budget) Take(bytes int64) bool {
+	b.calls++
+	b.left -= bytes
+	return b.left >= 0
+}
+
+func (*budget) Waiting(bool) {}
+
+func TestAReceiveNeedsMemoryForAllItsMessages(t *testing.T) {
+	q := newWorld(t).standard(row{n: 2, size: 100})
+	equal(t, "a byte too few", code(q.receiveWith(engine.ReceiveParams{Max: 2, Receiver: &budget{left: 199}}).err), engine.Overloaded)
+	equal(t, "wrote", q.wrote(), false)
+	equal(t, "just enough", q.receiveWith(engine.ReceiveParams{Max: 2, Receiver: &budget{left: 200}}).ids(), "1-2")
+	unused := &budget{left: -1}
+	equal(t, "an empty receive", q.receiveWith(engine.ReceiveParams{Max: 2, Receiver: unused}).err, nil)
+	equal(t, "its calls", unused.calls, 0)
+}
+
+var attempt = engine.ReceiveParams{Max: 2, AttemptID: "attempt", Visibility: new(time.Hour)}
+
+func TestARepeatedReceiveRestartsTheDeadlinesAndCountsNothing(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.fifo(row{n: 5, group: ownGroup})
+		first := q.receiveWith(attempt)
+		w.pass(engine.AttemptWindow - ms)
+		p := attempt
+		p.Max = 1
+		again := q.receiveWith(p)
+		equal(w, "received", again.ids(), "1-2")
+		equal(w, "Ref", again.Messages[1].Ref, first.Messages[1].Ref)
+		equal(w, "Receives", again.Messages[1].Receives, 1)
+		equal(w, "the deadline", q.message(2).Due, w.now.Add(time.Hour))
+		equal(w, "Advanced", again.claim.Advanced(), false)
+		q.do(again.claim.Undo)
+		equal(w, "in flight after an undo", q.at(rules.InFlight), "1-2")
+		w.pass(ms)
+		equal(w, "after the window", q.receiveWith(attempt).ids(), "3-4")
+	})
+}
+
+func TestAReceiveIsRepeatedOnlyIfAllItsMessagesAreUntouched(t *testing.T) {
+	for name, c := range map[string]struct {
+		between func(*queue, *engine.ReceiveParams)
+		want    string
+	}{
+		"nothing happens":      {func(*queue, *engine.ReceiveParams) {}, "1-2"},
+		"the limit is reached": {func(_ *queue, p *engine.ReceiveParams) { p.InFlightLimit = 2 }, "1-2"},
+		"another id":           {func(_ *queue, p *engine.ReceiveParams) { p.AttemptID = "other" }, "3-4"},
+		"one is unreadable":    {func(_ *queue, p *engine.ReceiveParams) { p.Unreadable = []engine.KeyID{7} }, "3-4"},
+		"one is acknowledged":  {func(q *queue, _ *engine.ReceiveParams) { q.acknowledge(2) }, "3-4"},
+		"one is hidden longer": {func(q *queue, _ *engine.ReceiveParams) { q.hide(2, time.Hour) }, "3-4"},
+		"their deadline comes": {func(q *queue, _ *engine.ReceiveParams) { q.w.pass(timeout) }, "3-4"},
+		"another receive has them": {func(q *queue, _ *engine.ReceiveParams) {
+			q.w.pass(timeout)
+			q.receive(10)
+		}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			everyWay(t, func(w *world) {
+				q := w.fifo(row{group: "a"}, row{group: "b", key: 7}, row{n: 2, group: "c"})
+				p := engine.ReceiveParams{Max: 2, AttemptID: "attempt"}
+				q.receiveWith(p)
+				c.between(q, &p)
+				equal(w, "received", q.receiveWith(p).ids(), c.want)
+			})
+		})
+	}
+}
+
+func TestANewReceiveForgetsThatAMessageWasTouched(t *testing.T) {
+	q := newWorld(t).fifo(row{n: 2, group: "a", inFlight: time.Hour})
+	q.hide(1, 0)
+	q.receiveWith(attempt)
+	equal(t, "repeated", q.receiveWith(attempt).ids(), "1")
+}
+
+func TestOnlyAnAttemptOnAFIFOQueueIsRepeated(t *testing.T) {
+	w := newWorld(t)
+	for q, p := range map[*queue]engine.ReceiveParams{w.standard(row{n: 4}): attempt, w.fifo(row{n: 4, group: ownGroup}): {Max: 2}} {
+		q.receiveWith(p)
+		equal(t, "received", q.receiveWith(p).ids(), "3-4")
+		equal(t, "memos", len(q.memos), 0)
+	}
+}
+
+func TestLargeContentsAreReadAfterTheCommit(t *testing.T) {
+	for _, c := range []struct {
+		size     int
+		timeout  time.Duration
+		complete bool
+	}{{rules.SmallBytes, time.Hour, true}, {rules.SmallBytes + 1, time.Hour, false}, {rules.SmallBytes + 1, 0, true}} {
+		everyWay(t, func(w *world) {
+			q := w.standard(row{}, row{size: c.size}, row{}, row{size: c.size})
+			r := q.claim(engine.ReceiveParams{Max: 4, Visibility: &c.timeout})
+			equal(w, "Complete", r.claim.Complete(), c.complete)
+			r.finish(w)
+			equal(w, "received", r.ids(), "1-4")
+			for _, d := range r.Messages {
+				equal(w, "ID", d.ID, messageID(rules.ID(d.Sequence)))
+				equal(w, "it has its body", d.Body == q.message(rules.ID(d.Sequence)).Body, true)
+			}
+		})
+	}
+}
+
+func TestAMessageThatLeavesBeforeItIsReadIsLeftOut(t *testing.T) {
+	w := newWorld(t)
+	q := w.standard(row{n: 3, size: rules.SmallBytes + 1})
+	r := q.claim(engine.ReceiveParams{Max: 3})
+	q.acknowledge(2)
+	r.finish(w)
+	equal(t, "received", r.ids(), "1 3")
+	equal(t, "damaged", len(r.damaged), 0)
+}
+
+func TestAClaimThatCannotBeReadIsUndoneEvenAfterItsDeadline(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.fifo(row{n: 2, group: "a", size: rules.SmallBytes + 1})
+		r := q.claim(engine.ReceiveParams{Max: 2})
+		w.readError = errors.New("no answer")
+		r.finish(w)
+		equal(w, "the error", r.err, w.readError)
+		w.readError = nil
+		w.pass(timeout)
+		q.do(r.claim.Undo)
+		equal(w, "Undone", q.totals().Undone, 2)
+		r = q.claim(engine.ReceiveParams{Max: 2})
+		q.do(r.claim.Undo)
+		equal(w, "Receives", q.receive(2).Messages[1].Receives, 1)
+	})
+}
+
+func TestADamagedMessageIsReportedAndHoldsUpNoOther(t *testing.T) {
+	everyWay(t, func(w *world) {
+		w.damaged = true
+		q := w.standard(row{n: 4})
+		q.message(1).Meta = []byte("damaged")
+		q.message(3).Damage = rules.ErrOrigin
+		equal(w, "damaged in a view", len(q.view(func(v rules.View) { v.Peek(engine.PeekParams{Limit: 4}) })), 2)
+		r := q.receive(4)
+		equal(w, "received", r.ids(), "2 4")
+		equal(w, "damaged", len(r.damaged) == 2 && r.damaged[0] == 1 && r.damaged[1] == 3, true)
+	})
+}

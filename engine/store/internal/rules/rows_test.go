@@ -1,0 +1,122 @@
+package rules_test
+
+import (
+	"fmt"
+	"maps"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+func TestDurationsAreRoundedUpToMilliseconds(t *testing.T) {
+	for d, want := range map[time.Duration]rules.Time{-time.Second: 0, 0: 0, 1: 1, ms: 1, ms + 1: 2, time.Second: 1000} {
+		equal(t, fmt.Sprint("Add ", d), start.Add(d), start+want)
+		equal(t, fmt.Sprint("Back ", d), start.Back(d), start-want)
+	}
+	equal(t, "Sub", start.Sub(start+3), -3*ms)
+}
+
+func TestZeroAndNeverAreNoTimes(t *testing.T) {
+	for at, want := range map[rules.Time]time.Time{0: {}, rules.Never: {}, 1: time.Unix(0, 1e6).UTC()} {
+		equal(t, "UTC", at.UTC(), want)
+	}
+	equal(t, "TimeOf", rules.TimeOf(time.Unix(2, 999_999)), 2000)
+	equal(t, "the last of a minute", rules.Time(119_999).Minute(), 1)
+	equal(t, "the first of the next", rules.Time(120_000).Minute(), 2)
+}
+
+func TestThereAreFivePlaces(t *testing.T) {
+	for place := rules.Place(-1); place <= 5; place++ {
+		equal(t, fmt.Sprint("Valid ", place), place.Valid(), place >= 0 && place < 5)
+	}
+}
+
+func TestAStoredPlaceSaysWhetherAMessageIsParked(t *testing.T) {
+	for stored, want := range map[int64]rules.Delivery{
+		0: {}, 1: {Place: rules.Delayed}, 2: {Place: rules.InFlight}, 3: {Place: rules.Ready}, 4: {Place: rules.Late},
+		11: {Place: rules.Ready, Parked: true}, 12: {Place: rules.Late, Parked: true},
+	} {
+		got := rules.Delivery{Place: rules.Late, Parked: true}
+		got.SetStoredPlace(stored)
+		equal(t, "read", got, want)
+		equal(t, "written", want.StoredPlace(), stored)
+	}
+}
+
+func TestUnderWhichKeyAMessageIsListed(t *testing.T) {
+	group := rules.GroupKey(standard, "a")
+	for name, c := range map[string]struct {
+		kind engine.Kind
+		row  row
+		want rules.Key
+	}{
+		"fresh":              {standard, row{}, rules.Key{}},
+		"hidden":             {standard, row{group: "a", inFlight: ms}, rules.Key{}},
+		"ready":              {standard, row{receives: 1}, rules.Key{15: 4}},
+		"ready in a group":   {standard, row{group: "a"}, group},
+		"late in a group":    {standard, row{group: "a", receives: late}, rules.Key{15: 5}},
+		"on a FIFO queue":    {fifo, row{group: "a", receives: 1}, rules.Key{}},
+		"parked on that one": {fifo, row{group: "a", key: 7, parked: true}, rules.Key{7: 7, 15: 3}},
+	} {
+		equal(t, name, c.row.message(c.kind, 1, start).ListKey(c.kind), c.want)
+	}
+}
+
+func TestOnlyAFIFOQueueHasAGroupWithoutAName(t *testing.T) {
+	equal(t, "on a standard queue", rules.GroupKey(standard, ""), rules.Key{})
+	q := newWorld(t).fifo()
+	q.send("- -")
+	equal(t, "received from a FIFO queue", q.receive(1).ids(), "1")
+	equal(t, "behind it", q.receive(1).ids(), "")
+}
+
+func TestAGroupIsEmptyWithoutMembersAndHiddenMessages(t *testing.T) {
+	for g, want := range map[rules.Group]bool{{Version: 1}: true, {Hidden: 1}: false, {Members: rules.Extent{Size: 1}}: false} {
+		equal(t, fmt.Sprintf("%+v", g), g.Empty(), want)
+	}
+}
+
+func TestAnExtentHasTheLowestKeyAsItsFloor(t *testing.T) {
+	extent := rules.Extent{Floor: 1}
+	for i, c := range []struct{ key, floor int64 }{{5, 5}, {7, 5}, {4, 4}} {
+		extent.Include(c.key)
+		equal(t, "the extent", extent, rules.Extent{Floor: c.floor, Size: int64(i + 1)})
+	}
+}
+
+func TestTwoStatesAreOfOneCommitIfVersionAndTokenAgree(t *testing.T) {
+	state := rules.State{Version: 1, Token: 2}
+	for other, want := range map[rules.State]bool{{Version: 1, Token: 2}: true, {Version: 1, Token: 3}: false, {Version: 2, Token: 2}: false} {
+		equal(t, "SameCommit", state.SameCommit(&other), want)
+	}
+}
+
+func TestTheFirstStateOfAQueue(t *testing.T) {
+	want := rules.State{Version: 1, Epoch: 2, Revision: 3, Committed: start, Oldest: rules.Never, SweepAt: rules.Never}
+	equal(t, "NewState", rules.NewState(2, 3, start), want)
+}
+
+func TestATallyFindsTheOldestMessage(t *testing.T) {
+	w := newWorld(t)
+	q := w.standard(row{age: time.Minute}, row{sentAge: time.Hour, source: w.standard()}, row{})
+	equal(t, "Oldest", q.state.Oldest, start.Back(time.Hour))
+}
+
+func TestAMessageWithoutAnOriginStoresNone(t *testing.T) {
+	var none *rules.Origin
+	got, err := rules.DecodeOrigin(none.Encode())
+	equal(t, "it has none", none.Encode() == nil && got == nil && err == nil, true)
+}
+
+func TestParkedListsEndWhereTheirBytesAreDamaged(t *testing.T) {
+	for stored, want := range map[string]int{"": 0, "\x07\x03\x01\x01": 1, "\x07\x03\x01\x01\x08": 1, "\x07\x03\x01\x01\x08\x03\x01\x01": 2} {
+		state := rules.State{Parked: stored}
+		equal(t, "the lists", len(maps.Collect(state.Parkings)), want)
+		for p := range state.Parkings {
+			equal(t, "the first", p, rules.Parking{DataKey: 7, Place: rules.Ready})
+			break
+		}
+	}
+}

@@ -1,0 +1,270 @@
+package rules_test
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+func TestASendKeepsOrMakesTheIDsAndCountsTheBytes(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.standard()
+		given := message("", "same")
+		given.ID = messageID(77)
+		sent := q.sendAll(given, message("", "same"), message("a", "same"))
+		equal(w, "the first", sent[0], engine.Sent{ID: given.ID, Sequence: 1})
+		equal(w, "the others have ids of their own", sent[1].ID != sent[2].ID && sent[1].ID != engine.MessageID{}, true)
+		equal(w, "the totals", q.totals(), engine.Totals{Sent: 3, SentBytes: q.state.Bytes})
+		equal(w, "ID", q.receive(3).Messages[2].ID, sent[2].ID)
+	})
+}
+
+func TestAMessageHasItsOwnDelayOnlyOnAStandardQueue(t *testing.T) {
+	for _, c := range []struct {
+		kind engine.Kind
+		own  *time.Duration
+		want rules.Time
+	}{
+		{standard, nil, start + 1000}, {standard, new(time.Duration(0)), 0},
+		{standard, new(time.Nanosecond), start + 1}, {fifo, new(time.Hour), start + 1000},
+	} {
+		q := newWorld(t).create(c.kind)
+		q.settings.Delay = time.Second
+		m := message("a", "id")
+		m.Delay = c.own
+		q.sendAll(m)
+		equal(t, "Due", q.message(1).Due, c.want)
+	}
+}
+
+func TestASendMayFillAQueueAndItsAccountToTheLastByte(t *testing.T) {
+	const others = 1000
+	sized := newWorld(t).standard(row{size: 100})
+	sized.sendAll(message("", ""), message("", ""))
+	full := sized.state.Bytes
+	for limits, want := range map[engine.ByteLimits]engine.Code{
+		{Queue: full}: noError, {Queue: full - 1}: engine.QueueFull,
+		{Account: others + full}: noError, {Account: others + full - 1}: engine.AccountFull,
+	} {
+		q := newWorld(t).standard(row{size: 100})
+		_, err := q.trySend(engine.SendParams{Messages: []engine.NewMessage{message("", ""), message("", "")}, Limits: limits}, others)
+		equal(t, "the code", code(err), want)
+		equal(t, "wrote", q.wrote(), want == noError)
+	}
+}
+
+func TestADeduplicationIDLastsToTheLastMillisecondOfItsWindow(t *testing.T) {
+	for tag, window := range map[string]time.Duration{"": engine.DedupWindow, "1": time.Second, "10m": 10 * time.Minute, "1h": time.Hour} {
+		for _, offset := range []time.Duration{0, ms, 2 * ms, rules.MemoSpan - ms} {
+			everyWay(t, func(w *world) {
+				q := w.fifo()
+				q.settings.Tags = map[string]string{engine.TagDedupWindow: tag}
+				w.pass(offset)
+				want := q.sendAll(message("a", "id"))[0]
+				want.Duplicate = true
+				for _, step := range []time.Duration{window / 2, window/2 - ms} {
+					w.pass(step)
+					equal(w, "within the window", q.sendAll(message("b", "id"))[0], want)
+				}
+				w.pass(ms)
+				equal(w, "after it", q.sendAll(message("a", "id"))[0].Sequence, 2)
+			})
+		}
+	}
+}
+
+func TestAMemoHasARowInEverySecondGeneration(t *testing.T) {
+	span := rules.Time(rules.MemoSpan.Milliseconds())
+	for _, c := range []struct {
+		at, until rules.Time
+		want      []int64
+	}{
+		{span, span + 1, []int64{1}}, {span - 1, 2 * span, []int64{0}}, {span - 1, 2*span + 1, []int64{0, 2}}, {span, 6 * span, []int64{1, 3, 5}},
+	} {
+		memo := rules.Memo{At: c.at, Until: c.until}
+		if got := slices.Collect(memo.Generations); !slices.Equal(got, c.want) {
+			t.Errorf("%+v: got %v", c, got)
+		}
+		for first := range memo.Generations {
+			equal(t, "the first", first, c.want[0])
+			break
+		}
+	}
+}
+
+func sequences(sent []engine.Sent) string {
+	var ids []uint64
+	for _, s := range sent {
+		ids = append(ids, s.Sequence)
+	}
+	return runs(ids)
+}
+
+func TestDeduplicationMayBeWithinGroups(t *testing.T) {
+	for perGroup, want := range map[bool]string{false: "1 1 1-2", true: "1-2 1 3"} {
+		everyWay(t, func(w *world) {
+			q := w.fifo()
+			q.settings.DedupPerGroup = perGroup
+			equal(w, "sent", sequences(q.sendAll(message("a", "bc"), message("b", "bc"), message("a", "bc"), message("ab", "c"))), want)
+		})
+	}
+}
+
+func TestTheOtherFormOfAnIDCountsOnlyForEarlierCalls(t *testing.T) {
+	withOther := func(dedup, other string) engine.NewMessage {
+		m := message("a", dedup)
+		m.OtherDedup = other
+		return m
+	}
+	everyWay(t, func(w *world) {
+		q := w.fifo()
+		equal(w, "in one call", sequences(q.sendAll(message("a", "x"), withOther("y", "x"), message("a", ""))), "1-3")
+		equal(w, "in the next", sequences(q.sendAll(withOther("z", "x"), withOther("y", "x"), message("a", "z"))), "1-2 4")
+	})
+}
+
+func TestAStoredMemoMayLackHowLongItsMessageWaited(t *testing.T) {
+	value := rules.SentMemo{MessageID: messageID(9), ID: 9}.Encode()
+	for size, want := range map[int]uint64{len(value): 9, len(value) - 1: 9, len(value) - 2: 1} {
+		q := newWorld(t).fifo()
+		key := rules.DedupKey("", "id")
+		q.memos[memoRow{rules.Generation(start), key}] = rules.Memo{Key: key, At: start, Until: start + 1000, Value: value[:size]}
+		equal(t, "Sequence", q.sendAll(message("a", "id"))[0].Sequence, want)
+	}
+}
+
+func admit(q *queue, m engine.NewMessage, waited time.Duration) {
+	q.w.Helper()
+	q.do(func(open *rules.Queue) { open.Admit(m, waited) })
+}
+
+func TestAnAdmittedMessageCanBeReceived(t *testing.T) {
+	for _, kind := range []engine.Kind{standard, fifo} {
+		everyWay(t, func(w *world) {
+			q := w.create(kind)
+			admit(q, message("a", "id"), time.Hour)
+			equal(w, "woke", q.woke(), true)
+			equal(w, "received", q.receive(1).ids(), "1")
+		})
+	}
+}
+
+func TestAdmittedMessagesAreDuplicatesIfTheyWereSentWithinOneWindow(t *testing.T) {
+	const window = engine.DedupWindow
+	for _, c := range []struct {
+		first, second time.Duration
+		want          string
+	}{
+		{time.Hour, time.Hour, "1"},
+		{window - ms - time.Second, 0, "1"}, {window - time.Second, 0, "1-2"},
+		{0, window - ms + time.Second, "1"}, {0, window + time.Second, "1-2"},
+	} {
+		everyWay(t, func(w *world) {
+			q := w.fifo()
+			admit(q, message("a", "id"), c.first)
+			w.pass(time.Second)
+			admit(q, message("a", "id"), c.second)
+			equal(w, "stored", q.stored(), c.want)
+		})
+	}
+}
+
+func TestAGuessThatAnIDIsNewSavesAReadAndIsCheckedByTheWrite(t *testing.T) {
+	w := newWorld(t)
+	w.keep = 1 << 20
+	w.guessing = true
+	q := w.fifo()
+	q.sendAll(message("a", "first"))
+	equal(t, "guesses beside the read of a group", len(q.last.Assumed), 0)
+	m := message("a", "second")
+	m.OtherDedup = "other"
+	equal(t, "sent", sequences(q.sendAll(m, m)), "2 2")
+	equal(t, "round trips", w.trips, 0)
+	for _, id := range []string{"second", "other"} {
+		equal(t, "it has assumed "+id, slices.Contains(q.last.Assumed, rules.DedupKey("", id)), true)
+	}
+	q.receiveWith(attempt)
+	q.settle()
+	equal(t, "guesses of a later transaction", len(q.last.Assumed), 0)
+	err := w.try(func() { q.sendAll(message("a", "first")) })
+	equal(t, "a wrong guess conflicts", errors.Is(err, errConflict), true)
+	w.guessing = false
+	equal(t, "sent without a guess", sequences(q.sendAll(message("a", "first"))), "1")
+}
+
+func TestAGuessDoesNotForgetASendOfTheSameTransaction(t *testing.T) {
+	w := newWorld(t)
+	w.keep = 1 << 20
+	w.guessing = true
+	q := w.fifo()
+	q.send("a")
+	m := message("a", "id")
+	w.together(func() {
+		open := q.join(func(open *rules.Queue) { open.ExpectSend(m, m) })
+		open.Admit(m, 0)
+		w.prefetch()
+		open.Admit(m, 0)
+	})
+	equal(t, "stored", q.stored(), "1-2")
+}
+
+func largeBody(n byte) *engine.LargeBody {
+	return &engine.LargeBody{ID: engine.BodyID{n}, Bytes: engine.ChunkBytes + 1}
+}
+
+// upload returns a message whose body is uploaded.
+func upload(q *queue, n byte) engine.NewMessage {
+	m := message("a", "id")
+	m.Large = largeBody(n)
+	q.w.uploads[m.Large.ID] = rules.Upload{Queue: q.number, Chunks: 2, Until: q.w.now + 1}
+	return m
+}
+
+func TestASendTakesOnlyALiveAndCompleteUploadOfItsQueue(t *testing.T) {
+	for stored, want := range map[rules.Upload]engine.Code{
+		{Queue: 1, Chunks: 2, Until: start + 1}: noError,
+		{Queue: 1, Chunks: 2, Until: start}:     engine.BodyGone,
+		{Queue: 2, Chunks: 2, Until: start + 1}: engine.BodyGone,
+		{Queue: 1, Chunks: 1, Until: start + 1}: engine.BodyGone,
+		{Queue: 1, Chunks: 3, Until: start + 1}: engine.BodyGone,
+		{}:                                      engine.BodyGone,
+	} {
+		w := newWorld(t)
+		q := w.standard()
+		messages := []engine.NewMessage{message("", ""), upload(q, 1), upload(q, 2)}
+		w.uploads[engine.BodyID{2}] = stored
+		_, err := q.trySend(engine.SendParams{Messages: messages}, 0)
+		equal(t, "the code", code(err), want)
+		equal(t, "wrote", q.wrote(), want == noError)
+	}
+}
+
+func TestAnUploadIsTakenOnce(t *testing.T) {
+	w := newWorld(t)
+	q := w.standard()
+	m := upload(q, 1)
+	_, err := q.trySend(engine.SendParams{Messages: []engine.NewMessage{m, m}}, 0)
+	equal(t, "twice in a call", code(err), engine.BodyGone)
+	w.together(func() {
+		q.sendAll(m)
+		q.edit(engine.EditRemove, 1, nil)
+		_, err = q.trySend(engine.SendParams{Messages: []engine.NewMessage{m}}, 0)
+	})
+	equal(t, "twice in a transaction", code(err), engine.BodyGone)
+	equal(t, "the body", q.last.Bodies[m.Large.ID], rules.BodyChange{Taken: true, Orphaned: true})
+}
+
+func TestADuplicateDropsItsUpload(t *testing.T) {
+	q := newWorld(t).fifo()
+	q.sendAll(upload(q, 1))
+	equal(t, "the first", maps.Equal(q.last.Bodies, map[engine.BodyID]rules.BodyChange{{1}: {Taken: true}}), true)
+	equal(t, "Bytes", q.state.Bytes, q.message(1).Size+engine.ChunkBytes+1)
+	q.sendAll(upload(q, 2))
+	equal(t, "the duplicate", q.last.Bodies[engine.BodyID{2}], rules.BodyChange{Taken: true, Orphaned: true})
+	equal(t, "wrote", q.wrote(), true)
+}

@@ -1,0 +1,275 @@
+package rules_test
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"queues/engine"
+	"queues/engine/store/internal/check"
+	"queues/engine/store/internal/rules"
+)
+
+// tables are the rows of one queue, as a driver keeps them.
+type tables struct {
+	kind  engine.Kind
+	state rules.State
+	// messages are in the order of their ids.
+	messages []*rules.Message
+	groups   map[rules.Key]rules.Group
+	memos    map[memoRow]rules.Memo
+}
+
+type memoRow struct {
+	generation int64
+	key        rules.Key
+}
+
+func (db *tables) index(id rules.ID) (int, bool) {
+	return slices.BinarySearchFunc(db.messages, id, func(m *rules.Message, id rules.ID) int { return cmp.Compare(m.ID, id) })
+}
+
+// message returns a row; nil for none.
+func (db *tables) message(id rules.ID) *rules.Message {
+	if i, found := db.index(id); found {
+		return db.messages[i]
+	}
+	return nil
+}
+
+// rowOf copies what a database keeps of a message.
+func rowOf(m *rules.Message, withContent bool) *rules.Message {
+	row := &rules.Message{
+		ID: m.ID, Arrived: m.Arrived, Sent: m.Sent, Size: m.Size, Group: m.Group, Origin: m.Origin,
+		DataKey: m.DataKey, Large: m.Large, Damage: m.Damage, Delivery: m.Delivery,
+	}
+	if withContent {
+		row.Meta = m.Meta
+		row.Body = m.Body
+	}
+	return row
+}
+
+func (db *tables) answer(q *rules.Query) {
+	switch q.Kind {
+	case rules.OneMessage:
+		if m := db.message(rules.ID(q.From.Key)); m != nil {
+			q.Messages = append(q.Messages, rowOf(m, m.Size <= q.ContentUpTo))
+		}
+	case rules.BodyPrefix:
+		if m := db.message(rules.ID(q.From.Key)); m != nil {
+			q.Messages = append(q.Messages, &rules.Message{ID: m.ID, Meta: m.Meta, Body: m.Body[:min(len(m.Body), int(q.Limit))]})
+		}
+	case rules.OneGroup:
+		if g, found := db.groups[q.Key]; found {
+			q.Groups = append(q.Groups, g)
+		}
+	case rules.LineList:
+		q.Groups = db.line(q)
+	case rules.OneMemo:
+		q.Memo = db.memo(q.Key, rules.Time(q.From.Key))
+	case rules.DueIDs, rules.RetriedIDs:
+		for _, m := range db.list(q) {
+			if q.Kind == rules.DueIDs || m.Receives >= 2 {
+				q.IDs = append(q.IDs, m.ID)
+			}
+		}
+	default:
+		for _, m := range db.list(q) {
+			q.Messages = append(q.Messages, rowOf(m, m.Size <= q.ContentUpTo))
+		}
+	}
+}
+
+func (db *tables) list(q *rules.Query) []*rules.Message {
+	switch q.Kind {
+	case rules.AgedList:
+		return db.byTime(q, func(m *rules.Message) (rules.Time, bool) { return m.Sent, m.IsAged() })
+	case rules.DueList, rules.DueIDs:
+		return db.byTime(q, func(m *rules.Message) (rules.Time, bool) { return m.Due, m.Due != 0 })
+	case rules.GroupList:
+		return db.byID(q, func(m *rules.Message) bool { return m.Group == q.Key && db.kind == engine.FIFO })
+	case rules.FairList:
+		return db.byID(q, func(m *rules.Message) bool { return m.Group == q.Key && m.ListKey(db.kind) == q.Key })
+	case rules.ReadyList, rules.LateList:
+		return db.byID(q, func(m *rules.Message) bool { return m.Group != q.Key && m.ListKey(db.kind) == q.Key })
+	case rules.RetriedIDs:
+		return db.byID(q, func(m *rules.Message) bool { return m.Place != rules.Fresh })
+	case rules.NewestList:
+		return db.newest(q)
+	}
+	return db.byID(q, func(*rules.Message) bool { return true })
+}
+
+func (db *tables) byID(q *rules.Query, listed func(*rules.Message) bool) (found []*rules.Message) {
+	for i, _ := db.index(rules.ID(q.From.Key)); i < len(db.messages) && len(found) < int(q.Limit); i++ {
+		if listed(db.messages[i]) {
+			found = append(found, db.messages[i])
+		}
+	}
+	return found
+}
+
+func (db *tables) newest(q *rules.Query) (found []*rules.Message) {
+	end, _ := db.index(rules.ID(q.From.Key + 1))
+	for _, m := range slices.Backward(db.messages[:end]) {
+		if m.ID < q.From.ID || len(found) == int(q.Limit) {
+			break
+		}
+		found = append(found, m)
+	}
+	return found
+}
+
+func (db *tables) byTime(q *rules.Query, key func(*rules.Message) (at rules.Time, listed bool)) (found []*rules.Message) {
+	for _, m := range db.messages {
+		at, listed := key(m)
+		if listed && cmp.Or(cmp.Compare(int64(at), q.From.Key), cmp.Compare(m.ID, q.From.ID)) >= 0 {
+			found = append(found, m)
+		}
+	}
+	slices.SortStableFunc(found, func(a, b *rules.Message) int {
+		first, _ := key(a)
+		second, _ := key(b)
+		return cmp.Compare(first, second)
+	})
+	return found[:min(len(found), int(q.Limit))]
+}
+
+func (db *tables) line(q *rules.Query) (found []rules.Group) {
+	for _, g := range db.groups {
+		if g.Position != 0 && g.Position >= q.From.Key {
+			found = append(found, g)
+		}
+	}
+	slices.SortFunc(found, func(a, b rules.Group) int { return cmp.Compare(a.Position, b.Position) })
+	return found[:min(len(found), int(q.Limit))]
+}
+
+func (db *tables) memo(key rules.Key, now rules.Time) rules.Memo {
+	for _, generation := range []int64{rules.Generation(now), rules.Generation(now) - 1} {
+		if m := db.memos[memoRow{generation, key}]; m.Until > now {
+			return m
+		}
+	}
+	return rules.Memo{}
+}
+
+// errConflict is the error of changes that rest on something which is not so.
+var errConflict = errors.New("the changes conflict with the tables")
+
+// apply writes changes. It refuses whatever one of the drivers would refuse.
+func (db *tables) apply(c *rules.Changes) error {
+	if *c.Before != db.state {
+		return fmt.Errorf("%w: they start from %+v, not %+v", errConflict, *c.Before, db.state)
+	}
+	for _, key := range c.Assumed {
+		if db.memo(key, c.Now).Value != nil {
+			return fmt.Errorf("%w: there is a memo", errConflict)
+		}
+	}
+	if c.After == nil {
+		return nil
+	}
+	if c.After.Version != db.state.Version+1 || c.After.Token == db.state.Token || c.After.Committed != c.Now {
+		return fmt.Errorf("the state %+v does not follow %+v", *c.After, db.state)
+	}
+	if c.After.Epoch != db.state.Epoch {
+		db.messages = nil
+		clear(db.groups)
+		clear(db.memos)
+	}
+	state, err := rules.DecodeState(c.After.Encode())
+	db.state = state
+	for _, memo := range c.Memos {
+		for generation := range memo.Generations {
+			db.memos[memoRow{generation, memo.Key}] = memo
+		}
+	}
+	for _, g := range c.Groups {
+		err = errors.Join(err, db.putGroup(g))
+	}
+	for _, m := range c.Messages {
+		err = errors.Join(err, db.putMessage(m))
+	}
+	return err
+}
+
+func (db *tables) putGroup(g rules.GroupChange) error {
+	old := db.groups[g.Key]
+	if g.Version != old.Version || !g.Moved && g.Position != old.Position {
+		return fmt.Errorf("the group %+v does not follow %+v", g, old)
+	}
+	g.Version = db.state.Version
+	db.groups[g.Key] = g.Group
+	return nil
+}
+
+func (db *tables) putMessage(m *rules.Message) error {
+	message, delivery := m.RowChanges()
+	i, exists := db.index(m.ID)
+	if message == rules.Insert && !exists {
+		row := rowOf(m, true)
+		row.Delivery = rules.Delivery{}
+		db.messages = slices.Insert(db.messages, i, row)
+	}
+	row := db.message(m.ID)
+	if row == nil && message == rules.Keep && delivery == rules.Keep {
+		return nil // it came and went in one transaction
+	}
+	if row == nil || message == rules.Update || message == rules.Insert && exists {
+		return fmt.Errorf("message %d cannot have change %d", m.ID, message)
+	}
+	hasDelivery := row.Place != rules.Fresh
+	if delivery != rules.Keep && hasDelivery == (delivery == rules.Insert) {
+		return fmt.Errorf("the delivery of message %d cannot have change %d", m.ID, delivery)
+	}
+	if message == rules.Delete && hasDelivery && delivery != rules.Delete {
+		return fmt.Errorf("message %d leaves its delivery behind", m.ID)
+	}
+	switch {
+	case message == rules.Delete:
+		db.messages = slices.Delete(db.messages, i, i+1)
+	case delivery == rules.Delete:
+		row.Delivery = rules.Delivery{}
+	case delivery != rules.Keep:
+		row.Delivery = m.Delivery
+	}
+	return nil
+}
+
+// findings runs the store's consistency check.
+func (db *tables) findings(number rules.Number, settings *engine.Queue) error {
+	state := &db.state
+	c := check.New(rules.Never)
+	c.Queue(number, state.Revision, settings, nil)
+	c.State(check.StateRow{Queue: number, Epoch: state.Epoch, Committed: state.Committed, Bytes: state.Bytes, Data: state.Encode()})
+	c.Sweep(number, state.SweepAt)
+	members := make(map[rules.Key][]*rules.Message)
+	for _, m := range db.messages {
+		row := check.MessageRow{Epoch: state.Epoch, Message: *m, HasDelivery: m.Place != rules.Fresh, Aged: m.IsAged(), ListKey: m.ListKey(db.kind)}
+		if db.kind == engine.FIFO {
+			row.FIFOGroup = m.Group
+		} else {
+			row.FairGroup = m.Group
+		}
+		c.Message(&row)
+		if m.Large != nil {
+			c.Chunks(m.Large.ID, int64(m.Large.Chunks()), 0, int64(m.Large.Chunks()-1))
+		}
+		members[m.Group] = append(members[m.Group], m)
+	}
+	for _, key := range slices.SortedFunc(maps.Keys(db.groups), func(a, b rules.Key) int { return bytes.Compare(a[:], b[:]) }) {
+		for _, m := range members[key] {
+			c.Member(state.Epoch, key, m.ID, m.StoredPlace())
+		}
+		c.Group(state.Epoch, db.groups[key])
+	}
+	for row, memo := range db.memos {
+		c.Memo(state.Epoch, row.generation, memo)
+	}
+	return errors.Join(c.Findings()...)
+}

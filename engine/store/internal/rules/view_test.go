@@ -1,0 +1,220 @@
+package rules_test
+
+import (
+	"fmt"
+	"math"
+	"reflect"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+func peekedIDs(res engine.PeekResult) string {
+	var ids []uint64
+	for _, m := range res.Messages {
+		ids = append(ids, m.Sequence)
+	}
+	return runs(ids)
+}
+
+// page is what a test compares of a peek.
+type page struct {
+	ids     string
+	next    uint64
+	scanned int
+}
+
+func pageOf(q *queue, p engine.PeekParams) page {
+	q.w.Helper()
+	res := q.peek(p)
+	return page{ids: peekedIDs(res), next: res.Next, scanned: res.Scanned}
+}
+
+func TestThePagesOfAPeek(t *testing.T) {
+	type params = engine.PeekParams
+	const (
+		visible  = engine.StateVisible
+		inFlight = engine.StateInFlight
+		delayed  = engine.StateDelayed
+	)
+	q := newWorld(t).standard(
+		row{age: retention}, row{inFlight: time.Hour}, row{}, row{delayed: time.Minute}, row{inFlight: -ms}, row{inFlight: time.Second}, row{},
+	)
+	for name, c := range map[string]struct {
+		p       params
+		ids     string
+		next    uint64
+		scanned int
+	}{
+		"all":                        {params{Limit: 10}, "2-7", 0, 7},
+		"an expired one fills it":    {params{Limit: 1}, "", 1, 1},
+		"a page":                     {params{Limit: 2, After: 2}, "3-4", 4, 2},
+		"all but the last":           {params{Limit: 2, After: 4}, "5-6", 6, 2},
+		"exactly the rest":           {params{Limit: 2, After: 5}, "6-7", 0, 2},
+		"no limit means one":         {params{After: 2}, "3", 3, 1},
+		"after the last":             {params{Limit: 2, After: 7}, "", 0, 0},
+		"after the highest number":   {params{Limit: 2, After: math.MaxUint64}, "", 0, 0},
+		"the newest":                 {params{Limit: 2, Newest: true}, "7 6", 6, 2},
+		"older ones":                 {params{Limit: 3, Newest: true, After: 4}, "3 2", 0, 3},
+		"older than the first":       {params{Limit: 3, Newest: true, After: 1}, "", 0, 0},
+		"older than the highest":     {params{Limit: 1, Newest: true, After: math.MaxUint64}, "7", 7, 1},
+		"visible ones":               {params{Limit: 2, State: visible}, "3 5", 5, 5},
+		"those in flight":            {params{Limit: 10, State: inFlight}, "2 6", 0, 4},
+		"the first in flight":        {params{Limit: 1, State: inFlight}, "2", 2, 1},
+		"the next in flight":         {params{Limit: 1, State: inFlight, After: 2}, "6", 0, 3},
+		"in flight, newest first":    {params{Limit: 10, State: inFlight, Newest: true, After: 7}, "6 2", 0, 4},
+		"in flight and older":        {params{Limit: 10, State: inFlight, Newest: true, After: 6}, "2", 0, 3},
+		"delayed ones":               {params{Limit: 10, State: delayed}, "4", 0, 4},
+		"chosen ones":                {params{Limit: 10, Sequences: []uint64{7, 1, 3, 7, 0, 8, math.MaxUint64}}, "3 7", 0, 3},
+		"chosen ones, newest first":  {params{Limit: 1, Sequences: []uint64{3, 7}, Newest: true}, "7", 7, 1},
+		"a chosen one after another": {params{Limit: 1, Sequences: []uint64{1, 3}}, "3", 0, 2},
+		"one chosen":                 {params{Limit: 10, Sequences: []uint64{4}}, "4", 0, 1},
+	} {
+		equal(t, name, pageOf(q, c.p), page{ids: c.ids, next: c.next, scanned: c.scanned})
+	}
+	equal(t, "an empty queue", pageOf(q.w.standard(), params{Limit: 1}), page{})
+}
+
+func TestAPeekLooksAtABoundedNumberOfMessages(t *testing.T) {
+	const look = rules.MaxLook
+	q := newWorld(t).standard(row{n: look, delayed: time.Hour}, row{inFlight: time.Hour})
+	equal(t, "through all", pageOf(q, engine.PeekParams{Limit: 1, State: engine.StateVisible}), page{next: look, scanned: look})
+	equal(t, "through the hidden", pageOf(q, engine.PeekParams{Limit: 1, State: engine.StateInFlight}), page{next: look, scanned: look})
+	equal(t, "to the end", pageOf(q, engine.PeekParams{Limit: 1, State: engine.StateInFlight, After: 1}), page{ids: span(look+1, look+1), scanned: look})
+}
+
+func TestAPeekEndsWithTheMessageThatReachesItsBytes(t *testing.T) {
+	q := newWorld(t).standard(row{n: 4})
+	for second, want := range map[int64]string{100: "1-2", 99: "1-3"} {
+		q.message(1).Size = engine.MaxPeekBytes - 100
+		q.message(2).Size = second
+		equal(t, "peeked", pageOf(q, engine.PeekParams{Limit: 10}).ids, want)
+	}
+}
+
+func TestAPeekDescribesAMessage(t *testing.T) {
+	w := newWorld(t)
+	source := w.standard()
+	q := w.standard(row{group: "a", age: time.Minute, sentAge: time.Hour, source: source, large: largeBody(1), inFlight: time.Second})
+	want := engine.Peeked{
+		Message:  engine.Message{ID: messageID(1), Group: "a", Large: largeBody(1)},
+		Sequence: 1, BodyBytes: engine.ChunkBytes + 5, Bytes: engine.ChunkBytes + 5, State: engine.StateInFlight, Until: w.in(time.Second),
+		Sent: w.in(-time.Hour), Arrived: w.in(-time.Minute), Receives: 3, ReceivesHere: 1,
+		FirstReceived: w.in(-time.Hour), LastReceived: w.in(-time.Minute), Source: source.settings.Name,
+	}
+	for bytes, body := range map[int]string{-1: "", 0: "", 1: "b", math.MaxInt: "body"} {
+		want.Body = body
+		if got := q.peek(engine.PeekParams{Limit: 1, BodyBytes: bytes}).Messages[0]; !reflect.DeepEqual(got, want) {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+	}
+}
+
+func TestAViewDerivesTheStateFromTheTime(t *testing.T) {
+	for name, c := range map[string]struct {
+		kind  engine.Kind
+		row   row
+		state engine.State
+	}{
+		"in flight":               {standard, row{inFlight: ms}, engine.StateInFlight},
+		"delayed":                 {standard, row{delayed: ms}, engine.StateDelayed},
+		"sent before the delay":   {standard, row{}, engine.StateVisible},
+		"under a new delay":       {fifo, row{age: time.Minute - ms}, engine.StateDelayed},
+		"under a shorter one":     {fifo, row{age: time.Minute - ms, delayed: time.Hour}, engine.StateDelayed},
+		"received before a delay": {fifo, row{receives: 1}, engine.StateVisible},
+	} {
+		w := newWorld(t)
+		q := w.create(c.kind, c.row)
+		q.settings.Delay = time.Minute
+		equal(t, name, q.peek(engine.PeekParams{Limit: 1}).Messages[0].State, c.state)
+		w.pass(ms)
+		later := q.peek(engine.PeekParams{Limit: 1}).Messages[0]
+		equal(t, name+": visible a millisecond later", later.State == engine.StateVisible && later.Until.IsZero(), true)
+	}
+}
+
+func TestAViewFindsTheMessageOfTheLatestReference(t *testing.T) {
+	q := newWorld(t).standard(row{receives: 1, size: rules.SmallBytes + 1})
+	q.view(func(v rules.View) {
+		m, err := v.Received(q.ref(1))
+		equal(t, "it has the message", err == nil && m.ID == messageID(1) && m.Body == q.message(1).Body, true)
+		_, err = v.Received(q.refWith(1, 99))
+		equal(t, "a stale reference", code(err), engine.StaleReceipt)
+	})
+}
+
+func TestTheStandingOfAMessage(t *testing.T) {
+	w := newWorld(t)
+	rows := []row{
+		{group: "a", age: retention, inFlight: time.Hour}, {group: "a"}, {group: "b", receives: late}, {group: "a", inFlight: time.Hour},
+		{group: "a", inFlight: time.Hour}, {group: "b", inFlight: -ms}, {group: "b"}, {group: "c", inFlight: time.Hour}, {group: "c"},
+	}
+	plain := w.standard(rows...)
+	ordered := w.fifo(rows...)
+	for id, want := range map[uint64][2]engine.Standing{
+		2: {{}, {}},
+		3: {{Ahead: 1, Late: true}, {Ahead: 1}},
+		4: {{Ahead: 1}, {Ahead: 2}},
+		5: {{Ahead: 1}, {Ahead: 2, WaitsFor: 4}},
+		7: {{Ahead: 2}, {Ahead: 3}},
+		9: {{Ahead: 3}, {Ahead: 4, WaitsFor: 8}},
+	} {
+		equal(t, fmt.Sprint("message ", id), [2]engine.Standing{plain.standing(id), ordered.standing(id)}, want)
+	}
+	for _, id := range []uint64{0, 1, 10, math.MaxUint64} {
+		plain.view(func(v rules.View) {
+			_, err := v.Standing(id)
+			equal(t, fmt.Sprint("message ", id), code(err), engine.MessageGone)
+		})
+	}
+	equal(t, "a group without a row", w.standard(row{group: "a", receives: late}).standing(1).Noisy, false)
+}
+
+func TestStandingCountsUpToItsCap(t *testing.T) {
+	const most = engine.MaxCounted
+	w := newWorld(t)
+	q := w.fifo(row{n: most, group: "a"}, row{group: "a", inFlight: time.Hour}, row{n: 2, group: "a"})
+	equal(t, "at the cap", q.standing(most+2), engine.Standing{Ahead: most, WaitsFor: most + 1})
+	equal(t, "beyond it", q.standing(most+3), engine.Standing{Ahead: most, More: true, WaitsFor: most + 1})
+}
+
+func blockedGroups(q *queue, limit int) (groups []engine.BlockedGroup) {
+	q.w.Helper()
+	q.view(func(v rules.View) { groups = v.BlockedGroups(limit) })
+	return groups
+}
+
+func TestAGroupIsBlockedIfItsFirstMessageCameTwiceAndHasOthersBehindIt(t *testing.T) {
+	w := newWorld(t)
+	rows := []row{
+		{group: "expired", receives: 2, age: retention}, {n: 3, group: "expired", age: time.Hour}, // 1-4
+		{group: "alone", receives: 2, age: time.Hour}, {n: 2, group: "once", receives: 1, age: time.Hour}, // 5-7
+		{group: "second", age: time.Hour}, {n: 2, group: "second", receives: 2, age: time.Hour}, // 8-10
+		{group: "a", receives: 3, age: time.Hour}, {group: "a", receives: 2, age: time.Minute}, {group: "a"}, // 11-13
+		{group: "b", receives: 2, inFlight: time.Hour}, {group: "b"}, // 14-15
+	}
+	want := []engine.BlockedGroup{
+		{Group: "a", Head: 11, Receives: 3, Behind: 2, Since: w.in(-time.Minute)},
+		{Group: "b", Head: 14, Receives: 2, Behind: 1, Since: w.in(0)},
+	}
+	for limit := 1; limit <= 3; limit++ {
+		if got := blockedGroups(w.fifo(rows...), limit); !reflect.DeepEqual(got, want[:min(limit, 2)]) {
+			t.Errorf("up to %d: got %+v, want %+v", limit, got, want)
+		}
+	}
+	equal(t, "on a standard queue", len(blockedGroups(w.standard(rows...), 10)), 0)
+}
+
+func TestBlockedGroupsCountsUpToItsCaps(t *testing.T) {
+	w := newWorld(t)
+	for _, behind := range []int{engine.MaxCounted, engine.MaxCounted + 1} {
+		q := w.fifo(row{group: "a", receives: 2}, row{n: behind, group: "a"})
+		equal(t, "Behind", blockedGroups(q, 1)[0].Behind, engine.MaxCounted)
+	}
+	for others, want := range map[int]int{rules.MaxSuspects - 1: 1, rules.MaxSuspects: 0} {
+		q := w.fifo(row{n: others, group: ownGroup, receives: 2}, row{n: 2, group: "a", receives: 2})
+		equal(t, "behind other groups", len(blockedGroups(q, 1)), want)
+	}
+}
