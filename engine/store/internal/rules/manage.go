@@ -42,7 +42,6 @@ func (q *Queue) Purge(epoch Epoch, cooldown time.Duration) error {
 	}
 	q.State = NewState(epoch, old.Revision, old.Committed)
 	q.State.Version = old.Version
-	q.State.Token = old.Token
 	q.State.Purged = q.now
 	q.State.LastID = old.LastID
 	q.State.Ledger = old.Ledger
