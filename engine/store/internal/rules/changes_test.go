@@ -141,6 +141,13 @@ func TestAnAnswerThatRestsOnAnEarlierCommitWaitsForTheStandby(t *testing.T) {
 	}
 }
 
+func TestARepeatedReceiveIsACommitEvenIfNoDeadlineChanges(t *testing.T) {
+	q := newWorld(t).fifo(row{group: "a"})
+	q.receiveWith(attempt)
+	equal(t, "received", q.receiveWith(attempt).ids(), "1")
+	equal(t, "wrote", q.wrote(), true)
+}
+
 func TestOnlyRowsThatDifferAreWritten(t *testing.T) {
 	w := newWorld(t)
 	q := w.fifo(row{group: "a", receives: 1}, row{group: "b", inFlight: time.Hour})
@@ -191,14 +198,9 @@ func TestALostRowEndsTheTransaction(t *testing.T) {
 		q.messages = nil
 	})
 	equal(t, "a message without content", err, rules.ErrMissing)
-	q = w.fifo(row{n: 2, group: "a"})
-	err = w.try(func() {
-		q.join(nil).Measure()
-		q.messages = nil
-		q.groups[rules.GroupKey(fifo, "a")] = rules.Group{Key: rules.GroupKey(fifo, "a"), Members: rules.Extent{Floor: 1, Size: 2}}
-		q.edit(engine.EditMove, 1, q)
-	})
-	equal(t, "a message that moves", err, rules.ErrMissing)
+	q = w.fifo(row{group: "a", inFlight: time.Hour}, row{group: "a"}, row{group: "a", inFlight: time.Hour})
+	q.messages = q.messages[2:]
+	equal(t, "a group without its first message", w.try(func() { q.acknowledge(3) }), rules.ErrMissing)
 }
 
 func TestRunReturnsErrorsAndPanics(t *testing.T) {

@@ -227,6 +227,18 @@ func TestNewFIFOGroupsFlowPastTooManyDeadLetters(t *testing.T) {
 	})
 }
 
+func TestAReceiveThatHasAMessageDoesNotSearchForNewOnes(t *testing.T) {
+	q := stuck(newWorld(t), standard, row{}, deadGroups, row{})
+	equal(t, "received", q.receive(10).ids(), "1")
+}
+
+func TestTheFirstGroupInLineFlowsPastParkedDeadLetters(t *testing.T) {
+	parked := deadGroups
+	parked.key = 7
+	parked.parked = true
+	equal(t, "received", stuck(newWorld(t), fifo, row{group: "a"}, parked).receive(10).ids(), "1")
+}
+
 func TestTheSearchForNewMessagesIsBounded(t *testing.T) {
 	for _, c := range []struct {
 		left, behind int

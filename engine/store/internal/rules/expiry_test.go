@@ -70,6 +70,22 @@ func TestDeadLettersAndOtherMessagesShareOneStepOfExpiry(t *testing.T) {
 	equal(t, "stored", q.stored(), "2-3")
 }
 
+func TestAMassExpiryBeginsWhenAStepIsUsedUp(t *testing.T) {
+	w := newWorld(t)
+	w.limits.Step = 3
+	for expired, want := range map[int]bool{2: false, 3: true} {
+		equal(t, "Sweep", w.standard(row{n: expired, age: retention}, row{}).receive(1).Sweep, want)
+	}
+}
+
+func TestAQueueKnowsWhenItsNextMessageExpires(t *testing.T) {
+	q := newWorld(t).standard(row{age: retention}, row{receives: 1})
+	q.settle()
+	equal(t, "after an expiry", q.state.Oldest, start)
+	q.acknowledge(2)
+	equal(t, "without messages", q.state.Oldest, rules.Never)
+}
+
 func TestExpiryStopsAtItsBoundOfBytes(t *testing.T) {
 	for left, want := range map[int64]string{0: "2-5", 200: "3-5", 201: "4-5"} {
 		w := newWorld(t)
@@ -254,17 +270,21 @@ func TestAnOldDeadLetterThatArrivesAfterAMassExpiryHasTheNewRetention(t *testing
 }
 
 func TestWhatExpiresDuringAMassExpiryStaysExpiredToo(t *testing.T) {
-	everyWay(t, func(w *world) {
-		source := w.standard(row{age: retention})
-		source.settings.Retention = 2 * retention
-		q := massExpiry(w, standard, row{age: retention - ms})
-		q.settle()
-		source.edit(engine.EditDeadLetter, 1, q)
-		source.send("-")
-		w.pass(ms)
-		q.setRetention(2 * retention)
-		equal(w, "received", q.receive(10).ids(), "")
-	})
+	for later, want := range map[time.Duration]string{0: "11", ms: ""} {
+		everyWay(t, func(w *world) {
+			source := w.standard(row{n: 3, age: retention})
+			source.settings.Retention = 2 * retention
+			q := massExpiry(w, standard, row{age: retention - ms})
+			w.together(func() {
+				for id := range uint64(3) {
+					source.edit(engine.EditDeadLetter, id+1, q)
+				}
+			})
+			w.pass(later)
+			q.setRetention(2 * retention)
+			equal(w, "received", q.receive(10).ids(), want)
+		})
+	}
 }
 
 func TestWhenAQueueNeedsItsNextSweep(t *testing.T) {
@@ -315,5 +335,14 @@ func TestOnlyASweepPutsTheNextSweepOff(t *testing.T) {
 		q.acknowledge(2)
 		q.sweep()
 		equal(w, "after the next", q.state.SweepAt, w.now.Add(retention))
+	})
+}
+
+func TestASweepFindsTheNextDeadlineAfterTheFirstHasGone(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.standard(row{n: 5}, row{inFlight: time.Second}, row{inFlight: time.Hour})
+		q.acknowledge(6)
+		q.sweep()
+		equal(w, "SweepAt", q.state.SweepAt, start.Add(time.Hour))
 	})
 }

@@ -115,3 +115,10 @@ func TestParkedListsStayApartAndMoveTheirFloors(t *testing.T) {
 		equal(w, "with both", q.receive(30).ids(), "1-2 4-24")
 	})
 }
+
+func TestGroupsThatAreParkedDoNotCountAgainstThePassing(t *testing.T) {
+	w := newWorld(t)
+	w.limits.Step = 20
+	q := w.fifo(row{n: 50, group: ownGroup, key: 7, parked: true}, row{group: "a"})
+	equal(t, "received", q.receive(1, 7).ids(), "51")
+}

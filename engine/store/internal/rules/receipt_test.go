@@ -173,3 +173,11 @@ func TestAReleasedMessageGetsTheNewDelayOnlyOnAFIFOQueue(t *testing.T) {
 		})
 	}
 }
+
+func TestAVisibleMessageOfAFairGroupCanBeHiddenAgain(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.standard(row{n: 2, group: "a", receives: 1})
+		q.hide(1, time.Hour)
+		equal(w, "received", q.receive(10).ids(), "2")
+	})
+}

@@ -85,6 +85,9 @@ func TestWhatAReceiveSaysAboutTheRest(t *testing.T) {
 		"a readable one is behind them": {
 			[]row{{}, {key: 7}, {}}, params{Max: 1, Visibility: zero, Unreadable: []engine.KeyID{7}}, rest{ids: "1", more: true},
 		},
+		"a readable one is behind its own": {
+			[]row{{n: 2, receives: 1}}, params{Max: 1, Visibility: zero, Unreadable: []engine.KeyID{7}}, rest{ids: "1", more: true},
+		},
 		"the limit leaves room":      {[]row{{n: 3}, hidden}, params{Max: 1, InFlightLimit: 3}, rest{ids: "1", more: true}},
 		"it reaches the limit":       {[]row{{n: 3}, hidden}, params{Max: 3, InFlightLimit: 3}, rest{ids: "1-2", nextDue: time.Second}},
 		"the limit is reached":       {[]row{{}, hidden}, params{Max: 1, InFlightLimit: 1}, rest{limited: true, nextDue: time.Second}},
@@ -129,6 +132,7 @@ func TestATimeoutOfZeroCountsAReceiveAndAReturn(t *testing.T) {
 		r = q.receiveFor(1, time.Nanosecond)
 		equal(w, "Advanced with the shortest timeout", r.claim.Advanced(), true)
 		equal(w, "in flight", q.at(rules.InFlight), "1")
+		equal(w, "Advanced without a message", q.receive(1).claim.Advanced(), false)
 	})
 }
 

@@ -24,6 +24,14 @@ func TestASendKeepsOrMakesTheIDsAndCountsTheBytes(t *testing.T) {
 	})
 }
 
+func TestANewMessageHasADeliveryRowOnlyForFairness(t *testing.T) {
+	for kind, want := range map[engine.Kind]string{standard: "2", fifo: ""} {
+		q := newWorld(t).create(kind)
+		q.send("- a")
+		equal(t, "ready", q.at(rules.Ready), want)
+	}
+}
+
 func TestAMessageHasItsOwnDelayOnlyOnAStandardQueue(t *testing.T) {
 	for _, c := range []struct {
 		kind engine.Kind
@@ -133,7 +141,7 @@ func TestAStoredMemoMayLackHowLongItsMessageWaited(t *testing.T) {
 	for size, want := range map[int]uint64{len(value): 9, len(value) - 1: 9, len(value) - 2: 1} {
 		q := newWorld(t).fifo()
 		key := rules.DedupKey("", "id")
-		q.memos[memoRow{rules.Generation(start), key}] = rules.Memo{Key: key, At: start, Until: start + 1000, Value: value[:size]}
+		q.memos[memoRow{rules.Generation(start), key}] = rules.Memo{Key: key, At: start, Until: start + 1, Value: value[:size]}
 		equal(t, "Sequence", q.sendAll(message("a", "id"))[0].Sequence, want)
 	}
 }
@@ -171,6 +179,18 @@ func TestAdmittedMessagesAreDuplicatesIfTheyWereSentWithinOneWindow(t *testing.T
 			admit(q, message("a", "id"), c.second)
 			equal(w, "stored", q.stored(), c.want)
 		})
+	}
+}
+
+func TestASendIsADuplicateWithinTheWindowOfAnAdmittedMessage(t *testing.T) {
+	other := message("a", "new")
+	other.OtherDedup = "id"
+	for waited, want := range map[time.Duration]bool{engine.DedupWindow - ms: true, engine.DedupWindow: false} {
+		for _, m := range []engine.NewMessage{message("a", "id"), other} {
+			q := newWorld(t).fifo()
+			admit(q, message("a", "id"), waited)
+			equal(t, "Duplicate", q.sendAll(m)[0].Duplicate, want)
+		}
 	}
 }
 
@@ -250,6 +270,8 @@ func TestAnUploadIsTakenOnce(t *testing.T) {
 	m := upload(q, 1)
 	_, err := q.trySend(engine.SendParams{Messages: []engine.NewMessage{m, m}}, 0)
 	equal(t, "twice in a call", code(err), engine.BodyGone)
+	_, err = q.trySend(engine.SendParams{Messages: []engine.NewMessage{m, m}, Limits: engine.ByteLimits{Queue: 1}}, 0)
+	equal(t, "the limits come first", code(err), engine.QueueFull)
 	w.together(func() {
 		q.sendAll(m)
 		q.edit(engine.EditRemove, 1, nil)

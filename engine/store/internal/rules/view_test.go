@@ -112,6 +112,12 @@ func TestAPeekDescribesAMessage(t *testing.T) {
 	}
 }
 
+func TestAPeekShowsNoLastReceiveIfAllWereUndone(t *testing.T) {
+	q := newWorld(t).standard(row{group: "a"})
+	q.message(1).LastReceived = start
+	equal(t, "LastReceived", q.peek(engine.PeekParams{Limit: 1}).Messages[0].LastReceived, time.Time{})
+}
+
 func TestAViewDerivesTheStateFromTheTime(t *testing.T) {
 	for name, c := range map[string]struct {
 		kind  engine.Kind

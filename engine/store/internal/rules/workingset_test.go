@@ -118,3 +118,36 @@ func TestAQueueShrinksToItsWeight(t *testing.T) {
 		}
 	}
 }
+
+func TestAMessageThatWasMissedOnceIsFoundAfterItsSend(t *testing.T) {
+	everyWay(t, func(w *world) {
+		q := w.standard(row{n: 20})
+		equal(w, "before", code(q.edit(engine.EditRemove, 21, nil).Err), engine.MessageGone)
+		q.send("-")
+		equal(w, "after", q.edit(engine.EditRemove, 21, nil).Err, nil)
+	})
+}
+
+func TestANewGroupIsInLineOnceAlsoBehindGroupsThatAreNotInMemory(t *testing.T) {
+	for _, kind := range []engine.Kind{standard, fifo} {
+		everyWay(t, func(w *world) {
+			q := w.create(kind, row{n: 5, group: ownGroup})
+			q.send("a b")
+			equal(w, "received", q.receive(10).ids(), "1-7")
+		})
+	}
+}
+
+func TestTheWeightOfAQueueCountsItsGroupsAndEndsWithAPurge(t *testing.T) {
+	w := newWorld(t)
+	w.keep = 1 << 20
+	empty := w.standard()
+	empty.settle()
+	plain := w.standard(row{n: 10, size: 100})
+	plain.receiveFor(10, 0)
+	grouped := w.standard(row{n: 10, size: 100, group: ownGroup})
+	grouped.receiveFor(10, 0)
+	equal(t, "groups weigh something", grouped.cached.Weight() > plain.cached.Weight(), true)
+	equal(t, "the purge", grouped.purge(0), nil)
+	equal(t, "after it", grouped.cached.Weight(), empty.cached.Weight())
+}
