@@ -239,7 +239,6 @@ func (r *receive) repeat() (messages []*Message) {
 		}
 		messages = append(messages, m)
 	}
-	q.confirm = q.confirm || messages != nil
 	return messages
 }
 
