@@ -123,9 +123,9 @@ func TestNewContentMayKeepOrDropTheLargeBodyButNotBringAnother(t *testing.T) {
 	shorter := largeBody(1)
 	shorter.Bytes--
 	for name, c := range map[string]struct {
-		old, new *engine.LargeBody
-		want     engine.Code
-		orphaned bool
+		old, next *engine.LargeBody
+		want      engine.Code
+		orphaned  bool
 	}{
 		"none":        {nil, nil, noError, false},
 		"kept":        {largeBody(1), largeBody(1), noError, false},
@@ -138,7 +138,7 @@ func TestNewContentMayKeepOrDropTheLargeBodyButNotBringAnother(t *testing.T) {
 		q := w.standard(row{large: c.old})
 		target := w.fifo()
 		content := message("a", "")
-		content.Large = c.new
+		content.Large = c.next
 		edits := []engine.Edit{{Op: engine.EditMove, Sequence: 1, Target: target.settings.ID, Content: &content}}
 		results, err := q.editWith(engine.EditParams{Edits: edits, AccountLimit: q.state.Bytes + 100}, 0)
 		if err != nil {
