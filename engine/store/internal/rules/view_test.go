@@ -224,3 +224,11 @@ func TestBlockedGroupsCountsUpToItsCaps(t *testing.T) {
 		equal(t, "behind other groups", len(blockedGroups(q, 1)), want)
 	}
 }
+
+func TestABlockedGroupIsFoundBehindMessagesOfEveryPlace(t *testing.T) {
+	for _, front := range []row{{}, {delayed: time.Hour}, {inFlight: time.Hour}, {receives: 1}} {
+		front.n = 5
+		q := newWorld(t).fifo(front, row{group: "a", receives: 2}, row{group: "a"})
+		equal(t, "blocked groups", len(blockedGroups(q, 1)), 1)
+	}
+}
