@@ -151,3 +151,14 @@ func TestTheWeightOfAQueueCountsItsGroupsAndEndsWithAPurge(t *testing.T) {
 	equal(t, "the purge", grouped.purge(0), nil)
 	equal(t, "after it", grouped.cached.Weight(), empty.cached.Weight())
 }
+
+func TestTheEndOfOneGroupSaysNothingAboutTheNextMessage(t *testing.T) {
+	w := newWorld(t)
+	w.before.Searched = rules.MaxSearched
+	q := massExpiry(w, fifo, row{n: 30, group: "a"}, row{group: "b", inFlight: time.Hour})
+	w.together(func() {
+		q.receive(50)
+		q.acknowledge(41)
+	})
+	equal(t, "both calls have acted", q.message(40).Place == rules.InFlight && q.message(41) == nil, true)
+}
