@@ -261,8 +261,13 @@ func pending(w *world, kind engine.Kind, rows ...row) *queue {
 
 func TestASweepMovesEveryVisibleDeadLetter(t *testing.T) {
 	rows := []row{
-		{group: "a", receives: 1}, {group: "a", receives: 2}, {group: "b", receives: 2}, {group: "b", receives: late}, {group: "b"},
-		{group: "c", receives: 2, inFlight: time.Hour}, {group: "d", receives: 2, key: 7, parked: true},
+		{group: "a", receives: 1},
+		{group: "a", receives: 2},
+		{group: "b", receives: 2},
+		{group: "b", receives: late},
+		{group: "b"},
+		{group: "c", receives: 2, inFlight: time.Hour},
+		{group: "d", receives: 2, key: 7, parked: true},
 	}
 	for kind, want := range map[engine.Kind]string{standard: "1 5-6", fifo: "1-2 5-6"} {
 		everyWay(t, func(w *world) {

@@ -168,8 +168,12 @@ func TestDuringAMassExpiryTheSearchIsBounded(t *testing.T) {
 		left, hidden int
 		found        bool
 	}{
-		{0, firstPage - 1, true}, {0, firstPage, false}, {firstPage, firstPage, false}, {firstPage + 1, firstPage, true},
-		{rules.MaxSearched, rules.MaxLook - 1, true}, {rules.MaxSearched, rules.MaxLook + 1000, false},
+		{0, firstPage - 1, true},
+		{0, firstPage, false},
+		{firstPage, firstPage, false},
+		{firstPage + 1, firstPage, true},
+		{rules.MaxSearched, rules.MaxLook - 1, true},
+		{rules.MaxSearched, rules.MaxLook + 1000, false},
 	} {
 		w := newWorld(t)
 		w.before.Searched = rules.MaxSearched - c.left

@@ -153,9 +153,19 @@ func TestTheFirstReadOfASearchIsFree(t *testing.T) {
 
 func TestAFIFOReceiveTakesTheRunOfOneGroupAfterAnother(t *testing.T) {
 	rows := []row{
-		{group: "a"}, {group: "b"}, {group: "a", receives: late}, {group: "a", inFlight: time.Hour}, {group: "a"},
-		{group: "c", inFlight: time.Hour}, {group: "c"}, {group: "b"}, {group: "d"}, {group: "d", delayed: time.Hour},
-		{group: "e", key: 7, parked: true}, {group: "e"}, {group: "f", key: 8, parked: true},
+		{group: "a"},
+		{group: "b"},
+		{group: "a", receives: late},
+		{group: "a", inFlight: time.Hour},
+		{group: "a"},
+		{group: "c", inFlight: time.Hour},
+		{group: "c"},
+		{group: "b"},
+		{group: "d"},
+		{group: "d", delayed: time.Hour},
+		{group: "e", key: 7, parked: true},
+		{group: "e"},
+		{group: "f", key: 8, parked: true},
 	}
 	order := []uint64{11, 12, 13, 1, 3, 2, 8, 9}
 	everyWay(t, func(w *world) {
@@ -236,7 +246,8 @@ func TestAFullDiskLeavesTheMessagesThatNeedANewRow(t *testing.T) {
 		"all are fresh":   {standard, rules.RoomToDelete, []row{{n: 2}}, "", engine.InFlightLimit},
 		"none is visible": {standard, rules.RoomToDelete, []row{{inFlight: time.Hour}}, "", noError},
 		"a FIFO receive ends at the first": {
-			fifo, rules.RoomToDelete, []row{{group: "a", receives: 1}, {group: "a"}, {group: "a", receives: 1}, {group: "b", receives: 1}},
+			fifo, rules.RoomToDelete,
+			[]row{{group: "a", receives: 1}, {group: "a"}, {group: "a", receives: 1}, {group: "b", receives: 1}},
 			"1", noError,
 		},
 		"a FIFO queue begins with one": {fifo, rules.RoomToDelete, []row{{group: "a"}}, "", engine.InFlightLimit},

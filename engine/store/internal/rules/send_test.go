@@ -38,8 +38,10 @@ func TestAMessageHasItsOwnDelayOnlyOnAStandardQueue(t *testing.T) {
 		own  *time.Duration
 		want rules.Time
 	}{
-		{standard, nil, start + 1000}, {standard, new(time.Duration(0)), 0},
-		{standard, new(time.Nanosecond), start + 1}, {fifo, new(time.Hour), start + 1000},
+		{standard, nil, start + 1000},
+		{standard, new(time.Duration(0)), 0},
+		{standard, new(time.Nanosecond), start + 1},
+		{fifo, new(time.Hour), start + 1000},
 	} {
 		q := newWorld(t).create(c.kind)
 		q.settings.Delay = time.Second
@@ -169,8 +171,10 @@ func TestAdmittedMessagesAreDuplicatesIfTheyWereSentWithinOneWindow(t *testing.T
 		want          string
 	}{
 		{time.Hour, time.Hour, "1"},
-		{window - ms - time.Second, 0, "1"}, {window - time.Second, 0, "1-2"},
-		{0, window - ms + time.Second, "1"}, {0, window + time.Second, "1-2"},
+		{window - ms - time.Second, 0, "1"},
+		{window - time.Second, 0, "1-2"},
+		{0, window - ms + time.Second, "1"},
+		{0, window + time.Second, "1-2"},
 	} {
 		everyWay(t, func(w *world) {
 			q := w.fifo()

@@ -154,8 +154,15 @@ func TestAViewFindsTheMessageOfTheLatestReference(t *testing.T) {
 func TestTheStandingOfAMessage(t *testing.T) {
 	w := newWorld(t)
 	rows := []row{
-		{group: "a", age: retention, inFlight: time.Hour}, {group: "a"}, {group: "b", receives: late}, {group: "a", inFlight: time.Hour},
-		{group: "a", inFlight: time.Hour}, {group: "b", inFlight: -ms}, {group: "b"}, {group: "c", inFlight: time.Hour}, {group: "c"},
+		{group: "a", age: retention, inFlight: time.Hour},
+		{group: "a"},
+		{group: "b", receives: late},
+		{group: "a", inFlight: time.Hour},
+		{group: "a", inFlight: time.Hour},
+		{group: "b", inFlight: -ms},
+		{group: "b"},
+		{group: "c", inFlight: time.Hour},
+		{group: "c"},
 	}
 	plain := w.standard(rows...)
 	ordered := w.fifo(rows...)
