@@ -42,7 +42,7 @@ var (
 // emptySQL leaves a schema as it was made.
 const emptySQL = `set search_path = %s; update meta set horizon = 0, ahead = 0, doubted = 0;
 	do $$ begin execute (select string_agg(format('delete from %%I', relname), ';') from pg_class
-		where relnamespace = '%[1]s'::regnamespace and relkind = 'r' and relname not in ('migration', 'meta', 'witness')); end $$`
+		where relnamespace = '%[1]s'::regnamespace and relkind = 'r' and relname not in ('migration', 'meta', 'witness', 'full_disk')); end $$`
 
 func schemaOf(folder string) string {
 	name, _ := usedSchemas.LoadOrStore(folder, "test_"+strings.ToLower(rand.Text()))
