@@ -52,7 +52,7 @@ type list struct {
 	*Extent
 	// entries are all rows in memory that belong to the list, in order. Before unread they
 	// have no gaps.
-	entries []entry
+	entries deque
 	unread  SortKey
 }
 
@@ -60,31 +60,33 @@ func newList(kind QueryKind, key Key, extent *Extent) list {
 	return list{kind: kind, key: key, Extent: extent, unread: SortKey{Key: extent.Floor}}
 }
 
-func (l *list) complete() bool { return int64(len(l.entries)) >= l.Size || l.unread.Key == Never }
+func (l *list) complete() bool { return int64(l.entries.len()) >= l.Size || l.unread.Key == Never }
 
 func (l *list) index(s SortKey) int {
 	// Most changes are at one of the ends.
-	n := len(l.entries)
+	all := l.entries.all()
+	n := len(all)
 	switch {
-	case n == 0 || s.compare(l.entries[0].SortKey) <= 0:
+	case n == 0 || s.compare(all[0].SortKey) <= 0:
 		return 0
-	case s.compare(l.entries[n-1].SortKey) > 0:
+	case s.compare(all[n-1].SortKey) > 0:
 		return n
 	}
-	i, _ := slices.BinarySearchFunc(l.entries, s, func(e entry, s SortKey) int { return e.compare(s) })
+	i, _ := slices.BinarySearchFunc(all, s, func(e entry, s SortKey) int { return e.compare(s) })
 	return i
 }
 
 // known returns the prefix of the list that has no gaps.
 func (l *list) known() []entry {
+	all := l.entries.all()
 	if l.complete() {
-		return l.entries
+		return all
 	}
 	i := l.index(l.unread)
-	if i < len(l.entries) && l.entries[i].SortKey == l.unread {
+	if i < len(all) && all[i].SortKey == l.unread {
 		i++
 	}
-	return l.entries[:i]
+	return all[:i]
 }
 
 // floor returns a key that no entry is below; Never for an empty list.
@@ -106,7 +108,7 @@ func (l *list) saveFloor() {
 }
 
 // load puts a row into memory that the list already counts.
-func (l *list) load(e entry) { l.entries = slices.Insert(l.entries, l.index(e.SortKey), e) }
+func (l *list) load(e entry) { l.entries.insert(l.index(e.SortKey), e) }
 
 // unload takes a stored row out of memory. It stays in the list.
 func (l *list) unload(e entry) {
@@ -129,17 +131,7 @@ func (l *list) remove(e entry) {
 	l.Size--
 }
 
-// drop deletes an entry by moving the shorter side.
-func (l *list) drop(s SortKey) {
-	i := l.index(s)
-	if i >= len(l.entries)/2 {
-		l.entries = slices.Delete(l.entries, i, i+1)
-		return
-	}
-	copy(l.entries[1:], l.entries[:i])
-	l.entries[0] = entry{}
-	l.entries = l.entries[1:]
-}
+func (l *list) drop(s SortKey) { l.entries.delete(l.index(s)) }
 
 // apply does an operation with a message's entry. A nil list does nothing.
 func (l *list) apply(op func(*list, entry), m *Message) {

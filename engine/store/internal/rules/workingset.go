@@ -307,9 +307,9 @@ func (w *workingSet) weight() int {
 // shrink unloads the newest messages, which are needed last. If that is not enough, or
 // mostly groups are left, it forgets all rows.
 func (w *workingSet) shrink(weight int) {
-	all := &w.lists[AllList]
-	for len(all.entries) > 0 && w.weight() > weight {
-		newest := all.entries[len(all.entries)-1].message
+	entries := &w.lists[AllList].entries
+	for entries.len() > 0 && w.weight() > weight {
+		newest := entries.all()[entries.len()-1].message
 		if newest.Place == InFlight {
 			break
 		}
