@@ -68,7 +68,7 @@ func twoNodes(b *bench) []row {
 	return []row{
 		{what: "Cycles/s, two nodes on one queue ÷ one node", figure: rate, least: 0.6, most: 0, first: s[0], second: s[1]},
 		{what: "The same on a FIFO queue", figure: rate, least: 0, most: 0, first: s[3], second: s[4]},
-		{what: "Cycles/s, windows kept ÷ read anew", figure: rate, least: 0, most: 0, first: s[1], second: s[2]},
+		{what: "Cycles/s, working sets kept ÷ read anew", figure: rate, least: 0, most: 0, first: s[1], second: s[2]},
 	}
 }
 
