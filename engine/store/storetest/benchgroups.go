@@ -21,14 +21,6 @@ func groupedBatch(kind string, n, number, groups int) []engine.NewMessage {
 	return messages
 }
 
-// kind makes a queue of one of the kinds.
-func (e *env) kind(kind, name string, options ...func(*engine.CreateQueueParams)) *engine.Queue {
-	if kind == "fifo" {
-		options = append(options, asFIFO)
-	}
-	return e.create(name, options...)
-}
-
 func benchSendGrouped(b *testing.B, h Harness, kind string, groups int) {
 	e := newEnv(b, h)
 	defer e.finish()

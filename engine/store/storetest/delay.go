@@ -98,51 +98,6 @@ func testDelayOrder(_ testing.TB, e *env) {
 	e.expect(q, "g i j")
 }
 
-// collect receives everything there is, nothing twice, and returns how often
-// each message was received in all.
-func (e *env) collect(q *engine.Queue, want int) map[string]int {
-	e.t.Helper()
-	return e.collectBy(q, want, 10)
-}
-
-// collectBy is collect with up to most messages at a time.
-func (e *env) collectBy(q *engine.Queue, want, most int) map[string]int {
-	e.t.Helper()
-	receives := make(map[string]int)
-	for {
-		got := e.receiveFor(q, most, time.Hour)
-		if len(got) == 0 {
-			break
-		}
-		for _, d := range got {
-			if receives[d.Body] != 0 {
-				e.t.Fatalf("message %s was received while it was held", d.Body)
-			}
-			receives[d.Body] = d.Receives
-		}
-	}
-	if len(receives) != want {
-		e.t.Fatalf("received %d messages, want %d", len(receives), want)
-	}
-	return receives
-}
-
-// sendMany sends n messages, numbered from zero, with delays of their own.
-func (e *env) sendMany(q *engine.Queue, n int, delay func(i int) time.Duration) {
-	e.t.Helper()
-	messages := make([]engine.NewMessage, n)
-	for i := range messages {
-		d := delay(i)
-		messages[i] = message(fmt.Sprint(i))
-		messages[i].Delay = &d
-	}
-	for len(messages) > 0 {
-		part := min(100, len(messages))
-		e.sendAll(q, messages[:part]...)
-		messages = messages[part:]
-	}
-}
-
 func testDelayMany(_ testing.TB, e *env) {
 	const n = 2500
 	q := e.create("q")

@@ -60,13 +60,6 @@ func (e *env) edit(q *engine.Queue, inFlight bool, all []engine.Edit, want ...in
 	return res.Edits
 }
 
-func (e *env) wantWoken(q *engine.Queue) {
-	e.t.Helper()
-	if e.log.take()[q.ID].Ready == 0 {
-		e.t.Fatalf("%s was not reported as ready", q.Name.Name)
-	}
-}
-
 // eachKind runs a test with a standard, a fair and a FIFO queue, and a second queue of
 // the kind. The first has a1 in flight, and b1 and b2 visible.
 func (e *env) eachKind(run func(q, other *engine.Queue, sent []engine.Sent, held []engine.Ref)) {

@@ -2,9 +2,12 @@ package storetest
 
 import (
 	"crypto/rand"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"queues/engine"
 )
@@ -122,4 +125,20 @@ func randomBytes(n int) []byte {
 		b[i] |= 1
 	}
 	return b
+}
+
+// restart reopens a store that keeps its data.
+func (e *env) restart() {
+	e.t.Helper()
+	if e.h.Features.Persistent {
+		e.reopen()
+	}
+}
+
+// texts filters the texts to those that the store must accept.
+func (e *env) texts(all ...string) []string {
+	if !e.h.Features.TextOnly {
+		return all
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(s string) bool { return !utf8.ValidString(s) || strings.Contains(s, "\x00") })
 }

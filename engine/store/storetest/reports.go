@@ -212,3 +212,10 @@ func testReportNothing(t testing.TB, e *env) {
 		}
 	}
 }
+
+func (e *env) wantWoken(q *engine.Queue) {
+	e.t.Helper()
+	if e.log.take()[q.ID].Ready == 0 {
+		e.t.Fatalf("%s was not reported as ready", q.Name.Name)
+	}
+}

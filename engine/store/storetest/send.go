@@ -3,11 +3,9 @@ package storetest
 import (
 	"bytes"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
-	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -32,14 +30,6 @@ func sendTests() []test {
 var oddTexts = []string{
 	"", " ", "plain", "trailing \n", "\x00", "a\x00b", "ünïcödé \U0001f600", "\xff\xfe not utf-8 \xc3",
 	"'; DROP TABLE messages; --", "%s %d", "1", "1.0", "NULL", "\r\n\t", "\ufeffbom", "e\u0301",
-}
-
-// texts filters the texts to those that the store must accept.
-func (e *env) texts(all ...string) []string {
-	if !e.h.Features.TextOnly {
-		return all
-	}
-	return slices.DeleteFunc(slices.Clone(all), func(s string) bool { return !utf8.ValidString(s) || strings.Contains(s, "\x00") })
 }
 
 func testSendFidelity(t testing.TB, e *env) {

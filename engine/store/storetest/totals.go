@@ -86,14 +86,6 @@ func (e *env) wantTotals(q *engine.Queue, want engine.Totals, bytes int64) {
 	}
 }
 
-// restart reopens a store that keeps its data.
-func (e *env) restart() {
-	e.t.Helper()
-	if e.h.Features.Persistent {
-		e.reopen()
-	}
-}
-
 func testTotalsCycle(t testing.TB, e kindEnv) {
 	q := e.create("q", e.kind)
 	e.expect(q, "")
