@@ -37,7 +37,7 @@ var _ engine.Store = (*Model)(nil)
 // rankedLast is the rank of what was not chosen.
 const rankedLast = math.MaxInt
 
-// world is what a store keeps over a restart.
+// world is what a store keeps over a restart. The callers of its methods hold mu.
 type world struct {
 	mu         sync.Mutex
 	secret     [32]byte
@@ -198,11 +198,11 @@ func (m *Model) queue(ctx context.Context, id engine.QueueID) (*modelQueue, time
 
 // tell ends a commit, which has a report for each queue that it touched. It
 // delivers the non-empty ones.
-func (m *Model) tell(all ...engine.Report) {
+func (w *world) tell(all ...engine.Report) {
 	var said []engine.Report
 	for _, r := range all {
-		if q := m.world.queues[r.Queue]; q != nil {
-			m.world.record(q)
+		if q := w.queues[r.Queue]; q != nil {
+			w.record(q)
 		}
 		if r.Ready > 0 || !r.Due.IsZero() || r.Deleted {
 			said = append(said, r)
@@ -211,7 +211,7 @@ func (m *Model) tell(all ...engine.Report) {
 	if len(said) == 0 {
 		return
 	}
-	for _, report := range m.world.reports {
+	for _, report := range w.reports {
 		if report != nil {
 			report(slices.Clone(said))
 		}
@@ -317,7 +317,7 @@ func (m *Model) Sweep(ctx context.Context) (engine.SweepResult, error) {
 	}
 	var result engine.SweepResult
 	for _, q := range m.world.queues {
-		m.tell(m.settled(q, now))
+		m.world.tell(m.settled(q, now))
 		result.More = m.goOn(q, now) || result.More
 		result.Next = earlier(result.Next, q.next(now))
 		for _, msg := range q.messages {

@@ -120,8 +120,8 @@ func (m *Model) Received(ctx context.Context, queue engine.QueueID, ref engine.R
 	if err != nil {
 		return engine.Message{}, err
 	}
-	m.tell(m.settled(q, now))
-	msg, err := m.resolve(q, ref, engine.StaleFails, false, now)
+	m.world.tell(m.settled(q, now))
+	msg, err := m.world.resolve(q, ref, engine.StaleFails, false, now)
 	if err != nil {
 		return engine.Message{}, err
 	}

@@ -16,7 +16,7 @@ func (m *Model) Edit(ctx context.Context, p engine.EditParams) (res engine.EditR
 		return res, err
 	}
 	if p.Record != nil {
-		if err := m.checkRecord(*p.Record); err != nil {
+		if err := m.world.checkRecord(*p.Record); err != nil {
 			return res, err
 		}
 	}
@@ -40,9 +40,9 @@ func (m *Model) Edit(ctx context.Context, p engine.EditParams) (res engine.EditR
 		}
 	}
 	if p.Record != nil {
-		res.Record = m.storeRecord(p.RecordAfter(res.Edits))
+		res.Record = m.world.storeRecord(p.RecordAfter(res.Edits))
 	}
-	m.tell(report)
+	m.world.tell(report)
 	return res, nil
 }
 
@@ -75,7 +75,7 @@ func (m *Model) edit(q *modelQueue, e engine.Edit, evenHeld bool, now time.Time)
 	case e.Content != nil && e.Content.Large != nil && (msg.Large == nil || msg.Large.ID != e.Content.Large.ID):
 		return none, fail(engine.BodyGone, "the content has the body of no message, or of another")
 	case e.Op == engine.EditDeadLetter:
-		m.tell(m.deadLetter(q, target, []*modelMessage{msg}, now))
+		m.world.tell(m.deadLetter(q, target, []*modelMessage{msg}, now))
 	case e.Content == nil:
 		m.move(q, target, msg, now)
 	default:

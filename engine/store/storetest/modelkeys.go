@@ -15,7 +15,7 @@ func unreadable(keys []engine.KeyID) func(*modelMessage) bool {
 
 // readable drops the offered messages that have one of the keys, and on a FIFO queue those
 // behind them. It returns the first such key. Dead letters stay: moving needs no key.
-func (m *Model) readable(q *modelQueue, offered []*modelMessage, keys []engine.KeyID) (left []*modelMessage, first engine.KeyID) {
+func (w *world) readable(q *modelQueue, offered []*modelMessage, keys []engine.KeyID) (left []*modelMessage, first engine.KeyID) {
 	if len(keys) == 0 {
 		return offered, 0
 	}
@@ -23,7 +23,7 @@ func (m *Model) readable(q *modelQueue, offered []*modelMessage, keys []engine.K
 	for _, msg := range offered {
 		switch {
 		case waits[msg.Group]:
-		case slices.Contains(keys, msg.Key) && m.deadLetters(q, msg) == nil:
+		case slices.Contains(keys, msg.Key) && w.deadLetters(q, msg) == nil:
 			waits[msg.Group] = q.Kind == engine.FIFO
 			first = cmp.Or(first, msg.Key)
 		default:

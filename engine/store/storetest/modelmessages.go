@@ -40,7 +40,7 @@ func (m *Model) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 			sent = append(sent, engine.Sent{ID: before.id, Sequence: before.sequence, Duplicate: true})
 			continue
 		}
-		msg := m.arrive(q, copyMessage(n.Message), now)
+		msg := m.world.arrive(q, copyMessage(n.Message), now)
 		delay := q.Delay
 		if n.Delay != nil && q.Kind != engine.FIFO {
 			delay = *n.Delay
@@ -57,15 +57,15 @@ func (m *Model) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 			return turns[head.Group], turns[head.Group]
 		})
 	}
-	m.tell(report)
+	m.world.tell(report)
 	return sent, nil
 }
 
 // arrive puts a message at the end of a queue, visible and not received yet.
-func (m *Model) arrive(q *modelQueue, content engine.Message, now time.Time) *modelMessage {
+func (w *world) arrive(q *modelQueue, content engine.Message, now time.Time) *modelMessage {
 	q.sequence++
-	m.world.arrivals++
-	msg := &modelMessage{Message: content, sequence: q.sequence, size: storedSize(content), sent: now, arrived: now, arrival: m.world.arrivals}
+	w.arrivals++
+	msg := &modelMessage{Message: content, sequence: q.sequence, size: storedSize(content), sent: now, arrived: now, arrival: w.arrivals}
 	if msg.ID == (engine.MessageID{}) {
 		msg.ID = engine.MessageID(uuid.New())
 	}

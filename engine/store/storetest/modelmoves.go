@@ -61,9 +61,9 @@ func (m *Model) ListSources(ctx context.Context, p engine.ListSourcesParams) (en
 }
 
 // tasks returns the tasks of a source, the newest first.
-func (m *Model) tasks(source engine.QueueID) []*modelMove {
+func (w *world) tasks(source engine.QueueID) []*modelMove {
 	var all []*modelMove
-	for _, t := range slices.Backward(m.world.moves) {
+	for _, t := range slices.Backward(w.moves) {
 		if t.queue == source && len(all) < keptMoves {
 			all = append(all, t)
 		}
@@ -79,15 +79,15 @@ func (m *Model) StartMove(ctx context.Context, p engine.StartMoveParams) (engine
 	if err != nil {
 		return engine.MoveTask{}, err
 	}
-	if p.Target != nil && m.named(*p.Target) == nil {
+	if p.Target != nil && m.world.named(*p.Target) == nil {
 		return engine.MoveTask{}, fail(engine.QueueNotFound, "the target does not exist")
 	}
-	for _, t := range m.tasks(q.ID) {
+	for _, t := range m.world.tasks(q.ID) {
 		if t.active() {
 			return engine.MoveTask{}, fail(engine.MoveInProgress, "another task of the source is active")
 		}
 	}
-	m.tell(m.settled(q, now))
+	m.world.tell(m.settled(q, now))
 	t := &modelMove{queue: q.ID, last: q.sequence, next: now}
 	t.MoveTask = engine.MoveTask{
 		ID: engine.MoveID(uuid.New()), Source: q.Name, Target: p.Target, Rate: p.Rate,
@@ -136,7 +136,7 @@ func (m *Model) CancelMove(ctx context.Context, p engine.CancelMoveParams) (engi
 	if err != nil {
 		return engine.MoveTask{}, err
 	}
-	for _, t := range m.tasks(q.ID) {
+	for _, t := range m.world.tasks(q.ID) {
 		switch {
 		case t.ID != p.Task:
 		case t.Status != engine.MoveRunning:
@@ -158,7 +158,7 @@ func (m *Model) ListMoves(ctx context.Context, p engine.ListMovesParams) ([]engi
 		return nil, err
 	}
 	var all []engine.MoveTask
-	for _, t := range m.tasks(q.ID) {
+	for _, t := range m.world.tasks(q.ID) {
 		if len(all) < p.Limit {
 			all = append(all, t.snapshot())
 		}
@@ -196,7 +196,7 @@ func (m *Model) Move(ctx context.Context) (engine.SweepResult, error) {
 // advance moves messages of one task until the bound, the rate or the end.
 func (m *Model) advance(t *modelMove, now time.Time) {
 	q := m.world.queues[t.queue]
-	m.tell(m.settled(q, now))
+	m.world.tell(m.settled(q, now))
 	stop := t.Moved + maxMoved
 	ends := true
 	if m.pace != nil {
@@ -212,7 +212,7 @@ func (m *Model) advance(t *modelMove, now time.Time) {
 		case m.pace == nil && t.next.After(now):
 			return
 		}
-		target := m.destination(t, q, waiting[0])
+		target := m.world.destination(t, q, waiting[0])
 		if target == nil || t.Moved >= stop {
 			return
 		}
@@ -230,7 +230,7 @@ func (m *Model) advance(t *modelMove, now time.Time) {
 }
 
 // destination returns the queue that a message goes to, or makes the task fail.
-func (m *Model) destination(t *modelMove, q *modelQueue, msg *modelMessage) *modelQueue {
+func (w *world) destination(t *modelMove, q *modelQueue, msg *modelMessage) *modelQueue {
 	name := msg.source
 	if t.Target != nil {
 		name = *t.Target
@@ -240,7 +240,7 @@ func (m *Model) destination(t *modelMove, q *modelQueue, msg *modelMessage) *mod
 		t.Failure = engine.SourceUnknown
 		return nil
 	}
-	target := m.named(name)
+	target := w.named(name)
 	if target == nil || target.Kind != q.Kind {
 		t.Status = engine.MoveFailed
 		t.Failure = engine.TargetGone
@@ -273,8 +273,8 @@ func (m *Model) moveAs(q, target *modelQueue, msg *modelMessage, n engine.NewMes
 	} else if n.Delay != nil {
 		delay = *n.Delay
 	}
-	target.postpone(m.arrive(target, content, now), delay, &there, now)
+	target.postpone(m.world.arrive(target, content, now), delay, &there, now)
 	m.relined(q, &here, q.turn(now), now)
 	m.relined(target, &there, begin, now)
-	m.tell(here, there)
+	m.world.tell(here, there)
 }

@@ -39,7 +39,7 @@ func (m *Model) Peek(ctx context.Context, p engine.PeekParams) (res engine.PeekR
 	if err != nil {
 		return res, err
 	}
-	m.tell(m.settled(q, now))
+	m.world.tell(m.settled(q, now))
 	order := slices.All(q.messages)
 	bytes := 0
 	if p.Newest {
@@ -72,7 +72,7 @@ func (m *Model) Standing(ctx context.Context, queue engine.QueueID, sequence uin
 	if err != nil {
 		return st, err
 	}
-	m.tell(m.settled(q, now))
+	m.world.tell(m.settled(q, now))
 	i := q.numbered(sequence)
 	if i < 0 {
 		return st, fail(engine.MessageGone, "the message is gone")
@@ -100,7 +100,7 @@ func (m *Model) BlockedGroups(ctx context.Context, queue engine.QueueID, limit i
 	if err != nil || q.Kind != engine.FIFO {
 		return nil, err
 	}
-	m.tell(m.settled(q, now))
+	m.world.tell(m.settled(q, now))
 	for _, run := range q.runs(now) {
 		if head := run[0]; head.here >= 2 && len(run) > 1 && len(blocked) < limit {
 			blocked = append(blocked, engine.BlockedGroup{

@@ -20,10 +20,10 @@ func (m *Model) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 	if err != nil {
 		return engine.CreateQueueResult{}, err
 	}
-	if q := cmp.Or(m.named(p.Name), m.named(p.RivalName())); q != nil {
+	if q := cmp.Or(m.world.named(p.Name), m.world.named(p.RivalName())); q != nil {
 		return engine.CreateQueueResult{Queue: copyQueue(q.Queue)}, nil
 	}
-	if m.lacks(p.Requires) {
+	if m.world.lacks(p.Requires) {
 		return engine.CreateQueueResult{}, engine.ErrNoTarget
 	}
 	if at, ok := m.world.deleted[p.Name]; ok && now.Sub(at) < p.Cooldown {
@@ -60,8 +60,8 @@ func (m *Model) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 }
 
 // named returns the queue that has the name, or nil.
-func (m *Model) named(name engine.QueueName) *modelQueue {
-	for _, q := range m.world.queues {
+func (w *world) named(name engine.QueueName) *modelQueue {
+	for _, q := range w.queues {
 		if q.Name == name {
 			return q
 		}
@@ -70,8 +70,8 @@ func (m *Model) named(name engine.QueueName) *modelQueue {
 }
 
 // lacks reports whether a required queue is missing.
-func (m *Model) lacks(required engine.QueueName) bool {
-	return required != (engine.QueueName{}) && m.named(required) == nil
+func (w *world) lacks(required engine.QueueName) bool {
+	return required != (engine.QueueName{}) && w.named(required) == nil
 }
 
 // FindQueue returns the queue that has the name.
@@ -81,7 +81,7 @@ func (m *Model) FindQueue(ctx context.Context, name engine.QueueName) (*engine.Q
 	if _, err := m.begin(ctx); err != nil {
 		return nil, err
 	}
-	q := m.named(name)
+	q := m.world.named(name)
 	if q == nil {
 		return nil, fail(engine.QueueNotFound, "no queue has that name")
 	}
@@ -148,7 +148,7 @@ func (m *Model) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 	if err != nil {
 		return nil, err
 	}
-	if m.lacks(p.Requires) {
+	if m.world.lacks(p.Requires) {
 		return nil, engine.ErrNoTarget
 	}
 	changed := copyQueue(q.Queue)
@@ -168,7 +168,7 @@ func (m *Model) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 		report.Due = q.next(now)
 	}
 	m.world.change(q.ID)
-	m.tell(report)
+	m.world.tell(report)
 	if p.Touch {
 		q.Modified = now
 	}
@@ -192,7 +192,7 @@ func (m *Model) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) err
 	m.world.moves = slices.DeleteFunc(m.world.moves, func(t *modelMove) bool { return t.queue == q.ID })
 	m.world.deleted[q.Name] = now
 	m.world.change(q.ID)
-	m.tell(engine.Report{Queue: q.ID, Deleted: true})
+	m.world.tell(engine.Report{Queue: q.ID, Deleted: true})
 	return nil
 }
 
@@ -218,7 +218,7 @@ func (m *Model) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error
 	clear(q.sends)
 	clear(q.attempts)
 	q.purged = now
-	m.tell(engine.Report{Queue: q.ID, Ready: held})
+	m.world.tell(engine.Report{Queue: q.ID, Ready: held})
 	return nil
 }
 
@@ -230,6 +230,6 @@ func (m *Model) Counts(ctx context.Context, queue engine.QueueID) (engine.Counts
 	if err != nil {
 		return engine.Counts{}, err
 	}
-	m.tell(m.settled(q, now))
+	m.world.tell(m.settled(q, now))
 	return q.stats.Counts, nil
 }

@@ -49,7 +49,7 @@ func (m *Model) receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 	}
 	reports := []engine.Report{m.settled(q, now)}
 	if q.OnHold {
-		m.tell(reports...)
+		m.world.tell(reports...)
 		return engine.ReceiveResult{}, nil
 	}
 	timeout := q.VisibilityTimeout
@@ -59,7 +59,7 @@ func (m *Model) receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 
 	q.loosen(p.Unreadable, now)
 	offered, held := m.offer(q, now)
-	offered, passedBy := m.readable(q, offered, p.Unreadable)
+	offered, passedBy := m.world.readable(q, offered, p.Unreadable)
 	room := p.Max
 	if p.InFlightLimit > 0 {
 		room = int(max(0, min(int64(room), p.InFlightLimit-int64(held))))
@@ -78,7 +78,7 @@ func (m *Model) receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 		redrives := !p.NoRedrive || q.Kind != engine.FIFO
 		for len(rest) > 0 && len(taken) < room {
 			msg := rest[0]
-			if redrives && m.deadLetters(q, msg) != nil {
+			if redrives && m.world.deadLetters(q, msg) != nil {
 				if len(dead) == maxDeadLetters {
 					q.spent = true
 					rest = m.passBy(q, rest)
@@ -90,10 +90,10 @@ func (m *Model) receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 			}
 			rest = rest[1:]
 			taken = append(taken, msg)
-			result.Messages = append(result.Messages, m.deliver(q, msg, now, timeout))
+			result.Messages = append(result.Messages, m.world.deliver(q, msg, now, timeout))
 		}
 		if len(dead) > 0 {
-			target := m.deadLetters(q, dead[0])
+			target := m.world.deadLetters(q, dead[0])
 			reports = append(reports, m.deadLetter(q, target, dead, now))
 			if target == q {
 				rest = append(rest, q.messages[len(q.messages)-len(dead):]...)
@@ -117,7 +117,7 @@ func (m *Model) receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 	} else {
 		q.did.Returned += int64(len(taken))
 	}
-	m.tell(reports...)
+	m.world.tell(reports...)
 	return result, nil
 }
 
@@ -127,7 +127,7 @@ func (m *Model) passBy(q *modelQueue, offered []*modelMessage) (left []*modelMes
 	held := make(map[string]bool)
 	for _, msg := range offered {
 		switch {
-		case m.deadLetters(q, msg) != nil:
+		case m.world.deadLetters(q, msg) != nil:
 			held[msg.Group] = true
 		case q.Kind != engine.FIFO || !held[msg.Group]:
 			left = append(left, msg)
@@ -146,7 +146,7 @@ func (m *Model) goOn(q *modelQueue, now time.Time) (more bool) {
 	held := make(map[string]bool)
 	offered, _ := m.offer(q, now)
 	for _, msg := range offered {
-		switch spent := m.deadLetters(q, msg) != nil; {
+		switch spent := m.world.deadLetters(q, msg) != nil; {
 		case !spent:
 			held[msg.Group] = q.Kind == engine.FIFO
 		case !held[msg.Group] && len(dead) < maxDeadLetters:
@@ -155,7 +155,7 @@ func (m *Model) goOn(q *modelQueue, now time.Time) (more bool) {
 	}
 	q.spent = len(dead) == maxDeadLetters
 	if len(dead) > 0 {
-		m.tell(m.deadLetter(q, m.deadLetters(q, dead[0]), dead, now), engine.Report{Queue: q.ID})
+		m.world.tell(m.deadLetter(q, m.world.deadLetters(q, dead[0]), dead, now), engine.Report{Queue: q.ID})
 	}
 	return q.spent
 }
@@ -242,10 +242,10 @@ func (q *modelQueue) goesOn(rest, taken []*modelMessage, timeout time.Duration) 
 }
 
 // deliver makes one receive of a message.
-func (m *Model) deliver(q *modelQueue, msg *modelMessage, now time.Time, timeout time.Duration) engine.Delivery {
+func (w *world) deliver(q *modelQueue, msg *modelMessage, now time.Time, timeout time.Duration) engine.Delivery {
 	q.did.Received++
-	m.world.deliveries++
-	msg.delivery = m.world.deliveries
+	w.deliveries++
+	msg.delivery = w.deliveries
 	msg.receives++
 	msg.here++
 	if msg.receives == 1 {
@@ -258,7 +258,7 @@ func (m *Model) deliver(q *modelQueue, msg *modelMessage, now time.Time, timeout
 	msg.hide(now, timeout)
 
 	msg.ref = engine.Ref(uuid.NewString())
-	m.world.refs[msg.ref] = modelRef{queue: q.ID, message: msg.ID, arrival: msg.arrival, delivery: msg.delivery}
+	w.refs[msg.ref] = modelRef{queue: q.ID, message: msg.ID, arrival: msg.arrival, delivery: msg.delivery}
 	return msg.delivered()
 }
 

@@ -53,30 +53,30 @@ func (m *Model) PutRecord(ctx context.Context, r engine.Record) (engine.Record, 
 	if _, err := m.begin(ctx); err != nil {
 		return engine.Record{}, err
 	}
-	if err := m.checkRecord(r); err != nil {
+	if err := m.world.checkRecord(r); err != nil {
 		return engine.Record{}, err
 	}
-	return m.storeRecord(r), nil
+	return m.world.storeRecord(r), nil
 }
 
-func (m *Model) checkRecord(r engine.Record) error {
-	if m.world.records[recordName{r.Kind, r.Key}].Version != r.Version {
+func (w *world) checkRecord(r engine.Record) error {
+	if w.records[recordName{r.Kind, r.Key}].Version != r.Version {
 		return fail(engine.RecordChanged, "the record has another version")
 	}
 	return nil
 }
 
-func (m *Model) storeRecord(r engine.Record) engine.Record {
+func (w *world) storeRecord(r engine.Record) engine.Record {
 	name := recordName{r.Kind, r.Key}
 	if r.Value == nil {
-		delete(m.world.records, name)
+		delete(w.records, name)
 		r.Version = 0
 		return r
 	}
-	m.world.versions++
-	r.Version = m.world.versions
+	w.versions++
+	r.Version = w.versions
 	r.Value = bytes.Clone(r.Value)
-	m.world.records[name] = r
+	w.records[name] = r
 	return r
 }
 

@@ -8,11 +8,11 @@ import (
 
 // deadLetters returns the queue that a message goes to instead of being
 // received once more; nil when it can be received.
-func (m *Model) deadLetters(q *modelQueue, msg *modelMessage) *modelQueue {
+func (w *world) deadLetters(q *modelQueue, msg *modelMessage) *modelQueue {
 	if q.Redrive == nil || msg.here < q.Redrive.MaxReceives {
 		return nil
 	}
-	target := m.named(q.Redrive.Target)
+	target := w.named(q.Redrive.Target)
 	if target == nil || target.Kind != q.Kind {
 		return nil
 	}
@@ -27,7 +27,7 @@ func (m *Model) deadLetter(q, target *modelQueue, dead []*modelMessage, now time
 	var open uint64
 	for _, msg := range dead {
 		q.remove(msg)
-		letter := m.arrive(target, msg.Message, now)
+		letter := m.world.arrive(target, msg.Message, now)
 		letter.receives = msg.receives
 		letter.first = msg.first
 		letter.source = q.Name

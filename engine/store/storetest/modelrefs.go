@@ -9,8 +9,8 @@ import (
 
 // lookup returns the message of a reference and whether the reference is its
 // latest; or the error when it has none.
-func (m *Model) lookup(q *modelQueue, ref engine.Ref, now time.Time) (msg *modelMessage, latest bool, err error) {
-	r, ok := m.world.refs[ref]
+func (w *world) lookup(q *modelQueue, ref engine.Ref, now time.Time) (msg *modelMessage, latest bool, err error) {
+	r, ok := w.refs[ref]
 	if !ok || r.queue != q.ID {
 		return nil, false, fail(engine.InvalidReceipt, "the reference does not belong to the queue")
 	}
@@ -22,8 +22,8 @@ func (m *Model) lookup(q *modelQueue, ref engine.Ref, now time.Time) (msg *model
 }
 
 // resolve returns the message that a reference may act on.
-func (m *Model) resolve(q *modelQueue, ref engine.Ref, rule engine.StaleRule, refuseExpired bool, now time.Time) (*modelMessage, error) {
-	msg, latest, err := m.lookup(q, ref, now)
+func (w *world) resolve(q *modelQueue, ref engine.Ref, rule engine.StaleRule, refuseExpired bool, now time.Time) (*modelMessage, error) {
+	msg, latest, err := w.lookup(q, ref, now)
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +48,7 @@ func (m *Model) Release(ctx context.Context, queue engine.QueueID, refs []engine
 	}
 	report := m.settled(q, now)
 	for _, ref := range refs {
-		msg, latest, err := m.lookup(q, ref, now)
+		msg, latest, err := m.world.lookup(q, ref, now)
 		if err != nil || !latest || msg.place != inFlight {
 			continue
 		}
@@ -65,7 +65,7 @@ func (m *Model) Release(ctx context.Context, queue engine.QueueID, refs []engine
 		report.Ready++
 	}
 	m.relined(q, &report, modelTurn{}, now)
-	m.tell(report)
+	m.world.tell(report)
 	return nil
 }
 
@@ -81,7 +81,7 @@ func (m *Model) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]
 	begin := q.turn(now)
 	results := make([]error, len(p.Refs))
 	for i, ref := range p.Refs {
-		msg, err := m.resolve(q, ref, p.Stale, p.RefuseExpired, now)
+		msg, err := m.world.resolve(q, ref, p.Stale, p.RefuseExpired, now)
 		if err != nil {
 			results[i] = err
 			continue
@@ -93,7 +93,7 @@ func (m *Model) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]
 		q.did.Deleted++
 	}
 	m.relined(q, &report, begin, now)
-	m.tell(report)
+	m.world.tell(report)
 	return results, nil
 }
 
@@ -109,7 +109,7 @@ func (m *Model) ChangeVisibility(ctx context.Context, p engine.ChangeVisibilityP
 	begin := q.turn(now)
 	results := make([]error, len(p.Changes))
 	for i, change := range p.Changes {
-		msg, err := m.resolve(q, change.Ref, p.Stale, p.RefuseExpired, now)
+		msg, err := m.world.resolve(q, change.Ref, p.Stale, p.RefuseExpired, now)
 		if err != nil {
 			results[i] = err
 			continue
@@ -131,6 +131,6 @@ func (m *Model) ChangeVisibility(ctx context.Context, p engine.ChangeVisibilityP
 		}
 	}
 	m.relined(q, &report, begin, now)
-	m.tell(report)
+	m.world.tell(report)
 	return results, nil
 }

@@ -34,7 +34,7 @@ func (w *walk) samePassedBy(mq *modelQueue, p engine.ReceiveParams, got, want en
 	}
 	others := slices.DeleteFunc(slices.Clone(p.Unreadable), func(key engine.KeyID) bool { return key == got.PassedBy })
 	offered, _ := w.model.offer(mq, w.e.clock.Now())
-	if left, _ := w.model.readable(mq, offered, others); len(left) == 0 || want.PassedBy == 0 || got.More || got.Limited {
+	if left, _ := w.model.world.readable(mq, offered, others); len(left) == 0 || want.PassedBy == 0 || got.More || got.Limited {
 		w.failf("the store says %+v, the model passes by %d", got, want.PassedBy)
 	}
 }

@@ -43,7 +43,7 @@ func (w *walk) startMove() {
 	got, err := w.e.store.StartMove(w.t.Context(), p)
 	p.Source = q.model
 	want, wantErr := w.model.StartMove(w.t.Context(), p)
-	if err != nil && wantErr != nil && w.busy(q) && p.Target != nil && w.model.named(*p.Target) == nil {
+	if err != nil && wantErr != nil && w.busy(q) && p.Target != nil && w.model.world.named(*p.Target) == nil {
 		// Two things are wrong, and either may be reported.
 		return
 	}
@@ -76,7 +76,7 @@ func (w *walk) unsettled(q *walkQueue) bool {
 
 // busy reports whether a task of the queue is active.
 func (w *walk) busy(q *walkQueue) bool {
-	return slices.ContainsFunc(w.model.tasks(q.model), (*modelMove).active)
+	return slices.ContainsFunc(w.model.world.tasks(q.model), (*modelMove).active)
 }
 
 // crosses reports whether an active task may move to the same queue, so that the

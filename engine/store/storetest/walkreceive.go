@@ -79,8 +79,8 @@ func (w *walk) follow(q *walkQueue, got []engine.Delivery) {
 		return
 	}
 	offered, _ := w.model.offer(mq, w.e.clock.Now())
-	offered, _ = w.model.readable(mq, offered, w.unreadable(q))
-	i := slices.IndexFunc(offered, func(msg *modelMessage) bool { return w.model.deadLetters(mq, msg) == nil })
+	offered, _ = w.model.world.readable(mq, offered, w.unreadable(q))
+	i := slices.IndexFunc(offered, func(msg *modelMessage) bool { return w.model.world.deadLetters(mq, msg) == nil })
 	w.model.returnedLast = i >= 0 && offered[i].Body != got[0].Body
 }
 
@@ -98,7 +98,7 @@ func (w *walk) deadLettered(q *walkQueue) map[uint64]bool {
 		w.failf("the model: %v", err)
 	}
 	for _, msg := range mq.messages {
-		if msg.place != visible || w.model.deadLetters(mq, msg) == nil {
+		if msg.place != visible || w.model.world.deadLetters(mq, msg) == nil {
 			continue
 		}
 		results, err := w.e.store.ChangeVisibility(w.t.Context(), engine.ChangeVisibilityParams{
@@ -176,6 +176,6 @@ func (w *walk) returnable(q *walkQueue, returned []engine.Delivery) bool {
 	offered, _ := w.model.offer(mq, w.e.clock.Now())
 	return slices.ContainsFunc(offered, func(msg *modelMessage) bool {
 		now := slices.ContainsFunc(returned, func(d engine.Delivery) bool { return d.ID == msg.ID })
-		return !now && w.model.deadLetters(mq, msg) == nil && msg.source != mq.Name
+		return !now && w.model.world.deadLetters(mq, msg) == nil && msg.source != mq.Name
 	})
 }

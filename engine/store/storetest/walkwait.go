@@ -39,7 +39,7 @@ func (w *walk) receivable(q *walkQueue) bool {
 	}
 	now := w.e.clock.Now()
 	if mq.Kind == engine.FIFO {
-		left, _ := w.model.readable(mq, mq.inLine(nil, now), w.unreadable(q))
+		left, _ := w.model.world.readable(mq, mq.inLine(nil, now), w.unreadable(q))
 		return len(left) > 0
 	}
 	for _, msg := range mq.messages {
