@@ -201,7 +201,7 @@ func testAckBent(t testing.TB, e *env) {
 		refs = append(refs, engine.Ref(make([]byte, n)))
 	}
 	results, err := e.store.Acknowledge(t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: refs})
-	for i, code := range e.outcomes("Acknowledge", len(refs), results, err) {
+	for i, code := range outcomes(t, "Acknowledge", len(refs), results, err) {
 		switch engine.Code(max(code, 0)) {
 		case engine.InvalidReceipt, engine.MessageGone, engine.StaleReceipt:
 		default:

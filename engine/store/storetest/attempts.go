@@ -35,9 +35,9 @@ func attemptTests() []test {
 	}
 }
 
-// attempt receives up to 10 messages for a minute under an attempt id, whose
+// expectAttempt receives up to 10 messages for a minute under an attempt id, whose
 // bodies must be these.
-func (e *env) attempt(q *engine.Queue, id, bodies string) []engine.Delivery {
+func expectAttempt(e *env, q *engine.Queue, id, bodies string) []engine.Delivery {
 	e.t.Helper()
 	timeout := time.Minute
 	r := e.receiveAll(engine.ReceiveParams{Queue: q.ID, Max: 10, Visibility: &timeout, AttemptID: id})
@@ -47,11 +47,11 @@ func (e *env) attempt(q *engine.Queue, id, bodies string) []engine.Delivery {
 	return r.Messages
 }
 
-// again repeats a receive and wants the same messages under the same
+// expectRepeat repeats a receive and wants the same messages under the same
 // references, with deadlines counted from now.
-func (e *env) again(q *engine.Queue, id string, want []engine.Delivery) {
+func expectRepeat(e *env, q *engine.Queue, id string, want []engine.Delivery) {
 	e.t.Helper()
-	got := e.attempt(q, id, bodiesOf(want))
+	got := expectAttempt(e, q, id, bodiesOf(want))
 	for i, d := range want {
 		d.Deadline = e.clock.Now().Add(time.Minute)
 		if diff := cmp.Diff(d, got[i]); diff != "" {
@@ -63,13 +63,13 @@ func (e *env) again(q *engine.Queue, id string, want []engine.Delivery) {
 func testAttempt(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1 a2")
-	first := e.attempt(q, "x", "a1 a2")
-	e.again(q, "x", first)
+	first := expectAttempt(e, q, "x", "a1 a2")
+	expectRepeat(e, q, "x", first)
 	e.push(q, "a3 b1")
 	e.clock.Advance(10 * time.Second)
-	e.again(q, "x", first)
+	expectRepeat(e, q, "x", first)
 	e.drain()
-	e.again(q, "x", first)
+	expectRepeat(e, q, "x", first)
 	e.wantSizes(q, 2, 2, 0)
 	e.expect(q, "b1")
 	e.clock.Advance(time.Minute)
@@ -83,10 +83,10 @@ func testAttempt(_ testing.TB, e *env) {
 func testAttemptDeadlines(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1 a2")
-	first := e.attempt(q, "x", "a1 a2")
+	first := expectAttempt(e, q, "x", "a1 a2")
 	for range 4 {
 		e.clock.Advance(59 * time.Second)
-		e.again(q, "x", first)
+		expectRepeat(e, q, "x", first)
 	}
 	e.clock.Advance(time.Minute - time.Millisecond)
 	e.expect(q, "")
@@ -99,9 +99,9 @@ func testAttemptDeadlines(_ testing.TB, e *env) {
 func testAttemptRefs(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1 a2 a3")
-	first := e.attempt(q, "x", "a1 a2 a3")
+	first := expectAttempt(e, q, "x", "a1 a2 a3")
 	e.clock.Advance(59 * time.Second)
-	e.again(q, "x", first)
+	expectRepeat(e, q, "x", first)
 	e.clock.Advance(59 * time.Second)
 	e.ackWith(engine.AcknowledgeParams{Queue: q.ID, Refs: refsOf(first[:1]), RefuseExpired: true}, ok)
 	e.change(q, engine.StaleFails, 0, refsOf(first[1:2]), ok)
@@ -128,29 +128,29 @@ func testAttemptOthers(_ testing.TB, e *env) {
 		e.t.Error("a repeated receive gave other references")
 	}
 	receive("", "c1")
-	e.attempt(q, "z", "")
+	expectAttempt(e, q, "z", "")
 }
 
 func testAttemptGroups(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1 b1 a2 c1")
-	first := e.attempt(q, "x", "a1 a2 b1 c1")
+	first := expectAttempt(e, q, "x", "a1 a2 b1 c1")
 	e.push(q, "b2 d1")
 	e.clock.Advance(time.Second)
-	e.again(q, "x", first)
+	expectRepeat(e, q, "x", first)
 	e.expect(q, "d1")
 }
 
 func testAttemptAck(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1 a2")
-	first := e.attempt(q, "x", "a1 a2")
+	first := expectAttempt(e, q, "x", "a1 a2")
 	e.push(q, "a3 b1")
 	e.ack(q, engine.StaleFails, refsOf(first[1:]), ok)
-	second := e.attempt(q, "x", "b1")
-	e.again(q, "x", second)
+	second := expectAttempt(e, q, "x", "b1")
+	expectRepeat(e, q, "x", second)
 	e.ack(q, engine.StaleFails, refsOf(first[:1]), ok)
-	e.again(q, "x", second)
+	expectRepeat(e, q, "x", second)
 	e.expect(q, "a3")
 }
 
@@ -158,13 +158,13 @@ func testAttemptChange(_ testing.TB, e *env) {
 	for name, timeout := range map[string]time.Duration{"Longer": time.Hour, "Shorter": time.Second, "Zero": 0} {
 		q := e.fifo(name)
 		e.push(q, "a1 a2")
-		first := e.attempt(q, "x", "a1 a2")
+		first := expectAttempt(e, q, "x", "a1 a2")
 		e.change(q, engine.StaleFails, timeout, refsOf(first[:1]), ok)
 		if timeout > 0 {
-			e.attempt(q, "x", "")
+			expectAttempt(e, q, "x", "")
 			continue
 		}
-		d := e.attempt(q, "x", "a1")[0]
+		d := expectAttempt(e, q, "x", "a1")[0]
 		if d.Ref == first[0].Ref || d.Receives != 2 {
 			e.t.Errorf("after a change: %d receives under the reference %q, want 2 under a new one", d.Receives, d.Ref)
 		}
@@ -176,7 +176,7 @@ func testAttemptFailed(_ testing.TB, e *env) {
 	other := e.fifo("other")
 	e.push(q, "a1")
 	old := refsOf(e.expectOf(q, 1, 0, "a1"))
-	first := e.attempt(q, "x", "a1")
+	first := expectAttempt(e, q, "x", "a1")
 	e.changeWith(engine.ChangeVisibilityParams{
 		Queue: q.ID, Changes: []engine.Change{{Ref: first[0].Ref, Timeout: time.Hour}}, MaxTotal: time.Minute,
 	}, int(engine.VisibilityLimit))
@@ -185,17 +185,17 @@ func testAttemptFailed(_ testing.TB, e *env) {
 	e.ack(q, engine.StaleFailsInFlight, old, int(engine.StaleReceipt))
 	e.ack(other, engine.StaleFails, refsOf(first), int(engine.InvalidReceipt))
 	e.release(q, old...)
-	e.again(q, "x", first)
+	expectRepeat(e, q, "x", first)
 }
 
 func testAttemptDeadline(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1 a2")
-	first := e.attempt(q, "x", "a1 a2")
+	first := expectAttempt(e, q, "x", "a1 a2")
 	e.clock.Advance(time.Minute - time.Millisecond)
-	e.again(q, "x", first)
+	expectRepeat(e, q, "x", first)
 	e.clock.Advance(time.Minute)
-	for i, d := range e.attempt(q, "x", "a1 a2") {
+	for i, d := range expectAttempt(e, q, "x", "a1 a2") {
 		if d.Receives != 2 || d.Ref == first[i].Ref {
 			e.t.Errorf("%s: %d receives under the reference %q, want 2 under a new one", d.Body, d.Receives, d.Ref)
 		}
@@ -205,18 +205,18 @@ func testAttemptDeadline(_ testing.TB, e *env) {
 func testAttemptTaken(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1 a2")
-	e.attempt(q, "x", "a1 a2")
+	expectAttempt(e, q, "x", "a1 a2")
 	e.clock.Advance(time.Minute)
 	e.expectOf(q, 10, time.Hour, "a1 a2")
-	e.attempt(q, "x", "")
+	expectAttempt(e, q, "x", "")
 }
 
 func testAttemptRelease(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1 a2")
-	first := e.attempt(q, "x", "a1 a2")
+	first := expectAttempt(e, q, "x", "a1 a2")
 	e.release(q, first[0].Ref, first[1].Ref)
-	for i, d := range e.attempt(q, "x", "a1 a2") {
+	for i, d := range expectAttempt(e, q, "x", "a1 a2") {
 		if d.Receives != 1 || d.Ref == first[i].Ref {
 			e.t.Errorf("%s: %d receives under the reference %q, want 1 under a new one", d.Body, d.Receives, d.Ref)
 		}
@@ -226,11 +226,11 @@ func testAttemptRelease(_ testing.TB, e *env) {
 func testAttemptPurge(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1 a2")
-	e.attempt(q, "x", "a1 a2")
+	expectAttempt(e, q, "x", "a1 a2")
 	e.purge(q)
-	e.attempt(q, "x", "")
+	expectAttempt(e, q, "x", "")
 	e.push(q, "a3")
-	e.again(q, "x", e.attempt(q, "x", "a3"))
+	expectRepeat(e, q, "x", expectAttempt(e, q, "x", "a3"))
 }
 
 func testAttemptExpiry(_ testing.TB, e *env) {
@@ -238,11 +238,11 @@ func testAttemptExpiry(_ testing.TB, e *env) {
 	e.push(q, "a1")
 	e.clock.Advance(30 * time.Second)
 	e.push(q, "a2")
-	first := e.attempt(q, "x", "a1 a2")
+	first := expectAttempt(e, q, "x", "a1 a2")
 	e.clock.Advance(30*time.Second - time.Millisecond)
-	e.again(q, "x", first)
+	expectRepeat(e, q, "x", first)
 	e.clock.Advance(time.Millisecond)
-	e.attempt(q, "x", "")
+	expectAttempt(e, q, "x", "")
 	e.wantSizes(q, 0, 1, 0)
 }
 
@@ -281,26 +281,26 @@ func testAttemptOver(_ testing.TB, e *env) {
 
 func testAttemptEmpty(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	e.attempt(q, "x", "")
+	expectAttempt(e, q, "x", "")
 	e.push(q, "a1")
-	first := e.attempt(q, "x", "a1")
-	e.again(q, "x", first)
-	e.attempt(q, "y", "")
+	first := expectAttempt(e, q, "x", "a1")
+	expectRepeat(e, q, "x", first)
+	expectAttempt(e, q, "y", "")
 	e.ack(q, engine.StaleFails, refsOf(first), ok)
 	e.push(q, "a2")
-	e.again(q, "y", e.attempt(q, "y", "a2"))
+	expectRepeat(e, q, "y", expectAttempt(e, q, "y", "a2"))
 }
 
 func testAttemptRenewed(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1")
-	first := e.attempt(q, "x", "a1")
+	first := expectAttempt(e, q, "x", "a1")
 	e.ack(q, engine.StaleFails, refsOf(first), ok)
 	e.push(q, "a2 b1")
-	second := e.attempt(q, "x", "a2 b1")
-	e.again(q, "x", second)
+	second := expectAttempt(e, q, "x", "a2 b1")
+	expectRepeat(e, q, "x", second)
 	e.change(q, engine.StaleFails, 0, refsOf(second[:1]), ok)
-	e.attempt(q, "x", "a2")
+	expectAttempt(e, q, "x", "a2")
 }
 
 func testAttemptApart(_ testing.TB, e *env) {
@@ -308,27 +308,27 @@ func testAttemptApart(_ testing.TB, e *env) {
 	other := e.fifo("other")
 	e.push(q, "a1")
 	e.push(other, "b1")
-	first := e.attempt(q, "x", "a1")
-	second := e.attempt(other, "x", "b1")
-	e.again(q, "x", first)
+	first := expectAttempt(e, q, "x", "a1")
+	second := expectAttempt(e, other, "x", "b1")
+	expectRepeat(e, q, "x", first)
 	e.ack(q, engine.StaleFails, refsOf(first), ok)
-	e.again(other, "x", second)
+	expectRepeat(e, other, "x", second)
 	e.delete(other)
 	other = e.fifo("other")
 	e.push(other, "c1")
-	e.attempt(other, "x", "c1")
+	expectAttempt(e, other, "x", "c1")
 }
 
 func testAttemptExact(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1")
-	first := e.attempt(q, "x", "a1")
-	e.attempt(q, "X", "")
-	e.attempt(q, "x ", "")
+	first := expectAttempt(e, q, "x", "a1")
+	expectAttempt(e, q, "X", "")
+	expectAttempt(e, q, "x ", "")
 	for _, id := range e.texts("x\x00") {
-		e.attempt(q, id, "")
+		expectAttempt(e, q, id, "")
 	}
-	e.again(q, "x", first)
+	expectRepeat(e, q, "x", first)
 }
 
 func testAttemptStandard(_ testing.TB, e *env) {
@@ -345,15 +345,15 @@ func testAttemptStandard(_ testing.TB, e *env) {
 func testAttemptReports(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1")
-	first := e.attempt(q, "x", "a1")
+	first := expectAttempt(e, q, "x", "a1")
 	e.clock.Advance(30 * time.Second)
 	e.log.take()
-	e.again(q, "x", first)
-	e.wantReport(q, 0, time.Minute)
+	expectRepeat(e, q, "x", first)
+	wantReport(e, q, 0, time.Minute)
 	e.clock.Advance(30 * time.Second)
 	e.drain()
 	e.expect(q, "")
 	e.clock.Advance(30 * time.Second)
 	e.drain()
-	e.wantReport(q, 1, 0)
+	wantReport(e, q, 1, 0)
 }

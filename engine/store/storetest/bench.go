@@ -71,7 +71,7 @@ func benchSend(b *testing.B, h Harness, size int) {
 }
 
 // stock sends until at least n messages are there, with the timer stopped.
-func (e *env) stock(b *testing.B, q *engine.Queue, n int) {
+func stock(b *testing.B, e *env, q *engine.Queue, n int) {
 	b.StopTimer()
 	defer b.StartTimer()
 	for ; n > 0; n -= 100 {
@@ -87,7 +87,7 @@ func benchReceive(b *testing.B, h Harness, size int) {
 	left := 0
 	for b.Loop() {
 		if left < size {
-			e.stock(b, q, 5000)
+			stock(b, e, q, 5000)
 			left = 5000
 		}
 		got := len(e.receiveFor(q, size, 12*time.Hour))
@@ -115,14 +115,14 @@ func benchAcknowledge(b *testing.B, h Harness, size int) {
 	n := 0
 	for b.Loop() {
 		if len(refs) < size {
-			e.stock(b, q, 5000)
+			stock(b, e, q, 5000)
 			b.StopTimer()
 			for len(refs) < 5000 {
 				refs = append(refs, refsOf(e.receiveFor(q, 100, 12*time.Hour))...)
 			}
 			b.StartTimer()
 		}
-		e.acknowledge(q, refs[:size])
+		acknowledge(e, q, refs[:size])
 		refs = refs[size:]
 		n += size
 	}
@@ -130,10 +130,10 @@ func benchAcknowledge(b *testing.B, h Harness, size int) {
 }
 
 // acknowledge removes deliveries that must be there.
-func (e *env) acknowledge(q *engine.Queue, refs []engine.Ref) {
+func acknowledge(e *env, q *engine.Queue, refs []engine.Ref) {
 	e.t.Helper()
 	results, err := e.store.Acknowledge(e.t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: refs})
-	for i, code := range e.outcomes("Acknowledge", len(refs), results, err) {
+	for i, code := range outcomes(e.t, "Acknowledge", len(refs), results, err) {
 		if code != ok {
 			e.t.Fatalf("Acknowledge: %v", results[i])
 		}
@@ -153,7 +153,7 @@ func benchCycle(b *testing.B, h Harness, queues int) {
 	for b.Loop() {
 		q := all[n%queues]
 		e.sendAll(q, batch(1)...)
-		e.acknowledge(q, refsOf(e.receive(q, 1)))
+		acknowledge(e, q, refsOf(e.receive(q, 1)))
 		n++
 	}
 	perMessage(b, n)

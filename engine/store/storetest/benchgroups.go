@@ -43,7 +43,7 @@ func benchCycleGrouped(b *testing.B, h Harness, kind string, groups int) {
 	n := 0
 	for b.Loop() {
 		e.sendAll(q, groupedBatch(kind, 10, 2000+n, groups)...)
-		e.acknowledge(q, refsOf(e.receive(q, 10)))
+		acknowledge(e, q, refsOf(e.receive(q, 10)))
 		n += 10
 	}
 	perMessage(b, n)
@@ -60,7 +60,7 @@ func benchRedrive(b *testing.B, h Harness, kind string) {
 	for b.Loop() {
 		b.StopTimer()
 		e.sendAll(q, groupedBatch(kind, 10, n, 5)...)
-		e.holdAll(q, 10, 0)
+		holdAll(e, q, 10, 0)
 		b.StartTimer()
 		if got := e.look(q, 10, time.Minute); len(got) > 0 {
 			b.Fatalf("received %d messages that are to move", len(got))

@@ -24,7 +24,7 @@ func benchVisibility(b *testing.B, h Harness, size int) {
 	for b.Loop() {
 		at := n % len(changes)
 		results, err := e.store.ChangeVisibility(b.Context(), engine.ChangeVisibilityParams{Queue: q.ID, Changes: changes[at : at+size]})
-		for _, code := range e.outcomes("ChangeVisibility", size, results, err) {
+		for _, code := range outcomes(e.t, "ChangeVisibility", size, results, err) {
 			if code != ok {
 				b.Fatalf("ChangeVisibility: %v", results)
 			}

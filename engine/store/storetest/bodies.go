@@ -23,10 +23,10 @@ func testBodyCycle(t testing.TB, e kindEnv) {
 	n, _ := e.sendLarge(q, "")
 	size := storedSize(n.Message)
 	e.restart()
-	e.wantTotals(q, engine.Totals{Sent: 1, SentBytes: size}, size)
-	e.sendWithin(engine.ByteLimits{Queue: size}, q, int(engine.QueueFull), e.message("b"))
-	peeked := e.wantPeek(q, engine.PeekParams{}, "")[0]
-	e.wantMessage(peeked.Message, n.Message)
+	wantTotals(e.env, q, engine.Totals{Sent: 1, SentBytes: size}, size)
+	sendWithin(e.env, engine.ByteLimits{Queue: size}, q, int(engine.QueueFull), e.message("b"))
+	peeked := wantPeek(e.env, q, engine.PeekParams{}, "")[0]
+	wantMessage(t, peeked.Message, n.Message)
 	if peeked.BodyBytes != n.BodySize() || peeked.Bytes != n.Size() {
 		t.Errorf("a peek says %d and %d bytes, want %d and %d", peeked.BodyBytes, peeked.Bytes, n.BodySize(), n.Size())
 	}
@@ -37,12 +37,12 @@ func testBodyCycle(t testing.TB, e kindEnv) {
 		if got = e.receive(q, 10); len(got) != 1 {
 			t.Fatalf("received %d messages, want 1", len(got))
 		}
-		e.wantMessage(got[0].Message, n.Message)
+		wantMessage(t, got[0].Message, n.Message)
 	}
 	e.ackAll(q, got)
 	e.restart()
 	e.wantSwept(n.Large)
-	e.wantTotals(q, engine.Totals{Sent: 1, SentBytes: size, Received: 4, Returned: 3, Deleted: 1}, 0)
+	wantTotals(e.env, q, engine.Totals{Sent: 1, SentBytes: size, Received: 4, Returned: 3, Deleted: 1}, 0)
 }
 
 // testBodyEnds ends a message in flight, a visible one and a delayed one in each way.
@@ -50,7 +50,7 @@ func testBodyEnds(_ testing.TB, e kindEnv) {
 	bystander, _ := e.sendLarge(e.create("other", e.kind), "x")
 	for i, end := range []func(*engine.Queue, []engine.Sent){
 		func(q *engine.Queue, sent []engine.Sent) {
-			e.edit(q, true, edits(engine.EditRemove, nil, sent...), ok, ok, ok)
+			applyEdits(e.env, q, true, edits(engine.EditRemove, nil, sent...), ok, ok, ok)
 		},
 		func(*engine.Queue, []engine.Sent) { e.clock.Advance(time.Hour) },
 		func(q *engine.Queue, _ []engine.Sent) { e.purge(q) },
@@ -60,7 +60,7 @@ func testBodyEnds(_ testing.TB, e kindEnv) {
 		a, held := e.sendLarge(q, "a")
 		e.one(q, "a")
 		b, seen := e.sendLarge(q, "b")
-		e.setDelay(q, 2*time.Hour)
+		setDelay(e.env, q, 2*time.Hour)
 		c, late := e.sendLarge(q, "c")
 		end(q, []engine.Sent{held, seen, late})
 		e.wantSwept(a.Large, b.Large, c.Large)
@@ -82,7 +82,7 @@ func testBodyMoves(t testing.TB, e kindEnv) {
 	n, _ := e.sendLarge(q, "a")
 	e.expectFor(q, 0, "a")
 	e.expectLook(q, 10, 0, "")
-	if here, there := e.stats(q).Bytes, e.stats(dead).Bytes; here != 0 || there < n.Large.Bytes {
+	if here, there := statsOf(e.env, q).Bytes, statsOf(e.env, dead).Bytes; here != 0 || there < n.Large.Bytes {
 		t.Errorf("the queue has %d bytes and its dead letters %d, with a body of %d", here, there, n.Large.Bytes)
 	}
 	e.delete(q)
@@ -100,7 +100,7 @@ func testBodyMoves(t testing.TB, e kindEnv) {
 	}
 	e.startMove(dead, last, 0)
 	e.moveAll()
-	if here, there := e.stats(dead).Bytes, e.stats(last).Bytes; here != 0 || there < n.Large.Bytes {
+	if here, there := statsOf(e.env, dead).Bytes, statsOf(e.env, last).Bytes; here != 0 || there < n.Large.Bytes {
 		t.Errorf("the source has %d bytes and the target %d, with a body of %d", here, there, n.Large.Bytes)
 	}
 	e.purge(dead)
@@ -117,14 +117,14 @@ func testBodyEdits(t testing.TB, e kindEnv) {
 	replace := func(from, to *engine.Queue, body *engine.LargeBody, want int) {
 		t.Helper()
 		edit := engine.Edit{Sequence: sent.Sequence, Op: engine.EditMove, Target: to.ID, Content: new(withBody(e.message("b"), body))}
-		done := e.edit(from, true, []engine.Edit{edit}, want)
+		done := applyEdits(e.env, from, true, []engine.Edit{edit}, want)
 		if want == ok {
 			sent = done[0].Sent
 		}
 	}
-	sent = e.edit(q, true, edits(engine.EditDeadLetter, other, sent), ok)[0].Sent
+	sent = applyEdits(e.env, q, true, edits(engine.EditDeadLetter, other, sent), ok)[0].Sent
 	e.expectBody(other, "a", n.Large)
-	sent = e.edit(other, true, edits(engine.EditMove, q, sent), ok)[0].Sent
+	sent = applyEdits(e.env, other, true, edits(engine.EditMove, q, sent), ok)[0].Sent
 	e.expectBody(q, "a", n.Large)
 	replace(q, q, n.Large, ok)
 	replace(q, other, n.Large, ok)
@@ -139,8 +139,8 @@ func testBodyEdits(t testing.TB, e kindEnv) {
 	replace(other, other, nil, ok)
 	replace(other, other, n.Large, bodyGone)
 	e.wantSwept(n.Large)
-	if got := e.one(other, "b"); got.Large != nil || e.stats(other).Bytes >= engine.ChunkBytes {
-		t.Errorf("the replaced body stays: %+v, %d bytes", got.Large, e.stats(other).Bytes)
+	if got := e.one(other, "b"); got.Large != nil || statsOf(e.env, other).Bytes >= engine.ChunkBytes {
+		t.Errorf("the replaced body stays: %+v, %d bytes", got.Large, statsOf(e.env, other).Bytes)
 	}
 	e.expectBody(q, "x", foreign.Large)
 }
@@ -151,9 +151,9 @@ func testReceived(t testing.TB, e kindEnv) {
 	want := func(q *engine.Queue, d engine.Delivery, outcome int) {
 		t.Helper()
 		got, err := e.store.Received(t.Context(), q.ID, d.Ref)
-		e.wantOutcome("Received", err, outcome)
+		wantOutcome(t, "Received", err, outcome)
 		if err == nil {
-			e.wantMessage(got, d.Message)
+			wantMessage(t, got, d.Message)
 		}
 	}
 	e.sendLarge(q, "a")
@@ -234,7 +234,7 @@ func testBodyAnyBytes(t testing.TB, e *env) {
 				t.Fatalf("a peek at %d bytes gave %q of %d, with the key %d", cut, got.Body, got.BodyBytes, got.Key)
 			}
 		}
-		e.wantMessage(e.expectFor(q, 0, text)[0].Message, n.Message)
+		wantMessage(t, e.expectFor(q, 0, text)[0].Message, n.Message)
 		e.expectLook(q, 10, 0, "")
 		e.startMove(dead, q, 0)
 		e.moveAll()

@@ -217,7 +217,7 @@ func testBoundDeletions(t testing.TB, e *env) {
 	const kept = 1024
 	since := func(revision engine.Revision) engine.StatsResult {
 		r, err := e.store.Stats(t.Context(), engine.StatsParams{Since: revision})
-		e.wantOutcome("Stats", err, ok)
+		wantOutcome(t, "Stats", err, ok)
 		return r
 	}
 	var revisions []engine.Revision

@@ -14,11 +14,11 @@ func byteLimitTests() []test {
 }
 
 // sendWithin sends under limits, and wants an outcome.
-func (e *env) sendWithin(limits engine.ByteLimits, q *engine.Queue, want int, messages ...engine.NewMessage) {
+func sendWithin(e *env, limits engine.ByteLimits, q *engine.Queue, want int, messages ...engine.NewMessage) {
 	e.t.Helper()
 	sent, err := e.store.Send(e.t.Context(), engine.SendParams{Queue: q.ID, Messages: messages, Limits: limits})
 	if want != ok {
-		e.wantCode("Send", err, engine.Code(want))
+		wantCode(e.t, "Send", err, engine.Code(want))
 	} else if err != nil || sent[0].Duplicate {
 		e.t.Fatalf("Send gave %+v, %v", sent, err)
 	}
@@ -31,22 +31,22 @@ func testQueueBytes(_ testing.TB, e kindEnv) {
 	limits := engine.ByteLimits{Queue: 2 * size}
 	b := e.message("b")
 	c := e.message("c")
-	e.sendWithin(limits, q, full, b, c)
-	e.sendWithin(engine.ByteLimits{Queue: 2*size - 1}, q, full, b)
-	e.wantTotals(q, engine.Totals{Sent: 1, SentBytes: size}, size)
-	e.sendWithin(limits, q, ok, b) // a rejected message is no duplicate
-	e.sendWithin(limits, dead, ok, e.message("x"), e.message("y"))
+	sendWithin(e.env, limits, q, full, b, c)
+	sendWithin(e.env, engine.ByteLimits{Queue: 2*size - 1}, q, full, b)
+	wantTotals(e.env, q, engine.Totals{Sent: 1, SentBytes: size}, size)
+	sendWithin(e.env, limits, q, ok, b) // a rejected message is no duplicate
+	sendWithin(e.env, limits, dead, ok, e.message("x"), e.message("y"))
 
 	got := e.expect(q, "a b")
-	e.sendWithin(limits, q, full, c)
+	sendWithin(e.env, limits, q, full, c)
 	e.ackAll(q, got[:1])
-	e.sendWithin(limits, q, ok, c)
+	sendWithin(e.env, limits, q, ok, c)
 
 	// A full queue takes dead letters.
 	e.clock.Advance(time.Minute)
 	e.expectLook(q, 10, time.Hour, "c")
 	e.wantSizes(dead, 3, 0, 0)
-	e.sendWithin(limits, q, ok, e.message("d"))
+	sendWithin(e.env, limits, q, ok, e.message("d"))
 }
 
 func testAccountBytes(_ testing.TB, e *env) {
@@ -64,17 +64,17 @@ func testAccountBytes(_ testing.TB, e *env) {
 		},
 		func() {
 			e.restart()
-			e.sendWithin(limits, q, full, message("c"))
+			sendWithin(e, limits, q, full, message("c"))
 			e.delete(far)
 		},
 	} {
-		e.sendWithin(limits, far, ok, message("a"), message("b"))
+		sendWithin(e, limits, far, ok, message("a"), message("b"))
 		e.clock.Advance(time.Second) // for other nodes
-		e.sendWithin(limits, q, full, message("c"))
-		e.sendWithin(limits, other, ok, message("c"))
+		sendWithin(e, limits, q, full, message("c"))
+		sendWithin(e, limits, other, ok, message("c"))
 		free()
 		e.clock.Advance(time.Second)
-		e.sendWithin(limits, q, ok, message("c"), message("d"))
+		sendWithin(e, limits, q, ok, message("c"), message("d"))
 		e.purge(q)
 		e.purge(other)
 		e.clock.Advance(time.Second)
@@ -100,7 +100,7 @@ func testBytesAtOnce(t testing.TB, e *env) {
 func testEditedBytes(t testing.TB, e *env) {
 	q := e.create("q")
 	size := storedSize(message("a").Message)
-	e.sendWithin(engine.ByteLimits{}, q, ok, message("a"), message("b"))
+	sendWithin(e, engine.ByteLimits{}, q, ok, message("a"), message("b"))
 	replaceAll := func(body string, limit int64) error {
 		all, err := e.store.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 2})
 		if err != nil {
@@ -113,8 +113,8 @@ func testEditedBytes(t testing.TB, e *env) {
 		_, err = e.store.Edit(t.Context(), p)
 		return err
 	}
-	e.wantCode("Edit", replaceAll("cc", 2*size+1), engine.AccountFull)
-	e.wantTotals(q, engine.Totals{Sent: 2, SentBytes: 2 * size}, 2*size)
+	wantCode(t, "Edit", replaceAll("cc", 2*size+1), engine.AccountFull)
+	wantTotals(e, q, engine.Totals{Sent: 2, SentBytes: 2 * size}, 2*size)
 	if err := replaceAll("cc", 2*size+2); err != nil {
 		t.Errorf("an edit that fits: %v", err)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/google/uuid"
@@ -171,13 +172,13 @@ func refsOf(ds []engine.Delivery) []engine.Ref {
 const ok = -1
 
 // outcomes turns the results of a batch into codes.
-func (e *env) outcomes(call string, n int, results []error, err error) []int {
-	e.t.Helper()
+func outcomes(t testing.TB, call string, n int, results []error, err error) []int {
+	t.Helper()
 	if err != nil {
-		e.t.Fatalf("%s: %v", call, err)
+		t.Fatalf("%s: %v", call, err)
 	}
 	if len(results) != n {
-		e.t.Fatalf("%s of %d entries gave %d results", call, n, len(results))
+		t.Fatalf("%s of %d entries gave %d results", call, n, len(results))
 	}
 	codes := make([]int, n)
 	for i, err := range results {
@@ -205,7 +206,7 @@ func (e *env) ackAll(q *engine.Queue, got []engine.Delivery) {
 func (e *env) ackWith(p engine.AcknowledgeParams, want ...int) {
 	e.t.Helper()
 	results, err := e.store.Acknowledge(e.t.Context(), p)
-	if got := e.outcomes("Acknowledge", len(p.Refs), results, err); !slices.Equal(got, want) {
+	if got := outcomes(e.t, "Acknowledge", len(p.Refs), results, err); !slices.Equal(got, want) {
 		e.t.Fatalf("Acknowledge gave the codes %v, want %v (-1 is success): %v", got, want, results)
 	}
 }
@@ -224,7 +225,7 @@ func (e *env) change(q *engine.Queue, rule engine.StaleRule, timeout time.Durati
 func (e *env) changeWith(p engine.ChangeVisibilityParams, want ...int) {
 	e.t.Helper()
 	results, err := e.store.ChangeVisibility(e.t.Context(), p)
-	if got := e.outcomes("ChangeVisibility", len(p.Changes), results, err); !slices.Equal(got, want) {
+	if got := outcomes(e.t, "ChangeVisibility", len(p.Changes), results, err); !slices.Equal(got, want) {
 		e.t.Fatalf("ChangeVisibility gave the codes %v, want %v (-1 is success): %v", got, want, results)
 	}
 }
@@ -321,13 +322,13 @@ func (e *env) drain() engine.SweepResult {
 }
 
 // wantCode wants an error with a code.
-func (e *env) wantCode(call string, err error, code engine.Code) {
-	e.t.Helper()
+func wantCode(t testing.TB, call string, err error, code engine.Code) {
+	t.Helper()
 	if err == nil {
-		e.t.Fatalf("%s succeeded, want code %d", call, code)
+		t.Fatalf("%s succeeded, want code %d", call, code)
 	}
 	if got := engine.ErrorCode(err); got != code {
-		e.t.Fatalf("%s gave code %d, want %d: %v", call, got, code, err)
+		t.Fatalf("%s gave code %d, want %d: %v", call, got, code, err)
 	}
 }
 

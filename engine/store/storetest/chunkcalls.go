@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"strings"
+	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -34,12 +35,12 @@ func withBody(n engine.NewMessage, body *engine.LargeBody) engine.NewMessage {
 }
 
 // wantOutcome wants a code, or ok.
-func (e *env) wantOutcome(call string, err error, want int) {
-	e.t.Helper()
+func wantOutcome(t testing.TB, call string, err error, want int) {
+	t.Helper()
 	if want != ok {
-		e.wantCode(call, err, engine.Code(want))
+		wantCode(t, call, err, engine.Code(want))
 	} else if err != nil {
-		e.t.Fatalf("%s: %v", call, err)
+		t.Fatalf("%s: %v", call, err)
 	}
 }
 
@@ -48,7 +49,7 @@ func (e *env) putChunk(q *engine.Queue, body *engine.LargeBody, index, want int)
 	e.t.Helper()
 	data := chunkOf(body, index)
 	err := e.store.PutChunk(e.t.Context(), engine.PutChunkParams{Queue: q.ID, Body: body.ID, Index: index, Data: data})
-	e.wantOutcome(fmt.Sprintf("PutChunk(%d)", index), err, want)
+	wantOutcome(e.t, fmt.Sprintf("PutChunk(%d)", index), err, want)
 	if err == nil {
 		clear(data)
 	}
@@ -67,7 +68,7 @@ func (e *env) upload(q *engine.Queue, chunks int) *engine.LargeBody {
 // sendBody sends a message with a large body and wants an outcome.
 func (e *env) sendBody(q *engine.Queue, name string, body *engine.LargeBody, want int) {
 	e.t.Helper()
-	e.sendWithin(engine.ByteLimits{}, q, want, withBody(grouped(name), body))
+	sendWithin(e, engine.ByteLimits{}, q, want, withBody(grouped(name), body))
 }
 
 // sendLarge uploads a body of two chunks and sends it.
@@ -79,7 +80,7 @@ func (e kindEnv) sendLarge(q *engine.Queue, name string) (engine.NewMessage, eng
 
 func (e *env) dropUpload(body *engine.LargeBody) {
 	e.t.Helper()
-	e.wantOutcome("DropUpload", e.store.DropUpload(e.t.Context(), body.ID), ok)
+	wantOutcome(e.t, "DropUpload", e.store.DropUpload(e.t.Context(), body.ID), ok)
 }
 
 // wantWhole wants a body to have exactly its chunks, also after all sweeping.
@@ -95,7 +96,7 @@ func (e *env) wantWhole(body *engine.LargeBody) {
 		clear(got)
 	}
 	_, err := e.store.Chunk(e.t.Context(), body.ID, body.Chunks())
-	e.wantCode("Chunk after the last", err, engine.BodyGone)
+	wantCode(e.t, "Chunk after the last", err, engine.BodyGone)
 }
 
 // wantSwept wants sweeping to leave no chunk of the bodies.
@@ -105,15 +106,15 @@ func (e *env) wantSwept(bodies ...*engine.LargeBody) {
 	for _, body := range bodies {
 		for i := range body.Chunks() {
 			_, err := e.store.Chunk(e.t.Context(), body.ID, i)
-			e.wantCode("Chunk after the sweep", err, engine.BodyGone)
+			wantCode(e.t, "Chunk after the sweep", err, engine.BodyGone)
 		}
 	}
 }
 
-func (e *env) wantMessage(got, want engine.Message) {
-	e.t.Helper()
+func wantMessage(t testing.TB, got, want engine.Message) {
+	t.Helper()
 	if d := cmp.Diff(want, got, cmpopts.EquateEmpty()); d != "" {
-		e.t.Fatalf("the message differs (-want +got):\n%s", d)
+		t.Fatalf("the message differs (-want +got):\n%s", d)
 	}
 }
 

@@ -39,7 +39,7 @@ func testConcurrentOnce(t testing.TB, e *env) {
 	var received sync.Map
 	var sending atomic.Int64
 	sending.Store(senders)
-	e.parallel(senders+receivers, func(w int) error {
+	parallel(t, senders+receivers, func(w int) error {
 		if w < senders {
 			defer sending.Add(-1)
 			for i := range each / 2 {
@@ -104,7 +104,7 @@ func testConcurrentHolders(t testing.TB, e *env) {
 	e.sendMany(q, messages, func(int) time.Duration { return 0 })
 	var mu sync.Mutex
 	holds := make(map[engine.MessageID][]hold)
-	e.parallel(workers+1, func(w int) error {
+	parallel(t, workers+1, func(w int) error {
 		for range rounds {
 			if w == workers {
 				e.clock.Advance(3 * time.Millisecond)
@@ -165,7 +165,7 @@ func testConcurrentAck(t testing.TB, e *env) {
 	e.sendMany(q, messages, func(int) time.Duration { return 0 })
 	refs := refsOf(e.receive(q, messages))
 	var removed, gone atomic.Int64
-	e.parallel(workers, func(int) error {
+	parallel(t, workers, func(int) error {
 		for _, ref := range refs {
 			results, err := e.store.Acknowledge(t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: []engine.Ref{ref}})
 			switch {
@@ -195,7 +195,7 @@ func testConcurrentLimit(t testing.TB, e *env) {
 	q := e.create("q")
 	e.sendMany(q, 100, func(int) time.Duration { return 0 })
 	var held atomic.Int64
-	e.parallel(workers, func(int) error {
+	parallel(t, workers, func(int) error {
 		for range 20 {
 			r, err := e.store.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 4, InFlightLimit: limit})
 			if err != nil {
@@ -224,7 +224,7 @@ func testConcurrentClose(t testing.TB, e *env) {
 	stored := make(map[string]bool)
 	refused := make(map[string]bool)
 	var total atomic.Int64
-	e.parallel(workers, func(w int) error {
+	parallel(t, workers, func(w int) error {
 		if w == 0 {
 			for total.Load() < 100 {
 				if _, err := e.store.Sweep(t.Context()); err != nil {

@@ -18,10 +18,10 @@ func testConcurrentCreate(t testing.TB, e *env) {
 	)
 	var created atomic.Int64
 	var ids sync.Map
-	e.parallel(workers, func(int) error {
+	parallel(t, workers, func(int) error {
 		for i := range names {
 			name := fmt.Sprintf("q-%d", i)
-			r, err := e.createWith(name, 0)
+			r, err := createWith(e, name, 0)
 			if err != nil {
 				return err
 			}
@@ -51,7 +51,7 @@ func testConcurrentRecreate(t testing.TB, e *env) {
 		rounds  = 60
 	)
 	e.create("q")
-	e.parallel(workers, func(w int) error {
+	parallel(t, workers, func(w int) error {
 		for i := range rounds {
 			q, err := e.store.FindQueue(t.Context(), named("q"))
 			if err != nil {
@@ -64,12 +64,12 @@ func testConcurrentRecreate(t testing.TB, e *env) {
 				if err := e.store.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: q.ID}); err != nil {
 					return err
 				}
-				if r, err := e.createWith("q", 0); err != nil || !r.Created {
+				if r, err := createWith(e, "q", 0); err != nil || !r.Created {
 					return fmt.Errorf("CreateQueue: created %v, %w", r.Created, err)
 				}
 				continue
 			}
-			if err := e.useOnce(q); err != nil && engine.ErrorCode(err) != engine.QueueNotFound {
+			if err := useOnce(e, q); err != nil && engine.ErrorCode(err) != engine.QueueNotFound {
 				return err
 			}
 		}
@@ -84,7 +84,7 @@ func testConcurrentRecreate(t testing.TB, e *env) {
 
 // useOnce sends to a queue, receives from it and acknowledges what it got, and
 // fails on a message that was sent to another queue.
-func (e *env) useOnce(q *engine.Queue) error {
+func useOnce(e *env, q *engine.Queue) error {
 	ctx := e.t.Context()
 	_, err := e.store.Send(ctx, engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{message(q.ID.String())}})
 	if err != nil {
@@ -112,7 +112,7 @@ func testConcurrentPurge(t testing.TB, e *env) {
 		rounds  = 60
 	)
 	q := e.create("q")
-	e.parallel(workers, func(w int) error {
+	parallel(t, workers, func(w int) error {
 		for i := range rounds {
 			if w == 0 {
 				if err := e.store.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: q.ID}); err != nil {
@@ -125,7 +125,7 @@ func testConcurrentPurge(t testing.TB, e *env) {
 				}
 				continue
 			}
-			if err := e.useOnce(q); err != nil && engine.ErrorCode(err) != engine.MessageGone {
+			if err := useOnce(e, q); err != nil && engine.ErrorCode(err) != engine.MessageGone {
 				return err
 			}
 		}
@@ -133,13 +133,13 @@ func testConcurrentPurge(t testing.TB, e *env) {
 	})
 	c := e.counts(q)
 	e.clock.Advance(time.Hour)
-	e.wantAll(q, int(c.Visible+c.InFlight))
+	wantAll(e, q, int(c.Visible+c.InFlight))
 	e.purge(q)
 	e.wantSizes(q, 0, 0, 0)
 }
 
 // wantAll receives everything there is and wants as many messages.
-func (e *env) wantAll(q *engine.Queue, want int) {
+func wantAll(e *env, q *engine.Queue, want int) {
 	e.t.Helper()
 	n := 0
 	for {

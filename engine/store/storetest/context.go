@@ -50,18 +50,18 @@ func fateOf(err error) (fate, error) {
 func testContextBefore(t testing.TB, e *env) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	e.tryEnded(ctx)
+	tryEnded(ctx, e)
 }
 
 func testContextDeadline(t testing.TB, e *env) {
 	ctx, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
-	e.tryEnded(ctx)
+	tryEnded(ctx, e)
 }
 
 // tryEnded makes every call with a context that has ended. A store may do the
 // work anyway, but its result must match what it did.
-func (e *env) tryEnded(ctx context.Context) {
+func tryEnded(ctx context.Context, e *env) {
 	e.t.Helper()
 	q := e.create("q")
 	e.send(q, "a")
@@ -78,7 +78,7 @@ func (e *env) tryEnded(ctx context.Context) {
 	e.purge(q)
 
 	_, err := e.store.Send(ctx, engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{message("b")}})
-	e.wantFate("Send", err, e.counts(q).Visible == 1)
+	wantFate(e, "Send", err, e.counts(q).Visible == 1)
 	e.purge(q)
 	e.send(q, "c")
 	d = e.one(q, "c")
@@ -86,20 +86,20 @@ func (e *env) tryEnded(ctx context.Context) {
 	if err == nil && results[0] != nil {
 		e.t.Errorf("Acknowledge with an ended context: %v", results[0])
 	}
-	e.wantFate("Acknowledge", err, e.counts(q).InFlight == 0)
+	wantFate(e, "Acknowledge", err, e.counts(q).InFlight == 0)
 	e.send(q, "d")
 	err = e.store.PurgeQueue(ctx, engine.PurgeQueueParams{Queue: q.ID})
-	e.wantFate("PurgeQueue", err, e.counts(q).Visible == 0)
+	wantFate(e, "PurgeQueue", err, e.counts(q).Visible == 0)
 	_, err = e.store.CreateQueue(ctx, engine.CreateQueueParams{Name: named("new"), Settings: defaults()})
 	_, findErr := e.store.FindQueue(e.t.Context(), named("new"))
-	e.wantFate("CreateQueue", err, findErr == nil)
+	wantFate(e, "CreateQueue", err, findErr == nil)
 	err = e.store.DeleteQueue(ctx, engine.DeleteQueueParams{Queue: q.ID})
 	_, findErr = e.store.FindQueue(e.t.Context(), named("q"))
-	e.wantFate("DeleteQueue", err, findErr != nil)
+	wantFate(e, "DeleteQueue", err, findErr != nil)
 }
 
 // wantFate compares the result of a call with what became of it.
-func (e *env) wantFate(call string, err error, done bool) {
+func wantFate(e *env, call string, err error, done bool) {
 	e.t.Helper()
 	got, err := fateOf(err)
 	if err != nil {
@@ -110,10 +110,10 @@ func (e *env) wantFate(call string, err error, done bool) {
 	}
 }
 
-// race makes calls whose contexts are ended by another goroutine meanwhile.
-func (e *env) race(n int, call func(ctx context.Context, i int) error) {
+// raceWithCancel makes calls whose contexts are ended by another goroutine meanwhile.
+func raceWithCancel(e *env, n int, call func(ctx context.Context, i int) error) {
 	e.t.Helper()
-	e.parallel(n, func(i int) error {
+	parallel(e.t, n, func(i int) error {
 		ctx, cancel := context.WithCancel(e.t.Context())
 		var wg sync.WaitGroup
 		wg.Go(cancel)
@@ -126,7 +126,7 @@ func testContextSend(t testing.TB, e *env) {
 	const n = 200
 	q := e.create("q")
 	fates := make([]fate, n)
-	e.race(n, func(ctx context.Context, i int) (err error) {
+	raceWithCancel(e, n, func(ctx context.Context, i int) (err error) {
 		_, sendErr := e.store.Send(ctx, engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{message(fmt.Sprint(i))}})
 		fates[i], err = fateOf(sendErr)
 		return err
@@ -159,7 +159,7 @@ func testContextReceive(t testing.TB, e *env) {
 	var mu sync.Mutex
 	held := make(map[string]bool)
 	lost := 0
-	e.race(n, func(ctx context.Context, _ int) error {
+	raceWithCancel(e, n, func(ctx context.Context, _ int) error {
 		r, receiveErr := e.store.Receive(ctx, engine.ReceiveParams{Queue: q.ID, Max: 1})
 		f, err := fateOf(receiveErr)
 		mu.Lock()
@@ -188,7 +188,7 @@ func testContextAck(t testing.TB, e *env) {
 	e.sendMany(q, n, func(int) time.Duration { return 0 })
 	held := e.receive(q, n)
 	fates := make([]fate, n)
-	e.race(n, func(ctx context.Context, i int) (err error) {
+	raceWithCancel(e, n, func(ctx context.Context, i int) (err error) {
 		results, ackErr := e.store.Acknowledge(ctx, engine.AcknowledgeParams{Queue: q.ID, Refs: []engine.Ref{held[i].Ref}})
 		if ackErr == nil && results[0] != nil {
 			return results[0]
@@ -219,7 +219,7 @@ func testContextFIFO(t testing.TB, e *env) {
 	}
 	var mu sync.Mutex
 	held := make(map[string]bool)
-	e.race(n, func(ctx context.Context, _ int) error {
+	raceWithCancel(e, n, func(ctx context.Context, _ int) error {
 		r, receiveErr := e.store.Receive(ctx, engine.ReceiveParams{Queue: q.ID, Max: 2})
 		_, err := fateOf(receiveErr)
 		mu.Lock()

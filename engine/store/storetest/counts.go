@@ -20,7 +20,7 @@ func countsTests() []test {
 func testCountsPartition(_ testing.TB, e *env) {
 	q := e.create("q")
 	empty := e.create("empty")
-	e.fill(q)
+	fillStates(e, q)
 	e.wantSizes(q, 3, 3, 3)
 	e.wantSizes(empty, 0, 0, 0)
 	e.clock.Advance(30 * time.Second)
@@ -58,7 +58,7 @@ func testCountsFollow(_ testing.TB, e *env) {
 
 func testCountsUnswept(t testing.TB, e *env) {
 	q := e.create("q")
-	e.fill(q)
+	fillStates(e, q)
 	e.clock.Advance(30 * time.Second)
 	want := engine.Counts{Visible: 6, Delayed: 3, Oldest: Epoch}
 	if got := e.countsNow(q); got != want {
@@ -108,7 +108,7 @@ func testCountsOldest(t testing.TB, e *env) {
 
 func testCountsUpdate(_ testing.TB, e *env) {
 	q := e.create("q")
-	e.fill(q)
+	fillStates(e, q)
 	e.update(q, func(q *engine.Queue) {
 		q.Delay = time.Hour
 		q.VisibilityTimeout = time.Hour

@@ -39,7 +39,7 @@ func withDedup(body, id string) engine.NewMessage {
 
 // sendDup sends one message with a deduplication id that is known already, and
 // wants it to be a duplicate of a send, or a new one when that is zero.
-func (e *env) sendDup(q *engine.Queue, body, id string, of engine.Sent) engine.Sent {
+func sendDup(e *env, q *engine.Queue, body, id string, of engine.Sent) engine.Sent {
 	e.t.Helper()
 	n := withDedup(body, id)
 	got := e.sendAll(q, n)[0]
@@ -61,11 +61,11 @@ var asNew = engine.Sent{}
 
 func testDedup(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	first := e.sendDup(q, "a1", "x", asNew)
-	other := e.sendDup(q, "a2", "y", asNew)
-	e.sendDup(q, "a3", "x", first)
-	e.sendDup(q, "a4", "y", other)
-	e.sendDup(q, "a5", "x", first)
+	first := sendDup(e, q, "a1", "x", asNew)
+	other := sendDup(e, q, "a2", "y", asNew)
+	sendDup(e, q, "a3", "x", first)
+	sendDup(e, q, "a4", "y", other)
+	sendDup(e, q, "a5", "x", first)
 	e.wantSizes(q, 2, 0, 0)
 	got := e.expect(q, "a1 a2")
 	if got[0].Dedup != "x" || got[1].Dedup != "y" || got[0].Sequence != first.Sequence {
@@ -75,80 +75,80 @@ func testDedup(_ testing.TB, e *env) {
 
 func testDedupWindow(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	first := e.sendDup(q, "a1", "x", asNew)
+	first := sendDup(e, q, "a1", "x", asNew)
 	e.clock.Advance(engine.DedupWindow - time.Millisecond)
-	e.sendDup(q, "a2", "x", first)
+	sendDup(e, q, "a2", "x", first)
 	e.clock.Advance(time.Millisecond)
-	second := e.sendDup(q, "a3", "x", asNew)
+	second := sendDup(e, q, "a3", "x", asNew)
 	if second.Sequence <= first.Sequence {
 		e.t.Errorf("sequence %d follows %d", second.Sequence, first.Sequence)
 	}
 	e.clock.Advance(engine.DedupWindow - time.Millisecond)
 	e.drain()
-	e.sendDup(q, "a4", "x", second)
+	sendDup(e, q, "a4", "x", second)
 	e.expect(q, "a1 a3")
 }
 
 func testDedupNotProlonged(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	first := e.sendDup(q, "a1", "x", asNew)
+	first := sendDup(e, q, "a1", "x", asNew)
 	for range 4 {
 		e.clock.Advance(time.Minute)
-		e.sendDup(q, "a2", "x", first)
+		sendDup(e, q, "a2", "x", first)
 	}
 	e.clock.Advance(time.Minute)
-	e.sendDup(q, "a3", "x", asNew)
+	sendDup(e, q, "a3", "x", asNew)
 }
 
 func testDedupOutlives(_ testing.TB, e *env) {
 	q := e.fifo("q", withRetention(time.Minute))
-	received := e.sendDup(q, "a1", "x", asNew)
-	e.sendDup(q, "b1", "y", asNew)
+	received := sendDup(e, q, "a1", "x", asNew)
+	sendDup(e, q, "b1", "y", asNew)
 	got := e.expectOf(q, 1, time.Second, "a1")
-	e.sendDup(q, "a2", "x", received)
+	sendDup(e, q, "a2", "x", received)
 	e.ack(q, engine.StaleFails, refsOf(got), ok)
-	e.sendDup(q, "a3", "x", received)
+	sendDup(e, q, "a3", "x", received)
 	e.expectOf(q, 10, time.Second, "b1")
 	e.clock.Advance(time.Minute)
 	e.drain()
 	e.wantSizes(q, 0, 0, 0)
-	e.sendDup(q, "a4", "x", received)
+	sendDup(e, q, "a4", "x", received)
 	e.clock.Advance(4*time.Minute - time.Millisecond)
-	e.sendDup(q, "a5", "x", received)
+	sendDup(e, q, "a5", "x", received)
 	e.clock.Advance(time.Millisecond)
-	e.sendDup(q, "a6", "x", asNew)
-	e.sendDup(q, "b2", "y", asNew)
+	sendDup(e, q, "a6", "x", asNew)
+	sendDup(e, q, "b2", "y", asNew)
 	e.expect(q, "a6 b2")
 }
 
 func testDedupQueue(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	first := e.sendDup(q, "a1", "x", asNew)
-	e.sendDup(q, "b1", "x", first)
+	first := sendDup(e, q, "a1", "x", asNew)
+	sendDup(e, q, "b1", "x", first)
 	e.expect(q, "a1")
 }
 
 func testDedupGroup(_ testing.TB, e *env) {
 	q := e.fifo("q", func(p *engine.CreateQueueParams) { p.DedupPerGroup = true })
-	a := e.sendDup(q, "a1", "x", asNew)
-	b := e.sendDup(q, "b1", "x", asNew)
-	e.sendDup(q, "a2", "x", a)
-	e.sendDup(q, "b2", "x", b)
+	a := sendDup(e, q, "a1", "x", asNew)
+	b := sendDup(e, q, "b1", "x", asNew)
+	sendDup(e, q, "a2", "x", a)
+	sendDup(e, q, "b2", "x", b)
 	// The group and the id are two things.
-	e.sendDup(q, "ab1", "c", asNew)
+	sendDup(e, q, "ab1", "c", asNew)
 	n := withDedup("a3", "bc")
 	if e.sendAll(q, n)[0].Duplicate {
 		e.t.Error("the id bc of the group a is a duplicate of the id c of the group ab")
 	}
 	e.expect(q, "a1 a3 b1 ab1")
 	e.clock.Advance(engine.DedupWindow)
-	e.sendDup(q, "a4", "x", asNew)
-	e.sendDup(q, "b3", "x", asNew)
+	sendDup(e, q, "a4", "x", asNew)
+	sendDup(e, q, "b3", "x", asNew)
 }
 
 func testDedupBatch(t testing.TB, e *env) {
 	q := e.fifo("q")
-	before := e.sendDup(q, "a1", "old", asNew)
+	before := sendDup(e, q, "a1", "old", asNew)
 	messages := []engine.NewMessage{
 		withDedup("a2", "x"), withDedup("b1", "y"), withDedup("a3", "x"),
 		withDedup("a4", "old"), withDedup("b2", "y"), withDedup("b3", "z"),
@@ -193,35 +193,35 @@ func testDedupFirst(_ testing.TB, e *env) {
 
 func testDedupDelayed(_ testing.TB, e *env) {
 	q := e.fifo("q", withDelay(15*time.Minute))
-	first := e.sendDup(q, "a1", "x", asNew)
-	e.sendDup(q, "a2", "x", first)
+	first := sendDup(e, q, "a1", "x", asNew)
+	sendDup(e, q, "a2", "x", first)
 	e.wantSizes(q, 0, 0, 1)
 	e.clock.Advance(engine.DedupWindow)
-	e.sendDup(q, "a3", "x", asNew)
+	sendDup(e, q, "a3", "x", asNew)
 	e.clock.Advance(15 * time.Minute)
 	e.expect(q, "a1 a3")
 }
 
 func testDedupPurge(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	e.sendDup(q, "a1", "x", asNew)
-	e.sendDup(q, "a2", "y", asNew)
+	sendDup(e, q, "a1", "x", asNew)
+	sendDup(e, q, "a2", "y", asNew)
 	e.expectOf(q, 1, time.Minute, "a1")
 	e.clock.Advance(time.Second)
 	e.purge(q)
-	first := e.sendDup(q, "a3", "x", asNew)
+	first := sendDup(e, q, "a3", "x", asNew)
 	e.drain()
-	e.sendDup(q, "a4", "x", first)
-	e.sendDup(q, "a5", "y", asNew)
+	sendDup(e, q, "a4", "x", first)
+	sendDup(e, q, "a5", "y", asNew)
 	e.expect(q, "a3 a5")
 }
 
 func testDedupRecreated(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	e.sendDup(q, "a1", "x", asNew)
+	sendDup(e, q, "a1", "x", asNew)
 	e.delete(q)
 	q = e.fifo("q")
-	e.sendDup(q, "a2", "x", asNew)
+	sendDup(e, q, "a2", "x", asNew)
 	e.drain()
 	e.expect(q, "a2")
 }
@@ -229,12 +229,12 @@ func testDedupRecreated(_ testing.TB, e *env) {
 func testDedupApart(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	other := e.fifo("other")
-	first := e.sendDup(q, "a1", "x", asNew)
-	second := e.sendDup(other, "a1", "x", asNew)
-	e.sendDup(q, "a2", "x", first)
-	e.sendDup(other, "a2", "x", second)
+	first := sendDup(e, q, "a1", "x", asNew)
+	second := sendDup(e, other, "a1", "x", asNew)
+	sendDup(e, q, "a2", "x", first)
+	sendDup(e, other, "a2", "x", second)
 	e.purge(other)
-	e.sendDup(q, "a3", "x", first)
+	sendDup(e, q, "a3", "x", first)
 }
 
 func testDedupExact(_ testing.TB, e *env) {
@@ -242,17 +242,17 @@ func testDedupExact(_ testing.TB, e *env) {
 	var sent []engine.Sent
 	ids := e.texts("x", "X", "x ", "x\x00", "xx", "%", "'", "ä", "a\u0308")
 	for i, id := range ids {
-		sent = append(sent, e.sendDup(q, fmt.Sprintf("a%d", i), id, asNew))
+		sent = append(sent, sendDup(e, q, fmt.Sprintf("a%d", i), id, asNew))
 	}
 	for i, id := range ids {
-		e.sendDup(q, "b1", id, sent[i])
+		sendDup(e, q, "b1", id, sent[i])
 	}
 }
 
 func testDedupStandard(_ testing.TB, e *env) {
 	q := e.create("q")
-	e.sendDup(q, "a1", "x", asNew)
-	e.sendDup(q, "a2", "x", asNew)
+	sendDup(e, q, "a1", "x", asNew)
+	sendDup(e, q, "a2", "x", asNew)
 	for _, d := range e.expect(q, "a1 a2") {
 		if d.Dedup != "x" {
 			e.t.Errorf("%s has the deduplication id %q", d.Body, d.Dedup)
@@ -262,10 +262,10 @@ func testDedupStandard(_ testing.TB, e *env) {
 
 func testDedupLocked(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	first := e.sendDup(q, "a1", "x", asNew)
+	first := sendDup(e, q, "a1", "x", asNew)
 	e.expect(q, "a1")
-	e.sendDup(q, "a2", "x", first)
-	e.sendDup(q, "b1", "x", first)
+	sendDup(e, q, "a2", "x", first)
+	sendDup(e, q, "b1", "x", first)
 	e.expect(q, "")
 	e.wantSizes(q, 0, 1, 0)
 }
@@ -282,7 +282,7 @@ func testDedupMoments(_ testing.TB, e *env) {
 	var all []memory
 	for i := range 60 {
 		m := memory{id: fmt.Sprint("id", i), at: e.clock.Now()}
-		m.sent = e.sendDup(q, fmt.Sprintf("a%d", i), m.id, asNew)
+		m.sent = sendDup(e, q, fmt.Sprintf("a%d", i), m.id, asNew)
 		all = append(all, m)
 		e.clock.Advance(17 * time.Second)
 		if i%3 == 0 {
@@ -290,9 +290,9 @@ func testDedupMoments(_ testing.TB, e *env) {
 		}
 		for j, m := range all {
 			if e.clock.Now().Sub(m.at) < engine.DedupWindow {
-				e.sendDup(q, "b0", m.id, m.sent)
+				sendDup(e, q, "b0", m.id, m.sent)
 			} else if j%2 == 0 {
-				all[j] = memory{id: m.id, at: e.clock.Now(), sent: e.sendDup(q, "c0", m.id, asNew)}
+				all[j] = memory{id: m.id, at: e.clock.Now(), sent: sendDup(e, q, "c0", m.id, asNew)}
 			}
 		}
 	}
@@ -318,7 +318,7 @@ func testDedupMany(t testing.TB, e *env) {
 	if got := sendAll("a"); got != 0 {
 		t.Fatalf("%d of the first sends are duplicates", got)
 	}
-	e.purgeMessages(q, n)
+	purgeMessages(e, q, n)
 	e.clock.Advance(engine.DedupWindow - time.Millisecond)
 	e.drain()
 	if got := sendAll("b"); got != n {
@@ -332,7 +332,7 @@ func testDedupMany(t testing.TB, e *env) {
 }
 
 // purgeMessages receives and acknowledges n messages, which must be all.
-func (e *env) purgeMessages(q *engine.Queue, n int) {
+func purgeMessages(e *env, q *engine.Queue, n int) {
 	e.t.Helper()
 	for n > 0 {
 		got := e.receiveFor(q, 100, time.Hour)

@@ -49,12 +49,12 @@ func editErrors(res engine.EditResult) (errs []error) {
 	return errs
 }
 
-// edit wants one outcome for each edit. It forgets earlier reports.
-func (e *env) edit(q *engine.Queue, inFlight bool, all []engine.Edit, want ...int) []engine.Edited {
+// applyEdits wants one outcome for each edit. It forgets earlier reports.
+func applyEdits(e *env, q *engine.Queue, inFlight bool, all []engine.Edit, want ...int) []engine.Edited {
 	e.t.Helper()
 	e.log.take()
 	res, err := e.store.Edit(e.t.Context(), engine.EditParams{Queue: q.ID, Edits: all, InFlight: inFlight})
-	if got := e.outcomes("Edit", len(all), editErrors(res), err); !slices.Equal(got, want) {
+	if got := outcomes(e.t, "Edit", len(all), editErrors(res), err); !slices.Equal(got, want) {
 		e.t.Fatalf("Edit gave the codes %v, want %v (-1 is success): %v", got, want, editErrors(res))
 	}
 	return res.Edits
@@ -62,7 +62,7 @@ func (e *env) edit(q *engine.Queue, inFlight bool, all []engine.Edit, want ...in
 
 // eachKind runs a test with a standard, a fair and a FIFO queue, and a second queue of
 // the kind. The first has a1 in flight, and b1 and b2 visible.
-func (e *env) eachKind(run func(q, other *engine.Queue, sent []engine.Sent, held []engine.Ref)) {
+func eachKind(e *env, run func(q, other *engine.Queue, sent []engine.Sent, held []engine.Ref)) {
 	for i, create := range []func(string, ...func(*engine.CreateQueueParams)) *engine.Queue{e.create, e.create, e.fifo} {
 		q := create(fmt.Sprint("q", i))
 		other := create(fmt.Sprint("other", i))
@@ -76,28 +76,28 @@ func (e *env) eachKind(run func(q, other *engine.Queue, sent []engine.Sent, held
 }
 
 func testEditRemove(_ testing.TB, e *env) {
-	e.eachKind(func(q, other *engine.Queue, sent []engine.Sent, held []engine.Ref) {
-		e.edit(other, true, edits(engine.EditRemove, nil, sent[1]), editGone)
-		e.edit(q, false, edits(engine.EditRemove, nil, sent[0], sent[1], sent[1]), editInFlight, ok, editGone)
+	eachKind(e, func(q, other *engine.Queue, sent []engine.Sent, held []engine.Ref) {
+		applyEdits(e, other, true, edits(engine.EditRemove, nil, sent[1]), editGone)
+		applyEdits(e, q, false, edits(engine.EditRemove, nil, sent[0], sent[1], sent[1]), editInFlight, ok, editGone)
 		e.wantSizes(q, 1, 1, 0)
-		e.edit(q, true, edits(engine.EditRemove, nil, sent[0]), ok)
-		e.wantWoken(q)
+		applyEdits(e, q, true, edits(engine.EditRemove, nil, sent[0]), ok)
+		wantWoken(e, q)
 		e.ack(q, engine.StaleActs, held, editGone)
 		e.expectFor(q, time.Second, "b2")
 		e.update(q, func(q *engine.Queue) { q.Delay = time.Minute })
 		later := e.push(q, "c1")
 		e.clock.Advance(time.Second)
-		e.edit(q, false, edits(engine.EditRemove, nil, sent[2], later[0]), ok, ok)
+		applyEdits(e, q, false, edits(engine.EditRemove, nil, sent[2], later[0]), ok, ok)
 		e.wantSizes(q, 0, 0, 0)
 	})
 }
 
 func testEditRelease(t testing.TB, e *env) {
-	e.eachKind(func(q, _ *engine.Queue, sent []engine.Sent, held []engine.Ref) {
-		e.edit(q, false, edits(engine.EditRelease, nil, sent[1]), int(engine.MessageNotInFlight))
+	eachKind(e, func(q, _ *engine.Queue, sent []engine.Sent, held []engine.Ref) {
+		applyEdits(e, q, false, edits(engine.EditRelease, nil, sent[1]), int(engine.MessageNotInFlight))
 		e.expect(q, "b1 b2")
-		e.edit(q, false, edits(engine.EditRelease, nil, sent[0]), ok)
-		e.wantWoken(q)
+		applyEdits(e, q, false, edits(engine.EditRelease, nil, sent[0]), ok)
+		wantWoken(e, q)
 		e.wantSizes(q, 1, 2, 0)
 		if got := e.one(q, "a1").Receives; got != 2 {
 			t.Errorf("got %d receives, want 2", got)
@@ -109,11 +109,11 @@ func testEditRelease(t testing.TB, e *env) {
 func testEditMove(t testing.TB, e *env) {
 	deleted := e.create("deleted")
 	e.delete(deleted)
-	e.eachKind(func(q, other *engine.Queue, sent []engine.Sent, held []engine.Ref) {
+	eachKind(e, func(q, other *engine.Queue, sent []engine.Sent, held []engine.Ref) {
 		e.clock.Advance(time.Second)
-		e.edit(q, false, edits(engine.EditMove, deleted, sent[1]), int(engine.NoTarget))
-		done := e.edit(q, true, slices.Concat(edits(engine.EditMove, other, sent[0]), edits(engine.EditMove, q, sent[1])), ok, ok)[0]
-		e.wantWoken(other)
+		applyEdits(e, q, false, edits(engine.EditMove, deleted, sent[1]), int(engine.NoTarget))
+		done := applyEdits(e, q, true, slices.Concat(edits(engine.EditMove, other, sent[0]), edits(engine.EditMove, q, sent[1])), ok, ok)[0]
+		wantWoken(e, other)
 		d := e.one(other, "a1")
 		if d.ID != done.ID || d.ID == sent[0].ID || d.Sequence != done.Sequence || d.Receives != 1 || !d.Sent.Equal(e.clock.Now()) {
 			t.Errorf("got %+v, want the new message %+v", d, done)
@@ -133,18 +133,18 @@ func testEditContent(t testing.TB, e *env) {
 	all[0].Content = &content
 	all[1].Content = &engine.NewMessage{Message: engine.Message{Body: "later"}, Delay: new(time.Minute)}
 	all[1].Target = q.ID
-	done := e.edit(q, false, all, ok, ok, int(engine.TargetOfOtherKind))[0]
-	e.wantStates(q, "c", "", "later")
+	done := applyEdits(e, q, false, all, ok, ok, int(engine.TargetOfOtherKind))[0]
+	wantStates(e, q, "c", "", "later")
 	if d := e.expect(to, "g1 g1")[1]; d.ID != done.ID || d.Sequence != done.Sequence || d.Dedup != d.ID.String() || d.Group != "g" {
 		t.Errorf("got %+v, want the new message %+v", d, done)
 	}
 }
 
 func testEditDeadLetter(t testing.TB, e *env) {
-	e.eachKind(func(q, dead *engine.Queue, sent []engine.Sent, _ []engine.Ref) {
+	eachKind(e, func(q, dead *engine.Queue, sent []engine.Sent, _ []engine.Ref) {
 		e.update(dead, func(q *engine.Queue) { q.Delay = time.Minute })
-		e.edit(q, true, edits(engine.EditDeadLetter, q, sent[0]), int(engine.NoTarget))
-		done := e.edit(q, true, edits(engine.EditDeadLetter, dead, sent[:2]...), ok, ok)
+		applyEdits(e, q, true, edits(engine.EditDeadLetter, q, sent[0]), int(engine.NoTarget))
+		done := applyEdits(e, q, true, edits(engine.EditDeadLetter, dead, sent[:2]...), ok, ok)
 		e.wantSizes(q, 1, 0, 0)
 		for i, d := range e.expect(dead, "a1 b1") {
 			if d.ID != sent[i].ID || d.Sequence != done[i].Sequence || d.Source != q.Name || d.Receives != 2-i || !d.FirstReceived.Equal(e.clock.Now()) {
@@ -161,9 +161,9 @@ func testEditUnblocks(_ testing.TB, e *env) {
 		sent := e.push(q, "a1 a2 a3")
 		e.expectOne(q, "a1")
 		e.expect(q, "")
-		e.edit(q, false, edits(engine.EditMove, dead, sent[1]), editInFlight)
-		e.edit(q, true, edits(op, dead, sent[0]), ok)
-		e.wantWoken(q)
+		applyEdits(e, q, false, edits(engine.EditMove, dead, sent[1]), editInFlight)
+		applyEdits(e, q, true, edits(op, dead, sent[0]), ok)
+		wantWoken(e, q)
 		e.expect(q, "a2 a3")
 	}
 }
@@ -180,7 +180,7 @@ func testEditRecord(t testing.TB, e *env) {
 	}
 	p.Edits = all[:1]
 	_, err = e.store.Edit(t.Context(), p)
-	e.wantCode("Edit", err, engine.RecordChanged)
+	wantCode(t, "Edit", err, engine.RecordChanged)
 	if e.h.Features.Persistent {
 		e.reopen()
 	}

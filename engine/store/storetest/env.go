@@ -12,8 +12,9 @@ import (
 	"queues/engine"
 )
 
-// env is one test's store with all that surrounds it. Its methods fail the test
-// when the store returns an error.
+// env is one test's store with all that surrounds it. Its methods are the calls that
+// many areas make. A helper of one area is a function in that area's file. Unless they
+// return an error, both fail the test when the store returns one.
 type env struct {
 	t     testing.TB
 	h     Harness

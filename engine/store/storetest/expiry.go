@@ -61,7 +61,7 @@ func testExpiryCounts(t testing.TB, e *env) {
 
 func testExpiryStates(t testing.TB, e *env) {
 	q := e.create("q", withRetention(2*time.Minute))
-	held := e.fill(q)
+	held := fillStates(e, q)
 	e.change(q, engine.StaleFails, time.Hour, refsOf(held), ok, ok, ok)
 	e.sendLater(q, time.Hour, "z")
 	e.wantSizes(q, 3, 3, 4)

@@ -25,10 +25,10 @@ func testDelayOfDays(_ testing.TB, e kindEnv) {
 	const delay = 14*day - time.Second
 	q := e.create("q", e.kind, withRetention(14*day), withDelay(delay))
 	e.put(q, "a")
-	e.wantReport(q, 0, delay)
+	wantReport(e.env, q, 0, delay)
 	e.clock.Advance(7 * day)
 	e.restart()
-	e.wantNextDue(q, delay-7*day)
+	wantNextDue(e.env, q, delay-7*day)
 	e.clock.Advance(delay - 7*day - time.Millisecond)
 	e.wantSizes(q, 0, 0, 1)
 	e.expect(q, "")
@@ -43,7 +43,7 @@ func testOwnDelayOfDays(_ testing.TB, e *env) {
 	e.restart()
 	e.clock.Advance(2 * day)
 	e.ackAll(q, e.expect(q, "b"))
-	e.wantNext(11 * day)
+	wantNextSweep(e, 11*day)
 	e.clock.Advance(11*day - time.Millisecond)
 	e.expect(q, "")
 	e.clock.Advance(time.Millisecond)
@@ -55,7 +55,7 @@ func windowTags(window time.Duration) map[string]string {
 }
 
 // setWindow changes the deduplication window of a queue, and lets other nodes learn of it.
-func (e *env) setWindow(q *engine.Queue, window time.Duration) {
+func setWindow(e *env, q *engine.Queue, window time.Duration) {
 	e.t.Helper()
 	e.update(q, func(q *engine.Queue) { q.Tags = windowTags(window) })
 	e.clock.Advance(time.Second)
@@ -65,12 +65,12 @@ func testWindows(_ testing.TB, e *env) {
 	for _, window := range []time.Duration{time.Second, 7 * time.Minute, time.Hour} {
 		q := e.fifo(window.String(), func(p *engine.CreateQueueParams) { p.Tags = windowTags(window) })
 		for _, between := range []func(){func() {}, func() { e.drain() }, e.restart} {
-			first := e.sendDup(q, "a1", "x", asNew)
+			first := sendDup(e, q, "a1", "x", asNew)
 			e.ackAll(q, e.expect(q, "a1"))
 			e.clock.Advance(window - time.Millisecond)
 			e.ackAll(q, e.receive(q, 10))
 			between()
-			e.sendDup(q, "a2", "x", first)
+			sendDup(e, q, "a2", "x", first)
 			e.clock.Advance(time.Millisecond)
 		}
 	}
@@ -82,21 +82,21 @@ func testWindowKept(_ testing.TB, e *env) {
 	sent := make(map[string]engine.Sent)
 	ends := make(map[string]time.Time)
 	for _, window := range []time.Duration{time.Hour, 10 * time.Second, engine.DedupWindow, 20 * time.Minute} {
-		e.setWindow(q, window)
+		setWindow(e, q, window)
 		id := window.String()
-		sent[id] = e.sendDup(q, "a1", id, asNew)
+		sent[id] = sendDup(e, q, "a1", id, asNew)
 		ends[id] = e.clock.Now().Add(window)
 	}
-	e.setWindow(q, 2*time.Minute)
+	setWindow(e, q, 2*time.Minute)
 	for _, id := range []string{"10s", "5m0s", "20m0s", "1h0m0s"} {
 		e.clock.Set(ends[id].Add(-time.Millisecond))
 		e.drain()
 		e.restart()
-		e.sendDup(q, "a2", id, sent[id])
+		sendDup(e, q, "a2", id, sent[id])
 		e.clock.Advance(time.Millisecond)
-		again := e.sendDup(q, "a3", id, asNew)
+		again := sendDup(e, q, "a3", id, asNew)
 		e.drain()
-		e.sendDup(q, "a4", id, again)
+		sendDup(e, q, "a4", id, again)
 	}
 }
 
@@ -109,12 +109,12 @@ func testWindowOfAttempts(_ testing.TB, e *env) {
 			e.t.Fatalf("the attempt %s gave %q, want %q", id, got, want)
 		}
 	}
-	e.setWindow(q, time.Second)
+	setWindow(e, q, time.Second)
 	e.push(q, "a1")
 	repeat("x", "a1")
 	e.clock.Advance(engine.AttemptWindow - time.Millisecond)
 	repeat("x", "a1")
-	e.setWindow(q, time.Hour)
+	setWindow(e, q, time.Hour)
 	e.push(q, "b1")
 	repeat("y", "b1")
 	e.clock.Advance(engine.AttemptWindow)
@@ -122,7 +122,7 @@ func testWindowOfAttempts(_ testing.TB, e *env) {
 }
 
 // sendAlso is sendDup with another form of the id.
-func (e *env) sendAlso(q *engine.Queue, body, id, other string, of engine.Sent) engine.Sent {
+func sendAlso(e *env, q *engine.Queue, body, id, other string, of engine.Sent) engine.Sent {
 	e.t.Helper()
 	n := withDedup(body, id)
 	n.OtherDedup = other
@@ -135,34 +135,34 @@ func (e *env) sendAlso(q *engine.Queue, body, id, other string, of engine.Sent) 
 
 func testOtherDedup(t testing.TB, e *env) {
 	q := e.fifo("q")
-	first := e.sendDup(q, "a1", "old", asNew)
+	first := sendDup(e, q, "a1", "old", asNew)
 	e.restart()
-	e.sendAlso(q, "a2", "new", "old", first)
-	e.sendAlso(q, "a3", "old", "unknown", first)
+	sendAlso(e, q, "a2", "new", "old", first)
+	sendAlso(e, q, "a3", "old", "unknown", first)
 	// Neither a duplicate's id nor another form was written down.
-	e.sendAlso(q, "a4", "new", "other", asNew)
-	e.sendAlso(q, "a5", "third", "other", asNew)
-	e.sendDup(q, "a6", "other", asNew)
+	sendAlso(e, q, "a4", "new", "other", asNew)
+	sendAlso(e, q, "a5", "third", "other", asNew)
+	sendDup(e, q, "a6", "other", asNew)
 	e.clock.Advance(engine.DedupWindow - time.Millisecond)
-	e.sendAlso(q, "a7", "late", "old", first)
+	sendAlso(e, q, "a7", "late", "old", first)
 	e.clock.Advance(time.Millisecond)
-	e.sendAlso(q, "a8", "late", "old", asNew)
+	sendAlso(e, q, "a8", "late", "old", asNew)
 	if got := e.expect(q, "a1 a4 a5 a6 a8"); got[1].Dedup != "new" {
 		t.Errorf("the message has the id %q, want new", got[1].Dedup)
 	}
 	e.purge(q)
-	e.sendAlso(q, "a9", "last", "late", asNew)
+	sendAlso(e, q, "a9", "last", "late", asNew)
 }
 
 func testOtherDedupScope(_ testing.TB, e *env) {
 	whole := e.fifo("whole")
 	standard := e.create("standard")
 	apart := e.fifo("apart", func(p *engine.CreateQueueParams) { p.DedupPerGroup = true })
-	e.sendAlso(whole, "b1", "y", "x", e.sendDup(whole, "a1", "x", asNew))
-	e.sendAlso(apart, "a1", "z", "x", asNew)
-	first := e.sendDup(apart, "a2", "x", asNew)
-	e.sendAlso(apart, "b1", "y", "x", asNew)
-	e.sendAlso(apart, "a3", "y", "x", first)
-	e.sendDup(standard, "a1", "x", asNew)
-	e.sendAlso(standard, "a2", "y", "x", asNew)
+	sendAlso(e, whole, "b1", "y", "x", sendDup(e, whole, "a1", "x", asNew))
+	sendAlso(e, apart, "a1", "z", "x", asNew)
+	first := sendDup(e, apart, "a2", "x", asNew)
+	sendAlso(e, apart, "b1", "y", "x", asNew)
+	sendAlso(e, apart, "a3", "y", "x", first)
+	sendDup(e, standard, "a1", "x", asNew)
+	sendAlso(e, standard, "a2", "y", "x", asNew)
 }

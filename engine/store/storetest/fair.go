@@ -37,16 +37,16 @@ func testFairExpired(_ testing.TB, e *env) {
 	const n = 400
 	q := e.create("q", withRetention(time.Hour))
 	for i := range n {
-		e.sendTo(q, fmt.Sprint("g", i), "old")
+		sendTo(e, q, fmt.Sprint("g", i), "old")
 	}
 	e.clock.Advance(time.Minute)
-	e.sendTo(q, fmt.Sprint("g", n-1), "new")
+	sendTo(e, q, fmt.Sprint("g", n-1), "new")
 	e.clock.Advance(time.Hour - time.Minute)
 	e.expect(q, "new")
 }
 
 // sendTo sends messages of one group, or of none, in one call.
-func (e *env) sendTo(q *engine.Queue, group, bodies string) {
+func sendTo(e *env, q *engine.Queue, group, bodies string) {
 	e.t.Helper()
 	var messages []engine.NewMessage
 	for _, body := range strings.Fields(bodies) {
@@ -66,32 +66,32 @@ func numbered(prefix string, n int) string {
 	return strings.Join(all, " ")
 }
 
-// hold sends messages of one group and receives them for an hour. The queue
+// holdGroup sends messages of one group and receives them for an hour. The queue
 // must have nothing else to receive.
-func (e *env) hold(q *engine.Queue, group string, n int) []engine.Delivery {
+func holdGroup(e *env, q *engine.Queue, group string, n int) []engine.Delivery {
 	e.t.Helper()
 	bodies := numbered("held-"+group, n)
-	e.sendTo(q, group, bodies)
+	sendTo(e, q, group, bodies)
 	return e.expectOf(q, n, time.Hour, bodies)
 }
 
 func testFairQuiet(_ testing.TB, e *env) {
 	q := e.create("q")
-	e.hold(q, "a", 30)
-	e.sendTo(q, "a", "a1 a2")
+	holdGroup(e, q, "a", 30)
+	sendTo(e, q, "a", "a1 a2")
 	e.clock.Advance(time.Second)
-	e.sendTo(q, "b", "b1 b2")
-	e.sendTo(q, "a", "a3")
-	e.sendTo(q, "", "c1")
+	sendTo(e, q, "b", "b1 b2")
+	sendTo(e, q, "a", "a3")
+	sendTo(e, q, "", "c1")
 	e.expectOf(q, 1, time.Minute, "b1")
 	e.expectOf(q, 10, time.Minute, "b2 c1 a1 a2 a3")
 }
 
 func testFairThirty(_ testing.TB, e *env) {
 	q := e.create("q")
-	e.hold(q, "a", 29)
-	e.sendTo(q, "a", "a1 a2")
-	e.sendTo(q, "b", "b1")
+	holdGroup(e, q, "a", 29)
+	sendTo(e, q, "a", "a1 a2")
+	sendTo(e, q, "b", "b1")
 	e.expectOf(q, 1, time.Hour, "a1")
 	e.expectOf(q, 1, time.Hour, "b1")
 	e.expectOf(q, 1, time.Hour, "a2")
@@ -99,14 +99,14 @@ func testFairThirty(_ testing.TB, e *env) {
 
 func testFairTenth(_ testing.TB, e *env) {
 	q := e.create("q")
-	e.hold(q, "a", 30)
-	others := e.hold(q, "", 270)
-	e.sendTo(q, "a", "a1")
-	e.sendTo(q, "b", "b1")
+	holdGroup(e, q, "a", 30)
+	others := holdGroup(e, q, "", 270)
+	sendTo(e, q, "a", "a1")
+	sendTo(e, q, "b", "b1")
 	e.expectOf(q, 10, 0, "a1 b1")
 	e.ack(q, engine.StaleFails, refsOf(others[:1]), ok)
 	e.expectOf(q, 10, 0, "b1 a1")
-	e.sendTo(q, "", "c1")
+	sendTo(e, q, "", "c1")
 	e.expectOf(q, 1, time.Hour, "b1")
 	e.expectOf(q, 10, 0, "a1 c1")
 }
@@ -132,9 +132,9 @@ func testFairEnds(_ testing.TB, e *env) {
 		},
 	} {
 		q := e.create(name)
-		held := e.hold(q, "a", 30)
-		e.sendTo(q, "a", "a1")
-		e.sendTo(q, "b", "b1")
+		held := holdGroup(e, q, "a", 30)
+		sendTo(e, q, "a", "a1")
+		sendTo(e, q, "b", "b1")
 		e.expectOf(q, 10, 0, "b1 a1")
 		end(q, held)
 		e.expectOf(q, 10, 0, "a1 b1")
@@ -143,32 +143,32 @@ func testFairEnds(_ testing.TB, e *env) {
 
 func testFairAgain(_ testing.TB, e *env) {
 	q := e.create("q")
-	held := e.hold(q, "a", 30)
+	held := holdGroup(e, q, "a", 30)
 	e.clock.Advance(time.Hour)
-	e.sendTo(q, "b", "b1")
+	sendTo(e, q, "b", "b1")
 	e.wantSizes(q, 31, 0, 0)
 	if got := e.receiveFor(q, 40, 0); got[0].Body != held[0].Body {
 		e.t.Errorf("received %q, want the order of the sends", bodiesOf(got))
 	}
 	e.change(q, engine.StaleActs, time.Minute, refsOf(held), slices.Repeat([]int{ok}, 30)...)
-	e.sendTo(q, "a", "a1")
-	e.sendTo(q, "b", "b2")
+	sendTo(e, q, "a", "a1")
+	sendTo(e, q, "b", "b2")
 	e.expectOf(q, 10, 0, "b1 b2 a1")
 }
 
 func testFairPlain(_ testing.TB, e *env) {
 	q := e.create("q")
-	e.hold(q, "", 100)
-	e.sendTo(q, "", "a1")
-	e.sendTo(q, "b", "b1")
-	e.sendTo(q, "", "a2")
+	holdGroup(e, q, "", 100)
+	sendTo(e, q, "", "a1")
+	sendTo(e, q, "b", "b1")
+	sendTo(e, q, "", "a2")
 	e.expectOf(q, 10, 0, "a1 b1 a2")
 }
 
 func testFairServed(_ testing.TB, e *env) {
 	q := e.create("q")
-	e.hold(q, "a", 30)
-	e.sendTo(q, "a", numbered("a", 50))
+	holdGroup(e, q, "a", 30)
+	sendTo(e, q, "a", numbered("a", 50))
 	for i := range 5 {
 		got := e.receiveFor(q, 10, time.Hour)
 		if len(got) != 10 || got[0].Body != fmt.Sprint("a", 10*i) || got[9].Body != fmt.Sprint("a", 10*i+9) {
@@ -180,32 +180,32 @@ func testFairServed(_ testing.TB, e *env) {
 
 func testFairTwo(_ testing.TB, e *env) {
 	q := e.create("q")
-	e.hold(q, "a", 30)
-	e.hold(q, "b", 40)
-	e.sendTo(q, "b", "b1")
-	e.sendTo(q, "a", "a1")
-	e.sendTo(q, "c", "c1")
-	e.sendTo(q, "b", "b2")
-	e.sendTo(q, "d", "d1")
+	holdGroup(e, q, "a", 30)
+	holdGroup(e, q, "b", 40)
+	sendTo(e, q, "b", "b1")
+	sendTo(e, q, "a", "a1")
+	sendTo(e, q, "c", "c1")
+	sendTo(e, q, "b", "b2")
+	sendTo(e, q, "d", "d1")
 	e.expectOf(q, 10, 0, "c1 d1 b1 a1 b2")
 }
 
 func testFairZero(_ testing.TB, e *env) {
 	q := e.create("q")
 	bodies := numbered("a", 40)
-	e.sendTo(q, "a", bodies)
+	sendTo(e, q, "a", bodies)
 	e.expectOf(q, 40, 0, bodies)
-	e.sendTo(q, "b", "b1")
+	sendTo(e, q, "b", "b1")
 	e.expectOf(q, 41, 0, bodies+" b1")
 }
 
 func testFairOldest(_ testing.TB, e *env) {
 	q := e.create("q")
-	held := e.hold(q, "a", 31)
-	e.sendTo(q, "b", "b1")
-	e.sendTo(q, "a", "a1")
-	e.sendTo(q, "c", "c1")
-	e.sendTo(q, "b", "b2")
+	held := holdGroup(e, q, "a", 31)
+	sendTo(e, q, "b", "b1")
+	sendTo(e, q, "a", "a1")
+	sendTo(e, q, "c", "c1")
+	sendTo(e, q, "b", "b2")
 	e.change(q, engine.StaleFails, 0, refsOf(held[:1]), ok)
 	first := held[0].Body
 	e.expectOf(q, 2, 0, "b1 c1")
@@ -214,13 +214,13 @@ func testFairOldest(_ testing.TB, e *env) {
 
 func testFairDelayed(_ testing.TB, e *env) {
 	q := e.create("q")
-	e.hold(q, "a", 30)
+	holdGroup(e, q, "a", 30)
 	delay := 10 * time.Second
 	n := message("b1")
 	n.Group = "b"
 	n.Delay = &delay
 	e.sendAll(q, n)
-	e.sendTo(q, "a", "a1 a2")
+	sendTo(e, q, "a", "a1 a2")
 	e.expectOf(q, 1, 0, "a1")
 	e.clock.Advance(delay)
 	e.expectOf(q, 10, 0, "b1 a1 a2")
@@ -228,11 +228,11 @@ func testFairDelayed(_ testing.TB, e *env) {
 
 func testFairMany(t testing.TB, e *env) {
 	q := e.create("q")
-	e.hold(q, "a", 30)
-	e.sendTo(q, "a", numbered("a", 200))
+	holdGroup(e, q, "a", 30)
+	sendTo(e, q, "a", numbered("a", 200))
 	quiet := make(map[string]bool)
 	for i := range 60 {
-		e.sendTo(q, fmt.Sprint("g", i), fmt.Sprintf("g%d.0 g%d.1", i, i))
+		sendTo(e, q, fmt.Sprint("g", i), fmt.Sprintf("g%d.0 g%d.1", i, i))
 	}
 	for range 12 {
 		for _, d := range e.receiveFor(q, 10, time.Minute) {
@@ -254,10 +254,10 @@ func testFairLate(_ testing.TB, e *env) {
 	e.send(q, "x1 x2 x3 x4")
 	e.sendLater(q, time.Minute, "x5")
 	held := e.expectOf(q, 2, time.Second, "x1 x2")
-	e.sendTo(q, "a", numbered("held", 30))
-	e.sendTo(q, "a", "a1")
+	sendTo(e, q, "a", numbered("held", 30))
+	sendTo(e, q, "a", "a1")
 	e.expectOf(q, 32, time.Hour, "x3 x4 "+numbered("held", 30))
-	e.sendTo(q, "b", "b1")
+	sendTo(e, q, "b", "b1")
 	e.send(q, "x6")
 	e.ack(q, engine.StaleFails, refsOf(held[:1]), ok)
 	e.clock.Advance(time.Second)
@@ -269,9 +269,9 @@ func testFairLate(_ testing.TB, e *env) {
 func testFairApart(_ testing.TB, e *env) {
 	q := e.create("q")
 	other := e.create("other")
-	e.hold(q, "a", 30)
-	e.sendTo(other, "a", "a1")
-	e.sendTo(other, "b", "b1")
+	holdGroup(e, q, "a", 30)
+	sendTo(e, other, "a", "a1")
+	sendTo(e, other, "b", "b1")
 	e.expectOf(other, 10, 0, "a1 b1")
 }
 
@@ -281,11 +281,11 @@ func testFairRemoved(_ testing.TB, e *env) {
 		"Expiry": func(*engine.Queue) { e.clock.Advance(defaults().Retention) },
 	} {
 		q := e.create(name)
-		held := e.hold(q, "a", 30)
+		held := holdGroup(e, q, "a", 30)
 		e.change(q, engine.StaleFails, 30*24*time.Hour, refsOf(held), slices.Repeat([]int{ok}, 30)...)
 		remove(q)
-		e.sendTo(q, "a", "a1")
-		e.sendTo(q, "b", "b1")
+		sendTo(e, q, "a", "a1")
+		sendTo(e, q, "b", "b1")
 		e.expectOf(q, 10, 0, "a1 b1")
 		e.drain()
 		e.expectOf(q, 10, 0, "a1 b1")

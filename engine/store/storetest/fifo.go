@@ -69,7 +69,7 @@ func testFIFOFits(_ testing.TB, e *env) {
 	e.expect(q, "")
 	e.wantSizes(q, 3, 5, 0)
 	e.clock.Advance(time.Minute)
-	if runs := e.groupsIn(e.receive(q, 10)); runs["a"] != "a1 a2 a3" || runs["b"] != "b1 b2 b3" || runs["c"] != "c1 c2" {
+	if runs := groupsIn(e.t, e.receive(q, 10)); runs["a"] != "a1 a2 a3" || runs["b"] != "b1 b2 b3" || runs["c"] != "c1 c2" {
 		e.t.Errorf("received %v, want the groups whole and in order", runs)
 	}
 }
@@ -141,16 +141,16 @@ func testFIFOMore(t testing.TB, e *env) {
 func testFIFOLimit(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1 a2 b1 c1")
-	got := e.receiveLimited(q, 3, 10, "a1 a2 b1", false)
-	e.receiveLimited(q, 3, 10, "", true)
+	got := receiveLimited(e, q, 3, 10, "a1 a2 b1", false)
+	receiveLimited(e, q, 3, 10, "", true)
 	e.ack(q, engine.StaleFails, refsOf(got[:1]), ok)
-	e.receiveLimited(q, 3, 10, "c1", false)
+	receiveLimited(e, q, 3, 10, "c1", false)
 	e.push(q, "a3")
-	e.receiveLimited(q, 3, 10, "", false)
-	e.receiveLimited(q, 4, 10, "", false)
+	receiveLimited(e, q, 3, 10, "", false)
+	receiveLimited(e, q, 4, 10, "", false)
 	e.ack(q, engine.StaleFails, refsOf(got[1:2]), ok)
-	e.receiveLimited(q, 2, 10, "", true)
-	e.receiveLimited(q, 3, 10, "a3", false)
+	receiveLimited(e, q, 2, 10, "", true)
+	receiveLimited(e, q, 3, 10, "a3", false)
 }
 
 func testFIFOSequence(t testing.TB, e *env) {

@@ -3,6 +3,7 @@ package storetest
 import (
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
 	"queues/engine"
@@ -39,15 +40,9 @@ func (e *env) push(q *engine.Queue, bodies string) []engine.Sent {
 	return e.sendAll(q, messages...)
 }
 
-// expectOf receives up to n messages with a timeout, whose bodies must be
-// these, in this order.
-func (e *env) expectOf(q *engine.Queue, n int, timeout time.Duration, bodies string) []engine.Delivery {
-	e.t.Helper()
-	return e.expectAny(q, n, timeout, bodies)
-}
-
-// expectAny is expectOf where one of several results is right.
-func (e *env) expectAny(q *engine.Queue, n int, timeout time.Duration, allowed ...string) []engine.Delivery {
+// expectOf receives up to n messages with a timeout. Their bodies, in order, must be
+// one of the allowed results.
+func (e *env) expectOf(q *engine.Queue, n int, timeout time.Duration, allowed ...string) []engine.Delivery {
 	e.t.Helper()
 	got := e.receiveFor(q, n, timeout)
 	if !slices.Contains(allowed, bodiesOf(got)) {
@@ -58,13 +53,13 @@ func (e *env) expectAny(q *engine.Queue, n int, timeout time.Duration, allowed .
 
 // groupsIn wants a result in which the messages of each group are adjacent, and
 // returns them by group.
-func (e *env) groupsIn(got []engine.Delivery) map[string]string {
-	e.t.Helper()
+func groupsIn(t testing.TB, got []engine.Delivery) map[string]string {
+	t.Helper()
 	runs := make(map[string]string)
 	last := ""
 	for i, d := range got {
 		if _, seen := runs[d.Group]; seen && (i == 0 || d.Group != last) {
-			e.t.Fatalf("received %q, where a group stands in two places", bodiesOf(got))
+			t.Fatalf("received %q, where a group stands in two places", bodiesOf(got))
 		}
 		runs[d.Group] = strings.TrimSpace(runs[d.Group] + " " + d.Body)
 		last = d.Group

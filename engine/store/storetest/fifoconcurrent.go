@@ -40,7 +40,7 @@ func giveUp(left *atomic.Int64, err *error) {
 }
 
 // sendGroup sends n numbered messages to a group.
-func (e *env) sendGroup(q *engine.Queue, group string, n int) error {
+func sendGroup(e *env, q *engine.Queue, group string, n int) error {
 	for i := range n {
 		_, err := e.store.Send(e.t.Context(), engine.SendParams{
 			Queue: q.ID, Messages: []engine.NewMessage{grouped(fmt.Sprintf("%s.%d", group, i))},
@@ -73,10 +73,10 @@ func testConcurrentGroups(t testing.TB, e *env) {
 	var left atomic.Int64
 	left.Store(groups * each)
 	late := tooLate(t)
-	e.parallel(groups+consumers, func(w int) (err error) {
+	parallel(t, groups+consumers, func(w int) (err error) {
 		defer giveUp(&left, &err)
 		if w < groups {
-			return e.sendGroup(q, fmt.Sprint("g", string(rune('a'+w))), each)
+			return sendGroup(e, q, fmt.Sprint("g", string(rune('a'+w))), each)
 		}
 		for left.Load() > 0 {
 			if late.Err() != nil {
@@ -130,7 +130,7 @@ func testConcurrentRedelivery(t testing.TB, e *env) {
 	const timeout = 10 * time.Millisecond
 	q := e.fifo("q", withTimeout(timeout))
 	for g := range groups {
-		if err := e.sendGroup(q, string(rune('a'+g)), each); err != nil {
+		if err := sendGroup(e, q, string(rune('a'+g)), each); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -140,7 +140,7 @@ func testConcurrentRedelivery(t testing.TB, e *env) {
 	var left atomic.Int64
 	left.Store(groups * each)
 	late := tooLate(t)
-	e.parallel(consumers, func(w int) (err error) {
+	parallel(t, consumers, func(w int) (err error) {
 		defer giveUp(&left, &err)
 		for round := 0; left.Load() > 0; round++ {
 			if late.Err() != nil {
@@ -200,7 +200,7 @@ func testConcurrentDedup(t testing.TB, e *env) {
 	q := e.fifo("q")
 	var stored atomic.Int64
 	var of sync.Map
-	e.parallel(workers, func(w int) error {
+	parallel(t, workers, func(w int) error {
 		for i := range ids {
 			sent, err := e.store.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{
 				withDedup(fmt.Sprintf("a%d", i), fmt.Sprint("id", i)),
@@ -234,7 +234,7 @@ func testConcurrentAttempt(t testing.TB, e *env) {
 		e.push(q, "a1 a2 b1")
 		id := fmt.Sprint("attempt", round)
 		refs := make([]string, workers)
-		e.parallel(workers, func(w int) error {
+		parallel(t, workers, func(w int) error {
 			r, err := e.store.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 10, AttemptID: id})
 			refs[w] = fmt.Sprint(refsOf(r.Messages))
 			return err
@@ -260,7 +260,7 @@ func testConcurrentRedrive(t testing.TB, e *env) {
 	e.sendMany(q, n, func(int) time.Duration { return 0 })
 	var mu sync.Mutex
 	seen := make(map[string]int)
-	e.parallel(workers, func(w int) error {
+	parallel(t, workers, func(w int) error {
 		for range 20 * n {
 			r, err := e.store.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1 + w})
 			if err != nil || len(r.Messages) == 0 && !r.More {
@@ -304,7 +304,7 @@ func testConcurrentMove(t testing.TB, e *env) {
 	var left atomic.Int64
 	left.Store(n + sent)
 	late := tooLate(t)
-	e.parallel(5, func(w int) (err error) {
+	parallel(t, 5, func(w int) (err error) {
 		defer giveUp(&left, &err)
 		for i := 0; left.Load() > 0; i++ {
 			switch {
@@ -354,7 +354,7 @@ func testConcurrentMovers(t testing.TB, e *env) {
 	target := e.create("target")
 	e.sendMany(dead, n, func(int) time.Duration { return 0 })
 	task := e.startMove(dead, target, 0)
-	e.parallel(4, func(int) error {
+	parallel(t, 4, func(int) error {
 		for range maxSweeps {
 			r, err := e.store.Move(t.Context())
 			if err != nil || !r.More {

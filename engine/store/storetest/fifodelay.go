@@ -25,7 +25,7 @@ func fifoDelayTests() []test {
 }
 
 // setDelay changes the delay of a queue.
-func (e *env) setDelay(q *engine.Queue, delay time.Duration) {
+func setDelay(e *env, q *engine.Queue, delay time.Duration) {
 	e.t.Helper()
 	e.update(q, func(q *engine.Queue) { q.Delay = delay })
 }
@@ -63,7 +63,7 @@ func testFIFODelayHolds(_ testing.TB, e *env) {
 	e.clock.Advance(3 * time.Second)
 	e.expectOf(q, 10, 0, "a1")
 	e.clock.Advance(3 * time.Second)
-	if runs := e.groupsIn(e.receive(q, 10)); runs["a"] != "a1 a2" || runs["b"] != "b1" {
+	if runs := groupsIn(e.t, e.receive(q, 10)); runs["a"] != "a1 a2" || runs["b"] != "b1" {
 		e.t.Errorf("received %v", runs)
 	}
 }
@@ -73,16 +73,16 @@ func testFIFODelayShorter(_ testing.TB, e *env) {
 	e.push(q, "a1")
 	e.clock.Advance(10 * time.Second)
 	e.push(q, "a2 b1")
-	e.setDelay(q, 20*time.Second)
+	setDelay(e, q, 20*time.Second)
 	e.wantSizes(q, 0, 0, 3)
 	e.clock.Advance(10*time.Second - time.Millisecond)
 	e.expect(q, "")
 	e.clock.Advance(time.Millisecond)
 	e.expectOf(q, 10, 0, "a1")
 	e.wantSizes(q, 1, 0, 2)
-	e.setDelay(q, 5*time.Second)
+	setDelay(e, q, 5*time.Second)
 	e.wantSizes(q, 3, 0, 0)
-	if runs := e.groupsIn(e.receive(q, 10)); runs["a"] != "a1 a2" || runs["b"] != "b1" {
+	if runs := groupsIn(e.t, e.receive(q, 10)); runs["a"] != "a1 a2" || runs["b"] != "b1" {
 		e.t.Errorf("received %v", runs)
 	}
 }
@@ -91,7 +91,7 @@ func testFIFODelayLonger(_ testing.TB, e *env) {
 	q := e.fifo("q", withDelay(10*time.Second))
 	e.push(q, "a1")
 	e.clock.Advance(5 * time.Second)
-	e.setDelay(q, time.Minute)
+	setDelay(e, q, time.Minute)
 	e.clock.Advance(5 * time.Second)
 	e.expect(q, "")
 	e.wantSizes(q, 0, 0, 1)
@@ -105,10 +105,10 @@ func testFIFODelayZero(_ testing.TB, e *env) {
 	q := e.fifo("q", withDelay(time.Minute))
 	e.push(q, "a1 b1")
 	e.expect(q, "")
-	e.setDelay(q, 0)
+	setDelay(e, q, 0)
 	e.wantSizes(q, 2, 0, 0)
 	e.push(q, "a2")
-	if runs := e.groupsIn(e.receive(q, 10)); runs["a"] != "a1 a2" || runs["b"] != "b1" {
+	if runs := groupsIn(e.t, e.receive(q, 10)); runs["a"] != "a1 a2" || runs["b"] != "b1" {
 		e.t.Errorf("received %v", runs)
 	}
 }
@@ -118,13 +118,13 @@ func testFIFODelayFromZero(_ testing.TB, e *env) {
 	e.push(q, "a1")
 	e.clock.Advance(5 * time.Second)
 	e.push(q, "a2 b1")
-	e.setDelay(q, 10*time.Second)
+	setDelay(e, q, 10*time.Second)
 	e.wantSizes(q, 0, 0, 3)
 	e.expect(q, "")
 	e.clock.Advance(5 * time.Second)
 	e.wantSizes(q, 1, 0, 2)
 	e.expectOf(q, 10, 0, "a1")
-	e.setDelay(q, 0)
+	setDelay(e, q, 0)
 	e.wantSizes(q, 3, 0, 0)
 }
 
@@ -140,7 +140,7 @@ func testFIFODelayOwn(_ testing.TB, e *env) {
 	e.sendAll(q, first, second, third)
 	e.wantSizes(q, 0, 0, 3)
 	e.clock.Advance(10 * time.Second)
-	if runs := e.groupsIn(e.receive(q, 10)); runs["a"] != "a1" || runs["b"] != "b1 b2" {
+	if runs := groupsIn(e.t, e.receive(q, 10)); runs["a"] != "a1" || runs["b"] != "b1 b2" {
 		e.t.Errorf("received %v", runs)
 	}
 }
@@ -151,7 +151,7 @@ func testFIFODelayReturned(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1 a2")
 	e.expectOf(q, 1, 30*time.Second, "a1")
-	e.setDelay(q, 10*time.Second)
+	setDelay(e, q, 10*time.Second)
 	e.wantSizes(q, 0, 1, 1)
 	e.clock.Advance(10 * time.Second)
 	e.wantSizes(q, 1, 1, 0)
@@ -164,11 +164,11 @@ func testFIFODelayExpiry(_ testing.TB, e *env) {
 	q := e.fifo("q", withDelay(10*time.Second), withRetention(time.Minute))
 	e.push(q, "a1")
 	e.clock.Advance(30 * time.Second)
-	e.setDelay(q, 15*time.Minute)
+	setDelay(e, q, 15*time.Minute)
 	e.wantSizes(q, 0, 0, 1)
 	e.clock.Advance(30 * time.Second)
 	e.wantSizes(q, 0, 0, 0)
-	e.setDelay(q, 0)
+	setDelay(e, q, 0)
 	e.push(q, "a2")
 	e.expect(q, "a2")
 }
@@ -194,7 +194,7 @@ func testFIFODelaySwept(_ testing.TB, e *env) {
 	e.drain()
 	e.wantSizes(q, 3, 0, 0)
 	e.expectOf(q, 2, time.Minute, "a1 a2")
-	e.setDelay(q, time.Minute)
+	setDelay(e, q, time.Minute)
 	e.drain()
 	e.wantSizes(q, 0, 2, 1)
 	e.expect(q, "")

@@ -39,7 +39,7 @@ func testFIFORecordedTimedOut(_ testing.TB, e *env) {
 	e.expectOf(q, 2, time.Second, "a1 a2")
 	e.expectOf(q, 1, time.Second, "b1")
 	e.clock.Advance(time.Second)
-	e.expectAny(q, 10, time.Minute, "c1 a1 a2 a3 a4 b1", "c1 b1 a1 a2 a3 a4")
+	e.expectOf(q, 10, time.Minute, "c1 a1 a2 a3 a4 b1", "c1 b1 a1 a2 a3 a4")
 }
 
 func testFIFORecordedDeleted(_ testing.TB, e *env) {
@@ -47,7 +47,7 @@ func testFIFORecordedDeleted(_ testing.TB, e *env) {
 	e.push(q, "a1 a2 a3 a4 b1 b2 c1")
 	got := e.expectOf(q, 2, time.Minute, "a1 a2")
 	e.ack(q, engine.StaleFails, refsOf(got), ok, ok)
-	e.expectAny(q, 10, time.Minute, "b1 b2 a3 a4 c1", "b1 b2 c1 a3 a4")
+	e.expectOf(q, 10, time.Minute, "b1 b2 a3 a4 c1", "b1 b2 c1 a3 a4")
 }
 
 func testFIFOTurns(_ testing.TB, e *env) {

@@ -173,7 +173,7 @@ func testLockExpirySwept(_ testing.TB, e *env) {
 	e.clock.Advance(30 * time.Second)
 	e.drain()
 	e.wantSizes(q, 3, 0, 0)
-	if runs := e.groupsIn(e.receive(q, 10)); runs["a"] != "a2" || runs["b"] != "b2 b3" {
+	if runs := groupsIn(e.t, e.receive(q, 10)); runs["a"] != "a2" || runs["b"] != "b2 b3" {
 		e.t.Errorf("received %v", runs)
 	}
 }
@@ -194,7 +194,7 @@ func testLockExpiryDeep(_ testing.TB, e *env) {
 	e.clock.Advance(30 * time.Second)
 	e.push(q, "a2 b1")
 	e.clock.Advance(30 * time.Second)
-	runs := e.groupsIn(e.receiveFor(q, 10, 0))
+	runs := groupsIn(e.t, e.receiveFor(q, 10, 0))
 	if runs["a"] != "a2" || runs["b"] != "b1" {
 		e.t.Errorf("received %v when all but the last of a group were over", runs)
 	}
@@ -239,7 +239,7 @@ func testLockPurge(_ testing.TB, e *env) {
 	e.wantSizes(q, 1, 2, 0)
 	e.drain()
 	e.clock.Advance(time.Hour)
-	if runs := e.groupsIn(e.receive(q, 10)); runs["a"] != "a3 a4" || runs["b"] != "b3" {
+	if runs := groupsIn(e.t, e.receive(q, 10)); runs["a"] != "a3 a4" || runs["b"] != "b3" {
 		e.t.Errorf("received %v", runs)
 	}
 }

@@ -23,11 +23,11 @@ func testFIFOReportSend(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.log.take()
 	e.push(q, "a1 a2 b1")
-	e.wantReport(q, 2, 0)
-	e.setDelay(q, 10*time.Second)
+	wantReport(e, q, 2, 0)
+	setDelay(e, q, 10*time.Second)
 	e.log.take()
 	e.push(q, "c1")
-	e.wantReport(q, 0, 10*time.Second)
+	wantReport(e, q, 0, 10*time.Second)
 }
 
 func testFIFOReportAck(_ testing.TB, e *env) {
@@ -37,7 +37,7 @@ func testFIFOReportAck(_ testing.TB, e *env) {
 	e.expect(q, "")
 	e.log.take()
 	e.ack(q, engine.StaleFails, refsOf(got), ok)
-	e.wantReport(q, 1, 0)
+	wantReport(e, q, 1, 0)
 }
 
 func testFIFOReportBack(_ testing.TB, e *env) {
@@ -47,11 +47,11 @@ func testFIFOReportBack(_ testing.TB, e *env) {
 	e.expect(q, "")
 	e.log.take()
 	e.change(q, engine.StaleFails, 0, refsOf(got), ok)
-	e.wantReport(q, 1, 0)
+	wantReport(e, q, 1, 0)
 	got = e.expectOf(q, 1, time.Minute, "a1")
 	e.log.take()
 	e.release(q, got[0].Ref)
-	e.wantReport(q, 1, 0)
+	wantReport(e, q, 1, 0)
 }
 
 func testFIFOReportDeadline(_ testing.TB, e *env) {
@@ -59,14 +59,14 @@ func testFIFOReportDeadline(_ testing.TB, e *env) {
 	e.push(q, "a1 a2")
 	e.log.take()
 	got := e.expectOf(q, 1, time.Minute, "a1")
-	e.wantReport(q, 0, time.Minute)
+	wantReport(e, q, 0, time.Minute)
 	e.change(q, engine.StaleFails, time.Second, refsOf(got), ok)
-	e.wantReport(q, 0, time.Second)
+	wantReport(e, q, 0, time.Second)
 	e.drain()
 	e.log.take()
 	e.clock.Advance(time.Second)
 	e.drain()
-	e.wantReport(q, 1, 0)
+	wantReport(e, q, 1, 0)
 }
 
 func testFIFOReportExpiry(_ testing.TB, e *env) {
@@ -83,7 +83,7 @@ func testFIFOReportExpiry(_ testing.TB, e *env) {
 	e.log.take()
 	e.clock.Advance(30 * time.Second)
 	e.drain()
-	e.wantReport(q, 1, 0)
+	wantReport(e, q, 1, 0)
 	e.expect(q, "a2 a3")
 }
 
@@ -95,13 +95,13 @@ func testFIFOReportDelay(_ testing.TB, e *env) {
 	e.expect(q, "")
 	e.drain()
 	e.log.take()
-	e.setDelay(q, 15*time.Second)
-	e.wantReport(q, 0, 5*time.Second)
-	e.setDelay(q, 10*time.Second)
-	e.wantReport(q, 1, 10*time.Second)
+	setDelay(e, q, 15*time.Second)
+	wantReport(e, q, 0, 5*time.Second)
+	setDelay(e, q, 10*time.Second)
+	wantReport(e, q, 1, 10*time.Second)
 	e.expectOf(q, 10, time.Hour, "a1")
-	e.setDelay(q, 0)
-	e.wantReport(q, 1, 0)
+	setDelay(e, q, 0)
+	wantReport(e, q, 1, 0)
 }
 
 // testFIFOReportRoom has messages expire while they are held: that makes room
@@ -111,11 +111,11 @@ func testFIFOReportRoom(_ testing.TB, e *env) {
 	e.push(q, "a1 b1")
 	e.clock.Advance(time.Second)
 	e.push(q, "c1")
-	e.receiveLimited(q, 2, 2, "a1 b1", false)
-	e.receiveLimited(q, 2, 1, "", true)
+	receiveLimited(e, q, 2, 2, "a1 b1", false)
+	receiveLimited(e, q, 2, 1, "", true)
 	e.log.take()
 	e.clock.Advance(59 * time.Second)
 	e.drain()
-	e.wantReport(q, 1, 0)
-	e.receiveLimited(q, 2, 1, "c1", false)
+	wantReport(e, q, 1, 0)
+	receiveLimited(e, q, 2, 1, "c1", false)
 }

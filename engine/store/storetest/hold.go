@@ -17,14 +17,14 @@ func holdTests() []test {
 }
 
 // setHold starts or ends the hold of a queue. It forgets earlier reports.
-func (e *env) setHold(q *engine.Queue, on bool) {
+func setHold(e *env, q *engine.Queue, on bool) {
 	e.t.Helper()
 	e.log.take()
 	e.update(q, func(q *engine.Queue) { q.OnHold = on })
 }
 
 // wantHeld wants a receive to give no reason to retry.
-func (e *env) wantHeld(p engine.ReceiveParams) {
+func wantHeld(e *env, p engine.ReceiveParams) {
 	e.t.Helper()
 	e.log.take()
 	got := e.receiveAll(p)
@@ -35,15 +35,15 @@ func (e *env) wantHeld(p engine.ReceiveParams) {
 }
 
 func testHoldReceives(t testing.TB, e *env) {
-	e.eachKind(func(q, _ *engine.Queue, _ []engine.Sent, held []engine.Ref) {
-		e.setHold(q, true)
-		e.wantHeld(engine.ReceiveParams{Queue: q.ID, Max: 10, InFlightLimit: 1})
+	eachKind(e, func(q, _ *engine.Queue, _ []engine.Sent, held []engine.Ref) {
+		setHold(e, q, true)
+		wantHeld(e, engine.ReceiveParams{Queue: q.ID, Max: 10, InFlightLimit: 1})
 		e.ack(q, engine.StaleFails, held, ok)
 		e.push(q, "b3")
-		e.wantHeld(engine.ReceiveParams{Queue: q.ID, Max: 10})
+		wantHeld(e, engine.ReceiveParams{Queue: q.ID, Max: 10})
 		e.wantSizes(q, 3, 0, 0)
-		e.setHold(q, false)
-		e.wantWoken(q)
+		setHold(e, q, false)
+		wantWoken(e, q)
 		if got := e.expect(q, "b1 b2 b3")[0].Receives; got != 1 {
 			t.Errorf("got %d receives, want 1", got)
 		}
@@ -56,17 +56,17 @@ func testHoldAttempt(_ testing.TB, e *env) {
 	attempt := engine.ReceiveParams{Queue: q.ID, Max: 1, AttemptID: "x"}
 	e.receiveAll(attempt)
 	e.expectFor(q, 0, "b1")
-	e.setHold(q, true)
-	e.wantHeld(attempt)
-	e.wantHeld(engine.ReceiveParams{Queue: q.ID, Max: 10})
+	setHold(e, q, true)
+	wantHeld(e, attempt)
+	wantHeld(e, engine.ReceiveParams{Queue: q.ID, Max: 10})
 	e.wantSizes(dead, 0, 0, 0)
 }
 
 func testHoldDue(t testing.TB, e *env) {
 	q := e.create("q")
-	e.setHold(q, true)
+	setHold(e, q, true)
 	e.sendLater(q, time.Minute, "a")
-	e.setHold(q, false)
+	setHold(e, q, false)
 	if got, want := e.log.take()[q.ID].Due, e.clock.Now().Add(time.Minute); got.IsZero() || got.After(want) {
 		t.Errorf("reported as due at %v, want %v", got, want)
 	}

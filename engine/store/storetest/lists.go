@@ -19,8 +19,8 @@ func listTests() []test {
 	}
 }
 
-// list returns the names of one page, separated by blanks.
-func (e *env) list(p engine.ListQueuesParams) (names string, more bool) {
+// listPage returns the names of one page, separated by blanks.
+func listPage(e *env, p engine.ListQueuesParams) (names string, more bool) {
 	e.t.Helper()
 	if p.Namespace == (engine.Namespace{}) {
 		p.Namespace = home
@@ -40,36 +40,36 @@ func (e *env) list(p engine.ListQueuesParams) (names string, more bool) {
 }
 
 // wantList compares a whole list.
-func (e *env) wantList(p engine.ListQueuesParams, want string) {
+func wantList(e *env, p engine.ListQueuesParams, want string) {
 	e.t.Helper()
 	p.Limit = 1000
-	if got, more := e.list(p); got != want || more {
+	if got, more := listPage(e, p); got != want || more {
 		e.t.Fatalf("prefix %q after %q: got %q (more: %v), want %q", p.Prefix, p.After, got, more, want)
 	}
 }
 
 func testListEmpty(_ testing.TB, e *env) {
-	e.wantList(engine.ListQueuesParams{}, "")
-	e.wantList(engine.ListQueuesParams{Prefix: "a", After: "a"}, "")
+	wantList(e, engine.ListQueuesParams{}, "")
+	wantList(e, engine.ListQueuesParams{Prefix: "a", After: "a"}, "")
 }
 
 func testListPrefix(_ testing.TB, e *env) {
 	for name := range strings.FieldsSeq("b10 a B b b2 ab b1 a.fifo a-b a_b c A") {
 		e.create(name)
 	}
-	e.wantList(engine.ListQueuesParams{}, "A B a a-b a.fifo a_b ab b b1 b10 b2 c")
-	e.wantList(engine.ListQueuesParams{Prefix: "b"}, "b b1 b10 b2")
-	e.wantList(engine.ListQueuesParams{Prefix: "B"}, "B")
-	e.wantList(engine.ListQueuesParams{Prefix: "b1"}, "b1 b10")
-	e.wantList(engine.ListQueuesParams{Prefix: "bb"}, "")
-	e.wantList(engine.ListQueuesParams{Prefix: "d"}, "")
-	e.wantList(engine.ListQueuesParams{Prefix: "b", After: "A"}, "b b1 b10 b2")
-	e.wantList(engine.ListQueuesParams{Prefix: "b", After: "b1"}, "b10 b2")
-	e.wantList(engine.ListQueuesParams{Prefix: "b", After: "b11"}, "b2")
-	e.wantList(engine.ListQueuesParams{Prefix: "b", After: "b2"}, "")
-	e.wantList(engine.ListQueuesParams{Prefix: "b", After: "z"}, "")
-	e.wantList(engine.ListQueuesParams{After: "not there"}, "")
-	e.wantList(engine.ListQueuesParams{After: "b"}, "b1 b10 b2 c")
+	wantList(e, engine.ListQueuesParams{}, "A B a a-b a.fifo a_b ab b b1 b10 b2 c")
+	wantList(e, engine.ListQueuesParams{Prefix: "b"}, "b b1 b10 b2")
+	wantList(e, engine.ListQueuesParams{Prefix: "B"}, "B")
+	wantList(e, engine.ListQueuesParams{Prefix: "b1"}, "b1 b10")
+	wantList(e, engine.ListQueuesParams{Prefix: "bb"}, "")
+	wantList(e, engine.ListQueuesParams{Prefix: "d"}, "")
+	wantList(e, engine.ListQueuesParams{Prefix: "b", After: "A"}, "b b1 b10 b2")
+	wantList(e, engine.ListQueuesParams{Prefix: "b", After: "b1"}, "b10 b2")
+	wantList(e, engine.ListQueuesParams{Prefix: "b", After: "b11"}, "b2")
+	wantList(e, engine.ListQueuesParams{Prefix: "b", After: "b2"}, "")
+	wantList(e, engine.ListQueuesParams{Prefix: "b", After: "z"}, "")
+	wantList(e, engine.ListQueuesParams{After: "not there"}, "")
+	wantList(e, engine.ListQueuesParams{After: "b"}, "b1 b10 b2 c")
 }
 
 func testListLiteral(_ testing.TB, e *env) {
@@ -80,7 +80,7 @@ func testListLiteral(_ testing.TB, e *env) {
 		"a_": "a_c", "a%": "a%c", "a*": "a*c", "a[b]": "a[b]c", "a?": "a?c", "a\\": "a\\c", "'": "'a",
 		"%": "", "_": "", "*": "", "é": "é éa", "ê": "êa", "a\U0010ffff": "a\U0010ffffz",
 	} {
-		e.wantList(engine.ListQueuesParams{Prefix: prefix}, want)
+		wantList(e, engine.ListQueuesParams{Prefix: prefix}, want)
 	}
 }
 
@@ -100,7 +100,7 @@ func testListPages(t testing.TB, e *env) {
 		var got []string
 		p := engine.ListQueuesParams{Prefix: "p-", Limit: limit}
 		for {
-			names, more := e.list(p)
+			names, more := listPage(e, p)
 			page := strings.Fields(names)
 			got = append(got, page...)
 			if len(page) > limit || len(got) > len(all) {
@@ -127,10 +127,10 @@ func testListNamespaces(_ testing.TB, e *env) {
 	e.create("c")
 	e.create("b", func(p *engine.CreateQueueParams) { p.Name.Namespace = other })
 	e.create("d", func(p *engine.CreateQueueParams) { p.Name.Namespace = region })
-	e.wantList(engine.ListQueuesParams{}, "a c")
-	e.wantList(engine.ListQueuesParams{Namespace: other}, "b")
-	e.wantList(engine.ListQueuesParams{Namespace: region, Prefix: "d"}, "d")
-	if names, more := e.list(engine.ListQueuesParams{After: "a", Limit: 1}); names != "c" || more {
+	wantList(e, engine.ListQueuesParams{}, "a c")
+	wantList(e, engine.ListQueuesParams{Namespace: other}, "b")
+	wantList(e, engine.ListQueuesParams{Namespace: region, Prefix: "d"}, "d")
+	if names, more := listPage(e, engine.ListQueuesParams{After: "a", Limit: 1}); names != "c" || more {
 		e.t.Errorf("the last page is %q, more: %v", names, more)
 	}
 }
@@ -139,7 +139,7 @@ func testListFresh(t testing.TB, e *env) {
 	a := e.create("a")
 	e.create("b")
 	e.delete(a)
-	e.wantList(engine.ListQueuesParams{}, "b")
+	wantList(e, engine.ListQueuesParams{}, "b")
 	renewed := e.create("a")
 	e.update(renewed, func(q *engine.Queue) { q.Tags = map[string]string{"k": "v"} })
 	r, err := e.store.ListQueues(t.Context(), engine.ListQueuesParams{Namespace: home, Limit: 2})

@@ -40,7 +40,7 @@ func testLookup(t testing.TB, e *env) {
 	e.create("q")
 	for _, key := range append(keys, engine.QueueKey{}, engine.QueueKey{Ref: "x"}, engine.QueueKey{Slug: "\x00"}) {
 		_, err := e.store.LookupQueue(t.Context(), key)
-		e.wantCode("LookupQueue", err, engine.QueueNotFound)
+		wantCode(t, "LookupQueue", err, engine.QueueNotFound)
 	}
 }
 
@@ -57,7 +57,7 @@ func testNamespaceLimit(t testing.TB, e *env) {
 	e.create("a", one, func(p *engine.CreateQueueParams) { p.Name.Region = "elsewhere" })
 	q := e.create("a", one)
 	_, err := e.store.CreateQueue(t.Context(), engine.CreateQueueParams{Name: named("b"), MaxInNamespace: 1, Settings: defaults()})
-	e.wantCode("CreateQueue", err, engine.TooManyQueues)
+	wantCode(t, "CreateQueue", err, engine.TooManyQueues)
 	e.delete(q)
 	e.create("b", one)
 }

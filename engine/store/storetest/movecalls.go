@@ -96,7 +96,7 @@ func (e *env) cancelMove(q *engine.Queue, task engine.MoveTask) (engine.MoveTask
 func (e *env) startMoveCode(p engine.StartMoveParams, code engine.Code) {
 	e.t.Helper()
 	_, err := e.store.StartMove(e.t.Context(), p)
-	e.wantCode("StartMove", err, code)
+	wantCode(e.t, "StartMove", err, code)
 }
 
 // moveUntil steps the tasks as the engine does, with the clock going where the

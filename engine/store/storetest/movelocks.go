@@ -22,7 +22,7 @@ func moveLockTests() []test {
 }
 
 // pushRun sends messages of one group, numbered from 0 on, a hundred in a call.
-func (e *env) pushRun(q *engine.Queue, group string, n int) {
+func pushRun(e *env, q *engine.Queue, group string, n int) {
 	e.t.Helper()
 	for sent := 0; sent < n; sent += 100 {
 		var messages []engine.NewMessage
@@ -93,7 +93,7 @@ func testMoveGroupFreed(_ testing.TB, e *env) {
 	task := e.startMove(dead, target, 1)
 	e.moveUntil(e.clock.Now().Add(10*time.Second), func() {})
 	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 5)
-	got := e.groupsIn(e.receiveFor(target, 10, time.Minute))
+	got := groupsIn(e.t, e.receiveFor(target, 10, time.Minute))
 	if got["a"] != "a1 a2" || got["b"] != "b1 b2 b3" {
 		e.t.Errorf("the target has %q", got)
 	}
@@ -122,7 +122,7 @@ func testMoveBehindMany(t testing.TB, e *env) {
 	)
 	dead := e.fifo("dead")
 	target := e.fifo("target")
-	e.pushRun(dead, "a", locked)
+	pushRun(e, dead, "a", locked)
 	held := e.expectOf(dead, 1, time.Hour, "a0")
 	want := make(map[string]string)
 	for i := range groups {
@@ -136,7 +136,7 @@ func testMoveBehindMany(t testing.TB, e *env) {
 	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 3*groups)
 	e.wantSizes(dead, locked-1+2, 1, 0)
 	for range groups {
-		for name, bodies := range e.groupsIn(e.receiveFor(target, 3, time.Hour)) {
+		for name, bodies := range groupsIn(t, e.receiveFor(target, 3, time.Hour)) {
 			if bodies != want[name] {
 				t.Errorf("the group %s is %q, want %q", name, bodies, want[name])
 			}
@@ -152,7 +152,7 @@ func testMoveBehindMany(t testing.TB, e *env) {
 func testMoveLockedRate(_ testing.TB, e *env) {
 	dead := e.fifo("dead")
 	target := e.fifo("target")
-	e.pushRun(dead, "a", 300)
+	pushRun(e, dead, "a", 300)
 	e.expectOf(dead, 1, time.Hour, "a0")
 	e.push(dead, "b1 b2 b3")
 	task := e.startMove(dead, target, 1)

@@ -259,7 +259,7 @@ func testMoveDelay(_ testing.TB, e *env) {
 	e.startMove(dead, target, 0)
 	e.log.take()
 	e.moveAll()
-	e.wantReport(target, 0, 10*time.Second)
+	wantReport(e, target, 0, 10*time.Second)
 	e.wantSizes(target, 0, 0, 1)
 	e.clock.Advance(10 * time.Second)
 	e.expect(target, "a")
@@ -294,7 +294,7 @@ func testMoveReports(_ testing.TB, e *env) {
 	e.expect(target, "")
 	e.log.take()
 	e.moveAll()
-	e.wantReport(target, 3, 0)
+	wantReport(e, target, 3, 0)
 }
 
 func testMoveFIFO(_ testing.TB, e *env) {
@@ -303,13 +303,13 @@ func testMoveFIFO(_ testing.TB, e *env) {
 	n := withDedup("a1", "x")
 	e.sendAll(dead, n)
 	e.push(dead, "b1 a2 b2 a3")
-	e.sendDup(target, "a0", "x", asNew)
+	sendDup(e, target, "a0", "x", asNew)
 	e.clock.Advance(time.Minute)
 	task := e.startMove(dead, target, 0)
 	e.moveAll()
 	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 5)
 	got := e.receive(target, 10)
-	if runs := e.groupsIn(got); runs["a"] != "a0 a1 a2 a3" || runs["b"] != "b1 b2" {
+	if runs := groupsIn(e.t, got); runs["a"] != "a0 a1 a2 a3" || runs["b"] != "b1 b2" {
 		e.t.Errorf("received %v", runs)
 	}
 	last := make(map[string]uint64)
@@ -325,7 +325,7 @@ func testMoveFIFO(_ testing.TB, e *env) {
 		last[d.Group] = d.Sequence
 	}
 	e.expect(target, "")
-	e.sendDup(dead, "a9", "y", asNew)
+	sendDup(e, dead, "a9", "y", asNew)
 	e.expect(dead, "a9")
 }
 
@@ -339,7 +339,7 @@ func testMoveFIFOOrigin(_ testing.TB, e *env) {
 	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 4)
 	e.expectOf(q, 10, time.Minute, "b1")
 	e.clock.Advance(time.Minute)
-	runs := e.groupsIn(slices.DeleteFunc(e.look(q, 10, time.Hour), func(d engine.Delivery) bool { return d.Group == "b" }))
+	runs := groupsIn(e.t, slices.DeleteFunc(e.look(q, 10, time.Hour), func(d engine.Delivery) bool { return d.Group == "b" }))
 	if runs["a"] != "a1 a2 a3" {
 		e.t.Errorf("received %v", runs)
 	}

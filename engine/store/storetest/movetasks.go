@@ -49,7 +49,7 @@ func testTaskCancel(t testing.TB, e *env) {
 	e.wantSizes(target, moved, 0, 0)
 	e.receive(dead, 10)
 	_, err = e.cancelMove(dead, task)
-	e.wantCode("CancelMove of a cancelled task", err, engine.MoveEnded)
+	wantCode(t, "CancelMove of a cancelled task", err, engine.MoveEnded)
 	e.startMove(dead, target, 0)
 }
 
@@ -58,22 +58,22 @@ func testTaskCancelErrors(_ testing.TB, e *env) {
 	target := e.create("target")
 	e.send(dead, "a")
 	_, err := e.cancelMove(dead, engine.MoveTask{ID: engine.MoveID(uuid.New())})
-	e.wantCode("CancelMove of no task", err, engine.MoveNotFound)
+	wantCode(e.t, "CancelMove of no task", err, engine.MoveNotFound)
 	task := e.startMove(dead, target, 0)
 	_, err = e.cancelMove(target, task)
-	e.wantCode("CancelMove of another queue's task", err, engine.MoveNotFound)
+	wantCode(e.t, "CancelMove of another queue's task", err, engine.MoveNotFound)
 	e.moveAll()
 	_, err = e.cancelMove(dead, task)
-	e.wantCode("CancelMove of a completed task", err, engine.MoveEnded)
+	wantCode(e.t, "CancelMove of a completed task", err, engine.MoveEnded)
 	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
 	failing := e.startMove(target, nil, 0)
 	e.moveAll()
 	_, err = e.cancelMove(target, failing)
-	e.wantCode("CancelMove of a failed task", err, engine.MoveEnded)
+	wantCode(e.t, "CancelMove of a failed task", err, engine.MoveEnded)
 	e.wantTask(target, failing, engine.MoveFailed, engine.SourceUnknown, 0)
 	e.delete(dead)
 	_, err = e.cancelMove(dead, task)
-	e.wantCode("CancelMove on a deleted queue", err, engine.QueueNotFound)
+	wantCode(e.t, "CancelMove on a deleted queue", err, engine.QueueNotFound)
 }
 
 func testTaskActive(t testing.TB, e *env) {
@@ -135,7 +135,7 @@ func testTaskErrors(t testing.TB, e *env) {
 	e.delete(dead)
 	e.startMoveCode(engine.StartMoveParams{Source: dead.ID}, engine.QueueNotFound)
 	_, err := e.store.ListMoves(t.Context(), engine.ListMovesParams{Source: dead.ID, Limit: 1})
-	e.wantCode("ListMoves of a deleted queue", err, engine.QueueNotFound)
+	wantCode(t, "ListMoves of a deleted queue", err, engine.QueueNotFound)
 }
 
 func testTaskList(t testing.TB, e *env) {
@@ -186,7 +186,7 @@ func testTaskKept(t testing.TB, e *env) {
 		}
 	}
 	_, err := e.cancelMove(dead, started[0])
-	e.wantCode("CancelMove of a task that is not kept", err, engine.MoveNotFound)
+	wantCode(t, "CancelMove of a task that is not kept", err, engine.MoveNotFound)
 }
 
 func testTaskSourceDeleted(t testing.TB, e *env) {

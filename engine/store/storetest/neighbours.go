@@ -13,7 +13,7 @@ import (
 var errNeighbour = errors.New("refused")
 
 // failBeside makes one call that fails, each time in another way.
-func (e *env) failBeside(q *engine.Queue, i int) error {
+func failBeside(e *env, q *engine.Queue, i int) error {
 	ctx := e.t.Context()
 	change := func(q *engine.Queue) error {
 		q.Tags = map[string]string{"spoilt": "yes"}
@@ -48,7 +48,7 @@ func (e *env) failBeside(q *engine.Queue, i int) error {
 			return fmt.Errorf("PurgeQueue within the cooldown: %w", err)
 		}
 	case 4:
-		if _, err := e.createWith("deleted", time.Hour); err == nil || engine.ErrorCode(err) != engine.QueueDeletedRecently {
+		if _, err := createWith(e, "deleted", time.Hour); err == nil || engine.ErrorCode(err) != engine.QueueDeletedRecently {
 			return fmt.Errorf("CreateQueue within the cooldown: %w", err)
 		}
 	}
@@ -66,10 +66,10 @@ func testConcurrentFailures(t testing.TB, e *env) {
 	e.delete(e.create("deleted"))
 	e.purge(q)
 	last := make([]string, workers)
-	e.parallel(workers, func(w int) error {
+	parallel(t, workers, func(w int) error {
 		for i := range rounds {
 			if w%2 == 1 {
-				if err := e.failBeside(q, i); err != nil {
+				if err := failBeside(e, q, i); err != nil {
 					return err
 				}
 				continue
@@ -103,5 +103,5 @@ func testConcurrentFailures(t testing.TB, e *env) {
 	}
 	e.collect(q, workers/2*rounds)
 	_, err := e.store.FindQueue(t.Context(), named("deleted"))
-	e.wantCode("FindQueue", err, engine.QueueNotFound)
+	wantCode(t, "FindQueue", err, engine.QueueNotFound)
 }

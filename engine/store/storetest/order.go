@@ -106,8 +106,8 @@ var giveBack = map[string]func(e *env, q *engine.Queue, held []engine.Delivery){
 	"TimeoutZero": nil,
 }
 
-// take receives n messages and releases them in one of the ways.
-func (e *env) take(q *engine.Queue, n int, back func(*env, *engine.Queue, []engine.Delivery)) string {
+// receiveAndReturn receives n messages and releases them in one of the ways.
+func receiveAndReturn(e *env, q *engine.Queue, n int, back func(*env, *engine.Queue, []engine.Delivery)) string {
 	e.t.Helper()
 	if back == nil {
 		return bodiesOf(e.receiveFor(q, n, 0))
@@ -122,7 +122,7 @@ func testTwoReturns(t testing.TB, e *env) {
 		q := e.create(name)
 		e.send(q, "a b c d")
 		for n := range 3 {
-			if got := e.take(q, 2, back); got != "a b" {
+			if got := receiveAndReturn(e, q, 2, back); got != "a b" {
 				t.Errorf("%s: after %d returns received %q, want %q", name, n, got, "a b")
 			}
 		}
@@ -134,7 +134,7 @@ func testThirdReturn(t testing.TB, e *env) {
 		q := e.create(name)
 		e.send(q, "a b c")
 		for range 3 {
-			if got := e.take(q, 1, back); got != "a" {
+			if got := receiveAndReturn(e, q, 1, back); got != "a" {
 				t.Fatalf("%s: received %q, want %q", name, got, "a")
 			}
 		}

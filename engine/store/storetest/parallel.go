@@ -1,11 +1,14 @@
 package storetest
 
-import "sync"
+import (
+	"sync"
+	"testing"
+)
 
 // parallel runs work in n goroutines, started together, and fails the test with
 // each error that one of them returns.
-func (e *env) parallel(n int, work func(worker int) error) {
-	e.t.Helper()
+func parallel(t testing.TB, n int, work func(worker int) error) {
+	t.Helper()
 	var wg sync.WaitGroup
 	start := make(chan struct{})
 	errs := make([]error, n)
@@ -19,7 +22,7 @@ func (e *env) parallel(n int, work func(worker int) error) {
 	wg.Wait()
 	for i, err := range errs {
 		if err != nil {
-			e.t.Errorf("goroutine %d: %v", i, err)
+			t.Errorf("goroutine %d: %v", i, err)
 		}
 	}
 }

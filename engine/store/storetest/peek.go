@@ -27,8 +27,8 @@ func peekTests() []test {
 	}
 }
 
-// peek returns all pages of a peek, with whole bodies.
-func (e *env) peek(q *engine.Queue, p engine.PeekParams) (all []engine.Peeked) {
+// peekAll returns all pages of a peek, with whole bodies.
+func peekAll(e *env, q *engine.Queue, p engine.PeekParams) (all []engine.Peeked) {
 	e.t.Helper()
 	p.Queue = q.ID
 	p.BodyBytes = engine.WholeBody
@@ -50,9 +50,9 @@ func (e *env) peek(q *engine.Queue, p engine.PeekParams) (all []engine.Peeked) {
 }
 
 // wantPeek wants a peek to find these bodies in this order.
-func (e *env) wantPeek(q *engine.Queue, p engine.PeekParams, want string) []engine.Peeked {
+func wantPeek(e *env, q *engine.Queue, p engine.PeekParams, want string) []engine.Peeked {
 	e.t.Helper()
-	all := e.peek(q, p)
+	all := peekAll(e, q, p)
 	var bodies []string
 	for _, m := range all {
 		bodies = append(bodies, m.Body)
@@ -63,14 +63,14 @@ func (e *env) wantPeek(q *engine.Queue, p engine.PeekParams, want string) []engi
 	return all
 }
 
-func (e *env) wantStates(q *engine.Queue, visible, inFlight, delayed string) {
+func wantStates(e *env, q *engine.Queue, visible, inFlight, delayed string) {
 	e.t.Helper()
-	e.wantPeek(q, engine.PeekParams{State: engine.StateVisible, Limit: 1}, visible)
-	e.wantPeek(q, engine.PeekParams{State: engine.StateInFlight, Limit: 1}, inFlight)
-	e.wantPeek(q, engine.PeekParams{State: engine.StateDelayed, Limit: 1}, delayed)
+	wantPeek(e, q, engine.PeekParams{State: engine.StateVisible, Limit: 1}, visible)
+	wantPeek(e, q, engine.PeekParams{State: engine.StateInFlight, Limit: 1}, inFlight)
+	wantPeek(e, q, engine.PeekParams{State: engine.StateDelayed, Limit: 1}, delayed)
 }
 
-func (e *env) wantStanding(q *engine.Queue, m engine.Sent, want engine.Standing) {
+func wantStanding(e *env, q *engine.Queue, m engine.Sent, want engine.Standing) {
 	e.t.Helper()
 	if got, err := e.store.Standing(e.t.Context(), q.ID, m.Sequence); err != nil || got != want {
 		e.t.Fatalf("Standing is %+v (%v), want %+v", got, err, want)
@@ -81,7 +81,7 @@ func testPeekChangesNothing(t testing.TB, e *env) {
 	q, _ := e.deadly("q", "dead")
 	e.send(q, "a b")
 	for range 100 {
-		e.wantPeek(q, engine.PeekParams{}, "a b")
+		wantPeek(e, q, engine.PeekParams{}, "a b")
 	}
 	if got := e.expect(q, "a b")[0].Receives; got != 1 {
 		t.Errorf("got %d receives, want 1", got)
@@ -97,16 +97,16 @@ func testPeekOrder(_ testing.TB, e *env) {
 	c := e.push(q, "c")[0].Sequence
 	e.send(q, "d e")
 	for limit := range 7 {
-		e.wantPeek(q, engine.PeekParams{Limit: limit}, "a b c d e")
-		e.wantPeek(q, engine.PeekParams{Limit: limit, Newest: true}, "e d c b a")
+		wantPeek(e, q, engine.PeekParams{Limit: limit}, "a b c d e")
+		wantPeek(e, q, engine.PeekParams{Limit: limit, Newest: true}, "e d c b a")
 	}
-	e.wantPeek(q, engine.PeekParams{After: c}, "d e")
-	e.wantPeek(q, engine.PeekParams{After: c, Newest: true}, "b a")
-	e.wantPeek(q, engine.PeekParams{After: math.MaxUint64}, "")
-	e.wantPeek(q, engine.PeekParams{After: math.MaxUint64, Newest: true}, "e d c b a")
+	wantPeek(e, q, engine.PeekParams{After: c}, "d e")
+	wantPeek(e, q, engine.PeekParams{After: c, Newest: true}, "b a")
+	wantPeek(e, q, engine.PeekParams{After: math.MaxUint64}, "")
+	wantPeek(e, q, engine.PeekParams{After: math.MaxUint64, Newest: true}, "e d c b a")
 	chosen := []uint64{c, 0, a, c, foreign, math.MaxUint64}
-	e.wantPeek(q, engine.PeekParams{Sequences: chosen}, "a c")
-	e.wantPeek(q, engine.PeekParams{Sequences: chosen, Newest: true, Limit: 1}, "c a")
+	wantPeek(e, q, engine.PeekParams{Sequences: chosen}, "a c")
+	wantPeek(e, q, engine.PeekParams{Sequences: chosen, Newest: true, Limit: 1}, "c a")
 }
 
 func testPeekStates(_ testing.TB, e *env) {
@@ -115,10 +115,10 @@ func testPeekStates(_ testing.TB, e *env) {
 	e.sendLater(q, time.Minute, "d")
 	e.expectOf(q, 2, time.Minute, "a b")
 	e.clock.Advance(time.Minute - time.Millisecond)
-	e.wantStates(q, "c", "a b", "d")
-	e.wantPeek(q, engine.PeekParams{State: engine.StateInFlight, Newest: true}, "b a")
+	wantStates(e, q, "c", "a b", "d")
+	wantPeek(e, q, engine.PeekParams{State: engine.StateInFlight, Newest: true}, "b a")
 	e.clock.Advance(time.Millisecond)
-	e.wantStates(q, "a b c d", "", "")
+	wantStates(e, q, "a b c d", "", "")
 }
 
 func testPeekFIFODelay(_ testing.TB, e *env) {
@@ -126,9 +126,9 @@ func testPeekFIFODelay(_ testing.TB, e *env) {
 	e.push(q, "a1 b1")
 	e.expectOf(q, 1, 0, "a1")
 	e.update(q, func(q *engine.Queue) { q.Delay = time.Minute })
-	e.wantStates(q, "a1", "", "b1")
+	wantStates(e, q, "a1", "", "b1")
 	e.clock.Advance(time.Minute)
-	e.wantStates(q, "a1 b1", "", "")
+	wantStates(e, q, "a1 b1", "", "")
 }
 
 func testPeekDeadLetter(t testing.TB, e *env) {
@@ -150,12 +150,12 @@ func testPeekDeadLetter(t testing.TB, e *env) {
 		Sent: start, FirstReceived: start.Add(time.Second), Arrived: start.Add(2 * time.Second), LastReceived: e.clock.Now(),
 		Receives: 2, ReceivesHere: 1, Source: q.Name,
 	}}
-	if d := cmp.Diff(want, e.peek(dead, engine.PeekParams{})); d != "" {
+	if d := cmp.Diff(want, peekAll(e, dead, engine.PeekParams{})); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
 	}
 	e.clock.Set(start.Add(time.Hour))
-	e.wantPeek(dead, engine.PeekParams{}, "")
-	e.edit(dead, true, []engine.Edit{{Sequence: d.Sequence, Op: engine.EditMove, Target: q.ID}}, editGone)
+	wantPeek(e, dead, engine.PeekParams{}, "")
+	applyEdits(e, dead, true, []engine.Edit{{Sequence: d.Sequence, Op: engine.EditMove, Target: q.ID}}, editGone)
 }
 
 func testPeekHides(t testing.TB, e *env) {
@@ -163,21 +163,21 @@ func testPeekHides(t testing.TB, e *env) {
 	a := e.send(q, "a")[0]
 	e.clock.Advance(time.Minute - time.Millisecond)
 	b := e.send(q, "b")[0]
-	e.wantPeek(q, engine.PeekParams{}, "a b")
+	wantPeek(e, q, engine.PeekParams{}, "a b")
 	e.clock.Advance(time.Millisecond)
 	e.clock.SetTrusted(false)
-	e.wantPeek(q, engine.PeekParams{}, "a b")
+	wantPeek(e, q, engine.PeekParams{}, "a b")
 	e.clock.SetTrusted(true)
-	e.wantPeek(q, engine.PeekParams{Limit: 1}, "b")
+	wantPeek(e, q, engine.PeekParams{Limit: 1}, "b")
 	e.update(q, func(q *engine.Queue) { q.Retention = time.Hour })
 	_, err := e.store.Standing(t.Context(), q.ID, a.Sequence)
-	e.wantCode("Standing", err, engine.MessageGone)
-	e.edit(q, true, edits(engine.EditRemove, nil, a), editGone)
+	wantCode(t, "Standing", err, engine.MessageGone)
+	applyEdits(e, q, true, edits(engine.EditRemove, nil, a), editGone)
 	e.purge(q)
 	e.send(q, "c d")
-	e.wantPeek(q, engine.PeekParams{}, "c d")
-	e.wantPeek(q, engine.PeekParams{Sequences: []uint64{b.Sequence}}, "")
-	e.edit(q, true, edits(engine.EditRemove, nil, b), editGone)
+	wantPeek(e, q, engine.PeekParams{}, "c d")
+	wantPeek(e, q, engine.PeekParams{Sequences: []uint64{b.Sequence}}, "")
+	applyEdits(e, q, true, edits(engine.EditRemove, nil, b), editGone)
 }
 
 func testPeekBytes(t testing.TB, e *env) {
@@ -201,24 +201,24 @@ func testStandingAhead(_ testing.TB, e *env) {
 	late := e.send(q, "late")[0]
 	for i := range 3 {
 		e.expectFor(q, 0, "late")
-		e.wantStanding(q, late, engine.Standing{Late: i == 2})
+		wantStanding(e, q, late, engine.Standing{Late: i == 2})
 	}
 	sent := e.send(q, strings.Repeat("m ", engine.MaxCounted+3))[1:]
 	e.expectOne(q, "m")
 	for _, n := range []int{0, 1, engine.MaxCounted} {
-		e.wantStanding(q, sent[n], engine.Standing{Ahead: n})
+		wantStanding(e, q, sent[n], engine.Standing{Ahead: n})
 	}
-	e.wantStanding(q, sent[engine.MaxCounted+1], engine.Standing{Ahead: engine.MaxCounted, More: true})
+	wantStanding(e, q, sent[engine.MaxCounted+1], engine.Standing{Ahead: engine.MaxCounted, More: true})
 }
 
 func testStandingNoisy(_ testing.TB, e *env) {
 	q := e.create("q")
 	sent := e.push(q, strings.Repeat("a1 ", noisyHeld+1)+"b1")[noisyHeld:]
 	e.receive(q, noisyHeld-1)
-	e.wantStanding(q, sent[0], engine.Standing{Ahead: 1})
+	wantStanding(e, q, sent[0], engine.Standing{Ahead: 1})
 	e.receive(q, 1)
-	e.wantStanding(q, sent[0], engine.Standing{Noisy: true})
-	e.wantStanding(q, sent[1], engine.Standing{Ahead: 1})
+	wantStanding(e, q, sent[0], engine.Standing{Noisy: true})
+	wantStanding(e, q, sent[1], engine.Standing{Ahead: 1})
 }
 
 func testBlockedGroups(t testing.TB, e *env) {
@@ -241,6 +241,6 @@ func testBlockedGroups(t testing.TB, e *env) {
 	e.expectFor(q, 0, "b1 b2 c1")
 	want(10, a, b)
 	want(1, a)
-	e.wantStanding(q, behind[1], engine.Standing{WaitsFor: a.Head, Ahead: 3})
-	e.wantStanding(q, behind[2], engine.Standing{Ahead: 4})
+	wantStanding(e, q, behind[1], engine.Standing{WaitsFor: a.Head, Ahead: 3})
+	wantStanding(e, q, behind[2], engine.Standing{Ahead: 4})
 }

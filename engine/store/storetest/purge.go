@@ -21,9 +21,9 @@ func purgeTests() []test {
 	}
 }
 
-// fill gives a queue three messages in each state: a, b and c in flight, d, e
+// fillStates gives a queue three messages in each state: a, b and c in flight, d, e
 // and f visible, of which d came back, and g, h and i delayed.
-func (e *env) fill(q *engine.Queue) []engine.Delivery {
+func fillStates(e *env, q *engine.Queue) []engine.Delivery {
 	e.t.Helper()
 	e.send(q, "a b c d e f")
 	e.sendLater(q, time.Minute, "g h i")
@@ -34,7 +34,7 @@ func (e *env) fill(q *engine.Queue) []engine.Delivery {
 
 func testPurge(t testing.TB, e *env) {
 	q := e.create("q")
-	e.fill(q)
+	fillStates(e, q)
 	e.wantSizes(q, 3, 3, 3)
 	e.purge(q)
 	if c := e.countsNow(q); c != (engine.Counts{}) {
@@ -52,7 +52,7 @@ func testPurge(t testing.TB, e *env) {
 
 func testPurgeKeeps(_ testing.TB, e *env) {
 	q := e.create("q")
-	e.fill(q)
+	fillStates(e, q)
 	e.purge(q)
 	e.send(q, "x y")
 	e.sendLater(q, time.Minute, "z")
@@ -66,7 +66,7 @@ func testPurgeKeeps(_ testing.TB, e *env) {
 
 func testPurgeRefs(_ testing.TB, e *env) {
 	q := e.create("q")
-	old := e.fill(q)
+	old := fillStates(e, q)
 	e.purge(q)
 	e.send(q, "a b c d e f g h i")
 	fresh := e.receive(q, 9)
@@ -85,23 +85,23 @@ func testPurgeRefs(_ testing.TB, e *env) {
 }
 
 // purgeWith purges under a cooldown of a minute.
-func (e *env) purgeWith(q *engine.Queue) error {
+func purgeWith(e *env, q *engine.Queue) error {
 	return e.store.PurgeQueue(e.t.Context(), engine.PurgeQueueParams{Queue: q.ID, Cooldown: time.Minute})
 }
 
 func testPurgeCooldown(t testing.TB, e *env) {
 	q := e.create("q")
-	if err := e.purgeWith(q); err != nil {
+	if err := purgeWith(e, q); err != nil {
 		t.Fatalf("the first PurgeQueue: %v", err)
 	}
 	e.send(q, "a b")
-	e.wantCode("PurgeQueue at once", e.purgeWith(q), engine.PurgeInProgress)
+	wantCode(t, "PurgeQueue at once", purgeWith(e, q), engine.PurgeInProgress)
 	e.clock.Advance(time.Minute - time.Millisecond)
 	e.drain()
-	e.wantCode("PurgeQueue just before the end", e.purgeWith(q), engine.PurgeInProgress)
+	wantCode(t, "PurgeQueue just before the end", purgeWith(e, q), engine.PurgeInProgress)
 	e.wantSizes(q, 2, 0, 0)
 	e.clock.Advance(time.Millisecond)
-	if err := e.purgeWith(q); err != nil {
+	if err := purgeWith(e, q); err != nil {
 		t.Fatalf("PurgeQueue when the cooldown is over: %v", err)
 	}
 	e.wantSizes(q, 0, 0, 0)
@@ -109,18 +109,18 @@ func testPurgeCooldown(t testing.TB, e *env) {
 	e.purge(q)
 	e.wantSizes(q, 0, 0, 0)
 	e.clock.Advance(30 * time.Second)
-	e.wantCode("PurgeQueue after one without a rule", e.purgeWith(q), engine.PurgeInProgress)
+	wantCode(t, "PurgeQueue after one without a rule", purgeWith(e, q), engine.PurgeInProgress)
 }
 
 func testPurgeCooldownQueue(t testing.TB, e *env) {
 	q := e.create("q")
 	other := e.create("other")
 	e.purge(q)
-	if err := e.purgeWith(other); err != nil {
+	if err := purgeWith(e, other); err != nil {
 		t.Errorf("PurgeQueue of another queue: %v", err)
 	}
 	e.delete(q)
-	if err := e.purgeWith(e.create("q")); err != nil {
+	if err := purgeWith(e, e.create("q")); err != nil {
 		t.Errorf("PurgeQueue of the queue's heir: %v", err)
 	}
 }
@@ -173,7 +173,7 @@ func testPurgeLarge(_ testing.TB, e *env) {
 func testPurgeOthers(_ testing.TB, e *env) {
 	queues := []*engine.Queue{e.create("a"), e.create("b"), e.create("c")}
 	for _, q := range queues {
-		e.fill(q)
+		fillStates(e, q)
 	}
 	e.purge(queues[1])
 	e.drain()

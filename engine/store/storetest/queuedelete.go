@@ -18,9 +18,9 @@ func testDelete(t testing.TB, e *env) {
 	e.find(named("q"))
 	e.delete(q)
 	_, err := e.store.FindQueue(t.Context(), named("q"))
-	e.wantCode("FindQueue", err, engine.QueueNotFound)
+	wantCode(t, "FindQueue", err, engine.QueueNotFound)
 	err = e.store.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: q.ID})
-	e.wantCode("a second DeleteQueue", err, engine.QueueNotFound)
+	wantCode(t, "a second DeleteQueue", err, engine.QueueNotFound)
 	e.drain()
 	e.ack(other, engine.StaleFails, refsOf(held), int(engine.InvalidReceipt))
 	e.expect(other, "x")
@@ -45,9 +45,9 @@ func testDeleteUnused(t testing.TB, e *env) {
 		t.Fatalf("deleting a queue that is only its own target: %v", err)
 	}
 	_, err := e.store.UpdateQueue(t.Context(), update)
-	e.wantCode("UpdateQueue", err, engine.NoTarget)
+	wantCode(t, "UpdateQueue", err, engine.NoTarget)
 	_, err = e.store.CreateQueue(t.Context(), engine.CreateQueueParams{Name: named("new"), Settings: defaults(), Requires: dead.Name})
-	e.wantCode("CreateQueue", err, engine.NoTarget)
+	wantCode(t, "CreateQueue", err, engine.NoTarget)
 }
 
 // queueCalls are all calls that take the id of a queue.
@@ -136,19 +136,19 @@ func testCallsOnDeleted(t testing.TB, e *env) {
 	e.send(heir, "mine")
 
 	for name, call := range queueCalls(deleted.ID, ref) {
-		e.wantCode(name+" on a deleted queue", call(t.Context(), e.store), engine.QueueNotFound)
+		wantCode(t, name+" on a deleted queue", call(t.Context(), e.store), engine.QueueNotFound)
 	}
 	for name, call := range queueCalls(renewed.ID, renewedRef) {
-		e.wantCode(name+" on a queue whose name has a new owner", call(t.Context(), e.store), engine.QueueNotFound)
+		wantCode(t, name+" on a queue whose name has a new owner", call(t.Context(), e.store), engine.QueueNotFound)
 	}
 	for name, call := range queueCalls(engine.QueueID{1, 2, 3}, ref) {
-		e.wantCode(name+" on a queue that never was", call(t.Context(), e.store), engine.QueueNotFound)
+		wantCode(t, name+" on a queue that never was", call(t.Context(), e.store), engine.QueueNotFound)
 	}
 	e.expect(heir, "mine")
 }
 
 // createWith makes a queue under a cooldown.
-func (e *env) createWith(name string, cooldown time.Duration) (engine.CreateQueueResult, error) {
+func createWith(e *env, name string, cooldown time.Duration) (engine.CreateQueueResult, error) {
 	return e.store.CreateQueue(e.t.Context(), engine.CreateQueueParams{
 		Name: named(name), Settings: defaults(), Cooldown: cooldown,
 	})
@@ -159,9 +159,9 @@ func testDeleteCooldown(t testing.TB, e *env) {
 	elsewhere := engine.QueueName{Namespace: engine.Namespace{Account: home.Account, Region: "eu-west-1"}, Name: "q"}
 	e.delete(e.create("q"))
 
-	_, err := e.createWith("q", cooldown)
-	e.wantCode("CreateQueue at once", err, engine.QueueDeletedRecently)
-	if r, err := e.createWith("other", cooldown); err != nil || !r.Created {
+	_, err := createWith(e, "q", cooldown)
+	wantCode(t, "CreateQueue at once", err, engine.QueueDeletedRecently)
+	if r, err := createWith(e, "other", cooldown); err != nil || !r.Created {
 		t.Fatalf("another name is blocked: %v", err)
 	}
 	if _, err := e.store.CreateQueue(t.Context(), engine.CreateQueueParams{
@@ -170,34 +170,34 @@ func testDeleteCooldown(t testing.TB, e *env) {
 		t.Fatalf("the name is blocked in another region: %v", err)
 	}
 	_, err = e.store.FindQueue(t.Context(), named("q"))
-	e.wantCode("FindQueue after a refused CreateQueue", err, engine.QueueNotFound)
+	wantCode(t, "FindQueue after a refused CreateQueue", err, engine.QueueNotFound)
 
 	e.clock.Advance(cooldown - time.Millisecond)
 	e.drain()
-	_, err = e.createWith("q", cooldown)
-	e.wantCode("CreateQueue just before the end", err, engine.QueueDeletedRecently)
-	_, err = e.createWith("q", 2*cooldown)
-	e.wantCode("CreateQueue with a longer rule", err, engine.QueueDeletedRecently)
+	_, err = createWith(e, "q", cooldown)
+	wantCode(t, "CreateQueue just before the end", err, engine.QueueDeletedRecently)
+	_, err = createWith(e, "q", 2*cooldown)
+	wantCode(t, "CreateQueue with a longer rule", err, engine.QueueDeletedRecently)
 
 	e.clock.Advance(time.Millisecond)
-	if r, err := e.createWith("q", cooldown); err != nil || !r.Created {
+	if r, err := createWith(e, "q", cooldown); err != nil || !r.Created {
 		t.Fatalf("CreateQueue when the cooldown is over: %v, created %v", err, r.Created)
 	}
 }
 
 func testCooldownExisting(t testing.TB, e *env) {
 	e.delete(e.create("q"))
-	r, err := e.createWith("q", 0)
+	r, err := createWith(e, "q", 0)
 	if err != nil || !r.Created {
 		t.Fatalf("CreateQueue without a rule: %v, created %v", err, r.Created)
 	}
-	again, err := e.createWith("q", time.Minute)
+	again, err := createWith(e, "q", time.Minute)
 	if err != nil || again.Created || again.Queue.ID != r.Queue.ID {
 		t.Fatalf("CreateQueue of an existing queue: %v, created %v", err, again.Created)
 	}
 	e.delete(r.Queue)
-	_, err = e.createWith("q", time.Minute)
-	e.wantCode("CreateQueue after the second deletion", err, engine.QueueDeletedRecently)
+	_, err = createWith(e, "q", time.Minute)
+	wantCode(t, "CreateQueue after the second deletion", err, engine.QueueDeletedRecently)
 }
 
 func testRecreated(t testing.TB, e *env) {
@@ -276,6 +276,6 @@ func testClose(t testing.TB, e *env) {
 	}
 	calls["Health"] = func(ctx context.Context, s engine.Store) error { return s.Health(ctx) }
 	for name, call := range calls {
-		e.wantCode(name+" on a closed store", call(t.Context(), store), engine.Closed)
+		wantCode(t, name+" on a closed store", call(t.Context(), store), engine.Closed)
 	}
 }

@@ -167,7 +167,7 @@ func testNamespaces(t testing.TB, e *env) {
 		e.expect(q, space.Account+space.Region)
 	}
 	_, err := e.store.FindQueue(t.Context(), named("q"))
-	e.wantCode("FindQueue of the deleted queue", err, engine.QueueNotFound)
+	wantCode(t, "FindQueue of the deleted queue", err, engine.QueueNotFound)
 }
 
 // testNamespacesOfAName asks where a name exists while its queues come and go.
@@ -237,7 +237,7 @@ func testUnknownName(t testing.TB, e *env) {
 		{Namespace: engine.Namespace{Region: home.Region, Account: home.Region}, Name: "q"},
 	} {
 		_, err := e.store.FindQueue(t.Context(), name)
-		e.wantCode("FindQueue", err, engine.QueueNotFound)
+		wantCode(t, "FindQueue", err, engine.QueueNotFound)
 	}
 }
 
@@ -290,9 +290,9 @@ func testTooManyQueues(t testing.TB, e *env) {
 	elsewhere := func(p *engine.CreateQueueParams) { p.Name.Region = "eu-west-1" }
 	e.create("a", elsewhere)
 	_, err := create("b", 2)
-	e.wantCode("CreateQueue at the bound", err, engine.TooManyQueues)
+	wantCode(t, "CreateQueue at the bound", err, engine.TooManyQueues)
 	_, err = e.store.FindQueue(t.Context(), named("b"))
-	e.wantCode("FindQueue after a refused CreateQueue", err, engine.QueueNotFound)
+	wantCode(t, "FindQueue after a refused CreateQueue", err, engine.QueueNotFound)
 	if r, err := create("a", 2); err != nil || r.Created || r.Queue.ID != a.ID {
 		t.Fatalf("a queue that is there is not found at the bound: %+v, %v", r, err)
 	}
@@ -300,7 +300,7 @@ func testTooManyQueues(t testing.TB, e *env) {
 		t.Fatalf("CreateQueue below the bound: %v", err)
 	}
 	_, err = create("c", 3)
-	e.wantCode("CreateQueue at a higher bound", err, engine.TooManyQueues)
+	wantCode(t, "CreateQueue at a higher bound", err, engine.TooManyQueues)
 	e.delete(a)
 	if r, err := create("c", 3); err != nil || !r.Created {
 		t.Fatalf("CreateQueue after a deletion: %v", err)

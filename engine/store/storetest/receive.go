@@ -134,7 +134,7 @@ func testReceiveMoreZero(t testing.TB, e *env) {
 // wantNextDue receives and wants nothing, and a next due time that a waiting
 // consumer can rely on: not behind the true one, and not so early that it would
 // try again at once.
-func (e *env) wantNextDue(q *engine.Queue, in time.Duration) {
+func wantNextDue(e *env, q *engine.Queue, in time.Duration) {
 	e.t.Helper()
 	r := e.receiveAll(engine.ReceiveParams{Queue: q.ID, Max: 10})
 	if len(r.Messages) != 0 {
@@ -150,26 +150,26 @@ func (e *env) wantNextDue(q *engine.Queue, in time.Duration) {
 func testNextDue(t testing.TB, e *env) {
 	q := e.create("q")
 	e.sendLater(q, 50*time.Second, "later")
-	e.wantNextDue(q, 50*time.Second)
+	wantNextDue(e, q, 50*time.Second)
 	e.send(q, "a b")
 	if r := e.receiveAll(engine.ReceiveParams{Queue: q.ID, Max: 10}); r.NextDue.IsZero() || r.NextDue.After(e.clock.Now().Add(30*time.Second)) {
 		t.Errorf("a receive of fewer than asked gave NextDue %v", r.NextDue)
 	}
-	e.wantNextDue(q, 30*time.Second)
+	wantNextDue(e, q, 30*time.Second)
 	e.clock.Advance(29 * time.Second)
-	e.wantNextDue(q, time.Second)
+	wantNextDue(e, q, time.Second)
 	e.clock.Advance(time.Second)
 	got := e.expect(q, "a b")
-	e.wantNextDue(q, 20*time.Second)
+	wantNextDue(e, q, 20*time.Second)
 	e.change(q, engine.StaleFails, 5*time.Second, refsOf(got[1:]), ok)
-	e.wantNextDue(q, 5*time.Second)
+	wantNextDue(e, q, 5*time.Second)
 	e.change(q, engine.StaleFails, time.Hour, refsOf(got), ok, ok)
-	e.wantNextDue(q, 20*time.Second)
+	wantNextDue(e, q, 20*time.Second)
 	e.clock.Advance(20 * time.Second)
 	later := e.expect(q, "later")
-	e.wantNextDue(q, 30*time.Second)
+	wantNextDue(e, q, 30*time.Second)
 	e.ack(q, engine.StaleFails, refsOf(later), ok)
-	e.wantNextDue(q, time.Hour-20*time.Second)
+	wantNextDue(e, q, time.Hour-20*time.Second)
 }
 
 func testNextDueQuiet(t testing.TB, e *env) {

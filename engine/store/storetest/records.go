@@ -26,8 +26,8 @@ func recordTests() []test {
 	}
 }
 
-// put stores a record over the version that it has.
-func (e *env) put(r engine.Record) engine.Record {
+// putRecord stores a record over the version that it has.
+func putRecord(e *env, r engine.Record) engine.Record {
 	e.t.Helper()
 	stored, err := e.store.PutRecord(e.t.Context(), r)
 	if err != nil {
@@ -37,7 +37,7 @@ func (e *env) put(r engine.Record) engine.Record {
 }
 
 // wantRecords wants the records of a kind.
-func (e *env) wantRecords(kind string, want ...engine.Record) {
+func wantRecords(e *env, kind string, want ...engine.Record) {
 	e.t.Helper()
 	got, err := e.store.Records(e.t.Context(), engine.ListRecordsParams{Kind: kind, Limit: 100})
 	if err != nil {
@@ -53,37 +53,37 @@ func record(kind, key, value string) engine.Record {
 }
 
 func testRecordChange(t testing.TB, e *env) {
-	e.wantRecords("a")
-	r := e.put(record("a", "k", "one"))
+	wantRecords(e, "a")
+	r := putRecord(e, record("a", "k", "one"))
 	if r.Version == 0 || string(r.Value) != "one" {
 		t.Errorf("the new record came back as %+v", r)
 	}
-	e.wantRecords("a", r)
-	e.wantRecords("b")
-	e.wantRecords("")
+	wantRecords(e, "a", r)
+	wantRecords(e, "b")
+	wantRecords(e, "")
 	r.Value = []byte("two")
-	changed := e.put(r)
+	changed := putRecord(e, r)
 	if changed.Version == r.Version {
 		t.Error("a change left the version as it was")
 	}
-	e.wantRecords("a", changed)
+	wantRecords(e, "a", changed)
 	changed.Value = nil
-	if gone := e.put(changed); gone.Version != 0 {
+	if gone := putRecord(e, changed); gone.Version != 0 {
 		t.Errorf("the record that was removed has the version %d", gone.Version)
 	}
-	e.wantRecords("a")
+	wantRecords(e, "a")
 }
 
 // testRecordGet finds a record by its exact kind and key, among keys of any length.
 func testRecordGet(t testing.TB, e *env) {
-	gone := e.put(record("a", "gone", "v"))
+	gone := putRecord(e, record("a", "gone", "v"))
 	gone.Value = nil
 	all := []engine.Record{
-		e.put(gone),
-		e.put(record("a", "j~", "before")),
-		e.put(record("a", "k", "one")),
-		e.put(record("a", "kk", "")),
-		e.put(record("b", "k", "of another kind")),
+		putRecord(e, gone),
+		putRecord(e, record("a", "j~", "before")),
+		putRecord(e, record("a", "k", "one")),
+		putRecord(e, record("a", "kk", "")),
+		putRecord(e, record("b", "k", "of another kind")),
 		{Kind: "a", Key: "j"},
 		{Kind: "c", Key: "k"},
 	}
@@ -99,29 +99,29 @@ func testRecordGet(t testing.TB, e *env) {
 }
 
 func testRecordStale(_ testing.TB, e *env) {
-	r := e.put(record("a", "k", "one"))
+	r := putRecord(e, record("a", "k", "one"))
 	again := r
 	again.Value = []byte("two")
-	again = e.put(again)
+	again = putRecord(e, again)
 	gone := r
 	gone.Value = nil
 	for _, stale := range []engine.Record{r, gone, record("a", "k", "new"), {Kind: "a", Key: "other", Version: again.Version, Value: []byte("x")}} {
 		_, err := e.store.PutRecord(e.t.Context(), stale)
-		e.wantCode("PutRecord of a stale version", err, engine.RecordChanged)
+		wantCode(e.t, "PutRecord of a stale version", err, engine.RecordChanged)
 	}
-	e.wantRecords("a", again)
+	wantRecords(e, "a", again)
 }
 
 func testRecordVersions(t testing.TB, e *env) {
 	seen := make(map[int64]bool)
 	for range 20 {
-		r := e.put(record("a", "k", "v"))
+		r := putRecord(e, record("a", "k", "v"))
 		if seen[r.Version] {
 			t.Fatalf("the version %d came back", r.Version)
 		}
 		seen[r.Version] = true
 		r.Value = nil
-		e.put(r)
+		putRecord(e, r)
 	}
 }
 
@@ -129,11 +129,11 @@ func testRecordPages(t testing.TB, e *env) {
 	var want []string
 	for i := range 25 {
 		key := fmt.Sprintf("%02d", i)
-		e.put(record("b", key, key))
+		putRecord(e, record("b", key, key))
 		want = append(want, key)
 	}
-	e.put(record("a", "z", "before"))
-	e.put(record("c", "", "behind"))
+	putRecord(e, record("a", "z", "before"))
+	putRecord(e, record("c", "", "behind"))
 	var got []string
 	p := engine.ListRecordsParams{Kind: "b", Limit: 10}
 	for pages := 0; ; pages++ {
@@ -159,7 +159,7 @@ func testRecordPages(t testing.TB, e *env) {
 func testRecordValue(_ testing.TB, e *env) {
 	for kind, value := range map[string]string{"empty": "", "odd": "\x00\xff", "long": strings.Repeat("x", engine.MaxRecordBytes)} {
 		r := record(kind, "k", value)
-		e.put(r)
+		putRecord(e, r)
 		clear(r.Value)
 		got, err := e.store.Records(e.t.Context(), engine.ListRecordsParams{Kind: kind, Limit: 1})
 		if err != nil || len(got) != 1 || string(got[0].Value) != value {
@@ -174,8 +174,8 @@ func testRecordRace(t testing.TB, e *env) {
 		workers = 6
 		each    = 20
 	)
-	e.put(record("a", "n", strings.Repeat("x", 0)))
-	e.parallel(workers, func(int) error {
+	putRecord(e, record("a", "n", strings.Repeat("x", 0)))
+	parallel(t, workers, func(int) error {
 		for done := 0; done < each; {
 			all, err := e.store.Records(t.Context(), engine.ListRecordsParams{Kind: "a", Limit: 1})
 			if err != nil {
@@ -202,14 +202,14 @@ func testRecordRestart(_ testing.TB, e *env) {
 	if !e.h.Features.Persistent {
 		return
 	}
-	kept := e.put(record("a", "kept", "v"))
-	gone := e.put(record("a", "gone", "v"))
+	kept := putRecord(e, record("a", "kept", "v"))
+	gone := putRecord(e, record("a", "gone", "v"))
 	gone.Value = nil
-	e.put(gone)
+	putRecord(e, gone)
 	e.reopen()
-	e.wantRecords("a", kept)
+	wantRecords(e, "a", kept)
 	kept.Value = []byte("w")
-	e.wantRecords("a", e.put(kept))
+	wantRecords(e, "a", putRecord(e, kept))
 }
 
 func leaseTests() []test {
@@ -220,8 +220,8 @@ func leaseTests() []test {
 	}
 }
 
-// lease asks for a lease for a minute.
-func (e *env) lease(name, holder string, span time.Duration) bool {
+// tryLease asks for a lease for a minute.
+func tryLease(e *env, name, holder string, span time.Duration) bool {
 	e.t.Helper()
 	got, err := e.store.Lease(e.t.Context(), engine.LeaseParams{Name: name, Holder: holder, For: span})
 	if err != nil {
@@ -247,29 +247,29 @@ func testLeaseHolder(t testing.TB, e *env) {
 		{"n", "a", time.Minute, false},
 	}
 	for i, s := range steps {
-		if got := e.lease(s.name, s.holder, s.span); got != s.want {
+		if got := tryLease(e, s.name, s.holder, s.span); got != s.want {
 			t.Errorf("step %d, %s for %v by %s: %v, want %v", i, s.name, s.span, s.holder, got, s.want)
 		}
 	}
 }
 
 func testLeaseEnds(t testing.TB, e *env) {
-	e.lease("n", "a", time.Minute)
+	tryLease(e, "n", "a", time.Minute)
 	e.clock.Advance(30 * time.Second)
-	e.lease("n", "a", time.Minute) // from now on
+	tryLease(e, "n", "a", time.Minute) // from now on
 	e.clock.Advance(time.Minute - time.Millisecond)
-	if e.lease("n", "b", time.Minute) {
+	if tryLease(e, "n", "b", time.Minute) {
 		t.Error("b got a lease that lasts")
 	}
 	e.clock.Advance(time.Millisecond)
-	if !e.lease("n", "b", time.Minute) || e.lease("n", "a", time.Minute) {
+	if !tryLease(e, "n", "b", time.Minute) || tryLease(e, "n", "a", time.Minute) {
 		t.Error("the lease went on beyond its end")
 	}
 }
 
 func testLeaseRace(t testing.TB, e *env) {
 	var holders atomic.Int64
-	e.parallel(8, func(w int) error {
+	parallel(t, 8, func(w int) error {
 		got, err := e.store.Lease(t.Context(), engine.LeaseParams{Name: "n", Holder: fmt.Sprint(w), For: time.Minute})
 		if got {
 			holders.Add(1)

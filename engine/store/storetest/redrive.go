@@ -316,7 +316,7 @@ func testRedriveReports(_ testing.TB, e *env) {
 	e.expect(dead, "")
 	e.log.take()
 	e.expectLook(q, 10, 0, "")
-	e.wantReport(dead, 3, 0)
+	wantReport(e, dead, 3, 0)
 }
 
 func testRedriveNeverInBoth(t testing.TB, e *env) {

@@ -11,7 +11,7 @@ import (
 // spentGroups fills a FIFO queue with n groups of one message each, more than a
 // receive moves at once, which were all received three times. It returns their
 // last deliveries.
-func (e *env) spentGroups(q *engine.Queue, n int) []engine.Delivery {
+func spentGroups(e *env, q *engine.Queue, n int) []engine.Delivery {
 	e.t.Helper()
 	var messages []engine.NewMessage
 	for i := range n {
@@ -35,7 +35,7 @@ func testRedriveNewHead(_ testing.TB, e *env) {
 	const n = 250
 	dead := e.fifo("dead")
 	q := e.fifo("q")
-	held := e.spentGroups(q, n)
+	held := spentGroups(e, q, n)
 	e.setRedrive(q, dead.Name.Name, 1)
 	e.expectLook(q, 10, time.Hour, "")
 	m := message("good")
@@ -53,7 +53,7 @@ func testRedriveRaised(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "once")
 	once := e.receiveFor(q, 1, time.Hour)
-	e.spentGroups(q, 250)
+	spentGroups(e, q, 250)
 	e.change(q, engine.StaleFails, 0, refsOf(once), ok)
 	e.setRedrive(q, dead.Name.Name, 1)
 	e.expectLook(q, 10, time.Hour, "")

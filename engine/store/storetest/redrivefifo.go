@@ -59,7 +59,7 @@ func testRedriveFIFOOrder(_ testing.TB, e *env) {
 	e.deadLetter(q, "a1 b1 a2 b2 a3 c1")
 	e.deadLetter(q, "a4 c2")
 	e.push(dead, "b3")
-	runs := e.groupsIn(e.receive(dead, 20))
+	runs := groupsIn(e.t, e.receive(dead, 20))
 	if runs["a"] != "a0 a1 a2 a3 a4" || runs["b"] != "b1 b2 b3" || runs["c"] != "c1 c2" {
 		e.t.Errorf("the dead letters are %v", runs)
 	}
@@ -102,7 +102,7 @@ func testRedriveFIFODelay(_ testing.TB, e *env) {
 	e.wantSizes(dead, 3, 0, 2)
 	e.expectOf(dead, 10, 0, "a1 a2")
 	e.clock.Advance(time.Hour)
-	runs := e.groupsIn(e.receive(dead, 10))
+	runs := groupsIn(e.t, e.receive(dead, 10))
 	if runs["a"] != "a1 a2 a3 a4" || runs["b"] != "b1" {
 		e.t.Errorf("received %v", runs)
 	}
@@ -114,7 +114,7 @@ func testRedriveFIFONoLookUp(_ testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead", asFIFO)
 	n := grouped("a1")
 	e.sendAll(q, n)
-	e.sendDup(dead, "b1", n.ID.String(), asNew)
+	sendDup(e, dead, "b1", n.ID.String(), asNew)
 	e.expectOf(q, 1, 0, "a1")
 	e.expectLook(q, 1, 0, "")
 	e.wantSizes(dead, 2, 0, 0)
@@ -123,15 +123,15 @@ func testRedriveFIFONoLookUp(_ testing.TB, e *env) {
 
 func testRedriveFIFOEqual(_ testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead", asFIFO)
-	first := e.sendDup(q, "a1", "x", asNew)
+	first := sendDup(e, q, "a1", "x", asNew)
 	e.expectOf(q, 1, 0, "a1")
 	e.expectLook(q, 1, 0, "")
-	e.sendDup(q, "a2", "x", first)
+	sendDup(e, q, "a2", "x", first)
 	e.clock.Advance(engine.DedupWindow)
-	e.sendDup(q, "a3", "x", asNew)
+	sendDup(e, q, "a3", "x", asNew)
 	e.expectOf(q, 1, 0, "a3")
 	e.expectLook(q, 1, 0, "")
-	e.sendDup(dead, "a4", "x", asNew)
+	sendDup(e, dead, "a4", "x", asNew)
 	e.expect(dead, "a1 a3 a4")
 }
 
@@ -208,7 +208,7 @@ func testRedriveFIFOReports(_ testing.TB, e *env) {
 	e.expect(dead, "")
 	e.log.take()
 	e.expectLook(q, 10, 0, "")
-	e.wantReport(dead, 2, 0)
+	wantReport(e, dead, 2, 0)
 }
 
 func testRedriveFIFOPoison(_ testing.TB, e *env) {
@@ -216,7 +216,7 @@ func testRedriveFIFOPoison(_ testing.TB, e *env) {
 	e.push(q, "a1 b1 c1 d1 e1 f1 g1 h1 i1 j1")
 	e.expectOf(q, 10, 0, "a1 b1 c1 d1 e1 f1 g1 h1 i1 j1")
 	e.push(q, "a2 j2 k1")
-	runs := e.groupsIn(e.look(q, 10, time.Minute))
+	runs := groupsIn(e.t, e.look(q, 10, time.Minute))
 	if len(runs) != 3 || runs["a"] != "a2" || runs["j"] != "j2" || runs["k"] != "k1" {
 		e.t.Errorf("received %v", runs)
 	}

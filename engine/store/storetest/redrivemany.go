@@ -10,11 +10,11 @@ import (
 	"queues/engine"
 )
 
-// mixed makes a queue, standard, with groups or FIFO, that has n messages
+// mixedQueue makes a queue, standard, with groups or FIFO, that has n messages
 // received twice and, behind them in the order of their sends, ten that were
 // received once, in groups of their own. They are all visible, and the limit is
 // not in force yet.
-func (e *env) mixed(kind string, n int) (q, dead *engine.Queue) {
+func mixedQueue(e *env, kind string, n int) (q, dead *engine.Queue) {
 	e.t.Helper()
 	dead = e.kind(kind, kind+"-dead")
 	q = e.kind(kind, kind)
@@ -32,20 +32,20 @@ func (e *env) mixed(kind string, n int) (q, dead *engine.Queue) {
 	}
 	batch("spent", n)
 	for range 2 {
-		e.holdAll(q, n, time.Second)
+		holdAll(e, q, n, time.Second)
 		e.clock.Advance(time.Second)
 	}
 	// Held while the others are received, so that the order is that of the sends.
-	e.holdAll(q, n, time.Minute)
+	holdAll(e, q, n, time.Minute)
 	batch("good", 10)
-	e.holdAll(q, 10, time.Minute)
+	holdAll(e, q, 10, time.Minute)
 	e.clock.Advance(time.Minute)
 	e.drain()
 	return q, dead
 }
 
 // holdAll receives n available messages with the given timeout.
-func (e *env) holdAll(q *engine.Queue, n int, timeout time.Duration) {
+func holdAll(e *env, q *engine.Queue, n int, timeout time.Duration) {
 	e.t.Helper()
 	for left := n; left > 0; {
 		got := e.receiveFor(q, left, timeout)
@@ -65,7 +65,7 @@ var kinds = []string{"plain", "groups", "fifo"}
 func testRedriveGoodBehind(t testing.TB, e *env) {
 	const n = 700
 	for _, kind := range kinds {
-		q, dead := e.mixed(kind, n)
+		q, dead := mixedQueue(e, kind, n)
 		e.setRedrive(q, dead.Name.Name, 2)
 		found := e.look(q, 4, time.Hour)
 		e.drain() // and leaves what may be received
@@ -91,7 +91,7 @@ func testRedriveGoodBehind(t testing.TB, e *env) {
 func testRedriveGetThrough(t testing.TB, e *env) {
 	const n = 700
 	for _, kind := range kinds {
-		q, dead := e.mixed(kind, n)
+		q, dead := mixedQueue(e, kind, n)
 		e.setRedrive(q, dead.Name.Name, 2)
 		e.look(q, 10, time.Hour)
 		for range n {
@@ -107,9 +107,9 @@ func testRedriveGetThrough(t testing.TB, e *env) {
 	}
 }
 
-// ten makes a queue with ten messages that were received too often, and five
+// tenSpent makes a queue with ten messages that were received too often, and five
 // good ones, three before them and two behind.
-func (e *env) ten(kind string) (q, dead *engine.Queue) {
+func tenSpent(e *env, kind string) (q, dead *engine.Queue) {
 	e.t.Helper()
 	dead = e.kind(kind, kind+"-dead")
 	q = e.kind(kind, kind, withRedrive(kind+"-dead", 1))
@@ -137,7 +137,7 @@ func (e *env) ten(kind string) (q, dead *engine.Queue) {
 // more: the next receive returns the good ones, and the ten have moved.
 func testRedriveTen(t testing.TB, e *env) {
 	for _, kind := range kinds {
-		q, dead := e.ten(kind)
+		q, dead := tenSpent(e, kind)
 		var got []string
 		for _, d := range e.look(q, 10, time.Hour) {
 			got = append(got, d.Body)
@@ -159,9 +159,9 @@ func testRedriveTen(t testing.TB, e *env) {
 // testRedriveTenRace is the same with many consumers at once.
 func testRedriveTenRace(t testing.TB, e *env) {
 	for _, kind := range kinds {
-		q, dead := e.ten(kind)
+		q, dead := tenSpent(e, kind)
 		var good, bad atomic.Int64
-		e.parallel(8, func(int) error {
+		parallel(t, 8, func(int) error {
 			for range 10 {
 				r, err := e.store.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 10, Visibility: new(time.Hour)})
 				if err != nil {
@@ -222,13 +222,13 @@ func testRedriveChainMany(t testing.TB, e *env) {
 		}
 		first := e.clock.Now()
 		e.sendAll(q, messages...)
-		e.holdAll(q, n+good, 0)
+		holdAll(e, q, n+good, 0)
 		e.look(q, 1, 0)
 		e.wantSizes(middle, n+good, 0, 0)
 
 		e.clock.Advance(time.Hour)
-		e.holdAll(middle, n+good, 0)
-		e.holdAll(middle, n, 0)
+		holdAll(e, middle, n+good, 0)
+		holdAll(e, middle, n, 0)
 		e.setRedrive(middle, last.Name.Name, 2)
 		got := e.look(middle, 2*good, time.Minute)
 		for _, d := range got {
@@ -255,7 +255,7 @@ func testRedriveManyOver(_ testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead", withRetention(time.Hour))
 	e.sendMany(q, n, func(int) time.Duration { return 0 })
 	e.clock.Advance(30 * time.Minute)
-	e.holdAll(q, n, 0)
+	holdAll(e, q, n, 0)
 	e.look(q, 1, 0)
 	e.wantSizes(dead, n, 0, 0)
 	e.clock.Advance(time.Minute)

@@ -75,7 +75,7 @@ func testReleaseMany(_ testing.TB, e *env) {
 }
 
 func testReleaseOld(_ testing.TB, e *env) {
-	q, old, latest := e.heldTwice("q")
+	q, old, latest := heldTwice(e, "q")
 	e.release(q, old)
 	e.expect(q, "")
 	e.wantSizes(q, 0, 1, 0)

@@ -55,8 +55,8 @@ func testReopenQueues(t testing.TB, e *env) {
 		}
 	}
 	_, err = e.store.FindQueue(t.Context(), named("deleted"))
-	e.wantCode("FindQueue of a deleted queue", err, engine.QueueNotFound)
-	e.wantList(engine.ListQueuesParams{}, "changed full")
+	wantCode(t, "FindQueue of a deleted queue", err, engine.QueueNotFound)
+	wantList(e, engine.ListQueuesParams{}, "changed full")
 }
 
 func testReopenMessages(t testing.TB, e *env) {
@@ -144,7 +144,7 @@ func testReopenRemoved(_ testing.TB, e *env) {
 	q := e.create("q")
 	purged := e.create("purged")
 	e.send(q, "a b c")
-	held := e.fill(purged)
+	held := fillStates(e, purged)
 	got := e.expect(q, "a b c")
 	e.ack(q, engine.StaleFails, refsOf(got[:2]), ok, ok)
 	e.purge(purged)
@@ -165,15 +165,15 @@ func testReopenCooldowns(t testing.TB, e *env) {
 	e.purge(q)
 	e.clock.Advance(30 * time.Second)
 	e.reopen()
-	_, err := e.createWith("deleted", time.Minute)
-	e.wantCode("CreateQueue after a restart", err, engine.QueueDeletedRecently)
-	e.wantCode("PurgeQueue after a restart", e.purgeWith(q), engine.PurgeInProgress)
+	_, err := createWith(e, "deleted", time.Minute)
+	wantCode(t, "CreateQueue after a restart", err, engine.QueueDeletedRecently)
+	wantCode(t, "PurgeQueue after a restart", purgeWith(e, q), engine.PurgeInProgress)
 	e.clock.Advance(30 * time.Second)
 	e.reopen()
-	if _, err := e.createWith("deleted", time.Minute); err != nil {
+	if _, err := createWith(e, "deleted", time.Minute); err != nil {
 		t.Errorf("CreateQueue when the cooldown is over: %v", err)
 	}
-	if err := e.purgeWith(q); err != nil {
+	if err := purgeWith(e, q); err != nil {
 		t.Errorf("PurgeQueue when the cooldown is over: %v", err)
 	}
 }

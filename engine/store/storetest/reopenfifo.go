@@ -44,7 +44,7 @@ func testReopenFIFO(_ testing.TB, e *env) {
 	e.close()
 	e.clock.Advance(10 * time.Second)
 	e.open()
-	runs := e.groupsIn(e.receive(q, 10))
+	runs := groupsIn(e.t, e.receive(q, 10))
 	if runs["a"] != "a3 a4" || runs["b"] != "b1 b2" {
 		e.t.Errorf("after a restart received %v", runs)
 	}
@@ -89,17 +89,17 @@ func testReopenFIFODelay(_ testing.TB, e *env) {
 	e.push(q, "a2 b1")
 	e.reopen()
 	e.wantSizes(q, 0, 0, 3)
-	e.setDelay(q, 20*time.Second)
+	setDelay(e, q, 20*time.Second)
 	e.reopen()
 	e.clock.Advance(10 * time.Second)
 	e.expectOf(q, 10, 0, "a1")
-	e.setDelay(q, 30*time.Second)
+	setDelay(e, q, 30*time.Second)
 	e.close()
 	e.clock.Advance(20*time.Second - time.Millisecond)
 	e.open()
 	e.wantSizes(q, 1, 0, 2)
 	e.clock.Advance(time.Millisecond)
-	runs := e.groupsIn(e.receive(q, 10))
+	runs := groupsIn(e.t, e.receive(q, 10))
 	if runs["a"] != "a1 a2" || runs["b"] != "b1" {
 		e.t.Errorf("after a restart received %v", runs)
 	}
@@ -109,55 +109,55 @@ func testReopenDedup(_ testing.TB, e *env) {
 	perGroup := func(p *engine.CreateQueueParams) { p.DedupPerGroup = true }
 	q := e.fifo("q")
 	narrow := e.fifo("narrow", perGroup)
-	first := e.sendDup(q, "a1", "x", asNew)
+	first := sendDup(e, q, "a1", "x", asNew)
 	e.clock.Advance(time.Minute)
-	second := e.sendDup(q, "a2", "y", asNew)
-	third := e.sendDup(narrow, "a1", "x", asNew)
+	second := sendDup(e, q, "a2", "y", asNew)
+	third := sendDup(e, narrow, "a1", "x", asNew)
 	e.ackAll(q, e.expectOf(q, 1, time.Minute, "a1"))
 	e.reopen()
-	e.sendDup(q, "a3", "x", first)
-	e.sendDup(q, "b3", "y", second)
-	e.sendDup(narrow, "a2", "x", third)
-	e.sendDup(narrow, "b1", "x", asNew)
+	sendDup(e, q, "a3", "x", first)
+	sendDup(e, q, "b3", "y", second)
+	sendDup(e, narrow, "a2", "x", third)
+	sendDup(e, narrow, "b1", "x", asNew)
 	e.close()
 	e.clock.Advance(engine.DedupWindow - time.Minute - time.Millisecond)
 	e.open()
 	e.drain()
-	e.sendDup(q, "a4", "x", first)
+	sendDup(e, q, "a4", "x", first)
 	e.close()
 	e.clock.Advance(time.Millisecond)
 	e.open()
-	e.sendDup(q, "a5", "x", asNew)
-	e.sendDup(q, "a6", "y", second)
+	sendDup(e, q, "a5", "x", asNew)
+	sendDup(e, q, "a6", "y", second)
 }
 
 func testReopenDedupPurged(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	e.sendDup(q, "a1", "x", asNew)
+	sendDup(e, q, "a1", "x", asNew)
 	e.purge(q)
 	e.reopen()
-	second := e.sendDup(q, "a2", "x", asNew)
+	second := sendDup(e, q, "a2", "x", asNew)
 	e.drain()
 	e.reopen()
-	e.sendDup(q, "a3", "x", second)
+	sendDup(e, q, "a3", "x", second)
 	e.delete(q)
 	q = e.fifo("q")
 	e.reopen()
-	e.sendDup(q, "a4", "x", asNew)
+	sendDup(e, q, "a4", "x", asNew)
 	e.expect(q, "a4")
 }
 
 func testReopenAttempts(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1 a2 b1")
-	first := e.attempt(q, "x", "a1 a2 b1")
+	first := expectAttempt(e, q, "x", "a1 a2 b1")
 	e.reopen()
 	e.clock.Advance(30 * time.Second)
-	e.again(q, "x", first)
+	expectRepeat(e, q, "x", first)
 	e.reopen()
 	e.clock.Advance(time.Minute - time.Millisecond)
 	e.expect(q, "")
-	e.again(q, "x", first)
+	expectRepeat(e, q, "x", first)
 	e.ack(q, engine.StaleFails, refsOf(first), ok, ok, ok)
 }
 
@@ -175,7 +175,7 @@ func testReopenAttemptsEnded(_ testing.TB, e *env) {
 	e.change(q, engine.StaleFails, hour, refs[1:], ok, ok)
 	e.reopen()
 	for _, id := range []string{"x", "y", "z"} {
-		e.attempt(q, id, "")
+		expectAttempt(e, q, id, "")
 	}
 }
 
@@ -226,8 +226,8 @@ func testReopenSources(_ testing.TB, e *env) {
 	e.setRedrive(b, "dead", 2)
 	e.setRedrive(a, "other", 2)
 	e.reopen()
-	e.wantSources("dead", 10, "b c")
-	e.wantSources("other", 10, "a")
+	wantSources(e, "dead", 10, "b c")
+	wantSources(e, "other", 10, "a")
 }
 
 func testReopenMove(_ testing.TB, e *env) {
@@ -324,9 +324,9 @@ func testReopenMoves(_ testing.TB, e *env) {
 
 func testReopenFair(_ testing.TB, e *env) {
 	q := e.create("q")
-	held := e.hold(q, "a", 30)
-	e.sendTo(q, "a", "a1")
-	e.sendTo(q, "b", "b1")
+	held := holdGroup(e, q, "a", 30)
+	sendTo(e, q, "a", "a1")
+	sendTo(e, q, "b", "b1")
 	e.reopen()
 	e.expectOf(q, 10, 0, "b1 a1")
 	e.ack(q, engine.StaleFails, refsOf(held[:1]), ok)

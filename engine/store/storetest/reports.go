@@ -23,7 +23,7 @@ func reportsTests() []test {
 
 // wantReport takes the reports so far and wants that of a queue to promise at
 // least ready messages and a due time no later than in from now; zero for none.
-func (e *env) wantReport(q *engine.Queue, ready int, in time.Duration) {
+func wantReport(e *env, q *engine.Queue, ready int, in time.Duration) {
 	e.t.Helper()
 	r := e.log.take()[q.ID]
 	if r.Ready < ready {
@@ -43,9 +43,9 @@ func testReportSend(t testing.TB, e *env) {
 	other := e.create("other")
 	e.log.take()
 	e.send(q, "a b c")
-	e.wantReport(q, 3, 0)
+	wantReport(e, q, 3, 0)
 	e.sendLater(q, time.Minute, "d")
-	e.wantReport(q, 0, time.Minute)
+	wantReport(e, q, 0, time.Minute)
 	long := time.Hour
 	short := time.Second
 	x := message("x")
@@ -54,7 +54,7 @@ func testReportSend(t testing.TB, e *env) {
 	x.Delay = &long
 	z.Delay = &short
 	e.sendAll(q, x, y, z)
-	e.wantReport(q, 1, time.Second)
+	wantReport(e, q, 1, time.Second)
 	e.send(other, "a")
 	reports := e.log.take()
 	if _, told := reports[q.ID]; told || reports[other.ID].Ready < 1 {
@@ -67,9 +67,9 @@ func testReportReceive(_ testing.TB, e *env) {
 	e.send(q, "a b")
 	e.log.take()
 	e.receive(q, 1)
-	e.wantReport(q, 0, 30*time.Second)
+	wantReport(e, q, 0, 30*time.Second)
 	e.receiveFor(q, 1, time.Second)
-	e.wantReport(q, 0, time.Second)
+	wantReport(e, q, 0, time.Second)
 }
 
 func testReportGiveBack(_ testing.TB, e *env) {
@@ -78,17 +78,17 @@ func testReportGiveBack(_ testing.TB, e *env) {
 	got := e.expect(q, "a b c d")
 	e.log.take()
 	e.change(q, engine.StaleFails, 0, refsOf(got[:2]), ok, ok)
-	e.wantReport(q, 2, 0)
+	wantReport(e, q, 2, 0)
 	e.change(q, engine.StaleFails, 5*time.Second, refsOf(got[2:3]), ok)
-	e.wantReport(q, 0, 5*time.Second)
+	wantReport(e, q, 0, 5*time.Second)
 	e.release(q, got[2].Ref, got[3].Ref)
-	e.wantReport(q, 2, 0)
+	wantReport(e, q, 2, 0)
 	got = e.expect(q, "a b c d")
 	e.log.take()
 	e.changeWith(engine.ChangeVisibilityParams{Queue: q.ID, Changes: []engine.Change{
 		{Ref: got[0].Ref, Timeout: time.Hour}, {Ref: got[1].Ref, Timeout: time.Minute}, {Ref: got[2].Ref, Timeout: 0},
 	}}, ok, ok, ok)
-	e.wantReport(q, 1, time.Minute)
+	wantReport(e, q, 1, time.Minute)
 }
 
 func testReportRoom(_ testing.TB, e *env) {
@@ -97,30 +97,30 @@ func testReportRoom(_ testing.TB, e *env) {
 		e.send(q, "a b")
 		e.clock.Advance(time.Second)
 		e.send(q, "c")
-		refs := refsOf(e.receiveLimited(q, 2, 2, "a b", false))
-		e.receiveLimited(q, 2, 1, "", true)
+		refs := refsOf(receiveLimited(e, q, 2, 2, "a b", false))
+		receiveLimited(e, q, 2, 1, "", true)
 		e.log.take()
 		return q, refs
 	}
 	q, refs := full("Acknowledge")
 	e.ack(q, engine.StaleFails, refs[:1], ok)
-	e.wantReport(q, 1, 0)
+	wantReport(e, q, 1, 0)
 
 	q, refs = full("AcknowledgeUnderAnotherRule")
 	e.ack(q, engine.StaleFailsInFlight, refs, ok, ok)
-	e.wantReport(q, 1, 0)
+	wantReport(e, q, 1, 0)
 
 	q, _ = full("Purge")
 	e.purge(q)
-	e.wantReport(q, 1, 0)
+	wantReport(e, q, 1, 0)
 
 	q, refs = full("Expiry")
 	e.change(q, engine.StaleFails, time.Hour, refs, ok, ok)
 	e.log.take()
 	e.clock.Advance(59 * time.Second)
 	e.drain()
-	e.wantReport(q, 1, 0)
-	e.receiveLimited(q, 2, 2, "c", false)
+	wantReport(e, q, 1, 0)
+	receiveLimited(e, q, 2, 2, "c", false)
 }
 
 func testReportSweep(t testing.TB, e *env) {
@@ -132,10 +132,10 @@ func testReportSweep(t testing.TB, e *env) {
 	e.log.take()
 	e.clock.Advance(10 * time.Second)
 	e.drain()
-	e.wantReport(q, 3, 0)
+	wantReport(e, q, 3, 0)
 	e.clock.Advance(20 * time.Second)
 	e.drain()
-	e.wantReport(q, 2, 0)
+	wantReport(e, q, 2, 0)
 	e.clock.Advance(time.Hour)
 	e.drain()
 	if r := e.log.take()[q.ID]; r.Ready != 0 {
@@ -171,10 +171,10 @@ func testReportLateChange(_ testing.TB, e *env) {
 	e.drain()
 	e.log.take()
 	e.change(q, engine.StaleFails, time.Minute, []engine.Ref{d.Ref}, ok)
-	e.wantReport(q, 0, time.Minute)
+	wantReport(e, q, 0, time.Minute)
 	e.clock.Advance(time.Minute)
 	e.drain()
-	e.wantReport(q, 1, 0)
+	wantReport(e, q, 1, 0)
 	e.one(q, "a")
 }
 
@@ -204,7 +204,7 @@ func testReportNothing(t testing.TB, e *env) {
 	e.log.take()
 	e.expect(q, "")
 	_, err := e.store.Send(t.Context(), engine.SendParams{Queue: engine.QueueID{9}, Messages: []engine.NewMessage{message("a")}})
-	e.wantCode("Send", err, engine.QueueNotFound)
+	wantCode(t, "Send", err, engine.QueueNotFound)
 	e.ack(q, engine.StaleFails, []engine.Ref{"malformed"}, int(engine.InvalidReceipt))
 	for id, r := range e.log.take() {
 		if id == (engine.QueueID{9}) || r.Deleted || !r.Due.IsZero() {
@@ -213,7 +213,7 @@ func testReportNothing(t testing.TB, e *env) {
 	}
 }
 
-func (e *env) wantWoken(q *engine.Queue) {
+func wantWoken(e *env, q *engine.Queue) {
 	e.t.Helper()
 	if e.log.take()[q.ID].Ready == 0 {
 		e.t.Fatalf("%s was not reported as ready", q.Name.Name)

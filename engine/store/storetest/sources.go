@@ -19,7 +19,7 @@ func sourceTests() []test {
 }
 
 // wantSources compares the sources of a target, page by page.
-func (e *env) wantSources(target string, limit int, want string) {
+func wantSources(e *env, target string, limit int, want string) {
 	e.t.Helper()
 	p := engine.ListSourcesParams{Target: named(target), Limit: limit}
 	var names []string
@@ -49,16 +49,16 @@ func (e *env) wantSources(target string, limit int, want string) {
 }
 
 func testSources(t testing.TB, e *env) {
-	e.wantSources("dead", 10, "")
+	wantSources(e, "dead", 10, "")
 	e.create("dead")
 	e.create("c", withRedrive("dead", 1))
 	e.create("a", withRedrive("dead", 2))
 	e.create("other", withRedrive("Dead", 1))
 	e.create("b.fifo", asFIFO, withRedrive("dead", 3))
 	e.create("plain")
-	e.wantSources("dead", 10, "a b.fifo c")
-	e.wantSources("Dead", 10, "other")
-	e.wantSources("dea", 10, "")
+	wantSources(e, "dead", 10, "a b.fifo c")
+	wantSources(e, "Dead", 10, "other")
+	wantSources(e, "dea", 10, "")
 	r, err := e.store.ListSources(t.Context(), engine.ListSourcesParams{Target: named("dead"), Limit: 10})
 	if err != nil {
 		t.Fatal(err)
@@ -77,33 +77,33 @@ func testSourcesPages(_ testing.TB, e *env) {
 		e.create(fmt.Sprintf("q%02d-not", i))
 	}
 	for _, limit := range []int{1, 3, 5, 11, 12, 100} {
-		e.wantSources("dead", limit, strings.Join(names, " "))
+		wantSources(e, "dead", limit, strings.Join(names, " "))
 	}
 }
 
 func testSourcesChanges(_ testing.TB, e *env) {
 	a := e.create("a", withRedrive("dead", 1))
 	b := e.create("b")
-	e.wantSources("dead", 10, "a")
+	wantSources(e, "dead", 10, "a")
 	e.setRedrive(b, "dead", 5)
-	e.wantSources("dead", 10, "a b")
+	wantSources(e, "dead", 10, "a b")
 	e.setRedrive(a, "other", 1)
-	e.wantSources("dead", 10, "b")
-	e.wantSources("other", 10, "a")
+	wantSources(e, "dead", 10, "b")
+	wantSources(e, "other", 10, "a")
 	dead := e.create("dead")
 	e.delete(dead)
-	e.wantSources("dead", 10, "b")
+	wantSources(e, "dead", 10, "b")
 	e.setRedrive(a, "", 0)
-	e.wantSources("other", 10, "")
+	wantSources(e, "other", 10, "")
 	e.delete(b)
-	e.wantSources("dead", 10, "")
+	wantSources(e, "dead", 10, "")
 	e.create("b")
-	e.wantSources("dead", 10, "")
+	wantSources(e, "dead", 10, "")
 }
 
 func testSourcesSelf(_ testing.TB, e *env) {
 	e.create("q", withRedrive("q", 1))
-	e.wantSources("q", 10, "q")
+	wantSources(e, "q", 10, "q")
 }
 
 func testSourcesNamespace(t testing.TB, e *env) {
@@ -114,7 +114,7 @@ func testSourcesNamespace(t testing.TB, e *env) {
 		p.Settings.Redrive.Target.Namespace = away
 	})
 	e.create("c", withRedrive("dead", 1), func(p *engine.CreateQueueParams) { p.Name.Namespace = away })
-	e.wantSources("dead", 10, "a")
+	wantSources(e, "dead", 10, "a")
 	r, err := e.store.ListSources(t.Context(), engine.ListSourcesParams{
 		Target: engine.QueueName{Namespace: away, Name: "dead"}, Limit: 10,
 	})

@@ -23,7 +23,7 @@ func staleTests() []test {
 
 // heldTwice returns a queue with one message whose second receive is in flight,
 // and the references of both receives.
-func (e *env) heldTwice(name string) (q *engine.Queue, old, latest engine.Ref) {
+func heldTwice(e *env, name string) (q *engine.Queue, old, latest engine.Ref) {
 	e.t.Helper()
 	q = e.create(name)
 	e.send(q, "a")
@@ -33,7 +33,7 @@ func (e *env) heldTwice(name string) (q *engine.Queue, old, latest engine.Ref) {
 }
 
 func testStaleFails(_ testing.TB, e *env) {
-	q, old, latest := e.heldTwice("q")
+	q, old, latest := heldTwice(e, "q")
 	stale := int(engine.StaleReceipt)
 	e.ack(q, engine.StaleFails, []engine.Ref{old}, stale)
 	e.change(q, engine.StaleFails, 0, []engine.Ref{old}, stale)
@@ -47,7 +47,7 @@ func testStaleFails(_ testing.TB, e *env) {
 }
 
 func testStaleFailsInFlight(_ testing.TB, e *env) {
-	q, old, latest := e.heldTwice("q")
+	q, old, latest := heldTwice(e, "q")
 	stale := int(engine.StaleReceipt)
 	e.ack(q, engine.StaleFailsInFlight, []engine.Ref{old, old}, stale, stale)
 	e.change(q, engine.StaleFailsInFlight, 0, []engine.Ref{old}, stale)
@@ -62,7 +62,7 @@ func testStaleFailsInFlight(_ testing.TB, e *env) {
 }
 
 func testStaleActsAck(_ testing.TB, e *env) {
-	q, old, latest := e.heldTwice("q")
+	q, old, latest := heldTwice(e, "q")
 	e.ack(q, engine.StaleActs, []engine.Ref{old, latest}, ok, int(engine.MessageGone))
 	e.wantSizes(q, 0, 0, 0)
 	e.clock.Advance(time.Hour)
@@ -70,7 +70,7 @@ func testStaleActsAck(_ testing.TB, e *env) {
 }
 
 func testStaleActsChange(_ testing.TB, e *env) {
-	q, old, latest := e.heldTwice("q")
+	q, old, latest := heldTwice(e, "q")
 	e.change(q, engine.StaleActs, 0, []engine.Ref{old}, ok)
 	e.wantSizes(q, 1, 0, 0)
 	e.change(q, engine.StaleActs, time.Hour, []engine.Ref{old}, ok)
@@ -123,7 +123,7 @@ func testStaleGone(_ testing.TB, e *env) {
 		"Purged":  func(q *engine.Queue, _ engine.Ref) { e.purge(q) },
 		"Expired": func(*engine.Queue, engine.Ref) { e.clock.Advance(defaults().Retention) },
 	} {
-		q, old, latest := e.heldTwice(name)
+		q, old, latest := heldTwice(e, name)
 		remove(q, latest)
 		e.send(q, "b")
 		for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs} {
@@ -136,7 +136,7 @@ func testStaleGone(_ testing.TB, e *env) {
 }
 
 func testStaleExpired(_ testing.TB, e *env) {
-	q, old, latest := e.heldTwice("q")
+	q, old, latest := heldTwice(e, "q")
 	act := func(want int) {
 		e.t.Helper()
 		e.changeWith(engine.ChangeVisibilityParams{
@@ -154,7 +154,7 @@ func testStaleExpired(_ testing.TB, e *env) {
 }
 
 func testStaleLatest(_ testing.TB, e *env) {
-	q, old, latest := e.heldTwice("q")
+	q, old, latest := heldTwice(e, "q")
 	e.change(q, engine.StaleFails, time.Hour, []engine.Ref{latest}, ok)
 	e.change(q, engine.StaleActs, time.Minute, []engine.Ref{old}, ok)
 	e.release(q, old)

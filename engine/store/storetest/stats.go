@@ -45,7 +45,7 @@ func testStatsChoice(t testing.TB, e *env) {
 		{}: "a b far other", {Since: "no revision"}: "a b far other",
 		{Queue: far.ID}: "far", {Queue: a.ID}: "a",
 	} {
-		r := e.statsOf(p)
+		r := readStats(e, p)
 		if got := namesIn(r); got != want || r.Partial || !r.Now.Equal(e.clock.Now()) {
 			t.Errorf("Stats(%+v) gave %q at %v, partial: %v; want %q", p, got, r.Now, r.Partial, want)
 		}
@@ -84,7 +84,7 @@ func testStatsMinutes(t testing.TB, e *env) {
 	}
 	for gone, after := range []time.Duration{60, 61, 62, 66} {
 		at(after * time.Minute)
-		if d := cmp.Diff(want[gone:], e.stats(q).Minutes, cmpopts.EquateEmpty()); d != "" {
+		if d := cmp.Diff(want[gone:], statsOf(e, q).Minutes, cmpopts.EquateEmpty()); d != "" {
 			t.Errorf("after %d minutes (-want +got):\n%s", after, d)
 		}
 	}
@@ -97,7 +97,7 @@ func testStatsHour(t testing.TB, e *env) {
 		e.send(q, "m")
 		e.drain()
 	}
-	minutes := e.stats(q).Minutes
+	minutes := statsOf(e, q).Minutes
 	if len(minutes) != engine.KeptMinutes+1 {
 		t.Fatalf("got %d minutes, want an hour and the current one", len(minutes))
 	}
@@ -116,7 +116,7 @@ type mirror struct {
 
 func (m *mirror) update(e *env) engine.StatsResult {
 	e.t.Helper()
-	r := e.statsOf(engine.StatsParams{Since: m.revision, Minutes: true})
+	r := readStats(e, engine.StatsParams{Since: m.revision, Minutes: true})
 	m.revision = r.Revision
 	if !r.Partial {
 		m.queues = make(map[engine.QueueID]engine.QueueStats)
@@ -148,7 +148,7 @@ func (m *mirror) follow(e *env) engine.StatsResult {
 }
 
 // everyChange returns steps that change a queue in each way, one after the other.
-func (e *env) everyChange() []func() {
+func everyChange(e *env) []func() {
 	var q *engine.Queue
 	return []func(){
 		func() { q = e.create("q") },
@@ -174,7 +174,7 @@ func testStatsSince(t testing.TB, e *env) {
 	e.send(quiet, "m")
 	var m mirror
 	m.follow(e)
-	for i, change := range e.everyChange() {
+	for i, change := range everyChange(e) {
 		change()
 		if r := m.follow(e); !r.Partial || strings.Contains(namesIn(r), "quiet") {
 			t.Errorf("change %d gave %q, partial: %v", i, namesIn(r), r.Partial)
@@ -187,8 +187,8 @@ func testStatsSince(t testing.TB, e *env) {
 
 func testStatsChanged(t testing.TB, e *env) {
 	idle := e.create("idle")
-	for i, change := range e.everyChange() {
-		revision := e.statsOf(engine.StatsParams{}).Revision
+	for i, change := range everyChange(e) {
+		revision := readStats(e, engine.StatsParams{}).Revision
 		early := e.store.Changed(revision)
 		e.expect(idle, "")
 		e.counts(idle)

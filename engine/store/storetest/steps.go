@@ -202,7 +202,7 @@ func testStepsContentsBesidePurges(t testing.TB, e *env) {
 		return errors.Join(purged, err)
 	}
 	calls := []func() error{receive, receive, receive, purge}
-	e.parallel(len(calls), func(worker int) error {
+	parallel(t, len(calls), func(worker int) error {
 		for range sized(200, 30) {
 			if err := calls[worker](); err != nil {
 				return err
@@ -261,7 +261,7 @@ func testStepsStats(t testing.TB, e *env) {
 	}
 	for range minutes {
 		want := sum + queues*sends
-		e.parallel(queues+1, func(worker int) (err error) {
+		parallel(t, queues+1, func(worker int) (err error) {
 			if worker == queues {
 				return follow(want)
 			}

@@ -27,8 +27,8 @@ func testSweepNothing(t testing.TB, e *env) {
 	}
 }
 
-// wantNext wants the next sweep no later than in from now, and not at once.
-func (e *env) wantNext(in time.Duration) {
+// wantNextSweep wants the next sweep no later than in from now, and not at once.
+func wantNextSweep(e *env, in time.Duration) {
 	e.t.Helper()
 	r := e.drain()
 	now := e.clock.Now()
@@ -42,18 +42,18 @@ func testSweepNext(_ testing.TB, e *env) {
 	q := e.create("q")
 	other := e.create("other")
 	e.sendLater(q, time.Hour, "a")
-	e.wantNext(time.Hour)
+	wantNextSweep(e, time.Hour)
 	e.sendLater(other, time.Minute, "b")
-	e.wantNext(time.Minute)
+	wantNextSweep(e, time.Minute)
 	e.send(q, "c")
 	d := e.one(q, "c")
-	e.wantNext(30 * time.Second)
+	wantNextSweep(e, 30*time.Second)
 	e.change(q, engine.StaleFails, time.Second, []engine.Ref{d.Ref}, ok)
-	e.wantNext(time.Second)
+	wantNextSweep(e, time.Second)
 	e.clock.Advance(time.Second)
-	e.wantNext(59 * time.Second)
+	wantNextSweep(e, 59*time.Second)
 	e.delete(other)
-	e.wantNext(time.Hour - time.Second)
+	wantNextSweep(e, time.Hour-time.Second)
 }
 
 // testSweepFollow goes from one announced time to the next: everything must
@@ -120,7 +120,7 @@ func testSweepGarbage(t testing.TB, e *env) {
 
 func testSweepInvisible(_ testing.TB, e *env) {
 	q := e.create("q")
-	held := e.fill(q)
+	held := fillStates(e, q)
 	for range 3 {
 		e.drain()
 	}

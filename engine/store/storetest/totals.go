@@ -55,7 +55,7 @@ func (e kindEnv) put(q *engine.Queue, letters string) int64 {
 	return storedSize(e.message("a").Message)
 }
 
-func (e *env) statsOf(p engine.StatsParams) engine.StatsResult {
+func readStats(e *env, p engine.StatsParams) engine.StatsResult {
 	e.t.Helper()
 	r, err := e.store.Stats(e.t.Context(), p)
 	if err != nil {
@@ -64,10 +64,10 @@ func (e *env) statsOf(p engine.StatsParams) engine.StatsResult {
 	return r
 }
 
-// stats returns the statistics of a queue, with its minutes.
-func (e *env) stats(q *engine.Queue) engine.QueueStats {
+// statsOf returns the statistics of a queue, with its minutes.
+func statsOf(e *env, q *engine.Queue) engine.QueueStats {
 	e.t.Helper()
-	r := e.statsOf(engine.StatsParams{Queue: q.ID, Minutes: true})
+	r := readStats(e, engine.StatsParams{Queue: q.ID, Minutes: true})
 	if len(r.Queues) != 1 || r.Queues[0].Queue.ID != q.ID {
 		e.t.Fatalf("Stats of %s gave %+v", q.Name.Name, r.Queues)
 	}
@@ -75,9 +75,9 @@ func (e *env) stats(q *engine.Queue) engine.QueueStats {
 }
 
 // wantTotals compares a queue's totals and size, and its counts with those of Counts.
-func (e *env) wantTotals(q *engine.Queue, want engine.Totals, bytes int64) {
+func wantTotals(e *env, q *engine.Queue, want engine.Totals, bytes int64) {
 	e.t.Helper()
-	got := e.stats(q)
+	got := statsOf(e, q)
 	if got.Totals != want || got.Bytes != bytes {
 		e.t.Fatalf("%s has %+v and %d bytes, want %+v and %d", q.Name.Name, got.Totals, got.Bytes, want, bytes)
 	}
@@ -89,7 +89,7 @@ func (e *env) wantTotals(q *engine.Queue, want engine.Totals, bytes int64) {
 func testTotalsCycle(t testing.TB, e kindEnv) {
 	q := e.create("q", e.kind)
 	e.expect(q, "")
-	if s := e.stats(q); !s.LastSend.IsZero() || !s.LastReceive.IsZero() || len(s.Minutes) > 0 {
+	if s := statsOf(e.env, q); !s.LastSend.IsZero() || !s.LastReceive.IsZero() || len(s.Minutes) > 0 {
 		t.Errorf("an unused queue has %+v", s)
 	}
 	size := e.put(q, "a")
@@ -100,7 +100,7 @@ func testTotalsCycle(t testing.TB, e kindEnv) {
 	received := e.clock.Now()
 	got := e.expect(q, "a b c")
 	want := engine.Totals{Sent: 3, SentBytes: 3 * size, Received: 3}
-	e.wantTotals(q, want, 3*size)
+	wantTotals(e.env, q, want, 3*size)
 
 	e.clock.Advance(time.Second)
 	e.expect(q, "")
@@ -109,42 +109,42 @@ func testTotalsCycle(t testing.TB, e kindEnv) {
 	want.Deleted = 1
 	want.Undone = 1
 	e.restart()
-	e.wantTotals(q, want, 2*size)
+	wantTotals(e.env, q, want, 2*size)
 	e.purge(q)
 	e.drain()
-	e.wantTotals(q, want, 0)
-	if s := e.stats(q); !s.LastSend.Equal(sent) || !s.LastReceive.Equal(received) {
+	wantTotals(e.env, q, want, 0)
+	if s := statsOf(e.env, q); !s.LastSend.Equal(sent) || !s.LastReceive.Equal(received) {
 		t.Errorf("last send %v and receive %v, want %v and %v", s.LastSend, s.LastReceive, sent, received)
 	}
 	e.delete(q)
-	e.wantTotals(e.create("q", e.kind), engine.Totals{}, 0)
+	wantTotals(e.env, e.create("q", e.kind), engine.Totals{}, 0)
 }
 
 func testTotalsReturned(_ testing.TB, e kindEnv) {
 	q := e.create("q", e.kind, withDelay(time.Second))
 	size := e.put(q, "ab")
 	want := engine.Totals{Sent: 2, SentBytes: 2 * size}
-	e.wantTotals(q, want, 2*size)
+	wantTotals(e.env, q, want, 2*size)
 	e.clock.Advance(time.Second) // the end of a delay is no return
 	e.drain()
-	e.wantTotals(q, want, 2*size)
+	wantTotals(e.env, q, want, 2*size)
 
 	refs := refsOf(e.expect(q, "a b"))
 	e.change(q, engine.StaleFails, time.Minute, refs, ok, ok)
 	e.change(q, engine.StaleFails, 0, []engine.Ref{refs[0], refs[0]}, ok, ok)
 	want.Received = 2
 	want.Returned = 1
-	e.wantTotals(q, want, 2*size)
+	wantTotals(e.env, q, want, 2*size)
 	e.clock.Advance(time.Minute)
 	e.drain()
 	want.Returned = 2
-	e.wantTotals(q, want, 2*size)
+	wantTotals(e.env, q, want, 2*size)
 
 	e.expectFor(q, 0, "a b")
 	e.ack(q, engine.StaleFails, refs, int(engine.StaleReceipt), int(engine.StaleReceipt))
 	want.Received = 4
 	want.Returned = 4
-	e.wantTotals(q, want, 2*size)
+	wantTotals(e.env, q, want, 2*size)
 }
 
 func testTotalsExpired(_ testing.TB, e kindEnv) {
@@ -155,7 +155,7 @@ func testTotalsExpired(_ testing.TB, e kindEnv) {
 	e.put(q, "c")
 	e.clock.Advance(59 * time.Minute)
 	e.drain()
-	e.wantTotals(q, engine.Totals{Sent: 3, SentBytes: 3 * size, Received: 1, Expired: 2}, size)
+	wantTotals(e.env, q, engine.Totals{Sent: 3, SentBytes: 3 * size, Received: 1, Expired: 2}, size)
 }
 
 func testTotalsDeadLetters(_ testing.TB, e kindEnv) {
@@ -165,15 +165,15 @@ func testTotalsDeadLetters(_ testing.TB, e kindEnv) {
 	e.clock.Advance(time.Second)
 	e.expectLook(q, 10, 0, "")
 	want := engine.Totals{Sent: 2, SentBytes: 2 * size, Received: 2, Returned: 2, DeadLettered: 2}
-	e.wantTotals(q, want, 0)
-	e.wantTotals(dead, engine.Totals{DeadArrived: 2}, 2*size)
+	wantTotals(e.env, q, want, 0)
+	wantTotals(e.env, dead, engine.Totals{DeadArrived: 2}, 2*size)
 
 	e.startMove(dead, q, 0)
 	e.moveAll()
 	size = storedSize(e.receive(q, 1)[0].Message) // a FIFO message has a new deduplication id
 	want.Add(engine.Totals{Sent: 2, SentBytes: 2 * size, Received: 1})
-	e.wantTotals(q, want, 2*size)
-	e.wantTotals(dead, engine.Totals{DeadArrived: 2}, 0)
+	wantTotals(e.env, q, want, 2*size)
+	wantTotals(e.env, dead, engine.Totals{DeadArrived: 2}, 0)
 }
 
 func testTotalsEdits(t testing.TB, e kindEnv) {
@@ -190,9 +190,9 @@ func testTotalsEdits(t testing.TB, e kindEnv) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e.wantTotals(q, engine.Totals{Sent: 4, SentBytes: 4 * size, Received: 4, Returned: 1, DeadLettered: 1}, size)
+	wantTotals(e.env, q, engine.Totals{Sent: 4, SentBytes: 4 * size, Received: 4, Returned: 1, DeadLettered: 1}, size)
 	edited := storedSize(e.expectOne(other, "longer").Message)
-	e.wantTotals(other, engine.Totals{Sent: 1, SentBytes: edited, Received: 1, DeadArrived: 1}, edited+size)
+	wantTotals(e.env, other, engine.Totals{Sent: 1, SentBytes: edited, Received: 1, DeadArrived: 1}, edited+size)
 }
 
 func testTotalsRepeats(_ testing.TB, e *env) {
@@ -204,7 +204,7 @@ func testTotalsRepeats(_ testing.TB, e *env) {
 		e.receiveAll(engine.ReceiveParams{Queue: q.ID, Max: 1, AttemptID: "again"})
 	}
 	size := storedSize(m.Message)
-	e.wantTotals(q, engine.Totals{Sent: 1, SentBytes: size, Received: 1}, size)
+	wantTotals(e, q, engine.Totals{Sent: 1, SentBytes: size, Received: 1}, size)
 }
 
 // testTotalsOldDeadLetters lets dead letters expire by the send time that they kept.
@@ -218,6 +218,6 @@ func testTotalsOldDeadLetters(_ testing.TB, e *env) {
 		e.clock.Advance(30 * time.Minute)
 		notice()
 		e.drain()
-		e.wantTotals(dead, engine.Totals{DeadArrived: int64(i + 1), Expired: int64(i + 1)}, 0)
+		wantTotals(e, dead, engine.Totals{DeadArrived: int64(i + 1), Expired: int64(i + 1)}, 0)
 	}
 }

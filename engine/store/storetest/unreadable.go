@@ -37,7 +37,7 @@ func (e kindEnv) sendKeyed(q *engine.Queue, names string) []engine.Sent {
 }
 
 // receiveOn receives as the engine does: it retries an empty receive that reports more.
-func (e *env) receiveOn(p engine.ReceiveParams) engine.ReceiveResult {
+func receiveOn(e *env, p engine.ReceiveParams) engine.ReceiveResult {
 	e.t.Helper()
 	for range maxSweeps {
 		r := e.receiveAll(p)
@@ -54,10 +54,10 @@ func (e *env) receiveOn(p engine.ReceiveParams) engine.ReceiveResult {
 
 // expectWithout receives everything that it can read without the keys, and wants these
 // bodies. On a FIFO queue their order is open, as is the place of a group that has waited.
-func (e *env) expectWithout(q *engine.Queue, bodies string, keys ...engine.KeyID) (all []engine.Delivery) {
+func expectWithout(e *env, q *engine.Queue, bodies string, keys ...engine.KeyID) (all []engine.Delivery) {
 	e.t.Helper()
 	p := engine.ReceiveParams{Queue: q.ID, Max: 10, Unreadable: keys}
-	for got := e.receiveOn(p).Messages; len(got) > 0; got = e.receiveOn(p).Messages {
+	for got := receiveOn(e, p).Messages; len(got) > 0; got = receiveOn(e, p).Messages {
 		all = append(all, got...)
 	}
 	if q.Kind == engine.FIFO {
@@ -70,9 +70,9 @@ func (e *env) expectWithout(q *engine.Queue, bodies string, keys ...engine.KeyID
 }
 
 // wantPassedBy wants a receive without the keys to be empty, and to blame one; zero for none.
-func (e *env) wantPassedBy(q *engine.Queue, want engine.KeyID, keys ...engine.KeyID) {
+func wantPassedBy(e *env, q *engine.Queue, want engine.KeyID, keys ...engine.KeyID) {
 	e.t.Helper()
-	if r := e.receiveOn(engine.ReceiveParams{Queue: q.ID, Max: 10, Unreadable: keys}); len(r.Messages) > 0 || r.PassedBy != want {
+	if r := receiveOn(e, engine.ReceiveParams{Queue: q.ID, Max: 10, Unreadable: keys}); len(r.Messages) > 0 || r.PassedBy != want {
 		e.t.Fatalf("without the keys %v: received %q and passed by %d, want nothing and %d", keys, bodiesOf(r.Messages), r.PassedBy, want)
 	}
 }
@@ -80,32 +80,32 @@ func (e *env) wantPassedBy(q *engine.Queue, want engine.KeyID, keys ...engine.Ke
 func testUnreadable(t testing.TB, e kindEnv) {
 	q := e.create("q", e.kind)
 	other := e.create("other", e.kind)
-	e.wantPassedBy(q, 0, 7)
+	wantPassedBy(e.env, q, 0, 7)
 	e.sendKeyed(q, "a:7 b c:7 d:8 e:7")
-	e.expectWithout(q, "b d", 3, 7, 9)
-	e.wantPassedBy(other, 0, 7)
+	expectWithout(e.env, q, "b d", 3, 7, 9)
+	wantPassedBy(e.env, other, 0, 7)
 	e.restart()
-	e.wantPassedBy(q, 7, 3, 7, 8)
+	wantPassedBy(e.env, q, 7, 3, 7, 8)
 	e.wantSizes(q, 3, 2, 0)
-	e.wantStates(q, "a c e", "b d", "")
-	if got := e.stats(q).Totals; got.Received != 2 || got.Undone != 0 || got.Returned != 0 {
+	wantStates(e.env, q, "a c e", "b d", "")
+	if got := statsOf(e.env, q).Totals; got.Received != 2 || got.Undone != 0 || got.Returned != 0 {
 		t.Errorf("two messages were received, and the totals are %+v", got)
 	}
 
 	// A waiting receive would spin if looking woke it.
 	e.log.take()
-	e.wantPassedBy(q, 7, 7)
+	wantPassedBy(e.env, q, 7, 7)
 	e.drain()
 	if e.log.take()[q.ID].Ready > 0 {
 		t.Error("looking again at unreadable messages reports them as ready")
 	}
-	e.setHold(q, true)
-	e.wantPassedBy(q, 0, 7)
-	e.setHold(q, false)
+	setHold(e.env, q, true)
+	wantPassedBy(e.env, q, 0, 7)
+	setHold(e.env, q, false)
 
 	e.clock.Advance(time.Second)
 	e.restart()
-	for _, d := range e.expectWithout(q, "a c e") {
+	for _, d := range expectWithout(e.env, q, "a c e") {
 		if d.Receives != 1 || !d.FirstReceived.Equal(e.clock.Now()) || d.Key != 7 {
 			t.Errorf("its first receive gave %+v", d)
 		}
@@ -116,74 +116,74 @@ func testUnreadableKeys(t testing.TB, e kindEnv) {
 	const far = 1 << 62
 	q := e.create("q", e.kind)
 	e.sendKeyed(q, fmt.Sprintf("a:1 b:%d c:1 d:%[1]d e:2", far))
-	e.expectWithout(q, "e", 1, far)
-	if r := e.receiveOn(engine.ReceiveParams{Queue: q.ID, Max: 1, Unreadable: []engine.KeyID{1}}); len(r.Messages) != 1 || !r.More {
+	expectWithout(e.env, q, "e", 1, far)
+	if r := receiveOn(e.env, engine.ReceiveParams{Queue: q.ID, Max: 1, Unreadable: []engine.KeyID{1}}); len(r.Messages) != 1 || !r.More {
 		t.Fatalf("two messages came back, and a receive of one gave %+v", r)
 	} else {
 		e.release(q, r.Messages[0].Ref)
 	}
-	e.expectWithout(q, "b d", 1)
-	e.wantPassedBy(q, 1, 1, far)
+	expectWithout(e.env, q, "b d", 1)
+	wantPassedBy(e.env, q, 1, 1, far)
 	e.clock.Advance(time.Minute)
-	e.expectWithout(q, "a c", 2, far)
-	e.expectWithout(q, "b d e", 1)
+	expectWithout(e.env, q, "a c", 2, far)
+	expectWithout(e.env, q, "b d e", 1)
 }
 
 // testUnreadableHidden: a receive does not count an invisible message as skipped.
 func testUnreadableHidden(t testing.TB, e kindEnv) {
 	q := e.create("q", e.kind, withDelay(time.Minute))
 	e.sendKeyed(q, "a:7")
-	e.wantPassedBy(q, 0, 7)
+	wantPassedBy(e.env, q, 0, 7)
 	e.clock.Advance(time.Minute)
-	e.wantPassedBy(q, 7, 7)
+	wantPassedBy(e.env, q, 7, 7)
 	var d engine.Delivery
 	for receives := 1; receives <= 4; receives++ {
-		if d = e.expectWithout(q, "a")[0]; d.Receives != receives {
+		if d = expectWithout(e.env, q, "a")[0]; d.Receives != receives {
 			t.Fatalf("got %d receives, want %d", d.Receives, receives)
 		}
-		e.wantPassedBy(q, 0, 7)
+		wantPassedBy(e.env, q, 0, 7)
 		e.clock.Advance(time.Minute)
-		e.wantPassedBy(q, 7, 7)
+		wantPassedBy(e.env, q, 7, 7)
 	}
 	// Its last consumer may still change its visibility and delete it.
 	e.change(q, engine.StaleFails, time.Minute, []engine.Ref{d.Ref}, ok)
-	e.wantPassedBy(q, 0, 7)
-	e.expectWithout(q, "")
+	wantPassedBy(e.env, q, 0, 7)
+	expectWithout(e.env, q, "")
 	e.wantSizes(q, 0, 1, 0)
 	e.clock.Advance(time.Minute)
-	e.wantPassedBy(q, 7, 7)
+	wantPassedBy(e.env, q, 7, 7)
 	e.ack(q, engine.StaleFails, []engine.Ref{d.Ref}, ok)
-	e.wantPassedBy(q, 0, 7)
+	wantPassedBy(e.env, q, 0, 7)
 	e.wantSizes(q, 0, 0, 0)
 }
 
 func testUnreadableEnds(t testing.TB, e kindEnv) {
 	q := e.create("q", e.kind, withRetention(time.Hour))
 	for _, end := range []func([]engine.Sent){
-		func(sent []engine.Sent) { e.edit(q, false, edits(engine.EditRemove, nil, sent...), ok, ok) },
+		func(sent []engine.Sent) { applyEdits(e.env, q, false, edits(engine.EditRemove, nil, sent...), ok, ok) },
 		func([]engine.Sent) { e.purge(q) },
 		func([]engine.Sent) { e.clock.Advance(time.Hour) },
 		func([]engine.Sent) {
-			e.wantNext(time.Hour)
+			wantNextSweep(e.env, time.Hour)
 			e.clock.Advance(time.Hour)
 			e.drain()
 		},
 	} {
 		sent := e.sendKeyed(q, "a:7 b:7")
-		e.wantPassedBy(q, 7, 7)
+		wantPassedBy(e.env, q, 7, 7)
 		if c := e.counts(q); !c.Oldest.Equal(e.clock.Now()) {
 			t.Errorf("the oldest message is of %v, want %v", c.Oldest, e.clock.Now())
 		}
 		end(sent)
-		e.wantPassedBy(q, 0, 7)
-		e.expectWithout(q, "")
+		wantPassedBy(e.env, q, 0, 7)
+		expectWithout(e.env, q, "")
 		e.wantSizes(q, 0, 0, 0)
-		if e.stats(q).Bytes != 0 {
-			t.Errorf("an empty queue has %d bytes", e.stats(q).Bytes)
+		if statsOf(e.env, q).Bytes != 0 {
+			t.Errorf("an empty queue has %d bytes", statsOf(e.env, q).Bytes)
 		}
 	}
 	e.sendKeyed(q, "c:7")
-	e.wantPassedBy(q, 7, 7)
+	wantPassedBy(e.env, q, 7, 7)
 	e.delete(q)
 	e.clock.Advance(time.Hour) // deduplication ids may outlive their queue
 	if r := e.drain(); !r.Next.IsZero() {
@@ -195,49 +195,49 @@ func testUnreadableMoves(_ testing.TB, e kindEnv) {
 	q := e.create("q", e.kind)
 	target := e.create("target", e.kind)
 	sent := e.sendKeyed(q, "a:7 b:7 c:7 d:7")
-	e.wantPassedBy(q, 7, 7)
-	e.edit(q, false, edits(engine.EditMove, target, sent[0]), ok)
-	e.edit(q, false, edits(engine.EditDeadLetter, target, sent[1]), ok)
+	wantPassedBy(e.env, q, 7, 7)
+	applyEdits(e.env, q, false, edits(engine.EditMove, target, sent[0]), ok)
+	applyEdits(e.env, q, false, edits(engine.EditDeadLetter, target, sent[1]), ok)
 	task := e.startMove(q, target, 0)
 	e.moveAll()
 	e.wantTask(q, task, engine.MoveCompleted, task.Failure, 2)
-	e.wantPassedBy(q, 0, 7)
-	e.expectWithout(q, "")
-	e.wantPassedBy(target, 7, 7)
-	e.expectWithout(target, "a b c d")
+	wantPassedBy(e.env, q, 0, 7)
+	expectWithout(e.env, q, "")
+	wantPassedBy(e.env, target, 7, 7)
+	expectWithout(e.env, target, "a b c d")
 }
 
 func testUnreadableDeadLetters(_ testing.TB, e kindEnv) {
 	q, dead := e.deadly("q", "dead", e.kind)
 	e.sendKeyed(q, "a:7")
 	for range 3 {
-		e.wantPassedBy(q, 7, 7)
+		wantPassedBy(e.env, q, 7, 7)
 	}
 	e.wantSizes(dead, 0, 0, 0)
 	e.expectFor(q, 0, "a")
 
 	// Its receives are used up, and moving it needs no key.
-	e.expectWithout(q, "", 7)
+	expectWithout(e.env, q, "", 7)
 	e.wantSizes(dead, 1, 0, 0)
-	e.wantPassedBy(q, 0, 7)
-	e.wantPassedBy(dead, 7, 7)
-	e.expectWithout(dead, "a")
+	wantPassedBy(e.env, q, 0, 7)
+	wantPassedBy(e.env, dead, 7, 7)
+	expectWithout(e.env, dead, "a")
 }
 
 func testUnreadableLimit(t testing.TB, e kindEnv) {
 	q := e.create("q", e.kind)
 	e.sendKeyed(q, "a:7 b:7 c d e")
 	p := engine.ReceiveParams{Queue: q.ID, Max: 1, InFlightLimit: 2, Unreadable: []engine.KeyID{7}}
-	got := slices.Concat(e.receiveOn(p).Messages, e.receiveOn(p).Messages)
-	r := e.receiveOn(p)
+	got := slices.Concat(receiveOn(e.env, p).Messages, receiveOn(e.env, p).Messages)
+	r := receiveOn(e.env, p)
 	if bodiesOf(got) != "c d" || !r.Limited {
 		t.Fatalf("received %q and then %+v, want c, d and the limit", bodiesOf(got), r)
 	}
 	e.ackAll(q, got)
-	e.expectWithout(q, "e", 7)
+	expectWithout(e.env, q, "e", 7)
 	p.InFlightLimit = 1
 	p.Unreadable = nil
-	if r := e.receiveOn(p); !r.Limited {
+	if r := receiveOn(e.env, p); !r.Limited {
 		t.Errorf("messages came back to a queue at its limit, and a receive gave %+v", r)
 	}
 }
@@ -256,7 +256,7 @@ func testUnreadableBacklog(t testing.TB, e kindEnv) {
 		e.sendKeyed(q, strings.Join(part, " "))
 	}
 	e.sendKeyed(q, "a")
-	e.ackAll(q, e.expectWithout(q, "a", 7))
+	e.ackAll(q, expectWithout(e.env, q, "a", 7))
 	e.restart()
 	e.sendKeyed(q, "b:8")
 	p := engine.ReceiveParams{Queue: q.ID, Max: 100, Unreadable: []engine.KeyID{7}}
@@ -281,17 +281,17 @@ func testUnreadablePlace(_ testing.TB, e *env) {
 	q := e.create("q")
 	k := kindEnv{env: e, message: message}
 	k.sendKeyed(q, "a:7 b c:8 d:7 e f:8")
-	e.release(q, refsOf(e.expectWithout(q, "b e", 7, 8))...)
+	e.release(q, refsOf(expectWithout(e, q, "b e", 7, 8))...)
 	k.sendKeyed(q, "g:7 h")
 	e.expectOne(q, "a")
-	e.expectWithout(q, "b c d e f g h")
+	expectWithout(e, q, "b c d e f g h")
 }
 
 func testUnreadableNoisy(_ testing.TB, e *env) {
 	q := e.create("q")
 	k := kindEnv{env: e, message: grouped}
-	e.hold(q, "a", noisyHeld)
+	holdGroup(e, q, "a", noisyHeld)
 	k.sendKeyed(q, "a1:7 a2 b1:7 b2 c1:7 a3:7")
-	e.expectWithout(q, "b2 a2", 7)
-	e.expectWithout(q, "b1 c1 a1 a3")
+	expectWithout(e, q, "b2 a2", 7)
+	expectWithout(e, q, "b1 c1 a1 a3")
 }

@@ -172,7 +172,7 @@ func testUpdateIdentity(t testing.TB, e *env) {
 		t.Errorf("found (-want +got):\n%s", d)
 	}
 	_, err := e.store.FindQueue(t.Context(), named("stolen"))
-	e.wantCode("FindQueue of a name set in Change", err, engine.QueueNotFound)
+	wantCode(t, "FindQueue of a name set in Change", err, engine.QueueNotFound)
 }
 
 func testUpdateCopies(t testing.TB, e *env) {
@@ -222,7 +222,7 @@ func testUpdateConcurrent(t testing.TB, e *env) {
 		rounds  = 25
 	)
 	q := e.create("q")
-	e.parallel(workers, func(w int) error {
+	parallel(t, workers, func(w int) error {
 		for range rounds {
 			_, err := e.store.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
 				q.MaxMessageBytes++

@@ -11,10 +11,10 @@ import (
 const twoChunks = 5 * engine.ChunkBytes / 2
 
 // putWithin puts a full chunk under limits, and wants an outcome.
-func (e *env) putWithin(limits engine.ByteLimits, q *engine.Queue, body *engine.LargeBody, index, want int) {
+func putWithin(e *env, limits engine.ByteLimits, q *engine.Queue, body *engine.LargeBody, index, want int) {
 	e.t.Helper()
 	p := engine.PutChunkParams{Queue: q.ID, Body: body.ID, Index: index, Data: make([]byte, engine.ChunkBytes), Limits: limits}
-	e.wantOutcome("PutChunk", e.store.PutChunk(e.t.Context(), p), want)
+	wantOutcome(e.t, "PutChunk", e.store.PutChunk(e.t.Context(), p), want)
 }
 
 func testUploadQueueLimit(_ testing.TB, e *env) {
@@ -25,23 +25,23 @@ func testUploadQueueLimit(_ testing.TB, e *env) {
 	b := newBody(2)
 	c := newBody(2)
 	d := newBody(2)
-	e.putWithin(limits, q, a, 0, ok)
-	e.putWithin(limits, q, b, 0, ok)
-	e.putWithin(limits, q, b, 1, full)
-	e.putWithin(limits, e.create("other"), newBody(1), 0, ok)
+	putWithin(e, limits, q, a, 0, ok)
+	putWithin(e, limits, q, b, 0, ok)
+	putWithin(e, limits, q, b, 1, full)
+	putWithin(e, limits, e.create("other"), newBody(1), 0, ok)
 
 	// The body counts once, as an upload or as a message.
-	e.sendWithin(limits, q, ok, withBody(message("a"), a))
-	e.putWithin(limits, q, c, 0, full)
+	sendWithin(e, limits, q, ok, withBody(message("a"), a))
+	putWithin(e, limits, q, c, 0, full)
 	e.dropUpload(b)
-	e.putWithin(limits, q, c, 0, ok)
+	putWithin(e, limits, q, c, 0, ok)
 	e.clock.Advance(engine.UploadTimeout)
 	e.drain()
-	e.putWithin(limits, q, d, 0, ok)
-	e.putWithin(limits, q, d, 1, full)
+	putWithin(e, limits, q, d, 0, ok)
+	putWithin(e, limits, q, d, 1, full)
 	e.ackAll(q, e.expect(q, "a"))
-	e.putWithin(limits, q, d, 1, ok)
-	e.sendWithin(limits, q, ok, withBody(message("d"), d))
+	putWithin(e, limits, q, d, 1, ok)
+	sendWithin(e, limits, q, ok, withBody(message("d"), d))
 }
 
 func testUploadAccountLimit(_ testing.TB, e *env) {
@@ -52,11 +52,11 @@ func testUploadAccountLimit(_ testing.TB, e *env) {
 	a := newBody(1)
 	b := newBody(1)
 	e.sendBody(far, "x", e.upload(far, 1), ok)
-	e.putWithin(limits, far, a, 0, ok)
+	putWithin(e, limits, far, a, 0, ok)
 	e.clock.Advance(time.Second) // for other nodes
-	e.putWithin(limits, q, b, 0, int(engine.AccountFull))
-	e.putWithin(limits, other, newBody(1), 0, ok)
+	putWithin(e, limits, q, b, 0, int(engine.AccountFull))
+	putWithin(e, limits, other, newBody(1), 0, ok)
 	e.dropUpload(a)
 	e.clock.Advance(time.Second)
-	e.putWithin(limits, q, b, 0, ok)
+	putWithin(e, limits, q, b, 0, ok)
 }

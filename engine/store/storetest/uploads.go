@@ -39,7 +39,7 @@ func testUploadOrder(_ testing.TB, e *env) {
 	e.putChunk(q, a, 1, bodyGone)
 	e.drain()
 	e.putChunk(q, a, 2, ok)
-	e.wantTotals(q, engine.Totals{}, 0)
+	wantTotals(e, q, engine.Totals{}, 0)
 	e.expect(q, "")
 	e.sendBody(q, "a", a, ok)
 	e.expectBody(q, "a", a)
@@ -54,7 +54,7 @@ func testUploadFullChunks(t testing.TB, e *env) {
 	body.Bytes = engine.ChunkBytes + 1
 	chunks := [][]byte{randomBytes(engine.ChunkBytes + 28), {0}}
 	for i, data := range chunks {
-		e.wantOutcome("PutChunk", e.store.PutChunk(t.Context(), engine.PutChunkParams{Queue: q.ID, Body: body.ID, Index: i, Data: data}), ok)
+		wantOutcome(t, "PutChunk", e.store.PutChunk(t.Context(), engine.PutChunkParams{Queue: q.ID, Body: body.ID, Index: i, Data: data}), ok)
 	}
 	e.sendBody(q, "", body, ok)
 	e.restart()
@@ -74,8 +74,8 @@ func testUploadNeeded(_ testing.TB, e *env) {
 	for _, body.Bytes = range []int64{engine.ChunkBytes, 2*engine.ChunkBytes + 1} {
 		e.sendBody(q, "wrong", body, bodyGone)
 	}
-	e.wantTotals(q, engine.Totals{}, 0)
-	e.wantTotals(other, engine.Totals{}, 0)
+	wantTotals(e, q, engine.Totals{}, 0)
+	wantTotals(e, other, engine.Totals{}, 0)
 	body.Bytes = 2 * engine.ChunkBytes
 	e.sendBody(q, "a", body, ok)
 	e.expectBody(q, "a", body)
@@ -84,7 +84,7 @@ func testUploadNeeded(_ testing.TB, e *env) {
 func testUploadTakenOnce(_ testing.TB, e *env) {
 	q := e.create("q")
 	body := e.upload(q, 2)
-	e.sendWithin(engine.ByteLimits{}, q, bodyGone, withBody(message("x"), body), withBody(message("y"), body))
+	sendWithin(e, engine.ByteLimits{}, q, bodyGone, withBody(message("x"), body), withBody(message("y"), body))
 	e.sendBody(q, "a", body, ok)
 	e.sendBody(q, "b", body, bodyGone)
 	e.putChunk(q, body, 0, bodyGone)
@@ -100,12 +100,12 @@ func testUploadBatch(_ testing.TB, e *env) {
 		b := grouped("a2")
 		c := withBody(grouped("a3"), newBody(2))
 		e.putChunk(q, c.Large, 0, ok)
-		e.sendWithin(engine.ByteLimits{}, q, bodyGone, a, b, c)
-		e.wantTotals(q, engine.Totals{}, 0)
+		sendWithin(e, engine.ByteLimits{}, q, bodyGone, a, b, c)
+		wantTotals(e, q, engine.Totals{}, 0)
 		e.drain()
 		e.putChunk(q, c.Large, 1, ok)
-		e.sendWithin(engine.ByteLimits{Queue: engine.ChunkBytes}, q, int(engine.QueueFull), a, b, c)
-		e.sendWithin(engine.ByteLimits{}, q, ok, a, b, c)
+		sendWithin(e, engine.ByteLimits{Queue: engine.ChunkBytes}, q, int(engine.QueueFull), a, b, c)
+		sendWithin(e, engine.ByteLimits{}, q, ok, a, b, c)
 		e.expect(q, "a1 a2 a3")
 		e.wantWhole(a.Large)
 		e.wantWhole(c.Large)
@@ -134,7 +134,7 @@ func testUploadTimeout(t testing.TB, e *env) {
 	body := newBody(3)
 	for i := range body.Chunks() {
 		e.putChunk(q, body, i, ok)
-		e.wantNext(engine.UploadTimeout)
+		wantNextSweep(e, engine.UploadTimeout)
 		e.clock.Advance(engine.UploadTimeout - time.Millisecond)
 		e.drain()
 	}
@@ -191,7 +191,7 @@ func testUploadRace(t testing.TB, e *env) {
 	for range 10 {
 		body := e.upload(q, 2)
 		var sends atomic.Int64
-		e.parallel(3, func(worker int) error {
+		parallel(t, 3, func(worker int) error {
 			if worker == 0 {
 				if err := e.store.DropUpload(t.Context(), body.ID); err != nil {
 					return err

@@ -171,7 +171,7 @@ func testChangeGone(_ testing.TB, e *env) {
 }
 
 // changeLimited changes one timeout under a limit of 12 hours in all.
-func (e *env) changeLimited(q *engine.Queue, d engine.Delivery, timeout time.Duration, want int) {
+func changeLimited(e *env, q *engine.Queue, d engine.Delivery, timeout time.Duration, want int) {
 	e.t.Helper()
 	e.changeWith(engine.ChangeVisibilityParams{
 		Queue: q.ID, Changes: []engine.Change{{Ref: d.Ref, Timeout: timeout}}, MaxTotal: 12 * time.Hour,
@@ -182,14 +182,14 @@ func testMaxTotal(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a")
 	d := e.one(q, "a")
-	e.changeLimited(q, d, 12*time.Hour+time.Millisecond, int(engine.VisibilityLimit))
-	e.changeLimited(q, d, 12*time.Hour, ok)
+	changeLimited(e, q, d, 12*time.Hour+time.Millisecond, int(engine.VisibilityLimit))
+	changeLimited(e, q, d, 12*time.Hour, ok)
 	e.clock.Advance(time.Millisecond)
-	e.changeLimited(q, d, 12*time.Hour, int(engine.VisibilityLimit))
+	changeLimited(e, q, d, 12*time.Hour, int(engine.VisibilityLimit))
 	e.clock.Advance(12*time.Hour - 2*time.Millisecond)
 	e.expect(q, "")
-	e.changeLimited(q, d, time.Millisecond, ok)
-	e.changeLimited(q, d, 2*time.Millisecond, int(engine.VisibilityLimit))
+	changeLimited(e, q, d, time.Millisecond, ok)
+	changeLimited(e, q, d, 2*time.Millisecond, int(engine.VisibilityLimit))
 	e.clock.Advance(time.Millisecond)
 	e.change(q, engine.StaleFails, 24*time.Hour, []engine.Ref{d.Ref}, ok)
 	e.expect(q, "")
@@ -201,7 +201,7 @@ func testMaxTotalLast(_ testing.TB, e *env) {
 	first := e.one(q, "a")
 	e.clock.Advance(10 * time.Hour)
 	second := e.one(q, "a")
-	e.changeLimited(q, second, 12*time.Hour, ok)
+	changeLimited(e, q, second, 12*time.Hour, ok)
 	e.clock.Advance(time.Hour)
 	for ref, want := range map[engine.Ref]int{first.Ref: ok, second.Ref: ok} {
 		e.changeWith(engine.ChangeVisibilityParams{
@@ -209,7 +209,7 @@ func testMaxTotalLast(_ testing.TB, e *env) {
 			Stale: engine.StaleActs, MaxTotal: 12 * time.Hour,
 		}, want)
 	}
-	e.changeLimited(q, second, 11*time.Hour+time.Millisecond, int(engine.VisibilityLimit))
+	changeLimited(e, q, second, 11*time.Hour+time.Millisecond, int(engine.VisibilityLimit))
 }
 
 func testChangeRefuseExpired(_ testing.TB, e *env) {

@@ -112,7 +112,7 @@ func (w *walk) received() {
 			// Each store has its own after a move.
 			want.ID = got.ID
 			want.Dedup = got.Dedup
-			w.e.wantMessage(got, want)
+			wantMessage(w.t, got, want)
 		}
 	}
 }

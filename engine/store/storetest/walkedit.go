@@ -16,8 +16,8 @@ func (w *walk) peekBoth(q *walkQueue, state engine.State) (got, want []engine.Pe
 	w.t.Helper()
 	p := engine.PeekParams{State: state, Newest: w.chance(2), Limit: pick(w, 7, 100)}
 	w.note("Peek %v, %+v", q, p)
-	got = w.e.peek(&engine.Queue{ID: q.real}, p)
-	want = (&env{t: w.t, store: w.model}).peek(&engine.Queue{ID: q.model}, p)
+	got = peekAll(w.e, &engine.Queue{ID: q.real}, p)
+	want = peekAll(&env{t: w.t, store: w.model}, &engine.Queue{ID: q.model}, p)
 	for _, all := range [][]engine.Peeked{got, want} {
 		slices.SortFunc(all, func(a, b engine.Peeked) int { return strings.Compare(a.Body, b.Body) })
 	}

@@ -9,7 +9,7 @@ const followEvery = 100
 func (w *walk) checkStats(q *walkQueue) {
 	w.t.Helper()
 	model := w.model.world.queues[q.model]
-	got := w.e.statsOf(engine.StatsParams{Queue: q.real}).Queues[0]
+	got := readStats(w.e, engine.StatsParams{Queue: q.real}).Queues[0]
 	want := model.stats
 	// A timeout or an expiry counts only if the store applied it before a call removed or
 	// hid the message, and stores may apply them at different times.
@@ -31,5 +31,5 @@ func sameCounts(a, b engine.Counts) bool {
 // holdsExpired reports whether the store has yet to remove expired messages of a queue
 // that the model has just settled.
 func (w *walk) holdsExpired(q *walkQueue) bool {
-	return w.e.statsOf(engine.StatsParams{Queue: q.real}).Queues[0].Bytes > w.model.world.queues[q.model].stats.Bytes
+	return readStats(w.e, engine.StatsParams{Queue: q.real}).Queues[0].Bytes > w.model.world.queues[q.model].stats.Bytes
 }
