@@ -83,11 +83,11 @@ func benchMove(b *testing.B, h Harness, kind string) {
 		if !more {
 			b.StopTimer()
 			e.sendAll(q, groupedBatch(kind, stock, n, 100)...)
-			e.startMove(q, target, 0)
+			e.moves.start(q, target, 0)
 			n += stock
 			b.StartTimer()
 		}
-		more = e.moveOn().More
+		more = e.moves.step().More
 	}
 	perMessage(b, n-int(e.counts(q).Visible))
 }

@@ -33,7 +33,7 @@ func testBodyCycle(t testing.TB, e kindEnv) {
 	var got []engine.Delivery
 	for range 4 {
 		e.clock.Advance(time.Hour)
-		e.wantWhole(n.Large)
+		e.large.wantWhole(n.Large)
 		if got = e.receive(q, 10); len(got) != 1 {
 			t.Fatalf("received %d messages, want 1", len(got))
 		}
@@ -41,7 +41,7 @@ func testBodyCycle(t testing.TB, e kindEnv) {
 	}
 	e.ackAll(q, got)
 	e.restart()
-	e.wantSwept(n.Large)
+	e.large.wantSwept(n.Large)
 	wantTotals(e.env, q, engine.Totals{Sent: 1, SentBytes: size, Received: 4, Returned: 3, Deleted: 1}, 0)
 }
 
@@ -63,17 +63,17 @@ func testBodyEnds(_ testing.TB, e kindEnv) {
 		setDelay(e.env, q, 2*time.Hour)
 		c, late := e.sendLarge(q, "c")
 		end(q, []engine.Sent{held, seen, late})
-		e.wantSwept(a.Large, b.Large, c.Large)
+		e.large.wantSwept(a.Large, b.Large, c.Large)
 	}
-	e.wantWhole(bystander.Large)
+	e.large.wantWhole(bystander.Large)
 
 	// The sweep of a purge spares what came after it.
 	q := e.create("q", e.kind)
 	before, _ := e.sendLarge(q, "a")
 	e.purge(q)
 	after, _ := e.sendLarge(q, "b")
-	e.wantSwept(before.Large)
-	e.expectBody(q, "b", after.Large)
+	e.large.wantSwept(before.Large)
+	e.large.expect(q, "b", after.Large)
 }
 
 func testBodyMoves(t testing.TB, e kindEnv) {
@@ -86,11 +86,11 @@ func testBodyMoves(t testing.TB, e kindEnv) {
 		t.Errorf("the queue has %d bytes and its dead letters %d, with a body of %d", here, there, n.Large.Bytes)
 	}
 	e.delete(q)
-	e.release(dead, e.expectBody(dead, "a", n.Large).Ref)
+	e.release(dead, e.large.expect(dead, "a", n.Large).Ref)
 
-	refused := e.startMove(dead, last, 0)
-	e.moveAll()
-	e.wantTask(dead, refused, engine.MoveFailed, engine.TooLarge, 0)
+	refused := e.moves.start(dead, last, 0)
+	e.moves.drain()
+	e.moves.want(dead, refused, engine.MoveFailed, engine.TooLarge, 0)
 	extend := engine.UpdateQueueParams{Queue: last.ID, Change: func(q *engine.Queue) error {
 		q.Tags = map[string]string{engine.TagMaxSize: strconv.FormatInt(n.Large.Bytes, 10)}
 		return nil
@@ -98,16 +98,16 @@ func testBodyMoves(t testing.TB, e kindEnv) {
 	if _, err := e.store.UpdateQueue(t.Context(), extend); err != nil {
 		t.Fatal(err)
 	}
-	e.startMove(dead, last, 0)
-	e.moveAll()
+	e.moves.start(dead, last, 0)
+	e.moves.drain()
 	if here, there := statsOf(e.env, dead).Bytes, statsOf(e.env, last).Bytes; here != 0 || there < n.Large.Bytes {
 		t.Errorf("the source has %d bytes and the target %d, with a body of %d", here, there, n.Large.Bytes)
 	}
 	e.purge(dead)
 	e.restart()
-	e.expectBody(last, "a", n.Large)
+	e.large.expect(last, "a", n.Large)
 	e.delete(last)
-	e.wantSwept(n.Large)
+	e.large.wantSwept(n.Large)
 }
 
 func testBodyEdits(t testing.TB, e kindEnv) {
@@ -123,26 +123,26 @@ func testBodyEdits(t testing.TB, e kindEnv) {
 		}
 	}
 	sent = applyEdits(e.env, q, true, edits(engine.EditDeadLetter, other, sent), ok)[0].Sent
-	e.expectBody(other, "a", n.Large)
+	e.large.expect(other, "a", n.Large)
 	sent = applyEdits(e.env, other, true, edits(engine.EditMove, q, sent), ok)[0].Sent
-	e.expectBody(q, "a", n.Large)
+	e.large.expect(q, "a", n.Large)
 	replace(q, q, n.Large, ok)
 	replace(q, other, n.Large, ok)
 	e.purge(q)
-	e.expectBody(other, "b", n.Large)
+	e.large.expect(other, "b", n.Large)
 
 	foreign, _ := e.sendLarge(q, "x")
-	for _, body := range []*engine.LargeBody{newBody(2), e.upload(other, 2), foreign.Large} {
+	for _, body := range []*engine.LargeBody{newBody(2), e.large.upload(other, 2), foreign.Large} {
 		replace(other, other, body, bodyGone)
 	}
-	e.wantWhole(n.Large)
+	e.large.wantWhole(n.Large)
 	replace(other, other, nil, ok)
 	replace(other, other, n.Large, bodyGone)
-	e.wantSwept(n.Large)
+	e.large.wantSwept(n.Large)
 	if got := e.one(other, "b"); got.Large != nil || statsOf(e.env, other).Bytes >= engine.ChunkBytes {
 		t.Errorf("the replaced body stays: %+v, %d bytes", got.Large, statsOf(e.env, other).Bytes)
 	}
-	e.expectBody(q, "x", foreign.Large)
+	e.large.expect(q, "x", foreign.Large)
 }
 
 func testReceived(t testing.TB, e kindEnv) {
@@ -188,7 +188,7 @@ func testReceived(t testing.TB, e kindEnv) {
 func testBodyBudgets(t testing.TB, e *env) {
 	q := e.create("q")
 	for _, name := range []string{"a", "b", "c"} {
-		e.sendBody(q, name, e.upload(q, 5), ok)
+		e.large.send(q, name, e.large.upload(q, 5), ok)
 	}
 	page, err := e.store.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 10, BodyBytes: engine.WholeBody})
 	if err != nil || len(page.Messages) != 3 {
@@ -201,18 +201,18 @@ func testBodyBudgets(t testing.TB, e *env) {
 
 func testBodyMany(_ testing.TB, e *env) {
 	q := e.create("q")
-	bodies := []*engine.LargeBody{e.upload(q, 70)}
+	bodies := []*engine.LargeBody{e.large.upload(q, 70)}
 	for range 70 {
-		bodies = append(bodies, e.upload(q, 1))
+		bodies = append(bodies, e.large.upload(q, 1))
 	}
 	var batch []engine.NewMessage
 	for _, body := range bodies {
 		batch = append(batch, withBody(message("a"), body))
 	}
 	e.sendAll(q, batch...)
-	e.wantWhole(bodies[0])
+	e.large.wantWhole(bodies[0])
 	e.purge(q)
-	e.wantSwept(bodies...)
+	e.large.wantSwept(bodies...)
 }
 
 // testBodyAnyBytes sends ciphertext, which every store must take.
@@ -236,8 +236,8 @@ func testBodyAnyBytes(t testing.TB, e *env) {
 		}
 		wantMessage(t, e.expectFor(q, 0, text)[0].Message, n.Message)
 		e.expectLook(q, 10, 0, "")
-		e.startMove(dead, q, 0)
-		e.moveAll()
+		e.moves.start(dead, q, 0)
+		e.moves.drain()
 		if got := e.one(q, text); got.Key != n.Key {
 			t.Errorf("after two moves the key is %d, want %d", got.Key, n.Key)
 		}

@@ -176,16 +176,16 @@ func testBoundMoveTasks(t testing.TB, e *env) {
 	for i, rate := range []int{1, 0, 0} {
 		q := e.create(fmt.Sprint("q", i))
 		plainLayout.fill(e, q, n)
-		e.startMove(q, target, rate)
+		e.moves.start(q, target, rate)
 		sources = append(sources, q)
 	}
-	e.moveOn()
+	e.moves.step()
 	for i, q := range sources {
-		if moved := e.tasks(q, 1)[0].Moved; moved < 1 || moved > mostMoved {
+		if moved := e.moves.list(q, 1)[0].Moved; moved < 1 || moved > mostMoved {
 			t.Errorf("task %d has moved %d in the first step, want 1 to %d", i, moved, mostMoved)
 		}
 	}
-	if next, want := e.moveAll().Next, e.clock.Now().Add(time.Second); !next.Equal(want) {
+	if next, want := e.moves.drain().Next, e.clock.Now().Add(time.Second); !next.Equal(want) {
 		t.Errorf("the slow task goes on at %v, want %v", next, want)
 	}
 	e.wantSizes(target, 2*n+1, 0, 0)

@@ -44,69 +44,72 @@ func wantOutcome(t testing.TB, call string, err error, want int) {
 	}
 }
 
+// largeBodyCalls are the calls about large bodies, their uploads and their chunks.
+type largeBodyCalls struct{ e *env }
+
 // putChunk wants an outcome. Afterwards it overwrites the data, as a caller may.
-func (e *env) putChunk(q *engine.Queue, body *engine.LargeBody, index, want int) {
-	e.t.Helper()
+func (l largeBodyCalls) putChunk(q *engine.Queue, body *engine.LargeBody, index, want int) {
+	l.e.t.Helper()
 	data := chunkOf(body, index)
-	err := e.store.PutChunk(e.t.Context(), engine.PutChunkParams{Queue: q.ID, Body: body.ID, Index: index, Data: data})
-	wantOutcome(e.t, fmt.Sprintf("PutChunk(%d)", index), err, want)
+	err := l.e.store.PutChunk(l.e.t.Context(), engine.PutChunkParams{Queue: q.ID, Body: body.ID, Index: index, Data: data})
+	wantOutcome(l.e.t, fmt.Sprintf("PutChunk(%d)", index), err, want)
 	if err == nil {
 		clear(data)
 	}
 }
 
 // upload puts all chunks of a new body.
-func (e *env) upload(q *engine.Queue, chunks int) *engine.LargeBody {
-	e.t.Helper()
+func (l largeBodyCalls) upload(q *engine.Queue, chunks int) *engine.LargeBody {
+	l.e.t.Helper()
 	body := newBody(chunks)
 	for i := range chunks {
-		e.putChunk(q, body, i, ok)
+		l.putChunk(q, body, i, ok)
 	}
 	return body
 }
 
-// sendBody sends a message with a large body and wants an outcome.
-func (e *env) sendBody(q *engine.Queue, name string, body *engine.LargeBody, want int) {
-	e.t.Helper()
-	sendWithin(e, engine.ByteLimits{}, q, want, withBody(grouped(name), body))
+// send sends a message with a large body and wants an outcome.
+func (l largeBodyCalls) send(q *engine.Queue, name string, body *engine.LargeBody, want int) {
+	l.e.t.Helper()
+	sendWithin(l.e, engine.ByteLimits{}, q, want, withBody(grouped(name), body))
 }
 
 // sendLarge uploads a body of two chunks and sends it.
 func (e kindEnv) sendLarge(q *engine.Queue, name string) (engine.NewMessage, engine.Sent) {
 	e.t.Helper()
-	n := withBody(e.message(name), e.upload(q, 2))
+	n := withBody(e.message(name), e.large.upload(q, 2))
 	return n, e.sendAll(q, n)[0]
 }
 
-func (e *env) dropUpload(body *engine.LargeBody) {
-	e.t.Helper()
-	wantOutcome(e.t, "DropUpload", e.store.DropUpload(e.t.Context(), body.ID), ok)
+func (l largeBodyCalls) dropUpload(body *engine.LargeBody) {
+	l.e.t.Helper()
+	wantOutcome(l.e.t, "DropUpload", l.e.store.DropUpload(l.e.t.Context(), body.ID), ok)
 }
 
 // wantWhole wants a body to have exactly its chunks, also after all sweeping.
-func (e *env) wantWhole(body *engine.LargeBody) {
-	e.t.Helper()
-	e.drain()
+func (l largeBodyCalls) wantWhole(body *engine.LargeBody) {
+	l.e.t.Helper()
+	l.e.drain()
 	for i := range body.Chunks() {
-		got, err := e.store.Chunk(e.t.Context(), body.ID, i)
+		got, err := l.e.store.Chunk(l.e.t.Context(), body.ID, i)
 		want := chunkOf(body, i)
 		if err != nil || !bytes.Equal(got, want) {
-			e.t.Fatalf("chunk %d is %q (%v), want %q", i, got, err, want)
+			l.e.t.Fatalf("chunk %d is %q (%v), want %q", i, got, err, want)
 		}
 		clear(got)
 	}
-	_, err := e.store.Chunk(e.t.Context(), body.ID, body.Chunks())
-	wantCode(e.t, "Chunk after the last", err, engine.BodyGone)
+	_, err := l.e.store.Chunk(l.e.t.Context(), body.ID, body.Chunks())
+	wantCode(l.e.t, "Chunk after the last", err, engine.BodyGone)
 }
 
 // wantSwept wants sweeping to leave no chunk of the bodies.
-func (e *env) wantSwept(bodies ...*engine.LargeBody) {
-	e.t.Helper()
-	e.drain()
+func (l largeBodyCalls) wantSwept(bodies ...*engine.LargeBody) {
+	l.e.t.Helper()
+	l.e.drain()
 	for _, body := range bodies {
 		for i := range body.Chunks() {
-			_, err := e.store.Chunk(e.t.Context(), body.ID, i)
-			wantCode(e.t, "Chunk after the sweep", err, engine.BodyGone)
+			_, err := l.e.store.Chunk(l.e.t.Context(), body.ID, i)
+			wantCode(l.e.t, "Chunk after the sweep", err, engine.BodyGone)
 		}
 	}
 }
@@ -118,13 +121,13 @@ func wantMessage(t testing.TB, got, want engine.Message) {
 	}
 }
 
-// expectBody receives one message, which must have the whole body.
-func (e *env) expectBody(q *engine.Queue, name string, body *engine.LargeBody) engine.Delivery {
-	e.t.Helper()
-	d := e.one(q, name)
+// expect receives one message, which must have the whole body.
+func (l largeBodyCalls) expect(q *engine.Queue, name string, body *engine.LargeBody) engine.Delivery {
+	l.e.t.Helper()
+	d := l.e.one(q, name)
 	if d.Large == nil || *d.Large != *body {
-		e.t.Fatalf("%s has the body %+v, want %+v", name, d.Large, body)
+		l.e.t.Fatalf("%s has the body %+v, want %+v", name, d.Large, body)
 	}
-	e.wantWhole(body)
+	l.wantWhole(body)
 	return d
 }

@@ -22,11 +22,15 @@ type env struct {
 	clock *ManualClock
 	store engine.Store
 	log   reportLog
+	moves moveCalls
+	large largeBodyCalls
 }
 
 func newEnv(t testing.TB, h Harness) *env {
 	t.Helper()
 	e := &env{t: t, h: h, dir: t.TempDir(), clock: NewManualClock(time.Time{})}
+	e.moves = moveCalls{e}
+	e.large = largeBodyCalls{e}
 	e.open()
 	return e
 }

@@ -298,7 +298,7 @@ func testConcurrentMove(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.sendMany(dead, n, func(int) time.Duration { return 0 })
-	task := e.startMove(dead, target, 0)
+	task := e.moves.start(dead, target, 0)
 	var mu sync.Mutex
 	seen := make(map[string]int)
 	var left atomic.Int64
@@ -341,8 +341,8 @@ func testConcurrentMove(t testing.TB, e *env) {
 			t.Errorf("message %s arrived %d times", body, times)
 		}
 	}
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, n)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, n)
 	e.wantSizes(dead, 0, 0, 0)
 	e.wantSizes(target, 0, n+sent, 0)
 }
@@ -353,7 +353,7 @@ func testConcurrentMovers(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.sendMany(dead, n, func(int) time.Duration { return 0 })
-	task := e.startMove(dead, target, 0)
+	task := e.moves.start(dead, target, 0)
 	parallel(t, 4, func(int) error {
 		for range maxSweeps {
 			r, err := e.store.Move(t.Context())
@@ -363,8 +363,8 @@ func testConcurrentMovers(t testing.TB, e *env) {
 		}
 		return fmt.Errorf("there is still more to do after %d steps", maxSweeps)
 	})
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, n)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, n)
 	e.wantSizes(dead, 0, 0, 0)
 	e.collect(target, n)
 }

@@ -24,20 +24,20 @@ func testMoveLater(_ testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead")
 	target := e.create("target")
 	e.send(dead, "a b c")
-	task := e.startMove(dead, target, 1)
+	task := e.moves.start(dead, target, 1)
 	e.send(dead, "d e")
 	e.deadLetter(q, "f")
-	e.moveUntil(e.clock.Now().Add(1500*time.Millisecond), func() {})
+	e.moves.stepUntil(e.clock.Now().Add(1500*time.Millisecond), func() {})
 	e.send(dead, "g")
-	e.moveUntil(e.clock.Now().Add(10*time.Second), func() {})
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 3)
+	e.moves.stepUntil(e.clock.Now().Add(10*time.Second), func() {})
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 3)
 	e.expect(target, "a b c")
 	e.wantSizes(dead, 4, 0, 0)
-	next := e.startMove(dead, target, 0)
+	next := e.moves.start(dead, target, 0)
 	if next.ToMove != 4 {
 		e.t.Errorf("the next task is to move %d messages, want 4", next.ToMove)
 	}
-	e.moveAll()
+	e.moves.drain()
 	e.expect(target, "d e f g")
 }
 
@@ -47,17 +47,17 @@ func testMoveHidden(_ testing.TB, e *env) {
 	e.send(dead, "a b c")
 	held := e.expectOf(dead, 2, time.Minute, "a b")
 	e.sendLater(dead, time.Minute, "d")
-	task := e.startMove(dead, target, 0)
+	task := e.moves.start(dead, target, 0)
 	if task.ToMove != 1 {
 		e.t.Errorf("%d messages are to move, want the visible one", task.ToMove)
 	}
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
 	e.expect(target, "c")
 	e.wantSizes(dead, 0, 2, 1)
 	e.ack(dead, engine.StaleFails, refsOf(held[:1]), ok)
 	e.clock.Advance(time.Minute)
-	e.moveAll()
+	e.moves.drain()
 	e.expect(dead, "b d")
 }
 
@@ -66,14 +66,14 @@ func testMoveFreed(_ testing.TB, e *env) {
 	target := e.create("target")
 	e.send(dead, "a b c")
 	e.expectOf(dead, 1, time.Second, "a")
-	task := e.startMove(dead, target, 1)
+	task := e.moves.start(dead, target, 1)
 	if task.ToMove != 2 {
 		e.t.Errorf("%d messages are to move, want 2", task.ToMove)
 	}
-	e.moveOn()
+	e.moves.step()
 	e.clock.Advance(time.Second)
-	e.moveUntil(e.clock.Now().Add(10*time.Second), func() {})
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 3)
+	e.moves.stepUntil(e.clock.Now().Add(10*time.Second), func() {})
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 3)
 	e.wantSizes(dead, 0, 0, 0)
 	e.wantSizes(target, 3, 0, 0)
 }
@@ -86,19 +86,19 @@ func testMoveRate(t testing.TB, e *env) {
 		target := e.create(fmt.Sprint("target", rate))
 		n := 4 * rate
 		e.sendMany(dead, n, func(int) time.Duration { return 0 })
-		task := e.startMove(dead, target, rate)
+		task := e.moves.start(dead, target, rate)
 		if task.Rate != rate {
 			t.Errorf("the rate of the task is %d, want %d", task.Rate, rate)
 		}
 		var at []time.Time
 		moved := int64(0)
-		e.moveUntil(e.clock.Now().Add(6*time.Second), func() {
-			now := e.task(dead, task).Moved
+		e.moves.stepUntil(e.clock.Now().Add(6*time.Second), func() {
+			now := e.moves.find(dead, task).Moved
 			for ; moved < now; moved++ {
 				at = append(at, e.clock.Now())
 			}
 		})
-		e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, int64(n))
+		e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, int64(n))
 		for i := rate; i < len(at); i++ {
 			if d := at[i].Sub(at[i-rate]); d < time.Second-2*time.Millisecond {
 				t.Fatalf("rate %d: messages %d to %d moved within %v", rate, i-rate, i, d)
@@ -112,12 +112,12 @@ func testMovePause(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.sendMany(dead, 50, func(int) time.Duration { return 0 })
-	task := e.startMove(dead, target, 2)
-	e.moveAll()
+	task := e.moves.start(dead, target, 2)
+	e.moves.drain()
 	e.clock.Advance(20 * time.Second)
-	before := e.task(dead, task).Moved
-	e.moveAll()
-	if moved := e.task(dead, task).Moved - before; moved < 1 || moved > 2 {
+	before := e.moves.find(dead, task).Moved
+	e.moves.drain()
+	if moved := e.moves.find(dead, task).Moved - before; moved < 1 || moved > 2 {
 		t.Errorf("%d messages moved at one instant at 2 in a second", moved)
 	}
 }
@@ -127,9 +127,9 @@ func testMoveMany(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.sendMany(dead, n, func(int) time.Duration { return 0 })
-	task := e.startMove(dead, target, 0)
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, n)
+	task := e.moves.start(dead, target, 0)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, n)
 	e.wantSizes(dead, 0, 0, 0)
 	e.wantSizes(target, n, 0, 0)
 	for i := range 20 {
@@ -143,12 +143,12 @@ func testMoveWhole(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.sendMany(dead, n, func(int) time.Duration { return 0 })
-	task := e.startMove(dead, target, 0)
+	task := e.moves.start(dead, target, 0)
 	for range maxSweeps {
-		r := e.moveOn()
+		r := e.moves.step()
 		from := e.counts(dead)
 		to := e.counts(target)
-		moved := e.task(dead, task).Moved
+		moved := e.moves.find(dead, task).Moved
 		if from.Visible != n-moved || to.Visible != moved {
 			t.Fatalf("the task has moved %d of %d; the source has %d, the target %d", moved, n, from.Visible, to.Visible)
 		}
@@ -156,5 +156,5 @@ func testMoveWhole(t testing.TB, e *env) {
 			break
 		}
 	}
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, n)
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, n)
 }

@@ -40,20 +40,20 @@ func testMoveAll(t testing.TB, e *env) {
 	target := e.create("target")
 	e.sendMany(dead, 25, func(int) time.Duration { return 0 })
 	e.clock.Advance(time.Second)
-	task := e.startMove(dead, target, 0)
+	task := e.moves.start(dead, target, 0)
 	if task.ToMove != 25 || task.Moved != 0 || task.Failure != engine.NoFailure || task.Source != dead.Name ||
 		task.Target == nil || *task.Target != target.Name || task.Rate != 0 || !task.Started.Equal(e.clock.Now()) {
 		t.Errorf("the task starts as %+v", task)
 	}
 	e.clock.Advance(time.Second)
-	if r := e.moveAll(); !r.Next.IsZero() {
+	if r := e.moves.drain(); !r.Next.IsZero() {
 		t.Errorf("with no task left the next step is announced for %v", r.Next)
 	}
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 25)
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 25)
 	e.wantSizes(dead, 0, 0, 0)
 	e.wantSizes(target, 25, 0, 0)
 	e.collect(target, 25)
-	if r := e.moveAll(); !r.Next.IsZero() {
+	if r := e.moves.drain(); !r.Next.IsZero() {
 		t.Errorf("with no task left the next step is announced for %v", r.Next)
 	}
 }
@@ -70,9 +70,9 @@ func testMoveIdentity(t testing.TB, e *env) {
 	e.expectLook(q, 1, 0, "")
 	e.clock.Advance(time.Minute)
 	e.expectFor(dead, 0, "body")
-	e.startMove(dead, q, 0)
+	e.moves.start(dead, q, 0)
 	e.clock.Advance(time.Minute)
-	e.moveAll()
+	e.moves.drain()
 	moved := e.clock.Now()
 	e.clock.Advance(time.Minute)
 	d := e.one(q, "body")
@@ -91,8 +91,8 @@ func testMoveRefs(_ testing.TB, e *env) {
 	target := e.create("target")
 	e.send(dead, "a")
 	held := refsOf(e.expectFor(dead, 0, "a"))
-	e.startMove(dead, target, 0)
-	e.moveAll()
+	e.moves.start(dead, target, 0)
+	e.moves.drain()
 	gone := int(engine.MessageGone)
 	e.ack(dead, engine.StaleActs, held, gone)
 	e.change(dead, engine.StaleFails, time.Hour, held, gone)
@@ -107,12 +107,12 @@ func testMoveOrigin(_ testing.TB, e *env) {
 	e.deadLetter(a, "a1 a2")
 	e.deadLetter(b, "b1")
 	e.deadLetter(a, "a3")
-	task := e.startMove(dead, nil, 0)
+	task := e.moves.start(dead, nil, 0)
 	if task.Target != nil || task.ToMove != 4 {
 		e.t.Errorf("the task starts as %+v", task)
 	}
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 4)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 4)
 	e.expect(a, "a1 a2 a3")
 	e.expect(b, "b1")
 	e.wantSizes(dead, 0, 0, 0)
@@ -125,9 +125,9 @@ func testMoveUnknown(_ testing.TB, e *env) {
 	e.send(dead, "b")
 	e.clock.Advance(time.Second)
 	e.deadLetter(q, "c")
-	task := e.startMove(dead, nil, 0)
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveFailed, engine.SourceUnknown, 1)
+	task := e.moves.start(dead, nil, 0)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveFailed, engine.SourceUnknown, 1)
 	e.expect(q, "a")
 	e.expect(dead, "b c")
 }
@@ -138,9 +138,9 @@ func testMoveOriginGone(_ testing.TB, e *env) {
 	e.deadLetter(a, "a1")
 	e.deadLetter(b, "b1")
 	e.delete(b)
-	task := e.startMove(dead, nil, 0)
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveFailed, engine.TargetGone, 1)
+	task := e.moves.start(dead, nil, 0)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveFailed, engine.TargetGone, 1)
 	e.expect(a, "a1")
 	e.expect(dead, "b1")
 }
@@ -150,9 +150,9 @@ func testMoveOriginRecreated(_ testing.TB, e *env) {
 	e.deadLetter(q, "a")
 	e.delete(q)
 	q = e.create("q")
-	task := e.startMove(dead, nil, 0)
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
+	task := e.moves.start(dead, nil, 0)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
 	e.expect(q, "a")
 }
 
@@ -160,33 +160,33 @@ func testMoveTargetGone(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c d")
-	task := e.startMove(dead, target, 1)
-	e.moveUntil(e.clock.Now().Add(1500*time.Millisecond), func() {})
-	moved := e.task(dead, task).Moved
+	task := e.moves.start(dead, target, 1)
+	e.moves.stepUntil(e.clock.Now().Add(1500*time.Millisecond), func() {})
+	moved := e.moves.find(dead, task).Moved
 	if moved < 1 || moved > 3 {
 		e.t.Fatalf("%d messages moved in a second and a half at one in a second", moved)
 	}
 	e.delete(target)
-	e.moveUntil(e.clock.Now().Add(10*time.Second), func() {})
-	e.wantTask(dead, task, engine.MoveFailed, engine.TargetGone, moved)
+	e.moves.stepUntil(e.clock.Now().Add(10*time.Second), func() {})
+	e.moves.want(dead, task, engine.MoveFailed, engine.TargetGone, moved)
 	if got := e.receive(dead, 10); int64(len(got)) != 4-moved || !isRest(bodiesOf(got), "a b c d") {
 		e.t.Errorf("received %q where %d of %q were moved", bodiesOf(got), moved, "a b c d")
 	}
 	e.create("target")
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveFailed, engine.TargetGone, moved)
-	e.startMove(dead, e.find(target.Name), 0)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveFailed, engine.TargetGone, moved)
+	e.moves.start(dead, e.find(target.Name), 0)
 }
 
 func testMoveTargetKind(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a")
-	task := e.startMove(dead, target, 0)
+	task := e.moves.start(dead, target, 0)
 	e.delete(target)
 	target = e.fifo("target")
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveFailed, engine.TargetGone, 0)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveFailed, engine.TargetGone, 0)
 	e.wantSizes(target, 0, 0, 0)
 	e.expect(dead, "a")
 }
@@ -199,8 +199,8 @@ func testMoveOrder(_ testing.TB, e *env) {
 		e.expectOf(dead, 2, 0, "a b")
 	}
 	e.send(target, "x")
-	e.startMove(dead, target, 0)
-	e.moveAll()
+	e.moves.start(dead, target, 0)
+	e.moves.drain()
 	e.send(target, "y")
 	e.expect(target, "x a b c d e y")
 }
@@ -208,16 +208,16 @@ func testMoveOrder(_ testing.TB, e *env) {
 func testMoveEmpty(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
-	task := e.startMove(dead, target, 0)
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 0)
+	task := e.moves.start(dead, target, 0)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 0)
 	e.send(dead, "a")
-	e.moveAll()
+	e.moves.drain()
 	e.expect(dead, "a")
-	task = e.startMove(dead, nil, 0)
+	task = e.moves.start(dead, nil, 0)
 	e.purge(dead)
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 0)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 0)
 }
 
 func testMoveExpired(_ testing.TB, e *env) {
@@ -227,12 +227,12 @@ func testMoveExpired(_ testing.TB, e *env) {
 	e.clock.Advance(30 * time.Second)
 	e.send(dead, "c")
 	e.clock.Advance(30 * time.Second)
-	task := e.startMove(dead, target, 0)
+	task := e.moves.start(dead, target, 0)
 	if task.ToMove != 1 {
 		e.t.Errorf("%d messages are to move, want 1", task.ToMove)
 	}
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
 	e.expect(target, "c")
 }
 
@@ -241,8 +241,8 @@ func testMoveRetention(_ testing.TB, e *env) {
 	target := e.create("target", withRetention(time.Minute))
 	e.send(dead, "a")
 	e.clock.Advance(time.Hour)
-	e.startMove(dead, target, 0)
-	e.moveAll()
+	e.moves.start(dead, target, 0)
+	e.moves.drain()
 	if c := e.counts(target); c.Visible != 1 || !c.Oldest.Equal(e.clock.Now()) {
 		e.t.Errorf("counts of the target: %+v", c)
 	}
@@ -256,9 +256,9 @@ func testMoveDelay(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target", withDelay(10*time.Second))
 	e.send(dead, "a")
-	e.startMove(dead, target, 0)
+	e.moves.start(dead, target, 0)
 	e.log.take()
-	e.moveAll()
+	e.moves.drain()
 	wantReport(e, target, 0, 10*time.Second)
 	e.wantSizes(target, 0, 0, 1)
 	e.clock.Advance(10 * time.Second)
@@ -269,8 +269,8 @@ func testMoveReceives(_ testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead")
 	e.deadLetter(q, "a b")
 	for range 2 {
-		e.startMove(dead, nil, 0)
-		e.moveAll()
+		e.moves.start(dead, nil, 0)
+		e.moves.drain()
 		for _, d := range e.expectLook(q, 10, 0, "a b") {
 			if d.Receives != 1 {
 				e.t.Errorf("%s: %d receives, want 1", d.Body, d.Receives)
@@ -290,10 +290,10 @@ func testMoveReports(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c")
-	e.startMove(dead, target, 0)
+	e.moves.start(dead, target, 0)
 	e.expect(target, "")
 	e.log.take()
-	e.moveAll()
+	e.moves.drain()
 	wantReport(e, target, 3, 0)
 }
 
@@ -305,9 +305,9 @@ func testMoveFIFO(_ testing.TB, e *env) {
 	e.push(dead, "b1 a2 b2 a3")
 	sendDup(e, target, "a0", "x", asNew)
 	e.clock.Advance(time.Minute)
-	task := e.startMove(dead, target, 0)
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 5)
+	task := e.moves.start(dead, target, 0)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 5)
 	got := e.receive(target, 10)
 	if runs := groupsIn(e.t, got); runs["a"] != "a0 a1 a2 a3" || runs["b"] != "b1 b2" {
 		e.t.Errorf("received %v", runs)
@@ -334,9 +334,9 @@ func testMoveFIFOOrigin(_ testing.TB, e *env) {
 	e.deadLetter(q, "a1 a2 b1 a3")
 	e.push(q, "a4")
 	e.expectOf(q, 1, time.Minute, "a4")
-	task := e.startMove(dead, nil, 0)
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 4)
+	task := e.moves.start(dead, nil, 0)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 4)
 	e.expectOf(q, 10, time.Minute, "b1")
 	e.clock.Advance(time.Minute)
 	runs := groupsIn(e.t, slices.DeleteFunc(e.look(q, 10, time.Hour), func(d engine.Delivery) bool { return d.Group == "b" }))
@@ -357,12 +357,12 @@ func testMoveReleased(_ testing.TB, e *env) {
 		e.sendAll(q, grouped("a1"), grouped("b1"))
 		held := e.expectOf(q, 2, time.Hour, "a1 b1")
 		e.sendAll(q, grouped("c1"))
-		e.startMove(q, target, 0)
-		e.moveAll()
+		e.moves.start(q, target, 0)
+		e.moves.drain()
 		e.release(q, held[0].Ref)
 		e.change(q, engine.StaleFails, 0, refsOf(held[1:]), ok)
-		e.startMove(q, target, 0)
-		e.moveAll()
+		e.moves.start(q, target, 0)
+		e.moves.drain()
 		e.expectOf(target, 10, time.Hour, "c1 a1 b1")
 		// Many that were never received, before one that was.
 		const n = 150
@@ -376,8 +376,8 @@ func testMoveReleased(_ testing.TB, e *env) {
 		held = e.receiveFor(q, n, time.Hour)
 		e.release(q, refsOf(held[:n-1])...)
 		e.change(q, engine.StaleFails, 0, refsOf(held[n-1:]), ok)
-		e.startMove(q, target, 0)
-		e.moveAll()
+		e.moves.start(q, target, 0)
+		e.moves.drain()
 		e.wantSizes(q, 0, 0, 0)
 	}
 }
@@ -392,8 +392,8 @@ func testMoveBehindExpired(_ testing.TB, e *env) {
 		e.clock.Advance(time.Minute)
 		e.sendAll(q, grouped("a2"))
 		e.clock.Advance(time.Hour - time.Minute)
-		e.startMove(q, target, 0)
-		e.moveAll()
+		e.moves.start(q, target, 0)
+		e.moves.drain()
 		e.expectOf(target, 10, 0, "a2")
 	}
 }

@@ -27,9 +27,9 @@ func testTaskCancel(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c d e")
-	task := e.startMove(dead, target, 1)
-	e.moveOn()
-	got, err := e.cancelMove(dead, task)
+	task := e.moves.start(dead, target, 1)
+	e.moves.step()
+	got, err := e.moves.cancel(dead, task)
 	if err != nil {
 		t.Fatalf("CancelMove: %v", err)
 	}
@@ -37,42 +37,42 @@ func testTaskCancel(t testing.TB, e *env) {
 		t.Errorf("the cancelled task is %+v", got)
 	}
 	for range 5 {
-		e.moveAll()
+		e.moves.drain()
 		e.clock.Advance(time.Second)
 	}
-	moved := e.task(dead, task).Moved
+	moved := e.moves.find(dead, task).Moved
 	if moved < got.Moved || moved > 2 {
 		t.Errorf("%d messages moved, %d before the cancelling", moved, got.Moved)
 	}
-	e.wantTask(dead, task, engine.MoveCancelled, engine.NoFailure, moved)
+	e.moves.want(dead, task, engine.MoveCancelled, engine.NoFailure, moved)
 	e.wantSizes(dead, 5-moved, 0, 0)
 	e.wantSizes(target, moved, 0, 0)
 	e.receive(dead, 10)
-	_, err = e.cancelMove(dead, task)
+	_, err = e.moves.cancel(dead, task)
 	wantCode(t, "CancelMove of a cancelled task", err, engine.MoveEnded)
-	e.startMove(dead, target, 0)
+	e.moves.start(dead, target, 0)
 }
 
 func testTaskCancelErrors(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a")
-	_, err := e.cancelMove(dead, engine.MoveTask{ID: engine.MoveID(uuid.New())})
+	_, err := e.moves.cancel(dead, engine.MoveTask{ID: engine.MoveID(uuid.New())})
 	wantCode(e.t, "CancelMove of no task", err, engine.MoveNotFound)
-	task := e.startMove(dead, target, 0)
-	_, err = e.cancelMove(target, task)
+	task := e.moves.start(dead, target, 0)
+	_, err = e.moves.cancel(target, task)
 	wantCode(e.t, "CancelMove of another queue's task", err, engine.MoveNotFound)
-	e.moveAll()
-	_, err = e.cancelMove(dead, task)
+	e.moves.drain()
+	_, err = e.moves.cancel(dead, task)
 	wantCode(e.t, "CancelMove of a completed task", err, engine.MoveEnded)
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
-	failing := e.startMove(target, nil, 0)
-	e.moveAll()
-	_, err = e.cancelMove(target, failing)
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
+	failing := e.moves.start(target, nil, 0)
+	e.moves.drain()
+	_, err = e.moves.cancel(target, failing)
 	wantCode(e.t, "CancelMove of a failed task", err, engine.MoveEnded)
-	e.wantTask(target, failing, engine.MoveFailed, engine.SourceUnknown, 0)
+	e.moves.want(target, failing, engine.MoveFailed, engine.SourceUnknown, 0)
 	e.delete(dead)
-	_, err = e.cancelMove(dead, task)
+	_, err = e.moves.cancel(dead, task)
 	wantCode(e.t, "CancelMove on a deleted queue", err, engine.QueueNotFound)
 }
 
@@ -80,21 +80,21 @@ func testTaskActive(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c")
-	task := e.startMove(dead, target, 1)
+	task := e.moves.start(dead, target, 1)
 	p := engine.StartMoveParams{Source: dead.ID, Target: &target.Name}
-	e.startMoveCode(p, engine.MoveInProgress)
-	e.moveOn()
-	e.startMoveCode(p, engine.MoveInProgress)
-	e.wantTask(dead, task, engine.MoveRunning, engine.NoFailure, e.task(dead, task).Moved)
-	if got, err := e.cancelMove(dead, task); err != nil {
+	e.moves.wantNoStart(p, engine.MoveInProgress)
+	e.moves.step()
+	e.moves.wantNoStart(p, engine.MoveInProgress)
+	e.moves.want(dead, task, engine.MoveRunning, engine.NoFailure, e.moves.find(dead, task).Moved)
+	if got, err := e.moves.cancel(dead, task); err != nil {
 		t.Fatal(err)
 	} else if got.Status == engine.MoveCancelling {
-		e.startMoveCode(p, engine.MoveInProgress)
+		e.moves.wantNoStart(p, engine.MoveInProgress)
 	}
-	e.moveAll()
-	e.startMove(dead, target, 0)
-	e.moveAll()
-	e.startMove(dead, target, 0)
+	e.moves.drain()
+	e.moves.start(dead, target, 0)
+	e.moves.drain()
+	e.moves.start(dead, target, 0)
 }
 
 func testTaskSources(_ testing.TB, e *env) {
@@ -105,15 +105,15 @@ func testTaskSources(_ testing.TB, e *env) {
 	e.sendMany(a, 150, func(int) time.Duration { return 0 })
 	e.send(b, "b1 b2 b3 b4")
 	e.send(c, "c1")
-	first := e.startMove(a, target, 0)
-	slow := e.startMove(b, target, 1)
-	failing := e.startMove(c, nil, 0)
-	e.moveAll()
-	e.wantTask(a, first, engine.MoveCompleted, engine.NoFailure, 150)
-	e.wantTask(c, failing, engine.MoveFailed, engine.SourceUnknown, 0)
-	e.wantTask(b, slow, engine.MoveRunning, engine.NoFailure, e.task(b, slow).Moved)
-	e.moveUntil(e.clock.Now().Add(10*time.Second), func() {})
-	e.wantTask(b, slow, engine.MoveCompleted, engine.NoFailure, 4)
+	first := e.moves.start(a, target, 0)
+	slow := e.moves.start(b, target, 1)
+	failing := e.moves.start(c, nil, 0)
+	e.moves.drain()
+	e.moves.want(a, first, engine.MoveCompleted, engine.NoFailure, 150)
+	e.moves.want(c, failing, engine.MoveFailed, engine.SourceUnknown, 0)
+	e.moves.want(b, slow, engine.MoveRunning, engine.NoFailure, e.moves.find(b, slow).Moved)
+	e.moves.stepUntil(e.clock.Now().Add(10*time.Second), func() {})
+	e.moves.want(b, slow, engine.MoveCompleted, engine.NoFailure, 4)
 	e.wantSizes(target, 154, 0, 0)
 }
 
@@ -124,16 +124,16 @@ func testTaskErrors(t testing.TB, e *env) {
 	nobody := named("nobody")
 	region := target.Name
 	region.Region = "eu-west-1"
-	e.startMoveCode(engine.StartMoveParams{Source: dead.ID, Target: &nobody}, engine.QueueNotFound)
-	e.startMoveCode(engine.StartMoveParams{Source: dead.ID, Target: &region}, engine.QueueNotFound)
-	e.startMoveCode(engine.StartMoveParams{Source: engine.QueueID(uuid.New())}, engine.QueueNotFound)
-	if all := e.tasks(dead, 10); len(all) != 0 {
+	e.moves.wantNoStart(engine.StartMoveParams{Source: dead.ID, Target: &nobody}, engine.QueueNotFound)
+	e.moves.wantNoStart(engine.StartMoveParams{Source: dead.ID, Target: &region}, engine.QueueNotFound)
+	e.moves.wantNoStart(engine.StartMoveParams{Source: engine.QueueID(uuid.New())}, engine.QueueNotFound)
+	if all := e.moves.list(dead, 10); len(all) != 0 {
 		t.Errorf("tasks that did not start are listed: %+v", all)
 	}
 	e.delete(target)
-	e.startMoveCode(engine.StartMoveParams{Source: dead.ID, Target: &target.Name}, engine.QueueNotFound)
+	e.moves.wantNoStart(engine.StartMoveParams{Source: dead.ID, Target: &target.Name}, engine.QueueNotFound)
 	e.delete(dead)
-	e.startMoveCode(engine.StartMoveParams{Source: dead.ID}, engine.QueueNotFound)
+	e.moves.wantNoStart(engine.StartMoveParams{Source: dead.ID}, engine.QueueNotFound)
 	_, err := e.store.ListMoves(t.Context(), engine.ListMovesParams{Source: dead.ID, Limit: 1})
 	wantCode(t, "ListMoves of a deleted queue", err, engine.QueueNotFound)
 }
@@ -142,21 +142,21 @@ func testTaskList(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	other := e.create("other")
-	if all := e.tasks(dead, 10); len(all) != 0 {
+	if all := e.moves.list(dead, 10); len(all) != 0 {
 		t.Errorf("a new queue has the tasks %+v", all)
 	}
 	var started []engine.MoveTask
 	for i := range 4 {
 		e.send(dead, "a")
-		started = append(started, e.startMove(dead, target, 0))
+		started = append(started, e.moves.start(dead, target, 0))
 		if i%2 == 0 {
 			e.clock.Advance(time.Second)
 		}
-		e.moveAll()
+		e.moves.drain()
 	}
-	e.startMove(other, target, 0)
+	e.moves.start(other, target, 0)
 	for _, limit := range []int{1, 2, 3, 4, 10} {
-		all := e.tasks(dead, limit)
+		all := e.moves.list(dead, limit)
 		if len(all) != min(limit, 4) {
 			t.Fatalf("%d tasks are listed, want %d", len(all), min(limit, 4))
 		}
@@ -173,10 +173,10 @@ func testTaskKept(t testing.TB, e *env) {
 	target := e.create("target")
 	var started []engine.MoveTask
 	for range 13 {
-		started = append(started, e.startMove(dead, target, 0))
-		e.moveAll()
+		started = append(started, e.moves.start(dead, target, 0))
+		e.moves.drain()
 	}
-	all := e.tasks(dead, 100)
+	all := e.moves.list(dead, 100)
 	if len(all) != 10 {
 		t.Fatalf("%d tasks are listed, want 10", len(all))
 	}
@@ -185,7 +185,7 @@ func testTaskKept(t testing.TB, e *env) {
 			t.Errorf("task %d of the list is %v, want %v", i, task.ID, started[12-i].ID)
 		}
 	}
-	_, err := e.cancelMove(dead, started[0])
+	_, err := e.moves.cancel(dead, started[0])
 	wantCode(t, "CancelMove of a task that is not kept", err, engine.MoveNotFound)
 }
 
@@ -193,24 +193,24 @@ func testTaskSourceDeleted(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c")
-	e.startMove(dead, target, 1)
-	e.moveOn()
+	e.moves.start(dead, target, 1)
+	e.moves.step()
 	e.delete(dead)
-	e.moveUntil(e.clock.Now().Add(10*time.Second), func() {})
+	e.moves.stepUntil(e.clock.Now().Add(10*time.Second), func() {})
 	moved := e.counts(target).Visible
 	if moved > 1 {
 		t.Errorf("%d messages moved, want at most 1", moved)
 	}
 	dead = e.create("dead")
-	if all := e.tasks(dead, 10); len(all) != 0 {
+	if all := e.moves.list(dead, 10); len(all) != 0 {
 		t.Errorf("a queue created again has the tasks %+v", all)
 	}
 	e.send(dead, "d")
-	e.moveAll()
+	e.moves.drain()
 	e.wantSizes(dead, 1, 0, 0)
-	task := e.startMove(dead, target, 0)
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
+	task := e.moves.start(dead, target, 0)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
 	e.wantSizes(target, moved+1, 0, 0)
 }
 
@@ -224,8 +224,8 @@ func testTaskSnapshots(t testing.TB, e *env) {
 		t.Fatal(err)
 	}
 	name = named("elsewhere")
-	before := e.task(dead, task)
-	e.moveAll()
+	before := e.moves.find(dead, task)
+	e.moves.drain()
 	if before.Moved != 0 || before.Status != engine.MoveRunning {
 		t.Errorf("a snapshot has changed: %+v", before)
 	}

@@ -240,21 +240,21 @@ func testReopenMove(_ testing.TB, e *env) {
 	e.clock.Advance(time.Second)
 	e.expectLook(q, 1, 0, "")
 	e.drain()
-	task := e.startMove(dead, nil, 0)
+	task := e.moves.start(dead, nil, 0)
 	e.send(dead, "later")
 	e.reopen()
 	for range maxSweeps {
-		r := e.moveOn()
-		moved := e.task(dead, task).Moved
+		r := e.moves.step()
+		moved := e.moves.find(dead, task).Moved
 		e.reopen()
-		if got := e.task(dead, task).Moved; got != moved {
+		if got := e.moves.find(dead, task).Moved; got != moved {
 			e.t.Fatalf("the counter was %d before a restart and is %d", moved, got)
 		}
 		if !r.More {
 			break
 		}
 	}
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, n)
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, n)
 	e.wantSizes(q, n, 0, 0)
 	e.expect(dead, "later")
 }
@@ -263,18 +263,18 @@ func testReopenMoveRate(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c d")
-	task := e.startMove(dead, target, 1)
-	e.moveUntil(e.clock.Now().Add(1500*time.Millisecond), func() {})
-	before := e.task(dead, task)
+	task := e.moves.start(dead, target, 1)
+	e.moves.stepUntil(e.clock.Now().Add(1500*time.Millisecond), func() {})
+	before := e.moves.find(dead, task)
 	e.reopen()
-	e.startMoveCode(engine.StartMoveParams{Source: dead.ID, Target: &target.Name}, engine.MoveInProgress)
-	e.wantTask(dead, task, engine.MoveRunning, engine.NoFailure, before.Moved)
-	e.moveAll()
-	if after := e.task(dead, task); after.Moved > before.Moved+1 {
+	e.moves.wantNoStart(engine.StartMoveParams{Source: dead.ID, Target: &target.Name}, engine.MoveInProgress)
+	e.moves.want(dead, task, engine.MoveRunning, engine.NoFailure, before.Moved)
+	e.moves.drain()
+	if after := e.moves.find(dead, task); after.Moved > before.Moved+1 {
 		e.t.Errorf("%d messages moved at one instant after a restart", after.Moved-before.Moved)
 	}
-	e.moveUntil(e.clock.Now().Add(10*time.Second), func() {})
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 4)
+	e.moves.stepUntil(e.clock.Now().Add(10*time.Second), func() {})
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 4)
 	e.expect(target, "a b c d")
 }
 
@@ -282,15 +282,15 @@ func testReopenMoveCancelled(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c d")
-	task := e.startMove(dead, target, 1)
-	e.moveOn()
-	if _, err := e.cancelMove(dead, task); err != nil {
+	task := e.moves.start(dead, target, 1)
+	e.moves.step()
+	if _, err := e.moves.cancel(dead, task); err != nil {
 		t.Fatal(err)
 	}
 	e.reopen()
 	e.clock.Advance(time.Hour)
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCancelled, engine.NoFailure, e.task(dead, task).Moved)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCancelled, engine.NoFailure, e.moves.find(dead, task).Moved)
 	c := e.counts(target)
 	e.wantSizes(dead, 4-c.Visible, 0, 0)
 	if c.Visible > 2 {
@@ -302,22 +302,22 @@ func testReopenMoves(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a")
-	first := e.startMove(dead, target, 7)
-	e.moveAll()
+	first := e.moves.start(dead, target, 7)
+	e.moves.drain()
 	e.clock.Advance(time.Second)
 	e.send(dead, "b")
-	second := e.startMove(dead, nil, 0)
-	e.moveAll()
+	second := e.moves.start(dead, nil, 0)
+	e.moves.drain()
 	e.reopen()
-	e.wantTask(dead, first, engine.MoveCompleted, engine.NoFailure, 1)
-	e.wantTask(dead, second, engine.MoveFailed, engine.SourceUnknown, 0)
-	if all := e.tasks(dead, 10); len(all) != 2 || all[0].ID != second.ID {
+	e.moves.want(dead, first, engine.MoveCompleted, engine.NoFailure, 1)
+	e.moves.want(dead, second, engine.MoveFailed, engine.SourceUnknown, 0)
+	if all := e.moves.list(dead, 10); len(all) != 2 || all[0].ID != second.ID {
 		e.t.Errorf("after a restart the tasks are %+v", all)
 	}
 	e.delete(dead)
 	dead = e.create("dead")
 	e.reopen()
-	if all := e.tasks(dead, 10); len(all) != 0 {
+	if all := e.moves.list(dead, 10); len(all) != 0 {
 		e.t.Errorf("a queue created again has the tasks %+v after a restart", all)
 	}
 }

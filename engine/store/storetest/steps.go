@@ -170,11 +170,11 @@ func testStepsMove(_ testing.TB, e *env) {
 	target := e.create("target")
 	e.send(q, "held")
 	e.expectFor(q, time.Minute, "held")
-	task := e.startMove(q, target, 0)
+	task := e.moves.start(q, target, 0)
 	plainLayout.fill(e, q, overAStep(), func(m *engine.NewMessage) { m.Delay = new(time.Second) })
 	e.clock.Advance(time.Minute)
-	e.moveAll()
-	e.wantTask(q, task, engine.MoveCompleted, engine.NoFailure, 1)
+	e.moves.drain()
+	e.moves.want(q, task, engine.MoveCompleted, engine.NoFailure, 1)
 	e.expect(target, "held")
 }
 

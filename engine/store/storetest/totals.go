@@ -168,8 +168,8 @@ func testTotalsDeadLetters(_ testing.TB, e kindEnv) {
 	wantTotals(e.env, q, want, 0)
 	wantTotals(e.env, dead, engine.Totals{DeadArrived: 2}, 2*size)
 
-	e.startMove(dead, q, 0)
-	e.moveAll()
+	e.moves.start(dead, q, 0)
+	e.moves.drain()
 	size = storedSize(e.receive(q, 1)[0].Message) // a FIFO message has a new deduplication id
 	want.Add(engine.Totals{Sent: 2, SentBytes: 2 * size, Received: 1})
 	wantTotals(e.env, q, want, 2*size)

@@ -33,7 +33,7 @@ func testUploadQueueLimit(_ testing.TB, e *env) {
 	// The body counts once, as an upload or as a message.
 	sendWithin(e, limits, q, ok, withBody(message("a"), a))
 	putWithin(e, limits, q, c, 0, full)
-	e.dropUpload(b)
+	e.large.dropUpload(b)
 	putWithin(e, limits, q, c, 0, ok)
 	e.clock.Advance(engine.UploadTimeout)
 	e.drain()
@@ -51,12 +51,12 @@ func testUploadAccountLimit(_ testing.TB, e *env) {
 	limits := engine.ByteLimits{Account: twoChunks}
 	a := newBody(1)
 	b := newBody(1)
-	e.sendBody(far, "x", e.upload(far, 1), ok)
+	e.large.send(far, "x", e.large.upload(far, 1), ok)
 	putWithin(e, limits, far, a, 0, ok)
 	e.clock.Advance(time.Second) // for other nodes
 	putWithin(e, limits, q, b, 0, int(engine.AccountFull))
 	putWithin(e, limits, other, newBody(1), 0, ok)
-	e.dropUpload(a)
+	e.large.dropUpload(a)
 	e.clock.Advance(time.Second)
 	putWithin(e, limits, q, b, 0, ok)
 }

@@ -30,22 +30,22 @@ func testUploadOrder(_ testing.TB, e *env) {
 	q := e.create("q")
 	a := newBody(3)
 	b := newBody(1)
-	e.putChunk(q, a, 1, bodyGone)
-	e.putChunk(q, a, 0, ok)
-	e.putChunk(q, b, 0, ok)
-	e.putChunk(q, a, 0, bodyGone)
-	e.putChunk(q, a, 2, bodyGone)
-	e.putChunk(q, a, 1, ok)
-	e.putChunk(q, a, 1, bodyGone)
+	e.large.putChunk(q, a, 1, bodyGone)
+	e.large.putChunk(q, a, 0, ok)
+	e.large.putChunk(q, b, 0, ok)
+	e.large.putChunk(q, a, 0, bodyGone)
+	e.large.putChunk(q, a, 2, bodyGone)
+	e.large.putChunk(q, a, 1, ok)
+	e.large.putChunk(q, a, 1, bodyGone)
 	e.drain()
-	e.putChunk(q, a, 2, ok)
+	e.large.putChunk(q, a, 2, ok)
 	wantTotals(e, q, engine.Totals{}, 0)
 	e.expect(q, "")
-	e.sendBody(q, "a", a, ok)
-	e.expectBody(q, "a", a)
-	e.sendBody(q, "b", b, ok)
-	e.expectBody(q, "b", b)
-	e.wantSwept(newBody(1))
+	e.large.send(q, "a", a, ok)
+	e.large.expect(q, "a", a)
+	e.large.send(q, "b", b, ok)
+	e.large.expect(q, "b", b)
+	e.large.wantSwept(newBody(1))
 }
 
 func testUploadFullChunks(t testing.TB, e *env) {
@@ -56,7 +56,7 @@ func testUploadFullChunks(t testing.TB, e *env) {
 	for i, data := range chunks {
 		wantOutcome(t, "PutChunk", e.store.PutChunk(t.Context(), engine.PutChunkParams{Queue: q.ID, Body: body.ID, Index: i, Data: data}), ok)
 	}
-	e.sendBody(q, "", body, ok)
+	e.large.send(q, "", body, ok)
 	e.restart()
 	for i, want := range chunks {
 		if got, err := e.store.Chunk(t.Context(), body.ID, i); err != nil || !bytes.Equal(got, want) {
@@ -68,62 +68,62 @@ func testUploadFullChunks(t testing.TB, e *env) {
 func testUploadNeeded(_ testing.TB, e *env) {
 	q := e.create("q")
 	other := e.create("other")
-	body := e.upload(q, 2)
-	e.sendBody(q, "unknown", newBody(2), bodyGone)
-	e.sendBody(other, "foreign", body, bodyGone)
+	body := e.large.upload(q, 2)
+	e.large.send(q, "unknown", newBody(2), bodyGone)
+	e.large.send(other, "foreign", body, bodyGone)
 	for _, body.Bytes = range []int64{engine.ChunkBytes, 2*engine.ChunkBytes + 1} {
-		e.sendBody(q, "wrong", body, bodyGone)
+		e.large.send(q, "wrong", body, bodyGone)
 	}
 	wantTotals(e, q, engine.Totals{}, 0)
 	wantTotals(e, other, engine.Totals{}, 0)
 	body.Bytes = 2 * engine.ChunkBytes
-	e.sendBody(q, "a", body, ok)
-	e.expectBody(q, "a", body)
+	e.large.send(q, "a", body, ok)
+	e.large.expect(q, "a", body)
 }
 
 func testUploadTakenOnce(_ testing.TB, e *env) {
 	q := e.create("q")
-	body := e.upload(q, 2)
+	body := e.large.upload(q, 2)
 	sendWithin(e, engine.ByteLimits{}, q, bodyGone, withBody(message("x"), body), withBody(message("y"), body))
-	e.sendBody(q, "a", body, ok)
-	e.sendBody(q, "b", body, bodyGone)
-	e.putChunk(q, body, 0, bodyGone)
-	e.putChunk(q, body, 2, bodyGone)
-	e.dropUpload(body)
+	e.large.send(q, "a", body, ok)
+	e.large.send(q, "b", body, bodyGone)
+	e.large.putChunk(q, body, 0, bodyGone)
+	e.large.putChunk(q, body, 2, bodyGone)
+	e.large.dropUpload(body)
 	e.clock.Advance(2 * engine.UploadTimeout)
-	e.expectBody(q, "a", body)
+	e.large.expect(q, "a", body)
 }
 
 func testUploadBatch(_ testing.TB, e *env) {
 	for _, q := range []*engine.Queue{e.create("q"), e.fifo("f")} {
-		a := withBody(grouped("a1"), e.upload(q, 1))
+		a := withBody(grouped("a1"), e.large.upload(q, 1))
 		b := grouped("a2")
 		c := withBody(grouped("a3"), newBody(2))
-		e.putChunk(q, c.Large, 0, ok)
+		e.large.putChunk(q, c.Large, 0, ok)
 		sendWithin(e, engine.ByteLimits{}, q, bodyGone, a, b, c)
 		wantTotals(e, q, engine.Totals{}, 0)
 		e.drain()
-		e.putChunk(q, c.Large, 1, ok)
+		e.large.putChunk(q, c.Large, 1, ok)
 		sendWithin(e, engine.ByteLimits{Queue: engine.ChunkBytes}, q, int(engine.QueueFull), a, b, c)
 		sendWithin(e, engine.ByteLimits{}, q, ok, a, b, c)
 		e.expect(q, "a1 a2 a3")
-		e.wantWhole(a.Large)
-		e.wantWhole(c.Large)
+		e.large.wantWhole(a.Large)
+		e.large.wantWhole(c.Large)
 	}
 }
 
 func testUploadDropped(t testing.TB, e *env) {
 	q := e.create("q")
-	body := e.upload(q, 2)
-	kept := e.upload(q, 1)
-	e.dropUpload(newBody(1))
-	e.dropUpload(body)
-	e.dropUpload(body)
-	e.sendBody(q, "a", body, bodyGone)
-	e.putChunk(q, body, 2, bodyGone)
+	body := e.large.upload(q, 2)
+	kept := e.large.upload(q, 1)
+	e.large.dropUpload(newBody(1))
+	e.large.dropUpload(body)
+	e.large.dropUpload(body)
+	e.large.send(q, "a", body, bodyGone)
+	e.large.putChunk(q, body, 2, bodyGone)
 	e.restart()
-	e.wantSwept(body)
-	e.dropUpload(kept)
+	e.large.wantSwept(body)
+	e.large.dropUpload(kept)
 	if r := e.drain(); !r.Next.IsZero() {
 		t.Errorf("nothing is left and the next sweep is at %v", r.Next)
 	}
@@ -133,23 +133,23 @@ func testUploadTimeout(t testing.TB, e *env) {
 	q := e.create("q")
 	body := newBody(3)
 	for i := range body.Chunks() {
-		e.putChunk(q, body, i, ok)
+		e.large.putChunk(q, body, i, ok)
 		wantNextSweep(e, engine.UploadTimeout)
 		e.clock.Advance(engine.UploadTimeout - time.Millisecond)
 		e.drain()
 	}
-	e.sendBody(q, "a", body, ok)
-	late := e.upload(q, 2)
+	e.large.send(q, "a", body, ok)
+	late := e.large.upload(q, 2)
 	e.clock.Advance(engine.UploadTimeout)
-	e.sendBody(q, "b", late, bodyGone)
-	e.putChunk(q, late, 2, bodyGone)
-	e.wantSwept(late)
-	e.ackAll(q, []engine.Delivery{e.expectBody(q, "a", body)})
+	e.large.send(q, "b", late, bodyGone)
+	e.large.putChunk(q, late, 2, bodyGone)
+	e.large.wantSwept(late)
+	e.ackAll(q, []engine.Delivery{e.large.expect(q, "a", body)})
 
-	abandoned := e.upload(q, 2)
+	abandoned := e.large.upload(q, 2)
 	e.restart()
 	e.clock.Advance(engine.UploadTimeout)
-	e.wantSwept(abandoned)
+	e.large.wantSwept(abandoned)
 	e.delete(q)
 	if r := e.drain(); !r.Next.IsZero() {
 		t.Errorf("nothing is left and the next sweep is at %v", r.Next)
@@ -158,38 +158,38 @@ func testUploadTimeout(t testing.TB, e *env) {
 
 func testUploadDuplicate(t testing.TB, e *env) {
 	q := e.fifo("q")
-	first := e.upload(q, 2)
-	second := e.upload(q, 1)
-	third := e.upload(q, 2)
+	first := e.large.upload(q, 2)
+	second := e.large.upload(q, 1)
+	third := e.large.upload(q, 2)
 	sent := e.sendAll(q, withBody(withDedup("a1", "x"), first), withBody(withDedup("a2", "x"), second))
 	sent = append(sent, e.sendAll(q, withBody(withDedup("a3", "x"), third))...)
 	if sent[0].Duplicate || !sent[1].Duplicate || !sent[2].Duplicate {
 		t.Fatalf("got %+v, want one message and two duplicates", sent)
 	}
-	e.sendBody(q, "b", second, bodyGone)
-	e.sendBody(q, "c", third, bodyGone)
-	e.wantSwept(second, third)
+	e.large.send(q, "b", second, bodyGone)
+	e.large.send(q, "c", third, bodyGone)
+	e.large.wantSwept(second, third)
 	// A sender that repeats its call may get either result, but harms nothing.
 	_, _ = e.store.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{withBody(withDedup("a1", "x"), first)}})
-	e.expectBody(q, "a1", first)
+	e.large.expect(q, "a1", first)
 }
 
 func testUploadDeletedQueue(_ testing.TB, e *env) {
 	q := e.create("q")
-	body := e.upload(q, 1)
+	body := e.large.upload(q, 1)
 	e.delete(q)
-	e.putChunk(q, body, 1, int(engine.QueueNotFound))
-	e.putChunk(q, newBody(1), 0, int(engine.QueueNotFound))
-	e.sendBody(e.create("q"), "a", body, bodyGone)
-	e.dropUpload(body)
-	e.wantSwept(body)
+	e.large.putChunk(q, body, 1, int(engine.QueueNotFound))
+	e.large.putChunk(q, newBody(1), 0, int(engine.QueueNotFound))
+	e.large.send(e.create("q"), "a", body, bodyGone)
+	e.large.dropUpload(body)
+	e.large.wantSwept(body)
 }
 
 // testUploadRace has a send meet a drop: there is a message with its body, or neither.
 func testUploadRace(t testing.TB, e *env) {
 	q := e.create("q")
 	for range 10 {
-		body := e.upload(q, 2)
+		body := e.large.upload(q, 2)
 		var sends atomic.Int64
 		parallel(t, 3, func(worker int) error {
 			if worker == 0 {
@@ -208,10 +208,10 @@ func testUploadRace(t testing.TB, e *env) {
 			return nil
 		})
 		if sends.Load() > 0 {
-			e.expectBody(q, "a", body)
+			e.large.expect(q, "a", body)
 		} else {
 			e.expect(q, "")
-			e.wantSwept(body)
+			e.large.wantSwept(body)
 		}
 	}
 }
