@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"testing"
 	"time"
 
@@ -139,39 +138,6 @@ func runWalk(t testing.TB, h Harness, seed uint64, steps int) {
 	w.finish()
 }
 
-// explain prints how a failed walk came to its end.
-func (w *walk) explain() {
-	if !w.t.Failed() {
-		return
-	}
-	w.t.Logf("the walk failed at step %d; repeat it with -storetest.seed=%d -storetest.steps=%d\nthe last calls:\n%s",
-		w.step, w.seed, w.step+1, strings.Join(w.log, "\n"))
-}
-
-// walkTail is how many calls the log of a walk holds at least.
-const walkTail = 100
-
-// note writes one line of the log.
-func (w *walk) note(format string, args ...any) {
-	if len(w.log) > 2*walkTail {
-		w.log = append(w.log[:0], w.log[len(w.log)-walkTail:]...)
-	}
-	at := w.e.clock.Now().Sub(Epoch)
-	w.log = append(w.log, fmt.Sprintf("%5d +%-14v ", w.step, at)+fmt.Sprintf(format, args...))
-}
-
-// failf ends the walk.
-func (w *walk) failf(format string, args ...any) {
-	w.t.Helper()
-	w.t.Fatalf("after %s: %s", strings.TrimSpace(w.log[len(w.log)-1]), fmt.Sprintf(format, args...))
-}
-
-// pick chooses one of the values.
-func pick[T any](w *walk, values ...T) T { return values[w.rng.IntN(len(values))] }
-
-// chance is true once in n times.
-func (w *walk) chance(n int) bool { return w.rng.IntN(n) == 0 }
-
 // queue chooses a queue, mostly the one that is hot, now and then a deleted
 // one; nil when there is none.
 func (w *walk) queue() *walkQueue {
@@ -190,14 +156,6 @@ func (w *walk) queue() *walkQueue {
 		}
 	}
 	return nil
-}
-
-// id makes a message id from the walk's own randomness.
-func (w *walk) id() (id engine.MessageID) {
-	for i := range id {
-		id[i] = byte(w.rng.Uint32())
-	}
-	return id
 }
 
 // finish makes everything visible and receives it.
@@ -220,3 +178,6 @@ func (w *walk) finish() {
 	}
 	w.checkBodies(w.uploads...)
 }
+
+// followEvery is how many steps of a walk lie between two partial results.
+const followEvery = 100

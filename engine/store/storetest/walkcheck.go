@@ -1,87 +1,14 @@
 package storetest
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"queues/engine"
 )
-
-// sameError wants both stores to have succeeded, or to have failed with one
-// code, and says whether they succeeded.
-func (w *walk) sameError(got, want error) bool {
-	w.t.Helper()
-	if (got == nil) != (want == nil) || got != nil && engine.ErrorCode(got) != engine.ErrorCode(want) {
-		w.failf("the store says %v, the model %v", got, want)
-	}
-	return want == nil
-}
-
-// sameResults compares the results of a batch. A delivery may be both old and
-// expired; then either may be reported.
-func (w *walk) sameResults(got, want []error, refuseExpired bool) {
-	w.t.Helper()
-	if len(got) != len(want) {
-		w.failf("%d results, want %d", len(got), len(want))
-	}
-	var codes []int
-	for _, err := range want {
-		code := ok
-		if err != nil {
-			code = int(engine.ErrorCode(err))
-		}
-		codes = append(codes, code)
-	}
-	w.log[len(w.log)-1] += fmt.Sprintf(": %v", codes)
-	for i := range want {
-		if got[i] != nil && want[i] != nil && refuseExpired &&
-			engine.ErrorCode(got[i]) == engine.ExpiredReceipt && engine.ErrorCode(want[i]) == engine.StaleReceipt {
-			continue
-		}
-		w.sameError(got[i], want[i])
-	}
-}
-
-// sameQueue compares a queue in both stores.
-func (w *walk) sameQueue(got, want *engine.Queue) {
-	w.t.Helper()
-	if d := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.IgnoreFields(engine.Queue{}, "ID", "Slug")); d != "" {
-		w.failf("the queue differs (-model +store):\n%s", d)
-	}
-}
-
-// message returns the model's message of a delivery, nil when it is gone.
-func (w *walk) message(h walkHandle) *modelMessage {
-	q := w.model.world.queues[h.queue.model]
-	ref, known := w.model.world.refs[h.model]
-	if q == nil || !known {
-		return nil
-	}
-	return q.find(ref.arrival, w.e.clock.Now())
-}
-
-func (w *walk) kept(h walkHandle) bool { return w.message(h) != nil }
-
-// decided reports whether the contract fixes what a reference does: it does not
-// for the references of a message whose last receive was released.
-func (w *walk) decided(h walkHandle) bool {
-	msg := w.message(h)
-	return msg == nil || msg.delivery != 0
-}
-
-// size is how many messages the model keeps in a queue.
-func (w *walk) size(q *walkQueue) int {
-	mq := w.model.world.queues[q.model]
-	if mq == nil {
-		return 0
-	}
-	return len(mq.messages)
-}
 
 // edges are the times at which something falls due in a queue.
 func (w *walk) edges(q *walkQueue) []time.Time {
@@ -161,19 +88,4 @@ func (w *walk) list() {
 		}
 		p.After = want.Queues[len(want.Queues)-1].Name.Name
 	}
-}
-
-// samePage compares a page of a list with the model's and reports whether there
-// is a next one.
-func (w *walk) samePage(got, want engine.ListQueuesResult, err, wantErr error) (more bool) {
-	if !w.sameError(err, wantErr) {
-		return false
-	}
-	if len(got.Queues) != len(want.Queues) || got.More != want.More {
-		w.failf("%d queues, more: %v; the model says %d, %v", len(got.Queues), got.More, len(want.Queues), want.More)
-	}
-	for i := range want.Queues {
-		w.sameQueue(got.Queues[i], want.Queues[i])
-	}
-	return want.More
 }

@@ -57,36 +57,6 @@ func (w *walk) repeat() {
 	}
 }
 
-// redrives reports whether a queue has a redrive policy. The contract does not
-// say how the in-flight limit affects dead letters.
-func (w *walk) redrives(q *walkQueue) bool {
-	mq := w.model.world.queues[q.model]
-	return mq != nil && mq.Redrive != nil
-}
-
-// quieten asks for a single message where a larger receive would make a group
-// noisy on its way: whether that counts at once is open.
-func (w *walk) quieten(q *walkQueue, p *engine.ReceiveParams) {
-	mq := w.model.world.queues[q.model]
-	if mq == nil || mq.Kind == engine.FIFO {
-		return
-	}
-	held := make(map[string]int)
-	for _, msg := range mq.messages {
-		if msg.place == inFlight {
-			held[msg.Group]++
-		}
-	}
-	for group, n := range held {
-		if group != "" && n < noisyHeld && n+p.Max >= noisyHeld {
-			p.Max = 1
-		}
-	}
-	if p.Max >= noisyHeld {
-		p.Max = noisyHeld - 1
-	}
-}
-
 // crowd makes a group noisy, or nearly so.
 func (w *walk) crowd() {
 	q := w.queue()
@@ -104,27 +74,4 @@ func (w *walk) crowd() {
 	for _, most := range []int{noisyHeld - 1, 1, 1} {
 		w.receive(q, engine.ReceiveParams{Max: most, Visibility: &hour})
 	}
-}
-
-// released reports whether a message of a FIFO queue was received and released
-// as if it had not been. Whether a longer delay delays it again is open.
-func (w *walk) released(q *walkQueue) bool {
-	mq := w.model.world.queues[q.model]
-	if mq == nil || mq.Kind != engine.FIFO {
-		return false
-	}
-	for _, msg := range mq.messages {
-		if msg.receives == 0 && msg.ref != "" {
-			return true
-		}
-	}
-	return false
-}
-
-// delayedAgain reports whether the release of a delivery would meet a delay that
-// has become longer since. What that does is open too.
-func (w *walk) delayedAgain(q *walkQueue, h walkHandle) bool {
-	mq := w.model.world.queues[q.model]
-	msg := w.message(h)
-	return mq != nil && msg != nil && mq.Kind == engine.FIFO && w.e.clock.Now().Before(msg.sent.Add(mq.Delay))
 }

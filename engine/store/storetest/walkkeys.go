@@ -1,10 +1,6 @@
 package storetest
 
-import (
-	"slices"
-
-	"queues/engine"
-)
+import "queues/engine"
 
 // loseKeys changes what receives cannot read. Waiting receives try again, as the layer
 // that encrypts sees to.
@@ -21,20 +17,4 @@ func (w *walk) unreadable(q *walkQueue) []engine.KeyID {
 		return nil
 	}
 	return w.lost
-}
-
-// samePassedBy wants a key blamed when the model blames one. Of several any will do.
-func (w *walk) samePassedBy(mq *modelQueue, p engine.ReceiveParams, got, want engine.ReceiveResult) {
-	w.t.Helper()
-	if got.PassedBy == 0 {
-		if want.PassedBy != 0 && !got.More {
-			w.failf("no key was passed by, the model says %d", want.PassedBy)
-		}
-		return
-	}
-	others := slices.DeleteFunc(slices.Clone(p.Unreadable), func(key engine.KeyID) bool { return key == got.PassedBy })
-	offered, _ := w.model.offer(mq, w.e.clock.Now())
-	if left, _ := w.model.world.readable(mq, offered, others); len(left) == 0 || want.PassedBy == 0 || got.More || got.Limited {
-		w.failf("the store says %+v, the model passes by %d", got, want.PassedBy)
-	}
 }

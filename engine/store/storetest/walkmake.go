@@ -90,3 +90,23 @@ func (w *walk) newMessage(q *walkQueue) engine.NewMessage {
 	}
 	return n
 }
+
+// pick chooses one of the values.
+func pick[T any](w *walk, values ...T) T { return values[w.rng.IntN(len(values))] }
+
+// chance is true once in n times.
+func (w *walk) chance(n int) bool { return w.rng.IntN(n) == 0 }
+
+// id makes a message id from the walk's own randomness.
+func (w *walk) id() (id engine.MessageID) {
+	for i := range id {
+		id[i] = byte(w.rng.Uint32())
+	}
+	return id
+}
+
+// rule chooses a stale rule and whether expired deliveries are rejected.
+func (w *walk) rule() (engine.StaleRule, bool) {
+	rule := pick(w, engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs)
+	return rule, rule != engine.StaleFailsInFlight && w.chance(3)
+}

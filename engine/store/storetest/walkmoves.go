@@ -2,10 +2,6 @@ package storetest
 
 import (
 	"slices"
-	"time"
-
-	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"queues/engine"
 )
@@ -14,12 +10,6 @@ import (
 type walkTask struct {
 	queue       *walkQueue
 	real, model engine.MoveID
-}
-
-// walkPace is how far a task had come before and after an instant.
-type walkPace struct {
-	at          time.Time
-	from, moved int64
 }
 
 // startMove starts a task that both stores must bring to the same end.
@@ -54,46 +44,6 @@ func (w *walk) startMove() {
 	w.sameTask(got, want)
 	if q.kind == engine.FIFO {
 		w.drainMoves()
-	}
-}
-
-// unsettled reports whether the contract leaves open which messages of a queue a
-// task moves first: dead letters that came together.
-func (w *walk) unsettled(q *walkQueue) bool {
-	mq := w.model.world.queues[q.model]
-	if mq == nil {
-		return false
-	}
-	batches := make(map[uint64]int)
-	for _, msg := range mq.messages {
-		batches[msg.batch]++
-		if msg.batch > 0 && batches[msg.batch] > 1 || msg.batch > 0 && mq.Kind == engine.FIFO {
-			return true
-		}
-	}
-	return false
-}
-
-// busy reports whether a task of the queue is active.
-func (w *walk) busy(q *walkQueue) bool {
-	return slices.ContainsFunc(w.model.world.tasks(q.model), (*modelMove).active)
-}
-
-// crosses reports whether an active task may move to the same queue, so that the
-// order of what arrives there would be open.
-func (w *walk) crosses(target *engine.QueueName) bool {
-	for _, t := range w.model.world.moves {
-		if t.active() && (target == nil || t.Target == nil || *t.Target == *target) {
-			return true
-		}
-	}
-	return false
-}
-
-func (w *walk) sameTask(got, want engine.MoveTask) {
-	w.t.Helper()
-	if d := cmp.Diff(want, got, cmpopts.IgnoreFields(engine.MoveTask{}, "ID")); d != "" {
-		w.failf("the tasks differ (-model +store):\n%s", d)
 	}
 }
 
@@ -149,27 +99,6 @@ func (w *walk) stepMoves() engine.SweepResult {
 		}
 	}
 	return result
-}
-
-// rated wants a task to have kept to its rate since its start, and at this
-// instant.
-func (w *walk) rated(t engine.MoveTask) {
-	w.t.Helper()
-	if t.Rate == 0 {
-		return
-	}
-	now := w.e.clock.Now()
-	come := w.paces[t.ID]
-	if !come.at.Equal(now) {
-		come.at = now
-		come.from = come.moved
-	}
-	come.moved = t.Moved
-	w.paces[t.ID] = come
-	most := int64(t.Rate) * (1 + int64(now.Sub(t.Started)/time.Second))
-	if t.Moved > most || come.moved-come.from > int64(t.Rate) {
-		w.failf("a task moved %d messages since %v, %d of them now, at %d in a second", t.Moved, t.Started, come.moved-come.from, t.Rate)
-	}
 }
 
 // drainMoves steps until nothing is left to do at once: then every task without

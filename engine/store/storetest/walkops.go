@@ -257,12 +257,6 @@ func (w *walk) deliveries(q *walkQueue) []walkHandle {
 	return handles
 }
 
-// rule chooses a stale rule and whether expired deliveries are rejected.
-func (w *walk) rule() (engine.StaleRule, bool) {
-	rule := pick(w, engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs)
-	return rule, rule != engine.StaleFailsInFlight && w.chance(3)
-}
-
 func (w *walk) acknowledge() {
 	q := w.queue()
 	if q == nil {

@@ -3,9 +3,6 @@ package storetest
 import (
 	"slices"
 
-	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
-
 	"queues/engine"
 )
 
@@ -111,71 +108,4 @@ func (w *walk) deadLettered(q *walkQueue) map[uint64]bool {
 		gone[msg.arrival] = results[0] != nil && engine.ErrorCode(results[0]) == engine.MessageGone
 	}
 	return gone
-}
-
-// sameDelivery compares a message as it was received. A message that a task has
-// moved has another id in each store.
-func (w *walk) sameDelivery(got, want engine.Delivery) {
-	w.t.Helper()
-	if want.ID != w.ids[want.Body] {
-		before, known := w.moved[want.ID]
-		if got.ID == w.ids[want.Body] || got.ID == (engine.MessageID{}) || known && got.ID != before {
-			w.failf("a message that was moved has the id %v, before %v, at the send %v", got.ID, before, w.ids[want.Body])
-		}
-		w.moved[want.ID] = got.ID
-		if want.Dedup == want.ID.String() {
-			want.Dedup = got.ID.String()
-		}
-		want.ID = got.ID
-	}
-	if got.Sequence == 0 {
-		w.failf("%s has no sequence", got.Body)
-	}
-	if d := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.IgnoreFields(engine.Delivery{}, "Ref", "Sequence")); d != "" {
-		w.failf("the deliveries differ (-model +store):\n%s", d)
-	}
-}
-
-// sameRest compares what a receive says beside the messages.
-func (w *walk) sameRest(q *walkQueue, p engine.ReceiveParams, got, want engine.ReceiveResult) {
-	w.t.Helper()
-	mq := w.model.world.queues[q.model]
-	timeout := mq.VisibilityTimeout
-	if p.Visibility != nil {
-		timeout = *p.Visibility
-	}
-	switch {
-	case p.InFlightLimit > 0:
-	case (timeout == 0 || len(p.Unreadable) > 0) && got.More && !want.More:
-	case mq.Redrive != nil && (got.More || !w.returnable(q, want.Messages)):
-	case got.More && !want.More && mq.Kind == engine.FIFO && w.holdsExpired(q): // one may lock a group
-	case got.More != want.More:
-		w.failf("more: %v, the model says %v", got.More, want.More)
-	}
-	w.samePassedBy(mq, p, got, want)
-	// Whether a limit counts as reached when only unreadable messages wait is open.
-	if got.Limited != want.Limited && (want.Limited || len(p.Unreadable) == 0) {
-		w.failf("limited: %v, the model says %v", got.Limited, want.Limited)
-	}
-	if len(got.Messages) == p.Max {
-		return
-	}
-	now := w.e.clock.Now()
-	if !want.NextDue.IsZero() && (got.NextDue.IsZero() || got.NextDue.After(want.NextDue)) {
-		w.failf("NextDue is %v, the model says %v", got.NextDue, want.NextDue)
-	}
-	if p.InFlightLimit == 0 && !got.NextDue.IsZero() && !got.NextDue.After(now) {
-		w.failf("NextDue is %v and it is %v already", got.NextDue, now)
-	}
-}
-
-// returnable reports whether the model has something that a receive would return,
-// beside what one has just returned.
-func (w *walk) returnable(q *walkQueue, returned []engine.Delivery) bool {
-	mq := w.model.world.queues[q.model]
-	offered, _ := w.model.offer(mq, w.e.clock.Now())
-	return slices.ContainsFunc(offered, func(msg *modelMessage) bool {
-		now := slices.ContainsFunc(returned, func(d engine.Delivery) bool { return d.ID == msg.ID })
-		return !now && w.model.world.deadLetters(mq, msg) == nil && msg.source != mq.Name
-	})
 }
