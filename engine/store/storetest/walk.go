@@ -25,30 +25,26 @@ func walkSeeds() []uint64 {
 }
 
 // walk makes random calls to a store and the same calls to a model, under one
-// clock, and compares every result.
+// clock, and compares every result. Its methods choose and make the calls.
 type walk struct {
-	t      testing.TB
-	e      *env
-	model  *Model
-	rng    *rand.Rand
-	seed   uint64
-	step   int
-	bodies int
+	t     testing.TB
+	e     *env
+	model *Model
+
+	gen     *generator
+	view    modelView
+	compare *comparer
+	holds   *holdChecker
+	log     *walkLog
+
 	queues []*walkQueue
 	// hot is the queue that most calls of this part of the walk go to.
 	hot *walkQueue
 	// handles are all references ever received, the oldest first.
 	handles []walkHandle
 	// refs are the references of the store by those of the model.
-	refs map[engine.Ref]engine.Ref
-	// ids are the ids that messages were sent with, by body, and moved those
-	// that both stores gave to messages that a task has moved.
-	ids   map[string]engine.MessageID
-	moved map[engine.MessageID]engine.MessageID
-	// holds are the deliveries in flight, by body.
-	holds map[string]walkHold
+	refs  map[engine.Ref]engine.Ref
 	tasks []walkTask
-	paces map[engine.MoveID]walkPace
 	// parked holds the queues with a simulated waiter: a receive was empty, and
 	// no report has announced more since. The value is the earliest time at which
 	// the waiter retries; zero for never.
@@ -57,8 +53,6 @@ type walk struct {
 	uploads []*walkUpload
 	// lost are the keys that receives cannot read in this part of the walk.
 	lost []engine.KeyID
-	// log is what was done last, one line for each call.
-	log []string
 }
 
 // walkQueue is one queue in both stores. It stays when it is deleted.
@@ -97,18 +91,26 @@ type walkOp struct {
 	run    func(*walk)
 }
 
+func newWalk(e *env, seed uint64) *walk {
+	model := NewModel(e.clock, nil)
+	view := modelView{model}
+	log := &walkLog{t: e.t, clock: e.clock, seed: seed}
+	return &walk{
+		t: e.t, e: e, model: model, view: view, log: log,
+		gen:     &generator{rng: rand.New(rand.NewPCG(seed, 0))},
+		compare: newComparer(e, view, log),
+		holds:   &holdChecker{t: e.t, view: view, log: log, byBody: make(map[string]walkHold)},
+		refs:    make(map[engine.Ref]engine.Ref),
+		parked:  make(map[*walkQueue]time.Time),
+	}
+}
+
 // runWalk walks from a seed.
 func runWalk(t testing.TB, h Harness, seed uint64, steps int) {
 	e := newEnv(t, h)
 	defer e.finish()
-	w := &walk{
-		t: t, e: e, seed: seed,
-		model: NewModel(e.clock, nil), parked: make(map[*walkQueue]time.Time),
-		refs: make(map[engine.Ref]engine.Ref), ids: make(map[string]engine.MessageID),
-		moved: make(map[engine.MessageID]engine.MessageID), holds: make(map[string]walkHold), paces: make(map[engine.MoveID]walkPace),
-		rng: rand.New(rand.NewPCG(seed, 0)),
-	}
-	defer w.explain()
+	w := newWalk(e, seed)
+	defer w.log.explain()
 	ops := walkOps(h.Features)
 	total := 0
 	for _, op := range ops {
@@ -120,11 +122,12 @@ func runWalk(t testing.TB, h Harness, seed uint64, steps int) {
 		}
 	}
 	var figures mirror
-	for w.step = range steps {
-		if w.step%followEvery == 0 {
+	for step := range steps {
+		w.log.step = step
+		if step%followEvery == 0 {
 			figures.follow(e)
 		}
-		n := w.rng.IntN(total)
+		n := w.gen.rng.IntN(total)
 		for _, op := range ops {
 			n -= op.weight
 			if n < 0 {
@@ -144,14 +147,14 @@ func (w *walk) queue() *walkQueue {
 	if len(w.queues) == 0 {
 		return nil
 	}
-	if w.hot == nil || w.hot.deleted || w.chance(30) {
-		w.hot = pick(w, w.queues...)
+	if w.hot == nil || w.hot.deleted || w.gen.chance(30) {
+		w.hot = pick(w.gen, w.queues...)
 	}
-	if !w.hot.deleted && !w.chance(5) {
+	if !w.hot.deleted && !w.gen.chance(5) {
 		return w.hot
 	}
 	for range 8 {
-		if q := pick(w, w.queues...); !q.deleted || w.chance(20) {
+		if q := pick(w.gen, w.queues...); !q.deleted || w.gen.chance(20) {
 			return q
 		}
 	}

@@ -17,31 +17,31 @@ type walkUpload struct {
 
 // recentUpload chooses one of the last uploads, whatever has become of it.
 func (w *walk) recentUpload(among int) *walkUpload {
-	return w.uploads[len(w.uploads)-1-w.rng.IntN(min(among, len(w.uploads)))]
+	return w.uploads[len(w.uploads)-1-w.gen.rng.IntN(min(among, len(w.uploads)))]
 }
 
 // upload begins an upload or goes on with one, and then mostly sends it.
 func (w *walk) upload() {
 	q := w.queue()
-	if q == nil || q.deleted || w.size(q) > maxWalkMessages {
+	if q == nil || q.deleted || w.view.size(q) > maxWalkMessages {
 		return
 	}
-	u := &walkUpload{LargeBody: newBody(pick(w, 1, 2, 3)), number: len(w.uploads), queue: q}
-	if len(w.uploads) > 0 && w.chance(3) {
+	u := &walkUpload{LargeBody: newBody(pick(w.gen, 1, 2, 3)), number: len(w.uploads), queue: q}
+	if len(w.uploads) > 0 && w.gen.chance(3) {
 		u = w.recentUpload(3)
 	} else {
-		u.ID = engine.BodyID(w.id())
+		u.ID = engine.BodyID(w.gen.id())
 		w.uploads = append(w.uploads, u)
 		w.putChunk(u, 0)
 	}
-	for u.next < u.Chunks() && !w.chance(8) && w.putChunk(u, u.next+pick(w, 0, 0, 0, 0, 0, 1)) {
+	for u.next < u.Chunks() && !w.gen.chance(8) && w.putChunk(u, u.next+pick(w.gen, 0, 0, 0, 0, 0, 1)) {
 		continue
 	}
-	n := w.newMessage(u.queue)
+	n := w.gen.newMessage(u.queue)
 	switch {
-	case w.chance(8):
+	case w.gen.chance(8):
 		w.dropUpload(u)
-	case w.chance(4):
+	case w.gen.chance(4):
 	default:
 		if b := w.model.world.bodies[u.ID]; !b.alive(u.queue.model, w.e.clock.Now()) || u.next < u.Chunks() {
 			// Whether a duplicate without its upload is rejected is open.
@@ -49,7 +49,7 @@ func (w *walk) upload() {
 			n.OtherDedup = ""
 		}
 		n.Large = u.LargeBody
-		w.note("%s has body%d", n.Body, u.number)
+		w.log.note("%s has body%d", n.Body, u.number)
 		w.sendAll(u.queue, []engine.NewMessage{n})
 	}
 }
@@ -57,11 +57,11 @@ func (w *walk) upload() {
 // putChunk reports whether both stores took the chunk.
 func (w *walk) putChunk(u *walkUpload, index int) bool {
 	w.t.Helper()
-	w.note("PutChunk %v, body%d, %d of %d", u.queue, u.number, index, u.Chunks())
+	w.log.note("PutChunk %v, body%d, %d of %d", u.queue, u.number, index, u.Chunks())
 	p := engine.PutChunkParams{Queue: u.queue.real, Body: u.ID, Index: index, Data: chunkOf(u.LargeBody, index)}
 	err := w.e.store.PutChunk(w.t.Context(), p)
 	p.Queue = u.queue.model
-	if !w.sameError(err, w.model.PutChunk(w.t.Context(), p)) {
+	if !w.compare.sameError(err, w.model.PutChunk(w.t.Context(), p)) {
 		return false
 	}
 	u.next++
@@ -69,8 +69,8 @@ func (w *walk) putChunk(u *walkUpload, index int) bool {
 }
 
 func (w *walk) dropUpload(u *walkUpload) {
-	w.note("DropUpload body%d", u.number)
-	w.sameError(w.e.store.DropUpload(w.t.Context(), u.ID), w.model.DropUpload(w.t.Context(), u.ID))
+	w.log.note("DropUpload body%d", u.number)
+	w.compare.sameError(w.e.store.DropUpload(w.t.Context(), u.ID), w.model.DropUpload(w.t.Context(), u.ID))
 }
 
 func (w *walk) readBody() {
@@ -88,12 +88,12 @@ func (w *walk) checkBodies(uploads ...*walkUpload) {
 		if b := w.model.world.bodies[u.ID]; b != nil && !b.taken {
 			continue // whether an upload can be read is open
 		}
-		index := w.rng.IntN(u.Chunks())
-		w.note("Chunk body%d, %d", u.number, index)
+		index := w.gen.rng.IntN(u.Chunks())
+		w.log.note("Chunk body%d, %d", u.number, index)
 		got, err := w.e.store.Chunk(w.t.Context(), u.ID, index)
 		want, wantErr := w.model.Chunk(w.t.Context(), u.ID, index)
-		if w.sameError(err, wantErr) && !bytes.Equal(got, want) {
-			w.failf("the chunk is %q, want %q", got, want)
+		if w.compare.sameError(err, wantErr) && !bytes.Equal(got, want) {
+			w.log.failf("the chunk is %q, want %q", got, want)
 		}
 	}
 }
@@ -105,10 +105,10 @@ func (w *walk) received() {
 		return
 	}
 	for _, h := range w.deliveries(q) {
-		w.note("Received %v: %v", q, h)
+		w.log.note("Received %v: %v", q, h)
 		got, err := w.e.store.Received(w.t.Context(), q.real, h.real)
 		want, wantErr := w.model.Received(w.t.Context(), q.model, h.model)
-		if w.sameError(err, wantErr) {
+		if w.compare.sameError(err, wantErr) {
 			// Each store has its own after a move.
 			want.ID = got.ID
 			want.Dedup = got.Dedup

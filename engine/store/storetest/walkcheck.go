@@ -12,7 +12,7 @@ import (
 
 // edges are the times at which something falls due in a queue.
 func (w *walk) edges(q *walkQueue) []time.Time {
-	mq := w.model.world.queues[q.model]
+	mq := w.view.queue(q)
 	if mq == nil {
 		return nil
 	}
@@ -24,7 +24,7 @@ func (w *walk) edges(q *walkQueue) []time.Time {
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(mq.sends)) {
-		if end := mq.sends[key].at.Add(mq.sends[key].window); end.After(w.e.clock.Now()) && w.chance(10) {
+		if end := mq.sends[key].at.Add(mq.sends[key].window); end.After(w.e.clock.Now()) && w.gen.chance(10) {
 			all = append(all, end)
 		}
 	}
@@ -35,17 +35,17 @@ func (w *walk) edges(q *walkQueue) []time.Time {
 func (w *walk) spotCheck() {
 	w.t.Helper()
 	for _, q := range w.queues {
-		q.crowded = q.crowded || w.size(q) > maxWalkMessages
+		q.crowded = q.crowded || w.view.size(q) > maxWalkMessages
 	}
-	if !w.chance(3) || len(w.queues) == 0 {
+	if !w.gen.chance(3) || len(w.queues) == 0 {
 		return
 	}
-	q := pick(w, w.queues...)
-	w.checkCounts(q, w.chance(4))
+	q := pick(w.gen, w.queues...)
+	w.checkCounts(q, w.gen.chance(4))
 	got, err := w.e.store.FindQueue(w.t.Context(), q.name)
 	want, wantErr := w.model.FindQueue(w.t.Context(), q.name)
-	if w.sameError(err, wantErr) {
-		w.sameQueue(got, want)
+	if w.compare.sameError(err, wantErr) {
+		w.compare.sameQueue(got, want)
 	}
 }
 
@@ -58,16 +58,16 @@ func (w *walk) checkCounts(q *walkQueue, drained bool) {
 		w.e.drain()
 		q.crowded = false
 	}
-	w.note("Counts %v, drained %v", q, drained)
+	w.log.note("Counts %v, drained %v", q, drained)
 	got, err := w.e.store.Counts(w.t.Context(), q.real)
 	want, wantErr := w.model.Counts(w.t.Context(), q.model)
-	if !w.sameError(err, wantErr) {
+	if !w.compare.sameError(err, wantErr) {
 		return
 	}
 	if d := cmp.Diff(want, got); d != "" {
-		w.failf("the counts differ (-model +store):\n%s", d)
+		w.log.failf("the counts differ (-model +store):\n%s", d)
 	}
-	w.checkStats(q)
+	w.compare.sameStats(q)
 }
 
 // list compares the lists of a namespace page by page, and those of a target's
@@ -75,15 +75,15 @@ func (w *walk) checkCounts(q *walkQueue, drained bool) {
 func (w *walk) list() {
 	w.listSources()
 	p := engine.ListQueuesParams{
-		Namespace: engine.Namespace{Account: home.Account, Region: pick(w, "us-east-1", "eu-west-1")},
-		Prefix:    pick(w, "", "", "a", "a_", "b"),
-		Limit:     pick(w, 1, 2, 10),
+		Namespace: engine.Namespace{Account: home.Account, Region: pick(w.gen, "us-east-1", "eu-west-1")},
+		Prefix:    pick(w.gen, "", "", "a", "a_", "b"),
+		Limit:     pick(w.gen, 1, 2, 10),
 	}
 	for {
-		w.note("ListQueues %+v", p)
+		w.log.note("ListQueues %+v", p)
 		got, err := w.e.store.ListQueues(w.t.Context(), p)
 		want, wantErr := w.model.ListQueues(w.t.Context(), p)
-		if !w.samePage(got, want, err, wantErr) {
+		if !w.compare.samePage(got, want, err, wantErr) {
 			return
 		}
 		p.After = want.Queues[len(want.Queues)-1].Name.Name

@@ -11,6 +11,28 @@ import (
 	"queues/engine"
 )
 
+// comparer compares the results of the store with those of the model, and ends the walk
+// at a difference that the contract does not allow.
+type comparer struct {
+	e    *env
+	view modelView
+	log  *walkLog
+	// ids are the ids that messages were sent with, by body, and moved those
+	// that both stores gave to messages that a task has moved.
+	ids   map[string]engine.MessageID
+	moved map[engine.MessageID]engine.MessageID
+	paces map[engine.MoveID]walkPace
+}
+
+func newComparer(e *env, view modelView, log *walkLog) *comparer {
+	return &comparer{
+		e: e, view: view, log: log,
+		ids:   make(map[string]engine.MessageID),
+		moved: make(map[engine.MessageID]engine.MessageID),
+		paces: make(map[engine.MoveID]walkPace),
+	}
+}
+
 // walkPace is how far a task had come before and after an instant.
 type walkPace struct {
 	at          time.Time
@@ -19,20 +41,20 @@ type walkPace struct {
 
 // sameError wants both stores to have succeeded, or to have failed with one
 // code, and says whether they succeeded.
-func (w *walk) sameError(got, want error) bool {
-	w.t.Helper()
+func (c *comparer) sameError(got, want error) bool {
+	c.e.t.Helper()
 	if (got == nil) != (want == nil) || got != nil && engine.ErrorCode(got) != engine.ErrorCode(want) {
-		w.failf("the store says %v, the model %v", got, want)
+		c.log.failf("the store says %v, the model %v", got, want)
 	}
 	return want == nil
 }
 
 // sameResults compares the results of a batch. A delivery may be both old and
 // expired; then either may be reported.
-func (w *walk) sameResults(got, want []error, refuseExpired bool) {
-	w.t.Helper()
+func (c *comparer) sameResults(got, want []error, refuseExpired bool) {
+	c.e.t.Helper()
 	if len(got) != len(want) {
-		w.failf("%d results, want %d", len(got), len(want))
+		c.log.failf("%d results, want %d", len(got), len(want))
 	}
 	var codes []int
 	for _, err := range want {
@@ -42,94 +64,94 @@ func (w *walk) sameResults(got, want []error, refuseExpired bool) {
 		}
 		codes = append(codes, code)
 	}
-	w.log[len(w.log)-1] += fmt.Sprintf(": %v", codes)
+	c.log.result(fmt.Sprint(codes))
 	for i := range want {
 		if got[i] != nil && want[i] != nil && refuseExpired &&
 			engine.ErrorCode(got[i]) == engine.ExpiredReceipt && engine.ErrorCode(want[i]) == engine.StaleReceipt {
 			continue
 		}
-		w.sameError(got[i], want[i])
+		c.sameError(got[i], want[i])
 	}
 }
 
 // sameQueue compares a queue in both stores.
-func (w *walk) sameQueue(got, want *engine.Queue) {
-	w.t.Helper()
+func (c *comparer) sameQueue(got, want *engine.Queue) {
+	c.e.t.Helper()
 	if d := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.IgnoreFields(engine.Queue{}, "ID", "Slug")); d != "" {
-		w.failf("the queue differs (-model +store):\n%s", d)
+		c.log.failf("the queue differs (-model +store):\n%s", d)
 	}
 }
 
 // samePage compares a page of a list with the model's and reports whether there
 // is a next one.
-func (w *walk) samePage(got, want engine.ListQueuesResult, err, wantErr error) (more bool) {
-	if !w.sameError(err, wantErr) {
+func (c *comparer) samePage(got, want engine.ListQueuesResult, err, wantErr error) (more bool) {
+	if !c.sameError(err, wantErr) {
 		return false
 	}
 	if len(got.Queues) != len(want.Queues) || got.More != want.More {
-		w.failf("%d queues, more: %v; the model says %d, %v", len(got.Queues), got.More, len(want.Queues), want.More)
+		c.log.failf("%d queues, more: %v; the model says %d, %v", len(got.Queues), got.More, len(want.Queues), want.More)
 	}
 	for i := range want.Queues {
-		w.sameQueue(got.Queues[i], want.Queues[i])
+		c.sameQueue(got.Queues[i], want.Queues[i])
 	}
 	return want.More
 }
 
-func (w *walk) sameTask(got, want engine.MoveTask) {
-	w.t.Helper()
+func (c *comparer) sameTask(got, want engine.MoveTask) {
+	c.e.t.Helper()
 	if d := cmp.Diff(want, got, cmpopts.IgnoreFields(engine.MoveTask{}, "ID")); d != "" {
-		w.failf("the tasks differ (-model +store):\n%s", d)
+		c.log.failf("the tasks differ (-model +store):\n%s", d)
 	}
 }
 
 // rated wants a task to have kept to its rate since its start, and at this
 // instant.
-func (w *walk) rated(t engine.MoveTask) {
-	w.t.Helper()
+func (c *comparer) rated(t engine.MoveTask) {
+	c.e.t.Helper()
 	if t.Rate == 0 {
 		return
 	}
-	now := w.e.clock.Now()
-	come := w.paces[t.ID]
+	now := c.view.now()
+	come := c.paces[t.ID]
 	if !come.at.Equal(now) {
 		come.at = now
 		come.from = come.moved
 	}
 	come.moved = t.Moved
-	w.paces[t.ID] = come
+	c.paces[t.ID] = come
 	most := int64(t.Rate) * (1 + int64(now.Sub(t.Started)/time.Second))
 	if t.Moved > most || come.moved-come.from > int64(t.Rate) {
-		w.failf("a task moved %d messages since %v, %d of them now, at %d in a second", t.Moved, t.Started, come.moved-come.from, t.Rate)
+		c.log.failf("a task moved %d messages since %v, %d of them now, at %d in a second", t.Moved, t.Started, come.moved-come.from, t.Rate)
 	}
 }
 
 // sameDelivery compares a message as it was received. A message that a task has
 // moved has another id in each store.
-func (w *walk) sameDelivery(got, want engine.Delivery) {
-	w.t.Helper()
-	if want.ID != w.ids[want.Body] {
-		before, known := w.moved[want.ID]
-		if got.ID == w.ids[want.Body] || got.ID == (engine.MessageID{}) || known && got.ID != before {
-			w.failf("a message that was moved has the id %v, before %v, at the send %v", got.ID, before, w.ids[want.Body])
+func (c *comparer) sameDelivery(got, want engine.Delivery) {
+	c.e.t.Helper()
+	if want.ID != c.ids[want.Body] {
+		before, known := c.moved[want.ID]
+		if got.ID == c.ids[want.Body] || got.ID == (engine.MessageID{}) || known && got.ID != before {
+			c.log.failf("a message that was moved has the id %v, before %v, at the send %v", got.ID, before, c.ids[want.Body])
 		}
-		w.moved[want.ID] = got.ID
+		c.moved[want.ID] = got.ID
 		if want.Dedup == want.ID.String() {
 			want.Dedup = got.ID.String()
 		}
 		want.ID = got.ID
 	}
 	if got.Sequence == 0 {
-		w.failf("%s has no sequence", got.Body)
+		c.log.failf("%s has no sequence", got.Body)
 	}
 	if d := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.IgnoreFields(engine.Delivery{}, "Ref", "Sequence")); d != "" {
-		w.failf("the deliveries differ (-model +store):\n%s", d)
+		c.log.failf("the deliveries differ (-model +store):\n%s", d)
 	}
 }
 
 // sameRest compares what a receive says beside the messages.
-func (w *walk) sameRest(q *walkQueue, p engine.ReceiveParams, got, want engine.ReceiveResult) {
-	w.t.Helper()
-	mq := w.model.world.queues[q.model]
+func (c *comparer) sameRest(q *walkQueue, p engine.ReceiveParams, got, want engine.ReceiveResult) {
+	c.e.t.Helper()
+	mq := c.view.queue(q)
 	timeout := mq.VisibilityTimeout
 	if p.Visibility != nil {
 		timeout = *p.Visibility
@@ -137,55 +159,55 @@ func (w *walk) sameRest(q *walkQueue, p engine.ReceiveParams, got, want engine.R
 	switch {
 	case p.InFlightLimit > 0:
 	case (timeout == 0 || len(p.Unreadable) > 0) && got.More && !want.More:
-	case mq.Redrive != nil && (got.More || !w.returnable(q, want.Messages)):
-	case got.More && !want.More && mq.Kind == engine.FIFO && w.holdsExpired(q): // one may lock a group
+	case mq.Redrive != nil && (got.More || !c.view.returnable(q, want.Messages)):
+	case got.More && !want.More && mq.Kind == engine.FIFO && c.holdsExpired(q): // one may lock a group
 	case got.More != want.More:
-		w.failf("more: %v, the model says %v", got.More, want.More)
+		c.log.failf("more: %v, the model says %v", got.More, want.More)
 	}
-	w.samePassedBy(mq, p, got, want)
+	c.samePassedBy(mq, p, got, want)
 	// Whether a limit counts as reached when only unreadable messages wait is open.
 	if got.Limited != want.Limited && (want.Limited || len(p.Unreadable) == 0) {
-		w.failf("limited: %v, the model says %v", got.Limited, want.Limited)
+		c.log.failf("limited: %v, the model says %v", got.Limited, want.Limited)
 	}
 	if len(got.Messages) == p.Max {
 		return
 	}
-	now := w.e.clock.Now()
+	now := c.view.now()
 	if !want.NextDue.IsZero() && (got.NextDue.IsZero() || got.NextDue.After(want.NextDue)) {
-		w.failf("NextDue is %v, the model says %v", got.NextDue, want.NextDue)
+		c.log.failf("NextDue is %v, the model says %v", got.NextDue, want.NextDue)
 	}
 	if p.InFlightLimit == 0 && !got.NextDue.IsZero() && !got.NextDue.After(now) {
-		w.failf("NextDue is %v and it is %v already", got.NextDue, now)
+		c.log.failf("NextDue is %v and it is %v already", got.NextDue, now)
 	}
 }
 
 // samePassedBy wants a key blamed when the model blames one. Of several any will do.
-func (w *walk) samePassedBy(mq *modelQueue, p engine.ReceiveParams, got, want engine.ReceiveResult) {
-	w.t.Helper()
+func (c *comparer) samePassedBy(mq *modelQueue, p engine.ReceiveParams, got, want engine.ReceiveResult) {
+	c.e.t.Helper()
 	if got.PassedBy == 0 {
 		if want.PassedBy != 0 && !got.More {
-			w.failf("no key was passed by, the model says %d", want.PassedBy)
+			c.log.failf("no key was passed by, the model says %d", want.PassedBy)
 		}
 		return
 	}
 	others := slices.DeleteFunc(slices.Clone(p.Unreadable), func(key engine.KeyID) bool { return key == got.PassedBy })
-	offered, _ := w.model.offer(mq, w.e.clock.Now())
-	if left, _ := w.model.world.readable(mq, offered, others); len(left) == 0 || want.PassedBy == 0 || got.More || got.Limited {
-		w.failf("the store says %+v, the model passes by %d", got, want.PassedBy)
+	offered, _ := c.view.model.offer(mq, c.view.now())
+	if left, _ := c.view.model.world.readable(mq, offered, others); len(left) == 0 || want.PassedBy == 0 || got.More || got.Limited {
+		c.log.failf("the store says %+v, the model passes by %d", got, want.PassedBy)
 	}
 }
 
 // holdsExpired reports whether the store has yet to remove expired messages of a queue
 // that the model has just settled.
-func (w *walk) holdsExpired(q *walkQueue) bool {
-	return readStats(w.e, engine.StatsParams{Queue: q.real}).Queues[0].Bytes > w.model.world.queues[q.model].stats.Bytes
+func (c *comparer) holdsExpired(q *walkQueue) bool {
+	return readStats(c.e, engine.StatsParams{Queue: q.real}).Queues[0].Bytes > c.view.queue(q).stats.Bytes
 }
 
-// checkStats compares the statistics of a queue that both stores have just counted.
-func (w *walk) checkStats(q *walkQueue) {
-	w.t.Helper()
-	model := w.model.world.queues[q.model]
-	got := readStats(w.e, engine.StatsParams{Queue: q.real}).Queues[0]
+// sameStats compares the statistics of a queue that both stores have just counted.
+func (c *comparer) sameStats(q *walkQueue) {
+	c.e.t.Helper()
+	model := c.view.queue(q)
+	got := readStats(c.e, engine.StatsParams{Queue: q.real}).Queues[0]
 	want := model.stats
 	// A timeout or an expiry counts only if the store applied it before a call removed or
 	// hid the message, and stores may apply them at different times.
@@ -196,7 +218,7 @@ func (w *walk) checkStats(q *walkQueue) {
 	if got.Totals != want.Totals || got.Bytes != want.Bytes || !sameCounts(got.Counts, want.Counts) ||
 		!got.LastSend.Equal(want.LastSend) || !got.LastReceive.Equal(want.LastReceive) {
 		want.Minutes = nil
-		w.failf("the store has the figures\n%+v, the model\n%+v", got, want)
+		c.log.failf("the store has the figures\n%+v, the model\n%+v", got, want)
 	}
 }
 

@@ -21,14 +21,14 @@ var walkAttempts = map[string]struct {
 // result open: the window has ended counting from the first receive, but not
 // from the last repeat.
 func (w *walk) tryAttempt(q *walkQueue, p *engine.ReceiveParams) {
-	id := pick(w, "x", "y", "z")
-	mq := w.model.world.queues[q.model]
+	id := pick(w.gen, "x", "y", "z")
+	mq := w.view.queue(q)
 	if mq == nil {
 		return
 	}
 	now := w.e.clock.Now()
 	for _, known := range []string{"x", "y", "z"} {
-		if mq.repeated(known, now) != nil && w.chance(2) {
+		if mq.repeated(known, now) != nil && w.gen.chance(2) {
 			id = known
 		}
 	}
@@ -51,8 +51,8 @@ func (w *walk) repeat() {
 	timeout := time.Minute
 	p := engine.ReceiveParams{Max: 10, Visibility: &timeout}
 	w.tryAttempt(q, &p)
-	if p.AttemptID != "" && w.receive(q, p) > 0 && w.chance(2) {
-		w.e.clock.Advance(pick(w, time.Millisecond, 500*time.Millisecond))
+	if p.AttemptID != "" && w.receive(q, p) > 0 && w.gen.chance(2) {
+		w.e.clock.Advance(pick(w.gen, time.Millisecond, 500*time.Millisecond))
 		w.receive(q, p)
 	}
 }
@@ -60,12 +60,12 @@ func (w *walk) repeat() {
 // crowd makes a group noisy, or nearly so.
 func (w *walk) crowd() {
 	q := w.queue()
-	if q == nil || q.kind == engine.FIFO || w.size(q) > maxWalkMessages/2 {
+	if q == nil || q.kind == engine.FIFO || w.view.size(q) > maxWalkMessages/2 {
 		return
 	}
-	group := pick(w, "g", "h")
+	group := pick(w.gen, "g", "h")
 	for range 32 {
-		n := w.newMessage(q)
+		n := w.gen.newMessage(q)
 		n.Group = group
 		n.Delay = nil
 		w.sendAll(q, []engine.NewMessage{n})

@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"testing"
 	"time"
 
 	"queues/engine"
@@ -16,55 +17,64 @@ type walkHold struct {
 	deadline time.Time
 }
 
-// held checks that no delivery is of a held message or behind one in its group,
+// holdChecker checks that no message is held twice and that groups keep their order.
+type holdChecker struct {
+	t    testing.TB
+	view modelView
+	log  *walkLog
+	// byBody are the deliveries in flight.
+	byBody map[string]walkHold
+}
+
+// receive checks that no delivery is of a held message or behind one in its group,
 // and records the new holds.
-func (w *walk) held(q *walkQueue, got []engine.Delivery) {
-	w.t.Helper()
-	now := w.e.clock.Now()
+func (c *holdChecker) receive(q *walkQueue, got []engine.Delivery) {
+	c.t.Helper()
+	now := c.view.now()
 	here := make(map[string]bool)
 	for _, d := range got {
 		here[d.Body] = true
 	}
-	for body, h := range w.holds {
-		if !now.Before(h.deadline) || w.holder(body) == nil {
-			delete(w.holds, body)
+	for body, h := range c.byBody {
+		if !now.Before(h.deadline) || c.holder(body) == nil {
+			delete(c.byBody, body)
 		}
 	}
 	last := make(map[string]uint64)
 	for _, d := range got {
-		if h, twice := w.holds[d.Body]; twice && h.ref != d.Ref {
-			w.failf("%s was received while it was held until %v", d.Body, h.deadline)
+		if h, twice := c.byBody[d.Body]; twice && h.ref != d.Ref {
+			c.log.failf("%s was received while it was held until %v", d.Body, h.deadline)
 		}
 		if q.kind != engine.FIFO {
 			continue
 		}
 		if d.Sequence <= last[d.Group] {
-			w.failf("%s was received behind a later message of its group", d.Body)
+			c.log.failf("%s was received behind a later message of its group", d.Body)
 		}
 		last[d.Group] = d.Sequence
-		for body, h := range w.holds {
+		for body, h := range c.byBody {
 			if h.queue == q && h.group == d.Group && h.sequence < d.Sequence && !here[body] {
-				w.failf("%s was received while %s before it in its group was held until %v", d.Body, body, h.deadline)
+				c.log.failf("%s was received while %s before it in its group was held until %v", d.Body, body, h.deadline)
 			}
 		}
 	}
 	for _, d := range got {
-		delete(w.holds, d.Body)
+		delete(c.byBody, d.Body)
 		if now.Before(d.Deadline) {
-			w.holds[d.Body] = walkHold{queue: q, ref: d.Ref, group: d.Group, sequence: d.Sequence, deadline: d.Deadline}
+			c.byBody[d.Body] = walkHold{queue: q, ref: d.Ref, group: d.Group, sequence: d.Sequence, deadline: d.Deadline}
 		}
 	}
 }
 
 // holder returns the queue's message that is held, nil when its retention is
 // over.
-func (w *walk) holder(body string) *modelMessage {
-	mq := w.model.world.queues[w.holds[body].queue.model]
+func (c *holdChecker) holder(body string) *modelMessage {
+	mq := c.view.queue(c.byBody[body].queue)
 	if mq == nil {
 		return nil
 	}
 	for _, msg := range mq.messages {
-		if msg.Body == body && !mq.over(msg, w.e.clock.Now()) {
+		if msg.Body == body && !mq.over(msg, c.view.now()) {
 			return msg
 		}
 	}
@@ -72,17 +82,20 @@ func (w *walk) holder(body string) *modelMessage {
 }
 
 // drop forgets a hold that a call with a delivery may have ended.
-func (w *walk) drop(h walkHandle, rule engine.StaleRule) {
-	if held, known := w.holds[h.body]; known && (held.ref == h.real || rule == engine.StaleActs) {
-		delete(w.holds, h.body)
+func (c *holdChecker) drop(h walkHandle, rule engine.StaleRule) {
+	if held, known := c.byBody[h.body]; known && (held.ref == h.real || rule == engine.StaleActs) {
+		delete(c.byBody, h.body)
 	}
 }
 
-// forgetHolds forgets what was held in a queue.
-func (w *walk) forgetHolds(q *walkQueue) {
-	for body, h := range w.holds {
+// forget forgets the hold of a message.
+func (c *holdChecker) forget(body string) { delete(c.byBody, body) }
+
+// forgetQueue forgets what was held in a queue.
+func (c *holdChecker) forgetQueue(q *walkQueue) {
+	for body, h := range c.byBody {
 		if h.queue == q {
-			delete(w.holds, body)
+			delete(c.byBody, body)
 		}
 	}
 }

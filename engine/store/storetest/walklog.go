@@ -3,31 +3,47 @@ package storetest
 import (
 	"fmt"
 	"strings"
+	"testing"
+
+	"queues/engine"
 )
+
+// walkLog keeps what a walk did last, and tells it when the walk fails.
+type walkLog struct {
+	t     testing.TB
+	clock engine.Clock
+	seed  uint64
+	step  int
+	// lines has one line for each call.
+	lines []string
+}
 
 // walkTail is how many calls the log of a walk holds at least.
 const walkTail = 100
 
 // note writes one line of the log.
-func (w *walk) note(format string, args ...any) {
-	if len(w.log) > 2*walkTail {
-		w.log = append(w.log[:0], w.log[len(w.log)-walkTail:]...)
+func (l *walkLog) note(format string, args ...any) {
+	if len(l.lines) > 2*walkTail {
+		l.lines = append(l.lines[:0], l.lines[len(l.lines)-walkTail:]...)
 	}
-	at := w.e.clock.Now().Sub(Epoch)
-	w.log = append(w.log, fmt.Sprintf("%5d +%-14v ", w.step, at)+fmt.Sprintf(format, args...))
+	at := l.clock.Now().Sub(Epoch)
+	l.lines = append(l.lines, fmt.Sprintf("%5d +%-14v ", l.step, at)+fmt.Sprintf(format, args...))
 }
 
+// result adds the result of the last call to its line.
+func (l *walkLog) result(text string) { l.lines[len(l.lines)-1] += ": " + text }
+
 // failf ends the walk.
-func (w *walk) failf(format string, args ...any) {
-	w.t.Helper()
-	w.t.Fatalf("after %s: %s", strings.TrimSpace(w.log[len(w.log)-1]), fmt.Sprintf(format, args...))
+func (l *walkLog) failf(format string, args ...any) {
+	l.t.Helper()
+	l.t.Fatalf("after %s: %s", strings.TrimSpace(l.lines[len(l.lines)-1]), fmt.Sprintf(format, args...))
 }
 
 // explain prints how a failed walk came to its end.
-func (w *walk) explain() {
-	if !w.t.Failed() {
+func (l *walkLog) explain() {
+	if !l.t.Failed() {
 		return
 	}
-	w.t.Logf("the walk failed at step %d; repeat it with -storetest.seed=%d -storetest.steps=%d\nthe last calls:\n%s",
-		w.step, w.seed, w.step+1, strings.Join(w.log, "\n"))
+	l.t.Logf("the walk failed at step %d; repeat it with -storetest.seed=%d -storetest.steps=%d\nthe last calls:\n%s",
+		l.step, l.seed, l.step+1, strings.Join(l.lines, "\n"))
 }

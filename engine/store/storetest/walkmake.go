@@ -2,6 +2,7 @@ package storetest
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"queues/engine"
@@ -13,77 +14,85 @@ var walkNames = map[engine.Kind][]string{
 	engine.FIFO:     {"f", "f_"},
 }
 
-func (w *walk) kind() engine.Kind { return pick(w, engine.Standard, engine.FIFO) }
+// generator makes the inputs of a walk. Every random choice draws from its rng, so a
+// seed repeats a walk.
+type generator struct {
+	rng *rand.Rand
+	// bodies counts the messages made.
+	bodies int
+}
 
-func (w *walk) settings(kind engine.Kind) engine.Settings {
+func (g *generator) kind() engine.Kind { return pick(g, engine.Standard, engine.FIFO) }
+
+func (g *generator) settings(kind engine.Kind) engine.Settings {
 	return engine.Settings{
-		Delay:             pick[time.Duration](w, 0, 0, 0, 0, 0, time.Second, time.Minute),
+		Delay:             pick[time.Duration](g, 0, 0, 0, 0, 0, time.Second, time.Minute),
 		MaxMessageBytes:   1024,
-		Retention:         pick(w, time.Minute, time.Hour, 24*time.Hour, 4*24*time.Hour, 4*24*time.Hour, 14*24*time.Hour),
-		VisibilityTimeout: pick[time.Duration](w, 0, time.Second, 30*time.Second, 30*time.Second, 10*time.Minute),
-		OnHold:            w.chance(12),
-		Redrive:           w.redrive(kind),
-		Extra:             map[string]string{"n": fmt.Sprint(w.rng.IntN(100))},
+		Retention:         pick(g, time.Minute, time.Hour, 24*time.Hour, 4*24*time.Hour, 4*24*time.Hour, 14*24*time.Hour),
+		VisibilityTimeout: pick[time.Duration](g, 0, time.Second, 30*time.Second, 30*time.Second, 10*time.Minute),
+		OnHold:            g.chance(12),
+		Redrive:           g.redrive(kind),
+		Extra:             map[string]string{"n": fmt.Sprint(g.rng.IntN(100))},
 	}
 }
 
 // tags makes the tags of a queue, now and then with a deduplication window. Most queues
 // take large bodies from move tasks.
-func (w *walk) tags(key string) map[string]string {
-	tags := map[string]string{key: fmt.Sprint(w.step)}
-	if w.chance(2) {
-		tags[engine.TagDedupWindow] = pick(w, "1s", "1m", "1h")
+func (g *generator) tags(key string, step int) map[string]string {
+	tags := map[string]string{key: fmt.Sprint(step)}
+	if g.chance(2) {
+		tags[engine.TagDedupWindow] = pick(g, "1s", "1m", "1h")
 	}
-	if w.step%4 != 3 {
+	if step%4 != 3 {
 		tags[engine.TagMaxSize] = "2GiB"
 	}
 	return tags
 }
 
 // queueName makes a name for a queue of a kind.
-func (w *walk) queueName(kind engine.Kind) engine.QueueName {
+func (g *generator) queueName(kind engine.Kind) engine.QueueName {
 	return engine.QueueName{
-		Namespace: engine.Namespace{Account: home.Account, Region: pick(w, "us-east-1", "us-east-1", "us-east-1", "eu-west-1")},
-		Name:      pick(w, walkNames[kind]...),
+		Namespace: engine.Namespace{Account: home.Account, Region: pick(g, "us-east-1", "us-east-1", "us-east-1", "eu-west-1")},
+		Name:      pick(g, walkNames[kind]...),
 	}
 }
 
 // mostly returns the kind, or now and then any kind.
-func (w *walk) mostly(kind engine.Kind) engine.Kind {
-	if w.chance(8) {
-		return w.kind()
+func (g *generator) mostly(kind engine.Kind) engine.Kind {
+	if g.chance(8) {
+		return g.kind()
 	}
 	return kind
 }
 
 // redrive makes a rule about dead letters, or none.
-func (w *walk) redrive(kind engine.Kind) *engine.Redrive {
-	if w.chance(2) {
+func (g *generator) redrive(kind engine.Kind) *engine.Redrive {
+	if g.chance(2) {
 		return nil
 	}
-	return &engine.Redrive{Target: w.queueName(w.mostly(kind)), MaxReceives: pick(w, 1, 1, 2, 2, 3, 5)}
+	return &engine.Redrive{Target: g.queueName(g.mostly(kind)), MaxReceives: pick(g, 1, 1, 2, 2, 3, 5)}
 }
 
 // newMessage makes a message for a queue.
-func (w *walk) newMessage(q *walkQueue) engine.NewMessage {
-	w.bodies++
+func (g *generator) newMessage(q *walkQueue) engine.NewMessage {
+	g.bodies++
 	n := engine.NewMessage{Message: engine.Message{
-		ID: w.id(), Body: fmt.Sprintf("m%d", w.bodies), Group: pick(w, "", "g", "g", "g", "h"), Sender: "walker",
-		Key:        pick[engine.KeyID](w, 0, 0, 0, 1, 2),
-		Attributes: []engine.Attribute{{Name: "n", Type: "Number", Value: fmt.Append(nil, w.bodies)}},
+		ID: g.id(), Body: fmt.Sprintf("m%d", g.bodies), Group: pick(g, "", "g", "g", "g", "h"), Sender: "walker",
+		Key:        pick[engine.KeyID](g, 0, 0, 0, 1, 2),
+		Attributes: []engine.Attribute{{Name: "n", Type: "Number", Value: fmt.Append(nil, g.bodies)}},
 	}}
 	if q.kind == engine.FIFO {
-		n.Group = pick(w, "g", "h", "i", "j")
-		n.Dedup = fmt.Sprint("d", w.bodies)
-		n.OtherDedup = pick(w, "", "", "", "x", "never")
-		if w.chance(3) {
-			n.Dedup = pick(w, "x", "y", "z")
+		n.Group = pick(g, "g", "h", "i", "j")
+		n.Dedup = fmt.Sprint("d", g.bodies)
+		n.OtherDedup = pick(g, "", "", "", "x", "never")
+		if g.chance(3) {
+			n.Dedup = pick(g, "x", "y", "z")
 			n.OtherDedup = ""
 		}
 	}
-	if w.chance(3) {
-		delay := pick(w, 0, 0, time.Second, 10*time.Second, time.Minute, 15*time.Minute)
-		if w.chance(20) {
+	if g.chance(3) {
+		delay := pick(g, 0, 0, time.Second, 10*time.Second, time.Minute, 15*time.Minute)
+		if g.chance(20) {
 			delay = 2 * day
 		}
 		n.Delay = &delay
@@ -92,21 +101,21 @@ func (w *walk) newMessage(q *walkQueue) engine.NewMessage {
 }
 
 // pick chooses one of the values.
-func pick[T any](w *walk, values ...T) T { return values[w.rng.IntN(len(values))] }
+func pick[T any](g *generator, values ...T) T { return values[g.rng.IntN(len(values))] }
 
 // chance is true once in n times.
-func (w *walk) chance(n int) bool { return w.rng.IntN(n) == 0 }
+func (g *generator) chance(n int) bool { return g.rng.IntN(n) == 0 }
 
 // id makes a message id from the walk's own randomness.
-func (w *walk) id() (id engine.MessageID) {
+func (g *generator) id() (id engine.MessageID) {
 	for i := range id {
-		id[i] = byte(w.rng.Uint32())
+		id[i] = byte(g.rng.Uint32())
 	}
 	return id
 }
 
 // rule chooses a stale rule and whether expired deliveries are rejected.
-func (w *walk) rule() (engine.StaleRule, bool) {
-	rule := pick(w, engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs)
-	return rule, rule != engine.StaleFailsInFlight && w.chance(3)
+func (g *generator) rule() (engine.StaleRule, bool) {
+	rule := pick(g, engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs)
+	return rule, rule != engine.StaleFailsInFlight && g.chance(3)
 }

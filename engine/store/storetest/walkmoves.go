@@ -15,33 +15,33 @@ type walkTask struct {
 // startMove starts a task that both stores must bring to the same end.
 func (w *walk) startMove() {
 	q := w.queue()
-	if q == nil || w.unsettled(q) {
+	if q == nil || w.view.unsettled(q) {
 		return
 	}
-	p := engine.StartMoveParams{Source: q.real, Rate: pick(w, 0, 0, 1, 5)}
-	if w.chance(2) {
-		name := w.queueName(w.mostly(q.kind))
+	p := engine.StartMoveParams{Source: q.real, Rate: pick(w.gen, 0, 0, 1, 5)}
+	if w.gen.chance(2) {
+		name := w.gen.queueName(w.gen.mostly(q.kind))
 		p.Target = &name
 	}
-	if w.crosses(p.Target) {
+	if w.view.crosses(p.Target) {
 		return
 	}
 	if q.kind == engine.FIFO {
 		p.Rate = 0
 	}
-	w.note("StartMove %v, rate %d, target %v", q, p.Rate, p.Target)
+	w.log.note("StartMove %v, rate %d, target %v", q, p.Rate, p.Target)
 	got, err := w.e.store.StartMove(w.t.Context(), p)
 	p.Source = q.model
 	want, wantErr := w.model.StartMove(w.t.Context(), p)
-	if err != nil && wantErr != nil && w.busy(q) && p.Target != nil && w.model.world.named(*p.Target) == nil {
+	if err != nil && wantErr != nil && w.view.busy(q) && p.Target != nil && w.model.world.named(*p.Target) == nil {
 		// Two things are wrong, and either may be reported.
 		return
 	}
-	if !w.sameError(err, wantErr) {
+	if !w.compare.sameError(err, wantErr) {
 		return
 	}
 	w.tasks = append(w.tasks, walkTask{queue: q, real: got.ID, model: want.ID})
-	w.sameTask(got, want)
+	w.compare.sameTask(got, want)
 	if q.kind == engine.FIFO {
 		w.drainMoves()
 	}
@@ -52,7 +52,7 @@ func (w *walk) listMoves(q *walkQueue) (got, want []engine.MoveTask, there bool)
 	w.t.Helper()
 	got, err := w.e.store.ListMoves(w.t.Context(), engine.ListMovesParams{Source: q.real, Limit: 20})
 	want, wantErr := w.model.ListMoves(w.t.Context(), engine.ListMovesParams{Source: q.model, Limit: 20})
-	return got, want, w.sameError(err, wantErr)
+	return got, want, w.compare.sameError(err, wantErr)
 }
 
 // moveStep does one step of the store's tasks and has the model do as much.
@@ -62,10 +62,10 @@ func (w *walk) moveStep() {
 
 func (w *walk) stepMoves() engine.SweepResult {
 	w.t.Helper()
-	w.note("Move")
+	w.log.note("Move")
 	result, err := w.e.store.Move(w.t.Context())
 	if err != nil {
-		w.failf("%v", err)
+		w.log.failf("%v", err)
 	}
 	come := make(map[engine.MoveID]engine.MoveTask)
 	for _, t := range w.tasks {
@@ -80,7 +80,7 @@ func (w *walk) stepMoves() engine.SweepResult {
 		return task.Moved, task.Status != engine.MoveRunning
 	}
 	if _, err := w.model.Move(w.t.Context()); err != nil {
-		w.failf("the model: %v", err)
+		w.log.failf("the model: %v", err)
 	}
 	for _, q := range w.queues {
 		got, want, there := w.listMoves(q)
@@ -88,14 +88,14 @@ func (w *walk) stepMoves() engine.SweepResult {
 			continue
 		}
 		if len(got) != len(want) {
-			w.failf("%d tasks of %v are listed, the model has %d", len(got), q, len(want))
+			w.log.failf("%d tasks of %v are listed, the model has %d", len(got), q, len(want))
 		}
 		for i := range want {
 			if got[i].Status == engine.MoveCancelling && want[i].Status == engine.MoveCancelled {
 				got[i].Status = want[i].Status
 			}
-			w.sameTask(got[i], want[i])
-			w.rated(got[i])
+			w.compare.sameTask(got[i], want[i])
+			w.compare.rated(got[i])
 		}
 	}
 	return result
@@ -107,14 +107,14 @@ func (w *walk) drainMoves() {
 	w.t.Helper()
 	for i := 0; w.stepMoves().More; i++ {
 		if i > maxSweeps {
-			w.failf("there is more to move after %d steps", i)
+			w.log.failf("there is more to move after %d steps", i)
 		}
 	}
 	for _, q := range w.queues {
 		got, _, _ := w.listMoves(q)
 		for _, t := range got {
 			if t.Status == engine.MoveCancelling || t.Status == engine.MoveRunning && t.Rate == 0 {
-				w.failf("a task with nothing left to do has the status %d", t.Status)
+				w.log.failf("a task with nothing left to do has the status %d", t.Status)
 			}
 		}
 	}
@@ -125,27 +125,27 @@ func (w *walk) cancelMove() {
 	if len(w.tasks) == 0 {
 		return
 	}
-	t := w.tasks[len(w.tasks)-1-w.rng.IntN(min(3, len(w.tasks)))]
+	t := w.tasks[len(w.tasks)-1-w.gen.rng.IntN(min(3, len(w.tasks)))]
 	q := t.queue
-	if w.chance(10) {
-		q = pick(w, w.queues...)
+	if w.gen.chance(10) {
+		q = pick(w.gen, w.queues...)
 	}
-	w.note("CancelMove %v", q)
+	w.log.note("CancelMove %v", q)
 	_, err := w.e.store.CancelMove(w.t.Context(), engine.CancelMoveParams{Source: q.real, Task: t.real})
 	_, wantErr := w.model.CancelMove(w.t.Context(), engine.CancelMoveParams{Source: q.model, Task: t.model})
-	if w.sameError(err, wantErr) {
+	if w.compare.sameError(err, wantErr) {
 		w.drainMoves()
 	}
 }
 
 // listSources compares the sources of a target.
 func (w *walk) listSources() {
-	p := engine.ListSourcesParams{Target: w.queueName(w.kind()), Limit: pick(w, 1, 2, 10)}
+	p := engine.ListSourcesParams{Target: w.gen.queueName(w.gen.kind()), Limit: pick(w.gen, 1, 2, 10)}
 	for {
-		w.note("ListSources %+v", p)
+		w.log.note("ListSources %+v", p)
 		got, err := w.e.store.ListSources(w.t.Context(), p)
 		want, wantErr := w.model.ListSources(w.t.Context(), p)
-		if !w.samePage(got, want, err, wantErr) {
+		if !w.compare.samePage(got, want, err, wantErr) {
 			return
 		}
 		p.After = want.Queues[len(want.Queues)-1].Name.Name

@@ -48,7 +48,7 @@ func walkOps(f Features) []walkOp {
 }
 
 func (w *walk) create() {
-	w.createNamed(w.queueName(w.kind()))
+	w.createNamed(w.gen.queueName(w.gen.kind()))
 }
 
 func (w *walk) createNamed(name engine.QueueName) {
@@ -57,17 +57,17 @@ func (w *walk) createNamed(name engine.QueueName) {
 		kind = engine.FIFO
 	}
 	p := engine.CreateQueueParams{
-		Name: name, Kind: kind, DedupPerGroup: kind == engine.FIFO && w.chance(3), Settings: w.settings(kind), Tags: w.tags("t"),
-		Cooldown: pick(w, 0, time.Minute),
+		Name: name, Kind: kind, DedupPerGroup: kind == engine.FIFO && w.gen.chance(3), Settings: w.gen.settings(kind), Tags: w.gen.tags("t", w.log.step),
+		Cooldown: pick(w.gen, 0, time.Minute),
 	}
-	w.note("CreateQueue %s/%s, cooldown %v, %+v", name.Region, name.Name, p.Cooldown, p.Settings)
+	w.log.note("CreateQueue %s/%s, cooldown %v, %+v", name.Region, name.Name, p.Cooldown, p.Settings)
 	got, err := w.e.store.CreateQueue(w.t.Context(), p)
 	want, wantErr := w.model.CreateQueue(w.t.Context(), p)
-	if !w.sameError(err, wantErr) {
+	if !w.compare.sameError(err, wantErr) {
 		return
 	}
 	if got.Created != want.Created {
-		w.failf("created: %v, the model says %v", got.Created, want.Created)
+		w.log.failf("created: %v, the model says %v", got.Created, want.Created)
 	}
 	if want.Created {
 		w.queues = append(w.queues, &walkQueue{
@@ -75,20 +75,20 @@ func (w *walk) createNamed(name engine.QueueName) {
 			repeated: make(map[string]time.Time), last: make(map[string]uint64),
 		})
 	}
-	w.sameQueue(got.Queue, want.Queue)
+	w.compare.sameQueue(got.Queue, want.Queue)
 }
 
 func (w *walk) delete() {
 	q := w.queue()
-	if q == nil || !w.chance(2) {
+	if q == nil || !w.gen.chance(2) {
 		return
 	}
-	w.note("DeleteQueue %v", q)
+	w.log.note("DeleteQueue %v", q)
 	err := w.e.store.DeleteQueue(w.t.Context(), engine.DeleteQueueParams{Queue: q.real})
-	w.sameError(err, w.model.DeleteQueue(w.t.Context(), engine.DeleteQueueParams{Queue: q.model}))
+	w.compare.sameError(err, w.model.DeleteQueue(w.t.Context(), engine.DeleteQueueParams{Queue: q.model}))
 	q.deleted = true
-	w.forgetHolds(q)
-	for w.chance(2) {
+	w.holds.forgetQueue(q)
+	for w.gen.chance(2) {
 		w.createNamed(q.name)
 	}
 }
@@ -98,21 +98,21 @@ func (w *walk) purge() {
 	if q == nil {
 		return
 	}
-	w.purgeWith(q, pick(w, 0, time.Minute))
-	if w.chance(3) {
-		w.sendAll(q, []engine.NewMessage{w.newMessage(q)})
+	w.purgeWith(q, pick(w.gen, 0, time.Minute))
+	if w.gen.chance(3) {
+		w.sendAll(q, []engine.NewMessage{w.gen.newMessage(q)})
 		w.purgeWith(q, time.Minute)
 	}
 }
 
 func (w *walk) purgeWith(q *walkQueue, cooldown time.Duration) {
 	w.t.Helper()
-	w.note("PurgeQueue %v, cooldown %v", q, cooldown)
+	w.log.note("PurgeQueue %v, cooldown %v", q, cooldown)
 	err := w.e.store.PurgeQueue(w.t.Context(), engine.PurgeQueueParams{Queue: q.real, Cooldown: cooldown})
 	if err == nil {
-		w.forgetHolds(q)
+		w.holds.forgetQueue(q)
 	}
-	w.sameError(err, w.model.PurgeQueue(w.t.Context(), engine.PurgeQueueParams{Queue: q.model, Cooldown: cooldown}))
+	w.compare.sameError(err, w.model.PurgeQueue(w.t.Context(), engine.PurgeQueueParams{Queue: q.model, Cooldown: cooldown}))
 }
 
 func (w *walk) update() {
@@ -123,17 +123,17 @@ func (w *walk) update() {
 	// Sweep first: a longer retention must not meet expired messages that are
 	// still stored.
 	w.e.drain()
-	settings := w.settings(q.kind)
-	touch := w.chance(2)
-	fails := w.chance(4)
-	if w.released(q) {
+	settings := w.gen.settings(q.kind)
+	touch := w.gen.chance(2)
+	fails := w.gen.chance(4)
+	if w.view.released(q) {
 		settings.Delay = 0
 	}
 	if len(w.lost) > 0 {
 		delete(w.parked, q) // a redrive decides which keys the waiter lacks
 	}
 	refusal := errors.New("refused")
-	tags := w.tags("u")
+	tags := w.gen.tags("u", w.log.step)
 	change := func(q *engine.Queue) error {
 		q.Settings = settings
 		q.Tags = maps.Clone(tags)
@@ -142,22 +142,22 @@ func (w *walk) update() {
 		}
 		return nil
 	}
-	w.note("UpdateQueue %v, touch %v, fails %v, %+v", q, touch, fails, settings)
+	w.log.note("UpdateQueue %v, touch %v, fails %v, %+v", q, touch, fails, settings)
 	got, err := w.e.store.UpdateQueue(w.t.Context(), engine.UpdateQueueParams{Queue: q.real, Change: change, Touch: touch})
 	want, wantErr := w.model.UpdateQueue(w.t.Context(), engine.UpdateQueueParams{Queue: q.model, Change: change, Touch: touch})
-	if w.sameError(err, wantErr) {
-		w.sameQueue(got, want)
+	if w.compare.sameError(err, wantErr) {
+		w.compare.sameQueue(got, want)
 	}
 }
 
 func (w *walk) send() {
 	q := w.queue()
-	if q == nil || w.size(q) > maxWalkMessages {
+	if q == nil || w.view.size(q) > maxWalkMessages {
 		return
 	}
-	messages := make([]engine.NewMessage, pick(w, 1, 1, 2, 3, 10))
+	messages := make([]engine.NewMessage, pick(w.gen, 1, 1, 2, 3, 10))
 	for i := range messages {
-		messages[i] = w.newMessage(q)
+		messages[i] = w.gen.newMessage(q)
 		// Whether the other form meets an id of the same call is open.
 		if slices.ContainsFunc(messages[:i], func(n engine.NewMessage) bool { return n.Dedup == messages[i].OtherDedup }) {
 			messages[i].OtherDedup = ""
@@ -177,22 +177,22 @@ func (w *walk) sendAll(q *walkQueue, messages []engine.NewMessage) {
 		}
 		names = append(names, name)
 	}
-	w.note("Send %v: %s", q, strings.Join(names, " "))
+	w.log.note("Send %v: %s", q, strings.Join(names, " "))
 	got, err := w.e.store.Send(w.t.Context(), engine.SendParams{Queue: q.real, Messages: messages})
 	want, wantErr := w.model.Send(w.t.Context(), engine.SendParams{Queue: q.model, Messages: messages})
-	if !w.sameError(err, wantErr) {
+	if !w.compare.sameError(err, wantErr) {
 		return
 	}
 	for i := range want {
 		if len(got) != len(want) || got[i].ID != want[i].ID || got[i].Sequence == 0 || got[i].Duplicate != want[i].Duplicate {
-			w.failf("the store says %v, the model %v", got, want)
+			w.log.failf("the store says %v, the model %v", got, want)
 		}
 		if want[i].Duplicate {
 			continue
 		}
-		w.ids[messages[i].Body] = messages[i].ID
+		w.compare.ids[messages[i].Body] = messages[i].ID
 		if group := messages[i].Group; got[i].Sequence <= q.last[group] {
-			w.failf("sequence %d follows %d", got[i].Sequence, q.last[group])
+			w.log.failf("sequence %d follows %d", got[i].Sequence, q.last[group])
 		} else {
 			q.last[group] = got[i].Sequence
 		}
@@ -204,16 +204,16 @@ func (w *walk) receiveAny() {
 	if q == nil {
 		return
 	}
-	p := engine.ReceiveParams{Max: pick(w, 1, 1, 2, 3, 10, 10, 20, 29)}
-	if !w.chance(3) {
-		timeout := pick(w, 0, 0, time.Millisecond, time.Second, 5*time.Second, 30*time.Second, time.Minute, 12*time.Hour)
+	p := engine.ReceiveParams{Max: pick(w.gen, 1, 1, 2, 3, 10, 10, 20, 29)}
+	if !w.gen.chance(3) {
+		timeout := pick(w.gen, 0, 0, time.Millisecond, time.Second, 5*time.Second, 30*time.Second, time.Minute, 12*time.Hour)
 		p.Visibility = &timeout
 	}
 	switch {
-	case q.kind == engine.FIFO && w.chance(3):
+	case q.kind == engine.FIFO && w.gen.chance(3):
 		w.tryAttempt(q, &p)
-	case w.chance(4) && !w.redrives(q):
-		p.InFlightLimit = pick[int64](w, 1, 2, 5, 10, 20)
+	case w.gen.chance(4) && !w.view.redrives(q):
+		p.InFlightLimit = pick[int64](w.gen, 1, 2, 5, 10, 20)
 	}
 	w.receive(q, p)
 }
@@ -222,7 +222,7 @@ func (w *walk) receiveAny() {
 // the queue, else an old one, or one of another queue.
 func (w *walk) handle(q *walkQueue) (h walkHandle, found bool) {
 	from := q.handles
-	if w.chance(20) {
+	if w.gen.chance(20) {
 		from = w.handles
 	}
 	n := len(from)
@@ -230,28 +230,28 @@ func (w *walk) handle(q *walkQueue) (h walkHandle, found bool) {
 		return walkHandle{}, false
 	}
 	for range 5 {
-		h = from[n-1-w.rng.IntN(min(n, pick(w, 5, 20, 20, 100, n)))]
-		if w.kept(h) || w.chance(8) {
+		h = from[n-1-w.gen.rng.IntN(min(n, pick(w.gen, 5, 20, 20, 100, n)))]
+		if w.view.kept(h) || w.gen.chance(8) {
 			break
 		}
 	}
-	return h, w.decided(h)
+	return h, w.view.decided(h)
 }
 
 // deliveries chooses a batch of deliveries, sometimes one of them twice, and
 // sometimes one that never was.
 func (w *walk) deliveries(q *walkQueue) []walkHandle {
 	var handles []walkHandle
-	for range pick(w, 1, 1, 2, 3, 10) {
+	for range pick(w.gen, 1, 1, 2, 3, 10) {
 		if h, found := w.handle(q); found {
 			handles = append(handles, h)
 		}
 	}
-	if len(handles) > 0 && w.chance(8) {
+	if len(handles) > 0 && w.gen.chance(8) {
 		handles = append(handles, handles[0])
 	}
-	if w.chance(20) {
-		bad := engine.Ref(strings.Repeat("\x07z", w.rng.IntN(50)))
+	if w.gen.chance(20) {
+		bad := engine.Ref(strings.Repeat("\x07z", w.gen.rng.IntN(50)))
 		handles = slices.Insert(handles, 0, walkHandle{queue: q, real: bad, model: bad, body: "malformed"})
 	}
 	return handles
@@ -263,21 +263,21 @@ func (w *walk) acknowledge() {
 		return
 	}
 	handles := w.deliveries(q)
-	rule, refuse := w.rule()
+	rule, refuse := w.gen.rule()
 	p := engine.AcknowledgeParams{Queue: q.real, Stale: rule, RefuseExpired: refuse}
 	m := engine.AcknowledgeParams{Queue: q.model, Stale: rule, RefuseExpired: refuse}
 	for _, h := range handles {
 		p.Refs = append(p.Refs, h.real)
 		m.Refs = append(m.Refs, h.model)
 	}
-	w.note("Acknowledge %v, rule %d, refuse expired %v: %v", q, rule, refuse, handles)
+	w.log.note("Acknowledge %v, rule %d, refuse expired %v: %v", q, rule, refuse, handles)
 	got, err := w.e.store.Acknowledge(w.t.Context(), p)
 	want, wantErr := w.model.Acknowledge(w.t.Context(), m)
-	if w.sameError(err, wantErr) {
-		w.sameResults(got, want, refuse)
+	if w.compare.sameError(err, wantErr) {
+		w.compare.sameResults(got, want, refuse)
 		for i, h := range handles {
 			if want[i] == nil {
-				w.drop(h, rule)
+				w.holds.drop(h, rule)
 			}
 		}
 	}
@@ -289,28 +289,28 @@ func (w *walk) change() {
 		return
 	}
 	handles := w.deliveries(q)
-	rule, refuse := w.rule()
-	limit := pick(w, 0, 0, time.Minute, 12*time.Hour)
+	rule, refuse := w.gen.rule()
+	limit := pick(w.gen, 0, 0, time.Minute, 12*time.Hour)
 	p := engine.ChangeVisibilityParams{Queue: q.real, Stale: rule, RefuseExpired: refuse, MaxTotal: limit}
 	m := engine.ChangeVisibilityParams{Queue: q.model, Stale: rule, RefuseExpired: refuse, MaxTotal: limit}
 	var timeouts []time.Duration
 	for _, h := range handles {
-		timeout := pick(w, time.Millisecond, time.Second, 30*time.Second, time.Minute, 12*time.Hour)
-		if limit == 0 && w.chance(2) {
+		timeout := pick(w.gen, time.Millisecond, time.Second, 30*time.Second, time.Minute, 12*time.Hour)
+		if limit == 0 && w.gen.chance(2) {
 			timeout = 0
 		}
 		timeouts = append(timeouts, timeout)
 		p.Changes = append(p.Changes, engine.Change{Ref: h.real, Timeout: timeout})
 		m.Changes = append(m.Changes, engine.Change{Ref: h.model, Timeout: timeout})
 	}
-	w.note("ChangeVisibility %v, rule %d, refuse expired %v, at most %v: %v %v", q, rule, refuse, limit, handles, timeouts)
+	w.log.note("ChangeVisibility %v, rule %d, refuse expired %v, at most %v: %v %v", q, rule, refuse, limit, handles, timeouts)
 	got, err := w.e.store.ChangeVisibility(w.t.Context(), p)
 	want, wantErr := w.model.ChangeVisibility(w.t.Context(), m)
-	if w.sameError(err, wantErr) {
-		w.sameResults(got, want, refuse)
+	if w.compare.sameError(err, wantErr) {
+		w.compare.sameResults(got, want, refuse)
 		for i, h := range handles {
 			if want[i] == nil {
-				w.drop(h, rule)
+				w.holds.drop(h, rule)
 			}
 		}
 	}
@@ -324,27 +324,27 @@ func (w *walk) release() {
 	handles := w.deliveries(q)
 	var got, want []engine.Ref
 	for _, h := range handles {
-		if w.delayedAgain(q, h) {
+		if w.view.delayedAgain(q, h) {
 			continue
 		}
 		got = append(got, h.real)
 		want = append(want, h.model)
-		w.drop(h, engine.StaleFails)
+		w.holds.drop(h, engine.StaleFails)
 	}
-	w.note("Release %v: %v", q, handles)
-	w.sameError(w.e.store.Release(w.t.Context(), q.real, got), w.model.Release(w.t.Context(), q.model, want))
+	w.log.note("Release %v: %v", q, handles)
+	w.compare.sameError(w.e.store.Release(w.t.Context(), q.real, got), w.model.Release(w.t.Context(), q.model, want))
 }
 
 func (w *walk) advance() {
-	d := pick(w, time.Millisecond, time.Millisecond, 10*time.Millisecond, time.Second, time.Second, 5*time.Second,
+	d := pick(w.gen, time.Millisecond, time.Millisecond, 10*time.Millisecond, time.Second, time.Second, 5*time.Second,
 		5*time.Second, 30*time.Second, time.Minute, 10*time.Minute)
-	if w.chance(20) {
-		d = pick(w, time.Hour, 12*time.Hour, 24*time.Hour)
+	if w.gen.chance(20) {
+		d = pick(w.gen, time.Hour, 12*time.Hour, 24*time.Hour)
 	}
-	if w.chance(200) {
-		d = pick(w, 12*time.Hour, 24*time.Hour, 3*24*time.Hour)
+	if w.gen.chance(200) {
+		d = pick(w.gen, 12*time.Hour, 24*time.Hour, 3*24*time.Hour)
 	}
-	w.note("the clock moves by %v", d)
+	w.log.note("the clock moves by %v", d)
 	w.e.clock.Advance(d)
 }
 
@@ -357,30 +357,30 @@ func (w *walk) advanceToEdge() {
 	now := w.e.clock.Now()
 	edge := now.Add(365 * 24 * time.Hour)
 	for _, at := range w.edges(q) {
-		if at.After(now) && (at.Before(edge) || w.chance(10)) {
+		if at.After(now) && (at.Before(edge) || w.gen.chance(10)) {
 			edge = at
 		}
 	}
-	at := edge.Add(pick(w, -time.Millisecond, 0, 0, time.Millisecond))
-	if !at.After(now) || at.Sub(now) > time.Hour && !w.chance(100) {
+	at := edge.Add(pick(w.gen, -time.Millisecond, 0, 0, time.Millisecond))
+	if !at.After(now) || at.Sub(now) > time.Hour && !w.gen.chance(100) {
 		return
 	}
-	w.note("the clock moves to %v beside what falls due in %v", at.Sub(edge), q)
+	w.log.note("the clock moves to %v beside what falls due in %v", at.Sub(edge), q)
 	w.e.clock.Set(at)
 }
 
 func (w *walk) sweep() {
-	w.note("Sweep")
+	w.log.note("Sweep")
 	if _, err := w.e.store.Sweep(w.t.Context()); err != nil {
-		w.failf("%v", err)
+		w.log.failf("%v", err)
 	}
 	if _, err := w.model.Sweep(w.t.Context()); err != nil {
-		w.failf("the model: %v", err)
+		w.log.failf("the model: %v", err)
 	}
 }
 
 func (w *walk) restart() {
-	w.note("restart")
+	w.log.note("restart")
 	w.e.reopen()
 	// Whether an upload outlives a restart is open.
 	for _, u := range w.uploads {

@@ -15,38 +15,38 @@ func (w *walk) receive(q *walkQueue, p engine.ReceiveParams) int {
 		timeout = p.Visibility.String()
 	}
 	w.wakeUps()
-	w.quieten(q, &p)
+	w.view.quieten(q, &p)
 	p.Unreadable = w.unreadable(q)
-	w.note("Receive %v, max %d, timeout %s, limit %d, attempt %q, without %v", q, p.Max, timeout, p.InFlightLimit, p.AttemptID, p.Unreadable)
+	w.log.note("Receive %v, max %d, timeout %s, limit %d, attempt %q, without %v", q, p.Max, timeout, p.InFlightLimit, p.AttemptID, p.Unreadable)
 
 	p.Queue = q.real
 	got, err := w.e.store.Receive(w.t.Context(), p)
 	w.follow(q, got.Messages)
 	p.Queue = q.model
 	want, wantErr := w.model.Receive(w.t.Context(), p)
-	if !w.sameError(err, wantErr) {
+	if !w.compare.sameError(err, wantErr) {
 		return 0
 	}
 	if bodiesOf(got.Messages) != bodiesOf(want.Messages) {
-		w.failf("received %q, the model gives %q", bodiesOf(got.Messages), bodiesOf(want.Messages))
+		w.log.failf("received %q, the model gives %q", bodiesOf(got.Messages), bodiesOf(want.Messages))
 	}
-	w.log[len(w.log)-1] += ": " + bodiesOf(want.Messages)
+	w.log.result(bodiesOf(want.Messages))
 	for i := range want.Messages {
 		h := walkHandle{
 			queue: q, real: got.Messages[i].Ref, model: want.Messages[i].Ref,
 			body: want.Messages[i].Body, receives: want.Messages[i].Receives,
 		}
-		w.sameDelivery(got.Messages[i], want.Messages[i])
+		w.compare.sameDelivery(got.Messages[i], want.Messages[i])
 		if w.refs[h.model] == "" {
 			q.handles = append(q.handles, h)
 			w.handles = append(w.handles, h)
 		} else if w.refs[h.model] != h.real {
-			w.failf("%v was received again under another reference", h)
+			w.log.failf("%v was received again under another reference", h)
 		}
 		w.refs[h.model] = h.real
 	}
-	w.held(q, got.Messages)
-	w.sameRest(q, p, got, want)
+	w.holds.receive(q, got.Messages)
+	w.compare.sameRest(q, p, got, want)
 	if p.AttemptID != "" && len(want.Messages) > 0 {
 		q.repeated[p.AttemptID] = w.e.clock.Now()
 	}
@@ -71,7 +71,7 @@ func (w *walk) follow(q *walkQueue, got []engine.Delivery) {
 		return i
 	}
 	w.model.returnedLast = false
-	mq := w.model.world.queues[q.model]
+	mq := w.view.queue(q)
 	if mq == nil || len(got) == 0 {
 		return
 	}
@@ -86,13 +86,13 @@ func (w *walk) follow(q *walkQueue, got []engine.Delivery) {
 // message still there.
 func (w *walk) deadLettered(q *walkQueue) map[uint64]bool {
 	gone := make(map[uint64]bool)
-	mq := w.model.world.queues[q.model]
+	mq := w.view.queue(q)
 	if mq == nil || mq.Redrive == nil {
 		return gone
 	}
 	// The model has to let time pass before it knows what is visible.
 	if _, err := w.model.Counts(w.t.Context(), q.model); err != nil {
-		w.failf("the model: %v", err)
+		w.log.failf("the model: %v", err)
 	}
 	for _, msg := range mq.messages {
 		if msg.place != visible || w.model.world.deadLetters(mq, msg) == nil {
@@ -103,7 +103,7 @@ func (w *walk) deadLettered(q *walkQueue) map[uint64]bool {
 			Changes: []engine.Change{{Ref: w.refs[msg.ref], Timeout: 12 * 60 * 60 * 1e9}},
 		})
 		if err != nil {
-			w.failf("ChangeVisibility: %v", err)
+			w.log.failf("ChangeVisibility: %v", err)
 		}
 		gone[msg.arrival] = results[0] != nil && engine.ErrorCode(results[0]) == engine.MessageGone
 	}

@@ -2,32 +2,42 @@ package storetest
 
 import (
 	"slices"
+	"time"
 
 	"queues/engine"
 )
 
+// modelView answers a walk's questions about the state of the model. Most ask whether
+// the contract leaves a result open.
+type modelView struct{ model *Model }
+
+func (v modelView) now() time.Time { return v.model.clock.Now() }
+
+// queue returns the model's queue, nil when it is deleted.
+func (v modelView) queue(q *walkQueue) *modelQueue { return v.model.world.queues[q.model] }
+
 // message returns the model's message of a delivery, nil when it is gone.
-func (w *walk) message(h walkHandle) *modelMessage {
-	q := w.model.world.queues[h.queue.model]
-	ref, known := w.model.world.refs[h.model]
+func (v modelView) message(h walkHandle) *modelMessage {
+	q := v.queue(h.queue)
+	ref, known := v.model.world.refs[h.model]
 	if q == nil || !known {
 		return nil
 	}
-	return q.find(ref.arrival, w.e.clock.Now())
+	return q.find(ref.arrival, v.now())
 }
 
-func (w *walk) kept(h walkHandle) bool { return w.message(h) != nil }
+func (v modelView) kept(h walkHandle) bool { return v.message(h) != nil }
 
 // decided reports whether the contract fixes what a reference does: it does not
 // for the references of a message whose last receive was released.
-func (w *walk) decided(h walkHandle) bool {
-	msg := w.message(h)
+func (v modelView) decided(h walkHandle) bool {
+	msg := v.message(h)
 	return msg == nil || msg.delivery != 0
 }
 
 // size is how many messages the model keeps in a queue.
-func (w *walk) size(q *walkQueue) int {
-	mq := w.model.world.queues[q.model]
+func (v modelView) size(q *walkQueue) int {
+	mq := v.queue(q)
 	if mq == nil {
 		return 0
 	}
@@ -36,15 +46,15 @@ func (w *walk) size(q *walkQueue) int {
 
 // redrives reports whether a queue has a redrive policy. The contract does not
 // say how the in-flight limit affects dead letters.
-func (w *walk) redrives(q *walkQueue) bool {
-	mq := w.model.world.queues[q.model]
+func (v modelView) redrives(q *walkQueue) bool {
+	mq := v.queue(q)
 	return mq != nil && mq.Redrive != nil
 }
 
 // released reports whether a message of a FIFO queue was received and released
 // as if it had not been. Whether a longer delay delays it again is open.
-func (w *walk) released(q *walkQueue) bool {
-	mq := w.model.world.queues[q.model]
+func (v modelView) released(q *walkQueue) bool {
+	mq := v.queue(q)
 	if mq == nil || mq.Kind != engine.FIFO {
 		return false
 	}
@@ -58,16 +68,16 @@ func (w *walk) released(q *walkQueue) bool {
 
 // delayedAgain reports whether the release of a delivery would meet a delay that
 // has become longer since. What that does is open too.
-func (w *walk) delayedAgain(q *walkQueue, h walkHandle) bool {
-	mq := w.model.world.queues[q.model]
-	msg := w.message(h)
-	return mq != nil && msg != nil && mq.Kind == engine.FIFO && w.e.clock.Now().Before(msg.sent.Add(mq.Delay))
+func (v modelView) delayedAgain(q *walkQueue, h walkHandle) bool {
+	mq := v.queue(q)
+	msg := v.message(h)
+	return mq != nil && msg != nil && mq.Kind == engine.FIFO && v.now().Before(msg.sent.Add(mq.Delay))
 }
 
 // quieten asks for a single message where a larger receive would make a group
 // noisy on its way: whether that counts at once is open.
-func (w *walk) quieten(q *walkQueue, p *engine.ReceiveParams) {
-	mq := w.model.world.queues[q.model]
+func (v modelView) quieten(q *walkQueue, p *engine.ReceiveParams) {
+	mq := v.queue(q)
 	if mq == nil || mq.Kind == engine.FIFO {
 		return
 	}
@@ -89,8 +99,8 @@ func (w *walk) quieten(q *walkQueue, p *engine.ReceiveParams) {
 
 // unsettled reports whether the contract leaves open which messages of a queue a
 // task moves first: dead letters that came together.
-func (w *walk) unsettled(q *walkQueue) bool {
-	mq := w.model.world.queues[q.model]
+func (v modelView) unsettled(q *walkQueue) bool {
+	mq := v.queue(q)
 	if mq == nil {
 		return false
 	}
@@ -105,14 +115,14 @@ func (w *walk) unsettled(q *walkQueue) bool {
 }
 
 // busy reports whether a task of the queue is active.
-func (w *walk) busy(q *walkQueue) bool {
-	return slices.ContainsFunc(w.model.world.tasks(q.model), (*modelMove).active)
+func (v modelView) busy(q *walkQueue) bool {
+	return slices.ContainsFunc(v.model.world.tasks(q.model), (*modelMove).active)
 }
 
 // crosses reports whether an active task may move to the same queue, so that the
 // order of what arrives there would be open.
-func (w *walk) crosses(target *engine.QueueName) bool {
-	for _, t := range w.model.world.moves {
+func (v modelView) crosses(target *engine.QueueName) bool {
+	for _, t := range v.model.world.moves {
 		if t.active() && (target == nil || t.Target == nil || *t.Target == *target) {
 			return true
 		}
@@ -122,11 +132,11 @@ func (w *walk) crosses(target *engine.QueueName) bool {
 
 // returnable reports whether the model has something that a receive would return,
 // beside what one has just returned.
-func (w *walk) returnable(q *walkQueue, returned []engine.Delivery) bool {
-	mq := w.model.world.queues[q.model]
-	offered, _ := w.model.offer(mq, w.e.clock.Now())
+func (v modelView) returnable(q *walkQueue, returned []engine.Delivery) bool {
+	mq := v.queue(q)
+	offered, _ := v.model.offer(mq, v.now())
 	return slices.ContainsFunc(offered, func(msg *modelMessage) bool {
 		now := slices.ContainsFunc(returned, func(d engine.Delivery) bool { return d.ID == msg.ID })
-		return !now && w.model.world.deadLetters(mq, msg) == nil && msg.source != mq.Name
+		return !now && v.model.world.deadLetters(mq, msg) == nil && msg.source != mq.Name
 	})
 }

@@ -33,7 +33,7 @@ func (w *walk) tell() map[engine.QueueID]engine.Report {
 
 // receivable reports whether the model would return a message.
 func (w *walk) receivable(q *walkQueue) bool {
-	mq := w.model.world.queues[q.model]
+	mq := w.view.queue(q)
 	if mq == nil || mq.OnHold {
 		return false
 	}
@@ -65,9 +65,9 @@ func (w *walk) wakeUps() {
 		switch {
 		case !waits:
 		case w.receivable(q):
-			w.failf("a message of %v can be received and whoever waits for it was not told; due %v", q, due)
+			w.log.failf("a message of %v can be received and whoever waits for it was not told; due %v", q, due)
 		case q.deleted:
-			w.failf("%v is deleted and whoever waits there was not told", q)
+			w.log.failf("%v is deleted and whoever waits there was not told", q)
 		}
 	}
 }
