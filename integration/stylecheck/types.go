@@ -12,19 +12,12 @@ const (
 	// maxRuleMethods is the bound in rulesFolder, the heart of the product.
 	maxRuleMethods = 40
 	rulesFolder    = "engine/store/internal/rules"
-	// suiteFolder has no bound. It is a test: its helpers are methods of the test's
-	// environment, and its model has all the methods of a store.
-	suiteFolder = "engine/store/storetest"
 	// maxUnkeyedFields bounds the fields of a struct literal without keys.
 	maxUnkeyedFields = 2
 )
 
 // checkMethods reports types with too many methods, at the first one over the limit.
 func checkMethods(files []source, report reporter) {
-	folder := path.Dir(files[0].path)
-	if folder == suiteFolder {
-		return
-	}
 	methods := map[string][]*ast.Ident{}
 	seen := map[string]bool{} // files for different systems declare the same method
 	for _, file := range files {
@@ -41,7 +34,7 @@ func checkMethods(files []source, report reporter) {
 		}
 	}
 	most := maxMethods
-	if folder == rulesFolder {
+	if path.Dir(files[0].path) == rulesFolder {
 		most = maxRuleMethods
 	}
 	for receiver, names := range methods {
