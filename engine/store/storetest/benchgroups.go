@@ -21,14 +21,6 @@ func groupedBatch(kind string, n, number, groups int) []engine.NewMessage {
 	return messages
 }
 
-// kind makes a queue of one of the kinds.
-func (e *env) kind(kind, name string, options ...func(*engine.CreateQueueParams)) *engine.Queue {
-	if kind == "fifo" {
-		options = append(options, asFIFO)
-	}
-	return e.create(name, options...)
-}
-
 func benchSendGrouped(b *testing.B, h Harness, kind string, groups int) {
 	e := newEnv(b, h)
 	defer e.finish()
@@ -51,7 +43,7 @@ func benchCycleGrouped(b *testing.B, h Harness, kind string, groups int) {
 	n := 0
 	for b.Loop() {
 		e.sendAll(q, groupedBatch(kind, 10, 2000+n, groups)...)
-		e.acknowledge(q, refsOf(e.receive(q, 10)))
+		acknowledge(e, q, refsOf(e.receive(q, 10)))
 		n += 10
 	}
 	perMessage(b, n)
@@ -68,7 +60,7 @@ func benchRedrive(b *testing.B, h Harness, kind string) {
 	for b.Loop() {
 		b.StopTimer()
 		e.sendAll(q, groupedBatch(kind, 10, n, 5)...)
-		e.holdAll(q, 10, 0)
+		holdAll(e, q, 10, 0)
 		b.StartTimer()
 		if got := e.look(q, 10, time.Minute); len(got) > 0 {
 			b.Fatalf("received %d messages that are to move", len(got))
@@ -91,11 +83,11 @@ func benchMove(b *testing.B, h Harness, kind string) {
 		if !more {
 			b.StopTimer()
 			e.sendAll(q, groupedBatch(kind, stock, n, 100)...)
-			e.startMove(q, target, 0)
+			e.moves.start(q, target, 0)
 			n += stock
 			b.StartTimer()
 		}
-		more = e.moveOn().More
+		more = e.moves.step().More
 	}
 	perMessage(b, n-int(e.counts(q).Visible))
 }

@@ -1,8 +1,10 @@
 package storetest
 
 import (
+	"fmt"
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/google/uuid"
@@ -170,13 +172,13 @@ func refsOf(ds []engine.Delivery) []engine.Ref {
 const ok = -1
 
 // outcomes turns the results of a batch into codes.
-func (e *env) outcomes(call string, n int, results []error, err error) []int {
-	e.t.Helper()
+func outcomes(t testing.TB, call string, n int, results []error, err error) []int {
+	t.Helper()
 	if err != nil {
-		e.t.Fatalf("%s: %v", call, err)
+		t.Fatalf("%s: %v", call, err)
 	}
 	if len(results) != n {
-		e.t.Fatalf("%s of %d entries gave %d results", call, n, len(results))
+		t.Fatalf("%s of %d entries gave %d results", call, n, len(results))
 	}
 	codes := make([]int, n)
 	for i, err := range results {
@@ -204,7 +206,7 @@ func (e *env) ackAll(q *engine.Queue, got []engine.Delivery) {
 func (e *env) ackWith(p engine.AcknowledgeParams, want ...int) {
 	e.t.Helper()
 	results, err := e.store.Acknowledge(e.t.Context(), p)
-	if got := e.outcomes("Acknowledge", len(p.Refs), results, err); !slices.Equal(got, want) {
+	if got := outcomes(e.t, "Acknowledge", len(p.Refs), results, err); !slices.Equal(got, want) {
 		e.t.Fatalf("Acknowledge gave the codes %v, want %v (-1 is success): %v", got, want, results)
 	}
 }
@@ -223,7 +225,7 @@ func (e *env) change(q *engine.Queue, rule engine.StaleRule, timeout time.Durati
 func (e *env) changeWith(p engine.ChangeVisibilityParams, want ...int) {
 	e.t.Helper()
 	results, err := e.store.ChangeVisibility(e.t.Context(), p)
-	if got := e.outcomes("ChangeVisibility", len(p.Changes), results, err); !slices.Equal(got, want) {
+	if got := outcomes(e.t, "ChangeVisibility", len(p.Changes), results, err); !slices.Equal(got, want) {
 		e.t.Fatalf("ChangeVisibility gave the codes %v, want %v (-1 is success): %v", got, want, results)
 	}
 }
@@ -320,12 +322,65 @@ func (e *env) drain() engine.SweepResult {
 }
 
 // wantCode wants an error with a code.
-func (e *env) wantCode(call string, err error, code engine.Code) {
-	e.t.Helper()
+func wantCode(t testing.TB, call string, err error, code engine.Code) {
+	t.Helper()
 	if err == nil {
-		e.t.Fatalf("%s succeeded, want code %d", call, code)
+		t.Fatalf("%s succeeded, want code %d", call, code)
 	}
 	if got := engine.ErrorCode(err); got != code {
-		e.t.Fatalf("%s gave code %d, want %d: %v", call, got, code, err)
+		t.Fatalf("%s gave code %d, want %d: %v", call, got, code, err)
 	}
+}
+
+// kind makes a queue of one of the kinds.
+func (e *env) kind(kind, name string, options ...func(*engine.CreateQueueParams)) *engine.Queue {
+	if kind == "fifo" {
+		options = append(options, asFIFO)
+	}
+	return e.create(name, options...)
+}
+
+// sendMany sends n messages, numbered from zero, with delays of their own.
+func (e *env) sendMany(q *engine.Queue, n int, delay func(i int) time.Duration) {
+	e.t.Helper()
+	messages := make([]engine.NewMessage, n)
+	for i := range messages {
+		d := delay(i)
+		messages[i] = message(fmt.Sprint(i))
+		messages[i].Delay = &d
+	}
+	for len(messages) > 0 {
+		part := min(100, len(messages))
+		e.sendAll(q, messages[:part]...)
+		messages = messages[part:]
+	}
+}
+
+// collect receives everything there is, nothing twice, and returns how often
+// each message was received in all.
+func (e *env) collect(q *engine.Queue, want int) map[string]int {
+	e.t.Helper()
+	return e.collectBy(q, want, 10)
+}
+
+// collectBy is collect with up to most messages at a time.
+func (e *env) collectBy(q *engine.Queue, want, most int) map[string]int {
+	e.t.Helper()
+	receives := make(map[string]int)
+	for {
+		got := e.receiveFor(q, most, time.Hour)
+		if len(got) == 0 {
+			break
+		}
+		for _, d := range got {
+			if receives[d.Body] != 0 {
+				e.t.Fatalf("message %s was received while it was held", d.Body)
+			}
+			receives[d.Body] = d.Receives
+		}
+	}
+	if len(receives) != want {
+		e.t.Fatalf("received %d messages, want %d", len(receives), want)
+	}
+	return receives
 }

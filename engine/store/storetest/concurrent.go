@@ -39,7 +39,7 @@ func testConcurrentOnce(t testing.TB, e *env) {
 	var received sync.Map
 	var sending atomic.Int64
 	sending.Store(senders)
-	e.parallel(senders+receivers, func(w int) error {
+	parallel(t, senders+receivers, func(w int) error {
 		if w < senders {
 			defer sending.Add(-1)
 			for i := range each / 2 {
@@ -104,7 +104,7 @@ func testConcurrentHolders(t testing.TB, e *env) {
 	e.sendMany(q, messages, func(int) time.Duration { return 0 })
 	var mu sync.Mutex
 	holds := make(map[engine.MessageID][]hold)
-	e.parallel(workers+1, func(w int) error {
+	parallel(t, workers+1, func(w int) error {
 		for range rounds {
 			if w == workers {
 				e.clock.Advance(3 * time.Millisecond)
@@ -165,7 +165,7 @@ func testConcurrentAck(t testing.TB, e *env) {
 	e.sendMany(q, messages, func(int) time.Duration { return 0 })
 	refs := refsOf(e.receive(q, messages))
 	var removed, gone atomic.Int64
-	e.parallel(workers, func(int) error {
+	parallel(t, workers, func(int) error {
 		for _, ref := range refs {
 			results, err := e.store.Acknowledge(t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: []engine.Ref{ref}})
 			switch {
@@ -187,149 +187,6 @@ func testConcurrentAck(t testing.TB, e *env) {
 	e.wantSizes(q, 0, 0, 0)
 }
 
-func testConcurrentCreate(t testing.TB, e *env) {
-	const (
-		workers = 8
-		names   = 10
-	)
-	var created atomic.Int64
-	var ids sync.Map
-	e.parallel(workers, func(int) error {
-		for i := range names {
-			name := fmt.Sprintf("q-%d", i)
-			r, err := e.createWith(name, 0)
-			if err != nil {
-				return err
-			}
-			if r.Created {
-				created.Add(1)
-			}
-			if id, loaded := ids.LoadOrStore(name, r.Queue.ID); loaded && id != r.Queue.ID {
-				return fmt.Errorf("two queues have the name %s", name)
-			}
-			if q, err := e.store.FindQueue(t.Context(), named(name)); err != nil || q.ID != r.Queue.ID {
-				return fmt.Errorf("FindQueue after CreateQueue: %w", err)
-			}
-		}
-		return nil
-	})
-	if created.Load() != names {
-		t.Errorf("%d queues were created, want %d", created.Load(), names)
-	}
-}
-
-// testConcurrentRecreate deletes and creates a queue while others use it: a
-// call either works or says that its queue is gone, and no message strays into
-// another queue.
-func testConcurrentRecreate(t testing.TB, e *env) {
-	const (
-		workers = 5
-		rounds  = 60
-	)
-	e.create("q")
-	e.parallel(workers, func(w int) error {
-		for i := range rounds {
-			q, err := e.store.FindQueue(t.Context(), named("q"))
-			if err != nil {
-				if engine.ErrorCode(err) != engine.QueueNotFound {
-					return err
-				}
-				continue
-			}
-			if w == 0 && i%3 == 0 {
-				if err := e.store.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: q.ID}); err != nil {
-					return err
-				}
-				if r, err := e.createWith("q", 0); err != nil || !r.Created {
-					return fmt.Errorf("CreateQueue: created %v, %w", r.Created, err)
-				}
-				continue
-			}
-			if err := e.useOnce(q); err != nil && engine.ErrorCode(err) != engine.QueueNotFound {
-				return err
-			}
-		}
-		return nil
-	})
-	e.drain()
-	q := e.find(named("q"))
-	e.send(q, q.ID.String())
-	for len(e.receiveFor(q, 10, time.Hour)) > 0 {
-	}
-}
-
-// useOnce sends to a queue, receives from it and acknowledges what it got, and
-// fails on a message that was sent to another queue.
-func (e *env) useOnce(q *engine.Queue) error {
-	ctx := e.t.Context()
-	_, err := e.store.Send(ctx, engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{message(q.ID.String())}})
-	if err != nil {
-		return err
-	}
-	r, err := e.store.Receive(ctx, engine.ReceiveParams{Queue: q.ID, Max: 2})
-	if err != nil {
-		return err
-	}
-	for _, d := range r.Messages {
-		if d.Body != q.ID.String() {
-			return fmt.Errorf("queue %v gave the message of queue %s", q.ID, d.Body)
-		}
-	}
-	results, err := e.store.Acknowledge(ctx, engine.AcknowledgeParams{Queue: q.ID, Refs: refsOf(r.Messages)})
-	if err != nil {
-		return err
-	}
-	return errors.Join(results...)
-}
-
-func testConcurrentPurge(t testing.TB, e *env) {
-	const (
-		workers = 5
-		rounds  = 60
-	)
-	q := e.create("q")
-	e.parallel(workers, func(w int) error {
-		for i := range rounds {
-			if w == 0 {
-				if err := e.store.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: q.ID}); err != nil {
-					return err
-				}
-				if i%4 == 0 {
-					if _, err := e.store.Sweep(t.Context()); err != nil {
-						return err
-					}
-				}
-				continue
-			}
-			if err := e.useOnce(q); err != nil && engine.ErrorCode(err) != engine.MessageGone {
-				return err
-			}
-		}
-		return nil
-	})
-	c := e.counts(q)
-	e.clock.Advance(time.Hour)
-	e.wantAll(q, int(c.Visible+c.InFlight))
-	e.purge(q)
-	e.wantSizes(q, 0, 0, 0)
-}
-
-// wantAll receives everything there is and wants as many messages.
-func (e *env) wantAll(q *engine.Queue, want int) {
-	e.t.Helper()
-	n := 0
-	for {
-		got := e.receiveFor(q, 10, time.Hour)
-		if len(got) == 0 {
-			break
-		}
-		n += len(got)
-	}
-	if n != want {
-		e.t.Fatalf("received %d messages, the counts said %d", n, want)
-	}
-}
-
 func testConcurrentLimit(t testing.TB, e *env) {
 	const (
 		limit   = 25
@@ -338,7 +195,7 @@ func testConcurrentLimit(t testing.TB, e *env) {
 	q := e.create("q")
 	e.sendMany(q, 100, func(int) time.Duration { return 0 })
 	var held atomic.Int64
-	e.parallel(workers, func(int) error {
+	parallel(t, workers, func(int) error {
 		for range 20 {
 			r, err := e.store.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 4, InFlightLimit: limit})
 			if err != nil {
@@ -367,7 +224,7 @@ func testConcurrentClose(t testing.TB, e *env) {
 	stored := make(map[string]bool)
 	refused := make(map[string]bool)
 	var total atomic.Int64
-	e.parallel(workers, func(w int) error {
+	parallel(t, workers, func(w int) error {
 		if w == 0 {
 			for total.Load() < 100 {
 				if _, err := e.store.Sweep(t.Context()); err != nil {

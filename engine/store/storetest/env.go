@@ -2,15 +2,19 @@ package storetest
 
 import (
 	"crypto/rand"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"queues/engine"
 )
 
-// env is one test's store with all that surrounds it. Its methods fail the test
-// when the store returns an error.
+// env is one test's store with all that surrounds it. Its methods are the calls that
+// many areas make. A helper of one area is a function in that area's file. Unless they
+// return an error, both fail the test when the store returns one.
 type env struct {
 	t     testing.TB
 	h     Harness
@@ -18,11 +22,15 @@ type env struct {
 	clock *ManualClock
 	store engine.Store
 	log   reportLog
+	moves moveCalls
+	large largeBodyCalls
 }
 
 func newEnv(t testing.TB, h Harness) *env {
 	t.Helper()
 	e := &env{t: t, h: h, dir: t.TempDir(), clock: NewManualClock(time.Time{})}
+	e.moves = moveCalls{e}
+	e.large = largeBodyCalls{e}
 	e.open()
 	return e
 }
@@ -122,4 +130,20 @@ func randomBytes(n int) []byte {
 		b[i] |= 1
 	}
 	return b
+}
+
+// restart reopens a store that keeps its data.
+func (e *env) restart() {
+	e.t.Helper()
+	if e.h.Features.Persistent {
+		e.reopen()
+	}
+}
+
+// texts filters the texts to those that the store must accept.
+func (e *env) texts(all ...string) []string {
+	if !e.h.Features.TextOnly {
+		return all
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(s string) bool { return !utf8.ValidString(s) || strings.Contains(s, "\x00") })
 }

@@ -22,7 +22,7 @@ func moveLockTests() []test {
 }
 
 // pushRun sends messages of one group, numbered from 0 on, a hundred in a call.
-func (e *env) pushRun(q *engine.Queue, group string, n int) {
+func pushRun(e *env, q *engine.Queue, group string, n int) {
 	e.t.Helper()
 	for sent := 0; sent < n; sent += 100 {
 		var messages []engine.NewMessage
@@ -40,15 +40,15 @@ func testMoveHeldHead(_ testing.TB, e *env) {
 	target := e.fifo("target")
 	e.push(dead, "a1 b1 a2 b2")
 	held := e.expectOf(dead, 1, time.Minute, "a1")
-	task := e.startMove(dead, target, 0)
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 2)
+	task := e.moves.start(dead, target, 0)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 2)
 	e.wantSizes(dead, 1, 1, 0)
 	e.expect(dead, "")
 	e.change(dead, engine.StaleFails, 0, refsOf(held), ok)
-	next := e.startMove(dead, target, 0)
-	e.moveAll()
-	e.wantTask(dead, next, engine.MoveCompleted, engine.NoFailure, 2)
+	next := e.moves.start(dead, target, 0)
+	e.moves.drain()
+	e.moves.want(dead, next, engine.MoveCompleted, engine.NoFailure, 2)
 	e.expectOf(target, 10, time.Minute, "b1 b2 a1 a2")
 }
 
@@ -58,9 +58,9 @@ func testMoveHeldMiddle(_ testing.TB, e *env) {
 	e.push(dead, "a1 a2 a3 a4")
 	got := e.expectOf(dead, 2, time.Minute, "a1 a2")
 	e.change(dead, engine.StaleFails, 0, refsOf(got[:1]), ok)
-	task := e.startMove(dead, target, 0)
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
+	task := e.moves.start(dead, target, 0)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
 	e.expect(target, "a1")
 	e.ack(dead, engine.StaleFails, refsOf(got[1:]), ok)
 	e.expect(dead, "a3 a4")
@@ -77,9 +77,9 @@ func testMoveDelayedHead(_ testing.TB, e *env) {
 	e.expectOf(q, 10, 0, "a2 b1")
 	e.expect(q, "")
 	e.wantSizes(dead, 2, 0, 1)
-	task := e.startMove(dead, target, 0)
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
+	task := e.moves.start(dead, target, 0)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
 	e.expect(target, "b1")
 	e.clock.Advance(time.Minute)
 	e.expect(dead, "a1 a2")
@@ -90,10 +90,10 @@ func testMoveGroupFreed(_ testing.TB, e *env) {
 	target := e.fifo("target")
 	e.push(dead, "a1 a2 b1 b2 b3")
 	e.expectOf(dead, 1, 1500*time.Millisecond, "a1")
-	task := e.startMove(dead, target, 1)
-	e.moveUntil(e.clock.Now().Add(10*time.Second), func() {})
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 5)
-	got := e.groupsIn(e.receiveFor(target, 10, time.Minute))
+	task := e.moves.start(dead, target, 1)
+	e.moves.stepUntil(e.clock.Now().Add(10*time.Second), func() {})
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 5)
+	got := groupsIn(e.t, e.receiveFor(target, 10, time.Minute))
 	if got["a"] != "a1 a2" || got["b"] != "b1 b2 b3" {
 		e.t.Errorf("the target has %q", got)
 	}
@@ -107,9 +107,9 @@ func testMoveExpiredHead(_ testing.TB, e *env) {
 	e.push(dead, "a2 a3")
 	e.expectOf(dead, 1, time.Hour, "a1")
 	e.clock.Advance(30 * time.Second)
-	task := e.startMove(dead, target, 0)
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 2)
+	task := e.moves.start(dead, target, 0)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 2)
 	e.expect(target, "a2 a3")
 }
 
@@ -122,7 +122,7 @@ func testMoveBehindMany(t testing.TB, e *env) {
 	)
 	dead := e.fifo("dead")
 	target := e.fifo("target")
-	e.pushRun(dead, "a", locked)
+	pushRun(e, dead, "a", locked)
 	held := e.expectOf(dead, 1, time.Hour, "a0")
 	want := make(map[string]string)
 	for i := range groups {
@@ -130,35 +130,35 @@ func testMoveBehindMany(t testing.TB, e *env) {
 		e.push(dead, fmt.Sprintf("%[1]s1 %[1]s2 %[1]s3", name))
 		want[name] = fmt.Sprintf("%[1]s1 %[1]s2 %[1]s3", name)
 	}
-	task := e.startMove(dead, target, 0)
+	task := e.moves.start(dead, target, 0)
 	e.push(dead, "g0x4 late1")
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 3*groups)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 3*groups)
 	e.wantSizes(dead, locked-1+2, 1, 0)
 	for range groups {
-		for name, bodies := range e.groupsIn(e.receiveFor(target, 3, time.Hour)) {
+		for name, bodies := range groupsIn(t, e.receiveFor(target, 3, time.Hour)) {
 			if bodies != want[name] {
 				t.Errorf("the group %s is %q, want %q", name, bodies, want[name])
 			}
 		}
 	}
 	e.change(dead, engine.StaleFails, 0, refsOf(held), ok)
-	next := e.startMove(dead, target, 0)
-	e.moveAll()
-	e.wantTask(dead, next, engine.MoveCompleted, engine.NoFailure, locked+2)
+	next := e.moves.start(dead, target, 0)
+	e.moves.drain()
+	e.moves.want(dead, next, engine.MoveCompleted, engine.NoFailure, locked+2)
 	e.expectOf(target, 3, time.Hour, "a0 a1 a2")
 }
 
 func testMoveLockedRate(_ testing.TB, e *env) {
 	dead := e.fifo("dead")
 	target := e.fifo("target")
-	e.pushRun(dead, "a", 300)
+	pushRun(e, dead, "a", 300)
 	e.expectOf(dead, 1, time.Hour, "a0")
 	e.push(dead, "b1 b2 b3")
-	task := e.startMove(dead, target, 1)
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveRunning, engine.NoFailure, 1)
-	e.moveUntil(e.clock.Now().Add(10*time.Second), func() {})
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 3)
+	task := e.moves.start(dead, target, 1)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveRunning, engine.NoFailure, 1)
+	e.moves.stepUntil(e.clock.Now().Add(10*time.Second), func() {})
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 3)
 	e.expect(target, "b1 b2 b3")
 }

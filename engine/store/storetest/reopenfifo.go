@@ -44,7 +44,7 @@ func testReopenFIFO(_ testing.TB, e *env) {
 	e.close()
 	e.clock.Advance(10 * time.Second)
 	e.open()
-	runs := e.groupsIn(e.receive(q, 10))
+	runs := groupsIn(e.t, e.receive(q, 10))
 	if runs["a"] != "a3 a4" || runs["b"] != "b1 b2" {
 		e.t.Errorf("after a restart received %v", runs)
 	}
@@ -89,17 +89,17 @@ func testReopenFIFODelay(_ testing.TB, e *env) {
 	e.push(q, "a2 b1")
 	e.reopen()
 	e.wantSizes(q, 0, 0, 3)
-	e.setDelay(q, 20*time.Second)
+	setDelay(e, q, 20*time.Second)
 	e.reopen()
 	e.clock.Advance(10 * time.Second)
 	e.expectOf(q, 10, 0, "a1")
-	e.setDelay(q, 30*time.Second)
+	setDelay(e, q, 30*time.Second)
 	e.close()
 	e.clock.Advance(20*time.Second - time.Millisecond)
 	e.open()
 	e.wantSizes(q, 1, 0, 2)
 	e.clock.Advance(time.Millisecond)
-	runs := e.groupsIn(e.receive(q, 10))
+	runs := groupsIn(e.t, e.receive(q, 10))
 	if runs["a"] != "a1 a2" || runs["b"] != "b1" {
 		e.t.Errorf("after a restart received %v", runs)
 	}
@@ -109,55 +109,55 @@ func testReopenDedup(_ testing.TB, e *env) {
 	perGroup := func(p *engine.CreateQueueParams) { p.DedupPerGroup = true }
 	q := e.fifo("q")
 	narrow := e.fifo("narrow", perGroup)
-	first := e.sendDup(q, "a1", "x", asNew)
+	first := sendDup(e, q, "a1", "x", asNew)
 	e.clock.Advance(time.Minute)
-	second := e.sendDup(q, "a2", "y", asNew)
-	third := e.sendDup(narrow, "a1", "x", asNew)
+	second := sendDup(e, q, "a2", "y", asNew)
+	third := sendDup(e, narrow, "a1", "x", asNew)
 	e.ackAll(q, e.expectOf(q, 1, time.Minute, "a1"))
 	e.reopen()
-	e.sendDup(q, "a3", "x", first)
-	e.sendDup(q, "b3", "y", second)
-	e.sendDup(narrow, "a2", "x", third)
-	e.sendDup(narrow, "b1", "x", asNew)
+	sendDup(e, q, "a3", "x", first)
+	sendDup(e, q, "b3", "y", second)
+	sendDup(e, narrow, "a2", "x", third)
+	sendDup(e, narrow, "b1", "x", asNew)
 	e.close()
 	e.clock.Advance(engine.DedupWindow - time.Minute - time.Millisecond)
 	e.open()
 	e.drain()
-	e.sendDup(q, "a4", "x", first)
+	sendDup(e, q, "a4", "x", first)
 	e.close()
 	e.clock.Advance(time.Millisecond)
 	e.open()
-	e.sendDup(q, "a5", "x", asNew)
-	e.sendDup(q, "a6", "y", second)
+	sendDup(e, q, "a5", "x", asNew)
+	sendDup(e, q, "a6", "y", second)
 }
 
 func testReopenDedupPurged(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	e.sendDup(q, "a1", "x", asNew)
+	sendDup(e, q, "a1", "x", asNew)
 	e.purge(q)
 	e.reopen()
-	second := e.sendDup(q, "a2", "x", asNew)
+	second := sendDup(e, q, "a2", "x", asNew)
 	e.drain()
 	e.reopen()
-	e.sendDup(q, "a3", "x", second)
+	sendDup(e, q, "a3", "x", second)
 	e.delete(q)
 	q = e.fifo("q")
 	e.reopen()
-	e.sendDup(q, "a4", "x", asNew)
+	sendDup(e, q, "a4", "x", asNew)
 	e.expect(q, "a4")
 }
 
 func testReopenAttempts(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1 a2 b1")
-	first := e.attempt(q, "x", "a1 a2 b1")
+	first := expectAttempt(e, q, "x", "a1 a2 b1")
 	e.reopen()
 	e.clock.Advance(30 * time.Second)
-	e.again(q, "x", first)
+	expectRepeat(e, q, "x", first)
 	e.reopen()
 	e.clock.Advance(time.Minute - time.Millisecond)
 	e.expect(q, "")
-	e.again(q, "x", first)
+	expectRepeat(e, q, "x", first)
 	e.ack(q, engine.StaleFails, refsOf(first), ok, ok, ok)
 }
 
@@ -175,7 +175,7 @@ func testReopenAttemptsEnded(_ testing.TB, e *env) {
 	e.change(q, engine.StaleFails, hour, refs[1:], ok, ok)
 	e.reopen()
 	for _, id := range []string{"x", "y", "z"} {
-		e.attempt(q, id, "")
+		expectAttempt(e, q, id, "")
 	}
 }
 
@@ -226,8 +226,8 @@ func testReopenSources(_ testing.TB, e *env) {
 	e.setRedrive(b, "dead", 2)
 	e.setRedrive(a, "other", 2)
 	e.reopen()
-	e.wantSources("dead", 10, "b c")
-	e.wantSources("other", 10, "a")
+	wantSources(e, "dead", 10, "b c")
+	wantSources(e, "other", 10, "a")
 }
 
 func testReopenMove(_ testing.TB, e *env) {
@@ -240,21 +240,21 @@ func testReopenMove(_ testing.TB, e *env) {
 	e.clock.Advance(time.Second)
 	e.expectLook(q, 1, 0, "")
 	e.drain()
-	task := e.startMove(dead, nil, 0)
+	task := e.moves.start(dead, nil, 0)
 	e.send(dead, "later")
 	e.reopen()
 	for range maxSweeps {
-		r := e.moveOn()
-		moved := e.task(dead, task).Moved
+		r := e.moves.step()
+		moved := e.moves.find(dead, task).Moved
 		e.reopen()
-		if got := e.task(dead, task).Moved; got != moved {
+		if got := e.moves.find(dead, task).Moved; got != moved {
 			e.t.Fatalf("the counter was %d before a restart and is %d", moved, got)
 		}
 		if !r.More {
 			break
 		}
 	}
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, n)
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, n)
 	e.wantSizes(q, n, 0, 0)
 	e.expect(dead, "later")
 }
@@ -263,18 +263,18 @@ func testReopenMoveRate(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c d")
-	task := e.startMove(dead, target, 1)
-	e.moveUntil(e.clock.Now().Add(1500*time.Millisecond), func() {})
-	before := e.task(dead, task)
+	task := e.moves.start(dead, target, 1)
+	e.moves.stepUntil(e.clock.Now().Add(1500*time.Millisecond), func() {})
+	before := e.moves.find(dead, task)
 	e.reopen()
-	e.startMoveCode(engine.StartMoveParams{Source: dead.ID, Target: &target.Name}, engine.MoveInProgress)
-	e.wantTask(dead, task, engine.MoveRunning, engine.NoFailure, before.Moved)
-	e.moveAll()
-	if after := e.task(dead, task); after.Moved > before.Moved+1 {
+	e.moves.wantNoStart(engine.StartMoveParams{Source: dead.ID, Target: &target.Name}, engine.MoveInProgress)
+	e.moves.want(dead, task, engine.MoveRunning, engine.NoFailure, before.Moved)
+	e.moves.drain()
+	if after := e.moves.find(dead, task); after.Moved > before.Moved+1 {
 		e.t.Errorf("%d messages moved at one instant after a restart", after.Moved-before.Moved)
 	}
-	e.moveUntil(e.clock.Now().Add(10*time.Second), func() {})
-	e.wantTask(dead, task, engine.MoveCompleted, engine.NoFailure, 4)
+	e.moves.stepUntil(e.clock.Now().Add(10*time.Second), func() {})
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 4)
 	e.expect(target, "a b c d")
 }
 
@@ -282,15 +282,15 @@ func testReopenMoveCancelled(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c d")
-	task := e.startMove(dead, target, 1)
-	e.moveOn()
-	if _, err := e.cancelMove(dead, task); err != nil {
+	task := e.moves.start(dead, target, 1)
+	e.moves.step()
+	if _, err := e.moves.cancel(dead, task); err != nil {
 		t.Fatal(err)
 	}
 	e.reopen()
 	e.clock.Advance(time.Hour)
-	e.moveAll()
-	e.wantTask(dead, task, engine.MoveCancelled, engine.NoFailure, e.task(dead, task).Moved)
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCancelled, engine.NoFailure, e.moves.find(dead, task).Moved)
 	c := e.counts(target)
 	e.wantSizes(dead, 4-c.Visible, 0, 0)
 	if c.Visible > 2 {
@@ -302,31 +302,31 @@ func testReopenMoves(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a")
-	first := e.startMove(dead, target, 7)
-	e.moveAll()
+	first := e.moves.start(dead, target, 7)
+	e.moves.drain()
 	e.clock.Advance(time.Second)
 	e.send(dead, "b")
-	second := e.startMove(dead, nil, 0)
-	e.moveAll()
+	second := e.moves.start(dead, nil, 0)
+	e.moves.drain()
 	e.reopen()
-	e.wantTask(dead, first, engine.MoveCompleted, engine.NoFailure, 1)
-	e.wantTask(dead, second, engine.MoveFailed, engine.SourceUnknown, 0)
-	if all := e.tasks(dead, 10); len(all) != 2 || all[0].ID != second.ID {
+	e.moves.want(dead, first, engine.MoveCompleted, engine.NoFailure, 1)
+	e.moves.want(dead, second, engine.MoveFailed, engine.SourceUnknown, 0)
+	if all := e.moves.list(dead, 10); len(all) != 2 || all[0].ID != second.ID {
 		e.t.Errorf("after a restart the tasks are %+v", all)
 	}
 	e.delete(dead)
 	dead = e.create("dead")
 	e.reopen()
-	if all := e.tasks(dead, 10); len(all) != 0 {
+	if all := e.moves.list(dead, 10); len(all) != 0 {
 		e.t.Errorf("a queue created again has the tasks %+v after a restart", all)
 	}
 }
 
 func testReopenFair(_ testing.TB, e *env) {
 	q := e.create("q")
-	held := e.hold(q, "a", 30)
-	e.sendTo(q, "a", "a1")
-	e.sendTo(q, "b", "b1")
+	held := holdGroup(e, q, "a", 30)
+	sendTo(e, q, "a", "a1")
+	sendTo(e, q, "b", "b1")
 	e.reopen()
 	e.expectOf(q, 10, 0, "b1 a1")
 	e.ack(q, engine.StaleFails, refsOf(held[:1]), ok)

@@ -170,11 +170,11 @@ func testStepsMove(_ testing.TB, e *env) {
 	target := e.create("target")
 	e.send(q, "held")
 	e.expectFor(q, time.Minute, "held")
-	task := e.startMove(q, target, 0)
+	task := e.moves.start(q, target, 0)
 	plainLayout.fill(e, q, overAStep(), func(m *engine.NewMessage) { m.Delay = new(time.Second) })
 	e.clock.Advance(time.Minute)
-	e.moveAll()
-	e.wantTask(q, task, engine.MoveCompleted, engine.NoFailure, 1)
+	e.moves.drain()
+	e.moves.want(q, task, engine.MoveCompleted, engine.NoFailure, 1)
 	e.expect(target, "held")
 }
 
@@ -202,7 +202,7 @@ func testStepsContentsBesidePurges(t testing.TB, e *env) {
 		return errors.Join(purged, err)
 	}
 	calls := []func() error{receive, receive, receive, purge}
-	e.parallel(len(calls), func(worker int) error {
+	parallel(t, len(calls), func(worker int) error {
 		for range sized(200, 30) {
 			if err := calls[worker](); err != nil {
 				return err
@@ -261,7 +261,7 @@ func testStepsStats(t testing.TB, e *env) {
 	}
 	for range minutes {
 		want := sum + queues*sends
-		e.parallel(queues+1, func(worker int) (err error) {
+		parallel(t, queues+1, func(worker int) (err error) {
 			if worker == queues {
 				return follow(want)
 			}

@@ -1,0 +1,142 @@
+package storetest
+
+import (
+	"slices"
+	"time"
+
+	"queues/engine"
+)
+
+// modelView answers a walk's questions about the state of the model. Most ask whether
+// the contract leaves a result open.
+type modelView struct{ model *Model }
+
+func (v modelView) now() time.Time { return v.model.clock.Now() }
+
+// queue returns the model's queue, nil when it is deleted.
+func (v modelView) queue(q *walkQueue) *modelQueue { return v.model.world.queues[q.model] }
+
+// message returns the model's message of a delivery, nil when it is gone.
+func (v modelView) message(h walkHandle) *modelMessage {
+	q := v.queue(h.queue)
+	ref, known := v.model.world.refs[h.model]
+	if q == nil || !known {
+		return nil
+	}
+	return q.find(ref.arrival, v.now())
+}
+
+func (v modelView) kept(h walkHandle) bool { return v.message(h) != nil }
+
+// decided reports whether the contract fixes what a reference does: it does not
+// for the references of a message whose last receive was released.
+func (v modelView) decided(h walkHandle) bool {
+	msg := v.message(h)
+	return msg == nil || msg.delivery != 0
+}
+
+// size is how many messages the model keeps in a queue.
+func (v modelView) size(q *walkQueue) int {
+	mq := v.queue(q)
+	if mq == nil {
+		return 0
+	}
+	return len(mq.messages)
+}
+
+// redrives reports whether a queue has a redrive policy. The contract does not
+// say how the in-flight limit affects dead letters.
+func (v modelView) redrives(q *walkQueue) bool {
+	mq := v.queue(q)
+	return mq != nil && mq.Redrive != nil
+}
+
+// released reports whether a message of a FIFO queue was received and released
+// as if it had not been. Whether a longer delay delays it again is open.
+func (v modelView) released(q *walkQueue) bool {
+	mq := v.queue(q)
+	if mq == nil || mq.Kind != engine.FIFO {
+		return false
+	}
+	for _, msg := range mq.messages {
+		if msg.receives == 0 && msg.ref != "" {
+			return true
+		}
+	}
+	return false
+}
+
+// delayedAgain reports whether the release of a delivery would meet a delay that
+// has become longer since. What that does is open too.
+func (v modelView) delayedAgain(q *walkQueue, h walkHandle) bool {
+	mq := v.queue(q)
+	msg := v.message(h)
+	return mq != nil && msg != nil && mq.Kind == engine.FIFO && v.now().Before(msg.sent.Add(mq.Delay))
+}
+
+// quieten asks for a single message where a larger receive would make a group
+// noisy on its way: whether that counts at once is open.
+func (v modelView) quieten(q *walkQueue, p *engine.ReceiveParams) {
+	mq := v.queue(q)
+	if mq == nil || mq.Kind == engine.FIFO {
+		return
+	}
+	held := make(map[string]int)
+	for _, msg := range mq.messages {
+		if msg.place == inFlight {
+			held[msg.Group]++
+		}
+	}
+	for group, n := range held {
+		if group != "" && n < noisyHeld && n+p.Max >= noisyHeld {
+			p.Max = 1
+		}
+	}
+	if p.Max >= noisyHeld {
+		p.Max = noisyHeld - 1
+	}
+}
+
+// unsettled reports whether the contract leaves open which messages of a queue a
+// task moves first: dead letters that came together.
+func (v modelView) unsettled(q *walkQueue) bool {
+	mq := v.queue(q)
+	if mq == nil {
+		return false
+	}
+	batches := make(map[uint64]int)
+	for _, msg := range mq.messages {
+		batches[msg.batch]++
+		if msg.batch > 0 && batches[msg.batch] > 1 || msg.batch > 0 && mq.Kind == engine.FIFO {
+			return true
+		}
+	}
+	return false
+}
+
+// busy reports whether a task of the queue is active.
+func (v modelView) busy(q *walkQueue) bool {
+	return slices.ContainsFunc(v.model.world.tasks(q.model), (*modelMove).active)
+}
+
+// crosses reports whether an active task may move to the same queue, so that the
+// order of what arrives there would be open.
+func (v modelView) crosses(target *engine.QueueName) bool {
+	for _, t := range v.model.world.moves {
+		if t.active() && (target == nil || t.Target == nil || *t.Target == *target) {
+			return true
+		}
+	}
+	return false
+}
+
+// returnable reports whether the model has something that a receive would return,
+// beside what one has just returned.
+func (v modelView) returnable(q *walkQueue, returned []engine.Delivery) bool {
+	mq := v.queue(q)
+	offered, _ := v.model.offer(mq, v.now())
+	return slices.ContainsFunc(offered, func(msg *modelMessage) bool {
+		now := slices.ContainsFunc(returned, func(d engine.Delivery) bool { return d.ID == msg.ID })
+		return !now && v.model.world.deadLetters(mq, msg) == nil && msg.source != mq.Name
+	})
+}
