@@ -149,3 +149,41 @@ func TestIdleQueuesAreFree(t *testing.T) {
 		t.Errorf("the next sweep is due at %v, want %v", next, want)
 	}
 }
+
+// Keys of groups are hashes. Rows that are stored by key would need a page for each message.
+func TestGroupsThatBeganTogetherSharePages(t *testing.T) {
+	t.Parallel()
+	const groups = 8000
+	const received = 100
+	f := open(t)
+	q := f.createFIFO("q.fifo")
+	all := make([]engine.Message, groups)
+	for i := range all {
+		all[i] = engine.Message{Group: fmt.Sprint(i), Dedup: fmt.Sprint(i)}
+	}
+	f.sendAll(q, all...)
+	f.reopen() // the WAL is empty now
+
+	walPages := func() int64 {
+		f.writer.mu.Lock()
+		defer f.writer.mu.Unlock()
+		pages, _, err := f.file.WALPages()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return pages
+	}
+	written := func(call func()) int64 {
+		before := walPages()
+		call()
+		return walPages() - before
+	}
+	var got []engine.Delivery
+	if pages := written(func() { got = f.receive(q, received) }); pages > 20 {
+		t.Errorf("a receive from %d groups wrote %d pages", len(got), pages)
+	}
+	// Only the index of the keys is scattered.
+	if pages := written(func() { f.ack(q, got...) }); pages > 80 {
+		t.Errorf("the end of %d groups wrote %d pages", len(got), pages)
+	}
+}
