@@ -103,7 +103,7 @@ func (m *Model) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsRe
 		if err != nil {
 			return engine.StatsResult{}, err
 		}
-		res.Queues = append(res.Queues, q.figures(p.Minutes, now))
+		res.Queues = append(res.Queues, q.statsAt(p.Minutes, now))
 		return res, nil
 	}
 	since, malformed := strconv.Atoi(string(p.Since))
@@ -115,14 +115,14 @@ func (m *Model) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsRe
 		case res.Partial && q == nil:
 			res.Deleted = append(res.Deleted, id)
 		case q != nil:
-			res.Queues = append(res.Queues, q.figures(p.Minutes, now))
+			res.Queues = append(res.Queues, q.statsAt(p.Minutes, now))
 		}
 	}
 	return res, nil
 }
 
-// figures returns a copy of the queue's statistics.
-func (q *modelQueue) figures(minutes bool, now time.Time) engine.QueueStats {
+// statsAt returns a copy of the queue's statistics.
+func (q *modelQueue) statsAt(minutes bool, now time.Time) engine.QueueStats {
 	s := q.stats
 	s.Queue = copyQueue(q.Queue)
 	s.Minutes = nil

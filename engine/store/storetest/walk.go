@@ -121,11 +121,11 @@ func runWalk(t testing.TB, h Harness, seed uint64, steps int) {
 			w.createNamed(named(name))
 		}
 	}
-	var figures mirror
+	var statistics mirror
 	for step := range steps {
 		w.log.step = step
 		if step%followEvery == 0 {
-			figures.follow(e)
+			statistics.follow(e)
 		}
 		n := w.gen.rng.IntN(total)
 		for _, op := range ops {

@@ -218,7 +218,7 @@ func (c *comparer) sameStats(q *walkQueue) {
 	if got.Totals != want.Totals || got.Bytes != want.Bytes || !sameCounts(got.Counts, want.Counts) ||
 		!got.LastSend.Equal(want.LastSend) || !got.LastReceive.Equal(want.LastReceive) {
 		want.Minutes = nil
-		c.log.failf("the store has the figures\n%+v, the model\n%+v", got, want)
+		c.log.failf("the store has the statistics\n%+v, the model\n%+v", got, want)
 	}
 }
 
