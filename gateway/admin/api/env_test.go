@@ -27,6 +27,7 @@ import (
 	"queues/engine/store/encryption"
 	"queues/engine/store/postgres"
 	"queues/engine/store/postgres/pgtest"
+	"queues/engine/store/sqlite"
 	"queues/engine/store/storetest"
 	"queues/engine/triage"
 	"queues/gateway"
@@ -311,4 +312,22 @@ func descend(v any, path []string) any {
 		}
 	}
 	return nil
+}
+
+// stored returns the setup with the real store.
+func (s setup) stored(t testing.TB) setup {
+	if *overPostgres {
+		return s
+	}
+	s.store = func(_ engine.Store, clock engine.Clock, w *engine.Wakeups) engine.Store {
+		store, err := sqlite.Open(t.Context(), sqlite.Options{
+			Dir: t.TempDir(), Clock: clock, Report: w.Report, Log: slog.New(slog.DiscardHandler), Sync: sqlite.Off,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { store.Close() })
+		return store
+	}
+	return s
 }

@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -68,4 +69,37 @@ func (e *env) receive(name string, n int) (all []engine.Delivery) {
 		all = append(all, got.Messages...)
 	}
 	return all
+}
+
+func (e *env) sendMany(name string, n int) []engine.Sent {
+	return e.send(name, slices.Repeat([]string{"m"}, n)...)
+}
+
+// consume receives and deletes n messages.
+func (e *env) consume(name string, n int) {
+	e.t.Helper()
+	for _, d := range e.receive(name, n) {
+		_, err := e.open(name, engine.ActionAcknowledge).Acknowledge(e.t.Context(), engine.SettleParams{Handles: []string{d.Handle}})
+		e.must(err)
+	}
+}
+
+// letDie makes n dead letters in a queue that allows one receive.
+func (e *env) letDie(name string, n int) {
+	e.sendMany(name, n)
+	e.receive(name, n)
+	e.elapse(30 * time.Second)
+	e.receive(name, n)
+}
+
+// elapse moves the clock and does what the sweeper would.
+func (e *env) elapse(d time.Duration) {
+	e.t.Helper()
+	e.clock.Advance(d)
+	all, err := e.store.Stats(e.t.Context(), engine.StatsParams{})
+	e.must(err)
+	for _, q := range all.Queues {
+		_, err := e.store.Counts(e.t.Context(), q.Queue.ID)
+		e.must(err)
+	}
 }

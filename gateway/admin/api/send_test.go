@@ -95,3 +95,10 @@ func TestTailIsToldOfEachSend(t *testing.T) {
 		poll(e.engine.Drain).has("messages.#", 0)
 	})
 }
+
+func TestTailTellsOfOtherNodes(t *testing.T) {
+	t.Parallel()
+	e := setup{engine: engine.Options{Nodes: func() int { return 3 }}}.start(t)
+	e.create("q")
+	e.get("/api/queues/q/tail").has("otherNodes", 2)
+}

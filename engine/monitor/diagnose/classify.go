@@ -1,0 +1,241 @@
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+)
+
+// Thresholds for notices.
+const (
+	// expiryWarning is how long before the oldest message expires the warning starts.
+	expiryWarning = time.Hour
+	// firstConsumerGrace is how long messages may wait for a queue's first consumer to be deployed.
+	firstConsumerGrace = time.Hour
+	// growingMinutes is how long a backlog must grow before consumers count as too slow.
+	growingMinutes = 10
+	// minBlockingReceives is how often a group's first message must be received to count as blocking.
+	minBlockingReceives = 2
+)
+
+// MinCount is the least number of receives or dead letters that is worth a notice.
+const MinCount = 10
+
+// LongWait is how long messages wait before that is worth a notice.
+const LongWait = 5 * time.Minute
+
+// NextChange returns when time alone may next change the kind of a queue's notice,
+// while its statistics stay as they are.
+func NextChange(q Queue, now time.Time) time.Time {
+	next := now.Add(24 * time.Hour)
+	var blocked, withoutWorkers time.Time
+	if len(q.Consumers) > 0 {
+		withoutWorkers = unservedSince(q).Add(workerGrace)
+	}
+	if q.Blocked != nil {
+		blocked = q.Blocked.Since.Add(LongWait)
+	}
+	thresholds := [...]time.Time{
+		expiryWarningAt(q),
+		q.Oldest.Add(q.Delay + LongWait),
+		q.LastReceive.Add(LongWait),
+		q.Oldest.Add(q.Delay + firstConsumerGrace),
+		blocked,
+		withoutWorkers,
+	}
+	for _, t := range thresholds {
+		if t.After(now) && t.Before(next) {
+			next = t
+		}
+	}
+	return next
+}
+
+// expiryWarningAt returns when to start warning that the oldest message will expire.
+// The lead time is shorter for a short retention, or the warning would never
+// end.
+func expiryWarningAt(q Queue) time.Time {
+	return q.Oldest.Add(q.Retention - min(expiryWarning, q.Retention/4))
+}
+
+// Classify returns a queue's most severe notice, or nil. A queue that is on hold gets none
+// unless it is damaged or full, or lacks a key. A notice ends with its cause or by a
+// dismissal, never because it is old.
+func Classify(q Queue, now time.Time) *Notice {
+	if n := cmp.Or(damaged(q), full(q), keyUnavailable(q)); n != nil || q.OnHold {
+		return n
+	}
+	var worst *Notice
+	for _, rule := range []func(Queue, time.Time) *Notice{
+		expiring, failing, noConsumer, groupBlocked, inFlightLimit, tooSlow, deadLetters, expired,
+	} {
+		if worst = rule(q, now); worst != nil {
+			break
+		}
+	}
+	for _, c := range q.Consumers {
+		if n := OfConsumer(q, c, now); n.Rank() < worst.Rank() {
+			worst = n
+		}
+	}
+	return worst
+}
+
+func damaged(q Queue) *Notice {
+	if !q.Damaged {
+		return nil
+	}
+	return &Notice{Code: Damaged, Text: "The queue is damaged: its state cannot be read, so its statistics are unknown and calls on it fail. " +
+		"Delete it, with its messages, and create it again. Only a backup has those messages."}
+}
+
+// full ignores a dead-letter queue's own limit: dead letters are never rejected.
+// But they count towards the account's limit.
+func full(q Queue) *Notice {
+	own := Usage{Messages: q.Visible + q.InFlight + q.Delayed, Bytes: q.Bytes, MaxBytes: q.MaxBytes}
+	switch all := q.Account; {
+	case all.full():
+		return &Notice{Code: Full, Text: fmt.Sprintf(
+			"The account is %d %% full, and this queue holds %d %% of that: sends that do not fit get OverLimit, in all its queues. "+
+				"Make room, or raise --max-account-bytes.", 100*all.Bytes/all.MaxBytes, 100*q.Bytes/all.Bytes)}
+	case own.full() && !q.IsDeadLetterQueue:
+		return &Notice{Code: Full, Text: fmt.Sprintf(
+			"The queue is %d %% full: sends that do not fit get OverLimit. Check its consumers, or raise --max-queue-bytes.", 100*q.Bytes/q.MaxBytes)}
+	}
+	return nil
+}
+
+func expiring(q Queue, now time.Time) *Notice {
+	if q.Oldest.IsZero() {
+		return nil
+	}
+	ends := q.Oldest.Add(q.Retention)
+	if expiryWarningAt(q).After(now) {
+		return nil
+	}
+	return &Notice{Code: Expiring, Since: expiryWarningAt(q), Text: fmt.Sprintf(
+		"Messages are lost from %s on: the oldest has been here for %s.", timestamp(ends), Age(now.Sub(q.Oldest)))}
+}
+
+// fails stays true while deletes of resent dead letters mask continuing
+// failures.
+func fails(q Queue) bool {
+	maskedByResend := q.ReturnedBeforeResend > 0 && q.Minute.Returned >= max(MinCount, q.ReturnedBeforeResend/2)
+	return q.Minute.Fails() || maskedByResend
+}
+
+func failing(q Queue, _ time.Time) *Notice {
+	if !fails(q) {
+		return nil
+	}
+	ended := q.Minute.Returned + q.Minute.Deleted
+	text := fmt.Sprintf("Messages fail: %s of the last %s receives ended by visibility timeout, not by a delete.", Number(q.Minute.Returned), Number(ended))
+	if len(q.Consumers) > 0 {
+		text = fmt.Sprintf("Messages fail: %s of the last %s that were delivered came back.", Number(q.Minute.Returned), Number(ended))
+	}
+	if q.DeadLetteredLastHour > 1 && !q.DeadLetteredSince.IsZero() {
+		text += fmt.Sprintf(" %s became dead letters since %s.", Number(q.DeadLetteredLastHour), timestamp(q.DeadLetteredSince))
+	}
+	return &Notice{Code: Failing, Text: text}
+}
+
+func deadLetters(q Queue, now time.Time) *Notice {
+	pending := q.PendingDeadLetters
+	if pending.Count < MinCount {
+		return nil
+	}
+	text := Number(pending.Count) + " messages became dead letters"
+	if pending.OrMore {
+		text = "At least " + text
+	}
+	switch {
+	case now.Sub(pending.Since) >= time.Hour:
+		text += " since " + timestamp(pending.Since)
+	case q.OneConsumer:
+		text += " in the last hour, all from the same consumer"
+	default:
+		text += " in the last hour"
+	}
+	return &Notice{Code: DeadLetters, Since: pending.Since, Text: text + "."}
+}
+
+func expired(q Queue, _ time.Time) *Notice {
+	if q.Expired <= 0 {
+		return nil
+	}
+	return &Notice{Code: Expired, Text: fmt.Sprintf("Messages were lost: %s expired before a consumer deleted them.", Number(q.Expired))}
+}
+
+// lacksConsumers leaves a queue with consumers to their notices, which know the cause.
+func lacksConsumers(q Queue, now time.Time) bool {
+	if q.Visible == 0 || len(q.Consumers) > 0 {
+		return false
+	}
+	waited := now.Sub(q.Oldest) - q.Delay
+	if q.LastReceive.IsZero() {
+		return waited >= firstConsumerGrace && !q.IsDeadLetterQueue // dead letters wait for an operator
+	}
+	return waited >= LongWait && now.Sub(q.LastReceive) >= LongWait
+}
+
+func noConsumer(q Queue, now time.Time) *Notice {
+	dismissed := q.NoConsumerDismissed.After(q.LastReceive)
+	switch {
+	case dismissed || !lacksConsumers(q, now):
+		return nil
+	case q.LastReceive.IsZero():
+		return &Notice{Code: NoConsumer, Since: q.Oldest, Text: fmt.Sprintf(
+			"No active consumer: no message was ever received from this queue. %s.", visible(q.Visible))}
+	}
+	return &Notice{Code: NoConsumer, Since: q.LastReceive, Text: fmt.Sprintf(
+		"No active consumer: the last receive was at %s, %s ago. %s.", timestamp(q.LastReceive), Age(now.Sub(q.LastReceive)), visible(q.Visible))}
+}
+
+func groupBlocked(q Queue, now time.Time) *Notice {
+	g := q.Blocked
+	if g == nil || allPaused(q) || g.Receives < minBlockingReceives || g.Behind == 0 || now.Sub(g.Since) < LongWait {
+		return nil
+	}
+	tries := fmt.Sprintf("%d times", g.Receives)
+	if g.MaxReceives > 0 {
+		tries = fmt.Sprintf("%d of %d times", g.Receives, g.MaxReceives)
+	}
+	behind := waits(g.Behind)
+	if g.OrMore {
+		behind = "at least " + behind
+	}
+	return &Notice{Code: GroupBlocked, Message: g.Head, Since: g.Since, Text: fmt.Sprintf(
+		"Message group %s is blocked: its first message was received %s, and %s behind it.", g.Name, tries, behind)}
+}
+
+func inFlightLimit(q Queue, _ time.Time) *Notice {
+	if q.InFlightLimit == 0 || q.InFlight < q.InFlightLimit {
+		return nil
+	}
+	answer := "Receives get OverLimit."
+	if q.FIFO {
+		answer = "Receives get nothing."
+	}
+	return &Notice{Code: InFlightLimit, Text: fmt.Sprintf(
+		"%s messages are in flight, which is the limit. %s", Number(q.InFlight), answer)}
+}
+
+func tooSlow(q Queue, now time.Time) *Notice {
+	n := len(q.VisibleBefore)
+	hasOldBacklog := !q.Oldest.IsZero() && now.Sub(q.Oldest) >= q.Delay+LongWait
+	hasConsumers := !q.LastReceive.IsZero() && !allPaused(q) && !lacksConsumers(q, now)
+	if !hasOldBacklog || !hasConsumers || n <= growingMinutes {
+		return nil
+	}
+	before := q.VisibleBefore[n-growingMinutes-1:]
+	for i := range growingMinutes {
+		if before[i+1] < before[i] {
+			return nil
+		}
+	}
+	if before[1] == 0 || before[growingMinutes] == before[0] || q.Minute.Sent <= q.Minute.Deleted {
+		return nil
+	}
+	return &Notice{Code: TooSlow, Text: fmt.Sprintf(
+		"Consumers are too slow: %s messages are sent a minute, and %s deleted.", Number(q.Minute.Sent), Number(q.Minute.Deleted))}
+}

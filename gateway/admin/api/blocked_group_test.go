@@ -1,0 +1,53 @@
+package api_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+func TestTheRestOfABatchIsNotBlamedForItsFirstMessage(t *testing.T) {
+	t.Parallel()
+	const q = "/api/queues/q.fifo"
+	for name, test := range map[string]struct {
+		inFlight bool
+		remove   func(e *env, head uint64)
+	}{
+		"Moved":   {inFlight: true, remove: func(e *env, head uint64) { e.do("POST", pathOf("q.fifo", head)+"/dead-letter", nil).status(204) }},
+		"Deleted": {inFlight: true, remove: func(e *env, head uint64) { e.do("DELETE", pathOf("q.fifo", head), nil).status(204) }},
+		"Chosen":  {remove: func(e *env, head uint64) { e.do("POST", q+"/delete", fmt.Sprintf(`{"ids":["%d"]}`, head)).status(200) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := setup{}.stored(t).start(t)
+			e.create("dlq.fifo")
+			e.create("q.fifo", redrive("dlq.fifo", 100))
+			sent := e.sendMany("q.fifo", 4)
+			for range 3 {
+				e.receive("q.fifo", 4)
+				e.elapse(2 * time.Minute)
+			}
+			if test.inFlight {
+				e.receive("q.fifo", 4)
+			}
+			e.get(q).has("notice.link", fmt.Sprint("/q/q.fifo/m/", sent[0].Sequence))
+			test.remove(e, sent[0].Sequence)
+			e.get(q).has("notice", nil, "inFlight", 0, "visible", 3)
+			e.receive("q.fifo", 3)
+			e.elapse(10 * time.Second)
+			e.get(q).has("notice", nil, "inFlight", 3)
+			e.elapse(time.Minute)
+			e.get(q).has("notice.link", fmt.Sprint("/q/q.fifo/m/", sent[1].Sequence))
+		})
+	}
+}
+
+func TestRemovingALaterMessageReleasesNothing(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q.fifo")
+	sent := e.sendMany("q.fifo", 4)
+	e.receive("q.fifo", 4)
+	e.do("DELETE", pathOf("q.fifo", sent[1].Sequence), nil).status(204)
+	e.get("/api/queues/q.fifo").has("inFlight", 3)
+}

@@ -1,0 +1,50 @@
+package api_test
+
+import (
+	"errors"
+	"testing"
+
+	"queues/engine"
+	"queues/gateway/admin/api"
+)
+
+func TestStoreTroubleIsOnEveryPage(t *testing.T) {
+	t.Parallel()
+	var trouble error
+	e := setup{api: func(o *api.Options) {
+		o.Store = func() engine.StoreStatus { return engine.StoreStatus{Err: trouble} }
+	}}.start(t)
+	for _, path := range []string{"/api/server", "/api/queues", "/api/changes?view=wiring"} {
+		trouble = nil
+		e.get(path).has("trouble", nil)
+		trouble = engine.ErrDiskFull
+		e.get(path).has("trouble.text", "Nothing new can be stored: the disk is full. Receiving, deleting and purging work, and make room.")
+		trouble = errors.New("/data/queues.db is gone")
+		e.get(path).has("trouble.text", "Nothing new can be stored safely: the server's data is damaged or gone. Its log says what to do.")
+	}
+}
+
+func TestTroubleOfADatabase(t *testing.T) {
+	t.Parallel()
+	status := engine.StoreStatus{Nodes: map[string]int{"1": 2}, VacuumBlocker: &engine.VacuumBlocker{Kind: "transaction", Who: "process 7", Remedy: "End it"}}
+	e := setup{keys: true, api: func(o *api.Options) { o.Store = func() engine.StoreStatus { return status } }}.start(t)
+	operator := e.as("sqs:*", "queue:Operate")
+	user := e.as("sqs:*")
+	operator.get("/api/server").has("trouble.text",
+		"The database cannot reuse the space of deleted messages. A transaction has held it for over a minute: process 7. End it.")
+	user.get("/api/server").has("trouble", nil)
+	status.Err = errors.New("db.internal is read-only")
+	user.get("/api/server").has("trouble.text", "Nothing new can be stored: the database is unreachable or read-only. This node's log says why.")
+}
+
+func TestNoticeOfOldData(t *testing.T) {
+	t.Parallel()
+	status := engine.StoreStatus{OldDataFile: "/data/queues.db.schema-9"}
+	e := setup{keys: true, api: func(o *api.Options) { o.Store = func() engine.StoreStatus { return status } }}.start(t)
+	operator := e.as("sqs:*", "queue:Operate")
+	operator.get("/api/server").has("trouble.code", "old_data", "trouble.text",
+		"The data from before the upgrade is still on the disk. Remove /data/queues.db.schema-9 once you need no way back to the previous version.")
+	e.as("sqs:*").get("/api/server").has("trouble", nil)
+	status.OldDataFile = ""
+	operator.get("/api/server").has("trouble", nil)
+}

@@ -1,0 +1,200 @@
+package gateway_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+
+	"queues/compat"
+	"queues/gateway"
+	"queues/gateway/gatewaytest"
+	"queues/protocol"
+	"queues/protocol/sqs"
+)
+
+// The bodies of all requests together have a limit, and past it a request is rejected
+// before its body is read, with an error that every SDK retries.
+func TestMemoryLimit(t *testing.T) {
+	t.Parallel()
+	entered := make(chan struct{})
+	leave := make(chan struct{})
+	b := gatewaytest.Start(t, gatewaytest.Options{
+		Limits: gateway.Limits{MaxBody: 80, MaxMemory: 100},
+		Service: gatewaytest.Service(func(ctx context.Context, _ compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
+			if call.Operation == sqs.DeleteQueue {
+				close(entered)
+				<-leave
+			}
+			return compat.Result{}, nil
+		}),
+	})
+	first := make(chan gatewaytest.Response, 1)
+	held := `{"QueueUrl":"` + strings.Repeat("q", 45) + `"}`
+	request := b.JSON(t, "DeleteQueue", held)
+	go func() {
+		resp, err := b.Client.Do(request)
+		if err != nil {
+			t.Error(err)
+			close(first)
+			return
+		}
+		first <- gatewaytest.ReadResponse(t, resp)
+	}()
+	<-entered
+	for name, test := range map[string]struct {
+		head, body string
+		status     int
+	}{
+		"Declared":     {jsonHead + "ListQueues\nContent-Length: 60", "", 503},
+		"Chunked":      {jsonHead + "ListQueues\nTransfer-Encoding: chunked", "2\r\n{}\r\n0\r\n\r\n", 503},
+		"SmallOneFits": {jsonHead + "ListQueues\nContent-Length: 2", "{}", 200},
+	} {
+		a := b.Raw(t, "POST", test.head, test.body)
+		if a.StatusCode != test.status {
+			t.Errorf("%s: status %d, want %d: %s", name, a.StatusCode, test.status, a.Text)
+		}
+		if test.status == 503 && !strings.Contains(a.Text, "ServiceUnavailable") {
+			t.Errorf("%s: body %s, want ServiceUnavailable", name, a.Text)
+		}
+	}
+	close(leave)
+	if a := <-first; a.Response == nil || a.StatusCode != 200 {
+		t.Errorf("the request that held the memory failed: %v", a)
+	}
+	gatewaytest.WaitFor(t, "an empty budget", func() bool { return b.Reserved() == 0 })
+}
+
+// Under overload a large body is rejected unread, with an error that all SDKs retry.
+// Even a client that sends everything before reading sees it. Small bodies are served.
+func TestLargeWhileBusy(t *testing.T) {
+	t.Parallel()
+	const most = 300 << 10
+	b := gatewaytest.Start(t, gatewaytest.Options{Busy: func(bytes int64) bool { return bytes > most }})
+	text := func(bytes int) string { return `{"QueueNamePrefix":"` + strings.Repeat("q", bytes-22) + `"}` }
+	for name, test := range map[string]struct {
+		length int
+		body   string
+		status int
+	}{
+		"Fits":       {most, text(most), 200},
+		"TooMuch":    {most + 1, text(most + 1), 403},
+		"Small":      {gateway.LargeBody, text(gateway.LargeBody), 200},
+		"FarTooMuch": {6 << 20, text(6 << 20), 403},
+		"NothingYet": {1 << 20, "", 403},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			a := b.Raw(t, "POST", fmt.Sprintf(jsonHead+"ListQueues\nContent-Length: %d", test.length), test.body)
+			if a.StatusCode != test.status {
+				t.Errorf("status %d, want %d: %.200s", a.StatusCode, test.status, a.Text)
+			}
+			if test.status == 403 && !strings.Contains(a.Text, "RequestThrottled") {
+				t.Errorf("body %s, want RequestThrottled", a.Text)
+			}
+		})
+	}
+	// However much waits, a small body is read.
+	always := gatewaytest.Start(t, gatewaytest.Options{Busy: func(int64) bool { return true }})
+	if a := always.Raw(t, "POST", jsonHead+"ListQueues\nContent-Length: 2", "{}"); a.StatusCode != 200 {
+		t.Errorf("a small request: status %d, want 200: %s", a.StatusCode, a.Text)
+	}
+}
+
+// Clients that announce large bodies and send none do not take the room of
+// those that work.
+func TestIdleUploads(t *testing.T) {
+	t.Parallel()
+	for name, framing := range map[string]string{
+		"Declared": "Content-Length: 1048576",
+		"Chunked":  "Transfer-Encoding: chunked",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := gatewaytest.Start(t, gatewaytest.Options{Limits: gateway.Limits{MaxBody: 1 << 20, MaxMemory: 2 << 20}})
+			head := strings.ReplaceAll(jsonHead+"ListQueues\n"+framing+"\n\n", "\n", "\r\n")
+			for range 50 {
+				if _, err := io.WriteString(b.Dial(t), head); err != nil {
+					t.Fatal(err)
+				}
+			}
+			gatewaytest.WaitFor(t, "50 uploads", func() bool { return b.Reserved() > 0 && b.Running() == 50 })
+			if a := b.Do(t, b.JSON(t, "ListQueues", `{"QueueNamePrefix":"`+strings.Repeat("q", 100<<10)+`"}`)); a.StatusCode != 200 {
+				t.Errorf("got %d %s, want 200", a.StatusCode, a.Text)
+			}
+		})
+	}
+}
+
+// A large response without room is rejected, and its claim given back.
+func TestMemoryLimitOfResponses(t *testing.T) {
+	t.Parallel()
+	undone := make(chan struct{})
+	body := strings.Repeat("m", 100<<10)
+	b := gatewaytest.Start(t, gatewaytest.Options{
+		Limits: gateway.Limits{MaxMemory: 90 << 10},
+		Service: gatewaytest.Service(func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {
+			return compat.Result{
+				Output: &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{Body: &body}}},
+				Undo:   func(context.Context) { close(undone) },
+			}, nil
+		}),
+	})
+	a := b.Do(t, b.JSON(t, "ReceiveMessage", `{"QueueUrl":"q"}`))
+	if a.StatusCode != 503 || !strings.Contains(a.Text, "ServiceUnavailable") {
+		t.Errorf("got %d %.200s, want 503 ServiceUnavailable", a.StatusCode, a.Text)
+	}
+	select {
+	case <-undone:
+	default:
+		t.Error("the claim was not given back")
+	}
+	gatewaytest.WaitFor(t, "an empty budget", func() bool { return b.Reserved() == 0 })
+}
+
+// Memory for all copies of a response's messages is reserved before they are read, and
+// released afterwards.
+func TestMemoryLimitOfMessages(t *testing.T) {
+	t.Parallel()
+	body := strings.Repeat("m", 20<<10)
+	b := gatewaytest.Start(t, gatewaytest.Options{
+		Limits: gateway.Limits{MaxMemory: 100 << 10},
+		Service: gatewaytest.Service(func(_ context.Context, c compat.Caller, _ protocol.Call) (compat.Result, *protocol.Error) {
+			if c.Receiver.Take(40 << 10) {
+				t.Error("there was room for what does not fit three times")
+			}
+			if !c.Receiver.Take(int64(len(body))) || c.Receiver.Take(int64(len(body))) {
+				t.Error("there was room for none of it, or for it twice")
+			}
+			return compat.Result{Output: &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{Body: &body}}}}, nil
+		}),
+	})
+	for range 3 {
+		if a := b.Do(t, b.JSON(t, "ReceiveMessage", `{"QueueUrl":"q"}`)); a.StatusCode != 200 {
+			t.Errorf("got %d %.200s, want 200", a.StatusCode, a.Text)
+		}
+		gatewaytest.WaitFor(t, "an empty budget", func() bool { return b.Reserved() == 0 })
+	}
+}
+
+// A store cannot reserve memory after the request has ended, because nothing would
+// release it.
+func TestNoRoomAfterTheEnd(t *testing.T) {
+	t.Parallel()
+	asked := make(chan func(int64) bool, 1)
+	b := gatewaytest.Start(t, gatewaytest.Options{Service: gatewaytest.Service(func(_ context.Context, c compat.Caller, _ protocol.Call) (compat.Result, *protocol.Error) {
+		asked <- c.Receiver.Take
+		return compat.Result{}, nil
+	})})
+	res, err := b.Client.Post(b.Scheme+"://"+b.Addr, "application/x-www-form-urlencoded", strings.NewReader("Action=ListQueues"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = res.Body.Close()
+	room := <-asked
+	gatewaytest.WaitFor(t, "an empty budget", func() bool { return b.Running() == 0 && b.Reserved() == 0 })
+	if room(1000) || b.Reserved() != 0 {
+		t.Errorf("a request that has ended holds %d bytes", b.Reserved())
+	}
+}
