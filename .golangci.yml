@@ -68,8 +68,14 @@ linters:
           files: ["!${base-path}/engine/store/sqlite/**", "!${base-path}/engine/store/postgres/**", "!${base-path}/integration/**", "!$test"]
           deny:
             - { pkg: database/sql, desc: only a driver speaks SQL }
-        store:
-          files: ["${base-path}/engine/store/*.go", "${base-path}/engine/store/internal/**"]
+        sql-libraries:
+          files:
+            - "!${base-path}/engine/store/sqlite/**"
+            - "!${base-path}/engine/store/postgres/**"
+            - "!${base-path}/integration/**"
+            - "!${base-path}/cmd/queues/server/*_test.go"
+            - "!${base-path}/cmd/queues/server/database.go" # parses the database's URL
+            - "!${base-path}/cmd/queues/cli/check_findings.go" # reads SQLite's error codes
           deny:
             - { pkg: github.com/jackc, desc: only a driver speaks SQL }
             - { pkg: github.com/mattn/go-sqlite3, desc: only a driver speaks SQL }
