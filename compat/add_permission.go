@@ -55,7 +55,8 @@ func checkPermission(in *sqs.AddPermissionInput) *protocol.Error {
 		return missing(member)
 	}
 	for _, action := range in.Actions {
-		switch op := protocol.Operation(action); {
+		op := protocol.Operation(action)
+		switch {
 		case slices.Contains(ownersOnly, op):
 			return invalid("SQS:"+action, member, "Only the queue owner is allowed to invoke this action.")
 		case !slices.Contains(grantable, op):
@@ -68,7 +69,9 @@ func checkPermission(in *sqs.AddPermissionInput) *protocol.Error {
 	if i := slices.IndexFunc(in.AWSAccountIDs, func(id string) bool { return !engine.IsAccount(id) }); i >= 0 {
 		return invalid("["+in.AWSAccountIDs[i]+"]", "PrincipalId", "Unable to verify.")
 	}
-	switch actions, accounts := len(in.Actions), len(in.AWSAccountIDs); {
+	actions := len(in.Actions)
+	accounts := len(in.AWSAccountIDs)
+	switch {
 	case actions > maxPolicyActions:
 		return sqs.OverLimit.New(fmt.Sprintf("%d Actions were found, maximum allowed is %d.", actions, maxPolicyActions))
 	case accounts > maxPolicyPrincipals:

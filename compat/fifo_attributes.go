@@ -33,7 +33,8 @@ func onlyOnFIFO(name string) string {
 
 // parseFIFOQueue accepts only true, because a queue's kind cannot change.
 func parseFIFOQueue(_ *attributeReader, value string) (setter, *protocol.Error) {
-	switch fifo, ok := boolean(value); {
+	fifo, ok := boolean(value)
+	switch {
 	case !ok:
 		return nil, badAttribute(attrFifoQueue)
 	case !fifo:

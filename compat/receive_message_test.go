@@ -237,7 +237,8 @@ func TestReceiveMessageAttributeNames(t *testing.T) {
 		if diff := cmp.Diff(want, got.MessageAttributes); diff != "" {
 			t.Errorf("%s: attributes (-want +got):\n%s", name, diff)
 		}
-		switch digest := got.MD5OfMessageAttributes; {
+		digest := got.MD5OfMessageAttributes
+		switch {
 		case (digest == nil) != (want == nil):
 			t.Errorf("%s: the digest is %v", name, digest)
 		case digest != nil && test.digest != "" && *digest != test.digest:

@@ -20,7 +20,8 @@ func (c *textCheck) add(chunk []byte) {
 		c.add(split)
 	}
 	for i := 0; i < len(chunk) && !c.invalid; {
-		switch b := chunk[i]; {
+		b := chunk[i]
+		switch {
 		case b < utf8.RuneSelf:
 			c.invalid = b < ' ' && b != '\t' && b != '\n' && b != '\r'
 			i++

@@ -12,7 +12,8 @@ import (
 // AccessDenied, InvalidLimit, errors of the redrive's target as [Engine.CheckRedrive], and
 // others as for [Store]. The engine sets p.Cooldown and p.MaxQueues.
 func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueueParams) (CreateQueueResult, error) {
-	switch found, err := e.OpenWith(ctx, Access{Who: who, Action: ActionCreate, Name: p.Name, Tags: p.Tags}); {
+	found, err := e.OpenWith(ctx, Access{Who: who, Action: ActionCreate, Name: p.Name, Tags: p.Tags})
+	switch {
 	case err == nil:
 		return CreateQueueResult{Queue: found.Queue}, nil
 	case ErrorCode(err) != QueueNotFound:

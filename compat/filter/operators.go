@@ -212,7 +212,8 @@ func splitAtStars(pattern string) ([]string, error) {
 	var literals []string
 	var literal []byte
 	for i := 0; i < len(pattern); i++ {
-		switch rest := pattern[i:]; {
+		rest := pattern[i:]
+		switch {
 		case strings.HasPrefix(rest, `\*`), strings.HasPrefix(rest, `\\`):
 			i++
 			literal = append(literal, rest[1])

@@ -179,7 +179,8 @@ func (r *reader) mapping(n *yaml.Node, s *shape, at path) any {
 			continue
 		}
 		given[key] = true
-		switch field := cmp.Or(s.fields[key], s.each); {
+		field := cmp.Or(s.fields[key], s.each)
+		switch {
 		case field == nil:
 			r.Fail(e.key, "unknown key %.80q in %s: %s", key, at.last(), s.suggestion(key))
 		case s.keys != nil && !s.keys.pattern.MatchString(key):

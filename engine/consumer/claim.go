@@ -77,7 +77,8 @@ func (a *attempt) canStillDeliver(ctx context.Context, d *engine.Delivery) bool 
 
 // claimFailed handles the error of a claim. The caller holds mu.
 func (a *attempt) claimFailed(err error) {
-	switch bytes, holdsMemory := a.reservation.rejection(); {
+	bytes, holdsMemory := a.reservation.rejection()
+	switch {
 	case bytes == 0:
 		a.claimErr = err
 	case a.size > 1 && bytes > a.reservation.maxBytes:
@@ -100,7 +101,8 @@ func (a *attempt) deliverable(claimed []engine.Delivery, rest *settlement) []eng
 	kept := make([]engine.Delivery, 0, len(claimed))
 	var filtered, exhausted int64
 	for i := range claimed {
-		switch d := &claimed[i]; {
+		d := &claimed[i]
+		switch {
 		case rest.heldGroups[d.Group]:
 			rest.undo = append(rest.undo, *d)
 		case settings.Filter != nil && !settings.Filter(d):
@@ -133,7 +135,8 @@ func (a *attempt) exhaustedEarlier(d *engine.Delivery) bool {
 
 // addFiltered adds a message that the filter rejected.
 func (s *settlement) addFiltered(d *engine.Delivery) {
-	switch rule := s.config.Settings.Filtered; {
+	rule := s.config.Settings.Filtered
+	switch {
 	case rule == FilteredDelete:
 		s.ack = append(s.ack, *d)
 	case rule == FilteredDeadLetter && s.canDeadLetter():

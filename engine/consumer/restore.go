@@ -100,7 +100,8 @@ func (r *Registry) ResumeRestored(ctx context.Context) (resumed, stillPaused int
 		if s.Reason != ReasonRestored || id == restorePauseKey {
 			continue
 		}
-		switch err := r.Resume(ctx, id); {
+		err := r.Resume(ctx, id)
+		switch {
 		case errors.Is(err, ErrNotFound):
 			stillPaused++
 		case err != nil:

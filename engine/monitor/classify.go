@@ -86,7 +86,8 @@ func nextStep(now time.Time) time.Time { return now.Truncate(Step).Add(Step) }
 
 // setNoticeSince finds in the history when the problem began.
 func (q *Queue) setNoticeSince(inFlightLimit int64) {
-	switch n := q.Notice; {
+	n := q.Notice
+	switch {
 	case n == nil:
 	case n.Code == diagnose.Failing:
 		n.Since = q.hour.since(func(m *minute) bool { return m.values[Returned] > m.values[Deleted] })

@@ -144,7 +144,8 @@ func (v *View) index(name engine.QueueName) (int, bool) {
 }
 
 func compare(q *Queue, b engine.QueueName) int {
-	switch a := &q.Queue.Name; {
+	a := &q.Queue.Name
+	switch {
 	case a.Account != b.Account:
 		return strings.Compare(a.Account, b.Account)
 	case a.Region != b.Region:

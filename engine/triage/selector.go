@@ -132,7 +132,8 @@ func (s *selector) classify(m *engine.Peeked, held map[uint64]bool) (it item, wh
 	}
 	it.Op = engine.EditMove
 	it.Target = it.target.ID
-	switch why = s.change(&it, m); {
+	why = s.change(&it, m)
+	switch {
 	case why != "":
 	case it.target.MaxSize() > 0 && int64(it.bytes) > it.target.MaxSize():
 		why = TooLarge

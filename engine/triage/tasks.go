@@ -75,7 +75,8 @@ func (s *Service) Tasks(ctx context.Context, who engine.Principal, space engine.
 		return nil, err
 	}
 	for _, r := range slices.Backward(all) {
-		switch task, err := s.showTo(ctx, who, space, r); {
+		task, err := s.showTo(ctx, who, space, r)
+		switch {
 		case err == nil:
 			tasks = append(tasks, task)
 		case !engine.HasCode(err, engine.MoveNotFound):
@@ -118,7 +119,8 @@ func (s *Service) Cancel(ctx context.Context, who engine.Principal, space engine
 			return Task{}, errEnded
 		}
 		r.State = Cancelled
-		switch err := s.put(ctx, &r); {
+		err = s.put(ctx, &r)
+		switch {
 		case err == nil:
 			return s.show(ctx, r)
 		case !engine.HasCode(err, engine.RecordChanged): // or a step came in between
@@ -139,7 +141,8 @@ func (s *Service) authorize(ctx context.Context, who engine.Principal, action en
 }
 
 func (s *Service) showTo(ctx context.Context, who engine.Principal, space engine.Namespace, r record) (Task, error) {
-	switch err := s.authorize(ctx, who, engine.ActionInspect, space, &r); {
+	err := s.authorize(ctx, who, engine.ActionInspect, space, &r)
+	switch {
 	case engine.HasCode(err, engine.AccessDenied):
 		return Task{}, errNoTask
 	case err != nil:

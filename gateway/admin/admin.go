@@ -183,7 +183,8 @@ func newPort(o Options) *port {
 
 // Serve routes a request by its path.
 func (p *port) Serve(x *gateway.Exchange) {
-	switch path := x.Request.URL.Path; {
+	path := x.Request.URL.Path
+	switch {
 	case path == sessionPath:
 		p.session(x).ServeHTTP(x.Stream(), x.Request)
 		return

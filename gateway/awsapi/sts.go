@@ -48,7 +48,8 @@ func (a stsAPI) Serve(x *gateway.Exchange) {
 // by its id.
 func callerIdentity(c *gateway.Caller) *sts.GetCallerIdentityOutput {
 	out := &sts.GetCallerIdentityOutput{UserID: &c.Principal, Account: &c.Account}
-	switch id := c.Identity(); {
+	id := c.Identity()
+	switch {
 	case id != nil:
 		out.ARN = &id.ARN
 	case c.Principal == c.Account:

@@ -69,7 +69,8 @@ func (s slot) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
 	if err != nil {
 		return consumer.Result{Kind: consumer.Unreached, Text: err.Error()}
 	}
-	switch result, err := s.post(r, &b); {
+	result, err := s.post(r, &b)
+	switch {
 	case err == nil:
 		return result
 	case !connected.Load():

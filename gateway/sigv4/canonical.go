@@ -164,7 +164,8 @@ func escape(text, keep string) string {
 	var b []byte
 	done := 0
 	for i := range len(text) {
-		switch c := text[i]; {
+		c := text[i]
+		switch {
 		case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z', '0' <= c && c <= '9':
 		case strings.IndexByte("-._~", c) >= 0, strings.IndexByte(keep, c) >= 0:
 		default:

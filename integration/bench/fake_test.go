@@ -41,7 +41,8 @@ func serveFake(ctx context.Context, kind string, args []string) error {
 	}
 	return serveHTTP(ctx, args[at+1], http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
-		switch action := r.Header.Get("X-Amz-Target"); {
+		action := r.Header.Get("X-Amz-Target")
+		switch {
 		case strings.HasSuffix(action, ".CreateQueue"):
 			_, _ = io.WriteString(w, `{"QueueUrl":"http://localhost/000000000000/q"}`)
 		case kind == fakeBroken && !strings.HasSuffix(action, ".ListQueues"):

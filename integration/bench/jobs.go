@@ -158,7 +158,8 @@ func drain(ctx context.Context, v victim) (func(context.Context) error, error) {
 			if len(got.Results) != 1 {
 				return false, fmt.Errorf("%d move tasks, want 1", len(got.Results))
 			}
-			switch r := got.Results[0]; {
+			r := got.Results[0]
+			switch {
 			case r.Status == "RUNNING":
 				return false, nil
 			case r.Status == "COMPLETED" && r.ApproximateNumberOfMessagesMoved == v.n:

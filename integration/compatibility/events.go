@@ -51,7 +51,8 @@ func readEvents(r io.Reader) (outcomes, attributes, error) {
 			said[e.Test][e.Key] = e.Value
 		}
 	}
-	switch err := lines.Err(); {
+	err := lines.Err()
+	switch {
 	case err != nil:
 		return nil, nil, err
 	case whole == "" || len(ended) == 0:

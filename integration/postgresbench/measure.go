@@ -105,7 +105,8 @@ func (b *bench) databaseCPU() (sum float64) {
 	b.ok(err)
 	parent := strconv.Itoa(b.server.PID())
 	for _, process := range all {
-		switch stat := fields(process.Name(), "stat"); {
+		stat := fields(process.Name(), "stat")
+		switch {
 		case len(stat) < 17:
 		case stat[0] == parent:
 			for _, ticks := range stat[13:17] {

@@ -224,7 +224,8 @@ func (c *copyCutter) choose(random *rand.Rand, records []powercut.Record, cuts i
 	middle := 0
 	end := 0
 	for range cuts {
-		switch n := random.IntN(10); {
+		n := random.IntN(10)
+		switch {
 		case n < 5 && len(during) > 0:
 			at = append(at, during[random.IntN(len(during))])
 			middle++

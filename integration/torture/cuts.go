@@ -114,7 +114,8 @@ func choose(random *rand.Rand, records []powercut.Record, ready int64, cuts int)
 	middle := 0
 	after := 0
 	for range cuts {
-		switch n := random.IntN(10); {
+		n := random.IntN(10)
+		switch {
 		case n < 2 && first > 0:
 			at = append(at, random.IntN(first))
 			early++

@@ -45,7 +45,8 @@ func judgeLog(text string, changed int) []string {
 	chatty := ""
 	for line := range strings.Lines(text) {
 		action := logged(line, "action")
-		switch ok := logged(line, "status") == "200"; {
+		ok := logged(line, "status") == "200"
+		switch {
 		case ok && changes(action):
 			lines++
 		case ok && chatty == "" && (strings.HasPrefix(action, "SendMessage") || strings.HasPrefix(action, "DeleteMessage")) && logged(line, "slow") == "":

@@ -116,7 +116,8 @@ func (s *surrounded) look(action string, a *wire.Answer) {
 	}
 	sends := strings.HasPrefix(action, "SendMessage")
 	deletes := strings.HasPrefix(action, "DeleteMessage")
-	switch done := a.Outcome == history.Done; {
+	done := a.Outcome == history.Done
+	switch {
 	case done && sends && len(a.Failed) == 0:
 		s.witness.note(&r.sent)
 	case done && (deletes || action == "PurgeQueue" || len(a.Messages) > 0):

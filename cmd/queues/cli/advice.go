@@ -16,7 +16,8 @@ func (s *session) advice(ctx context.Context, err error) string {
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return "Set SSL_CERT_FILE to the certificate of your authority."
 	}
-	switch e, ok := errors.AsType[*adminclient.Error](err); {
+	e, ok := errors.AsType[*adminclient.Error](err)
+	switch {
 	case !ok:
 	case !s.HasToken() && slices.Contains([]string{"unauthenticated", "access_denied", "read_only"}, e.Code):
 		return "Set " + tokenVariable + ` to a token, which "queues keys new NAME --token --policy FILE" makes.`

@@ -84,7 +84,8 @@ func (c *fileFlags) submit(ctx context.Context, s *session, how submission) (cha
 	err = s.Post(ctx, "/file", reconcile.Request{
 		Name: filepath.Base(c.File), Text: string(text), DryRun: how.dryRun, Prune: c.Prune, DeleteMessages: c.DeleteMessages,
 	}, &plan)
-	switch refused, ok := errors.AsType[*adminclient.Error](err); {
+	refused, ok := errors.AsType[*adminclient.Error](err)
+	switch {
 	case ok && strings.Contains(refused.Text, "\n"):
 		return 0, s.listProblems(refused.Text)
 	case err != nil:

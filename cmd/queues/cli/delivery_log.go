@@ -180,7 +180,8 @@ func (f *deliveryLog) delivered(d delivery, b consumer.Batch) error {
 func (f *deliveryLog) noteConnection(err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	switch unreachable := err != nil; {
+	unreachable := err != nil
+	switch {
 	case unreachable == f.unreachable:
 	case !unreachable:
 		f.s.errOut.Say(terminal.Plain, "The server responds again.")

@@ -49,7 +49,8 @@ func (c newEncryptionKey) AfterApply() error { return c.key().Validate() }
 
 func (c newEncryptionKey) Run(env Env) error {
 	_, before := os.Stat(c.File)
-	switch err := encryption.AddKey(c.File, c.key()); {
+	err := encryption.AddKey(c.File, c.key())
+	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("%s cannot be created: create its folder first: %w", c.File, err)
 	case err != nil:

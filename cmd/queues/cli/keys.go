@@ -134,7 +134,8 @@ func day(t time.Time) string {
 }
 
 func state(c *keyring.Credential, now time.Time) string {
-	switch err := c.Check(now); {
+	err := c.Check(now)
+	switch {
 	case errors.Is(err, keyring.ErrDisabled):
 		return "disabled"
 	case errors.Is(err, keyring.ErrExpired):

@@ -102,7 +102,8 @@ func (c *listCommand) fetch(ctx context.Context, s *session, limit int) (queueLi
 }
 
 func (l *queueList) heading() string {
-	switch n := l.Summary; {
+	n := l.Summary
+	switch {
 	case n.NeedYou > 0:
 		return count(n.NeedYou, "queue needs you", "queues need you")
 	case n.All == 0:

@@ -74,7 +74,8 @@ func (f *form) text(name, value string) {
 	f.name(name)
 	const hex = "0123456789ABCDEF"
 	for i := range len(value) {
-		switch c := value[i]; {
+		c := value[i]
+		switch {
 		case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z', '0' <= c && c <= '9', c == '-', c == '_', c == '.', c == '~':
 			f.b = append(f.b, c)
 		default:

@@ -128,7 +128,8 @@ var (
 )
 
 func kindOf(path string, data []byte) string {
-	switch ext := filepath.Ext(path); {
+	ext := filepath.Ext(path)
+	switch {
 	case ext == ".sh" || ext == ".bash" || bytes.HasPrefix(data, []byte("#!")):
 		return LocalStack
 	case ext == ".conf" || ext == ".hocon" || hoconMark.Match(data):

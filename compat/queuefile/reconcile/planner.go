@@ -209,7 +209,8 @@ func (p *planner) project(s *step, keys []string) map[string]string {
 	s.after = new(*s.before)
 	s.after.Tags = maps.Collect(maps.All(s.before.Tags))
 	for _, key := range keys {
-		switch tag, isTag := strings.CutPrefix(key, tagPrefix); {
+		tag, isTag := strings.CutPrefix(key, tagPrefix)
+		switch {
 		case isTag:
 			delete(s.after.Tags, tag)
 		case key == keyRedrive:
@@ -225,7 +226,8 @@ func (p *planner) project(s *step, keys []string) map[string]string {
 	if r := s.Redrive; r != nil {
 		s.after.Redrive = &engine.Redrive{Target: engine.QueueName{Namespace: s.Name.Namespace, Name: r.DeadLetterQueue}, MaxReceives: r.MaxReceiveCount}
 	}
-	switch after, rejected := compat.WithAttributes(s.after, attributes, p.Engine.Guarded()); {
+	after, rejected := compat.WithAttributes(s.after, attributes, p.Engine.Guarded())
+	switch {
 	case rejected == nil:
 		s.after = after
 		if err := after.CheckLimits(s.before.Tags); err != nil {

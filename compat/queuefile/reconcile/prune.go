@@ -18,7 +18,8 @@ func (p *planner) findDropped(ctx context.Context) error {
 		if named := p.named[r.Queue]; named != nil && named.before.ID.String() == key {
 			continue
 		}
-		switch q, err := p.Engine.LookupName(ctx, r.Queue); {
+		q, err := p.Engine.LookupName(ctx, r.Queue)
+		switch {
 		case ignoreCode(err, engine.QueueNotFound) != nil:
 			return err
 		case err != nil || q.ID.String() != key:

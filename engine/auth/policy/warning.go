@@ -54,7 +54,8 @@ func (s *Statement) warnings() []string {
 		warn("it lets everybody in")
 	}
 	for i := range s.conditions {
-		switch c := &s.conditions[i]; {
+		c := &s.conditions[i]
+		switch {
 		case c.key.trait == absent && s.Deny:
 			warn("no request here has %s, so it denies even the callers that it should exempt", c.key.name)
 		case c.key.trait == absent:

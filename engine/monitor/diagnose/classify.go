@@ -93,7 +93,8 @@ func damaged(q Queue) *Notice {
 // But they count towards the account's limit.
 func full(q Queue) *Notice {
 	own := Usage{Messages: q.Visible + q.InFlight + q.Delayed, Bytes: q.Bytes, MaxBytes: q.MaxBytes}
-	switch all := q.Account; {
+	all := q.Account
+	switch {
 	case all.full():
 		return &Notice{Code: Full, Text: fmt.Sprintf(
 			"The account is %d %% full, and this queue holds %d %% of that: sends that do not fit get OverLimit, in all its queues. "+

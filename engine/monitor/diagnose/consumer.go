@@ -114,7 +114,8 @@ func stopsGroup(q Queue, sequence uint64) bool {
 
 // waitsForConsumer describes why the healthiest of a queue's consumers is waiting.
 func waitsForConsumer(consumers []Consumer) string {
-	switch c := slices.MinFunc(consumers, func(a, b Consumer) int { return int(a.Condition) - int(b.Condition) }); {
+	c := slices.MinFunc(consumers, func(a, b Consumer) int { return int(a.Condition) - int(b.Condition) })
+	switch {
 	case c.Condition == Probing:
 		return c.Title + " is failing, and only probes until that ends."
 	case c.Condition == WithoutWorkers:

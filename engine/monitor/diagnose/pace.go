@@ -50,7 +50,8 @@ func PaceOf(q Queue) Pace {
 	case q.Minute == Activity{}:
 		return Pace{State: Idle}
 	}
-	switch growth := growthOf(q); {
+	growth := growthOf(q)
+	switch {
 	case growth > 0:
 		return Pace{State: Behind, Growth: growth}
 	case fails(q): // the backlog is small only because messages are in flight or dead-lettered

@@ -123,7 +123,8 @@ func inFlight(m Message, now time.Time) string {
 	if m.MaxReceives == 0 {
 		return text
 	}
-	switch left := m.MaxReceives - m.Receives; {
+	left := m.MaxReceives - m.Receives
+	switch {
 	case left <= 0:
 		return text + fmt.Sprintf(" No receive is left: after that it moves to %s.", m.Target)
 	case left == 1:

@@ -61,7 +61,8 @@ func (s *Store) openAll(ctx context.Context, queue engine.QueueID, res *engine.R
 			undone = append(undone, *d)
 			continue
 		}
-		switch err := r.open(&d.Message); {
+		err := r.open(&d.Message)
+		switch {
 		case err == nil:
 			all[kept] = *d
 			kept++

@@ -134,7 +134,8 @@ func (r *ring) keysOf(q *engine.Queue) (k *Key, sealer, hasher *dataKey, err err
 // common returns the common data key, or nil if one is to be made. An error means that the
 // file may be the wrong one.
 func (r *ring) common() (*dataKey, error) {
-	switch d := r.keys[commonID]; {
+	d := r.keys[commonID]
+	switch {
 	case d == nil || d.stored == 0 || d.Key == "":
 		return nil, nil
 	case d.err != nil:

@@ -24,7 +24,8 @@ func Check(ctx context.Context, o Options) error {
 	var findings []error
 	err := alone(ctx, o, (*dialer).dial, func(d *driver, c *conn) (err error) {
 		var version int
-		switch err := c.QueryRow(ctx, schemaVersionSQL).Scan(&version); {
+		err = c.QueryRow(ctx, schemaVersionSQL).Scan(&version)
+		switch {
 		case sqlState(err) == stateNoTable:
 			return unusable("there is no data in the schema "+d.o.Schema+", or this role may not see it", nil)
 		case err != nil:

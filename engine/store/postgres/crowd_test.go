@@ -195,7 +195,9 @@ func (c *crowd) answer(m *tracked) move {
 		}
 		return err
 	}, func() {
-		switch done, alive := results[0] == nil, slices.Contains(c.alive, m); {
+		done := results[0] == nil
+		alive := slices.Contains(c.alive, m)
+		switch {
 		case !done && (!alive || c.spent(m) && !m.due.After(c.time.Now())):
 		case done != alive:
 			c.t.Fatalf("message %.8q, alive: %t, got %v", m.Body, alive, results[0])

@@ -153,7 +153,8 @@ func (l *oldRows) collect(ctx context.Context, c *conn, now int64) (more bool, e
 		if err != nil {
 			return false, err
 		}
-		switch last, err := pgx.CollectOneRow(rows, pgx.CollectableRow.Values); {
+		last, err := pgx.CollectOneRow(rows, pgx.CollectableRow.Values)
+		switch {
 		case err == nil:
 			l.from[i] = last
 			more = true

@@ -87,7 +87,8 @@ func (im *importer) exec(sql string) error {
 
 func (im *importer) refuseUsed() error {
 	var served, filled bool
-	switch err := im.conn.QueryRow(im.ctx, importTargetSQL).Scan(&served, &filled, &im.number); {
+	err := im.conn.QueryRow(im.ctx, importTargetSQL).Scan(&served, &filled, &im.number)
+	switch {
 	case err != nil:
 		return err
 	case filled:

@@ -26,7 +26,8 @@ const (
 // MoveTasks implements [store.Reader].
 func (r *reader) MoveTasks(source rules.Number) (rules.MoveTasks, error) {
 	var stored []byte
-	switch found, err := r.row(readTasksSQL, []any{source}, &stored); {
+	found, err := r.row(readTasksSQL, []any{source}, &stored)
+	switch {
 	case err != nil:
 		return nil, err
 	case !found:

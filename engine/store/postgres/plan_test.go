@@ -261,7 +261,8 @@ func (n planNode) faults(columns map[string][]string) (all []string) {
 	// The columns of other tables come with a prefix.
 	words := planWord.FindAllString(n.Condition, -1)
 	used := func(column string) bool { return slices.Contains(words, column) }
-	switch unused := slices.IndexFunc(columns[n.Index], func(c string) bool { return !used(c) }); {
+	unused := slices.IndexFunc(columns[n.Index], func(c string) bool { return !used(c) })
+	switch {
 	case unused == 0:
 		all = append(all, "no start in "+n.Index)
 	case unused > 0 && slices.ContainsFunc(columns[n.Index][unused:], used):

@@ -66,7 +66,8 @@ func (t *transaction) PutRecord(r engine.Record) (engine.Record, error) {
 		sql = insertRecordSQL
 		args = append(args, r.Value)
 	}
-	switch found, err := t.row(sql, args, &r.Version); {
+	found, err := t.row(sql, args, &r.Version)
+	switch {
 	case err != nil:
 		return r, err
 	case !found:

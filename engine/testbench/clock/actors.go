@@ -98,7 +98,8 @@ func (a *actors) settle(ctx context.Context, who scope) bool {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	for a.startRound(); ctx.Err() == nil; {
-		switch complete, worked := a.roundStatus(who); {
+		complete, worked := a.roundStatus(who)
+		switch {
 		case !complete:
 			engine.Signals{a.changed, ctx.Done()}.Select()
 		case worked:

@@ -44,7 +44,8 @@ func translate(err error) *jsonapi.Error {
 		return jsonapi.Errorf(http.StatusForbidden, "access_denied", "This needs %s on %.200s: %s.", d.Permission, d.Resource, d.Reason)
 	}
 	sqsError, fromSQS := errors.AsType[*protocol.Error](err)
-	switch code := engine.ErrorCode(err); {
+	code := engine.ErrorCode(err)
+	switch {
 	case code == engine.MessageGone:
 		err = &engine.Error{Code: engine.BodyGone, Err: err}
 	case code != engine.Internal || !fromSQS:

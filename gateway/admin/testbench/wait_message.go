@@ -110,7 +110,8 @@ func (s *search) consider(stored engine.Message) {
 	}
 	m := messageOf(stored)
 	same := func(other *message) bool { return other.ID == m.ID }
-	switch matches := s.matches(m); {
+	matches := s.matches(m)
+	switch {
 	case matches && !slices.ContainsFunc(s.found, same):
 		s.found = append(s.found, m)
 		s.bytes += stored.HeldSize()

@@ -87,7 +87,8 @@ func hasLoneSurrogate(text []byte) bool {
 		if i < 0 {
 			return false
 		}
-		switch first := escaped(text[i:]); {
+		first := escaped(text[i:])
+		switch {
 		case !utf16.IsSurrogate(first):
 			text = text[i+2:]
 		case utf16.DecodeRune(first, escaped(text[i+size:])) == utf8.RuneError:

@@ -28,7 +28,8 @@ func Push(r *http.Request, secret string, maxBytes int64) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the push: %w", err)
 	}
-	switch err := hook.Verify(body, r.Header); {
+	err = hook.Verify(body, r.Header)
+	switch {
 	case errors.Is(err, webhooks.ErrNoMatchingSignature):
 		return nil, fmt.Errorf("the secret is wrong, or the body was read or changed before this check: %w", err)
 	case err != nil:

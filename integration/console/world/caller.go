@@ -117,7 +117,8 @@ func do(ctx context.Context, method, url string, header http.Header, body []byte
 		return err
 	}
 	text, err := io.ReadAll(resp.Body)
-	switch err = errors.Join(err, resp.Body.Close()); {
+	err = errors.Join(err, resp.Body.Close())
+	switch {
 	case err != nil:
 		return err
 	case resp.StatusCode >= 300:

@@ -256,7 +256,8 @@ func checkTask(f *findings, t Task) {
 func (x *index) checkSettings(f *findings) {
 	may := make(map[string][]int)
 	for i := range x.h.events {
-		switch e := &x.h.events[i]; {
+		e := &x.h.events[i]
+		switch {
 		case e.Op == Set && e.Outcome == Done:
 			may[e.Queue] = []int{e.Value}
 		case e.Op == Set && e.Outcome == Unknown && may[e.Queue] != nil: // else it may have any

@@ -42,7 +42,8 @@ func consumer(queue string, h habits) func(*worker) {
 			got, _ := w.receive(queue, h.hidden[w.random.IntN(len(h.hidden))], "")
 			var now, longer, free []holding
 			for _, m := range got {
-				switch n := w.random.IntN(100); {
+				n := w.random.IntN(100)
+				switch {
 				case n < h.letGo:
 					free = append(free, m)
 				case n < h.letGo+h.keep && len(w.held) < 30:

@@ -188,7 +188,8 @@ func (t *template) choose(items []*yaml.Node) (any, error) {
 	if len(items) != 3 {
 		return nil, errShape
 	}
-	switch holds, err := t.condition(items[0].Value); {
+	holds, err := t.condition(items[0].Value)
+	switch {
 	case err != nil:
 		return nil, err
 	case holds:

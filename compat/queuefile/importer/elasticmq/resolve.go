@@ -119,7 +119,8 @@ func (r *reader) substitute(n *node) *node {
 
 func (r *reader) concatenate(n *node) (sum *node) {
 	for _, part := range n.parts {
-		switch part = r.resolve(part); {
+		part = r.resolve(part)
+		switch {
 		case part == nil:
 		case sum == nil || sum.kind == space:
 			sum = part

@@ -30,7 +30,8 @@ func (r *reader) server() *Server {
 			s.Notes = append(s.Notes, n.at.Problem("skipped %s: a queues file has no addresses; the server's flag is %s", section.name, section.flag))
 		}
 		for key, v := range r.section(section.name) {
-			switch path := section.name + "." + key; {
+			path := section.name + "." + key
+			switch {
 			case texts[path] != nil:
 				*texts[path] = r.text(v)
 			case ports[path] != nil:

@@ -121,7 +121,8 @@ func (r request) answer(result map[string]any, plain string) string {
 	if query != "" {
 		plain = pick(result, query)
 	}
-	switch output := cmp.Or(r.options["--output"], "json"); {
+	output := cmp.Or(r.options["--output"], "json")
+	switch {
 	case output == "text":
 		return plain + "\n"
 	case output == "json" && query == "":

@@ -131,7 +131,9 @@ func (s *shell) translate(args []string) string {
 		return unknown
 	}
 	escapes := strings.NewReplacer(`\n`, "\n", `\r`, "\r", `\t`, "\t")
-	switch first, second := escapes.Replace(args[0]), escapes.Replace(args[1]); {
+	first := escapes.Replace(args[0])
+	second := escapes.Replace(args[1])
+	switch {
 	case len(second) != 1:
 	case first == "-d":
 		return strings.ReplaceAll(s.stdin, second, "")
@@ -178,7 +180,8 @@ var widePadding = regexp.MustCompile(`%[-+ #]*\d{3}`)
 
 // output returns what a simple text command would print.
 func (s *shell) output(name string, args []string) string {
-	switch line := strings.Join(args, " "); {
+	line := strings.Join(args, " ")
+	switch {
 	case !known(line):
 	case name == "echo" && !strings.HasPrefix(line, "-"):
 		return line + "\n"

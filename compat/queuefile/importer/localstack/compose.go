@@ -20,7 +20,8 @@ func ReadCompose(d *draft.Draft, path string, data []byte) (scripts []string) {
 	defer host.recoverExpansion()
 	var variables map[string]string
 	for name, service := range configfile.Fields(configfile.Field(d.ParseYAML(path, data), "services")) {
-		switch mounted := host.mounts(service); {
+		mounted := host.mounts(service)
+		switch {
 		case len(mounted) == 0:
 		case scripts != nil:
 			d.Note(host.at, "skipped %q: only the first service with init scripts is read", name.Value)

@@ -91,7 +91,8 @@ func (s *shell) choose(c *syntax.CaseClause) status {
 	value := s.literal(c.Word)
 	for _, item := range c.Items {
 		for _, word := range item.Patterns {
-			switch result := s.match(value, word); {
+			result := s.match(value, word)
+			switch {
 			case result == undecided || item.Op != syntax.Break:
 				return s.skipAll(c, "the case is unknown")
 			case result == succeeded:

@@ -241,7 +241,8 @@ func (s *shell) binary(c *syntax.BinaryCmd) status {
 		s.print(s.subshell(s.subshell(s.stdin, c.X), c.Y))
 		return s.last
 	}
-	switch left := s.statement(c.X); {
+	left := s.statement(c.X)
+	switch {
 	case left == undecided:
 		return s.skipAll(c.Y, "the part after "+c.Op.String()+" depends on an unknown result")
 	case s.jump == "" && (left == succeeded) == (c.Op == syntax.AndStmt):

@@ -52,7 +52,8 @@ func (s *shell) lookup(name string) expand.Variable {
 	if v, ok := s.variables[name]; ok {
 		return v
 	}
-	switch i, _ := strconv.Atoi(name); {
+	i, _ := strconv.Atoi(name)
+	switch {
 	case i > 0 && i <= len(s.args):
 		return text(s.args[i-1])
 	case name == "0" || name == "BASH_SOURCE":

@@ -137,7 +137,8 @@ func (c *Checker) Owner(epoch rules.Epoch) (engine.Kind, *rules.State) {
 
 // Sweep takes the row that says when a queue needs a sweep.
 func (c *Checker) Sweep(number rules.Number, at rules.Time) {
-	switch q := c.byNumber[number]; {
+	q := c.byNumber[number]
+	switch {
 	case q == nil:
 		c.Report("a sweep without a queue", "number %d", number)
 	case q.counted.SweepAt != rules.Never:
@@ -170,7 +171,8 @@ func (c *Checker) Minute(number rules.Number, minute int64, stored []byte) {
 // MoveTasks takes the tasks of a source. active is whether the driver lists it for steps.
 func (c *Checker) MoveTasks(source rules.Number, stored []byte, active bool) {
 	tasks, err := rules.DecodeMoveTasks(stored)
-	switch q := c.byNumber[source]; {
+	q := c.byNumber[source]
+	switch {
 	case q == nil:
 		c.Report("a move task without its source", "number %d", source)
 	case err != nil || len(tasks) == 0:

@@ -42,7 +42,8 @@ func walkList(t *testing.T, seed uint64, kind QueryKind) {
 	var want []Message
 	for step := range 300 {
 		i := random.IntN(len(want) + 1)
-		switch op := random.IntN(8); {
+		op := random.IntN(8)
+		switch {
 		case op == 0: // keeps all rows, some or none
 			q.Changes(false)
 			q.Committed(q.Weight() * (8 + random.IntN(4)) / 10)

@@ -50,7 +50,8 @@ func members(body string, i int, prefix string, visit func(Field)) {
 		keyEnd := valueEnd(body, i)
 		start := skip(body, keyEnd)
 		end := valueEnd(body, start)
-		switch key := unquote(body[i:keyEnd]); {
+		key := unquote(body[i:keyEnd])
+		switch {
 		case len(prefix)+len(key) > maxPathBytes, body[start] == '[':
 		case body[start] != '{':
 			visit(Field{Path: prefix + key, Raw: body[start:end], key: i, value: start})

@@ -75,7 +75,8 @@ func (a *audit) groups() {
 		if !superseded {
 			a.checker.Group(epoch, g)
 		}
-		switch _, st := a.checker.Owner(epoch); {
+		_, st := a.checker.Owner(epoch)
+		switch {
 		case st == nil:
 		case superseded || g.Version > st.Version:
 			a.checker.Report("a group of the wrong version", "epoch %d, group %x", epoch, g.Key)

@@ -73,7 +73,8 @@ func allocated(file *os.File) (int64, error) {
 // allocateBeyond preallocates disk space up to length without changing the
 // file's size. It returns [errors.ErrUnsupported] if the file system cannot.
 func allocateBeyond(file *os.File, length int64) error {
-	switch system, err := fileSystem(file); {
+	system, err := fileSystem(file)
+	switch {
 	case err != nil:
 		return err
 	case system == bcachefs, system == zfs:

@@ -68,7 +68,8 @@ func restoreFrom(ctx context.Context, from source, o Options) error {
 // missing returns the folders along path that do not exist, innermost first.
 func missing(path string) (paths []string, err error) {
 	for ; ; path = filepath.Dir(path) {
-		switch _, err := os.Lstat(path); {
+		_, err := os.Lstat(path)
+		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			paths = append(paths, path)
 		default:
@@ -185,7 +186,8 @@ func writeFile(ctx context.Context, in io.Reader, to string) (err error) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		switch _, err := io.CopyN(out, in, 64<<20); {
+		_, err := io.CopyN(out, in, 64<<20)
+		switch {
 		case errors.Is(err, io.EOF):
 			return out.Sync()
 		case err != nil:

@@ -143,7 +143,8 @@ func (s *Stmt) step(ctx context.Context, each func(Row) error) (err error) {
 		s.row = make(Row, len(rows.Columns()))
 	}
 	for {
-		switch err := rows.Next(s.row); {
+		err := rows.Next(s.row)
+		switch {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
