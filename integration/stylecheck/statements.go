@@ -53,28 +53,19 @@ func checkTuples(files []source, report reporter) {
 type header struct {
 	// statement stands before the semicolon. It is nil if there is none.
 	statement ast.Stmt
-	// conditions holds the condition of an if, the tag of a switch, or else its cases.
-	conditions []ast.Node
+	// condition stands after it. It is nil in a switch without a tag.
+	condition ast.Node
 }
 
 // headerOf returns the zero header for a node that has none.
 func headerOf(node ast.Node) header {
 	switch node := node.(type) {
 	case *ast.IfStmt:
-		return header{statement: node.Init, conditions: []ast.Node{node.Cond}}
+		return header{statement: node.Init, condition: node.Cond}
 	case *ast.TypeSwitchStmt:
-		return header{statement: node.Init, conditions: []ast.Node{node.Assign}}
+		return header{statement: node.Init, condition: node.Assign}
 	case *ast.SwitchStmt:
-		if node.Tag != nil {
-			return header{statement: node.Init, conditions: []ast.Node{node.Tag}}
-		}
-		h := header{statement: node.Init}
-		for _, clause := range node.Body.List {
-			for _, condition := range clause.(*ast.CaseClause).List {
-				h.conditions = append(h.conditions, condition)
-			}
-		}
-		return h
+		return header{statement: node.Init, condition: node.Tag}
 	}
 	return header{}
 }
@@ -86,17 +77,17 @@ func (h header) hidesStatement() bool {
 	}
 	assignment, ok := h.statement.(*ast.AssignStmt)
 	plain := ok && (assignment.Tok == token.ASSIGN || assignment.Tok == token.DEFINE)
-	if !plain || len(h.conditions) == 0 {
+	if !plain || h.condition == nil {
 		return true
 	}
-	first := firstOperand(h.conditions[0])
+	first := firstOperand(h.condition)
 	return !slices.ContainsFunc(assignment.Lhs, func(target ast.Expr) bool { return mentions(first, target) })
 }
 
-// testsAll reports whether the conditions name every target.
+// testsAll reports whether the condition names every target.
 func (h header) testsAll(targets []ast.Expr) bool {
 	for _, target := range targets {
-		if !slices.ContainsFunc(h.conditions, func(condition ast.Node) bool { return mentions(condition, target) }) {
+		if h.condition == nil || !mentions(h.condition, target) {
 			return false
 		}
 	}
