@@ -34,7 +34,8 @@ func (c catalog) lastChange(name engine.QueueName) *CatalogChange {
 
 // byName returns the queue of a name; nil for none.
 func (c catalog) byName(name engine.QueueName) *Entry {
-	switch change := c.lastChange(name); {
+	change := c.lastChange(name)
+	switch {
 	case change == nil:
 		return c.t.store.registry.ByName(name)
 	case change.Op == Deleted:

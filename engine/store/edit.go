@@ -41,7 +41,8 @@ func editTargets(ctx context.Context, s *Store, edits []engine.Edit) (numbers []
 			continue
 		}
 		seen[edit.Target] = true
-		switch e, err := s.Entry(ctx, edit.Target); {
+		e, err := s.Entry(ctx, edit.Target)
+		switch {
 		case err == nil:
 			numbers = append(numbers, e.Number)
 		case engine.ErrorCode(err) != engine.QueueNotFound:
@@ -60,7 +61,8 @@ func (t *Transaction) edit(q *rules.Queue, p *engine.EditParams, targets []rules
 	}
 	byID := make(map[engine.QueueID]*rules.Queue)
 	for _, number := range targets {
-		switch target, err := t.Queue(number); {
+		target, err := t.Queue(number)
+		switch {
 		case err == nil:
 			byID[target.ID] = target
 		case engine.ErrorCode(err) != engine.QueueNotFound:

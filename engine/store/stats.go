@@ -51,7 +51,8 @@ func (r *statsRead) one(ctx context.Context, id engine.QueueID) error {
 	if err := r.addPage(ctx, ForOther, []rules.Number{e.Number}); err != nil {
 		return err
 	}
-	switch found := r.result.Queues; {
+	found := r.result.Queues
+	switch {
 	case len(found) == 0 || found[0].Queue.ID != id: // a database that was set back uses numbers again
 		return ErrQueueNotFound
 	case found[0].Damaged:

@@ -68,7 +68,8 @@ func sweepCall(due []DueQueue) *call {
 	}
 	c.run = func(t *Transaction, _ *rules.Queue) (damage error) {
 		for _, d := range due {
-			switch q, err := t.Queue(d.Number); {
+			q, err := t.Queue(d.Number)
+			switch {
 			case err == nil && q.Stored().SweepAt == d.At:
 				q.Sweep()
 			case err == nil || engine.ErrorCode(err) == engine.QueueNotFound: // somebody was quicker

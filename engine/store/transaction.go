@@ -115,7 +115,8 @@ func (t *Transaction) Queue(number rules.Number) (*rules.Queue, error) {
 	if _, known := t.byNumber[number]; !known {
 		t.join(number)
 	}
-	switch q := t.byNumber[number]; {
+	q := t.byNumber[number]
+	switch {
 	case q != nil:
 		return q, nil
 	case t.damagedState(number) != nil:

@@ -27,7 +27,8 @@ func (w *writer) startClock() {
 		return
 	}
 	now := o.Clock.Now()
-	switch behind := now.Sub(stored); {
+	behind := now.Sub(stored)
+	switch {
 	case behind < -aheadWarning:
 		w.log.Warn("the clock is behind the last time stored; deadlines count from the stored time until it has caught up",
 			slog.Time("stored", stored), slog.Time("clock", now))

@@ -146,7 +146,8 @@ func (m *Model) goOn(q *modelQueue, now time.Time) (more bool) {
 	held := make(map[string]bool)
 	offered, _ := m.offer(q, now)
 	for _, msg := range offered {
-		switch spent := m.world.deadLetters(q, msg) != nil; {
+		spent := m.world.deadLetters(q, msg) != nil
+		switch {
 		case !spent:
 			held[msg.Group] = q.Kind == engine.FIFO
 		case !held[msg.Group] && len(dead) < maxDeadLetters:

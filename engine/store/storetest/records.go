@@ -183,7 +183,8 @@ func testRecordRace(t testing.TB, e *env) {
 			}
 			r := all[0]
 			r.Value = append(r.Value[:len(r.Value):len(r.Value)], 'x')
-			switch _, err := e.store.PutRecord(t.Context(), r); {
+			_, err = e.store.PutRecord(t.Context(), r)
+			switch {
 			case err == nil:
 				done++
 			case engine.ErrorCode(err) != engine.RecordChanged:

@@ -62,7 +62,8 @@ type skipMessage struct {
 }
 
 func (s *skipWalk) step() {
-	switch n := s.rng.IntN(10); {
+	n := s.rng.IntN(10)
+	switch {
 	case n < 1:
 		s.send(1 + s.rng.IntN(5))
 	case n < 3:

@@ -178,7 +178,8 @@ func plan(ctx context.Context, tx pgx.Tx, name string, all []migration) ([]migra
 func spareOlderNodes(ctx context.Context, tx pgx.Tx, pending []migration) ([]migration, error) {
 	for i, m := range pending {
 		var older bool
-		switch err := tx.QueryRow(ctx, olderNodesSQL, m.oldest).Scan(&older); {
+		err := tx.QueryRow(ctx, olderNodesSQL, m.oldest).Scan(&older)
+		switch {
 		case err != nil:
 			return nil, err
 		case older && slices.ContainsFunc(pending[i:], migration.adds):
