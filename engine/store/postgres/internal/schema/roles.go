@@ -25,13 +25,13 @@ const (
 	senderSQL = `grant usage on schema %[1]s to %[2]s; grant execute on function send to %[2]s;`
 	// missingSQL finds the first right of serverSQL that the session lacks. It
 	// ignores objects that others have put into the schema, such as a copy of a
-	// table.
+	// table, and the reserve, which nodes reach only through its function.
 	missingSQL = `select coalesce(min(case when not has_schema_privilege(n.oid, 'usage') then 'usage of the schema'
 			when not case c.relkind when 'S' then has_sequence_privilege(c.oid, need) else has_table_privilege(c.oid, need) end
 			then need || ' on ' || c.relname end), (select min('execute on resize_reserve') from pg_proc p join pg_namespace n on n.oid = pronamespace
 			where nspname = $1 and proname = 'resize_reserve' and not has_function_privilege(p.oid, 'execute')), '')
 		from pg_namespace n join pg_class ours on ours.relnamespace = n.oid and ours.relname = 'witness'
-		join pg_class c on c.relnamespace = n.oid and c.relowner = ours.relowner,
+		join pg_class c on c.relnamespace = n.oid and c.relowner = ours.relowner and c.relname <> 'reserve',
 		unnest(case c.relkind when 'S' then array['usage', 'update'] when 'r' then array['select', 'insert', 'update', 'delete'] end) need
 		where n.nspname = $1`
 )

@@ -4,9 +4,8 @@
 // All files in migrations/ that begin with the same number are one migration. A migration
 // only adds, so that older nodes go on working. One that removes something begins with the
 // line "-- oldest: N": it waits until no node of a version below N is alive, and locks such
-// nodes out. The program must work with and without it.
-//
-// reserve.sql is applied to any schema that lacks what it creates.
+// nodes out. The program must work with and without it. An addition that follows it cannot be
+// applied while such nodes run.
 package schema
 
 import (
@@ -26,16 +25,10 @@ import (
 
 // Version is the number of the last migration. Each node records it in the
 // table node.
-const Version = 3
+const Version = 5
 
 //go:embed migrations/*.sql
 var files embed.FS
-
-// reserveSQL is a migration without a number, for any schema that lacks it. With one it
-// would follow a removal, and the first version's nodes could not run during an upgrade.
-//
-//go:embed reserve.sql
-var reserveSQL string
 
 const (
 	// A migration that waits for a table blocks everybody behind it, so it gives
@@ -44,7 +37,6 @@ const (
 		select pg_advisory_xact_lock(1903519093, %d);
 		set local lock_timeout = '1s'; set local search_path = %s, pg_temp`
 	findSQL = `select id is not null, exists (select from pg_class where relname = 'witness' and relnamespace = id),
-		exists (select from pg_class where relname = 'full_disk' and relnamespace = id),
 		exists (select from pg_depend where refclassid = 'pg_namespace'::regclass and refobjid = id and classid in ('pg_class'::regclass, 'pg_proc'::regclass)),
 		coalesce(has_schema_privilege(id, 'create'), has_database_privilege(current_database(), 'create'))
 		from (select (select oid from pg_namespace where nspname = $1) as id) schema`
@@ -57,14 +49,6 @@ type migration struct {
 }
 
 func (m migration) adds() bool { return m.oldest == 0 }
-
-// statements apply the migration, and record it if it has a number.
-func (m migration) statements() string {
-	if m.number == 0 {
-		return m.sql
-	}
-	return fmt.Sprintf("%s; insert into migration values (%d, %d)", m.sql, m.number, m.oldest)
-}
 
 func readMigrations(from fs.FS) ([]migration, error) {
 	var all []migration
@@ -105,7 +89,7 @@ func migrate(ctx context.Context, c *pgx.Conn, from fs.FS, name string, roles Ro
 			return nil
 		}
 		for _, m := range pending {
-			if _, err := tx.Exec(ctx, m.statements()); err != nil {
+			if _, err := tx.Exec(ctx, fmt.Sprintf("%s; insert into migration values (%d, %d)", m.sql, m.number, m.oldest)); err != nil {
 				return fmt.Errorf("migration %d: %w", m.number, err)
 			}
 		}
@@ -139,8 +123,8 @@ func withPlan(ctx context.Context, c *pgx.Conn, from fs.FS, name string, fn func
 }
 
 func plan(ctx context.Context, tx pgx.Tx, name string, all []migration) ([]migration, error) {
-	var exists, ours, hasReserve, used, mayCreate bool
-	if err := tx.QueryRow(ctx, findSQL, name).Scan(&exists, &ours, &hasReserve, &used, &mayCreate); err != nil {
+	var exists, ours, used, mayCreate bool
+	if err := tx.QueryRow(ctx, findSQL, name).Scan(&exists, &ours, &used, &mayCreate); err != nil {
 		return nil, err
 	}
 	var version, oldest int
@@ -155,21 +139,16 @@ func plan(ctx context.Context, tx pgx.Tx, name string, all []migration) ([]migra
 		all[0].sql = "create schema " + quote(name) + ";" + all[0].sql
 	}
 	pending := all[min(version, len(all)):]
-	var reserve []migration
-	if !hasReserve {
-		reserve = []migration{{sql: reserveSQL}}
-	}
 	switch {
 	case oldest > len(all):
 		return nil, ErrNewer
 	case mayCreate && ours:
-		pending, err := spareOlderNodes(ctx, tx, pending)
-		return slices.Concat(pending, reserve), err
+		return spareOlderNodes(ctx, tx, pending)
 	case mayCreate:
-		return slices.Concat(pending, reserve), nil
-	case !hasReserve || slices.ContainsFunc(pending, migration.adds):
-		return nil, refuse(nil, "the schema %s needs a migration, which the role %s may not make; "+
-			"run `queues migrate` with a role that owns the schema or may create it", name, tx.Conn().Config().User)
+		return pending, nil
+	case slices.ContainsFunc(pending, migration.adds):
+		return nil, refuse(nil, "the schema %s needs a migration from version %d to %d, which the role %s may not make; "+
+			"run `queues migrate` with a role that owns the schema or may create it", name, version, len(all), tx.Conn().Config().User)
 	}
 	return nil, nil
 }

@@ -99,13 +99,15 @@ func TestOlderSchemaGetsTheReserve(t *testing.T) {
 	if err := Migrate(t.Context(), s.conn, s.name, Roles{Serve: role}); err != nil {
 		t.Fatal(err)
 	}
-	s.exec("drop table full_disk; drop function resize_reserve")
+	s.exec("drop table full_disk; drop function resize_reserve; delete from migration where number > 3")
 	server := s.another()
 	server.exec("set role " + role)
-	server.upgrade(Version, "needs a migration")
+	server.upgrade(3, "needs a migration")
 	s.upgrade(Version, "")
 	server.upgrade(Version, "")
 	server.exec("select resize_reserve(8192)")
+	s.exec("revoke all on reserve from " + role) // as if another role than the function's owner had made the grants
+	server.upgrade(Version, "")
 	s.exec("revoke execute on function resize_reserve from " + role)
 	server.upgrade(Version, "execute on resize_reserve")
 }

@@ -21,8 +21,8 @@ end $$;
 create table full_disk (
   one      boolean primary key default true check (one),
   draining timestamptz,               -- since when nodes refuse new data; null while they take it
-  since    timestamptz,               -- when the disk was first full; null once the reserve is back
-  bytes    bigint not null default 0, -- the largest backlog that has filled it since
+  since    timestamptz,               -- only a later vacuum ends the draining; null once the reserve is back
+  bytes    bigint not null default 0, -- the largest backlog that the tables of messages are known to take
   refill   timestamptz not null default '-infinity'); -- no node tries a refill before
 insert into full_disk default values;
 

@@ -1,0 +1,3 @@
+-- This was what 0005 is now. A removal must follow all additions, or the first version's nodes
+-- could not run during an upgrade.
+select;
