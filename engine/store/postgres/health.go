@@ -98,7 +98,7 @@ func (d *driver) diskFull(span time.Duration) bool {
 // reserve's space or fail the receives and deletes of its transaction.
 func (t *transaction) Room() (rules.Room, error) {
 	if t.driver.diskFull(drainTime) {
-		return rules.RoomToDrain, errDiskFull
+		return rules.RoomToReceive, errDiskFull
 	}
 	return rules.RoomForAll, nil
 }

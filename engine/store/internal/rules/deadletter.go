@@ -13,6 +13,8 @@ type deadLetters struct {
 	messages []*Message
 	// A receive skips up to maySkip messages one at a time, and then as many whole lists.
 	skipped, maySkip int
+	// lacksDisk is true if a dead letter has stayed because the disk is full.
+	lacksDisk bool
 }
 
 // sameKindTarget returns the queue of a name if messages of from can move there, else nil.
@@ -35,9 +37,14 @@ func (d *deadLetters) is(m *Message) bool {
 	return d.to != nil
 }
 
-// add takes a dead letter, or leaves it to a sweep and returns false.
+// add takes a dead letter, or leaves it to a sweep and returns false. Without room it leaves
+// it to a later receive.
 func (d *deadLetters) add(m *Message) bool {
 	q := d.from
+	if q.tx.Room == RoomToReceive {
+		d.lacksDisk = true
+		return false
+	}
 	if q.moved >= d.most || !q.tx.mayMove(m) {
 		q.State.DeadLettersPending = true
 		return false

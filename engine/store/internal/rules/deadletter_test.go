@@ -157,6 +157,21 @@ func TestMovesStopAtTheirBoundOfBytes(t *testing.T) {
 	}
 }
 
+func TestDeadLettersWaitForRoom(t *testing.T) {
+	w := newWorld(t)
+	w.room = rules.RoomToReceive
+	q := w.standard(row{n: 2, receives: 1}, row{})
+	q.redrive(1)
+	r := q.receive(10)
+	equal(t, "received", r.ids(), "3")
+	equal(t, "Sweep", r.Sweep, false)
+	equal(t, "the code without other messages", code(q.receive(10).err), engine.InFlightLimit)
+	equal(t, "moved", q.totals().DeadLettered, 0)
+	w.room = rules.RoomForAll
+	q.receive(10)
+	equal(t, "moved with room", q.totals().DeadLettered, 2)
+}
+
 // stuck returns a queue whose transactions move no dead letter, and skip few.
 func stuck(w *world, kind engine.Kind, rows ...row) *queue {
 	w.before.MovedBytes = rules.MaxMovedBytes

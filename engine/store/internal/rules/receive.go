@@ -102,6 +102,7 @@ func (r *receive) choose(n int) {
 		return r.take(m, n)
 	})
 	dead.move()
+	r.lacksDisk = r.lacksDisk || dead.lacksDisk
 	passed.park()
 	r.sawAll = reachedEnd && !dead.mayHideOthers()
 	r.unreadable = passed.key(offer.unreadable)

@@ -33,6 +33,8 @@ const (
 	RoomForAll Room = iota
 	// RoomToDrain is enough to receive, delete and dead-letter, but not for new messages.
 	RoomToDrain
+	// RoomToReceive is too little for dead letters, whose originals free no space as they leave.
+	RoomToReceive
 	// RoomToDelete is too little for the delivery row of a message's first receive.
 	RoomToDelete
 )
