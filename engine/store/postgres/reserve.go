@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/bits"
@@ -28,23 +29,29 @@ const (
 const (
 	backlogSQL = `(select coalesce(sum(s.bytes), 0) from queue q cross join lateral (
 		select bytes from state where queue = q.number order by version desc limit 1) s where q.number > 0)`
-	startDrainingSQL = `update full_disk set draining = now(), since = coalesce(since, now()), bytes = greatest(bytes, ` + backlogSQL + `),
-		refill = now() + $1 where one and draining is null`
-	readDrainingSQL = `select draining is not null from full_disk where one`
-	readReserveSQL  = `select draining is not null, coalesce(draining + $1 < now(), false), refill < now(),
-		coalesce(pg_relation_size(to_regclass('reserve')), 0),
-		pg_total_relation_size('message') + pg_total_relation_size('piece') from full_disk where one`
+	tablesSize = `pg_total_relation_size('message') + pg_total_relation_size('piece')`
+	// Dead rows or an upload may have filled the tables, so they can take more than the backlog:
+	// their size, less a generous 2 KiB for each message's header and index entries.
+	tablesCapacity = `(select ` + tablesSize + ` - 2048 * greatest(reltuples::bigint, pg_stat_get_live_tuples(oid))
+		from pg_class where oid = 'message'::regclass)`
+	startDrainingSQL = `update full_disk set draining = now(), since = coalesce(since, now()),
+		bytes = greatest(bytes, ` + backlogSQL + `, ` + tablesCapacity + `), refill = now() + $1 where one and draining is null`
+	readDrainingSQL   = `select exists (select from full_disk where one and draining is not null)`
+	insertFullDiskSQL = `insert into full_disk default values on conflict do nothing`
+	readReserveSQL    = `select draining is not null, coalesce(draining + $1 < now(), false), refill < now(),
+		coalesce(pg_relation_size(to_regclass('reserve')), 0), ` + tablesSize + ` from full_disk where one`
 	claimRefillSQL = `update full_disk set refill = now() + $1 where one and refill < now()`
 
 	releaseSQL = `select resize_reserve(0)`
 	// The first call only tests for room. A refill that fails leaves the reserve as it was.
-	refillSQL = `savepoint test; select resize_reserve(%d); rollback to test; select resize_reserve(%d);
-		update full_disk set draining = null, since = null, bytes = 0, refill = now() where one`
-	// Tables keep the space of deleted messages, so draining alone never makes room for a
-	// refill. But after a vacuum new messages can use that space.
-	reuseTablesSQL = `update full_disk set draining = null where one and ` + backlogSQL + ` <= bytes / 2 and since < (
+	refillSQL      = `savepoint test; select resize_reserve(%d); rollback to test; select resize_reserve(%d); %s`
+	recoveredSQL   = `update full_disk set draining = null, since = null, bytes = 0, refill = now() where one`
+	endDrainingSQL = `update full_disk set draining = null where one`
+	// A vacuum counts only if it follows the deletes.
+	awaitVacuumSQL = `update full_disk set since = now() where one and ` + backlogSQL + ` > bytes / 2`
+	vacuumedSQL    = `select exists (select from full_disk where one and since < (
 		select max(greatest(pg_stat_get_last_vacuum_time(t), pg_stat_get_last_autovacuum_time(t)))
-		from pg_class, unnest(array[oid, reltoastrelid]) t where oid in ('message'::regclass, 'piece'::regclass))`
+		from pg_class, unnest(array[oid, reltoastrelid]) t where oid in ('message'::regclass, 'piece'::regclass)))`
 )
 
 // reserve is a node's part in keeping the space that consumers need on a full disk. The
@@ -93,7 +100,12 @@ func (d *driver) stepReserve(ctx context.Context, c *conn) error {
 	}
 	var draining, mayRelease, mayRefill bool
 	var held, tables int64
-	if err := c.QueryRow(ctx, readReserveSQL, releaseDelay).Scan(&draining, &mayRelease, &mayRefill, &held, &tables); err != nil {
+	err := c.QueryRow(ctx, readReserveSQL, releaseDelay).Scan(&draining, &mayRelease, &mayRefill, &held, &tables)
+	if errors.Is(err, pgx.ErrNoRows) { // somebody has deleted it, perhaps to end the draining
+		_, err = c.Exec(ctx, insertFullDiskSQL)
+		return err
+	}
+	if err != nil {
 		return err
 	}
 	d.setDraining(draining)
@@ -139,10 +151,34 @@ func (d *driver) refillReserve(ctx context.Context, c *conn, bytes int64, draini
 	if err != nil || claim.RowsAffected() == 0 {
 		return err
 	}
-	done, err := d.changeReserve(ctx, c, fmt.Sprintf(refillSQL, bytes+reserveMargin, bytes))
-	if err == nil && !done && draining {
-		_, err = c.Exec(ctx, reuseTablesSQL)
+	done, err := d.changeReserve(ctx, c, fmt.Sprintf(refillSQL, bytes+reserveMargin, bytes, recoveredSQL))
+	if err != nil || done || !draining {
+		return err
 	}
+	return d.reuseTables(ctx, c, bytes)
+}
+
+// reuseTables ends the draining once a vacuum has freed half of the tables. They keep the space
+// of deleted messages, so draining alone never makes room for a refill.
+func (d *driver) reuseTables(ctx context.Context, c *conn, wanted int64) error {
+	if d.node.vacuumBlockers.current.Load() != nil {
+		return nil // a vacuum may have freed nothing
+	}
+	if _, err := c.Exec(ctx, awaitVacuumSQL); err != nil {
+		return err
+	}
+	var vacuumed bool
+	if err := c.QueryRow(ctx, vacuumedSQL).Scan(&vacuumed); err != nil || !vacuumed {
+		return err
+	}
+	// Sends would take what consumers have left of the reserve, and the next backlog could not drain.
+	for bytes := wanted / 2; bytes >= minReserve; bytes /= 2 {
+		done, err := d.changeReserve(ctx, c, fmt.Sprintf(refillSQL, bytes+reserveMargin, bytes, endDrainingSQL))
+		if err != nil || done {
+			return err
+		}
+	}
+	_, err := c.Exec(ctx, endDrainingSQL)
 	return err
 }
 

@@ -67,13 +67,12 @@ func TestFullDiskDrains(t *testing.T) {
 	newcomer.silence()
 	wantRefusal(newcomer)
 
-	// Neither a vacuum nor a drained queue alone makes room.
+	// Only a vacuum after the deletes makes room.
 	drain(sent / 4)
 	a.check(server.Exec(t.Context(), "vacuum"))
 	later()
 	wantRefusal(b)
 	drain(sent - sent/4)
-	a.check(server.Exec(t.Context(), "select pg_stat_reset()"))
 	later()
 	wantRefusal(b)
 	a.check(server.Exec(t.Context(), "vacuum"))
@@ -88,4 +87,45 @@ func TestReserveReturnsWithRoom(t *testing.T) {
 	b.sql.do("update full_disk set draining = now(), since = now()")
 	b.awaitRows(1, "full_disk where draining is null and since is null and pg_relation_size(to_regclass('reserve')) = 1 << 20")
 	b.wantRows(0, "reserve") // nothing for a dump
+}
+
+func TestVacuumEndsDrainingOfBloatedTables(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	p := startPeer(t, Options{URL: server.URL()})
+	p.silence()
+	q := p.create("q")
+	p.check(p.trySend(q, "nobody consumes this"))
+	p.check(server.Exec(t.Context(),
+		"alter function queues.resize_reserve rename to resize",
+		`create function queues.resize_reserve(bytes bigint) returns void language plpgsql
+			as 'begin if bytes > 3 << 20 then raise disk_full; end if; perform resize(bytes); end'`,
+		"insert into queues.piece values (gen_random_uuid(), 0, repeat('x', 2500000)::bytea)", "delete from queues.piece"))
+	wantDraining := func(when string, want bool) {
+		t.Helper()
+		p.check(server.Exec(t.Context(), "update queues.full_disk set refill = '-infinity'"))
+		for range 2 { // the second step reads what the first has decided
+			p.check(p.driver.with(t.Context(), p.driver.stepReserve))
+		}
+		if got := p.driver.reserve.draining.Load(); got != want {
+			t.Fatalf("%s: got draining %v, want %v", when, got, want)
+		}
+	}
+
+	p.driver.reserve.needed.Store(true)
+	wantDraining("on a full disk", true)
+	p.driver.node.vacuumBlockers.current.Store(&engine.VacuumBlocker{})
+	p.check(server.Exec(t.Context(), "vacuum queues.piece"))
+	wantDraining("after a blocked vacuum", true)
+	p.driver.node.vacuumBlockers.current.Store(nil)
+	wantDraining("after the blocker has ended", false)
+	p.check(server.Exec(t.Context(), "do $$ begin assert pg_relation_size('queues.reserve') = 1 << 20, 'want the half of the reserve that fits'; end $$"))
+}
+
+func TestRowOfTheFullDiskReturns(t *testing.T) {
+	t.Parallel()
+	p := startPeer(t, peerOptions(t))
+	p.silence()
+	p.session(p.o.URL, "delete from "+p.o.Schema+".full_disk")
+	openBackstage(t, Options{URL: p.o.URL, Schema: p.o.Schema}).awaitRows(1, "full_disk")
 }
