@@ -47,6 +47,16 @@ func wantSameCost(t testing.TB, queues [2]*engine.Queue, call func(*engine.Queue
 	}
 }
 
+// holdMany receives n messages for an hour. With reads of one row, a single receive of them
+// all would take longer than a transaction may.
+func holdMany(e *env, q *engine.Queue, n int) (held []engine.Delivery) {
+	const step = 1000
+	for len(held) < n {
+		held = append(held, takeAll(e, q, min(step, n-len(held)), time.Hour)...)
+	}
+	return held
+}
+
 // backlogCost measures a send, a receive and a deletion of ten messages beside a backlog. held,
 // unless nil, says how many of its n messages are in flight.
 func backlogCost(l layout, held func(n int) int) func(testing.TB, *env) {
@@ -56,7 +66,7 @@ func backlogCost(l layout, held func(n int) int) func(testing.TB, *env) {
 			queues[i] = e.create(fmt.Sprint("q", i), l.option)
 			l.fill(e, queues[i], n)
 			if held != nil {
-				takeAll(e, queues[i], held(n), time.Hour)
+				holdMany(e, queues[i], held(n))
 			}
 		}
 		reopenIfPersistent(e)
@@ -79,7 +89,7 @@ func testCostDueAtOnce(t testing.TB, e *env) {
 	for i, n := range costSizes() {
 		q := e.create(fmt.Sprint("q", i))
 		plainLayout.fill(e, q, n)
-		held[q] = takeAll(e, q, n, time.Hour)
+		held[q] = holdMany(e, q, n)
 		queues[i] = q
 	}
 	reopenIfPersistent(e)
