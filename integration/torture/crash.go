@@ -220,9 +220,8 @@ func (c *crasher) check(ctx context.Context) error {
 	if c.keys != "" && c.checks%quietEvery != 0 {
 		return c.start()
 	}
-	spent := time.Since(c.begun).Seconds()
-	c.say("crash: %d of %d kills (%.1f a minute), %d calls, %d events, %d checks, %d violations",
-		c.total, c.wanted, float64(c.total)/spent*60, c.load.Client.Calls(), c.load.History.Len(), c.checks, len(c.violations)-c.before)
+	c.say("crash: %d of %d kills, %d calls, %d events, %d checks, %d violations",
+		c.total, c.wanted, c.load.Client.Calls(), c.load.History.Len(), c.checks, len(c.violations)-c.before)
 	return c.start()
 }
 

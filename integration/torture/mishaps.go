@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"queues/engine/store/postgres/pgtest"
+	"queues/integration/torture/history"
 	"queues/integration/torture/wire"
 )
 
@@ -173,6 +174,8 @@ func (w *wrecker) isolatePrimary(ctx context.Context) error {
 // splitBrain moves one node to the new primary while the others use the old one.
 func (w *wrecker) splitBrain(ctx context.Context) error {
 	n := w.moment(ctx)
+	start := w.load.History.Now()
+	defer func() { w.load.History.AddSplit(history.Split{Start: start, End: w.load.History.Now()}) }()
 	w.replication.Blackhole()
 	n.wires[w.primaryHost].Cut()
 	if err := w.standby.Promote(ctx); err != nil {

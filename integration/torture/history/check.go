@@ -133,8 +133,20 @@ func (x *index) checkHandle(f *findings, m *message, e *Event) {
 			return
 		}
 	}
+	if x.missedNewQueue(e) {
+		return
+	}
 	f.add(BadHandle, "the %s of %s at %v was refused (%s) with the handle of %v", e.Op, m.key, e.Start, e.Error, d.Start)
 }
+
+// missedNewQueue reports whether a call may have looked for its queue on an old primary:
+// see [Split]. Only a queue that is wiped can be new.
+func (x *index) missedNewQueue(e *Event) bool {
+	during := func(s Split) bool { return e.Start < s.End && e.End > s.Start }
+	return e.Error == noSuchQueue && len(x.wipes[e.Queue]) > 0 && slices.ContainsFunc(x.h.splits, during)
+}
+
+const noSuchQueue = "AWS.SimpleQueueService.NonExistentQueue"
 
 // checkDead judges a message that is in a dead-letter queue: it must have been
 // received up to its receive limit.

@@ -132,6 +132,17 @@ func TestBroken(t *testing.T) {
 			s.do(Event{Op: Delete, Queue: "q", Key: "a", Handle: s.deliver("q", "a", hour), Outcome: Refused, Error: "ReceiptHandleIsInvalid"})
 			s.state(contents{"q": {"a"}})
 		}},
+		"QueueMissingAfterASplit": {BadHandle, func(s *script) {
+			s.wipe("q", Done)
+			s.AddSplit(Split{End: s.at})
+			s.send("q", "a", Done)
+			s.do(Event{Op: Delete, Queue: "q", Key: "a", Handle: s.deliver("q", "a", hour), Outcome: Refused, Error: noSuchQueue})
+		}},
+		"OldQueueMissingInASplit": {BadHandle, func(s *script) {
+			s.send("q", "a", Done)
+			s.do(Event{Op: Delete, Queue: "q", Key: "a", Handle: s.deliver("q", "a", hour), Outcome: Refused, Error: noSuchQueue})
+			s.AddSplit(Split{End: hour})
+		}},
 		"CountsTooMany": {Miscounted, func(s *script) {
 			s.send("q", "a", Done)
 			s.state(contents{"q": {"a"}}).Counts["q"] = Counts{Visible: 2}
@@ -219,6 +230,12 @@ func TestBroken(t *testing.T) {
 func TestWhole(t *testing.T) {
 	t.Parallel()
 	for name, build := range map[string]func(*script){
+		"NewQueueMissingInASplit": func(s *script) {
+			s.wipe("q", Done)
+			s.send("q", "a", Done)
+			s.do(Event{Op: Delete, Queue: "q", Key: "a", Handle: s.deliver("q", "a", hour), Outcome: Refused, Error: noSuchQueue})
+			s.AddSplit(Split{End: hour})
+		},
 		"StillThere": func(s *script) {
 			s.send("q", "a", Done)
 			s.state(contents{"q": {"a"}}).Counts["q"] = Counts{Visible: 1}

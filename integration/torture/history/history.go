@@ -138,6 +138,7 @@ type History struct {
 	states  []State
 	judged  int // how many of the states were checked
 	tasks   []Task
+	splits  []Split
 	handles int
 	calls   int
 }
@@ -193,6 +194,17 @@ func (h *History) AddState(s State) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.states = append(h.states, s)
+}
+
+// Split is a time in which a database had two primaries. A node on the old one cannot commit,
+// but it still reads, and does not find a queue that was created on the new one.
+type Split struct{ Start, End time.Duration }
+
+// AddSplit adds a split that has ended.
+func (h *History) AddSplit(s Split) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.splits = append(h.splits, s)
 }
 
 // AddTask adds a move task that has ended or was lost.
