@@ -3,7 +3,6 @@ package postgres
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"math/bits"
 	"sync/atomic"
@@ -16,8 +15,6 @@ const (
 	// The reserve grows with the tables of messages, from minReserve to maxReserve bytes.
 	minReserve = 1 << 20
 	maxReserve = 64 << 20
-	// reserveMargin is how many bytes a refill must leave free.
-	reserveMargin = 2 << 20
 
 	// releaseDelay lets every node stop its sends before they could take the reserve's space.
 	releaseDelay = 2 * heartbeatPause
@@ -42,9 +39,7 @@ const (
 		coalesce(pg_relation_size(to_regclass('reserve')), 0), ` + tablesSize + ` from full_disk where one`
 	claimRefillSQL = `update full_disk set refill = now() + $1 where one and refill < now()`
 
-	releaseSQL = `select resize_reserve(0)`
-	// The first call only tests for room. A refill that fails leaves the reserve as it was.
-	refillSQL      = `savepoint test; select resize_reserve(%d); rollback to test; select resize_reserve(%d); %s`
+	resizeSQL      = `select resize_reserve($1)`
 	recoveredSQL   = `update full_disk set draining = null, since = null, bytes = 0, refill = now() where one`
 	endDrainingSQL = `update full_disk set draining = null where one`
 	// A vacuum counts only if it follows the deletes.
@@ -114,7 +109,7 @@ func (d *driver) stepReserve(ctx context.Context, c *conn) error {
 	case !draining && held >= wanted:
 		r.settled.Store(true)
 	case mayRelease && held > 0:
-		_, err := d.changeReserve(ctx, c, releaseSQL)
+		_, err := d.resizeReserve(ctx, c, 0, "")
 		return err
 	case mayRefill:
 		return d.refillReserve(ctx, c, wanted, draining)
@@ -151,7 +146,7 @@ func (d *driver) refillReserve(ctx context.Context, c *conn, bytes int64, draini
 	if err != nil || claim.RowsAffected() == 0 {
 		return err
 	}
-	done, err := d.changeReserve(ctx, c, fmt.Sprintf(refillSQL, bytes+reserveMargin, bytes, recoveredSQL))
+	done, err := d.resizeReserve(ctx, c, bytes, recoveredSQL)
 	if err != nil || done || !draining {
 		return err
 	}
@@ -173,7 +168,7 @@ func (d *driver) reuseTables(ctx context.Context, c *conn, wanted int64) error {
 	}
 	// Sends would take what consumers have left of the reserve, and the next backlog could not drain.
 	for bytes := wanted / 2; bytes >= minReserve; bytes /= 2 {
-		done, err := d.changeReserve(ctx, c, fmt.Sprintf(refillSQL, bytes+reserveMargin, bytes, endDrainingSQL))
+		done, err := d.resizeReserve(ctx, c, bytes, endDrainingSQL)
 		if err != nil || done {
 			return err
 		}
@@ -182,15 +177,19 @@ func (d *driver) reuseTables(ctx context.Context, c *conn, wanted int64) error {
 	return err
 }
 
-// changeReserve runs statements in a transaction. A full disk or a locked table is no error.
-func (d *driver) changeReserve(ctx context.Context, c *conn, sql string) (done bool, err error) {
+// resizeReserve reports whether the reserve now has a size. If so, onSuccess has run in the
+// same transaction, unless it is empty. A full disk or a locked table is no error.
+func (d *driver) resizeReserve(ctx context.Context, c *conn, bytes int64, onSuccess string) (done bool, err error) {
 	err = pgx.BeginFunc(ctx, c, func(tx pgx.Tx) error {
-		_, err := tx.Exec(ctx, sql)
+		err := tx.QueryRow(ctx, resizeSQL, bytes).Scan(&done)
+		if err == nil && done && onSuccess != "" {
+			_, err = tx.Exec(ctx, onSuccess)
+		}
 		return err
 	})
 	if state := sqlState(err); state == stateDiskFull || state == stateLockTimeout {
 		d.log.Debug("the reserve cannot change now", slog.Any("error", err))
 		return false, nil
 	}
-	return err == nil, err
+	return done && err == nil, err
 }

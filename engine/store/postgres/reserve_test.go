@@ -98,8 +98,8 @@ func TestVacuumEndsDrainingOfBloatedTables(t *testing.T) {
 	p.check(p.trySend(q, "nobody consumes this"))
 	p.check(server.Exec(t.Context(),
 		"alter function queues.resize_reserve rename to resize",
-		`create function queues.resize_reserve(bytes bigint) returns void language plpgsql
-			as 'begin if bytes > 3 << 20 then raise disk_full; end if; perform resize(bytes); end'`,
+		`create function queues.resize_reserve(bytes bigint) returns boolean language sql
+			as 'select case when bytes > 1 << 20 then false else queues.resize(bytes) end'`,
 		"insert into queues.piece values (gen_random_uuid(), 0, repeat('x', 2500000)::bytea)", "delete from queues.piece"))
 	wantDraining := func(when string, want bool) {
 		t.Helper()
