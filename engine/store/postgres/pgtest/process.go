@@ -128,6 +128,7 @@ func startPostmaster(cmd *exec.Cmd) (*postmaster, error) {
 // says goodbye to its client, as none would in a power cut.
 func (p *postmaster) kill() {
 	if p.process.Signal(syscall.SIGSTOP) == nil {
+		p.awaitStop()
 		all := append(childrenOf(p.process.Pid), p.process.Pid)
 		for _, signal := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGKILL} {
 			for _, pid := range all {
@@ -136,6 +137,17 @@ func (p *postmaster) kill() {
 		}
 	}
 	<-p.ended
+}
+
+// awaitStop returns once the postmaster has stopped or ended. Until then it may finish a fork,
+// and that child would outlive the kill.
+func (p *postmaster) awaitStop() {
+	for {
+		err := unix.Waitid(unix.P_PID, p.process.Pid, new(unix.Siginfo), unix.WSTOPPED|unix.WEXITED|unix.WNOWAIT, nil)
+		if !errors.Is(err, unix.EINTR) {
+			return
+		}
+	}
 }
 
 // childrenOf reads /proc, because each child leads a process group of its own.
