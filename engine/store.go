@@ -230,7 +230,7 @@ type Store interface {
 	// PutRecord stores a record in place of the one that has its kind and key, and
 	// returns it with its new version. It returns RecordChanged, and changes
 	// nothing, unless the stored record has the version given, zero for none. A
-	// record without a value removes the stored one.
+	// record without a value removes the stored one. A full disk refuses only new records.
 	PutRecord(ctx context.Context, r Record) (Record, error)
 	// Lease acquires, renews or releases a lease, and reports whether the holder
 	// has it now. A lease has one holder at a time across all nodes. It expires, so

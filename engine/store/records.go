@@ -22,7 +22,9 @@ func (s *Store) Records(ctx context.Context, p engine.ListRecordsParams) ([]engi
 func (s *Store) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
 	return entered(ctx, s, func(stored *engine.Record) error {
 		return s.submit(ctx, &call{name: "the change of a record", run: func(t *Transaction, _ *rules.Queue) (err error) {
-			if t.noRoom != nil && r.Value != nil {
+			// A change may make room: it may resume a consumer.
+			isNew := r.Version == 0 && r.Value != nil
+			if t.noRoom != nil && isNew {
 				return t.noRoom
 			}
 			*stored, err = t.driver.PutRecord(r)

@@ -237,6 +237,26 @@ func TestEditOnAFullDisk(t *testing.T) {
 	}
 }
 
+// A paused consumer must be able to resume, and drain the disk.
+func TestRecordsOnAFullDisk(t *testing.T) {
+	t.Parallel()
+	fs := &faults{}
+	f := open(t, withFaults(fs))
+	record, err := f.PutRecord(t.Context(), engine.Record{Kind: "consumer", Key: "old", Value: []byte("paused")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, point := range []string{"commit", "reserve"} {
+		fs.arm(point, syscall.ENOSPC)
+		_, err = f.PutRecord(t.Context(), engine.Record{Kind: "consumer", Key: "new", Value: []byte("paused")})
+		wantCode(t, "a new record", err, engine.Unavailable)
+	}
+	record.Value = []byte("running")
+	if _, err := f.PutRecord(t.Context(), record); err != nil {
+		t.Errorf("a change: %v", err)
+	}
+}
+
 // TestTotalsOnAFullDisk counts on, but spends none of the reserve on minutes.
 func TestTotalsOnAFullDisk(t *testing.T) {
 	t.Parallel()
