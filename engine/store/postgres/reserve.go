@@ -112,7 +112,7 @@ func (d *driver) stepReserve(ctx context.Context, c *conn) error {
 		_, err := d.resizeReserve(ctx, c, 0, "")
 		return err
 	case mayRefill:
-		return d.refillReserve(ctx, c, wanted, draining)
+		return d.refillReserve(ctx, c, wanted, held, draining)
 	}
 	return nil
 }
@@ -137,7 +137,7 @@ func (d *driver) setDraining(draining bool) {
 }
 
 // refillReserve tries a refill, unless another node does. It ends the draining if there is room.
-func (d *driver) refillReserve(ctx context.Context, c *conn, bytes int64, draining bool) error {
+func (d *driver) refillReserve(ctx context.Context, c *conn, wanted, held int64, draining bool) error {
 	pause := refillPause
 	if draining {
 		pause = drainingRefillPause
@@ -146,11 +146,28 @@ func (d *driver) refillReserve(ctx context.Context, c *conn, bytes int64, draini
 	if err != nil || claim.RowsAffected() == 0 {
 		return err
 	}
-	done, err := d.resizeReserve(ctx, c, bytes, recoveredSQL)
-	if err != nil || done || !draining {
+	done, err := d.resizeReserve(ctx, c, wanted, recoveredSQL)
+	switch {
+	case err != nil || done:
 		return err
+	case draining:
+		return d.reuseTables(ctx, c, wanted)
 	}
-	return d.reuseTables(ctx, c, bytes)
+	// After a move, a restore or a failover, the tables are large and there is no reserve yet.
+	_, err = d.refillInPart(ctx, c, wanted, held, "")
+	return err
+}
+
+// refillInPart tries a half of the wanted reserve, a quarter and so on, while that is more
+// than it holds. It is otherwise like resizeReserve.
+func (d *driver) refillInPart(ctx context.Context, c *conn, wanted, held int64, onSuccess string) (done bool, err error) {
+	for bytes := wanted / 2; bytes > held && bytes >= minReserve; bytes /= 2 {
+		done, err := d.resizeReserve(ctx, c, bytes, onSuccess)
+		if err != nil || done {
+			return done, err
+		}
+	}
+	return false, nil
 }
 
 // reuseTables ends the draining once a vacuum has freed half of the tables. They keep the space
@@ -167,13 +184,11 @@ func (d *driver) reuseTables(ctx context.Context, c *conn, wanted int64) error {
 		return err
 	}
 	// Sends would take what consumers have left of the reserve, and the next backlog could not drain.
-	for bytes := wanted / 2; bytes >= minReserve; bytes /= 2 {
-		done, err := d.resizeReserve(ctx, c, bytes, endDrainingSQL)
-		if err != nil || done {
-			return err
-		}
+	done, err := d.refillInPart(ctx, c, wanted, 0, endDrainingSQL)
+	if err != nil || done {
+		return err
 	}
-	_, err := c.Exec(ctx, endDrainingSQL)
+	_, err = c.Exec(ctx, endDrainingSQL)
 	return err
 }
 

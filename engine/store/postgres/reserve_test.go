@@ -89,6 +89,28 @@ func TestReserveReturnsWithRoom(t *testing.T) {
 	b.wantRows(0, "reserve") // nothing for a dump
 }
 
+// roomForHalf bloats the tables until they want a reserve of 2 MiB, and lets only 1 MiB fit.
+var roomForHalf = []string{
+	"alter function queues.resize_reserve rename to resize",
+	`create function queues.resize_reserve(bytes bigint) returns boolean language sql
+		as 'select case when bytes > 1 << 20 then false else queues.resize(bytes) end'`,
+	"insert into queues.piece values (gen_random_uuid(), 0, repeat('x', 2500000)::bytea)",
+	"delete from queues.piece",
+}
+
+const assertHalfReserve = "do $$ begin assert pg_relation_size('queues.reserve') = 1 << 20, 'want the half of the reserve that fits'; end $$"
+
+// Tables that "queues move" has filled begin without a reserve.
+func TestFirstReserveTakesWhatFits(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	p := startPeer(t, Options{URL: server.URL()})
+	p.silence()
+	p.check(server.Exec(t.Context(), roomForHalf...))
+	p.check(p.driver.with(t.Context(), p.driver.stepReserve))
+	p.check(server.Exec(t.Context(), assertHalfReserve))
+}
+
 func TestVacuumEndsDrainingOfBloatedTables(t *testing.T) {
 	t.Parallel()
 	server := peerServer(t)
@@ -96,11 +118,7 @@ func TestVacuumEndsDrainingOfBloatedTables(t *testing.T) {
 	p.silence()
 	q := p.create("q")
 	p.check(p.trySend(q, "nobody consumes this"))
-	p.check(server.Exec(t.Context(),
-		"alter function queues.resize_reserve rename to resize",
-		`create function queues.resize_reserve(bytes bigint) returns boolean language sql
-			as 'select case when bytes > 1 << 20 then false else queues.resize(bytes) end'`,
-		"insert into queues.piece values (gen_random_uuid(), 0, repeat('x', 2500000)::bytea)", "delete from queues.piece"))
+	p.check(server.Exec(t.Context(), roomForHalf...))
 	wantDraining := func(when string, want bool) {
 		t.Helper()
 		p.check(server.Exec(t.Context(), "update queues.full_disk set refill = '-infinity'"))
@@ -119,7 +137,7 @@ func TestVacuumEndsDrainingOfBloatedTables(t *testing.T) {
 	wantDraining("after a blocked vacuum", true)
 	p.driver.node.vacuumBlockers.current.Store(nil)
 	wantDraining("after the blocker has ended", false)
-	p.check(server.Exec(t.Context(), "do $$ begin assert pg_relation_size('queues.reserve') = 1 << 20, 'want the half of the reserve that fits'; end $$"))
+	p.check(server.Exec(t.Context(), assertHalfReserve))
 }
 
 func TestRowOfTheFullDiskReturns(t *testing.T) {
