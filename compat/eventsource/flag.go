@@ -32,7 +32,7 @@ func ParseFunctions(text string, home engine.Namespace) ([]Function, error) {
 		}
 		for _, part := range parts[1:] {
 			key, value, _ := strings.Cut(part, "=")
-			if err := f.set(key, value); err != nil {
+			if err := f.Set(key, value); err != nil {
 				return nil, fmt.Errorf("%s: %s: %w", name, part, err)
 			}
 		}
@@ -82,7 +82,8 @@ func splitOutsideJSON(text string, separator byte) []string {
 	return append(parts, strings.TrimSpace(text[start:]))
 }
 
-func (f *Function) set(key, value string) (err error) {
+// Set reads one setting, spelled as in --lambda. It does not check how settings combine.
+func (f *Function) Set(key, value string) (err error) {
 	var n int
 	switch key {
 	case "batch-size":

@@ -70,6 +70,11 @@ func (f Function) Validate() error {
 	case !isAddress(f.Listen):
 		return fmt.Errorf("%q is not an address: write HOST:PORT, such as 127.0.0.1:9401", f.Listen)
 	}
+	return f.ValidateSettings()
+}
+
+// ValidateSettings is Validate without the name, the queue's name and the address.
+func (f Function) ValidateSettings() error {
 	if setting, text := f.invalidSetting(); setting != "" {
 		return &SettingError{Setting: setting, Text: text}
 	}

@@ -1,104 +1,93 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"os"
-	"os/exec"
-	"path/filepath"
-	"slices"
-	"strings"
-	"sync"
 
 	"queues/cmd/queues/cli/internal/terminal"
-	"queues/compat/queuefile/importer/aws"
-	"queues/engine/consumer"
+	"queues/cmd/queues/internal/handler"
 	"queues/gateway/admin/relay"
-	"queues/gateway/lambda"
 )
 
 // functionCommand is "queues function".
 type functionCommand struct {
 	Flags
 	Name       string   `arg:"" help:"A function of the server (--lambda), or else a queue. The command waits until it exists."`
-	Command    []string `arg:"" sep:"none" help:"After --, what starts the function, such as ./bootstrap or npx aws-lambda-ric@3 index.handler."`
+	Command    []string `arg:"" optional:"" sep:"none" help:"Instead of --handler: after --, what starts a function with its own runtime, such as ./bootstrap."`
+	Handler    string   `placeholder:"FILE.EXPORT" help:"A handler in JavaScript, TypeScript or Python, such as index.handler or src/app.handler."`
+	Runtime    *string  `enum:"node,esbuild,python" placeholder:"RUNTIME" help:"What runs the handler: node, esbuild (and then node) or python (chosen by its file)."`
+	Watch      bool     `help:"Restart the function when a source file in this folder changes. A running batch finishes first."`
 	Copies     int      `default:"1" placeholder:"N" help:"How many processes to run, each with one batch at a time (${default})."`
 	RetryDelay *Seconds `placeholder:"TIME" help:"Delay before a failed message is retried (the queue's visibility timeout)."`
 	workerFlags
+	Filter         []string `sep:"none" placeholder:"PATTERN" help:"Deliver only messages that match a pattern, such as {\"body\":{\"type\":[\"paid\"]}}. The others are DELETED, unless --filtered says otherwise. Can be repeated."`
+	Filtered       string   `placeholder:"ACTION" help:"What to do with messages that match no filter: delete, dead-letter or leave (delete)."`
+	KeepOrder      string   `placeholder:"on|off" help:"FIFO: retry the messages that follow a failed one in its group too; off deletes them, as AWS does (on)."`
+	StopGroupAfter string   `placeholder:"N" help:"FIFO: stop a message group whose first message has failed this often, until \"queues resume\"."`
 }
 
 // Help returns the text printed below the usage.
 func (*functionCommand) Help() string {
-	return "It starts the command with Lambda's environment and a Runtime API of its own, kills it at its request timeout, and starts it again when it exits. " +
-		"The function does not notice when the server restarts. A function of the server has the server's batch size, batch timeout, request timeout and retry delay."
+	return "It starts the handler or command with Lambda's environment and a Runtime API of its own, kills it at its request timeout, and starts it again when it exits. " +
+		"A handler needs only node or python3, and TypeScript the project's esbuild. " +
+		"The function does not notice when the server restarts. A function of the server has the server's settings for batches, retries, filters and FIFO."
 }
 
 func (c *functionCommand) Run(ctx context.Context, s *session) error {
 	if c.Copies < 1 || c.Copies > relay.MaxConcurrency {
 		return usage("--copies: use 1 to %d, and run the command several times for more", relay.MaxConcurrency)
 	}
-	if _, err := exec.LookPath(c.Command[0]); err != nil {
-		return usage("the function cannot be started: %w", err)
+	program, err := c.program()
+	if err != nil {
+		return err
 	}
-	// Its arguments may hold secrets.
-	f := &deliveryLog{s: s, bodies: c.Bodies}
-	program := filepath.Base(c.Command[0])
-	w, err := startWorker(ctx, s, f, &c.workerFlags, relay.Join{Name: c.Name, Format: relay.Function, Target: program, MaxConcurrency: c.Copies, Options: c.options(c.RetryDelay)})
+	log := &deliveryLog{s: s, bodies: c.Bodies}
+	request := relay.Join{Name: c.Name, Format: relay.Function, Target: program.String(), MaxConcurrency: c.Copies, Options: c.options(c.RetryDelay), Settings: c.settings()}
+	w, err := startWorker(ctx, s, log, &c.workerFlags, request)
 	if err != nil {
 		return unlessStopped(ctx, err)
 	}
-	w.printIntro(ctx, "running "+count(int64(c.Copies), "copy", "copies")+" of "+program)
-	credentials := missingCredentials(ctx, s, f)
+	w.printIntro(ctx, "running "+count(int64(c.Copies), "copy", "copies")+" of "+program.String())
+	if len(c.Filter) > 0 && c.Filtered == "" {
+		log.say(terminal.Warn, "Messages that match no filter are deleted, as on AWS. --filtered leave keeps them.")
+	}
+	f := &function{program: program, variables: shellVariables(ctx, w), watch: c.Watch, worker: w}
+	return f.run(ctx)
+}
 
-	var running sync.WaitGroup
-	defer running.Wait()
-	alive, stop := context.WithCancel(context.WithoutCancel(ctx)) // let running batches finish first
-	defer stop()
-	var targets []consumer.Target
-	for range c.Copies {
-		i, err := c.newProcess(alive, w.joined, credentials, f)
-		if err != nil {
-			w.leave(ctx)
-			return err
+// program returns what the flags say to run.
+func (c *functionCommand) program() (p handler.Program, err error) {
+	switch {
+	case (c.Handler == "") == (len(c.Command) == 0):
+		return p, usage("name either a handler, as in --handler index.handler, or a command, as in -- ./bootstrap")
+	case c.Runtime != nil && c.Handler == "":
+		return p, usage("--runtime needs --handler: a command brings its own runtime")
+	case c.Runtime != nil:
+		p.Runtime = *c.Runtime
+	}
+	p.Handler = c.Handler
+	p.Command = c.Command
+	if p.Folder, err = os.Getwd(); err != nil {
+		return p, err
+	}
+	if err := p.Check(); err != nil {
+		return p, usage("%w", err)
+	}
+	return p, nil
+}
+
+// settings returns the flags that the server reads as it reads those of --lambda.
+func (c *functionCommand) settings() (all []relay.Setting) {
+	for _, pattern := range c.Filter {
+		all = append(all, relay.Setting{Name: "filter", Value: pattern})
+	}
+	addIfGiven := func(name, value string) {
+		if value != "" {
+			all = append(all, relay.Setting{Name: name, Value: value})
 		}
-		running.Go(func() { i.run(alive) })
-		targets = append(targets, i)
 	}
-	return w.run(ctx, targets)
-}
-
-// environment returns a function's environment. The user's variables override Lambda's,
-// except the address and the region. The token is withheld: it may allow more than the function needs.
-func (c *functionCommand) environment(j relay.Joined, address string, credentials []string) []string {
-	env := lambda.DefaultEnvironment(c.Name)
-	if dir, err := os.Getwd(); err == nil {
-		env = append(env, "LAMBDA_TASK_ROOT="+dir)
-	}
-	if os.Getenv("AWS_ENDPOINT_URL") == "" {
-		env = append(env, "AWS_ENDPOINT_URL_SQS="+j.Endpoint) // where the event's handles work
-	}
-	env = append(env, "PYTHONUNBUFFERED=1") // its output is a pipe
-	env = append(env, slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, tokenVariable+"=") })...)
-	direct := cmp.Or(os.Getenv("no_proxy"), os.Getenv("NO_PROXY"))
-	if direct != "*" {
-		direct = strings.TrimPrefix(direct+",127.0.0.1", ",")
-	}
-	env = append(env, "NO_PROXY="+direct, "no_proxy="+direct)
-	return slices.Concat(env, credentials, lambda.FixedEnvironment(address, j.Region))
-}
-
-// missingCredentials returns the variables for a function whose user has no AWS credentials,
-// because on Lambda it always has some. Only a server without keys accepts made-up ones.
-func missingCredentials(ctx context.Context, s *session, f *deliveryLog) []string {
-	if aws.HasCredentials(ctx) {
-		return nil
-	}
-	at := s.describe(ctx)
-	if at.Keys || at.Account == "" {
-		f.say(terminal.Dim, "The function has no AWS credentials. To let it call SQS, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
-		return nil
-	}
-	f.say(terminal.Dim, "The function gets dummy AWS credentials, which only this server accepts.")
-	// A key of 12 digits selects that account.
-	return []string{"AWS_ACCESS_KEY_ID=" + at.Account, "AWS_SECRET_ACCESS_KEY=test", "AWS_SESSION_TOKEN=test"}
+	addIfGiven("filtered", c.Filtered)
+	addIfGiven("keep-order", c.KeepOrder)
+	addIfGiven("stop-group-after", c.StopGroupAfter)
+	return all
 }

@@ -5,15 +5,15 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
-	"queues/cmd/queues/internal/procgroup"
+	"queues/cmd/queues/internal/handler"
 	"queues/engine"
 	"queues/engine/consumer"
-	"queues/gateway/admin/relay"
 	"queues/gateway/lambda"
 )
 
@@ -29,69 +29,96 @@ const (
 // functionProcess is one copy of a function. Each has its own port, which identifies the process
 // to kill.
 type functionProcess struct {
-	args, env []string
-	log       *deliveryLog
-	pool      *consumer.Workers
-	server    *lambda.Server
-	listener  net.Listener
+	program  handler.Program
+	env      []string
+	log      *deliveryLog
+	pool     *consumer.Workers
+	server   *lambda.Server
+	listener net.Listener
 	// process is the newest; nil before the first.
-	process atomic.Pointer[procgroup.Process]
+	process atomic.Pointer[handler.Process]
 	// worked is true if the process has finished a batch.
 	worked atomic.Bool
+	// delivering is held during a batch, so that a reload waits for its end.
+	delivering sync.Mutex
 }
 
-func (c *functionCommand) newProcess(ctx context.Context, j relay.Joined, credentials []string, f *deliveryLog) (*functionProcess, error) {
+func (f *function) newProcess(ctx context.Context) (*functionProcess, error) {
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
-	i := &functionProcess{args: c.Command, env: c.environment(j, l.Addr().String(), credentials), log: f, pool: consumer.NewWorkers(engine.NewSystemClock()), listener: l}
+	w := f.worker
+	i := &functionProcess{program: f.program, env: f.environment(l.Addr().String()), log: w.log, pool: consumer.NewWorkers(engine.NewSystemClock()), listener: l}
 	i.server = lambda.New(lambda.Options{
-		Name: c.Name, Workers: i.pool, Response: j.Answers(), Log: slog.New(slog.NewTextHandler(f, &slog.HandlerOptions{Level: slog.LevelWarn})),
+		Name: w.request.Name, Workers: i.pool, Response: w.joined.Answers(), Log: slog.New(slog.NewTextHandler(w.log, &slog.HandlerOptions{Level: slog.LevelWarn})),
 	})
 	return i, nil
 }
 
-// run keeps a process running until ctx ends.
-func (i *functionProcess) run(ctx context.Context) {
-	served := make(chan error, 1)
-	go func() { served <- i.server.Serve(i.listener) }()
-	for wait := adminclient.MinBackoff; ctx.Err() == nil; wait = min(2*wait, lastRestart) {
-		began := time.Now()
-		end := i.runOnce(ctx)
-		if i.worked.Swap(false) || time.Since(began) > slowStart {
-			wait = adminclient.MinBackoff
-		}
-		if ctx.Err() == nil {
-			i.log.say(terminal.Warn, "The function ended (%s). It starts again in %v.", end, wait)
-			pause(ctx, wait)
-		}
-	}
-	if err := errors.Join(i.server.Close(), <-served); err != nil {
+// serve serves the copy's Runtime API until close.
+func (i *functionProcess) serve() { i.reportPort(i.server.Serve(i.listener)) }
+
+func (i *functionProcess) close() { i.reportPort(i.server.Close()) }
+
+func (i *functionProcess) reportPort(err error) {
+	if err != nil {
 		i.log.say(terminal.Warn, "The function's port has failed: %v.", err)
 	}
 }
 
-// runOnce runs one process, and says how it ended.
-func (i *functionProcess) runOnce(ctx context.Context) string {
-	p, err := procgroup.Start(i.args, i.env, i.log)
+// keepRunning keeps a process running until ctx ends. It gives up at a [*handler.LoadError].
+func (i *functionProcess) keepRunning(ctx context.Context) error {
+	for wait := adminclient.MinBackoff; ctx.Err() == nil; wait = min(2*wait, lastRestart) {
+		began := time.Now()
+		end := i.runOnce(ctx)
+		if err, ok := errors.AsType[*handler.LoadError](end); ok {
+			return err
+		}
+		if i.worked.Swap(false) || time.Since(began) > slowStart {
+			wait = adminclient.MinBackoff
+		}
+		if ctx.Err() == nil {
+			i.log.say(terminal.Warn, "The function ended (%v). It starts again in %v.", end, wait)
+			pause(ctx, wait)
+		}
+	}
+	return nil
+}
+
+// runOnce runs one process, and says how it ended. When ctx ends, it stops the process after its batch.
+func (i *functionProcess) runOnce(ctx context.Context) error {
+	p, err := i.program.Start(i.env, i.log)
 	if err != nil {
-		return err.Error() // a build may be replacing the file
+		return err
 	}
 	i.process.Store(p)
-	defer context.AfterFunc(ctx, func() { p.Stop(exitGrace) })()
-	return p.Exit()
+	defer context.AfterFunc(ctx, func() {
+		i.delivering.Lock()
+		defer i.delivering.Unlock()
+		p.Stop(exitGrace)
+	})()
+	return p.Wait()
 }
 
 // Reserve waits until the function asks for work.
 func (i *functionProcess) Reserve(ctx context.Context) (consumer.Slot, error) {
-	hint := time.AfterFunc(slowStart, func() {
-		i.log.say(terminal.Warn, `The function has not asked for work. The command must start a Lambda runtime, such as "npx aws-lambda-ric@3 index.handler". `+
-			`"docker run" needs "--network host -e AWS_LAMBDA_RUNTIME_API".`)
-	})
+	hint := time.AfterFunc(slowStart, i.explainSlowStart)
 	defer hint.Stop()
 	slot, err := i.pool.Reserve(ctx)
 	return functionSlot{slot, i}, err
+}
+
+func (i *functionProcess) explainSlowStart() {
+	p := i.process.Load()
+	switch {
+	case p == nil || p.Alive().Err() != nil: // its end has been reported
+	case i.program.Handler != "":
+		i.log.say(terminal.Warn, "The handler is still loading. Lambda allows its top-level code %v.", slowStart)
+	default:
+		i.log.say(terminal.Warn, `The function has not asked for work. The command must start a Lambda runtime: for Node and Python, use --handler instead. `+
+			`"docker run" needs "--network host -e AWS_LAMBDA_RUNTIME_API".`)
+	}
 }
 
 type functionSlot struct {
@@ -101,6 +128,8 @@ type functionSlot struct {
 
 // Deliver ends a process that does not answer, before its batch can go to another.
 func (s functionSlot) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
+	s.owner.delivering.Lock()
+	defer s.owner.delivering.Unlock()
 	p := s.owner.process.Load()
 	if p == nil || p.Alive().Err() != nil {
 		s.Cancel()

@@ -732,6 +732,14 @@ components:
         batchTimeoutSeconds: {type: integer}
         requestTimeoutSeconds: {type: integer}
         retryDelaySeconds: {type: integer}
+        settings: {type: array, items: {$ref: '#/components/schemas/WorkerSetting'}, description: Only with the format `function`.}
+    WorkerSetting:
+      type: object
+      additionalProperties: false
+      required: [name, value]
+      properties:
+        name: {type: string, enum: [filter, filtered, keep-order, stop-group-after]}
+        value: {type: string, description: As in `--lambda`.}
     WorkerJoined:
       type: object
       additionalProperties: false

@@ -32,6 +32,8 @@ type worker struct {
 	consumerID string
 	queue      engine.QueueName
 	temporary  bool
+	// function has the settings that a temporary consumer was given.
+	function eventsource.Function
 	// waiting ends when the worker wants no more batches.
 	waiting     context.Context
 	stopWaiting context.CancelFunc
@@ -82,6 +84,9 @@ func (a *API) putWorker(r *request) (any, error) {
 		Queue: w.queue.Name, Region: w.queue.Region, Consumer: c.Name, Temporary: w.temporary, State: string(c.State), Reason: c.Reason,
 		BatchSize: c.Settings.BatchSize, RequestTimeoutSeconds: int(c.Settings.RequestTimeout.Seconds()), Endpoint: a.o.Endpoint(r.x.Host()),
 	}
+	if w.function.Response.IgnoreOrder {
+		j.SetAnswers(w.function.Response)
+	}
 	if !w.temporary && a.o.Functions != nil {
 		for _, f := range a.o.Functions() {
 			if f.Name == c.Name {
@@ -98,18 +103,22 @@ func joinWorker(r *request, in relay.Join) error {
 	}
 	spec, pool := consumerToJoin(r, in)
 	// Check the settings first, so that no queue is created for a join that must fail.
-	var err error
-	if spec.Settings, err = workerSettings(in); err == nil {
+	function, err := in.Function(spec.Queue)
+	if err != nil {
+		return jsonapi.Invalid("%v", err)
+	}
+	if spec.Settings, err = workerSettings(in, function); err == nil {
 		_, err = openToWork(r, spec.Queue, !spec.Temporary)
 	}
-	if err == nil && !spec.Temporary && in.Options != (relay.Options{}) {
-		err = jsonapi.Invalid("%s is a function of the server, which sets its batch size, batch timeout, request timeout and retry delay.", in.Name)
+	hasSettings := in.Options != (relay.Options{}) || len(in.Settings) > 0
+	if err == nil && !spec.Temporary && hasSettings {
+		err = jsonapi.Invalid("%s is a function of the server, which sets its batch size, batch timeout, request timeout, retry delay, filters and FIFO settings.", in.Name)
 	}
 	if err != nil {
 		return err
 	}
 	r.audit("works for %s", spec.Name)
-	return addWorker(r, spec, pool, in.Format)
+	return addWorker(r, spec, pool, in.Format, function)
 }
 
 // consumerToJoin returns the named function, or else a temporary consumer of the named
@@ -136,7 +145,7 @@ func commandOf(format string) string {
 }
 
 // addWorker adds the caller's worker, unless a concurrent request already did.
-func addWorker(r *request, spec consumer.Spec, pool *consumer.Workers, format string) error {
+func addWorker(r *request, spec consumer.Spec, pool *consumer.Workers, format string, function eventsource.Function) error {
 	s := &r.api.workers
 	key := workerKeyOf(r)
 	consumers := r.api.o.Consumers
@@ -151,6 +160,7 @@ func addWorker(r *request, spec consumer.Spec, pool *consumer.Workers, format st
 		s.all = map[workerKey]*worker{}
 	}
 	w := &worker{Worker: pool.Join("queues "+commandOf(format), r.x.Request.RemoteAddr), pool: pool, consumerID: spec.ID, queue: spec.Queue, temporary: spec.Temporary}
+	w.function = function
 	w.waiting, w.stopWaiting = context.WithCancel(context.Background())
 	s.all[key] = w
 	if w.temporary {
@@ -175,8 +185,11 @@ func addWorker(r *request, spec consumer.Spec, pool *consumer.Workers, format st
 
 // workerSettings applies the worker's options to the defaults of a function or
 // subscription.
-func workerSettings(in relay.Join) (consumer.Settings, error) {
-	s := eventsource.DefaultSettings()
+func workerSettings(in relay.Join, function eventsource.Function) (consumer.Settings, error) {
+	s, err := function.ConsumerSettings()
+	if err != nil {
+		return s, err
+	}
 	largest := consumer.MaxBatchSize
 	if strings.HasSuffix(in.Name, ".fifo") {
 		largest = 10
@@ -200,7 +213,7 @@ func workerSettings(in relay.Join) (consumer.Settings, error) {
 		s.RetryAfterVisibility = false
 		s.RetryDelay = new(time.Duration)
 	}
-	err := cmp.Or(
+	err = cmp.Or(
 		setWithin(&s.BatchSize, 1, "batch size", in.BatchSize, 1, largest),
 		setWithin(&s.MaxConcurrency, 1, "concurrency", new(cmp.Or(in.MaxConcurrency, 1)), 1, relay.MaxConcurrency),
 		setWithin(&s.BatchTimeout, time.Second, "batch timeout in seconds", in.BatchTimeoutSeconds, 0, 300),

@@ -7,10 +7,13 @@
 package relay
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"queues/compat/eventsource"
+	"queues/engine"
 	"queues/engine/consumer"
 )
 
@@ -46,6 +49,32 @@ type Join struct {
 	Target         string `json:"target,omitempty"`
 	MaxConcurrency int    `json:"maxConcurrency,omitempty"`
 	Options
+	// Settings are for the temporary consumer of a function, spelled as in --lambda: a value
+	// for filtered, keep-order and stop-group-after, and any number of them for filter.
+	Settings []Setting `json:"settings,omitempty"`
+}
+
+// Setting is one setting of a function.
+type Setting struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
+
+// settingNames are the settings of a function that [Options] lack.
+var settingNames = []string{"filter", "filtered", "keep-order", "stop-group-after"}
+
+// Function returns a function on the queue with the Settings. It fails as --lambda does.
+func (j Join) Function(queue engine.QueueName) (eventsource.Function, error) {
+	f := eventsource.Function{Queue: queue}
+	for _, s := range j.Settings {
+		if j.Format != Function || !slices.Contains(settingNames, s.Name) {
+			return f, fmt.Errorf("only a function has settings, and they are %s", strings.Join(settingNames, ", "))
+		}
+		if err := f.Set(s.Name, s.Value); err != nil {
+			return f, fmt.Errorf("%s: %w", s.Name, err)
+		}
+	}
+	return f, f.ValidateSettings()
 }
 
 // Options set up the temporary consumer of a queue. They have the names of a subscription's settings.

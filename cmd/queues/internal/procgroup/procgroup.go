@@ -25,13 +25,15 @@ type Process struct {
 	alive context.Context
 }
 
-// Start starts a program, which writes both of its outputs to one writer.
-func Start(args, env []string, output io.Writer) (*Process, error) {
+// Start starts a program in a folder, or in the current one if that is empty. It writes both
+// of its outputs to one writer.
+func Start(folder string, args, env []string, output io.Writer) (*Process, error) {
 	group, dismiss, err := startGuard()
 	if err != nil {
 		return nil, err
 	}
 	cmd := exec.Command(args[0], args[1:]...) //nolint:noctx // Stop ends the whole group
+	cmd.Dir = folder
 	cmd.Env = env
 	cmd.Stdout = output
 	cmd.Stderr = output

@@ -15,7 +15,7 @@ var stubborn = []string{"sh", "-c", "trap '' TERM; sleep 100 & echo; wait"}
 
 func TestMain(m *testing.M) {
 	if len(os.Args) == 2 && os.Args[1] == "be-a-parent" {
-		if p, err := procgroup.Start(stubborn, nil, os.Stdout); err == nil {
+		if p, err := procgroup.Start("", stubborn, nil, os.Stdout); err == nil {
 			p.Exit()
 		}
 		return
@@ -27,11 +27,11 @@ func TestNothingIsLeftBehind(t *testing.T) {
 	t.Parallel()
 	for name, start := range map[string]func(out *os.File) (end func(), err error){
 		"Stop": func(out *os.File) (func(), error) {
-			p, err := procgroup.Start(stubborn, nil, out)
+			p, err := procgroup.Start("", stubborn, nil, out)
 			return func() { p.Stop(time.Millisecond) }, err
 		},
 		"Exit": func(out *os.File) (func(), error) {
-			p, err := procgroup.Start([]string{"sh", "-c", "sleep 100 & echo"}, nil, out)
+			p, err := procgroup.Start("", []string{"sh", "-c", "sleep 100 & echo"}, nil, out)
 			return func() { p.Exit() }, err
 		},
 		"ParentIsKilled": func(out *os.File) (func(), error) {

@@ -1,0 +1,121 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/cmd/queues/internal/handler"
+	"queues/engine/consumer"
+)
+
+// function runs copies of a program on the batches of a worker. "queues function" has one,
+// and "queues dev --run-functions" one for each function of its file.
+type function struct {
+	program handler.Program
+	// variables are NAME=VALUE. Of two with one name, the later counts.
+	variables []string
+	watch     bool
+	worker    *worker
+}
+
+// run ends when ctx does, when the server rejects the worker, or when the program cannot be
+// loaded and is not watched.
+func (f *function) run(ctx context.Context) error {
+	var running sync.WaitGroup
+	defer running.Wait()
+	var copies []*functionProcess
+	var targets []consumer.Target
+	for range f.worker.request.MaxConcurrency {
+		p, err := f.newProcess(ctx)
+		if err != nil {
+			f.worker.leave(ctx)
+			return err
+		}
+		running.Go(p.serve)
+		defer p.close()
+		copies = append(copies, p)
+		targets = append(targets, p)
+	}
+
+	working, stopWorking := context.WithCancel(ctx)
+	defer stopWorking()
+	alive, stopProcesses := context.WithCancel(context.WithoutCancel(ctx)) // let running batches finish first
+	failed := make(chan error, 1)
+	go func() {
+		failed <- f.supervise(alive, copies)
+		stopWorking()
+	}()
+	err := f.worker.run(working, targets)
+	stopProcesses()
+	return errors.Join(err, <-failed)
+}
+
+// supervise keeps the copies running until ctx ends. With watch it restarts them after each change.
+func (f *function) supervise(ctx context.Context, copies []*functionProcess) error {
+	if !f.watch {
+		if err := runCopies(ctx, copies); err != nil {
+			return errors.New(f.summarize(err))
+		}
+		return nil
+	}
+	watcher, err := f.program.Watch()
+	if err != nil {
+		return fmt.Errorf("--watch: %w", err)
+	}
+	defer func() { _ = watcher.Close() }() // it only gives up watches
+	for err == nil {
+		err = f.runUntilChange(ctx, copies, watcher)
+	}
+	if ctx.Err() != nil {
+		return nil //nolint:nilerr // the error is that of ctx
+	}
+	return fmt.Errorf("--watch: %w", err)
+}
+
+func (f *function) runUntilChange(ctx context.Context, copies []*functionProcess, watcher *handler.Watcher) error {
+	log := f.worker.log
+	var running sync.WaitGroup
+	defer running.Wait()
+	unchanged, stop := context.WithCancel(ctx)
+	defer stop()
+	running.Go(func() {
+		if err := runCopies(unchanged, copies); err != nil {
+			log.say(terminal.Alert, "%s", f.summarize(err))
+			log.say(terminal.Warn, "Messages wait. The function starts again when a source file changes.")
+		}
+	})
+	file, err := watcher.Next(ctx)
+	if err == nil {
+		log.say(terminal.Plain, "Reloading, because %s has changed.", file)
+	}
+	return err
+}
+
+// summarize returns the first line of a load error. It prints the others as they are, since
+// they point at a place in the source.
+func (f *function) summarize(err error) string {
+	summary, details, hasDetails := strings.Cut(err.Error(), "\n")
+	if hasDetails {
+		_, _ = fmt.Fprintln(f.worker.log, details) // the log never fails
+	}
+	return strings.TrimSuffix(summary, ":")
+}
+
+// runCopies runs the copies until ctx ends, or until one of them cannot load the program.
+func runCopies(ctx context.Context, copies []*functionProcess) error {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	var running sync.WaitGroup
+	for _, p := range copies {
+		running.Go(func() { fail(p.keepRunning(ctx)) })
+	}
+	running.Wait()
+	if err, ok := errors.AsType[*handler.LoadError](context.Cause(ctx)); ok {
+		return err
+	}
+	return nil
+}

@@ -1,0 +1,12 @@
+// Package handler starts the program of a Lambda function, and watches its source files.
+//
+// A program is a command that brings its own Lambda runtime, or a handler for Node or Python.
+// For a handler, this package has a runtime: a small client of the Lambda Runtime API without
+// dependencies, in the folder runtimes. AWS's own clients need a compiler. The price is
+// that ours lack what no SQS function needs: streamed responses, layers and extensions.
+//
+// Each process gets a private temporary folder with a copy of the runtime, so a runtime
+// may have any number of files. Its arguments are the handler's file and the name of the
+// export. If it cannot load the handler until the user changes something, it writes the
+// reason to the file load-error in that folder, and exits.
+package handler

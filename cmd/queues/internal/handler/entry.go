@@ -1,0 +1,108 @@
+package handler
+
+import (
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+var (
+	javaScript = []string{".js", ".mjs", ".cjs"}
+	typeScript = []string{".ts", ".mts", ".cts"}
+
+	// extensions has the files that each runtime looks for, in order. Lambda has the same order for Node.
+	extensions = map[string][]string{
+		"":        slices.Concat(javaScript, typeScript, []string{".py"}),
+		"node":    slices.Concat(javaScript, typeScript),
+		"esbuild": slices.Concat(typeScript, javaScript),
+		"python":  {".py"},
+	}
+)
+
+// entry is where a handler is.
+type entry struct {
+	// file is relative to the program's folder.
+	file string
+	// export has dots if it is nested.
+	export string
+}
+
+// findEntry returns the first meaning of the handler whose file exists.
+func (p Program) findEntry() (entry, error) {
+	folder, name := path.Split(filepath.ToSlash(p.Handler))
+	parts := strings.Split(name, ".")
+	if len(parts) < 2 || slices.Contains(parts, "") {
+		return entry{}, loadError("%q is not a handler: write FILE.EXPORT, such as index.handler", p.Handler)
+	}
+	var tried []string
+	for _, extension := range extensions[p.Runtime] {
+		for _, e := range meanings(folder, parts, extension) {
+			if !isFile(filepath.Join(p.Folder, e.file)) {
+				tried = append(tried, e.file)
+				continue
+			}
+			if "."+e.export == extension {
+				return entry{}, loadError("%s is a file: name its function instead, such as %s.handler", p.Handler, strings.TrimSuffix(p.Handler, extension))
+			}
+			return e, nil
+		}
+	}
+	return entry{}, loadError("found no file for the handler %s in %s: it is relative to that folder, and may be %s", p.Handler, p.Folder, strings.Join(tried, ", "))
+}
+
+// meanings returns where the handler a.b.c may be. In Python it is c of the module a/b. In Node
+// it is b.c of the file a, or else c of the file a.b.
+func meanings(folder string, parts []string, extension string) (all []entry) {
+	last := len(parts) - 1
+	if extension == ".py" {
+		module := folder + strings.Join(parts[:last], "/")
+		return []entry{{file: module + ".py", export: parts[last]}, {file: module + "/__init__.py", export: parts[last]}}
+	}
+	for i := 1; i <= last; i++ {
+		all = append(all, entry{file: folder + strings.Join(parts[:i], ".") + extension, export: strings.Join(parts[i:], ".")})
+	}
+	return all
+}
+
+// findPython prefers the active virtual environment, then the nearest one of the project, then PATH.
+func findPython(folder string) (string, error) {
+	var environments []string
+	if active := os.Getenv("VIRTUAL_ENV"); active != "" {
+		environments = append(environments, active)
+	}
+	for _, parent := range projectFolders(folder) {
+		environments = append(environments, filepath.Join(parent, ".venv"), filepath.Join(parent, "venv"))
+	}
+	var candidates []string
+	for _, environment := range environments {
+		candidates = append(candidates, filepath.Join(environment, "bin", "python"), filepath.Join(environment, "Scripts", "python.exe"))
+	}
+	for _, name := range append(candidates, "python3", "python") {
+		if python, err := exec.LookPath(name); err == nil {
+			return python, nil
+		}
+	}
+	return "", loadError("the handler needs python3, which is not in PATH: install Python 3.9 or newer, or activate a virtual environment")
+}
+
+// projectFolders returns folder and its parents up to the current folder. It goes no higher,
+// because a folder such as /tmp may hold a stranger's program.
+func projectFolders(folder string) []string {
+	folders := []string{folder}
+	current, err := os.Getwd()
+	if err != nil {
+		return folders
+	}
+	below, err := filepath.Rel(current, folder)
+	if err != nil || !filepath.IsLocal(below) {
+		return folders
+	}
+	for below != "." {
+		below = filepath.Dir(below)
+		folders = append(folders, filepath.Join(current, below))
+	}
+	return folders
+}

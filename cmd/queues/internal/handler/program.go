@@ -1,0 +1,154 @@
+package handler
+
+import (
+	"embed"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"queues/cmd/queues/internal/procgroup"
+)
+
+//go:embed runtimes
+var runtimes embed.FS
+
+// Program is the code of a function. It has either a Handler or a Command.
+type Program struct {
+	// Handler is FILE.EXPORT, as on Lambda: index.handler, src/app.handler or shop.orders.handler.
+	Handler string
+	// Runtime is node, esbuild or python. Empty chooses by the handler's file.
+	Runtime string
+	// Command is a program with its arguments, which brings its own runtime.
+	Command []string
+	// Folder is the absolute path of the working directory, where Handler and Command are looked up.
+	Folder string
+}
+
+// LoadError says why a program cannot start until the user changes something, and what to do.
+type LoadError struct{ Text string }
+
+func (e *LoadError) Error() string { return e.Text }
+
+func loadError(format string, args ...any) error {
+	return &LoadError{Text: fmt.Sprintf(format, args...)}
+}
+
+// String names the program without its arguments, which may hold secrets.
+func (p Program) String() string {
+	if p.Handler != "" {
+		return p.Handler
+	}
+	return filepath.Base(p.Command[0])
+}
+
+// Check reports a missing folder, file or interpreter. It starts nothing.
+func (p Program) Check() error {
+	_, err := p.commandLine("")
+	return err
+}
+
+// Process is a running program.
+type Process struct {
+	*procgroup.Process
+	// temp is the folder with the runtime; empty for a command.
+	temp string
+}
+
+// Start starts the program with an environment of NAME=VALUE. The caller must call
+// [Process.Wait]. A later try may succeed, unless the error is a [*LoadError].
+func (p Program) Start(env []string, output io.Writer) (*Process, error) {
+	process := &Process{}
+	if err := process.start(p, env, output); err != nil {
+		return nil, errors.Join(err, os.RemoveAll(process.temp))
+	}
+	return process, nil
+}
+
+func (r *Process) start(p Program, env []string, output io.Writer) (err error) {
+	if p.Handler != "" {
+		env = slices.Concat(env, []string{"_HANDLER=" + p.Handler})
+		if r.temp, err = os.MkdirTemp("", "queues-runtime-"); err != nil {
+			return err
+		}
+		if err := os.CopyFS(r.temp, runtimes); err != nil {
+			return err
+		}
+	}
+	args, err := p.commandLine(filepath.Join(r.temp, "runtimes"))
+	if err != nil {
+		return err
+	}
+	r.Process, err = procgroup.Start(p.Folder, args, env, output)
+	return err
+}
+
+// Wait waits for the process to end, removes its runtime, and returns an error that says
+// how it ended. That is a [*LoadError] if the runtime could not load the handler.
+func (r *Process) Wait() error {
+	ended := errors.New(r.Exit())
+	if r.temp == "" {
+		return ended
+	}
+	if reason, err := os.ReadFile(filepath.Join(r.temp, "runtimes", "load-error")); err == nil {
+		ended = &LoadError{Text: strings.TrimSpace(string(reason))}
+	}
+	return errors.Join(ended, os.RemoveAll(r.temp))
+}
+
+// commandLine returns what starts the program, if the runtimes are in that folder.
+func (p Program) commandLine(runtimesFolder string) ([]string, error) {
+	if info, err := os.Stat(p.Folder); err != nil || !info.IsDir() {
+		return nil, loadError("there is no folder %s: correct the function's folder, or its CodeUri", p.Folder)
+	}
+	if p.Handler == "" {
+		return p.ownCommandLine()
+	}
+	entry, err := p.findEntry()
+	if err != nil {
+		return nil, err
+	}
+	if filepath.Ext(entry.file) == ".py" {
+		python, err := findPython(p.Folder)
+		// -B leaves no __pycache__ in the user's folder.
+		return []string{python, "-B", "-u", filepath.Join(runtimesFolder, "python", "main.py"), entry.file, entry.export}, err
+	}
+	node, err := exec.LookPath("node")
+	if err != nil {
+		return nil, loadError("%s needs node, which is not in PATH: install Node.js 20 or newer", p.Handler)
+	}
+	args := []string{node, "--enable-source-maps", filepath.Join(runtimesFolder, "node", "main.mjs"), entry.file, entry.export}
+	if p.Runtime == "esbuild" || slices.Contains(typeScript, filepath.Ext(entry.file)) {
+		args = append(args, "bundle")
+	}
+	return args, nil
+}
+
+func (p Program) ownCommandLine() ([]string, error) {
+	path, err := exec.LookPath(p.inFolder(p.Command[0]))
+	switch {
+	case errors.Is(err, exec.ErrNotFound):
+		return nil, loadError("the function cannot be started: %v", err)
+	case err != nil: // a build may be replacing the file
+		return nil, fmt.Errorf("the function cannot be started: %w", err)
+	}
+	return append([]string{path}, p.Command[1:]...), nil
+}
+
+// inFolder resolves a relative path, but leaves a bare name to PATH.
+func (p Program) inFolder(name string) string {
+	if filepath.IsAbs(name) || filepath.Base(name) == name {
+		return name
+	}
+	return filepath.Join(p.Folder, name)
+}
+
+func isFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode()&fs.ModeType == 0
+}

@@ -1,0 +1,101 @@
+// Builds a handler with the project's own esbuild. The user's files become one file in this
+// runtime's folder. Packages stay where they are, so that native ones work.
+import { existsSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { dirname, join, resolve } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { LoadError } from "./errors.mjs";
+
+// Returns the path of the built file.
+export async function bundle(file) {
+  const path = resolve(file);
+  const esbuild = findEsbuild(path, file);
+  try {
+    return await build(esbuild, path, formatOf(path)).catch((error) => {
+      if (error.errors?.some(({ text }) => text.startsWith("Top-level await"))) {
+        return build(esbuild, path, "esm");
+      }
+      throw error;
+    });
+  } catch (error) {
+    if (!error.errors) {
+      throw error;
+    }
+    const messages = await esbuild.formatMessages(error.errors, { kind: "error" });
+    throw new LoadError(`${file} cannot be built:\n${messages.join("")}`);
+  } finally {
+    await esbuild.stop?.();
+  }
+}
+
+function findEsbuild(path, file) {
+  const require = createRequire(path);
+  try {
+    require.resolve("esbuild");
+  } catch {
+    throw new LoadError(`${file} needs esbuild, which the project lacks: run npm install --save-dev esbuild`);
+  }
+  return require("esbuild");
+}
+
+// Follows TypeScript's rule: the extension, or else the nearest package.json.
+function formatOf(path) {
+  if (/\.[cm][jt]s$/.test(path)) {
+    return /\.m.s$/.test(path) ? "esm" : "cjs";
+  }
+  for (let folder = dirname(path); folder !== dirname(folder); folder = dirname(folder)) {
+    const manifest = join(folder, "package.json");
+    if (existsSync(manifest)) {
+      return JSON.parse(readFileSync(manifest, "utf8")).type === "module" ? "esm" : "cjs";
+    }
+  }
+  return "cjs";
+}
+
+async function build(esbuild, path, format) {
+  const outfile = fileURLToPath(new URL(format === "esm" ? "built.mjs" : "built.cjs", import.meta.url));
+  if (format === "esm") {
+    globalThis.require ??= createRequire(path); // for the user's CommonJS files
+  }
+  await esbuild.build({
+    entryPoints: [path],
+    outfile,
+    format,
+    bundle: true,
+    platform: "node",
+    target: `node${process.versions.node}`,
+    sourcemap: "inline",
+    sourcesContent: false,
+    logLevel: "silent",
+    // The handler finds its other files beside its source.
+    define: {
+      __dirname: JSON.stringify(dirname(path)),
+      __filename: JSON.stringify(path),
+      "import.meta.dirname": JSON.stringify(dirname(path)),
+      "import.meta.filename": JSON.stringify(path),
+      "import.meta.url": JSON.stringify(pathToFileURL(path)),
+    },
+    plugins: [{ name: "packages", setup: (plugin) => leavePackagesOut(plugin, format) }],
+  });
+  return outfile;
+}
+
+// Names each package by its full path. Aliases and linked workspaces are the user's own files.
+function leavePackagesOut(plugin, format) {
+  plugin.onResolve({ filter: /^[^./]/ }, async ({ path, kind, resolveDir, importer, pluginData }) => {
+    if (pluginData === "resolving" || kind === "entry-point") {
+      return undefined;
+    }
+    const resolveAs = (kind) => plugin.resolve(path, { kind, resolveDir, importer, pluginData: "resolving" });
+    const isRequired = kind === "require-call" || (format === "cjs" && kind === "import-statement");
+    let found = await resolveAs(isRequired ? "require-call" : kind);
+    if (found.errors.length > 0) {
+      found = await resolveAs(kind); // a package may offer only an ES module
+    }
+    const isInstalledCode = /[\\/]node_modules[\\/].*\.([cm]?js|node)$/.test(found.path);
+    if (!isInstalledCode) {
+      return undefined;
+    }
+    return { path: isRequired ? found.path : pathToFileURL(found.path).href, external: true };
+  });
+}
