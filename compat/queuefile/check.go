@@ -72,6 +72,7 @@ func (r *reader) check(f *File) {
 		}
 		for _, fn := range e.EventSources() {
 			r.checkFunction(e.at.to("functions", fn.Name), fn, taken)
+			r.checkProgram(e.at.to("functions", fn.Name), e.Functions[fn.Name].Program)
 		}
 	}
 }
@@ -155,4 +156,15 @@ func (r *reader) checkFunction(at path, f eventsource.Function, taken map[string
 	}
 	taken[f.Name] = true
 	taken[f.Listen] = !strings.HasSuffix(f.Listen, ":0")
+}
+
+func (r *reader) checkProgram(at path, p Program) {
+	switch {
+	case p.Handler != "" && len(p.Command) > 0:
+		r.failAt(at.to("command"), "a function has a handler or a command, not both")
+	case p.Runtime != "" && p.Handler == "":
+		r.failAt(at.to("runtime"), "runtime needs a handler: a command brings its own runtime")
+	case !p.CanRun() && (p.Folder != "" || len(p.Environment) > 0):
+		r.failAt(at, "folder and environment need a handler or a command")
+	}
 }

@@ -8,6 +8,7 @@ package queuefile
 import (
 	"encoding/json"
 
+	"queues/engine"
 	"queues/engine/consumer/subscription"
 )
 
@@ -62,6 +63,7 @@ type Secret struct {
 
 // Function is a Lambda function that consumes the queue. Zero settings take defaults.
 type Function struct {
+	Program
 	Listen                string            `json:"listen,omitempty"`
 	BatchSize             int               `json:"batchSize,omitempty"`
 	BatchTimeoutSeconds   float64           `json:"batchTimeoutSeconds,omitempty"`
@@ -75,4 +77,30 @@ type Function struct {
 	ItemFailures   *bool `json:"itemFailures,omitempty"`
 	KeepOrder      *bool `json:"keepOrder,omitempty"`
 	StopGroupAfter int   `json:"stopGroupAfter,omitempty"`
+}
+
+// Program is the code of a function. Only "queues dev --run-functions" runs it, and the server
+// neither stores nor exports it.
+type Program struct {
+	// Handler is FILE.EXPORT. Runtime is node, esbuild or python; empty chooses by the file.
+	Handler string `json:"handler,omitempty"`
+	Runtime string `json:"runtime,omitempty"`
+	// Command is a program and its arguments, in place of a handler.
+	Command []string `json:"command,omitempty"`
+	// Folder is the working directory, relative to the queues file. Empty means the file's own.
+	Folder      string            `json:"folder,omitempty"`
+	Environment map[string]string `json:"environment,omitempty"`
+}
+
+// CanRun reports whether there is a handler or a command.
+func (p Program) CanRun() bool { return p.Handler != "" || len(p.Command) > 0 }
+
+// DropPrograms removes the programs of all functions, whose environments and arguments may hold secrets.
+func (f *File) DropPrograms() {
+	for _, e := range f.Entries(engine.Namespace{}) {
+		for name, function := range e.Functions {
+			function.Program = Program{}
+			e.Functions[name] = function
+		}
+	}
 }

@@ -102,9 +102,13 @@ func attributesShape() *shape {
 	return &shape{kind: mapping, asText: true, help: "Attributes by their names in SQS.", fields: all}
 }
 
+func variableName(help string) *shape {
+	return matching(`^[A-Za-z_][A-Za-z0-9_]*$`, "the name of a variable", help)
+}
+
 func secretShape(help string) *shape {
 	return &shape{kind: secret, help: help, fields: fields{
-		"env":  matching(`^[A-Za-z_][A-Za-z0-9_]*$`, "the name of a variable", "The environment variable that holds the value."),
+		"env":  variableName("The environment variable that holds the value."),
 		"file": matching(`.`, "a path", "The file that holds the value, relative to this file."),
 	}}
 }
@@ -129,7 +133,13 @@ func subscriptionShape() *shape {
 }
 
 func functionShape() *shape {
+	environment := &shape{kind: mapping, help: "Variables of the handler or command, beside those of your shell.", keys: variableName(""), each: plain(text, "")}
 	return &shape{kind: mapping, nullable: true, fields: fields{
+		"handler":               plain(text, "For --run-functions: FILE.EXPORT in JavaScript, TypeScript or Python, such as index.handler."),
+		"runtime":               oneOf("What runs the handler. Default: chosen by its file.", "node", "esbuild", "python"),
+		"command":               {kind: list, help: "For --run-functions, in place of a handler: a program and its arguments.", each: plain(text, "")},
+		"folder":                plain(text, "Where the handler or command runs, relative to this file. Default: this file's folder."),
+		"environment":           environment,
 		"listen":                plain(text, "HOST:PORT of its Runtime API. Default: a free port on 127.0.0.1."),
 		"batchSize":             between(1, 10_000, "The most messages in an event."),
 		"batchTimeoutSeconds":   {kind: number, seconds: true, span: compat.Range{Max: 300}, help: "How long a batch waits to fill."},

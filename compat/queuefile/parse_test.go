@@ -90,6 +90,29 @@ func TestSecretsComeFromVariablesAndFiles(t *testing.T) {
 	}
 }
 
+func TestPrograms(t *testing.T) {
+	parse := func(function string) (*File, error) {
+		return Parse("f", []byte("queues: {a: {functions: {f: {"+function+"}}}}"))
+	}
+	for function, want := range map[string]string{
+		"handler: a.b, command: [c]":            "not both",
+		"command: [c], runtime: node":           "runtime needs a handler",
+		"environment: {A: b}":                   "need a handler or a command",
+		"handler: a.b, environment: {A=B: c}":   "the name of a variable",
+		"command: go run .":                     "must be a list",
+		"handler: a.b, environment: {PORT: 80}": "<nil>",
+	} {
+		if _, err := parse(function); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: got %v, want %s", function, err, want)
+		}
+	}
+	f := must(parse("command: [run, hunter2], environment: {KEY: hunter2}, batchSize: 2"))
+	f.DropPrograms()
+	if got := string(must(Marshal(f))); strings.Contains(got, "hunter2") || !strings.Contains(got, "batchSize") {
+		t.Errorf("want the function without its program in\n%s", got)
+	}
+}
+
 func TestExamplesOfTheGuide(t *testing.T) {
 	examples := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(must(os.ReadFile("../../cmd/queues/guide/queues-file.md")), -1)
 	if len(examples) == 0 {

@@ -73,6 +73,7 @@ func (c *fileFlags) submit(ctx context.Context, s *session, how submission) (cha
 	if err != nil {
 		return 0, s.listProblems(err.Error())
 	}
+	f.DropPrograms()
 	text, err := queuefile.Marshal(f)
 	if err != nil {
 		return 0, err

@@ -20,6 +20,7 @@ type devCommand struct {
 	BadDay server.BadDay `embed:""`
 	Skip   bool          `name:"skip-time" env:"QUEUES_SKIP_TIME" help:"Skip the delay of a message while a receive waits for it, no other call is running and no message is in flight."`
 	From   string        `name:"snapshot" env:"QUEUES_SNAPSHOT" placeholder:"FILE" help:"Start with the queues and messages of a snapshot file. Its subscriptions are paused."`
+	runFunctionsFlags
 }
 
 // AfterApply completes the configuration, and so has to validate it again.
@@ -29,10 +30,13 @@ func (c *devCommand) AfterApply() error {
 	c.Config.BadDay = c.BadDay
 	c.SkipTime = c.Skip
 	c.Snapshot = c.From
-	return errors.Join(c.RejectZeros(), c.Validate())
+	return errors.Join(c.RejectZeros(), c.Validate(), c.check(c.Config))
 }
 
-func (c *devCommand) Run(ctx context.Context, env Env) error { return serve(ctx, c.Config, env) }
+func (c *devCommand) Run(ctx context.Context, env Env) error {
+	c.FunctionRunner = c.runner(c.Queues, env)
+	return serve(ctx, c.Config, env)
+}
 
 func serve(ctx context.Context, c server.Config, env Env) error {
 	c.Output = env.Err

@@ -109,7 +109,11 @@ func (s *Server) logFunctions() {
 
 // describeFunctions explains how to start the workers of each function.
 func (s *Server) describeFunctions(b *strings.Builder) {
+	flagged := s.config.queuesFile().OtherFunctions
 	for _, p := range s.functions.Ports() {
+		if s.config.FunctionRunner != nil && !hasFunction(flagged, p.Name) {
+			continue // the runner introduces it
+		}
 		address := p.Listener.Addr().String()
 		host, _, _ := net.SplitHostPort(address) // a listener's address has a port
 		local := Reachable(address, "127.0.0.1")

@@ -78,6 +78,8 @@ type Config struct {
 	BadDay BadDay `kong:"-"`
 	// Snapshot is a file for the test bench to restore at the start.
 	Snapshot string `kong:"-"`
+	// FunctionRunner is set by --run-functions.
+	FunctionRunner FunctionRunner `kong:"-"`
 	// AnyAdmin lets the admin port be any free one when that of Admin is taken;
 	// the default of "queues dev" while Admin is empty.
 	AnyAdmin bool `kong:"-"`

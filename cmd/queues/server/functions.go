@@ -39,7 +39,7 @@ func (s *Server) openFunctions(list []eventsource.Function) error {
 			l = given[i]
 			given = slices.Delete(given, i, i+1)
 		}
-		if l == nil && !slices.ContainsFunc(flagged, func(g eventsource.Function) bool { return g.Name == f.Name }) {
+		if l == nil && !hasFunction(flagged, f.Name) {
 			return listen("functions."+f.Name+".listen", f.Listen, nil)
 		}
 		return listen("--lambda", f.Listen, l)
@@ -51,6 +51,10 @@ func (s *Server) openFunctions(list []eventsource.Function) error {
 	}
 	given = nil
 	return err
+}
+
+func hasFunction(list []eventsource.Function, name string) bool {
+	return slices.ContainsFunc(list, func(f eventsource.Function) bool { return f.Name == name })
 }
 
 // listensAt reports whether l listens on the port of address. Port 0 matches any listener,

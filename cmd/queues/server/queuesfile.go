@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"queues/compat/eventsource"
+	"queues/compat/queuefile"
 	"queues/compat/queuefile/reconcile"
 )
 
@@ -32,6 +33,10 @@ func (s *Server) followQueuesFile(ctx context.Context) error {
 		return nil
 	}
 	f := &reconcile.Watcher{Service: s.reconciler(), Source: s.config.queuesFile(), SetFunctions: s.functions.Apply, Log: s.log}
+	if s.config.FunctionRunner != nil {
+		s.appliedFiles = make(chan *queuefile.File, 1)
+		f.Applied = s.announceFile
+	}
 	if err := f.Start(ctx); err != nil {
 		return fmt.Errorf("--queues: %w", err)
 	}

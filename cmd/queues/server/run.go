@@ -31,6 +31,7 @@ func (s *Server) Run(ctx context.Context) error {
 	s.printBanner()
 	s.output.flush()
 	s.printReadyLine()
+	stopRunner := s.startRunner(ctx)
 
 	var err error
 	select {
@@ -42,6 +43,7 @@ func (s *Server) Run(ctx context.Context) error {
 		err = fmt.Errorf("the store has failed and nothing more can be stored in %s: acknowledged requests are safe; "+
 			"fix the cause and start again: %w", s.dataLocation(), fatal)
 	}
+	stopRunner()
 	stopRetrying()
 	s.stopConsumers(consumersStopTimeout)
 	stopped := s.gateway.Shutdown(context.WithoutCancel(ctx))

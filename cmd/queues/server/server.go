@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"queues/compat/queuefile"
 	"queues/compat/queuefile/reconcile"
 	"queues/engine"
 	"queues/engine/auth/handlekey"
@@ -61,6 +62,8 @@ type Server struct {
 	handleKeys *handlekey.Service
 	// fileWatcher is nil without --queues.
 	fileWatcher *reconcile.Watcher
+	// appliedFiles has the newest file for [Config.FunctionRunner]; nil without it.
+	appliedFiles chan *queuefile.File
 	// bench is nil unless [Config.TestBench] is set.
 	bench *testBench
 

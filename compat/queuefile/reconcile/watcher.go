@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"queues/compat/eventsource"
+	"queues/compat/queuefile"
 	"queues/engine"
 	"queues/engine/auth"
 	"queues/engine/configfile"
@@ -29,7 +30,9 @@ type Watcher struct {
 	Source  Source
 	// SetFunctions replaces the functions of this node.
 	SetFunctions func([]eventsource.Function) error
-	Log          *slog.Logger
+	// Applied, if set, gets the file after each apply. It must not block.
+	Applied func(*queuefile.File)
+	Log     *slog.Logger
 
 	files     *configfile.Watcher
 	lastError atomic.Pointer[error]
@@ -128,6 +131,9 @@ func (f *Watcher) apply(ctx context.Context, w *configfile.Watcher) error {
 		f.Log.Warn("warning about the queues file", slog.String("note", note))
 	}
 	f.Log.Info("applied the queues file", slog.String("file", f.Source.Path), slog.String("changes", done.Summary()))
+	if f.Applied != nil {
+		f.Applied(l.file)
+	}
 	return nil
 }
 

@@ -168,6 +168,11 @@ func addWorker(r *request, spec consumer.Spec, pool *consumer.Workers, format st
 	}
 	var forget func() bool
 	w.leave = sync.OnceFunc(func() {
+		if function.StopGroupAfter > 0 {
+			w.stopWaiting()
+			// Nobody could resume its groups later. Only a failing store fails this, and reports itself.
+			_ = consumers.Resume(context.Background(), spec.ID)
+		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		delete(s.all, key)

@@ -46,7 +46,7 @@ func (t *template) mapping(id, properties *yaml.Node) error {
 		}
 	}
 	t.Note(t.at(id), "the function %q is not in this template: its timeout is unknown", name)
-	return t.addFunction(id, name, 0, properties)
+	return t.addFunction(id, name, nil, 0, properties)
 }
 
 // eventSource connects a function of the template, by its logical id, to a queue.
@@ -56,19 +56,15 @@ func (t *template) eventSource(key *yaml.Node, function string, properties *yaml
 		return err
 	}
 	resource := configfile.Field(t.root, "Resources", function)
-	given := configfile.Field(resource, "Properties", "Timeout")
-	if given == nil && configfile.Text(resource, "Type") == "AWS::Serverless::Function" {
-		given = configfile.Field(t.root, "Globals", "Function", "Timeout")
-	}
 	timeout := json.Number(defaultTimeout)
-	if err := t.decode(given, &timeout); err != nil {
+	if err := t.decode(t.functionProperty(resource, "Timeout"), &timeout); err != nil {
 		return err
 	}
 	seconds, err := timeout.Float64()
 	if err != nil {
 		return err
 	}
-	return t.addFunction(key, name, seconds, properties)
+	return t.addFunction(key, name, resource, seconds, properties)
 }
 
 func (t *template) source(properties *yaml.Node) (s source, err error) {
@@ -87,7 +83,8 @@ func (t *template) source(properties *yaml.Node) (s source, err error) {
 	return s, err
 }
 
-func (t *template) addFunction(key *yaml.Node, name string, timeout float64, properties *yaml.Node) error {
+// addFunction adds a function for one event source. resource is nil if the template lacks the function.
+func (t *template) addFunction(key *yaml.Node, name string, resource *yaml.Node, timeout float64, properties *yaml.Node) error {
 	s, err := t.source(properties)
 	q := t.queues[cmp.Or(s.Queue, s.EventSourceArn)]
 	switch {
@@ -116,7 +113,12 @@ func (t *template) addFunction(key *yaml.Node, name string, timeout float64, pro
 		name = fmt.Sprint(base, "-", n)
 	}
 	t.functions[name] = true
+	f.Program, err = t.program(resource)
 	q.Functions[name] = f
-	t.Note(t.at(key), "the code of %s is not imported: run it with queues function %[1]s -- COMMAND", name)
+	if err != nil {
+		t.Note(t.at(key), "the code of %s is not imported (%v): run it with queues function %[1]s -- COMMAND", name, err)
+	} else if !f.CanRun() {
+		t.Note(t.at(key), "the code of %s is not imported: run it with queues function %[1]s -- COMMAND", name)
+	}
 	return nil
 }

@@ -1,0 +1,199 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"time"
+
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/cmd/queues/internal/handler"
+	"queues/cmd/queues/server"
+	"queues/compat/queuefile"
+	"queues/engine"
+	"queues/gateway/admin/relay"
+)
+
+// devGrace is the default of --grace in "queues function".
+const devGrace = 2 * time.Second
+
+// runFunctionsFlags have no environment variables: only the command line may make the server run programs.
+type runFunctionsFlags struct {
+	RunFunctions bool `help:"Run the handlers and commands that the file of --queues names, such as the SQS functions of a SAM template. Use it only with a file that you trust."`
+	Watch        bool `help:"With --run-functions, restart a function when a source file in its folder changes."`
+}
+
+func (f runFunctionsFlags) check(c server.Config) error {
+	if !f.RunFunctions {
+		return require(!f.Watch, "--watch needs --run-functions; the file of --queues is always watched")
+	}
+	if c.Queues == "" {
+		return errors.New("--run-functions needs --queues, with a file that names the functions")
+	}
+	return require(c.Admin != off, "--run-functions needs the admin port: leave out --admin off")
+}
+
+// runner returns nil without --run-functions.
+func (f runFunctionsFlags) runner(queuesFile string, env Env) server.FunctionRunner {
+	if !f.RunFunctions {
+		return nil
+	}
+	return func(ctx context.Context, s *server.Server, files <-chan *queuefile.File) {
+		d := &devFunctions{
+			admin: server.Reachable(s.AdminAddr(), "127.0.0.1"), folder: filepath.Dir(queuesFile), watch: f.Watch,
+			env: env, output: terminal.NewShared(env.Out), running: map[string]*runningFunction{},
+		}
+		for {
+			select {
+			case file := <-files:
+				d.apply(ctx, declaredFunctions(file, s.Home()))
+			case <-ctx.Done():
+				d.apply(ctx, nil)
+				return
+			}
+		}
+	}
+}
+
+// devFunctions runs the functions of the queues file. Each is a worker on the server's own
+// admin port, as it is in "queues function".
+type devFunctions struct {
+	admin string
+	// folder is that of the queues file.
+	folder  string
+	watch   bool
+	env     Env
+	output  *terminal.Shared
+	running map[string]*runningFunction
+}
+
+type declaredFunction struct {
+	queuefile.Function
+	queue engine.QueueName
+}
+
+type runningFunction struct {
+	declared declaredFunction
+	stop     context.CancelFunc
+	// done is closed when it has ended, also by itself.
+	done chan struct{}
+}
+
+func declaredFunctions(file *queuefile.File, home engine.Namespace) map[string]declaredFunction {
+	all := map[string]declaredFunction{}
+	for _, e := range file.Entries(home) {
+		for name, f := range e.Functions {
+			all[name] = declaredFunction{Function: f, queue: e.Name}
+		}
+	}
+	return all
+}
+
+// apply stops the functions that have changed or left the file, and starts those that do not run.
+func (d *devFunctions) apply(ctx context.Context, declared map[string]declaredFunction) {
+	var stopping []*runningFunction
+	for name, f := range d.running {
+		if f.hasEnded() || !reflect.DeepEqual(f.declared, declared[name]) {
+			f.stop()
+			stopping = append(stopping, f)
+			delete(d.running, name)
+		}
+	}
+	for _, f := range stopping {
+		<-f.done
+	}
+	names := slices.Sorted(maps.Keys(declared))
+	d.output.Align(names)
+	for _, name := range names {
+		if d.running[name] == nil {
+			d.running[name] = d.start(ctx, name, declared[name])
+		}
+	}
+}
+
+func (f *runningFunction) hasEnded() bool {
+	select {
+	case <-f.done:
+		return true
+	default:
+		return false
+	}
+}
+
+func (d *devFunctions) start(ctx context.Context, name string, declared declaredFunction) *runningFunction {
+	ctx, stop := context.WithCancel(ctx)
+	f := &runningFunction{declared: declared, stop: stop, done: make(chan struct{})}
+	env := d.env
+	env.Out = d.output.Labelled(name)
+	env.Err = env.Out
+	env.OutWidth = d.output.Remaining(env.OutWidth)
+	env.ErrWidth = env.OutWidth
+	flags := &Flags{Admin: d.admin, Region: declared.queue.Region, Account: declared.queue.Account, Table: true}
+	go func() {
+		defer close(f.done)
+		err := withSession(ctx, flags, env, func(s *session) error { return d.run(ctx, s, name, declared) })
+		if unlessStopped(ctx, err) != nil {
+			printLines(env.Err, err.Error(), "The function has stopped. Its messages wait.")
+		}
+	}()
+	return f
+}
+
+func (d *devFunctions) run(ctx context.Context, s *session, name string, declared declaredFunction) error {
+	log := &deliveryLog{s: s}
+	if !declared.CanRun() {
+		log.say(terminal.Warn, "The file names no handler or command. Add one, or run: queues function %s -- COMMAND", name)
+		<-ctx.Done()
+		return nil
+	}
+	program, err := d.program(declared.Program)
+	if err != nil {
+		return err
+	}
+	w, err := startWorker(ctx, s, log, &workerFlags{Grace: devGrace}, relay.Join{Name: name, Format: relay.Function, Target: program.String(), MaxConcurrency: 1})
+	if err != nil {
+		return err
+	}
+	w.printIntro(ctx, "running "+program.String())
+	f := &function{program: program, variables: confinedVariables(ctx, w, declared), watch: d.watch, worker: w}
+	return f.run(ctx)
+}
+
+func (d *devFunctions) program(declared queuefile.Program) (handler.Program, error) {
+	folder := filepath.FromSlash(declared.Folder)
+	if !filepath.IsAbs(folder) {
+		folder = filepath.Join(d.folder, folder)
+	}
+	folder, err := filepath.Abs(folder)
+	return handler.Program{Handler: declared.Handler, Runtime: declared.Runtime, Command: declared.Command, Folder: folder}, err
+}
+
+// awsQueueURL matches the start of a queue's URL on AWS, which is what a template's Ref gives.
+var awsQueueURL = regexp.MustCompile(`https://sqs\.[a-z0-9-]+\.amazonaws\.com(\.cn)?\b`)
+
+// confinedVariables returns the variables of a function that must not reach AWS by accident.
+// It gets none of the shell's endpoints, and none of the server's settings, which may be secret.
+func confinedVariables(ctx context.Context, w *worker, declared declaredFunction) []string {
+	variables := environWithout("QUEUES_", "AWS_ENDPOINT_URL")
+	if !w.api.describe(ctx).Keys { // old SDKs ignore the endpoint, and AWS rejects these credentials
+		variables = environWithout("QUEUES_", "AWS_ENDPOINT_URL", "AWS_PROFILE=", "AWS_DEFAULT_PROFILE=")
+		variables = append(variables, dummyCredentials(declared.queue.Account)...)
+	}
+	endpoint := w.joined.Endpoint
+	for name, value := range declared.Environment {
+		// Some SDKs send to the host of a queue's URL.
+		variables = append(variables, name+"="+awsQueueURL.ReplaceAllLiteralString(value, endpoint))
+	}
+	fixed := map[string]string{"AWS_ENDPOINT_URL": endpoint, "AWS_ENDPOINT_URL_SQS": endpoint, "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS": "false"}
+	for name, value := range fixed {
+		if _, inFile := declared.Environment[name]; inFile {
+			w.log.say(terminal.Warn, "The file's %s is replaced by %s.", name, value)
+		}
+		variables = append(variables, name+"="+value)
+	}
+	return variables
+}

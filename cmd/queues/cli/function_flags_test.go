@@ -1,0 +1,73 @@
+package cli_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"queues/cmd/queues/server"
+)
+
+func TestFunctionRejectsWrongFlags(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{Lambda: []string{"billing=jobs@127.0.0.1:0"}}, "jobs")
+	for line, want := range map[string]string{
+		"jobs":                                "name either a handler",
+		"jobs true --handler index.handler":   "name either a handler",
+		"jobs true --runtime node":            "--runtime needs --handler",
+		"jobs --handler index.handler":        "found no file",
+		`jobs true --filter {"type":["a"]}`:   `fields of the body belong under "body"`,
+		"jobs true --filtered keep":           "use one of delete, dead-letter, leave",
+		"jobs true --stop-group-after 2":      "on a FIFO queue",
+		"billing true --filtered dead-letter": "is a function of the server",
+	} {
+		w.run(typed(""), "function --table "+line).ends(2, strings.Fields(want)...)
+	}
+}
+
+func TestFunctionFilters(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "deleting", "leaving")
+	h := newHandler(t)
+	for _, c := range []struct{ queue, flag, said, left string }{
+		{"deleting", "", "match no filter are deleted", ""},
+		{"leaving", "--filtered leave", "", "c:1"},
+	} {
+		w.sendAll(c.queue, "c", "a", "b")
+		p := w.function(h, c.queue+` --filter {"body":["a"]} --filter {"body":["b"]} `+c.flag)
+		h.next(`"body":"a"`, `"body":"b"`).answer(200, "null")
+		p.says("2 done").stop(c.said)
+		w.wantLeft(c.queue, c.left)
+	}
+}
+
+func TestFunctionTakesFIFOSettings(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{})
+	h := newHandler(t)
+	w.sqs("CreateQueue", `{"QueueName":"jobs.fifo","Attributes":{"FifoQueue":"true","ContentBasedDeduplication":"true"}}`)
+	w.run(piped("a\nb"), "send --lines --group g jobs.fifo").ends(0)
+	p := w.function(h, "jobs.fifo --keep-order off --stop-group-after 1")
+	h.next().answer(200, `{"batchItemFailures":[{"itemIdentifier":FIRST}]}`)
+	p.says("1 done, 1 stopped their message group").stop()
+	if got := w.receive("jobs.fifo"); len(got) != 1 || got[0].Body != "a" {
+		t.Errorf("got %v, want the group to go on with a after the command has ended", got)
+	}
+}
+
+func TestWatchLetsTheRunningBatchFinish(t *testing.T) {
+	w := newFixture(t, server.Config{}, "jobs")
+	h := newHandler(t)
+	t.Chdir(t.TempDir())
+	w.sendAll("jobs", "a")
+	p := w.function(h, "jobs --watch")
+	first := h.next()
+	w.must(os.WriteFile("main.go", nil, 0o600))
+	p.says("Reloading, because main.go has changed.")
+	first.answer(200, "null")
+	p.says("1 done")
+	p.err.Wait(t, "has changed.\na line of the function's log")
+	wantDead(t, first)
+	p.stop()
+	w.wantLeft("jobs", "")
+}

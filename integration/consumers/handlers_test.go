@@ -1,0 +1,168 @@
+//go:build consumers
+
+package consumers
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"queues/gateway/gatewaytest"
+	"queues/integration/internal/harness"
+	"queues/integration/internal/request"
+)
+
+// command is the built program, run in a shell without AWS variables.
+type command struct {
+	*harness.Process
+	t      *testing.T
+	output gatewaytest.Log
+}
+
+func startIn(t *testing.T, folder string, args ...string) *command {
+	t.Helper()
+	binary, err := filepath.Abs("../../bin/queues")
+	if err != nil {
+		t.Fatal(err)
+	}
+	shell := []string{"sh", "-c", `cd "$0" && exec "$@"`, folder, "env", "-i", "PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir(), binary}
+	c := &command{Process: &harness.Process{Args: append(shell, args...)}, t: t}
+	c.OnLine = func(line string) bool {
+		fmt.Fprintln(&c.output, line)
+		return false
+	}
+	if err := c.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		c.Stop()
+		if t.Failed() {
+			t.Log(c.output.String())
+		}
+	})
+	return c
+}
+
+func startDev(t *testing.T, folder string, flags ...string) *command {
+	t.Helper()
+	c := startIn(t, folder, append([]string{"dev", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--region=eu-west-1"}, flags...)...)
+	if err := c.Await(); err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func (c *command) says(texts ...string) {
+	c.t.Helper()
+	for _, text := range texts {
+		c.output.Wait(c.t, text)
+	}
+}
+
+func (c *command) call(t *testing.T, action string, in request.Args) {
+	t.Helper()
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	if err := harness.Call(t.Context(), client, c.URL(), action, in, &struct{}{}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (c *command) send(t *testing.T, queue, body string) {
+	t.Helper()
+	c.call(t, "SendMessage", request.Args{"QueueUrl": queue, "MessageBody": body, "MessageGroupId": "g"})
+}
+
+// function runs "queues function" on a new queue of this server, which has the bodies. The
+// queue has the name of the test, with .fifo if that ends in FIFO.
+func (c *command) function(t *testing.T, folder, flags string, bodies ...string) *command {
+	t.Helper()
+	queue := strings.ReplaceAll(t.Name(), "/", "-")
+	attributes := map[string]string{}
+	if strings.HasSuffix(queue, "FIFO") {
+		queue += ".fifo"
+		attributes = map[string]string{"FifoQueue": "true", "ContentBasedDeduplication": "true"}
+	}
+	c.call(t, "CreateQueue", request.Args{"QueueName": queue, "Attributes": attributes})
+	for _, body := range bodies {
+		c.send(t, queue, body)
+	}
+	return startIn(t, folder, append([]string{"function", queue, "--table", "--admin", c.Addresses().Admin}, strings.Fields(flags)...)...)
+}
+
+func writeFiles(t *testing.T, folder string, files map[string]string) {
+	t.Helper()
+	for name, text := range files {
+		path := filepath.Join(folder, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// installProject returns a copy of the folder project, with its packages.
+func installProject(t *testing.T) string {
+	t.Helper()
+	folder := t.TempDir()
+	if err := os.CopyFS(folder, os.DirFS("project")); err != nil {
+		t.Fatal(err)
+	}
+	install := exec.Command("npm", "install", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline")
+	install.Dir = folder
+	if out, err := install.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return folder
+}
+
+func TestProject(t *testing.T) {
+	t.Parallel()
+	project := installProject(t)
+	server := startDev(t, project)
+	server.call(t, "CreateQueue", request.Args{"QueueName": "forwarded"})
+
+	for name, handler := range map[string]string{"Powertools": "powertools.handler", "Middy": "src/middy.handler", "Boto3": "src.forward.handler"} {
+		for kind, batches := range map[string][]string{"Standard": {"2 done, 1 retried", "#2  1 message "}, "FIFO": {"1 done, 2 retried", "handled z"}} {
+			t.Run(name+"/"+kind, func(t *testing.T) {
+				t.Parallel()
+				f := server.function(t, project, "--retry-delay 1 --handler "+handler, "a", "bad", "z")
+				f.says(batches...)
+				f.says("handled a", "handled z", "handled bad")
+			})
+		}
+	}
+
+	t.Run("SAM", func(t *testing.T) {
+		t.Parallel()
+		dev := startDev(t, project, "--queues", "template.yaml", "--run-functions")
+		dev.send(t, "Orders", "hello")
+		dev.says("Forward | handled hello for "+dev.URL()+"/000000000000/Mails", "Mail    | handled hello")
+	})
+
+	// These need the project's esbuild, which Node finds in a parent folder.
+	for name, c := range typeScriptCases {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c.check(t, server, filepath.Join(project, name))
+		})
+	}
+}
+
+func TestWatchRecoversFromASyntaxError(t *testing.T) {
+	t.Parallel()
+	folder := t.TempDir()
+	writeFiles(t, folder, map[string]string{"index.mjs": "export const handler = ;"})
+	f := startDev(t, folder).function(t, folder, "--handler index.handler --watch --copies 2", "a")
+	f.says("starts again when a source file changes")
+	writeFiles(t, folder, map[string]string{"index.mjs": `export const handler = async (e) => console.log("receive", e.Records[0].attributes.ApproximateReceiveCount);`})
+	f.says("receive 1", "1 done")
+	if got := strings.Count(f.output.String(), "SyntaxError"); got != 1 {
+		t.Errorf("the error was printed %d times, want once", got)
+	}
+}

@@ -1,0 +1,196 @@
+//go:build consumers
+
+package consumers
+
+import (
+	"io/fs"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// runtimeCase is a handler that gets one message, "hello".
+type runtimeCase struct {
+	handler string
+	files   map[string]string
+	want    []string
+	// cannotLoad means that the command ends with an error, and says the first of want once.
+	cannotLoad bool
+}
+
+const failFirst = `{batchItemFailures: [{itemIdentifier: event.Records[0].messageId}]}`
+
+var runtimeCases = map[string]runtimeCase{
+	"ESModule": {
+		handler: "src/app.handler",
+		files: map[string]string{"src/app.mjs": `const word = await Promise.resolve("awaited");
+export async function handler(event, context) {
+  const { _HANDLER, AWS_EXECUTION_ENV, LAMBDA_TASK_ROOT, _X_AMZN_TRACE_ID } = process.env;
+  console.log(word, _HANDLER, AWS_EXECUTION_ENV.slice(0, 17), LAMBDA_TASK_ROOT === process.cwd(), _X_AMZN_TRACE_ID.slice(0, 7));
+  console.log(context.awsRequestId.length, context.functionVersion, context.memoryLimitInMB, context.logGroupName, context.invokedFunctionArn);
+  console.log("in time:", context.getRemainingTimeInMillis() > 0 && context.getRemainingTimeInMillis() <= 30000);
+}`},
+		want: []string{
+			"awaited src/app.handler AWS_Lambda_nodejs true Root=1-", "in time: true", "1 done",
+			"36 $LATEST 512 /aws/lambda/TestRuntimes-ESModule arn:aws:lambda:eu-west-1:000000000000:function:TestRuntimes-ESModule",
+		},
+	},
+	"NestedCallback": {
+		handler: "index.jobs.run",
+		files: map[string]string{"index.js": `module.exports = Object.assign({}, {jobs: {run(event, context, callback) {
+  setTimeout(() => console.log("the loop ran empty"), 20);
+  callback(null, ` + failFirst + `);
+}}});`},
+		want: []string{"the loop ran empty\n", "1 of 1 listed in batchItemFailures"},
+	},
+	"CallbackThatDoesNotWait": {
+		handler: "index.handler",
+		files: map[string]string{"index.cjs": `setInterval(() => {}, 1000);
+exports.handler = (event, context, callback) => {
+  context.callbackWaitsForEmptyEventLoop = false;
+  callback();
+};`},
+		want: []string{"1 done"},
+	},
+	"CallbackWithError": {
+		handler: "index.handler",
+		files:   map[string]string{"index.js": `exports.handler = (event, context, callback) => setTimeout(callback, 1, new RangeError("too far"));`},
+		want:    []string{"(receive 1): RangeError: too far"},
+	},
+	"Synchronous": {handler: "index.handler", files: map[string]string{"index.js": `exports.handler = () => {};`}, want: []string{"1 done"}},
+	"Throw": {
+		handler: "index.handler",
+		files:   map[string]string{"index.mjs": "export async function handler() {\n  throw new TypeError('no customer');\n}"},
+		want:    []string{"index.mjs:2:9", "(receive 1): TypeError: no customer"},
+	},
+	"UnhandledRejection": {
+		handler: "index.handler",
+		files:   map[string]string{"index.mjs": `export async function handler() { Promise.reject(new Error("forgotten")); }`},
+		want:    []string{"(receive 1): Error: forgotten", "The function ended (exit status 1)"},
+	},
+	"NeverSettles": {
+		handler: "index.handler",
+		files:   map[string]string{"index.mjs": `export const handler = () => new Promise(() => {});`},
+		want:    []string{"(receive 1): Error: the handler's promise never settled"},
+	},
+	"ThrowAtStart": {
+		handler: "index.handler",
+		files:   map[string]string{"index.mjs": `throw new Error("no database");`},
+		want:    []string{"Error: no database", "starts again in 200ms"},
+	},
+	"NoExport": {
+		handler: "index.handler", cannotLoad: true,
+		files: map[string]string{"index.mjs": `export function run() {}`},
+		want:  []string{"index.mjs exports no function handler: export it, or name one of run"},
+	},
+	"NoPackage": {
+		handler: "index.handler", cannotLoad: true,
+		files: map[string]string{"index.mjs": `import "left-out";`},
+		want:  []string{"run npm install", "left-out"},
+	},
+	"SyntaxErrorInAnImport": {
+		handler: "index.handler", cannotLoad: true,
+		files: map[string]string{"index.mjs": `import "./lib.mjs";`, "lib.mjs": "\nconst = 1;"},
+		want:  []string{"SyntaxError", "lib.mjs:2"},
+	},
+	"NoEsbuild": {handler: "index.handler", cannotLoad: true, files: map[string]string{"index.ts": ""}, want: []string{"npm install --save-dev esbuild"}},
+	"Python": {
+		handler: "shop.orders.handler",
+		files: map[string]string{"shop/words.py": `WORD = "relative"`, "shop/orders.py": `import logging, os
+from .words import WORD
+def handler(event, context):
+    logging.info("hidden")
+    logging.warning("body %s", event["Records"][0]["body"])
+    print(WORD, os.environ["_HANDLER"], os.environ["AWS_EXECUTION_ENV"][:18], os.environ["_X_AMZN_TRACE_ID"][:7])
+    print(len(context.aws_request_id), context.function_name, 0 < context.get_remaining_time_in_millis() <= 30000)
+`},
+		want: []string{"[WARNING]\t20", "\tbody hello", "relative shop.orders.handler AWS_Lambda_python3 Root=1-", "36 TestRuntimes-Python True", "1 done"},
+	},
+	"PythonRaises": {
+		handler: "app.handler",
+		files:   map[string]string{"app.py": "def handler(event, context):\n    raise KeyError('customer')\n"},
+		want:    []string{`app.py", line 2, in handler`, "(receive 1): KeyError: 'customer'"},
+	},
+	"PythonNoFunction": {handler: "app.handler", cannotLoad: true, files: map[string]string{"app.py": ""}, want: []string{"app.py has no function handler"}},
+	"PythonNoPackage": {
+		handler: "app.handler", cannotLoad: true,
+		files: map[string]string{"app.py": "import left_out"},
+		want:  []string{"No module named 'left_out'", `app.py", line 1`, "activate the virtual environment"},
+	},
+}
+
+var typeScriptCases = map[string]runtimeCase{
+	"SourceMap": {
+		handler: "index.handler",
+		files: map[string]string{
+			"tsconfig.json": `{"compilerOptions": {"paths": {"@lib/*": ["./lib/*"]}}}`,
+			"lib/check.ts":  "type Nothing = never;\n\nexport function check(): Nothing {\n  throw new Error('typed');\n}",
+			"index.ts":      `import { check } from "@lib/check"; export const handler = async () => check();`,
+		},
+		want: []string{"lib/check.ts:4:9", "(receive 1): Error: typed"},
+	},
+	"CommonJSWithPackages": {
+		handler: "index.handler",
+		files: map[string]string{
+			"package.json": "{}",
+			"index.ts": `import { Logger } from "@aws-lambda-powertools/logger"; import { basename } from "path";
+export const handler = async (): Promise<void> => new Logger().info(basename(__dirname));`,
+		},
+		want: []string{`"message":"CommonJSWithPackages"`, "1 done"},
+	},
+	"TopLevelAwait": {
+		handler: "index.handler",
+		files:   map[string]string{"package.json": "{}", "index.ts": `const n: number = await 1; export const handler = async () => n;`},
+		want:    []string{"1 done"},
+	},
+	"BuildError": {handler: "index.handler", cannotLoad: true, files: map[string]string{"index.mts": "\nconst = 1;"}, want: []string{"index.mts:2:6"}},
+}
+
+func TestRuntimes(t *testing.T) {
+	t.Parallel()
+	server := startDev(t, t.TempDir())
+	for name, c := range runtimeCases {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c.check(t, server, t.TempDir())
+		})
+	}
+}
+
+var foreignFrame = regexp.MustCompile(`queues-runtime-|node:internal|importlib|\thidden`)
+
+func (c runtimeCase) check(t *testing.T, server *command, folder string) {
+	writeFiles(t, folder, c.files)
+	f := server.function(t, folder, "--handler "+c.handler, "hello")
+	f.says(c.want...)
+	if c.cannotLoad {
+		<-f.Done()
+		if said := strings.Count(f.output.String(), c.want[0]); said != 1 || f.State().ExitCode() != 1 {
+			t.Errorf("got the reason %d times and %v, want it once and exit status 1", said, f.State())
+		}
+	}
+	if found := foreignFrame.FindString(f.output.String()); found != "" {
+		t.Errorf("the output has %q", found)
+	}
+	fs.WalkDir(os.DirFS(folder), ".", func(path string, entry fs.DirEntry, err error) error {
+		if _, written := c.files[path]; err == nil && !entry.IsDir() && !written {
+			t.Errorf("%s was left in the user's folder", path)
+		}
+		return err
+	})
+}
+
+func TestFunctionOfTheReadme(t *testing.T) {
+	t.Parallel()
+	readme, err := os.ReadFile("../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	example := regexp.MustCompile("(?s)`index.mjs`:\n\n```js\n(.*?)```.*?--handler (\\S+)").FindStringSubmatch(string(readme))
+	if example == nil {
+		t.Fatal("the README has no handler in index.mjs")
+	}
+	c := runtimeCase{handler: example[2], files: map[string]string{"index.mjs": example[1]}, want: []string{"\nhello\n", "1 done"}}
+	c.check(t, startDev(t, t.TempDir()), t.TempDir())
+}
