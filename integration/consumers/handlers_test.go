@@ -162,7 +162,7 @@ func TestWatchRecoversFromASyntaxError(t *testing.T) {
 	f.says("starts again when a source file changes")
 	writeFiles(t, folder, map[string]string{"index.mjs": `export const handler = async (e) => console.log("receive", e.Records[0].attributes.ApproximateReceiveCount);`})
 	f.says("receive 1", "1 done")
-	if got := strings.Count(f.output.String(), "SyntaxError"); got != 1 {
+	if got := strings.Count(f.output.String(), "Unexpected token"); got != 1 {
 		t.Errorf("the error was printed %d times, want once", got)
 	}
 }

@@ -92,7 +92,7 @@ exports.handler = (event, context, callback) => {
 	"SyntaxErrorInAnImport": {
 		handler: "index.handler", cannotLoad: true,
 		files: map[string]string{"index.mjs": `import "./lib.mjs";`, "lib.mjs": "\nconst = 1;"},
-		want:  []string{"SyntaxError", "lib.mjs:2"},
+		want:  []string{"SyntaxError:", "lib.mjs:2"},
 	},
 	"NoEsbuild": {handler: "index.handler", cannotLoad: true, files: map[string]string{"index.ts": ""}, want: []string{"npm install --save-dev esbuild"}},
 	"Python": {
@@ -174,7 +174,8 @@ func (c runtimeCase) check(t *testing.T, server *command, folder string) {
 		t.Errorf("the output has %q", found)
 	}
 	fs.WalkDir(os.DirFS(folder), ".", func(path string, entry fs.DirEntry, err error) error {
-		if _, written := c.files[path]; err == nil && !entry.IsDir() && !written {
+		_, written := c.files[path]
+		if err == nil && !entry.IsDir() && !written {
 			t.Errorf("%s was left in the user's folder", path)
 		}
 		return err

@@ -70,10 +70,7 @@ func (f *function) supervise(ctx context.Context, copies []*functionProcess) err
 	for err == nil {
 		err = f.runUntilChange(ctx, copies, watcher)
 	}
-	if ctx.Err() != nil {
-		return nil //nolint:nilerr // the error is that of ctx
-	}
-	return fmt.Errorf("--watch: %w", err)
+	return unlessStopped(ctx, fmt.Errorf("--watch: %w", err))
 }
 
 func (f *function) runUntilChange(ctx context.Context, copies []*functionProcess, watcher *handler.Watcher) error {

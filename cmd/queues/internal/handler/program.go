@@ -18,6 +18,9 @@ import (
 //go:embed runtimes
 var runtimes embed.FS
 
+// tempPrefix begins the name of each process's temporary folder.
+const tempPrefix = "queues-runtime-"
+
 // Program is the code of a function. It has either a Handler or a Command.
 type Program struct {
 	// Handler is FILE.EXPORT, as on Lambda: index.handler, src/app.handler or shop.orders.handler.
@@ -73,7 +76,7 @@ func (p Program) Start(env []string, output io.Writer) (*Process, error) {
 func (r *Process) start(p Program, env []string, output io.Writer) (err error) {
 	if p.Handler != "" {
 		env = slices.Concat(env, []string{"_HANDLER=" + p.Handler})
-		if r.temp, err = os.MkdirTemp("", "queues-runtime-"); err != nil {
+		if r.temp, err = os.MkdirTemp("", tempPrefix); err != nil {
 			return err
 		}
 		if err := os.CopyFS(r.temp, runtimes); err != nil {

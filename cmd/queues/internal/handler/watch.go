@@ -126,11 +126,12 @@ func (w *Watcher) add(root string) (sources []string, err error) {
 	return sources, err
 }
 
-// holdsNoSource reports whether a folder is hidden, or holds packages or caches.
+// holdsNoSource reports whether a folder is hidden, or holds packages, caches or our own runtime.
 func holdsNoSource(folder string) bool {
 	name := filepath.Base(folder)
 	isVirtualEnvironment := isFile(filepath.Join(folder, "pyvenv.cfg"))
-	return strings.HasPrefix(name, ".") || name == "node_modules" || name == "__pycache__" || isVirtualEnvironment
+	isGenerated := name == "node_modules" || name == "__pycache__" || strings.HasPrefix(name, tempPrefix)
+	return strings.HasPrefix(name, ".") || isGenerated || isVirtualEnvironment
 }
 
 func (w *Watcher) isSource(path string) bool {

@@ -11,7 +11,7 @@ import (
 func TestWatchReportsOnlyChangedSources(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
-	const ignored = "node_modules/a/index.js .git/hook.sh __pycache__/app.py env/lib/site.py out.json run.log data/orders.db"
+	const ignored = "node_modules/a/index.js .git/hook.sh __pycache__/app.py env/lib/site.py queues-runtime-1/main.mjs out.json run.log data/orders.db"
 	write(t, folder, "env/pyvenv.cfg", "")
 	for name := range strings.FieldsSeq(ignored + " src/app.ts bin/bootstrap") {
 		write(t, folder, name, "old")
