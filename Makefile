@@ -63,6 +63,14 @@ package-test: dist ## run the image, the units, the completions and the man page
 	integration/packages/install
 	$(TEST) -tags packages -count=1 -v ./integration/packages $(ARGS)
 
+.PHONY: platforms-test roundtrip-test
+platforms-test: ## build for Windows, arm64 and macOS, and test under wine and qemu; installs Debian's packages as root (ARGS=windows)
+	integration/platforms/run $(ARGS)
+
+roundtrip-test: ## test a built program on this system, with a kill and a restore; needs only Go (BINARY=bin/queues, LAUNCHER=qemu-aarch64)
+	CGO_ENABLED=0 $(GO) test -tags platforms -count=1 -v ./integration/platforms -skip MacOS \
+		-binary "$(abspath $(or $(BINARY),bin/queues))" -launcher "$(LAUNCHER)" $(ARGS)
+
 # GOGC is the server's own default, and saves the tests and the linker time. make lint runs vet.
 # Go's test cache skips the packages that an edit cannot affect, unless ARGS has -shuffle or -count.
 # Tests often wait, so more packages run at once than there are CPUs. Package integration

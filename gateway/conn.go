@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"queues/engine/system"
 )
 
 // countedConn is a connection that counts against the limit until closed.
@@ -306,7 +308,7 @@ func (c *countedConn) hungUp() bool {
 	}
 	switch conn := c.Conn.(type) {
 	case syscall.Conn:
-		return peekHungUp(conn)
+		return system.AtEnd(conn)
 	case *secureConn:
 		return conn.hungUp()
 	}

@@ -9,6 +9,8 @@ import (
 	"os"
 	"sync/atomic"
 	"syscall"
+
+	"queues/engine/system"
 )
 
 // Certificate returns the server's certificate. It is called for every connection,
@@ -79,7 +81,7 @@ func (c *secureConn) Close() error {
 // unread.
 func (c *secureConn) hungUp() bool {
 	raw, ok := c.raw.Conn.(syscall.Conn)
-	return ok && peerClosed(raw)
+	return ok && system.PeerClosed(raw)
 }
 
 // rawConn is the connection underneath TLS.
@@ -114,7 +116,7 @@ func (c *rawConn) Write(p []byte) (int, error) {
 		return c.Conn.Write(p)
 	}
 	if raw, ok := c.Conn.(syscall.Conn); ok {
-		writeAtOnce(raw, p)
+		system.WriteAtOnce(raw, p)
 	}
 	return len(p), nil
 }
@@ -156,7 +158,7 @@ func (s *Server) onFirstRead(remote string, read []byte, err error) {
 
 // isDisconnect reports whether a read failed only because the connection ended or fell silent.
 func isDisconnect(err error) bool {
-	return errors.Is(err, io.EOF) || errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, net.ErrClosed) || errors.Is(err, syscall.ECONNRESET)
+	return errors.Is(err, io.EOF) || errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, net.ErrClosed) || errors.Is(err, system.ErrConnectionReset)
 }
 
 // logTLSError logs why no request could be read from a connection.

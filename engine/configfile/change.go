@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"queues/engine/system"
 )
 
 // Change replaces a file atomically with the result of edit. A missing file starts as
@@ -21,7 +23,7 @@ func Change(path, template string, edit func(data []byte) ([]byte, error)) (err 
 		return err
 	}
 	defer func() { err = errors.Join(err, unlock()) }()
-	folder, err := os.Open(filepath.Dir(resolved.file()))
+	folder, err := os.Open(filepath.Dir(resolved.file())) // fail before the change if it cannot be synced
 	if err != nil {
 		return err
 	}
@@ -41,7 +43,7 @@ func Change(path, template string, edit func(data []byte) ([]byte, error)) (err 
 	if err := replace(resolved.file(), data); err != nil {
 		return fmt.Errorf("%s stays as it was: %w", path, err)
 	}
-	return folder.Sync()
+	return system.SyncFolder(folder.Name())
 }
 
 // replace writes a file in place of another, if there is one, and lets the same
@@ -56,11 +58,13 @@ func replace(path string, data []byte) (err error) {
 			err = errors.Join(err, os.Remove(file.Name()))
 		}
 	}()
-	_, err = file.Write(data)
+	if err = system.Restrict(file.Name()); err == nil {
+		_, err = file.Write(data)
+	}
 	if err = errors.Join(err, copyOwnerAndMode(file, path), file.Sync(), file.Close()); err != nil {
 		return err
 	}
-	err = os.Rename(file.Name(), path)
+	err = system.Rename(file.Name(), path)
 	if errors.Is(err, syscall.EBUSY) {
 		return fmt.Errorf("it is mounted by itself: change it where it comes from: %w", err)
 	}
@@ -76,12 +80,12 @@ func copyOwnerAndMode(file *os.File, path string) error {
 	if err != nil {
 		return err
 	}
-	if s, ok := info.Sys().(*syscall.Stat_t); ok {
-		if err := file.Chown(int(s.Uid), int(s.Gid)); err != nil {
-			return fmt.Errorf("it belongs to user %d and group %d: do this as that user: %w", s.Uid, s.Gid, err)
+	if user, group, ok := system.Owner(info); ok {
+		if err := file.Chown(user, group); err != nil {
+			return fmt.Errorf("it belongs to user %d and group %d: do this as that user: %w", user, group, err)
 		}
 	}
-	return file.Chmod(info.Mode().Perm())
+	return errors.Join(system.CopyACL(path, file.Name()), file.Chmod(info.Mode().Perm()))
 }
 
 // chownToFolderOwner transfers a file that root created to the owner of its
@@ -94,9 +98,9 @@ func chownToFolderOwner(file *os.File) error {
 	if err != nil {
 		return err
 	}
-	s, ok := folder.Sys().(*syscall.Stat_t)
-	if !ok || s.Uid == 0 || folder.Mode()&fs.ModeSticky != 0 {
+	user, group, ok := system.Owner(folder)
+	if !ok || user == 0 || folder.Mode()&fs.ModeSticky != 0 {
 		return nil
 	}
-	return file.Chown(int(s.Uid), int(s.Gid))
+	return file.Chown(user, group)
 }

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"queues/engine/system"
 )
 
 // lock waits until nobody else changes the file at path. Whoever can open a file or
@@ -15,7 +17,7 @@ import (
 func lock(path string) (unlock func() error, err error) {
 	name := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".lock")
 	for {
-		file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+		file, err := system.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 		switch {
 		case err == nil:
 			// The folder's owner must be able to wait for root too.
@@ -23,7 +25,7 @@ func lock(path string) (unlock func() error, err error) {
 				return nil, errors.Join(err, file.Close())
 			}
 		case errors.Is(err, fs.ErrExist):
-			if file, err = os.OpenFile(name, os.O_RDWR|syscall.O_NOFOLLOW, 0); errors.Is(err, fs.ErrNotExist) {
+			if file, err = system.OpenFile(name, os.O_RDWR|system.NoFollow, 0); errors.Is(err, fs.ErrNotExist) {
 				continue
 			}
 		}
@@ -32,7 +34,8 @@ func lock(path string) (unlock func() error, err error) {
 		}
 		held, err := tryLock(file)
 		if held {
-			return func() error { return errors.Join(os.Remove(name), file.Close()) }, nil
+			remove := func() error { return os.Remove(name) }
+			return func() error { return system.RemoveLocked(remove, file.Close) }, nil
 		}
 		if err := errors.Join(err, file.Close()); err != nil {
 			return nil, fmt.Errorf("%s cannot be locked: %w", path, err)
@@ -47,7 +50,7 @@ func tryLock(file *os.File) (bool, error) {
 	if _, err := resolve(file.Name()); err != nil {
 		return false, err
 	}
-	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX); errors.Is(err, syscall.EINTR) {
+	if err := system.Lock(file); errors.Is(err, syscall.EINTR) {
 		return false, nil
 	} else if err != nil {
 		return false, err

@@ -7,7 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
+
+	"queues/engine/system"
 )
 
 // maxLinks bounds the links on the way to a file.
@@ -29,8 +30,7 @@ func resolveWith(path string, check func(folder, entry string, info fs.FileInfo)
 		return nil, err
 	}
 	var resolved resolvedPath
-	at := "/"
-	rest := split(path)
+	at, rest := split(path)
 	for len(rest) > 0 {
 		name := rest[0]
 		rest = rest[1:]
@@ -59,10 +59,11 @@ func resolveWith(path string, check func(folder, entry string, info fs.FileInfo)
 			if err != nil {
 				return nil, err
 			}
+			root, names := split(target)
 			if filepath.IsAbs(target) {
-				at = "/"
+				at = root
 			}
-			rest = append(split(target), rest...)
+			rest = append(names, rest...)
 			continue
 		}
 		at = next
@@ -70,9 +71,11 @@ func resolveWith(path string, check func(folder, entry string, info fs.FileInfo)
 	return append(resolved, at), nil
 }
 
-// split returns the names in a path.
-func split(path string) []string {
-	return strings.FieldsFunc(path, func(r rune) bool { return r == filepath.Separator })
+// split returns the root of a path's volume, such as / or C:\, and the names below it.
+func split(path string) (root string, names []string) {
+	volume := filepath.VolumeName(path)
+	names = strings.FieldsFunc(filepath.ToSlash(path[len(volume):]), func(r rune) bool { return r == '/' })
+	return volume + string(filepath.Separator), names
 }
 
 // checkFolder rejects a folder in which others can replace an entry. Where the
@@ -97,22 +100,16 @@ func checkFolder(folder, entry string, info fs.FileInfo) error {
 // A group with the owner's id counts as the owner: Linux distributions create
 // such a group for each user and let it write.
 func othersCanWrite(info fs.FileInfo) bool {
-	owner := uint32(0)
-	group := uint32(0)
-	if s, ok := info.Sys().(*syscall.Stat_t); ok {
-		owner = s.Uid
-		group = s.Gid
-	}
+	owner, group, _ := system.Owner(info)
 	own := owner == group && owner != 0
-	return info.Mode()&0o002 != 0 || info.Mode()&0o020 != 0 && !own
+	mode := system.Mode(info)
+	return mode&0o002 != 0 || mode&0o020 != 0 && !own
 }
 
-// ownerOf returns the uid of a file's owner.
+// ownerOf returns the uid of a file's owner, or zero if it has none.
 func ownerOf(info fs.FileInfo) int {
-	if s, ok := info.Sys().(*syscall.Stat_t); ok {
-		return int(s.Uid)
-	}
-	return 0
+	owner, _, _ := system.Owner(info)
+	return owner
 }
 
 // isForeign reports whether a file belongs neither to this user nor to root.
@@ -145,7 +142,7 @@ func (resolved resolvedPath) read(path string) (data []byte, warnings []string, 
 		return nil, nil, fmt.Errorf("others can write %s, and so grant themselves access: remove that permission with \"chmod go-w %s\", "+
 			"and check it for unknown entries", path, path)
 	}
-	if info.Mode()&0o004 != 0 {
+	if system.Mode(info)&0o004 != 0 {
 		warnings = append(warnings, fmt.Sprintf("everybody on this machine can read %s: unless it is mounted like that, use \"chmod o-r %s\"", path, path))
 	}
 	// Only warn: a container's files may belong to users of the host.

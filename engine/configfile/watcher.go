@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/fsnotify/fsnotify"
+
+	"queues/engine/system"
 )
 
 // debounce is how long after the last change the files are read. Some programs write a
@@ -125,8 +127,11 @@ func (w *Watcher) reload() error {
 // affects reports whether a change of a path can change the files. Their folder may be
 // replaced as a whole.
 func (w *Watcher) affects(path string) bool {
+	isOrHolds := func(entry string) bool {
+		return system.SamePath(entry, path) || system.SamePath(filepath.Dir(entry), path)
+	}
 	for _, resolved := range w.paths {
-		if filepath.Dir(path) == resolved.file() || slices.ContainsFunc(resolved, func(entry string) bool { return entry == path || filepath.Dir(entry) == path }) {
+		if system.SamePath(filepath.Dir(path), resolved.file()) || slices.ContainsFunc(resolved, isOrHolds) {
 			return true
 		}
 	}

@@ -11,10 +11,10 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"syscall"
 	"time"
 
 	"queues/engine/store/sqlite"
+	"queues/engine/system"
 )
 
 const (
@@ -53,7 +53,7 @@ func (f Folder) Add(ctx context.Context, now time.Time) (c Copy, err error) {
 	work := filepath.Join(f.Dir, workName)
 	defer func() { err = errors.Join(err, os.RemoveAll(work), unlock()) }()
 	older, err := f.list()
-	if err := errors.Join(err, os.RemoveAll(work), os.Mkdir(work, 0o700)); err != nil {
+	if err := errors.Join(err, os.RemoveAll(work), os.Mkdir(work, 0o700), system.Restrict(work)); err != nil {
 		return Copy{}, err
 	}
 	staged, err := f.stage(ctx, work)
@@ -83,11 +83,10 @@ func (f Folder) lock() (unlock func() error, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s must be a folder that this user may write to: %w", f.Dir, err)
 	}
-	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+	if err := system.TryLock(file); err != nil {
 		return nil, errors.Join(fmt.Errorf("cannot lock %s; another backup may be writing to it: %w", f.Dir, err), file.Close())
 	}
-	// Closing alone would leave the lock with a child process between fork and exec.
-	return func() error { return errors.Join(syscall.Flock(int(file.Fd()), syscall.LOCK_UN), file.Close()) }, nil
+	return func() error { return errors.Join(system.Unlock(file), file.Close()) }, nil
 }
 
 // stage downloads a copy to disk, under a name that "queues restore" refuses.

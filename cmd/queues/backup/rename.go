@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"queues/engine/system"
 )
 
-// Place gives a finished file a durable name, which must be free. The caller removes from.
+// Place gives a closed file a durable name, which must be free. The caller removes from.
 func Place(from, path string) error {
 	// A link fails where a rename would overwrite.
 	if err := os.Link(from, path); err != nil {
@@ -19,11 +21,7 @@ func Place(from, path string) error {
 			return err
 		}
 	}
-	dir, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return system.SyncFolder(filepath.Dir(path))
 }
 
 // claimAndRename creates path and moves the file onto it. A kill in between leaves an
@@ -36,7 +34,7 @@ func claimAndRename(from, path string) error {
 	if err := file.Close(); err != nil {
 		return err
 	}
-	if err := os.Rename(from, path); err != nil {
+	if err := system.Rename(from, path); err != nil {
 		return errors.Join(err, os.Remove(path))
 	}
 	// The caller removes from, so it must exist.

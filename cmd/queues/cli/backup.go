@@ -20,6 +20,7 @@ import (
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/server"
 	"queues/engine/store/sqlite"
+	"queues/engine/system"
 	"queues/gateway/admin"
 )
 
@@ -68,7 +69,7 @@ func (c backupCommand) Run(ctx context.Context, env Env) error {
 
 // single writes one copy to a file. It does not prove it, so it can also rescue damaged data.
 func (c backupCommand) single(ctx context.Context, stdout, stderr io.Writer) (err error) {
-	if strings.HasSuffix(c.To, string(filepath.Separator)) {
+	if strings.HasSuffix(filepath.ToSlash(c.To), "/") {
 		made, e := makeFolder(c.To)
 		if e != nil {
 			return e
@@ -131,10 +132,13 @@ func (c backupCommand) fetch(ctx context.Context, path string, stderr io.Writer)
 	}
 	defer func() { err = errors.Join(err, os.Remove(file.Name())) }()
 	defer func() { _ = file.Close() }()
+	if err := system.Restrict(file.Name()); err != nil {
+		return 0, err
+	}
 	if size, _, err = c.download(ctx, file, stderr); err != nil {
 		return 0, err
 	}
-	if err := file.Sync(); err != nil {
+	if err := errors.Join(file.Sync(), file.Close()); err != nil {
 		return 0, err
 	}
 	return size, backup.Place(file.Name(), path)

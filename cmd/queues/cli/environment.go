@@ -12,6 +12,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"queues/engine/auth/keyring"
+	"queues/engine/system"
 )
 
 // kubernetes matches the variables that Kubernetes injects for a service named "queues"
@@ -44,7 +45,7 @@ func dropEmpty(names []string) error {
 // unknownVariables returns the QUEUES_ variables in the environment that are not among known.
 func unknownVariables(known []string) []string {
 	var unknown []string
-	for _, variable := range os.Environ() {
+	for _, variable := range system.Environ() {
 		name, _, _ := strings.Cut(variable, "=")
 		ours := strings.HasPrefix(name, "QUEUES_") && !strings.HasPrefix(name, "QUEUES_TEST_")
 		if ours && !slices.Contains(known, name) && !kubernetes.MatchString(name) {

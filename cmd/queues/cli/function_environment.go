@@ -10,6 +10,7 @@ import (
 
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/compat/queuefile/importer/aws"
+	"queues/engine/system"
 	"queues/gateway/lambda"
 )
 
@@ -41,7 +42,7 @@ func shellVariables(ctx context.Context, w *worker) []string {
 
 // environWithout returns this process's environment without the entries that have one of the prefixes.
 func environWithout(prefixes ...string) []string {
-	return slices.DeleteFunc(os.Environ(), func(entry string) bool {
+	return slices.DeleteFunc(system.Environ(), func(entry string) bool {
 		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(entry, prefix) })
 	})
 }

@@ -15,6 +15,7 @@ import (
 
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/engine/system"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -109,14 +110,13 @@ func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, path string
 			err = errors.Join(err, os.Remove(path))
 		}
 	}()
+	if err := system.Restrict(path); err != nil {
+		return 0, err
+	}
 	if saved, err = s.export(ctx, q, file); err != nil {
 		return 0, err
 	}
-	folder, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return 0, err
-	}
-	return saved, errors.Join(file.Sync(), folder.Sync(), folder.Close())
+	return saved, errors.Join(file.Sync(), system.SyncFolder(filepath.Dir(path)))
 }
 
 func (s *session) export(ctx context.Context, q *apitypes.QueueDetail, to io.Writer) (lines int64, err error) {

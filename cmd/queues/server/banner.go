@@ -44,7 +44,11 @@ func (s *Server) printBanner() {
 		durability = "committed before every response"
 	}
 	fmt.Fprintf(&b, "  data    %s (%s)\n", s.dataLocation(), durability)
-	fmt.Fprintf(&b, "  limits  %s of requests and responses, %d connections (%s, %d open files)\n", c.MaxMemory, c.MaxConnections, thisMachine(), thisMachine().files)
+	found := thisMachine().String()
+	if files := thisMachine().files; files > 0 {
+		found += fmt.Sprintf(", %d open files", files)
+	}
+	fmt.Fprintf(&b, "  limits  %s of requests and responses, %d connections (%s)\n", c.MaxMemory, c.MaxConnections, found)
 	if s.adminListener != nil {
 		moved := ""
 		if s.adminMoved {

@@ -76,17 +76,6 @@ func lowestLimit(root fs.FS, mount, group string) int64 {
 	}
 }
 
-// machineMemory returns the machine's RAM in bytes, and zero for unknown.
-func machineMemory(root fs.FS) int64 {
-	for _, line := range linesOf(root, "proc/meminfo") {
-		if f := strings.Fields(line); len(f) == 3 && f[0] == "MemTotal:" {
-			n, _ := strconv.ParseInt(f[1], 10, 64)
-			return n << 10
-		}
-	}
-	return 0
-}
-
 // linesOf returns a file's lines, or nil on error. These files exist only on Linux.
 func linesOf(root fs.FS, name string) []string {
 	text, err := fs.ReadFile(root, name)

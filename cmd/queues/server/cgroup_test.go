@@ -96,13 +96,3 @@ func TestContainerMemory(t *testing.T) {
 		})
 	}
 }
-
-func TestMachineMemory(t *testing.T) {
-	t.Parallel()
-	if got := machineMemory(files(map[string]string{"proc/meminfo": "MemTotal:         524288 kB\nMemFree:  1 kB\n"})); got != 512<<20 {
-		t.Errorf("got %d, want 512 MiB", got)
-	}
-	if got := machineMemory(files(nil)); got != 0 {
-		t.Errorf("without the file: got %d, want 0", got)
-	}
-}

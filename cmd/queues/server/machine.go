@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"runtime"
 	"sync"
 
+	"queues/engine/system"
 	"queues/gateway"
 	"queues/gateway/admin"
 )
@@ -23,9 +25,11 @@ type machine struct {
 
 // thisMachine returns this machine's resources, measured on first use.
 var thisMachine = sync.OnceValue(func() machine {
-	root := os.DirFS("/")
-	m := machine{memory: machineMemory(root), files: openFiles()}
-	if limit := containerMemory(root); limit > 0 && (m.memory == 0 || limit < m.memory) {
+	m := machine{memory: system.Memory(), files: system.OpenFiles()}
+	if runtime.GOOS != "linux" {
+		return m
+	}
+	if limit := containerMemory(os.DirFS("/")); limit > 0 && (m.memory == 0 || limit < m.memory) {
 		m.memory = limit
 		m.inContainer = true
 	}

@@ -8,6 +8,8 @@ import (
 	"net"
 	"sync"
 	"syscall"
+
+	"queues/engine/system"
 )
 
 // openPorts binds the ports before the store opens. A port conflict then leaves no
@@ -19,7 +21,7 @@ func (s *Server) openPorts() (err error) {
 		return err
 	}
 	s.adminListener, err = listen("--admin", c.Admin, c.AdminListener)
-	if c.AnyAdmin && errors.Is(err, syscall.EADDRINUSE) {
+	if c.AnyAdmin && errors.Is(err, system.ErrAddressInUse) {
 		s.adminMoved = true
 		s.adminListener, err = listen("--admin", "127.0.0.1:0", nil)
 	}
@@ -33,7 +35,7 @@ func listen(flag, address string, given net.Listener) (net.Listener, error) {
 	}
 	l, err := (&net.ListenConfig{}).Listen(context.Background(), "tcp", address)
 	switch {
-	case errors.Is(err, syscall.EADDRINUSE):
+	case errors.Is(err, system.ErrAddressInUse):
 		return nil, fmt.Errorf("%s: the address %s is in use, by another process or by connections that are just ending: "+
 			"choose another port, such as %s 127.0.0.1:0 for any free port: %w", flag, address, flag, err)
 	case errors.Is(err, syscall.EACCES):

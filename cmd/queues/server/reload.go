@@ -5,12 +5,16 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"runtime"
 	"syscall"
 )
 
 // ReloadsOnSIGHUP reports whether [Serve] takes SIGHUP as a request to reload its files.
 // It does under nohup and without a terminal. Otherwise SIGHUP means a closed terminal.
-func ReloadsOnSIGHUP() bool { return signal.Ignored(syscall.SIGHUP) || !hasTerminal() }
+// Windows never sends it.
+func ReloadsOnSIGHUP() bool {
+	return runtime.GOOS != "windows" && (signal.Ignored(syscall.SIGHUP) || !hasTerminal())
+}
 
 // hasTerminal reports whether a terminal controls the process.
 func hasTerminal() bool {

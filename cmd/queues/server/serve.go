@@ -12,6 +12,7 @@ import (
 
 // Serve runs a server as the whole process until ctx ends. It takes inherited ports,
 // tunes the Go runtime, reloads its files on SIGHUP and restarts in place on SIGUSR2.
+// Windows has neither those signals nor inherited ports.
 func Serve(ctx context.Context, c Config) error {
 	ports, err := activation.Receive()
 	if err := errors.Join(err, c.inheritPorts(ports)); err != nil {

@@ -1,5 +1,3 @@
-//go:build unix
-
 package server
 
 import (
@@ -10,9 +8,8 @@ import (
 	"regexp"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"queues/engine/store/sqlite"
+	"queues/engine/system"
 )
 
 const (
@@ -59,14 +56,12 @@ func removeStaleDir(dir string, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	var stat unix.Stat_t
-	if err := unix.Lstat(dir, &stat); err != nil {
-		return err
-	}
-	if !info.IsDir() || int(stat.Uid) != os.Geteuid() || now.Sub(info.ModTime()) < staleAge {
+	owner, _, hasOwner := system.Owner(info) // on Windows each user has a temporary folder
+	foreign := hasOwner && owner != os.Geteuid()
+	if !info.IsDir() || foreign || now.Sub(info.ModTime()) < staleAge {
 		return errNotStale
 	}
-	lock, err := os.OpenFile(filepath.Join(dir, sqlite.LockName), os.O_RDWR|unix.O_NOFOLLOW, 0)
+	lock, err := os.OpenFile(filepath.Join(dir, sqlite.LockName), os.O_RDWR|system.NoFollow, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return os.Remove(dir) // only when it is empty
 	}
@@ -74,7 +69,7 @@ func removeStaleDir(dir string, now time.Time) error {
 		return err
 	}
 	defer func() { _ = lock.Close() }()
-	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+	if err := system.TryLock(lock); err != nil {
 		return err
 	}
 	entries, err := os.ReadDir(dir)
@@ -86,5 +81,5 @@ func removeStaleDir(dir string, now time.Time) error {
 			return errNotStale
 		}
 	}
-	return os.RemoveAll(dir)
+	return system.RemoveLocked(func() error { return os.RemoveAll(dir) }, lock.Close)
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"queues/engine/system"
 )
 
 // Old folders of a killed "queues dev" are removed. Locked folders, those with foreign
@@ -46,7 +46,7 @@ func TestStaleTempDirsAreRemoved(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer lock.Close()
-	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX); err != nil {
+	if err := system.Lock(lock); err != nil {
 		t.Fatal(err)
 	}
 	nested := folder("queues-dev-7", old, "lock")

@@ -115,6 +115,9 @@ func realPath(path string) (string, error) {
 	if filepath.IsAbs(path) {
 		return path, nil
 	}
+	if filepath.VolumeName(path) != "" || os.IsPathSeparator(path[0]) {
+		return filepath.Abs(path) // on Windows, C:name and \name are not below this folder
+	}
 	here, err := filepath.Abs(".")
 	if err != nil {
 		return "", err

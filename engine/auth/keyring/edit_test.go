@@ -7,12 +7,12 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine/auth/keyring"
+	"queues/engine/system"
 )
 
 // byHand is a file as somebody may write it.
@@ -202,7 +202,7 @@ func TestReadersCannotHoldUpAChange(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer file.Close()
-		if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX); err != nil {
+		if err := system.Lock(file); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -231,7 +231,7 @@ func TestNewFileBelongsToTheFoldersOwner(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := int(info.Sys().(*syscall.Stat_t).Uid); got != want || info.Mode().Perm() != 0o600 {
+	if got, _, _ := system.Owner(info); got != want || info.Mode().Perm() != 0o600 {
 		t.Errorf("the file has owner %d and mode %v, want %d and 0600", got, info.Mode(), want)
 	}
 }

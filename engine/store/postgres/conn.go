@@ -11,6 +11,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"queues/engine/system"
 )
 
 const (
@@ -94,19 +96,7 @@ func (c *conn) socket() net.Conn {
 // error. It needs no round trip. No response may be outstanding.
 func (c *conn) hungUp() bool {
 	socket, ok := c.socket().(syscall.Conn)
-	if !ok {
-		return false
-	}
-	raw, err := socket.SyscallConn()
-	if err != nil {
-		return true
-	}
-	var peeked error
-	err = raw.Control(func(fd uintptr) {
-		var b [1]byte
-		_, _, peeked = syscall.Recvfrom(int(fd), b[:], syscall.MSG_PEEK)
-	})
-	return err != nil || !errors.Is(peeked, syscall.EAGAIN)
+	return ok && system.Readable(socket)
 }
 
 // answers pings the server. Its timeout leaves the call enough time to

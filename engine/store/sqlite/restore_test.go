@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -182,7 +181,7 @@ func TestRestoreRefuses(t *testing.T) {
 		"Device": {func(*testing.T, string) string { return "/dev/zero" }, engine.DataUnusable, "is not a file"},
 		"Pipe": {func(t *testing.T, dir string) string {
 			path := filepath.Join(dir, "pipe")
-			if err := syscall.Mkfifo(path, 0o600); err != nil {
+			if err := makePipe(path); err != nil {
 				t.Fatal(err)
 			}
 			return path

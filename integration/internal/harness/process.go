@@ -132,9 +132,10 @@ func (p *Process) Err() error { return p.err }
 func (p *Process) State() *os.ProcessState { return p.cmd.ProcessState }
 
 // Signal sends a signal to the process, or to its group if it has one.
+// Windows has only SIGKILL, and for a group SIGTERM, which it gets as Ctrl-Break.
 func (p *Process) Signal(s syscall.Signal) error {
 	if p.Group {
-		return syscall.Kill(-p.PID(), s)
+		return signalGroup(p.cmd.Process, s)
 	}
 	return p.cmd.Process.Signal(s)
 }

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"golang.org/x/sys/unix"
+	"queues/engine/system"
 )
 
 // Ports holds a server's listening sockets. Absent ones are nil.
@@ -106,11 +106,11 @@ func assign(numbers []int, names []string) (Ports, error) {
 
 // listener makes a listener of a socket.
 func listener(number int) (net.Listener, error) {
-	listens, err := unix.GetsockoptInt(number, unix.SOL_SOCKET, unix.SO_ACCEPTCONN)
+	listens, err := system.Listens(number)
 	if err != nil {
 		return nil, fmt.Errorf("file %d was passed on as a port but is not a socket: %w", number, err)
 	}
-	if listens == 0 {
+	if !listens {
 		return nil, fmt.Errorf("file %d was passed on as a port and does not listen: a socket of systemd needs ListenStream= and Accept=no", number)
 	}
 	file := os.NewFile(uintptr(number), "port")

@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 )
@@ -80,7 +81,11 @@ func findPython(folder string) (string, error) {
 	for _, environment := range environments {
 		candidates = append(candidates, filepath.Join(environment, "bin", "python"), filepath.Join(environment, "Scripts", "python.exe"))
 	}
-	for _, name := range append(candidates, "python3", "python") {
+	names := []string{"python3", "python"}
+	if runtime.GOOS == "windows" {
+		names = []string{"python", "py"} // its python3 is usually only a link to Microsoft's store
+	}
+	for _, name := range append(candidates, names...) {
 		if python, err := exec.LookPath(name); err == nil {
 			return python, nil
 		}

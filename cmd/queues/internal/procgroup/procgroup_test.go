@@ -1,41 +1,67 @@
 package procgroup_test
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
+	"syscall"
 	"testing"
 	"time"
 
 	"queues/cmd/queues/internal/procgroup"
 )
 
-// stubborn ignores SIGTERM, and has a child of its own. Both hold the output open.
-var stubborn = []string{"sh", "-c", "trap '' TERM; sleep 100 & echo; wait"}
+// self returns the command line that gives the test's own program a role.
+func self(role string) []string {
+	program, _ := os.Executable()
+	return []string{program, role}
+}
+
+// leaveChild starts a process that holds the output open, and reports that.
+func leaveChild() {
+	child := exec.Command(self("")[0], "be-a-sleeper")
+	child.Stdout = os.Stdout
+	if child.Start() == nil {
+		fmt.Println()
+	}
+}
 
 func TestMain(m *testing.M) {
-	if len(os.Args) == 2 && os.Args[1] == "be-a-parent" {
-		if p, err := procgroup.Start("", stubborn, nil, os.Stdout); err == nil {
+	switch append(os.Args, "")[1] {
+	case "be-a-parent":
+		if p, err := procgroup.Start("", self("be-stubborn"), nil, os.Stdout); err == nil {
 			p.Exit()
 		}
-		return
+	case "be-stubborn":
+		signal.Ignore(syscall.SIGTERM)
+		leaveChild()
+		time.Sleep(100 * time.Second)
+	case "be-brief":
+		leaveChild()
+	case "be-a-sleeper":
+		time.Sleep(100 * time.Second)
+	case "be-an-echo":
+		fmt.Printf("%q", os.Args[2:])
+	default:
+		os.Exit(m.Run())
 	}
-	os.Exit(m.Run())
 }
 
 func TestNothingIsLeftBehind(t *testing.T) {
 	t.Parallel()
 	for name, start := range map[string]func(out *os.File) (end func(), err error){
 		"Stop": func(out *os.File) (func(), error) {
-			p, err := procgroup.Start("", stubborn, nil, out)
+			p, err := procgroup.Start("", self("be-stubborn"), nil, out)
 			return func() { p.Stop(time.Millisecond) }, err
 		},
 		"Exit": func(out *os.File) (func(), error) {
-			p, err := procgroup.Start("", []string{"sh", "-c", "sleep 100 & echo"}, nil, out)
+			p, err := procgroup.Start("", self("be-brief"), nil, out)
 			return func() { p.Exit() }, err
 		},
 		"ParentIsKilled": func(out *os.File) (func(), error) {
-			parent := exec.Command(os.Args[0], "be-a-parent")
+			parent := exec.Command(self("")[0], "be-a-parent")
 			parent.Stdout = out
 			return func() {
 				parent.Process.Kill()
@@ -55,13 +81,19 @@ func TestNothingIsLeftBehind(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r.SetReadDeadline(time.Now().Add(time.Minute))
 			if _, err := r.Read(make([]byte, 1)); err != nil {
 				t.Fatal(err)
 			}
 			end()
-			if _, err := io.ReadAll(r); err != nil {
-				t.Errorf("a process still has the output: %v", err)
+			closed := make(chan struct{})
+			go func() { // a pipe has no deadline on Windows
+				io.Copy(io.Discard, r)
+				close(closed)
+			}()
+			select {
+			case <-closed:
+			case <-time.After(time.Minute):
+				t.Error("a process still has the output")
 			}
 		})
 	}

@@ -12,9 +12,9 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"syscall"
 	"time"
 
+	"queues/engine/system"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -83,7 +83,7 @@ func (c *Client) Post(ctx context.Context, path string, request, response any) e
 	for wait := MinBackoff; ctx.Err() == nil; wait *= 2 {
 		err := c.Send(context.WithoutCancel(ctx), http.MethodPost, path, request, response)
 		_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
-		if errors.Is(err, errNoResponse) && !untrusted && !errors.Is(err, syscall.ECONNREFUSED) {
+		if errors.Is(err, errNoResponse) && !untrusted && !errors.Is(err, system.ErrConnectionRefused) {
 			return fmt.Errorf("the last request may have been carried out, so look before you repeat it: %w", err)
 		}
 		if !isBusy(err) || wait > MaxBackoff {

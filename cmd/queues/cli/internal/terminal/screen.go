@@ -1,7 +1,6 @@
 package terminal
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -10,7 +9,7 @@ import (
 	"time"
 	"unicode/utf16"
 
-	"golang.org/x/sys/unix"
+	"queues/engine/system"
 )
 
 // Style is how text looks on a terminal. Color is for problems only.
@@ -110,9 +109,7 @@ func (s *Screen) JSON(v any) {
 // Columns returns the columns of a terminal, and zero for anything else.
 func Columns(stream any) int {
 	if file, ok := stream.(*os.File); ok {
-		if size, err := unix.IoctlGetWinsize(int(file.Fd()), unix.TIOCGWINSZ); err == nil {
-			return cmp.Or(int(size.Col), 80)
-		}
+		return system.Columns(file)
 	}
 	return 0
 }

@@ -1,13 +1,13 @@
 package datafile
 
 import (
-	"bytes"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
 
 	"queues/engine/store/sqlite/internal/sqlitedb"
+	"queues/engine/system"
 )
 
 // The names of unfinished copies in a data folder. After a crash, the next
@@ -33,7 +33,7 @@ const copyStep = 256
 // the snapshot. The returned file is in the folder but already unlinked, so it
 // cannot be left behind. Copy calls mayContinue repeatedly with the size of the
 // copy in bytes.
-func (f *File) Copy(from *sqlitedb.Conn, mayContinue func(size int64) error) (_ *os.File, err error) {
+func (f *File) Copy(from *sqlitedb.Conn, mayContinue func(size int64) error) (*os.File, error) {
 	path := filepath.Join(f.folder.o.Dir, copyName)
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -42,24 +42,23 @@ func (f *File) Copy(from *sqlitedb.Conn, mayContinue func(size int64) error) (_ 
 	if err != nil {
 		return nil, err
 	}
-	defer func() {
-		// The file itself stays for as long as it is open.
-		if err = errors.Join(err, os.Remove(path)); err != nil {
-			err = errors.Join(err, file.Close())
-		}
-	}()
+	if err := f.copyTo(path, from, mayContinue); err != nil {
+		return nil, errors.Join(err, file.Close(), os.Remove(path))
+	}
+	return system.Unlink(file)
+}
+
+// copyTo fills an empty file with a marked copy.
+func (f *File) copyTo(path string, from *sqlitedb.Conn, mayContinue func(size int64) error) error {
 	to, err := sqlitedb.Open(path, "journal_mode = OFF", "synchronous = OFF")
 	if err != nil {
-		return nil, err
+		return err
 	}
 	err = copyPages(from, to, mayContinue)
 	if err == nil {
 		err = markCopy(to, f.folder.o.Now())
 	}
-	if err := errors.Join(err, to.Close()); err != nil {
-		return nil, err
-	}
-	return file, nil
+	return errors.Join(err, to.Close())
 }
 
 // copyPages copies one snapshot without blocking the writer.
@@ -94,7 +93,7 @@ func copyPages(from, to *sqlitedb.Conn, mayContinue func(size int64) error) (err
 // HasRoom reports whether size bytes are free on the data's disk. It reports
 // true if the free space is unknown.
 func (f *File) HasRoom(size int64) bool {
-	free, ok := freeSpace(f.folder.o.Dir)
+	free, ok := system.FreeSpace(f.folder.o.Dir)
 	return !ok || free >= size
 }
 
@@ -115,32 +114,32 @@ func (f *Folder) removeLeftovers() error { return removeMatching(f.o.Dir, leftov
 
 func removeMatching(dir string, patterns ...string) error {
 	var errs []error
-	for _, pattern := range patterns {
-		paths, err := filepath.Glob(filepath.Join(escapeGlob(dir), pattern))
-		errs = append(errs, err)
-		for _, path := range paths {
-			errs = append(errs, os.Remove(path))
+	for _, path := range filesIn(dir) {
+		for _, pattern := range patterns {
+			matches, err := filepath.Match(pattern, filepath.Base(path))
+			if matches {
+				err = os.Remove(path)
+			}
+			errs = append(errs, err)
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// escapeGlob escapes glob metacharacters.
-func escapeGlob(path string) string {
-	var b []byte
-	for i := range len(path) {
-		if bytes.IndexByte([]byte(`*?[\`), path[i]) >= 0 {
-			b = append(b, '\\')
-		}
-		b = append(b, path[i])
+// filesIn returns the paths in a folder; none if it cannot be read. A glob would
+// take a folder's name for a pattern, and Windows cannot escape that.
+func filesIn(dir string) (paths []string) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		paths = append(paths, filepath.Join(dir, entry.Name()))
 	}
-	return string(b)
+	return paths
 }
 
 // FreeSpace returns the bytes that are free on the data's disk, or -1 if the system does
 // not say.
 func (f *File) FreeSpace() int64 {
-	if free, ok := freeSpace(f.folder.o.Dir); ok {
+	if free, ok := system.FreeSpace(f.folder.o.Dir); ok {
 		return free
 	}
 	return -1

@@ -39,30 +39,6 @@ func fileSystem(file *os.File) (uint32, error) {
 	return uint32(system.Type), err
 }
 
-// networked reports whether a folder is on a network file system.
-func networked(dir string) bool {
-	var fs unix.Statfs_t
-	if err := unix.Statfs(dir, &fs); err != nil {
-		return false
-	}
-	switch fs.Type {
-	case unix.NFS_SUPER_MAGIC, unix.SMB_SUPER_MAGIC, unix.SMB2_SUPER_MAGIC, unix.CIFS_SUPER_MAGIC,
-		unix.CEPH_SUPER_MAGIC, unix.AFS_SUPER_MAGIC, unix.V9FS_MAGIC:
-		return true
-	}
-	return false
-}
-
-// freeSpace returns the bytes available to this user on path's file system, or
-// false if that is unknown.
-func freeSpace(path string) (int64, bool) {
-	var fs unix.Statfs_t
-	if err := unix.Statfs(path, &fs); err != nil {
-		return 0, false
-	}
-	return int64(fs.Bavail) * fs.Bsize, true
-}
-
 // allocated returns the disk space of a file, including blocks beyond its end.
 func allocated(file *os.File) (int64, error) {
 	var stat unix.Stat_t

@@ -1,21 +1,17 @@
-//go:build unix
-
 package datafile
 
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 
-	"golang.org/x/sys/unix"
-
 	"queues/engine"
+	"queues/engine/system"
 )
 
 // openByte is the byte of SQLite's shared memory file that every open
-// connection locks (UNIX_SHM_DMS in os_unix.c).
+// connection locks (UNIX_SHM_DMS and WIN_SHM_DMS in its source).
 const openByte = 128
 
 // refuseElsewhere fails with DataInUse when another process has the data open
@@ -31,14 +27,13 @@ func (f *File) refuseElsewhere() error {
 	if err != nil {
 		return err
 	}
-	probe := unix.Flock_t{Type: unix.F_WRLCK, Whence: io.SeekStart, Start: openByte, Len: 1}
-	err = errors.Join(unix.FcntlFlock(file.Fd(), unix.F_GETLK, &probe), file.Close())
-	if err != nil || probe.Type == unix.F_UNLCK {
+	locked, pid, err := system.ByteHolder(file, openByte)
+	if err := errors.Join(err, file.Close()); err != nil || !locked {
 		return err
 	}
 	owner := ""
-	if probe.Pid > 0 {
-		owner = fmt.Sprintf(" (pid %d)", probe.Pid)
+	if pid > 0 {
+		owner = fmt.Sprintf(" (pid %d)", pid)
 	}
 	return &engine.Error{
 		Code: engine.DataInUse,

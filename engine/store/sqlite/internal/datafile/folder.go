@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"queues/engine/store/sqlite/internal/sqlitedb"
+	"queues/engine/system"
 )
 
 // The public file names of a data folder. SQLite adds -wal and -shm to DataName
@@ -107,32 +108,26 @@ func makeFolder(dir string, log *slog.Logger) error {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return unusable("the data folder cannot be made: check the path and who may write above it", err)
 		}
+		if err := system.Restrict(dir); err != nil {
+			return errors.Join(unusable("the data folder cannot be closed to other users: make it yourself", err), os.Remove(dir))
+		}
 		writeInPlace(dir)
-		return syncFolder(filepath.Dir(dir))
+		return system.SyncFolder(filepath.Dir(dir))
 	case err != nil:
 		return unusable("the data folder cannot be opened: check the path", err)
 	case !info.IsDir():
 		return unusable("the path of the data folder "+dir+" is a file: give a folder", nil)
 	}
-	if info.Mode().Perm()&0o077 != 0 {
+	if system.Mode(info).Perm()&0o077 != 0 {
 		log.Warn("other users can access the data folder; restrict it with chmod 700",
 			slog.String("dir", dir), slog.String("mode", info.Mode().Perm().String()))
 	}
-	if networked(dir) {
+	if system.Networked(dir) {
 		log.Warn("the data folder is on a network file system, where locks and syncs may not hold",
 			slog.String("dir", dir))
 	}
 	writeInPlace(dir)
 	return nil
-}
-
-// syncFolder makes new names in a folder durable.
-func syncFolder(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }
 
 // sizeOf returns the size of a file, or -1 if it does not exist.

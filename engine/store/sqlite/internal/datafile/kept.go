@@ -9,7 +9,9 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"syscall"
+	"strings"
+
+	"queues/engine/system"
 )
 
 // keptSuffix matches what the name of a file from before an upgrade adds to the data file's:
@@ -63,7 +65,7 @@ func (u *upgrade) linkOrCopy(ctx context.Context, path string) error {
 	if err := writeFile(ctx, old, staged); err != nil {
 		return err
 	}
-	return os.Rename(staged, path)
+	return system.Rename(staged, path)
 }
 
 // inheritOwner keeps the data usable for its owner when root upgrades it.
@@ -72,23 +74,22 @@ func inheritOwner(file *os.File, from string) error {
 	if err != nil {
 		return err
 	}
-	owner, known := info.Sys().(*syscall.Stat_t)
+	user, group, known := system.Owner(info)
 	if known && os.Geteuid() == 0 {
-		_ = file.Chown(int(owner.Uid), int(owner.Gid)) // not every root may, and it can use the file anyway
+		_ = file.Chown(user, group) // not every root may, and it can use the file anyway
 	}
 	return nil
 }
 
 // findKept notes the files from before an upgrade, and reminds of them.
 func (f *File) findKept() error {
-	paths, err := filepath.Glob(escapeGlob(f.path) + ".schema-*")
-	for _, path := range paths {
-		if keptSuffix.MatchString(path) {
+	for _, path := range filesIn(filepath.Dir(f.path)) {
+		if strings.HasPrefix(filepath.Base(path), filepath.Base(f.path)+".schema-") && keptSuffix.MatchString(path) {
 			f.kept = append(f.kept, path)
 			f.folder.o.Log.Warn("the data from before the upgrade is still there; remove the file once you need no way back", slog.String("file", path))
 		}
 	}
-	return err
+	return nil
 }
 
 // Kept returns the path of a file from before an upgrade; empty once all are removed.

@@ -1,5 +1,3 @@
-//go:build unix
-
 package datafile
 
 import (
@@ -12,9 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"queues/engine"
+	"queues/engine/system"
 )
 
 // We use our own lock because SQLite's exclusive mode would shut out our
@@ -46,9 +43,9 @@ func lockFolder(o Options, create bool) (*Folder, error) {
 	if err != nil {
 		return nil, unusable("the data folder cannot be written: check that "+dir+" belongs to this user", err)
 	}
-	err = unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+	err = system.TryLock(file)
 	switch {
-	case errors.Is(err, unix.EWOULDBLOCK):
+	case errors.Is(err, system.ErrLocked):
 		owner := lockOwner(file)
 		_ = file.Close()
 		return nil, &engine.Error{
@@ -99,7 +96,7 @@ func (f *Folder) note(mark string) error {
 // a WAL that is missing at the next start must have been removed. synced means
 // that every transaction, past and future, is synced before the next.
 func (f *Folder) noteOpen(synced bool) error {
-	if err := syncFolder(filepath.Dir(f.lock.Name())); err != nil {
+	if err := system.SyncFolder(filepath.Dir(f.lock.Name())); err != nil {
 		return err
 	}
 	if synced {
@@ -151,12 +148,9 @@ func lockOwner(file *os.File) string {
 
 // release unlocks the folder. The lock file stays: removing it would let two
 // processes lock two files of one name.
-//
-// The unlock is explicit because a child between fork and exec shares the
-// descriptor and would keep the lock after Close.
 func (f *Folder) release() error {
 	if f.lock == nil {
 		return nil
 	}
-	return errors.Join(unix.Flock(int(f.lock.Fd()), unix.LOCK_UN), f.lock.Close())
+	return errors.Join(system.Unlock(f.lock), f.lock.Close())
 }

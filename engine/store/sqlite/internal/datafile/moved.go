@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"queues/engine/system"
 )
 
 // movedName is the file that marks a folder whose messages are in another store too. Its
@@ -23,9 +25,9 @@ func MarkMoved(dir, to string) (undo func() error, err error) {
 	if err != nil {
 		return nil, err
 	}
-	undo = func() error { return errors.Join(os.Remove(path), syncFolder(dir)) }
+	undo = func() error { return errors.Join(os.Remove(path), system.SyncFolder(dir)) }
 	_, err = file.WriteString(to + "\n")
-	if err := errors.Join(err, file.Sync(), file.Close(), syncFolder(dir)); err != nil {
+	if err := errors.Join(err, file.Sync(), file.Close(), system.SyncFolder(dir)); err != nil {
 		return nil, errors.Join(err, undo())
 	}
 	return undo, nil

@@ -10,6 +10,7 @@ import (
 	"runtime"
 
 	"queues/engine/store/sqlite/internal/sqlitedb"
+	"queues/engine/system"
 )
 
 // File is the data file of a folder, open together with its WAL.
@@ -106,7 +107,7 @@ func (f *File) create() error {
 	if f.opened, err = file.Stat(); err != nil {
 		return err
 	}
-	return syncFolder(filepath.Dir(f.path))
+	return system.SyncFolder(filepath.Dir(f.path))
 }
 
 // connect opens the writing connection. A migration is a transaction in the WAL
@@ -126,7 +127,7 @@ func (f *File) migrate() error { return migrate(f.Conn) }
 func (f *File) tighten() error {
 	for _, file := range []string{f.path, f.path + "-wal", f.path + "-shm"} {
 		info, err := os.Stat(file)
-		if errors.Is(err, fs.ErrNotExist) || err == nil && info.Mode().Perm()&0o077 == 0 {
+		if errors.Is(err, fs.ErrNotExist) || err == nil && system.Mode(info).Perm()&0o077 == 0 {
 			continue
 		}
 		if err != nil {

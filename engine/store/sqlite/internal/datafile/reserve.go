@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"runtime"
 
 	"queues/engine/store/sqlite/internal/sqlitedb"
 )
@@ -50,8 +51,11 @@ func (r *Reserve) Take() error {
 	if errors.Is(err, errors.ErrUnsupported) {
 		r.apart = true
 		r.left = dataRoom
-		r.file.folder.o.Log.Warn("this file system cannot keep room for removals within the data: when the disk is full, another program may take it",
-			slog.String("dir", r.file.folder.o.Dir))
+		// On other systems every "queues dev" would begin with a warning that nobody can act on.
+		if r.file.folder.o.Synced || runtime.GOOS == "linux" {
+			r.file.folder.o.Log.Warn("this file system cannot keep room for removals within the data: when the disk is full, another program may take it",
+				slog.String("dir", r.file.folder.o.Dir))
+		}
 		return r.fill(false)
 	}
 	if dropWAL(r.file.Path()) && err != nil {

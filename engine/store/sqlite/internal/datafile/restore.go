@@ -11,6 +11,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/store/sqlite/internal/sqlitedb"
+	"queues/engine/system"
 )
 
 // Restore creates a data folder from a copy, which it does not change. It refuses a
@@ -52,14 +53,17 @@ func restoreFrom(ctx context.Context, from source, o Options) error {
 		return err
 	}
 	if err := f.restore(ctx, from); err != nil {
-		if f.made {
-			// Remove the lock file while holding it, so that no other process is using it.
-			err = errors.Join(err, os.Remove(f.lock.Name()))
+		if !f.made {
+			return errors.Join(err, f.release())
+		}
+		remove := func() error {
+			err := os.Remove(f.lock.Name())
 			for _, path := range made {
 				_ = os.Remove(path) // somebody may have put something there
 			}
+			return err
 		}
-		return errors.Join(err, f.release())
+		return errors.Join(err, system.RemoveLocked(remove, f.release))
 	}
 	// Record a clean close, so that the next start expects no WAL.
 	return errors.Join(f.noteClosed(), f.release())
@@ -70,7 +74,7 @@ func missing(path string) (paths []string, err error) {
 	for ; ; path = filepath.Dir(path) {
 		_, err := os.Lstat(path)
 		switch {
-		case errors.Is(err, fs.ErrNotExist):
+		case errors.Is(err, fs.ErrNotExist) && path != filepath.Dir(path): // on Windows even the root may be missing
 			paths = append(paths, path)
 		default:
 			return paths, err
@@ -111,10 +115,10 @@ func (f *Folder) restore(ctx context.Context, from source) (err error) {
 		}
 		return unusable(from.name+" is not a whole store and was not restored: take another copy", err)
 	}
-	if err := os.Rename(staged, path); err != nil {
+	if err := system.Rename(staged, path); err != nil {
 		return err
 	}
-	return syncFolder(dir)
+	return system.SyncFolder(dir)
 }
 
 // dataIn returns the existing files of a database. A lone WAL index does not count.

@@ -4,6 +4,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
+
+	"queues/engine/system"
 )
 
 // Closing the database removes the WAL and its index. The disk may be too full
@@ -13,8 +16,12 @@ const (
 	reserveIndexName = "reserve-shm"
 )
 
-// keepWAL hard-links the WAL and its index before SQLite removes them.
+// keepWAL hard-links the WAL and its index before SQLite removes them. Other systems
+// than Linux always have a separate reserve, whose zeros must never reach a WAL.
 func keepWAL(path string) {
+	if runtime.GOOS != "linux" {
+		return
+	}
 	dir := filepath.Dir(path)
 	if os.Link(path+"-wal", filepath.Join(dir, reserveName)) == nil {
 		_ = os.Link(path+"-shm", filepath.Join(dir, reserveIndexName))
@@ -42,7 +49,7 @@ func (f *File) takeWAL() (err error) {
 		return err
 	}
 	// The renames must survive a power cut, or later commits would be lost.
-	return errors.Join(os.Rename(index, f.path+"-shm"), os.Rename(wal, f.path+"-wal"), syncFolder(dir))
+	return errors.Join(system.Rename(index, f.path+"-shm"), system.Rename(wal, f.path+"-wal"), system.SyncFolder(dir))
 }
 
 // dropWAL removes the kept files and reports whether there was a WAL.

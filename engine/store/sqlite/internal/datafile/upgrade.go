@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -13,6 +12,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/store/sqlite/internal/sqlitedb"
+	"queues/engine/system"
 )
 
 // Legacy reads data of a schema before 10. An upgrade copies such data into a new file.
@@ -87,7 +87,7 @@ func (f *File) upgrade(ctx context.Context) error {
 		return explainUpgrade(f.path, err)
 	}
 	// No commit may go to the new file while a power cut could bring back the old one.
-	return syncFolder(filepath.Dir(f.path))
+	return system.SyncFolder(filepath.Dir(f.path))
 }
 
 // upgradeCopy replaces a staged copy by a new file if it has legacy data.
@@ -107,7 +107,7 @@ func (f *Folder) upgradeCopy(ctx context.Context, path string) error {
 		{"check_old", u.checkOld},
 		{"copy", u.copy},
 		{"sync", u.sync},
-		{"replace", func(context.Context) error { return os.Rename(u.to, u.from) }},
+		{"replace", func(context.Context) error { return system.Rename(u.to, u.from) }},
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"queues/engine/store/sqlite/internal/sqlitedb"
+	"queues/engine/system"
 )
 
 // withOld calls use with a read-only connection to the old data.
@@ -43,7 +44,7 @@ func (u *upgrade) measure(context.Context) error {
 		}
 		u.messages.Store(messages)
 		u.need = pages*PageSize + messages*messageGrowth + upgradeSpare
-		free, known := freeSpace(filepath.Dir(u.to))
+		free, known := system.FreeSpace(filepath.Dir(u.to))
 		if known && free < u.need {
 			return u.errRoom(fmt.Sprintf("there are %d MiB", free>>20))
 		}
@@ -157,7 +158,7 @@ func (u *upgrade) keepAndReplace(ctx context.Context) error {
 func (u *upgrade) replace() error {
 	// A power cut must neither lose the second name nor bring back the old WAL. That has the
 	// same secret as the new file, so no check would keep SQLite from applying it.
-	if err := errors.Join(syncFolder(filepath.Dir(u.from)), u.folder.fault("upgrade:rename")); err != nil {
+	if err := errors.Join(system.SyncFolder(filepath.Dir(u.from)), u.folder.fault("upgrade:rename")); err != nil {
 		return err
 	}
 	size, err := sizeOf(u.from + "-wal")
@@ -167,5 +168,5 @@ func (u *upgrade) replace() error {
 	if size >= 0 {
 		return errOpenElsewhere
 	}
-	return os.Rename(u.to, u.from)
+	return system.Rename(u.to, u.from)
 }

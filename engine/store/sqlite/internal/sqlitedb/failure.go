@@ -2,9 +2,10 @@ package sqlitedb
 
 import (
 	"errors"
-	"syscall"
 
 	"github.com/mattn/go-sqlite3"
+
+	"queues/engine/system"
 )
 
 // Severity classifies a failure by its consequences.
@@ -48,8 +49,7 @@ func SeverityOf(err error) Severity {
 // FullDisk reports whether err means that the disk or the quota is full.
 func FullDisk(err error) bool {
 	e, ok := errors.AsType[sqlite3.Error](err)
-	return ok && (e.Code == sqlite3.ErrFull || e.SystemErrno == syscall.ENOSPC || e.SystemErrno == syscall.EDQUOT) ||
-		errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+	return ok && (e.Code == sqlite3.ErrFull || system.IsDiskFull(e.SystemErrno)) || system.IsDiskFull(err)
 }
 
 // SyncError is a sync of a file that failed outside of SQLite.

@@ -1,0 +1,67 @@
+//go:build unix
+
+package procgroup
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"os/exec"
+	"syscall"
+)
+
+// group is a process group. Signals to it fail only if it has ended.
+type group struct {
+	id      int
+	program *os.Process
+	// dismiss ends the guard.
+	dismiss func()
+}
+
+// startGroup starts a command in a new group.
+func startGroup(cmd *exec.Cmd) (*group, error) {
+	id, dismiss, err := startGuard()
+	if err != nil {
+		return nil, err
+	}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: id}
+	if err := cmd.Start(); err != nil {
+		dismiss()
+		return nil, err
+	}
+	return &group{id: cmp.Or(id, cmd.Process.Pid), program: cmd.Process, dismiss: dismiss}, nil
+}
+
+// startGuard starts the shell and returns its group, or zero where there is no shell.
+func startGuard() (group int, dismiss func(), err error) {
+	guard := exec.Command("/bin/sh", "-c", "trap '' HUP INT TERM; read line; kill -s KILL 0") //nolint:noctx // its input ends it
+	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	pipe, err := guard.StdinPipe()
+	if err == nil {
+		err = guard.Start()
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return 0, func() {}, nil
+	}
+	if err != nil {
+		return 0, nil, err
+	}
+	return guard.Process.Pid, func() {
+		_ = pipe.Close()
+		_ = guard.Wait()
+	}, nil // it always dies of a signal
+}
+
+func (g *group) terminate() { _ = syscall.Kill(-g.id, syscall.SIGTERM) }
+
+func (g *group) kill() {
+	_ = syscall.Kill(-g.id, syscall.SIGKILL)
+	_ = g.program.Kill() // it may have left the group
+}
+
+// close kills what the program has left behind.
+func (g *group) close() {
+	g.kill()
+	g.dismiss()
+}

@@ -1,0 +1,5 @@
+package sqlite
+
+import "errors"
+
+func makePipe(string) error { return errors.ErrUnsupported }

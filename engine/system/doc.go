@@ -1,0 +1,27 @@
+// Package system has the calls that differ between Linux, macOS and Windows, under one
+// name each. Other packages import it instead of having a file for each system. Only two
+// subjects stay with their owners: the reserve for a full disk, and child processes.
+//
+// What the calls promise:
+//
+//	                 Linux              macOS              Windows
+//	Lock, TryLock    flock              flock              LockFileEx, beyond the file's end
+//	SyncFolder       fsync              F_FULLFSYNC        a flush, where it is allowed
+//	Rename, OpenFile as in os           as in os           wait for a file that is in use
+//	Unlink           removes the name   removes the name   the name stays until Close
+//	Mode, Owner      the file's         the file's         private, and no owner
+//	Restrict         nothing            nothing            sets a private ACL
+//	CopyACL          nothing            nothing            copies the ACL
+//	SamePath         exact              in any case        in any case
+//	Environ          as in os           as in os           names in upper case
+//	PeerClosed       despite unread     only after all     despite unread
+//	                 data               data is read       data
+//	WriteAtOnce      writes             writes             nothing
+//	Listens          asks the socket    trusts any socket  unsupported
+//	OpenFiles        the limit          the limit          zero: there is none
+//
+// All other calls behave alike everywhere. Locks end with their process, also after a kill.
+//
+// Windows neither removes nor replaces a file that a process has open. So close a file before
+// you remove or rename it, or use [Unlink] or [RemoveLocked].
+package system

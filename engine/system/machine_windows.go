@@ -1,0 +1,65 @@
+package system
+
+import (
+	"os"
+	"path/filepath"
+	"unsafe"
+
+	"golang.org/x/sys/windows"
+)
+
+var globalMemoryStatus = windows.NewLazySystemDLL("kernel32.dll").NewProc("GlobalMemoryStatusEx")
+
+// Memory returns the machine's RAM in bytes, and zero for unknown.
+func Memory() int64 {
+	var status struct {
+		length, _ uint32
+		physical  uint64
+		_         [6]uint64
+	}
+	status.length = uint32(unsafe.Sizeof(status))
+	_, _, _ = globalMemoryStatus.Call(uintptr(unsafe.Pointer(&status))) // a failure leaves zero
+	return int64(status.physical)
+}
+
+// OpenFiles returns zero: a process has no limit that a server could reach.
+func OpenFiles() int { return 0 }
+
+// FreeSpace returns the bytes available to this user on a folder's file system, or
+// false if that is unknown.
+func FreeSpace(folder string) (int64, bool) {
+	name, err := windows.UTF16PtrFromString(folder + `\`) // the name of a share needs it
+	var free uint64
+	if err == nil {
+		err = windows.GetDiskFreeSpaceEx(name, &free, nil, nil)
+	}
+	return int64(free), err == nil
+}
+
+// Networked reports whether a folder is on a network file system.
+func Networked(folder string) bool {
+	folder, err := filepath.Abs(folder)
+	if err != nil {
+		return false
+	}
+	root, err := windows.UTF16PtrFromString(filepath.VolumeName(folder) + `\`)
+	return err == nil && windows.GetDriveType(root) == windows.DRIVE_REMOTE
+}
+
+// Columns returns the columns of a console, and zero for any other file. It switches
+// ANSI's escape sequences on, and takes a console that lacks them for a file.
+func Columns(file *os.File) int {
+	console := windows.Handle(file.Fd())
+	var mode uint32
+	if windows.GetConsoleMode(console, &mode) != nil {
+		return 0
+	}
+	var screen windows.ConsoleScreenBufferInfo
+	if windows.GetConsoleScreenBufferInfo(console, &screen) != nil {
+		return defaultColumns // it is the input
+	}
+	if windows.SetConsoleMode(console, mode|windows.ENABLE_PROCESSED_OUTPUT|windows.ENABLE_VIRTUAL_TERMINAL_PROCESSING) != nil {
+		return 0
+	}
+	return int(screen.Window.Right-screen.Window.Left) + 1
+}

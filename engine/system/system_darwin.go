@@ -1,0 +1,22 @@
+package system
+
+import (
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// Memory returns the machine's RAM in bytes, and zero for unknown.
+func Memory() int64 {
+	size, _ := unix.SysctlUint64("hw.memsize") // zero on an error
+	return int64(size)
+}
+
+// Networked reports whether a folder is on a network file system.
+func Networked(folder string) bool {
+	var fs unix.Statfs_t
+	return unix.Statfs(folder, &fs) == nil && fs.Flags&unix.MNT_LOCAL == 0
+}
+
+// PeerClosed is [AtEnd]: it detects a closed peer only if no unread data is pending.
+func PeerClosed(c syscall.Conn) bool { return AtEnd(c) }

@@ -1,0 +1,114 @@
+//go:build platforms
+
+package platforms
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"queues/integration/internal/harness"
+	"queues/integration/internal/request"
+)
+
+const messageCount = 200
+
+func queueURL(server *harness.Process) string { return server.URL() + "/000000000000/orders" }
+
+// fill creates a queue with messages, and returns their bodies in sorted order.
+func fill(t *testing.T, server *harness.Process) (bodies []string) {
+	t.Helper()
+	call(t, server, "CreateQueue", request.Args{"QueueName": "orders"}, nil)
+	for i := range messageCount {
+		body := fmt.Sprintf("order %03d\r\nwith ü", i)
+		call(t, server, "SendMessage", request.Args{"QueueUrl": queueURL(server), "MessageBody": body}, nil)
+		bodies = append(bodies, body)
+	}
+	return bodies
+}
+
+// expect receives all messages, and compares their bodies.
+func expect(t *testing.T, server *harness.Process, want []string) {
+	t.Helper()
+	var got []string
+	for {
+		var out struct{ Messages []struct{ Body string } }
+		call(t, server, "ReceiveMessage", request.Args{"QueueUrl": queueURL(server), "MaxNumberOfMessages": 10, "VisibilityTimeout": 3600}, &out)
+		if len(out.Messages) == 0 {
+			break
+		}
+		for _, m := range out.Messages {
+			got = append(got, m.Body)
+		}
+	}
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
+		t.Errorf("got %d messages, want %d: %q", len(got), len(want), got)
+	}
+}
+
+func TestMessagesOutliveAKill(t *testing.T) {
+	data := folder(t)
+	first := serve(t, "serve", "--data", data)
+	bodies := fill(t, first)
+	fail(t, "is in use by another process (pid ", onFreePorts("serve", "--data", data)...)
+	first.Kill()
+
+	leftover := filepath.Join(data, "backup.tmp")
+	check(t, os.WriteFile(leftover, nil, 0o600))
+	second := serve(t, "serve", "--data", data)
+	expect(t, second, bodies)
+	if _, err := os.Stat(leftover); err == nil {
+		t.Errorf("the start has not removed %s", leftover)
+	}
+	check(t, second.LoggedError())
+	second.Kill()
+	succeed(t, "check", data)
+}
+
+func TestBackupAndRestore(t *testing.T) {
+	data := folder(t)
+	server := serve(t, "serve", "--data", data)
+	bodies := fill(t, server)
+	admin := "--admin=" + server.Addresses().Admin
+
+	series := folder(t)
+	for range 2 {
+		succeed(t, "backup", admin, "--keep=1", series+"/")
+	}
+	if copies := namesIn(t, series, "queues-"); len(copies) != 1 {
+		t.Errorf("--keep=1 has left %q", copies)
+	}
+	file := filepath.Join(series, "single.db")
+	succeed(t, "backup", admin, file)
+	fail(t, "exists already", "backup", admin, file)
+	succeed(t, "purge", "orders", admin, "--confirm=orders", "--save", filepath.Join(series, "saved.jsonl"))
+	server.Kill()
+	if left := namesIn(t, data, "backup.tmp"); len(left) > 0 {
+		t.Errorf("the server has left %q", left)
+	}
+
+	restored := folder(t)
+	fail(t, "was not restored", "restore", filepath.Join(series, "saved.jsonl"), "--data", restored)
+	if _, err := os.Stat(restored); err == nil {
+		t.Errorf("a failed restore has left %s", restored)
+	}
+	succeed(t, "restore", file, "--data", restored)
+	expect(t, serve(t, "serve", "--data", restored), bodies)
+}
+
+// namesIn returns the names in a folder that have a prefix.
+func namesIn(t *testing.T, folder, prefix string) (names []string) {
+	t.Helper()
+	entries, err := os.ReadDir(folder)
+	check(t, err)
+	for _, entry := range entries {
+		if strings.HasPrefix(entry.Name(), prefix) {
+			names = append(names, entry.Name())
+		}
+	}
+	return names
+}
