@@ -40,6 +40,9 @@ type Carrier struct {
 	BaseURL string
 	// MaxInline lowers [Options].MaxInline, unless it is zero.
 	MaxInline int64
+	// Bytes is true for a receiver that encodes a body of [ContentBytes]. Such a body is then
+	// inline up to [MaxInlineBytes], be it text or not.
+	Bytes bool
 	// Fits, unless nil, is asked about each body that was read inline.
 	Fits func(*Delivery) bool
 }
@@ -53,30 +56,31 @@ func (g Grant) mostToClaim(p *ReceiveParams) int {
 		hidden = *p.Visibility
 	}
 	harmful := p.AttemptID != "" && g.Kind == FIFO || hidden == 0 && g.Redrive != nil
-	if !harmful || g.MaxSize() <= ChunkBytes {
+	readsChunks := g.MaxSize() > ChunkBytes || p.Carrier.Bytes && g.MaxSize() > 0
+	if !harmful || !readsChunks {
 		return p.Max
 	}
 	return min(p.Max, int(max(1, g.engine.options.MaxInline/g.MaxSize())))
 }
 
-// present gives every delivery a Body. Text that the receiver can carry is read inline, and
+// present gives every delivery a Body. A body that the receiver can carry is read inline, and
 // anything else becomes a [Pointer]. Which of the two never depends on the load: short of
 // memory, a receive returns fewer messages or fails with Overloaded. It keeps the first
 // ones and releases the rest, so a FIFO queue stays in order.
 func (e *Engine) present(ctx context.Context, p *ReceiveParams, res ReceiveResult) (ReceiveResult, error) {
-	most := e.options.MaxInline
 	all := res.Messages
-	if p.Carrier.MaxInline > 0 {
-		most = min(most, p.Carrier.MaxInline)
+	c := p.Carrier
+	if c.MaxInline <= 0 || c.MaxInline > e.options.MaxInline {
+		c.MaxInline = e.options.MaxInline
 	}
-	n := reserveInline(all, most, p.Receiver)
+	n := c.reserveInline(all, p.Receiver)
 	var err error
 	if n == 0 {
 		err = &Error{Code: Overloaded, Text: "there is no memory for a large message"}
 	}
 	rest := all[n:]
 	for i := range n {
-		if err = e.fill(ctx, &all[i], most, &p.Carrier); err == nil {
+		if err = e.fill(ctx, &all[i], &c); err == nil {
 			continue
 		}
 		n = i
@@ -119,25 +123,32 @@ func (e *Engine) releaseSurplus(ctx context.Context, queue QueueID, surplus []De
 	_ = e.release(ctx, queue, surplus)
 }
 
-// inlineBytes returns how much of the delivery's body is read for a receiver.
-func (d *Delivery) inlineBytes(most int64) int64 {
-	if d.Large == nil || !d.Large.Text || d.Large.Bytes > most {
+// inlineBytes returns how much of the delivery's body is read for the receiver.
+func (c *Carrier) inlineBytes(d *Delivery) int64 {
+	if d.Large == nil || d.Large.Bytes > c.MaxInline {
+		return 0
+	}
+	carried := d.Large.Text
+	if c.Bytes && d.ContentType() == ContentBytes {
+		carried = d.Large.Bytes <= MaxInlineBytes
+	}
+	if !carried {
 		return 0
 	}
 	return d.Large.Bytes
 }
 
 // reserveInline returns how many of the deliveries go out, and reserves the memory for their
-// large bodies. With one of those, a result of several messages stays within most.
-func reserveInline(all []Delivery, most int64, r Receiver) (n int) {
+// large bodies. With one of those, a result of several messages stays within MaxInline.
+func (c *Carrier) reserveInline(all []Delivery, r Receiver) (n int) {
 	var held, need, kept int64
 	for i := range all {
 		held += int64(all[i].HeldSize())
 	}
 	for ; n < len(all); n++ {
-		inline := all[n].inlineBytes(most)
+		inline := c.inlineBytes(&all[n])
 		small := int64(all[n].HeldSize())
-		if n > 0 && need+inline > 0 && need+inline+kept+small > most {
+		if n > 0 && need+inline > 0 && need+inline+kept+small > c.MaxInline {
 			break
 		}
 		need += inline
@@ -145,21 +156,22 @@ func reserveInline(all []Delivery, most int64, r Receiver) (n int) {
 	}
 	// What the store has reserved for messages that are released serves the others.
 	for ; r != nil && n > 0 && need+kept > held && !r.Take(need+kept-held); n-- {
-		need -= all[n-1].inlineBytes(most)
+		need -= c.inlineBytes(&all[n-1])
 		kept -= int64(all[n-1].HeldSize())
 	}
 	return n
 }
 
 // fill replaces a delivery's Large by the body or by a pointer.
-func (e *Engine) fill(ctx context.Context, d *Delivery, most int64, c *Carrier) (err error) {
+func (e *Engine) fill(ctx context.Context, d *Delivery, c *Carrier) (err error) {
 	large := d.Large
 	body := d.Message
-	inline := d.inlineBytes(most) > 0
+	inline := c.inlineBytes(d) > 0
 	if large == nil {
 		return nil
 	}
 	d.Large = nil
+	d.Binary = !large.Text
 	if inline {
 		if d.Body, err = e.bodyOf(&body).Start(ctx, large.Bytes); err != nil || c.Fits == nil || c.Fits(d) {
 			return err

@@ -99,6 +99,9 @@ type Delivery struct {
 	// Pointer is set if Body only says where to fetch the body. The engine sets it or
 	// reads the body, so no receiver gets Large.
 	Pointer *Pointer
+	// Binary is true if the body is not text. The engine sets it. Unless the [Carrier] takes
+	// bytes, such a delivery has a Pointer.
+	Binary bool
 	// Sequence is the number that its send returned.
 	Sequence uint64
 	// Sent is when the message was sent.

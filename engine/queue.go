@@ -2,6 +2,7 @@ package engine
 
 import (
 	"crypto/rand"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -73,21 +74,32 @@ type Queue struct {
 	Created, Modified time.Time
 }
 
+// The random part of a slug.
+const (
+	slugLetters = "abcdefghijklmnopqrstuvwxyz0123456789"
+	slugLength  = 12
+)
+
 // NewSlug makes "que_" and 12 random characters.
 func NewSlug() string {
-	const letters = "abcdefghijklmnopqrstuvwxyz0123456789"
-	b := make([]byte, 0, 12)
+	b := make([]byte, 0, slugLength)
 	for len(b) < cap(b) {
 		var random [16]byte
 		_, _ = rand.Read(random[:]) // never fails
 		for _, r := range random {
 			// Reject high values to avoid modulo bias.
-			if int(r) < 256/len(letters)*len(letters) && len(b) < cap(b) {
-				b = append(b, letters[int(r)%len(letters)])
+			if int(r) < 256/len(slugLetters)*len(slugLetters) && len(b) < cap(b) {
+				b = append(b, slugLetters[int(r)%len(slugLetters)])
 			}
 		}
 	}
 	return "que_" + string(b)
+}
+
+// IsSlug reports whether text has the form that [NewSlug] makes.
+func IsSlug(text string) bool {
+	random, ok := strings.CutPrefix(text, "que_")
+	return ok && len(random) == slugLength && strings.Trim(random, slugLetters) == ""
 }
 
 // Counts are the sizes of a queue. The three numbers partition its messages.

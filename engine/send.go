@@ -10,7 +10,7 @@ import (
 // ids and numbers. A message that the queue does not take fails the call, with
 // a code of [Queue.CheckIDs], DelayNotTaken, InvalidLimit or MessageTooLong. A queue over its
 // rate returns Throttled; other errors as for [Store]. A body over [ChunkBytes] is kept
-// in chunks.
+// in chunks. So is a binary one, which its message must mark as [ContentBytes].
 //
 // Only an injected fault returns fewer results than messages, and only to an API that
 // expects it. The remaining messages are not stored.

@@ -57,9 +57,10 @@ func (g Grant) SendStream(ctx context.Context, m NewMessage, body Stream) (Strea
 	return Streamed{Sent: sent[0], Bytes: int64(m.BodySize()), Digest: digest}, nil
 }
 
-// sendInChunks is the store's Send for messages of which some are too long for it.
+// sendInChunks is the store's Send for messages of which some are too long for it, or binary.
 func (g Grant) sendInChunks(ctx context.Context, p SendParams) (sent []Sent, err error) {
-	p.Messages = slices.Clone(p.Messages)
+	given := p.Messages
+	p.Messages = slices.Clone(given)
 	defer func() {
 		for i := len(sent); i < len(p.Messages); i++ {
 			g.drop(ctx, p.Messages[i].Large)
@@ -72,13 +73,19 @@ func (g Grant) sendInChunks(ctx context.Context, p SendParams) (sent []Sent, err
 			if _, err := g.upload(ctx, &m.Message, body); err != nil {
 				return nil, err
 			}
+			if m.Large != nil && !m.Large.Text {
+				given[i] = *m // watchers take a Body for text
+			}
 		}
 	}
 	sent, err = g.engine.store.Send(ctx, p)
 	return sent, uploadError(err)
 }
 
-func (m *Message) needsChunks() bool { return len(m.Body) > ChunkBytes }
+// needsChunks reports whether the body goes through upload, which leaves short text as it is.
+func (m *Message) needsChunks() bool {
+	return len(m.Body) > ChunkBytes || m.Large == nil && m.ContentType() == ContentBytes
+}
 
 // upload gives a message without a body its Body or Large, and returns the body's digest.
 // After an error no upload remains.

@@ -18,7 +18,6 @@ type capability struct {
 
 // capabilitiesWithoutTest gives the reason for each number that has no test.
 var capabilitiesWithoutTest = map[string]string{
-	"54":  "Messages have no content type. A body is text: see 39.",
 	"73":  "A channel for each group is how another broker is built. No caller can see it.",
 	"94d": "There is no client library of our own. Plain HTTP and the SDKs of AWS serve.",
 	"130": "Nothing is billed, so billable requests are not metered.",

@@ -107,7 +107,7 @@ func (c apiClient) send(t *testing.T, q apiQueue, messages ...string) {
 
 type apiMessage struct {
 	MessageID, ReceiptHandle, Body, GroupID, DedupID, Sequence string
-	Sender, TraceHeader, DeadLetterSource                      string
+	Sender, TraceHeader, DeadLetterSource, ContentType         string
 	Attributes, AttributeTypes                                 map[string]string
 	SentAt, FirstReceivedAt, VisibleAt                         time.Time
 	ReceiveCount                                               int

@@ -272,6 +272,24 @@ func TestLargeMessagesArePushed(t *testing.T) {
 	}
 }
 
+func TestOnlyTheFormatQueuesPushesBytesInline(t *testing.T) {
+	for _, format := range []string{"queues", "lambda"} {
+		t.Run(format, func(t *testing.T) {
+			withPush(t, "standard", args{"format": format, "batchSize": 1}, func(t *testing.T, r *pushRig) {
+				uploadBody(t, r.client.env, r.queue, "?contentType=bytes", "\x00\xff").want(t, 200, nil)
+				p := r.next()
+				if format == "lambda" {
+					wantPointer(t, r.client.env, p.Records[0].Body, p.Records[0].ReceiptHandle, "\x00\xff")
+				} else if m := p.Messages[0]; m.Body != "AP8=" || m.ContentType != "bytes" {
+					t.Errorf("got %+v, want the bytes in base64", m)
+				}
+				p.answer(204, "")
+				r.wantEmpty()
+			})
+		})
+	}
+}
+
 func TestLargeMessagesReachAFunction(t *testing.T) {
 	withLambda(t, "jobs", `,filter={"body":{"keep":[true]}}`, func(t *testing.T, r *lambdaRig, url string) {
 		setTag(t, r.env, url, engine.TagMaxSize, "8MiB").wantOK(t)

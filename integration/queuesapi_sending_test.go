@@ -146,12 +146,29 @@ var capsOfSending = []capability{
 		q.send(full, "MessageSystemAttributes: {AWSTraceHeader: {DataType: String, StringValue: '"+trace+"'}}").ok()
 		q.next(full).has("Attributes: {AWSTraceHeader: %q}", trace)
 	}},
-	{"55", "OneToTenInASend", capBoth(func(c *capClient) {
+	{"54", "ContentTypes", func(c *capClient) {
+		q, dead := c.withDead(1, "visibilityTimeoutSeconds: 0")
+		q.api("POST /messages", `messages: [{body: a}, {body: '[1]', contentType: json}, {body: AP8=, contentType: bytes}]`).ok()
+		q.send("a", "contentType: v8").is(capInvalid)
+		q.sqs("ReceiveMessage", "MaxNumberOfMessages: 10, MessageAttributeNames: [All]").like("Messages.2.Body", "queuesLargeBody").
+			has("Messages: [{Body: a, MessageAttributes: null}, {Body: '[1]', MessageAttributes: {queues.contentType: {StringValue: json}}}, {}]")
+		q.gives("")
+		c.restart()
+		dead.receive("maxMessages: 10").
+			has("messages: [{body: a, contentType: text}, {body: '[1]', contentType: json}, {body: AP8=, contentType: bytes, largeBody: null}]")
+	}},
+	{"55", "AHundredInASendAndTenOverSQS", capBoth(func(c *capClient) {
+		most := 100
+		if c.overSQS {
+			most = 10
+		}
 		q := c.queue()
 		q.sendBatch().ends(capInvalid, batchPrefix+"EmptyBatchRequest")
-		q.sendBatch(capWords(11)...).ends(capInvalid, batchPrefix+"TooManyEntriesInBatchRequest")
-		q.sendBatch(capWords(10)...).ok()
-		q.gives(strings.Join(capWords(10), " "))
+		q.sendBatch(capWords(most+1)...).ends(capInvalid, batchPrefix+"TooManyEntriesInBatchRequest")
+		q.sendBatch(capWords(most)...).ok()
+		for words := range slices.Chunk(capWords(most), 10) {
+			q.gives(strings.Join(words, " "))
+		}
 	})},
 	{"56", "TooManySendsAtOnce", func(c *capClient) {
 		const most = 256

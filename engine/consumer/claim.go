@@ -58,7 +58,7 @@ func (a *attempt) carrier() engine.Carrier {
 	settings := &a.config.Settings
 	o := &a.registry.options
 	// A body that needs a larger share of the memory could wait forever behind other consumers.
-	c := engine.Carrier{BaseURL: o.BaseURL, MaxInline: a.memory.limit / 8}
+	c := engine.Carrier{BaseURL: o.BaseURL, MaxInline: a.memory.limit / 8, Bytes: settings.InlineBytes}
 	if settings.MaxBytes > 0 {
 		c.MaxInline = min(c.MaxInline, int64(settings.MaxBytes))
 		c.Fits = func(d *engine.Delivery) bool { return settings.Size(d) <= settings.MaxBytes }

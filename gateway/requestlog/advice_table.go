@@ -98,7 +98,7 @@ var adviceByCode = map[string]string{
 var adviceOfQueuesAPI = map[string]string{
 	"unknown_field":              "Check the spelling. /v1/openapi.yaml lists every field.",
 	"immutable_field":            "Create a new queue, move the senders, drain the old one and delete it.",
-	"invalid_redrive":            "Name another queue of the same type and region by its id or slug.",
+	"invalid_redrive":            "Name another queue of the same type and region by its name, id or slug.",
 	"invalid_policy":             "Send the same document as for the Policy attribute of SQS.",
 	"invalid_endpoint":           "Use a public HTTPS address, or list the endpoint's network with --push-to.",
 	"missing_group_id":           "Messages with the same groupId keep their order. Use the id of a customer or an order, for example.",
@@ -108,7 +108,7 @@ var adviceOfQueuesAPI = map[string]string{
 	"receipt_handle_stale":       "If the work takes longer than the visibility timeout, raise the timeout or extend it while working.",
 	"not_a_dead_letter_queue":    "Start the redrive on the dead-letter queue, not on its source.",
 	"unauthenticated":            "Send a token that \"queues keys list\" shows. An access key is not a token.",
-	"queue_not_found":            "Look the queue up with ?name=. A queue that is created again has a new id and slug.",
+	"queue_not_found":            "Check the name, the project and ?region=. A queue that is created again has a new id and slug.",
 	"subscription_not_found":     "Create the subscription with POST first.",
 	"redrive_not_found":          "List the redrives of the dead-letter queue.",
 	"policy_not_found":           "Without a policy of its own a queue follows those of its callers.",

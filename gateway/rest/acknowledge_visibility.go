@@ -157,7 +157,7 @@ func (api *API) settle(r *request, action engine.Action, handles []string, do fu
 // split opens the queue in the path or, under /live/v1, the queue of each handle. It
 // records errors for individual handles in outcomes.
 func (api *API) split(r *request, action engine.Action, handles []string, outcomes []error) (parts []part, err error) {
-	if r.queue != nil {
+	if r.vars.queue != "" {
 		var all part
 		for i := range handles {
 			all.entries = append(all.entries, i)

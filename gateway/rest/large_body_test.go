@@ -96,6 +96,7 @@ func TestBytesAreRefused(t *testing.T) {
 	e.as("").with("POST", q, "x").fails(401, "unauthenticated")
 	e.as("sqs:ReceiveMessage").with("POST", q, "x").fails(403, "access_denied")
 	e.with("POST", q, "").fails(400, "invalid_request")
+	e.with("POST", q+"?contentType=json", "1").fails(400, "invalid_request")
 	e.with("POST", q+"?delaySeconds=soon", "x").fails(400, "invalid_request")
 	e.with("POST", q+"?delaySeconds=901", "x").fails(400, "invalid_request")
 	e.with("POST", q, "x", "Queues-Attributes", `{"n":1}`).fails(400, "invalid_request")

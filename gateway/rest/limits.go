@@ -12,6 +12,9 @@ import (
 // A batch may always be that large.
 const defaultMessageBytes = 256 << 10
 
+// rangeSend is the number of messages in a send.
+var rangeSend = compat.Range{Min: 1, Max: 100}
+
 // Limits apply only to this API. Zero means no limit.
 type Limits struct {
 	// Rates apply where the engine has none.

@@ -45,6 +45,14 @@ func TestSendIsWholeOrNotAtAll(t *testing.T) {
 		{q, `{"body":"b","attributes":{"a":"AAAA!"},"attributeTypes":{"a":"Binary"}}`, 400, "invalid_request"},
 		{q, `{"body":"b","attributes":` + manyFields(11, "v") + `}`, 413, "too_many_attributes"},
 		{q, `{"body":"b","attributes":{"` + strings.Repeat("n", 257) + `":"v"}}`, 413, "attribute_name_too_long"},
+		{q, `{"body":"b","contentType":"xml"}`, 400, "invalid_request"},
+		{q, `{"body":"{","contentType":"json"}`, 400, "invalid_message_contents"},
+		{q, `{"body":"\"\uffff\"","contentType":"json"}`, 400, "invalid_message_contents"},
+		{q, `{"body":"AP8","contentType":"bytes"}`, 400, "invalid_message_contents"},
+		{q, `{"body":"\n","contentType":"bytes"}`, 400, "invalid_request"},
+		{q, `{"body":"1","attributes":{"queues.contentType":"json"}}`, 400, "invalid_request"},
+		{q, `{"body":"1","contentType":"json","attributes":` + manyFields(10, "v") + `}`, 413, "too_many_attributes"},
+		{q, bytesOf(strings.Repeat("\x00", 996)), 413, "message_too_large"}, // the attribute has 29 bytes
 		{q, bodyOf(1025), 413, "message_too_large"},
 		{fifo, plain, 400, "missing_group_id"},
 		{fifo, `{"body":"b","groupId":"g"}`, 400, "missing_dedup_id"},
@@ -53,7 +61,7 @@ func TestSendIsWholeOrNotAtAll(t *testing.T) {
 		e.send(test.queue, good[test.queue], test.message).fails(test.status, test.code, "error.details.index", 1)
 	}
 	e.send(q).fails(400, "invalid_request")
-	e.send(q, slices.Repeat([]string{plain}, 11)...).fails(400, "invalid_request")
+	e.send(q, slices.Repeat([]string{plain}, 101)...).fails(400, "invalid_request")
 	e.send(e.create(`{"name":"r"}`), bodyOf(256<<10), plain).fails(413, "batch_too_large")
 	e.call("GET", project+"?include=counts", "").want(200, "queues.*.counts.visible", "[0 0 0]")
 	e.send(fifo, good[fifo], good[fifo]).want(200, "messages.*.deduplicated", "[false true]")

@@ -184,7 +184,7 @@ paths:
     parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
     post:
       operationId: SendMessages
-      summary: Send 1 to 10 messages, all or none
+      summary: Send 1 to 100 messages, all or none
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Send'}}}}
       responses:
         '200':
@@ -198,6 +198,7 @@ paths:
       summary: Send the request's body as one message
       description: Any bytes, streamed, up to what the queue takes. Its tag `queues:max-size` allows up to 2 GiB. The Content-Type is ignored.
       parameters:
+        - {name: contentType, in: query, description: Without it text arrives as text and other bodies as a pointer., schema: {type: string, enum: [bytes]}}
         - {name: groupId, in: query, schema: {type: string, maxLength: 128}}
         - {name: dedupId, in: query, schema: {type: string, maxLength: 128}}
         - {name: delaySeconds, in: query, schema: {$ref: '#/components/schemas/Delay'}}
@@ -387,9 +388,9 @@ components:
     token: {type: http, scheme: bearer, description: Made by `queues keys new NAME --token`. A server without access keys needs none.}
   parameters:
     project: {name: project, in: path, required: true, description: An account number or `default` for the caller's own., schema: {type: string, pattern: '^([0-9]{12}|default)$'}}
-    queue: {name: queue, in: path, required: true, description: The id or slug of a queue., schema: {type: string}}
+    queue: {name: queue, in: path, required: true, description: "The id, slug or name of a queue. A text with the form of an id or slug is never a name. `orders` is the standard queue, or else the FIFO one; `orders.fifo` is the FIFO one.", schema: {type: string}}
     redrive: {name: redrive, in: path, required: true, schema: {type: string}}
-    region: {name: region, in: query, description: Where to list or create. The default is the server's region., schema: {type: string}}
+    region: {name: region, in: query, description: "Where to list, to create, or to find a name. The default is the server's region.", schema: {type: string}}
     limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
     cursor: {name: cursor, in: query, description: The `nextCursor` of the previous page., schema: {type: string}}
   responses:
@@ -486,7 +487,7 @@ components:
       additionalProperties: false
       required: [deadLetterQueue, maxReceiveCount]
       properties:
-        deadLetterQueue: {type: string, nullable: true, description: An id or slug. Null in a response if SQS has deleted that queue.}
+        deadLetterQueue: {type: string, nullable: true, description: "A name, id or slug. A response has the id, or null if SQS has deleted that queue."}
         maxReceiveCount: {type: integer, minimum: 1, maximum: 1000}
     Counts:
       type: object
@@ -520,7 +521,7 @@ components:
       type: object
       additionalProperties: false
       properties:
-        destination: {type: string, description: An id or slug. Without it each message goes back where it came from.}
+        destination: {type: string, description: "A name, id or slug. Without it each message goes back where it came from."}
         maxMessagesPerSecond: {type: integer, minimum: 1, maximum: 500}
     Redrive:
       type: object
@@ -547,13 +548,20 @@ components:
       additionalProperties: false
       required: [messages]
       properties:
-        messages: {type: array, minItems: 1, maxItems: 10, items: {$ref: '#/components/schemas/NewMessage'}}
+        messages: {type: array, minItems: 1, maxItems: 100, items: {$ref: '#/components/schemas/NewMessage'}}
+    ContentType:
+      type: string
+      enum: [text, json, bytes]
+      description: >-
+        What the string `body` holds: text (the default), JSON text, or base64. `json` and `bytes` are stored as the reserved attribute
+        `queues.contentType`, which counts towards the ten attributes and the size. With `largeBody` it describes the body to fetch.
     NewMessage:
       type: object
       additionalProperties: false
       required: [body]
       properties:
         body: {type: string, minLength: 1}
+        contentType: {$ref: '#/components/schemas/ContentType'}
         attributes: {type: object, maxProperties: 10, additionalProperties: {type: string}, description: Binary values are base64.}
         attributeTypes: {type: object, maxProperties: 10, additionalProperties: {type: string}, description: "String (the default), Number or Binary, each with an optional `.label`."}
         delaySeconds: {$ref: '#/components/schemas/Delay'}
@@ -588,7 +596,7 @@ components:
         sha256: {type: string, description: Their SHA-256 in hexadecimal.}
     LargeBody:
       type: object
-      description: Present if the body is binary or too large for this response. `body` then holds the same, as JSON under `queuesLargeBody`.
+      description: Present if the body is too large for this response, or binary and sent without a content type. Bytes are inline up to 1 MiB. `body` then holds the same, as JSON under `queuesLargeBody`.
       additionalProperties: false
       required: [size, sha256, url]
       properties:
@@ -612,11 +620,12 @@ components:
     Message:
       type: object
       additionalProperties: false
-      required: [messageId, receiptHandle, body, attributes, sequence, sentAt, firstReceivedAt, visibleAt, receiveCount, deadLetterSource]
+      required: [messageId, receiptHandle, body, contentType, attributes, sequence, sentAt, firstReceivedAt, visibleAt, receiveCount, deadLetterSource]
       properties:
         messageId: {type: string}
         receiptHandle: {type: string, maxLength: 512, description: A secret. It works until the next receive of the message.}
         body: {type: string}
+        contentType: {$ref: '#/components/schemas/ContentType'}
         largeBody: {$ref: '#/components/schemas/LargeBody'}
         attributes: {type: object, maxProperties: 10, additionalProperties: {type: string}}
         attributeTypes: {type: object, maxProperties: 10, additionalProperties: {type: string}, description: Left out if all are String.}

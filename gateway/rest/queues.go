@@ -71,7 +71,14 @@ func (api *API) getQueue(r *request) (any, error) {
 	return api.describe(r, g.Queue, true)
 }
 
-func (*API) getCounts(r *request) (any, error) { return r.count(r.queue) }
+func (*API) getCounts(r *request) (any, error) {
+	g, err := r.open(engine.ActionInspect)
+	if err != nil {
+		return nil, err
+	}
+	n, err := g.Counts(r.ctx)
+	return countsOf(n, r.engine.Clock().Now()), err
+}
 
 func (api *API) updateQueue(r *request) (any, error) {
 	var in struct {

@@ -27,7 +27,7 @@ func (api *API) receiveMessages(r *request) (any, error) {
 	}
 	res, err := api.o.Limits.on(g).Receive(r.ctx, engine.ReceiveParams{
 		Max: or(in.Max, 1), Wait: or(duration(in.Wait), g.ReceiveWait), Visibility: duration(in.Visibility), Receiver: r.x,
-		Carrier: engine.Carrier{BaseURL: r.x.BaseURL()},
+		Carrier: engine.Carrier{BaseURL: r.x.BaseURL(), Bytes: true},
 	})
 	if err != nil {
 		return nil, err

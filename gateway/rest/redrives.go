@@ -82,14 +82,19 @@ func (*API) startRedrive(r *request) (any, error) {
 }
 
 func (r *request) openDestination(text string) (*engine.Grant, error) {
-	q, err := r.lookup(text)
+	source := r.queue
+	name, err := r.relatedName(text, source.Name.Namespace, source.Kind)
 	if err != nil {
 		return nil, err
 	}
-	if q == nil || q.ID == r.queue.ID || q.Kind != r.queue.Kind || q.Name.Region != r.queue.Name.Region {
-		return nil, invalidRedrive("destination must be the id or slug of another queue of the same type and region.")
+	invalid := invalidRedrive("destination must be the name, id or slug of another queue of the same type and region.")
+	if name == source.Name || name.Region != source.Name.Region {
+		return nil, invalid
 	}
-	g, err := r.engine.OpenQueue(r.ctx, engine.Access{Who: r.who, Action: engine.ActionSend}, q)
+	g, err := r.engine.Open(r.ctx, r.who, engine.ActionSend, name)
+	if engine.HasCode(err, engine.QueueNotFound) {
+		return nil, invalid
+	}
 	return &g, err
 }
 

@@ -4,9 +4,6 @@ import (
 	"cmp"
 	"context"
 	"net/http"
-	"strings"
-
-	"github.com/google/uuid"
 
 	"queues/engine"
 	"queues/gateway"
@@ -27,14 +24,19 @@ type request struct {
 	body   []byte
 	// space is the project and the region that the request names.
 	space engine.Namespace
-	// queue is the queue in the path, or nil. Permissions are not checked yet.
+	// queue is the queue in the path, or nil. One with an id or slug is set before permissions
+	// are checked, and one with a name once it is open.
 	queue *engine.Queue
+	// name is the name in the path, as it is written there; zero for none.
+	name engine.QueueName
+	// fifo is the queue that has the name with the suffix, if none has it without.
+	fifo *engine.Queue
 }
 
 // String names the request's queue in the log.
 func (r *request) String() string {
 	if r.queue == nil {
-		return ""
+		return r.name.Name
 	}
 	return r.queue.Name.Name
 }
@@ -86,26 +88,10 @@ func (r *request) locate() error {
 	case r.vars.queue == "":
 		return nil
 	}
-	q, err := r.lookup(r.vars.queue)
-	if err != nil {
-		return err
+	if key, ok := keyOf(r.vars.queue); ok {
+		return r.locateByKey(key)
 	}
-	if q == nil || r.vars.project != defaultProject && q.Name.Account != r.space.Account {
-		return jsonapi.Errorf(http.StatusNotFound, "queue_not_found", "No queue of the project has this id or slug. To find one by its name, GET %s%s/queues?name=NAME.", projectPrefix, r.vars.project)
-	}
-	r.queue = q
-	return nil
-}
-
-// lookup returns the queue that has an id or slug; nil for none.
-func (r *request) lookup(text string) (*engine.Queue, error) {
-	if strings.HasPrefix(text, "que_") {
-		return orNone(r.engine.Lookup(r.ctx, engine.QueueKey{Slug: text}))
-	}
-	if id, err := uuid.Parse(text); err == nil {
-		return orNone(r.engine.Lookup(r.ctx, engine.QueueKey{ID: engine.QueueID(id)}))
-	}
-	return nil, nil
+	return r.locateByName(r.vars.queue)
 }
 
 // idOf returns the id of the queue that has the name now; nil for none.
@@ -127,7 +113,18 @@ func orNone[T any](found *T, err error) (*T, error) {
 
 // open opens the queue of the path, if the caller may do the action.
 func (r *request) open(action engine.Action) (engine.Grant, error) {
-	return r.engine.OpenQueue(r.ctx, engine.Access{Who: r.who, Action: action}, r.queue)
+	return r.openWith(engine.Access{Who: r.who, Action: action})
+}
+
+// openWith is open for requests about tags, which policies may test.
+func (r *request) openWith(a engine.Access) (engine.Grant, error) {
+	if r.queue != nil {
+		return r.engine.OpenQueue(r.ctx, a, r.queue)
+	}
+	a.Name = r.nameFor(a.Action)
+	g, err := r.engine.OpenWith(r.ctx, a)
+	r.queue = g.Queue
+	return g, err
 }
 
 // openAndDecode is open, then decode.

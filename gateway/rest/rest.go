@@ -77,7 +77,7 @@ func (api *API) answer(x *gateway.Exchange) (none gateway.Response, err error) {
 	}
 	out, err := to.serve(api, r)
 	if err != nil {
-		return none, err
+		return none, r.explainMissing(err)
 	}
 	switch out := out.(type) {
 	case nil:

@@ -88,7 +88,7 @@ func TestGolden(t *testing.T) {
 	say("PATCH", q, `{`+redriveTo(dead)+`}`)
 	say("PATCH", q, `{"name":"work"}`)
 	say("PATCH", q, `{"delaySeconds":"5"}`)
-	say("GET", project+"/jobs", "")
+	say("GET", project+"/work", "")
 	say("GET", dead+"/dead-letter-sources", "")
 	say("DELETE", dead, "")
 	say("PUT", q+"/tags", `{"tags":{"team":"shop"}}`)

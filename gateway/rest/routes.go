@@ -47,7 +47,7 @@ var routes = []route{
 	{method: "POST", path: queuePath + "/messages/acknowledge", action: "AcknowledgeMessagesInQueue", brief: true, serve: (*API).acknowledge},
 	{method: "POST", path: queuePath + "/messages/visibility", action: "ChangeVisibilityInQueue", brief: true, serve: (*API).changeVisibility},
 	{
-		method: "POST", path: bytesPath, action: "SendBytes", query: params("groupId", "dedupId", "delaySeconds", "traceHeader"),
+		method: "POST", path: bytesPath, action: "SendBytes", query: params("contentType", "groupId", "dedupId", "delaySeconds", "traceHeader"),
 		streams: true, serve: (*API).sendBytes,
 	},
 	{method: "GET", path: engine.BodyPath, action: "FetchBody", serve: (*API).fetchBody},

@@ -3,6 +3,7 @@ package rest
 import (
 	"cmp"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"time"
@@ -16,13 +17,14 @@ import (
 )
 
 type newMessage struct {
-	Body           string            `json:"body"`
-	Attributes     map[string]string `json:"attributes"`
-	AttributeTypes map[string]string `json:"attributeTypes"`
-	Delay          *int              `json:"delaySeconds"`
-	Group          *string           `json:"groupId"`
-	Dedup          *string           `json:"dedupId"`
-	Trace          string            `json:"traceHeader"`
+	Body           string             `json:"body"`
+	ContentType    engine.ContentType `json:"contentType"`
+	Attributes     map[string]string  `json:"attributes"`
+	AttributeTypes map[string]string  `json:"attributeTypes"`
+	Delay          *int               `json:"delaySeconds"`
+	Group          *string            `json:"groupId"`
+	Dedup          *string            `json:"dedupId"`
+	Trace          string             `json:"traceHeader"`
 }
 
 type sentMessage struct {
@@ -51,7 +53,7 @@ func (api *API) sendMessages(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := inRange("The number of messages", new(len(in.Messages)), compat.RangeBatch); err != nil {
+	if err := inRange("The number of messages", new(len(in.Messages)), rangeSend); err != nil {
 		return nil, err
 	}
 	messages := make([]engine.NewMessage, len(in.Messages))
@@ -76,14 +78,43 @@ func (api *API) sendMessages(r *request) (any, error) {
 
 // check validates the message for q and converts it for the engine.
 func (m *newMessage) check(q *engine.Queue) (out engine.NewMessage, err error) {
-	switch {
-	case m.Body == "":
+	if err := m.decodeBody(); err != nil {
+		return out, err
+	}
+	if m.Body == "" {
 		return out, jsonapi.Invalid("A message needs a body of at least one character.")
-	case !protocol.ValidText(m.Body):
-		return out, jsonapi.Errorf(http.StatusBadRequest, "invalid_message_contents",
-			"The body has a control character other than a tab or line end, U+FFFE or U+FFFF. Encode binary content as base64.")
 	}
 	return m.checkHead(q)
+}
+
+// decodeBody checks the body against its content type, and replaces base64 by its bytes.
+func (m *newMessage) decodeBody() error {
+	switch m.ContentType {
+	case "", engine.ContentText:
+	case engine.ContentJSON:
+		if !json.Valid([]byte(m.Body)) {
+			return invalidContents(`With the contentType json, the body must be a string of JSON text, such as "{\"id\":7}".`)
+		}
+	case engine.ContentBytes:
+		decoded, err := base64.StdEncoding.DecodeString(m.Body)
+		if err != nil {
+			return invalidContents("With the contentType bytes, the body must be standard base64 with padding.")
+		}
+		m.Body = string(decoded)
+		return nil
+	case "v8":
+		return jsonapi.Invalid("The contentType v8 is not supported, since only V8 can read it. Use json, or serialize the value yourself and use bytes.")
+	default:
+		return jsonapi.Invalid(`contentType must be "text", "json" or "bytes".`)
+	}
+	if !protocol.ValidText(m.Body) {
+		return invalidContents("The body has a control character other than a tab or line end, U+FFFE or U+FFFF. Send binary content as base64, with the contentType bytes.")
+	}
+	return nil
+}
+
+func invalidContents(text string) error {
+	return jsonapi.Errorf(http.StatusBadRequest, "invalid_message_contents", "%s", text)
 }
 
 // checkHead is check without the rules for the body's text.
@@ -119,9 +150,17 @@ func tooLarge(q *engine.Queue, sentence string) error {
 	return jsonapi.Errorf(status, code, "%s The queue's tag %s allows %d, of which 1 MiB may be attributes.", sentence, engine.TagMaxSize, q.MaxSize())
 }
 
+func tooManyAttributes(more string) error {
+	return jsonapi.Errorf(http.StatusRequestEntityTooLarge, "too_many_attributes", "A message has %d attributes at most.%s", compat.MaxMessageAttributes, more)
+}
+
+// checkAttributes returns the attributes to store, with the one for the content type.
 func (m *newMessage) checkAttributes() (_ []engine.Attribute, err error) {
 	if len(m.Attributes) > compat.MaxMessageAttributes {
-		return nil, jsonapi.Errorf(http.StatusRequestEntityTooLarge, "too_many_attributes", "A message has %d attributes at most.", compat.MaxMessageAttributes)
+		return nil, tooManyAttributes("")
+	}
+	if _, ok := m.Attributes[engine.ContentTypeAttribute]; ok {
+		return nil, jsonapi.Invalid("The attribute %s is reserved. Set contentType instead.", engine.ContentTypeAttribute)
 	}
 	for name := range m.AttributeTypes {
 		if _, ok := m.Attributes[name]; !ok {
@@ -140,6 +179,12 @@ func (m *newMessage) checkAttributes() (_ []engine.Attribute, err error) {
 			return nil, jsonapi.Invalid("The value of the attribute %.80q must be base64.", name)
 		}
 		typed[name] = value
+	}
+	if m.ContentType == engine.ContentJSON || m.ContentType == engine.ContentBytes {
+		typed[engine.ContentTypeAttribute] = sqs.MessageAttributeValue{DataType: new(wire.PlainType), StringValue: new(string(m.ContentType))}
+	}
+	if len(typed) > compat.MaxMessageAttributes {
+		return nil, tooManyAttributes(" The content types json and bytes take one of them.")
 	}
 	attributes, wrong := compat.CheckAttributes(typed)
 	if wrong != nil {

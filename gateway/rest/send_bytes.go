@@ -69,6 +69,10 @@ func (r *request) streamedMessage() (m newMessage, err error) {
 		return new(r.query.Get(name))
 	}
 	m = newMessage{Group: given("groupId"), Dedup: given("dedupId"), Trace: r.query.Get("traceHeader")}
+	m.ContentType = engine.ContentType(r.query.Get("contentType"))
+	if r.query.Has("contentType") && m.ContentType != engine.ContentBytes {
+		return m, jsonapi.Invalid(`The contentType of a stream can only be "bytes". Without it, text arrives as text.`)
+	}
 	if text := given("delaySeconds"); text != nil {
 		n, err := strconv.Atoi(*text)
 		m.Delay = &n

@@ -38,16 +38,16 @@ func (e *edit) check(r *request, name engine.QueueName, kind engine.Kind) error 
 	if err := inRange("maxReceiveCount", &rule.MaxReceiveCount, compat.RangeReceiveCount); err != nil {
 		return invalidRedrive(err.Error())
 	}
-	target, err := r.lookup(or(rule.DeadLetterQueue, ""))
+	target, err := r.relatedName(or(rule.DeadLetterQueue, ""), name.Namespace, kind)
 	switch {
 	case err != nil:
 		return err
-	case target == nil || target.Name.Namespace != name.Namespace:
-		return invalidRedrive("deadLetterQueue must be the id or slug of a queue in the same project and region.")
-	case target.Name == name:
+	case target.Namespace != name.Namespace:
+		return invalidRedrive("deadLetterQueue must be the name, id or slug of a queue of the same type, project and region.")
+	case target == name:
 		return invalidRedrive("A queue cannot be its own dead-letter queue.")
 	}
-	e.resolved = &engine.Redrive{Target: target.Name, MaxReceives: rule.MaxReceiveCount}
+	e.resolved = &engine.Redrive{Target: target, MaxReceives: rule.MaxReceiveCount}
 	return nil
 }
 

@@ -3,6 +3,7 @@ package rest
 import (
 	"time"
 
+	"queues/engine"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
 	"queues/gateway/internal/wire"
@@ -48,11 +49,11 @@ func (api *API) createSubscription(r *request) (any, error) {
 	if err := r.decode(&c); err != nil {
 		return nil, err
 	}
-	return describeSubscription(api.o.Subscriptions.Create(r.ctx, r.who, r.queue.Name, c))
+	return describeSubscription(api.o.Subscriptions.Create(r.ctx, r.who, r.nameFor(engine.ActionConfigure), c))
 }
 
 func (api *API) getSubscription(r *request) (any, error) {
-	return describeSubscription(api.o.Subscriptions.Get(r.ctx, r.who, r.queue.Name))
+	return describeSubscription(api.o.Subscriptions.Get(r.ctx, r.who, r.nameFor(engine.ActionInspect)))
 }
 
 func (api *API) updateSubscription(r *request) (any, error) {
@@ -60,25 +61,25 @@ func (api *API) updateSubscription(r *request) (any, error) {
 	if err := r.decode(&c); err != nil {
 		return nil, err
 	}
-	return describeSubscription(api.o.Subscriptions.Update(r.ctx, r.who, r.queue.Name, c))
+	return describeSubscription(api.o.Subscriptions.Update(r.ctx, r.who, r.nameFor(engine.ActionConfigure), c))
 }
 
 func (api *API) deleteSubscription(r *request) (any, error) {
-	return nil, api.o.Subscriptions.Delete(r.ctx, r.who, r.queue.Name)
+	return nil, api.o.Subscriptions.Delete(r.ctx, r.who, r.nameFor(engine.ActionConfigure))
 }
 
 func (api *API) pauseSubscription(r *request) (any, error) {
 	if err := r.decode(&struct{}{}); err != nil {
 		return nil, err
 	}
-	return describeSubscription(api.o.Subscriptions.Pause(r.ctx, r.who, r.queue.Name))
+	return describeSubscription(api.o.Subscriptions.Pause(r.ctx, r.who, r.nameFor(engine.ActionConfigure)))
 }
 
 func (api *API) resumeSubscription(r *request) (any, error) {
 	if err := r.decode(&struct{}{}); err != nil {
 		return nil, err
 	}
-	return describeSubscription(api.o.Subscriptions.Resume(r.ctx, r.who, r.queue.Name))
+	return describeSubscription(api.o.Subscriptions.Resume(r.ctx, r.who, r.nameFor(engine.ActionConfigure)))
 }
 
 func (api *API) rotateSecret(r *request) (any, error) {
@@ -88,14 +89,14 @@ func (api *API) rotateSecret(r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	return describeSubscription(api.o.Subscriptions.RotateSecret(r.ctx, r.who, r.queue.Name, time.Duration(in.OverlapSeconds)*time.Second))
+	return describeSubscription(api.o.Subscriptions.RotateSecret(r.ctx, r.who, r.nameFor(engine.ActionConfigure), time.Duration(in.OverlapSeconds)*time.Second))
 }
 
 func (api *API) testSubscription(r *request) (any, error) {
 	if err := r.decode(&struct{}{}); err != nil {
 		return nil, err
 	}
-	record, err := api.o.Subscriptions.Test(r.ctx, r.who, r.queue.Name)
+	record, err := api.o.Subscriptions.Test(r.ctx, r.who, r.nameFor(engine.ActionConfigure))
 	if err != nil {
 		return nil, err
 	}

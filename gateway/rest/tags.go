@@ -45,7 +45,7 @@ func (*API) untagQueue(r *request) (any, error) {
 }
 
 func (r *request) changeTags(a engine.Access) (any, error) {
-	g, err := r.engine.OpenQueue(r.ctx, a, r.queue)
+	g, err := r.openWith(a)
 	if err != nil {
 		return nil, err
 	}

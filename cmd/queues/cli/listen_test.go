@@ -58,6 +58,18 @@ func TestListenCreatesTheQueueAndSpeaksEachFormat(t *testing.T) {
 	}
 }
 
+func TestListenPostsContentTypes(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	h := newHandler(t)
+	p := w.run(piped(""), "listen jobs --to "+h.URL)
+	w.run(piped("\x00\xff"), "send --binary -a queues.contentType=bytes jobs").ends(0)
+	h.next(`"body":"AP8=","contentType":"bytes","attributes":{}`).answer(204, "")
+	w.run(piped("\x00\xff"), "send --binary jobs").ends(0)
+	h.next(`"contentType":"bytes","largeBody":{"size":2`).answer(204, "")
+	p.stop()
+}
+
 func TestListenCostsNoReceivesWhileTheEndpointIsDownOrAtCtrlC(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{}, "jobs")

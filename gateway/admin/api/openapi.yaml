@@ -786,6 +786,7 @@ components:
         dedup: {type: string}
         body: {type: string, format: byte}
         largeBody: {type: object, properties: {size: {type: integer}, sha256: {type: string}, url: {type: string}}, description: Present if `body` only says where to fetch the body.}
+        binary: {type: boolean, description: "The body is not text, be it inline or not."}
         attributes: {type: array, items: {type: object, properties: {name: {type: string}, type: {type: string}, value: {type: string, format: byte}}}}
         source: {$ref: '#/components/schemas/WorkerQueue'}
         sent: {type: string, format: date-time}

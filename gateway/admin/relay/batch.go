@@ -43,6 +43,7 @@ type message struct {
 	// Body is base64, which grows by a third. Escaped text can grow sixfold.
 	Body          []byte          `json:"body,omitempty"`
 	Pointer       *engine.Pointer `json:"largeBody,omitempty"`
+	Binary        bool            `json:"binary,omitempty"`
 	Attributes    []attribute     `json:"attributes,omitempty"`
 	Sender        string          `json:"sender,omitempty"`
 	Trace         string          `json:"trace,omitempty"`
@@ -76,7 +77,7 @@ func Pack(b consumer.Batch) Batch {
 	}
 	for _, d := range b.Messages {
 		m := message{
-			Sequence: d.Sequence, ID: uuid.UUID(d.ID), Handle: d.Handle, Body: []byte(d.Body), Pointer: d.Pointer,
+			Sequence: d.Sequence, ID: uuid.UUID(d.ID), Handle: d.Handle, Body: []byte(d.Body), Pointer: d.Pointer, Binary: d.Binary,
 			Sender: d.Sender, Trace: d.Trace, Group: d.Group, Dedup: d.Dedup, Source: nameOf(d.Source),
 			Sent: d.Sent.UTC(), FirstReceived: d.FirstReceived.UTC(), Deadline: d.Deadline.UTC(), Receives: d.Receives,
 		}
@@ -114,7 +115,7 @@ func (b Batch) Unpack(now time.Time) consumer.Batch {
 	for _, m := range b.Messages {
 		d := engine.Delivery{
 			Message: engine.Message{ID: engine.MessageID(m.ID), Body: string(m.Body), Sender: m.Sender, Trace: m.Trace, Group: m.Group, Dedup: m.Dedup},
-			Handle:  m.Handle, Pointer: m.Pointer, Sequence: m.Sequence, Source: m.Source.full(),
+			Handle:  m.Handle, Pointer: m.Pointer, Binary: m.Binary, Sequence: m.Sequence, Source: m.Source.full(),
 			Sent: m.Sent, FirstReceived: m.FirstReceived, Deadline: m.Deadline, Receives: m.Receives,
 		}
 		for _, a := range m.Attributes {

@@ -4,6 +4,7 @@ package wire
 
 import (
 	"encoding/base64"
+	"encoding/json"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,14 +44,21 @@ func IsBinary(attributeType string) bool { return strings.HasPrefix(attributeTyp
 func AppendMessage(b []byte, d *engine.Delivery, source *engine.Queue) []byte {
 	b = appendField(b, `{"messageId":`, d.ID.String())
 	b = appendField(b, `,"receiptHandle":`, d.Handle)
-	b = protocol.AppendJSONString(append(b, `,"body":`...), d.Body)
+	contentType, attributes := contentOf(d)
+	b = append(b, `,"body":`...)
+	if contentType == engine.ContentBytes && d.Pointer == nil {
+		b = append(base64.StdEncoding.AppendEncode(append(b, '"'), []byte(d.Body)), '"')
+	} else {
+		b = protocol.AppendJSONString(b, d.Body)
+	}
+	b = appendField(b, `,"contentType":`, string(contentType))
 	if p := d.Pointer; p != nil { // a sender can forge the body, but not this
 		b = strconv.AppendInt(append(b, `,"largeBody":{"size":`...), p.Size, 10)
 		b = append(appendField(appendField(b, `,"sha256":`, p.SHA256), `,"url":`, p.URL), '}')
 	}
-	b = appendAttributes(append(b, `,"attributes":`...), d.Attributes, valueOf)
-	if slices.ContainsFunc(d.Attributes, func(a engine.Attribute) bool { return a.Type != PlainType }) {
-		b = appendAttributes(append(b, `,"attributeTypes":`...), d.Attributes, func(a engine.Attribute) string { return a.Type })
+	b = appendAttributes(append(b, `,"attributes":`...), attributes, valueOf)
+	if slices.ContainsFunc(attributes, func(a engine.Attribute) bool { return a.Type != PlainType }) {
+		b = appendAttributes(append(b, `,"attributeTypes":`...), attributes, func(a engine.Attribute) string { return a.Type })
 	}
 	b = appendField(b, `,"groupId":`, d.Group)
 	b = appendField(b, `,"dedupId":`, d.Dedup)
@@ -66,6 +74,24 @@ func AppendMessage(b []byte, d *engine.Delivery, source *engine.Queue) []byte {
 		return append(b, `,"deadLetterSource":null}`...)
 	}
 	return append(appendField(b, `,"deadLetterSource":`, source.ID.String()), '}')
+}
+
+// contentOf returns the content type of a delivery, and its attributes without the one that
+// stores it. SQS senders and edits can make a claim that the body does not bear out. That
+// attribute stays, and the type is what the body is.
+func contentOf(d *engine.Delivery) (engine.ContentType, []engine.Attribute) {
+	claimed := d.ContentType()
+	actual := claimed
+	switch {
+	case d.Binary:
+		actual = engine.ContentBytes
+	case claimed == engine.ContentJSON && d.Pointer == nil && !json.Valid([]byte(d.Body)):
+		actual = engine.ContentText
+	}
+	if claimed == engine.ContentText || claimed != actual {
+		return actual, d.Attributes
+	}
+	return actual, slices.DeleteFunc(slices.Clone(d.Attributes), func(a engine.Attribute) bool { return a.Name == engine.ContentTypeAttribute })
 }
 
 // appendField leaves out a field that is empty.
