@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -25,12 +26,18 @@ type command struct {
 
 func startIn(t *testing.T, folder string, args ...string) *command {
 	t.Helper()
+	return startWith(t, folder, nil, args...)
+}
+
+// startWith is startIn with variables of the form NAME=VALUE.
+func startWith(t *testing.T, folder string, variables []string, args ...string) *command {
+	t.Helper()
 	binary, err := filepath.Abs("../../bin/queues")
 	if err != nil {
 		t.Fatal(err)
 	}
-	shell := []string{"sh", "-c", `cd "$0" && exec "$@"`, folder, "env", "-i", "PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir(), binary}
-	c := &command{Process: &harness.Process{Args: append(shell, args...)}, t: t}
+	shell := []string{"sh", "-c", `cd "$0" && exec "$@"`, folder, "env", "-i", "PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir()}
+	c := &command{Process: &harness.Process{Args: slices.Concat(shell, variables, []string{binary}, args)}, t: t}
 	c.OnLine = func(line string) bool {
 		fmt.Fprintln(&c.output, line)
 		return false

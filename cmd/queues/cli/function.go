@@ -20,6 +20,7 @@ type functionCommand struct {
 	Copies     int      `default:"1" placeholder:"N" help:"How many processes to run, each with one batch at a time (${default})."`
 	RetryDelay *Seconds `placeholder:"TIME" help:"Delay before a failed message is retried (the queue's visibility timeout)."`
 	workerFlags
+	queueModuleFlags
 	Filter         []string `sep:"none" placeholder:"PATTERN" help:"Deliver only messages that match a pattern, such as {\"body\":{\"type\":[\"paid\"]}}. The others are DELETED, unless --filtered says otherwise. Can be repeated."`
 	Filtered       string   `placeholder:"ACTION" help:"What to do with messages that match no filter: delete, dead-letter or leave (delete)."`
 	KeepOrder      string   `placeholder:"on|off" help:"FIFO: retry the messages that follow a failed one in its group too; off deletes them, as AWS does (on)."`
@@ -41,17 +42,26 @@ func (c *functionCommand) Run(ctx context.Context, s *session) error {
 	if err != nil {
 		return err
 	}
+	bound, err := c.boundQueues(program, c.Copies)
+	if err != nil {
+		return err
+	}
 	log := &deliveryLog{s: s, bodies: c.Bodies}
 	request := relay.Join{Name: c.Name, Format: relay.Function, Target: program.String(), MaxConcurrency: c.Copies, Options: c.options(c.RetryDelay), Settings: c.settings()}
 	w, err := startWorker(ctx, s, log, &c.workerFlags, request)
 	if err != nil {
 		return unlessStopped(ctx, err)
 	}
+	module, err := c.moduleFor(ctx, w, bound)
+	if err != nil {
+		w.leave(ctx)
+		return err
+	}
 	w.printIntro(ctx, "running "+count(int64(c.Copies), "copy", "copies")+" of "+program.String())
 	if len(c.Filter) > 0 && c.Filtered == "" {
 		log.say(terminal.Warn, "Messages that match no filter are deleted, as on AWS. --filtered leave keeps them.")
 	}
-	f := &function{program: program, variables: shellVariables(ctx, w), watch: c.Watch, worker: w}
+	f := &function{program: program, variables: shellVariables(ctx, w), module: module, watch: c.Watch, worker: w}
 	return f.run(ctx)
 }
 

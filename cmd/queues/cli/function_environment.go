@@ -26,6 +26,9 @@ func (f *function) environment(address string) []string {
 		}
 	}
 	fixed := append(lambda.FixedEnvironment(address, j.Region), "NO_PROXY="+direct, "no_proxy="+direct, "PWD="+f.program.Folder)
+	if f.program.IsQueueModule() {
+		fixed = append(fixed, f.module.variable(j.Endpoint))
+	}
 	return slices.Concat(defaults, f.variables, fixed)
 }
 

@@ -18,6 +18,7 @@ type function struct {
 	program handler.Program
 	// variables are NAME=VALUE. Of two with one name, the later counts.
 	variables []string
+	module    queueModule
 	watch     bool
 	worker    *worker
 }

@@ -53,6 +53,12 @@ func (p Program) Check() error {
 	return err
 }
 
+// IsQueueModule reports whether the handler is a Node module's queue(batch, env, ctx).
+func (p Program) IsQueueModule() bool {
+	entry, err := p.findEntry()
+	return err == nil && entry.export == "queue" && filepath.Ext(entry.file) != ".py"
+}
+
 // Process is a running program.
 type Process struct {
 	*procgroup.Process

@@ -1,14 +1,17 @@
 import { LoadError } from "./errors.mjs";
+import { adaptQueueModule } from "./queue.mjs";
 
 // Turns the user's module into a function (event, context) => promise of the result.
 // This is the only place that knows what a module may export.
-export function handlerOf(module, exportName, file) {
+export async function handlerOf(module, exportName, file) {
   // Node does not find every export of a CommonJS module, but its default has them all.
-  const exported = lookUp(module, exportName) ?? lookUp(module.default, exportName);
+  const root = lookUp(module, exportName) == null ? module.default : module;
+  const exported = lookUp(root, exportName);
   if (typeof exported !== "function") {
     throw new LoadError(`${file} exports no function ${exportName}: ${remedy(module)}`);
   }
-  return (event, context) => callLambdaHandler(exported, event, context);
+  const handler = exportName === "queue" ? await adaptQueueModule(root, file) : exported;
+  return (event, context) => callLambdaHandler(handler, event, context);
 }
 
 function lookUp(module, exportName) {

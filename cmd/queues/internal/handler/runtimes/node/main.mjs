@@ -29,7 +29,7 @@ async function crash(error) {
 async function start() {
   try {
     const module = await load(file, build === "bundle");
-    return handlerOf(module, exportName, file);
+    return await handlerOf(module, exportName, file);
   } catch (error) {
     if (error instanceof LoadError) {
       writeFileSync(new URL("../load-error", import.meta.url), error.message);

@@ -1,0 +1,84 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+
+	"queues/cmd/queues/internal/handler"
+	"queues/compat"
+	"queues/engine"
+	"queues/gateway/admin/apitypes"
+)
+
+// bindingTokenVariable holds the token that bindings send with. It is not the command's own
+// token, which may allow more than the function needs.
+const bindingTokenVariable = "QUEUES_BINDING_TOKEN"
+
+var bindingName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+
+// queueModuleFlags are for a Node module that exports queue(batch, env, ctx).
+type queueModuleFlags struct {
+	Binding   []string `sep:"none" placeholder:"NAME=QUEUE" help:"For --handler FILE.queue: env.NAME.send and sendBatch send to the queue. A server with keys needs a token in the variable QUEUES_BINDING_TOKEN. Can be repeated."`
+	FetchPort *uint16  `placeholder:"PORT" help:"For --handler FILE.queue: serve the module's fetch on this port of 127.0.0.1. 0 picks a free one."`
+}
+
+// queueModule is what the Node runtime's queue.mjs reads from its environment.
+type queueModule struct {
+	Endpoint string `json:"endpoint"`
+	// Bindings has the URL that each name sends to.
+	Bindings  map[string]string `json:"bindings,omitempty"`
+	FetchPort *uint16           `json:"fetchPort,omitempty"`
+}
+
+func (m queueModule) variable(endpoint string) string {
+	m.Endpoint = endpoint
+	text, _ := json.Marshal(m) // texts and numbers cannot fail
+	return "_QUEUES_MODULE=" + string(text)
+}
+
+// boundQueues checks the flags, and returns the queue of each binding.
+func (f *queueModuleFlags) boundQueues(program handler.Program, copies int) (map[string]string, error) {
+	given := len(f.Binding) > 0 || f.FetchPort != nil
+	if given && !program.IsQueueModule() {
+		return nil, usage("--binding and --fetch-port need a Node module that exports queue, as in --handler index.queue")
+	}
+	if f.FetchPort != nil && copies > 1 {
+		return nil, usage("--fetch-port needs --copies 1: only one process can have the port")
+	}
+	queues := map[string]string{}
+	for _, binding := range f.Binding {
+		name, queue, _ := strings.Cut(binding, "=")
+		isQueue := compat.ValidName(queue, engine.Standard) || compat.ValidName(queue, engine.FIFO)
+		if !bindingName.MatchString(name) || !isQueue {
+			return nil, usage("--binding %q: write an identifier and the name of a queue, such as JOBS=jobs", binding)
+		}
+		if queues[name] != "" {
+			return nil, usage("--binding %s is given twice", name)
+		}
+		queues[name] = queue
+	}
+	return queues, nil
+}
+
+// moduleFor binds the queues in the account and region of the worker.
+func (f *queueModuleFlags) moduleFor(ctx context.Context, w *worker, queues map[string]string) (queueModule, error) {
+	m := queueModule{Bindings: map[string]string{}, FetchPort: f.FetchPort}
+	if len(queues) == 0 {
+		return m, nil
+	}
+	var at apitypes.Server
+	if err := w.api.Get(ctx, "/server", nil, &at); err != nil {
+		return m, err
+	}
+	if at.Keys && os.Getenv(bindingTokenVariable) == "" {
+		return m, usage(`--binding: this server has keys, so put a token that may send into %s. "queues keys new NAME --token --policy FILE" makes one`, bindingTokenVariable)
+	}
+	for name, queue := range queues {
+		m.Bindings[name] = fmt.Sprintf("%s/v1/projects/%s/queues/%s/messages?region=%s", w.joined.Endpoint, at.Account, queue, w.joined.Region)
+	}
+	return m, nil
+}

@@ -1,0 +1,269 @@
+// Runs a module in the style of Cloudflare Workers: queue(batch, env, ctx), and perhaps fetch.
+// It is an adapter from the SQS event. The server has no rule for it: what batchItemFailures
+// cannot say is said by the calls of a receipt handle.
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { describe, LoadError } from "./errors.mjs";
+
+const { endpoint, bindings, fetchPort } = JSON.parse(process.env._QUEUES_MODULE ?? "{}");
+const token = process.env.QUEUES_BINDING_TOKEN;
+
+const handlesPerCall = 10;
+const maxDelaySeconds = 43_200;
+// The server counts its 12 hours from the receive, and a batch may take 15 minutes.
+const safeDelaySeconds = maxDelaySeconds - 20 * 60;
+
+// Returns a Lambda handler for the object that has queue, and serves its fetch if that was asked for.
+export async function adaptQueueModule(module, file) {
+  const env = Object.fromEntries(Object.entries(bindings ?? {}).map(([name, url]) => [name, producerOf(name, url)]));
+  if (fetchPort !== undefined) {
+    await serveFetch(module, env, file);
+  }
+  return (event) => consume(module, env, event.Records);
+}
+
+// Calls the Queues API. Its errors have the API's code.
+async function call(what, url, options) {
+  const response = await fetch(url, options).catch((cause) => {
+    throw new Error(`${what} failed: no response from ${endpoint}`, { cause });
+  });
+  if (response.ok) {
+    return response;
+  }
+  const answer = await response.json().catch(() => null);
+  const { code, message = `the status is ${response.status}`, details } = answer?.error ?? {};
+  throw Object.assign(new Error(`${what} failed: ${message}`), { code, details });
+}
+
+async function post(what, url, body, headers) {
+  const response = await call(what, url, { method: "POST", headers, body: JSON.stringify(body) });
+  return response.json();
+}
+
+// Consuming
+
+async function consume(module, env, records) {
+  // An outcome is { retry, delaySeconds }. The first for a record counts.
+  const outcomes = new Map();
+  const decide = (chosen, outcome) => {
+    for (const record of chosen.filter((record) => !outcomes.has(record))) {
+      outcomes.set(record, outcome);
+    }
+  };
+  const batch = await batchOf(records, decide);
+  try {
+    const { ctx, finished } = newContext();
+    const handled = (async () => module.queue(batch, env, ctx))();
+    ctx.waitUntil(handled);
+    await finished();
+  } catch (error) {
+    decide(records, { retry: true });
+    await settleByHandle(outcomes);
+    throw error;
+  }
+  const retried = records.filter((record) => outcomes.get(record)?.retry);
+  if (retried.length > 0) {
+    await settleByHandle(outcomes);
+  }
+  return { batchItemFailures: retried.map((record) => ({ itemIdentifier: record.messageId })) };
+}
+
+async function batchOf(records, decide) {
+  const messages = [];
+  for (const record of records) {
+    messages.push({
+      id: record.messageId,
+      timestamp: new Date(Number(record.attributes.SentTimestamp)),
+      body: await bodyOf(record),
+      attempts: Number(record.attributes.ApproximateReceiveCount),
+      ack: () => decide([record], { retry: false }),
+      retry: (options) => decide([record], retryOf(options)),
+    });
+  }
+  const batch = {
+    queue: records[0].eventSourceARN.split(":").at(-1),
+    messages,
+    ackAll: () => decide(records, { retry: false }),
+    retryAll: (options) => decide(records, retryOf(options)),
+  };
+  // A Lambda handler that found no records would return, and its messages would be deleted.
+  return Object.defineProperty(batch, "Records", {
+    get() {
+      throw new TypeError("an export named queue gets batch.messages: give a Lambda handler another name");
+    },
+  });
+}
+
+function retryOf({ delaySeconds } = {}) {
+  const isDelay = Number.isInteger(delaySeconds) && delaySeconds >= 0 && delaySeconds <= maxDelaySeconds;
+  if (delaySeconds !== undefined && !isDelay) {
+    throw new RangeError(`delaySeconds must be a whole number from 0 to ${maxDelaySeconds}`);
+  }
+  return { retry: true, delaySeconds };
+}
+
+// Follows the Queues API: a body is what its sender claims, unless it cannot be that.
+async function bodyOf(record) {
+  const attribute = record.messageAttributes["queues.contentType"];
+  const claimed = attribute?.dataType === "String" ? attribute.stringValue : "text";
+  let bytes = new TextEncoder().encode(record.body).buffer;
+  if (record.body.startsWith('{"queuesLargeBody":')) {
+    // A sender can forge the pointer, so its URL is not used.
+    const headers = { "Queues-Receipt-Handle": record.receiptHandle };
+    const response = await call(`fetching the body of ${record.messageId}`, `${endpoint}/live/v1/body`, { headers });
+    bytes = await response.arrayBuffer();
+  }
+  const text = claimed === "bytes" ? undefined : textOf(bytes);
+  if (text === undefined) {
+    return bytes;
+  }
+  try {
+    return claimed === "json" ? JSON.parse(text) : text;
+  } catch {
+    return text;
+  }
+}
+
+// Returns undefined unless the bytes are text that SQS can carry.
+function textOf(bytes) {
+  try {
+    const text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
+    return /[\0-\x08\v\f\x0e-\x1f\ufffe\uffff]/.test(text) ? undefined : text;
+  } catch {
+    return undefined;
+  }
+}
+
+// finished waits for all that was given to waitUntil, also meanwhile. It then throws the first error.
+function newContext() {
+  const pending = [];
+  const errors = [];
+  const waitUntil = (promise) => {
+    pending.push(Promise.resolve(promise).catch((error) => errors.push(error)));
+  };
+  const finished = async () => {
+    while (pending.length > 0) {
+      await pending.shift();
+    }
+    for (const error of errors.slice(1)) {
+      console.error(describe(error));
+    }
+    if (errors.length > 0) {
+      throw errors[0];
+    }
+  };
+  return { ctx: { waitUntil }, finished };
+}
+
+// Deletes what was acknowledged, which an error or an earlier failure in its FIFO group would
+// bring back. Then it sets the delays, which the server respects when it retries.
+async function settleByHandle(outcomes) {
+  const acknowledged = [];
+  const delayed = [];
+  for (const [{ receiptHandle }, { retry, delaySeconds }] of outcomes) {
+    if (!retry) {
+      acknowledged.push(receiptHandle);
+    } else if (delaySeconds !== undefined) {
+      delayed.push({ receiptHandle, visibilityTimeoutSeconds: Math.min(delaySeconds, safeDelaySeconds) });
+    }
+  }
+  await postEach("ack()", "acknowledge", "receiptHandles", acknowledged);
+  await postEach("the delay of retry()", "visibility", "entries", delayed);
+}
+
+// A failure costs only an early or a repeated delivery, so it is shown and not thrown.
+async function postEach(what, path, field, entries) {
+  for (let from = 0; from < entries.length; from += handlesPerCall) {
+    try {
+      const { results } = await post(what, `${endpoint}/live/v1/${path}`, { [field]: entries.slice(from, from + handlesPerCall) });
+      for (const { error } of results.filter(({ ok }) => !ok)) {
+        console.error(`${what} failed: ${error.message}`);
+      }
+    } catch (error) {
+      console.error(error.message);
+    }
+  }
+}
+
+// Producing
+
+function producerOf(name, url) {
+  // With a token, even a made-up one, the server does not take the request for one of SQS.
+  const headers = { Authorization: `Bearer ${token || "none"}` };
+  const sendBatch = async (messages, { delaySeconds } = {}) => {
+    const encoded = Array.from(messages, (message) => encode(message, delaySeconds));
+    await post(`the send to env.${name}`, url, { messages: encoded }, headers);
+  };
+  return { send: (body, options) => sendBatch([{ ...options, body }]), sendBatch };
+}
+
+// Other fields go to the server as they are, and it rejects those that it does not know.
+function encode({ body, contentType = "json", delaySeconds, ...others }, batchDelaySeconds) {
+  return { ...others, body: encodeBody(body, contentType), contentType, delaySeconds: delaySeconds ?? batchDelaySeconds };
+}
+
+function encodeBody(body, contentType) {
+  switch (contentType) {
+    case "text":
+      if (typeof body !== "string") {
+        throw new TypeError("the contentType text needs a string");
+      }
+      return body;
+    case "json": {
+      const json = JSON.stringify(body);
+      if (json === undefined) {
+        throw new TypeError("the contentType json needs a value that JSON can hold");
+      }
+      // SQS can carry these two only as escapes.
+      return json.replaceAll("\ufffe", "\\ufffe").replaceAll("\uffff", "\\uffff");
+    }
+    case "bytes":
+      if (ArrayBuffer.isView(body)) {
+        return Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString("base64");
+      }
+      if (!(body instanceof ArrayBuffer)) {
+        throw new TypeError("the contentType bytes needs an ArrayBuffer or a view of one");
+      }
+      return Buffer.from(body).toString("base64");
+    default:
+      return ""; // the server says why it rejects the type
+  }
+}
+
+// Serving fetch
+
+async function serveFetch(module, env, file) {
+  if (typeof module.fetch !== "function") {
+    throw new LoadError(`${file} exports no function fetch beside queue: export it, or leave out --fetch-port`);
+  }
+  const server = createServer((incoming, outgoing) => {
+    const { ctx, finished } = newContext();
+    ctx.waitUntil(respond(incoming, outgoing, (request) => module.fetch(request, env, ctx)));
+    finished().catch((error) => console.error(describe(error)));
+  });
+  await once(server.listen(fetchPort, "127.0.0.1"), "listening").catch((error) => {
+    throw new LoadError(`--fetch-port cannot be opened: ${error.message}`);
+  });
+  console.log(`fetch listens on http://127.0.0.1:${server.address().port}`);
+}
+
+async function respond(incoming, outgoing, handle) {
+  try {
+    const { method, headers } = incoming;
+    const body = method === "GET" || method === "HEAD" ? undefined : Readable.toWeb(incoming);
+    const url = `http://127.0.0.1:${incoming.socket.localPort}${incoming.url}`;
+    const response = await handle(new Request(url, { method, headers, body, duplex: "half" }));
+    if (!(response instanceof Response)) {
+      throw new TypeError("fetch must return a Response");
+    }
+    outgoing.writeHead(response.status, [...response.headers].flat());
+    await pipeline(response.body ?? [], outgoing);
+  } catch (error) {
+    if (!outgoing.headersSent) {
+      outgoing.writeHead(500).end();
+    }
+    throw error;
+  }
+}
