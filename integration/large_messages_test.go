@@ -170,6 +170,31 @@ func TestLargeMessagesNeverWedgeASmallServer(t *testing.T) {
 	})
 }
 
+// The shared server also runs over PostgreSQL.
+func TestHundredBodiesOfEachTypeInOneSend(t *testing.T) {
+	t.Parallel()
+	c := shared.get(t).client(t, wireJSON, homeAccount, "us-east-1").api()
+	q := c.createLarge(t, "fifo")
+	var messages []args
+	for i := range 100 {
+		// Four digits are text, JSON and base64.
+		body := fmt.Sprint(1000 + i)
+		messages = append(messages, args{"body": body, "contentType": []string{"text", "json", "bytes"}[i%3], "groupId": body, "dedupId": body})
+	}
+	spoiled := append(messages[1:100:100], args{"body": "no group"})
+	c.call(t, "POST", q.path+"/messages", args{"messages": spoiled}).fails(t, 400, "missing_group_id")
+	c.call(t, "POST", q.path+"/messages", args{"messages": messages}).want(t, 200, nil)
+	var got []args
+	for range 10 {
+		for _, m := range c.receive(t, q, args{"maxMessages": 10}) {
+			got = append(got, args{"body": m.Body, "contentType": m.ContentType, "groupId": m.GroupID, "dedupId": m.DedupID})
+		}
+	}
+	if fmt.Sprint(got) != fmt.Sprint(messages) {
+		t.Errorf("got %v, want %v", got, messages)
+	}
+}
+
 func TestUploadIsRefusedBeforeItsBody(t *testing.T) {
 	t.Parallel()
 	e := shared.get(t).client(t, wireJSON, homeAccount, "us-east-1")
