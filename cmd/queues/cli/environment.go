@@ -20,7 +20,7 @@ var kubernetes = regexp.MustCompile(`^QUEUES_(.+_)?(SERVICE_HOST|SERVICE_PORT(_.
 
 // variables returns the names of the settings in the environment for the parser's commands.
 func variables(parser *kong.Kong) []string {
-	names := append([]string{tokenVariable}, keyring.Variables()...)
+	names := append([]string{tokenVariable, bindingTokenVariable}, keyring.Variables()...)
 	for _, command := range parser.Model.Leaves(true) {
 		for _, flag := range command.Flags {
 			names = append(names, flag.Envs...)
