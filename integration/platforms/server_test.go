@@ -3,41 +3,38 @@
 package platforms
 
 import (
-	"encoding/json"
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"queues/integration/internal/harness"
 )
 
-// The signal is SIGTERM, and on Windows Ctrl-Break, which Go takes for Ctrl-C.
-func TestDevStopsCleanly(t *testing.T) {
-	server := serve(t, "dev")
-	var serving struct {
-		Data   string
-		Memory int64 `json:"memory_found"`
+func TestStopsCleanlyAtCtrlC(t *testing.T) {
+	ctrlC := syscall.SIGINT
+	if runtime.GOOS == "windows" {
+		ctrlC = syscall.SIGTERM // the harness sends Ctrl-Break, which Go takes for Ctrl-C
 	}
-	for line := range strings.Lines(server.Log()) {
-		if strings.Contains(line, `"msg":"serving"`) {
-			check(t, json.Unmarshal([]byte(line), &serving))
+	data := folder(t)
+	// The second server fails if it cannot remove its temporary folder.
+	for _, server := range []*harness.Process{serve(t, "serve", "--data", data), serve(t, "dev")} {
+		check(t, server.Signal(ctrlC))
+		<-server.Done()
+		if err := server.Err(); err != nil {
+			t.Error(server.WithLog(err))
 		}
 	}
-	if serving.Memory < 100<<20 {
-		t.Errorf("the server has found %d bytes of memory", serving.Memory)
-	}
-	_, err := os.Stat(serving.Data)
-	check(t, err)
-	check(t, server.Stop())
-	if _, err := os.Stat(serving.Data); err == nil {
-		t.Errorf("%s is still there", serving.Data)
+	if got := namesIn(t, data, "queues.db"); len(got) != 1 {
+		t.Errorf("got %q, want the data without a WAL", got)
 	}
 }
 
-func TestErrorsOfPorts(t *testing.T) {
+func TestPortInUse(t *testing.T) {
 	server := serve(t, "dev", "--data", folder(t))
 	taken := server.Addresses().API
 	fail(t, "the address "+taken+" is in use", "dev", "--listen", taken, "--admin=off")

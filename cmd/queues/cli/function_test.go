@@ -27,7 +27,11 @@ func (c *call) pid() int {
 
 func wantDead(t *testing.T, c *call) {
 	t.Helper()
-	if err := syscall.Kill(c.pid(), 0); !errors.Is(err, syscall.ESRCH) {
+	process, err := os.FindProcess(c.pid())
+	if err != nil { // only Windows looks for it here
+		return
+	}
+	if err := process.Signal(syscall.Signal(0)); !errors.Is(err, os.ErrProcessDone) {
 		t.Errorf("the function's process: got %v, want none", err)
 	}
 }

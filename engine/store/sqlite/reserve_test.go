@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"syscall"
 	"testing"
 	"time"
@@ -48,8 +49,10 @@ func TestReserveApart(t *testing.T) {
 	f.send(q, 1)
 	wantReserve(16 << 20)
 	// Opened where files can have such blocks, the store has its room there.
-	f.reopen()
-	wantReserve(-1)
+	if runtime.GOOS == "linux" {
+		f.reopen()
+		wantReserve(-1)
+	}
 }
 
 // TestWALIsKept reopens a store, killed or not, and finds its data. The frames

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -232,9 +231,6 @@ func TestUpgradeRefuses(t *testing.T) {
 
 func TestUpgradeLooksForRoomFirst(t *testing.T) {
 	t.Parallel()
-	if runtime.GOOS != "linux" {
-		t.Skip("the free space is known only on Linux")
-	}
 	f := makeOld(t, 9)
 	execOn(t, f.o.Dir, `UPDATE queue_state SET fresh = 1 << 50 WHERE epoch = `+oldQueue("purged", "epoch"))
 	f.o.Fault = failAt("check_old", func() error { return errors.New("the upgrade went on") })

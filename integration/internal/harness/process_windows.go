@@ -11,6 +11,8 @@ func attributes(group bool) *syscall.SysProcAttr {
 	if !group {
 		return nil
 	}
+	// Ctrl-Break goes through a console that both processes share. This fails if we have one.
+	_, _, _ = windows.NewLazySystemDLL("kernel32.dll").NewProc("AllocConsole").Call()
 	return &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP}
 }
 
