@@ -131,8 +131,8 @@ consumers-test: build ## run real Lambda functions and the recipes for push rece
 	ric=$$(.ci/lambda-ric) && LAMBDA_RIC=$$ric $(TEST) -tags consumers -count=1 -parallel 32 ./integration/consumers $(ARGS)
 
 .PHONY: testbench-test
-testbench-test: build ## run users' test suites against the test bench; needs Node, Python and a JDK
-	$(TEST) -tags testbench -count=1 -parallel 32 ./integration/testbench $(ARGS)
+testbench-test: build ## run users' test suites against the test bench; needs Node, a JDK, pytest and boto3 (installs the last two as root)
+	python=$$(.ci/pytest) && QUEUES_TEST_PYTHON=$$python $(TEST) -tags testbench -count=1 -parallel 32 ./integration/testbench $(ARGS)
 
 .PHONY: postgres-test postgres-all postgres-bench cluster-example
 postgres-test: build ## test the PostgreSQL store in a short form, over servers that it installs and starts (ARGS="suite race" for some parts)

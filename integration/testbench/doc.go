@@ -1,6 +1,6 @@
 // Package testbench runs the test bench of "queues dev" as its users do: from test
 // suites in other modules and other languages.
 //
-// The tests need Node, Python, a JDK and bin/queues, so they have the build tag
-// "testbench". Run them with "make testbench-test".
+// The tests need Node, Python with pytest and boto3, a JDK and bin/queues, so they have
+// the build tag "testbench". Run them with "make testbench-test".
 package testbench

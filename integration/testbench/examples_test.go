@@ -17,16 +17,17 @@ const kit = "../../cmd/queues/queuestest"
 
 func TestExamples(t *testing.T) {
 	t.Parallel()
-	for _, example := range []struct{ program, file, want string }{
-		{"python3", "test_queues.py", "Ran 1 test"},
-		{"node", "queues.test.mjs", "pass 1"},
-		{"java", "QueuesTest.java", `"msg":"serving"`},
+	for name, example := range map[string]struct {
+		command []string
+		want    string
+	}{
+		"python": {[]string{python, "-m", "pytest", "test_queues.py"}, "1 passed"},
+		"node":   {[]string{"node", "queues.test.mjs"}, "pass 1"},
+		"java":   {[]string{"java", "QueuesTest.java"}, `"msg":"serving"`},
 	} {
-		t.Run(example.program, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if out := runIn(t, kit+"/examples", example.program, example.file); !strings.Contains(out, example.want) {
-				t.Errorf("the output lacks %q:\n%s", example.want, out)
-			}
+			wantOutput(t, withLibraries(t, kit+"/examples/."), example.want, example.command...)
 		})
 	}
 }

@@ -20,6 +20,8 @@ type devCommand struct {
 	BadDay server.BadDay `embed:""`
 	Skip   bool          `name:"skip-time" env:"QUEUES_SKIP_TIME" help:"Skip the delay of a message while a receive waits for it, no other call is running and no message is in flight."`
 	From   string        `name:"snapshot" env:"QUEUES_SNAPSHOT" placeholder:"FILE" help:"Start with the queues and messages of a snapshot file. Its subscriptions are paused."`
+
+	StopWithStdin bool `help:"Stop when standard input closes. A test that starts the server with a pipe then leaves nothing behind, even if it is killed."`
 }
 
 // AfterApply completes the configuration, and so has to validate it again.
@@ -32,7 +34,12 @@ func (c *devCommand) AfterApply() error {
 	return errors.Join(c.RejectZeros(), c.Validate())
 }
 
-func (c *devCommand) Run(ctx context.Context, env Env) error { return serve(ctx, c.Config, env) }
+func (c *devCommand) Run(ctx context.Context, env Env) error {
+	if c.StopWithStdin {
+		ctx = untilEnd(ctx, env.In)
+	}
+	return serve(ctx, c.Config, env)
+}
 
 func serve(ctx context.Context, c server.Config, env Env) error {
 	c.Output = env.Err

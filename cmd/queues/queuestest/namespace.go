@@ -15,6 +15,9 @@ import (
 // of 12 digits as the account.
 const secret = "test"
 
+// defaultTimeout limits waits and runs of the clock. It allows for a busy machine.
+const defaultTimeout = 20 * time.Second
+
 // Namespace is an account with its own queues.
 type Namespace struct {
 	Endpoint, Account, Region string
@@ -80,7 +83,7 @@ func (n *Namespace) Queue(t testing.TB, name string) *Queue {
 }
 
 func (n *Namespace) queue(name, url string) *Queue {
-	return &Queue{Name: name, URL: url, Timeout: 20 * time.Second, namespace: n}
+	return &Queue{Name: name, URL: url, Timeout: defaultTimeout, namespace: n}
 }
 
 // Reset deletes the namespace's queues, history and faults.

@@ -46,6 +46,19 @@ func TestClockAndFaults(t *testing.T) {
 	q.Wait(t, queuestest.Counts{Visible: 2})
 }
 
+func TestRunClock(t *testing.T) {
+	t.Parallel()
+	s := queuestest.Start(t)
+	q := s.NewNamespace(t).CreateQueue(t, "orders", map[string]string{"DelaySeconds": "60"})
+	s.Freeze(t)
+	q.Send(t, "one")
+	mustFail(t, "limit of 1s", func(t testing.TB) { s.RunClock(t, queuestest.Run{Limit: time.Second}) })
+	mustFail(t, "Waited 1ms", func(t testing.TB) { s.RunClock(t, queuestest.Run{HandlerTime: time.Minute, Timeout: time.Millisecond}) })
+	if moved := s.RunClock(t, queuestest.Run{Queue: q, Until: queuestest.Counts{Visible: 1}}); moved != time.Minute {
+		t.Errorf("the clock moved by %s, want 1m", moved)
+	}
+}
+
 func TestSkipTime(t *testing.T) {
 	t.Parallel()
 	s := queuestest.Start(t, queuestest.SkipTime())

@@ -1,6 +1,7 @@
 package queuestest
 
 import (
+	"cmp"
 	"io"
 	"net/http"
 	"net/url"
@@ -67,6 +68,46 @@ func (s *Server) Advance(t testing.TB, d time.Duration) {
 	if !clock.Settled {
 		t.Log("queuestest: the clock has moved, but some work that fell due is still running")
 	}
+}
+
+// Run says how [Server.RunClock] moves the clock. With the zero value it runs until all
+// queues are empty, but for dead letters that nobody takes.
+type Run struct {
+	// Queue, if set, ends the run when it has exactly the counts in Until.
+	Queue *Queue
+	Until Counts
+	// HandlerTime is how long no queue must change before a step. Set it for consumers that
+	// poll while they work, or never poll again. With zero, a step waits for their next poll.
+	HandlerTime time.Duration
+	// Limit is the most that the clock moves; zero for 24 hours.
+	Limit time.Duration
+	// Timeout is wall time; zero for 20 seconds.
+	Timeout time.Duration
+}
+
+// RunClock moves the clock of all namespaces step by step, and lets the consumers answer in
+// between. It returns how far it has moved. At its limit or timeout it fails the test.
+func (s *Server) RunClock(t testing.TB, run Run) time.Duration {
+	t.Helper()
+	in := object{"timeout": cmp.Or(run.Timeout, defaultTimeout).String()}
+	if run.Queue != nil {
+		in["queue"] = run.Queue.Name
+		in["account"] = run.Queue.namespace.Account
+	}
+	if run.Until != (Counts{}) {
+		in["until"] = object{"visible": run.Until.Visible, "inFlight": run.Until.InFlight, "delayed": run.Until.Delayed}
+	}
+	if run.HandlerTime != 0 {
+		in["handlerTime"] = run.HandlerTime.String()
+	}
+	if run.Limit != 0 {
+		in["limit"] = run.Limit.String()
+	}
+	var clock struct{ Moved string }
+	s.Call(t, "POST /test/clock/run", in, &clock)
+	moved, err := time.ParseDuration(clock.Moved)
+	check(t, err)
+	return moved
 }
 
 // Freeze stops the clock. [Server.Advance] still moves it.

@@ -83,15 +83,16 @@ func (s *Server) testBenchAPI() *testbench.Bench {
 	}
 	b.state.File = s.fileWatcher
 	o := testbench.Options{
-		Engine:   s.engine,
-		Home:     s.Home(),
-		Endpoint: s.endpoint,
-		Log:      s.log,
-		Faults:   b.faults,
-		Clock:    b.clock,
-		KeepTime: func(ctx context.Context) error { return clock.Persist(ctx, s.store) },
-		History:  b.history,
-		Reset:    b.state.Reset,
+		Engine:    s.engine,
+		Home:      s.Home(),
+		Endpoint:  s.endpoint,
+		Log:       s.log,
+		Faults:    b.faults,
+		Clock:     b.clock,
+		KeepTime:  func(ctx context.Context) error { return clock.Persist(ctx, s.store) },
+		History:   b.history,
+		Consumers: s.consumers,
+		Reset:     b.state.Reset,
 	}
 	if b.state.Embedded != nil {
 		o.Snapshots = b.state

@@ -29,7 +29,7 @@ func (c *Clock) Advance(ctx context.Context, d time.Duration) (settled bool, err
 		return false, err
 	}
 	defer c.unlockMove()
-	if d < 0 || d > maxAhead-c.State().Ahead {
+	if d < 0 || d > c.Room() {
 		return false, ErrRange
 	}
 	c.change(func(now, _ time.Time) {

@@ -29,6 +29,8 @@ type Clock struct {
 	advancing chan struct{}
 	timers    map[*timer]struct{}
 	receives  map[*receive]struct{}
+	// waiting counts the receives of each queue that has any.
+	waiting map[engine.QueueID]int
 }
 
 var _ engine.SteppedClock = (*Clock)(nil)
@@ -38,7 +40,7 @@ func New() *Clock {
 	return &Clock{
 		actors: actors{round: make(chan struct{}), changed: make(chan struct{}, 1)},
 		wall:   engine.NewSystemClock(), moveLock: make(chan struct{}, 1), maySkip: make(chan struct{}, 1),
-		timers: map[*timer]struct{}{}, receives: map[*receive]struct{}{},
+		timers: map[*timer]struct{}{}, receives: map[*receive]struct{}{}, waiting: map[engine.QueueID]int{},
 	}
 }
 

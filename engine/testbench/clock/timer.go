@@ -121,6 +121,7 @@ func (c *Clock) BeginReceive(ctx context.Context, p engine.ReceiveParams) engine
 	wall := c.wall.Now()
 	r := &receive{c.add(timeout, c.timeAt(wall).Add(p.Wait), wall), p.Queue}
 	c.receives[r] = struct{}{}
+	c.waiting[r.queue]++
 	signal(c.maySkip)
 	return r
 }
@@ -132,6 +133,10 @@ func (r *receive) Stop() {
 	if _, waits := c.receives[r]; waits {
 		r.remove()
 		delete(c.receives, r)
+		c.waiting[r.queue]--
+		if c.waiting[r.queue] == 0 {
+			delete(c.waiting, r.queue)
+		}
 		c.End()
 	}
 }

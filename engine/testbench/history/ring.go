@@ -17,6 +17,7 @@ const (
 type log struct {
 	Counts
 	events []*Event
+	polls  polls
 }
 
 // ring keeps the newest events.
@@ -26,6 +27,8 @@ type ring struct {
 	// owners has the log of each event, oldest first. Forgotten logs age out like the others.
 	owners []*log
 	bytes  int
+	// nextPoll is nil until somebody asks for it.
+	nextPoll chan struct{}
 }
 
 func (r *ring) logOf(queue engine.QueueID) *log {

@@ -18,8 +18,10 @@ import (
 type Store struct {
 	engine.Store
 	clock engine.Clock
-	// gate is read-locked by the calls that change messages, and write-locked by Read and
-	// Rewrite. No holder waits for messages.
+	// waits is nil without the test clock.
+	waits waitCounter
+	// gate is read-locked by the calls that change messages, and write-locked by those who
+	// need them finished. No holder waits for messages.
 	gate   sync.RWMutex
 	orders atomic.Uint64
 	ring   ring
@@ -27,7 +29,8 @@ type Store struct {
 
 // Wrap returns the store with an empty history.
 func Wrap(s engine.Store, clock engine.Clock) *Store {
-	return &Store{Store: s, clock: clock, ring: ring{logs: map[engine.QueueID]*log{}}}
+	waits, _ := clock.(waitCounter)
+	return &Store{Store: s, clock: clock, waits: waits, ring: ring{logs: map[engine.QueueID]*log{}}}
 }
 
 // Rewrite runs change while no other call changes messages. Change gets the wrapped
@@ -38,6 +41,13 @@ func (s *Store) Rewrite(change func(engine.Store) ([]engine.QueueID, error)) err
 	queues, err := change(s.Store)
 	s.ring.forget(queues)
 	return err
+}
+
+// Exclude runs do while no call sends, receives or deletes messages.
+func (s *Store) Exclude(do func()) {
+	s.gate.Lock()
+	defer s.gate.Unlock()
+	do()
 }
 
 // Read returns a queue's history after a cursor. It has every call committed so far.
@@ -77,6 +87,9 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 	s.gate.RLock()
 	defer s.gate.RUnlock()
 	res, err := s.Store.Receive(ctx, p)
+	if err == nil {
+		s.notePoll(&p, len(res.Messages))
+	}
 	for _, d := range res.Messages {
 		e := s.event(Received).with(&d.Message)
 		e.ref = d.Ref

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/engine/consumer"
 	"queues/engine/testbench/clock"
 	"queues/engine/testbench/fault"
 	"queues/engine/testbench/history"
@@ -29,6 +30,8 @@ type Options struct {
 	KeepTime func(context.Context) error
 	Faults   *fault.Injector
 	History  *history.Store
+	// Consumers has the subscriptions and functions.
+	Consumers *consumer.Registry
 	// Reset deletes or empties the queues that match the non-empty parts of scope.
 	Reset func(ctx context.Context, scope engine.QueueName, keepQueues bool) error
 	// Snapshots is nil unless the store is the embedded one.
@@ -63,6 +66,7 @@ func New(o Options) *Bench {
 	b.serving, b.stop = context.WithCancel(context.Background())
 	b.handle("GET /test/clock", b.getClock)
 	b.handle("POST /test/clock", b.moveClock)
+	b.handle("POST /test/clock/run", b.runClock)
 	b.handleFaults()
 	b.askRoutes()
 	b.snapshotRoutes()

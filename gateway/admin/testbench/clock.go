@@ -18,6 +18,7 @@ type clockState struct {
 	Frozen  bool   `json:"frozen"`
 	Waiting int    `json:"waiting"`
 	Settled *bool  `json:"settled,omitempty"`
+	Moved   string `json:"moved,omitempty"`
 }
 
 func (b *Bench) clockState(settled *bool) clockState {

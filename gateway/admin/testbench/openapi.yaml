@@ -46,6 +46,15 @@ paths:
                 advance: {type: string, example: 31s, description: From 0s to 8760h.}
                 freeze: {type: boolean, description: "True stops the clock, false lets it run on. It applies before the advance."}
       responses: *clock
+  /test/clock/run:
+    post:
+      operationId: runClock
+      summary: Move the clock step by step, until the queues are idle or a condition holds
+      description: |
+        The consumers answer between the steps; `queues guide testing` has the rules.
+        A run that fails gets 417 with the code `timeout` or `clock_limit`, and a text that says what was in the way. Its steps stay.
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Run'}}}}
+      responses: *clock
 
   # Faults
   /test/faults:
@@ -228,6 +237,28 @@ components:
         frozen: {type: boolean}
         waiting: {type: integer, description: How many receives wait.}
         settled: {type: boolean, description: "After an advance. False if it stopped waiting for something, such as an endpoint, after 5 seconds."}
+        moved: {type: string, description: After a run. The sum of its steps.}
+    Run:
+      type: object
+      additionalProperties: false
+      properties:
+        queue: {type: string, description: "The queue that `until` is about. Without it the run ends when all queues are empty, but for dead letters that nobody takes."}
+        account: {type: string, description: The queue's. The server's by default.}
+        region: {type: string, description: The queue's. The server's by default.}
+        until:
+          type: object
+          description: The numbers of waitForCounts. By default the queue must be empty.
+          additionalProperties: false
+          properties:
+            visible: {type: integer, minimum: 0}
+            inFlight: {type: integer, minimum: 0}
+            delayed: {type: integer, minimum: 0}
+            sent: {type: integer, minimum: 0}
+            received: {type: integer, minimum: 0}
+            deleted: {type: integer, minimum: 0}
+        handlerTime: {type: string, example: 500ms, description: "Take a step whenever no queue has changed for this wall time, at most 5m. By default a step waits until the consumers poll again."}
+        limit: {type: string, default: 24h, description: "The most that the clock is moved, up to 8760h."}
+        timeout: {type: string, default: 5s, description: "Wall time, at most 5m."}
 
     # Faults
     Faults:

@@ -85,4 +85,7 @@ func duration(name, text string, most time.Duration) (time.Duration, error) {
 	return d, nil
 }
 
-var errNotEmbedded = jsonapi.Errorf(http.StatusConflict, "not_embedded", "This needs the embedded store. Start the server without --store.")
+var (
+	errNotEmbedded  = jsonapi.Errorf(http.StatusConflict, "not_embedded", "This needs the embedded store. Start the server without --store.")
+	errShuttingDown = jsonapi.StatusError(http.StatusServiceUnavailable, "The server is shutting down.")
+)

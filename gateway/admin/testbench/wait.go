@@ -2,6 +2,7 @@ package testbench
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/http"
 	"strings"
@@ -12,7 +13,10 @@ import (
 	"queues/gateway/internal/jsonapi"
 )
 
-const maxTimeout = 5 * time.Minute
+const (
+	defaultTimeout = "5s"
+	maxTimeout     = 5 * time.Minute
+)
 
 // figures are the numbers that a wait can ask for. The first three must be equal. The
 // others only grow, so they must be reached.
@@ -54,7 +58,7 @@ func (r *request) lookup(name engine.QueueName) (*engine.Queue, error) {
 // await calls look now, after each change of the queue, and at the timeout. It ends when
 // look no longer says what is missing. The timeout is wall time: the clock may be frozen.
 func (r *request) await(look func(engine.QueueStats) (missing string, err error)) error {
-	timeout, err := duration("timeout", cmp.Or(r.query.Get("timeout"), "5s"), maxTimeout)
+	timeout, err := duration("timeout", cmp.Or(r.query.Get("timeout"), defaultTimeout), maxTimeout)
 	if err != nil {
 		return err
 	}
@@ -85,14 +89,13 @@ func (r *request) await(look func(engine.QueueStats) (missing string, err error)
 		case <-timer.C:
 			over = true
 		case <-r.ctx.Done():
-			return jsonapi.StatusError(http.StatusServiceUnavailable, "The server is shutting down.")
+			return errShuttingDown
 		}
 	}
 }
 
 func (b *Bench) waitForCounts(r *request) (any, error) {
 	want := map[string]int64{}
-	got := map[string]int64{}
 	for _, name := range figures {
 		if n, err := r.query.Number(name, -1, 0, 1e9); err != nil {
 			return nil, err
@@ -103,24 +106,38 @@ func (b *Bench) waitForCounts(r *request) (any, error) {
 	if len(want) == 0 {
 		return nil, jsonapi.Invalid("Say what to wait for, with any of: %s.", strings.Join(figures, ", "))
 	}
-	var past history.Page
-	return got, r.await(func(q engine.QueueStats) (string, error) {
-		past = b.o.History.Read(q.Queue.ID, past.Next)
-		// Count after the history is read. Else a send between the two would make
-		// "sent=1&visible=0" true too early.
-		c, err := b.o.History.Counts(r.ctx, q.Queue.ID)
-		met := true
-		for i, n := range []int64{c.Visible, c.InFlight, c.Delayed, past.Sent, past.Received, past.Deleted} {
-			got[figures[i]] = n
-			if w, asked := want[figures[i]]; asked && (n < w || n > w && i < exactFigures) {
-				met = false
-			}
+	c := newCondition(want)
+	return c.got, r.await(func(q engine.QueueStats) (string, error) { return c.missing(r.ctx, b.o.History, q.Queue.ID) })
+}
+
+// condition has the numbers that a caller wants of a queue, and those that it had at the last look.
+type condition struct {
+	want, got map[string]int64
+	cursor    history.Cursor
+}
+
+func newCondition(want map[string]int64) *condition {
+	return &condition{want: want, got: map[string]int64{}}
+}
+
+// missing describes what was wanted and seen. It returns "" if the condition holds.
+func (c *condition) missing(ctx context.Context, store *history.Store, queue engine.QueueID) (string, error) {
+	past := store.Read(queue, c.cursor)
+	c.cursor = past.Next
+	// Count after the history is read. Else a send between the two would make
+	// "sent=1&visible=0" true too early.
+	counts, err := store.Counts(ctx, queue)
+	met := true
+	for i, n := range []int64{counts.Visible, counts.InFlight, counts.Delayed, past.Sent, past.Received, past.Deleted} {
+		c.got[figures[i]] = n
+		if w, asked := c.want[figures[i]]; asked && (n < w || n > w && i < exactFigures) {
+			met = false
 		}
-		if met {
-			return "", err
-		}
-		return describe(want) + ". Saw " + describe(got), err
-	})
+	}
+	if met {
+		return "", err
+	}
+	return describe(c.want) + ". Saw " + describe(c.got), err
 }
 
 func describe(numbers map[string]int64) string {

@@ -36,7 +36,7 @@ public class QueuesTest {
     }
 }
 
-/** A server on free ports. Give {@code endpoint} to the SDK's endpointOverride. */
+/** A server on free ports, which also stops if the test is killed. Give {@code endpoint} to the SDK's endpointOverride. */
 class Queues implements AutoCloseable {
     final URI endpoint;
     private final URI bench;
@@ -44,7 +44,8 @@ class Queues implements AutoCloseable {
     private final HttpClient http = HttpClient.newHttpClient();
 
     Queues() throws Exception {
-        server = new ProcessBuilder("queues dev --listen 127.0.0.1:0 --admin 127.0.0.1:0 --log-format json".split(" ")).start();
+        var command = "queues dev --listen 127.0.0.1:0 --admin 127.0.0.1:0 --log-format json --stop-with-stdin";
+        server = new ProcessBuilder(command.split(" ")).start();
         var ready = server.errorReader().lines().peek(System.err::println)
             .filter(line -> line.contains("\"msg\":\"serving\""))
             .findFirst().orElseThrow(() -> new AssertionError("queues did not start"));
@@ -79,8 +80,8 @@ class Queues implements AutoCloseable {
     }
 
     @Override
-    public void close() {
-        server.destroy();
+    public void close() throws Exception {
+        server.getOutputStream().close();
         server.onExit().join();
     }
 }

@@ -1,0 +1,27 @@
+package cli
+
+import (
+	"io"
+	"os"
+	"testing"
+)
+
+func TestStopWithStdin(t *testing.T) {
+	tmp := t.TempDir()
+	t.Setenv("TMPDIR", tmp)
+	line, err := parse([]string{"dev", "--listen=127.0.0.1:0", "--admin=off", "--stop-with-stdin"}, io.Discard, io.Discard)
+	noErrors(t, err)
+	input, parent := io.Pipe()
+	server := &running{output: &output{}}
+	exit := make(chan int)
+	go func() { exit <- runCommand(t.Context(), line, Env{In: input, Out: io.Discard, Err: server.output}) }()
+	io.WriteString(parent, "text does not stop it\n")
+	server.waitOutput(t, "serves SQS")
+	parent.Close()
+	if code := <-exit; code != exitOK {
+		t.Errorf("exit code %d, want 0:\n%s", code, server.output)
+	}
+	if left, err := os.ReadDir(tmp); err != nil || len(left) > 0 {
+		t.Errorf("the data folder stays: %v, %v", left, err)
+	}
+}

@@ -1,0 +1,226 @@
+// Starts a Queues server for a test. Copy this file, and queues.d.cts if you want types.
+// It works with import and require, and needs no package. "queues guide testing" explains the calls.
+//
+//   const queues = await start()
+//   const client = new SQSClient(queues.config)
+//   await queues.stop()
+'use strict'
+
+const { spawn } = require('node:child_process')
+const { existsSync } = require('node:fs')
+const http = require('node:http')
+const path = require('node:path')
+const { createInterface } = require('node:readline')
+const { clearTimeout, setTimeout } = require('node:timers')
+
+const FLAGS = ['--listen=127.0.0.1:0', '--admin=127.0.0.1:0', '--log-format=json', '--stop-with-stdin']
+const START_TIMEOUT_MS = 60_000
+const LOG_LINES = 200
+
+// The global agent may have a proxy, and its open connections would outlive a test.
+const agent = new http.Agent()
+
+async function start({ args = [], binary } = {}) {
+  const server = new ServerProcess(findBinary(binary), args)
+  try {
+    return new Queues(server, await server.serving())
+  } catch (cause) {
+    await server.stop()
+    throw new Error(`queues did not start: ${cause.message}\n${server.log}`)
+  }
+}
+
+// Takes the first of: the option, the variable, this package's own binary, the one on the PATH.
+function findBinary(option) {
+  const name = process.platform === 'win32' ? 'queues.exe' : 'queues'
+  const own = path.join(__dirname, 'bin', name)
+  return option || process.env.QUEUES_TEST_BINARY || (existsSync(own) ? own : name)
+}
+
+// The server ends when its standard input closes, and so at the latest with this process.
+class ServerProcess {
+  #child
+  #lines
+  #closed
+  #tail = []
+
+  constructor(binary, args) {
+    const variables = Object.entries(process.env).filter(([name]) => !/^QUEUES_/i.test(name))
+    this.#child = spawn(binary, ['dev', ...FLAGS, ...args], {
+      env: Object.fromEntries(variables),
+      stdio: ['pipe', 'ignore', 'pipe'],
+      detached: true, // a kill of our process group must let it remove its data
+      windowsHide: true,
+    })
+    this.#closed = new Promise(resolve => this.#child.on('close', resolve))
+    this.#child.stdin.on('error', () => {}) // it has ended already
+    this.#lines = createInterface({ input: this.#child.stderr })
+    this.#lines.on('line', line => {
+      this.#tail.push(line)
+      this.#tail.splice(0, this.#tail.length - LOG_LINES)
+    })
+  }
+
+  get log() {
+    return this.#tail.join('\n')
+  }
+
+  // Returns the log line that has the addresses. From then on the server keeps nobody waiting.
+  async serving() {
+    let timer
+    const serving = new Promise((resolve, reject) => {
+      const fail = text => reject(new Error(text))
+      this.#lines.on('line', line => {
+        if (line.includes('"msg":"serving"')) resolve(line)
+      })
+      this.#child.on('error', error => fail(`${error.message}. Put queues on the PATH, or set QUEUES_TEST_BINARY.`))
+      this.#child.on('close', (code, signal) => fail(`it ended with ${signal ?? `code ${code}`}.`))
+      timer = setTimeout(fail, START_TIMEOUT_MS, 'it has not logged "serving" as JSON at the level info.')
+    })
+    const line = await serving.finally(() => clearTimeout(timer))
+    for (const handle of this.#handles()) handle.unref()
+    return JSON.parse(line)
+  }
+
+  async stop() {
+    for (const handle of this.#handles()) handle.ref()
+    this.#child.stdin.destroy()
+    await this.#closed
+  }
+
+  #handles() {
+    return [this.#child, this.#child.stdin, this.#child.stderr]
+  }
+}
+
+class Queues {
+  #server
+
+  constructor(server, { endpoint, admin, account, region }) {
+    this.#server = server
+    this.endpoint = endpoint
+    this.adminUrl = `http://${admin}`
+    this.account = account
+    this.region = region
+  }
+
+  get config() {
+    const credentials = { accessKeyId: this.account, secretAccessKey: 'test' }
+    return { endpoint: this.endpoint, region: this.region, credentials }
+  }
+
+  get env() {
+    const others = process.env.no_proxy ?? process.env.NO_PROXY
+    const direct = [new URL(this.endpoint).hostname, others].filter(Boolean).join(',')
+    return {
+      AWS_ENDPOINT_URL_SQS: this.endpoint,
+      AWS_REGION: this.region,
+      AWS_DEFAULT_REGION: this.region,
+      AWS_ACCESS_KEY_ID: this.account,
+      AWS_SECRET_ACCESS_KEY: 'test',
+      NO_PROXY: direct,
+      no_proxy: direct,
+    }
+  }
+
+  get log() {
+    return this.#server.log
+  }
+
+  sqs(action, input = {}) {
+    const headers = { 'Content-Type': 'application/x-amz-json-1.0', 'X-Amz-Target': `AmazonSQS.${action}` }
+    return request('POST', this.endpoint, input, headers)
+  }
+
+  call(method, route, body) {
+    return request(method, this.adminUrl + route, body, { 'Content-Type': 'application/json' })
+  }
+
+  async now() {
+    const clock = await this.call('GET', '/test/clock')
+    return new Date(clock.now)
+  }
+
+  advance(duration) {
+    return this.call('POST', '/test/clock', { advance: duration })
+  }
+
+  freeze() {
+    return this.call('POST', '/test/clock', { freeze: true })
+  }
+
+  unfreeze() {
+    return this.call('POST', '/test/clock', { freeze: false })
+  }
+
+  runClock(options = {}) {
+    return this.call('POST', '/test/clock/run', options)
+  }
+
+  reset(scope = {}) {
+    // JSON would drop an unset variable, and the server would reset everything.
+    const parts = Object.entries(scope).map(([name, value]) => [name, value ?? null])
+    return this.call('POST', '/test/reset', Object.fromEntries(parts))
+  }
+
+  inject(fault) {
+    return this.call('POST', '/test/faults', fault)
+  }
+
+  clearFaults() {
+    return this.call('DELETE', '/test/faults')
+  }
+
+  wait(queue, counts) {
+    return this.#ask(queue, 'wait', counts)
+  }
+
+  waitEmpty(queue, options) {
+    return this.wait(queue, { visible: 0, inFlight: 0, delayed: 0, ...options })
+  }
+
+  async waitForMessages(queue, match) {
+    const found = await this.#ask(queue, 'messages/wait', match)
+    return found.messages
+  }
+
+  history(queue, options) {
+    return this.#ask(queue, 'history', options)
+  }
+
+  stop() {
+    return this.#server.stop()
+  }
+
+  [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
+    return this.stop()
+  }
+
+  #ask(queue, route, parameters = {}) {
+    const query = new URLSearchParams()
+    for (const [name, values] of Object.entries(parameters)) {
+      for (const value of [values ?? []].flat()) query.append(name, value)
+    }
+    return this.call('GET', `/test/queues/${encodeURIComponent(queue)}/${route}?${query}`)
+  }
+}
+
+async function request(method, url, body, headers) {
+  const response = await new Promise((resolve, reject) => {
+    const sent = http.request(url, { method, headers, agent }, resolve)
+    sent.on('error', reject)
+    sent.end(JSON.stringify(body))
+  })
+  let text = ''
+  for await (const part of response.setEncoding('utf8')) text += part
+  if (response.statusCode >= 300) throw failure(response.statusCode, text)
+  return JSON.parse(text || '{}')
+}
+
+// The admin port's errors have a code and a text for people. Others are shown whole.
+function failure(status, text) {
+  const { code, message } = text.startsWith('{"error":') ? JSON.parse(text).error : { message: text }
+  return Object.assign(new Error(message), { status, code })
+}
+
+module.exports = { start }

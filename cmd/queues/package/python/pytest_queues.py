@@ -1,0 +1,252 @@
+"""Starts a Queues server for a test. Copy this file: it needs no package.
+
+With pytest, put `pytest_plugins = ["pytest_queues"]` into conftest.py, and take the fixture `queues`.
+Elsewhere, make a `Queues` and call its `stop`, or use it in a `with` statement.
+
+"queues guide testing" explains the calls. Keyword arguments are their fields in snake case, such as
+`in_flight`. Durations are texts such as "31s". Results are the server's JSON.
+"""
+
+import collections
+import datetime
+import http.client
+import json
+import os
+import re
+import subprocess
+import sysconfig
+import threading
+import urllib.parse
+
+try:
+    import pytest
+except ImportError:
+    pytest = None
+
+_FLAGS = ["--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--log-format=json", "--stop-with-stdin"]
+_START_TIMEOUT_SECONDS = 60
+_LOG_LINES = 200
+
+
+class QueuesError(Exception):
+    """The server did not start, or refused a call. Then `status` is HTTP's, and `code` the admin port's."""
+
+    def __init__(self, message, status=None, code=None):
+        super().__init__(message)
+        self.status = status
+        self.code = code
+
+
+class Queues:
+    """A running "queues dev" on free ports. It sees no QUEUES_ variable, so give it more flags in `args`."""
+
+    def __init__(self, args=(), binary=None):
+        self._server = _ServerProcess(_find_binary(binary), args)
+        serving = self._server.serving()
+        self.endpoint = serving["endpoint"]
+        self.admin_url = "http://" + serving["admin"]
+        self.account = serving["account"]
+        self.region = serving["region"]
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.stop()
+
+    def stop(self):
+        """Returns when the server has ended and its temporary data is gone."""
+        self._server.stop()
+
+    @property
+    def config(self):
+        """For `boto3.client("sqs", **queues.config)`."""
+        from botocore.config import Config
+
+        return {
+            "endpoint_url": self.endpoint,
+            "region_name": self.region,
+            "aws_access_key_id": self.account,
+            "aws_secret_access_key": "test",
+            "config": Config(proxies={}),
+        }
+
+    @property
+    def env(self):
+        """The variables that point the SDK of a child process at this server."""
+        others = os.environ.get("no_proxy") or os.environ.get("NO_PROXY")
+        direct = ",".join(filter(None, [urllib.parse.urlsplit(self.endpoint).hostname, others]))
+        return {
+            "AWS_ENDPOINT_URL_SQS": self.endpoint,
+            "AWS_REGION": self.region,
+            "AWS_DEFAULT_REGION": self.region,
+            "AWS_ACCESS_KEY_ID": self.account,
+            "AWS_SECRET_ACCESS_KEY": "test",
+            "NO_PROXY": direct,
+            "no_proxy": direct,
+        }
+
+    @property
+    def log(self):
+        """The last 200 lines of the server's log."""
+        return self._server.log()
+
+    def sqs(self, action, **body):
+        """Calls an action of SQS without an SDK."""
+        headers = {"Content-Type": "application/x-amz-json-1.0", "X-Amz-Target": f"AmazonSQS.{action}"}
+        return _request("POST", self.endpoint, "/", body, headers)
+
+    def call(self, method, route, body=None):
+        """Calls any route of the admin port, such as `call("GET", "/test/faults")`."""
+        return _request(method, self.admin_url, route, body, {"Content-Type": "application/json"})
+
+    def now(self):
+        """Returns the time on the server's clock, as a datetime in UTC."""
+        text = self.call("GET", "/test/clock")["now"]
+        return datetime.datetime.fromisoformat(text.replace("Z", "+00:00"))
+
+    def advance(self, duration):
+        """Moves the clock at once. It does not wait for polling consumers."""
+        return self.call("POST", "/test/clock", {"advance": duration})
+
+    def freeze(self):
+        return self.call("POST", "/test/clock", {"freeze": True})
+
+    def unfreeze(self):
+        return self.call("POST", "/test/clock", {"freeze": False})
+
+    def run_clock(self, **options):
+        """Moves the clock step by step, and lets the consumers answer in between.
+
+        It takes queue, until, handler_time, limit and timeout.
+        """
+        return self.call("POST", "/test/clock/run", _camel_case(options))
+
+    def reset(self, **scope):
+        """Deletes all queues or those of an account. With queue or keep_queues it empties them."""
+        self.call("POST", "/test/reset", _camel_case(scope))
+
+    def inject(self, fault, **rule):
+        """Sets a fault, such as `inject("duplicate", queue="orders", count=1)`."""
+        return self.call("POST", "/test/faults", {"fault": fault, **rule})
+
+    def clear_faults(self):
+        self.call("DELETE", "/test/faults")
+
+    def wait(self, queue, **counts):
+        """Waits for exactly so many visible, in_flight or delayed, and at least so many sent, received or deleted."""
+        return self._ask(queue, "wait", counts)
+
+    def wait_empty(self, queue, **options):
+        return self.wait(queue, visible=0, in_flight=0, delayed=0, **options)
+
+    def wait_for_messages(self, queue, **match):
+        """Returns messages by body, attribute, group and count, also deleted ones. It receives nothing."""
+        return self._ask(queue, "messages/wait", match)["messages"]
+
+    def history(self, queue, **options):
+        return self._ask(queue, "history", options)
+
+    def _ask(self, queue, route, parameters):
+        name = urllib.parse.quote(queue, safe="")
+        query = urllib.parse.urlencode(_camel_case(parameters), doseq=True)
+        return self.call("GET", f"/test/queues/{name}/{route}?{query}")
+
+
+if pytest:
+
+    @pytest.fixture
+    def queues():
+        """A Queues server of this test's own. The report of a failed test has its log."""
+        with Queues() as server:
+            yield server
+        print(server.log)
+
+
+def _find_binary(option):
+    """Takes the first of: the option, the variable, this Python's own binary, the one on the PATH."""
+    name = "queues.exe" if os.name == "nt" else "queues"
+    own = os.path.join(sysconfig.get_path("scripts"), name)
+    return option or os.environ.get("QUEUES_TEST_BINARY") or (own if os.path.isfile(own) else name)
+
+
+class _ServerProcess:
+    """The server ends when its standard input closes, and so at the latest with this process."""
+
+    def __init__(self, binary, args):
+        variables = {name: value for name, value in os.environ.items() if not name.startswith("QUEUES_")}
+        try:
+            self._process = subprocess.Popen(
+                [binary, "dev", *_FLAGS, *args],
+                env=variables,
+                stdin=subprocess.PIPE,
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.PIPE,
+                encoding="utf-8",
+                errors="replace",
+                start_new_session=True,  # a kill of our process group must let it remove its data
+            )
+        except OSError as error:
+            hint = "Put queues on the PATH, or set QUEUES_TEST_BINARY."
+            raise QueuesError(f"queues did not start: {error}. {hint}") from None
+        self._tail = collections.deque(maxlen=_LOG_LINES)
+        self._serving = None
+        self._serving_or_ended = threading.Event()
+        self._reader = threading.Thread(target=self._read_log, daemon=True)
+        self._reader.start()
+
+    def _read_log(self):
+        with self._process.stderr as lines:
+            for line in lines:
+                self._tail.append(line)
+                if '"msg":"serving"' in line:
+                    self._serving = line
+                    self._serving_or_ended.set()
+        self._serving_or_ended.set()
+
+    def log(self):
+        return "".join(self._tail.copy())
+
+    def serving(self):
+        """Returns the log line that has the addresses."""
+        in_time = self._serving_or_ended.wait(_START_TIMEOUT_SECONDS)
+        if self._serving:
+            return json.loads(self._serving)
+        self.stop()
+        cause = "it has ended" if in_time else 'it has not logged "serving" as JSON at the level info'
+        raise QueuesError(f"queues did not start: {cause}.\n{self.log()}")
+
+    def stop(self):
+        self._process.stdin.close()
+        if os.name == "posix":
+            self._process.terminate()  # a fork of this process may keep the pipe open
+        self._process.wait()
+        self._reader.join()
+
+
+def _camel_case(fields):
+    converted = {}
+    for name, value in fields.items():
+        name = re.sub("_(.)", lambda match: match[1].upper(), name)
+        converted[name] = _camel_case(value) if isinstance(value, dict) else value
+    return converted
+
+
+def _request(method, base_url, route, body, headers):
+    # Unlike urllib, http.client uses no proxy.
+    connection = http.client.HTTPConnection(urllib.parse.urlsplit(base_url).netloc, timeout=None)
+    try:
+        connection.request(method, route, None if body is None else json.dumps(body), headers)
+        response = connection.getresponse()
+        text = response.read().decode()
+    finally:
+        connection.close()
+    if response.status >= 300:
+        raise _failure(response.status, text)
+    return json.loads(text or "{}")
+
+
+def _failure(status, text):
+    """The admin port's errors have a code and a text for people. Others are shown whole."""
+    error = json.loads(text)["error"] if text.startswith('{"error":') else {"message": text}
+    return QueuesError(error["message"], status, error.get("code"))

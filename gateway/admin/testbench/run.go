@@ -1,0 +1,137 @@
+package testbench
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"queues/engine"
+	"queues/engine/testbench/clock"
+	"queues/gateway/internal/jsonapi"
+)
+
+// shownQueues is how many queues a failed run describes.
+const shownQueues = 3
+
+type runRequest struct {
+	Queue       string           `json:"queue"`
+	Account     string           `json:"account"`
+	Region      string           `json:"region"`
+	Until       map[string]int64 `json:"until"`
+	HandlerTime string           `json:"handlerTime"`
+	Limit       string           `json:"limit"`
+	Timeout     string           `json:"timeout"`
+}
+
+func (b *Bench) runClock(r *request) (any, error) {
+	var in runRequest
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	if b.o.Clock == nil {
+		return nil, errNotEmbedded
+	}
+	run, err := r.newRun(in)
+	if err != nil {
+		return nil, err
+	}
+	err = run.finish(r.ctx)
+	if run.moved > 0 {
+		err = cmp.Or(b.o.KeepTime(context.WithoutCancel(r.ctx)), err)
+	}
+	state := b.clockState(nil)
+	state.Moved = run.moved.String()
+	return state, err
+}
+
+func (r *request) newRun(in runRequest) (*clockRun, error) {
+	pause, badPause := duration("handlerTime", cmp.Or(in.HandlerTime, clock.QuietPeriod.String()), maxTimeout)
+	limit, badLimit := duration("limit", cmp.Or(in.Limit, "24h"), maxAdvance)
+	timeout, badTimeout := duration("timeout", cmp.Or(in.Timeout, defaultTimeout), maxTimeout)
+	if err := cmp.Or(badPause, badLimit, badTimeout); err != nil {
+		return nil, err
+	}
+	o := &r.bench.o
+	run := &clockRun{o: o, pause: pause, watchesPolls: in.HandlerTime == "", limit: min(limit, o.Clock.Room()), timeout: timeout}
+	if in.Queue == "" {
+		if in.Until != nil || in.Account != "" || in.Region != "" {
+			return nil, jsonapi.Invalid("The fields until, account and region need a queue.")
+		}
+		return run, nil
+	}
+	if len(in.Until) == 0 {
+		in.Until = map[string]int64{"visible": 0, "inFlight": 0, "delayed": 0}
+	}
+	for name, n := range in.Until {
+		if n < 0 || !slices.Contains(figures, name) {
+			return nil, jsonapi.Invalid("The field until takes numbers from 0 on, for any of: %s.", strings.Join(figures, ", "))
+		}
+	}
+	space, err := r.bench.namespace(in.Account, in.Region)
+	if err != nil {
+		return nil, err
+	}
+	run.until = newCondition(in.Until)
+	run.queue, err = r.lookup(engine.QueueName{Namespace: space, Name: in.Queue})
+	return run, err
+}
+
+// finish moves the clock until the run has reached its goal. Its error says what was in the way.
+func (run *clockRun) finish(ctx context.Context) error {
+	inTime, cancel := context.WithTimeout(ctx, run.timeout)
+	defer cancel()
+	for {
+		done, err := run.round(ctx, inTime)
+		switch {
+		case done:
+			return nil
+		case ctx.Err() != nil:
+			return errShuttingDown
+		case errors.Is(err, errLimit):
+			return run.failure("clock_limit", fmt.Sprintf("The next step would pass the limit of %s", run.limit))
+		case err != nil:
+			return err
+		case inTime.Err() != nil:
+			return run.failure("timeout", fmt.Sprintf("Waited %s", run.timeout))
+		}
+	}
+}
+
+func (run *clockRun) failure(code, cause string) error {
+	var text strings.Builder
+	fmt.Fprintf(&text, "%s, with the clock moved by %s. ", cause, run.moved)
+	if run.queue == nil {
+		text.WriteString("The queues are not idle.")
+	} else {
+		fmt.Fprintf(&text, "Wanted queue %s to have %s.", run.queue.Name.Name, run.missing)
+	}
+	if run.o.Clock.WaitsOutside() {
+		text.WriteString(" A push endpoint or function has not answered, or a function has no worker.")
+	}
+	// The queues that stop the clock come first.
+	var stopping, others []string
+	for _, q := range run.queues {
+		if run.isIdle(q) {
+			continue
+		}
+		line := fmt.Sprintf(" Queue %s has visible=%d inFlight=%d delayed=%d", q.Queue.Name.Name, q.Counts.Visible, q.Counts.InFlight, q.Counts.Delayed)
+		switch {
+		case run.awaitsConsumer(q):
+			stopping = append(stopping, line+", and a consumer has not polled again: raise timeout if it is slow, or set handlerTime if it never will.")
+		case run.needsTime(q):
+			others = append(others, line+".")
+		default:
+			others = append(others, line+", and nobody receives: start or resume its consumer, or give a queue and until.")
+		}
+	}
+	lines := slices.Concat(stopping, others)
+	text.WriteString(strings.Join(lines[:min(len(lines), shownQueues)], ""))
+	if len(lines) > shownQueues {
+		fmt.Fprintf(&text, " And %d more.", len(lines)-shownQueues)
+	}
+	return jsonapi.Errorf(http.StatusExpectationFailed, code, "%s", text.String())
+}

@@ -1,0 +1,105 @@
+//go:build testbench
+
+package testbench
+
+import (
+	"bufio"
+	"cmp"
+	"net"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+
+	"queues/gateway/gatewaytest"
+)
+
+const (
+	nodeLibrary   = "../../cmd/queues/package/npm"
+	pythonLibrary = "../../cmd/queues/package/python"
+)
+
+// python has pytest and boto3. The Makefile finds it.
+var python = cmp.Or(os.Getenv("QUEUES_TEST_PYTHON"), "python3")
+
+// withLibraries copies files into a new folder, and the libraries beside them, as users do.
+func withLibraries(t *testing.T, files ...string) string {
+	t.Helper()
+	dir := t.TempDir()
+	files = append(files, nodeLibrary+"/queues.cjs", nodeLibrary+"/queues.d.cts", pythonLibrary+"/pytest_queues.py")
+	runIn(t, ".", "cp", append([]string{"-R"}, append(files, dir)...)...)
+	return dir
+}
+
+// TestNode is not parallel, so that the retries are timed before the other tests start.
+func TestNode(t *testing.T) {
+	dir := withLibraries(t, "node/.")
+	runIn(t, dir, "npm", "install", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline")
+	t.Run("sqs-consumer", func(t *testing.T) {
+		t.Log(wantOutput(t, dir, "pass 7", "node", "retries.test.mjs"))
+	})
+	for name, test := range map[string]struct{ command, want string }{
+		"node:test": {"node library.test.mjs", "pass 5"},
+		"jest":      {"node_modules/.bin/jest --testRegex=jest.spec.cjs", "1 passed"},
+		"vitest":    {"node_modules/.bin/vitest run vitest.spec.mts", "1 passed"},
+		"types":     {"node_modules/.bin/tsc --noEmit --strict --module nodenext --lib esnext --types vitest --skipLibCheck vitest.spec.mts", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			wantOutput(t, dir, test.want, strings.Fields(test.command)...)
+		})
+	}
+}
+
+func TestPython(t *testing.T) {
+	t.Parallel()
+	wantOutput(t, withLibraries(t, "python/test_library.py"), "6 passed", python, "-m", "pytest")
+}
+
+func TestServerEndsWithAKilledTest(t *testing.T) {
+	t.Parallel()
+	for name, command := range map[string][]string{
+		"node":   {"node", "-e", "require('./queues.cjs').start().then(q => { console.log(q.endpoint); setTimeout(() => {}, 600_000) })"},
+		"python": {python, "-uc", "import pytest_queues, time\nprint(pytest_queues.Queues().endpoint)\ntime.sleep(600)"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			tmp := t.TempDir()
+			cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
+			cmd.Dir = withLibraries(t)
+			cmd.Env = append(cmd.Environ(), "TMPDIR="+tmp, "QUEUES_TEST_BINARY="+checkout(t)+"/bin/queues")
+			cmd.Stderr = t.Output()
+			cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+			out, _ := cmd.StdoutPipe()
+			if err := cmd.Start(); err != nil {
+				t.Fatal(err)
+			}
+			endpoint, _ := bufio.NewReader(out).ReadString('\n')
+			serves := func() bool {
+				conn, err := net.Dial("tcp", strings.TrimSpace(strings.TrimPrefix(endpoint, "http://")))
+				return err == nil && conn.Close() == nil
+			}
+			hasData := func() bool {
+				entries, _ := os.ReadDir(tmp)
+				return len(entries) > 0
+			}
+			if !serves() || !hasData() {
+				t.Errorf("want a server at %q with its data in %s", endpoint, tmp)
+			}
+			// A runner or a CI often kills the whole group.
+			syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+			cmd.Wait()
+			gatewaytest.WaitFor(t, "the server to stop and remove its data", func() bool { return !hasData() && !serves() })
+		})
+	}
+}
+
+func wantOutput(t *testing.T, dir, want string, command ...string) string {
+	t.Helper()
+	out := runIn(t, dir, command[0], command[1:]...)
+	if !strings.Contains(out, want) {
+		t.Errorf("the output lacks %q:\n%s", want, out)
+	}
+	return out
+}
