@@ -5,6 +5,9 @@ package testbench
 import (
 	"bufio"
 	"cmp"
+	"errors"
+	"fmt"
+	"hash/crc32"
 	"net"
 	"os"
 	"os/exec"
@@ -32,10 +35,11 @@ func withLibraries(t *testing.T, files ...string) string {
 	return dir
 }
 
-// TestNode is not parallel, so that the retries are timed before the other tests start.
 func TestNode(t *testing.T) {
+	t.Parallel()
 	dir := withLibraries(t, "node/.")
-	runIn(t, dir, "npm", "install", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline")
+	runIn(t, dir, "ln", "-s", nodeModules(t))
+	// The retries are timed before the other suites start.
 	t.Run("sqs-consumer", func(t *testing.T) {
 		t.Log(wantOutput(t, dir, "pass 7", "node", "retries.test.mjs"))
 	})
@@ -52,9 +56,27 @@ func TestNode(t *testing.T) {
 	}
 }
 
+// nodeModules installs node/package.json in the user's cache, once for each of its versions.
+func nodeModules(t *testing.T) string {
+	t.Helper()
+	cache, noCache := os.UserCacheDir()
+	packages, unreadable := os.ReadFile("node/package.json")
+	if err := errors.Join(noCache, unreadable); err != nil {
+		t.Fatal(err)
+	}
+	dir := fmt.Sprintf("%s/queues/testbench-%d", cache, crc32.ChecksumIEEE(packages))
+	if _, err := os.Stat(dir + "/installed"); err != nil {
+		runIn(t, ".", "mkdir", "-p", dir)
+		runIn(t, ".", "cp", "node/package.json", dir)
+		runIn(t, dir, "npm", "install", "--include=dev", "--ignore-scripts", "--no-audit", "--no-fund")
+		runIn(t, dir, "touch", "installed")
+	}
+	return dir + "/node_modules"
+}
+
 func TestPython(t *testing.T) {
 	t.Parallel()
-	wantOutput(t, withLibraries(t, "python/test_library.py"), "6 passed", python, "-m", "pytest")
+	wantOutput(t, withLibraries(t, "python/test_library.py"), "7 passed", python, "-m", "pytest")
 }
 
 func TestServerEndsWithAKilledTest(t *testing.T) {

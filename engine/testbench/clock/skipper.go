@@ -10,9 +10,9 @@ import (
 	"queues/engine"
 )
 
-// QuietPeriod is how long all queues must be unchanged before a skip, in wall time. No call
+// quietPeriod is how long all queues must be unchanged before a skip, in wall time. No call
 // runs between two sends of a test either, and a skip there would reorder them.
-const QuietPeriod = 100 * time.Millisecond
+const quietPeriod = 100 * time.Millisecond
 
 // Skipper moves a clock toward the delayed message that a receive waits for, while no
 // other call is under way and no message is in flight.
@@ -65,7 +65,7 @@ func (s *Skipper) skipOnce(ctx context.Context) error {
 		return err
 	}
 	changed := s.store.Changed(stats.Revision)
-	pause, cancel := context.WithTimeout(ctx, QuietPeriod)
+	pause, cancel := context.WithTimeout(ctx, quietPeriod)
 	defer cancel()
 	<-pause.Done()
 	for ctx.Err() == nil && !ready(changed) {

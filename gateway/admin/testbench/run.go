@@ -10,12 +10,16 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/engine/testbench/clock"
 	"queues/gateway/internal/jsonapi"
 )
 
-// shownQueues is how many queues a failed run describes.
-const shownQueues = 3
+const (
+	// quietPeriod is the pause of a run that watches the polls. It lets a quick handler finish
+	// whose consumer polls ahead. Each retry costs it once.
+	quietPeriod = "50ms"
+	// shownQueues is how many queues a failed run describes.
+	shownQueues = 3
+)
 
 type runRequest struct {
 	Queue       string           `json:"queue"`
@@ -49,7 +53,7 @@ func (b *Bench) runClock(r *request) (any, error) {
 }
 
 func (r *request) newRun(in runRequest) (*clockRun, error) {
-	pause, badPause := duration("handlerTime", cmp.Or(in.HandlerTime, clock.QuietPeriod.String()), maxTimeout)
+	pause, badPause := duration("handlerTime", cmp.Or(in.HandlerTime, quietPeriod), maxTimeout)
 	limit, badLimit := duration("limit", cmp.Or(in.Limit, "24h"), maxAdvance)
 	timeout, badTimeout := duration("timeout", cmp.Or(in.Timeout, defaultTimeout), maxTimeout)
 	if err := cmp.Or(badPause, badLimit, badTimeout); err != nil {
@@ -110,7 +114,7 @@ func (run *clockRun) failure(code, cause string) error {
 		fmt.Fprintf(&text, "Wanted queue %s to have %s.", run.queue.Name.Name, run.missing)
 	}
 	if run.o.Clock.WaitsOutside() {
-		text.WriteString(" A push endpoint or function has not answered, or a function has no worker.")
+		text.WriteString(" A push endpoint or function has not answered.")
 	}
 	// The queues that stop the clock come first.
 	var stopping, others []string

@@ -31,7 +31,7 @@ type clockRun struct {
 	// missing is what the condition lacked in the last round.
 	missing string
 	queues  []engine.QueueStats
-	// pushed has the queues with a subscription or function that is not paused.
+	// pushed has the queues with a subscription or function that can deliver.
 	pushed map[engine.QueueID]bool
 	// answered is true once all consumers were back in this round. A step may end their
 	// long polls, but they get no message without a new round.
@@ -93,27 +93,32 @@ func (run *clockRun) look(ctx context.Context) (changed <-chan struct{}, err err
 	}
 	run.queues = stats.Queues
 	run.answered = false
-	run.pushed = map[engine.QueueID]bool{}
-	for _, c := range run.o.Consumers.List() {
-		if c.State != consumer.Paused {
-			run.pushed[c.QueueID] = true
-		}
-	}
+	run.findPushed()
 	if run.queue != nil {
 		run.missing, err = run.until.missing(ctx, run.o.History, run.queue.ID)
 	}
 	return run.o.History.Changed(stats.Revision), err
 }
 
+func (run *clockRun) findPushed() {
+	run.pushed = map[engine.QueueID]bool{}
+	for _, c := range run.o.Consumers.List() {
+		if c.State == consumer.Active || c.State == consumer.Failing {
+			run.pushed[c.QueueID] = true
+		}
+	}
+}
+
 // step moves the clock to its next timer, if that is needed and allowed.
 func (run *clockRun) step(next clock.Next, changed <-chan struct{}) outcome {
+	run.findPushed() // again: a new subscription has found its queue by now
 	run.answered = run.answered || !slices.ContainsFunc(run.queues, run.awaitsConsumer)
 	busy := next.Paced || slices.ContainsFunc(run.queues, func(q engine.QueueStats) bool { return !run.isIdle(q) })
 	needsTime := next.Paced || slices.ContainsFunc(run.queues, run.needsTime)
 	result := again
 	// No receive may take a message between the last check and the step.
 	run.o.History.Exclude(func() {
-		span := max(next.At.Sub(run.o.Clock.Now()), 0)
+		span := max(next.At.Sub(run.o.Clock.Now()), 0).Round(time.Millisecond)
 		switch {
 		case closed(changed):
 		case !busy && run.queue == nil:

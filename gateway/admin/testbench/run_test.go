@@ -15,7 +15,7 @@ import (
 const (
 	runClock = "POST /test/clock/run"
 	// briefly gives a run time for a step that it must not take.
-	briefly = `{"timeout":"250ms"}`
+	briefly = `{"timeout":"150ms"}`
 )
 
 // startFrozen returns a server with a frozen clock. Its queue q gives a message two receives
@@ -113,7 +113,7 @@ func TestRunWaitsForAConsumerToStart(t *testing.T) {
 	e := startFrozen(t, "now")
 	e.sqs("SendMessage", `{"QueueUrl":"q","MessageBody":"later","DelaySeconds":60}`).want(200)
 	e.call(runClock, briefly).want(417, "moved by 0s", "not idle", "Queue q has visible=1 inFlight=0 delayed=1, and nobody receives")
-	e.call(runClock, `{"queue":"q","until":{"visible":2},"handlerTime":"0s"}`).want(200, `"moved":"1m0s"`)
+	e.call(runClock, `{"queue":"q","until":{"visible":2},"handlerTime":"0s","timeout":"1m"}`).want(200, `"moved":"1m0s"`)
 }
 
 func TestRunLeavesAQueueThatNobodyReads(t *testing.T) {
@@ -135,12 +135,12 @@ func TestRunWithHandlerTime(t *testing.T) {
 	e.take("q", 30)
 	ahead := e.poll(20)
 	e.wantWaiting(1)
-	e.call(runClock, `{"handlerTime":"1m","timeout":"250ms"}`).want(417, "moved by 0s")
-	e.call(runClock, `{"queue":"q","until":{"received":2},"handlerTime":"0s"}`).want(200, `"moved":"30s"`)
+	e.call(runClock, `{"handlerTime":"1m","timeout":"150ms"}`).want(417, "moved by 0s")
+	e.call(runClock, `{"queue":"q","until":{"received":2},"handlerTime":"0s","timeout":"1m"}`).want(200, `"moved":"30s"`)
 	<-ahead
 	// This consumer never polls again.
-	e.call(runClock, `{"queue":"q","handlerTime":"0s","limit":"29s"}`).want(417, "clock_limit", "limit of 29s", "Wanted queue q to have visible=0 inFlight=0 delayed=0. Saw visible=0 inFlight=1")
-	e.call(runClock, `{"queue":"q","until":{"inFlight":0},"handlerTime":"0s","limit":"30s"}`).want(200)
+	e.call(runClock, `{"queue":"q","handlerTime":"0s","timeout":"1m","limit":"29s"}`).want(417, "clock_limit", "limit of 29s", "Wanted queue q to have visible=0 inFlight=0 delayed=0. Saw visible=0 inFlight=1")
+	e.call(runClock, `{"queue":"q","until":{"inFlight":0},"handlerTime":"0s","timeout":"1m","limit":"30s"}`).want(200)
 }
 
 func TestRunPushes(t *testing.T) {
@@ -161,6 +161,9 @@ func TestRunPushes(t *testing.T) {
 	close(respond)
 	e.call(runClock, `{"timeout":"1m"}`).want(200, `"moved":"10m`)
 	e.has("q", "received=2&deleted=1")
+	e.call("POST /api/queues/q/consumers/subscription/pause", "").want(200)
+	e.fill("q", "m")
+	e.call(runClock, briefly).want(417, "moved by 0s", "nobody receives")
 }
 
 func TestRunFinishesAMoveTask(t *testing.T) {

@@ -42,7 +42,7 @@ async function fail() {
 }
 
 async function slowly(message) {
-  await sleep(700) // seven quiet periods: enough steps to dead-letter it
+  await sleep(700) // long enough for all the steps that would dead-letter it
   return message
 }
 

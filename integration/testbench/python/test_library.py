@@ -85,6 +85,12 @@ def test_a_forgotten_stop_does_not_hang():
     python("import pytest_queues\npytest_queues.Queues()")
 
 
+def test_a_failed_test_shows_the_log(tmp_path):
+    (tmp_path / "test_it.py").write_text("def test(queues):\n    assert False")
+    command = [sys.executable, "-m", "pytest", "-p", "pytest_queues", tmp_path]
+    assert '"msg":"serving"' in subprocess.run(command, capture_output=True, text=True).stdout
+
+
 def test_unittest_needs_no_pytest():
     python(
         """

@@ -1,3 +1,5 @@
+/// <reference lib="esnext.disposable" />
+
 /** Starts `queues dev` on free ports. It rejects with the server's own error. */
 export function start(options?: StartOptions): Promise<Queues>
 
