@@ -162,8 +162,8 @@ console-check: ## check the console's formatting and types, and run its unit tes
 console-test: build ## test the console in Chromium, which it installs as root (ARGS="-run Shop -screenshots")
 	GO="$(GO)" bash integration/console/run $(ARGS)
 
-console-demo: ## serve the console over a made-up shop whose queues are in trouble
-	$(GO) run ./integration/console/demo $(ARGS)
+console-demo: build ## serve the console over a made-up shop whose queues are in trouble
+	./bin/queues dev --demo $(ARGS)
 
 cover: ## show test coverage by package
 	$(GO) test -coverpkg=./... -coverprofile=$(COVERFILE) ./...

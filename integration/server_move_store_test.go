@@ -21,11 +21,11 @@ func TestMoveToPostgreSQL(t *testing.T) {
 	store := pgtest.URL(t)
 	schema := "--store-schema=" + pgtest.Schema(t)
 	serve := []string{"serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0"}
-	move := []string{"move", "--from", data, "--to", store, schema}
+	move := []string{"postgres", "move", "--from", data, "--to", store, schema}
 	refused := func(want string) {
 		t.Helper()
 		if out, err := exec.CommandContext(t.Context(), binaryPath(t), move...).CombinedOutput(); err == nil || !strings.Contains(string(out), want) {
-			t.Fatalf("queues move: %v, %q, want %q", err, out, want)
+			t.Fatalf("queues postgres move: %v, %q, want %q", err, out, want)
 		}
 	}
 	refused("there is no data")

@@ -13,7 +13,7 @@ import (
 )
 
 // ParseFunctions reads and validates functions, each written NAME=QUEUE@HOST:PORT[,SETTING=VALUE]…,
-// with semicolons between them. A queue that is not given by its ARN is in home.
+// with semicolons between them. A queue is in home, unless its URL or ARN says otherwise.
 func ParseFunctions(text string, home engine.Namespace) ([]Function, error) {
 	var functions []Function
 	for _, one := range splitOutsideJSON(text, ';') {
@@ -27,7 +27,7 @@ func ParseFunctions(text string, home engine.Namespace) ([]Function, error) {
 			return nil, fmt.Errorf("%q: write NAME=QUEUE@HOST:PORT, such as worker=orders@127.0.0.1:9401", parts[0])
 		}
 		f := Function{Name: name, Listen: listen}
-		if f.Queue, ok = compat.QueueNamed(queue); !ok {
+		if f.Queue, ok = compat.ParseQueue(queue, home); !ok {
 			f.Queue = engine.QueueName{Namespace: home, Name: queue}
 		}
 		for _, part := range parts[1:] {

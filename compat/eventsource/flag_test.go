@@ -17,6 +17,13 @@ var home = engine.Namespace{Account: "000000000000", Region: "us-east-1"}
 const everySetting = `a=q@:1,batch-size=100,batch-timeout=5,filter={"body":["},;\"",1]},filter={"body":[2]}, request-timeout=2m,max-concurrency=1,filtered=leave;
 	b=arn:aws:sqs:eu-west-1:111111111111:f.fifo@[::1]:2,retry-backoff=exponential,item-failures=off,keep-order=off,stop-group-after=3`
 
+func TestQueueOfAFunctionByURL(t *testing.T) {
+	got, err := ParseFunctions("a=http://localhost:9324/111111111111/q@:1", engine.Namespace{Region: "eu-west-1"})
+	if err != nil || got[0].Queue != (engine.QueueName{Namespace: engine.Namespace{Account: "111111111111", Region: "eu-west-1"}, Name: "q"}) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}
+
 func TestParse(t *testing.T) {
 	got, err := ParseFunctions(everySetting, home)
 	want := []Function{{

@@ -2,7 +2,6 @@ package awsapi
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 
 	"queues/compat"
@@ -40,10 +39,10 @@ func (s *SQS) callerOf(c *call) compat.Caller {
 		if strings.HasPrefix(url, "/") { // the request was sent to the queue's URL
 			url = "http://" + c.Host() + url
 		}
-		caller.Region = cmp.Or(regionIn(url), caller.Region)
+		caller.Region = cmp.Or(compat.RegionInURL(url), caller.Region)
 		// Tests pass the URLs that we return to the listing, unsigned. So a URL must
 		// lead to its region by itself.
-		if caller.Region != cmp.Or(regionIn(caller.BaseURL), s.o.Region) {
+		if caller.Region != cmp.Or(compat.RegionInURL(caller.BaseURL), s.o.Region) {
 			caller.BaseURL += "/queue/" + caller.Region
 		}
 	}
@@ -53,34 +52,5 @@ func (s *SQS) callerOf(c *call) compat.Caller {
 	return caller
 }
 
-// Bounds in bytes.
-const (
-	maxContextPath = 256
-	maxRegionURL   = 1024
-)
-
-// awsRegion is strict, so that the host sqs.example.com names no region.
-const awsRegion = `([a-z]{2,4}(?:-[a-z]{1,10}){1,2}-[0-9]{1,2})`
-
-// regionForms are LocalStack's "path", "standard" and "domain" forms of a queue URL.
-var regionForms = []*regexp.Regexp{
-	regexp.MustCompile(`^https?://[^/]*/queue/([a-z0-9][a-z0-9-]{0,31})/[0-9]{12}/[^/]`),
-	regexp.MustCompile(`^https?://sqs\.` + awsRegion + `\.`),
-	regexp.MustCompile(`^https?://` + awsRegion + `\.queue\.`),
-}
-
-// regionIn returns the region that a queue URL names, or "".
-func regionIn(url string) string {
-	if len(url) > maxRegionURL {
-		return ""
-	}
-	for _, form := range regionForms {
-		if m := form.FindStringSubmatch(url); m != nil {
-			return strings.Clone(m[1]) // the URL shares the memory of the request's body
-		}
-	}
-	if strings.Contains(url, "://queue.localhost.localstack.cloud") {
-		return "us-east-1" // the "domain" form leaves this region out
-	}
-	return ""
-}
+// maxContextPath is in bytes.
+const maxContextPath = 256

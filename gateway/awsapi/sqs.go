@@ -36,6 +36,8 @@ type Options struct {
 	// HealthURL returns the health check's URL for a caller who used that Host. It may be
 	// nil or return "".
 	HealthURL func(host string) string
+	// ConsoleURL is the same for the console.
+	ConsoleURL func(host string) string
 }
 
 // SQS serves the SQS API. Make one with [NewSQS].

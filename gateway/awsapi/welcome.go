@@ -70,6 +70,12 @@ func (s *SQS) welcome(c *call) []byte {
 			health = `<a href="` + url + `">` + url + "</a> answers 200 while the server can do its work."
 		}
 	}
+	console := "The admin port, which has the console, is off."
+	if s.o.ConsoleURL != nil {
+		if url := html.EscapeString(s.o.ConsoleURL(c.Host())); url != "" {
+			console = `<a href="` + url + `">Open the console</a> at ` + url + " to see queues and messages."
+		}
+	}
 	credentials := "Any credentials will do."
 	if s.o.Keys {
 		credentials = "The credentials are an access key of this server."
@@ -78,6 +84,7 @@ func (s *SQS) welcome(c *call) []byte {
 		"{credentials}", credentials,
 		"{endpoint}", html.EscapeString(c.BaseURL()),
 		"{region}", html.EscapeString(s.o.Region),
+		"{console}", console,
 		"{health}", health,
 	).Replace(welcome))
 }

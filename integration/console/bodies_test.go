@@ -12,7 +12,7 @@ import (
 
 	"github.com/go-rod/rod/lib/input"
 
-	"queues/integration/internal/request"
+	"queues/cmd/queues/demo"
 )
 
 func TestBodyOfOneMiB(t *testing.T) {
@@ -46,7 +46,7 @@ func TestBodyOfOneMiB(t *testing.T) {
 
 func TestSearchSaysWhatItSkipped(t *testing.T) {
 	s := start(t, t.TempDir())
-	s.call("CreateQueue", "", request.Args{"QueueName": "large", "tags": request.Args{"queues:max-size": "2097152"}})
+	s.call("CreateQueue", "", demo.Args{"QueueName": "large", "tags": demo.Args{"queues:max-size": "2097152"}})
 	s.send("large", "a small needle")
 	var sent any
 	s.admin("POST", "/queues/large/messages.bytes", strings.Repeat("x", 1<<20)+"needle", &sent)
@@ -87,9 +87,9 @@ func TestBodyThatIsAScript(t *testing.T) {
 	s.Name = "<script>hit=1"
 	paths := []string{"/q/jobs", "/q/jobs-dlq", "/calls"}
 	for _, body := range []string{field(0), base64.StdEncoding.EncodeToString([]byte(attack)), `<svg xmlns="http://www.w3.org/2000/svg" onload="hit=1"><script>hit=1</script></svg>`, attack} {
-		s.call("SendMessage", "jobs", request.Args{
+		s.call("SendMessage", "jobs", demo.Args{
 			"MessageBody": body, "MessageGroupId": "<script>hit=1</script>",
-			"MessageAttributes": request.Args{"note": request.Args{"DataType": "String", "StringValue": attack}},
+			"MessageAttributes": demo.Args{"note": demo.Args{"DataType": "String", "StringValue": attack}},
 		})
 		paths = append(paths, s.pathOf("jobs", "newest"))
 	}

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"queues/cmd/queues/demo"
 	"queues/cmd/queues/server"
-	"queues/integration/console/world"
 )
 
 func TestConsumersAreMadeAndMended(t *testing.T) {
@@ -21,7 +21,7 @@ func TestConsumersAreMadeAndMended(t *testing.T) {
 		}
 	}))
 	defer endpoint.Close()
-	s, err := world.Serve(server.Config{Listen: anyPort, Admin: anyPort, Lambda: []string{"resize=images@" + anyPort}}, time.Now())
+	s, err := serveAt(server.Config{Listen: anyPort, Admin: anyPort, Lambda: []string{"resize=images@" + anyPort}}, time.Now())
 	check(t, err)
 	t.Cleanup(func() { check(t, s.Close()) })
 	c := client{t: t, Caller: s.As("shop"), console: s.Console}
@@ -72,7 +72,7 @@ func TestConsumersAreMadeAndMended(t *testing.T) {
 	p.picture("queue")
 	p.click("link", "See consumer")
 	p.see(`docker run .*AWS_LAMBDA_RUNTIME_API=127\.0\.0\.1:\d+`)
-	check(t, s.StartWorker(t.Context(), "images", "resize"))
+	check(t, demo.StartWorker(t.Context(), s.Console, "images", "resize"))
 	p.see("2 done", "1 worker")
 	p.click("button", "Pause")
 	p.see("paused since")

@@ -5,8 +5,8 @@ package console
 import (
 	"testing"
 
+	"queues/cmd/queues/demo"
 	"queues/cmd/queues/server"
-	"queues/integration/console/world"
 )
 
 func TestInjectedFaultsAreMarked(t *testing.T) {
@@ -15,7 +15,7 @@ func TestInjectedFaultsAreMarked(t *testing.T) {
 	ended := make(chan error)
 	go func() { ended <- a.Run(t.Context()) }()
 	t.Cleanup(func() { check(t, <-ended) })
-	c := client{t: t, Caller: world.Caller{Endpoint: "http://" + a.Addr(), Name: "worker"}, console: "http://" + a.AdminAddr()}
+	c := client{t: t, Caller: demo.Caller{Endpoint: "http://" + a.Addr(), Name: "worker"}, console: "http://" + a.AdminAddr()}
 	p := open(t, c.console, "/calls")
 	p.see("No calls")
 	p.seeNo("test bench")

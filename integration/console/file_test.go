@@ -7,14 +7,14 @@ import (
 	"path/filepath"
 	"testing"
 
-	"queues/integration/internal/request"
+	"queues/cmd/queues/demo"
 )
 
 func TestFileMarksItsSettings(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "queues.yaml")
 	check(t, os.WriteFile(file, []byte("queues: {jobs: {attributes: {MessageRetentionPeriod: 3600}}}"), 0o600))
 	s := start(t, t.TempDir(), "--queues="+file)
-	s.call("SetQueueAttributes", "jobs", request.Args{"Attributes": map[string]string{"MessageRetentionPeriod": "7200"}})
+	s.call("SetQueueAttributes", "jobs", demo.Args{"Attributes": map[string]string{"MessageRetentionPeriod": "7200"}})
 	check(t, os.WriteFile(file, []byte("queus: {}"), 0o600))
 	p := open(t, s.console, "/q/jobs")
 	p.see("Retention · file", "Declared in queues.yaml", "is 7200, but the file says 3600", "The queues file is not applied")

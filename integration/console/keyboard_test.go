@@ -7,12 +7,12 @@ import (
 
 	"github.com/go-rod/rod/lib/input"
 
-	"queues/integration/console/world"
+	"queues/cmd/queues/demo"
 )
 
 func TestKeysAlone(t *testing.T) {
 	s := start(t, t.TempDir())
-	s.deadLetter("payments", world.Payment(1, "a"), world.Payment(2, "a"), world.Payment(3, "a"), world.Payment(4, "a"))
+	s.deadLetter("payments", demo.Payment(1, "a"), demo.Payment(2, "a"), demo.Payment(3, "a"), demo.Payment(4, "a"))
 	s.create("emails")
 	s.send("emails", "to anna", "to ben")
 	p := open(t, s.console, "/")

@@ -12,8 +12,6 @@ import (
 	"time"
 
 	"github.com/go-rod/rod/lib/input"
-
-	"queues/integration/console/world"
 )
 
 // aws runs the AWS CLI against the server.
@@ -79,7 +77,7 @@ func TestSentByCLIShowsWithinASecond(t *testing.T) {
 func TestLookingChangesNothing(t *testing.T) {
 	s := start(t, t.TempDir())
 	s.create("jobs-dlq")
-	s.create("jobs", "RedrivePolicy", world.Redrive("jobs-dlq", 1))
+	s.create("jobs", "RedrivePolicy", redrive("jobs-dlq", 1))
 	takeOne(s.client, "jobs")
 	bodies := []string{"first", "second", "third"}
 	s.send("jobs", bodies...)

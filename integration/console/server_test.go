@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"queues/cmd/queues/demo"
 	"queues/cmd/queues/server"
-	"queues/integration/console/world"
+	"queues/engine"
 	"queues/integration/internal/harness"
-	"queues/integration/internal/request"
 )
 
 const anyPort = "127.0.0.1:0"
@@ -20,14 +20,14 @@ const anyPort = "127.0.0.1:0"
 // client calls a server from outside the browser. An error fails the test.
 type client struct {
 	t *testing.T
-	world.Caller
+	demo.Caller
 	console string
 }
 
 // inProcess starts an empty server whose clock runs, and can be moved.
-func inProcess(t *testing.T) (client, *world.Server) {
+func inProcess(t *testing.T) (client, *clocked) {
 	t.Helper()
-	s, err := world.Serve(server.Config{Listen: anyPort, Admin: anyPort}, time.Now())
+	s, err := serveAt(server.Config{Listen: anyPort, Admin: anyPort}, time.Now())
 	check(t, err)
 	t.Cleanup(func() { check(t, s.Close()) })
 	s.RunClock()
@@ -50,7 +50,7 @@ func start(t *testing.T, data string, args ...string) *process {
 	}
 	check(t, p.Serve())
 	t.Cleanup(p.Kill)
-	caller := world.Caller{Endpoint: p.URL(), Name: "worker"}
+	caller := demo.Caller{Endpoint: p.URL(), Name: "worker"}
 	return &process{client: client{t: t, Caller: caller, console: p.AdminURL()}, Process: p, data: data}
 }
 
@@ -67,7 +67,7 @@ func (c client) in(t *testing.T) client {
 	return c
 }
 
-func (c client) call(action, queue string, in request.Args) world.Answer {
+func (c client) call(action, queue string, in demo.Args) demo.Answer {
 	c.t.Helper()
 	out, err := c.Call(c.t.Context(), action, queue, in)
 	check(c.t, err)
@@ -85,7 +85,7 @@ func (c client) create(queue string, attributes ...string) {
 	for i := 0; i < len(attributes); i += 2 {
 		all[attributes[i]] = attributes[i+1]
 	}
-	c.call("CreateQueue", "", request.Args{"QueueName": queue, "Attributes": all})
+	c.call("CreateQueue", "", demo.Args{"QueueName": queue, "Attributes": all})
 }
 
 func (c client) send(queue string, bodies ...string) {
@@ -95,9 +95,9 @@ func (c client) send(queue string, bodies ...string) {
 
 func (c client) sendInGroup(queue, group string, bodies ...string) {
 	c.t.Helper()
-	entries := make([]request.Args, len(bodies))
+	entries := make([]demo.Args, len(bodies))
 	for i, body := range bodies {
-		entries[i] = request.Args{"MessageBody": body}
+		entries[i] = demo.Args{"MessageBody": body}
 		if group != "" {
 			entries[i]["MessageGroupId"] = group
 		}
@@ -106,7 +106,7 @@ func (c client) sendInGroup(queue, group string, bodies ...string) {
 }
 
 // receive receives up to n messages, and hides them for the given seconds.
-func (c client) receive(queue string, n, seconds int) (all []world.Message) {
+func (c client) receive(queue string, n, seconds int) (all []demo.Message) {
 	c.t.Helper()
 	for len(all) < n {
 		got, err := c.Receive(c.t.Context(), queue, min(10, n-len(all)), seconds)
@@ -123,7 +123,7 @@ func (c client) receive(queue string, n, seconds int) (all []world.Message) {
 func (c client) deadLetter(queue string, bodies ...string) {
 	c.t.Helper()
 	c.create(queue + "-dlq")
-	c.create(queue, "RedrivePolicy", world.Redrive(queue+"-dlq", 1))
+	c.create(queue, "RedrivePolicy", redrive(queue+"-dlq", 1))
 	c.send(queue, bodies...)
 	for c.count(queue) > 0 {
 		c.receive(queue, len(bodies), 0)
@@ -132,14 +132,14 @@ func (c client) deadLetter(queue string, bodies ...string) {
 
 func (c client) admin(method, path, body string, out any) {
 	c.t.Helper()
-	check(c.t, world.Admin(c.t.Context(), method, c.console+"/api"+path, body, out))
+	check(c.t, demo.Admin(c.t.Context(), method, c.console+"/api"+path, body, out))
 }
 
 // count returns how many messages wait or are in flight.
 func (c client) count(queue string) (sum int) {
 	c.t.Helper()
 	names := []string{"ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible"}
-	for _, value := range c.call("GetQueueAttributes", queue, request.Args{"AttributeNames": names}).Attributes {
+	for _, value := range c.call("GetQueueAttributes", queue, demo.Args{"AttributeNames": names}).Attributes {
 		n, err := strconv.Atoi(value)
 		check(c.t, err)
 		sum += n
@@ -167,4 +167,10 @@ func (c client) pathOf(queue, order string) string {
 		c.t.Fatalf("%s has no messages", queue)
 	}
 	return "/q/" + queue + "/m/" + list.Messages[0].ID
+}
+
+// redrive returns a RedrivePolicy for a queue in the default account and region.
+func redrive(target string, receives int) string {
+	home := engine.Namespace{Account: "000000000000", Region: "us-east-1"}
+	return demo.Redrive(engine.QueueName{Namespace: home, Name: target}, receives)
 }

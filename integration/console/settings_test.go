@@ -6,8 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"queues/integration/console/world"
-	"queues/integration/internal/request"
+	"queues/cmd/queues/demo"
 )
 
 func TestSettingsHaveUnits(t *testing.T) {
@@ -22,7 +21,7 @@ func TestSettingsHaveUnits(t *testing.T) {
 	p.click("button", "Save 1 change")
 	p.see("Changed the settings")
 	const name = "MessageRetentionPeriod"
-	if got := s.call("GetQueueAttributes", "jobs", request.Args{"AttributeNames": []string{name}}).Attributes[name]; got != "5400" {
+	if got := s.call("GetQueueAttributes", "jobs", demo.Args{"AttributeNames": []string{name}}).Attributes[name]; got != "5400" {
 		t.Errorf("the retention is %s s, want 5400", got)
 	}
 }
@@ -32,7 +31,7 @@ func TestWiringCutsNoName(t *testing.T) {
 	s := start(t, t.TempDir())
 	long := "production-checkout-OrderFulfilmentStack-PaymentEventsQueue" + strings.Repeat("4F", 8)
 	s.deadLetter(long, "m")
-	s.create("jobs", "RedrivePolicy", world.Redrive(long+"-dlq", 1))
+	s.create("jobs", "RedrivePolicy", redrive(long+"-dlq", 1))
 	p := open(t, s.console, "/wiring")
 	p.see("as this node saw it", "keeps messages for 4 days.*Keep for 14 days")
 	for name, width := range map[string]int{"wide": 1440, "narrow": 320} {

@@ -6,11 +6,15 @@ import (
 	"context"
 	"errors"
 	"flag"
+	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
+	"sync"
 	"testing"
 
+	"queues/cmd/queues/demo"
 	"queues/cmd/queues/server"
-	"queues/integration/console/world"
 )
 
 var screenshots = flag.Bool("screenshots", false, "write the README's screenshots into the repository")
@@ -18,15 +22,23 @@ var screenshots = flag.Bool("screenshots", false, "write the README's screenshot
 // TestShop has all that needs the made-up shop, which takes long to set up. The repairs
 // come last, since they change it.
 func TestShop(t *testing.T) {
-	w, err := world.New(t.Context(), server.Config{Listen: anyPort, Admin: anyPort})
+	// The shop's callers claim their addresses as if they came through a proxy.
+	config := server.Config{Listen: anyPort, Admin: anyPort, Dev: true, TrustedProxies: []string{"127.0.0.1"}}
+	w := demo.New(&config)
+	s, err := server.New(config)
 	check(t, err)
-	ctx, stop := context.WithCancel(t.Context())
-	ended := make(chan error)
-	go func() { ended <- w.Live(ctx) }()
+	serving, stop := context.WithCancel(context.Background())
+	var running, living sync.WaitGroup
+	var serveErr, liveErr error
 	t.Cleanup(func() {
+		living.Wait()
 		stop()
-		check(t, errors.Join(<-ended, w.Close()))
+		running.Wait()
+		check(t, errors.Join(liveErr, serveErr))
 	})
+	running.Go(func() { serveErr = s.Run(serving) })
+	check(t, w.Play(t.Context(), s))
+	living.Go(func() { liveErr = w.Live(t.Context()) })
 	c := client{t: t, Caller: w.As("test"), console: w.Console}
 	p := open(t, w.Console, "/")
 	p.run("Screenshots", takeScreenshots)
@@ -101,4 +113,14 @@ func takeScreenshots(t *testing.T, p *page) {
 	p.click("link", "See message")
 	p.see("What happened")
 	take("message", 1440, 800)
+}
+
+func TestDemoFlag(t *testing.T) {
+	cmd := exec.Command(*binary, "dev", "--demo", "--port=0", "--admin="+anyPort, "--region=eu-west-1", "--account=111122223333")
+	cmd.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
+	line, kill, err := launch(cmd, "the shop is ready")
+	defer kill()
+	check(t, err)
+	console := strings.TrimSuffix(line[strings.Index(line, "http://"):], "/")
+	open(t, console, "/").see("3 queues need you", "image-resize")
 }

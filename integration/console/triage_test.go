@@ -13,10 +13,10 @@ import (
 	"github.com/go-rod/rod/lib/input"
 	"github.com/google/go-cmp/cmp"
 
-	"queues/integration/console/world"
+	"queues/cmd/queues/demo"
 )
 
-func sortedBodies(messages []world.Message) (bodies []string) {
+func sortedBodies(messages []demo.Message) (bodies []string) {
 	for _, m := range messages {
 		bodies = append(bodies, m.Body)
 	}
@@ -31,11 +31,11 @@ func TestResendThroughAKill(t *testing.T) {
 	var letters, resent, kept []string
 	for i := range 412 {
 		if i%60 == 30 {
-			letters = append(letters, world.Payment(i, "adyen"))
-			kept = append(kept, world.Payment(i, "adyen"))
+			letters = append(letters, demo.Payment(i, "adyen"))
+			kept = append(kept, demo.Payment(i, "adyen"))
 		} else {
-			letters = append(letters, world.Payment(i, "stripe-eu"))
-			resent = append(resent, world.Payment(i, "stripe-eu-2"))
+			letters = append(letters, demo.Payment(i, "stripe-eu"))
+			resent = append(resent, demo.Payment(i, "stripe-eu-2"))
 		}
 	}
 	s.deadLetter("payments", letters...)

@@ -7,8 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/integration/console/world"
-	"queues/integration/internal/request"
+	"queues/cmd/queues/demo"
 )
 
 // Each reason is brought about, and read. TestScale has the in-flight limit, which takes
@@ -34,7 +33,7 @@ func TestWhyIsItNotDelivered(t *testing.T) {
 		},
 		{
 			queue: "Purged",
-			after: func(c client, q string) { c.call("PurgeQueue", q, request.Args{}) },
+			after: func(c client, q string) { c.call("PurgeQueue", q, demo.Args{}) },
 			want:  "It is not in Purged any more.*purged",
 		},
 		{
@@ -44,7 +43,7 @@ func TestWhyIsItNotDelivered(t *testing.T) {
 		},
 		{queue: "Delayed", attributes: []string{"DelaySeconds", "900"}, want: `It is delayed for 1\d min more, until .{0,12}\d\d:\d\d`},
 		{
-			queue: "InFlight", attributes: []string{"RedrivePolicy", world.Redrive("dead", 3)},
+			queue: "InFlight", attributes: []string{"RedrivePolicy", redrive("dead", 3)},
 			after: func(c client, q string) { c.receive(q, 1, 900) },
 			want:  `It is in flight for 1\d min more: worker.* received it at .* 2 more receives are left`,
 			then: func(p *page) {
@@ -65,7 +64,7 @@ func TestWhyIsItNotDelivered(t *testing.T) {
 			},
 		},
 		{
-			queue: "NextReceiveMovesIt", attributes: []string{"RedrivePolicy", world.Redrive("dead", 1)},
+			queue: "NextReceiveMovesIt", attributes: []string{"RedrivePolicy", redrive("dead", 1)},
 			after: func(c client, q string) { c.receive(q, 1, 0) },
 			want:  "It was received once, as often as allowed: the next receive moves it to dead",
 		},
@@ -77,7 +76,7 @@ func TestWhyIsItNotDelivered(t *testing.T) {
 			want:   `No active consumer: .* at .*, 1\d min ago`,
 		},
 		{
-			queue: "AfterAllOthers", attributes: []string{"RedrivePolicy", world.Redrive("dead", 10)},
+			queue: "AfterAllOthers", attributes: []string{"RedrivePolicy", redrive("dead", 10)},
 			after: func(c client, q string) { c.receive(q, 3, 0) },
 			want:  "It is visible, but comes after all others",
 		},

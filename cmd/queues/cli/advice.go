@@ -24,11 +24,13 @@ func (s *session) advice(ctx context.Context, err error) string {
 	case e.Code == "missing_group_id":
 		return "Give it with --group."
 	case e.Code == "missing_dedup_id":
-		return "Give it with --dedup."
+		return `Give it with --dedup, or run "queues set NAME --content-based-dedup".`
 	case e.Code == "subscription_exists":
 		return "--update changes it."
 	case e.Code == "queue_not_found":
-		return `"queues ls" lists the queues. ` + otherNamespaces(s.describe(ctx))
+		return strings.TrimSpace(otherNamespaces(s.describe(ctx)) + ` "queues ls" lists the queues, and "queues create" makes one.`)
+	case e.Code == "queue_name_taken":
+		return `"queues set" changes it.`
 	}
 	return ""
 }

@@ -77,7 +77,7 @@ func (c checkCommand) checkDatabase(ctx context.Context, stdout, stderr io.Write
 		return withFindings(c.Database.String()+" has damaged queues, and the others are sound: delete the queues below, "+
 			"with their messages, and create them again. Only a backup of the database has those messages", err)
 	}
-	return withFindings(c.Database.String()+" is damaged: restore a backup of the database, and run \"queues renew\"", err)
+	return withFindings(c.Database.String()+" is damaged: restore a backup of the database, and run \"queues postgres renew\"", err)
 }
 
 // hasNoData reports whether a folder has nothing that a server leaves in it.

@@ -20,10 +20,10 @@ func TestRefusalsAroundADatabase(t *testing.T) {
 		"serve --data=URL":                  "name it with --store",
 		"check URL":                         "name it with --store",
 		"check":                             "--store",
-		"migrate":                           "--store",
-		"renew":                             "--store",
+		"postgres migrate":                  "--store",
+		"postgres renew":                    "--store",
 		"backup --store=URL copy.db":        "pg_dump",
-		"restore --store=URL copy.db":       "queues renew",
+		"restore --store=URL copy.db":       "queues postgres renew",
 	} {
 		wantExit(t, exitUsage, want, strings.Fields(strings.ReplaceAll(line, "URL", nowhere))...)
 	}
@@ -49,7 +49,7 @@ var withPasswords = []string{
 func TestPasswordOnTheCommandLine(t *testing.T) {
 	t.Parallel()
 	for _, store := range withPasswords {
-		for _, args := range [][]string{{"serve", "--store", store}, {"migrate", "--store=" + store}, {"serve", store}, {"check", store}} {
+		for _, args := range [][]string{{"serve", "--store", store}, {"postgres", "migrate", "--store=" + store}, {"serve", store}, {"check", store}} {
 			if code, _, said := execute(t, args...); code != exitUsage || !strings.Contains(said, "PGPASSFILE") || strings.Contains(said, "hunter2") {
 				t.Errorf("%q: exit status %d and %q, want a refusal without the password", args, code, said)
 			}
@@ -60,7 +60,7 @@ func TestPasswordOnTheCommandLine(t *testing.T) {
 func TestPasswordInTheEnvironmentIsNotPrinted(t *testing.T) {
 	for _, store := range withPasswords {
 		t.Setenv("QUEUES_STORE", store)
-		for _, line := range []string{"serve --dry-run", "serve --help", "migrate", "renew", "check", "restore copy.db"} {
+		for _, line := range []string{"serve --dry-run", "serve --help", "postgres migrate", "postgres renew", "check", "restore copy.db"} {
 			if _, out, said := execute(t, strings.Fields(line)...); out+said == "" || strings.Contains(out+said, "hunter2") {
 				t.Errorf("%s with %s says %q", line, store, out+said)
 			}

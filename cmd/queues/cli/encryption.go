@@ -21,6 +21,7 @@ type encryptionCommand struct {
 	Rotate  rotateEncryptionKey  `cmd:"" help:"Give a key a new version, for new messages. Old messages stay readable."`
 	Disable disableEncryptionKey `cmd:"" help:"Disable a key. Its messages stay, but nobody can read them."`
 	Enable  enableEncryptionKey  `cmd:"" help:"Enable a key that was disabled."`
+	Rewrap  rewrapCommand        `cmd:"" suggest:"rewrap" help:"Wrap a running server's data keys under the newest versions of the encryption keys, so that older ones can be removed."`
 }
 
 // Help appears below the usage.
@@ -96,7 +97,7 @@ func (c rotateEncryptionKey) Run(env Env) error {
 	if err := encryption.Rotate(c.File, cmp.Or(c.Name, engine.ServerKey)); err != nil {
 		return err
 	}
-	printLines(env.Err, "the key has a new version: copy "+c.File+" again; \"queues rewrap\" says when older versions can be removed")
+	printLines(env.Err, "the key has a new version: copy "+c.File+" again; \"queues encryption rewrap\" says when older versions can be removed")
 	return nil
 }
 

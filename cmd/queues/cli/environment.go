@@ -7,6 +7,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -17,6 +18,14 @@ import (
 // kubernetes matches the variables that Kubernetes injects for a service named "queues"
 // or "queues-*".
 var kubernetes = regexp.MustCompile(`^QUEUES_(.+_)?(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)?)$`)
+
+// fromKubernetes reports whether Kubernetes may have set a variable. Its QUEUES_PORT is a URL,
+// which is why --port has no variable. A number there is a user's, who must hear of that.
+func fromKubernetes(name, value string) bool {
+	_, err := strconv.Atoi(value)
+	meantAsFlag := name == "QUEUES_PORT" && err == nil
+	return kubernetes.MatchString(name) && !meantAsFlag
+}
 
 // variables returns the names of the settings in the environment for the parser's commands.
 func variables(parser *kong.Kong) []string {
@@ -45,9 +54,9 @@ func dropEmpty(names []string) error {
 func unknownVariables(known []string) []string {
 	var unknown []string
 	for _, variable := range os.Environ() {
-		name, _, _ := strings.Cut(variable, "=")
+		name, value, _ := strings.Cut(variable, "=")
 		ours := strings.HasPrefix(name, "QUEUES_") && !strings.HasPrefix(name, "QUEUES_TEST_")
-		if ours && !slices.Contains(known, name) && !kubernetes.MatchString(name) {
+		if ours && !slices.Contains(known, name) && !fromKubernetes(name, value) {
 			unknown = append(unknown, name)
 		}
 	}

@@ -45,7 +45,7 @@ func runCommand(ctx context.Context, line *kong.Context, env Env) int {
 	line.BindTo(ctx, (*context.Context)(nil))
 	var err error
 	if flags := clientFlagsOf(line); flags != nil {
-		err = withSession(ctx, flags, env, func(s *session) error { return line.Run(s) })
+		err = runInSession(ctx, line, flags, env)
 	} else {
 		err = line.Run(env)
 	}
@@ -53,6 +53,20 @@ func runCommand(ctx context.Context, line *kong.Context, env Env) int {
 		printLines(env.Err, err.Error())
 	}
 	return exitCode(err)
+}
+
+// runInSession runs a command that works on a running server.
+func runInSession(ctx context.Context, line *kong.Context, flags *Flags, env Env) error {
+	others, err := resolveQueues(line, flags)
+	if err != nil {
+		return err
+	}
+	return withSession(ctx, flags, env, func(s *session) error {
+		if err := s.checkNamespace(ctx, others); err != nil {
+			return err
+		}
+		return line.Run(s)
+	})
 }
 
 // startsServer reports whether the command is "serve" or "dev".

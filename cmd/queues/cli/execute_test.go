@@ -28,33 +28,6 @@ func TestHelpAndVersion(t *testing.T) {
 			t.Errorf("%v: code %d, %q %q; want 0 and %q", args, code, &stdout, &stderr, want)
 		}
 	}
-	var stdout, stderr bytes.Buffer
-	if code := Execute(context.Background(), nil, &stdout, &stderr); code != exitUsage {
-		t.Errorf("without a command: code %d, want %d", code, exitUsage)
-	}
-}
-
-// The usage hint appears only if the command is missing or follows the flags.
-func TestNoCommand(t *testing.T) {
-	t.Parallel()
-	const hint = `: write "queues serve" or "queues dev" and then the flags`
-	for name, test := range map[string]struct {
-		args []string
-		want string
-	}{
-		"Nothing":     {nil, `queues: expected one of "serve", "dev", "ls", "show", "tail", ...` + hint + "\n"},
-		"Other":       {[]string{"run"}, "queues: unexpected argument run" + hint + "\n"},
-		"FlagsBefore": {[]string{"--log-level=debug", "serve"}, "queues: unknown flag --log-level" + hint + "\n"},
-		"FlagsAfter":  {[]string{"serve", "--frobnicate"}, "queues: unknown flag --frobnicate\n"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			var stdout, stderr bytes.Buffer
-			if code := Execute(context.Background(), test.args, &stdout, &stderr); code != exitUsage || stderr.String() != test.want {
-				t.Errorf("code %d, %q; want %d, %q", code, &stderr, exitUsage, test.want)
-			}
-		})
-	}
 }
 
 // The program ends with a code that says how it went.

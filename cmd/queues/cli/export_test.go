@@ -1,14 +1,14 @@
 package cli
 
-import (
-	"context"
-
-	"github.com/alecthomas/kong"
-)
+import "context"
 
 // ParseClientCommand parses a command that runs in a session, and returns a function that
 // runs it and returns its exit code. Unlike [Execute], it takes any Env.
 func ParseClientCommand(args []string) (run func(context.Context, Env) int, err error) {
-	line, err := kong.Must(&clientCommands{}, durationsWithDays()).Parse(args)
+	parser, err := newParser(&commands{}, onlyCommandOf(args))
+	if err != nil {
+		return nil, err
+	}
+	line, err := parser.Parse(args)
 	return func(ctx context.Context, env Env) int { return runCommand(ctx, line, env) }, err
 }

@@ -20,7 +20,7 @@ import (
 // functionCommand is "queues function".
 type functionCommand struct {
 	Flags
-	Name       string   `arg:"" help:"A function of the server (--lambda), or else a queue. The command waits until it exists."`
+	Name       string   `arg:"" queue:"" help:"A function of the server (--lambda), or else a queue. The command waits until it exists."`
 	Command    []string `arg:"" sep:"none" help:"After --, what starts the function, such as ./bootstrap or npx aws-lambda-ric@3 index.handler."`
 	Copies     int      `default:"1" placeholder:"N" help:"How many processes to run, each with one batch at a time (${default})."`
 	RetryDelay *Seconds `placeholder:"TIME" help:"Delay before a failed message is retried (the queue's visibility timeout)."`

@@ -1,34 +1,43 @@
 package cli
 
 import (
-	"fmt"
 	"io"
 
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/cmd/queues/guide"
 )
 
 type guideCommand struct {
-	Name string `arg:"" optional:"" help:"The guide to print. Leave it out to list the guides."`
+	Name string `arg:"" optional:"" help:"The guide to print, alerts.yml or dashboard.json. Leave it out to list them."`
 }
 
-func (c guideCommand) AfterApply() error {
-	_, found := guide.Text(c.Name)
-	return require(found || c.Name == "", "there is no guide %q: \"queues guide\" lists them", c.Name)
+// Help appears below the usage.
+func (guideCommand) Help() string {
+	return "On a terminal a guide is laid out to fit. In a pipe or file it is Markdown.\n\nExample: queues guide alerts.yml > alerts.yml"
 }
 
 func (c guideCommand) Run(env Env) error {
-	text, found := guide.Text(c.Name)
-	if !found {
+	out := terminal.New(env.Out, env.OutWidth, env.Color)
+	file, isFile := guide.Attachment(c.Name)
+	text, isGuide := guide.Text(c.Name)
+	switch {
+	case isFile:
+		out.Write(file)
+	case isGuide:
+		out.Markdown(text + "\n")
+	case c.Name != "":
+		return usage("there is no guide %q: \"queues guide\" lists them", c.Name)
+	default:
 		index, err := guide.Index()
-		if err == nil {
-			_, err = fmt.Fprintf(env.Out, "To read a guide: queues guide NAME | less\n\n%s", index)
+		if err != nil {
+			return err
 		}
-		return err
+		out.Write("To read a guide: queues guide NAME\n\n" + index)
 	}
-	_, err := fmt.Fprintln(env.Out, text)
-	if err == nil && c.Name == "flags" {
-		// The parser prints the list, so it cannot go stale.
-		_, err = parse([]string{"serve", "--help"}, env.Out, io.Discard)
+	if c.Name != "flags" || out.Err() != nil {
+		return out.Err()
 	}
+	// The parser prints the list, so it cannot go stale.
+	_, err := parse([]string{"serve", "--help"}, env.Out, io.Discard)
 	return err
 }

@@ -13,6 +13,8 @@ func TestGuideCommand(t *testing.T) {
 		{"guide", "On a network", exitOK},
 		{"guide console", "(queues guide network)", exitOK},
 		{"guide flags", "QUEUES_MAX_WAITING", exitOK},
+		{"guide alerts.yml", "- alert: ", exitOK},
+		{"guide dashboard", `"panels"`, exitOK},
 		{"guide ../README", `"queues guide" lists them`, exitUsage},
 	} {
 		var out strings.Builder
@@ -21,5 +23,14 @@ func TestGuideCommand(t *testing.T) {
 		if code != c.code || !strings.Contains(got, c.want) || strings.Contains(got, ".png") {
 			t.Errorf("%s: got status %d, want %d with %q and no pictures:\n%s", c.line, code, c.code, c.want, got)
 		}
+	}
+}
+
+func TestGuideOnATerminal(t *testing.T) {
+	t.Parallel()
+	var out strings.Builder
+	noErrors(t, guideCommand{Name: "console"}.Run(Env{Out: &out, OutWidth: 80, Color: true}))
+	if got := out.String(); !strings.Contains(got, "Three repairs") || strings.Contains(got, "**") || strings.Contains(got, "|---") {
+		t.Errorf("got Markdown:\n%s", got)
 	}
 }

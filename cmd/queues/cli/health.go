@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,10 +22,11 @@ const healthTimeout = 3 * time.Second
 
 // healthCommand is a health check for places that have neither a shell nor curl.
 type healthCommand struct {
-	Admin  string `env:"QUEUES_ADMIN" default:"127.0.0.1:9325" placeholder:"HOST:PORT" help:"Admin address of the server (${default})."`
-	Listen string `env:"QUEUES_LISTEN" placeholder:"HOST:PORT" help:"With --admin off, check only that this address accepts connections (127.0.0.1:9324)."`
-	Like   string `env:"QUEUES_LIKE" placeholder:"SERVER" help:"The server's --like, which sets the default port of --listen."`
-	PID    uint   `name:"pid" placeholder:"N" help:"Prefer the values of these flags on the command line of this Linux process. In a container it is 1."`
+	Admin  string  `env:"QUEUES_ADMIN" default:"127.0.0.1:9325" placeholder:"HOST:PORT" help:"Admin address of the server (${default})."`
+	Listen string  `env:"QUEUES_LISTEN" placeholder:"HOST:PORT" help:"With --admin off, check only that this address accepts connections (127.0.0.1:9324)."`
+	Like   string  `env:"QUEUES_LIKE" placeholder:"SERVER" help:"The server's --like, which sets the default port of --listen."`
+	Port   *uint16 `placeholder:"N" help:"The server's --port, which replaces the port of --listen."`
+	PID    uint    `name:"pid" placeholder:"N" help:"Prefer the values of these flags on the command line of this Linux process. In a container it is 1."`
 }
 
 func (c healthCommand) Run(ctx context.Context, env Env) error {
@@ -37,6 +39,9 @@ func (c healthCommand) Run(ctx context.Context, env Env) error {
 		c.Admin = lastFlag(args, "--admin", c.Admin)
 		c.Listen = lastFlag(args, "--listen", c.Listen)
 		c.Like = lastFlag(args, "--like", c.Like)
+		if port, err := strconv.ParseUint(lastFlag(args, "--port", ""), 10, 16); err == nil {
+			c.Port = new(uint16(port))
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
@@ -49,7 +54,7 @@ func (c healthCommand) Run(ctx context.Context, env Env) error {
 
 func (c healthCommand) probe(ctx context.Context) (state string, err error) {
 	if c.Admin == off {
-		config := server.Config{Listen: c.Listen, Like: awsapi.Like(c.Like)}
+		config := server.Config{Listen: c.Listen, Port: c.Port, Like: awsapi.Like(c.Like)}
 		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", config.ListenAddress())
 		if err != nil {
 			return "", err

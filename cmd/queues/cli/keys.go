@@ -17,6 +17,8 @@ type keysCommand struct {
 	Disable disableKeyCommand `cmd:"" help:"Disable a key or token. It can be enabled again."`
 	Enable  enableKeyCommand  `cmd:"" help:"Enable a key or token that was disabled."`
 	Remove  removeKeyCommand  `cmd:"" help:"Remove a key, a token, or a principal with all its keys."`
+
+	RotateHandles rotateHandlesCommand `cmd:"" suggest:"rotate-handles" help:"Replace the secret that signs a running server's receipt handles. Old handles work for 12 more hours, plus 15 minutes on PostgreSQL."`
 }
 
 // Help appears below the usage.

@@ -23,7 +23,7 @@ const (
 // listCommand is "queues ls".
 type listCommand struct {
 	Flags
-	Find  string  `arg:"" optional:"" name:"text" help:"Only queues with this in their name."`
+	Find  string  `arg:"" queue:"" optional:"" name:"text" help:"Only queues with this in their name."`
 	Only  string  `enum:"all,need-you,fifo,on-hold,idle" default:"all" placeholder:"WHICH" help:"need-you, fifo, on-hold or idle (${default})."`
 	Order string  `enum:"worst,name,visible,oldest,sent" default:"worst" placeholder:"BY" help:"worst, name, visible, oldest or sent (${default})."`
 	Limit *uint32 `short:"n" placeholder:"N" help:"Maximum queues to list, 0 for all (40 in a table on a terminal, else all)."`
@@ -120,7 +120,10 @@ func (s *session) printEmptyHint(ctx context.Context) error {
 		return err
 	}
 	s.out.Say(terminal.Plain, "%s", otherNamespaces(at))
-	s.out.Fields(terminal.Cells("Create one:", "aws --endpoint-url "+at.Endpoint+" --region "+at.Region+" sqs create-queue --queue-name jobs"))
+	s.out.Fields(
+		terminal.Cells("Create one:", "queues create jobs"),
+		terminal.Cells("Or:", "aws --endpoint-url "+at.Endpoint+" --region "+at.Region+" sqs create-queue --queue-name jobs"),
+	)
 	return nil
 }
 

@@ -26,7 +26,7 @@ const dialInterval = 200 * time.Millisecond
 // listenCommand is "queues listen".
 type listenCommand struct {
 	Flags
-	Name           string   `arg:"" help:"The queue. The command waits until it exists."`
+	Name           string   `arg:"" queue:"" help:"The queue. The command waits until it exists."`
 	To             string   `required:"" placeholder:"URL" help:"Where to post, such as http://localhost:3000/jobs."`
 	Format         string   `enum:"queues,lambda,sqsd" default:"queues" placeholder:"FORMAT" help:"queues, lambda or sqsd (${default})."`
 	Secret         string   `env:"QUEUES_SIGNING_SECRET" placeholder:"whsec_…" help:"Sign with this secret (a new one, which is printed)."`

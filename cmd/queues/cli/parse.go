@@ -2,8 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"io"
 	"reflect"
 	"regexp"
@@ -19,6 +17,9 @@ import (
 // parse reads the command line and the environment. It returns nil and no error if it
 // printed help.
 func parse(args []string, stdout, stderr io.Writer) (*kong.Context, error) {
+	if len(args) == 0 {
+		args = []string{"help"}
+	}
 	var c commands
 	helped := false
 	output := kong.Writers(stdout, stderr)
@@ -44,7 +45,7 @@ func parse(args []string, stdout, stderr io.Writer) (*kong.Context, error) {
 	case helped:
 		return nil, nil
 	case err != nil:
-		return nil, cmp.Or(rejectPasswords(args), withUsage(err)) // the parser quotes arguments
+		return nil, cmp.Or(rejectPasswords(args), explainMistake(err, args)) // the parser quotes arguments
 	case clientFlagsOf(line) != nil: // a message may look like a password
 		return line, nil
 	}
@@ -53,11 +54,14 @@ func parse(args []string, stdout, stderr io.Writer) (*kong.Context, error) {
 
 // newParser returns a parser that fills c. Without options it knows all commands.
 func newParser(c *commands, options ...kong.Option) (*kong.Kong, error) {
+	c.Create.Values = newValueFlags()
+	c.Set.Values = newValueFlags()
 	common := []kong.Option{
 		kong.Name("queues"),
-		kong.Description("A message-queue server that speaks Amazon SQS. Every flag of the server can be set in the environment too: --log-level is QUEUES_LOG_LEVEL."),
+		kong.Description("A message-queue server that speaks Amazon SQS. Most flags of the server can be set in the environment too: --log-level is QUEUES_LOG_LEVEL."),
 		durationsWithDays(),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
+		kong.Help(printHelp),
 		kong.Vars{
 			"version":         versionLine(),
 			"max_memory":      server.DefaultMaxMemory().String(),
@@ -80,8 +84,7 @@ func onlyCommandOf(args []string) kong.Option {
 			names = append(names, field.Name)
 		}
 	}
-	wanted := strings.ReplaceAll(args[0], "-", "")
-	chosen := slices.IndexFunc(names, func(name string) bool { return strings.ToLower(name) == wanted })
+	chosen := slices.IndexFunc(names, func(name string) bool { return strings.ToLower(name) == args[0] })
 	if chosen < 0 {
 		return kong.IgnoreFields()
 	}
@@ -108,15 +111,6 @@ func joinNegative(args []string) []string {
 		joined = append(joined, arg)
 	}
 	return joined
-}
-
-// withUsage adds a usage hint to err if the command is missing.
-func withUsage(err error) error {
-	var wrong *kong.ParseError
-	if errors.As(err, &wrong) && wrong.Context != nil && wrong.Context.Selected() == nil {
-		return fmt.Errorf("%w: write \"queues serve\" or \"queues dev\" and then the flags", err)
-	}
-	return err
 }
 
 // rejectPasswords rejects a command line with a database's password in it.

@@ -8,7 +8,7 @@ import (
 // A command does not pay for reading the others.
 func TestParserKnowsOnlyTheCommand(t *testing.T) {
 	t.Parallel()
-	for _, command := range []string{"version", "rotate-handles"} {
+	for _, command := range []string{"version", "ls"} {
 		line, err := parse([]string{command}, io.Discard, io.Discard)
 		if err != nil {
 			t.Fatal(err)

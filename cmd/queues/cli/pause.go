@@ -15,7 +15,7 @@ import (
 // consumerChoice names one consumer.
 type consumerChoice struct {
 	Flags
-	Name     string `arg:"" help:"A queue or a function."`
+	Name     string `arg:"" queue:"" help:"A queue or a function."`
 	Consumer string `arg:"" optional:"" help:"If the queue has several: \"subscription\", or a function."`
 }
 
@@ -29,7 +29,7 @@ type (
 // resumeCommand is "queues resume".
 type resumeCommand struct {
 	Flags
-	Name     string `arg:"" optional:"" help:"A queue or a function."`
+	Name     string `arg:"" queue:"" optional:"" help:"A queue or a function."`
 	Consumer string `arg:"" optional:"" help:"If the queue has several: \"subscription\", or a function."`
 	Restored bool   `help:"Resume all subscriptions that a restore has paused, in every account and region."`
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/compat"
 	"queues/compat/queuefile/importer/aws"
 	"queues/engine"
 	"queues/engine/arn"
@@ -107,7 +108,11 @@ func (c explainCommand) request(ctx context.Context) (*policy.Request, error) {
 	case c.Queue == "":
 		return nil, errors.New("name the queue after the action")
 	}
-	c.locate(&r.Resource)
+	queue, ok := compat.ParseQueue(c.Queue, engine.Namespace{Account: who.Who.Account, Region: c.Region})
+	if !ok {
+		return nil, fmt.Errorf("%q is not the name, URL or ARN of a queue", c.Queue)
+	}
+	r.Resource = policy.Resource{Partition: arn.Partition(queue.Region), Region: queue.Region, Account: queue.Account, Name: queue.Name}
 	if r.Resource.Account == "" {
 		return nil, fmt.Errorf("%q does not name the account: give the queue's URL or ARN", c.Queue)
 	}
@@ -159,19 +164,6 @@ func (c explainCommand) principal() (*auth.Identity, error) {
 		return nil, fmt.Errorf("%s has no principal %q, and it is not an ARN: \"queues keys list\" shows them", c.Keys, c.Who)
 	}
 	return &auth.Identity{Who: who}, nil
-}
-
-// locate fills in r from the queue's name, URL or ARN.
-func (c explainCommand) locate(r *policy.Resource) {
-	if a, ok := arn.ParseSimple(c.Queue); ok {
-		*r = policy.Resource{Partition: a.Partition, Region: a.Region, Account: a.Account, Name: a.Resource}
-		return
-	}
-	parts := strings.Split(strings.TrimRight(c.Queue, "/"), "/")
-	r.Name = parts[len(parts)-1]
-	if len(parts) > 1 && engine.IsAccount(parts[len(parts)-2]) {
-		r.Account = parts[len(parts)-2]
-	}
 }
 
 // ask asks the server for the policy and the tags of a queue.

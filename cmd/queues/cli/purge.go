@@ -1,84 +1,141 @@
 package cli
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
-	"os"
-	"path/filepath"
-	"time"
+	"strings"
 
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/gateway/admin/apitypes"
 )
 
-// purgeCommand is "queues purge".
-type purgeCommand struct {
+// deletion has the flags and steps of the commands that delete all messages of a queue.
+type deletion struct {
 	Flags
-	Name    string `arg:"" help:"The queue."`
-	Confirm string `placeholder:"NAME" help:"The queue's name again, to confirm without a prompt."`
-	Save    string `placeholder:"FILE" help:"Save the messages to this new file first, one a line. If one cannot be saved, nothing is purged. Messages sent meanwhile are purged unsaved."`
+	Name    string `arg:"" queue:"" help:"The queue."`
+	Confirm string `queue:"" placeholder:"NAME" help:"The queue's name again, to confirm without a prompt."`
+	Save    string `placeholder:"FILE" help:"Save the messages to this new file first, for \"queues load\". If one cannot be saved, nothing is deleted. Messages sent meanwhile are deleted unsaved."`
 	DryRun  bool   `help:"Only show what would be deleted."`
 }
 
-// purged is the JSON output. Messages is counted before the purge.
-type purged struct {
+// verb is what a command calls its deletion.
+type verb struct{ present, past string }
+
+// outcome is the JSON output. Messages is counted before the deletion. A purge has Purged,
+// and rm has Deleted.
+type outcome struct {
 	Queue    string `json:"queue"`
 	Messages int64  `json:"messages"`
-	Purged   bool   `json:"purged"`
+	Purged   *bool  `json:"purged,omitempty"`
+	Deleted  *bool  `json:"deleted,omitempty"`
 	Saved    int64  `json:"saved"`
 	File     string `json:"file,omitempty"`
 }
+
+type (
+	// purgeCommand is "queues purge".
+	purgeCommand struct{ deletion }
+	// removeCommand is "queues rm".
+	removeCommand struct{ deletion }
+)
 
 func (c *purgeCommand) Run(ctx context.Context, s *session) error {
 	var q apitypes.QueueDetail
 	if err := s.Get(ctx, queuePath(c.Name), nil, &q); err != nil {
 		return err
 	}
-	s.narration().Say(terminal.Plain, "A purge of %s deletes %s for good: %s delayed, %s visible, %s in flight.",
-		q.Name, messages(q.Messages()), number(q.Delayed), number(q.Visible), number(q.InFlight))
-	result := &purged{Queue: q.Name, Messages: q.Messages()}
+	s.narration().Say(terminal.Plain, "A purge of %s deletes %s", q.Name, losses(&q))
+	result := &outcome{Queue: q.Name, Messages: q.Messages(), Purged: new(false)}
 	if s.json {
 		defer s.out.JSON(result)
 	}
 	if c.DryRun {
 		return nil
 	}
-	if err := c.confirm(s, &q); err != nil {
-		return err
+	if !q.Can.Purge {
+		return denied("sqs:PurgeQueue", &q)
 	}
-	if c.Save != "" {
-		saved, err := s.save(ctx, &q, c.Save)
-		if err != nil {
-			return fmt.Errorf("the messages were not saved, so they stay: %w", err)
-		}
-		result.Saved = saved
-		result.File = c.Save
-		s.narration().Say(terminal.Plain, "Saved %s to %s.", messages(saved), c.Save)
+	if err := c.prepare(ctx, s, &q, verb{"purge", "purged"}, result); err != nil {
+		return err
 	}
 	if err := s.Post(ctx, queuePath(c.Name)+"/purge", map[string]string{"confirm": c.Confirm}, &q); err != nil {
 		return err
 	}
-	result.Purged = true
+	*result.Purged = true
 	s.narration().Say(terminal.Plain, "Purged %s.", q.Name)
 	return nil
 }
 
-// confirm asks for what the flags leave open, and returns nil if the purge is wanted.
-func (c *purgeCommand) confirm(s *session, q *apitypes.QueueDetail) (err error) {
+func (c *removeCommand) Run(ctx context.Context, s *session) error {
+	var q apitypes.QueueDetail
+	if err := s.Get(ctx, queuePath(c.Name), nil, &q); err != nil {
+		return err
+	}
+	s.narration().Say(terminal.Plain, "This deletes the queue %s with its settings, and %s", q.Name, losses(&q))
+	if len(q.Sources) > 0 {
+		s.narration().Say(terminal.Warn, "It takes the dead letters of %s.", strings.Join(q.Sources, ", "))
+	}
+	for _, consumer := range q.Consumers {
+		s.narration().Say(terminal.Warn, "Its messages go to %s.", titleOf(&consumer.Consumer))
+	}
+	result := &outcome{Queue: q.Name, Messages: q.Messages(), Deleted: new(false)}
+	if s.json {
+		defer s.out.JSON(result)
+	}
+	if c.DryRun {
+		return nil
+	}
+	if !q.Can.Delete {
+		return denied("sqs:DeleteQueue", &q)
+	}
+	if err := c.prepare(ctx, s, &q, verb{"delete", "deleted"}, result); err != nil {
+		return err
+	}
+	if err := s.Call(ctx, http.MethodDelete, queuePath(c.Name), url.Values{"confirm": {c.Confirm}}, nil, &struct{}{}); err != nil {
+		return err
+	}
+	*result.Deleted = true
+	s.narration().Say(terminal.Plain, "Deleted %s.", q.Name)
+	return nil
+}
+
+// losses ends a sentence about the messages of a queue.
+func losses(q *apitypes.QueueDetail) string {
+	return fmt.Sprintf("%s for good: %s delayed, %s visible, %s in flight.", messages(q.Messages()), number(q.Delayed), number(q.Visible), number(q.InFlight))
+}
+
+// denied is the error that the server would return, before anybody types a name or waits for a file.
+func denied(permission string, q *apitypes.QueueDetail) error {
+	return &adminclient.Error{Code: "access_denied", Text: "This needs a token that allows " + permission + " on " + q.ARN + ".", Status: http.StatusForbidden}
+}
+
+// prepare gets the confirmation and saves the messages. It returns nil if they may be deleted.
+func (c *deletion) prepare(ctx context.Context, s *session, q *apitypes.QueueDetail, v verb, result *outcome) error {
+	if err := c.confirm(s, q, v); err != nil || c.Save == "" {
+		return err
+	}
+	saved, err := s.save(ctx, q, c.Save)
+	if err != nil {
+		return fmt.Errorf("the messages were not saved, so they stay: %w", err)
+	}
+	result.Saved = saved
+	result.File = c.Save
+	s.narration().Say(terminal.Plain, `Saved %s to %s. "queues load" sends them again.`, messages(saved), c.Save)
+	return nil
+}
+
+// confirm asks for what the flags leave open, and returns nil if the deletion is wanted.
+func (c *deletion) confirm(s *session, q *apitypes.QueueDetail, v verb) (err error) {
 	switch {
-	case !q.Can.Purge: // before anybody types a name or waits for a file
-		return &adminclient.Error{Code: "access_denied", Text: "This needs a token that allows sqs:PurgeQueue on " + q.ARN + ".", Status: http.StatusForbidden}
 	case c.Confirm == c.Name:
 		return nil
 	case c.Confirm != "" || !s.interactive:
-		return usage("nothing was purged: to do it, give --confirm %s", quote(c.Name))
+		return usage("nothing was %s: to do it, give --confirm %s", v.past, quote(c.Name))
 	}
 	if c.Save == "" && q.Can.Bodies && q.Messages() > 0 {
 		answer, err := s.choose("Save them to a file first (Y/n)?")
@@ -90,63 +147,10 @@ func (c *purgeCommand) confirm(s *session, q *apitypes.QueueDetail) (err error) 
 		}
 	}
 	if c.Save != "" {
-		s.narration().Say(terminal.Warn, "Messages that arrive while the file is written are purged unsaved.")
+		s.narration().Say(terminal.Warn, "Messages that arrive while the file is written are %s unsaved.", v.past)
 	}
-	if c.Confirm, err = s.ask("Type the queue's name to purge it, or Enter to keep them:"); c.Confirm != c.Name {
-		return cmp.Or(err, errors.New("nothing was purged"))
+	if c.Confirm, err = s.ask("Type the queue's name to %s it, or Enter to keep it as it is:", v.present); c.Confirm != c.Name {
+		return cmp.Or(err, errors.New("nothing was "+v.past))
 	}
 	return nil
 }
-
-// save exports a queue into a new file and syncs it. It leaves no part of a file behind.
-func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, path string) (saved int64, err error) {
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return 0, err
-	}
-	defer func() {
-		if err = cmp.Or(err, file.Close()); err != nil {
-			err = errors.Join(err, os.Remove(path))
-		}
-	}()
-	if saved, err = s.export(ctx, q, file); err != nil {
-		return 0, err
-	}
-	folder, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return 0, err
-	}
-	return saved, errors.Join(file.Sync(), folder.Sync(), folder.Close())
-}
-
-func (s *session) export(ctx context.Context, q *apitypes.QueueDetail, to io.Writer) (lines int64, err error) {
-	defer s.errOut.EndProgress()
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	stall := time.AfterFunc(adminclient.CallTimeout, func() { cancel(errors.New("the server has stopped sending")) })
-	defer stall.Stop()
-	body, err := s.Open(ctx, http.MethodGet, queuePath(q.Name)+"/messages.jsonl", url.Values{"complete": {"true"}}, nil)
-	if err != nil {
-		return 0, err
-	}
-	defer func() { _ = body.Close() }()
-	whole := true
-	_, err = io.Copy(writerFunc(func(part []byte) (int, error) {
-		stall.Reset(adminclient.CallTimeout)
-		lines += int64(bytes.Count(part, []byte("\n")))
-		whole = bytes.HasSuffix(part, []byte("\n"))
-		s.errOut.Progress(lines, q.Messages(), "%s of %s saved.", number(lines), number(q.Messages()))
-		return to.Write(part)
-	}), body)
-	if err == nil && !whole { // a proxy can hide that the server cut the connection
-		err = io.ErrUnexpectedEOF
-	}
-	if errors.Is(err, io.ErrUnexpectedEOF) {
-		err = errors.New("the export was cut off, and the server's log says why")
-	}
-	return lines, err
-}
-
-type writerFunc func([]byte) (int, error)
-
-func (f writerFunc) Write(p []byte) (int, error) { return f(p) }

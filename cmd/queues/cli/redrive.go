@@ -18,10 +18,10 @@ import (
 // redriveCommand is "queues redrive".
 type redriveCommand struct {
 	Flags
-	Name string   `arg:"" help:"The dead-letter queue."`
+	Name string   `arg:"" queue:"" help:"The dead-letter queue."`
 	IDs  []string `arg:"" optional:"" name:"id" help:"Only these messages, by their IDs in \"queues show\"."`
 	Filter
-	To     string        `placeholder:"QUEUE" help:"Target queue (each message's source queue)."`
+	To     string        `queue:"" placeholder:"QUEUE" help:"Target queue (each message's source queue)."`
 	Set    string        `placeholder:"PATH=VALUE" help:"Change one field of the JSON in all of them."`
 	Rate   uint          `placeholder:"N" help:"Maximum messages a second (no limit)."`
 	DryRun bool          `help:"Only show what would happen."`

@@ -23,7 +23,7 @@ type restoreCommand struct {
 
 func (c restoreCommand) AfterApply() error {
 	if c.Store != "" || server.IsDatabaseURL(c.Data) {
-		return fmt.Errorf("%w\nto load the backup of a data folder there, restore it without --store and QUEUES_STORE, and run \"queues move\"", server.ErrNoBackups)
+		return fmt.Errorf("%w\nto load the backup of a data folder there, restore it without --store and QUEUES_STORE, and run \"queues postgres move\"", server.ErrNoBackups)
 	}
 	return errors.Join(
 		require(c.File != "", "the name of the backup is empty: give one"),

@@ -11,7 +11,7 @@ import (
 	"queues/engine/store/encryption"
 )
 
-// rewrapCommand is "queues rewrap".
+// rewrapCommand is "queues encryption rewrap".
 type rewrapCommand struct{ Flags }
 
 // Help appears below the usage.

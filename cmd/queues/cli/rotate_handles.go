@@ -9,7 +9,7 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-// rotateHandlesCommand is "queues rotate-handles".
+// rotateHandlesCommand is "queues keys rotate-handles".
 type rotateHandlesCommand struct{ Flags }
 
 // Help appears below the usage.

@@ -29,7 +29,7 @@ const (
 // sendCommand is "queues send".
 type sendCommand struct {
 	Flags
-	Name      string            `arg:"" help:"The queue."`
+	Name      string            `arg:"" queue:"" help:"The queue."`
 	Body      *string           `arg:"" optional:"" help:"The message. Without it, standard input is sent as it is."`
 	Lines     bool              `xor:"dedup,binary" help:"Send each line of standard input as a message, and skip empty ones."`
 	Binary    bool              `xor:"binary" help:"Allow a body that is not text. A body over 1 MiB may always be binary."`
@@ -69,7 +69,7 @@ func (c *sendCommand) Run(ctx context.Context, s *session) error {
 	}
 	if c.Lines {
 		if err := out.sendLines(ctx); err != nil {
-			return fmt.Errorf("stopped after line %d, with %s sent: %w", out.done, messages(out.sent), err)
+			return out.stoppedBy(err)
 		}
 		s.errOut.EndProgress()
 		if !s.json {
@@ -82,13 +82,18 @@ func (c *sendCommand) Run(ctx context.Context, s *session) error {
 	case err != nil:
 		return err
 	case len(body) <= maxBytes && c.Binary:
-		return out.stream(ctx, bytes.NewReader(body), int64(len(body)))
+		return out.stream(ctx, c.message(1), bytes.NewReader(body), int64(len(body)))
 	case len(body) > maxBytes && c.Body != nil:
-		return out.stream(ctx, strings.NewReader(*c.Body), int64(len(*c.Body)))
+		return out.stream(ctx, c.message(1), strings.NewReader(*c.Body), int64(len(*c.Body)))
 	case len(body) > maxBytes:
-		return out.stream(ctx, io.MultiReader(bytes.NewReader(body), in), s.inBytes)
+		return out.stream(ctx, c.message(1), io.MultiReader(bytes.NewReader(body), in), s.inBytes)
 	}
 	return cmp.Or(out.add(ctx, body, 1), out.flush(ctx))
+}
+
+// stoppedBy adds to an error how far the input got.
+func (s *sender) stoppedBy(err error) error {
+	return fmt.Errorf("stopped after line %d, with %s sent: %w", s.done, messages(s.sent), err)
 }
 
 func (s *sender) sendLines(ctx context.Context) error {
@@ -121,33 +126,52 @@ func (s *sender) sendLines(ctx context.Context) error {
 	return s.out.Err()
 }
 
-// add appends a message to the batch, flushing first if it does not fit.
+// message returns what the flags say of the message on a line. It has no body yet.
+func (c *sendCommand) message(line int) newMessage {
+	m := newMessage{NewMessage: apitypes.NewMessage{Delay: c.Delay}, line: line}
+	if c.Group != "" {
+		m.Group = &c.Group
+	}
+	if c.Dedup != "" {
+		m.Dedup = &c.Dedup
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Attribute)) {
+		m.Attributes = append(m.Attributes, apitypes.Attribute{Name: name, Type: "String", Value: c.Attribute[name]})
+	}
+	return m
+}
+
+// size returns the bytes of the body and the attributes.
+func (m *newMessage) size() int {
+	size := len(*m.Body)
+	for _, a := range m.Attributes {
+		size += len(a.Name) + len(a.Type) + len(a.Value)
+	}
+	return size
+}
+
+// add checks a body, and enqueues its message.
 func (s *sender) add(ctx context.Context, body []byte, line int) error {
-	m := newMessage{NewMessage: apitypes.NewMessage{Body: new(string(body)), Delay: s.Delay}, line: line}
-	if s.Group != "" {
-		m.Group = &s.Group
-	}
-	if s.Dedup != "" {
-		m.Dedup = &s.Dedup
-	}
-	size := len(body)
-	for _, name := range slices.Sorted(maps.Keys(s.Attribute)) {
-		a := apitypes.Attribute{Name: name, Type: "String", Value: s.Attribute[name]}
-		m.Attributes = append(m.Attributes, a)
-		size += len(a.Name + a.Type + a.Value)
-	}
+	m := s.message(line)
+	m.Body = new(string(body))
 	switch {
-	case size > maxBytes:
+	case m.size() > maxBytes:
 		return cmp.Or(s.flush(ctx), errors.New("a message can have 1 MiB at most"))
 	case !utf8.Valid(body): // JSON would replace such bytes silently
 		return cmp.Or(s.flush(ctx), errors.New("a message must be text in UTF-8: send other data as base64, or with --binary"))
-	case len(s.batch) == maxBatchMessages || s.bytes+size > maxBytes:
+	}
+	return s.enqueue(ctx, m)
+}
+
+// enqueue appends a message to the batch, flushing first if it does not fit.
+func (s *sender) enqueue(ctx context.Context, m newMessage) error {
+	if len(s.batch) == maxBatchMessages || s.bytes+m.size() > maxBytes {
 		if err := s.flush(ctx); err != nil {
 			return err
 		}
 	}
 	s.batch = append(s.batch, m)
-	s.bytes += size
+	s.bytes += m.size()
 	return nil
 }
 
@@ -198,16 +222,17 @@ func (s *sender) report(r verbatim[apitypes.SendResult]) {
 	}
 }
 
-// stream sends one message of any size.
-func (s *sender) stream(ctx context.Context, in io.Reader, length int64) error {
-	query := url.Values{"group": {s.Group}, "dedup": {s.Dedup}}
-	if s.Delay != nil {
-		query.Set("delay", strconv.Itoa(int(*s.Delay)))
+// stream sends one message with a body of any size. length is zero if it is unknown.
+func (s *sender) stream(ctx context.Context, m newMessage, body io.Reader, length int64) error {
+	query := url.Values{"group": {valueOf(m.Group)}, "dedup": {valueOf(m.Dedup)}}
+	if m.Delay != nil {
+		query.Set("delay", strconv.Itoa(int(*m.Delay)))
 	}
 	var result verbatim[apitypes.SendResult]
-	if err := s.Upload(ctx, queuePath(s.Name)+"/messages.bytes", query, in, length, s.Attribute, &result); err != nil {
+	if err := s.Upload(ctx, queuePath(s.Name)+"/messages.bytes", query, body, length, m.Attributes, &result); err != nil {
 		return err
 	}
+	s.done = m.line
 	s.report(result)
 	return nil
 }

@@ -17,9 +17,10 @@ func (c *serveCommand) Run(ctx context.Context, env Env) error { return serve(ct
 // devCommand is "queues dev". It has the flags of "queues serve", and those of the test bench.
 type devCommand struct {
 	server.Config
-	BadDay server.BadDay `embed:""`
-	Skip   bool          `name:"skip-time" env:"QUEUES_SKIP_TIME" help:"Skip the delay of a message while a receive waits for it, no other call is running and no message is in flight."`
-	From   string        `name:"snapshot" env:"QUEUES_SNAPSHOT" placeholder:"FILE" help:"Start with the queues and messages of a snapshot file. Its subscriptions are paused."`
+	Tour   tour          `embed:"" group:"A first look"`
+	BadDay server.BadDay `embed:"" group:"Tests"`
+	Skip   bool          `group:"Tests" name:"skip-time" env:"QUEUES_SKIP_TIME" help:"Skip the delay of a message while a receive waits for it, no other call is running and no message is in flight."`
+	From   string        `group:"Tests" name:"snapshot" env:"QUEUES_SNAPSHOT" placeholder:"FILE" help:"Start with the queues and messages of a snapshot file. Its subscriptions are paused."`
 }
 
 // AfterApply completes the configuration, and so has to validate it again.
@@ -29,10 +30,10 @@ func (c *devCommand) AfterApply() error {
 	c.Config.BadDay = c.BadDay
 	c.SkipTime = c.Skip
 	c.Snapshot = c.From
-	return errors.Join(c.RejectZeros(), c.Validate())
+	return errors.Join(c.RejectZeros(), c.Validate(), c.Tour.check(&c.Config))
 }
 
-func (c *devCommand) Run(ctx context.Context, env Env) error { return serve(ctx, c.Config, env) }
+func (c *devCommand) Run(ctx context.Context, env Env) error { return c.Tour.serve(ctx, c.Config, env) }
 
 func serve(ctx context.Context, c server.Config, env Env) error {
 	c.Output = env.Err

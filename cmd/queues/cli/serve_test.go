@@ -97,6 +97,23 @@ func TestSettings(t *testing.T) {
 	}
 }
 
+func TestPortFlag(t *testing.T) {
+	t.Setenv("QUEUES_PORT", "tcp://10.0.0.7:9324") // as Kubernetes sets it
+	for line, want := range map[string]string{
+		"serve":                                "127.0.0.1:9324",
+		"serve --port 5000":                    "127.0.0.1:5000",
+		"dev --port 0 --like localstack":       "127.0.0.1:0",
+		"dev --port 5000 --listen ::1":         "[::1]:5000",
+		"dev --port 5000 --listen localhost:1": "localhost:5000",
+	} {
+		if got := parseConfig(t, strings.Fields(line)...).ListenAddress(); got != want {
+			t.Errorf("%s: got %s, want %s", line, got, want)
+		}
+	}
+	t.Setenv("QUEUES_PORT", "5000")
+	wantExit(t, exitOK, "QUEUES_PORT is not a setting", "version")
+}
+
 // Wrong values are rejected in words that name the flag and say what to do.
 func TestBadSettings(t *testing.T) {
 	t.Parallel()

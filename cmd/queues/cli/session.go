@@ -13,6 +13,8 @@ import (
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/compat/queuefile/importer/aws"
+	"queues/engine"
+	"queues/gateway"
 )
 
 // Flags are those of every command that runs in a session.
@@ -52,6 +54,12 @@ func withSession(ctx context.Context, f *Flags, env Env, run func(*session) erro
 	region, err := aws.Region(ctx, f.Region)
 	if err != nil {
 		return usage("%s; or give --region", terminal.Escape(err.Error()))
+	}
+	if region != "" && !gateway.IsRegion(region) {
+		return usage("%q is not the name of a region: give --region one such as eu-west-1", region)
+	}
+	if f.Account != "" && !engine.IsAccount(f.Account) {
+		return usage("--account: %q is not an account number: write 12 digits", f.Account)
 	}
 	api, err := adminclient.New(f.Admin, env.Token)
 	if err != nil {

@@ -17,10 +17,13 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 	w.run(piped(""), "tail job").ends(1, "queue_not_found", `"queues ls" lists`)
 	w.run(piped(""), "show jobs --region eu-west-1").ends(1, "There are queues with --region us-east-1.")
 	w.run(piped(""), "ls --table --account 111122223333").ends(0, "No queues yet", "--account 000000000000", "create-queue")
-	w.run(piped(""), "ls", "--admin", w.app.Load().Addr()).ends(1, "is not an admin port")
+	w.run(piped(""), "ls", "--admin", w.app.Load().Addr()).ends(1, "is not an admin port, but the port of SQS")
+	w.run(piped(""), "send jobs a", "--admin", w.app.Load().Addr()).ends(1, "is not an admin port, but the port of SQS")
+	w.run(piped(""), "ls", "--admin", "https://"+w.app.Load().AdminAddr()).ends(1, "does not speak TLS")
+	w.run(piped(""), "ls --region EU").ends(2, `"EU" is not the name of a region`)
 	w.run(piped(""), "ls", "--admin", "off").ends(2, "write HOST:PORT")
 	w.stop()
-	w.run(piped(""), "tail jobs").ends(1, "no server responds at")
+	w.run(piped(""), "tail jobs").ends(1, "no server responds at", `"queues dev"`)
 }
 
 func TestTokens(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 type Filter struct {
 	Find  string   `placeholder:"TEXT" help:"Only messages with this in their body, attributes or ids."`
 	Where []string `sep:"none" placeholder:"PATH=VALUE" help:"Only messages whose JSON has this field, or attribute:NAME=VALUE. Can be repeated."`
-	From  []string `placeholder:"QUEUE" help:"Only dead letters that came from this queue."`
+	From  []string `queue:"" placeholder:"QUEUE" help:"Only dead letters that came from this queue."`
 }
 
 func (f *Filter) query() url.Values {
@@ -27,7 +27,7 @@ func (f *Filter) query() url.Values {
 // showCommand is "queues show".
 type showCommand struct {
 	Flags
-	Name string `arg:"" help:"The queue."`
+	Name string `arg:"" queue:"" help:"The queue."`
 	ID   string `arg:"" optional:"" help:"One message, by its ID in the list or its MessageId."`
 	Filter
 	State  string `enum:",visible,in-flight,delayed" default:"" placeholder:"STATE" help:"Only messages that are visible, in-flight or delayed."`

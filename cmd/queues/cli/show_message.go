@@ -46,15 +46,7 @@ func (c *showCommand) showMessage(ctx context.Context, s *session) error {
 func (s *session) printMessage(m *apitypes.MessageDetail) {
 	s.out.Say(terminal.Bold, "%s", s.local(m.Why.Text))
 	s.out.BlankLine()
-	body := bodyText(&m.Message)
-	var indented bytes.Buffer
-	if strings.Count(body, "[")+strings.Count(body, "{") <= maxIndented/len(body) && json.Indent(&indented, []byte(body), "", "  ") == nil {
-		body = indented.String()
-	}
-	for line := range strings.Lines(body) {
-		// The bar keeps a body from posing as our own lines.
-		s.out.Write(s.out.Paint(terminal.Dim, "│ ") + terminal.Escape(strings.TrimSuffix(line, "\n")) + "\n")
-	}
+	s.printBody(bodyText(&m.Message))
 	if m.Large != nil {
 		s.out.Say(terminal.Dim, "The body is binary or large, so this is at most its start. The console and the admin API download it.")
 	}
@@ -66,16 +58,32 @@ func (s *session) printMessage(m *apitypes.MessageDetail) {
 	if m.Large != nil {
 		facts = append(facts, terminal.Cells("SHA-256", m.Large.SHA256))
 	}
-	for _, a := range m.Attributes {
-		facts = append(facts, terminal.Cells("Attribute "+a.Name, strings.TrimSpace(a.Value+" ("+a.Type+")")))
-	}
-	s.out.Fields(facts...)
+	s.out.Fields(append(facts, attributeRows(m.Attributes)...)...)
 	s.out.BlankLine()
 	var rows []terminal.Row
 	for _, e := range m.Events {
 		rows = append(rows, terminal.Cells(s.clock(e.At.Time), eventText(e)))
 	}
 	s.out.Table([]terminal.Column{{Right: true}, {}}, rows)
+}
+
+// printBody prints a body, and indents JSON.
+func (s *session) printBody(body string) {
+	var indented bytes.Buffer
+	if strings.Count(body, "[")+strings.Count(body, "{") <= maxIndented/max(len(body), 1) && json.Indent(&indented, []byte(body), "", "  ") == nil {
+		body = indented.String()
+	}
+	for line := range strings.Lines(body) {
+		// The bar keeps a body from posing as our own lines.
+		s.out.Write(s.out.Paint(terminal.Dim, "│ ") + terminal.Escape(strings.TrimSuffix(line, "\n")) + "\n")
+	}
+}
+
+func attributeRows(attributes []apitypes.Attribute) (rows []terminal.Row) {
+	for _, a := range attributes {
+		rows = append(rows, terminal.Cells("Attribute "+a.Name, strings.TrimSpace(a.Value+" ("+a.Type+")")))
+	}
+	return rows
 }
 
 func eventText(e apitypes.Event) string {

@@ -14,7 +14,7 @@ import (
 // subscribeCommand is "queues subscribe". Its flags have the names of [subscription.Table].
 type subscribeCommand struct {
 	Flags
-	Name      string   `arg:"" help:"The queue."`
+	Name      string   `arg:"" queue:"" help:"The queue."`
 	To        string   `placeholder:"URL" help:"Where the server posts."`
 	Update    bool     `help:"Change the subscription that the queue has. Other settings keep their values."`
 	NewSecret bool     `help:"With --update: create a new signing secret. The old one also signs for a day."`
@@ -120,7 +120,7 @@ func (c *subscribeCommand) Run(ctx context.Context, s *session) (err error) {
 // unsubscribeCommand is "queues unsubscribe".
 type unsubscribeCommand struct {
 	Flags
-	Name string `arg:"" help:"The queue."`
+	Name string `arg:"" queue:"" help:"The queue."`
 }
 
 func (c *unsubscribeCommand) Run(ctx context.Context, s *session) error {

@@ -5,8 +5,11 @@ package guide
 import (
 	"embed"
 	"fmt"
+	"path"
 	"regexp"
 	"strings"
+
+	packaging "queues/cmd/queues/package"
 )
 
 //go:embed *.md
@@ -18,7 +21,24 @@ var (
 	crossLink = regexp.MustCompile(`\[([^\[\]]+)\]\(([a-z-]+)\.md(?:#[^)]*)?\)`)
 )
 
-// Index returns the name and title of each guide, one per line.
+// attachments are the files that "queues guide" prints as they are.
+var attachments = []struct{ name, title, text string }{
+	{name: "alerts.yml", title: "The alert rules, for Prometheus", text: packaging.Alerts},
+	{name: "dashboard.json", title: "The dashboard, for Grafana", text: packaging.Dashboard},
+}
+
+// Attachment returns a file that goes with the guides, or false if none has that name. The
+// name may lack its extension.
+func Attachment(name string) (string, bool) {
+	for _, a := range attachments {
+		if name == a.name || name+path.Ext(a.name) == a.name {
+			return a.text, true
+		}
+	}
+	return "", false
+}
+
+// Index returns the name and title of each guide and attachment, one per line.
 func Index() (string, error) {
 	entries, err := files.ReadDir(".")
 	if err != nil {
@@ -33,10 +53,14 @@ func Index() (string, error) {
 		title, _, _ := strings.Cut(string(text), "\n")
 		fmt.Fprintf(&index, "  %-16s %s\n", strings.TrimSuffix(entry.Name(), ".md"), strings.TrimPrefix(title, "# "))
 	}
+	index.WriteString("\n")
+	for _, a := range attachments {
+		fmt.Fprintf(&index, "  %-16s %s\n", a.name, a.title)
+	}
 	return index.String(), nil
 }
 
-// Text returns a guide for a terminal, or false if none has that name. It drops
+// Text returns a guide as Markdown, or false if none has that name. It drops
 // pictures and turns links to other guides into commands.
 func Text(name string) (string, bool) {
 	text, err := files.ReadFile(name + ".md")

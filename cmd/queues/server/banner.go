@@ -26,7 +26,7 @@ func (s *Server) printBanner() {
 	if c.LogFormat == "json" {
 		s.logFunctions()
 		s.log.Info("serving",
-			slog.String("endpoint", endpoint), slog.String("listen", s.Addr()), slog.String("admin", s.AdminAddr()), slog.String("console", s.consoleURL()),
+			slog.String("endpoint", endpoint), slog.String("listen", s.Addr()), slog.String("admin", s.AdminAddr()), slog.String("console", s.ConsoleURL("localhost")),
 			slog.String("data", s.dataLocation()), slog.Bool("temporary", s.tempDir != ""), slog.String("sync", c.Sync),
 			slog.Bool("access_keys", s.credentials.keys != nil), slog.String("account", c.Account), slog.String("region", c.Region), slog.String("version", Version()),
 			slog.Int64("max_memory", int64(c.MaxMemory)), slog.Int("max_connections", c.MaxConnections),
@@ -50,7 +50,7 @@ func (s *Server) printBanner() {
 		if s.adminMoved {
 			moved = "  (a free port, because " + c.Admin + " is taken)"
 		}
-		fmt.Fprintf(&b, "  console %s\n", s.consoleURL())
+		fmt.Fprintf(&b, "  console %s\n", s.ConsoleURL("localhost"))
 		fmt.Fprintf(&b, "  health  %s%s\n", s.healthURL("localhost"), moved)
 	}
 	access := "everybody may do everything, since there are no access keys (--keys)"
@@ -82,16 +82,20 @@ func (s *Server) describeFirstSteps(b *strings.Builder, endpoint string) {
 	if !s.firstStart {
 		return
 	}
-	b.WriteString("\nPaste this into another shell to send a first message. Current AWS SDKs read the same variables.\n")
+	if s.adminListener != nil && s.credentials.keys == nil {
+		b.WriteString("\nPaste this into another shell to send a first message:\n")
+		if admin := Reachable(s.AdminAddr(), "127.0.0.1"); admin != defaultAdmin {
+			fmt.Fprintf(b, "  export QUEUES_ADMIN=%s\n", admin)
+		}
+		b.WriteString("  queues create jobs\n  queues send jobs hello\n  queues receive jobs\n")
+	}
+	b.WriteString("\nThe AWS CLI and current SDKs read these variables:\n")
 	fmt.Fprintf(b, "  export AWS_ENDPOINT_URL=%s AWS_REGION=%s AWS_DEFAULT_REGION=%[2]s\n", endpoint, s.config.Region)
 	if s.credentials.keys == nil {
 		b.WriteString("  export AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test\n")
 	}
 	// Version 1 of the AWS CLI ignores AWS_ENDPOINT_URL for SQS, and would call AWS.
-	b.WriteString(`  aws --endpoint-url "$AWS_ENDPOINT_URL" sqs create-queue --queue-name hello
-  aws --endpoint-url "$AWS_ENDPOINT_URL" sqs send-message --queue-url hello --message-body 'It works'
-  aws --endpoint-url "$AWS_ENDPOINT_URL" sqs receive-message --queue-url hello
-`)
+	b.WriteString(`  aws --endpoint-url "$AWS_ENDPOINT_URL" sqs create-queue --queue-name jobs` + "\n")
 	if s.config.Like == "" {
 		b.WriteString("Coming from LocalStack or ElasticMQ? Add --like localstack or --like elasticmq.\n\n")
 		return

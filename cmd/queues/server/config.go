@@ -13,6 +13,9 @@ import (
 // off is the flag value that disables the admin port or a mode.
 const off = "off"
 
+// defaultAdmin is where the commands look for a server too.
+const defaultAdmin = "127.0.0.1:9325"
+
 // cooldown is how long AWS blocks the name of a deleted queue, and a second
 // purge of the same queue.
 const cooldown = 60 * time.Second
@@ -20,53 +23,58 @@ const cooldown = 60 * time.Second
 // Config holds all settings. The tags define flags and environment variables. Fields
 // without a flag are for programs and tests that embed the server.
 type Config struct {
-	Listen         string      `env:"QUEUES_LISTEN" placeholder:"HOST:PORT" help:"Address of the SQS API. An IP address alone gets the usual port (127.0.0.1:9324)."`
-	Like           awsapi.Like `env:"QUEUES_LIKE" placeholder:"SERVER" help:"Stand in for \"localstack\" or \"elasticmq\": use its port, health checks and queue URLs, and read its init scripts or configuration."`
-	Admin          string      `env:"QUEUES_ADMIN" placeholder:"HOST:PORT" help:"Address of the admin port: console, health checks, metrics and backups, or \"off\" for none (127.0.0.1:9325; dev: any free port if that is taken)."`
-	AdminHost      []string    `env:"QUEUES_ADMIN_HOST" placeholder:"NAME" help:"Host names that the admin port accepts without a token, besides IP addresses and localhost."`
-	Keys           string      `env:"QUEUES_KEYS" placeholder:"FILE" help:"File of access keys, created by \"queues keys new\": callers must sign, and policies say what they may do."`
-	EncryptionKeys string      `env:"QUEUES_ENCRYPTION_KEYS" placeholder:"FILE" help:"File of encryption keys, created by \"queues encryption new\": messages are encrypted at rest. It is reloaded when it changes."`
-	Insecure       bool        `env:"QUEUES_INSECURE" help:"Allow addresses that other machines can reach without access keys: whoever reaches the port may do everything."`
-	Queues         string      `env:"QUEUES_QUEUES" placeholder:"FILE" help:"File that declares queues, or anything that \"queues import\" reads. It is applied at the start and when it changes, and deletes nothing."`
-	DryRun         bool        `help:"Check the settings, the queues file, the keys, the certificate and the database of --store, and exit. Neither ports nor a data folder are opened."`
-	Data           string      `env:"QUEUES_DATA" placeholder:"DIR" help:"Data folder (serve: ./data; dev: a temporary one, removed at the end)."`
-	Sync           string      `env:"QUEUES_SYNC" placeholder:"MODE" help:"Durability of acknowledged requests: \"full\", on disk, a power cut loses nothing; \"normal\", a crash of the process loses nothing; \"off\", a crash of the machine may ruin the data (serve: full; dev: off)."`
-	Database       Database    `embed:""`
-	Cooldowns      string      `env:"QUEUES_COOLDOWNS" placeholder:"MODE" help:"AWS's 60-second waits before reusing a deleted queue's name or purging again: \"on\" or \"off\" (serve: on; dev: off)."`
-	Region         string      `env:"QUEUES_REGION" placeholder:"NAME" help:"Region of requests that name none (us-east-1)."`
-	Account        string      `env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Default account. Without access keys, a 12-digit key id selects another (000000000000)."`
-	PublicURL      string      `name:"public-url" env:"QUEUES_PUBLIC_URL" placeholder:"URL" help:"Base of queue URLs, instead of the request's host."`
-	TrustedProxies []string    `env:"QUEUES_TRUSTED_PROXIES" placeholder:"CIDR" help:"Proxies whose X-Forwarded-Proto, -Host and -For are trusted."`
-	AllowOrigin    []string    `env:"QUEUES_ALLOW_ORIGIN" placeholder:"ORIGIN" help:"Origins whose web pages may use the API, such as https://app.example.com."`
-	TLSCert        string      `name:"tls-cert" env:"QUEUES_TLS_CERT" placeholder:"FILE" help:"Certificate chain for both ports, in PEM. It is reloaded when it changes."`
-	TLSKey         string      `name:"tls-key" env:"QUEUES_TLS_KEY" placeholder:"FILE" help:"Private key of the certificate, in PEM."`
-	RequireTLS     bool        `name:"require-tls" env:"QUEUES_REQUIRE_TLS" help:"Reject requests sent without TLS to this server, or to a trusted proxy in front of it."`
-	PushTo         []string    `env:"QUEUES_PUSH_TO" placeholder:"CIDR" help:"Networks that every subscription may push to, also by plain HTTP. Elsewhere only public HTTPS is allowed without queue:Operate."`
-	PushCA         string      `name:"push-ca" env:"QUEUES_PUSH_CA" placeholder:"FILE" help:"Authorities to trust for the certificates of push endpoints, beside the system's, in PEM."`
-	LogLevel       string      `env:"QUEUES_LOG_LEVEL" default:"info" placeholder:"LEVEL" help:"debug (a line for every request), info, warn or error (${default})."`
-	LogFormat      string      `env:"QUEUES_LOG_FORMAT" default:"text" placeholder:"FORMAT" help:"text or json (${default})."`
-	KeyRate        int         `env:"QUEUES_KEY_RATE" placeholder:"N" help:"Maximum requests a second of each access key, unless the file of keys gives it a limit (no limit)."`
-	KeyBurst       int         `env:"QUEUES_KEY_BURST" placeholder:"N" help:"Maximum requests that a key may make at once after a pause (as many as --key-rate)."`
-	StandardRate   int         `env:"QUEUES_STANDARD_RATE" placeholder:"N" help:"Maximum sends a second, and likewise receives, for each standard queue; a batch counts once (no limit)."`
-	FIFORate       int         `name:"fifo-rate" env:"QUEUES_FIFO_RATE" placeholder:"N" help:"The same for each FIFO queue; AWS has 300 (no limit)."`
-	MetricsQueues  int         `env:"QUEUES_METRICS_QUEUES" default:"1000" placeholder:"N" help:"Maximum queues that have series of their own at /metrics, 15 each (${default})."`
-	MaxBody        Size        `env:"QUEUES_MAX_BODY" default:"16MiB" placeholder:"SIZE" help:"Largest body of a request (${default})."`
-	MaxMemory      Size        `env:"QUEUES_MAX_MEMORY" default:"${max_memory}" placeholder:"SIZE" help:"Maximum bytes of requests and responses in memory at once (${default} here, based on available memory)."`
-	MaxConnections int         `env:"QUEUES_MAX_CONNECTIONS" default:"${max_connections}" placeholder:"N" help:"Maximum open connections (${default} here, based on memory and the open file limit)."`
-	MaxWaiting     int         `env:"QUEUES_MAX_WAITING" default:"16384" placeholder:"N" help:"Maximum long-polling receives that wait at once; further ones return immediately (${default})."`
-	MaxQueues      int         `env:"QUEUES_MAX_QUEUES" default:"100000" placeholder:"N" help:"Maximum queues, of all accounts and regions together; each takes 2 to 4 KB of memory (${default})."`
+	DryRun bool `help:"Check the settings, the queues file, the keys, the certificate and the database of --store, and exit. Neither ports nor a data folder are opened."`
 
-	MaxQueueBytes   Size `env:"QUEUES_MAX_QUEUE_BYTES" placeholder:"SIZE" help:"Maximum bytes of messages in each queue; past it sends to that queue get OverLimit (no limit)."`
-	MaxAccountBytes Size `env:"QUEUES_MAX_ACCOUNT_BYTES" placeholder:"SIZE" help:"The same for all queues of each account together (no limit)."`
+	Port      *uint16     `group:"Addresses" placeholder:"N" help:"Port of the SQS API, in place of that of --listen. 0 picks a free one (9324)."`
+	Listen    string      `group:"Addresses" env:"QUEUES_LISTEN" placeholder:"HOST:PORT" help:"Address of the SQS API. An IP address alone gets the usual port (127.0.0.1:9324)."`
+	Admin     string      `group:"Addresses" env:"QUEUES_ADMIN" placeholder:"HOST:PORT" help:"Address of the admin port: console, health checks, metrics and backups, or \"off\" for none (127.0.0.1:9325; dev: any free port if that is taken)."`
+	AdminHost []string    `group:"Addresses" env:"QUEUES_ADMIN_HOST" placeholder:"NAME" help:"Host names that the admin port accepts without a token, besides IP addresses and localhost."`
+	PublicURL string      `group:"Addresses" name:"public-url" env:"QUEUES_PUBLIC_URL" placeholder:"URL" help:"Base of queue URLs, instead of the request's host."`
+	Like      awsapi.Like `group:"Addresses" env:"QUEUES_LIKE" placeholder:"SERVER" help:"Stand in for \"localstack\" or \"elasticmq\": use its port, health checks and queue URLs, and read its init scripts or configuration."`
 
-	PushAutoPause *time.Duration `env:"QUEUES_PUSH_AUTO_PAUSE" default:"24h" placeholder:"DURATION" help:"Pause a subscription whose endpoint has been failing for this long; 0 for never (${default})."`
+	Queues    string `group:"Queues" env:"QUEUES_QUEUES" placeholder:"FILE" help:"File that declares queues, or anything that \"queues import\" reads. It is applied at the start and when it changes, and deletes nothing."`
+	Region    string `group:"Queues" env:"QUEUES_REGION" placeholder:"NAME" help:"Region of requests that name none (us-east-1)."`
+	Account   string `group:"Queues" env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Default account. Without access keys, a 12-digit key id selects another (000000000000)."`
+	Cooldowns string `group:"Queues" env:"QUEUES_COOLDOWNS" placeholder:"MODE" help:"AWS's 60-second waits before reusing a deleted queue's name or purging again: \"on\" or \"off\" (serve: on; dev: off)."`
 
-	APILimits        string `name:"api-limits" env:"QUEUES_API_LIMITS" placeholder:"MODE" help:"Limits of the Queues API, such as 3,000 sends a second to a standard queue and 300 to a FIFO queue, which --standard-rate and --fifo-rate replace: \"on\" or \"off\" (serve: on; dev: off)."`
-	MaxProjectQueues int    `env:"QUEUES_MAX_PROJECT_QUEUES" placeholder:"N" help:"Number of queues of an account in a region at which the Queues API creates no more (1000 while --api-limits is on)."`
+	Data           string   `group:"Storage" env:"QUEUES_DATA" placeholder:"DIR" help:"Data folder (serve: ./data; dev: a temporary one, removed at the end)."`
+	Sync           string   `group:"Storage" env:"QUEUES_SYNC" placeholder:"MODE" help:"Durability of acknowledged requests: \"full\", on disk, a power cut loses nothing; \"normal\", a crash of the process loses nothing; \"off\", a crash of the machine may ruin the data (serve: full; dev: off)."`
+	Database       Database `group:"Storage" embed:""`
+	EncryptionKeys string   `group:"Storage" env:"QUEUES_ENCRYPTION_KEYS" placeholder:"FILE" help:"File of encryption keys, created by \"queues encryption new\": messages are encrypted at rest. It is reloaded when it changes."`
 
-	Lambda     []string `env:"QUEUES_LAMBDA" sep:"none" placeholder:"NAME=QUEUE@HOST:PORT" help:"Serve the Lambda Runtime API for a function that consumes a queue. Settings follow after commas: batch-size=10, batch-timeout=0s, request-timeout=30s, max-concurrency=1000, filter=PATTERN. For more functions repeat the flag, or put semicolons between them."`
-	LambdaFrom []string `env:"QUEUES_LAMBDA_FROM" placeholder:"CIDR" help:"Networks from which functions may connect, and take messages without a key (loopback)."`
-	LambdaHost []string `env:"QUEUES_LAMBDA_HOST" placeholder:"NAME" help:"Names by which functions know this server, beside addresses, names without a dot, and those in .internal, .local and .svc."`
+	Keys           string   `group:"Access" env:"QUEUES_KEYS" placeholder:"FILE" help:"File of access keys, created by \"queues keys new\": callers must sign, and policies say what they may do."`
+	Insecure       bool     `group:"Access" env:"QUEUES_INSECURE" help:"Allow addresses that other machines can reach without access keys: whoever reaches the port may do everything."`
+	TLSCert        string   `group:"Access" name:"tls-cert" env:"QUEUES_TLS_CERT" placeholder:"FILE" help:"Certificate chain for both ports, in PEM. It is reloaded when it changes."`
+	TLSKey         string   `group:"Access" name:"tls-key" env:"QUEUES_TLS_KEY" placeholder:"FILE" help:"Private key of the certificate, in PEM."`
+	RequireTLS     bool     `group:"Access" name:"require-tls" env:"QUEUES_REQUIRE_TLS" help:"Reject requests sent without TLS to this server, or to a trusted proxy in front of it."`
+	TrustedProxies []string `group:"Access" env:"QUEUES_TRUSTED_PROXIES" placeholder:"CIDR" help:"Proxies whose X-Forwarded-Proto, -Host and -For are trusted."`
+	AllowOrigin    []string `group:"Access" env:"QUEUES_ALLOW_ORIGIN" placeholder:"ORIGIN" help:"Origins whose web pages may use the API, such as https://app.example.com."`
+
+	Lambda        []string       `group:"Functions and push" env:"QUEUES_LAMBDA" sep:"none" placeholder:"NAME=QUEUE@HOST:PORT" help:"Serve the Lambda Runtime API for a function that consumes a queue. Settings follow after commas: batch-size=10, batch-timeout=0s, request-timeout=30s, max-concurrency=1000, filter=PATTERN. For more functions repeat the flag, or put semicolons between them."`
+	LambdaFrom    []string       `group:"Functions and push" env:"QUEUES_LAMBDA_FROM" placeholder:"CIDR" help:"Networks from which functions may connect, and take messages without a key (loopback)."`
+	LambdaHost    []string       `group:"Functions and push" env:"QUEUES_LAMBDA_HOST" placeholder:"NAME" help:"Names by which functions know this server, beside addresses, names without a dot, and those in .internal, .local and .svc."`
+	PushTo        []string       `group:"Functions and push" env:"QUEUES_PUSH_TO" placeholder:"CIDR" help:"Networks that every subscription may push to, also by plain HTTP. Elsewhere only public HTTPS is allowed without queue:Operate."`
+	PushCA        string         `group:"Functions and push" name:"push-ca" env:"QUEUES_PUSH_CA" placeholder:"FILE" help:"Authorities to trust for the certificates of push endpoints, beside the system's, in PEM."`
+	PushAutoPause *time.Duration `group:"Functions and push" env:"QUEUES_PUSH_AUTO_PAUSE" default:"24h" placeholder:"DURATION" help:"Pause a subscription whose endpoint has been failing for this long; 0 for never (${default})."`
+
+	LogLevel      string `group:"Log and metrics" env:"QUEUES_LOG_LEVEL" default:"info" placeholder:"LEVEL" help:"debug (a line for every request), info, warn or error (${default})."`
+	LogFormat     string `group:"Log and metrics" env:"QUEUES_LOG_FORMAT" default:"text" placeholder:"FORMAT" help:"text or json (${default})."`
+	MetricsQueues int    `group:"Log and metrics" env:"QUEUES_METRICS_QUEUES" default:"1000" placeholder:"N" help:"Maximum queues that have series of their own at /metrics, 15 each (${default})."`
+
+	KeyRate      int    `group:"Rate limits" env:"QUEUES_KEY_RATE" placeholder:"N" help:"Maximum requests a second of each access key, unless the file of keys gives it a limit (no limit)."`
+	KeyBurst     int    `group:"Rate limits" env:"QUEUES_KEY_BURST" placeholder:"N" help:"Maximum requests that a key may make at once after a pause (as many as --key-rate)."`
+	StandardRate int    `group:"Rate limits" env:"QUEUES_STANDARD_RATE" placeholder:"N" help:"Maximum sends a second, and likewise receives, for each standard queue; a batch counts once (no limit)."`
+	FIFORate     int    `group:"Rate limits" name:"fifo-rate" env:"QUEUES_FIFO_RATE" placeholder:"N" help:"The same for each FIFO queue; AWS has 300 (no limit)."`
+	APILimits    string `group:"Rate limits" name:"api-limits" env:"QUEUES_API_LIMITS" placeholder:"MODE" help:"Limits of the Queues API, such as 3,000 sends a second to a standard queue and 300 to a FIFO queue, which --standard-rate and --fifo-rate replace: \"on\" or \"off\" (serve: on; dev: off)."`
+
+	MaxBody          Size `group:"Size limits" env:"QUEUES_MAX_BODY" default:"16MiB" placeholder:"SIZE" help:"Largest body of a request (${default})."`
+	MaxMemory        Size `group:"Size limits" env:"QUEUES_MAX_MEMORY" default:"${max_memory}" placeholder:"SIZE" help:"Maximum bytes of requests and responses in memory at once (${default} here, based on available memory)."`
+	MaxConnections   int  `group:"Size limits" env:"QUEUES_MAX_CONNECTIONS" default:"${max_connections}" placeholder:"N" help:"Maximum open connections (${default} here, based on memory and the open file limit)."`
+	MaxWaiting       int  `group:"Size limits" env:"QUEUES_MAX_WAITING" default:"16384" placeholder:"N" help:"Maximum long-polling receives that wait at once; further ones return immediately (${default})."`
+	MaxQueues        int  `group:"Size limits" env:"QUEUES_MAX_QUEUES" default:"100000" placeholder:"N" help:"Maximum queues, of all accounts and regions together; each takes 2 to 4 KB of memory (${default})."`
+	MaxProjectQueues int  `group:"Size limits" env:"QUEUES_MAX_PROJECT_QUEUES" placeholder:"N" help:"Number of queues of an account in a region at which the Queues API creates no more (1000 while --api-limits is on)."`
+	MaxQueueBytes    Size `group:"Size limits" env:"QUEUES_MAX_QUEUE_BYTES" placeholder:"SIZE" help:"Maximum bytes of messages in each queue; past it sends to that queue get OverLimit (no limit)."`
+	MaxAccountBytes  Size `group:"Size limits" env:"QUEUES_MAX_ACCOUNT_BYTES" placeholder:"SIZE" help:"The same for all queues of each account together (no limit)."`
 
 	// Dev is true for "queues dev": other defaults for Data, Sync, Cooldowns and APILimits.
 	Dev bool `kong:"-"`
@@ -96,6 +104,8 @@ type Config struct {
 	PortsStay bool `kong:"-"`
 	// Output receives the log and the startup banner. Nil discards them.
 	Output io.Writer `kong:"-"`
+	// Started, if set, is called once the server serves and has printed its banner. It must not block.
+	Started func(*Server) `kong:"-"`
 	// NoBanner leaves out the text that says where the server is.
 	NoBanner bool `kong:"-"`
 	// Stdout receives the ready line of --like. Nil discards it.
@@ -116,7 +126,7 @@ type Config struct {
 func (c Config) withDefaults() Config {
 	c.likeDefaults()
 	c.AnyAdmin = c.AnyAdmin || c.Dev && c.Admin == ""
-	set(&c.Admin, "127.0.0.1:9325")
+	set(&c.Admin, defaultAdmin)
 	set(&c.Region, "us-east-1")
 	set(&c.Account, "000000000000")
 	set(&c.LogLevel, "info")

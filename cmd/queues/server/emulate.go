@@ -8,13 +8,14 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"strconv"
 	"time"
 
 	"queues/gateway/admin"
 	"queues/gateway/awsapi"
 )
 
-// likeDefaults fills in the port and the region, which depend on --like.
+// likeDefaults fills in the port and the region, which depend on --like. --port overrides the port.
 func (c *Config) likeDefaults() {
 	port := "9324"
 	switch c.Like {
@@ -27,6 +28,9 @@ func (c *Config) likeDefaults() {
 	set(&c.Listen, "127.0.0.1")
 	if net.ParseIP(c.Listen) != nil {
 		c.Listen = net.JoinHostPort(c.Listen, port)
+	}
+	if host, _, err := net.SplitHostPort(c.Listen); err == nil && c.Port != nil {
+		c.Listen = net.JoinHostPort(host, strconv.Itoa(int(*c.Port)))
 	}
 }
 

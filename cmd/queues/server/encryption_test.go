@@ -184,7 +184,7 @@ func TestRewrapAndSnapshotsKeepMessagesReadable(t *testing.T) {
 	os.WriteFile(other.Snapshot, []byte(r.ask(t, "GET /test/snapshots/one", "", 200, "")), 0o600)
 	run(t, other).want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "kept")
 
-	rewrap := []string{"rewrap", "--table", "--admin", r.AdminAddr()}
+	rewrap := []string{"encryption", "rewrap", "--table", "--admin", r.AdminAddr()}
 	r.changeKeys(t, "rotate")
 	r.changeKeys(t, "rotate", "own")
 	r.changeKeys(t, "disable", "own")

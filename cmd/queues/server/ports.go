@@ -34,8 +34,12 @@ func listen(flag, address string, given net.Listener) (net.Listener, error) {
 	l, err := (&net.ListenConfig{}).Listen(context.Background(), "tcp", address)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
-		return nil, fmt.Errorf("%s: the address %s is in use, by another process or by connections that are just ending: "+
-			"choose another port, such as %s 127.0.0.1:0 for any free port: %w", flag, address, flag, err)
+		anyPort := flag + " 127.0.0.1:0"
+		if flag == "--listen" {
+			anyPort = "--port 0"
+		}
+		return nil, fmt.Errorf("%s: the address %s is in use, perhaps by a server that is running already: "+
+			"stop that, or choose another port, such as %s for any free one: %w", flag, address, anyPort, err)
 	case errors.Is(err, syscall.EACCES):
 		return nil, fmt.Errorf("%s: %s is not allowed for this user: choose a port of 1024 or higher: %w", flag, address, err)
 	case err != nil:

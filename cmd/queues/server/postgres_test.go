@@ -55,10 +55,10 @@ func TestPostgresFromMigrateToCheck(t *testing.T) {
 
 	wantExit(t, exitOK, "nothing is wrong with the database", owner.args("serve", "--dry-run")...)
 	wantExit(t, exitNotChecked, "could not be checked", owner.args("check")...) // the dry run made nothing
-	if _, err := New(node); err == nil || !strings.Contains(err.Error(), "queues migrate") {
+	if _, err := New(node); err == nil || !strings.Contains(err.Error(), "queues postgres migrate") {
 		t.Fatalf("a start before the migration: %v", err)
 	}
-	wantExit(t, exitOK, "up to date", owner.args("migrate", "--serve-role", role)...)
+	wantExit(t, exitOK, "up to date", owner.args("postgres", "migrate", "--serve-role", role)...)
 
 	a := run(t, node)
 	a.want(t, "CreateQueue", `{"QueueName":"jobs"}`, http.StatusOK, "jobs")
@@ -77,7 +77,7 @@ func TestPostgresFromMigrateToCheck(t *testing.T) {
 	wantExit(t, exitFailed, "pg_dump", "backup", "--admin", b.AdminAddr(), t.TempDir())
 	wantExit(t, exitFailed, "pg_dump", "backup", "--admin", b.AdminAddr(), "--every=1h", "--keep=1", t.TempDir())
 	wantExit(t, exitFailed, "pg_dump", "backup", "--admin", b.AdminAddr(), "-")
-	wantExit(t, exitOK, "marked as restored", owner.args("renew")...)
+	wantExit(t, exitOK, "marked as restored", owner.args("postgres", "renew")...)
 	b.want(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, http.StatusOK, "hello")
 	wantExit(t, exitOK, "nothing wrong", owner.args("check")...)
 	for _, r := range []*running{a, b} {
@@ -100,11 +100,11 @@ func TestPostgresRenewPausesSubscriptions(t *testing.T) {
 	if err := r.end(t); err != nil {
 		t.Fatal(err)
 	}
-	wantExit(t, exitOK, "subscriptions paused: 1", d.args("renew")...)
+	wantExit(t, exitOK, "subscriptions paused: 1", d.args("postgres", "renew")...)
 	r = run(t, nodeOf(d))
 	r.wantPage(t, "/api/queues/jobs/consumers/subscription", http.StatusOK, `"restored"`)
 	wantExit(t, exitOK, `"resumed":1`, "resume", "--restored", "--admin", r.AdminAddr())
-	wantExit(t, exitOK, "marked as restored", d.args("renew", "--resume")...)
+	wantExit(t, exitOK, "marked as restored", d.args("postgres", "renew", "--resume")...)
 	wantExit(t, exitOK, `"resumed":0`, "resume", "--restored", "--admin", r.AdminAddr())
 }
 
@@ -202,6 +202,6 @@ func TestPostgresAwayWhenConsumersStart(t *testing.T) {
 func TestPostgresNodesApplyOneQueuesFileAtOnce(t *testing.T) {
 	t.Parallel()
 	d := Database{pgtest.URL(t), pgtest.Schema(t)}
-	wantExit(t, 0, "", d.args("migrate")...)
+	wantExit(t, 0, "", d.args("postgres", "migrate")...)
 	startOnRing(t, nodeOf(d), nodeOf(d), nodeOf(d))
 }

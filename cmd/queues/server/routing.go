@@ -31,12 +31,13 @@ func (s *Server) route() gateway.API {
 func (s *Server) sqsAPI() gateway.API {
 	service := compat.New(s.engine)
 	o := awsapi.Options{
-		Service:   service,
-		Like:      s.config.Like,
-		Account:   s.config.Account,
-		Region:    s.config.Region,
-		HealthURL: s.healthURL,
-		Keys:      s.credentials.keys != nil,
+		Service:    service,
+		Like:       s.config.Like,
+		Account:    s.config.Account,
+		Region:     s.config.Region,
+		HealthURL:  s.healthURL,
+		ConsoleURL: s.ConsoleURL,
+		Keys:       s.credentials.keys != nil,
 	}
 	if s.config.Dev || o.Keys {
 		o.Lister = service

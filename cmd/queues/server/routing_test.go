@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"queues/gateway/gatewaytest"
 )
 
 // The native API owns its paths, except for SQS calls, which work on any path.
@@ -64,5 +66,27 @@ func TestWhoseRequest(t *testing.T) {
 				t.Errorf("got %s %v %s", resp.Status, resp.Header, body)
 			}
 		})
+	}
+}
+
+func TestPageOfTheSQSPortLeadsToTheConsole(t *testing.T) {
+	t.Parallel()
+	for _, admin := range []string{"127.0.0.1:0", off} {
+		c := onFreePorts(t)
+		c.Admin = admin
+		r := run(t, c)
+		want := `<a href="http://` + r.AdminAddr() + `/">Open the console</a>`
+		if admin == off {
+			want = "which has the console, is off"
+		}
+		req, _ := http.NewRequest(http.MethodGet, "http://"+r.Addr(), nil)
+		req.Header.Set("Accept", "text/html")
+		resp, err := r.client.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := gatewaytest.ReadResponse(t, resp).Text; !strings.Contains(got, want) {
+			t.Errorf("want %s in\n%s", want, got)
+		}
 	}
 }

@@ -31,6 +31,9 @@ func (s *Server) Run(ctx context.Context) error {
 	s.printBanner()
 	s.output.flush()
 	s.printReadyLine()
+	if s.config.Started != nil {
+		s.config.Started(s)
+	}
 
 	var err error
 	select {

@@ -33,6 +33,7 @@ func Serve(ctx context.Context, c Config) error {
 func (c *Config) inheritPorts(ports activation.Ports) error {
 	if ports.API != nil {
 		c.Listen = ports.API.Addr().String()
+		c.Port = nil
 	}
 	if ports.Admin != nil {
 		c.Admin = ports.Admin.Addr().String()

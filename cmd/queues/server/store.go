@@ -41,7 +41,7 @@ func (c Config) validateStore() error {
 			require(c.Database.StoreSchema == "", "--store-schema: there is no database: name one with --store"))
 	}
 	return errors.Join(c.Database.Check("--store"),
-		require(c.Data == "", "--data: with --store all data is in the database: leave out --data and QUEUES_DATA; \"queues move\" takes a folder there"),
+		require(c.Data == "", "--data: with --store all data is in the database: leave out --data and QUEUES_DATA; \"queues postgres move\" takes a folder there"),
 		require(c.Sync == "", "--sync: with --store the database controls durability, through synchronous_commit and its standbys: leave out --sync and QUEUES_SYNC"))
 }
 

@@ -33,7 +33,7 @@ func TestServeTLS(t *testing.T) {
 		"127.0.0.1:2": "https://127.0.0.1:2/", "10.0.0.7:2": "https://localhost:2/", "127.0.0.9:2": "http://127.0.0.9:2/",
 	} {
 		elsewhere.adminListener = portAt{address: address}
-		if got := elsewhere.consoleURL(); got != want {
+		if got := elsewhere.ConsoleURL("localhost"); got != want {
 			t.Errorf("console at %s: got %s, want %s", address, got, want)
 		}
 	}

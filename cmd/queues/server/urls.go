@@ -53,13 +53,13 @@ func Reachable(address, known string) string {
 	return net.JoinHostPort(strings.Trim(host, "[]"), port)
 }
 
-// consoleURL returns the console's URL for a local browser; empty without
-// an admin port.
-func (s *Server) consoleURL() string {
+// ConsoleURL returns the console's URL for a browser that knows the server as host, which may
+// have a port. It is empty without an admin port.
+func (s *Server) ConsoleURL(host string) string {
 	if s.adminListener == nil {
 		return ""
 	}
-	address := Reachable(s.AdminAddr(), "localhost")
+	address := Reachable(s.AdminAddr(), host)
 	url := s.urlOf(address)
 	// The certificate's name would not reach a loopback port, which needs no TLS anyway.
 	if at, err := netip.ParseAddrPort(s.AdminAddr()); err == nil && at.Addr().IsLoopback() && url != s.credentials.scheme()+address {

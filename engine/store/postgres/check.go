@@ -33,7 +33,7 @@ func Check(ctx context.Context, o Options) error {
 		case version > schema.Version:
 			return schema.ErrNewer
 		case version < chunksSince:
-			return unusable("the schema "+d.o.Schema+" is of an older version; run `queues migrate` first", nil)
+			return unusable("the schema "+d.o.Schema+" is of an older version; run `queues postgres migrate` first", nil)
 		}
 		if _, err := c.Exec(ctx, "begin isolation level repeatable read read only"+patient); err != nil {
 			return err

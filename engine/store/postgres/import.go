@@ -105,7 +105,7 @@ func (im *importer) refuseOlder() error {
 	if err := im.conn.QueryRow(im.ctx, oldestVersionSQL).Scan(&oldest); err != nil || oldest >= chunksSince {
 		return err
 	}
-	return unusable("the schema's upgrade is not finished; run `queues migrate` first", nil)
+	return unusable("the schema's upgrade is not finished; run `queues postgres migrate` first", nil)
 }
 
 // table names a table and, with spaces between them, the columns that an import fills.

@@ -21,7 +21,7 @@ func (t *transaction) needUpgrade(feature string) error {
 		return err
 	}
 	if oldest < chunksSince {
-		return &engine.Error{Code: engine.Unavailable, Text: feature + " must wait for the end of the upgrade; replace all older nodes, then run `queues migrate`"}
+		return &engine.Error{Code: engine.Unavailable, Text: feature + " must wait for the end of the upgrade; replace all older nodes, then run `queues postgres migrate`"}
 	}
 	t.driver.upgraded.Store(true)
 	return nil

@@ -27,7 +27,7 @@ func TestUpgradeFromTheFirstVersion(t *testing.T) {
 	pgtest.Exec(t, o.URL, sql+fmt.Sprintf(`insert into migration values (1, 0);
 		insert into node (id, name, version, schema, listens, expires, revision) values (1, '', '', 1, false, 'infinity', 1e18);
 		grant usage on schema %s to %s; grant execute on function send to %[2]s`, o.Schema, sender))
-	failWith(t, Check(ctx, o), engine.DataUnusable, "queues migrate")
+	failWith(t, Check(ctx, o), engine.DataUnusable, "queues postgres migrate")
 
 	b := openBackstage(t, o)
 	q := b.create("q")
@@ -38,8 +38,8 @@ func TestUpgradeFromTheFirstVersion(t *testing.T) {
 		return err
 	}
 	b.ok(Migrate(ctx, o, Roles{}))
-	failWith(t, putKey(), engine.Unavailable, "queues migrate")
-	failWith(t, b.PutChunk(ctx, engine.PutChunkParams{Queue: q.ID, Body: engine.BodyID{1}, Data: []byte{1}}), engine.Unavailable, "queues migrate")
+	failWith(t, putKey(), engine.Unavailable, "queues postgres migrate")
+	failWith(t, b.PutChunk(ctx, engine.PutChunkParams{Queue: q.ID, Body: engine.BodyID{1}, Data: []byte{1}}), engine.Unavailable, "queues postgres migrate")
 	b.ok(b.Status().Err)
 
 	b.sql.do("delete from node where id = 1")

@@ -42,6 +42,16 @@ func New() *Clock {
 	}
 }
 
+// NewFrozen returns a clock that stands at a time, which may be in the past.
+func NewFrozen(at time.Time) *Clock {
+	c := New()
+	c.change(func(_, _ time.Time) {
+		c.frozen = true
+		c.stopped = at.UTC().Truncate(time.Millisecond)
+	})
+	return c
+}
+
 // Now is the current time, truncated to the millisecond, in UTC.
 func (c *Clock) Now() time.Time {
 	// The wall is read first, so that a concurrent freeze cannot stop at an earlier time.

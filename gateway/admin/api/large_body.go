@@ -113,15 +113,13 @@ func streamedMessage(r *request, q *engine.Queue) (none engine.NewMessage, err e
 	if r.query.Has("delay") {
 		in.Delay = new(int32(delay))
 	}
-	var attributes map[string]string
-	if text := r.x.Request.Header.Get("Queues-Attributes"); text != "" && json.Unmarshal([]byte(text), &attributes) != nil {
-		err = jsonapi.Invalid("The header Queues-Attributes must be a JSON object of strings.")
-	}
-	for _, name := range slices.Sorted(maps.Keys(attributes)) {
-		in.Attributes = append(in.Attributes, apitypes.Attribute{Name: name, Type: "String", Value: attributes[name]})
+	values, valuesErr := objectHeader(r, "Queues-Attributes")
+	types, typesErr := objectHeader(r, "Queues-Attribute-Types")
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		in.Attributes = append(in.Attributes, apitypes.Attribute{Name: name, Type: cmp.Or(types[name], "String"), Value: values[name]})
 	}
 	entry, entryErr := batchEntry(q, in, 0)
-	if err := cmp.Or(err, entryErr); err != nil {
+	if err := cmp.Or(err, valuesErr, typesErr, entryErr); err != nil {
 		return none, err
 	}
 	m, failure := compat.NewMessage(r.caller(), q, entry)
@@ -130,4 +128,12 @@ func streamedMessage(r *request, q *engine.Queue) (none engine.NewMessage, err e
 		return none, failure
 	}
 	return m, nil
+}
+
+// objectHeader reads a header that holds a JSON object. It returns nil if there is none.
+func objectHeader(r *request, name string) (object map[string]string, err error) {
+	if text := r.x.Request.Header.Get(name); text != "" && json.Unmarshal([]byte(text), &object) != nil {
+		return nil, jsonapi.Invalid("The header %s must be a JSON object of strings.", name)
+	}
+	return object, nil
 }

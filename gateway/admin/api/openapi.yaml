@@ -333,7 +333,8 @@ paths:
         - {name: group, in: query, schema: {type: string}}
         - {name: dedup, in: query, schema: {type: string}}
         - {name: delay, in: query, schema: {type: integer}}
-        - {name: Queues-Attributes, in: header, schema: {type: string}, description: A JSON object of attributes of type String.}
+        - {name: Queues-Attributes, in: header, schema: {type: string}, description: A JSON object of attributes. A binary value is base64.}
+        - {name: Queues-Attribute-Types, in: header, schema: {type: string}, description: A JSON object of their types. The default is String.}
       requestBody: {required: true, content: {'*/*': {}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/SendResult'}}}}
@@ -370,6 +371,36 @@ paths:
             Queues-Until: {schema: {$ref: '#/components/schemas/Sequence'}, description: "Pass this as `until` to a delete, to keep messages that arrived later."}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
+        <<: *errors
+  /api/queues/{name}/receive:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: receiveMessage
+      summary: Receive one message
+      description: >-
+        A real receive: it hides the message, and counts toward the dead-letter queue. Needs sqs:ReceiveMessage.
+      parameters:
+        - $ref: '#/components/parameters/wait'
+        - {name: visibilityTimeout, in: query, schema: {type: integer}, description: The default is the queue's.}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ReceivedMessage'}}}}
+        '204': {description: No message came in time.}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        <<: *errors
+  /api/queues/{name}/acknowledge:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: acknowledge
+      summary: Delete a received message
+      description: >-
+        Fails if the message was received again since. Needs sqs:DeleteMessage.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Acknowledgement'}}}}
+      responses:
+        '204': {description: Done.}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
         <<: *errors
   /api/queues/{name}/tail:
     parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
@@ -1260,6 +1291,33 @@ components:
         unreadable: {type: string, description: "Why the message cannot be decrypted. It then has no body, attributes or trace header."}
         cut: {type: boolean, description: The message is longer than `body`.}
         attributes: {type: array, items: {$ref: '#/components/schemas/Attribute'}, description: Only in a full tail.}
+    ReceivedMessage:
+      type: object
+      additionalProperties: false
+      required: [id, messageId, state, sent, until, receives, size, receiptHandle]
+      properties:
+        id: {$ref: '#/components/schemas/Sequence'}
+        messageId: {type: string}
+        state: {$ref: '#/components/schemas/State'}
+        sent: {type: string, format: date-time}
+        until: {type: string, format: date-time}
+        receives: {type: integer}
+        size: {type: integer}
+        group: {type: string}
+        source: {type: string}
+        body: {type: string, description: Absent for a large body.}
+        largeBody: {$ref: '#/components/schemas/LargeBody'}
+        attributes: {type: array, items: {$ref: '#/components/schemas/Attribute'}}
+        dedup: {type: string}
+        sender: {type: string}
+        trace: {type: string}
+        receiptHandle: {type: string}
+    Acknowledgement:
+      type: object
+      additionalProperties: false
+      required: [receiptHandle]
+      properties:
+        receiptHandle: {type: string}
     LargeBody:
       type: object
       description: The body is binary or over 1 MiB. Only its download and an export have it, and no search looks into it.

@@ -14,7 +14,7 @@ import (
 const managing = "sqs:GetQueueAttributes@pushed sqs:SetQueueAttributes@pushed sqs:ReceiveMessage@pushed sqs:DeleteMessage@pushed"
 
 // matrix has a request for each operation and the least that it needs. In the request
-// ID is a visible message of q, HELD one in flight, and TASK a running task.
+// ID is a visible message of q, HELD one in flight, HANDLE its receipt handle, and TASK a running task.
 var matrix = map[string]struct{ request, needs string }{
 	"getOpenAPI":         {"GET /openapi.yaml", ""},
 	"createSession":      {"POST /session", ""},
@@ -31,6 +31,8 @@ var matrix = map[string]struct{ request, needs string }{
 	"purgeQueue":         {`POST /queues/q/purge {"confirm":"q"}`, "sqs:PurgeQueue@q sqs:GetQueueAttributes@q"},
 	"dismissNotice":      {`POST /queues/unread/dismiss {"code":"no_consumer"}`, "sqs:SetQueueAttributes@unread sqs:GetQueueAttributes@unread"},
 	"sendMessages":       {`POST /queues/q/messages {"messages":[{"body":"m"}]}`, "sqs:SendMessage@q"},
+	"receiveMessage":     {"POST /queues/q/receive", "sqs:ReceiveMessage@q"},
+	"acknowledge":        {`POST /queues/q/acknowledge {"receiptHandle":"HANDLE"}`, "sqs:DeleteMessage@q"},
 	"listMessages":       {"GET /queues/q/messages", "sqs:GetQueueAttributes@q"},
 	"tailMessages":       {"GET /queues/q/tail", "sqs:GetQueueAttributes@q"},
 	"getMessage":         {"GET /queues/q/messages/ID", "sqs:GetQueueAttributes@q"},
@@ -86,7 +88,7 @@ func TestPermissionMatrix(t *testing.T) {
 			e.create("q", redrive("dlq", 5))
 			sent := e.send("q", `{"a":"private"}`, `{"a":"private"}`)
 			task := ""
-			e.receive("q", 1)
+			held := e.receive("q", 1)[0]
 			if strings.Contains(row.request, "TASK") {
 				e.create("long")
 				e.sendMany("long", 101)
@@ -99,7 +101,7 @@ func TestPermissionMatrix(t *testing.T) {
 			if strings.Contains(row.request, "/workers/w") { // its window keeps the messages where they are
 				e.as("*").do("PUT", "/api/workers/w", `{"name":"q","format":"queues","batchTimeoutSeconds":300}`).status(200)
 			}
-			filled := strings.NewReplacer("HELD", fmt.Sprint(sent[0].Sequence), "ID", fmt.Sprint(sent[1].Sequence), "TASK", task).Replace(row.request)
+			filled := strings.NewReplacer("HANDLE", held.Handle, "HELD", fmt.Sprint(sent[0].Sequence), "ID", fmt.Sprint(sent[1].Sequence), "TASK", task).Replace(row.request)
 			parts := append(strings.Fields(filled), "")
 			needs := strings.Fields(row.needs)
 			method := parts[0]
@@ -133,7 +135,8 @@ func TestPermissionMatrix(t *testing.T) {
 				t.Errorf("with %v: got %d %s", needs, got.Code, got.Body)
 			}
 			shown := got.Body.String()
-			if strings.Contains(e.log.String(), "private") || strings.Contains(shown, "private") && !strings.Contains(row.needs, "Peek") {
+			mayRead := strings.Contains(row.needs, "Peek") || id == "receiveMessage"
+			if strings.Contains(e.log.String(), "private") || strings.Contains(shown, "private") && !mayRead {
 				t.Errorf("a body is shown: %.500s\n%s", shown, e.log)
 			}
 		})

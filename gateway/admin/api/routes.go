@@ -35,7 +35,7 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"rewrap":          (*API).rewrap,
 	"rotateHandles":   (*API).rotateHandles,
 
-	// One message, and sends.
+	// One message, sends and receives.
 	"getMessage":        (*API).getMessage,
 	"getMessageBody":    (*API).getMessageBody,
 	"deleteMessage":     (*API).deleteMessage,
@@ -44,6 +44,8 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"resendMessage":     (*API).resendMessage,
 	"sendMessages":      (*API).sendMessages,
 	"sendBytes":         (*API).sendBytes,
+	"receiveMessage":    (*API).receiveMessage,
+	"acknowledge":       (*API).acknowledge,
 	"tailMessages":      (*API).tailMessages,
 
 	// Subscriptions and functions.

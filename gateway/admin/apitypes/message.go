@@ -107,6 +107,17 @@ type ExportedMessage struct {
 	Trace  string `json:"trace,omitempty"`
 }
 
+// ReceivedMessage is a message that is now in flight. A large body is left out.
+type ReceivedMessage struct {
+	ExportedMessage
+	ReceiptHandle string `json:"receiptHandle"`
+}
+
+// Acknowledgement asks to delete a received message.
+type Acknowledgement struct {
+	ReceiptHandle string `json:"receiptHandle"`
+}
+
 // NewMessage is a message to send.
 type NewMessage struct {
 	Body       *string     `json:"body,omitempty"`

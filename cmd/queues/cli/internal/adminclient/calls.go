@@ -3,7 +3,6 @@ package adminclient
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -82,8 +81,7 @@ func (c *Client) Send(ctx context.Context, method, path string, request, respons
 func (c *Client) Post(ctx context.Context, path string, request, response any) error {
 	for wait := MinBackoff; ctx.Err() == nil; wait *= 2 {
 		err := c.Send(context.WithoutCancel(ctx), http.MethodPost, path, request, response)
-		_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
-		if errors.Is(err, errNoResponse) && !untrusted && !errors.Is(err, syscall.ECONNREFUSED) {
+		if errors.Is(err, errNoResponse) && !errors.Is(err, syscall.ECONNREFUSED) {
 			return fmt.Errorf("the last request may have been carried out, so look before you repeat it: %w", err)
 		}
 		if !isBusy(err) || wait > MaxBackoff {

@@ -85,7 +85,7 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 	case errors.Is(ctx.Err(), context.Canceled):
 		return nil, err
 	}
-	return nil, fmt.Errorf("%w at %s: start it, or give its --admin address: %w", errNoResponse, c.address, err)
+	return nil, c.connectionError(err)
 }
 
 // CallOnce sends one request without a body to a path outside the API. If the server gives

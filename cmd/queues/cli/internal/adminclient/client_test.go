@@ -1,12 +1,30 @@
 package adminclient
 
 import (
+	"errors"
+	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/iotest"
 )
 
 // A token leaves this machine only over TLS.
+func TestUploadNamesABodyThatCannotBeRead(t *testing.T) {
+	s := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { io.Copy(io.Discard, r.Body) }))
+	defer s.Close()
+	c, err := New(s.URL, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	body := io.MultiReader(strings.NewReader("start"), iotest.ErrReader(errors.New("cut off")))
+	if err := c.Upload(t.Context(), "/", nil, body, 0, nil, nil); err == nil || err.Error() != "the body cannot be read: cut off" {
+		t.Errorf("got %v, want the reader's error", err)
+	}
+}
+
 func TestTokenInTheClear(t *testing.T) {
 	t.Parallel()
 	for address, refused := range map[string]bool{

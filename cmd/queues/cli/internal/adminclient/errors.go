@@ -5,8 +5,10 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
+	"strings"
 
 	"queues/gateway/admin/apitypes"
 )
@@ -56,12 +58,26 @@ func isBusy(err error) bool {
 
 // IsTemporary reports whether a retry may succeed.
 func IsTemporary(err error) bool {
-	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
-	return errors.Is(err, errNoResponse) && !untrusted || isBusy(err) || StatusOf(err) > http.StatusInternalServerError
+	return errors.Is(err, errNoResponse) || isBusy(err) || StatusOf(err) > http.StatusInternalServerError
 }
 
 // errNoResponse marks a request that may or may not have arrived.
 var errNoResponse = errors.New("no server responds")
+
+// connectionError says why a request got no response. After a failed handshake nothing was sent,
+// and a retry would fail too.
+func (c *Client) connectionError(err error) error {
+	if input, ok := errors.AsType[inputError](err); ok {
+		return fmt.Errorf("the body cannot be read: %w", input.error)
+	}
+	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); untrusted {
+		return fmt.Errorf("the certificate of the server at %s is not accepted: %w", c.address, err)
+	}
+	if _, plain := errors.AsType[tls.RecordHeaderError](err); plain {
+		return fmt.Errorf("the server at %s does not speak TLS: leave out https://", c.address)
+	}
+	return fmt.Errorf(`%w at %s: start one with "queues dev", or give its --admin address: %w`, errNoResponse, c.address, err)
+}
 
 // errorOf reads an error response. The API sends a code and a message. The port's other
 // paths, such as /backup, send only a reason.
@@ -72,9 +88,14 @@ func (c *Client) errorOf(resp *http.Response) *Error {
 	}
 	err := json.NewDecoder(io.LimitReader(resp.Body, maxResponseBytes)).Decode(&body)
 	e := &Error{Code: body.Error.Code, Text: cmp.Or(body.Error.Message, body.Reason), Status: resp.StatusCode}
-	if err != nil || e.Text == "" {
-		e.Code = resp.Status
-		e.Text = "The server at " + c.address + " is not an admin port of this version."
+	if err == nil && e.Text != "" {
+		return e
+	}
+	e.Code = resp.Status
+	e.Text = "The server at " + c.address + " is not an admin port of this version."
+	contentType := resp.Header.Get("Content-Type")
+	if contentType == "text/xml" || strings.HasPrefix(contentType, "application/x-amz-json") {
+		e.Text = c.address + " is not an admin port, but the port of SQS. Give --admin the address of the console, by default 127.0.0.1:9325."
 	}
 	return e
 }

@@ -3,33 +3,57 @@ package adminclient
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
+
+	"queues/gateway/admin/apitypes"
 )
 
 // upload is the body of a request that is not JSON.
 type upload struct {
-	io.Reader
+	body io.Reader
 	// length is zero if it is unknown.
 	length     int64
-	attributes map[string]string
+	attributes []apitypes.Attribute
+}
+
+// inputError is a failure to read the body of an upload. The server is not to blame.
+type inputError struct{ error }
+
+func (e inputError) Unwrap() error { return e.error }
+
+func (u *upload) Read(p []byte) (int, error) {
+	n, err := u.body.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return n, inputError{err}
+	}
+	return n, err
 }
 
 // prepare lets the server refuse the request before its body is on the way.
 func (u *upload) prepare(r *http.Request) {
-	attributes, _ := json.Marshal(u.attributes) // strings always encode
+	values := map[string]string{}
+	types := map[string]string{}
+	for _, a := range u.attributes {
+		values[a.Name] = a.Value
+		types[a.Name] = a.Type
+	}
+	for header, object := range map[string]map[string]string{"Queues-Attributes": values, "Queues-Attribute-Types": types} {
+		text, _ := json.Marshal(object) // strings always encode
+		r.Header.Set(header, string(text))
+	}
 	r.ContentLength = u.length
 	r.Header.Set("Content-Type", "application/octet-stream")
-	r.Header.Set("Queues-Attributes", string(attributes))
 	r.Header.Set("Expect", "100-continue")
 }
 
 // Upload posts the bytes of one message, and decodes the JSON response into response.
 // length is zero if it is unknown. The body cannot be read again, so Upload never retries.
-func (c *Client) Upload(ctx context.Context, path string, query url.Values, body io.Reader, length int64, attributes map[string]string, response any) error {
-	r, err := c.Open(ctx, http.MethodPost, path, query, &upload{Reader: body, length: length, attributes: attributes})
+func (c *Client) Upload(ctx context.Context, path string, query url.Values, body io.Reader, length int64, attributes []apitypes.Attribute, response any) error {
+	r, err := c.Open(ctx, http.MethodPost, path, query, &upload{body: body, length: length, attributes: attributes})
 	if err != nil {
 		return err
 	}

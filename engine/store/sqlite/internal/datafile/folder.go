@@ -75,7 +75,19 @@ func Own(o Options) (*Folder, error) {
 	if err := makeFolder(o.Dir, o.Log); err != nil {
 		return nil, err
 	}
-	return lockFolder(o, true)
+	f, err := lockFolder(o, true)
+	if err == nil { // or the warning would pass for the cause of the error
+		warnIfShared(o.Dir, o.Log)
+	}
+	return f, err
+}
+
+// warnIfShared warns if other users have any access to a folder.
+func warnIfShared(dir string, log *slog.Logger) {
+	if info, err := os.Stat(dir); err == nil && info.Mode().Perm()&0o077 != 0 {
+		log.Warn("other users can access the data folder; restrict it with chmod 700",
+			slog.String("dir", dir), slog.String("mode", info.Mode().Perm().String()))
+	}
 }
 
 // fault returns the error that a test injects at point, if any.
@@ -99,7 +111,7 @@ func dataPath(dir string) string {
 	return path
 }
 
-// makeFolder creates a folder, or checks the permissions of an existing one.
+// makeFolder creates a folder, or checks an existing one.
 func makeFolder(dir string, log *slog.Logger) error {
 	info, err := os.Stat(dir)
 	switch {
@@ -113,10 +125,6 @@ func makeFolder(dir string, log *slog.Logger) error {
 		return unusable("the data folder cannot be opened: check the path", err)
 	case !info.IsDir():
 		return unusable("the path of the data folder "+dir+" is a file: give a folder", nil)
-	}
-	if info.Mode().Perm()&0o077 != 0 {
-		log.Warn("other users can access the data folder; restrict it with chmod 700",
-			slog.String("dir", dir), slog.String("mode", info.Mode().Perm().String()))
 	}
 	if networked(dir) {
 		log.Warn("the data folder is on a network file system, where locks and syncs may not hold",

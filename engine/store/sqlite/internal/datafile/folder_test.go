@@ -60,6 +60,10 @@ func TestLooseModes(t *testing.T) {
 			t.Errorf("the log does not say %q: %s", want, log.String())
 		}
 	}
+	log.Reset()
+	if _, err := Own(o); err == nil || log.String() != "" {
+		t.Errorf("a folder that cannot be locked: got %v after %q, want the error alone", err, log.String())
+	}
 	if err := f.Close(); err != nil {
 		t.Error(err)
 	}

@@ -1,4 +1,4 @@
-package world
+package demo
 
 import (
 	"context"
@@ -6,8 +6,6 @@ import (
 	"math"
 	"strings"
 	"time"
-
-	"queues/integration/internal/request"
 )
 
 // flow is a queue with the programs that send to it and receive from it. Its functions
@@ -46,45 +44,45 @@ func (f *flow) timeout() int {
 
 // step plays a span of time. A few messages come after the receiver's turn, so that some
 // always wait.
-func (f *flow) step(ctx context.Context, w *World, minute float64, span time.Duration) error {
+func (f *flow) step(ctx context.Context, s *Shop, minute float64, span time.Duration) error {
 	f.owed += f.rate * span.Minutes() * (1 + 0.1*math.Sin(minute*1.7+f.rate))
 	n := int(f.owed)
 	f.owed -= float64(n)
 	late := min(n, int(f.rate/25))
-	if err := f.send(ctx, w, minute, n-late); err != nil {
+	if err := f.send(ctx, s, minute, n-late); err != nil {
 		return err
 	}
 	limit := 1000
-	if f.capacity != nil && !w.fixed.Load() {
+	if f.capacity != nil && !s.fixed.Load() {
 		limit = int(math.Ceil(f.capacity(minute) * span.Minutes()))
 	}
-	if err := f.work(ctx, w, limit); err != nil {
+	if err := f.work(ctx, s, limit); err != nil {
 		return err
 	}
-	return f.send(ctx, w, minute, late)
+	return f.send(ctx, s, minute, late)
 }
 
-func (f *flow) send(ctx context.Context, w *World, minute float64, n int) error {
-	var entries []request.Args
+func (f *flow) send(ctx context.Context, s *Shop, minute float64, n int) error {
+	var entries []Args
 	for range n {
 		f.sent++
-		e := request.Args{"MessageBody": f.body(f.sent, minute)}
+		e := Args{"MessageBody": f.body(f.sent, minute)}
 		switch {
 		case f.group != nil:
 			e["MessageGroupId"] = f.group(f.sent, minute)
 		case isFIFO(f.queue):
 			e["MessageGroupId"] = fmt.Sprint("sku-", f.sent)
 		case f.fails != nil:
-			e["MessageAttributes"] = request.Args{"request": request.Args{"DataType": "String", "StringValue": fmt.Sprintf("req_%06x", f.sent*7919)}}
+			e["MessageAttributes"] = Args{"request": Args{"DataType": "String", "StringValue": fmt.Sprintf("req_%06x", f.sent*7919)}}
 		}
 		entries = append(entries, e)
 	}
-	return w.As(f.sender).Batch(ctx, "SendMessageBatch", f.queue, entries)
+	return s.As(f.sender).Batch(ctx, "SendMessageBatch", f.queue, entries)
 }
 
 // work receives up to limit messages, and deletes those on which it does not fail.
-func (f *flow) work(ctx context.Context, w *World, limit int) error {
-	receiver := w.As(f.receiver)
+func (f *flow) work(ctx context.Context, s *Shop, limit int) error {
+	receiver := s.As(f.receiver)
 	done := f.held
 	batch := 10
 	f.held = nil
@@ -103,24 +101,24 @@ func (f *flow) work(ctx context.Context, w *World, limit int) error {
 		if len(got) < batch {
 			limit = 0
 		}
-		if done, err = f.handle(ctx, w, got); err != nil {
+		if done, err = f.handle(ctx, s, got); err != nil {
 			return err
 		}
 	}
 }
 
 // handle returns the messages that are to be deleted now.
-func (f *flow) handle(ctx context.Context, w *World, got []Message) (done []Message, err error) {
+func (f *flow) handle(ctx context.Context, s *Shop, got []Message) (done []Message, err error) {
 	for _, m := range got {
 		failed := false
 		backoff := 0
-		if f.fails != nil && !w.fixed.Load() {
+		if f.fails != nil && !s.fixed.Load() {
 			failed, backoff = f.fails(m)
 		}
 		switch {
 		case failed && backoff > 0:
-			in := request.Args{"ReceiptHandle": m.ReceiptHandle, "VisibilityTimeout": backoff}
-			if _, err := w.As(f.receiver).Call(ctx, "ChangeMessageVisibility", f.queue, in); err != nil {
+			in := Args{"ReceiptHandle": m.ReceiptHandle, "VisibilityTimeout": backoff}
+			if _, err := s.As(f.receiver).Call(ctx, "ChangeMessageVisibility", f.queue, in); err != nil {
 				return nil, err
 			}
 		case failed:

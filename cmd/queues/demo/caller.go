@@ -1,4 +1,4 @@
-package world
+package demo
 
 import (
 	"bytes"
@@ -13,7 +13,8 @@ import (
 	"slices"
 	"strconv"
 
-	"queues/integration/internal/request"
+	"queues/compat"
+	"queues/engine"
 )
 
 // ErrRefused is returned for an answer that is not a success.
@@ -21,6 +22,12 @@ var ErrRefused = errors.New("refused")
 
 // agents are the clients that callers claim to be.
 var agents = []string{"aws-sdk-go-v2/1.48.0", "Boto3/1.40.2", "aws-sdk-js/3.1175.0", "aws-sdk-java/2.31.6"}
+
+// client uses no proxy, because the server is on this machine.
+var client = &http.Client{Transport: &http.Transport{}}
+
+// Args are the members of a request or of a structure in it.
+type Args = map[string]any
 
 // Caller is a named program that uses a server without access keys.
 type Caller struct {
@@ -45,17 +52,19 @@ type Answer struct {
 }
 
 // Call makes one call. The queue is empty for actions that have none.
-func (c Caller) Call(ctx context.Context, action, queue string, in request.Args) (out Answer, err error) {
+func (c Caller) Call(ctx context.Context, action, queue string, in Args) (out Answer, err error) {
 	if queue != "" {
-		in["QueueUrl"] = c.Endpoint + "/000000000000/" + queue
+		in["QueueUrl"] = queue // a name alone is in the server's account
 	}
-	body, header, err := request.Encode(action, in, false)
+	body, err := json.Marshal(in)
 	if err != nil {
 		return out, err
 	}
 	n := int(crc32.ChecksumIEEE([]byte(c.Name)) >> 8)
+	header := http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + action}}
 	header.Set("Authorization", "AWS4-HMAC-SHA256 Credential="+c.Name+"/20260101/"+cmp.Or(c.Region, "us-east-1")+"/sqs/aws4_request")
 	header.Set("User-Agent", agents[n%len(agents)])
+	// This counts only where the server trusts loopback as a proxy, as for the screenshots.
 	header.Set("X-Forwarded-For", fmt.Sprintf("10.0.%d.%d", 1+n%5, 10+n%89))
 	if err = do(ctx, http.MethodPost, c.Endpoint, header, body, &out); err == nil && len(out.Failed) > 0 {
 		err = fmt.Errorf("%w: %v", ErrRefused, out.Failed)
@@ -67,12 +76,12 @@ func (c Caller) Call(ctx context.Context, action, queue string, in request.Args)
 }
 
 // Batch makes as many batch calls as the entries need.
-func (c Caller) Batch(ctx context.Context, action, queue string, entries []request.Args) error {
+func (c Caller) Batch(ctx context.Context, action, queue string, entries []Args) error {
 	for part := range slices.Chunk(entries, 10) {
 		for i, e := range part {
 			e["Id"] = strconv.Itoa(i)
 		}
-		if _, err := c.Call(ctx, action, queue, request.Args{"Entries": part}); err != nil {
+		if _, err := c.Call(ctx, action, queue, Args{"Entries": part}); err != nil {
 			return err
 		}
 	}
@@ -81,7 +90,7 @@ func (c Caller) Batch(ctx context.Context, action, queue string, entries []reque
 
 // Receive receives up to n messages, and hides them for the given seconds.
 func (c Caller) Receive(ctx context.Context, queue string, n, seconds int) ([]Message, error) {
-	out, err := c.Call(ctx, "ReceiveMessage", queue, request.Args{
+	out, err := c.Call(ctx, "ReceiveMessage", queue, Args{
 		"MaxNumberOfMessages": n, "VisibilityTimeout": seconds, "MessageSystemAttributeNames": []string{"ApproximateReceiveCount"},
 	})
 	return out.Messages, err
@@ -89,16 +98,16 @@ func (c Caller) Receive(ctx context.Context, queue string, n, seconds int) ([]Me
 
 // Delete deletes received messages.
 func (c Caller) Delete(ctx context.Context, queue string, messages []Message) error {
-	var entries []request.Args
+	var entries []Args
 	for _, m := range messages {
-		entries = append(entries, request.Args{"ReceiptHandle": m.ReceiptHandle})
+		entries = append(entries, Args{"ReceiptHandle": m.ReceiptHandle})
 	}
 	return c.Batch(ctx, "DeleteMessageBatch", queue, entries)
 }
 
 // Redrive returns a RedrivePolicy.
-func Redrive(target string, receives int) string {
-	return fmt.Sprintf(`{"deadLetterTargetArn":"arn:aws:sqs:us-east-1:000000000000:%s","maxReceiveCount":%d}`, target, receives)
+func Redrive(target engine.QueueName, receives int) string {
+	return fmt.Sprintf(`{"deadLetterTargetArn":%q,"maxReceiveCount":%d}`, compat.QueueARN(target), receives)
 }
 
 // Admin calls the admin API, and decodes the answer into out unless that is nil.
@@ -112,7 +121,7 @@ func do(ctx context.Context, method, url string, header http.Header, body []byte
 		return err
 	}
 	req.Header = header
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := client.Do(req)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package world
+package demo
 
 import (
 	"fmt"
@@ -9,8 +9,8 @@ import (
 // maxReceives is that of every queue with a dead-letter queue.
 const maxReceives = 5
 
-// shop returns the queues of the story.
-func shop() []*flow {
+// flows returns the queues of the story.
+func flows() []*flow {
 	return []*flow{
 		payments(), orders(),
 		{

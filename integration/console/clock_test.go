@@ -1,16 +1,19 @@
-package world
+//go:build browser
+
+package console
 
 import (
 	"context"
 	"sync"
 	"time"
 
+	"queues/cmd/queues/demo"
 	"queues/cmd/queues/server"
 	"queues/engine/store/storetest"
 )
 
-// Server is a server in this process whose clock can be moved.
-type Server struct {
+// clocked is a server in this process whose clock can be moved.
+type clocked struct {
 	// Endpoint and Console are the URLs of the SQS API and of the admin port.
 	Endpoint, Console string
 	Clock             *storetest.ManualClock
@@ -21,9 +24,9 @@ type Server struct {
 	err     error
 }
 
-// Serve starts a server with temporary data. Its clock stands at a time.
-func Serve(c server.Config, at time.Time) (*Server, error) {
-	s := &Server{Clock: storetest.NewManualClock(at)}
+// serveAt starts a server with temporary data. Its clock stands at a time.
+func serveAt(c server.Config, at time.Time) (*clocked, error) {
+	s := &clocked{Clock: storetest.NewManualClock(at)}
 	// Callers claim their addresses as if they came through a proxy.
 	c.Dev = true
 	c.Clock = s.Clock
@@ -42,7 +45,7 @@ func Serve(c server.Config, at time.Time) (*Server, error) {
 }
 
 // RunClock lets the clock go on at the speed of the machine's. It can still be moved.
-func (s *Server) RunClock() {
+func (s *clocked) RunClock() {
 	s.running.Go(func() {
 		for last := time.Now(); ; {
 			select {
@@ -58,10 +61,10 @@ func (s *Server) RunClock() {
 }
 
 // As returns a caller of this server.
-func (s *Server) As(name string) Caller { return Caller{Endpoint: s.Endpoint, Name: name} }
+func (s *clocked) As(name string) demo.Caller { return demo.Caller{Endpoint: s.Endpoint, Name: name} }
 
 // Close stops the server and removes its data.
-func (s *Server) Close() error {
+func (s *clocked) Close() error {
 	s.stop()
 	s.running.Wait()
 	return s.err

@@ -1,0 +1,97 @@
+package cli_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/server"
+	"queues/gateway/admin/apitypes"
+)
+
+func (w *fixture) detail(queue string) apitypes.QueueDetail {
+	w.t.Helper()
+	var view struct{ Queue apitypes.QueueDetail }
+	w.run(piped(""), "show -n0 "+queue).ends(0).decode(&view)
+	return view.Queue
+}
+
+// wantQueues checks the names of all queues, with spaces between them.
+func (w *fixture) wantQueues(want string) {
+	w.t.Helper()
+	var got []string
+	for line := range strings.Lines(w.run(piped(""), "ls --order name").ends(0).out.String()) {
+		got = append(got, strings.Split(line, `"`)[3])
+	}
+	if strings.Join(got, " ") != want {
+		w.t.Errorf("got the queues %q, want %q", got, want)
+	}
+}
+
+func TestCreate(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{})
+	w.run(typed(""), "create jobs").ends(0, "Created jobs in us-east-1: http://sqs.example.com/000000000000/jobs")
+	w.run(typed(""), "create jobs --dead-letter-queue dead").ends(1, "queue_name_taken", `"queues set"`)
+	w.run(typed(""), "create other --dead-letter-queue dead --visibility-timeout 13h").ends(1, "from 0 to 43200")
+	w.run(typed(""), "create other --dead-letter-queue dead.fifo").ends(2, "FIFO queues, or neither")
+	w.run(typed(""), "create other --max-receive-count 2").ends(2, "needs --dead-letter-queue")
+	w.wantQueues("jobs")
+
+	w.run(piped(""), "create orders --fifo --dead-letter-queue dead --tag team=a=b --visibility-timeout 2m --retention 1d "+
+		"--delay 3 --receive-wait 4s --max-message-bytes 2048 --content-based-dedup").ends(0,
+		`"settings":{"visibilityTimeoutSeconds":120,"retentionSeconds":86400,"delaySeconds":3,"receiveWaitSeconds":4,"maxMessageBytes":2048,`+
+			`"contentBasedDedup":true,"redrive":{"deadLetterQueue":"dead.fifo","maxReceiveCount":5}},"tags":{"team":"a=b"}`,
+		"Created the dead-letter queue dead.fifo")
+	w.wantQueues("dead.fifo jobs orders.fifo")
+	if got := *w.detail("dead.fifo").Settings.RetentionSeconds; got != 14*24*3600 {
+		t.Errorf("dead letters are kept for %d s, want 14 days", got)
+	}
+	w.run(piped(""), "create jobs --region eu-west-1").ends(0, "There are queues with --region us-east-1")
+}
+
+func TestSet(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	w.run(typed(""), "set jobs").ends(2, "name a setting")
+	w.run(typed(""), "set jobs --delay 5 --dry-run").ends(0, "would change", "delayed for 5")
+	w.run(typed(""), "set jobs --dead-letter-queue dead --dry-run").ends(1, "A dry run creates no")
+	w.run(typed(""), "set jobs --delay 0").ends(0, "Nothing changes")
+	w.wantQueues("jobs")
+	w.run(typed(""), "set jobs --dead-letter-queue dead --max-receive-count 2 --tag a=1 --tag b=2").ends(0, "moves to dead when its receive number 2")
+	w.run(typed(""), "set jobs --dead-letter-queue other").ends(0, "moves to other when its receive number 2")
+	w.run(typed(""), "set jobs --max-receive-count 3").ends(0, "moves to other when its receive number 3")
+	w.run(piped(""), "set jobs --no-dead-letter-queue --untag a").ends(0, `"redrive":null},"tags":{"b":"2"}`)
+
+	w.run(piped(""), "create f.fifo --content-based-dedup").ends(0)
+	w.run(piped(""), "set f.fifo --no-content-based-dedup").ends(0, `"contentBasedDedup":false`)
+
+	w.send("jobs", "old")
+	w.clock.Advance(time.Hour)
+	w.run(typed(""), "set jobs --retention 1m").ends(2, "deleted at once", "--delete-messages")
+	w.wantVisible("jobs", 1)
+	w.run(piped(""), "set jobs --retention 1m --delete-messages").ends(0, `"retentionSeconds":60`)
+}
+
+func TestHold(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	w.send("jobs", "held")
+	w.run(typed(""), "hold jobs").ends(0, "is on hold", `"queues hold jobs --end"`)
+	w.run(typed(""), "receive jobs").ends(0, "jobs is on hold")
+	w.run(typed(""), "hold jobs --end").ends(0, "The hold ends")
+	w.run(typed(""), "receive jobs").ends(0, "│ held")
+}
+
+func TestRemove(t *testing.T) {
+	t.Parallel()
+	w := withDeadLetters(t, 1)
+	file := t.TempDir() + "/saved"
+	w.run(piped("dead\n"), "rm dead").ends(2, "2 messages for good", "takes the dead letters of jobs", "--confirm dead")
+	w.run(typed("n\nyes\n"), "rm dead").ends(1, "nothing was deleted")
+	w.run(piped(""), "rm dead --confirm dead --dry-run").ends(0, `{"queue":"dead","messages":2,"deleted":false,"saved":0}`)
+	w.wantQueues("dead jobs")
+	w.run(piped(""), "rm dead --confirm dead", "--save", file).ends(0, `"deleted":true,"saved":2`)
+	w.run(typed("jobs\n"), "rm jobs").ends(0, "Deleted jobs.")
+	w.wantQueues("")
+}

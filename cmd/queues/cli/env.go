@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"runtime"
+	"slices"
+
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/gateway/admin/apitypes"
+)
+
+// shells has, for each shell, the format of a variable and the line that applies the output.
+var shells = map[string]struct{ format, apply string }{
+	"sh":         {"export %s='%s'\n", `eval "$(queues env)"`},
+	"fish":       {"set -gx %s '%s'\n", "queues env --shell fish | source"},
+	"powershell": {"$env:%s = '%s'\n", "queues env --shell powershell | Invoke-Expression"},
+}
+
+// envCommand is "queues env".
+type envCommand struct {
+	Flags
+	Shell string `enum:",sh,fish,powershell" default:"" placeholder:"NAME" help:"sh, which suits bash and zsh too, fish or powershell (sh; on Windows powershell)."`
+}
+
+// Help appears below the usage.
+func (*envCommand) Help() string {
+	return "It sets the endpoint and the region. For a server without access keys it also sets made-up credentials. It never prints a secret.\n\n" +
+		"\t" + shells["sh"].apply + "\n\t" + shells["fish"].apply + "\n\t" + shells["powershell"].apply
+}
+
+func (c *envCommand) Run(ctx context.Context, s *session) error {
+	var at apitypes.Server
+	if err := s.Get(ctx, "/server", nil, &at); err != nil {
+		return err
+	}
+	values, err := awsVariables(&at)
+	if err != nil {
+		return err
+	}
+	if at.Keys {
+		s.errOut.Say(terminal.Warn, "The server has access keys: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to one of them.")
+	}
+	if c.JSON { // not s.json: a shell reads from a pipe
+		s.out.JSON(values)
+		return nil
+	}
+	shell := shells[cmp.Or(c.Shell, defaultShell())]
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		s.out.Write(fmt.Sprintf(shell.format, name, values[name]))
+	}
+	if s.out.Columns() > 0 {
+		s.out.Say(terminal.Dim, "# To set them, run: %s", shell.apply)
+	}
+	return nil
+}
+
+func defaultShell() string {
+	if runtime.GOOS == "windows" && os.Getenv("SHELL") == "" { // Git Bash sets SHELL
+		return "powershell"
+	}
+	return "sh"
+}
+
+// quotable matches what is safe between single quotes in every shell.
+var quotable = regexp.MustCompile(`^[\w:./\[\]%-]+$`)
+
+// awsVariables returns the variables for clients of a server. A shell will run them, so it
+// rejects a value that could end its quotes.
+func awsVariables(at *apitypes.Server) (map[string]string, error) {
+	values := map[string]string{
+		"AWS_ENDPOINT_URL":     at.Endpoint,
+		"AWS_ENDPOINT_URL_SQS": at.Endpoint, // an earlier value would override the other
+		"AWS_REGION":           at.Region,
+		"AWS_DEFAULT_REGION":   at.Region,
+	}
+	if !at.Keys {
+		values["AWS_ACCESS_KEY_ID"] = at.Account // a key of 12 digits selects that account
+		values["AWS_SECRET_ACCESS_KEY"] = "test"
+		values["AWS_SESSION_TOKEN"] = "test" // or a real one would be sent
+	}
+	for name, value := range values {
+		if !quotable.MatchString(value) {
+			return nil, fmt.Errorf("the server's value for %s is not safe for a shell: %q", name, value)
+		}
+	}
+	return values, nil
+}

@@ -1,0 +1,33 @@
+package terminal
+
+import (
+	"strings"
+	"testing"
+)
+
+const document = "# Title\n\nRun `a b` with **care**, as\n[the RFC](https://a.example) and [Time](#time) say.\n\n" +
+	"- One item that is long enough to wrap\n  and goes on.\n10. Two\n\n" +
+	"```sh\n# a **comment** that is too long for one line\n```\n\n" +
+	"| Flag | Default | Use |\n|---|---|---|\n| `a\\|b` | 1 | <http://b.example> |\n"
+
+func TestMarkdown(t *testing.T) {
+	t.Parallel()
+	render := func(width int, color bool) string {
+		var out strings.Builder
+		New(&out, width, color).Markdown(document)
+		return out.String()
+	}
+	want := "Title\n─────\n\nRun `a b` with care, as the\nRFC (https://a.example) and\nTime say.\n\n" +
+		"• One item that is long enough\n  to wrap and goes on.\n10. Two\n\n" +
+		"    # a **comment** that is too long for one line\n\n" +
+		"  `a|b`\n      Default: 1\n      Use: http://b.example\n"
+	if got := render(30, false); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+	if got := render(30, true); !strings.Contains(got, "Run \x1b[1ma b\x1b[m with \x1b[1mcare\x1b[m, as the RFC\n") {
+		t.Errorf("with color: got %q", got)
+	}
+	if got := render(0, true); got != document {
+		t.Errorf("in a pipe: got %q, want it unchanged", got)
+	}
+}

@@ -1,0 +1,93 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"queues/cmd/queues/cli/internal/saved"
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/gateway/admin/apitypes"
+)
+
+// notLoaded names what a send cannot restore.
+const notLoaded = "They are new messages: their MessageIds, deduplication ids, senders, times and receive counts start afresh. " +
+	"They have no trace header, no rest of a delay, and no source to redrive to."
+
+// loadCommand is "queues load".
+type loadCommand struct {
+	Flags
+	Name  string `arg:"" queue:"" help:"The queue."`
+	File  string `arg:"" help:"The file, with one message a line, or - for standard input."`
+	Group string `placeholder:"ID" help:"Message group of the messages that have none. FIFO queues need one."`
+}
+
+// Help appears below the usage.
+func (*loadCommand) Help() string {
+	return "The messages keep their bodies, attributes, groups and order. " + notLoaded + " Loading a file twice sends its messages twice."
+}
+
+func (c *loadCommand) Run(ctx context.Context, s *session) error {
+	var in io.Reader = s.in
+	if c.File != "-" {
+		file, err := os.Open(c.File)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = file.Close() }()
+		in = file
+	}
+	out := &sender{session: s, sendCommand: &sendCommand{Name: c.Name, Lines: true}}
+	if err := c.load(ctx, out, saved.NewReader(in)); err != nil {
+		return out.stoppedBy(err)
+	}
+	s.narration().Say(terminal.Plain, "Loaded %s into %s.", messages(out.sent), c.Name)
+	if out.sent > 0 {
+		s.narration().Say(terminal.Dim, notLoaded)
+	}
+	return nil
+}
+
+func (c *loadCommand) load(ctx context.Context, out *sender, in *saved.Reader) error {
+	for out.out.Err() == nil {
+		m, err := in.Next()
+		if errors.Is(err, io.EOF) {
+			return out.flush(ctx)
+		}
+		if err != nil {
+			return cmp.Or(out.flush(ctx), fmt.Errorf("line %d: %w", in.Line, err))
+		}
+		if err := c.send(ctx, out, &m, in.Line); err != nil {
+			return err
+		}
+		if !out.json || out.out.Columns() == 0 {
+			out.errOut.Progress(out.sent, 0, "%s sent", number(out.sent))
+		}
+	}
+	return out.out.Err()
+}
+
+func (c *loadCommand) send(ctx context.Context, out *sender, m *saved.Message, line int) error {
+	next := newMessage{NewMessage: apitypes.NewMessage{Attributes: m.Attributes}, line: line}
+	if group := cmp.Or(m.Group, c.Group); group != "" {
+		next.Group = &group
+	}
+	if strings.HasSuffix(c.Name, fifoSuffix) {
+		// The queue may remember the old id, and would then drop the message as a duplicate.
+		next.Dedup = new(rand.Text())
+	}
+	if m.Stream == nil {
+		next.Body = &m.Body
+		return out.enqueue(ctx, next)
+	}
+	if err := out.flush(ctx); err != nil {
+		return err
+	}
+	// Without a length, the server stores nothing before the line is read to its end.
+	return out.stream(ctx, next, m.Stream, 0)
+}

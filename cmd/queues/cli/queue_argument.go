@@ -1,0 +1,86 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/alecthomas/kong"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/gateway/admin/apitypes"
+)
+
+// An argument or flag with the tag "queue" takes a queue's name, URL or ARN. The command
+// sees only the name. That of an argument chooses the region and account of the session, and
+// that of a flag must be in them.
+
+// resolveQueues replaces URLs and ARNs by names. It puts the namespace of the argument into f,
+// and returns the queues that flags have named with a region or an account.
+func resolveQueues(line *kong.Context, f *Flags) (others []engine.QueueName, err error) {
+	for _, step := range line.Path {
+		value := step.Positional
+		if step.Flag != nil {
+			value = step.Flag.Value
+		}
+		for _, text := range queueTexts(value) {
+			queue, ok := compat.ParseQueue(*text, engine.Namespace{})
+			if !ok {
+				return nil, usage("%q is not the name, URL or ARN of a queue", *text)
+			}
+			*text = queue.Name
+			if step.Flag == nil {
+				err = cmp.Or(err, adopt(line, "region", &f.Region, queue.Region), adopt(line, "account", &f.Account, queue.Account))
+			} else if queue.Namespace != (engine.Namespace{}) {
+				others = append(others, queue)
+			}
+		}
+	}
+	return others, err
+}
+
+// queueTexts returns the texts of a value that names queues. It leaves out empty ones.
+func queueTexts(value *kong.Value) (texts []*string) {
+	if value == nil || !value.Tag.Has("queue") {
+		return nil
+	}
+	switch target := value.Target.Addr().Interface().(type) {
+	case *string:
+		texts = append(texts, target)
+	case *[]string:
+		for i := range *target {
+			texts = append(texts, &(*target)[i])
+		}
+	}
+	return slices.DeleteFunc(texts, func(text *string) bool { return *text == "" })
+}
+
+// adopt sets a flag to the queue's value, if it has one. That overrides a variable, but must
+// agree with the command line.
+func adopt(line *kong.Context, flag string, field *string, value string) error {
+	typed := slices.ContainsFunc(line.Path, func(step *kong.Path) bool { return step.Flag != nil && step.Flag.Name == flag })
+	if typed && value != "" && value != *field {
+		return usage("--%s is %s, but the queue's URL or ARN says %s: leave out the flag", flag, *field, value)
+	}
+	*field = cmp.Or(value, *field)
+	return nil
+}
+
+// checkNamespace rejects queues that are not in the session's region and account. Their names
+// alone would mean other queues.
+func (s *session) checkNamespace(ctx context.Context, queues []engine.QueueName) error {
+	if len(queues) == 0 {
+		return nil
+	}
+	var at apitypes.Server
+	if err := s.Get(ctx, "/server", nil, &at); err != nil {
+		return err
+	}
+	for _, q := range queues {
+		if cmp.Or(q.Region, at.Region) != at.Region || cmp.Or(q.Account, at.Account) != at.Account {
+			return usage("%s is in another region or account: both queues must be in the same", q.Name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,129 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/gateway/admin/apitypes"
+)
+
+// longestWait is how long one receive call waits at most.
+const longestWait Seconds = 20
+
+// receiveCommand is "queues receive".
+type receiveCommand struct {
+	Flags
+	Name              string   `arg:"" queue:"" help:"The queue."`
+	Delete            bool     `help:"Delete each message once it is printed."`
+	Count             uint     `short:"c" default:"1" placeholder:"N" help:"Maximum messages to receive (${default})."`
+	Wait              Seconds  `placeholder:"TIME" help:"How long to wait for each message, such as 30s (0s)."`
+	VisibilityTimeout *Seconds `placeholder:"TIME" help:"How long a message stays in flight (the queue's visibility timeout)."`
+}
+
+// Help appears below the usage.
+func (*receiveCommand) Help() string {
+	return "This is a real receive: it hides the message from other consumers for a while, and counts toward the dead-letter queue. " +
+		"To only look, use \"queues show\". In a pipe it prints the lines that \"queues load\" reads, with binary and large bodies."
+}
+
+func (c *receiveCommand) AfterApply() error { return require(c.Count > 0, "--count: use at least 1") }
+
+func (c *receiveCommand) Run(ctx context.Context, s *session) error {
+	for received := range c.Count {
+		m, err := c.next(ctx, s)
+		switch {
+		case err != nil:
+			return unlessStopped(ctx, err)
+		case m.ID == "" && received == 0:
+			s.errOut.Say(terminal.Plain, "%s", c.whyNone(ctx, s))
+			return nil
+		case m.ID == "":
+			return nil
+		}
+		if err := c.handle(ctx, s, &m); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// next receives a message. It returns the zero value if none comes in time.
+func (c *receiveCommand) next(ctx context.Context, s *session) (m apitypes.ReceivedMessage, err error) {
+	query := url.Values{}
+	if c.VisibilityTimeout != nil {
+		query.Set("visibilityTimeout", strconv.Itoa(int(*c.VisibilityTimeout)))
+	}
+	for left := c.Wait; ; left -= longestWait {
+		query.Set("wait", strconv.Itoa(int(min(left, longestWait))))
+		err := s.Call(ctx, http.MethodPost, queuePath(c.Name)+"/receive", query, nil, &m)
+		if err != nil || m.ID != "" || left <= longestWait {
+			return m, err
+		}
+	}
+}
+
+// handle prints a message. It deletes only one that is printed whole.
+func (c *receiveCommand) handle(ctx context.Context, s *session, m *apitypes.ReceivedMessage) error {
+	if err := c.print(ctx, s, &m.ExportedMessage); err != nil {
+		return fmt.Errorf("message %s stays in the queue: %w", m.ID, err)
+	}
+	if !c.Delete {
+		s.errOut.Say(terminal.Dim, "Message %s is in flight, and comes back at %s. --delete would have deleted it.", m.ID, s.clock(m.Until.Time))
+		return nil
+	}
+	if err := s.Post(ctx, queuePath(c.Name)+"/acknowledge", apitypes.Acknowledgement{ReceiptHandle: m.ReceiptHandle}, &struct{}{}); err != nil {
+		return fmt.Errorf("message %s is printed, but may come back: %w", m.ID, err)
+	}
+	if !s.json {
+		s.errOut.Say(terminal.Dim, "Deleted message %s.", m.ID)
+	}
+	return nil
+}
+
+func (c *receiveCommand) print(ctx context.Context, s *session, m *apitypes.ExportedMessage) error {
+	switch {
+	case m.Large != nil && s.json && s.out.Columns() == 0:
+		return c.printLarge(ctx, s, m.ID)
+	case m.Large != nil:
+		return errors.New("its body is binary or large, so only JSON in a pipe or file can hold it")
+	case s.json:
+		s.out.JSON(m)
+	default:
+		s.printBody(m.Body)
+		facts := []terminal.Row{terminal.Cells("MessageId", m.MessageID), terminal.Cells("Receives", number(m.Receives)), terminal.Cells("Group", m.Group)}
+		s.out.Fields(append(facts, attributeRows(m.Attributes)...)...)
+	}
+	return s.out.Err()
+}
+
+// printLarge streams the line that an export has for a message.
+func (c *receiveCommand) printLarge(ctx context.Context, s *session, id string) error {
+	out := writerFunc(func(part []byte) (int, error) {
+		s.out.Write(string(part))
+		return len(part), s.out.Err()
+	})
+	lines, err := s.export(ctx, c.Name, url.Values{"ids": {id}}, out, func(int64) {})
+	if err == nil && lines == 0 {
+		return errors.New("its body could not be fetched")
+	}
+	return err
+}
+
+// whyNone explains an empty receive, as far as the caller may see the queue.
+func (c *receiveCommand) whyNone(ctx context.Context, s *session) string {
+	var q apitypes.QueueDetail
+	switch {
+	case s.Get(ctx, queuePath(c.Name), nil, &q) != nil:
+		return "No message was received."
+	case q.OnHold:
+		return fmt.Sprintf(`%s is on hold. "queues hold %[1]s --end" ends that.`, c.Name)
+	case q.Messages() == 0:
+		return c.Name + " is empty."
+	}
+	return fmt.Sprintf("No message can be received now: %s in flight, %s delayed, %s visible.", number(q.InFlight), number(q.Delayed), number(q.Visible))
+}

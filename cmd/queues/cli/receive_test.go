@@ -1,0 +1,47 @@
+package cli_test
+
+import (
+	"io"
+	"strings"
+	"testing"
+
+	"queues/cmd/queues/cli"
+	"queues/cmd/queues/server"
+)
+
+func TestReceiveKeepsTheMessage(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	w.run(typed(""), "receive jobs").ends(0, "jobs is empty.")
+	w.run(piped(""), "send jobs hello -a app=shop").ends(0)
+	w.run(typed(""), "receive jobs --visibility-timeout 5m").ends(0, "│ hello\n", "shop (String)", "comes back at", "03:05:00", "--delete")
+	w.run(typed(""), "receive jobs").ends(0, "1 in flight")
+	w.wantLeft("jobs", "hello:1")
+}
+
+func TestReceiveDeletesWhatItHasPrinted(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	waiting := w.run(piped(""), "receive jobs --delete --wait 1m --count 2")
+	w.sendAll("jobs", "a", "b", "c")
+	waiting.ends(0, `"body":"a"`, `"body":"b"`)
+
+	run, err := cli.ParseClientCommand([]string{"receive", "jobs", "--delete", "--admin", w.proxy.URL})
+	w.must(err)
+	reader, closed := io.Pipe()
+	w.must(reader.Close())
+	var said strings.Builder
+	if code := run(t.Context(), cli.Env{Out: closed, Err: &said}); code != 1 || !strings.Contains(said.String(), "stays in the queue") {
+		t.Errorf("into a closed pipe: exit %d and %q", code, &said)
+	}
+	w.wantLeft("jobs", "c:1")
+}
+
+func TestReceiveDeletesABinaryBodyOnlyIfItIsPrinted(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	w.run(piped("\x00\xff"), "send jobs --binary").ends(0)
+	w.run(typed(""), "receive jobs --delete --visibility-timeout 0").ends(1, "stays in the queue", "pipe or file")
+	w.run(piped(""), "receive jobs --delete").ends(0, `"bodyBase64":"AP8="`)
+	w.wantLeft("jobs", "")
+}

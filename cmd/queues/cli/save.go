@@ -1,0 +1,75 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"time"
+
+	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/gateway/admin/apitypes"
+)
+
+// save exports a queue into a new file and syncs it. It leaves no part of a file behind.
+func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, path string) (saved int64, err error) {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return 0, err
+	}
+	defer func() {
+		if err = cmp.Or(err, file.Close()); err != nil {
+			err = errors.Join(err, os.Remove(path))
+		}
+	}()
+	defer s.errOut.EndProgress()
+	progress := func(lines int64) {
+		s.errOut.Progress(lines, q.Messages(), "%s of %s saved.", number(lines), number(q.Messages()))
+	}
+	if saved, err = s.export(ctx, q.Name, url.Values{}, file, progress); err != nil {
+		return 0, err
+	}
+	folder, err := os.Open(filepath.Dir(path))
+	if err != nil {
+		return 0, err
+	}
+	return saved, errors.Join(file.Sync(), folder.Sync(), folder.Close())
+}
+
+// export writes the messages that a filter chooses, and calls progress with the lines so far.
+func (s *session) export(ctx context.Context, queue string, filter url.Values, to io.Writer, progress func(int64)) (lines int64, err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	stall := time.AfterFunc(adminclient.CallTimeout, func() { cancel(errors.New("the server has stopped sending")) })
+	defer stall.Stop()
+	filter.Set("complete", "true")
+	body, err := s.Open(ctx, http.MethodGet, queuePath(queue)+"/messages.jsonl", filter, nil)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { _ = body.Close() }()
+	whole := true
+	_, err = io.Copy(writerFunc(func(part []byte) (int, error) {
+		stall.Reset(adminclient.CallTimeout)
+		lines += int64(bytes.Count(part, []byte("\n")))
+		whole = bytes.HasSuffix(part, []byte("\n"))
+		progress(lines)
+		return to.Write(part)
+	}), body)
+	if err == nil && !whole { // a proxy can hide that the server cut the connection
+		err = io.ErrUnexpectedEOF
+	}
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		err = errors.New("the export was cut off, and the server's log says why")
+	}
+	return lines, err
+}
+
+type writerFunc func([]byte) (int, error)
+
+func (f writerFunc) Write(p []byte) (int, error) { return f(p) }

@@ -1,0 +1,111 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"reflect"
+	"strings"
+
+	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/compat"
+	"queues/gateway/admin/apitypes"
+)
+
+const (
+	fifoSuffix         = ".fifo"
+	defaultMaxReceives = 5
+)
+
+// settingFlags are the flags that create and set share.
+type settingFlags struct {
+	// Values is the result of [newValueFlags].
+	Values          any               `embed:"" group:"Settings"`
+	Tag             map[string]string `group:"Settings" mapsep:"none" placeholder:"KEY=VALUE" help:"A tag. Can be repeated."`
+	DeadLetterQueue string            `group:"Dead letters" queue:"" xor:"target" placeholder:"QUEUE" help:"Where messages go that were received too often. It is created if it is missing."`
+	MaxReceiveCount *int              `group:"Dead letters" xor:"count" placeholder:"N" help:"How often a message is received before it goes there (5)."`
+}
+
+// newValueFlags returns a pointer to a struct with a flag for each of [compat.Values], and the
+// same JSON. It is built from [compat.Settings], so that a new setting needs no line here.
+func newValueFlags() any {
+	var fields []reflect.StructField
+	for _, setting := range compat.Settings {
+		if setting.JSONName == "" {
+			continue
+		}
+		name := strings.TrimSuffix(setting.JSONName, "Seconds")
+		field := reflect.StructField{Name: strings.ToUpper(name[:1]) + name[1:]}
+		switch setting.Unit {
+		case compat.Seconds:
+			field.Type = reflect.TypeFor[*Seconds]()
+			field.Tag = `placeholder:"TIME"`
+		case compat.Boolean:
+			field.Type = reflect.TypeFor[*bool]()
+			field.Tag = `negatable:""`
+		default:
+			field.Type = reflect.TypeFor[*int]()
+			field.Tag = `placeholder:"N"`
+		}
+		field.Tag += reflect.StructTag(fmt.Sprintf(" json:%q help:%q", setting.JSONName, setting.Help))
+		fields = append(fields, field)
+	}
+	return reflect.New(reflect.StructOf(fields)).Interface()
+}
+
+// settings returns what the flags ask of a queue. now is its redrive so far, or nil.
+func (f *settingFlags) settings(queue string, now *apitypes.Redrive) (settings apitypes.Settings, err error) {
+	text, err := json.Marshal(f.Values)
+	if err != nil {
+		return settings, err
+	}
+	if err := json.Unmarshal(text, &settings.Values); err != nil {
+		return settings, err
+	}
+	if f.DeadLetterQueue == "" && f.MaxReceiveCount == nil {
+		return settings, nil
+	}
+	redrive := *cmp.Or(now, &apitypes.Redrive{MaxReceiveCount: defaultMaxReceives})
+	redrive.DeadLetterQueue = cmp.Or(f.DeadLetterQueue, redrive.DeadLetterQueue)
+	redrive.MaxReceiveCount = *cmp.Or(f.MaxReceiveCount, &redrive.MaxReceiveCount)
+	if redrive.DeadLetterQueue == "" {
+		return settings, usage("--max-receive-count needs --dead-letter-queue")
+	}
+	if strings.HasSuffix(queue, fifoSuffix) {
+		redrive.DeadLetterQueue = asFIFO(redrive.DeadLetterQueue)
+	}
+	settings.Redrive.Given = true
+	settings.Redrive.Value = &redrive
+	return settings, nil
+}
+
+// asFIFO returns the name with the ending that makes a FIFO queue.
+func asFIFO(name string) string { return strings.TrimSuffix(name, fifoSuffix) + fifoSuffix }
+
+// withDeadLetterQueue makes a call that gives a queue these settings. If it lacks only its
+// dead-letter queue, that is created and the call repeated. So other mistakes create nothing.
+func (s *session) withDeadLetterQueue(ctx context.Context, queue string, settings apitypes.Settings, call func() error) error {
+	refused := call()
+	redrive := settings.Redrive.Value
+	if redrive == nil || adminclient.CodeOf(refused) != "invalid_redrive" {
+		return refused
+	}
+	if strings.HasSuffix(redrive.DeadLetterQueue, fifoSuffix) != strings.HasSuffix(queue, fifoSuffix) {
+		return usage("--dead-letter-queue: both queues must be FIFO queues, or neither")
+	}
+	// A dead letter keeps its age, so it needs a longer retention than its source.
+	target := apitypes.NewQueue{Name: redrive.DeadLetterQueue}
+	target.Settings.RetentionSeconds = new(int(compat.RangeRetention.Max))
+	err := s.Send(ctx, http.MethodPost, "/queues", target, &struct{}{})
+	if adminclient.CodeOf(err) == "queue_name_taken" {
+		return refused
+	}
+	if err != nil {
+		return fmt.Errorf("the dead-letter queue cannot be created: %w", err)
+	}
+	s.narration().Say(terminal.Plain, "Created the dead-letter queue %s, which keeps messages for %s.", target.Name, period(*target.Settings.RetentionSeconds))
+	return call()
+}

@@ -1,0 +1,108 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"runtime"
+	"sync"
+
+	"queues/cmd/queues/demo"
+	"queues/cmd/queues/server"
+)
+
+// tour has the flags of "queues dev" for a first look.
+type tour struct {
+	Demo bool `env:"QUEUES_DEMO" help:"Fill the server with a made-up shop whose queues are in trouble. The log level info then becomes warn."`
+	Open bool `env:"QUEUES_OPEN" help:"Open the console in a browser: that of BROWSER, or the system's."`
+}
+
+// check rejects the flags that would let the shop into real data, or that it cannot live with.
+func (t tour) check(c *server.Config) error {
+	if c.Admin == off && (t.Demo || t.Open) {
+		return errors.New("--demo and --open need the console: leave out --admin off")
+	}
+	if !t.Demo {
+		return nil
+	}
+	realData := c.Data != "" || c.Database.Given() || c.Snapshot != ""
+	guarded := c.Keys != "" || c.KeyInEnvironment || c.RequireTLS
+	disturbed := c.SkipTime || c.BadDay != server.BadDay{}
+	return errors.Join(
+		require(!realData, "--demo: its made-up queues must not mix with real data: leave out --data, --store and --snapshot, and their variables"),
+		require(!guarded, "--demo: the shop has no credentials: leave out access keys and --require-tls"),
+		require(!disturbed, "--demo: the shop moves the clock and has its own troubles: leave out --skip-time and --bad-day"),
+	)
+}
+
+// serve runs the server, and beside it what the flags ask for.
+func (t tour) serve(ctx context.Context, c server.Config, env Env) error {
+	if !t.Demo && !t.Open {
+		return serve(ctx, c, env)
+	}
+	var shop *demo.Shop
+	if t.Demo {
+		shop = demo.New(&c)
+		if c.LogLevel == "info" { // the shop's calls would flood the terminal
+			c.LogLevel = "warn"
+		}
+	}
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	var showing sync.WaitGroup
+	var failure error
+	c.Started = func(s *server.Server) {
+		showing.Go(func() {
+			if failure = unlessStopped(ctx, t.show(ctx, s, shop, env)); failure != nil {
+				stop()
+			}
+		})
+	}
+	err := serve(ctx, c, env)
+	stop()
+	showing.Wait()
+	return errors.Join(err, failure)
+}
+
+// show sets up the shop, unless it is nil, and then opens the console. The shop lives until ctx ends.
+func (t tour) show(ctx context.Context, s *server.Server, shop *demo.Shop, env Env) error {
+	console := s.ConsoleURL("localhost")
+	if shop != nil {
+		printLines(env.Err, "playing the last hour of the made-up shop")
+		if err := shop.Play(ctx, s); err != nil {
+			return fmt.Errorf("--demo: %w", err)
+		}
+		printLines(env.Err, "the shop is ready, and three of its queues need you: "+console)
+	}
+	if t.Open {
+		// It may run as long as the browser, and that outlives the server.
+		go func() {
+			if err := browse(context.WithoutCancel(ctx), console); err != nil {
+				printLines(env.Err, fmt.Sprintf("no browser starts here, so open %s yourself: %v", console, err))
+			}
+		}()
+	}
+	if shop == nil {
+		return nil
+	}
+	if err := shop.Live(ctx); err != nil {
+		printLines(env.Err, "the shop's programs have stopped: "+err.Error())
+	}
+	return nil
+}
+
+// browse opens a URL in the user's browser.
+func browse(ctx context.Context, url string) error {
+	command := []string{"xdg-open", url}
+	switch {
+	case os.Getenv("BROWSER") != "":
+		command[0] = os.Getenv("BROWSER")
+	case runtime.GOOS == "darwin":
+		command[0] = "open"
+	case runtime.GOOS == "windows":
+		command = []string{"rundll32", "url.dll,FileProtocolHandler", url}
+	}
+	return exec.CommandContext(ctx, command[0], command[1:]...).Run()
+}

@@ -1,0 +1,53 @@
+package cli
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"queues/gateway/gatewaytest"
+)
+
+func TestDemoRefusesRealData(t *testing.T) {
+	t.Parallel()
+	data := filepath.Join(t.TempDir(), "data")
+	for flag, want := range map[string]string{
+		"--data=" + data:     "real data",
+		"--store=" + nowhere: "real data",
+		"--snapshot=file":    "real data",
+		"--keys=keys.yaml":   "no credentials",
+		"--admin=off":        "need the console",
+		"--bad-day":          "its own troubles",
+	} {
+		wantExit(t, exitUsage, want, "dev", "--demo", flag)
+	}
+	wantExit(t, exitUsage, "unknown flag --demo", "serve", "--demo")
+	if _, err := os.Stat(data); err == nil {
+		t.Error("the data folder was made")
+	}
+}
+
+func TestOpenStartsTheBrowserAtTheConsole(t *testing.T) {
+	opened := filepath.Join(t.TempDir(), "opened")
+	browser := filepath.Join(t.TempDir(), "browser")
+	noErrors(t, os.WriteFile(browser, []byte("#!/bin/sh\necho \"$1\" >"+quote(opened)+"\n"), 0o700))
+	t.Setenv("BROWSER", browser)
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	r := &running{output: &output{}}
+	code := make(chan int, 1)
+	go func() {
+		code <- Execute(ctx, []string{"dev", "--open", "--port=0", "--admin=127.0.0.1:0"}, r.output, r.output)
+	}()
+	want := strings.TrimPrefix(r.waitOutput(t, "  console "), "  console ")
+	gatewaytest.WaitFor(t, "a browser at "+want, func() bool {
+		got, _ := os.ReadFile(opened)
+		return string(got) == want
+	})
+	stop()
+	if got := <-code; got != exitOK {
+		t.Errorf("exit %d: %s", got, r.output)
+	}
+}

@@ -1,0 +1,14 @@
+// Package packaging holds the files of a release that "queues guide" prints.
+package packaging
+
+import _ "embed" // of the files
+
+// Alerts has the alert rules for Prometheus, in YAML.
+//
+//go:embed alerts.yml
+var Alerts string
+
+// Dashboard is the dashboard for Grafana, in JSON.
+//
+//go:embed dashboard.json
+var Dashboard string

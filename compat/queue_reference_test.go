@@ -1,0 +1,33 @@
+package compat_test
+
+import (
+	"testing"
+
+	"queues/compat"
+	"queues/engine"
+)
+
+func TestParseQueue(t *testing.T) {
+	t.Parallel()
+	home := engine.Namespace{Account: "account", Region: "region"}
+	for text, want := range map[string]string{
+		"jobs": "region account jobs",
+		"arn:aws:sqs:eu-west-1:111122223333:jobs.fifo":            "eu-west-1 111122223333 jobs.fifo",
+		"http://127.0.0.1:9324/111122223333/jobs":                 "region 111122223333 jobs",
+		"https://sqs.eu-west-1.amazonaws.com/111122223333/jobs":   "eu-west-1 111122223333 jobs",
+		"http://localhost:4566/queue/eu-west-1/111122223333/jobs": "eu-west-1 111122223333 jobs",
+		"https://sqs.example.com/queue/jobs":                      "region account jobs",
+		"111122223333/jobs":                                       "region 111122223333 jobs",
+		"arn:aws:sns:eu-west-1:111122223333:jobs":                 "",
+		"http://localhost:9324":                                   "",
+		"old/jobs":                                                "",
+	} {
+		got := ""
+		if q, ok := compat.ParseQueue(text, home); ok {
+			got = q.Region + " " + q.Account + " " + q.Name
+		}
+		if got != want {
+			t.Errorf("%s: got %q, want %q", text, got, want)
+		}
+	}
+}

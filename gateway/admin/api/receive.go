@@ -1,0 +1,79 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/gateway/admin/apitypes"
+)
+
+// receiveMessage returns one message, so that its response fits the admin port's memory, and
+// a caller holds none that it has not handled.
+func (a *API) receiveMessage(r *request) (any, error) {
+	wait, waitErr := r.wait()
+	hidden, hiddenErr := r.query.Number("visibilityTimeout", -1, 0, int(compat.RangeVisibility.Max))
+	g, err := r.open(engine.ActionReceive)
+	if err := cmp.Or(waitErr, hiddenErr, err); err != nil {
+		return nil, err
+	}
+	// No body that is kept in chunks is short enough to be read inline.
+	p := engine.ReceiveParams{Max: 1, Wait: wait, Receiver: r.x, Carrier: engine.Carrier{MaxInline: 1}}
+	if hidden >= 0 {
+		p.Visibility = new(time.Duration(hidden) * time.Second)
+	}
+	res, err := g.Receive(r.ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	if len(res.Messages) == 0 {
+		r.dryRun()
+		return nil, nil
+	}
+	// If the release fails, the message returns when its timeout expires.
+	release := func(ctx context.Context) { _ = g.Release(ctx, res.Messages) }
+	if err = cmp.Or(r.acquire(a.messageSlots), r.reidentify()); err == nil {
+		_, err = r.open(engine.ActionReceive)
+	}
+	if err != nil {
+		release(context.WithoutCancel(r.ctx))
+		return nil, err
+	}
+	r.x.Undo = release
+	r.audit("message %d", res.Messages[0].Sequence)
+	return receivedOf(&res.Messages[0]), nil
+}
+
+func receivedOf(d *engine.Delivery) apitypes.ReceivedMessage {
+	row := apitypes.Message{
+		ID: formatSequence(d.Sequence), MessageID: d.ID.String(), State: stateNames[engine.StateInFlight], Sent: stamp(d.Sent), Until: stamp(d.Deadline),
+		Receives: d.Receives, Size: d.Size(), Group: d.Group, Source: d.Source.Name, Body: d.Body, Attributes: attributesOf(d.Attributes),
+	}
+	if p := d.Pointer; p != nil {
+		row.Size += int(p.Size) - len(d.Body)
+		row.Body = ""
+		row.Large = &apitypes.LargeBody{Size: p.Size, SHA256: p.SHA256, Text: p.Text}
+	}
+	return apitypes.ReceivedMessage{
+		ExportedMessage: apitypes.ExportedMessage{Message: row, Dedup: d.Dedup, Sender: d.Sender, Trace: d.Trace},
+		ReceiptHandle:   d.Handle,
+	}
+}
+
+func (a *API) acknowledge(r *request) (any, error) {
+	g, err := r.open(engine.ActionAcknowledge)
+	if err != nil {
+		return nil, err
+	}
+	var in apitypes.Acknowledgement
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	refusals, err := g.Acknowledge(r.ctx, engine.SettleParams{Handles: []string{in.ReceiptHandle}, Stale: engine.StaleFails})
+	if err != nil {
+		return nil, err
+	}
+	return nil, refusals[0]
+}
