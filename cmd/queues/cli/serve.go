@@ -17,12 +17,14 @@ func (c *serveCommand) Run(ctx context.Context, env Env) error { return serve(ct
 // devCommand is "queues dev". It has the flags of "queues serve", and those of the test bench.
 type devCommand struct {
 	server.Config
-	BadDay server.BadDay `embed:""`
-	Skip   bool          `name:"skip-time" env:"QUEUES_SKIP_TIME" help:"Skip the delay of a message while a receive waits for it, no other call is running and no message is in flight."`
-	From   string        `name:"snapshot" env:"QUEUES_SNAPSHOT" placeholder:"FILE" help:"Start with the queues and messages of a snapshot file. Its subscriptions are paused."`
-	runFunctionsFlags
+	Tour   tour          `embed:"" group:"A first look"`
+	BadDay server.BadDay `embed:"" group:"Tests"`
+	Skip   bool          `group:"Tests" name:"skip-time" env:"QUEUES_SKIP_TIME" help:"Skip the delay of a message while a receive waits for it, no other call is running and no message is in flight."`
+	From   string        `group:"Tests" name:"snapshot" env:"QUEUES_SNAPSHOT" placeholder:"FILE" help:"Start with the queues and messages of a snapshot file. Its subscriptions are paused."`
 
-	StopWithStdin bool `help:"Stop when standard input closes. A test that starts the server with a pipe then leaves nothing behind, even if it is killed."`
+	StopWithStdin bool `group:"Tests" help:"Stop when standard input closes. A test that starts the server with a pipe then leaves nothing behind, even if it is killed."`
+
+	Functions runFunctionsFlags `embed:"" group:"Functions and push"`
 }
 
 // AfterApply completes the configuration, and so has to validate it again.
@@ -32,15 +34,15 @@ func (c *devCommand) AfterApply() error {
 	c.Config.BadDay = c.BadDay
 	c.SkipTime = c.Skip
 	c.Snapshot = c.From
-	return errors.Join(c.RejectZeros(), c.Validate(), c.check(c.Config))
+	return errors.Join(c.RejectZeros(), c.Validate(), c.Tour.check(&c.Config), c.Functions.check(c.Config))
 }
 
 func (c *devCommand) Run(ctx context.Context, env Env) error {
-	c.FunctionRunner = c.runner(c.Queues, env)
+	c.FunctionRunner = c.Functions.runner(c.Queues, env)
 	if c.StopWithStdin {
 		ctx = untilEnd(ctx, env.In)
 	}
-	return serve(ctx, c.Config, env)
+	return c.Tour.serve(ctx, c.Config, env)
 }
 
 func serve(ctx context.Context, c server.Config, env Env) error {
