@@ -21,13 +21,11 @@ type Pointer struct {
 	// SHA256 is hexadecimal.
 	SHA256 string `json:"sha256"`
 	URL    string `json:"url"`
-	// Text is that of the [LargeBody].
-	Text bool `json:"-"`
 }
 
 // PointerTo returns the pointer to a large body on the server at baseURL.
 func PointerTo(b *LargeBody, baseURL string) *Pointer {
-	return &Pointer{Size: b.Bytes, SHA256: hex.EncodeToString([]byte(b.Digest)), URL: baseURL + BodyPath, Text: b.Text}
+	return &Pointer{Size: b.Bytes, SHA256: hex.EncodeToString([]byte(b.Digest)), URL: baseURL + BodyPath}
 }
 
 // Body returns the text that a receiver gets in place of the body.

@@ -160,7 +160,7 @@ var queueModuleCases = map[string]queueModuleCase{
   await env.SELF.send(undefined).catch(show);
 }`,
 		want: []string{
-			"missing_group_id the send to env.ORDERED failed", "no queue missing in eu-west-1", "Use json", "unknown_field",
+			"missing_group_id the send to env.ORDERED failed", "no queue missing in eu-north-1", "Use json", "unknown_field",
 			"TypeError the contentType bytes", "TypeError the contentType json", "3 done",
 		},
 	},
@@ -175,7 +175,7 @@ func TestQueueModules(t *testing.T) {
 			t.Parallel()
 			folder := t.TempDir()
 			writeFiles(t, folder, map[string]string{"index.mjs": c.module + showBatch})
-			bindings := " --binding ORDERED=ordered --binding MISSING=missing --binding SELF=TestQueueModules-" + name
+			bindings := " --binding ORDERED=ordered --binding MISSING=arn:aws:sqs:eu-north-1:000000000000:missing --binding SELF=TestQueueModules-" + name
 			f := server.function(t, folder, "--handler index.queue --retry-delay 1"+bindings, "a", "b", "c")
 			f.says(c.want...)
 			unwanted := regexp.MustCompile(`got .*late|\(\) failed|retried.*too late`)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -41,7 +42,7 @@ func (m queueModule) variable(endpoint string) string {
 }
 
 // boundQueues checks the flags, and returns the queue of each binding.
-func (f *queueModuleFlags) boundQueues(program handler.Program, copies int) (map[string]string, error) {
+func (f *queueModuleFlags) boundQueues(program handler.Program, copies int) (map[string]engine.QueueName, error) {
 	given := len(f.Binding) > 0 || f.FetchPort != nil
 	if given && !program.IsQueueModule() {
 		return nil, usage("--binding and --fetch-port need a Node module that exports queue, as in --handler index.queue")
@@ -49,14 +50,15 @@ func (f *queueModuleFlags) boundQueues(program handler.Program, copies int) (map
 	if f.FetchPort != nil && copies > 1 {
 		return nil, usage("--fetch-port needs --copies 1: only one process can have the port")
 	}
-	queues := map[string]string{}
+	queues := map[string]engine.QueueName{}
 	for _, binding := range f.Binding {
-		name, queue, _ := strings.Cut(binding, "=")
-		isQueue := compat.ValidName(queue, engine.Standard) || compat.ValidName(queue, engine.FIFO)
-		if !bindingName.MatchString(name) || !isQueue {
-			return nil, usage("--binding %q: write an identifier and the name of a queue, such as JOBS=jobs", binding)
+		name, text, _ := strings.Cut(binding, "=")
+		queue, parsed := compat.ParseQueue(text, engine.Namespace{})
+		hasName := compat.ValidName(queue.Name, engine.Standard) || compat.ValidName(queue.Name, engine.FIFO)
+		if !bindingName.MatchString(name) || !parsed || !hasName {
+			return nil, usage("--binding %q: write an identifier and the name, URL or ARN of a queue, such as JOBS=jobs", binding)
 		}
-		if queues[name] != "" {
+		if queues[name].Name != "" {
 			return nil, usage("--binding %s is given twice", name)
 		}
 		queues[name] = queue
@@ -64,8 +66,8 @@ func (f *queueModuleFlags) boundQueues(program handler.Program, copies int) (map
 	return queues, nil
 }
 
-// moduleFor binds the queues in the account and region of the worker.
-func (f *queueModuleFlags) moduleFor(ctx context.Context, w *worker, queues map[string]string) (queueModule, error) {
+// moduleFor binds the queues. They are in the worker's account and region, unless they name others.
+func (f *queueModuleFlags) moduleFor(ctx context.Context, w *worker, queues map[string]engine.QueueName) (queueModule, error) {
 	m := queueModule{Bindings: map[string]string{}, FetchPort: f.FetchPort}
 	if len(queues) == 0 {
 		return m, nil
@@ -78,7 +80,9 @@ func (f *queueModuleFlags) moduleFor(ctx context.Context, w *worker, queues map[
 		return m, usage(`--binding: this server has keys, so put a token that may send into %s. "queues keys new NAME --token --policy FILE" makes one`, bindingTokenVariable)
 	}
 	for name, queue := range queues {
-		m.Bindings[name] = fmt.Sprintf("%s/v1/projects/%s/queues/%s/messages?region=%s", w.joined.Endpoint, at.Account, queue, w.joined.Region)
+		account := cmp.Or(queue.Account, at.Account)
+		region := cmp.Or(queue.Region, w.joined.Region)
+		m.Bindings[name] = fmt.Sprintf("%s/v1/projects/%s/queues/%s/messages?region=%s", w.joined.Endpoint, account, queue.Name, region)
 	}
 	return m, nil
 }

@@ -54,7 +54,7 @@ func receivedOf(d *engine.Delivery) apitypes.ReceivedMessage {
 	if p := d.Pointer; p != nil {
 		row.Size += int(p.Size) - len(d.Body)
 		row.Body = ""
-		row.Large = &apitypes.LargeBody{Size: p.Size, SHA256: p.SHA256, Text: p.Text}
+		row.Large = &apitypes.LargeBody{Size: p.Size, SHA256: p.SHA256, Text: !d.Binary}
 	}
 	return apitypes.ReceivedMessage{
 		ExportedMessage: apitypes.ExportedMessage{Message: row, Dedup: d.Dedup, Sender: d.Sender, Trace: d.Trace},

@@ -10,7 +10,6 @@ import (
 	"testing/iotest"
 )
 
-// A token leaves this machine only over TLS.
 func TestUploadNamesABodyThatCannotBeRead(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { io.Copy(io.Discard, r.Body) }))
 	defer s.Close()
@@ -25,6 +24,7 @@ func TestUploadNamesABodyThatCannotBeRead(t *testing.T) {
 	}
 }
 
+// A token leaves this machine only over TLS.
 func TestTokenInTheClear(t *testing.T) {
 	t.Parallel()
 	for address, refused := range map[string]bool{
