@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 
@@ -23,6 +24,10 @@ import (
 // ballastCount is how many messages make a copy take its time.
 const ballastCount = 300
 
+// abortTime is how long the server may take to give up the copy of a client that has gone.
+// It refuses other backups meanwhile.
+const abortTime = 10 * time.Second
+
 // backupTrial makes backups of a server that is at work, and kills one or the other.
 type backupTrial struct {
 	*torture
@@ -31,6 +36,8 @@ type backupTrial struct {
 	load              *load.Load
 	server            *server
 	usual             time.Duration
+	// abandoned is when a client was last cut off.
+	abandoned time.Time
 	// made counts the copies that were finished, ended the other ends.
 	made  int
 	ended map[string]int
@@ -148,8 +155,14 @@ func (c *backupTrial) once(ctx context.Context, n int) error {
 	}
 	failure := client.Wait()
 	after := c.load.History.Now()
+	stillAborting := strings.Contains(said.String(), "a backup is being made") && begun.Sub(c.abandoned) < abortTime
+	if victim == "nobody" && stillAborting {
+		return c.once(ctx, n)
+	}
 	if victim == "nobody" {
 		c.usual = max(c.usual/2, time.Since(begun))
+	} else {
+		c.abandoned = time.Now()
 	}
 	if victim == "server" {
 		c.load.Shut()
