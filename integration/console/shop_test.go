@@ -121,6 +121,6 @@ func TestDemoFlag(t *testing.T) {
 	line, kill, err := launch(cmd, "the shop is ready")
 	defer kill()
 	check(t, err)
-	console := strings.TrimSuffix(line[strings.Index(line, "http://"):], "/")
-	open(t, console, "/").see("3 queues need you", "image-resize")
+	_, address, _ := strings.Cut(line, "http://")
+	open(t, "http://"+strings.TrimSuffix(address, "/"), "/").see("3 queues need you", "image-resize")
 }

@@ -132,10 +132,11 @@ func (s *lastString) Read(p []byte) (n int, err error) {
 
 // end checks that no field follows the string.
 func (s *lastString) end() {
-	closed := s.next() == '}' && s.next() == '\n'
+	brace := s.next()
+	lineEnd := s.next()
 	switch {
 	case s.err != nil:
-	case closed:
+	case brace == '}' && lineEnd == '\n':
 		s.err = io.EOF
 	default:
 		s.err = errNotSaved
