@@ -139,8 +139,8 @@ consumers-test: build ## run real Lambda functions and the recipes for push rece
 	ric=$$(.ci/lambda-ric) && LAMBDA_RIC=$$ric $(TEST) -tags consumers -count=1 -parallel 32 ./integration/consumers $(ARGS)
 
 .PHONY: testbench-test
-testbench-test: build ## run users' test suites against the test bench; needs Node, Python and a JDK
-	$(TEST) -tags testbench -count=1 -parallel 32 ./integration/testbench $(ARGS)
+testbench-test: build ## run users' test suites against the test bench; needs Node, a JDK, pytest and boto3 (installs the last two as root)
+	python=$$(.ci/pytest) && QUEUES_TEST_PYTHON=$$python $(TEST) -tags testbench -count=1 -parallel 32 ./integration/testbench $(ARGS)
 
 .PHONY: postgres-test postgres-all postgres-bench cluster-example
 postgres-test: build ## test the PostgreSQL store in a short form, over servers that it installs and starts (ARGS="suite race" for some parts)
@@ -170,8 +170,8 @@ console-check: ## check the console's formatting and types, and run its unit tes
 console-test: build ## test the console in Chromium, which it installs as root (ARGS="-run Shop -screenshots")
 	GO="$(GO)" bash integration/console/run $(ARGS)
 
-console-demo: ## serve the console over a made-up shop whose queues are in trouble
-	$(GO) run ./integration/console/demo $(ARGS)
+console-demo: build ## serve the console over a made-up shop whose queues are in trouble
+	./bin/queues dev --demo $(ARGS)
 
 cover: ## show test coverage by package
 	$(GO) test -coverpkg=./... -coverprofile=$(COVERFILE) ./...

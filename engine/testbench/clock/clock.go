@@ -29,6 +29,8 @@ type Clock struct {
 	advancing chan struct{}
 	timers    map[*timer]struct{}
 	receives  map[*receive]struct{}
+	// waiting counts the receives of each queue that has any.
+	waiting map[engine.QueueID]int
 }
 
 var _ engine.SteppedClock = (*Clock)(nil)
@@ -38,8 +40,18 @@ func New() *Clock {
 	return &Clock{
 		actors: actors{round: make(chan struct{}), changed: make(chan struct{}, 1)},
 		wall:   engine.NewSystemClock(), moveLock: make(chan struct{}, 1), maySkip: make(chan struct{}, 1),
-		timers: map[*timer]struct{}{}, receives: map[*receive]struct{}{},
+		timers: map[*timer]struct{}{}, receives: map[*receive]struct{}{}, waiting: map[engine.QueueID]int{},
 	}
+}
+
+// NewFrozen returns a clock that stands at a time, which may be in the past.
+func NewFrozen(at time.Time) *Clock {
+	c := New()
+	c.change(func(_, _ time.Time) {
+		c.frozen = true
+		c.stopped = at.UTC().Truncate(time.Millisecond)
+	})
+	return c
 }
 
 // Now is the current time, truncated to the millisecond, in UTC.
