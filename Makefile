@@ -46,22 +46,41 @@ build: ## build ./bin/queues
 
 # The linker warns of dlopen, which SQLite calls only to load extensions. We load none,
 # and leaving that code out would compile SQLite a second time.
-.PHONY: release package-test
+.PHONY: packages release publish module package-test package-check module-test
 VERSION = $(shell cat cmd/queues/server/VERSION)
 ARCH    = $(shell $(GO) env GOARCH)
-dist: ## on Linux, build a static program, an archive, an image and checksums in ./dist; needs ca-certificates
+dist: ## on Linux, build a static program and an image for this machine in ./dist; needs ca-certificates
 	@test "$$($(GO) env GOOS)" = linux || { echo "make dist needs Linux: use make build, or cmd/queues/package/Dockerfile"; exit 1; }
 	rm -rf dist
-	$(GO) build -buildvcs=auto -tags netgo,osusergo -ldflags "-s -w -linkmode external -extldflags -static" \
-		-o dist/queues-$(VERSION)-linux-$(ARCH) ./cmd/queues
-	GO="$(GO)" cmd/queues/package/dist $(VERSION) $(ARCH)
+	$(GO) build -buildvcs=auto -tags netgo,osusergo -ldflags "-s -w -linkmode external -extldflags -static" -o dist/queues ./cmd/queues
+	$(GO) run ./cmd/queues/package/pack notices linux/$(ARCH) >dist/NOTICES
+	cmd/queues/package/image dist/queues $(VERSION) $(ARCH) dist/queues-image.tar
 
-release: ## make dist, with notes from CHANGELOG.md; publishes nothing
-	cmd/queues/package/release $(VERSION)
+packages: ## on Debian, build a trial of every file of a release in ./dist; installs cross compilers as root, and goreleaser
+	cmd/queues/package/build
 
-package-test: dist ## run the image, the units, the completions and the man page; needs root, and installs Debian's packages
+release: ## check the tag, Go's patch and govulncheck, then make packages; publishes nothing (REPOSITORY=owner/name)
+	cmd/queues/package/release
+
+publish: ## upload the files of make release (REPOSITORY=owner/name ARGS="github image npm pypi homebrew")
+	cmd/queues/package/publish $(ARGS)
+
+module: ## rename the Go module (MODULE=host/owner/name)
+	cmd/queues/package/module "$(MODULE)"
+
+# With -O0, SQLite compiles much faster, and there are five platforms.
+package-test: export CGO_CFLAGS = -O0
+package-test: ## make packages without a network, then make package-check; needs root
 	integration/packages/install
-	$(TEST) -tags packages -count=1 -v ./integration/packages $(ARGS)
+	unshare --net $(MAKE) packages
+	$(MAKE) package-check
+
+package-check: ## install and run the packages in ./dist; needs root, and installs Debian's packages
+	integration/packages/install
+	PATH=$$(cmd/queues/package/tools crane actionlint) && $(TEST) -tags packages -count=1 -timeout=20m -v ./integration/packages $(ARGS)
+
+module-test: ## rename the module in a copy, and test that copy
+	.ci/module-test
 
 # GOGC is the server's own default, and saves the tests and the linker time. make lint runs vet.
 # Go's test cache skips the packages that an edit cannot affect, unless ARGS has -shuffle or -count.

@@ -1,0 +1,40 @@
+#!/usr/bin/env node
+// The npm package's command "queues": runs the program, and ends as it does.
+'use strict'
+
+const { spawn } = require('node:child_process')
+const { constants } = require('node:os')
+const packagedBinary = require('./queues-binary.cjs')
+
+const WINDOWS = process.platform === 'win32'
+const SIGNALS = WINDOWS ? ['SIGINT', 'SIGBREAK'] : ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR2']
+
+function launch() {
+  let child
+  // Ctrl-C reaches both processes, and the program counts two signals within a second as one.
+  // On Windows the console tells it too, and kill would end it at once.
+  const forward = signal => WINDOWS || child.kill(signal)
+  for (const signal of SIGNALS) process.on(signal, forward)
+
+  child = spawn(packagedBinary(), process.argv.slice(2), { stdio: 'inherit' })
+  child.on('error', fail)
+  child.on('exit', (code, signal) => {
+    // The shell's code stands in for a signal that Node ignores, such as SIGPIPE.
+    process.exitCode = code ?? 128 + constants.signals[signal]
+    if (signal) {
+      process.removeAllListeners(signal)
+      process.kill(process.pid, signal)
+    }
+  })
+}
+
+function fail(error) {
+  console.error(`queues: ${error.message}`)
+  process.exit(1)
+}
+
+try {
+  launch()
+} catch (error) {
+  fail(error)
+}

@@ -1,0 +1,16 @@
+// Part of the npm package: finds the program in the package of this platform.
+'use strict'
+
+const { name } = require('./package.json')
+
+module.exports = function packagedBinary() {
+  const platformPackage = `${name}-${process.platform}-${process.arch}`
+  const file = process.platform === 'win32' ? 'queues.exe' : 'queues'
+  try {
+    return require.resolve(`${platformPackage}/bin/${file}`)
+  } catch (cause) {
+    const remedy = 'Install again on this machine, without --omit=optional.'
+    const platforms = 'There are programs for Linux and macOS on x64 and arm64, and for Windows on x64.'
+    throw new Error(`the package ${platformPackage} is not installed. ${remedy} ${platforms}`, { cause })
+  }
+}

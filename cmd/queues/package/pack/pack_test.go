@@ -1,0 +1,57 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestLicensesOfAPackage(t *testing.T) {
+	for name, c := range map[string]struct{ files, want []string }{
+		"at the root":      {[]string{"m/LICENSE", "m/NOTICE.txt", "m/license.go"}, []string{"m/LICENSE", "m/NOTICE.txt"}},
+		"borrowed code":    {[]string{"m/COPYING", "m/a/LICENSE.md", "m/other/LICENSE"}, []string{"m/a/LICENSE.md", "m/COPYING"}},
+		"only a notice":    {[]string{"m/NOTICE"}, nil},
+		"above the module": {[]string{"LICENSE"}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			top := t.TempDir()
+			for _, file := range append(c.files, "m/a/b/b.go") {
+				path := filepath.Join(top, file)
+				if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+					t.Fatal(err)
+				}
+				if err := os.WriteFile(path, nil, 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			n := notices{}
+			err := n.addPackage("m", filepath.Join(top, "m"), filepath.Join(top, "m/a/b"))
+			if c.want == nil {
+				if err == nil || !strings.Contains(err.Error(), "m has no license file") {
+					t.Fatalf("got %v, want that the license is missing", err)
+				}
+				return
+			}
+			var want []string
+			for _, file := range c.want {
+				want = append(want, filepath.Join(top, file))
+			}
+			if err != nil || !slices.Equal(n["m"], want) {
+				t.Errorf("got %v and %v, want %v", n["m"], err, want)
+			}
+		})
+	}
+}
+
+func TestNamesFollowTheRepository(t *testing.T) {
+	r := release{repository: "Some-Owner/my.queues", tag: "v1.2.3"}
+	if got := r.npmName(); got != "@some-owner/my.queues" {
+		t.Errorf("got the npm name %s", got)
+	}
+	metadata := string(r.wheelMetadata())
+	if !strings.Contains(metadata, "Name: some-owner-my-queues\nVersion: 1.2.3\n") || strings.Contains(metadata, "Private") {
+		t.Errorf("got the wheel's metadata:\n%s", metadata)
+	}
+}
