@@ -191,6 +191,11 @@ cover: ## show test coverage by package
 compatibility: ## run the SQS compatibility tests and write COMPATIBILITY.md (CLIENTS=results of make clients)
 	$(GO) run ./integration/compatibility $(if $(CLIENTS),-clients $(CLIENTS),-without-clients) $(ARGS)
 
+.PHONY: ci-setup
+ci-setup: ## prepare a throwaway Debian container for make ci: a JDK, Python's packages, and git's trust in this checkout
+	cmd/queues/package/cluster/install bzip2 default-jdk-headless python3-boto3 python3-venv
+	git config --global --add safe.directory "$(CURDIR)"
+
 ci: ## run the CI of every change
 	bash .ci/run
 

@@ -1,6 +1,6 @@
 //go:build packages
 
-// Package packages tests the files of "make dist" with the programs that use them.
+// Package packages tests the files of "make packages" with the programs that use them.
 // Run it by "make package-test".
 package packages
 
@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"syscall"
@@ -138,7 +139,42 @@ func receive(t *testing.T, address string) string {
 func install(t *testing.T) string {
 	t.Helper()
 	prefix := t.TempDir()
-	version := strings.TrimSpace(read(t, "../../cmd/queues/server/VERSION"))
-	run(t, "tar", "-xf", dist+"queues-"+version+"-linux-"+runtime.GOARCH+".tar.gz", "-C", prefix, "--strip-components=1")
+	run(t, "tar", "-xf", built(t, "*-linux-"+runtime.GOARCH+".tar.gz"), "-C", prefix, "--strip-components=1")
 	return prefix
+}
+
+func version(t *testing.T) string {
+	t.Helper()
+	return strings.TrimSpace(read(t, "../../cmd/queues/server/VERSION"))
+}
+
+// allBuilt returns the absolute paths of the files in dist that match. There must be count.
+func allBuilt(t *testing.T, pattern string, count int) []string {
+	t.Helper()
+	pattern, err := filepath.Abs(dist + pattern)
+	check(t, err)
+	files, err := filepath.Glob(pattern)
+	if err != nil || len(files) != count {
+		t.Fatalf("%s: got %v and %v, want %d files", pattern, files, err, count)
+	}
+	return files
+}
+
+func built(t *testing.T, pattern string) string {
+	t.Helper()
+	return allBuilt(t, pattern, 1)[0]
+}
+
+// write makes a file that can be run too, and its folders.
+func write(t *testing.T, path, text string) {
+	t.Helper()
+	check(t, os.MkdirAll(filepath.Dir(path), 0o755))
+	check(t, os.WriteFile(path, []byte(text), 0o755))
+}
+
+// inFolder returns a command that runs in folder.
+func inFolder(folder, name string, args ...string) *exec.Cmd {
+	cmd := exec.Command(name, args...)
+	cmd.Dir = folder
+	return cmd
 }

@@ -9,7 +9,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 )
@@ -53,7 +55,7 @@ func (c container) test(t *testing.T) {
 func TestImageInChroot(t *testing.T) {
 	saved := t.TempDir()
 	root := t.TempDir()
-	run(t, "tar", "-xf", dist+"queues-image.tar", "-C", saved)
+	run(t, "tar", "-xf", built(t, "*-image-"+runtime.GOARCH+".tar"), "-C", saved)
 	run(t, "tar", "-xf", saved+"/layer.tar", "-C", root)
 	check(t, os.Chmod(root, 0o755))
 	var image struct {
@@ -106,7 +108,7 @@ func TestImageInPodman(t *testing.T) {
 		t.Skipf("podman cannot run here, so only the chroot tests the image: %v\n%s", err, out)
 	}
 	t.Cleanup(func() { podman("rm", "--all", "--force").Run() })
-	succeed(t, podman("load", "-i", dist+"queues-image.tar"))
+	succeed(t, podman("load", "-i", built(t, "*-image-"+runtime.GOARCH+".tar")))
 
 	c := container{health: func() *exec.Cmd { return podman("healthcheck", "run", "server") }}
 	c.api, c.admin = freeAddresses(t)
@@ -131,4 +133,18 @@ func TestComposeFiles(t *testing.T) {
 	for _, file := range files {
 		contains(t, run(t, "docker-compose", "-f", file, "config"), "image: queues")
 	}
+}
+
+// The Dockerfile's build has only the files that Docker would copy, and none of a release's tools.
+func TestBuildOfTheDockerfile(t *testing.T) {
+	tree := t.TempDir()
+	allowed := strings.ReplaceAll(read(t, sources+"Dockerfile.dockerignore"), "!", "")
+	patterns := strings.Join(strings.Fields(allowed)[1:], " ")
+	succeed(t, inFolder("../..", "sh", "-c", "cp -r "+patterns+" "+tree))
+	goroot := strings.TrimSpace(run(t, "go", "env", "GOROOT"))
+	run(t, "env", "PATH="+goroot+"/bin:/usr/bin:/bin", "make", "-C", tree, "dist")
+
+	contains(t, run(t, "chroot", tree+"/dist/root", "/queues", "version"), version(t))
+	contains(t, read(t, tree+"/dist/root/NOTICES"), "==== The GNU C Library")
+	contains(t, run(t, "ls", tree+"/dist/owned", tree+"/dist"), "data", "queues-image.tar")
 }

@@ -6,34 +6,151 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
+	"strings"
 	"testing"
 )
 
-func TestChecksums(t *testing.T) {
-	contains(t, run(t, "env", "-C", dist, "sha256sum", "--check", "SHA256SUMS"), ".tar.gz: OK", "queues-image.tar: OK")
+// checkout is a small repository for our scripts. Its programs stand in for those on the PATH.
+type checkout struct {
+	*testing.T
+	root, programs string
+}
+
+func newCheckout(t *testing.T) checkout {
+	t.Helper()
+	c := checkout{T: t, root: t.TempDir(), programs: t.TempDir()}
+	write(t, c.root+"/cmd/queues/server/VERSION", "v2.0.0\n")
+	t.Setenv("PATH", c.programs+":"+os.Getenv("PATH"))
+	t.Setenv("REPOSITORY", "Some-Owner/name")
+	return c
+}
+
+func (c checkout) fake(program, script string) {
+	write(c.T, c.programs+"/"+program, "#!/bin/sh\n"+script+"\n")
+}
+
+func (c checkout) script(name string, args ...string) *exec.Cmd {
+	path, err := filepath.Abs(sources + name)
+	check(c.T, err)
+	return inFolder(c.root, path, args...)
+}
+
+func (c checkout) git(args ...string) {
+	run(c.T, "git", append([]string{"-C", c.root, "-c", "user.name=Test", "-c", "user.email=test@example.com"}, args...)...)
+}
+
+func (c checkout) commit(path, text string) {
+	write(c.T, c.root+"/"+path, text)
+	c.git("add", ".")
+	c.git("commit", "-m", "Test")
+}
+
+// toolchains makes a module proxy that lists these versions of Go, and asks no other.
+func (c checkout) toolchains(versions ...string) {
+	proxy := c.TempDir()
+	folder := proxy + "/golang.org/toolchain/@v/"
+	list := ""
+	for _, version := range versions {
+		name := "v0.0.1-" + version + ".linux-amd64"
+		list += name + "\n"
+		write(c.T, folder+name+".info", `{"Version": "`+name+`"}`)
+		write(c.T, folder+name+".mod", "module golang.org/toolchain\n")
+	}
+	write(c.T, folder+"list", list)
+	c.Setenv("GOPROXY", "file://"+proxy)
+	c.Setenv("GOSUMDB", "off")
+	c.Setenv("GOMODCACHE", c.TempDir())
 }
 
 func TestRelease(t *testing.T) {
-	script, err := filepath.Abs(sources + "release")
-	check(t, err)
-	t.Chdir(t.TempDir())
-	for name, text := range map[string]string{
-		"CHANGELOG.md": "## Unreleased\n\nlater\n\n## v2 - 2026-02-02\n\n### Added\n\nnew\n\n## v1 - 2026-01-01\n\nold\n",
-		"Makefile":     "dist:\n\tmkdir dist; echo sums >dist/SHA256SUMS\n",
-	} {
-		check(t, os.WriteFile(name, []byte(text), 0o600))
+	c := newCheckout(t)
+	refuses := func(reason string) {
+		t.Helper()
+		refuse(t, c.script("release"), reason)
+		if _, err := os.Stat(c.root + "/dist"); err == nil {
+			t.Fatalf("it built the release despite %q", reason)
+		}
 	}
-	commit := func() {
-		run(t, "git", "-c", "user.name=Test", "-c", "user.email=test@example.com", "commit", "--allow-empty", "-m", "Test")
+	c.git("init")
+	c.commit("Makefile", "packages:\n\tmkdir dist; echo \"$$RELEASE_CHECKED [$$CGO_CFLAGS]\" >dist/SHA256SUMS\n")
+	c.commit("CHANGELOG.md", "## Unreleased\n\nnew\n")
+	for _, repository := range []string{"", "owner.invalid/queues", "name"} {
+		t.Setenv("REPOSITORY", repository)
+		refuses("Say REPOSITORY=")
 	}
-	run(t, "git", "init")
-	run(t, "git", "add", ".")
-	refuse(t, exec.Command(script, "v2"), "Commit your changes")
-	commit()
-	run(t, "git", "tag", "v1")
-	commit()
-	refuse(t, exec.Command(script, "v1"), "another commit")
-	refuse(t, exec.Command(script, "v3"), "no notes for v3")
-	run(t, script, "v2")
-	contains(t, read(t, "dist/NOTES.md"), "# Queues v2\n\n### Added\n\nnew\n\n### Checksums\n\n```\nsums\n```\n")
+	t.Setenv("REPOSITORY", "owner/name")
+	refuses("no notes for v2.0.0")
+
+	write(t, c.root+"/CHANGELOG.md", "## v2.0.0 - 2026-02-02\n\n### Added\n\nnew\n\n## v1.0.0 - 2026-01-01\n\nold\n")
+	refuses("Commit your changes")
+	c.commit("README.md", "")
+	c.git("tag", "v2.0.1")
+	refuses("no such tag")
+	c.git("tag", "v2.0.0", "HEAD~")
+	refuses("another commit")
+	c.git("tag", "--force", "v2.0.0")
+
+	ours := runtime.Version()
+	series := ours[:strings.LastIndex(ours, ".")]
+	t.Setenv("GOPROXY", "off")
+	refuses("Cannot ask the module proxy")
+	c.toolchains("go1.99.0")
+	refuses("Cannot ask the module proxy")
+	c.toolchains(ours, series+".100")
+	refuses("the newest patch is " + series + ".100")
+	c.toolchains(series+".0", ours, "go1.99.0")
+
+	c.fake("govulncheck", `[ "$GOOS" != windows ] || { echo "Vulnerability #1"; exit 3; }`)
+	refuses("Vulnerability #1\ngovulncheck has a finding for windows/amd64")
+	c.fake("govulncheck", "echo no database; exit 1")
+	refuses("or could not run")
+	c.fake("govulncheck", "true")
+
+	t.Setenv("CGO_CFLAGS", "-O0")
+	succeed(t, c.script("release"))
+	if got, want := read(t, c.root+"/dist/NOTES.md"), "### Added\n\nnew\n\n### Checksums\n\n```\nyes []\n```\n"; got != want {
+		t.Errorf("got the notes %q, want %q", got, want)
+	}
+}
+
+// The registry of images is real. gh, npm and twine only say what they were asked.
+func TestPublish(t *testing.T) {
+	c := newCheckout(t)
+	run(t, "cp", "-r", dist, c.root+"/dist")
+	for _, program := range []string{"gh", "npm", "twine"} {
+		c.fake(program, `echo "`+program+` $*"`)
+	}
+	registry, _ := freeAddresses(t)
+	server := exec.Command("crane", "registry", "serve", "--address", registry)
+	check(t, server.Start())
+	t.Cleanup(func() {
+		server.Process.Kill()
+		server.Wait()
+	})
+	eventually(t, func() *exec.Cmd { return exec.Command("crane", "catalog", registry) })
+	t.Setenv("IMAGE_REGISTRY", registry)
+	t.Setenv("GH_TOKEN", "made-up")
+
+	write(t, c.root+"/dist/TRIAL", "")
+	refuse(t, c.script("publish", "npm"), "a trial build")
+	check(t, os.Remove(c.root+"/dist/TRIAL"))
+	refuse(t, c.script("publish"), "Name the places")
+
+	write(t, c.root+"/dist/stray.whl", "")
+	out := succeed(t, c.script("publish", "github", "image", "npm", "pypi", "homebrew"))
+	for text, want := range map[string]int{"stray": 0, "npm publish": 6, ".whl": 10, ".deb": 2, "PUT repos/Some-Owner/homebrew-tap/": 1} {
+		if got := strings.Count(out, text); got != want {
+			t.Errorf("got %q %d times, want %d:\n%s", text, got, want, out)
+		}
+	}
+	for _, processor := range []string{"amd64", "arm64"} {
+		got := run(t, "crane", "config", "--platform", "linux/"+processor, registry+"/some-owner/name:latest")
+		if want := run(t, "tar", "-xOf", built(t, "*-image-"+processor+".tar"), "config.json"); got != want {
+			t.Errorf("got the image %s, want %s", got, want)
+		}
+	}
+
+	write(t, c.root+"/dist/queues.rb", "changed")
+	refuse(t, c.script("publish", "npm"), "not those that were built")
 }

@@ -13,8 +13,16 @@ const mainPackage = "queues/cmd/queues"
 // Build writes the server's executable to the absolute path binary. tree is any folder
 // of the checkout to build. flags are for go build, such as -race.
 func Build(ctx context.Context, tree, binary string, flags ...string) error {
+	// An old revision may have another module path.
+	list := exec.CommandContext(ctx, "go", "list", "-m")
+	list.Dir = tree
+	module, err := list.Output()
+	if err != nil {
+		return fmt.Errorf("finding the module of %s: %w", tree, err)
+	}
+	program := strings.TrimSpace(string(module)) + "/cmd/queues"
 	// Debug information is slow to link.
-	args := slices.Concat([]string{"build", "-ldflags=-w", "-o", binary}, flags, []string{mainPackage})
+	args := slices.Concat([]string{"build", "-ldflags=-w", "-o", binary}, flags, []string{program})
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = tree
 	if out, err := cmd.CombinedOutput(); err != nil {

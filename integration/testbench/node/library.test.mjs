@@ -75,6 +75,7 @@ test("the binary is the option, the variable, or the package's own", async t => 
   const folder = resolve(mkdtempSync('package-'))
   mkdirSync(`${folder}/bin`)
   copyFileSync('queues.cjs', `${folder}/queues.cjs`)
+  writeFileSync(`${folder}/queues-binary.cjs`, 'module.exports = () => `${__dirname}/bin/queues`')
   for (const name of ['queues', 'variable', 'option']) {
     writeFileSync(`${folder}/bin/${name}`, `#!/bin/sh\necho I am ${name} >&2`, { mode: 0o755 })
   }

@@ -32,9 +32,8 @@ async function start({ args = [], binary } = {}) {
 
 // Takes the first of: the option, the variable, this package's own binary, the one on the PATH.
 function findBinary(option) {
-  const name = process.platform === 'win32' ? 'queues.exe' : 'queues'
-  const own = path.join(__dirname, 'bin', name)
-  return option || process.env.QUEUES_TEST_BINARY || (existsSync(own) ? own : name)
+  const finder = path.join(__dirname, 'queues-binary.cjs') // a copy of this file has none
+  return option || process.env.QUEUES_TEST_BINARY || (existsSync(finder) ? require(finder)() : 'queues')
 }
 
 // The server ends when its standard input closes, and so at the latest with this process.

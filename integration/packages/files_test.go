@@ -1,0 +1,141 @@
+//go:build packages
+
+package packages
+
+import (
+	"crypto/sha256"
+	"debug/buildinfo"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// platforms gives each platform's name in our files, in npm's and in Python's.
+var platforms = []struct{ name, npm, wheel string }{
+	{"linux-amd64", "linux-x64", "manylinux2014_x86_64.manylinux_2_17_x86_64.musllinux_1_1_x86_64"},
+	{"linux-arm64", "linux-arm64", "manylinux2014_aarch64.manylinux_2_17_aarch64.musllinux_1_1_aarch64"},
+	{"darwin-amd64", "darwin-x64", "macosx_13_0_x86_64"},
+	{"darwin-arm64", "darwin-arm64", "macosx_13_0_arm64"},
+	{"windows-amd64", "win32-x64", "win_amd64"},
+}
+
+func digest(t *testing.T, path string) string {
+	t.Helper()
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(read(t, path))))
+}
+
+// unpack returns the program in a package of any kind. The package must have the notices too.
+func unpack(t *testing.T, file string) string {
+	t.Helper()
+	folder := t.TempDir()
+	script := map[string]string{
+		".gz":  `tar -xf "$0"`,
+		".tgz": `tar -xf "$0"`,
+		".zip": `unzip -q "$0"`,
+		".whl": `unzip -q "$0"`,
+		".deb": `dpkg-deb -x "$0" .`,
+		".rpm": `rpm --root "$PWD" --install --ignorearch --noscripts --nodeps "$0"`,
+		".tar": `tar -xOf "$0" layer.tar | tar -x`,
+	}[filepath.Ext(file)]
+	succeed(t, inFolder(folder, "sh", "-c", script, file))
+	find := func(args ...string) string {
+		return strings.TrimSpace(run(t, "find", slices.Concat([]string{folder, "-type", "f"}, args)...))
+	}
+	if read(t, find("-name", "NOTICES")) != read(t, dist+"NOTICES") {
+		t.Errorf("%s has other notices", file)
+	}
+	contains(t, read(t, find("-name", "LICENSE")), "Apache License")
+	return find("-name", "queues*", "-perm", "755", "-size", "+1M")
+}
+
+// So a test of a platform's archive is a test of the program in all its packages.
+func TestAPlatformHasOneProgram(t *testing.T) {
+	for _, p := range platforms {
+		t.Run(p.name, func(t *testing.T) {
+			system, processor, _ := strings.Cut(p.name, "-")
+			archive := archiveOf(t, p.name)
+			program := unpack(t, archive)
+			others := []string{"*-npm-" + p.npm + ".tgz", "*-py3-none-" + p.wheel + ".whl"}
+			if system == "linux" {
+				others = append(others, "*-"+p.name+".deb", "*-"+p.name+".rpm", "*-image-"+processor+".tar")
+			}
+			for _, pattern := range others {
+				if digest(t, unpack(t, built(t, pattern))) != digest(t, program) {
+					t.Errorf("%s has another program than %s", pattern, archive)
+				}
+			}
+
+			info, err := buildinfo.ReadFile(program)
+			check(t, err)
+			contains(t, info.String(), "GOOS="+system, "GOARCH="+processor, "CGO_ENABLED=1")
+			if got := strings.Contains(info.String(), "netgo"); got != (system == "linux") {
+				t.Errorf("netgo is %v", got)
+			}
+			notices := read(t, dist+"NOTICES")
+			sbom := read(t, archive+".sbom.json")
+			for _, module := range info.Deps {
+				contains(t, notices, "\n==== "+module.Path+" "+module.Version+"\n")
+				contains(t, sbom, `"spdxVersion"`, `"name":"`+module.Path+`"`)
+			}
+		})
+	}
+}
+
+func archiveOf(t *testing.T, platform string) string {
+	t.Helper()
+	if strings.HasPrefix(platform, "windows") {
+		return built(t, "*-"+platform+".zip")
+	}
+	return built(t, "*-"+platform+".tar.gz")
+}
+
+func TestOtherProcessorRuns(t *testing.T) {
+	other := map[string][]string{"amd64": {"arm64", "qemu-aarch64"}, "arm64": {"amd64", "qemu-x86_64"}}[runtime.GOARCH]
+	contains(t, run(t, other[1], unpack(t, built(t, "*-image-"+other[0]+".tar")), "version"), version(t))
+}
+
+func TestNoticesBeyondModules(t *testing.T) {
+	contains(t, read(t, dist+"NOTICES"), "==== Go\n", "The Go Authors", "SQLite is in the public domain",
+		"==== Preact", "Jason Miller", "==== IBM Plex Sans", "SIL OPEN FONT LICENSE",
+		"==== The GNU C Library", "GNU LESSER GENERAL PUBLIC LICENSE", "==== The MinGW-w64 runtime", "Zig contributors")
+}
+
+func TestChecksums(t *testing.T) {
+	checked := succeed(t, inFolder(dist, "sha256sum", "--check", "--strict", "SHA256SUMS"))
+	files, err := os.ReadDir(dist)
+	check(t, err)
+	for _, file := range files {
+		if !slices.Contains([]string{"SHA256SUMS", "TRIAL", "NOTES.md"}, file.Name()) {
+			contains(t, checked, file.Name()+": OK")
+		}
+	}
+}
+
+// Homebrew itself does not run here.
+func TestFormula(t *testing.T) {
+	contains(t, run(t, "ruby", "-c", dist+"queues.rb"), "Syntax OK")
+	formula := strings.Join(strings.Fields(read(t, dist+"queues.rb")), " ")
+	for _, archive := range allBuilt(t, "*.tar.gz", 4) {
+		contains(t, formula, fmt.Sprintf(`/releases/download/%s/%s" sha256 "%s"`, version(t), filepath.Base(archive), digest(t, archive)))
+		contains(t, run(t, "tar", "-tf", archive), "/bin/queues\n", "/share/man/man1/queues.1\n")
+	}
+}
+
+func TestWorkflows(t *testing.T) {
+	files, err := filepath.Glob("../../.github/workflows/*.yml")
+	check(t, err)
+	run(t, "actionlint", files...)
+	for _, file := range append(files, "../../.github/actions/setup/action.yml") {
+		for line := range strings.Lines(read(t, file)) {
+			_, command, runs := strings.Cut(line, " run: ")
+			onlyMake := strings.HasPrefix(command, "make ") && !strings.ContainsAny(command, ";&|$`")
+			if runs && !onlyMake {
+				t.Errorf("%s runs more than make: %s", file, command)
+			}
+		}
+	}
+}
