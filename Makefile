@@ -46,7 +46,7 @@ build: ## build ./bin/queues
 
 # The linker warns of dlopen, which SQLite calls only to load extensions. We load none,
 # and leaving that code out would compile SQLite a second time.
-.PHONY: packages release publish module package-test package-check module-test
+.PHONY: packages release publish module package-test package-check native-test module-test
 VERSION = $(shell cat cmd/queues/server/VERSION)
 ARCH    = $(shell $(GO) env GOARCH)
 dist: ## on Linux, build a static program and an image for this machine in ./dist; needs ca-certificates
@@ -70,14 +70,17 @@ module: ## rename the Go module (MODULE=host/owner/name)
 
 # With -O0, SQLite compiles much faster, and there are five platforms.
 package-test: export CGO_CFLAGS = -O0
-package-test: ## make packages without a network, then make package-check; needs root
+package-test: ## make packages without a network, then package-check and native-test; needs root
 	integration/packages/install
 	unshare --net $(MAKE) packages
-	$(MAKE) package-check
+	$(MAKE) package-check native-test
 
 package-check: ## install and run the packages in ./dist; needs root, and installs Debian's packages
 	integration/packages/install
 	PATH=$$(cmd/queues/package/tools crane actionlint) && $(TEST) -tags packages -count=1 -timeout=20m -v ./integration/packages $(ARGS)
+
+native-test: ## run make roundtrip-test on the program in ./dist that is for this system; needs only Go
+	bash integration/packages/native
 
 module-test: ## rename the module in a copy, and test that copy
 	.ci/module-test

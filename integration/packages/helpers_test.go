@@ -42,7 +42,7 @@ func contains(t *testing.T, text string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
 		if !strings.Contains(text, part) {
-			t.Fatalf("%q is missing in:\n%s", part, text)
+			t.Fatalf("%q is missing in:\n%.20000s", part, text)
 		}
 	}
 }
