@@ -115,6 +115,21 @@ func TestChecksums(t *testing.T) {
 	}
 }
 
+func TestOnlyATrialIsPrivate(t *testing.T) {
+	_, err := os.Stat(dist + "TRIAL")
+	trial := err == nil
+	for _, tarball := range allBuilt(t, "*.tgz", 6) {
+		if got := manifestOf(t, tarball)["private"]; got != trial {
+			t.Errorf("%s: private is %v, want %v", tarball, got, trial)
+		}
+	}
+	for _, wheel := range allBuilt(t, "*.whl", 5) {
+		if got := strings.Contains(run(t, "unzip", "-p", wheel, "*/METADATA"), "Private ::"); got != trial {
+			t.Errorf("%s: private is %v, want %v", wheel, got, trial)
+		}
+	}
+}
+
 // Homebrew itself does not run here.
 func TestFormula(t *testing.T) {
 	contains(t, run(t, "ruby", "-c", dist+"queues.rb"), "Syntax OK")
