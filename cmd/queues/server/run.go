@@ -32,6 +32,9 @@ func (s *Server) Run(ctx context.Context) error {
 	s.output.flush()
 	s.printReadyLine()
 	stopRunner := s.startRunner(ctx)
+	if s.config.Started != nil {
+		s.config.Started(s)
+	}
 
 	var err error
 	select {
