@@ -46,22 +46,44 @@ build: ## build ./bin/queues
 
 # The linker warns of dlopen, which SQLite calls only to load extensions. We load none,
 # and leaving that code out would compile SQLite a second time.
-.PHONY: release package-test
+.PHONY: packages release publish module package-test package-check native-test module-test
 VERSION = $(shell cat cmd/queues/server/VERSION)
 ARCH    = $(shell $(GO) env GOARCH)
-dist: ## on Linux, build a static program, an archive, an image and checksums in ./dist; needs ca-certificates
+dist: ## on Linux, build a static program and an image for this machine in ./dist; needs ca-certificates
 	@test "$$($(GO) env GOOS)" = linux || { echo "make dist needs Linux: use make build, or cmd/queues/package/Dockerfile"; exit 1; }
 	rm -rf dist
-	$(GO) build -buildvcs=auto -tags netgo,osusergo -ldflags "-s -w -linkmode external -extldflags -static" \
-		-o dist/queues-$(VERSION)-linux-$(ARCH) ./cmd/queues
-	GO="$(GO)" cmd/queues/package/dist $(VERSION) $(ARCH)
+	$(GO) build -buildvcs=auto -tags netgo,osusergo -ldflags "-s -w -linkmode external -extldflags -static" -o dist/queues ./cmd/queues
+	$(GO) run ./cmd/queues/package/pack notices linux/$(ARCH) >dist/NOTICES
+	cmd/queues/package/image dist/queues $(VERSION) $(ARCH) dist/queues-image.tar
 
-release: ## make dist, with notes from CHANGELOG.md; publishes nothing
-	cmd/queues/package/release $(VERSION)
+packages: ## on Debian, build a trial of every file of a release in ./dist; installs cross compilers as root, and goreleaser
+	cmd/queues/package/build
 
-package-test: dist ## run the image, the units, the completions and the man page; needs root, and installs Debian's packages
+release: ## check the tag, Go's patch and govulncheck, then make packages; publishes nothing (REPOSITORY=owner/name)
+	cmd/queues/package/release
+
+publish: ## upload the files of make release (REPOSITORY=owner/name ARGS="github image npm pypi homebrew")
+	cmd/queues/package/publish $(ARGS)
+
+module: ## rename the Go module (MODULE=host/owner/name)
+	cmd/queues/package/module "$(MODULE)"
+
+# With -O0, SQLite compiles much faster, and there are five platforms.
+package-test: export CGO_CFLAGS = -O0
+package-test: ## make packages without a network, then package-check and native-test; needs root
 	integration/packages/install
-	$(TEST) -tags packages -count=1 -v ./integration/packages $(ARGS)
+	unshare --net $(MAKE) packages
+	$(MAKE) package-check native-test
+
+package-check: ## install and run the packages in ./dist; needs root, and installs Debian's packages
+	integration/packages/install
+	PATH=$$(cmd/queues/package/tools crane actionlint) && $(TEST) -tags packages -count=1 -timeout=20m -v ./integration/packages $(ARGS)
+
+native-test: ## run make roundtrip-test on the program in ./dist that is for this system; needs only Go
+	bash integration/packages/native
+
+module-test: ## rename the module in a copy, and test that copy
+	.ci/module-test
 
 .PHONY: platforms-test roundtrip-test
 platforms-test: ## build for Windows, arm64 and macOS, and test under wine and qemu; installs Debian's packages as root (ARGS=windows)
@@ -179,6 +201,11 @@ cover: ## show test coverage by package
 
 compatibility: ## run the SQS compatibility tests and write COMPATIBILITY.md (CLIENTS=results of make clients)
 	$(GO) run ./integration/compatibility $(if $(CLIENTS),-clients $(CLIENTS),-without-clients) $(ARGS)
+
+.PHONY: ci-setup
+ci-setup: ## prepare a throwaway Debian container for make ci: a JDK, Python's packages, and git's trust in this checkout
+	cmd/queues/package/cluster/install bzip2 default-jdk-headless python3-boto3 python3-venv
+	git config --global --add safe.directory "$(CURDIR)"
 
 ci: ## run the CI of every change
 	bash .ci/run
