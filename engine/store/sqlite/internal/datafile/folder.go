@@ -152,14 +152,17 @@ func sizeOf(path string) (int64, error) {
 // MakeRoom frees the reserve file after Open failed on a full disk. Even
 // reading needs a little free space.
 func (f *Folder) MakeRoom() {
-	path := filepath.Join(f.o.Dir, reserveName)
-	reserve, reserveErr := os.Stat(path)
-	wal, walErr := os.Stat(f.path() + "-wal")
-	// After keepWAL and a close that could not checkpoint, the two are one file.
-	if reserveErr == nil && walErr == nil && os.SameFile(reserve, wal) {
-		return
+	if !f.reserveIsWAL() {
+		_ = os.Truncate(filepath.Join(f.o.Dir, reserveName), 0)
 	}
-	_ = os.Truncate(path, 0)
+}
+
+// reserveIsWAL reports whether the two are one file, as they are after keepWAL and
+// a close that could not checkpoint. A write to the reserve would then damage the WAL.
+func (f *Folder) reserveIsWAL() bool {
+	reserve, reserveErr := os.Stat(filepath.Join(f.o.Dir, reserveName))
+	wal, walErr := os.Stat(f.path() + "-wal")
+	return reserveErr == nil && walErr == nil && os.SameFile(reserve, wal)
 }
 
 // GiveUp releases a folder whose data could not be opened, and returns the

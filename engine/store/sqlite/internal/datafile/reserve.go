@@ -52,6 +52,9 @@ func (r *Reserve) Take() error {
 		r.left = dataRoom
 		r.file.folder.o.Log.Warn("this file system cannot keep room for removals within the data: when the disk is full, another program may take it",
 			slog.String("dir", r.file.folder.o.Dir))
+		if r.file.folder.reserveIsWAL() {
+			dropWAL(r.file.Path())
+		}
 		return r.fill(false)
 	}
 	if dropWAL(r.file.Path()) && err != nil {
