@@ -52,7 +52,7 @@ paths:
       summary: Move the clock step by step, until the queues are idle or a condition holds
       description: |
         The consumers answer between the steps; `queues guide testing` has the rules.
-        A run that fails gets 417 with the code `timeout` or `clock_limit`, and a text that says what was in the way. Its steps stay.
+        A run that fails gets 417 with the code `timeout`, `clock_limit` or `expired`, and a text that says what was in the way. Its steps stay.
       requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Run'}}}}
       responses: *clock
 

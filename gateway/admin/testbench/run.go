@@ -116,6 +116,13 @@ func (run *clockRun) failure(code, cause string) error {
 	if run.o.Clock.WaitsOutside() {
 		text.WriteString(" A push endpoint or function has not answered.")
 	}
+	if !run.watchesPolls && run.pause > 0 {
+		text.WriteString(" Each step waits for handlerTime, which counts against timeout.")
+	}
+	withoutConsumer := "give a queue and until"
+	if run.queue != nil {
+		withoutConsumer = "set handlerTime to 0s"
+	}
 	// The queues that stop the clock come first.
 	var stopping, others []string
 	for _, q := range run.queues {
@@ -129,7 +136,7 @@ func (run *clockRun) failure(code, cause string) error {
 		case run.needsTime(q):
 			others = append(others, line+".")
 		default:
-			others = append(others, line+", and nobody receives: start or resume its consumer, or give a queue and until.")
+			others = append(others, line+", and nobody receives: start or resume its consumer, or "+withoutConsumer+".")
 		}
 	}
 	lines := slices.Concat(stopping, others)

@@ -3,12 +3,14 @@ package testbench
 import (
 	"context"
 	"errors"
+	"net/http"
 	"slices"
 	"time"
 
 	"queues/engine"
 	"queues/engine/consumer"
 	"queues/engine/testbench/clock"
+	"queues/gateway/internal/jsonapi"
 )
 
 // errLimit ends a run whose next step would pass its limit.
@@ -91,6 +93,9 @@ func (run *clockRun) look(ctx context.Context) (changed <-chan struct{}, err err
 	if err != nil {
 		return nil, err
 	}
+	if err := run.checkExpiry(stats.Queues); err != nil {
+		return nil, err
+	}
 	run.queues = stats.Queues
 	run.answered = false
 	run.findPushed()
@@ -98,6 +103,23 @@ func (run *clockRun) look(ctx context.Context) (changed <-chan struct{}, err err
 		run.missing, err = run.until.missing(ctx, run.o.History, run.queue.ID)
 	}
 	return run.o.History.Changed(stats.Revision), err
+}
+
+// checkExpiry fails if messages have expired since the last round. Their queue would pass for idle.
+func (run *clockRun) checkExpiry(queues []engine.QueueStats) error {
+	before := map[engine.QueueID]int64{}
+	for _, q := range run.queues {
+		before[q.Queue.ID] = q.Totals.Expired
+	}
+	for _, q := range queues {
+		expired, known := before[q.Queue.ID]
+		if known && q.Totals.Expired > expired {
+			return jsonapi.Errorf(http.StatusExpectationFailed, "expired",
+				"Messages of queue %s have expired, with the clock moved by %s. Start its consumer, or raise its retention. To let messages expire, use an advance.",
+				q.Queue.Name.Name, run.moved)
+		}
+	}
+	return nil
 }
 
 func (run *clockRun) findPushed() {

@@ -113,7 +113,16 @@ func TestRunWaitsForAConsumerToStart(t *testing.T) {
 	e := startFrozen(t, "now")
 	e.sqs("SendMessage", `{"QueueUrl":"q","MessageBody":"later","DelaySeconds":60}`).want(200)
 	e.call(runClock, briefly).want(417, "moved by 0s", "not idle", "Queue q has visible=1 inFlight=0 delayed=1, and nobody receives")
+	e.call(runClock, `{"queue":"q","until":{"visible":2},"timeout":"150ms"}`).want(417, "or set handlerTime to 0s")
 	e.call(runClock, `{"queue":"q","until":{"visible":2},"handlerTime":"0s","timeout":"1m"}`).want(200, `"moved":"1m0s"`)
+}
+
+func TestRunFailsIfMessagesExpire(t *testing.T) {
+	e := startFrozen(t)
+	e.fill("unread", "m")
+	e.sqs("SetQueueAttributes", `{"QueueUrl":"unread","Attributes":{"MessageRetentionPeriod":"60"}}`).want(200)
+	e.sqs("SendMessage", `{"QueueUrl":"q","MessageBody":"later","DelaySeconds":120}`).want(200)
+	e.call(runClock, `{"timeout":"1m"}`).want(417, `"expired"`, "Messages of queue unread have expired")
 }
 
 func TestRunLeavesAQueueThatNobodyReads(t *testing.T) {
@@ -135,7 +144,7 @@ func TestRunWithHandlerTime(t *testing.T) {
 	e.take("q", 30)
 	ahead := e.poll(20)
 	e.wantWaiting(1)
-	e.call(runClock, `{"handlerTime":"1m","timeout":"150ms"}`).want(417, "moved by 0s")
+	e.call(runClock, `{"handlerTime":"1m","timeout":"150ms"}`).want(417, "moved by 0s", "counts against timeout")
 	e.call(runClock, `{"queue":"q","until":{"received":2},"handlerTime":"0s","timeout":"1m"}`).want(200, `"moved":"30s"`)
 	<-ahead
 	// This consumer never polls again.
