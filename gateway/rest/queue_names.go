@@ -18,8 +18,10 @@ func keyOf(text string) (engine.QueueKey, bool) {
 	if engine.IsSlug(text) {
 		return engine.QueueKey{Slug: text}, true
 	}
+	// Parse takes any two characters around an id for braces.
+	hasIDLength := len(text) == 32 || len(text) == 36
 	id, err := uuid.Parse(text)
-	return engine.QueueKey{ID: engine.QueueID(id)}, err == nil
+	return engine.QueueKey{ID: engine.QueueID(id)}, hasIDLength && err == nil
 }
 
 // locateByKey finds the queue of a path that has an id or a slug.
@@ -73,8 +75,7 @@ func (r *request) explainMissing(err error) error {
 }
 
 // relatedName returns the stored name of a dead-letter queue or a destination; zero for
-// none. A name means the queue of that kind in that namespace. It is not looked up: the
-// engine does that after it has checked the caller's permission.
+// none. A name means the queue of that kind in that namespace. The engine looks it up.
 func (r *request) relatedName(text string, space engine.Namespace, kind engine.Kind) (none engine.QueueName, err error) {
 	if key, ok := keyOf(text); ok {
 		q, err := orNone(r.engine.Lookup(r.ctx, key))

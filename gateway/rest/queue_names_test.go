@@ -91,6 +91,9 @@ func TestNoNameCapturesAnIDOrSlug(t *testing.T) {
 		e.create(`{"name":"` + key + `"}`)
 		e.call("GET", project+"/"+key, "").want(200, "name", "first")
 	}
+	wrapped := "x" + first.get("id") + "y"
+	e.create(`{"name":"` + wrapped + `"}`)
+	e.call("GET", project+"/"+wrapped, "").want(200, "name", wrapped)
 	e.call("DELETE", project+"/first", "").want(204)
 	for _, key := range keys {
 		e.call("GET", project+"/"+key, "").fails(404, "queue_not_found")
