@@ -186,6 +186,18 @@ func TestQueueModules(t *testing.T) {
 	}
 }
 
+func TestQueueModuleRetriesWithoutItemFailures(t *testing.T) {
+	t.Parallel()
+	folder := t.TempDir()
+	writeFiles(t, folder, map[string]string{
+		"index.cjs":   `exports.queue = (batch) => batch.retryAll();`,
+		"queues.yaml": `queues: {jobs: {functions: {worker: {handler: index.queue, itemFailures: false}}}}`,
+	})
+	dev := startDev(t, folder, "--queues", "queues.yaml", "--run-functions")
+	dev.send(t, "jobs", "hello")
+	dev.says("1 of 1 listed in batchItemFailures")
+}
+
 func TestFetchOfAQueueModule(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()

@@ -58,6 +58,21 @@ exports.handler = (event, context, callback) => {
 		files:   map[string]string{"index.js": `exports.handler = (event, context, callback) => setTimeout(callback, 1, new RangeError("too far"));`},
 		want:    []string{"(receive 1): RangeError: too far"},
 	},
+	"CallbackBeforeAPromise": {
+		handler: "index.handler",
+		files:   map[string]string{"index.js": `exports.handler = async (event, context, callback) => { callback(null, ` + failFirst + `); callback(); };`},
+		want:    []string{"1 of 1 listed in batchItemFailures"},
+	},
+	"Generator": {
+		handler: "index.handler",
+		files:   map[string]string{"index.js": `exports.handler = async function* () {};`},
+		want:    []string{"(receive 1): TypeError: the handler is a generator"},
+	},
+	"NestedQueueHandler": {
+		handler: "index.worker.queue",
+		files:   map[string]string{"index.js": `exports.worker = { queue: (batch) => batch.retryAll() };`},
+		want:    []string{"1 of 1 listed in batchItemFailures"},
+	},
 	"Synchronous": {handler: "index.handler", files: map[string]string{"index.js": `exports.handler = () => {};`}, want: []string{"1 done"}},
 	"Throw": {
 		handler: "index.handler",
@@ -112,6 +127,16 @@ def handler(event, context):
 		files:   map[string]string{"app.py": "def handler(event, context):\n    raise KeyError('customer')\n"},
 		want:    []string{`app.py", line 2, in handler`, "(receive 1): KeyError: 'customer'"},
 	},
+	"PythonSpawns": {
+		handler: "app.handler",
+		files: map[string]string{"app.py": `import multiprocessing
+def handler(event, context):
+    child = multiprocessing.get_context("spawn").Process(target=print, args=("in the child",))
+    child.start()
+    child.join()
+`},
+		want: []string{"in the child", "1 done"},
+	},
 	"PythonNoFunction": {handler: "app.handler", cannotLoad: true, files: map[string]string{"app.py": ""}, want: []string{"app.py has no function handler"}},
 	"PythonNoPackage": {
 		handler: "app.handler", cannotLoad: true,
@@ -143,6 +168,11 @@ export const handler = async (): Promise<void> => new Logger().info(basename(__d
 		handler: "index.handler",
 		files:   map[string]string{"package.json": "{}", "index.ts": `const n: number = await 1; export const handler = async () => n;`},
 		want:    []string{"1 done"},
+	},
+	"DefaultExportInCommonJS": {
+		handler: "index.queue",
+		files:   map[string]string{"package.json": "{}", "index.ts": `export default { queue(batch: any) { console.log("got", batch.messages[0].body); } };`},
+		want:    []string{"got hello", "1 done"},
 	},
 	"BuildError": {handler: "index.handler", cannotLoad: true, files: map[string]string{"index.mts": "\nconst = 1;"}, want: []string{"index.mts:2:6"}},
 }

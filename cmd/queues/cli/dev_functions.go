@@ -44,7 +44,7 @@ func (f runFunctionsFlags) runner(queuesFile string, env Env) server.FunctionRun
 	}
 	return func(ctx context.Context, s *server.Server, files <-chan *queuefile.File) {
 		d := &devFunctions{
-			admin: server.Reachable(s.AdminAddr(), "127.0.0.1"), folder: filepath.Dir(queuesFile), watch: f.Watch,
+			admin: server.Reachable(s.AdminAddr(), "127.0.0.1"), endpoint: s.LocalURL(), folder: filepath.Dir(queuesFile), watch: f.Watch,
 			env: env, output: terminal.NewShared(env.Out), running: map[string]*runningFunction{},
 		}
 		for {
@@ -62,7 +62,7 @@ func (f runFunctionsFlags) runner(queuesFile string, env Env) server.FunctionRun
 // devFunctions runs the functions of the queues file. Each is a worker on the server's own
 // admin port, as it is in "queues function".
 type devFunctions struct {
-	admin string
+	admin, endpoint string
 	// folder is that of the queues file.
 	folder  string
 	watch   bool
@@ -158,6 +158,7 @@ func (d *devFunctions) run(ctx context.Context, s *session, name string, declare
 	if err != nil {
 		return err
 	}
+	w.joined.Endpoint = d.endpoint // a public URL may name any host
 	w.printIntro(ctx, "running "+program.String())
 	f := &function{program: program, variables: confinedVariables(ctx, w, declared), watch: d.watch, worker: w}
 	return f.run(ctx)
@@ -173,7 +174,7 @@ func (d *devFunctions) program(declared queuefile.Program) (handler.Program, err
 }
 
 // awsQueueURL matches the start of a queue's URL on AWS, which is what a template's Ref gives.
-var awsQueueURL = regexp.MustCompile(`https://sqs\.[a-z0-9-]+\.amazonaws\.com(\.cn)?\b`)
+var awsQueueURL = regexp.MustCompile(`https://(sqs\.[a-z0-9-]+|([a-z0-9-]+\.)?queue)\.amazonaws\.com(\.cn)?\b`)
 
 // confinedVariables returns the variables of a function that must not reach AWS by accident.
 // It gets none of the shell's endpoints, and none of the server's settings, which may be secret.
@@ -185,8 +186,11 @@ func confinedVariables(ctx context.Context, w *worker, declared declaredFunction
 	}
 	endpoint := w.joined.Endpoint
 	for name, value := range declared.Environment {
+		variables = append(variables, name+"="+value)
+	}
+	for i, variable := range variables {
 		// Some SDKs send to the host of a queue's URL.
-		variables = append(variables, name+"="+awsQueueURL.ReplaceAllLiteralString(value, endpoint))
+		variables[i] = awsQueueURL.ReplaceAllLiteralString(variable, endpoint)
 	}
 	fixed := map[string]string{"AWS_ENDPOINT_URL": endpoint, "AWS_ENDPOINT_URL_SQS": endpoint, "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS": "false"}
 	for name, value := range fixed {

@@ -94,9 +94,11 @@ func TestDevRunsTheFunctionsOfItsFile(t *testing.T) {
 	for _, name := range []string{"AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "AWS_ACCESS_KEY_ID", "MINE"} {
 		t.Setenv(name, "of-the-shell")
 	}
+	t.Setenv("THEIRS", "https://eu-west-1.queue.amazonaws.com/000000000000/jobs")
 	h := newHandler(t)
 	folder := t.TempDir()
-	d := startDev(t, saveQueuesFile(t, folder, fileWithFunction(h, "worker", "https://sqs.eu-west-1.amazonaws.com/000000000000/jobs")), "--run-functions", "--region=eu-west-1")
+	file := saveQueuesFile(t, folder, fileWithFunction(h, "worker", "https://sqs.eu-west-1.amazonaws.com/000000000000/jobs"))
+	d := startDev(t, file, "--run-functions", "--region=eu-west-1", "--public-url=https://elsewhere.example")
 	deliver := func() *call {
 		d.run("send", "jobs", "a")
 		c := h.next()
@@ -114,6 +116,7 @@ func TestDevRunsTheFunctionsOfItsFile(t *testing.T) {
 		"AWS_REGION":                          "eu-west-1",
 		"LAMBDA_TASK_ROOT":                    filepath.Join(folder, "code"),
 		"MINE":                                "http://" + d.ports.Listen + "/000000000000/jobs",
+		"THEIRS":                              "http://" + d.ports.Listen + "/000000000000/jobs",
 	} {
 		if got := first.URL.Query().Get(name); got != want {
 			t.Errorf("%s: got %q, want %q", name, got, want)

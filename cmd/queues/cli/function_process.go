@@ -12,6 +12,7 @@ import (
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/cmd/queues/internal/handler"
+	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/consumer"
 	"queues/gateway/lambda"
@@ -50,8 +51,12 @@ func (f *function) newProcess(ctx context.Context) (*functionProcess, error) {
 	}
 	w := f.worker
 	i := &functionProcess{program: f.program, env: f.environment(l.Addr().String()), log: w.log, pool: consumer.NewWorkers(engine.NewSystemClock()), listener: l}
+	response := w.joined.Answers()
+	if f.program.IsQueueModule() {
+		response.ItemFailures = eventsource.ItemFailuresOn // that is how its retry() reports
+	}
 	i.server = lambda.New(lambda.Options{
-		Name: w.request.Name, Workers: i.pool, Response: w.joined.Answers(), Log: slog.New(slog.NewTextHandler(w.log, &slog.HandlerOptions{Level: slog.LevelWarn})),
+		Name: w.request.Name, Workers: i.pool, Response: response, Log: slog.New(slog.NewTextHandler(w.log, &slog.HandlerOptions{Level: slog.LevelWarn})),
 	})
 	return i, nil
 }

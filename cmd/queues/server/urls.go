@@ -16,6 +16,9 @@ func (s *Server) endpoint(host string) string {
 	return s.urlOf(Reachable(s.Addr(), host))
 }
 
+// LocalURL returns the URL of the SQS API for a program on this machine. It ignores --public-url.
+func (s *Server) LocalURL() string { return s.urlOf(Reachable(s.Addr(), "127.0.0.1")) }
+
 // urlOf returns the URL of an address, under a name that the certificate is valid for.
 func (s *Server) urlOf(address string) string {
 	if name, port, err := net.SplitHostPort(address); err == nil && s.credentials.certificate != nil {

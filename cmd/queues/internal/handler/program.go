@@ -59,7 +59,7 @@ func (p Program) Check() error {
 // IsQueueModule reports whether the handler is a Node module's queue(batch, env, ctx).
 func (p Program) IsQueueModule() bool {
 	entry, err := p.findEntry()
-	return err == nil && entry.export == "queue" && filepath.Ext(entry.file) != ".py"
+	return err == nil && strings.HasSuffix("."+entry.export, ".queue") && filepath.Ext(entry.file) != ".py"
 }
 
 // Process is a running program.

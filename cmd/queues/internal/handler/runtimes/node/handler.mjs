@@ -5,17 +5,20 @@ import { adaptQueueModule } from "./queue.mjs";
 // This is the only place that knows what a module may export.
 export async function handlerOf(module, exportName, file) {
   // Node does not find every export of a CommonJS module, but its default has them all.
-  const root = lookUp(module, exportName) == null ? module.default : module;
-  const exported = lookUp(root, exportName);
-  if (typeof exported !== "function") {
+  // If that module was compiled from an ES module, its own default is one level deeper.
+  const roots = [module, module.default, module.default?.default];
+  const path = exportName.split(".");
+  const name = path.pop();
+  const owner = roots.map((root) => lookUp(root, path)).find((owner) => typeof owner?.[name] === "function");
+  if (owner === undefined) {
     throw new LoadError(`${file} exports no function ${exportName}: ${remedy(module)}`);
   }
-  const handler = exportName === "queue" ? await adaptQueueModule(root, file) : exported;
+  const handler = name === "queue" ? await adaptQueueModule(owner, file) : owner[name];
   return (event, context) => callLambdaHandler(handler, event, context);
 }
 
-function lookUp(module, exportName) {
-  return exportName.split(".").reduce((parent, name) => parent?.[name], module);
+function lookUp(root, path) {
+  return path.reduce((parent, name) => parent?.[name], root);
 }
 
 function remedy(module) {
@@ -31,12 +34,16 @@ function callLambdaHandler(handler, event, context) {
   process.once("beforeExit", onIdle);
 
   const outcome = new Promise((resolve, reject) => {
-    context.succeed = resolve;
+    // The first result counts. A later one would hide its batchItemFailures.
+    let first;
+    const succeed = (result) => resolve(first ?? result);
+    context.succeed = succeed;
     context.fail = reject;
-    context.done = (error, result) => (error == null ? resolve(result) : reject(error));
+    context.done = (error, result) => (error == null ? succeed(result) : reject(error));
     const callback = (error, result) => {
       if (error == null && context.callbackWaitsForEmptyEventLoop) {
-        whenIdle = () => resolve(result);
+        first ??= result;
+        whenIdle = succeed;
       } else {
         context.done(error, result);
       }
@@ -46,7 +53,9 @@ function callLambdaHandler(handler, event, context) {
     if (typeof returned?.then === "function") {
       // Lambda takes this for a success, which would delete the messages.
       whenIdle ??= () => reject(new Error("the handler's promise never settled"));
-      returned.then(resolve, reject);
+      returned.then(succeed, reject);
+    } else if (typeof returned?.next === "function") {
+      reject(new TypeError("the handler is a generator, so its body has not run"));
     } else {
       // Other values are accidents, such as the timer that an arrow function returns.
       whenIdle ??= () => resolve(returned?.batchItemFailures ? returned : null);

@@ -109,7 +109,9 @@ def start(file, name):
             reason.write(str(error))
     except Exception as error:
         sys.stderr.write(describe(error))
-    sys.exit(1)
+    sys.stdout.flush()
+    sys.stderr.flush()
+    os._exit(1)  # sys.exit would wait for threads that the module has started
 
 
 def encode_other(value):
@@ -155,4 +157,5 @@ def main():
         api.call("POST", f"{context.aws_request_id}/{outcome}", body)
 
 
-main()
+if __name__ == "__main__":  # multiprocessing imports this file again in its children
+    main()
