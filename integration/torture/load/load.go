@@ -67,11 +67,21 @@ func over(queues map[string]history.Queue, client *wire.Client, seed uint64) *Lo
 	for queue, rule := range l.History.Queues { // a family counts together
 		for _, next := range []string{rule.DeadLetters, rule.MovesTo} {
 			if next != "" {
-				l.live[next] = l.live[queue]
+				l.countTogether(queue, next)
 			}
 		}
 	}
 	return l
+}
+
+// countTogether gives the counter of queue to other, and to all queues that share other's.
+func (l *Load) countTogether(queue, other string) {
+	replaced := l.live[other]
+	for name, counter := range l.live {
+		if counter == replaced {
+			l.live[name] = l.live[queue]
+		}
+	}
 }
 
 // Start starts the clients of all scenarios. They wait until [Load.Open] and end

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"queues/integration/torture/wire"
 )
 
 // TestBody checks that a body reveals its key and any alteration.
@@ -40,6 +42,16 @@ func TestQueues(t *testing.T) {
 			if other != "" && (!ok || target.FIFO != rule.FIFO) {
 				t.Errorf("%s has the target %s, which is missing or of another kind", name, other)
 			}
+		}
+	}
+}
+
+// Otherwise the drainer sees no deletes, and stops for good at its limit.
+func TestFamilyCountsTogether(t *testing.T) {
+	for range 50 { // the order of a map varies
+		live := New(&wire.Client{}, 1).live
+		if live[drain] != live[drained] || live[drain] == live[plain] {
+			t.Fatal("drain must share its counter with drained, and not with plain")
 		}
 	}
 }
