@@ -167,7 +167,7 @@ func (f *deliveryLog) delivered(d delivery, b consumer.Batch) error {
 	}
 	out.Say(st, "%s  #%d  %-11s → %s in %s ms  %s", f.s.clock(d.At), f.batches, messages(d.Messages), d.answer(), number(d.TookMS), d.effect())
 	if open := d.Messages - d.Acked - d.Retried - d.DeadLettered - d.Deferred - d.Released - d.Stopped; open > 0 && !d.Test {
-		out.Say(terminal.Warn, "  ! The response did not settle %s, which may be delivered again.", messages(open))
+		out.Say(terminal.Warn, "  ! The response did not settle %s, which may be delivered again unless already deleted.", messages(open))
 	}
 	for i, body := range d.Bodies {
 		line := terminal.Escape("          " + b.Messages[i].ID.String()[:8] + "  " + body)
