@@ -107,7 +107,7 @@ def start(file, name):
     except LoadError as error:
         with open(os.path.join(RUNTIMES, "load-error"), "w", encoding="utf-8") as reason:
             reason.write(str(error))
-    except Exception as error:
+    except BaseException as error:  # the module may call sys.exit
         sys.stderr.write(describe(error))
     sys.stdout.flush()
     sys.stderr.flush()
