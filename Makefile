@@ -157,7 +157,7 @@ clients: build ## install real clients and run them against the build (ARGS="-li
 	$(GO) run ./integration/clients $(ARGS)
 
 .PHONY: consumers-test
-consumers-test: build ## run real Lambda functions and the recipes for push receivers; needs Node, Python with boto3, and g++
+consumers-test: build ## run real Lambda functions and the recipes for push receivers; needs Node, Python with boto3 1.28 or newer, and g++
 	ric=$$(.ci/lambda-ric) && LAMBDA_RIC=$$ric $(TEST) -tags consumers -count=1 -parallel 32 ./integration/consumers $(ARGS)
 
 .PHONY: testbench-test

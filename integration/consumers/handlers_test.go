@@ -128,8 +128,18 @@ func installProject(t *testing.T) string {
 	return folder
 }
 
+// needNewBoto3 fails for a boto3 that ignores the variables of the endpoint. It would call AWS.
+func needNewBoto3(t *testing.T) {
+	t.Helper()
+	const script = `import boto3; assert [int(n) for n in boto3.__version__.split(".")] >= [1, 28], boto3.__version__`
+	if out, err := exec.Command("python3", "-c", script).CombinedOutput(); err != nil {
+		t.Fatalf("python3 needs boto3 1.28 or newer: %v: %s", err, out)
+	}
+}
+
 func TestProject(t *testing.T) {
 	t.Parallel()
+	needNewBoto3(t)
 	project := installProject(t)
 	server := startDev(t, project)
 	server.call(t, "CreateQueue", request.Args{"QueueName": "forwarded"})

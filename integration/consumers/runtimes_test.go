@@ -5,6 +5,8 @@ package consumers
 import (
 	"io/fs"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -20,6 +22,9 @@ type runtimeCase struct {
 }
 
 const failFirst = `{batchItemFailures: [{itemIdentifier: event.Records[0].messageId}]}`
+
+// pythonThread keeps an interpreter from ending by itself.
+const pythonThread = "import sys, threading; threading.Thread(target=threading.Event().wait).start()\n"
 
 var runtimeCases = map[string]runtimeCase{
 	"ESModule": {
@@ -143,6 +148,16 @@ def handler(event, context):
 		files: map[string]string{"app.py": "import left_out"},
 		want:  []string{"No module named 'left_out'", `app.py", line 1`, "activate the virtual environment"},
 	},
+	"PythonNoPackageAfterAThread": {
+		handler: "app.handler", cannotLoad: true,
+		files: map[string]string{"app.py": pythonThread + "import left_out"},
+		want:  []string{"No module named 'left_out'"},
+	},
+	"PythonExitsAfterAThread": {
+		handler: "app.handler",
+		files:   map[string]string{"app.py": pythonThread + "sys.exit('no database')"},
+		want:    []string{"no database", "starts again in 200ms"},
+	},
 }
 
 var typeScriptCases = map[string]runtimeCase{
@@ -212,16 +227,30 @@ func (c runtimeCase) check(t *testing.T, server *command, folder string) {
 	})
 }
 
+// It runs the README's command line with nothing but node on the PATH.
 func TestFunctionOfTheReadme(t *testing.T) {
 	t.Parallel()
 	readme, err := os.ReadFile("../../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	example := regexp.MustCompile("(?s)`index.mjs`:\n\n```js\n(.*?)```.*?--handler (\\S+)").FindStringSubmatch(string(readme))
+	example := regexp.MustCompile("(?s)`index.mjs`:\n\n```js\n(.*?)```.*?\nqueues (function [^#\n]+)").FindStringSubmatch(string(readme))
 	if example == nil {
 		t.Fatal("the README has no handler in index.mjs")
 	}
-	c := runtimeCase{handler: example[2], files: map[string]string{"index.mjs": example[1]}, want: []string{"\nhello\n", "1 done"}}
-	c.check(t, startDev(t, t.TempDir()), t.TempDir())
+	node, err := exec.Command("node", "-p", "process.execPath").Output() // the PATH may have only a shim
+	if err != nil {
+		t.Fatal(err)
+	}
+	programs := t.TempDir()
+	if err := os.Symlink(strings.TrimSpace(string(node)), filepath.Join(programs, "node")); err != nil {
+		t.Fatal(err)
+	}
+	folder := t.TempDir()
+	writeFiles(t, folder, map[string]string{"index.mjs": example[1]})
+	server := startDev(t, folder)
+	f := startWith(t, folder, []string{"PATH=" + programs}, append(strings.Fields(example[2]), "--table", "--admin", server.Addresses().Admin)...)
+	f.says("Created the queue orders")
+	server.send(t, "orders", "hello")
+	f.says("\nhello\n", "1 done")
 }
