@@ -15,6 +15,7 @@ import (
 
 	"queues/cmd/queues/demo"
 	"queues/cmd/queues/server"
+	"queues/gateway/gatewaytest"
 )
 
 var screenshots = flag.Bool("screenshots", false, "write the README's screenshots into the repository")
@@ -115,12 +116,19 @@ func takeScreenshots(t *testing.T, p *page) {
 	take("message", 1440, 800)
 }
 
+// The test looks at the page that the program gives to the user's browser.
 func TestDemoFlag(t *testing.T) {
-	cmd := exec.Command(*binary, "dev", "--demo", "--port=0", "--admin="+anyPort, "--region=eu-west-1", "--account=111122223333")
-	cmd.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
-	line, kill, err := launch(cmd, "the shop is ready")
+	browser := filepath.Join(t.TempDir(), "browser")
+	check(t, os.WriteFile(browser, []byte("#!/bin/sh\nprintf %s \"$1\" >\"$0.url\"\n"), 0o700))
+	cmd := exec.Command(*binary, "dev", "--demo", "--open", "--port=0", "--admin="+anyPort, "--region=eu-west-1", "--account=111122223333")
+	cmd.Env = append(os.Environ(), "TMPDIR="+t.TempDir(), "BROWSER="+browser)
+	_, kill, err := launch(cmd, "the shop is ready")
 	defer kill()
 	check(t, err)
-	_, address, _ := strings.Cut(line, "http://")
-	open(t, "http://"+strings.TrimSuffix(address, "/"), "/").see("3 queues need you", "image-resize")
+	var url []byte
+	gatewaytest.WaitFor(t, "the browser", func() bool {
+		url, _ = os.ReadFile(browser + ".url")
+		return len(url) > 0
+	})
+	open(t, strings.TrimSuffix(string(url), "/"), "/").see("3 queues need you", "image-resize")
 }
