@@ -19,13 +19,13 @@ import (
 type benchCommand struct {
 	Endpoint    string        `default:"http://127.0.0.1:9324" placeholder:"URL" help:"SQS endpoint to test (${default})."`
 	Protocol    string        `default:"json" enum:"json,query" placeholder:"NAME" help:"json or query (${default})."`
-	Action      string        `default:"cycle" placeholder:"NAME" help:"send, receive, delete, visibility, attributes, or cycle, which sends, receives and deletes (${default})."`
-	Batch       int           `default:"1" placeholder:"N" help:"Messages per request, 1 to 10. More than 1 uses the batch action (${default})."`
-	Body        server.Size   `default:"1KiB" placeholder:"SIZE" help:"Size of a message (${default})."`
-	FIFO        bool          `name:"fifo" help:"Use a FIFO queue."`
-	Groups      int           `default:"0" placeholder:"N" help:"Message groups of sends and cycles (0: none, on a FIFO queue 16 for each connection)."`
-	Connections int           `default:"64" placeholder:"N" help:"Connections, each with one request at a time (${default})."`
-	Duration    time.Duration `default:"10s" placeholder:"TIME" help:"How long to measure (${default})."`
+	Action      string        `group:"The load" default:"cycle" placeholder:"NAME" help:"send, receive, delete, visibility, attributes, or cycle, which sends, receives and deletes (${default})."`
+	Batch       int           `group:"The load" default:"1" placeholder:"N" help:"Messages per request, 1 to 10. More than 1 uses the batch action (${default})."`
+	Body        server.Size   `group:"The load" default:"1KiB" placeholder:"SIZE" help:"Size of a message (${default})."`
+	FIFO        bool          `group:"The load" name:"fifo" help:"Use a FIFO queue."`
+	Groups      int           `group:"The load" default:"0" placeholder:"N" help:"Message groups of sends and cycles (0: none, on a FIFO queue 16 for each connection)."`
+	Connections int           `group:"The load" default:"64" placeholder:"N" help:"Connections, each with one request at a time (${default})."`
+	Duration    time.Duration `group:"The load" default:"10s" placeholder:"TIME" help:"How long to measure (${default})."`
 	Sign        bool          `help:"Sign the requests, with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and an optional AWS_SESSION_TOKEN from the environment."`
 	Region      string        `placeholder:"NAME" help:"Region of the signature (AWS_REGION, AWS_DEFAULT_REGION, the AWS profile's, or us-east-1)."`
 	PID         int           `name:"pid" placeholder:"PID" help:"Process of a server on this machine, for its CPU time and memory (detected automatically)."`

@@ -18,20 +18,23 @@ type functionCommand struct {
 	Runtime    *string  `enum:"node,esbuild,python" placeholder:"RUNTIME" help:"What runs the handler: node, esbuild (and then node) or python (chosen by its file)."`
 	Watch      bool     `help:"Restart the function when a source file in this folder changes. A running batch finishes first."`
 	Copies     int      `default:"1" placeholder:"N" help:"How many processes to run, each with one batch at a time (${default})."`
-	RetryDelay *Seconds `placeholder:"TIME" help:"Delay before a failed message is retried (the queue's visibility timeout)."`
+	RetryDelay *Seconds `group:"Batches" placeholder:"TIME" help:"Delay before a failed message is retried (the queue's visibility timeout)."`
 	workerFlags
 	queueModuleFlags
-	Filter         []string `sep:"none" placeholder:"PATTERN" help:"Deliver only messages that match a pattern, such as {\"body\":{\"type\":[\"paid\"]}}. The others are DELETED, unless --filtered says otherwise. Can be repeated."`
-	Filtered       string   `placeholder:"ACTION" help:"What to do with messages that match no filter: delete, dead-letter or leave (delete)."`
-	KeepOrder      string   `placeholder:"on|off" help:"FIFO: retry the messages that follow a failed one in its group too; off deletes them, as AWS does (on)."`
-	StopGroupAfter string   `placeholder:"N" help:"FIFO: stop a message group whose first message has failed this often, until \"queues resume\"."`
+	Filter         []string `group:"Filters and FIFO" sep:"none" placeholder:"PATTERN" help:"Deliver only messages that match a pattern, such as {\"body\":{\"type\":[\"paid\"]}}. The others are DELETED, unless --filtered says otherwise. Can be repeated."`
+	Filtered       string   `group:"Filters and FIFO" placeholder:"ACTION" help:"What to do with messages that match no filter: delete, dead-letter or leave (delete)."`
+	KeepOrder      string   `group:"Filters and FIFO" placeholder:"on|off" help:"FIFO: retry the messages that follow a failed one in its group too; off deletes them, as AWS does (on)."`
+	StopGroupAfter string   `group:"Filters and FIFO" placeholder:"N" help:"FIFO: stop a message group whose first message has failed this often, until \"queues resume\"."`
 }
 
 // Help returns the text printed below the usage.
 func (*functionCommand) Help() string {
 	return "It starts the handler or command with Lambda's environment and a Runtime API of its own, kills it at its request timeout, and starts it again when it exits. " +
 		"A handler needs only node or python3, and TypeScript the project's esbuild. " +
-		"The function does not notice when the server restarts. A function of the server has the server's settings for batches, retries, filters and FIFO."
+		"The function does not notice when the server restarts. A function of the server has the server's settings for batches, retries, filters and FIFO.\n\n" +
+		"With this in index.mjs, the command below prints each message:\n\n" +
+		"\texport const handler = async (event) => console.log(event.Records);\n\n" +
+		"\tqueues function jobs --create --handler index.handler"
 }
 
 func (c *functionCommand) Run(ctx context.Context, s *session) error {

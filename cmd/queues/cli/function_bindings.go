@@ -23,8 +23,8 @@ var bindingName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
 // queueModuleFlags are for a Node module that exports queue(batch, env, ctx).
 type queueModuleFlags struct {
-	Binding   []string `sep:"none" placeholder:"NAME=QUEUE" help:"For --handler FILE.queue: env.NAME.send and sendBatch send to the queue. A server with keys needs a token in the variable QUEUES_BINDING_TOKEN. Can be repeated."`
-	FetchPort *uint16  `placeholder:"PORT" help:"For --handler FILE.queue: serve the module's fetch on this port of 127.0.0.1. 0 picks a free one."`
+	Binding   []string `group:"Queue handlers" sep:"none" placeholder:"NAME=QUEUE" help:"For --handler FILE.queue: env.NAME.send and sendBatch send to the queue. A server with keys needs a token in the variable QUEUES_BINDING_TOKEN. Can be repeated."`
+	FetchPort *uint16  `group:"Queue handlers" placeholder:"PORT" help:"For --handler FILE.queue: serve the module's fetch on this port of 127.0.0.1. 0 picks a free one."`
 }
 
 // queueModule is what the Node runtime's queue.mjs reads from its environment.

@@ -43,13 +43,43 @@ func TestHelpOfCommands(t *testing.T) {
 	wantExit(t, exitUsage, `did you mean "receive"?`, "help", "receiv")
 }
 
-func TestServerFlagsHaveGroups(t *testing.T) {
+func TestLongListsOfFlagsHaveGroups(t *testing.T) {
 	t.Parallel()
-	parser, err := newParser(&commands{}, onlyCommandOf([]string{"serve"}))
+	all, err := newParser(&commands{})
 	noErrors(t, err)
-	for _, flag := range parser.Model.Children[0].Flags {
-		if flag.Group == nil && flag.Name != "dry-run" {
-			t.Errorf("--%s has no group", flag.Name)
+	for _, command := range all.Model.Leaves(true) {
+		var ungrouped []string
+		for _, flag := range command.Flags {
+			if flag.Group == nil {
+				ungrouped = append(ungrouped, flag.Name)
+			}
+		}
+		most := 10
+		if startsServer([]string{command.Name}) {
+			most = 1 // --dry-run
+		}
+		if len(ungrouped) > most {
+			t.Errorf("%s has no group for %q, want at most %d such flags", command.Path(), ungrouped, most)
+		}
+	}
+}
+
+// TestURLOrARNNamesAQueue shows what the tag does.
+func TestEveryNameOfAQueueHasItsTag(t *testing.T) {
+	t.Parallel()
+	all, err := newParser(&commands{})
+	noErrors(t, err)
+	for _, command := range all.Model.Leaves(true) {
+		_, inSession := command.Target.Addr().Interface().(interface{ flags() *Flags })
+		for _, arg := range command.Positional {
+			if inSession && arg.Name == "name" && !arg.Tag.Has("queue") {
+				t.Errorf("%s takes no URL or ARN as its argument", command.Path())
+			}
+		}
+		for _, flag := range command.Flags {
+			if flag.PlaceHolder == "QUEUE" && !flag.Tag.Has("queue") {
+				t.Errorf("%s takes no URL or ARN for --%s", command.Path(), flag.Name)
+			}
 		}
 	}
 }

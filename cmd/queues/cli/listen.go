@@ -31,8 +31,8 @@ type listenCommand struct {
 	Format         string   `enum:"queues,lambda,sqsd" default:"queues" placeholder:"FORMAT" help:"queues, lambda or sqsd (${default})."`
 	Secret         string   `env:"QUEUES_SIGNING_SECRET" placeholder:"whsec_…" help:"Sign with this secret (a new one, which is printed)."`
 	Header         []string `short:"H" sep:"none" placeholder:"NAME:VALUE" help:"A header for each request. Can be repeated."`
-	MaxConcurrency int      `default:"1" placeholder:"N" help:"Maximum requests at once (${default})."`
-	RetryDelay     Seconds  `default:"5s" placeholder:"TIME" help:"Delay before a failed message is retried (${default})."`
+	MaxConcurrency int      `group:"Batches" default:"1" placeholder:"N" help:"Maximum requests at once (${default})."`
+	RetryDelay     Seconds  `group:"Batches" default:"5s" placeholder:"TIME" help:"Delay before a failed message is retried (${default})."`
 	workerFlags
 }
 

@@ -21,15 +21,15 @@ type subscribeCommand struct {
 	Header    []string `short:"H" sep:"none" placeholder:"NAME:VALUE" help:"A header for each request. Can be repeated."`
 
 	Format         *subscription.Format     `enum:"queues,lambda,sqsd" placeholder:"FORMAT" help:"queues, lambda or sqsd (queues)."`
-	BatchSize      *int                     `placeholder:"N" help:"Maximum messages in a batch (10)."`
-	BatchTimeout   *Seconds                 `placeholder:"TIME" help:"How long a message waits for its batch to fill (5s)."`
-	MaxConcurrency *int                     `placeholder:"N" help:"Maximum requests at once (10)."`
-	RequestTimeout *Seconds                 `placeholder:"TIME" help:"How long a request may take (30s)."`
-	MaxRetries     numberOrDefault          `placeholder:"N" help:"Maximum retries of a message, or \"default\" (as the queue's redrive policy says)."`
-	RetryDelay     secondsOrDefault         `placeholder:"TIME" help:"Delay before a failed message is retried, or \"default\" (1s, doubling up to 1m)."`
-	RetryBackoff   *subscription.Backoff    `enum:"none,exponential" placeholder:"KIND" help:"none, or exponential to double the retry delay with each receive (none)."`
-	MaxRetryDelay  *Seconds                 `placeholder:"TIME" help:"Maximum retry delay with exponential backoff (1h)."`
-	OnExhausted    *subscription.Exhaustion `enum:"deadLetter,stopGroup" placeholder:"ACTION" help:"After a message's last retry: deadLetter, or stopGroup to stop its FIFO message group (deadLetter)."`
+	BatchSize      *int                     `group:"Batches" placeholder:"N" help:"Maximum messages in a batch (10)."`
+	BatchTimeout   *Seconds                 `group:"Batches" placeholder:"TIME" help:"How long a message waits for its batch to fill (5s)."`
+	MaxConcurrency *int                     `group:"Batches" placeholder:"N" help:"Maximum requests at once (10)."`
+	RequestTimeout *Seconds                 `group:"Batches" placeholder:"TIME" help:"How long a request may take (30s)."`
+	MaxRetries     numberOrDefault          `group:"Retries" placeholder:"N" help:"Maximum retries of a message, or \"default\" (as the queue's redrive policy says)."`
+	RetryDelay     secondsOrDefault         `group:"Retries" placeholder:"TIME" help:"Delay before a failed message is retried, or \"default\" (1s, doubling up to 1m)."`
+	RetryBackoff   *subscription.Backoff    `group:"Retries" enum:"none,exponential" placeholder:"KIND" help:"none, or exponential to double the retry delay with each receive (none)."`
+	MaxRetryDelay  *Seconds                 `group:"Retries" placeholder:"TIME" help:"Maximum retry delay with exponential backoff (1h)."`
+	OnExhausted    *subscription.Exhaustion `group:"Retries" enum:"deadLetter,stopGroup" placeholder:"ACTION" help:"After a message's last retry: deadLetter, or stopGroup to stop its FIFO message group (deadLetter)."`
 }
 
 // defaultWord is the value of a flag that sets a setting to null.
