@@ -149,6 +149,17 @@ func TestDevRunsTheFunctionsOfItsFile(t *testing.T) {
 	wantDead(t, last)
 }
 
+func TestDevWatchesTheFolderOfEachFunction(t *testing.T) {
+	t.Parallel()
+	folder := t.TempDir()
+	d := startDev(t, saveQueuesFile(t, folder, fileWithFunction(newHandler(t), "worker", "")), "--run-functions", "--watch")
+	d.out.Wait(t, "a line of the function's log")
+	if err := os.WriteFile(filepath.Join(folder, "code", "main.go"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	d.out.Wait(t, "worker | Reloading, because main.go has changed.\nworker | a line of the function's log")
+}
+
 func TestDevRunsNothingWithoutItsFlag(t *testing.T) {
 	t.Setenv("QUEUES_RUN_FUNCTIONS", "true")
 	file := saveQueuesFile(t, t.TempDir(), fileWithFunction(newHandler(t), "worker", ""))

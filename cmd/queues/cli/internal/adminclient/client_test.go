@@ -2,7 +2,9 @@ package adminclient
 
 import (
 	"errors"
+	"fmt"
 	"io"
+	"log"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -21,6 +23,18 @@ func TestUploadNamesABodyThatCannotBeRead(t *testing.T) {
 	body := io.MultiReader(strings.NewReader("start"), iotest.ErrReader(errors.New("cut off")))
 	if err := c.Upload(t.Context(), "/", nil, body, 0, nil, nil); err == nil || err.Error() != "the body cannot be read: cut off" {
 		t.Errorf("got %v, want the reader's error", err)
+	}
+}
+
+func TestUntrustedCertificateIsNamedAndNotRetried(t *testing.T) {
+	t.Parallel()
+	s := httptest.NewUnstartedServer(http.NotFoundHandler())
+	s.Config.ErrorLog = log.New(io.Discard, "", 0)
+	s.StartTLS()
+	defer s.Close()
+	_, err := CallOnce(t.Context(), s.URL, "", http.MethodGet, "/", "failed")
+	if !strings.HasPrefix(fmt.Sprint(err), "the certificate of the server") || IsTemporary(err) {
+		t.Errorf("got %v, want a lasting error that begins with the certificate", err)
 	}
 }
 
