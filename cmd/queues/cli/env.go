@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
+	"strings"
 
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/gateway/admin/apitypes"
@@ -79,9 +80,10 @@ func awsVariables(at *apitypes.Server) (map[string]string, error) {
 		"AWS_DEFAULT_REGION":   at.Region,
 	}
 	if !at.Keys {
-		values["AWS_ACCESS_KEY_ID"] = at.Account // a key of 12 digits selects that account
-		values["AWS_SECRET_ACCESS_KEY"] = "test"
-		values["AWS_SESSION_TOKEN"] = "test" // or a real one would be sent
+		for _, variable := range dummyCredentials(at.Account) {
+			name, value, _ := strings.Cut(variable, "=")
+			values[name] = value
+		}
 	}
 	for name, value := range values {
 		if !quotable.MatchString(value) {

@@ -66,6 +66,7 @@ func missingCredentials(ctx context.Context, s *session, f *deliveryLog) []strin
 }
 
 // dummyCredentials work only on a server without keys, where a key of 12 digits selects that account.
+// The session token replaces a real one, which would be sent.
 func dummyCredentials(account string) []string {
 	return []string{"AWS_ACCESS_KEY_ID=" + account, "AWS_SECRET_ACCESS_KEY=test", "AWS_SESSION_TOKEN=test"}
 }

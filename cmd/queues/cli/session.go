@@ -44,7 +44,7 @@ type session struct {
 	in *bufio.Reader
 	// inBytes is the size of the input, if that is a file.
 	inBytes int64
-	// out receives results. talk receives prompts and progress.
+	// out receives results. errOut receives prompts and progress.
 	out, errOut       *terminal.Screen
 	json, interactive bool
 }

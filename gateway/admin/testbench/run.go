@@ -71,8 +71,8 @@ func (r *request) newRun(in runRequest) (*clockRun, error) {
 		in.Until = map[string]int64{"visible": 0, "inFlight": 0, "delayed": 0}
 	}
 	for name, n := range in.Until {
-		if n < 0 || !slices.Contains(figures, name) {
-			return nil, jsonapi.Invalid("The field until takes numbers from 0 on, for any of: %s.", strings.Join(figures, ", "))
+		if n < 0 || !slices.Contains(countNames, name) {
+			return nil, jsonapi.Invalid("The field until takes numbers from 0 on, for any of: %s.", strings.Join(countNames, ", "))
 		}
 	}
 	space, err := r.bench.namespace(in.Account, in.Region)

@@ -18,14 +18,14 @@ const (
 	maxTimeout     = 5 * time.Minute
 )
 
-// figures are the numbers that a wait can ask for. The first three must be equal. The
+// countNames are the numbers that a wait can ask for. The first three must be equal. The
 // others only grow, so they must be reached.
-var figures = []string{"visible", "inFlight", "delayed", "sent", "received", "deleted"}
+var countNames = []string{"visible", "inFlight", "delayed", "sent", "received", "deleted"}
 
-const exactFigures = 3
+const exactCounts = 3
 
 func (b *Bench) askRoutes() {
-	b.handle("GET /test/queues/{name}/wait", b.waitForCounts, append([]string{"account", "region", "timeout"}, figures...)...)
+	b.handle("GET /test/queues/{name}/wait", b.waitForCounts, append([]string{"account", "region", "timeout"}, countNames...)...)
 	b.handleWith("GET /test/queues/{name}/messages/wait", b.waitForMessages, jsonapi.Params{
 		Single:   []string{"account", "region", "timeout", "group", "count"},
 		Repeated: []string{"body", "attribute"},
@@ -96,7 +96,7 @@ func (r *request) await(look func(engine.QueueStats) (missing string, err error)
 
 func (b *Bench) waitForCounts(r *request) (any, error) {
 	want := map[string]int64{}
-	for _, name := range figures {
+	for _, name := range countNames {
 		if n, err := r.query.Number(name, -1, 0, 1e9); err != nil {
 			return nil, err
 		} else if n >= 0 {
@@ -104,7 +104,7 @@ func (b *Bench) waitForCounts(r *request) (any, error) {
 		}
 	}
 	if len(want) == 0 {
-		return nil, jsonapi.Invalid("Say what to wait for, with any of: %s.", strings.Join(figures, ", "))
+		return nil, jsonapi.Invalid("Say what to wait for, with any of: %s.", strings.Join(countNames, ", "))
 	}
 	c := newCondition(want)
 	return c.got, r.await(func(q engine.QueueStats) (string, error) { return c.missing(r.ctx, b.o.History, q.Queue.ID) })
@@ -129,8 +129,8 @@ func (c *condition) missing(ctx context.Context, store *history.Store, queue eng
 	counts, err := store.Counts(ctx, queue)
 	met := true
 	for i, n := range []int64{counts.Visible, counts.InFlight, counts.Delayed, past.Sent, past.Received, past.Deleted} {
-		c.got[figures[i]] = n
-		if w, asked := c.want[figures[i]]; asked && (n < w || n > w && i < exactFigures) {
+		c.got[countNames[i]] = n
+		if w, asked := c.want[countNames[i]]; asked && (n < w || n > w && i < exactCounts) {
 			met = false
 		}
 	}
@@ -142,7 +142,7 @@ func (c *condition) missing(ctx context.Context, store *history.Store, queue eng
 
 func describe(numbers map[string]int64) string {
 	var parts []string
-	for _, name := range figures {
+	for _, name := range countNames {
 		if n, ok := numbers[name]; ok {
 			parts = append(parts, fmt.Sprintf("%s=%d", name, n))
 		}
