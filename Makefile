@@ -204,7 +204,8 @@ compatibility: ## run the SQS compatibility tests and write COMPATIBILITY.md (CL
 
 .PHONY: ci-setup
 ci-setup: ## prepare a throwaway Debian container for make ci: a JDK, Python's packages, and git's trust in this checkout
-	cmd/queues/package/cluster/install bzip2 default-jdk-headless python3-boto3 python3-venv
+	cmd/queues/package/cluster/install bzip2 default-jdk-headless python3-boto3 python3-pip python3-venv
+	python3 -m pip install --break-system-packages 'boto3>=1.28' # Debian 12's ignores AWS_ENDPOINT_URL
 	git config --global --add safe.directory "$(CURDIR)"
 
 ci: ## run the CI of every change

@@ -102,7 +102,7 @@ exports.handler = (event, context, callback) => {
 	"NoExport": {
 		handler: "index.handler", cannotLoad: true,
 		files: map[string]string{"index.mjs": `export function run() {}`},
-		want:  []string{"index.mjs exports no function handler: export it, or name one of run"},
+		want:  []string{"index.mjs exports no function handler: export it, or name one that is exported: run"},
 	},
 	"NoPackage": {
 		handler: "index.handler", cannotLoad: true,

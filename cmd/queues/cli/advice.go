@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -12,7 +13,7 @@ import (
 )
 
 // advice says what to do about an error in terms of the command line, if anything.
-func (s *session) advice(ctx context.Context, err error) string {
+func (s *session) advice(ctx context.Context, err error, queue string) string {
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return "Set SSL_CERT_FILE to the certificate of your authority."
 	}
@@ -22,17 +23,28 @@ func (s *session) advice(ctx context.Context, err error) string {
 	case !s.HasToken() && slices.Contains([]string{"unauthenticated", "access_denied", "read_only"}, e.Code):
 		return "Set " + tokenVariable + ` to a token, which "queues keys new NAME --token --policy FILE" makes.`
 	case e.Code == "missing_group_id":
-		return "Give it with --group."
+		return "Give it with --group. Unless the queue has --content-based-dedup, it needs --dedup too."
 	case e.Code == "missing_dedup_id":
 		return `Give it with --dedup, or run "queues set NAME --content-based-dedup".`
 	case e.Code == "subscription_exists":
 		return "--update changes it."
 	case e.Code == "queue_not_found":
-		return strings.TrimSpace(otherNamespaces(s.describe(ctx)) + ` "queues ls" lists the queues, and "queues create" makes one.`)
+		lookElsewhere := otherNamespaces(s.describe(ctx)) + ` "queues ls" lists the queues, and "queues create" makes one.`
+		return cmp.Or(s.suggestFIFO(ctx, queue), strings.TrimSpace(lookElsewhere))
 	case e.Code == "queue_name_taken":
 		return `"queues set" changes it.`
 	}
 	return ""
+}
+
+// suggestFIFO asks whether a FIFO queue was meant by a name without its ending. It returns ""
+// if there is none.
+func (s *session) suggestFIFO(ctx context.Context, name string) string {
+	fifo := asFIFO(name)
+	if name == "" || fifo == name || s.Get(ctx, queuePath(fifo), nil, &apitypes.QueueDetail{}) != nil {
+		return ""
+	}
+	return "Did you mean " + fifo + "?"
 }
 
 // describe returns what the server says of itself, or the zero value. An error only

@@ -118,9 +118,9 @@ func (d *delivery) lastAttempts() int64 {
 func (d *delivery) retry(lastAttempts int64) string {
 	text := "retried"
 	if lastAttempts == 1 {
-		text = "a dead letter"
+		text = "becomes a dead letter"
 	} else if lastAttempts > 1 {
-		text = "dead letters"
+		text = "become dead letters"
 	}
 	if d.RetryIn > 0 {
 		text += " in " + seconds(d.RetryIn)
@@ -186,7 +186,7 @@ func (f *deliveryLog) noteConnection(err error) {
 	case !unreachable:
 		f.s.errOut.Say(terminal.Plain, "The server responds again.")
 	case adminclient.StatusOf(err) == 0:
-		f.s.errOut.Say(terminal.Warn, "No server responds at %s (--admin) since %s. Trying again.", f.s.Address(), f.s.clock(f.s.now()))
+		f.s.errOut.Say(terminal.Warn, `No server responds at %s (--admin) since %s. Trying again. "queues dev" starts one.`, f.s.Address(), f.s.clock(f.s.now()))
 	default:
 		f.s.errOut.Say(terminal.Warn, "%v Trying again.", err)
 	}

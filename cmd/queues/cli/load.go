@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"strings"
+	"syscall"
 
 	"queues/cmd/queues/cli/internal/saved"
 	"queues/cmd/queues/cli/internal/terminal"
@@ -33,6 +35,7 @@ func (*loadCommand) Help() string {
 }
 
 func (c *loadCommand) Run(ctx context.Context, s *session) error {
+	signal.Ignore(syscall.SIGPIPE) // a closed output must not end it before it has said where it stopped
 	var in io.Reader = s.in
 	if c.File != "-" {
 		file, err := os.Open(c.File)
@@ -55,6 +58,11 @@ func (c *loadCommand) Run(ctx context.Context, s *session) error {
 
 func (c *loadCommand) load(ctx context.Context, out *sender, in *saved.Reader) error {
 	for out.out.Err() == nil {
+		if !in.HasLine() { // lines of a slow writer do not wait for a batch to fill
+			if err := out.flush(ctx); err != nil {
+				return err
+			}
+		}
 		m, err := in.Next()
 		if errors.Is(err, io.EOF) {
 			return out.flush(ctx)

@@ -2,6 +2,8 @@ package cli_test
 
 import (
 	"encoding/json"
+	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -52,12 +54,35 @@ func TestLoadRestoresWhatPurgeSaved(t *testing.T) {
 	}
 }
 
+// The writer may be "queues receive --delete", which has the only copy.
+func TestLoadSendsALineBeforeItWaitsForTheNext(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	env := piped("")
+	in, writer := io.Pipe()
+	env.In = in
+	p := w.run(env, "load jobs -")
+	fmt.Fprint(writer, `{"body":"a"}`+"\n\n")
+	p.out.Wait(t, "messageId")
+	w.must(writer.Close())
+	p.ends(0, "Loaded 1 message")
+}
+
+func TestLoadOfAttributesThatTravelInHeaders(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	const line = `{"bodyBase64":"AP8=","attributes":[{"name":"a","type":"String","value":"%s"}]}`
+	w.run(piped(fmt.Sprintf(line, `\u007f`)), "load jobs -").ends(0)
+	w.run(piped(fmt.Sprintf(line, strings.Repeat("x", 30_000))), "load jobs -").ends(1, "attributes of a binary or large body")
+}
+
 func TestLoadSaysWhereItStopped(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{}, "jobs")
 	w.run(piped(`{"body":"a"}`+"\n"+`{"body":"cut`), "load jobs -").ends(1, "stopped after line 1, with 1 message sent: line 2: it is not a message")
 	w.wantLeft("jobs", "a:0")
 	w.run(piped(""), "create f.fifo").ends(0)
+	w.run(piped(`{"body":"a"}`), "load f -").ends(1, "Did you mean f.fifo?")
 	w.run(piped(`{"body":"a"}`), "load f.fifo -").ends(1, "Give it with --group")
 	w.run(piped(`{"body":"a"}`), "load f.fifo - --group g").ends(0)
 }

@@ -16,7 +16,7 @@ import (
 // sees only the name. That of an argument chooses the region and account of the session, and
 // that of a flag must be in them.
 
-// resolveQueues replaces URLs and ARNs by names. It puts the namespace of the argument into f,
+// resolveQueues replaces URLs and ARNs by names. It puts the argument and its namespace into f,
 // and returns the queues that flags have named with a region or an account.
 func resolveQueues(line *kong.Context, f *Flags) (others []engine.QueueName, err error) {
 	for _, step := range line.Path {
@@ -31,6 +31,7 @@ func resolveQueues(line *kong.Context, f *Flags) (others []engine.QueueName, err
 			}
 			*text = queue.Name
 			if step.Flag == nil {
+				f.queue = queue.Name
 				err = cmp.Or(err, adopt(line, "region", &f.Region, queue.Region), adopt(line, "account", &f.Account, queue.Account))
 			} else if queue.Namespace != (engine.Namespace{}) {
 				others = append(others, queue)

@@ -28,7 +28,8 @@ type receiveCommand struct {
 // Help appears below the usage.
 func (*receiveCommand) Help() string {
 	return "This is a real receive: it hides the message from other consumers for a while, and counts toward the dead-letter queue. " +
-		"To only look, use \"queues show\". In a pipe it prints the lines that \"queues load\" reads, with binary and large bodies."
+		"To only look, use \"queues show\". Into a file or pipe it prints the lines that \"queues load\" reads, with binary and large bodies.\n\n" +
+		"With --delete, a message is lost if the reader of a pipe fails. To move messages, use \"queues redrive --to\"."
 }
 
 func (c *receiveCommand) AfterApply() error { return require(c.Count > 0, "--count: use at least 1") }

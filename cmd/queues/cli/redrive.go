@@ -78,12 +78,26 @@ func (c *redriveCommand) Run(ctx context.Context, s *session) error {
 	r.printPlan(c.Name)
 	p := &r.Plan.v
 	switch {
+	case p.Of == 0:
+		r.suggestDeadLetters(ctx, c.Name)
+		return nil
 	case c.DryRun || p.Matched == 0:
 		return nil
 	case p.Count == 0:
 		return errors.New("none of them can be resent: name a dead-letter queue, or another target with --to")
 	}
 	return c.resendChosen(ctx, r)
+}
+
+// suggestDeadLetters helps a user who has named the source in place of its dead-letter queue.
+func (r *resend) suggestDeadLetters(ctx context.Context, name string) {
+	var q apitypes.QueueDetail
+	if r.Get(ctx, queuePath(name), nil, &q) != nil {
+		return // the plan is true without it
+	}
+	if dead := valueOf(q.DeadLetters); dead.Count > 0 {
+		r.narration().Say(terminal.Plain, `Its dead letters are in %s: run "queues redrive %[1]s".`, dead.Queue)
+	}
 }
 
 // resendChosen tries one message and resends the rest, as flags and answers say.

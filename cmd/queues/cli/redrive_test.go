@@ -15,6 +15,7 @@ func TestRedriveAsks(t *testing.T) {
 	w.send("dead", "stray")
 	w.run(piped("r\n"), "redrive dead").ends(2, "4 go to jobs", "1 is left out", "add --yes")
 	w.run(piped(""), "redrive dead --yes --dry-run").ends(0, `"moved":0`)
+	w.run(piped(""), "redrive jobs").ends(0, `run "queues redrive dead"`)
 	w.run(piped(""), "redrive dead --yes --set x").ends(2, "PATH=VALUE")
 	w.run(piped(""), "redrive dead --yes --find stray").ends(1, "--to")
 	w.run(typed("\n"), "redrive dead").ends(1, "nothing was resent")

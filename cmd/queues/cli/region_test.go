@@ -27,6 +27,16 @@ func TestCommandsChooseTheRegionAsTheAWSCLIDoes(t *testing.T) {
 	}
 }
 
+func TestDevChoosesItsRegionAsTheCommandsDo(t *testing.T) {
+	t.Setenv("AWS_REGION", "eu-north-1")
+	file := saveQueuesFile(t, t.TempDir(), "queues: {jobs: {}}")
+	for flag, want := range map[string]string{"--sync=off": "eu-north-1", "--region=eu-west-1": "eu-west-1", "--like=elasticmq": "elasticmq"} {
+		d := startDev(t, file, flag)
+		d.log.Wait(t, `"region":"`+want+`"`)
+		d.stop()
+	}
+}
+
 func TestMissingProfileIsNamed(t *testing.T) {
 	t.Setenv("AWS_PROFILE", "gone")
 	w := newFixture(t, server.Config{})

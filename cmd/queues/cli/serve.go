@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"queues/cmd/queues/server"
+	"queues/compat/queuefile/importer/aws"
 )
 
 // serveCommand is "queues serve".
@@ -38,6 +39,11 @@ func (c *devCommand) AfterApply() error {
 }
 
 func (c *devCommand) Run(ctx context.Context, env Env) error {
+	if c.Like == "" {
+		// The commands and the SDKs work in this region, so the console must show it. A profile
+		// that cannot be read names none, and the first command reports it.
+		c.Region, _ = aws.Region(ctx, c.Region)
+	}
 	c.FunctionRunner = c.Functions.runner(c.Queues, env)
 	if c.StopWithStdin {
 		ctx = untilEnd(ctx, env.In)

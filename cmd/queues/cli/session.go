@@ -24,6 +24,9 @@ type Flags struct {
 	Account string `group:"Server and output" env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Account of the queues (the token's, or the server's)."`
 	JSON    bool   `group:"Server and output" xor:"form" help:"Print JSON, one object a line (the default in a pipe or file)."`
 	Table   bool   `group:"Server and output" xor:"form" help:"Print tables and sentences (the default on a terminal)."`
+
+	// queue is the name in the command's argument; empty if it has none.
+	queue string
 }
 
 func (f *Flags) flags() *Flags { return f }
@@ -87,7 +90,7 @@ func withSession(ctx context.Context, f *Flags, env Env, run func(*session) erro
 	case exitUsage:
 		return err
 	}
-	return errors.New(strings.TrimSpace(terminal.Escape(err.Error()) + "\n" + terminal.Escape(s.advice(ctx, err))))
+	return errors.New(strings.TrimSpace(terminal.Escape(err.Error()) + "\n" + terminal.Escape(s.advice(ctx, err, f.queue))))
 }
 
 // narration returns the screen that narrates a change. That is standard output, unless it

@@ -142,10 +142,10 @@ func (s *session) printQueue(q *apitypes.QueueDetail) {
 	s.out.Table(flowColumns, []terminal.Row{{Cells: s.flow(&q.Queue)}})
 	to := valueOf(q.DeadLetters)
 	if q.Returned > 0 {
-		s.out.Say(terminal.Warn, "%s a minute came back.", number(q.Returned))
+		s.out.Say(terminal.Warn, "%s a minute came back.", messages(q.Returned))
 	}
 	if q.Died > 0 {
-		s.out.Say(terminal.Alert, "%s a minute became dead letters.", number(q.Died))
+		s.out.Say(terminal.Alert, "%s a minute became dead letters.", messages(q.Died))
 	}
 	target := ""
 	if to.Missing {

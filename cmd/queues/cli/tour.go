@@ -15,7 +15,7 @@ import (
 
 // tour has the flags of "queues dev" for a first look.
 type tour struct {
-	Demo bool `env:"QUEUES_DEMO" help:"Fill the server with a made-up shop whose queues are in trouble. The log level info then becomes warn."`
+	Demo bool `env:"QUEUES_DEMO" help:"Fill the server with a made-up shop whose queues are in trouble. The log then shows only changes and warnings."`
 	Open bool `env:"QUEUES_OPEN" help:"Open the console in a browser: that of BROWSER, or the system's."`
 }
 

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -131,7 +132,8 @@ func (w *worker) withRetry(ctx context.Context, call func() error) error {
 // waitingText says where the queue is missing, and where else it may be.
 func (w *worker) waitingText(ctx context.Context) string {
 	at := w.api.describe(ctx)
-	text := fmt.Sprintf("There is no queue %s in %s. Waiting for it; --create creates it with default settings. %s", w.request.Name, at.Region, otherNamespaces(at))
+	hint := cmp.Or(w.api.suggestFIFO(ctx, w.request.Name), otherNamespaces(at))
+	text := fmt.Sprintf("There is no queue %s in %s. Waiting for it; --create creates it with default settings. %s", w.request.Name, at.Region, hint)
 	return strings.TrimSpace(text)
 }
 

@@ -33,7 +33,7 @@ type Config struct {
 	Like      awsapi.Like `group:"Addresses" env:"QUEUES_LIKE" placeholder:"SERVER" help:"Stand in for \"localstack\" or \"elasticmq\": use its port, health checks and queue URLs, and read its init scripts or configuration."`
 
 	Queues    string `group:"Queues" env:"QUEUES_QUEUES" placeholder:"FILE" help:"File that declares queues, or anything that \"queues import\" reads. It is applied at the start and when it changes, and deletes nothing."`
-	Region    string `group:"Queues" env:"QUEUES_REGION" placeholder:"NAME" help:"Region of requests that name none (us-east-1)."`
+	Region    string `group:"Queues" env:"QUEUES_REGION" placeholder:"NAME" help:"Region of requests that name none (us-east-1; for dev that of the AWS CLI, if it has one)."`
 	Account   string `group:"Queues" env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Default account. Without access keys, a 12-digit key id selects another (000000000000)."`
 	Cooldowns string `group:"Queues" env:"QUEUES_COOLDOWNS" placeholder:"MODE" help:"AWS's 60-second waits before reusing a deleted queue's name or purging again: \"on\" or \"off\" (serve: on; dev: off)."`
 

@@ -58,9 +58,10 @@ type Process struct {
 }
 
 // Environ returns this process's environment without the server's settings, so that
-// only flags and defaults apply.
+// only flags and defaults apply. "queues dev" would also follow the developer's AWS region.
 func Environ() []string {
-	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "QUEUES_") })
+	kept := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "QUEUES_") })
+	return append(kept, "AWS_REGION=us-east-1")
 }
 
 // Start starts the process. It does not wait for it to serve.

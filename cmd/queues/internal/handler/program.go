@@ -141,6 +141,8 @@ func (p Program) commandLine(runtimesFolder string) ([]string, error) {
 func (p Program) ownCommandLine() ([]string, error) {
 	path, err := exec.LookPath(p.inFolder(p.Command[0]))
 	switch {
+	case errors.Is(err, exec.ErrNotFound) && strings.Contains(p.Command[0], "."):
+		return nil, loadError("%s is no program in PATH: to run a handler, write --handler FILE.EXPORT, such as --handler index.handler", p.Command[0])
 	case errors.Is(err, exec.ErrNotFound):
 		return nil, loadError("the function cannot be started: %v", err)
 	case err != nil: // a build may be replacing the file

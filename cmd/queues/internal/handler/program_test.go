@@ -55,6 +55,7 @@ func TestWhatIsMissingIsALoadError(t *testing.T) {
 		"install Python":     {Handler: "app.handler", Folder: folder},
 		"found no file":      {Handler: "other.handler", Folder: folder},
 		"there is no folder": {Handler: "index.handler", Folder: filepath.Join(folder, "gone")},
+		"write --handler":    {Command: []string{"index.handler"}, Folder: folder},
 		"cannot be started":  {Command: []string{"absent"}, Folder: folder},
 	} {
 		if err, ok := errors.AsType[*LoadError](p.Check()); !ok || !strings.Contains(err.Text, want) {

@@ -46,7 +46,7 @@ class ServerProcess {
   constructor(binary, args) {
     const variables = Object.entries(process.env).filter(([name]) => !/^QUEUES_/i.test(name))
     this.#child = spawn(binary, ['dev', ...FLAGS, ...args], {
-      env: Object.fromEntries(variables),
+      env: { ...Object.fromEntries(variables), AWS_REGION: 'us-east-1' }, // the same on every machine
       stdio: ['pipe', 'ignore', 'pipe'],
       detached: true, // a kill of our process group must let it remove its data
       windowsHide: true,

@@ -175,6 +175,7 @@ class _ServerProcess:
 
     def __init__(self, binary, args):
         variables = {name: value for name, value in os.environ.items() if not name.startswith("QUEUES_")}
+        variables["AWS_REGION"] = "us-east-1"  # the same on every machine
         try:
             self._process = subprocess.Popen(
                 [binary, "dev", *_FLAGS, *args],

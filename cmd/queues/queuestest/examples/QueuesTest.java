@@ -44,7 +44,7 @@ class Queues implements AutoCloseable {
     private final HttpClient http = HttpClient.newHttpClient();
 
     Queues() throws Exception {
-        var command = "queues dev --listen 127.0.0.1:0 --admin 127.0.0.1:0 --log-format json --stop-with-stdin";
+        var command = "queues dev --listen 127.0.0.1:0 --admin 127.0.0.1:0 --region us-east-1 --log-format json --stop-with-stdin";
         server = new ProcessBuilder(command.split(" ")).start();
         var ready = server.errorReader().lines().peek(System.err::println)
             .filter(line -> line.contains("\"msg\":\"serving\""))

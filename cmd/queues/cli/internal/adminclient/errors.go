@@ -92,7 +92,7 @@ func (c *Client) errorOf(resp *http.Response) *Error {
 		return e
 	}
 	e.Code = resp.Status
-	e.Text = "The server at " + c.address + " is not an admin port of this version."
+	e.Text = "The server at " + c.address + " is another program, or not an admin port of this version. Give --admin the address of the console."
 	contentType := resp.Header.Get("Content-Type")
 	if contentType == "text/xml" || strings.HasPrefix(contentType, "application/x-amz-json") {
 		e.Text = c.address + " is not an admin port, but the port of SQS. Give --admin the address of the console, by default 127.0.0.1:9325."

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"queues/gateway/admin/apitypes"
 )
@@ -43,7 +44,8 @@ func (u *upload) prepare(r *http.Request) {
 	}
 	for header, object := range map[string]map[string]string{"Queues-Attributes": values, "Queues-Attribute-Types": types} {
 		text, _ := json.Marshal(object) // strings always encode
-		r.Header.Set(header, string(text))
+		// JSON leaves DEL as it is, and a header cannot hold it.
+		r.Header.Set(header, strings.ReplaceAll(string(text), "\x7f", `\u007f`))
 	}
 	r.ContentLength = u.length
 	r.Header.Set("Content-Type", "application/octet-stream")
@@ -54,6 +56,9 @@ func (u *upload) prepare(r *http.Request) {
 // length is zero if it is unknown. The body cannot be read again, so Upload never retries.
 func (c *Client) Upload(ctx context.Context, path string, query url.Values, body io.Reader, length int64, attributes []apitypes.Attribute, response any) error {
 	r, err := c.Open(ctx, http.MethodPost, path, query, &upload{body: body, length: length, attributes: attributes})
+	if StatusOf(err) == http.StatusRequestHeaderFieldsTooLarge {
+		return errors.New("the attributes of a binary or large body are too long: they travel in the request's headers, which hold 16 KiB")
+	}
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"queues/gateway/admin/apitypes"
 )
@@ -45,6 +47,12 @@ type Reader struct {
 // NewReader returns a reader of in.
 func NewReader(in io.Reader) *Reader { return &Reader{in: bufio.NewReaderSize(in, maxLineBytes)} }
 
+// HasLine reports whether the next message has arrived whole, so that [Reader.Next] will not wait.
+func (r *Reader) HasLine() bool {
+	ahead, _ := r.in.Peek(r.in.Buffered()) // it reads nothing, and so cannot fail
+	return bytes.IndexByte(bytes.TrimLeftFunc(ahead, unicode.IsSpace), '\n') >= 0
+}
+
 // Next returns the next message, and skips empty lines. It returns [io.EOF] after the last.
 func (r *Reader) Next() (Message, error) {
 	for {
@@ -73,6 +81,8 @@ func decode(line []byte) (Message, error) {
 	switch {
 	case err != nil:
 		return Message{}, fmt.Errorf("%w: %w", errNotSaved, err)
+	case !utf8.Valid(line): // JSON has replaced such bytes
+		return Message{}, fmt.Errorf("%w: it is not text in UTF-8", errNotSaved)
 	case m.Unreadable != "":
 		return Message{}, errors.New("its message could not be decrypted when it was saved")
 	case len(m.Binary) > 0:

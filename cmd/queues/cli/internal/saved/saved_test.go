@@ -48,7 +48,7 @@ func TestLinesLongerThanTheBufferAreStreamed(t *testing.T) {
 func TestDamagedLinesFail(t *testing.T) {
 	t.Parallel()
 	damaged := []string{
-		`{}`, `{"unreadable":"no key","body":"x"}`, "id,messageId", long,
+		`{}`, `{"unreadable":"no key","body":"x"}`, "id,messageId", long, `{"body":"a` + "\xff" + `"}`,
 		`{"body":"` + long + `","group":"late"}` + "\n",
 		`{"body":"` + long + `\u0041"}` + "\n",
 	}

@@ -24,7 +24,7 @@ function lookUp(root, path) {
 function remedy(module) {
   const exports = { ...Object(module.default), ...module };
   const names = Object.keys(exports).filter((name) => typeof exports[name] === "function");
-  return names.length > 0 ? `export it, or name one of ${names.join(", ")}` : "export it";
+  return names.length > 0 ? `export it, or name one that is exported: ${names.join(", ")}` : "export it";
 }
 
 // A handler ends when its promise settles, when it calls back, or when it has nothing left to do.
