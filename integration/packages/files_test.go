@@ -118,6 +118,9 @@ func TestChecksums(t *testing.T) {
 func TestOnlyATrialIsPrivate(t *testing.T) {
 	_, err := os.Stat(dist + "TRIAL")
 	trial := err == nil
+	if trial {
+		contains(t, read(t, dist+"TRIAL"), "It skipped the checks", "govulncheck")
+	}
 	for _, tarball := range allBuilt(t, "*.tgz", 6) {
 		if got := manifestOf(t, tarball)["private"]; got != trial {
 			t.Errorf("%s: private is %v, want %v", tarball, got, trial)
