@@ -105,7 +105,7 @@ func TestRelease(t *testing.T) {
 	refuses("Vulnerability #1\ngovulncheck has a finding for windows/amd64")
 	c.fake("govulncheck", "echo no database; exit 1")
 	refuses("or could not run")
-	c.fake("govulncheck", "true")
+	c.fake("govulncheck", `command -v ${CC%% *} || [ -z "$CC" ]`) // the real one needs each C compiler
 
 	t.Setenv("CGO_CFLAGS", "-O0")
 	succeed(t, c.script("release"))

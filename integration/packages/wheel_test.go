@@ -29,6 +29,11 @@ func TestWheel(t *testing.T) {
 		write(t, project+"/conftest.py", `pytest_plugins = ["pytest_queues"]`)
 		contains(t, succeed(t, inFolder(project, bin+"python", "-m", "pytest")), "1 passed")
 	})
+	t.Run("ForOneUser", func(t *testing.T) {
+		t.Setenv("PYTHONUSERBASE", t.TempDir())
+		run(t, "/usr/bin/python3", "-m", "pip", "install", "--user", "--break-system-packages", "--no-index", "--find-links", dist, name)
+		run(t, "/usr/bin/python3", "-c", "import pytest_queues; pytest_queues.Queues().stop()")
+	})
 	t.Run("Tags", func(t *testing.T) {
 		for _, tag := range []string{"manylinux2014_aarch64", "musllinux_1_1_x86_64", "macosx_14_0_arm64", "macosx_13_0_x86_64", "win_amd64"} {
 			contains(t, pip("download", "--only-binary=:all:", "--platform", tag, "--dest", t.TempDir()), "Saved")

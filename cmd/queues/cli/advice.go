@@ -15,7 +15,7 @@ import (
 // advice says what to do about an error in terms of the command line, if anything.
 func (s *session) advice(ctx context.Context, err error, queue string) string {
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
-		return "Set SSL_CERT_FILE to the certificate of your authority."
+		return "Add the certificate of your authority to those that the system trusts. On Linux, SSL_CERT_FILE can name it."
 	}
 	e, ok := errors.AsType[*adminclient.Error](err)
 	switch {

@@ -34,7 +34,8 @@ func (*functionCommand) Help() string {
 		"The function does not notice when the server restarts. A function of the server has the server's settings for batches, retries, filters and FIFO.\n\n" +
 		"With this in index.mjs, the command below prints each message:\n\n" +
 		"\texport const handler = async (event) => console.log(event.Records);\n\n" +
-		"\tqueues function jobs --create --handler index.handler"
+		"\tqueues function jobs --create --handler index.handler\n\n" +
+		"In Python, index.py has \"def handler(event, context):\"."
 }
 
 func (c *functionCommand) Run(ctx context.Context, s *session) error {

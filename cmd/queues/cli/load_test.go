@@ -76,6 +76,15 @@ func TestLoadOfAttributesThatTravelInHeaders(t *testing.T) {
 	w.run(piped(fmt.Sprintf(line, strings.Repeat("x", 30_000))), "load jobs -").ends(1, "attributes of a binary or large body")
 }
 
+func TestByteOrderMarkIsNoPartOfALine(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "loaded", "sent")
+	w.run(piped("\uFEFF"+`{"body":"a"}`+"\r\n"), "load loaded -").ends(0)
+	w.wantLeft("loaded", "a:0")
+	w.run(piped("\uFEFFa\r\n"), "send sent --lines").ends(0)
+	w.wantLeft("sent", "a:0")
+}
+
 func TestLoadSaysWhereItStopped(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{}, "jobs")

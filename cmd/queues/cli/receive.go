@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/gateway/admin/apitypes"
@@ -126,5 +127,18 @@ func (c *receiveCommand) whyNone(ctx context.Context, s *session) string {
 	case q.Messages() == 0:
 		return c.Name + " is empty."
 	}
-	return fmt.Sprintf("No message can be received now: %s in flight, %s delayed, %s visible.", number(q.InFlight), number(q.Delayed), number(q.Visible))
+	counts := fmt.Sprintf("No message can be received now: %s in flight, %s delayed, %s visible. ", number(q.InFlight), number(q.Delayed), number(q.Visible))
+	return strings.TrimSpace(counts + explainInFlight(&q))
+}
+
+// explainInFlight says why a consumer may get less than a queue has. It returns "" if nothing is in flight.
+func explainInFlight(q *apitypes.QueueDetail) string {
+	if q.InFlight == 0 {
+		return ""
+	}
+	text := "A message in flight comes back after its visibility timeout, unless it is deleted."
+	if strings.HasSuffix(q.Name, fifoSuffix) {
+		text += " The others of its group wait for it."
+	}
+	return text
 }

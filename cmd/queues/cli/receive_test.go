@@ -15,7 +15,7 @@ func TestReceiveKeepsTheMessage(t *testing.T) {
 	w.run(typed(""), "receive jobs").ends(0, "jobs is empty.")
 	w.run(piped(""), "send jobs hello -a app=shop").ends(0)
 	w.run(typed(""), "receive jobs --visibility-timeout 5m").ends(0, "│ hello\n", "shop (String)", "comes back at", "03:05:00", "--delete")
-	w.run(typed(""), "receive jobs").ends(0, "1 in flight")
+	w.run(typed(""), "receive jobs").ends(0, "1 in flight", "after its visibility timeout")
 	w.wantLeft("jobs", "hello:1")
 }
 

@@ -16,6 +16,7 @@ import (
 	"unicode/utf8"
 
 	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/cmd/queues/cli/internal/saved"
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/gateway/admin/apitypes"
 )
@@ -109,6 +110,9 @@ func (s *sender) sendLines(ctx context.Context) error {
 		line, end := in.ReadSlice('\n')
 		if end != nil && !errors.Is(end, io.EOF) && !errors.Is(end, bufio.ErrBufferFull) { // add rejects a line that long
 			return end
+		}
+		if n == 1 {
+			line = bytes.TrimPrefix(line, []byte(saved.ByteOrderMark))
 		}
 		if body := bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("\n")), []byte("\r")); len(body) > 0 {
 			if err := s.add(ctx, body, n); err != nil {

@@ -260,6 +260,7 @@ func (w *worker) printIntro(ctx context.Context, doing string) {
 		visible = number(q.Visible) + " visible, "
 	}
 	w.log.say(terminal.Bold, "%s: %s%s", w.joined.Queue, visible, doing)
+	w.log.say(terminal.Plain, "%s", explainInFlight(&q))
 	w.log.say(terminal.Dim, "Region %s. Up to %s and %s for each batch. Ctrl-C stops.", w.joined.Region, messages(int64(w.joined.BatchSize)), period(w.joined.RequestTimeoutSeconds))
 	if q.OnHold {
 		w.log.say(terminal.Warn, "The queue is on hold: nothing is delivered.")

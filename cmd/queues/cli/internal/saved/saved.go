@@ -24,6 +24,9 @@ import (
 // maxLineBytes holds a body and attributes of 1 MiB each, with every byte escaped.
 const maxLineBytes = 13 << 20
 
+// ByteOrderMark begins the text files of some programs on Windows.
+const ByteOrderMark = "\uFEFF"
+
 // bodyStart cannot match inside a JSON string, where quotes are escaped.
 var bodyStart = regexp.MustCompile(`,"body(Base64)?":"`)
 
@@ -64,7 +67,7 @@ func (r *Reader) Next() (Message, error) {
 		case err != nil && !errors.Is(err, io.EOF):
 			return Message{}, err
 		case len(bytes.TrimSpace(line)) > 0:
-			return decode(line)
+			return decode(bytes.TrimPrefix(line, []byte(ByteOrderMark)))
 		case err != nil:
 			return Message{}, err
 		}
@@ -79,10 +82,10 @@ func decode(line []byte) (Message, error) {
 	}
 	err := json.Unmarshal(line, &m)
 	switch {
+	case !utf8.Valid(line): // JSON would replace such bytes
+		return Message{}, fmt.Errorf("%w: it is not text in UTF-8", errNotSaved)
 	case err != nil:
 		return Message{}, fmt.Errorf("%w: %w", errNotSaved, err)
-	case !utf8.Valid(line): // JSON has replaced such bytes
-		return Message{}, fmt.Errorf("%w: it is not text in UTF-8", errNotSaved)
 	case m.Unreadable != "":
 		return Message{}, errors.New("its message could not be decrypted when it was saved")
 	case len(m.Binary) > 0:
