@@ -45,7 +45,8 @@ func TestStormIsLinearizable(t *testing.T) {
 	if testing.Short() {
 		rounds /= 3
 	}
-	for round := range rounds {
+	// By chance, a few rounds may move nothing. Then it plays more.
+	for round := 0; round < rounds || did["moved"] == 0 && round < 10*rounds; round++ {
 		r := newRecorder()
 		r.play(t, s, random, round)
 		overlaps += overlapping(r.history)
