@@ -13,7 +13,6 @@ import http.client
 import json
 import os
 import re
-import shutil
 import site
 import subprocess
 import sysconfig
@@ -168,11 +167,11 @@ if pytest:
 def _find_binary(option):
     """Takes the first of: the option, the variable, this Python's own binary, the one on the PATH."""
     name = "queues.exe" if os.name == "nt" else "queues"
-    folders = [sysconfig.get_path("scripts")]
+    folder = sysconfig.get_path("scripts")
     if site.ENABLE_USER_SITE and __file__.startswith(site.getusersitepackages()):  # pip install --user
-        folders.insert(0, sysconfig.get_path("scripts", f"{os.name}_user"))
-    own = shutil.which(name, path=os.pathsep.join(folders))
-    return option or os.environ.get("QUEUES_TEST_BINARY") or own or name
+        folder = sysconfig.get_path("scripts", f"{os.name}_user")
+    own = os.path.join(folder, name)
+    return option or os.environ.get("QUEUES_TEST_BINARY") or (own if os.path.isfile(own) else name)
 
 
 class _ServerProcess:
