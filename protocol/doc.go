@@ -1,6 +1,6 @@
 // Package protocol decodes the requests of an AWS service into one typed input per
 // operation, and encodes typed outputs and errors. A [Model] describes the service. The
-// packages sqs and sts below this one have one each.
+// packages sqs, sns and sts below this one have one each.
 //
 // Principles:
 //
@@ -23,6 +23,7 @@
 //	json:"Name"             its name in AWS's model; required
 //	query:"Item"            its name in Query and XML, if that differs
 //	query:"Item,Key,Value"  for a map, also the names of an entry's halves; by default "key" and "value"
+//	item:"entry"            for a wrapped list, the name of its items; by default "member"
 //	queryjson:"name"        its name in the format QueryJSON, if that differs
 //	alias:"Other"           a second name that requests may use
 //	wire:"strict"           JSON must give a string, not a number or boolean

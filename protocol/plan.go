@@ -50,7 +50,7 @@ type field struct {
 	// query is the name in Query parameters and XML. For a flattened list or map it names
 	// one item.
 	query string
-	// item is "member" for a wrapped list, "entry" for a wrapped map, and otherwise empty.
+	// item names one item of a wrapped list or map, and is otherwise empty.
 	item string
 	// key and value name the two halves of a map's item on Query.
 	key, value string
@@ -133,7 +133,7 @@ func (m *Model) fieldOf(index int, sf reflect.StructField) field {
 	case f.shape.kind == kindStruct:
 		panic("protocol: the struct " + sf.Name + " is not in a list or map")
 	case f.shape.kind == kindList && !m.Flattened:
-		f.item = "member"
+		f.item = cmp.Or(sf.Tag.Get("item"), "member")
 	case f.shape.kind == kindMap && !m.Flattened:
 		f.item = "entry"
 	}

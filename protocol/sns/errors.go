@@ -1,0 +1,73 @@
+package sns
+
+import "queues/protocol"
+
+// SNS's own errors: https://docs.aws.amazon.com/sns/latest/api/CommonErrors.html
+var (
+	InvalidParameter             = newKind("InvalidParameter", 400, "Invalid parameter")
+	ParameterValueInvalid        = newKind("ParameterValueInvalid", 400, "A parameter value is invalid.")
+	ValidationError              = newKind("ValidationError", 400, "The request is not valid.")
+	AuthorizationError           = newKind("AuthorizationError", 403, "Access to the resource is denied.")
+	TopicNotFound                = newKind("NotFound", 404, "Topic does not exist")
+	SubscriptionNotFound         = newKind("NotFound", 404, "Subscription does not exist")
+	ResourceNotFound             = newKind("ResourceNotFound", 404, "Resource does not exist")
+	TopicLimitExceeded           = newKind("TopicLimitExceeded", 403, "The account has too many topics.")
+	SubscriptionLimitExceeded    = newKind("SubscriptionLimitExceeded", 403, "There are too many subscriptions.")
+	FilterPolicyLimitExceeded    = newKind("FilterPolicyLimitExceeded", 403, "Could not complete request: filter policy quota exceeded")
+	TagLimitExceeded             = newKind("TagLimitExceeded", 400, "Could not complete request: tag quota of per resource exceeded")
+	EmptyBatchRequest            = newKind("EmptyBatchRequest", 400, "The batch request does not contain any entries.")
+	TooManyEntriesInBatchRequest = newKind("TooManyEntriesInBatchRequest", 400, "The batch request contains more entries than permissible.")
+	BatchEntryIDsNotDistinct     = newKind("BatchEntryIdsNotDistinct", 400, "Two or more batch entries in the request have the same Id.")
+	InvalidBatchEntryID          = newKind("InvalidBatchEntryId", 400, "The Id of a batch entry in the batch request is not valid.")
+	BatchRequestTooLong          = newKind("BatchRequestTooLong", 400, "The length of all the messages put together is more than the limit.")
+	KMSNotFound                  = newKind("KMSNotFound", 400, "The key does not exist.")
+	Throttled                    = newKind("Throttled", 429, "Rate exceeded.")
+	InternalError                = newKind("InternalError", 500, "The request failed because of an internal error.")
+)
+
+// kinds lists the errors above.
+var kinds = []*protocol.Kind{
+	InvalidParameter,
+	ParameterValueInvalid,
+	ValidationError,
+	AuthorizationError,
+	TopicNotFound,
+	SubscriptionNotFound,
+	ResourceNotFound,
+	TopicLimitExceeded,
+	SubscriptionLimitExceeded,
+	FilterPolicyLimitExceeded,
+	TagLimitExceeded,
+	EmptyBatchRequest,
+	TooManyEntriesInBatchRequest,
+	BatchEntryIDsNotDistinct,
+	InvalidBatchEntryID,
+	BatchRequestTooLong,
+	KMSNotFound,
+	Throttled,
+	InternalError,
+}
+
+func newKind(code string, status int, message string) *protocol.Kind {
+	kind := protocol.Kind{Shape: code, QueryCode: code, Message: message}
+	return kind.WithStatus(status)
+}
+
+// Invalid returns an [InvalidParameter] error, with the prefix that most of them have.
+func Invalid(text string) *protocol.Error {
+	return InvalidParameter.New("Invalid parameter: " + text)
+}
+
+// Missing returns the error for a required member that is absent. The member's path is in
+// lower camel case, such as "topicArn".
+func Missing(member string) *protocol.Error {
+	return ValidationError.New("1 validation error detected: Value null at '" + member +
+		"' failed to satisfy constraint: Member must not be null")
+}
+
+// NotAuthorized returns the error for a caller whom no policy allows an action on a topic.
+func NotAuthorized(callerARN string, action protocol.Operation, topicARN string) *protocol.Error {
+	name := "SNS:" + string(action)
+	return AuthorizationError.New("User: " + callerARN + " is not authorized to perform: " + name +
+		" on resource: " + topicARN + " because no identity-based policy allows the " + name + " action")
+}

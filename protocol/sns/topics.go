@@ -1,0 +1,73 @@
+package sns
+
+// CreateTopicInput is the request of CreateTopic.
+type CreateTopicInput struct {
+	Name                 *string           `json:"Name"`
+	Attributes           map[string]string `json:"Attributes"`
+	Tags                 []Tag             `json:"Tags"`
+	DataProtectionPolicy *string           `json:"DataProtectionPolicy"`
+}
+
+// CreateTopicOutput is the response of CreateTopic.
+type CreateTopicOutput struct {
+	TopicARN *string `json:"TopicArn"`
+}
+
+// DeleteTopicInput is the request of DeleteTopic.
+type DeleteTopicInput struct {
+	TopicARN *string `json:"TopicArn"`
+}
+
+// ListTopicsInput is the request of ListTopics.
+type ListTopicsInput struct {
+	NextToken *string `json:"NextToken"`
+}
+
+// ListTopicsOutput is the response of ListTopics.
+type ListTopicsOutput struct {
+	Topics    []Topic `json:"Topics"`
+	NextToken *string `json:"NextToken"`
+}
+
+// Topic is one topic of a list.
+type Topic struct {
+	TopicARN *string `json:"TopicArn"`
+}
+
+// GetTopicAttributesInput is the request of GetTopicAttributes.
+type GetTopicAttributesInput struct {
+	TopicARN *string `json:"TopicArn"`
+}
+
+// GetTopicAttributesOutput is the response of GetTopicAttributes.
+type GetTopicAttributesOutput struct {
+	Attributes []Attribute `json:"Attributes" item:"entry"`
+}
+
+// Attribute is one attribute of a topic or subscription. A list of them has the XML of a
+// map, and keeps its order, which on AWS is not alphabetical.
+type Attribute struct {
+	Key   *string `json:"key"`
+	Value *string `json:"value"`
+}
+
+// SetTopicAttributesInput is the request of SetTopicAttributes.
+type SetTopicAttributesInput struct {
+	TopicARN       *string `json:"TopicArn"`
+	AttributeName  *string `json:"AttributeName"`
+	AttributeValue *string `json:"AttributeValue"`
+}
+
+// AddPermissionInput is the request of AddPermission.
+type AddPermissionInput struct {
+	TopicARN      *string  `json:"TopicArn"`
+	Label         *string  `json:"Label"`
+	AWSAccountIDs []string `json:"AWSAccountId"`
+	ActionNames   []string `json:"ActionName"`
+}
+
+// RemovePermissionInput is the request of RemovePermission.
+type RemovePermissionInput struct {
+	TopicARN *string `json:"TopicArn"`
+	Label    *string `json:"Label"`
+}
