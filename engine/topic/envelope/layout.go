@@ -1,0 +1,85 @@
+package envelope
+
+import (
+	"cmp"
+	"encoding/base64"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"queues/engine"
+)
+
+// field is a member of a body, with its value not yet escaped.
+type field struct{ name, value string }
+
+// openBody returns the start of a body, up to where the line after the fields begins.
+func openBody(fields []field) string {
+	parts := make([]string, 0, 1+5*len(fields))
+	parts = append(parts, "{\n")
+	for _, f := range fields {
+		parts = append(parts, `  "`, f.name, `" : "`, escape(f.value), "\",\n")
+	}
+	return strings.Join(parts, "")
+}
+
+// line returns one field of a body, without a comma or a line feed.
+func line(name, value string) string {
+	return `  "` + name + `" : "` + escape(value) + `"`
+}
+
+// closeBody returns what follows the last line of a body.
+func closeBody(attributes []engine.Attribute) string {
+	if len(attributes) == 0 {
+		return "\n}"
+	}
+	lines := make([]string, len(attributes))
+	for i, a := range inHashOrder(attributes) {
+		lines[i] = `    "` + escape(a.Name) + `" : ` + attributeObject(a)
+	}
+	return ",\n  \"MessageAttributes\" : {\n" + strings.Join(lines, ",\n") + "\n  }\n}"
+}
+
+func attributeObject(a engine.Attribute) string {
+	value := string(a.Value)
+	if isBinary(a) {
+		value = base64.StdEncoding.EncodeToString(a.Value)
+	}
+	return `{"Type":"` + escape(a.Type) + `","Value":"` + escape(value) + `"}`
+}
+
+func isBinary(a engine.Attribute) bool { return strings.HasPrefix(a.Type, "Binary") }
+
+// inHashOrder returns a copy of the attributes in AWS's order: that of a Java HashMap with
+// 16 buckets. Within a bucket they keep the order given.
+func inHashOrder(attributes []engine.Attribute) []engine.Attribute {
+	sorted := slices.Clone(attributes)
+	slices.SortStableFunc(sorted, func(a, b engine.Attribute) int {
+		return cmp.Compare(bucket(a.Name), bucket(b.Name))
+	})
+	return sorted
+}
+
+func bucket(name string) uint32 {
+	var hash uint32
+	for _, c := range name {
+		hash = 31*hash + uint32(c)
+	}
+	return (hash ^ hash>>16) & 15
+}
+
+func timestamp(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
+
+// escape returns the inside of a JSON string. Unlike encoding/json, it escapes only what JSON
+// requires.
+func escape(text string) string { return escaper.Replace(text) }
+
+var escaper = func() *strings.Replacer {
+	pairs := []string{`"`, `\"`, `\`, `\\`, "\b", `\b`, "\f", `\f`, "\n", `\n`, "\r", `\r`, "\t", `\t`}
+	// The first pair for a character wins, so the short forms stay.
+	for c := range ' ' {
+		pairs = append(pairs, string(c), fmt.Sprintf(`\u%04X`, c))
+	}
+	return strings.NewReplacer(pairs...)
+}()

@@ -1,0 +1,100 @@
+// Package envelope writes what a topic's subscribers get, byte for byte as SNS does: the
+// JSON around a message, the two confirmations, and the event of a function.
+//
+// A signature costs about ten sends, and covers nothing that depends on the subscription.
+// So [Signer.Sign] makes one [Envelope] of a message, which then gives each subscription its
+// body for the price of a copy.
+//
+// All texts must be valid UTF-8.
+//
+// https://docs.aws.amazon.com/sns/latest/dg/sns-message-and-json-formats.html
+package envelope
+
+import (
+	"cmp"
+	"time"
+
+	"queues/engine"
+)
+
+// Notification is a published message.
+type Notification struct {
+	ID       engine.MessageID
+	TopicARN string
+	// Subject is empty for none.
+	Subject string
+	Message string
+	// Time is when the message was published.
+	Time       time.Time
+	Attributes []engine.Attribute
+}
+
+// Subscription is the recipient of a body.
+type Subscription struct {
+	ARN string
+	// BaseURL starts the links to this server. It has no slash at its end.
+	BaseURL string
+	// CertificateBaseURL replaces BaseURL in the link to the certificate, unless it is empty.
+	CertificateBaseURL string
+}
+
+func (s Subscription) unsubscribeURL() string {
+	return s.BaseURL + "/?Action=Unsubscribe&SubscriptionArn=" + s.ARN
+}
+
+func (s Subscription) certificateURL(path string) string {
+	return cmp.Or(s.CertificateBaseURL, s.BaseURL) + path
+}
+
+// Envelope is a notification that is ready for any number of subscriptions. It never changes.
+type Envelope struct {
+	notification Notification
+	// signature and certificatePath are empty on a FIFO topic.
+	signature, certificatePath string
+	// head and tail are the text before and after the links.
+	head, tail string
+}
+
+// Sign makes the envelope of a standard topic's message. It fails only if the process forbids
+// the version's hash, as FIPS 140-only mode does with version 1.
+func (s *Signer) Sign(n Notification, version Version) (*Envelope, error) {
+	fields := n.fields("")
+	signature, err := s.sign(fields, version)
+	if err != nil {
+		return nil, err
+	}
+	return &Envelope{
+		notification:    n,
+		signature:       signature,
+		certificatePath: s.certificatePath,
+		head:            openBody(append(fields, signatureFields(signature, version)...)),
+		tail:            closeBody(n.Attributes),
+	}, nil
+}
+
+// FIFO makes the envelope of a FIFO topic's message. It has a sequence number and no signature.
+func FIFO(n Notification, sequenceNumber string) *Envelope {
+	return &Envelope{notification: n, head: openBody(n.fields(sequenceNumber)), tail: closeBody(n.Attributes)}
+}
+
+func (n Notification) fields(sequenceNumber string) []field {
+	fields := []field{{"Type", "Notification"}, {"MessageId", n.ID.String()}}
+	if sequenceNumber != "" {
+		fields = append(fields, field{"SequenceNumber", sequenceNumber})
+	}
+	fields = append(fields, field{"TopicArn", n.TopicARN})
+	if n.Subject != "" {
+		fields = append(fields, field{"Subject", n.Subject})
+	}
+	return append(fields, field{"Message", n.Message}, field{"Timestamp", timestamp(n.Time)})
+}
+
+// Body returns what a queue or an HTTP endpoint gets. Escaping can make it six times as long
+// as the message.
+func (e *Envelope) Body(to Subscription) string {
+	certificate := ""
+	if e.certificatePath != "" {
+		certificate = line("SigningCertURL", to.certificateURL(e.certificatePath)) + ",\n"
+	}
+	return e.head + certificate + line("UnsubscribeURL", to.unsubscribeURL()) + e.tail
+}
