@@ -1,0 +1,144 @@
+package deliverypolicy
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+)
+
+// maxBytes bounds a policy's text. One with every member has about 600 bytes.
+const maxBytes = 8 << 10
+
+// Error is the refusal of a policy.
+type Error struct {
+	// Reason is the text that follows "DeliveryPolicy: " in AWS's message.
+	Reason string
+}
+
+// Error returns the reason.
+func (e *Error) Error() string { return e.Reason }
+
+// object is one JSON object of a policy. Reading goes on after a refusal, and only the first
+// refusal counts. A member that is null is absent.
+type object struct {
+	path string
+	// members is nil if the object is absent.
+	members map[string]any
+	// refusal is shared by all objects of the policy. Its reason is empty until there is one.
+	refusal *Error
+}
+
+func parseObject(text string) object {
+	root := object{refusal: &Error{}}
+	if len(text) > maxBytes {
+		root.refuse("must be at most %d bytes long", maxBytes)
+		return root
+	}
+	var value any
+	if err := json.Unmarshal([]byte(text), &value); err != nil {
+		root.refuse("Invalid JSON: %v", err)
+	}
+	root.members, _ = value.(map[string]any)
+	if root.members == nil {
+		root.refuse("Invalid JSON: expecting object, received %s", describe(value))
+	}
+	return root
+}
+
+func (o object) refuse(format string, args ...any) {
+	if o.refusal.Reason == "" {
+		o.refusal.Reason = fmt.Sprintf(format, args...)
+	}
+}
+
+func (o object) err() error {
+	if o.refusal.Reason == "" {
+		return nil
+	}
+	return o.refusal
+}
+
+func (o object) pathOf(name string) string {
+	if o.path == "" {
+		return name
+	}
+	return o.path + "." + name
+}
+
+// allow refuses all members but these.
+func (o object) allow(names ...string) {
+	for _, name := range slices.Sorted(maps.Keys(o.members)) {
+		if !slices.Contains(names, name) {
+			o.refuse("Unexpected JSON member: %s", o.pathOf(name))
+		}
+	}
+}
+
+func (o object) require(names ...string) {
+	for _, name := range names {
+		if o.members[name] == nil {
+			o.refuse("%s must be specified", o.pathOf(name))
+		}
+	}
+}
+
+// member returns a member's value, or nil if it is absent or refused. expected is AWS's word for T.
+func member[T any](o object, name, expected string) *T {
+	switch value := o.members[name].(type) {
+	case nil:
+	case T:
+		return &value
+	default:
+		o.refuse("%s type mismatch, expecting %s, received %s", o.pathOf(name), expected, describe(value))
+	}
+	return nil
+}
+
+func (o object) object(name string) object {
+	child := object{path: o.pathOf(name), refusal: o.refusal}
+	if members := member[map[string]any](o, name, "object"); members != nil {
+		child.members = *members
+	}
+	return child
+}
+
+func (o object) flag(name string) bool {
+	value := member[bool](o, name, "boolean")
+	return value != nil && *value
+}
+
+// integer returns a member's value, or nil if it is absent or refused.
+func (o object) integer(name string, least, most int) *int {
+	value := member[float64](o, name, "integer")
+	switch {
+	case value == nil:
+	case *value != math.Trunc(*value):
+		o.refuse("%s type mismatch, expecting integer, received a fraction", o.pathOf(name))
+	case *value < float64(least):
+		o.refuse("%s must be greater than or equal to %d", o.pathOf(name), least)
+	case *value > float64(most):
+		o.refuse("%s must be less than or equal to %d", o.pathOf(name), most)
+	default:
+		return new(int(*value))
+	}
+	return nil
+}
+
+func describe(value any) string {
+	switch value.(type) {
+	case string:
+		return "a string"
+	case float64:
+		return "a number"
+	case bool:
+		return "a boolean"
+	case []any:
+		return "an array"
+	case map[string]any:
+		return "an object"
+	default:
+		return "null"
+	}
+}

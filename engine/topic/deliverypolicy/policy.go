@@ -1,0 +1,112 @@
+// Package deliverypolicy reads the DeliveryPolicy of an SNS topic or subscription. It says
+// when to retry a delivery to an HTTP endpoint, and with which content type.
+//
+// The rate, sicklyRetryPolicy and guaranteed are checked and read back, but have no effect.
+//
+// https://docs.aws.amazon.com/sns/latest/dg/sns-message-delivery-retries.html
+package deliverypolicy
+
+import (
+	"cmp"
+	"encoding/json"
+)
+
+// sections are the parts of a policy, in a subscription's form. Each is nil if absent.
+type sections struct {
+	Healthy    *retryPolicy    `json:"healthyRetryPolicy"`
+	Sickly     *retryPolicy    `json:"sicklyRetryPolicy"`
+	Throttle   *throttlePolicy `json:"throttlePolicy"`
+	Request    *requestPolicy  `json:"requestPolicy"`
+	Guaranteed bool            `json:"guaranteed"`
+}
+
+type throttlePolicy struct {
+	MaxReceivesPerSecond int `json:"maxReceivesPerSecond"`
+}
+
+type requestPolicy struct {
+	ContentType string `json:"headerContentType"`
+}
+
+var defaults = sections{
+	Healthy: &retryPolicy{MinDelaySeconds: 20, MaxDelaySeconds: 20, Retries: 3},
+	Request: &requestPolicy{ContentType: "text/plain; charset=UTF-8"},
+}
+
+// effective takes each section from first, else from second, else from the defaults.
+func effective(first, second sections) sections {
+	return sections{
+		Healthy:    cmp.Or(first.Healthy, second.Healthy, defaults.Healthy).filled(),
+		Sickly:     cmp.Or(first.Sickly, second.Sickly).filled(),
+		Throttle:   cmp.Or(first.Throttle, second.Throttle),
+		Request:    cmp.Or(first.Request, second.Request, defaults.Request),
+		Guaranteed: first.Guaranteed || second.Guaranteed,
+	}
+}
+
+// Topic is a topic's policy. The zero value is that of a topic without one.
+type Topic struct {
+	text             string
+	sections         sections
+	disableOverrides bool
+}
+
+// String returns the topic's attribute DeliveryPolicy, or "" if it has none.
+func (t Topic) String() string { return t.text }
+
+// Effective returns the topic's attribute EffectiveDeliveryPolicy.
+func (t Topic) Effective() string {
+	return topicText(effective(t.sections, sections{}), t.disableOverrides)
+}
+
+// topicText writes a topic's form, which has no nulls.
+func topicText(s sections, disableOverrides bool) string {
+	type form struct {
+		Healthy          *retryWithoutNulls `json:"defaultHealthyRetryPolicy,omitempty"`
+		Sickly           *retryWithoutNulls `json:"defaultSicklyRetryPolicy,omitempty"`
+		DisableOverrides bool               `json:"disableSubscriptionOverrides"`
+		Throttle         *throttlePolicy    `json:"defaultThrottlePolicy,omitempty"`
+		Request          *requestPolicy     `json:"defaultRequestPolicy,omitempty"`
+	}
+	return marshal(map[string]form{"http": {
+		Healthy:          (*retryWithoutNulls)(s.Healthy),
+		Sickly:           (*retryWithoutNulls)(s.Sickly),
+		DisableOverrides: disableOverrides,
+		Throttle:         s.Throttle,
+		Request:          s.Request,
+	}})
+}
+
+// Subscription is a subscription's policy. The zero value is that of a subscription without one.
+type Subscription struct {
+	text     string
+	sections sections
+}
+
+// String returns the subscription's attribute DeliveryPolicy, or "" if it has none.
+func (s Subscription) String() string { return s.text }
+
+// Effective returns the policy that holds for the subscription, given that of its topic.
+func (s Subscription) Effective(t Topic) Policy {
+	if t.disableOverrides {
+		return Policy{sections: effective(t.sections, s.sections)}
+	}
+	return Policy{sections: effective(s.sections, t.sections)}
+}
+
+// Policy is the policy that holds for a subscription. It comes from [Subscription.Effective].
+type Policy struct{ sections sections }
+
+// String returns the subscription's attribute EffectiveDeliveryPolicy.
+func (p Policy) String() string { return marshal(p.sections) }
+
+// ContentType returns the Content-Type header of a request.
+func (p Policy) ContentType() string { return p.sections.Request.ContentType }
+
+func marshal(v any) string {
+	text, err := json.Marshal(v)
+	if err != nil {
+		panic("deliverypolicy: " + err.Error())
+	}
+	return string(text)
+}
