@@ -1,0 +1,47 @@
+package filterpolicy
+
+import (
+	"iter"
+	"math/bits"
+)
+
+// keySet has bit i set if it holds a policy's key i.
+type keySet uint8
+
+const allKeys keySet = 1<<maxKeys - 1
+
+// setOf returns the set of key i alone. It is empty for a key beyond the limit.
+func setOf(i int) keySet { return 1 << i & allKeys }
+
+func (s keySet) has(i int) bool { return s&setOf(i) != 0 }
+
+func (s keySet) len() int { return bits.OnesCount8(uint8(s)) }
+
+func (s keySet) first() int { return bits.TrailingZeros8(uint8(s)) }
+
+// keySets is a choice among sets of keys. It has bit s set if s is one of them, so a | b
+// offers the choices of both.
+type keySets uint32
+
+func only(s keySet) keySets { return 1 << s }
+
+func (a keySets) all() iter.Seq[keySet] {
+	return func(yield func(keySet) bool) {
+		for rest := uint32(a); rest != 0; rest &= rest - 1 {
+			if !yield(keySet(bits.TrailingZeros32(rest))) {
+				return
+			}
+		}
+	}
+}
+
+// and returns every union of a set of a with a set of b.
+func (a keySets) and(b keySets) keySets {
+	var unions keySets
+	for x := range a.all() {
+		for y := range b.all() {
+			unions |= only(x | y)
+		}
+	}
+	return unions
+}

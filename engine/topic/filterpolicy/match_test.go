@@ -1,0 +1,249 @@
+package filterpolicy
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"queues/engine"
+)
+
+// Each case has a policy for the key "v", and values for it, separated by spaces. A dash is
+// no value.
+var bodyCases = []struct{ policy, match, others string }{
+	{`["a",{"exactly":"b"}]`, `"a" "b" "\u0061"`, `"A" "B" "ab" -`},
+	{`[100]`, `100 100.0 1.0e2`, `"100" 100.00001`},
+	{`["100"]`, `"100"`, `100`},
+	{`[true,null]`, `true null`, `false "true" "null" - []`},
+	{`[false]`, `false`, `0 null "" -`},
+	{`[{"prefix":"1a"}]`, `"1a" "1ab"`, `"1A" "x1a" 1`},
+	{`[{"suffix":"z1"}]`, `"z1" "az1"`, `"Z1" "z1x" 1`},
+	{`[{"prefix":{"equals-ignore-case":"Äb"}}]`, `"äBc"`, `"cäb" "ä"`},
+	{`[{"suffix":{"equals-ignore-case":"Äb"}}]`, `"cäB"`, `"äbc" "b"`},
+	{`[{"equals-ignore-case":"älice"}]`, `"ÄLICE"`, `"älices"`},
+	{`[{"wildcard":"a*b*ba"}]`, `"abba" "axbxba"`, `"aba" "xabba" "abbax"`},
+	{`[{"wildcard":"*"}]`, `"" "a"`, `1 -`},
+	{`[{"wildcard":"a"}]`, `"a"`, `"aa"`},
+	{`[{"anything-but":"a"}]`, `"b" 1 true null ["a","b"]`, `"a" ["a"] [] -`},
+	{`[{"anything-but":1}]`, `2 "1"`, `1.0`},
+	{`[{"anything-but":[1,"a"]}]`, `2 "b"`, `1 "a"`},
+	{`[{"anything-but":{"prefix":"x"}}]`, `"ax" 1`, `"xa" -`},
+	{`[{"anything-but":{"prefix":["x","ab","abc","abd"]}}]`, `"a" "ac" "y"`, `"ab" "abe" "xa"`},
+	{`[{"anything-but":{"suffix":"x"}}]`, `"xa"`, `"ax"`},
+	{`[{"anything-but":{"wildcard":"*/b/*"}}]`, `"/b"`, `"a/b/c"`},
+	{`[{"anything-but":{"equals-ignore-case":"x"}}]`, `"y"`, `"X"`},
+	{`[{"numeric":["=",5]}]`, `5 5.0`, `4 6 "5"`},
+	{`[{"numeric":[">",0]}]`, `0.00001 1e12 1e999`, `0 -0 -1 "1" null`},
+	{`[{"numeric":["<",-2e9]}]`, `-3e9`, `-2e9`},
+	{`[{"numeric":[">",0,"<=",9]}]`, `1 9`, `0 9.1`},
+	{`[{"numeric":[">=",0,"<",9]}]`, `0 8.9`, `-1 9`},
+	{`[{"cidr":"10.0.0.9/24"},{"cidr":"fd00::/8"}]`, `"10.0.0.255" "fd00::1"`, `"10.0.1.0" "fe00::1" "x" 10`},
+	{`[{"exists":true}]`, `"" 0 false [1]`, `null [] {} {"a":1} -`},
+	{`[{"exists":false}]`, `- [] {}`, `0 "" null [1]`},
+	{`[{"exists":false},1]`, `- 1 [0,1]`, `0`},
+	{`["a\\\"b"]`, `"a\\\"b"`, `"a\"b"`},
+
+	{`{"a":[1],"b":[2]}`, `{"a":1,"b":2,"c":3}`, `{"a":1} {"b":2} 1`},
+	{`{"a":[1],"a":[2]}`, `{"a":2} {"a":1,"a":2}`, `{"a":1}`},
+	{`{"a.bc":[1]}`, `{"a":{"bc":1}} {"a.bc":1} {"a":{"bc":0},"a.bc":1}`, `{"a":1} {"a.b":{"":1}} {"a.bc":{"d":1}}`},
+	{`{"a":{"b":[1],"c":[2]}}`, `{"a.b":1,"a.c":2} {"a.b":1,"a":[{"c":2}]}`, `{"a.b":1} {"x.b":1,"a.c":2}`},
+	{`{"a":[1]}`, `[{"a":0},[[{"a":[0,[1]]}]]]`, `[{"a":0},[1]]`},
+	{`{"a":["1"],"b":["2"]}`, `[{"a":"1"},{"a":"1","b":"2"}]`, `[{"a":"1"},{"b":"2"}] [[{"a":"1"},{"b":"2"}]]`},
+	{`{"a":{"x":[1]},"b":{"x":[2]}}`, `{"a":[{"x":1},{"x":0}],"b":[{"x":0},{"x":2}]}`, `{"a":{"x":2},"b":{"x":1}}`},
+	{`{"a":[1],"b":[{"exists":false}]}`, `[{"a":1},{"b":2}]`, `[{"a":1,"b":2},{"a":0}]`},
+	{`{"c":[3],"$or":[{"a":[1]},{"b":[2]}]}`, `{"a":1,"c":3} {"b":2,"c":3}`, `{"a":1} {"c":3} [{"a":1},{"c":3}]`},
+	{`{"$or":[{"a":[1]},{"b":[2],"$or":[{"c":[3]},{"d":[4],"e":[5]}]}]}`, `{"a":1} {"b":2,"c":3} {"b":2,"d":4,"e":5}`, `{"c":3} {"b":2,"d":4}`},
+}
+
+func inKey(value string) string {
+	if value == "-" {
+		return `{}`
+	}
+	return `{"v":` + value + `}`
+}
+
+func checkMatch(t *testing.T, p *Policy, m *Message, want bool) {
+	t.Helper()
+	why := p.Explain(m)
+	if got := p.Match(m); got != want || got != (why == "") {
+		t.Errorf("%.200s on %.200s %q: got %t (%s), want %t", p, m.Body, m.Attributes, got, why, want)
+	}
+}
+
+func TestBodies(t *testing.T) {
+	t.Parallel()
+	for _, c := range bodyCases {
+		p := mustParse(t, inKey(c.policy), MessageBody)
+		for want, values := range map[bool]string{true: c.match, false: c.others} {
+			for value := range strings.FieldsSeq(values) {
+				checkMatch(t, p, &Message{Body: inKey(value)}, want)
+			}
+		}
+	}
+}
+
+func TestBodyMustBeAnObject(t *testing.T) {
+	t.Parallel()
+	p := mustParse(t, `{"v":[{"exists":false}]}`, MessageBody)
+	checkMatch(t, p, &Message{Body: " {}\n"}, true)
+	for _, body := range []string{``, `text`, `"text"`, `null`, `[{}]`, `{`, `{}{}`} {
+		checkMatch(t, p, &Message{Body: body}, false)
+	}
+}
+
+// attributes reads each as "name type value".
+func attributes(texts ...string) []engine.Attribute {
+	var all []engine.Attribute
+	for _, text := range texts {
+		parts := strings.SplitN(text, " ", 3)
+		all = append(all, engine.Attribute{Name: parts[0], Type: parts[1], Value: []byte(parts[2])})
+	}
+	return all
+}
+
+func TestAttributes(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		policy     string
+		attributes []engine.Attribute
+		want       bool
+	}{
+		{`{"a.b":["x"]}`, attributes("a.b String x"), true},
+		{`{"a.b":["x"]}`, attributes(`a String.Array [{"b":"x"}]`), false},
+		{`{"a":["x"]}`, attributes("a String.label x"), true},
+		{`{"a":[100]}`, attributes("a Number 1.0e2"), true},
+		{`{"a":[{"numeric":[">",1]}]}`, attributes("a Number.java.lang.Long 2"), true},
+		{`{"a":["100"]}`, attributes("a Number 100"), false},
+		{`{"a":[100,{"numeric":[">",1]}]}`, attributes("a String 100"), false},
+		{`{"a":[true]}`, attributes("a String true"), false},
+		{`{"a":["x"]}`, attributes(`a String ["x"]`), false},
+		{`{"a":["x"]}`, attributes(`a String.Array ["w", "x"]`), true},
+		{`{"a":[true],"b":[null]}`, attributes(`a String.Array [true]`, `b String.Array [null]`), true},
+		{`{"a":[100]}`, attributes(`a String.Array 100`), true},
+		{`{"a":[{"anything-but":"x"}]}`, attributes(`a String.Array ["x","y"]`), true},
+		{`{"a":[{"anything-but":["x","y"]}]}`, attributes(`a String.Array ["x","y"]`), false},
+		{`{"a":["x",{"exists":true}]}`, attributes("a Binary x"), false},
+		{`{"a":[{"exists":false}]}`, attributes("a Binary x", "b String x"), true},
+		{`{"a":[null,{"anything-but":"x"}]}`, attributes("b String x"), false},
+		{`{"a":[{"exists":false}]}`, nil, false},
+		{`{"a":["x"]}`, attributes("a String x", "b String.Array [x"), false},
+		{`{"a":["q\"b\\"]}`, attributes(`a String q"b\`), true},
+		{`{"a":["q\\\"b\\\\"]}`, attributes(`a String q"b\`), true},
+		{`{"a":[{"prefix":"q\\\""}]}`, attributes(`a String q"b`), true},
+		{`{"$or":[{"a":["x"]},{"b":["y"]}]}`, attributes("b String y"), true},
+		{`{"$or":[{"a":["x"]},{"b":["y"]}]}`, attributes("b String x"), false},
+	} {
+		checkMatch(t, mustParse(t, c.policy, MessageAttributes), &Message{Attributes: c.attributes}, c.want)
+	}
+}
+
+func TestExplain(t *testing.T) {
+	t.Parallel()
+	const either = `{"a":[1],"$or":[{"b":[1],"c":[1]},{"d":[1]}]}`
+	for _, c := range []struct {
+		policy, body string
+		attributes   []engine.Attribute
+		want         string
+	}{
+		{`{"a":[1]}`, ``, nil, `The message has no attributes.`},
+		{`{"a":[1]}`, ``, attributes("b String.Array ["), `The attribute "b" is a String.Array that is not JSON.`},
+		{`{"a":[1]}`, ``, attributes("a Binary 1"), `The attribute "a" is Binary, which filters ignore.`},
+		{`{"a":[1]}`, ``, attributes("a String 1"), `The attribute "a" is the string "1", but the policy wants [1].`},
+		{`{"a":[1]}`, `text`, nil, `The body is not a JSON object.`},
+		{`{"a":[1],"b":{"c":[2]}}`, `{"a":1}`, nil, `The body's key "b.c" is missing or holds no plain value, but the policy wants [2].`},
+		{`{"a":[1]}`, `{"a":[2,3]}`, nil, `The body's key "a" has 2 values, but the policy wants [1].`},
+		{`{"a":[{"exists":false}]}`, `{"a":null}`, nil, `The body's key "a" is null, but the policy wants [{"exists":false}].`},
+		{`{"r":{"a":[1],"b":[2]}}`, `{"r":[{"a":1},{"b":2}]}`, nil, `The body's key "r.b" matches, but not in the same element of an array as the other keys.`},
+		{either, `{"a":2.5,"d":1}`, nil, `The body's key "a" is the number 2.5, but the policy wants [1].`},
+		{either, `{"a":1,"d":true}`, nil, `No branch of "$or" matches: in the closest, the body's key "d" is true, but the policy wants [1].`},
+		{`{"a":[1]}`, `{"a":"` + strings.Repeat("€", 99) + `"}`, nil, `The body's key "a" is the string "` + strings.Repeat("€", 33) + `…", but the policy wants [1].`},
+	} {
+		scope := MessageBody
+		if c.body == "" {
+			scope = MessageAttributes
+		}
+		if got := mustParse(t, c.policy, scope).Explain(&Message{Body: c.body, Attributes: c.attributes}); got != c.want {
+			t.Errorf("%s:\n got %s\nwant %s", c.policy, got, c.want)
+		}
+	}
+}
+
+func TestBodyIsParsedOnceAndOnlyIfNeeded(t *testing.T) {
+	t.Parallel()
+	m := &Message{Body: `{"a":1}`, Attributes: attributes("a Number 1")}
+	checkMatch(t, mustParse(t, `{"a":[1]}`, MessageAttributes), m, true)
+	if m.parsedBody != nil {
+		t.Error("a policy for attributes parsed the body")
+	}
+	p := mustParse(t, `{"a":[1]}`, MessageBody)
+	checkMatch(t, p, m, true)
+	m.Body = "a second parse would fail"
+	checkMatch(t, p, m, true)
+}
+
+type hostileCase struct{ name, policy, body string }
+
+// hostileCases returns policies and bodies that do not match. A body has about size bytes.
+func hostileCases(size int) []hostileCase {
+	filled := func(element string) string {
+		return `{"v":[` + strings.Repeat(element+",", size/(len(element)+1)) + element + `]}`
+	}
+	depth := min(size/2, 9990)
+	return []hostileCase{
+		{"too deep", `{"v":[1]}`, `{"v":` + strings.Repeat("[", size)},
+		{"deep", `{"v":[1]}`, filled(strings.Repeat("[", depth) + "0" + strings.Repeat("]", depth))},
+		{"dots", `{"v` + strings.Repeat(".", size/8) + `":[1]}`, filled(`{"":{".":0}}`)},
+		{"elements", `{"v":{` + list(5, `"#":[1]`) + `}}`, filled(`{"0":[0,1],"1":[0,1],"2":[0,1],"3":[0,1]}`)},
+		{"ranges", `{"v":[` + list(150, `{"numeric":[">",#]}`) + `]}`, filled(`0`)},
+		{"cases", `{"v":[` + list(150, `{"suffix":{"equals-ignore-case":"é#"}}`) + `]}`, filled(`"ÉÉÉ"`)},
+		{"networks", `{"v":[` + list(150, `{"cidr":"10.#.0.0/16"}`) + `]}`, filled(`"1.1.1.1"`)},
+		{"values", `{"v":[{"anything-but":[` + list(size/32, `#`) + `]}]}`, filled(`9`)},
+		{"prefixes", `{"v":[` + list(10, `{"anything-but":{"prefix":[`+list(size/512, `"#x"`)+`]}}`) + `]}`, filled(`"9x"`)},
+		{"stars", `{"v":[` + list(3, `{"wildcard":"*a*`+strings.Repeat("a", size/16)+`#*"}`) + `]}`, filled(`"` + strings.Repeat("a", size) + `"`)},
+	}
+}
+
+// BenchmarkHostile has the same cases at their full size.
+func TestHostileInput(t *testing.T) {
+	t.Parallel()
+	for _, c := range hostileCases(8 << 10) {
+		checkMatch(t, mustParse(t, c.policy, MessageBody), &Message{Body: c.body}, false)
+	}
+}
+
+func BenchmarkHostile(b *testing.B) {
+	for _, c := range hostileCases(1 << 20) {
+		p := mustParse(b, c.policy, MessageBody)
+		b.Run(c.name, func(b *testing.B) {
+			b.ReportAllocs()
+			for b.Loop() {
+				p.Match(&Message{Body: c.body})
+			}
+		})
+	}
+}
+
+// Each run includes the parsing of the message.
+func BenchmarkHundredPoliciesThatDoNotMatch(b *testing.B) {
+	const body = `{"id":"8f14e45f","kind":"order","region":"eu-west","price":42.5,"customer":{"id":7,"tier":"gold"},` +
+		`"items":[{"sku":"a-1","count":2},{"sku":"b-2","count":1}],"created":"2026-01-01T00:00:00Z"}`
+	given := attributes("kind String order", "region String eu-west", "price Number 42.5", `tags String.Array ["a","b"]`)
+	for _, scope := range []Scope{MessageAttributes, MessageBody} {
+		var policies []*Policy
+		for i := range 100 {
+			text := fmt.Sprintf(`{"kind":["order","refund"],"price":[{"numeric":[">",0]}],"region":[{"prefix":"us-%d"}]}`, i)
+			policies = append(policies, mustParse(b, text, scope))
+		}
+		b.Run(string(scope), func(b *testing.B) {
+			b.ReportAllocs()
+			for b.Loop() {
+				m := &Message{Body: body, Attributes: given}
+				for _, p := range policies {
+					if p.Match(m) {
+						b.Fatal("a policy matched")
+					}
+				}
+			}
+		})
+	}
+}

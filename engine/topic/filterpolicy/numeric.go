@@ -1,0 +1,110 @@
+package filterpolicy
+
+import (
+	"encoding/json"
+	"math"
+	"strconv"
+	"strings"
+)
+
+// numeric reads one comparison, such as ["=",5], or a range, such as [">",0,"<=",9].
+func (p *parser) numeric(c *conditions) error {
+	if p.token != arrayStart {
+		return p.refuse("Value of numeric must be an array.")
+	}
+	sign, ok := p.next().(string)
+	if !ok {
+		return p.refuse("Invalid member in numeric match: " + p.spelling())
+	}
+	limit, err := p.limit(sign)
+	if err != nil {
+		return err
+	}
+	allowed := everyNumber.where(sign, limit)
+	if p.next() != arrayEnd {
+		if sign[0] != '>' {
+			return p.refuse("Too many elements in numeric expression")
+		}
+		if allowed, err = p.upperBound(allowed, limit); err != nil {
+			return err
+		}
+	}
+	c.tests = append(c.tests, allowed.contains)
+	return nil
+}
+
+// upperBound reads the rest of a range, from its second sign.
+func (p *parser) upperBound(allowed interval, bottom float64) (interval, error) {
+	sign, ok := p.token.(string)
+	if !ok {
+		return interval{}, p.refuse("Bad value in numeric range: " + p.spelling())
+	}
+	if sign != "<" && sign != "<=" {
+		return interval{}, p.refuseAt(p.end, "Bad numeric range operator: "+sign)
+	}
+	top, err := p.limit(sign)
+	if err != nil {
+		return interval{}, err
+	}
+	if p.next() != arrayEnd {
+		return interval{}, p.refuse("Too many terms in numeric range expression")
+	}
+	if bottom >= top {
+		return interval{}, p.refuse("Bottom must be less than top")
+	}
+	return allowed.where(sign, top), nil
+}
+
+var signNames = map[string]string{"=": "equals", "<": "<", "<=": "<=", ">": ">", ">=": ">="}
+
+// limit reads the number after a sign.
+func (p *parser) limit(sign string) (float64, error) {
+	text, isNumber := p.next().(json.Number)
+	name, isSign := signNames[sign]
+	if !isSign {
+		return 0, p.refuse("Unrecognized numeric range operator: " + sign)
+	}
+	if !isNumber {
+		return 0, p.refuse("Value of " + name + " must be numeric")
+	}
+	return p.number(text)
+}
+
+// number refuses a number whose digits do not come back from a float64.
+func (p *parser) number(text json.Number) (float64, error) {
+	n, err := text.Float64()
+	if err != nil || significantDigits(string(text)) != significantDigits(strconv.FormatFloat(n, 'e', -1, 64)) {
+		return 0, p.refuse("Cannot compare number : " + string(text))
+	}
+	return n, nil
+}
+
+func significantDigits(number string) string {
+	mantissa, _, _ := strings.Cut(strings.ToLower(number), "e")
+	return strings.Trim(strings.Replace(mantissa, ".", "", 1), "-0")
+}
+
+// interval includes both its ends.
+type interval struct{ low, high float64 }
+
+var everyNumber = interval{math.Inf(-1), math.Inf(1)}
+
+// where returns the interval with the end that the sign bounds moved to the limit.
+func (i interval) where(sign string, limit float64) interval {
+	switch sign {
+	case "<":
+		return interval{i.low, math.Nextafter(limit, i.low)}
+	case "<=":
+		return interval{i.low, limit}
+	case ">":
+		return interval{math.Nextafter(limit, i.high), i.high}
+	case ">=":
+		return interval{limit, i.high}
+	}
+	return interval{limit, limit}
+}
+
+func (i interval) contains(leaf any) bool {
+	n, ok := leaf.(float64)
+	return ok && i.low <= n && n <= i.high
+}

@@ -1,0 +1,197 @@
+package filterpolicy
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+)
+
+const emptyArray = "Empty arrays are not allowed"
+
+// parser reads a policy from left to right. AWS reports a fault of grammar before any limit,
+// so the parser only counts, and checkLimits judges afterwards.
+type parser struct {
+	tokens
+	scope Scope
+	// path has the names that lead to the last token.
+	path []string
+	// keys stops growing at the limit, because each holds a copy of its path.
+	keys     []key
+	keyCount int
+
+	nested         bool
+	mostStars      int
+	wildcardPoints int
+}
+
+// clause is a part of a policy: a key, an object or an "$or".
+type clause struct {
+	sufficient keySets
+	// combinations stops growing just over the limit, so that it cannot overflow.
+	combinations int
+}
+
+func (c clause) and(other clause) clause {
+	return clause{c.sufficient.and(other.sufficient), min(c.combinations*other.combinations, maxCombinations+1)}
+}
+
+func (c clause) or(other clause) clause {
+	return clause{c.sufficient | other.sufficient, min(c.combinations+other.combinations, maxCombinations+1)}
+}
+
+func (p *parser) checkLimits(whole clause) error {
+	switch {
+	case p.nested && p.scope != MessageBody:
+		return &Error{Reason: "Filter policy scope MessageAttributes does not support nested filter policy", Bare: true}
+	case p.keyCount > maxKeys:
+		return &Error{Reason: fmt.Sprintf("Filter policy can not have more than %d keys", maxKeys)}
+	case whole.combinations > maxCombinations:
+		return &Error{Reason: "Filter policy is too complex"}
+	case p.mostStars > maxStars:
+		return &Error{Reason: "Wildcard complexity too high: pattern exceeds maximum allowed wildcards", Bare: true}
+	case p.wildcardPoints > maxWildcardPoints:
+		return &Error{Reason: "Wildcard complexity too high", Bare: true}
+	}
+	return nil
+}
+
+// object reads what follows an opening brace. Of two members with one name, the last counts.
+func (p *parser) object() (clause, error) {
+	members := map[string]clause{}
+	for p.next() != objectEnd {
+		name, _ := p.token.(string)
+		member, err := p.member(name)
+		if err != nil {
+			return clause{}, err
+		}
+		members[name] = member
+	}
+	if len(members) == 0 {
+		return clause{}, p.refuse("Empty objects are not allowed")
+	}
+	all := clause{sufficient: only(0), combinations: 1}
+	for _, member := range members {
+		all = all.and(member)
+	}
+	return all, nil
+}
+
+func (p *parser) member(name string) (clause, error) {
+	if name == "$or" {
+		return p.branches()
+	}
+	p.path = append(p.path, name)
+	defer func() { p.path = p.path[:len(p.path)-1] }()
+	switch p.next() {
+	case objectStart:
+		p.nested = true
+		return p.object()
+	case arrayStart:
+		return p.key()
+	}
+	return clause{}, p.refuse(`"` + name + `" must be an object or an array`)
+}
+
+// branches reads the value of "$or".
+func (p *parser) branches() (clause, error) {
+	if p.next() != arrayStart {
+		return clause{}, p.refuse("It must be an Array followed with $or.")
+	}
+	var either clause
+	count := 0
+	for ; p.next() != arrayEnd; count++ {
+		if p.token != objectStart {
+			return clause{}, p.refuse("Only JSON object is allowed in array of $or relationship.")
+		}
+		branch, err := p.object()
+		if err != nil {
+			return clause{}, err
+		}
+		either = either.or(branch)
+	}
+	if count < 2 {
+		return clause{}, p.refuse("There must have at least 2 Objects in $or relationship.")
+	}
+	return either, nil
+}
+
+// key reads what follows the opening bracket of a key's conditions.
+func (p *parser) key() (clause, error) {
+	start := p.start
+	var c conditions
+	count := 0
+	for ; p.next() != arrayEnd; count++ {
+		if err := p.condition(&c); err != nil {
+			return clause{}, err
+		}
+	}
+	if count == 0 {
+		return clause{}, p.refuse(emptyArray)
+	}
+	if p.keyCount < maxKeys {
+		p.keys = append(p.keys, key{path: strings.Join(p.path, ".") + ".", text: p.text[start:p.end], conditions: c})
+	}
+	alone := clause{only(setOf(p.keyCount)), min(count*len(p.path), maxCombinations+1)}
+	p.keyCount++
+	p.wildcardPoints += c.points * c.patterns
+	return alone, nil
+}
+
+// condition adds the condition that begins with the last token.
+func (p *parser) condition(c *conditions) error {
+	switch p.token {
+	case arrayStart:
+		return p.refuse("Match value must be String, number, true, false, or null")
+	case objectStart:
+		return p.expression(c, p.operator)
+	}
+	return p.literal(c)
+}
+
+// literal adds the last token, which is no array or object.
+func (p *parser) literal(c *conditions) error {
+	switch token := p.token.(type) {
+	case string:
+		for _, text := range p.spellings(token) {
+			c.addValue(text)
+		}
+	case json.Number:
+		n, err := p.number(token)
+		if err != nil {
+			return err
+		}
+		c.addValue(n)
+	default:
+		c.addValue(token)
+	}
+	return nil
+}
+
+// expression reads what follows the opening brace of {"operator":operand}. It calls add at
+// the operand's first token.
+func (p *parser) expression(c *conditions, add func(c *conditions, operator string) error) error {
+	operator, ok := p.next().(string)
+	if !ok {
+		return p.refuse("Match expression name not found")
+	}
+	p.next()
+	if err := add(c, operator); err != nil {
+		return err
+	}
+	if p.next() != objectEnd {
+		p.next()
+		return p.refuse("Only one key allowed in match expression")
+	}
+	return nil
+}
+
+var unescaper = strings.NewReplacer(`\"`, `"`, `\\`, `\`)
+
+// spellings returns what a string of the policy may mean. For attributes, AWS's guide asks
+// for quotes and backslashes to be escaped twice. We accept once, too.
+func (p *parser) spellings(text string) []string {
+	if p.scope == MessageBody || !strings.Contains(text, `\`) {
+		return []string{text}
+	}
+	return []string{text, unescaper.Replace(text)}
+}

@@ -1,0 +1,108 @@
+// Package filterpolicy decides which messages of a topic a subscription gets, by the rules
+// of SNS: https://docs.aws.amazon.com/sns/latest/dg/sns-message-filtering.html
+//
+// A policy has at most five keys, so a set of keys is five bits, and a set of such sets is
+// one word. A policy becomes the sets of keys that satisfy it. One pass over a message finds
+// the sets of keys that match together. So neither "$or" nor arrays need backtracking, and
+// a match takes at most the size of the message times the number of conditions.
+//
+// Lambda's filters in compat/filter have operators of the same names, but the packages share
+// no code. Most of an operator is its grammar and its errors, and those differ. So do numbers,
+// null, escapes and arrays. What is left is mostly one call of the standard library.
+package filterpolicy
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+)
+
+// Scope names the part of a message that a policy reads. Zero means [MessageAttributes].
+type Scope string
+
+// The scopes, as SNS spells them.
+const (
+	MessageAttributes Scope = "MessageAttributes"
+	MessageBody       Scope = "MessageBody"
+)
+
+const (
+	maxBytes          = 256 << 10
+	maxKeys           = 5
+	maxCombinations   = 150
+	maxStars          = 3
+	maxWildcardPoints = 100
+)
+
+// Policy is a parsed filter policy. It is safe for concurrent use. Nil is no policy, and
+// matches every message.
+type Policy struct {
+	text  string
+	scope Scope
+	keys  []key
+	// sufficient has the sets of keys that satisfy the policy. Without "$or" there is one.
+	sufficient keySets
+}
+
+// key is what a policy allows at one path.
+type key struct {
+	// path has a dot after each name, so {"a":{"b":…}} and {"a.b":…} are both "a.b.".
+	path string
+	// text is the array of conditions, as the policy spells it.
+	text string
+	conditions
+}
+
+// Error is the refusal of a policy.
+type Error struct {
+	// Reason is AWS's text. It may have a second line, which quotes the whole policy.
+	Reason string
+	// Bare is true if AWS does not put "FilterPolicy: " before the reason.
+	Bare bool
+}
+
+// Error returns the reason, after "FilterPolicy: " unless it is bare.
+func (e *Error) Error() string {
+	if e.Bare {
+		return e.Reason
+	}
+	return "FilterPolicy: " + e.Reason
+}
+
+// Parse reads a policy. It returns nil for "" and "{}". Every error is an [*Error].
+func Parse(text string, scope Scope) (*Policy, error) {
+	if text == "" {
+		return nil, nil
+	}
+	if len(text) > maxBytes {
+		return nil, &Error{Reason: fmt.Sprintf("must be at most %d bytes long in UTF-8 encoding", maxBytes)}
+	}
+	var compact bytes.Buffer
+	if json.Compact(&compact, []byte(text)) != nil {
+		return nil, &Error{Reason: "failed to parse JSON. " + describeSyntaxError(text)}
+	}
+	text = compact.String()
+	if text == "{}" {
+		return nil, nil
+	}
+	p := parser{tokens: newTokens(text), scope: scope}
+	if p.next() != objectStart {
+		return nil, &Error{Reason: "Filter is not an object"}
+	}
+	whole, err := p.object()
+	if err != nil {
+		return nil, err
+	}
+	if err := p.checkLimits(whole); err != nil {
+		return nil, err
+	}
+	return &Policy{text: text, scope: scope, keys: p.keys, sufficient: whole.sufficient}, nil
+}
+
+// String returns the policy without white space, or "" for no policy.
+func (p *Policy) String() string {
+	if p == nil {
+		return ""
+	}
+	return p.text
+}
