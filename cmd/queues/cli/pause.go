@@ -87,7 +87,7 @@ func (c *resumeCommand) Run(ctx context.Context, s *session) error {
 
 func resumeRestored(ctx context.Context, s *session) error {
 	var got verbatim[apitypes.ResumedSubscriptions]
-	if err := s.Send(ctx, http.MethodPost, "/consumers/resume-restored", struct{}{}, &got); err != nil {
+	if err := s.postForWholeServer(ctx, "/consumers/resume-restored", &got); err != nil {
 		return err
 	}
 	s.done(got, "Subscriptions resumed: %s.", number(got.v.Resumed))

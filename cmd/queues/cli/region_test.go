@@ -37,6 +37,14 @@ func TestDevChoosesItsRegionAsTheCommandsDo(t *testing.T) {
 	}
 }
 
+func TestCommandsForTheWholeServerWorkFromAnyRegion(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{})
+	w.run(piped(""), "resume --restored --region eu-west-1").ends(0, `"resumed":0`)
+	w.run(piped(""), "keys rotate-handles --region eu-west-1").ends(1, "--keys")
+	w.run(piped(""), "encryption rewrap --region eu-west-1").ends(1, "--encryption-keys")
+}
+
 func TestMissingProfileIsNamed(t *testing.T) {
 	t.Setenv("AWS_PROFILE", "gone")
 	w := newFixture(t, server.Config{})

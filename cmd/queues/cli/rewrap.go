@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"net/http"
 	"strconv"
 	"strings"
 
@@ -21,7 +20,7 @@ func (*rewrapCommand) Help() string {
 
 func (*rewrapCommand) Run(ctx context.Context, s *session) error {
 	var got verbatim[encryption.Rewrapped]
-	if err := s.Send(ctx, http.MethodPost, "/rewrap", struct{}{}, &got); err != nil {
+	if err := s.postForWholeServer(ctx, "/rewrap", &got); err != nil {
 		return err
 	}
 	if s.json {

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"queues/cmd/queues/cli/internal/terminal"
@@ -20,7 +19,7 @@ func (*rotateHandlesCommand) Help() string {
 
 func (*rotateHandlesCommand) Run(ctx context.Context, s *session) error {
 	var got verbatim[apitypes.RotatedHandles]
-	if err := s.Send(ctx, http.MethodPost, "/rotate-handles", struct{}{}, &got); err != nil {
+	if err := s.postForWholeServer(ctx, "/rotate-handles", &got); err != nil {
 		return err
 	}
 	if s.json {

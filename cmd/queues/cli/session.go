@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -110,6 +111,15 @@ const tokenVariable = "QUEUES_TOKEN"
 const tokenHelp = "To a server on another machine it sends the token in the variable " + tokenVariable + ", which \"queues keys new --token\" creates."
 
 func queuePath(name string) string { return "/queues/" + url.PathEscape(name) }
+
+// postForWholeServer makes a call that concerns every region and account. The server rejects
+// it if it names one, so the session names none from then on.
+func (s *session) postForWholeServer(ctx context.Context, path string, answer any) error {
+	if err := s.UseNamespace(ctx, "", ""); err != nil {
+		return err
+	}
+	return s.Send(ctx, http.MethodPost, path, struct{}{}, answer)
+}
 
 // getWithRetry is Get for a server that has answered before. It waits for one that restarts.
 func (s *session) getWithRetry(ctx context.Context, path string, query url.Values, answer any) error {
