@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
 	"time"
 
 	"queues/engine"
@@ -60,14 +61,13 @@ type supervisor struct{ *Service }
 // after the first reconciliation.
 func (s supervisor) supervise(first chan<- struct{}) {
 	defer s.engine.Clock().End()
+	closeFirst := sync.OnceFunc(func() { close(first) })
+	defer closeFirst() // Close may come before the first round, and waits for Start
 	for warned := false; s.lifetime.Err() == nil; {
 		records := endpoints.Watch(s.engine)
 		topics := s.engine.Notified(engine.QueueChanges)
 		found, err := s.reconcile(s.lifetime)
-		if first != nil {
-			close(first)
-			first = nil
-		}
+		closeFirst()
 		switch {
 		case err == nil:
 			s.awaitChange(found, records, topics)
