@@ -161,6 +161,10 @@ clients: build ## install real clients and run them against the build (ARGS="-li
 opentofu-test: build ## apply, change and destroy queues and topics with OpenTofu and the AWS provider; needs micromamba to install them
 	tofu=$$(.ci/opentofu) && OPENTOFU=$$tofu $(TEST) -tags opentofu -count=1 -timeout=30m -v ./integration/opentofu $(ARGS)
 
+.PHONY: forwarding-test
+forwarding-test: build ## run a project with SeaweedFS and dynalite behind --forward; needs micromamba and npm to install them
+	tools=$$(.ci/emulators) && EMULATORS=$$tools $(TEST) -tags forwarding -count=1 -v ./integration/forwarding $(ARGS)
+
 .PHONY: consumers-test
 consumers-test: build ## run real Lambda functions and the recipes for push receivers; needs Node, Python with boto3 1.28 or newer, and g++
 	ric=$$(.ci/lambda-ric) && LAMBDA_RIC=$$ric $(TEST) -tags consumers -count=1 -parallel 32 ./integration/consumers $(ARGS)

@@ -25,6 +25,9 @@ type Caller struct {
 	// Receiver lets a receive reserve memory and report that it is waiting. It may be
 	// nil.
 	Receiver engine.Receiver
+	// Lenient repairs what other emulators accept and AWS rejects, with a warning: see
+	// [RepairAttribute]. OneAccount ignores the account that a queue's URL names.
+	Lenient, OneAccount bool
 }
 
 // Who returns the caller as the engine knows it.

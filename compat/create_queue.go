@@ -31,6 +31,9 @@ func (s *Service) createQueue(ctx context.Context, c Caller, in *sqs.CreateQueue
 	}
 	reader := &attributeReader{ctx: ctx, service: s, queue: name, kind: kind, creating: true, existing: existing, guarded: s.engine.Guarded()}
 	reader.extendsDelay = extendsDelay(in.Tags) || existing != nil && extendsDelay(existing.Tags)
+	if c.Lenient {
+		in.Attributes = reader.repair(in.Attributes, in.Tags)
+	}
 	edit, err := reader.read(in.Attributes)
 	if err != nil {
 		return Result{}, err

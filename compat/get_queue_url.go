@@ -17,6 +17,9 @@ func (s *Service) getQueueURL(ctx context.Context, c Caller, in *sqs.GetQueueURL
 		return Result{}, protocol.InvalidParameterValue.New(textNoQueueName)
 	}
 	account := cmp.Or(deref(in.QueueOwnerAWSAccountID), c.Account)
+	if c.OneAccount {
+		account = c.Account
+	}
 	name := engine.QueueName{Namespace: engine.Namespace{Account: account, Region: c.Region}, Name: *in.QueueName}
 	if !engine.IsAccount(account) {
 		return Result{}, sqs.QueueDoesNotExist.New("")

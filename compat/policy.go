@@ -46,7 +46,7 @@ func parsePolicy(r *attributeReader, value string) (setter, *protocol.Error) {
 			rejected.Cause = err
 			return nil, rejected
 		}
-		r.warning = strings.Join(compiled.Warnings(), "; ")
+		r.warn(strings.Join(compiled.Warnings(), "; "))
 	}
 	return setExtra(attrPolicy, p.document), nil
 }

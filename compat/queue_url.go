@@ -27,7 +27,7 @@ func parseQueueURL(c Caller, url string) (engine.QueueName, bool) {
 	account := c.Account
 	cut := strings.LastIndexByte(path, '/')
 	name := path[cut+1:]
-	if cut > 0 {
+	if cut > 0 && !c.OneAccount {
 		before := strings.TrimRight(path[:cut], "/")
 		if segment := before[strings.LastIndexByte(before, '/')+1:]; engine.IsAccount(segment) {
 			account = segment
@@ -41,3 +41,6 @@ func parseQueueURL(c Caller, url string) (engine.QueueName, bool) {
 
 // QueueURL returns the URL that names the queue to this caller, for other APIs.
 func (c Caller) QueueURL(name engine.QueueName) string { return queueURL(c, name) }
+
+// QueueAt returns the queue that a URL names to this caller, or false if it can name none.
+func (c Caller) QueueAt(url string) (engine.QueueName, bool) { return parseQueueURL(c, url) }

@@ -100,8 +100,12 @@ func (r *attributeReader) checkTarget(target engine.QueueName, value string) *pr
 	if r.existing != nil && r.existing.Redrive != nil && r.existing.Redrive.Target == target {
 		return nil
 	}
-	if err := r.service.engine.CheckRedrive(r.ctx, r.queue, r.kind, target); err != nil {
+	required, err := r.service.engine.CheckNewRedrive(r.ctx, r.queue, r.kind, target)
+	if err != nil {
 		return translate(err, about{Redrive: value})
+	}
+	if required != target {
+		r.warn("the dead-letter queue " + target.Name + " does not exist yet, which AWS would reject")
 	}
 	return nil
 }

@@ -30,14 +30,7 @@ func (s *Service) sendMessage(ctx context.Context, c Caller, in *sqs.SendMessage
 	if err != nil {
 		return Result{}, err
 	}
-	m := outgoing{
-		Body:             in.MessageBody,
-		DelaySeconds:     in.DelaySeconds,
-		Attributes:       in.MessageAttributes,
-		SystemAttributes: in.MessageSystemAttributes,
-		DedupID:          in.MessageDeduplicationID,
-		GroupID:          in.MessageGroupID,
-	}
+	m := singleOutgoing(in)
 	msg, err := newMessage(c, q.Queue, m, singleTexts)
 	if err != nil {
 		return Result{}, err
@@ -50,4 +43,21 @@ func (s *Service) sendMessage(ctx context.Context, c Caller, in *sqs.SendMessage
 	out := &sqs.SendMessageOutput{MessageID: &id, SequenceNumber: sequenceNumber(q.Queue, sent[0].Sequence)}
 	out.MD5OfMessageBody, out.MD5OfMessageAttributes, out.MD5OfMessageSystemAttributes = m.digests()
 	return Result{Output: out}, nil
+}
+
+// CheckMessage returns the error that SendMessage would return for the message itself, or nil.
+func CheckMessage(q *engine.Queue, in *sqs.SendMessageInput) *protocol.Error {
+	_, err := newMessage(Caller{}, q, singleOutgoing(in), singleTexts)
+	return err
+}
+
+func singleOutgoing(in *sqs.SendMessageInput) outgoing {
+	return outgoing{
+		Body:             in.MessageBody,
+		DelaySeconds:     in.DelaySeconds,
+		Attributes:       in.MessageAttributes,
+		SystemAttributes: in.MessageSystemAttributes,
+		DedupID:          in.MessageDeduplicationID,
+		GroupID:          in.MessageGroupID,
+	}
 }

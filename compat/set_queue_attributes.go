@@ -20,6 +20,9 @@ func (s *Service) setQueueAttributes(ctx context.Context, c Caller, in *sqs.SetQ
 		return Result{}, missing("Attribute.Name")
 	}
 	reader := &attributeReader{ctx: ctx, service: s, queue: q.Name, kind: q.Kind, guarded: s.engine.Guarded(), extendsDelay: extendsDelay(q.Tags)}
+	if c.Lenient {
+		in.Attributes = reader.repair(in.Attributes, q.Tags)
+	}
 	edit, err := reader.read(in.Attributes)
 	if err != nil {
 		return Result{}, err

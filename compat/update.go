@@ -125,7 +125,8 @@ func (s *Service) checkUpdate(ctx context.Context, q *engine.Queue, u Update) er
 	if q.Redrive != nil && q.Redrive.Target == u.Redrive.Target {
 		return nil
 	}
-	return s.engine.CheckRedrive(ctx, q.Name, q.Kind, u.Redrive.Target)
+	_, err := s.engine.CheckNewRedrive(ctx, q.Name, q.Kind, u.Redrive.Target)
+	return err
 }
 
 // openToUpdate opens the queue for each action that the update takes.

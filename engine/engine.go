@@ -60,6 +60,9 @@ type Options struct {
 	Encrypts func(q *Queue) (bool, error)
 	// NoKeyFile promises that Encrypts never returns true. Large bodies then stay plain.
 	NoKeyFile bool
+	// AllowMissingTargets lets a redrive name a queue that does not exist yet. Until it does,
+	// messages stay where they are, as after the deletion of a target.
+	AllowMissingTargets bool
 	// MaxParked bounds the receives that wait at once; past it a receive tries
 	// once and does not wait. At least 1; zero means 100,000.
 	MaxParked int

@@ -9,7 +9,7 @@ import (
 )
 
 // CreateQueue makes a queue or finds the one that has the name. It returns
-// AccessDenied, InvalidLimit, errors of the redrive's target as [Engine.CheckRedrive], and
+// AccessDenied, InvalidLimit, errors of the redrive's target as [Engine.CheckNewRedrive], and
 // others as for [Store]. The engine sets p.Cooldown and p.MaxQueues.
 func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueueParams) (CreateQueueResult, error) {
 	found, err := e.OpenWith(ctx, Access{Who: who, Action: ActionCreate, Name: p.Name, Tags: p.Tags})
@@ -23,10 +23,9 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueuePa
 		return CreateQueueResult{}, err
 	}
 	if r := p.Settings.Redrive; r != nil && r.Target != p.Name {
-		if err := e.CheckRedrive(ctx, p.Name, p.Kind, r.Target); err != nil {
+		if p.Requires, err = e.CheckNewRedrive(ctx, p.Name, p.Kind, r.Target); err != nil {
 			return CreateQueueResult{}, err
 		}
-		p.Requires = r.Target
 	}
 	// The name outlives the request, and must not keep its memory.
 	p.Name = QueueName{Namespace{strings.Clone(p.Name.Account), strings.Clone(p.Name.Region)}, strings.Clone(p.Name.Name)}
@@ -58,6 +57,16 @@ func (e *Engine) CheckRedrive(ctx context.Context, source QueueName, kind Kind, 
 	return nil
 }
 
+// CheckNewRedrive is [Engine.CheckRedrive] for a redrive that is being set. It returns the queue
+// that must still exist at the commit: none if [Options.AllowMissingTargets] excuses its absence.
+func (e *Engine) CheckNewRedrive(ctx context.Context, source QueueName, kind Kind, target QueueName) (QueueName, error) {
+	err := e.CheckRedrive(ctx, source, kind, target)
+	if e.options.AllowMissingTargets && target.Namespace == source.Namespace && HasCode(err, NoTarget) {
+		return QueueName{}, nil
+	}
+	return target, err
+}
+
 // ListQueues returns one page of a namespace's queues, ordered by name, or
 // AccessDenied.
 func (e *Engine) ListQueues(ctx context.Context, who Principal, p ListQueuesParams) (ListQueuesResult, error) {
@@ -79,7 +88,7 @@ var errUnchecked = errors.New("the redrive's target was not checked")
 // Update changes settings and tags, all or nothing. Change edits a copy of the
 // queue; it must be quick and must not call the engine, and it may run more than
 // once. Its error is the call's. Touch sets Modified. A new target of the redrive
-// is checked as by [Engine.CheckRedrive], and the limits as by [Queue.CheckLimits].
+// is checked as by [Engine.CheckNewRedrive], and the limits as by [Queue.CheckLimits].
 func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error) error {
 	switch g.action {
 	case ActionConfigure, ActionTag, ActionUntag, ActionAllow, ActionDisallow:
@@ -87,10 +96,10 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 		return g.permits(ActionConfigure)
 	}
 	// The store cannot look up the target while it changes the queue.
-	var checked, target QueueName
+	var checked, required, target QueueName
 	var oldTexts map[string]string
 	for {
-		updated, err := g.engine.store.UpdateQueue(ctx, UpdateQueueParams{Queue: g.ID, Touch: touch, Requires: checked, Change: func(q *Queue) error {
+		updated, err := g.engine.store.UpdateQueue(ctx, UpdateQueueParams{Queue: g.ID, Touch: touch, Requires: required, Change: func(q *Queue) error {
 			var before QueueName
 			if q.Redrive != nil {
 				before = q.Redrive.Target
@@ -117,7 +126,7 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 		if !errors.Is(err, errUnchecked) {
 			return err
 		}
-		if err := g.engine.CheckRedrive(ctx, g.Name, g.Kind, target); err != nil {
+		if required, err = g.engine.CheckNewRedrive(ctx, g.Name, g.Kind, target); err != nil {
 			return err
 		}
 		checked = target

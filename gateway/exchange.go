@@ -86,6 +86,12 @@ type Exchange struct {
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.begin()
 	defer s.end()
+	if s.o.Forward != nil && s.o.Forward(w, r) {
+		return
+	}
+	if s.basePath != "" {
+		r = withoutBasePath(r, s.basePath)
+	}
 	x := &Exchange{
 		Request: r,
 		ID:      uuid.NewString(),

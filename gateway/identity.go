@@ -147,7 +147,7 @@ func (s *Server) signedHosts(p peer, arrived string) (hosts []string) {
 	if p.trusted && p.host != arrived {
 		hosts = append(hosts, p.host)
 	}
-	if _, host, ok := strings.Cut(s.o.PublicURL, "://"); ok && host != arrived {
+	if _, host, ok := strings.Cut(strings.TrimSuffix(s.o.PublicURL, s.basePath), "://"); ok && host != arrived {
 		hosts = append(hosts, host)
 	}
 	return hosts

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"net"
 	"net/http"
 	"net/netip"
@@ -100,6 +101,20 @@ func (s *Server) baseURL(p peer) string {
 		return p.scheme + "://" + strings.TrimSuffix(p.host, ":") + s.port
 	}
 	return p.scheme + "://" + strings.TrimSuffix(p.host, ":")
+}
+
+// withoutBasePath returns the request as if it had been sent to the root. RequestURI stays as it
+// is, so a signature is checked against the whole path.
+func withoutBasePath(r *http.Request, base string) *http.Request {
+	rest, below := strings.CutPrefix(r.URL.Path, base)
+	if !below || rest != "" && rest[0] != '/' {
+		return r
+	}
+	moved := r.WithContext(r.Context())
+	moved.URL = new(*r.URL)
+	moved.URL.Path = cmp.Or(rest, "/")
+	moved.URL.RawPath = strings.TrimPrefix(r.URL.RawPath, base)
+	return moved
 }
 
 // portSuffix returns a listener's ":port" for URLs, or "" if it has no port or the

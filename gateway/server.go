@@ -44,9 +44,11 @@ type Options struct {
 	// Account (12 digits) and Region are the namespace of requests that name
 	// none.
 	Account, Region string
-	// PublicURL fixes the scheme, host and port of this server's URLs. If empty, they
-	// follow the caller's Host.
+	// PublicURL fixes the start of this server's URLs. If empty, they follow the caller's
+	// Host. If it has a path, a request below that path counts as if it lacked it.
 	PublicURL string
+	// Forward, if set, gets each request before any check, and reports whether it has answered it.
+	Forward func(http.ResponseWriter, *http.Request) bool
 	// Certificate lets the port speak TLS. Nil for plain HTTP.
 	Certificate Certificate
 	// RequireTLS rejects requests that the client sent in plaintext, directly or through
@@ -88,6 +90,8 @@ type Server struct {
 	unverified *unverifiedBudget
 	// port is the listener's ":port" for URLs.
 	port string
+	// basePath is the path of Options.PublicURL, without a final slash.
+	basePath string
 
 	draining atomic.Bool
 	// keepsPort is true when the port outlives the server; see KeepPort.
@@ -117,6 +121,7 @@ func New(o Options) *Server {
 	}
 	s.reads = newSummary(s.audit)
 	s.o.PublicURL = strings.TrimRight(o.PublicURL, "/")
+	s.basePath = strings.TrimPrefix(s.o.PublicURL, originOf(s.o.PublicURL))
 	for _, origin := range o.AllowOrigins {
 		s.origins[strings.ToLower(strings.TrimRight(origin, "/"))] = true
 	}

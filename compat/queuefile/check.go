@@ -75,6 +75,7 @@ func (r *reader) check(f *File) {
 		if e.Subscription != nil {
 			r.checkSubscription(e, q)
 		}
+		r.checkMessages(e, q)
 	}
 	r.checkTopics(f, declared)
 	for _, fn := range f.FunctionEntries(engine.Namespace{}) {
@@ -115,6 +116,20 @@ func (r *reader) checkSettings(e Entry, q *engine.Queue) {
 			r.failAt(e.at.to("tags", key), "%s", err.Message)
 		} else if err := (&engine.Queue{Tags: map[string]string{key: value}}).CheckLimits(nil); err != nil {
 			r.failAt(e.at.to("tags", key), "%v", err)
+		}
+	}
+}
+
+func (r *reader) checkMessages(e Entry, q *engine.Queue) {
+	if configured, err := compat.WithAttributes(q, e.Attributes, false); err == nil {
+		q = configured
+	}
+	for i, m := range e.Messages {
+		if m.Body == nil { // the grammar has rejected it
+			continue
+		}
+		if err := compat.CheckMessage(q, e.Send(i)); err != nil {
+			r.failAt(e.at.to("messages", itemKey(i)), "%s", err.Message)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"queues/engine"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
+	"queues/protocol/sqs"
 )
 
 // The attributes that have keys of their own.
@@ -53,6 +55,21 @@ func FromAttributes(attributes, tags map[string]string) (*Queue, error) {
 		q.Redrive = &Redrive{p.DeadLetterTargetArn[strings.LastIndex(p.DeadLetterTargetArn, ":")+1:], int(count)}
 	}
 	return q, nil
+}
+
+// Send returns the call that sends one of the queue's Messages. Equal bodies are no duplicates.
+func (e Entry) Send(index int) *sqs.SendMessageInput {
+	m := e.Messages[index]
+	in := &sqs.SendMessageInput{
+		QueueURL: &e.Name.Name, MessageBody: new(m.Text()), MessageGroupID: unless("", m.GroupID), MessageAttributes: map[string]sqs.MessageAttributeValue{},
+	}
+	for name, value := range m.Attributes {
+		in.MessageAttributes[name] = sqs.MessageAttributeValue{DataType: new("String"), StringValue: &value}
+	}
+	if strings.HasSuffix(e.Name.Name, ".fifo") {
+		in.MessageDeduplicationID = new("seed-" + strconv.Itoa(index+1))
+	}
+	return in
 }
 
 // AsChange converts the subscription for its service. Resolve the file first.

@@ -41,6 +41,27 @@ type Queue struct {
 	Policy       json.RawMessage     `json:"policy,omitempty"`
 	Subscription *Subscription       `json:"subscription,omitempty"`
 	Functions    map[string]Function `json:"functions,omitempty"`
+	// Messages are sent to the queue when "queues dev" creates it.
+	Messages []Message `json:"messages,omitempty"`
+}
+
+// Message is a seed message.
+type Message struct {
+	// Body is a JSON string, which is sent without its quotes, or any other JSON value.
+	Body json.RawMessage `json:"body"`
+	// Attributes have the type String.
+	Attributes map[string]string `json:"attributes,omitempty"`
+	// GroupID is required in a FIFO queue.
+	GroupID string `json:"groupId,omitempty"`
+}
+
+// Text returns the body as it is sent.
+func (m Message) Text() string {
+	var text string
+	if json.Unmarshal(m.Body, &text) != nil {
+		return Canonical(string(m.Body))
+	}
+	return text
 }
 
 // Redrive names a dead-letter queue of the same account and region.

@@ -79,6 +79,11 @@ func fileShape() *shape {
 		"policy":       plain(document, "The access policy, in AWS's language."),
 		"subscription": subscriptionShape(),
 		"functions":    functionsShape("Lambda functions that consume the queue, by name.", mappingFields()),
+		"messages": {kind: list, help: `Messages that "queues dev" sends when it creates the queue.`, each: &shape{kind: mapping, required: []string{"body"}, fields: fields{
+			"body":       plain(anything, "A text. Any other value is sent as JSON."),
+			"attributes": {kind: mapping, help: "Message attributes of the type String.", each: plain(text, "")},
+			"groupId":    plain(text, "The message group. A FIFO queue needs one."),
+		}}},
 	}}
 	queues := &shape{kind: mapping, help: "Queues by name. A name that ends in .fifo makes a FIFO queue.", keys: name, each: queue}
 	topics := topicsShape()

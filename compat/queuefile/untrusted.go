@@ -28,9 +28,12 @@ func ParseUntrusted(name string, data []byte) (*File, error) {
 	return f, err
 }
 
-// countDeclared counts queues, topics and subscribers, since a plan costs alike for each.
+// countDeclared counts queues, messages, topics and subscribers, since each costs alike.
 func countDeclared(f *File) int {
-	n := len(f.Entries(engine.Namespace{}))
+	n := 0
+	for _, e := range f.Entries(engine.Namespace{}) {
+		n += 1 + len(e.Messages)
+	}
 	for _, e := range f.TopicEntries(engine.Namespace{}) {
 		n += 1 + len(e.Subscribers)
 	}

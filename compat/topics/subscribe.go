@@ -28,6 +28,9 @@ func (s *Service) subscribe(ctx context.Context, c Caller, in *sns.SubscribeInpu
 	}
 	a := subscriptionChange{protocol: topic.Protocol(*in.Protocol), endpoint: deref(in.Endpoint), owner: c.Account}
 	a.attributeChange = attributeChange{Options: s.o, topic: name, attributes: map[string]string{}}
+	if c.Lenient && a.protocol == topic.SQS {
+		a.repairEndpoint(c)
+	}
 	t, err := s.topics.OpenToSubscribe(ctx, c.Who(), name, a.protocol, a.endpoint)
 	if err != nil {
 		return none, err
@@ -51,6 +54,22 @@ func (s *Service) subscribe(ctx context.Context, c Caller, in *sns.SubscribeInpu
 		out.SubscriptionARN = new("pending confirmation")
 	}
 	return compat.Result{Output: out, Warning: a.warning}, nil
+}
+
+// repairEndpoint takes a queue's URL for its ARN, as LocalStack did before version 1. So it does
+// with an ARN in the region "elasticmq", which those versions gave out.
+func (a *subscriptionChange) repairEndpoint(c Caller) {
+	queue, isARN := compat.QueueNamed(a.endpoint)
+	switch {
+	case isARN && queue.Region == "elasticmq" && c.Region != queue.Region:
+		queue.Region = c.Region
+	case strings.Contains(a.endpoint, "://"):
+		queue, _ = c.QueueAt(a.endpoint)
+	default:
+		return
+	}
+	a.endpoint = compat.QueueARN(queue)
+	a.warning = "the endpoint is taken as " + a.endpoint + ", the only form that AWS accepts"
 }
 
 // checkSame returns an error if setting the given attributes would change a subscription.

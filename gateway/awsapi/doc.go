@@ -1,6 +1,7 @@
 // Package awsapi serves the AWS endpoints over HTTP: [SQS], [SNS], STS's GetCallerIdentity, and
 // the special paths of LocalStack and ElasticMQ. A [Router] chooses among them. Package
 // protocol decodes their requests, and the packages compat and compat/topics execute them.
+// Calls of other services get an error, unless a [Forwarder] has passed them on.
 //
 // Principles:
 //

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"queues/compat"
+	"queues/protocol"
 	"queues/protocol/sqs"
 )
 
@@ -19,13 +20,28 @@ const (
 	ElasticMQ Like = "elasticmq"
 )
 
+// WarningHeader has the warning of a call that succeeds, under [Like] and without access keys.
+// The log has it too.
+const WarningHeader = "Queues-Warning"
+
+// answer is encode for the result of a caller that may be lenient.
+func (c *call) answer(caller compat.Caller, result compat.Result, err *protocol.Error) protocol.Response {
+	if caller.Lenient && result.Warning != "" {
+		c.SetHeader(WarningHeader, result.Warning)
+	}
+	return c.encode(result, err)
+}
+
 // inNamespace returns the caller. Under [ElasticMQ] all callers share a namespace.
 func (o *Options) inNamespace(c *call) compat.Caller {
 	caller := c.caller()
+	// With access keys, leaving out a wrong policy could open a queue.
+	caller.Lenient = o.Like != "" && !o.Keys
 	if o.Like == ElasticMQ {
 		caller.Region = o.Region
 		if !o.Keys {
 			caller.Account = o.Account
+			caller.OneAccount = true
 		}
 	}
 	return caller
@@ -36,6 +52,7 @@ func (s *SQS) callerOf(c *call) compat.Caller {
 	caller := s.o.inNamespace(c)
 	switch {
 	case s.o.Like == ElasticMQ:
+		addFIFOSuffix(c.decoded.Input)
 		if op := c.decoded.Operation; op == sqs.CreateQueue || op == sqs.GetQueueURL || op == sqs.ListQueues {
 			// A list repeats the path for each queue.
 			if path := c.Request.URL.EscapedPath(); len(path) <= maxContextPath {
@@ -58,6 +75,14 @@ func (s *SQS) callerOf(c *call) compat.Caller {
 	c.Caller.Account = caller.Account
 	c.Caller.Region = caller.Region
 	return caller
+}
+
+// addFIFOSuffix completes the name of a new FIFO queue, as ElasticMQ does.
+func addFIFOSuffix(input any) {
+	in, creates := input.(*sqs.CreateQueueInput)
+	if creates && in.QueueName != nil && in.Attributes["FifoQueue"] == "true" {
+		in.QueueName = new(strings.TrimSuffix(*in.QueueName, ".fifo") + ".fifo")
+	}
 }
 
 // maxContextPath is in bytes.

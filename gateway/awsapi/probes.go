@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"queues/gateway"
@@ -16,7 +17,7 @@ const localStackPrefix = "/_localstack/"
 // Probes serves the health checks of LocalStack and ElasticMQ.
 //
 // Scripts match the responses with grep, so the JSON has LocalStack's order of keys and
-// its space after each colon. It names only the services that we have: a project that
+// its space after each colon. It names only the services that work here: a project that
 // waits for S3 must not be told that S3 is there.
 type Probes struct {
 	// LocalStack turns on the paths under /_localstack/.
@@ -26,8 +27,20 @@ type Probes struct {
 	Health bool
 	// Ready reports why the server cannot work. It must not hang.
 	Ready func(context.Context) error
-	// Scripts are the names of the init scripts that the server read at its start.
-	Scripts []string
+	// Forwarded returns the other services that answer through this server. It may be nil.
+	Forwarded func(context.Context) []string
+	// Scripts are the init scripts that the server found at its start.
+	Scripts []Script
+}
+
+// Script is the outcome of an init script.
+type Script struct {
+	// Stage is BOOT, START, READY or SHUTDOWN.
+	Stage, Name string
+	// State is SUCCESSFUL or ERROR, and UNKNOWN for a script of SHUTDOWN.
+	State string
+	// Warnings counts its notes in the log, such as those on skipped commands.
+	Warnings int
 }
 
 // owns reports whether a path is a probe's. A queue may be called "health", so the
@@ -41,7 +54,7 @@ func (p *Probes) owns(path string) bool {
 // Serve responds to a probe.
 func (p *Probes) Serve(x *gateway.Exchange) {
 	r := x.Request
-	body := p.body(strings.TrimSuffix(r.URL.Path, "/"))
+	body := p.body(r.Context(), strings.TrimSuffix(r.URL.Path, "/"))
 	switch {
 	case body == "":
 		p.fail(x, http.StatusNotFound, "This is Queues. Under "+localStackPrefix+" it has only health, init and init/STAGE.")
@@ -72,28 +85,44 @@ func (p *Probes) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 
 // body returns what a healthy server says at a path, or "" for an unknown path. Every
 // stage of the start is complete, because the port serves only once the queues exist.
-func (p *Probes) body(path string) string {
+func (p *Probes) body(ctx context.Context, path string) string {
 	if strings.HasSuffix(path, "/health") {
+		services := []string{"sns", "sqs"}
+		if p.Forwarded != nil {
+			services = append(services, p.Forwarded(ctx)...)
+		}
+		slices.Sort(services)
+		each := func(state string) string {
+			return `"` + strings.Join(services, `": "`+state+`", "`) + `": "` + state + `"`
+		}
 		// LocalStack says "available" until the first call. Scripts grep for either word.
-		return `{"services": {"sns": "running", "sqs": "running"}, "features": {"sns": "available", "sqs": "available", "initScripts": "initialized"}, "edition": "queues"}`
+		return `{"services": {` + each("running") + `}, "features": {` + each("available") + `, "initScripts": "initialized"}, "edition": "queues"}`
 	}
-	switch strings.ToLower(strings.TrimPrefix(path, localStackPrefix)) {
-	case "init":
-		return `{"completed": {"BOOT": true, "START": true, "READY": true, "SHUTDOWN": false}, "scripts": [` + p.scripts() + `]}`
-	case "init/ready":
-		return `{"completed": true, "scripts": [` + p.scripts() + `]}`
-	case "init/boot", "init/start":
-		return `{"completed": true, "scripts": []}`
-	case "init/shutdown":
-		return `{"completed": false, "scripts": []}`
+	rest := strings.ToUpper(strings.TrimPrefix(path, localStackPrefix))
+	stage := strings.TrimPrefix(rest, "INIT/")
+	switch rest {
+	case "INIT":
+		return `{"completed": {"BOOT": true, "START": true, "READY": true, "SHUTDOWN": false}, "scripts": [` + p.scripts("") + `]}`
+	case "INIT/BOOT", "INIT/START", "INIT/READY":
+		return `{"completed": true, "scripts": [` + p.scripts(stage) + `]}`
+	case "INIT/SHUTDOWN":
+		return `{"completed": false, "scripts": [` + p.scripts(stage) + `]}`
 	}
 	return ""
 }
 
-func (p *Probes) scripts() string {
-	entries := make([]string, len(p.Scripts))
-	for i, name := range p.Scripts {
-		entries[i] = fmt.Sprintf(`{"stage": "READY", "name": %s, "state": "SUCCESSFUL"}`, protocol.AppendJSONString(nil, name))
+// scripts lists those of a stage, or all for "".
+func (p *Probes) scripts(stage string) string {
+	var entries []string
+	for _, s := range p.Scripts {
+		if stage != "" && stage != s.Stage {
+			continue
+		}
+		entry := fmt.Sprintf(`{"stage": "%s", "name": %s, "state": "%s"`, s.Stage, protocol.AppendJSONString(nil, s.Name), s.State)
+		if s.Warnings > 0 {
+			entry += fmt.Sprintf(`, "warnings": %d`, s.Warnings)
+		}
+		entries = append(entries, entry+"}")
 	}
 	return strings.Join(entries, ", ")
 }

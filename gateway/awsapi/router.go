@@ -23,9 +23,12 @@ type Router struct {
 // Choose returns the endpoint for a request. Services share the names of actions, so
 // the scope of the signature tells them apart.
 func (r *Router) Choose(x *gateway.Exchange) gateway.API {
+	other := otherService(x.Request)
 	switch {
 	case r.Probes.owns(x.Request.URL.Path) && !Owns(x):
 		return r.Probes
+	case other != "":
+		return otherServiceAPI(other)
 	case len(x.Request.Header["X-Amz-Target"]) > 0:
 		return r.SQS // no other service here speaks JSON
 	case isSignedFor(x.Request, sts.Service):

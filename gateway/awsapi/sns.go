@@ -83,7 +83,7 @@ func (s *SNS) respond(c *call) protocol.Response {
 	}
 	result, err := s.Service.Do(c.Request.Context(), caller, c.decoded)
 	c.Entry.Published = published(result.Output)
-	return c.encode(result, err)
+	return c.answer(caller.Caller, result, err)
 }
 
 // published counts the messages that an output reports as published.

@@ -122,7 +122,9 @@ func (s *SQS) respond(c *call) protocol.Response {
 		}
 		return c.fail(err)
 	}
-	return c.encode(s.o.Service.Do(c.Request.Context(), s.callerOf(c), c.decoded))
+	caller := s.callerOf(c)
+	result, err := s.o.Service.Do(c.Request.Context(), caller, c.decoded)
+	return c.answer(caller, result, err)
 }
 
 // checkMethod answers a request that is neither a GET nor a POST.

@@ -72,6 +72,8 @@ const (
 	WrongService
 	// NoAction is a request that names no action, such as a health check.
 	NoAction
+	// OtherService is a call of a service that this server lacks, such as S3.
+	OtherService
 )
 
 // Injected describes the faults that the test bench has injected into a call. Nil means none.

@@ -24,6 +24,7 @@ const (
 )
 
 func TestLifecycle(t *testing.T) {
+	t.Parallel()
 	p := newProject(t)
 	a := newApplication(t, p.server.URL())
 

@@ -20,9 +20,10 @@ import (
 // fileFlags are those of plan and apply.
 type fileFlags struct {
 	Flags
-	File           string `arg:"" default:"queues.yaml" help:"The queues file, or anything that \"queues import\" reads (${default})."`
-	Prune          bool   `help:"Delete the queues, topics, subscribers and settings that this file declared earlier and no longer names. The file must name its owner."`
-	DeleteMessages bool   `help:"Let --prune delete queues and subscribers that still have messages, and a shorter retention delete old messages."`
+	File           string            `arg:"" default:"queues.yaml" help:"The queues file, or anything that \"queues import\" reads (${default})."`
+	Parameter      map[string]string `mapsep:"none" placeholder:"NAME=VALUE" help:"Parameter of a template or serverless.yml. Repeat it for more."`
+	Prune          bool              `help:"Delete the queues, topics, subscribers and settings that this file declared earlier and no longer names. The file must name its owner."`
+	DeleteMessages bool              `help:"Let --prune delete queues and subscribers that still have messages, and a shorter retention delete old messages."`
 }
 
 // planCommand is "queues plan".
@@ -69,7 +70,7 @@ func (c *fileFlags) submit(ctx context.Context, s *session, how submission) (cha
 	// Report errors in the file even if no server responds.
 	var at apitypes.Server
 	unreached := s.Get(ctx, "/server", nil, &at)
-	f, err := c.read(s, at, how.confined)
+	f, err := c.read(ctx, s, at, how.confined)
 	if err != nil {
 		return 0, s.listProblems(err.Error())
 	}
@@ -105,9 +106,10 @@ func (c *fileFlags) submit(ctx context.Context, s *session, how submission) (cha
 }
 
 // read returns the file with the values of its secrets.
-func (c *fileFlags) read(s *session, at apitypes.Server, confined bool) (*queuefile.File, error) {
-	f, notes, err := importer.Load(c.File, importer.Options{Account: at.Account, Region: at.Region, Confined: confined})
-	for _, note := range notes { // they may explain the error
+func (c *fileFlags) read(ctx context.Context, s *session, at apitypes.Server, confined bool) (*queuefile.File, error) {
+	r, err := readSource(ctx, c.File, importer.Options{Account: at.Account, Region: at.Region, Parameters: c.Parameter, Confined: confined})
+	f := r.File
+	for _, note := range r.Notes { // they may explain the error
 		s.errOut.Say(terminal.Warn, "%s", note.String())
 	}
 	if err != nil {

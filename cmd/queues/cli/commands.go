@@ -54,7 +54,7 @@ type commands struct {
 	Plan   planCommand   `cmd:"" group:"Use a queues file" help:"Show what a queues file would change on a running server."`
 	Apply  applyCommand  `cmd:"" group:"Use a queues file" help:"Apply a queues file to a running server. It deletes nothing without --prune."`
 	Export exportCommand `cmd:"" group:"Use a queues file" help:"Print the queues and topics of a running server as a queues file, without secrets."`
-	Import importCommand `cmd:"" group:"Use a queues file" help:"Convert an ElasticMQ configuration, a CloudFormation or SAM template, or LocalStack init scripts to a queues file."`
+	Import importCommand `cmd:"" group:"Use a queues file" help:"Convert init scripts, a compose file, a template, serverless.yml or an ElasticMQ configuration to a queues file."`
 	Schema schemaCommand `cmd:"" group:"Use a queues file" help:"Print the JSON Schema of the queues file, for editors."`
 
 	Backup   backupCommand   `cmd:"" group:"Look after data" help:"Back up a running server: to a file, to a pipe, or on a schedule."`

@@ -2,26 +2,29 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 
+	"queues/cmd/queues/server"
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer"
+	"queues/engine"
 	"queues/engine/configfile"
 )
 
 type importCommand struct {
-	Path      string            `arg:"" help:"The file, a folder of init scripts, or the compose file that mounts them."`
-	Parameter map[string]string `mapsep:"none" placeholder:"NAME=VALUE" help:"Value of a template's parameter. Repeat it for more."`
+	Path      string            `arg:"" help:"The file, a folder of init scripts, or a compose file."`
+	Parameter map[string]string `mapsep:"none" placeholder:"NAME=VALUE" help:"Parameter of a template or serverless.yml. Repeat it for more."`
 	Account   string            `env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Account of the queues, unless the source names one."`
 	Region    string            `env:"QUEUES_REGION" placeholder:"NAME" help:"Region of the queues, unless the source names one."`
 	Strict    bool              `help:"Fail if there is any note on something skipped or changed."`
 	Trust     bool              `help:"Let the file read environment variables, hidden files and files outside its folder. The output may show them."`
 }
 
-func (c importCommand) Run(env Env) error {
-	r, err := importer.Read(c.Path, importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Confined: !c.Trust})
+func (c importCommand) Run(ctx context.Context, env Env) error {
+	r, err := readSource(ctx, c.Path, importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Confined: !c.Trust})
 	if r.Server != nil {
 		r.Notes = append(r.Server.Notes, r.Notes...)
 	}
@@ -37,6 +40,18 @@ func (c importCommand) Run(env Env) error {
 	r.File.Account = cmp.Or(r.File.Account, c.Account)
 	r.File.Region = cmp.Or(r.File.Region, c.Region)
 	return writeQueuesFile(env.Out, r.File)
+}
+
+// readSource reads a file of any kind. If it has scripts, the file is what they leave.
+func readSource(ctx context.Context, path string, o importer.Options) (importer.Result, error) {
+	r, err := importer.Read(path, o)
+	if r.Server != nil {
+		r.Notes = append(r.Notes, r.Server.Storage...)
+	}
+	if err != nil {
+		return r, err
+	}
+	return server.Evaluate(ctx, r, engine.Namespace{Account: o.Account, Region: o.Region})
 }
 
 func writeNotes(stderr io.Writer, notes []configfile.Problem) {

@@ -25,6 +25,8 @@ type devCommand struct {
 
 	StopWithStdin bool `group:"Tests" help:"Stop when standard input closes. A test that starts the server with a pipe then leaves nothing behind, even if it is killed."`
 
+	Others []string `group:"Addresses" name:"forward" env:"QUEUES_FORWARD" placeholder:"SERVICE=URL" help:"Pass the calls of other services on, such as s3=http://localhost:8333,dynamodb=http://localhost:8000. A URL alone gets all that have no other."`
+
 	Functions runFunctionsFlags `embed:"" group:"Functions and push"`
 }
 
@@ -35,6 +37,7 @@ func (c *devCommand) AfterApply() error {
 	c.Config.BadDay = c.BadDay
 	c.SkipTime = c.Skip
 	c.Snapshot = c.From
+	c.Forward = c.Others
 	return errors.Join(c.RejectZeros(), c.Validate(), c.Tour.check(&c.Config), c.Functions.check(c.Config))
 }
 

@@ -117,7 +117,7 @@ func (s *Server) logFunctions() {
 
 // describeFunctions explains how to start the workers of each function.
 func (s *Server) describeFunctions(b *strings.Builder) {
-	flagged := s.config.queuesFile().OtherFunctions
+	flagged := s.source.OtherFunctions
 	for _, p := range s.functions.Ports() {
 		if s.config.FunctionRunner != nil && !hasFunction(flagged, p.Name) {
 			continue // the runner introduces it

@@ -29,13 +29,15 @@ type Config struct {
 	Listen    string      `group:"Addresses" env:"QUEUES_LISTEN" placeholder:"HOST:PORT" help:"Address of the SQS API. An IP address alone gets the usual port (127.0.0.1:9324)."`
 	Admin     string      `group:"Addresses" env:"QUEUES_ADMIN" placeholder:"HOST:PORT" help:"Address of the admin port: console, health checks, metrics and backups, or \"off\" for none (127.0.0.1:9325; dev: any free port if that is taken)."`
 	AdminHost []string    `group:"Addresses" env:"QUEUES_ADMIN_HOST" placeholder:"NAME" help:"Host names that the admin port accepts without a token, besides IP addresses and localhost."`
-	PublicURL string      `group:"Addresses" name:"public-url" env:"QUEUES_PUBLIC_URL" placeholder:"URL" help:"Base of queue URLs, instead of the request's host."`
-	Like      awsapi.Like `group:"Addresses" env:"QUEUES_LIKE" placeholder:"SERVER" help:"Stand in for \"localstack\" or \"elasticmq\": use its port, health checks and queue URLs, and read its init scripts or configuration."`
+	PublicURL string      `group:"Addresses" name:"public-url" env:"QUEUES_PUBLIC_URL" placeholder:"URL" help:"Base of queue URLs, instead of the request's host. It may have a path."`
+	Like      awsapi.Like `group:"Addresses" env:"QUEUES_LIKE" placeholder:"SERVER" help:"Stand in for \"localstack\" or \"elasticmq\": use its port, health checks and queue URLs, and take its init scripts or configuration."`
 
-	Queues    string `group:"Queues" env:"QUEUES_QUEUES" placeholder:"FILE" help:"File that declares queues, or anything that \"queues import\" reads. It is applied at the start and when it changes, and deletes nothing."`
-	Region    string `group:"Queues" env:"QUEUES_REGION" placeholder:"NAME" help:"Region of requests that name none (us-east-1; for dev that of the AWS CLI, if it has one)."`
-	Account   string `group:"Queues" env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Default account. Without access keys, a 12-digit key id selects another (000000000000)."`
-	Cooldowns string `group:"Queues" env:"QUEUES_COOLDOWNS" placeholder:"MODE" help:"AWS's 60-second waits before reusing a deleted queue's name or purging again: \"on\" or \"off\" (serve: on; dev: off)."`
+	Queues    string            `group:"Queues" env:"QUEUES_QUEUES" placeholder:"FILE" help:"File that declares queues, or anything that \"queues import\" reads. It is applied at the start and when it changes, and deletes nothing."`
+	Declare   string            `group:"Queues" env:"QUEUES_DECLARE" placeholder:"TEXT" help:"In place of --queues: names of queues with commas between them, or the text of such a file."`
+	Parameter map[string]string `group:"Queues" env:"QUEUES_PARAMETER" placeholder:"NAME=VALUE" help:"Parameter of the template or serverless.yml in --queues. For more repeat the flag, or put semicolons between them."`
+	Region    string            `group:"Queues" env:"QUEUES_REGION" placeholder:"NAME" help:"Region of requests that name none (us-east-1; for dev that of the AWS CLI, if it has one)."`
+	Account   string            `group:"Queues" env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Default account. Without access keys, a 12-digit key id selects another (000000000000)."`
+	Cooldowns string            `group:"Queues" env:"QUEUES_COOLDOWNS" placeholder:"MODE" help:"AWS's 60-second waits before reusing a deleted queue's name or purging again: \"on\" or \"off\" (serve: on; dev: off)."`
 
 	Data           string   `group:"Storage" env:"QUEUES_DATA" placeholder:"DIR" help:"Data folder (serve: ./data; dev: a temporary one, removed at the end)."`
 	Sync           string   `group:"Storage" env:"QUEUES_SYNC" placeholder:"MODE" help:"Durability of acknowledged requests: \"full\", on disk, a power cut loses nothing; \"normal\", a crash of the process loses nothing; \"off\", a crash of the machine may ruin the data (serve: full; dev: off)."`
@@ -89,6 +91,8 @@ type Config struct {
 	BadDay BadDay `kong:"-"`
 	// Snapshot is a file for the test bench to restore at the start.
 	Snapshot string `kong:"-"`
+	// Forward has the items of --forward. It needs Dev.
+	Forward []string `kong:"-"`
 	// FunctionRunner is set by --run-functions.
 	FunctionRunner FunctionRunner `kong:"-"`
 	// AnyAdmin lets the admin port be any free one when that of Admin is taken;
@@ -113,7 +117,7 @@ type Config struct {
 	Started func(*Server) `kong:"-"`
 	// NoBanner leaves out the text that says where the server is.
 	NoBanner bool `kong:"-"`
-	// Stdout receives the ready line of --like. Nil discards it.
+	// Stdout receives the output of init scripts, and the ready line of --like. Nil discards them.
 	Stdout io.Writer `kong:"-"`
 	// InFlightLimit is for tests; see engine.Options.
 	InFlightLimit int64 `kong:"-"`

@@ -44,20 +44,31 @@ func (c Config) validateLike() error {
 	return require(c.Like == "" || c.Like == awsapi.LocalStack || c.Like == awsapi.ElasticMQ, "--like: %q is not known: use localstack or elasticmq", c.Like)
 }
 
-// probes returns the API for other servers' health checks. They need no credentials and
+// newProbes returns the API for other servers' health checks. They need no credentials and
 // reach the store, so a server with access keys has them only with --like.
-func (s *Server) probes() *awsapi.Probes {
+func (s *Server) newProbes() *awsapi.Probes {
 	health := admin.SharedCheck(s.engine.Health)
-	return &awsapi.Probes{
+	p := &awsapi.Probes{
 		LocalStack: s.config.Like == awsapi.LocalStack || s.credentials.keys == nil,
 		Health:     s.config.Like != "",
-		Scripts:    s.config.initScripts(),
 		Ready: func(ctx context.Context) error {
 			if s.gateway.Draining() {
 				return errors.New("the server is shutting down")
 			}
 			return cmp.Or(health(ctx), s.gateway.Stuck())
 		},
+	}
+	if s.forwarder != nil {
+		listed := servicesIn(os.Getenv("SERVICES"))
+		p.Forwarded = func(ctx context.Context) []string { return s.forwarder.Reachable(ctx, listed) }
+	}
+	return p
+}
+
+// warnOfLike logs the warnings of adopt.
+func warnOfLike(log *slog.Logger, warnings []string) {
+	for _, warning := range warnings {
+		log.Warn("a setting of the other server is not carried over", slog.String("note", warning))
 	}
 }
 

@@ -29,10 +29,10 @@ func TestLikeInitScripts(t *testing.T) {
 		c := devLike(t, awsapi.LocalStack)
 		stdout := &output{}
 		c.Stdout = stdout
-		c.LikeRoot = mounted(t, folder+"/01.sh", "awslocal sqs create-queue --queue-name jobs --region us-east-1\nawslocal sns create-topic --name news\n")
+		c.LikeRoot = mounted(t, folder+"/01.sh", "awslocal sqs create-queue --queue-name jobs --region us-east-1 >/dev/null\nawslocal kms create-key >/dev/null\n")
 		s := transcribe(t, c)
 		s.expect("/jobs<", "GET /?Action=ListQueues") // the very first request
-		s.expect(`{"completed": true, "scripts": [{"stage": "READY", "name": "01.sh", "state": "SUCCESSFUL"}]}`, "GET /_localstack/init/ready")
+		s.expect(`{"completed": true, "scripts": [{"stage": "READY", "name": "01.sh", "state": "SUCCESSFUL", "warnings": 1}]}`, "GET /_localstack/init/ready")
 		if err := s.end(t); err != nil || stdout.String() != "Ready.\n" || !strings.Contains(s.output.String(), "01.sh:2") {
 			t.Errorf("error %v, standard output %q, log:\n%s", err, stdout, s.output)
 		}
@@ -55,7 +55,7 @@ func TestLikeElasticMQConfiguration(t *testing.T) {
 	}
 
 	c := Config{Like: awsapi.ElasticMQ, Listen: "0.0.0.0", LikeRoot: mounted(t, "/opt/elasticmq.conf", full)}
-	if err := c.adoptFiles(); err != nil || c.Listen != "0.0.0.0:4100" {
+	if _, err := c.adopt(); err != nil || c.Listen != "0.0.0.0:4100" {
 		t.Errorf("it listens on %s: %v", c.Listen, err)
 	}
 	if code, _, stderr := execute(t, "dev", "--dry-run", "--like=elasticmq", "--region=us-east-1", "--queues", c.Queues); code == exitOK || !strings.Contains(stderr, "one region") {

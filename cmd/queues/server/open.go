@@ -12,12 +12,13 @@ import (
 	"queues/gateway/requestlog"
 )
 
-// open opens all components in order. After a failure, Close releases the opened ones.
-func (s *Server) open(ctx context.Context) error {
-	functions, err := s.config.checkQueuesFile()
+// openParts opens all components in order. After a failure, Close releases the opened ones.
+func (s *Server) openParts(ctx context.Context, forScripts bool) error {
+	source, functions, _, err := s.config.openSource(context.WithoutCancel(ctx))
 	if err != nil {
 		return err
 	}
+	s.source = source
 	if err := errors.Join(s.credentials.openKeys(), s.credentials.openEncryptionKeys()); err != nil {
 		return err
 	}
@@ -38,7 +39,7 @@ func (s *Server) open(ctx context.Context) error {
 	if err := s.openEncryption(ctx, wakeups); err != nil {
 		return err
 	}
-	if err := s.openEngine(wakeups); err != nil {
+	if err := s.openEngine(wakeups, forScripts || source.first.Containers != nil); err != nil {
 		return err
 	}
 	if err := s.openHandleKeys(ctx, wakeups); err != nil {
@@ -51,7 +52,9 @@ func (s *Server) open(ctx context.Context) error {
 	if err := s.openTestState(ctx, wakeups); err != nil {
 		return fmt.Errorf("--snapshot: %w", err)
 	}
-	if err := s.followQueuesFile(ctx); err != nil {
+	s.forwarder = s.config.newForwarder(s.log)
+	s.probes = s.newProbes()
+	if err := setUpQueues(ctx, s); err != nil {
 		return err
 	}
 	s.openGateway(proxies)
@@ -62,7 +65,7 @@ func (s *Server) open(ctx context.Context) error {
 }
 
 // openEngine puts the engine on the store, with the test bench between them if there is one.
-func (s *Server) openEngine(wakeups *engine.Wakeups) (err error) {
+func (s *Server) openEngine(wakeups *engine.Wakeups, hasScripts bool) (err error) {
 	c := &s.config
 	o := engine.Options{
 		Clock:         c.Clock,
@@ -79,6 +82,8 @@ func (s *Server) openEngine(wakeups *engine.Wakeups) (err error) {
 		MaxBytes:      engine.ByteLimits{Queue: int64(c.MaxQueueBytes), Account: int64(c.MaxAccountBytes)},
 		// Escaping can make a body take seven times its size in the memory budget.
 		MaxInline: int64(min(c.MaxBody, c.MaxMemory/8)),
+		// Neither LocalStack nor ElasticMQ looks for the dead-letter queue.
+		AllowMissingTargets: (c.Like != "" || hasScripts) && c.runsScripts(),
 	}
 	if s.credentials.authorizer != nil {
 		o.Authorizer = s.credentials.authorizer
@@ -119,6 +124,7 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 		Account:        c.Account,
 		Region:         c.Region,
 		PublicURL:      c.PublicURL,
+		Forward:        hookOf(s.forwarder),
 		TrustedProxies: proxies,
 		AllowOrigins:   c.AllowOrigin,
 		Signatures:     s.credentials.signatures(),

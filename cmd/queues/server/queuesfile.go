@@ -2,43 +2,130 @@ package server
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strings"
+	"sync/atomic"
 
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
+	"queues/compat/queuefile/importer"
 	"queues/compat/queuefile/reconcile"
+	"queues/engine/configfile"
 )
 
-func (c Config) queuesFile() reconcile.Source {
-	beside, _, _ := c.functions() // they are validated
-	return reconcile.Source{Path: c.Queues, Home: c.home(), OtherFunctions: beside}
+func (c Config) hasQueuesFile() bool { return c.Queues != "" || c.Declare != "" }
+
+// sourceFlag returns the flag that declares the queues.
+func (c Config) sourceFlag() string {
+	if c.Declare != "" {
+		return "--declare"
+	}
+	return "--queues"
 }
 
-// checkQueuesFile returns the functions of --lambda and --queues. They open together, so
-// that each finds the port that a restart hands over.
-func (c Config) checkQueuesFile() ([]eventsource.Function, error) {
-	if c.Queues == "" {
-		return c.queuesFile().OtherFunctions, nil
+// sourcePath returns the name of the queues file. That of --declare is on no disk.
+func (c Config) sourcePath() string {
+	if c.Declare != "" {
+		return "QUEUES_DECLARE"
 	}
-	return c.queuesFile().Functions()
+	return c.Queues
+}
+
+func (c Config) validateSource() error {
+	return errors.Join(
+		require(c.Queues == "" || c.Declare == "", "--declare: --queues names the queues already: give one of them"),
+		require(len(c.Parameter) == 0 || c.hasQueuesFile(), "--parameter: it needs a template in --queues"))
+}
+
+// readSource reads --queues or --declare, and runs no script.
+func (c Config) readSource() (importer.Result, error) {
+	text := c.Declare
+	if text != "" && !strings.ContainsAny(text, ":{#") {
+		names := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(", \t\r\n", r) })
+		text = `queues: {"` + strings.Join(names, `": {}, "`) + `": {}}`
+	}
+	return importer.Read(c.sourcePath(), importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Text: text})
+}
+
+// runsScripts reports whether init scripts call this very server. Any other takes only the queues
+// and topics that they leave on a temporary one: seeds do not belong in production, and scripts
+// have no access key.
+func (c Config) runsScripts() bool { return c.Dev && !c.hasAccessKeys() }
+
+// source is the queues file of a server.
+type source struct {
+	reconcile.Source
+	// first is what the start has read. It is zero without a file.
+	first importer.Result
+	// leftByScripts, once it is set, replaces the file.
+	leftByScripts atomic.Pointer[queuefile.File]
+}
+
+// openSource checks the queues file. It returns the functions of --lambda and of the file too, which
+// open together, so that each finds the port that a restart hands over.
+func (c Config) openSource(ctx context.Context) (s *source, functions []eventsource.Function, notes []configfile.Problem, err error) {
+	flagged, _, _ := c.functions() // they are validated
+	s = &source{Source: reconcile.Source{Path: c.sourcePath(), InMemory: c.Declare != "", Home: c.home(), OtherFunctions: flagged}}
+	if !c.hasQueuesFile() {
+		return s, flagged, nil, nil
+	}
+	if s.first, err = c.readSource(); err != nil {
+		return nil, nil, nil, err
+	}
+	s.Read = func() (*queuefile.File, []configfile.Problem, error) {
+		if left := s.leftByScripts.Load(); left != nil {
+			return left, nil, nil
+		}
+		r, err := c.readSource()
+		if err == nil && (!c.runsScripts() || c.DryRun) {
+			r, err = Evaluate(ctx, r, c.home())
+		}
+		if r.Server != nil && c.Like == "" && !c.keepsData() { // with --like, adopt has named it
+			r.Notes = append(r.Notes, r.Server.Storage...)
+		}
+		return r.File, r.Notes, err
+	}
+	functions, notes, err = s.Check()
+	return s, functions, notes, err
 }
 
 func (s *Server) reconciler() *reconcile.Service {
-	return &reconcile.Service{Engine: s.engine, Subscriptions: s.subscriptions, Topics: s.topics, Functions: s.functions.List}
+	return &reconcile.Service{Engine: s.engine, Subscriptions: s.subscriptions, Topics: s.topics, Functions: s.functions.List, Seeds: s.config.Dev}
 }
 
-// followQueuesFile comes before the ports serve, so the first request finds the queues.
+// setUpQueues comes before the ports serve, so the first request finds the queues.
+func setUpQueues(ctx context.Context, s *Server) error {
+	first := s.source.first
+	switch {
+	case !s.config.hasQueuesFile():
+		return nil
+	case first.Containers == nil || !s.config.runsScripts():
+		return s.followQueuesFile(ctx)
+	}
+	if len(first.File.Queues) > 0 { // ElasticMQ's, in a compose file that has a set-up container too
+		if err := s.followQueuesFile(ctx); err != nil {
+			return err
+		}
+	} else {
+		warnOfFile(s.log, first.Notes)
+	}
+	return runInitScripts(ctx, s)
+}
+
+// followQueuesFile applies the file, and from then on each of its changes.
 func (s *Server) followQueuesFile(ctx context.Context) error {
-	if s.config.Queues == "" {
+	if s.fileWatcher != nil {
+		s.fileWatcher.Reload()
 		return nil
 	}
-	f := &reconcile.Watcher{Service: s.reconciler(), Source: s.config.queuesFile(), SetFunctions: s.functions.Apply, Log: s.log}
+	f := &reconcile.Watcher{Service: s.reconciler(), Source: s.source.Source, SetFunctions: s.functions.Apply, Log: s.log}
 	if s.config.FunctionRunner != nil {
 		s.appliedFiles = make(chan *queuefile.File, 1)
 		f.Applied = s.announceFile
 	}
 	if err := f.Start(ctx); err != nil {
-		return fmt.Errorf("--queues: %w", err)
+		return fmt.Errorf("%s: %w", s.config.sourceFlag(), err)
 	}
 	s.fileWatcher = f
 	return nil

@@ -84,6 +84,9 @@ func (s *Server) release() error {
 	if s.gateway != nil {
 		errs = append(errs, s.gateway.Close())
 	}
+	if s.forwarder != nil {
+		s.forwarder.Close()
+	}
 	for _, l := range []net.Listener{s.adminListener, s.listener} {
 		if l != nil {
 			errs = append(errs, l.Close())

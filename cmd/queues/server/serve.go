@@ -52,18 +52,22 @@ func (c *Config) inheritPorts(ports activation.Ports) error {
 // DryRun performs the startup steps that are safe beside a running server, and prints what
 // it checked. The caller must have validated c.
 func DryRun(ctx context.Context, c Config, stdout io.Writer) error {
-	if err := c.adoptFiles(); err != nil {
+	warnings, err := c.adopt()
+	if err != nil {
 		return err
 	}
 	c = c.withDefaults()
+	c.DryRun = true
 	log := newLog(c, c.Output)
 	files := &credentials{config: &c, log: log}
-	_, badFile := c.checkQueuesFile()
+	_, _, notes, badFile := c.openSource(ctx)
+	warnOfLike(log, warnings)
+	warnOfFile(log, notes)
 	if err := errors.Join(badFile, files.openKeys(), files.openEncryptionKeys(), files.openCertificate(), files.close()); err != nil {
 		return err
 	}
 	checked := "the settings, the keys or the certificate"
-	if c.Queues != "" {
+	if c.hasQueuesFile() {
 		checked = "the queues file, " + checked
 	}
 	if c.Database.Given() {
@@ -72,6 +76,10 @@ func DryRun(ctx context.Context, c Config, stdout io.Writer) error {
 		}
 		checked = "the database, " + checked
 	}
-	_, err := fmt.Fprintln(stdout, "nothing is wrong with", checked)
+	verdict := "nothing is wrong with " + checked
+	if len(warnings)+len(notes) > 0 {
+		verdict = "the server would start, with the warnings above"
+	}
+	_, err = fmt.Fprintln(stdout, verdict)
 	return err
 }

@@ -21,6 +21,7 @@ import (
 	"queues/engine/triage"
 	"queues/gateway"
 	"queues/gateway/admin/metrics"
+	"queues/gateway/awsapi"
 	"queues/gateway/lambda"
 	"queues/gateway/push"
 	"queues/gateway/requestlog"
@@ -64,12 +65,17 @@ type Server struct {
 	sns           *topics.Service
 	// handleKeys is nil without access keys and encryption keys.
 	handleKeys *handlekey.Service
-	// fileWatcher is nil without --queues.
+	// source is --queues or --declare. fileWatcher is nil while there is no file to apply.
+	source      *source
 	fileWatcher *reconcile.Watcher
 	// appliedFiles has the newest file for [Config.FunctionRunner]; nil without it.
 	appliedFiles chan *queuefile.File
 	// bench is nil unless [Config.TestBench] is set.
 	bench *testBench
+
+	probes *awsapi.Probes
+	// forwarder is nil without --forward.
+	forwarder *awsapi.Forwarder
 
 	// The HTTP servers. All but gateway are nil if the admin port is off.
 	gateway *gateway.Server
@@ -85,9 +91,20 @@ func New(c Config) (*Server, error) { return newContext(context.Background(), c)
 
 // newContext is New, and stops waiting for a database or upgrading a folder when ctx ends.
 func newContext(ctx context.Context, c Config) (*Server, error) {
-	if err := c.adoptFiles(); err != nil {
+	warnings, err := c.adopt()
+	if err != nil {
 		return nil, err
 	}
+	s, err := open(ctx, c, false)
+	if err == nil {
+		warnOfLike(s.log, warnings)
+	}
+	return s, err
+}
+
+// open is newContext without the files and variables of --like. forScripts is true for a
+// temporary server that gets scripts from its caller.
+func open(ctx context.Context, c Config, forScripts bool) (*Server, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
@@ -104,7 +121,7 @@ func newContext(ctx context.Context, c Config) (*Server, error) {
 	s.config.fit(thisMachine(), s.log)
 	s.credentials = &credentials{config: &s.config, log: s.log}
 	s.close = sync.OnceValue(s.release)
-	if err := s.open(ctx); err != nil {
+	if err := s.openParts(ctx, forScripts); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil

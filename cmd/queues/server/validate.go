@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -34,6 +35,8 @@ func (c Config) Validate() error {
 	return errors.Join(
 		c.validateAddresses(),
 		c.validateLike(),
+		c.validateSource(),
+		c.validateForward(),
 		c.validateURLs(),
 		c.validateTLS(),
 		c.validatePush(),
@@ -101,8 +104,8 @@ func isLoopback(host string) bool {
 func (c Config) validateURLs() error {
 	var errs []error
 	if c.PublicURL != "" {
-		errs = append(errs, require(isOrigin(strings.TrimSuffix(c.PublicURL, "/")),
-			"--public-url: %q: write scheme, host and port only, such as https://sqs.example.com", c.PublicURL))
+		errs = append(errs, require(isOrigin(plainPath.ReplaceAllString(c.PublicURL, "$1")),
+			"--public-url: %q: write scheme, host, port and a plain path only, such as https://example.com/sqs", c.PublicURL))
 	}
 	for _, origin := range c.AllowOrigin {
 		errs = append(errs, require(isOrigin(origin),
@@ -111,6 +114,9 @@ func (c Config) validateURLs() error {
 	_, err := c.trustedProxies()
 	return errors.Join(append(errs, err)...)
 }
+
+// plainPath matches a URL whose path needs no escapes. Its group is what comes before the path.
+var plainPath = regexp.MustCompile(`^(\w+://[^/]*)(/[\w~-][\w.~-]*)*/?$`)
 
 // isOrigin reports whether text is scheme://host[:port] and no more.
 func isOrigin(text string) bool {

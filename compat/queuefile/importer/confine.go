@@ -7,58 +7,95 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"queues/compat/queuefile/importer/draft"
+	"queues/engine/configfile"
+	"queues/engine/system"
 )
 
-// harmlessVariables hold no secret. Scripts need the region, and the expansion of every
-// word reads PWD.
-var harmlessVariables = []string{"AWS_REGION", "AWS_DEFAULT_REGION", "PWD"}
+// harmlessVariables hold no secret.
+var harmlessVariables = []string{"AWS_REGION", "AWS_DEFAULT_REGION"}
 
-// confine keeps the source at path from reading the environment and other people's files.
-// Each thing that it withholds gets one note. It fails if the source itself is a link to
-// such a file.
-func confine(d *draft.Draft, path string) error {
-	if err := checkLink(path); err != nil {
+// Access decides what a source and its scripts may read. It is safe for concurrent use.
+type Access struct {
+	lookupEnv func(string) (string, bool)
+	// source is the path that the user gave. folder is all that a confined source may read; it is
+	// empty for any other.
+	source, folder string
+
+	mu       sync.Mutex
+	withheld configfile.Problems
+}
+
+// newAccess fails if a confined source is itself a link to a file that it may not read.
+func newAccess(path string, o Options) (*Access, error) {
+	a := &Access{lookupEnv: o.LookupEnv, source: path}
+	if a.lookupEnv == nil {
+		a.lookupEnv = os.LookupEnv
+	}
+	if !o.Confined {
+		return a, nil
+	}
+	a.folder = path
+	if !draft.IsFolder(path) {
+		a.folder = filepath.Dir(path)
+	}
+	return a, checkLink(path)
+}
+
+// LookupEnv returns a variable of this process. One that is withheld is not set.
+func (a *Access) LookupEnv(name string) (string, bool) {
+	value, isSet := a.lookupEnv(name)
+	if !isSet || a.folder == "" || slices.Contains(harmlessVariables, name) {
+		return value, isSet
+	}
+	a.withhold("the variable " + name)
+	return "", false
+}
+
+// Environ returns the variables of this process that are not withheld, as NAME=value.
+func (a *Access) Environ() []string {
+	return slices.DeleteFunc(system.Environ(), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return a.folder != "" && !slices.Contains(harmlessVariables, name)
+	})
+}
+
+// CheckPath returns why a file or folder may not be read, or nil.
+func (a *Access) CheckPath(name string) error {
+	if a.folder == "" {
+		return nil
+	}
+	inside, err := isVisibleInside(a.folder, name)
+	if err != nil || inside {
 		return err
 	}
-	noted := map[string]bool{}
-	withhold := func(what string) {
-		if !noted[what] {
-			noted[what] = true
-			d.Note(draft.Place{File: path}, `%s was not read: pass --trust to read it, as "queues apply" and --queues do`, what)
-		}
-	}
+	a.withhold(fmt.Sprintf("the file %q", name))
+	return fmt.Errorf("%q is %w %q", name, draft.ErrWithheld, a.folder)
+}
 
-	lookupEnv := d.LookupEnv
-	d.LookupEnv = func(name string) (string, bool) {
-		value, isSet := lookupEnv(name)
-		if !isSet || slices.Contains(harmlessVariables, name) {
-			return value, isSet
-		}
-		withhold("the variable " + name)
-		return "", false
+func (a *Access) readFile(name string) ([]byte, error) {
+	if err := a.CheckPath(name); err != nil {
+		return nil, err
 	}
+	return readFile(name)
+}
 
-	folder := path
-	if !isFolder(path) {
-		folder = filepath.Dir(path)
+func (a *Access) withhold(what string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	note := draft.Place{File: a.source}.Problem(`%s was not read: pass --trust to read it, as "queues apply" and --queues do`, what)
+	if !slices.Contains(a.withheld, note) {
+		a.withheld = append(a.withheld, note)
 	}
-	d.CheckPath = func(name string) error {
-		inside, err := isVisibleInside(folder, name)
-		if err != nil || inside {
-			return err
-		}
-		withhold(fmt.Sprintf("the file %q", name))
-		return fmt.Errorf("%q is hidden, or outside %q", name, folder)
-	}
-	d.ReadFile = func(name string) ([]byte, error) {
-		if err := d.CheckPath(name); err != nil {
-			return nil, err
-		}
-		return readFile(name)
-	}
-	return nil
+}
+
+// Notes names all that was withheld so far.
+func (a *Access) Notes() []configfile.Problem {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Clone(a.withheld)
 }
 
 // checkLink refuses a link that leaves the folder that holds it, or leads to something

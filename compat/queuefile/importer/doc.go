@@ -5,6 +5,7 @@
 // carried over is a note, so that a stack with tables and buckets still yields its
 // queues. Both have a line.
 //
-// Importers run no program. Scripts, substitutions and intrinsic functions can loop
-// or grow without end, so they all spend from one budget.
+// Importers run nothing: they only find init scripts, and leave them to the caller. Variables,
+// substitutions and intrinsic functions can loop or grow without end, so they all spend from
+// one budget.
 package importer

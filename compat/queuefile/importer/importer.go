@@ -3,29 +3,32 @@ package importer
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
+	"slices"
 
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer/cloudformation"
+	"queues/compat/queuefile/importer/compose"
 	"queues/compat/queuefile/importer/draft"
 	"queues/compat/queuefile/importer/elasticmq"
-	"queues/compat/queuefile/importer/localstack"
+	"queues/compat/queuefile/importer/serverless"
 	"queues/engine/configfile"
 )
 
-// The kinds of file.
+type kind int
+
 const (
-	Own            = "queues"
-	ElasticMQ      = "elasticmq"
-	CloudFormation = "cloudformation"
-	LocalStack     = "localstack"
-	compose        = "compose"
+	ownFile kind = iota
+	script
+	elasticMQConfiguration
+	template
+	serverlessService
+	composeFile
 )
 
 const maxFileBytes = queuefile.MaxBytes
@@ -34,163 +37,151 @@ const maxFileBytes = queuefile.MaxBytes
 type Options struct {
 	// Account and Region are the server's. ARNs are built from them.
 	Account, Region string
-	// Parameters override the defaults of a template.
+	// Parameters override the defaults of a template. For a Serverless service they are its
+	// options and parameters.
 	Parameters map[string]string
+	// Text, unless it is empty, is the content of the file, which then need not exist.
+	Text string
 	// LookupEnv defaults to os.LookupEnv.
 	LookupEnv func(string) (string, bool)
 	// Confined is for a source that may be a stranger's, when the result is printed. The
-	// source then reads no environment variable but the region and PWD, no hidden file, and no
+	// source then reads no environment variable but the region, no hidden file, and no
 	// file outside its folder. A note names each. It may not be a link to such a file.
 	Confined bool
 }
 
 // Result is the content of a file.
 type Result struct {
-	Kind string
+	// File lacks what the scripts of Containers make.
 	File *queuefile.File
 	// Notes name the parts that were left out or changed.
 	Notes []configfile.Problem
-	// Scripts are the names of the init scripts that were read.
-	Scripts []string
+	// Containers have scripts, which the caller must run. Access says what those may read.
+	Containers []compose.Container
+	Access     *Access
 	// Server is set for ElasticMQ only.
 	Server *elasticmq.Server
-}
-
-// Load is Read for callers that need only the queues and notes.
-func Load(path string, o Options) (*queuefile.File, []configfile.Problem, error) {
-	r, err := Read(path, o)
-	return r.File, r.Notes, err
 }
 
 // Read reads a file of any kind, or a folder of init scripts. Mistakes in the content
 // are returned as configfile.Problems.
 func Read(path string, o Options) (r Result, err error) {
+	if r.Access, err = newAccess(path, o); err != nil {
+		return r, err
+	}
+	data := []byte(o.Text)
+	k := script
+	switch {
+	case o.Text != "":
+		k = kindOf(path, data)
+	case !draft.IsFolder(path):
+		data, err = readFile(path)
+		k = kindOf(path, data)
+	}
+	if err := cmp.Or(err, checkFormat(path, data, k, o)); err != nil {
+		return r, err
+	}
 	d := o.draft()
-	if o.Confined {
-		if err := confine(d, path); err != nil {
-			return r, err
-		}
-	}
-	if isFolder(path) {
-		readScripts(d, path)
-		r.Kind = LocalStack
-		r.Scripts = d.Scripts
-		r.File, r.Notes, err = d.Finish()
-		return r, err
-	}
-	data, err := readFile(path)
-	if err != nil {
-		return r, err
-	}
-	return convert(d, path, data, o.Parameters)
-}
-
-func (o Options) draft() *draft.Draft {
-	if o.LookupEnv == nil {
-		o.LookupEnv = os.LookupEnv
-	}
-	return &draft.Draft{
-		Account: cmp.Or(o.Account, "000000000000"), Region: cmp.Or(o.Region, "us-east-1"),
-		LookupEnv: o.LookupEnv, ReadFile: readFile, CheckPath: func(string) error { return nil },
-	}
-}
-
-func convert(d *draft.Draft, path string, data []byte, parameters map[string]string) (r Result, err error) {
-	r.Kind = kindOf(path, data)
-	if len(parameters) > 0 && r.Kind != CloudFormation {
-		return r, fmt.Errorf("%s: only templates have parameters: set environment variables instead", path)
-	}
-	switch r.Kind {
-	case Own:
+	d.LookupEnv = r.Access.LookupEnv
+	d.ReadFile = r.Access.readFile
+	switch k {
+	case ownFile:
 		r.File, err = queuefile.Parse(path, data)
 		return r, err
-	case ElasticMQ:
+	case script:
+		r.Containers = []compose.Container{containerOf(path, o.Text)}
+	case elasticMQConfiguration:
 		r.Server = elasticmq.Read(d, path, data)
-	case CloudFormation:
-		cloudformation.Read(d, path, data, parameters)
-	case LocalStack:
-		readScript(d, path, data)
-	case compose:
-		r.Kind = LocalStack
-		for _, mounted := range localstack.ReadCompose(d, path, data) {
-			readScripts(d, mounted)
+	case template:
+		cloudformation.Read(d, path, data, o.Parameters)
+	case serverlessService:
+		serverless.Read(d, path, data, o.Parameters)
+	case composeFile:
+		project := compose.Read(d, path, data)
+		r.Containers = project.Containers
+		if project.ConfigurationPath != "" {
+			r.Server = elasticmq.Read(d, project.ConfigurationPath, project.Configuration)
 		}
 	}
-	r.Scripts = d.Scripts
+	r.File, r.Notes, err = d.Finish()
+	r.Notes = slices.Concat(r.Access.Notes(), r.Notes)
+	return r, err
+}
+
+// ReadTemplate reads a text as a CloudFormation or SAM template. That needs no file and no variable,
+// so it is safe for a text from a script.
+func ReadTemplate(name, text string, o Options) (r Result, err error) {
+	d := o.draft()
+	cloudformation.Read(d, name, []byte(text), o.Parameters)
 	r.File, r.Notes, err = d.Finish()
 	return r, err
 }
 
+func (o Options) draft() *draft.Draft {
+	return &draft.Draft{Account: cmp.Or(o.Account, "000000000000"), Region: cmp.Or(o.Region, "us-east-1")}
+}
+
 var (
 	templateMark = regexp.MustCompile(`(?m)^Resources\s*:|^AWSTemplateFormatVersion|(?s:"Resources"\s*:\s*\{.*"AWS::)`)
+	serviceMark  = regexp.MustCompile(`(?m)^(service|frameworkVersion)\s*:`)
 	composeMark  = regexp.MustCompile(`(?m)^services\s*:`)
 	hoconMark    = regexp.MustCompile(`(?m)^include classpath|^queues\s*[{=]`)
 )
 
-func kindOf(path string, data []byte) string {
+func kindOf(path string, data []byte) kind {
 	ext := filepath.Ext(path)
 	switch {
 	case ext == ".sh" || ext == ".bash" || bytes.HasPrefix(data, []byte("#!")):
-		return LocalStack
+		return script
 	case ext == ".conf" || ext == ".hocon" || hoconMark.Match(data):
-		return ElasticMQ
+		return elasticMQConfiguration
+	case serviceMark.Match(data) || filepath.Base(path) == "serverless.json":
+		return serverlessService
 	case templateMark.Match(data):
-		return CloudFormation
+		return template
 	case composeMark.Match(data):
-		return compose
+		return composeFile
 	}
-	return Own
+	return ownFile
 }
 
-// readScripts reads one script, or a folder's scripts by name and then its subfolders.
-func readScripts(d *draft.Draft, path string) {
-	at := draft.Place{File: path}
-	if !d.Spend(at, 1024) {
-		return
+func checkFormat(path string, data []byte, k kind, o Options) error {
+	if k != ownFile && !bytes.HasPrefix(data, []byte("#!")) {
+		data = nil // it may quote another format
 	}
-	if err := d.CheckPath(path); err != nil {
-		d.Fail(at, "%v", err)
-		return
-	}
-	info, err := os.Stat(path)
-	switch {
-	case err != nil:
-	case info.IsDir():
-		err = readFolder(d, path)
-	case filepath.Ext(path) == ".sh":
-		var data []byte
-		if data, err = d.ReadFile(path); err == nil {
-			readScript(d, path, data)
-		}
-	default:
-		d.Note(at, "not read as a script: its name does not end in .sh")
+	err := Unread(path, data)
+	if len(o.Parameters) > 0 && k != template && k != serverlessService && err == nil {
+		err = errors.New("only templates and serverless.yml have parameters: set environment variables instead")
 	}
 	if err != nil {
-		d.Fail(at, "%v", err)
+		return fmt.Errorf("%s: %w", path, err)
 	}
+	return nil
 }
 
-func readScript(d *draft.Draft, path string, data []byte) {
-	d.Scripts = append(d.Scripts, filepath.Base(path))
-	localstack.Read(d, path, data)
-}
-
-func readFolder(d *draft.Draft, path string) error {
-	entries, err := os.ReadDir(path)
-	for _, kind := range []fs.FileMode{0, fs.ModeDir} {
-		for _, e := range entries {
-			// Kubernetes keeps second copies of mounted files in hidden folders.
-			if e.Type()&fs.ModeDir == kind && !strings.HasPrefix(e.Name(), ".") {
-				readScripts(d, filepath.Join(path, e.Name()))
-			}
+// containerOf mounts a script or a folder where LocalStack has it.
+func containerOf(path, text string) compose.Container {
+	const ready = compose.HooksFolder + "/ready.d"
+	c := compose.Container{At: draft.Place{File: path}, Name: filepath.Base(path)}
+	if text == "" && draft.IsFolder(path) {
+		c.Mounts = []compose.Mount{{Target: ready, Source: path}}
+		isStage := func(name string) bool { return draft.IsFolder(filepath.Join(path, name)) }
+		if slices.ContainsFunc([]string{"boot.d", "start.d", "ready.d", "shutdown.d"}, isStage) {
+			c.Mounts[0].Target = compose.HooksFolder
 		}
+		return c
 	}
-	return err
-}
-
-func isFolder(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.IsDir()
+	c.Command = []string{ready + "/" + c.Name}
+	if text != "" {
+		c.Mounts = []compose.Mount{{Target: c.Command[0], Content: text}}
+		return c
+	}
+	c.Mounts = []compose.Mount{{Target: c.Command[0], Source: path}}
+	// A script at the root of an image must not see the whole disk.
+	if folder, err := filepath.Abs(filepath.Dir(path)); err == nil && filepath.Dir(folder) != folder {
+		c.Mounts = append(c.Mounts, compose.Mount{Target: ready, Source: filepath.Dir(path)})
+	}
+	return c
 }
 
 func readFile(path string) ([]byte, error) {
@@ -203,7 +194,12 @@ func readFile(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer func() { _ = f.Close() }() // only read
-	data, err := io.ReadAll(io.LimitReader(f, maxFileBytes+1))
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
+	}
+	// The files of /proc have the size 0, so our own environment stays unread.
+	data, err := io.ReadAll(io.LimitReader(f, min(info.Size(), maxFileBytes+1)))
 	if len(data) > maxFileBytes {
 		return nil, fmt.Errorf("%s is larger than %d MiB", path, maxFileBytes>>20)
 	}

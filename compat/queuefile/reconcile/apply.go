@@ -13,7 +13,7 @@ func (p *planner) apply(ctx context.Context) error {
 	if err := p.authorize(ctx); err != nil {
 		return err
 	}
-	for _, phase := range []func(context.Context, *step) error{p.putQueue, p.putRedrive, p.putSubscription, p.putRecord} {
+	for _, phase := range []func(context.Context, *step) error{p.putQueue, p.putMessages, p.putRedrive, p.putSubscription, p.putRecord} {
 		for _, s := range p.steps {
 			if err := phase(ctx, s); err != nil {
 				return &PartlyAppliedError{Subject: p.displayName(s.Name), Err: err}
@@ -55,6 +55,7 @@ func (p *planner) authorize(ctx context.Context) error {
 			{configures, engine.Access{Action: engine.ActionConfigure}},
 			{!s.creates && len(u.Tags) > 0, engine.Access{Action: engine.ActionTag, Tags: u.Tags}},
 			{len(u.Untag) > 0, engine.Access{Action: engine.ActionUntag, TagKeys: u.Untag}},
+			{s.seeds, engine.Access{Action: engine.ActionSend}},
 			{subscribes, engine.Access{Action: engine.ActionReceive}},
 			{subscribes, engine.Access{Action: engine.ActionAcknowledge}},
 		} {
@@ -108,8 +109,21 @@ func (p *planner) putQueue(ctx context.Context, s *step) error {
 			return nil
 		}
 		// Another caller created it first, perhaps with other settings.
+		s.seeds = false
 	}
 	return p.update(ctx, s, s.update)
+}
+
+func (p *planner) putMessages(ctx context.Context, s *step) error {
+	if !s.seeds {
+		return nil
+	}
+	for i := range s.Messages {
+		if _, rejected := compat.New(p.Engine).Do(ctx, p.callerOf(s), protocol.Call{Operation: sqs.SendMessage, Input: s.Send(i)}); rejected != nil {
+			return rejected
+		}
+	}
+	return nil
 }
 
 func (p *planner) putRedrive(ctx context.Context, s *step) error {

@@ -26,20 +26,12 @@ func (s *Service) TopicNamespaces(ctx context.Context, who engine.Principal) (ma
 	return namespaces, err
 }
 
-// topicExport adds topics to a file. What the caller may not read becomes a note, so that a token
-// for queues alone can export them.
-type topicExport struct {
-	*Service
-	who   engine.Principal
-	notes []string
-}
-
-func (e *topicExport) skip(what string, why any) {
+func (e *exporter) skip(what string, why any) {
 	e.notes = append(e.notes, fmt.Sprintf("The export lacks %s: %v.", what, why))
 }
 
 // skipDenied returns nil for a denial, which it notes.
-func (e *topicExport) skipDenied(what string, err error) error {
+func (e *exporter) skipDenied(what string, err error) error {
 	if engine.HasCode(err, engine.AccessDenied) {
 		e.skip(what, "you lack a permission of SNS")
 		return nil
@@ -48,7 +40,7 @@ func (e *topicExport) skipDenied(what string, err error) error {
 }
 
 // addTopics adds the topics of a namespace that has its queues.
-func (e *topicExport) addTopics(ctx context.Context, n *queuefile.Namespace) error {
+func (e *exporter) addTopics(ctx context.Context, n *queuefile.Namespace) error {
 	all, _, err := e.Topics.List(ctx, e.who, engine.Namespace{Account: n.Account, Region: n.Region}, "", math.MaxInt32)
 	if err != nil {
 		return e.skipDenied("any topics of "+n.Account+" in "+n.Region, err)
@@ -62,7 +54,7 @@ func (e *topicExport) addTopics(ctx context.Context, n *queuefile.Namespace) err
 	return nil
 }
 
-func (e *topicExport) addTopic(ctx context.Context, n *queuefile.Namespace, name topic.Name) error {
+func (e *exporter) addTopic(ctx context.Context, n *queuefile.Namespace, name topic.Name) error {
 	if err := e.allowedOnTopic(ctx, engine.Access{Who: e.who, Name: engine.QueueName(name)}, engine.ActionInspect, engine.ActionListTags); err != nil {
 		return err
 	}
@@ -91,14 +83,14 @@ func (e *topicExport) addTopic(ctx context.Context, n *queuefile.Namespace, name
 	return nil
 }
 
-func (e *topicExport) skipAttributes(of string, names []string) {
+func (e *exporter) skipAttributes(of string, names []string) {
 	if len(names) > 0 {
 		e.skip(strings.Join(names, ", ")+" of "+of, "a file holds no attribute of a feature that this server lacks")
 	}
 }
 
 // subscriber returns nil for a subscription that the file leaves out.
-func (e *topicExport) subscriber(ctx context.Context, n *queuefile.Namespace, sub *topic.Subscription) (*queuefile.Subscriber, error) {
+func (e *exporter) subscriber(ctx context.Context, n *queuefile.Namespace, sub *topic.Subscription) (*queuefile.Subscriber, error) {
 	if sub.State == topic.Deleted {
 		return nil, nil
 	}
@@ -113,7 +105,9 @@ func (e *topicExport) subscriber(ctx context.Context, n *queuefile.Namespace, su
 			e.skip("the subscription "+sub.ARN, "the server cannot read its URL")
 			return nil, nil
 		}
-		endpoint = queuefile.HideSecrets(endpoint)
+		if !e.showsURLs {
+			endpoint = queuefile.HideSecrets(endpoint)
+		}
 	}
 	stored := topics.Subscription{Topic: sub.Topic, Protocol: sub.Protocol, Endpoint: endpoint, Attributes: sub.Attributes}
 	out, skipped, unfit := queuefile.FromTopicSubscription(stored, func(queue string) bool { return n.Queues[queue] != nil })

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/engine/auth"
 )
 
 // Caller is who submits a file. Home is the namespace of queues that name none.
@@ -14,6 +15,11 @@ type Caller struct {
 	Operator bool
 }
 
+// ServerCaller returns the server itself, which may do everything.
+func ServerCaller(home engine.Namespace) Caller {
+	return Caller{Who: engine.Principal{Identity: auth.Server{}}, Home: home, Operator: true}
+}
+
 // Request asks to apply a file.
 type Request struct {
 	Name           string `json:"name"`
@@ -21,6 +27,9 @@ type Request struct {
 	DryRun         bool   `json:"dryRun,omitempty"`
 	Prune          bool   `json:"prune,omitempty"`
 	DeleteMessages bool   `json:"deleteMessages,omitempty"`
+
+	// repeated is true if the server has applied this file before. It then sends no messages.
+	repeated bool
 }
 
 // Plan is what a file has changed, or would change.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"queues/compat"
@@ -47,6 +48,8 @@ type step struct {
 	// update holds what differs, apart from redrive and subscription.
 	update                        compat.Update
 	setsRedrive, setsSubscription bool
+	// seeds is true if the file's messages are to be sent.
+	seeds bool
 	// record is nil if the stored one stays.
 	record *record
 }
@@ -179,6 +182,12 @@ func (p *planner) compare(ctx context.Context, s *step) error {
 		} else if key == keySubscription && s.setsSubscription {
 			change.Differences = append(change.Differences, Difference{Setting: key, Server: "a secret", File: "another secret"})
 		}
+	}
+	s.seeds = len(s.Messages) > 0 && s.creates && p.Seeds && !p.request.repeated
+	if s.seeds {
+		change.Differences = append(change.Differences, Difference{Setting: "messages", File: strconv.Itoa(len(s.Messages))})
+	} else if len(s.Messages) > 0 && !p.Seeds {
+		p.note(s.Name, `its messages are skipped: only "queues dev" sends them.`)
 	}
 	if s.creates || change.Differences != nil {
 		p.result.Changes = append(p.result.Changes, change)

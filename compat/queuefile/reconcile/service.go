@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 
-	"queues/compat"
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/engine"
@@ -20,6 +19,8 @@ type Service struct {
 	Topics        *topic.Service
 	// Functions lists those of this node.
 	Functions func() []eventsource.Function
+	// Seeds sends the messages that a file gives a new queue. Otherwise a note says that they are skipped.
+	Seeds bool
 }
 
 // Apply plans a file that came over the admin API and, unless it is a dry run, applies it.
@@ -67,77 +68,6 @@ func (s *Service) run(ctx context.Context, c Caller, in Request, f *queuefile.Fi
 func functionsOf(f *queuefile.File, home engine.Namespace) (all []eventsource.Function) {
 	for _, e := range f.FunctionEntries(home) {
 		all = append(all, e.EventSource())
-	}
-	return all
-}
-
-// Export returns a file of all queues and topics in the namespaces. It holds no secret.
-func (s *Service) Export(ctx context.Context, c Caller, namespaces []engine.Namespace) (Exported, error) {
-	e := &topicExport{Service: s, who: c.Who}
-	f := &queuefile.File{}
-	for _, namespace := range namespaces {
-		n := queuefile.Namespace{Account: namespace.Account, Region: namespace.Region, Queues: map[string]*queuefile.Queue{}}
-		for p, more := (engine.ListQueuesParams{Namespace: namespace, Limit: pageSize}), true; more; {
-			page, err := s.Engine.ListQueues(ctx, c.Who, p)
-			if err != nil {
-				return Exported{}, err
-			}
-			for _, q := range page.Queues {
-				p.After = q.Name.Name
-				if err == nil {
-					n.Queues[q.Name.Name], err = s.export(ctx, c, q)
-				}
-			}
-			more = page.More
-			if err != nil {
-				return Exported{}, err
-			}
-		}
-		for _, q := range n.Queues {
-			if q.Redrive != nil && n.Queues[q.Redrive.DeadLetterQueue] == nil {
-				q.Redrive = nil // its target was deleted, so no server would take it
-			}
-		}
-		if err := e.addTopics(ctx, &n); err != nil {
-			return Exported{}, err
-		}
-		n.Functions = s.exportFunctions(engine.QueueName{Namespace: namespace})
-		if namespace == c.Home {
-			f.Namespace = n
-		} else {
-			f.Namespaces = append(f.Namespaces, n)
-		}
-	}
-	text, err := queuefile.Marshal(f)
-	return Exported{Text: string(text), Notes: e.notes}, err
-}
-
-func (s *Service) export(ctx context.Context, c Caller, q *engine.Queue) (*queuefile.Queue, error) {
-	if err := s.allowed(ctx, engine.Access{Who: c.Who, Name: q.Name}, engine.ActionInspect, engine.ActionListTags); err != nil {
-		return nil, err
-	}
-	out, err := queuefile.FromAttributes(compat.AttributesOf(q), q.Tags)
-	if err != nil {
-		return nil, err
-	}
-	sub, err := s.Subscriptions.Stored(ctx, q)
-	if engine.HasCode(err, engine.InvalidSubscription) {
-		return nil, invalid("The export would lack the subscription of %s: %v.", q.Name.Name, err)
-	}
-	if sub != nil {
-		out.Subscription = queuefile.FromSubscription(sub)
-	}
-	out.Functions = s.exportFunctions(q.Name)
-	return out, err
-}
-
-// exportFunctions returns the functions of a queue. For an empty name it returns those without one.
-func (s *Service) exportFunctions(queue engine.QueueName) map[string]queuefile.Function {
-	all := map[string]queuefile.Function{}
-	for _, fn := range s.Functions() {
-		if fn.Queue == queue {
-			all[fn.Name] = queuefile.FromEventSource(fn)
-		}
 	}
 	return all
 }

@@ -8,14 +8,18 @@ import (
 
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
-	"queues/compat/queuefile/importer"
 	"queues/engine"
 	"queues/engine/configfile"
 )
 
 // Source is the file of a server.
 type Source struct {
+	// Path is watched, and names the file's owner. Secrets' files are relative to it.
 	Path string
+	// InMemory is true if there is no file at Path.
+	InMemory bool
+	// Read returns the file with its notes.
+	Read func() (*queuefile.File, []configfile.Problem, error)
 	// Home is the namespace of queues for which the file names none.
 	Home engine.Namespace
 	// OtherFunctions are the functions that the server has without the file.
@@ -29,16 +33,18 @@ type loaded struct {
 	functions []eventsource.Function
 }
 
-// Functions checks the file, and returns all functions of the server.
-func (s Source) Functions() ([]eventsource.Function, error) {
+// Check checks the file. It returns all functions of the server, and the notes on the file.
+func (s Source) Check() ([]eventsource.Function, []configfile.Problem, error) {
 	l, err := s.load(func(string) {})
-	return l.functions, err
+	return l.functions, l.notes, err
 }
 
 // load calls watch for each file before it reads it.
 func (s Source) load(watch func(path string)) (l loaded, err error) {
-	watch(s.Path)
-	if l.file, l.notes, err = importer.Load(s.Path, importer.Options{Account: s.Home.Account, Region: s.Home.Region, LookupEnv: os.LookupEnv}); err != nil {
+	if !s.InMemory {
+		watch(s.Path)
+	}
+	if l.file, l.notes, err = s.Read(); err != nil {
 		return l, err
 	}
 	dir := filepath.Dir(s.Path)

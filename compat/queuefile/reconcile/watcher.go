@@ -14,7 +14,6 @@ import (
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/engine"
-	"queues/engine/auth"
 	"queues/engine/configfile"
 )
 
@@ -107,11 +106,11 @@ func (f *Watcher) apply(ctx context.Context, w *configfile.Watcher) error {
 		return err
 	}
 	// A touch, or another key of a ConfigMap, must not undo a change by hand.
-	if !f.forced.Swap(false) && f.Err() == nil && reflect.DeepEqual(l, f.applied) {
+	repeated := f.Err() == nil && reflect.DeepEqual(l, f.applied)
+	if !f.forced.Swap(false) && repeated {
 		return nil
 	}
-	caller := Caller{Who: engine.Principal{Identity: auth.Server{}}, Home: f.Source.Home, Operator: true}
-	done, err := f.Service.run(ctx, caller, Request{Name: filepath.Base(f.Source.Path)}, l.file)
+	done, err := f.Service.run(ctx, ServerCaller(f.Source.Home), Request{Name: filepath.Base(f.Source.Path), repeated: repeated}, l.file)
 	if err == nil {
 		err = f.SetFunctions(l.functions)
 	}

@@ -2,14 +2,14 @@ package reconcile
 
 import (
 	"context"
-	"errors"
-	"os"
 	"path/filepath"
 	"sync/atomic"
 	"testing"
 
 	"queues/compat/eventsource"
+	"queues/compat/queuefile"
 	"queues/engine"
+	"queues/engine/configfile"
 	"queues/engine/consumer/subscription"
 	"queues/engine/enginetest"
 )
@@ -46,7 +46,11 @@ func TestUnchangedFileIsAppliedOnlyWhenNeeded(t *testing.T) {
 		},
 		Log: node.Log,
 	}
-	if err := errors.Join(os.WriteFile(f.Source.Path, []byte("queues: {a.fifo: {tags: {x: y}}}"), 0o600), f.Start(t.Context())); err != nil {
+	f.Source.Read = func() (*queuefile.File, []configfile.Problem, error) {
+		file, err := queuefile.Parse("", []byte("queues: {a.fifo: {tags: {x: y}}}"))
+		return file, nil, err
+	}
+	if err := f.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()

@@ -1,6 +1,7 @@
 package cloudformation
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -61,6 +62,9 @@ func (t *template) program(function *yaml.Node) (queuefile.Program, error) {
 		p.Handler = handler
 	case runtime == "go1.x" || buildMethod == "go1.x":
 		p.Command = []string{"go", "run", "."}
+		if buildMethod == "" {
+			t.Note(t.at(function), `the handler %q is taken as "go run ." in %q, which must have its sources`, handler, cmp.Or(folder, "."))
+		}
 	default:
 		err = fmt.Errorf("its runtime %q needs a command", runtime)
 	}

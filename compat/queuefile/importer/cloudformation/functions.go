@@ -10,7 +10,9 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"queues/compat/eventsource"
 	"queues/compat/queuefile"
+	"queues/compat/queuefile/importer/draft"
 	"queues/engine/configfile"
 )
 
@@ -99,20 +101,25 @@ func (t *template) source(properties *yaml.Node) (s source, err error) {
 // addFunction adds a function for one event source. resource is nil if the template lacks the function.
 func (t *template) addFunction(key *yaml.Node, name string, resource *yaml.Node, timeout float64, properties *yaml.Node) error {
 	s, err := t.source(properties)
-	q := t.queues[cmp.Or(s.Queue, s.EventSourceArn)]
+	if err != nil {
+		return err
+	}
+	concurrency, err := t.concurrency(resource, s.ScalingConfig.MaximumConcurrency)
 	switch {
 	case err != nil:
 		return err
-	case q == nil:
-		return errors.New("its source is not a queue of this template")
 	case strings.EqualFold(s.Enabled, "false"):
 		return errors.New("it is not enabled")
+	}
+	q := t.sourceQueue(key, cmp.Or(s.Queue, s.EventSourceArn))
+	if q == nil {
+		return errors.New("its source is not a queue of this template")
 	}
 	f := queuefile.Function{
 		RequestTimeoutSeconds: timeout,
 		BatchSize:             s.BatchSize,
 		BatchTimeoutSeconds:   float64(s.MaximumBatchingWindowInSeconds),
-		MaxConcurrency:        s.ScalingConfig.MaximumConcurrency,
+		MaxConcurrency:        concurrency,
 		ItemFailures:          new(slices.Contains(s.FunctionResponseTypes, "ReportBatchItemFailures")),
 	}
 	for _, filter := range s.FilterCriteria.Filters {
@@ -129,6 +136,40 @@ func (t *template) addFunction(key *yaml.Node, name string, resource *yaml.Node,
 	f.Program = t.programOrNote(key, name, resource)
 	q.Functions[name] = f
 	return nil
+}
+
+// sourceQueue returns the queue that an ARN names, or nil.
+func (t *template) sourceQueue(at *yaml.Node, source string) *draft.Queue {
+	name := source[strings.LastIndex(source, ":")+1:]
+	if t.queues[source] != nil || !t.addsSources || !strings.Contains(source, ":sqs:") {
+		return t.queues[source]
+	}
+	if local := t.ARN("sqs", "", name); local != source {
+		t.Note(t.at(at), "%q is taken as %q: set --region and --account if your clients use the first", source, local)
+	}
+	if t.queues[name] == nil {
+		t.Note(t.at(at), "the queue %q is not declared here: it is added without settings", name)
+		t.declareQueue(at, name)
+	}
+	return t.queues[name]
+}
+
+// concurrency returns the lower of a function's reserved concurrency and the limit of its event
+// source. Zero means no limit.
+func (t *template) concurrency(function *yaml.Node, limit int) (int, error) {
+	var reserved json.Number
+	if err := t.decode(t.functionProperty(function, "ReservedConcurrentExecutions"), &reserved); err != nil {
+		t.Note(t.at(function), "skipped ReservedConcurrentExecutions: %v", err)
+	}
+	n, err := reserved.Int64()
+	isReserved := err == nil && n >= 0
+	switch {
+	case !isReserved:
+		return limit, nil
+	case n == 0:
+		return 0, errors.New("its function has a reserved concurrency of 0, which stops it")
+	}
+	return min(int(n), cmp.Or(limit, eventsource.MaxConcurrency)), nil
 }
 
 // programOrNote returns a function's program, or says how to run the function without one.

@@ -21,6 +21,14 @@ var (
 	errShape = errors.New("a value has the wrong type or the wrong number of items")
 )
 
+// UnknownTag marks a scalar whose value nobody here can know. Its text says why. Whatever needs
+// it is skipped, with a note.
+const UnknownTag = "!Unknown"
+
+type unknownError string
+
+func (e unknownError) Error() string { return string(e) }
+
 // eval returns a string, a slice, a map, or nil for no value. Numbers and
 // booleans are strings, because templates may write them either way.
 func (t *template) eval(n *yaml.Node) (any, error) {
@@ -117,6 +125,8 @@ func intrinsic(n *yaml.Node) (name string, argument *yaml.Node) {
 func (t *template) call(name string, n *yaml.Node) (any, error) {
 	var text, second string
 	switch name {
+	case UnknownTag[1:]:
+		return nil, unknownError(n.Value)
 	case "Ref", "GetAtt":
 		if n.Kind != yaml.SequenceNode {
 			return t.reference(n.Value)

@@ -53,7 +53,7 @@ func (t *template) reference(name string) (any, error) {
 		return "amazonaws.com", nil
 	case "AWS::StackName":
 		stack, _, _ := strings.Cut(filepath.Base(t.path), ".")
-		t.Note(draft.Place{File: t.path}, "the stack is named %q after the file: queues import --parameter AWS::StackName=NAME changes that", stack)
+		t.Note(draft.Place{File: t.path}, "the stack is named %q after the file: --parameter AWS::StackName=NAME changes that", stack)
 		return stack, nil
 	}
 	return t.attribute(name)
@@ -66,7 +66,7 @@ func (t *template) parameter(name string, declared *yaml.Node) (any, error) {
 		// The default of an SSM parameter is the path of the value.
 		fallback := configfile.Field(declared, "Default")
 		if fallback == nil || strings.HasPrefix(kind, "AWS::SSM::Parameter::Value") {
-			return nil, fmt.Errorf("a parameter has no value: use queues import --parameter %s=VALUE", name)
+			return nil, fmt.Errorf("a parameter has no value: use --parameter %s=VALUE", name)
 		}
 		if err := t.decode(fallback, &value); err != nil {
 			return nil, err

@@ -114,5 +114,11 @@ func (t *template) addSubscribedFunction(s subscribedFunction) {
 	if err != nil {
 		t.Note(t.at(s.at), "skipped the Timeout of %s: %v", s.name, err)
 	}
-	t.DeclareFunction(s.name, queuefile.Function{RequestTimeoutSeconds: timeout, Program: t.programOrNote(s.at, s.name, resource)})
+	concurrency, err := t.concurrency(resource, 0)
+	if err != nil {
+		t.Note(t.at(s.at), "skipped the function %s: %v", s.name, err)
+		return
+	}
+	f := queuefile.Function{RequestTimeoutSeconds: timeout, MaxConcurrency: concurrency, Program: t.programOrNote(s.at, s.name, resource)}
+	t.DeclareFunction(s.name, f)
 }

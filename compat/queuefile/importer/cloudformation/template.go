@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
@@ -25,6 +27,9 @@ type template struct {
 	policies   map[settable]string     // logical ids
 	functions  map[string]bool
 	subscribed []subscribedFunction
+	// foreign counts the resources and events of other services, by type.
+	foreign     map[string]int
+	addsSources bool
 }
 
 // settable is a queue or a topic.
@@ -34,18 +39,30 @@ type settable interface {
 
 // Read adds the queues and topics of a template to d. Parameters may include pseudo parameters.
 func Read(d *draft.Draft, path string, data []byte, parameters map[string]string) {
-	t := &template{
-		Draft: d, path: path, root: d.ParseYAML(path, data), parameters: parameters,
-		queues: map[string]*draft.Queue{}, policies: map[settable]string{}, functions: map[string]bool{},
-	}
-	for name := range parameters {
+	t := &template{Draft: d, path: path, root: d.ParseYAML(path, data), parameters: parameters}
+	t.read()
+}
+
+// ReadService is Read for the template of a Serverless service. Its nodes may have [UnknownTag].
+// A queue that only an event names is added, as the framework's plugins for local work do.
+func ReadService(d *draft.Draft, path string, root *yaml.Node, parameters map[string]string) {
+	t := &template{Draft: d, path: path, root: root, parameters: parameters, addsSources: true}
+	t.read()
+}
+
+func (t *template) read() {
+	t.queues = map[string]*draft.Queue{}
+	t.policies = map[settable]string{}
+	t.functions = map[string]bool{}
+	t.foreign = map[string]int{}
+	for name := range t.parameters {
 		if configfile.Field(t.root, "Parameters", name) == nil && !strings.HasPrefix(name, "AWS::") {
-			d.Fail(draft.Place{File: path}, "the template has no parameter %q", name)
+			t.Fail(draft.Place{File: t.path}, "the template has no parameter %q", name)
 		}
 	}
 	resources := configfile.Field(t.root, "Resources")
 	if t.root != nil && (resources == nil || resources.Kind != yaml.MappingNode) {
-		d.Fail(t.at(t.root), "a template needs a mapping of Resources")
+		t.Fail(t.at(t.root), "a template needs a mapping of Resources")
 	}
 	// Queues and topics come first, because the other resources attach to them.
 	declarers := map[string]func(id, properties *yaml.Node){queueType: t.queue, topicType: t.topic}
@@ -63,6 +80,18 @@ func Read(d *draft.Draft, path string, data []byte, parameters map[string]string
 	// Only now is it known which functions have a queue.
 	for _, function := range t.subscribed {
 		t.addSubscribedFunction(function)
+	}
+	t.noteForeign()
+}
+
+// noteForeign names all that belongs to other services in one line.
+func (t *template) noteForeign() {
+	var kinds []string
+	for _, kind := range slices.Sorted(maps.Keys(t.foreign)) {
+		kinds = append(kinds, fmt.Sprint(t.foreign[kind], " ", strings.TrimPrefix(kind, "AWS::")))
+	}
+	if kinds != nil {
+		t.Note(draft.Place{File: t.path}, "skipped what is not part of SQS or SNS: %s", strings.Join(kinds, ", "))
 	}
 }
 
@@ -100,22 +129,54 @@ func (t *template) attach(id *yaml.Node, kind string, properties *yaml.Node) err
 		return t.mapping(id, properties)
 	case "AWS::Serverless::Function":
 		for name, event := range configfile.Fields(configfile.Field(properties, "Events")) {
-			err := errors.New("only SQS and SNS events are imported")
-			switch configfile.Text(event, "Type") {
+			switch kind := configfile.Text(event, "Type"); kind {
 			case "SQS":
-				err = t.eventSource(name, id.Value, configfile.Field(event, "Properties"))
+				t.skipOn(t.eventSource(name, id.Value, configfile.Field(event, "Properties")), name)
 			case "SNS":
-				err = t.snsEvent(name, id.Value, configfile.Field(event, "Properties"))
+				t.skipOn(t.snsEvent(name, id.Value, configfile.Field(event, "Properties")), name)
+			default:
+				t.foreign[kind+" event"]++
 			}
-			t.skipOn(err, name)
 		}
 		return nil
 	case "AWS::Lambda::Function": // read through its mappings and subscriptions
 		return nil
 	case "":
 		return errors.New("it has no Type, and loops and macros are not expanded")
+	case "AWS::CloudFormation::Stack", "AWS::Serverless::Application":
+		return errors.New("a nested stack may have queues, and is not read")
+	case "AWS::S3::Bucket", "AWS::Events::Rule", "AWS::Scheduler::Schedule", "AWS::Pipes::Pipe":
+		if t.refersToOurs(properties) {
+			return fmt.Errorf("%s is not part of SQS or SNS, so its queue or topic gets nothing from it", kind)
+		}
 	}
-	return fmt.Errorf("%s is not part of SQS or SNS", kind)
+	t.foreign[kind]++
+	return nil
+}
+
+// refersToOurs reports whether a queue or a topic of the template is named below n.
+func (t *template) refersToOurs(n *yaml.Node) bool {
+	if n == nil {
+		return false
+	}
+	resources := configfile.Field(t.root, "Resources")
+	for below := range configfile.Nodes(n) {
+		id, _, _ := strings.Cut(below.Value, ".")
+		kind := configfile.Text(resources, id, "Type")
+		if !t.Spend(t.at(below), len(resources.Content)) || kind == queueType || kind == topicType {
+			return true
+		}
+	}
+	return false
+}
+
+// failName reports a queue or a topic whose name cannot be evaluated.
+func (t *template) failName(id *yaml.Node, err error) {
+	if _, isUnknown := errors.AsType[unknownError](err); isUnknown {
+		t.skipOn(err, id)
+		return
+	}
+	t.Fail(t.at(id), "the name of %s: %v", id.Value, err)
 }
 
 func (t *template) queue(id, properties *yaml.Node) {
@@ -124,7 +185,7 @@ func (t *template) queue(id, properties *yaml.Node) {
 		err = fmt.Errorf("another queue is named %q", name)
 	}
 	if err != nil {
-		t.Fail(t.at(id), "the name of %s: %v", id.Value, err)
+		t.failName(id, err)
 		return
 	}
 	t.checkProperties(id, properties, "QueueName", name)

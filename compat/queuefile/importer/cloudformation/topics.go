@@ -31,7 +31,7 @@ func (t *template) topic(id, properties *yaml.Node) {
 		err = fmt.Errorf("another topic is named %q", name)
 	}
 	if err != nil {
-		t.Fail(t.at(id), "the name of %s: %v", id.Value, err)
+		t.failName(id, err)
 		return
 	}
 	t.checkProperties(id, properties, "TopicName", name)

@@ -3,10 +3,9 @@ package draft
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"queues/compat/queuefile"
 	"queues/engine/arn"
@@ -19,6 +18,10 @@ const (
 	stepCost = 64
 	maxDepth = 200
 )
+
+// ErrWithheld is in the error of [Draft.ReadFile] for a file that the source may not read. A note
+// has named that file.
+var ErrWithheld = errors.New("hidden, or outside")
 
 // Place is a line of a source.
 type Place struct {
@@ -41,16 +44,12 @@ func (p Place) Beside(path string) string {
 
 // Draft is an import in progress.
 type Draft struct {
-	// Scripts are the names of the init scripts read so far.
-	Scripts []string
 	// Account and Region are the server's.
 	Account, Region string
 	// Home is the namespace that the source names for all its queues, if any.
 	Home      queuefile.Namespace
 	LookupEnv func(string) (string, bool)
 	ReadFile  func(string) ([]byte, error)
-	// CheckPath returns why the source may not read a file or list a folder, or nil.
-	CheckPath func(string) error
 
 	queues        map[string]*Queue // by ARN
 	topics        map[string]*Topic // by ARN
@@ -125,21 +124,6 @@ func (d *Draft) URL(region, name string) string {
 
 // Find returns a declared queue, or nil.
 func (d *Draft) Find(region, name string) *Queue { return d.queues[d.ARN("sqs", region, name)] }
-
-// URLs lists the declared queues of a region whose names start with prefix.
-func (d *Draft) URLs(at Place, region, prefix string) (urls []string) {
-	if !d.Spend(at, len(d.queues)) {
-		return nil
-	}
-	start := d.ARN("sqs", region, prefix)
-	for queueARN, q := range d.queues {
-		if strings.HasPrefix(queueARN, start) {
-			urls = append(urls, q.URL)
-		}
-	}
-	slices.Sort(urls)
-	return urls
-}
 
 // Declare returns a queue, and adds it if it is new.
 func (d *Draft) Declare(at Place, region, name string) *Queue {

@@ -3,16 +3,16 @@
 // The file is in HOCON (https://github.com/lightbend/config/blob/main/HOCON.md). The scanner
 // and the parser build a tree with line numbers, and its substitutions are resolved as the
 // settings are read. The items of lists are dropped. Only files can be included.
+//
+// What stops ElasticMQ is an error. What it ignores, or accepts where SQS does not, is repaired or
+// left out, with a note.
 package elasticmq
 
 import (
-	"fmt"
+	"cmp"
 	"iter"
 	"maps"
-	"regexp"
 	"slices"
-	"strconv"
-	"strings"
 
 	"queues/compat/queuefile/importer/draft"
 )
@@ -23,6 +23,9 @@ type reader struct {
 	used map[string]bool // top-level keys that were read or substituted
 }
 
+// runtimeKeys are the top-level keys that have no bearing on queues.
+var runtimeKeys = []string{"akka", "pekko", "spray", "elasticmq", "storage", "generate-node-address"}
+
 // Read adds the queues of a configuration to d, and returns its server settings.
 func Read(d *draft.Draft, path string, data []byte) *Server {
 	r := &reader{Draft: d, root: &node{kind: object, fields: map[string]*node{}}, used: map[string]bool{}}
@@ -31,24 +34,28 @@ func Read(d *draft.Draft, path string, data []byte) *Server {
 	}
 	server := r.server()
 	d.Home.Account = server.Account
-	d.Home.Region = server.Region
-	queues := maps.Collect(r.section("queues"))
-	for name, n := range queues {
-		d.Declare(n.at, "", name)
-	}
-	for _, name := range slices.Sorted(maps.Keys(queues)) {
-		r.queue(d.Find("", name), queues[name])
-	}
+	d.Home.Region = cmp.Or(server.Region, d.Home.Region)
+	r.queues()
 	for key, n := range r.root.fields {
 		switch {
-		case r.used[key]:
-		case key == "queues-storage" || key == "messages-storage":
-			d.Note(n.at, "skipped %s: use --data to keep queues and messages", key)
+		case r.used[key], slices.Contains(runtimeKeys, key), r.isDisabled(n):
+		case key == "queues-storage" || key == "messages-storage" || key == "persisted-queues-storage":
+			server.Storage = append(server.Storage, n.at.Problem("skipped %s: use --data to keep queues and messages", key))
+		case key == "auto-create-queues":
+			d.Note(n.at, "skipped auto-create-queues: a call for an unknown queue fails, so declare each queue or call CreateQueue")
 		default:
 			d.Note(n.at, "skipped %q: Queues has no such setting", key)
 		}
 	}
 	return server
+}
+
+func (r *reader) isDisabled(section *node) bool {
+	if section = r.resolve(section); section == nil {
+		return true
+	}
+	enabled := r.resolve(section.fields["enabled"])
+	return enabled != nil && slices.Contains(falseWords, enabled.text)
 }
 
 func (r *reader) section(key string) iter.Seq2[string, *node] {
@@ -71,78 +78,5 @@ func (r *reader) each(n *node) iter.Seq2[string, *node] {
 				return
 			}
 		}
-	}
-}
-
-var hyphen = regexp.MustCompile(`-[a-z]`)
-
-// camelCase turns a key of ElasticMQ 2, such as copy-to, into its older spelling.
-func camelCase(key string) string {
-	return hyphen.ReplaceAllStringFunc(key, func(s string) string { return strings.ToUpper(s[1:]) })
-}
-
-func (r *reader) queue(q *draft.Queue, n *node) {
-	for key, v := range r.each(n) {
-		switch camelCase(key) {
-		case "defaultVisibilityTimeout":
-			q.Set(v.at, "VisibilityTimeout", r.seconds(v))
-		case "delay":
-			q.Set(v.at, "DelaySeconds", r.seconds(v))
-		case "receiveMessageWait":
-			q.Set(v.at, "ReceiveMessageWaitTimeSeconds", r.seconds(v))
-		case "messageRetentionPeriod":
-			q.Set(v.at, "MessageRetentionPeriod", r.seconds(v))
-		case "maximumMessageSize":
-			q.Set(v.at, "MaximumMessageSize", r.bytes(v))
-		case "fifo":
-			r.fifo(q, v)
-		case "contentBasedDeduplication":
-			if r.boolean(v) { // SQS refuses even false on a standard queue
-				q.Set(v.at, "ContentBasedDeduplication", "true")
-			}
-		case "deadLettersQueue":
-			r.deadLetters(q, v)
-		case "tags":
-			for name, tag := range r.each(v) {
-				q.Tags[name] = r.text(tag)
-			}
-		case "copyTo", "moveTo":
-			r.Note(v.at, "skipped %s, which SQS does not have: messages sent to %q will not reach %q", key, q.Name, v.text)
-		default:
-			r.Fail(v.at, "unknown key %q: a queue has defaultVisibilityTimeout, delay, receiveMessageWait, "+
-				"deadLettersQueue, fifo, contentBasedDeduplication and tags", key)
-		}
-	}
-}
-
-func (r *reader) fifo(q *draft.Queue, n *node) {
-	switch {
-	case n.kind == object:
-		r.Fail(n.at, "a name with a dot needs quotes: %q", q.Name+".fifo")
-	case r.boolean(n) && !strings.HasSuffix(q.Name, ".fifo"):
-		r.Fail(n.at, "the name of a FIFO queue must end in .fifo: write %q, with the quotes; ElasticMQ gives the queue that name too", q.Name+".fifo")
-	default:
-		q.Set(n.at, "FifoQueue", strconv.FormatBool(r.boolean(n)))
-	}
-}
-
-func (r *reader) deadLetters(q *draft.Queue, n *node) {
-	var name, count *node
-	for key, v := range r.each(n) {
-		switch camelCase(key) {
-		case "name":
-			name = v
-		case "maxReceiveCount":
-			count = v
-		default:
-			r.Fail(v.at, "unknown key %q in deadLettersQueue", key)
-		}
-	}
-	if name == nil || count == nil {
-		r.Fail(n.at, "deadLettersQueue needs name and maxReceiveCount")
-	} else if dead := r.Find("", r.text(name)); dead == nil {
-		r.Fail(name.at, "the dead-letter queue %q is not declared: add it under queues", name.text)
-	} else {
-		q.Set(n.at, "RedrivePolicy", fmt.Sprintf(`{"deadLetterTargetArn":%q,"maxReceiveCount":%d}`, dead.ARN, r.number(count)))
 	}
 }

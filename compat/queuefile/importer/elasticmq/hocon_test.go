@@ -34,16 +34,19 @@ var spellings = map[string]string{
 
 func TestSyntax(t *testing.T) {
 	for tags, want := range spellings {
-		d := newDraft()
-		Read(d, "f", []byte("{ l = [1, [], {}\n2,], l += 3\n\"queues\".q { delay = 1s, tags {\n"+tags+"\n} } }"))
-		q := d.Find("", "q")
-		if q == nil {
-			_, _, err := d.Finish()
+		r := &reader{Draft: newDraft(), root: &node{kind: object, fields: map[string]*node{}}, used: map[string]bool{}}
+		text := "{ l = [1, [], {}\n2,], l += 3\n\"queues\".q { delay = 1s, tags {\n" + tags + "\n} } }"
+		if !parse(r.Draft, "f", []byte(text), r.root) {
+			_, _, err := r.Finish()
 			t.Errorf("%s: %v", tags, err)
 			continue
 		}
+		got := map[string]string{}
+		for key, value := range r.each(r.root.fields["queues"].fields["q"].fields["tags"]) {
+			got[key] = r.text(value)
+		}
 		key, value, _ := strings.Cut(want, "=")
-		if got := q.Tags; len(got) != 1 || got[key] != value {
+		if len(got) != 1 || got[key] != value {
 			t.Errorf("%s: got %q, want %s", tags, got, want)
 		}
 	}

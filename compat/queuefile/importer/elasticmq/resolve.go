@@ -108,6 +108,9 @@ func (r *reader) substitute(n *node) *node {
 		return &node{at: n.at, kind: found.kind, text: found.text, fields: found.fields}
 	}
 	name := strings.Join(n.path, ".")
+	if text, ok := defaults[name]; ok {
+		return &node{at: n.at, text: text}
+	}
 	if text, ok := r.LookupEnv(name); ok {
 		return &node{at: n.at, text: text}
 	}

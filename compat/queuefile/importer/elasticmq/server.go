@@ -1,8 +1,20 @@
 package elasticmq
 
 import (
+	"regexp"
+
+	"queues/engine"
 	"queues/engine/configfile"
 )
+
+// defaults are the settings of ElasticMQ's reference.conf to which a file may refer.
+var defaults = map[string]string{
+	"node-address.protocol": "http", "node-address.host": "localhost", "node-address.port": "9324", "node-address.context-path": "",
+	"rest-sqs.bind-port": "9324", "rest-sqs.bind-hostname": "0.0.0.0", "rest-stats.bind-port": "9325", "rest-stats.bind-hostname": "0.0.0.0",
+	"aws.region": "elasticmq", "aws.accountId": "000000000000",
+}
+
+var regionForm = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,31}$`)
 
 // Server holds the settings that are not about queues. Zero means not set.
 type Server struct {
@@ -12,8 +24,9 @@ type Server struct {
 	BindHost                    string
 	BindPort, StatsPort         int
 	Account, Region             string
-	// Notes name the addresses above, for a caller that does not use them.
-	Notes []configfile.Problem
+	// Notes name the addresses above, and Storage the sections that keep data, for a caller that
+	// has no such setting.
+	Notes, Storage []configfile.Problem
 }
 
 func (r *reader) server() *Server {
@@ -31,7 +44,10 @@ func (r *reader) server() *Server {
 		}
 		for key, v := range r.section(section.name) {
 			path := section.name + "." + key
+			isAccount := texts[path] == &s.Account
 			switch {
+			case isAccount && !engine.IsAccount(v.text), path == "aws.region" && !regionForm.MatchString(v.text):
+				r.Note(v.at, "skipped %s: ARNs need an account of 12 digits, and a region such as eu-west-1", path)
 			case texts[path] != nil:
 				*texts[path] = r.text(v)
 			case ports[path] != nil:

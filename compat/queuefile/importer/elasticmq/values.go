@@ -36,6 +36,8 @@ var (
 		{1 << 20, "M,m,Mi,MiB,mebibyte,mebibytes"},
 		{1 << 30, "G,g,Gi,GiB,gibibyte,gibibytes"},
 	}
+	trueWords    = []string{"true", "yes", "on"}
+	falseWords   = []string{"false", "no", "off"}
 	quantityForm = regexp.MustCompile(`^\s*([0-9]+(?:\.[0-9]+)?)\s*([A-Za-z]*)\s*$`)
 )
 
@@ -65,22 +67,19 @@ func (r *reader) text(n *node) string {
 }
 
 func (r *reader) number(n *node) int {
-	number, err := strconv.ParseUint(n.text, 10, 16)
+	number, err := strconv.ParseInt(n.text, 10, 32)
 	if err != nil {
-		r.Fail(n.at, "expected a whole number up to 65535")
+		r.Fail(n.at, "expected a whole number")
 	}
 	return int(number)
 }
 
 func (r *reader) boolean(n *node) bool {
-	switch strings.ToLower(n.text) {
-	case "true", "yes", "on":
-		return true
-	case "false", "no", "off":
-		return false
+	word := strings.ToLower(n.text)
+	if !slices.Contains(trueWords, word) && !slices.Contains(falseWords, word) {
+		r.Fail(n.at, "expected true or false")
 	}
-	r.Fail(n.at, "expected true or false")
-	return false
+	return slices.Contains(trueWords, word)
 }
 
 func (r *reader) bytes(n *node) string {

@@ -1,0 +1,219 @@
+// Package awscli is the "aws" of init scripts. It takes the arguments of the AWS CLI, calls one
+// http.Handler, and prints what the CLI would print.
+//
+// The options of SQS, SNS and STS follow from the types in package protocol. Of DynamoDB, S3 and
+// CloudFormation it has what scripts use to set up a project.
+//
+// https://docs.aws.amazon.com/cli/latest/userguide/cli-chap-using.html
+package awscli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Unknown is the output of a skipped command. No call is made with it.
+const Unknown = "\uE000"
+
+// SkippedError says why a command was not run. It counts as a success, so that the script goes on.
+type SkippedError string
+
+func (e SkippedError) Error() string { return string(e) }
+
+// ErrUnknownInput skips a command that needs [Unknown].
+const ErrUnknownInput = SkippedError("it needs the output of a skipped command")
+
+// CLI is the program with its configuration. It is safe for concurrent use.
+type CLI struct {
+	// Server gets every call, as if it had been sent to Host. --endpoint-url and --profile are ignored.
+	Server http.Handler
+	Host   string
+	// Region is that of a command which names none.
+	Region string
+	// Forwards reports whether the server passes on the calls of another service.
+	Forwards func(service string) bool
+	// Deploy creates the queues and topics of a template, and returns notes on the rest.
+	Deploy func(ctx context.Context, s Stack) (notes []string, err error)
+
+	// configured has the settings of "aws configure set".
+	configured sync.Map
+}
+
+// Command is one run of the program.
+type Command struct {
+	// Args follow the program's name.
+	Args []string
+	// Getenv returns an exported variable.
+	Getenv   func(name string) string
+	ReadFile func(name string) (string, error)
+	Stdout   io.Writer
+	// Note reports something that was left out or changed.
+	Note func(text string)
+}
+
+// Effect is what a command does, if it succeeds.
+type Effect int
+
+// The effects.
+const (
+	// Reads also stands for a deletion, which scripts try in case there is something to delete.
+	Reads Effect = iota
+	Changes
+	Sends
+)
+
+var (
+	reading = regexp.MustCompile(`^(get|list|describe|head|receive|delete|purge|ls$|rm$|rb$|wait$)`)
+	sending = regexp.MustCompile(`^(send-message|publish)`)
+)
+
+// invocation is a command with its arguments read.
+type invocation struct {
+	*CLI
+	Command
+	ctx context.Context
+	// words are the service, the operation and its plain arguments.
+	words []string
+	// globals are the options that every command has. options are the others, with their values.
+	globals map[string]string
+	options map[string][]string
+}
+
+// Run runs a command. Its error is a [SkippedError], a [ServiceError], or a mistake in the arguments.
+func (c *CLI) Run(ctx context.Context, command Command) (Effect, error) {
+	in := &invocation{CLI: c, Command: command, ctx: ctx, globals: map[string]string{}, options: map[string][]string{}}
+	in.readArguments()
+	_, asksVersion := in.globals["version"]
+	switch {
+	case asksVersion:
+		_, err := fmt.Fprintln(in.Stdout, "aws-cli/2 (the one built into Queues)")
+		return Reads, err
+	case len(in.words) > 0 && in.words[0] == "configure":
+		return Reads, in.configure()
+	case len(in.words) < 2:
+		return Changes, errors.New("a service and a command are required")
+	}
+	effect := Changes
+	if reading.MatchString(in.words[1]) {
+		effect = Reads
+	} else if sending.MatchString(in.words[1]) {
+		effect = Sends
+	}
+	output, err := in.run()
+	if err != nil {
+		return effect, err
+	}
+	return effect, in.print(output)
+}
+
+func (in *invocation) run() (map[string]any, error) {
+	service := strings.TrimSuffix(in.words[0], "api")
+	skip := func(reason string) error { return SkippedError(in.words[0] + " " + in.words[1] + " " + reason) }
+	switch {
+	case strings.Contains(strings.Join(in.words, "")+in.region(), Unknown):
+		return nil, ErrUnknownInput
+	case strings.HasPrefix(in.words[1], "put-bucket-notification"):
+		return nil, skip("has no effect: another server's bucket cannot notify a queue here, so let your test send the event")
+	case in.words[1] == "create-event-source-mapping":
+		return nil, skip(`has no effect: run the function with "queues function"`)
+	case (service == "s3" || service == "dynamodb") && !in.Forwards(service):
+		return nil, skip(`needs "queues dev --forward ` + service + `=URL"`)
+	}
+	run := map[string]func() (map[string]any, error){
+		"sqs": in.callOwn, "sns": in.callOwn, "sts": in.callOwn, "s3": in.callS3, "dynamodb": in.callDynamoDB, "cloudformation": in.deploy,
+	}[service]
+	if run == nil {
+		return nil, skip("is not built in")
+	}
+	output, err := run()
+	if errors.Is(err, errNotBuiltIn) {
+		return nil, skip("is not built in")
+	}
+	return output, err
+}
+
+var errNotBuiltIn = errors.New("not built in")
+
+var (
+	globalsWithValue = []string{
+		"endpoint-url", "region", "profile", "output", "query", "color", "ca-bundle", "cli-binary-format", "cli-read-timeout", "cli-connect-timeout",
+	}
+	globalSwitches = []string{"no-cli-pager", "no-paginate", "no-sign-request", "no-verify-ssl", "no-cli-auto-prompt", "debug", "version"}
+)
+
+// readArguments sorts the arguments. An option's values reach up to the next option.
+func (in *invocation) readArguments() {
+	var open string
+	for i := 0; i < len(in.Args); i++ {
+		arg := in.Args[i]
+		name, value, joined := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
+		isOption := strings.HasPrefix(arg, "--") && name != "" && !strings.ContainsAny(name, " \n")
+		global := slices.IndexFunc(globalsWithValue, func(full string) bool { return len(name) > 2 && strings.HasPrefix(full, name) })
+		switch {
+		case !isOption && open != "":
+			in.options[open] = append(in.options[open], arg)
+		case !isOption:
+			in.words = append(in.words, arg)
+		case global >= 0:
+			if !joined && i+1 < len(in.Args) {
+				i++
+				value = in.Args[i]
+			}
+			in.globals[globalsWithValue[global]] = value
+		case slices.Contains(globalSwitches, name):
+			in.globals[name] = ""
+		case joined:
+			in.options[name] = []string{value}
+			open = ""
+		default:
+			in.options[name] = nil
+			open = name
+		}
+	}
+}
+
+// option returns the value of an option, or "".
+func (in *invocation) option(name string) string { return strings.Join(in.options[name], " ") }
+
+// configure has "set" and "get". All profiles are one.
+func (in *invocation) configure() error {
+	if len(in.words) < 3 {
+		if len(in.words) == 2 && strings.HasPrefix(in.words[1], "list") {
+			return nil
+		}
+		return SkippedError("configure has only set and get here")
+	}
+	name := in.words[2][strings.LastIndex(in.words[2], ".")+1:]
+	if in.words[1] == "set" {
+		in.configured.Store(name, strings.Join(in.words[3:], " "))
+		return nil
+	}
+	_, err := fmt.Fprintln(in.Stdout, in.setting(name))
+	return err
+}
+
+// setting returns what "aws configure set" has stored, or else what the script has written to ~/.aws.
+func (in *invocation) setting(name string) string {
+	if value, ok := in.configured.Load(name); ok {
+		return value.(string)
+	}
+	config, _ := in.ReadFile(in.Getenv("HOME") + "/.aws/config") // few scripts have one
+	for line := range strings.Lines(config) {
+		if key, value, _ := strings.Cut(line, "="); strings.TrimSpace(key) == name {
+			return strings.TrimSpace(value)
+		}
+	}
+	return ""
+}
+
+func (in *invocation) region() string {
+	return cmp.Or(in.globals["region"], in.Getenv("AWS_REGION"), in.Getenv("AWS_DEFAULT_REGION"), in.setting("region"), in.Region)
+}

@@ -1,0 +1,79 @@
+package awscli
+
+import (
+	"cmp"
+	"errors"
+	"reflect"
+	"strings"
+)
+
+// Stack is a template with the values of its deployment.
+type Stack struct {
+	// File is the name under which notes mention the template.
+	File, Template string
+	Region         string
+	// Parameters include AWS::StackName.
+	Parameters map[string]string
+}
+
+// deploy creates the queues and topics of a stack. Nothing remembers the stack itself.
+func (in *invocation) deploy() (map[string]any, error) {
+	switch in.words[1] {
+	case "deploy", "create-stack", "update-stack":
+	case "wait":
+		return nil, nil
+	default:
+		return nil, errNotBuiltIn
+	}
+	source := in.option("template-body")
+	if file := in.option("template-file"); file != "" {
+		source = "file://" + file
+	}
+	template, err := in.text(source)
+	parameters, unread := in.stackParameters()
+	switch {
+	case err != nil || unread != nil:
+		return nil, cmp.Or(err, unread)
+	case source == "":
+		return nil, SkippedError("a template is read only from a file")
+	case strings.Contains(template, Unknown):
+		return nil, ErrUnknownInput
+	}
+	s := Stack{File: "template", Template: template, Region: in.region(), Parameters: parameters}
+	if name, isFile := strings.CutPrefix(source, "file://"); isFile {
+		s.File = name
+	}
+	notes, err := in.Deploy(in.ctx, s)
+	for _, note := range notes {
+		in.Note(note)
+	}
+	return nil, err
+}
+
+func (in *invocation) stackParameters() (map[string]string, error) {
+	parameters := map[string]string{"AWS::StackName": in.option("stack-name")}
+	values := in.options["parameters"]
+	for _, override := range in.options["parameter-overrides"] {
+		name, value, _ := strings.Cut(override, "=")
+		if strings.HasPrefix(name, "file://") || name == "ParameterKey" {
+			values = append(values, override)
+		} else {
+			parameters[name] = value
+		}
+	}
+	if values == nil {
+		return parameters, nil
+	}
+	given, err := in.parameter(reflect.TypeFor[[]map[string]string](), values)
+	items, _ := given.([]any)
+	for _, item := range items {
+		pair, _ := item.(map[string]any)
+		name, _ := pair["ParameterKey"].(string)
+		value, hasValue := pair["ParameterValue"].(string)
+		if !hasValue {
+			return nil, errors.New("a parameter needs ParameterKey and ParameterValue")
+		}
+		parameters[name] = value
+	}
+	return parameters, err
+}

@@ -1,0 +1,201 @@
+package awscli
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// fold makes queue-url and QueueUrl equal.
+func fold(name string) string { return strings.ToLower(strings.ReplaceAll(name, "-", "")) }
+
+// membersOf returns the fields of a struct by their names in AWS's model.
+func membersOf(t reflect.Type) map[string]reflect.StructField {
+	members := map[string]reflect.StructField{}
+	for field := range t.Fields() {
+		name := field.Tag.Get("json")
+		if name == "" {
+			name = field.Name
+		}
+		members[name] = field
+	}
+	return members
+}
+
+func withoutPointer(t reflect.Type) reflect.Type {
+	if t.Kind() == reflect.Pointer {
+		return t.Elem()
+	}
+	return t
+}
+
+// unknownOptionError names an option that fits no member, or several.
+type unknownOptionError string
+
+func (e unknownOptionError) Error() string { return "unknown option --" + string(e) }
+
+// input returns the options as the JSON values of a struct type.
+func (in *invocation) input(t reflect.Type) (map[string]any, error) {
+	input := map[string]any{}
+	if _, given := in.options["cli-input-json"]; given {
+		whole, err := in.parameter(t, in.options["cli-input-json"])
+		if err != nil {
+			return nil, fmt.Errorf("--cli-input-json: %w", err)
+		}
+		input, _ = whole.(map[string]any) // parameter has checked it
+	}
+	members := membersOf(t)
+	for _, option := range slices.Sorted(maps.Keys(in.options)) {
+		if option == "cli-input-json" || option == "max-items" || option == "page-size" {
+			continue
+		}
+		name := memberFor(option, members)
+		if name == "" {
+			return nil, unknownOptionError(option)
+		}
+		kind := withoutPointer(members[name].Type)
+		if kind.Kind() == reflect.Bool && in.options[option] == nil {
+			input[name] = !strings.HasPrefix(option, "no-")
+			continue
+		}
+		value, err := in.parameter(kind, in.options[option])
+		isOptional := fold(name) == "attributes" || fold(name) == "tags"
+		switch {
+		case errors.Is(err, ErrUnknownInput) && isOptional && strings.HasPrefix(in.words[1], "create-"):
+			in.Note(fmt.Sprintf("--%s is left out: %v", option, err))
+		case err != nil:
+			return nil, fmt.Errorf("--%s: %w", option, err)
+		default:
+			input[name] = value
+		}
+	}
+	return input, nil
+}
+
+// memberFor returns the member that an option names, or "". The CLI takes any prefix that is unique.
+func memberFor(option string, members map[string]reflect.StructField) string {
+	folded := fold(strings.TrimPrefix(strings.TrimPrefix(option, "no-"), "notification-"))
+	var matches []string
+	for name := range members {
+		if fold(name) == folded {
+			return name
+		}
+		if strings.HasPrefix(fold(name), folded) {
+			matches = append(matches, name)
+		}
+	}
+	if len(matches) != 1 {
+		return ""
+	}
+	return matches[0]
+}
+
+// text returns a value, or the file that it names.
+func (in *invocation) text(value string) (string, error) {
+	for _, scheme := range []string{"file://", "fileb://"} {
+		if name, isFile := strings.CutPrefix(value, scheme); isFile && !strings.Contains(name, Unknown) {
+			return in.ReadFile(name)
+		}
+	}
+	return value, nil
+}
+
+// parameter reads the values of one option: JSON, shorthand, or plain texts.
+func (in *invocation) parameter(t reflect.Type, values []string) (any, error) {
+	if len(values) == 0 || len(values) > 1 && t.Kind() != reflect.Slice {
+		return nil, fmt.Errorf("expected one value, not %d", len(values))
+	}
+	first, err := in.text(values[0])
+	if err != nil {
+		return nil, err
+	}
+	if t.Kind() != reflect.Slice || strings.HasPrefix(strings.TrimSpace(first), "[") {
+		return in.value(t, first)
+	}
+	var list []any
+	for _, text := range append([]string{first}, values[1:]...) {
+		item, err := in.value(t.Elem(), text)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, item)
+	}
+	return list, nil
+}
+
+func (in *invocation) value(t reflect.Type, text string) (any, error) {
+	var value any = text
+	var err error
+	start := strings.TrimSpace(text)
+	isJSON := strings.HasPrefix(start, "{") || strings.HasPrefix(start, "[")
+	isScalar := !slices.Contains([]reflect.Kind{reflect.Struct, reflect.Map, reflect.Slice, reflect.Interface}, t.Kind())
+	switch {
+	case isScalar:
+	case isJSON:
+		err = json.Unmarshal([]byte(text), &value)
+	default:
+		value, err = parseShorthand(text)
+	}
+	if err != nil && strings.Contains(text, Unknown) {
+		return nil, ErrUnknownInput
+	}
+	if err != nil {
+		return nil, err
+	}
+	return in.convert(t, value)
+}
+
+// convert checks a value against its type, and gives a text of the command line that type. An
+// entry of a map that needs [Unknown] is left out, so that a key from KMS does not cost its queue.
+func (in *invocation) convert(t reflect.Type, value any) (converted any, err error) {
+	t = withoutPointer(t)
+	text, isText := value.(string)
+	list, isList := value.([]any)
+	object, isObject := value.(map[string]any)
+	isBlob := t == reflect.TypeFor[[]byte]()
+	kind := t.Kind()
+	switch {
+	case kind == reflect.Interface && strings.Contains(fmt.Sprint(value), Unknown), strings.Contains(text, Unknown):
+		return nil, ErrUnknownInput
+	case kind == reflect.Interface, isText && (kind == reflect.String || isBlob):
+		return value, nil
+	case kind == reflect.Bool:
+		return strconv.ParseBool(fmt.Sprint(value))
+	case kind == reflect.Int32:
+		return strconv.Atoi(strings.TrimSpace(fmt.Sprintf("%.20v", value)))
+	case kind == reflect.Slice && !isList:
+		return in.convert(t, []any{value})
+	case kind == reflect.Slice:
+		for i := 0; i < len(list) && err == nil; i++ {
+			list[i], err = in.convert(t.Elem(), list[i])
+		}
+		return list, err
+	case isObject && (kind == reflect.Map || kind == reflect.Struct):
+		return object, in.convertEntries(t, object)
+	}
+	return nil, fmt.Errorf("expected a %s", kind)
+}
+
+func (in *invocation) convertEntries(t reflect.Type, object map[string]any) (err error) {
+	for _, key := range slices.Sorted(maps.Keys(object)) {
+		var kind reflect.Type
+		if t.Kind() == reflect.Map {
+			kind = t.Elem()
+		} else if kind = membersOf(t)[key].Type; kind == nil {
+			return fmt.Errorf("unknown parameter %q", key)
+		}
+		object[key], err = in.convert(kind, object[key])
+		if errors.Is(err, ErrUnknownInput) && t.Kind() == reflect.Map {
+			in.Note(fmt.Sprintf("%s is left out: %v", key, err))
+			delete(object, key)
+		} else if err != nil {
+			return fmt.Errorf("%s: %w", key, err)
+		}
+	}
+	return nil
+}

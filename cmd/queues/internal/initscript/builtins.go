@@ -1,0 +1,111 @@
+package initscript
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"mvdan.cc/sh/v3/syntax"
+)
+
+// adapt sees every simple command. It rewrites the builtins that the library lacks, or that would
+// look at the real disk.
+func (sh *shell) adapt(ctx context.Context, args []string) ([]string, error) {
+	c := sh.callOf(ctx)
+	c.countCommand()
+	// These two run a builtin without another call of this handler.
+	for len(args) > 1 && (args[0] == "builtin" || args[0] == "command") && slices.Contains(adapted, args[1]) {
+		args = args[1:]
+	}
+	last := args[len(args)-1]
+	name := args[0]
+	switch {
+	case name == "type", name == "which", name == "command" && len(args) > 1 && strings.HasPrefix(args[1], "-"):
+		return []string{"echo", "/usr/bin/" + last}, nil // every program is there, if only to be skipped
+	case name == "ulimit", name == "shopt" && slices.Contains(args, "inherit_errexit"):
+		return []string{"true"}, nil
+	case name == "pwd", name == "cd":
+		return slices.DeleteFunc(args, func(arg string) bool { return arg == "-P" || arg == "-L" || arg == "--" }), nil
+	case (name == "source" || name == ".") && len(args) > 1:
+		return slices.Concat([]string{name, c.abs(args[1])}, args[2:]), nil
+	case name == "set" && len(args) > 1:
+		options, words := shellOptions(args[1:])
+		if len(words) > 0 || last == "--" {
+			options = append(options, "--")
+		}
+		return slices.Concat([]string{name}, options, words), nil
+	case name == "trap":
+		return withoutSignals(args), nil
+	case name == "printf":
+		return adaptPrintf(args), nil
+	case name == "sleep" && c.waitsInVain():
+		c.warn("stopped waiting for something that does not come")
+		return []string{"break"}, nil
+	}
+	return args, nil
+}
+
+var adapted = []string{"builtin", "command", "type", "pwd", "cd", "source", ".", "set"}
+
+// shellOptions returns the options of "set" or "bash" that the library has, and the words after
+// them. The others change no outcome, and the trace of -x would end up in $(command 2>&1).
+func shellOptions(args []string) (options, words []string) {
+	for len(args) > 0 && len(args[0]) > 1 && (args[0][0] == '-' || args[0][0] == '+') {
+		sign := args[0][:1]
+		letters := args[0][1:]
+		args = args[1:]
+		if letters == "-" {
+			break
+		}
+		if letters[0] == '-' { // such as --login
+			continue
+		}
+		for _, letter := range letters {
+			if strings.ContainsRune("aefnu", letter) {
+				options = append(options, sign+string(letter))
+			}
+			if letter == 'o' && len(args) > 0 {
+				if slices.Contains([]string{"allexport", "errexit", "noglob", "nounset", "pipefail"}, args[0]) {
+					options = append(options, sign+"o", args[0])
+				}
+				args = args[1:]
+			}
+		}
+	}
+	return options, args
+}
+
+// withoutSignals keeps the conditions of a trap that can come about.
+func withoutSignals(args []string) []string {
+	if len(args) < 3 {
+		return []string{"true"}
+	}
+	kept := slices.Clone(args[:2])
+	for _, condition := range args[2:] {
+		if condition == "0" {
+			condition = "EXIT"
+		}
+		if condition == "EXIT" || condition == "ERR" {
+			kept = append(kept, condition)
+		}
+	}
+	if len(kept) == 2 {
+		return []string{"true"}
+	}
+	return kept
+}
+
+// adaptPrintf adds "--" and "-v NAME".
+func adaptPrintf(args []string) []string {
+	if len(args) > 2 && args[1] == "--" {
+		return slices.Delete(args, 1, 2)
+	}
+	if len(args) < 4 || args[1] != "-v" || !syntax.ValidName(args[2]) {
+		return args
+	}
+	line := "printf"
+	for _, arg := range args[3:] {
+		line += " '" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
+	}
+	return []string{"eval", args[2] + "=$(" + line + ")"}
+}

@@ -1,0 +1,195 @@
+package initscript
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"mvdan.cc/sh/v3/expand"
+	"mvdan.cc/sh/v3/interp"
+
+	"queues/cmd/queues/internal/awscli"
+	"queues/compat/queuefile/importer/draft"
+	"queues/engine/configfile"
+)
+
+// The bounds of one script, with all that it starts.
+const (
+	maxCommands    = 100_000
+	maxOutputBytes = 1 << 20
+	maxNotes       = 100
+	// maxSleeps is how often it may sleep without changing anything. Then it stops waiting.
+	maxSleeps = 300
+)
+
+// script is one hook or command while it runs. Its pipes and jobs run concurrently.
+type script struct {
+	files  *files
+	cli    *awscli.CLI
+	output io.Writer
+	// at is the place of notes that have no line of their own.
+	at draft.Place
+	// stop ends the script with a reason.
+	stop context.CancelCauseFunc
+
+	mu    sync.Mutex
+	notes []configfile.Problem
+	// failed is true once a call has failed that should have changed something.
+	failed                                bool
+	commands, sleeps, sends, outputLength int
+	// pipes are the open process substitutions, by their paths.
+	pipes map[string]io.Reader
+}
+
+// run returns the state that LocalStack's init endpoint shows.
+func (s *script) run(ctx context.Context, command []string, timeout time.Duration) (state string) {
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("stopped after %s", timeout))
+	defer cancel()
+	ctx, s.stop = context.WithCancelCause(ctx)
+	defer s.stop(nil)
+	s.pipes = map[string]io.Reader{}
+	top := &shell{script: s, at: s.at}
+	c := call{shell: top, ctx: ctx, HandlerContext: interp.HandlerContext{
+		Env:    expand.ListEnviron(environment(s.files.container, s.files.access)...),
+		Dir:    cmp.Or(s.files.container.Dir, s.files.besideScript()),
+		Stdout: standardOutput{s},
+		Stderr: &standardError{shell: top},
+	}}
+	err := runUntilStopped(ctx, func() error { return c.runProgram(command) })
+	if status, exited := errors.AsType[interp.ExitStatus](err); exited && err.Error() == status.Error() {
+		err = fmt.Errorf("it ended with status %d", uint8(status))
+	}
+	if err != nil {
+		s.note(s.at, "%v", err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err != nil || s.failed {
+		return "ERROR"
+	}
+	return "SUCCESSFUL"
+}
+
+// runUntilStopped returns the error of run, or why ctx has ended. Arithmetic and jq can compute for
+// ever without looking at ctx. Such a script is left behind, so that the server starts or stops.
+func runUntilStopped(ctx context.Context, run func() error) (err error) {
+	const grace = time.Second
+	ended := make(chan error, 1)
+	go func() { ended <- run() }()
+	select {
+	case err = <-ended:
+	case <-ctx.Done():
+		select {
+		case <-ended:
+		case <-time.After(grace):
+		}
+	}
+	return cmp.Or(context.Cause(ctx), err)
+}
+
+// note reports something once.
+func (s *script) note(at draft.Place, format string, args ...any) {
+	note := at.Problem(format, args...)
+	note.Text = strings.Map(printable, strings.ReplaceAll(strings.TrimSpace(note.Text), awscli.Unknown, "(unknown)"))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case len(s.notes) > maxNotes || slices.Contains(s.notes, note):
+	case len(s.notes) == maxNotes:
+		s.notes = append(s.notes, s.at.Problem("there are more than %d notes", maxNotes))
+	default:
+		s.notes = append(s.notes, note)
+	}
+}
+
+// printable keeps a script from controlling the terminal through a note.
+func printable(r rune) rune {
+	if r < ' ' || r >= 0x7f && r < 0xa0 {
+		return ' '
+	}
+	return r
+}
+
+// countCommand returns the number of a new command, and stops the script after too many.
+func (s *script) countCommand() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.commands++
+	if s.commands > maxCommands {
+		s.stop(fmt.Errorf("stopped after %d commands", maxCommands))
+	}
+	return s.commands
+}
+
+// waitsInVain counts a sleep, and reports whether it is one too many.
+func (s *script) waitsInVain() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.sleeps = (s.sleeps + 1) % maxSleeps
+	return s.sleeps == 0
+}
+
+// record counts a call of the server. It reports whether that was a change which has failed.
+func (s *script) record(effect awscli.Effect, err error) (isLost bool) {
+	_, isSkipped := errors.AsType[awscli.SkippedError](err)
+	rejection, isRejected := errors.AsType[*awscli.ServiceError](err)
+	if effect == awscli.Reads || isSkipped || isRejected && rejection.AlreadyExists() {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err != nil {
+		s.failed = true
+		return true
+	}
+	s.sleeps = 0
+	if effect == awscli.Sends {
+		s.sends++
+	}
+	return false
+}
+
+// standardOutput passes on a script's output, up to its limit.
+type standardOutput struct{ *script }
+
+func (o standardOutput) Write(p []byte) (int, error) {
+	o.mu.Lock()
+	o.outputLength += len(p)
+	fits := o.outputLength <= maxOutputBytes
+	if fits {
+		_, _ = io.WriteString(o.output, strings.ReplaceAll(string(p), awscli.Unknown, "(skipped)")) // a closed pipe must not end the script
+	}
+	o.mu.Unlock()
+	if !fits {
+		o.note(o.at, "its output is cut after %d bytes", maxOutputBytes)
+	}
+	return len(p), nil
+}
+
+// standardError makes a note of each line. The interpreter reports there what it cannot do.
+type standardError struct {
+	*shell
+	// line is guarded by the script's mutex.
+	line string
+}
+
+func (e *standardError) Write(p []byte) (int, error) {
+	const longestLine = 4096
+	e.mu.Lock()
+	lines := strings.Split(e.line+string(p), "\n")
+	last := len(lines) - 1
+	e.line = lines[last][:min(len(lines[last]), longestLine)]
+	e.mu.Unlock()
+	for _, line := range lines[:last] {
+		if strings.TrimSpace(line) != "" {
+			e.note(e.at, "%s", line)
+		}
+	}
+	return len(p), nil
+}

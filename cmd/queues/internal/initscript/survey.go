@@ -1,0 +1,69 @@
+package initscript
+
+import (
+	"regexp"
+	"strings"
+
+	"mvdan.cc/sh/v3/expand"
+	"mvdan.cc/sh/v3/syntax"
+)
+
+// fromOutside matches the names that are usual for variables of the environment, and shellOwn
+// those among them that the shell sets.
+var (
+	fromOutside = regexp.MustCompile(`^[A-Z][A-Z0-9_]*$`)
+	shellOwn    = regexp.MustCompile(`^(BASH.*|E?UID|GID|PPID|(OLD)?PWD|IFS|S?RANDOM|LINENO|SECONDS|FUNCNAME|PIPESTATUS|OPT(ARG|IND)|REPLY|MAPFILE|OSTYPE)$`)
+)
+
+var regionVariable = regexp.MustCompile(`^(AWS_|AWS_DEFAULT_|DEFAULT_)REGION$`)
+
+// survey finds the commands of a shell's own text. It notes each variable that the text expects
+// from an environment which lacks it, because a queue's name may then be silently wrong. For the region
+// it returns a value instead, unless a compose file says that there is none.
+func (sh *shell) survey(file *syntax.File, env expand.Environ) (supplied []string) {
+	var uses []*syntax.ParamExp
+	// mentioned has every plain word, and so the names of assignments, loops and "read".
+	mentioned := map[string]bool{}
+	names := map[*syntax.Lit]bool{}
+	syntax.Walk(file, func(node syntax.Node) bool {
+		switch n := node.(type) {
+		case *syntax.CallExpr:
+			if len(n.Args) > 0 {
+				sh.own[n.Args[0].Pos()] = true
+			}
+		case *syntax.ParamExp:
+			if n.Param != nil {
+				uses = append(uses, n)
+				names[n.Param] = true
+			}
+		case *syntax.Lit:
+			mentioned[n.Value] = mentioned[n.Value] || !names[n]
+		}
+		return true
+	})
+	hasDefault := map[string]bool{}
+	for _, use := range uses {
+		hasDefault[use.Param.Value] = hasDefault[use.Param.Value] || use.Exp != nil && strings.ContainsAny(use.Exp.Op.String(), "-=+?")
+	}
+	readsOtherFiles := mentioned["source"] || mentioned["."] || mentioned["eval"] || mentioned["xargs"]
+	for _, use := range uses {
+		name := use.Param.Value
+		if !fromOutside.MatchString(name) || shellOwn.MatchString(name) || env.Get(name).IsSet() {
+			continue
+		}
+		if sh.files.container.Variables == nil && !isServerSetting(name) {
+			sh.files.access.LookupEnv(name) // it notes one that is withheld
+		}
+		if mentioned[name] || hasDefault[name] || readsOtherFiles {
+			continue
+		}
+		mentioned[name] = true
+		if sh.files.container.Variables == nil && regionVariable.MatchString(name) {
+			supplied = append(supplied, name+"="+sh.cli.Region)
+			sh.note(sh.lineOf(use.Pos()), "$%s is not set: it is taken as %s", name, sh.cli.Region)
+		} else {
+			sh.note(sh.lineOf(use.Pos()), "$%s is not set: it is taken as empty", name)
+		}
+	}
+	return supplied
+}

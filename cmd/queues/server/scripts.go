@@ -1,0 +1,172 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"queues/cmd/queues/internal/awscli"
+	"queues/cmd/queues/internal/initscript"
+	"queues/compat/queuefile"
+	"queues/compat/queuefile/importer"
+	"queues/compat/queuefile/importer/draft"
+	"queues/compat/queuefile/reconcile"
+	"queues/engine"
+	"queues/engine/configfile"
+	"queues/gateway"
+	"queues/gateway/awsapi"
+)
+
+// targetsWait is how long init scripts wait for the servers of --forward. Their own "sleep" does not.
+const targetsWait = time.Minute
+
+// runInitScripts runs the scripts once, on this server.
+func runInitScripts(ctx context.Context, s *Server) error {
+	if s.forwarder != nil {
+		waiting, cancel := context.WithTimeout(ctx, targetsWait)
+		defer cancel()
+		if err := s.forwarder.Await(waiting); err != nil && ctx.Err() == nil {
+			s.log.Warn("a server of --forward does not answer", slog.Any("error", err))
+		}
+	}
+	report := runScripts(ctx, s, s.source.first, s.config.Stdout)
+	s.probes.Scripts = report.Scripts
+	warnOfFile(s.log, report.Notes)
+	for _, script := range report.Scripts {
+		s.log.Info("an init script has ended", slog.String("script", script.Name), slog.String("state", script.State))
+	}
+	if ctx.Err() != nil || s.tempDir == "" || s.config.Snapshot != "" {
+		return ctx.Err()
+	}
+	// All that the server has is from the scripts. As a file, it outlasts a reset.
+	left, notes, err := s.reconciler().Definitions(ctx, s.Home())
+	if err != nil {
+		return err
+	}
+	warnOfFile(s.log, notesAt(s.source.Path, notes))
+	s.source.leftByScripts.Store(left)
+	if err := s.followQueuesFile(ctx); err != nil && ctx.Err() == nil {
+		warnOfFile(s.log, notesAt(s.source.Path, []string{"a reset will delete what the scripts have made: " + err.Error()}))
+	}
+	return ctx.Err()
+}
+
+func warnOfFile(log *slog.Logger, notes []configfile.Problem) {
+	for _, note := range notes {
+		log.Warn("warning about the queues file", slog.String("note", note.String()))
+	}
+}
+
+func notesAt(path string, texts []string) (notes []configfile.Problem) {
+	for _, text := range texts {
+		notes = append(notes, draft.Place{File: path}.Problem("%s", text))
+	}
+	return notes
+}
+
+// runScripts gives the scripts a gateway of their own, which has no port, no TLS and no injected faults.
+func runScripts(ctx context.Context, s *Server, r importer.Result, output io.Writer) initscript.Report {
+	c := &s.config
+	o := s.sqsOptions()
+	o.Like = cmp.Or(c.Like, awsapi.LocalStack)
+	router := awsapi.Router{SQS: awsapi.NewSQS(o), SNS: &awsapi.SNS{Service: s.sns, Certificate: s.topics.Certificate, SQS: o}, Probes: &awsapi.Probes{}}
+	quiet := slog.New(slog.DiscardHandler) // failures become notes
+	front := gateway.New(gateway.Options{
+		API: gateway.Choice(router.Choose), Log: quiet, Account: c.Account, Region: c.Region, PublicURL: c.PublicURL, Forward: hookOf(s.forwarder),
+	})
+	defer func() { _ = front.Close() }()         // it has no connections
+	targets, _ := awsapi.ParseTargets(c.Forward) // they are validated
+	cli := &awscli.CLI{
+		Server: front, Host: Reachable(s.Addr(), "localhost"), Region: cmp.Or(r.File.Region, c.Region),
+		Forwards: func(service string) bool { return targets.Of(service) != nil },
+		Deploy: func(ctx context.Context, stack awscli.Stack) ([]string, error) {
+			home := engine.Namespace{Account: c.Account, Region: stack.Region}
+			return deploy(ctx, s.reconciler(), filepath.Base(s.source.Path), home, stack)
+		},
+	}
+	return initscript.Run(ctx, initscript.Options{Containers: r.Containers, Access: r.Access, CLI: cli, Output: output})
+}
+
+// deploy applies a template under the owner of the scripts' other queues.
+func deploy(ctx context.Context, files *reconcile.Service, owner string, home engine.Namespace, stack awscli.Stack) (notes []string, err error) {
+	r, err := importer.ReadTemplate(stack.File, stack.Template, importer.Options{Account: home.Account, Region: home.Region, Parameters: stack.Parameters})
+	for _, note := range r.Notes {
+		notes = append(notes, note.String())
+	}
+	if err != nil {
+		return notes, err
+	}
+	for _, function := range r.File.FunctionEntries(home) {
+		notes = append(notes, `the function `+function.Name+` does not run: start it with "queues function"`)
+	}
+	r.File.DropPrograms()
+	return notes, applyFile(ctx, files, owner, home, r.File)
+}
+
+func applyFile(ctx context.Context, files *reconcile.Service, owner string, home engine.Namespace, f *queuefile.File) error {
+	text, err := queuefile.Marshal(f)
+	if err == nil {
+		_, err = files.Apply(ctx, reconcile.ServerCaller(home), reconcile.Request{Name: owner, Text: string(text)})
+	}
+	return err
+}
+
+// Evaluate runs the scripts of a source on a temporary server, which never serves and forwards
+// nothing. It returns the source with the queues and topics that they leave. Empty parts of home
+// take the server's defaults. A source without scripts stays as it is.
+func Evaluate(ctx context.Context, r importer.Result, home engine.Namespace) (_ importer.Result, err error) {
+	if r.Containers == nil {
+		return r, nil
+	}
+	c := Config{
+		Dev: true, Listen: "127.0.0.1:0", Admin: off, LogLevel: "error", TopicSignatures: off,
+		Account: cmp.Or(r.File.Account, home.Account), Region: cmp.Or(r.File.Region, home.Region),
+	}
+	s, err := open(ctx, c, true)
+	if err != nil {
+		return r, err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	path := r.Containers[0].At.File
+	if err := applyFile(ctx, s.reconciler(), "scripts", s.Home(), r.File); err != nil {
+		return r, err
+	}
+	s.source.Path = "scripts"
+	report := runScripts(ctx, s, r, nil)
+	left, notes, err := s.reconciler().Definitions(ctx, s.Home())
+	if err := cmp.Or(ctx.Err(), err); err != nil {
+		return r, err
+	}
+	if report.Sends > 0 {
+		notes = append(notes, `the messages that the scripts send are left out: only "queues dev" without access keys has them`)
+	}
+	withheld := slices.DeleteFunc(r.Access.Notes(), func(note configfile.Problem) bool { return slices.Contains(r.Notes, note) })
+	r.Notes = slices.Concat(r.Notes, withheld, report.Notes, notesAt(path, notes))
+	r.File = withHomeOf(r.File, left, s.Home())
+	return r, nil
+}
+
+// withHomeOf names at the top of a file only the account and region that the source names, or
+// else the single ones in which the scripts have worked.
+func withHomeOf(source, left *queuefile.File, home engine.Namespace) *queuefile.File {
+	left.Account = source.Account
+	left.Region = source.Region
+	if left.Queues == nil && len(left.Namespaces) == 1 {
+		left.Namespace = left.Namespaces[0]
+		left.Namespaces = nil
+	}
+	if left.Account == home.Account {
+		left.Account = source.Account
+	}
+	for i := range left.Namespaces {
+		if left.Namespaces[i].Account == home.Account {
+			left.Namespaces[i].Account = ""
+		}
+	}
+	return left
+}

@@ -1,0 +1,175 @@
+package serverless
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"path"
+	"regexp"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"queues/engine/configfile"
+)
+
+const (
+	defaultTimeout = "6" // seconds
+	defaultRuntime = "nodejs"
+)
+
+// addFunction adds a function as SAM declares one, under the logical id that the framework gives it.
+func (s *service) addFunction(stack string, key, function *yaml.Node) {
+	inherited := func(name, fallback string) *yaml.Node {
+		return cmp.Or(configfile.Field(function, name), s.section("provider", name), scalar(key, fallback))
+	}
+	properties := mapping(key)
+	set(properties, "FunctionName", cmp.Or(configfile.Field(function, "name"), scalar(key, stack+"-"+key.Value)))
+	set(properties, "Handler", configfile.Field(function, "handler"))
+	set(properties, "Runtime", inherited("runtime", defaultRuntime))
+	set(properties, "Timeout", inherited("timeout", defaultTimeout))
+	set(properties, "ReservedConcurrentExecutions", configfile.Field(function, "reservedConcurrency"))
+	set(properties, "Layers", configfile.Field(function, "layers"))
+	variables := s.merged(list(key, s.section("provider", "environment"), configfile.Field(function, "environment")))
+	set(properties, "Environment", only("Variables", variables))
+	set(properties, "Events", s.events(key, configfile.Field(function, "events")))
+	set(properties, "EventInvokeConfig", configfile.Field(function, "destinations"))
+	set(properties, "DeadLetterQueue", configfile.Field(function, "onError"))
+
+	resource := typed("AWS::Serverless::Function", properties)
+	set(resource, "Condition", configfile.Field(function, "condition"))
+	if s.isTypeScript(configfile.Text(function, "handler")) {
+		set(resource, "Metadata", only("BuildMethod", scalar(key, "esbuild")))
+	}
+	id := strings.NewReplacer("-", "Dash", "_", "Underscore").Replace(key.Value)
+	set(s.resources, capitalized(id)+"LambdaFunction", resource)
+}
+
+func capitalized(name string) string {
+	first := min(1, len(name))
+	return strings.ToUpper(name[:first]) + name[first:]
+}
+
+func (s *service) isTypeScript(handler string) bool {
+	source := strings.TrimSuffix(handler, path.Ext(handler)) + ".ts"
+	_, err := s.ReadFile(s.at(s.root).Beside(source))
+	return err == nil
+}
+
+func (s *service) events(function, events *yaml.Node) *yaml.Node {
+	converted := mapping(function)
+	for i, item := range s.fragments(events) {
+		for kind, event := range configfile.Fields(item) {
+			name := fmt.Sprintf("event %d of %s", i+1, function.Value)
+			switch kind.Value {
+			case "sqs":
+				set(converted, name, typed("SQS", s.sqsEvent(event)))
+			case "sns":
+				set(converted, name, typed("SNS", s.snsEvent(event)))
+			case "snsSqs":
+				s.Note(s.at(kind), "skipped snsSqs, since no plugin runs: declare its queue and subscription under resources")
+			default:
+				set(converted, name, typed(kind.Value, mapping(kind)))
+			}
+		}
+	}
+	return converted
+}
+
+// isShort reports whether an event is only a name or an ARN, which a function of CloudFormation may give.
+func isShort(event *yaml.Node) bool {
+	if event.Kind != yaml.MappingNode || len(event.Content) == 0 {
+		return true
+	}
+	first := event.Content[0].Value
+	return first == "Ref" || strings.HasPrefix(first, "Fn::")
+}
+
+// sqsEvent follows https://www.serverless.com/framework/docs/providers/aws/events/sqs.
+func (s *service) sqsEvent(event *yaml.Node) *yaml.Node {
+	if isShort(event) {
+		return only("Queue", event)
+	}
+	properties := mapping(event)
+	for key, value := range configfile.Fields(event) {
+		switch key.Value {
+		case "arn":
+			set(properties, "Queue", value)
+		case "queueName": // of the plugin serverless-offline-sqs
+			if configfile.Field(event, "arn") == nil {
+				set(properties, "Queue", scalar(value, s.ARN("sqs", "", value.Value)))
+			}
+		case "maximumBatchingWindow":
+			set(properties, "MaximumBatchingWindowInSeconds", value)
+		case "functionResponseType":
+			set(properties, "FunctionResponseTypes", list(value, value))
+		case "maximumConcurrency":
+			set(properties, "ScalingConfig", only("MaximumConcurrency", value))
+		case "filterPatterns":
+			set(properties, "FilterCriteria", filterCriteria(value))
+		default:
+			set(properties, capitalized(key.Value), value)
+		}
+	}
+	return properties
+}
+
+// filterCriteria passes on a part that is unknown, so that the event is skipped.
+func filterCriteria(patterns *yaml.Node) *yaml.Node {
+	for n := range configfile.Nodes(patterns) {
+		if isUnknown(n) {
+			return n
+		}
+	}
+	filters := list(patterns)
+	for _, pattern := range configfile.Items(patterns) {
+		var value any
+		var text []byte
+		if pattern.Decode(&value) == nil {
+			text, _ = json.Marshal(value) // an empty pattern is reported
+		}
+		filters.Content = append(filters.Content, only("Pattern", scalar(pattern, string(text))))
+	}
+	return only("Filters", filters)
+}
+
+// snsEvent follows https://www.serverless.com/framework/docs/providers/aws/events/sns.
+func (s *service) snsEvent(event *yaml.Node) *yaml.Node {
+	if isShort(event) {
+		return only("Topic", s.topic(event, nil))
+	}
+	properties := mapping(event)
+	set(properties, "Topic", cmp.Or(configfile.Field(event, "arn"), s.topic(configfile.Field(event, "topicName"), event)))
+	for key, value := range configfile.Fields(event) {
+		switch key.Value {
+		case "arn", "topicName", "displayName":
+		case "redrivePolicy":
+			target := configfile.Field(value, "deadLetterTargetArn")
+			if id := configfile.Field(value, "deadLetterTargetRef"); id != nil {
+				target = only("Fn::GetAtt", list(id, id, scalar(id, "Arn")))
+			}
+			set(properties, "RedrivePolicy", cmp.Or(only("deadLetterTargetArn", target), unknown(value, "only AWS knows its queue")))
+		default:
+			set(properties, capitalized(key.Value), value)
+		}
+	}
+	return properties
+}
+
+var notAlphanumeric = regexp.MustCompile(`[^A-Za-z0-9]`)
+
+// topic returns the ARN for what an event names. For a plain name the framework makes the topic,
+// unless the event has an ARN too.
+func (s *service) topic(name, event *yaml.Node) *yaml.Node {
+	isPlain := name != nil && name.Tag == "!!str" && !strings.HasPrefix(name.Value, "arn:")
+	if !isPlain || configfile.Field(event, "arn") != nil {
+		return name
+	}
+	id := "SNSTopic" + capitalized(notAlphanumeric.ReplaceAllString(name.Value, ""))
+	if configfile.Field(s.resources, id) == nil {
+		properties := only("TopicName", name)
+		set(properties, "DisplayName", configfile.Field(event, "displayName"))
+		set(s.resources, id, typed("AWS::SNS::Topic", properties))
+	}
+	return only("Ref", scalar(name, id))
+}

@@ -1,0 +1,167 @@
+// Package serverless reads the serverless.yml of the Serverless Framework.
+//
+// It does what the framework does before a deployment: it resolves the variables, and turns the
+// functions into resources of a template. Package cloudformation reads the result. No plugin and
+// no JavaScript runs.
+//
+// https://www.serverless.com/framework/docs/providers/aws/guide/serverless.yml
+package serverless
+
+import (
+	"cmp"
+	"maps"
+
+	"go.yaml.in/yaml/v4"
+
+	"queues/compat/queuefile/importer/cloudformation"
+	"queues/compat/queuefile/importer/draft"
+	"queues/engine/configfile"
+)
+
+type service struct {
+	*draft.Draft
+	path string
+	// root still has its variables.
+	root *yaml.Node
+	// options are the values of the sources opt and param.
+	options map[string]string
+	// dotEnv has the variables of the .env files.
+	dotEnv map[string]string
+	// resources is the mapping Resources of the template.
+	resources *yaml.Node
+}
+
+// Read adds the queues, topics and functions of a service to d. Options stand for the framework's
+// flags, such as stage, and for its parameters.
+func Read(d *draft.Draft, path string, data []byte, options map[string]string) {
+	s := &service{Draft: d, path: path, root: d.ParseYAML(path, data), options: options}
+	if s.root == nil {
+		return
+	}
+	top := draft.Place{File: path}
+	s.dotEnv = d.ReadVariables(top.Beside(".env"))
+	stage := s.stage()
+	maps.Copy(s.dotEnv, d.ReadVariables(top.Beside(".env."+stage)))
+	d.Home.Region = cmp.Or(options["region"], s.text("provider", "region"))
+	d.Region = cmp.Or(d.Home.Region, d.Region)
+	stack := s.name() + "-" + stage
+
+	template := s.template()
+	s.resources = configfile.Field(template, "Resources")
+	for name, function := range configfile.Fields(s.merged(s.section("functions"))) {
+		s.addFunction(stack, name, function)
+	}
+	if constructs := configfile.Field(s.root, "constructs"); constructs != nil {
+		d.Note(s.at(constructs), "skipped constructs, since no plugin runs: read the template of \"serverless package\" to have their queues")
+	}
+	cloudformation.ReadService(d, path, template, map[string]string{"AWS::StackName": cmp.Or(s.text("provider", "stackName"), stack)})
+}
+
+func (s *service) at(n *yaml.Node) draft.Place { return draft.Place{File: s.path, Line: n.Line} }
+
+func (s *service) stage() string {
+	if stage := s.options["stage"]; stage != "" {
+		return stage
+	}
+	return cmp.Or(s.text("provider", "stage"), "dev")
+}
+
+func (s *service) name() string { return cmp.Or(s.text("service", "name"), s.text("service")) }
+
+// section returns a part of the file with its variables resolved, or nil.
+func (s *service) section(path ...string) *yaml.Node { return s.resolveAll(s.walk(s.root, path)) }
+
+// text returns a scalar of the file. One that cannot be resolved is empty, with a note.
+func (s *service) text(path ...string) string {
+	n := s.section(path...)
+	if n == nil || n.Tag == "!!null" || !s.isKnown(n, path[len(path)-1]) {
+		return ""
+	}
+	return n.Value
+}
+
+// isKnown reports whether n has a value, and notes it if not.
+func (s *service) isKnown(n *yaml.Node, what string) bool {
+	if isUnknown(n) {
+		s.Note(s.at(n), "skipped %s: %s", what, n.Value)
+	}
+	return !isUnknown(n)
+}
+
+// fragments returns a section that is one mapping or a list of them.
+func (s *service) fragments(section *yaml.Node) (all []*yaml.Node) {
+	for _, fragment := range append(configfile.Items(section), section) {
+		if fragment != nil && s.isKnown(fragment, "a part of the file") {
+			all = append(all, fragment)
+		}
+	}
+	return all
+}
+
+// merged returns the fragments of a section as one mapping.
+func (s *service) merged(section *yaml.Node) *yaml.Node {
+	whole := mapping(s.root)
+	for _, fragment := range s.fragments(section) {
+		for key, value := range configfile.Fields(fragment) {
+			if s.isKnown(value, key.Value) {
+				whole.Content = append(whole.Content, key, value)
+			}
+		}
+	}
+	return whole
+}
+
+// template returns the section resources as a template.
+func (s *service) template() *yaml.Node {
+	fragments := s.fragments(s.section("resources"))
+	template := mapping(s.root)
+	for _, name := range []string{"Parameters", "Mappings", "Conditions", "Resources"} {
+		parts := list(s.root)
+		for _, fragment := range fragments {
+			parts.Content = append(parts.Content, configfile.Field(fragment, name))
+		}
+		set(template, name, s.merged(parts))
+	}
+	for _, fragment := range fragments {
+		if extensions := configfile.Field(fragment, "extensions"); extensions != nil {
+			s.Note(s.at(extensions), "skipped extensions: the resources stay as they are declared")
+		}
+	}
+	return template
+}
+
+// The constructors of nodes take the node whose line the new one gets.
+
+func scalar(at *yaml.Node, value string) *yaml.Node {
+	return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Line: at.Line, Value: value}
+}
+
+func list(at *yaml.Node, items ...*yaml.Node) *yaml.Node {
+	return &yaml.Node{Kind: yaml.SequenceNode, Line: at.Line, Content: items}
+}
+
+func mapping(at *yaml.Node) *yaml.Node { return &yaml.Node{Kind: yaml.MappingNode, Line: at.Line} }
+
+// set adds a field to a mapping, unless the value is nil.
+func set(to *yaml.Node, key string, value *yaml.Node) {
+	if value != nil {
+		to.Content = append(to.Content, scalar(value, key), value)
+	}
+}
+
+// only returns a mapping of one field, or nil for a value of nil.
+func only(key string, value *yaml.Node) *yaml.Node {
+	if value == nil {
+		return nil
+	}
+	m := mapping(value)
+	set(m, key, value)
+	return m
+}
+
+// typed returns a resource or an event.
+func typed(kind string, properties *yaml.Node) *yaml.Node {
+	n := only("Type", scalar(properties, kind))
+	set(n, "Properties", properties)
+	return n
+}

@@ -1,0 +1,1 @@
+queues { jobs.tags.stage = ${PREFIX} }

@@ -1,0 +1,2 @@
+suffix: failed
+batch: {dev: 5, live: 10}

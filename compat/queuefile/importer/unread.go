@@ -1,0 +1,60 @@
+package importer
+
+import (
+	"errors"
+	"path/filepath"
+	"regexp"
+)
+
+const (
+	runIt = `start "queues dev", and run it with the variables that "queues env" prints`
+
+	applyTerraform = `this is Terraform, which is applied to the running server: start "queues dev", and run ` +
+		`eval "$(queues env)" && terraform apply. The recipe is in "queues guide from-aws"`
+)
+
+// unreadFormats are well-known ways to declare queues that only their own tools can evaluate.
+// A file has one if its name or its content matches.
+var unreadFormats = []struct {
+	name, content *regexp.Regexp
+	advice        string
+}{
+	{
+		name:    regexp.MustCompile(`\.(tf|tofu|tfvars|tfstate)(\.json)?$|^terragrunt\.hcl$`),
+		content: regexp.MustCompile(`(?m)^resource\s+"aws_\w+"\s+"`),
+		advice:  applyTerraform,
+	},
+	{
+		name:   regexp.MustCompile(`^serverless\.[cm]?[jt]s$`),
+		advice: `this is a Serverless service in JavaScript, which does not run here: save the output of "serverless print" as serverless.yml`,
+	},
+	{
+		name:   regexp.MustCompile(`^cdk\.json$`),
+		advice: `this is a CDK app: run "cdk synth", and name the template in cdk.out`,
+	},
+	{
+		name:   regexp.MustCompile(`^Pulumi\..*ya?ml$`),
+		advice: "this is a Pulumi project: " + runIt,
+	},
+	{
+		name:    regexp.MustCompile(`\.py$`),
+		content: regexp.MustCompile(`^#!.*python`),
+		advice:  "this is Python, which does not run here: " + runIt,
+	},
+	{
+		name:    regexp.MustCompile(`\.([cm]?[jt]s|ps1|rb)$`),
+		content: regexp.MustCompile(`^#!.*(node|ruby|pwsh)`),
+		advice:  "this is a program, and only shell scripts run here: " + runIt,
+	},
+}
+
+// Unread returns an error that names the format of a file and says what to do, if it is a
+// well-known one that we do not read.
+func Unread(path string, data []byte) error {
+	for _, format := range unreadFormats {
+		if format.name.MatchString(filepath.Base(path)) || format.content != nil && format.content.Match(data) {
+			return errors.New(format.advice)
+		}
+	}
+	return nil
+}

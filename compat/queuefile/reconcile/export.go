@@ -1,0 +1,141 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"queues/compat"
+	"queues/compat/eventsource"
+	"queues/compat/queuefile"
+	"queues/engine"
+)
+
+// exporter makes one export. What the caller may not read of topics becomes a note, so that a token
+// for queues alone can export them.
+type exporter struct {
+	*Service
+	who engine.Principal
+	// showsURLs keeps the secrets in the URLs of subscribers.
+	showsURLs bool
+	notes     []string
+}
+
+// Export returns a file of all queues and topics in the namespaces. It holds no secret.
+func (s *Service) Export(ctx context.Context, c Caller, namespaces []engine.Namespace) (Exported, error) {
+	e := &exporter{Service: s, who: c.Who}
+	f, err := e.file(ctx, c.Home, namespaces)
+	if err != nil {
+		return Exported{}, err
+	}
+	for _, n := range append(f.Namespaces, f.Namespace) {
+		for _, q := range n.Queues {
+			if q.Redrive != nil && n.Queues[q.Redrive.DeadLetterQueue] == nil {
+				q.Redrive = nil // its target was deleted, so no server would take it
+			}
+		}
+	}
+	text, err := queuefile.Marshal(f)
+	return Exported{Text: string(text), Notes: e.notes}, err
+}
+
+// Definitions returns what init scripts have made on a server that had nothing: every queue and
+// topic, with whole URLs and without functions. It adds the dead-letter queues that are missing.
+func (s *Service) Definitions(ctx context.Context, home engine.Namespace) (f *queuefile.File, notes []string, err error) {
+	plain := *s
+	plain.Functions = func() []eventsource.Function { return nil }
+	e := &exporter{Service: &plain, who: ServerCaller(home).Who, showsURLs: true}
+	known, err := s.TopicNamespaces(ctx, e.who)
+	stats, unread := s.Engine.OperatorStats(ctx, engine.StatsParams{})
+	if err := cmp.Or(err, unread); err != nil {
+		return nil, nil, err
+	}
+	for _, q := range stats.Queues {
+		known[q.Queue.Name.Namespace] = true
+	}
+	byName := func(a, b engine.Namespace) int { return strings.Compare(a.Account+a.Region, b.Account+b.Region) }
+	if f, err = e.file(ctx, home, slices.SortedFunc(maps.Keys(known), byName)); err != nil {
+		return nil, nil, err
+	}
+	for _, n := range append(f.Namespaces, f.Namespace) {
+		for _, name := range slices.Sorted(maps.Keys(n.Queues)) {
+			if r := n.Queues[name].Redrive; r != nil && n.Queues[r.DeadLetterQueue] == nil {
+				n.Queues[r.DeadLetterQueue] = &queuefile.Queue{}
+				e.notes = append(e.notes, fmt.Sprintf("no script creates the dead-letter queue %q: it is added without settings", r.DeadLetterQueue))
+			}
+		}
+	}
+	return f, e.notes, nil
+}
+
+func (e *exporter) file(ctx context.Context, home engine.Namespace, namespaces []engine.Namespace) (*queuefile.File, error) {
+	f := &queuefile.File{}
+	for _, namespace := range namespaces {
+		n := queuefile.Namespace{Account: namespace.Account, Region: namespace.Region, Queues: map[string]*queuefile.Queue{}}
+		if err := e.addQueues(ctx, &n); err != nil {
+			return nil, err
+		}
+		if err := e.addTopics(ctx, &n); err != nil {
+			return nil, err
+		}
+		n.Functions = e.exportFunctions(engine.QueueName{Namespace: namespace})
+		if namespace == home {
+			f.Namespace = n
+		} else {
+			f.Namespaces = append(f.Namespaces, n)
+		}
+	}
+	return f, nil
+}
+
+func (e *exporter) addQueues(ctx context.Context, n *queuefile.Namespace) error {
+	p := engine.ListQueuesParams{Namespace: engine.Namespace{Account: n.Account, Region: n.Region}, Limit: pageSize}
+	for {
+		page, err := e.Engine.ListQueues(ctx, e.who, p)
+		if err != nil {
+			return err
+		}
+		for _, q := range page.Queues {
+			p.After = q.Name.Name
+			if n.Queues[q.Name.Name], err = e.queue(ctx, q); err != nil {
+				return err
+			}
+		}
+		if !page.More {
+			return nil
+		}
+	}
+}
+
+func (e *exporter) queue(ctx context.Context, q *engine.Queue) (*queuefile.Queue, error) {
+	if err := e.allowed(ctx, engine.Access{Who: e.who, Name: q.Name}, engine.ActionInspect, engine.ActionListTags); err != nil {
+		return nil, err
+	}
+	out, err := queuefile.FromAttributes(compat.AttributesOf(q), q.Tags)
+	if err != nil {
+		return nil, err
+	}
+	sub, err := e.Subscriptions.Stored(ctx, q)
+	if engine.HasCode(err, engine.InvalidSubscription) {
+		return nil, invalid("The export would lack the subscription of %s: %v.", q.Name.Name, err)
+	}
+	if sub != nil {
+		out.Subscription = queuefile.FromSubscription(sub)
+	}
+	out.Functions = e.exportFunctions(q.Name)
+	return out, err
+}
+
+// exportFunctions returns the functions of a queue. For an empty name it returns those without one.
+func (e *exporter) exportFunctions(queue engine.QueueName) map[string]queuefile.Function {
+	all := map[string]queuefile.Function{}
+	for _, fn := range e.Functions() {
+		if fn.Queue == queue {
+			all[fn.Name] = queuefile.FromEventSource(fn)
+		}
+	}
+	return all
+}

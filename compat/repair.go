@@ -1,0 +1,102 @@
+package compat
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"queues/engine"
+)
+
+// Repair is an attribute as SQS accepts it.
+type Repair struct {
+	// Value is void if LeftOut is true.
+	Value   string
+	LeftOut bool
+	// Warning says what was changed. It is empty if nothing was.
+	Warning string
+}
+
+// RepairAttribute mends a value that LocalStack and ElasticMQ accept, and SQS does not. A number
+// is moved into its range, a dead-letter queue into the queue's account and region, and any other
+// wrong value is left out. What those servers reject too stays as it is: an unknown name, and a
+// redrive policy without a target or a count.
+func RepairAttribute(q *engine.Queue, name, value string) Repair {
+	if name == attrRedrivePolicy {
+		return repairRedrive(q, value)
+	}
+	reader := attributeReader{queue: q.Name, kind: q.Kind, extendsDelay: extendsDelay(q.Tags)}
+	_, rejected := reader.read(map[string]string{name: value})
+	i := slices.IndexFunc(Settings, func(s Setting) bool { return s.Name == name })
+	if rejected == nil || i < 0 {
+		return Repair{Value: value}
+	}
+	setting := Settings[i]
+	if name == attrDelay && !reader.extendsDelay {
+		setting.Range = rangeDelaySeconds
+	}
+	n, err := strconv.ParseInt(value, 10, 64)
+	switch {
+	case err == nil && setting.Range.Max > 0:
+		n = setting.Range.nearest(n)
+		warning := fmt.Sprintf("%s is taken as %d: SQS allows %d to %d", name, n, setting.Range.Min, setting.Range.Max)
+		return Repair{Value: strconv.FormatInt(n, 10), Warning: warning}
+	case setting.FIFOOnly && q.Kind != engine.FIFO:
+		return Repair{LeftOut: true, Warning: name + " is left out: SQS has it only for FIFO queues"}
+	}
+	return Repair{LeftOut: true, Warning: name + " is left out: SQS does not accept its value"}
+}
+
+// nearest returns the number in the range that is closest to n.
+func (r Range) nearest(n int64) int64 { return min(max(n, r.Min), r.Max) }
+
+func repairRedrive(q *engine.Queue, value string) Repair {
+	var policy map[string]json.RawMessage
+	badJSON := json.Unmarshal([]byte(value), &policy)
+	given := scalar(policy[keyDeadLetterARN])
+	count, badCount := strconv.ParseInt(scalar(policy[keyMaxReceiveCount]), 10, 64)
+	target := engine.QueueName{Namespace: q.Name.Namespace, Name: given[strings.LastIndexAny(given, ":/")+1:]}
+	if badJSON != nil || badCount != nil || !possibleName(target.Name) {
+		return Repair{Value: value}
+	}
+	if DefaultQueue(target).Kind != q.Kind {
+		return Repair{LeftOut: true, Warning: "RedrivePolicy is left out: a queue and its dead-letter queue must both be FIFO queues, or neither"}
+	}
+	var warnings []string
+	if given != QueueARN(target) {
+		warnings = append(warnings, fmt.Sprintf("the dead-letter queue %q is taken as %q", clip(given), QueueARN(target)))
+	}
+	if !RangeReceiveCount.Holds(count) {
+		count = RangeReceiveCount.nearest(count)
+		warnings = append(warnings, fmt.Sprintf("maxReceiveCount is taken as %d: SQS allows 1 to 1000", count))
+	}
+	if len(policy) > 2 {
+		warnings = append(warnings, "RedrivePolicy keeps only deadLetterTargetArn and maxReceiveCount")
+	}
+	return Repair{Value: renderRedrivePolicy(engine.Redrive{Target: target, MaxReceives: int(count)}), Warning: strings.Join(warnings, "; ")}
+}
+
+// repair returns the attributes of a lenient caller as SQS accepts them.
+func (r *attributeReader) repair(given, tags map[string]string) map[string]string {
+	q := &engine.Queue{Name: r.queue, Kind: r.kind, Tags: tags}
+	repaired := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		repair := RepairAttribute(q, name, given[name])
+		r.warn(repair.Warning)
+		if !repair.LeftOut {
+			repaired[name] = repair.Value
+		}
+	}
+	return repaired
+}
+
+// warn adds to the reader's warning. An empty text adds nothing.
+func (r *attributeReader) warn(text string) {
+	if r.warning != "" && text != "" {
+		r.warning += "; "
+	}
+	r.warning += text
+}

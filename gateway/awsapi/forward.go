@@ -1,0 +1,191 @@
+package awsapi
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/gateway"
+)
+
+// AnyService is the key in [Targets] of the server for all services that have no other.
+const AnyService = "*"
+
+// Targets are the servers of other services, by signing name.
+type Targets map[string]*url.URL
+
+var serviceName = regexp.MustCompile(`^[a-z0-9-]{1,40}$`)
+
+// ParseTargets reads items of the form SERVICE=URL, and at most one URL alone for [AnyService].
+// Its errors quote no URL.
+func ParseTargets(items []string) (Targets, error) {
+	targets := Targets{}
+	for i, item := range items {
+		service, address, named := strings.Cut(strings.TrimSpace(item), "=")
+		if !named {
+			address = service
+			service = AnyService
+		}
+		target, err := url.Parse(strings.TrimSuffix(address, "/"))
+		isOrigin := err == nil && gateway.IsHost(target.Host) && target.String() == target.Scheme+"://"+target.Host
+		switch {
+		case !isOrigin || target.Scheme != "http" && target.Scheme != "https", named && !serviceName.MatchString(service):
+			return nil, fmt.Errorf("item %d: write SERVICE=URL or a URL alone, without a path, such as s3=http://localhost:8333", i+1)
+		case service == "sqs" || service == "sns":
+			return nil, fmt.Errorf("this server has %s itself", service)
+		case targets[service] != nil:
+			return nil, fmt.Errorf("item %d: an earlier one is for the same service", i+1)
+		}
+		targets[service] = target
+	}
+	return targets, nil
+}
+
+// Of returns the server of a service, or nil. STS stays here unless it is named.
+func (t Targets) Of(service string) *url.URL {
+	if service == "" || service == "sqs" || service == "sns" || service == "sts" {
+		return t[service]
+	}
+	return cmp.Or(t[service], t[AnyService])
+}
+
+// Forwarder passes the requests of other services on, unchanged and unchecked. Make one with
+// [NewForwarder].
+type Forwarder struct {
+	targets   Targets
+	log       *slog.Logger
+	transport *http.Transport
+	// via marks the requests that have passed here.
+	via string
+}
+
+// NewForwarder returns a forwarder to the targets.
+func NewForwarder(targets Targets, log *slog.Logger) *Forwarder {
+	transport := &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: 64, IdleConnTimeout: idleTimeout}
+	return &Forwarder{targets: targets, log: log, transport: transport, via: "1.1 queues-" + uuid.NewString()}
+}
+
+const (
+	// idleTimeout is below Node's 5 s, so that a target does not close a connection that is being reused.
+	idleTimeout = 4 * time.Second
+	dialTimeout = time.Second
+	// redialDelay is how often Await tries a target that is still starting.
+	redialDelay = 100 * time.Millisecond
+)
+
+// Close closes the idle connections.
+func (f *Forwarder) Close() { f.transport.CloseIdleConnections() }
+
+// Forward reports whether the request is for a target. If so, it has been answered.
+func (f *Forwarder) Forward(w http.ResponseWriter, r *http.Request) bool {
+	service := serviceToForward(r)
+	target := f.targets.Of(service)
+	if target == nil {
+		return false
+	}
+	fail := func(w http.ResponseWriter, _ *http.Request, err error) { f.fail(w, r, service, err) }
+	if slices.Contains(r.Header.Values("Via"), f.via) {
+		fail(w, r, fmt.Errorf("%s leads back to this server", target))
+		return true
+	}
+	proxy := httputil.ReverseProxy{
+		Transport:    f.transport,
+		ErrorHandler: fail,
+		ErrorLog:     slog.NewLogLogger(f.log.Handler(), slog.LevelDebug),
+		Rewrite: func(p *httputil.ProxyRequest) {
+			// SetURL would replace the Host, and the proxy cleans the query. Both are signed.
+			p.Out.URL.Scheme = target.Scheme
+			p.Out.URL.Host = target.Host
+			p.Out.URL.RawQuery = p.In.URL.RawQuery
+			p.Out.Header.Add("Via", f.via)
+		},
+	}
+	proxy.ServeHTTP(w, r)
+	return true
+}
+
+func (f *Forwarder) fail(w http.ResponseWriter, r *http.Request, service string, err error) {
+	if r.Context().Err() == nil {
+		f.log.Warn("a forwarded request failed", slog.String("service", service), slog.Any("error", err))
+	}
+	text := fmt.Sprintf("This is Queues. It forwards %s to %s, which failed: %v", service, f.targets.Of(service), err)
+	response, headers := serviceError(r, service, "ForwardingFailed", text)
+	for name, value := range headers {
+		w.Header().Set(name, value)
+	}
+	w.Header().Set("Content-Type", response.ContentType)
+	w.WriteHeader(http.StatusBadGateway)
+	_, _ = w.Write(response.Body) // the client may be gone
+}
+
+// ownPath matches the paths that we serve without an action: the welcome page, probes, the listing,
+// the Queues API, certificates, and queue URLs for their preflights.
+var ownPath = regexp.MustCompile(`^/($|favicon\.ico$|health$|_localstack/|_aws/sqs/|(live/)?v1/|SimpleNotificationService-|queue/|[0-9]{12}/)`)
+
+// serviceToForward is otherService for requests without a signature of version 4 too. Those that
+// are not ours are taken for S3's: old presigned URLs, browser forms and public objects.
+func serviceToForward(r *http.Request) string {
+	signed := signedService(r)
+	target := r.Header.Get("X-Amz-Target")
+	isBucketHost := strings.Contains(r.Host, ".s3.")
+	switch {
+	case signed == "sts":
+		return signed
+	case signed != "":
+		return otherService(r)
+	case strings.HasPrefix(target, "DynamoDB"):
+		return "dynamodb"
+	case target != "", isQuery(r), ownPath.MatchString(r.URL.Path) && !isBucketHost:
+		return ""
+	}
+	return "s3"
+}
+
+// Reachable returns the services whose targets accept a connection, in order. Besides those that
+// have their own target, it tries the others given.
+func (f *Forwarder) Reachable(ctx context.Context, others []string) []string {
+	services := slices.AppendSeq(slices.Clone(others), maps.Keys(f.targets))
+	slices.Sort(services)
+	accepts := map[*url.URL]bool{}
+	for _, target := range f.targets {
+		accepts[target] = dial(ctx, target) == nil
+	}
+	return slices.DeleteFunc(slices.Compact(services), func(service string) bool {
+		return service == AnyService || service == "sts" || !accepts[f.targets.Of(service)]
+	})
+}
+
+// Await returns once each target has accepted a connection, or with the last error when ctx ends.
+func (f *Forwarder) Await(ctx context.Context) error {
+	for _, target := range f.targets {
+		for err := dial(ctx, target); err != nil; err = dial(ctx, target) {
+			select {
+			case <-ctx.Done():
+				return fmt.Errorf("%s: %w", target, err)
+			case <-time.After(redialDelay):
+			}
+		}
+	}
+	return nil
+}
+
+func dial(ctx context.Context, target *url.URL) error {
+	address := net.JoinHostPort(target.Hostname(), cmp.Or(target.Port(), target.Scheme))
+	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}

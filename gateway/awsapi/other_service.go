@@ -1,0 +1,125 @@
+package awsapi
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"html"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+
+	"queues/gateway"
+	"queues/gateway/requestlog"
+	"queues/protocol"
+	"queues/protocol/sqs"
+)
+
+// queryServices are the signing names of the other services that speak AWS Query, as SQS does.
+var queryServices = []string{
+	"autoscaling", "cloudformation", "cloudsearch", "ec2", "elasticache", "elasticbeanstalk", "elasticloadbalancing",
+	"email", "iam", "monitoring", "rds", "redshift", "sdb", "ses",
+}
+
+// scopeEnd matches the end of a credential: KEY/DATE/REGION/SERVICE/aws4_request.
+var scopeEnd = regexp.MustCompile(`/([a-z0-9-]{1,40})/aws4_request`)
+
+// signedService returns the service that a request's signature names, or "". It verifies nothing.
+func signedService(r *http.Request) string {
+	credential := r.Header.Get("Authorization")
+	// S3's signature of version 2 names no service.
+	if strings.HasPrefix(credential, "AWS ") && !isQuery(r) {
+		return "s3"
+	}
+	if credential == "" {
+		credential, _ = gateway.Param([]byte(r.URL.RawQuery), "X-Amz-Credential")
+	}
+	if match := scopeEnd.FindStringSubmatch(credential); match != nil {
+		return match[1]
+	}
+	return ""
+}
+
+// otherService returns the signing name of the service that a request is for, or "" if it may
+// be for ours. Some SQS clients guess the name from the host, so the form of the request counts too.
+func otherService(r *http.Request) string {
+	target := r.Header.Get("X-Amz-Target")
+	if strings.HasPrefix(target, sqs.Service.TargetPrefix) || isSignedFor(r, sqs.Service) {
+		return ""
+	}
+	service := signedService(r)
+	isOurs := service == "sns" || service == "sts"
+	mayBeOurs := isQuery(r) && !slices.Contains(queryServices, service)
+	if isOurs || mayBeOurs {
+		return ""
+	}
+	return service
+}
+
+func isQuery(r *http.Request) bool { return hasForm(r) || namesAction([]byte(r.URL.RawQuery)) }
+
+// otherServiceAPI rejects the calls of the service that it names.
+type otherServiceAPI string
+
+// Serve says what this server is. The status is one that no SDK retries.
+func (a otherServiceAPI) Serve(x *gateway.Exchange) {
+	x.Skip(maxSkipped)
+	text := fmt.Sprintf(`This is Queues, which serves SQS and SNS, and not %s. Give that client another endpoint, `+
+		`or start "queues dev --forward %[1]s=URL". See "queues guide from-localstack".`, a)
+	const code = "UnsupportedService"
+	x.Entry.Code = code
+	x.Entry.Text = text
+	x.Entry.Cause = errors.New(text)
+	x.Entry.Mistake = requestlog.OtherService
+	response, headers := serviceError(x.Request, string(a), code, text)
+	for name, value := range headers {
+		x.SetHeader(name, value)
+	}
+	response.Status = http.StatusBadRequest
+	x.Write(response)
+}
+
+// Reject is like Serve. The wrong server matters more than any other rejection.
+func (a otherServiceAPI) Reject(x *gateway.Exchange, _ *gateway.Rejection) { a.Serve(x) }
+
+// serviceError returns an error, without its status, in the format that the service's clients read.
+//
+// https://smithy.io/2.0/aws/protocols/index.html
+func serviceError(r *http.Request, service, code, text string) (gateway.Response, map[string]string) {
+	asXML := func(before, after string) gateway.Response {
+		body := before + "<Code>" + code + "</Code><Message>" + html.EscapeString(text) + "</Message>" + after
+		return gateway.Response{ContentType: "application/xml", Body: []byte(`<?xml version="1.0" encoding="UTF-8"?>` + body)}
+	}
+	contentType := r.Header.Get("Content-Type")
+	headers := map[string]string{"x-amzn-ErrorType": code}
+	switch {
+	case service == "s3":
+		return asXML("<Error>", "</Error>"), headers
+	case service == "ec2":
+		return asXML("<Response><Errors><Error>", "</Error></Errors></Response>"), headers
+	case isQuery(r), service == "route53", service == "cloudfront":
+		return asXML("<ErrorResponse><Error><Type>Sender</Type>", "</Error></ErrorResponse>"), headers
+	case strings.Contains(contentType, "cbor"):
+		headers["smithy-protocol"] = "rpc-v2-cbor"
+		return gateway.Response{ContentType: contentType, Body: cborMap("__type", code, "message", text)}, headers
+	}
+	body := fmt.Appendf(nil, `{"__type":"%s","message":%s}`, code, protocol.AppendJSONString(nil, text))
+	if r.Header.Get("X-Amz-Target") == "" {
+		contentType = ""
+	}
+	return gateway.Response{ContentType: cmp.Or(contentType, "application/json"), Body: body}, headers
+}
+
+// cborMap encodes a few keys and values, each under 64 KiB (RFC 8949, section 3.1).
+func cborMap(texts ...string) []byte {
+	const smallMap = 0xa0
+	const textOf16BitLength = 0x79
+	encoded := []byte{smallMap + byte(len(texts)/2)}
+	for _, text := range texts {
+		encoded = binary.BigEndian.AppendUint16(append(encoded, textOf16BitLength), uint16(len(text)))
+		encoded = append(encoded, text...)
+	}
+	return encoded
+}

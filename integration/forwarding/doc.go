@@ -1,0 +1,3 @@
+// Package forwarding runs the project of the LocalStack guide with SeaweedFS and dynalite behind
+// "queues dev --forward". Run it with make forwarding-test.
+package forwarding

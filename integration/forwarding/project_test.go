@@ -1,0 +1,150 @@
+//go:build forwarding
+
+package forwarding
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+
+	"queues/integration/internal/harness"
+)
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// guideFile saves the code block of the guide that begins with a text.
+func guideFile(t *testing.T, name, start string) string {
+	guide, err := os.ReadFile("../../cmd/queues/guide/from-localstack.md")
+	check(t, err)
+	block := regexp.MustCompile("(?s)```\\w+\n(" + regexp.QuoteMeta(start) + ".*?)```").FindSubmatch(guide)
+	if block == nil {
+		t.Fatalf("the guide has no %s", name)
+	}
+	path := filepath.Join(t.TempDir(), name)
+	check(t, os.WriteFile(path, block[1], 0o600))
+	return path
+}
+
+// freePorts returns ports that are free now.
+func freePorts(t *testing.T, n int) (ports []string) {
+	for range n {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		check(t, err)
+		defer l.Close()
+		ports = append(ports, strconv.Itoa(l.Addr().(*net.TCPAddr).Port))
+	}
+	return ports
+}
+
+// startProject starts all three servers at once, as compose does, and returns the endpoint.
+func startProject(t *testing.T) string {
+	installed := os.Getenv("EMULATORS")
+	if installed == "" {
+		t.Fatal("EMULATORS is not set: run make forwarding-test")
+	}
+	ports := freePorts(t, 9)
+	weed := []string{filepath.Join(installed, "bin", "weed"), "server", "-s3", "-dir=" + t.TempDir(), "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-s3.port.iceberg=0"}
+	weed = append(weed, "-s3.config="+guideFile(t, "s3.json", `{"identities"`))
+	for i, part := range []string{"s3", "master", "volume", "filer"} {
+		weed = append(weed, "-"+part+".port="+ports[2*i], "-"+part+".port.grpc="+ports[2*i+1])
+	}
+	dynalite := []string{filepath.Join(installed, "node_modules", ".bin", "dynalite"), "--host", "127.0.0.1", "--port", ports[8]}
+	credentials := []string{"AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test", "AWS_DEFAULT_REGION=us-east-1"}
+	for _, args := range [][]string{weed, dynalite} {
+		p := &harness.Process{Args: args, Group: true}
+		check(t, p.Start())
+		t.Cleanup(p.Kill)
+	}
+	server := &harness.Process{Env: credentials, Args: []string{
+		"../../bin/queues", "dev", "--like=localstack", "--port=0", "--admin=off", "--log-format=json",
+		"--queues=" + guideFile(t, "shop.sh", "# init/shop.sh"),
+		"--forward=s3=http://127.0.0.1:" + ports[0] + ",dynamodb=http://127.0.0.1:" + ports[8],
+	}}
+	check(t, server.Serve())
+	t.Cleanup(func() { check(t, errors.Join(server.Stop(), server.LoggedError())) })
+	if strings.Contains(server.Log(), `"WARN"`) {
+		t.Fatal(server.WithLog(errors.New("the script has not run cleanly")))
+	}
+	return server.URL()
+}
+
+// client calls every service at one endpoint.
+type client struct {
+	t                *testing.T
+	endpoint, secret string
+}
+
+var signer = v4.NewSigner(func(o *v4.SignerOptions) { o.DisableURIPathEscaping = true })
+
+func (c client) credentials() aws.Credentials {
+	return aws.Credentials{AccessKeyID: "test", SecretAccessKey: c.secret}
+}
+
+func (c client) request(method, url, body string) *http.Request {
+	r, err := http.NewRequest(method, url, strings.NewReader(body))
+	check(c.t, err)
+	return r
+}
+
+// expect sends a request, and looks for a text in its status and body.
+func (c client) expect(r *http.Request, want string) {
+	c.t.Helper()
+	response, err := http.DefaultClient.Do(r)
+	check(c.t, err)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	check(c.t, err)
+	if got := response.Status + " " + string(body); !strings.Contains(got, want) {
+		c.t.Errorf("%s %s: got %.500s, want %.100q", r.Method, r.URL.Path, got, want)
+	}
+}
+
+func (c client) call(service, target, body string) *http.Request {
+	r := c.request(http.MethodPost, c.endpoint, body)
+	r.Header.Set("Content-Type", "application/x-amz-json-1.0")
+	r.Header.Set("X-Amz-Target", target)
+	check(c.t, signer.SignHTTP(c.t.Context(), c.credentials(), r, fmt.Sprintf("%x", sha256.Sum256([]byte(body))), service, "us-east-1", time.Now()))
+	return r
+}
+
+func (c client) presigned(method, path, body string) *http.Request {
+	r := c.request(method, c.endpoint+path+"?X-Amz-Expires=600", "")
+	url, _, err := signer.PresignHTTP(c.t.Context(), c.credentials(), r, "UNSIGNED-PAYLOAD", "s3", "us-east-1", time.Now())
+	check(c.t, err)
+	return c.request(method, url, body)
+}
+
+func TestProjectOfTheGuide(t *testing.T) {
+	c := client{t: t, endpoint: startProject(t), secret: "test"}
+	c.expect(c.request(http.MethodGet, c.endpoint+"/_localstack/health", ""), `{"dynamodb": "running", "s3": "running", "sns": "running", "sqs": "running"}`)
+	c.expect(c.request(http.MethodGet, c.endpoint+"/_localstack/init/ready", ""), `"state": "SUCCESSFUL"}`)
+	for _, queue := range []string{"billing", "shipping"} {
+		c.expect(c.call("sqs", "AmazonSQS.ReceiveMessage", `{"QueueUrl":"`+queue+`"}`), `"Body":"the first order"`)
+	}
+	c.expect(c.call("dynamodb", "DynamoDB_20120810.GetItem", `{"TableName":"orders","Key":{"id":{"S":"1"}}}`), `{"Item":{"id":{"S":"1"}}}`)
+	c.expect(c.presigned(http.MethodGet, "/invoices/hello.txt", ""), "200 OK hello")
+
+	large := strings.Repeat("0123456789", 2<<20) // over --max-body
+	c.expect(c.presigned(http.MethodPut, "/invoices/a%20b%25.txt", large), "200 OK")
+	c.expect(c.presigned(http.MethodGet, "/invoices/a%20b%25.txt", ""), "200 OK "+large)
+	c.secret = "wrong"
+	c.expect(c.presigned(http.MethodGet, "/invoices/hello.txt", ""), "SignatureDoesNotMatch")
+}
