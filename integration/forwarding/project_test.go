@@ -92,7 +92,10 @@ type client struct {
 	endpoint, secret string
 }
 
-var signer = v4.NewSigner(func(o *v4.SignerOptions) { o.DisableURIPathEscaping = true })
+// newSigner returns a signer for one request. A shared one would keep the key of the first secret.
+func newSigner() *v4.Signer {
+	return v4.NewSigner(func(o *v4.SignerOptions) { o.DisableURIPathEscaping = true })
+}
 
 func (c client) credentials() aws.Credentials {
 	return aws.Credentials{AccessKeyID: "test", SecretAccessKey: c.secret}
@@ -121,13 +124,13 @@ func (c client) call(service, target, body string) *http.Request {
 	r := c.request(http.MethodPost, c.endpoint, body)
 	r.Header.Set("Content-Type", "application/x-amz-json-1.0")
 	r.Header.Set("X-Amz-Target", target)
-	check(c.t, signer.SignHTTP(c.t.Context(), c.credentials(), r, fmt.Sprintf("%x", sha256.Sum256([]byte(body))), service, "us-east-1", time.Now()))
+	check(c.t, newSigner().SignHTTP(c.t.Context(), c.credentials(), r, fmt.Sprintf("%x", sha256.Sum256([]byte(body))), service, "us-east-1", time.Now()))
 	return r
 }
 
 func (c client) presigned(method, path, body string) *http.Request {
 	r := c.request(method, c.endpoint+path+"?X-Amz-Expires=600", "")
-	url, _, err := signer.PresignHTTP(c.t.Context(), c.credentials(), r, "UNSIGNED-PAYLOAD", "s3", "us-east-1", time.Now())
+	url, _, err := newSigner().PresignHTTP(c.t.Context(), c.credentials(), r, "UNSIGNED-PAYLOAD", "s3", "us-east-1", time.Now())
 	check(c.t, err)
 	return c.request(method, url, body)
 }
