@@ -51,7 +51,8 @@ func readSource(ctx context.Context, path string, o importer.Options) (importer.
 	if err != nil {
 		return r, err
 	}
-	return server.Evaluate(ctx, r, engine.Namespace{Account: o.Account, Region: o.Region})
+	r, _, err = server.Evaluate(ctx, r, engine.Namespace{Account: o.Account, Region: o.Region})
+	return r, err
 }
 
 func writeNotes(stderr io.Writer, notes []configfile.Problem) {

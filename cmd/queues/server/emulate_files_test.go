@@ -62,3 +62,10 @@ func TestLikeElasticMQConfiguration(t *testing.T) {
 		t.Errorf("queues that no client can reach: exit code %d, %s", code, stderr)
 	}
 }
+
+func TestInitEndpointNamesScriptsThatRanOnATemporaryServer(t *testing.T) {
+	t.Parallel()
+	c := withScript(t, "awslocal sqs create-queue --queue-name jobs\nexit 1\n")
+	c.Dev = false
+	transcribe(t, c).expect(`"name": "init.sh", "state": "ERROR"`, "GET /_localstack/init/ready")
+}

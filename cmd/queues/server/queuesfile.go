@@ -12,6 +12,7 @@ import (
 	"queues/compat/queuefile/importer"
 	"queues/compat/queuefile/reconcile"
 	"queues/engine/configfile"
+	"queues/gateway/awsapi"
 )
 
 func (c Config) hasQueuesFile() bool { return c.Queues != "" || c.Declare != "" }
@@ -58,6 +59,9 @@ type source struct {
 	reconcile.Source
 	// first is what the start has read. It is zero without a file.
 	first importer.Result
+	// evaluated are the scripts that the last read has run on a temporary server. Once the file is
+	// followed, only its watcher may touch them.
+	evaluated []awsapi.Script
 	// leftByScripts, once it is set, replaces the file.
 	leftByScripts atomic.Pointer[queuefile.File]
 }
@@ -79,7 +83,7 @@ func (c Config) openSource(ctx context.Context) (s *source, functions []eventsou
 		}
 		r, err := c.readSource()
 		if err == nil && (!c.runsScripts() || c.DryRun) {
-			r, err = Evaluate(ctx, r, c.home())
+			r, s.evaluated, err = Evaluate(ctx, r, c.home())
 		}
 		if r.Server != nil && c.Like == "" && !c.keepsData() { // with --like, adopt has named it
 			r.Notes = append(r.Notes, r.Server.Storage...)
@@ -101,6 +105,7 @@ func setUpQueues(ctx context.Context, s *Server) error {
 	case !s.config.hasQueuesFile():
 		return nil
 	case first.Containers == nil || !s.config.runsScripts():
+		s.probes.Scripts = s.source.evaluated
 		return s.followQueuesFile(ctx)
 	}
 	if len(first.File.Queues) > 0 { // ElasticMQ's, in a compose file that has a set-up container too

@@ -117,11 +117,11 @@ func applyFile(ctx context.Context, files *reconcile.Service, owner string, home
 }
 
 // Evaluate runs the scripts of a source on a temporary server, which never serves and forwards
-// nothing. It returns the source with the queues and topics that they leave. Empty parts of home
-// take the server's defaults. A source without scripts stays as it is.
-func Evaluate(ctx context.Context, r importer.Result, home engine.Namespace) (_ importer.Result, err error) {
+// nothing. It returns the source with the queues and topics that they leave, and how each script
+// has ended. Empty parts of home take the server's defaults. A source without scripts stays as it is.
+func Evaluate(ctx context.Context, r importer.Result, home engine.Namespace) (_ importer.Result, _ []awsapi.Script, err error) {
 	if r.Containers == nil {
-		return r, nil
+		return r, nil, nil
 	}
 	c := Config{
 		Dev: true, Listen: "127.0.0.1:0", Admin: off, LogLevel: "error", TopicSignatures: off,
@@ -129,18 +129,18 @@ func Evaluate(ctx context.Context, r importer.Result, home engine.Namespace) (_ 
 	}
 	s, err := open(ctx, c, true)
 	if err != nil {
-		return r, err
+		return r, nil, err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	path := r.Containers[0].At.File
 	if err := applyFile(ctx, s.reconciler(), "scripts", s.Home(), r.File); err != nil {
-		return r, err
+		return r, nil, err
 	}
 	s.source.Path = "scripts"
 	report := runScripts(ctx, s, r, nil)
 	left, notes, err := s.reconciler().Definitions(ctx, s.Home())
 	if err := cmp.Or(ctx.Err(), err); err != nil {
-		return r, err
+		return r, nil, err
 	}
 	if report.Sends > 0 {
 		notes = append(notes, `the messages that the scripts send are left out: only "queues dev" without access keys has them`)
@@ -148,7 +148,7 @@ func Evaluate(ctx context.Context, r importer.Result, home engine.Namespace) (_ 
 	withheld := slices.DeleteFunc(r.Access.Notes(), func(note configfile.Problem) bool { return slices.Contains(r.Notes, note) })
 	r.Notes = slices.Concat(r.Notes, withheld, report.Notes, notesAt(path, notes))
 	r.File = withHomeOf(r.File, left, s.Home())
-	return r, nil
+	return r, report.Scripts, nil
 }
 
 // withHomeOf names at the top of a file only the account and region that the source names, or

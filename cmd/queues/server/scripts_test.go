@@ -34,7 +34,7 @@ func TestScriptsLeaveTheirGoldenFiles(t *testing.T) {
 		path := strings.TrimSuffix(golden, ".golden")
 		r, err := importer.Read(path, importer.Options{})
 		noErrors(t, err)
-		r, err = Evaluate(t.Context(), r, engine.Namespace{})
+		r, _, err = Evaluate(t.Context(), r, engine.Namespace{})
 		noErrors(t, err)
 		text, err := queuefile.Marshal(r.File)
 		noErrors(t, err)
