@@ -90,6 +90,9 @@ func TestTopicEndpointWithTheClockAndSnapshots(t *testing.T) {
 	}
 	id := regexp.MustCompile(`news:([^<]+)`).FindStringSubmatch(e.sns("ConfirmSubscription&Token=" + invitation.Token + onTopic).want(200).body)[1]
 
+	// The run waits until the invitation is deleted. A snapshot that has it would post it again.
+	e.call(runClock, `{"timeout":"1m"}`).want(200)
+
 	// No page shows the hidden queues, and no API reaches them.
 	e.call(save, "").want(200, `"queues":2,`)
 	for _, path := range []string{"/api/queues", "/api/consumers", "/metrics"} {
