@@ -2,7 +2,7 @@
 //
 // It does what the framework does before a deployment: it resolves the variables, and turns the
 // functions into resources of a template. Package cloudformation reads the result. No plugin and
-// no JavaScript runs.
+// no JavaScript runs, but the queues of the plugin Lift are read.
 //
 // https://www.serverless.com/framework/docs/providers/aws/guide/serverless.yml
 package serverless
@@ -51,8 +51,8 @@ func Read(d *draft.Draft, path string, data []byte, options map[string]string) {
 	for name, function := range configfile.Fields(s.merged(s.section("functions"))) {
 		s.addFunction(stack, name, function)
 	}
-	if constructs := configfile.Field(s.root, "constructs"); constructs != nil {
-		d.Note(s.at(constructs), "skipped constructs, since no plugin runs: read the template of \"serverless package\" to have their queues")
+	for name, construct := range configfile.Fields(s.merged(s.section("constructs"))) {
+		s.addConstruct(stack, name, construct)
 	}
 	cloudformation.ReadService(d, path, template, map[string]string{"AWS::StackName": cmp.Or(s.text("provider", "stackName"), stack)})
 }

@@ -164,6 +164,8 @@ func (s *service) source(at *yaml.Node, name, argument, address string) *yaml.No
 		return s.variable(at, address)
 	case name == "file":
 		return s.file(at, argument, address)
+	case name == "construct":
+		return constructVariable(at, address)
 	case name == "sls" && address == "stage":
 		return scalar(at, s.stage())
 	case name == "aws" && address == "region":

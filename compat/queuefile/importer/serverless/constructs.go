@@ -1,0 +1,106 @@
+package serverless
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"queues/engine/configfile"
+)
+
+// The defaults of the plugin Lift for a construct of the type queue.
+//
+// https://github.com/getlift/lift/blob/master/docs/queue.md
+const (
+	liftRetries             = "3"
+	liftBatchSize           = "1"
+	liftDeadLetterRetention = "1209600" // seconds
+	// A message stays invisible for this many timeouts of its worker.
+	liftTimeoutsInvisible = 6
+)
+
+var liftKeys = []string{"type", "worker", "fifo", "delay", "maxRetries", "batchSize", "maxBatchingWindow", "maxConcurrency"}
+
+// addConstruct adds what Lift deploys for a queue: the queue, its dead-letter queue and its worker.
+func (s *service) addConstruct(stack string, key, construct *yaml.Node) {
+	kind := configfile.Text(construct, "type")
+	if kind != "queue" {
+		s.Note(s.at(key), "skipped the construct %s: only the type queue is read, and not %q", key.Value, kind)
+		return
+	}
+	for field := range configfile.Fields(construct) {
+		if !slices.Contains(liftKeys, field.Value) {
+			s.Note(s.at(field), "skipped %s of the construct %s", field.Value, key.Value)
+		}
+	}
+	s.addConstructQueues(stack, key, construct)
+	s.addConstructWorker(stack, key, construct)
+}
+
+func (s *service) addConstructQueues(stack string, key, construct *yaml.Node) {
+	name := stack + "-" + key.Value
+	var suffix string
+	var fifo *yaml.Node
+	if configfile.Text(construct, "fifo") == "true" {
+		suffix = ".fifo"
+		fifo = scalar(key, "true")
+	}
+	deadLetters := only("QueueName", scalar(key, name+"-dlq"+suffix))
+	set(deadLetters, "FifoQueue", fifo)
+	set(deadLetters, "MessageRetentionPeriod", scalar(key, liftDeadLetterRetention))
+	set(s.resources, constructID(key.Value, "dlq"), typed("AWS::SQS::Queue", deadLetters))
+
+	redrive := only("deadLetterTargetArn", constructVariable(key, key.Value+".dlqArn"))
+	set(redrive, "maxReceiveCount", cmp.Or(configfile.Field(construct, "maxRetries"), scalar(key, liftRetries)))
+	queue := only("QueueName", scalar(key, name+suffix))
+	set(queue, "FifoQueue", fifo)
+	set(queue, "ContentBasedDeduplication", fifo)
+	set(queue, "DelaySeconds", configfile.Field(construct, "delay"))
+	set(queue, "VisibilityTimeout", constructVisibility(key, construct))
+	set(queue, "RedrivePolicy", redrive)
+	set(s.resources, constructID(key.Value, "queue"), typed("AWS::SQS::Queue", queue))
+}
+
+func constructVisibility(key, construct *yaml.Node) *yaml.Node {
+	timeout, badTimeout := strconv.Atoi(cmp.Or(configfile.Text(construct, "worker", "timeout"), defaultTimeout))
+	window, badWindow := strconv.Atoi(cmp.Or(configfile.Text(construct, "maxBatchingWindow"), "0"))
+	if badTimeout != nil || badWindow != nil {
+		return unknown(key, "it follows from the worker's timeout and maxBatchingWindow, and one of them is no number")
+	}
+	return scalar(key, strconv.Itoa(liftTimeoutsInvisible*timeout+window))
+}
+
+func (s *service) addConstructWorker(stack string, key, construct *yaml.Node) {
+	worker := configfile.Field(construct, "worker")
+	if worker == nil || worker.Kind != yaml.MappingNode {
+		s.Note(s.at(key), "skipped the worker of the construct %s: only one with its own settings is read", key.Value)
+		return
+	}
+	event := only("arn", constructVariable(key, key.Value+".queueArn"))
+	set(event, "batchSize", cmp.Or(configfile.Field(construct, "batchSize"), scalar(key, liftBatchSize)))
+	set(event, "maximumBatchingWindow", configfile.Field(construct, "maxBatchingWindow"))
+	set(event, "maximumConcurrency", configfile.Field(construct, "maxConcurrency"))
+	set(event, "functionResponseType", scalar(key, "ReportBatchItemFailures"))
+	function := only("events", list(key, only("sqs", event)))
+	function.Content = append(function.Content, worker.Content...)
+	s.addFunction(stack, scalar(key, key.Value+"Worker"), function)
+}
+
+// constructID returns the logical id of a construct's "queue" or "dlq".
+func constructID(construct, part string) string { return construct + " " + part }
+
+// constructVariable returns what ${construct:ADDRESS} stands for, such as jobs.queueUrl.
+func constructVariable(at *yaml.Node, address string) *yaml.Node {
+	construct, variable, _ := strings.Cut(address, ".")
+	switch variable {
+	case "queueUrl", "dlqUrl":
+		return only("Ref", scalar(at, constructID(construct, strings.TrimSuffix(variable, "Url"))))
+	case "queueArn", "dlqArn":
+		id := constructID(construct, strings.TrimSuffix(variable, "Arn"))
+		return only("Fn::GetAtt", list(at, scalar(at, id), scalar(at, "Arn")))
+	}
+	return unknown(at, "of a construct only the URLs and ARNs of its queues are known")
+}
