@@ -59,10 +59,12 @@ func repairRedrive(q *engine.Queue, value string) Repair {
 	given := scalar(policy[keyDeadLetterARN])
 	count, badCount := strconv.ParseInt(scalar(policy[keyMaxReceiveCount]), 10, 64)
 	target := engine.QueueName{Namespace: q.Name.Namespace, Name: given[strings.LastIndexAny(given, ":/")+1:]}
-	if badJSON != nil || badCount != nil || !possibleName(target.Name) {
+	switch {
+	case badJSON != nil || badCount != nil || target.Name == "":
 		return Repair{Value: value}
-	}
-	if DefaultQueue(target).Kind != q.Kind {
+	case !possibleName(target.Name):
+		return Repair{LeftOut: true, Warning: fmt.Sprintf("RedrivePolicy is left out: no queue can be named %q", clip(target.Name))}
+	case DefaultQueue(target).Kind != q.Kind:
 		return Repair{LeftOut: true, Warning: "RedrivePolicy is left out: a queue and its dead-letter queue must both be FIFO queues, or neither"}
 	}
 	var warnings []string

@@ -28,6 +28,7 @@ var javaProperty = regexp.MustCompile(`-D((?:config|queues|rest-sqs|node-address
 // It must come before withDefaults.
 func (c *Config) adopt() (warnings []string, err error) {
 	if c.Like == "" {
+		c.adoptRegion()
 		return nil, nil
 	}
 	warnings = c.findFiles()
@@ -50,6 +51,18 @@ func (c *Config) adopt() (warnings []string, err error) {
 	}
 	reached := len(r.File.Namespaces) == 0 && c.Region == cmp.Or(r.File.Region, c.Region) && c.Account == cmp.Or(r.File.Account, c.Account)
 	return warnings, require(reached, "--like elasticmq serves one region and account, and %s has queues in another: drop --region and --account, or change the file", c.Queues)
+}
+
+// adoptRegion gives a server for development that has no region the one of its queues file. So the
+// banner, the console and the commands show the file's queues.
+func (c *Config) adoptRegion() {
+	if !c.Dev || c.Region != "" || !c.hasQueuesFile() {
+		return
+	}
+	r, err := c.withDefaults().readSource()
+	if err == nil { // openSource reports it
+		c.Region = r.File.Region
+	}
 }
 
 // findFiles looks where the other server's image has its files, unless the flags name some.

@@ -16,6 +16,7 @@ import (
 
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer"
+	"queues/compat/queuefile/reconcile"
 	"queues/engine"
 	"queues/engine/configfile"
 	"queues/gateway/awsapi"
@@ -107,6 +108,31 @@ func TestQueuesWithoutAFile(t *testing.T) {
 		}
 		run(t, c).want(t, "GetQueueUrl", `{"QueueName":"jobs-qa.fifo"}`, 200, "")
 	}
+}
+
+func TestDevWithoutARegionTakesThatOfItsFile(t *testing.T) {
+	t.Parallel()
+	c := devLike(t, "")
+	c.Declare = "region: eu-north-1\nqueues: {jobs: {}}"
+	transcribe(t, c).expect("/jobs<", "GET /?Action=ListQueues")
+}
+
+func TestExportNamesARedriveThatItLeavesOut(t *testing.T) {
+	t.Parallel()
+	r := run(t, withScript(t, "awslocal sqs create-queue --queue-name jobs --attributes "+
+		`'{"RedrivePolicy":"{\"deadLetterTargetArn\":\"arn:aws:sqs:us-east-1:000000000000:dead\",\"maxReceiveCount\":2}"}'`))
+	exported, err := r.reconciler().Export(t.Context(), reconcile.ServerCaller(r.Home()), []engine.Namespace{r.Home()})
+	noErrors(t, err)
+	if !strings.Contains(fmt.Sprint(exported.Notes), "lacks the redrive of jobs") {
+		t.Errorf("got the notes %q", exported.Notes)
+	}
+}
+
+func TestChangeThatLacksItsInputFailsItsScript(t *testing.T) {
+	t.Parallel()
+	s := transcribe(t, withScript(t, seedsJobs+`awslocal sqs set-queue-attributes --queue-url jobs --attributes "$(python3 settings.py)"`))
+	s.expect(`"state": "ERROR"`, "GET /_localstack/init/ready")
+	s.waitOutput(t, "skipped awslocal: sqs set-queue-attributes: --attributes: it needs the output")
 }
 
 func TestLikeRepairsCalls(t *testing.T) {

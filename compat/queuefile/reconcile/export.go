@@ -19,6 +19,8 @@ import (
 type exporter struct {
 	*Service
 	who engine.Principal
+	// result is what notes call the file.
+	result string
 	// showsURLs keeps the secrets in the URLs of subscribers.
 	showsURLs bool
 	notes     []string
@@ -26,16 +28,15 @@ type exporter struct {
 
 // Export returns a file of all queues and topics in the namespaces. It holds no secret.
 func (s *Service) Export(ctx context.Context, c Caller, namespaces []engine.Namespace) (Exported, error) {
-	e := &exporter{Service: s, who: c.Who}
+	e := &exporter{Service: s, who: c.Who, result: "The export"}
 	f, err := e.file(ctx, c.Home, namespaces)
 	if err != nil {
 		return Exported{}, err
 	}
 	for _, n := range append(f.Namespaces, f.Namespace) {
-		for _, q := range n.Queues {
-			if q.Redrive != nil && n.Queues[q.Redrive.DeadLetterQueue] == nil {
-				q.Redrive = nil // its target was deleted, so no server would take it
-			}
+		for _, name := range missingTargets(n) {
+			e.skip("the redrive of "+name, "its dead-letter queue "+n.Queues[name].Redrive.DeadLetterQueue+" does not exist")
+			n.Queues[name].Redrive = nil // no server would take it
 		}
 	}
 	text, err := queuefile.Marshal(f)
@@ -47,7 +48,7 @@ func (s *Service) Export(ctx context.Context, c Caller, namespaces []engine.Name
 func (s *Service) Definitions(ctx context.Context, home engine.Namespace) (f *queuefile.File, notes []string, err error) {
 	plain := *s
 	plain.Functions = func() []eventsource.Function { return nil }
-	e := &exporter{Service: &plain, who: ServerCaller(home).Who, showsURLs: true}
+	e := &exporter{Service: &plain, who: ServerCaller(home).Who, result: "The file that replaces the scripts in a reset or an import", showsURLs: true}
 	known, err := s.TopicNamespaces(ctx, e.who)
 	stats, unread := s.Engine.OperatorStats(ctx, engine.StatsParams{})
 	if err := cmp.Or(err, unread); err != nil {
@@ -61,14 +62,21 @@ func (s *Service) Definitions(ctx context.Context, home engine.Namespace) (f *qu
 		return nil, nil, err
 	}
 	for _, n := range append(f.Namespaces, f.Namespace) {
-		for _, name := range slices.Sorted(maps.Keys(n.Queues)) {
-			if r := n.Queues[name].Redrive; r != nil && n.Queues[r.DeadLetterQueue] == nil {
-				n.Queues[r.DeadLetterQueue] = &queuefile.Queue{}
-				e.notes = append(e.notes, fmt.Sprintf("no script creates the dead-letter queue %q: it is added without settings", r.DeadLetterQueue))
-			}
+		for _, name := range missingTargets(n) {
+			target := n.Queues[name].Redrive.DeadLetterQueue
+			n.Queues[target] = &queuefile.Queue{}
+			e.notes = append(e.notes, fmt.Sprintf("no script creates %q, the dead-letter queue of %q: it is added without settings", target, name))
 		}
 	}
 	return f, e.notes, nil
+}
+
+// missingTargets returns, in order, the queues whose dead-letter queue does not exist.
+func missingTargets(n queuefile.Namespace) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(n.Queues)), func(name string) bool {
+		redrive := n.Queues[name].Redrive
+		return redrive == nil || n.Queues[redrive.DeadLetterQueue] != nil
+	})
 }
 
 func (e *exporter) file(ctx context.Context, home engine.Namespace, namespaces []engine.Namespace) (*queuefile.File, error) {

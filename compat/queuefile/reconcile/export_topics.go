@@ -27,7 +27,7 @@ func (s *Service) TopicNamespaces(ctx context.Context, who engine.Principal) (ma
 }
 
 func (e *exporter) skip(what string, why any) {
-	e.notes = append(e.notes, fmt.Sprintf("The export lacks %s: %v.", what, why))
+	e.notes = append(e.notes, fmt.Sprintf("%s lacks %s: %v.", e.result, what, why))
 }
 
 // skipDenied returns nil for a denial, which it notes.

@@ -108,6 +108,9 @@ func (c *CLI) Run(ctx context.Context, command Command) (Effect, error) {
 		effect = Sends
 	}
 	output, err := in.run()
+	if errors.Is(err, ErrUnknownInput) {
+		err = fmt.Errorf("%s %s: %w", in.words[0], in.words[1], err)
+	}
 	if err != nil {
 		return effect, err
 	}
@@ -124,6 +127,8 @@ func (in *invocation) run() (map[string]any, error) {
 		return nil, skip("has no effect: another server's bucket cannot notify a queue here, so let your test send the event")
 	case in.words[1] == "create-event-source-mapping":
 		return nil, skip(`has no effect: run the function with "queues function"`)
+	case service == "s3" && !slices.Contains(s3Commands, in.words[1]):
+		return nil, skip("is not built in")
 	case (service == "s3" || service == "dynamodb") && !in.Forwards(service):
 		return nil, skip(`needs "queues dev --forward ` + service + `=URL"`)
 	}

@@ -138,6 +138,9 @@ func (in *invocation) value(t reflect.Type, text string) (any, error) {
 	case isScalar:
 	case isJSON:
 		err = json.Unmarshal([]byte(text), &value)
+		if err != nil {
+			err = fmt.Errorf("invalid JSON: %w", err)
+		}
 	default:
 		value, err = parseShorthand(text)
 	}

@@ -12,6 +12,9 @@ import (
 	"strings"
 )
 
+// s3Commands are those of "s3" and "s3api" that callS3 has.
+var s3Commands = []string{"mb", "create-bucket", "head-bucket", "ls", "list-buckets", "put-object", "cp", "wait"}
+
 // callS3 makes buckets, finds them, and puts single files.
 //
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_Operations_Amazon_Simple_Storage_Service.html

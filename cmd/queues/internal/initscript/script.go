@@ -135,11 +135,13 @@ func (s *script) waitsInVain() bool {
 	return s.sleeps == 0
 }
 
-// record counts a call of the server. It reports whether that was a change which has failed.
+// record counts a call of the server. It reports whether that was a change which has failed, or
+// which lacked its input.
 func (s *script) record(effect awscli.Effect, err error) (isLost bool) {
 	_, isSkipped := errors.AsType[awscli.SkippedError](err)
 	rejection, isRejected := errors.AsType[*awscli.ServiceError](err)
-	if effect == awscli.Reads || isSkipped || isRejected && rejection.AlreadyExists() {
+	isForeign := isSkipped && !errors.Is(err, awscli.ErrUnknownInput)
+	if effect == awscli.Reads || isForeign || isRejected && rejection.AlreadyExists() {
 		return false
 	}
 	s.mu.Lock()

@@ -165,14 +165,14 @@ func (c call) runProgram(args []string) (err error) {
 	name := path.Base(args[0])
 	err = c.dispatch(args)
 	_, isStatus := errors.AsType[interp.ExitStatus](err)
-	skipped, isSkipped := errors.AsType[awscli.SkippedError](err)
+	_, isSkipped := errors.AsType[awscli.SkippedError](err)
 	switch {
 	case c.ctx.Err() != nil:
 		return c.ctx.Err()
 	case err == nil || isStatus:
 		return err
 	case isSkipped:
-		c.warn("skipped " + name + ": " + string(skipped))
+		c.warn("skipped " + name + ": " + err.Error())
 		_ = c.println(awscli.Unknown) // nobody may be reading
 		return nil
 	case isClosedPipe(err):

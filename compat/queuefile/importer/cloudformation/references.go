@@ -32,6 +32,13 @@ var namings = map[string]naming{
 	"AWS::IAM::User":            {"UserName", "arn:%s:iam::%[3]s:user/%s"},
 }
 
+// nameProperties has further types whose Ref is their name. Functions get it in their variables.
+var nameProperties = map[string]string{
+	"AWS::DynamoDB::Table":         "TableName",
+	"AWS::Serverless::SimpleTable": "TableName",
+	"AWS::Events::EventBus":        "Name",
+}
+
 // reference evaluates NAME as Ref does, and NAME.ATTRIBUTE as Fn::GetAtt does.
 func (t *template) reference(name string) (any, error) {
 	if declared := configfile.Field(t.root, "Parameters", name); declared != nil {
@@ -100,10 +107,25 @@ func (t *template) attribute(reference string) (any, error) {
 		case kind == queueType && (attribute == "" || attribute == "QueueUrl"):
 			return t.URL("", name), err
 		case attribute == "" || attribute == naming.property:
+			t.noteInventedName(id, kind)
 			return name, err
 		}
 	}
+	if name := configfile.Field(t.root, "Resources", id, "Properties", nameProperties[kind]); name != nil && attribute == "" {
+		return t.eval(name)
+	}
 	return nil, fmt.Errorf("only AWS knows the value of %s", reference)
+}
+
+// noteInventedName names a resource of another service that has no name of its own. Nothing by that
+// name exists, unlike a queue, a topic or a function.
+func (t *template) noteInventedName(id, kind string) {
+	resource := configfile.Field(t.root, "Resources", id)
+	property := namings[kind].property
+	isOurs := kind == queueType || kind == topicType || property == "FunctionName"
+	if !isOurs && configfile.Field(resource, "Properties", property) == nil {
+		t.Note(t.at(resource), "%s has no %s: a reference to it gives %[1]q", id, property)
+	}
 }
 
 // physicalName returns the name of a resource. Where AWS would invent one, it is the logical id.

@@ -27,6 +27,8 @@ type template struct {
 	policies   map[settable]string     // logical ids
 	functions  map[string]bool
 	subscribed []subscribedFunction
+	// subscribedQueues has the place of a subscription for each.
+	subscribedQueues map[*draft.Queue]*yaml.Node
 	// foreign counts the resources and events of other services, by type.
 	foreign     map[string]int
 	addsSources bool
@@ -54,6 +56,7 @@ func (t *template) read() {
 	t.queues = map[string]*draft.Queue{}
 	t.policies = map[settable]string{}
 	t.functions = map[string]bool{}
+	t.subscribedQueues = map[*draft.Queue]*yaml.Node{}
 	t.foreign = map[string]int{}
 	for name := range t.parameters {
 		if configfile.Field(t.root, "Parameters", name) == nil && !strings.HasPrefix(name, "AWS::") {
@@ -81,6 +84,7 @@ func (t *template) read() {
 	for _, function := range t.subscribed {
 		t.addSubscribedFunction(function)
 	}
+	t.noteQueuesWithoutPolicy()
 	t.noteForeign()
 }
 

@@ -145,8 +145,19 @@ func (t *template) subscribe(at *yaml.Node, s subscription) {
 	switch {
 	case protocol == topic.Lambda:
 		t.subscribed = append(t.subscribed, subscribedFunction{name: topic.FunctionOf(s.endpoint), at: at})
+	case protocol == topic.SQS && t.queues[s.endpoint] != nil:
+		t.subscribedQueues[t.queues[s.endpoint]] = at
 	case protocol.IsHTTP():
 		t.Note(t.at(at), "the server will ask this URL to confirm its subscription of %s, and send it messages", s.topic.Name.Name)
+	}
+}
+
+// noteQueuesWithoutPolicy names a fault of the template that a server without access keys would hide.
+func (t *template) noteQueuesWithoutPolicy() {
+	for q, at := range t.subscribedQueues {
+		if t.policies[q] == "" {
+			t.Note(t.at(at), "%q gets no policy here: without one its topic cannot send to it on AWS, nor with access keys", q.Name)
+		}
 	}
 }
 

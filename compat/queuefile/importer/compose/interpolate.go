@@ -77,7 +77,7 @@ func (r *reader) valueOf(at draft.Place, name, operator, operand string) string 
 	case operator == "-" && !isSet, operator == "+" && isSet:
 		return r.interpolate(at, operand)
 	case operator != "+" && !isSet:
-		r.Note(at, "the variable %s is not set: it is taken as empty", name)
+		r.Note(at, "the variable %s has no value here: it is taken as empty", name)
 	}
 	return value
 }

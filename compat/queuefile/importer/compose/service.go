@@ -46,7 +46,7 @@ func (r *reader) service(name, n *yaml.Node) service {
 		s.Dir = cmp.Or(strings.TrimSuffix(s.Dir, "/"), "/aws")
 	}
 	if entrypoint := configfile.Field(n, "entrypoint"); entrypoint != nil {
-		s.entrypoint = wordsOf(entrypoint)
+		s.entrypoint = slices.DeleteFunc(wordsOf(entrypoint), isEmpty) // [""] is Docker's way to say none
 		s.command = nil
 	}
 	s.Command = slices.Concat(s.entrypoint, firstGiven(wordsOf(configfile.Field(n, "command")), s.command))
@@ -55,6 +55,8 @@ func (r *reader) service(name, n *yaml.Node) service {
 	r.addVariables(&s, n)
 	return s
 }
+
+func isEmpty(word string) bool { return word == "" }
 
 func firstGiven(words, fallback []string) []string {
 	if words == nil {

@@ -22,7 +22,7 @@ const (
 	liftTimeoutsInvisible = 6
 )
 
-var liftKeys = []string{"type", "worker", "fifo", "delay", "maxRetries", "batchSize", "maxBatchingWindow", "maxConcurrency"}
+var liftKeys = []string{"type", "worker", "fifo", "delay", "maxRetries", "batchSize", "maxBatchingWindow", "maxConcurrency", "extensions"}
 
 // addConstruct adds what Lift deploys for a queue: the queue, its dead-letter queue and its worker.
 func (s *service) addConstruct(stack string, key, construct *yaml.Node) {
@@ -38,6 +38,9 @@ func (s *service) addConstruct(stack string, key, construct *yaml.Node) {
 	}
 	s.addConstructQueues(stack, key, construct)
 	s.addConstructWorker(stack, key, construct)
+	for part, extension := range configfile.Fields(configfile.Field(construct, "extensions")) {
+		s.extend(constructID(key.Value, part.Value), extension)
+	}
 }
 
 func (s *service) addConstructQueues(stack string, key, construct *yaml.Node) {

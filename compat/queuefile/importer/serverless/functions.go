@@ -66,6 +66,8 @@ func (s *service) events(function, events *yaml.Node) *yaml.Node {
 				set(converted, name, typed("SQS", s.sqsEvent(event)))
 			case "sns":
 				set(converted, name, typed("SNS", s.snsEvent(event)))
+			case "batchSize", "arn", "maximumBatchingWindow", "functionResponseType":
+				s.Note(s.at(kind), "skipped %s, which stands beside its event: indent it further", kind.Value)
 			case "snsSqs":
 				s.Note(s.at(kind), "skipped snsSqs, since no plugin runs: declare its queue and subscription under resources")
 			default:

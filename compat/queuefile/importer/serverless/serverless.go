@@ -54,6 +54,7 @@ func Read(d *draft.Draft, path string, data []byte, options map[string]string) {
 	for name, construct := range configfile.Fields(s.merged(s.section("constructs"))) {
 		s.addConstruct(stack, name, construct)
 	}
+	s.extendAll()
 	cloudformation.ReadService(d, path, template, map[string]string{"AWS::StackName": cmp.Or(s.text("provider", "stackName"), stack)})
 }
 
@@ -122,12 +123,34 @@ func (s *service) template() *yaml.Node {
 		}
 		set(template, name, s.merged(parts))
 	}
-	for _, fragment := range fragments {
-		if extensions := configfile.Field(fragment, "extensions"); extensions != nil {
-			s.Note(s.at(extensions), "skipped extensions: the resources stay as they are declared")
+	return template
+}
+
+// extendAll applies resources.extensions, which may name what the framework has added.
+func (s *service) extendAll() {
+	for _, fragment := range s.fragments(s.section("resources")) {
+		for id, extension := range configfile.Fields(configfile.Field(fragment, "extensions")) {
+			s.extend(id.Value, extension)
 		}
 	}
-	return template
+}
+
+// extend replaces properties of a queue or a topic. Those of other resources may not mean here what
+// they mean on AWS.
+func (s *service) extend(id string, extension *yaml.Node) {
+	kind := configfile.Text(s.resources, id, "Type")
+	properties := configfile.Field(s.resources, id, "Properties")
+	if properties == nil || kind != "AWS::SQS::Queue" && kind != "AWS::SNS::Topic" {
+		s.Note(s.at(extension), "skipped the extension of %s: only the properties of queues and topics are replaced", id)
+		return
+	}
+	replaced := s.merged(configfile.Field(extension, "Properties"))
+	for key, value := range configfile.Fields(properties) {
+		if configfile.Field(replaced, key.Value) == nil {
+			replaced.Content = append(replaced.Content, key, value)
+		}
+	}
+	properties.Content = replaced.Content
 }
 
 // The constructors of nodes take the node whose line the new one gets.

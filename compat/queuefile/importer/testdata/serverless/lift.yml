@@ -22,4 +22,21 @@ constructs:
     type: queue
     maxBatchingWindow: 3
     worker: report
+    extensions:
+      queue: {Properties: {VisibilityTimeout: 50, ReceiveMessageWaitTimeSeconds: 10}}
+      alarm: {Properties: {Threshold: 5}}
   files: {type: storage}
+functions:
+  audit:
+    handler: audit.run
+    environment: {TABLE: !Ref Ledger, FILES: !Ref Archive}
+    events:
+      - sns: paid
+      - sqs: ${construct:mails.dlqArn}
+        batchSize: 2
+resources:
+  extensions:
+    SNSTopicPaid: {Properties: {DisplayName: Paid}}
+  Resources:
+    Ledger: {Type: "AWS::DynamoDB::Table", Properties: {TableName: ledger}}
+    Archive: {Type: "AWS::S3::Bucket"}

@@ -20,4 +20,8 @@ services:
     volumes: [".:/scripts"]
     working_dir: /scripts
     command: sh ./retry.sh
+  fifth:
+    image: amazon/aws-cli
+    entrypoint: [""]
+    command: [aws, sqs, create-queue, --queue-name, without-entrypoint]
   application: {image: node, command: npm start}
