@@ -31,3 +31,8 @@ func TestUnknownVariables(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestServeNamesAVariableOfDev(t *testing.T) {
+	t.Setenv("QUEUES_FORWARD", "s3=http://127.0.0.1:1")
+	wantExit(t, exitOK, "QUEUES_FORWARD is ignored", "serve", "--dry-run")
+}

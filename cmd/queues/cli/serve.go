@@ -3,6 +3,8 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os"
 
 	"queues/cmd/queues/server"
 	"queues/compat/queuefile/importer/aws"
@@ -13,7 +15,17 @@ type serveCommand struct{ server.Config }
 
 func (c *serveCommand) AfterApply() error { return c.RejectZeros() }
 
-func (c *serveCommand) Run(ctx context.Context, env Env) error { return serve(ctx, c.Config, env) }
+func (c *serveCommand) Run(ctx context.Context, env Env) error {
+	for _, name := range devVariables {
+		if os.Getenv(name) != "" {
+			_, _ = fmt.Fprintf(env.Err, "queues: %s is ignored: only \"queues dev\" has that setting\n", name) // there is nowhere else to report
+		}
+	}
+	return serve(ctx, c.Config, env)
+}
+
+// devVariables are those of [devCommand]'s own flags. The image runs "queues serve" unless it gets a command.
+var devVariables = []string{"QUEUES_FORWARD", "QUEUES_SKIP_TIME", "QUEUES_SNAPSHOT"}
 
 // devCommand is "queues dev". It has the flags of "queues serve", and those of the test bench.
 type devCommand struct {

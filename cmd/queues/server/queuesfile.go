@@ -1,15 +1,18 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"sync/atomic"
 
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer"
+	"queues/compat/queuefile/importer/draft"
 	"queues/compat/queuefile/reconcile"
 	"queues/engine/configfile"
 	"queues/gateway/awsapi"
@@ -39,10 +42,13 @@ func (c Config) validateSource() error {
 		require(len(c.Parameter) == 0 || c.hasQueuesFile(), "--parameter: it needs a template in --queues"))
 }
 
+// nameList matches words with commas or line breaks between them. Any other text is a file.
+var nameList = regexp.MustCompile(`^[\s,]*(?:[^\s,:{#]+[ \t]*(?:[,\r\n][\s,]*|$))+$`)
+
 // readSource reads --queues or --declare, and runs no script.
 func (c Config) readSource() (importer.Result, error) {
 	text := c.Declare
-	if text != "" && !strings.ContainsAny(text, ":{#") {
+	if nameList.MatchString(text) {
 		names := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(", \t\r\n", r) })
 		text = `queues: {"` + strings.Join(names, `": {}, "`) + `": {}}`
 	}
@@ -87,6 +93,10 @@ func (c Config) openSource(ctx context.Context) (s *source, functions []eventsou
 		}
 		if r.Server != nil && c.Like == "" && !c.keepsData() { // with --like, adopt has named it
 			r.Notes = append(r.Notes, r.Server.Storage...)
+		}
+		if err == nil && c.Dev && cmp.Or(r.File.Region, c.Region) != c.Region {
+			const text = "its queues are in %s, but the commands and the console begin in %s: pass --region %[1]s, and set that region in your clients"
+			r.Notes = append(r.Notes, draft.Place{File: s.Path}.Problem(text, r.File.Region, c.Region))
 		}
 		return r.File, r.Notes, err
 	}

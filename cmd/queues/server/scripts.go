@@ -28,6 +28,7 @@ const targetsWait = time.Minute
 // runInitScripts runs the scripts once, on this server.
 func runInitScripts(ctx context.Context, s *Server) error {
 	if s.forwarder != nil {
+		s.log.Info("the init scripts wait for the servers of --forward", slog.Duration("at_most", targetsWait))
 		waiting, cancel := context.WithTimeout(ctx, targetsWait)
 		defer cancel()
 		if err := s.forwarder.Await(waiting); err != nil && ctx.Err() == nil {

@@ -100,7 +100,8 @@ func TestSeedsOfTheQueuesFile(t *testing.T) {
 func TestQueuesWithoutAFile(t *testing.T) {
 	t.Parallel()
 	const template = "Parameters: {Stage: {Type: String}}\nResources: {Q: {Type: 'AWS::SQS::Queue', Properties: {QueueName: !Sub 'jobs-${Stage}.fifo'}}}"
-	for _, text := range []string{"mails, jobs-qa.fifo", "queues { jobs-qa { fifo = true } }", template} {
+	const script = "awslocal sqs create-queue --region us-east-1 --queue-name jobs-qa.fifo --attributes FifoQueue=true"
+	for _, text := range []string{"mails, jobs-qa.fifo", "queues { jobs-qa { fifo = true } }", script, template} {
 		c := onFreePorts(t)
 		c.Declare = text
 		if text == template {
@@ -115,6 +116,7 @@ func TestDevWithoutARegionTakesThatOfItsFile(t *testing.T) {
 	c := devLike(t, "")
 	c.Declare = "region: eu-north-1\nqueues: {jobs: {}}"
 	transcribe(t, c).expect("/jobs<", "GET /?Action=ListQueues")
+	wantExit(t, exitOK, "its queues are in eu-north-1", "dev", "--dry-run", "--region", "us-west-2", "--declare", c.Declare)
 }
 
 func TestExportNamesARedriveThatItLeavesOut(t *testing.T) {

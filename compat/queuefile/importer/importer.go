@@ -125,6 +125,7 @@ var (
 	templateMark = regexp.MustCompile(`(?m)^Resources\s*:|^AWSTemplateFormatVersion|(?s:"Resources"\s*:\s*\{.*"AWS::)`)
 	serviceMark  = regexp.MustCompile(`(?m)^(service|frameworkVersion)\s*:`)
 	composeMark  = regexp.MustCompile(`(?m)^services\s*:`)
+	scriptMark   = regexp.MustCompile(`(?m)^(aws|awslocal) `)
 	hoconMark    = regexp.MustCompile(`(?m)^include classpath|^queues\s*[{=]`)
 )
 
@@ -141,6 +142,8 @@ func kindOf(path string, data []byte) kind {
 		return template
 	case composeMark.Match(data):
 		return composeFile
+	case scriptMark.Match(data):
+		return script
 	}
 	return ownFile
 }

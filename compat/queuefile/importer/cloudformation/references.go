@@ -95,7 +95,8 @@ func (t *template) parameter(name string, declared *yaml.Node) (any, error) {
 
 func (t *template) attribute(reference string) (any, error) {
 	id, attribute, _ := strings.Cut(reference, ".")
-	kind := configfile.Text(t.root, "Resources", id, "Type")
+	resource := configfile.Field(t.root, "Resources", id)
+	kind := configfile.Text(resource, "Type")
 	if kind == "" {
 		return nil, fmt.Errorf("the template has no parameter or resource %q", id)
 	}
@@ -107,25 +108,25 @@ func (t *template) attribute(reference string) (any, error) {
 		case kind == queueType && (attribute == "" || attribute == "QueueUrl"):
 			return t.URL("", name), err
 		case attribute == "" || attribute == naming.property:
-			t.noteInventedName(id, kind)
+			if isUnnamedForeign(resource) {
+				t.Note(t.at(resource), "%s has no %s: a reference to it gives %[1]q", id, naming.property)
+			}
 			return name, err
 		}
 	}
-	if name := configfile.Field(t.root, "Resources", id, "Properties", nameProperties[kind]); name != nil && attribute == "" {
+	if name := configfile.Field(resource, "Properties", nameProperties[kind]); name != nil && attribute == "" {
 		return t.eval(name)
 	}
 	return nil, fmt.Errorf("only AWS knows the value of %s", reference)
 }
 
-// noteInventedName names a resource of another service that has no name of its own. Nothing by that
-// name exists, unlike a queue, a topic or a function.
-func (t *template) noteInventedName(id, kind string) {
-	resource := configfile.Field(t.root, "Resources", id)
+// isUnnamedForeign reports whether a resource of another service has no name of its own. Nothing
+// has the name that we invent for it, unlike that of a queue, a topic or a function.
+func isUnnamedForeign(resource *yaml.Node) bool {
+	kind := configfile.Text(resource, "Type")
 	property := namings[kind].property
 	isOurs := kind == queueType || kind == topicType || property == "FunctionName"
-	if !isOurs && configfile.Field(resource, "Properties", property) == nil {
-		t.Note(t.at(resource), "%s has no %s: a reference to it gives %[1]q", id, property)
-	}
+	return !isOurs && configfile.Field(resource, "Properties", property) == nil
 }
 
 // physicalName returns the name of a resource. Where AWS would invent one, it is the logical id.

@@ -84,7 +84,11 @@ func (t *template) read() {
 	for _, function := range t.subscribed {
 		t.addSubscribedFunction(function)
 	}
-	t.noteQueuesWithoutPolicy()
+	for q, at := range t.subscribedQueues {
+		if t.policies[q] == "" { // a server without access keys would hide this fault
+			t.Note(t.at(at), "%q gets no policy here: without one its topic cannot send to it on AWS, nor with access keys", q.Name)
+		}
+	}
 	t.noteForeign()
 }
 

@@ -152,15 +152,6 @@ func (t *template) subscribe(at *yaml.Node, s subscription) {
 	}
 }
 
-// noteQueuesWithoutPolicy names a fault of the template that a server without access keys would hide.
-func (t *template) noteQueuesWithoutPolicy() {
-	for q, at := range t.subscribedQueues {
-		if t.policies[q] == "" {
-			t.Note(t.at(at), "%q gets no policy here: without one its topic cannot send to it on AWS, nor with access keys", q.Name)
-		}
-	}
-}
-
 // topicPolicy reads an AWS::SNS::TopicPolicy or TopicInlinePolicy.
 func (t *template) topicPolicy(id, properties *yaml.Node) error {
 	var p struct {

@@ -25,6 +25,8 @@ type service struct {
 	root *yaml.Node
 	// options are the values of the sources opt and param.
 	options map[string]string
+	// used has the options that the file has asked for.
+	used map[string]bool
 	// dotEnv has the variables of the .env files.
 	dotEnv map[string]string
 	// resources is the mapping Resources of the template.
@@ -35,6 +37,7 @@ type service struct {
 // flags, such as stage, and for its parameters.
 func Read(d *draft.Draft, path string, data []byte, options map[string]string) {
 	s := &service{Draft: d, path: path, root: d.ParseYAML(path, data), options: options}
+	s.used = map[string]bool{"stage": true, "region": true}
 	if s.root == nil {
 		return
 	}
@@ -55,6 +58,11 @@ func Read(d *draft.Draft, path string, data []byte, options map[string]string) {
 		s.addConstruct(stack, name, construct)
 	}
 	s.extendAll()
+	for name := range options {
+		if !s.used[name] {
+			d.Note(top, "the parameter %q changes no queue, topic or function", name)
+		}
+	}
 	cloudformation.ReadService(d, path, template, map[string]string{"AWS::StackName": cmp.Or(s.text("provider", "stackName"), stack)})
 }
 

@@ -153,6 +153,7 @@ func (s *service) source(at *yaml.Node, name, argument, address string) *yaml.No
 	option, isGiven := s.options[address]
 	switch {
 	case isGiven && (name == "opt" || name == "param"):
+		s.used[address] = true
 		return scalar(at, option)
 	case name == "opt":
 		return nil
