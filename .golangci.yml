@@ -1,7 +1,7 @@
 # golangci-lint v2, pinned in .ci/golangci-lint. Run by `make lint`.
 version: "2"
 run:
-  build-tags: [packages, promtool, browser, postgres, pgbouncer, consumers, testbench, platforms, opentofu, forwarding]
+  build-tags: [packages, promtool, browser, postgres, pgbouncer, consumers, testbench, platforms, opentofu, forwarding, migration]
 linters:
   default: none
   enable:
@@ -84,9 +84,9 @@ linters:
           deny:
             - { pkg: queues/engine/store, desc: the model is the oracle and shares no code with the store }
         sdk:
-          files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go", "!**/server/topic_endpoints_test.go", "!**/importer/aws/*.go", "!**/awscli/send.go", "!**/queuestest/*.go"]
+          files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go", "!**/server/topic_endpoints_test.go", "!**/importer/aws/*.go", "!**/awscli/send.go", "!${base-path}/gateway/upstream/*.go", "!**/queuestest/*.go"]
           deny:
-            - { pkg: github.com/aws, desc: the AWS SDK is for the export from AWS, the signatures of init scripts, and tests of the whole server and of signatures }
+            - { pkg: github.com/aws, desc: the AWS SDK is for the export from AWS, upstreams, the signatures of init scripts, and tests of the whole server and of signatures }
         importer:
           files: ["${base-path}/compat/queuefile/importer/**", "**/internal/initscript/**", "**/internal/awscli/**", "!$test"]
           deny:

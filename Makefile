@@ -165,6 +165,14 @@ opentofu-test: build ## apply, change and destroy queues and topics with OpenTof
 forwarding-test: build ## run a project with SeaweedFS and dynalite behind --forward; needs micromamba and npm to install them
 	tools=$$(.ci/emulators) && EMULATORS=$$tools $(TEST) -tags forwarding -count=1 -v ./integration/forwarding $(ARGS)
 
+.PHONY: migration-test aws-test
+migration-test: build ## switch queues between two servers under load, with faults and kills; installs PostgreSQL, and needs npm (ARGS=-short)
+	other=$$(.ci/local-aws-sqs) && LOCAL_AWS_SQS=$$other .ci/postgres newest \
+		$(TEST) -tags migration -count=1 -parallel 64 -timeout=30m -v ./integration/migration -skip TestAWS $(ARGS)
+
+aws-test: build ## move two new queues from real SQS and back, with your AWS credentials and region; deletes them afterwards
+	$(TEST) -tags migration -count=1 -timeout=40m -v ./integration/migration -run TestAWS -aws
+
 .PHONY: consumers-test
 consumers-test: build ## run real Lambda functions and the recipes for push receivers; needs Node, Python with boto3 1.28 or newer, and g++
 	ric=$$(.ci/lambda-ric) && LAMBDA_RIC=$$ric $(TEST) -tags consumers -count=1 -parallel 32 ./integration/consumers $(ARGS)

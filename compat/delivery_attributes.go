@@ -20,7 +20,11 @@ var deliveryAttributes = map[string]func(*engine.Queue, *engine.Delivery) string
 	memberGroup:                        func(_ *engine.Queue, d *engine.Delivery) string { return d.Group },
 	"SenderId":                         func(_ *engine.Queue, d *engine.Delivery) string { return d.Sender },
 	"SentTimestamp":                    func(_ *engine.Queue, d *engine.Delivery) string { return milliseconds(d.Sent) },
-	"SequenceNumber":                   func(q *engine.Queue, d *engine.Delivery) string { return deref(sequenceNumber(q, d.Sequence)) },
+	"SequenceNumber":                   sequenceOf,
+}
+
+func sequenceOf(q *engine.Queue, d *engine.Delivery) string {
+	return deref(sequenceNumber(q, d.Sequence, d.UpstreamSequence))
 }
 
 // sourceARN returns the ARN of the queue that a dead letter came from, or "".

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"queues/engine"
 	"queues/engine/auth"
@@ -70,6 +72,9 @@ var translations = map[engine.Code]translation{
 	engine.MoveInProgress:    {protocol.InvalidParameterValue, text("There is already a task running. Only one active task is allowed for a source queue arn at a given time.")},
 	engine.MoveNotFound:      {sqs.ResourceNotFound, text("Task does not exist.")},
 	engine.MoveEnded:         {protocol.InvalidParameterValue, text("Only active tasks can be cancelled.")},
+	engine.NotLocal:          {sqs.UnsupportedOperation, nil},
+	engine.UpstreamRefused:   {protocol.InvalidParameterValue, nil},
+	engine.UpstreamFailed:    {protocol.ServiceUnavailable, nil},
 	engine.KeyDisabled:       {sqs.KmsDisabled, nil},
 	engine.KeyNotFound:       {sqs.KmsNotFound, nil},
 	engine.KeyInvalid:        {sqs.KmsInvalidState, nil},
@@ -80,6 +85,9 @@ var translations = map[engine.Code]translation{
 	engine.OutcomeUnknown:    {protocol.ServiceUnavailable, text("The server cannot tell whether this was done. Retry later.")},
 	engine.Closed:            {protocol.ServiceUnavailable, text("The server is shutting down.")},
 }
+
+// aboutUpstreams are the codes whose text says what is wrong with a queue's upstream.
+var aboutUpstreams = []engine.Code{engine.NotLocal, engine.UpstreamRefused, engine.UpstreamFailed}
 
 // badTarget returns the text of a redrive policy whose target cannot be used.
 func badTarget(reason string) func(about) string {
@@ -124,6 +132,8 @@ func translate(err error, a about) *protocol.Error {
 	}
 	if cause, ok := errors.AsType[*engine.Error](err); ok && engine.IsKeyError(err) {
 		e.Message = cause.Text // it names the key
+	} else if ok && slices.Contains(aboutUpstreams, cause.Code) {
+		e.Message = strings.ToUpper(cause.Text[:1]) + cause.Text[1:] + "."
 	}
 	return e
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -64,12 +65,17 @@ func TestTranslate(t *testing.T) {
 		engine.SubscriptionExists:   {protocol.InternalFailure, ""},
 		engine.InvalidSubscription:  {protocol.InternalFailure, ""},
 		engine.InvalidEndpoint:      {protocol.InternalFailure, ""},
+		engine.UpstreamNotFound:     {protocol.InternalFailure, ""},
+		engine.InvalidUpstream:      {protocol.InternalFailure, ""},
 		engine.DataCorrupt:          {protocol.InternalFailure, ""},
 		engine.DataUnusable:         {protocol.InternalFailure, ""},
 	}
 	for code := range engine.DataCorrupt + 1 {
 		if code == engine.InvalidLimit || engine.IsKeyError(&engine.Error{Code: code}) {
 			continue // its own text is for the caller
+		}
+		if slices.Contains(aboutUpstreams, code) {
+			continue // see TestErrorsAboutUpstreamsKeepTheirText
 		}
 		if engine.TopicNotFound <= code && code <= engine.TooManyFilters {
 			continue // only SNS meets it
@@ -100,6 +106,20 @@ func TestTranslate(t *testing.T) {
 	own := missing("X")
 	if got := translate(own, a); got != own {
 		t.Errorf("an error of the wire became %v", got)
+	}
+}
+
+func TestErrorsAboutUpstreamsKeepTheirText(t *testing.T) {
+	t.Parallel()
+	for code, want := range map[engine.Code]*protocol.Kind{
+		engine.NotLocal:        sqs.UnsupportedOperation,
+		engine.UpstreamRefused: protocol.InvalidParameterValue,
+		engine.UpstreamFailed:  protocol.ServiceUnavailable,
+	} {
+		got := translate(&engine.Error{Code: code, Text: "the reason", Err: errors.New("secret path")}, about{})
+		if got.Kind != want || got.Message != "The reason." {
+			t.Errorf("code %d: %+v, want %s with the reason", code, got, want.Shape)
+		}
 	}
 }
 

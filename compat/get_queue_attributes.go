@@ -36,7 +36,7 @@ func (s *Service) getQueueAttributes(ctx context.Context, c Caller, in *sqs.GetQ
 		if !a.Counted {
 			continue
 		}
-		n, err := q.Counts(ctx)
+		n, err := q.TotalCounts(ctx)
 		if err != nil {
 			return Result{}, translate(err, about{Queue: q.Name.Name})
 		}

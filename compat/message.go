@@ -140,10 +140,12 @@ func optional(s string) *string {
 
 // sequenceNumber returns the wire form of a message's number, which only FIFO queues
 // show: 20 digits.
-func sequenceNumber(q *engine.Queue, n uint64) *string {
-	if q.Kind != engine.FIFO {
+func sequenceNumber(q *engine.Queue, n uint64, upstream string) *string {
+	switch {
+	case q.Kind != engine.FIFO:
 		return nil
+	case upstream != "":
+		return new(upstream)
 	}
-	s := fmt.Sprintf("%020d", n)
-	return &s
+	return new(fmt.Sprintf("%020d", n))
 }

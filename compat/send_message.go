@@ -40,7 +40,7 @@ func (s *Service) sendMessage(ctx context.Context, c Caller, in *sqs.SendMessage
 		return Result{}, translate(failure, about{Queue: q.Name.Name})
 	}
 	id := sent[0].ID.String()
-	out := &sqs.SendMessageOutput{MessageID: &id, SequenceNumber: sequenceNumber(q.Queue, sent[0].Sequence)}
+	out := &sqs.SendMessageOutput{MessageID: &id, SequenceNumber: sequenceNumber(q.Queue, sent[0].Sequence, sent[0].UpstreamSequence)}
 	out.MD5OfMessageBody, out.MD5OfMessageAttributes, out.MD5OfMessageSystemAttributes = m.digests()
 	return Result{Output: out}, nil
 }

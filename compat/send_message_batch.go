@@ -106,7 +106,7 @@ func SendBatch(
 	for i := range out.Successful {
 		id := sent[i].ID.String()
 		out.Successful[i].MessageID = &id
-		out.Successful[i].SequenceNumber = sequenceNumber(q.Queue, sent[i].Sequence)
+		out.Successful[i].SequenceNumber = sequenceNumber(q.Queue, sent[i].Sequence, sent[i].UpstreamSequence)
 	}
 	return out, sent, nil
 }

@@ -110,6 +110,8 @@ type Grant struct {
 	observer Observer
 	// limits is nil for an API that has none of its own.
 	limits *Limits
+	// request is set only for a queue with an upstream, and may be nil then too.
+	request UpstreamRequest
 }
 
 // Open finds the queue that has the name and asks whether the principal may do
@@ -175,7 +177,14 @@ func (e *Engine) grant(ctx context.Context, a Access) (Grant, error) {
 	if err != nil {
 		return Grant{}, err
 	}
-	return Grant{Queue: q, engine: e, action: a.Action}, nil
+	g := Grant{Queue: q, engine: e, action: a.Action}
+	if q.HasUpstream {
+		g.request, _ = a.Who.Request.(UpstreamRequest)
+	}
+	if g.request != nil && g.request.IsFromDownstream() {
+		return Grant{}, errChain
+	}
+	return g, nil
 }
 
 // May reports whether [Engine.Open] would allow the action on the queue.

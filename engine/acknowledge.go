@@ -12,14 +12,18 @@ type SettleParams struct {
 
 // Acknowledge removes received messages. The result has one entry for each
 // handle, as [Store].Acknowledge has it for each reference; a handle that was
-// never issued gets UnknownReceipt and leaves the others alone.
+// never issued gets UnknownReceipt and leaves the others alone. If the queue has an
+// upstream, such a handle is passed on.
 func (g Grant) Acknowledge(ctx context.Context, p SettleParams) ([]error, error) {
 	if err := g.permits(ActionAcknowledge); err != nil {
 		return nil, err
 	}
 	results, at, refs := g.engine.open(len(p.Handles), func(i int) string { return p.Handles[i] })
+	err := g.settleUpstream(results, func(foreign []int) ([]error, error) {
+		return g.engine.upstreams.Acknowledge(ctx, g.Queue, pick(p.Handles, foreign))
+	})
 	if len(refs) == 0 {
-		return results, nil
+		return results, err
 	}
 	outcomes, err := g.engine.store.Acknowledge(ctx, AcknowledgeParams{
 		Queue: g.ID, Refs: refs, Stale: p.Stale, RefuseExpired: p.RefuseExpired,

@@ -119,6 +119,15 @@ func (g Grant) Edit(ctx context.Context, p EditParams, targets ...Grant) (EditRe
 			return EditResult{}, err
 		}
 	}
+	for _, target := range targets {
+		resends := slices.ContainsFunc(p.Edits, func(e Edit) bool { return e.Op == EditMove && e.Target == target.ID })
+		if !resends {
+			continue
+		}
+		if err := g.engine.requireLocal(ctx, target.Queue, "nothing can be resent to it"); err != nil {
+			return EditResult{}, err
+		}
+	}
 	res, err := g.engine.store.Edit(ctx, p)
 	for i, done := range res.Edits {
 		if e := p.Edits[i]; e.Content != nil && done.Err == nil {

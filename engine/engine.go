@@ -22,6 +22,7 @@ type Engine struct {
 	parked      chan struct{}
 	putting     chan struct{}
 	tails       *tails
+	upstreams   Upstreams
 }
 
 // Options configure an [Engine]. Clock, Log and Wakeups are required.

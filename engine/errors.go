@@ -96,6 +96,18 @@ const (
 	// InvalidLimit: a tag that extends a limit is wrong, or a delay or a setting exceeds its
 	// limit. The text is for the caller.
 	InvalidLimit
+	// UpstreamNotFound: the queue has no upstream.
+	UpstreamNotFound
+	// InvalidUpstream: an upstream cannot be added, switched or removed in that way. The text is
+	// for the caller.
+	InvalidUpstream
+	// NotLocal: that cannot be done while the queue sends to its upstream. The text is for the caller.
+	NotLocal
+	// UpstreamRefused: the upstream rejects the message or the call. The text is for the caller.
+	UpstreamRefused
+	// UpstreamFailed: the upstream cannot be reached or used; try again. A send may have happened.
+	// The text is for the caller.
+	UpstreamFailed
 	// BodyGone: the chunks of a large body are not there, or no longer.
 	BodyGone
 	// KeyDisabled: the encryption key is disabled.

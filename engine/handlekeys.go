@@ -45,9 +45,9 @@ func (s *sealers) set(keys []HandleKey) {
 	s.all.Store(&all)
 }
 
-// sealAll gives deliveries handles with these rights.
+// sealAll gives deliveries handles with these rights. Those of an upstream keep theirs.
 func (s *sealers) sealAll(deliveries []Delivery, rights handleRights) {
-	if len(deliveries) == 0 {
+	if len(deliveries) == 0 || deliveries[0].Ref == "" {
 		return
 	}
 	signer := s.signer()

@@ -61,8 +61,16 @@ func (h HiddenQueues) Stats(ctx context.Context, p StatsParams) (StatsResult, er
 	return h.engine.store.Stats(ctx, p)
 }
 
-// Publish stores copies in any queues. The engine sets p.Limits.
+// Publish stores copies in any queues. It returns NotLocal if one of them sends to its upstream,
+// which could not take part in the commit. The engine sets p.Limits.
 func (h HiddenQueues) Publish(ctx context.Context, p PublishParams) ([]Published, error) {
+	for i := range p.Messages {
+		for k := range p.Messages[i].Copies {
+			if err := h.engine.requireLocal(ctx, p.Messages[i].Copies[k].Queue, "no topic can deliver to it"); err != nil {
+				return nil, err
+			}
+		}
+	}
 	p.Limits = h.engine.options.MaxBytes
 	published, err := h.engine.store.Publish(ctx, p)
 	if h.engine.tails.used.Load() {

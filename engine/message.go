@@ -57,6 +57,11 @@ type NewMessage struct {
 	// OtherDedup is another form of Dedup; empty for none. The message is also a duplicate
 	// if an earlier call stored that one. A store never writes it down.
 	OtherDedup string
+	// DedupFor replaces the queue's [Queue.DedupWindow] for this message, unless it is nil. With
+	// zero or less, the message is never a duplicate, and has none.
+	DedupFor *time.Duration
+	// History is nil unless the message was pulled from an upstream.
+	History *History
 }
 
 // Sent is the result of sending one message.
@@ -69,6 +74,9 @@ type Sent struct {
 	// with its deduplication id is still in its [Queue.DedupWindow]. ID and
 	// Sequence are then those of the earlier message.
 	Duplicate bool
+	// UpstreamSequence replaces Sequence, which is zero, for a message that went to a FIFO upstream.
+	// Those of AWS exceed 64 bits.
+	UpstreamSequence string
 }
 
 // DedupWindow is the default of [Queue.DedupWindow]. The window counts from the
@@ -91,7 +99,7 @@ const MaxRefBytes = 64
 // Delivery is one received message.
 type Delivery struct {
 	Message
-	// Ref is the store's reference to this delivery.
+	// Ref is the store's reference to this delivery. It is empty for one of an upstream.
 	Ref Ref
 	// Handle is the sealed form of Ref that callers hold. The engine sets it;
 	// a store leaves it empty.
@@ -104,6 +112,8 @@ type Delivery struct {
 	Binary bool
 	// Sequence is the number that its send returned.
 	Sequence uint64
+	// UpstreamSequence is that of [Sent].
+	UpstreamSequence string
 	// Sent is when the message was sent.
 	Sent time.Time
 	// FirstReceived is when it was first received; this receive's time if that

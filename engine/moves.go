@@ -16,7 +16,7 @@ func (g Grant) Sources(ctx context.Context, after string, limit int) (ListQueues
 // StartMove starts a task that moves the queue's messages in the background, at
 // most rate a second (zero for no limit). target must be opened for ActionSend.
 // If it is nil, each message returns to its source queue, and who must be
-// allowed to send there. It returns AccessDenied, and others as for [Store].
+// allowed to send there. It returns AccessDenied, NotLocal, and others as for [Store].
 func (g Grant) StartMove(ctx context.Context, who Principal, target *Grant, rate int) (MoveTask, error) {
 	if err := g.permits(ActionStartMove); err != nil {
 		return MoveTask{}, err
@@ -30,9 +30,28 @@ func (g Grant) StartMove(ctx context.Context, who Principal, target *Grant, rate
 	} else if err := g.maySendBack(ctx, who); err != nil {
 		return MoveTask{}, err
 	}
+	if err := g.requireLocalEnds(ctx, target); err != nil {
+		return MoveTask{}, err
+	}
 	task, err := g.engine.store.StartMove(ctx, p)
 	g.engine.mover.kick()
 	return task, err
+}
+
+// requireLocalEnds checks the queues that a move task would take from and add to.
+func (g Grant) requireLocalEnds(ctx context.Context, target *Grant) (err error) {
+	var targets []*Queue
+	if target != nil {
+		targets = []*Queue{target.Queue}
+	} else if targets, err = g.engine.Local(g.Queue).Sources(ctx); err != nil {
+		return err
+	}
+	for _, q := range append(targets, g.Queue) {
+		if err := g.engine.requireLocal(ctx, q, "no task can move its messages"); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // CancelMove makes a running task stop; errors as for [Store].

@@ -167,9 +167,12 @@ func (g Grant) DeleteUnused(ctx context.Context) (sources []*Queue, err error) {
 	}
 }
 
-// Purge removes all messages of the queue; errors as for [Store].
+// Purge removes all messages of the queue. It returns NotLocal, and others as for [Store].
 func (g Grant) Purge(ctx context.Context) error {
 	if err := g.permits(ActionPurge); err != nil {
+		return err
+	}
+	if err := g.engine.requireLocal(ctx, g.Queue, "it cannot be purged"); err != nil {
 		return err
 	}
 	err := g.engine.store.PurgeQueue(ctx, PurgeQueueParams{Queue: g.ID, Cooldown: g.engine.options.PurgeCooldown})

@@ -18,7 +18,7 @@ import (
 //
 // If the context ends, claimed messages are released as if they had not been
 // received. The engine sets Queue and InFlightLimit.
-func (g Grant) Receive(ctx context.Context, p ReceiveParams) (ReceiveResult, error) {
+func (g Grant) Receive(ctx context.Context, p ReceiveParams) (res ReceiveResult, err error) {
 	if err := g.permits(ActionReceive); err != nil {
 		return ReceiveResult{}, err
 	}
@@ -32,7 +32,11 @@ func (g Grant) Receive(ctx context.Context, p ReceiveParams) (ReceiveResult, err
 	p.Queue = g.ID
 	p.InFlightLimit = g.engine.options.InFlightLimit
 	p.Max = g.mostToClaim(&p)
-	res, err := g.engine.receive(ctx, &p)
+	if g.hasUpstream() {
+		res, err = g.receiveWithUpstream(ctx, &p)
+	} else {
+		res, err = g.engine.receive(ctx, &p)
+	}
 	if pay == payLater {
 		_ = g.throttle(payOwed) // never refused
 	}
@@ -170,6 +174,9 @@ const releaseTimeout = 10 * time.Second
 func (g Grant) Release(ctx context.Context, deliveries []Delivery) error {
 	if err := g.permits(ActionReceive); err != nil {
 		return err
+	}
+	if len(deliveries) > 0 && deliveries[0].Ref == "" { // a receive has messages of only one side
+		return g.releaseUpstream(ctx, deliveries)
 	}
 	err := g.engine.release(ctx, g.ID, deliveries)
 	if err == nil && g.observer != nil {

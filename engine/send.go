@@ -58,10 +58,20 @@ func (g Grant) send(ctx context.Context, messages []NewMessage) (sent []Sent, er
 		messages[i].ID = MessageID(id)
 		long = long || messages[i].needsChunks()
 	}
+	if g.hasUpstream() {
+		sent, err = g.sendUpstream(ctx, messages)
+	}
 	p := SendParams{Queue: g.ID, Messages: messages, Limits: g.engine.options.MaxBytes}
-	if long {
+	switch {
+	case err != nil:
+	case sent != nil:
+		if g.observer != nil {
+			g.observer.Sent(messages)
+		}
+		return sent, nil // a tail shows them if they are pulled
+	case long:
 		sent, err = g.sendInChunks(ctx, p)
-	} else {
+	default:
 		sent, err = g.engine.store.Send(ctx, p)
 	}
 	messages = messages[:len(sent)]

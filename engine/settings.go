@@ -32,6 +32,8 @@ type Settings struct {
 	// OnHold makes every receive find nothing. Everything else continues, including
 	// expiry.
 	OnHold bool
+	// HasUpstream makes the engine ask its [Upstreams] about each call.
+	HasUpstream bool
 	// Redrive says where messages go that were received too often; nil for
 	// nowhere.
 	Redrive *Redrive

@@ -83,7 +83,11 @@ type Store interface {
 	// result has one entry for each. A FIFO queue does not store duplicates (see
 	// Sent); a purge forgets the deduplication ids. It returns QueueFull or
 	// AccountFull, and stores nothing, if all the messages together, duplicates
-	// too, would exceed Limits.
+	// too, would exceed Limits. It returns RecordChanged, and stores nothing, if the
+	// record has another version.
+	//
+	// A message with a History is delivered with its send time, first receive and source, and
+	// its receives add to those here. A redrive keeps them, as it keeps any message's.
 	Send(ctx context.Context, p SendParams) ([]Sent, error)
 	// Publish is a send to several queues. The topic, itself a queue, treats the messages as
 	// Send would: it numbers and counts them, and if it is FIFO it finds duplicates. But it

@@ -7,6 +7,10 @@ type SendParams struct {
 	Queue    QueueID
 	Messages []NewMessage
 	Limits   ByteLimits
+	// Record, unless nil, is stored in the same commit, as by PutRecord.
+	Record *Record
+	// Probe stores nothing. The result for a message that is no duplicate is then zero.
+	Probe bool
 }
 
 // ReceiveParams describe one receive.

@@ -30,8 +30,11 @@ func (g Grant) ChangeVisibility(ctx context.Context, p HideParams) ([]error, err
 		return nil, err
 	}
 	results, at, refs := g.engine.open(len(p.Changes), func(i int) string { return p.Changes[i].Handle })
+	err := g.settleUpstream(results, func(foreign []int) ([]error, error) {
+		return g.engine.upstreams.ChangeVisibility(ctx, g.Queue, pick(p.Changes, foreign))
+	})
 	if len(refs) == 0 {
-		return results, nil
+		return results, err
 	}
 	changes := make([]Change, len(refs))
 	for k, ref := range refs {

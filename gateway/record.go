@@ -15,6 +15,15 @@ func (i *requestInfo) Observer() engine.Observer {
 	return (*Exchange)(i).traced()
 }
 
+// Waiting implements [engine.UpstreamRequest].
+func (i *requestInfo) Waiting(waits bool) { (*Exchange)(i).Waiting(waits) }
+
+// DownstreamHeader marks the calls that a server makes to its upstreams.
+const DownstreamHeader = "Queues-Downstream"
+
+// IsFromDownstream implements [engine.UpstreamRequest].
+func (i *requestInfo) IsFromDownstream() bool { return i.Request.Header.Get(DownstreamHeader) != "" }
+
 // traced returns the request's trace. It begins late, when the caller is known.
 func (x *Exchange) traced() *requestlog.Trace {
 	if x.trace.Begun() {

@@ -76,6 +76,9 @@ func (r *reader) check(f *File) {
 			r.checkSubscription(e, q)
 		}
 		r.checkMessages(e, q)
+		if e.Upstream != nil && len(e.Messages) > 0 {
+			r.failAt(e.at.to("messages"), "a queue with an upstream has no seed messages: they would reach a real queue")
+		}
 	}
 	r.checkTopics(f, declared)
 	for _, fn := range f.FunctionEntries(engine.Namespace{}) {

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 
 	"queues/engine/consumer/subscription"
+	"queues/engine/upstream"
 )
 
 // File declares queues and topics.
@@ -41,8 +42,16 @@ type Queue struct {
 	Policy       json.RawMessage     `json:"policy,omitempty"`
 	Subscription *Subscription       `json:"subscription,omitempty"`
 	Functions    map[string]Function `json:"functions,omitempty"`
+	Upstream     *Upstream           `json:"upstream,omitempty"`
 	// Messages are sent to the queue when "queues dev" creates it.
 	Messages []Message `json:"messages,omitempty"`
+}
+
+// Upstream is the SQS queue that a queue replaces.
+type Upstream struct {
+	upstream.Address
+	// Stage is only the first; empty for proxy. An apply never changes it, or it would undo a rollback.
+	Stage upstream.Stage `json:"stage,omitempty"`
 }
 
 // Message is a seed message.

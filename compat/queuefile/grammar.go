@@ -79,6 +79,12 @@ func fileShape() *shape {
 		"policy":       plain(document, "The access policy, in AWS's language."),
 		"subscription": subscriptionShape(),
 		"functions":    functionsShape("Lambda functions that consume the queue, by name.", mappingFields()),
+		"upstream": {kind: mapping, help: "The SQS queue that this one replaces.", required: []string{"url"}, fields: fields{
+			"url":     matching(`^https?://[^/?#@]+/[^?#]+$`, "the URL of a queue", "Its URL, whose host is the endpoint."),
+			"profile": plain(text, "A profile in the server's AWS configuration. Without it the SDK's default chain applies."),
+			"region":  plain(text, "Its region, if the URL has none."),
+			"stage":   oneOf(`The first stage (proxy). Only "queues switch" changes it later.`, "proxy", "pull", "local"),
+		}},
 		"messages": {kind: list, help: `Messages that "queues dev" sends when it creates the queue.`, each: &shape{kind: mapping, required: []string{"body"}, fields: fields{
 			"body":       plain(anything, "A text. Any other value is sent as JSON."),
 			"attributes": {kind: mapping, help: "Message attributes of the type String.", each: plain(text, "")},

@@ -30,6 +30,9 @@ func probes(s *shape) []any {
 			m := map[string]any{}
 			for _, needed := range s.required {
 				m[needed] = 1
+				if needed == "url" { // its pattern takes no number
+					m[needed] = "https://example.com/1/a"
+				}
 			}
 			m[key] = v
 			if s.kind == list {

@@ -40,6 +40,7 @@ var translations = map[engine.Code]translation{
 	engine.AccessDenied:              {sns.AuthorizationError, "Not authorized: "},
 	engine.QueueFull:                 notNow,
 	engine.AccountFull:               notNow,
+	engine.NotLocal:                  notNow,
 	engine.KeyDisabled:               notNow,
 	engine.KeyNotFound:               notNow,
 	engine.KeyInvalid:                notNow,

@@ -84,6 +84,12 @@ func PauseRestored(ctx context.Context, store engine.RecordStore, ids []string, 
 	return paused, nil
 }
 
+// IsRestored reports whether the store is between [PauseRestored] and [Registry.ResumeRestored].
+func IsRestored(ctx context.Context, store engine.RecordStore) (bool, error) {
+	pause, err := store.Record(ctx, RecordKind, restorePauseKey)
+	return pause.Version != 0, err
+}
+
 // ResumeRestored resumes the consumers that are paused with ReasonRestored. It returns how
 // many it resumed, and how many stay paused because this node cannot run them. After an
 // error it can be called again.

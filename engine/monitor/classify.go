@@ -30,6 +30,7 @@ func (mon *Monitor) classify(q *Queue, now time.Time) {
 		NoConsumerDismissed: q.Queue.Dismissed.NoConsumer,
 	}
 	facts.Damaged = q.Damaged
+	q.upstream.addTo(&facts)
 	q.keys = mon.keysOf(q.Queue)
 	if unreadableVersion := mon.unreadableVersion(); unreadableVersion != q.unreadableVersion {
 		// Probe again, but keep the last result. Otherwise each reload of the keys would hide the notice.

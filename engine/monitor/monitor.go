@@ -18,6 +18,7 @@ import (
 	"queues/engine/consumer"
 	"queues/engine/monitor/diagnose"
 	"queues/engine/topic"
+	"queues/engine/upstream"
 )
 
 // Step is how often time alone may change a queue's statistics.
@@ -33,9 +34,10 @@ type ReceiveLog interface {
 
 // Monitor keeps the latest [View]. It is safe for concurrent use.
 type Monitor struct {
-	// Keys and Topics may be set before the first read.
-	Keys   Keys
-	Topics *topic.Service
+	// Keys, Topics and Upstreams may be set before the first read.
+	Keys      Keys
+	Topics    *topic.Service
+	Upstreams func() []upstream.Status
 
 	engine     *engine.Engine
 	receiveLog ReceiveLog
@@ -86,9 +88,10 @@ func (mon *Monitor) update(ctx context.Context, old *View) (*View, error) {
 	v.Revision = res.Revision
 	v.consumers = groupByQueue(mon.consumers())
 	v.keys = mon.keysVersion()
+	v.upstreams = mon.upstreamsAt(v.Now)
 	queuesUnchanged := res.Partial && len(res.Queues)+len(res.Deleted) == 0
 	stillValid := queuesUnchanged && v.Now.Before(v.due) && v.keys == old.keys && !v.overview.Outdated()
-	if stillValid && maps.EqualFunc(v.consumers, old.consumers, sameConsumers) {
+	if stillValid && maps.EqualFunc(v.consumers, old.consumers, sameConsumers) && maps.Equal(v.upstreams, old.upstreams) {
 		return &v, nil
 	}
 	v.Version++
@@ -108,8 +111,9 @@ func (mon *Monitor) update(ctx context.Context, old *View) (*View, error) {
 	var candidates []*Queue
 	v.due = v.Now.Add(time.Hour)
 	for i, q := range v.Queues {
-		if !q.due.After(v.Now) || v.targetChanged(q) {
+		if !q.due.After(v.Now) || v.targetChanged(q) || q.upstream != v.upstreams[q.Queue.ID] {
 			q = v.mutable(i)
+			q.upstream = v.upstreams[q.Queue.ID]
 			q.dlq = v.dlqStateOf(q)
 			mon.classify(q, v.Now)
 			if q.needsProbe(v.Now) {

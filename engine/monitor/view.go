@@ -26,6 +26,7 @@ type View struct {
 	// due is when the first queue must be classified again.
 	due       time.Time
 	consumers consumersByQueue
+	upstreams map[engine.QueueID]upstreamFacts
 	// keys is [Keys.KeyErrorsVersion].
 	keys uint64
 	// hidden has the queues that hold topics and their backlogs. They are not in Queues.
@@ -59,6 +60,7 @@ type Queue struct {
 	deadLetters deadLetterCount
 	account     diagnose.Usage
 	keys        diagnose.Keys
+	upstream    upstreamFacts
 	// unreadableVersion is [Keys.UnreadableVersion] when it was last classified.
 	unreadableVersion uint64
 	// dlq is the state of its dead-letter queue.

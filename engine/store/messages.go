@@ -34,15 +34,27 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 				name: "a send", purpose: ForMessages, queue: e.Number, bytes: held,
 				expect: func(q *rules.Queue) { q.ExpectSend(p.Messages...) },
 				run: func(t *Transaction, q *rules.Queue) (err error) {
-					if t.noRoom != nil {
-						return t.noRoom
-					}
-					*sent, err = q.Send(&p, t.otherBytes(size, e.Name.Account, e.Number))
+					*sent, err = t.send(q, &p, size)
 					return err
 				},
 			})
 		})
 	})
+}
+
+func (t *Transaction) send(q *rules.Queue, p *engine.SendParams, size AccountSize) ([]engine.Sent, error) {
+	if p.Probe {
+		return q.Probe(p.Messages), nil
+	}
+	if t.noRoom != nil {
+		return nil, t.noRoom
+	}
+	sent, err := q.Send(p, t.otherBytes(size, q.Name.Account, q.Number))
+	if err == nil && p.Record != nil {
+		// RecordChanged must undo the send, so it ends the transaction.
+		must(t.driver.PutRecord(*p.Record))
+	}
+	return sent, err
 }
 
 // Receive claims messages. It reads large contents after the commit, so that the other calls

@@ -64,6 +64,18 @@ func (s *Service) DeadLetterQueues(ctx context.Context) (map[engine.QueueName]bo
 	return named, err
 }
 
+// DeliveringTo returns the names of the topics that have the queue as a subscriber, or as the
+// dead-letter queue of one. It asks for no permission.
+func (s *Service) DeliveringTo(ctx context.Context, queue engine.QueueName) (names []string, _ error) {
+	topics, err := s.All(ctx)
+	for _, t := range topics {
+		if slices.ContainsFunc(t.subscriptions, func(sub *Subscription) bool { return sub.Queue == queue || sub.DeadLetterQueue == queue }) {
+			names = append(names, t.Name.Name)
+		}
+	}
+	return names, err
+}
+
 func sortedByARN(all []*Subscription) []*Subscription {
 	slices.SortFunc(all, func(a, b *Subscription) int { return strings.Compare(a.ARN, b.ARN) })
 	return all

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/http"
 	"net/netip"
 	"net/url"
 	"slices"
@@ -27,6 +28,8 @@ const (
 	errOwnPort   addressError = "the address is a port of this server"
 	errPrivate   addressError = "the address is not public: that needs queue:Operate, or its network in --push-to"
 	errPlainHTTP addressError = "use https: plain HTTP needs queue:Operate, or the endpoint's network in --push-to"
+
+	errPlainUpstream addressError = "use https: plain HTTP works only on this machine, and in the networks of --push-to"
 )
 
 type networks []netip.Prefix
@@ -92,6 +95,8 @@ const (
 	listedOnly reach = iota
 	listedOrPublic
 	anywhere
+	// listedOrLoopback is that of an upstream without TLS.
+	listedOrLoopback
 )
 
 func reachOf(u *url.URL, trusted bool) reach {
@@ -114,6 +119,10 @@ func (p *Pusher) checkAddress(to netip.AddrPort, r reach) error {
 		return errOwnPort
 	case r == anywhere, networks(p.options.Allowed).contain(a):
 		return nil
+	case r == listedOrLoopback && a.IsLoopback():
+		return nil
+	case r == listedOrLoopback:
+		return errPlainUpstream
 	case !global.contain(a), reserved.contain(a), reserved.contain(inner):
 		return errPrivate
 	case r == listedOnly:
@@ -156,6 +165,29 @@ func (p *Pusher) CheckEndpoint(endpoint string, trusted bool) error {
 		return errPlainHTTP
 	}
 	return err
+}
+
+// UpstreamTransport returns the connections to the upstream of a queue, or why its URL is not allowed.
+// As for an endpoint, every connection is checked again.
+func (p *Pusher) UpstreamTransport(queueURL string) (http.RoundTripper, error) {
+	u, port, err := parseEndpoint(queueURL)
+	if err != nil {
+		return nil, err
+	}
+	r := anywhere
+	if u.Scheme != "https" {
+		r = listedOrLoopback
+	}
+	host := u.Hostname()
+	if host == "localhost" {
+		host = "127.0.0.1"
+	}
+	if a, notAddress := netip.ParseAddr(host); notAddress == nil {
+		err = p.checkAddress(netip.AddrPortFrom(a, port), r)
+	} else if r == listedOrLoopback && len(p.options.Allowed) == 0 && !strings.Contains("."+host+".", ".localhost.") {
+		err = errPlainUpstream
+	}
+	return p.upstreams[r], err
 }
 
 // addressesOf returns the known addresses of a host. Trusted names are not resolved, so the

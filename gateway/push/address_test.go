@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"net/netip"
 	"strings"
 	"testing"
@@ -43,6 +45,55 @@ func TestAddresses(t *testing.T) {
 			if !errors.Is(trusted, c.trusted) || !errors.Is(https, c.https) || !errors.Is(http, c.http) {
 				t.Errorf("%s\ntrusted: %v\nhttps: %v\nhttp: %v", host, trusted, https, http)
 			}
+		}
+	}
+}
+
+func TestAddressesOfUpstreams(t *testing.T) {
+	own := func() []net.Addr { return []net.Addr{&net.TCPAddr{IP: net.IPv6zero, Port: 9324}} }
+	plain := New(Options{Own: own})
+	listing := New(Options{Own: own, Allowed: networksOf("10.1.0.0/16")})
+	for _, c := range []struct {
+		p     *Pusher
+		want  error
+		bases string
+	}{
+		{plain, nil, "https://8.8.8.8 https://10.2.0.1 https://a.test http://127.0.0.1:1 http://[::1]:1 http://localhost:1 http://sqs.localhost:1"},
+		{plain, errPlainUpstream, "http://8.8.8.8 http://10.1.0.1 http://a.test http://notlocalhost"},
+		{plain, errOwnPort, "http://localhost:9324 https://127.0.0.1:9324"},
+		{plain, errForbidden, "http://169.254.169.254 https://169.254.169.254"},
+		{listing, nil, "http://10.1.0.1 http://a.test"},
+		{listing, errPlainUpstream, "http://10.2.0.1"},
+	} {
+		for base := range strings.FieldsSeq(c.bases) {
+			if _, err := c.p.UpstreamTransport(base + "/1/q"); !errors.Is(err, c.want) {
+				t.Errorf("%s: got %v, want %v", base, err, c.want)
+			}
+		}
+	}
+}
+
+// The name of an upstream passes unresolved. Here a request to an address stands for its resolving.
+func TestConnectionsToUpstreamsAreChecked(t *testing.T) {
+	for _, c := range []struct {
+		url, resolved string
+		want          error
+	}{
+		{"http://a.test/1/q", "http://10.2.0.1/", errPlainUpstream},
+		{"https://a.test/1/q", "https://224.0.0.1/", errForbidden},
+	} {
+		p := New(Options{Allowed: networksOf("10.1.0.0/16")})
+		transport, err := p.UpstreamTransport(c.url)
+		if err != nil {
+			t.Fatal(err)
+		}
+		request := httptest.NewRequestWithContext(t.Context(), http.MethodPost, c.resolved, nil)
+		answer, err := transport.RoundTrip(request)
+		if err == nil {
+			answer.Body.Close()
+		}
+		if !errors.Is(err, c.want) {
+			t.Errorf("%s at %s: got %v, want %v", c.url, c.resolved, err, c.want)
 		}
 	}
 }

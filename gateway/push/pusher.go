@@ -43,7 +43,9 @@ type Pusher struct {
 	options    Options
 	lookup     func(ctx context.Context, network, host string) ([]netip.Addr, error)
 	transports [anywhere + 1]*http.Transport
-	quota      quota
+	// upstreams are apart, so that long polls leave the connections of pushes alone.
+	upstreams map[reach]*http.Transport
+	quota     quota
 	// longResponses is a semaphore for the long responses in memory.
 	longResponses chan struct{}
 }
@@ -58,6 +60,10 @@ func New(o Options) *Pusher {
 	}
 	for r := range p.transports {
 		p.transports[r] = p.newTransport(reach(r))
+	}
+	p.upstreams = map[reach]*http.Transport{anywhere: p.newTransport(anywhere), listedOrLoopback: p.newTransport(listedOrLoopback)}
+	for _, t := range p.upstreams {
+		t.MaxConnsPerHost = 0 // a send must not wait for a poll to end
 	}
 	return p
 }
@@ -91,6 +97,9 @@ func (p *Pusher) newTransport(r reach) *http.Transport {
 // Close closes the idle connections. Stop the consumers first.
 func (p *Pusher) Close() {
 	for _, t := range p.transports {
+		t.CloseIdleConnections()
+	}
+	for _, t := range p.upstreams {
 		t.CloseIdleConnections()
 	}
 }

@@ -82,7 +82,9 @@ func (t *Trace) Received(deliveries []engine.Delivery) {
 	t.messages = len(deliveries)
 	t.log.callers.note(t.queue.ID, t.who, t.atMS, received, t.messages)
 	for i := range deliveries {
-		t.log.receives.add(t.queue.ID, t.who, t.atMS, &deliveries[i])
+		if deliveries[i].Ref != "" { // we do not see the end of an upstream's
+			t.log.receives.add(t.queue.ID, t.who, t.atMS, &deliveries[i])
+		}
 	}
 }
 

@@ -778,7 +778,7 @@ components:
             not_found, queue_not_found, subscription_not_found, redrive_not_found, policy_not_found, # 404
             method_not_allowed, # 405
             queue_in_use, receipt_handle_stale, queue_name_taken, queue_deleted_recently, queue_limit_exceeded, # 409
-            subscription_exists, redrive_in_progress, redrive_ended, # 409
+            subscription_exists, redrive_in_progress, redrive_ended, not_local, # 409
             message_too_large, batch_too_large, too_many_attributes, attribute_name_too_long, # 413
             invalid_range, # 416
             throttled, purge_too_soon, in_flight_limit, storage_limit, # 429

@@ -89,7 +89,7 @@ func (r *request) count(q *engine.Queue) (*counts, error) {
 	if err != nil {
 		return nil, err
 	}
-	n, err := g.Counts(r.ctx)
+	n, err := g.TotalCounts(r.ctx)
 	return countsOf(n, r.engine.Clock().Now()), err
 }
 

@@ -76,7 +76,7 @@ func (*API) getCounts(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	n, err := g.Counts(r.ctx)
+	n, err := g.TotalCounts(r.ctx)
 	return countsOf(n, r.engine.Clock().Now()), err
 }
 

@@ -65,7 +65,7 @@ func TestEveryCodeIsExplained(t *testing.T) {
 	}
 	adminOnly := []engine.Code{
 		engine.BodyGone, engine.MessageInFlight, engine.MessageNotInFlight, engine.RecordChanged,
-		engine.TopicNotFound, engine.TopicSubscriptionNotFound, engine.TooManySubscriptions, engine.TooManyFilters,
+		engine.TopicNotFound, engine.TopicSubscriptionNotFound, engine.TooManySubscriptions, engine.TooManyFilters, engine.UpstreamNotFound,
 	}
 	for code := range engine.Code(math.MaxUint8) {
 		e := jsonapi.Translate(&engine.Error{Code: code})

@@ -44,9 +44,15 @@ type process struct {
 // start runs the built server over a data folder.
 func start(t *testing.T, data string, args ...string) *process {
 	t.Helper()
+	return startWithEnv(t, nil, data, args...)
+}
+
+// startWithEnv adds variables to the server's environment, as NAME=value.
+func startWithEnv(t *testing.T, env []string, data string, args ...string) *process {
+	t.Helper()
 	p := &harness.Process{
 		Args: append([]string{*binary, "serve", "--log-format=json", "--data=" + data}, args...),
-		Env:  []string{"QUEUES_LISTEN=" + anyPort, "QUEUES_ADMIN=" + anyPort},
+		Env:  append([]string{"QUEUES_LISTEN=" + anyPort, "QUEUES_ADMIN=" + anyPort}, env...),
 	}
 	check(t, p.Serve())
 	t.Cleanup(p.Kill)

@@ -9,7 +9,7 @@ import (
 	"github.com/go-rod/rod/lib/input"
 )
 
-// views are the pages and dialogs of the shop. Those for signing in and the first run are
+// views are the pages and dialogs of the shop. Those for signing in, the first run and an upstream are
 // audited in their own tests.
 var views = []struct {
 	name, path string

@@ -22,11 +22,11 @@ const (
 )
 
 // messageAt is the position of the message among the arguments of each logging function.
-// At 2, the level comes just before it.
-var messageAt = map[string]int{"Warn": 0, "Error": 0, "WarnContext": 1, "ErrorContext": 1, "Log": 2, "LogAttrs": 2, "writeLine": 2}
+// At 2, and for logEvent, the level comes just before it.
+var messageAt = map[string]int{"logEvent": 1, "Warn": 0, "Error": 0, "WarnContext": 1, "ErrorContext": 1, "Log": 2, "LogAttrs": 2, "writeLine": 2}
 
-// exempt are calls with a variable level: one that never warns, and one that repeats lines.
-var exempt = []string{`"a delivery failed"`, "l.text"}
+// exempt are calls with a variable level: one that never warns, one that repeats lines, and that within logEvent.
+var exempt = []string{`"a delivery failed"`, "l.text", "event"}
 
 var (
 	tail   = regexp.MustCompile(`[:;] .*`)
@@ -94,7 +94,7 @@ func warning(node ast.Node) ast.Expr {
 	if !logs || len(call.Args) <= at || name == "http.Error" || slices.Contains(exempt, types.ExprString(call.Args[at])) {
 		return nil
 	}
-	if at == 2 && slices.Contains([]string{"slog.LevelDebug", "slog.LevelInfo"}, types.ExprString(call.Args[1])) {
+	if at > 0 && slices.Contains([]string{"slog.LevelDebug", "slog.LevelInfo"}, types.ExprString(call.Args[at-1])) {
 		return nil
 	}
 	return call.Args[at]

@@ -218,6 +218,7 @@ func TestTheGuideIsWhatTheServerSays(t *testing.T) {
 	t.Parallel()
 	s := start(t, withFunction("idle"))
 	s.withConsumers()
+	s.withUpstream()
 	s.dropCopy("news")
 	s.abandon("orders")
 	s.try("ReceiveMessage", "none")

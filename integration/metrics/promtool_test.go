@@ -106,6 +106,7 @@ func TestPromtoolAcceptsMetricsRulesAndGuide(t *testing.T) {
 	t.Parallel()
 	s := start(t, withFunction("idle"))
 	s.withConsumers()
+	s.withUpstream()
 	s.dropCopy("news")
 	s.abandon("orders")
 	s.try("ReceiveMessage", "none")

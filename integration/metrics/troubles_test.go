@@ -164,6 +164,14 @@ var troubles = map[string]trouble{
 			s.topic(name)
 		}
 	}},
+	"UpstreamWorks": {cause: func(s *testServer) { s.withUpstream() }},
+	"UpstreamFails": {alerts: []string{"QueuesUpstreamFailing"}, cause: func(s *testServer) {
+		s.addUpstream("orders", "127.0.0.1:1", "proxy")
+		s.clock.Advance(time.Minute)
+	}},
+	"UpstreamBehind": {alerts: []string{"QueuesUpstreamBehind"}, cause: func(*testServer) {}, series: map[string]float64{
+		`queues_notice{code="upstream_behind"}`: 1,
+	}},
 	"TooSlow": {alerts: []string{"QueueConsumersTooSlow"}, cause: func(s *testServer) {
 		for range 13 {
 			s.send("orders", 10)

@@ -57,6 +57,9 @@ type commands struct {
 	Import importCommand `cmd:"" group:"Use a queues file" help:"Convert init scripts, a compose file, a template, serverless.yml or an ElasticMQ configuration to a queues file."`
 	Schema schemaCommand `cmd:"" group:"Use a queues file" help:"Print the JSON Schema of the queues file, for editors."`
 
+	Upstream upstreamCommand `cmd:"" group:"Move from AWS" suggest:"upstreams" help:"List, check, add and remove the SQS queues that local ones replace."`
+	Switch   switchCommand   `cmd:"" group:"Move from AWS" suggest:"cutover" help:"Move a queue's traffic from its upstream to this server, or back."`
+
 	Backup   backupCommand   `cmd:"" group:"Look after data" help:"Back up a running server: to a file, to a pipe, or on a schedule."`
 	Check    checkCommand    `cmd:"" group:"Look after data" help:"Check a backup, the data folder of a stopped server, or PostgreSQL for damage."`
 	Restore  restoreCommand  `cmd:"" group:"Look after data" help:"Restore a backup into a new data folder."`

@@ -15,16 +15,18 @@ import (
 )
 
 type exportCommand struct {
-	Server  serverExport `embed:""`
-	AWS     bool         `name:"aws" group:"From AWS" help:"Read one region of an AWS account, with the credentials of the AWS CLI."`
-	Profile string       `group:"From AWS" placeholder:"NAME" help:"Profile in the AWS configuration."`
-	Prefix  string       `group:"From AWS" placeholder:"TEXT" help:"Only queues and topics whose names begin with this, and the dead-letter queues of those queues."`
+	Server   serverExport `embed:""`
+	AWS      bool         `name:"aws" group:"From AWS" help:"Read one region of an AWS account, with the credentials of the AWS CLI."`
+	Profile  string       `group:"From AWS" placeholder:"NAME" help:"Profile in the AWS configuration."`
+	Upstream bool         `group:"From AWS" help:"Make each queue there the upstream of its namesake, to move its traffic with \"queues switch\"."`
+	Prefix   string       `group:"From AWS" placeholder:"TEXT" help:"Only queues and topics whose names begin with this, and the dead-letter queues of those queues."`
 }
 
 // Validate is called by the parser.
 func (c exportCommand) Validate() error {
 	return errors.Join(
 		require(c.AWS || c.Profile+c.Prefix == "", "--profile and --prefix need --aws"),
+		require(c.AWS || !c.Upstream, "--upstream needs --aws"),
 		require(!c.AWS || !c.Server.All, "--all: --aws reads one region at a time"),
 	)
 }
@@ -33,7 +35,7 @@ func (c exportCommand) Run(ctx context.Context, env Env) error {
 	if !c.AWS {
 		return withSession(ctx, &c.Server.Flags, env, func(s *session) error { return c.Server.print(ctx, s) })
 	}
-	file, notes, err := aws.Export(ctx, aws.Options{Profile: c.Profile, Region: c.Server.Region, Prefix: c.Prefix})
+	file, notes, err := aws.Export(ctx, aws.Options{Profile: c.Profile, Region: c.Server.Region, Prefix: c.Prefix, Upstream: c.Upstream})
 	writeNotes(env.Err, notes)
 	if err != nil {
 		return err

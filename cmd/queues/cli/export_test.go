@@ -12,3 +12,6 @@ func ParseClientCommand(args []string) (run func(context.Context, Env) int, err 
 	line, err := parser.Parse(args)
 	return func(ctx context.Context, env Env) int { return runCommand(ctx, line, env) }, err
 }
+
+// UseAWSProfile is for the tests outside the package.
+var UseAWSProfile = useAWSProfile

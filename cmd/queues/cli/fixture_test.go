@@ -44,12 +44,18 @@ type fixture struct {
 
 func newFixture(t *testing.T, c server.Config, queues ...string) *fixture {
 	t.Helper()
+	c.Dev = true
+	return startFixture(t, c, queues...)
+}
+
+// startFixture is newFixture for a server that need not be one for development.
+func startFixture(t *testing.T, c server.Config, queues ...string) *fixture {
+	t.Helper()
 	w := &fixture{t: t, clock: storetest.NewManualClock(time.Date(2026, 6, 15, 1, 0, 0, 0, time.UTC))}
 	c.Listen = "127.0.0.1:0"
 	c.Admin = "127.0.0.1:0"
 	c.PublicURL = "http://sqs.example.com"
 	c.Data = sqlitetest.Dir(t)
-	c.Dev = true
 	c.Clock = w.clock
 	w.config = c
 	w.start()

@@ -5,6 +5,7 @@ import (
 	"context"
 	"math"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -67,16 +68,30 @@ func (c *listCommand) Run(ctx context.Context, s *session) error {
 		s.out.Say(terminal.Plain, "No queue matches.")
 		return nil
 	}
-	var rows []terminal.Row
-	for _, q := range list.Queues {
-		rows = append(rows, terminal.Row{Cells: append([]string{q.v.Name}, s.flow(&q.v)...), Warning: s.notice(q.v.Notice)})
-	}
 	s.out.BlankLine()
-	s.out.Table(append([]terminal.Column{{Title: "Queue"}}, flowColumns...), rows)
-	if more := list.Total - len(rows); more > 0 {
+	s.printQueueTable(list.Queues)
+	if more := list.Total - len(list.Queues); more > 0 {
 		s.out.Say(terminal.Dim, "%s more: --limit 0 lists all.", number(more))
 	}
 	return nil
+}
+
+// printQueueTable has a column for the stage only if one of the queues has an upstream.
+func (s *session) printQueueTable(queues []verbatim[apitypes.Queue]) {
+	hasStages := slices.ContainsFunc(queues, func(q verbatim[apitypes.Queue]) bool { return q.v.Stage != "" })
+	columns := []terminal.Column{{Title: "Queue"}}
+	if hasStages {
+		columns = append(columns, terminal.Column{Title: "Stage"})
+	}
+	var rows []terminal.Row
+	for _, q := range queues {
+		cells := []string{q.v.Name}
+		if hasStages {
+			cells = append(cells, cmp.Or(string(q.v.Stage), terminal.None))
+		}
+		rows = append(rows, terminal.Row{Cells: append(cells, s.flow(&q.v)...), Warning: s.notice(q.v.Notice)})
+	}
+	s.out.Table(append(columns, flowColumns...), rows)
 }
 
 // fetch joins pages. A queue that changes its place meanwhile is listed once at most.

@@ -59,14 +59,14 @@ func (c renewCommand) Run(ctx context.Context, env Env) error {
 }
 
 // pause pauses the subscriptions, unless --resume is set, and returns how many.
-func (c renewCommand) pause(ctx context.Context, o postgres.Options) (int, error) {
+func (c renewCommand) pause(ctx context.Context, o postgres.Options) (none pausedCounts, _ error) {
 	if c.Resume {
-		return 0, nil
+		return none, nil
 	}
 	o.ExpiryGrace = server.ExpiryGrace // as at the start of a node
 	store, err := postgres.Open(ctx, o)
 	if err != nil {
-		return 0, err
+		return none, err
 	}
 	paused, err := pauseRestored(ctx, store, store.Clock().Now())
 	return paused, errors.Join(err, store.Close())

@@ -30,7 +30,7 @@ type (
 type resumeCommand struct {
 	Flags
 	Name     string `arg:"" queue:"" optional:"" help:"A queue or a function."`
-	Consumer string `arg:"" optional:"" help:"If the queue has several: \"subscription\", or a function."`
+	Consumer string `arg:"" optional:"" help:"If the queue has several: \"subscription\", or a function. Or \"upstream\", after a restore."`
 	Restored bool   `help:"Resume all subscriptions that a restore has paused, in every account and region."`
 }
 
@@ -75,6 +75,9 @@ func (c *resumeCommand) Run(ctx context.Context, s *session) error {
 	}
 	if c.Restored {
 		return resumeRestored(ctx, s)
+	}
+	if c.Consumer == "upstream" {
+		return resumeUpstream(ctx, s, c.Name)
 	}
 	var got verbatim[apitypes.ConsumerDetail]
 	chosen := consumerChoice{Name: c.Name, Consumer: c.Consumer}

@@ -12,13 +12,14 @@ import (
 	"queues/engine/consumer/subscription"
 	"queues/engine/store/sqlite"
 	"queues/engine/topic"
+	"queues/engine/upstream"
 )
 
 // restoreCommand makes a data folder of a copy.
 type restoreCommand struct {
 	File   string `arg:"" name:"file" help:"The backup, as \"queues backup\" wrote it, or - for standard input."`
 	Data   string `env:"QUEUES_DATA" default:"data" placeholder:"DIR" help:"Data folder to create (./${default}). One that has data is rejected."`
-	Resume bool   `help:"Let the subscriptions push immediately. Without it they start paused."`
+	Resume bool   `help:"Let the subscriptions push, and the upstreams work, immediately. Without it they start paused."`
 	// Store exists only to be rejected with advice.
 	Store string `env:"QUEUES_STORE" hidden:""`
 }
@@ -34,7 +35,7 @@ func (c restoreCommand) AfterApply() error {
 
 func (c restoreCommand) Run(ctx context.Context, env Env) error {
 	o := sqlite.Options{Dir: c.Data, Clock: engine.NewSystemClock(), Log: commandLog(env.Err)}
-	var paused int
+	var paused pausedCounts
 	if !c.Resume {
 		o.OnRestore = func(ctx context.Context, records engine.RecordStore) (err error) {
 			paused, err = pauseRestored(ctx, records, o.Clock.Now())
@@ -48,21 +49,32 @@ func (c restoreCommand) Run(ctx context.Context, env Env) error {
 	return err
 }
 
-// pauseRestored pauses the push subscriptions of queues, and the endpoints and functions of topics.
-func pauseRestored(ctx context.Context, store engine.RecordStore, now time.Time) (int, error) {
+// pausedCounts are what restore or renew has paused.
+type pausedCounts struct{ subscriptions, upstreams int }
+
+// pauseRestored pauses the push subscriptions and upstreams of queues, and the endpoints and functions of topics.
+func pauseRestored(ctx context.Context, store engine.RecordStore, now time.Time) (paused pausedCounts, err error) {
 	ofTopics, err := topic.RestoredConsumers(ctx, store)
-	if err != nil {
-		return 0, err
+	if err == nil {
+		paused.upstreams, err = upstream.PauseRestored(ctx, store)
 	}
-	return subscription.PauseRestored(ctx, store, now, ofTopics...)
+	if err == nil {
+		paused.subscriptions, err = subscription.PauseRestored(ctx, store, now, ofTopics...)
+	}
+	return paused, err
 }
 
-// pausedLine reports how many subscriptions restore or renew has paused. It is empty with --resume.
-func pausedLine(paused int, resume bool) string {
+// pausedLine reports what restore or renew has paused. It is empty with --resume.
+func pausedLine(paused pausedCounts, resume bool) string {
 	if resume {
 		return ""
 	}
-	return fmt.Sprintf("subscriptions paused: %d, and new ones start paused. If this is not a drill, run \"queues resume --restored\" once the server is up\n", paused)
+	const text = "subscriptions paused: %d, and new ones start paused. If this is not a drill, run \"queues resume --restored\" once the server is up\n"
+	lines := fmt.Sprintf(text, paused.subscriptions)
+	if paused.upstreams > 0 {
+		lines += fmt.Sprintf("upstreams paused: %d, since they would take the messages of production. Resume each with \"queues resume NAME upstream\"\n", paused.upstreams)
+	}
+	return lines
 }
 
 func (c restoreCommand) restore(ctx context.Context, o sqlite.Options) error {

@@ -47,6 +47,7 @@ func (c *showCommand) Run(ctx context.Context, s *session) error {
 	}
 	var view struct {
 		Queue    verbatim[apitypes.QueueDetail] `json:"queue"`
+		Upstream *verbatim[apitypes.Upstream]   `json:"upstream,omitempty"`
 		Shared   *verbatim[apitypes.Shared]     `json:"shared,omitempty"`
 		Messages []verbatim[apitypes.Message]   `json:"messages"`
 		Skipped  int64                          `json:"skipped,omitempty"`
@@ -55,6 +56,11 @@ func (c *showCommand) Run(ctx context.Context, s *session) error {
 		return err
 	}
 	q := &view.Queue.v
+	if q.Stage != "" {
+		if err := s.Get(ctx, upstreamPath(c.Name), nil, &view.Upstream); err != nil {
+			return err
+		}
+	}
 	query := c.query()
 	query.Set("state", strings.ReplaceAll(c.State, "-", "_"))
 	if q.IsDeadLetterQueue && q.Can.Bodies {
@@ -75,6 +81,9 @@ func (c *showCommand) Run(ctx context.Context, s *session) error {
 		return nil
 	}
 	s.printQueue(q)
+	if view.Upstream != nil {
+		s.printUpstream(&view.Upstream.v)
+	}
 	s.printCallers(q)
 	if view.Shared != nil {
 		s.printShared(&view.Shared.v)

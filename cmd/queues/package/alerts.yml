@@ -162,6 +162,14 @@ groups:
           summary: "{{ $labels.queue }} lacks an encryption key."
           description: "Sends fail, or receives skip messages until they expire. The console names the key: enable it, or put it back into the key file."
 
+      - alert: QueuesUpstreamFailing
+        expr: queues_notice{code="upstream_failing"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The upstream of {{ $labels.queue }} fails, or is paused since a restore."
+          description: "queues upstream says why. Sends fail unless the stage is local, and what is upstream waits there."
+
       - alert: QueueConsumerPaused
         expr: queues_notice{code="consumer_paused"}
         for: 1m
@@ -233,6 +241,14 @@ groups:
         annotations:
           summary: "{{ $labels.queue }} has grown for ten minutes."
           description: "Add consumers, or let them use batches."
+
+      - alert: QueuesUpstreamBehind
+        expr: queues_notice{code="upstream_behind"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Messages reach {{ $labels.queue }} from its upstream five minutes late, or more."
+          description: "That is usual while an old backlog is pulled. queues upstream shows how much is left there, and the rate."
 
       - alert: QueueFilterDeletes
         expr: queues_notice{code="filter_deletes"}

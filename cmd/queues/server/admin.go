@@ -23,6 +23,7 @@ func (s *Server) openAdmin(proxies []netip.Prefix) {
 	s.monitor = monitor.New(s.engine, s.calls, s.subscriptions.Consumers, s.log)
 	s.monitor.Keys = s.encrypted
 	s.monitor.Topics = s.topics
+	s.monitor.Upstreams = s.upstreams.All
 	s.admin = admin.New(admin.Options{
 		Log:            s.log,
 		Audit:          s.output.auditLog(s.config),
@@ -65,6 +66,7 @@ func (s *Server) adminAPI() *api.API {
 		Subscriptions: s.subscriptions,
 		Topics:        s.topics,
 		SNS:           s.sns,
+		Upstreams:     s.upstreams,
 		Files:         s.reconciler(),
 		FileTrouble:   s.queuesFileError,
 		Encryption:    s.encrypted.Status,

@@ -53,6 +53,7 @@ func (s *Server) startConsumers(ctx context.Context) (giveUp func()) {
 	}
 	s.subscriptions.Start()
 	s.topics.Start()
+	s.upstreams.Start()
 	return func() {
 		cancel()
 		trying.Wait()

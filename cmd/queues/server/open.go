@@ -49,6 +49,7 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 		return err
 	}
 	s.openTopics()
+	s.upstreams = newUpstreams(s)
 	if err := s.openTestState(ctx, wakeups); err != nil {
 		return fmt.Errorf("--snapshot: %w", err)
 	}

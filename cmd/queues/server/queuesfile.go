@@ -105,7 +105,9 @@ func (c Config) openSource(ctx context.Context) (s *source, functions []eventsou
 }
 
 func (s *Server) reconciler() *reconcile.Service {
-	return &reconcile.Service{Engine: s.engine, Subscriptions: s.subscriptions, Topics: s.topics, Functions: s.functions.List, Seeds: s.config.Dev}
+	return &reconcile.Service{
+		Engine: s.engine, Subscriptions: s.subscriptions, Topics: s.topics, Upstreams: s.upstreams, Functions: s.functions.List, Seeds: s.config.Dev,
+	}
 }
 
 // setUpQueues comes before the ports serve, so the first request finds the queues.

@@ -95,6 +95,10 @@ func (s *Server) release() error {
 	if s.topics != nil {
 		s.topics.Close()
 	}
+	if s.upstreams != nil {
+		s.upstreams.Close()
+		s.pusher.Close()
+	}
 	if s.handleKeys != nil {
 		s.handleKeys.Stop()
 	}

@@ -19,6 +19,7 @@ import (
 	"queues/engine/store/encryption"
 	"queues/engine/topic"
 	"queues/engine/triage"
+	"queues/engine/upstream"
 	"queues/gateway"
 	"queues/gateway/admin/metrics"
 	"queues/gateway/awsapi"
@@ -63,6 +64,7 @@ type Server struct {
 	functions     *lambda.Functions
 	topics        *topic.Service
 	sns           *topics.Service
+	upstreams     *upstream.Service
 	// handleKeys is nil without access keys and encryption keys.
 	handleKeys *handlekey.Service
 	// source is --queues or --declare. fileWatcher is nil while there is no file to apply.

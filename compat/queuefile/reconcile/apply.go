@@ -13,7 +13,9 @@ func (p *planner) apply(ctx context.Context) error {
 	if err := p.authorize(ctx); err != nil {
 		return err
 	}
-	for _, phase := range []func(context.Context, *step) error{p.putQueue, p.putMessages, p.putRedrive, p.putSubscription, p.putRecord} {
+	for _, phase := range []func(context.Context, *step) error{
+		p.putQueue, p.putMessages, p.putRedrive, p.putDeadLetterUpstream, p.putUpstream, p.putSubscription, p.putRecord,
+	} {
 		for _, s := range p.steps {
 			if err := phase(ctx, s); err != nil {
 				return &PartlyAppliedError{Subject: p.displayName(s.Name), Err: err}
@@ -46,7 +48,7 @@ func (p *planner) authorize(ctx context.Context) error {
 	for _, s := range p.steps {
 		u := s.update
 		subscribes := s.setsSubscription && s.Subscription != nil
-		configures := s.setsRedrive || s.setsSubscription || !s.creates && (len(u.Attributes) > 0 || s.record != nil)
+		configures := s.setsRedrive || s.setsSubscription || s.setsUpstream || !s.creates && (len(u.Attributes) > 0 || s.record != nil)
 		for _, need := range []struct {
 			applies bool
 			engine.Access

@@ -134,7 +134,9 @@ func (e *exporter) queue(ctx context.Context, q *engine.Queue) (*queuefile.Queue
 		out.Subscription = queuefile.FromSubscription(sub)
 	}
 	out.Functions = e.exportFunctions(q.Name)
-	return out, err
+	source, unread := e.upstreamOf(ctx, q)
+	out.Upstream = exportedUpstream(source)
+	return out, cmp.Or(err, unread)
 }
 
 // exportFunctions returns the functions of a queue. For an empty name it returns those without one.

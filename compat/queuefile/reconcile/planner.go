@@ -48,6 +48,8 @@ type step struct {
 	// update holds what differs, apart from redrive and subscription.
 	update                        compat.Update
 	setsRedrive, setsSubscription bool
+	// skipsUpstream is true if the file still has an upstream that was removed by hand.
+	setsUpstream, skipsUpstream bool
 	// seeds is true if the file's messages are to be sent.
 	seeds bool
 	// record is nil if the stored one stays.
@@ -123,8 +125,9 @@ func (p *planner) mayAccess(name engine.QueueName) bool {
 
 func (p *planner) find(ctx context.Context, s *step) (err error) {
 	// A declared endpoint is trusted, and a plan would confirm a guessed secret.
-	if !p.mayAccess(s.Name) || s.Subscription != nil && !p.caller.Operator {
-		return &engine.Error{Code: engine.AccessDenied, Text: "a file with subscriptions, or with queues of another account, needs queue:Operate"}
+	reachesOut := s.Subscription != nil || s.Upstream != nil
+	if !p.mayAccess(s.Name) || reachesOut && !p.caller.Operator {
+		return &engine.Error{Code: engine.AccessDenied, Text: "a file with subscriptions or upstreams, or with queues of another account, needs queue:Operate"}
 	}
 	if err := p.allowed(ctx, engine.Access{Who: p.caller.Who, Name: s.Name}, engine.ActionInspect, engine.ActionListTags); err != nil {
 		return err
@@ -143,7 +146,9 @@ func (s *step) keys() []string {
 	for key := range s.Tags {
 		keys = append(keys, tagPrefix+key)
 	}
-	for key, named := range map[string]bool{keyPolicy: s.Policy != nil, keyRedrive: s.Redrive != nil, keySubscription: s.Subscription != nil} {
+	for key, named := range map[string]bool{
+		keyPolicy: s.Policy != nil, keyRedrive: s.Redrive != nil, keySubscription: s.Subscription != nil, keyUpstream: s.Upstream != nil,
+	} {
 		if named {
 			keys = append(keys, key)
 		}
@@ -156,7 +161,12 @@ func (p *planner) compare(ctx context.Context, s *step) error {
 	if err != nil {
 		return err
 	}
+	source, err := p.upstreamOf(ctx, s.before)
+	if err != nil {
+		return err
+	}
 	have := settingsOf(s.before, sub)
+	have[keyUpstream] = upstreamSetting(source)
 	keys := s.keys()
 	left := p.leftovers(s.before.ID.String(), keys, have, settingsOf(compat.DefaultQueue(s.Name), nil))
 	if p.request.Prune {
@@ -169,6 +179,12 @@ func (p *planner) compare(ctx context.Context, s *step) error {
 		return err
 	}
 	want := settingsOf(s.after, sub)
+	if want[keyUpstream], err = planUpstream(ctx, p, s, source, keys); err != nil {
+		return err
+	}
+	if s.skipsUpstream {
+		have[keyUpstream] = want[keyUpstream]
+	}
 	change := Change{Action: "update", Queue: p.displayName(s.Name)}
 	s.update = compat.Update{Attributes: map[string]string{}, Tags: map[string]string{}}
 	if s.creates {
@@ -237,7 +253,7 @@ func (p *planner) project(s *step, keys []string) map[string]string {
 			delete(s.after.Tags, tag)
 		case key == keyRedrive:
 			s.after.Redrive = nil
-		case key != keySubscription:
+		case key != keySubscription && key != keyUpstream:
 			attributes[key] = values[key]
 		}
 	}
@@ -290,6 +306,8 @@ func (s *step) set(key, attribute string) {
 		s.setsRedrive = true
 	case key == keySubscription:
 		s.setsSubscription = true
+	case key == keyUpstream:
+		s.setsUpstream = true
 	default:
 		s.update.Attributes[key] = attribute
 	}

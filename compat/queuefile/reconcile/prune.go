@@ -43,7 +43,7 @@ func (p *planner) checkDropped(ctx context.Context) error {
 			continue
 		}
 		n, err := p.messages(ctx, q)
-		if err := cmp.Or(err, p.checkUnused(ctx, q)); err != nil {
+		if err := cmp.Or(err, p.checkUnused(ctx, q), checkDroppedUpstream(ctx, p, q)); err != nil {
 			return err
 		}
 		if n > 0 && !p.request.DeleteMessages {

@@ -25,6 +25,7 @@ const (
 	keyPolicy       = "Policy"
 	keyRedrive      = "RedrivePolicy"
 	keySubscription = "subscription"
+	keyUpstream     = "upstream"
 	tagPrefix       = "tags."
 )
 
@@ -137,7 +138,12 @@ func (s *Service) Declared(ctx context.Context, who engine.Principal, q *engine.
 		}
 	}
 	out := &Declared{Owner: r.Owner, Settings: []string{}, Differences: []Difference{}}
+	source, err := s.upstreamOf(ctx, q)
+	if err != nil {
+		return nil, err
+	}
 	now := settingsOf(q, sub)
+	now[keyUpstream] = upstreamSetting(source)
 	seesTags := s.Engine.May(ctx, who, engine.ActionListTags, q)
 	for _, key := range slices.Sorted(maps.Keys(r.Settings)) {
 		if !seesTags && strings.HasPrefix(key, tagPrefix) {

@@ -10,6 +10,7 @@ import (
 	"queues/engine"
 	"queues/engine/consumer/subscription"
 	"queues/engine/topic"
+	"queues/engine/upstream"
 )
 
 // Service plans, applies and exports files.
@@ -17,6 +18,7 @@ type Service struct {
 	Engine        *engine.Engine
 	Subscriptions *subscription.Service
 	Topics        *topic.Service
+	Upstreams     *upstream.Service
 	// Functions lists those of this node.
 	Functions func() []eventsource.Function
 	// Seeds sends the messages that a file gives a new queue. Otherwise a note says that they are skipped.

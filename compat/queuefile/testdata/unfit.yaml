@@ -22,5 +22,8 @@ queues:
     subscription: {endpoint: "https://example.com", maxRetries: 1} # 53 needs a dead-letter queue
     tags: {x: !Ref y} # 15 YAML tags
   c: {} # 3 is in line 21 already
+  d:
+    upstream: {url: "https://example.com/1/d"}
+    messages: [{body: m}] # 5 would reach a real queue
 namespaces:
   - queues: {a: {}} # 14 declared twice

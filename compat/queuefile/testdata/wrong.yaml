@@ -18,3 +18,6 @@ queues:
       signingSecret: {env: A, file: b} # 22 {env: NAME} or {file: PATH}
     functions:
       work: {keepOrder: 2} # 25 true or false
+    upstream:
+      url: https://me:hunter2@example.com/1/a # 12 the URL of a queue
+      stage: closing # 14 proxy or pull or local

@@ -17,6 +17,7 @@ type storedSettings struct {
 	VisibilityTimeout time.Duration     `json:"visibility_timeout"`
 	ContentDedup      bool              `json:"content_dedup,omitempty"`
 	OnHold            bool              `json:"on_hold,omitempty"`
+	HasUpstream       bool              `json:"has_upstream,omitempty"`
 	Redrive           *storedRedrive    `json:"redrive,omitempty"`
 	RedriveAllow      *storedAllow      `json:"redrive_allow,omitempty"`
 	Removals          []storedRemoval   `json:"removals,omitempty"`
@@ -66,7 +67,7 @@ func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 	stored := storedSettings{
 		Delay: q.Delay, MaxMessageBytes: q.MaxMessageBytes, Retention: q.Retention, OnHold: q.OnHold,
 		ReceiveWait: q.ReceiveWait, VisibilityTimeout: q.VisibilityTimeout, ContentDedup: q.ContentDedup, Extra: q.Extra,
-		Dismissed: storedDismissed(q.Dismissed),
+		Dismissed: storedDismissed(q.Dismissed), HasUpstream: q.HasUpstream,
 	}
 	if r := q.Redrive; r != nil {
 		stored.Redrive = &storedRedrive{storeName(r.Target), r.MaxReceives}
@@ -100,7 +101,7 @@ func DecodeSettings(settings, tags string, q *engine.Queue) error {
 	q.Settings = engine.Settings{
 		Delay: stored.Delay, MaxMessageBytes: stored.MaxMessageBytes, Retention: stored.Retention, OnHold: stored.OnHold,
 		ReceiveWait: stored.ReceiveWait, VisibilityTimeout: stored.VisibilityTimeout, ContentDedup: stored.ContentDedup, Extra: stored.Extra,
-		Dismissed: engine.Dismissed(stored.Dismissed),
+		Dismissed: engine.Dismissed(stored.Dismissed), HasUpstream: stored.HasUpstream,
 	}
 	if r := stored.Redrive; r != nil {
 		q.Redrive = &engine.Redrive{Target: r.name(), MaxReceives: r.MaxReceives}

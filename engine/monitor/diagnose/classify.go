@@ -40,6 +40,7 @@ func NextChange(q Queue, now time.Time) time.Time {
 		q.Oldest.Add(q.Delay + LongWait),
 		q.LastReceive.Add(LongWait),
 		q.Oldest.Add(q.Delay + firstConsumerGrace),
+		q.ProxiesSince.Add(time.Minute),
 		blocked,
 		withoutWorkers,
 	}
@@ -67,7 +68,7 @@ func Classify(q Queue, now time.Time) *Notice {
 	}
 	var worst *Notice
 	for _, rule := range []func(Queue, time.Time) *Notice{
-		expiring, failing, noConsumer, groupBlocked, inFlightLimit, tooSlow, deadLetters, expired,
+		expiring, wayBackWaits, failing, noConsumer, groupBlocked, inFlightLimit, tooSlow, deadLetters, expired,
 	} {
 		if worst = rule(q, now); worst != nil {
 			break
@@ -77,6 +78,9 @@ func Classify(q Queue, now time.Time) *Notice {
 		if n := OfConsumer(q, c, now); n.Rank() < worst.Rank() {
 			worst = n
 		}
+	}
+	if q.OfUpstream.Rank() < worst.Rank() {
+		worst = new(*q.OfUpstream)
 	}
 	return worst
 }
@@ -169,7 +173,7 @@ func expired(q Queue, _ time.Time) *Notice {
 
 // lacksConsumers leaves a queue with consumers to their notices, which know the cause.
 func lacksConsumers(q Queue, now time.Time) bool {
-	if q.Visible == 0 || len(q.Consumers) > 0 {
+	if q.Visible == 0 || len(q.Consumers) > 0 || !q.ProxiesSince.IsZero() {
 		return false
 	}
 	waited := now.Sub(q.Oldest) - q.Delay

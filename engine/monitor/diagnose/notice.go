@@ -15,6 +15,7 @@ const (
 	Damaged         Code = "damaged"
 	Full            Code = "full"
 	KeyUnavailable  Code = "key_unavailable"
+	UpstreamFailing Code = "upstream_failing"
 	Expiring        Code = "expiring"
 	ConsumerPaused  Code = "consumer_paused"
 	ConsumerFailing Code = "consumer_failing"
@@ -26,10 +27,14 @@ const (
 	GroupBlocked    Code = "group_blocked"
 	InFlightLimit   Code = "in_flight_limit"
 	TooSlow         Code = "too_slow"
+	UpstreamBehind  Code = "upstream_behind"
+	SwitchWaits     Code = "switch_waits"
 	FilterDeletes   Code = "filter_deletes"
 	// These two last until somebody acts, so they must not hide what goes wrong now.
 	DeadLetters Code = "dead_letters"
 	Expired     Code = "expired"
+	// UpstreamIdle is only advice.
+	UpstreamIdle Code = "upstream_idle"
 	// These two are of a topic subscription. CopiesLost may also say why more will be lost.
 	CopiesLost    Code = "copies_lost"
 	NotDelivering Code = "not_delivering"
@@ -53,8 +58,8 @@ type Notice struct {
 // Rank orders notices: the worst has the smallest rank, and nil the largest.
 func (n *Notice) Rank() int {
 	order := []Code{
-		Store, VacuumBlocked, Damaged, Full, KeyUnavailable, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers, NoQueue,
-		Failing, NoConsumer, GroupBlocked, InFlightLimit, TooSlow, FilterDeletes, NotDelivering, CopiesLost, DeadLetters, Expired,
+		Store, VacuumBlocked, Damaged, Full, KeyUnavailable, UpstreamFailing, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers, NoQueue,
+		Failing, NoConsumer, GroupBlocked, InFlightLimit, TooSlow, UpstreamBehind, SwitchWaits, FilterDeletes, NotDelivering, CopiesLost, DeadLetters, Expired, UpstreamIdle,
 	}
 	if n == nil {
 		return len(order)

@@ -5,6 +5,10 @@ import "time"
 // Queue holds the facts needed to classify a queue.
 type Queue struct {
 	FIFO, OnHold bool
+	// ProxiesSince is when its upstream entered the stage proxy; zero in another stage. OfUpstream is
+	// the result of [OfUpstream].
+	ProxiesSince time.Time
+	OfUpstream   *Notice
 	// Damaged is true if the store cannot read the queue's statistics.
 	Damaged bool
 	// IsDeadLetterQueue is true when other queues send their dead letters here.

@@ -41,8 +41,8 @@ type driver struct {
 	condition condition
 	reserve   reserve
 	history   history
-	// upgraded is true once the schema is known to admit no node that lacks large and encrypted messages.
-	upgraded atomic.Bool
+	// oldestAdmitted is the oldest version of nodes that the schema was last known to admit.
+	oldestAdmitted atomic.Int64
 
 	clock    clock
 	node     *node

@@ -168,7 +168,15 @@ func (t *transaction) Commit(c *store.Changes) error {
 	for _, stale := range c.StaleSweeps {
 		t.write(deleteSweepSQL, stale.At, stale.Number)
 	}
+	wroteBefore := t.wrote
 	t.writeQueues(c.Queues)
+	// A wrong assumption stops only the queues' rows. Earlier writes must not be committed without them.
+	assumes := func(q rules.Changes) bool { return len(q.Assumed) > 0 }
+	if wroteBefore && slices.ContainsFunc(c.Queues, assumes) {
+		if err := t.send(); err != nil {
+			return err
+		}
+	}
 	switch {
 	case !t.begun(): // the batch is a transaction by itself
 	case t.wrote:

@@ -40,6 +40,8 @@ func TestUpgradeFromTheFirstVersion(t *testing.T) {
 	b.ok(Migrate(ctx, o, Roles{}))
 	failWith(t, putKey(), engine.Unavailable, "queues postgres migrate")
 	failWith(t, b.PutChunk(ctx, engine.PutChunkParams{Queue: q.ID, Body: engine.BodyID{1}, Data: []byte{1}}), engine.Unavailable, "queues postgres migrate")
+	_, err := b.PutRecord(ctx, engine.Record{Kind: upstreamKind, Key: q.ID.String(), Value: []byte("{}")})
+	failWith(t, err, engine.Unavailable, "an upstream must wait")
 	b.ok(b.Status().Err)
 
 	b.sql.do("delete from node where id = 1")

@@ -104,7 +104,9 @@ type modelMessage struct {
 	size     int64
 	sent     time.Time
 	arrived  time.Time
-	place    place
+	// sentUpstream is shown in place of sent, unless it is zero.
+	sentUpstream time.Time
+	place        place
 	// due is the end of the delay or the deadline; it stays when that is over.
 	due time.Time
 	// receives counts in all queues, here in this one.

@@ -35,3 +35,18 @@ func (q *modelQueue) sentAsOther(n engine.NewMessage, last uint64, now time.Time
 	before, again := q.sentBefore(n.Message, now)
 	return before, again && n.OtherDedup != "" && before.sequence <= last
 }
+
+// probe returns the sends that messages are duplicates of; zero for none.
+func (q *modelQueue) probe(messages []engine.NewMessage, now time.Time) []engine.Sent {
+	sent := make([]engine.Sent, len(messages))
+	for i, n := range messages {
+		before, again := q.sentBefore(n.Message, now)
+		if !again {
+			before, again = q.sentAsOther(n, q.sequence, now)
+		}
+		if again {
+			sent[i] = engine.Sent{ID: before.id, Sequence: before.sequence, Duplicate: true}
+		}
+	}
+	return sent
+}

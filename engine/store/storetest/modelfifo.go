@@ -44,7 +44,7 @@ func (q *modelQueue) turn(now time.Time) modelTurn {
 // delay computes the place of a message that nobody received: the delay of a
 // FIFO queue is the current one for all its messages.
 func (q *modelQueue) delay(msg *modelMessage, now time.Time) {
-	if msg.receives > 0 || msg.source.Name != "" || msg.place == inFlight {
+	if msg.here > 0 || msg.source.Name != "" || msg.place == inFlight {
 		return
 	}
 	msg.due = msg.sent.Add(q.Delay)

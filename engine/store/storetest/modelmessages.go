@@ -18,11 +18,20 @@ func (m *Model) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 	if err != nil {
 		return nil, err
 	}
+	if p.Probe {
+		return q.probe(p.Messages, now), nil
+	}
 	if err := m.world.room(q, p); err != nil {
 		return nil, err
 	}
 	if err := m.world.checkUploads(q, p.Messages, now); err != nil {
 		return nil, err
+	}
+	if p.Record != nil {
+		if err := m.world.checkRecord(*p.Record); err != nil {
+			return nil, err
+		}
+		m.world.storeRecord(*p.Record)
 	}
 	sent, report := m.send(q, p.Messages, now)
 	m.world.tell(report)
@@ -40,6 +49,11 @@ func (m *Model) send(q *modelQueue, messages []engine.NewMessage, now time.Time)
 		if !again {
 			before, again = q.sentAsOther(n, last, now)
 		}
+		window := q.DedupWindow()
+		if n.DedupFor != nil {
+			window = *n.DedupFor
+		}
+		again = again && window > 0
 		if n.Large != nil {
 			m.world.bodies[n.Large.ID].end(!again)
 		}
@@ -52,8 +66,14 @@ func (m *Model) send(q *modelQueue, messages []engine.NewMessage, now time.Time)
 		if n.Delay != nil && q.Kind != engine.FIFO {
 			delay = *n.Delay
 		}
+		if window > 0 {
+			q.sends[q.dedupKey(msg.Message)] = modelSend{id: msg.ID, sequence: msg.sequence, at: now, window: window}
+		}
+		q.inherit(msg, n.History)
+		if msg.source.Name != "" {
+			delay = 0
+		}
 		q.postpone(msg, delay, &report, now)
-		q.sends[q.dedupKey(msg.Message)] = modelSend{id: msg.ID, sequence: msg.sequence, at: now, window: q.DedupWindow()}
 		sent = append(sent, engine.Sent{ID: msg.ID, Sequence: msg.sequence})
 		if _, known := turns[msg.Group]; !known {
 			turns[msg.Group] = q.turn(now)
@@ -65,6 +85,22 @@ func (m *Model) send(q *modelQueue, messages []engine.NewMessage, now time.Time)
 		})
 	}
 	return sent, report
+}
+
+// inherit gives a pulled message what happened to it in its upstream.
+func (q *modelQueue) inherit(msg *modelMessage, h *engine.History) {
+	if h == nil {
+		return
+	}
+	msg.sentUpstream = h.Sent
+	msg.source = h.Source
+	if h.Receives > 0 {
+		msg.receives = h.Receives
+		msg.first = h.FirstReceived
+	}
+	if q.Kind == engine.FIFO && h.Source.Name != "" {
+		msg.Dedup = msg.ID.String()
+	}
 }
 
 // arrive puts a message at the end of a queue, visible and not received yet.

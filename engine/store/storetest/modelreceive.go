@@ -269,7 +269,7 @@ func (msg *modelMessage) delivered() engine.Delivery {
 		Message:       copyMessage(msg.Message),
 		Ref:           msg.ref,
 		Sequence:      msg.sequence,
-		Sent:          msg.sent,
+		Sent:          cmp.Or(msg.sentUpstream, msg.sent),
 		FirstReceived: msg.first,
 		Receives:      msg.receives,
 		Source:        msg.source,

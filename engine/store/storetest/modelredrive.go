@@ -39,6 +39,7 @@ func (m *Model) deadLetter(q, target *modelQueue, dead []*modelMessage, now time
 			letter.Dedup = letter.ID.String()
 		} else {
 			letter.sent = msg.sent
+			letter.sentUpstream = msg.sentUpstream
 		}
 		if msg.Group != dead[0].Group && q.Kind == engine.FIFO || q.Kind == engine.Standard && msg.here > keptReturns {
 			if open == 0 {

@@ -54,6 +54,7 @@ func fullSettings() engine.Settings {
 		},
 		ContentDedup: true,
 		OnHold:       true,
+		HasUpstream:  true,
 		RedriveAllow: &engine.RedriveAllow{Who: engine.AllowListed, Sources: []engine.QueueName{
 			{Namespace: engine.Namespace{Account: "222222222222", Region: "eu-west-1"}, Name: "one"},
 			{Namespace: engine.Namespace{Account: "222222222222", Region: "eu-west-1"}, Name: "two"},

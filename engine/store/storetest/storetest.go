@@ -110,6 +110,7 @@ func areas(f Features) []area {
 		{"FIFOConcurrent", fifoConcurrentTests()},
 		{"Context", contextTests()},
 		{"Records", recordTests()},
+		{"Pulled", pulledTests()},
 		{"Leases", leaseTests()},
 	}
 	if !f.NoLargeTests {

@@ -24,6 +24,7 @@ import (
 	"queues/engine/store/encryption"
 	"queues/engine/topic"
 	"queues/engine/triage"
+	"queues/engine/upstream"
 	"queues/gateway"
 	"queues/gateway/internal/jsonapi"
 	"queues/gateway/lambda"
@@ -52,6 +53,8 @@ type Options struct {
 	// Topics must be that of the monitor. SNS applies the rules of that API to them.
 	Topics *topic.Service
 	SNS    *topics.Service
+	// Upstreams must be those of the monitor.
+	Upstreams *upstream.Service
 	// Files serves queues files. FileTrouble returns why that of this node is not applied; it may be nil.
 	Files       *reconcile.Service
 	FileTrouble func() error

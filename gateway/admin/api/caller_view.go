@@ -88,6 +88,10 @@ func (s *callerView) linked(q *monitor.Queue, n *diagnose.Notice) *apitypes.Noti
 	switch n.Code {
 	case diagnose.GroupBlocked:
 		link += "/m/" + strconv.FormatUint(n.Message, 10)
+	case diagnose.SwitchWaits:
+		if n.Message != 0 {
+			link += "/m/" + strconv.FormatUint(n.Message, 10)
+		}
 	case diagnose.Failing, diagnose.DeadLetters:
 		if target := s.view.Target(q); s.sees(target) && target.Messages() > 0 {
 			link = "/q/" + target.Queue.Name.Name

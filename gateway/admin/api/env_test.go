@@ -32,6 +32,8 @@ import (
 	"queues/engine/store/storetest"
 	"queues/engine/topic"
 	"queues/engine/triage"
+	"queues/engine/upstream"
+	"queues/engine/upstream/upstreamtest"
 	"queues/gateway"
 	"queues/gateway/admin"
 	"queues/gateway/admin/api"
@@ -67,6 +69,9 @@ type env struct {
 	consumers     *consumer.Registry
 	subscriptions *subscription.Service
 	topics        *topic.Service
+	upstreams     *upstream.Service
+	// aws has the queues that can be upstreams.
+	aws *upstreamtest.Server
 }
 
 // setup says how an env differs from the usual one.
@@ -145,11 +150,14 @@ func (s setup) start(t testing.TB) *env {
 	o.Subscriptions = e.subscriptions
 	o.Topics = e.topics
 	o.SNS = topics.New(e.topics, topics.Options{Guarded: s.keys})
+	e.openUpstreams(log, s.engine.Authorizer)
+	o.Upstreams = e.upstreams
 	if s.api != nil {
 		s.api(&o)
 	}
 	o.Monitor = monitor.New(e.engine, o.Calls, o.Consumers.List, log)
 	o.Monitor.Topics = e.topics
+	o.Monitor.Upstreams = e.upstreams.All
 	port.API = api.New(o)
 	e.server = admin.New(port)
 	t.Cleanup(func() { e.server.Close() })
@@ -170,6 +178,17 @@ func (e *env) openConsumers(log *slog.Logger) {
 		e.subscriptions.Close()
 		e.consumers.Stop(e.t.Context())
 	})
+}
+
+// openUpstreams does not start the service, so nothing is pulled.
+func (e *env) openUpstreams(log *slog.Logger, authorizer engine.Authorizer) {
+	isOperator := func(ctx context.Context, who engine.Principal) bool {
+		keys, hasKeys := authorizer.(*auth.Authorizer)
+		return !hasKeys || keys.MayOperate(ctx, who.Identity.(*auth.Identity), who.Request) == nil
+	}
+	e.aws = upstreamtest.NewServer(e.t, e.clock)
+	e.upstreams = upstream.New(e.engine, upstream.Options{Connect: e.aws.Connect, IsOperator: isOperator, Log: log, Topics: e.topics.DeliveringTo})
+	e.t.Cleanup(e.upstreams.Close)
 }
 
 // as returns the env of a user who has these permissions, such as "queue:Peek", or

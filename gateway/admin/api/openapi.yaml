@@ -147,6 +147,137 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         <<: *errors
+  /api/upstreams:
+    parameters: [{$ref: '#/components/parameters/in'}]
+    get:
+      operationId: listUpstreams
+      summary: List the upstreams
+      description: >-
+        Needs the same permissions as listQueues. It asks each upstream for its sizes, at most once in 5 seconds.
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [upstreams]
+                properties:
+                  upstreams: {type: array, items: {$ref: '#/components/schemas/Upstream'}}
+        <<: *errors
+  /api/queues/{name}/upstream:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    get:
+      operationId: getUpstream
+      summary: Show the queue that this one replaces
+      description: >-
+        Needs sqs:GetQueueAttributes.
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Upstream'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+    put:
+      operationId: putUpstream
+      summary: Give an empty queue an upstream
+      description: >-
+        For the URL that the queue has already, it replaces the profile and the region, and leaves the stage.
+        Needs queue:Operate, sqs:SetQueueAttributes and sqs:GetQueueAttributes, as do the other changes of an upstream.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [url]
+              properties:
+                url: {type: string, description: The URL of an SQS queue. Its host is the endpoint.}
+                profile: {type: string, description: A profile in the server's AWS configuration. Without it the SDK's default chain applies.}
+                region: {type: string, description: Needed if the URL has none.}
+                stage: {$ref: '#/components/schemas/TargetStage'}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Upstream'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
+    delete:
+      operationId: deleteUpstream
+      summary: Remove an upstream
+      description: >-
+        The queue must be local with nothing upstream for 5 minutes, or in proxy with nothing here. Needs queue:Operate and sqs:SetQueueAttributes.
+      parameters:
+        - {name: force, in: query, schema: {type: boolean}, description: Remove it in any state.}
+      responses:
+        '204': {description: Done.}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+  /api/queues/{name}/upstream/switch:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: switchUpstream
+      summary: Set the stage that a queue is to reach
+      description: >-
+        The server does the rest. A FIFO queue takes about six minutes to become local. Its dead-letter queue follows.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [to]
+              properties:
+                to: {$ref: '#/components/schemas/TargetStage'}
+                force: {type: boolean, description: "Skip the waits of a FIFO queue, at the risk of its order."}
+                dryRun: {type: boolean}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [upstream, findings]
+                properties:
+                  upstream: {$ref: '#/components/schemas/Upstream'}
+                  findings: {$ref: '#/components/schemas/Findings'}
+                  along: {type: string, description: The dead-letter queue that is switched too.}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
+  /api/queues/{name}/upstream/check:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: checkUpstream
+      summary: Say what stands in the way of a move
+      description: >-
+        It changes nothing, and receives nothing. It needs the permissions of a change, since it uses the server's credentials.
+      requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false}}}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [findings]
+                properties:
+                  findings: {$ref: '#/components/schemas/Findings'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+  /api/queues/{name}/upstream/resume:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: resumeUpstream
+      summary: Resume an upstream that a restore has paused
+      requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Upstream'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
   /api/queues/{name}/dismiss:
     parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
     post:
@@ -734,6 +865,7 @@ paths:
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Published'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         <<: *errors
   /api/topics/{topic}/explain:
@@ -1057,7 +1189,7 @@ components:
       additionalProperties: false
       required: [code, text]
       properties: &notice
-        code: {type: string, enum: [store, vacuum_blocked, queues_file, test_bench, old_data, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, no_consumer, group_blocked, in_flight_limit, too_slow, filter_deletes, dead_letters, expired, copies_lost, not_delivering]}
+        code: {type: string, enum: [store, vacuum_blocked, queues_file, test_bench, old_data, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, no_consumer, group_blocked, in_flight_limit, too_slow, filter_deletes, dead_letters, expired, copies_lost, not_delivering, upstream_failing, upstream_behind, switch_waits, upstream_idle]}
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID, /q/NAME/c/CONSUMER or /t/TOPIC, without `in`."}
@@ -1191,6 +1323,47 @@ components:
         pace: {$ref: '#/components/schemas/Pace'}
         deadLetters: {$ref: '#/components/schemas/Target'}
         notice: {$ref: '#/components/schemas/Notice'}
+        stage: {$ref: '#/components/schemas/Stage'}
+    Stage:
+      description: >-
+        Where the calls of a queue with an upstream go. proxy: upstream. pull: sends go upstream, and receives are local.
+        closing: a FIFO queue between pull and local. local: here, and the server still pulls.
+      type: string
+      enum: [proxy, pull, closing, local]
+    TargetStage: {type: string, enum: [proxy, pull, local]}
+    Upstream:
+      type: object
+      additionalProperties: false
+      required: [queue, url, stage, target, since, here, pulled]
+      properties:
+        queue: {type: string}
+        url: {type: string}
+        profile: {type: string}
+        region: {type: string}
+        stage: {$ref: '#/components/schemas/Stage'}
+        target: {$ref: '#/components/schemas/TargetStage'}
+        since: {type: string, format: date-time, description: When the stage began.}
+        paused: {type: boolean, description: True after a restore. Nothing calls the upstream until resumeUpstream.}
+        waitsFor: {type: string, description: 'Completes "The switch waits for". Absent if the stage is the target.'}
+        waitsUntil: {type: string, format: date-time, description: The earliest end of that wait.}
+        here: {type: integer, description: The messages of the local queue.}
+        there: {type: integer, description: "Those of the upstream, a few seconds ago or at its last answer. Absent if it has never told."}
+        pulled: {type: integer, description: Messages that this node has pulled in the last minute.}
+        lastPulled: {type: string, format: date-time, description: It may lag by a minute.}
+        otherSender: {type: string, description: The SenderId of the last pulled message that did not pass through this server.}
+        otherSent: {type: string, format: date-time, description: When that was sent. It may lag by a minute.}
+        error: {type: string, description: Why this node's calls of the upstream fail.}
+        errorSince: {type: string, format: date-time}
+    Findings:
+      description: The result of a check, with the stops first. A stop keeps a queue in proxy.
+      type: array
+      items:
+        type: object
+        additionalProperties: false
+        required: [level, text]
+        properties:
+          level: {type: string, enum: [ok, note, stop]}
+          text: {type: string}
     History:
       description: "Lists have `visible` only."
       type: object

@@ -15,6 +15,8 @@ const managing = "sqs:GetQueueAttributes@pushed sqs:SetQueueAttributes@pushed sq
 
 const seeing = "sns:GetTopicAttributes@t sns:ListSubscriptionsByTopic@t"
 
+const moving = "queue:Operate sqs:GetQueueAttributes@moved sqs:SetQueueAttributes@moved"
+
 // matrix has a request for each operation and the least that it needs. In the request
 // ID is a visible message of q, HELD one in flight, HANDLE its receipt handle, TASK a running task, and
 // SUB a subscription of the topic t.
@@ -82,6 +84,14 @@ var matrix = map[string]struct{ request, needs string }{
 	"dismissTopicNotice":   {"POST /topics/t/dismiss {}", "sns:SetTopicAttributes@t " + seeing},
 	"subscribeQueue":       {`POST /topics/t/subscriptions {"queue":"q"}`, "sns:Subscribe@t " + seeing},
 	"unsubscribeFromTopic": {"DELETE /topics/t/subscriptions/SUB", "sns:Unsubscribe@t " + seeing},
+
+	"listUpstreams":  {"GET /upstreams", "sqs:ListQueues"},
+	"getUpstream":    {"GET /queues/moved/upstream", "sqs:GetQueueAttributes@moved"},
+	"putUpstream":    {`PUT /queues/moved/upstream {"url":"` + upstreamURL + `moved","profile":"other"}`, moving},
+	"deleteUpstream": {"DELETE /queues/moved/upstream", "queue:Operate sqs:SetQueueAttributes@moved"},
+	"switchUpstream": {`POST /queues/moved/upstream/switch {"to":"local"}`, moving},
+	"checkUpstream":  {"POST /queues/moved/upstream/check {}", moving},
+	"resumeUpstream": {"POST /queues/moved/upstream/resume {}", moving},
 }
 
 func TestPermissionMatrix(t *testing.T) {
@@ -114,6 +124,9 @@ func TestPermissionMatrix(t *testing.T) {
 			}
 			if strings.Contains(row.request, "/workers/w") { // its window keeps the messages where they are
 				e.as("*").do("PUT", "/api/workers/w", `{"name":"q","format":"queues","batchTimeoutSeconds":300}`).status(200)
+			}
+			if strings.Contains(row.request, "/upstream") {
+				e.as("*", "queue:Operate").createWithUpstream("moved")
 			}
 			sub := ""
 			if strings.Contains(row.request, "/topics/t") {

@@ -72,6 +72,15 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"subscribeQueue":       subscribeQueue,
 	"unsubscribeFromTopic": unsubscribeFromTopic,
 
+	// Upstreams.
+	"listUpstreams":  listUpstreams,
+	"getUpstream":    getUpstream,
+	"putUpstream":    putUpstream,
+	"deleteUpstream": deleteUpstream,
+	"switchUpstream": switchUpstream,
+	"checkUpstream":  checkUpstream,
+	"resumeUpstream": resumeUpstream,
+
 	// Workers.
 	"putWorker":    (*API).putWorker,
 	"deleteWorker": (*API).deleteWorker,

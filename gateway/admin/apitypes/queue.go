@@ -3,6 +3,7 @@ package apitypes
 import (
 	"queues/compat/queuefile/reconcile"
 	"queues/engine/monitor/diagnose"
+	"queues/engine/upstream"
 )
 
 // Queue is a row of the list of queues. Sent to Died count the last minute.
@@ -25,6 +26,8 @@ type Queue struct {
 	Pace              Pace    `json:"pace"`
 	DeadLetters       *Target `json:"deadLetters,omitempty"`
 	Notice            *Notice `json:"notice,omitempty"`
+	// Stage is that of its upstream; empty for none.
+	Stage upstream.Stage `json:"stage,omitempty"`
 }
 
 // Messages returns how many messages the queue holds.

@@ -17,6 +17,7 @@ import (
 	"queues/engine"
 	"queues/engine/monitor"
 	"queues/engine/store/encryption"
+	"queues/engine/upstream"
 	"queues/gateway"
 	"queues/gateway/requestlog"
 )
@@ -39,8 +40,9 @@ type Options struct {
 	Version    string
 	Log        *slog.Logger
 	Encryption func() encryption.Status
-	// FileTrouble returns why the queues file is not applied. It alone may be nil.
+	// FileTrouble returns why the queues file is not applied. Only it and Upstreams may be nil.
 	FileTrouble func() error
+	Upstreams   *upstream.Service
 }
 
 // New returns the handler of /metrics. It has a registry of its own and does nothing
@@ -48,7 +50,7 @@ type Options struct {
 func New(o Options) http.Handler {
 	r := prometheus.NewRegistry()
 	r.MustRegister(
-		collector(o.server), collector(o.requests), collector(o.queues),
+		collector(o.server), collector(o.requests), collector(o.queues), collector(o.upstreams),
 		o.Commits.done, o.Commits.failed, o.Commits.sync, o.Commits.size,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 	)

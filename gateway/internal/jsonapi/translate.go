@@ -70,6 +70,14 @@ var translations = map[engine.Code]struct {
 	engine.TooManySubscriptions:      {status: 409, code: "topic_limit_exceeded", text: ""},
 	engine.TooManyFilters:            {status: 409, code: "topic_limit_exceeded", text: ""},
 
+	engine.UpstreamNotFound: {status: 404, code: "upstream_not_found", text: ""},
+	engine.InvalidUpstream:  {status: 400, code: "invalid_request", text: ""},
+	engine.NotLocal:         {status: 409, code: "not_local", text: ""},
+	engine.UpstreamRefused:  {status: 400, code: "invalid_request", text: ""},
+	engine.UpstreamFailed:   {status: 503, code: "unavailable", text: ""},
+	// Only an upstream says this to the Queues API.
+	engine.ExpiredReceipt: {status: 409, code: "receipt_handle_stale", text: "The visibility timeout of the receipt handle has ended."},
+
 	// The Queues API checks for these before the engine does, or has no call that meets them.
 	engine.DelayNotTaken:      {status: 400, code: "unsupported_for_queue_type", text: ""},
 	engine.MessageTooLong:     {status: 413, code: "message_too_large", text: ""},

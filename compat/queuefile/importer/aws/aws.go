@@ -23,6 +23,7 @@ import (
 
 	"queues/compat/queuefile"
 	"queues/engine/configfile"
+	"queues/engine/upstream"
 )
 
 const (
@@ -32,7 +33,11 @@ const (
 )
 
 // Options choose the queues. The SDK's environment and files supply the defaults.
-type Options struct{ Profile, Region, Prefix string }
+type Options struct {
+	Profile, Region, Prefix string
+	// Upstream makes each queue of the account the upstream of its namesake in the file.
+	Upstream bool
+}
 
 // Export returns the queues and topics whose names have the prefix, and the dead-letter queues of
 // those queues. What it may not read of the topics is a note.
@@ -45,7 +50,7 @@ func Export(ctx context.Context, o Options) (*queuefile.File, []configfile.Probl
 	if settings.Region == "" {
 		return nil, nil, errors.New("no AWS region: set --region or AWS_REGION")
 	}
-	e := &export{client: sqs.NewFromConfig(settings), sns: sns.NewFromConfig(settings)}
+	e := &export{o: o, client: sqs.NewFromConfig(settings), sns: sns.NewFromConfig(settings)}
 	e.file.Region = settings.Region
 	e.file.Queues = map[string]*queuefile.Queue{}
 	input := &sqs.ListQueuesInput{MaxResults: new(int32(pageSize))}
@@ -73,6 +78,7 @@ func Export(ctx context.Context, o Options) (*queuefile.File, []configfile.Probl
 }
 
 type export struct {
+	o      Options
 	client *sqs.Client
 	sns    *sns.Client
 	file   queuefile.File
@@ -97,6 +103,12 @@ func (e *export) add(ctx context.Context, url string) error {
 		return err
 	}
 	e.file.Queues[name] = q
+	if e.o.Upstream {
+		q.Upstream = &queuefile.Upstream{Address: upstream.Address{URL: url, Profile: e.o.Profile}}
+		if !strings.Contains(url, "."+e.file.Region+".") {
+			q.Upstream.Region = e.file.Region
+		}
+	}
 	if q.Redrive == nil {
 		return nil
 	}

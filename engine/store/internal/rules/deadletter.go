@@ -137,6 +137,7 @@ func moveDeadLetter(from, to *Queue, m *Message) *Message {
 	}
 	if to.fifo() {
 		letter.Sent = to.now
+		origin.Sent = 0
 		if to.State.LastID+1 == m.ID { // each queue counts for itself, and the sequence number must change
 			to.State.LastID++
 		}

@@ -127,7 +127,7 @@ func (t *MoveTask) targetOf(source *Queue, m *Message) (*Queue, engine.MoveFailu
 	switch {
 	case t.Target != nil:
 		name = *t.Target
-	case m.Origin != nil:
+	case m.isDeadLetter():
 		name = m.Origin.Source
 	default:
 		return nil, engine.SourceUnknown

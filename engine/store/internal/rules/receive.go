@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -176,7 +177,7 @@ func (r *receive) deliver(repeated bool) []engine.Delivery {
 		ref := codec.Ref{Queue: int64(q.Number), Epoch: int64(q.State.Epoch), Message: int64(m.ID), Stamp: m.Stamp}
 		history := m.history()
 		deliveries[i] = engine.Delivery{
-			Ref: ref.Encode(), Sequence: uint64(m.ID), Sent: m.Sent.UTC(), Deadline: deadline.UTC(),
+			Ref: ref.Encode(), Sequence: uint64(m.ID), Sent: cmp.Or(history.Sent, m.Sent).UTC(), Deadline: deadline.UTC(),
 			FirstReceived: history.FirstReceived.UTC(), Receives: int(history.Receives), Source: history.Source,
 		}
 	}

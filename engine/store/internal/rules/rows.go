@@ -78,7 +78,7 @@ type Message struct {
 	// Size is that of Meta and Body together, in bytes.
 	Size  int64
 	Group Key
-	// Origin is nil unless the message is a dead letter.
+	// Origin is nil unless the message is a dead letter, or was pulled from an upstream.
 	Origin *Origin
 	// DataKey and the ID and Bytes of Large repeat what Meta has: see [codec.DecodeHead].
 	DataKey engine.KeyID
@@ -124,6 +124,9 @@ func (m *Message) ListKey(kind engine.Kind) Key {
 	return m.Group
 }
 
+// isDeadLetter reports whether a redrive has moved the message, here or in an upstream.
+func (m *Message) isDeadLetter() bool { return m.Origin != nil && m.Origin.Source.Name != "" }
+
 // history returns the origin of a message with its receives in this queue added.
 func (m *Message) history() (all Origin) {
 	if m.Origin != nil {
@@ -146,7 +149,7 @@ type content struct {
 }
 
 func (m *Message) content(kind engine.Kind) content {
-	return content{meta: m.Meta, body: m.Body, dedupByID: kind == engine.FIFO && m.Origin != nil, damage: m.Damage}
+	return content{meta: m.Meta, body: m.Body, dedupByID: kind == engine.FIFO && m.isDeadLetter(), damage: m.Damage}
 }
 
 func (c content) decode() (engine.Message, error) {
@@ -191,12 +194,27 @@ func (d *Delivery) SetStoredPlace(n int64) {
 	d.Parked = n&parkedBit != 0
 }
 
-// Origin is a dead letter's history in earlier queues.
+// Origin is a message's history in earlier queues.
 type Origin struct {
-	// Source is the last of these queues.
+	// Source is the last queue whose redrive has moved it; zero for none.
 	Source        engine.QueueName
 	Receives      int64
 	FirstReceived Time
+	// Sent is when it was sent to an upstream; zero if it was sent here.
+	Sent Time
+}
+
+// originOf returns nil for no history.
+func originOf(h *engine.History) *Origin {
+	if h == nil {
+		return nil
+	}
+	o := &Origin{Source: h.Source, Sent: TimeOf(h.Sent)}
+	if h.Receives > 0 {
+		o.Receives = int64(h.Receives)
+		o.FirstReceived = TimeOf(h.FirstReceived)
+	}
+	return o
 }
 
 // ErrOrigin is returned for bytes that are not a valid origin.
@@ -211,6 +229,9 @@ func (o *Origin) Encode() []byte {
 	for _, text := range []string{o.Source.Account, o.Source.Region, o.Source.Name} {
 		b = appendText(b, text)
 	}
+	if o.Sent != 0 {
+		b = appendNumbers(b, int64(o.Sent))
+	}
 	return b
 }
 
@@ -224,6 +245,9 @@ func DecodeOrigin(b []byte) (*Origin, error) {
 	o.Source.Account = d.text()
 	o.Source.Region = d.text()
 	o.Source.Name = d.text()
+	if len(d.rest) > 0 {
+		o.Sent = Time(d.number())
+	}
 	if d.failed {
 		return nil, ErrOrigin
 	}

@@ -31,6 +31,19 @@ func (q *Queue) Send(p *engine.SendParams, otherBytes int64) ([]engine.Sent, err
 	return sent, nil
 }
 
+// Probe returns the send that each message would repeat; zero for none.
+func (q *Queue) Probe(messages []engine.NewMessage) []engine.Sent {
+	s := sender{q}
+	sent := s.otherOriginals(messages)
+	for i := range messages {
+		if q.fifo() {
+			sent[i] = cmp.Or(s.original(s.dedupKey(messages[i].Group, messages[i].Dedup), 0), sent[i])
+		}
+	}
+	q.confirm = true
+	return sent
+}
+
 // Accept is Send for a topic: it numbers and counts messages and finds duplicates, but stores none.
 func (q *Queue) Accept(messages []engine.NewMessage) []engine.Sent {
 	s := sender{q}
@@ -127,7 +140,7 @@ func (s sender) otherOriginals(messages []engine.NewMessage) []engine.Sent {
 // OtherDedup repeats.
 func (s sender) once(take func(engine.NewMessage) engine.Sent, n engine.NewMessage, waited time.Duration, other engine.Sent) engine.Sent {
 	q := s.q
-	if !q.fifo() {
+	if !q.fifo() || n.DedupFor != nil && *n.DedupFor <= 0 {
 		return take(n)
 	}
 	key := s.dedupKey(n.Group, n.Dedup)
@@ -136,7 +149,11 @@ func (s sender) once(take func(engine.NewMessage) engine.Sent, n engine.NewMessa
 	}
 	sent := take(n)
 	value := SentMemo{MessageID: sent.ID, ID: ID(sent.Sequence), Waited: waited}
-	q.rows.memos.add(Memo{Key: key, At: q.now, Until: q.now.Add(q.DedupWindow()), Value: value.Encode()})
+	window := q.DedupWindow()
+	if n.DedupFor != nil {
+		window = *n.DedupFor
+	}
+	q.rows.memos.add(Memo{Key: key, At: q.now, Until: q.now.Add(window), Value: value.Encode()})
 	return sent
 }
 
@@ -158,7 +175,10 @@ func (s sender) store(n engine.NewMessage) engine.Sent {
 	}
 	m := &Message{
 		Sent: q.now, Group: GroupKey(q.Kind, n.Group), DataKey: n.Key, Large: n.Large,
-		Meta: codec.EncodeMessage(&n.Message), Body: n.Body,
+		Meta: codec.EncodeMessage(&n.Message), Body: n.Body, Origin: originOf(n.History),
+	}
+	if m.isDeadLetter() {
+		delay = 0
 	}
 	s.insert(m, delay)
 	return engine.Sent{ID: n.ID, Sequence: uint64(m.ID)}

@@ -195,7 +195,7 @@ func (d delays) redelay() {
 
 // followsDelay reports whether a FIFO queue's current delay applies to a message.
 func (m *Message) followsDelay() bool {
-	return m.Receives == 0 && m.Origin == nil && m.Place != InFlight
+	return m.Receives == 0 && !m.isDeadLetter() && m.Place != InFlight
 }
 
 // applyDelay applies a FIFO queue's current delay to a message.

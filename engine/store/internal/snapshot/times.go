@@ -82,6 +82,7 @@ func (f timeMap) message(m *rules.Message) {
 	m.PreviousReceived = f.past(m.PreviousReceived)
 	if m.Origin != nil {
 		m.Origin.FirstReceived = f.past(m.Origin.FirstReceived)
+		m.Origin.Sent = f.past(m.Origin.Sent)
 	}
 }
 

@@ -54,10 +54,11 @@ func options(dir string) (api.BuildOptions, error) {
 			{InputPath: "src/styles/index.css", OutputPath: "console"},
 		},
 		Alias: map[string]string{
-			"preact":             "./preact/preact.js",
-			"preact/hooks":       "./preact/hooks.js",
-			"preact/jsx-runtime": "./preact/jsx-runtime.js",
+			"preact":       "./preact/preact.js",
+			"preact/hooks": "./preact/hooks.js",
 		},
+		// Calls of createElement compress to 1 KB less than those of the JSX runtime, which tsconfig.json names for its types.
+		TsconfigRaw: "{}", JSXFactory: "createElement", JSXFragment: "Fragment", Inject: []string{"./src/jsx.ts"},
 		External: []string{"/assets/*"},
 		Footer:   map[string]string{"js": "/* Includes Preact.\n\n" + string(license) + "*/"},
 		Outdir:   "assets", Bundle: true, Format: api.FormatESModule, Target: api.ES2023,

@@ -85,6 +85,7 @@ function Row({ queue }: { queue: Queue }) {
         <td>
           <a class={nameClass(name)} href={href(queuePath(name))}>
             {name}
+            {queue.stage && <span class="soft stage-name"> {queue.stage}</span>}
           </a>
         </td>
         <td class="num not-phone">

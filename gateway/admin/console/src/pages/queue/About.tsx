@@ -1,15 +1,16 @@
 import type { Schema } from '../../api/client'
 import { openSettings } from '../../dialogs/Dialog'
 import { Export } from '../../dialogs/Export'
-import { Copy } from '../../parts/Copy'
 import { Time } from '../../parts/figures'
 import { dialog } from '../../state/frame'
 import { href, queuePath } from '../../state/route'
 import { count, figure, period, size } from '../../text/format'
 import { ConsumersOfQueue } from '../consumers/OfQueue'
 import { TopicsOfQueue } from '../topics/OfQueue'
+import { Address } from './Address'
 import { Declared, owned } from './Declared'
 import { DURATIONS, sizeOf, type Queue } from './queue'
+import { Upstream } from './Upstream'
 
 type Caller = Schema['Caller']
 
@@ -19,6 +20,7 @@ export function About({ queue }: { queue: Queue }) {
   const tags = Object.entries(queue.tags)
   return (
     <aside aria-label="About the queue">
+      {queue.stage && <Upstream key={name} queue={queue} />}
       <TopicsOfQueue queue={queue} />
       <section>
         <div class="bar">
@@ -101,15 +103,6 @@ export function About({ queue }: { queue: Queue }) {
     </aside>
   )
 }
-
-export const Address = ({ kind, text }: { kind: string; text: string }) => (
-  <p class="line">
-    <code class="cut grow" title={text}>
-      {text}
-    </code>
-    <Copy label={`Copy the ${kind}`} text={() => text} />
-  </p>
-)
 
 /** One row for each name and role, however many addresses it calls from. */
 function roles(callers: Caller[], role: 'sends' | 'receives') {

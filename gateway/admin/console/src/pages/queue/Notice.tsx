@@ -17,6 +17,9 @@ export function Notice({ queue }: { queue: Queue }) {
   const cause = causeOf(queue)
   const fails = notice.code === 'failing' || notice.code === 'dead_letters'
   const pilesUp = ['no_consumer', 'expiring', 'too_slow', 'expired'].includes(notice.code)
+  const isOfUpstream = notice.code.startsWith('upstream_') || notice.code === 'switch_waits'
+  const settingsHelp = !cause && !pilesUp && !isOfUpstream
+  const callsHelp = !cause && !['expiring', 'upstream_behind', 'upstream_idle'].includes(notice.code)
   const keepLonger = () => dialog.set(<Settings name={name} proposed={{ retentionSeconds: MAX_RETENTION }} />)
 
   return (
@@ -31,13 +34,14 @@ export function Notice({ queue }: { queue: Queue }) {
           !queue.consumers &&
           `The visibility timeout is ${period(settings.visibilityTimeoutSeconds ?? 0)}. Without a dead-letter queue they are redelivered until they expire.`}
         {notice.code === 'no_consumer' && <Absent queue={queue} />}
+        {notice.code === 'upstream_idle' && <code>queues upstream remove {name}</code>}
       </p>
       {cause && (
         <a class="button" href={href(cause.path)}>
           {cause.label}
         </a>
       )}
-      {!cause && !pilesUp && can.configure && (
+      {settingsHelp && can.configure && (
         <button onClick={() => openSettings(name)}>Change the settings</button>
       )}
       {pilesUp && can.configure && settings.retentionSeconds !== MAX_RETENTION && (
@@ -48,7 +52,7 @@ export function Notice({ queue }: { queue: Queue }) {
           Move to another queue
         </a>
       )}
-      {!cause && notice.code !== 'expiring' && can.operate && (
+      {callsHelp && can.operate && (
         <a class="button" href={href('/calls', { find: name })}>
           See its calls
         </a>

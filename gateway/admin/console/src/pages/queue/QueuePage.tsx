@@ -18,7 +18,7 @@ import { About } from './About'
 import { Flow } from './Flow'
 import { Messages } from './Messages'
 import { Notice } from './Notice'
-import type { Queue } from './queue'
+import { stageOf, type Queue } from './queue'
 import { ViewTabs } from './ViewTabs'
 
 /** A queue, with or without an open message. Both share the list, so it keeps its rows. */
@@ -40,7 +40,7 @@ export function QueuePage({ name, id, consumer }: { name: string; id?: string; c
       ) : (
         <>
           {id ? (
-            <Head title={name} up={here({}, queuePath(name))} about={inShort(queue)} />
+            <Head title={name} up={here({}, queuePath(name))} about={stageOf(queue) + inShort(queue)} />
           ) : (
             <Top queue={queue} />
           )}
@@ -70,7 +70,7 @@ function Top({ queue }: { queue: Queue }) {
     <>
       <Head
         title={name}
-        about={`${queue.kind === 'fifo' ? 'FIFO' : 'standard'}, created ${day(queue.created, 'long')}`}
+        about={`${stageOf(queue)}${queue.kind === 'fifo' ? 'FIFO' : 'standard'}, created ${day(queue.created, 'long')}`}
       >
         {queue.isDeadLetterQueue && <ViewTabs queue={queue} current="queue" />}
         {can.send && <button onClick={openSend}>Send a message</button>}

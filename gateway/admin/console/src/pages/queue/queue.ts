@@ -38,6 +38,9 @@ export const DURATIONS = [
 
 export const sizeOf = (queue: Schema['Queue']) => queue.visible + queue.inFlight + queue.delayed
 
+/** Begins the text beside a queue's heading. */
+export const stageOf = ({ stage }: Schema['Queue']) => (stage ? `stage ${stage}, ` : '')
+
 export const nounOf = (queue: Schema['Queue']) => (queue.isDeadLetterQueue ? 'dead letter' : 'message')
 
 /** Where the cause of a queue's notice is, unless on the queue's own page. */

@@ -72,7 +72,8 @@ export function Triage({ queue }: { queue: Queue }) {
         title={total ? count(total, noun) : `No ${noun}s`}
         about={
           <>
-            in {name}.{' '}
+            in {name}
+            {queue.stage && `, stage ${queue.stage}`}.{' '}
             {firstExpires && (
               <>
                 The first expires in <Age ahead at={firstExpires} />.

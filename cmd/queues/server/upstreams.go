@@ -1,0 +1,44 @@
+package server
+
+import (
+	"context"
+	"os"
+	"strconv"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/upstream"
+	sqsclient "queues/gateway/upstream"
+)
+
+// newUpstreams returns the upstreams of a server. Nothing is pulled before startConsumers.
+func newUpstreams(s *Server) *upstream.Service {
+	o := upstream.Options{
+		Connect:      sqsclient.Connector(s.pusher.UpstreamTransport),
+		IsOperator:   s.credentials.operates,
+		Log:          s.log,
+		Topics:       s.topics.DeliveringTo,
+		StartsPaused: func(ctx context.Context) (bool, error) { return consumer.IsRestored(ctx, s.engine) },
+		Waits:        upstreamWaits(),
+		Unprotected:  s.config.Insecure && s.credentials.keys == nil,
+	}
+	if s.config.Dev {
+		o.OnlyProxy = "it is for development, and may lose its data"
+	}
+	if s.bench != nil {
+		o.OnlyProxy = "it has a test bench, which can delete its data"
+		o.Clock = engine.NewSystemClock()
+	}
+	return upstream.New(s.engine, o)
+}
+
+// upstreamWaits are the defaults, unless a test gives the seconds of a poll. They keep their proportions then.
+func upstreamWaits() upstream.Waits {
+	seconds, err := strconv.Atoi(os.Getenv("QUEUES_TEST_UPSTREAM_POLL"))
+	if err != nil || seconds < 1 {
+		return upstream.DefaultWaits
+	}
+	poll := time.Duration(seconds) * time.Second
+	return upstream.Waits{Poll: poll, Claim: 2 * poll, Arrival: poll, Quiet: 4 * poll, Settle: 3 * poll}
+}

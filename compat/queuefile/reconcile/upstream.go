@@ -1,0 +1,113 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"queues/compat/queuefile"
+	"queues/engine"
+	"queues/engine/upstream"
+)
+
+// upstreamOf returns the status of a queue's upstream, or nil.
+func (s *Service) upstreamOf(ctx context.Context, q *engine.Queue) (*upstream.Status, error) {
+	if !q.HasUpstream || s.Upstreams == nil {
+		return nil, nil
+	}
+	status, err := s.Upstreams.Of(ctx, q)
+	if err != nil {
+		return nil, ignoreCode(err, engine.UpstreamNotFound)
+	}
+	return &status, nil
+}
+
+// upstreamSetting is an upstream among the [settings]. It lacks the stage, which no file changes.
+func upstreamSetting(u *upstream.Status) string {
+	if u == nil {
+		return ""
+	}
+	return jsonOf(u.Address)
+}
+
+// planUpstream returns the setting that the queue is to have. have is the one that it has.
+func planUpstream(ctx context.Context, p *planner, s *step, have *upstream.Status, keys []string) (want string, err error) {
+	declared := s.Upstream
+	switch {
+	case declared == nil && have != nil && slices.Contains(keys, keyUpstream): // it is pruned
+		return "", p.rejectIfInvalid(s.Name, p.Upstreams.CheckRemoval(ctx, p.caller.Who, s.Name))
+	case declared == nil:
+		return upstreamSetting(have), nil
+	}
+	for _, other := range p.steps {
+		isShared := other != s && other.Upstream != nil && other.Upstream.URL == declared.URL
+		if isShared {
+			p.reject(s.Name, "the file gives that upstream to %s too", p.displayName(other.Name))
+		}
+	}
+	want = jsonOf(declared.Address)
+	first := cmp.Or(declared.Stage, upstream.Proxy)
+	switch {
+	case have != nil && declared.Stage != "" && have.Target != first:
+		p.note(s.Name, `its upstream stays in the stage %s: the file gives only the first, and "queues switch" changes it.`, have.Target)
+	case have == nil && p.records[s.before.ID.String()].Settings[keyUpstream] == want:
+		// Adding it again would send everything to a queue that may be gone.
+		p.note(s.Name, `its upstream was removed, and stays so: delete "upstream" from the file.`)
+		s.skipsUpstream = true
+		return want, nil
+	case have == nil && !s.creates:
+		n, err := p.messages(ctx, s.before)
+		if err != nil {
+			return "", err
+		}
+		if n > 0 {
+			p.reject(s.Name, "the queue has messages (%d), and must be empty to get an upstream", n)
+		}
+	}
+	return want, p.rejectIfInvalid(s.Name, p.Upstreams.CheckAddress(s.Name, declared.Address))
+}
+
+// checkDroppedUpstream holds the deletion of a queue to the rules for the removal of its upstream.
+func checkDroppedUpstream(ctx context.Context, p *planner, q *engine.Queue) error {
+	have, err := p.upstreamOf(ctx, q)
+	if have == nil {
+		return err
+	}
+	return p.rejectIfInvalid(q.Name, p.Upstreams.CheckRemoval(ctx, p.caller.Who, q.Name))
+}
+
+func (p *planner) rejectIfInvalid(name engine.QueueName, err error) error {
+	if engine.HasCode(err, engine.InvalidUpstream) {
+		p.reject(name, "%v", err)
+		return nil
+	}
+	return err
+}
+
+// putDeadLetterUpstream comes first, since the check of a source looks for it.
+func (p *planner) putDeadLetterUpstream(ctx context.Context, s *step) error {
+	if s.Redrive != nil {
+		return nil
+	}
+	return p.putUpstream(ctx, s)
+}
+
+func (p *planner) putUpstream(ctx context.Context, s *step) (err error) {
+	switch {
+	case !s.setsUpstream:
+	case s.Upstream == nil:
+		err = ignoreCode(p.Upstreams.Remove(ctx, p.caller.Who, s.Name, false), engine.UpstreamNotFound)
+	default:
+		_, err = p.Upstreams.Add(ctx, p.caller.Who, s.Name, s.Upstream.Address, cmp.Or(s.Upstream.Stage, upstream.Proxy))
+	}
+	s.setsUpstream = false
+	return err
+}
+
+// exportedUpstream has no stage, so that a server which gets the file begins in proxy.
+func exportedUpstream(u *upstream.Status) *queuefile.Upstream {
+	if u == nil {
+		return nil
+	}
+	return &queuefile.Upstream{Address: u.Address}
+}

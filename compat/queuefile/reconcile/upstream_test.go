@@ -1,0 +1,145 @@
+package reconcile
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"queues/engine"
+	"queues/engine/upstream"
+	"queues/engine/upstream/upstreamtest"
+)
+
+// withUpstreams returns a server that pulls nothing, and its upstreams' server.
+func withUpstreams(t *testing.T) (server, *upstreamtest.Server) {
+	s := newServer(t, nil)
+	aws := upstreamtest.NewServer(t, s.node.Clock)
+	s.Upstreams = upstream.New(s.Engine, upstream.Options{
+		Connect: aws.Connect, Log: s.node.Log, IsOperator: func(context.Context, engine.Principal) bool { return true },
+	})
+	t.Cleanup(s.Upstreams.Close)
+	return s, aws
+}
+
+// replacing returns a file whose queue a has an upstream. more are further keys of that.
+func replacing(a upstream.Address, more ...string) Request {
+	keys := append([]string{fmt.Sprintf("url: %q", a.URL)}, more...)
+	return Request{Text: "{owner: shop, queues: {a: {upstream: {" + strings.Join(keys, ", ") + "}}}}"}
+}
+
+const withoutUpstream = "{owner: shop, queues: {a: }}"
+
+var queueA = engine.QueueName{Namespace: home, Name: "a"}
+
+// wantStages checks the queues that have an upstream, given as "NAME STAGE".
+func (s server) wantStages(want ...string) {
+	s.t.Helper()
+	var got []string
+	for _, u := range s.Upstreams.All() {
+		got = append(got, u.Queue.Name+" "+string(u.Stage))
+	}
+	if fmt.Sprint(got) != fmt.Sprint(want) {
+		s.t.Errorf("got the upstreams %q, want %q", got, want)
+	}
+}
+
+func (s server) switchTo(stage upstream.Stage) {
+	s.t.Helper()
+	_, err := s.Upstreams.Switch(s.t.Context(), s.caller.Who, queueA, upstream.SwitchParams{To: stage})
+	s.must(err)
+}
+
+func (s server) sendToA() {
+	s.t.Helper()
+	g, err := s.Engine.Open(s.t.Context(), s.caller.Who, engine.ActionSend, queueA)
+	s.must(err)
+	_, err = g.Send(s.t.Context(), []engine.NewMessage{{Message: engine.Message{Body: "m"}}})
+	s.must(err)
+}
+
+func TestFileGivesOnlyTheFirstStage(t *testing.T) {
+	t.Parallel()
+	s, aws := withUpstreams(t)
+	address := aws.Create("a", nil)
+	file := replacing(address, "stage: local")
+	s.want(Request{Text: file.Text, DryRun: true}, "create a")
+	s.wantStages()
+	s.want(file, "create a")
+	s.wantStages("a local")
+
+	s.switchTo(upstream.Proxy)
+	s.want(file, "none", "stays in the stage proxy")
+	s.want(replacing(address, "stage: local", "profile: prod"), "update a upstream", "prod")
+	s.wantStages("a proxy")
+}
+
+func TestExportHasTheUpstreamWithoutItsStage(t *testing.T) {
+	t.Parallel()
+	s, aws := withUpstreams(t)
+	address := aws.Create("a", nil)
+	s.want(replacing(address, "profile: prod", "stage: pull"), "create a")
+	text := s.export().Text
+	isComplete := strings.Contains(text, address.URL) && strings.Contains(text, "profile: prod")
+	if !isComplete || strings.Contains(text, "stage") {
+		t.Errorf("want the address and no stage in\n%s", text)
+	}
+	s.want(Request{Text: text}, "none")
+	s.wantStages("a pull")
+}
+
+func TestUpstreamIsPrunedOnlyIfThatStrandsNothing(t *testing.T) {
+	t.Parallel()
+	s, aws := withUpstreams(t)
+	s.want(replacing(aws.Create("a", nil)), "create a")
+	s.want(Request{Text: withoutUpstream}, "none", "upstream")
+	s.wantStages("a proxy")
+
+	prune := Request{Text: withoutUpstream, Prune: true}
+	s.switchTo(upstream.Pull)
+	s.want(prune, "refused", "switch it to local or proxy first")
+	s.want(Request{Text: "{owner: shop, queues: {b: }}", Prune: true}, "refused", "switch it to local or proxy first")
+	s.switchTo(upstream.Proxy)
+	s.want(prune, "update a upstream")
+	s.wantStages()
+}
+
+func TestUpstreamThatWasRemovedByHandStaysRemoved(t *testing.T) {
+	t.Parallel()
+	s, aws := withUpstreams(t)
+	file := replacing(aws.Create("a", nil))
+	s.want(file, "create a")
+	s.must(s.Upstreams.Remove(t.Context(), s.caller.Who, queueA, false))
+	for range 2 { // the first apply must not forget it
+		s.want(file, "none", "was removed, and stays so")
+	}
+	s.wantStages()
+}
+
+func TestRefusedUpstreams(t *testing.T) {
+	t.Parallel()
+	s, aws := withUpstreams(t)
+	address := aws.Create("a", nil)
+	s.as("sqs:*").want(replacing(address), "refused", "queue:Operate")
+	s.want(replacing(upstream.Address{URL: "http://example.com/1/a"}), "refused", "use https")
+	s.want(Request{Text: fmt.Sprintf("queues: {a: {upstream: {url: %q}}, b: {upstream: {url: %[1]q}}}", address.URL), DryRun: true}, "refused", "that upstream")
+	s.want(Request{Text: withoutUpstream}, "create a")
+	s.sendToA()
+	s.want(replacing(address), "refused", "must be empty")
+	s.wantStages()
+}
+
+// The check of a source looks for the upstream of its dead-letter queue.
+func TestDeadLetterQueueGetsItsUpstreamFirst(t *testing.T) {
+	t.Parallel()
+	s, aws := withUpstreams(t)
+	dead := aws.Create("dead", nil)
+	source := aws.Create("a", func(settings *engine.Settings) {
+		settings.Redrive = &engine.Redrive{Target: engine.QueueName{Namespace: upstreamtest.Home, Name: "dead"}, MaxReceives: 3}
+	})
+	const file = `queues:
+  a: {upstream: {url: %q, stage: pull}, redrive: {deadLetterQueue: dead, maxReceiveCount: 3}}
+  dead: {upstream: {url: %q, stage: pull}}`
+	s.want(Request{Text: fmt.Sprintf(file, source.URL, dead.URL)}, "create a, create dead")
+	s.wantStages("a pull", "dead pull")
+}

@@ -1,0 +1,67 @@
+package diagnose
+
+import (
+	"fmt"
+	"time"
+)
+
+// Thresholds for the notices of upstreams.
+const (
+	// upstreamGrace is how long calls may fail: a single lost answer is worth no notice.
+	upstreamGrace = 30 * time.Second
+	longSwitch    = 10 * time.Minute
+	longIdle      = 24 * time.Hour
+)
+
+// Upstream is what is known of a queue's upstream. The zero value stands for none.
+type Upstream struct {
+	Queue           string
+	IsLocal, Paused bool
+	// Since is when its stage began, and LastPulled is zero for never.
+	Since, LastPulled time.Time
+	// Failure is a clause; empty for none.
+	Failure      string
+	FailingSince time.Time
+	// Lag is the age of the messages that are being pulled.
+	Lag time.Duration
+	// WaitsFor is what the switch that was asked for at Asked waits for; empty for no switch.
+	WaitsFor string
+	Asked    time.Time
+}
+
+// OfUpstream returns the most severe notice of an upstream, or nil.
+func OfUpstream(u Upstream, now time.Time) *Notice {
+	idleSince := u.Since
+	if u.LastPulled.After(idleSince) {
+		idleSince = u.LastPulled
+	}
+	switch {
+	case u.Failure != "" && now.Sub(u.FailingSince) >= upstreamGrace:
+		return &Notice{Code: UpstreamFailing, Since: u.FailingSince, Text: "The upstream fails: " + u.Failure + "."}
+	case u.Paused:
+		return &Notice{Code: UpstreamFailing, Text: `The upstream is paused since a restore. If this is no drill, run "queues resume ` + u.Queue + ` upstream".`}
+	case u.Lag >= LongWait:
+		return &Notice{Code: UpstreamBehind, Text: fmt.Sprintf("The pull is behind: the messages that arrive from the upstream are %s old.", Age(u.Lag))}
+	case u.WaitsFor != "" && now.Sub(u.Asked) >= longSwitch:
+		return &Notice{Code: SwitchWaits, Since: u.Asked, Text: "The switch to local waits for " + u.WaitsFor + "."}
+	case u.IsLocal && now.Sub(idleSince) >= longIdle:
+		return &Notice{Code: UpstreamIdle, Since: idleSince, Text: fmt.Sprintf(
+			"Nothing has come from the upstream since %s. You can remove it, unless a producer still needs it.", timestamp(idleSince))}
+	}
+	return nil
+}
+
+// wayBackWaits is about a FIFO queue in the stage proxy, whose local messages come before all others.
+func wayBackWaits(q Queue, now time.Time) *Notice {
+	here := q.Visible + q.InFlight + q.Delayed
+	if !q.FIFO || q.ProxiesSince.IsZero() || here == 0 || now.Sub(q.ProxiesSince) < time.Minute {
+		return nil
+	}
+	n := &Notice{Code: SwitchWaits, Since: q.ProxiesSince, Text: fmt.Sprintf(
+		"No message of the upstream is delivered until those here are deleted or dead letters: %s, the oldest from %s.", Number(here), timestamp(q.Oldest))}
+	if q.Blocked != nil {
+		n.Message = q.Blocked.Head
+		n.Text += " The first of the group " + q.Blocked.Name + " keeps failing."
+	}
+	return n
+}

@@ -1,0 +1,73 @@
+package diagnose
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// wantNotice wants no notice for an empty code.
+func wantNotice(t *testing.T, name string, got *Notice, code Code, text string) {
+	t.Helper()
+	if got == nil {
+		got = &Notice{}
+	}
+	if got.Code != code || !strings.Contains(got.Text, text) {
+		t.Errorf("%s: got %+v, want %q with %q", name, got, code, text)
+	}
+}
+
+func TestNoticesOfAnUpstream(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		upstream Upstream
+		want     Code
+		text     string
+	}{
+		"none":              {Upstream{}, "", ""},
+		"a short failure":   {Upstream{Failure: "it is down", FailingSince: ago(29 * time.Second)}, "", ""},
+		"a lasting failure": {Upstream{Failure: "it is down", FailingSince: ago(30 * time.Second), Lag: time.Hour}, UpstreamFailing, "fails: it is down."},
+		"paused":            {Upstream{Paused: true}, UpstreamFailing, "queues resume"},
+		"a little behind":   {Upstream{Lag: 4 * time.Minute}, "", ""},
+		"far behind":        {Upstream{Lag: 5 * time.Minute, WaitsFor: "the backlog"}, UpstreamBehind, "are 5 min old"},
+		"a usual switch":    {Upstream{WaitsFor: "the backlog", Asked: ago(9 * time.Minute)}, "", ""},
+		"a long switch":     {Upstream{WaitsFor: "the backlog", Asked: ago(10 * time.Minute)}, SwitchWaits, "waits for the backlog."},
+		"just moved":        {Upstream{IsLocal: true, Since: ago(23 * time.Hour), LastPulled: ago(48 * time.Hour)}, "", ""},
+		"still in use":      {Upstream{IsLocal: true, Since: ago(48 * time.Hour), LastPulled: ago(23 * time.Hour)}, "", ""},
+		"idle":              {Upstream{IsLocal: true, Since: ago(24 * time.Hour)}, UpstreamIdle, "since 2026-03-03T03:12:31Z"},
+		"idle, but needed":  {Upstream{Since: ago(24 * time.Hour)}, "", ""},
+	} {
+		wantNotice(t, name, OfUpstream(test.upstream, now), test.want, test.text)
+	}
+}
+
+func TestQueueWithAnUpstream(t *testing.T) {
+	t.Parallel()
+	q := busy()
+	q.Minute = Activity{}
+	q.Oldest = ago(time.Hour)
+	q.LastReceive = ago(time.Hour)
+	q.OfUpstream = &Notice{Code: UpstreamIdle}
+	wantNotice(t, "advice hides no fault", Classify(q, now), NoConsumer, "")
+	q.OfUpstream = &Notice{Code: UpstreamFailing}
+	wantNotice(t, "a failure comes first", Classify(q, now), UpstreamFailing, "")
+	q.OfUpstream = nil
+	q.ProxiesSince = ago(time.Hour)
+	wantNotice(t, "in proxy, consumers may be on the upstream", Classify(q, now), "", "")
+}
+
+func TestWayBackOfAFIFOQueue(t *testing.T) {
+	t.Parallel()
+	q := busy()
+	q.FIFO = true
+	q.ProxiesSince = ago(59 * time.Second)
+	wantNotice(t, "at first", Classify(q, now), "", "")
+	later := NextChange(q, now)
+	if later != now.Add(time.Second) {
+		t.Fatalf("got the next change at %v, want it a minute after the switch", later)
+	}
+	wantNotice(t, "after a minute", Classify(q, later), SwitchWaits, "deleted or dead letters: 25,")
+	q.Visible = 0
+	q.InFlight = 0
+	wantNotice(t, "with nothing here", Classify(q, later), "", "")
+}

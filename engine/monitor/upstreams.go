@@ -1,0 +1,55 @@
+package monitor
+
+import (
+	"time"
+
+	"queues/engine"
+	"queues/engine/monitor/diagnose"
+	"queues/engine/upstream"
+)
+
+// upstreamFacts is what a queue's status takes from its upstream. It is zero for none.
+type upstreamFacts struct {
+	stage upstream.Stage
+	since time.Time
+	// notice has no code if there is none.
+	notice diagnose.Notice
+}
+
+// upstreamsAt returns nil for a server without upstreams.
+func (mon *Monitor) upstreamsAt(now time.Time) (all map[engine.QueueID]upstreamFacts) {
+	if mon.Upstreams == nil {
+		return nil
+	}
+	for _, s := range mon.Upstreams() {
+		u := diagnose.Upstream{
+			Queue: s.Queue.Name, IsLocal: s.Stage == upstream.Local, Paused: s.Paused,
+			Since: s.Since, LastPulled: s.LastPulled, Lag: s.Lag, WaitsFor: s.WaitsFor, Asked: s.Asked,
+		}
+		if s.Failure != nil {
+			u.Failure = s.Failure.Text
+			u.FailingSince = s.Failure.Since
+		}
+		facts := upstreamFacts{stage: s.Stage, since: s.Since}
+		if n := diagnose.OfUpstream(u, now); n != nil {
+			facts.notice = *n
+		}
+		if all == nil {
+			all = map[engine.QueueID]upstreamFacts{}
+		}
+		all[s.QueueID] = facts
+	}
+	return all
+}
+
+// Stage returns that of the queue's upstream; empty for none.
+func (q *Queue) Stage() upstream.Stage { return q.upstream.stage }
+
+func (u upstreamFacts) addTo(facts *diagnose.Queue) {
+	if u.stage == upstream.Proxy {
+		facts.ProxiesSince = u.since
+	}
+	if u.notice.Code != "" {
+		facts.OfUpstream = &u.notice
+	}
+}

@@ -1,0 +1,140 @@
+package storetest
+
+import (
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+// pulledTests are about the parts of Send that serve upstreams.
+func pulledTests() []test {
+	return []test{
+		{"Record", testSendRecord},
+		{"RecordBesideADuplicate", testRecordBesideDuplicate},
+		{"Probe", testProbe},
+		{"DedupFor", testDedupFor},
+		{"History", testHistory},
+		{"HistoryOfADeadLetter", testHistoryOfDeadLetter},
+	}
+}
+
+func testSendRecord(t testing.TB, e *env) {
+	q := e.fifo("q")
+	send := func(body string, version int64) error {
+		record := &engine.Record{Kind: "pulled", Key: "q", Version: version, Value: []byte(body)}
+		_, err := e.store.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{grouped(body)}, Record: record})
+		return err
+	}
+	first := send("a1", 0)
+	second := send("a2", 0)
+	stored, err := e.store.Record(t.Context(), "pulled", "q")
+	if first != nil || !engine.HasCode(second, engine.RecordChanged) || err != nil || string(stored.Value) != "a1" {
+		t.Fatalf("got %v, %v and the record %q, %v; want the first send and its record alone", first, second, stored.Value, err)
+	}
+	e.wantSizes(q, 1, 0, 0)
+	if err := send("a2", stored.Version); err != nil { // the failed send has left no deduplication id
+		t.Fatal(err)
+	}
+	e.expect(q, "a1 a2")
+}
+
+// A driver may first assume that no message is a duplicate. Its record must not outlive that attempt.
+func testRecordBesideDuplicate(t testing.TB, e *env) {
+	q := e.fifo("q")
+	for _, body := range []string{"a1", "a2", "a3", "a4"} { // it does so only for a busy queue
+		sendDup(e, q, body, body, engine.Sent{})
+	}
+	messages := []engine.NewMessage{withDedup("a1", "a1"), withDedup("a5", "a5")}
+	record := &engine.Record{Kind: "pulled", Key: "q", Value: []byte("ids")}
+	if _, err := e.store.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages, Record: record}); err != nil {
+		t.Fatal(err)
+	}
+	e.expect(q, "a1 a2 a3 a4 a5")
+}
+
+func testProbe(t testing.TB, e *env) {
+	q := e.fifo("q")
+	first := sendDup(e, q, "a1", "x", engine.Sent{})
+	first.Duplicate = true
+	other := withDedup("a3", "z")
+	other.OtherDedup = "x"
+	messages := []engine.NewMessage{withDedup("a2", "x"), withDedup("a2", "y"), other}
+	got, err := e.store.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages, Probe: true})
+	if err != nil || [3]engine.Sent(got) != [3]engine.Sent{first, {}, first} {
+		t.Fatalf("got %+v, %v; want the first send, none, and the first", got, err)
+	}
+	e.wantSizes(q, 1, 0, 0)
+	sendDup(e, q, "a2", "y", engine.Sent{})
+}
+
+func testDedupFor(t testing.TB, e *env) {
+	q := e.fifo("q")
+	send := func(body, id string, window time.Duration) engine.Sent {
+		n := withDedup(body, id)
+		n.DedupFor = &window
+		return e.sendAll(q, n)[0]
+	}
+	first := send("a1", "x", time.Minute)
+	if send("a2", "x", 0).Duplicate || !send("a3", "x", time.Second).Duplicate {
+		t.Fatal("want only a message with a window to be a duplicate")
+	}
+	e.clock.Advance(time.Minute - time.Millisecond)
+	sendDup(e, q, "a4", "x", first)
+	e.clock.Advance(time.Millisecond)
+	sendDup(e, q, "a5", "x", engine.Sent{})
+	send("a6", "y", 0)
+	sendDup(e, q, "a7", "y", engine.Sent{})
+	e.expect(q, "a1 a2 a5 a6 a7")
+}
+
+func testHistory(t testing.TB, e *env) {
+	q, dead := e.deadly("q", "dead")
+	longAgo := e.clock.Now().Add(-2 * q.Retention)
+	h := engine.History{Sent: longAgo, Receives: 5, FirstReceived: longAgo.Add(time.Second)}
+	e.sendAll(q, engine.NewMessage{Message: engine.Message{Body: "a"}, History: &h})
+	check := func(d engine.Delivery, receives int, source engine.QueueName) {
+		t.Helper()
+		if !d.Sent.Equal(h.Sent) || !d.FirstReceived.Equal(h.FirstReceived) || d.Receives != receives || d.Source != source {
+			t.Fatalf("got %+v, want the times of %+v, %d receives and the source %v", d, h, receives, source)
+		}
+	}
+	check(e.expectFor(q, 0, "a")[0], 6, engine.QueueName{})
+	e.expect(q, "")
+	check(e.expect(dead, "a")[0], 7, q.Name)
+
+	fifo := e.fifo("delayed", func(p *engine.CreateQueueParams) { p.Settings.Delay = time.Minute })
+	n := withDedup("a1", "x")
+	n.History = &h
+	e.sendAll(fifo, n)
+	e.wantSizes(fifo, 0, 0, 1)
+	e.update(fifo, func(q *engine.Queue) { q.Delay = 0 })
+	if got := e.expect(fifo, "a1")[0]; got.Dedup != "x" {
+		t.Fatalf("got the deduplication id %q, want x", got.Dedup)
+	}
+}
+
+func testHistoryOfDeadLetter(t testing.TB, e *env) {
+	q, dead := e.deadly("q", "dead")
+	pulled := func(body string, source engine.QueueName) engine.NewMessage {
+		return engine.NewMessage{Message: engine.Message{Body: body}, History: &engine.History{Sent: e.clock.Now().Add(-time.Hour), Source: source}}
+	}
+	e.sendAll(dead, pulled("a", q.Name), pulled("b", engine.QueueName{}))
+	if _, err := e.store.StartMove(t.Context(), engine.StartMoveParams{Source: dead.ID}); err != nil {
+		t.Fatal(err)
+	}
+	for more := true; more; {
+		step, err := e.store.Move(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		more = step.More
+	}
+	if got := e.expect(q, "a")[0]; !got.Sent.Equal(e.clock.Now()) {
+		t.Fatalf("got the send time %v, want that of the move", got.Sent)
+	}
+	tasks, err := e.store.ListMoves(t.Context(), engine.ListMovesParams{Source: dead.ID, Limit: 1})
+	if err != nil || tasks[0].Failure != engine.SourceUnknown {
+		t.Fatalf("got %+v, %v; want a task that fails at the message without a source", tasks, err)
+	}
+}

@@ -1,0 +1,245 @@
+package upstream
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"queues/engine"
+)
+
+// Level says how much a finding matters.
+type Level string
+
+// The levels. A Stop keeps a queue in Proxy.
+const (
+	OK   Level = "ok"
+	Note Level = "note"
+	Stop Level = "stop"
+)
+
+// Finding is one result of the check. Its text is a sentence or two, with the remedy.
+type Finding struct {
+	Level Level  `json:"level"`
+	Text  string `json:"text"`
+}
+
+// Subject is a queue that is to replace an upstream, with what surrounds it.
+type Subject struct {
+	Queue *engine.Queue
+	// DeadLettersCome is true if its dead-letter queue has an upstream too.
+	DeadLettersCome bool
+	// Topics deliver to it here.
+	Topics []string
+	// MaxBytes is what it may hold; zero for no limit.
+	MaxBytes int64
+}
+
+const (
+	// minReceives is the least maxReceiveCount of an upstream. A crash costs a pulled batch one receive.
+	minReceives = 3
+	// assumedBytes is the size of a message of the backlog. SQS does not tell.
+	assumedBytes = 1 << 10
+)
+
+type findings []Finding
+
+func (f *findings) add(level Level, format string, args ...any) {
+	*f = append(*f, Finding{Level: level, Text: fmt.Sprintf(format, args...)})
+}
+
+// Check compares a queue with its upstream. It receives nothing, and changes nothing. The stops come first.
+func Check(ctx context.Context, client Client, s Subject) []Finding {
+	var f findings
+	d, err := client.Describe(ctx)
+	if err != nil {
+		f.add(Stop, "It cannot be read: %s.", textOf(err))
+		return f
+	}
+	f.add(OK, "Messages there: %d.", total(d.Counts))
+	f.compareKinds(s.Queue, &d.Queue)
+	f.compareRedrives(s, &d.Queue)
+	f.tryRights(ctx, client)
+	backlog := total(d.Counts) * assumedBytes
+	if s.MaxBytes > 0 && backlog > s.MaxBytes {
+		f.add(Stop, "At 1 KiB each, its messages do not fit here. Raise --max-queue-bytes and --max-account-bytes, or let the backlog shrink.")
+	}
+	f.compareSettings(s.Queue, &d.Queue)
+	f.notePolicy(d.Policy)
+	if len(s.Topics) > 0 {
+		f.add(Note, "Until it is local, a Publish fails on the topics that deliver to it here: %s.", strings.Join(s.Topics, ", "))
+	}
+	if s.Queue.Kind == engine.FIFO {
+		f.noteOrder(ctx, client)
+	}
+	levels := []Level{Stop, OK, Note}
+	slices.SortStableFunc(f, func(a, b Finding) int { return slices.Index(levels, a.Level) - slices.Index(levels, b.Level) })
+	return f
+}
+
+func (f *findings) compareKinds(here, there *engine.Queue) {
+	switch {
+	case here.Kind != there.Kind:
+		f.add(Stop, "Only one of the two is a FIFO queue. Make this one anew, with the other kind.")
+	case here.DedupPerGroup != there.DedupPerGroup:
+		f.add(Stop, "The DeduplicationScope differs. Make this queue anew, with that of the upstream.")
+	case here.Kind == engine.FIFO && there.Delay > 0:
+		f.add(Stop, "It is a FIFO queue with a delay, so every message would arrive old. Set DelaySeconds to 0 there: this queue applies its own.")
+	}
+}
+
+func (f *findings) compareRedrives(s Subject, there *engine.Queue) {
+	switch {
+	case there.Redrive == nil:
+		return
+	case s.Queue.Redrive == nil:
+		f.add(Note, "Only the upstream has a dead-letter queue, %s. Its messages stay there.", there.Redrive.Target.Name)
+	case !s.DeadLettersCome:
+		f.add(Stop, "Its dead letters would stay behind. Give %s an upstream too.", s.Queue.Redrive.Target.Name)
+	}
+	if n := there.Redrive.MaxReceives; n < minReceives {
+		const text = "Its maxReceiveCount is %d, so a crash here could make dead letters of messages that nobody has seen. " +
+			"Raise it to %d there, with aws sqs set-queue-attributes. That of this queue can stay."
+		f.add(Stop, text, n, minReceives)
+	}
+}
+
+func (f *findings) tryRights(ctx context.Context, client Client) {
+	for _, action := range []Action{ActionReceive, ActionDelete, ActionChangeVisibility, ActionSend} {
+		err := client.Try(ctx, action)
+		switch {
+		case errors.Is(err, ErrDenied):
+			f.add(Stop, "The server's credentials lack sqs:%s there. Allow it.", action)
+		case err != nil:
+			f.add(Note, "It is unknown whether the server's credentials have sqs:%s there: %s.", action, textOf(err))
+		}
+	}
+}
+
+func (f *findings) compareSettings(here, there *engine.Queue) {
+	var differing []string
+	for name, isSame := range map[string]bool{
+		"DelaySeconds":                  here.Delay == there.Delay || here.Kind == engine.FIFO,
+		"MaximumMessageSize":            here.MaxMessageBytes == there.MaxMessageBytes,
+		"MessageRetentionPeriod":        here.Retention == there.Retention,
+		"ReceiveMessageWaitTimeSeconds": here.ReceiveWait == there.ReceiveWait,
+		"VisibilityTimeout":             here.VisibilityTimeout == there.VisibilityTimeout,
+		"ContentBasedDeduplication":     here.ContentDedup == there.ContentDedup,
+	} {
+		if !isSame {
+			differing = append(differing, name)
+		}
+	}
+	if differing != nil {
+		slices.Sort(differing)
+		f.add(Note, "These settings differ, and callers get those of this queue: %s.", strings.Join(differing, ", "))
+	}
+	if here.MaxSize() > engine.ChunkBytes || here.MaxDelay() > engine.DefaultMaxDelay || here.DedupWindow() != engine.DedupWindow {
+		f.add(Note, "Its lifted limits work only once it is local.")
+	}
+	if key := there.Extra[engine.ExtraKey]; key != "" && key != engine.ServerKey {
+		f.add(Note, "It is encrypted under %s, so the server's credentials need kms:Decrypt and kms:GenerateDataKey.", key)
+	}
+}
+
+// notePolicy names those who reach the upstream by its policy.
+func (f *findings) notePolicy(text string) {
+	services, others := principalsOf(text)
+	if services != nil {
+		f.add(Note, "%s may send there, and cannot move. Keep this upstream for them.", strings.Join(services, ", "))
+	}
+	if others != nil {
+		f.add(Note, "Its policy admits %s. Each needs this server's endpoint and a key, or stays on the upstream.", strings.Join(others, ", "))
+	}
+}
+
+// principalsOf returns whom a policy allows anything: services, and all others.
+func principalsOf(text string) (services, others []string) {
+	var policy struct{ Statement any }
+	_ = json.Unmarshal([]byte(text), &policy) // none has no statement
+	found := map[bool]map[string]bool{true: {}, false: {}}
+	for _, item := range listOf(policy.Statement) {
+		statement, _ := item.(map[string]any)
+		if statement["Effect"] != "Allow" {
+			continue
+		}
+		principals, isNamed := statement["Principal"].(map[string]any)
+		if !isNamed {
+			principals = map[string]any{"AWS": statement["Principal"]}
+		}
+		for kind, names := range principals {
+			for _, name := range listOf(names) {
+				found[kind == "Service"][fmt.Sprint(name)] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(found[true])), slices.Sorted(maps.Keys(found[false]))
+}
+
+func listOf(value any) []any {
+	if list, isList := value.([]any); isList || value == nil {
+		return list
+	}
+	return []any{value}
+}
+
+func (f *findings) noteOrder(ctx context.Context, client Client) {
+	f.add(Note, "SequenceNumber starts lower here: a consumer that skips numbers below the last one would drop messages.")
+	f.add(Note, "A Lambda trigger or another consumer that stays on the upstream cannot be seen from here, and would break the order.")
+	if self, err := client.SenderID(ctx); err != nil {
+		f.add(Note, "The switch to local will wait until the server learns its own SenderId: %s.", textOf(err))
+	} else if self == "" {
+		f.add(Note, "Its server does not tell our SenderId, so producers that still send there cannot be seen. Move them all before it is local.")
+	}
+}
+
+// check is Check for a queue of this server.
+func (s *Service) check(ctx context.Context, q *engine.Queue, client Client) []Finding {
+	var f findings
+	if s.o.OnlyProxy != "" {
+		f.add(Stop, `This server must not take messages from an upstream, because %s. Use "queues serve".`, s.o.OnlyProxy)
+		return f
+	}
+	dead, err := s.deadLetterLink(ctx, q)
+	subject := Subject{Queue: q, DeadLettersCome: dead != nil}
+	for _, limit := range []int64{s.engine.MaxBytes().Queue, s.engine.MaxBytes().Account} {
+		if limit > 0 && (subject.MaxBytes == 0 || limit < subject.MaxBytes) {
+			subject.MaxBytes = limit
+		}
+	}
+	if err == nil && s.o.Topics != nil {
+		subject.Topics, err = s.o.Topics(ctx, q.Name)
+	}
+	if err != nil {
+		f.add(Stop, "This server cannot read its own queues: %s.", textOf(err))
+		return f
+	}
+	return Check(ctx, client, subject)
+}
+
+// CheckQueue is [Check] for a queue that has an upstream, with this server's credentials and limits.
+func (s *Service) CheckQueue(ctx context.Context, who engine.Principal, name engine.QueueName) ([]Finding, error) {
+	l, err := s.find(ctx, who, name)
+	if err != nil {
+		return nil, err
+	}
+	return s.check(ctx, l.currentQueue(), l.remote()), nil
+}
+
+// stopAmong returns InvalidUpstream with the texts of all stops, or nil.
+func stopAmong(all []Finding) error {
+	var texts []string
+	for _, f := range all {
+		if f.Level == Stop {
+			texts = append(texts, f.Text)
+		}
+	}
+	if texts == nil {
+		return nil
+	}
+	return invalid("the check of the upstream says stop. %s", strings.TrimSuffix(strings.Join(texts, " "), "."))
+}

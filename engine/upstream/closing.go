@@ -1,0 +1,49 @@
+package upstream
+
+import (
+	"context"
+	"time"
+)
+
+// close takes a FIFO queue from Pull through Closing to Local, whenever that is its target.
+func (p *puller) close(ctx context.Context) {
+	for p.term.Err() == nil {
+		changed := p.followed.next()
+		known, _ := p.cached()
+		if !known.closes() {
+			select {
+			case <-changed:
+			case <-p.term.Done():
+			}
+			continue
+		}
+		next := known
+		p.advance(&next)
+		if next != known {
+			_, _ = p.update(ctx, p.advance) // the next round tries again
+		}
+		p.sleep(p.term, p.o.Waits.Arrival/10)
+	}
+}
+
+func (p *puller) advance(s *state) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s.pulls() && p.term.Err() == nil {
+		s.advance(p.o.Waits, p.clock.Now(), p.disturbed, p.calm)
+	}
+}
+
+func (p *puller) disturb() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.disturbed = p.clock.Now()
+}
+
+func (p *puller) noteCalm(at time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if at.After(p.calm) {
+		p.calm = at
+	}
+}

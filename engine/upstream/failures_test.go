@@ -1,0 +1,314 @@
+package upstream_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/upstream"
+	"queues/engine/upstream/upstreamtest"
+)
+
+func TestUpstreamThatIsDown(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.pair("q", nil)
+		for _, c := range []struct {
+			stage           upstream.Stage
+			sends, receives bool
+		}{{upstream.Proxy, false, false}, {upstream.Pull, false, true}, {upstream.Local, true, true}} {
+			n.reach("q", c.stage)
+			w.aws.SetHook(func(upstream.Action, bool) error { return upstreamtest.ErrLost })
+			time.Sleep(time.Hour)
+			_, unsent := here.trySend("a")
+			_, uncounted := here.open(engine.ActionInspect).TotalCounts(w.Context())
+			res, unreceived := here.open(engine.ActionReceive).Receive(w.Context(), engine.ReceiveParams{Max: 1})
+			if (unsent == nil) != c.sends || (uncounted == nil) != c.receives || (unreceived == nil) != c.receives || n.status("q").Failure == nil {
+				w.Errorf("%s: got %v, %v, %v and %+v", c.stage, unsent, uncounted, unreceived, n.status("q"))
+			}
+			here.delete(res.Messages)
+			here.holds(0)
+			w.aws.SetHook(nil)
+			there.send("b")
+			here.drain("b")
+			if failure := n.status("q").Failure; failure != nil {
+				w.Errorf("%s: it still has %+v", c.stage, failure)
+			}
+		}
+	})
+}
+
+func TestIdleUpstreamCostsOnePollAtATime(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		n.pair("q", nil)
+		time.Sleep(time.Hour)
+		if got := n.status("q").Requests; len(got) > 0 {
+			w.Errorf("in proxy it made %v", got)
+		}
+		n.aim("q", upstream.Local)
+		time.Sleep(time.Hour)
+		if got := n.status("q").Requests[upstream.Request{Action: upstream.ActionReceive, Outcome: "ok"}]; got > 180 {
+			w.Errorf("it made %d polls in an hour", got)
+		}
+	})
+}
+
+func TestFullQueueCostsNoReceives(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limits.Queue = 1500
+		n := w.start()
+		here, there := n.pair("q", nil)
+		n.reach("q", upstream.Local)
+		here.send(strings.Repeat("a", 1000))
+		there.send(strings.Repeat("b", 1000))
+		time.Sleep(time.Hour)
+		there.holds(1)
+		if failure := n.status("q").Failure; failure == nil || !strings.Contains(failure.Text, "full") {
+			w.Errorf("got %+v, want the full queue named", failure)
+		}
+		here.delete(here.receive(0))
+		if got := here.receive(20 * time.Second); len(got) != 1 || got[0].Receives != 1 || n.status("q").Failure != nil {
+			w.Errorf("got %d messages and %+v, want one at its first receive", len(got), n.status("q"))
+		}
+	})
+}
+
+func TestRestoredUpstreamIsLeftAlone(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		_, there := n.pair("q", nil)
+		n.aim("q", upstream.Pull)
+		n.kill()
+		time.Sleep(time.Minute)
+		if paused, err := upstream.PauseRestored(w.Context(), w.model); paused != 1 || err != nil {
+			w.Fatalf("paused %d, %v", paused, err)
+		}
+		w.options.StartsPaused = func(context.Context) (bool, error) { return true, nil }
+		n = w.start()
+		here := n.queue("q")
+		there.send("a")
+		here.drain("")
+		_, err := here.trySend("b")
+		w.fails(err, engine.UpstreamFailed, "queues resume q upstream")
+		n.pair("new", nil)
+		if got := n.status("q").Requests; len(got) > 0 || !n.status("new").Paused {
+			w.Errorf("it made %v, and a new upstream has %+v", got, n.status("new"))
+		}
+		_, err = n.Resume(w.Context(), anybody, here.name)
+		w.must(err)
+		here.drain("a")
+	})
+}
+
+func TestRecordOfANewerVersionStopsTheUpstream(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, _ := n.pair("q.fifo", nil)
+		r, err := n.engine.Record(w.Context(), "upstream", here.open(engine.ActionSend).ID.String())
+		w.must(err)
+		r.Value = append([]byte(`{"future":1,`), r.Value[1:]...)
+		_, err = n.engine.PutRecord(w.Context(), r)
+		w.must(err)
+		_, err = here.trySend("a")
+		w.fails(err, engine.UpstreamFailed, "newer version")
+		w.must(n.Remove(w.Context(), anybody, here.name, true))
+		here.send("a")
+	})
+}
+
+func TestAddAndRemove(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.pair("q", nil)
+		address := n.status("q").Address
+		upstreamtest.Create(w, n.engine, named("used"), nil)
+		n.queue("used").send("a")
+		add := func(who engine.Principal, name string, a upstream.Address) error {
+			_, err := n.Add(w.Context(), who, named(name), a, upstream.Proxy)
+			return err
+		}
+		other := w.aws.Create("other", nil)
+		w.fails(add(engine.Principal{}, "used", other), engine.AccessDenied, "queue:Operate")
+		w.fails(add(anybody, "used", other), engine.InvalidUpstream, "must be empty")
+		w.fails(add(anybody, "used", address), engine.InvalidUpstream, "q has that upstream already")
+		w.fails(add(anybody, "q", other), engine.InvalidUpstream, "remove that one first")
+		w.fails(add(anybody, "used", upstream.Address{URL: "http://a/b/c"}), engine.InvalidUpstream, "use https")
+
+		remove := func() error { return n.Remove(w.Context(), anybody, here.name, false) }
+		n.reach("q", upstream.Pull)
+		here.send("a")
+		time.Sleep(time.Second)
+		w.fails(remove(), engine.InvalidUpstream, "stage pull")
+		n.reach("q", upstream.Proxy)
+		w.fails(remove(), engine.InvalidUpstream, "1 messages that its upstream lacks")
+		n.reach("q", upstream.Local)
+		w.fails(remove(), engine.InvalidUpstream, "in use just now")
+		time.Sleep(7 * time.Minute)
+		w.must(remove())
+		w.fails(remove(), engine.UpstreamNotFound, "no upstream")
+		there.send("b")
+		here.drain("a")
+		there.expect("b")
+	})
+}
+
+func TestDeletedQueueLeavesItsUpstreamAsItIs(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.pair("q", nil)
+		n.reach("q", upstream.Pull)
+		here.send("a")
+		here.drain("a")
+		w.must(here.open(engine.ActionDelete).Delete(w.Context()))
+		there.send("b")
+		time.Sleep(time.Second)
+		there.expect("b")
+		for _, kind := range []string{"upstream", "upstream-pulled"} {
+			if left, err := engine.AllRecords(w.Context(), n.engine, kind); len(left) > 0 || err != nil {
+				w.Errorf("%d records of %s are left, %v", len(left), kind, err)
+			}
+		}
+	})
+}
+
+func TestCheck(t *testing.T) {
+	denied := &engine.Error{Code: engine.UpstreamFailed, Text: "denied", Err: upstream.ErrDenied}
+	const policy = `{"Statement":[{"Effect":"Allow","Principal":{"Service":"s3.amazonaws.com","AWS":["222222222222"]}},{"Effect":"Deny","Principal":"*"}]}`
+	inWorld(t, func(w *world) {
+		w.aws.Create("dead", nil)
+		for i, c := range []struct {
+			suffix, want string
+			there        func(*engine.Settings)
+			here         func(*upstream.Subject)
+			broken       upstream.Action
+			err          error
+		}{
+			{want: "stop It cannot be read: the upstream cannot be reached", broken: upstream.ActionDescribe, err: upstreamtest.ErrLost},
+			{want: "stop Only one of the two is a FIFO", here: func(s *upstream.Subject) { s.Queue.Kind = engine.FIFO }},
+			{want: "stop The DeduplicationScope", suffix: ".fifo", here: func(s *upstream.Subject) { s.Queue.DedupPerGroup = true }},
+			{want: "stop At 1 KiB each", here: func(s *upstream.Subject) { s.MaxBytes = 1000 }},
+			{want: "stop Its dead letters would stay behind. Give dead", there: redriveTo("dead", upstreamtest.Home, 3)},
+			{want: "stop Its maxReceiveCount is 2", there: redriveTo("dead", upstreamtest.Home, 2)},
+			{want: "stop It is a FIFO queue with a delay", suffix: ".fifo", there: func(s *engine.Settings) { s.Delay = time.Second }},
+			{want: "stop The server's credentials lack sqs:SendMessage", broken: upstream.ActionSend, err: denied},
+			{want: "note It is unknown whether", broken: upstream.ActionDelete, err: upstreamtest.ErrLost},
+			{want: "note s3.amazonaws.com may send there", there: func(s *engine.Settings) { s.Extra = map[string]string{"Policy": policy} }},
+			{want: "note Its policy admits 222222222222.", there: func(s *engine.Settings) { s.Extra = map[string]string{"Policy": policy} }},
+			{want: "note It is encrypted under k", there: func(s *engine.Settings) { s.Extra = map[string]string{engine.ExtraKey: "k"} }},
+			{want: "note These settings differ, and callers get those of this queue: VisibilityTimeout.", here: func(s *upstream.Subject) { s.Queue.VisibilityTimeout++ }},
+			{want: "note Its lifted limits", here: func(s *upstream.Subject) { s.Queue.Tags = map[string]string{engine.TagMaxSize: "8MiB"} }},
+			{want: "note Until it is local, a Publish fails on the topics that deliver to it here: news", here: func(s *upstream.Subject) { s.Topics = []string{"news"} }},
+			{want: "note SequenceNumber starts lower", suffix: ".fifo"},
+			{want: "note A Lambda trigger", suffix: ".fifo"},
+		} {
+			name := fmt.Sprint("q", i, c.suffix)
+			client, err := w.aws.Connect(w.aws.Create(name, c.there))
+			w.must(err)
+			there := queue{w: w, engine: w.aws.Engine, name: engine.QueueName{Namespace: upstreamtest.Home, Name: name}}
+			there.send("a")
+			subject := upstream.Subject{Queue: new(*there.open(engine.ActionInspect).Queue)}
+			if c.here != nil {
+				c.here(&subject)
+			}
+			w.breakCalls(c.broken, c.err)
+			got := fmt.Sprint(upstream.Check(w.Context(), client, subject))
+			if !strings.Contains(got, c.want) || strings.HasPrefix(got, "[{stop") != strings.HasPrefix(c.want, "stop") {
+				w.Errorf("got %s, want %q", got, c.want)
+			}
+		}
+	})
+}
+
+func TestStopKeepsAQueueInProxy(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.options.OnlyProxy = "its data is temporary"
+		n := w.start()
+		here, _ := n.pair("q", nil)
+		_, err := n.Switch(w.Context(), anybody, here.name, upstream.SwitchParams{To: upstream.Pull, Force: true})
+		w.fails(err, engine.InvalidUpstream, "because its data is temporary")
+		upstreamtest.Create(w, n.engine, named("new"), nil)
+		_, err = n.Add(w.Context(), anybody, named("new"), w.aws.Create("new", nil), upstream.Local)
+		w.fails(err, engine.InvalidUpstream, "because its data is temporary")
+		if got := n.All(); len(got) != 1 || got[0].Target != upstream.Proxy {
+			w.Errorf("got %+v, want nothing changed", got)
+		}
+	})
+}
+
+func TestAbandonedPollsMakeNoDeadLetters(t *testing.T) {
+	inWorld(t, func(w *world) {
+		here, there := w.start().pair("q", nil)
+		for range 8 {
+			ctx, cancel := context.WithTimeout(w.Context(), time.Second)
+			_, _ = here.open(engine.ActionReceive).Receive(ctx, engine.ReceiveParams{Max: 1, Wait: 20 * time.Second}) // it leaves
+			cancel()
+		}
+		there.send("a")
+		time.Sleep(20 * time.Second)
+		if got := here.expect("a")[0].Receives; got != 2 {
+			w.Errorf("it has had %d receives, want one by an abandoned poll and this one", got)
+		}
+	})
+}
+
+func TestCountsDoNotHideAFailingPull(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, _ := n.pair("q", nil)
+		n.aim("q", upstream.Pull)
+		w.breakCalls(upstream.ActionReceive, &engine.Error{Code: engine.UpstreamRefused, Text: "InvalidAddress"})
+		time.Sleep(time.Hour)
+		_, err := here.open(engine.ActionInspect).TotalCounts(w.Context())
+		w.must(err)
+		if got := n.status("q").Failure; got == nil || time.Since(got.Since) < 59*time.Minute {
+			w.Errorf("got %+v, want the failure of the whole hour", got)
+		}
+	})
+}
+
+func TestBatchBeyondTheByteLimitArrivesInParts(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limits.Queue = 5000
+		n := w.start()
+		here, there := n.pair("q.fifo", nil)
+		bodies := fmt.Sprintf("a1%s a2%[1]s a3%[1]s a4%[1]s", strings.Repeat("x", 2000))
+		there.send(bodies)
+		n.aim("q.fifo", upstream.Pull)
+		here.drain(bodies)
+	})
+}
+
+func TestServerForDevelopmentLeavesAMovedQueuesUpstreamAlone(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		_, there := n.pair("q", nil)
+		n.aim("q", upstream.Local)
+		n.kill()
+		time.Sleep(time.Minute)
+		w.options.OnlyProxy = "its data is temporary"
+		n = w.start()
+		there.send("a")
+		n.queue("q").drain("")
+		if got := n.status("q").Failure; got == nil || !strings.Contains(got.Text, "pulls nothing") {
+			w.Errorf("got %+v, want the reason", got)
+		}
+	})
+}
+
+func TestDeadLetterQueueIsCheckedBeforeItComesAlong(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		_, dead := n.pair("dead", nil)
+		address := w.aws.Create("q", redriveTo("dead", upstreamtest.Home, 3))
+		upstreamtest.Create(w, n.engine, named("q"), redriveTo("dead", home, 3))
+		_, err := n.Add(w.Context(), anybody, named("q"), address, upstream.Proxy)
+		w.must(err)
+		w.must(dead.open(engine.ActionDelete).Delete(w.Context()))
+		_, err = n.Switch(w.Context(), anybody, named("q"), upstream.SwitchParams{To: upstream.Local})
+		w.fails(err, engine.InvalidUpstream, "dead cannot come along")
+	})
+}

@@ -1,0 +1,142 @@
+package upstream
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"queues/engine"
+)
+
+// link is this node's side of one upstream.
+type link struct {
+	*Service
+	id     engine.QueueID
+	name   engine.QueueName
+	isFIFO bool
+	*meter
+
+	// Only the supervisor sets these two. stopPulling is nil while the link does not pull.
+	stopPulling context.CancelFunc
+	pullsFrom   Address
+
+	keeper *keeper
+	sizes  sizeCache
+	polls  pollSet
+
+	mu     sync.Mutex
+	queue  *engine.Queue
+	known  state
+	client Client
+	// stage ends when known has another stage.
+	stage    context.Context
+	endStage context.CancelFunc
+}
+
+func (s *Service) newLink(q *engine.Queue) *link {
+	l := &link{Service: s, id: q.ID, name: q.Name, isFIFO: q.Kind == engine.FIFO, meter: &meter{now: s.clock.Now}}
+	l.polls.polls = map[*openPoll]bool{}
+	l.keeper = &keeper{link: l, committing: make(semaphore, 1), deleted: map[engine.MessageID]bool{}}
+	l.stage, l.endStage = context.WithCancel(context.Background())
+	return l
+}
+
+// follow takes over what the supervisor has read.
+func (l *link) follow(q *engine.Queue, next state) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	before := l.known
+	l.queue = q
+	l.known = next
+	if next.exists() && (l.client == nil || next.Address != before.Address) {
+		l.client = l.clientOf(next.Address, l.meter)
+	}
+	// Since differs too if the stage has changed and changed back.
+	if next.Stage == before.Stage && next.Since.Equal(before.Since) && next.Paused == before.Paused {
+		return
+	}
+	l.endStage()
+	l.stage, l.endStage = context.WithCancel(context.Background())
+	if next.Stage != before.Stage && next.exists() && before.exists() {
+		l.forgetFailure() // the action that failed may no longer be needed
+		l.logEvent(slog.LevelInfo, "an upstream is in a new stage", slog.String("stage", string(next.Stage)))
+	}
+}
+
+// cached returns the state as the supervisor last read it, and a context that ends with its stage.
+func (l *link) cached() (state, context.Context) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.known, l.stage
+}
+
+// current returns the state for a decision. That of a FIFO queue is read from the store, since its
+// order needs all nodes to agree.
+func (l *link) current(ctx context.Context) (state, error) {
+	if l.isFIFO {
+		return states.Get(ctx, l.engine, l.id.String())
+	}
+	known, _ := l.cached()
+	return known, nil
+}
+
+// update changes the state, unless the upstream is removed or its record unreadable.
+func (l *link) update(ctx context.Context, change func(*state)) (state, error) {
+	return states.Update(ctx, l.engine, l.id.String(), func(s state) (*state, error) {
+		switch {
+		case s.unreadable:
+			return nil, errUnreadable
+		case !s.exists():
+			return nil, nil
+		}
+		change(&s)
+		return &s, nil
+	})
+}
+
+func (l *link) remote() Client {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.client
+}
+
+func (l *link) local() engine.LocalQueue {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.engine.Local(l.queue)
+}
+
+// usable returns an error for the caller while the upstream must not be called.
+func (l *link) usable(s state) error {
+	switch {
+	case s.unreadable:
+		return &engine.Error{Code: engine.UpstreamFailed, Text: errUnreadable.Text}
+	case s.Paused:
+		const text = `the upstream is paused, because the data was restored. If this is no drill, run "queues resume `
+		return &engine.Error{Code: engine.UpstreamFailed, Text: text + l.name.Name + ` upstream"`}
+	}
+	return nil
+}
+
+func (l *link) logEvent(level slog.Level, event string, attrs ...slog.Attr) {
+	attrs = append([]slog.Attr{slog.String("queue", l.name.Name), slog.String("account", l.name.Account)}, attrs...)
+	l.o.Log.LogAttrs(context.Background(), level, event, attrs...) //nolint:sloglint // the callers' messages are constant
+}
+
+// sleep reports whether the time has passed before ctx has ended.
+func (s *Service) sleep(ctx context.Context, d time.Duration) bool {
+	timer := s.clock.NewTimer(s.clock.Now().Add(d))
+	defer timer.Stop()
+	select {
+	case <-timer.C():
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+func (l *link) currentQueue() *engine.Queue {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.queue
+}

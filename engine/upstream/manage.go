@@ -1,0 +1,204 @@
+package upstream
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"queues/engine"
+	"queues/engine/auth"
+)
+
+var errUnreadable = &engine.Error{
+	Code: engine.InvalidUpstream,
+	Text: "the stored upstream is damaged or from a newer version: upgrade the server, or remove the upstream by force and add it again",
+}
+
+func invalid(format string, args ...any) error {
+	return &engine.Error{Code: engine.InvalidUpstream, Text: fmt.Sprintf(format, args...)}
+}
+
+// settingsLag is how long another node may take to see a queue's new settings.
+const settingsLag = time.Second
+
+// openToOperate returns the queue if the principal may change its upstream.
+func (s *Service) openToOperate(ctx context.Context, who engine.Principal, name engine.QueueName) (*engine.Queue, error) {
+	g, err := s.engine.Open(ctx, who, engine.ActionConfigure, name)
+	_, isServer := who.Identity.(auth.Server)
+	if err == nil && !isServer && !s.o.IsOperator(ctx, who) {
+		err = &engine.Error{Code: engine.AccessDenied, Text: "an upstream is called with the server's own credentials, so that needs queue:Operate"}
+	}
+	return g.Queue, err
+}
+
+// find is openToOperate for a queue that must have an upstream.
+func (s *Service) find(ctx context.Context, who engine.Principal, name engine.QueueName) (*link, error) {
+	q, err := s.openToOperate(ctx, who, name)
+	if err != nil {
+		return nil, err
+	}
+	return s.require(ctx, q)
+}
+
+func (s *Service) require(ctx context.Context, q *engine.Queue) (*link, error) {
+	l, err := s.refresh(ctx, q.ID)
+	if err == nil && l == nil {
+		err = &engine.Error{Code: engine.UpstreamNotFound, Text: "the queue " + q.Name.Name + " has no upstream"}
+	}
+	return l, err
+}
+
+// Of returns the status of a queue's upstream as the store has it now, or UpstreamNotFound. It is
+// for callers who have checked the right to inspect the queue.
+func (s *Service) Of(ctx context.Context, q *engine.Queue) (Status, error) {
+	l, err := s.require(ctx, q)
+	if err != nil {
+		return Status{}, err
+	}
+	return l.status(), nil
+}
+
+// CheckAddress returns InvalidUpstream unless the queue, which need not exist, could have the address.
+func (s *Service) CheckAddress(name engine.QueueName, a Address) error {
+	if _, err := s.o.Connect(a); err != nil {
+		return invalid("the upstream of %s: %v", name.Name, err)
+	}
+	for _, l := range s.allLinks() {
+		known, _ := l.cached()
+		switch {
+		case l.name != name && known.URL == a.URL:
+			return invalid("the queue %s has that upstream already", l.name.Name)
+		case l.name == name && known.URL != a.URL:
+			return invalid("the queue %s has another upstream: remove that one first", name.Name)
+		}
+	}
+	return nil
+}
+
+// Add gives an empty queue an upstream, with first as its target. For the upstream that the queue has
+// already, it only replaces the profile and the region. It returns InvalidUpstream.
+func (s *Service) Add(ctx context.Context, who engine.Principal, name engine.QueueName, a Address, first Stage) (Status, error) {
+	q, err := s.openToOperate(ctx, who, name)
+	if err != nil {
+		return Status{}, err
+	}
+	l, err := s.refresh(ctx, q.ID)
+	if err == nil {
+		err = s.CheckAddress(name, a)
+	}
+	if err == nil && l != nil {
+		_, err = l.update(ctx, func(s *state) { s.Address = a })
+	} else if err == nil {
+		err = s.create(ctx, q, a, first)
+	}
+	if err != nil {
+		return Status{}, err
+	}
+	return s.Of(ctx, q)
+}
+
+func (s *Service) create(ctx context.Context, q *engine.Queue, a Address, first Stage) error {
+	if !first.IsTarget() {
+		return errNoTarget(first)
+	}
+	here := s.engine.Local(q)
+	counts, err := here.Counts(ctx)
+	switch {
+	case err != nil:
+		return err
+	case total(counts) > 0: // they would count as older than those of the upstream
+		return invalid("the queue %s has %d messages: it must be empty to get an upstream", q.Name.Name, total(counts))
+	}
+	next := state{Address: a, Stage: Proxy, Since: s.clock.Now()}
+	if s.o.StartsPaused != nil {
+		if next.Paused, err = s.o.StartsPaused(ctx); err != nil {
+			return err
+		}
+	}
+	if first != Proxy {
+		if err := stopAmong(s.check(ctx, q, s.clientOf(a, &meter{now: s.clock.Now}))); err != nil {
+			return err
+		}
+	}
+	// A mark without a record does no harm. A record without a mark would let sends pass it by.
+	if err := here.Mark(ctx, true); err != nil {
+		return err
+	}
+	if s.engine.Nodes() > 1 {
+		s.sleep(ctx, settingsLag)
+	}
+	next.aim(first, q.Kind == engine.FIFO, s.clock.Now())
+	_, err = states.Update(ctx, s.engine, q.ID.String(), func(old state) (*state, error) {
+		if old.exists() { // another node was faster
+			return nil, &engine.Error{Code: engine.RecordChanged, Text: "the queue got an upstream just now"}
+		}
+		return &next, nil
+	})
+	if engine.HasCode(err, engine.RecordChanged) {
+		return nil
+	}
+	return err
+}
+
+// Remove ends a queue's upstream. Without force it returns InvalidUpstream if that could strand a message.
+func (s *Service) Remove(ctx context.Context, who engine.Principal, name engine.QueueName, force bool) error {
+	l, err := s.find(ctx, who, name)
+	if err == nil && !force {
+		err = l.checkRemoval(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if err := s.deleteRecords(ctx, l.id); err != nil {
+		return err
+	}
+	if _, err := s.refresh(ctx, l.id); err != nil {
+		return err
+	}
+	l.logEvent(slog.LevelInfo, "an upstream was removed", slog.String("by", who.ID))
+	return l.local().Mark(ctx, false)
+}
+
+// CheckRemoval returns the error that [Service.Remove] would, without force.
+func (s *Service) CheckRemoval(ctx context.Context, who engine.Principal, name engine.QueueName) error {
+	l, err := s.find(ctx, who, name)
+	if err != nil {
+		return err
+	}
+	return l.checkRemoval(ctx)
+}
+
+func (l *link) checkRemoval(ctx context.Context) error {
+	known, _ := l.cached()
+	name := l.name.Name
+	if err := l.usable(known); err != nil {
+		return invalid("%s", textOf(err))
+	}
+	if known.Stage == Proxy {
+		counts, err := l.local().Counts(ctx)
+		if err == nil && total(counts) > 0 {
+			err = invalid("the queue %s has %d messages that its upstream lacks: let its consumers take them first", name, total(counts))
+		}
+		return err
+	}
+	if known.Stage != Local {
+		return invalid("the queue %s is in the stage %s: switch it to local or proxy first", name, known.Stage)
+	}
+	d, err := l.remote().Describe(ctx)
+	w := l.o.Waits
+	lastUse := known.Since
+	if pulled := known.Pulled.Add(w.Quiet); pulled.After(lastUse) {
+		lastUse = pulled
+	}
+	wait := lastUse.Add(w.Settle).Sub(l.clock.Now())
+	switch {
+	case err != nil:
+		return invalid("nobody knows whether the upstream of %s is empty, because %s", name, textOf(err))
+	case total(d.Counts) > 0:
+		return invalid("the upstream of %s has %d messages: wait until they are pulled", name, total(d.Counts))
+	case wait > 0:
+		return invalid("the upstream of %s was in use just now: try again in %s, if nothing arrives", name, wait.Round(time.Second))
+	}
+	return nil
+}

@@ -1,0 +1,47 @@
+package upstream
+
+import (
+	"context"
+	"log/slog"
+
+	"queues/engine"
+)
+
+// PauseRestored pauses the upstreams of a store that was restored from a backup, and returns their
+// number. A copy that is started for a drill would otherwise take the messages of production. It
+// needs no running engine.
+func PauseRestored(ctx context.Context, store engine.RecordStore) (int, error) {
+	records, err := engine.AllRecords(ctx, store, stateKind)
+	if err != nil {
+		return 0, err
+	}
+	for _, r := range records {
+		_, err := states.Update(ctx, store, r.Key, func(s state) (*state, error) {
+			s.Paused = true // an unreadable one is paused already, and so is not written
+			return &s, nil
+		})
+		if err != nil {
+			return 0, err
+		}
+	}
+	return len(records), nil
+}
+
+// Resume ends the pause of a queue's upstream.
+func (s *Service) Resume(ctx context.Context, who engine.Principal, name engine.QueueName) (Status, error) {
+	l, err := s.find(ctx, who, name)
+	if err != nil {
+		return Status{}, err
+	}
+	_, err = l.update(ctx, func(s *state) {
+		if s.Paused && s.Stage != Proxy { // it has missed deduplication ids, and messages
+			s.LeftProxy = l.clock.Now()
+		}
+		s.Paused = false
+	})
+	if err != nil {
+		return Status{}, err
+	}
+	l.logEvent(slog.LevelInfo, "an upstream is resumed", slog.String("by", who.ID))
+	return s.Of(ctx, l.currentQueue())
+}

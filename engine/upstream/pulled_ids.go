@@ -1,0 +1,58 @@
+package upstream
+
+import (
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"queues/engine"
+)
+
+// pulledKind is the kind of the record that has a queue's [pulledIDs].
+const pulledKind = "upstream-pulled"
+
+// A crash leaves a few ids behind, which nobody drops. These bound them.
+const (
+	maxPulledIDs = 4000
+	// maxPulledAge is the longest retention of SQS.
+	maxPulledAge = 14 * 24 * time.Hour
+)
+
+// pulledID is a message that is committed here, and may still be upstream.
+type pulledID struct {
+	id engine.MessageID
+	at time.Time
+}
+
+// pulledIDs are in the order of their commits.
+type pulledIDs []pulledID
+
+// pulledIDBytes is the size of a stored one: the id, and then Unix milliseconds.
+const pulledIDBytes = len(engine.MessageID{}) + 8
+
+func decodePulledIDs(value []byte) pulledIDs {
+	ids := make(pulledIDs, 0, len(value)/pulledIDBytes)
+	for ; len(value) >= pulledIDBytes; value = value[pulledIDBytes:] {
+		id := engine.MessageID(value)
+		ids = append(ids, pulledID{id: id, at: time.UnixMilli(int64(binary.BigEndian.Uint64(value[len(id):])))})
+	}
+	return ids
+}
+
+func (ids pulledIDs) encode() []byte {
+	value := make([]byte, 0, len(ids)*pulledIDBytes)
+	for _, p := range ids {
+		value = binary.BigEndian.AppendUint64(append(value, p.id[:]...), uint64(p.at.UnixMilli()))
+	}
+	return value
+}
+
+func (ids pulledIDs) has(id engine.MessageID) bool {
+	return slices.ContainsFunc(ids, func(p pulledID) bool { return p.id == id })
+}
+
+// without removes the ids whose messages have left the upstream, and the oldest beyond the bounds.
+func (ids pulledIDs) without(deleted map[engine.MessageID]bool, now time.Time) pulledIDs {
+	ids = slices.DeleteFunc(ids, func(p pulledID) bool { return deleted[p.id] || now.Sub(p.at) > maxPulledAge })
+	return ids[max(0, len(ids)-maxPulledIDs):]
+}

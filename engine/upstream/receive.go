@@ -1,0 +1,162 @@
+package upstream
+
+import (
+	"context"
+	"time"
+
+	"queues/engine"
+)
+
+// No report says that a queue has become empty. On the way back, a waiting receive of a FIFO queue
+// therefore looks again after pauses that double from the first to the second.
+const (
+	minEmptyCheck = 20 * time.Millisecond
+	maxEmptyCheck = time.Second
+)
+
+// Receive implements [engine.Upstreams].
+func (s *Service) Receive(ctx context.Context, q *engine.Queue, p engine.ReceiveParams) (engine.ReceiveResult, error) {
+	l, err := s.linkOf(ctx, q)
+	switch {
+	case err != nil:
+		return engine.ReceiveResult{}, err
+	case l == nil || q.OnHold:
+		return s.engine.Local(q).Receive(ctx, p)
+	}
+	r := &receiver{link: l, here: s.engine.Local(q), p: p, ends: s.clock.Now().Add(p.Wait), visibility: q.VisibilityTimeout, emptyCheck: minEmptyCheck}
+	if p.Visibility != nil {
+		r.visibility = *p.Visibility
+	}
+	for {
+		res, again, err := r.attempt(ctx)
+		if err != nil || len(res.Messages) > 0 || !again {
+			return res, err
+		}
+	}
+}
+
+// receiver is one receive of a queue with an upstream.
+type receiver struct {
+	*link
+	here                   engine.LocalQueue
+	p                      engine.ReceiveParams
+	ends                   time.Time
+	visibility, emptyCheck time.Duration
+}
+
+func (r *receiver) remaining() time.Duration { return max(0, r.ends.Sub(r.clock.Now())) }
+
+// attempt receives from the side that the stage names. again is true if the wait is not over.
+func (r *receiver) attempt(ctx context.Context) (res engine.ReceiveResult, again bool, err error) {
+	known, stage := r.cached()
+	if !known.proxies() { // receiving here is right in every stage
+		return r.receiveHere(ctx, stage, r.remaining())
+	}
+	arrivals := make(chan struct{}, 1)
+	watch := r.engine.Watch(r.id, arrivals)
+	defer watch.Close()
+	counts, err := r.here.Counts(ctx)
+	switch {
+	case err != nil:
+		return res, false, err
+	case r.isFIFO && total(counts) > 0: // they are older than those of the upstream
+		wait := min(r.emptyCheck, r.remaining())
+		r.emptyCheck = min(2*r.emptyCheck, maxEmptyCheck)
+		return r.receiveHere(ctx, stage, wait)
+	case counts.Visible > 0:
+		if res, err = r.claim(ctx); err != nil || len(res.Messages) > 0 {
+			return res, false, err
+		}
+	}
+	poll := Poll{Max: r.p.Max, Wait: r.remaining().Round(time.Second), Visibility: r.visibility, AttemptID: r.p.AttemptID}
+	now, err := r.current(ctx)
+	if err == nil && now.proxies() {
+		now, err = r.hold(ctx, now, poll.Wait+poll.Visibility)
+	}
+	switch {
+	case err != nil:
+		return res, false, err
+	case !now.proxies(): // this node's supervisor is behind
+		return r.receiveHere(ctx, stage, r.remaining())
+	}
+	return r.receiveThere(ctx, stage, arrivals, poll)
+}
+
+func total(c engine.Counts) int64 { return c.Visible + c.InFlight + c.Delayed }
+
+func (r *receiver) claim(ctx context.Context) (engine.ReceiveResult, error) {
+	p := r.p
+	p.Wait = 0
+	return r.here.Receive(ctx, p)
+}
+
+// receiveHere waits for a local message until the stage ends.
+func (r *receiver) receiveHere(ctx, stage context.Context, wait time.Duration) (res engine.ReceiveResult, again bool, err error) {
+	waiting, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if wait > 0 {
+		defer context.AfterFunc(stage, cancel)()
+	}
+	p := r.p
+	p.Wait = wait
+	isLast := wait == 0 || wait >= r.remaining()
+	res, err = r.here.Receive(waiting, p)
+	if err != nil && waiting.Err() != nil && ctx.Err() == nil {
+		return engine.ReceiveResult{}, true, nil
+	}
+	select {
+	case <-r.here.Drained():
+		return res, false, err
+	default:
+		return res, !isLast && !res.Short, err
+	}
+}
+
+// receiveThere waits for the answer to a poll, for a local message, or for a new stage.
+func (r *receiver) receiveThere(ctx, stage context.Context, arrivals <-chan struct{}, poll Poll) (res engine.ReceiveResult, again bool, err error) {
+	answers, abandon, err := r.startPoll(poll)
+	if err != nil {
+		return res, false, err
+	}
+	defer abandon()
+	if r.p.Receiver != nil {
+		r.p.Receiver.Waiting(true)
+		defer r.p.Receiver.Waiting(false)
+	}
+	for {
+		select {
+		case a := <-answers:
+			res, err = r.handOut(a)
+			return res, a.isKept, err
+		case <-arrivals:
+			if res, err = r.claim(ctx); err != nil || len(res.Messages) > 0 {
+				return res, false, err
+			}
+		case <-stage.Done():
+			return res, true, nil
+		case <-r.here.Drained():
+			return res, false, nil
+		case <-ctx.Done():
+			return res, false, ctx.Err()
+		}
+	}
+}
+
+func (r *receiver) handOut(a answer) (res engine.ReceiveResult, err error) {
+	if r.currentQueue().OnHold { // since the poll began
+		r.release(a.messages)
+		return res, a.err
+	}
+	var size int64
+	for _, m := range a.messages {
+		m.Deadline = r.clock.Now().Add(r.visibility)
+		m.Source = r.localName(m.Source, r.name.Namespace)
+		res.Messages = append(res.Messages, m.Delivery)
+		size += int64(m.Size())
+	}
+	if size > 0 && r.p.Receiver != nil && !r.p.Receiver.Take(size) {
+		r.release(a.messages)
+		return engine.ReceiveResult{}, &engine.Error{Code: engine.Overloaded, Text: "there is no memory for the upstream's messages"}
+	}
+	return res, a.err
+}

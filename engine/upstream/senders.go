@@ -1,0 +1,67 @@
+package upstream
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"time"
+)
+
+// noteSenders records the arrival of a batch, and who else has sent it.
+func (p *puller) noteSenders(ctx context.Context, b *batch) error {
+	self, isIdentified := p.identity()
+	if !isIdentified {
+		p.disturb()
+	}
+	known, _ := p.cached()
+	var otherSent time.Time
+	var otherSender string
+	var own, others int64
+	for _, m := range b.stored {
+		switch {
+		case self == "":
+		case isSameSender(m.Sender, self):
+			own++
+		default:
+			others++
+			if sent := b.answered.Add(-m.Age); sent.After(otherSent) {
+				otherSent = sent
+				otherSender = m.Sender
+			}
+		}
+	}
+	p.count(func(t *Totals) { t.FromOthers += others })
+	if p.isFIFO && known.Stage == Local && own > 0 && b.oldestSend().Before(known.Since.Add(-p.o.Waits.Arrival)) {
+		p.count(func(t *Totals) { t.Late += own })
+		p.logEvent(slog.LevelWarn, "messages arrived from the upstream after the switch, so later ones of their groups may have overtaken them", slog.Int64("messages", own))
+	}
+	isNews := func(recorded, seen time.Time) bool { return seen.Sub(recorded) > p.o.Waits.Quiet }
+	if !isNews(known.Pulled, b.answered) && !isNews(known.OtherSent, otherSent) {
+		return nil
+	}
+	_, err := p.update(ctx, func(s *state) {
+		if isNews(s.Pulled, b.answered) {
+			s.Pulled = b.answered
+		}
+		if isNews(s.OtherSent, otherSent) {
+			s.OtherSent = otherSent
+			s.OtherSender = otherSender
+		}
+	})
+	return err
+}
+
+func (b *batch) oldestSend() time.Time {
+	var oldest time.Duration
+	for i := range b.stored {
+		oldest = max(oldest, b.stored[i].Age)
+	}
+	return b.answered.Add(-oldest)
+}
+
+// isSameSender compares two SenderIds without the session of a role, which differs from node to node.
+func isSameSender(a, b string) bool {
+	a, _, _ = strings.Cut(a, ":")
+	b, _, _ = strings.Cut(b, ":")
+	return a == b
+}

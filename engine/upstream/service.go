@@ -1,0 +1,191 @@
+package upstream
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"maps"
+	"net/url"
+	"path"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+)
+
+// Options configure a [Service]. Connect, IsOperator and Log are required.
+type Options struct {
+	Connect Connect
+	// IsOperator reports whether a principal may operate the server. Only such a one may lend the
+	// server's credentials to a queue.
+	IsOperator func(context.Context, engine.Principal) bool
+	Log        *slog.Logger
+	// OnlyProxy says why no queue may leave Proxy, such as "its data is temporary"; empty if any may.
+	OnlyProxy string
+	// Unprotected is true if anybody may call this server. Each upstream then gets a warning.
+	Unprotected bool
+	// Topics returns the names of the topics that deliver to a queue. It may be nil.
+	Topics func(context.Context, engine.QueueName) ([]string, error)
+	// StartsPaused reports whether a new upstream is paused, as after a restore. It may be nil.
+	StartsPaused func(context.Context) (bool, error)
+	// Clock defaults to the engine's. A test clock must not be used: upstreams live in real time.
+	Clock engine.Clock
+	// Waits default to [DefaultWaits].
+	Waits Waits
+}
+
+// Service serves the upstreams of one node. It is safe for concurrent use.
+type Service struct {
+	engine *engine.Engine
+	o      Options
+	clock  engine.Clock
+	// holder identifies this node in leases.
+	holder     string
+	proxyPolls chan struct{}
+
+	// following serializes reading and applying records, so that a stale read never replaces a newer one.
+	following semaphore
+	isStarted bool
+	followed  broadcast
+
+	mu       sync.RWMutex
+	links    map[engine.QueueID]*link
+	isClosed bool
+
+	// lifetime ends at Close. finishing, for deletes and releases, ends a little later.
+	lifetime, finishing context.Context
+	cancel, abort       context.CancelFunc
+	running             sync.WaitGroup
+}
+
+// New returns a service, and makes the engine use it. Nothing is pulled before [Service.Start].
+func New(e *engine.Engine, o Options) *Service {
+	o.Waits = cmp.Or(o.Waits, DefaultWaits)
+	s := &Service{
+		engine: e, o: o, clock: cmp.Or[engine.Clock](o.Clock, e.Clock()), holder: uuid.NewString(),
+		following: make(semaphore, 1), proxyPolls: make(chan struct{}, maxProxyPolls), links: map[engine.QueueID]*link{},
+	}
+	s.lifetime, s.cancel = context.WithCancel(context.Background())
+	s.finishing, s.abort = context.WithCancel(context.Background())
+	e.SetUpstreams(s)
+	return s
+}
+
+// Start follows the stored upstreams, and pulls, until [Service.Close].
+func (s *Service) Start() {
+	release := s.following.acquire()
+	s.isStarted = true
+	release()
+	s.spawn(s.supervise)
+}
+
+// closeGrace is how long Close waits for deletes and releases.
+const closeGrace = 2 * time.Second
+
+// Close ends the polls. A message that an upstream still hands to one returns after its timeout.
+func (s *Service) Close() {
+	s.mu.Lock()
+	s.isClosed = true
+	s.mu.Unlock()
+	s.cancel()
+	grace, cancel := context.WithTimeout(context.Background(), closeGrace)
+	defer cancel()
+	context.AfterFunc(grace, s.abort)
+	s.running.Wait()
+}
+
+// spawn runs work in the background, and reports false after Close.
+func (s *Service) spawn(work func(lifetime context.Context)) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if !s.isClosed {
+		s.running.Go(func() { work(s.lifetime) })
+	}
+	return !s.isClosed
+}
+
+func (s *Service) allLinks() []*link {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return slices.Collect(maps.Values(s.links))
+}
+
+func (s *Service) knownLink(id engine.QueueID) *link {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.links[id]
+}
+
+// linkOf returns nil for a queue without an upstream.
+func (s *Service) linkOf(ctx context.Context, q *engine.Queue) (*link, error) {
+	if l := s.knownLink(q.ID); l != nil {
+		return l, nil
+	}
+	return s.refresh(ctx, q.ID)
+}
+
+// open returns a queue's link with its current state. Without an upstream, both are zero.
+func (s *Service) open(ctx context.Context, q *engine.Queue) (*link, state, error) {
+	l, err := s.linkOf(ctx, q)
+	if err != nil || l == nil {
+		return nil, state{}, err
+	}
+	now, err := l.current(ctx)
+	return l, now, err
+}
+
+// IsLocal implements [engine.Upstreams].
+func (s *Service) IsLocal(ctx context.Context, q *engine.Queue) (bool, error) {
+	_, now, err := s.open(ctx, q)
+	return now.sendsHere(), err
+}
+
+// localName returns the queue that stands for one of an upstream's server: the one that has it as
+// its upstream, or else its namesake. Zero stays zero.
+func (s *Service) localName(remote engine.QueueName, home engine.Namespace) engine.QueueName {
+	if remote.Name == "" {
+		return remote
+	}
+	for _, l := range s.allLinks() {
+		known, _ := l.cached()
+		if address, err := url.Parse(known.URL); err == nil && l.name.Namespace == home && path.Base(address.Path) == remote.Name {
+			return l.name
+		}
+	}
+	return engine.QueueName{Namespace: home, Name: remote.Name}
+}
+
+// semaphore is a lock that is held over calls of the store.
+type semaphore chan struct{}
+
+func (s semaphore) acquire() (release func()) {
+	s <- struct{}{}
+	return func() { <-s }
+}
+
+// broadcast wakes all who wait for its next event.
+type broadcast struct {
+	mu      sync.Mutex
+	waiting chan struct{}
+}
+
+func (b *broadcast) next() <-chan struct{} {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.waiting == nil {
+		b.waiting = make(chan struct{})
+	}
+	return b.waiting
+}
+
+func (b *broadcast) notify() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.waiting != nil {
+		close(b.waiting)
+		b.waiting = nil
+	}
+}

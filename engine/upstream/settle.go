@@ -1,0 +1,62 @@
+package upstream
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"queues/engine"
+)
+
+// Acknowledge implements [engine.Upstreams]. An upstream's handle works in every stage.
+func (s *Service) Acknowledge(ctx context.Context, q *engine.Queue, handles []string) ([]error, error) {
+	l, err := s.linkOf(ctx, q)
+	if err != nil || l == nil {
+		return unknownHandles(len(handles)), err
+	}
+	known, _ := l.cached()
+	if err := l.usable(known); err != nil {
+		return nil, err
+	}
+	return l.remote().Delete(ctx, handles)
+}
+
+// ChangeVisibility implements [engine.Upstreams].
+func (s *Service) ChangeVisibility(ctx context.Context, q *engine.Queue, changes []engine.HandleChange) ([]error, error) {
+	l, now, err := s.open(ctx, q)
+	if err != nil || !now.exists() {
+		return unknownHandles(len(changes)), err
+	}
+	if err := l.usable(now); err != nil {
+		return nil, err
+	}
+	var longest time.Duration
+	for _, change := range changes {
+		longest = max(longest, change.Timeout)
+	}
+	// After HeldUntil no handle is valid, so a wrong one cannot put off a switch.
+	if l.clock.Now().Before(now.HeldUntil) {
+		if _, err := l.hold(ctx, now, longest); err != nil {
+			return nil, err
+		}
+	}
+	return l.remote().ChangeVisibility(ctx, changes)
+}
+
+func unknownHandles(n int) []error {
+	return slices.Repeat([]error{&engine.Error{Code: engine.UnknownReceipt, Text: "the receipt handle was not issued here"}}, n)
+}
+
+// hold records that a FIFO consumer may keep a message of the upstream for so long. Such a message
+// hides the rest of its group from the pull. It returns the state afterwards.
+func (l *link) hold(ctx context.Context, now state, d time.Duration) (state, error) {
+	until := l.clock.Now().Add(d)
+	if !l.isFIFO || !until.After(now.HeldUntil) {
+		return now, nil
+	}
+	return l.update(ctx, func(s *state) {
+		if until.After(s.HeldUntil) {
+			s.HeldUntil = until.Add(l.o.Waits.Quiet) // so that few calls need a write
+		}
+	})
+}

@@ -1,0 +1,405 @@
+package upstream_test
+
+import (
+	"context"
+	"reflect"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/engine"
+	"queues/engine/upstream"
+	"queues/engine/upstream/upstreamtest"
+)
+
+var targets = []upstream.Stage{upstream.Proxy, upstream.Pull, upstream.Local}
+
+func TestEachStageSendsAndReceivesOnItsSide(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.pair("q", nil)
+		here.send("a")
+		there.holds(1)
+		if total, err := here.open(engine.ActionInspect).TotalCounts(w.Context()); total.Visible != 1 || err != nil {
+			w.Errorf("got %+v, %v; want the upstream's message counted", total, err)
+		}
+		here.delete(here.expect("a"))
+		there.holds(0)
+
+		n.reach("q", upstream.Pull)
+		id := here.send("b").ID
+		time.Sleep(time.Second)
+		there.holds(0)
+		if got := here.expect("b"); got[0].ID != id || got[0].Sender != upstreamtest.SenderID {
+			w.Errorf("got %+v, want the id %v and the server as its sender", got[0], id)
+		}
+
+		n.reach("q", upstream.Local)
+		w.breakCalls(upstream.ActionSend, upstreamtest.ErrLost)
+		here.send("c")
+		there.send("d")
+		time.Sleep(time.Second)
+		here.expect("c d")
+		if got := n.status("q"); got.OtherSender != "AIDAAPPLICATION" || got.Totals != (upstream.Totals{Pulled: 2, FromOthers: 1}) {
+			w.Errorf("got %+v, want one other sender", got)
+		}
+	})
+}
+
+func TestHandleOfEachStageWorksInEachOther(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.pair("q.fifo", func(s *engine.Settings) { s.VisibilityTimeout = time.Hour })
+		force := func(to upstream.Stage) {
+			_, err := n.Switch(w.Context(), anybody, here.name, upstream.SwitchParams{To: to, Force: true})
+			w.must(err)
+			time.Sleep(time.Minute)
+		}
+		for _, from := range targets {
+			for _, to := range targets {
+				force(from)
+				body := string(from + "-" + to)
+				here.send(body)
+				got := here.expect(body)
+				force(to)
+				change := engine.HideParams{Changes: []engine.HandleChange{{Handle: got[0].Handle, Timeout: time.Hour}, {Handle: "wrong"}}}
+				outcomes, err := here.open(engine.ActionChangeVisibility).ChangeVisibility(w.Context(), change)
+				if err != nil || outcomes[0] != nil || !engine.HasCode(outcomes[1], engine.UnknownReceipt) {
+					w.Fatalf("%s: got %v, %v; want only the wrong handle to fail", body, outcomes, err)
+				}
+				here.delete(got)
+				here.holds(0)
+				there.holds(0)
+			}
+		}
+	})
+}
+
+func TestPulledMessageKeepsAllItHad(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.pair("q.fifo", func(s *engine.Settings) { s.VisibilityTimeout = time.Second })
+		m := engine.Message{
+			Body: "b", Group: "g", Dedup: "d", Sender: "AIDAOTHER", Trace: "Root=1", Attributes: []engine.Attribute{{Name: "n", Type: "Binary.x", Value: []byte{0, 1}}},
+		}
+		_, err := there.open(engine.ActionSend).Send(w.Context(), []engine.NewMessage{{Message: m}})
+		w.must(err)
+		time.Sleep(time.Hour)
+		want := there.expect("b")[0]
+		time.Sleep(time.Hour)
+		n.reach("q.fifo", upstream.Pull)
+		got := here.expect("b")[0]
+		if !reflect.DeepEqual(got.Message, want.Message) || !got.Sent.Equal(want.Sent) || !got.FirstReceived.Equal(want.FirstReceived) || got.Receives != 2 {
+			w.Errorf("got %+v, want %+v with one more receive", got, want)
+		}
+	})
+}
+
+func redriveTo(name string, space engine.Namespace, receives int) func(*engine.Settings) {
+	return func(s *engine.Settings) {
+		s.VisibilityTimeout = 0
+		s.Redrive = &engine.Redrive{Target: engine.QueueName{Namespace: space, Name: name}, MaxReceives: receives}
+	}
+}
+
+// withDeadLetters makes a pair whose dead letters go to the pair "dead" after three receives.
+func (n *node) withDeadLetters(name, upstreamName string) queue {
+	address := n.w.aws.Create(upstreamName, redriveTo("dead", upstreamtest.Home, 3))
+	upstreamtest.Create(n.w, n.engine, named(name), redriveTo("dead", home, 3))
+	_, err := n.Add(n.w.Context(), anybody, named(name), address, upstream.Proxy)
+	n.w.must(err)
+	return n.queue(name)
+}
+
+func TestDeadLettersComeAlong(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		dead, _ := n.pair("dead", nil)
+		first := n.withDeadLetters("first", "first-prod")
+		n.withDeadLetters("second", "second-prod")
+		first.send("a")
+		for _, want := range []string{"a", "a", "a", ""} {
+			first.expect(want)
+		}
+		for _, step := range []struct {
+			source   string
+			to, want upstream.Stage
+		}{
+			{"first", upstream.Local, upstream.Proxy},
+			{"second", upstream.Pull, upstream.Pull},
+			{"second", upstream.Local, upstream.Local},
+			{"first", upstream.Proxy, upstream.Proxy},
+		} {
+			before := n.status("dead").Stage
+			along := n.aim(step.source, step.to).Along
+			time.Sleep(time.Second)
+			if got := n.status("dead").Stage; got != step.want || (along == "dead") != (got != before) {
+				w.Errorf("%+v: the dead letters are in %s, and %q came along", step, got, along)
+			}
+		}
+		dead.holds(1)
+		if got := dead.expect("a")[0]; got.Source != first.name {
+			w.Errorf("got the source %v, want the local queue", got.Source)
+		}
+	})
+}
+
+func TestWhatNeedsLocalIsRefusedBefore(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, _ := n.pair("q", nil)
+		upstreamtest.Create(w, n.engine, named("other"), nil)
+		other := n.queue("other")
+		topic := other.open(engine.ActionInspect).ID
+		attempts := []func() error{
+			func() error { return here.open(engine.ActionPurge).Purge(w.Context()) },
+			func() error {
+				_, err := other.open(engine.ActionStartMove).StartMove(w.Context(), anybody, new(here.open(engine.ActionSend)), 0)
+				return err
+			},
+			func() error {
+				to := here.open(engine.ActionSend)
+				_, err := other.open(engine.ActionEdit).Edit(w.Context(), engine.EditParams{Edits: []engine.Edit{{Op: engine.EditMove, Target: to.ID}}}, to)
+				return err
+			},
+			func() error {
+				copies := []engine.Copy{{Queue: here.open(engine.ActionSend).Queue, NewMessage: engine.NewMessage{Message: engine.Message{Body: "a"}}}}
+				_, err := n.engine.Hidden().Publish(w.Context(), engine.PublishParams{Topic: topic, Messages: []engine.Publication{{Copies: copies}}})
+				return err
+			},
+			func() error {
+				_, err := here.trySend(string(make([]byte, engine.ChunkBytes+1)))
+				return err
+			},
+		}
+		for _, stage := range targets {
+			n.reach("q", stage)
+			for _, attempt := range attempts {
+				if stage == upstream.Local {
+					w.must(attempt())
+				} else {
+					w.fails(attempt(), engine.NotLocal, "the queue q still sends to its upstream")
+				}
+			}
+		}
+	})
+}
+
+func TestWaitingReceiveFollowsASwitch(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, _ := n.pair("q.fifo", nil)
+		for _, to := range []upstream.Stage{upstream.Pull, upstream.Proxy} {
+			got := make(chan []engine.Delivery)
+			go func() { got <- here.receive(20 * time.Second) }()
+			time.Sleep(time.Second)
+			n.aim("q.fifo", to)
+			began := time.Now()
+			here.send(string(to))
+			all := <-got
+			if bodiesOf(all) != string(to) || time.Since(began) > 250*time.Millisecond {
+				w.Errorf("to %s: got %q after %s", to, bodiesOf(all), time.Since(began))
+			}
+			here.delete(all)
+			time.Sleep(time.Minute)
+		}
+	})
+}
+
+func TestAbandonedPollReleasesItsMessages(t *testing.T) {
+	inWorld(t, func(w *world) {
+		here, there := w.start().pair("q", func(s *engine.Settings) { s.VisibilityTimeout = time.Hour })
+		ctx, cancel := context.WithTimeout(w.Context(), time.Second)
+		defer cancel()
+		if _, err := here.open(engine.ActionReceive).Receive(ctx, engine.ReceiveParams{Max: 1, Wait: 20 * time.Second}); err == nil {
+			w.Fatal("the receive has outlived its caller")
+		}
+		there.send("a")
+		time.Sleep(time.Second)
+		there.expect("a")
+	})
+}
+
+// crashAtCommit lets a node die just before or after it commits the upstream's first messages.
+func crashAtCommit(w *world, after bool) (next *node, here queue) {
+	n := w.start()
+	_, there := n.pair("q", nil)
+	there.send("a b")
+	n.atCommit.Store(new(func(isDone bool) { n.isDead.Store(isDone == after) }))
+	n.aim("q", upstream.Pull)
+	time.Sleep(time.Second)
+	n.kill()
+	next = w.start()
+	return next, next.queue("q")
+}
+
+func TestCrashBeforeTheCommitLosesNothing(t *testing.T) {
+	inWorld(t, func(w *world) {
+		_, here := crashAtCommit(w, false)
+		here.drain("a b")
+	})
+}
+
+func TestCrashAfterTheCommitRepeatsNothing(t *testing.T) {
+	for _, stage := range []upstream.Stage{upstream.Pull, upstream.Proxy} {
+		t.Run(string(stage), func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				n, here := crashAtCommit(w, true)
+				n.aim("q", stage)
+				here.drain("a b")
+				if got := n.status("q").Totals.Suppressed; got != 2 {
+					w.Errorf("%d messages were suppressed, want 2", got)
+				}
+			})
+		})
+	}
+}
+
+func TestBatchIsGivenUpOnceItsClaimHasEnded(t *testing.T) {
+	inWorld(t, func(w *world) {
+		slow := w.start()
+		here, there := slow.pair("q", nil)
+		var isDelayed atomic.Bool
+		w.aws.SetHook(func(action upstream.Action, isAnswer bool) error {
+			if action == upstream.ActionReceive && isAnswer && !isDelayed.Swap(true) {
+				time.Sleep(time.Minute)
+			}
+			return nil
+		})
+		there.send("a")
+		slow.aim("q", upstream.Pull)
+		time.Sleep(time.Second)
+		w.start()
+		time.Sleep(40 * time.Second)
+		there.send("b") // its commit drops the id of a
+		here.drain("a b")
+	})
+}
+
+func TestDeduplicationCountsFromTheOriginalSend(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, _ := n.pair("q.fifo", nil)
+		for range 3 {
+			here.send("a")
+			time.Sleep(engine.DedupWindow + time.Second)
+		}
+		n.aim("q.fifo", upstream.Local)
+		time.Sleep(engine.DedupWindow)
+		first := here.send("b")
+		n.reach("q.fifo", upstream.Local)
+		if retried := here.send("b"); retried.ID != first.ID {
+			w.Errorf("a retry across the cut got %v, want %v", retried.ID, first.ID)
+		}
+		first = here.send("c")
+		n.aim("q.fifo", upstream.Proxy)
+		if retried := here.send("c"); retried.ID != first.ID {
+			w.Errorf("a retry on the way back got %v, want %v", retried.ID, first.ID)
+		}
+		here.drain("a a a b c")
+	})
+}
+
+func TestWayBackDeliversLocalMessagesFirst(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, _ := n.pair("q.fifo", nil)
+		n.reach("q.fifo", upstream.Local)
+		here.send("a1")
+		held := here.expect("a1")
+		n.aim("q.fifo", upstream.Proxy)
+		here.send("a2")
+		here.expect("")
+		here.delete(held)
+		here.expect("a2")
+	})
+}
+
+func TestProxyLooksAgainAfterTheUpstreamHasAnswered(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.pair("q.fifo", nil)
+		n.aim("q.fifo", upstream.Pull)
+		n.atCommit.Store(new(func(isDone bool) {
+			if !isDone {
+				time.Sleep(time.Second)
+			}
+		}))
+		there.send("a1")
+		synctest.Wait()
+		time.Sleep(100 * time.Millisecond) // a1 is on its way into the store
+		there.send("a2")
+		n.aim("q.fifo", upstream.Proxy)
+		w.aws.SetHook(func(action upstream.Action, isAnswer bool) error {
+			if action == upstream.ActionReceive && !isAnswer {
+				time.Sleep(2 * time.Second)
+			}
+			return nil
+		})
+		got := make(chan []engine.Delivery)
+		go func() { got <- here.receive(20 * time.Second) }()
+		time.Sleep(500 * time.Millisecond)
+		go func() { got <- here.receive(20 * time.Second) }()
+		if first, second := bodiesOf(<-got), bodiesOf(<-got); first != "a1" || second != "" {
+			w.Errorf("got %q and %q, want a2 to wait for the delete of a1", first, second)
+		}
+		here.drain("a1 a2")
+	})
+}
+
+func TestClosingOutwaitsAMessageThatIsHidden(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, _ := n.pair("q.fifo", nil)
+		n.aim("q.fifo", upstream.Local)
+		for n.status("q.fifo").Stage != upstream.Closing {
+			time.Sleep(time.Second)
+		}
+		time.Sleep(30 * time.Second)
+		w.breakCalls(upstream.ActionReceive, upstreamtest.ErrHidden)
+		time.Sleep(25 * time.Second)
+		began := time.Now()
+		here.send("a1")
+		if took := time.Since(began); took < upstream.DefaultWaits.Arrival {
+			w.Errorf("the send was answered after %s, before it had arrived", took)
+		}
+		time.Sleep(20 * time.Second)
+		here.send("a2")
+		w.aws.SetHook(nil)
+		n.reach("q.fifo", upstream.Local)
+		here.drain("a1 a2")
+	})
+}
+
+func TestSwitchWaitsForHandlesAndOtherSenders(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.pair("q.fifo", nil)
+		here.send("a1")
+		held := here.expect("a1")
+		_, err := here.open(engine.ActionChangeVisibility).ChangeVisibility(w.Context(), engine.HideParams{
+			Changes: []engine.HandleChange{{Handle: held[0].Handle, Timeout: 20 * time.Minute}},
+		})
+		w.must(err)
+		here.send("a2")
+		n.aim("q.fifo", upstream.Local)
+		waitsFor := func(text string) {
+			w.Helper()
+			if got := n.status("q.fifo"); got.Stage != upstream.Pull || got.WaitsFor[:len(text)] != text {
+				w.Fatalf("got %s and %q, want pull and %q", got.Stage, got.WaitsFor, text)
+			}
+		}
+		waitsFor("the deduplication ids")
+		time.Sleep(15 * time.Minute)
+		waitsFor("the visibility timeouts")
+		here.send("a3")
+		for _, body := range []string{"a4", "a5", "a6", "a7"} {
+			there.send(body)
+			time.Sleep(engine.DedupWindow - time.Second)
+		}
+		waitsFor("AIDAAPPLICATION to stop")
+		n.reach("q.fifo", upstream.Local)
+		here.drain("a1 a2 a3 a4 a5 a6 a7")
+	})
+}

@@ -1,0 +1,164 @@
+package upstream
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"queues/engine"
+)
+
+// Status describes an upstream.
+type Status struct {
+	QueueID engine.QueueID
+	Queue   engine.QueueName
+	Address
+	Stage, Target Stage
+	// Since is when the stage began, and Asked when the target was set.
+	Since, Asked time.Time
+	Paused       bool
+	// WaitsFor completes "The switch waits for …"; empty if the stage is the target. WaitsUntil is
+	// the earliest end of that; zero if it is unknown.
+	WaitsFor   string
+	WaitsUntil time.Time
+	// LastPulled and OtherSent are zero for never, and may lag by a minute. OtherSender is the
+	// SenderId of the last message that did not pass through this server.
+	LastPulled, OtherSent time.Time
+	OtherSender           string
+
+	// The rest is what this node has seen. There is nil until the upstream has told its sizes.
+	There            *engine.Counts
+	PulledLastMinute int64
+	// Lag is the age of the oldest message in the last answer to a pull.
+	Lag      time.Duration
+	Totals   Totals
+	Requests map[Request]int64
+	// Failure is nil while all is well.
+	Failure *Failure
+}
+
+// All returns the status of each upstream, ordered by the queue's name, from memory. It is for
+// callers who check permissions themselves.
+func (s *Service) All() []Status {
+	var all []Status
+	for _, l := range s.allLinks() {
+		all = append(all, l.status())
+	}
+	slices.SortFunc(all, func(a, b Status) int {
+		return cmp.Or(cmp.Compare(a.Queue.Account, b.Queue.Account), cmp.Compare(a.Queue.Region, b.Queue.Region), cmp.Compare(a.Queue.Name, b.Queue.Name))
+	})
+	return all
+}
+
+// Measure asks the upstreams that match for their sizes, unless those are fresh. It waits briefly.
+func (s *Service) Measure(ctx context.Context, matches func(engine.QueueID) bool) {
+	var asking sync.WaitGroup
+	for _, l := range s.allLinks() {
+		if matches(l.id) {
+			asking.Go(func() { _, _ = l.countThere(ctx) }) // the status has the failure
+		}
+	}
+	asking.Wait()
+}
+
+func (l *link) status() Status {
+	known, _ := l.cached()
+	s := Status{
+		QueueID: l.id, Queue: l.name, Address: known.Address, Stage: known.Stage, Target: known.Target, Since: known.Since, Asked: known.Asked,
+		Paused: known.Paused, LastPulled: known.Pulled, OtherSent: known.OtherSent, OtherSender: known.OtherSender,
+	}
+	s.WaitsFor, s.WaitsUntil = known.waitsFor(l.o.Waits, l.clock.Now())
+	s.There, _ = l.sizes.last()
+	l.fill(&s)
+	switch {
+	case known.unreadable:
+		s.Failure = &Failure{Text: errUnreadable.Text}
+	case known.pulls() && l.o.OnlyProxy != "":
+		s.Failure = &Failure{Text: "this server pulls nothing, because " + l.o.OnlyProxy}
+	}
+	return s
+}
+
+const (
+	// sizesLife is how long the sizes of an upstream are reused.
+	sizesLife = 5 * time.Second
+	// sizesWait is how long a caller waits for new ones.
+	sizesWait = 2 * time.Second
+)
+
+// sizeCache has the sizes of an upstream. All callers share one request.
+type sizeCache struct {
+	mu     sync.Mutex
+	counts *engine.Counts
+	err    error
+	// asked is when the last request began. answered is closed at its end.
+	asked    time.Time
+	answered chan struct{}
+}
+
+// last returns the newest sizes, or nil, and the error of the last request.
+func (c *sizeCache) last() (*engine.Counts, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.counts, c.err
+}
+
+// Counts implements [engine.Upstreams]. Outside Proxy a failure is no error, since receives work without the upstream.
+func (s *Service) Counts(ctx context.Context, q *engine.Queue) (engine.Counts, error) {
+	l, err := s.linkOf(ctx, q)
+	if err != nil || l == nil {
+		return engine.Counts{}, err
+	}
+	counts, err := l.countThere(ctx)
+	if known, _ := l.cached(); known.Stage != Proxy {
+		err = nil
+	}
+	return counts, err
+}
+
+// countThere returns the last known sizes, also with an error.
+func (l *link) countThere(ctx context.Context) (engine.Counts, error) {
+	known, _ := l.cached()
+	if err := l.usable(known); err != nil {
+		return engine.Counts{}, err
+	}
+	answered, asked := l.askForSizes()
+	tooLate := l.clock.NewTimer(asked.Add(sizesWait))
+	defer tooLate.Stop()
+	select {
+	case <-answered:
+	case <-tooLate.C():
+	case <-ctx.Done():
+	}
+	counts, err := l.sizes.last()
+	if counts == nil {
+		return engine.Counts{}, cmp.Or[error](err, &engine.Error{Code: engine.UpstreamFailed, Text: "the upstream has not told its sizes yet"})
+	}
+	return *counts, err
+}
+
+func (l *link) askForSizes() (answered <-chan struct{}, asked time.Time) {
+	c := &l.sizes
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := l.clock.Now()
+	if now.Sub(c.asked) < sizesLife {
+		return c.answered, c.asked
+	}
+	done := make(chan struct{})
+	c.asked = now
+	c.answered = done
+	l.spawn(func(ctx context.Context) {
+		defer close(done)
+		d, err := l.remote().Describe(ctx)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.err = err
+		if err == nil {
+			c.counts = &d.Counts
+		}
+	})
+	return done, now
+}

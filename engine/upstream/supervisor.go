@@ -1,0 +1,144 @@
+package upstream
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+)
+
+// supervise applies the records after each change.
+func (s *Service) supervise(ctx context.Context) {
+	for delay := time.Duration(0); s.sleep(ctx, delay); {
+		records := states.Watch(s.engine)
+		queues := s.engine.Notified(engine.QueueChanges)
+		count, err := s.followAll(ctx)
+		if err != nil {
+			if delay == 0 && ctx.Err() == nil {
+				s.o.Log.Warn("upstreams could not be brought up to date", slog.Any("error", err))
+			}
+			delay = min(max(2*delay, minRetryDelay), time.Second)
+			continue
+		}
+		delay = 0
+		if count == 0 {
+			queues = nil
+		}
+		select {
+		case <-records:
+		case <-queues:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// followAll applies all records, and returns their number. One failure does not block the others.
+func (s *Service) followAll(ctx context.Context) (int, error) {
+	defer s.following.acquire()()
+	stored, err := engine.AllRecords(ctx, s.engine, stateKind)
+	if err != nil {
+		return 0, err
+	}
+	records := map[engine.QueueID]engine.Record{}
+	for _, l := range s.allLinks() {
+		records[l.id] = engine.Record{}
+	}
+	for _, r := range stored {
+		if id, notID := uuid.Parse(r.Key); notID == nil {
+			records[engine.QueueID(id)] = r
+		}
+	}
+	for id, r := range records {
+		err = cmp.Or(err, s.follow(ctx, id, r))
+	}
+	return len(stored), err
+}
+
+// refresh reads and applies the record of one queue. It returns nil if there is none.
+func (s *Service) refresh(ctx context.Context, id engine.QueueID) (*link, error) {
+	defer s.following.acquire()()
+	r, err := s.engine.Record(ctx, stateKind, id.String())
+	if err == nil {
+		err = s.follow(ctx, id, r)
+	}
+	return s.knownLink(id), err
+}
+
+// follow makes a queue's link match its record.
+func (s *Service) follow(ctx context.Context, id engine.QueueID, r engine.Record) error {
+	defer s.followed.notify()
+	if r.Version == 0 {
+		s.unlink(id)
+		return nil
+	}
+	q, err := s.engine.Lookup(ctx, engine.QueueKey{ID: id})
+	if engine.HasCode(err, engine.QueueNotFound) {
+		if l := s.knownLink(id); l != nil {
+			l.logEvent(slog.LevelWarn, "a queue with an upstream was deleted; the messages there stay there")
+		}
+		s.unlink(id)
+		return s.deleteRecords(ctx, id)
+	}
+	if err != nil {
+		return err
+	}
+	l := s.knownLink(id)
+	if l == nil {
+		l = s.newLink(q)
+		if s.o.Unprotected {
+			l.logEvent(slog.LevelWarn, "everybody who reaches this server can use its credentials on an upstream")
+		}
+	}
+	next := decodeState(r)
+	l.follow(q, next)
+	s.mu.Lock()
+	s.links[id] = l
+	s.mu.Unlock()
+	l.setPulling(s.isStarted && next.pulls() && s.o.OnlyProxy == "", next.Address)
+	if !q.HasUpstream { // an older version has written its settings
+		return l.local().Mark(ctx, true)
+	}
+	return nil
+}
+
+func (s *Service) unlink(id engine.QueueID) {
+	l := s.knownLink(id)
+	if l == nil {
+		return
+	}
+	s.mu.Lock()
+	delete(s.links, id)
+	s.mu.Unlock()
+	l.follow(l.currentQueue(), state{})
+	l.setPulling(false, Address{})
+}
+
+// deleteRecords removes the state last, so that nothing remains that nobody would find.
+func (s *Service) deleteRecords(ctx context.Context, id engine.QueueID) error {
+	for _, kind := range []string{pulledKind, stateKind} {
+		records := engine.Records[struct{}]{Kind: kind, Decode: func(engine.Record) struct{} { return struct{}{} }}
+		if _, err := records.Update(ctx, s.engine, id.String(), func(struct{}) (*struct{}, error) { return nil, nil }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// setPulling starts or stops the pull. Other credentials have another SenderId, so they start it anew.
+func (l *link) setPulling(wanted bool, from Address) {
+	if l.stopPulling != nil && (!wanted || from != l.pullsFrom) {
+		l.stopPulling()
+		l.stopPulling = nil
+	}
+	if l.stopPulling != nil || !wanted {
+		return
+	}
+	ctx, cancel := context.WithCancel(l.lifetime)
+	l.stopPulling = cancel
+	l.pullsFrom = from
+	l.spawn(func(context.Context) { l.lead(ctx) })
+}

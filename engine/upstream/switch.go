@@ -1,0 +1,134 @@
+package upstream
+
+import (
+	"context"
+	"log/slog"
+
+	"queues/engine"
+)
+
+// SwitchParams ask for a stage.
+type SwitchParams struct {
+	To Stage
+	// Force takes a FIFO queue to Local at once. Later messages of a group may then overtake those
+	// that are still upstream.
+	Force bool
+	// DryRun changes nothing.
+	DryRun bool
+}
+
+// Switched is the result of a switch.
+type Switched struct {
+	Status Status
+	// Findings are those of the check. A switch to Proxy has none.
+	Findings []Finding
+	// Along is the dead-letter queue, if its target changes too.
+	Along string
+}
+
+func errNoTarget(s Stage) error { return invalid("%.40q is no stage: use proxy, pull or local", s) }
+
+// Switch sets a queue's target. The server does the rest, whatever happens to the caller. It returns
+// InvalidUpstream if the check stops it.
+func (s *Service) Switch(ctx context.Context, who engine.Principal, name engine.QueueName, p SwitchParams) (done Switched, err error) {
+	l, err := s.find(ctx, who, name)
+	if err != nil {
+		return done, err
+	}
+	if !p.To.IsTarget() {
+		return done, errNoTarget(p.To)
+	}
+	known, _ := l.cached()
+	// The way back needs no check, so that it works while the upstream is in trouble.
+	if p.To.rank() > known.Stage.rank() {
+		if err := l.usable(known); err != nil {
+			return done, invalid("%s", textOf(err))
+		}
+		done.Findings = s.check(ctx, l.currentQueue(), l.remote())
+	}
+	// Once a queue pulls, Local is also the way out of an upstream that is down.
+	if err := stopAmong(done.Findings); err != nil && known.Stage == Proxy {
+		return done, err
+	}
+	dead, deadTarget, err := l.deadLetterTarget(ctx, p.To)
+	if err != nil {
+		return done, err
+	}
+	if dead != nil {
+		done.Along = dead.name.Name
+		if err := dead.mayComeAlong(ctx, deadTarget); err != nil {
+			return done, err
+		}
+	}
+	if !p.DryRun {
+		err = l.aim(ctx, who, p.To, p.Force)
+	}
+	if !p.DryRun && err == nil && dead != nil {
+		err = dead.aim(ctx, who, deadTarget, p.Force)
+	}
+	done.Status = l.status()
+	return done, err
+}
+
+// mayComeAlong checks a dead-letter queue that is to leave Proxy with its source.
+func (l *link) mayComeAlong(ctx context.Context, target Stage) error {
+	known, _ := l.cached()
+	if known.Stage != Proxy || target == Proxy {
+		return nil
+	}
+	err := l.usable(known)
+	if err == nil {
+		err = stopAmong(l.check(ctx, l.currentQueue(), l.remote()))
+	}
+	if err != nil {
+		return invalid("its dead-letter queue %s cannot come along: %s", l.name.Name, textOf(err))
+	}
+	return nil
+}
+
+func (l *link) aim(ctx context.Context, who engine.Principal, target Stage, force bool) error {
+	ctx, cancel := engine.Detach(ctx)
+	defer cancel()
+	if _, err := l.update(ctx, func(s *state) { s.aim(target, l.isFIFO && !force, l.clock.Now()) }); err != nil {
+		return err
+	}
+	l.logEvent(slog.LevelInfo, "an upstream is switched", slog.String("to", string(target)), slog.String("by", who.ID), slog.Bool("force", force))
+	_, err := l.refresh(ctx, l.id)
+	return err
+}
+
+// deadLetterTarget returns the queue's dead-letter queue if that must get another target when the queue
+// gets this one. It leaves Proxy with the last of its sources, and returns with the first.
+func (l *link) deadLetterTarget(ctx context.Context, target Stage) (*link, Stage, error) {
+	dead, err := l.deadLetterLink(ctx, l.currentQueue())
+	if err != nil || dead == nil || dead == l {
+		return nil, "", err
+	}
+	sources, err := dead.local().Sources(ctx)
+	for _, source := range sources {
+		if other := l.knownLink(source.ID); other != nil && other != l {
+			if known, _ := other.cached(); known.Target.rank() < target.rank() {
+				target = known.Target
+			}
+		}
+	}
+	if known, _ := dead.cached(); known.Target == target {
+		return nil, "", err
+	}
+	return dead, target, err
+}
+
+// deadLetterLink returns nil unless the queue has a dead-letter queue with an upstream.
+func (s *Service) deadLetterLink(ctx context.Context, q *engine.Queue) (*link, error) {
+	if q.Redrive == nil {
+		return nil, nil
+	}
+	dead, err := s.engine.LookupName(ctx, q.Redrive.Target)
+	switch {
+	case engine.HasCode(err, engine.QueueNotFound):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	}
+	return s.refresh(ctx, dead.ID)
+}

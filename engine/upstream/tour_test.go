@@ -1,0 +1,179 @@
+package upstream_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/upstream"
+	"queues/engine/upstream/upstreamtest"
+)
+
+// The waits of a tour keep the proportions of the defaults.
+var tourWaits = upstream.Waits{Poll: 2 * time.Second, Claim: 3 * time.Second, Arrival: 250 * time.Millisecond, Quiet: 6 * time.Second, Settle: 8 * time.Second}
+
+// tour switches a queue at random, under steady sends and receives on two nodes.
+type tour struct {
+	*world
+	name   string
+	ledger upstreamtest.Ledger
+	slots  [2]atomic.Pointer[node]
+	// failures counts the calls of clients that have failed.
+	failures         atomic.Int64
+	sending, working atomic.Bool
+	kills            atomic.Int64
+}
+
+func (t *tour) anyNode() *node { return t.slots[rand.IntN(len(t.slots))].Load() }
+
+func jitter(most time.Duration) { time.Sleep(time.Millisecond + rand.N(most)) }
+
+func (t *tour) produce(group string) {
+	for m := (upstreamtest.Message{Group: group, N: 1}); t.sending.Load(); {
+		if sent, err := t.anyNode().queue(t.name).trySend(m.Body()); err == nil {
+			t.ledger.Sent(m, sent.ID.String())
+			m.N++
+		} else {
+			t.failures.Add(1)
+		}
+		jitter(600 * time.Millisecond)
+	}
+}
+
+func (t *tour) consume() {
+	visibility := 3 * time.Second
+	for t.working.Load() {
+		until := time.Now().Add(visibility)
+		p := engine.ReceiveParams{Max: 1 + rand.IntN(10), Wait: time.Duration(rand.IntN(3)) * time.Second, Visibility: &visibility}
+		res, err := t.anyNode().queue(t.name).open(engine.ActionReceive).Receive(t.Context(), p)
+		var batch []upstreamtest.Delivery
+		for _, d := range res.Messages {
+			batch = append(batch, upstreamtest.Delivery{Body: d.Body, ID: d.ID.String()})
+		}
+		t.ledger.Received(batch, until)
+		jitter(100 * time.Millisecond)
+		for i := 0; i < len(batch) && err == nil; i++ {
+			t.ledger.Deleting(batch[i : i+1])
+			var outcomes []error
+			p := engine.SettleParams{Handles: []string{res.Messages[i].Handle}, RefuseExpired: true}
+			if outcomes, err = t.anyNode().queue(t.name).open(engine.ActionAcknowledge).Acknowledge(t.Context(), p); err == nil {
+				err = outcomes[0]
+			}
+			if err == nil {
+				t.ledger.Deleted(batch[i], until)
+			}
+		}
+		if err != nil {
+			t.failures.Add(1)
+		}
+	}
+}
+
+// replace kills a node, at once or at its next commit of pulled messages, and starts another.
+func (t *tour) replace(slot *atomic.Pointer[node]) {
+	old := slot.Load()
+	if aim := rand.IntN(3); aim > 0 {
+		old.atCommit.Store(new(func(isDone bool) {
+			if isDone == (aim == 1) {
+				old.isDead.Store(true)
+			}
+		}))
+		for range 50 {
+			if !old.isDead.Load() {
+				time.Sleep(20 * time.Millisecond)
+			}
+		}
+	}
+	old.kill()
+	slot.Store(t.start())
+	t.kills.Add(1)
+}
+
+// unreliable is an upstream 20 ms away that loses calls and answers, and hides messages for seconds.
+func unreliable(isLossy bool) upstreamtest.Hook {
+	var hiddenUntil atomic.Int64
+	return func(action upstream.Action, isAnswer bool) error {
+		time.Sleep(5*time.Millisecond + rand.N(10*time.Millisecond))
+		polls := action == upstream.ActionReceive && !isAnswer
+		if polls && rand.IntN(150) == 0 {
+			hiddenUntil.Store(time.Now().Add(rand.N(2 * time.Second)).UnixMilli())
+		}
+		switch {
+		case polls && time.Now().UnixMilli() < hiddenUntil.Load():
+			return upstreamtest.ErrHidden
+		case isLossy && rand.IntN(700) == 0:
+			return upstreamtest.ErrLost
+		}
+		return nil
+	}
+}
+
+func (t *tour) run(switches int, withFaults bool) (cuts int) {
+	t.options.Waits = tourWaits
+	t.isCluster = true
+	for i := range t.slots {
+		t.slots[i].Store(t.start())
+	}
+	here, _ := t.anyNode().pair(t.name, nil)
+	t.ledger.Ordered = here.open(engine.ActionSend).Kind == engine.FIFO
+	t.aws.SetHook(unreliable(withFaults))
+	t.sending.Store(true)
+	t.working.Store(true)
+	var clients sync.WaitGroup
+	for _, group := range []string{"a", "b", "c"} {
+		clients.Go(func() { t.produce(group) })
+		clients.Go(t.consume)
+	}
+	for range switches {
+		n := t.anyNode()
+		before := n.status(t.name).Stage
+		to := []upstream.Stage{upstream.Proxy, upstream.Pull, upstream.Local, upstream.Local}[rand.IntN(4)]
+		_, err := n.Switch(t.Context(), anybody, named(t.name), upstream.SwitchParams{To: to})
+		if withFaults && rand.IntN(6) == 0 {
+			jitter(10 * time.Second)
+			t.replace(&t.slots[rand.IntN(len(t.slots))])
+		}
+		// Most switches are left to finish, and the others are overruled on the way.
+		for end := time.Now().Add(rand.N(3 * time.Minute)); err == nil && t.anyNode().status(t.name).Stage != to && time.Now().Before(end); {
+			jitter(200 * time.Millisecond)
+		}
+		if before != upstream.Local && t.anyNode().status(t.name).Stage == upstream.Local {
+			cuts++
+		}
+		jitter(2 * time.Second)
+	}
+	t.sending.Store(false)
+	time.Sleep(time.Minute)
+	t.working.Store(false)
+	clients.Wait()
+	return cuts
+}
+
+func TestTour(t *testing.T) {
+	switches := 500
+	if testing.Short() {
+		switches = 25
+	}
+	for _, name := range []string{"orders.fifo", "mails"} {
+		for _, withFaults := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ",faults=", withFaults), func(t *testing.T) {
+				inWorld(t, func(w *world) {
+					tour := &tour{world: w, name: name}
+					cuts := tour.run(switches, withFaults)
+					got := tour.ledger.Summary()
+					w.Logf("%d switches, %d cuts, %d kills, %d messages, %d failed calls", switches, cuts, tour.kills.Load(), got.Sent, tour.failures.Load())
+					if got.Missing > 0 || len(got.Violations) > 0 {
+						w.Errorf("%d messages are missing, and there are %d violations: %q", got.Missing, len(got.Violations), got.Violations[:min(5, len(got.Violations))])
+					}
+					if !withFaults && tour.failures.Load() > 0 || cuts < switches/25 {
+						w.Errorf("%d calls failed, and %d switches reached local", tour.failures.Load(), cuts)
+					}
+				})
+			})
+		}
+	}
+}

@@ -1,0 +1,200 @@
+package upstreamtest
+
+import (
+	"context"
+	"errors"
+	"path"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/enginetest"
+	"queues/engine/upstream"
+)
+
+// SenderID is that of the server's clients.
+const SenderID = "AROASERVER:node"
+
+// Home is the namespace of the server's queues.
+var Home = engine.Namespace{Account: "111111111111", Region: "eu-west-1"}
+
+// ErrLost is what a [Server]'s hook can return for a call or an answer that is lost.
+var ErrLost error = &engine.Error{Code: engine.UpstreamFailed, Text: "the upstream cannot be reached"}
+
+// ErrHidden makes a receive that has not begun answer with nothing.
+var ErrHidden = errors.New("an empty answer")
+
+// Hook runs before a call arrives, and with isAnswer after it has been done. It may wait. Its error is the call's.
+type Hook func(action upstream.Action, isAnswer bool) error
+
+// Server stands for AWS: an engine over a store in memory. Like AWS, it hands messages to a poll whose
+// client has left.
+type Server struct {
+	*engine.Engine
+	t    testing.TB
+	ctx  context.Context
+	mu   sync.Mutex
+	hook Hook
+}
+
+// NewServer returns a server without queues.
+func NewServer(t testing.TB, clock engine.Clock) *Server {
+	node := enginetest.New(t, enginetest.Options{Engine: engine.Options{Clock: clock}})
+	return &Server{Engine: node.Engine, t: t, ctx: t.Context()}
+}
+
+// SetHook replaces the hook; nil for none.
+func (s *Server) SetHook(h Hook) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.hook = h
+}
+
+// Create makes a queue, and returns its address.
+func (s *Server) Create(name string, change func(*engine.Settings)) upstream.Address {
+	s.t.Helper()
+	Create(s.t, s.Engine, engine.QueueName{Namespace: Home, Name: name}, change)
+	return upstream.Address{URL: "https://sqs.eu-west-1.amazonaws.com/" + Home.Account + "/" + name}
+}
+
+// Create makes a queue of the kind that its name says. change may be nil.
+func Create(t testing.TB, e *engine.Engine, name engine.QueueName, change func(*engine.Settings)) {
+	t.Helper()
+	p := engine.CreateQueueParams{Name: name, Settings: engine.Settings{Retention: 4 * 24 * time.Hour, VisibilityTimeout: 30 * time.Second}}
+	if strings.HasSuffix(name.Name, ".fifo") {
+		p.Kind = engine.FIFO
+		p.Settings.ContentDedup = true
+	}
+	if change != nil {
+		change(&p.Settings)
+	}
+	if _, err := e.CreateQueue(t.Context(), engine.Principal{}, p); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Connect is an [upstream.Connect].
+func (s *Server) Connect(a upstream.Address) (upstream.Client, error) {
+	return s.ConnectThrough(a, nil)
+}
+
+// ConnectThrough is Connect for a client with a hook of its own, which may be nil.
+func (s *Server) ConnectThrough(a upstream.Address, own Hook) (upstream.Client, error) {
+	if !strings.HasPrefix(a.URL, "https://") {
+		return nil, errors.New("use https")
+	}
+	return &client{server: s, name: engine.QueueName{Namespace: Home, Name: path.Base(a.URL)}, own: own}, nil
+}
+
+type client struct {
+	server *Server
+	name   engine.QueueName
+	own    Hook
+}
+
+func (c *client) pass(action upstream.Action, isAnswer bool) error {
+	c.server.mu.Lock()
+	hooks := []Hook{c.own, c.server.hook}
+	c.server.mu.Unlock()
+	for _, hook := range hooks {
+		if hook == nil {
+			continue
+		}
+		if err := hook(action, isAnswer); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+var engineActions = map[upstream.Action]engine.Action{
+	upstream.ActionSend: engine.ActionSend, upstream.ActionReceive: engine.ActionReceive, upstream.ActionDelete: engine.ActionAcknowledge,
+	upstream.ActionChangeVisibility: engine.ActionChangeVisibility, upstream.ActionDescribe: engine.ActionInspect, upstream.ActionIdentify: engine.ActionInspect,
+}
+
+// call goes on at the server, whatever becomes of ctx.
+func call[T any](ctx context.Context, c *client, action upstream.Action, do func(context.Context, engine.Grant) (T, error)) (none T, _ error) {
+	var result T
+	done := make(chan error, 1)
+	go func() {
+		err := c.pass(action, false)
+		if err != nil {
+			done <- err
+			return
+		}
+		g, err := c.server.Open(c.server.ctx, engine.Principal{}, engineActions[action], c.name)
+		if err == nil {
+			result, err = do(c.server.ctx, g)
+		}
+		if err != nil {
+			done <- &engine.Error{Code: engine.UpstreamFailed, Text: err.Error()}
+			return
+		}
+		done <- c.pass(action, true)
+	}()
+	select {
+	case err := <-done:
+		if err != nil {
+			return none, err
+		}
+		return result, nil
+	case <-ctx.Done():
+		return none, ctx.Err()
+	}
+}
+
+func (c *client) Send(ctx context.Context, messages []engine.NewMessage) ([]engine.Sent, error) {
+	own := append([]engine.NewMessage{}, messages...)
+	for i := range own {
+		own[i].Sender = SenderID
+	}
+	return call(ctx, c, upstream.ActionSend, func(ctx context.Context, g engine.Grant) ([]engine.Sent, error) {
+		sent, err := g.Send(ctx, own)
+		for i := range sent {
+			sent[i] = engine.Sent{ID: sent[i].ID}
+		}
+		return sent, err
+	})
+}
+
+func (c *client) Receive(ctx context.Context, p upstream.Poll) ([]upstream.Received, error) {
+	all, err := call(ctx, c, upstream.ActionReceive, func(ctx context.Context, g engine.Grant) (all []upstream.Received, _ error) {
+		res, err := g.Receive(ctx, engine.ReceiveParams{Max: p.Max, Wait: p.Wait, Visibility: &p.Visibility, AttemptID: p.AttemptID})
+		for _, d := range res.Messages {
+			d.Ref = ""
+			all = append(all, upstream.Received{Delivery: d, Age: c.server.Clock().Now().Sub(d.Sent)})
+		}
+		return all, err
+	})
+	if errors.Is(err, ErrHidden) {
+		return nil, nil
+	}
+	return all, err
+}
+
+func (c *client) Delete(ctx context.Context, handles []string) ([]error, error) {
+	return call(ctx, c, upstream.ActionDelete, func(ctx context.Context, g engine.Grant) ([]error, error) {
+		return g.Acknowledge(ctx, engine.SettleParams{Handles: handles, RefuseExpired: g.Kind == engine.FIFO})
+	})
+}
+
+func (c *client) ChangeVisibility(ctx context.Context, changes []engine.HandleChange) ([]error, error) {
+	return call(ctx, c, upstream.ActionChangeVisibility, func(ctx context.Context, g engine.Grant) ([]error, error) {
+		return g.ChangeVisibility(ctx, engine.HideParams{Changes: changes, RefuseExpired: g.Kind == engine.FIFO})
+	})
+}
+
+func (c *client) Describe(ctx context.Context) (upstream.Description, error) {
+	return call(ctx, c, upstream.ActionDescribe, func(ctx context.Context, g engine.Grant) (upstream.Description, error) {
+		counts, err := g.Counts(ctx)
+		return upstream.Description{Queue: *g.Queue, Counts: counts, Policy: g.Extra["Policy"]}, err
+	})
+}
+
+func (c *client) SenderID(ctx context.Context) (string, error) {
+	return call(ctx, c, upstream.ActionIdentify, func(context.Context, engine.Grant) (string, error) { return SenderID, nil })
+}
+
+func (c *client) Try(_ context.Context, action upstream.Action) error { return c.pass(action, false) }

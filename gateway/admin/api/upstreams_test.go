@@ -1,0 +1,97 @@
+package api_test
+
+import (
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/upstream"
+	"queues/engine/upstream/upstreamtest"
+)
+
+// upstreamURL lacks the name of a queue.
+const upstreamURL = "https://sqs.eu-west-1.amazonaws.com/111111111111/"
+
+// createWithUpstream makes a queue on both sides, in the stage proxy.
+func (e *env) createWithUpstream(name string) answer {
+	e.t.Helper()
+	e.create(name)
+	return e.do("PUT", "/api/queues/"+name+"/upstream", e.aws.Create(name, nil)).status(200)
+}
+
+func TestUpstreamIsAddedSwitchedAndRemoved(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	const path = "/api/queues/q/upstream"
+	e.get("/api/upstreams").has("upstreams", "[]")
+	e.createWithUpstream("q").has("url", upstreamURL+"q", "stage", "proxy", "target", "proxy", "there", 0)
+	e.send("q", "a", "b")
+	e.clock.Advance(time.Minute)
+	e.get("/api/upstreams").has("upstreams.*.queue", "[q]", "upstreams.0.here", 0, "upstreams.0.there", 2)
+	e.do("POST", path+"/check", "{}").status(200).has("findings.0.level", "ok", "findings.0.text", "Messages there: 2.")
+
+	e.do("POST", path+"/switch", `{"to":"local","dryRun":true}`).status(200).has("upstream.stage", "proxy", "findings.0.level", "ok")
+	e.do("POST", path+"/switch", `{"to":"local"}`).status(200).has("upstream.stage", "local")
+	e.wantLogged("force false")
+	e.send("q", "c")
+	e.clock.Advance(time.Minute)
+	e.get(path).has("here", 1, "there", 2)
+	e.get("/api/queues").has("queues.0.stage", "local")
+
+	e.do("DELETE", path, nil).fails(400, "invalid_request").mentions("has 2 messages")
+	e.do("DELETE", path+"?force=true", nil).status(204)
+	e.do("GET", path, nil).fails(404, "upstream_not_found")
+	e.get("/api/queues").has("queues.0.stage", nil)
+}
+
+func TestFailingUpstreamIsShown(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.aws.SetHook(func(upstream.Action, bool) error { return upstreamtest.ErrLost })
+	e.createWithUpstream("q").has("there", nil, "error", "the upstream cannot be reached")
+	e.do("POST", "/api/queues/q/messages", `{"messages":[{"body":"m"}]}`).fails(503, "unavailable").mentions("cannot be reached")
+	e.do("POST", "/api/queues/q/upstream/switch", `{"to":"pull"}`).fails(400, "invalid_request").mentions("says stop")
+	e.get("/api/queues").has("queues.0.notice", nil)
+	e.clock.Advance(time.Minute)
+	e.get("/api/queues").has("queues.0.notice.code", "upstream_failing")
+
+	e.aws.SetHook(nil)
+	e.get("/api/queues/q/upstream").has("there", 0, "error", nil)
+	e.get("/api/queues").has("queues.0.notice", nil)
+}
+
+func TestUpstreamsOfHiddenQueuesAreNeitherListedNorCalled(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	operator := e.as("*", "queue:Operate")
+	operator.createWithUpstream("mine")
+	operator.createWithUpstream("theirs")
+	e.clock.Advance(time.Minute)
+	e.as("sqs:ListQueues", "sqs:GetQueueAttributes@mine").get("/api/upstreams").has("upstreams.*.queue", "[mine]")
+	describes := upstream.Request{Action: upstream.ActionDescribe, Outcome: "ok"}
+	all := e.upstreams.All()
+	mine := all[0].Requests[describes]
+	theirs := all[1].Requests[describes]
+	if mine != 2 || theirs != 1 {
+		t.Errorf("got %d and %d requests for sizes, want 2 and 1", mine, theirs)
+	}
+}
+
+func TestPublishFailsUntilEachSubscribedQueueIsLocal(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("plain")
+	e.createWithUpstream("moved")
+	e.topic("t", `"queue":"plain"`, `"queue":"moved"`)
+	e.do("POST", "/api/queues/moved/upstream/check", "{}").mentions("a Publish fails on the topics that deliver to it here: t.")
+	e.do("POST", "/api/topics/t/messages", `{"body":"m"}`).fails(409, "not_local").mentions("queues switch moved --to local")
+	e.do("POST", "/api/queues/moved/upstream/switch", `{"to":"local"}`).status(200)
+	e.publish("t", `"body":"m"`)
+	for _, name := range []string{"plain", "moved"} {
+		counts, err := e.open(name, engine.ActionInspect).Counts(t.Context())
+		e.must(err)
+		if counts.Visible != 1 {
+			t.Errorf("%s has %d copies, want only that of the second Publish", name, counts.Visible)
+		}
+	}
+}

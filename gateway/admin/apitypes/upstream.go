@@ -1,0 +1,55 @@
+package apitypes
+
+import "queues/engine/upstream"
+
+// Upstream is the queue that a local one replaces, and the state of that move.
+type Upstream struct {
+	Queue string `json:"queue"`
+	upstream.Address
+	Stage      upstream.Stage `json:"stage"`
+	Target     upstream.Stage `json:"target"`
+	Since      Time           `json:"since"`
+	Paused     bool           `json:"paused,omitempty"`
+	WaitsFor   string         `json:"waitsFor,omitempty"`
+	WaitsUntil Time           `json:"waitsUntil,omitzero"`
+	// Here and There count all messages. There is nil if the upstream has never told.
+	Here  int64  `json:"here"`
+	There *int64 `json:"there,omitempty"`
+	// Pulled counts the last minute, on this node.
+	Pulled      int64  `json:"pulled"`
+	LastPulled  Time   `json:"lastPulled,omitzero"`
+	OtherSender string `json:"otherSender,omitempty"`
+	OtherSent   Time   `json:"otherSent,omitzero"`
+	Error       string `json:"error,omitempty"`
+	ErrorSince  Time   `json:"errorSince,omitzero"`
+}
+
+// UpstreamList has the upstreams of a namespace, by their queues' names.
+type UpstreamList struct {
+	Upstreams []Upstream `json:"upstreams"`
+}
+
+// NewUpstream asks for an upstream. An empty Stage means proxy.
+type NewUpstream struct {
+	upstream.Address
+	Stage upstream.Stage `json:"stage,omitempty"`
+}
+
+// Switch asks for a stage.
+type Switch struct {
+	To     upstream.Stage `json:"to"`
+	Force  bool           `json:"force,omitempty"`
+	DryRun bool           `json:"dryRun,omitempty"`
+}
+
+// Switched is the answer to a [Switch]. Along is a dead-letter queue that is switched too.
+type Switched struct {
+	Upstream Upstream           `json:"upstream"`
+	Findings []upstream.Finding `json:"findings"`
+	Along    string             `json:"along,omitempty"`
+}
+
+// Findings are the result of an upstream's check.
+type Findings struct {
+	Findings []upstream.Finding `json:"findings"`
+}

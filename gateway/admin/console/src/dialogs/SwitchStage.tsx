@@ -1,0 +1,89 @@
+import { useState } from 'preact/hooks'
+import { api, type Schema } from '../api/client'
+import { useAction } from '../api/useAction'
+import { useLoad } from '../api/useLoad'
+import { Check, TYPING_MS } from '../parts/controls'
+import { Failure, Loading, Point } from '../parts/states'
+import { Cancel, closeDialog, Dialog } from './Dialog'
+
+const STAGES = [
+  ['proxy', 'sends go upstream, and receives too once the queue here is empty.'],
+  ['pull', 'receives are local, and sends go upstream.'],
+  ['local', 'sends and receives are local. The server still pulls.'],
+] as const
+
+/** Sets the stage that a queue with an upstream is to reach. */
+export function SwitchStage({ upstream }: { upstream: Schema['Upstream'] }) {
+  const { queue: name, target } = upstream
+  const [to, setTo] = useState(target)
+  const [confirmed, setConfirmed] = useState(false)
+  const { run, busy, error } = useAction()
+  const post = (dryRun: boolean, signal?: AbortSignal) =>
+    api('post', '/api/queues/{name}/upstream/switch', { name, body: { to, dryRun }, signal })
+
+  const isChanged = to !== target
+  // The check calls the upstream, so it skips a stage that the arrow keys only pass.
+  const dryRun = useLoad(isChanged && [name, to], signal => post(true, signal), { delay: TYPING_MS })
+  const plan = dryRun.phase === 'done' ? dryRun.data : undefined
+  const isChecking = isChanged && dryRun.phase === 'loading'
+  const { stage } = plan?.upstream ?? upstream
+  // A consumer that stays on the upstream would share its messages with the pull.
+  const leavesProxy = stage === 'proxy' && to !== 'proxy'
+  const isReady = plan && (confirmed || !leavesProxy)
+
+  const submit = () =>
+    isReady &&
+    run(async () => {
+      await post(false)
+      closeDialog()
+      return `${name} is on its way to ${to}. To go back, switch to ${target}.`
+    })
+
+  return (
+    <Dialog title={`Switch ${name}`} class="high" onSubmit={submit}>
+      <fieldset>
+        <legend class="soft">Stage</legend>
+        {STAGES.map(([choice, meaning]) => (
+          <label class="check">
+            <input
+              type="radio"
+              name="stage"
+              autofocus={choice === target}
+              checked={choice === to}
+              onChange={() => setTo(choice)}
+            />
+            <span>
+              <b>{choice}</b>: {meaning}
+            </span>
+          </label>
+        ))}
+      </fieldset>
+      {plan && (
+        <div class="explanation upstream">
+          <h3>Nothing is changed yet. This would happen:</h3>
+          <ul>
+            <Point>
+              {name} would go from {stage} to {to}. {plan.along && `${plan.along} would come along.`}
+            </Point>
+            {plan.findings.map(({ level, text }) => (
+              <Point warning={level !== 'ok'}>{text}</Point>
+            ))}
+          </ul>
+        </div>
+      )}
+      {leavesProxy && (
+        <Check checked={confirmed} set={setConfirmed}>
+          Every consumer uses this server
+        </Check>
+      )}
+      {(isChecking || busy) && <Loading />}
+      <Failure error={dryRun.error ?? error} />
+      <div class="bar">
+        <Cancel />
+        <button type="submit" class="main" disabled={!isReady}>
+          Switch to {to}
+        </button>
+      </div>
+    </Dialog>
+  )
+}

@@ -1,0 +1,10 @@
+import { Copy } from '../../parts/Copy'
+
+export const Address = ({ kind, text }: { kind: string; text: string }) => (
+  <p class="line">
+    <code class="cut grow" title={text}>
+      {text}
+    </code>
+    <Copy label={`Copy the ${kind}`} text={() => text} />
+  </p>
+)

@@ -1,0 +1,95 @@
+import { api, type Schema } from '../../api/client'
+import { useAction } from '../../api/useAction'
+import { useLoad } from '../../api/useLoad'
+import { SwitchStage } from '../../dialogs/SwitchStage'
+import { Age, Figure, Time } from '../../parts/figures'
+import { Failure } from '../../parts/states'
+import { dialog } from '../../state/frame'
+import { Address } from './Address'
+import type { Queue } from './queue'
+
+const REFRESH_MS = 3000
+
+/** The queue that this one replaces, and how far the move has come. */
+export function Upstream({ queue: { name, stage, can } }: { queue: Queue }) {
+  // The change feed does not know the upstream's sizes, so the panel asks again and again.
+  const { data: upstream, error } = useLoad(
+    [name, stage],
+    signal => api('get', '/api/queues/{name}/upstream', { name, signal }),
+    { rest: () => REFRESH_MS, unfinished: () => true },
+  )
+  const action = useAction()
+  const canChange = can.operate && can.configure
+  const resume = () =>
+    action.run(async () => {
+      await api('post', '/api/queues/{name}/upstream/resume', { name })
+      return `Resumed the upstream of ${name}.`
+    })
+
+  return (
+    <section class="upstream">
+      <div class="bar">
+        <h2 class="grow">Upstream</h2>
+        {canChange && upstream && (
+          <button class="link" onClick={() => dialog.set(<SwitchStage upstream={upstream} />)}>
+            Switch…
+          </button>
+        )}
+      </div>
+      {upstream && <Facts upstream={upstream} />}
+      {upstream?.paused && (
+        <div class="note above-2 remedies">
+          <p>It is paused since a restore. Resume it only if this is no drill.</p>
+          {canChange && <button onClick={resume}>Resume</button>}
+        </div>
+      )}
+      <Failure error={action.error ?? error} />
+    </section>
+  )
+}
+
+function Facts({ upstream }: { upstream: Schema['Upstream'] }) {
+  const { stage, target, there, otherSender, otherSent, error, waitsFor, waitsUntil } = upstream
+  // Only the pull sees who sent a message.
+  const noOtherSender = stage === 'proxy' ? 'not seen in proxy' : 'none seen'
+  return (
+    <>
+      <Address kind="upstream's URL" text={upstream.url} />
+      <dl class="facts above-1">
+        <dt>Stage</dt>
+        <dd>{stage === target ? stage : `${stage}, on its way to ${target}`}</dd>
+        <dt>Messages here</dt>
+        <dd>
+          <Figure n={upstream.here} />
+        </dd>
+        <dt>Messages there</dt>
+        <dd>{there === undefined ? 'unknown' : <Figure n={there} />}</dd>
+        <dt>Pulled in the last minute</dt>
+        <dd>
+          <Figure n={upstream.pulled} />
+        </dd>
+        <dt>Other senders</dt>
+        <dd>
+          {otherSender || noOtherSender}
+          {otherSent && (
+            <>
+              , <Age at={otherSent} /> ago
+            </>
+          )}
+        </dd>
+      </dl>
+      {error && <p class="note bad above-2">It fails: {error}.</p>}
+      {waitsFor && (
+        <p class="note calm above-2">
+          The switch waits for {waitsFor}
+          {waitsUntil && (
+            <>
+              , until <Time at={waitsUntil} /> or later
+            </>
+          )}
+          .
+        </p>
+      )}
+    </>
+  )
+}

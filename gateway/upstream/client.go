@@ -1,0 +1,169 @@
+// Package upstream calls the SQS queue that a local one replaces.
+//
+// The AWS SDK finds the credentials and signs. The requests are our own, because the SDK's types
+// leave out a zero, and the upstream would then apply its own delay, wait or visibility timeout.
+// The endpoint comes from the queue's URL alone: AWS_ENDPOINT_URL often names this very server.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-making-api-requests-json.html
+package upstream
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"path"
+	"regexp"
+	"strings"
+	"time"
+
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+
+	"queues/engine/upstream"
+	"queues/gateway"
+)
+
+const (
+	// callTimeout is added to the wait of a poll.
+	callTimeout = 10 * time.Second
+	// maxResponseBytes has room for ten of the largest messages, escaped.
+	maxResponseBytes = 64 << 20
+)
+
+// Transports returns the connections to a URL, or why it is not allowed.
+type Transports func(queueURL string) (http.RoundTripper, error)
+
+// Connector returns the function that makes clients.
+func Connector(transports Transports) upstream.Connect {
+	return func(a upstream.Address) (upstream.Client, error) { return connect(a, transports) }
+}
+
+type client struct {
+	queueURL, region string
+	// endpoint is that of SQS, and identityEndpoint that of STS.
+	endpoint, identityEndpoint string
+	isAWS                      bool
+	transport                  http.RoundTripper
+	credentials                *credentials
+	signer                     *v4.Signer
+}
+
+var (
+	// awsHost matches the endpoints of SQS, also the older and private ones. Its last group is the domain of STS.
+	awsHost    = regexp.MustCompile(`^(?:(?:.*\.)?sqs(?:-fips)?\.([a-z0-9-]+)(?:\.vpce)?|(?:([a-z0-9-]+)\.)?queue)\.(amazonaws\.com(?:\.cn)?|api\.aws)$`)
+	regionForm = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,31}$`)
+)
+
+func connect(a upstream.Address, transports Transports) (*client, error) {
+	u, err := url.Parse(a.URL)
+	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || strings.Count(u.Path, "/") < 2 || strings.HasSuffix(u.Path, "/") {
+		return nil, errors.New("write a queue's URL, such as https://sqs.eu-west-1.amazonaws.com/123456789012/orders")
+	}
+	c := &client{queueURL: a.URL, region: a.Region, signer: v4.NewSigner()}
+	c.endpoint = u.Scheme + "://" + u.Host + strings.TrimSuffix(path.Dir(path.Dir(u.EscapedPath())), "/") + "/"
+	c.identityEndpoint = c.endpoint
+	if parts := awsHost.FindStringSubmatch(u.Hostname()); parts != nil {
+		c.isAWS = true
+		c.region = cmp.Or(parts[1], parts[2], "us-east-1")
+		c.identityEndpoint = "https://sts." + c.region + "." + parts[3] + "/"
+	}
+	switch {
+	case !regionForm.MatchString(c.region):
+		return nil, errors.New("its URL names no region: give one, such as eu-west-1")
+	case a.Region != "" && a.Region != c.region:
+		return nil, fmt.Errorf("its URL is in %s, and not in %.40s", c.region, a.Region)
+	}
+	c.credentials = &credentials{profile: a.Profile, region: c.region}
+	c.transport, err = transports(a.URL)
+	return c, err
+}
+
+// call makes a call of SQS, and returns the upstream's time.
+func (c *client) call(ctx context.Context, operation string, wait time.Duration, in map[string]any, out any) (time.Time, error) {
+	in["QueueUrl"] = c.queueURL
+	body, err := json.Marshal(in)
+	if err != nil {
+		return time.Time{}, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait+callTimeout)
+	defer cancel()
+	header := http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + operation}}
+	r, err := c.post(ctx, "sqs", c.endpoint, header, body)
+	switch {
+	case err != nil:
+		return time.Time{}, err
+	case r.status != http.StatusOK:
+		return time.Time{}, c.errorOf(operation, r)
+	case len(r.body) > 0 && json.Unmarshal(r.body, out) != nil:
+		return time.Time{}, failed("the upstream does not answer in the JSON protocol of SQS", nil)
+	}
+	date, err := http.ParseTime(r.header.Get("Date"))
+	if err != nil {
+		date = time.Now()
+	}
+	return date, nil
+}
+
+type response struct {
+	status int
+	header http.Header
+	body   []byte
+}
+
+// post follows no redirect, and makes one attempt.
+func (c *client) post(ctx context.Context, service, endpoint string, header http.Header, body []byte) (response, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, endpoint, bytes.NewReader(body))
+	if err != nil {
+		return response{}, err
+	}
+	request.Header = header
+	request.Header.Set(gateway.DownstreamHeader, "true")
+	keys, err := c.credentials.get(ctx)
+	if err != nil {
+		return response{}, err
+	}
+	sum := sha256.Sum256(body)
+	if err := c.signer.SignHTTP(ctx, keys, request, hex.EncodeToString(sum[:]), service, c.region, time.Now()); err != nil {
+		return response{}, err
+	}
+	answer, err := c.transport.RoundTrip(request)
+	if err != nil {
+		return response{}, unreachable(err)
+	}
+	defer func() { _ = answer.Body.Close() }() // only read
+	data, err := io.ReadAll(io.LimitReader(answer.Body, maxResponseBytes))
+	if err != nil {
+		return response{}, unreachable(err)
+	}
+	return response{status: answer.StatusCode, header: answer.Header, body: data}, nil
+}
+
+var userID = regexp.MustCompile(`<UserId>([^<]+)`)
+
+// SenderID implements [upstream.Client]. Other servers may lack STS.
+//
+// https://docs.aws.amazon.com/STS/latest/APIReference/API_GetCallerIdentity.html
+func (c *client) SenderID(ctx context.Context) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	header := http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}
+	r, err := c.post(ctx, "sts", c.identityEndpoint, header, []byte("Action=GetCallerIdentity&Version=2011-06-15"))
+	if err != nil {
+		return "", err
+	}
+	if match := userID.FindSubmatch(r.body); match != nil {
+		return string(match[1]), nil
+	}
+	mayPass := r.status == http.StatusForbidden || r.status == http.StatusTooManyRequests || r.status > http.StatusNotImplemented
+	if c.isAWS || mayPass {
+		return "", failed(fmt.Sprintf("STS answers GetCallerIdentity with the status %d", r.status), nil)
+	}
+	return "", nil
+}

@@ -1,0 +1,73 @@
+package upstream
+
+import (
+	"context"
+	"encoding/json"
+	"path"
+	"strconv"
+	"strings"
+	"time"
+
+	"queues/engine"
+	"queues/engine/upstream"
+)
+
+// Describe implements [upstream.Client].
+func (c *client) Describe(ctx context.Context) (d upstream.Description, err error) {
+	var out struct{ Attributes map[string]string }
+	if _, err := c.call(ctx, "GetQueueAttributes", 0, map[string]any{"AttributeNames": []string{"All"}}, &out); err != nil {
+		return d, err
+	}
+	given := out.Attributes
+	number := func(name string) int64 {
+		n, _ := strconv.ParseInt(given[name], 10, 32) // none is 0
+		return n
+	}
+	duration := func(name string) time.Duration { return time.Duration(number(name)) * time.Second }
+	d.Policy = given["Policy"]
+	d.Counts = engine.Counts{
+		Visible: number("ApproximateNumberOfMessages"), InFlight: number("ApproximateNumberOfMessagesNotVisible"),
+		Delayed: number("ApproximateNumberOfMessagesDelayed"),
+	}
+	d.Queue.Name.Name = path.Base(c.queueURL)
+	d.Queue.DedupPerGroup = given["DeduplicationScope"] == "messageGroup"
+	if strings.HasSuffix(c.queueURL, ".fifo") {
+		d.Queue.Kind = engine.FIFO
+	}
+	d.Queue.Settings = engine.Settings{
+		Delay: duration("DelaySeconds"), MaxMessageBytes: int(number("MaximumMessageSize")), Retention: duration("MessageRetentionPeriod"),
+		ReceiveWait: duration("ReceiveMessageWaitTimeSeconds"), VisibilityTimeout: duration("VisibilityTimeout"),
+		ContentDedup: given["ContentBasedDeduplication"] == "true", Redrive: redriveOf(given["RedrivePolicy"]),
+		Extra: map[string]string{engine.ExtraKey: given[engine.ExtraKey]},
+	}
+	return d, nil
+}
+
+// redriveOf returns nil for no policy.
+func redriveOf(text string) *engine.Redrive {
+	var policy struct {
+		DeadLetterTargetArn string
+		MaxReceiveCount     json.Number
+	}
+	if json.Unmarshal([]byte(text), &policy) != nil || policy.DeadLetterTargetArn == "" {
+		return nil
+	}
+	arn := policy.DeadLetterTargetArn
+	count, _ := strconv.Atoi(string(policy.MaxReceiveCount)) // none is 0, which the check reports
+	return &engine.Redrive{Target: engine.QueueName{Name: arn[strings.LastIndex(arn, ":")+1:]}, MaxReceives: count}
+}
+
+// Try implements [upstream.Client]. A batch without entries can have no effect, on any server.
+func (c *client) Try(ctx context.Context, action upstream.Action) error {
+	operation := string(action) + "Batch"
+	in := map[string]any{"Entries": []any{}}
+	if action == upstream.ActionReceive {
+		operation = string(action)
+		in = map[string]any{"MaxNumberOfMessages": -1, "VisibilityTimeout": -1, "WaitTimeSeconds": -1}
+	}
+	_, err := c.call(ctx, operation, 0, in, &struct{}{})
+	if engine.HasCode(err, engine.UpstreamRefused) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,100 @@
+package upstream
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+	"strings"
+
+	"queues/engine"
+	"queues/engine/upstream"
+)
+
+// failed returns an error that callers retry. AccessDenied would blame them, and stop their retries.
+func failed(text string, cause error) error {
+	return &engine.Error{Code: engine.UpstreamFailed, Text: text, Err: cause}
+}
+
+func unreachable(err error) error {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return failed("the upstream does not answer in time", nil)
+	}
+	return failed(fmt.Sprintf("the upstream cannot be reached: %.300v", err), err)
+}
+
+// The codes of https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/CommonErrors.html.
+var (
+	throttledCode  = regexp.MustCompile(`Throttl`)
+	credentialCode = regexp.MustCompile(`Token|Signature|Security|UnrecognizedClient|RequestExpired|InvalidAccessKey`)
+	missingCode    = regexp.MustCompile(`NonExistentQueue|QueueDoesNotExist`)
+	keyCode        = regexp.MustCompile(`(?i)^kms`)
+)
+
+// errorOf converts the error of a whole call. Only one about the message keeps the upstream's words:
+// the others may name the server's role.
+func (c *client) errorOf(operation string, r response) error {
+	var body struct {
+		Type    string `json:"__type"`
+		Message string
+	}
+	_ = json.Unmarshal(r.body, &body) // a proxy's answer has no code
+	queryCode, _, _ := strings.Cut(r.header.Get("x-amzn-query-error"), ";")
+	code := fmt.Sprintf("%.80s", cmp.Or(queryCode, body.Type[strings.LastIndex(body.Type, "#")+1:]))
+	switch {
+	case throttledCode.MatchString(code), r.status == http.StatusTooManyRequests:
+		return &engine.Error{Code: engine.Throttled, Text: "the upstream throttles its calls"}
+	case code == "OverLimit" && operation == "ReceiveMessage":
+		return &engine.Error{Code: engine.InFlightLimit, Text: "too many messages of the upstream are in flight"}
+	case credentialCode.MatchString(code):
+		c.credentials.distrust()
+		return failed("the upstream rejects the server's credentials with "+code, nil)
+	case keyCode.MatchString(code):
+		return failed("the upstream cannot use its key: "+code, nil)
+	case strings.HasPrefix(code, "AccessDenied"):
+		c.credentials.distrust()
+		return failed("the upstream denies sqs:"+strings.TrimSuffix(operation, "Batch")+" to the server's credentials", upstream.ErrDenied)
+	case missingCode.MatchString(code):
+		return failed("the upstream queue does not exist, or the server's credentials cannot see it", nil)
+	case r.status == http.StatusBadRequest && code != "":
+		return refused(code, body.Message)
+	}
+	return failed(strings.TrimSpace(fmt.Sprintf("the upstream answers with the status %d %s", r.status, code)), nil)
+}
+
+func refused(code, message string) error {
+	return &engine.Error{Code: engine.UpstreamRefused, Text: fmt.Sprintf("the upstream answers %.80s: %.500s", code, strings.TrimSuffix(message, "."))}
+}
+
+// failedEntry is a BatchResultErrorEntry.
+type failedEntry struct {
+	ID            string `json:"Id"`
+	Code, Message string
+	SenderFault   bool
+}
+
+func (e failedEntry) err() error {
+	switch {
+	case throttledCode.MatchString(e.Code):
+		return &engine.Error{Code: engine.Throttled, Text: "the upstream throttles its calls"}
+	case !e.SenderFault, keyCode.MatchString(e.Code):
+		return failed(fmt.Sprintf("the upstream has failed with %.80s", e.Code), nil)
+	}
+	return refused(e.Code, e.Message)
+}
+
+// handleErr is err for an entry with a receipt handle.
+func (e failedEntry) handleErr() error {
+	switch {
+	case !e.SenderFault:
+		return e.err()
+	case e.Code == "ReceiptHandleIsInvalid":
+		return &engine.Error{Code: engine.UnknownReceipt, Text: "the receipt handle was issued neither here nor by the upstream"}
+	case strings.Contains(e.Message, "Total VisibilityTimeout"):
+		return &engine.Error{Code: engine.VisibilityLimit, Text: "the message would be hidden for too long"}
+	}
+	return &engine.Error{Code: engine.ExpiredReceipt, Text: "the upstream no longer takes the receipt handle"}
+}

@@ -1,0 +1,227 @@
+package upstream
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/engine/upstream"
+)
+
+// The limits of a batch in SQS.
+const (
+	maxEntries    = 10
+	maxBatchBytes = 1 << 20
+)
+
+const traceAttribute = "AWSTraceHeader"
+
+type attribute struct {
+	DataType    string
+	StringValue string `json:",omitempty"`
+	BinaryValue []byte `json:",omitempty"`
+}
+
+func seconds(d time.Duration) int64 { return int64(d.Round(time.Second) / time.Second) }
+
+// idOf hashes a MessageId that is no UUID.
+func idOf(text string) engine.MessageID {
+	id, err := uuid.Parse(text)
+	if err != nil {
+		id = uuid.NewSHA1(uuid.Nil, []byte(text))
+	}
+	return engine.MessageID(id)
+}
+
+// Send implements [upstream.Client]. More than one batch goes in several calls.
+func (c *client) Send(ctx context.Context, messages []engine.NewMessage) (sent []engine.Sent, err error) {
+	for rest := messages; len(rest) > 0 && err == nil; {
+		n := 1
+		for size := rest[0].Size(); n < min(len(rest), maxEntries) && size+rest[n].Size() <= maxBatchBytes; n++ {
+			size += rest[n].Size()
+		}
+		var taken []engine.Sent
+		taken, err = c.sendBatch(ctx, rest[:n])
+		sent = append(sent, taken...)
+		rest = rest[n:]
+	}
+	if failure, hasFailed := errors.AsType[*engine.Error](err); hasFailed && len(sent) > 0 {
+		failure.Text += fmt.Sprintf("; it has taken %d of the %d messages", len(sent), len(messages))
+	}
+	if err != nil {
+		return nil, err
+	}
+	return sent, nil
+}
+
+// sendBatch returns the results of those that were taken, also with an error.
+func (c *client) sendBatch(ctx context.Context, messages []engine.NewMessage) ([]engine.Sent, error) {
+	entries := make([]map[string]any, len(messages))
+	for i := range messages {
+		entries[i] = entryOf(i, &messages[i])
+	}
+	var out struct {
+		Successful []struct {
+			ID             string `json:"Id"`
+			MessageID      string `json:"MessageId"`
+			SequenceNumber string
+		}
+		Failed []failedEntry
+	}
+	if _, err := c.call(ctx, "SendMessageBatch", 0, map[string]any{"Entries": entries}, &out); err != nil {
+		return nil, err
+	}
+	byEntry := map[string]engine.Sent{}
+	for _, s := range out.Successful {
+		byEntry[s.ID] = engine.Sent{ID: idOf(s.MessageID), UpstreamSequence: s.SequenceNumber}
+	}
+	var sent []engine.Sent
+	for i := range messages {
+		if s, isTaken := byEntry[strconv.Itoa(i)]; isTaken {
+			sent = append(sent, s)
+		}
+	}
+	switch {
+	case len(out.Failed) > 0:
+		return sent, out.Failed[0].err()
+	case len(sent) < len(messages):
+		return sent, failed("the upstream's answer lacks a message", nil)
+	}
+	return sent, nil
+}
+
+func entryOf(index int, m *engine.NewMessage) map[string]any {
+	entry := map[string]any{"Id": strconv.Itoa(index), "MessageBody": m.Body}
+	if m.Delay != nil {
+		entry["DelaySeconds"] = seconds(*m.Delay)
+	}
+	if m.Group != "" {
+		entry["MessageGroupId"] = m.Group
+	}
+	if m.Dedup != "" {
+		entry["MessageDeduplicationId"] = m.Dedup
+	}
+	if m.Trace != "" {
+		entry["MessageSystemAttributes"] = map[string]attribute{traceAttribute: {DataType: "String", StringValue: m.Trace}}
+	}
+	attributes := map[string]attribute{}
+	for _, a := range m.Attributes {
+		attributes[a.Name] = attribute{DataType: a.Type, StringValue: string(a.Value)}
+		if isBinary(a.Type) {
+			attributes[a.Name] = attribute{DataType: a.Type, BinaryValue: a.Value}
+		}
+	}
+	if len(attributes) > 0 {
+		entry["MessageAttributes"] = attributes
+	}
+	return entry
+}
+
+func isBinary(dataType string) bool { return strings.HasPrefix(dataType, "Binary") }
+
+type message struct {
+	ID                  string `json:"MessageId"`
+	ReceiptHandle, Body string
+	Attributes          map[string]string
+	MessageAttributes   map[string]attribute
+}
+
+// Receive implements [upstream.Client].
+func (c *client) Receive(ctx context.Context, p upstream.Poll) ([]upstream.Received, error) {
+	all := []string{"All"}
+	in := map[string]any{
+		"MaxNumberOfMessages": p.Max, "WaitTimeSeconds": seconds(p.Wait), "VisibilityTimeout": seconds(p.Visibility),
+		"AttributeNames": all, "MessageAttributeNames": all,
+	}
+	if p.AttemptID != "" {
+		in["ReceiveRequestAttemptId"] = p.AttemptID
+	}
+	var out struct{ Messages []message }
+	now, err := c.call(ctx, "ReceiveMessage", p.Wait, in, &out)
+	if err != nil {
+		return nil, err
+	}
+	if len(out.Messages) > p.Max {
+		return nil, failed("the upstream's answer has more messages than were asked for", nil)
+	}
+	received := make([]upstream.Received, len(out.Messages))
+	for i, m := range out.Messages {
+		if m.ID == "" || m.ReceiptHandle == "" {
+			return nil, failed("the upstream's answer has a message without an id or a receipt handle", nil)
+		}
+		received[i] = m.received(now)
+	}
+	return received, nil
+}
+
+// received takes now for a time that the message lacks.
+func (m message) received(now time.Time) upstream.Received {
+	timeOf := func(name string) time.Time {
+		ms, _ := strconv.ParseInt(m.Attributes[name], 10, 64) // none is 0
+		return time.UnixMilli(cmp.Or(max(ms, 0), now.UnixMilli())).UTC()
+	}
+	receives, _ := strconv.ParseInt(m.Attributes["ApproximateReceiveCount"], 10, 32) // none is 0
+	source, _ := compat.QueueNamed(m.Attributes["DeadLetterQueueSourceArn"])         // none is zero
+	d := engine.Delivery{
+		Message: engine.Message{
+			ID: idOf(m.ID), Body: m.Body, Sender: m.Attributes["SenderId"], Trace: m.Attributes[traceAttribute],
+			Group: m.Attributes["MessageGroupId"], Dedup: m.Attributes["MessageDeduplicationId"],
+		},
+		Handle: m.ReceiptHandle, UpstreamSequence: m.Attributes["SequenceNumber"], Receives: max(1, int(receives)), Source: source,
+		Sent: timeOf("SentTimestamp"), FirstReceived: timeOf("ApproximateFirstReceiveTimestamp"),
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.MessageAttributes)) {
+		a := m.MessageAttributes[name]
+		value := []byte(a.StringValue)
+		if isBinary(a.DataType) {
+			value = a.BinaryValue
+		}
+		d.Attributes = append(d.Attributes, engine.Attribute{Name: name, Type: a.DataType, Value: value})
+	}
+	return upstream.Received{Delivery: d, Age: max(0, now.Sub(d.Sent))}
+}
+
+// Delete implements [upstream.Client].
+func (c *client) Delete(ctx context.Context, handles []string) ([]error, error) {
+	entries := make([]map[string]any, len(handles))
+	for i, handle := range handles {
+		entries[i] = map[string]any{"ReceiptHandle": handle}
+	}
+	return c.settle(ctx, "DeleteMessageBatch", entries)
+}
+
+// ChangeVisibility implements [upstream.Client].
+func (c *client) ChangeVisibility(ctx context.Context, changes []engine.HandleChange) ([]error, error) {
+	entries := make([]map[string]any, len(changes))
+	for i, change := range changes {
+		entries[i] = map[string]any{"ReceiptHandle": change.Handle, "VisibilityTimeout": seconds(change.Timeout)}
+	}
+	return c.settle(ctx, "ChangeMessageVisibilityBatch", entries)
+}
+
+func (c *client) settle(ctx context.Context, operation string, entries []map[string]any) ([]error, error) {
+	for i, entry := range entries {
+		entry["Id"] = strconv.Itoa(i)
+	}
+	var out struct{ Failed []failedEntry }
+	if _, err := c.call(ctx, operation, 0, map[string]any{"Entries": entries}, &out); err != nil {
+		return nil, err
+	}
+	outcomes := make([]error, len(entries))
+	for _, e := range out.Failed {
+		if i, err := strconv.Atoi(e.ID); err == nil && i >= 0 && i < len(outcomes) {
+			outcomes[i] = e.handleErr()
+		}
+	}
+	return outcomes, nil
+}

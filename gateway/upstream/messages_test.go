@@ -1,0 +1,143 @@
+package upstream
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+	"queues/engine/upstream"
+)
+
+const (
+	messageID = "5fea7756-0ea4-451a-a703-a558b933e274"
+	askForAll = `"AttributeNames":["All"],"MessageAttributeNames":["All"]`
+)
+
+// fullMessage has all that a sender can give.
+func fullMessage() engine.Message {
+	return engine.Message{Body: "m", Group: "g", Dedup: "d", Trace: "Root=1", Attributes: []engine.Attribute{
+		{Name: "a", Type: "Binary.gif", Value: []byte{0xff}}, {Name: "b", Type: "Number", Value: []byte("1")},
+	}}
+}
+
+const fullAttributes = `"MessageAttributes":{"b":{"DataType":"Number","StringValue":"1"},"a":{"DataType":"Binary.gif","BinaryValue":"/w=="}}`
+
+// Without a zero, the upstream would apply its own delay, wait or visibility timeout.
+func TestZerosAreSent(t *testing.T) {
+	r := newOrders(t)
+	_, err := r.Receive(t.Context(), upstream.Poll{Max: 1})
+	r.must(err)
+	r.wantCall("ReceiveMessage", `"MaxNumberOfMessages":1,"WaitTimeSeconds":0,"VisibilityTimeout":0,`+askForAll)
+
+	_, err = r.ChangeVisibility(t.Context(), []engine.HandleChange{{Handle: "h"}})
+	r.must(err)
+	r.wantCall("ChangeMessageVisibilityBatch", `"Entries":[{"Id":"0","ReceiptHandle":"h","VisibilityTimeout":0}]`)
+
+	r.answers(http.StatusOK, `{"Successful":[{"Id":"0"}]}`)
+	_, err = r.Send(t.Context(), []engine.NewMessage{{Message: engine.Message{Body: "m"}, Delay: new(time.Duration(0))}})
+	r.must(err)
+	r.wantCall("SendMessageBatch", `"Entries":[{"Id":"0","MessageBody":"m","DelaySeconds":0}]`)
+}
+
+func TestSendPassesEachField(t *testing.T) {
+	r := newOrders(t)
+	r.answers(http.StatusOK, `{"Successful":[{"Id":"0","MessageId":"`+messageID+`","SequenceNumber":"18849496460467696128"}]}`)
+	sent, err := r.Send(t.Context(), []engine.NewMessage{{Message: fullMessage()}})
+	r.must(err)
+	r.wantCall("SendMessageBatch", `"Entries":[{"Id":"0","MessageBody":"m","MessageGroupId":"g","MessageDeduplicationId":"d",
+		"MessageSystemAttributes":{"AWSTraceHeader":{"DataType":"String","StringValue":"Root=1"}},`+fullAttributes+`}]`)
+	same(t, []engine.Sent{{ID: engine.MessageID(uuid.MustParse(messageID)), UpstreamSequence: "18849496460467696128"}}, sent)
+}
+
+func TestSendIsSplitAtTheLimitsOfABatch(t *testing.T) {
+	r := newOrders(t)
+	var batches []int
+	taken := 0
+	r.handler = func(w http.ResponseWriter, _ *http.Request) {
+		var in struct{ Entries []struct{ ID string } }
+		r.must(json.Unmarshal([]byte(r.last().body), &in))
+		batches = append(batches, len(in.Entries))
+		var results []string
+		for _, entry := range in.Entries {
+			results = append(results, fmt.Sprintf(`{"Id":%q,"SequenceNumber":"%d"}`, entry.ID, taken))
+			taken++
+		}
+		slices.Reverse(results) // SQS promises no order
+		fmt.Fprintf(w, `{"Successful":[%s]}`, strings.Join(results, ","))
+	}
+	messages := make([]engine.NewMessage, 13)
+	messages[10].Body = strings.Repeat("x", maxBatchBytes-1)
+	messages[11].Body = "x"
+	messages[12].Body = "x"
+	sent, err := r.Send(t.Context(), messages)
+	r.must(err)
+	same(t, []int{10, 2, 1}, batches)
+	same(t, len(messages), len(sent))
+	for i, s := range sent {
+		same(t, strconv.Itoa(i), s.UpstreamSequence)
+	}
+}
+
+func TestDeletePassesItsHandles(t *testing.T) {
+	r := newOrders(t)
+	outcomes, err := r.Delete(t.Context(), []string{"a", "b"})
+	r.must(err)
+	r.wantCall("DeleteMessageBatch", `"Entries":[{"Id":"0","ReceiptHandle":"a"},{"Id":"1","ReceiptHandle":"b"}]`)
+	same(t, []error{nil, nil}, outcomes)
+}
+
+// upstreamTime is far from this machine's.
+var upstreamTime = time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)
+
+func (r *remote) has(message string) {
+	r.answers(http.StatusOK, `{"Messages":[{`+message+`}]}`, "Date", upstreamTime.Format(http.TimeFormat))
+}
+
+func TestReceivedMessageHasEachField(t *testing.T) {
+	r := newOrders(t)
+	sent := upstreamTime.Add(-time.Minute)
+	first := upstreamTime.Add(-time.Second)
+	r.has(fmt.Sprintf(`"MessageId":%q,"ReceiptHandle":"h","Body":"m",%s,"Attributes":{
+		"SenderId":"AIDA","AWSTraceHeader":"Root=1","MessageGroupId":"g","MessageDeduplicationId":"d","SequenceNumber":"7",
+		"ApproximateReceiveCount":"3","SentTimestamp":"%d","ApproximateFirstReceiveTimestamp":"%d",
+		"DeadLetterQueueSourceArn":"arn:aws:sqs:eu-west-1:123456789012:source"}`, messageID, fullAttributes, sent.UnixMilli(), first.UnixMilli()))
+	got, err := r.Receive(t.Context(), upstream.Poll{Max: 10, Wait: 20 * time.Second, Visibility: 30 * time.Second, AttemptID: "a"})
+	r.must(err)
+	r.wantCall("ReceiveMessage", `"MaxNumberOfMessages":10,"WaitTimeSeconds":20,"VisibilityTimeout":30,"ReceiveRequestAttemptId":"a",`+askForAll)
+	want := engine.Delivery{
+		Message: fullMessage(), Handle: "h", UpstreamSequence: "7", Receives: 3, Sent: sent, FirstReceived: first,
+		Source: engine.QueueName{Namespace: engine.Namespace{Account: "123456789012", Region: "eu-west-1"}, Name: "source"},
+	}
+	want.ID = engine.MessageID(uuid.MustParse(messageID))
+	want.Sender = "AIDA"
+	same(t, []upstream.Received{{Delivery: want, Age: time.Minute}}, got)
+}
+
+func TestMessageOfASimplerServer(t *testing.T) {
+	r := newOrders(t)
+	receive := func(message string) upstream.Received {
+		r.has(message)
+		got, err := r.Receive(t.Context(), upstream.Poll{Max: 1})
+		r.must(err)
+		return got[0]
+	}
+	got := receive(`"MessageId":"one","ReceiptHandle":"h"`)
+	same(t, []any{1, upstreamTime, upstreamTime, time.Duration(0)}, []any{got.Receives, got.Sent, got.FirstReceived, got.Age})
+	same(t, got.ID, receive(`"MessageId":"one","ReceiptHandle":"again"`).ID)
+	if receive(`"MessageId":"two","ReceiptHandle":"h"`).ID == got.ID {
+		t.Error("two ids that are no UUIDs became the same")
+	}
+	for _, unusable := range []string{`"MessageId":"one"`, `"ReceiptHandle":"h"`} {
+		r.has(unusable)
+		_, err := r.Receive(t.Context(), upstream.Poll{Max: 1})
+		wantError(t, err, engine.UpstreamFailed, "without an id or a receipt handle")
+	}
+}

@@ -1,0 +1,74 @@
+//go:build browser
+
+package console
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/go-rod/rod/lib/input"
+
+	"queues/cmd/queues/demo"
+)
+
+func TestSwitchToLocalAndBack(t *testing.T) {
+	aws := start(t, t.TempDir())
+	env := []string{"AWS_ACCESS_KEY_ID=server", "AWS_SECRET_ACCESS_KEY=any", "QUEUES_TEST_UPSTREAM_POLL=1"}
+	s := startWithEnv(t, env, t.TempDir())
+	aws.create("jobs-dlq")
+	aws.create("jobs", "RedrivePolicy", redrive("jobs-dlq", 1))
+	s.create("jobs-dlq")
+	s.create("jobs", "RedrivePolicy", redrive("jobs-dlq", 5))
+	s.create("plain")
+	for _, name := range []string{"jobs-dlq", "jobs"} {
+		address := fmt.Sprintf(`{"url": "%s/000000000000/%s", "region": "us-east-1"}`, aws.Endpoint, name)
+		s.admin("PUT", "/queues/"+name+"/upstream", address, &struct{}{})
+	}
+
+	p := open(t, s.console, "/")
+	p.has("link", "plain")
+	p.has("link", "jobs proxy")
+	p.picture("list")
+	p.click("link", "jobs proxy")
+	p.see("stage proxy, standard", "Upstream.*"+aws.Endpoint+".*Stage proxy Messages here 0 Messages there 0")
+	// Nothing changes here, so only the panel's own requests can show these.
+	aws.send("jobs", "first", "second")
+	p.see("Messages there 2")
+
+	// One receive before the dead letters is a stop.
+	p.click("button", "Switch…")
+	p.hasFocus("radio", "proxy: .*")
+	p.click("radio", "local: .*")
+	p.click("checkbox", "Every consumer uses this server")
+	p.see("maxReceiveCount is 1")
+	p.isDisabled("button", "Switch to local")
+	p.picture("stop")
+	p.press(input.Escape)
+	p.hasFocus("button", "Switch…")
+
+	aws.call("SetQueueAttributes", "jobs", demo.Args{"Attributes": map[string]string{"RedrivePolicy": redrive("jobs-dlq", 5)}})
+	p.click("button", "Switch…")
+	p.click("radio", "local: .*")
+	p.see("jobs would go from proxy to local. jobs-dlq would come along.")
+	p.isDisabled("button", "Switch to local")
+	p.audit()
+	p.click("checkbox", "Every consumer uses this server")
+	p.click("button", "Switch to local")
+	p.see("To go back, switch to proxy.", "stage local, standard", "Stage local Messages here 2 Messages there 0", "first")
+	p.picture("local")
+	p.audit()
+
+	// The way back asks for no confirmation, and the keyboard is enough.
+	p.click("button", "Switch…")
+	p.hasFocus("radio", "local: .*")
+	p.press(input.ArrowUp, input.ArrowUp)
+	p.see("jobs would go from local to proxy.")
+	p.seeNo("Every consumer")
+	p.control(input.Enter)
+	p.see("To go back, switch to local.", "stage proxy, standard", "Stage proxy")
+}
+
+func (p *page) isDisabled(role, name string) {
+	p.t.Helper()
+	p.ask(role, name, `() => { if (!this.disabled) throw 'it is enabled' }`)
+}

@@ -1,0 +1,71 @@
+package metrics_test
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/server"
+)
+
+// TestMain replaces the machine's AWS credentials, with which servers would call their upstreams.
+func TestMain(m *testing.M) {
+	for name, value := range map[string]string{
+		"AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b", "AWS_SESSION_TOKEN": "", "AWS_PROFILE": "", "AWS_DEFAULT_PROFILE": "",
+		"AWS_CONFIG_FILE": os.DevNull, "AWS_SHARED_CREDENTIALS_FILE": os.DevNull,
+	} {
+		must(0, os.Setenv(name, value))
+	}
+	os.Exit(m.Run())
+}
+
+// addUpstream makes a queue's namesake at an address its upstream.
+func (s *testServer) addUpstream(queue, address, stage string) {
+	s.t.Helper()
+	body := fmt.Sprintf(`{"url":"http://%s/000000000000/%s","region":"us-east-1","stage":%q}`, address, queue, stage)
+	status, text := s.request("PUT", s.AdminAddr()+"/api/queues/"+queue+"/upstream", body, http.Header{})
+	if status != http.StatusOK {
+		s.t.Fatalf("add an upstream: %d %s", status, text)
+	}
+}
+
+// withUpstream makes every metric of upstreams appear, for a queue named moved with two messages.
+func (s *testServer) withUpstream() {
+	// A message's age comes from the Date header, which has the real time.
+	aws := start(s.t, func(c *server.Config) { c.Clock = nil })
+	aws.create("moved")
+	aws.send("moved", 2)
+	aws.send("moved", 1, `"DelaySeconds":900`)
+	s.create("moved")
+	s.addUpstream("moved", aws.Addr(), "pull")
+	s.await(`action="DeleteMessage",outcome="ok",queue="moved"`, 0)
+}
+
+func TestUpstreamsAreMeasured(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	if strings.Contains(string(s.scrape()), "queues_upstream") {
+		t.Error("a server without upstreams has their metrics")
+	}
+	s.withUpstream()
+	s.send("moved", 1, `"DelaySeconds":900`)
+	s.clock.Advance(10 * time.Second) // the sizes are asked for again
+	const (
+		who   = `{account="000000000000",`
+		where = `queue="moved",region="us-east-1"`
+		moved = who + where + "}"
+	)
+	s.await("queues_upstream_messages"+moved+" 2", 0)
+	s.scrape().has(t, map[string]float64{
+		"queues_upstream_stage" + who + where + `,stage="pull"}`:                                    1,
+		"queues_upstream_stage" + who + where + `,stage="proxy"}`:                                   0,
+		"queues_upstream_requests_total" + who + `action="SendMessage",outcome="ok",` + where + "}": 1,
+
+		"queues_upstream_pulled_total" + moved:     2,
+		"queues_upstream_suppressed_total" + moved: 0,
+		"queues_upstream_late_total" + moved:       0,
+	})
+}

@@ -1,0 +1,143 @@
+//go:build migration
+
+package migration
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+
+	"queues/engine/store/postgres/pgtest"
+	"queues/engine/upstream"
+	"queues/gateway/admin/apitypes"
+	"queues/integration/internal/harness"
+)
+
+var plainClient = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 200}}
+
+// cluster is one server over SQLite, or two over PostgreSQL. It has access keys.
+type cluster struct {
+	t         *testing.T
+	origin    *origin
+	args      []string
+	keys      string
+	key       aws.Credentials
+	token     string
+	schema    string
+	nodes     []atomic.Pointer[harness.Process]
+	queueFile strings.Builder
+}
+
+const operatorRights = `{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Resource": "*", "Action": ["sqs:*", "queue:Operate"]}]}`
+
+func newCluster(t *testing.T, o *origin, overPostgres bool) *cluster {
+	c := &cluster{t: t, origin: o, keys: filepath.Join(t.TempDir(), "keys.yaml"), nodes: make([]atomic.Pointer[harness.Process], 1)}
+	c.key = newKey(t, c.keys, "root")
+	policy := save(t, "policy.json", []byte(operatorRights))
+	c.token = strings.TrimSpace(run(t, "keys", "new", "operator", "--token", "--keys", c.keys, "--policy", policy))
+	c.args = []string{binary, "serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--log-format=json", "--keys", c.keys}
+	if overPostgres {
+		c.schema = pgtest.Schema(t)
+		c.args = append(c.args, "--store", pgtest.URL(t), "--store-schema", c.schema)
+		c.nodes = make([]atomic.Pointer[harness.Process], 2)
+	} else {
+		c.args = append(c.args, "--data", t.TempDir())
+	}
+	return c
+}
+
+func (c *cluster) encrypt() {
+	file := filepath.Join(c.t.TempDir(), "encryption.yaml")
+	run(c.t, "encryption", "new", "--encryption-keys", file)
+	c.args = append(c.args, "--encryption-keys", file)
+}
+
+// declare makes a queue at the origin, and one that has it as its upstream.
+func (c *cluster) declare(isFIFO bool) (name, upstreamURL string) {
+	name, upstreamURL = c.origin.create(c.t, isFIFO)
+	fmt.Fprintf(&c.queueFile, "  %s:\n    attributes: {VisibilityTimeout: %.0f}\n    upstream: {url: %q, region: %s}\n",
+		name, visibility.Seconds(), upstreamURL, c.origin.sdk.Options().Region)
+	return name, upstreamURL
+}
+
+func (c *cluster) start() {
+	file := save(c.t, "queues.yaml", []byte("queues:\n"+c.queueFile.String()))
+	c.args = slices.Concat(c.args, c.origin.args, []string{"--queues", file})
+	for i := range c.nodes {
+		check(c.t, c.startNode(i))
+		c.t.Cleanup(func() {
+			p := c.nodes[i].Load()
+			check(c.t, p.Stop())
+			if c.t.Failed() {
+				c.t.Log(p.WithLog(fmt.Errorf("node %d", i)))
+			}
+		})
+	}
+}
+
+func (c *cluster) startNode(i int) error {
+	p := &harness.Process{Args: c.args, Env: c.origin.env}
+	err := p.Serve()
+	if err == nil {
+		c.nodes[i].Store(p)
+	}
+	return err
+}
+
+func (c *cluster) anyNode() *harness.Process { return c.nodes[rand.IntN(len(c.nodes))].Load() }
+
+// call makes a call in JSON, with the token. in and out may be nil.
+func (c *cluster) call(ctx context.Context, method, url string, in, out any) error {
+	var body []byte
+	if in != nil {
+		body, _ = json.Marshal(in) // plain values
+	}
+	r, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	r.Header = http.Header{"Authorization": {"Bearer " + c.token}, "Content-Type": {"application/json"}}
+	data, _, err := do(r)
+	if err != nil || out == nil {
+		return err
+	}
+	return json.Unmarshal(data, out)
+}
+
+// do returns an error for any status but a success.
+func do(r *http.Request) ([]byte, http.Header, error) {
+	response, err := plainClient.Do(r)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer response.Body.Close()
+	data, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode >= http.StatusMultipleChoices {
+		err = fmt.Errorf("%s: %s: %s", r.URL.Path, response.Status, data)
+	}
+	return data, response.Header, err
+}
+
+func (c *cluster) upstreamURL(name string) string {
+	return c.anyNode().AdminURL() + "/api/queues/" + name + "/upstream"
+}
+
+func (c *cluster) status(name string) (u apitypes.Upstream, err error) {
+	err = c.call(c.t.Context(), http.MethodGet, c.upstreamURL(name), nil, &u)
+	return u, err
+}
+
+func (c *cluster) aim(name string, to upstream.Stage) error {
+	return c.call(c.t.Context(), http.MethodPost, c.upstreamURL(name)+"/switch", apitypes.Switch{To: to}, nil)
+}
