@@ -20,7 +20,11 @@ func (g Grant) Acknowledge(ctx context.Context, p SettleParams) ([]error, error)
 	}
 	results, at, refs := g.engine.open(len(p.Handles), func(i int) string { return p.Handles[i] })
 	err := g.settleUpstream(results, func(foreign []int) ([]error, error) {
-		return g.engine.upstreams.Acknowledge(ctx, g.Queue, pick(p.Handles, foreign))
+		handles := make([]string, len(foreign))
+		for k, i := range foreign {
+			handles[k] = g.engine.sealer.upstreamHandle(p.Handles[i])
+		}
+		return g.engine.upstreams.Acknowledge(ctx, g.Queue, handles)
 	})
 	if len(refs) == 0 {
 		return results, err

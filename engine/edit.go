@@ -124,7 +124,7 @@ func (g Grant) Edit(ctx context.Context, p EditParams, targets ...Grant) (EditRe
 		if !resends {
 			continue
 		}
-		if err := g.engine.requireLocal(ctx, target.Queue, "nothing can be resent to it"); err != nil {
+		if err := target.CheckResend(ctx); err != nil {
 			return EditResult{}, err
 		}
 	}

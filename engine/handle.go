@@ -30,6 +30,7 @@ const (
 	plainHandle handleRights = 1 << iota // set in every handle
 	mayAcknowledge
 	mayChangeVisibility
+	wrapsUpstream // see [wrappedHandle]
 )
 
 var rightTo = map[Action]handleRights{ActionAcknowledge: mayAcknowledge, ActionChangeVisibility: mayChangeVisibility}

@@ -45,9 +45,9 @@ func (s *sealers) set(keys []HandleKey) {
 	s.all.Store(&all)
 }
 
-// sealAll gives deliveries handles with these rights. Those of an upstream keep theirs.
+// sealAll gives deliveries handles with these rights.
 func (s *sealers) sealAll(deliveries []Delivery, rights handleRights) {
-	if len(deliveries) == 0 || deliveries[0].Ref == "" {
+	if len(deliveries) == 0 {
 		return
 	}
 	signer := s.signer()
@@ -71,8 +71,17 @@ func (s *sealers) expired(k timedSealer) bool {
 	return !k.until.IsZero() && !s.clock.Now().Before(k.until)
 }
 
-// open is that of a [sealer], for every key that has not expired.
+// open returns the store's reference in a handle, or UnknownReceipt.
 func (s *sealers) open(handle string) (Ref, handleRights, error) {
+	ref, rights, err := s.verify(handle)
+	if rights&wrapsUpstream != 0 {
+		return "", 0, errNotIssued()
+	}
+	return ref, rights, err
+}
+
+// verify is the open of a [sealer], for every key that has not expired.
+func (s *sealers) verify(handle string) (Ref, handleRights, error) {
 	for _, k := range *s.all.Load() {
 		if s.expired(k) {
 			continue

@@ -39,7 +39,7 @@ func (e *Engine) OpenQueue(ctx context.Context, a Access, q *Queue) (Grant, erro
 // SealRights encodes the receiver's current permissions in the receipt handles, for
 // [Engine.OpenHandle].
 func (g Grant) SealRights(ctx context.Context, who Principal, deliveries []Delivery) {
-	if !g.engine.Guarded() {
+	if !g.engine.Guarded() && !areFromUpstream(deliveries) {
 		return
 	}
 	var rights handleRights
@@ -48,7 +48,23 @@ func (g Grant) SealRights(ctx context.Context, who Principal, deliveries []Deliv
 			rights |= right
 		}
 	}
-	g.engine.sealer.sealAll(deliveries, rights)
+	if !areFromUpstream(deliveries) {
+		g.engine.sealer.sealAll(deliveries, rights)
+		return
+	}
+	for i := range deliveries {
+		deliveries[i].Handle = g.engine.sealer.wrap(wrappedHandle{queue: g.ID, rights: rights, upstream: deliveries[i].Handle})
+	}
+}
+
+// queueOf returns the queue that issued a handle, and the handle's rights.
+func (s *sealers) queueOf(handle string) (QueueKey, handleRights, error) {
+	w, isWrapped := s.unwrap(handle)
+	if isWrapped {
+		return QueueKey{ID: w.queue}, w.rights, nil
+	}
+	ref, rights, err := s.open(handle)
+	return QueueKey{Ref: ref}, rights, err
 }
 
 // OpenHandle opens the queue that issued a receipt handle, to acknowledge, to change
@@ -62,7 +78,7 @@ func (e *Engine) OpenHandle(ctx context.Context, who Principal, action Action, h
 	if right == 0 {
 		return Grant{}, &Error{Code: Internal, Text: "a receipt handle was used to " + string(action)}
 	}
-	ref, rights, err := e.sealer.open(handle)
+	key, rights, err := e.sealer.queueOf(handle)
 	if err != nil {
 		return Grant{}, err
 	}
@@ -70,7 +86,7 @@ func (e *Engine) OpenHandle(ctx context.Context, who Principal, action Action, h
 		return Grant{}, &Error{Code: AccessDenied, Text: "this receipt handle needs a credential to " + string(action) +
 			": its consumer lacked that permission, or received by the SQS API"}
 	}
-	q, err := e.Lookup(ctx, QueueKey{Ref: ref})
+	q, err := e.Lookup(ctx, key)
 	if err != nil {
 		return Grant{}, err
 	}

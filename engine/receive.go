@@ -175,7 +175,7 @@ func (g Grant) Release(ctx context.Context, deliveries []Delivery) error {
 	if err := g.permits(ActionReceive); err != nil {
 		return err
 	}
-	if len(deliveries) > 0 && deliveries[0].Ref == "" { // a receive has messages of only one side
+	if areFromUpstream(deliveries) {
 		return g.releaseUpstream(ctx, deliveries)
 	}
 	err := g.engine.release(ctx, g.ID, deliveries)

@@ -45,7 +45,7 @@ func (g Grant) SendStream(ctx context.Context, m NewMessage, body Stream) (Strea
 	if err := g.engine.options.MaxBytes.Check(body.Length, body.Length); err != nil {
 		return Streamed{}, err
 	}
-	digest, err := g.upload(ctx, &m.Message, body)
+	digest, err := g.upload(ctx, &m.Message, body, g.CheckSize)
 	if err != nil {
 		return Streamed{}, err
 	}
@@ -70,7 +70,7 @@ func (g Grant) sendInChunks(ctx context.Context, p SendParams) (sent []Sent, err
 		if m := &p.Messages[i]; m.needsChunks() {
 			body := Stream{strings.NewReader(m.Body), int64(len(m.Body))}
 			m.Body = ""
-			if _, err := g.upload(ctx, &m.Message, body); err != nil {
+			if _, err := g.upload(ctx, &m.Message, body, anySize); err != nil {
 				return nil, err
 			}
 			if m.Large != nil && !m.Large.Text {
@@ -82,14 +82,17 @@ func (g Grant) sendInChunks(ctx context.Context, p SendParams) (sent []Sent, err
 	return sent, uploadError(err)
 }
 
+// anySize is for a message that was admitted already, here or by an upstream.
+func anySize(*Message) error { return nil }
+
 // needsChunks reports whether the body goes through upload, which leaves short text as it is.
 func (m *Message) needsChunks() bool {
 	return len(m.Body) > ChunkBytes || m.Large == nil && m.ContentType() == ContentBytes
 }
 
 // upload gives a message without a body its Body or Large, and returns the body's digest.
-// After an error no upload remains.
-func (g Grant) upload(ctx context.Context, m *Message, body Stream) (digest string, err error) {
+// checkSize sees the message as it grows. After an error no upload remains.
+func (g Grant) upload(ctx context.Context, m *Message, body Stream, checkSize func(*Message) error) (digest string, err error) {
 	large, err := g.newLargeBody()
 	if err != nil {
 		return "", err
@@ -110,7 +113,7 @@ func (g Grant) upload(ctx context.Context, m *Message, body Stream) (digest stri
 			return "", err
 		}
 		large.Bytes += int64(len(chunk))
-		if err := g.CheckSize(&Message{Attributes: m.Attributes, Large: large}); err != nil {
+		if err := checkSize(&Message{Attributes: m.Attributes, Large: large}); err != nil {
 			return "", err
 		}
 		sum.Write(chunk)

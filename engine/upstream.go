@@ -74,6 +74,11 @@ func (e *Engine) requireLocal(ctx context.Context, q *Queue, refused string) err
 	return &Error{Code: NotLocal, Text: "the queue " + q.Name.Name + " still sends to its upstream, so " + refused + ` until "queues switch ` + q.Name.Name + ` --to local"`}
 }
 
+// CheckResend returns NotLocal if no message can be resent to the queue.
+func (g Grant) CheckResend(ctx context.Context) error {
+	return g.engine.requireLocal(ctx, g.Queue, "nothing can be resent to it")
+}
+
 // sendUpstream returns no results if the messages are to be stored here.
 func (g Grant) sendUpstream(ctx context.Context, messages []NewMessage) ([]Sent, error) {
 	for i := range messages {
@@ -124,19 +129,16 @@ func (g Grant) settleUpstream(results []error, pass func(at []int) ([]error, err
 	return err
 }
 
-func pick[T any](all []T, at []int) []T {
-	picked := make([]T, len(at))
-	for k, i := range at {
-		picked[k] = all[i]
-	}
-	return picked
+// areFromUpstream takes the deliveries of one receive, which come from only one side.
+func areFromUpstream(deliveries []Delivery) bool {
+	return len(deliveries) > 0 && deliveries[0].Ref == ""
 }
 
 // releaseUpstream makes the upstream's deliveries visible again. It cannot undo their receive.
 func (g Grant) releaseUpstream(ctx context.Context, deliveries []Delivery) error {
 	changes := make([]HandleChange, len(deliveries))
 	for i := range deliveries {
-		changes[i].Handle = deliveries[i].Handle
+		changes[i].Handle = g.engine.sealer.upstreamHandle(deliveries[i].Handle)
 	}
 	_, err := g.engine.upstreams.ChangeVisibility(ctx, g.Queue, changes)
 	return err

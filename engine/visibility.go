@@ -31,7 +31,11 @@ func (g Grant) ChangeVisibility(ctx context.Context, p HideParams) ([]error, err
 	}
 	results, at, refs := g.engine.open(len(p.Changes), func(i int) string { return p.Changes[i].Handle })
 	err := g.settleUpstream(results, func(foreign []int) ([]error, error) {
-		return g.engine.upstreams.ChangeVisibility(ctx, g.Queue, pick(p.Changes, foreign))
+		changes := make([]HandleChange, len(foreign))
+		for k, i := range foreign {
+			changes[k] = HandleChange{Handle: g.engine.sealer.upstreamHandle(p.Changes[i].Handle), Timeout: p.Changes[i].Timeout}
+		}
+		return g.engine.upstreams.ChangeVisibility(ctx, g.Queue, changes)
 	})
 	if len(refs) == 0 {
 		return results, err

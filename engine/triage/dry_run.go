@@ -132,8 +132,15 @@ func (s *Service) DryRun(ctx context.Context, who engine.Principal, req Request,
 			return Plan{}, err
 		}
 	}
-	err = s.count(ctx, selector, &plan, func(item) {})
-	return plan, err
+	if err := s.count(ctx, selector, &plan, func(item) {}); err != nil {
+		return Plan{}, err
+	}
+	for _, target := range selector.targets {
+		if err := target.CheckResend(ctx); err != nil {
+			return Plan{}, err
+		}
+	}
+	return plan, nil
 }
 
 // count advances a plan and calls visit for each message that would leave the

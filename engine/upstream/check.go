@@ -70,9 +70,7 @@ func Check(ctx context.Context, client Client, s Subject) []Finding {
 	}
 	f.compareSettings(s.Queue, &d.Queue)
 	f.notePolicy(d.Policy)
-	if len(s.Topics) > 0 {
-		f.add(Note, "Until it is local, a Publish fails on the topics that deliver to it here: %s.", strings.Join(s.Topics, ", "))
-	}
+	f.noteTopics(s.Topics)
 	if s.Queue.Kind == engine.FIFO {
 		f.noteOrder(ctx, client)
 	}
@@ -143,6 +141,12 @@ func (f *findings) compareSettings(here, there *engine.Queue) {
 	}
 	if key := there.Extra[engine.ExtraKey]; key != "" && key != engine.ServerKey {
 		f.add(Note, "It is encrypted under %s, so the server's credentials need kms:Decrypt and kms:GenerateDataKey.", key)
+	}
+}
+
+func (f *findings) noteTopics(topics []string) {
+	if len(topics) > 0 {
+		f.add(Note, "Until it is local, a Publish fails on the topics that deliver to it here: %s.", strings.Join(topics, ", "))
 	}
 }
 

@@ -255,6 +255,21 @@ func TestAbandonedPollsMakeNoDeadLetters(t *testing.T) {
 	})
 }
 
+func TestAbandonedPollsAreBounded(t *testing.T) {
+	inWorld(t, func(w *world) {
+		here, _ := w.start().pair("q", nil)
+		var err error
+		for range 201 {
+			ctx, cancel := context.WithTimeout(w.Context(), 50*time.Millisecond)
+			_, err = here.open(engine.ActionReceive).Receive(ctx, engine.ReceiveParams{Max: 1, Wait: 20 * time.Second})
+			cancel()
+		}
+		w.fails(err, engine.Overloaded, "have left during their wait")
+		time.Sleep(20 * time.Second)
+		here.expect("")
+	})
+}
+
 func TestCountsDoNotHideAFailingPull(t *testing.T) {
 	inWorld(t, func(w *world) {
 		n := w.start()

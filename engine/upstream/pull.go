@@ -3,6 +3,7 @@ package upstream
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"sync"
 	"time"
 
@@ -48,6 +49,7 @@ func (l *link) startPuller(term context.Context) {
 func (p *puller) pollSteadily(ctx context.Context) {
 	var identifyAt time.Time
 	isReady := false
+	wasFailing := false
 	defer func() { // another node may pull from now on
 		for _, step := range []Action{stepPoll, stepStore, stepDelete} {
 			p.noteOutcome(step, nil)
@@ -66,6 +68,10 @@ func (p *puller) pollSteadily(ctx context.Context) {
 		if isReady {
 			n, err = p.poll(ctx, p.o.Waits.Poll)
 		}
+		if isFailing := err != nil; isFailing != wasFailing && p.term.Err() == nil {
+			wasFailing = isFailing
+			p.logPulling(err)
+		}
 		switch {
 		case err != nil:
 			p.disturb()
@@ -77,6 +83,14 @@ func (p *puller) pollSteadily(ctx context.Context) {
 			delay = 0
 		}
 	}
+}
+
+func (p *puller) logPulling(err error) {
+	if err != nil {
+		p.logEvent(slog.LevelWarn, "cannot pull from an upstream", slog.String("error", textOf(err)))
+		return
+	}
+	p.logEvent(slog.LevelInfo, "pulling from an upstream again")
 }
 
 var errNotReady = errors.New("the store takes no message")

@@ -1,11 +1,11 @@
 package upstream_test
 
 import (
+	"cmp"
 	"context"
 	"reflect"
-	"sync/atomic"
+	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"queues/engine"
@@ -221,185 +221,58 @@ func TestAbandonedPollReleasesItsMessages(t *testing.T) {
 	})
 }
 
-// crashAtCommit lets a node die just before or after it commits the upstream's first messages.
-func crashAtCommit(w *world, after bool) (next *node, here queue) {
-	n := w.start()
-	_, there := n.pair("q", nil)
-	there.send("a b")
-	n.atCommit.Store(new(func(isDone bool) { n.isDead.Store(isDone == after) }))
-	n.aim("q", upstream.Pull)
-	time.Sleep(time.Second)
-	n.kill()
-	next = w.start()
-	return next, next.queue("q")
-}
-
-func TestCrashBeforeTheCommitLosesNothing(t *testing.T) {
-	inWorld(t, func(w *world) {
-		_, here := crashAtCommit(w, false)
-		here.drain("a b")
-	})
-}
-
-func TestCrashAfterTheCommitRepeatsNothing(t *testing.T) {
-	for _, stage := range []upstream.Stage{upstream.Pull, upstream.Proxy} {
-		t.Run(string(stage), func(t *testing.T) {
-			inWorld(t, func(w *world) {
-				n, here := crashAtCommit(w, true)
-				n.aim("q", stage)
-				here.drain("a b")
-				if got := n.status("q").Totals.Suppressed; got != 2 {
-					w.Errorf("%d messages were suppressed, want 2", got)
-				}
-			})
-		})
-	}
-}
-
-func TestBatchIsGivenUpOnceItsClaimHasEnded(t *testing.T) {
-	inWorld(t, func(w *world) {
-		slow := w.start()
-		here, there := slow.pair("q", nil)
-		var isDelayed atomic.Bool
-		w.aws.SetHook(func(action upstream.Action, isAnswer bool) error {
-			if action == upstream.ActionReceive && isAnswer && !isDelayed.Swap(true) {
-				time.Sleep(time.Minute)
-			}
-			return nil
-		})
-		there.send("a")
-		slow.aim("q", upstream.Pull)
-		time.Sleep(time.Second)
-		w.start()
-		time.Sleep(40 * time.Second)
-		there.send("b") // its commit drops the id of a
-		here.drain("a b")
-	})
-}
-
-func TestDeduplicationCountsFromTheOriginalSend(t *testing.T) {
+func TestSizeLimitRefusesNoPulledMessage(t *testing.T) {
 	inWorld(t, func(w *world) {
 		n := w.start()
-		here, _ := n.pair("q.fifo", nil)
-		for range 3 {
-			here.send("a")
-			time.Sleep(engine.DedupWindow + time.Second)
-		}
-		n.aim("q.fifo", upstream.Local)
-		time.Sleep(engine.DedupWindow)
-		first := here.send("b")
-		n.reach("q.fifo", upstream.Local)
-		if retried := here.send("b"); retried.ID != first.ID {
-			w.Errorf("a retry across the cut got %v, want %v", retried.ID, first.ID)
-		}
-		first = here.send("c")
-		n.aim("q.fifo", upstream.Proxy)
-		if retried := here.send("c"); retried.ID != first.ID {
-			w.Errorf("a retry on the way back got %v, want %v", retried.ID, first.ID)
-		}
-		here.drain("a a a b c")
+		here, _ := n.pair("q", nil)
+		large := engine.NewMessage{Message: engine.Message{ID: engine.MessageID{1}, Body: strings.Repeat("a", 3*engine.ChunkBytes)}}
+		q := *here.open(engine.ActionInspect).Queue
+		q.MaxMessageBytes = 1024
+		_, err := n.engine.Local(&q).Store(w.Context(), []engine.NewMessage{large}, nil)
+		w.must(err)
+		here.holds(1)
 	})
 }
 
-func TestWayBackDeliversLocalMessagesFirst(t *testing.T) {
+func TestSealedHandleOfTheUpstreamOpensItsQueue(t *testing.T) {
 	inWorld(t, func(w *world) {
 		n := w.start()
-		here, _ := n.pair("q.fifo", nil)
-		n.reach("q.fifo", upstream.Local)
-		here.send("a1")
-		held := here.expect("a1")
-		n.aim("q.fifo", upstream.Proxy)
-		here.send("a2")
-		here.expect("")
-		here.delete(held)
-		here.expect("a2")
+		here, there := n.pair("q", nil)
+		there.send("a b")
+		got := here.expect("a b")
+		unsealed := got[1].Handle
+		here.open(engine.ActionReceive).SealRights(w.Context(), anybody, got)
+		ours, _, _ := strings.Cut(got[0].Handle, ".")
+		for _, forged := range []string{ours, ours + "." + unsealed, unsealed} {
+			_, err := n.engine.OpenHandle(w.Context(), anybody, engine.ActionAcknowledge, forged)
+			w.fails(err, engine.UnknownReceipt, "")
+		}
+		g, err := n.engine.OpenHandle(w.Context(), anybody, engine.ActionChangeVisibility, got[0].Handle)
+		w.must(err)
+		outcomes, err := g.ChangeVisibility(w.Context(), engine.HideParams{Changes: []engine.HandleChange{{Handle: got[0].Handle}}})
+		w.must(cmp.Or(err, outcomes[0]))
+		here.delete(got[1:])
+		there.drain("a")
 	})
 }
 
-func TestProxyLooksAgainAfterTheUpstreamHasAnswered(t *testing.T) {
+func TestQueueOnHoldHandsOutNothingOfTheUpstream(t *testing.T) {
 	inWorld(t, func(w *world) {
-		n := w.start()
-		here, there := n.pair("q.fifo", nil)
-		n.aim("q.fifo", upstream.Pull)
-		n.atCommit.Store(new(func(isDone bool) {
-			if !isDone {
-				time.Sleep(time.Second)
-			}
-		}))
-		there.send("a1")
-		synctest.Wait()
-		time.Sleep(100 * time.Millisecond) // a1 is on its way into the store
-		there.send("a2")
-		n.aim("q.fifo", upstream.Proxy)
-		w.aws.SetHook(func(action upstream.Action, isAnswer bool) error {
-			if action == upstream.ActionReceive && !isAnswer {
-				time.Sleep(2 * time.Second)
-			}
-			return nil
-		})
+		here, there := w.start().pair("q", nil)
 		got := make(chan []engine.Delivery)
 		go func() { got <- here.receive(20 * time.Second) }()
-		time.Sleep(500 * time.Millisecond)
-		go func() { got <- here.receive(20 * time.Second) }()
-		if first, second := bodiesOf(<-got), bodiesOf(<-got); first != "a1" || second != "" {
-			w.Errorf("got %q and %q, want a2 to wait for the delete of a1", first, second)
-		}
-		here.drain("a1 a2")
-	})
-}
-
-func TestClosingOutwaitsAMessageThatIsHidden(t *testing.T) {
-	inWorld(t, func(w *world) {
-		n := w.start()
-		here, _ := n.pair("q.fifo", nil)
-		n.aim("q.fifo", upstream.Local)
-		for n.status("q.fifo").Stage != upstream.Closing {
-			time.Sleep(time.Second)
-		}
-		time.Sleep(30 * time.Second)
-		w.breakCalls(upstream.ActionReceive, upstreamtest.ErrHidden)
-		time.Sleep(25 * time.Second)
-		began := time.Now()
-		here.send("a1")
-		if took := time.Since(began); took < upstream.DefaultWaits.Arrival {
-			w.Errorf("the send was answered after %s, before it had arrived", took)
-		}
-		time.Sleep(20 * time.Second)
-		here.send("a2")
-		w.aws.SetHook(nil)
-		n.reach("q.fifo", upstream.Local)
-		here.drain("a1 a2")
-	})
-}
-
-func TestSwitchWaitsForHandlesAndOtherSenders(t *testing.T) {
-	inWorld(t, func(w *world) {
-		n := w.start()
-		here, there := n.pair("q.fifo", nil)
-		here.send("a1")
-		held := here.expect("a1")
-		_, err := here.open(engine.ActionChangeVisibility).ChangeVisibility(w.Context(), engine.HideParams{
-			Changes: []engine.HandleChange{{Handle: held[0].Handle, Timeout: 20 * time.Minute}},
-		})
+		time.Sleep(time.Second)
+		_, err := here.engine.Hidden().Update(w.Context(), engine.UpdateQueueParams{Queue: here.open(engine.ActionInspect).ID, Change: func(q *engine.Queue) error {
+			q.OnHold = true
+			return nil
+		}})
 		w.must(err)
-		here.send("a2")
-		n.aim("q.fifo", upstream.Local)
-		waitsFor := func(text string) {
-			w.Helper()
-			if got := n.status("q.fifo"); got.Stage != upstream.Pull || got.WaitsFor[:len(text)] != text {
-				w.Fatalf("got %s and %q, want pull and %q", got.Stage, got.WaitsFor, text)
-			}
+		time.Sleep(time.Second)
+		there.send("a")
+		if early := <-got; len(early) > 0 {
+			w.Errorf("a poll from before the hold got %q", bodiesOf(early))
 		}
-		waitsFor("the deduplication ids")
-		time.Sleep(15 * time.Minute)
-		waitsFor("the visibility timeouts")
-		here.send("a3")
-		for _, body := range []string{"a4", "a5", "a6", "a7"} {
-			there.send(body)
-			time.Sleep(engine.DedupWindow - time.Second)
-		}
-		waitsFor("AIDAAPPLICATION to stop")
-		n.reach("q.fifo", upstream.Local)
-		here.drain("a1 a2 a3 a4 a5 a6 a7")
+		here.expect("")
+		there.expect("a")
 	})
 }

@@ -140,7 +140,7 @@ func (s *state) obstacle(w Waits, now time.Time) (text string, until time.Time) 
 	case now.Before(otherSenderGone):
 		return fmt.Sprintf("%s to stop sending to the upstream", s.OtherSender), otherSenderGone
 	case now.Before(learned):
-		return "the deduplication ids that the upstream remembers to be pulled or forgotten", learned
+		return "the deduplication window to pass, so that no retried send is delivered twice", learned
 	case now.Before(s.HeldUntil):
 		return "the visibility timeouts of messages that were received from the upstream to end", s.HeldUntil
 	}

@@ -20,7 +20,7 @@ type SwitchParams struct {
 // Switched is the result of a switch.
 type Switched struct {
 	Status Status
-	// Findings are those of the check. A switch to Proxy has none.
+	// Findings are those of the check, or the notes for the way back to Proxy.
 	Findings []Finding
 	// Along is the dead-letter queue, if its target changes too.
 	Along string
@@ -46,6 +46,9 @@ func (s *Service) Switch(ctx context.Context, who engine.Principal, name engine.
 		}
 		done.Findings = s.check(ctx, l.currentQueue(), l.remote())
 	}
+	if p.To == Proxy && known.Stage != Proxy {
+		done.Findings = l.notesForTheWayBack(ctx)
+	}
 	// Once a queue pulls, Local is also the way out of an upstream that is down.
 	if err := stopAmong(done.Findings); err != nil && known.Stage == Proxy {
 		return done, err
@@ -68,6 +71,24 @@ func (s *Service) Switch(ctx context.Context, who engine.Principal, name engine.
 	}
 	done.Status = l.status()
 	return done, err
+}
+
+// notesForTheWayBack leaves out what the store does not tell: nothing may block that way.
+func (l *link) notesForTheWayBack(ctx context.Context) []Finding {
+	var f findings
+	const text = `Messages here: %d. They are not copied back, so keep the consumers on this server until "queues upstream" shows none.`
+	counts, err := l.local().Counts(ctx)
+	if err == nil && total(counts) > 0 {
+		f.add(Note, text, total(counts))
+	}
+	if l.isFIFO {
+		f.add(Note, "Keep the producers on this server for 5 more minutes: the upstream would take a retry of a local send as a new message.")
+	}
+	if l.o.Topics != nil {
+		topics, _ := l.o.Topics(ctx, l.name)
+		f.noteTopics(topics)
+	}
+	return f
 }
 
 // mayComeAlong checks a dead-letter queue that is to leave Proxy with its source.

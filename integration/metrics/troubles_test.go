@@ -165,11 +165,11 @@ var troubles = map[string]trouble{
 		}
 	}},
 	"UpstreamWorks": {cause: func(s *testServer) { s.withUpstream() }},
-	"UpstreamFails": {alerts: []string{"QueuesUpstreamFailing"}, cause: func(s *testServer) {
+	"UpstreamFails": {alerts: []string{"QueueUpstreamFailing"}, cause: func(s *testServer) {
 		s.addUpstream("orders", "127.0.0.1:1", "proxy")
 		s.clock.Advance(time.Minute)
 	}},
-	"UpstreamBehind": {alerts: []string{"QueuesUpstreamBehind"}, cause: func(*testServer) {}, series: map[string]float64{
+	"UpstreamBehind": {alerts: []string{"QueueUpstreamBehind"}, cause: func(*testServer) {}, series: map[string]float64{
 		`queues_notice{code="upstream_behind"}`: 1,
 	}},
 	"TooSlow": {alerts: []string{"QueueConsumersTooSlow"}, cause: func(s *testServer) {

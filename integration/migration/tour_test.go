@@ -20,7 +20,7 @@ import (
 
 var (
 	useAWS   = flag.Bool("aws", false, "let TestAWS make queues in your AWS account")
-	switches = flag.Int("switches", 44, "random switches of each queue in a long tour")
+	switches = flag.Int("switches", 56, "random switches of each queue in a long tour")
 )
 
 // tour switches one queue under steady sends and receives.
@@ -221,7 +221,7 @@ func (c *cluster) killRepeatedly(ctx context.Context) (kills int) {
 		select {
 		case <-ctx.Done():
 			return kills
-		case <-time.After(3*time.Second + rand.N(14*time.Second)):
+		case <-time.After(3*time.Second + rand.N(10*time.Second)):
 		}
 		i := rand.IntN(len(c.nodes))
 		victim := c.nodes[i].Load()

@@ -11,6 +11,7 @@ import (
 
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/engine/upstream"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -49,6 +50,9 @@ func (c *purgeCommand) Run(ctx context.Context, s *session) error {
 	if err := s.Get(ctx, queuePath(c.Name), nil, &q); err != nil {
 		return err
 	}
+	if q.Stage != "" && q.Stage != upstream.Local {
+		return fmt.Errorf(`%s still sends to its upstream, so it cannot be purged until "queues switch %[1]s --to local"`, q.Name)
+	}
 	s.narration().Say(terminal.Plain, "A purge of %s deletes %s", q.Name, losses(&q))
 	result := &outcome{Queue: q.Name, Messages: q.Messages(), Purged: new(false)}
 	if s.json {
@@ -79,6 +83,9 @@ func (c *removeCommand) Run(ctx context.Context, s *session) error {
 	s.narration().Say(terminal.Plain, "This deletes the queue %s with its settings, and %s", q.Name, losses(&q))
 	if len(q.Sources) > 0 {
 		s.narration().Say(terminal.Warn, "It takes the dead letters of %s.", strings.Join(q.Sources, ", "))
+	}
+	if q.Stage != "" {
+		s.narration().Say(terminal.Warn, "It has an upstream, in the stage %s. The messages there stay there, and this server no longer reads them.", q.Stage)
 	}
 	for _, consumer := range q.Consumers {
 		s.narration().Say(terminal.Warn, "Its messages go to %s.", titleOf(&consumer.Consumer))

@@ -71,18 +71,22 @@ func (c *receiveCommand) next(ctx context.Context, s *session) (m apitypes.Recei
 
 // handle prints a message. It deletes only one that is printed whole.
 func (c *receiveCommand) handle(ctx context.Context, s *session, m *apitypes.ReceivedMessage) error {
+	name := m.ID
+	if m.ID == upstreamID {
+		name = m.MessageID
+	}
 	if err := c.print(ctx, s, &m.ExportedMessage); err != nil {
-		return fmt.Errorf("message %s stays in the queue: %w", m.ID, err)
+		return fmt.Errorf("message %s stays in the queue: %w", name, err)
 	}
 	if !c.Delete {
-		s.errOut.Say(terminal.Dim, "Message %s is in flight, and comes back at %s. --delete would have deleted it.", m.ID, s.clock(m.Until.Time))
+		s.errOut.Say(terminal.Dim, "Message %s is in flight, and comes back at %s. --delete would have deleted it.", name, s.clock(m.Until.Time))
 		return nil
 	}
 	if err := s.Post(ctx, queuePath(c.Name)+"/acknowledge", apitypes.Acknowledgement{ReceiptHandle: m.ReceiptHandle}, &struct{}{}); err != nil {
-		return fmt.Errorf("message %s is printed, but may come back: %w", m.ID, err)
+		return fmt.Errorf("message %s is printed, but may come back: %w", name, err)
 	}
 	if !s.json {
-		s.errOut.Say(terminal.Dim, "Deleted message %s.", m.ID)
+		s.errOut.Say(terminal.Dim, "Deleted message %s.", name)
 	}
 	return nil
 }

@@ -216,7 +216,11 @@ func (s *sender) report(r verbatim[apitypes.SendResult]) {
 		s.errOut.Say(terminal.Warn, "%s is a duplicate, and was not stored again.", what)
 	default:
 		s.sent++
-		if !s.json && !s.Lines {
+		switch {
+		case s.json || s.Lines:
+		case r.v.ID == upstreamID:
+			s.out.Say(terminal.Plain, "Sent to the upstream of %s: MessageId %s.", s.Name, r.v.MessageID)
+		default:
 			s.out.Say(terminal.Plain, "Sent to %s: ID %s, MessageId %s.", s.Name, r.v.ID, r.v.MessageID)
 		}
 	}

@@ -24,6 +24,9 @@ func (upstreamCommand) Help() string {
 	return `An upstream is the SQS queue that a local one replaces. See "queues guide from-aws".`
 }
 
+// upstreamID is the ID of every message that is not stored here.
+const upstreamID = "0"
+
 func upstreamPath(name string) string { return queuePath(name) + "/upstream" }
 
 type listUpstreamsCommand struct{ Flags }

@@ -91,6 +91,10 @@ func TestUpstreamIsAddedShownAndRemoved(t *testing.T) {
 		t.Errorf("got %+v, want jobs with its profile", listed)
 	}
 
+	m.run(typed(""), "send jobs new").ends(0, "Sent to the upstream of jobs")
+	m.run(typed(""), "purge jobs --dry-run").ends(1, "cannot be purged until")
+	m.run(typed(""), "rm jobs --dry-run").ends(0, "It has an upstream")
+
 	m.run(typed(""), "switch jobs --to pull --yes").ends(0)
 	m.run(typed(""), "upstream remove jobs").ends(1, "switch it to local or proxy first")
 	m.run(typed(""), "upstream remove jobs --force").ends(0, "Removed the upstream of jobs")
@@ -109,16 +113,24 @@ func TestSwitch(t *testing.T) {
 
 	m.run(typed("y\n"), "switch jobs --to local").ends(0).wantLastLine("Back: queues switch jobs --to proxy")
 	m.wantListed("jobs local")
-	m.run(typed(""), "switch jobs.fifo --to local --yes --no-wait").ends(0, "Waiting for the deduplication ids")
+	m.run(typed(""), "switch jobs.fifo --to local --yes --no-wait").ends(0, "Waiting for the deduplication window")
 	m.wantListed("jobs.fifo pull → local")
 	m.run(typed(""), "switch jobs.fifo --to local --force").ends(0).wantRow("local jobs.fifo:")
 
 	m.run(typed(""), "switch other --to pull --yes").ends(0)
-	m.run(typed(""), "switch jobs --prefix --to proxy").ends(0).wantLastLine("Back: queues switch jobs.fifo --to local")
+	m.run(typed(""), "send jobs new").ends(0)
+	m.run(typed(""), "switch jobs --prefix --to proxy").ends(0, "Messages here: 1.", "Keep the producers").wantLastLine("Back: queues switch jobs.fifo --to local")
 	for _, row := range []string{"jobs proxy", "jobs.fifo proxy", "other pull"} {
 		m.wantListed(row)
 	}
 	m.run(typed(""), "switch none --prefix --to proxy").ends(1, "no queue whose name begins with")
+}
+
+func TestDryRunPromisesNoResendIntoAProxy(t *testing.T) {
+	m := newMove(t, "jobs", "dead")
+	m.add("jobs")
+	m.run(piped(""), "send dead old").ends(0)
+	m.run(typed(""), "redrive dead --to jobs --dry-run").ends(1, "nothing can be resent to it")
 }
 
 func TestStopOfOneQueueSwitchesNone(t *testing.T) {

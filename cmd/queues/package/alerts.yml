@@ -162,7 +162,7 @@ groups:
           summary: "{{ $labels.queue }} lacks an encryption key."
           description: "Sends fail, or receives skip messages until they expire. The console names the key: enable it, or put it back into the key file."
 
-      - alert: QueuesUpstreamFailing
+      - alert: QueueUpstreamFailing
         expr: queues_notice{code="upstream_failing"}
         for: 1m
         labels: {severity: critical}
@@ -242,7 +242,7 @@ groups:
           summary: "{{ $labels.queue }} has grown for ten minutes."
           description: "Add consumers, or let them use batches."
 
-      - alert: QueuesUpstreamBehind
+      - alert: QueueUpstreamBehind
         expr: queues_notice{code="upstream_behind"}
         for: 5m
         labels: {severity: warning}

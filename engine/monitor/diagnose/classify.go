@@ -60,11 +60,14 @@ func expiryWarningAt(q Queue) time.Time {
 }
 
 // Classify returns a queue's most severe notice, or nil. A queue that is on hold gets none
-// unless it is damaged or full, or lacks a key. A notice ends with its cause or by a
-// dismissal, never because it is old.
+// unless it is damaged or full, lacks a key, or has one for its upstream.
+// A notice ends with its cause or by a dismissal, never because it is old.
 func Classify(q Queue, now time.Time) *Notice {
-	if n := cmp.Or(damaged(q), full(q), keyUnavailable(q)); n != nil || q.OnHold {
+	if n := cmp.Or(damaged(q), full(q), keyUnavailable(q)); n != nil {
 		return n
+	}
+	if q.OnHold {
+		return q.OfUpstream
 	}
 	var worst *Notice
 	for _, rule := range []func(Queue, time.Time) *Notice{

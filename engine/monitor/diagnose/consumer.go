@@ -75,6 +75,8 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 			groups += " and others"
 		}
 		return say(GroupStopped, first.Since, "has stopped the message group %s: the first message has no retries left. Retry it, or remove it.", groups)
+	case !q.ProxiesSince.IsZero() && q.Visible == 0:
+		return say(SwitchWaits, q.ProxiesSince, "gets no message of the upstream in the stage proxy. It starts once the queue is switched to pull or local.")
 	case c.Condition == WithoutWorkers && q.Visible > 0 && !now.Before(unservedSince(q).Add(workerGrace)):
 		return say(NoWorkers, unservedSince(q), "has no workers. %s.", visible(q.Visible))
 	case c.Condition == Delivering && !c.Succeeds && fails(q):

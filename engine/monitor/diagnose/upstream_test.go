@@ -54,6 +54,12 @@ func TestQueueWithAnUpstream(t *testing.T) {
 	q.OfUpstream = nil
 	q.ProxiesSince = ago(time.Hour)
 	wantNotice(t, "in proxy, consumers may be on the upstream", Classify(q, now), "", "")
+	q.Visible = 0
+	q.Consumers = []Consumer{{Title: "The function worker"}}
+	wantNotice(t, "but none of ours", Classify(q, now), SwitchWaits, "worker gets no message of the upstream")
+	q.OnHold = true
+	q.OfUpstream = &Notice{Code: UpstreamFailing}
+	wantNotice(t, "a hold hides no failure", Classify(q, now), UpstreamFailing, "")
 }
 
 func TestWayBackOfAFIFOQueue(t *testing.T) {
