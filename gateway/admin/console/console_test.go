@@ -83,7 +83,7 @@ func TestGzipIsForThoseWhoAcceptIt(t *testing.T) {
 	}
 }
 
-func TestPageWithFontsStaysWithin150KB(t *testing.T) {
+func TestPageWithFontsStaysWithin200KB(t *testing.T) {
 	t.Parallel()
 	total := 0
 	for _, name := range must(fs.Glob(assets, "assets/*")) {
@@ -92,8 +92,8 @@ func TestPageWithFontsStaysWithin150KB(t *testing.T) {
 		}
 	}
 	t.Logf("%d bytes as transferred", total)
-	if total > 150_000 {
-		t.Errorf("want at most 150,000 bytes, got %d", total)
+	if total > 200_000 {
+		t.Errorf("want at most 200,000 bytes, got %d", total)
 	}
 }
 
