@@ -3,6 +3,7 @@ package upstream
 import (
 	"context"
 	"log/slog"
+	"slices"
 
 	"queues/engine"
 )
@@ -25,6 +26,14 @@ func PauseRestored(ctx context.Context, store engine.RecordStore) (int, error) {
 		}
 	}
 	return len(records), nil
+}
+
+// KeepCurrent returns the records of a snapshot with the store's upstreams in place of its own.
+// So restoring it neither adds an upstream, nor lets a send pass one by.
+func KeepCurrent(ctx context.Context, store engine.RecordStore, saved []engine.Record) ([]engine.Record, error) {
+	current, err := engine.AllRecords(ctx, store, stateKind)
+	others := slices.DeleteFunc(slices.Clone(saved), func(r engine.Record) bool { return r.Kind == stateKind })
+	return append(others, current...), err
 }
 
 // Resume ends the pause of a queue's upstream.

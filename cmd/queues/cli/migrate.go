@@ -34,13 +34,13 @@ func (c migrateCommand) Run(ctx context.Context, env Env) error {
 // renewCommand marks a database as restored to an earlier state.
 type renewCommand struct {
 	Database server.Database `embed:""`
-	Resume   bool            `help:"Let the subscriptions push immediately. Without it they start paused."`
+	Resume   bool            `help:"Let the subscriptions push, and the upstreams work, immediately. Without it they start paused."`
 }
 
 // Help appears below the usage.
 func (renewCommand) Help() string {
 	return "Then no sequence number is given out twice, and receipt handles issued after the backup match no other message. Servers notice most " +
-		"restores by themselves, but not files that were copied and put back while PostgreSQL was shut down. It also pauses the subscriptions."
+		"restores by themselves, but not files that were copied and put back while PostgreSQL was shut down. It also pauses the subscriptions and upstreams."
 }
 
 func (c renewCommand) AfterApply() error { return c.Database.Check("--store") }

@@ -14,6 +14,7 @@ import (
 	"queues/engine/store/encryption"
 	"queues/engine/store/sqlite"
 	"queues/engine/topic"
+	"queues/engine/upstream"
 	"queues/gateway"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/admin/testbench"
@@ -44,7 +45,11 @@ func (s *State) Restore(ctx context.Context, name string) (testbench.Snapshot, e
 		if err != nil {
 			return nil, err
 		}
-		if err := s.Encrypted.Replace(ctx, func() error { return s.Embedded.Replace(ctx, snap) }); err != nil {
+		restored := *snap
+		if restored.Records, err = upstream.KeepCurrent(ctx, store, snap.Records); err != nil {
+			return nil, err
+		}
+		if err := s.Encrypted.Replace(ctx, func() error { return s.Embedded.Replace(ctx, &restored) }); err != nil {
 			return nil, err
 		}
 		for _, q := range before.Queues {
