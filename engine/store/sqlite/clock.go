@@ -19,12 +19,21 @@ const (
 // system clock is behind. Any other clock seems to stand still.
 type holder interface{ Hold(at time.Time) }
 
-// startClock compares the clock with the last time stored.
-func (w *writer) startClock() {
+var (
+	readGrace = newStatement("grace.read", `SELECT CAST(value AS INTEGER) FROM meta WHERE key = 'grace'`)
+	putGrace  = newStatement("grace.put", `REPLACE INTO meta VALUES ('grace', CAST(? AS BLOB))`)
+)
+
+// startClock compares the clock with the last time stored, and resumes a grace that was running.
+func (w *writer) startClock() (err error) {
 	o := &w.store.o
 	stored := rules.Time(w.latest.Load()).UTC()
 	if stored.IsZero() {
-		return
+		return nil
+	}
+	w.graceUntil, err = w.control.number(readGrace, 0)
+	if err != nil {
+		return err
 	}
 	now := o.Clock.Now()
 	behind := now.Sub(stored)
@@ -38,6 +47,25 @@ func (w *writer) startClock() {
 	if h, ok := o.Clock.(holder); ok {
 		h.Hold(stored)
 	}
+	return nil
+}
+
+// storeGrace makes a pause of expiry outlive a restart. A commit stores the time that is in
+// doubt, so the next start would find nothing wrong with the clock.
+func (t *tx) storeGrace() error {
+	o := &t.w.store.o
+	if o.ExpiryGrace == 0 {
+		return nil
+	}
+	now := t.w.now()
+	until := rules.Time(t.w.graceUntil)
+	if !o.Clock.Trusted() {
+		until = now.Add(o.ExpiryGrace)
+	}
+	if until <= now {
+		return nil
+	}
+	return t.session.exec(putGrace, int64(until))
 }
 
 // now returns the store's time. It never goes back.

@@ -26,6 +26,11 @@ func (t *tx) Commit(c *store.Changes) error {
 		return nil
 	}
 	wrote := t.session.writes > 0
+	if wrote {
+		if err := t.storeGrace(); err != nil {
+			return err
+		}
+	}
 	report := t.w.store.o.OnCommit
 	var start time.Time
 	if report != nil {

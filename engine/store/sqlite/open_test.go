@@ -175,6 +175,31 @@ func TestStoredClock(t *testing.T) {
 			t.Errorf("after the grace there are %+v, want none", c)
 		}
 	})
+	doubts := map[string]func(*fixture){
+		"GraceOutlivesRestart":    (*fixture).reopen,
+		"DistrustOutlivesRestart": func(f *fixture) { f.clock.untrusted = true },
+	}
+	for name, doubt := range doubts {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := open(t, func(o *Options) { o.ExpiryGrace = 10 * time.Minute })
+			q := f.create("q", func(s *engine.Settings) { s.Retention = time.Hour })
+			f.send(q, 3)
+			f.clock.advance(2 * time.Hour)
+			doubt(f)
+			f.send(q, 1)
+			f.clock.untrusted = false
+			f.clock.advance(9 * time.Minute)
+			f.reopen()
+			if c := f.counts(q); c.Visible != 4 {
+				t.Errorf("within the grace there are %+v, want 4 visible", c)
+			}
+			f.clock.advance(time.Minute)
+			if c := f.counts(q); c.Visible != 1 {
+				t.Errorf("after the grace there are %+v, want 1 visible", c)
+			}
+		})
+	}
 }
 
 // heldClock is a clock that can be told to go on from a time.

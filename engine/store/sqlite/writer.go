@@ -55,7 +55,9 @@ func newWriter(s *Store) (*writer, error) {
 	if err := w.loadCounters(); err != nil {
 		return nil, err
 	}
-	w.startClock()
+	if err := w.startClock(); err != nil {
+		return nil, err
+	}
 	w.openReserve()
 	return w, w.endUploads()
 }
