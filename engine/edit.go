@@ -22,7 +22,12 @@ const (
 	EditMove
 	// EditDeadLetter makes it a dead letter of the target, as a redrive does.
 	EditDeadLetter
+	// EditSetError gives it a new last error, in any state, and changes nothing else.
+	EditSetError
 )
+
+// MaxErrorBytes bounds the last error of a message.
+const MaxErrorBytes = 1 << 10
 
 // Edit is what to do with one message.
 type Edit struct {
@@ -34,6 +39,9 @@ type Edit struct {
 	// Content replaces the whole message in an EditMove, also its group, sender and
 	// delay; nil keeps it. The store sets its ID and Dedup.
 	Content *NewMessage
+	// LastError becomes [Peeked].LastError in an EditSetError, or in an EditMove without Content.
+	// Empty sets nothing. Below the layer that encrypts it holds arbitrary bytes, and a few more.
+	LastError string
 }
 
 // EditParams change chosen messages of one queue.
@@ -148,10 +156,13 @@ func (e Edit) target(targets []Grant) *Queue {
 
 // check applies the rules of a send to the moved message.
 func (e Edit) check(target *Queue) error {
+	takesError := e.Op == EditSetError || e.Op == EditMove && e.Content == nil
 	switch {
-	case e.Op < EditRemove || e.Op > EditDeadLetter || e.Content != nil && e.Op != EditMove:
+	case e.Op < EditRemove || e.Op > EditSetError || e.Content != nil && e.Op != EditMove:
 		return &Error{Code: Internal, Text: "an edit has no operation, or content that its operation does not take"}
-	case e.Op == EditRemove || e.Op == EditRelease:
+	case len(e.LastError) > MaxErrorBytes || e.LastError != "" && !takesError:
+		return &Error{Code: Internal, Text: "an edit has an error that is too long, or that its operation does not take"}
+	case e.Op == EditRemove || e.Op == EditRelease || e.Op == EditSetError:
 		return nil
 	case target == nil:
 		return &Error{Code: Internal, Text: "the target of an edit was not opened to send"}

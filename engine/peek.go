@@ -79,13 +79,16 @@ type Peeked struct {
 	FirstReceived, LastReceived time.Time
 	// Source is the queue that it left as a dead letter; zero for none.
 	Source QueueName
-	// Redacted is true when the engine has taken out the body, the values of the
-	// attributes, the trace header and the deduplication id. Fields then has the first
+	// LastError says why a delivery has last failed; empty if the server has seen no failure. A
+	// redrive keeps it, and every other move drops it. No size counts it. See [Edit].
+	LastError string
+	// Redacted is true when the engine has taken out the body, the values of the attributes,
+	// the trace header, the deduplication id and the last error. Fields then has the first
 	// names of a body that is a JSON object. A store sets neither.
 	Redacted bool
 	Fields   []string
-	// KeyError says why the message cannot be decrypted. It then has no body, attributes
-	// or trace header. The layer that encrypts sets it.
+	// KeyError says why the message cannot be decrypted. It then has no body, attributes,
+	// trace header or last error. The layer that encrypts sets it.
 	KeyError error
 }
 

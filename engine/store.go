@@ -189,9 +189,9 @@ type Store interface {
 	//
 	//   - MessageGone;
 	//   - MessageNotInFlight, for a release;
-	//   - MessageInFlight, unless InFlight is set. On a FIFO queue that is also the
-	//     answer to a move while the first message of the group is in flight, so that
-	//     a group keeps its order;
+	//   - MessageInFlight, for a removal or a move, unless InFlight is set. On a FIFO queue
+	//     that is also the answer to a move while the first message of the group is in
+	//     flight, so that a group keeps its order;
 	//   - NoTarget;
 	//   - TargetOfOtherKind, for a move without Content.
 	//

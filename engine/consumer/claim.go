@@ -141,6 +141,7 @@ func (s *settlement) addFiltered(d *engine.Delivery) {
 		s.ack = append(s.ack, *d)
 	case rule == FilteredDeadLetter && s.canDeadLetter():
 		s.deadLetters = append(s.deadLetters, *d)
+		s.setError(d, refusedByFilter)
 	default:
 		s.hideFor(d, max(s.snapshot.VisibilityTimeout, time.Second))
 		s.holdGroup(d)

@@ -23,6 +23,8 @@ type consumer struct {
 	// changed wakes [consumer.run], and wake wakes the dispatcher.
 	changed, wake         chan struct{}
 	dispatchers, attempts sync.WaitGroup
+	// losesErrors is true while last errors cannot be stored, so that the log says so once.
+	losesErrors atomic.Bool
 
 	mu      sync.Mutex
 	stored  storedState

@@ -22,6 +22,8 @@
 //   - Three events cause no notification and are polled: a send to a ready FIFO group, the
 //     removal of a stopped group's first message, and the expiry of a lease.
 //   - State changes are stored. The delivery history is not.
+//   - A failure that counts a receive is stored with its message (last_error.go), unless the
+//     message has that error already.
 //
 // # Failures
 //

@@ -30,23 +30,29 @@ func (s *settlement) classifyRetries(ctx context.Context) error {
 	// charges all of them.
 	fifo := s.snapshot.Kind == engine.FIFO
 	chargesFirstOnly := s.stopsGroups() || (fifo && !s.config.Settings.BlameMessages)
-	blockedGroups := map[string]bool{}
+	failedGroups := map[string]bool{}
 	for i := range s.retry {
 		d := &s.retry[i]
 		m, exists := found[d.Sequence]
 		if !exists || m.Receives != d.Receives { // settled by its handle
 			continue
 		}
-		if blockedGroups[d.Group] {
+		behind := fifo && failedGroups[d.Group]
+		if behind && chargesFirstOnly {
 			s.undo = append(s.undo, *d)
 			s.tally.Retried++
 			continue
 		}
-		blockedGroups[d.Group] = chargesFirstOnly
+		failedGroups[d.Group] = true
 		last := s.isLastTry(m.ReceivesHere)
-		switch {
-		case !s.countsReceive(d, last, now):
+		if !s.countsReceive(d, last, now) {
 			s.retryUncounted(d, s.retryDelay(d, &m, factor), now)
+			continue
+		}
+		if text := s.errorOf(d, behind); text != m.LastError {
+			s.setError(d, text)
+		}
+		switch {
 		case last && s.stopsGroups():
 			s.stop = append(s.stop, *d)
 		case last && s.canDeadLetter():

@@ -52,6 +52,8 @@ type shakyStore struct {
 	nodes                                  *sync.Map
 	down, noLeases, behind                 atomic.Bool
 	receives, acks, counts, leases, writes atomic.Int64
+	noEdits                                atomic.Bool
+	edits                                  atomic.Int64
 }
 
 func shaky[T any](down bool, calls *atomic.Int64, call func() (T, error)) (none T, err error) {
@@ -80,6 +82,10 @@ func (s *shakyStore) Acknowledge(ctx context.Context, p engine.AcknowledgeParams
 
 func (s *shakyStore) Counts(ctx context.Context, q engine.QueueID) (engine.Counts, error) {
 	return shaky(s.down.Load(), &s.counts, func() (engine.Counts, error) { return s.Store.Counts(ctx, q) })
+}
+
+func (s *shakyStore) Edit(ctx context.Context, p engine.EditParams) (engine.EditResult, error) {
+	return shaky(s.noEdits.Load(), &s.edits, func() (engine.EditResult, error) { return s.Store.Edit(ctx, p) })
 }
 
 func (s *shakyStore) Lease(ctx context.Context, p engine.LeaseParams) (bool, error) {

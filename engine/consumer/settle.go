@@ -24,6 +24,8 @@ type settlement struct {
 	hide                                []engine.HandleChange
 	// uncounted are the retries whose receive is undone when they are due.
 	uncounted []uncountedRetry
+	// lastErrors say why messages have failed.
+	lastErrors []engine.Edit
 	// heldGroups are the FIFO groups with a message that will be redelivered.
 	heldGroups map[string]bool
 
@@ -72,6 +74,7 @@ func (s *settlement) classify(batch []engine.Delivery, fallback Action) {
 			s.deferFor(d, *cmp.Or(o.Delay, &s.snapshot.VisibilityTimeout))
 		case o.Action == DeadLetter && s.canDeadLetter():
 			s.deadLetters = append(s.deadLetters, *d)
+			s.setError(d, s.errorOf(d, false))
 		case o.Action == Undo:
 			s.undo = append(s.undo, *d)
 			s.tally.Undone++
@@ -114,6 +117,7 @@ func (s *settlement) deferFor(d *engine.Delivery, delay time.Duration) {
 func (s *settlement) settle() {
 	s.withRetry(len(s.ack), s.acknowledge)
 	s.withRetry(len(s.retry), s.classifyRetries)
+	s.storeErrors()
 	s.withRetry(len(s.stop), s.stopGroups)
 	s.withRetry(len(s.undo), func(ctx context.Context) error { return s.release(ctx, s.undo) })
 	s.withRetry(len(s.deadLetters), s.moveDeadLetters)

@@ -86,6 +86,9 @@ type Result struct {
 	Text string
 	// Quoted is true if Text comes from the target. Such text is never logged.
 	Quoted bool
+	// Answer is the start of a failed response's body; empty if it must not be kept. Only the
+	// messages get it, as their last error: it is in no log, record or status.
+	Answer string
 	// Settled, if not nil, is called with the record of the delivery. It must not block.
 	Settled func(Record)
 }

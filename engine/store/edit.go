@@ -54,9 +54,9 @@ func editTargets(ctx context.Context, s *Store, edits []engine.Edit) (numbers []
 
 func (t *Transaction) edit(q *rules.Queue, p *engine.EditParams, targets []rules.Number, size AccountSize) (result engine.EditResult, err error) {
 	// A task that removes messages makes room, so its record may change on a full disk.
-	moves := slices.ContainsFunc(p.Edits, func(e engine.Edit) bool { return e.Op >= engine.EditMove })
+	addsData := slices.ContainsFunc(p.Edits, func(e engine.Edit) bool { return e.Op >= engine.EditMove })
 	addsRecord := p.Record != nil && p.Record.Version == 0
-	if t.noRoom != nil && (moves || addsRecord) {
+	if t.noRoom != nil && (addsData || addsRecord) {
 		return result, t.noRoom
 	}
 	byID := make(map[engine.QueueID]*rules.Queue)

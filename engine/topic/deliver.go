@@ -195,14 +195,14 @@ func (d delivery) afterFailure(ctx context.Context, result consumer.Result) cons
 	reason := fmt.Sprintf("%s has failed %d times; the last time %s", d.sub.subscriber(), d.Receives, cause)
 	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
-	if err := d.giveUp(ctx, reason); err != nil { // when in doubt, keep the message
+	if err := d.giveUp(ctx, reason, result.LastError()); err != nil { // when in doubt, keep the message
 		return consumer.Outcome{Action: consumer.Retry, Delay: new(time.Minute)}
 	}
 	return consumer.Outcome{Action: consumer.Ack}
 }
 
 // giveUp moves the message to the dead-letter queue, or notes that it is dropped.
-func (d delivery) giveUp(ctx context.Context, reason string) error {
+func (d delivery) giveUp(ctx context.Context, reason, lastError string) error {
 	s := d.service
 	if d.isConfirmation() {
 		if d.sub.State != Confirmed { // else it did arrive
@@ -218,7 +218,7 @@ func (d delivery) giveUp(ctx context.Context, reason string) error {
 		s.dropped(d.topic, d.sub, reason)
 		return nil
 	}
-	edit := engine.Edit{Sequence: d.Sequence, Op: engine.EditMove, Target: to.ID} // so it keeps its encryption key
+	edit := engine.Edit{Sequence: d.Sequence, Op: engine.EditMove, Target: to.ID, LastError: lastError} // so it keeps its encryption key
 	from, err := s.engine.Reopen(ctx, engine.ActionEdit, d.backlog.Name, d.backlog.ID)
 	if err != nil {
 		return err

@@ -157,6 +157,8 @@ func TestRetriesEndInTheDeadLetterQueue(t *testing.T) {
 				equal(t, letter.Message, engine.Message{ID: letter.ID, Body: posts[0].body, Sender: sender})
 				equal(t, letter.Source, engine.QueueName{})
 				equal(t, letter.Receives, 1)
+				dead := must(n.engine.Open(n.ctx(), owner, engine.ActionPeek, named("dead")))
+				equal(t, must(dead.Peek(n.ctx(), engine.PeekParams{})).Messages[0].LastError, "it was down")
 				s := n.status(sub)
 				equal(t, []any{s.Counts, s.Waiting, s.Notice}, []any{Counts{DeadLettered: 1}, int64(0), ""})
 				contains(t, n.log.String(), "topic=orders")

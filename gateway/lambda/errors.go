@@ -8,9 +8,15 @@ import (
 	"net/http"
 	"strings"
 	"unicode"
+
+	"queues/engine"
 )
 
-const errorTypeHeader = "Lambda-Runtime-Function-Error-Type"
+const (
+	errorTypeHeader = "Lambda-Runtime-Function-Error-Type"
+	// maxNameLength bounds what is shown of a worker's name or a batch's id.
+	maxNameLength = 200
+)
 
 // errorText puts the error of a function into one line.
 func errorText(body []byte, h http.Header) string {
@@ -20,7 +26,7 @@ func errorText(body []byte, h http.Header) string {
 	if e.ErrorMessage != "" {
 		text += ": " + e.ErrorMessage
 	}
-	return printable(text)
+	return printable(text, engine.MaxErrorBytes)
 }
 
 func streamErrorText(trailer http.Header) string {
@@ -28,12 +34,12 @@ func streamErrorText(trailer http.Header) string {
 	return errorText(body, trailer)
 }
 
-// printable makes a worker's text short and safe for a log or a terminal.
-func printable(text string) string {
+// printable makes a worker's text safe for a log or a terminal, and cuts it to a number of characters.
+func printable(text string, length int) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
 			return r
 		}
 		return ' '
-	}, fmt.Sprintf("%.200s", text))
+	}, fmt.Sprintf("%.*s", length, text))
 }

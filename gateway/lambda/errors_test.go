@@ -9,7 +9,7 @@ import (
 func FuzzErrorText(f *testing.F) {
 	f.Add(`{"errorType":"E","errorMessage":"a\n\u001b"}`)
 	f.Fuzz(func(t *testing.T, text string) {
-		if got := errorText([]byte(text), http.Header{}); got == "" || len(got) > 800 || strings.ContainsAny(got, "\n\x1b") {
+		if got := errorText([]byte(text), http.Header{}); got == "" || len(got) > 4096 || strings.ContainsAny(got, "\n\x1b") {
 			t.Errorf("the error is %q", got)
 		}
 	})

@@ -109,7 +109,7 @@ func eventOf(b consumer.Batch) []byte {
 // complete takes the response or the error of an invocation.
 func (a *runtimeAPI) complete(x *gateway.Exchange, id string, isError bool) {
 	x.Entry.Action = "InvocationResult"
-	log := a.log.With(slog.String("batch", printable(id)))
+	log := a.log.With(slog.String("batch", printable(id, maxNameLength)))
 	body, rejection := x.Body()
 	call := a.pool.Find(id)
 	result := consumer.Result{Kind: consumer.Failed}

@@ -61,7 +61,7 @@ func (s *workerSet) workerOf(x *gateway.Exchange) *worker {
 	defer s.mu.Unlock()
 	w := s.byConnection[conn]
 	if w == nil {
-		w = &worker{client: printable(x.Request.UserAgent())}
+		w = &worker{client: printable(x.Request.UserAgent(), maxNameLength)}
 		w.host, _, _ = net.SplitHostPort(x.Request.RemoteAddr) // the listener has checked it
 		w.Worker = s.pool.Join(w.client, x.Request.RemoteAddr)
 		s.byConnection[conn] = w

@@ -31,7 +31,6 @@ const (
 
 func (t *batches) result(ctx context.Context, response *http.Response, b *consumer.Batch) (consumer.Result, error) {
 	if response.StatusCode/100 != 2 {
-		// Do not read the body: after a 101 it would never end.
 		return failureOf(response.StatusCode, response.Header, time.Now()), nil
 	}
 	result := consumer.Result{Kind: consumer.Answered, Status: response.StatusCode}
@@ -55,7 +54,7 @@ func (t *batches) result(ctx context.Context, response *http.Response, b *consum
 		}
 	}
 	var invalid error
-	if encoding := response.Header.Get("Content-Encoding"); encoding != "" && encoding != "identity" && len(body) > 0 {
+	if isCompressed(response) && len(body) > 0 {
 		invalid = errors.New("the response is compressed, which the request did not allow")
 	} else {
 		result.Outcomes, invalid = outcomes(body, declaresJSON, t.sub.Format, b.Messages)

@@ -84,7 +84,7 @@ func (s slot) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
 	if err != nil {
 		return consumer.Result{Kind: consumer.Unreached, Text: err.Error()}
 	}
-	result, err := s.post(r, &b)
+	result, err := s.post(r, &b, cancel)
 	switch {
 	case err == nil:
 		return result
@@ -159,15 +159,20 @@ func sign(h http.Header, secrets []string, id string, now time.Time, body []byte
 	return nil
 }
 
-// post fails if no complete response comes.
-func (t *target) post(r *http.Request, b *consumer.Batch) (consumer.Result, error) {
+// post fails if no complete response comes. abort must end the request.
+func (t *target) post(r *http.Request, b *consumer.Batch, abort context.CancelFunc) (consumer.Result, error) {
 	// Not through an http.Client, which would follow redirects.
 	response, err := t.pusher.transports[reachOf(t.url, t.trusted)].RoundTrip(r)
 	if err != nil {
 		return consumer.Result{}, err
 	}
 	defer response.Body.Close() //nolint:errcheck // it is only read
-	return t.dialect.result(r.Context(), response, b)
+	result, err := t.dialect.result(r.Context(), response, b)
+	// Whoever else chose the endpoint could read an internal service through the last errors.
+	if t.trusted && result.Kind == consumer.Failed {
+		result.Answer = readAnswer(response, abort)
+	}
+	return result, err
 }
 
 // describeError describes a network error. The error's own text is unsafe: it may quote the

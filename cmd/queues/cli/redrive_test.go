@@ -94,3 +94,20 @@ func TestRedriveTask(t *testing.T) {
 	p.ends(0, "░", fmt.Sprintf("Resent %d messages.", left))
 	w.wantVisible("jobs", 150)
 }
+
+func TestRedriveByLastError(t *testing.T) {
+	t.Parallel()
+	w := withDeadLetters(t, 0)
+	h := newHandler(t)
+	w.send("jobs", "a")
+	listener := w.run(piped(""), "listen --table jobs --to "+h.URL)
+	h.next(`"body":"a"`).answer(500, "TypeError: no order 17\n\x1b[2J")
+	listener.says("#1").stop()
+
+	const condition = "error:last=HTTP 500: TypeError: no order * \x1b[*"
+	w.run(typed(""), "show dead").ends(0, `1  --where 'error:last=HTTP 500: TypeError: no order * \x1b[*'`, `! HTTP 500: TypeError: no order 17 \x1b[2J`)
+	w.run(typed(""), "show dead 2").ends(0, "Last error\n│ HTTP 500: TypeError: no order 17\n│ \\x1b[2J")
+	w.run(piped(""), "show dead 2").ends(0, `"lastError":"HTTP 500: TypeError`)
+	w.run(piped(""), "redrive dead --yes --where error:last=other").ends(0, `"moved":0`)
+	w.run(piped(""), "redrive dead --yes", "--where", condition).ends(0, `"moved":1`)
+}

@@ -15,8 +15,8 @@ import (
 
 // Filter chooses messages.
 type Filter struct {
-	Find  string   `placeholder:"TEXT" help:"Only messages with this in their body, attributes or ids."`
-	Where []string `sep:"none" placeholder:"PATH=VALUE" help:"Only messages whose JSON has this field, or attribute:NAME=VALUE. Can be repeated."`
+	Find  string   `placeholder:"TEXT" help:"Only messages with this in their body, attributes, last error or ids."`
+	Where []string `sep:"none" placeholder:"PATH=VALUE" help:"Only messages whose JSON has this field, attribute:NAME=VALUE, or error:last=PATTERN as \"queues show\" lists it. Can be repeated."`
 	From  []string `queue:"" placeholder:"QUEUE" help:"Only dead letters that came from this queue."`
 }
 
@@ -206,7 +206,11 @@ func (s *session) printCallers(q *apitypes.QueueDetail) {
 func (s *session) printShared(all *apitypes.Shared) {
 	var rows []terminal.Row
 	for _, f := range all.Fields {
-		for _, v := range f.Values[:min(len(f.Values), 2)] {
+		values := f.Values
+		if f.Kind != "error" {
+			values = values[:min(len(values), 2)]
+		}
+		for _, v := range values {
 			flag := "--where " + quote(f.Path+"="+v.Value)
 			if f.Kind == "source" {
 				flag = "--from " + quote(v.Value)
@@ -220,12 +224,20 @@ func (s *session) printShared(all *apitypes.Shared) {
 	}
 }
 
+// errorLine returns the start of a last error, on one line.
+func errorLine(text string) string {
+	const width = 72
+	return terminal.Clip(strings.Join(strings.Fields(text), " "), width)
+}
+
 func (s *session) printMessages(q *apitypes.QueueDetail, list []verbatim[apitypes.Message]) {
 	s.out.BlankLine()
 	var rows []terminal.Row
 	common := commonParts(list)
 	for _, m := range list {
-		rows = append(rows, terminal.Cells(m.v.ID, s.clock(m.v.Sent.Time), strings.ReplaceAll(m.v.State, "_", " "), number(m.v.Receives), bodyLine(&m.v, common)))
+		row := terminal.Cells(m.v.ID, s.clock(m.v.Sent.Time), strings.ReplaceAll(m.v.State, "_", " "), number(m.v.Receives), bodyLine(&m.v, common))
+		row.Warning = errorLine(m.v.LastError)
+		rows = append(rows, row)
 	}
 	switch {
 	case rows == nil && q.Messages() == 0:

@@ -50,6 +50,11 @@ func (s *session) printMessage(m *apitypes.MessageDetail) {
 	if m.Large != nil {
 		s.out.Say(terminal.Dim, "The body is binary or large, so this is at most its start. The console and the admin API download it.")
 	}
+	if m.LastError != "" {
+		s.out.BlankLine()
+		s.out.Say(terminal.Warn, "Last error")
+		s.printBody(m.LastError)
+	}
 	s.out.BlankLine()
 	facts := []terminal.Row{
 		terminal.Cells("ID", m.ID), terminal.Cells("MessageId", m.MessageID), terminal.Cells("Size", count(m.Size, "byte", "bytes")), terminal.Cells("Receives", number(m.Receives)),

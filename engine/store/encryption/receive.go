@@ -154,10 +154,13 @@ func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResul
 }
 
 func (r *ring) openPeeked(m *engine.Peeked, maxBodyBytes int) {
+	key := m.Key
 	if m.KeyError = r.open(&m.Message); m.KeyError != nil {
 		clearContent(&m.Message)
+		m.LastError = ""
 		return
 	}
+	m.LastError = r.openError(key, m.LastError)
 	m.BodyBytes = m.BodySize()
 	m.Bytes = m.Size()
 	if len(m.Body) > maxBodyBytes {

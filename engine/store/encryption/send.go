@@ -101,7 +101,7 @@ func (s *Store) sealerOf(ctx context.Context, queue engine.QueueID) (func(engine
 	}, nil
 }
 
-// Edit seals new content under its target's key. Other moves keep a message's key.
+// Edit seals new content under its target's key. Other moves keep a message's key, and its last error gets that too.
 func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResult, error) {
 	off := s.ring.Load().off()
 	if p.Record != nil && !off {
@@ -110,6 +110,11 @@ func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResul
 		}
 	}
 	p.Edits = slices.Clone(p.Edits)
+	if !off {
+		if err := s.sealErrors(ctx, p.Queue, p.Edits); err != nil {
+			return engine.EditResult{}, err
+		}
+	}
 	for i, e := range p.Edits {
 		if e.Content != nil && e.Content.Key != 0 {
 			return engine.EditResult{}, keyError(engine.KeyInvalid, "A message that cannot be decrypted cannot be changed.")

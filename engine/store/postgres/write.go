@@ -21,6 +21,7 @@ const (
 	newState
 	oldState
 	newMessage
+	changedOrigin
 	oldMessage
 	newDelivery
 	changedDelivery
@@ -62,6 +63,8 @@ func (p writePart) text() string {
 		newMessage: `insert into message (epoch, id, arrived, sent, grp, origin, meta, body)
 			select epoch, id, arrived, nullif(sent, arrived), grp, origin, meta, body
 			from (select #, #, #, #, %, &, &, &) a(epoch, id, arrived, sent, grp, origin, meta, body)` + ok,
+		changedOrigin: `update message m set origin = a.origin from (select #, #, &) a(epoch, id, origin)
+			cross join lateral (select ctid from message where epoch = a.epoch and id = a.id limit 1) r` + ok + ` and m.ctid = r.ctid`,
 		oldMessage:  remove("message", "#, #", "epoch, id"),
 		newDelivery: insertDelivery,
 		changedDelivery: insertDelivery + ` on conflict (epoch, id) do update
@@ -191,6 +194,8 @@ func (t *write) addMessage(epoch int64, kind engine.Kind, m *rules.Message) {
 	switch message {
 	case rules.Insert:
 		t[newMessage].row().ints(epoch, id, int64(m.Arrived), int64(m.Sent)).keys(fifoGroup).bytes(m.Origin.Encode(), m.Meta, []byte(m.Body))
+	case rules.Update:
+		t[changedOrigin].row().ints(epoch, id).bytes(m.Origin.Encode())
 	case rules.Delete:
 		t[oldMessage].row().ints(epoch, id)
 	}

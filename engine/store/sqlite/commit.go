@@ -121,6 +121,10 @@ func (t *tx) writeMessages(c *rules.Changes) error {
 		switch message {
 		case rules.Insert:
 			t.insertMessage(epoch, c.Kind, m)
+		case rules.Update:
+			if err := t.putOrigin(epoch, m); err != nil {
+				return err
+			}
 		case rules.Delete:
 			oldMessages = append(oldMessages, m.ID)
 		}

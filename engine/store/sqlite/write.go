@@ -28,6 +28,7 @@ var (
 	putMinutes          = newInsert("minutes.put", `REPLACE INTO minutes (queue, minute, data) VALUES `, `(?, ?, ?)`)
 	putSweeps           = newInsert("sweeps.put", `REPLACE INTO sweeps (queue, at) VALUES `, `(?, ?)`)
 
+	updateOrigin     = newStatement("message.origin", `UPDATE OR FAIL messages INDEXED BY messages_all SET origin = ? WHERE epoch = ? AND id = ?`)
 	deleteMessages   = newStatement("messages.delete", `DELETE FROM messages INDEXED BY messages_all WHERE epoch = ? AND id BETWEEN ? AND ?`)
 	deleteDeliveries = newStatement("deliveries.delete", `DELETE FROM deliveries WHERE epoch = ? AND id BETWEEN ? AND ?`)
 	deleteGroup      = newStatement("group.delete", `DELETE FROM groups WHERE epoch = ? AND grp = ?`)
@@ -79,6 +80,12 @@ func (w rowWriter) insertMessage(epoch rules.Epoch, kind engine.Kind, m *rules.M
 		w.add(insertMessages, row...)
 	}
 	w.bytes += int(m.Size)
+}
+
+// putOrigin makes SQLite write the whole row again.
+func (w rowWriter) putOrigin(epoch rules.Epoch, m *rules.Message) error {
+	w.bytes += int(m.Size)
+	return w.exec(updateOrigin, m.Origin.Encode(), int64(epoch), int64(m.ID))
 }
 
 // putDelivery takes insertDeliveries or replaceDeliveries.

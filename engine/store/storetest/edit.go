@@ -18,6 +18,8 @@ func editTests() []test {
 		{"Move", testEditMove},
 		{"Content", testEditContent},
 		{"DeadLetter", testEditDeadLetter},
+		{"LastError", testLastError},
+		{"LastErrorInAMove", testLastErrorInMove},
 		{"UnblocksGroup", testEditUnblocks},
 		{"Record", testEditRecord},
 		{"OneOfManyTakesAStep", testEditRace},

@@ -127,6 +127,8 @@ type modelMessage struct {
 	arrival uint64
 	// source is the queue whose redrive brought it here.
 	source engine.QueueName
+	// lastError is what the last edit has set, here or before a redrive.
+	lastError string
 	// batch is the first sequence of the dead letters that came together with
 	// this one in an order that is left open; zero for none.
 	batch uint64

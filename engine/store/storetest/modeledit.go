@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -34,7 +35,8 @@ func (m *Model) Edit(ctx context.Context, p engine.EditParams) (res engine.EditR
 	for i, e := range p.Edits {
 		begin := q.turn(now)
 		done := &res.Edits[i]
-		if done.Sent, done.Err = m.edit(q, e, p.InFlight, now); done.Err == nil {
+		done.Sent, done.Err = m.edit(q, e, p.InFlight, now)
+		if done.Err == nil && e.Op != engine.EditSetError {
 			report.Ready++
 			m.relined(q, &report, begin, now)
 		}
@@ -54,6 +56,9 @@ func (m *Model) edit(q *modelQueue, e engine.Edit, evenHeld bool, now time.Time)
 	msg := q.messages[i]
 	target := m.world.queues[e.Target]
 	switch {
+	case e.Op == engine.EditSetError:
+		msg.lastError = cmp.Or(e.LastError, msg.lastError)
+		return none, nil
 	case e.Op == engine.EditRelease && msg.place != inFlight:
 		return none, fail(engine.MessageNotInFlight, "the message is not in flight")
 	case e.Op == engine.EditRelease:
@@ -82,5 +87,6 @@ func (m *Model) edit(q *modelQueue, e engine.Edit, evenHeld bool, now time.Time)
 		m.moveAs(q, target, msg, *e.Content, now)
 	}
 	arrived := target.messages[len(target.messages)-1]
+	arrived.lastError = cmp.Or(e.LastError, arrived.lastError)
 	return engine.Sent{ID: arrived.ID, Sequence: arrived.sequence}, nil
 }

@@ -12,7 +12,7 @@ func (msg *modelMessage) peeked(bodyBytes int) engine.Peeked {
 	p := engine.Peeked{
 		Message: copyMessage(msg.Message), Sequence: msg.sequence, BodyBytes: msg.BodySize(), Bytes: msg.Size(),
 		State: engine.StateVisible, Sent: msg.sent, Arrived: msg.arrived, Receives: msg.receives, ReceivesHere: msg.here,
-		FirstReceived: msg.first, LastReceived: msg.last, Source: msg.source,
+		FirstReceived: msg.first, LastReceived: msg.last, Source: msg.source, LastError: msg.lastError,
 	}
 	p.Body = p.Body[:min(bodyBytes, len(p.Body))]
 	switch msg.place {

@@ -31,6 +31,7 @@ func (m *Model) deadLetter(q, target *modelQueue, dead []*modelMessage, now time
 		letter.receives = msg.receives
 		letter.first = msg.first
 		letter.source = q.Name
+		letter.lastError = msg.lastError
 		letter.due = now
 		letter.size = msg.size
 		q.did.DeadLettered++

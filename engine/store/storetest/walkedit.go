@@ -43,7 +43,7 @@ func (w *walk) edit() {
 	for range pick(w.gen, 1, 2, 6) {
 		i := w.gen.rng.IntN(len(found))
 		to := pick(w.gen, q, pick(w.gen, w.queues...), pick(w.gen, w.queues...))
-		op := pick(w.gen, engine.EditRemove, engine.EditRelease, engine.EditMove, engine.EditMove, engine.EditDeadLetter)
+		op := pick(w.gen, engine.EditRemove, engine.EditRelease, engine.EditMove, engine.EditMove, engine.EditDeadLetter, engine.EditSetError)
 		var content *engine.NewMessage
 		if op == engine.EditMove && w.gen.chance(2) {
 			content = new(w.gen.newMessage(to))
@@ -53,9 +53,13 @@ func (w *walk) edit() {
 			}
 			w.compare.ids[content.Body] = content.ID
 		}
-		w.log.note("Edit %v, in flight %v: op %d on %s, to %v, as %v", q, p.InFlight, op, found[i].Body, to, content)
-		p.Edits = append(p.Edits, engine.Edit{Sequence: found[i].Sequence, Op: op, Target: to.real, Content: content})
-		m.Edits = append(m.Edits, engine.Edit{Sequence: modelFound[i].Sequence, Op: op, Target: to.model, Content: content})
+		lastError := ""
+		if op == engine.EditSetError || op == engine.EditMove && content == nil {
+			lastError = pick(w.gen, "", "first error", "second error")
+		}
+		w.log.note("Edit %v, in flight %v: op %d on %s, to %v, as %v, error %q", q, p.InFlight, op, found[i].Body, to, content, lastError)
+		p.Edits = append(p.Edits, engine.Edit{Sequence: found[i].Sequence, Op: op, Target: to.real, Content: content, LastError: lastError})
+		m.Edits = append(m.Edits, engine.Edit{Sequence: modelFound[i].Sequence, Op: op, Target: to.model, Content: content, LastError: lastError})
 		bodies = append(bodies, found[i].Body)
 	}
 	got, err := w.e.store.Edit(w.t.Context(), p)
@@ -63,7 +67,7 @@ func (w *walk) edit() {
 	w.compare.sameError(err, wantErr)
 	w.compare.sameResults(editErrors(got), editErrors(want), false)
 	for i, done := range want.Edits {
-		if done.Err == nil {
+		if done.Err == nil && m.Edits[i].Op != engine.EditSetError {
 			w.holds.forget(bodies[i])
 		}
 	}

@@ -10,14 +10,14 @@ import (
 	"queues/engine/triage/internal/jsonfield"
 )
 
-// AttributePrefix begins the path of a message attribute. Other paths are those of
-// package jsonfield.
+// AttributePrefix begins the path of a message attribute. Other paths are [ErrorPath] and
+// those of package jsonfield.
 const AttributePrefix = "attribute:"
 
 // Filter chooses the messages that meet all its parts. The zero value chooses all.
 // Tasks store it as JSON.
 type Filter struct {
-	// Text is matched, ignoring case, against the body, the attributes and the
+	// Text is matched, ignoring case, against the body, the attributes, the last error and the
 	// group. It also finds a MessageId or deduplication id, whole or by its first
 	// eight characters or more.
 	Text  string       `json:"text,omitempty"`
@@ -75,7 +75,7 @@ func (f *matcher) lacksBody(m *engine.Peeked) bool {
 	}
 	for path := range f.Where {
 		// The attributes of a large message are there, but those of an encrypted one are not.
-		if m.KeyError != nil || !strings.HasPrefix(path, AttributePrefix) {
+		if m.KeyError != nil || isBodyPath(path) {
 			return true
 		}
 	}
@@ -87,7 +87,8 @@ func (f *matcher) hasText(m *engine.Peeked) bool {
 	id := m.ID.String()
 	isPartOfID := len(f.Text) >= minIDPrefix && (strings.HasPrefix(id, f.Text) || in(m.Dedup))
 	inAttribute := func(a engine.Attribute) bool { return in(a.Name) || in(string(a.Value)) }
-	found := isPartOfID || strings.EqualFold(m.Dedup, f.Text) || in(m.Body) || in(m.Group) || slices.ContainsFunc(m.Attributes, inAttribute)
+	inContent := in(m.Body) || in(m.Group) || in(m.LastError) || slices.ContainsFunc(m.Attributes, inAttribute)
+	found := isPartOfID || strings.EqualFold(m.Dedup, f.Text) || inContent
 	if !found && strings.Contains(m.Body, `\`) {
 		// Python writes ü as \u00fc, and PHP / as \/. People look for what they read.
 		jsonfield.Walk(m.Body, func(field jsonfield.Field) { found = found || in(field.Text()) })
@@ -105,15 +106,22 @@ func (f *matcher) hasFields(m *engine.Peeked) bool {
 	return len(f.met) == len(f.Where)
 }
 
+func isBodyPath(path string) bool {
+	return path != ErrorPath && !strings.HasPrefix(path, AttributePrefix)
+}
+
 // fields visits what Where can name.
 func fields(m *engine.Peeked, visit func(kind Kind, path, value string)) {
+	if m.LastError != "" {
+		visit(KindError, ErrorPath, errorPattern(m.LastError))
+	}
 	for _, a := range m.Attributes {
 		if !strings.HasPrefix(a.Type, "Binary") {
 			visit(KindAttribute, AttributePrefix+a.Name, string(a.Value))
 		}
 	}
 	jsonfield.Walk(m.Body, func(f jsonfield.Field) {
-		if !strings.HasPrefix(f.Path, AttributePrefix) {
+		if isBodyPath(f.Path) {
 			visit(KindBody, f.Path, f.Text())
 			f.WalkEmbedded(func(inner jsonfield.Field) { visit(KindBody, inner.Path, inner.Text()) })
 		}

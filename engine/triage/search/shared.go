@@ -32,6 +32,7 @@ const (
 	KindBody Kind = iota
 	KindAttribute
 	KindSource
+	KindError
 )
 
 // Shared is what the newest messages of a queue have in common.
@@ -41,7 +42,8 @@ type Shared struct {
 	// Recent of them arrived in the last hour, the first at Since.
 	Recent int
 	Since  time.Time
-	// Fields are ordered by the count of their most common value, highest first.
+	// Fields begin with the last error, if a message has one. The others are ordered by the count
+	// of their most common value, highest first.
 	Fields []SharedField
 }
 
@@ -161,17 +163,21 @@ func (c *tally) mostCommon(baseline *tally) []SharedField {
 		key.value = ""
 		byField[key] = append(byField[key], *v)
 	}
-	var all []SharedField
+	var lastErrors, all []SharedField
 	for key, values := range byField {
 		slices.SortFunc(values, func(a, b SharedValue) int { return cmp.Or(b.Count-a.Count, cmp.Compare(a.Value, b.Value)) })
 		byChance := values[0].Count < max(2, c.Sampled/10)
 		ordinary := baseline.isOrdinary(fieldValue{kind: key.kind, path: key.path, value: values[0].Value})
-		if !byChance && !ordinary {
-			all = append(all, SharedField{Kind: key.kind, Path: key.path, Values: values[:min(len(values), maxSharedValues)]})
+		field := SharedField{Kind: key.kind, Path: key.path, Values: values[:min(len(values), maxSharedValues)]}
+		switch {
+		case key.kind == KindError:
+			lastErrors = append(lastErrors, field)
+		case !byChance && !ordinary:
+			all = append(all, field)
 		}
 	}
 	slices.SortFunc(all, func(a, b SharedField) int {
 		return cmp.Or(b.Values[0].Count-a.Values[0].Count, cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Path, b.Path))
 	})
-	return all[:min(len(all), maxSharedFields)]
+	return append(lastErrors, all[:min(len(all), maxSharedFields)]...)
 }

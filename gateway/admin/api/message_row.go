@@ -20,6 +20,7 @@ func rowOf(m *engine.Peeked) apitypes.Message {
 	row := apitypes.Message{
 		ID: formatSequence(m.Sequence), MessageID: m.ID.String(), State: stateNames[m.State], Sent: stamp(m.Sent), Until: stamp(m.Until),
 		Receives: m.Receives, Size: m.Bytes, Group: m.Group, Source: m.Source.Name, Fields: m.Fields, Large: largeBodyOf(m.Large),
+		LastError: m.LastError,
 		// A copy, or each row would keep its whole body in memory.
 		Start: strings.Clone(strings.ToValidUTF8(m.Body[:min(len(m.Body), startBytes)], "")),
 	}

@@ -996,7 +996,7 @@ components:
     wait: {name: wait, in: query, schema: {type: integer, minimum: 0, maximum: 25, default: 0}, description: Seconds to wait for a change.}
     state: {name: state, in: query, schema: {$ref: '#/components/schemas/State'}}
     from: {name: from, in: query, schema: {type: array, items: {type: string}}, description: Queues that dead letters came from.}
-    where: {name: where, in: query, schema: {type: array, items: {type: string}}, description: "PATH=VALUE or attribute:NAME=VALUE. One value of each path must match."}
+    where: {name: where, in: query, schema: {type: array, items: {type: string}}, description: "PATH=VALUE, attribute:NAME=VALUE, or error:last=PATTERN with a value of `shared`. One value of each path must match."}
 
   responses:
     Invalid: {description: The request is wrong. Nothing changed., content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
@@ -1105,6 +1105,7 @@ components:
       properties:
         batch: {type: string}
         text: {type: string}
+        answer: {type: string, description: "The start of a failed response's body, for the messages' `lastError`."}
         result: {type: string, enum: [answered, failed, timed_out, crashed, unreached, throttled, gone]}
         status: {type: integer}
         retryAfter: {type: integer}
@@ -1620,6 +1621,7 @@ components:
         body: {type: string, description: Only in a full tail.}
         largeBody: {$ref: '#/components/schemas/LargeBody'}
         unreadable: {type: string, description: "Why the message cannot be decrypted. It then has no body, attributes or trace header."}
+        lastError: {type: string, description: "Why its last delivery by push or to a function failed, in 1 KB at most. It needs `bodies`."}
         cut: {type: boolean, description: The message is longer than `body`.}
         attributes: {type: array, items: {$ref: '#/components/schemas/Attribute'}, description: Only in a full tail.}
     ReceivedMessage:
@@ -1703,6 +1705,7 @@ components:
         body: {type: string}
         largeBody: {$ref: '#/components/schemas/LargeBody'}
         unreadable: {type: string, description: "Why the message cannot be decrypted. It then has no body, attributes or trace header."}
+        lastError: {type: string, description: As in a list.}
         start: {type: string, description: The first KB of a large body that is text.}
         fields: {type: array, items: {type: string}, description: "Field names, in place of `body` for a caller without `bodies`."}
         attributes: {type: array, items: {$ref: '#/components/schemas/Attribute'}}
@@ -1803,7 +1806,7 @@ components:
       additionalProperties: false
       required: [kind, path, values]
       properties:
-        kind: {type: string, enum: [body, attribute, source]}
+        kind: {type: string, enum: [error, body, attribute, source], description: "The last error comes first, as patterns with * for each word that has a digit."}
         path: {type: string, description: "In the format of `where`. Empty for the source, whose values are for `from`."}
         values: {type: array, items: {$ref: '#/components/schemas/SharedValue'}}
     SharedValue:

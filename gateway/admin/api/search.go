@@ -61,7 +61,7 @@ func messagesIn(r *request, g engine.Grant) (int64, error) {
 	return res.Queues[0].Messages(), nil
 }
 
-var sharedKinds = []string{search.KindBody: "body", search.KindAttribute: "attribute", search.KindSource: "source"}
+var sharedKinds = []string{search.KindBody: "body", search.KindAttribute: "attribute", search.KindSource: "source", search.KindError: "error"}
 
 func (a *API) getShared(r *request) (any, error) {
 	filter, err := queryFilter(r)

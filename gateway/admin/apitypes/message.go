@@ -19,6 +19,8 @@ type Message struct {
 	Body       string      `json:"body,omitempty"`
 	Large      *LargeBody  `json:"largeBody,omitempty"`
 	Attributes []Attribute `json:"attributes,omitempty"`
+	// LastError says why its last delivery by push or to a function has failed.
+	LastError string `json:"lastError,omitempty"`
 	// Unreadable says why the message cannot be decrypted.
 	Unreadable string `json:"unreadable,omitempty"`
 }

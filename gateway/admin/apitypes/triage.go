@@ -111,7 +111,7 @@ type Shared struct {
 	Can     Can           `json:"can"`
 }
 
-// SharedField is a JSON field, an attribute or the source queue, with its frequent values.
+// SharedField is the last error, a JSON field, an attribute or the source queue, with its frequent values.
 type SharedField struct {
 	Kind   string        `json:"kind"`
 	Path   string        `json:"path"`

@@ -16,6 +16,7 @@ type Answer struct {
 	Result     consumer.ResultKind `json:"result"`
 	Status     int                 `json:"status,omitempty"`
 	Text       string              `json:"text,omitempty"`
+	Answer     string              `json:"answer,omitempty"`
 	RetryAfter uint32              `json:"retryAfter,omitempty"`
 	Outcomes   []outcome           `json:"outcomes,omitempty"`
 	// Handles are deleted if the server no longer knows the batch, as after a restart.
@@ -39,7 +40,7 @@ var (
 
 // AnswerOf converts a result to its wire form.
 func AnswerOf(b consumer.Batch, r consumer.Result) Answer {
-	a := Answer{Batch: b.ID, Result: r.Kind, Status: r.Status, Text: r.Text, RetryAfter: uint32(r.RetryAfter.Seconds())}
+	a := Answer{Batch: b.ID, Result: r.Kind, Status: r.Status, Text: r.Text, Answer: r.Answer, RetryAfter: uint32(r.RetryAfter.Seconds())}
 	for i, d := range b.Messages {
 		given, listed := r.Outcomes[d.ID]
 		if !listed {
@@ -62,7 +63,7 @@ func AnswerOf(b consumer.Batch, r consumer.Result) Answer {
 // For checks an answer against its batch, and returns it as a result.
 func (a Answer) For(b consumer.Batch) (consumer.Result, error) {
 	r := consumer.Result{
-		Kind: a.Result, Status: a.Status, Text: fmt.Sprintf("%.500s", a.Text),
+		Kind: a.Result, Status: a.Status, Text: fmt.Sprintf("%.*s", engine.MaxErrorBytes, a.Text), Answer: a.Answer,
 		RetryAfter: min(time.Duration(a.RetryAfter)*time.Second, time.Hour), Outcomes: map[engine.MessageID]consumer.Outcome{},
 	}
 	if !slices.Contains(results, a.Result) {

@@ -48,9 +48,13 @@ const (
 	Delete
 )
 
-// RowChanges reports what happens to the two rows of a message in [Changes].
+// RowChanges reports what happens to the two rows of a message in [Changes]. An update
+// of the message row changes only its origin.
 func (m *Message) RowChanges() (message, delivery RowChange) {
 	message = rowChange(!m.isNew, !m.gone)
+	if message == Keep && !m.gone && m.originChanged {
+		message = Update
+	}
 	hadDelivery := m.stored.Place != Fresh
 	hasDelivery := !m.gone && m.Place != Fresh
 	if hadDelivery && hasDelivery && m.stored != m.Delivery {
@@ -125,10 +129,10 @@ func (q *Queue) Committed(weight int) {
 		m.stored = m.Delivery
 		m.isNew = false
 		m.changed = false
+		m.originChanged = false
 		switch {
 		case m.gone:
-			w.unloadContent(m)
-			delete(w.messages, m.ID)
+			w.forget(m)
 		case wasNew && !q.consumed: // nobody may ask for it in a long time
 			w.unload(m)
 		case m.Place.Hidden() || m.Parked || m.Size > smallBytes:

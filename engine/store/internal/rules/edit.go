@@ -44,7 +44,8 @@ func (ed editor) load(edits []engine.Edit) {
 			continue
 		}
 		all = append(all, m)
-		if e.Op >= engine.EditMove && e.Content == nil {
+		moves := e.Op == engine.EditMove || e.Op == engine.EditDeadLetter
+		if moves && e.Content == nil {
 			moving = append(moving, m)
 		}
 	}
@@ -73,6 +74,9 @@ func (ed editor) apply(e engine.Edit, to *Queue) (none engine.Sent, err error) {
 	switch {
 	case m == nil:
 		return none, refuse(engine.MessageGone, "the message is gone")
+	case e.Op == engine.EditSetError:
+		q.rows.setLastError(m, e.LastError)
+		return none, nil
 	case e.Op == engine.EditRelease && !q.inFlight(m):
 		return none, refuse(engine.MessageNotInFlight, "the message is not in flight")
 	case e.Op == engine.EditRelease:
@@ -102,7 +106,9 @@ func (ed editor) move(e engine.Edit, m *Message, to *Queue) (none engine.Sent, e
 	case to.Kind != q.Kind:
 		return none, refuse(engine.TargetOfOtherKind, "the target is of another kind")
 	case e.Op == engine.EditMove:
-		return sender{q}.resendAsItIs(m, to), nil
+		sent := sender{q}.resendAsItIs(m, to)
+		to.rows.setLastError(to.rows.message(ID(sent.Sequence)), e.LastError)
+		return sent, nil
 	}
 	letter := moveDeadLetter(q, to, m)
 	line{to}.update()

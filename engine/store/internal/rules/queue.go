@@ -92,10 +92,7 @@ func (q *Queue) find(id ID) *Message {
 // before any change to the lists, since it reads the message's group.
 func (q *Queue) count(m *Message, n int64) {
 	q.State.Count[m.Place] += n
-	if !m.changed {
-		m.changed = true
-		q.rows.changedMessages = append(q.rows.changedMessages, m)
-	}
+	q.rows.markChanged(m)
 	if m.Group != (Key{}) {
 		line{q}.count(m, n)
 	}
@@ -129,7 +126,7 @@ func (q *Queue) insert(m *Message, delay time.Duration) {
 	q.count(m, 1)
 	q.rows.inAllLists((*list).add, m)
 	put(&q.rows.messages, m.ID, m)
-	q.rows.contentBytes += int(m.Size)
+	q.rows.contentBytes += int(m.Size) + len(m.lastError())
 	q.State.Bytes += m.Bytes()
 	q.State.Oldest = min(q.State.Oldest, m.Sent)
 }

@@ -70,7 +70,7 @@ func (p Place) Hidden() bool { return p == Delayed || p == InFlight }
 // Valid reports whether p is one of the places.
 func (p Place) Valid() bool { return p >= Fresh && p < places }
 
-// Message is a message row, which is written once, together with its delivery row.
+// Message is a message row together with its delivery row. Of the former only Origin ever changes.
 type Message struct {
 	ID ID
 	// Sent starts the retention. It is before Arrived for a standard queue's dead letter.
@@ -78,7 +78,7 @@ type Message struct {
 	// Size is that of Meta and Body together, in bytes.
 	Size  int64
 	Group Key
-	// Origin is nil unless the message is a dead letter, or was pulled from an upstream.
+	// Origin is nil unless the message is a dead letter, was pulled from an upstream, or has a last error.
 	Origin *Origin
 	// DataKey and the ID and Bytes of Large repeat what Meta has: see [codec.DecodeHead].
 	DataKey engine.KeyID
@@ -93,6 +93,8 @@ type Message struct {
 	// stored is what the database has, unless the message is new.
 	stored               Delivery
 	isNew, gone, changed bool
+	// originChanged is true if the database has another Origin.
+	originChanged bool
 }
 
 // Bytes returns what a message counts against the byte limits.
@@ -137,6 +139,13 @@ func (m *Message) history() (all Origin) {
 	}
 	all.Receives += m.Receives
 	return all
+}
+
+func (m *Message) lastError() string {
+	if m.Origin == nil {
+		return ""
+	}
+	return m.Origin.LastError
 }
 
 // content is what it takes to hand a message to a receiver.
@@ -194,7 +203,7 @@ func (d *Delivery) SetStoredPlace(n int64) {
 	d.Parked = n&parkedBit != 0
 }
 
-// Origin is a message's history in earlier queues.
+// Origin is a message's history in earlier queues, and its last error in any.
 type Origin struct {
 	// Source is the last queue whose redrive has moved it; zero for none.
 	Source        engine.QueueName
@@ -202,6 +211,8 @@ type Origin struct {
 	FirstReceived Time
 	// Sent is when it was sent to an upstream; zero if it was sent here.
 	Sent Time
+	// LastError is that of [engine.Peeked].
+	LastError string
 }
 
 // originOf returns nil for no history.
@@ -220,7 +231,7 @@ func originOf(h *engine.History) *Origin {
 // ErrOrigin is returned for bytes that are not a valid origin.
 var ErrOrigin = errors.New("the stored origin of a dead letter cannot be read")
 
-// Encode returns the stored form; nil for nil.
+// Encode returns the stored form; nil for nil. New parts go to the end, where older versions ignore them.
 func (o *Origin) Encode() []byte {
 	if o == nil {
 		return nil
@@ -229,8 +240,11 @@ func (o *Origin) Encode() []byte {
 	for _, text := range []string{o.Source.Account, o.Source.Region, o.Source.Name} {
 		b = appendText(b, text)
 	}
-	if o.Sent != 0 {
+	if o.Sent != 0 || o.LastError != "" {
 		b = appendNumbers(b, int64(o.Sent))
+	}
+	if o.LastError != "" {
+		b = appendText(b, o.LastError)
 	}
 	return b
 }
@@ -247,6 +261,9 @@ func DecodeOrigin(b []byte) (*Origin, error) {
 	o.Source.Name = d.text()
 	if len(d.rest) > 0 {
 		o.Sent = Time(d.number())
+	}
+	if len(d.rest) > 0 {
+		o.LastError = d.text()
 	}
 	if d.failed {
 		return nil, ErrOrigin

@@ -6,10 +6,11 @@ type workingSet struct {
 	state *State
 	fifo  bool
 
-	messages     map[ID]*Message
-	groups       map[Key]*group
-	lists        [queueLists]list
-	parked       []*parkedList
+	messages map[ID]*Message
+	groups   map[Key]*group
+	lists    [queueLists]list
+	parked   []*parkedList
+	// contentBytes is the size of the contents and last errors in memory.
 	contentBytes int
 
 	// The rest lasts until the commit. now is the transaction's time in this queue.
@@ -149,6 +150,7 @@ func (w *workingSet) takeMessage(row *Message) *Message {
 		m.stored = m.Delivery
 		put(&w.messages, m.ID, m)
 		w.inAllLists((*list).load, m)
+		w.contentBytes += len(m.lastError())
 	case m.Meta == nil:
 		m.Meta = row.Meta
 		m.Body = row.Body
@@ -291,8 +293,38 @@ func (w *workingSet) unloadContent(m *Message) {
 // unload takes a committed message out of memory.
 func (w *workingSet) unload(m *Message) {
 	w.inAllLists((*list).unload, m)
+	w.forget(m)
+}
+
+// forget is unload for a message that is in no list.
+func (w *workingSet) forget(m *Message) {
 	w.unloadContent(m)
+	w.contentBytes -= len(m.lastError())
 	delete(w.messages, m.ID)
+}
+
+// markChanged makes the commit look at a message's rows.
+func (w *workingSet) markChanged(m *Message) {
+	if !m.changed {
+		m.changed = true
+		w.changedMessages = append(w.changedMessages, m)
+	}
+}
+
+// setLastError replaces the last error of a message, unless the text is empty.
+func (w *workingSet) setLastError(m *Message, text string) {
+	if text == "" {
+		return
+	}
+	w.contentBytes += len(text) - len(m.lastError())
+	var origin Origin
+	if m.Origin != nil {
+		origin = *m.Origin
+	}
+	origin.LastError = text
+	m.Origin = &origin
+	m.originChanged = true
+	w.markChanged(m)
 }
 
 // weight returns about how many bytes of memory the queue holds.

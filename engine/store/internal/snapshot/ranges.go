@@ -121,7 +121,8 @@ func ledgerFits(s *rules.State) bool {
 func messageFits(m *rules.Message) bool {
 	sizeFits := m.Size <= maxContent && (m.Large == nil || m.Large.Bytes <= engine.MaxBodyBytes)
 	originFits := m.Origin == nil || within(m.Origin.Receives, 0, maxCount) && nameFits(m.Origin.Source)
-	return sizeFits && originFits && within(m.Sent, 1, m.Arrived) && within(m.Receives, 0, maxCount)
+	errorFits := m.Origin == nil || len(m.Origin.LastError) <= 2*engine.MaxErrorBytes // a sealed one is longer
+	return sizeFits && originFits && errorFits && within(m.Sent, 1, m.Arrived) && within(m.Receives, 0, maxCount)
 }
 
 func tasksFit(tasks rules.MoveTasks) bool {

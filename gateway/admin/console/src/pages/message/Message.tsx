@@ -12,6 +12,7 @@ import { go, here, queuePath } from '../../state/route'
 import type { Queue } from '../queue/queue'
 import { forgetSends, sends } from '../queue/useTail'
 import { Attributes } from './Attributes'
+import { LastError } from './LastError'
 import { Timeline } from './Timeline'
 import { useMessage } from './useMessage'
 import { Gone, Why } from './Why'
@@ -65,6 +66,7 @@ export function Message({ queue, id }: { queue: Queue; id: string }) {
       {content && (
         <div class="content">
           <div>
+            <LastError text={present?.lastError} />
             <Body
               queue={name}
               message={{ ...content, body: content.body ?? (passed && (passed.start ?? '')) }}

@@ -44,6 +44,9 @@ export function MessageTable({ list, rows, current, ...props }: Props) {
       document.querySelector('.messages [aria-current=true]')?.scrollIntoView({ block: 'nearest' })
   }, [current, props.hold])
 
+  // Beside an open message the list is too narrow.
+  const showsErrors = (shown: Row[]) => !props.hold && shown.some(row => row.lastError)
+
   function head(shown: Row[]) {
     const same = [...sameIn(shown)].map(field => field.join(' ')).join(', ')
     return (
@@ -59,12 +62,14 @@ export function MessageTable({ list, rows, current, ...props }: Props) {
             </>
           )}
         </th>
+        {showsErrors(shown) && <th class="errors not-phone">Last error</th>}
         {props.columns}
       </>
     )
   }
   function body(shown: Row[]) {
     const same = sameIn(shown)
+    const withErrors = showsErrors(shown)
     return (
       <tbody>
         {shown.map(row => (
@@ -75,6 +80,11 @@ export function MessageTable({ list, rows, current, ...props }: Props) {
                 <Brief row={row} fields={fieldsIn(row)} order={order} same={same} />
               </a>
             </td>
+            {withErrors && (
+              <td class="errors not-phone cut">
+                <bdi>{row.lastError?.slice(0, MAX_TEXT)}</bdi>
+              </td>
+            )}
             {props.cells(row)}
           </tr>
         ))}

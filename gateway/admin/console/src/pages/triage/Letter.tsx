@@ -11,6 +11,7 @@ import { Failure } from '../../parts/states'
 import { dialog } from '../../state/frame'
 import { href, queuePath } from '../../state/route'
 import { count, some } from '../../text/format'
+import { LastError } from '../message/LastError'
 import { useMessage } from '../message/useMessage'
 import type { Queue } from '../queue/queue'
 
@@ -64,6 +65,7 @@ export function Letter({ queue, id, opened, close, choose }: Props) {
             <Story message={message} />{' '}
             <a href={href(queuePath(name, message.id), { order: 'newest' })}>See what happened</a>
           </p>
+          <LastError text={message.lastError} />
           <Body queue={name} message={message} />
           {can.edit && (
             <div class="bar above-4">

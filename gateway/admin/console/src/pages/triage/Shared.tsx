@@ -17,8 +17,10 @@ export const useShared = (name: string, query: Omit<Chosen, 'ids'>, version?: un
     { version, rest: shared => 2000 + 2 * shared.sampled },
   )
 
-const labelOf = ({ kind, path }: Field) =>
-  kind === 'source' ? 'came from' : path.replace(/^attribute:/, 'attribute ')
+function labelOf({ kind, path }: Field) {
+  if (kind === 'error') return 'last error'
+  return kind === 'source' ? 'came from' : path.replace(/^attribute:/, 'attribute ')
+}
 
 /** The parameter of the URL and of the API that selects a field's value. */
 function selector({ kind, path }: Field, value: string) {
@@ -26,14 +28,16 @@ function selector({ kind, path }: Field, value: string) {
   return { name: 'where', term: `${path}=${value}` }
 }
 
-/** Returns the value that most messages have, if more than half do. One that sets them apart tells more. */
+/** Returns the value that most messages have, if more than half do. An error tells most, then one that sets them apart. */
 export function commonest(shared?: Schema['Shared']) {
   if (!shared || shared.sampled < 3) return
   const fields = shared.fields.filter(
     field => field.kind !== 'source' && (field.values[0]?.count ?? 0) > shared.sampled / 2,
   )
   const field =
-    fields.find(({ values }) => values.length > 1 && values[0]!.count > 0.9 * shared.sampled) ?? fields[0]
+    fields.find(({ kind }) => kind === 'error') ??
+    fields.find(({ values }) => values.length > 1 && values[0]!.count > 0.9 * shared.sampled) ??
+    fields[0]
   const top = field?.values[0]
   return top && { ...top, text: `${labelOf(field)} ${top.value}`, where: selector(field, top.value).term }
 }
@@ -101,7 +105,7 @@ function Share({ field, value, count, of }: { field: Field; value: string; count
   return (
     <label class="check share" style={{ backgroundSize: `${(100 * count) / of}%` }}>
       <input type="checkbox" checked={checked} onChange={toggle} />
-      <span class="cut grow" title={value}>
+      <span class={field.kind === 'error' ? 'pattern grow' : 'cut grow'} title={value}>
         {value || '""'}
       </span>{' '}
       {exact(count)}

@@ -1,0 +1,68 @@
+package encryption
+
+import (
+	"context"
+
+	"queues/engine"
+)
+
+// errorLabel is the additional data of a sealed last error, so that it cannot pass for an envelope.
+var errorLabel = []byte("last error")
+
+// sealErrors seals each last error under the key of its message, since it may quote the body.
+// It takes out an error whose key cannot be used, or whose message is gone.
+func (s *Store) sealErrors(ctx context.Context, queue engine.QueueID, edits []engine.Edit) error {
+	var sequences []uint64
+	for _, e := range edits {
+		if e.LastError != "" {
+			sequences = append(sequences, e.Sequence)
+		}
+	}
+	keyIDs, err := s.keysOfMessages(ctx, queue, sequences)
+	if err != nil {
+		return err
+	}
+	r := s.ring.Load()
+	for i := range edits {
+		e := &edits[i]
+		id, found := keyIDs[e.Sequence]
+		key := r.keys[id]
+		switch {
+		case e.LastError == "" || found && id == 0:
+		case found && key != nil && key.err == nil:
+			e.LastError = string(key.box.sealCopy([]byte(e.LastError), errorLabel))
+		default:
+			e.LastError = ""
+		}
+	}
+	return nil
+}
+
+// keysOfMessages returns the data keys of the messages that still exist, by their sequence numbers.
+func (s *Store) keysOfMessages(ctx context.Context, queue engine.QueueID, sequences []uint64) (map[uint64]engine.KeyID, error) {
+	keys := map[uint64]engine.KeyID{}
+	p := engine.PeekParams{Queue: queue, Sequences: sequences, Limit: engine.MaxPeek}
+	for more := len(sequences) > 0; more; more = p.After != 0 {
+		page, err := s.Store.Peek(ctx, p)
+		if err != nil {
+			return nil, err
+		}
+		for _, m := range page.Messages {
+			keys[m.Sequence] = m.Key
+		}
+		p.After = page.Next
+	}
+	return keys, nil
+}
+
+// openError decrypts the last error of a message whose key has just opened its envelope.
+func (r *ring) openError(id engine.KeyID, stored string) string {
+	if id == 0 || stored == "" {
+		return stored
+	}
+	text, ok := r.keys[id].box.open([]byte(stored), errorLabel)
+	if !ok {
+		return "the stored error is damaged"
+	}
+	return string(text)
+}

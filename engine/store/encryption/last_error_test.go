@@ -1,0 +1,37 @@
+package encryption
+
+import (
+	"testing"
+
+	"queues/engine"
+)
+
+func TestLastErrorHasTheKeyOfItsMessage(t *testing.T) {
+	const text = "no such card: 4242"
+	n := start(t)
+	q := n.queue("q", "own")
+	dead := n.queue("dead", "none")
+	stays := must(n.try(q, "a"))
+	moves := must(n.try(q, "b"))
+	n.setKey(q, "none")
+	must(n.Edit(t.Context(), engine.EditParams{Queue: q.ID, Edits: []engine.Edit{
+		{Sequence: stays.Sequence, Op: engine.EditSetError, LastError: text},
+		{Sequence: moves.Sequence, Op: engine.EditMove, Target: dead.ID, LastError: text},
+	}}))
+	wantErrors := func(want string) {
+		t.Helper()
+		for _, q := range []*engine.Queue{q, dead} {
+			lacks(t, []byte(n.stored(q)[0].LastError), text)
+			equal(t, must(n.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 1})).Messages[0].LastError, want)
+		}
+	}
+	wantErrors(text)
+
+	n.after(SetEnabled(n.path, "own", false))
+	must(n.Edit(t.Context(), engine.EditParams{Queue: q.ID, Edits: []engine.Edit{
+		{Sequence: stays.Sequence, Op: engine.EditSetError, LastError: "cannot be sealed"},
+	}}))
+	wantErrors("")
+	n.after(SetEnabled(n.path, "own", true))
+	wantErrors(text)
+}

@@ -1,0 +1,50 @@
+package search
+
+import (
+	"strings"
+	"testing"
+
+	"queues/engine"
+)
+
+func TestErrorPattern(t *testing.T) {
+	for text, want := range map[string]string{
+		"TypeError: x is undefined\n    at run (/app/main.js:12:7)":      "TypeError: x is undefined at run (/app/main.js:*)",
+		"request 7f6f0a52-6d1c-4f0f-9a0e-abcdefabcdef, req_a8f: 312 ms.": "request *, *: * ms.",
+		`HTTP 500: {"at":"2026-01-02T03:04:05.678+01:00","status":422}`:  `HTTP 500: {"at":"*","status":422}`,
+		"the endpoint answered 404 Not Found, code 12345":                "the endpoint answered 404 Not Found, code *",
+		"x" + strings.Repeat("é", 500):                                   "x" + strings.Repeat("é", 99),
+	} {
+		if got := errorPattern(text); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestLastErrorIsTheFirstSharedField(t *testing.T) {
+	w := newWorld(t)
+	var edits []engine.Edit
+	sent := w.send("q", 5, engine.Message{Body: `{"p":"stripe","error:last":"no order *"}`})
+	for i, text := range []string{"no order 17", "no order 4711", "timed out"} {
+		edits = append(edits, engine.Edit{Sequence: sent[i].Sequence, Op: engine.EditSetError, LastError: text})
+	}
+	must(w.open(engine.ActionEdit, "q").Edit(t.Context(), engine.EditParams{Edits: edits}))
+	shared := func(action engine.Action, f Filter) string {
+		return describe(must(w.Shared(t.Context(), w.open(action, "q"), f, w.look)))
+	}
+	for _, test := range []struct {
+		filter Filter
+		want   string
+	}{
+		{Filter{}, "[error:last no order *:2/2 timed out:1/1][p stripe:5/5]"},
+		{Filter{Where: map[string][]string{ErrorPath: {"no order *"}}}, "[error:last no order *:2/2][p stripe:2/2]"},
+		{Filter{Text: "order 4711"}, "[error:last no order *:1/1]"},
+	} {
+		if got := shared(engine.ActionPeek, test.filter); got != test.want {
+			t.Errorf("%+v: got %s, want %s", test.filter, got, test.want)
+		}
+	}
+	if m := must(w.open(engine.ActionInspect, "q").Peek(t.Context(), engine.PeekParams{})).Messages[0]; m.LastError != "" {
+		t.Errorf("got the error %q without queue:Peek", m.LastError)
+	}
+}
