@@ -8,6 +8,11 @@ type SettleParams struct {
 	Stale   StaleRule
 	// RefuseExpired refuses with ExpiredReceipt once the deadline has passed.
 	RefuseExpired bool
+	// By names who deletes the messages, for the list of recent ones. Empty means the caller
+	// that the request's [Observer] knows.
+	By string
+	// Filtered is true if a consumer's filter has rejected the messages.
+	Filtered bool
 }
 
 // Acknowledge removes received messages. The result has one entry for each
@@ -29,8 +34,11 @@ func (g Grant) Acknowledge(ctx context.Context, p SettleParams) ([]error, error)
 	if len(refs) == 0 {
 		return results, err
 	}
+	if p.By == "" && g.observer != nil {
+		p.By = g.observer.Caller()
+	}
 	outcomes, err := g.engine.store.Acknowledge(ctx, AcknowledgeParams{
-		Queue: g.ID, Refs: refs, Stale: p.Stale, RefuseExpired: p.RefuseExpired,
+		Queue: g.ID, Refs: refs, Stale: p.Stale, RefuseExpired: p.RefuseExpired, By: p.By, Filtered: p.Filtered,
 	})
 	if err == nil && g.observer != nil {
 		g.observer.Acknowledged(refs, outcomes)

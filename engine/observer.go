@@ -15,6 +15,8 @@ type Observer interface {
 	// Acknowledged and Changed report the store's outcome for each delivery.
 	Acknowledged(refs []Ref, outcomes []error)
 	Changed(changes []Change, outcomes []error)
+	// Caller returns a name for who makes the request; empty if there is none.
+	Caller() string
 }
 
 // Observed is a [RequestInfo] whose request may have an observer.

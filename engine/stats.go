@@ -62,6 +62,8 @@ type QueueStats struct {
 	Totals Totals
 	// LastSend and LastReceive are when Sent and Received last grew; zero for never.
 	LastSend, LastReceive time.Time
+	// LastPurge is when the queue was last purged; zero for never.
+	LastPurge time.Time
 	// Minutes are the minutes of the last hour in which the queue changed, oldest first,
 	// the current one included. With [StatsParams].Since the first ones may be left out if
 	// they have not changed.

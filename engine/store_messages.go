@@ -110,6 +110,9 @@ type AcknowledgeParams struct {
 	// RefuseExpired refuses with ExpiredReceipt once the deadline has passed,
 	// the current one if it was changed.
 	RefuseExpired bool
+	// By and Filtered are those of [SettleParams]; stores ignore them.
+	By       string
+	Filtered bool
 }
 
 // Change is a new deadline for one delivery.

@@ -157,7 +157,12 @@ func (s *settlement) acknowledge(ctx context.Context) error {
 	for i := range s.ack {
 		handles[i] = s.ack[i].Handle
 	}
-	results, err := q.Acknowledge(ctx, engine.SettleParams{Handles: handles})
+	by := s.config.Name
+	if s.config.Kind == KindSubscription { // its name is only an id
+		by = "the push subscription"
+	}
+	undelivered := s.result == nil // only the filter deletes such messages
+	results, err := q.Acknowledge(ctx, engine.SettleParams{Handles: handles, By: by, Filtered: undelivered})
 	now := s.clock.Now()
 	for i, failure := range results {
 		if failure == nil || engine.HasCode(failure, engine.MessageGone) { // the handler may have deleted it

@@ -128,9 +128,11 @@ type Record struct {
 	At       time.Time
 	Duration time.Duration
 	Messages int
-	Kind     ResultKind
-	Status   int
-	Text     string
+	// Sequences are those of its first messages, and then zero. A test has none.
+	Sequences [keptSequences]uint64
+	Kind      ResultKind
+	Status    int
+	Text      string
 	Tally
 	// RetryIn is when the first retry comes, if there is one.
 	RetryIn time.Duration
@@ -138,8 +140,23 @@ type Record struct {
 	Probe, Test bool
 }
 
-// keptRecords is the length of [Status].Recent.
-const keptRecords = 20
+const (
+	// keptRecords is the length of [Status].Recent.
+	keptRecords = 20
+	// keptSequences is the length of [Record].Sequences.
+	keptSequences = 10
+)
+
+// firstSequences returns the Sequences of a batch's [Record].
+func firstSequences(b *Batch) (sequences [keptSequences]uint64) {
+	if b.Test {
+		return sequences
+	}
+	for i := range min(len(b.Messages), keptSequences) {
+		sequences[i] = b.Messages[i].Sequence
+	}
+	return sequences
+}
 
 func (c *consumer) status() Status {
 	workers, _, usesWorkers := workersOf(c.spec.Load().Target)

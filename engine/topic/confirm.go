@@ -153,7 +153,7 @@ func (s *Service) sendConfirmation(ctx context.Context, t *Topic, sub *Subscript
 		write = signer.UnsubscribeConfirmation
 	}
 	id := engine.MessageID(uuid.New())
-	confirmation := envelope.Confirmation{ID: id, TopicARN: t.ARN, Token: hex.EncodeToString(secret), Time: s.now(), To: s.recipient(sub)}
+	confirmation := envelope.Confirmation{ID: id, TopicARN: t.ARN, Token: hex.EncodeToString(secret), Time: s.now(), To: s.o.recipient(sub)}
 	m := engine.NewMessage{Message: engine.Message{Sender: sender}}
 	if m.Body, err = write(confirmation, t.signatureVersion()); err != nil {
 		return err
@@ -182,10 +182,10 @@ func (s *Service) sendConfirmation(ctx context.Context, t *Topic, sub *Subscript
 }
 
 // recipient returns what an envelope says of a subscription.
-func (s *Service) recipient(sub *Subscription) envelope.Subscription {
-	to := envelope.Subscription{ARN: sub.ARN, BaseURL: sub.BaseURL, CertificateBaseURL: s.o.CertificateBaseURL}
-	if to.BaseURL == "" || s.o.FixedBaseURL {
-		to.BaseURL = s.o.BaseURL
+func (o *Options) recipient(sub *Subscription) envelope.Subscription {
+	to := envelope.Subscription{ARN: sub.ARN, BaseURL: sub.BaseURL, CertificateBaseURL: o.CertificateBaseURL}
+	if to.BaseURL == "" || o.FixedBaseURL {
+		to.BaseURL = o.BaseURL
 	}
 	return to
 }

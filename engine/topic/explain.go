@@ -54,6 +54,9 @@ func (g Grant) Recent() ([]Recent, error) {
 	return all, nil
 }
 
+// ForgetRecent forgets the recent messages of all topics.
+func (s *Service) ForgetRecent() { s.recent.forgetAll() }
+
 // publication is a message with all that is needed to explain it later.
 type publication struct {
 	topic   *Topic

@@ -158,7 +158,7 @@ func (r *router) content(ctx context.Context, m *outgoing, sub *Subscription) (e
 		c.Dedup = m.dedup()
 	}
 	notification := envelope.Notification{ID: m.id, TopicARN: t.ARN, Subject: m.Subject, Message: text.Body, Time: m.at, Attributes: m.Attributes}
-	to := r.service.recipient(sub)
+	to := r.service.o.recipient(sub)
 	switch {
 	case sub.Raw && sub.Protocol == SQS:
 		c.Attributes = m.Attributes

@@ -1,6 +1,7 @@
 package requestlog
 
 import (
+	"cmp"
 	"strings"
 	"time"
 	"unique"
@@ -39,6 +40,9 @@ func (l *Log) Begin(who Who) Trace { return Trace{log: l, who: unique.Make(who)}
 func (t *Trace) Begun() bool { return t.log != nil }
 
 func (t *Trace) now() int64 { return t.log.clock.Now().UnixMilli() }
+
+// Caller implements [engine.Observer].
+func (t *Trace) Caller() string { return cmp.Or(t.who.Value().Name, t.who.Value().Address) }
 
 // Opened implements [engine.Observer].
 func (t *Trace) Opened(action engine.Action, name engine.QueueName, q *engine.Queue) {

@@ -101,7 +101,7 @@ func TestBodyThatIsAScript(t *testing.T) {
 			p.see(s.Name)
 		case strings.Contains(path, "/m/"):
 			p.see("Attributes.*" + shown)
-			p.click("button", "Duplicate")
+			p.click("button", "Send again")
 			p.see("Copy as AWS CLI")
 		default:
 			p.see(shown)

@@ -63,7 +63,7 @@ func (p *page) seeNoDialog() {
 }
 
 func TestTopicIsMadeUsedAndDeleted(t *testing.T) {
-	s := start(t, t.TempDir())
+	s := start(t, t.TempDir(), "--recent=on")
 	s.create("billing")
 	p := open(t, s.console, "/")
 	p.see("No queue needs you")
@@ -130,7 +130,7 @@ func TestTopicIsMadeUsedAndDeleted(t *testing.T) {
 func TestTopicSaysWhatBecameOfItsCopies(t *testing.T) {
 	endpoint := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer endpoint.Close()
-	s := start(t, t.TempDir())
+	s := start(t, t.TempDir(), "--recent=on")
 	s.topic("orders", apitypes.NewTopicSubscription{Queue: "archive"})
 	s.publish("orders", "order 1", "placed")
 	p := open(t, s.console, "/")
@@ -187,7 +187,7 @@ func TestTopicSaysWhatBecameOfItsCopies(t *testing.T) {
 	p.run("Pasted", func(t *testing.T, p *page) {
 		c := s.in(t)
 		envelope := c.receive("emails", 2, 60)[1].Body
-		p.visit("/t/orders?show=why")
+		p.visit("/t/orders?show=recent")
 		p.click("button", "Paste a message")
 		p.write(envelope)
 		p.see("This is an envelope", "billing: filtered out")
@@ -215,7 +215,7 @@ func TestTopicSaysWhatBecameOfItsCopies(t *testing.T) {
 
 func TestHostileTextsOfATopicAreText(t *testing.T) {
 	const markup = `<img src=x onerror=alert(1)><script>alert(1)</script>`
-	s := start(t, t.TempDir())
+	s := start(t, t.TempDir(), "--recent=on")
 	topic := strings.Repeat("W", 256)
 	queue := strings.Repeat("Q", 80)
 	s.create(queue)
@@ -248,7 +248,7 @@ func TestHostileTextsOfATopicAreText(t *testing.T) {
 	fits("topic", quoted)
 	p.click("button", "a long filter")
 	fits("filter", "anything-but")
-	p.visit("/t/" + topic + "?show=why")
+	p.visit("/t/" + topic + "?show=recent")
 	fits("recent", quoted)
 	p.click("link", ".*onerror.*")
 	fits("message", "filtered out.*onerror", "event String "+quoted)

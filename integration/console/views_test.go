@@ -28,6 +28,8 @@ var views = []struct {
 	{"Resend", "/q/payments-dlq?where=provider%3Dadyen", nil, "came from.*This would happen"},
 	{"Wiring", "/wiring", nil, "Create returns-dlq.*order-events.*payments-worker"},
 	{"Topic", "/t/order-events", nil, "audit-log.*emails.*fraud-check.*body matches"},
+	{"Recent", "/recent", nil, "Recent messages.*deleted by.*Send again"},
+	{"RecentOfQueue", "/q/payments?state=recent", nil, "What became of it.*Send again"},
 	{"Calls", "/calls?find=exports", nil, "signed for eu-west-1"},
 	{"Call", "/calls?show=errors", []string{"link GetQueueUrl"}, "Region eu-west-1"},
 	{"Send", "/dead?send=orders.fifo", []string{"button Add an attribute"}, "Deduplication id.*Attribute.*Copy as AWS CLI"},

@@ -33,7 +33,12 @@ func FuzzAnswers(f *testing.F) {
 		}
 		s.printQueue(&q)
 		s.printCallers(&q)
-		s.printMessages(&q, []verbatim[apitypes.Message]{{v: m.v.Message}})
+		s.printMessages(&q, []verbatim[apitypes.Message]{{v: m.v.Message}}, true)
+		var recent apitypes.RecentRow
+		if json.Unmarshal(answer, &recent) == nil {
+			s.printRecentTable(q.Name, &apitypes.RecentList{Messages: []apitypes.RecentRow{recent}})
+			s.printRecentBodies([]apitypes.RecentRow{recent})
+		}
 		s.printMessage(&m.v)
 		s.printSent(verbatim[apitypes.TailMessage]{v: apitypes.TailMessage{Message: m.v.Message}}, false)
 		if text := out.String(); !utf8.ValidString(text) || strings.ContainsFunc(text, func(r rune) bool { return r != '\n' && unicode.In(r, unicode.Cc, unicode.Cf) }) {

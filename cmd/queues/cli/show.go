@@ -32,7 +32,12 @@ type showCommand struct {
 	Filter
 	State  string `enum:",visible,in-flight,delayed" default:"" placeholder:"STATE" help:"Only messages that are visible, in-flight or delayed."`
 	Newest bool   `help:"List the newest messages, not the oldest."`
+	Recent bool   `help:"List the last messages and what became of them, deleted ones too. \"queues serve\" needs --recent on for that."`
 	Limit  uint16 `short:"n" default:"10" placeholder:"N" help:"Maximum messages to list (${default})."`
+}
+
+func (c *showCommand) AfterApply() error {
+	return require(!c.Recent || c.State == "" && len(c.From) == 0, "--state and --from do not work with --recent")
 }
 
 func (c *showCommand) Run(ctx context.Context, s *session) error {
@@ -42,6 +47,9 @@ func (c *showCommand) Run(ctx context.Context, s *session) error {
 	}
 	s.now = func() time.Time { return at.Now.Time }
 	s.errOut.Say(terminal.Alert, "%s", s.notice(at.Trouble))
+	if c.Recent {
+		return c.showRecent(ctx, s)
+	}
 	if c.ID != "" {
 		return c.showMessage(ctx, s)
 	}
@@ -89,7 +97,7 @@ func (c *showCommand) Run(ctx context.Context, s *session) error {
 		s.printShared(&view.Shared.v)
 	}
 	if c.Limit > 0 {
-		s.printMessages(q, view.Messages)
+		s.printMessages(q, view.Messages, at.Recent)
 	}
 	return nil
 }
@@ -230,7 +238,7 @@ func errorLine(text string) string {
 	return terminal.Clip(strings.Join(strings.Fields(text), " "), width)
 }
 
-func (s *session) printMessages(q *apitypes.QueueDetail, list []verbatim[apitypes.Message]) {
+func (s *session) printMessages(q *apitypes.QueueDetail, list []verbatim[apitypes.Message], keepsRecent bool) {
 	s.out.BlankLine()
 	var rows []terminal.Row
 	common := commonParts(list)
@@ -240,6 +248,8 @@ func (s *session) printMessages(q *apitypes.QueueDetail, list []verbatim[apitype
 		rows = append(rows, row)
 	}
 	switch {
+	case rows == nil && q.Messages() == 0 && keepsRecent && !q.LastSend.IsZero():
+		s.out.Say(terminal.Plain, `No messages now. "queues show %s --recent" says what became of the last ones.`, q.Name)
 	case rows == nil && q.Messages() == 0:
 		s.out.Say(terminal.Plain, `No messages. "queues tail %s" shows them as they are sent.`, q.Name)
 	case rows == nil:

@@ -11,6 +11,7 @@ import (
 	"queues/engine"
 	"queues/engine/auth"
 	"queues/engine/monitor"
+	"queues/engine/recent"
 	"queues/engine/topic"
 	"queues/gateway/admin"
 	"queues/gateway/admin/api"
@@ -53,9 +54,14 @@ func (s *Server) openAdmin(proxies []netip.Prefix) {
 
 // adminAPI builds the admin API.
 func (s *Server) adminAPI() *api.API {
+	var shown *recent.Store
+	if s.config.showsRecent() {
+		shown = s.recent
+	}
 	return api.New(api.Options{
 		Engine:        s.engine,
 		Calls:         s.calls,
+		Recent:        shown,
 		Monitor:       s.monitor,
 		Store:         s.store.Status,
 		Home:          s.Home(),

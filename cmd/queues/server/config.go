@@ -64,6 +64,7 @@ type Config struct {
 
 	LogLevel      string `group:"Log and metrics" env:"QUEUES_LOG_LEVEL" default:"info" placeholder:"LEVEL" help:"debug (a line for every request), info, warn or error (${default})."`
 	LogFormat     string `group:"Log and metrics" env:"QUEUES_LOG_FORMAT" default:"text" placeholder:"FORMAT" help:"text or json (${default})."`
+	Recent        string `group:"Log and metrics" env:"QUEUES_RECENT" placeholder:"MODE" help:"Keep the last messages of queues and topics in memory, even deleted ones, for the console and \"queues show --recent\": \"on\" or \"off\" (serve: off; dev: on)."`
 	MetricsQueues int    `group:"Log and metrics" env:"QUEUES_METRICS_QUEUES" default:"1000" placeholder:"N" help:"Maximum queues that have series of their own at /metrics, 15 each. As many topics have 7 each (${default})."`
 
 	KeyRate      int    `group:"Rate limits" env:"QUEUES_KEY_RATE" placeholder:"N" help:"Maximum requests a second of each access key, unless the file of keys gives it a limit (no limit)."`
@@ -81,7 +82,7 @@ type Config struct {
 	MaxQueueBytes    Size `group:"Size limits" env:"QUEUES_MAX_QUEUE_BYTES" placeholder:"SIZE" help:"Maximum bytes of messages in each queue; past it sends to that queue get OverLimit (no limit)."`
 	MaxAccountBytes  Size `group:"Size limits" env:"QUEUES_MAX_ACCOUNT_BYTES" placeholder:"SIZE" help:"The same for all queues of each account together (no limit)."`
 
-	// Dev is true for "queues dev": other defaults for Data, Sync, Cooldowns and APILimits.
+	// Dev is true for "queues dev": other defaults for Data, Sync, Cooldowns, APILimits and Recent.
 	Dev bool `kong:"-"`
 	// TestBench serves /test/ on the admin port. Only "queues dev" sets it.
 	TestBench bool `kong:"-"`
@@ -153,7 +154,9 @@ func (c Config) withDefaults() Config {
 	if c.Dev {
 		set(&c.Cooldowns, off)
 		set(&c.APILimits, off)
+		set(&c.Recent, "on")
 	}
+	set(&c.Recent, off)
 	set(&c.Cooldowns, "on")
 	set(&c.TopicSignatures, "on")
 	set(&c.APILimits, "on")
@@ -171,6 +174,9 @@ func (c Config) withDefaults() Config {
 	}
 	return c
 }
+
+// showsRecent reports whether recent messages are kept for the admin port. Without it nobody could read them.
+func (c *Config) showsRecent() bool { return c.Recent != off && c.Admin != off }
 
 // home returns the account and region of requests that name none.
 func (c Config) home() engine.Namespace {

@@ -31,6 +31,9 @@ func TestDefaults(t *testing.T) {
 	if serve.Cooldowns != "on" || dev.Cooldowns != "off" {
 		t.Errorf("cooldowns: serve %q, dev %q; want on, off", serve.Cooldowns, dev.Cooldowns)
 	}
+	if serve.Recent != "off" || dev.Recent != "on" {
+		t.Errorf("recent messages: serve %q, dev %q; want off, on", serve.Recent, dev.Recent)
+	}
 	if serve.AnyAdmin || !dev.AnyAdmin || (Config{Dev: true, Admin: "127.0.0.1:9325"}).withDefaults().AnyAdmin {
 		t.Error("another admin port is for dev alone, when none was asked for")
 	}
@@ -50,6 +53,7 @@ func TestDefaults(t *testing.T) {
 		c.Sync = ""
 		c.Data = ""
 		c.Cooldowns = ""
+		c.Recent = ""
 		c.TopicSignatures = ""
 		c.APILimits = ""
 		c.Clock = nil

@@ -105,6 +105,27 @@ func TestOperatorsSeeAMissingKey(t *testing.T) {
 	r.want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "kept")
 }
 
+func TestRecentForgetsWhenAKeyIsDisabled(t *testing.T) {
+	t.Parallel()
+	c := keyed(t)
+	c.TestBench = false
+	c.Recent = "on"
+	r := run(t, c)
+	r.want(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	r.ask(t, "POST /api/topics", `{"name":"t"}`, 201, "")
+	r.ask(t, "POST /api/topics/t/subscriptions", `{"queue":"q"}`, 201, "")
+	r.ask(t, "POST /api/topics/t/messages", `{"body":"secret"}`, 200, "")
+	lists := []string{"GET /api/queues/q/recent", "GET /api/topics/t/messages"}
+	for _, list := range lists {
+		r.ask(t, list, "", 200, "secret")
+	}
+	r.changeKeys(t, "disable", "own")
+	r.waitOutput(t, "messages under a data key cannot be read")
+	for _, list := range lists {
+		r.ask(t, list, "", 200, `"messages":[]`)
+	}
+}
+
 func TestPurgeKeepsWhatItCannotSave(t *testing.T) {
 	t.Parallel()
 	r := run(t, keyed(t))

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 
 	"queues/engine"
+	"queues/engine/recent"
 	"queues/engine/triage"
 	"queues/gateway"
 	"queues/gateway/requestlog"
@@ -49,6 +50,12 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 		return err
 	}
 	s.openTopics()
+	if s.config.showsRecent() {
+		s.encrypted.OnUnreadable(func() {
+			s.recent.ForgetAll()
+			s.topics.ForgetRecent()
+		})
+	}
 	s.upstreams = newUpstreams(s)
 	if err := s.openTestState(ctx, wakeups); err != nil {
 		return fmt.Errorf("--snapshot: %w", err)
@@ -94,12 +101,16 @@ func (s *Server) openEngine(wakeups *engine.Wakeups, hasScripts bool) (err error
 		o.PurgeCooldown = cooldown
 	}
 	var store engine.Store = s.encrypted
+	if c.TestBench || c.showsRecent() {
+		// It is above the encryption, so that it sees plain text.
+		s.recent = recent.Wrap(store, recent.Options{Clock: c.Clock, Embedded: s.nodes == nil, TestBench: c.TestBench})
+		store = s.recent
+	}
 	if c.TestBench {
-		// The test bench is above the encryption, so that it sees plain text.
-		if s.bench, err = newTestBench(c, store, s.log); err != nil {
+		if s.bench, err = newTestBench(c, s.log); err != nil {
 			return err
 		}
-		store = s.bench.faults.Store(s.bench.history)
+		store = s.bench.faults.Store(store)
 		o.Admit = s.bench.faults.Admit
 	}
 	s.engine = engine.New(store, o)

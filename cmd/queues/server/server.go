@@ -16,6 +16,7 @@ import (
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
 	"queues/engine/monitor"
+	"queues/engine/recent"
 	"queues/engine/store/encryption"
 	"queues/engine/topic"
 	"queues/engine/triage"
@@ -72,6 +73,8 @@ type Server struct {
 	fileWatcher *reconcile.Watcher
 	// appliedFiles has the newest file for [Config.FunctionRunner]; nil without it.
 	appliedFiles chan *queuefile.File
+	// recent is nil unless the admin port or the test bench reads it.
+	recent *recent.Store
 	// bench is nil unless [Config.TestBench] is set.
 	bench *testBench
 

@@ -8,10 +8,8 @@ import (
 	"time"
 
 	"queues/cmd/queues/internal/teststate"
-	"queues/engine"
 	"queues/engine/testbench/clock"
 	"queues/engine/testbench/fault"
-	"queues/engine/testbench/history"
 	"queues/gateway/admin/testbench"
 )
 
@@ -23,8 +21,7 @@ type BadDay struct {
 
 // testBench holds what "queues dev" adds for tests.
 type testBench struct {
-	faults  *fault.Injector
-	history *history.Store
+	faults *fault.Injector
 	// clock is nil if tests cannot move the time, as with PostgreSQL.
 	clock *clock.Clock
 	state *teststate.State
@@ -32,9 +29,8 @@ type testBench struct {
 	stopSkipping func()
 }
 
-// newTestBench returns a test bench whose history wraps store.
-func newTestBench(c *Config, store engine.Store, log *slog.Logger) (*testBench, error) {
-	b := &testBench{faults: fault.New(log), history: history.Wrap(store, c.Clock), clock: c.testClock()}
+func newTestBench(c *Config, log *slog.Logger) (*testBench, error) {
+	b := &testBench{faults: fault.New(log), clock: c.testClock()}
 	if !c.BadDay.On && c.BadDay.Seed == nil {
 		return b, nil
 	}
@@ -90,7 +86,7 @@ func (s *Server) testBenchAPI() *testbench.Bench {
 		Faults:    b.faults,
 		Clock:     b.clock,
 		KeepTime:  func(ctx context.Context) error { return clock.Persist(ctx, s.store) },
-		History:   b.history,
+		Recent:    s.recent,
 		Consumers: s.consumers,
 		Topics:    s.topics,
 		Reset:     b.state.Reset,

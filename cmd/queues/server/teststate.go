@@ -20,7 +20,7 @@ func (s *Server) openTestState(ctx context.Context, wakeups *engine.Wakeups) err
 	}
 	embedded, _ := s.store.(*sqlite.Store)
 	s.bench.state = &teststate.State{
-		History:       s.bench.history,
+		Recent:        s.recent,
 		Embedded:      embedded,
 		Encrypted:     s.encrypted,
 		Wakeups:       wakeups,

@@ -32,7 +32,7 @@ func (s *Server) openTopics() {
 		FixedBaseURL:       c.PublicURL != "",
 		CertificateBaseURL: strings.TrimSuffix(c.TopicCertificateURL, "/"),
 		Unsigned:           c.TopicSignatures == off,
-		KeepRecent:         c.Admin != off, // otherwise nobody could read them
+		KeepRecent:         c.showsRecent(),
 	})
 	s.sns = topics.New(s.topics, topics.Options{Guarded: s.engine.Guarded(), Lenient: c.Dev})
 }

@@ -48,6 +48,7 @@ func (c Config) Validate() error {
 		c.validateStore(),
 		require(!c.SkipTime || c.testClock() != nil, "--skip-time: it needs the embedded store: leave out --store"),
 		require(c.Cooldowns == "on" || c.Cooldowns == off, "--cooldowns: %q is not a mode: use on or off", c.Cooldowns),
+		require(c.Recent == "on" || c.Recent == off, "--recent: %q is not a mode: use on or off", c.Recent),
 		require(has(logLevels, c.LogLevel), "--log-level: %q is not a level: use debug, info, warn or error", c.LogLevel),
 		require(c.LogFormat == "text" || c.LogFormat == "json", "--log-format: %q is not a format: use text or json", c.LogFormat),
 		require(c.MaxBody >= 1<<20, "--max-body: %s is smaller than the largest message: use at least 1MiB", c.MaxBody),

@@ -28,6 +28,8 @@ type Store struct {
 	ring atomic.Pointer[ring]
 	// changing orders the changes of ring. It is never held over I/O.
 	changing sync.Mutex
+	// onUnreadable is guarded by changing. It may be nil.
+	onUnreadable func()
 	// keyLock holds a token while a call reads or writes data keys. Only calls that lack a
 	// key wait for it.
 	keyLock chan struct{}
@@ -69,6 +71,14 @@ func (s *Store) Close() error {
 	return s.Store.Close()
 }
 
+// OnUnreadable has f called whenever a data key can no longer be used, for example because its
+// key was disabled. Those who keep plain text forget it then. f must not call the store.
+func (s *Store) OnUnreadable(f func()) {
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	s.onUnreadable = f
+}
+
 func (s *Store) reload(f *File) {
 	s.change(func(r *ring) *ring { return r.withFile(f) })
 	select {
@@ -88,6 +98,9 @@ func (s *Store) change(next func(*ring) *ring) *ring {
 	s.stats.forgetReadable(r)
 	for _, id := range r.unreadable {
 		if !slices.Contains(old.unreadable, id) {
+			if s.onUnreadable != nil {
+				s.onUnreadable()
+			}
 			s.o.Log.Warn("messages under a data key cannot be read", slog.String("data_key", r.keys[id].record().Key), slog.Any("error", r.keys[id].err))
 		}
 	}

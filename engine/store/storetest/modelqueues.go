@@ -218,6 +218,7 @@ func (m *Model) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error
 	clear(q.sends)
 	clear(q.attempts)
 	q.purged = now
+	q.stats.LastPurge = now
 	m.world.tell(engine.Report{Queue: q.ID, Ready: held})
 	return nil
 }

@@ -110,11 +110,15 @@ func testTotalsCycle(t testing.TB, e kindEnv) {
 	want.Undone = 1
 	e.restart()
 	wantTotals(e.env, q, want, 2*size)
+	purged := e.clock.Now()
 	e.purge(q)
 	e.drain()
 	wantTotals(e.env, q, want, 0)
 	if s := statsOf(e.env, q); !s.LastSend.Equal(sent) || !s.LastReceive.Equal(received) {
 		t.Errorf("last send %v and receive %v, want %v and %v", s.LastSend, s.LastReceive, sent, received)
+	}
+	if got := statsOf(e.env, q).LastPurge; !got.Equal(purged) {
+		t.Errorf("last purge %v, want %v", got, purged)
 	}
 	e.delete(q)
 	wantTotals(e.env, e.create("q", e.kind), engine.Totals{}, 0)

@@ -45,6 +45,16 @@ func (f *Filter) Check(g engine.Grant) error {
 	return &engine.Error{Code: engine.AccessDenied, Text: "a search for anything but a MessageId requires the permission queue:Peek"}
 }
 
+// Matcher returns a function that applies the filter to messages from elsewhere than a store.
+// It ignores State, and is not safe for concurrent use.
+func (f Filter) Matcher() func(*engine.Peeked) bool {
+	compiled := f.compile()
+	return func(m *engine.Peeked) bool {
+		isNamed := len(f.Sequences) == 0 || slices.Contains(f.Sequences, m.Sequence)
+		return isNamed && compiled.matches(m)
+	}
+}
+
 // matcher applies the parts of a filter that the store does not.
 type matcher struct {
 	Filter

@@ -21,6 +21,7 @@ import (
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
 	"queues/engine/monitor"
+	"queues/engine/recent"
 	"queues/engine/store/encryption"
 	"queues/engine/topic"
 	"queues/engine/triage"
@@ -39,6 +40,8 @@ type Options struct {
 	Store func() engine.StoreStatus
 	// Calls is the log of the API port.
 	Calls *requestlog.Log
+	// Recent is nil if the server keeps no recent messages, of queues or of topics.
+	Recent *recent.Store
 	// Functions has this node's functions.
 	Functions *lambda.Functions
 	// Home is the namespace of requests that name none.

@@ -161,8 +161,14 @@ func outcomesOf(t consumer.Tally) apitypes.Outcomes {
 }
 
 func deliveryOf(r consumer.Record) apitypes.Delivery {
+	var ids []string
+	for _, sequence := range r.Sequences {
+		if sequence != 0 {
+			ids = append(ids, formatSequence(sequence))
+		}
+	}
 	return apitypes.Delivery{
-		ID: r.BatchID, At: stamp(r.At), Messages: r.Messages, Result: string(r.Kind), Status: r.Status,
+		ID: r.BatchID, At: stamp(r.At), Messages: r.Messages, IDs: ids, Result: string(r.Kind), Status: r.Status,
 		TookMS: r.Duration.Milliseconds(), Text: r.Text, Test: r.Test, Outcomes: outcomesOf(r.Tally),
 	}
 }

@@ -25,6 +25,7 @@ import (
 	"queues/engine/consumer/subscription"
 	"queues/engine/enginetest"
 	"queues/engine/monitor"
+	"queues/engine/recent"
 	"queues/engine/store/encryption"
 	"queues/engine/store/postgres"
 	"queues/engine/store/postgres/pgtest"
@@ -61,6 +62,7 @@ type env struct {
 	store  engine.Store
 	engine *engine.Engine
 	calls  *requestlog.Log
+	recent *recent.Store
 	server *gateway.Server
 	log    *gatewaytest.Log
 	// token is sent with each request; see as.
@@ -129,7 +131,11 @@ func (s setup) start(t testing.TB) *env {
 		}
 		return e.store
 	}
-	e.engine = enginetest.New(t, enginetest.Options{Engine: s.engine, Open: open}).Engine
+	remember := func(store engine.Store) engine.Store {
+		e.recent = recent.Wrap(store, recent.Options{Clock: e.clock, Embedded: true})
+		return e.recent
+	}
+	e.engine = enginetest.New(t, enginetest.Options{Engine: s.engine, Open: open, Wrap: remember}).Engine
 	port.Health = e.store.Health
 	e.calls = requestlog.New(e.clock)
 	o := api.Options{Engine: e.engine, Calls: e.calls, Home: home, Version: "1.2.3", Endpoint: port.Endpoint, MayOperate: port.MayOperate}
@@ -145,6 +151,7 @@ func (s setup) start(t testing.TB) *env {
 	if s.store == nil { // another store may hang or count its reads
 		e.must(e.consumers.Start(t.Context()))
 	}
+	o.Recent = e.recent
 	o.Consumers = e.consumers
 	o.Functions = lambda.NewFunctions(lambda.Node{Clock: e.clock})
 	o.Subscriptions = e.subscriptions

@@ -553,6 +553,41 @@ paths:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Tail'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
         <<: *errors
+  /api/queues/{name}/recent:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    get:
+      operationId: listRecentOfQueue
+      summary: The last messages of a queue, and what became of them
+      description: >-
+        From this node's memory, newest send first, deleted messages too. A dead letter or a moved message is listed in its new queue once it is
+        received there. Needs queue:Peek. Without --recent on it returns 409 with the code recent_off.
+      parameters:
+        - $ref: '#/components/parameters/find'
+        - $ref: '#/components/parameters/where'
+        - $ref: '#/components/parameters/limit'
+        - {name: ids, in: query, schema: {type: array, items: {$ref: '#/components/schemas/Sequence'}}}
+        - {name: full, in: query, schema: {type: boolean}, description: Adds bodies and attributes. The list then ends after 4 MiB.}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/RecentList'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        <<: *errors
+  /api/recent:
+    parameters: [{$ref: '#/components/parameters/in'}]
+    get:
+      operationId: listRecent
+      summary: The last messages of all queues, and what became of them
+      description: >-
+        As listRecentOfQueue. Needs sqs:ListQueues, and leaves out the queues on which the caller lacks queue:Peek.
+      parameters:
+        - $ref: '#/components/parameters/find'
+        - $ref: '#/components/parameters/where'
+        - $ref: '#/components/parameters/limit'
+        - {name: full, in: query, schema: {type: boolean}, description: Adds bodies and attributes. The list then ends after 4 MiB.}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/RecentList'}}}}
+        '409': {$ref: '#/components/responses/Conflict'}
+        <<: *errors
   /api/queues/{name}/messages/{id}:
     parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/id'}, {$ref: '#/components/parameters/in'}]
     get:
@@ -850,11 +885,14 @@ paths:
       summary: The last messages of a topic, and what each subscription did with them
       description: >-
         From this node's memory: up to 20, newest first. Needs queue:Peek on the topic, and the permissions of getTopic.
+        Without --recent on it returns 409 with the code recent_off.
       parameters:
+        - $ref: '#/components/parameters/find'
         - $ref: '#/components/parameters/limit'
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/RecentMessages'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
         <<: *errors
     post:
       operationId: publish
@@ -1173,6 +1211,7 @@ components:
         account: {type: string}
         namespaces: {type: array, items: {$ref: '#/components/schemas/Namespace'}, description: "The current namespace, and up to 1,000 with queues or topics that the caller may list."}
         keys: {type: boolean, description: The server has access keys.}
+        recent: {type: boolean, description: The server keeps recent messages.}
         who: {type: string, description: The ARN of the owner of the token or session.}
         can: {$ref: '#/components/schemas/Can'}
         trouble: {allOf: [{$ref: '#/components/schemas/Notice'}], description: "Set if the store rejects new data. Operators also see it if the database cannot reuse space, or this node's queues file is not applied."}
@@ -1995,6 +2034,7 @@ components:
         id: {type: string}
         at: {type: string, format: date-time}
         messages: {type: integer}
+        ids: {type: array, items: {$ref: '#/components/schemas/Sequence'}, description: "Its first messages, at most 10."}
         result: {type: string, enum: [answered, failed, timed_out, crashed, unreached, throttled, gone]}
         status: {type: integer, description: The HTTP status of the response.}
         tookMs: {type: integer}
@@ -2281,6 +2321,42 @@ components:
         duplicate: {type: boolean}
         at: {type: string, format: date-time}
         outcomes: {type: array, items: {$ref: '#/components/schemas/Outcome'}, description: "By the names of the subscribers."}
+    RecentRow:
+      type: object
+      additionalProperties: false
+      required: [key, queue, id, messageId, sent, size, receives, fate]
+      properties:
+        key: {type: string, description: Tells the rows of one node apart.}
+        queue: {type: string}
+        id: {$ref: '#/components/schemas/Sequence'}
+        messageId: {type: string}
+        sent: {type: string, format: date-time}
+        size: {type: integer}
+        receives: {type: integer, description: "Its receives in all queues, as far as this node knows them."}
+        group: {type: string}
+        start: {type: string, description: The first KB of the body.}
+        body: {type: string}
+        attributes: {type: array, items: {$ref: '#/components/schemas/Attribute'}}
+        largeBody: {allOf: [{$ref: '#/components/schemas/LargeBody'}], description: Set for a large or binary body. The node keeps no copy of it.}
+        fate:
+          type: string
+          enum: [visible, in_flight, delayed, deleted, filtered, dead_lettered, moved, removed, expired, duplicate, gone, unknown]
+          description: >-
+            The first three are still in the queue. `filtered`: a consumer's filter deleted it. `moved` and `removed`: an operator resent or deleted it.
+            `duplicate`: a FIFO queue did not store it, and its ids are those of the earlier message. `gone`: it has left, and this node does not know how.
+            `unknown`: the queue could not be read.
+        left: {type: string, format: date-time, description: "When it left the queue, if that is known."}
+        by: {type: string, description: "Who deleted it: a caller's name or address, or a consumer's name."}
+        target: {type: string, description: The queue that it went to.}
+    RecentList:
+      type: object
+      additionalProperties: false
+      required: [messages, more, otherNodes, can]
+      properties:
+        messages: {type: array, items: {$ref: '#/components/schemas/RecentRow'}}
+        more: {type: boolean, description: Older messages match too.}
+        otherNodes: {type: integer, description: How many other nodes serve. What passed only through them is missing.}
+        can: {$ref: '#/components/schemas/Can'}
     RecentMessage:
       type: object
       additionalProperties: false

@@ -41,6 +41,8 @@ var matrix = map[string]struct{ request, needs string }{
 	"listMessages":       {"GET /queues/q/messages", "sqs:GetQueueAttributes@q"},
 	"tailMessages":       {"GET /queues/q/tail", "sqs:GetQueueAttributes@q"},
 	"getMessage":         {"GET /queues/q/messages/ID", "sqs:GetQueueAttributes@q"},
+	"listRecent":         {"GET /recent", "sqs:ListQueues"},
+	"listRecentOfQueue":  {"GET /queues/q/recent", "queue:Peek@q"},
 	"getShared":          {"GET /queues/q/shared?find=s", "queue:Peek@q"},
 	"sendBytes":          {"POST /queues/q/messages.bytes m", "sqs:SendMessage@q"},
 	"getMessageBody":     {"GET /queues/q/messages/ID/body", "queue:Peek@q"},

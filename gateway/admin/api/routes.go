@@ -97,6 +97,10 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"getTask":        (*API).getTask,
 	"cancelTask":     (*API).cancelTask,
 
+	// Recent messages.
+	"listRecent":        listRecent,
+	"listRecentOfQueue": listRecentOfQueue,
+
 	// Recent calls.
 	"listCalls": (*API).listCalls,
 }

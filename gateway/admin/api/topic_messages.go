@@ -73,11 +73,16 @@ func explainMessage(_ *API, r *request) (any, error) {
 func listRecentMessages(_ *API, r *request) (any, error) {
 	g, err := r.openTopic(engine.ActionPeek)
 	limit, badLimit := r.limit()
-	if err := cmp.Or(err, r.maySeeTopic(), badLimit); err != nil {
+	filter, badFilter := queryFilter(r)
+	if err := cmp.Or(err, r.maySeeTopic(), badLimit, badFilter, r.needRecent()); err != nil {
 		return nil, err
 	}
 	r.x.Entry.ReadsBodies = true
 	recent, err := g.Recent()
+	matches := filter.Matcher()
+	recent = slices.DeleteFunc(recent, func(m topic.Recent) bool {
+		return !matches(&engine.Peeked{Message: engine.Message{ID: m.ID, Body: m.Body, Attributes: m.Attributes, Group: m.Group, Dedup: m.Dedup}})
+	})
 	out := apitypes.RecentMessages{Messages: []apitypes.RecentMessage{}, OtherNodes: r.otherNodes()}
 	for _, m := range recent[:min(len(recent), limit)] {
 		out.Messages = append(out.Messages, apitypes.RecentMessage{Published: r.publishedOf(g.Name, m), Message: topicMessageOf(m.Message)})

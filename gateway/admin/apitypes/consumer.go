@@ -82,11 +82,13 @@ type Delivery struct {
 	ID       string `json:"id"`
 	At       Time   `json:"at"`
 	Messages int    `json:"messages"`
-	Result   string `json:"result"`
-	Status   int    `json:"status,omitempty"`
-	TookMS   int64  `json:"tookMs"`
-	Text     string `json:"text,omitempty"`
-	Test     bool   `json:"test,omitempty"`
+	// IDs are the sequence numbers of its first messages.
+	IDs    []string `json:"ids,omitempty"`
+	Result string   `json:"result"`
+	Status int      `json:"status,omitempty"`
+	TookMS int64    `json:"tookMs"`
+	Text   string   `json:"text,omitempty"`
+	Test   bool     `json:"test,omitempty"`
 	Outcomes
 }
 

@@ -11,6 +11,7 @@ type Server struct {
 	Account    string      `json:"account"`
 	Namespaces []Namespace `json:"namespaces"`
 	Keys       bool        `json:"keys"`
+	Recent     bool        `json:"recent,omitempty"`
 	Who        string      `json:"who,omitempty"`
 	Can        Can         `json:"can"`
 	Trouble    *Notice     `json:"trouble,omitempty"`

@@ -9,9 +9,9 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
+	"queues/engine/recent"
 	"queues/engine/testbench/clock"
 	"queues/engine/testbench/fault"
-	"queues/engine/testbench/history"
 	"queues/engine/topic"
 	"queues/gateway"
 	"queues/gateway/admin/api"
@@ -30,7 +30,7 @@ type Options struct {
 	Clock    *clock.Clock
 	KeepTime func(context.Context) error
 	Faults   *fault.Injector
-	History  *history.Store
+	Recent   *recent.Store
 	// Consumers has the subscriptions and functions.
 	Consumers *consumer.Registry
 	Topics    *topic.Service

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/engine/testbench/history"
+	"queues/engine/recent"
 	"queues/gateway/internal/jsonapi"
 	"queues/gateway/internal/wire"
 )
@@ -44,8 +44,8 @@ func messageOf(m engine.Message) *message {
 }
 
 type historyEvent struct {
-	Event history.Kind `json:"event"`
-	At    string       `json:"at"`
+	Event recent.Kind `json:"event"`
+	At    string      `json:"at"`
 	*message
 	Receives int `json:"receives,omitempty"`
 }
@@ -63,8 +63,8 @@ func (b *Bench) history(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	kind := history.Kind(r.query.Get("event"))
-	kinds := []history.Kind{history.Sent, history.Deduplicated, history.Received, history.Undone, history.Deleted}
+	kind := recent.Kind(r.query.Get("event"))
+	kinds := []recent.Kind{recent.Sent, recent.Deduplicated, recent.Received, recent.Undone, recent.Deleted}
 	if r.query.Has("event") && !slices.Contains(kinds, kind) {
 		return nil, jsonapi.Invalid("The parameter event must be one of %v.", kinds)
 	}
@@ -72,7 +72,7 @@ func (b *Bench) history(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	past := b.o.History.Read(q.ID, history.Cursor{})
+	past := b.o.Recent.Read(q.ID, recent.Cursor{})
 	bytes := 0
 	out := historyAnswer{Sent: past.Sent, Received: past.Received, Deleted: past.Deleted, Complete: past.Dropped == 0, Events: []historyEvent{}}
 	for _, e := range slices.Backward(past.InOrder()) {

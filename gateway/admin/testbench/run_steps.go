@@ -74,7 +74,7 @@ func (run *clockRun) round(ctx, inTime context.Context) (done bool, err error) {
 	case <-unchanged.Done():
 	}
 	for unchanged.Err() == nil {
-		polled := run.o.History.NextPoll()
+		polled := run.o.Recent.NextPoll()
 		result := again
 		run.o.Clock.WhenSettled(unchanged, func(next clock.Next) { result = run.step(next, changed) })
 		switch result {
@@ -91,7 +91,7 @@ func (run *clockRun) round(ctx, inTime context.Context) (done bool, err error) {
 
 // look reads the state of a round, and returns a channel that its first change closes.
 func (run *clockRun) look(ctx context.Context) (changed <-chan struct{}, err error) {
-	stats, err := run.o.History.Stats(ctx, engine.StatsParams{})
+	stats, err := run.o.Recent.Stats(ctx, engine.StatsParams{})
 	if err != nil {
 		return nil, err
 	}
@@ -105,9 +105,9 @@ func (run *clockRun) look(ctx context.Context) (changed <-chan struct{}, err err
 	run.answered = false
 	run.findPushed()
 	if run.queue != nil {
-		run.missing, err = run.until.missing(ctx, run.o.History, run.queue.ID)
+		run.missing, err = run.until.missing(ctx, run.o.Recent, run.queue.ID)
 	}
-	return run.o.History.Changed(stats.Revision), err
+	return run.o.Recent.Changed(stats.Revision), err
 }
 
 // checkExpiry fails if messages have expired since the last round. Their queue would pass for idle.
@@ -152,7 +152,7 @@ func (run *clockRun) step(next clock.Next, changed <-chan struct{}) outcome {
 	needsTime := next.Paced || slices.ContainsFunc(run.queues, run.needsTime)
 	result := again
 	// No receive may take a message between the last check and the step.
-	run.o.History.Exclude(func() {
+	run.o.Recent.Exclude(func() {
 		span := max(next.At.Sub(run.o.Clock.Now()), 0).Round(time.Millisecond)
 		switch {
 		case closed(changed):
@@ -179,7 +179,7 @@ func (run *clockRun) isIdle(q engine.QueueStats) bool {
 
 // awaitsConsumer reports whether a step could take a message from a consumer that works on it.
 func (run *clockRun) awaitsConsumer(q engine.QueueStats) bool {
-	return run.watchesPolls && q.Counts.InFlight > 0 && run.o.History.ConsumersAway(q.Queue.ID)
+	return run.watchesPolls && q.Counts.InFlight > 0 && run.o.Recent.ConsumersAway(q.Queue.ID)
 }
 
 // needsTime reports whether a queue waits for the clock, and not for a consumer to poll.

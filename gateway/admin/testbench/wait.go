@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/testbench/history"
+	"queues/engine/recent"
 	"queues/gateway/internal/jsonapi"
 )
 
@@ -68,7 +68,7 @@ func (r *request) await(look func(engine.QueueStats) (missing string, err error)
 	}
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
-	store := r.bench.o.History
+	store := r.bench.o.Recent
 	var last engine.QueueStats
 	for over := timeout == 0; ; {
 		res, err := store.Stats(r.ctx, engine.StatsParams{Queue: q.ID})
@@ -107,13 +107,13 @@ func (b *Bench) waitForCounts(r *request) (any, error) {
 		return nil, jsonapi.Invalid("Say what to wait for, with any of: %s.", strings.Join(countNames, ", "))
 	}
 	c := newCondition(want)
-	return c.got, r.await(func(q engine.QueueStats) (string, error) { return c.missing(r.ctx, b.o.History, q.Queue.ID) })
+	return c.got, r.await(func(q engine.QueueStats) (string, error) { return c.missing(r.ctx, b.o.Recent, q.Queue.ID) })
 }
 
 // condition has the numbers that a caller wants of a queue, and those that it had at the last look.
 type condition struct {
 	want, got map[string]int64
-	cursor    history.Cursor
+	cursor    recent.Cursor
 }
 
 func newCondition(want map[string]int64) *condition {
@@ -121,7 +121,7 @@ func newCondition(want map[string]int64) *condition {
 }
 
 // missing describes what was wanted and seen. It returns "" if the condition holds.
-func (c *condition) missing(ctx context.Context, store *history.Store, queue engine.QueueID) (string, error) {
+func (c *condition) missing(ctx context.Context, store *recent.Store, queue engine.QueueID) (string, error) {
 	past := store.Read(queue, c.cursor)
 	c.cursor = past.Next
 	// Count after the history is read. Else a send between the two would make

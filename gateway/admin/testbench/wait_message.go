@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/engine/testbench/history"
+	"queues/engine/recent"
 	"queues/gateway/internal/jsonapi"
 )
 
@@ -52,7 +52,7 @@ type search struct {
 	pattern
 	count int
 
-	cursor        history.Cursor
+	cursor        recent.Cursor
 	sequence      uint64
 	found, misses []*message
 	bytes         int
@@ -64,18 +64,18 @@ func (b *Bench) waitForMessages(r *request) (any, error) {
 		return nil, err
 	}
 	s := search{pattern: pattern{texts: r.query.Values["body"], attributes: r.query.Values["attribute"], group: r.query.Get("group")}, count: count}
-	err = r.await(func(q engine.QueueStats) (string, error) { return s.look(r.ctx, b.o.History, q.Queue.ID) })
+	err = r.await(func(q engine.QueueStats) (string, error) { return s.look(r.ctx, b.o.Recent, q.Queue.ID) })
 	return map[string]any{"messages": s.found}, err
 }
 
-func (s *search) look(ctx context.Context, store *history.Store, queue engine.QueueID) (missing string, err error) {
+func (s *search) look(ctx context.Context, store *recent.Store, queue engine.QueueID) (missing string, err error) {
 	past := store.Read(queue, s.cursor)
 	if past.Restarted {
 		*s = search{pattern: s.pattern, count: s.count}
 	}
 	s.cursor = past.Next
 	for _, e := range past.InOrder() {
-		if m, known := e.Message(); known && e.Kind != history.Deduplicated {
+		if m, known := e.Message(); known && e.Kind != recent.Deduplicated {
 			s.consider(m)
 		}
 	}
@@ -120,7 +120,7 @@ func (s *search) consider(stored engine.Message) {
 	}
 }
 
-func (s *search) missing(c history.Counts) string {
+func (s *search) missing(c recent.Counts) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "messages with count=%d%s. Found %d, with %d sent", s.count, s.pattern, len(s.found), c.Sent)
 	for _, m := range s.misses {

@@ -12,16 +12,16 @@ import (
 	"queues/engine/auth/handlekey"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
+	"queues/engine/recent"
 	"queues/engine/store/encryption"
 	"queues/engine/store/sqlite"
-	"queues/engine/testbench/history"
 	"queues/engine/topic"
 	"queues/gateway/admin/apitypes"
 )
 
 // State is all that a test can leave behind in a server.
 type State struct {
-	History *history.Store
+	Recent *recent.Store
 	// Embedded is nil over PostgreSQL, where there are no snapshots.
 	Embedded      *sqlite.Store
 	Encrypted     *encryption.Store
@@ -64,7 +64,7 @@ func (s *State) Reset(ctx context.Context, name engine.QueueName, keepQueues boo
 	// Topics come first, so that no copy arrives in a queue that was just emptied.
 	err := r.clearTopics(ctx, s.Topics)
 	if err == nil {
-		err = s.History.Rewrite(func(store engine.Store) ([]engine.QueueID, error) { return r.run(ctx, store) })
+		err = s.Recent.Rewrite(func(store engine.Store) ([]engine.QueueID, error) { return r.run(ctx, store) })
 	}
 	if err == nil && s.Embedded != nil {
 		err = s.Embedded.EndCooldowns(ctx, r.has)

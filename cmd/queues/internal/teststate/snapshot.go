@@ -58,7 +58,7 @@ func (s *State) Restore(ctx context.Context, name string) (testbench.Snapshot, e
 		return gone, nil
 	}
 	err = s.Topics.Suspend(ctx, func() error {
-		return s.Subscriptions.Suspend(ctx, func() error { return s.History.Rewrite(replace) })
+		return s.Subscriptions.Suspend(ctx, func() error { return s.Recent.Rewrite(replace) })
 	})
 	if err == nil && s.File != nil {
 		err = s.applyFile()

@@ -170,7 +170,7 @@ func (s *State) Stats(oldest []*Query) engine.QueueStats {
 		}
 	}
 	stats := engine.QueueStats{
-		Counts: s.Counts(), Bytes: s.Bytes, Totals: s.Ledger.Totals,
+		Counts: s.Counts(), Bytes: s.Bytes, Totals: s.Ledger.Totals, LastPurge: s.Purged.UTC(),
 		LastSend: Time(s.Ledger.LastSendMS).UTC(), LastReceive: Time(s.Ledger.LastReceiveMS).UTC(),
 	}
 	stats.Counts.Oldest = first.UTC()

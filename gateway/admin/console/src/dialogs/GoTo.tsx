@@ -4,6 +4,7 @@ import { useLoad, type Load } from '../api/useLoad'
 import { sizeOf } from '../pages/queue/queue'
 import { Input } from '../parts/controls'
 import { Failure, Searching } from '../parts/states'
+import { keepsRecent } from '../state/frame'
 import { go, href, queuePath, topicPath } from '../state/route'
 import { count } from '../text/format'
 import { Cancel, closeDialog, Dialog } from './Dialog'
@@ -164,6 +165,11 @@ export function GoTo() {
           {search.phase === 'done' &&
             !hits.length &&
             `No message has “${find}” in its id, body or attributes. `}
+          {search.phase === 'done' && !hits.length && keepsRecent.get() && (
+            <a href={href('/recent', { find })} onClick={closeDialog}>
+              Look in Recent
+            </a>
+          )}{' '}
           {search.phase === 'done' &&
             !!search.data?.closed &&
             `You may not search ${count(search.data.closed, 'queue')}.`}

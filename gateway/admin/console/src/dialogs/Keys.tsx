@@ -21,6 +21,7 @@ const KEYS = {
   'g then d': 'dead letters',
   'g then u': 'consumers',
   'g then w': 'wiring',
+  'g then r': 'recent messages',
   'g then c': 'calls',
 }
 

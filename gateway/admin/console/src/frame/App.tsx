@@ -9,12 +9,13 @@ import { ConsumersPage } from '../pages/consumers/ConsumersPage'
 import { DeadLettersPage } from '../pages/dead/DeadLettersPage'
 import { OverviewPage } from '../pages/overview/OverviewPage'
 import { QueuePage } from '../pages/queue/QueuePage'
+import { RecentPage } from '../pages/recent/Recent'
 import { TopicPage } from '../pages/topics/TopicPage'
 import { TopicsPage } from '../pages/topics/TopicsPage'
 import { WiringPage } from '../pages/wiring/WiringPage'
 import { Head } from '../parts/Head'
 import { Failure } from '../parts/states'
-import { said, signedOut } from '../state/frame'
+import { keepsRecent, said, signedOut } from '../state/frame'
 import { href, param, route, shownQueue, shownTopic } from '../state/route'
 import { useStore } from '../state/store'
 import { Alarms, Rights } from './Alarms'
@@ -28,6 +29,7 @@ export function App() {
     signal => api('get', '/api/server', { signal }),
     { version: path, rest: () => 5000 },
   )
+  useEffect(() => keepsRecent.set(!!server?.recent), [server])
 
   if (needsToken) return <SignInPage />
   return (
@@ -73,6 +75,7 @@ function Page({ server }: { server?: Schema['Server'] }) {
   if (path === '/dead') return <DeadLettersPage />
   if (path === '/consumers') return <ConsumersPage />
   if (path === '/wiring') return <WiringPage />
+  if (path === '/recent') return <RecentPage />
   if (path === '/calls') return <CallsPage server={server} />
   return <Head title="There is no such page" about={<a href={href('/')}>See all queues</a>} />
 }

@@ -16,6 +16,7 @@ export const PAGES = [
   { path: '/dead', name: 'Dead letters', key: 'd' },
   { path: '/consumers', name: 'Consumers', key: 'u' },
   { path: '/wiring', name: 'Wiring', key: 'w' },
+  { path: '/recent', name: 'Recent', key: 'r' },
   { path: '/calls', name: 'Calls', key: 'c' },
 ]
 
@@ -25,7 +26,8 @@ export function TopBar({ server }: { server?: Schema['Server'] }) {
   const isDown = useStore(outage)
   const above = shownQueue().consumer ? '/consumers' : queue?.isDeadLetterQueue ? '/dead' : '/'
   const current = shownQueue().name ? above : shownTopic() ? '/topics' : route.get().path
-  const pages = PAGES.filter(page => page.path !== '/calls' || server?.can.operate !== false)
+  const hidden = [server?.can.operate === false && '/calls', !server?.recent && '/recent']
+  const pages = PAGES.filter(page => !hidden.includes(page.path))
 
   return (
     <header class="top">

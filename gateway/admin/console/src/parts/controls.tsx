@@ -101,9 +101,9 @@ export const Switch = <K extends string>({
 
 export const TYPING_MS = 200
 
-/** The filter of the page's list: the URL's `find`. */
-export function Search({ label }: { label: string }) {
-  const find = param('find') ?? ''
+/** The filter of the page's list: the URL's `find`, or the parameter `name`. */
+export function Search({ label, name = 'find' }: { label: string; name?: string }) {
+  const find = param(name) ?? ''
   const [text, setText] = useState(find)
   const timer = useRef<number>()
   useLayoutEffect(() => setText(find), [find])
@@ -112,7 +112,7 @@ export function Search({ label }: { label: string }) {
   function type(value: string) {
     setText(value)
     clearTimeout(timer.current)
-    timer.current = window.setTimeout(() => go(filtered({ find: value }), 'replace'), TYPING_MS)
+    timer.current = window.setTimeout(() => go(filtered({ [name]: value }), 'replace'), TYPING_MS)
   }
   return <Input type="search" class="search" placeholder={label} aria-label={label} value={text} set={type} />
 }

@@ -10,6 +10,9 @@ export const status = new Store<Schema['Changes'] | undefined>(undefined)
 /** True once the server has asked for a token. */
 export const signedOut = new Store(false)
 
+/** True if the server keeps recent messages. */
+export const keepsRecent = new Store(false)
+
 /** The open dialog, unless the URL names it. */
 export const dialog = new Store<VNode | undefined>(undefined)
 

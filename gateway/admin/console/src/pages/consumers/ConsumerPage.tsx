@@ -164,6 +164,26 @@ const Columns = () => (
   </>
 )
 
+const MessageLinks = ({
+  queue,
+  delivery: { ids = [], messages },
+}: {
+  queue: string
+  delivery: Schema['Delivery']
+}) => (
+  <span class="soft">
+    {ids.map((id, i) => (
+      <>
+        {i ? ', ' : ' · '}
+        <a href={href(queuePath(queue, id))} aria-label={`Message #${id}`}>
+          #{id}
+        </a>
+      </>
+    ))}
+    {ids.length > 0 && messages > ids.length && ` and ${exact(messages - ids.length)} more`}
+  </span>
+)
+
 const Deliveries = ({ consumer }: { consumer: Consumer }) => (
   <section>
     <div class="bar">
@@ -195,6 +215,7 @@ const Deliveries = ({ consumer }: { consumer: Consumer }) => (
               <td>
                 {effectOf(delivery)}
                 {delivery.text && <span class="soft">: {delivery.text}</span>}
+                <MessageLinks queue={consumer.queue} delivery={delivery} />
               </td>
             </tr>
           ))}

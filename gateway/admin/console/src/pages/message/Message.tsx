@@ -11,6 +11,8 @@ import { dialog } from '../../state/frame'
 import { go, here, queuePath } from '../../state/route'
 import type { Queue } from '../queue/queue'
 import { forgetSends, sends } from '../queue/useTail'
+import { Fate } from '../recent/Fate'
+import { NOT_KEPT, useRemembered } from '../recent/load'
 import { Attributes } from './Attributes'
 import { LastError } from './LastError'
 import { Timeline } from './Timeline'
@@ -22,9 +24,11 @@ export function Message({ queue, id }: { queue: Queue; id: string }) {
   const { name } = queue
   const { message, gone, error } = useMessage(queue, id)
   const action = useAction()
-  // A receiver may have been faster than the reader. Then the page shows what it saw of the send.
-  const passed = gone ? sends.get().rows.find(row => row.id === id) : undefined
-  const content = message ?? passed
+  // A receiver may have been faster than the reader. Then the page shows what the node remembers,
+  // or else what it saw of the send.
+  const remembered = useRemembered(queue, gone && id)
+  const passed = gone && !remembered ? sends.get().rows.find(row => row.id === id) : undefined
+  const content = message ?? remembered ?? passed
   const present = gone ? undefined : message
   const list = here({}, queuePath(name))
 
@@ -35,7 +39,9 @@ export function Message({ queue, id }: { queue: Queue; id: string }) {
         {content && <Copy label="Copy the message id" text={() => content.messageId} />}
         <div class="actions">
           {queue.can.send && content?.body !== undefined && (
-            <button onClick={() => dialog.set(<Send to={name} draft={draftOf(content)} />)}>Duplicate</button>
+            <button onClick={() => dialog.set(<Send to={name} draft={draftOf(content)} />)}>
+              Send again
+            </button>
           )}
           {present?.can.edit && (
             <Edits
@@ -55,9 +61,13 @@ export function Message({ queue, id }: { queue: Queue; id: string }) {
       {!message && !gone && !error && <Loading />}
       {(present || gone) && (
         <div class="explanation">
-          <h3>Why is it not delivered?</h3>
+          <h3>{remembered ? 'What became of it?' : 'Why is it not delivered?'}</h3>
           {present ? (
             <Why queue={queue} message={present} />
+          ) : remembered ? (
+            <p>
+              <Fate row={remembered} />
+            </p>
           ) : (
             <Gone queue={queue} messageID={content?.messageId} />
           )}
@@ -67,10 +77,14 @@ export function Message({ queue, id }: { queue: Queue; id: string }) {
         <div class="content">
           <div>
             <LastError text={present?.lastError} />
-            <Body
-              queue={name}
-              message={{ ...content, body: content.body ?? (passed && (passed.start ?? '')) }}
-            />
+            {remembered?.largeBody ? (
+              <p class="soft">{NOT_KEPT}</p>
+            ) : (
+              <Body
+                queue={name}
+                message={{ ...content, body: content.body ?? (passed && (passed.start ?? '')) }}
+              />
+            )}
             {passed && content.body === undefined && (
               <p class="soft above-1">
                 This is the first KB at most: of large bodies, and on a busy queue, the page keeps no more.

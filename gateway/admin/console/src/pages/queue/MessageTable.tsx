@@ -114,7 +114,16 @@ export function MessageTable({ list, rows, current, ...props }: Props) {
   )
 }
 
-function Brief({ row, fields, order, same }: { row: Row; fields: Fields; order: string[]; same: Fields }) {
+interface BriefProps {
+  row: Pick<Row, 'start' | 'size' | 'fields' | 'unreadable'>
+  fields: Fields
+  order: string[]
+  /** The fields to leave out. */
+  same?: Fields
+}
+
+/** A body in one line. */
+export function Brief({ row, fields, order, same = new Map() }: BriefProps) {
   if (row.unreadable) return <span class="soft">Cannot be decrypted</span>
   if (!row.start?.trim())
     return (

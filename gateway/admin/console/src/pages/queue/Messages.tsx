@@ -1,17 +1,18 @@
 import { useEffect, useMemo } from 'preact/hooks'
 import { openSend } from '../../dialogs/Dialog'
-import { Input, Search, Select, Tabs } from '../../parts/controls'
+import { Input, Search, Select } from '../../parts/controls'
 import { Receives, Time } from '../../parts/figures'
 import { Icon } from '../../parts/Icon'
 import { now } from '../../state/live'
 import { filtered, go, here, oneOf, param, queuePath } from '../../state/route'
 import { exact } from '../../text/format'
+import { useShowsRecent } from '../recent/load'
 import { MessageTable } from './MessageTable'
 import { sizeOf, type Queue } from './queue'
+import { STATES, StateTabs } from './StateTabs'
 import { useMessages, type Page, type Row } from './useMessages'
 import { useTail } from './useTail'
 
-const STATES = { visible: 'Visible', in_flight: 'In flight', delayed: 'Delayed' }
 const TONES = { visible: '', in_flight: 'flight', delayed: 'soft' }
 const ORDERS = { oldest: 'Oldest first', newest: 'Newest first', time: 'From a time …' }
 const NO_FILTER = { find: '', state: '', sentFrom: '' }
@@ -56,10 +57,7 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
 
   const total = sizeOf(queue)
   const hasGroups = !open && (queue.kind === 'fifo' || rows.some(row => row.group))
-  const counts = { visible: queue.visible, in_flight: queue.inFlight, delayed: queue.delayed }
-  const tabs = Object.entries(STATES)
-    .filter(([key]) => !open || key === state)
-    .map(([key, text]): [string, string] => [key, `${text} ${exact(counts[key as keyof typeof STATES])}`])
+  const showsRecent = useShowsRecent(queue.can)
   function showNew() {
     go(filtered({ order: 'newest', sentFrom: '' }))
     list.reload()
@@ -72,7 +70,13 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
         : state
           ? `is ${STATES[state].toLowerCase()}`
           : 'comes after that'}
-      . <a href={filtered(NO_FILTER)}>Show all {exact(total)}</a>
+      . <a href={filtered(NO_FILTER)}>Show all {exact(total)}</a>{' '}
+      {find && showsRecent && <a href={filtered({ state: 'recent' })}>Look in Recent</a>}
+    </>
+  ) : showsRecent && queue.lastSend ? (
+    <>
+      Nothing is here now. The last message came at <Time at={queue.lastSend} />.{' '}
+      <a href={filtered({ state: 'recent' })}>See in Recent what became of it</a>
     </>
   ) : (
     <>
@@ -88,7 +92,7 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
   return (
     <section aria-label="Messages">
       <div class="bar">
-        <Tabs name="state" options={[['', `All ${exact(total)}`], ...tabs]} />
+        <StateTabs queue={queue} narrow={!!open} />
         {list.unseen > 0 ? (
           <button class="link" onClick={showNew}>
             {exact(list.unseen)} new

@@ -13,6 +13,7 @@ import { here, href, param, queuePath } from '../../state/route'
 import { count, day, figure } from '../../text/format'
 import { ConsumerPage } from '../consumers/ConsumerPage'
 import { Message } from '../message/Message'
+import { RecentOfQueue } from '../recent/Recent'
 import { Triage } from '../triage/Triage'
 import { About } from './About'
 import { Flow } from './Flow'
@@ -27,7 +28,8 @@ export function QueuePage({ name, id, consumer }: { name: string; id?: string; c
   if (data?.gone || isNotFound(error)) return <NoQueue name={name} />
   const queue = data?.queue
   if (!queue) return <Pending error={error} />
-  const view = param('as') ?? (queue.isDeadLetterQueue ? 'triage' : 'queue')
+  const isRecent = param('state') === 'recent'
+  const view = param('as') ?? (queue.isDeadLetterQueue && !isRecent ? 'triage' : 'queue')
 
   return (
     <>
@@ -45,7 +47,7 @@ export function QueuePage({ name, id, consumer }: { name: string; id?: string; c
             <Top queue={queue} />
           )}
           <div class={id ? 'split open' : 'split'}>
-            <Messages queue={queue} open={id} />
+            {isRecent ? <RecentOfQueue queue={queue} open={id} /> : <Messages queue={queue} open={id} />}
             {id ? <Message queue={queue} id={id} /> : <About queue={queue} />}
           </div>
         </>

@@ -23,7 +23,7 @@ export function TopicsOfQueue({ queue: { topics } }: { queue: Queue }) {
             <a href={hrefIn(path, feed.in)}>{feed.topic}</a>
             {notice && <Icon name="warning" tone="warn" label="needs you" />}
             <span class="soft grow">{shareOf(feed)}</span>
-            <a href={hrefIn(path, feed.in, { show: 'why', find: name })}>Missing a message?</a>
+            <a href={hrefIn(path, feed.in, { show: 'recent', find: name })}>Missing a message?</a>
           </p>
         )
       })}

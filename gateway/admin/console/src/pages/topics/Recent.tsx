@@ -3,11 +3,12 @@ import { useLoad } from '../../api/useLoad'
 import { Dialog } from '../../dialogs/Dialog'
 import { Publish } from '../../dialogs/Publish'
 import { Forms } from '../../parts/Body'
+import { Search } from '../../parts/controls'
 import { Time } from '../../parts/figures'
 import { Icon } from '../../parts/Icon'
 import { Rows } from '../../parts/Rows'
 import { Failure } from '../../parts/states'
-import { dialog } from '../../state/frame'
+import { dialog, keepsRecent } from '../../state/frame'
 import { here, param } from '../../state/route'
 import { useStore } from '../../state/store'
 import { count } from '../../text/format'
@@ -34,9 +35,11 @@ const keyOf = ({ messageId, at, duplicate }: Message) => messageId + at + duplic
 /** The last messages of a topic, each with what became of it. */
 export function Recent({ topic }: { topic: Topic }) {
   const { name, can } = topic
-  const { data, error } = useLoad(
-    can.bodies && name,
-    signal => api('get', '/api/topics/{topic}/messages', { topic: name, signal }),
+  const isKept = useStore(keepsRecent)
+  const find = param('text') // the page's `find` chooses subscribers
+  const { data, error, phase } = useLoad(
+    isKept && can.bodies && [name, find],
+    signal => api('get', '/api/topics/{topic}/messages', { topic: name, query: { find }, signal }),
     { version: topic.rev, rest: () => REST_MS },
   )
   const isReading = !!useStore(dialog)
@@ -44,11 +47,14 @@ export function Recent({ topic }: { topic: Topic }) {
     <>
       <div class="bar above-4">
         <button onClick={() => dialog.set(<Publish explains topic={topic} />)}>Paste a message</button>
-        <span class="soft">
-          {can.bodies
-            ? 'or open a recent one. Each subscription says what it does with it, and why.'
-            : 'Recent messages need the permission queue:Peek.'}
+        <span class="soft grow">
+          {!isKept
+            ? 'This server keeps no recent messages. It does with --recent on.'
+            : can.bodies
+              ? 'or open a recent one. Each subscription says what it does with it, and why.'
+              : 'Recent messages need the permission queue:Peek.'}
         </span>
+        {data && <Search name="text" label="Find a text or a MessageId" />}
       </div>
       <Failure error={error} />
       <Rows
@@ -56,7 +62,7 @@ export function Recent({ topic }: { topic: Topic }) {
         caption="Recent messages, newest first"
         head={() => <Columns />}
         rows={data?.messages ?? []}
-        source={name}
+        source={phase === 'done' && find}
         rowKey={keyOf}
         hold={isReading}
       >
@@ -70,7 +76,7 @@ export function Recent({ topic }: { topic: Topic }) {
       </Rows>
       {data && (
         <p class="soft above-2">
-          {!data.messages.length && 'None yet. '}
+          {!data.messages.length && (find ? `None has “${find}”. ` : 'None yet. ')}
           This node keeps up to 20 in its memory.{' '}
           {data.otherNodes > 0 &&
             `Those published through ${count(data.otherNodes, 'other node')} are missing.`}
@@ -106,7 +112,9 @@ function Row({ topic, recent }: { topic: Topic; recent: Message }) {
 
 function Opened({ topic, recent }: { topic: Topic; recent: Message }) {
   const { messageId, message } = recent
-  const retry = () => dialog.set(<Publish explains topic={topic} draft={{ ...message, dedup: undefined }} />)
+  // A copy leaves the deduplication id behind, or it would be dropped.
+  const edit = (explains: boolean) => () =>
+    dialog.set(<Publish explains={explains} topic={topic} draft={{ ...message, dedup: undefined }} />)
   return (
     <Dialog title="What became of this message">
       <div>
@@ -120,9 +128,14 @@ function Opened({ topic, recent }: { topic: Topic; recent: Message }) {
         {(!!message.attributes?.length || message.group) && <Attributes message={message} />}
       </div>
       <div class="bar">
-        <button type="button" onClick={retry}>
+        <button type="button" onClick={edit(true)}>
           Edit and check again
         </button>
+        {topic.can.publish && (
+          <button type="button" onClick={edit(false)}>
+            Send again
+          </button>
+        )}
         <button type="submit" class="main push">
           Close
         </button>

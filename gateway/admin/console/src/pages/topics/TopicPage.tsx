@@ -56,7 +56,7 @@ export function TopicPage({ name }: { name: string }) {
           name="show"
           options={[
             ['', `Subscribers ${exact(subscriptions.length)}`],
-            ['why', 'Why did this queue not get it?'],
+            ['recent', 'Recent'],
           ]}
         />
         <Search label="Filter subscribers" />
@@ -71,7 +71,7 @@ export function TopicPage({ name }: { name: string }) {
           </p>
         )
       )}
-      {param('show') === 'why' ? <Recent topic={topic} /> : <Subscriptions topic={topic} />}
+      {param('show') === 'recent' ? <Recent topic={topic} /> : <Subscriptions topic={topic} />}
       <div class="address above-4 soft">
         <Address kind="ARN" text={topic.arn} />
       </div>

@@ -1,4 +1,4 @@
-package history
+package recent
 
 import (
 	"queues/engine"
@@ -42,8 +42,8 @@ func (s *Store) notePoll(p *engine.ReceiveParams, messages int) {
 // false once a receive has found nothing since the last delivery, and as many receives
 // wait as ever have.
 func (s *Store) ConsumersAway(queue engine.QueueID) bool {
-	s.gate.Lock()
-	defer s.gate.Unlock()
+	s.gate.mu.Lock()
+	defer s.gate.mu.Unlock()
 	s.ring.mu.Lock()
 	defer s.ring.mu.Unlock()
 	l := s.ring.logs[queue]

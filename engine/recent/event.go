@@ -1,4 +1,4 @@
-package history
+package recent
 
 import (
 	"cmp"
@@ -22,18 +22,35 @@ const (
 	Deleted      Kind = "deleted"
 )
 
-// Event is one thing that happened to one message.
+// The kinds that only tell a message's fate. No [Page] has them.
+const (
+	// edited is a removal or a move of the message with the event's sequence number.
+	edited Kind = "edited"
+	// seenAsDeadLetter says that the message with the event's id was found in another queue.
+	seenAsDeadLetter Kind = "seen as a dead letter"
+)
+
+// Event is one thing that happened to one message. It does not change once the ring has it.
 type Event struct {
 	Kind Kind
 	At   time.Time
 	// Receives is the receive count of a delivery.
 	Receives int
 
-	order uint64
-	ref   engine.Ref
-	meta  []byte
-	body  string
+	// order sorts causes before their effects. begun is the order at which the event's call began.
+	order, begun uint64
+	ref          engine.Ref
+	id           engine.MessageID
+	sequence     uint64
+	// sent is when the message was sent.
+	sent time.Time
+	meta []byte
+	body string
+	// outcome is nil unless the message has left its queue.
+	outcome *Outcome
 }
+
+func (e *Event) bytes() int { return len(e.meta) + len(e.body) }
 
 // with copies the message, whose texts may be parts of a much larger request. Of a
 // large body it keeps the size and the digest.
@@ -45,6 +62,7 @@ func (e Event) with(m *engine.Message) Event {
 		copied.Large = &large
 		m = &copied
 	}
+	e.id = m.ID
 	e.meta = codec.EncodeMessage(m)
 	e.body = strings.Clone(m.Body)
 	return e
@@ -60,18 +78,18 @@ func (e Event) Message() (engine.Message, bool) {
 // Counts count a queue's events, including those that were dropped for room.
 type Counts struct{ Sent, Received, Deleted, Dropped int64 }
 
-// Cursor is a place in a queue's history. The zero value is the start.
+// Cursor is a place in a queue's events. The zero value is the start.
 type Cursor struct {
 	log  *log
 	next int64
 }
 
-// Page is a part of a queue's history.
+// Page is a part of a queue's events.
 type Page struct {
 	Counts
 	Events []Event
 	Next   Cursor
-	// Restarted is true if the page does not continue the cursor's history.
+	// Restarted is true if the page does not continue the cursor's events.
 	Restarted bool
 }
 

@@ -1,4 +1,4 @@
-package history
+package recent
 
 import (
 	"strings"
@@ -9,7 +9,7 @@ import (
 
 func TestRingIsBounded(t *testing.T) {
 	for body, room := range map[string]int{"x": maxEvents, strings.Repeat("x", 1<<20): 32} {
-		r := ring{logs: map[engine.QueueID]*log{}}
+		r := ring{testBench: true, logs: map[engine.QueueID]*log{}}
 		quiet := engine.QueueID{1}
 		busy := engine.QueueID{2}
 		r.add(quiet, Event{Kind: Sent, body: body})

@@ -1,0 +1,107 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"strconv"
+	"time"
+
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/engine/recent"
+	"queues/gateway/admin/apitypes"
+)
+
+// showRecent lists the recent messages of the queue, or shows the one that ID names.
+func (c *showCommand) showRecent(ctx context.Context, s *session) error {
+	limit := min(max(int(c.Limit), 1), maxPage)
+	query := url.Values{"find": {c.Find}, "where": c.Where, "limit": {strconv.Itoa(limit)}, "full": {strconv.FormatBool(s.json || c.ID != "")}}
+	if _, err := strconv.ParseUint(c.ID, 10, 64); err == nil {
+		query.Set("ids", c.ID)
+	} else if c.ID != "" {
+		query.Set("find", c.ID)
+	}
+	var list verbatim[apitypes.RecentList]
+	if err := s.Get(ctx, queuePath(c.Name)+"/recent", query, &list); err != nil {
+		return err
+	}
+	if list.v.OtherNodes > 0 {
+		defer s.errOut.Say(terminal.Warn, "What passed only through other nodes is missing. Give such a node's --admin.")
+	}
+	found := list.v.Messages
+	switch {
+	case len(found) == 0 && c.ID != "":
+		return fmt.Errorf("this node remembers no message %s of %s", c.ID, c.Name)
+	case s.json:
+		s.out.JSON(list)
+	case len(found) == 0:
+		s.out.Say(terminal.Plain, "This node remembers no such message of %s.", c.Name)
+	case c.ID != "":
+		s.printRecentBodies(found)
+	default:
+		s.printRecentTable(c.Name, &list.v)
+	}
+	return nil
+}
+
+func (s *session) printRecentTable(queue string, list *apitypes.RecentList) {
+	var rows []terminal.Row
+	for _, m := range list.Messages {
+		rows = append(rows, terminal.Cells(m.ID, s.clock(m.Sent.Time), fateText(&m), number(m.Receives), bodyLine(contentOf(&m), nil)))
+	}
+	s.out.Table([]terminal.Column{
+		{Title: "ID"}, {Title: "Sent", Optional: 1}, {Title: "Fate"}, {Title: "Receives", Right: true, Optional: 2}, {Title: "Body", FreeText: true},
+	}, rows)
+	s.out.Say(terminal.Dim, `From this node's memory, newest first. "queues show %s ID --recent" opens one.`, queue)
+	if list.More {
+		s.out.Say(terminal.Dim, "There are older ones. Raise --limit, or use --find.")
+	}
+}
+
+// printRecentBodies may get several messages for one id: duplicates have that of the earlier message.
+func (s *session) printRecentBodies(found []apitypes.RecentRow) {
+	for i, m := range found {
+		if i > 0 {
+			s.out.BlankLine()
+		}
+		s.printBody(bodyText(contentOf(&m)))
+		if m.Large != nil {
+			s.out.Say(terminal.Dim, "The body is binary or large, so this node has kept no copy.")
+		}
+		facts := []terminal.Row{
+			terminal.Cells("Fate", fateText(&m)), terminal.Cells("MessageId", m.MessageID), terminal.Cells("Sent", s.clock(m.Sent.Time)),
+			terminal.Cells("Receives", number(m.Receives)), terminal.Cells("Group", m.Group),
+		}
+		s.out.Fields(append(facts, attributeRows(m.Attributes)...)...)
+	}
+}
+
+func contentOf(m *apitypes.RecentRow) *apitypes.Message {
+	return &apitypes.Message{Body: m.Body, Start: m.Start, Size: m.Size}
+}
+
+var fateTexts = map[recent.Fate]string{
+	recent.FateVisible: "visible", recent.FateInFlight: "in flight", recent.FateDelayed: "delayed",
+	recent.FateDeleted: "deleted", recent.FateFiltered: "filtered out", recent.FateDeadLettered: "dead-lettered",
+	recent.FateMoved: "resent", recent.FateRemoved: "deleted by an operator", recent.FateExpired: "expired",
+	recent.FateDuplicate: "dropped as a duplicate", recent.FateGone: "gone, not known how", recent.FateUnknown: "not known",
+}
+
+// fateText returns words such as "deleted by billing after 40 ms".
+func fateText(m *apitypes.RecentRow) string {
+	text := fateTexts[m.Fate]
+	if m.By != "" {
+		text += " by " + m.By
+	}
+	if m.Target != "" {
+		text += " to " + m.Target
+	}
+	took := max(0, m.Left.Sub(m.Sent.Time))
+	switch {
+	case m.Left.IsZero():
+		return text
+	case took < time.Second:
+		return fmt.Sprintf("%s after %d ms", text, took.Milliseconds())
+	}
+	return text + " after " + seconds(int64(took.Seconds()))
+}

@@ -1,0 +1,20 @@
+package cli_test
+
+import (
+	"testing"
+	"time"
+
+	"queues/cmd/queues/server"
+)
+
+func TestShowRecent(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	m := w.send("jobs", `{"order":17}`, "-a", "shop=eu")
+	w.clock.Advance(40 * time.Millisecond)
+	w.run(piped(""), "receive jobs --delete").ends(0)
+	w.run(typed(""), "show jobs").ends(0, "queues show jobs --recent")
+	w.run(typed(""), "show jobs --recent").ends(0, "deleted after 40 ms", "order 17")
+	w.run(typed(""), "show jobs --recent", m.MessageID).ends(0, `"order": 17`, "eu (String)")
+	w.run(typed(""), "show jobs --recent --find 18").ends(0, "no such message")
+}

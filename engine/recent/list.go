@@ -1,0 +1,100 @@
+package recent
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"queues/engine"
+)
+
+// Message is a recent message with its fate.
+type Message struct {
+	// Peeked has the content, Sequence, Sent, Receives and the sizes. A large body is not kept.
+	engine.Peeked
+	Outcome
+	Queue *engine.Queue
+	// Key tells the messages of this node apart. A duplicate has the ids of the earlier message.
+	Key uint64
+	// arrived is when this node first saw it in the queue. A dead letter was sent before that.
+	arrived time.Time
+}
+
+// ListParams choose recent messages.
+type ListParams struct {
+	// Queues must be opened for [engine.ActionPeek].
+	Queues  []engine.Grant
+	Matches func(*engine.Peeked) bool
+	// Limit is the most messages to return, at most [engine.MaxPeek].
+	Limit int
+}
+
+// List returns the recent messages of some queues, newest send first, and whether older ones match
+// too. It makes no other call wait. So a message that is being deleted may be [FateGone] for a moment.
+func (s *Store) List(ctx context.Context, p ListParams) (list []*Message, more bool, err error) {
+	var all []*passage
+	for _, g := range p.Queues {
+		if !g.SeesValues() {
+			return nil, false, &engine.Error{Code: engine.Internal, Text: "recent messages need a queue that was opened to peek"}
+		}
+		all = append(all, s.passages(g.Queue)...)
+	}
+	slices.SortFunc(all, func(a, b *passage) int {
+		return cmp.Or(b.first.sent.Compare(a.first.sent), cmp.Compare(b.first.order, a.first.order))
+	})
+	open := map[*engine.Queue][]unresolved{}
+	purges := map[engine.QueueID]time.Time{}
+	for _, one := range all {
+		m := one.message()
+		if !p.Matches(&m.Peeked) {
+			continue
+		}
+		isPurged, err := s.isPurgedElsewhere(ctx, m, purges)
+		if err != nil {
+			return nil, false, err
+		}
+		if isPurged {
+			continue
+		}
+		if len(list) == p.Limit {
+			more = true
+			break
+		}
+		list = append(list, m)
+		if m.Fate == FateUnknown {
+			open[m.Queue] = append(open[m.Queue], unresolved{m, one})
+		}
+	}
+	for q, messages := range open {
+		s.resolve(ctx, q, messages)
+	}
+	return list, more, ctx.Err()
+}
+
+// isPurgedElsewhere reports whether another node has purged or deleted a message's queue since it arrived.
+// purges has the last purge of each queue that the store was asked about.
+func (s *Store) isPurgedElsewhere(ctx context.Context, m *Message, purges map[engine.QueueID]time.Time) (bool, error) {
+	if s.o.Embedded {
+		return false, nil
+	}
+	queue := m.Queue.ID
+	if _, isKnown := purges[queue]; !isKnown {
+		stats, err := s.Stats(ctx, engine.StatsParams{Queue: queue})
+		if engine.HasCode(err, engine.QueueNotFound) {
+			return true, nil
+		}
+		if err != nil {
+			return false, err
+		}
+		purges[queue] = stats.Queues[0].LastPurge
+	}
+	return !m.arrived.After(purges[queue]), nil
+}
+
+// Has reports whether a queue may have recent messages.
+func (s *Store) Has(queue engine.QueueID) bool {
+	s.ring.mu.Lock()
+	defer s.ring.mu.Unlock()
+	return s.ring.logs[queue] != nil
+}

@@ -1,0 +1,82 @@
+package recent
+
+import (
+	"cmp"
+	"slices"
+
+	"queues/engine"
+)
+
+// passage is what the events tell about one message in one queue.
+type passage struct {
+	queue *engine.Queue
+	// first is the message's send, or its first receive that is known.
+	first    *Event
+	receives int
+	// outcome is nil if no event says that the message has left.
+	outcome *Outcome
+	// deadLetter is nil unless a message of this id was seen as a dead letter.
+	deadLetter *Outcome
+	// observed is true if every delete or move of the message since its send has an event.
+	observed bool
+}
+
+// passages sums up the events of a queue.
+func (s *Store) passages(q *engine.Queue) []*passage {
+	events, unobserved := s.ring.snapshot(q.ID)
+	slices.SortStableFunc(events, func(a, b *Event) int { return cmp.Compare(a.order, b.order) })
+	var all []*passage
+	bySequence := map[uint64]*passage{}
+	byRef := map[engine.Ref]*passage{}
+	deadLetters := map[engine.MessageID]*Outcome{}
+	begin := func(e *Event) *passage {
+		p := &passage{queue: q, first: e, observed: s.o.Embedded && e.Kind == Sent && e.order > unobserved}
+		all = append(all, p)
+		return p
+	}
+	for _, e := range events {
+		switch e.Kind {
+		case Sent:
+			bySequence[e.sequence] = begin(e)
+		case Deduplicated:
+			begin(e).outcome = &Outcome{Fate: FateDuplicate}
+		case Received:
+			if bySequence[e.sequence] == nil {
+				bySequence[e.sequence] = begin(e)
+			}
+			byRef[e.ref] = bySequence[e.sequence]
+			byRef[e.ref].receives = e.Receives
+		case Undone:
+			if p := byRef[e.ref]; p != nil {
+				p.receives = max(0, p.receives-1)
+			}
+		case Deleted:
+			if p := byRef[e.ref]; p != nil {
+				p.outcome = e.outcome
+			}
+		case edited:
+			if p := bySequence[e.sequence]; p != nil {
+				p.outcome = e.outcome
+			}
+		case seenAsDeadLetter:
+			deadLetters[e.id] = cmp.Or(deadLetters[e.id], e.outcome)
+		}
+	}
+	for _, p := range all {
+		p.deadLetter = deadLetters[p.first.id]
+	}
+	return all
+}
+
+func (p *passage) message() *Message {
+	content, _ := p.first.Message() // a send or a receive has its message
+	m := &Message{Outcome: Outcome{Fate: FateUnknown}, Queue: p.queue, Key: p.first.order, arrived: p.first.At}
+	m.Peeked = engine.Peeked{
+		Message: content, Sequence: p.first.sequence, Sent: p.first.sent, Receives: p.receives,
+		BodyBytes: content.BodySize(), Bytes: content.Size(),
+	}
+	if p.outcome != nil {
+		m.Outcome = *p.outcome
+	}
+	return m
+}

@@ -1,0 +1,127 @@
+package recent
+
+import (
+	"context"
+
+	"queues/engine"
+)
+
+// Acknowledge records the messages that were removed.
+func (s *Store) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]error, error) {
+	s.gate.enter()
+	defer s.gate.leave()
+	e := s.event(Deleted)
+	e.outcome = &Outcome{Fate: FateDeleted, Left: e.At, By: p.By}
+	if p.Filtered {
+		e.outcome.Fate = FateFiltered
+	}
+	failures, err := s.Store.Acknowledge(ctx, p)
+	s.noteFailure(p.Queue, err)
+	for i, failure := range failures {
+		if failure == nil {
+			e.ref = p.Refs[i]
+			s.ring.add(p.Queue, e)
+		}
+	}
+	return failures, err
+}
+
+var fatesOfEdits = map[engine.EditOp]Fate{
+	engine.EditRemove: FateRemoved, engine.EditMove: FateMoved, engine.EditDeadLetter: FateDeadLettered,
+}
+
+// Edit records the messages that were removed or moved.
+func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResult, error) {
+	s.gate.enter()
+	defer s.gate.leave()
+	res, err := s.Store.Edit(ctx, p)
+	s.noteFailure(p.Queue, err)
+	for i, done := range res.Edits {
+		edit := p.Edits[i]
+		if fate, leaves := fatesOfEdits[edit.Op]; leaves && done.Err == nil {
+			e := s.event(edited)
+			e.sequence = edit.Sequence
+			e.outcome = &Outcome{Fate: fate, Left: e.At, Target: s.nameOf(ctx, edit.Target)}
+			s.ring.add(p.Queue, e)
+		}
+	}
+	return res, err
+}
+
+// noteFailure keeps a call that may have removed messages from passing for their expiry.
+func (s *Store) noteFailure(queue engine.QueueID, err error) {
+	if engine.HasCode(err, engine.OutcomeUnknown) {
+		s.ring.markUnobserved(queue, s.orders.Add(1))
+	}
+}
+
+// nameOf returns the name of a queue; empty if there is none.
+func (s *Store) nameOf(ctx context.Context, queue engine.QueueID) string {
+	if queue == (engine.QueueID{}) {
+		return ""
+	}
+	q, err := s.LookupQueue(ctx, engine.QueueKey{ID: queue})
+	if err != nil {
+		return ""
+	}
+	return q.Name.Name
+}
+
+// addDeadLetter records, for its source, that a dead letter was seen. The store does not report the move itself.
+func (s *Store) addDeadLetter(ctx context.Context, source engine.QueueName, id engine.MessageID, outcome Outcome) {
+	q, err := s.FindQueue(ctx, source)
+	if err != nil {
+		return
+	}
+	e := s.event(seenAsDeadLetter)
+	e.id = id
+	e.outcome = &outcome
+	s.ring.add(q.ID, e)
+}
+
+// StartMove notes that the source's messages may leave. The store does not say which do.
+func (s *Store) StartMove(ctx context.Context, p engine.StartMoveParams) (engine.MoveTask, error) {
+	task, err := s.Store.StartMove(ctx, p)
+	if mayHaveHappened(err) {
+		s.ring.markUnobserved(p.Source, s.orders.Add(1))
+	}
+	return task, err
+}
+
+// PurgeQueue forgets the queue's messages.
+func (s *Store) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error {
+	err := s.Store.PurgeQueue(ctx, p)
+	if mayHaveHappened(err) {
+		s.ring.purge(p.Queue, s.orders.Add(1))
+	}
+	return err
+}
+
+func mayHaveHappened(err error) bool { return err == nil || engine.HasCode(err, engine.OutcomeUnknown) }
+
+// DeleteQueue deletes the events with the queue.
+func (s *Store) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) error {
+	if s.gate.used {
+		s.gate.mu.Lock()
+		defer s.gate.mu.Unlock()
+	}
+	err := s.Store.DeleteQueue(ctx, p)
+	if err == nil {
+		s.ring.remove(p.Queue)
+	}
+	return err
+}
+
+// Move waits for a [Store.Rewrite]: it could move a message into a queue just emptied.
+func (s *Store) Move(ctx context.Context) (engine.SweepResult, error) {
+	s.gate.enter()
+	defer s.gate.leave()
+	return s.Store.Move(ctx)
+}
+
+// Sweep waits as Move does.
+func (s *Store) Sweep(ctx context.Context) (engine.SweepResult, error) {
+	s.gate.enter()
+	defer s.gate.leave()
+	return s.Store.Sweep(ctx)
+}

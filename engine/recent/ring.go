@@ -1,0 +1,182 @@
+package recent
+
+import (
+	"slices"
+	"sync"
+
+	"queues/engine"
+)
+
+// The bounds of the events of all queues together.
+const (
+	maxEvents = 50_000
+	maxBytes  = 32 << 20
+)
+
+// log has the events of one queue.
+type log struct {
+	Counts
+	queue  engine.QueueID
+	events []*Event
+	polls  polls
+	// purged is the order of the last purge.
+	purged uint64
+	// unobserved is an order. Messages from before it may have left without an event.
+	unobserved uint64
+}
+
+// ring keeps the newest events.
+type ring struct {
+	// testBench keeps counts, and the events of forgotten messages, for [Store.Read].
+	testBench bool
+
+	mu   sync.Mutex
+	logs map[engine.QueueID]*log
+	// owners has the log of each event, oldest first. Removed logs age out like the others.
+	owners []*log
+	bytes  int
+	// forgotten is the order of the last [Store.ForgetAll].
+	forgotten uint64
+	// nextPoll is nil until somebody asks for it.
+	nextPoll chan struct{}
+}
+
+// erased takes the place of an event whose message must leave the memory.
+var erased = &Event{}
+
+func (r *ring) logOf(queue engine.QueueID) *log {
+	l := r.logs[queue]
+	if l == nil {
+		l = &log{queue: queue}
+		r.logs[queue] = l
+	}
+	return l
+}
+
+func (r *ring) add(queue engine.QueueID, e Event) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	l := r.logOf(queue)
+	if r.isForgotten(l, &e) && !r.testBench {
+		return
+	}
+	switch e.Kind {
+	case Sent:
+		l.Sent++
+	case Received:
+		l.Received++
+	case Undone:
+		l.Received--
+	case Deleted:
+		l.Deleted++
+	}
+	l.events = append(l.events, &e)
+	r.owners = append(r.owners, l)
+	r.bytes += e.bytes()
+	for len(r.owners) > maxEvents || r.bytes > maxBytes {
+		owner := pop(&r.owners)
+		oldest := pop(&owner.events)
+		r.bytes -= oldest.bytes()
+		owner.Dropped++
+		// Another node may have deleted the queue.
+		if owner.events == nil && !r.testBench && r.logs[owner.queue] == owner {
+			delete(r.logs, owner.queue)
+		}
+	}
+}
+
+// isForgotten reports whether an event's call began before a purge or a [Store.ForgetAll].
+func (r *ring) isForgotten(l *log, e *Event) bool { return e.begun <= max(l.purged, r.forgotten) }
+
+// pop removes the first item, and frees the array with the last.
+func pop[T any](list *[]*T) *T {
+	first := (*list)[0]
+	(*list)[0] = nil
+	if *list = (*list)[1:]; len(*list) == 0 {
+		*list = nil
+	}
+	return first
+}
+
+func (r *ring) has(queue engine.QueueID, ref engine.Ref) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, e := range slices.Backward(r.logOf(queue).events) {
+		if e.ref == ref {
+			return true
+		}
+	}
+	return false
+}
+
+// remove takes out the logs of queues, so that they start over.
+func (r *ring) remove(queues ...engine.QueueID) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, id := range queues {
+		r.erase(r.logOf(id))
+		delete(r.logs, id)
+	}
+}
+
+func (r *ring) purge(queue engine.QueueID, order uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	l := r.logOf(queue)
+	l.purged = max(l.purged, order)
+	r.erase(l)
+}
+
+func (r *ring) forgetAll(order uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.forgotten = max(r.forgotten, order)
+	for _, l := range r.logs {
+		r.erase(l)
+	}
+}
+
+// erase frees the messages of a log, unless the test bench needs them.
+func (r *ring) erase(l *log) {
+	if r.testBench {
+		return
+	}
+	for i, e := range l.events {
+		r.bytes -= e.bytes()
+		l.events[i] = erased
+	}
+}
+
+func (r *ring) markUnobserved(queue engine.QueueID, order uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	l := r.logOf(queue)
+	l.unobserved = max(l.unobserved, order)
+}
+
+// snapshot returns the events of a queue that are not forgotten, and [log].unobserved.
+func (r *ring) snapshot(queue engine.QueueID) (events []*Event, unobserved uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	l := r.logs[queue]
+	if l == nil {
+		return nil, 0
+	}
+	return slices.DeleteFunc(slices.Clone(l.events), func(e *Event) bool { return r.isForgotten(l, e) }), l.unobserved
+}
+
+func (r *ring) read(queue engine.QueueID, after Cursor) Page {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	l := r.logOf(queue)
+	p := Page{Counts: l.Counts, Next: Cursor{l, l.Dropped + int64(len(l.events))}, Restarted: after.log != l}
+	if p.Restarted {
+		after.next = 0
+	}
+	for _, e := range l.events[max(0, after.next-l.Dropped):] {
+		if e.Kind != edited && e.Kind != seenAsDeadLetter {
+			p.Events = append(p.Events, *e)
+		}
+	}
+	return p
+}

@@ -1,0 +1,137 @@
+// Package recent remembers the last messages that passed through this node, and what became of them.
+//
+// It wraps the store, so it sees every API and every consumer. It keeps events in memory, within
+// fixed bounds. [Store.List] makes messages of them for people, and the test bench reads them as they are.
+package recent
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+
+	"queues/engine"
+)
+
+// Options configure a [Store].
+type Options struct {
+	Clock engine.Clock
+	// Embedded is true if no other node can change the store.
+	Embedded bool
+	// TestBench is needed for the methods that make other calls wait: Read, Rewrite, Exclude and
+	// ConsumersAway. Forgotten messages then stay in memory, for Read.
+	TestBench bool
+}
+
+// Store is a store that remembers recent messages. Make one with [Wrap].
+type Store struct {
+	engine.Store
+	o Options
+	// waits is nil without the test clock.
+	waits  waitCounter
+	gate   gate
+	orders atomic.Uint64
+	ring   ring
+}
+
+// Wrap returns the store without any recent message.
+func Wrap(s engine.Store, o Options) *Store {
+	waits, _ := o.Clock.(waitCounter)
+	return &Store{
+		Store: s, o: o, waits: waits, gate: gate{used: o.TestBench},
+		ring: ring{testBench: o.TestBench, logs: map[engine.QueueID]*log{}},
+	}
+}
+
+// ForgetAll forgets the messages of all queues, also those of calls that are running.
+func (s *Store) ForgetAll() { s.ring.forgetAll(s.orders.Add(1)) }
+
+func (s *Store) event(kind Kind) Event {
+	order := s.orders.Add(1)
+	return Event{Kind: kind, At: s.o.Clock.Now(), order: order, begun: order}
+}
+
+// Send records the messages, and the duplicates that were dropped.
+func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, error) {
+	s.gate.enter()
+	defer s.gate.leave()
+	begun := s.event(Sent) // the receive of a message may return before its send
+	sent, err := s.Store.Send(ctx, p)
+	for i, one := range sent {
+		doubledByFault := !one.Duplicate && slices.ContainsFunc(sent[:i], func(s engine.Sent) bool { return s.ID == one.ID })
+		isProbe := p.Probe && !one.Duplicate
+		if !doubledByFault && !isProbe {
+			s.addSend(p.Queue, begun, p.Messages[i].Message, one)
+		}
+	}
+	return sent, err
+}
+
+// Publish records each copy as a send to its queue.
+func (s *Store) Publish(ctx context.Context, p engine.PublishParams) ([]engine.Published, error) {
+	s.gate.enter()
+	defer s.gate.leave()
+	begun := s.event(Sent)
+	published, err := s.Store.Publish(ctx, p)
+	type key struct {
+		queue   engine.QueueID
+		message engine.MessageID
+	}
+	seen := map[key]bool{} // a fault may have doubled a copy
+	for c, sent := range p.Stored(published) {
+		if k := (key{c.Queue.ID, c.ID}); !seen[k] {
+			seen[k] = true
+			s.addSend(c.Queue.ID, begun, c.Message, sent)
+		}
+	}
+	return published, err
+}
+
+func (s *Store) addSend(queue engine.QueueID, e Event, m engine.Message, sent engine.Sent) {
+	m.ID = sent.ID
+	e.sequence = sent.Sequence
+	e.sent = e.At
+	if sent.Duplicate {
+		e.Kind = Deduplicated
+	}
+	s.ring.add(queue, e.with(&m))
+}
+
+// Receive records the deliveries.
+func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {
+	s.gate.enter()
+	defer s.gate.leave()
+	begun := s.orders.Add(1)
+	res, err := s.Store.Receive(ctx, p)
+	if err == nil {
+		s.notePoll(&p, len(res.Messages))
+	}
+	for _, d := range res.Messages {
+		e := s.event(Received).with(&d.Message)
+		e.begun = begun
+		e.ref = d.Ref
+		e.sequence = d.Sequence
+		e.sent = d.Sent
+		e.Receives = d.Receives
+		s.ring.add(p.Queue, e)
+		if d.Source.Name != "" {
+			s.addDeadLetter(ctx, d.Source, d.ID, Outcome{Fate: FateDeadLettered, Target: s.nameOf(ctx, p.Queue)})
+		}
+	}
+	return res, err
+}
+
+// Release records the deliveries that never reached their receiver.
+func (s *Store) Release(ctx context.Context, queue engine.QueueID, refs []engine.Ref) error {
+	s.gate.enter()
+	defer s.gate.leave()
+	e := s.event(Undone)
+	if err := s.Store.Release(ctx, queue, refs); err != nil {
+		return err
+	}
+	for _, e.ref = range refs {
+		if s.ring.has(queue, e.ref) { // else it is from before a reset
+			s.ring.add(queue, e)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,116 @@
+package recent
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/enginetest"
+	"queues/engine/store/storetest"
+)
+
+// hooked runs a function after each send has committed.
+type hooked struct {
+	engine.Store
+	afterSend func()
+}
+
+func (h *hooked) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, error) {
+	defer h.afterSend()
+	return h.Store.Send(ctx, p)
+}
+
+type rig struct {
+	*Store
+	inner *hooked
+	t     *testing.T
+	clock *storetest.ManualClock
+	queue engine.Grant
+}
+
+func newRig(t *testing.T, o Options) *rig {
+	r := &rig{t: t, inner: &hooked{afterSend: func() {}}, clock: storetest.NewManualClock(time.Time{})}
+	o.Clock = r.clock
+	e := enginetest.New(t, enginetest.Options{Engine: engine.Options{Clock: r.clock}, Wrap: func(s engine.Store) engine.Store {
+		r.inner.Store = s
+		r.Store = Wrap(r.inner, o)
+		return r.Store
+	}}).Engine
+	name := engine.QueueName{Name: "q"}
+	_, err := r.CreateQueue(t.Context(), engine.CreateQueueParams{Name: name, Settings: engine.Settings{Retention: time.Hour}})
+	r.must(err)
+	r.queue, err = e.Reopen(t.Context(), engine.ActionPeek, name, engine.QueueID{})
+	r.must(err)
+	return r
+}
+
+func (r *rig) must(err error) {
+	r.t.Helper()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r *rig) send() {
+	_, err := r.Send(r.t.Context(), engine.SendParams{Queue: r.queue.ID, Messages: []engine.NewMessage{{Message: engine.Message{Body: "secret"}}}})
+	r.must(err)
+}
+
+func (r *rig) list() []*Message {
+	list, _, err := r.List(r.t.Context(), ListParams{Queues: []engine.Grant{r.queue}, Matches: func(*engine.Peeked) bool { return true }, Limit: 10})
+	r.must(err)
+	return list
+}
+
+// The second send is still running when it is forgotten. No method may wait for it.
+func TestForgottenMessagesLeaveTheMemory(t *testing.T) {
+	for name, forget := range map[string]func(*rig){
+		"purge": func(r *rig) { r.must(r.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: r.queue.ID})) },
+		"key":   func(r *rig) { r.ForgetAll() },
+	} {
+		for _, testBench := range []bool{false, true} {
+			r := newRig(t, Options{TestBench: testBench})
+			r.send()
+			r.inner.afterSend = func() {
+				if len(r.list()) != 1 {
+					t.Errorf("%s: the first message is not listed", name)
+				}
+				forget(r)
+			}
+			r.send()
+			if listed := len(r.list()); listed != 0 || (r.ring.bytes > 0) != testBench {
+				t.Errorf("%s, test bench %v: %d messages are listed, and %d bytes kept", name, testBench, listed, r.ring.bytes)
+			}
+		}
+	}
+}
+
+func TestDeletingAQueueWaitsForNoCall(t *testing.T) {
+	r := newRig(t, Options{})
+	r.send()
+	r.inner.afterSend = func() { r.must(r.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: r.queue.ID})) }
+	r.send()
+}
+
+func TestExpiryIsNotGuessedIfThereMayBeOtherNodes(t *testing.T) {
+	for embedded, want := range map[bool]Fate{true: FateExpired, false: FateGone} {
+		r := newRig(t, Options{Embedded: embedded})
+		r.send()
+		r.clock.Advance(time.Hour)
+		if got := r.list()[0].Fate; got != want {
+			t.Errorf("embedded %v: got %s, want %s", embedded, got, want)
+		}
+	}
+}
+
+func TestAPurgeThroughAnotherNodeHidesEarlierMessages(t *testing.T) {
+	r := newRig(t, Options{})
+	r.send()
+	r.must(r.inner.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: r.queue.ID}))
+	r.clock.Advance(time.Second)
+	r.send()
+	if got := r.list(); len(got) != 1 || got[0].Fate != FateVisible {
+		t.Errorf("got %d messages, want only the visible one", len(got))
+	}
+}

@@ -1,0 +1,96 @@
+package api
+
+import (
+	"cmp"
+	"net/http"
+	"strconv"
+
+	"queues/engine"
+	"queues/engine/recent"
+	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
+)
+
+// needRecent refuses a call about recent messages on a server that keeps none.
+func (r *request) needRecent() error {
+	if r.api.o.Recent == nil {
+		return jsonapi.Errorf(http.StatusConflict, "recent_off", "This server keeps no recent messages. Start it with --recent on.")
+	}
+	return nil
+}
+
+func listRecentOfQueue(_ *API, r *request) (any, error) {
+	g, err := r.open(engine.ActionPeek)
+	if err := cmp.Or(err, r.needRecent()); err != nil {
+		return nil, err
+	}
+	return r.recentList(g)
+}
+
+func listRecent(a *API, r *request) (any, error) {
+	if err := cmp.Or(r.mayList(), r.needRecent()); err != nil {
+		return nil, err
+	}
+	s, err := viewFor(r, 0)
+	if err != nil {
+		return nil, err
+	}
+	var queues []engine.Grant
+	for _, q := range s.view.In(r.space) {
+		if !a.o.Recent.Has(q.Queue.ID) || !a.engine.May(r.ctx, r.who, engine.ActionPeek, q.Queue) {
+			continue
+		}
+		g, err := r.noteRead(a.engine.Open(r.ctx, r.who, engine.ActionPeek, q.Queue.Name))
+		switch {
+		case err == nil:
+			queues = append(queues, g)
+		case !engine.HasCode(err, engine.QueueNotFound):
+			return nil, err
+		}
+	}
+	return r.recentList(queues...)
+}
+
+// recentList returns the recent messages of some queues that the query chooses.
+func (r *request) recentList(grants ...engine.Grant) (any, error) {
+	filter, badFilter := queryFilter(r)
+	limit, badLimit := r.limit()
+	full, badFull := r.query.Flag("full")
+	if err := cmp.Or(badFilter, badLimit, badFull, r.acquire(r.api.messageSlots)); err != nil {
+		return nil, err
+	}
+	found, more, err := r.api.o.Recent.List(r.ctx, recent.ListParams{Queues: grants, Matches: filter.Matcher(), Limit: limit})
+	if err != nil {
+		return nil, err
+	}
+	queues := make([]*engine.Queue, len(grants))
+	for i, g := range grants {
+		queues[i] = g.Queue
+	}
+	list := apitypes.RecentList{Messages: []apitypes.RecentRow{}, More: more, OtherNodes: r.otherNodes(), Can: r.can(queues...)}
+	bytes := 0
+	for _, m := range found {
+		if bytes >= engine.MaxPeekBytes {
+			list.More = true
+			break
+		}
+		row := recentRowOf(m)
+		if full {
+			row.Body = m.Body
+			row.Attributes = attributesOf(m.Attributes)
+			bytes += m.HeldSize()
+		}
+		list.Messages = append(list.Messages, row)
+	}
+	return list, nil
+}
+
+// recentRowOf returns a row without Body and Attributes.
+func recentRowOf(m *recent.Message) apitypes.RecentRow {
+	row := rowOf(&m.Peeked)
+	return apitypes.RecentRow{
+		Key: strconv.FormatUint(m.Key, 10), Queue: m.Queue.Name.Name, ID: row.ID, MessageID: row.MessageID, Sent: row.Sent,
+		Size: row.Size, Receives: row.Receives, Group: row.Group, Start: row.Start, Large: row.Large,
+		Fate: m.Fate, Left: stamp(m.Left), By: m.By, Target: m.Target,
+	}
+}

@@ -1,0 +1,115 @@
+package api_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/gateway/admin/api"
+)
+
+func TestRecentTellsFates(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("dlq")
+	e.create("q", redrive("dlq", 2))
+	settle := func(p engine.SettleParams) {
+		p.Handles = []string{e.receive("q", 1)[0].Handle}
+		_, err := e.open("q", engine.ActionAcknowledge).Acknowledge(t.Context(), p)
+		e.must(err)
+	}
+	e.send("q", "dies")
+	for range 3 {
+		e.receive("q", 1)
+		e.elapse(30 * time.Second)
+	}
+	e.send("q", "retried")
+	e.receive("q", 1)
+	e.elapse(30 * time.Second)
+	settle(engine.SettleParams{By: "billing"})
+	e.send("q", "unwanted")
+	settle(engine.SettleParams{By: "billing", Filtered: true})
+	sent := e.send("q", "held", "removed", "moved", "waits")
+	e.receive("q", 1)
+	e.do("DELETE", fmt.Sprint("/api/queues/q/messages/", sent[1].Sequence), nil).status(204)
+	e.do("POST", fmt.Sprint("/api/queues/q/messages/", sent[2].Sequence, "/resend"), `{"to":"dlq","message":{"body":"m"}}`).status(200)
+
+	const fates = "[visible moved removed in_flight filtered deleted dead_lettered]"
+	e.get("/api/queues/q/recent").has("messages.*.start", "[waits moved removed held unwanted retried dies]",
+		"messages.*.fate", fates, "messages.*.receives", "[0 0 0 1 1 2 2]", "messages.1.target", "dlq", "messages.0.body", nil,
+		"messages.5.by", "billing", "messages.5.sent", "2026-03-04T03:01:30.000Z", "messages.5.left", "2026-03-04T03:02:00.000Z",
+		"messages.6.target", "dlq", "messages.6.left", "2026-03-04T03:01:00.000Z", "more", false)
+	e.do("POST", "/api/queues/dlq/purge", `{"confirm":"dlq"}`)
+	e.get("/api/queues/q/recent").has("messages.*.fate", fates)
+
+	// "held" was received, and this queue has had dead letters. So nothing proves that it expired.
+	e.elapse(96 * time.Hour)
+	e.get("/api/queues/q/recent").has("messages.0.fate", "expired", "messages.3.fate", "gone")
+}
+
+func TestRecentKnowsADeadLetterThatWasDeletedAtOnce(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("dlq")
+	e.create("q", redrive("dlq", 1))
+	e.letDie("q", 1)
+	e.consume("dlq", 1)
+	e.get("/api/recent").has("messages.*.queue", "[dlq q]", "messages.*.fate", "[deleted dead_lettered]")
+}
+
+func TestRecentTakesNoMoveForAnExpiry(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q")
+	e.create("other")
+	e.send("q", "m")
+	_, err := e.recent.StartMove(t.Context(), engine.StartMoveParams{Source: e.open("q", engine.ActionPeek).ID, Target: new(named("other"))})
+	e.must(err)
+	_, err = e.recent.Move(t.Context())
+	e.must(err)
+	e.elapse(96 * time.Hour)
+	e.get("/api/queues/q/recent").has("messages.*.fate", "[gone]")
+}
+
+func TestRecentFindsAndGivesWholeMessages(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q.fifo")
+	long := strings.Repeat("x", 2000) + "Needle"
+	for _, body := range []string{long, "again"} {
+		e.do("POST", "/api/queues/q.fifo/messages", `{"messages":[{"body":"`+body+`","group":"g","dedup":"d"}]}`).status(200)
+	}
+	last := e.send("q.fifo", "last")[0]
+	e.consume("q.fifo", 2)
+	const path = "/api/queues/q.fifo/recent"
+	e.get(path+"?find=needle&full=true").has("messages.*.body", []string{long}, "messages.0.group", "g")
+	e.get(path+"?find="+last.ID.String()).has("messages.*.start", "[last]")
+	e.get(path+"?ids=1").has("messages.*.fate", "[duplicate deleted]", "messages.0.start", "again")
+	e.get(path+"?limit=2").has("messages.#", 2, "more", true)
+	e.topic("t")
+	e.publish("t", `"body":"one"`)
+	e.publish("t", `"body":"two"`)
+	e.get("/api/topics/t/messages?find=ONE").has("messages.*.message.body", "[one]")
+}
+
+func TestRecentOfAllQueuesNeedsPeekOnEach(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	for _, name := range []string{"mine", "theirs"} {
+		e.create(name)
+		e.send(name, "m")
+	}
+	e.as("sqs:*", "queue:Peek@mine").get("/api/recent").has("messages.*.queue", "[mine]")
+}
+
+func TestRecentSaysThatItIsOff(t *testing.T) {
+	t.Parallel()
+	e := setup{api: func(o *api.Options) { o.Recent = nil }}.start(t)
+	e.create("q")
+	e.topic("t")
+	for _, path := range []string{"/api/recent", "/api/queues/q/recent", "/api/topics/t/messages"} {
+		e.do("GET", path, nil).fails(409, "recent_off")
+	}
+}

@@ -1,0 +1,32 @@
+package apitypes
+
+import "queues/engine/recent"
+
+// RecentRow is a recent message of a queue, with its fate.
+type RecentRow struct {
+	// Key tells the rows of one node apart. A duplicate has the ids of the earlier message.
+	Key        string      `json:"key"`
+	Queue      string      `json:"queue"`
+	ID         string      `json:"id"`
+	MessageID  string      `json:"messageId"`
+	Sent       Time        `json:"sent"`
+	Size       int         `json:"size"`
+	Receives   int         `json:"receives"`
+	Group      string      `json:"group,omitempty"`
+	Start      string      `json:"start,omitempty"`
+	Body       string      `json:"body,omitempty"`
+	Attributes []Attribute `json:"attributes,omitempty"`
+	Large      *LargeBody  `json:"largeBody,omitempty"`
+	Fate       recent.Fate `json:"fate"`
+	Left       Time        `json:"left,omitzero"`
+	By         string      `json:"by,omitempty"`
+	Target     string      `json:"target,omitempty"`
+}
+
+// RecentList has the last messages of one queue or of all. More is true if older ones match too.
+type RecentList struct {
+	Messages   []RecentRow `json:"messages"`
+	More       bool        `json:"more"`
+	OtherNodes int         `json:"otherNodes"`
+	Can        Can         `json:"can"`
+}

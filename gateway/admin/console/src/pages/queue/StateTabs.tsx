@@ -1,0 +1,17 @@
+import { Tabs } from '../../parts/controls'
+import { param } from '../../state/route'
+import { exact } from '../../text/format'
+import { useShowsRecent } from '../recent/load'
+import { sizeOf, type Queue } from './queue'
+
+export const STATES = { visible: 'Visible', in_flight: 'In flight', delayed: 'Delayed' }
+
+/** The tabs above a queue's messages. If they must be narrow, only the chosen state has one. */
+export function StateTabs({ queue, narrow }: { queue: Queue; narrow: boolean }) {
+  const counts = { visible: queue.visible, in_flight: queue.inFlight, delayed: queue.delayed }
+  const tabs = Object.entries(STATES)
+    .filter(([key]) => !narrow || key === param('state'))
+    .map(([key, text]): [string, string] => [key, `${text} ${exact(counts[key as keyof typeof STATES])}`])
+  if (useShowsRecent(queue.can)) tabs.push(['recent', 'Recent'])
+  return <Tabs name="state" options={[['', `All ${exact(sizeOf(queue))}`], ...tabs]} />
+}

@@ -1,0 +1,47 @@
+import type { Schema } from '../../api/client'
+import { Icon } from '../../parts/Icon'
+import { href, queuePath } from '../../state/route'
+import { count, duration } from '../../text/format'
+
+export type Row = Schema['RecentRow']
+
+const FATES = {
+  visible: ['visible', 'visible', ''],
+  in_flight: ['in flight', 'in_flight', 'flight'],
+  delayed: ['delayed', 'delayed', 'soft'],
+  deleted: ['deleted', 'deleted', 'flight'],
+  filtered: ['filtered out', 'gone', 'soft'],
+  dead_lettered: ['dead-lettered', 'dead', 'dead'],
+  moved: ['resent', 'sent', 'soft'],
+  removed: ['deleted by an operator', 'gone', 'soft'],
+  expired: ['expired', 'warning', 'warn'],
+  duplicate: ['dropped as a duplicate', 'gone', 'soft'],
+  gone: ['gone, not known how', 'gone', 'soft'],
+  unknown: ['not known', 'warning', 'warn'],
+} as const
+
+const took = (ms: number) => (ms < 1000 ? `${Math.max(0, ms)}\u00a0ms` : duration(ms / 1000))
+
+/** "deleted by billing after 40 ms, received 3 times". */
+export function Fate({ row: { fate, by, target, sent, left, receives, messageId } }: { row: Row }) {
+  const [text, icon, tone] = FATES[fate]
+  const find = fate === 'dead_lettered' && messageId // a resend gives it a new id
+  // One receive is no news if it is the one that holds or has deleted the message.
+  const usualReceives = ['deleted', 'filtered', 'in_flight'].includes(fate) ? 1 : 0
+  return (
+    <>
+      <Icon name={icon} tone={tone} /> {text}
+      {by && ` by ${by}`}
+      {target && (
+        <>
+          {' '}
+          to <a href={href(queuePath(target), { find })}>{target}</a>
+        </>
+      )}
+      <span class="soft">
+        {left && ` after ${took(Date.parse(left) - Date.parse(sent))}`}
+        {receives > usualReceives && `, received ${receives > 1 ? count(receives, 'time') : 'once'}`}
+      </span>
+    </>
+  )
+}

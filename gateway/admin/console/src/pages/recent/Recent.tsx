@@ -1,0 +1,150 @@
+import { useMemo } from 'preact/hooks'
+import { api } from '../../api/client'
+import { useAction } from '../../api/useAction'
+import { useChanges } from '../../api/useChanges'
+import { useLoad } from '../../api/useLoad'
+import { fieldsOf, rank } from '../../body/fields'
+import { Send } from '../../dialogs/Send'
+import { draftOf } from '../../dialogs/sending'
+import { Search } from '../../parts/controls'
+import { QueueLink, Time } from '../../parts/figures'
+import { Head } from '../../parts/Head'
+import { Rows } from '../../parts/Rows'
+import { Failure } from '../../parts/states'
+import { dialog } from '../../state/frame'
+import { href, param, queuePath } from '../../state/route'
+import { useStore } from '../../state/store'
+import { count } from '../../text/format'
+import { Brief } from '../queue/MessageTable'
+import type { Queue } from '../queue/queue'
+import { StateTabs } from '../queue/StateTabs'
+import { Fate, type Row } from './Fate'
+import { loadWhole, NOT_KEPT } from './load'
+
+const FIND = 'Find a text or a MessageId'
+
+/** The last messages of all queues. */
+export function RecentPage() {
+  useChanges({ view: 'summary' })
+  return (
+    <>
+      <Head title="Recent messages" about="of all queues">
+        <Search label={FIND} />
+      </Head>
+      <List />
+    </>
+  )
+}
+
+/** The tab of a queue. It is narrow beside the message that is `open`. */
+export const RecentOfQueue = ({ queue, open }: { queue: Queue; open?: string }) => (
+  <section aria-label="Messages">
+    <div class="bar">
+      <StateTabs queue={queue} narrow={!!open} />
+      <Search label={FIND} />
+    </div>
+    <List queue={queue} open={open} />
+  </section>
+)
+
+function List({ queue, open }: { queue?: Queue; open?: string }) {
+  const query = { find: param('find') }
+  const { data, error, phase } = useLoad(
+    [queue?.name, query],
+    signal =>
+      queue
+        ? api('get', '/api/queues/{name}/recent', { name: queue.name, query, signal })
+        : api('get', '/api/recent', { query, signal }),
+    // A queue reports its changes. No call reports those of all queues.
+    { version: queue, rest: () => (queue ? 500 : 2000), unfinished: () => !queue },
+  )
+  const isReading = !!useStore(dialog)
+  const action = useAction()
+  // It only fills the dialog. The reader sends, and on a FIFO queue with a new deduplication id.
+  const sendAgain = (row: Row) =>
+    action.run(async () => {
+      if (row.largeBody) return NOT_KEPT
+      const whole = (await loadWhole(row.queue, row.id)).find(
+        ({ key, messageId }) => key === row.key && messageId === row.messageId,
+      )
+      if (!whole) return 'This node has forgotten that message.'
+      dialog.set(<Send to={row.queue} draft={draftOf(whole)} />)
+    })
+  const offersSend = data?.can.send && !open
+  const messages = data?.messages ?? []
+  const fieldsIn = (row: Row) => fieldsOf(row.start ?? '')
+  // In one queue, the fields that differ come first. The order stays while the list is shown.
+  const order = useMemo(() => (queue ? rank(messages.map(fieldsIn)) : []), [messages.length > 2])
+
+  return (
+    <>
+      <Failure error={action.error ?? error} />
+      <Rows
+        class="recent"
+        caption="Recent messages, newest first"
+        head={() => (
+          <>
+            <th class="time not-phone">Sent</th>
+            {!queue && <th class="queue">Queue</th>}
+            <th>Message</th>
+            <th class="fate">What became of it</th>
+            {offersSend && (
+              <th class="again not-phone">
+                <span class="spoken">Action</span>
+              </th>
+            )}
+          </>
+        )}
+        rows={messages}
+        source={data && phase === 'done' && query.find}
+        rowKey={row => row.key}
+        hold={isReading || !!open}
+      >
+        {rows => (
+          <tbody>
+            {rows.map(row => (
+              <tr key={row.key} aria-current={(row.id === open && row.fate !== 'duplicate') || undefined}>
+                <td class="soft not-phone">
+                  <Time short at={row.sent} />
+                </td>
+                {!queue && (
+                  <td class="cut">
+                    <QueueLink name={row.queue} />
+                  </td>
+                )}
+                <td>
+                  <a
+                    class="row-link brief cut"
+                    href={href(queuePath(row.queue, row.id), { state: 'recent', ...query })}
+                  >
+                    <Brief row={row} fields={fieldsIn(row)} order={order} />
+                  </a>
+                </td>
+                <td class="fate">
+                  <Fate row={row} />
+                </td>
+                {offersSend && (
+                  <td class="again not-phone">
+                    <button class="link" onClick={() => sendAgain(row)}>
+                      Send again
+                    </button>
+                  </td>
+                )}
+              </tr>
+            ))}
+          </tbody>
+        )}
+      </Rows>
+      {data && (
+        <p class="soft above-2">
+          {!data.messages.length && (query.find ? `None has “${query.find}”. ` : 'None yet. ')}
+          {data.more && 'A search finds older ones too. '}
+          This node keeps them in its memory, until a purge or a restart.{' '}
+          {data.otherNodes > 0 &&
+            `What passed only through ${count(data.otherNodes, 'other node')} is missing. `}
+          {!data.can.bodies && data.can.hint}
+        </p>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,22 @@
+import { api, type Schema } from '../../api/client'
+import { useLoad } from '../../api/useLoad'
+import { keepsRecent } from '../../state/frame'
+import { useStore } from '../../state/store'
+
+export const NOT_KEPT =
+  'Its body is binary or over 1 MiB, so this node kept no copy and cannot send it again.'
+
+/** Whether the server keeps recent messages, and the reader may read them. */
+export const useShowsRecent = (can?: { bodies: boolean }) => useStore(keepsRecent) && !!can?.bodies
+
+/** The message with this sequence number and its duplicates, with their bodies. */
+export const loadWhole = async (name: string, id: string, signal?: AbortSignal) =>
+  (await api('get', '/api/queues/{name}/recent', { name, query: { ids: [id], full: true }, signal })).messages
+
+/** What this node remembers of a message that is gone. */
+export function useRemembered({ name, can }: { name: string; can: Schema['Can'] }, id: string | false) {
+  const { data } = useLoad(useShowsRecent(can) && id && [name, id], signal =>
+    loadWhole(name, id as string, signal),
+  )
+  return data?.find(row => row.id === id && row.fate !== 'duplicate')
+}
