@@ -73,7 +73,7 @@ type QueueStats struct {
 // Messages returns how many messages the queue holds.
 func (q *QueueStats) Messages() int64 { return q.Counts.Visible + q.Counts.InFlight + q.Counts.Delayed }
 
-// KeptMinutes is how many full minutes a store keeps before the current one.
+// KeptMinutes is how many full minutes [QueueStats] has before the current one.
 const KeptMinutes = 60
 
 // Minute is what happened in a queue in one minute of the clock.

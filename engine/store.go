@@ -75,6 +75,10 @@ type Store interface {
 	// after a call or Sweep applies them. An overdue message acknowledged before
 	// then does not count as returned.
 	Stats(ctx context.Context, p StatsParams) (StatsResult, error)
+	// Points returns a part of a queue's history, as of the last commit. Like Stats, it changes
+	// nothing and holds up nothing. A purge keeps the history. It lacks the minutes whose next
+	// change came while the disk was full.
+	Points(ctx context.Context, p PointsParams) (PointsResult, error)
 	// Changed returns a channel that is closed once Stats may have something new after
 	// the revision; for a commit of another node, within a second. It does not block.
 	Changed(since Revision) <-chan struct{}

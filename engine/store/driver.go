@@ -118,6 +118,8 @@ type Reader interface {
 	// Minutes returns the closed minutes of queues from a minute on, oldest first. It leaves
 	// out one that cannot be read.
 	Minutes(queues []rules.Number, from int64) (map[rules.Number][]codec.Minute, error)
+	// Blocks returns those of each range, oldest first.
+	Blocks(ranges []BlockRange) ([][]codec.Block, error)
 	// Catalog returns how the queues have changed after a revision. Zero asks for all.
 	Catalog(after int64) (CatalogUpdate, error)
 	// Due returns up to limit queues that need a step ForSweep or ForMove, the most urgent
@@ -186,8 +188,10 @@ type Tx interface {
 	PutChunk(body engine.BodyID, upload rules.Upload, data []byte) error
 	// EndUpload ends an upload, if there is one.
 	EndUpload(body engine.BodyID, now rules.Time) error
-	// Collect removes a bounded number of rows that nothing needs: those of old epochs, memos
-	// and minutes, and the chunks of ended uploads. idle is true if no other work is waiting.
+	// RollUp writes blocks of a history, and deletes what they replace.
+	RollUp(r RollUp) error
+	// Collect removes a bounded number of rows that nothing needs: those of old epochs and
+	// memos, and the chunks of ended uploads. idle is true if no other work is waiting.
 	Collect(now rules.Time, idle bool) (engine.SweepResult, error)
 
 	// Commit writes the changes and makes the transaction durable.
@@ -227,7 +231,7 @@ type CatalogOp uint8
 const (
 	Created CatalogOp = iota
 	Updated
-	// Deleted also removes the state and the move tasks, and makes the messages garbage.
+	// Deleted also removes the state, the history and the move tasks, and makes the messages garbage.
 	Deleted
 )
 

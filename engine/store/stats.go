@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"queues/engine"
+	"queues/engine/internal/codec"
 	"queues/engine/store/internal/rules"
 )
 
@@ -136,18 +137,24 @@ func (r *statsRead) read(from Reader, numbers []rules.Number) (page []engine.Que
 		if !stored.Damaged {
 			stats = stored.State.Stats(oldest[i])
 			r.now = max(r.now, stored.State.Committed)
-			for _, m := range closed[stored.Number] {
-				stats.Minutes = append(stats.Minutes, m.Minute())
-			}
-			open := stored.State.Ledger.Open
-			if r.withMinutes && open.Number >= r.firstMinute {
-				stats.Minutes = append(stats.Minutes, open.Minute())
-			}
+			stats.Minutes = r.minutesOf(closed[stored.Number], stored.State.Ledger.Open)
 		}
 		stats.Queue = e.Queue
 		page = append(page, stats)
 	}
 	return page, nil
+}
+
+func (r *statsRead) minutesOf(closed []codec.Minute, open codec.Minute) (minutes []engine.Minute) {
+	if !r.withMinutes {
+		return nil
+	}
+	for _, m := range append(closed, open) {
+		if m.Number >= r.firstMinute && !m.HasOnlyMarks() {
+			minutes = append(minutes, m.Minute())
+		}
+	}
+	return minutes
 }
 
 // Changed returns a channel that is closed once a queue may have changed after the revision.

@@ -67,17 +67,22 @@ func sweepCall(due []DueQueue) *call {
 		c.others = append(c.others, d.Number)
 	}
 	c.run = func(t *Transaction, _ *rules.Queue) (damage error) {
+		var withOldMinutes []*rules.Queue
 		for _, d := range due {
 			q, err := t.Queue(d.Number)
 			switch {
 			case err == nil && q.Stored().SweepAt == d.At:
 				q.Sweep()
+				if q.NeedsRollUp() {
+					withOldMinutes = append(withOldMinutes, q)
+				}
 			case err == nil || engine.ErrorCode(err) == engine.QueueNotFound: // somebody was quicker
 				t.changes.StaleSweeps = append(t.changes.StaleSweeps, d)
 			default:
 				damage = err
 			}
 		}
+		t.rollUp(withOldMinutes)
 		return damage
 	}
 	return c

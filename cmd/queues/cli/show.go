@@ -30,10 +30,11 @@ type showCommand struct {
 	Name string `arg:"" queue:"" help:"The queue."`
 	ID   string `arg:"" optional:"" help:"One message, by its ID in the list or its MessageId."`
 	Filter
-	State  string `enum:",visible,in-flight,delayed" default:"" placeholder:"STATE" help:"Only messages that are visible, in-flight or delayed."`
-	Newest bool   `help:"List the newest messages, not the oldest."`
-	Recent bool   `help:"List the last messages and what became of them, deleted ones too. \"queues serve\" needs --recent on for that."`
-	Limit  uint16 `short:"n" default:"10" placeholder:"N" help:"Maximum messages to list (${default})."`
+	State  string        `enum:",visible,in-flight,delayed" default:"" placeholder:"STATE" help:"Only messages that are visible, in-flight or delayed."`
+	Newest bool          `help:"List the newest messages, not the oldest."`
+	Recent bool          `help:"List the last messages and what became of them, deleted ones too. \"queues serve\" needs --recent on for that."`
+	Limit  uint16        `short:"n" default:"10" placeholder:"N" help:"Maximum messages to list (${default})."`
+	Since  time.Duration `placeholder:"DURATION" help:"Draw the queue's history over this time, such as 24h or 30d, in place of its messages."`
 }
 
 func (c *showCommand) AfterApply() error {
@@ -52,6 +53,9 @@ func (c *showCommand) Run(ctx context.Context, s *session) error {
 	}
 	if c.ID != "" {
 		return c.showMessage(ctx, s)
+	}
+	if c.Since != 0 {
+		return c.showHistory(ctx, s)
 	}
 	var view struct {
 		Queue    verbatim[apitypes.QueueDetail] `json:"queue"`

@@ -117,3 +117,12 @@ func TestSearchSaysWhatItSkipped(t *testing.T) {
 	w.run(typed(""), "show jobs --find needle").ends(0, "No message matches.", warning)
 	w.run(typed(""), "redrive jobs --to other --find needle --dry-run").ends(0, warning)
 }
+
+func TestShowSince(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	w.run(piped(""), "send jobs a").ends(0)
+	w.run(piped(""), "purge jobs --confirm jobs").ends(0)
+	w.run(typed(""), "show jobs --since 7d").ends(0, "in steps of 6 h", "█", "1 in all", "highest 1 at", "It was purged.")
+	w.run(piped(""), "show jobs --since 1h").ends(0, `"stepSeconds":60`)
+}

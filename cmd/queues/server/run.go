@@ -18,6 +18,7 @@ const adminStopTimeout = time.Second
 // if ctx ended it and everything finished in time.
 func (s *Server) Run(ctx context.Context) error {
 	s.engine.Start()
+	noteStop := recordUptime(ctx, s.engine, s.log)
 	s.triage.Start()
 	stopRetrying := s.startConsumers(ctx)
 	ended := make(chan error, 2)
@@ -53,6 +54,7 @@ func (s *Server) Run(ctx context.Context) error {
 	if stopped != nil {
 		stopped = fmt.Errorf("requests were cut off because they did not end in time: %w", stopped)
 	}
+	noteStop()
 	err = errors.Join(err, stopped, s.Close())
 	for range running {
 		err = errors.Join(err, <-ended)

@@ -1,18 +1,13 @@
 package codec
 
 import (
-	"encoding/binary"
 	"errors"
-	"time"
 
 	"queues/engine"
 )
 
 // ErrLedger is returned for bytes that are not a valid ledger or minute.
 var ErrLedger = errors.New("the stored totals cannot be read")
-
-// MinuteMS is a minute in milliseconds.
-const MinuteMS = 60_000
 
 // Ledger holds the counters in a queue's state. It is stored as one short
 // value, since every commit rewrites it.
@@ -22,105 +17,134 @@ type Ledger struct {
 	LastSendMS, LastReceiveMS int64
 	// Open is the last minute in which the queue changed. It has no row of its own yet.
 	Open Minute
-	// Closed is the number of the newest minute that has a row of its own; zero for none.
-	Closed int64
+	// Closed is the number of the newest minute that has a row of its own, and FirstRow that of
+	// the oldest; zero for none.
+	Closed, FirstRow int64
 }
 
-// Minute is an [engine.Minute] as it is stored.
-type Minute struct {
-	// Number counts minutes from 1970; zero for none.
-	Number        int64
-	Totals        engine.Totals
-	Level, Before engine.Level
+// Change is what one commit does to a queue.
+type Change struct {
+	NowMS  int64
+	Totals engine.Totals
+	// Counts are the sizes afterwards, without Oldest.
+	Counts engine.Counts
+	Marks  engine.Marks
 }
 
-// Record adds a commit's totals and the level after it. The first change in a new minute
-// ends the open one. Record then returns that, and whether it is recent enough to keep.
-func (l *Ledger) Record(nowMS int64, totals engine.Totals, level engine.Level) (ended Minute, keep bool) {
-	if totals == (engine.Totals{}) && level == l.Open.Level {
-		return Minute{}, false
-	}
-	if minute := nowMS / MinuteMS; minute > l.Open.Number {
-		ended = l.Open
-		keep = l.Open.Number >= max(1, minute-engine.KeptMinutes)
-		l.Open = Minute{Number: minute, Before: ended.Level}
-	}
-	l.Totals.Add(totals)
-	l.Open.Totals.Add(totals)
-	l.Open.Level = level
-	if totals.Sent > 0 {
-		l.LastSendMS = nowMS
-	}
-	if totals.Received > 0 {
-		l.LastReceiveMS = nowMS
-	}
-	return ended, keep
+func (l *Ledger) isNews(c *Change) bool {
+	hasSameSizes := c.Counts.Level() == l.Open.Level && c.Counts.Delayed == l.Open.Delayed
+	return c.Totals != engine.Totals{} || c.Marks != 0 || !hasSameSizes
 }
 
-// Minute returns the minute in the engine's form.
-func (m *Minute) Minute() engine.Minute {
-	return engine.Minute{Start: time.UnixMilli(m.Number * MinuteMS).UTC(), Totals: m.Totals, Level: m.Level, Before: m.Before}
+// BeginsMinute reports whether a change is the first of a new minute. [Ledger.BeginMinute]
+// must then come before [Ledger.Record].
+func (l *Ledger) BeginsMinute(c *Change) bool {
+	return c.NowMS/MinuteMS > l.Open.Number && l.isNews(c)
 }
 
-// fields returns the numbers in their stored order.
-func (m *Minute) fields() [14]*int64 {
-	t := &m.Totals
-	return [...]*int64{
-		&m.Number, &m.Level.Visible, &m.Level.InFlight, &m.Before.Visible, &m.Before.InFlight,
-		&t.Sent, &t.Received, &t.Undone, &t.Deleted, &t.Returned, &t.DeadLettered, &t.DeadArrived, &t.Expired, &t.SentBytes,
+// BeginMinute ends the open minute, and returns it. Its Number is zero if there was none.
+// oldestMS is when the oldest message before this commit was sent; zero for none.
+func (l *Ledger) BeginMinute(nowMS, oldestMS int64) (ended Minute) {
+	ended = l.Open
+	ended.OldestSecond = oldestMS / 1000
+	l.Open = Minute{
+		Number: nowMS / MinuteMS, Level: ended.Level, Before: ended.Level,
+		Detail: Detail{Delayed: ended.Delayed, DelayedBefore: ended.Delayed, OldestSecondBefore: ended.OldestSecond},
 	}
+	if oldestMS != 0 {
+		l.Open.PeakAgeSeconds = max(0, nowMS/1000-ended.OldestSecond)
+	}
+	return ended
 }
 
-// fields returns the numbers that are stored before the open minute.
-func (l *Ledger) fields() [12]*int64 {
-	t := &l.Totals
-	return [...]*int64{
-		&l.LastSendMS, &l.LastReceiveMS, &l.Closed,
-		&t.Sent, &t.Received, &t.Undone, &t.Deleted, &t.Returned, &t.DeadLettered, &t.DeadArrived, &t.Expired, &t.SentBytes,
+// NoteRow says that a minute gets a row.
+func (l *Ledger) NoteRow(number int64) {
+	l.Closed = number
+	if l.FirstRow == 0 {
+		l.FirstRow = number
 	}
 }
 
-// Append appends the stored form.
-func (m *Minute) Append(b []byte) []byte {
-	for _, n := range m.fields() {
-		b = binary.AppendUvarint(b, uint64(*n))
+// Record adds a change to the totals and to the open minute.
+func (l *Ledger) Record(c *Change) {
+	if !l.isNews(c) {
+		return
+	}
+	l.Totals.Add(c.Totals)
+	m := &l.Open
+	m.Totals.Add(c.Totals)
+	m.Level = c.Counts.Level()
+	m.Delayed = c.Counts.Delayed
+	m.PeakVisible = max(m.PeakVisible, c.Counts.Visible)
+	m.PeakInFlight = max(m.PeakInFlight, c.Counts.InFlight)
+	m.PeakDelayed = max(m.PeakDelayed, c.Counts.Delayed)
+	m.Marks |= int64(c.Marks)
+	if c.Totals.Sent > 0 {
+		l.LastSendMS = c.NowMS
+	}
+	if c.Totals.Received > 0 {
+		l.LastReceiveMS = c.NowMS
+	}
+}
+
+// totalFields returns the numbers in their stored order.
+func totalFields(t *engine.Totals) [9]*int64 {
+	return [...]*int64{&t.Sent, &t.Received, &t.Undone, &t.Deleted, &t.Returned, &t.DeadLettered, &t.DeadArrived, &t.Expired, &t.SentBytes}
+}
+
+func appendTotals(b []byte, t *engine.Totals) []byte {
+	for _, n := range totalFields(t) {
+		b = appendNumbers(b, *n)
 	}
 	return b
 }
 
-// Append appends the stored form.
-func (l *Ledger) Append(b []byte) []byte {
-	for _, n := range l.fields() {
-		b = binary.AppendUvarint(b, uint64(*n))
+func (d *reader) totals() (t engine.Totals) {
+	for _, n := range totalFields(&t) {
+		*n = d.number()
 	}
-	return l.Open.Append(b)
+	return t
 }
 
-// DecodeMinute reads what [Minute.Append] wrote.
-func DecodeMinute(b []byte) (m Minute, err error) {
-	d := reader{rest: b}
-	for _, n := range m.fields() {
-		*n = int64(d.uvarint())
-	}
-	if d.failed || len(d.rest) > 0 {
-		return Minute{}, ErrLedger
-	}
-	return m, nil
+// Append appends the stored form, without what [Ledger.AppendDetail] has.
+func (l *Ledger) Append(b []byte) []byte {
+	b = appendNumbers(b, l.LastSendMS, l.LastReceiveMS, l.Closed)
+	return l.Open.appendCounters(appendTotals(b, &l.Totals))
 }
 
 // DecodeLedger reads what [Ledger.Append] wrote. Empty input is an empty
 // ledger.
-func DecodeLedger(b []byte) (l Ledger, err error) {
+func DecodeLedger(b []byte) (Ledger, error) {
 	if len(b) == 0 {
-		return l, nil
+		return Ledger{}, nil
 	}
 	d := reader{rest: b}
-	for _, n := range l.fields() {
-		*n = int64(d.uvarint())
-	}
-	// A failed reader has no bytes left, so DecodeMinute fails too.
-	if l.Open, err = DecodeMinute(d.rest); err != nil {
-		return Ledger{}, err
+	l := Ledger{LastSendMS: d.number(), LastReceiveMS: d.number(), Closed: d.number(), Totals: d.totals(), Open: d.minute()}
+	if d.failed || len(d.rest) > 0 {
+		return Ledger{}, ErrLedger
 	}
 	return l, nil
+}
+
+// HasDetail reports whether [Ledger.AppendDetail] has anything to store.
+func (l *Ledger) HasDetail() bool { return l.FirstRow != 0 || l.Open.Detail != Detail{} }
+
+// AppendDetail appends what older versions do not know. They keep those bytes as they are.
+func (l *Ledger) AppendDetail(b []byte) []byte {
+	return l.Open.Detail.append(appendNumbers(b, l.FirstRow, l.Open.Number))
+}
+
+// ReadDetail reads what [Ledger.AppendDetail] wrote at the start of b, and returns the rest.
+func (l *Ledger) ReadDetail(b []byte) (rest []byte, err error) {
+	d := reader{rest: b}
+	l.FirstRow = d.number()
+	number := d.number()
+	detail := d.detail()
+	if d.failed {
+		return nil, ErrLedger
+	}
+	if number == l.Open.Number { // else an older version has begun another minute since
+		l.Open.Detail = detail
+	}
+	return d.rest, nil
 }

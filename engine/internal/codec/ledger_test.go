@@ -40,7 +40,7 @@ func TestLedgerAllocatesNothing(t *testing.T) {
 	stored := make([]byte, 0, 128)
 	n := testing.AllocsPerRun(10, func() {
 		l, _ := DecodeLedger(stored)
-		l.Record(MinuteMS, engine.Totals{Sent: 1}, engine.Level{})
+		l.Record(&Change{NowMS: MinuteMS, Totals: engine.Totals{Sent: 1}})
 		stored = l.Append(stored[:0])
 	})
 	if n > 0 {

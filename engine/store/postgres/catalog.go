@@ -182,6 +182,8 @@ func (t *transaction) deleteQueue(c store.CatalogChange) {
 		t.write(deleteSweepSQL, st.SweepAt, number)
 	}
 	t.write(deleteTasksSQL, number)
+	t.write(deleteMinutesSQL, number)
+	t.write(deleteBlocksSQL, number)
 	t.discardMessages(number, st.Epoch, c.At)
 	t.write(deleteQueueSQL, number)
 	t.write(trimDeletionsSQL, c.At.Back(deletionMemory))

@@ -76,6 +76,7 @@ var damages = []struct {
 	{"parked messages that differ", `update delivery set place = 3 where place = 11`},
 	{"parked messages that differ", func(s *rules.State) { s.Parked = "\x07\x03\x01\x01" }},
 	{"the wrong list", `update delivery set list = null where place = 11`},
+	{"a part of a history that cannot be read", `insert into history values (1, 1, 0, 'x')`},
 	{"a minute that cannot be read", `insert into minute values (1, 1, 'x')`},
 	{"without its source", `update move set queue = 999`},
 	{"tasks that cannot be read", `update move set tasks = '['`},

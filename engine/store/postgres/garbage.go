@@ -95,10 +95,6 @@ const (
 	oldGroupsSQL = `with old as (select ctid, emptied from grp where emptied < $2 and emptied >= $3 order by emptied limit $1 for update skip locked),
 		gone as (delete from grp where ctid = any(array(select ctid from old)))
 		select emptied from old offset $1 - 1`
-	oldMinutesSQL = `with old as (select ctid, minute, queue from minute where minute > 0 and minute < $2 and (minute, queue) >= ($3, $4)
-			order by minute, queue limit $1 for update skip locked),
-		gone as (delete from minute where ctid = any(array(select ctid from old)))
-		select minute, queue from old offset $1 - 1`
 	oldClearedSQL = `with old as (select ctid, at from cleared where at > 0 and at < $2 and at >= $3 order by at limit $1 for update skip locked),
 		gone as (delete from cleared where ctid = any(array(select ctid from old)))
 		select at from old offset $1 - 1`
@@ -111,14 +107,13 @@ type oldRowKind struct {
 	kept []any
 }
 
-const oldRowKinds = 4
+const oldRowKinds = 3
 
 func oldRowsAt(now int64) [oldRowKinds]oldRowKind {
 	now -= lateCommit // a running transaction uses an earlier time
 	return [...]oldRowKind{
 		{oldMemosSQL, []any{rules.Generation(rules.Time(now)) - 1, 0, uuid.Nil}},
 		{oldGroupsSQL, []any{now - keptGroups}},
-		{oldMinutesSQL, []any{now/codec.MinuteMS - engine.KeptMinutes - 1, 0}},
 		{oldClearedSQL, []any{now - keptCleared}},
 	}
 }

@@ -19,7 +19,7 @@ const (
 		exists (select from queue) or exists (select from record where kind > '\x00' and kind <> 'handle-keys') or exists (select from arrival), nextval('number')`
 	// Rows left by deleted queues may collide with the imported numbers.
 	importClearSQL = `delete from garbage; delete from message; delete from delivery; delete from grp; delete from memo;
-		delete from minute; delete from dropped; delete from cleared; delete from upload; delete from piece;
+		delete from minute; delete from history; delete from dropped; delete from cleared; delete from upload; delete from piece;
 		delete from record where kind = 'handle-keys'`
 	importMetaSQL   = `update meta set secret = $1, renewed = greatest(renewed, $2) where one`
 	importNumberSQL = `select setval('number', $1)`

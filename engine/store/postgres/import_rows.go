@@ -35,6 +35,8 @@ func (im *importer) row(row transfer.Row) error {
 			r.Generation, int64(r.Epoch), [16]byte(r.Key), firstVersion, int64(r.At), int64(r.Until), r.Value)
 	case transfer.Minute:
 		return im.add(table{"minute", "queue minute figures"}, 0, int64(r.Queue), r.Number, r.Append(nil))
+	case transfer.Block:
+		return im.add(table{"history", "queue step start points"}, len(r.Data), int64(r.Queue), r.Step, r.Start, r.Data)
 	case transfer.MoveTasks:
 		return im.moveTasks(r)
 	case transfer.Record:

@@ -61,6 +61,7 @@ var bigTables = map[string]string{
 	"memo":     `1, q, g, i, i, ''`,
 	"alarm":    `q, i`,
 	"minute":   `q, i, ''`,
+	"history":  `q, 1, i, ''`,
 	"garbage":  `i`,
 	"move":     `q, i, i, i, ''`,
 	"moving":   `i`,

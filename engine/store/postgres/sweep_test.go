@@ -49,10 +49,10 @@ func TestSweepCollectsOldRows(t *testing.T) {
 	b.time.Advance(7 * time.Minute)
 	b.sweepAll()
 	b.wantRows(0, "memo", "grp")
-	b.wantRows(1, "minute", "cleared")
+	b.wantRows(1, "cleared")
 	b.time.Advance(15 * 24 * time.Hour)
 	b.sweepAll()
-	b.wantRows(0, "minute", "cleared")
+	b.wantRows(0, "cleared")
 }
 
 func TestSweepPassesADamagedQueue(t *testing.T) {

@@ -17,10 +17,9 @@ var (
 	readQueues = newStatement("queues.read", `SELECT `+queueColumns+` FROM queues`)
 	putQueue   = newStatement("queue.put", `INSERT INTO queues (`+queueColumns+`) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
 		ON CONFLICT (number) DO UPDATE SET (revision, settings, tags, modified) = (excluded.revision, excluded.settings, excluded.tags, excluded.modified)`)
-	deleteQueue        = newStatement("queue.delete", `DELETE FROM queues WHERE number = ?`)
-	deleteState        = newStatement("state.delete", `DELETE FROM states WHERE queue = ?`)
-	deleteMoveTasks    = newStatement("move_tasks.delete", `DELETE FROM move_tasks WHERE source = ?`)
-	deleteQueueMinutes = newStatement("minutes.delete", `DELETE FROM minutes WHERE queue = ?`)
+	deleteQueue     = newStatement("queue.delete", `DELETE FROM queues WHERE number = ?`)
+	deleteState     = newStatement("state.delete", `DELETE FROM states WHERE queue = ?`)
+	deleteMoveTasks = newStatement("move_tasks.delete", `DELETE FROM move_tasks WHERE source = ?`)
 
 	readDeletedName  = newStatement("name.read", `SELECT deleted FROM deleted_names WHERE account = ? AND region = ? AND name = ?`)
 	putDeletedName   = newStatement("name.put", `REPLACE INTO deleted_names (account, region, name, deleted) VALUES (?, ?, ?, ?)`)
@@ -98,7 +97,7 @@ func (t *tx) changeCatalog(c *store.CatalogChange) error {
 
 func (t *tx) deleteQueue(c *store.CatalogChange) error {
 	t.w.retire(c.State.State)
-	for _, sql := range [...]*statement{deleteQueue, deleteState, deleteSweep, deleteMoveTasks, deleteQueueMinutes} {
+	for _, sql := range [...]*statement{deleteQueue, deleteState, deleteSweep, deleteMoveTasks, deleteMinutes, deleteBlocks} {
 		if err := t.session.exec(sql, int64(c.Entry.Number)); err != nil {
 			return err
 		}

@@ -30,8 +30,8 @@ func CheckFile(ctx context.Context, path string) error {
 func rowRules() datafile.Rules {
 	return datafile.Rules{
 		ToStart: func(ctx context.Context, c *sqlitedb.Conn) error { return checkTables(ctx, c, startRules) },
-		All: func(ctx context.Context, c *sqlitedb.Conn, current bool) error {
-			if !current {
+		All: func(ctx context.Context, c *sqlitedb.Conn, isLegacy bool) error {
+			if isLegacy {
 				return errors.Join(checkTables(ctx, c, fileRules), checkLegacy(ctx, c))
 			}
 			return errors.Join(checkTables(ctx, c, fileRules), checkRows(ctx, c), checkTables(ctx, c, tableRules))
@@ -103,6 +103,14 @@ func checkRows(ctx context.Context, c *sqlitedb.Conn) error {
 	if err != nil {
 		return err
 	}
+	blocks := selectBlocks
+	hasHistory, err := c.Int(`SELECT count(*) FROM sqlite_schema WHERE name = 'history'`)
+	if err != nil {
+		return err
+	}
+	if hasHistory == 0 { // a backup of schema 10
+		blocks = `SELECT 1 WHERE false`
+	}
 	checker := check.New(lastNumber)
 	s := rowScanner{checker}
 	for _, table := range []struct {
@@ -117,6 +125,7 @@ func checkRows(ctx context.Context, c *sqlitedb.Conn) error {
 		{checkGroupsSQL, s.group},
 		{selectMemos, s.memo},
 		{`SELECT queue, minute, data FROM minutes`, s.minute},
+		{blocks, s.block},
 		{`SELECT source, tasks, due FROM move_tasks`, s.moveTasks},
 		{`SELECT queue, chunks, bytes, until, body FROM uploads`, s.upload},
 		{`SELECT body, count(*), min(number), max(number) FROM chunks GROUP BY body`, s.chunks},
@@ -172,6 +181,8 @@ func (s rowScanner) memo(r sqlitedb.Row) {
 }
 
 func (s rowScanner) minute(r sqlitedb.Row) { s.to.Minute(rules.Number(r.Int(0)), r.Int(1), r.Blob(2)) }
+
+func (s rowScanner) block(r sqlitedb.Row) { s.to.Block(rules.Number(r.Int(3)), scanBlock(r)) }
 
 func (s rowScanner) moveTasks(r sqlitedb.Row) {
 	s.to.MoveTasks(rules.Number(r.Int(0)), r.Blob(1), r[2] != nil)

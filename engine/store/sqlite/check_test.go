@@ -79,6 +79,7 @@ var damages = []struct {
 	{"an upload that differs", `UPDATE uploads SET chunks = 2`},
 	{"parked messages that differ", `UPDATE deliveries SET place = 3 WHERE place = 11`},
 	{"parked messages that differ", func(s *rules.State) { s.Parked = "\x07\x03\x01\x01" }},
+	{"a part of a history that cannot be read", `INSERT INTO history VALUES (1, 1, 0, x'01')`},
 	{"a minute that cannot be read", `INSERT INTO minutes VALUES (1, 1, x'01')`},
 	{"without its source", `UPDATE move_tasks SET source = 999`},
 	{"tasks that cannot be read", `UPDATE move_tasks SET tasks = x'5b'`},
@@ -110,7 +111,7 @@ func TestCheckFindsDamage(t *testing.T) {
 		case func(*rules.State):
 			err = errors.Join(err, changeState(do))
 		}
-		found := rowRules().All(t.Context(), c, true)
+		found := rowRules().All(t.Context(), c, false)
 		if found == nil || !strings.Contains(found.Error(), d.want) {
 			t.Errorf("%v: found %v, want %q", d.do, found, d.want)
 		}

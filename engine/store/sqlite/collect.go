@@ -22,11 +22,6 @@ var (
 	deleteMemos     = newStatement("collect.memos", `DELETE FROM memos WHERE (generation, epoch, key) IN (
 		SELECT generation, epoch, key FROM memos WHERE generation = ? LIMIT ?) RETURNING 1`)
 
-	firstMinute   = newStatement("collect.first_minute", `SELECT min(minute) FROM minutes`)
-	lastMinute    = newStatement("collect.last_minute", `SELECT max(minute) FROM minutes`)
-	deleteMinutes = newStatement("collect.minutes", `DELETE FROM minutes WHERE (queue, minute) IN (
-		SELECT queue, minute FROM minutes INDEXED BY minutes_age WHERE minute < ? LIMIT ?) RETURNING 1`)
-
 	freePages = newStatement("collect.free_pages", `PRAGMA freelist_count`)
 	vacuum    = newStatement("collect.vacuum", `PRAGMA incremental_vacuum(256)`)
 )
@@ -58,7 +53,7 @@ func (t *tx) Collect(now rules.Time, idle bool) (engine.SweepResult, error) {
 		c.left = idleRows
 	}
 	writes := c.writes
-	for _, step := range [...]func() error{c.chunks, c.epochs, c.memos, c.minutes} {
+	for _, step := range [...]func() error{c.chunks, c.epochs, c.memos} {
 		if err := step(); err != nil {
 			return engine.SweepResult{}, err
 		}
@@ -174,21 +169,6 @@ func (c *collector) memos() error {
 	}
 	removed, err := c.remove(deleteMemos, generation, c.left)
 	c.left -= removed
-	return err
-}
-
-// minutes removes those of more than an hour ago. An idle store wakes only for the last one.
-func (c *collector) minutes() error {
-	first, err := c.number(firstMinute, -1)
-	if err != nil || first < 0 {
-		return err
-	}
-	if kept := c.now.Minute() - engine.KeptMinutes; first < kept {
-		_, err := c.remove(deleteMinutes, kept, c.left)
-		return err
-	}
-	last, err := c.number(lastMinute, first)
-	c.next = min(c.next, rules.Time((last+engine.KeptMinutes+1)*codec.MinuteMS))
 	return err
 }
 

@@ -88,23 +88,32 @@ func TestMemosLeave(t *testing.T) {
 	f.wantRows("memos", 0)
 }
 
-func TestMinutesLeave(t *testing.T) {
+func TestMinutesAreRolledUpAndLeaveWithTheirQueue(t *testing.T) {
 	t.Parallel()
 	f := open(t)
 	q := f.create("q")
-	for range engine.KeptMinutes + 5 {
-		f.clock.advance(time.Minute)
+	f.clock.set(f.clock.Now().Truncate(24 * time.Hour).Add(24 * time.Hour))
+	for range 5 {
 		f.send(q, 1)
+		f.clock.advance(30 * time.Minute)
 	}
-	f.reopen()
-	next := f.sweep().Next
-	f.wantRows("minutes", engine.KeptMinutes)
-	if want := f.clock.Now().Truncate(time.Minute).Add(time.Hour); !next.Equal(want) {
-		t.Errorf("the next sweep is at %v, want %v", next, want)
-	}
-	f.clock.set(next)
+	f.sweep()
+	f.wantRows("minutes", 2)
+	f.wantRows("history", 3)
+
+	f.clock.advance(5 * 24 * time.Hour)
+	f.send(q, 1)
 	f.sweep()
 	f.wantRows("minutes", 0)
+	f.wantRows("history", 2) // its minutes are over three days old
+
+	f.clock.advance(time.Minute)
+	f.send(q, 1)
+	if err := f.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: q.ID}); err != nil {
+		t.Fatal(err)
+	}
+	f.wantRows("minutes", 0)
+	f.wantRows("history", 0)
 }
 
 func TestChunksLeaveSoonAndInSteps(t *testing.T) {

@@ -101,8 +101,7 @@ func (t *tx) writeQueue(c *rules.Changes) error {
 			t.putMemo(state.Epoch, generation, &c.Memos[i])
 		}
 	}
-	// On a full disk the room that is left is for deletions.
-	if c.Minute.Number != 0 && t.w.reserve.held {
+	if c.Minute.Number != 0 {
 		t.putMinute(c.Queue, &c.Minute)
 	}
 	for body, change := range c.Bodies {

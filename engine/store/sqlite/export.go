@@ -72,6 +72,7 @@ func (x export) all(committed rules.Time) error {
 		{query: exportQueuesSQL, each: x.queue},
 		{query: exportMemosSQL, each: func(r sqlitedb.Row) error { return x.yield(scanMemo(r)) }, args: []any{int64(committed)}},
 		{query: exportMinutesSQL, each: x.minute},
+		{query: selectBlocks, each: x.block},
 		{query: exportTasksSQL, each: x.moveTasks},
 		{query: selectRecords, each: func(r sqlitedb.Row) error { return x.yield(transfer.Record{Record: scanRecord(r)}) }},
 		{query: exportNamesSQL, each: x.deletedName},
@@ -131,6 +132,10 @@ func (x export) minute(r sqlitedb.Row) error {
 		return err
 	}
 	return x.yield(transfer.Minute{Queue: rules.Number(r.Int(0)), Minute: m})
+}
+
+func (x export) block(r sqlitedb.Row) error {
+	return x.yield(transfer.Block{Queue: rules.Number(r.Int(3)), Block: scanBlock(r)})
 }
 
 func (x export) moveTasks(r sqlitedb.Row) error {

@@ -64,6 +64,8 @@ func (w rowWriter) put(row transfer.Row, now rules.Time) error {
 		w.putMemo(r.Epoch, r.Generation, &r.Memo)
 	case transfer.Minute:
 		w.putMinute(r.Queue, &r.Minute)
+	case transfer.Block:
+		return w.putBlock(r.Queue, r.Block)
 	case transfer.MoveTasks:
 		return w.PutMoveTasks(r.Source, r.Tasks, now)
 	case transfer.Record:

@@ -46,7 +46,8 @@ var seeks = map[string]string{
 	"deliveries.delete": "PRIMARY KEY (epoch=? AND id>? AND id<?)",
 	"collect.groups":    "groups_key (epoch=?)",
 	"collect.memos":     "PRIMARY KEY (generation=? AND epoch=? AND key=?)",
-	"collect.minutes":   "PRIMARY KEY (queue=? AND minute=?)",
+	"minutes.trim":      "PRIMARY KEY (queue=? AND minute<?)",
+	"history.read":      "(queue=? AND step=? AND start>?)",
 }
 
 // TestPlans checks that no statement gets slower as the data grows.

@@ -22,12 +22,12 @@ var ErrSnapshotSize = snapshot.ErrSize
 // wipeSQL empties all tables but meta and counters.
 const wipeSQL = `DELETE FROM queues; DELETE FROM states; DELETE FROM messages; DELETE FROM deliveries; DELETE FROM groups;
 	DELETE FROM memos; DELETE FROM sweeps; DELETE FROM minutes; DELETE FROM move_tasks; DELETE FROM garbage;
-	DELETE FROM uploads; DELETE FROM chunks; DELETE FROM records; DELETE FROM deleted_names`
+	DELETE FROM history; DELETE FROM uploads; DELETE FROM chunks; DELETE FROM records; DELETE FROM deleted_names`
 
 var forgetDeletedName = newStatement("name.forget", `DELETE FROM deleted_names WHERE account = ? AND region = ? AND name = ?`)
 
 // Snapshot is the state of a store at one moment, in memory, for the test bench. It lacks
-// the store's secret, purged messages, uploads and the statistics of single minutes.
+// the store's secret, purged messages, uploads and the history.
 type Snapshot struct {
 	Saved            time.Time
 	Queues, Messages int64

@@ -97,7 +97,7 @@ func prove(ctx context.Context, scratch *sqlitedb.Conn, rows *snapshot.Rows, acc
 	if err := (rowWriter{s}).load(rows.Restore(snapshot.Target{Now: rows.Saved}, nil)); err != nil {
 		return err
 	}
-	if err := rowRules().All(ctx, scratch, true); err != nil {
+	if err := rowRules().All(ctx, scratch, false); err != nil {
 		return err
 	}
 	return scratch.Query(readQueues.text, func(r sqlitedb.Row) error {

@@ -73,6 +73,9 @@ type modelQueue struct {
 	// stats are as of the last commit, and did is what the one in progress adds.
 	stats engine.QueueStats
 	did   engine.Totals
+	marks engine.Marks
+	// points are its minutes.
+	points []engine.Point
 
 	// groups, turns and lined are the line of groups of a FIFO queue.
 	groups map[string]*modelGroup

@@ -265,6 +265,7 @@ func (m *Model) moveAs(q, target *modelQueue, msg *modelMessage, n engine.NewMes
 	there := m.settled(target, now)
 	begin := target.turn(now)
 	q.remove(msg)
+	q.marks |= engine.Redriven
 	content := copyMessage(n.Message)
 	delay := target.Delay
 	content.ID = engine.MessageID(uuid.New())

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -160,6 +161,9 @@ func (m *Model) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 		report.Ready = len(q.messages)
 		report.Due = q.next(now)
 	}
+	if p.Touch && !reflect.DeepEqual(changed.Settings.Clone(), q.Settings.Clone()) {
+		q.marks |= engine.Configured
+	}
 	q.Settings = changed.Settings.Clone()
 	q.Tags = maps.Clone(changed.Tags)
 	if q.Kind == engine.FIFO {
@@ -219,6 +223,7 @@ func (m *Model) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error
 	clear(q.attempts)
 	q.purged = now
 	q.stats.LastPurge = now
+	q.marks |= engine.Purged
 	m.world.tell(engine.Report{Queue: q.ID, Ready: held})
 	return nil
 }

@@ -37,7 +37,11 @@ func (w *world) record(q *modelQueue) {
 	before := q.stats.Counts
 	q.did = engine.Totals{}
 	s.Counts, s.Bytes = q.measure()
-	if did == (engine.Totals{}) && s.Counts == before {
+	isQuiet := did == engine.Totals{} && s.Counts == before
+	if !isQuiet || q.marks != 0 {
+		q.addPoint(w.latest, before, did)
+	}
+	if isQuiet {
 		return
 	}
 	w.change(q.ID)

@@ -83,6 +83,10 @@ func (n *nodes) Counts(ctx context.Context, p engine.QueueID) (engine.Counts, er
 	return n.next().Counts(ctx, p)
 }
 
+func (n *nodes) Points(ctx context.Context, p engine.PointsParams) (engine.PointsResult, error) {
+	return n.next().Points(ctx, p)
+}
+
 // Stats and Changed ask the same node each time: a revision is one node's.
 func (n *nodes) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsResult, error) {
 	return n.all[0].Stats(ctx, p)

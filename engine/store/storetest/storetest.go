@@ -80,6 +80,7 @@ func areas(f Features) []area {
 		{"Counts", countsTests()},
 		{"Totals", totalsTests()},
 		{"Stats", statsTests()},
+		{"Points", pointsTests()},
 		{"ByteLimits", byteLimitTests()},
 		{"Reports", reportsTests()},
 		{"Sweep", sweepTests()},

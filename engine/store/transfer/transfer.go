@@ -74,6 +74,12 @@ type Minute struct {
 	codec.Minute
 }
 
+// Block is a packed part of a queue's history.
+type Block struct {
+	Queue rules.Number
+	codec.Block
+}
+
 // MoveTasks are the tasks of a source that has any.
 type MoveTasks struct {
 	Source rules.Number
@@ -95,6 +101,7 @@ func (Chunk) isRow()       {}
 func (Group) isRow()       {}
 func (Memo) isRow()        {}
 func (Minute) isRow()      {}
+func (Block) isRow()       {}
 func (MoveTasks) isRow()   {}
 func (Record) isRow()      {}
 func (DeletedName) isRow() {}

@@ -30,9 +30,18 @@ const cutOff = "\n\"THIS EXPORT WAS CUT OFF: MESSAGES ARE MISSING"
 
 const csvHead = "id,messageId,state,sent,arrived,receives,size,source,group,dedup,sender,trace,attributes,body\r\n"
 
+// wantsCSV reads the parameter format, or else the header Accept.
+func (r *request) wantsCSV(otherFormat string) (bool, error) {
+	if !r.query.Has("format") {
+		return strings.HasPrefix(r.x.Request.Header.Get("Accept"), "text/csv"), nil
+	}
+	format, err := r.query.Choice("format", otherFormat, "csv")
+	return format == "csv", err
+}
+
 func (a *API) exportMessages(r *request) (any, error) {
 	filter, errFilter := queryFilter(r)
-	format, errFormat := r.query.Choice("format", "jsonl", "csv")
+	asCSV, errFormat := r.wantsCSV("jsonl")
 	complete, errComplete := r.query.Flag("complete")
 	if err := errors.Join(errFilter, errFormat, errComplete); err != nil {
 		return nil, err
@@ -52,7 +61,8 @@ func (a *API) exportMessages(r *request) (any, error) {
 	}
 	e := export{exportFormat: jsonFormat, complete: complete}
 	contentType := "application/jsonl"
-	if format == "csv" || !r.query.Has("format") && strings.HasPrefix(r.x.Request.Header.Get("Accept"), "text/csv") {
+	format := "jsonl"
+	if asCSV {
 		e.exportFormat = csvFormat
 		format = "csv"
 		contentType = "text/csv; charset=utf-8"

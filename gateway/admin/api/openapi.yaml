@@ -477,6 +477,25 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         <<: *errors
+  /api/queues/{name}/history:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    get:
+      operationId: getHistory
+      summary: Show what happened in a queue over a range of time
+      description: >-
+        Returns the periods that overlap the range, about 1,000 at most. Minutes are kept for 3 days, hours for 15 months, and days for as long as the queue.
+        `Accept: text/csv` returns a row for each period. Needs sqs:GetQueueAttributes.
+      parameters:
+        - {name: from, in: query, schema: {type: string, default: 24h}, description: "A time in RFC 3339, or how long ago, such as `90m` or `7d`."}
+        - {name: to, in: query, schema: {type: string}, description: "Like `from`, and excluded. The default is now."}
+        - {name: step, in: query, schema: {type: string}, description: "The least length of a period, such as `1h`. The server rounds it up to one that fits and is still kept."}
+        - {name: format, in: query, schema: {type: string, enum: [json, csv]}, description: "For links, which cannot set Accept."}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {$ref: '#/components/schemas/QueueHistory'}}, text/csv: {}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
   /api/queues/{name}/messages.jsonl:
     parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
     get:
@@ -1416,6 +1435,52 @@ components:
         deleted: {$ref: '#/components/schemas/Series'}
         dead: {allOf: [{$ref: '#/components/schemas/Series'}], description: Messages in its dead-letter queue.}
         arrived: {allOf: [{$ref: '#/components/schemas/Series'}], description: Dead letters that came here.}
+    QueueHistory:
+      type: object
+      additionalProperties: false
+      required: [from, stepSeconds, sums, last, peak, marks]
+      properties:
+        from: {type: string, format: date-time, description: The start of the first period. Days begin at midnight UTC.}
+        stepSeconds: {type: integer}
+        sums:
+          description: What happened in each period.
+          type: object
+          additionalProperties: false
+          required: [sent, received, deleted, returned, deadLettered, deadArrived, expired, sentBytes]
+          properties:
+            sent: {$ref: '#/components/schemas/PeriodValues'}
+            received: {$ref: '#/components/schemas/PeriodValues'}
+            deleted: {$ref: '#/components/schemas/PeriodValues'}
+            returned: {$ref: '#/components/schemas/PeriodValues'}
+            deadLettered: {$ref: '#/components/schemas/PeriodValues'}
+            deadArrived: {$ref: '#/components/schemas/PeriodValues'}
+            expired: {$ref: '#/components/schemas/PeriodValues'}
+            sentBytes: {$ref: '#/components/schemas/PeriodValues'}
+        last: {allOf: [{$ref: '#/components/schemas/PeriodSizes'}], description: The sizes at the end of each period.}
+        peak: {allOf: [{$ref: '#/components/schemas/PeriodSizes'}], description: The highest sizes in each period.}
+        marks: {type: array, items: {$ref: '#/components/schemas/Mark'}, description: The oldest first.}
+    PeriodSizes:
+      description: "`oldest` is the age of the oldest message, in seconds."
+      type: object
+      additionalProperties: false
+      required: [visible, inFlight, delayed, oldest]
+      properties:
+        visible: {$ref: '#/components/schemas/PeriodValues'}
+        inFlight: {$ref: '#/components/schemas/PeriodValues'}
+        delayed: {$ref: '#/components/schemas/PeriodValues'}
+        oldest: {$ref: '#/components/schemas/PeriodValues'}
+    PeriodValues:
+      description: One value for each period. It is null if no server ran, or the queue did not exist yet.
+      type: array
+      items: {type: integer, nullable: true}
+    Mark:
+      type: object
+      additionalProperties: false
+      required: [at, kind]
+      properties:
+        at: {type: string, format: date-time, description: Exact for an alarm. For the others it is the start of their period.}
+        kind: {type: string, enum: [purged, configured, redriven, alarm_fired, alarm_ended]}
+        alarm: {type: string}
     Target:
       description: Where the dead letters of a queue go.
       type: object

@@ -87,6 +87,8 @@ var matrix = map[string]struct{ request, needs string }{
 	"subscribeQueue":       {`POST /topics/t/subscriptions {"queue":"q"}`, "sns:Subscribe@t " + seeing},
 	"unsubscribeFromTopic": {"DELETE /topics/t/subscriptions/SUB", "sns:Unsubscribe@t " + seeing},
 
+	"getHistory": {"GET /queues/q/history", "sqs:GetQueueAttributes@q"},
+
 	"listUpstreams":  {"GET /upstreams", "sqs:ListQueues"},
 	"getUpstream":    {"GET /queues/moved/upstream", "sqs:GetQueueAttributes@moved"},
 	"putUpstream":    {`PUT /queues/moved/upstream {"url":"` + upstreamURL + `moved","profile":"other"}`, moving},

@@ -28,6 +28,7 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"deleteQueue":     (*API).deleteQueue,
 	"purgeQueue":      (*API).purgeQueue,
 	"dismissNotice":   (*API).dismissNotice,
+	"getHistory":      getHistory,
 	"listDeadLetters": (*API).listDeadLetters,
 	"getWiring":       (*API).getWiring,
 	"applyFile":       (*API).applyFile,

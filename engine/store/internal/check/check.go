@@ -168,6 +168,13 @@ func (c *Checker) Minute(number rules.Number, minute int64, stored []byte) {
 	}
 }
 
+// Block takes a row of a queue's history.
+func (c *Checker) Block(number rules.Number, b codec.Block) {
+	if _, err := b.Unpack(nil); err != nil {
+		c.Report("a part of a history that cannot be read", "number %d, step %d, minute %d", number, b.Step, b.Start)
+	}
+}
+
 // MoveTasks takes the tasks of a source. active is whether the driver lists it for steps.
 func (c *Checker) MoveTasks(source rules.Number, stored []byte, active bool) {
 	tasks, err := rules.DecodeMoveTasks(stored)

@@ -80,9 +80,10 @@ func rowChange(existed, exists bool) RowChange {
 // a new commit waits for the standby. So with replicated such an answer writes the state.
 func (q *Queue) Changes(replicated bool) Changes {
 	w := &q.rows
+	minute := q.record()
 	c := Changes{
 		Queue: q.Number, Kind: q.Kind, Now: q.now, Before: &q.stored, Assumed: w.memos.assumed,
-		Messages: w.changedMessages, Bodies: q.bodies, Report: q.report,
+		Messages: w.changedMessages, Bodies: q.bodies, Minute: minute, Report: q.report,
 	}
 	for _, g := range w.changedGroups {
 		g.members.saveFloor()
@@ -104,10 +105,6 @@ func (q *Queue) Changes(replicated bool) Changes {
 	worthWaking := offering{q: q}.any() || nextSweep <= q.now || purged
 	if !worthWaking {
 		c.Report.Ready = 0
-	}
-	if ended, keep := state.Ledger.Record(int64(q.now), q.totals, state.Counts().Level()); keep {
-		c.Minute = ended
-		state.Ledger.Closed = ended.Number
 	}
 
 	changed := len(c.Messages) > 0 || len(c.Bodies) > 0 || *state != q.stored

@@ -46,7 +46,7 @@ func (q *Queue) Purge(epoch Epoch, cooldown time.Duration) error {
 	q.State.LastID = old.LastID
 	q.State.Ledger = old.Ledger
 	q.State.Newer = old.Newer
-	q.pending = pending{tx: q.tx, now: q.now, totals: q.totals}
+	q.pending = pending{tx: q.tx, now: q.now, totals: q.totals, marks: q.marks | engine.Purged}
 	q.report.Ready = int(old.Count[InFlight]) // room under an in-flight limit
 	q.rows.endTx()
 	q.rows.clear()

@@ -41,6 +41,7 @@ type pending struct {
 	// confirm is true if an answer rests on earlier commits: see [Queue.Changes].
 	confirm bool
 	totals  engine.Totals
+	marks   engine.Marks
 	report  engine.Report
 }
 

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"encoding/binary"
 	"errors"
 	"strings"
 
@@ -160,8 +161,11 @@ func (s *State) eachNumber(pending *int64, visit func(*int64)) {
 	}
 }
 
-// parkedTag begins the field Parked, which the first version takes for a part of Newer.
-const parkedTag = "\x01"
+// These begin Parked and the ledger's detail, which older versions take for parts of Newer.
+const (
+	parkedTag = "\x01"
+	detailTag = "\x02"
+)
 
 // Encode returns the stored form.
 func (s *State) Encode() []byte {
@@ -171,11 +175,16 @@ func (s *State) Encode() []byte {
 	}
 	b := make([]byte, 0, 256)
 	s.eachNumber(&pending, func(n *int64) { b = appendNumbers(b, *n) })
-	added := s.Newer
+	added := make([]byte, 0, 64)
 	if s.Parked != "" {
-		added = string(appendText([]byte(parkedTag), s.Parked)) + added
+		added = appendText(append(added, parkedTag...), s.Parked)
 	}
-	return s.Ledger.Append(appendText(b, added))
+	if s.Ledger.HasDetail() {
+		added = s.Ledger.AppendDetail(append(added, detailTag...))
+	}
+	added = append(added, s.Newer...)
+	b = append(binary.AppendUvarint(b, uint64(len(added))), added...)
+	return s.Ledger.Append(b)
 }
 
 // DecodeState reads what [State.Encode] wrote, or returns [ErrState].
@@ -199,5 +208,12 @@ func DecodeState(b []byte) (State, error) {
 		return State{}, ErrState
 	}
 	s.Ledger = ledger
+	if tagged, ok := strings.CutPrefix(s.Newer, detailTag); ok {
+		rest, err := s.Ledger.ReadDetail([]byte(tagged))
+		if err != nil {
+			return State{}, ErrState
+		}
+		s.Newer = string(rest)
+	}
 	return s, nil
 }

@@ -106,7 +106,8 @@ func (r *restore) queue(q transfer.Queue) transfer.Queue {
 	s.RenewedID = 0 // it is about the history of the store that saved it
 	// The minutes start over.
 	s.Ledger.Closed = 0
-	s.Ledger.Open = codec.Minute{Level: s.Ledger.Open.Level}
+	s.Ledger.FirstRow = 0
+	s.Ledger.Open = codec.Minute{Level: s.Ledger.Open.Level, Detail: codec.Detail{Delayed: s.Count[rules.Delayed]}}
 	return q
 }
 

@@ -68,7 +68,7 @@ func Save(from transfer.Source, now rules.Time, keep func(transfer.Record)) (*Ro
 
 func isNeeded(row transfer.Row, now rules.Time) bool {
 	switch r := row.(type) {
-	case transfer.Minute:
+	case transfer.Minute, transfer.Block:
 		return false
 	case transfer.DeletedName:
 		return r.At > now.Back(keptNames)

@@ -23,6 +23,7 @@ const (
 	queuesSQL     = `select number, revision, slug, account, region, name, kind, settings, tags from queue`
 	statesSQL     = `select queue, version, token, epoch, latest, bytes, data from state`
 	sweepsSQL     = `select queue, at from alarm`
+	blocksSQL     = `select queue, step, start, points from history`
 	minutesSQL    = `select queue, minute, figures from minute`
 	memosSQL      = `select epoch, generation, version, at, coalesce(until, at + 300000), value from memo`
 	tasksSQL      = `select queue, coalesce(tasks, '[]'), moving.queue is not null from move full join moving using (queue)`
@@ -44,7 +45,7 @@ func Run(ctx context.Context, c *pgx.Conn) (findings []error, err error) {
 		return nil, err
 	}
 	a := &audit{checker: check.New(lastNumber)}
-	for _, step := range []func(){a.garbage, a.queues, a.states, a.sweeps, a.messages, a.bodies, a.groups, a.positions, a.memos, a.minutes, a.tasks} {
+	for _, step := range []func(){a.garbage, a.queues, a.states, a.sweeps, a.messages, a.bodies, a.groups, a.positions, a.memos, a.minutes, a.blocks, a.tasks} {
 		step()
 	}
 	if err := c.SendBatch(ctx, &a.batch).Close(); err != nil {
@@ -109,6 +110,12 @@ func (a *audit) memos() {
 			a.checker.Report("a deduplication id or attempt that cannot be", "epoch %d, version %d", epoch, version)
 		}
 	})
+}
+
+func (a *audit) blocks() {
+	var number rules.Number
+	var b codec.Block
+	a.each(blocksSQL, []any{&number, &b.Step, &b.Start, &b.Data}, func() { a.checker.Block(number, b) })
 }
 
 func (a *audit) minutes() {

@@ -25,7 +25,7 @@ import (
 
 // Version is the number of the last migration. Each node records it in the
 // table node.
-const Version = 7
+const Version = 9
 
 //go:embed migrations/*.sql
 var files embed.FS

@@ -99,7 +99,7 @@ func TestOlderSchemaGetsTheReserve(t *testing.T) {
 	if err := Migrate(t.Context(), s.conn, s.name, Roles{Serve: role}); err != nil {
 		t.Fatal(err)
 	}
-	s.exec("drop table full_disk; drop function resize_reserve; delete from migration where number > 3")
+	s.exec("drop table full_disk, history; drop function resize_reserve; delete from migration where number > 3")
 	server := s.another()
 	server.exec("set role " + role)
 	server.upgrade(3, "needs a migration")

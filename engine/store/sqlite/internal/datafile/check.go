@@ -85,5 +85,5 @@ func checkAll(ctx context.Context, c *sqlitedb.Conn, rules Rules) error {
 	if !isLegacy(version) {
 		tables = errors.Join(checkSchema(c, version), checkCounters(c))
 	}
-	return errors.Join(tables, checkMeta(c), rules.All(ctx, c, version == int64(SchemaVersion())), c.Exec("COMMIT"))
+	return errors.Join(tables, checkMeta(c), rules.All(ctx, c, isLegacy(version)), c.Exec("COMMIT"))
 }

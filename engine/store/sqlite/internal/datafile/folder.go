@@ -47,9 +47,9 @@ type Options struct {
 type Rules struct {
 	// ToStart checks the rows needed at startup, for any size and any schema from 10 on.
 	ToStart func(context.Context, *sqlitedb.Conn) error
-	// All checks everything. If current is false, the schema is older than the
-	// rules, and it checks the file's integrity and what it can of the rows.
-	All func(ctx context.Context, c *sqlitedb.Conn, current bool) error
+	// All checks everything. Of legacy data it checks the file's integrity, and what it
+	// can of the rows.
+	All func(ctx context.Context, c *sqlitedb.Conn, isLegacy bool) error
 }
 
 // Folder is a data folder that this process owns. Ownership ends with the

@@ -104,15 +104,20 @@ func (q *queue) minutes() error {
 // updateLedger counts the expired messages that were left out.
 func (q *queue) updateLedger() error {
 	ledger := &q.state.Ledger
-	level := q.state.Counts().Level()
+	change := codec.Change{NowMS: int64(q.Committed), Totals: engine.Totals{Expired: q.expired}, Counts: q.state.Counts()}
+	ledger.Open.Delayed = change.Counts.Delayed
 	if ledger.Open.Number == 0 {
-		ledger.Open.Level = level // its messages are from before anything was counted
+		ledger.Open.Level = change.Counts.Level() // its messages are from before anything was counted
 	}
-	ended, keep := ledger.Record(int64(q.Committed), engine.Totals{Expired: q.expired}, level)
-	if !keep {
+	var ended codec.Minute
+	if ledger.BeginsMinute(&change) {
+		ended = ledger.BeginMinute(change.NowMS, 0)
+	}
+	ledger.Record(&change)
+	if ended.Number == 0 {
 		return nil
 	}
-	ledger.Closed = ended.Number
+	ledger.NoteRow(ended.Number)
 	return q.yield(transfer.Minute{Queue: q.number, Minute: ended})
 }
 

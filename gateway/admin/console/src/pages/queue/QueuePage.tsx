@@ -12,6 +12,7 @@ import { dialog, status } from '../../state/frame'
 import { here, href, param, queuePath } from '../../state/route'
 import { count, day, figure } from '../../text/format'
 import { ConsumerPage } from '../consumers/ConsumerPage'
+import { HistoryPage } from '../history/HistoryPage'
 import { Message } from '../message/Message'
 import { RecentOfQueue } from '../recent/Recent'
 import { Triage } from '../triage/Triage'
@@ -37,6 +38,8 @@ export function QueuePage({ name, id, consumer }: { name: string; id?: string; c
       <Failure error={error} />
       {consumer ? (
         <ConsumerPage key={consumer} queue={queue} name={consumer} />
+      ) : view === 'history' && !id ? (
+        <HistoryPage queue={queue} />
       ) : view === 'triage' && !id ? (
         <Triage queue={queue} />
       ) : (
@@ -74,7 +77,7 @@ function Top({ queue }: { queue: Queue }) {
         title={name}
         about={`${stageOf(queue)}${queue.kind === 'fifo' ? 'FIFO' : 'standard'}, created ${day(queue.created, 'long')}`}
       >
-        {queue.isDeadLetterQueue && <ViewTabs queue={queue} current="queue" />}
+        <ViewTabs queue={queue} current="queue" />
         {can.send && <button onClick={openSend}>Send a message</button>}
         {can.configure && <button onClick={toggleHold}>{onHold ? 'Release the hold' : 'Put on hold'}</button>}
         {can.purge && <button onClick={() => dialog.set(<Purge queue={queue} />)}>Purge</button>}

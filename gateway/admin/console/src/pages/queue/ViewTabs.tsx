@@ -1,14 +1,21 @@
 import { href, queuePath } from '../../state/route'
 import type { Queue } from './queue'
 
-/** Any queue can be shown as a plain queue, or for choosing among its messages. */
-export const ViewTabs = ({ queue, current }: { queue: Queue; current: 'triage' | 'queue' }) => (
-  <div class="tabs">
-    <a href={href(queuePath(queue.name), { as: 'triage' })} aria-current={current === 'triage'}>
-      Triage
+type View = 'triage' | 'queue' | 'history'
+
+/** The views of a queue. Any queue can be shown for triage, but only one with dead letters offers it. */
+export function ViewTabs({ queue, current }: { queue: Queue; current: View }) {
+  const tab = (as: View, text: string) => (
+    <a href={href(queuePath(queue.name), { as })} aria-current={current === as}>
+      {text}
     </a>
-    <a href={href(queuePath(queue.name), { as: 'queue' })} aria-current={current === 'queue'}>
-      As a queue
-    </a>
-  </div>
-)
+  )
+  const offersTriage = queue.isDeadLetterQueue || current === 'triage'
+  return (
+    <div class="tabs">
+      {offersTriage && tab('triage', 'Triage')}
+      {tab('queue', offersTriage ? 'As a queue' : 'Now')}
+      {tab('history', 'History')}
+    </div>
+  )
+}

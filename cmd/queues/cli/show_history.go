@@ -1,0 +1,107 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/engine/monitor/diagnose"
+	"queues/gateway/admin/apitypes"
+)
+
+// chartWidth is about how many periods a chart has.
+const chartWidth = 40
+
+var markTexts = map[string]string{
+	"purged": "It was purged", "configured": "Its settings changed", "redriven": "Messages were resent from it",
+	"alarm_fired": "Fired: the alarm", "alarm_ended": "Ended: the alarm",
+}
+
+// showHistory is "queues show --since".
+func (c *showCommand) showHistory(ctx context.Context, s *session) error {
+	query := url.Values{"from": {c.Since.String()}}
+	if !s.json {
+		query.Set("step", max(c.Since/chartWidth, time.Minute).String())
+	}
+	var got verbatim[apitypes.QueueHistory]
+	if err := s.Get(ctx, queuePath(c.Name)+"/history", query, &got); err != nil {
+		return err
+	}
+	if s.json {
+		s.out.JSON(got)
+		return nil
+	}
+	h := &got.v
+	s.out.Say(terminal.Bold, "%s since %s, in steps of %s", c.Name, s.clock(h.From.Time), period(h.StepSeconds))
+	s.out.BlankLine()
+	s.out.Fields(
+		sumRow("Sent", h.Sums["sent"]),
+		sumRow("Received", h.Sums["received"]),
+		sumRow("Deleted", h.Sums["deleted"]),
+		sumRow("Came back", h.Sums["returned"]),
+		sumRow("Became dead letters", h.Sums["deadLettered"]),
+		sumRow("Dead letters arrived", h.Sums["deadArrived"]),
+		sumRow("Expired", h.Sums["expired"]),
+		s.peakRow("Visible", h, "visible", number),
+		s.peakRow("In flight", h, "inFlight", number),
+		s.peakRow("Delayed", h, "delayed", number),
+		s.peakRow("Age of the oldest", h, "oldest", func(seconds int64) string { return diagnose.Age(time.Duration(seconds) * time.Second) }),
+	)
+	s.out.BlankLine()
+	for _, m := range h.Marks {
+		s.out.Say(terminal.Plain, "%s  %s.", s.clock(m.At.Time), strings.TrimSpace(markTexts[m.Kind]+" "+m.Alarm))
+	}
+	s.out.Say(terminal.Dim, "A dot is zero. A blank is a time without a server, or before the queue. Series of only zeros are left out.")
+	return nil
+}
+
+// sumRow is empty for a series of zeros.
+func sumRow(title string, values []*int64) terminal.Row {
+	var sum int64
+	for _, v := range values {
+		sum += valueOf(v)
+	}
+	if sum == 0 {
+		return terminal.Cells(title, "")
+	}
+	return terminal.Cells(title, fmt.Sprintf("|%s|  %s in all", chart(values), number(sum)))
+}
+
+// peakRow is empty for a series of zeros.
+func (s *session) peakRow(title string, h *apitypes.QueueHistory, name string, format func(int64) string) terminal.Row {
+	values := h.Peak[name]
+	at, top := highest(values)
+	if top == 0 {
+		return terminal.Cells(title, "")
+	}
+	start := h.From.Add(time.Duration(int64(at)*h.StepSeconds) * time.Second)
+	return terminal.Cells(title, fmt.Sprintf("|%s|  highest %s at %s", chart(values), format(top), s.clock(start)))
+}
+
+func highest(values []*int64) (at int, top int64) {
+	for i, v := range values {
+		if valueOf(v) > top {
+			at = i
+			top = *v
+		}
+	}
+	return at, top
+}
+
+// chart draws values in block characters. Only zero is as low as a dot.
+func chart(values []*int64) string {
+	blocks := []rune("·▁▂▃▄▅▆▇█")
+	_, top := highest(values)
+	top = max(top, 1)
+	drawn := make([]rune, len(values))
+	for i, v := range values {
+		drawn[i] = ' '
+		if v != nil {
+			drawn[i] = blocks[(*v*int64(len(blocks)-1)+top-1)/top]
+		}
+	}
+	return string(drawn)
+}

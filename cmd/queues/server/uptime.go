@@ -1,0 +1,26 @@
+package server
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"queues/engine"
+	"queues/engine/history"
+)
+
+// uptimeTimeout keeps a store in trouble from delaying a start or a stop.
+const uptimeTimeout = 3 * time.Second
+
+// recordUptime tells the history that this server runs, until stopped is called.
+func recordUptime(ctx context.Context, e *engine.Engine, log *slog.Logger) (stopped func()) {
+	note := func(write func(context.Context, *engine.Engine) error) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), uptimeTimeout)
+		defer cancel()
+		if err := write(ctx, e); err != nil {
+			log.LogAttrs(ctx, slog.LevelInfo, "the history cannot record this start or stop", slog.Any("error", err))
+		}
+	}
+	note(history.NoteStart)
+	return func() { note(history.NoteStop) }
+}

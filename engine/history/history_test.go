@@ -1,0 +1,119 @@
+package history
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/engine"
+	"queues/engine/enginetest"
+)
+
+func TestStep(t *testing.T) {
+	t.Parallel()
+	now := time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
+	for _, c := range []struct{ ago, length, asked, want time.Duration }{
+		{time.Hour, time.Hour, 0, time.Minute},
+		{day, day, 0, 2 * time.Minute},
+		{day, day, 20 * time.Minute, 30 * time.Minute},
+		{3 * day, time.Hour, 0, time.Minute},
+		{3*day + time.Minute, time.Hour, time.Minute, time.Hour},
+		{30 * day, 30 * day, 0, time.Hour},
+		{456 * day, 456 * day, 0, 12 * time.Hour},
+		{459 * day, day, 0, day},
+		{2500 * day, 2500 * day, 0, 3 * day},
+	} {
+		from := now.Add(-c.ago)
+		if got := stepFor(Range{From: from, To: from.Add(c.length), Step: c.asked}, now); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
+// world has one queue, which was created at the start of a minute.
+type world struct {
+	*testing.T
+	engine  *engine.Engine
+	name    engine.QueueName
+	created time.Time
+}
+
+func inWorld(t *testing.T, test func(w *world)) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := enginetest.New(t, enginetest.Options{Engine: engine.Options{Clock: engine.NewSystemClock()}}).Engine
+		w := &world{T: t, engine: e, name: engine.QueueName{Namespace: engine.Namespace{Account: "1", Region: "r"}, Name: "q"}, created: time.Now()}
+		w.must(NoteStart(t.Context(), e))
+		_, err := e.CreateQueue(t.Context(), engine.Principal{}, engine.CreateQueueParams{Name: w.name, Settings: engine.Settings{Retention: day, MaxMessageBytes: 1024}})
+		w.must(err)
+		test(w)
+	})
+}
+
+func (w *world) must(err error) {
+	w.Helper()
+	if err != nil {
+		w.Fatal(err)
+	}
+}
+
+func (w *world) open(action engine.Action) engine.Grant {
+	g, err := w.engine.Open(w.Context(), engine.Principal{}, action, w.name)
+	w.must(err)
+	return g
+}
+
+func (w *world) send() {
+	_, err := w.open(engine.ActionSend).Send(w.Context(), []engine.NewMessage{{Message: engine.Message{Body: "a"}}})
+	w.must(err)
+}
+
+// want takes "sent/visible/age" of each period, or "-" for a gap.
+func (w *world) want(r Range, periods string) {
+	w.Helper()
+	series, err := Read(w.Context(), w.engine, w.open(engine.ActionInspect), r)
+	w.must(err)
+	var got []string
+	for _, p := range series.Periods {
+		text := fmt.Sprintf("%d/%d/%.0f", p.Sent, p.Peak.Visible, p.Peak.Age.Seconds())
+		if p.IsGap {
+			text = "-"
+		}
+		got = append(got, text)
+	}
+	if strings.Join(got, " ") != periods {
+		w.Errorf("got  %s\nwant %s", strings.Join(got, " "), periods)
+	}
+}
+
+func TestQuietTimesAreFilled(t *testing.T) {
+	inWorld(t, func(w *world) {
+		time.Sleep(90 * time.Second)
+		w.send()
+		time.Sleep(2 * time.Minute)
+		w.send()
+		w.must(w.open(engine.ActionPurge).Purge(w.Context()))
+		w.send()
+		time.Sleep(100 * time.Second)
+		w.want(Range{From: w.created.Add(-time.Minute)}, "- 0/0/0 1/1/30 0/1/90 2/2/120 0/1/90 0/1/100")
+		w.want(Range{From: w.created.Add(2 * time.Minute), To: w.created.Add(3 * time.Minute)}, "0/1/90")
+		w.want(Range{From: w.created, Step: 5 * time.Minute}, "3/2/120 0/1/100")
+	})
+}
+
+func TestTimeWithoutAServerIsAGap(t *testing.T) {
+	inWorld(t, func(w *world) {
+		time.Sleep(90 * time.Second)
+		w.must(NoteStop(w.Context(), w.engine))
+		time.Sleep(2 * time.Minute)
+		w.must(NoteStart(w.Context(), w.engine))
+		time.Sleep(2 * time.Minute)
+		w.send()
+		time.Sleep(3 * time.Minute) // it crashes somewhere in this time
+		w.must(NoteStart(w.Context(), w.engine))
+		time.Sleep(time.Second)
+		w.want(Range{From: w.created}, "0/0/0 0/0/0 - 0/0/0 0/0/0 1/1/30 - - 0/1/181")
+	})
+}

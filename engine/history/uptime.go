@@ -1,0 +1,80 @@
+package history
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"queues/engine"
+)
+
+// maxGaps bounds the record. An older gap looks like a quiet time.
+const maxGaps = 500
+
+// gap is a time in which no server is known to have run.
+type gap struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
+}
+
+// uptime is the record of when the store's servers ran. Only a start and a stop write it.
+type uptime struct {
+	// Seen is the last start or stop of any node.
+	Seen time.Time `json:"seen"`
+	// IsStopped is true if that was the stop of the last node.
+	IsStopped bool  `json:"stopped,omitempty"`
+	Gaps      []gap `json:"gaps,omitempty"`
+}
+
+const uptimeKey = "server"
+
+var uptimes = engine.Records[uptime]{Kind: "uptime", Decode: func(r engine.Record) (u uptime) {
+	if json.Unmarshal(r.Value, &u) != nil {
+		return uptime{}
+	}
+	return u
+}}
+
+// NoteStart records the time since a server last ran, unless another node is running. After a crash
+// or a restore, that time begins with the last send or receive. Call it before the first request.
+func NoteStart(ctx context.Context, e *engine.Engine) error {
+	_, err := uptimes.Update(ctx, e, uptimeKey, func(u uptime) (*uptime, error) {
+		now := e.Clock().Now()
+		lastRan, err := lastRan(ctx, e, u)
+		if !lastRan.IsZero() && now.Sub(lastRan) >= time.Minute {
+			u.Gaps = append(u.Gaps, gap{From: lastRan, To: now})
+		}
+		return &uptime{Seen: now, Gaps: u.Gaps[max(0, len(u.Gaps)-maxGaps):]}, err
+	})
+	return err
+}
+
+// lastRan returns zero if no gap ends now.
+func lastRan(ctx context.Context, e *engine.Engine, u uptime) (time.Time, error) {
+	switch {
+	case u.IsStopped:
+		return u.Seen, nil
+	case u.Seen.IsZero() || e.Nodes() > 1:
+		return time.Time{}, nil
+	}
+	all, err := e.Hidden().Stats(ctx, engine.StatsParams{})
+	last := u.Seen
+	for i := range all.Queues {
+		for _, t := range [...]time.Time{all.Queues[i].LastSend, all.Queues[i].LastReceive} {
+			if t.After(last) {
+				last = t
+			}
+		}
+	}
+	return last, err
+}
+
+// NoteStop records that this node stops.
+func NoteStop(ctx context.Context, e *engine.Engine) error {
+	_, err := uptimes.Update(ctx, e, uptimeKey, func(u uptime) (*uptime, error) {
+		u.Seen = e.Clock().Now()
+		u.IsStopped = e.Nodes() == 1
+		return &u, nil
+	})
+	return err
+}

@@ -1,0 +1,133 @@
+package store
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+	"queues/engine/store/internal/rules"
+)
+
+// BlockRange asks for the blocks of a queue's history that have the step of a key, from that key on.
+type BlockRange struct {
+	Queue rules.Number
+	codec.BlockKey
+}
+
+// RollUp moves minutes of a locked queue from their own rows into blocks.
+type RollUp struct {
+	Queue rules.Number
+	// Before is the number of the first minute that keeps its row.
+	Before int64
+	// Blocks are new, or replace those with their keys.
+	Blocks []codec.Block
+	// Kept has the oldest block to keep of each step. Other steps keep all.
+	Kept []codec.BlockKey
+}
+
+// Points returns a part of a queue's history. It takes no lock.
+func (s *Store) Points(ctx context.Context, p engine.PointsParams) (engine.PointsResult, error) {
+	return onQueue(ctx, s, p.Queue, func(e *Entry, result *engine.PointsResult) error {
+		return s.driver.View(ctx, ForInspection, func(from Reader) (err error) {
+			*result, err = s.readPoints(from, e.Number, p)
+			return err
+		})
+	})
+}
+
+// readPoints joins the blocks, the minutes that have rows, and the open one.
+func (s *Store) readPoints(from Reader, queue rules.Number, p engine.PointsParams) (none engine.PointsResult, _ error) {
+	states, err := from.States([]rules.Number{queue})
+	switch {
+	case err != nil:
+		return none, err
+	case len(states) == 0:
+		return none, ErrQueueNotFound
+	case states[0].Damaged:
+		return none, errDamagedState
+	}
+	state := states[0].State
+	oldest := state.OldestQueries()
+	if err := from.Read(oldest); err != nil {
+		return none, err
+	}
+	first := p.Resolution.Start(p.From)
+	blocks, err := from.Blocks([]BlockRange{{Queue: queue, BlockKey: codec.BlockAt(p.Resolution, first)}})
+	if err != nil {
+		return none, err
+	}
+	rows, err := from.Minutes([]rules.Number{queue}, first.UnixMilli()/codec.MinuteMS)
+	if err != nil {
+		return none, err
+	}
+
+	counts := state.Stats(oldest).Counts
+	counts.Oldest = counts.Oldest.Truncate(time.Second)
+	points := extend(blocks[0], p.Resolution, rows[queue])
+	if state.Ledger.Open.Number != 0 {
+		open := state.Ledger.Open.Point()
+		open.Last = counts
+		points = engine.AppendPoint(points, p.Resolution, open)
+	}
+	points = slices.DeleteFunc(points, func(point engine.Point) bool { return point.Start.Before(first) })
+	return engine.PointsResult{Points: points, Counts: counts, Now: max(state.Committed, s.driver.Now().Now).UTC()}, nil
+}
+
+// extend returns the points of blocks and of the minutes after them.
+func extend(blocks []codec.Block, r engine.Resolution, minutes []codec.Minute) (points []engine.Point) {
+	for _, b := range blocks {
+		points, _ = b.Unpack(points) // a hole must not hide the rest, and "queues check" reports it
+	}
+	for i := range minutes {
+		points = engine.AppendPoint(points, r, minutes[i].Point())
+	}
+	return points
+}
+
+// rollUp packs the old minutes of queues into the blocks of every resolution, with two reads for all.
+func (t *Transaction) rollUp(queues []*rules.Queue) {
+	if len(queues) == 0 {
+		return
+	}
+	var numbers []rules.Number
+	for _, q := range queues {
+		numbers = append(numbers, q.Number)
+	}
+	rows := must(t.driver.Minutes(numbers, 0))
+	var ranges []BlockRange
+	for _, q := range queues {
+		first := q.Now().UTC()
+		if minutes := rows[q.Number]; len(minutes) > 0 {
+			first = minutes[0].Minute().Start
+		}
+		for _, r := range engine.Resolutions {
+			ranges = append(ranges, BlockRange{Queue: q.Number, BlockKey: codec.BlockAt(r, first)})
+		}
+	}
+	blocks := must(t.driver.Blocks(ranges))
+	for i, q := range queues {
+		rules.Abort(t.driver.RollUp(rollUpOf(q, rows[q.Number], blocks[i*len(engine.Resolutions):])))
+	}
+}
+
+// rollUpOf takes all rows of a queue's minutes, and its last blocks in each resolution.
+func rollUpOf(q *rules.Queue, minutes []codec.Minute, blocks [][]codec.Block) RollUp {
+	change := RollUp{Queue: q.Number, Before: q.RollUpBefore()}
+	q.RolledUp(0)
+	if i := slices.IndexFunc(minutes, func(m codec.Minute) bool { return m.Number >= change.Before }); i >= 0 {
+		q.RolledUp(minutes[i].Number)
+		minutes = minutes[:i]
+	}
+	if len(minutes) == 0 {
+		return change
+	}
+	for i, r := range engine.Resolutions {
+		change.Blocks = append(change.Blocks, codec.Pack(r, extend(blocks[i], r, minutes))...)
+		if r.Kept() > 0 {
+			change.Kept = append(change.Kept, codec.BlockAt(r, q.Now().UTC().Add(-r.Kept())))
+		}
+	}
+	return change
+}

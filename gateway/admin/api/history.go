@@ -1,0 +1,136 @@
+package api
+
+import (
+	"cmp"
+	"encoding/csv"
+	"slices"
+	"strconv"
+	"time"
+
+	"queues/engine"
+	"queues/engine/history"
+	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
+)
+
+// The names of the series, in the order of [sumsOf] and [sizesOf].
+var (
+	sumNames  = []string{"sent", "received", "deleted", "returned", "deadLettered", "deadArrived", "expired", "sentBytes"}
+	sizeNames = []string{"visible", "inFlight", "delayed", "oldest"}
+)
+
+func sumsOf(t engine.Totals) []int64 {
+	return []int64{t.Sent, t.Delivered(), t.Deleted, t.Returned, t.DeadLettered, t.DeadArrived, t.Expired, t.SentBytes}
+}
+
+func sizesOf(p engine.Peak) []int64 {
+	return []int64{p.Visible, p.InFlight, p.Delayed, int64(p.Age / time.Second)}
+}
+
+var markKinds = []struct {
+	mark engine.Marks
+	name string
+}{{engine.Purged, "purged"}, {engine.Configured, "configured"}, {engine.Redriven, "redriven"}}
+
+// longestRange bounds the times that a caller may name.
+const longestRange = 50 * 365 * 24 * time.Hour
+
+func getHistory(a *API, r *request) (any, error) {
+	g, err := r.open(engine.ActionInspect)
+	if err != nil {
+		return nil, err
+	}
+	asked, rangeErr := rangeOf(r.query, a.engine.Clock().Now())
+	asCSV, formatErr := r.wantsCSV("json")
+	if err := cmp.Or(rangeErr, formatErr); err != nil {
+		return nil, err
+	}
+	series, err := history.Read(r.ctx, a.engine, g, asked)
+	if err != nil {
+		return nil, err
+	}
+	if asCSV {
+		return nil, csv.NewWriter(r.stream("text/csv; charset=utf-8", g.Name.Name+"-history.csv")).WriteAll(historyTable(series))
+	}
+	return historyOf(series), nil
+}
+
+func rangeOf(query jsonapi.Query, now time.Time) (r history.Range, err error) {
+	if r.From, err = parseMoment("from", cmp.Or(query.Get("from"), "24h"), now); err != nil {
+		return r, err
+	}
+	if text := query.Get("to"); text != "" {
+		if r.To, err = parseMoment("to", text, now); err != nil {
+			return r, err
+		}
+	}
+	if r.From.After(now) || !r.To.IsZero() && !r.From.Before(r.To) {
+		return r, jsonapi.Invalid("from must be in the past, and before to.")
+	}
+	r.Step, err = engine.ParseDuration(cmp.Or(query.Get("step"), "1m"))
+	if err != nil || r.Step <= 0 || r.Step > longestRange {
+		return r, jsonapi.Invalid("step must be a duration, such as 5m, 1h or 7d.")
+	}
+	return r, nil
+}
+
+// parseMoment reads a time, or how long ago it was.
+func parseMoment(name, text string, now time.Time) (time.Time, error) {
+	at, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		var ago time.Duration
+		ago, err = engine.ParseDuration(text)
+		at = now.Add(-ago)
+	}
+	if err != nil || now.Sub(at) > longestRange {
+		return at, jsonapi.Invalid("%s must be within the last 50 years: a time such as 2026-03-04T05:00:00Z, or how long ago, such as 24h or 7d.", name)
+	}
+	return at, nil
+}
+
+func historyOf(series history.Series) apitypes.QueueHistory {
+	h := apitypes.QueueHistory{
+		From: stamp(series.Periods[0].Start), StepSeconds: int64(series.Step / time.Second),
+		Sums: map[string][]*int64{}, Last: map[string][]*int64{}, Peak: map[string][]*int64{}, Marks: []apitypes.Mark{},
+	}
+	for _, p := range series.Periods {
+		add := func(to map[string][]*int64, names []string, values []int64) {
+			for i, name := range names {
+				value := &values[i]
+				if p.IsGap {
+					value = nil
+				}
+				to[name] = append(to[name], value)
+			}
+		}
+		add(h.Sums, sumNames, sumsOf(p.Totals))
+		add(h.Last, sizeNames, sizesOf(p.Last))
+		add(h.Peak, sizeNames, sizesOf(p.Peak))
+		for _, kind := range markKinds {
+			if p.Marks&kind.mark != 0 {
+				h.Marks = append(h.Marks, apitypes.Mark{At: stamp(p.Start), Kind: kind.name})
+			}
+		}
+	}
+	return h
+}
+
+// historyTable has a row for each period. That of a gap has only its time.
+func historyTable(series history.Series) [][]string {
+	header := slices.Concat([]string{"start"}, sumNames, sizeNames)
+	for _, name := range sizeNames {
+		header = append(header, name+"Peak")
+	}
+	table := [][]string{header}
+	for _, p := range series.Periods {
+		row := make([]string, len(header))
+		row[0] = p.Start.Format(time.RFC3339)
+		if !p.IsGap {
+			for i, value := range slices.Concat(sumsOf(p.Totals), sizesOf(p.Last), sizesOf(p.Peak)) {
+				row[1+i] = strconv.FormatInt(value, 10)
+			}
+		}
+		table = append(table, row)
+	}
+	return table
+}

@@ -1,0 +1,93 @@
+import { useState } from 'preact/hooks'
+import { api, type Schema } from '../../api/client'
+import { useLoad } from '../../api/useLoad'
+import { Head } from '../../parts/Head'
+import { Failure, Pending } from '../../parts/states'
+import { here, href, param } from '../../state/route'
+import { period } from '../../text/format'
+import { Notice } from '../queue/Notice'
+import type { Queue } from '../queue/queue'
+import { ViewTabs } from '../queue/ViewTabs'
+import { Charts } from './Charts'
+import { momentOf } from './series'
+
+const RANGES = { '1h': '1 h', '6h': '6 h', '24h': '24 h', '7d': '7 d', '30d': '30 d', '457d': '15 months' }
+const REFRESH_MS = 15_000
+
+/** What happened in a queue, over a range that the URL holds. */
+export function HistoryPage({ queue }: { queue: Queue }) {
+  const { name } = queue
+  const query = { from: param('from') ?? '24h', to: param('to') }
+  const { data, error } = useLoad(
+    [name, query],
+    signal => api('get', '/api/queues/{name}/history', { name, query, signal }),
+    { rest: () => REFRESH_MS, unfinished: () => !query.to },
+  )
+  return (
+    <>
+      <Head title={name} about={data && `in steps of ${period(data.stepSeconds)}`}>
+        <ViewTabs queue={queue} current="history" />
+      </Head>
+      <Notice queue={queue} />
+      <div class="bar">
+        <nav class="tabs grow" aria-label="Range">
+          {Object.entries(RANGES).map(([from, text]) => (
+            <a
+              key={from}
+              href={here({ from, to: undefined })}
+              aria-current={from === query.from && !query.to}
+            >
+              {text}
+            </a>
+          ))}
+        </nav>
+        <span class="soft">Drag across a chart to zoom in.</span>
+        <a download href={href(`/api/queues/${name}/history`, { ...query, format: 'csv' })}>
+          CSV
+        </a>
+      </div>
+      {data ? <Failure error={error} /> : <Pending error={error} />}
+      {data && <Charts queue={queue} history={data} />}
+      {data && <Marks history={data} />}
+    </>
+  )
+}
+
+const MARKS: Record<Schema['Mark']['kind'], string> = {
+  purged: 'The queue was purged',
+  configured: 'Its settings changed',
+  redriven: 'Messages were resent from it',
+  alarm_fired: 'An alarm fired',
+  alarm_ended: 'An alarm ended',
+}
+const SHOWN_MARKS = 12
+
+/** The lines across the charts, in words, the newest first. */
+function Marks({ history: { marks, stepSeconds } }: { history: Schema['QueueHistory'] }) {
+  const [shown, setShown] = useState(SHOWN_MARKS)
+  if (!marks.length) return null
+  return (
+    <section class="above-2">
+      <h2>What happened</h2>
+      <ul class="marks">
+        {marks
+          .slice(-shown)
+          .reverse()
+          .map(({ at, kind, alarm }) => (
+            <li>
+              <span class="soft">{momentOf(Date.parse(at), stepSeconds)}</span>
+              <span class={kind === 'alarm_fired' ? 'dead' : ''}>
+                {MARKS[kind]}
+                {alarm && `: ${alarm}`}
+              </span>
+            </li>
+          ))}
+      </ul>
+      {marks.length > shown && (
+        <button class="link" onClick={() => setShown(marks.length)}>
+          Show all {marks.length}
+        </button>
+      )}
+    </section>
+  )
+}
