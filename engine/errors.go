@@ -108,6 +108,12 @@ const (
 	// UpstreamFailed: the upstream cannot be reached or used; try again. A send may have happened.
 	// The text is for the caller.
 	UpstreamFailed
+	// AlarmNotFound: no alarm has that name.
+	AlarmNotFound
+	// ChannelNotFound: no channel of alarms has that name.
+	ChannelNotFound
+	// InvalidAlarm: an alarm or a channel cannot be changed in that way. The text is for the caller.
+	InvalidAlarm
 	// BodyGone: the chunks of a large body are not there, or no longer.
 	BodyGone
 	// KeyDisabled: the encryption key is disabled.

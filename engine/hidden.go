@@ -61,6 +61,15 @@ func (h HiddenQueues) Stats(ctx context.Context, p StatsParams) (StatsResult, er
 	return h.engine.store.Stats(ctx, p)
 }
 
+// Changed returns the channel that [Engine.AwaitChange] waits for.
+func (h HiddenQueues) Changed(since Revision) <-chan struct{} { return h.engine.store.Changed(since) }
+
+// Send stores messages that have their ids, and no large body. No limit of bytes applies.
+func (h HiddenQueues) Send(ctx context.Context, p SendParams) error {
+	_, err := h.engine.store.Send(ctx, p)
+	return err
+}
+
 // Publish stores copies in any queues. It returns NotLocal if one of them sends to its upstream,
 // which could not take part in the commit. The engine sets p.Limits.
 func (h HiddenQueues) Publish(ctx context.Context, p PublishParams) ([]Published, error) {

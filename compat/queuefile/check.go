@@ -85,6 +85,7 @@ func (r *reader) check(f *File) {
 		r.checkFunction(fn.at, fn.EventSource(), taken)
 		r.checkProgram(fn.at, fn.Program)
 	}
+	r.checkAlarms(f)
 }
 
 func (r *reader) checkSettings(e Entry, q *engine.Queue) {

@@ -31,6 +31,8 @@ type Namespace struct {
 	Topics map[string]*Topic `json:"topics,omitempty"`
 	// Functions have no queue. They get only the events of topics.
 	Functions map[string]Function `json:"functions,omitempty"`
+	Channels  map[string]*Channel `json:"channels,omitempty"`
+	Alarms    map[string]Alarm    `json:"alarms,omitempty"`
 }
 
 // Queue is the declaration of one queue.

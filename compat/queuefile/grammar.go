@@ -36,6 +36,8 @@ type shape struct {
 	words      []string
 	// seconds says that a number is seconds, and may be written as a duration such as 10m.
 	seconds bool
+	// keepsDuration leaves such a duration a text, for a number that is not always seconds.
+	keepsDuration bool
 	// pattern constrains a string. hint describes it for error messages.
 	pattern *regexp.Regexp
 	hint    string
@@ -93,15 +95,19 @@ func fileShape() *shape {
 	}}
 	queues := &shape{kind: mapping, help: "Queues by name. A name that ends in .fifo makes a FIFO queue.", keys: name, each: queue}
 	topics := topicsShape()
+	channels := channelsShape()
+	alarms := alarmsShape()
 	functions := functionsShape("Lambda functions without a queue, by name. They get the events of topics.", nil)
 	account := matching(`^[0-9]{12}$`, "12 digits", "The account of the queues. Default: the server's.")
 	region := matching(`^[a-z0-9][a-z0-9-]{0,31}$`, "a region, such as eu-west-1", "The region of the queues. Default: the server's.")
 	return &shape{kind: mapping, help: "The queues and topics of a Queues server.", fields: fields{
 		"owner":   matching(`^.{1,255}$`, "one line of 1 to 255 characters", "Distinguishes this file from others on the same server. Pruning needs it."),
 		"account": account, "region": region, "queues": queues,
-		"topics": topics, "functions": functions,
+		"topics": topics, "functions": functions, "channels": channels, "alarms": alarms,
 		"namespaces": {kind: list, help: "Queues and topics of more accounts and regions.", each: &shape{
-			kind: mapping, fields: fields{"account": account, "region": region, "queues": queues, "topics": topics, "functions": functions},
+			kind: mapping, fields: fields{
+				"account": account, "region": region, "queues": queues, "topics": topics, "functions": functions, "channels": channels, "alarms": alarms,
+			},
 		}},
 	}}
 }

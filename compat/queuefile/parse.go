@@ -136,11 +136,14 @@ func (s *shape) scalar(n *yaml.Node) (any, bool) {
 	isBool := n.ShortTag() == "!!bool"
 	f, err := strconv.ParseFloat(n.Value, 64)
 	numeric = numeric && err == nil
-	if seconds, ok := s.asSeconds(n.Value); ok {
+	seconds, isDuration := s.asSeconds(n.Value)
+	if isDuration {
 		f = seconds
 		numeric = true
 	}
 	switch {
+	case isDuration && s.keepsDuration:
+		return n.Value, f == float64(int64(f))
 	case s.kind == integer || s.kind == number:
 		inRange := numeric && f >= float64(s.span.Min) && f <= float64(s.span.Max)
 		isWhole := f == float64(int64(f))
@@ -160,6 +163,9 @@ func (s *shape) scalar(n *yaml.Node) (any, bool) {
 
 // wanted describes the value expected in place of n.
 func (s *shape) wanted(n *yaml.Node) string {
+	if s.keepsDuration {
+		return "a whole number from 0 on, or for oldest a duration such as 10m"
+	}
 	words := cmp.Or(s.hint, strings.Join(s.words, " or "), string(s.kind))
 	if s.span.Max > 0 {
 		words += fmt.Sprintf(" from %d to %d", s.span.Min, s.span.Max)

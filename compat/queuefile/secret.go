@@ -108,6 +108,11 @@ func (f *File) Resolve(read func(Secret) (string, error)) error {
 			}
 		}
 	}
+	for _, e := range f.ChannelEntries(engine.Namespace{}) {
+		if err := e.Value.resolve(read); err != nil {
+			errs = append(errs, fmt.Errorf("the channel %s: %w", e.Name.Name, err))
+		}
+	}
 	return errors.Join(errs...)
 }
 

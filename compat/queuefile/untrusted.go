@@ -28,9 +28,9 @@ func ParseUntrusted(name string, data []byte) (*File, error) {
 	return f, err
 }
 
-// countDeclared counts queues, messages, topics and subscribers, since each costs alike.
+// countDeclared counts queues, messages, topics, subscribers, alarms and channels, since each costs alike.
 func countDeclared(f *File) int {
-	n := 0
+	n := len(f.AlarmEntries(engine.Namespace{})) + len(f.ChannelEntries(engine.Namespace{}))
 	for _, e := range f.Entries(engine.Namespace{}) {
 		n += 1 + len(e.Messages)
 	}

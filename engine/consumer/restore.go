@@ -17,8 +17,8 @@ const restorePauseKey = "restore"
 // stateOf returns the state that applies to a consumer.
 func stateOf(states map[string]storedState, spec *Spec) storedState {
 	s, hasOwn := states[spec.ID]
-	subscribed := spec.Kind == KindSubscription || spec.Kind == KindTopic
-	if !hasOwn && subscribed {
+	reachesOut := spec.Kind == KindSubscription || spec.Kind == KindTopic || spec.Kind == KindAlarm
+	if !hasOwn && reachesOut {
 		return states[restorePauseKey]
 	}
 	return s

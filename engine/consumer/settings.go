@@ -29,6 +29,8 @@ const (
 	KindListener     Kind = "listener"
 	// KindTopic delivers for a topic subscription, from a hidden queue.
 	KindTopic Kind = "topic"
+	// KindAlarm delivers the notifications of alarms, from a hidden queue.
+	KindAlarm Kind = "alarm"
 )
 
 // Spec describes a consumer.

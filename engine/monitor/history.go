@@ -19,6 +19,8 @@ const (
 	Returned
 	DeadLettered
 	DeadArrived
+	Expired
+	SentBytes
 	removed // by an operator
 	Visible
 	InFlight
@@ -54,6 +56,7 @@ func (h hour) merge(newer []engine.Minute) hour {
 		m := minute{number: minuteNumber(n.Start)}
 		for stat, value := range [numStatistics]int64{
 			Sent: n.Sent, Received: n.Delivered(), Deleted: n.Deleted, Returned: n.Returned, DeadLettered: n.DeadLettered, DeadArrived: n.DeadArrived,
+			Expired: n.Expired, SentBytes: n.SentBytes,
 			Visible: n.Visible, InFlight: n.InFlight, visibleBefore: n.Before.Visible, inFlightBefore: n.Before.InFlight,
 			// No total counts removals, so derive them from the other numbers.
 			removed: max(0, n.Before.Visible+n.Before.InFlight+n.Sent+n.DeadArrived-n.Deleted-n.DeadLettered-n.Expired-n.Visible-n.InFlight),
@@ -103,6 +106,17 @@ func (q *Queue) Series(stat Statistic, now time.Time, into []int64) {
 			h = h[:last]
 		}
 	}
+}
+
+// Sum adds up a statistic over some minutes of the last hour. The last is the one that contains end.
+func (q *Queue) Sum(stat Statistic, minutes int, end time.Time) (sum int64) {
+	last := minuteNumber(end)
+	for i := len(q.hour) - 1; i >= 0 && q.hour[i].number > last-int32(minutes); i-- {
+		if q.hour[i].number <= last {
+			sum += int64(q.hour[i].values[stat])
+		}
+	}
+	return sum
 }
 
 // lastMinute estimates a statistic for the last 60 seconds; see [Queue].Minute.

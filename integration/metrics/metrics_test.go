@@ -219,6 +219,7 @@ func TestTheGuideIsWhatTheServerSays(t *testing.T) {
 	s := start(t, withFunction("idle"))
 	s.withConsumers()
 	s.withUpstream()
+	s.withAlarm()
 	s.dropCopy("news")
 	s.abandon("orders")
 	s.try("ReceiveMessage", "none")

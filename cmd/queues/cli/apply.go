@@ -193,12 +193,16 @@ func countChanges(p reconcile.Plan) string {
 			counts["subscriber"]++
 		case c.Topic != "":
 			counts["topic"]++
+		case c.Alarm != "":
+			counts["alarm"]++
+		case c.Channel != "":
+			counts["channel"]++
 		default:
 			counts["queue"]++
 		}
 	}
 	var parts []string
-	for _, noun := range []string{"queue", "topic", "subscriber"} {
+	for _, noun := range []string{"queue", "topic", "subscriber", "channel", "alarm"} {
 		if counts[noun] > 0 {
 			parts = append(parts, count(counts[noun], noun, noun+"s"))
 		}

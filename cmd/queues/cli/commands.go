@@ -31,6 +31,7 @@ type commands struct {
 	Hold   holdCommand   `cmd:"" group:"Manage queues" suggest:"unhold" help:"Put a queue on hold, so that receives get nothing, or end the hold."`
 	Purge  purgeCommand  `cmd:"" group:"Manage queues" help:"Delete all messages of a queue."`
 	Rm     removeCommand `cmd:"" group:"Manage queues" suggest:"delete remove delete-queue" help:"Delete a queue with its messages."`
+	Alarms alarmsCommand `cmd:"" group:"Manage queues" suggest:"alarm alert alerts silence" help:"List, add, silence and remove alarms, and the channels that they notify."`
 
 	Send    sendCommand    `cmd:"" group:"Work with messages" suggest:"send-message" help:"Send a message, or one for each line of the input."`
 	Receive receiveCommand `cmd:"" group:"Work with messages" suggest:"get recv receive-message" help:"Receive a message and print it. It comes back later, unless you add --delete."`

@@ -9,6 +9,7 @@ import (
 
 	"queues/cmd/queues/server"
 	"queues/engine"
+	"queues/engine/alarm"
 	"queues/engine/consumer/subscription"
 	"queues/engine/store/sqlite"
 	"queues/engine/topic"
@@ -52,14 +53,19 @@ func (c restoreCommand) Run(ctx context.Context, env Env) error {
 // pausedCounts are what restore or renew has paused.
 type pausedCounts struct{ subscriptions, upstreams int }
 
-// pauseRestored pauses the push subscriptions and upstreams of queues, and the endpoints and functions of topics.
+// pauseRestored pauses the push subscriptions and upstreams of queues, the endpoints and functions of
+// topics, and the channels of alarms. The channels together count as one subscription.
 func pauseRestored(ctx context.Context, store engine.RecordStore, now time.Time) (paused pausedCounts, err error) {
 	ofTopics, err := topic.RestoredConsumers(ctx, store)
+	if err != nil {
+		return paused, err
+	}
+	ofAlarms, err := alarm.RestoredConsumers(ctx, store)
 	if err == nil {
 		paused.upstreams, err = upstream.PauseRestored(ctx, store)
 	}
 	if err == nil {
-		paused.subscriptions, err = subscription.PauseRestored(ctx, store, now, ofTopics...)
+		paused.subscriptions, err = subscription.PauseRestored(ctx, store, now, append(ofTopics, ofAlarms...)...)
 	}
 	return paused, err
 }

@@ -10,7 +10,6 @@ import (
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/auth"
-	"queues/engine/monitor"
 	"queues/engine/recent"
 	"queues/engine/topic"
 	"queues/gateway/admin"
@@ -21,10 +20,6 @@ import (
 
 // openAdmin builds the HTTP server of the admin port.
 func (s *Server) openAdmin(proxies []netip.Prefix) {
-	s.monitor = monitor.New(s.engine, s.calls, s.subscriptions.Consumers, s.log)
-	s.monitor.Keys = s.encrypted
-	s.monitor.Topics = s.topics
-	s.monitor.Upstreams = s.upstreams.All
 	s.admin = admin.New(admin.Options{
 		Log:            s.log,
 		Audit:          s.output.auditLog(s.config),
@@ -73,6 +68,7 @@ func (s *Server) adminAPI() *api.API {
 		Topics:        s.topics,
 		SNS:           s.sns,
 		Upstreams:     s.upstreams,
+		Alarms:        s.alarms,
 		Files:         s.reconciler(),
 		FileTrouble:   s.queuesFileError,
 		Encryption:    s.encrypted.Status,

@@ -54,6 +54,7 @@ func (s *Server) startConsumers(ctx context.Context) (giveUp func()) {
 	s.subscriptions.Start()
 	s.topics.Start()
 	s.upstreams.Start()
+	s.alarms.Start()
 	return func() {
 		cancel()
 		trying.Wait()
@@ -71,6 +72,9 @@ func (s *Server) stopConsumers(wait time.Duration) {
 	defer cancel()
 	if s.fileWatcher != nil {
 		_ = s.fileWatcher.Close() // it only gives up watches
+	}
+	if s.alarms != nil {
+		s.alarms.Close()
 	}
 	s.subscriptions.Close()
 	s.consumers.Stop(ctx)

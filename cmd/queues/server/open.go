@@ -57,6 +57,7 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 		})
 	}
 	s.upstreams = newUpstreams(s)
+	s.alarms = newAlarms(s)
 	if err := s.openTestState(ctx, wakeups); err != nil {
 		return fmt.Errorf("--snapshot: %w", err)
 	}
@@ -66,6 +67,7 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 		return err
 	}
 	s.openGateway(proxies)
+	s.monitor = newMonitor(s)
 	if s.config.Admin != off {
 		s.openAdmin(proxies)
 	}

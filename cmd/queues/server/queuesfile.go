@@ -106,7 +106,8 @@ func (c Config) openSource(ctx context.Context) (s *source, functions []eventsou
 
 func (s *Server) reconciler() *reconcile.Service {
 	return &reconcile.Service{
-		Engine: s.engine, Subscriptions: s.subscriptions, Topics: s.topics, Upstreams: s.upstreams, Functions: s.functions.List, Seeds: s.config.Dev,
+		Engine: s.engine, Subscriptions: s.subscriptions, Topics: s.topics, Upstreams: s.upstreams, Alarms: s.alarms,
+		Functions: s.functions.List, Seeds: s.config.Dev,
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"queues/compat/queuefile/reconcile"
 	"queues/compat/topics"
 	"queues/engine"
+	"queues/engine/alarm"
 	"queues/engine/auth/handlekey"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
@@ -66,6 +67,8 @@ type Server struct {
 	topics        *topic.Service
 	sns           *topics.Service
 	upstreams     *upstream.Service
+	alarms        *alarm.Service
+	monitor       *monitor.Monitor
 	// handleKeys is nil without access keys and encryption keys.
 	handleKeys *handlekey.Service
 	// source is --queues or --declare. fileWatcher is nil while there is no file to apply.
@@ -85,7 +88,6 @@ type Server struct {
 	// The HTTP servers. All but gateway are nil if the admin port is off.
 	gateway *gateway.Server
 	admin   *gateway.Server
-	monitor *monitor.Monitor
 	calls   *requestlog.Log
 	commits *metrics.Commits
 }

@@ -27,6 +27,7 @@ func (s *Server) openTestState(ctx context.Context, wakeups *engine.Wakeups) err
 		Consumers:     s.consumers,
 		Subscriptions: s.subscriptions,
 		Topics:        s.topics,
+		Alarms:        s.alarms,
 	}
 	if s.config.Snapshot == "" {
 		return nil

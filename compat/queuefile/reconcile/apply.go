@@ -25,6 +25,9 @@ func (p *planner) apply(ctx context.Context) error {
 	if err := p.topics.applyTopics(ctx); err != nil {
 		return err
 	}
+	if err := p.alarming.applyAlarms(ctx); err != nil {
+		return err
+	}
 	for _, q := range p.dropped {
 		if err := p.drop(ctx, q); err != nil {
 			return &PartlyAppliedError{Subject: p.displayName(q.Name), Err: err}

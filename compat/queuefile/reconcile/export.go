@@ -18,7 +18,8 @@ import (
 // for queues alone can export them.
 type exporter struct {
 	*Service
-	who engine.Principal
+	who      engine.Principal
+	operator bool
 	// result is what notes call the file.
 	result string
 	// showsURLs keeps the secrets in the URLs of subscribers.
@@ -28,7 +29,7 @@ type exporter struct {
 
 // Export returns a file of all queues and topics in the namespaces. It holds no secret.
 func (s *Service) Export(ctx context.Context, c Caller, namespaces []engine.Namespace) (Exported, error) {
-	e := &exporter{Service: s, who: c.Who, result: "The export"}
+	e := &exporter{Service: s, who: c.Who, operator: c.Operator, result: "The export"}
 	f, err := e.file(ctx, c.Home, namespaces)
 	if err != nil {
 		return Exported{}, err
@@ -47,6 +48,7 @@ func (s *Service) Export(ctx context.Context, c Caller, namespaces []engine.Name
 // topic, with whole URLs and without functions. It adds the dead-letter queues that are missing.
 func (s *Service) Definitions(ctx context.Context, home engine.Namespace) (f *queuefile.File, notes []string, err error) {
 	plain := *s
+	plain.Alarms = nil // no script makes one
 	plain.Functions = func() []eventsource.Function { return nil }
 	e := &exporter{Service: &plain, who: ServerCaller(home).Who, result: "The file that replaces the scripts in a reset or an import", showsURLs: true}
 	known, err := s.TopicNamespaces(ctx, e.who)
@@ -87,6 +89,9 @@ func (e *exporter) file(ctx context.Context, home engine.Namespace, namespaces [
 			return nil, err
 		}
 		if err := e.addTopics(ctx, &n); err != nil {
+			return nil, err
+		}
+		if err := e.addAlarms(ctx, &n); err != nil {
 			return nil, err
 		}
 		n.Functions = e.exportFunctions(engine.QueueName{Namespace: namespace})

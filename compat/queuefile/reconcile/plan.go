@@ -38,11 +38,13 @@ type Plan struct {
 	Notes   []string `json:"notes,omitempty"`
 }
 
-// Change creates, updates or deletes one queue, one topic, or one subscriber of a topic.
+// Change creates, updates or deletes one queue, topic, subscriber of a topic, alarm or channel.
 type Change struct {
-	Action string `json:"action"`
-	Queue  string `json:"queue,omitempty"`
-	Topic  string `json:"topic,omitempty"`
+	Action  string `json:"action"`
+	Queue   string `json:"queue,omitempty"`
+	Topic   string `json:"topic,omitempty"`
+	Alarm   string `json:"alarm,omitempty"`
+	Channel string `json:"channel,omitempty"`
 	// Subscriber is "queue NAME", "function NAME", or a URL without its secrets.
 	Subscriber  string       `json:"subscriber,omitempty"`
 	Differences []Difference `json:"differences,omitempty"`
@@ -56,6 +58,10 @@ func (c Change) Subject() string {
 		return "subscriber " + c.Subscriber + " of topic " + c.Topic
 	case c.Topic != "":
 		return "topic " + c.Topic
+	case c.Alarm != "":
+		return "alarm " + c.Alarm
+	case c.Channel != "":
+		return "channel " + c.Channel
 	}
 	return c.Queue
 }

@@ -34,7 +34,8 @@ type planner struct {
 	shared  []subject
 	orphans []string
 
-	topics topicPlanner
+	topics   topicPlanner
+	alarming alarmPlanner
 
 	result   Plan
 	problems []string
@@ -110,6 +111,10 @@ func (p *planner) plan(ctx context.Context, f *queuefile.File) (err error) {
 		return err
 	}
 	if err := p.findDropped(ctx); err != nil {
+		return err
+	}
+	p.alarming.planner = p
+	if err := p.alarming.planAlarms(ctx, f); err != nil {
 		return err
 	}
 	if p.problems != nil {

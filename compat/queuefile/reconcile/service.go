@@ -8,6 +8,7 @@ import (
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/engine"
+	"queues/engine/alarm"
 	"queues/engine/consumer/subscription"
 	"queues/engine/topic"
 	"queues/engine/upstream"
@@ -19,6 +20,7 @@ type Service struct {
 	Subscriptions *subscription.Service
 	Topics        *topic.Service
 	Upstreams     *upstream.Service
+	Alarms        *alarm.Service
 	// Functions lists those of this node.
 	Functions func() []eventsource.Function
 	// Seeds sends the messages that a file gives a new queue. Otherwise a note says that they are skipped.

@@ -36,7 +36,7 @@ func (s Subscription) Validate() error {
 			return err
 		}
 	}
-	return cmp.Or(checkHeaders(s.Headers, s.Format), checkSecrets(s.Secrets))
+	return cmp.Or(checkHeaders(s.Headers, s.Format), CheckSecrets(s.Secrets...))
 }
 
 // checkQueue checks that the queue supports the action after the last retry.
@@ -61,7 +61,8 @@ func origin(endpoint string) string {
 	return u.Scheme + "://" + u.Host
 }
 
-func checkSecrets(secrets []Secret) error {
+// CheckSecrets returns InvalidSubscription for a secret that cannot sign.
+func CheckSecrets(secrets ...Secret) error {
 	for _, s := range secrets {
 		text, ok := strings.CutPrefix(s.Value, secretPrefix)
 		key, err := base64.StdEncoding.DecodeString(text)

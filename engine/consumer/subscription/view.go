@@ -38,10 +38,10 @@ func (s *Service) view(e entry) View {
 	return v
 }
 
-// Consumers is [consumer.Registry.List] without those of topics, followed by the subscriptions that
+// Consumers is [consumer.Registry.List] without those of hidden queues, followed by the subscriptions that
 // this node cannot read. Those have no consumer, and must not be missing from what an operator sees.
 func (s *Service) Consumers() []consumer.Status {
-	all := slices.DeleteFunc(s.o.Consumers.List(), func(c consumer.Status) bool { return c.Kind == consumer.KindTopic })
+	all := slices.DeleteFunc(s.o.Consumers.List(), func(c consumer.Status) bool { return c.Queue.Hidden() })
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for _, e := range s.known {

@@ -38,6 +38,8 @@ const (
 	// These two are of a topic subscription. CopiesLost may also say why more will be lost.
 	CopiesLost    Code = "copies_lost"
 	NotDelivering Code = "not_delivering"
+	// ChannelFailing is of a channel of alarms. It has no rank.
+	ChannelFailing Code = "channel_failing"
 )
 
 // Dismissible reports whether an operator can end such a notice while its cause remains.

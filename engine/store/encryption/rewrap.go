@@ -85,8 +85,11 @@ func (s *Store) replaceLostCommon(ctx context.Context) error {
 	for _, sub := range subscriptions {
 		if sub.Sealed() {
 			example := "that of the queue with the ID"
-			if sub.Kind == topicEndpointKind {
+			switch sub.Kind {
+			case topicEndpointKind:
 				example = "the topic subscription whose ARN ends in"
+			case channelKind:
+				example = "the channel of alarms"
 			}
 			const text = "%v Subscriptions need it, such as %s %s. Put it back, or delete them and rewrap again."
 			return keyError(engine.KeyInvalid, text, d.err, example, sub.Key)

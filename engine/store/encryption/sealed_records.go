@@ -31,6 +31,8 @@ var private = map[string]privateFields{
 	topicEndpointKind: {names: []string{"url"}},
 	// The key that signs the messages of topics.
 	topicKeyKind: {},
+	// The path of a webhook is its key.
+	channelKind: {names: []string{"url", "signingSecret"}},
 }
 
 type object map[string]json.RawMessage

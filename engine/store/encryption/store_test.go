@@ -313,6 +313,15 @@ func TestDamagedMessageBlocksOnlyItsGroup(t *testing.T) {
 	equal(t, must(n.Receive(t.Context(), one)).Messages[0].Body, "whole")
 }
 
+func TestTheURLOfAChannelIsSealed(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	const value = `{"id":"a","signingSecret":"private","url":"https://example.com/private"}`
+	must(n.PutRecord(t.Context(), engine.Record{Kind: "alarm-channel", Key: "k", Value: []byte(value)}))
+	lacks(t, n.records("alarm-channel")[0].Value, "private")
+	equal(t, string(must(n.Record(t.Context(), "alarm-channel", "k")).Value), value)
+}
+
 func TestRecordsThatQuoteMessages(t *testing.T) {
 	t.Parallel()
 	n := start(t)

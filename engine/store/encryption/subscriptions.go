@@ -7,15 +7,16 @@ import (
 	"queues/engine"
 )
 
-// The kinds of records that hold secrets, in the packages subscription and topic.
+// The kinds of records that hold secrets, in the packages subscription, topic and alarm.
 const (
 	subscriptionKind  = "subscription"
 	topicEndpointKind = "topic-endpoint"
 	topicKeyKind      = "topic-key"
+	channelKind       = "alarm-channel"
 )
 
 // subscriptionKinds are the kinds whose consumers stop without the common data key.
-var subscriptionKinds = []string{subscriptionKind, topicEndpointKind}
+var subscriptionKinds = []string{subscriptionKind, topicEndpointKind, channelKind}
 
 // recordsOf returns the records of some kinds as they are stored.
 func (s *Store) recordsOf(ctx context.Context, kinds ...string) (all []engine.Record, err error) {
@@ -29,14 +30,14 @@ func (s *Store) recordsOf(ctx context.Context, kinds ...string) (all []engine.Re
 	return all, nil
 }
 
-// sealSubscriptions encrypts the secrets of subscriptions and topics that were stored before
+// sealSubscriptions encrypts the secrets of subscriptions, topics and channels that were stored before
 // there was a key file, or by a version that left them plain.
 func (s *Store) sealSubscriptions(ctx context.Context) error {
 	common, _ := s.ring.Load().common()
 	if common == nil {
 		return nil
 	}
-	records, err := s.recordsOf(ctx, subscriptionKind, topicEndpointKind, topicKeyKind)
+	records, err := s.recordsOf(ctx, subscriptionKind, topicEndpointKind, topicKeyKind, channelKind)
 	if err != nil {
 		return err
 	}

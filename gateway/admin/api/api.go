@@ -18,6 +18,7 @@ import (
 	"queues/compat/queuefile/reconcile"
 	"queues/compat/topics"
 	"queues/engine"
+	"queues/engine/alarm"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
 	"queues/engine/monitor"
@@ -58,6 +59,8 @@ type Options struct {
 	SNS    *topics.Service
 	// Upstreams must be those of the monitor.
 	Upstreams *upstream.Service
+	// Alarms may be nil only where nobody calls their operations.
+	Alarms *alarm.Service
 	// Files serves queues files. FileTrouble returns why that of this node is not applied; it may be nil.
 	Files       *reconcile.Service
 	FileTrouble func() error

@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"errors"
 	"strconv"
 	"time"
 
@@ -102,21 +101,11 @@ func (s *callerView) linked(q *monitor.Queue, n *diagnose.Notice) *apitypes.Noti
 
 // serverNotice returns the notice shown on every page, or nil.
 func serverNotice(r *request) *apitypes.Notice {
-	var n *diagnose.Notice
 	status := r.api.o.Store()
-	full := errors.Is(status.Err, engine.ErrDiskFull)
-	h := status.VacuumBlocker
-	switch {
-	case status.Err != nil && status.Nodes != nil:
-		n = diagnose.OfDatabase(full)
-	case status.Err != nil:
-		n = diagnose.OfStore(full)
-	case h != nil && r.operator:
-		n = diagnose.OfVacuumBlocker(h.Kind, h.Who, h.Remedy)
-	default:
-		return cmp.Or(r.api.keyNotice(), fileNotice(r), r.api.benchNotice(), oldDataNotice(r, status.OldDataFile))
+	if n := monitor.NoticeOfStore(status); n != nil && (n.Code != diagnose.VacuumBlocked || r.operator) {
+		return &apitypes.Notice{Code: n.Code, Text: n.Text}
 	}
-	return &apitypes.Notice{Code: n.Code, Text: n.Text}
+	return cmp.Or(r.api.keyNotice(), fileNotice(r), channelNotice(r), r.api.benchNotice(), oldDataNotice(r, status.OldDataFile))
 }
 
 // oldDataNotice is for operators only, because it names one of the server's files.

@@ -157,7 +157,8 @@ func followPage(r *request, p page, since revision, wait time.Duration) (*render
 		if err != nil {
 			return nil, err
 		}
-		if c == nil || s.view.Version != rendered || !reflect.DeepEqual(serverNotice(r), c.Trouble) {
+		isCurrent := c != nil && s.view.Version == rendered && c.Summary.AlarmsFiring == firingAlarms(r)
+		if !isCurrent || !reflect.DeepEqual(serverNotice(r), c.Trouble) {
 			c = s.render(p)
 			rendered = s.view.Version
 		}

@@ -19,6 +19,7 @@ import (
 	"queues/compat"
 	"queues/compat/topics"
 	"queues/engine"
+	"queues/engine/alarm"
 	"queues/engine/auth"
 	"queues/engine/auth/policy"
 	"queues/engine/consumer"
@@ -72,6 +73,7 @@ type env struct {
 	subscriptions *subscription.Service
 	topics        *topic.Service
 	upstreams     *upstream.Service
+	alarms        *alarm.Service
 	// aws has the queues that can be upstreams.
 	aws *upstreamtest.Server
 }
@@ -159,6 +161,8 @@ func (s setup) start(t testing.TB) *env {
 	o.SNS = topics.New(e.topics, topics.Options{Guarded: s.keys})
 	e.openUpstreams(log, s.engine.Authorizer)
 	o.Upstreams = e.upstreams
+	o.Alarms = newAlarms(t, &o, log)
+	e.alarms = o.Alarms
 	if s.api != nil {
 		s.api(&o)
 	}

@@ -293,6 +293,79 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         <<: *errors
+  /api/alarms:
+    parameters: [{$ref: '#/components/parameters/in'}]
+    get:
+      operationId: listAlarms
+      summary: List the alarms and their channels
+      description: Needs queue:Operate, as do all calls on alarms and channels.
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/AlarmList'}}}}
+        <<: *errors
+  /api/alarms/{alarm}:
+    parameters: [{$ref: '#/components/parameters/alarm'}, {$ref: '#/components/parameters/in'}]
+    put:
+      operationId: putAlarm
+      summary: Create an alarm, or replace its rule
+      description: It keeps its state and its silence. The answer has the state from before the new rule is evaluated.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/AlarmRule'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Alarm'}}}}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
+    delete:
+      operationId: deleteAlarm
+      summary: Remove an alarm, and notify nobody
+      responses:
+        '204': {description: Done.}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+  /api/alarms/{alarm}/silence:
+    parameters: [{$ref: '#/components/parameters/alarm'}, {$ref: '#/components/parameters/in'}]
+    put:
+      operationId: silenceAlarm
+      summary: Hold back the news that an alarm fires
+      description: What still fires when the silence ends is told then. The end of what was told is never held back.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewSilence'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Alarm'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
+    delete:
+      operationId: unsilenceAlarm
+      summary: End the silence
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Alarm'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+  /api/channels/{channel}:
+    parameters: [{$ref: '#/components/parameters/channel'}, {$ref: '#/components/parameters/in'}]
+    put:
+      operationId: putChannel
+      summary: Create a channel, or change where it sends
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Destination'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Channel'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
+    delete:
+      operationId: deleteChannel
+      summary: Remove a channel that no alarm notifies
+      responses:
+        '204': {description: Done.}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+  /api/channels/{channel}/test:
+    parameters: [{$ref: '#/components/parameters/channel'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: testChannel
+      summary: Send a test notification, also to a paused channel
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ChannelTest'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
   /api/workers/{worker}:
     parameters: [{$ref: '#/components/parameters/worker'}, {$ref: '#/components/parameters/in'}]
     put:
@@ -1043,6 +1116,8 @@ components:
     consumer: {name: consumer, in: path, required: true, schema: {type: string}, description: "`subscription`, or the name of a function."}
     topic: {name: topic, in: path, required: true, schema: {type: string}}
     subscription: {name: subscription, in: path, required: true, schema: {type: string}, description: The `id` of a topic subscription.}
+    alarm: {name: alarm, in: path, required: true, schema: {type: string}}
+    channel: {name: channel, in: path, required: true, schema: {type: string}}
     task: {name: task, in: path, required: true, schema: {type: string}}
     in: {name: in, in: query, schema: {type: string}, description: "REGION or REGION,ACCOUNT. The default is the server's region and the caller's account."}
     find: {name: find, in: query, schema: {type: string}, description: "Text to search for, ignoring case."}
@@ -1059,7 +1134,7 @@ components:
     Invalid: {description: The request is wrong. Nothing changed., content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
     Unauthorized: {description: A valid token is needed., content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
     Forbidden: {description: "The caller may not do this, or the encryption key cannot be used.", content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
-    NotFound: {description: "There is no such queue, message, task, consumer, topic or topic subscription.", content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
+    NotFound: {description: "There is no such queue, message, task, consumer, topic, topic subscription, alarm or channel.", content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
     Conflict: {description: The present state does not allow this. Nothing changed., content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
     TooLarge: {description: The request is too large., content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
     Throttled: {description: A limit is reached. Retry later., content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
@@ -1233,7 +1308,7 @@ components:
         recent: {type: boolean, description: The server keeps recent messages.}
         who: {type: string, description: The ARN of the owner of the token or session.}
         can: {$ref: '#/components/schemas/Can'}
-        trouble: {allOf: [{$ref: '#/components/schemas/Notice'}], description: "Set if the store rejects new data. Operators also see it if the database cannot reuse space, or this node's queues file is not applied."}
+        trouble: {allOf: [{$ref: '#/components/schemas/Notice'}], description: "Set if the store rejects new data. Operators also see it if the database cannot reuse space, this node's queues file is not applied, or a channel of alarms fails."}
     Namespace:
       type: object
       additionalProperties: false
@@ -1248,11 +1323,97 @@ components:
       additionalProperties: false
       required: [code, text]
       properties: &notice
-        code: {type: string, enum: [store, vacuum_blocked, queues_file, test_bench, old_data, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, no_consumer, group_blocked, in_flight_limit, too_slow, filter_deletes, dead_letters, expired, copies_lost, not_delivering, upstream_failing, upstream_behind, switch_waits, upstream_idle]}
+        code: {type: string, enum: [store, vacuum_blocked, queues_file, test_bench, old_data, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, no_consumer, group_blocked, in_flight_limit, too_slow, filter_deletes, dead_letters, expired, copies_lost, not_delivering, upstream_failing, upstream_behind, switch_waits, upstream_idle, channel_failing]}
         text: {type: string}
         since: {type: string, format: date-time}
-        link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID, /q/NAME/c/CONSUMER or /t/TOPIC, without `in`."}
+        link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID, /q/NAME/c/CONSUMER, /t/TOPIC or /alarms, without `in`."}
         dismissible: {type: boolean, description: True if dismissNotice or dismissTopicNotice can end it.}
+    AlarmRule:
+      description: Either `metric` with `queues` and one threshold, or `notices`.
+      type: object
+      additionalProperties: false
+      properties: &rule
+        queues: {type: string, description: "A name, in which * stands for any characters. Without it `notices` also covers topics, functions, channels and the server."}
+        metric: {type: string, enum: [visible, inFlight, delayed, oldest, sent, received, deleted, returned, deadLettered, expired, sentBytes]}
+        notices: {type: string, enum: [all]}
+        above: {type: integer, format: int64, description: "Seconds, for `oldest`."}
+        below: {type: integer, format: int64}
+        forSeconds: {type: integer, description: "How long a level or a notice must last. For a sum, the window to add up: whole minutes, 5 by default."}
+        notify: {type: array, items: {type: string}, description: At most 10 channels.}
+    Alarm:
+      type: object
+      additionalProperties: false
+      required: [name, condition, state, firing, causes]
+      properties:
+        <<: *rule
+        name: {type: string}
+        condition: {type: string, description: The rule in words.}
+        state: {type: string, enum: [ok, firing]}
+        since: {type: string, format: date-time}
+        firing: {type: integer, description: The number of all causes.}
+        causes:
+          description: The first 20.
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [kind, since, text]
+            properties:
+              kind: {type: string, enum: [queue, topic, function, channel, server]}
+              name: {type: string}
+              since: {type: string, format: date-time}
+              notice: {type: string, description: The code of its notice.}
+              text: {type: string, description: The figure or the notice when the alarm fired. It may be empty if over 20 fired at once.}
+        silence:
+          type: object
+          additionalProperties: false
+          required: [by, since]
+          properties:
+            by: {type: string}
+            since: {type: string, format: date-time}
+            until: {type: string, format: date-time, description: Absent if it ends when the alarm does.}
+        warning: {type: string, description: Why it cannot fire.}
+        owner: {type: string, description: The queues file that declares it.}
+    AlarmList:
+      type: object
+      additionalProperties: false
+      required: [alarms, channels, can]
+      properties:
+        alarms: {type: array, items: {$ref: '#/components/schemas/Alarm'}}
+        channels: {type: array, items: {$ref: '#/components/schemas/Channel'}}
+        can: {$ref: '#/components/schemas/Can'}
+    NewSilence:
+      type: object
+      additionalProperties: false
+      properties:
+        forSeconds: {type: integer, description: At most 30 days. Without it the silence lasts until the alarm is ok again.}
+    Destination:
+      description: Either `url` or `topic`.
+      type: object
+      additionalProperties: false
+      properties:
+        url: {type: string, description: A webhook. No answer shows more than its host.}
+        signingSecret: {type: string, description: "whsec_ and 24 to 64 bytes in base64. Without it the channel keeps its secret, or gets a random one."}
+        topic: {type: string, description: The name of a topic in the same region and account.}
+    Channel:
+      type: object
+      additionalProperties: false
+      required: [name, address, state]
+      properties:
+        name: {type: string}
+        address: {type: string, description: "The scheme and host of its URL, or `topic NAME`."}
+        topic: {type: string}
+        state: {type: string, enum: [ok, failing, paused]}
+        notice: {$ref: '#/components/schemas/Notice'}
+        owner: {type: string, description: The queues file that declares it.}
+        signingSecret: {type: string, description: Only in the answer of the call that made it.}
+    ChannelTest:
+      type: object
+      additionalProperties: false
+      required: [delivered]
+      properties:
+        delivered: {type: boolean}
+        error: {type: string}
     Dismissal:
       type: object
       additionalProperties: false
@@ -1309,12 +1470,14 @@ components:
     FileChange:
       type: object
       additionalProperties: false
-      description: A change of a queue, of a topic, or of a subscriber of that topic.
+      description: A change of a queue, a topic, a subscriber of that topic, an alarm or a channel.
       required: [action]
       properties:
         action: {type: string, enum: [create, update, delete]}
         queue: {type: string, description: "The name, or the ARN in another namespace."}
         topic: {type: string, description: "In place of queue: the name, or the ARN in another namespace."}
+        alarm: {type: string, description: "In place of queue: the name, with ` in REGION,ACCOUNT` in another namespace."}
+        channel: {type: string, description: As alarm.}
         subscriber: {type: string, description: "Beside topic: queue NAME, function NAME, or a URL without its secrets."}
         differences: {type: array, items: {$ref: '#/components/schemas/Difference'}}
         messages: {type: integer, description: "The number of messages deleted with the queue, or of waiting copies deleted with the subscriber."}
@@ -1358,6 +1521,7 @@ components:
         deadLetters: {type: integer, description: Messages in dead-letter queues.}
         topics: {type: integer, description: The topics that listTopics would show. Absent for none.}
         topicsNeedYou: {type: integer, description: How many of them have a notice. They are not in `needYou`. Absent for none.}
+        alarmsFiring: {type: integer, description: Only for operators. Absent for none.}
     Queue:
       description: "`sent`, `received`, `deleted`, `returned` and `died` count the last minute."
       type: object

@@ -87,7 +87,15 @@ var matrix = map[string]struct{ request, needs string }{
 	"subscribeQueue":       {`POST /topics/t/subscriptions {"queue":"q"}`, "sns:Subscribe@t " + seeing},
 	"unsubscribeFromTopic": {"DELETE /topics/t/subscriptions/SUB", "sns:Unsubscribe@t " + seeing},
 
-	"getHistory": {"GET /queues/q/history", "sqs:GetQueueAttributes@q"},
+	"getHistory":     {"GET /queues/q/history", "sqs:GetQueueAttributes@q"},
+	"listAlarms":     {"GET /alarms", "queue:Operate"},
+	"putAlarm":       {`PUT /alarms/a {"notices":"all"}`, "queue:Operate"},
+	"deleteAlarm":    {"DELETE /alarms/a", "queue:Operate"},
+	"silenceAlarm":   {`PUT /alarms/a/silence {"forSeconds":60}`, "queue:Operate"},
+	"unsilenceAlarm": {"DELETE /alarms/a/silence", "queue:Operate"},
+	"putChannel":     {`PUT /channels/c {"url":"https://example.com/private"}`, "queue:Operate"},
+	"deleteChannel":  {"DELETE /channels/c", "queue:Operate"},
+	"testChannel":    {"POST /channels/c/test", "queue:Operate"},
 
 	"listUpstreams":  {"GET /upstreams", "sqs:ListQueues"},
 	"getUpstream":    {"GET /queues/moved/upstream", "sqs:GetQueueAttributes@moved"},
@@ -131,6 +139,10 @@ func TestPermissionMatrix(t *testing.T) {
 			}
 			if strings.Contains(row.request, "/upstream") {
 				e.as("*", "queue:Operate").createWithUpstream("moved")
+			}
+			if strings.Contains(id, "Alarm") || strings.Contains(id, "Channel") {
+				e.as("queue:Operate").do("PUT", "/api/alarms/a", `{"notices":"all"}`).status(200)
+				e.as("queue:Operate").do("PUT", "/api/channels/c", `{"url":"https://example.com/private"}`).status(200)
 			}
 			sub := ""
 			if strings.Contains(row.request, "/topics/t") {

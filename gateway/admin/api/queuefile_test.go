@@ -17,7 +17,7 @@ import (
 func withFiles(o *api.Options) {
 	o.Files = &reconcile.Service{
 		Engine: o.Engine, Subscriptions: o.Subscriptions, Topics: topic.New(o.Engine, topic.Options{Consumers: o.Consumers}),
-		Functions: func() []eventsource.Function { return nil },
+		Alarms: o.Alarms, Functions: func() []eventsource.Function { return nil },
 	}
 }
 

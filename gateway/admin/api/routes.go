@@ -82,6 +82,16 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"checkUpstream":  checkUpstream,
 	"resumeUpstream": resumeUpstream,
 
+	// Alarms and their channels.
+	"listAlarms":     operating(listAlarms),
+	"putAlarm":       operating(putAlarm),
+	"deleteAlarm":    operating(deleteAlarm),
+	"silenceAlarm":   operating(silenceAlarm),
+	"unsilenceAlarm": operating(unsilenceAlarm),
+	"putChannel":     operating(putChannel),
+	"deleteChannel":  operating(deleteChannel),
+	"testChannel":    operating(testChannel),
+
 	// Workers.
 	"putWorker":    (*API).putWorker,
 	"deleteWorker": (*API).deleteWorker,

@@ -50,6 +50,7 @@ type Summary struct {
 	DeadLetters   int64 `json:"deadLetters"`
 	Topics        int   `json:"topics,omitempty"`
 	TopicsNeedYou int   `json:"topicsNeedYou,omitempty"`
+	AlarmsFiring  int   `json:"alarmsFiring,omitempty"`
 }
 
 // DeadLetterList is a page of dead-letter queues. Count and Hour sum up all that match.

@@ -46,7 +46,7 @@ func Owns(urlPath string) bool {
 
 func isPage(urlPath string) bool {
 	switch urlPath {
-	case "/", "/topics", "/dead", "/consumers", "/wiring", "/calls", "/recent":
+	case "/", "/topics", "/dead", "/consumers", "/alarms", "/wiring", "/recent", "/calls":
 		return true
 	}
 	return strings.HasPrefix(urlPath, "/q/") || strings.HasPrefix(urlPath, "/t/")

@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"queues/engine"
+	"queues/engine/alarm"
 	"queues/engine/monitor"
 	"queues/engine/store/encryption"
 	"queues/engine/upstream"
@@ -40,9 +41,10 @@ type Options struct {
 	Version    string
 	Log        *slog.Logger
 	Encryption func() encryption.Status
-	// FileTrouble returns why the queues file is not applied. Only it and Upstreams may be nil.
+	// FileTrouble returns why the queues file is not applied. Only it, Upstreams and Alarms may be nil.
 	FileTrouble func() error
 	Upstreams   *upstream.Service
+	Alarms      *alarm.Service
 }
 
 // New returns the handler of /metrics. It has a registry of its own and does nothing
@@ -50,7 +52,7 @@ type Options struct {
 func New(o Options) http.Handler {
 	r := prometheus.NewRegistry()
 	r.MustRegister(
-		collector(o.server), collector(o.requests), collector(o.queues), collector(o.upstreams),
+		collector(o.server), collector(o.requests), collector(o.queues), collector(o.upstreams), collector(o.alarms),
 		o.Commits.done, o.Commits.failed, o.Commits.sync, o.Commits.size,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 	)

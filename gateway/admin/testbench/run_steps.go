@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/alarm"
 	"queues/engine/consumer"
 	"queues/engine/testbench/clock"
 	"queues/gateway/internal/jsonapi"
@@ -129,6 +130,9 @@ func (run *clockRun) checkExpiry(queues []engine.QueueStats) error {
 
 // nameOf names a queue in a sentence. The backlog of a topic subscription has that one's id.
 func nameOf(q *engine.Queue) string {
+	if alarm.IsOutbox(q) {
+		return "the queue of the alarms' notifications"
+	}
 	if q.Name.Hidden() {
 		return "topic subscription " + q.Name.Name
 	}

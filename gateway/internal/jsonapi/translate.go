@@ -70,6 +70,10 @@ var translations = map[engine.Code]struct {
 	engine.TooManySubscriptions:      {status: 409, code: "topic_limit_exceeded", text: ""},
 	engine.TooManyFilters:            {status: 409, code: "topic_limit_exceeded", text: ""},
 
+	engine.AlarmNotFound:   {status: 404, code: "alarm_not_found", text: ""},
+	engine.ChannelNotFound: {status: 404, code: "channel_not_found", text: ""},
+	engine.InvalidAlarm:    {status: 400, code: "invalid_request", text: ""},
+
 	engine.UpstreamNotFound: {status: 404, code: "upstream_not_found", text: ""},
 	engine.InvalidUpstream:  {status: 400, code: "invalid_request", text: ""},
 	engine.NotLocal:         {status: 409, code: "not_local", text: ""},

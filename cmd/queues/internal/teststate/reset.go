@@ -9,6 +9,7 @@ import (
 
 	"queues/compat/queuefile/reconcile"
 	"queues/engine"
+	"queues/engine/alarm"
 	"queues/engine/auth/handlekey"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
@@ -29,6 +30,7 @@ type State struct {
 	Consumers     *consumer.Registry
 	Subscriptions *subscription.Service
 	Topics        *topic.Service
+	Alarms        *alarm.Service
 	// File is nil without a queues file.
 	File *reconcile.Watcher
 
@@ -48,7 +50,7 @@ func (s scope) has(n engine.QueueName) bool {
 }
 
 // Reset deletes the queues that match the non-empty parts of a name, or only empties them.
-// Without a queue's name it does the same to topics.
+// Without a queue's name it does the same to topics, and deletes alarms and channels with the queues.
 // Those of the queues file are there afterwards in either case.
 func (s *State) Reset(ctx context.Context, name engine.QueueName, keepQueues bool) error {
 	s.changing.Lock()
@@ -63,6 +65,9 @@ func (s *State) Reset(ctx context.Context, name engine.QueueName, keepQueues boo
 	}
 	// Topics come first, so that no copy arrives in a queue that was just emptied.
 	err := r.clearTopics(ctx, s.Topics)
+	if err == nil {
+		err = r.clearAlarms(ctx, s.Alarms)
+	}
 	if err == nil {
 		err = s.Recent.Rewrite(func(store engine.Store) ([]engine.QueueID, error) { return r.run(ctx, store) })
 	}
@@ -120,6 +125,16 @@ func (r *reset) clearTopics(ctx context.Context, topics *topic.Service) error {
 		return err
 	}
 	return cmp.Or(failure, topics.Reset(ctx, matches, true))
+}
+
+// clearAlarms comes before the queues go, so that no alarm tells the next test that it is over.
+func (r *reset) clearAlarms(ctx context.Context, alarms *alarm.Service) error {
+	if r.keep || r.Name != "" {
+		return nil
+	}
+	removed, err := alarms.Reset(ctx, func(n engine.Namespace) bool { return r.has(engine.QueueName{Namespace: n}) })
+	r.applyFile = r.applyFile || r.file != nil && removed > 0
+	return err
 }
 
 func (r *reset) run(ctx context.Context, store engine.Store) (done []engine.QueueID, err error) {
@@ -189,6 +204,7 @@ func (s *State) wake() {
 	s.Wakeups.Notify(engine.QueueChanges)
 	s.Wakeups.Notify(subscription.Changes())
 	s.Wakeups.Notify(topic.Changes())
+	s.Wakeups.Notify(alarm.Changes())
 	s.Wakeups.Notify(handlekey.Changes())
 }
 

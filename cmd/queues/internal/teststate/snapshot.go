@@ -10,6 +10,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/engine/alarm"
 	"queues/engine/consumer/subscription"
 	"queues/engine/store/encryption"
 	"queues/engine/store/sqlite"
@@ -107,6 +108,9 @@ func portable(records []engine.Record) []engine.Record {
 
 // checkQueue rejects a queue that no API would have made.
 func checkQueue(q *engine.Queue) error {
+	if alarm.IsOutbox(q) { // its messages reach nobody: a file has no channels
+		return nil
+	}
 	if q.Name.Hidden() {
 		return topic.CheckQueue(q)
 	}

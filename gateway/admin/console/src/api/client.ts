@@ -6,7 +6,7 @@ import type { components, paths } from './schema'
 
 export type Schema = components['schemas']
 
-type Method = 'get' | 'post' | 'patch' | 'delete'
+type Method = 'get' | 'post' | 'put' | 'patch' | 'delete'
 type PathOf<M extends Method> = { [P in keyof paths]: paths[P][M] extends object ? P : never }[keyof paths]
 type Json<T> = { content: { 'application/json': T } }
 type Answer<Op> = Op extends { responses: { 200: Json<infer T> } }

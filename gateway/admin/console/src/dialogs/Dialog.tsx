@@ -22,10 +22,12 @@ interface Props {
   class?: string
   /** What the dialog is for. Ctrl Enter does it too. */
   onSubmit?(): void
+  /** For a dialog that its page draws itself. */
+  onClose?(): void
   children: ComponentChildren
 }
 
-export function Dialog({ title, onSubmit = closeDialog, children, ...props }: Props) {
+export function Dialog({ title, onSubmit = closeDialog, onClose = closeDialog, children, ...props }: Props) {
   const element = useRef<HTMLDialogElement>(null)
   useLayoutEffect(() => {
     const opened = element.current!
@@ -53,8 +55,8 @@ export function Dialog({ title, onSubmit = closeDialog, children, ...props }: Pr
       ref={element}
       aria-label={title}
 
-      onCancel={closeDialog}
-      onClose={() => element.current && closeDialog()}
+      onCancel={onClose}
+      onClose={() => element.current && onClose()}
     >
       <form onSubmit={submit}>
         <h2>{title}</h2>

@@ -20,6 +20,7 @@ const KEYS = {
   'g then t': 'topics',
   'g then d': 'dead letters',
   'g then u': 'consumers',
+  'g then a': 'alarms',
   'g then w': 'wiring',
   'g then r': 'recent messages',
   'g then c': 'calls',

@@ -153,7 +153,7 @@ export function RotateSecret({ queue }: { queue: string }) {
   )
 }
 
-const Secret = ({ secret = '' }: { secret?: string }) => (
+export const Secret = ({ secret = '' }: { secret?: string }) => (
   <Dialog title="Keep the signing secret" class="slim">
     <p>
       It is shown only now. With it, any Standard Webhooks library checks that a request comes from this

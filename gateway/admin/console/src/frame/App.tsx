@@ -4,6 +4,7 @@ import { api, type Schema } from '../api/client'
 import { useLoad } from '../api/useLoad'
 import { Dialogs } from '../dialogs/Dialogs'
 import { SignInPage } from '../dialogs/SignIn'
+import { AlarmsPage } from '../pages/alarms/AlarmsPage'
 import { CallsPage } from '../pages/calls/CallsPage'
 import { ConsumersPage } from '../pages/consumers/ConsumersPage'
 import { DeadLettersPage } from '../pages/dead/DeadLettersPage'
@@ -18,7 +19,7 @@ import { Failure } from '../parts/states'
 import { keepsRecent, said, signedOut } from '../state/frame'
 import { href, param, route, shownQueue, shownTopic } from '../state/route'
 import { useStore } from '../state/store'
-import { Alarms, Rights } from './Alarms'
+import { Banners, Rights } from './Banners'
 import { TopBar } from './TopBar'
 
 export function App() {
@@ -36,7 +37,7 @@ export function App() {
     <>
       <TopBar server={server} />
       <main>
-        <Alarms />
+        <Banners />
         <Rights server={server} />
         <Fragment key={param('in')}>
           <Page server={server} />
@@ -74,6 +75,7 @@ function Page({ server }: { server?: Schema['Server'] }) {
   if (path === '/topics') return <TopicsPage />
   if (path === '/dead') return <DeadLettersPage />
   if (path === '/consumers') return <ConsumersPage />
+  if (path === '/alarms') return <AlarmsPage />
   if (path === '/wiring') return <WiringPage />
   if (path === '/recent') return <RecentPage />
   if (path === '/calls') return <CallsPage server={server} />

@@ -15,9 +15,10 @@ export const PAGES = [
   { path: '/topics', name: 'Topics', key: 't' },
   { path: '/dead', name: 'Dead letters', key: 'd' },
   { path: '/consumers', name: 'Consumers', key: 'u' },
+  { path: '/alarms', name: 'Alarms', key: 'a', needsOperate: true },
   { path: '/wiring', name: 'Wiring', key: 'w' },
   { path: '/recent', name: 'Recent', key: 'r' },
-  { path: '/calls', name: 'Calls', key: 'c' },
+  { path: '/calls', name: 'Calls', key: 'c', needsOperate: true },
 ]
 
 export function TopBar({ server }: { server?: Schema['Server'] }) {
@@ -26,8 +27,9 @@ export function TopBar({ server }: { server?: Schema['Server'] }) {
   const isDown = useStore(outage)
   const above = shownQueue().consumer ? '/consumers' : queue?.isDeadLetterQueue ? '/dead' : '/'
   const current = shownQueue().name ? above : shownTopic() ? '/topics' : route.get().path
-  const hidden = [server?.can.operate === false && '/calls', !server?.recent && '/recent']
-  const pages = PAGES.filter(page => !hidden.includes(page.path))
+  const pages = PAGES.filter(page => !page.needsOperate || server?.can.operate !== false).filter(
+    page => page.path !== '/recent' || server?.recent,
+  )
 
   return (
     <header class="top">
@@ -40,6 +42,9 @@ export function TopBar({ server }: { server?: Schema['Server'] }) {
             {name}{' '}
             {path === '/topics' && summary?.topicsNeedYou && (
               <Icon name="warning" tone="warn not-phone" label="need you" />
+            )}
+            {path === '/alarms' && summary?.alarmsFiring && (
+              <Icon name="warning" tone="dead" label="firing" />
             )}
             {path === '/dead' && !!summary?.deadLetters && (
               <span class="dead not-phone">{figure(summary.deadLetters)}</span>

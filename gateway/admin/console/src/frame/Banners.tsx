@@ -9,12 +9,12 @@ import { useStore } from '../state/store'
 import { age, clock } from '../text/format'
 
 /** A banner on every page for problems of the server itself. */
-export function Alarms() {
+export function Banners() {
   const down = useStore(outage)
   const trouble = useStore(status)?.trouble
   const [headline = '', ...rest] = trouble?.text.split(/(?<=\.) /) ?? []
   return (
-    <div class="alarms">
+    <div class="banners">
       {down && <NoAnswer {...down} />}
       {trouble && (
         <p class={trouble.code === 'store' ? 'note bad' : 'note'} role="alert">

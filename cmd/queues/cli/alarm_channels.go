@@ -1,0 +1,108 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/engine/alarm"
+	"queues/gateway/admin/apitypes"
+)
+
+// channelsCommand is "queues alarms channels".
+type channelsCommand struct {
+	List   listChannelsCommand  `cmd:"" default:"withargs" help:"List the channels, and say which fail."`
+	Add    addChannelCommand    `cmd:"" help:"Create a channel, or change where it sends."`
+	Remove removeChannelCommand `cmd:"" help:"Remove a channel, with the notifications that wait for it."`
+}
+
+func channelPath(name string) string { return "/channels/" + url.PathEscape(name) }
+
+type listChannelsCommand struct{ Flags }
+
+func (c *listChannelsCommand) Run(ctx context.Context, s *session) error {
+	var list struct{ Channels []verbatim[apitypes.Channel] }
+	if err := s.Get(ctx, "/alarms", nil, &list); err != nil {
+		return err
+	}
+	var rows []terminal.Row
+	for _, one := range list.Channels {
+		rows = append(rows, terminal.Row{Cells: []string{one.v.Name, string(one.v.State), one.v.Address}, Warning: valueOf(one.v.Notice).Text})
+		if s.json {
+			s.out.JSON(one)
+		}
+	}
+	switch {
+	case s.json:
+	case rows == nil:
+		s.out.Say(terminal.Plain, `This account and region has no channels. Add one with "queues alarms channels add".`)
+	default:
+		s.out.Table([]terminal.Column{{Title: "Channel"}, {Title: "State"}, {Title: "Sends to"}}, rows)
+	}
+	return nil
+}
+
+type addChannelCommand struct {
+	Flags
+	Channel string `arg:"" help:"The channel's name."`
+	URL     string `xor:"to" help:"A webhook, such as Slack's. With - it is read from standard input, where other users cannot see it."`
+	Topic   string `xor:"to" placeholder:"NAME" help:"A topic, which gets CloudWatch's notification."`
+}
+
+func (c *addChannelCommand) AfterApply() error {
+	return require(c.URL != "" || c.Topic != "", "give --url or --topic")
+}
+
+func (c *addChannelCommand) Run(ctx context.Context, s *session) error {
+	to := alarm.Destination{URL: c.URL, Topic: c.Topic}
+	if c.URL == standardStream {
+		line, err := s.in.ReadSlice('\n')
+		if err != nil && err != io.EOF {
+			return fmt.Errorf("cannot read the URL: %w", err)
+		}
+		to.URL = strings.TrimSpace(string(line))
+	}
+	var got verbatim[apitypes.Channel]
+	if err := s.Send(ctx, http.MethodPut, channelPath(c.Channel), to, &got); err != nil {
+		return err
+	}
+	s.done(got, `The channel %s sends to %s. Try it with "queues alarms test %[1]s".`, c.Channel, got.v.Address)
+	if got.v.SigningSecret != "" && !s.json {
+		s.out.Say(terminal.Plain, "Its signing secret is shown only once: %s", got.v.SigningSecret)
+	}
+	return nil
+}
+
+type removeChannelCommand struct {
+	Flags
+	Channel string `arg:"" help:"The channel."`
+}
+
+func (c *removeChannelCommand) Run(ctx context.Context, s *session) error {
+	if err := s.Call(ctx, http.MethodDelete, channelPath(c.Channel), nil, nil, &struct{}{}); err != nil {
+		return err
+	}
+	s.done(map[string]any{"channel": c.Channel, "removed": true}, "Removed the channel %s.", c.Channel)
+	return nil
+}
+
+type testChannelCommand struct {
+	Flags
+	Channel string `arg:"" help:"The channel."`
+}
+
+func (c *testChannelCommand) Run(ctx context.Context, s *session) error {
+	var got verbatim[apitypes.ChannelTest]
+	if err := s.Post(ctx, channelPath(c.Channel)+"/test", struct{}{}, &got); err != nil {
+		return err
+	}
+	if !got.v.Delivered {
+		return fmt.Errorf("the test did not reach the channel %s: %s", c.Channel, got.v.Error)
+	}
+	s.done(got, "The test reached the channel %s.", c.Channel)
+	return nil
+}

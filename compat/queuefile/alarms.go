@@ -1,0 +1,176 @@
+package queuefile
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/engine/alarm"
+)
+
+// Alarm is [alarm.Rule] as the file writes it.
+type Alarm struct {
+	Queues  string       `json:"queues,omitempty"`
+	Metric  alarm.Metric `json:"metric,omitempty"`
+	Notices string       `json:"notices,omitempty"`
+	Above   *Threshold   `json:"above,omitempty"`
+	Below   *Threshold   `json:"below,omitempty"`
+	// For is in seconds.
+	For    int64    `json:"for,omitempty"`
+	Notify []string `json:"notify,omitempty"`
+}
+
+// Threshold is a number. For the metric oldest it is seconds, and may be written as a duration.
+type Threshold struct {
+	Value      int64
+	IsDuration bool
+}
+
+// MarshalJSON writes a number.
+func (t Threshold) MarshalJSON() ([]byte, error) { return json.Marshal(t.Value) }
+
+// UnmarshalJSON reads a number or a duration.
+func (t *Threshold) UnmarshalJSON(data []byte) error {
+	var text string
+	if json.Unmarshal(data, &text) != nil {
+		return json.Unmarshal(data, &t.Value)
+	}
+	d, err := engine.ParseDuration(text)
+	*t = Threshold{Value: int64(d.Seconds()), IsDuration: true}
+	return err
+}
+
+// Rule converts the alarm for its service.
+func (a Alarm) Rule() alarm.Rule {
+	r := alarm.Rule{Queues: a.Queues, Metric: a.Metric, Notices: a.Notices, ForSeconds: a.For, Notify: a.Notify}
+	if a.Above != nil {
+		r.Above = &a.Above.Value
+	}
+	if a.Below != nil {
+		r.Below = &a.Below.Value
+	}
+	return r
+}
+
+// FromRule returns an alarm as the file writes it.
+func FromRule(r alarm.Rule) Alarm {
+	a := Alarm{Queues: r.Queues, Metric: r.Metric, Notices: r.Notices, For: r.ForSeconds, Notify: r.Notify}
+	if r.Above != nil {
+		a.Above = &Threshold{Value: *r.Above}
+	}
+	if r.Below != nil {
+		a.Below = &Threshold{Value: *r.Below}
+	}
+	return a
+}
+
+// Channel is [alarm.Destination] as the file writes it.
+type Channel struct {
+	URL           Secret `json:"url,omitzero"`
+	SigningSecret Secret `json:"signingSecret,omitzero"`
+	Topic         string `json:"topic,omitempty"`
+}
+
+// Destination converts the channel for its service. Resolve the file first.
+func (c *Channel) Destination() alarm.Destination {
+	return alarm.Destination{URL: c.URL.Value, SigningSecret: c.SigningSecret.Value, Topic: c.Topic}
+}
+
+func (c *Channel) resolve(read func(Secret) (string, error)) error {
+	for _, s := range []*Secret{&c.URL, &c.SigningSecret} {
+		if !s.isReference() {
+			continue
+		}
+		value, err := read(*s)
+		if err != nil {
+			return err
+		}
+		*s = Secret{Value: value}
+	}
+	return nil
+}
+
+// Named is an alarm or a channel of a file with its full name.
+type Named[T any] struct {
+	Name  alarm.Name
+	Value T
+	at    path
+}
+
+// AlarmEntries returns all alarms. Home fills in the account and region that the file leaves out.
+func (f *File) AlarmEntries(home engine.Namespace) []Named[Alarm] {
+	return namedIn(f, home, "alarms", func(n Namespace) map[string]Alarm { return n.Alarms })
+}
+
+// ChannelEntries is [File.AlarmEntries] for channels.
+func (f *File) ChannelEntries(home engine.Namespace) []Named[*Channel] {
+	return namedIn(f, home, "channels", func(n Namespace) map[string]*Channel { return n.Channels })
+}
+
+func namedIn[T any](f *File, home engine.Namespace, key string, of func(Namespace) map[string]T) (all []Named[T]) {
+	add := func(n Namespace, at path) {
+		values := of(n)
+		for _, name := range slices.Sorted(maps.Keys(values)) {
+			full := alarm.Name{Namespace: f.namespaceOf(n, home), Name: name}
+			all = append(all, Named[T]{Name: full, Value: values[name], at: at.to(key, name)})
+		}
+	}
+	add(f.Namespace, nil)
+	for i, n := range f.Namespaces {
+		add(n, path{"namespaces", itemKey(i)})
+	}
+	return all
+}
+
+func alarmName(help string) *shape {
+	return matching(alarm.NamePattern, "a name of 1 to 64 letters, digits, hyphens and underscores", help)
+}
+
+func alarmsShape() *shape {
+	threshold := func(help string) *shape {
+		return &shape{kind: integer, span: compat.Range{Max: alarm.MaxThreshold}, seconds: true, keepsDuration: true, help: help}
+	}
+	const forHelp = "How long a level or a notice must last. For a sum, the window to add up: whole minutes, 5 by default."
+	one := &shape{kind: mapping, fields: fields{
+		"queues":  matching(alarm.QueuesPattern, "the name of a queue, in which * stands for any characters", `The queues to watch, such as "payments*".`),
+		"metric":  oneOf("The series to watch.", alarm.Metrics...),
+		"notices": oneOf("In place of a metric: fire for every notice.", alarm.AllNotices),
+		"above":   threshold("Fire above this number. For oldest, a duration such as 10m."),
+		"below":   threshold("Fire below this number."),
+		"for":     {kind: integer, span: compat.Range{Max: int64(alarm.MaxFor.Seconds())}, seconds: true, help: forHelp},
+		"notify":  {kind: list, help: "The channels to tell.", each: alarmName("")},
+	}}
+	return &shape{kind: mapping, help: "Alarms by name.", keys: alarmName(""), each: one}
+}
+
+func channelsShape() *shape {
+	one := &shape{kind: mapping, fields: fields{
+		"url":           secretShape("A webhook, such as Slack's."),
+		"signingSecret": secretShape("whsec_ and 24 to 64 bytes in base64. Default: a random secret."),
+		"topic":         plain(text, "In place of a url: the name of a topic, which gets CloudWatch's notification."),
+	}}
+	return &shape{kind: mapping, help: "Where alarms send their notifications, by name.", keys: alarmName(""), each: one}
+}
+
+// checkAlarms applies the rules that need no server.
+func (r *reader) checkAlarms(f *File) {
+	if r.Err() != nil { // a value that the grammar has left out would be reported again, as missing
+		return
+	}
+	for _, e := range f.AlarmEntries(engine.Namespace{}) {
+		a := e.Value
+		hasDuration := a.Above != nil && a.Above.IsDuration || a.Below != nil && a.Below.IsDuration
+		if err := a.Rule().Check(); err != nil {
+			r.failAt(e.at, "%v", err)
+		} else if hasDuration && a.Metric != alarm.Oldest {
+			r.failAt(e.at, "the threshold of %s is a plain number: only that of oldest is a duration", a.Metric)
+		}
+	}
+	for _, e := range f.ChannelEntries(engine.Namespace{}) {
+		if (e.Value.URL == Secret{}) == (e.Value.Topic == "") {
+			r.failAt(e.at, "a channel needs either a url or a topic")
+		}
+	}
+}

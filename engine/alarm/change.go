@@ -1,0 +1,191 @@
+package alarm
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+)
+
+// These bounds keep an alarm within [engine.MaxRecordBytes].
+const (
+	maxCauses = 500
+	// maxDescribed is how many causes keep their text, and how many a notification's text names.
+	maxDescribed  = 20
+	maxLogEntries = 200
+	maxLogBytes   = 32 << 10
+)
+
+// transition is what one evaluation changes in an alarm.
+type transition struct {
+	before, after Alarm
+	at            time.Time
+	changed       bool
+	// fired and ended are the news for the channels.
+	fired, ended []Cause
+}
+
+func (a Alarm) causesBySubject() map[Subject]*Cause {
+	causes := make(map[Subject]*Cause, len(a.Causes))
+	for i, c := range a.Causes {
+		causes[c.Subject] = &a.Causes[i]
+	}
+	return causes
+}
+
+// transitionTo works out the change to an alarm that now fires for exactly these causes.
+func (a Alarm) transitionTo(causes []Cause, now time.Time) transition {
+	t := transition{before: a, after: a, at: now}
+	causes, t.after.More = a.tracked(causes)
+	gone := a.causesBySubject()
+	entry := Change{At: now}
+	silenced := a.SilencedAt(now)
+	for i := range causes {
+		c := &causes[i]
+		old := gone[c.Subject]
+		delete(gone, c.Subject)
+		if old != nil && old.standsFor(*c, silenced) {
+			*c = *old
+			continue
+		}
+		t.changed = true
+		if c.Notice == "" {
+			c.Text = a.Rule.describe(c.Value)
+		}
+		c.Silenced = silenced
+		if !silenced {
+			t.fired = append(t.fired, *c)
+		}
+		if old == nil && c.Kind == KindQueue {
+			entry.Fired = append(entry.Fired, c.Name)
+		}
+	}
+	for _, c := range a.Causes {
+		if gone[c.Subject] == nil {
+			continue
+		}
+		t.changed = true
+		if !c.Silenced {
+			t.ended = append(t.ended, c)
+		}
+		if c.Kind == KindQueue {
+			entry.Ended = append(entry.Ended, c.Name)
+		}
+	}
+	t.changed = t.changed || t.after.More != a.More
+	t.finish(causes, entry)
+	return t
+}
+
+// standsFor reports whether a stored cause stays as it is, now that its subject has been found again.
+// Another notice is news, but does not end the first: it may only hide it.
+func (c Cause) standsFor(found Cause, silenced bool) bool {
+	wasTold := !c.Silenced
+	isSame := c.Notice == found.Notice
+	if silenced {
+		return wasTold || isSame
+	}
+	return wasTold && isSame
+}
+
+// tracked returns the causes that fit into the record, and counts the rest. Those that it has stay.
+func (a Alarm) tracked(causes []Cause) (kept []Cause, more int) {
+	if len(causes) <= maxCauses {
+		return causes, 0
+	}
+	fires := a.causesBySubject()
+	var added []Cause
+	for _, c := range causes {
+		if fires[c.Subject] != nil {
+			kept = append(kept, c)
+		} else {
+			added = append(added, c)
+		}
+	}
+	return append(kept, added[:maxCauses-len(kept)]...), len(causes) - maxCauses
+}
+
+// finish completes the alarm after the transition.
+func (t *transition) finish(causes []Cause, entry Change) {
+	a := &t.after
+	for i := maxDescribed; i < len(causes); i++ {
+		causes[i].Text = ""
+	}
+	a.Causes = causes
+	a.Notified = a.State() == Firing && (a.Notified || len(t.fired) > 0)
+	if a.State() != t.before.State() {
+		a.Since = t.at
+	}
+	if a.State() == OK && a.Silence != nil && a.Silence.Until.IsZero() {
+		a.Silence = nil
+	}
+	if len(entry.Fired)+len(entry.Ended) > 0 {
+		a.Log = newest(append(slices.Clip(a.Log), entry))
+	}
+}
+
+// newest returns the entries that fit into the log, and at least the last.
+func newest(log []Change) []Change {
+	log = log[max(0, len(log)-maxLogEntries):]
+	size := 0
+	for i, entry := range slices.Backward(log) {
+		for _, name := range slices.Concat(entry.Fired, entry.Ended) {
+			size += len(name) + len(`"",`)
+		}
+		if size > maxLogBytes {
+			return log[min(i+1, len(log)-1):]
+		}
+	}
+	return log
+}
+
+// hasNews reports whether the channels are to be told.
+func (t transition) hasNews() bool {
+	return len(t.fired)+len(t.ended) > 0 || t.before.Notified != t.after.Notified
+}
+
+// commit stores the alarm and its notifications together. It returns RecordChanged, and stores
+// neither, if somebody else has changed the alarm.
+func (s *Service) commit(ctx context.Context, t transition) error {
+	a := t.after
+	record := engine.Record{Kind: alarmRecords.Kind, Key: a.Name.key(), Version: a.version, Value: encode(a)}
+	var messages []engine.NewMessage
+	if t.hasNews() {
+		body := string(encode(s.notificationOf(t)))
+		for _, c := range s.known.Load().channelsOf(a) {
+			id := uuid.New()
+			m := engine.Message{ID: engine.MessageID(id), Body: body, Group: c.group(), Dedup: id.String()}
+			messages = append(messages, engine.NewMessage{Message: m})
+		}
+	}
+	if err := s.store(ctx, record, messages); err != nil {
+		return err
+	}
+	if a.State() != t.before.State() {
+		s.o.Log.Info("an alarm has changed its state", slog.String("alarm", a.Name.Name), slog.String("state", string(a.State())),
+			slog.String("account", a.Name.Account), slog.String("region", a.Name.Region))
+	}
+	return nil
+}
+
+func (s *Service) store(ctx context.Context, record engine.Record, messages []engine.NewMessage) error {
+	if len(messages) == 0 {
+		_, err := s.engine.PutRecord(ctx, record)
+		return err
+	}
+	outbox, err := s.outbox(ctx)
+	if err != nil {
+		return err
+	}
+	return s.engine.Hidden().Send(ctx, engine.SendParams{Queue: outbox.ID, Messages: messages, Record: &record})
+}
+
+func encode(v any) []byte {
+	data, _ := json.Marshal(v) // texts, numbers and the clock's times always encode
+	return data
+}

@@ -1,0 +1,201 @@
+package alarm
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"log/slog"
+	"net/url"
+	"slices"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/consumer/subscription"
+	"queues/engine/monitor/diagnose"
+)
+
+const maxChannels = 100
+
+// Destination is where a channel sends: either URL or Topic.
+type Destination struct {
+	// URL and SigningSecret are secrets. A key file encrypts them.
+	URL           string `json:"url,omitempty"`
+	SigningSecret string `json:"signingSecret,omitempty"`
+	// Topic names a topic of the channel's namespace.
+	Topic string `json:"topic,omitempty"`
+}
+
+// Address returns the destination without secrets: the scheme and host of a URL, or "topic NAME".
+func (d Destination) Address() string {
+	if d.Topic != "" {
+		return "topic " + d.Topic
+	}
+	u, err := url.Parse(d.URL)
+	if err != nil || u.Host == "" {
+		return ""
+	}
+	return u.Scheme + "://" + u.Host
+}
+
+// LogValue keeps the secrets out of logs.
+func (d Destination) LogValue() slog.Value { return slog.StringValue(d.Address()) }
+
+// Channel gets the notifications of alarms. Its JSON is the stored form and contains secrets:
+// never send it in a response.
+type Channel struct {
+	Name Name `json:"-"`
+	// ID tells it from an earlier channel of the same name. It is empty where there is no record.
+	ID string `json:"id"`
+	Destination
+	Owner Owner `json:"owner,omitzero"`
+	// Failure is why deliveries have failed since FailingSince; empty if the last one succeeded.
+	Failure      string    `json:"failure,omitempty"`
+	FailingSince time.Time `json:"failingSince,omitzero"`
+
+	version int64
+}
+
+var channelRecords = engine.Records[Channel]{
+	Kind: "alarm-channel",
+	Decode: func(r engine.Record) Channel {
+		var c Channel
+		if json.Unmarshal(r.Value, &c) != nil {
+			c = Channel{}
+		}
+		c.Name = nameOf(r.Key)
+		c.version = r.Version
+		return c
+	},
+}
+
+const unreadableChannel = "it is damaged, or encrypted under a key that this node lacks"
+
+func (c Channel) unreadable() bool { return c.URL == "" && c.Topic == "" }
+
+// ChannelState says whether a channel's notifications arrive.
+type ChannelState string
+
+// The states of a channel. All channels are paused after a restore.
+const (
+	ChannelOK      ChannelState = "ok"
+	ChannelFailing ChannelState = "failing"
+	ChannelPaused  ChannelState = "paused"
+)
+
+// StatusOf returns a channel's state, and its notice unless that is [ChannelOK].
+func (s *Service) StatusOf(c Channel) (ChannelState, *diagnose.Notice) {
+	notice := &diagnose.Notice{Code: diagnose.ChannelFailing, Since: c.FailingSince}
+	subject := "Notifications do not reach the channel " + c.Name.Name + ": "
+	switch {
+	case s.paused():
+		notice.Text = subject + `it is paused since a restore. If this is not a drill, run "queues resume --restored".`
+		return ChannelPaused, notice
+	case c.unreadable():
+		notice.Text = subject + unreadableChannel + ". Give the server its file of --encryption-keys, or set the channel again."
+	case c.Failure != "":
+		notice.Text = subject + c.Failure + ". They wait, and are tried again."
+	default:
+		return ChannelOK, nil
+	}
+	return ChannelFailing, notice
+}
+
+func (s *Service) paused() bool {
+	status, _ := s.o.Consumers.Status(consumerID)
+	return status.State == consumer.Paused
+}
+
+// Channels returns the channels of all namespaces, ordered by account, region and name.
+func (s *Service) Channels(ctx context.Context) ([]Channel, error) {
+	return channelRecords.List(ctx, s.engine)
+}
+
+// CheckDestination returns InvalidAlarm or InvalidEndpoint. It does not look for the topic.
+func (s *Service) CheckDestination(d Destination) error {
+	switch {
+	case (d.URL == "") == (d.Topic == ""):
+		return invalid("a channel needs either a url or a topic")
+	case d.Topic != "" && d.SigningSecret != "":
+		return invalid("only a channel with a url has a signingSecret")
+	case d.Topic != "":
+		return nil
+	}
+	if err := s.o.Pusher.CheckEndpoint(d.URL, true); err != nil {
+		return &engine.Error{Code: engine.InvalidEndpoint, Text: err.Error()}
+	}
+	if d.SigningSecret == "" {
+		return nil
+	}
+	if err := subscription.CheckSecrets(subscription.Secret{Value: d.SigningSecret}); err != nil {
+		return invalid("%v", err)
+	}
+	return nil
+}
+
+// PutChannel creates a channel or changes its destination. Notifications that wait go to the new one.
+// A URL without a SigningSecret keeps the channel's, or else gets a random one, which is returned.
+// A zero owner keeps the stored one. The errors are InvalidAlarm, InvalidEndpoint and TopicNotFound.
+func (s *Service) PutChannel(ctx context.Context, name Name, d Destination, owner Owner) (c Channel, newSecret string, err error) {
+	if err := cmp.Or(checkName(name), s.CheckDestination(d)); err != nil {
+		return Channel{}, "", err
+	}
+	if d.Topic != "" {
+		if _, err := s.openTopic(ctx, name, d.Topic, engine.ActionInspect); err != nil {
+			return Channel{}, "", err
+		}
+	}
+	if _, err := s.outbox(ctx); err != nil { // a limit on queues must fail now, and not when an alarm fires
+		return Channel{}, "", err
+	}
+	defer s.edited()
+	random := subscription.NewSecret().Value
+	c, err = channelRecords.Update(ctx, s.engine, name.key(), func(c Channel) (*Channel, error) {
+		wanted := d
+		if wanted.URL != "" {
+			wanted.SigningSecret = cmp.Or(d.SigningSecret, c.SigningSecret, random)
+		}
+		if wanted != c.Destination {
+			c.Destination = wanted
+			c.Failure = ""
+			c.FailingSince = time.Time{}
+		}
+		c.ID = cmp.Or(c.ID, rand.Text()[:12])
+		c.Owner = cmp.Or(owner, c.Owner)
+		return &c, s.checkRoom(ctx, channelRecords.Kind, c.version, maxChannels, "channels")
+	})
+	if c.SigningSecret == random {
+		newSecret = random
+	}
+	return c, newSecret, err
+}
+
+// RemoveChannel removes a channel with the notifications that wait for it. It returns
+// ChannelNotFound, or InvalidAlarm while an alarm notifies it.
+func (s *Service) RemoveChannel(ctx context.Context, name Name) error {
+	alarms, err := alarmRecords.List(ctx, s.engine)
+	if err != nil {
+		return err
+	}
+	for _, a := range alarms {
+		if a.Notifies(name) {
+			return invalid("the alarm %s notifies this channel: change or remove it first", a.Name.Name)
+		}
+	}
+	defer s.edited()
+	_, err = channelRecords.Update(ctx, s.engine, name.key(), func(c Channel) (*Channel, error) { return nil, c.checkExists() })
+	return err
+}
+
+// Notifies reports whether the alarm names a channel.
+func (a Alarm) Notifies(channel Name) bool {
+	return a.Name.Namespace == channel.Namespace && slices.Contains(a.Rule.Notify, channel.Name)
+}
+
+func (c Channel) checkExists() error {
+	if c.version == 0 {
+		return &engine.Error{Code: engine.ChannelNotFound, Text: "there is no channel of that name in this region and account"}
+	}
+	return nil
+}

@@ -1,0 +1,183 @@
+package alarm
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"path"
+	"strings"
+	"time"
+
+	"queues/engine"
+	"queues/engine/auth"
+	"queues/engine/consumer"
+	"queues/engine/topic"
+)
+
+const (
+	consumerID      = "alarms"
+	deliveryTimeout = 15 * time.Second
+	// triesBeforeNotice keeps one lost request from making a channel fail.
+	triesBeforeNotice = 3
+)
+
+// outboxName names the hidden queue in which notifications wait. Each channel is a message group,
+// so it gets them in order, and holds up no other.
+var outboxName = engine.QueueName{Namespace: engine.Namespace{Account: "alarms", Region: "/alarms"}, Name: "notifications.fifo"}
+
+var outboxSettings = engine.Settings{Retention: 14 * 24 * time.Hour, VisibilityTimeout: time.Minute}
+
+// IsOutbox reports whether a queue is the hidden one of this package, as it makes it.
+func IsOutbox(q *engine.Queue) bool {
+	settingsFit := q.Retention == outboxSettings.Retention && q.Redrive == nil && q.Delay == 0 && !q.OnHold
+	return q.Name == outboxName && q.Kind == engine.FIFO && q.ID != engine.QueueID{} && settingsFit
+}
+
+// outbox finds or creates that queue.
+func (s *Service) outbox(ctx context.Context) (*engine.Queue, error) {
+	q, err := s.engine.LookupName(ctx, outboxName)
+	if !engine.HasCode(err, engine.QueueNotFound) {
+		return q, err
+	}
+	made, err := s.engine.Hidden().Create(ctx, engine.CreateQueueParams{Name: outboxName, Kind: engine.FIFO, Settings: outboxSettings})
+	return made.Queue, err
+}
+
+func (c Channel) group() string { return c.Name.key() + "/" + c.ID }
+
+func (s *Service) consumerSpec() consumer.Spec {
+	return consumer.Spec{
+		ID: consumerID, Kind: consumer.KindAlarm, Queue: outboxName, Target: deliverer{s},
+		Settings: consumer.Settings{
+			BatchSize: 1, MaxConcurrency: maxChannels, FixedConcurrency: true, BlameMessages: true, RequestTimeout: deliveryTimeout,
+		},
+	}
+}
+
+// RestoredConsumers returns the ids of the consumers that must pause in a store that was restored
+// from a backup. It needs no running engine, and no encryption key.
+func RestoredConsumers(ctx context.Context, store engine.RecordStore) ([]string, error) {
+	channels, err := channelRecords.List(ctx, store)
+	if len(channels) == 0 {
+		return nil, err
+	}
+	return []string{consumerID}, err
+}
+
+// deliverer is the target of the outbox's consumer, and its slot.
+type deliverer struct{ *Service }
+
+// Reserve implements [consumer.Target].
+func (c deliverer) Reserve(context.Context) (consumer.Slot, error) { return c, nil }
+
+// Cancel implements [consumer.Slot].
+func (deliverer) Cancel() {}
+
+// Deliver sends one notification to its channel, as that is now. Every failure is that of the message,
+// so that one channel neither slows nor pauses the consumer of all.
+func (c deliverer) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
+	m := b.Messages[0]
+	channel, err := channelRecords.Get(ctx, c.engine, path.Dir(m.Group))
+	if err != nil {
+		return consumer.Result{Kind: consumer.Failed, Text: "the channel cannot be read: " + err.Error()}
+	}
+	var n Notification
+	if channel.group() != m.Group || json.Unmarshal([]byte(m.Body), &n) != nil {
+		return consumer.Result{Kind: consumer.Answered, Text: "not sent: the channel was removed"}
+	}
+	failure := c.send(ctx, channel, n)
+	if failure == nil {
+		c.setFailure(ctx, channel, "")
+		return consumer.Result{Kind: consumer.Answered}
+	}
+	if m.Receives >= triesBeforeNotice && ctx.Err() == nil {
+		c.setFailure(ctx, channel, failure.Error())
+	}
+	return consumer.Result{Kind: consumer.Failed, Text: "channel " + channel.Name.Name + ": " + failure.Error()}
+}
+
+// setFailure stores why a channel fails, or with an empty text that it works.
+func (s *Service) setFailure(ctx context.Context, tried Channel, text string) {
+	if tried.Failure == text || tried.unreadable() { // to write the latter would lose its encrypted fields
+		return
+	}
+	after := tried
+	after.Failure = text
+	after.FailingSince = time.Time{}
+	if text != "" {
+		after.FailingSince = cmp.Or(tried.FailingSince, s.engine.Clock().Now())
+	}
+	record := engine.Record{Kind: channelRecords.Kind, Key: tried.Name.key(), Version: tried.version, Value: encode(after)}
+	if _, err := s.engine.PutRecord(ctx, record); err != nil { // the next delivery tries again
+		return
+	}
+	if tried.Failure == "" {
+		s.o.Log.Warn("a channel of alarms fails", slog.String("channel", tried.Name.Name), slog.String("reason", text))
+	}
+	s.edited()
+}
+
+// send makes one attempt. Its error holds no secret.
+func (s *Service) send(ctx context.Context, c Channel, n Notification) error {
+	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
+	defer cancel()
+	switch {
+	case c.unreadable():
+		return errors.New(unreadableChannel)
+	case c.Topic != "":
+		return s.publish(ctx, c, n)
+	}
+	slot, err := s.o.Pusher.Webhook(c.group(), c.URL, c.SigningSecret).Reserve(ctx)
+	if err != nil {
+		return errors.New("this node has no connection to spare")
+	}
+	now := s.engine.Clock().Now()
+	message := engine.Delivery{Message: engine.Message{Body: n.forWebhook()}}
+	batch := consumer.Batch{ID: n.ID, Messages: []engine.Delivery{message}, Sent: now, Deadline: now.Add(deliveryTimeout), Verbatim: true}
+	result := slot.Deliver(ctx, batch)
+	if result.Kind != consumer.Answered {
+		return errors.New(result.Text)
+	}
+	return nil
+}
+
+func (s *Service) publish(ctx context.Context, c Channel, n Notification) error {
+	if n.State == Firing && len(n.Fired) == 0 { // CloudWatch cannot say that a part is over: ALARM would page again
+		return nil
+	}
+	t, err := s.openTopic(ctx, c.Name, c.Topic, engine.ActionSend)
+	if err != nil {
+		return err
+	}
+	m := n.forTopic()
+	if t.Name.FIFO() {
+		m.Group = n.Alarm
+		m.Dedup = n.ID
+	}
+	_, err = t.Publish(ctx, []topic.Message{m}, nil)
+	return err
+}
+
+// openTopic opens a channel's topic as the server, to which no policy applies.
+func (s *Service) openTopic(ctx context.Context, channel Name, name string, action engine.Action) (topic.Grant, error) {
+	server := engine.Principal{Account: channel.Account, Identity: auth.Server{}}
+	return s.o.Topics.Open(ctx, server, action, topic.Name(channel.sibling(name)))
+}
+
+// Test sends a test notification from this node, also to a paused channel. It returns why that
+// did not arrive, or an empty text. The channel's state follows. Its error is ChannelNotFound.
+func (s *Service) Test(ctx context.Context, name Name) (failure string, err error) {
+	c, err := channelRecords.Get(ctx, s.engine, name.key())
+	if err := cmp.Or(err, c.checkExists()); err != nil {
+		return "", err
+	}
+	n := s.newNotification("queues.ping", name.sibling("test"), s.engine.Clock().Now())
+	n.Text = strings.TrimSpace("This is a test of the channel " + name.Name + ". Alarms will arrive here.\n" + n.Link)
+	if err := s.send(ctx, c, n); err != nil {
+		failure = err.Error()
+	}
+	s.setFailure(ctx, c, failure)
+	return failure, nil
+}

@@ -1,0 +1,192 @@
+package alarm_test
+
+import (
+	"encoding/json"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"queues/engine"
+	"queues/engine/alarm"
+	"queues/engine/consumer"
+	"queues/engine/topic"
+)
+
+func twoNodes() int { return 2 }
+
+func (w *world) wantCommits(want int64) {
+	w.t.Helper()
+	if got := w.commits.Load(); got != want {
+		w.t.Errorf("got %d stored changes, want %d", got, want)
+	}
+}
+
+func TestKillsTwoNodesAndAWebhookThatIsDown(t *testing.T) {
+	inWorld(t, twoNodes, func(w *world) {
+		w.create("payments")
+		w.alarm("late", late)
+		first := w.node
+		second := w.start()
+		w.send("payments", 1)
+		w.setDown("team", true)
+		first.store.diesAfterCommit.Store(true)
+		w.after(15 * time.Minute)
+		w.wantCommits(1)
+		first.kill()
+
+		w.start()
+		w.after(20 * time.Minute)
+		w.purge("payments")
+		w.after(time.Minute)
+		w.wantCommits(2)
+		w.send("payments", 1)
+		w.after(15*time.Minute - time.Second)
+		second.kill()
+		w.after(time.Minute)
+		w.wantCommits(3)
+
+		w.after(23 * time.Minute)
+		w.setDown("team", false)
+		w.after(2*time.Minute, "firing +payments", "ok -payments", "firing +payments")
+		w.after(10 * time.Minute)
+		w.wantCommits(3)
+	})
+}
+
+func TestTwoEvaluatorsWithoutALeaseStoreAChangeOnce(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.create("q")
+		w.alarm("backlog", backlog)
+		w.start()
+		for range 10 {
+			w.send("q", 1)
+			w.after(step, "firing +q")
+			w.purge("q")
+			w.after(step, "ok -q")
+		}
+		w.wantCommits(20)
+	})
+}
+
+func TestAFailingChannelIsANoticeAndHoldsUpNoOther(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.create("q")
+		w.channel("broken")
+		w.setDown("broken", true)
+		w.alarm("trouble", alarm.Rule{Notices: alarm.AllNotices})
+		r := backlog
+		r.Notify = []string{"broken", "team"}
+		w.alarm("backlog", r)
+		w.send("q", 1)
+		w.after(step, "firing +q")
+		w.after(step, "firing +channel broken")
+		w.after(30 * time.Minute)
+		w.purge("q")
+		w.after(step, "ok -q")
+		w.setDown("broken", false)
+		w.after(2*time.Minute, "ok -channel broken")
+		w.wantNews("broken", "firing +q", "ok -q")
+	})
+}
+
+func TestAFullDisk(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.create("payments")
+		w.alarm("trouble", alarm.Rule{Notices: alarm.AllNotices})
+		w.alarm("late", late)
+		w.send("payments", 1)
+		w.diskFull.Store(true)
+		w.after(30*time.Second, "firing +the server")
+		alarms, _ := w.alarms.Known()
+		if got := alarms[1].State(); got != alarm.Firing {
+			t.Errorf("the alarm on notices is %s", got)
+		}
+		w.after(20*time.Minute + time.Second)
+		w.diskFull.Store(false)
+		w.after(30*time.Second, "firing +payments", "ok -the server")
+	})
+}
+
+func TestChannelsArePausedAfterARestore(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.create("q")
+		w.alarm("backlog", backlog)
+		w.stop()
+		ids, err := alarm.RestoredConsumers(w.t.Context(), w.model)
+		w.must(err)
+		_, err = consumer.PauseRestored(w.t.Context(), w.model, ids, w.clock.Now())
+		w.must(err)
+		w.start()
+		w.alarm("trouble", alarm.Rule{Notices: alarm.AllNotices, ForSeconds: 60})
+		w.send("q", 1)
+		w.diskFull.Store(true) // not even what is told from memory goes out
+		w.after(5 * time.Minute)
+		w.must(w.alarms.Remove(w.t.Context(), named("trouble")))
+		w.diskFull.Store(false)
+		w.after(5 * time.Minute)
+		_, channels := w.alarms.Known()
+		if got, _ := w.alarms.StatusOf(channels[0]); got != alarm.ChannelPaused {
+			t.Errorf("the channel is %s", got)
+		}
+		_, _, err = w.consumers.ResumeRestored(w.t.Context())
+		w.must(err)
+		w.after(time.Second, "firing +q")
+	})
+}
+
+func TestANewChannelGetsNothingOfAnEarlierOne(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.create("q")
+		w.alarm("backlog", backlog)
+		w.setDown("team", true)
+		w.send("q", 1)
+		w.after(time.Minute)
+		_, err := w.alarms.Reset(w.t.Context(), func(engine.Namespace) bool { return true })
+		w.must(err)
+		w.channel("team")
+		w.setDown("team", false)
+		w.after(time.Hour)
+	})
+}
+
+func TestATopicGetsCloudWatchsNotification(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		ops := topic.Name(named("ops"))
+		_, _, err := w.topics.Create(w.t.Context(), somebody, ops, topic.Definition{})
+		w.must(err)
+		_, _, err = w.alarms.PutChannel(w.t.Context(), named("ops"), alarm.Destination{Topic: "ops"}, alarm.Owner{})
+		w.must(err)
+		w.create("payments")
+		r := late
+		r.Notify = []string{"ops"}
+		w.alarm("late", r)
+		w.send("payments", 1)
+		w.after(15 * time.Minute)
+
+		g, err := w.topics.Open(w.t.Context(), somebody, engine.ActionPeek, ops)
+		w.must(err)
+		published, err := g.Recent()
+		if err != nil || len(published) != 1 {
+			t.Fatalf("got %v, %v", published, err)
+		}
+		if got, want := published[0].Subject, `ALARM: "late" in US East (N. Virginia)`; got != want {
+			t.Errorf("got the subject %q, want %q", got, want)
+		}
+		var got, want any
+		w.must(json.Unmarshal([]byte(published[0].Body), &got))
+		w.must(json.Unmarshal([]byte(`{
+			"AlarmName": "late", "AlarmDescription": "oldest above 10 min for 5 min", "AWSAccountId": "000000000000",
+			"NewStateValue": "ALARM", "OldStateValue": "OK", "StateChangeTime": "2000-01-01T00:15:00.000+0000",
+			"Region": "US East (N. Virginia)", "AlarmArn": "arn:aws:cloudwatch:us-east-1:000000000000:alarm:late",
+			"Trigger": {
+				"MetricName": "ApproximateAgeOfOldestMessage", "Namespace": "AWS/SQS", "StatisticType": "Statistic", "Statistic": "MAXIMUM",
+				"Unit": null, "Dimensions": [{"value": "payments", "name": "QueueName"}], "Period": 60, "EvaluationPeriods": 5,
+				"ComparisonOperator": "GreaterThanThreshold", "Threshold": 600, "TreatMissingData": "", "EvaluateLowSampleCountPercentile": ""
+			}}`), &want))
+		delete(got.(map[string]any), "NewStateReason") // the text of a webhook
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("(-want +got):\n%s", diff)
+		}
+	})
+}

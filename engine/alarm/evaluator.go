@@ -1,0 +1,206 @@
+package alarm
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"log/slog"
+	"slices"
+	"time"
+
+	"queues/engine"
+	"queues/engine/monitor"
+)
+
+const (
+	// step is the time between evaluations while queues change. They happen at its multiples, so
+	// that the changes of one step share a notification.
+	step = 10 * time.Second
+	// noticeInterval is how often notices are read while nothing changes. Some begin without a commit.
+	noticeInterval = 30 * time.Second
+
+	leaseName = "alarms"
+	leaseTime = 3 * step
+	// roundTimeout keeps a store that hangs from stopping the evaluator for good.
+	roundTimeout = time.Minute
+)
+
+// evaluator is the background work of a service. It is one goroutine.
+type evaluator struct {
+	*Service
+	clock engine.SteppedClock
+	// holder names this node in the lease, and holdsLease is true if it has it.
+	holder     string
+	holdsLease bool
+	watches    map[Name]*watch
+}
+
+// watch is what the evaluator remembers of an alarm. Without it a pending alarm may fire later.
+type watch struct {
+	// modified is that of the rule to which breachedSince applies.
+	modified      time.Time
+	breachedSince map[Subject]time.Time
+	// The last evaluation saw version and revision. It holds until one changes, or until due.
+	version  int64
+	revision engine.Revision
+	due      time.Time
+}
+
+// wakeUp says what the next round waits for. Either part may be zero.
+type wakeUp struct {
+	queuesChanged <-chan struct{}
+	due           time.Time
+}
+
+func newEvaluator(s *Service) *evaluator {
+	return &evaluator{Service: s, clock: s.engine.Clock(), holder: rand.Text()}
+}
+
+func (e *evaluator) run() {
+	defer e.clock.End()
+	defer e.releaseLease()
+	for warned := false; e.lifetime.Err() == nil; {
+		alarmsChanged := alarmRecords.Watch(e.engine)
+		next, err := e.round()
+		if err != nil && !warned && e.lifetime.Err() == nil {
+			e.o.Log.Warn("alarms could not be evaluated", slog.Any("error", err))
+		}
+		warned = err != nil
+		if err != nil {
+			next.due = e.nextStep()
+		}
+		if changed := e.await(next.due, alarmsChanged, next.queuesChanged); changed {
+			e.await(e.nextStep(), nil, nil)
+		}
+	}
+}
+
+func (e *evaluator) nextStep() time.Time { return e.clock.Now().Truncate(step).Add(step) }
+
+// await waits for the first step from due on, for an edit on this node, or for the end of the service.
+// It reports whether one of the two channels came first.
+func (e *evaluator) await(due time.Time, alarmsChanged, queuesChanged <-chan struct{}) bool {
+	var timeUp <-chan struct{}
+	if !due.IsZero() {
+		timer := e.clock.NewTimer(due.Add(step - 1).Truncate(step))
+		defer timer.Stop()
+		timeUp = timer.C()
+	}
+	got := e.clock.Select(engine.Signals{e.lifetime.Done(), e.edits, timeUp, alarmsChanged, queuesChanged})
+	return got == alarmsChanged || got == queuesChanged
+}
+
+// round reads the definitions and, if it is this node's turn, evaluates the alarms. One that fails
+// does not block the others.
+func (e *evaluator) round() (next wakeUp, err error) {
+	ctx, cancel := context.WithTimeout(e.lifetime, roundTimeout)
+	defer cancel()
+	known, err := e.reload(ctx)
+	if err != nil || len(known.alarms) == 0 {
+		return next, err
+	}
+	if !e.engine.Embedded() {
+		next.due = e.nextStep()
+		e.holdsLease, err = e.engine.Lease(ctx, engine.LeaseParams{Name: leaseName, Holder: e.holder, For: leaseTime})
+		if !e.holdsLease {
+			e.watches = nil
+			return next, err
+		}
+	}
+	view, err := e.o.View(ctx)
+	if err != nil {
+		return next, err
+	}
+	next.queuesChanged = e.engine.Hidden().Changed(view.Revision)
+	alarms := slices.Clone(known.alarms)
+	watches := make(map[Name]*watch, len(alarms))
+	for i, a := range alarms {
+		w := e.watches[a.Name]
+		if w == nil || !w.modified.Equal(a.Modified) {
+			w = &watch{modified: a.Modified}
+		}
+		watches[a.Name] = w
+		if !a.Unreadable && w.isOutdated(a, view) {
+			var failure error
+			alarms[i], failure = e.evaluate(ctx, a, w, view)
+			err = cmp.Or(err, failure)
+		}
+		next.due = earlier(next.due, w.due)
+	}
+	e.watches = watches
+	e.known.Store(&definitions{alarms: alarms, channels: known.channels})
+	return next, err
+}
+
+// reload reads the definitions, and starts the deliveries once there is a channel.
+func (e *evaluator) reload(ctx context.Context) (*definitions, error) {
+	alarms, err := alarmRecords.List(ctx, e.engine)
+	if err != nil {
+		return nil, err
+	}
+	channels, err := channelRecords.List(ctx, e.engine)
+	if err != nil {
+		return nil, err
+	}
+	if _, runs := e.o.Consumers.Status(consumerID); !runs && len(channels) > 0 {
+		e.o.Consumers.Put(e.consumerSpec())
+	}
+	known := &definitions{alarms: alarms, channels: channels}
+	e.known.Store(known)
+	signal(e.reloads)
+	return known, nil
+}
+
+func (w *watch) isOutdated(a Alarm, view *monitor.View) bool {
+	isDue := !w.due.IsZero() && !view.Now.Before(w.due)
+	return isDue || w.version != a.version || w.revision != view.Revision || a.Rule.Notices != ""
+}
+
+// evaluate stores what has changed for an alarm, and returns the alarm as it is afterwards.
+func (e *evaluator) evaluate(ctx context.Context, a Alarm, w *watch, view *monitor.View) (Alarm, error) {
+	now := view.Now
+	breaches, due := e.breaches(a, view, w.breachedSince == nil)
+	fires := a.causesBySubject()
+	pendingTime := a.Rule.pendingTime()
+	since := make(map[Subject]time.Time, len(breaches))
+	var causes []Cause
+	for _, b := range breaches {
+		b.Since = earlier(b.Since, cmp.Or(w.breachedSince[b.Subject], now))
+		since[b.Subject] = b.Since
+		firesAt := b.Since.Add(pendingTime)
+		isPending := fires[b.Subject] == nil && now.Before(firesAt)
+		if isPending {
+			due = earlier(due, firesAt)
+			continue
+		}
+		causes = append(causes, b)
+	}
+	if a.SilencedAt(now) {
+		due = earlier(due, a.Silence.Until)
+	}
+	*w = watch{modified: a.Modified, breachedSince: since, version: a.version, revision: view.Revision, due: due}
+
+	t := a.transitionTo(causes, now)
+	if !t.changed {
+		return a, nil
+	}
+	err := e.commit(ctx, t)
+	if err == nil {
+		return t.after, nil
+	}
+	w.due = now.Add(time.Millisecond)
+	if engine.HasCode(err, engine.RecordChanged) { // by an edit or another node: the next round sees it
+		return a, nil
+	}
+	return a, err
+}
+
+// releaseLease lets another node take over at its next step.
+func (e *evaluator) releaseLease() {
+	if !e.holdsLease {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	_, _ = e.engine.Lease(ctx, engine.LeaseParams{Name: leaseName, Holder: e.holder}) // else it expires
+}

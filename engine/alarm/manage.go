@@ -1,0 +1,180 @@
+package alarm
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"queues/engine"
+)
+
+const (
+	maxAlarms = 1000
+	// MaxSilence bounds a silence.
+	MaxSilence = 30 * 24 * time.Hour
+)
+
+// Alarms returns the alarms of all namespaces, ordered by account, region and name.
+func (s *Service) Alarms(ctx context.Context) ([]Alarm, error) {
+	alarms, err := alarmRecords.List(ctx, s.engine)
+	return s.withTrouble(alarms), err
+}
+
+// Put creates an alarm or replaces its rule. It keeps state and silence, so what still fires is not
+// told again. A zero owner keeps the stored one. Put returns InvalidAlarm.
+func (s *Service) Put(ctx context.Context, name Name, rule Rule, owner Owner) (Alarm, error) {
+	if err := cmp.Or(checkName(name), rule.Check()); err != nil {
+		return Alarm{}, err
+	}
+	channels, err := s.Channels(ctx)
+	if err != nil {
+		return Alarm{}, err
+	}
+	for _, channel := range rule.Notify {
+		if !slices.ContainsFunc(channels, func(c Channel) bool { return c.Name == name.sibling(channel) }) {
+			return Alarm{}, invalid("there is no channel %.64q in this region and account", channel)
+		}
+	}
+	defer s.edited()
+	now := s.engine.Clock().Now()
+	return alarmRecords.Update(ctx, s.engine, name.key(), func(a Alarm) (*Alarm, error) {
+		if !a.Rule.Equal(rule) {
+			a.Rule = rule
+			a.Modified = now
+		}
+		a.Since = cmp.Or(a.Since, now)
+		a.Owner = cmp.Or(owner, a.Owner)
+		return &a, s.checkRoom(ctx, alarmRecords.Kind, a.version, maxAlarms, "alarms")
+	})
+}
+
+// Equal reports whether two rules say the same.
+func (r Rule) Equal(o Rule) bool { return bytes.Equal(encode(r), encode(o)) }
+
+func checkName(name Name) error {
+	if !validName.MatchString(name.Name) {
+		return invalid("a name has 1 to 64 letters, digits, hyphens and underscores")
+	}
+	return nil
+}
+
+// checkRoom refuses a new record, whose version is zero, if there are too many of its kind.
+func (s *Service) checkRoom(ctx context.Context, kind string, version int64, limit int, plural string) error {
+	if version != 0 {
+		return nil
+	}
+	records, err := engine.AllRecords(ctx, s.engine, kind)
+	if len(records) >= limit {
+		return invalid("a server has at most %d %s", limit, plural)
+	}
+	return err
+}
+
+// Remove removes an alarm with its log, and notifies nobody. It returns AlarmNotFound.
+func (s *Service) Remove(ctx context.Context, name Name) error {
+	defer s.edited()
+	_, err := alarmRecords.Update(ctx, s.engine, name.key(), func(a Alarm) (*Alarm, error) { return nil, a.checkExists() })
+	return err
+}
+
+func (a Alarm) checkExists() error {
+	if a.version == 0 {
+		return &engine.Error{Code: engine.AlarmNotFound, Text: "there is no alarm of that name in this region and account"}
+	}
+	return nil
+}
+
+// Silence holds back the news that an alarm fires: for a time, or with zero until the alarm is ok
+// again. What still fires afterwards is told then. It returns AlarmNotFound or InvalidAlarm.
+func (s *Service) Silence(ctx context.Context, name Name, by string, d time.Duration) (Alarm, error) {
+	if d < 0 || d > MaxSilence {
+		return Alarm{}, invalid("a silence lasts at most 30 days")
+	}
+	silence := &Silence{By: by, Since: s.engine.Clock().Now()}
+	if d > 0 {
+		silence.Until = silence.Since.Add(d)
+	}
+	return s.setSilence(ctx, name, silence)
+}
+
+// Unsilence ends an alarm's silence, if it has one. It returns AlarmNotFound.
+func (s *Service) Unsilence(ctx context.Context, name Name) (Alarm, error) {
+	return s.setSilence(ctx, name, nil)
+}
+
+func (s *Service) setSilence(ctx context.Context, name Name, silence *Silence) (Alarm, error) {
+	defer s.edited()
+	return alarmRecords.Update(ctx, s.engine, name.key(), func(a Alarm) (*Alarm, error) {
+		if err := a.checkExists(); err != nil {
+			return nil, err
+		}
+		endsWithAlarm := silence != nil && silence.Until.IsZero()
+		switch {
+		case a.Unreadable:
+			return nil, invalid("the alarm is damaged or from a newer version: set it again")
+		case endsWithAlarm && a.State() == OK:
+			return nil, invalid("the silence needs a duration, since the alarm fires for no queue, topic or channel")
+		}
+		a.Silence = silence
+		return &a, nil
+	})
+}
+
+// Mark is a time at which an alarm fired or ended for a queue.
+type Mark struct {
+	At    time.Time
+	Alarm string
+	// State is Firing if it fired, and OK if it ended.
+	State State
+}
+
+// Marks returns a queue's marks from one time up to but not including another, oldest first. It
+// knows the last 200 changes of each alarm that exists, and fewer if they name thousands of queues.
+func (s *Service) Marks(ctx context.Context, queue engine.QueueName, from, to time.Time) ([]Mark, error) {
+	records, err := engine.AllRecords(ctx, s.engine, alarmRecords.Kind)
+	if err != nil {
+		return nil, err
+	}
+	var marks []Mark
+	quoted := []byte(strconv.Quote(queue.Name))
+	for _, r := range records {
+		if nameOf(r.Key).Namespace != queue.Namespace || !bytes.Contains(r.Value, quoted) { // saves decoding
+			continue
+		}
+		a := alarmRecords.Decode(r)
+		for _, c := range a.Log {
+			fired := slices.Contains(c.Fired, queue.Name)
+			inRange := !c.At.Before(from) && c.At.Before(to)
+			if inRange && (fired || slices.Contains(c.Ended, queue.Name)) {
+				marks = append(marks, Mark{At: c.At, Alarm: a.Name.Name, State: stateIf(fired)})
+			}
+		}
+	}
+	slices.SortStableFunc(marks, func(a, b Mark) int { return a.At.Compare(b.At) })
+	return marks, nil
+}
+
+// Reset removes the alarms and channels of the namespaces that match, and returns how many.
+func (s *Service) Reset(ctx context.Context, matches func(engine.Namespace) bool) (removed int, err error) {
+	defer s.edited()
+	for _, kind := range []string{alarmRecords.Kind, channelRecords.Kind} {
+		anyRecords := engine.Records[struct{}]{Kind: kind, Decode: func(engine.Record) struct{} { return struct{}{} }}
+		records, err := engine.AllRecords(ctx, s.engine, kind)
+		if err != nil {
+			return removed, err
+		}
+		for _, r := range records {
+			if !matches(nameOf(r.Key).Namespace) {
+				continue
+			}
+			if _, err := anyRecords.Update(ctx, s.engine, r.Key, func(struct{}) (*struct{}, error) { return nil, nil }); err != nil {
+				return removed, err
+			}
+			removed++
+		}
+	}
+	return removed, nil
+}

@@ -1,0 +1,166 @@
+package alarm
+
+import (
+	"slices"
+	"time"
+
+	"queues/engine"
+	"queues/engine/monitor"
+	"queues/engine/monitor/diagnose"
+)
+
+// measurement is what a rule finds in one queue.
+type measurement struct {
+	value    int64
+	breached bool
+	// since is when the breach began at the latest; zero if the statistics do not tell.
+	since time.Time
+	// next is when time alone may change breached; zero for never.
+	next time.Time
+}
+
+func (r Rule) measure(q *monitor.Queue, now time.Time) measurement {
+	var level int64
+	switch r.Metric {
+	case Oldest:
+		return r.measureAge(q, now)
+	case Visible:
+		level = q.Counts.Visible
+	case InFlight:
+		level = q.Counts.InFlight
+	case Delayed:
+		level = q.Counts.Delayed
+	default:
+		return r.measureSum(q, now)
+	}
+	return measurement{value: level, breached: r.breachedBy(level)}
+}
+
+func (r Rule) measureAge(q *monitor.Queue, now time.Time) measurement {
+	start := q.WaitsSince(now)
+	if start.IsZero() {
+		return measurement{}
+	}
+	crosses := start.Add(time.Duration(*r.Above) * time.Second)
+	if !now.After(crosses) {
+		return measurement{next: crosses.Add(time.Millisecond)}
+	}
+	return measurement{value: int64(now.Sub(start) / time.Second), breached: true, since: crosses}
+}
+
+// measureSum takes the larger of two windows: one ends with the last whole minute, and one with the
+// current minute. So an event counts at once, and a steady rate gives a steady value.
+func (r Rule) measureSum(q *monitor.Queue, now time.Time) measurement {
+	window := r.window()
+	if window > maxWindow {
+		return r.measureIdleTime(q, now)
+	}
+	stat := sums[r.Metric]
+	minutes := int(window / time.Minute)
+	value := max(q.Sum(stat, minutes, now), q.Sum(stat, minutes, now.Add(-time.Minute)))
+	thisMinute := now.Truncate(time.Minute)
+	// A new queue has had no time to reach its threshold.
+	tooNew := r.Below != nil && q.Queue.Created.After(thisMinute.Add(-window))
+	m := measurement{value: value, breached: r.breachedBy(value) && !tooNew}
+	if value > 0 || tooNew {
+		m.next = thisMinute.Add(time.Minute)
+	}
+	return m
+}
+
+// measureIdleTime serves the windows that are longer than the monitor's hour.
+func (r Rule) measureIdleTime(q *monitor.Queue, now time.Time) measurement {
+	last := q.LastSend
+	if r.Metric == Received {
+		last = q.LastReceive
+	}
+	if last.IsZero() {
+		last = q.Queue.Created
+	}
+	if due := last.Add(r.window()); now.Before(due) {
+		return measurement{next: due}
+	}
+	return measurement{breached: true, since: last}
+}
+
+// levelSince returns since when a breached level was so at the end of each minute, within the last
+// hour. It stands in for what this node has not seen. It is zero for a level without minutes.
+func (r Rule) levelSince(q *monitor.Queue, now time.Time) (since time.Time) {
+	var ends [engine.KeptMinutes + 1]int64
+	switch r.Metric {
+	case Visible:
+		q.Series(monitor.Visible, now, ends[:])
+	case InFlight:
+		q.Series(monitor.InFlight, now, ends[:])
+	default:
+		return since
+	}
+	end := now.Truncate(time.Minute)
+	for i := len(ends) - 2; i >= 0 && r.breachedBy(ends[i]) && end.After(q.Queue.Created); i-- {
+		since = end
+		end = end.Add(-time.Minute)
+	}
+	return since
+}
+
+// breaches returns the subjects that are beyond the alarm's threshold or have a notice, however
+// briefly, and when time alone may change that. Those of a metric have no Text yet.
+func (e *evaluator) breaches(a Alarm, view *monitor.View, isFirstLook bool) (found []Cause, next time.Time) {
+	if a.Rule.Notices != "" {
+		return e.notices(a, view), view.Now.Add(noticeInterval)
+	}
+	for _, q := range view.In(a.Name.Namespace) {
+		subject := Subject{Kind: KindQueue, Name: q.Queue.Name.Name}
+		if !a.Rule.Covers(subject.Name) {
+			continue
+		}
+		m := a.Rule.measure(q, view.Now)
+		if q.Damaged { // its statistics are unknown, so its state stays
+			m = measurement{breached: slices.ContainsFunc(a.Causes, func(c Cause) bool { return c.Subject == subject })}
+		}
+		if m.breached && m.since.IsZero() && isFirstLook {
+			m.since = a.Rule.levelSince(q, view.Now)
+		}
+		if m.breached {
+			found = append(found, Cause{Subject: subject, Since: m.since, Value: m.value})
+		}
+		next = earlier(next, m.next)
+	}
+	return found, next
+}
+
+// notices returns the subjects of an alarm that have a notice.
+func (e *evaluator) notices(a Alarm, view *monitor.View) (found []Cause) {
+	add := func(kind Kind, name engine.QueueName, n *diagnose.Notice) {
+		if n != nil && name.Namespace == a.Name.Namespace {
+			found = append(found, Cause{Subject: Subject{Kind: kind, Name: name.Name}, Notice: n.Code, Text: n.Text})
+		}
+	}
+	for _, q := range view.In(a.Name.Namespace) {
+		if q.Notice != nil && a.Rule.Covers(q.Queue.Name.Name) {
+			add(KindQueue, q.Queue.Name, q.Notice)
+		}
+	}
+	if !a.Rule.coversServer() {
+		return found
+	}
+	for _, t := range view.Topics {
+		add(KindTopic, engine.QueueName(t.Name), t.Worst)
+	}
+	for _, f := range view.Orphaned() {
+		add(KindFunction, engine.QueueName{Namespace: f.Queue.Namespace, Name: f.Name}, f.Notice)
+	}
+	for _, c := range e.known.Load().channels {
+		_, notice := e.StatusOf(c)
+		add(KindChannel, engine.QueueName(c.Name), notice)
+	}
+	return found
+}
+
+// earlier returns the earlier of two times, of which zero means never.
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}

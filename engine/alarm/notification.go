@@ -1,0 +1,134 @@
+package alarm
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+)
+
+// maxListed bounds the lists of a notification.
+const maxListed = 100
+
+// Notification is what a webhook gets, as JSON.
+type Notification struct {
+	// Type is "queues.alarm", or "queues.ping" for a test.
+	Type string `json:"type"`
+	// ID is a UUID. It is the same in each retry.
+	ID string `json:"id"`
+	// Text says it all in a few lines. A webhook gets it with &, < and > escaped, as Slack wants.
+	Text    string `json:"text"`
+	Alarm   string `json:"alarm"`
+	Account string `json:"account"`
+	Region  string `json:"region"`
+	// State is Firing while any cause remains. Previous is what the last notification said.
+	State    State     `json:"state"`
+	Previous State     `json:"previous"`
+	At       time.Time `json:"at"`
+	Rule     Rule      `json:"rule"`
+	// Fired and Ended have the first 100 causes that are new and that are over. Firing counts all that remain.
+	Fired  []Cause `json:"fired"`
+	Ended  []Cause `json:"ended"`
+	Firing int     `json:"firing"`
+	// Link is a page of the console; empty without an admin port.
+	Link string `json:"link,omitempty"`
+}
+
+func (s *Service) newNotification(kind string, name Name, now time.Time) Notification {
+	return Notification{
+		Type: kind, ID: uuid.NewString(), Alarm: name.Name, Account: name.Account, Region: name.Region,
+		State: OK, Previous: OK, At: now, Fired: []Cause{}, Ended: []Cause{}, Link: s.link(name.Namespace, "alarms"),
+	}
+}
+
+func (s *Service) notificationOf(t transition) Notification {
+	a := t.after
+	n := s.newNotification("queues.alarm", a.Name, t.at)
+	n.State = a.State()
+	n.Previous = stateIf(t.before.Notified)
+	n.Rule = a.Rule
+	n.Fired = append(n.Fired, t.fired[:min(len(t.fired), maxListed)]...)
+	n.Ended = append(n.Ended, t.ended[:min(len(t.ended), maxListed)]...)
+	n.Firing = len(a.Causes) + a.More
+	if len(t.fired) == 1 && t.fired[0].Kind == KindQueue {
+		n.Link = s.link(a.Name.Namespace, "q/"+t.fired[0].Name)
+	}
+	n.Text = strings.TrimSpace(t.text() + "\n" + n.Link)
+	return n
+}
+
+func (s *Service) link(space engine.Namespace, page string) string {
+	switch {
+	case s.o.ConsoleURL == "":
+		return ""
+	case space == s.o.Home:
+		return s.o.ConsoleURL + page
+	}
+	return s.o.ConsoleURL + page + "?in=" + space.Region + "," + space.Account
+}
+
+// text says what has happened, in a line for the alarm and one for each new cause.
+func (t transition) text() string {
+	a := t.after
+	var lines []string
+	switch {
+	case a.State() == OK:
+		lines = append(lines, fmt.Sprintf("Alarm %s is ok again. It fired since %s.", a.Name.Name, timestamp(t.before.Since)))
+	case len(t.fired) > 0:
+		lines = append(lines, fmt.Sprintf("Alarm %s fires: %s.", a.Name.Name, a.Rule.Condition()))
+	default:
+		lines = append(lines, fmt.Sprintf("Alarm %s still fires for %s.", a.Name.Name, list(a.Causes, a.More)))
+	}
+	for _, c := range t.fired[:min(len(t.fired), maxDescribed)] {
+		lines = append(lines, fmt.Sprintf("%s, since %s: %s", c.Subject, timestamp(c.Since), c.Text))
+	}
+	more := max(0, len(t.fired)-maxDescribed) + a.More
+	if len(t.fired) > 0 && more > 0 {
+		lines = append(lines, fmt.Sprintf("And %d more.", more))
+	}
+	if len(t.ended) > 0 {
+		lines = append(lines, "It is over for "+list(t.ended, 0)+".")
+	}
+	return strings.Join(lines, "\n")
+}
+
+// list names the first causes, and counts the rest together with more.
+func list(causes []Cause, more int) string {
+	var names []string
+	for _, c := range causes[:min(len(causes), maxDescribed)] {
+		names = append(names, c.String())
+	}
+	text := strings.Join(names, ", ")
+	more += len(causes) - len(names)
+	if more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}
+
+// String returns the name of a queue, or else the kind and the name.
+func (s Subject) String() string {
+	switch s.Kind {
+	case KindQueue:
+		return s.Name
+	case KindServer:
+		return "the server"
+	}
+	return string(s.Kind) + " " + s.Name
+}
+
+func timestamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }
+
+// slackEscaper keeps a message group such as <!channel> from acting in a chat.
+//
+// https://api.slack.com/reference/surfaces/formatting#escaping
+var slackEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
+
+// forWebhook returns the body of the request.
+func (n Notification) forWebhook() string {
+	n.Text = slackEscaper.Replace(n.Text)
+	return string(encode(n))
+}

@@ -1,0 +1,223 @@
+package alarm
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"queues/engine"
+	"queues/engine/monitor"
+	"queues/engine/monitor/diagnose"
+)
+
+// Metric is a series of a queue.
+type Metric string
+
+// The metrics. The first four are levels, and Oldest is in seconds. The others are sums.
+const (
+	Visible      Metric = "visible"
+	InFlight     Metric = "inFlight"
+	Delayed      Metric = "delayed"
+	Oldest       Metric = "oldest"
+	Sent         Metric = "sent"
+	Received     Metric = "received"
+	Deleted      Metric = "deleted"
+	Returned     Metric = "returned"
+	DeadLettered Metric = "deadLettered"
+	Expired      Metric = "expired"
+	SentBytes    Metric = "sentBytes"
+)
+
+// Metrics lists their names.
+var Metrics = []string{
+	"visible", "inFlight", "delayed", "oldest", "sent", "received", "deleted", "returned", "deadLettered", "expired", "sentBytes",
+}
+
+// sums has the monitor's statistic for each metric that is a sum.
+var sums = map[Metric]monitor.Statistic{
+	Sent: monitor.Sent, Received: monitor.Received, Deleted: monitor.Deleted, Returned: monitor.Returned,
+	DeadLettered: monitor.DeadLettered, Expired: monitor.Expired, SentBytes: monitor.SentBytes,
+}
+
+const (
+	// AllNotices is the only value of [Rule].Notices.
+	AllNotices = "all"
+	// MaxThreshold bounds a threshold. As seconds it still fits a [time.Duration].
+	MaxThreshold = 9_000_000_000
+	// MaxFor bounds [Rule].ForSeconds.
+	MaxFor = 14 * 24 * time.Hour
+	// NamePattern is what the names of alarms and channels match.
+	NamePattern = `^[A-Za-z0-9_-]{1,64}$`
+	// QueuesPattern is what [Rule].Queues matches.
+	QueuesPattern = `^[A-Za-z0-9_.*-]{1,80}$`
+
+	maxNotify     = 10
+	defaultWindow = 5 * time.Minute
+	maxWindow     = engine.KeptMinutes * time.Minute
+)
+
+var (
+	validName   = regexp.MustCompile(NamePattern)
+	validQueues = regexp.MustCompile(QueuesPattern)
+)
+
+// Rule says when an alarm fires, and whom it tells. It has either Metric or Notices.
+type Rule struct {
+	// Queues is a name, in which * stands for any characters. With Notices it may be empty: the
+	// alarm then covers all queues, topics, functions and channels, and the server itself.
+	Queues  string `json:"queues,omitempty"`
+	Metric  Metric `json:"metric,omitempty"`
+	Notices string `json:"notices,omitempty"`
+	// A metric has one of these thresholds. A value that equals it does not fire.
+	Above *int64 `json:"above,omitempty"`
+	Below *int64 `json:"below,omitempty"`
+	// ForSeconds is how long a level must stay beyond its threshold, or a notice last; zero fires at once.
+	// For a sum it is the window to add up, in whole minutes; zero means five.
+	ForSeconds int64 `json:"forSeconds,omitempty"`
+	// Notify names channels of the same namespace. Without any, the alarm only shows its state.
+	Notify []string `json:"notify,omitempty"`
+}
+
+// Check returns InvalidAlarm for a rule that cannot work.
+func (r Rule) Check() error {
+	distinct := slices.Compact(slices.Sorted(slices.Values(r.Notify)))
+	switch {
+	case (r.Metric == "") == (r.Notices == ""):
+		return invalid("an alarm needs either a metric or notices")
+	case r.Queues != "" && !validQueues.MatchString(r.Queues):
+		return invalid("queues must be the name of a queue, in which * stands for any characters")
+	case r.ForSeconds < 0 || r.ForSeconds > int64(MaxFor/time.Second):
+		return invalid("for must be from 0 to 14 days")
+	case len(r.Notify) > maxNotify || len(distinct) < len(r.Notify):
+		return invalid("notify must name at most %d channels, each once", maxNotify)
+	case r.Metric != "":
+		return r.checkMetric()
+	case r.Notices != AllNotices:
+		return invalid("notices must be %q", AllNotices)
+	case r.Above != nil || r.Below != nil:
+		return invalid("an alarm on notices has no threshold")
+	}
+	return nil
+}
+
+func (r Rule) checkMetric() error {
+	switch {
+	case !slices.Contains(Metrics, string(r.Metric)):
+		return invalid("metric must be one of %s", strings.Join(Metrics, ", "))
+	case r.Queues == "":
+		return invalid(`an alarm on a metric needs queues: a name, or "*" for all`)
+	case (r.Above == nil) == (r.Below == nil):
+		return invalid("an alarm on a metric needs either above or below")
+	case r.threshold() < 0 || r.threshold() > MaxThreshold:
+		return invalid("the threshold must be from 0 to %d", int64(MaxThreshold))
+	case r.Below != nil && *r.Below == 0:
+		return invalid("nothing is below 0: for none at all, write below 1")
+	case r.Metric == Oldest && (r.Above == nil || *r.Above > int64(MaxFor/time.Second)):
+		return invalid("oldest needs above, of at most 14 days")
+	case r.isSum() && r.ForSeconds%60 != 0:
+		return invalid("for must be whole minutes, since %s is counted by the minute", r.Metric)
+	case r.isSum() && r.window() > maxWindow && !r.watchesIdleTime():
+		return invalid("for must be at most 1 hour for a sum; only sent or received below 1 can wait longer")
+	}
+	return nil
+}
+
+func invalid(format string, args ...any) error {
+	return &engine.Error{Code: engine.InvalidAlarm, Text: fmt.Sprintf(format, args...)}
+}
+
+func (r Rule) isSum() bool {
+	_, is := sums[r.Metric]
+	return is
+}
+
+// watchesIdleTime reports whether the time of the last send or receive decides the rule.
+func (r Rule) watchesIdleTime() bool {
+	return (r.Metric == Sent || r.Metric == Received) && r.Below != nil && *r.Below == 1
+}
+
+// window returns the span that a sum adds up.
+func (r Rule) window() time.Duration {
+	if r.ForSeconds == 0 {
+		return defaultWindow
+	}
+	return time.Duration(r.ForSeconds) * time.Second
+}
+
+// pendingTime returns how long a breach must last before the alarm fires.
+func (r Rule) pendingTime() time.Duration {
+	if r.isSum() {
+		return 0
+	}
+	return time.Duration(r.ForSeconds) * time.Second
+}
+
+func (r Rule) threshold() int64 {
+	if r.Above != nil {
+		return *r.Above
+	}
+	return *r.Below
+}
+
+func (r Rule) breachedBy(value int64) bool {
+	if r.Above != nil {
+		return value > *r.Above
+	}
+	return value < *r.Below
+}
+
+// Covers reports whether the rule watches a queue of its namespace.
+func (r Rule) Covers(queue string) bool {
+	if r.Queues == "" || r.Queues == "*" {
+		return true
+	}
+	matches, _ := path.Match(r.Queues, queue) // Check allows no malformed pattern
+	return matches
+}
+
+// coversServer reports whether the rule watches more than queues.
+func (r Rule) coversServer() bool { return r.Notices != "" && r.Queues == "" }
+
+// Condition says when the rule fires, such as "oldest above 10 min for 5 min".
+func (r Rule) Condition() string {
+	text := "any notice"
+	switch {
+	case r.Above != nil:
+		text = fmt.Sprintf("%s above %s", r.Metric, r.format(*r.Above))
+	case r.Below != nil:
+		text = fmt.Sprintf("%s below %s", r.Metric, r.format(*r.Below))
+	}
+	switch {
+	case r.isSum():
+		return text + " in " + diagnose.Period(r.window())
+	case r.ForSeconds > 0:
+		return text + " for " + diagnose.Period(r.pendingTime())
+	}
+	return text
+}
+
+func (r Rule) format(value int64) string {
+	if r.Metric == Oldest {
+		return diagnose.Age(time.Duration(value) * time.Second)
+	}
+	return diagnose.Number(value)
+}
+
+// sentences have a place for each metric's value.
+var sentences = map[Metric]string{
+	Visible: "%s visible", InFlight: "%s in flight", Delayed: "%s delayed", Oldest: "The oldest message is %s old",
+	Sent: "%s sent", Received: "%s received", Deleted: "%s deleted", Returned: "%s returned",
+	DeadLettered: "%s dead-lettered", Expired: "%s expired", SentBytes: "%s bytes sent",
+}
+
+// describe returns a sentence with a value of the rule's metric.
+func (r Rule) describe(value int64) string {
+	text := fmt.Sprintf(sentences[r.Metric], r.format(value))
+	if r.isSum() {
+		text += " in " + diagnose.Period(r.window())
+	}
+	return text + "."
+}

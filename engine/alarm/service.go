@@ -1,0 +1,113 @@
+package alarm
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/monitor"
+	"queues/engine/monitor/diagnose"
+	"queues/engine/topic"
+)
+
+// Pusher sends the requests of webhooks.
+type Pusher interface {
+	// CheckEndpoint says why a URL is not allowed, without quoting it. An operator's is trusted.
+	CheckEndpoint(url string, trusted bool) error
+	// Webhook returns the target that signs and posts the body of a batch's one message. It does not block.
+	Webhook(id, url, secret string) consumer.Target
+}
+
+// Options configure a [Service]. All but ConsoleURL are required.
+type Options struct {
+	Consumers *consumer.Registry
+	Pusher    Pusher
+	Topics    *topic.Service
+	// View is [monitor.Monitor.Read]. It is not called before [Service.Start].
+	View func(context.Context) (*monitor.View, error)
+	// Trouble returns the notice of the server itself, or nil. It must not wait for the store.
+	Trouble func() *diagnose.Notice
+	Log     *slog.Logger
+	// ConsoleURL starts the links in notifications, and ends in a slash; empty for no links.
+	ConsoleURL string
+	// Home is the namespace that a link need not name.
+	Home engine.Namespace
+}
+
+// Service manages and evaluates the alarms of one node. It is safe for concurrent use.
+type Service struct {
+	engine *engine.Engine
+	o      Options
+	// known is what the evaluator has last read.
+	known atomic.Pointer[definitions]
+	// trouble is the server's notice as a cause; nil for none.
+	trouble atomic.Pointer[Cause]
+	// edits has a signal after this node has changed an alarm or a channel.
+	edits chan struct{}
+	// reloads has a signal after known was replaced.
+	reloads chan struct{}
+
+	lifetime context.Context
+	cancel   context.CancelFunc
+	once     sync.Once
+	running  sync.WaitGroup
+}
+
+// definitions are all alarms and channels. Nobody changes them.
+type definitions struct {
+	alarms   []Alarm
+	channels []Channel
+}
+
+// channelsOf returns the channels that an alarm notifies.
+func (d *definitions) channelsOf(a Alarm) (channels []Channel) {
+	for _, c := range d.channels {
+		if a.Notifies(c.Name) {
+			channels = append(channels, c)
+		}
+	}
+	return channels
+}
+
+// New returns a service. No alarm fires before [Service.Start].
+func New(e *engine.Engine, o Options) *Service {
+	s := &Service{engine: e, o: o, edits: make(chan struct{}, 1), reloads: make(chan struct{}, 1)}
+	s.known.Store(&definitions{})
+	s.lifetime, s.cancel = context.WithCancel(context.Background())
+	return s
+}
+
+// Start evaluates the alarms until [Service.Close]. Without alarms it only waits for one.
+func (s *Service) Start() {
+	s.once.Do(func() {
+		s.engine.Clock().Begin()
+		s.running.Go(newEvaluator(s).run)
+		s.running.Go(s.watchTrouble)
+	})
+}
+
+// Close stops evaluating. It does not stop the deliveries: the registry of consumers does.
+func (s *Service) Close() {
+	s.cancel()
+	s.once.Do(func() {}) // prevent a later Start
+	s.running.Wait()
+}
+
+// Known returns all alarms and channels from memory. They may be ten seconds old. Do not change them.
+func (s *Service) Known() ([]Alarm, []Channel) {
+	known := s.known.Load()
+	return s.withTrouble(known.alarms), known.channels
+}
+
+// edited has the alarms evaluated at once.
+func (s *Service) edited() { signal(s.edits) }
+
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}

@@ -1,0 +1,266 @@
+package alarm_test
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/engine"
+	"queues/engine/alarm"
+	"queues/engine/consumer"
+	"queues/engine/enginetest"
+	"queues/engine/monitor"
+	"queues/engine/monitor/diagnose"
+	"queues/engine/store/storetest"
+	"queues/engine/topic"
+)
+
+var (
+	home     = engine.Namespace{Account: "000000000000", Region: "us-east-1"}
+	somebody = engine.Principal{Account: home.Account}
+)
+
+func named(name string) alarm.Name { return alarm.Name{Namespace: home, Name: name} }
+
+// world is one store with its nodes and webhooks, in a bubble. It begins at a whole minute, with the channel "team".
+type world struct {
+	t     *testing.T
+	clock engine.Clock
+	model *storetest.Model
+	// nodes is nil for an embedded store.
+	nodes engine.NodeCount
+	// node is the one that started last.
+	*node
+
+	diskFull atomic.Bool
+	// commits counts the sends that have stored a change, and views the evaluations.
+	commits, views atomic.Int64
+
+	mu   sync.Mutex
+	down map[string]bool
+	got  map[string][]alarm.Notification
+}
+
+type node struct {
+	engine    *engine.Engine
+	alarms    *alarm.Service
+	topics    *topic.Service
+	consumers *consumer.Registry
+	store     *mortalStore
+	stop      func()
+}
+
+func inWorld(t *testing.T, nodes engine.NodeCount, test func(*world)) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{t: t, clock: engine.NewSystemClock(), nodes: nodes, down: map[string]bool{}, got: map[string][]alarm.Notification{}}
+		w.model = storetest.NewModel(w.clock, func([]engine.Report) {})
+		w.start()
+		w.channel("team")
+		test(w)
+	})
+}
+
+func (w *world) must(err error) {
+	w.t.Helper()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// start adds a node.
+func (w *world) start() *node {
+	n := &node{store: &mortalStore{world: w}}
+	made := enginetest.New(w.t, enginetest.Options{Engine: engine.Options{Clock: w.clock, Nodes: w.nodes}, Model: w.model, Wrap: n.store.over})
+	n.engine = made.Engine
+	n.engine.Start()
+	n.consumers = consumer.New(n.engine, consumer.Options{Log: made.Log, AutoPause: 10 * time.Minute})
+	w.must(n.consumers.Start(w.t.Context()))
+	isOperator := func(context.Context, engine.Principal) bool { return true }
+	n.topics = topic.New(n.engine, topic.Options{Consumers: n.consumers, Log: made.Log, IsOperator: isOperator, Unsigned: true, KeepRecent: true})
+	mon := monitor.New(n.engine, w, func() []consumer.Status { return nil }, made.Log)
+	view := func(ctx context.Context) (*monitor.View, error) {
+		w.views.Add(1)
+		return mon.Read(ctx)
+	}
+	n.alarms = alarm.New(n.engine, alarm.Options{
+		Consumers: n.consumers, Pusher: w, Topics: n.topics, View: view, Trouble: w.trouble, Log: made.Log, ConsoleURL: "http://console/", Home: home,
+	})
+	n.alarms.Start()
+	n.stop = sync.OnceFunc(func() {
+		n.alarms.Close()
+		ended, cancel := context.WithCancel(context.Background())
+		cancel()
+		n.consumers.Stop(ended)
+		n.topics.Close()
+		n.engine.Close()
+	})
+	w.t.Cleanup(n.stop)
+	w.node = n
+	return n
+}
+
+// kill stops a node without a last write.
+func (n *node) kill() {
+	n.store.dead.Store(true)
+	n.stop()
+}
+
+// mortalStore takes no writes from a node that was killed, and no sends while the disk is full.
+type mortalStore struct {
+	engine.Store
+	world *world
+	dead  atomic.Bool
+	// diesAfterCommit kills the node before it learns that a change is stored.
+	diesAfterCommit atomic.Bool
+}
+
+var errDead = &engine.Error{Code: engine.OutcomeUnknown, Text: "killed"}
+
+func (s *mortalStore) over(inner engine.Store) engine.Store {
+	s.Store = inner
+	return s
+}
+
+func (s *mortalStore) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, error) {
+	switch {
+	case s.dead.Load():
+		return nil, errDead
+	case s.world.diskFull.Load():
+		return nil, engine.ErrDiskFull
+	}
+	sent, err := s.Store.Send(ctx, p)
+	if err != nil || p.Record == nil {
+		return sent, err
+	}
+	s.world.commits.Add(1)
+	if s.diesAfterCommit.Load() {
+		s.dead.Store(true)
+		return nil, errDead
+	}
+	return sent, nil
+}
+
+func (s *mortalStore) Lease(ctx context.Context, p engine.LeaseParams) (bool, error) {
+	if s.dead.Load() {
+		return false, errDead
+	}
+	return s.Store.Lease(ctx, p)
+}
+
+func (w *world) trouble() *diagnose.Notice {
+	if w.diskFull.Load() {
+		return diagnose.OfStore(true)
+	}
+	return nil
+}
+
+func (*world) LastReceive(engine.QueueID) time.Time                 { return time.Time{} }
+func (*world) FailedWithOneConsumer(engine.QueueID, time.Time) bool { return false }
+func (*world) CheckEndpoint(string, bool) error                     { return nil }
+
+func (w *world) Webhook(_, url, _ string) consumer.Target {
+	return webhook{world: w, name: strings.TrimPrefix(url, "https://example.com/")}
+}
+
+type webhook struct {
+	*world
+	name string
+}
+
+func (h webhook) Reserve(context.Context) (consumer.Slot, error) { return h, nil }
+func (webhook) Cancel()                                          {}
+
+func (h webhook) Deliver(_ context.Context, b consumer.Batch) consumer.Result {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.down[h.name] {
+		return consumer.Result{Kind: consumer.Unreached, Text: "cannot connect"}
+	}
+	var n alarm.Notification
+	if err := json.Unmarshal([]byte(b.Messages[0].Body), &n); err != nil {
+		h.t.Error(err)
+	}
+	h.got[h.name] = append(h.got[h.name], n)
+	return consumer.Result{Kind: consumer.Answered}
+}
+
+func (w *world) setDown(channel string, down bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.down[channel] = down
+}
+
+func (w *world) channel(name string) {
+	_, _, err := w.alarms.PutChannel(w.t.Context(), named(name), alarm.Destination{URL: "https://example.com/" + name}, alarm.Owner{})
+	w.must(err)
+}
+
+// alarm adds one that notifies "team", unless the rule names others.
+func (w *world) alarm(name string, r alarm.Rule) {
+	w.t.Helper()
+	if r.Notify == nil {
+		r.Notify = []string{"team"}
+	}
+	_, err := w.alarms.Put(w.t.Context(), named(name), r, alarm.Owner{})
+	w.must(err)
+	synctest.Wait()
+}
+
+func (w *world) create(queue string) {
+	settings := engine.Settings{Retention: 14 * 24 * time.Hour, VisibilityTimeout: 30 * time.Second, MaxMessageBytes: 1024}
+	_, err := w.engine.CreateQueue(w.t.Context(), somebody, engine.CreateQueueParams{Name: engine.QueueName(named(queue)), Settings: settings})
+	w.must(err)
+}
+
+func (w *world) open(queue string, action engine.Action) engine.Grant {
+	g, err := w.engine.Open(w.t.Context(), somebody, action, engine.QueueName(named(queue)))
+	w.must(err)
+	return g
+}
+
+func (w *world) send(queue string, n int) {
+	messages := slices.Repeat([]engine.NewMessage{{Message: engine.Message{Body: "m"}}}, n)
+	_, err := w.open(queue, engine.ActionSend).Send(w.t.Context(), messages)
+	w.must(err)
+}
+
+func (w *world) purge(queue string) { w.must(w.open(queue, engine.ActionPurge).Purge(w.t.Context())) }
+
+// after lets time pass, and checks the news that "team" has got meanwhile.
+func (w *world) after(d time.Duration, want ...string) []alarm.Notification {
+	w.t.Helper()
+	time.Sleep(d)
+	return w.wantNews("team", want...)
+}
+
+// wantNews takes a channel's notifications. Each is wanted as its state, +NAME for what has fired and -NAME for what has ended.
+func (w *world) wantNews(channel string, want ...string) []alarm.Notification {
+	w.t.Helper()
+	synctest.Wait()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	news := w.got[channel]
+	delete(w.got, channel)
+	var got []string
+	for _, n := range news {
+		text := string(n.State)
+		for _, c := range n.Fired[:min(len(n.Fired), 3)] {
+			text += " +" + c.String()
+		}
+		for _, c := range n.Ended[:min(len(n.Ended), 3)] {
+			text += " -" + c.String()
+		}
+		got = append(got, text)
+	}
+	if !slices.Equal(got, want) {
+		w.t.Fatalf("at %s the channel %s has got %q, want %q", time.Now().UTC().Format(time.TimeOnly), channel, got, want)
+	}
+	return news
+}

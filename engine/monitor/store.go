@@ -1,0 +1,24 @@
+package monitor
+
+import (
+	"errors"
+
+	"queues/engine"
+	"queues/engine/monitor/diagnose"
+)
+
+// NoticeOfStore returns what is wrong with the store, or nil. Only operators may see
+// [diagnose.VacuumBlocked], which names the database's users.
+func NoticeOfStore(status engine.StoreStatus) *diagnose.Notice {
+	full := errors.Is(status.Err, engine.ErrDiskFull)
+	blocker := status.VacuumBlocker
+	switch {
+	case status.Err != nil && status.Nodes != nil:
+		return diagnose.OfDatabase(full)
+	case status.Err != nil:
+		return diagnose.OfStore(full)
+	case blocker != nil:
+		return diagnose.OfVacuumBlocker(blocker.Kind, blocker.Who, blocker.Remedy)
+	}
+	return nil
+}

@@ -1,0 +1,181 @@
+package api
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"queues/engine/alarm"
+	"queues/engine/monitor"
+	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
+)
+
+const maxShownCauses = 20
+
+// operating returns a handler that needs queue:Operate.
+func operating(handler func(*API, *request) (any, error)) func(*API, *request) (any, error) {
+	return func(a *API, r *request) (any, error) {
+		if err := r.operate(); err != nil {
+			return nil, err
+		}
+		return handler(a, r)
+	}
+}
+
+// alarmIn returns the name of the alarm or the channel in the path, and has it audited.
+func alarmIn(r *request) alarm.Name {
+	name := cmp.Or(r.vars["alarm"], r.vars["channel"])
+	r.audit("%.64q", name)
+	return alarm.Name(r.named(name))
+}
+
+func alarmOf(view *monitor.View, a alarm.Alarm) apitypes.Alarm {
+	out := apitypes.Alarm{
+		Name: a.Name.Name, Rule: a.Rule, Condition: a.Rule.Condition(), State: a.State(), Since: stamp(a.Since),
+		Firing: len(a.Causes) + a.More, Causes: []apitypes.Cause{}, Owner: a.Owner.Name,
+	}
+	for _, c := range a.Causes[:min(len(a.Causes), maxShownCauses)] {
+		out.Causes = append(out.Causes, apitypes.Cause{Subject: c.Subject, Since: stamp(c.Since), Notice: c.Notice, Text: c.Text})
+	}
+	if a.SilencedAt(view.Now) {
+		out.Silence = &apitypes.Silence{By: a.Silence.By, Since: stamp(a.Silence.Since), Until: stamp(a.Silence.Until)}
+	}
+	isCovered := func(q *monitor.Queue) bool { return a.Rule.Covers(q.Queue.Name.Name) }
+	switch {
+	case a.Unreadable:
+		out.Condition = "unknown"
+		out.Warning = "The alarm is damaged or from a newer version, so it cannot fire. Set it again."
+	case a.Rule.Queues != "" && !slices.ContainsFunc(view.In(a.Name.Namespace), isCovered):
+		out.Warning = "No queue matches " + a.Rule.Queues + ", so the alarm cannot fire."
+	}
+	return out
+}
+
+// changedAlarm is the answer to a change.
+func changedAlarm(r *request, a alarm.Alarm, err error) (any, error) {
+	if err != nil {
+		return nil, err
+	}
+	s, err := viewFor(r, 0)
+	if err != nil {
+		return nil, err
+	}
+	return alarmOf(s.view, a), nil
+}
+
+func channelOf(r *request, c alarm.Channel) apitypes.Channel {
+	state, notice := r.api.o.Alarms.StatusOf(c)
+	out := apitypes.Channel{Name: c.Name.Name, Address: c.Address(), Topic: c.Topic, State: state, Owner: c.Owner.Name}
+	if notice != nil {
+		out.Notice = &apitypes.Notice{Code: notice.Code, Text: notice.Text, Since: stamp(notice.Since), Link: "/alarms"}
+	}
+	return out
+}
+
+// channelNotice tells operators of the first channel in their namespace that gets no notifications.
+func channelNotice(r *request) *apitypes.Notice {
+	if r.api.o.Alarms == nil || !r.operator {
+		return nil
+	}
+	_, channels := r.api.o.Alarms.Known()
+	for _, c := range channels {
+		if notice := channelOf(r, c).Notice; notice != nil && c.Name.Namespace == r.space {
+			return notice
+		}
+	}
+	return nil
+}
+
+// firingAlarms counts those of an operator's namespace.
+func firingAlarms(r *request) (n int) {
+	if r.api.o.Alarms == nil || !r.operator {
+		return 0
+	}
+	alarms, _ := r.api.o.Alarms.Known()
+	for _, a := range alarms {
+		if a.Name.Namespace == r.space && a.State() == alarm.Firing {
+			n++
+		}
+	}
+	return n
+}
+
+func listAlarms(a *API, r *request) (any, error) {
+	s, noView := viewFor(r, 0)
+	alarms, noAlarms := a.o.Alarms.Alarms(r.ctx)
+	channels, noChannels := a.o.Alarms.Channels(r.ctx)
+	if err := cmp.Or(noView, noAlarms, noChannels); err != nil {
+		return nil, err
+	}
+	list := apitypes.AlarmList{Alarms: []apitypes.Alarm{}, Channels: []apitypes.Channel{}, Can: r.can()}
+	for _, one := range alarms {
+		if one.Name.Namespace == r.space {
+			list.Alarms = append(list.Alarms, alarmOf(s.view, one))
+		}
+	}
+	for _, c := range channels {
+		if c.Name.Namespace == r.space {
+			list.Channels = append(list.Channels, channelOf(r, c))
+		}
+	}
+	return list, nil
+}
+
+func putAlarm(a *API, r *request) (any, error) {
+	var in alarm.Rule
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	put, err := a.o.Alarms.Put(r.ctx, alarmIn(r), in, alarm.Owner{})
+	return changedAlarm(r, put, err)
+}
+
+func deleteAlarm(a *API, r *request) (any, error) { return nil, a.o.Alarms.Remove(r.ctx, alarmIn(r)) }
+
+func silenceAlarm(a *API, r *request) (any, error) {
+	var in apitypes.NewSilence
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	const most = int64(alarm.MaxSilence / time.Second)
+	if in.ForSeconds < 0 || in.ForSeconds > most {
+		return nil, jsonapi.Invalid("forSeconds must be from 0 to %d, which is 30 days.", most)
+	}
+	by := nameless
+	if id := r.x.Caller.Identity(); id != nil {
+		by = id.ARN
+	}
+	silenced, err := a.o.Alarms.Silence(r.ctx, alarmIn(r), by, time.Duration(in.ForSeconds)*time.Second)
+	return changedAlarm(r, silenced, err)
+}
+
+func unsilenceAlarm(a *API, r *request) (any, error) {
+	unsilenced, err := a.o.Alarms.Unsilence(r.ctx, alarmIn(r))
+	return changedAlarm(r, unsilenced, err)
+}
+
+func putChannel(a *API, r *request) (any, error) {
+	var in alarm.Destination
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	c, secret, err := a.o.Alarms.PutChannel(r.ctx, alarmIn(r), in, alarm.Owner{})
+	if err != nil {
+		return nil, err
+	}
+	out := channelOf(r, c)
+	out.SigningSecret = secret
+	return out, nil
+}
+
+func deleteChannel(a *API, r *request) (any, error) {
+	return nil, a.o.Alarms.RemoveChannel(r.ctx, alarmIn(r))
+}
+
+func testChannel(a *API, r *request) (any, error) {
+	r.x.Waiting(true) // for the webhook, which is no sign of a stuck server
+	defer r.x.Waiting(false)
+	failure, err := a.o.Alarms.Test(r.ctx, alarmIn(r))
+	return apitypes.ChannelTest{Delivered: failure == "", Error: failure}, err
+}

@@ -1,0 +1,102 @@
+package api_test
+
+import (
+	"context"
+	"log/slog"
+	"path"
+	"strings"
+	"testing"
+
+	"queues/engine/alarm"
+	"queues/engine/consumer"
+	"queues/engine/monitor"
+	"queues/engine/monitor/diagnose"
+	"queues/gateway/admin/api"
+)
+
+// newAlarms does not start the service, so no alarm fires.
+func newAlarms(t testing.TB, o *api.Options, log *slog.Logger) *alarm.Service {
+	s := alarm.New(o.Engine, alarm.Options{
+		Consumers: o.Consumers, Pusher: endpoints{}, Topics: o.Topics, Log: log, Trouble: func() *diagnose.Notice { return nil },
+		View: func(ctx context.Context) (*monitor.View, error) { return o.Monitor.Read(ctx) },
+	})
+	t.Cleanup(s.Close)
+	return s
+}
+
+func (endpoints) Webhook(_, url, _ string) consumer.Target {
+	return endpoints{consumer.ResultKind(path.Base(url))}
+}
+
+func TestAlarms(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	const rule = `{"queues":"pay*","metric":"visible","above":1,"notify":["team"]}`
+	e.do("PUT", "/api/alarms/backlog", rule).fails(400, "invalid_request")
+	e.do("PUT", "/api/channels/team", `{"url":"ftp://example.com"}`).fails(400, "invalid_endpoint")
+	e.do("PUT", "/api/channels/team", `{"topic":"missing"}`).fails(404, "topic_not_found")
+	secret := e.do("PUT", "/api/channels/team", `{"url":"https://example.com/T0K3N/failed"}`).status(200).at("signingSecret")
+	e.do("POST", "/api/channels/team/test", nil).status(200).has("delivered", false)
+	e.get("/api/alarms").has("channels.0.state", "failing", "channels.0.notice.code", "channel_failing")
+	e.do("PUT", "/api/channels/team", `{"url":"https://example.com/T0K3N/answered"}`).status(200).has("signingSecret", nil)
+	e.do("POST", "/api/channels/team/test", nil).status(200).has("delivered", true)
+	e.do("PUT", "/api/alarms/backlog", rule).status(200).has("state", "ok", "warning", "No queue matches pay*, so the alarm cannot fire.")
+	e.do("PUT", "/api/alarms/backlog/silence", `{}`).fails(400, "invalid_request")
+
+	e.create("payments")
+	e.send("payments", "a", "b")
+
+	e.do("PUT", "/api/alarms/backlog/silence", `{"forSeconds":60}`).status(200).has("silence.by", "admin")
+	fired := e.engine.Notified(alarm.Changes())
+	e.alarms.Start()
+	<-fired
+	list := e.get("/api/alarms").has("alarms.0.state", "firing", "alarms.0.causes.0.text", "2 visible.", "alarms.0.warning", nil,
+		"alarms.0.condition", "visible above 1", "channels.0.address", "https://example.com", "channels.0.state", "ok")
+	if shown := list.Body.String() + e.log.String(); strings.Contains(shown, "T0K3N") || strings.Contains(shown, secret) {
+		t.Errorf("a secret is shown: %s", shown)
+	}
+	e.get("/api/alarms?in=eu-west-1").has("alarms", "[]", "channels", "[]")
+	e.do("DELETE", "/api/channels/team", nil).fails(400, "invalid_request")
+	e.do("DELETE", "/api/alarms/backlog", nil).status(204)
+	e.do("DELETE", "/api/alarms/backlog", nil).fails(404, "alarm_not_found")
+	e.do("DELETE", "/api/channels/team", nil).status(204)
+	e.do("POST", "/api/channels/team/test", nil).fails(404, "channel_not_found")
+}
+
+func TestAlarmsOfAFile(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true, api: withFiles}.start(t)
+	operator := e.as("*", "queue:Operate")
+	const channels = "owner: shop\nchannels: {team: {url: 'https://example.com/T0K3N'}}\n"
+	const file = channels + "alarms: {late: {queues: '*', metric: oldest, above: 10m, for: 5m, notify: [team]}}\n"
+	e.as("*").apply(file).fails(403, "access_denied")
+	plan := operator.apply(file, "dryRun").has("changes.0.channel", "team", "changes.1.alarm", "late", "changes.1.action", "create")
+	operator.get("/api/alarms").has("alarms", "[]")
+	operator.apply(file).has("changes.#", 2)
+	operator.apply(file).has("changes", "[]")
+	operator.get("/api/alarms").has("alarms.0.above", 600, "alarms.0.forSeconds", 300, "alarms.0.owner", "shop")
+
+	exported := operator.get("/api/file").at("text")
+	if shown := exported + plan.Body.String() + e.log.String(); strings.Contains(shown, "T0K3N") || !strings.Contains(exported, "oldest") {
+		t.Errorf("want the alarm and no URL, got %s", shown)
+	}
+	operator.apply(exported, "dryRun").has("changes", "[]")
+	e.as("*").get("/api/file").has("notes.#", 1)
+
+	operator.do("PUT", "/api/alarms/by-hand", `{"notices":"all","notify":["team"]}`).status(200)
+	operator.apply(channels).has("changes", "[]", "notes.#", 1)
+	operator.apply("owner: shop\n", "prune").fails(400, "invalid_request")
+	operator.apply(channels, "prune").has("changes.*.alarm", "[late]", "changes.0.action", "delete")
+	operator.get("/api/alarms").has("alarms.*.name", "[by-hand]")
+
+	for _, wrong := range []string{
+		"alarms: {a: {queues: q, metric: visible, above: 10m}}",
+		"alarms: {a: {queues: q, metric: sent, above: 5, for: 2h}}",
+		"alarms: {a: {notices: all, notify: [missing]}}",
+		"channels: {c: {topic: missing}}",
+		"channels: {c: {url: (hidden)}}",
+		"channels: {c: {}}",
+	} {
+		operator.apply(wrong).fails(400, "invalid_request")
+	}
+}

@@ -1,0 +1,69 @@
+package apitypes
+
+import (
+	"queues/engine/alarm"
+	"queues/engine/monitor/diagnose"
+)
+
+// AlarmList has the alarms and channels of a namespace, ordered by name.
+type AlarmList struct {
+	Alarms   []Alarm   `json:"alarms"`
+	Channels []Channel `json:"channels"`
+	Can      Can       `json:"can"`
+}
+
+// Alarm is a rule with its state.
+type Alarm struct {
+	Name string `json:"name"`
+	alarm.Rule
+	// Condition is the rule in words.
+	Condition string      `json:"condition"`
+	State     alarm.State `json:"state"`
+	Since     Time        `json:"since,omitzero"`
+	// Firing counts all causes, and Causes has the first 20.
+	Firing  int      `json:"firing"`
+	Causes  []Cause  `json:"causes"`
+	Silence *Silence `json:"silence,omitempty"`
+	// Warning says why it cannot fire.
+	Warning string `json:"warning,omitempty"`
+	// Owner is that of the queues file that declares it.
+	Owner string `json:"owner,omitempty"`
+}
+
+// Cause is something that an alarm fires for.
+type Cause struct {
+	alarm.Subject
+	Since  Time          `json:"since"`
+	Notice diagnose.Code `json:"notice,omitempty"`
+	Text   string        `json:"text"`
+}
+
+// Silence says who has silenced an alarm. Without Until it ends when the alarm does.
+type Silence struct {
+	By    string `json:"by"`
+	Since Time   `json:"since"`
+	Until Time   `json:"until,omitzero"`
+}
+
+// NewSilence asks for a silence. Zero lasts until the alarm is ok again.
+type NewSilence struct {
+	ForSeconds int64 `json:"forSeconds,omitempty"`
+}
+
+// Channel is a channel without the path of its URL.
+type Channel struct {
+	Name    string             `json:"name"`
+	Address string             `json:"address"`
+	Topic   string             `json:"topic,omitempty"`
+	State   alarm.ChannelState `json:"state"`
+	Notice  *Notice            `json:"notice,omitempty"`
+	Owner   string             `json:"owner,omitempty"`
+	// SigningSecret is set only by the call that made it.
+	SigningSecret string `json:"signingSecret,omitempty"`
+}
+
+// ChannelTest is the result of a test notification.
+type ChannelTest struct {
+	Delivered bool   `json:"delivered"`
+	Error     string `json:"error,omitempty"`
+}

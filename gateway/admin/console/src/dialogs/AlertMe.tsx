@@ -1,0 +1,173 @@
+import { useState } from 'preact/hooks'
+import { api, type Schema } from '../api/client'
+import { useAction } from '../api/useAction'
+import { useLoad } from '../api/useLoad'
+import { defaultRule, freeName, isSum, WATCHED, type Metric, type Rule } from '../pages/alarms/rule'
+import { Check, Field, Input, Select } from '../parts/controls'
+import { DurationInput } from '../parts/DurationInput'
+import { Failure } from '../parts/states'
+import { Dialog } from './Dialog'
+
+interface Props {
+  /** A queue's name, in which * stands for any characters. */
+  queue?: string
+  /** Without it the dialog starts with the notices. */
+  metric?: Metric
+  /** An alarm to change, in place of a new one. */
+  alarm?: Schema['Alarm']
+  onClose(): void
+}
+
+const TITLE = 'Alert me when…'
+/** The name of the channel that the dialog makes if there is none. */
+const FIRST_CHANNEL = 'webhook'
+
+/** Creates an alarm. It needs queue:Operate. */
+export function AlertMe(props: Props) {
+  const { data, error } = useLoad([], signal => api('get', '/api/alarms', { signal }))
+  if (data) return <Form {...props} list={data} />
+  if (!error) return null
+  return (
+    <Dialog title={TITLE} class="slim" onSubmit={props.onClose} onClose={props.onClose}>
+      <Failure error={error} />
+      <button type="submit" class="main push">
+        Close
+      </button>
+    </Dialog>
+  )
+}
+
+function Form({ queue, metric, alarm, onClose, list }: Props & { list: Schema['AlarmList'] }) {
+  // The list stays as it was, so that a second try replaces what the first one made.
+  const [{ alarms, channels }] = useState(list)
+  const [rule, setRule] = useState<Rule>(alarm ?? defaultRule(metric))
+  const [queues, setQueues] = useState(alarm?.queues ?? queue ?? '')
+  const [notify, setNotify] = useState(alarm ? (alarm.notify ?? []) : channels.slice(0, 1).map(c => c.name))
+  const [url, setURL] = useState('')
+  const [typedName, setTypedName] = useState(alarm?.name ?? '')
+  const { run, busy, error } = useAction()
+  const taken = alarms.map(other => other.name)
+  const name = typedName || freeName(queues, rule.metric, taken)
+
+  const save = () =>
+    run(async () => {
+      const channel = FIRST_CHANNEL
+      if (url) await api('put', '/api/channels/{channel}', { channel, body: { url } })
+      const { metric, notices, above, below, forSeconds } = rule
+      const watched = queues || (metric && '*')
+      const body = {
+        queues: watched,
+        metric,
+        notices,
+        above,
+        below,
+        forSeconds,
+        notify: url ? [channel] : notify,
+      }
+      const saved = await api('put', '/api/alarms/{alarm}', { alarm: name, body })
+      const test = url ? await api('post', '/api/channels/{channel}/test', { channel }) : undefined
+      if (test?.error)
+        throw new Error(`The alarm is saved, but a test did not reach the webhook: ${test.error}.`)
+      onClose()
+      return saved.warning ?? `The alarm ${name} fires on ${saved.condition}.`
+    })
+  const choose = (channel: string, chosen: boolean) =>
+    setNotify(chosen ? [...notify, channel] : notify.filter(other => other !== channel))
+
+  return (
+    <Dialog title={TITLE} class="slim" onSubmit={save} onClose={onClose}>
+      <Field label="Watch">
+        <Select
+          value={rule.metric ?? 'notices'}
+          options={Object.entries(WATCHED)}
+          set={chosen => setRule(defaultRule(chosen === 'notices' ? undefined : (chosen as Metric)))}
+        />
+      </Field>
+      <Condition key={rule.metric} rule={rule} set={setRule} />
+      <Field label="Queues, with * for any characters">
+        <Input
+          placeholder={rule.metric ? 'All' : 'All, and the server itself'}
+          value={queues}
+          set={setQueues}
+        />
+      </Field>
+      {channels.length > 0 ? (
+        <div role="group" aria-label="Notify">
+          <p class="soft">Notify</p>
+          {channels.map(({ name, address }) => (
+            <Check checked={notify.includes(name)} set={chosen => choose(name, chosen)}>
+              {name} <span class="soft cut">{address}</span>
+            </Check>
+          ))}
+        </div>
+      ) : (
+        <Field label="Webhook URL, such as Slack's. It gets a test now">
+          <Input type="url" required={!alarm} autofocus value={url} set={setURL} />
+        </Field>
+      )}
+      {!alarm && (
+        <Field label="Name">
+          <Input maxLength={64} placeholder={name} value={typedName} set={setTypedName} />
+        </Field>
+      )}
+      {alarm?.owner && <p class="note">Applying {alarm.owner} will undo this change.</p>}
+      <Failure error={error} />
+      <div class="bar">
+        <button type="button" class="push" onClick={onClose}>
+          Cancel
+        </button>
+        <button type="submit" class="main" aria-disabled={busy}>
+          {taken.includes(name) ? `Replace ${name}` : 'Create the alarm'}
+        </button>
+      </div>
+    </Dialog>
+  )
+}
+
+/** The threshold, and how long it must be crossed. */
+function Condition({ rule, set }: { rule: Rule; set(rule: Rule): void }) {
+  const side = rule.below === undefined ? 'above' : 'below'
+  const threshold = rule[side]
+  const setThreshold = (side: string, n = NaN) =>
+    set({ ...rule, above: undefined, below: undefined, [side]: n })
+  return (
+    <div class="condition">
+      {rule.metric === 'oldest' ? (
+        <Field label="Above">
+          <DurationInput required initial={threshold} set={seconds => setThreshold(side, seconds)} />
+        </Field>
+      ) : (
+        rule.metric && (
+          <>
+            <Field label="Fire">
+              <Select
+                value={side}
+                options={[
+                  ['above', 'above'],
+                  ['below', 'below'],
+                ]}
+                set={side => setThreshold(side, threshold)}
+              />
+            </Field>
+            <Field label="Threshold">
+              <Input
+                required
+                type="number"
+                min={0}
+                defaultValue={String(threshold)}
+                set={text => setThreshold(side, Number(text))}
+              />
+            </Field>
+          </>
+        )
+      )}
+      <Field label={isSum(rule.metric) ? 'Within' : 'For at least'}>
+        <DurationInput
+          initial={rule.forSeconds}
+          placeholder={isSum(rule.metric) ? '5m' : '0s'}
+          set={forSeconds => set({ ...rule, forSeconds })}
+        />
+      </Field>
+    </div>
+  )
+}

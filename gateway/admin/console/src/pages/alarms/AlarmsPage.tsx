@@ -1,0 +1,125 @@
+import { api, type Schema } from '../../api/client'
+import { useAction } from '../../api/useAction'
+import { useChanges } from '../../api/useChanges'
+import { useLoad } from '../../api/useLoad'
+import { AlertMe } from '../../dialogs/AlertMe'
+import { closeDialog } from '../../dialogs/Dialog'
+import { DeleteButton } from '../../parts/controls'
+import { Age, QueueLink, Sentence, Time } from '../../parts/figures'
+import { Head } from '../../parts/Head'
+import { Icon } from '../../parts/Icon'
+import { Failure, Pending } from '../../parts/states'
+import { dialog } from '../../state/frame'
+import { count, exact } from '../../text/format'
+import { Channels } from './Channels'
+import { Silence } from './Silence'
+
+type Alarm = Schema['Alarm']
+
+/** Alarms change without a commit to a queue, so the page asks again. */
+const RELOAD_MS = 3000
+
+function answer(alarms: Alarm[]) {
+  if (!alarms.length) return { title: 'No alarms yet' }
+  const firing = alarms.filter(alarm => alarm.firing).length
+  return {
+    title: firing ? count(firing, 'alarm fires', 'alarms fire') : 'No alarm fires',
+    about: `${exact(alarms.length)} in all.`,
+  }
+}
+
+export function AlarmsPage() {
+  useChanges({ view: 'summary' })
+  const { data, error } = useLoad([], signal => api('get', '/api/alarms', { signal }), {
+    rest: () => RELOAD_MS,
+    unfinished: () => true,
+  })
+  if (!data) return <Pending error={error} />
+  const { alarms, channels } = data
+
+  return (
+    <>
+      <Head {...answer(alarms)}>
+        <button onClick={() => dialog.set(<AlertMe onClose={closeDialog} />)}>Alert me when…</button>
+      </Head>
+      <Failure error={error} />
+      {alarms.length > 0 ? (
+        <ul class="faults alarms" aria-label="Alarms">
+          {alarms.map(alarm => (
+            <Row key={alarm.name} alarm={alarm} />
+          ))}
+        </ul>
+      ) : (
+        <p class="note calm above-4">
+          An alarm watches a metric or the notices. It tells a webhook or a topic when it fires, and again
+          when it is over.
+        </p>
+      )}
+      <Channels channels={channels} />
+    </>
+  )
+}
+
+function Row({ alarm }: { alarm: Alarm }) {
+  const { name, state, since, queues, notify, causes, firing, silence, warning, owner } = alarm
+  const { run, error } = useAction()
+  const unsilence = () =>
+    run(async () => {
+      await api('delete', '/api/alarms/{alarm}/silence', { alarm: name })
+      return `${name} notifies again.`
+    })
+  const remove = () =>
+    run(async () => {
+      await api('delete', '/api/alarms/{alarm}', { alarm: name })
+      document.querySelector('h1')?.focus({ preventScroll: true })
+      return `Deleted the alarm ${name}.`
+    })
+
+  return (
+    <li>
+      <b class="name">{name}</b>
+      <p class={firing ? 'dead' : 'soft'}>
+        {firing > 0 && <Icon name="warning" />} {state}{' '}
+        {since && (
+          <>
+            for <Age at={since} />
+          </>
+        )}
+      </p>
+      <div>
+        <p>
+          {queues === '*' ? 'Any queue' : (queues ?? 'Everything')}: {alarm.condition}.{' '}
+          <span class="soft">
+            Notifies {notify?.join(', ') ?? 'nobody'}. {owner && `Declared in ${owner}.`}
+          </span>
+        </p>
+        {causes.map(({ kind, name = '', since, text }) => (
+          <p class="above-1">
+            <b>{kind === 'queue' ? <QueueLink name={name} /> : `${kind} ${name}`}</b>{' '}
+            <span class="soft">
+              since <Time at={since} />:
+            </span>{' '}
+            <Sentence text={text} />
+          </p>
+        ))}
+        {firing > causes.length && <p class="soft above-1">And {exact(firing - causes.length)} more.</p>}
+        {silence && (
+          <p class="warn above-1">
+            Silenced by {silence.by} until {silence.until ? <Time at={silence.until} /> : 'it is ok again'}.
+          </p>
+        )}
+        {warning && <p class="warn above-1">{warning}</p>}
+        <Failure error={error} />
+      </div>
+      <div class="bar" role="group" aria-label={name}>
+        <button class="link" onClick={silence ? unsilence : () => dialog.set(<Silence alarm={alarm} />)}>
+          {silence ? 'End the silence' : 'Silence…'}
+        </button>
+        <button class="link" onClick={() => dialog.set(<AlertMe alarm={alarm} onClose={closeDialog} />)}>
+          Edit
+        </button>
+        <DeleteButton small onDelete={remove} />
+      </div>
+    </li>
+  )
+}

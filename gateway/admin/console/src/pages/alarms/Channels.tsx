@@ -1,0 +1,105 @@
+import { useState } from 'preact/hooks'
+import { api, type Schema } from '../../api/client'
+import { useAction } from '../../api/useAction'
+import { Cancel, closeDialog, Dialog } from '../../dialogs/Dialog'
+import { Secret } from '../../dialogs/Subscribe'
+import { DeleteButton, Field, Input } from '../../parts/controls'
+import { Failure } from '../../parts/states'
+import { dialog } from '../../state/frame'
+
+type Channel = Schema['Channel']
+
+export function Channels({ channels }: { channels: Channel[] }) {
+  return (
+    <section class="above-12">
+      <div class="bar">
+        <h2 class="grow">Channels</h2>
+        <button onClick={() => dialog.set(<ChannelDialog channels={channels} />)}>New channel</button>
+      </div>
+      {channels.length > 0 ? (
+        <ul class="faults alarms">
+          {channels.map(channel => (
+            <Row key={channel.name} channel={channel} />
+          ))}
+        </ul>
+      ) : (
+        <p class="soft">A channel is a webhook, such as Slack's, or a topic.</p>
+      )}
+    </section>
+  )
+}
+
+function Row({ channel }: { channel: Channel }) {
+  const { name, state, address, notice, owner } = channel
+  const { run, error } = useAction()
+  const test = () =>
+    run(async () => {
+      const { error } = await api('post', '/api/channels/{channel}/test', { channel: name })
+      if (error) throw new Error(`The test did not arrive: ${error}.`)
+      return `The test reached ${name}.`
+    })
+  const remove = () =>
+    run(async () => {
+      await api('delete', '/api/channels/{channel}', { channel: name })
+      document.querySelector('h1')?.focus({ preventScroll: true })
+      return `Deleted the channel ${name}.`
+    })
+
+  return (
+    <li>
+      <b class="name">{name}</b>
+      <p class={notice ? 'dead' : 'soft'}>{state}</p>
+      <div>
+        <p>
+          {address} {owner && <span class="soft">Declared in {owner}.</span>}
+        </p>
+        {notice && <p class="above-1">{notice.text}</p>}
+        <Failure error={error} />
+      </div>
+      <div class="bar" role="group" aria-label={name}>
+        <button class="link" onClick={test}>
+          Send a test
+        </button>
+        <button class="link" onClick={() => dialog.set(<ChannelDialog channels={[channel]} name={name} />)}>
+          Edit
+        </button>
+        <DeleteButton small onDelete={remove} />
+      </div>
+    </li>
+  )
+}
+
+/** Creates a channel, or gives the named one another destination. The server never shows the old URL. */
+function ChannelDialog({ channels, name: given = '' }: { channels: Channel[]; name?: string }) {
+  const [name, setName] = useState(given)
+  const [to, setTo] = useState('')
+  const { run, error } = useAction()
+  const save = () =>
+    run(async () => {
+      const body = /[:/]/.test(to) ? { url: to } : { topic: to }
+      const { signingSecret } = await api('put', '/api/channels/{channel}', { channel: name, body })
+      if (signingSecret) dialog.set(<Secret secret={signingSecret} />)
+      else closeDialog()
+      return `Saved the channel ${name}.`
+    })
+
+  return (
+    <Dialog title={given ? `Channel ${given}` : 'New channel'} class="slim" onSubmit={save}>
+      {!given && (
+        <Field label="Name">
+          <Input required maxLength={64} placeholder="Letters, digits, - and _" value={name} set={setName} />
+        </Field>
+      )}
+      <Field label="Webhook URL, or the name of a topic">
+        <Input required value={to} set={text => setTo(text.trim())} />
+      </Field>
+      <Failure error={error} />
+      <div class="bar">
+        <Cancel />
+        <button type="submit" class="main">
+          {channels.some(other => other.name === name) ? `Replace ${name}` : 'Create the channel'}
+        </button>
+      </div>
+    </Dialog>
+  )
+}

@@ -1,0 +1,21 @@
+package metrics
+
+import "queues/engine/alarm"
+
+// alarms collects the metrics of all alarms and channels, from memory. Only operators make them.
+// A server without any has none of these series.
+func (o Options) alarms(s sink) {
+	if o.Alarms == nil {
+		return
+	}
+	firing := s.gauge("queues_alarm_firing", "Queues and other causes that the alarm fires for; 0 while it is ok.", "account", "region", "alarm")
+	failing := s.gauge("queues_alarm_channel_failing", "1 while notifications do not reach the channel.", "account", "region", "channel")
+	alarms, channels := o.Alarms.Known()
+	for _, a := range alarms {
+		firing(float64(len(a.Causes)+a.More), a.Name.Account, a.Name.Region, a.Name.Name)
+	}
+	for _, c := range channels {
+		state, _ := o.Alarms.StatusOf(c)
+		failing(oneIf(state != alarm.ChannelOK), c.Name.Account, c.Name.Region, c.Name.Name)
+	}
+}

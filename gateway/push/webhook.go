@@ -1,0 +1,34 @@
+package push
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"time"
+
+	"queues/engine/consumer"
+)
+
+// Webhook returns the target for a channel of alarms. It posts verbatim batches as JSON, signed as
+// a push is. Only operators set such a URL, so it is trusted.
+func (p *Pusher) Webhook(id, endpoint, secret string) consumer.Target {
+	return p.newTarget(id, endpoint, true, webhook{secret: secret})
+}
+
+// webhook is the dialect of a channel of alarms.
+type webhook struct{ secret string }
+
+func (w webhook) request(b *consumer.Batch) (http.Header, []byte, error) {
+	h := http.Header{"Content-Type": {"application/json; charset=utf-8"}, "User-Agent": {"Queues-Alarms/1"}}
+	body := []byte(b.Messages[0].Body)
+	return h, body, sign(h, []string{w.secret}, b.ID, time.Now(), body)
+}
+
+func (webhook) result(_ context.Context, response *http.Response, _ *consumer.Batch) (consumer.Result, error) {
+	status := response.StatusCode
+	if status/100 != 2 {
+		return consumer.Result{Kind: consumer.Failed, Status: status, Text: answered(status)}, nil
+	}
+	_, _ = io.CopyN(io.Discard, response.Body, shortResponseBytes) // only to keep the connection
+	return consumer.Result{Kind: consumer.Answered, Status: status}, nil
+}

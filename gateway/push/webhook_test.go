@@ -1,0 +1,44 @@
+package push
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"strconv"
+	"strings"
+	"testing"
+
+	"queues/engine/consumer"
+	"queues/engine/consumer/subscription"
+	"queues/gateway/push/verify"
+)
+
+func TestWebhookOfAChannel(t *testing.T) {
+	secret := subscription.NewSecret().Value
+	batch := notification()
+	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, err := verify.Push(r, secret, 1024)
+		if err != nil || string(body) != batch.Messages[0].Body {
+			t.Errorf("got the body %q, %v", body, err)
+		}
+		status, _ := strconv.Atoi(path.Base(r.URL.Path))
+		w.WriteHeader(status)
+	}))
+	defer endpoint.Close()
+	p := New(Options{})
+	defer p.Close()
+	for url, want := range map[string]consumer.ResultKind{
+		endpoint.URL + "/T0K3N/200":    consumer.Answered,
+		endpoint.URL + "/T0K3N/404":    consumer.Failed,
+		"http://169.254.169.254/T0K3N": consumer.Unreached,
+		"http://[::1/T0K3N":            consumer.Unreached,
+	} {
+		slot, err := p.Webhook("id", url, secret).Reserve(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := slot.Deliver(t.Context(), batch); got.Kind != want || strings.Contains(got.Text, "T0K3N") {
+			t.Errorf("%s: got %+v, want %s without the path", url, got, want)
+		}
+	}
+}
