@@ -56,3 +56,18 @@ func (s *Service) getQueueAttributes(ctx context.Context, c Caller, in *sqs.GetQ
 	}
 	return Result{Output: out}, nil
 }
+
+// OtherAttributes returns the settings that neither [Values] nor the queue's kind and redrive
+// give, as GetQueueAttributes shows them.
+func OtherAttributes(q *engine.Queue) map[string]string {
+	others := map[string]string{}
+	for _, s := range Settings {
+		if s.JSONName != "" || s.Name == attrFifoQueue || s.Name == attrRedrivePolicy {
+			continue
+		}
+		if value, ok := s.format(q, engine.Counts{}); ok {
+			others[s.Name] = value
+		}
+	}
+	return others
+}

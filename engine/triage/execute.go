@@ -140,7 +140,7 @@ func (s *Service) startTask(ctx context.Context, who engine.Principal, selector 
 	// The task exists, so nothing may fail the call any more.
 	task := r.shown()
 	if r.TryFirst && r.Moved > 0 {
-		task.Outcome = Waiting // as of its commit
+		task.Outcome = Visible // as of its commit
 	}
 	return &task, nil
 }

@@ -16,7 +16,7 @@ type Outcome string
 
 // The outcomes. The last three are final.
 const (
-	Waiting Outcome = "waiting"
+	Visible Outcome = "visible"
 	// Received: its first consumer holds it.
 	Received Outcome = "in_flight"
 	// CameBack: a receive ended without a delete.
@@ -114,7 +114,7 @@ func (s *Service) outcome(ctx context.Context, t trial) (Outcome, error) {
 	case len(res.Messages) == 0:
 		return s.outcomeAfterLeaving(ctx, g, t)
 	case res.Messages[0].Receives == 0:
-		return Waiting, nil
+		return Visible, nil
 	case res.Messages[0].Receives == 1 && res.Messages[0].State == engine.StateInFlight:
 		return Received, nil
 	}

@@ -18,7 +18,7 @@ func TestOutcomeOfTryingOneFirst(t *testing.T) {
 		then func(w *world)
 		want Outcome
 	}{
-		"StillWaiting": {func(*world) {}, Waiting},
+		"StillVisible": {func(*world) {}, Visible},
 		"Held":         {func(w *world) { w.receive("work", 1, time.Hour) }, Received},
 		"TimedOut": {func(w *world) {
 			w.receive("work", 1, time.Second)

@@ -74,7 +74,7 @@ func TestShop(t *testing.T) {
 	repair("BlockedGroup", func(p *page, c client) {
 		p.see("Message group customer-8841 is blocked: its first message")
 		p.click("link", "See message")
-		p.see(`"address": null`, "orders-worker", "and the group goes on")
+		p.see(`"address": null`, "orders-worker", "and the message group goes on")
 		p.click("button", "Move to dead letters")
 		p.see("Moved to orders-dlq.fifo")
 		c.awaitCount("orders-dlq.fifo", 4)

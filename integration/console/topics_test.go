@@ -77,7 +77,7 @@ func TestTopicIsMadeUsedAndDeleted(t *testing.T) {
 	p.hasFocus("heading", "orders.fifo")
 	p.see("FIFO topic", "It has no subscribers")
 
-	p.click("button", "Subscribe a queue")
+	p.click("button", "Add a subscriber")
 	p.choose("Queue", "billing")
 	p.click("checkbox", "Raw.*")
 	p.fill("textbox", "Filter, if any", `{"event": "paid"}`)
@@ -140,9 +140,9 @@ func TestTopicSaysWhatBecameOfItsCopies(t *testing.T) {
 		s.create(queue)
 	}
 	for _, sub := range []apitypes.NewTopicSubscription{
-		{Queue: "billing", Raw: true, Filter: `{"event":["paid"]}`},
+		{Queue: "billing", TopicSubscriptionSettings: subscriberSettings{Raw: new(true), Filter: new(`{"event":["paid"]}`)}},
 		{Queue: "emails"},
-		{Queue: "gone", DeadLetterQueue: "lost-copies"},
+		{Queue: "gone", TopicSubscriptionSettings: subscriberSettings{DeadLetterQueue: new("lost-copies")}},
 	} {
 		s.post("/topics/orders/subscriptions", sub)
 	}
@@ -219,9 +219,11 @@ func TestHostileTextsOfATopicAreText(t *testing.T) {
 	topic := strings.Repeat("W", 256)
 	queue := strings.Repeat("Q", 80)
 	s.create(queue)
+	hostile := subscriberSettings{Filter: new(fmt.Sprintf(`{%q:[%q]}`, markup, markup)), FilterScope: new("MessageBody")}
+	long := subscriberSettings{Filter: new(fmt.Sprintf(`{"event":[{"anything-but":%q}]}`, strings.Repeat("x", 5000)))}
 	s.topic(topic,
-		apitypes.NewTopicSubscription{Queue: queue, Filter: fmt.Sprintf(`{%q:[%q]}`, markup, markup), FilterScope: "MessageBody"},
-		apitypes.NewTopicSubscription{Queue: "missing", Filter: fmt.Sprintf(`{"event":[{"anything-but":%q}]}`, strings.Repeat("x", 5000))},
+		apitypes.NewTopicSubscription{Queue: queue, TopicSubscriptionSettings: hostile},
+		apitypes.NewTopicSubscription{Queue: "missing", TopicSubscriptionSettings: long},
 	)
 	s.subscribe(topic, "email", strings.Repeat("m", 60)+"@example.com")
 	s.publish(topic, fmt.Sprintf(`{%q:"%s"}`, markup, strings.Repeat("\u202ew", 20_000)), markup)
@@ -253,3 +255,5 @@ func TestHostileTextsOfATopicAreText(t *testing.T) {
 	p.click("link", ".*onerror.*")
 	fits("message", "filtered out.*onerror", "event String "+quoted)
 }
+
+type subscriberSettings = apitypes.TopicSubscriptionSettings

@@ -9,8 +9,8 @@ import (
 	"github.com/go-rod/rod/lib/input"
 )
 
-// views are the pages and dialogs of the shop. Those for signing in, the first run and an upstream are
-// audited in their own tests.
+// views are the pages and dialogs of the shop. Those for signing in, the first run, an upstream, the test
+// bench, tags and policies are audited in their own tests.
 var views = []struct {
 	name, path string
 	// clicks lead from the path to the view, each as "role name".
@@ -31,6 +31,8 @@ var views = []struct {
 	{"AlertMe", "/alarms", []string{"button Alert me when…"}, "Webhook URL"},
 	{"NewChannel", "/alarms", []string{"button New channel"}, "name of a topic"},
 	{"Wiring", "/wiring", nil, "Create returns-dlq.*order-events.*payments-worker"},
+	{"Consumers", "/consumers", nil, "poller payments-worker"},
+	{"Guide", "/guide/console", nil, "Three repairs"},
 	{"Topic", "/t/order-events", nil, "audit-log.*emails.*fraud-check.*body matches"},
 	{"Recent", "/recent", nil, "Recent messages.*deleted by.*Send again"},
 	{"RecentOfQueue", "/q/payments?state=recent", nil, "What became of it.*Send again"},

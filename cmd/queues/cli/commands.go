@@ -45,7 +45,7 @@ type commands struct {
 	Function functionCommand `cmd:"" group:"Run your code" suggest:"lambda" help:"Run a Lambda function on the messages of a queue."`
 	Listen   listenCommand   `cmd:"" group:"Run your code" help:"Post the messages of a queue to a URL until Ctrl-C, and show the responses."`
 
-	Consumers   consumersCommand   `cmd:"" group:"Manage consumers" help:"List push subscriptions and functions, or show one with its last deliveries."`
+	Consumers   consumersCommand   `cmd:"" group:"Manage consumers" help:"List push subscriptions, functions and pollers, or show recent deliveries."`
 	Subscribe   subscribeCommand   `cmd:"" group:"Manage consumers" help:"Create or change the push subscription that posts the messages of a queue to a URL."`
 	Unsubscribe unsubscribeCommand `cmd:"" group:"Manage consumers" help:"Delete the push subscription of a queue. Its messages stay."`
 	Pause       pauseCommand       `cmd:"" group:"Manage consumers" help:"Stop the deliveries to a push subscription or function."`

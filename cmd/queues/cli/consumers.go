@@ -72,7 +72,7 @@ func (s *session) findConsumers(ctx context.Context, name, which string) ([]apit
 	}
 	all, _ := s.listConsumers(ctx, name) // the queue's error says more
 	if i := slices.IndexFunc(all, func(c verbatim[apitypes.Consumer]) bool {
-		return c.v.Name == name && c.v.Kind != string(consumer.KindSubscription)
+		return c.v.Name == name && c.v.Kind != string(consumer.KindSubscription) && c.v.Kind != apitypes.KindPoller
 	}); i >= 0 {
 		return []apitypes.Consumer{all[i].v}, nil
 	}
@@ -126,11 +126,17 @@ func (s *session) printConsumers(ctx context.Context) error {
 		c := &k.v
 		if s.json {
 			s.out.JSON(k)
-		} else {
-			rows = append(rows, terminal.Row{Warning: s.notice(c.Notice), Cells: []string{
-				c.Queue, c.Name, describeState(c.State, c.Reason), number(c.Visible), number(c.Busy), number(c.Totals.Acked), number(c.Totals.Retried), c.Target,
-			}})
+			continue
 		}
+		busy := number(c.Busy)
+		retried := number(c.Totals.Retried)
+		if c.Kind == apitypes.KindPoller { // the server does not see its batches
+			busy = "-"
+			retried = "-"
+		}
+		rows = append(rows, terminal.Row{Warning: s.notice(c.Notice), Cells: []string{
+			c.Queue, c.Name, describeState(c.State, c.Reason), number(c.Visible), busy, number(c.Totals.Acked), retried, c.Target,
+		}})
 	}
 	if rows != nil {
 		s.out.Table([]terminal.Column{
@@ -143,9 +149,9 @@ func (s *session) printConsumers(ctx context.Context) error {
 			{Title: "Retried", Right: true, Optional: 2},
 			{Title: "Target", FreeText: true},
 		}, rows)
-		s.out.Say(terminal.Dim, `"queues consumers QUEUE" shows the last deliveries.`)
+		s.out.Say(terminal.Dim, `"queues consumers QUEUE" shows the last deliveries of a push subscription or a function.`)
 	} else if !s.json {
-		s.out.Say(terminal.Plain, `No queue has a push subscription or a function. "queues subscribe QUEUE --to URL" makes one.`)
+		s.out.Say(terminal.Plain, `No queue has a push subscription, a function or a poller. "queues subscribe QUEUE --to URL" makes a subscription.`)
 		s.out.Say(terminal.Dim, `"queues topics" shows the endpoints and functions that subscribe to topics.`)
 	}
 	return nil

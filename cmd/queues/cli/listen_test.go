@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"regexp"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -37,7 +38,9 @@ func TestListenShowsWhatAnswersDid(t *testing.T) {
 	p.says("#3").stop().goldenWithout("listen", `\d\d:\d\d:\d\d|[\d,]+ ms`)
 	w.wantVisible("dead", 2)
 	w.wantLeft("jobs", "")
-	w.run(typed(""), "consumers").ends(0, "No queue has a push subscription")
+	if left := w.run(piped(""), "consumers").ends(0, `"kind":"poller"`).out.String(); strings.Contains(left, "listener") {
+		t.Errorf("want only the test's own receives among the consumers, got %s", left)
+	}
 }
 
 func TestListenCreatesTheQueueAndSpeaksEachFormat(t *testing.T) {

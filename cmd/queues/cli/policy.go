@@ -6,22 +6,19 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/url"
 	"os"
-	"slices"
-	"strings"
 	"text/tabwriter"
 	"time"
 
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/compat"
+	"queues/compat/explain"
 	"queues/compat/queuefile/importer/aws"
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/arn"
-	"queues/engine/auth"
 	"queues/engine/auth/keyring"
 	"queues/engine/auth/policy"
 	"queues/gateway/admin"
@@ -58,57 +55,36 @@ func (c explainCommand) Run(ctx context.Context, env Env) error {
 	if err != nil {
 		return err
 	}
-	d, all := policy.Explain(r)
-	answer := "denied"
-	if d.Allowed {
-		answer = "allowed"
+	answer := explain.Decide(r)
+	verdict := "denied"
+	if answer.Allowed {
+		verdict = "allowed"
 	}
-	_, err = fmt.Fprintf(env.Out, "%s: %s on %s: %s\n", answer, d.Action, r.Resource.ARN(), d.Reason.About(r.Resource.Service))
-	if err != nil || len(all) == 0 {
+	_, err = fmt.Fprintf(env.Out, "%s: %s on %s: %s\n", verdict, answer.Action, r.Resource.ARN(), answer.Reason)
+	if err != nil || len(answer.Statements) == 0 {
 		return err
 	}
 	table := tabwriter.NewWriter(env.Out, 0, 0, 2, ' ', 0)
 	_, _ = fmt.Fprintln(table, "\nPOLICY\tSTATEMENT\tEFFECT\tJUDGEMENT") // Flush has the error
-	for _, j := range all {
-		of := "of the " + nouns[r.Resource.Service]
-		effect := "allow"
-		why := j.Verdict.String()
-		if j.Policy >= 0 {
-			of = fmt.Sprintf("%d of the principal", j.Policy+1)
-		}
-		if j.Statement.Deny {
-			effect = "deny"
-		}
-		if j.Condition != "" {
-			why += ": " + j.Condition
-		}
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", of, strings.TrimPrefix(j.Statement.String(), "statement "), effect, why)
+	for _, s := range answer.Statements {
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", s.Policy, s.Name, s.Effect, s.Judgement)
 	}
 	return table.Flush()
 }
 
-// nouns name the resources of each service.
-var nouns = map[policy.ServiceID]string{policy.SQS: "queue", policy.SNS: "topic"}
-
 // request builds the policy request to evaluate.
 func (c explainCommand) request(ctx context.Context) (*policy.Request, error) {
-	actions, service, err := actionsOf(c.Action)
+	principals, _, err := keyring.List(c.Keys)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, err
+	}
+	r, err := explain.Question{Who: c.Who, Action: c.Action, With: c.With}.Request(principals, time.Now())
 	if err != nil {
 		return nil, err
 	}
-	from, isTopic := topics.TopicNamed(c.Who)
-	if isTopic { // it sends as its service
-		source := map[string]string{"aws:SourceArn": c.Who, "aws:SourceAccount": from.Account, "aws:SecureTransport": "true"}
-		maps.Copy(source, c.With)
-		c.With = source
-		c.Who = "sns.amazonaws.com"
-	}
-	who, err := c.principal()
-	if err != nil {
-		return nil, err
-	}
-	r := &policy.Request{Principal: who.Who, Identity: who.Policies, Actions: actions, Time: time.Now(), Values: valuesOf(c.With)}
-	r.Resource = policy.Resource{Service: service, Partition: arn.Partition(c.Region), Region: c.Region, Account: who.Who.Account}
+	actions := r.Actions
+	service := r.Resource.Service
+	r.Resource = policy.Resource{Service: service, Partition: arn.Partition(c.Region), Region: c.Region, Account: r.Principal.Account}
 	switch {
 	case actions == policy.Operate:
 		r.Resource.Region = ""
@@ -117,9 +93,10 @@ func (c explainCommand) request(ctx context.Context) (*policy.Request, error) {
 	case actions == policy.ListQueues, actions == policy.ListTopics, actions == policy.ListSubscriptions:
 		return r, nil
 	case c.Queue == "":
-		return nil, fmt.Errorf("name the %s after the action", nouns[service])
+		return nil, fmt.Errorf("name the %s after the action", explain.Noun(service))
 	}
-	name, err := c.resourceName(service, engine.Namespace{Account: cmp.Or(from.Account, who.Who.Account), Region: cmp.Or(from.Region, c.Region)})
+	from, _ := topics.TopicNamed(c.Who)
+	name, err := c.resourceName(service, engine.Namespace{Account: cmp.Or(from.Account, r.Principal.Account), Region: cmp.Or(from.Region, c.Region)})
 	if err != nil {
 		return nil, err
 	}
@@ -166,40 +143,6 @@ func (c explainCommand) resourceName(service policy.ServiceID, home engine.Names
 	return name, nil
 }
 
-// actionsOf returns the permissions that an action takes, and the service of its resource.
-func actionsOf(name string) (policy.Actions, policy.ServiceID, error) {
-	for _, own := range []policy.Actions{policy.Peek, policy.Edit, policy.Operate} {
-		if strings.EqualFold(name, own.String()) {
-			return own, policy.SQS, nil
-		}
-	}
-	if need, ok := policy.NeedsOf(strings.TrimPrefix(name, "sqs:")); ok {
-		return need.Queue, policy.SQS, nil
-	}
-	if need, ok := policy.TopicAction(strings.TrimPrefix(strings.TrimPrefix(name, "SNS:"), "sns:")); ok {
-		return need, policy.SNS, nil
-	}
-	return 0, policy.SQS, fmt.Errorf("there is no action %q: write it like SendMessage, sns:Publish or queue:Peek", name)
-}
-
-// principal looks up the principal named on the command line.
-func (c explainCommand) principal() (*auth.Identity, error) {
-	principals, _, err := keyring.List(c.Keys)
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return nil, err
-	}
-	for _, p := range principals {
-		if c.Who == p.Name() || c.Who == p.Who.ID || c.Who == p.Who.ARN {
-			return &auth.Identity{Who: p.Who, Policies: p.Policies}, nil
-		}
-	}
-	who, err := policy.ParsePrincipal(c.Who)
-	if err != nil {
-		return nil, fmt.Errorf("%s has no principal %q, and it is not an ARN: \"queues keys list\" shows them", c.Keys, c.Who)
-	}
-	return &auth.Identity{Who: who}, nil
-}
-
 // ask asks the server for the policy and the tags of a queue.
 func (c explainCommand) ask(ctx context.Context, queueARN string) (document string, tags map[string]string, err error) {
 	resp, err := adminclient.CallOnce(ctx, c.Admin, os.Getenv(tokenVariable), http.MethodGet, admin.PolicyPath+"?queue="+url.QueryEscape(queueARN), "did not return the queue's policy")
@@ -212,17 +155,4 @@ func (c explainCommand) ask(ctx context.Context, queueARN string) (document stri
 		return "", nil, fmt.Errorf("%s does not respond like this version's admin port: %w", c.Admin, err)
 	}
 	return q.Policy, q.Tags, nil
-}
-
-// valuesOf holds case-insensitive condition keys.
-type valuesOf map[string]string
-
-// Value returns the value of a key.
-func (v valuesOf) Value(key string) (string, bool) {
-	for _, name := range slices.Sorted(maps.Keys(v)) {
-		if strings.EqualFold(name, key) {
-			return v[name], true
-		}
-	}
-	return "", false
 }

@@ -28,7 +28,7 @@ type receiveCommand struct {
 
 // Help appears below the usage.
 func (*receiveCommand) Help() string {
-	return "This is a real receive: it hides the message from other consumers for a while, and counts toward the dead-letter queue. " +
+	return "This is a real receive: it starts the message's visibility timeout, and counts toward the dead-letter queue. " +
 		"To only look, use \"queues show\". Into a file or pipe it prints the lines that \"queues load\" reads, with binary and large bodies.\n\n" +
 		"With --delete, a message is lost if the reader of a pipe fails. To move messages, use \"queues redrive --to\"."
 }
@@ -142,7 +142,7 @@ func explainInFlight(q *apitypes.QueueDetail) string {
 	}
 	text := "A message in flight comes back after its visibility timeout, unless it is deleted."
 	if strings.HasSuffix(q.Name, fifoSuffix) {
-		text += " The others of its group wait for it."
+		text += " It blocks the rest of its message group."
 	}
 	return text
 }

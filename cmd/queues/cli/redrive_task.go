@@ -24,7 +24,7 @@ const (
 
 // outcomes say what has become of a message that was tried.
 var outcomes = map[triage.Outcome]string{
-	"waiting": "is visible", "in_flight": "is in flight", "came_back": "came back: its consumer did not delete it",
+	"visible": "is visible", "in_flight": "is in flight", "came_back": "came back: its consumer did not delete it",
 	"died_again": "became a dead letter again", "unknown": "is gone, and may have been purged, moved or expired",
 }
 
@@ -68,7 +68,7 @@ func (r *resend) tryOne(ctx context.Context, wait time.Duration) error {
 	defer cancel()
 	err = r.follow(ctx, r.Tried, func() bool {
 		r.errOut.Progress(0, 0, "It %s.", cmp.Or(outcomes[t.Outcome], "is on its way"))
-		return t.Outcome == "waiting" || t.Outcome == "in_flight" || t.Outcome == "" && t.State == "running"
+		return t.Outcome == "visible" || t.Outcome == "in_flight" || t.Outcome == "" && t.State == "running"
 	})
 	r.Moved = t.Moved
 	r.order.Expect -= t.Moved

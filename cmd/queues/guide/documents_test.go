@@ -173,3 +173,19 @@ func TestEveryGuideIsListed(t *testing.T) {
 		}
 	}
 }
+
+// The words that SQS users search for are visible, in flight, visibility timeout, consumer and blocked.
+func TestGuidesAndConsoleUseTheWordsOfSQS(t *testing.T) {
+	retired := regexp.MustCompile(`(?i)\breceivers?\b|stands? still|hidden (after|for)|waiting messages?|messages? (is|are) waiting`)
+	for _, pattern := range []string{"cmd/queues/guide/*.md", "gateway/admin/console/assets/console.js", "gateway/*/openapi.yaml", "gateway/admin/*/openapi.yaml"} {
+		names, err := fs.Glob(repository, pattern)
+		if err != nil || len(names) == 0 {
+			t.Fatalf("cannot find %s: %v", pattern, err)
+		}
+		for _, name := range names {
+			if word := retired.FindString(read(t, name)); word != "" {
+				t.Errorf("%s says %q", name, word)
+			}
+		}
+	}
+}

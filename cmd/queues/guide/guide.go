@@ -1,5 +1,5 @@
-// Package guide holds the guides that "queues guide" prints. Their pictures stay
-// out of the binary.
+// Package guide holds the guides that "queues guide" prints and the console shows. Their
+// pictures stay out of the binary.
 package guide
 
 import (
@@ -12,8 +12,10 @@ import (
 	packaging "queues/cmd/queues/package"
 )
 
+// Files holds each guide as NAME.md.
+//
 //go:embed *.md
-var files embed.FS
+var Files embed.FS
 
 var (
 	picture = regexp.MustCompile(`(?m)^!\[.*\n\n?`)
@@ -40,13 +42,13 @@ func Attachment(name string) (string, bool) {
 
 // Index returns the name and title of each guide and attachment, one per line.
 func Index() (string, error) {
-	entries, err := files.ReadDir(".")
+	entries, err := Files.ReadDir(".")
 	if err != nil {
 		return "", err
 	}
 	var index strings.Builder
 	for _, entry := range entries {
-		text, err := files.ReadFile(entry.Name())
+		text, err := Files.ReadFile(entry.Name())
 		if err != nil {
 			return "", err
 		}
@@ -63,7 +65,7 @@ func Index() (string, error) {
 // Text returns a guide as Markdown, or false if none has that name. It drops
 // pictures and turns links to other guides into commands.
 func Text(name string) (string, bool) {
-	text, err := files.ReadFile(name + ".md")
+	text, err := Files.ReadFile(name + ".md")
 	if err != nil {
 		return "", false
 	}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 
+	"queues/cmd/queues/guide"
 	"queues/compat"
 	"queues/compat/topics"
 	"queues/engine"
@@ -42,7 +43,7 @@ func (s *Server) openAdmin(proxies []netip.Prefix) {
 		API:            s.adminAPI(),
 		Bench:          s.testBenchAPI(),
 		Metrics:        s.metrics(),
-		Console:        console.New(),
+		Console:        console.New(guide.Files),
 		IsConsole:      console.Owns,
 	})
 }
@@ -75,6 +76,8 @@ func (s *Server) adminAPI() *api.API {
 		Rewrap:        s.encrypted.Rewrap,
 		RotateHandles: s.rotateHandles,
 		Bench:         s.bench.banner,
+		HasBench:      s.bench != nil,
+		Principals:    s.credentials.principals,
 		Version:       Version(),
 		Endpoint:      s.endpoint,
 		MayOperate:    s.credentials.mayOperate,

@@ -36,6 +36,14 @@ func (c *credentials) mayOperate(ctx context.Context, id *gateway.Identity, requ
 	return c.authorizer.MayOperate(ctx, id.Principal.(*auth.Identity), request)
 }
 
+// principals returns those who have keys or tokens now.
+func (c *credentials) principals() []*keyring.Principal {
+	if c.keys == nil {
+		return nil
+	}
+	return c.keys.Principals()
+}
+
 // prepareKey builds the sigv4.Key for a key.
 func (c *credentials) prepareKey(k *keyring.Key) any {
 	id := identityOf(k.Owner)

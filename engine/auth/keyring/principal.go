@@ -103,6 +103,9 @@ func newSnapshot(principals []*Principal) *snapshot {
 	return r
 }
 
+// Principals returns all principals. Nobody may change them.
+func (k *Keyring) Principals() []*Principal { return k.snapshot.Load().principals }
+
 // Key finds an access key by its ID. The error is [ErrUnknown], [ErrDisabled] or
 // [ErrExpired]. With the last two it still returns the key.
 func (k *Keyring) Key(id string, now time.Time) (*Key, error) {

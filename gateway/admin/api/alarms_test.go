@@ -55,6 +55,7 @@ func TestAlarms(t *testing.T) {
 	if shown := list.Body.String() + e.log.String(); strings.Contains(shown, "T0K3N") || strings.Contains(shown, secret) {
 		t.Errorf("a secret is shown: %s", shown)
 	}
+	e.get("/api/queues/payments/history").has("marks.0.kind", "alarm_fired", "marks.0.alarm", "backlog")
 	e.get("/api/alarms?in=eu-west-1").has("alarms", "[]", "channels", "[]")
 	e.do("DELETE", "/api/channels/team", nil).fails(400, "invalid_request")
 	e.do("DELETE", "/api/alarms/backlog", nil).status(204)

@@ -19,6 +19,7 @@ import (
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/alarm"
+	"queues/engine/auth/keyring"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
 	"queues/engine/monitor"
@@ -72,6 +73,10 @@ type Options struct {
 	RotateHandles func(context.Context) (time.Time, error)
 	// Bench describes how the test bench alters the server; empty if it does not. It may be nil.
 	Bench func() string
+	// HasBench is true if the admin port serves the test bench.
+	HasBench bool
+	// Principals returns those who have keys or tokens. It may be nil.
+	Principals func() []*keyring.Principal
 	// Version is the server's version.
 	Version string
 	// Endpoint returns the URL of the SQS API for a caller who uses that Host.

@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"net/url"
 	"testing"
 	"time"
 
@@ -76,4 +77,18 @@ func TestATimeoutIsShownInFull(t *testing.T) {
 	trace.End(string(engine.ActionReceive), 200, 0, nil)
 	e.elapse(3 * time.Minute)
 	e.get("/api/queues/q/messages/1").has("events.1.ended", "timed_out", "events.1.held", 120)
+}
+
+func TestPollersAreConsumers(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q")
+	e.create("missed")
+	e.witnessed("shop", engine.ActionSend, "missed", 1)
+	e.witnessed("a b", engine.ActionReceive, "missed", 1)
+	e.witnessed("worker", engine.ActionReceive, "q", 0)
+	first := e.get("/api/consumers?limit=1").has("total", 2, "consumers.0.name", "a b", "consumers.0.kind", "poller", "consumers.0.state", "active")
+	e.get("/api/consumers?after="+url.QueryEscape(first.at("next"))).has("consumers.*.name", "[worker]", "consumers.0.target", "10.0.3.17")
+	e.elapse(2 * time.Hour)
+	e.get("/api/consumers").has("consumers.*.queue", "[missed]", "consumers.0.state", "silent", "consumers.0.notice.code", "no_consumer", "needYou", 1)
 }

@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"net/url"
 	"slices"
-	"strings"
 
 	"queues/engine"
 	"queues/engine/consumer"
@@ -27,18 +26,22 @@ func (a *API) listConsumers(r *request) (any, error) {
 // placedConsumer is a consumer in the list.
 type placedConsumer struct {
 	place
-	queue    *monitor.Queue
-	consumer monitor.Consumer
+	queue *monitor.Queue
+	row   apitypes.Consumer
 }
 
 // consumers returns the consumers that the caller may see, worst first.
 func (s *callerView) consumers() (all []placedConsumer) {
 	add := func(q *monitor.Queue, c monitor.Consumer) {
-		all = append(all, placedConsumer{place: place{first: int64(c.Notice.Rank()), name: c.Queue.Name + "," + c.Label()}, queue: q, consumer: c})
+		at := place{first: int64(c.Notice.Rank()), name: c.Queue.Name + "," + c.Label()}
+		all = append(all, placedConsumer{place: at, queue: q, row: s.consumerRow(q, c)})
 	}
 	for _, q := range s.queues() {
 		for _, c := range q.Consumers {
 			add(q, c)
+		}
+		for _, row := range s.pollers(q) {
+			all = append(all, placedConsumer{place: placeOfPoller(q, row), queue: q, row: row})
 		}
 	}
 	for _, c := range s.view.Orphaned() {
@@ -57,15 +60,15 @@ func consumersPage(r *request) (page, error) {
 		var queues []*monitor.Queue
 		var last place
 		for _, at := range s.consumers() {
-			c := at.consumer
+			c := at.row
 			list.All++
 			if c.Notice != nil {
 				list.NeedYou++
 			}
-			if c.State == consumer.Paused {
+			if c.State == string(consumer.Paused) {
 				list.Paused++
 			}
-			if p.find != "" && !strings.Contains(strings.ToLower(at.name+" "+string(c.Kind)+" "+string(c.State)+" "+c.Address), p.find) {
+			if !p.matches(at.queue, c.Queue+","+c.Name+" "+c.Kind+" "+c.State+" "+c.Target) {
 				continue
 			}
 			list.Total++
@@ -74,7 +77,7 @@ func consumersPage(r *request) (page, error) {
 			case len(queues) == p.limit:
 				list.Next = last.String()
 			default:
-				list.Consumers = append(list.Consumers, s.consumerRow(at.queue, c))
+				list.Consumers = append(list.Consumers, c)
 				queues = append(queues, at.queue)
 				last = at.place
 			}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/alarm"
 	"queues/engine/history"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
@@ -32,6 +33,8 @@ var markKinds = []struct {
 	name string
 }{{engine.Purged, "purged"}, {engine.Configured, "configured"}, {engine.Redriven, "redriven"}}
 
+var alarmMarkKinds = map[alarm.State]string{alarm.Firing: "alarm_fired", alarm.OK: "alarm_ended"}
+
 // longestRange bounds the times that a caller may name.
 const longestRange = 50 * 365 * 24 * time.Hour
 
@@ -52,7 +55,22 @@ func getHistory(a *API, r *request) (any, error) {
 	if asCSV {
 		return nil, csv.NewWriter(r.stream("text/csv; charset=utf-8", g.Name.Name+"-history.csv")).WriteAll(historyTable(series))
 	}
-	return historyOf(series), nil
+	h := historyOf(series)
+	return &h, a.addAlarmMarks(r, g.Name, series, &h)
+}
+
+// addAlarmMarks adds them for a caller who may see alarms.
+func (a *API) addAlarmMarks(r *request, queue engine.QueueName, series history.Series, h *apitypes.QueueHistory) error {
+	if !r.operator {
+		return nil
+	}
+	end := series.Periods[len(series.Periods)-1].Start.Add(series.Step)
+	marks, err := a.o.Alarms.Marks(r.ctx, queue, series.Periods[0].Start, end)
+	for _, m := range marks {
+		h.Marks = append(h.Marks, apitypes.Mark{At: stamp(m.At), Kind: alarmMarkKinds[m.State], Alarm: m.Alarm})
+	}
+	slices.SortStableFunc(h.Marks, func(a, b apitypes.Mark) int { return a.At.Compare(b.At.Time) })
+	return err
 }
 
 func rangeOf(query jsonapi.Query, now time.Time) (r history.Range, err error) {

@@ -27,17 +27,23 @@ func largeBodyOf(b *engine.LargeBody) *apitypes.LargeBody {
 	return &apitypes.LargeBody{Size: b.Bytes, SHA256: hex.EncodeToString([]byte(b.Digest)), Text: b.Text}
 }
 
-// startOfLarge returns the start of a large text. It reads one piece.
-func startOfLarge(r *request, g engine.Grant, m *engine.Peeked) string {
-	if m.Large == nil || !m.Large.Text {
-		return ""
+// firstBytes is how much of a binary body a message shows.
+const firstBytes = 256
+
+// startOfLarge returns the start of a large body: as text, or else as bytes. It reads one piece.
+func startOfLarge(r *request, g engine.Grant, m *engine.Peeked) (text string, binary []byte) {
+	if m.Large == nil {
+		return "", nil
 	}
 	body, err := g.PeekedBody(m)
 	if err != nil {
-		return ""
+		return "", nil
 	}
 	start, _ := body.Start(r.ctx, startBytes) // the rest of the page helps most when this fails
-	return strings.ToValidUTF8(start, "")
+	if m.Large.Text {
+		return strings.ToValidUTF8(start, ""), nil
+	}
+	return "", []byte(start[:min(len(start), firstBytes)])
 }
 
 // downloadLarge streams a large body as a file.

@@ -33,7 +33,7 @@ func TestLargeMessagesAreShownAndDownloaded(t *testing.T) {
 	e, ids := withLarge(t)
 	e.get("/api/queues/q/messages").has("messages.0.largeBody.size", len(longText), "messages.1.largeBody", nil, "messages.2.largeBody.text", false)
 	e.get("/api/queues/q/messages/"+ids[0]).has("start", longText[:1024], "body", nil, "md5", nil, "attributes.0.value", "v", "group", "g")
-	e.get("/api/queues/q/messages/"+ids[2]).has("start", nil, "size", len(binary+"kStringv"))
+	e.get("/api/queues/q/messages/"+ids[2]).has("start", nil, "firstBytes", base64.StdEncoding.EncodeToString([]byte(binary)), "size", len(binary+"kStringv"))
 	for id, want := range map[string]string{ids[0]: longText, ids[2]: binary} {
 		got := e.get("/api/queues/q/messages/" + id + "/body")
 		if got.Body.String() != want || got.Header().Get("Content-Length") != fmt.Sprint(len(want)) || got.Header().Get("Content-Disposition") == "" {

@@ -25,7 +25,7 @@ func (a *API) getMessage(r *request) (any, error) {
 		Sender: m.Sender, Dedup: m.Dedup, Trace: m.Trace, FirstReceived: stamp(m.FirstReceived), LastReceived: stamp(m.LastReceived),
 		Expires: stamp(expires), Events: timeLine(m, g.Kind, senderName(r, g, m.Sender), known, expires), Can: r.can(g.Queue),
 	}
-	d.Start = startOfLarge(r, g, m)
+	d.Start, d.FirstBytes = startOfLarge(r, g, m)
 	d.Body = m.Body
 	if m.Large == nil && !m.Redacted && m.KeyError == nil {
 		d.MD5 = sqs.MD5OfBody(m.Body)

@@ -147,6 +147,19 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         <<: *errors
+  /api/queues/{name}/policy/explain:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: explainQueuePolicy
+      summary: Say whether a principal may perform an action on a queue
+      description: >-
+        It changes nothing. Needs queue:Operate and sqs:GetQueueAttributes.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/PolicyQuestion'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/PolicyAnswer'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
   /api/upstreams:
     parameters: [{$ref: '#/components/parameters/in'}]
     get:
@@ -605,7 +618,7 @@ paths:
       operationId: receiveMessage
       summary: Receive one message
       description: >-
-        A real receive: it hides the message, and counts toward the dead-letter queue. Needs sqs:ReceiveMessage.
+        A real receive: it starts the visibility timeout, and counts toward the dead-letter queue. Needs sqs:ReceiveMessage.
       parameters:
         - $ref: '#/components/parameters/wait'
         - {name: visibilityTimeout, in: query, schema: {type: integer}, description: The default is the queue's.}
@@ -803,7 +816,7 @@ paths:
     parameters: [{$ref: '#/components/parameters/in'}]
     get:
       operationId: listConsumers
-      summary: List push subscriptions and functions, worst first
+      summary: List push subscriptions, functions and pollers, worst first
       description: >-
         `find` looks in the queue's name, the consumer's name, its kind, state and target. Needs the same permissions as listQueues.
       parameters:
@@ -959,6 +972,17 @@ paths:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/TopicDetail'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
         <<: *errors
+    patch:
+      operationId: updateTopic
+      summary: Change attributes and tags, all or nothing
+      description: >-
+        Needs the permissions of getTopic, and sns:SetTopicAttributes for attributes, sns:TagResource and sns:UntagResource for tags.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/TopicUpdate'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/TopicDetail'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
     delete:
       operationId: deleteTopic
       summary: Delete a topic with its subscriptions
@@ -1012,6 +1036,19 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         '413': {$ref: '#/components/responses/TooLarge'}
         <<: *errors
+  /api/topics/{topic}/policy/explain:
+    parameters: [{$ref: '#/components/parameters/topic'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: explainTopicPolicy
+      summary: Say whether a principal may perform an action on a topic
+      description: >-
+        It changes nothing. Needs queue:Operate and sns:GetTopicAttributes.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/PolicyQuestion'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/PolicyAnswer'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
   /api/topics/{topic}/dismiss:
     parameters: [{$ref: '#/components/parameters/topic'}, {$ref: '#/components/parameters/in'}]
     post:
@@ -1030,7 +1067,7 @@ paths:
     parameters: [{$ref: '#/components/parameters/topic'}, {$ref: '#/components/parameters/in'}]
     post:
       operationId: subscribeQueue
-      summary: Subscribe a queue to a topic
+      summary: Subscribe a queue, a URL or a function to a topic
       description: >-
         As in SNS, the queue need not exist, and its policy stays as it is: see the new subscription's notice. A repeat changes nothing.
         Needs sns:Subscribe, and the permissions of getTopic.
@@ -1043,6 +1080,18 @@ paths:
         <<: *errors
   /api/topics/{topic}/subscriptions/{subscription}:
     parameters: [{$ref: '#/components/parameters/topic'}, {$ref: '#/components/parameters/subscription'}, {$ref: '#/components/parameters/in'}]
+    patch:
+      operationId: updateTopicSubscription
+      summary: Change a topic subscription, all or nothing
+      description: >-
+        Needs sns:SetSubscriptionAttributes, and the permissions of getTopic.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/TopicSubscriptionSettings'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/TopicDetail'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
     delete:
       operationId: unsubscribeFromTopic
       summary: End a topic subscription
@@ -1120,7 +1169,7 @@ components:
     channel: {name: channel, in: path, required: true, schema: {type: string}}
     task: {name: task, in: path, required: true, schema: {type: string}}
     in: {name: in, in: query, schema: {type: string}, description: "REGION or REGION,ACCOUNT. The default is the server's region and the caller's account."}
-    find: {name: find, in: query, schema: {type: string}, description: "Text to search for, ignoring case."}
+    find: {name: find, in: query, schema: {type: string}, description: "Text to search for, ignoring case. Lists of queues, topics and consumers also take tag:KEY and tag:KEY=VALUE."}
     show: {name: show, in: query, schema: {type: string, enum: [all, main, need_you, fifo, on_hold, idle]}, description: "`main`, `fifo` and `idle` leave out dead-letter queues that need no attention. The default is `all`."}
     order: {name: order, in: query, schema: {type: string, enum: [worst, name, visible, oldest, sent]}, description: "The default is `worst`: by notice, then age of the oldest message, then name."}
     after: {name: after, in: query, schema: {type: string}, description: "The `next` of the last response."}
@@ -1306,6 +1355,7 @@ components:
         namespaces: {type: array, items: {$ref: '#/components/schemas/Namespace'}, description: "The current namespace, and up to 1,000 with queues or topics that the caller may list."}
         keys: {type: boolean, description: The server has access keys.}
         recent: {type: boolean, description: The server keeps recent messages.}
+        testBench: {type: boolean, description: The admin port has the test bench under /test/.}
         who: {type: string, description: The ARN of the owner of the token or session.}
         can: {$ref: '#/components/schemas/Can'}
         trouble: {allOf: [{$ref: '#/components/schemas/Notice'}], description: "Set if the store rejects new data. Operators also see it if the database cannot reuse space, this node's queues file is not applied, or a channel of alarms fails."}
@@ -1642,7 +1692,7 @@ components:
       additionalProperties: false
       required: [at, kind]
       properties:
-        at: {type: string, format: date-time, description: Exact for an alarm. For the others it is the start of their period.}
+        at: {type: string, format: date-time, description: "Exact for an alarm, which only operators see. For the others it is the start of their period."}
         kind: {type: string, enum: [purged, configured, redriven, alarm_fired, alarm_ended]}
         alarm: {type: string}
     Target:
@@ -1658,11 +1708,12 @@ components:
     QueueDetail:
       type: object
       additionalProperties: false
-      required: [name, kind, onHold, isDeadLetterQueue, visible, delayed, inFlight, sent, received, deleted, returned, died, diedHour, history, pace, settings, tags, url, arn, created, bytes, sources, arrivedHour, callers, rev, can]
+      required: [name, kind, onHold, isDeadLetterQueue, visible, delayed, inFlight, sent, received, deleted, returned, died, diedHour, history, pace, settings, attributes, tags, url, arn, created, bytes, sources, arrivedHour, callers, rev, can]
       properties:
         <<: *queue
         settings: {$ref: '#/components/schemas/Settings'}
         tags: {type: object, additionalProperties: {type: string}}
+        attributes: {type: object, additionalProperties: {type: string}, description: "The attributes of SQS that `settings` lacks, such as Policy and KmsMasterKeyId."}
         encryptedBy: {type: string, description: The key that encrypts new messages. Absent if they stay plain.}
         extendedLimits:
           type: object
@@ -1771,6 +1822,7 @@ components:
       additionalProperties: false
       properties:
         settings: {$ref: '#/components/schemas/Settings'}
+        attributes: {type: object, additionalProperties: {type: string}, description: "Those of SetQueueAttributes. `settings` are set after them."}
         tags: {type: object, additionalProperties: {type: string, nullable: true}, description: Null removes a tag.}
         onHold: {type: boolean}
         dryRun: {type: boolean}
@@ -1789,7 +1841,37 @@ components:
       properties:
         field: {type: string}
         text: {type: string}
-        warning: {type: boolean, description: Messages can be lost.}
+        warning: {type: boolean, description: "Messages can be lost, refused or stored plain."}
+    PolicyQuestion:
+      type: object
+      additionalProperties: false
+      required: [who, action]
+      properties:
+        who: {type: string, description: "The name, ID or ARN of a principal with keys. Any other ARN, or `anonymous`, has no policies of its own. A topic's ARN asks whether a queue admits that topic."}
+        action: {type: string, example: SendMessage}
+        with: {type: object, additionalProperties: {type: string}, description: "Up to 50 condition keys, such as aws:SourceIp."}
+        policy: {type: string, description: "A policy to try in place of the stored one, as JSON text. Empty for none."}
+    PolicyAnswer:
+      description: What the policies say. A server without access keys does not enforce them.
+      type: object
+      additionalProperties: false
+      required: [allowed, action, reason, statements]
+      properties:
+        allowed: {type: boolean}
+        action: {type: string}
+        reason: {type: string}
+        warnings: {type: array, items: {type: string}}
+        statements:
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [policy, name, effect, judgement]
+            properties:
+              policy: {type: string, example: of the queue}
+              name: {type: string, description: "Its number, and its Sid if it has one."}
+              effect: {type: string, enum: [allow, deny]}
+              judgement: {type: string}
     Confirmation:
       type: object
       additionalProperties: false
@@ -1975,6 +2057,7 @@ components:
         unreadable: {type: string, description: "Why the message cannot be decrypted. It then has no body, attributes or trace header."}
         lastError: {type: string, description: As in a list.}
         start: {type: string, description: The first KB of a large body that is text.}
+        firstBytes: {type: string, description: "The first 256 bytes of a binary body, in base64."}
         fields: {type: array, items: {type: string}, description: "Field names, in place of `body` for a caller without `bodies`."}
         attributes: {type: array, items: {$ref: '#/components/schemas/Attribute'}}
         sender: {type: string}
@@ -2169,9 +2252,9 @@ components:
       properties: &consumer
         queue: {type: string}
         name: {type: string}
-        kind: {type: string, enum: [subscription, function, listener], description: A listener lasts while a command listens.}
-        target: {type: string, description: "The endpoint without its query, or the address of a function's port."}
-        state: {type: string, enum: [active, failing, paused, standby]}
+        kind: {type: string, enum: [subscription, function, listener, poller], description: "A listener lasts while a command listens. A poller receives by itself: it is only in the list, as this node saw it."}
+        target: {type: string, description: "The endpoint without its query, the address of a function's port, or a poller's addresses."}
+        state: {type: string, enum: [active, failing, paused, standby, silent], description: A poller is silent after 5 minutes without a receive.}
         reason: {type: string, description: "manual, restored, unreadable, endpoint_failing, endpoint_gone or too_many_stopped_groups; in standby no_workers, no_queue, other_node or store_failing."}
         since: {type: string, format: date-time}
         elsewhere: {type: boolean, description: "Another node runs it. Workers, totals and deliveries are only what this node saw."}
@@ -2312,7 +2395,7 @@ components:
         state: {type: string, enum: [running, done, cancelled, failed]}
         started: {type: string, format: date-time}
         text: {type: string, description: "Why it failed, or is currently blocked."}
-        outcome: {type: string, enum: [waiting, in_flight, came_back, deleted, died_again, unknown], description: Of the message that was tried first.}
+        outcome: {type: string, enum: [visible, in_flight, came_back, deleted, died_again, unknown], description: Of the message that was tried first.}
     TaskList:
       type: object
       additionalProperties: false
@@ -2410,6 +2493,7 @@ components:
         endpoint: {type: string, description: "An ARN, an address, or a URL without its user, password and query."}
         filter: {type: string, description: "The filter policy, as JSON text."}
         filterScope: {type: string, enum: [MessageAttributes, MessageBody], description: "What the filter tests."}
+        deliveryPolicy: {type: string, description: "The retries of a URL, as JSON text."}
         expires: {type: string, format: date-time, description: "When a subscription that is not confirmed ends."}
         counts: {$ref: '#/components/schemas/CopyCounts'}
         drops: {$ref: '#/components/schemas/Drops'}
@@ -2445,6 +2529,8 @@ components:
         created: {type: string, format: date-time}
         maxMessageBytes: {type: integer}
         contentBasedDedup: {type: boolean}
+        attributes: {type: object, additionalProperties: {type: string}, description: The attributes of SNS that were set.}
+        tags: {type: object, additionalProperties: {type: string}, description: Needs sns:ListTagsForResource.}
         subscriptions: {type: array, items: {$ref: '#/components/schemas/TopicSubscription'}, description: "All of them, in the order of `subscribers`."}
         otherNodes: {type: integer, description: "How many other nodes serve. `counts` lack their copies."}
         rev: {type: string}
@@ -2502,17 +2588,31 @@ components:
       properties:
         name: {type: string, description: "A name that ends in .fifo makes a FIFO topic."}
         contentBasedDedup: {type: boolean, description: "FIFO topics only."}
-    NewTopicSubscription:
-      description: "Its queues are in the topic's namespace."
+    TopicUpdate:
       type: object
       additionalProperties: false
-      required: [queue]
       properties:
-        queue: {type: string}
+        attributes: {type: object, additionalProperties: {type: string}, description: Those of SetTopicAttributes. An empty Policy restores the default.}
+        tags: {type: object, additionalProperties: {type: string, nullable: true}, description: Null removes a tag.}
+    TopicSubscriptionSettings:
+      description: A request includes only the fields to change. An empty text removes a setting.
+      type: object
+      additionalProperties: false
+      properties: &topicSubscriptionSettings
         raw: {type: boolean}
         filter: {type: string, description: "A filter policy, as JSON text."}
         filterScope: {type: string, enum: [MessageAttributes, MessageBody], description: "What the filter tests."}
         deadLetterQueue: {type: string}
+        deliveryPolicy: {type: string, description: "The retries of a URL, as JSON text."}
+    NewTopicSubscription:
+      description: "It has one of `queue`, `url` and `function`. A queue is a name in the topic's namespace, or an ARN."
+      type: object
+      additionalProperties: false
+      properties:
+        <<: *topicSubscriptionSettings
+        queue: {type: string}
+        url: {type: string}
+        function: {type: string, description: "The function's name."}
     TopicMessage:
       type: object
       additionalProperties: false

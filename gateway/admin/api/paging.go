@@ -38,6 +38,8 @@ func (p place) String() string { return fmt.Sprintf(placeFormat, p.first, p.seco
 
 // pager picks one page out of any number of queues, without sorting them all.
 type pager struct {
+	request *request
+	// find is in lower case.
 	find  string
 	after *place
 	limit int
@@ -55,6 +57,7 @@ type placed struct {
 
 // pagerOf reads find, after and limit.
 func pagerOf(r *request) (p pager, err error) {
+	p.request = r
 	p.find = strings.ToLower(r.query.Get("find"))
 	if p.limit, err = r.limit(); err == nil && r.query.Get("after") != "" {
 		p.after, err = parsePlace(r.query.Get("after"))
@@ -62,11 +65,19 @@ func pagerOf(r *request) (p pager, err error) {
 	return p, err
 }
 
+// matches reports whether find names a tag of the queue, or else is part of the text.
+func (p *pager) matches(q *monitor.Queue, text string) bool {
+	if wanted, byTag := strings.CutPrefix(p.find, tagPrefix); byTag {
+		return hasTag(p.request.queueTags(q.Queue), wanted)
+	}
+	return p.find == "" || strings.Contains(strings.ToLower(text), p.find)
+}
+
 // offer adds a queue with the keys of its order, smallest first. It reports whether the
 // queue matches.
 func (p *pager) offer(q *monitor.Queue, first, second int64) bool {
 	at := place{first: first, second: second, name: q.Queue.Name.Name}
-	if p.find != "" && !strings.Contains(strings.ToLower(at.name), p.find) {
+	if !p.matches(q, at.name) {
 		return false
 	}
 	p.total++

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"net/http"
 
 	"queues/compat"
@@ -22,9 +23,8 @@ func (s *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 	if on, unusable := s.api.engine.Encrypts(q.Queue); on || unusable != nil {
 		d.EncryptedBy = q.Queue.EncryptionKey()
 	}
-	if len(q.Queue.Tags) > 0 && s.api.engine.May(s.ctx, s.who, engine.ActionListTags, q.Queue) {
-		d.Tags = q.Queue.Tags
-	}
+	d.Attributes = compat.OtherAttributes(q.Queue)
+	maps.Copy(d.Tags, s.queueTags(q.Queue))
 	if files := s.api.o.Files; files != nil {
 		// The figures matter more than the marks, and trouble reports a store that fails.
 		d.Declared, _ = files.Declared(s.ctx, s.who, q.Queue)

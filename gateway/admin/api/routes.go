@@ -73,6 +73,12 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"subscribeQueue":       subscribeQueue,
 	"unsubscribeFromTopic": unsubscribeFromTopic,
 
+	// Changes of topics, and policies.
+	"updateTopic":             updateTopic,
+	"updateTopicSubscription": updateTopicSubscription,
+	"explainQueuePolicy":      explainQueuePolicy,
+	"explainTopicPolicy":      explainTopicPolicy,
+
 	// Upstreams.
 	"listUpstreams":  listUpstreams,
 	"getUpstream":    getUpstream,

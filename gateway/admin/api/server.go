@@ -14,7 +14,8 @@ func (a *API) getServer(r *request) (any, error) {
 	}
 	out := apitypes.Server{
 		Version: a.o.Version, Now: stamp(s.view.Now), Endpoint: a.o.Endpoint(r.x.Host()), Region: r.space.Region, Account: r.space.Account,
-		Namespaces: s.namespaces(), Keys: a.engine.Guarded(), Can: r.can(), Trouble: serverNotice(r), Recent: a.o.Recent != nil,
+		Namespaces: s.namespaces(), Keys: a.engine.Guarded(), Can: r.can(), Trouble: serverNotice(r),
+		TestBench: a.o.HasBench, Recent: a.o.Recent != nil,
 	}
 	if id := r.x.Caller.Identity(); id != nil {
 		out.Who = id.ARN

@@ -54,14 +54,8 @@ func (a *API) updateQueue(r *request) (any, error) {
 	u := updateOf(in.Settings, r.space)
 	u.OnHold = in.OnHold
 	u.DryRun = in.DryRun
-	u.Tags = map[string]string{}
-	for key, value := range in.Tags {
-		if value == nil {
-			u.Untag = append(u.Untag, key)
-		} else {
-			u.Tags[key] = *value
-		}
-	}
+	u.Attributes = in.Attributes
+	u.Tags, u.Untag = splitTags(in.Tags)
 	stats, err := g.Stats(r.ctx)
 	if err != nil {
 		return nil, err
@@ -70,7 +64,9 @@ func (a *API) updateQueue(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := apitypes.QueueUpdated{Effects: append(settingEffects(before, after, stats.Counts, a.engine.Clock().Now()), tagEffects(in.Tags)...)}
+	out := apitypes.QueueUpdated{Effects: settingEffects(before, after, stats.Counts, a.engine.Clock().Now())}
+	out.Effects = append(out.Effects, attributeEffects(a.engine, before, after)...)
+	out.Effects = append(out.Effects, tagEffects(in.Tags)...)
 	if in.DryRun {
 		r.dryRun()
 		out.Queue, err = queueDetail(r)

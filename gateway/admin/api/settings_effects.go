@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
+	"queues/compat"
 	"queues/engine"
 	"queues/engine/monitor/diagnose"
 	"queues/gateway/admin/apitypes"
@@ -50,6 +52,49 @@ func settingEffects(was, is *engine.Queue, holds engine.Counts, now time.Time) [
 	add(!was.OnHold && is.OnHold, "onHold", "The queue is on hold: receives get nothing. Sends are accepted, and messages still expire.")
 	add(was.OnHold && !is.OnHold, "onHold", "The hold ends: receives get messages again.")
 	return effects
+}
+
+// attributeEffects describes the changes of [compat.OtherAttributes].
+func attributeEffects(e *engine.Engine, was, is *engine.Queue) (effects []apitypes.Effect) {
+	before := compat.OtherAttributes(was)
+	after := compat.OtherAttributes(is)
+	newKey := was.EncryptionKey() != is.EncryptionKey()
+	for _, setting := range compat.Settings {
+		name := setting.Name
+		ofKey := strings.HasPrefix(name, "Kms") || name == engine.ExtraManagedKey
+		if before[name] == after[name] || newKey && ofKey {
+			continue
+		}
+		text := fmt.Sprintf("%s is %.200s.", name, after[name])
+		if after[name] == "" {
+			text = name + " is removed."
+		} else if setting.Unit == compat.Document {
+			text = name + " is replaced."
+		}
+		effects = append(effects, apitypes.Effect{Field: "attributes", Text: text})
+	}
+	if newKey {
+		effects = append(effects, encryptionEffect(e, is))
+	}
+	return effects
+}
+
+// encryptionEffect says what becomes of new messages, since the attributes alone prove nothing.
+func encryptionEffect(e *engine.Engine, q *engine.Queue) apitypes.Effect {
+	effect := apitypes.Effect{Field: "attributes", Warning: true}
+	encrypts, unusable := e.Encrypts(q)
+	switch {
+	case unusable != nil:
+		effect.Text = fmt.Sprintf("Sends fail, because this node cannot use the key %.200s.", q.EncryptionKey())
+	case encrypts:
+		effect.Text = fmt.Sprintf("New messages are encrypted with the key %.200s. Stored ones keep theirs.", q.EncryptionKey())
+		effect.Warning = false
+	case q.EncryptionKey() != "":
+		effect.Text = "New messages are not encrypted, because the server has no --encryption-keys."
+	default:
+		effect.Text = "New messages are not encrypted."
+	}
+	return effect
 }
 
 // tagEffects does not compare with the queue's tags: the caller may not be allowed to

@@ -58,11 +58,12 @@ func (s *callerView) topicDetail(t *monitor.Topic) *apitypes.TopicDetail {
 		Topic: s.topicRow(t), ARN: t.ARN, Created: stamp(t.Created), MaxMessageBytes: t.MaxMessageBytes,
 		ContentBasedDedup: t.Attributes[topic.ContentBasedDeduplication] == "true",
 		Subscriptions:     []apitypes.TopicSubscription{}, OtherNodes: s.otherNodes(), Can: s.topicCan(t.Topic),
+		Attributes: t.Attributes, Tags: s.topicTags(t.Topic),
 	}
 	for _, sub := range worstFirst(t) {
 		one := apitypes.TopicSubscription{
 			Subscriber: subscriberWithNotice(sub), ARN: sub.ARN, Endpoint: s.endpointOf(sub.Subscription), Expires: stamp(sub.Expires),
-			Counts: apitypes.CopyCounts(sub.Counts), Waiting: sub.Waiting,
+			Counts: apitypes.CopyCounts(sub.Counts), Waiting: sub.Waiting, DeliveryPolicy: sub.Attributes[topic.DeliveryPolicy],
 		}
 		if one.HasFilter {
 			one.Filter = sub.Attributes[topic.FilterPolicy]

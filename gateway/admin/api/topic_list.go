@@ -93,12 +93,18 @@ func topicsPage(r *request) (page, error) {
 }
 
 // topicsLike returns the caller's topics that have a text, in lower case, in their own name or in
-// that of a subscriber.
+// that of a subscriber. A text with tagPrefix names a tag instead.
 func (s *callerView) topicsLike(text string) (found []*monitor.Topic) {
 	has := func(name string) bool { return strings.Contains(strings.ToLower(name), text) }
 	subscriberHas := func(sub topic.SubscriptionStatus) bool { return has(subscriberName(sub.Subscription)) }
+	matches := func(t *monitor.Topic) bool {
+		if wanted, byTag := strings.CutPrefix(text, tagPrefix); byTag {
+			return hasTag(s.topicTags(t.Topic), wanted)
+		}
+		return has(t.Name.Name) || slices.ContainsFunc(t.Subscriptions, subscriberHas)
+	}
 	for _, t := range s.topics() {
-		if has(t.Name.Name) || slices.ContainsFunc(t.Subscriptions, subscriberHas) {
+		if matches(t) {
 			found = append(found, t)
 		}
 	}

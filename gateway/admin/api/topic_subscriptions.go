@@ -2,10 +2,15 @@ package api
 
 import (
 	"encoding/json"
+	"maps"
 	"net/http"
+	"slices"
+	"strconv"
+	"strings"
 
 	"queues/compat"
 	"queues/engine"
+	"queues/engine/arn"
 	"queues/engine/topic"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
@@ -20,29 +25,67 @@ func subscribeQueue(_ *API, r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	attributes := map[string]string{}
-	if in.Raw {
-		attributes[topic.RawMessageDelivery] = "true"
+	protocol, endpoint, err := protocolAndEndpoint(r, in)
+	if err != nil {
+		return nil, err
 	}
-	if in.Filter != "" {
-		attributes[topic.FilterPolicy] = in.Filter
-	}
-	if in.FilterScope != "" {
-		attributes[topic.FilterPolicyScope] = in.FilterScope
-	}
-	if in.DeadLetterQueue != "" {
-		policy, _ := json.Marshal(map[string]string{"deadLetterTargetArn": compat.QueueARN(r.named(in.DeadLetterQueue))}) // texts always encode
-		attributes[topic.RedrivePolicy] = string(policy)
-	}
-	r.audit("queue %.80q", in.Queue)
+	attributes := subscriptionAttributes(r, in.TopicSubscriptionSettings)
+	maps.DeleteFunc(attributes, func(_, value string) bool { return value == "" })
+	r.audit("%s %.80q", protocol, in.Queue+in.Function) // a URL may hold a secret
 	r.status = http.StatusCreated
-	_, err := r.callSNS(sns.Subscribe, &sns.SubscribeInput{
-		TopicARN: new(r.topic().ARN()), Protocol: new(string(topic.SQS)), Endpoint: new(compat.QueueARN(r.named(in.Queue))), Attributes: attributes,
+	_, err = r.callSNS(sns.Subscribe, &sns.SubscribeInput{
+		TopicARN: new(r.topic().ARN()), Protocol: new(string(protocol)), Endpoint: &endpoint, Attributes: attributes,
 	})
 	if err != nil {
 		return nil, err
 	}
 	return changedTopic(r)
+}
+
+// protocolAndEndpoint returns the subscriber as SNS's Subscribe names it.
+func protocolAndEndpoint(r *request, in apitypes.NewTopicSubscription) (_ topic.Protocol, endpoint string, _ error) {
+	given := slices.DeleteFunc([]string{in.Queue, in.URL, in.Function}, func(text string) bool { return text == "" })
+	switch {
+	case len(given) != 1:
+		return "", "", jsonapi.Invalid("Give one of queue, url and function.")
+	case in.Queue != "":
+		return topic.SQS, queueARN(r, in.Queue), nil
+	case in.Function != "":
+		return topic.Lambda, arn.New("lambda", r.space.Region, r.space.Account, "function:"+in.Function).String(), nil
+	case strings.HasPrefix(in.URL, "http:"):
+		return topic.HTTP, in.URL, nil
+	}
+	return topic.HTTPS, in.URL, nil
+}
+
+// queueARN takes the name of a queue in the request's namespace, or the ARN of any queue.
+func queueARN(r *request, nameOrARN string) string {
+	if strings.HasPrefix(nameOrARN, "arn:") {
+		return nameOrARN
+	}
+	return compat.QueueARN(r.named(nameOrARN))
+}
+
+// subscriptionAttributes returns the settings that are given as SNS's attributes. Empty ones are to be removed.
+func subscriptionAttributes(r *request, in apitypes.TopicSubscriptionSettings) map[string]string {
+	attributes := map[string]string{}
+	texts := map[string]*string{
+		topic.FilterPolicy: in.Filter, topic.FilterPolicyScope: in.FilterScope,
+		topic.DeliveryPolicy: in.DeliveryPolicy, topic.RedrivePolicy: in.DeadLetterQueue,
+	}
+	for name, text := range texts {
+		if text != nil {
+			attributes[name] = *text
+		}
+	}
+	if in.Raw != nil {
+		attributes[topic.RawMessageDelivery] = strconv.FormatBool(*in.Raw)
+	}
+	if queue := attributes[topic.RedrivePolicy]; queue != "" {
+		policy, _ := json.Marshal(map[string]string{"deadLetterTargetArn": queueARN(r, queue)}) // texts always encode
+		attributes[topic.RedrivePolicy] = string(policy)
+	}
+	return attributes
 }
 
 // unsubscribeFromTopic also ends a pending subscription, which SNS refuses.

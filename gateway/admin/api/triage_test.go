@@ -38,7 +38,7 @@ func TestDeadLettersAreFoundTriedAndResent(t *testing.T) {
 			t.Errorf("want the dry run in the log as a read and not as a change, got %s", e.log)
 		}
 
-		trial := resend(`"first":true`).status(200).has("task.moved", 1, "task.to", "payments", "task.outcome", "waiting").at("task.id")
+		trial := resend(`"first":true`).status(200).has("task.moved", 1, "task.to", "payments", "task.outcome", "visible").at("task.id")
 		_, err := e.store.Acknowledge(t.Context(), engine.AcknowledgeParams{
 			Queue: e.open("payments", engine.ActionFind).ID, Refs: []engine.Ref{e.receive("payments", 1)[0].Ref},
 		})

@@ -2,13 +2,16 @@ package apitypes
 
 import "queues/engine/consumer/subscription"
 
-// Consumer is a subscription, a function, or a command that listens for a while.
+// KindPoller is the kind of a client that receives by itself. The server only sees its calls.
+const KindPoller = "poller"
+
+// Consumer is a subscription, a function, a command that listens for a while, or a poller.
 type Consumer struct {
 	Queue string `json:"queue"`
 	// Name is unique among the consumers of the queue.
 	Name string `json:"name"`
 	Kind string `json:"kind"`
-	// Target is the endpoint without its query, or the address of a function's port.
+	// Target is the endpoint without its query, the address of a function's port, or a poller's addresses.
 	Target string `json:"target,omitempty"`
 	State  string `json:"state"`
 	Reason string `json:"reason,omitempty"`

@@ -43,6 +43,7 @@ type LargeBody struct {
 type MessageDetail struct {
 	Message
 	Sequence      string      `json:"sequence"`
+	FirstBytes    []byte      `json:"firstBytes,omitempty"`
 	MaxReceives   int         `json:"maxReceiveCount,omitempty"`
 	Attributes    []Attribute `json:"attributes"`
 	Sender        string      `json:"sender,omitempty"`

@@ -64,6 +64,7 @@ type QueueDetail struct {
 	Queue
 	Settings       Settings            `json:"settings"`
 	Tags           map[string]string   `json:"tags"`
+	Attributes     map[string]string   `json:"attributes"`
 	ExtendedLimits ExtendedLimits      `json:"extendedLimits,omitzero"`
 	EncryptedBy    string              `json:"encryptedBy,omitempty"`
 	URL            string              `json:"url"`
@@ -106,10 +107,12 @@ type NewQueue struct {
 
 // QueueUpdate changes a queue. A nil tag is removed.
 type QueueUpdate struct {
-	Settings Settings           `json:"settings,omitzero"`
-	Tags     map[string]*string `json:"tags,omitempty"`
-	OnHold   *bool              `json:"onHold,omitempty"`
-	DryRun   bool               `json:"dryRun,omitempty"`
+	Settings Settings `json:"settings,omitzero"`
+	// Attributes are those of SetQueueAttributes. Settings are set after them.
+	Attributes map[string]string  `json:"attributes,omitempty"`
+	Tags       map[string]*string `json:"tags,omitempty"`
+	OnHold     *bool              `json:"onHold,omitempty"`
+	DryRun     bool               `json:"dryRun,omitempty"`
 }
 
 // QueueUpdated says what an update has changed, or would change.
@@ -118,7 +121,7 @@ type QueueUpdated struct {
 	Effects []Effect     `json:"effects"`
 }
 
-// Effect is one thing that an update changes. Warning means that messages can be lost.
+// Effect is one thing that an update changes. Warning means that messages can be lost, refused or stored plain.
 type Effect struct {
 	Field   string `json:"field"`
 	Text    string `json:"text"`

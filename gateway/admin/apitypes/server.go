@@ -12,6 +12,7 @@ type Server struct {
 	Namespaces []Namespace `json:"namespaces"`
 	Keys       bool        `json:"keys"`
 	Recent     bool        `json:"recent,omitempty"`
+	TestBench  bool        `json:"testBench,omitempty"`
 	Who        string      `json:"who,omitempty"`
 	Can        Can         `json:"can"`
 	Trouble    *Notice     `json:"trouble,omitempty"`

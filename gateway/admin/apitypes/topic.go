@@ -48,6 +48,8 @@ type TopicSubscription struct {
 	// Filter is the JSON text of the filter policy. FilterScope says what it tests.
 	Filter      string `json:"filter,omitempty"`
 	FilterScope string `json:"filterScope,omitempty"`
+	// DeliveryPolicy is the JSON text that sets the retries of a URL.
+	DeliveryPolicy string `json:"deliveryPolicy,omitempty"`
 	// Expires is when a subscription that is not confirmed ends.
 	Expires Time       `json:"expires,omitzero"`
 	Counts  CopyCounts `json:"counts"`
@@ -81,6 +83,9 @@ type TopicDetail struct {
 	Created           Time   `json:"created"`
 	MaxMessageBytes   int    `json:"maxMessageBytes"`
 	ContentBasedDedup bool   `json:"contentBasedDedup"`
+	// Attributes are those of SNS that were set.
+	Attributes map[string]string `json:"attributes,omitempty"`
+	Tags       map[string]string `json:"tags,omitempty"`
 	// Subscriptions has all of them, in the order of Subscribers.
 	Subscriptions []TopicSubscription `json:"subscriptions"`
 	// OtherNodes says how many other nodes serve. The counts of copies lack theirs.
@@ -132,13 +137,27 @@ type NewTopic struct {
 	ContentBasedDedup bool   `json:"contentBasedDedup,omitempty"`
 }
 
-// NewTopicSubscription subscribes a queue of the topic's namespace.
+// TopicUpdate changes a topic. Attributes are those of SetTopicAttributes. A nil tag is removed.
+type TopicUpdate struct {
+	Attributes map[string]string  `json:"attributes,omitempty"`
+	Tags       map[string]*string `json:"tags,omitempty"`
+}
+
+// NewTopicSubscription subscribes a queue, a URL or a function. A queue is a name in the topic's namespace, or an ARN.
 type NewTopicSubscription struct {
-	Queue           string `json:"queue"`
-	Raw             bool   `json:"raw,omitempty"`
-	Filter          string `json:"filter,omitempty"`
-	FilterScope     string `json:"filterScope,omitempty"`
-	DeadLetterQueue string `json:"deadLetterQueue,omitempty"`
+	Queue    string `json:"queue,omitempty"`
+	URL      string `json:"url,omitempty"`
+	Function string `json:"function,omitempty"`
+	TopicSubscriptionSettings
+}
+
+// TopicSubscriptionSettings leaves what is nil as it is. An empty text removes a setting.
+type TopicSubscriptionSettings struct {
+	Raw             *bool   `json:"raw,omitempty"`
+	Filter          *string `json:"filter,omitempty"`
+	FilterScope     *string `json:"filterScope,omitempty"`
+	DeadLetterQueue *string `json:"deadLetterQueue,omitempty"`
+	DeliveryPolicy  *string `json:"deliveryPolicy,omitempty"`
 }
 
 // TopicMessage is a message to publish or to explain.

@@ -35,6 +35,7 @@ var contentTypes = map[string]string{
 	".js":    "text/javascript; charset=utf-8",
 	".css":   "text/css; charset=utf-8",
 	".txt":   "text/plain; charset=utf-8",
+	".md":    "text/plain; charset=utf-8",
 	".svg":   "image/svg+xml",
 	".woff2": "font/woff2",
 }
@@ -46,18 +47,22 @@ func Owns(urlPath string) bool {
 
 func isPage(urlPath string) bool {
 	switch urlPath {
-	case "/", "/topics", "/dead", "/consumers", "/alarms", "/wiring", "/recent", "/calls":
+	case "/", "/topics", "/dead", "/consumers", "/alarms", "/wiring", "/recent", "/calls", "/bench":
 		return true
 	}
-	return strings.HasPrefix(urlPath, "/q/") || strings.HasPrefix(urlPath, "/t/")
+	return strings.HasPrefix(urlPath, "/q/") || strings.HasPrefix(urlPath, "/t/") || strings.HasPrefix(urlPath, "/guide/")
 }
 
 // New returns the handler of the paths that the console owns. It reads and compresses
 // a file at the first request for it, so a console that nobody opens costs nothing.
-func New() http.Handler {
+// guides holds files NAME.md, which the page /guide/NAME shows.
+func New(guides fs.FS) http.Handler {
 	h := handler{}
 	for _, name := range must(fs.Glob(assets, "assets/*")) {
-		h["/"+name] = sync.OnceValue(func() file { return load(name) })
+		h["/"+name] = sync.OnceValue(func() file { return load(assets, name) })
+	}
+	for _, name := range must(fs.Glob(guides, "*.md")) {
+		h["/assets/guide/"+name] = sync.OnceValue(func() file { return load(guides, name) })
 	}
 	return h
 }
@@ -69,8 +74,8 @@ type file struct {
 	plain, gzipped      []byte
 }
 
-func load(name string) file {
-	f := file{contentType: contentTypes[path.Ext(name)], plain: must(assets.ReadFile(name))}
+func load(from fs.FS, name string) file {
+	f := file{contentType: contentTypes[path.Ext(name)], plain: must(fs.ReadFile(from, name))}
 	f.digest = fmt.Sprintf("%.12x", sha256.Sum256(f.plain))
 	if strings.HasPrefix(f.contentType, "text/") {
 		var packed bytes.Buffer

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 func request(method, target string, headers ...string) *httptest.ResponseRecorder {
@@ -19,7 +20,7 @@ func request(method, target string, headers ...string) *httptest.ResponseRecorde
 		r.Header.Set(headers[i], headers[i+1])
 	}
 	w := httptest.NewRecorder()
-	New().ServeHTTP(w, r)
+	New(fstest.MapFS{"push.md": {Data: []byte("# Push <b>")}}).ServeHTTP(w, r)
 	return w
 }
 
@@ -34,6 +35,14 @@ func TestEveryViewHasAURL(t *testing.T) {
 		if !strings.HasPrefix(policy, "default-src 'none';") || strings.Contains(policy, "unsafe") {
 			t.Errorf("%s: want a strict policy, got %q", target, policy)
 		}
+	}
+}
+
+func TestGuidesAreServedAsPlainText(t *testing.T) {
+	t.Parallel()
+	w := request(http.MethodGet, "/assets/guide/push.md")
+	if got := w.Header().Get("Content-Type") + " " + w.Body.String(); got != "text/plain; charset=utf-8 # Push <b>" {
+		t.Errorf("want the guide as text, got %q", got)
 	}
 }
 

@@ -32,7 +32,7 @@ var translations = map[engine.Code]struct {
 		text:   "The message was acknowledged, dead-lettered, purged or deleted, or it has expired.",
 	},
 	engine.StaleReceipt:         {status: 409, code: "receipt_handle_stale", text: "The message was received again and has a new receipt handle."},
-	engine.VisibilityLimit:      {status: 400, code: "visibility_limit_exceeded", text: "A message can be hidden for 12 hours after its receive, and no longer."},
+	engine.VisibilityLimit:      {status: 400, code: "visibility_limit_exceeded", text: "A message can be in flight for 12 hours after its receive, and no longer."},
 	engine.InFlightLimit:        {status: 429, code: "in_flight_limit", text: ""},
 	engine.AccessDenied:         {status: 403, code: "access_denied", text: ""},
 	engine.NoGroup:              {status: 400, code: "missing_group_id", text: "A message of a FIFO queue needs a groupId."},

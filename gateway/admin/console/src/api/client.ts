@@ -1,11 +1,14 @@
-// Requests to the admin API. Paths, parameters and answers are typed by its OpenAPI file.
+// Requests to the admin API and the test bench. Paths, parameters and answers are typed by their OpenAPI files.
 
 import { signedOut } from '../state/frame'
 import { href, type Params } from '../state/route'
-import type { components, paths } from './schema'
+import type { components as benchComponents, paths as benchPaths } from './bench'
+import type { components, paths as adminPaths } from './schema'
 
 export type Schema = components['schemas']
+export type BenchSchema = benchComponents['schemas']
 
+type paths = adminPaths & benchPaths
 type Method = 'get' | 'post' | 'put' | 'patch' | 'delete'
 type PathOf<M extends Method> = { [P in keyof paths]: paths[P][M] extends object ? P : never }[keyof paths]
 type Json<T> = { content: { 'application/json': T } }
@@ -25,7 +28,11 @@ interface Transport {
 type Options<Op> = Transport & { query?: QueryOf<Op> } & (Op extends { parameters: { path: infer P } }
     ? P
     : unknown) &
-  (Op extends { requestBody: Json<infer B> } ? { body: B } : unknown)
+  (Op extends { requestBody: Json<infer B> }
+    ? { body: B }
+    : Op extends { requestBody?: Json<infer B> }
+      ? { body?: B }
+      : unknown)
 
 /** An error from the server. Status 0 means no response. */
 export class ApiError extends Error {
@@ -48,9 +55,10 @@ const AHEAD_MS = 10_000
 
 function fill(path: string, options: object): string {
   const values = options as Record<string, unknown>
+  const query = values.query as Params
   return href(
     path.replace(/{(\w+)}/g, (_, name) => encodeURIComponent(String(values[name]))),
-    values.query as Params,
+    path.startsWith('/test/') ? { ...query, in: undefined } : query, // the test bench is the whole server's
   )
 }
 
@@ -67,6 +75,8 @@ export async function fetchAll<T>(
     const response = await fetch(url, init)
     if (response.ok) return await read(response)
     if (response.status === 401 && !url.startsWith('/api/session')) signedOut.set(true)
+    const isJSON = response.headers.get('Content-Type')?.includes('json')
+    if (response.status === 404 && !isJSON) throw new ApiError('not_found', 'There is no such file.', 404)
     const { error, reason } = await response.json()
     throw new ApiError(error?.code ?? String(response.status), error?.message ?? reason, response.status)
   } catch (error) {

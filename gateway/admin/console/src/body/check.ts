@@ -12,22 +12,24 @@ function kindOf(body: string): string {
   return /^\s*[[{]/.test(body) ? 'text, not valid JSON' : 'text'
 }
 
-/** Shows the size and validity of a message as it is typed. Attributes count, as in SQS. */
+/** Shows the size and validity of a message as it is typed. Attributes count, as in SQS. A file takes the place of the body. */
 export function check(
   { body, attributes = [] }: Schema['NewMessage'],
   limit = 2 ** 20,
+  file?: { name: string; size: number },
 ): { text: string; valid: boolean } {
   const forbidden = FORBIDDEN.exec(body)?.[0].charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')
-  if (forbidden) return { text: `A body cannot have the character U+${forbidden}.`, valid: false }
+  if (file?.size === 0) return { text: `${file.name} is empty.`, valid: false }
+  if (forbidden && !file) return { text: `A body cannot have the character U+${forbidden}.`, valid: false }
 
-  let bytes = encode(body).length
+  let bytes = file?.size ?? encode(body).length
   for (const { name, type, value = '' } of attributes) {
     bytes +=
       encode(name + type).length + ((type.startsWith('Binary') && fromBase64(value)) || encode(value)).length
   }
   const valid = bytes <= limit
   return {
-    text: `${kindOf(body)}, ${exact(bytes)} of ${exact(limit)} bytes${valid ? '' : ': too large'}`,
+    text: `${file?.name ?? kindOf(body)}, ${exact(bytes)} of ${exact(limit)} bytes${valid ? '' : ': too large'}`,
     valid,
   }
 }

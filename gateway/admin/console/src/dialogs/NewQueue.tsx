@@ -51,7 +51,7 @@ export function NewQueue({ name: suggested = '' }: { name?: string }) {
           set={chooseKind}
           options={[
             ['standard', 'standard: in any order'],
-            ['fifo', 'FIFO: in order within each group'],
+            ['fifo', 'FIFO: in order within each message group'],
           ]}
         />
       </Field>

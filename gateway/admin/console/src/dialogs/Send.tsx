@@ -8,6 +8,7 @@ import { forgetSends } from '../pages/queue/useTail'
 import { Field, Input, TextArea } from '../parts/controls'
 import { Copy } from '../parts/Copy'
 import { DurationInput } from '../parts/DurationInput'
+import { FileButton } from '../parts/FileButton'
 import { isFifo, QueuePicker } from '../parts/QueuePicker'
 import { Failure, Loading } from '../parts/states'
 import { sendCommand } from '../text/command'
@@ -15,7 +16,7 @@ import { formatDuration } from '../text/duration'
 import { exact } from '../text/format'
 import { AddAttribute, AttributeFields } from './AttributeFields'
 import { Cancel, closeDialog, Dialog } from './Dialog'
-import { randomID, sendCopies, type Draft } from './sending'
+import { randomID, sendCopies, sendFile, type Draft } from './sending'
 
 const MAX_ATTRIBUTES = 10
 const EMPTY: Draft = { body: '' }
@@ -34,6 +35,7 @@ interface Props {
 export function Send({ replaces, makesQueue, ...props }: Props) {
   const [to, setTo] = useState(props.to)
   const [draft, setDraft] = useState(props.draft ?? EMPTY)
+  const [file, setFile] = useState<File>()
   const [delay, setDelay] = useState<number>()
   const [copies, setCopies] = useState('1')
   const { run, busy, error } = useAction()
@@ -44,9 +46,10 @@ export function Send({ replaces, makesQueue, ...props }: Props) {
   const queue = target?.name === to ? target : undefined
   const { attributes = [] } = draft
   const edit = (change: Partial<Draft>) => setDraft({ ...draft, ...change })
-  const verdict = useMemo(() => check(draft, queue?.settings.maxMessageBytes), [draft, queue])
+  const limit = queue?.extendedLimits?.maxSize ?? queue?.settings.maxMessageBytes
+  const verdict = useMemo(() => check(draft, limit, file), [draft, limit, file])
   // The id lasts as long as the draft, so that a second try after a lost response sends nothing twice.
-  const dedup = useMemo(randomID, [draft])
+  const dedup = useMemo(randomID, [draft, file])
   const fifo = isFifo(to)
   const message: Draft = {
     ...draft,
@@ -61,6 +64,7 @@ export function Send({ replaces, makesQueue, ...props }: Props) {
   }
   async function deliver() {
     if (makesQueue) await api('post', '/api/queues', { body: { name: to } })
+    if (file) return sendFile(to, message, file)
     if (!replaces) return sendCopies(to, message, Number(copies))
     await api('post', '/api/queues/{name}/messages/{id}/resend', { ...replaces, body: { to, message } })
     forgetSends([replaces.id])
@@ -84,23 +88,34 @@ export function Send({ replaces, makesQueue, ...props }: Props) {
         )}
       </Field>
       <div>
-        <Field label="Body">
-          <TextArea
-            rows={9}
-            required
-            autofocus={!!props.to}
-            aria-describedby="verdict"
-            aria-invalid={!verdict.valid}
-            value={draft.body}
-            set={body => edit({ body })}
-          />
-        </Field>
-        <div class="bar">
-          <p id="verdict" class={`above-1 grow ${verdict.valid ? 'soft' : 'dead'}`}>
+        {file ? (
+          <p class="soft">Body</p>
+        ) : (
+          <Field label="Body">
+            <TextArea
+              rows={9}
+              required
+              autofocus={!!props.to}
+              aria-describedby="verdict"
+              aria-invalid={!verdict.valid}
+              value={draft.body}
+              set={body => edit({ body })}
+            />
+          </Field>
+        )}
+        <div class="bar loose">
+          <p id="verdict" class={`above-1 grow ${verdict.valid ? (file ? '' : 'soft') : 'dead'}`}>
             {verdict.text}
-            {!fifo && draft.group && `, in group ${draft.group}`}
+            {!fifo && draft.group && `, in message group ${draft.group}`}
           </p>
-          {indented(draft.body) !== draft.body && (
+          {file ? (
+            <button type="button" class="link" onClick={() => setFile(undefined)}>
+              Type a body
+            </button>
+          ) : (
+            !replaces && <FileButton text="Choose a file" set={setFile} />
+          )}
+          {!file && indented(draft.body) !== draft.body && (
             <button type="button" class="link" onClick={indent}>
               Indent
             </button>
@@ -139,7 +154,7 @@ export function Send({ replaces, makesQueue, ...props }: Props) {
             />
           </label>
         )}
-        {!replaces && (
+        {!replaces && !file && (
           <label>
             Copies <Input type="number" required min={1} max={1000} value={copies} set={setCopies} />
           </label>
@@ -154,11 +169,11 @@ export function Send({ replaces, makesQueue, ...props }: Props) {
         </p>
       )}
       <div class="bar">
-        {queue && <Copy worded label="Copy as AWS CLI" text={() => sendCommand(queue, message)} />}
+        {queue && !file && <Copy worded label="Copy as AWS CLI" text={() => sendCommand(queue, message)} />}
         <Cancel />
         {queue?.can.send !== false && (
           <button type="submit" class="main" disabled={!to || !verdict.valid}>
-            {replaces ? 'Resend' : 'Send'} {Number(copies) > 1 && exact(Number(copies))}
+            {replaces ? 'Resend' : 'Send'} {!file && Number(copies) > 1 && exact(Number(copies))}
             <kbd class="not-phone" aria-hidden="true">
               Ctrl Enter
             </kbd>

@@ -15,6 +15,8 @@ import { count } from '../text/format'
 import { SIZE_UNITS } from '../text/units'
 import { DeleteQueue } from './Destroy'
 import { Cancel, closeDialog, Dialog } from './Dialog'
+import { changedAttributes, MoreSettings } from './MoreSettings'
+import { changed } from './resource'
 
 type Values = Schema['Settings']
 
@@ -32,25 +34,26 @@ export function Settings({ name, proposed }: { name: string; proposed?: Values }
   ) : null
 }
 
-/** Returns what differs, so that a colleague's change to another setting stays. */
-function changed(before: Values, after: Values): Values {
-  const differs = ([key, value]: [string, unknown]) =>
-    JSON.stringify(value) !== JSON.stringify(before[key as keyof Values])
-  return Object.fromEntries(Object.entries(after).filter(differs))
-}
-
 function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
   const { name } = queue
   const [values, setValues] = useState<Values>({ ...queue.settings, ...proposed })
   const { redrive } = values
   const set = (change: Values) => setValues(old => ({ ...old, ...change }))
   const settings = changed(queue.settings, values)
+  const [attributes, setAttributes] = useState(queue.attributes)
+  const [tags, setTags] = useState(queue.tags)
+  const limits = Object.entries(changed(queue.tags, tags)).map(([key, value]) => [key, value || null])
+  const body = {
+    settings,
+    attributes: changedAttributes(queue.attributes, attributes),
+    tags: Object.fromEntries(limits),
+  }
   const lacksNumber = [...Object.values(settings), redrive?.maxReceiveCount].some(Number.isNaN)
-  const isComplete = Object.keys(settings).length > 0 && !lacksNumber
+  const isComplete = Object.values(body).some(part => Object.keys(part).length) && !lacksNumber
   const maxReceiveCount = redrive?.maxReceiveCount ?? queue.settings.redrive?.maxReceiveCount ?? MAX_RECEIVES
   const dryRun = useLoad(
-    isComplete && settings,
-    signal => api('patch', '/api/queues/{name}', { name, body: { settings, dryRun: true }, signal }),
+    isComplete && body,
+    signal => api('patch', '/api/queues/{name}', { name, body: { ...body, dryRun: true }, signal }),
     { delay: TYPING_MS },
   )
   const effects = (isComplete && dryRun.data?.effects) || []
@@ -58,7 +61,7 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
 
   const save = () =>
     run(async () => {
-      await api('patch', '/api/queues/{name}', { name, body: { settings } })
+      await api('patch', '/api/queues/{name}', { name, body })
       closeDialog()
       return `Changed the settings of ${name}.`
     })
@@ -108,9 +111,16 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
       </div>
       {queue.kind === 'fifo' && (
         <Check checked={!!values.contentBasedDedup} set={contentBasedDedup => set({ contentBasedDedup })}>
-          The same body counts as a duplicate
+          Content-based deduplication: the same body counts as a duplicate
         </Check>
       )}
+      <MoreSettings
+        queue={queue}
+        attributes={attributes}
+        setAttributes={setAttributes}
+        tags={tags}
+        setTags={setTags}
+      />
       <Declared queue={queue} />
       {effects.length > 0 && (
         <div class="explanation">

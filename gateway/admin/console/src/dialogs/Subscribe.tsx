@@ -5,6 +5,7 @@ import { consumerHref } from '../pages/consumers/parts'
 import { Check, Field, Input, Select } from '../parts/controls'
 import { Copy } from '../parts/Copy'
 import { DurationInput } from '../parts/DurationInput'
+import { Pairs, type Pair } from '../parts/Pairs'
 import { isFifo, QueuePicker } from '../parts/QueuePicker'
 import { Failure } from '../parts/states'
 import { dialog } from '../state/frame'
@@ -26,18 +27,27 @@ const NUMBERS = [
   ['requestTimeoutSeconds', 'Request timeout', '30s'],
   ['maxRetries', 'Max retries', 'as the queue allows'],
   ['retryDelaySeconds', 'Retry delay', '1s, doubling'],
+  ['maxRetryDelaySeconds', 'Max retry delay', '1h'],
 ] as const
 
 /** For these, an empty field means the default, which is sent as null. */
 const NULLABLE: readonly string[] = ['maxRetries', 'retryDelaySeconds']
 
+interface Props {
+  queue?: string
+  was?: Settings
+  headerNames?: string[]
+}
+
 /** Makes a push subscription, or changes the one that `was`. It sends only what the reader has touched. */
-export function Subscribe({ queue, was }: { queue?: string; was?: Settings }) {
+export function Subscribe({ queue, was, headerNames = [] }: Props) {
   const [name, setName] = useState(queue ?? '')
-  const [body, setBody] = useState<Settings>({})
+  const [touched, setTouched] = useState<Settings>({})
+  const [headers, setHeaders] = useState<Pair[]>()
+  const body = { ...touched, headers: headers && Object.fromEntries(headers) }
   const { run, error } = useAction()
   const shown = { ...was, ...body }
-  const set = (changed: Settings) => setBody({ ...body, ...changed })
+  const set = (changed: Settings) => setTouched({ ...touched, ...changed })
   const numbers = NUMBERS.filter(([key]) => shown.format !== 'sqsd' || !key.startsWith('batch'))
 
   const save = () =>
@@ -80,6 +90,16 @@ export function Subscribe({ queue, was }: { queue?: string; was?: Settings }) {
           set={format => set({ format })}
         />
       </Field>
+      {headers || !headerNames.length ? (
+        <Pairs noun="header" needsValues pairs={headers ?? []} set={setHeaders} />
+      ) : (
+        <p>
+          It sends the headers {headerNames.join(', ')}. Their values are never shown.{' '}
+          <button type="button" class="link" onClick={() => setHeaders(headerNames.map(name => [name, '']))}>
+            Replace the headers
+          </button>
+        </p>
+      )}
       <div class="columns limits">
         {numbers.map(([key, label, usual]) => {
           const isNullable = NULLABLE.includes(key)
@@ -101,6 +121,13 @@ export function Subscribe({ queue, was }: { queue?: string; was?: Settings }) {
             </Field>
           )
         })}
+        <Field label="Signing secret">
+          <Input
+            placeholder={was ? 'the present one' : 'a new one, or your own whsec_…'}
+            value={touched.signingSecret ?? ''}
+            set={secret => set({ signingSecret: secret || undefined })}
+          />
+        </Field>
       </div>
       <Check
         checked={shown.retryBackoff === 'exponential'}

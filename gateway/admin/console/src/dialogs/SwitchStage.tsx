@@ -6,7 +6,7 @@ import { Check, TYPING_MS } from '../parts/controls'
 import { Failure, Loading, Point } from '../parts/states'
 import { Cancel, closeDialog, Dialog } from './Dialog'
 
-const STAGES = [
+export const STAGES = [
   ['proxy', 'sends go upstream, and receives too once the queue here is empty.'],
   ['pull', 'receives are local, and sends go upstream.'],
   ['local', 'sends and receives are local. The server still pulls.'],

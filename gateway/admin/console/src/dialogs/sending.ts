@@ -1,4 +1,5 @@
-import { api, ApiError, type Schema } from '../api/client'
+import { api, ApiError, fetchAll, type Schema } from '../api/client'
+import { href } from '../state/route'
 import { count, exact } from '../text/format'
 import { encode } from '../body/binary'
 
@@ -40,4 +41,33 @@ export async function sendCopies(name: string, message: Draft, copies: number): 
   }
   if (dropped) return `${name} stored ${exact(copies - dropped)} and dropped ${count(dropped, 'duplicate')}.`
   return `Sent ${exact(copies)} messages to ${name}.`
+}
+
+/** JSON for a header, which takes only ASCII. */
+const headerOf = (pairs: string[][]) =>
+  JSON.stringify(Object.fromEntries(pairs)).replace(
+    /[^ -~]/g,
+    c => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+
+/** Sends a file as the body of a message. The browser streams it from the disk. */
+export async function sendFile(name: string, { group, dedup, delay, attributes = [] }: Draft, file: File) {
+  if (new Set(attributes.map(({ name }) => name)).size < attributes.length) {
+    throw new ApiError('invalid_request', 'An attribute is given twice.')
+  }
+  const url = href(`/api/queues/${encodeURIComponent(name)}/messages.bytes`, {
+    group,
+    dedup,
+    delay: delay?.toString(),
+  })
+  const headers = {
+    'Queues-Attributes': headerOf(attributes.map(({ name, value = '' }) => [name, value])),
+    'Queues-Attribute-Types': headerOf(attributes.map(({ name, type }) => [name, type])),
+  }
+  const sent: Schema['SendResult'] = await fetchAll(url, { method: 'POST', headers, body: file }, response =>
+    response.json(),
+  )
+  return sent.duplicate
+    ? `${name} dropped ${file.name} as a duplicate.`
+    : `Sent ${file.name} to ${name}: ${sent.messageId}.`
 }

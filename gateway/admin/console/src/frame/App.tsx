@@ -5,9 +5,11 @@ import { useLoad } from '../api/useLoad'
 import { Dialogs } from '../dialogs/Dialogs'
 import { SignInPage } from '../dialogs/SignIn'
 import { AlarmsPage } from '../pages/alarms/AlarmsPage'
+import { BenchPage } from '../pages/bench/BenchPage'
 import { CallsPage } from '../pages/calls/CallsPage'
 import { ConsumersPage } from '../pages/consumers/ConsumersPage'
 import { DeadLettersPage } from '../pages/dead/DeadLettersPage'
+import { GuidePage } from '../pages/guide/GuidePage'
 import { OverviewPage } from '../pages/overview/OverviewPage'
 import { QueuePage } from '../pages/queue/QueuePage'
 import { RecentPage } from '../pages/recent/Recent'
@@ -79,5 +81,7 @@ function Page({ server }: { server?: Schema['Server'] }) {
   if (path === '/wiring') return <WiringPage />
   if (path === '/recent') return <RecentPage />
   if (path === '/calls') return <CallsPage server={server} />
+  if (path === '/bench') return <BenchPage />
+  if (path.startsWith('/guide/')) return <GuidePage key={path} name={path.slice('/guide/'.length)} />
   return <Head title="There is no such page" about={<a href={href('/')}>See all queues</a>} />
 }

@@ -62,6 +62,15 @@ export function TopBar({ server }: { server?: Schema['Server'] }) {
         <span class="cut">Go to a queue or a message</span>
         <kbd aria-hidden="true">/</kbd>
       </button>
+      {server?.testBench && server.can.operate && (
+        <a
+          class="button plain"
+          href={href('/bench')}
+          aria-current={current === '/bench' ? 'page' : undefined}
+        >
+          Test bench
+        </a>
+      )}
       {server && (
         <Select
           label="Region and account"

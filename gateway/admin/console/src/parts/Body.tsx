@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'preact/hooks'
 import { urlOf, type Schema } from '../api/client'
-import { encode, hexLines } from '../body/binary'
+import { encode, fileType, fromBase64, hexLines } from '../body/binary'
 import { firstOf, plainLines } from '../body/lines'
 import { pretty } from '../body/pretty'
 import { count } from '../text/format'
@@ -17,6 +17,7 @@ interface Content {
   size: number
   body?: string
   start?: string
+  firstBytes?: string
   largeBody?: Schema['LargeBody']
   fields?: string[]
   unreadable?: string
@@ -32,7 +33,7 @@ export function Body({ queue, message }: { queue: string; message: Content }) {
         <p class="soft">It cannot be decrypted. {message.unreadable}</p>
       </>
     )
-  if (large) return <Large queue={queue} id={message.id} start={message.start} large={large} />
+  if (large) return <Large queue={queue} message={message} large={large} />
   if (body !== undefined) return <Forms key={messageId} name={messageId} body={body} />
   return (
     <>
@@ -49,30 +50,28 @@ export function Body({ queue, message }: { queue: string; message: Content }) {
 }
 
 /** A body that is too large for the page, or binary. The browser saves it as it arrives. */
-function Large({
-  queue,
-  id,
-  start,
-  large,
-}: {
-  queue: string
-  id: string
-  start?: string
-  large: Schema['LargeBody']
-}) {
+function Large({ queue, message, large }: { queue: string; message: Content; large: Schema['LargeBody'] }) {
+  const { id, start, firstBytes = '' } = message
+  const bytes = fromBase64(firstBytes)
+  const kind = large.text ? 'Text' : ((bytes && fileType(bytes)?.name) ?? 'Binary')
   return (
     <>
       <div class="bar">
         <h2>Body</h2>
         <span class="soft grow">
-          {large.text ? 'Text' : 'Binary'}, {count(large.size, 'byte')}
+          {kind}, {count(large.size, 'byte')}
         </span>
         <a class="button" download href={urlOf('/api/queues/{name}/messages/{id}/body', { name: queue, id })}>
           Download
         </a>
       </div>
       {start && <Code label="Start of the body" lines={plainLines(start)} wrap />}
-      <p class="soft above-1">{start && 'This is the first KB. '}Such a body cannot be searched or edited.</p>
+      {bytes && <Code label="First bytes of the body" lines={hexLines(bytes)} hex />}
+      <p class="soft above-1">
+        {start && 'This is the first KB. '}
+        {bytes && bytes.length < large.size && `These are the first ${bytes.length} bytes. `}Such a body
+        cannot be searched or edited.
+      </p>
     </>
   )
 }

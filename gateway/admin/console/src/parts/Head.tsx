@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
+import { GuideLink } from '../pages/guide/GuideLink'
 import { route } from '../state/route'
 import { rowLinks } from './Rows'
 
@@ -30,6 +31,7 @@ export function Head({ title, about, up, children }: Props) {
         {up ? <a href={up}>{title}</a> : title}
       </h1>
       {about && <p class="soft">{about}</p>}
+      <GuideLink />
       {children && <div class="actions">{children}</div>}
     </div>
   )

@@ -101,8 +101,8 @@ export const Switch = <K extends string>({
 
 export const TYPING_MS = 200
 
-/** The filter of the page's list: the URL's `find`, or the parameter `name`. */
-export function Search({ label, name = 'find' }: { label: string; name?: string }) {
+/** The filter of the page's list: the URL's `find`, or the parameter `name`. Lists of queues, topics and consumers also filter by tag. */
+export function Search({ label, name = 'find', byTag }: { label: string; name?: string; byTag?: boolean }) {
   const find = param(name) ?? ''
   const [text, setText] = useState(find)
   const timer = useRef<number>()
@@ -114,7 +114,17 @@ export function Search({ label, name = 'find' }: { label: string; name?: string 
     clearTimeout(timer.current)
     timer.current = window.setTimeout(() => go(filtered({ [name]: value }), 'replace'), TYPING_MS)
   }
-  return <Input type="search" class="search" placeholder={label} aria-label={label} value={text} set={type} />
+  const placeholder = byTag ? 'Filter by name or tag:team=shop' : label
+  return (
+    <Input
+      type="search"
+      class="search"
+      placeholder={placeholder}
+      aria-label={label}
+      value={text}
+      set={type}
+    />
+  )
 }
 
 interface DeleteProps {
@@ -133,12 +143,17 @@ export function DeleteButton({
   onDelete,
 }: DeleteProps) {
   const [asking, setAsking] = useState(false)
+  function click(event: MouseEvent) {
+    const isAnswer = asking && event.detail < 2
+    setAsking(!isAnswer)
+    if (isAnswer) onDelete()
+  }
   return (
     <button
       class={small ? `link ${asking ? 'dead' : 'soft'}` : 'destroy'}
       aria-live="polite"
       onBlur={() => setAsking(false)}
-      onClick={event => (asking && event.detail < 2 ? onDelete() : setAsking(true))}
+      onClick={click}
     >
       {asking ? question : text}
     </button>

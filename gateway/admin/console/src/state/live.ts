@@ -2,7 +2,7 @@
 
 import { Store } from './store'
 
-/** False while the reader wants the page to stand still. */
+/** False while the reader has paused live updates. */
 export const live = new Store(true)
 
 export function toggleLive() {

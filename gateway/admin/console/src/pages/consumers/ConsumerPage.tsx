@@ -85,7 +85,9 @@ function Top({ consumer }: { consumer: Consumer }) {
               Send a test
             </button>
             {state !== 'paused' && consumer.stoppedGroups.length > 0 && (
-              <button onClick={act('resume', 'The stopped groups get another try.')}>Retry the groups</button>
+              <button onClick={act('resume', 'The stopped message groups get another try.')}>
+                Retry the message groups
+              </button>
             )}
             {state === 'paused' ? (
               <button class="main" onClick={act('resume', 'It delivers again.')}>
@@ -140,7 +142,7 @@ function StoppedGroups({ consumer: { queue, stoppedGroups } }: { consumer: Consu
       <h2>Stopped message groups</h2>
       {stoppedGroups.map(({ group, head, since }) => (
         <p key={group} class="above-1">
-          <b>{group}</b> waits for <a href={href(queuePath(queue, head))}>its first message</a>
+          <b>{group}</b> is blocked by <a href={href(queuePath(queue, head))}>its first message</a>
           {since && (
             <>
               {' '}

@@ -19,7 +19,7 @@ const Columns = () => (
     <th>Queue</th>
     <th class="num">Visible</th>
     <th class="num not-phone">Oldest</th>
-    <th class="target not-phone">Target</th>
+    <th class="target not-phone">Consumer</th>
     <th class="state">State</th>
     <th class="num desktop-only">Workers</th>
     <th class="num desktop-only">
@@ -36,6 +36,8 @@ const Columns = () => (
     </th>
   </>
 )
+
+const keyOf = ({ queue, kind, name }: Schema['Consumer']) => `${queue} ${kind} ${name}`
 
 function answer({ all, needYou, paused }: Schema['ConsumerList']) {
   if (!all) return { title: 'No consumers yet' }
@@ -54,7 +56,7 @@ export function ConsumersPage() {
   return (
     <>
       <Head {...answer(list)}>
-        {list.all > 0 && <Search label="Filter consumers" />}
+        {list.all > 0 && <Search byTag label="Filter consumers" />}
         {list.can.configure && (
           <button onClick={() => dialog.set(<Subscribe />)}>New push subscription</button>
         )}
@@ -66,15 +68,15 @@ export function ConsumersPage() {
         head={() => <Columns />}
         rows={list.consumers}
         source={key}
-        rowKey={consumerHref}
+        rowKey={keyOf}
         update={keepHeight}
       >
-        {rows => rows.map(consumer => <Row key={consumerHref(consumer)} consumer={consumer} />)}
+        {rows => rows.map(consumer => <Row key={keyOf(consumer)} consumer={consumer} />)}
       </Rows>
       {list.all === 0 ? (
         <p class="note calm">
-          A consumer hands a queue's messages to your code, so nobody writes a polling loop. A push
-          subscription posts them to a URL. For a Lambda function, start the server with{' '}
+          A worker that polls a queue shows up here with its first receive. A push subscription needs no
+          polling: it posts the messages to a URL. For a Lambda function, start the server with{' '}
           <code>--lambda NAME=QUEUE@HOST:PORT</code>.
         </p>
       ) : (
@@ -84,6 +86,11 @@ export function ConsumersPage() {
           </p>
         )
       )}
+      {list.consumers.some(({ kind }) => kind === 'poller') && (
+        <p class="soft above-2">
+          A poller receives by itself. This node shows those that it saw, with a worker for each address.
+        </p>
+      )}
       <Pager next={list.next} pageURL={pageURL} />
     </>
   )
@@ -92,6 +99,7 @@ export function ConsumersPage() {
 function Row({ consumer }: { consumer: Schema['Consumer'] }) {
   const { queue, notice, oldest, totals } = consumer
   const local = (n: number) => (consumer.elsewhere ? <None label="Another node runs it" /> : <Figure n={n} />)
+  const ofBatches = (n: number) => (consumer.kind === 'poller' ? <None /> : local(n))
   return (
     <tbody class={notice && 'needs'}>
       <tr>
@@ -111,9 +119,9 @@ function Row({ consumer }: { consumer: Schema['Consumer'] }) {
         <td class="num desktop-only">
           {consumer.kind === 'subscription' ? <None /> : local(consumer.workers)}
         </td>
-        <td class="num desktop-only">{local(consumer.busy)}</td>
+        <td class="num desktop-only">{ofBatches(consumer.busy)}</td>
         <td class="num not-phone">{local(totals.acked)}</td>
-        <td class="num not-phone">{local(totals.failedBatches)}</td>
+        <td class="num not-phone">{ofBatches(totals.failedBatches)}</td>
       </tr>
       {notice && <NoticeRow of={queue} text={notice.text} columns={9} />}
     </tbody>

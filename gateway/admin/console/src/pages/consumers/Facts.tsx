@@ -84,7 +84,13 @@ export function Facts({ consumer }: { consumer: Schema['ConsumerDetail'] }) {
             <button
               class="link"
               onClick={() =>
-                dialog.set(<Subscribe queue={queue} was={{ ...settings, endpoint: consumer.target }} />)
+                dialog.set(
+                  <Subscribe
+                    queue={queue}
+                    was={{ ...settings, endpoint: consumer.target }}
+                    headerNames={consumer.headerNames}
+                  />,
+                )
               }
             >
               Edit

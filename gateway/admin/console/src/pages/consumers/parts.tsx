@@ -7,8 +7,9 @@ import { count } from '../../text/format'
 
 type Consumer = Schema['Consumer']
 
-export const consumerHref = ({ queue, name }: Consumer) =>
-  href(`${queuePath(queue)}/c/${encodeURIComponent(name)}`)
+/** A poller has no page of its own: the server knows no more of it than its queue's page shows. */
+export const consumerHref = ({ kind, queue, name }: Consumer) =>
+  href(queuePath(queue) + (kind === 'poller' ? '' : `/c/${encodeURIComponent(name)}`))
 
 /** Where the messages go. */
 export const targetOf = ({ kind, name, target }: Consumer) =>

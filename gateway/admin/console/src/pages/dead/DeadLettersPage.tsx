@@ -36,7 +36,7 @@ export function DeadLettersPage() {
         title={list.count ? count(list.count, 'dead letter') : 'No dead letters'}
         about={list.total > 0 && `in ${share}${count(list.total, 'dead-letter queue')}`}
       >
-        <Search label="Filter queues" />
+        <Search byTag label="Filter queues" />
       </Head>
       <Failure error={error} />
       <Tasks version={list} />
@@ -59,7 +59,7 @@ export function DeadLettersPage() {
       {list.total === 0 &&
         (find ? (
           <p>
-            No dead-letter queue has “{find}” in its name. <a href={href('/dead')}>Show all</a>
+            No dead-letter queue matches “{find}”. <a href={href('/dead')}>Show all</a>
           </p>
         ) : (
           <p>

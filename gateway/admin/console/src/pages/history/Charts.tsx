@@ -1,6 +1,9 @@
 import { useMemo, useState } from 'preact/hooks'
 import type { Schema } from '../../api/client'
+import { AlertMe } from '../../dialogs/AlertMe'
+import { closeDialog } from '../../dialogs/Dialog'
 import { QueueLink } from '../../parts/figures'
+import { dialog } from '../../state/frame'
 import { go, here } from '../../state/route'
 import type { Queue } from '../queue/queue'
 import * as series from './series'
@@ -153,6 +156,15 @@ function Row({ queue, history, name, at }: RowProps) {
         <p>
           <b>{figure}</b> <span class="soft">{about}</span>
         </p>
+        {queue.can.operate && name !== 'deadArrived' && (
+          <button
+            class="link"
+            aria-label={`Alert me when… ${metric.label}`}
+            onClick={() => dialog.set(<AlertMe queue={queue.name} metric={name} onClose={closeDialog} />)}
+          >
+            Alert me when…
+          </button>
+        )}
       </div>
       <svg
         class={metric.tone ?? 'soft'}

@@ -24,7 +24,7 @@ export function Message({ queue, id }: { queue: Queue; id: string }) {
   const { name } = queue
   const { message, gone, error } = useMessage(queue, id)
   const action = useAction()
-  // A receiver may have been faster than the reader. Then the page shows what the node remembers,
+  // A consumer may have been faster than the reader. Then the page shows what the node remembers,
   // or else what it saw of the send.
   const remembered = useRemembered(queue, gone && id)
   const passed = gone && !remembered ? sends.get().rows.find(row => row.id === id) : undefined

@@ -45,7 +45,7 @@ export function Why({
         <p class="note above-2">
           <Sentence text={queue.notice!.text} /> This is that message.{' '}
           {can.edit &&
-            `${target ? 'Move it to the dead letters or delete' : 'Delete'} it, and the group goes on.`}
+            `${target ? 'Move it to the dead letters or delete' : 'Delete'} it, and the message group goes on.`}
         </p>
       )}
     </>

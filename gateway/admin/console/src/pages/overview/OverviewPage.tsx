@@ -88,14 +88,14 @@ export function OverviewPage({ server }: { server?: Schema['Server'] }) {
         <button class="link phone-only" aria-expanded={unfolded} onClick={() => setUnfolded(!unfolded)}>
           {unfolded ? 'Less' : 'More'}
         </button>
-        <Search label="Filter queues" />
+        <Search byTag label="Filter queues" />
         <Select label="Order" value={order} options={Object.entries(ORDERS)} set={setOrder} />
       </div>
       <QueueTable queues={queues} source={key} caption={`Queues, ${ORDERS[order].toLowerCase()}`} />
       {summary.all === 0 && <p class="above-4">There is no queue yet.</p>}
       {summary.all > 0 && queues.length === 0 && (
         <p class="above-4">
-          No queue {find ? `has “${find}” in its name` : tab ? NONE[tab] : 'is on this page'}.{' '}
+          No queue {find ? `matches “${find}”` : tab ? NONE[tab] : 'is on this page'}.{' '}
           <a href={href('/')}>Show all {exact(summary.main)}</a>
         </p>
       )}

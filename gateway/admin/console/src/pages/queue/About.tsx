@@ -1,6 +1,9 @@
 import type { Schema } from '../../api/client'
+import { SetUpstream } from '../../dialogs/SetUpstream'
 import { openSettings } from '../../dialogs/Dialog'
 import { Export } from '../../dialogs/Export'
+import { Policy } from '../../dialogs/Policy'
+import { Tags } from '../../dialogs/Tags'
 import { Time } from '../../parts/figures'
 import { dialog } from '../../state/frame'
 import { href, queuePath } from '../../state/route'
@@ -18,6 +21,8 @@ type Caller = Schema['Caller']
 export function About({ queue }: { queue: Queue }) {
   const { name, can, settings, extendedLimits, deadLetters } = queue
   const tags = Object.entries(queue.tags)
+  const policy = queue.attributes.Policy ? 'show' : 'none'
+  const takesUpstream = !queue.stage && sizeOf(queue) === 0 && can.operate && can.configure
   return (
     <aside aria-label="About the queue">
       {queue.stage && <Upstream key={name} queue={queue} />}
@@ -50,6 +55,22 @@ export function About({ queue }: { queue: Queue }) {
           <dd>{size(extendedLimits?.maxSize ?? settings.maxMessageBytes ?? 0)}</dd>
           <dt title="RedrivePolicy">Dead letters{owned(queue, 'RedrivePolicy')}</dt>
           <dd>{deadLetters ? `after ${count(deadLetters.maxReceiveCount, 'receive')}` : 'none'}</dd>
+          {extendedLimits?.maxDelay && (
+            <>
+              <dt title="queues:max-delay">Max delay{owned(queue, 'tags.queues:max-delay')}</dt>
+              <dd>{period(extendedLimits.maxDelay)}</dd>
+            </>
+          )}
+          <dt title="Policy">Access policy{owned(queue, 'Policy')}</dt>
+          <dd>
+            <button
+              class="link"
+              aria-label={`Access policy: ${policy}`}
+              onClick={() => dialog.set(<Policy of={queue} />)}
+            >
+              {policy}
+            </button>
+          </dd>
           {queue.encryptedBy && (
             <>
               <dt title="KmsMasterKeyId">Encrypted by</dt>
@@ -68,13 +89,25 @@ export function About({ queue }: { queue: Queue }) {
         </dl>
         <Declared queue={queue} />
       </section>
-      {tags.length > 0 && (
+      {(tags.length > 0 || can.configure) && (
         <section>
-          <h2>Tags</h2>
+          <div class="bar">
+            <h2 class="grow">Tags</h2>
+            {can.configure && (
+              <button class="link" onClick={() => dialog.set(<Tags of={queue} />)}>
+                {tags.length ? 'Edit tags' : 'Add a tag'}
+              </button>
+            )}
+          </div>
           <dl class="facts">
             {tags.map(([key, value]) => (
               <>
-                <dt>{key + owned(queue, `tags.${key}`)}</dt>
+                <dt>
+                  <a href={href('/', { find: `tag:${key}=${value}` })} title="All queues with this tag">
+                    {key}
+                  </a>
+                  {owned(queue, `tags.${key}`)}
+                </dt>
                 <dd>{value}</dd>
               </>
             ))}
@@ -86,6 +119,13 @@ export function About({ queue }: { queue: Queue }) {
         <Address kind="URL" text={queue.url} />
         <Address kind="ARN" text={queue.arn} />
       </section>
+      {takesUpstream && (
+        <section>
+          <button class="link" onClick={() => dialog.set(<SetUpstream queue={name} />)}>
+            Add an upstream
+          </button>
+        </section>
+      )}
       {sizeOf(queue) > 0 && (
         <section class="bar loose">
           {can.edit && (

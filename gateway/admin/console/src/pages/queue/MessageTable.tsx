@@ -115,7 +115,7 @@ export function MessageTable({ list, rows, current, ...props }: Props) {
 }
 
 interface BriefProps {
-  row: Pick<Row, 'start' | 'size' | 'fields' | 'unreadable'>
+  row: Pick<Row, 'start' | 'size' | 'fields' | 'unreadable' | 'largeBody'>
   fields: Fields
   order: string[]
   /** The fields to leave out. */
@@ -128,7 +128,8 @@ export function Brief({ row, fields, order, same = new Map() }: BriefProps) {
   if (!row.start?.trim())
     return (
       <>
-        {count(row.size, 'byte')} <span class="soft">{row.fields?.join(' ')}</span>
+        {row.largeBody?.text === false && 'Binary, '}
+        {count(row.largeBody?.size ?? row.size, 'byte')} <span class="soft">{row.fields?.join(' ')}</span>
       </>
     )
   if (!fields.size) return <bdi>{withoutProlog(row.start.trim()).slice(0, MAX_TEXT)}</bdi>

@@ -124,7 +124,7 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
           <>
             {hasGroups && (
               <th class="group not-phone" title="MessageGroupId">
-                Group
+                Message group
               </th>
             )}
             <th class="received" title="ApproximateReceiveCount">

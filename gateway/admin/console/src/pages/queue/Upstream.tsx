@@ -1,7 +1,9 @@
 import { api, type Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
 import { useLoad } from '../../api/useLoad'
+import { SetUpstream } from '../../dialogs/SetUpstream'
 import { SwitchStage } from '../../dialogs/SwitchStage'
+import { DeleteButton } from '../../parts/controls'
 import { Age, Figure, Time } from '../../parts/figures'
 import { Failure } from '../../parts/states'
 import { dialog } from '../../state/frame'
@@ -25,6 +27,11 @@ export function Upstream({ queue: { name, stage, can } }: { queue: Queue }) {
       await api('post', '/api/queues/{name}/upstream/resume', { name })
       return `Resumed the upstream of ${name}.`
     })
+  const remove = () =>
+    action.run(async () => {
+      await api('delete', '/api/queues/{name}/upstream', { name })
+      return `Removed the upstream of ${name}.`
+    })
 
   return (
     <section class="upstream">
@@ -42,6 +49,14 @@ export function Upstream({ queue: { name, stage, can } }: { queue: Queue }) {
           <p>It is paused since a restore. Resume it only if this is no drill.</p>
           {canChange && <button onClick={resume}>Resume</button>}
         </div>
+      )}
+      {canChange && upstream && (
+        <p class="bar loose above-1">
+          <button class="link soft" onClick={() => dialog.set(<SetUpstream queue={name} was={upstream} />)}>
+            Change the profile
+          </button>
+          <DeleteButton small text="Remove the upstream" question="Remove it?" onDelete={remove} />
+        </p>
       )}
       <Failure error={action.error ?? error} />
     </section>

@@ -1,4 +1,4 @@
-// The engine tells the page of each send. A busy receiver would be faster than any list.
+// The engine tells the page of each send. A busy consumer would be faster than any list.
 
 import { useEffect } from 'preact/hooks'
 import { api, type Schema } from '../../api/client'

@@ -2,6 +2,7 @@ import { api, type Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
 import { jsonLines, tokenize } from '../../body/json'
 import { Dialog } from '../../dialogs/Dialog'
+import { Subscriber } from '../../dialogs/Subscriber'
 import { Code } from '../../parts/Code'
 import { DeleteButton } from '../../parts/controls'
 import { Age, Figure, None, Time } from '../../parts/figures'
@@ -108,6 +109,15 @@ function Row({ topic: { name: topic, can }, subscription }: { topic: Topic; subs
         <td colSpan={6}>
           <div class="fault">
             <Settings subscription={subscription} />
+            {can.subscribe && (
+              <button
+                class="link soft"
+                aria-label={`Edit the subscription of ${label}`}
+                onClick={() => dialog.set(<Subscriber topic={topic} was={subscription} />)}
+              >
+                Edit
+              </button>
+            )}
             {can.unsubscribe && (
               <DeleteButton
                 small

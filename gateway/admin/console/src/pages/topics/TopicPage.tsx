@@ -1,6 +1,10 @@
 import { useChanges } from '../../api/useChanges'
+import { TopicSettings } from '../../dialogs/MoreSettings'
+import { Policy } from '../../dialogs/Policy'
 import { Publish } from '../../dialogs/Publish'
-import { DeleteTopic, SubscribeQueue } from '../../dialogs/Topic'
+import { Subscriber } from '../../dialogs/Subscriber'
+import { Tags } from '../../dialogs/Tags'
+import { DeleteTopic } from '../../dialogs/Topic'
 import { Announce } from '../../parts/Announce'
 import { Search, Tabs } from '../../parts/controls'
 import { Time } from '../../parts/figures'
@@ -34,7 +38,7 @@ export function TopicPage({ name }: { name: string }) {
           </button>
         )}
         {can.subscribe && (
-          <button onClick={() => dialog.set(<SubscribeQueue topic={name} />)}>Subscribe a queue</button>
+          <button onClick={() => dialog.set(<Subscriber topic={name} />)}>Add a subscriber</button>
         )}
         {can.delete && <button onClick={() => dialog.set(<DeleteTopic topic={topic} />)}>Delete</button>}
       </Head>
@@ -49,6 +53,28 @@ export function TopicPage({ name }: { name: string }) {
         ) : (
           'Nothing was published yet.'
         )}
+      </p>
+      <p class="bar loose above-1">
+        <button class="link" onClick={() => dialog.set(<TopicSettings topic={topic} />)}>
+          Settings
+        </button>
+        <button class="link" onClick={() => dialog.set(<Policy of={topic} />)}>
+          Access policy
+        </button>
+        {can.configure && (
+          <button class="link" onClick={() => dialog.set(<Tags of={topic} />)}>
+            Tags
+          </button>
+        )}
+        {Object.entries(topic.tags ?? {}).map(([key, value]) => (
+          <a
+            class="soft cut"
+            href={href('/topics', { find: `tag:${key}=${value}` })}
+            title="All topics with this tag"
+          >
+            {key}={value}
+          </a>
+        ))}
       </p>
       {notice?.code === 'damaged' && <p class="note above-2">{notice.text}</p>}
       <div class="bar above-4">

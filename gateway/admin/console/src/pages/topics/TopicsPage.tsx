@@ -45,7 +45,7 @@ export function TopicsPage() {
   return (
     <>
       <Head {...answer(summary)}>
-        {summary.topics && <Search label="Filter topics" />}
+        {summary.topics && <Search byTag label="Filter topics" />}
         {list.can.create && <button onClick={() => dialog.set(<NewTopic />)}>New topic</button>}
       </Head>
       <Announce key={key} queues={list.topics} />
@@ -64,7 +64,7 @@ export function TopicsPage() {
       {summary.topics ? (
         list.total === 0 && (
           <p>
-            No topic or subscriber has “{find}” in its name. <a href={href('/topics')}>Show all</a>
+            No topic or subscriber matches “{find}”. <a href={href('/topics')}>Show all</a>
           </p>
         )
       ) : (

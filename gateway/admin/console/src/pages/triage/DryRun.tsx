@@ -8,7 +8,7 @@ interface Props {
   /** Each goes to where it came from. */
   back: boolean
   tried: boolean
-  /** The queue whose receiver deleted the one that was tried. */
+  /** The queue whose consumer deleted the one that was tried. */
   worksIn?: string
 }
 

@@ -11,7 +11,7 @@ import { period } from '../../text/format'
 /** A delete leaves no time behind. `within` is the seconds from the try until the page saw its outcome. */
 type Task = Schema['Task'] & { within?: number }
 
-const isOpen = (task?: Task) => task?.outcome === 'waiting' || task?.outcome === 'in_flight'
+const isOpen = (task?: Task) => task?.outcome === 'visible' || task?.outcome === 'in_flight'
 
 /** Follows the message until it is deleted or comes back. A trial holds only for the request that it tried. */
 export function useTrial(request: string) {
@@ -38,13 +38,13 @@ export function Trial({ task }: { task: Task }) {
   const queue = task.to ? <QueueLink name={task.to} /> : 'its queue'
   const within = task.within ? ` within ${period(task.within)}` : ''
   switch (task.outcome) {
-    case 'waiting':
+    case 'visible':
     case 'in_flight':
       return (
         <li class="point">
-          <Icon name={task.outcome === 'waiting' ? 'visible' : 'in_flight'} tone="flight" />
+          <Icon name={task.outcome} tone="flight" />
           <p>
-            One {task.outcome === 'waiting' ? 'is visible' : 'is in flight'} in {queue}. If it is deleted, the
+            One {task.outcome === 'visible' ? 'is visible' : 'is in flight'} in {queue}. If it is deleted, the
             others can follow.
           </p>
         </li>

@@ -1,14 +1,13 @@
-import { api, type Schema } from '../../api/client'
-import { useAction } from '../../api/useAction'
+import type { Schema } from '../../api/client'
 import { useChanges } from '../../api/useChanges'
 import { Search } from '../../parts/controls'
-import { QueueLink, Sentence } from '../../parts/figures'
+import { QueueLink } from '../../parts/figures'
 import { Head } from '../../parts/Head'
-import { Icon } from '../../parts/Icon'
 import { Pager } from '../../parts/Pager'
 import { Failure, Pending } from '../../parts/states'
 import { href, param } from '../../state/route'
 import { count } from '../../text/format'
+import { Faults } from './Faults'
 import { TopicWires } from './TopicWires'
 import { sendersOf, Wires } from './Wires'
 
@@ -31,16 +30,10 @@ export function WiringPage() {
         title="Who sends, who receives, where failures go"
         about="as this node saw it in the last hour; a thicker line carries more"
       >
-        <Search label="Filter queues" />
+        <Search byTag label="Filter queues" />
       </Head>
       <Failure error={error} />
-      {faults.length > 0 && (
-        <ul class="faults">
-          {faults.map(fault => (
-            <Fault key={fault.code + fault.queue} fault={fault} can={can} />
-          ))}
-        </ul>
-      )}
+      {faults.length > 0 && <Faults faults={faults} can={can} />}
       {topics && !after && <TopicWires topics={topics} source={key} />}
       <Wires queues={queues.filter(hasLines)} source={key} />
       {unguarded.length > 0 && (
@@ -59,7 +52,7 @@ export function WiringPage() {
         !topics &&
         (find ? (
           <p>
-            No queue has “{find}” in its name. <a href={href('/wiring')}>Show all</a>
+            No queue matches “{find}”. <a href={href('/wiring')}>Show all</a>
           </p>
         ) : (
           <p>
@@ -69,28 +62,5 @@ export function WiringPage() {
         ))}
       <Pager next={next} pageURL={pageURL} />
     </>
-  )
-}
-
-function Fault({ fault: { queue, text, fix }, can }: { fault: Schema['Fault']; can: Schema['Can'] }) {
-  const { run, error } = useAction()
-  const mend = ({ queue: name, create, update }: Schema['Fix']) =>
-    run(async () => {
-      if (create) return `Created ${(await api('post', '/api/queues', { body: create })).name}.`
-      await api('patch', '/api/queues/{name}', { name, body: update ?? {} })
-      return `Changed the settings of ${name}.`
-    })
-  return (
-    <li class="fault">
-      <Icon name="warning" tone="warn" label="Fault" />
-      <p>
-        <b>{queue}</b>
-        <Sentence text={text.slice(queue.length)} />
-      </p>
-      {fix && (fix.create ? can.create : can.configure) && (
-        <button onClick={() => mend(fix)}>{fix.label}</button>
-      )}
-      <Failure error={error} />
-    </li>
   )
 }

@@ -1,0 +1,89 @@
+package api
+
+import (
+	"queues/compat"
+	"queues/compat/explain"
+	"queues/engine"
+	"queues/engine/arn"
+	"queues/engine/auth/keyring"
+	"queues/engine/auth/policy"
+	"queues/engine/topic"
+	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
+)
+
+// maxConditionKeys bounds a question, since each condition of a policy looks through them.
+const maxConditionKeys = 50
+
+func explainQueuePolicy(_ *API, r *request) (any, error) {
+	g, err := r.open(engine.ActionInspect)
+	if err != nil {
+		return nil, err
+	}
+	return explainPolicy(r, resourceOf(policy.SQS, g.Name, g.Tags), compat.PolicyOf(g.Queue))
+}
+
+func explainTopicPolicy(_ *API, r *request) (any, error) {
+	g, err := r.openTopic(engine.ActionInspect)
+	if err != nil {
+		return nil, err
+	}
+	return explainPolicy(r, resourceOf(policy.SNS, engine.QueueName(g.Name), g.Tags), g.Attributes[topic.Policy])
+}
+
+func resourceOf(service policy.ServiceID, name engine.QueueName, tags map[string]string) policy.Resource {
+	return policy.Resource{
+		Service: service, Partition: arn.Partition(name.Region), Region: name.Region, Account: name.Account, Name: name.Name, Tags: tags,
+	}
+}
+
+// explainPolicy is for operators, because it tells who has keys and what their policies allow.
+func explainPolicy(r *request, resource policy.Resource, document string) (any, error) {
+	if err := r.operate(); err != nil {
+		return nil, err
+	}
+	r.dryRun()
+	var in apitypes.PolicyQuestion
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	asked, err := policyRequest(r, in.Question, resource)
+	if err != nil {
+		return nil, err
+	}
+	if in.Policy != nil {
+		document = *in.Policy
+	}
+	var out apitypes.PolicyAnswer
+	if document != "" {
+		asked.Queue, err = policy.CompileQueue(document)
+		if err != nil && in.Policy != nil { // a stored policy applies even if it has errors
+			return nil, jsonapi.Invalid("The policy is not valid: %.500s.", err)
+		}
+		out.Warnings = asked.Queue.Warnings()
+	}
+	out.Answer = explain.Decide(asked)
+	return out, nil
+}
+
+// policyRequest returns the request that a question about the resource stands for.
+func policyRequest(r *request, q explain.Question, resource policy.Resource) (*policy.Request, error) {
+	if len(q.With) > maxConditionKeys {
+		return nil, jsonapi.Invalid("Give %d condition keys at most.", maxConditionKeys)
+	}
+	var known []*keyring.Principal
+	if r.api.o.Principals != nil {
+		known = r.api.o.Principals()
+	}
+	asked, err := q.Request(known, r.x.Info().Time())
+	if err != nil {
+		return nil, jsonapi.Invalid("%s", jsonapi.Sentence(err.Error()))
+	}
+	ofService := asked.Resource.Service == resource.Service || asked.Actions == policy.Peek
+	ofServer := asked.Actions&(policy.Operate|policy.ListQueues|policy.ListTopics|policy.ListSubscriptions) != 0
+	if !ofService || ofServer {
+		return nil, jsonapi.Invalid("%s is not an action on a %s.", asked.Actions, explain.Noun(resource.Service))
+	}
+	asked.Resource = resource
+	return asked, nil
+}

@@ -1,0 +1,161 @@
+// The settings that are texts to AWS: attributes, and the tags that extend limits.
+
+import { useState } from 'preact/hooks'
+import { owned } from '../pages/queue/Declared'
+import type { Queue } from '../pages/queue/queue'
+import type { Topic } from '../pages/topics/parts'
+import { Field, Input, Select } from '../parts/controls'
+import { ActionDialog } from './ActionDialog'
+import { changed, update, type Texts } from './resource'
+
+/** A text has a placeholder. A choice has its values, the default first. */
+type Row = [name: string, label: string, usual: string | string[]]
+
+interface Props {
+  rows: Row[]
+  values: Texts
+  set(values: Texts): void
+  /** Returns the mark of a setting that a queues file owns. */
+  mark?(name: string): string
+}
+
+const Fields = ({ rows, values, set, mark }: Props) => (
+  <>
+    {rows.map(([name, label, usual]) => {
+      const setValue = (value: string) => set({ ...values, [name]: value })
+      return (
+        <Field key={name} label={label} hint={name + (mark?.(name) ?? '')}>
+          {typeof usual === 'string' ? (
+            <Input placeholder={usual} value={values[name] ?? ''} set={setValue} />
+          ) : (
+            <Select
+              value={values[name] ?? usual[0]!}
+              options={usual.map(value => [value, value] as const)}
+              set={setValue}
+            />
+          )}
+        </Field>
+      )
+    })}
+  </>
+)
+
+/** The defaults of the numbers. AWS cannot remove a number, so an emptied field gets its default. */
+const NUMBERS = { KmsDataKeyReusePeriodSeconds: '300', MaximumMessageSize: '262144' }
+
+export function changedAttributes(before: Texts, after: Texts): Texts {
+  const attributes = changed(before, after)
+  for (const [name, usual] of Object.entries(NUMBERS)) {
+    if (attributes[name] === '') attributes[name] = usual
+  }
+  return attributes
+}
+
+const KEY: Row[] = [
+  ['KmsMasterKeyId', 'Encryption key', 'its name, alias or ARN'],
+  ['KmsDataKeyReusePeriodSeconds', 'Data key reuse period, in seconds', NUMBERS.KmsDataKeyReusePeriodSeconds],
+]
+const FIFO: Row[] = [
+  ['DeduplicationScope', 'Deduplication scope', ['queue', 'messageGroup']],
+  ['FifoThroughputLimit', 'FIFO throughput limit', ['perQueue', 'perMessageGroupId']],
+]
+const REDRIVE_ALLOW: Row = ['RedriveAllowPolicy', 'Redrive allow policy', '{"redrivePermission":"allowAll"}']
+const LIMITS: Row[] = [
+  ['queues:max-delay', 'Extended max delay', '15m, up to 14d'],
+  ['queues:max-size', 'Extended max message size', 'up to 2GiB'],
+]
+const DEDUP_WINDOW: Row = ['queues:dedup-window', 'Deduplication window', '5m, up to 1h']
+
+const ENCRYPTIONS = { server: "with the server's key", named: 'with a named key', none: 'none' }
+
+function encryptionOf({ KmsMasterKeyId, SqsManagedSseEnabled }: Texts): keyof typeof ENCRYPTIONS {
+  if (KmsMasterKeyId) return 'named'
+  return SqsManagedSseEnabled === 'false' ? 'none' : 'server'
+}
+
+interface MoreProps {
+  queue: Queue
+  attributes: Texts
+  setAttributes(attributes: Texts): void
+  tags: Texts
+  setTags(tags: Texts): void
+}
+
+/** The part of a queue's settings that few people need. */
+export function MoreSettings({ queue, attributes, setAttributes, tags, setTags }: MoreProps) {
+  const [encryption, setEncryption] = useState(encryptionOf(attributes))
+  const fifo = queue.kind === 'fifo'
+  const lacksKeys = encryptionOf(queue.attributes) !== 'none' && !queue.encryptedBy
+  function choose(choice: typeof encryption) {
+    setEncryption(choice)
+    setAttributes({ ...attributes, KmsMasterKeyId: '', SqsManagedSseEnabled: String(choice === 'server') })
+  }
+  return (
+    <details>
+      <summary>Encryption, extended limits and more</summary>
+      <div class="columns above-2">
+        <Field label="Encryption" hint={'SqsManagedSseEnabled' + owned(queue, 'SqsManagedSseEnabled')}>
+          <Select
+            value={encryption}
+            options={Object.entries(ENCRYPTIONS) as [typeof encryption, string][]}
+            set={choose}
+          />
+        </Field>
+        <Fields
+          rows={[...(encryption === 'named' ? KEY : []), REDRIVE_ALLOW, ...(fifo ? FIFO : [])]}
+          values={attributes}
+          set={setAttributes}
+          mark={name => owned(queue, name)}
+        />
+        <Fields
+          rows={fifo ? [...LIMITS, DEDUP_WINDOW] : LIMITS}
+          values={tags}
+          set={setTags}
+          mark={name => owned(queue, `tags.${name}`)}
+        />
+      </div>
+      {lacksKeys && (
+        <p class="note above-2">Messages are stored plain: the server has no --encryption-keys.</p>
+      )}
+    </details>
+  )
+}
+
+const TOPIC: Row[] = [
+  ['DisplayName', 'Display name', 'none'],
+  ['MaximumMessageSize', 'Max message size, in bytes', NUMBERS.MaximumMessageSize],
+  ['KmsMasterKeyId', 'Encryption key, if the server has --encryption-keys', 'its name, alias or ARN'],
+  ['SignatureVersion', 'Signature version', ['1', '2']],
+  ['DeliveryPolicy', 'Delivery policy, as JSON', '3 retries, 20 s apart'],
+  ['TracingConfig', 'Tracing', ['PassThrough', 'Active']],
+]
+const FIFO_TOPIC: Row[] = [
+  ['ContentBasedDeduplication', 'Content-based deduplication', ['false', 'true']],
+  ['FifoThroughputScope', 'FIFO throughput scope', ['Topic', 'MessageGroup']],
+]
+
+export function TopicSettings({ topic }: { topic: Topic }) {
+  const before = topic.attributes ?? {}
+  const [values, setValues] = useState(before)
+  const attributes = changedAttributes(before, values)
+  async function save() {
+    await update(topic, { attributes })
+    return `Changed the settings of ${topic.name}.`
+  }
+  return (
+    <ActionDialog
+      title={`Settings of ${topic.name}`}
+      button={topic.can.configure && 'Save'}
+      disabled={!Object.keys(attributes).length}
+      action={save}
+    >
+      <div class="columns">
+        <Fields
+          rows={topic.kind === 'fifo' ? [...TOPIC, ...FIFO_TOPIC] : TOPIC}
+          values={values}
+          set={setValues}
+        />
+      </div>
+    </ActionDialog>
+  )
+}

@@ -1,0 +1,116 @@
+import { useState } from 'preact/hooks'
+import { api, type Schema } from '../api/client'
+import { useLoad } from '../api/useLoad'
+import { indented } from '../body/json'
+import { Declared } from '../pages/queue/Declared'
+import { Field, Input, TextArea, TYPING_MS } from '../parts/controls'
+import { Pairs, type Pair } from '../parts/Pairs'
+import { Failure, Point } from '../parts/states'
+import { ActionDialog } from './ActionDialog'
+import { isQueue, update, type Resource } from './resource'
+
+/** The access policy of a queue or a topic, and beside it what the typed text would allow. */
+export function Policy({ of }: { of: Resource }) {
+  const stored = indented(of.attributes?.Policy ?? '')
+  const [text, setText] = useState(stored)
+  const { data: server } = useLoad('server', signal => api('get', '/api/server', { signal }))
+  const policy = text.trim()
+  const action = isQueue(of) ? 'sqs:SendMessage' : 'sns:Publish'
+  const example = {
+    Statement: [{ Effect: 'Allow', Principal: { AWS: '111111111111' }, Action: action, Resource: '*' }],
+  }
+  const canExplain = server?.can.operate && (server.who || !server.keys)
+
+  async function save() {
+    await update(of, { attributes: { Policy: policy } })
+    return `${policy ? 'Changed' : 'Removed'} the access policy of ${of.name}.`
+  }
+  return (
+    <ActionDialog
+      title={`Access policy of ${of.name}`}
+      class="wide high"
+      button={of.can.configure && (policy || !stored ? 'Save' : 'Remove the policy')}
+      disabled={text === stored}
+      action={save}
+    >
+      <div class="halves">
+        <div class="fields">
+          <Field label="Policy, as JSON" hint="Policy">
+            <TextArea rows={16} readOnly={!of.can.configure} placeholder="none" value={text} set={setText} />
+          </Field>
+          {!text && of.can.configure && (
+            <p>
+              <button type="button" class="link" onClick={() => setText(indented(JSON.stringify(example)))}>
+                Start with an example
+              </button>
+            </p>
+          )}
+        </div>
+        {canExplain ? (
+          <Explain of={of} policy={policy} firstAction={action} />
+        ) : (
+          server && (
+            <p class="note calm">To see who may do what, you need a token that allows queue:Operate.</p>
+          )
+        )}
+      </div>
+      {server?.keys === false && (
+        <p class="note">This server has no access keys, so it enforces no policy.</p>
+      )}
+      {isQueue(of) && <Declared queue={of} />}
+    </ActionDialog>
+  )
+}
+
+function Explain({ of, policy, firstAction }: { of: Resource; policy: string; firstAction: string }) {
+  const [who, setWho] = useState('anonymous')
+  const [action, setAction] = useState(firstAction)
+  const [keys, setKeys] = useState<Pair[]>([])
+  const { name } = of
+  const body = { who: who.trim(), action: action.trim(), with: Object.fromEntries(keys), policy }
+  const { data, error } = useLoad(
+    body,
+    signal =>
+      isQueue(of)
+        ? api('post', '/api/queues/{name}/policy/explain', { name, body, signal })
+        : api('post', '/api/topics/{topic}/policy/explain', { topic: name, body, signal }),
+    { delay: TYPING_MS },
+  )
+  // Enter in a question must not save the policy.
+  const stayOpen = (event: KeyboardEvent) =>
+    event.key === 'Enter' && event.target instanceof HTMLInputElement && event.preventDefault()
+  return (
+    <div class="fields" onKeyDown={stayOpen}>
+      <Field label="Who: a principal's name, an ARN, or anonymous">
+        <Input class="mono" value={who} set={setWho} />
+      </Field>
+      <Field label="Action">
+        <Input class="mono" value={action} set={setAction} />
+      </Field>
+      <Pairs noun="condition key" pairs={keys} set={setKeys} />
+      {data && <Answer {...data} />}
+      <Failure error={error} />
+    </div>
+  )
+}
+
+const Answer = ({ allowed, reason, statements, warnings = [] }: Schema['PolicyAnswer']) => (
+  <div class="explanation" role="status">
+    <h3>
+      <span class={allowed ? 'flight' : 'dead'}>{allowed ? 'Allowed' : 'Denied'}</span>: {reason}.
+    </h3>
+    <ul>
+      {statements.map(({ policy, name, effect, judgement }) => (
+        <li class="above-1">
+          <span class="soft">
+            Policy {policy}, statement {name} ({effect}):
+          </span>{' '}
+          {judgement}
+        </li>
+      ))}
+      {warnings.map(text => (
+        <Point warning>{text}</Point>
+      ))}
+    </ul>
+  </div>
+)

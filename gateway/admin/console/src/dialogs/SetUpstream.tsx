@@ -1,0 +1,59 @@
+import { useState } from 'preact/hooks'
+import { api, type Schema } from '../api/client'
+import { Field, Input, Select } from '../parts/controls'
+import { ActionDialog } from './ActionDialog'
+import { STAGES } from './SwitchStage'
+
+/** Gives a queue an upstream, or changes the profile and the region of the one that `was`. */
+export function SetUpstream({ queue: name, was }: { queue: string; was?: Schema['Upstream'] }) {
+  const [form, setForm] = useState({
+    url: was?.url ?? '',
+    profile: was?.profile ?? '',
+    region: was?.region ?? '',
+  })
+  const [stage, setStage] = useState<Schema['TargetStage']>('proxy')
+  const edit = (change: Partial<typeof form>) => setForm({ ...form, ...change })
+  async function save() {
+    await api('put', '/api/queues/{name}/upstream', { name, body: was ? form : { ...form, stage } })
+    return was ? `Changed the upstream of ${name}.` : `${name} has an upstream, in the stage ${stage}.`
+  }
+  return (
+    <ActionDialog title={`Upstream of ${name}`} button={was ? 'Save' : 'Add the upstream'} action={save}>
+      <p>
+        An upstream is the SQS queue that this one replaces. The server calls it with its own AWS credentials.
+      </p>
+      <Field label="Queue URL">
+        <Input
+          required
+          type="url"
+          readOnly={!!was}
+          placeholder={`https://sqs.eu-west-1.amazonaws.com/123456789012/${name}`}
+          value={form.url}
+          set={url => edit({ url })}
+        />
+      </Field>
+      <div class="columns">
+        <Field label="AWS profile">
+          <Input
+            placeholder="the default credentials"
+            value={form.profile}
+            set={profile => edit({ profile })}
+          />
+        </Field>
+        <Field label="Region">
+          <Input placeholder="that of the URL" value={form.region} set={region => edit({ region })} />
+        </Field>
+      </div>
+      {!was && (
+        <Field label="First stage">
+          <Select
+            value={stage}
+            options={STAGES.map(([stage, meaning]) => [stage, `${stage}: ${meaning}`] as const)}
+            set={setStage}
+          />
+        </Field>
+      )}
+      {stage !== 'proxy' && <p class="note">The server begins to take the upstream's messages at once.</p>}
+    </ActionDialog>
+  )
+}

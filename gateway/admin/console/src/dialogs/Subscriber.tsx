@@ -1,0 +1,123 @@
+import { useState } from 'preact/hooks'
+import { api, ApiError, type Schema } from '../api/client'
+import { labelOf } from '../pages/topics/parts'
+import { Check, Field, Input, Select, TextArea } from '../parts/controls'
+import { QueuePicker } from '../parts/QueuePicker'
+import { ActionDialog } from './ActionDialog'
+import { changed } from './resource'
+
+const KINDS = { queue: 'Queue', arn: 'ARN of a queue elsewhere', url: 'URL', function: 'Function' }
+type Kind = keyof typeof KINDS
+
+function kindOf(protocol = 'sqs'): Kind {
+  if (protocol.startsWith('http')) return 'url'
+  return protocol === 'lambda' ? 'function' : 'queue'
+}
+
+/** Subscribes to a topic, or changes the subscription that `was`. It sends only what the reader has changed. */
+export function Subscriber({ topic, was }: { topic: string; was?: Schema['TopicSubscription'] }) {
+  const {
+    raw = false,
+    filter = '',
+    filterScope = 'MessageAttributes',
+    deadLetterQueue = '',
+    deliveryPolicy = '',
+  } = was ?? {}
+  const before = { raw, filter, filterScope, deadLetterQueue, deliveryPolicy }
+  const [form, setForm] = useState(before)
+  const [kind, setKind] = useState(kindOf(was?.protocol))
+  const [subscriber, setSubscriber] = useState('')
+  const edit = (change: Partial<typeof form>) => setForm({ ...form, ...change })
+
+  function chooseKind(kind: Kind) {
+    setKind(kind)
+    setSubscriber('')
+    edit({ raw: false, deliveryPolicy: '' }) // not every kind has these
+  }
+  async function save() {
+    const body: Schema['TopicSubscriptionSettings'] = changed(before, { ...form, filter: form.filter.trim() })
+    if (body.filter) body.filterScope = form.filterScope
+    if (was) {
+      await api('patch', '/api/topics/{topic}/subscriptions/{subscription}', {
+        topic,
+        subscription: was.id,
+        body,
+      })
+      return `Changed the subscription of ${labelOf(was)}.`
+    }
+    if (!subscriber) throw new ApiError('invalid_request', 'Choose a queue.')
+    const field = kind === 'arn' ? 'queue' : kind
+    await api('post', '/api/topics/{topic}/subscriptions', { topic, body: { ...body, [field]: subscriber } })
+    if (kind === 'url') return 'Subscribed. The URL gets messages once it has confirmed.'
+    return kind === 'arn'
+      ? 'Subscribed. A queue of another account must confirm.'
+      : `Subscribed ${subscriber}.`
+  }
+
+  return (
+    <ActionDialog
+      title={
+        was ? `Subscription of ${labelOf(was)} to the topic ${topic}` : `Subscribe to the topic ${topic}`
+      }
+      button={was ? 'Save' : 'Subscribe'}
+      action={save}
+    >
+      {!was && (
+        <div class="columns">
+          <Field label="Type">
+            <Select value={kind} options={Object.entries(KINDS) as [Kind, string][]} set={chooseKind} />
+          </Field>
+          <Field label={KINDS[kind]}>
+            {kind === 'queue' ? (
+              <QueuePicker empty="Choose a queue" value={subscriber} set={setSubscriber} />
+            ) : (
+              <Input required type={kind === 'url' ? 'url' : 'text'} value={subscriber} set={setSubscriber} />
+            )}
+          </Field>
+        </div>
+      )}
+      {kind !== 'function' && (
+        <Check checked={form.raw} set={raw => edit({ raw })}>
+          Raw: the bare message, without the envelope
+        </Check>
+      )}
+      <Field label="Filter, if any" hint="FilterPolicy">
+        <TextArea
+          rows={4}
+          placeholder='{"event": ["paid"]}'
+          value={form.filter}
+          set={filter => edit({ filter })}
+        />
+      </Field>
+      <div class="columns">
+        <Field label="The filter tests" hint="FilterPolicyScope">
+          <Select
+            value={form.filterScope}
+            options={[
+              ['MessageAttributes', 'the attributes'],
+              ['MessageBody', 'the body'],
+            ]}
+            set={filterScope => edit({ filterScope })}
+          />
+        </Field>
+        <Field label="Dead-letter queue" hint="RedrivePolicy">
+          <QueuePicker
+            empty="none"
+            value={form.deadLetterQueue}
+            set={deadLetterQueue => edit({ deadLetterQueue })}
+          />
+        </Field>
+      </div>
+      {kind === 'url' && (
+        <Field label="Delivery policy, if any" hint="DeliveryPolicy">
+          <TextArea
+            rows={2}
+            placeholder='{"healthyRetryPolicy": {"numRetries": 10, "minDelayTarget": 5, "maxDelayTarget": 60}}'
+            value={form.deliveryPolicy}
+            set={deliveryPolicy => edit({ deliveryPolicy })}
+          />
+        </Field>
+      )}
+    </ActionDialog>
+  )
+}

@@ -1,0 +1,26 @@
+import { useState } from 'preact/hooks'
+import { Declared } from '../pages/queue/Declared'
+import { Pairs, type Pair } from '../parts/Pairs'
+import { ActionDialog } from './ActionDialog'
+import { isQueue, update, type Resource } from './resource'
+
+export function Tags({ of }: { of: Resource }) {
+  const before = of.tags ?? {}
+  const [pairs, setPairs] = useState<Pair[]>(Object.keys(before).length ? Object.entries(before) : [['', '']])
+
+  // Only what differs is sent, so that a colleague's change to another tag stays.
+  const removed = Object.keys(before).filter(key => !pairs.some(([name]) => name === key))
+  const edited = pairs.filter(([key, value]) => key && before[key] !== value)
+  const changes = [...removed.map(key => [key, null]), ...edited]
+
+  async function save() {
+    await update(of, { tags: Object.fromEntries(changes) })
+    return `Changed the tags of ${of.name}.`
+  }
+  return (
+    <ActionDialog title={`Tags of ${of.name}`} button="Save" disabled={!changes.length} action={save}>
+      <Pairs noun="tag" pairs={pairs} set={setPairs} />
+      {isQueue(of) && <Declared queue={of} />}
+    </ActionDialog>
+  )
+}

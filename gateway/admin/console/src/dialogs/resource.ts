@@ -1,0 +1,21 @@
+// What queues and topics have in common: attributes, tags and a policy.
+
+import { api, type Schema } from '../api/client'
+
+export type Resource = Schema['QueueDetail'] | Schema['TopicDetail']
+export type Texts = Record<string, string>
+
+export const isQueue = (resource: Resource) => 'settings' in resource
+
+export function update(resource: Resource, body: Schema['TopicUpdate']): Promise<unknown> {
+  const { name } = resource
+  if (isQueue(resource)) return api('patch', '/api/queues/{name}', { name, body })
+  return api('patch', '/api/topics/{topic}', { topic: name, body })
+}
+
+/** Returns what differs, so that a colleague's change to another entry stays. An empty text is the same as none. */
+export function changed<T extends object>(before: T, after: T): T {
+  const differs = ([key, value]: [string, unknown]) =>
+    JSON.stringify(value ?? '') !== JSON.stringify(before[key as keyof T] ?? '')
+  return Object.fromEntries(Object.entries(after).filter(differs)) as T
+}

@@ -1,0 +1,99 @@
+import { useState } from 'preact/hooks'
+import { api } from '../../api/client'
+import { useAction } from '../../api/useAction'
+import { useChanges } from '../../api/useChanges'
+import { useLoad } from '../../api/useLoad'
+import { DeleteButton } from '../../parts/controls'
+import { DurationInput } from '../../parts/DurationInput'
+import { Head } from '../../parts/Head'
+import { Failure, Loading } from '../../parts/states'
+import { clock, day, duration } from '../../text/format'
+import { Faults, REFRESH } from './Faults'
+import { Snapshots } from './Snapshots'
+
+/** The controls of "queues dev". */
+export function BenchPage() {
+  useChanges({ view: 'summary' }) // for the frame
+  return (
+    <div class="bench">
+      <Head title="Test bench" about="for all accounts and regions of this server" />
+      <Clock />
+      <Faults />
+      <Snapshots />
+      <Reset />
+    </div>
+  )
+}
+
+function Clock() {
+  const { data, error } = useLoad('clock', signal => api('get', '/test/clock', { signal }), REFRESH)
+  const [seconds, setSeconds] = useState<number | undefined>(60)
+  const action = useAction()
+
+  function advance(event: Event) {
+    event.preventDefault()
+    action.run(async () => {
+      await api('post', '/test/clock', { body: { advance: `${seconds}s` } })
+      return `Advanced the clock by ${duration(seconds ?? 0)}.`
+    })
+  }
+  const freeze = () =>
+    action.run(async () => void (await api('post', '/test/clock', { body: { freeze: !data?.frozen } })))
+  const drain = () =>
+    action.run(async () => `Advanced the clock by ${(await api('post', '/test/clock/run', {})).moved}.`)
+
+  return (
+    <section>
+      <h2>Clock</h2>
+      {data && (
+        <>
+          <p>
+            It {data.frozen ? 'is frozen' : 'runs, and is'} at {day(data.now)}{' '}
+            {clock(data.now, data.frozen ? 's' : 'min')}.{' '}
+            <span class="soft">Delays, visibility timeouts and retention follow it. It never goes back.</span>
+          </p>
+          <form class="bar above-2" onSubmit={advance}>
+            <label>
+              By <DurationInput required initial={seconds} set={setSeconds} />
+            </label>
+            <button type="submit">Advance</button>
+            <button type="button" onClick={drain}>
+              Advance until the queues are empty
+            </button>
+            <button type="button" onClick={freeze}>
+              {data.frozen ? 'Unfreeze' : 'Freeze'}
+            </button>
+          </form>
+        </>
+      )}
+      {action.busy && <Loading text="Advancing …" />}
+      <Failure error={action.error ?? error} />
+    </section>
+  )
+}
+
+function Reset() {
+  const { run, error } = useAction()
+  const reset = (keepQueues: boolean) =>
+    run(async () => {
+      await api('post', '/test/reset', { body: { keepQueues } })
+      return keepQueues ? 'Emptied all queues.' : 'Reset the server.'
+    })
+  return (
+    <section>
+      <h2>Reset</h2>
+      <p class="soft">
+        Both remove the faults. The clock, the snapshots and what a queues file declares stay.
+      </p>
+      <div class="bar above-2">
+        <DeleteButton text="Empty all queues" question="Delete every message?" onDelete={() => reset(true)} />
+        <DeleteButton
+          text="Delete all queues and topics"
+          question="Delete them for good?"
+          onDelete={() => reset(false)}
+        />
+      </div>
+      <Failure error={error} />
+    </section>
+  )
+}

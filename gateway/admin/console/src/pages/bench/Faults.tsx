@@ -1,0 +1,133 @@
+import { useState } from 'preact/hooks'
+import { api, type BenchSchema } from '../../api/client'
+import { useAction } from '../../api/useAction'
+import { useLoad } from '../../api/useLoad'
+import { ActionDialog } from '../../dialogs/ActionDialog'
+import { Field, Input, Select } from '../../parts/controls'
+import { Failure } from '../../parts/states'
+import { dialog } from '../../state/frame'
+import { count } from '../../text/format'
+
+type Fault = BenchSchema['Fault']
+
+/** The change feed does not know the test bench, so its page asks again and again. */
+export const REFRESH = { rest: () => 3000, unfinished: () => true }
+
+const KINDS: Record<Fault['fault'], string> = {
+  duplicate: 'a message arrives twice',
+  late: 'a message arrives late',
+  out_of_order: 'newer messages overtake the oldest',
+  lost_delete: 'a deleted message returns',
+  stale_handle: 'a receipt handle fails',
+  partial_batch: 'half of a batch fails',
+  empty_poll: 'a short poll finds nothing',
+  lost_response: 'a call gets no response',
+  throttle: 'a call gets 403',
+  internal_error: 'a call gets 500',
+  unavailable: 'a call gets 503',
+  latency: 'a call begins late',
+  bad_day: 'all of these, now and then',
+}
+
+const scopeOf = ({ queue = 'every queue', account, region, action, rate = 1, count: most, delay }: Fault) =>
+  [
+    queue,
+    account,
+    region,
+    action,
+    rate < 1 && `rate ${rate}`,
+    most && `at most ${count(most, 'hit')} a queue`,
+    delay && delay !== '0s' && `delay ${delay}`,
+  ]
+    .filter(Boolean)
+    .join(', ')
+
+export function Faults() {
+  const { data, error } = useLoad('faults', signal => api('get', '/test/faults', { signal }), REFRESH)
+  const faults = data?.faults ?? []
+  const action = useAction()
+  const remove = (id: number) =>
+    action.run(async () => {
+      await api('delete', '/test/faults/{id}', { id })
+      return 'Removed the fault.'
+    })
+  const removeAll = () =>
+    action.run(async () => {
+      await api('delete', '/test/faults', {})
+      return 'Removed all faults.'
+    })
+  return (
+    <section>
+      <h2>Faults</h2>
+      <p class="soft">
+        A fault makes queues misbehave as SQS may. {data && !faults.length && 'None is set.'}
+      </p>
+      <ul>
+        {faults.map(fault => (
+          <li key={fault.id} class="bar loose">
+            <p class="grow">
+              <b>{fault.fault}</b> on {scopeOf(fault)}
+            </p>
+            <span class="soft">{count(fault.hits ?? 0, 'hit')}</span>
+            <button class="link soft" aria-label={`Remove ${fault.fault}`} onClick={() => remove(fault.id!)}>
+              Remove
+            </button>
+          </li>
+        ))}
+      </ul>
+      <div class="bar above-2">
+        <button onClick={() => dialog.set(<AddFault />)}>Add a fault</button>
+        {faults.length > 1 && <button onClick={removeAll}>Remove all</button>}
+      </div>
+      <Failure error={action.error ?? error} />
+    </section>
+  )
+}
+
+const FIELDS = [
+  ['queue', 'Queue, or a prefix and *', 'every queue', 'text'],
+  ['action', 'Action, such as SendMessage', 'every action', 'text'],
+  ['rate', 'Rate: the probability of a hit', '1', 'number'],
+  ['count', 'Max hits on each queue', 'no limit', 'number'],
+  ['delay', 'Delay, for duplicate, late and latency', 'such as 2s', 'text'],
+  ['seed', 'Seed', '0', 'number'],
+] as const
+
+function AddFault() {
+  const [fault, setFault] = useState<Fault['fault']>('duplicate')
+  const [texts, setTexts] = useState<Record<string, string>>({})
+  async function add() {
+    const given = FIELDS.filter(([key]) => texts[key]).map(([key, , , type]) => [
+      key,
+      type === 'number' ? Number(texts[key]) : texts[key],
+    ])
+    await api('post', '/test/faults', { body: { fault, ...Object.fromEntries(given) } })
+    return `Set the fault ${fault}.`
+  }
+  return (
+    <ActionDialog title="Add a fault" button="Set the fault" action={add}>
+      <Field label="Fault">
+        <Select
+          value={fault}
+          options={Object.entries(KINDS).map(
+            ([kind, meaning]) => [kind as typeof fault, `${kind}: ${meaning}`] as const,
+          )}
+          set={setFault}
+        />
+      </Field>
+      <div class="columns limits">
+        {FIELDS.map(([key, label, usual, type]) => (
+          <Field key={key} label={label}>
+            <Input
+              type={type}
+              step="any"
+              placeholder={usual}
+              value={texts[key] ?? ''}
+              set={text => setTexts({ ...texts, [key]: text })}
+            />
+          </Field>
+        ))}
+      </div>
+    </ActionDialog>
+  )
+}

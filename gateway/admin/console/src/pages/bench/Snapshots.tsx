@@ -1,0 +1,73 @@
+import { useState } from 'preact/hooks'
+import { api, fetchAll, urlOf } from '../../api/client'
+import { useAction } from '../../api/useAction'
+import { useLoad } from '../../api/useLoad'
+import { DeleteButton, Input } from '../../parts/controls'
+import { Time } from '../../parts/figures'
+import { FileButton } from '../../parts/FileButton'
+import { Failure } from '../../parts/states'
+import { count } from '../../text/format'
+import { REFRESH } from './Faults'
+
+const PATH = '/test/snapshots/{name}'
+
+export function Snapshots() {
+  const { data, error } = useLoad('snapshots', signal => api('get', '/test/snapshots', { signal }), REFRESH)
+  const [typed, setTyped] = useState('')
+  const action = useAction()
+  const act = (request: () => Promise<unknown>, done: string) =>
+    action.run(async () => {
+      await request()
+      return done
+    })
+
+  function save(event: Event) {
+    event.preventDefault()
+    act(() => api('post', PATH, { name: typed }), `Saved ${typed}.`)
+  }
+  function upload(file: File) {
+    const name = file.name.replace(/\.snapshot$/, '').replace(/[^\w.-]/g, '-')
+    const put = () =>
+      fetchAll(urlOf(PATH, { name }), { method: 'PUT', body: file }, response => response.json())
+    act(put, `Uploaded ${name}. It is ready to restore.`)
+  }
+  const isTaken = data?.snapshots.some(({ name }) => name === typed)
+
+  return (
+    <section>
+      <h2>Snapshots</h2>
+      <p class="soft">A snapshot holds all queues, topics and messages, until the server stops.</p>
+      <ul>
+        {data?.snapshots.map(({ name, saved, queues, messages }) => (
+          <li key={name} class="bar loose">
+            <p class="grow">
+              <b>{name}</b> has {count(queues, 'queue')} and {count(messages, 'message')}, saved{' '}
+              <Time at={saved} />
+            </p>
+            <DeleteButton
+              small
+              text="Restore"
+              question="Replace all queues?"
+              onDelete={() => act(() => api('post', `${PATH}/restore`, { name }), `Restored ${name}.`)}
+            />
+            <a class="button link soft" download={`${name}.snapshot`} href={urlOf(PATH, { name })}>
+              Download
+            </a>
+            <DeleteButton
+              small
+              onDelete={() => act(() => api('delete', PATH, { name }), `Deleted ${name}.`)}
+            />
+          </li>
+        ))}
+      </ul>
+      {data && (
+        <form class="bar above-2" onSubmit={save}>
+          <Input required aria-label="Name of the snapshot" placeholder="Name" value={typed} set={setTyped} />
+          <button type="submit">{isTaken ? 'Replace the snapshot' : 'Save a snapshot'}</button>
+          <FileButton text="Upload a file" set={upload} />
+        </form>
+      )}
+      <Failure error={action.error ?? error} />
+    </section>
+  )
+}

@@ -1,0 +1,30 @@
+import { signedOut } from '../../state/frame'
+import { href, param, route, shownQueue, shownTopic } from '../../state/route'
+
+const GUIDES: Record<string, string> = {
+  '/topics': 'topics',
+  '/dead': 'console#three-repairs',
+  '/consumers': 'push',
+  '/alarms': 'alarms',
+  '/recent': 'console#recent-messages',
+  '/calls': 'sqs',
+  '/bench': 'testing#time',
+}
+
+function guideOfPage() {
+  if (shownTopic()) return 'topics'
+  if (param('as') === 'history') return 'history'
+  if (shownQueue().consumer) return shownQueue().consumer === 'subscription' ? 'push' : 'lambda'
+  return GUIDES[route.get().path] ?? 'console'
+}
+
+/** Leads to the guide of the present page. */
+export function GuideLink() {
+  if (signedOut.get() || route.get().path.startsWith('/guide/')) return null
+  const [name, anchor] = guideOfPage().split('#')
+  return (
+    <a class="button link soft" href={href(`/guide/${name}`) + (anchor ? `#${anchor}` : '')}>
+      Guide
+    </a>
+  )
+}

@@ -1,0 +1,101 @@
+import { useState } from 'preact/hooks'
+import { api, type Schema } from '../../api/client'
+import { useAction } from '../../api/useAction'
+import { Sentence } from '../../parts/figures'
+import { Icon } from '../../parts/Icon'
+import { Failure } from '../../parts/states'
+import { count, exact, some } from '../../text/format'
+
+type Fault = Schema['Fault']
+
+interface Props {
+  faults: Fault[]
+  can: Schema['Can']
+}
+
+/** What is said of many queues at once. A loop has no such text: one fix ends it for all its queues. */
+const OF_MANY: Partial<Record<Fault['code'], string>> = {
+  target_missing: 'name a dead-letter queue that does not exist. The fix creates those.',
+  short_retention:
+    'keep dead letters no longer than their sources keep messages, so one can expire right after it arrives. The fix keeps them for 14 days.',
+}
+
+/** The server lists no more faults than this. The next ones appear when these are fixed. */
+const MOST = 100
+
+/** The mistakes in the wiring. One that several queues share is one line. */
+export function Faults({ faults, can }: Props) {
+  const [unfolded, setUnfolded] = useState(false)
+  const lineOf = ({ code, queue }: Fault) => (OF_MANY[code] && !unfolded ? code : code + queue)
+  const lines = [...new Set(faults.map(lineOf))]
+  return (
+    <ul class="faults">
+      {lines.map(line => (
+        <Line
+          key={line}
+          faults={faults.filter(fault => lineOf(fault) === line)}
+          can={can}
+          isPart={faults.length === MOST}
+          unfold={() => setUnfolded(true)}
+        />
+      ))}
+    </ul>
+  )
+}
+
+async function apply({ queue: name, create, update = {} }: Schema['Fix']) {
+  if (create) return `Created ${(await api('post', '/api/queues', { body: create })).name}.`
+  await api('patch', '/api/queues/{name}', { name, body: update })
+  return `Changed the settings of ${name}.`
+}
+
+/** Applies every fix that it can, so that one refusal does not hold up the rest. */
+async function applyAll(fixes: Schema['Fix'][]) {
+  const failures: Error[] = []
+  for (const fix of fixes) await apply(fix).catch(error => failures.push(error))
+  const [first] = failures
+  const done = `Fixed ${exact(fixes.length - failures.length)} of ${count(fixes.length, 'queue')}.`
+  if (!first) return done
+  first.message = `${done} ${first.message}`
+  throw first
+}
+
+function Line({ faults, can, isPart, unfold }: Props & { isPart: boolean; unfold(): void }) {
+  const { code, queue, text, fix } = faults[0]!
+  const isMany = faults.length > 1
+  const { run, error } = useAction()
+  const mend = () => run(() => (isMany ? applyAll(faults.flatMap(fault => fault.fix ?? [])) : apply(fix!)))
+  return (
+    <li class="fault">
+      <Icon name="warning" tone="warn" label="Fault" />
+      {isMany ? (
+        <p>
+          <b>
+            {isPart && 'At least '}
+            {count(faults.length, 'queue')}
+          </b>{' '}
+          (
+          {some(
+            faults.map(fault => fault.queue),
+            2,
+          )}
+          ) {OF_MANY[code]}{' '}
+          <button class="link" onClick={unfold}>
+            Show each
+          </button>
+        </p>
+      ) : (
+        <p>
+          <b>{queue}</b>
+          <Sentence text={text.slice(queue.length)} />
+        </p>
+      )}
+      {fix && (fix.create ? can.create : can.configure) && (
+        <button onClick={mend}>
+          {isMany ? `Fix ${isPart ? 'these' : 'all'} ${exact(faults.length)}` : fix.label}
+        </button>
+      )}
+      <Failure error={error} />
+    </li>
+  )
+}

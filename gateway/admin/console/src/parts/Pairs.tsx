@@ -1,0 +1,57 @@
+import { Field, Input } from './controls'
+import { Icon } from './Icon'
+
+export type Pair = [name: string, value: string]
+
+interface Props {
+  /** What a pair is, such as "tag". */
+  noun: string
+  pairs: Pair[]
+  set(pairs: Pair[]): void
+  needsValues?: boolean
+}
+
+/** Fields for any number of names with values. Their form cannot be sent with a name twice. */
+export function Pairs({ noun, pairs, set, needsValues }: Props) {
+  const isRepeated = (name: string, i: number) => pairs.findIndex(([other]) => other === name) < i
+  return (
+    <>
+      {pairs.map(([name, value], i) => (
+        <div class="pair">
+          <Field label={`Name of ${noun} ${i + 1}`}>
+            <Input
+              class="mono"
+              required
+              pattern={isRepeated(name, i) ? '(?!)' : '.*'}
+              title="Each name once"
+              value={name}
+              set={name => set(pairs.with(i, [name, value]))}
+            />
+          </Field>
+          <Field label="Value">
+            <Input
+              class="mono"
+              aria-label={`Value of ${noun} ${i + 1}`}
+              required={needsValues}
+              value={value}
+              set={value => set(pairs.with(i, [name, value]))}
+            />
+          </Field>
+          <button
+            type="button"
+            class="plain"
+            aria-label={`Remove the ${noun} ${name}`}
+            onClick={() => set(pairs.toSpliced(i, 1))}
+          >
+            <Icon name="close" />
+          </button>
+        </div>
+      ))}
+      <p>
+        <button type="button" class="link" onClick={() => set([...pairs, ['', '']])}>
+          Add a {noun}
+        </button>
+      </p>
+    </>
+  )
+}

@@ -1,0 +1,74 @@
+//go:build browser
+
+package console
+
+import (
+	"testing"
+
+	"queues/cmd/queues/demo"
+	"queues/integration/internal/harness"
+)
+
+func TestBenchIsControlled(t *testing.T) {
+	dev := &harness.Process{Args: []string{*binary, "dev", "--log-format=json"}, Env: []string{"QUEUES_LISTEN=" + anyPort, "QUEUES_ADMIN=" + anyPort}}
+	check(t, dev.Serve())
+	t.Cleanup(dev.Kill)
+	c := client{t: t, Caller: demo.Caller{Endpoint: dev.URL(), Name: "worker"}, console: dev.AdminURL()}
+	c.create("jobs", "DelaySeconds", "600")
+	c.send("jobs", "m")
+
+	// The bench takes no parameter for the region.
+	p := open(t, c.console, "/?in=us-east-1")
+	p.click("link", "Test bench")
+	p.click("button", "Freeze")
+	p.see("The clock is frozen")
+	p.fill("textbox", "By", "10m")
+	p.click("button", "Advance")
+	c.awaitCount("jobs", 1)
+	p.fill("textbox", "Name of the snapshot", "seeded")
+	p.click("button", "Save a snapshot")
+	p.see("seeded has 1 queue and 1 message")
+
+	p.click("button", "Add a fault")
+	p.fill("textbox", "Queue.*", "jobs")
+	p.fill("spinbutton", "Max hits.*", "1")
+	p.auditAs("Fault")
+	p.click("button", "Set the fault")
+	p.see("duplicate on jobs.* 0 hits")
+	c.send("jobs", "twice")
+	p.see("a queue 1 hit Remove")
+	p.auditAs("Bench")
+	p.click("button", "Remove duplicate")
+	p.see("None is set")
+
+	p.click("button", "Empty all queues")
+	p.click("button", `Delete every message\?`)
+	c.awaitCount("jobs", 0)
+	p.click("link", "Download")
+	p.chooseFile("copy.snapshot", p.saved())
+	p.see("copy has 1 queue")
+	p.click("button", "Restore")
+	p.click("button", `Replace all queues\?`)
+	p.see("Restored copy")
+	c.awaitCount("jobs", 1)
+}
+
+func TestPagesLeadToTheirGuides(t *testing.T) {
+	s := start(t, t.TempDir())
+	p := open(t, s.console, "/consumers")
+	p.see("No consumers yet")
+	p.seeNo("Test bench")
+	p.click("link", "Guide")
+	p.see("When it fails")
+	p.auditAs("Push")
+
+	p.visit("/dead")
+	p.click("link", "Guide")
+	const atTop = `id => Math.abs(document.getElementById(id)?.getBoundingClientRect().top) < 100`
+	p.until("the section on repairs", atTop, "three-repairs")
+	p.click("link", "Dismiss")
+	p.until("the section of another guide", atTop, "dismiss-a-notice")
+	p.picture("section")
+	p.visit("/guide/none")
+	p.see("There is no such file")
+}

@@ -1,0 +1,210 @@
+//go:build browser
+
+package console
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"queues/cmd/queues/demo"
+)
+
+func (p *page) auditAs(view string) { p.run(view, func(_ *testing.T, p *page) { p.audit() }) }
+
+// pick chooses the option of a list that has a value.
+func (p *page) pick(name, value string) {
+	p.t.Helper()
+	p.ask("combobox", name, `() => {
+		this.value = '`+value+`'
+		if (!this.value) throw 'it has no such option'
+		this.dispatchEvent(new Event('change'))
+	}`)
+}
+
+// chooseFile gives the page's file field a file with that content.
+func (p *page) chooseFile(name, content string) {
+	p.t.Helper()
+	path := filepath.Join(p.t.TempDir(), name)
+	check(p.t, os.WriteFile(path, []byte(content), 0o600))
+	field, err := p.timed().Element("input[type=file]")
+	check(p.t, err)
+	check(p.t, field.SetFiles([]string{path}))
+}
+
+func (c client) wantAttribute(queue, name, part string) {
+	c.t.Helper()
+	got := c.call("GetQueueAttributes", queue, demo.Args{"AttributeNames": []string{name}}).Attributes[name]
+	if !strings.Contains(got, part) {
+		c.t.Errorf("%s of %s is %q, want it to have %q", name, queue, got, part)
+	}
+}
+
+func TestTagsPolicyAndKeyAreSet(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.create("jobs")
+	s.create("other")
+	p := open(t, s.console, "/q/jobs")
+
+	p.click("button", "Access policy: none")
+	p.see("Denied: the caller did not sign", "enforces no policy")
+	p.click("button", "Start with an example")
+	p.fill("textbox", "Who.*", "arn:aws:iam::111111111111:root")
+	p.see("Allowed: the queue's policy allows it")
+	p.auditAs("Policy")
+	p.click("button", "Save")
+	p.see("Changed the access policy")
+	s.wantAttribute("jobs", "Policy", "111111111111")
+
+	p.visit("/q/jobs?settings=jobs")
+	p.click("DisclosureTriangle", "Encryption.*")
+	p.see("Messages are stored plain")
+	p.pick("Encryption", "named")
+	p.fill("textbox", "Encryption key", "billing")
+	p.fill("textbox", "Extended max delay", "3d")
+	p.see("not encrypted, because the server has no --encryption-keys", "queues:max-delay is set")
+	p.auditAs("Settings")
+	p.click("button", "Save 2 changes")
+	p.see("Max delay 3 days")
+	s.wantAttribute("jobs", "KmsMasterKeyId", "billing")
+
+	p.click("button", "Edit tags")
+	p.click("button", "Add a tag")
+	p.fill("textbox", "Name of tag 2", "team")
+	p.fill("textbox", "Value of tag 2", "shop")
+	p.auditAs("Tags")
+	p.click("button", "Remove the tag queues:max-delay")
+	p.click("button", "Save")
+	p.seeNo("Max delay")
+	p.see("Tags.*team shop")
+	p.picture("queue")
+	p.click("link", "team")
+	p.see("No queue needs you.*jobs")
+	p.seeNo("other")
+}
+
+func TestFileIsSentWithinTheLimitOfItsQueue(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.admin("POST", "/queues", `{"name":"images","tags":{"queues:max-size":"2MiB"}}`, &struct{}{})
+	p := open(t, s.console, "/q/images?send=images")
+	p.see("0 of 2,097,152 bytes")
+	p.chooseFile("huge.png", strings.Repeat("x", 3<<20))
+	p.see("huge.png, 3,145,728 of 2,097,152 bytes: too large")
+	p.click("button", "Type a body")
+	p.chooseFile("cat.png", "\x89PNG"+strings.Repeat("\x00", 1<<20))
+	p.click("button", "Add an attribute")
+	p.fill("textbox", "Attribute", "by")
+	p.fill("textbox", "Value", "Zoë 猫")
+	p.auditAs("Send")
+	p.click("button", "Send")
+	p.see("Sent cat.png to images")
+	p.click("link", "Binary, .*")
+	p.see("PNG image, 1,048,580 bytes.*89 50 4e 47", "Zoë 猫")
+	p.auditAs("Binary")
+}
+
+func TestHeadersAreSentAndNeverShown(t *testing.T) {
+	tokens := make(chan string, 1)
+	endpoint := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { tokens <- r.Header.Get("X-Token") }))
+	defer endpoint.Close()
+	c, _ := inProcess(t)
+	c.create("jobs")
+	p := open(t, c.console, "/q/jobs")
+	p.click("button", "Push to a URL")
+	p.fill("textbox", "URL", endpoint.URL)
+	p.click("button", "Add a header")
+	p.fill("textbox", "Name of header 1", "X-Token")
+	p.fill("textbox", "Value of header 1", "private")
+	p.auditAs("Subscribe")
+	p.click("button", "Subscribe")
+	p.click("button", "Done")
+
+	// A change of something else keeps them.
+	p.click("button", "Edit")
+	p.see("It sends the headers X-Token")
+	p.fill("textbox", "Batch timeout", "0")
+	p.click("button", "Save")
+	p.click("button", "Send a test")
+	p.see("Test: answered")
+	if got := <-tokens; got != "private" {
+		t.Errorf("the endpoint got the header %q, want private", got)
+	}
+}
+
+func TestTopicIsChanged(t *testing.T) {
+	c, _ := inProcess(t)
+	c.admin("POST", "/topics", `{"name":"news"}`, &struct{}{})
+	p := open(t, c.console, "/t/news")
+	p.click("button", "Settings")
+	p.fill("textbox", "Display name", "News")
+	p.auditAs("Settings")
+	p.click("button", "Save")
+	p.see("Changed the settings of news")
+	p.click("button", "Tags")
+	p.fill("textbox", "Name of tag 1", "team")
+	p.click("button", "Save")
+	p.has("link", "team=")
+	p.click("button", "Access policy")
+	p.click("button", "Start with an example")
+	p.see("Denied.*statement 1")
+	p.click("button", "Save")
+	p.see("Changed the access policy of news")
+
+	p.click("button", "Add a subscriber")
+	p.pick("Type", "url")
+	p.auditAs("Subscriber")
+	p.pick("Type", "function")
+	p.fill("textbox", "Function", "resize")
+	p.click("button", "Subscribe")
+	p.click("button", "Edit the subscription of .*resize")
+	p.fill("textbox", "Filter, if any", `{"kind": ["photo"]}`)
+	p.click("button", "Save")
+	p.see(`attributes match {"kind":\["photo"\]}`)
+	p.auditAs("Topic")
+}
+
+func TestUpstreamIsAddedAndRemoved(t *testing.T) {
+	aws := start(t, t.TempDir())
+	s := startWithEnv(t, []string{"AWS_ACCESS_KEY_ID=server", "AWS_SECRET_ACCESS_KEY=any"}, t.TempDir())
+	aws.create("jobs")
+	s.create("jobs")
+	p := open(t, s.console, "/q/jobs")
+	p.click("button", "Add an upstream")
+	p.fill("textbox", "Queue URL", aws.Endpoint+"/000000000000/jobs")
+	p.fill("textbox", "Region", "us-east-1")
+	p.auditAs("Add")
+	p.click("button", "Add the upstream")
+	p.see("Stage proxy")
+	p.click("button", "Change the profile")
+	p.fill("textbox", "Region", "us-east-1")
+	p.click("button", "Save")
+	p.see("Changed the upstream of jobs")
+	p.picture("queue")
+	p.click("button", "Remove the upstream")
+	p.click("button", `Remove it\?`)
+	p.has("button", "Add an upstream")
+}
+
+func TestOneLineFixesManyQueues(t *testing.T) {
+	c, _ := inProcess(t)
+	names := []string{"a", "b", "c"}
+	for _, name := range names {
+		c.deadLetter(name, "m")
+	}
+	p := open(t, c.console, "/wiring")
+	p.see(`3 queues \(.* and 1 more\) keep dead letters`)
+	p.auditAs("Wiring")
+	p.click("button", "Fix all 3")
+	p.see("Fixed 3 of 3 queues")
+	for _, name := range names {
+		c.wantAttribute(name+"-dlq", "MessageRetentionPeriod", "1209600")
+	}
+
+	// The worker whose receives made the dead letters is a consumer.
+	p.click("link", "Consumers")
+	p.see("3 in all.*poller worker active")
+	p.auditAs("Pollers")
+}
