@@ -67,6 +67,9 @@ func TestTranslate(t *testing.T) {
 		engine.InvalidEndpoint:      {protocol.InternalFailure, ""},
 		engine.UpstreamNotFound:     {protocol.InternalFailure, ""},
 		engine.InvalidUpstream:      {protocol.InternalFailure, ""},
+		engine.AlarmNotFound:        {protocol.InternalFailure, ""},
+		engine.ChannelNotFound:      {protocol.InternalFailure, ""},
+		engine.InvalidAlarm:         {protocol.InternalFailure, ""},
 		engine.DataCorrupt:          {protocol.InternalFailure, ""},
 		engine.DataUnusable:         {protocol.InternalFailure, ""},
 	}
