@@ -19,6 +19,8 @@ type bench struct {
 	settings
 	// server is the binary under test, self this program.
 	server, self string
+	// baseline is the binary that stands for a server without history; empty for server.
+	baseline string
 	// dir is the run's temporary folder, on the same disk as the working
 	// directory.
 	dir      string

@@ -58,6 +58,10 @@ const (
 	rowConsoleOpen   = "console-open"
 	rowConsoleBusy   = "console-busy"
 
+	rowAlarmsBusy   = "alarms-busy"
+	rowAlarmsIdle   = "alarms-idle"
+	rowHistoryRange = "history-range"
+
 	rowPushCPU    = "push-cpu"
 	rowPushDelay  = "push-delay"
 	rowPushMemory = "push-memory"
@@ -89,6 +93,8 @@ var cases = []benchCase{
 	{title: "many busy queues", rows: []string{rowQueues}, run: measureBusyQueues},
 	{title: "very many queues", rows: []string{rowManyQueues, rowManyCounts, rowManyList, rowManyMemory}, run: measureVeryManyQueues},
 	{title: "the console", rows: []string{rowConsoleClosed, rowConsoleOpen, rowConsoleBusy}, run: measureConsole},
+	{title: "alarms on busy queues", rows: []string{rowAlarmsBusy}, run: measureBusyAlarms},
+	{title: "alarms and history at rest", rows: []string{rowAlarmsIdle, rowHistoryRange}, run: measureMonitoringAtRest},
 	{title: "groups", rows: []string{rowFIFO, rowGrouped}, run: measureGroups},
 	{title: "a locked group", rows: []string{rowLocked}, run: measureLockedGroup},
 	{
