@@ -66,6 +66,7 @@ func TestEveryCodeIsExplained(t *testing.T) {
 	adminOnly := []engine.Code{
 		engine.BodyGone, engine.MessageInFlight, engine.MessageNotInFlight, engine.RecordChanged,
 		engine.TopicNotFound, engine.TopicSubscriptionNotFound, engine.TooManySubscriptions, engine.TooManyFilters, engine.UpstreamNotFound,
+		engine.AlarmNotFound, engine.ChannelNotFound,
 	}
 	for code := range engine.Code(math.MaxUint8) {
 		e := jsonapi.Translate(&engine.Error{Code: code})

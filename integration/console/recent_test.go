@@ -42,7 +42,7 @@ func TestRecentSaysWhatBecameOfAMessage(t *testing.T) {
 		t.Fatalf("got status %d for a binary message", status)
 	}
 	p.visit("/recent")
-	p.see(`files \d+ bytes visible.*jobs.fifo refund 17`)
+	p.see(`files Binary, 2 bytes visible.*jobs.fifo refund 17`)
 	p.visit("/q/files?state=recent")
 	p.click("button", "Send again")
 	p.see("cannot send it again")
