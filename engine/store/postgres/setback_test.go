@@ -176,3 +176,22 @@ func TestRegistryCatchesUpBeyondTheHorizon(t *testing.T) {
 		t.Errorf("the registry has %v", all)
 	}
 }
+
+// Each restart finds a dump in the database's place.
+func TestHistoryOutlivesRestores(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	h := harness(1, Options{URL: server.URL()})
+	used := false
+	storetest.SixteenMonths(t, storetest.Harness{
+		Features: h.Features,
+		Open: func(_ testing.TB, data string, clock engine.Clock, report engine.ReportFunc) engine.Store {
+			if used {
+				restoredDump(t, server, nil)()
+				succeed(t, server.Exec(t.Context(), "drop schema former cascade"))
+			}
+			used = true
+			return h.Open(t, data, clock, report)
+		},
+	})
+}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/store/storetest"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 )
 
@@ -317,4 +318,29 @@ func TestOnRestoreChangesRecordsAndKeepsTheExpiryGrace(t *testing.T) {
 	if err != nil || next.Version <= put.Version {
 		t.Errorf("the record of version %d got %d, %v; want a newer one", put.Version, next.Version, err)
 	}
+}
+
+// Each restart ends in another folder, into which a backup was restored.
+func TestHistoryOutlivesRestores(t *testing.T) {
+	t.Parallel()
+	h := harness(nil)
+	var dir string
+	storetest.SixteenMonths(t, storetest.Harness{
+		Features: h.Features,
+		Open: func(_ testing.TB, data string, clock engine.Clock, report engine.ReportFunc) engine.Store {
+			if dir == "" {
+				dir = data
+				return h.Open(t, dir, clock, report)
+			}
+			original := &fixture{t: t, o: Options{Dir: dir, Clock: clock, Sync: Off}}
+			original.open()
+			path := original.backup()
+			original.finish()
+			dir = filepath.Join(t.TempDir(), "restored")
+			if err := Restore(t.Context(), path, Options{Dir: dir, Clock: clock, Sync: Off}); err != nil {
+				t.Fatal(err)
+			}
+			return h.Open(t, dir, clock, report)
+		},
+	})
 }

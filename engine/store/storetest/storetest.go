@@ -166,6 +166,12 @@ func Walk(t *testing.T, h Harness, seed uint64) {
 	runWalk(t, h, cmp.Or(*walkSeed, seed), steps)
 }
 
+// SixteenMonths runs only the test of that name, which checks a long history. It opens the data five times,
+// so a harness can put a restore between the months.
+func SixteenMonths(t *testing.T, h Harness) {
+	runTest(t, h, test{run: testPointsOfSixteenMonths})
+}
+
 // runTest runs one test from the opening of its store to the check.
 func runTest(t testing.TB, h Harness, tc test) {
 	e := newEnv(t, h)
