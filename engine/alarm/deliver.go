@@ -27,7 +27,11 @@ const (
 // so it gets them in order, and holds up no other.
 var outboxName = engine.QueueName{Namespace: engine.Namespace{Account: "alarms", Region: "/alarms"}, Name: "notifications.fifo"}
 
-var outboxSettings = engine.Settings{Retention: 14 * 24 * time.Hour, VisibilityTimeout: time.Minute}
+// outboxSettings turn encryption off, so that an alarm can tell of a disabled key. A notification
+// has only names, figures and notices, which are readable in the store anyway.
+var outboxSettings = engine.Settings{
+	Retention: 14 * 24 * time.Hour, VisibilityTimeout: time.Minute, Extra: map[string]string{engine.ExtraManagedKey: "false"},
+}
 
 // IsOutbox reports whether a queue is the hidden one of this package, as it makes it.
 func IsOutbox(q *engine.Queue) bool {

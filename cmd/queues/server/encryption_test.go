@@ -126,6 +126,26 @@ func TestRecentForgetsWhenAKeyIsDisabled(t *testing.T) {
 	}
 }
 
+func TestAnAlarmTellsThatTheServersKeyIsDisabled(t *testing.T) {
+	t.Parallel()
+	got := make(chan string, 10)
+	webhook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, req *http.Request) {
+		body, _ := io.ReadAll(req.Body)
+		got <- string(body)
+	}))
+	defer webhook.Close()
+	r := run(t, keyed(t))
+	r.want(t, "CreateQueue", `{"QueueName":"q"}`, 200, "")
+	r.ask(t, "PUT /api/channels/team", `{"url":"`+webhook.URL+`"}`, 200, "")
+	r.changeKeys(t, "disable", "server")
+	r.ask(t, "PUT /api/alarms/trouble", `{"notices":"all","notify":["team"]}`, 200, "")
+	r.ask(t, "POST /test/clock", `{"advance":"1m"}`, 200, "")
+	r.ask(t, "GET /api/alarms", "", 200, `"state":"firing"`)
+	if notification := <-got; !strings.Contains(notification, "key_unavailable") {
+		t.Errorf("got %s, want the notice of the key", notification)
+	}
+}
+
 func TestPurgeKeepsWhatItCannotSave(t *testing.T) {
 	t.Parallel()
 	r := run(t, keyed(t))
