@@ -20,6 +20,8 @@ type alarmPlanner struct {
 	channels map[alarm.Name]alarm.Channel
 	// writes are in an order in which no alarm lacks its channel.
 	writes []alarmWrite
+	// newTopics are those to which a channel will begin to publish.
+	newTopics []topic.Name
 }
 
 type alarmWrite struct {
@@ -140,6 +142,9 @@ func (p *alarmPlanner) planChannel(name alarm.Name, want alarm.Destination) {
 	if have.Topic != want.Topic {
 		change.Differences = append(change.Differences, Difference{Setting: "topic", Server: have.Topic, File: want.Topic})
 	}
+	if want.Topic != "" && have.Topic != want.Topic {
+		p.newTopics = append(p.newTopics, topic.Name{Namespace: name.Namespace, Name: want.Topic})
+	}
 	if have.URL != want.URL {
 		change.Differences = append(change.Differences, secretDifference("url", have.URL, want.URL))
 	}
@@ -232,6 +237,16 @@ func (p *alarmPlanner) dropChannel(name alarm.Name) {
 			p.rejectOn(change.Subject(), "it cannot be pruned: the alarm %s notifies it", a.Name.Name)
 		}
 	}
+}
+
+// authorizeChannels keeps a caller from having the server publish where the caller may not.
+func (p *alarmPlanner) authorizeChannels(ctx context.Context) error {
+	for _, name := range p.newTopics {
+		if err := p.allowedOnTopic(ctx, p.topics.accessTo(name), engine.ActionSend); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (p *alarmPlanner) applyAlarms(ctx context.Context) error {

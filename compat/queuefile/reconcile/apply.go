@@ -80,6 +80,9 @@ func (p *planner) authorize(ctx context.Context) error {
 			}
 		}
 	}
+	if err := p.alarming.authorizeChannels(ctx); err != nil {
+		return err
+	}
 	return p.topics.authorizeTopics(ctx)
 }
 

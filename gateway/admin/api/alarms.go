@@ -5,8 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"queues/engine"
 	"queues/engine/alarm"
 	"queues/engine/monitor"
+	"queues/engine/topic"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )
@@ -160,7 +162,13 @@ func putChannel(a *API, r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	c, secret, err := a.o.Alarms.PutChannel(r.ctx, alarmIn(r), in, alarm.Owner{})
+	name := alarmIn(r)
+	if in.Topic != "" { // the server will publish for the caller
+		if _, err := a.o.Topics.Open(r.ctx, r.who, engine.ActionSend, topic.Name(r.named(in.Topic))); err != nil {
+			return nil, err
+		}
+	}
+	c, secret, err := a.o.Alarms.PutChannel(r.ctx, name, in, alarm.Owner{})
 	if err != nil {
 		return nil, err
 	}

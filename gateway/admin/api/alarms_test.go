@@ -64,6 +64,19 @@ func TestAlarms(t *testing.T) {
 	e.do("POST", "/api/channels/team/test", nil).fails(404, "channel_not_found")
 }
 
+func TestAChannelNeedsTheRightToPublishToItsTopic(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true, api: withFiles}.start(t)
+	e.as("*").do("POST", "/api/topics", `{"name":"ops"}`).status(201)
+	const file = "channels: {declared: {topic: ops}}"
+	scraper := e.as("queue:Operate")
+	scraper.do("PUT", "/api/channels/put", `{"topic":"ops"}`).fails(403, "access_denied")
+	scraper.apply(file).fails(403, "access_denied")
+	publisher := e.as("queue:Operate", "sns:Publish")
+	publisher.do("PUT", "/api/channels/put", `{"topic":"ops"}`).status(200)
+	publisher.apply(file).has("changes.#", 1)
+}
+
 func TestAlarmsOfAFile(t *testing.T) {
 	t.Parallel()
 	e := setup{keys: true, api: withFiles}.start(t)
