@@ -56,16 +56,20 @@ func getHistory(a *API, r *request) (any, error) {
 		return nil, csv.NewWriter(r.stream("text/csv; charset=utf-8", g.Name.Name+"-history.csv")).WriteAll(historyTable(series))
 	}
 	h := historyOf(series)
-	return &h, a.addAlarmMarks(r, g.Name, series, &h)
+	return &h, a.addAlarmMarks(r, g.Queue, series, &h)
 }
 
 // addAlarmMarks adds them for a caller who may see alarms.
-func (a *API) addAlarmMarks(r *request, queue engine.QueueName, series history.Series, h *apitypes.QueueHistory) error {
+func (a *API) addAlarmMarks(r *request, q *engine.Queue, series history.Series, h *apitypes.QueueHistory) error {
 	if !r.operator {
 		return nil
 	}
 	end := series.Periods[len(series.Periods)-1].Start.Add(series.Step)
-	marks, err := a.o.Alarms.Marks(r.ctx, queue, series.Periods[0].Start, end)
+	start := series.Periods[0].Start
+	if start.Before(q.Created) { // an alarm knows only the name, which an earlier queue may have had
+		start = q.Created
+	}
+	marks, err := a.o.Alarms.Marks(r.ctx, q.Name, start, end)
 	for _, m := range marks {
 		h.Marks = append(h.Marks, apitypes.Mark{At: stamp(m.At), Kind: alarmMarkKinds[m.State], Alarm: m.Alarm})
 	}

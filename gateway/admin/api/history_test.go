@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"queues/engine/alarm"
 )
 
 func TestHistory(t *testing.T) {
@@ -28,4 +30,20 @@ func TestHistory(t *testing.T) {
 	for _, wrong := range []string{"from=yesterday", "from=1h&to=2h", "from=2030-01-01T00:00:00Z", "from=0001-01-01T00:00:00Z", "step=0s", "step=99999d"} {
 		e.do("GET", "/api/queues/q/history?"+wrong, "").status(400)
 	}
+}
+
+func TestHistoryHasNoAlarmsOfAnEarlierQueue(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q")
+	e.do("PUT", "/api/alarms/empty", `{"queues":"q","metric":"visible","below":1}`).status(200)
+	fired := e.engine.Notified(alarm.Changes())
+	e.alarms.Start()
+	<-fired
+	e.alarms.Close()
+	e.get("/api/queues/q/history").has("marks.#", 1)
+	e.do("DELETE", "/api/queues/q?confirm=q", nil).status(204)
+	e.elapse(2 * time.Minute)
+	e.create("q")
+	e.get("/api/queues/q/history").has("marks", "[]")
 }
