@@ -31,14 +31,14 @@ type RollUp struct {
 func (s *Store) Points(ctx context.Context, p engine.PointsParams) (engine.PointsResult, error) {
 	return onQueue(ctx, s, p.Queue, func(e *Entry, result *engine.PointsResult) error {
 		return s.driver.View(ctx, ForInspection, func(from Reader) (err error) {
-			*result, err = s.readPoints(from, e.Number, p)
+			*result, err = readPoints(s, from, e.Number, p)
 			return err
 		})
 	})
 }
 
 // readPoints joins the blocks, the minutes that have rows, and the open one.
-func (s *Store) readPoints(from Reader, queue rules.Number, p engine.PointsParams) (none engine.PointsResult, _ error) {
+func readPoints(s *Store, from Reader, queue rules.Number, p engine.PointsParams) (none engine.PointsResult, _ error) {
 	states, err := from.States([]rules.Number{queue})
 	switch {
 	case err != nil:
@@ -114,10 +114,10 @@ func (t *Transaction) rollUp(queues []*rules.Queue) {
 
 // rollUpOf takes all rows of a queue's minutes, and its last blocks in each resolution.
 func rollUpOf(q *rules.Queue, minutes []codec.Minute, blocks [][]codec.Block) RollUp {
-	change := RollUp{Queue: q.Number, Before: q.RollUpBefore()}
-	q.RolledUp(0)
+	change := RollUp{Queue: q.Number, Before: q.History().RollUpBefore()}
+	q.History().RolledUp(0)
 	if i := slices.IndexFunc(minutes, func(m codec.Minute) bool { return m.Number >= change.Before }); i >= 0 {
-		q.RolledUp(minutes[i].Number)
+		q.History().RolledUp(minutes[i].Number)
 		minutes = minutes[:i]
 	}
 	if len(minutes) == 0 {

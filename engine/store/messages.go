@@ -92,7 +92,8 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (result eng
 	}
 	result = claim.Result(s.noteDamage(e))
 	if len(result.Messages) == 0 && result.More && claim.Advanced() {
-		s.reportReady(e) // all its messages were left out, and a long poll must try the next ones
+		// All its messages were left out, and a long poll must try the next ones.
+		s.o.Report([]engine.Report{{Queue: e.ID, Ready: 1}})
 	}
 	return result, nil
 }
@@ -112,8 +113,6 @@ func (s *Store) readRest(ctx context.Context, receive *call, claim *rules.Claim)
 	}
 	return failure
 }
-
-func (s *Store) reportReady(e *Entry) { s.o.Report([]engine.Report{{Queue: e.ID, Ready: 1}}) }
 
 // takeOnce lets a receive that is tried again reuse the memory that the last attempt reserved.
 type takeOnce struct {

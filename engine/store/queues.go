@@ -162,7 +162,7 @@ func (c catalog) updateQueue(q *rules.Queue, p *engine.UpdateQueueParams) (*engi
 	}
 	e := &Entry{Queue: updated, Number: q.Number, Revision: must(c.t.driver.NextNumber())}
 	if p.Touch && !reflect.DeepEqual(updated.Settings, q.Settings) {
-		q.Mark(engine.Configured)
+		q.History().Mark(engine.Configured)
 	}
 	q.Configure(updated, e.Revision)
 	c.add(CatalogChange{Op: Updated, Entry: e, At: q.Now()})

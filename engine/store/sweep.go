@@ -73,7 +73,7 @@ func sweepCall(due []DueQueue) *call {
 			switch {
 			case err == nil && q.Stored().SweepAt == d.At:
 				q.Sweep()
-				if q.NeedsRollUp() {
+				if q.History().NeedsRollUp() {
 					withOldMinutes = append(withOldMinutes, q)
 				}
 			case err == nil || engine.ErrorCode(err) == engine.QueueNotFound: // somebody was quicker

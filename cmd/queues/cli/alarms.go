@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"time"
 
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/engine/alarm"
@@ -76,18 +77,19 @@ func (s *session) printCauses(a *apitypes.Alarm) {
 		s.out.Say(terminal.Alert, "%s fires for %s more.", a.Name, number(more))
 	}
 	if a.Silence != nil {
-		s.out.Say(terminal.Plain, "%s", s.silenceOf(a))
+		s.out.Say(terminal.Plain, "%s", describeSilence(a, s.clock))
 	}
 }
 
-func (s *session) silenceOf(a *apitypes.Alarm) string {
+// describeSilence says who has silenced the alarm, and until when. clock formats the time.
+func describeSilence(a *apitypes.Alarm, clock func(time.Time) string) string {
 	switch {
 	case a.Silence == nil:
 		return a.Name + " is not silenced."
 	case a.Silence.Until.IsZero():
 		return fmt.Sprintf("%s is silenced by %s until it is ok again.", a.Name, a.Silence.By)
 	}
-	return fmt.Sprintf("%s is silenced by %s until %s.", a.Name, a.Silence.By, s.clock(a.Silence.Until.Time))
+	return fmt.Sprintf("%s is silenced by %s until %s.", a.Name, a.Silence.By, clock(a.Silence.Until.Time))
 }
 
 type addAlarmCommand struct {
@@ -175,7 +177,7 @@ func (c *silenceCommand) Run(ctx context.Context, s *session) (err error) {
 		err = s.Send(ctx, http.MethodPut, path, apitypes.NewSilence{ForSeconds: int64(c.For)}, &got)
 	}
 	if err == nil {
-		s.done(got, "%s", s.silenceOf(&got.v))
+		s.done(got, "%s", describeSilence(&got.v, s.clock))
 	}
 	return err
 }

@@ -53,7 +53,8 @@ func FuzzBlock(f *testing.F) {
 	f.Add(stored)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		points, err := Block{BlockKey: BlockKey{Step: 1, Start: 60}, Data: data}.Unpack(nil)
-		if blocks := Pack(engine.ByMinute, points); err == nil && len(blocks) != 1 {
+		blocks := Pack(engine.ByMinute, points)
+		if err == nil && len(blocks) != 1 {
 			t.Errorf("one block became %d", len(blocks))
 		}
 	})

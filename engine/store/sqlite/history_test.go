@@ -63,7 +63,8 @@ func TestHistoryOfABusyQueueFitsInAMegabyte(t *testing.T) {
 		t.Errorf("got %d bytes and %v, want 1 MB at most", bytes, err)
 	}
 	got, err := f.Points(t.Context(), engine.PointsParams{Queue: q.ID, Resolution: engine.ByHour, From: now.Add(-engine.ByHour.Kept())})
-	if want := int(engine.ByHour.Kept() / time.Hour); err != nil || len(got.Points) < want {
+	want := int(engine.ByHour.Kept() / time.Hour)
+	if err != nil || len(got.Points) < want {
 		t.Errorf("got %d hours and %v, want %d", len(got.Points), err, want)
 	}
 }

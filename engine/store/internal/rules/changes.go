@@ -80,7 +80,7 @@ func rowChange(existed, exists bool) RowChange {
 // a new commit waits for the standby. So with replicated such an answer writes the state.
 func (q *Queue) Changes(replicated bool) Changes {
 	w := &q.rows
-	minute := q.record()
+	minute := q.History().record()
 	c := Changes{
 		Queue: q.Number, Kind: q.Kind, Now: q.now, Before: &q.stored, Assumed: w.memos.assumed,
 		Messages: w.changedMessages, Bodies: q.bodies, Minute: minute, Report: q.report,

@@ -198,7 +198,7 @@ func (s sender) resend(m *Message, to *Queue, n engine.NewMessage) engine.Sent {
 		n.Dedup = n.ID.String()
 	}
 	s.q.remove(m)
-	s.q.Mark(engine.Redriven)
+	s.q.History().Mark(engine.Redriven)
 	s.q.setOrphaned(n.Large, false)
 	sent := sender{to}.store(n)
 	line{to}.update()
