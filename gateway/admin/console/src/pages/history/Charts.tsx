@@ -64,7 +64,7 @@ export function Charts({ queue, history }: { queue: Queue; history: History }) {
   }
 
   return (
-    <section class="history" aria-label="History">
+    <section class="charts" aria-label="History">
       <div class="axis soft" aria-hidden>
         {series.ticks(from, to).map(tick => (
           <span style={{ left: placeOf(tick.at) }}>{tick.text}</span>
