@@ -21,7 +21,7 @@ var views = []struct {
 	{"Queues", "/", nil, "3 queues need you"},
 	{"Queue", "/q/payments", nil, "have provider stripe-eu.*came back.*order A-.*payments-worker"},
 	{"QueueOnHold", "/q/newsletter?find=reader4001", nil, "It is on hold.*reader40019"},
-	{"History", "/q/payments?as=history&from=1h", nil, "in steps of 1 min.*Sent.*Came back"},
+	{"History", "/q/payments?as=history&from=1h", nil, "in steps of 1 min.*Sent.*Returned"},
 	{"NoQueue", "/q/nothing", nil, "There is no queue nothing"},
 	{"Message", "/", []string{"link See message"}, "What happened.*Received, 4 of 5"},
 	{"DeadLetters", "/dead", nil, "436 dead letters"},

@@ -148,7 +148,7 @@ function Row({ queue, history, name, at }: RowProps) {
           {metric.label}
           {name === 'deadLettered' && queue.deadLetters && (
             <>
-              {' in '}
+              {' to '}
               <QueueLink name={queue.deadLetters.queue} />
             </>
           )}
