@@ -17,14 +17,15 @@ func TestHistoryShowsAndZooms(t *testing.T) {
 
 	p := open(t, s.console, "/q/jobs")
 	p.click("link", "History")
-	p.see("in steps of 2 min", "Sent 3 in all", "Visible 3 highest", "None in this range: delayed", "Shaded: no server ran", "The queue was purged")
+	p.see("in steps of 2 min", "Sent 3 since", "Visible 3 at its peak", "Bytes sent 16 bytes")
+	p.see("None in this range: delayed", "Shaded: no server ran", "The queue was purged")
 	p.click("link", "15 months")
-	p.see("in steps of 12 h", "Sent 3 in all")
+	p.see("in steps of 12 h", "Sent 3 since")
 
 	box := p.timed().MustElement(".pointer").MustShape().Box()
 	p.tab.Mouse.MustMoveTo(box.X+box.Width*0.99, box.Y+10).MustDown(proto.InputMouseButtonLeft)
 	p.tab.Mouse.MustMoveTo(box.X+box.Width-0.1, box.Y+10).MustUp(proto.InputMouseButtonLeft)
-	p.see("in steps of 1 h", "Sent 3 in all")
+	p.see("in steps of 1 h", "Sent 3 since")
 
 	p.timed().MustElement(".pointer").MustFocus()
 	p.press(input.Enter)

@@ -47,6 +47,13 @@ export function size(bytes: number): string {
   return bytes % 2 ** 20 ? `${exact(bytes / 1024)} KiB` : `${exact(bytes / 2 ** 20)} MiB`
 }
 
+/** An amount of data, rounded: 41.3 KiB. */
+export function bytes(n: number): string {
+  const units = ['KiB', 'MiB', 'GiB', 'TiB']
+  const power = Math.min(units.length, Math.floor(Math.log2(n) / 10))
+  return power < 1 ? count(n, 'byte') : unbroken(`${(n / 1024 ** power).toFixed(1)} ${units[power - 1]}`)
+}
+
 /** RFC 3339, or milliseconds since 1970. */
 export type Moment = string | number
 

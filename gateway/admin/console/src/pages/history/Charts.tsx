@@ -3,6 +3,7 @@ import type { Schema } from '../../api/client'
 import { AlertMe } from '../../dialogs/AlertMe'
 import { closeDialog } from '../../dialogs/Dialog'
 import { QueueLink } from '../../parts/figures'
+import { Icon } from '../../parts/Icon'
 import { dialog } from '../../state/frame'
 import { go, here } from '../../state/route'
 import type { Queue } from '../queue/queue'
@@ -135,9 +136,9 @@ function Row({ queue, history, name, at }: RowProps) {
     if (isSum)
       return [
         format(series.total(values)),
-        top ? `in all, first ${when(values.findIndex(Boolean))}` : 'in all',
+        top ? `since ${when(values.findIndex(Boolean))}` : 'in all',
       ]
-    return [format(top), top ? `highest, ${when(values.indexOf(top))}` : 'highest']
+    return [format(top), top ? `at its peak, ${when(values.indexOf(top))}` : 'throughout']
   }
   const [figure, about] = reading()
 
@@ -158,16 +159,17 @@ function Row({ queue, history, name, at }: RowProps) {
         </p>
         {queue.can.operate && name !== 'deadArrived' && (
           <button
-            class="link"
+            class="plain soft"
+            title="Alert me when…"
             aria-label={`Alert me when… ${metric.label}`}
             onClick={() => dialog.set(<AlertMe queue={queue.name} metric={name} onClose={closeDialog} />)}
           >
-            Alert me when…
+            <Icon name="bell" />
           </button>
         )}
       </div>
       <svg
-        class={metric.tone ?? 'soft'}
+        class={`${metric.tone ?? 'soft'} ${metric.of}`}
         viewBox={`0 0 ${values.length} ${series.HEIGHT}`}
         preserveAspectRatio="none"
         role="img"

@@ -29,7 +29,7 @@ export function HistoryPage({ queue }: { queue: Queue }) {
         <ViewTabs queue={queue} current="history" />
       </Head>
       <Notice queue={queue} />
-      <div class="bar">
+      <div class="bar above-4">
         <nav class="tabs grow" aria-label="Range">
           {Object.entries(RANGES).map(([from, text]) => (
             <a
@@ -41,9 +41,9 @@ export function HistoryPage({ queue }: { queue: Queue }) {
             </a>
           ))}
         </nav>
-        <span class="soft">Drag across a chart to zoom in.</span>
-        <a download href={href(`/api/queues/${name}/history`, { ...query, format: 'csv' })}>
-          CSV
+        <span class="soft">Drag across a chart to zoom in. {queue.can.operate && 'A bell sets an alarm.'}</span>
+        <a class="button" download href={href(`/api/queues/${name}/history`, { ...query, format: 'csv' })}>
+          Save as CSV
         </a>
       </div>
       {data ? <Failure error={error} /> : <Pending error={error} />}
@@ -67,7 +67,7 @@ function Marks({ history: { marks, stepSeconds } }: { history: Schema['QueueHist
   const [shown, setShown] = useState(SHOWN_MARKS)
   if (!marks.length) return null
   return (
-    <section class="above-2">
+    <section class="above-4">
       <h2>What happened</h2>
       <ul class="marks">
         {marks

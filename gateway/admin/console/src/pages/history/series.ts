@@ -1,6 +1,6 @@
 // What the charts of a history show, and their arithmetic.
 
-import { age, clock, DAY, day, figure, HOUR, MINUTE } from '../../text/format'
+import { age, bytes, clock, DAY, day, figure, HOUR, MINUTE } from '../../text/format'
 
 /** Null is a time in which no server ran, or before the queue. */
 export type Values = (number | null)[]
@@ -27,7 +27,7 @@ export const METRICS = {
   deadLettered: { label: 'Dead-lettered', of: 'sums', tone: 'dead' },
   deadArrived: { label: 'Dead letters arrived', of: 'sums', tone: 'dead' },
   expired: { label: 'Expired', of: 'sums', tone: 'dead' },
-  sentBytes: { label: 'Bytes sent', of: 'sums' },
+  sentBytes: { label: 'Bytes sent', of: 'sums', format: bytes },
 } satisfies Record<string, Metric>
 
 export type MetricName = keyof typeof METRICS
@@ -76,7 +76,8 @@ export function ticks(from: number, to: number): { at: number; text: string }[] 
   for (; +date < to; date.setSeconds(date.getSeconds() + seconds)) {
     const time = clock(+date, 'min')
     const year = seconds > 30 * DAY ? ` ${date.getFullYear()}` : ''
-    if (+date >= from) all.push({ at: +date, text: time === '00:00' ? day(+date) + year : time })
+    const hasRoom = to - +date > (to - from) / 20
+    if (+date >= from && hasRoom) all.push({ at: +date, text: time === '00:00' ? day(+date) + year : time })
   }
   return all
 }
