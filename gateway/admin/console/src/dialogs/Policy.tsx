@@ -81,6 +81,7 @@ function Explain({ of, policy, firstAction }: { of: Resource; policy: string; fi
     event.key === 'Enter' && event.target instanceof HTMLInputElement && event.preventDefault()
   return (
     <div class="fields" onKeyDown={stayOpen}>
+      <h3>Try it: who may do what?</h3>
       <Field label="Who: a principal's name, an ARN, or anonymous">
         <Input class="mono" value={who} set={setWho} />
       </Field>
