@@ -3,8 +3,9 @@ import { api, type Schema } from '../../api/client'
 import { useLoad } from '../../api/useLoad'
 import { Head } from '../../parts/Head'
 import { Failure, Pending } from '../../parts/states'
+import { now } from '../../state/live'
 import { here, href, param } from '../../state/route'
-import { period } from '../../text/format'
+import { DAY, period } from '../../text/format'
 import { Notice } from '../queue/Notice'
 import type { Queue } from '../queue/queue'
 import { ViewTabs } from '../queue/ViewTabs'
@@ -14,10 +15,18 @@ import { momentOf } from './series'
 const RANGES = { '1h': '1 h', '6h': '6 h', '24h': '24 h', '7d': '7 d', '30d': '30 d', '457d': '15 months' }
 const REFRESH_MS = 15_000
 
+/** A day, or the shortest longer range that shows how the queue's notice began. */
+function defaultRange({ notice }: Queue): keyof typeof RANGES {
+  const days = notice?.since ? (now.get() - Date.parse(notice.since)) / 1000 / DAY : 0
+  if (days < 1) return '24h'
+  if (days < 7) return '7d'
+  return days < 30 ? '30d' : '457d'
+}
+
 /** What happened in a queue, over a range that the URL holds. */
 export function HistoryPage({ queue }: { queue: Queue }) {
   const { name } = queue
-  const query = { from: param('from') ?? '24h', to: param('to') }
+  const query = { from: param('from') ?? defaultRange(queue), to: param('to') }
   const { data, error } = useLoad(
     [name, query],
     signal => api('get', '/api/queues/{name}/history', { name, query, signal }),
@@ -41,7 +50,9 @@ export function HistoryPage({ queue }: { queue: Queue }) {
             </a>
           ))}
         </nav>
-        <span class="soft">Drag across a chart to zoom in. {queue.can.operate && 'A bell sets an alarm.'}</span>
+        <span class="soft">
+          Drag across a chart to zoom in. {queue.can.operate && 'A bell sets an alarm.'}
+        </span>
         <a class="button" download href={href(`/api/queues/${name}/history`, { ...query, format: 'csv' })}>
           Save as CSV
         </a>
