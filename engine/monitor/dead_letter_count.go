@@ -52,11 +52,15 @@ func (mon *Monitor) countDeadLetters(ctx context.Context, q *Queue) error {
 	}
 	found := deadLetterCount{version: q.dlq.version, dismissed: q.Queue.Dismissed.DeadLetters}
 	seen := map[uint64]bool{}
+	var last time.Time
 	count := func(m *engine.Peeked) {
 		if !seen[m.Sequence] && m.Source == q.Queue.Name && m.Arrived.After(found.dismissed) {
 			found.Count++
 			if found.Since.IsZero() || m.Arrived.Before(found.Since) {
 				found.Since = m.Arrived
+			}
+			if m.Arrived.After(last) {
+				last = m.Arrived
 			}
 		}
 		seen[m.Sequence] = true
@@ -65,6 +69,9 @@ func (mon *Monitor) countDeadLetters(ctx context.Context, q *Queue) error {
 		sawAll, err := readEnd(ctx, grant, newest, count)
 		if err != nil {
 			return err
+		}
+		if newest { // later ones than those at the old end may lie in the unread middle
+			found.Last = last
 		}
 		found.OrMore = !sawAll && int64(len(seen)) < q.dlq.messages
 		if sawAll {

@@ -159,6 +159,9 @@ func deadLetters(q Queue, now time.Time) *Notice {
 	switch {
 	case now.Sub(pending.Since) >= time.Hour:
 		text += " since " + timestamp(pending.Since)
+		if !pending.Last.IsZero() {
+			text += fmt.Sprintf(". The last of them arrived at %s, %s ago", timestamp(pending.Last), Age(now.Sub(pending.Last)))
+		}
 	case q.OneConsumer:
 		text += " in the last hour, all from the same consumer"
 	default:

@@ -61,6 +61,8 @@ type PendingDeadLetters struct {
 	OrMore bool
 	// Since is when the first arrived there.
 	Since time.Time
+	// Last is when the last arrived there, zero for not known.
+	Last time.Time
 }
 
 // Activity counts what happened to messages.

@@ -45,7 +45,8 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 			e.clock.Advance(2 * time.Minute)
 			e.get(q).has("notice.code", "dead_letters", "notice.text", "19 messages became dead letters in the last hour.", "died", 0, "diedHour", 19)
 			e.clock.Advance(59 * time.Minute)
-			e.get(q).has("notice.text", "19 messages became dead letters since 2026-03-04T03:00:30Z.", "diedHour", 0, "deadLetters.count", 19)
+			e.get(q).has("notice.text", "19 messages became dead letters since 2026-03-04T03:00:30Z. "+
+				"The last of them arrived at 2026-03-04T03:00:30Z, 1 h 1 min ago.", "diedHour", 0, "deadLetters.count", 19)
 		},
 		"DeadLettersUntilHandled": func(e *env) {
 			e.letDie("q", 12)
