@@ -1,6 +1,6 @@
 import { api, type Schema } from '../../api/client'
 import { useLoad, type Loaded } from '../../api/useLoad'
-import { Chart, minuteAt, MINUTES, pointed } from '../../parts/Chart'
+import { Chart, minuteAt, pointed } from '../../parts/Chart'
 import { Failure, Loading } from '../../parts/states'
 import { filtered, go, route } from '../../state/route'
 import { useStore } from '../../state/store'
@@ -50,28 +50,10 @@ export function Shared({
   queue: Queue
   shared: Loaded<Schema['Shared']>
 }) {
-  const at = useStore(pointed)
-  const arrivals = queue.isDeadLetterQueue ? queue.history.arrived : queue.history.sent
   return (
     <aside aria-label="What they share" class={queue.isDeadLetterQueue ? 'letters' : ''}>
       <h2>What they share</h2>
-      <Chart
-        bars
-        values={arrivals}
-        least={1}
-        tone={queue.isDeadLetterQueue ? 'dead' : ''}
-        label="Arrivals a minute in the last hour"
-      />
-      <p class="bar soft">
-        {at === undefined ? (
-          <>
-            <span class="grow">{minuteAt(0)}</span>
-            {minuteAt(MINUTES - 1)}
-          </>
-        ) : (
-          `${exact(arrivals?.[at] ?? 0)} arrived at ${minuteAt(at)}`
-        )}
-      </p>
+      <LastHour queue={queue} />
       {data?.fields.map(field => (
         <fieldset key={field.kind + field.path}>
           <legend class="cut">{labelOf(field)}</legend>
@@ -93,6 +75,29 @@ export function Shared({
       )}
       <Failure error={error} />
     </aside>
+  )
+}
+
+/** The arrivals of the last hour, if there were any. */
+function LastHour({ queue }: { queue: Queue }) {
+  const at = useStore(pointed)
+  const arrivals = queue.isDeadLetterQueue ? queue.history.arrived : queue.history.sent
+  if (!arrivals?.some(Boolean)) return null
+  return (
+    <>
+      <Chart
+        bars
+        values={arrivals}
+        least={1}
+        tone={queue.isDeadLetterQueue ? 'dead' : ''}
+        label="Arrivals a minute in the last hour"
+      />
+      <p class="soft">
+        {at === undefined
+          ? 'Arrivals in the last hour'
+          : `${exact(arrivals[at] ?? 0)} arrived at ${minuteAt(at)}`}
+      </p>
+    </>
   )
 }
 

@@ -160,9 +160,9 @@ export function Triage({ queue }: { queue: Queue }) {
                   </label>
                 )
               }
-              columns={<th class="num">Arrived</th>}
+              columns={<th class="num arrived">Arrived</th>}
               cells={row => (
-                <td class="num soft">{row.gone ? 'gone' : <Time short at={row.arrived ?? row.sent} />}</td>
+                <td class="num soft">{row.gone ? 'gone' : <Time at={row.arrived ?? row.sent} />}</td>
               )}
               empty={
                 <>
