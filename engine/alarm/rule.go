@@ -192,7 +192,7 @@ func (r Rule) Condition() string {
 	}
 	switch {
 	case r.isSum():
-		return text + " in " + diagnose.Period(r.window())
+		return text + " within " + diagnose.Period(r.window())
 	case r.ForSeconds > 0:
 		return text + " for " + diagnose.Period(r.pendingTime())
 	}

@@ -40,6 +40,7 @@ func TestAlarmIsMadeSilencedAndDeleted(t *testing.T) {
 	p.fill("textbox", "Webhook URL.*", webhook.URL+"/T0K3N")
 	p.picture("dialog")
 	p.click("button", "Create the alarm")
+	p.see("The test reached the webhook")
 	p.see("1 alarm fires", "Any queue: visible above 1. Notifies webhook", "payments since .*: 2 visible", "webhook ok "+webhook.URL)
 	p.seeNo("T0K3N")
 	<-fired

@@ -69,7 +69,8 @@ function Form({ queue, metric, alarm, onClose, list }: Props & { list: Schema['A
       if (test?.error)
         throw new Error(`The alarm is saved, but a test did not reach the webhook: ${test.error}.`)
       onClose()
-      return saved.warning ?? `The alarm ${name} fires on ${saved.condition}.`
+      const outcome = saved.warning ?? `The alarm ${name} fires on ${saved.condition}.`
+      return test ? `${outcome} The test reached the webhook.` : outcome
     })
   const choose = (channel: string, chosen: boolean) =>
     setNotify(chosen ? [...notify, channel] : notify.filter(other => other !== channel))
