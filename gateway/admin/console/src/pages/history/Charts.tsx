@@ -132,12 +132,9 @@ function Row({ queue, history, name, at }: RowProps) {
 
   function reading(): [figure: string, about: string] {
     const top = series.highest(values)
-    if (at !== undefined) return [values[at] == null ? '–' : format(values[at]), when(at)]
+    if (at !== undefined) return [values[at] == null ? '–' : format(values[at]), `at ${when(at)}`]
     if (isSum)
-      return [
-        format(series.total(values)),
-        top ? `since ${when(values.findIndex(Boolean))}` : 'in all',
-      ]
+      return [format(series.total(values)), top ? `since ${when(values.findIndex(Boolean))}` : 'in all']
     return [format(top), top ? `at its peak, ${when(values.indexOf(top))}` : 'throughout']
   }
   const [figure, about] = reading()
