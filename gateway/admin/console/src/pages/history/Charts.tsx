@@ -3,6 +3,7 @@ import type { Schema } from '../../api/client'
 import { AlertMe } from '../../dialogs/AlertMe'
 import { closeDialog } from '../../dialogs/Dialog'
 import { QueueLink } from '../../parts/figures'
+import { Icon } from '../../parts/Icon'
 import { dialog } from '../../state/frame'
 import { go, here } from '../../state/route'
 import type { Queue } from '../queue/queue'
@@ -64,7 +65,7 @@ export function Charts({ queue, history }: { queue: Queue; history: History }) {
   }
 
   return (
-    <section class="history" aria-label="History">
+    <section class="charts" aria-label="History">
       <div class="axis soft" aria-hidden>
         {series.ticks(from, to).map(tick => (
           <span style={{ left: placeOf(tick.at) }}>{tick.text}</span>
@@ -131,13 +132,10 @@ function Row({ queue, history, name, at }: RowProps) {
 
   function reading(): [figure: string, about: string] {
     const top = series.highest(values)
-    if (at !== undefined) return [values[at] == null ? '–' : format(values[at]), when(at)]
+    if (at !== undefined) return [values[at] == null ? '–' : format(values[at]), `at ${when(at)}`]
     if (isSum)
-      return [
-        format(series.total(values)),
-        top ? `in all, first ${when(values.findIndex(Boolean))}` : 'in all',
-      ]
-    return [format(top), top ? `highest, ${when(values.indexOf(top))}` : 'highest']
+      return [format(series.total(values)), top ? `since ${when(values.findIndex(Boolean))}` : 'in all']
+    return [format(top), top ? `at its peak, ${when(values.indexOf(top))}` : 'throughout']
   }
   const [figure, about] = reading()
 
@@ -148,7 +146,7 @@ function Row({ queue, history, name, at }: RowProps) {
           {metric.label}
           {name === 'deadLettered' && queue.deadLetters && (
             <>
-              {' in '}
+              {' to '}
               <QueueLink name={queue.deadLetters.queue} />
             </>
           )}
@@ -158,16 +156,17 @@ function Row({ queue, history, name, at }: RowProps) {
         </p>
         {queue.can.operate && name !== 'deadArrived' && (
           <button
-            class="link"
+            class="plain soft"
+            title="Alert me when…"
             aria-label={`Alert me when… ${metric.label}`}
             onClick={() => dialog.set(<AlertMe queue={queue.name} metric={name} onClose={closeDialog} />)}
           >
-            Alert me when…
+            <Icon name="bell" />
           </button>
         )}
       </div>
       <svg
-        class={metric.tone ?? 'soft'}
+        class={`${metric.tone ?? 'soft'} ${metric.of}`}
         viewBox={`0 0 ${values.length} ${series.HEIGHT}`}
         preserveAspectRatio="none"
         role="img"
