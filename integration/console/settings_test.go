@@ -41,3 +41,12 @@ func TestWiringCutsNoName(t *testing.T) {
 			.filter(e => e.innerText && (e.scrollWidth > e.clientWidth + 1 || e.scrollHeight > e.clientHeight + 2)).map(e => 'cut: ' + e.innerText)`)
 	}
 }
+
+// All pages share one style sheet, so a new page's class can squeeze the first page's columns.
+func TestListOfQueuesKeepsANameOnOneLine(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.create("shipping-labels")
+	p := open(t, s.console, "/")
+	p.see("shipping-labels")
+	p.report("wide", `() => [...document.querySelectorAll('.queues .name')].filter(e => e.offsetHeight > 30).map(e => 'wraps: ' + e.innerText)`)
+}

@@ -134,10 +134,7 @@ function Row({ queue, history, name, at }: RowProps) {
     const top = series.highest(values)
     if (at !== undefined) return [values[at] == null ? '–' : format(values[at]), when(at)]
     if (isSum)
-      return [
-        format(series.total(values)),
-        top ? `since ${when(values.findIndex(Boolean))}` : 'in all',
-      ]
+      return [format(series.total(values)), top ? `since ${when(values.findIndex(Boolean))}` : 'in all']
     return [format(top), top ? `at its peak, ${when(values.indexOf(top))}` : 'throughout']
   }
   const [figure, about] = reading()
@@ -169,7 +166,7 @@ function Row({ queue, history, name, at }: RowProps) {
         )}
       </div>
       <svg
-        class={`${metric.tone ?? 'soft'} ${metric.of}`}
+        class={metric.tone ?? 'soft'}
         viewBox={`0 0 ${values.length} ${series.HEIGHT}`}
         preserveAspectRatio="none"
         role="img"

@@ -41,8 +41,14 @@ export function HistoryPage({ queue }: { queue: Queue }) {
             </a>
           ))}
         </nav>
-        <span class="soft">Drag across a chart to zoom in. {queue.can.operate && 'A bell sets an alarm.'}</span>
-        <a class="button" download href={href(`/api/queues/${name}/history`, { ...query, format: 'csv' })}>
+        <span class="soft">
+          Drag across a chart to zoom in. {queue.can.operate && 'A bell sets an alarm.'}
+        </span>
+        <a
+          class="button not-phone"
+          download
+          href={href(`/api/queues/${name}/history`, { ...query, format: 'csv' })}
+        >
           Save as CSV
         </a>
       </div>
