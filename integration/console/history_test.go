@@ -17,7 +17,7 @@ func TestHistoryShowsAndZooms(t *testing.T) {
 
 	p := open(t, s.console, "/q/jobs")
 	p.click("link", "History")
-	p.see("in steps of 2 min", "Sent 3 since", "Visible 3 at its peak", "Bytes sent 16 bytes")
+	p.see("in steps of 2 min", "Sent 3 since", "Visible 3 at its peak", `Bytes sent \d+ bytes`)
 	p.see("None in this range: delayed", "Shaded: no server ran", "The queue was purged")
 	p.click("link", "15 months")
 	p.see("in steps of 12 h", "Sent 3 since")

@@ -48,5 +48,6 @@ func TestListOfQueuesKeepsANameOnOneLine(t *testing.T) {
 	s.create("shipping-labels")
 	p := open(t, s.console, "/")
 	p.see("shipping-labels")
+	p.resize(1100, 900, 1)
 	p.report("wide", `() => [...document.querySelectorAll('.queues .name')].filter(e => e.offsetHeight > 30).map(e => 'wraps: ' + e.innerText)`)
 }
