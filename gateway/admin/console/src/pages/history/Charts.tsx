@@ -166,7 +166,7 @@ function Row({ queue, history, name, at }: RowProps) {
         )}
       </div>
       <svg
-        class={`${metric.tone ?? 'soft'} ${metric.of}`}
+        class={metric.tone ?? 'soft'}
         viewBox={`0 0 ${values.length} ${series.HEIGHT}`}
         preserveAspectRatio="none"
         role="img"
