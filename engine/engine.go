@@ -36,6 +36,8 @@ type Options struct {
 	Wakeups *Wakeups
 	// Nodes counts the nodes that serve the store; nil for an embedded store.
 	Nodes NodeCount
+	// RateShares is the one that the store was given; nil for equal shares of QueueRates.
+	RateShares *RateShares
 	// InFlightLimit bounds the messages of one queue in flight. Zero means
 	// 120,000.
 	InFlightLimit int64
@@ -88,7 +90,7 @@ func New(store Store, o Options) *Engine {
 		clock:       stepped(o.Clock),
 		wakeups:     o.Wakeups,
 		sealer:      newSealers(o.Clock, store.Secret()),
-		rateBuckets: Limiter[rateKey]{Nodes: o.Nodes},
+		rateBuckets: Limiter[rateKey]{Nodes: o.Nodes, Shares: o.RateShares},
 		sweeper:     newSweeper(store.Sweep, o.Clock, o.Log, o.Wakeups, o.Wakeups.workSignals[Sweeping]),
 		mover:       newSweeper(store.Move, o.Clock, o.Log, nil, o.Wakeups.workSignals[Moving]),
 		parked:      make(chan struct{}, o.MaxParked),

@@ -29,8 +29,10 @@ type Rate struct {
 // its memory follows the keys in use, and it needs no timer. The zero value is
 // ready and safe for concurrent use.
 type Limiter[K comparable] struct {
-	// Nodes share each rate equally: this limiter allows one node's share.
+	// Nodes share each rate: this limiter allows one node's share.
 	Nodes NodeCount
+	// Shares makes that share follow the traffic. With nil all shares are equal.
+	Shares *RateShares
 
 	mu      sync.Mutex
 	buckets map[K]bucket
@@ -39,6 +41,8 @@ type Limiter[K comparable] struct {
 }
 
 type bucket struct {
+	// id is zero until the key is shared with other nodes.
+	id    RateID
 	rate  Rate
 	nodes int
 	// full is when the bucket has all its tokens again.
@@ -48,7 +52,7 @@ type bucket struct {
 }
 
 // Take spends a token and returns zero, or spends nothing and returns how long the
-// caller should wait. A key whose rate or share has changed starts with a full bucket.
+// caller should wait. A key whose rate or number of nodes has changed starts with a full bucket.
 func (l *Limiter[K]) Take(key K, rate Rate, now time.Time) time.Duration {
 	return l.take(key, rate, now, payNow)
 }
@@ -80,9 +84,19 @@ func (l *Limiter[K]) take(key K, rate Rate, now time.Time, pay payment) time.Dur
 	b := l.buckets[key]
 	nodes := l.Nodes.get()
 	if b.rate != rate || b.nodes != nodes || !b.full.After(now) {
-		b = bucket{rate: rate, nodes: nodes, full: now}
+		b = bucket{id: b.id, rate: rate, nodes: nodes, full: now}
 	}
-	wait := b.take(now, pay)
+	divisor := float64(nodes)
+	if nodes > 1 && l.Shares != nil {
+		if b.id == 0 {
+			b.id = rateIDOf(key)
+		}
+		if pay != payOwed {
+			l.Shares.count(b.id, rate)
+		}
+		divisor = l.Shares.divisor(b.id, nodes)
+	}
+	wait := b.take(now, pay, divisor)
 	l.buckets[key] = b
 	return wait
 }
@@ -91,14 +105,17 @@ func (l *Limiter[K]) take(key K, rate Rate, now time.Time, pay payment) time.Dur
 // single node.
 func (l *Limiter[K]) Sharing() string {
 	if nodes := l.Nodes.get(); nodes > 1 {
-		return fmt.Sprintf(", which %d nodes share equally", nodes)
+		return fmt.Sprintf(", which %d nodes share", nodes)
 	}
 	return ""
 }
 
-func (b *bucket) take(now time.Time, pay payment) time.Duration {
-	interval := time.Second * time.Duration(b.nodes) / time.Duration(b.rate.PerSecond)
-	next := b.full.Add(-interval * time.Duration((cmp.Or(b.rate.Burst, b.rate.PerSecond)-1)/b.nodes))
+// take allows the rate and the burst divided by divisor. A new divisor leaves the bucket as
+// full as it was, so shares that change grant no new bursts.
+func (b *bucket) take(now time.Time, pay payment, divisor float64) time.Duration {
+	interval := time.Duration(float64(time.Second) * divisor / float64(b.rate.PerSecond))
+	spare := float64(cmp.Or(b.rate.Burst, b.rate.PerSecond)-1) / divisor
+	next := b.full.Add(-interval * time.Duration(spare))
 	if !next.After(now) || pay == payOwed {
 		if pay != payLater {
 			b.full = b.full.Add(interval)

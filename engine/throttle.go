@@ -9,7 +9,7 @@ import (
 
 // QueueRates limit a queue's sends per second, and separately its receives, by
 // kind. Zero means no limit. A batch counts once, as does a waiting receive.
-// Each live node allows an equal share.
+// Each live node allows a share; see [RateShares].
 type QueueRates struct{ Standard, FIFO int }
 
 // rateKey is the sends or the receives of one queue.

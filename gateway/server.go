@@ -67,8 +67,9 @@ type Options struct {
 	// Busy, if set, reports whether a payload of this size would now be rejected for
 	// overload. Large bodies are then rejected unread. It must not block.
 	Busy func(bytes int64) bool
-	// Nodes share the rate of each access key equally.
-	Nodes engine.NodeCount
+	// Nodes share the rate of each access key: by RateShares, or equally if that is nil.
+	Nodes      engine.NodeCount
+	RateShares *engine.RateShares
 }
 
 // Server serves one port. Make one with [New].
@@ -127,6 +128,7 @@ func New(o Options) *Server {
 	}
 	s.transfers, s.abortTransfers = context.WithCancel(context.Background())
 	s.keyRates.Nodes = o.Nodes
+	s.keyRates.Shares = o.RateShares
 	s.memory.limit = s.limits.MaxMemory
 	s.unverified = newUnverifiedBudget(s.limits.MaxMemory / 8)
 	s.conns = newConnections(s.limits)

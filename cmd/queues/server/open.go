@@ -83,6 +83,7 @@ func (s *Server) openEngine(wakeups *engine.Wakeups, hasScripts bool) (err error
 		Audit:         s.output.auditLog(s.config),
 		Wakeups:       wakeups,
 		Nodes:         s.nodes,
+		RateShares:    &s.rateShares,
 		Encrypts:      s.encrypted.Encrypts,
 		NoKeyFile:     s.credentials.encryptionKeys == nil,
 		MaxParked:     c.MaxWaiting,
@@ -148,6 +149,7 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 		Drain:          s.drain,
 		Busy:           s.store.Busy,
 		Nodes:          s.nodes,
+		RateShares:     &s.rateShares,
 		Limits:         gateway.Limits{MaxBody: int64(c.MaxBody), MaxMemory: int64(c.MaxMemory), MaxConnections: c.MaxConnections},
 	})
 	if c.PortsStay {

@@ -53,7 +53,8 @@ type Server struct {
 	store     store
 	encrypted *encryption.Store
 	// nodes counts the servers that share the store. It is nil for SQLite.
-	nodes engine.NodeCount
+	nodes      engine.NodeCount
+	rateShares engine.RateShares
 	// fatal receives the store's unrecoverable error.
 	fatal chan error
 

@@ -94,6 +94,7 @@ func (s *Server) openDatabase(ctx context.Context, wakeups *engine.Wakeups) (*po
 	o.NoListen = s.config.NoListen
 	o.ExpiryGrace = ExpiryGrace
 	o.Wakeups = wakeups
+	o.RateShares = &s.rateShares
 	o.Version = Version()
 	o.Report = wakeups.Report
 	o.OnCommit = s.onCommit()

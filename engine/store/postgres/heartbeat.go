@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"maps"
 	"slices"
@@ -80,6 +81,7 @@ func (h *heartbeat) once(ctx context.Context) {
 	if h.away = err != nil; !h.away {
 		err = h.catchUp(ctx)
 	}
+	err = errors.Join(err, h.reportDemand(ctx))
 	if err != nil && ctx.Err() == nil {
 		h.driver.log.Debug("a heartbeat failed", slog.Any("error", err))
 	}

@@ -138,7 +138,11 @@ func (l *listener) hear(payload string) {
 		return
 	}
 	b, ok := decodeNotification(l.driver.Secret(), payload)
-	if !ok || b.from == l.id {
+	if !ok {
+		l.hearDemand(payload)
+		return
+	}
+	if b.from == l.id {
 		return
 	}
 	if len(b.reports) > 0 {

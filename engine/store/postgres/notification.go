@@ -64,26 +64,40 @@ func (b notification) encode(secret [32]byte) string {
 	// Values of a fixed size always encode.
 	body, _ := binary.Append(nil, binary.BigEndian, packedHead{b.from, b.about})
 	body, _ = binary.Append(body, binary.BigEndian, reports)
-	return base64.RawStdEncoding.EncodeToString(append(signNotification(secret, body), body...))
+	return signedPayload(secret, notificationFormat, body)
 }
 
-func signNotification(secret [32]byte, body []byte) []byte {
+func signature(secret [32]byte, format string, body []byte) []byte {
 	mac := hmac.New(sha256.New, secret[:])
-	mac.Write([]byte(notificationFormat))
+	mac.Write([]byte(format))
 	mac.Write(body)
 	return mac.Sum(nil)[:signatureBytes]
 }
 
+func signedPayload(secret [32]byte, format string, body []byte) string {
+	return base64.RawStdEncoding.EncodeToString(append(signature(secret, format, body), body...))
+}
+
+// verifiedBody reports false for a payload that no node has sent in that format.
+func verifiedBody(secret [32]byte, format, payload string) ([]byte, bool) {
+	raw, err := base64.RawStdEncoding.DecodeString(payload)
+	if err != nil || len(raw) < signatureBytes {
+		return nil, false
+	}
+	body := raw[signatureBytes:]
+	return body, hmac.Equal(raw[:signatureBytes], signature(secret, format, body))
+}
+
 // decodeNotification reports false for a payload that no node has sent.
 func decodeNotification(secret [32]byte, payload string) (notification, bool) {
-	raw, err := base64.RawStdEncoding.DecodeString(payload)
-	if err != nil || len(raw) < signatureBytes || !hmac.Equal(raw[:signatureBytes], signNotification(secret, raw[signatureBytes:])) {
+	raw, ok := verifiedBody(secret, notificationFormat, payload)
+	if !ok {
 		return notification{}, false
 	}
 	var head packedHead
-	size, err := binary.Decode(raw[signatureBytes:], binary.BigEndian, &head)
+	size, err := binary.Decode(raw, binary.BigEndian, &head)
 	b := notification{from: head.From, about: head.About}
-	for raw = raw[signatureBytes+size:]; err == nil && len(raw) > 0; raw = raw[size:] {
+	for raw = raw[size:]; err == nil && len(raw) > 0; raw = raw[size:] {
 		var r packedReport
 		size, err = binary.Decode(raw, binary.BigEndian, &r)
 		b.reports = append(b.reports, engine.Report{

@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"encoding/base64"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -17,7 +16,7 @@ func FuzzNotification(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) {
 		secret := [32]byte{1}
 		signed := func(by [32]byte) string {
-			return base64.RawStdEncoding.EncodeToString(append(signNotification(by, body), body...))
+			return signedPayload(by, notificationFormat, body)
 		}
 		for _, forged := range []string{string(body), signed([32]byte{2})} {
 			if _, ok := decodeNotification(secret, forged); ok {
