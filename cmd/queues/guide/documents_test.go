@@ -189,3 +189,19 @@ func TestGuidesAndConsoleUseTheWordsOfSQS(t *testing.T) {
 		}
 	}
 }
+
+// The example's files are tested with HAProxy, and the guide is not.
+func TestGuideQuotesTheExampleCluster(t *testing.T) {
+	example := read(t, "cmd/queues/package/cluster/haproxy.cfg") + read(t, "cmd/queues/package/cluster/cells.cfg")
+	blocks := regexp.MustCompile("(?ms)^```haproxy\n(.*?)^```").FindAllStringSubmatch(read(t, "cmd/queues/guide/scaling.md"), -1)
+	if len(blocks) == 0 {
+		t.Fatal("scaling.md quotes nothing")
+	}
+	for _, block := range blocks {
+		for line := range strings.Lines(block[1]) {
+			if !strings.Contains(example, line) {
+				t.Errorf("the example lacks this line of scaling.md: %s", line)
+			}
+		}
+	}
+}
