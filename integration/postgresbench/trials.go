@@ -24,6 +24,7 @@ func trials() []trial {
 		{"topics", topics},
 		{"nodes", twoNodes},
 		{"far", far},
+		{"cells", twoCells},
 		{"empty", emptyReceives},
 		{"deep", deep},
 		{"idle", besideIdle},
