@@ -89,7 +89,8 @@ func TestNodesReportNothingFarFromARate(t *testing.T) {
 	}
 	c.reports = 0
 	c.second(quiet)
-	if kept := len(c.limiters[0].Shares.heard); c.reports != 0 || kept != 0 {
+	kept := len(c.limiters[0].Shares.heard)
+	if c.reports != 0 || kept != 0 {
 		t.Errorf("%d reports were sent and %d kept, want none", c.reports, kept)
 	}
 }

@@ -20,7 +20,8 @@ const queueRate = 90
 // rate that they grant together, once bursts are spent and shares have settled.
 func grantedShare(t *testing.T, nodes ...int) float64 {
 	t.Helper()
-	const settling, measuring = 6 * time.Second, 4 * time.Second
+	const settling = 6 * time.Second
+	const measuring = 4 * time.Second
 	from := time.Now().Add(settling)
 	var granted atomic.Int64
 	var callers sync.WaitGroup

@@ -25,6 +25,7 @@ func trials() []trial {
 		{"nodes", twoNodes},
 		{"far", far},
 		{"cells", twoCells},
+		{"rates", rateShare},
 		{"empty", emptyReceives},
 		{"deep", deep},
 		{"idle", besideIdle},
