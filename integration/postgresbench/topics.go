@@ -3,7 +3,6 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,13 +15,7 @@ import (
 // topics compares publishes with a send. Most of a publish's work is above the store, so this
 // trial calls real servers.
 func topics(b *bench) []row {
-	dir, err := os.MkdirTemp("", "postgresbench")
-	if !b.ok(err) {
-		return nil
-	}
-	binary := filepath.Join(dir, "queues")
-	b.ends = append(b.ends, func() error { return os.RemoveAll(dir) })
-	b.ok(harness.Build(b.ctx, ".", binary))
+	binary := b.build()
 	signing := b.serve(binary)
 	unsigned := b.serve(binary, fanout.UnsignedFlag)
 	shapes := append([]fanout.Shape{{}}, fanout.Shapes...)
@@ -57,6 +50,18 @@ func topics(b *bench) []row {
 	return rows
 }
 
+// build returns the path of a new build of the server.
+func (b *bench) build() string {
+	dir, err := os.MkdirTemp("", "postgresbench")
+	if !b.ok(err) {
+		return ""
+	}
+	binary := filepath.Join(dir, "queues")
+	b.ends = append(b.ends, func() error { return os.RemoveAll(dir) })
+	b.ok(harness.Build(b.ctx, ".", binary))
+	return binary
+}
+
 // served is a server in a process of its own, with a connection for each caller.
 type served struct {
 	b     *bench
@@ -68,7 +73,7 @@ type served struct {
 func (b *bench) serve(binary string, flags ...string) *served {
 	s := &served{b: b}
 	b.schemas++
-	args := []string{binary, "serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--store=" + b.server.URL(), fmt.Sprint("--store-schema=s", b.schemas)}
+	args := []string{binary, "serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--store=" + b.server.URL(), "--store-schema=" + b.schema()}
 	p := &harness.Process{Args: append(args, flags...)}
 	if !b.ok(nil) || !b.ok(p.Serve()) {
 		return s
