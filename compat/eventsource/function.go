@@ -149,7 +149,11 @@ func DefaultSettings() consumer.Settings {
 
 // WorkerLimits returns the settings that hold for the function's queue and its topics together.
 func (f Function) WorkerLimits() consumer.WorkerLimits {
-	return consumer.WorkerLimits{RequestTimeout: cmp.Or(f.RequestTimeout, defaultTimeout), MaxConcurrency: cmp.Or(f.MaxConcurrency, MaxConcurrency)}
+	return consumer.WorkerLimits{
+		RequestTimeout: cmp.Or(f.RequestTimeout, defaultTimeout),
+		MaxConcurrency: cmp.Or(f.MaxConcurrency, MaxConcurrency),
+		PerNode:        f.MaxConcurrency == 0 && f.StopGroupAfter == 0,
+	}
 }
 
 // ConsumerSettings returns the settings of the function's consumer. It fails for an invalid filter.

@@ -91,11 +91,12 @@ func (c *consumer) run() {
 	var l *lease
 	for alive := true; alive; {
 		spec := c.spec.Load()
+		workers, workersChanged, usesWorkers := workersOf(spec.Target)
 		if needed := c.registry.leaseFor(c, spec); needed != l {
+			c.assign(false, "") // the dispatcher has the old lease
 			l.leave(c)
 			l = needed
 		}
-		workers, workersChanged, usesWorkers := workersOf(spec.Target)
 		canDeliver := !usesWorkers || workers > 0
 		l.want(c, canDeliver)
 		held, standbyReason := l.held(c.clock.Now())

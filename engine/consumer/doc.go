@@ -16,9 +16,12 @@
 //     receives respect that, and no redrive moves the message. A consumer that stops groups
 //     claims without the redrive, so no message overtakes if the server is killed before
 //     that write.
-//   - All consumers that can run on any node share one lease, so renewals do not grow with
-//     their number. The lease only limits concurrency. The claim prevents two holders of
-//     one message.
+//   - Consumers that can run on any node are hashed into 16 leases, so renewals do not grow with
+//     their number. The nodes share those leases out (spread.go). A lease keeps a consumer's
+//     concurrency, rate and backoff in one node's memory. The claim prevents two holders of one
+//     message, and keeps FIFO order. The price: nodes get equal numbers of leases, not equal
+//     work, and a lease moves only if its batches end within five seconds.
+//   - Workers need a lease only for a limit over all nodes, or to stop groups.
 //   - Three events cause no notification and are polled: a send to a ready FIFO group, the
 //     removal of a stopped group's first message, and the expiry of a lease.
 //   - State changes are stored. The delivery history is not.

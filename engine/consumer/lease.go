@@ -1,7 +1,6 @@
 package consumer
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -10,13 +9,15 @@ import (
 	"github.com/google/uuid"
 
 	"queues/engine"
+	"queues/engine/internal/fairshare"
 )
 
 const (
 	// A lease lasts leaseTerm. Its holder stops claiming leaseMargin before the end.
 	leaseTerm   = 10 * time.Second
 	leaseMargin = 2 * time.Second
-	// The holder renews after leaseRenewal. Other nodes retry after leaseRetry.
+	// The holder renews after leaseRenewal. Other nodes retry after leaseRetry, or after
+	// leaseRenewal if they have their share.
 	leaseRenewal = 3 * time.Second
 	leaseRetry   = time.Second
 )
@@ -27,6 +28,8 @@ type lease struct {
 	registry *Registry
 	params   engine.LeaseParams
 	wake     chan struct{}
+	// share is nil for a lease that follows the workers.
+	share *fairshare.Lease
 	// users are the consumers that may want it. The registry's lock guards them.
 	users map[*consumer]bool
 
@@ -41,12 +44,9 @@ type lease struct {
 
 // leaseFor returns the lease that a consumer needs. It lasts until the consumer calls leave.
 func (r *Registry) leaseFor(c *consumer, spec *Spec) *lease {
-	if spec.Temporary || r.engine.Embedded() {
+	name, isSpread := leaseName(spec)
+	if name == "" || spec.Temporary || r.engine.Embedded() {
 		return nil
-	}
-	name := "consumers"
-	if t, ok := spec.Target.(WorkerTarget); ok {
-		name = "consumer/" + cmp.Or(t.pool().id, spec.ID)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -55,6 +55,9 @@ func (r *Registry) leaseFor(c *consumer, spec *Spec) *lease {
 		l = &lease{
 			registry: r, params: engine.LeaseParams{Name: name, Holder: uuid.NewString(), For: leaseTerm},
 			wake: make(chan struct{}, 1), users: map[*consumer]bool{}, consumers: map[*consumer]bool{},
+		}
+		if isSpread {
+			l.share = r.spread.Add()
 		}
 		r.leases[name] = l
 		spawn(r.engine.Clock(), &r.background, l.run)
@@ -126,9 +129,11 @@ func (l *lease) held(now time.Time) (held bool, standbyReason string) {
 func (l *lease) run() {
 	ctx := l.registry.writing.ctx
 	clock := l.registry.engine.Clock()
+	defer l.share.Remove()
 	requested := false
 	var leaseFreed <-chan struct{}
 	for next := (time.Time{}); await(ctx, clock, next, l.wake, leaseFreed); {
+		l.letOthersAskFirst(ctx, clock, leaseFreed)
 		leaseFreed = l.registry.engine.Notified(engine.FreeLeases)
 		l.mu.Lock()
 		if !l.yieldUntil.After(clock.Now()) {
@@ -146,6 +151,10 @@ func (l *lease) run() {
 		} else if requested {
 			l.release()
 		}
+		if wanted && l.share.Offer(clock.Now()) {
+			l.handOver(ctx, clock)
+			next = clock.Now()
+		}
 		requested = wanted
 		if !wanted && l.forgetIfUnused() {
 			return
@@ -162,7 +171,7 @@ func (l *lease) acquire(ctx context.Context, clock engine.Clock) time.Time {
 	defer cancel()
 	start := clock.Now()
 	had, _ := l.held(start)
-	has, err := l.registry.engine.Lease(ctx, l.params)
+	has, err := l.request(ctx)
 	if has && err == nil && !had {
 		err = l.registry.Refresh(ctx) // the last holder may have paused something just now
 	}
@@ -182,6 +191,10 @@ func (l *lease) acquire(ctx context.Context, clock engine.Clock) time.Time {
 	default:
 		l.until = time.Time{}
 		l.standbyReason = ReasonOtherNode
+	}
+	l.share.SetHeld(has && err == nil)
+	if err == nil && l.share.IsForOthers() {
+		pause = leaseRenewal
 	}
 	acquired := expired && l.standbyReason == ""
 	if l.standbyReason != before || acquired {

@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"queues/engine"
+	"queues/engine/internal/fairshare"
 )
 
 // ErrNotFound means that no consumer has the id.
@@ -41,6 +42,8 @@ type Registry struct {
 	engine  *engine.Engine
 	options Options
 	budget  budget
+	// spread has the leases that are spread over the nodes.
+	spread *fairshare.Set
 	// Stop ends these phases in order.
 	claiming, delivering, writing phase
 	running, background           sync.WaitGroup
@@ -69,7 +72,7 @@ func newPhase(parent context.Context) phase {
 func New(e *engine.Engine, o Options) *Registry {
 	ctx := context.Background()
 	return &Registry{
-		engine: e, options: o, budget: budget{limit: cmp.Or(o.Memory, 128<<20)},
+		engine: e, options: o, budget: budget{limit: cmp.Or(o.Memory, 128<<20)}, spread: fairshare.New(e.Nodes),
 		claiming: newPhase(ctx), delivering: newPhase(ctx), writing: newPhase(ctx), recordLock: make(chan struct{}, 1),
 		consumers: map[string]*consumer{}, states: map[string]storedState{}, leases: map[string]*lease{},
 	}

@@ -130,7 +130,7 @@ func TestStateIsTheSameOnAllNodes(t *testing.T) {
 	})
 }
 
-func TestConsumersShareALease(t *testing.T) {
+func TestConsumersShareLeases(t *testing.T) {
 	run(t, setup{shared: true}, func(r *rig) {
 		r.put(consumer.Spec{ID: "q", Queue: named("q"), Temporary: true}, accept)
 		r.ok(r.Pause(r.t.Context(), "q"))
@@ -139,8 +139,8 @@ func TestConsumersShareALease(t *testing.T) {
 		for _, id := range numbered(100, "") {
 			r.put(consumer.Spec{ID: id, Queue: named("q")}, accept)
 		}
-		pass(time.Minute)
-		r.equal("renewals", r.store.leases.Load(), int64(21))
+		pass(5 * time.Second)
+		r.equal("leases", r.CountLeases(), 16)
 	})
 }
 

@@ -225,19 +225,28 @@ func (c *consumer) health() health {
 	return h
 }
 
-// publish stores a change of state that deliveries have caused.
+// publish stores a change of state that deliveries have caused. It stores each change once, or
+// nodes that run one function in different states would overwrite each other without end.
 func (c *consumer) publish(ctx context.Context) error {
 	c.mu.Lock()
 	h := c.health()
 	old := c.stored
+	unpublished := c.limiter.unpublished
+	c.limiter.unpublished = false
 	c.mu.Unlock()
-	if h.State == cmp.Or(old.State, Active) {
+	if !unpublished || h.State == cmp.Or(old.State, Active) {
 		return nil
 	}
-	return c.update(ctx, func(s *storedState) error {
+	err := c.update(ctx, func(s *storedState) error {
 		if s.State != Paused && s.Resumes == old.Resumes { // an operator's change wins
 			s.health = h
 		}
 		return nil
 	})
+	if err != nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.limiter.unpublished = true
+	}
+	return err
 }

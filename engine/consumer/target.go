@@ -25,10 +25,11 @@ type Slot interface {
 }
 
 // WorkerTarget is a [Target] whose workers connect to one node. Its consumers have a lease
-// of their own, and hold it only while there are workers. Implement it by embedding one.
+// of their own, and hold it only while there are workers. With [WorkerLimits].PerNode they need
+// none. Implement it by embedding one.
 type WorkerTarget interface {
 	// CountWorkers returns the number of workers, idle or busy, and a channel that is closed
-	// when that number changes from or to zero.
+	// when that number changes from or to zero, or the need for a lease changes.
 	CountWorkers() (workers int, changed <-chan struct{})
 	pool() *Workers
 }

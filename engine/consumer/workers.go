@@ -31,8 +31,9 @@ type Workers struct {
 	reserving []chan struct{}
 	// running are the calls without a response, by the ids of their batches.
 	running map[string]*Call
-	// emptyChanged is closed and replaced when the first worker joins or the last leaves.
-	emptyChanged chan struct{}
+	// changed is closed and replaced when the first worker joins or the last leaves, and when
+	// PerNode changes.
+	changed chan struct{}
 }
 
 // WorkerLimits hold for all consumers of a pool.
@@ -41,6 +42,9 @@ type WorkerLimits struct {
 	RequestTimeout time.Duration
 	// MaxConcurrency bounds their batches together; zero for no bound.
 	MaxConcurrency int
+	// PerNode lets every node that has workers run the consumers, each within these limits.
+	// Otherwise one node at a time does, so that the limits hold for the cluster.
+	PerNode bool
 }
 
 // Worker is one member of a pool.
@@ -63,10 +67,10 @@ type Call struct {
 // NewWorkers returns an empty pool.
 func NewWorkers(clock engine.Clock) *Workers { return NewSharedWorkers(clock, "") }
 
-// NewSharedWorkers returns an empty pool whose consumers all run on one node at a time. They
-// take the lease of the consumer with the id, which need not exist.
+// NewSharedWorkers returns an empty pool whose consumers share a lease, if they need one: that
+// of the consumer with the id, which need not exist.
 func NewSharedWorkers(clock engine.Clock, id string) *Workers {
-	return &Workers{clock: clock, id: id, running: map[string]*Call{}, emptyChanged: make(chan struct{})}
+	return &Workers{clock: clock, id: id, running: map[string]*Call{}, changed: make(chan struct{})}
 }
 
 func (p *Workers) pool() *Workers { return p }
@@ -75,6 +79,9 @@ func (p *Workers) pool() *Workers { return p }
 func (p *Workers) SetLimits(l WorkerLimits) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if l.PerNode != p.limits.PerNode {
+		closeAndRenew(&p.changed)
+	}
 	p.limits = l
 	p.grant()
 }
@@ -99,7 +106,7 @@ func (p *Workers) Join(client, address string) *Worker {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.joined = append(p.joined, w); len(p.joined) == 1 {
-		closeAndRenew(&p.emptyChanged)
+		closeAndRenew(&p.changed)
 	}
 	return w
 }
@@ -108,7 +115,7 @@ func (p *Workers) Join(client, address string) *Worker {
 func (p *Workers) CountWorkers() (int, <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.joined), p.emptyChanged
+	return len(p.joined), p.changed
 }
 
 // List describes the workers, oldest first.
@@ -244,7 +251,7 @@ func (w *Worker) Leave() {
 		return
 	}
 	if p.joined = slices.Delete(p.joined, i, i+1); len(p.joined) == 0 {
-		closeAndRenew(&p.emptyChanged)
+		closeAndRenew(&p.changed)
 	}
 	close(w.left)
 	p.waiting = slices.DeleteFunc(p.waiting, func(c *Call) bool { return c.worker == w })

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/internal/fairshare"
 )
 
 // The lease only saves requests: two nodes that both pull stay correct.
@@ -21,16 +22,43 @@ func (l *link) lead(ctx context.Context) {
 		return
 	}
 	defer l.lease(l.finishing, 0)
+	share := l.leases.Add()
+	defer share.Remove()
 	for ctx.Err() == nil {
 		if l.lease(ctx, leaseTerm) {
-			term, end := context.WithCancel(ctx)
-			l.startPuller(term)
-			for l.sleep(ctx, leaseRenewal) && l.lease(ctx, leaseTerm) {
-			}
-			end()
+			l.pullWhileLeased(ctx, share)
 		}
-		l.sleep(ctx, leaseRetry)
+		pause := leaseRetry
+		if share.IsForOthers() {
+			pause = leaseRenewal
+		}
+		l.sleep(ctx, pause)
 	}
+}
+
+// pullWhileLeased pulls until this node loses the lease, or hands it to a node that has fewer.
+func (l *link) pullWhileLeased(ctx context.Context, share *fairshare.Lease) {
+	share.SetHeld(true)
+	defer share.SetHeld(false)
+	term, end := context.WithCancel(ctx)
+	defer end()
+	p := l.startPuller(term)
+	for l.sleep(ctx, leaseRenewal) && l.lease(ctx, leaseTerm) {
+		known, _ := l.cached()
+		// A new puller would begin the waits of a switch again.
+		if !known.closes() && share.Offer(l.clock.Now()) {
+			end()
+			l.handOver(ctx, p)
+			return
+		}
+	}
+}
+
+// handOver releases the lease when the last poll has ended, so that one node pulls at a time.
+func (l *link) handOver(ctx context.Context, p *puller) {
+	for p.polls.Load() > 0 && l.sleep(ctx, leaseRetry) && l.lease(ctx, leaseTerm) {
+	}
+	l.lease(ctx, 0)
 }
 
 // lease takes, renews or releases the lease, and reports whether this node has it.

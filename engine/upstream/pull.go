@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"queues/engine"
@@ -29,6 +30,8 @@ type puller struct {
 	// term ends with the lease. No poll starts afterwards, and those under way end by themselves.
 	term  context.Context
 	extra chan struct{}
+	// polls counts the polls under way.
+	polls atomic.Int32
 
 	mu sync.Mutex
 	// disturbed is the last sign that a message may be waiting upstream, and calm the last answer without one.
@@ -38,12 +41,13 @@ type puller struct {
 	isIdentified bool
 }
 
-func (l *link) startPuller(term context.Context) {
+func (l *link) startPuller(term context.Context) *puller {
 	p := &puller{link: l, term: term, extra: make(chan struct{}, maxPolls-1), disturbed: l.clock.Now()}
 	l.spawn(p.pollSteadily)
 	if l.isFIFO {
 		l.spawn(p.close)
 	}
+	return p
 }
 
 func (p *puller) pollSteadily(ctx context.Context) {
@@ -139,6 +143,8 @@ func (p *puller) addPoll() {
 
 // poll moves one batch here, and returns its size.
 func (p *puller) poll(ctx context.Context, wait time.Duration) (int, error) {
+	p.polls.Add(1)
+	defer p.polls.Add(-1)
 	w := p.o.Waits
 	asked := p.clock.Now()
 	messages, err := p.remote().Receive(ctx, Poll{Max: batchSize, Wait: wait, Visibility: w.Claim})

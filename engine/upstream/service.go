@@ -14,6 +14,7 @@ import (
 	"github.com/google/uuid"
 
 	"queues/engine"
+	"queues/engine/internal/fairshare"
 )
 
 // Options configure a [Service]. Connect, IsOperator and Log are required.
@@ -44,6 +45,7 @@ type Service struct {
 	clock  engine.Clock
 	// holder identifies this node in leases.
 	holder     string
+	leases     *fairshare.Set
 	proxyPolls chan struct{}
 
 	// following serializes reading and applying records, so that a stale read never replaces a newer one.
@@ -65,7 +67,7 @@ type Service struct {
 func New(e *engine.Engine, o Options) *Service {
 	o.Waits = cmp.Or(o.Waits, DefaultWaits)
 	s := &Service{
-		engine: e, o: o, clock: cmp.Or[engine.Clock](o.Clock, e.Clock()), holder: uuid.NewString(),
+		engine: e, o: o, clock: cmp.Or[engine.Clock](o.Clock, e.Clock()), holder: uuid.NewString(), leases: fairshare.New(e.Nodes),
 		following: make(semaphore, 1), proxyPolls: make(chan struct{}, maxProxyPolls), links: map[engine.QueueID]*link{},
 	}
 	s.lifetime, s.cancel = context.WithCancel(context.Background())

@@ -1,0 +1,124 @@
+package consumer_test
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+)
+
+// subscribe gives each id a consumer of "q" with one batch at a time.
+func (r *rig) subscribe(ids []string, h handler) {
+	for _, id := range ids {
+		r.put(consumer.Spec{ID: id, Queue: named("q"), Settings: consumer.Settings{BatchSize: 1, MaxConcurrency: 1}}, h)
+	}
+}
+
+func (r *rig) countRunning() (n int) {
+	for _, s := range r.List() {
+		if s.RunsHere {
+			n++
+		}
+	}
+	return n
+}
+
+// fourLeases are ids that hash into different leases.
+var fourLeases = numbered(4, "")
+
+func TestLeasesSpreadAndAreTakenOver(t *testing.T) {
+	run(t, setup{shared: true}, func(a *rig) {
+		a.subscribe(fourLeases, accept)
+		pass(20 * time.Second)
+		a.equal("without a taker", a.countRunning(), 4)
+		b := a.node()
+		b.subscribe(fourLeases, accept)
+		pass(time.Minute)
+		a.equal("after a join", []int{a.countRunning(), b.countRunning()}, []int{2, 2})
+
+		before := a.store.leases.Load()
+		pass(30 * time.Second)
+		a.equal("requests of an idle node", a.store.leases.Load()-before, int64(10*(2*2+2)))
+
+		b.store.noLeases.Store(true)
+		pass(13 * time.Second)
+		a.equal("after a failure", []int{a.countRunning(), b.countRunning()}, []int{4, 0})
+	})
+}
+
+func TestHandOverKeepsTheConcurrency(t *testing.T) {
+	for took, wantMoved := range map[time.Duration]int{2 * time.Second: 2, 29 * time.Second: 0} {
+		run(t, setup{shared: true}, func(a *rig) {
+			b := a.node()
+			a.send(numbered(60, "")...)
+			for _, id := range fourLeases {
+				var batches atomic.Int32
+				for _, r := range []*rig{a, b} {
+					r.subscribe([]string{id}, func(ctx context.Context, batch consumer.Batch) consumer.Result {
+						if batches.Add(1) > 1 {
+							t.Errorf("consumer %s has two batches at once", id)
+						}
+						defer batches.Add(-1)
+						return after(took, accept)(ctx, batch)
+					})
+				}
+			}
+			pass(22 * time.Second)
+			a.equal("moved", b.countRunning(), wantMoved)
+		})
+	}
+}
+
+func TestOlderNodeAndNewerNodesExcludeEachOther(t *testing.T) {
+	run(t, setup{shared: true}, func(r *rig) {
+		older := func(term time.Duration) bool {
+			return must(r.engine.Lease(r.t.Context(), engine.LeaseParams{Name: "consumers", Holder: "older", For: term}))
+		}
+		older(time.Hour)
+		e := r.consume(consumer.Settings{}, accept)
+		r.send("m")
+		pass(10500 * time.Millisecond)
+		older(0)
+		pass(30 * time.Second)
+		e.got("11s m")
+		r.equal("the older node has the lease", older(time.Hour), false)
+	})
+}
+
+func TestWorkersOfAllNodes(t *testing.T) {
+	run(t, setup{shared: true}, func(a *rig) {
+		b := a.node()
+		pools := map[*rig]*consumer.Workers{}
+		for _, r := range []*rig{a, b} {
+			pools[r] = consumer.NewWorkers(r.engine.Clock())
+			pools[r].SetLimits(consumer.WorkerLimits{PerNode: true})
+			pools[r].Join("", "")
+			r.Put(consumer.Spec{ID: "q", Queue: named("q"), Target: pools[r]})
+		}
+		pass(time.Second)
+		a.equal("nodes that run it", a.countRunning()+b.countRunning(), 2)
+		a.equal("lease requests", a.store.leases.Load(), int64(0))
+
+		// Only the workers of b fail.
+		go func() {
+			w := pools[b].Join("", "")
+			for call, err := w.Next(b.t.Context()); err == nil; call, err = w.Next(b.t.Context()) {
+				call.Respond(consumer.Result{Kind: consumer.Unreached})
+			}
+		}()
+		b.send("m")
+		pass(time.Minute)
+		a.is(consumer.Active, "")
+		b.is(consumer.Failing, consumer.ReasonEndpointFailing)
+		a.equal("stored states", a.store.writes.Load()+b.store.writes.Load(), int64(1))
+
+		for _, pool := range pools {
+			pool.SetLimits(consumer.WorkerLimits{MaxConcurrency: 1})
+		}
+		pass(time.Second)
+		a.equal("nodes that run it with a limit", a.countRunning()+b.countRunning(), 1)
+	})
+}

@@ -1,0 +1,125 @@
+//go:build postgres
+
+package consumers
+
+import (
+	"flag"
+	"regexp"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+)
+
+var older = flag.String("older", "", "a binary that runs all subscriptions on one node, to upgrade from")
+
+func TestAllCopiesOfAFunctionGetWork(t *testing.T) {
+	c := newCluster(t)
+	var served atomic.Int32
+	var n *node
+	for range 3 {
+		n = c.start(built, "--lambda", "fn=jobs0@127.0.0.1:0,batch-size=1")
+		for range 2 {
+			go c.work(n, sync.OnceFunc(func() { served.Add(1) }))
+		}
+	}
+	jobs := c.create(n, "jobs", 1)
+	c.send(n, slices.Repeat(jobs, 120)...)
+	c.awaitAllMessages()
+	if got := served.Load(); got != 6 {
+		t.Errorf("%d of 6 copies got work", got)
+	}
+}
+
+// work is a copy of a function that takes 100 ms.
+func (c *cluster) work(n *node, gotWork func()) {
+	invocation := "http://" + n.runtimeAPI + "/2018-06-01/runtime/invocation/"
+	for {
+		event, header, err := c.call("GET", invocation+"next", "")
+		if err != nil {
+			return
+		}
+		gotWork()
+		c.arrived(event)
+		time.Sleep(100 * time.Millisecond)
+		c.call("POST", invocation+header.Get("Lambda-Runtime-Aws-Request-Id")+"/response", "{}")
+	}
+}
+
+func TestSubscriptionsSpreadAndOutliveNodes(t *testing.T) {
+	c := newCluster(t)
+	first := c.start(built)
+	queues := c.create(first, "q", 48)
+	c.subscribe(first, queues)
+	c.awaitSpread(len(queues), first)
+	killed := c.start(built)
+	frozen := c.start(built)
+	c.awaitSpread(len(queues), first, killed, frozen)
+
+	c.send(first, queues...)
+	killed.Kill()
+	c.send(first, queues...)
+	c.awaitSpread(len(queues), first, frozen)
+	c.check(frozen.Signal(syscall.SIGSTOP))
+	c.send(first, queues...)
+	c.awaitSpread(len(queues), first)
+	c.check(frozen.Signal(syscall.SIGCONT))
+	c.awaitAllMessages()
+}
+
+var pulledPattern = regexp.MustCompile(`(?m)^queues_upstream_pulled_total\{.*\} [1-9]`)
+
+func TestUpstreamsSpreadAndOutliveNodes(t *testing.T) {
+	c := newCluster(t)
+	origin := c.serve(built, "--data", t.TempDir(), "--sync=off")
+	queues := c.create(origin, "q", 6)
+	first := c.start(built)
+	for _, name := range c.create(first, "q", 6) {
+		c.admin(first, "PUT", "/api/queues/"+name+"/upstream", `{"url":"`+origin.URL()+`/000000000000/`+name+`","region":"us-east-1","stage":"pull"}`)
+	}
+	c.subscribe(first, queues)
+	joined := []*node{c.start(built), c.start(built)}
+	c.await("two upstreams on each new node", func() bool {
+		c.send(origin, queues...)
+		hasFewer := func(n *node) bool {
+			return len(pulledPattern.FindAllString(c.admin(n, "GET", "/metrics", ""), -1)) < 2
+		}
+		return !slices.ContainsFunc(joined, hasFewer)
+	})
+	joined[0].Kill()
+	c.send(origin, queues...)
+	c.awaitAllMessages()
+}
+
+func TestUpgradeGivesNoSubscriptionTwoNodes(t *testing.T) {
+	if *older == "" {
+		t.Skip("it needs -older")
+	}
+	c := newCluster(t)
+	old := c.start(*older)
+	queues := c.create(old, "q", 24)
+	c.subscribe(old, queues)
+	c.awaitSpread(len(queues), old)
+	a := c.start(built)
+	b := c.start(built)
+	staysIdle := func(idle ...*node) {
+		for range 30 { // longer than a lease
+			c.send(a, queues[:4]...)
+			if counts := c.running(idle...); slices.Max(counts) > 0 {
+				t.Fatalf("nodes that should stand by run %v", counts)
+			}
+			time.Sleep(500 * time.Millisecond)
+		}
+	}
+	staysIdle(a, b)
+	c.check(old.Stop())
+	c.awaitSpread(len(queues), a, b)
+	old = c.start(*older)
+	staysIdle(old)
+	c.check(a.Stop())
+	c.check(b.Stop())
+	c.awaitSpread(len(queues), old)
+	c.awaitAllMessages()
+}
