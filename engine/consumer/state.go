@@ -225,16 +225,17 @@ func (c *consumer) health() health {
 	return h
 }
 
-// publish stores a change of state that deliveries have caused. It stores each change once, or
-// nodes that run one function in different states would overwrite each other without end.
+// publish stores a change of state that deliveries have caused. The holder of a lease also corrects
+// what another node has stored. Nodes without one do not: they would overwrite each other without end.
 func (c *consumer) publish(ctx context.Context) error {
+	name, _ := leaseName(c.spec.Load())
 	c.mu.Lock()
 	h := c.health()
 	old := c.stored
-	unpublished := c.limiter.unpublished
+	mayWrite := c.limiter.unpublished || name != ""
 	c.limiter.unpublished = false
 	c.mu.Unlock()
-	if !unpublished || h.State == cmp.Or(old.State, Active) {
+	if !mayWrite || h.State == cmp.Or(old.State, Active) {
 		return nil
 	}
 	err := c.update(ctx, func(s *storedState) error {
