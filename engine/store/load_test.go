@@ -1,0 +1,39 @@
+package store
+
+import (
+	"testing"
+	"time"
+)
+
+func TestLoadGivesOneVerdictForEachWindow(t *testing.T) {
+	const ms = time.Millisecond
+	l := load{window: time.Second}
+	now := time.Unix(1, 0)
+	for _, c := range []struct {
+		name               string
+		calls, concurrency int
+		took, pause        time.Duration
+		want               verdict
+	}{
+		{"full", 64, 1, 10 * ms, 0, double},
+		{"full, with pauses", 64, 1, 10 * ms, 10 * ms, keep},
+		{"full, beside an idle one", 64, 2, 10 * ms, 0, keep},
+		{"half full", 32, 1, 10 * ms, 0, keep},
+		{"small", 15, 1, 10 * ms, 0, halve},
+		{"slow", 15, 1, 100 * ms, 0, double},
+		{"slow, after doubling", 7, 1, 50 * ms, 0, keep},
+		{"slow and alone", 1, 1, 500 * ms, 0, halve},
+	} {
+		for left := time.Second; left > 0; {
+			left -= c.pause + c.took
+			now = now.Add(c.pause + c.took)
+			want := keep
+			if left == 0 {
+				want = c.want
+			}
+			if got := l.add(now, c.calls, c.took, c.concurrency); got != want {
+				t.Errorf("%s, %v before the window ends: got %d, want %d", c.name, left, got, want)
+			}
+		}
+	}
+}
