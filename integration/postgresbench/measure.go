@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -28,6 +29,9 @@ type bench struct {
 	schemas int
 	// nodePIDs are the processes of the nodes; none if the store runs in this one.
 	nodePIDs []int
+	// proxy is that of [bench.distant]; nil for none. commits counts those of all stores in this process.
+	proxy   *pgtest.Proxy
+	commits atomic.Int64
 }
 
 // ok notes an error, and reports whether there has been none.
@@ -41,8 +45,14 @@ func (b *bench) ok(err error) bool {
 // work is what each caller does again and again.
 type work func(caller int) error
 
-// sample is one turn. All but the rate are microseconds for one piece of work.
-type sample struct{ rate, database, node, p50 float64 }
+// sample is one turn.
+type sample struct {
+	rate float64
+	// These are microseconds for one piece of work.
+	database, node, p50, slowest float64
+	// trips are the round trips for one piece of work, and commitTrips for one commit.
+	trips, commitTrips float64
+}
 
 func rate(s sample) float64     { return s.rate }
 func cpu(s sample) float64      { return s.database + s.node }
@@ -68,6 +78,8 @@ func (b *bench) once(callers int, do work) sample {
 	var running sync.WaitGroup
 	database := b.databaseCPU()
 	node := b.nodeCPU()
+	trips := b.roundTrips()
+	commits := b.commits.Load()
 	start := time.Now()
 	for caller := range callers {
 		running.Go(func() {
@@ -82,9 +94,14 @@ func (b *bench) once(callers int, do work) sample {
 	took := time.Since(start)
 	node = b.nodeCPU() - node
 	database = b.databaseCPU() - database
+	trips = b.roundTrips() - trips
+	commits = b.commits.Load() - commits
 	all := slices.Concat(times...)
 	n := float64(len(all))
-	return sample{rate: n / took.Seconds(), database: database / n, node: node / n, p50: median(all)}
+	return sample{
+		rate: n / took.Seconds(), database: database / n, node: node / n, p50: median(all), slowest: slices.Max(append(all, 0)),
+		trips: trips / n, commitTrips: trips / float64(commits),
+	}
 }
 
 // nodeCPU returns the microseconds of the nodes.

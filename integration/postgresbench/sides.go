@@ -33,6 +33,10 @@ type setup struct {
 	kind              engine.Kind
 	url               string
 	embedded, noCache bool
+	// sleeping is for a database that sleeps for each message: see [sleepSQL].
+	sleeping bool
+	// workers replaces the flag of that name.
+	workers int
 }
 
 // side is a store with its queues.
@@ -53,6 +57,9 @@ func (b *bench) store(o setup) *side {
 		s.nodes = append(s.nodes, node)
 		b.ends = append([]func() error{node.Close}, b.ends...)
 	}
+	if o.sleeping {
+		b.makeSleep(cmp.Or(o.url, b.server.URL()))
+	}
 	for i := range max(o.queues, 1) {
 		res, err := s.nodes[0].CreateQueue(b.ctx, engine.CreateQueueParams{
 			Name: engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Name: fmt.Sprint("q", i)},
@@ -67,7 +74,8 @@ func (b *bench) store(o setup) *side {
 func (b *bench) open(o setup) (engine.Store, error) {
 	if !o.embedded {
 		return postgres.Open(b.ctx, postgres.Options{
-			URL: cmp.Or(o.url, b.server.URL()), Schema: fmt.Sprint("s", b.schemas), Workers: b.workers, NoCache: o.noCache,
+			URL: cmp.Or(o.url, b.server.URL()), Schema: b.schema(), Workers: cmp.Or(o.workers, b.workers), NoCache: o.noCache,
+			OnCommit: func(engine.Commit) { b.commits.Add(1) },
 		})
 	}
 	dir, err := os.MkdirTemp("", "postgresbench")

@@ -3,7 +3,6 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -68,7 +67,7 @@ type served struct {
 func (b *bench) serve(binary string, flags ...string) *served {
 	s := &served{b: b}
 	b.schemas++
-	args := []string{binary, "serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--store=" + b.server.URL(), fmt.Sprint("--store-schema=s", b.schemas)}
+	args := []string{binary, "serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--store=" + b.server.URL(), "--store-schema=" + b.schema()}
 	p := &harness.Process{Args: append(args, flags...)}
 	if !b.ok(nil) || !b.ok(p.Serve()) {
 		return s

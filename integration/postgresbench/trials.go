@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/store/postgres/pgtest"
 )
 
 // trial measures some sides together.
@@ -74,13 +73,7 @@ func twoNodes(b *bench) []row {
 }
 
 func far(b *bench) []row {
-	proxy, err := pgtest.NewProxy(b.server.Addr())
-	if !b.ok(err) {
-		return nil
-	}
-	b.ends = append(b.ends, proxy.Close)
-	proxy.Delay(time.Millisecond)
-	url := pgtest.URLOf(proxy.Addr())
+	url := b.distant(2 * time.Millisecond)
 	s := b.turns(callers, b.store(setup{nodes: 2, url: url}).cycle, b.store(setup{url: url}).cycle)
 	return []row{{what: "Cycles/s, two nodes on one queue ÷ one node, 2 ms from the database", figure: rate, least: 0, most: 0, first: s[0], second: s[1]}}
 }

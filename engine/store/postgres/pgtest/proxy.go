@@ -7,6 +7,7 @@ import (
 	"context"
 	"net"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -15,6 +16,7 @@ import (
 type Proxy struct {
 	listener net.Listener
 	work     sync.WaitGroup
+	trips    atomic.Int64
 
 	mu     sync.Mutex
 	target string
@@ -69,6 +71,9 @@ func (p *Proxy) Delay(oneWay time.Duration) {
 	defer p.mu.Unlock()
 	p.delay = oneWay
 }
+
+// RoundTrips returns how often the server has begun to answer a client.
+func (p *Proxy) RoundTrips() int64 { return p.trips.Load() }
 
 // Cut closes all connections, and new ones until Heal. Data in transit is lost.
 func (p *Proxy) Cut() {
@@ -132,12 +137,13 @@ func (p *Proxy) serve(client net.Conn) {
 		return
 	}
 	defer func() { _ = server.Close() }()
+	var asked atomic.Bool
 	p.work.Go(func() {
-		p.forward(ctx, toServer, client, server)
+		p.forward(ctx, toServer, client, server, &asked)
 		end()
 	})
 	p.work.Go(func() {
-		p.forward(ctx, toClient, server, client)
+		p.forward(ctx, toClient, server, client, &asked)
 		end()
 	})
 	<-ctx.Done()
@@ -149,8 +155,9 @@ type packet struct {
 	sent time.Time
 }
 
-// forward reads ahead of what it writes, so that delays do not add up.
-func (p *Proxy) forward(ctx context.Context, d direction, from, to net.Conn) {
+// forward reads ahead of what it writes, so that delays do not add up. asked is true while
+// the client has written last.
+func (p *Proxy) forward(ctx context.Context, d direction, from, to net.Conn, asked *atomic.Bool) {
 	packets := make(chan packet, 64)
 	p.work.Go(func() {
 		defer close(packets)
@@ -168,6 +175,9 @@ func (p *Proxy) forward(ctx context.Context, d direction, from, to net.Conn) {
 	for next := range packets {
 		if !p.pass(ctx, d, next.sent) {
 			return
+		}
+		if asked.Swap(d == toServer) && d == toClient {
+			p.trips.Add(1)
 		}
 		if _, err := to.Write(next.data); err != nil {
 			return
