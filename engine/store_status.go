@@ -30,6 +30,16 @@ type StoreStatus struct {
 	Nodes map[string]int
 	// VacuumBlocker is nil unless something has long kept the database from reusing space.
 	VacuumBlocker *VacuumBlocker
+	// LockHolder is nil unless calls on this node have just failed because their queue is locked.
+	LockHolder *LockHolder
+	// Workers is how many transactions on messages this node runs at a time; zero for an embedded store.
+	Workers int
+}
+
+// LockHolder describes a session of the database that keeps a queue locked.
+type LockHolder struct {
+	// Queue is the queue's name, and Who names the process and its role. Both are for operators only.
+	Queue, Who string
 }
 
 // VacuumBlocker describes something that keeps a database from reusing the space of

@@ -8,7 +8,7 @@ import (
 )
 
 // NoticeOfStore returns what is wrong with the store, or nil. Only operators may see
-// [diagnose.VacuumBlocked], which names the database's users.
+// [diagnose.QueueLocked] and [diagnose.VacuumBlocked], which name the database's users.
 func NoticeOfStore(status engine.StoreStatus) *diagnose.Notice {
 	full := errors.Is(status.Err, engine.ErrDiskFull)
 	blocker := status.VacuumBlocker
@@ -17,6 +17,8 @@ func NoticeOfStore(status engine.StoreStatus) *diagnose.Notice {
 		return diagnose.OfDatabase(full)
 	case status.Err != nil:
 		return diagnose.OfStore(full)
+	case status.LockHolder != nil:
+		return diagnose.OfLockHolder(status.LockHolder.Queue, status.LockHolder.Who)
 	case blocker != nil:
 		return diagnose.OfVacuumBlocker(blocker.Kind, blocker.Who, blocker.Remedy)
 	}

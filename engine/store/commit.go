@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"queues/engine"
 	"queues/engine/store/internal/rules"
@@ -24,6 +25,13 @@ func (s *Store) commit(ctx context.Context, g *group) error {
 	err := s.tryUntilCommitted(ctx, g)
 	if err == nil {
 		return nil
+	}
+	if locked := lockedQueues(err); len(locked) > 0 && g.worker.isShared() {
+		g.calls = s.stuck.setAside(g.calls, locked)
+		if len(g.calls) == 0 {
+			return nil
+		}
+		return s.commit(ctx, g)
 	}
 	if len(g.calls) > 1 && mayBeOneCalls(ctx, err) {
 		// One damaged row, or one call that is too large, must not fail the others.
@@ -60,12 +68,14 @@ func IsDamage(ctx context.Context, err error) bool {
 	return mayBeOneCalls(ctx, err) && !errors.Is(err, engine.ErrDiskFull)
 }
 
-// tryUntilCommitted repeats a transaction after conflicts with other nodes.
+// tryUntilCommitted repeats a transaction after conflicts with other nodes, and while one of its
+// queues is locked. A shared worker does not wait for that.
 func (s *Store) tryUntilCommitted(ctx context.Context, g *group) error {
 	const maxTries = 10
 	numbers := g.queues()
 	named := len(numbers)
-	o := TxOptions{Purpose: g.calls[0].purpose, CallerWaits: g.callerWaits}
+	o := g.options()
+	start := time.Now() //nolint:forbidigo // the database takes real time
 	for tries := 1; ; tries++ {
 		err := s.driver.Update(ctx, o, func(tx Tx) error {
 			t := newTransaction(s, tx, numbers)
@@ -76,11 +86,32 @@ func (s *Store) tryUntilCommitted(ctx context.Context, g *group) error {
 			}
 			return err
 		})
+		if err == nil && g.worker.isShared() {
+			g.worker.noteCommit(start, len(g.calls))
+		}
+		locked, timedOut := errors.AsType[*LockedError](err)
 		joined := len(numbers) - named // each queue that joins may cost a try
-		if !errors.Is(err, ErrConflict) || tries >= maxTries+joined {
+		switch {
+		case errors.Is(err, ErrConflict) && tries < maxTries+joined:
+		case !timedOut || time.Since(start) >= LockTimeout: //nolint:forbidigo // the database takes real time
 			return err
+		case len(locked.Queues) == 0: // they are free again
+		case g.worker.isShared():
+			return err
+		default:
+			o.Await = locked.Queues[0]
+			o.LockWait *= 2 // or busy queues might never be free together
 		}
 	}
+}
+
+func (g *group) options() TxOptions {
+	o := TxOptions{Purpose: g.calls[0].purpose, CallerWaits: g.callerWaits, LockWait: shortLockWait}
+	if w := g.worker; w != nil {
+		o.LockWait = w.lockWait()
+		o.Await = w.awaits
+	}
+	return o
 }
 
 // queues returns the queues that the calls name, in ascending order.

@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"errors"
+	"time"
 
 	"queues/engine"
 	"queues/engine/internal/codec"
@@ -81,6 +82,11 @@ type TxOptions struct {
 	// CallerWaits is true if a caller gets its answer only when Update returns. The driver
 	// should then leave its housekeeping to another goroutine.
 	CallerWaits bool
+	// LockWait is how long to wait for the lock of each queue. The error then has a [LockedError].
+	LockWait time.Duration
+	// Await is a queue to lock before all others; zero for none. This wait holds up no other
+	// queue, so it may take [LockTimeout].
+	Await rules.Number
 }
 
 // Moment is the time of a store.

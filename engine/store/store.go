@@ -16,7 +16,8 @@ type Options struct {
 	// Cluster is nil if nobody else writes the database. One worker then runs all
 	// transactions, and trusts its cache.
 	Cluster Cluster
-	// Workers is how many transactions on messages run at a time in a cluster; zero for one.
+	// Workers is the most transactions on messages that run at a time in a cluster, a power of
+	// two; zero for one. The load decides how many do.
 	Workers int
 	// CacheBytes bounds the rows that stay in memory between transactions; zero for none.
 	CacheBytes int
@@ -32,7 +33,8 @@ type Store struct {
 	o        Options
 	registry *Registry
 	changes  *ChangeLog
-	workers  []*worker
+	workers  workers
+	stuck    stuckQueues
 
 	mu      sync.RWMutex
 	closing bool
@@ -51,17 +53,13 @@ func New(d Driver, o Options) *Store {
 	}
 	s := &Store{driver: d, o: o, changes: newChangeLog()}
 	s.registry = newRegistry(s.changes, o.Cluster)
+	s.stuck = stuckQueues{store: s, workers: make(map[rules.Number]*worker)}
 	s.close = sync.OnceValue(s.closeOnce)
 	return s
 }
 
 // Start starts the workers. [Store.Close] stops them.
-func (s *Store) Start() {
-	workers := max(s.o.Workers, 1)
-	for range workers {
-		s.workers = append(s.workers, startWorker(s, s.o.CacheBytes/workers))
-	}
-}
+func (s *Store) Start() { s.workers.start(s) }
 
 // Registry returns the queues in memory.
 func (s *Store) Registry() *Registry { return s.registry }
@@ -129,12 +127,12 @@ type nothing struct{}
 // Busy reports whether a call with the given body size may be refused because too much work
 // is waiting for the database. It does not block.
 func (s *Store) Busy(bytes int64) bool {
-	return slices.ContainsFunc(s.workers, func(w *worker) bool { return w.inbox.Busy(bytes) })
+	return slices.ContainsFunc(s.workers.all, func(w *worker) bool { return w.inbox.Busy(bytes) })
 }
 
 // Waiting returns how many calls wait for a transaction, and how many of them were abandoned.
 func (s *Store) Waiting() (all, abandoned int) {
-	for _, w := range s.workers {
+	for _, w := range s.workers.all {
 		n, left := w.inbox.Len()
 		all += n
 		abandoned += left
@@ -159,9 +157,10 @@ func (s *Store) closeOnce() error {
 	s.closing = true
 	s.mu.Unlock()
 	s.calls.Wait()
-	for _, w := range s.workers {
+	for _, w := range s.workers.all {
 		w.stop()
 	}
+	s.stuck.running.Wait()
 	return s.driver.Close()
 }
 

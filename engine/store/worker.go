@@ -47,7 +47,7 @@ func (s *Store) submit(ctx context.Context, c *call) error {
 		_ = s.commit(ctx, &group{calls: []*call{c}, callerWaits: true}) // it answers the call
 		return c.Err()
 	}
-	w := s.workers[int(c.queue)%len(s.workers)]
+	w := s.workers.of(c.queue)
 	w.callers.Add(1)
 	defer w.callers.Add(-1)
 	if !s.o.inCluster() && w.runAlone(c) {
@@ -68,18 +68,22 @@ type worker struct {
 	// callers counts the calls that wait for the worker, or run in its place.
 	callers atomic.Int32
 	stopped chan struct{}
+	// awaits is the queue of a worker of [stuckQueues], else zero.
+	awaits rules.Number
 
 	// mu is held during a transaction, and guards the rest.
 	mu    sync.Mutex
 	cache cache
 	// next have left the inbox and come first in the next transaction.
 	next []*call
+	// outage is the error that the last transaction gave to all its calls.
+	outage error
+	// usual is the moving average of how long its transactions take in a cluster.
+	usual time.Duration
 }
 
-func startWorker(s *Store, cacheBytes int) *worker {
-	w := &worker{store: s, inbox: batch.New[*call](), stopped: make(chan struct{}), cache: cache{limit: cacheBytes}}
-	go w.loop()
-	return w
+func newWorker(s *Store) *worker {
+	return &worker{store: s, inbox: batch.New[*call](), stopped: make(chan struct{})}
 }
 
 // stop completes the submitted calls.
@@ -95,15 +99,25 @@ const manyAnswered = 8
 
 func (w *worker) loop() {
 	defer close(w.stopped)
-	var outage error
-	for more := false; more || w.inbox.Wait(); {
+	for w.inbox.Wait() {
+		w.step()
+	}
+}
+
+// step runs the calls that are waiting, and those that their transaction leaves for the next.
+func (w *worker) step() {
+	for more := true; more; {
 		w.mu.Lock()
 		calls := w.inbox.Take(w.next)
 		w.next = nil
-		calls = dropOverdue(calls, outage)
+		calls = dropOverdue(calls, w.outage)
+		if w.isShared() {
+			calls = w.store.stuck.divert(calls)
+			w.cache.limit = w.store.workers.cacheShare()
+		}
 		answered := len(calls)
 		if answered > 0 {
-			outage = w.serve(calls)
+			w.outage = w.serve(calls)
 		}
 		more = len(w.next) > 0
 		w.mu.Unlock()
@@ -111,6 +125,28 @@ func (w *worker) loop() {
 			runtime.Gosched() // let the callers run, so that their next calls join the next batch
 		}
 	}
+}
+
+// isShared reports whether the worker is one of a cluster's [workers], which many queues share.
+// It is false for nil.
+func (w *worker) isShared() bool { return w != nil && w.awaits == 0 && w.store.o.inCluster() }
+
+// lockWait returns how long a transaction may wait for a lock before its queue counts as stuck.
+// Where transactions are slow, so are those of the other nodes that it takes turns with.
+func (w *worker) lockWait() time.Duration { return min(max(shortLockWait, 4*w.usual), LockTimeout) }
+
+// noteCommit counts a transaction that has begun at start.
+func (w *worker) noteCommit(start time.Time, calls int) {
+	now := time.Now() //nolint:forbidigo // the database takes real time
+	took := now.Sub(start)
+	w.usual += (took - w.usual) / 4
+	w.store.workers.noteCommit(now, calls, took)
+}
+
+func (w *worker) clearCache() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.cache.clear()
 }
 
 // outageWait is how long a call may have waited when the transaction before it finds the
@@ -169,7 +205,7 @@ func (w *worker) runAlone(c *call) bool {
 // Nobody else may write the database.
 func (s *Store) Rewrite(ctx context.Context, fn func() error) error {
 	_, err := entered(ctx, s, func(*nothing) error {
-		w := s.workers[0]
+		w := s.workers.all[0]
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.cache.clear()

@@ -2,7 +2,7 @@
 
 // Postgresbench measures the PostgreSQL store against its targets, on a server of its own with
 // full durability. Each figure compares two sides that take turns, and is the median of the
-// turns' ratios. Store and callers run in this process, without HTTP, except in the trial of topics.
+// turns' ratios. Store and callers run in this process, without HTTP, except in the trials "topics" and "before".
 package main
 
 import (
@@ -26,7 +26,7 @@ import (
 type settings struct {
 	turn, idle            time.Duration
 	rounds, deep, workers int
-	only, profile         string
+	only, profile, before string
 	reportOnly, record    bool
 }
 
@@ -36,9 +36,10 @@ func main() {
 	flag.DurationVar(&s.idle, "idle", 10*time.Minute, "time under load beside an idle transaction")
 	flag.IntVar(&s.rounds, "rounds", 7, "turns of each side")
 	flag.IntVar(&s.deep, "deep", 1_000_000, "messages in the deep queue")
-	flag.IntVar(&s.workers, "workers", 0, "workers of each node; 0 for the default")
+	flag.IntVar(&s.workers, "workers", 0, "most workers of each node; 0 for the default")
 	flag.StringVar(&s.only, "run", "", "only the trials whose name matches this `regexp`")
 	flag.StringVar(&s.profile, "cpuprofile", "", "write a profile of this process to a `file`")
+	flag.StringVar(&s.before, "before", "", "an earlier `program` for the trial of that name; without it the trial is skipped")
 	flag.BoolVar(&s.reportOnly, "report-only", false, "succeed although targets are missed")
 	flag.BoolVar(&s.record, "record", false, results.Usage)
 	flag.Parse()

@@ -15,13 +15,7 @@ import (
 // topics compares publishes with a send. Most of a publish's work is above the store, so this
 // trial calls real servers.
 func topics(b *bench) []row {
-	dir, err := os.MkdirTemp("", "postgresbench")
-	if !b.ok(err) {
-		return nil
-	}
-	binary := filepath.Join(dir, "queues")
-	b.ends = append(b.ends, func() error { return os.RemoveAll(dir) })
-	b.ok(harness.Build(b.ctx, ".", binary))
+	binary := b.build()
 	signing := b.serve(binary)
 	unsigned := b.serve(binary, fanout.UnsignedFlag)
 	shapes := append([]fanout.Shape{{}}, fanout.Shapes...)
@@ -54,6 +48,18 @@ func topics(b *bench) []row {
 		rows = append(rows, row{what: s.Title + ": CPU ÷ a send's", figure: cpu, aim: s.Aim, first: publishes, second: samplesOf("")})
 	}
 	return rows
+}
+
+// build returns the path of the program, built from this tree.
+func (b *bench) build() string {
+	dir, err := os.MkdirTemp("", "postgresbench")
+	if !b.ok(err) {
+		return ""
+	}
+	binary := filepath.Join(dir, "queues")
+	b.ends = append(b.ends, func() error { return os.RemoveAll(dir) })
+	b.ok(harness.Build(b.ctx, ".", binary))
+	return binary
 }
 
 // served is a server in a process of its own, with a connection for each caller.

@@ -42,6 +42,7 @@ type Config struct {
 	Data           string   `group:"Storage" env:"QUEUES_DATA" placeholder:"DIR" help:"Data folder (serve: ./data; dev: a temporary one, removed at the end)."`
 	Sync           string   `group:"Storage" env:"QUEUES_SYNC" placeholder:"MODE" help:"Durability of acknowledged requests: \"full\", on disk, a power cut loses nothing; \"normal\", a crash of the process loses nothing; \"off\", a crash of the machine may ruin the data (serve: full; dev: off)."`
 	Database       Database `group:"Storage" embed:""`
+	StoreWorkers   int      `group:"Storage" env:"QUEUES_STORE_WORKERS" placeholder:"N" help:"With --store: the most transactions on messages that this server runs at a time, a power of two up to 64. It uses 2, and more under load. Each takes a connection (8)."`
 	EncryptionKeys string   `group:"Storage" env:"QUEUES_ENCRYPTION_KEYS" placeholder:"FILE" help:"File of encryption keys, created by \"queues encryption new\": messages are encrypted at rest. It is reloaded when it changes."`
 
 	Keys           string   `group:"Access" env:"QUEUES_KEYS" placeholder:"FILE" help:"File of access keys, created by \"queues keys new\": callers must sign, and policies say what they may do."`

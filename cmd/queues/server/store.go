@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"queues/engine"
@@ -38,9 +39,12 @@ func (c Config) validateStore() error {
 		return errors.Join(
 			require(has(syncModes, c.Sync), "--sync: %q is not a mode: use full, normal or off", c.Sync),
 			require(!IsDatabaseURL(c.Data), "--data: that is a database, not a folder: name it with --store"),
-			require(c.Database.StoreSchema == "", "--store-schema: there is no database: name one with --store"))
+			require(c.Database.StoreSchema == "", "--store-schema: there is no database: name one with --store"),
+			require(c.StoreWorkers == 0, "--store-workers: a data folder has one writer: leave out --store-workers and QUEUES_STORE_WORKERS"))
 	}
+	validWorkers := slices.Contains([]int{0, 1, 2, 4, 8, 16, 32, 64}, c.StoreWorkers)
 	return errors.Join(c.Database.Check("--store"),
+		require(validWorkers, "--store-workers: %d is not a power of two up to 64: use 2, 4, 8 and so on", c.StoreWorkers),
 		require(c.Data == "", "--data: with --store all data is in the database: leave out --data and QUEUES_DATA; \"queues postgres move\" takes a folder there"),
 		require(c.Sync == "", "--sync: with --store the database controls durability, through synchronous_commit and its standbys: leave out --sync and QUEUES_SYNC"))
 }
@@ -92,6 +96,7 @@ func (s *Server) openDatabase(ctx context.Context, wakeups *engine.Wakeups) (*po
 	o := s.config.Database.Options(s.log)
 	o.Clock = s.config.Clock
 	o.NoListen = s.config.NoListen
+	o.Workers = s.config.StoreWorkers
 	o.ExpiryGrace = ExpiryGrace
 	o.Wakeups = wakeups
 	o.Version = Version()

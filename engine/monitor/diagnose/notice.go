@@ -11,6 +11,7 @@ type Code string
 // The kinds of notices, worst first.
 const (
 	Store           Code = "store"
+	QueueLocked     Code = "queue_locked"
 	VacuumBlocked   Code = "vacuum_blocked"
 	Damaged         Code = "damaged"
 	Full            Code = "full"
@@ -60,7 +61,7 @@ type Notice struct {
 // Rank orders notices: the worst has the smallest rank, and nil the largest.
 func (n *Notice) Rank() int {
 	order := []Code{
-		Store, VacuumBlocked, Damaged, Full, KeyUnavailable, UpstreamFailing, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers, NoQueue,
+		Store, QueueLocked, VacuumBlocked, Damaged, Full, KeyUnavailable, UpstreamFailing, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers, NoQueue,
 		Failing, NoConsumer, GroupBlocked, InFlightLimit, TooSlow, UpstreamBehind, SwitchWaits, FilterDeletes, NotDelivering, CopiesLost, DeadLetters, Expired, UpstreamIdle,
 	}
 	if n == nil {

@@ -17,6 +17,12 @@ func OfDatabase(diskFull bool) *Notice {
 	return &Notice{Code: Store, Text: "Nothing new can be stored: the database is unreachable or read-only. This node's log says why."}
 }
 
+// OfLockHolder returns the notice of a database session that keeps a queue locked.
+func OfLockHolder(queue, who string) *Notice {
+	return &Notice{Code: QueueLocked, Text: "Calls to the queue " + queue + " fail: " + who +
+		" holds its lock in the database. End that session or transaction."}
+}
+
 // OfVacuumBlocker returns the notice of something that keeps a database from reusing space.
 func OfVacuumBlocker(kind, who, remedy string) *Notice {
 	return &Notice{Code: VacuumBlocked, Text: "The database cannot reuse the space of deleted messages. A " + kind +

@@ -167,7 +167,7 @@ func sessionSettings(schema string) []setting {
 		// A statement must see what was committed before it got its locks.
 		{"default_transaction_isolation", []string{"read committed"}},
 		{"idle_in_transaction_session_timeout", []string{"2s"}},
-		{"lock_timeout", []string{"5s"}},
+		{"lock_timeout", []string{sessionLockTimeout}},
 		{"synchronous_commit", []string{"on", "remote_apply", "remote_write"}},
 		// Only a warning reveals that a commit has not reached the standby.
 		{"client_min_messages", []string{"notice", "warning"}},

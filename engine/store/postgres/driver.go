@@ -34,6 +34,8 @@ type driver struct {
 	shared chan struct{}
 	// These leave some of those to other calls.
 	chunkWrites, chunkReads, contentReads chan struct{}
+	// lockWaits is a semaphore for the connections of stuck queues.
+	lockWaits chan struct{}
 	// writeTexts has the result of writeStatement for each set of parts.
 	writeTexts sync.Map
 
@@ -65,12 +67,13 @@ func newDriver(o Options) (*driver, error) {
 	d := &driver{
 		o: o, log: o.Log, dialer: &dialer{url: o.URL, schema: o.Schema},
 		shared:       make(chan struct{}, sharedConnections),
+		lockWaits:    make(chan struct{}, lockWaiters),
 		chunkWrites:  make(chan struct{}, chunkWriters),
 		chunkReads:   make(chan struct{}, chunkReaders),
 		contentReads: make(chan struct{}, contentReaders),
 	}
 	d.store = store.New(d, d.storeOptions())
-	d.pool = newPool(o.Workers+sharedConnections+1, d.dialer.dial) // one for the watchdog
+	d.pool = newPool(o.Workers+lockWaiters+sharedConnections+1, d.dialer.dial) // one for the watchdog
 	d.node = newNode(d)
 	d.changes = newChangeScan(d)
 	d.intake = newIntake(d)
@@ -88,16 +91,21 @@ func (d *driver) storeOptions() store.Options {
 // Update implements [store.Driver].
 func (d *driver) Update(ctx context.Context, o store.TxOptions, fn func(store.Tx) error) error {
 	with := d.with
-	switch o.Purpose {
-	case store.ForMessages:
+	switch {
+	case o.Purpose == store.ForMessages && o.Await != 0:
+		with = d.withLockWaiter
+	case o.Purpose == store.ForMessages:
 		with = d.withReserved
-	case store.ForChunk:
+	case o.Purpose == store.ForChunk:
 		with = d.limitedBy(d.chunkWrites)
 	}
 	var mustSpread int64
 	err := retrying(ctx, with, func(ctx context.Context, c *conn) error {
-		t := newTransaction(ctx, d, c, o.Purpose)
+		t := newTransaction(ctx, d, c, o)
 		err := fn(t)
+		if t.timedOut != nil {
+			return t.lockedError()
+		}
 		if !t.committed {
 			return err
 		}

@@ -66,10 +66,10 @@ func retryable(err error) bool {
 }
 
 // isOutage reports whether an error shows that the database is not well. An error without a
-// cause is this node's own refusal, or a conflict with another node.
+// cause is this node's own refusal, or a conflict with another node. A locked queue concerns only itself.
 func isOutage(err error) bool {
 	e, ok := errors.AsType[*engine.Error](err)
-	if !ok {
+	if !ok || isLocked(err) {
 		return false
 	}
 	return e.Code == engine.OutcomeUnknown || e.Code == engine.Unavailable && e.Err != nil && !retryable(err)

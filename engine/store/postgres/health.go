@@ -38,6 +38,7 @@ type condition struct {
 	bytes           atomic.Int64
 	// denied is true from a "permission denied" until the role has all its rights.
 	denied atomic.Bool
+	held   atomic.Pointer[heldLock]
 }
 
 func within(span time.Duration, since *time.Time) bool {
@@ -144,6 +145,8 @@ func (d *driver) status() engine.StoreStatus {
 	status := engine.StoreStatus{DataBytes: c.bytes.Load(), WALBytes: -1, FreeBytes: -1}
 	status.Nodes = d.node.living.Load().versions
 	status.VacuumBlocker = d.node.vacuumBlockers.current.Load()
+	status.LockHolder = d.lockHolder()
+	status.Workers = d.store.ActiveWorkers()
 	if err := cmp.Or(c.failed.Load(), c.trouble.Load()); err != nil {
 		status.Err = *err
 	} else if d.diskFull(fullDiskMemory) {

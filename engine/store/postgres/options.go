@@ -42,7 +42,7 @@ type Options struct {
 	OnFatal func(error)
 	// NoListen makes the node poll for changes instead of using LISTEN.
 	NoListen bool
-	// Workers is how many transactions on messages run at a time; zero for 2.
+	// Workers is the most transactions on messages that run at a time, a power of two; zero for 8.
 	Workers int
 	// CacheBytes bounds the rows kept between transactions; zero for 16 MiB.
 	CacheBytes int64
@@ -61,7 +61,7 @@ var schemaName = regexp.MustCompile(`^[a-z_][a-z0-9_]{0,62}$`)
 func (o *Options) complete() error {
 	o.Schema = cmp.Or(o.Schema, DefaultSchema)
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
-	o.Workers = cmp.Or(max(o.Workers, 0), 2)
+	o.Workers = cmp.Or(max(o.Workers, 0), 8)
 	o.CacheBytes = cmp.Or(o.CacheBytes, 16<<20)
 	if o.Report == nil {
 		o.Report = func([]engine.Report) {}

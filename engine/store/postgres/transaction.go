@@ -12,14 +12,6 @@ import (
 	"queues/engine/store/internal/rules"
 )
 
-const (
-	// The locks are a statement of their own, so that the next one sees what their last holder
-	// has committed. They are taken in ascending order.
-	lockQueuesSQL   = `select count(pg_advisory_xact_lock(key)) from unnest($1::bigint[]) key`
-	lockQueueSQL    = `select pg_advisory_xact_lock($1)`
-	tryLockQueueSQL = `select pg_try_advisory_xact_lock($1)`
-)
-
 // maxLockWait is how long an optimistic transaction may wait for its locks, in milliseconds.
 // Its deadlines count from before. [ifState] has the same bound.
 const maxLockWait = 250
@@ -27,7 +19,9 @@ const maxLockWait = 250
 // transaction is a [store.Tx]. It sends nothing before an answer is needed, not even "begin".
 type transaction struct {
 	*reader
-	purpose store.Purpose
+	o store.TxOptions
+	// timedOut are the queues for whose locks it has waited in vain.
+	timedOut []rules.Number
 	// trusted are the cached states that Lock has not checked, and trustedAt is its time.
 	trusted   []store.Lock
 	trustedAt int64
@@ -43,8 +37,8 @@ type transaction struct {
 	mustSpread int64
 }
 
-func newTransaction(ctx context.Context, d *driver, c *conn, p store.Purpose) *transaction {
-	t := &transaction{reader: d.reader(ctx, c), purpose: p}
+func newTransaction(ctx context.Context, d *driver, c *conn, o store.TxOptions) *transaction {
+	t := &transaction{reader: d.reader(ctx, c), o: o}
 	t.begin = func() {
 		t.unsent.Queue("begin")
 		t.checkTrusted()
@@ -102,7 +96,7 @@ func (t *transaction) Lock(queues []store.Lock) error {
 		if !isCurrent(l.State, stored) {
 			l.QueueState = stored
 		}
-		if stored.State == nil && t.purpose == store.ForMove {
+		if stored.State == nil && t.o.Purpose == store.ForMove {
 			t.write(deleteTasksSQL, l.Number) // a stray row would stay due for ever
 		}
 	}
@@ -121,21 +115,9 @@ func isCurrent(cached *rules.State, stored store.QueueState) bool {
 	return cached != nil && stored.State != nil && !stored.Damaged && cached.SameCommit(stored.State)
 }
 
-func (t *transaction) waitForLocks(b *pgx.Batch, queues []store.Lock) {
-	if len(queues) == 1 {
-		b.Queue(lockQueueSQL, t.driver.lockKey(queues[0].Number))
-		return
-	}
-	keys := make([]int64, len(queues))
-	for i, l := range queues {
-		keys[i] = t.driver.lockKey(l.Number)
-	}
-	b.Queue(lockQueuesSQL, keys)
-}
-
 // markWork lets the other nodes skip this background work: see [busyPause].
 func (t *transaction) markWork(queues []store.Lock) {
-	switch t.purpose {
+	switch t.o.Purpose {
 	case store.ForSweep:
 		t.batch().Queue(markSweepSQL)
 	case store.ForMove:
@@ -192,6 +174,7 @@ func (t *transaction) Commit(c *store.Changes) error {
 		return err
 	}
 	t.committed = true
+	t.driver.forgetHolder(c.Queues)
 	if t.about != 0 || len(c.Reports) > 0 {
 		t.driver.node.notifier.add(t.about, c.Reports)
 	}

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/store/storetest"
 	"queues/engine/store/sqlite/internal/sqlitedb"
+	"queues/engine/store/storetest"
 )
 
 // TestOldHandles uses the original's handles, from before and after a backup,

@@ -102,7 +102,7 @@ func (s *callerView) linked(q *monitor.Queue, n *diagnose.Notice) *apitypes.Noti
 // serverNotice returns the notice shown on every page, or nil.
 func serverNotice(r *request) *apitypes.Notice {
 	status := r.api.o.Store()
-	if n := monitor.NoticeOfStore(status); n != nil && (n.Code != diagnose.VacuumBlocked || r.operator) {
+	if n := monitor.NoticeOfStore(status); n != nil && (n.Code == diagnose.Store || r.operator) {
 		return &apitypes.Notice{Code: n.Code, Text: n.Text}
 	}
 	return cmp.Or(r.api.keyNotice(), fileNotice(r), channelNotice(r), r.api.benchNotice(), oldDataNotice(r, status.OldDataFile))

@@ -33,6 +33,10 @@ func TestTroubleOfADatabase(t *testing.T) {
 	operator.get("/api/server").has("trouble.text",
 		"The database cannot reuse the space of deleted messages. A transaction has held it for over a minute: process 7. End it.")
 	user.get("/api/server").has("trouble", nil)
+	status.LockHolder = &engine.LockHolder{Queue: "jobs", Who: "process 8 of the role shop"}
+	operator.get("/api/server").has("trouble.code", "queue_locked", "trouble.text",
+		"Calls to the queue jobs fail: process 8 of the role shop holds its lock in the database. End that session or transaction.")
+	user.get("/api/server").has("trouble", nil)
 	status.Err = errors.New("db.internal is read-only")
 	user.get("/api/server").has("trouble.text", "Nothing new can be stored: the database is unreachable or read-only. This node's log says why.")
 }

@@ -39,6 +39,7 @@ func (o *Options) server(s sink) {
 	for version, n := range status.Nodes {
 		nodes(float64(n), version)
 	}
+	s.gauge("queues_store_workers", "Transactions on messages that this node may run at a time just now.")(float64(max(status.Workers, 1)))
 	h := cmp.Or(status.VacuumBlocker, &engine.VacuumBlocker{})
 	blocked := s.gauge("queues_store_vacuum_blocked_seconds", "How long something has kept the database from reusing space; 0 below a minute.", "kind", "who")
 	blocked(h.Age.Seconds(), h.Kind, strings.ToValidUTF8(h.Who, "?"))

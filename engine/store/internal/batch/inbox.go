@@ -118,6 +118,20 @@ func (b *Inbox[R]) Put(r R, size int) error {
 	t := r.ticket()
 	t.bytes = size
 	t.done = make(chan struct{})
+	return b.add(r, size)
+}
+
+// PutBack lets a request that was taken from another inbox, and has had no effect, wait again.
+// If too much is waiting, that is its answer.
+func (b *Inbox[R]) PutBack(r R) {
+	t := r.ticket()
+	t.phase.CompareAndSwap(taken, waiting)
+	if err := b.add(r, t.bytes); err != nil && t.Begin() {
+		t.Answer(err)
+	}
+}
+
+func (b *Inbox[R]) add(r R, size int) error {
 	b.mu.Lock()
 	if err := b.refusal(size); err != nil {
 		b.mu.Unlock()

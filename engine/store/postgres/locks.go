@@ -1,0 +1,163 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine"
+	"queues/engine/store"
+	"queues/engine/store/internal/rules"
+)
+
+const (
+	// The locks are a statement of their own, so that the next one sees what their last holder
+	// has committed. They are taken in ascending order. The wait for one that is not free has the
+	// timeout $2, and the rest of the transaction that of the session. Only "case" fixes the
+	// order of these calls.
+	lockQueuesSQL = `select count(case when pg_try_advisory_xact_lock(key) then null
+		when set_config('lock_timeout', $2, true) is null then null
+		when pg_advisory_xact_lock(key) is null then null
+		else set_config('lock_timeout', '` + sessionLockTimeout + `', true) end) from unnest($1::bigint[]) key`
+	lockQueueSQL    = `select pg_advisory_xact_lock($1)`
+	tryLockQueueSQL = `select pg_try_advisory_xact_lock($1)`
+	// sessionLockTimeout is [store.LockTimeout].
+	sessionLockTimeout = "5s"
+
+	// holdersSQL finds who holds the locks $1, in their order. A prepared transaction has no process.
+	holdersSQL = `select k.n, coalesce(l.pid, 0), coalesce((select pg_get_userbyid(usesysid)::text from pg_stat_get_activity(l.pid) limit 1), '')
+		from pg_locks l cross join lateral (select array_position($1::bigint[], l.classid::bigint << 32 | l.objid::bigint) n) k
+		where l.locktype = 'advisory' and l.objsubid = 1 and l.granted and k.n is not null
+			and l.database = (select oid from pg_database where datname = current_database()) order by k.n`
+
+	// lockWaiters limits the connections on which the workers of stuck queues wait.
+	lockWaiters = 4
+	// holderMemory is how long a holder is reported after the last call that it has made fail.
+	holderMemory = 30 * time.Second
+)
+
+// waitForLocks adds the statements that lock queues to a round trip.
+func (t *transaction) waitForLocks(b *pgx.Batch, queues []store.Lock) {
+	if t.o.Await != 0 {
+		b.Queue(lockQueueSQL, t.driver.lockKey(t.o.Await)).QueryRow(t.noteTimeout(t.o.Await))
+	}
+	numbers := numbersOf(queues)
+	timeout := strconv.FormatInt(t.o.LockWait.Milliseconds(), 10)
+	b.Queue(lockQueuesSQL, t.driver.lockKeys(numbers), timeout).QueryRow(t.noteTimeout(numbers...))
+}
+
+// noteTimeout tells a timeout on the locks of these queues from one on a table or the catalog.
+func (t *transaction) noteTimeout(queues ...rules.Number) func(pgx.Row) error {
+	return func(row pgx.Row) error {
+		err := row.Scan(nil)
+		if sqlState(err) == stateLockTimeout {
+			t.timedOut = queues
+		}
+		return err
+	}
+}
+
+func (d *driver) lockKeys(queues []rules.Number) []int64 {
+	keys := make([]int64, len(queues))
+	for i, number := range queues {
+		keys[i] = d.lockKey(number)
+	}
+	return keys
+}
+
+// lockedError ends a transaction that has timed out, and returns an error that says who holds its queues.
+func (t *transaction) lockedError() error {
+	if t.conn.PgConn().TxStatus() != 'I' {
+		if _, err := t.conn.Exec(t.ctx, "rollback"); err != nil {
+			return err
+		}
+	}
+	var locked store.LockedError
+	var n, pid int
+	var role string
+	rows, _ := t.conn.Query(t.ctx, holdersSQL, t.driver.lockKeys(t.timedOut)) // the rows have the error too
+	_, err := pgx.ForEachRow(rows, []any{&n, &pid, &role}, func() error {
+		if len(locked.Queues) == 0 {
+			locked.Holder = describeHolder(pid, role)
+		}
+		locked.Queues = append(locked.Queues, t.timedOut[n-1])
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if len(locked.Queues) == 0 {
+		return &engine.Error{Code: engine.Unavailable, Text: "a queue was locked; nothing was done, try again", Err: &locked}
+	}
+	queue := locked.Queues[0]
+	name := t.driver.queueName(queue)
+	if slices.Equal(t.timedOut, []rules.Number{t.o.Await}) {
+		t.driver.noteHolder(queue, engine.LockHolder{Queue: name, Who: locked.Holder})
+	}
+	return &engine.Error{Code: engine.Unavailable, Text: "the queue " + name + " is locked; nothing was done, try again", Err: &locked}
+}
+
+func describeHolder(pid int, role string) string {
+	if pid == 0 {
+		return "a prepared transaction"
+	}
+	return fmt.Sprintf("process %d of the role %s", pid, role)
+}
+
+func (d *driver) queueName(number rules.Number) string {
+	if e := d.store.Registry().ByNumber(number); e != nil {
+		return e.Name.Name
+	}
+	return fmt.Sprint("with the number ", number)
+}
+
+func isLocked(err error) bool {
+	_, locked := errors.AsType[*store.LockedError](err)
+	return locked
+}
+
+// heldLock is the last lock for which a call has waited in vain.
+type heldLock struct {
+	engine.LockHolder
+	queue rules.Number
+	seen  time.Time
+}
+
+func (d *driver) noteHolder(queue rules.Number, holder engine.LockHolder) {
+	d.condition.held.Store(&heldLock{LockHolder: holder, queue: queue, seen: time.Now()}) //nolint:forbidigo // the database takes real time
+	d.log.Error("calls fail because a queue is locked", slog.String("queue", holder.Queue), slog.String("held_by", holder.Who))
+}
+
+// forgetHolder ends the report of a holder if a commit has had its queue.
+func (d *driver) forgetHolder(committed []rules.Changes) {
+	held := d.condition.held.Load()
+	if held != nil && slices.ContainsFunc(committed, func(c rules.Changes) bool { return c.Queue == held.queue }) {
+		d.condition.held.CompareAndSwap(held, nil)
+	}
+}
+
+// lockHolder returns who has recently made calls fail; nil for nobody.
+func (d *driver) lockHolder() *engine.LockHolder {
+	held := d.condition.held.Load()
+	if held == nil || !within(holderMemory, &held.seen) {
+		return nil
+	}
+	return &held.LockHolder
+}
+
+// withLockWaiter is [driver.withReserved] for the worker of a stuck queue.
+func (d *driver) withLockWaiter(ctx context.Context, fn func(context.Context, *conn) error) error {
+	select {
+	case d.lockWaits <- struct{}{}:
+		defer func() { <-d.lockWaits }()
+		return d.withReserved(ctx, fn)
+	case <-after(store.LockTimeout):
+		return &engine.Error{Code: engine.Unavailable, Text: "this queue and several others are locked; nothing was done, try again"}
+	}
+}

@@ -1,0 +1,87 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"fmt"
+	"runtime"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store"
+	"queues/engine/store/internal/rules"
+)
+
+func sendOne(t *testing.T, s engine.Store, q *store.Entry) error {
+	_, err := s.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{{Message: engine.Message{Body: "m"}}}})
+	return err
+}
+
+// Each case has a call that needs the locked queue, in one transaction with a send to another.
+func TestLockedQueueHoldsUpOnlyItself(t *testing.T) {
+	for name, call := range map[string]func(t *testing.T, s engine.Store, source, locked *store.Entry) error{
+		"Send": func(t *testing.T, s engine.Store, _, locked *store.Entry) error { return sendOne(t, s, locked) },
+		"DeadLetter": func(t *testing.T, s engine.Store, source, _ *store.Entry) error {
+			_, err := s.Receive(t.Context(), engine.ReceiveParams{Queue: source.ID, Max: 1})
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := newBackstage(t)
+			other := b.create("other")
+			locked := b.create("locked")
+			source := b.create("source", redriveTo(locked, 1))
+			b.fill(source, 1, nil)
+			b.receive(source, 1, 0)
+			b.sql.do("select pg_advisory_lock($1)", b.driver.lockKey(locked.Number))
+			var errs [3]error
+			b.handWorker().together(func(s engine.Store) {
+				errs[0] = call(t, s, source, locked)
+			}, func(s engine.Store) {
+				errs[1] = sendOne(t, s, other)
+				errs[2] = sendOne(t, s, other)
+				b.sql.do("select pg_advisory_unlock_all()")
+			})
+			if errs != [3]error{} {
+				t.Errorf("got %v, want the other queue to go on, and the locked one once it is free", errs)
+			}
+		})
+	}
+}
+
+func TestLockHolderIsNamed(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	other := b.create("other")
+	q := b.create("jobs")
+	b.sql.do("select pg_advisory_lock($1)", b.driver.lockKey(q.Number))
+	who := fmt.Sprintf("process %d of the role %s", b.sql.PgConn().PID(), b.sql.Config().User)
+
+	// A transaction over both queues must not keep the free one locked while it waits.
+	both := make(chan error)
+	go func() {
+		both <- b.driver.store.Transact(t.Context(), []rules.Number{other.Number, q.Number}, func(*store.Transaction) error { return nil })
+	}()
+	for b.sql.count(fmt.Sprintf("pg_locks where not granted and (classid::bigint << 32 | objid::bigint) = %d", b.driver.lockKey(q.Number))) == 0 {
+		runtime.Gosched()
+	}
+	start := time.Now()
+	b.ok(sendOne(t, b, other))
+	if took := time.Since(start); took > patience {
+		t.Errorf("a send to another queue took %v", took)
+	}
+
+	want := "the queue jobs is locked; nothing was done, try again: held by " + who
+	failWith(t, sendOne(t, b, q), engine.Unavailable, want)
+	failWith(t, <-both, engine.Unavailable, want)
+	if s := b.Status(); s.Err != nil || s.LockHolder == nil || *s.LockHolder != (engine.LockHolder{Queue: "jobs", Who: who}) {
+		t.Errorf("got the error %v and the holder %v, want none and %s", s.Err, s.LockHolder, who)
+	}
+	b.sql.do("select pg_advisory_unlock_all()")
+	b.ok(sendOne(t, b, q))
+	if holder := b.Status().LockHolder; holder != nil {
+		t.Errorf("%v is still reported", holder)
+	}
+}
