@@ -7,6 +7,8 @@ import (
 	"context"
 	"errors"
 	"runtime"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -361,5 +363,26 @@ func TestWorkerUndoesAReceiveButNotItsRepetition(t *testing.T) {
 		}
 		_, err = b.Receive(t.Context(), p)
 		b.ok(err)
+	}
+}
+
+// Each receive ends within a group, and together they want more than one read of a list returns.
+func TestWorkerReadsTheGroupsOfAllReceivesTogether(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q.fifo")
+	const receives = 120
+	for group := range 2 * receives {
+		b.repeat(q, 7, engine.Message{Body: "m", Group: strconv.Itoa(group)}, nil)
+	}
+	receive := func(s engine.Store) {
+		if r, err := s.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 10}); err != nil || len(r.Messages) != 10 {
+			t.Errorf("got %d messages and %v, want 10", len(r.Messages), err)
+		}
+	}
+	// Each new statement takes a trip to prepare.
+	trips, _ := b.traffic(func() { b.handWorker().together(slices.Repeat([]func(engine.Store){receive}, receives)...) })
+	if trips > 15 {
+		t.Errorf("%d receives took %d trips", receives, trips)
 	}
 }

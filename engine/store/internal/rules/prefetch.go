@@ -14,7 +14,9 @@ type expected struct {
 	groups, memos []Key
 	// messages is how many the receives want together, and most what the largest wants.
 	messages, most int
-	unreadable     dataKeys
+	// receives has what each receive wants of a FIFO queue, in their order.
+	receives   []int
+	unreadable dataKeys
 }
 
 // ExpectSend announces new messages to [Prefetch].
@@ -40,9 +42,12 @@ func (q *Queue) ExpectReceive(p *engine.ReceiveParams) {
 		return
 	}
 	e := &q.expected
-	e.messages = min(e.messages+p.Max, maxRead)
+	e.messages += min(p.Max, maxRead)
 	e.most = max(e.most, p.Max)
 	e.unreadable = p.Unreadable
+	if q.fifo() {
+		e.receives = append(e.receives, p.Max)
+	}
 	if q.fifo() && p.AttemptID != "" {
 		e.memos = append(e.memos, AttemptKey(p.AttemptID))
 	}
@@ -148,21 +153,37 @@ func (p *prefetch) offered(q *Queue) {
 
 // members asks for want messages of the first groups in line.
 func (p *prefetch) members(q *Queue, want int) {
-	groups := q.rows.lists[LineList].known()
-	each := q.expected.most
-	if !q.fifo() {
-		// The groups share the receives, and each must know its next message afterwards.
-		each = want/max(len(groups), 1) + 2
+	if q.fifo() {
+		p.fifoMembers(q, want)
+		return
 	}
-	for _, e := range groups {
-		if want <= 0 {
-			return
-		}
+	groups := q.rows.lists[LineList].known()
+	// The groups share the receives, and each must know its next message afterwards.
+	each := want/max(len(groups), 1) + 2
+	for _, e := range groups[:min(want, len(groups))] {
 		p.first(&q.rows, &e.group.members, each, smallBytes)
-		if q.fifo() {
-			want -= min(each, int(e.group.Members.Size))
-		} else {
-			want--
+	}
+}
+
+// fifoMembers follows the receives along the line. One that ends within a group blocks the rest
+// of it, so the next begins with another group. Each group that is missed here costs a round trip.
+func (p *prefetch) fifoMembers(q *Queue, want int) {
+	receives := q.expected.receives
+	room := 0 // in the current receive
+	for _, e := range q.rows.lists[LineList].known() {
+		switch {
+		case want <= 0:
+			return
+		case room > 0:
+		case len(receives) > 0:
+			room = receives[0]
+			receives = receives[1:]
+		default: // one of a later transaction
+			room = q.expected.most
 		}
+		p.first(&q.rows, &e.group.members, q.expected.most, smallBytes)
+		taken := min(room, int(e.group.Members.Size))
+		room -= taken
+		want -= taken
 	}
 }
