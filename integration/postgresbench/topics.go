@@ -50,7 +50,7 @@ func topics(b *bench) []row {
 	return rows
 }
 
-// build returns the path of a new build of the server.
+// build returns the path of the program, built from this tree.
 func (b *bench) build() string {
 	dir, err := os.MkdirTemp("", "postgresbench")
 	if !b.ok(err) {
