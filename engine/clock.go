@@ -21,3 +21,11 @@ type Timer interface {
 	// Stop releases the timer. It may be called more than once.
 	Stop()
 }
+
+// Earliest returns the earlier of two times, of which zero means none.
+func Earliest(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}

@@ -96,7 +96,7 @@ func (q *Queue) DedupWindow() time.Duration {
 // CheckLimits returns InvalidLimit if a queue that had the old tags may not become q.
 // Tags that stay are not checked: they may be older than their meaning.
 func (q *Queue) CheckLimits(old map[string]string) error {
-	for _, t := range []*limitTag{&maxDelayTag, &maxSizeTag, &dedupWindowTag} {
+	for _, t := range []*limitTag{&maxDelayTag, &maxSizeTag, &dedupWindowTag, &partitionsTag} {
 		for key := range q.Tags {
 			if _, had := old[key]; !had && t.misspelledAs(key) {
 				return invalidLimit("The tag %s would have no effect. Name it %s.", key, t.key)
@@ -107,6 +107,9 @@ func (q *Queue) CheckLimits(old map[string]string) error {
 		}
 		if _, has := q.Tags[t.key]; has && t.of(q.Tags) == 0 {
 			return invalidLimit("The tag %s must be %s.", t.key, t.want)
+		}
+		if t == &partitionsTag && q.Kind == FIFO && q.MinPartitions() > 1 {
+			return invalidLimit("A FIFO queue has one partition, so its tag %s can only be 1.", t.key)
 		}
 	}
 	if q.Delay > q.MaxDelay() {

@@ -66,6 +66,18 @@ func FuzzLimitTags(f *testing.F) {
 	})
 }
 
+func TestOnlyAStandardQueueMayAskForPartitions(t *testing.T) {
+	t.Parallel()
+	for value, mayHave := range map[string][2]bool{"1": {true, true}, "64": {true, false}, "65": {}, "0": {}} {
+		for i, kind := range []engine.Kind{engine.Standard, engine.FIFO} {
+			q := &engine.Queue{Kind: kind, Tags: map[string]string{engine.TagPartitions: value}}
+			if err := q.CheckLimits(nil); (err == nil) != mayHave[i] {
+				t.Errorf("%s partitions for the kind %v: got %v", value, kind, err)
+			}
+		}
+	}
+}
+
 func TestMisspelledLimitTagIsRefused(t *testing.T) {
 	t.Parallel()
 	for key, want := range map[string]bool{"queues:maxsize": true, "Queues:Max_Delay": true, "queues/dedupWindow": true, "queues:owner": false, "max-size": false} {

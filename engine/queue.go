@@ -67,6 +67,8 @@ type Queue struct {
 	// DedupPerGroup narrows the deduplication of a FIFO queue to each group. It
 	// is fixed at creation.
 	DedupPerGroup bool
+	// AddedPartitions counts the partitions beside the first. Only the store changes it.
+	AddedPartitions int
 	Settings
 	Tags map[string]string
 	// Created and Modified are when the queue was made and when its settings

@@ -35,6 +35,18 @@ import (
 // expires: an overdue message is still received, still blocks its group while
 // in flight, and still moves.
 //
+// A standard queue may have several partitions, each with a lock of its own. A send goes to one
+// of them, and no message changes its partition. These promises then hold only within each:
+//
+//   - Oldest first, for receives and move tasks, and fairness between groups.
+//   - Sequence numbers rise with each commit. Across partitions they follow the time of arrival.
+//   - A call that names several references is atomic. If it fails in only some partitions, it
+//     returns OutcomeUnknown.
+//   - The limits on a queue's bytes and messages in flight. Concurrent calls may pass them by one
+//     transaction in each partition, and room under the latter may take a second to be noticed.
+//   - A [Receiver] takes all messages or none. It may get those of only some partitions.
+//   - The peaks of a history. Those of the queue are their sums.
+//
 // A call that takes a QueueID returns QueueNotFound when that queue is
 // deleted, even if its name has a new owner.
 type Store interface {

@@ -75,7 +75,7 @@ func (l *ChangeLog) restart() {
 func (l *ChangeLog) advance(queues ...rules.Number) {
 	l.latest.number++
 	for _, number := range queues {
-		l.changed[number] = l.latest.number
+		l.changed[number.Queue()] = l.latest.number
 	}
 	l.wake()
 }

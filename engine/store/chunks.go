@@ -1,7 +1,9 @@
 package store
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"queues/engine"
@@ -24,14 +26,12 @@ func (s *Store) PutChunk(ctx context.Context, p engine.PutChunkParams) error {
 }
 
 func (t *Transaction) putChunk(e *Entry, p *engine.PutChunkParams, size AccountSize) error {
-	states := must(t.driver.States([]rules.Number{e.Number}))
-	switch {
-	case len(states) == 0:
-		return ErrQueueNotFound
-	case states[0].Damaged:
-		return errDamagedState
-	case t.noRoom != nil:
-		return t.noRoom
+	states, err := t.store.registry.readStatesOf(t.driver, e)
+	if err != nil && !errors.Is(err, ErrQueueNotFound) && !errors.Is(err, errDamagedState) {
+		rules.Abort(err)
+	}
+	if err := cmp.Or(err, t.noRoom); err != nil {
+		return err
 	}
 	query := &rules.Query{Kind: rules.OneUpload, Key: rules.Key(p.Body)}
 	rules.Abort(t.driver.Read([]*rules.Query{query}))
@@ -47,9 +47,9 @@ func (t *Transaction) putChunk(e *Entry, p *engine.PutChunkParams, size AccountS
 	if p.Limits != (engine.ByteLimits{}) {
 		ofQueue, ofAccount, err := t.driver.UploadBytes(e, now)
 		rules.Abort(err)
-		own := states[0].State.Bytes + bytes
+		own := states.partitions[0].State.Bytes + bytes
 		others := t.otherBytes(size, e.Name.Account, e.Number)
-		if err := p.Limits.Check(own+ofQueue, own+others+ofAccount); err != nil {
+		if err := p.Limits.Check(own+states.without(e.Number, bytesOf)+ofQueue, own+others+ofAccount); err != nil {
 			return err
 		}
 	}

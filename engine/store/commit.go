@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"queues/engine"
 	"queues/engine/store/internal/rules"
@@ -75,7 +74,7 @@ func (s *Store) tryUntilCommitted(ctx context.Context, g *group) error {
 	numbers := g.queues()
 	named := len(numbers)
 	o := g.options()
-	start := time.Now() //nolint:forbidigo // the database takes real time
+	start := realNow()
 	for tries := 1; ; tries++ {
 		err := s.driver.Update(ctx, o, func(tx Tx) error {
 			t := newTransaction(s, tx, numbers)
@@ -87,13 +86,13 @@ func (s *Store) tryUntilCommitted(ctx context.Context, g *group) error {
 			return err
 		})
 		if err == nil && g.worker.isShared() {
-			g.worker.noteCommit(start, len(g.calls))
+			g.worker.noteCommit(start, g.calls)
 		}
 		locked, timedOut := errors.AsType[*LockedError](err)
 		joined := len(numbers) - named // each queue that joins may cost a try
 		switch {
 		case errors.Is(err, ErrConflict) && tries < maxTries+joined:
-		case !timedOut || time.Since(start) >= LockTimeout: //nolint:forbidigo // the database takes real time
+		case !timedOut || realNow().Sub(start) >= LockTimeout:
 			return err
 		case len(locked.Queues) == 0: // they are free again
 		case g.worker.isShared():

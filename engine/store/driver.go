@@ -177,6 +177,8 @@ type Tx interface {
 	// NextNumber returns a number that the store has never used. Under the catalog's lock,
 	// later transactions get higher ones.
 	NextNumber() (int64, error)
+	// MayPartition reports whether queues may get more partitions. They gain nothing from one writer.
+	MayPartition() (bool, error)
 	// DeletedAt returns when a queue of this name was last deleted; zero if not recently.
 	DeletedAt(name engine.QueueName) (rules.Time, error)
 	// Room says what the disk can still take. Its error refuses new data, and leaves the
@@ -248,7 +250,9 @@ type CatalogChange struct {
 	Entry *Entry
 	// State is the first one of a created queue, and the stored one of a deleted queue.
 	State QueueState
-	At    rules.Time
+	// Partitions has the same for the other partitions: those that are new, or deleted.
+	Partitions []QueueState
+	At         rules.Time
 }
 
 // CatalogUpdate is what has happened to the list of queues up to a revision.

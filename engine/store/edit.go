@@ -21,9 +21,10 @@ func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResul
 				account.Adds += int64(edit.Content.Size())
 			}
 		}
+		first, others := e.numbersOfEdits(p.Edits)
 		return s.withAccountSize(ctx, account, func(size AccountSize) error {
 			return s.submit(ctx, &call{
-				name: "an edit", queue: e.Number, others: targets, bytes: int(account.Adds),
+				name: "an edit", queue: first, others: append(others, targets...), bytes: int(account.Adds),
 				run: func(t *Transaction, q *rules.Queue) (err error) {
 					*result, err = t.edit(q, &p, targets, size)
 					return err
@@ -31,6 +32,20 @@ func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResul
 			})
 		})
 	})
+}
+
+// numbersOfEdits returns the partitions that have the edited messages.
+func (e *Entry) numbersOfEdits(edits []engine.Edit) (first rules.Number, others []rules.Number) {
+	for _, edit := range edits {
+		index := rules.PartitionOf(edit.Sequence)
+		if number := e.Number.Partition(index); index < e.Partitions() && !slices.Contains(others, number) {
+			others = append(others, number)
+		}
+	}
+	if len(others) == 0 {
+		return e.Number, nil
+	}
+	return others[0], others[1:]
 }
 
 // editTargets returns the numbers of the targets that exist.

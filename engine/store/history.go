@@ -31,24 +31,37 @@ type RollUp struct {
 func (s *Store) Points(ctx context.Context, p engine.PointsParams) (engine.PointsResult, error) {
 	return onQueue(ctx, s, p.Queue, func(e *Entry, result *engine.PointsResult) error {
 		return s.driver.View(ctx, ForInspection, func(from Reader) (err error) {
-			*result, err = readPoints(s, from, e.Number, p)
+			*result, err = readPoints(s, from, e, p)
 			return err
 		})
 	})
 }
 
-// readPoints joins the blocks, the minutes that have rows, and the open one.
-func readPoints(s *Store, from Reader, queue rules.Number, p engine.PointsParams) (none engine.PointsResult, _ error) {
-	states, err := from.States([]rules.Number{queue})
-	switch {
-	case err != nil:
-		return none, err
-	case len(states) == 0:
-		return none, ErrQueueNotFound
-	case states[0].Damaged:
-		return none, errDamagedState
+func readPoints(s *Store, from Reader, e *Entry, p engine.PointsParams) (sum engine.PointsResult, _ error) {
+	states, err := s.registry.readStatesOf(from, e)
+	if err != nil {
+		return sum, err
 	}
-	state := states[0].State
+	sum, err = readPartitionPoints(s, from, states.partitions[0], p)
+	if err != nil {
+		return sum, err
+	}
+	for _, stored := range states.partitions[1:] {
+		part, err := readPartitionPoints(s, from, stored, p)
+		if err != nil {
+			return sum, err
+		}
+		sum.Points = addPoints(sum.Points, sum.Counts, part.Points, part.Counts)
+		sum.Counts.Add(part.Counts)
+		sum.Now = latest(sum.Now, part.Now)
+	}
+	return sum, nil
+}
+
+// readPartitionPoints joins the blocks, the minutes that have rows, and the open one.
+func readPartitionPoints(s *Store, from Reader, stored QueueState, p engine.PointsParams) (none engine.PointsResult, _ error) {
+	queue := stored.Number
+	state := stored.State
 	oldest := state.OldestQueries()
 	if err := from.Read(oldest); err != nil {
 		return none, err

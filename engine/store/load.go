@@ -40,9 +40,9 @@ type load struct {
 	busy                time.Duration
 }
 
-// add counts a transaction that has just ended, one of up to concurrency at a time. It returns
-// keep unless that ends a window.
-func (l *load) add(now time.Time, calls int, took time.Duration, concurrency int) verdict {
+// add counts a transaction that has just ended, one of up to concurrency at a time. The verdict
+// is keep unless that has ended a window.
+func (l *load) add(now time.Time, calls int, took time.Duration, concurrency int) (_ verdict, ended bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.start.IsZero() {
@@ -53,14 +53,14 @@ func (l *load) add(now time.Time, calls int, took time.Duration, concurrency int
 	l.busy += took
 	elapsed := now.Sub(l.start)
 	if elapsed < l.window {
-		return keep
+		return keep, false
 	}
 	v := l.judge(elapsed * time.Duration(concurrency))
 	l.start = now
 	l.transactions = 0
 	l.calls = 0
 	l.busy = 0
-	return v
+	return v, true
 }
 
 // judge is the verdict on a window in which transactions could have run for the available time.
@@ -71,7 +71,7 @@ func (l *load) judge(available time.Duration) verdict {
 	switch {
 	case noPause && isFull(calls, took):
 		return double
-	case !isFull(smallFactor*calls, smallFactor*took):
+	case isSmall(calls, took):
 		return halve
 	}
 	return keep
@@ -80,3 +80,10 @@ func (l *load) judge(available time.Duration) verdict {
 func isFull(calls float64, took time.Duration) bool {
 	return calls >= fullCalls || calls >= slowCalls && took >= slowTime
 }
+
+func isSmall(calls float64, took time.Duration) bool {
+	return !isFull(smallFactor*calls, smallFactor*took)
+}
+
+// realNow is not the store's clock, since the database takes real time.
+func realNow() time.Time { return time.Now() } //nolint:forbidigo // see above

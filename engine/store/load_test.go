@@ -31,7 +31,7 @@ func TestLoadGivesOneVerdictForEachWindow(t *testing.T) {
 			if left == 0 {
 				want = c.want
 			}
-			if got := l.add(now, c.calls, c.took, c.concurrency); got != want {
+			if got, _ := l.add(now, c.calls, c.took, c.concurrency); got != want {
 				t.Errorf("%s, %v before the window ends: got %d, want %d", c.name, left, got, want)
 			}
 		}

@@ -29,11 +29,16 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 			account.Adds += int64(m.Size())
 			held += m.HeldSize() + messageOverhead
 		}
+		to, err := s.partitions.destination(ctx, e, p.Limits)
+		if err != nil {
+			return err
+		}
 		return s.withAccountSize(ctx, account, func(size AccountSize) error {
 			return s.submit(ctx, &call{
-				name: "a send", purpose: ForMessages, queue: e.Number, bytes: held,
+				name: "a send", purpose: ForMessages, queue: to.number, bytes: held,
 				expect: func(q *rules.Queue) { q.ExpectSend(p.Messages...) },
 				run: func(t *Transaction, q *rules.Queue) (err error) {
+					q.BytesElsewhere = to.bytesElsewhere
 					*sent, err = t.send(q, &p, size)
 					return err
 				},
@@ -71,31 +76,44 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (result eng
 	if err != nil {
 		return result, err
 	}
+	if e.Partitions() == 1 {
+		var partitions int
+		result, partitions, err = receiveFrom(ctx, s, e, e.Number, &p)
+		if err != nil || partitions == 1 || len(result.Messages) > 0 {
+			return result, err
+		}
+	}
+	return s.partitions.receive(ctx, e, &p)
+}
+
+// receiveFrom claims messages of one partition. It also returns how many partitions the queue has now.
+func receiveFrom(ctx context.Context, s *Store, e *Entry, number rules.Number, p *engine.ReceiveParams) (result engine.ReceiveResult, _ int, _ error) {
+	own := *p
 	if p.Receiver != nil {
-		p.Receiver = &takeOnce{Receiver: p.Receiver}
+		own.Receiver = &takeOnce{Receiver: p.Receiver}
 	}
 	var claim *rules.Claim
 	c := &call{
-		name: "a receive", purpose: ForMessages, queue: e.Number,
-		expect: func(q *rules.Queue) { q.ExpectReceive(&p) },
+		name: "a receive", purpose: ForMessages, queue: number,
+		expect: func(q *rules.Queue) { q.ExpectReceive(&own) },
 		run: func(_ *Transaction, q *rules.Queue) (err error) {
-			claim, err = q.Receive(&p)
+			claim, err = q.Receive(&own)
 			return err
 		},
 		undo: func(q *rules.Queue) { claim.Undo(q) },
 	}
 	if err := s.submit(ctx, c); err != nil {
-		return result, err
+		return result, 0, err
 	}
 	if err := s.readRest(ctx, c, claim); err != nil {
-		return result, err
+		return result, 0, err
 	}
 	result = claim.Result(s.noteDamage(e))
 	if len(result.Messages) == 0 && result.More && claim.Advanced() {
 		// All its messages were left out, and a long poll must try the next ones.
 		s.o.Report([]engine.Report{{Queue: e.ID, Ready: 1}})
 	}
-	return result, nil
+	return result, claim.Partitions, nil
 }
 
 // readRest reads the contents that a claim lacks. If it cannot, it undoes the receive.
@@ -131,56 +149,62 @@ func (r *takeOnce) Take(bytes int64) bool {
 // Release undoes receives.
 func (s *Store) Release(ctx context.Context, queue engine.QueueID, refs []engine.Ref) error {
 	_, err := onQueue(ctx, s, queue, func(e *Entry, _ *nothing) error {
-		return s.submit(ctx, &call{
-			name: "a release", purpose: ForMessages, queue: e.Number,
-			expect: func(q *rules.Queue) { q.ExpectRefs(refs...) },
-			run: func(_ *Transaction, q *rules.Queue) error {
-				q.Release(refs)
-				return nil
-			},
+		_, err := submitRefs(ctx, s, e, "a release", refs, itself, func(q *rules.Queue, refs []engine.Ref) []error {
+			q.Release(refs)
+			return nil
 		})
+		return err
 	})
 	return err
 }
 
+func itself(ref engine.Ref) engine.Ref { return ref }
+
 // Acknowledge removes received messages.
 func (s *Store) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]error, error) {
-	return onQueue(ctx, s, p.Queue, func(e *Entry, results *[]error) error {
-		return s.submit(ctx, &call{
-			name: "an acknowledgement", purpose: ForMessages, queue: e.Number,
-			expect: func(q *rules.Queue) { q.ExpectRefs(p.Refs...) },
-			run: func(_ *Transaction, q *rules.Queue) error {
-				*results = q.Acknowledge(&p)
-				return nil
-			},
+	return onQueue(ctx, s, p.Queue, func(e *Entry, results *[]error) (err error) {
+		*results, err = submitRefs(ctx, s, e, "an acknowledgement", p.Refs, itself, func(q *rules.Queue, refs []engine.Ref) []error {
+			part := p
+			part.Refs = refs
+			return q.Acknowledge(&part)
 		})
+		return err
 	})
 }
 
 // ChangeVisibility sets new deadlines.
 func (s *Store) ChangeVisibility(ctx context.Context, p engine.ChangeVisibilityParams) ([]error, error) {
-	return onQueue(ctx, s, p.Queue, func(e *Entry, results *[]error) error {
-		return s.submit(ctx, &call{
-			name: "a change of visibility", purpose: ForMessages, queue: e.Number,
-			expect: func(q *rules.Queue) {
-				for _, c := range p.Changes {
-					q.ExpectRefs(c.Ref)
-				}
-			},
-			run: func(_ *Transaction, q *rules.Queue) error {
-				*results = q.ChangeVisibility(&p)
-				return nil
-			},
+	refOf := func(c engine.Change) engine.Ref { return c.Ref }
+	return onQueue(ctx, s, p.Queue, func(e *Entry, results *[]error) (err error) {
+		*results, err = submitRefs(ctx, s, e, "a change of visibility", p.Changes, refOf, func(q *rules.Queue, changes []engine.Change) []error {
+			part := p
+			part.Changes = changes
+			return q.ChangeVisibility(&part)
 		})
+		return err
 	})
 }
 
 // Counts returns the sizes of a queue.
 func (s *Store) Counts(ctx context.Context, queue engine.QueueID) (engine.Counts, error) {
-	return onQueue(ctx, s, queue, func(e *Entry, counts *engine.Counts) error {
-		return s.submit(ctx, &call{name: "a count", purpose: ForMessages, queue: e.Number, run: func(_ *Transaction, q *rules.Queue) error {
-			*counts = q.Measure()
-			return nil
-		}})
+	return onQueue(ctx, s, queue, func(e *Entry, sum *engine.Counts) error {
+		for counted, partitions := 0, e.Partitions(); counted < partitions; counted++ {
+			number := e.Number.Partition(counted)
+			var counts engine.Counts
+			var risenTo int
+			err := s.submit(ctx, &call{name: "a count", purpose: ForMessages, queue: number, run: func(_ *Transaction, q *rules.Queue) error {
+				risenTo = q.Partitions()
+				if q.Number == number {
+					counts = q.Measure()
+				}
+				return nil
+			}})
+			if err != nil {
+				return err
+			}
+			sum.Add(counts)
+			partitions = risenTo
+		}
+		return nil
 	})
 }

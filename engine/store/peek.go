@@ -4,66 +4,54 @@ import (
 	"context"
 
 	"queues/engine"
+	"queues/engine/internal/codec"
 	"queues/engine/store/internal/rules"
 )
 
 // inView returns what look finds in a snapshot of a queue.
-func inView[T any](ctx context.Context, s *Store, id engine.QueueID, p Purpose, look func(rules.View) (T, error)) (T, error) {
+func inView[T any](ctx context.Context, s *Store, id engine.QueueID, p Purpose, look func(rules.Views) (T, error)) (T, error) {
 	return onQueue(ctx, s, id, func(e *Entry, found *T) error {
 		return s.driver.View(ctx, p, func(r Reader) error {
-			q, err := readQueue(s, r, e.Number)
+			states, err := s.registry.readStatesOf(r, e)
 			if err != nil {
 				return err
 			}
+			moment := s.driver.Now()
+			var views rules.Views
+			for _, stored := range states.partitions {
+				q := rules.New(states.Queue, stored.Number, *stored.State)
+				q.Begin(&rules.Tx{Reader: r, Now: moment.Now, MayExpire: moment.MayExpire})
+				views = append(views, rules.NewView(q, s.noteDamage(e)))
+			}
 			return rules.Run(func() (err error) {
-				*found, err = look(rules.NewView(q, s.noteDamage(e)))
+				*found, err = look(views)
 				return err
 			})
 		})
 	})
 }
 
-// readQueue begins a snapshot, and returns a queue in it.
-func readQueue(s *Store, r Reader, number rules.Number) (*rules.Queue, error) {
-	states, err := r.States([]rules.Number{number})
-	if err != nil {
-		return nil, err
-	}
-	stored := QueueState{Number: number}
-	if len(states) > 0 {
-		stored = states[0]
-	}
-	e, err := s.registry.current(r, stored)
-	switch {
-	case err != nil:
-		return nil, err
-	case e == nil:
-		return nil, ErrQueueNotFound
-	case stored.Damaged:
-		return nil, errDamagedState
-	}
-	moment := s.driver.Now()
-	q := rules.New(e.Queue, number, *stored.State)
-	q.Begin(&rules.Tx{Reader: r, Now: moment.Now, MayExpire: moment.MayExpire})
-	return q, nil
-}
-
 // Peek returns one page of a queue's messages.
 func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResult, error) {
-	return inView(ctx, s, p.Queue, ForInspection, func(v rules.View) (engine.PeekResult, error) { return v.Peek(p), nil })
+	return inView(ctx, s, p.Queue, ForInspection, func(vs rules.Views) (engine.PeekResult, error) { return vs.Peek(p), nil })
 }
 
 // Standing reports what delays a message's next receive.
 func (s *Store) Standing(ctx context.Context, queue engine.QueueID, sequence uint64) (engine.Standing, error) {
-	return inView(ctx, s, queue, ForInspection, func(v rules.View) (engine.Standing, error) { return v.Standing(sequence) })
+	return inView(ctx, s, queue, ForInspection, func(vs rules.Views) (engine.Standing, error) {
+		return vs.At(rules.PartitionOf(sequence)).Standing(sequence)
+	})
 }
 
 // BlockedGroups returns groups whose first message keeps coming back.
 func (s *Store) BlockedGroups(ctx context.Context, queue engine.QueueID, limit int) ([]engine.BlockedGroup, error) {
-	return inView(ctx, s, queue, ForInspection, func(v rules.View) ([]engine.BlockedGroup, error) { return v.BlockedGroups(limit), nil })
+	return inView(ctx, s, queue, ForInspection, func(vs rules.Views) ([]engine.BlockedGroup, error) { return vs[0].BlockedGroups(limit), nil })
 }
 
 // Received returns the message of a delivery.
 func (s *Store) Received(ctx context.Context, queue engine.QueueID, ref engine.Ref) (engine.Message, error) {
-	return inView(ctx, s, queue, ForOther, func(v rules.View) (engine.Message, error) { return v.Received(ref) })
+	return inView(ctx, s, queue, ForOther, func(vs rules.Views) (engine.Message, error) {
+		r, _ := codec.DecodeRef(ref) // the first partition refuses a malformed one
+		return vs.At(rules.Number(r.Queue).Index()).Received(ref)
+	})
 }

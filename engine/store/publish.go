@@ -46,6 +46,7 @@ type fanOut struct {
 // target is a queue that gets copies.
 type target struct {
 	*Entry
+	destination
 	copies []placedCopy
 }
 
@@ -67,7 +68,11 @@ func newFanOut(ctx context.Context, s *Store, topic *Entry, p *engine.PublishPar
 				if err != nil {
 					return nil, err
 				}
-				to = &target{Entry: e}
+				partition, err := s.partitions.destination(ctx, e, p.Limits)
+				if err != nil {
+					return nil, err
+				}
+				to = &target{Entry: e, destination: partition}
 				f.byID[e.ID] = to
 				f.targets = append(f.targets, to)
 			}
@@ -81,7 +86,7 @@ func newFanOut(ctx context.Context, s *Store, topic *Entry, p *engine.PublishPar
 func (f *fanOut) targetNumbers() []rules.Number {
 	numbers := make([]rules.Number, len(f.targets), len(f.targets)+1)
 	for i, to := range f.targets {
-		numbers[i] = to.Number
+		numbers[i] = to.number
 	}
 	return numbers
 }
@@ -128,7 +133,7 @@ func (f *fanOut) run(t *Transaction) ([]engine.Published, error) {
 	}
 	queues := make([]*rules.Queue, len(f.targets))
 	for i, to := range f.targets {
-		if queues[i], err = t.Queue(to.Number); err != nil {
+		if queues[i], err = t.partition(to.number); err != nil {
 			return nil, engine.RefusedBy(to.Queue, err)
 		}
 	}
@@ -163,7 +168,7 @@ func (f *fanOut) checkLimits(t *Transaction, queues []*rules.Queue) error {
 			adds += rules.StoredSize(&c.Message)
 		}
 		accountBytes[account] += adds
-		if err := f.Limits.Check(q.State.Bytes+adds, accountBytes[account]); err != nil {
+		if err := f.Limits.Check(f.targets[i].bytesElsewhere+q.State.Bytes+adds, accountBytes[account]); err != nil {
 			return engine.RefusedBy(q.Queue, err)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"context"
 	"maps"
 	"reflect"
-	"slices"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -126,25 +126,32 @@ func (c catalog) createQueue(p *engine.CreateQueueParams) (none engine.CreateQue
 		Settings: p.Settings.Clone(), Tags: maps.Clone(p.Tags), Created: now.UTC(), Modified: now.UTC(),
 	}}
 	state := rules.NewState(rules.Epoch(number), e.Revision, now)
-	c.add(CatalogChange{Op: Created, Entry: e, State: QueueState{Number: e.Number, State: &state}, At: now})
+	e.AddedPartitions = t.partitionsFor(e.Queue, 1) - 1
+	added := t.newPartitions(e, 1, 0, now)
+	c.add(CatalogChange{Op: Created, Entry: e, State: QueueState{Number: e.Number, State: &state}, Partitions: added, At: now})
 	return engine.CreateQueueResult{Queue: e.Queue, Created: true}, nil
 }
 
 // UpdateQueue changes settings and tags.
 func (s *Store) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*engine.Queue, error) {
+	return updateQueue(ctx, s, p, 1)
+}
+
+// updateQueue also raises the partitions to a number.
+func updateQueue(ctx context.Context, s *Store, p engine.UpdateQueueParams, partitions int) (*engine.Queue, error) {
 	return onQueue(ctx, s, p.Queue, func(e *Entry, updated **engine.Queue) error {
 		return s.submit(ctx, &call{
 			// The caller's Change must not run after the call has returned.
-			name: "the update of a queue", purpose: ForCatalog, queue: e.Number, patient: true,
+			name: "the update of a queue", purpose: ForCatalog, queue: e.Number, others: e.Numbers()[1:], patient: true,
 			run: func(t *Transaction, q *rules.Queue) (err error) {
-				*updated, err = t.lockCatalog().updateQueue(q, &p)
+				*updated, err = t.lockCatalog().updateQueue(q, &p, partitions)
 				return err
 			},
 		})
 	})
 }
 
-func (c catalog) updateQueue(q *rules.Queue, p *engine.UpdateQueueParams) (*engine.Queue, error) {
+func (c catalog) updateQueue(q *rules.Queue, p *engine.UpdateQueueParams, partitions int) (*engine.Queue, error) {
 	if err := c.require(p.Requires); err != nil {
 		return nil, err
 	}
@@ -156,6 +163,7 @@ func (c catalog) updateQueue(q *rules.Queue, p *engine.UpdateQueueParams) (*engi
 	if p.Touch {
 		updated.Modified = q.Now().UTC()
 	}
+	updated.AddedPartitions = c.t.partitionsFor(updated, partitions) - 1
 	if reflect.DeepEqual(updated, q.Queue) {
 		c.t.changes.Confirm = true
 		return updated, nil
@@ -164,8 +172,12 @@ func (c catalog) updateQueue(q *rules.Queue, p *engine.UpdateQueueParams) (*engi
 	if p.Touch && !reflect.DeepEqual(updated.Settings, q.Settings) {
 		q.History().Mark(engine.Configured)
 	}
-	q.Configure(updated, e.Revision)
-	c.add(CatalogChange{Op: Updated, Entry: e, At: q.Now()})
+	existing := rules.AllPartitions(q)
+	for _, partition := range existing {
+		partition.Configure(updated, e.Revision)
+	}
+	added := c.t.newPartitions(e, len(existing), rules.LastID(existing), q.Now())
+	c.add(CatalogChange{Op: Updated, Entry: e, Partitions: added, At: q.Now()})
 	return updated, nil
 }
 
@@ -181,7 +193,7 @@ func withSettingsOf(q, from *engine.Queue) *engine.Queue {
 func (s *Store) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) error {
 	_, err := onQueue(ctx, s, p.Queue, func(e *Entry, _ *nothing) error {
 		return s.submit(ctx, &call{
-			name: "the deletion of a queue", purpose: ForCatalog, others: []rules.Number{e.Number},
+			name: "the deletion of a queue", purpose: ForCatalog, others: e.Numbers(),
 			run: func(t *Transaction, _ *rules.Queue) error { return t.lockCatalog().deleteQueue(e, p.IfUnused) },
 		})
 	})
@@ -191,23 +203,26 @@ func (s *Store) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) err
 func (c catalog) deleteQueue(e *Entry, ifUnused bool) error {
 	t := c.t
 	now := t.rules.Now
-	stored := t.damagedState(e.Number)
-	q := t.byNumber[e.Number]
-	switch {
-	case q != nil:
+	if q := t.byNumber[e.Number]; q != nil {
 		now = q.Now()
-		stored = &QueueState{Number: e.Number, State: q.Stored()}
-	case stored == nil:
+	}
+	first, found := t.storedState(e.Number)
+	if !found {
 		return ErrQueueNotFound
 	}
 	if ifUnused && c.hasSource(e.Queue) {
 		return engine.ErrQueueInUse
 	}
 	deleted := &Entry{Queue: e.Queue, Number: e.Number, Revision: must(t.driver.NextNumber())}
-	c.add(CatalogChange{Op: Deleted, Entry: deleted, State: *stored, At: now})
-	t.byNumber[e.Number] = nil
-	t.queues = slices.DeleteFunc(t.queues, func(other *rules.Queue) bool { return other == q })
-	t.damaged = slices.DeleteFunc(t.damaged, func(other QueueState) bool { return other.Number == e.Number })
+	change := CatalogChange{Op: Deleted, Entry: deleted, State: first, At: now}
+	for _, number := range t.store.registry.ByNumber(e.Number).Numbers()[1:] { // they may have risen since e
+		if stored, found := t.storedState(number); found {
+			change.Partitions = append(change.Partitions, stored)
+		}
+		t.forget(number)
+	}
+	c.add(change)
+	t.forget(e.Number)
 	t.changes.Reports = append(t.changes.Reports, engine.Report{Queue: e.ID, Deleted: true})
 	return nil
 }
@@ -215,9 +230,19 @@ func (c catalog) deleteQueue(e *Entry, ifUnused bool) error {
 // PurgeQueue removes all messages of a queue.
 func (s *Store) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error {
 	_, err := onQueue(ctx, s, p.Queue, func(e *Entry, _ *nothing) error {
-		return s.submit(ctx, &call{name: "a purge", purpose: ForCatalog, queue: e.Number, run: func(t *Transaction, q *rules.Queue) error {
-			return q.Purge(rules.Epoch(must(t.driver.NextNumber())), p.Cooldown)
+		return s.submit(ctx, &call{name: "a purge", purpose: ForCatalog, queue: e.Number, others: e.Numbers()[1:], run: func(t *Transaction, q *rules.Queue) error {
+			return t.purge(rules.AllPartitions(q), p.Cooldown)
 		}})
 	})
 	return err
+}
+
+func (t *Transaction) purge(partitions []*rules.Queue, cooldown time.Duration) error {
+	for _, q := range partitions {
+		if err := q.Purge(rules.Epoch(must(t.driver.NextNumber())), cooldown); err != nil {
+			return err
+		}
+		cooldown = 0 // the first partition decides for all
+	}
+	return nil
 }

@@ -35,6 +35,8 @@ type Registry struct {
 	// namespaces has the queues of each, ordered by name. namesakes has those of each name.
 	namespaces map[engine.Namespace][]*Entry
 	namesakes  map[string][]*Entry
+	// traffics has a *traffic by number, for the queues that are busy or have several partitions.
+	traffics sync.Map
 }
 
 func newRegistry(changes *ChangeLog, cluster Cluster) *Registry {
@@ -52,11 +54,11 @@ func (r *Registry) Revision() int64 {
 	return r.revision
 }
 
-// ByNumber returns the queue of a number.
+// ByNumber returns the queue of a number, which may be that of any of its partitions.
 func (r *Registry) ByNumber(number rules.Number) *Entry {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	return r.numbers[number]
+	return r.numbers[number.Queue()]
 }
 
 // ByID returns the queue of an id.
@@ -85,7 +87,7 @@ func (r *Registry) byKey(key engine.QueueKey) *Entry {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	if ref, ok := codec.DecodeRef(key.Ref); ok {
-		return r.numbers[rules.Number(ref.Queue)]
+		return r.numbers[rules.Number(ref.Queue).Queue()]
 	}
 	return cmp.Or(r.ids[key.ID], r.slugs[key.Slug])
 }
@@ -95,6 +97,15 @@ func (r *Registry) All() []*Entry {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return slices.Collect(maps.Values(r.numbers))
+}
+
+// traffic returns that of the queue which has a partition.
+func (r *Registry) traffic(number rules.Number) *traffic {
+	t, found := r.traffics.Load(number.Queue())
+	if !found {
+		t, _ = r.traffics.LoadOrStore(number.Queue(), newTraffic())
+	}
+	return t.(*traffic)
 }
 
 // count returns how many queues there are, and how many of them are in a namespace.
@@ -189,6 +200,9 @@ func (r *Registry) Apply(u CatalogUpdate) {
 	byName := func(a, b *Entry) int { return strings.Compare(a.Name.Name, b.Name.Name) }
 	for _, e := range slices.SortedFunc(slices.Values(u.Queues), byName) {
 		r.add(e)
+	}
+	for _, number := range replaced {
+		r.traffics.Delete(number)
 	}
 	deleted := slices.DeleteFunc(removed, func(id engine.QueueID) bool { return r.ids[id] != nil })
 	r.changes.noteCatalog(replaced, changed, deleted)

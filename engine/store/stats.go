@@ -103,43 +103,47 @@ func (r *statsRead) addPage(ctx context.Context, p Purpose, numbers []rules.Numb
 }
 
 func (r *statsRead) read(from Reader, numbers []rules.Number) (page []engine.QueueStats, err error) {
-	states, err := from.States(numbers)
+	queues, err := r.store.registry.readStates(from, numbers)
 	if err != nil {
 		return nil, err
 	}
-	oldest := make([][]*rules.Query, len(states))
+	oldest := make(map[rules.Number][]*rules.Query, len(queues))
+	var queries []*rules.Query
 	var withClosedMinutes []rules.Number
-	for i, stored := range states {
-		if stored.Damaged {
+	for _, q := range queues {
+		if q.damaged() {
 			continue
 		}
-		oldest[i] = stored.State.OldestQueries()
-		if r.withMinutes && stored.State.Ledger.Open.Number > r.firstMinute {
-			withClosedMinutes = append(withClosedMinutes, stored.Number)
+		for _, stored := range q.partitions {
+			oldest[stored.Number] = stored.State.OldestQueries()
+			queries = append(queries, oldest[stored.Number]...)
+			if r.withMinutes && stored.State.Ledger.Open.Number > r.firstMinute {
+				withClosedMinutes = append(withClosedMinutes, stored.Number)
+			}
 		}
 	}
-	if err := from.Read(slices.Concat(oldest...)); err != nil {
+	if err := from.Read(queries); err != nil {
 		return nil, err
 	}
 	closed, err := from.Minutes(withClosedMinutes, r.firstMinute)
 	if err != nil {
 		return nil, err
 	}
-	for i, stored := range states {
-		e, err := r.store.registry.current(from, stored)
-		if err != nil {
-			return nil, err
-		}
-		if e == nil {
-			continue
-		}
+	statsOf := func(stored QueueState) engine.QueueStats {
+		stats := stored.State.Stats(oldest[stored.Number])
+		stats.Minutes = r.minutesOf(closed[stored.Number], stored.State.Ledger.Open)
+		r.now = max(r.now, stored.State.Committed)
+		return stats
+	}
+	for _, q := range queues {
 		stats := engine.QueueStats{Damaged: true}
-		if !stored.Damaged {
-			stats = stored.State.Stats(oldest[i])
-			r.now = max(r.now, stored.State.Committed)
-			stats.Minutes = r.minutesOf(closed[stored.Number], stored.State.Ledger.Open)
+		if !q.damaged() {
+			stats = statsOf(q.partitions[0])
+			for _, stored := range q.partitions[1:] {
+				addStats(&stats, statsOf(stored))
+			}
 		}
-		stats.Queue = e.Queue
+		stats.Queue = q.Queue
 		page = append(page, stats)
 	}
 	return page, nil

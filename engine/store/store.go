@@ -19,6 +19,8 @@ type Options struct {
 	// Workers is the most transactions on messages that run at a time in a cluster, a power of
 	// two; zero for one. The load decides how many do.
 	Workers int
+	// MinPartitions is for tests: every standard queue has at least that many partitions.
+	MinPartitions int
 	// CacheBytes bounds the rows that stay in memory between transactions; zero for none.
 	CacheBytes int
 	Limits     rules.Limits
@@ -29,12 +31,13 @@ type Options struct {
 
 // Store implements [engine.Store] over a [Driver].
 type Store struct {
-	driver   Driver
-	o        Options
-	registry *Registry
-	changes  *ChangeLog
-	workers  workers
-	stuck    stuckQueues
+	driver     Driver
+	o          Options
+	registry   *Registry
+	changes    *ChangeLog
+	workers    workers
+	stuck      stuckQueues
+	partitions partitions
 
 	mu      sync.RWMutex
 	closing bool
@@ -54,6 +57,7 @@ func New(d Driver, o Options) *Store {
 	s := &Store{driver: d, o: o, changes: newChangeLog()}
 	s.registry = newRegistry(s.changes, o.Cluster)
 	s.stuck = stuckQueues{store: s, workers: make(map[rules.Number]*worker)}
+	s.partitions = partitions{store: s}
 	s.close = sync.OnceValue(s.closeOnce)
 	return s
 }

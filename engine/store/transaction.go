@@ -1,6 +1,7 @@
 package store
 
 import (
+	"errors"
 	"slices"
 
 	"queues/engine"
@@ -35,7 +36,7 @@ type Transaction struct {
 
 func newTransaction(s *Store, tx Tx, numbers []rules.Number) *Transaction {
 	t := &Transaction{store: s, driver: tx, numbers: numbers, byNumber: make(map[rules.Number]*rules.Queue, len(numbers))}
-	t.rules = rules.Tx{Reader: tx, Named: t.named, Limits: s.o.Limits}
+	t.rules = rules.Tx{Reader: tx, Named: t.named, Numbered: t.Queue, Limits: s.o.Limits}
 	return t
 }
 
@@ -98,13 +99,16 @@ func (t *Transaction) add(stored QueueState) {
 	}
 	// If the queue is gone, this lets its name have a new owner.
 	if e := must(t.store.registry.current(t.driver, stored)); e != nil {
-		t.use(rules.New(e.Queue, e.Number, *stored.State))
+		t.use(rules.New(e.Queue, stored.Number, *stored.State))
 	}
 }
 
 func (t *Transaction) use(q *rules.Queue) {
 	q.Begin(&t.rules)
 	q.Renew(t.renewed)
+	if q.AddedPartitions > 0 {
+		q.LastIDElsewhere = t.store.registry.traffic(q.Number).followIDs(q.State.LastID)
+	}
 	t.byNumber[q.Number] = q
 	t.queues = append(t.queues, q)
 }
@@ -125,10 +129,37 @@ func (t *Transaction) Queue(number rules.Number) (*rules.Queue, error) {
 	return nil, ErrQueueNotFound
 }
 
+// partition is [Transaction.Queue]. The first partition stands in for one that a failover has taken back.
+func (t *Transaction) partition(number rules.Number) (*rules.Queue, error) {
+	q, err := t.Queue(number)
+	if number.Index() > 0 && errors.Is(err, ErrQueueNotFound) {
+		return t.Queue(number.Queue())
+	}
+	return q, err
+}
+
 // lacks reports whether the transaction has not locked a queue.
 func (t *Transaction) lacks(number rules.Number) bool {
 	_, known := t.byNumber[number]
 	return !known
+}
+
+// storedState locks a partition, and returns the state that the database has, also a damaged one.
+func (t *Transaction) storedState(number rules.Number) (stored QueueState, found bool) {
+	if q, err := t.Queue(number); err == nil {
+		return QueueState{Number: number, State: q.Stored()}, true
+	}
+	if damaged := t.damagedState(number); damaged != nil {
+		return *damaged, true
+	}
+	return stored, false
+}
+
+// forget takes a deleted partition out of the transaction.
+func (t *Transaction) forget(number rules.Number) {
+	t.byNumber[number] = nil
+	t.queues = slices.DeleteFunc(t.queues, func(q *rules.Queue) bool { return q.Number == number })
+	t.damaged = slices.DeleteFunc(t.damaged, func(s QueueState) bool { return s.Number == number })
 }
 
 func (t *Transaction) damagedState(number rules.Number) *QueueState {
@@ -186,7 +217,7 @@ func (t *Transaction) runCall(c *call) {
 	var q *rules.Queue
 	c.err = nil
 	if c.queue != 0 {
-		q, c.err = t.Queue(c.queue)
+		q, c.err = t.partition(c.queue)
 	}
 	if c.err == nil {
 		c.err = c.run(t, q)
@@ -239,6 +270,11 @@ func (t *Transaction) publish() {
 	s := t.store
 	if len(t.changes.Catalog) > 0 {
 		s.registry.Apply(catalog{t}.update())
+	}
+	for _, q := range t.queues {
+		if q.AddedPartitions > 0 {
+			s.registry.traffic(q.Number).followIDs(q.State.LastID)
+		}
 	}
 	s.changes.noteCommit(t.changes.Queues, t.rules.Now)
 	reports := t.changes.Reports

@@ -136,11 +136,12 @@ func (w *worker) isShared() bool { return w != nil && w.awaits == 0 && w.store.o
 func (w *worker) lockWait() time.Duration { return min(max(shortLockWait, 4*w.usual), LockTimeout) }
 
 // noteCommit counts a transaction that has begun at start.
-func (w *worker) noteCommit(start time.Time, calls int) {
-	now := time.Now() //nolint:forbidigo // the database takes real time
+func (w *worker) noteCommit(start time.Time, calls []*call) {
+	now := realNow()
 	took := now.Sub(start)
 	w.usual += (took - w.usual) / 4
-	w.store.workers.noteCommit(now, calls, took)
+	w.store.workers.noteCommit(now, len(calls), took)
+	w.store.partitions.noteCommit(now, calls, took)
 }
 
 func (w *worker) clearCache() {

@@ -36,9 +36,9 @@ func (ws *workers) start(s *Store) {
 	}
 }
 
-// of returns the worker that takes the calls of a queue.
-func (ws *workers) of(queue rules.Number) *worker {
-	return ws.all[int(queue)%int(ws.active.Load())]
+// of returns the worker that takes the calls of a queue. Its partitions get different ones.
+func (ws *workers) of(number rules.Number) *worker {
+	return ws.all[(int(number.Queue())+number.Index())%int(ws.active.Load())]
 }
 
 // cacheShare returns how many bytes the cache of one worker may have.
@@ -47,7 +47,7 @@ func (ws *workers) cacheShare() int { return ws.cacheBytes / int(ws.active.Load(
 // noteCommit doubles or halves the active workers if the load asks for it.
 func (ws *workers) noteCommit(now time.Time, calls int, took time.Duration) {
 	active := ws.active.Load()
-	v := ws.load.add(now, calls, took, int(active))
+	v, _ := ws.load.add(now, calls, took, int(active))
 	switch {
 	case v == double && int(2*active) <= len(ws.all):
 		ws.active.Store(2 * active)

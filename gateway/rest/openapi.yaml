@@ -467,7 +467,7 @@ components:
           enum: [active, key_unavailable]
           description: Whether new messages are encrypted at rest. Absent if they stay plain.
         onHold: {type: boolean, description: An operator has put the queue on hold. Receives return no messages.}
-        partitions: {type: integer, description: Always 1.}
+        partitions: {type: integer, description: "How many the queue has. Over PostgreSQL it rises with the load, or with the tag `queues:partitions`."}
         counts: {$ref: '#/components/schemas/Counts'}
         subscription: {type: string, nullable: true, description: The slug of the subscription.}
         createdAt: {type: string, format: date-time}

@@ -47,7 +47,10 @@ type work func(caller int) error
 
 // sample is one turn.
 type sample struct {
-	rate float64
+	// rate is the pieces of work a second.
+	pieces, rate float64
+	// bytes is set by the trials that measure a size.
+	bytes float64
 	// These are microseconds for one piece of work.
 	database, node, p50, slowest float64
 	// trips are the round trips for one piece of work, and commitTrips for one commit.
@@ -99,7 +102,8 @@ func (b *bench) once(callers int, do work) sample {
 	all := slices.Concat(times...)
 	n := float64(len(all))
 	return sample{
-		rate: n / took.Seconds(), database: database / n, node: node / n, p50: median(all), slowest: slices.Max(append(all, 0)),
+		pieces: n, rate: n / took.Seconds(),
+		database: database / n, node: node / n, p50: median(all), slowest: slices.Max(append(all, 0)),
 		trips: trips / n, commitTrips: trips / float64(commits),
 	}
 }

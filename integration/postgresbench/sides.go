@@ -37,6 +37,8 @@ type setup struct {
 	sleeping bool
 	// workers replaces the flag of that name.
 	workers int
+	// partitions is the value of the queues' tag; zero for no tag.
+	partitions int
 }
 
 // side is a store with its queues.
@@ -60,10 +62,14 @@ func (b *bench) store(o setup) *side {
 	if o.sleeping {
 		b.makeSleep(cmp.Or(o.url, b.server.URL()))
 	}
+	var tags map[string]string
+	if o.partitions > 0 {
+		tags = map[string]string{engine.TagPartitions: strconv.Itoa(o.partitions)}
+	}
 	for i := range max(o.queues, 1) {
 		res, err := s.nodes[0].CreateQueue(b.ctx, engine.CreateQueueParams{
 			Name: engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Name: fmt.Sprint("q", i)},
-			Kind: o.kind, Settings: engine.Settings{Retention: 96 * time.Hour, VisibilityTimeout: 30 * time.Second},
+			Kind: o.kind, Settings: engine.Settings{Retention: 96 * time.Hour, VisibilityTimeout: 30 * time.Second}, Tags: tags,
 		})
 		b.ok(err)
 		s.queues = append(s.queues, res.Queue)

@@ -36,10 +36,11 @@ type cluster struct {
 type node struct {
 	*server
 	wires []*pgtest.Proxy
+	flags []string
 }
 
-// open starts a lone database and its nodes. Close the cluster even if it fails.
-func (c *cluster) open(ctx context.Context, nodes int) (err error) {
+// open starts a lone database, and a node with each set of flags. Close the cluster even if it fails.
+func (c *cluster) open(ctx context.Context, nodeFlags [][]string) (err error) {
 	// A small WAL makes checkpoints come under load, and recovery short.
 	settings := []string{"shared_buffers = 32MB", "max_wal_size = 64MB", "min_wal_size = 32MB", "max_connections = 200"}
 	// Only a power cut needs fsync: a killed process leaves its writes with the kernel.
@@ -58,8 +59,8 @@ func (c *cluster) open(ctx context.Context, nodes int) (err error) {
 	if c.replication, err = pgtest.NewProxy(""); err != nil {
 		return err
 	}
-	for range nodes {
-		n := &node{}
+	for _, flags := range nodeFlags {
+		n := &node{flags: flags}
 		c.nodes = append(c.nodes, n)
 		for _, target := range []string{c.primary.Addr(), ""} {
 			proxy, err := pgtest.NewProxy(target)
@@ -77,7 +78,8 @@ func (c *cluster) open(ctx context.Context, nodes int) (err error) {
 
 // startNode starts a node that is new or dead, and waits until it serves.
 func (c *cluster) startNode(n *node) error {
-	s, err := c.launch("", nil, "--store="+pgtest.URLOf(n.wires[0].Addr(), n.wires[1].Addr()), "--store-schema="+clusterSchema)
+	store := []string{"--store=" + pgtest.URLOf(n.wires[0].Addr(), n.wires[1].Addr()), "--store-schema=" + clusterSchema}
+	s, err := c.launch("", nil, append(store, n.flags...)...)
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net"
 	"net/http/httptest"
 	"path/filepath"
 	"slices"
@@ -47,7 +46,7 @@ func consumers(ctx context.Context, t *torture) error {
 		return err
 	}
 	if !t.broken() {
-		c.await(ctx, "the subscriptions do not empty", func() []string { return c.undrained(ctx) })
+		c.await(ctx, "the subscriptions do not empty", func() []string { return undrained(ctx, c.rivals, c.Short) })
 	}
 	if err := c.server.Stop(); err != nil {
 		t.violated("consumers: %v", err)
@@ -60,16 +59,12 @@ func consumers(ctx context.Context, t *torture) error {
 func (c *contest) start(ctx context.Context, queues []string) error {
 	var args []string
 	for i, queue := range queues {
-		// Clients take their ports on 127.0.0.1, so this one stays free.
-		l, err := new(net.ListenConfig).Listen(ctx, "tcp", fmt.Sprintf("127.0.0.%d:0", i+2))
+		address, err := freeAddress(ctx, i+2)
 		if err != nil {
 			return err
 		}
-		if err := l.Close(); err != nil {
-			return err
-		}
-		c.rivals.UseFunction(queue, l.Addr().String())
-		args = append(args, fmt.Sprintf("--lambda=function%d=%s@%s,request-timeout=%v", i, queue, l.Addr(), load.BatchTimeout))
+		c.rivals.UseFunction(queue, address)
+		args = append(args, functionFlag(i, queue, address))
 	}
 	s, err := startServer(c.torture.server, c.data, nil, args...)
 	if err != nil {
@@ -128,15 +123,15 @@ func (c *contest) await(ctx context.Context, complaint string, missing func() []
 
 // undrained names the queues that have messages. The short form does not wait for the
 // leases of killed servers, so it asks only for the visible ones of the standard queue.
-func (c *contest) undrained(ctx context.Context) (left []string) {
+func undrained(ctx context.Context, r *load.Rivals, short bool) (left []string) {
 	queues := load.Contested
 	counts := []string{"ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible", "ApproximateNumberOfMessagesDelayed"}
-	if c.Short {
+	if short {
 		queues = queues[:1]
 		counts = counts[:1]
 	}
 	for _, queue := range queues {
-		a := c.rivals.Client.Call(ctx, "GetQueueAttributes", wire.Args{"QueueUrl": wire.QueueURL(queue), "AttributeNames": counts})
+		a := r.Client.Call(ctx, "GetQueueAttributes", wire.Args{"QueueUrl": wire.QueueURL(queue), "AttributeNames": counts})
 		if slices.ContainsFunc(counts, func(name string) bool { return a.Attributes[name] != "0" }) {
 			left = append(left, fmt.Sprint(queue, " ", a.Attributes))
 		}

@@ -68,6 +68,9 @@ func (t *torture) examine(ctx context.Context, h *history.History, state *histor
 
 // keepHistory writes a history down, one event a line.
 func keepHistory(h *history.History, dir string) (err error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
 	file, err := os.Create(filepath.Join(dir, "history.jsonl.gz"))
 	if err != nil {
 		return err

@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/jackc/pgx/v5"
+
 	"queues/engine/store/postgres/pgtest"
 	"queues/integration/torture/history"
 	"queues/integration/torture/wire"
@@ -55,6 +57,8 @@ func (w *wrecker) plan() (plan []mishap) {
 	add(kills, mishap{name: "node killed", cause: (*wrecker).killNode})
 	add(outages,
 		mishap{name: "node frozen", cause: (*wrecker).freezeNode},
+		mishap{name: "node far from the database", cause: (*wrecker).delayNode},
+		mishap{name: "a stranger holds a queue's lock", cause: (*wrecker).holdLock},
 		mishap{name: "node's network silent", cause: (*wrecker).silenceNode},
 		mishap{name: "database's answers lost", cause: (*wrecker).loseAnswers},
 		mishap{name: "database's network silent", cause: (*wrecker).silenceDatabase},
@@ -118,6 +122,30 @@ func (w *wrecker) freezeNode(ctx context.Context) error {
 	w.load.Client.Use(w.urls(n)...)
 	w.endure()
 	return n.Signal(syscall.SIGCONT)
+}
+
+// delayNode also demands that the other nodes go on beside the slow one.
+func (w *wrecker) delayNode(ctx context.Context) error {
+	n := w.moment(ctx)
+	n.wires[w.primaryHost].Delay(50 * time.Millisecond)
+	defer n.wires[w.primaryHost].Delay(0)
+	time.Sleep(time.Second) // it has its share of the calls
+	return w.work(ctx, n)
+}
+
+// holdLock also demands that all nodes go on with the other queues.
+func (w *wrecker) holdLock(ctx context.Context) error {
+	const lockSQL = `select pg_advisory_lock(('` + clusterSchema + `'::regnamespace::oid::bigint << 32) + number)
+		from ` + clusterSchema + `.queue where name = 'fair'`
+	stranger, err := pgx.Connect(ctx, w.primary.URL())
+	if err != nil {
+		return err
+	}
+	if _, err = stranger.Exec(ctx, lockSQL); err == nil {
+		w.endure()
+		err = w.work(ctx, nil)
+	}
+	return errors.Join(err, stranger.Close(ctx))
 }
 
 // silenceNode lets a node's statements arrive after the others have gone on.

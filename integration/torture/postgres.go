@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"net/http/httptest"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -35,6 +36,9 @@ type wrecker struct {
 	*torture
 	cluster
 	load *load.Load
+	// rivals share the client of load, and have a history of their own. endpoint takes their pushes.
+	rivals   *load.Rivals
+	endpoint *httptest.Server
 	// onAnswer, when set, sees each call that succeeded.
 	onAnswer atomic.Pointer[func(action string, a *wire.Answer)]
 	// recoveries has, for each kind of fault, the times from its end until all
@@ -56,8 +60,15 @@ func overPostgres(ctx context.Context, t *torture) (err error) {
 	w := &wrecker{torture: t, cluster: cluster{launch: t.startServer}, load: t.newLoad(), recoveries: make(map[string][]time.Duration)}
 	w.failedPublishes = make(map[string]failedCalls)
 	w.load.Cluster = true
-	w.load.Pace = 40 * time.Millisecond
+	w.load.Pace = 10 * time.Millisecond
+	if t.Short {
+		w.load.Pace *= 4
+	}
 	w.load.Patience = 200 * time.Millisecond
+	w.rivals = load.NewRivals(w.load.Client, t.Seed)
+	w.rivals.Cluster = true
+	w.rivals.Pace = 40 * time.Millisecond
+	w.rivals.Patience = w.load.Patience
 	w.load.Look = func(action string, a *wire.Answer) {
 		switch {
 		case !isPublish(action):
@@ -81,30 +92,40 @@ func overPostgres(ctx context.Context, t *torture) (err error) {
 			t.leaveOut("postgres", "power cuts and a full disk", err)
 		}
 	}
-	if err := w.open(ctx, nodes); err != nil {
+	flags, err := w.nodeFlags(ctx, nodes)
+	if err != nil {
+		return err
+	}
+	if err := w.open(ctx, flags); err != nil {
 		return err
 	}
 	w.load.Client.Use(w.urls(nil)...)
 	if err := w.load.Create(ctx); err != nil {
 		return err
 	}
+	stopRivals, err := w.startRivals(ctx)
+	defer w.endpoint.Close()
+	if err != nil {
+		return err
+	}
+	defer stopRivals()
 	working, stop := context.WithCancel(ctx)
 	w.load.Start(working)
 	w.load.Open()
-	if err := w.wreck(ctx); err != nil && ctx.Err() == nil {
+	if err := w.wreck(ctx, stopRivals); err != nil && ctx.Err() == nil {
 		t.violated("postgres: after %d faults: %v", w.faults, err)
 	}
 	stop()
 	w.load.Wait()
 	if t.broken() {
 		dir := filepath.Join(t.dir, "postgres")
-		return errors.Join(w.keep(dir), keepHistory(w.load.History, dir))
+		return errors.Join(w.keep(dir), keepHistory(w.load.History, dir), keepHistory(w.rivals.History, filepath.Join(dir, "rivals")))
 	}
 	return ctx.Err()
 }
 
 // wreck goes through all faults, up to the first check that fails.
-func (w *wrecker) wreck(ctx context.Context) error {
+func (w *wrecker) wreck(ctx context.Context, stopRivals func()) error {
 	if err := w.work(ctx, nil); err != nil {
 		return err
 	}
@@ -122,8 +143,9 @@ func (w *wrecker) wreck(ctx context.Context) error {
 		}
 	}
 	w.summary()
-	if w.keys != "" {
-		return nil
+	stopRivals()
+	if err := w.judgeRivals(ctx); err != nil || w.broken() || w.keys != "" {
+		return err
 	}
 	return w.loseOnPurpose(ctx)
 }
@@ -269,6 +291,9 @@ func (w *wrecker) judge(ctx context.Context) ([]history.Violation, error) {
 		w.scanner.scan([]byte(w.logs.String() + w.primary.Log()))
 	}
 	state.Contents = found.Messages
+	for _, queue := range load.Contested {
+		delete(state.Contents, queue)
+	}
 	w.load.History.AddState(*state)
 	return w.load.History.Check(), nil
 }
@@ -304,6 +329,7 @@ func (w *wrecker) summary() {
 		w.say("postgres: %3d × %s; %d publishes refused, %d unanswered; all nodes had worked again after %v to %v",
 			len(times), name, failed.refused, failed.unanswered, minOf(times), maxOf(times))
 	}
+	w.say("postgres: %.0f calls a second, outages and checks included", float64(w.load.Client.Calls())/w.load.History.Now().Seconds())
 	w.say("postgres: %s", w.load.History.Tally())
 	var words []string
 	delivered := w.load.History.Delivered(0)

@@ -187,6 +187,7 @@ func (s *session) printQueue(q *apitypes.QueueDetail) {
 		terminal.Cells("Settings", fmt.Sprintf("visibility timeout %s, retention %s, delay %s",
 			period(valueOf(q.Settings.VisibilityTimeoutSeconds)), period(valueOf(q.Settings.RetentionSeconds)), period(valueOf(q.Settings.DelaySeconds)))),
 		terminal.Cells("Encrypted by", q.EncryptedBy),
+		terminal.Cells("Partitions", severalPartitions(q.Partitions)),
 		terminal.Cells("Declared in", strings.TrimSuffix(declared.Owner+": "+strings.Join(declared.Settings, ", "), ": ")),
 		terminal.Cells("Fed by", strings.Join(topicsFeeding(q, false), ", ")),
 		terminal.Cells("Consumed by", strings.Join(consumers, "; ")),
@@ -268,4 +269,12 @@ func (s *session) printMessages(q *apitypes.QueueDetail, list []verbatim[apitype
 			s.out.Say(terminal.Dim, "Bodies need queue:Peek.")
 		}
 	}
+}
+
+// severalPartitions is empty for the usual one, which leaves its row out.
+func severalPartitions(partitions int) string {
+	if partitions <= 1 {
+		return ""
+	}
+	return number(partitions)
 }

@@ -23,6 +23,7 @@ type storedSettings struct {
 	Removals          []storedRemoval   `json:"removals,omitempty"`
 	Dismissed         storedDismissed   `json:"dismissed,omitzero"`
 	Extra             map[string]string `json:"extra"`
+	AddedPartitions   int               `json:"added_partitions,omitempty"`
 }
 
 type storedName struct {
@@ -67,7 +68,7 @@ func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 	stored := storedSettings{
 		Delay: q.Delay, MaxMessageBytes: q.MaxMessageBytes, Retention: q.Retention, OnHold: q.OnHold,
 		ReceiveWait: q.ReceiveWait, VisibilityTimeout: q.VisibilityTimeout, ContentDedup: q.ContentDedup, Extra: q.Extra,
-		Dismissed: storedDismissed(q.Dismissed), HasUpstream: q.HasUpstream,
+		Dismissed: storedDismissed(q.Dismissed), HasUpstream: q.HasUpstream, AddedPartitions: q.AddedPartitions,
 	}
 	if r := q.Redrive; r != nil {
 		stored.Redrive = &storedRedrive{storeName(r.Target), r.MaxReceives}
@@ -98,6 +99,10 @@ func DecodeSettings(settings, tags string, q *engine.Queue) error {
 	if err := json.Unmarshal([]byte(tags), &q.Tags); err != nil {
 		return fmt.Errorf("tags: %w", err)
 	}
+	if stored.AddedPartitions < 0 || stored.AddedPartitions >= engine.MaxPartitions {
+		return fmt.Errorf("settings: %d added partitions", stored.AddedPartitions)
+	}
+	q.AddedPartitions = stored.AddedPartitions
 	q.Settings = engine.Settings{
 		Delay: stored.Delay, MaxMessageBytes: stored.MaxMessageBytes, Retention: stored.Retention, OnHold: stored.OnHold,
 		ReceiveWait: stored.ReceiveWait, VisibilityTimeout: stored.VisibilityTimeout, ContentDedup: stored.ContentDedup, Extra: stored.Extra,

@@ -12,9 +12,10 @@ import (
 	"queues/engine/store/internal/rules"
 )
 
-const accountBytesSQL = `select q.number, s.bytes from queue q
-	cross join lateral (select bytes from state where queue = q.number order by version desc limit 1) s
-	where q.account = $1 and q.kind >= 0 and s.bytes > 0`
+const accountBytesSQL = `select p.number, s.bytes from (
+		select number from queue where account = $1 and kind >= 0
+		union all select number from ` + addedPartitionsSQL + ` a where (select account from queue where number = a.number % ` + firstAddedSQL + `) = $1
+	) p cross join lateral (select bytes from state where queue = p.number order by version desc limit 1) s where s.bytes > 0`
 
 const (
 	// ampleRoom is how far from its limit an account must be for a node to reuse its size.

@@ -144,6 +144,9 @@ func (t *transaction) writeCatalog(changes []store.CatalogChange) error {
 		if c.Op == store.Created {
 			insertState(t.batch(), c.Entry.Number, c.State.State)
 		}
+		for _, added := range c.Partitions {
+			insertState(t.batch(), added.Number, added.State)
+		}
 	}
 	return nil
 }
@@ -174,24 +177,33 @@ func insertState(b *pgx.Batch, number rules.Number, st *rules.State) {
 
 func (t *transaction) deleteQueue(c store.CatalogChange) {
 	number := c.Entry.Number
-	st := c.State.State
-	t.write(deleteStateSQL, number, st.Version)
-	if c.State.Damaged {
-		t.write(deleteAnySweepSQL, number)
-	} else {
-		t.write(deleteSweepSQL, st.SweepAt, number)
+	t.deletePartition(c.State, c.At)
+	for _, stored := range c.Partitions {
+		t.deletePartition(stored, c.At)
 	}
 	t.write(deleteTasksSQL, number)
-	t.write(deleteMinutesSQL, number)
-	t.write(deleteBlocksSQL, number)
-	t.discardMessages(number, st.Epoch, c.At)
 	t.write(deleteQueueSQL, number)
 	t.write(trimDeletionsSQL, c.At.Back(deletionMemory))
 	t.write(insertDeletionSQL, c.Entry.Revision, number, deletedName(c.Entry.Name), c.At)
 }
 
+func (t *transaction) deletePartition(stored store.QueueState, now rules.Time) {
+	number := stored.Number
+	t.write(deleteStateSQL, number, stored.State.Version)
+	if stored.Damaged {
+		t.write(deleteAnySweepSQL, number)
+	} else {
+		t.write(deleteSweepSQL, stored.State.SweepAt, number)
+	}
+	t.write(deleteMinutesSQL, number)
+	t.write(deleteBlocksSQL, number)
+	t.discardMessages(number, stored.State.Epoch, now)
+}
+
 // discardMessages leaves the rows of an epoch to the sweeps. It covers what was sent in SQL too.
 func (t *transaction) discardMessages(queue rules.Number, epoch rules.Epoch, now rules.Time) {
 	t.write(insertGarbageSQL, epoch)
-	t.write(clearArrivalsSQL, queue, now)
+	if queue.Index() == 0 {
+		t.write(clearArrivalsSQL, queue, now)
+	}
 }

@@ -11,7 +11,8 @@ import (
 // orders the queues by their last change: every commit would pay for it. The token is mixed
 // with the row's transaction, so that a row that was changed by hand counts as changed too.
 const tokensSQL = `select pg_current_snapshot()::text, array_agg(q.number), array_agg(s.token)
-	from queue q cross join lateral (select token # xmin::text::bigint as token from state where queue = q.number order by version desc limit 1) s
+	from ` + partitionsSQL + ` q
+	cross join lateral (select token # xmin::text::bigint as token from state where queue = q.number order by version desc limit 1) s
 	where q.number >= 0 and pg_current_snapshot()::text <> $1`
 
 // watchedFor is how long, in milliseconds, a call of Watch makes the node scan. The node

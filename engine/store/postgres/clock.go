@@ -21,7 +21,8 @@ const (
 	// compensate for, in milliseconds.
 	clockSlack = 1000
 
-	lastCommitSQL = `select coalesce(max((select latest from state where queue = number order by version desc limit 1)), 0) from queue where number > 0`
+	lastCommitSQL = `select coalesce(max((select latest from state where queue = number order by version desc limit 1)), 0)
+		from ` + partitionsSQL + ` p where number > 0`
 )
 
 // databaseNow is the database's time as an SQL expression.

@@ -82,6 +82,7 @@ func newDriver(o Options) (*driver, error) {
 
 func (d *driver) storeOptions() store.Options {
 	o := store.Options{Cluster: d, Workers: d.o.Workers, Limits: rules.Limits{ReadRows: d.o.ReadRows}, Report: d.o.Report, Log: d.log}
+	o.MinPartitions = d.o.MinPartitions
 	if !d.o.NoCache {
 		o.CacheBytes = int(d.o.CacheBytes)
 	}
@@ -165,5 +166,9 @@ func (d *driver) Close() error {
 	return nil
 }
 
-// lockKey returns the key of a queue's advisory lock. The number 0 stands for the catalog.
-func (d *driver) lockKey(number rules.Number) int64 { return d.lockBase.Load() + int64(number) }
+// lockKey returns the key of a partition's advisory lock. The number 0 stands for the catalog.
+// The index takes the highest 6 of the schema's 32 bits. Two that get the same key only wait for each other.
+func (d *driver) lockKey(number rules.Number) int64 {
+	const indexShift = 26
+	return d.lockBase.Load() + int64(number.Index())<<indexShift + int64(number.Queue())
+}

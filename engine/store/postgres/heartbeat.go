@@ -198,7 +198,9 @@ func (h *heartbeat) wakeWaiting(ctx context.Context) error {
 	tokens := map[rules.Number]int64{}
 	for _, id := range h.waiting() {
 		if e, err := h.driver.store.Entry(ctx, id); err == nil {
-			wake[e.Number] = id
+			for _, number := range e.Numbers() {
+				wake[number] = id
+			}
 		} else if engine.ErrorCode(err) == engine.QueueNotFound {
 			reports = append(reports, engine.Report{Queue: id, Deleted: true, Remote: true})
 		} else {

@@ -50,6 +50,8 @@ type Options struct {
 	CacheBytes int64
 	// ReadRows is for tests: the most rows that one read takes from a list.
 	ReadRows int
+	// MinPartitions is for tests: every standard queue has at least that many partitions.
+	MinPartitions int
 	// NoCache is for tests: no rows are kept between transactions.
 	NoCache bool
 }

@@ -24,7 +24,7 @@ const (
 )
 
 const (
-	backlogSQL = `(select coalesce(sum(s.bytes), 0) from queue q cross join lateral (
+	backlogSQL = `(select coalesce(sum(s.bytes), 0) from ` + partitionsSQL + ` q cross join lateral (
 		select bytes from state where queue = q.number order by version desc limit 1) s where q.number > 0)`
 	tablesSize = `pg_total_relation_size('message') + pg_total_relation_size('piece')`
 	// Dead rows or an upload may have filled the tables, so they can take more than the backlog:

@@ -17,6 +17,13 @@ func TestSuite(t *testing.T) { storetest.Run(t, harness(1, Options{})) }
 
 func TestSuiteTwoNodes(t *testing.T) { storetest.Run(t, harness(2, Options{})) }
 
+func TestSuitePartitions(t *testing.T) { storetest.Run(t, harness(1, Options{MinPartitions: 3})) }
+
+func TestWalkOverPartitionsAndNodes(t *testing.T) {
+	t.Parallel()
+	storetest.Walk(t, harness(2, Options{MinPartitions: 3}), rand.Uint64())
+}
+
 // The end of a small read is easily taken for the end of the queue.
 func TestSuiteReadsOfOneRow(t *testing.T) { variant(t, Options{ReadRows: 1}) }
 
@@ -71,6 +78,6 @@ func harness(nodes int, base Options) storetest.Harness {
 				t.Errorf("Check: %v", err)
 			}
 		},
-		Features: storetest.Features{Persistent: true, Nodes: nodes, Bounded: true},
+		Features: storetest.Features{Persistent: true, Nodes: nodes, Bounded: true, Partitioned: base.MinPartitions > 1},
 	}
 }

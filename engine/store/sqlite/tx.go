@@ -39,6 +39,8 @@ func (t *tx) Optimistic() bool { return false }
 
 func (t *tx) LockCatalog() error { return nil }
 
+func (t *tx) MayPartition() (bool, error) { return false, nil }
+
 func (t *tx) NextNumber() (int64, error) {
 	t.lastNumber++
 	return t.lastNumber, nil

@@ -28,6 +28,8 @@ type Model struct {
 	// returnedLast: frequently returned messages rank behind those of noisy
 	// groups. Otherwise noisy groups rank last.
 	returnedLast bool
+	// anyOrder: rank alone orders the messages of a standard queue, as if each had a partition of its own.
+	anyOrder bool
 	// pace, when set, says how far a move task has come and whether it may end.
 	pace func(engine.MoveID) (moved int64, ends bool)
 }

@@ -176,6 +176,10 @@ func (m *Model) offer(q *modelQueue, now time.Time) (offered []*modelMessage, he
 	if q.Kind == engine.FIFO {
 		return q.inLine(m.rank, now), held
 	}
+	if m.anyOrder && m.rank != nil {
+		slices.SortStableFunc(offered, func(a, b *modelMessage) int { return cmp.Compare(m.rank(a), m.rank(b)) })
+		return offered, held
+	}
 	noisy := q.noisy(now)
 	slices.SortStableFunc(offered, func(a, b *modelMessage) int {
 		if aLast, bLast := m.last(a, noisy), m.last(b, noisy); aLast != bLast {

@@ -37,7 +37,7 @@ func queueTests() []test {
 
 // diffQueues compares queues; nil and empty maps are the same.
 func diffQueues(want, got *engine.Queue) string {
-	return cmp.Diff(want, got, cmpopts.EquateEmpty())
+	return cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.IgnoreFields(engine.Queue{}, "AddedPartitions"))
 }
 
 // fullSettings has every setting set.

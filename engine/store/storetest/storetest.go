@@ -42,6 +42,8 @@ type Features struct {
 	// Bounded: a call does a bounded amount of work, however large its queue is. The areas
 	// Bounds and Costs need it.
 	Bounded bool
+	// Partitioned: every standard queue has several partitions. The suite then leaves out [onePartitionTests].
+	Partitioned bool
 }
 
 // largeTests are the names of the tests that [Features].NoLargeTests leaves out.
@@ -135,7 +137,9 @@ func Run(t *testing.T, h Harness) {
 		t.Run(a.name, func(t *testing.T) {
 			t.Parallel()
 			for _, tc := range a.tests {
-				if h.Features.NoLargeTests && slices.Contains(largeTests, tc.name) {
+				tooLarge := h.Features.NoLargeTests && slices.Contains(largeTests, tc.name)
+				relaxed := h.Features.Partitioned && slices.Contains(onePartitionTests, a.name+"/"+tc.name)
+				if tooLarge || relaxed {
 					continue
 				}
 				t.Run(tc.name, func(t *testing.T) {

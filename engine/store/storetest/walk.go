@@ -94,6 +94,7 @@ type walkOp struct {
 
 func newWalk(e *env, seed uint64) *walk {
 	model := NewModel(e.clock, nil)
+	model.anyOrder = e.h.Features.Partitioned
 	view := modelView{model}
 	log := &walkLog{t: e.t, clock: e.clock, seed: seed}
 	return &walk{

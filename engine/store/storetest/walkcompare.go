@@ -77,7 +77,7 @@ func (c *comparer) sameResults(got, want []error, refuseExpired bool) {
 // sameQueue compares a queue in both stores.
 func (c *comparer) sameQueue(got, want *engine.Queue) {
 	c.e.t.Helper()
-	if d := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.IgnoreFields(engine.Queue{}, "ID", "Slug")); d != "" {
+	if d := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.IgnoreFields(engine.Queue{}, "ID", "Slug", "AddedPartitions")); d != "" {
 		c.log.failf("the queue differs (-model +store):\n%s", d)
 	}
 }

@@ -23,10 +23,11 @@ func (w *walk) startMove() {
 		name := w.gen.queueName(w.gen.mostly(q.kind))
 		p.Target = &name
 	}
-	if w.view.crosses(p.Target) {
+	if w.view.crosses(p.Target) || w.view.partitioned(q) && w.view.mayFailMidway(q, p.Target) {
 		return
 	}
-	if q.kind == engine.FIFO {
+	inOneGo := q.kind == engine.FIFO || w.view.partitioned(q)
+	if inOneGo {
 		p.Rate = 0
 	}
 	w.log.note("StartMove %v, rate %d, target %v", q, p.Rate, p.Target)
@@ -42,7 +43,7 @@ func (w *walk) startMove() {
 	}
 	w.tasks = append(w.tasks, walkTask{queue: q, real: got.ID, model: want.ID})
 	w.compare.sameTask(got, want)
-	if q.kind == engine.FIFO {
+	if inOneGo {
 		w.drainMoves()
 	}
 }

@@ -65,7 +65,7 @@ func (w *walk) noteSent(q *walkQueue, n engine.NewMessage, sent engine.Sent) {
 		return
 	}
 	w.compare.ids[n.Body] = n.ID
-	if sent.Sequence <= q.last[n.Group] {
+	if sent.Sequence <= q.last[n.Group] && !w.view.partitioned(q) {
 		w.log.failf("sequence %d follows %d", sent.Sequence, q.last[n.Group])
 	}
 	q.last[n.Group] = sent.Sequence

@@ -44,6 +44,11 @@ func (v modelView) size(q *walkQueue) int {
 	return len(mq.messages)
 }
 
+// partitioned reports whether the store's queue has several partitions.
+func (v modelView) partitioned(q *walkQueue) bool {
+	return v.model.anyOrder && q.kind == engine.Standard
+}
+
 // redrives reports whether a queue has a redrive policy. The contract does not
 // say how the in-flight limit affects dead letters.
 func (v modelView) redrives(q *walkQueue) bool {
@@ -112,6 +117,14 @@ func (v modelView) unsettled(q *walkQueue) bool {
 		}
 	}
 	return false
+}
+
+// mayFailMidway reports whether a task could move some messages of a queue and fail at another.
+func (v modelView) mayFailMidway(q *walkQueue, target *engine.QueueName) bool {
+	mq := v.queue(q)
+	return mq != nil && slices.ContainsFunc(mq.messages, func(msg *modelMessage) bool {
+		return msg.Large != nil || target == nil && msg.source != mq.messages[0].source
+	})
 }
 
 // busy reports whether a task of the queue is active.

@@ -106,3 +106,15 @@ func TestListsFilterByTheTagsThatTheCallerMayRead(t *testing.T) {
 		blind.get("/api/"+path+"?find=tag:team").has("total", 0)
 	}
 }
+
+func TestOnlyPostgresGivesAQueuePartitions(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q")
+	want := 1
+	if *overPostgres {
+		want = 4
+	}
+	e.do("PATCH", "/api/queues/q", `{"tags":{"queues:partitions":"4"}}`).status(200)
+	e.get("/api/queues/q").has("partitions", want)
+}

@@ -1708,12 +1708,13 @@ components:
     QueueDetail:
       type: object
       additionalProperties: false
-      required: [name, kind, onHold, isDeadLetterQueue, visible, delayed, inFlight, sent, received, deleted, returned, died, diedHour, history, pace, settings, attributes, tags, url, arn, created, bytes, sources, arrivedHour, callers, rev, can]
+      required: [name, kind, onHold, isDeadLetterQueue, visible, delayed, inFlight, sent, received, deleted, returned, died, diedHour, history, pace, settings, attributes, tags, partitions, url, arn, created, bytes, sources, arrivedHour, callers, rev, can]
       properties:
         <<: *queue
         settings: {$ref: '#/components/schemas/Settings'}
         tags: {type: object, additionalProperties: {type: string}}
         attributes: {type: object, additionalProperties: {type: string}, description: "The attributes of SQS that `settings` lacks, such as Policy and KmsMasterKeyId."}
+        partitions: {type: integer}
         encryptedBy: {type: string, description: The key that encrypts new messages. Absent if they stay plain.}
         extendedLimits:
           type: object

@@ -66,6 +66,7 @@ type QueueDetail struct {
 	Tags           map[string]string   `json:"tags"`
 	Attributes     map[string]string   `json:"attributes"`
 	ExtendedLimits ExtendedLimits      `json:"extendedLimits,omitzero"`
+	Partitions     int                 `json:"partitions"`
 	EncryptedBy    string              `json:"encryptedBy,omitempty"`
 	URL            string              `json:"url"`
 	ARN            string              `json:"arn"`

@@ -63,6 +63,7 @@ func (o *Options) queues(s sink) {
 	})
 	gauge("queues_last_send_timestamp_seconds", "When a message was last sent; 0 for never.", func(q queue) float64 { return unix(q.LastSend) })
 	gauge("queues_last_receive_timestamp_seconds", "When a message was last received; 0 for never.", func(q queue) float64 { return unix(q.LastReceive) })
+	gauge("queues_partitions", "Partitions of the queue.", func(q queue) float64 { return float64(q.Queue.Partitions()) })
 	gauge("queues_on_hold", "1 while the queue is on hold.", func(q queue) float64 { return oneIf(q.Queue.OnHold) })
 
 	consumers(s, shown)

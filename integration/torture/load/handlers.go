@@ -74,12 +74,12 @@ func (r *Rivals) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 
 // function is one worker of a queue's function. After an error it starts again on a new
 // connection, as a process would.
-func (r *Rivals) function(queue string) func(*worker) {
+func (r *Rivals) function(queue string, number int) func(*worker) {
 	return func(w *worker) {
 		connection := &http.Transport{MaxConnsPerHost: 1}
 		defer connection.CloseIdleConnections()
 		for w.rest(w.Pace) && w.gate.enter() {
-			if r.invoke(w, connection, queue) != nil {
+			if r.invoke(w, connection, queue, number) != nil {
 				connection.CloseIdleConnections()
 			}
 			w.gate.leave()
@@ -88,8 +88,10 @@ func (r *Rivals) function(queue string) func(*worker) {
 }
 
 // invoke waits for one event of the Lambda Runtime API, and answers it.
-func (r *Rivals) invoke(w *worker, connection *http.Transport, queue string) error {
-	address, _ := r.ports.Load(queue)
+func (r *Rivals) invoke(w *worker, connection *http.Transport, queue string, number int) error {
+	ports, _ := r.ports.Load(queue)
+	addresses := ports.([]string)
+	address := addresses[number%len(addresses)]
 	exchange := func(method, path string, body []byte) (http.Header, []byte, error) {
 		req, err := http.NewRequestWithContext(w.ctx, method, fmt.Sprint("http://", address, "/2018-06-01/runtime/invocation/", path), bytes.NewReader(body))
 		if err != nil {

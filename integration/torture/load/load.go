@@ -33,6 +33,7 @@ type Load struct {
 	// Cluster is for several nodes that fail while the load stays open. Clients
 	// repeat a delete until it is answered, or soon all FIFO groups would be
 	// blocked. A node may show a setting late, so only [Load.ReadSettings] counts.
+	// The standard queues get more and more partitions.
 	Cluster bool
 
 	// perform makes the calls of the clients.
@@ -93,6 +94,9 @@ func (l *Load) Start(ctx context.Context) {
 	}
 	if l.secrets != nil {
 		all = append(all, hugeClients()...)
+	}
+	if l.Cluster {
+		all = append(all, partitioner)
 	}
 	l.start(ctx, all)
 }

@@ -33,7 +33,7 @@ type Rivals struct {
 	*Load
 	// ids has the id of each queue by its URL.
 	ids map[string]string
-	// ports has the address of each queue's function.
+	// ports has the addresses of each queue's function, one for each node.
 	ports sync.Map
 
 	counting sync.Mutex
@@ -79,8 +79,8 @@ func (r *Rivals) Create(ctx context.Context, endpoint string) error {
 	return nil
 }
 
-// UseFunction points the workers of a queue's function at an address.
-func (r *Rivals) UseFunction(queue, address string) { r.ports.Store(queue, address) }
+// UseFunction points the workers of a queue's function at some addresses, one for each of them in turn.
+func (r *Rivals) UseFunction(queue string, addresses ...string) { r.ports.Store(queue, addresses) }
 
 // Start starts the clients and the functions' workers, as [Load.Start] does.
 func (r *Rivals) Start(ctx context.Context) {
@@ -88,11 +88,14 @@ func (r *Rivals) Start(ctx context.Context) {
 	// They prolong nothing: all that they hold at the end comes back soon.
 	hasty := habits{hidden: orderly.hidden, letGo: 10, keep: 2, forget: 1}
 	var all []func(*worker)
-	for range 2 {
+	for i := range 2 {
 		all = append(all, sender(Contested[0], 0, most), fifoSender(Contested[1], most))
 		for _, queue := range Contested {
-			all = append(all, consumer(queue, hasty), r.function(queue))
+			all = append(all, consumer(queue, hasty), r.function(queue, i))
 		}
+	}
+	if r.Cluster {
+		all = append(all, func(w *worker) { raisePartitions(w, Contested[:1]) })
 	}
 	r.start(ctx, all)
 }
@@ -114,7 +117,7 @@ func (r *Rivals) count(queue, way string, n int) {
 func (r *Rivals) overEitherAPI(ctx context.Context, action string, in wire.Args) (a wire.Answer) {
 	url := fmt.Sprint(in["QueueUrl"])
 	way := bySQS
-	if rand.IntN(2) == 0 {
+	if action == "TagQueue" || rand.IntN(2) == 0 {
 		a = r.Client.Call(ctx, action, in)
 	} else {
 		a = r.Client.CallNative(ctx, r.ids[url], action, in)

@@ -36,10 +36,11 @@ type Checker struct {
 	broken   map[string]int
 }
 
-// queue is what the checker knows of one queue.
+// queue is what the checker knows of one partition of a queue.
 type queue struct {
 	engine.Queue
 	name     string
+	index    int
 	revision int64
 	// damaged is true if its state cannot be read.
 	damaged bool
@@ -75,13 +76,15 @@ func (c *Checker) Garbage(epoch rules.Epoch) { c.garbage[epoch] = true }
 // Queue takes the row of a queue. damage says why a part of it could not be decoded.
 func (c *Checker) Queue(number rules.Number, revision int64, settings *engine.Queue, damage error) {
 	name := settings.Name
-	q := &queue{
-		Queue: *settings, name: name.Account + "/" + name.Region + "/" + name.Name, revision: revision,
-		counted: rules.NewState(0, 0, 0), parked: map[rules.Parking]rules.Extent{},
+	for index := range settings.Partitions() {
+		c.byNumber[number.Partition(index)] = &queue{
+			Queue: *settings, name: name.Account + "/" + name.Region + "/" + name.Name, index: index, revision: revision,
+			counted: rules.NewState(0, 0, 0), parked: map[rules.Parking]rules.Extent{},
+		}
 	}
-	c.byNumber[number] = q
+	q := c.byNumber[number]
 	switch {
-	case damage != nil || q.Kind > engine.FIFO:
+	case damage != nil || q.Kind > engine.FIFO || q.fifo() && q.Partitions() > 1:
 		c.Report("a queue that cannot be read", "queue %s", q.name)
 	case slices.Contains([]string{q.Slug, name.Account, name.Region, name.Name}, ""):
 		c.Report("a queue without a name", "number %d", number)
@@ -119,7 +122,7 @@ func (c *Checker) State(row StateRow) *rules.State {
 		c.Report("an epoch used twice", "queue %s, epoch %d", q.name, st.Epoch)
 	case st.Revision != q.revision:
 		c.Report("a state of other settings", "queue %s has revision %d, its state %d", q.name, q.revision, st.Revision)
-	case max(int64(row.Queue), int64(st.Epoch), q.revision) > c.lastNumber:
+	case max(int64(row.Queue.Queue()), int64(st.Epoch), q.revision) > c.lastNumber:
 		c.Report("a number from the future", "queue %s", q.name)
 	}
 	q.stored = &st

@@ -5,6 +5,9 @@ import "queues/engine"
 // Claim is what a receive has taken. It outlives its transaction, so that its caller reads
 // large contents and decodes all of them without holding the queue.
 type Claim struct {
+	// Partitions is how many the queue had.
+	Partitions int
+
 	result   engine.ReceiveResult
 	epoch    Epoch
 	repeated bool

@@ -19,6 +19,9 @@ type deadLetters struct {
 
 // sameKindTarget returns the queue of a name if messages of from can move there, else nil.
 func sameKindTarget(from *Queue, name engine.QueueName) *Queue {
+	if name == from.Name {
+		return from // also if it is not the first partition
+	}
 	to, err := from.tx.Named(name)
 	Abort(err)
 	if to == nil || to.Kind != from.Kind {

@@ -9,21 +9,30 @@ import (
 // the record. otherBytes is the size of the account's other queues. A target that is not
 // in targets does not exist.
 func (q *Queue) Edit(p *engine.EditParams, otherBytes int64, targets map[engine.QueueID]*Queue) ([]engine.Edited, error) {
-	ed := editor{q: q, evenInFlight: p.InFlight}
-	ed.load(p.Edits)
-	if err := p.CheckGrowth(otherBytes+q.State.Bytes, ed.growth); err != nil {
+	editorOf := func(e engine.Edit) editor { return editor{q: partitionWith(q, e.Sequence), evenInFlight: p.InFlight} }
+	byEditor := map[editor][]engine.Edit{}
+	for _, e := range p.Edits {
+		ed := editorOf(e)
+		byEditor[ed] = append(byEditor[ed], e)
+	}
+	for ed, edits := range byEditor {
+		ed.load(edits)
+	}
+	growth := func(e engine.Edit) (int64, error) { return editorOf(e).growth(e) }
+	if err := p.CheckGrowth(otherBytes+q.State.Bytes, growth); err != nil {
 		return nil, err
 	}
 	results := make([]engine.Edited, len(p.Edits))
 	for i, e := range p.Edits {
+		ed := editorOf(e)
 		results[i].Sent, results[i].Err = ed.apply(e, targets[e.Target])
-		line{q}.update()
+		line{ed.q}.update()
 	}
 	q.confirm = true
 	return results, nil
 }
 
-// editor is one call of [Queue.Edit].
+// editor is one call of [Queue.Edit] in one partition.
 type editor struct {
 	q            *Queue
 	evenInFlight bool
@@ -97,7 +106,7 @@ func (ed editor) apply(e engine.Edit, to *Queue) (none engine.Sent, err error) {
 func (ed editor) move(e engine.Edit, m *Message, to *Queue) (none engine.Sent, err error) {
 	q := ed.q
 	switch {
-	case to == nil || to == q && e.Op == engine.EditDeadLetter:
+	case to == nil || to.ID == q.ID && e.Op == engine.EditDeadLetter:
 		return none, refuse(engine.NoTarget, "there is no other queue with the target's id")
 	case e.Content != nil && !m.keepsBody(e.Content):
 		return none, refuse(engine.BodyGone, "the large body is not that of the message")

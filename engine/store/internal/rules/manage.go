@@ -64,9 +64,15 @@ func RenewedAt(id ID) Time { return Time(max(0, id-1) >> renewalShift) }
 // Renew marks the queue, once, with the time at which its database was found set back. New
 // ids then skip all that the lost history may have used. Zero does nothing.
 func (q *Queue) Renew(at Time) {
-	skipped := ID(at << renewalShift)
-	if at != 0 && q.State.RenewedID <= skipped {
-		q.State.LastID = max(q.State.LastID, skipped)
+	idAt := func(timed bool) ID {
+		if timed {
+			return timedID(at)
+		}
+		return ID(at << renewalShift)
+	}
+	marked := q.State.RenewedID > idAt(q.State.RenewedID >= firstTimedID)
+	if at != 0 && !marked {
+		q.State.LastID = max(q.State.LastID, idAt(q.Partitions() > 1))
 		q.State.RenewedID = q.State.LastID + 1
 	}
 }

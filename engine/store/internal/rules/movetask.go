@@ -53,18 +53,23 @@ func (ts *MoveTasks) Start(source *Queue, p engine.StartMoveParams) error {
 	if ts.Active() != nil {
 		return refuse(engine.MoveInProgress, "a move task of the queue is active")
 	}
+	partitions := AllPartitions(source)
 	task := MoveTask{
 		MoveTask: engine.MoveTask{
 			ID: engine.MoveID(uuid.New()), Source: source.Name, Rate: p.Rate,
-			Started: source.now.UTC(), ToMove: source.State.visible(),
+			Started: source.now.UTC(),
 		},
-		LastID: source.State.LastID,
+		LastID: LastID(partitions),
 		Pace:   codec.Pace{From: int64(source.now), Due: int64(source.now)},
 	}
 	if p.Target != nil {
 		task.Target = new(*p.Target)
 	}
-	source.State.MoveFrom = 0
+	for _, p := range partitions {
+		task.ToMove += p.State.visible()
+		p.State.MoveFrom = 0
+		p.State.LastID = task.LastID // what comes later gets a higher id
+	}
 	*ts = slices.Insert((*ts)[:min(len(*ts), KeptTasks-1)], 0, task)
 	return nil
 }
@@ -91,13 +96,21 @@ func (t *MoveTask) Step(source *Queue) {
 	}
 	now := int64(source.now)
 	allowed := t.Pace.Begin(now, t.Rate, t.Moved, int64(source.tx.Limits.moveStep()))
-	if !source.State.lagging() {
-		t.moveSome(source, int(allowed))
+	until := t.Moved + allowed
+	done := true
+	for _, p := range AllPartitions(source) {
+		mayMove := t.Status == engine.MoveRunning && !p.State.lagging()
+		emptied := mayMove && t.moveSome(p, int(until-t.Moved))
+		done = done && emptied
+	}
+	if done {
+		t.Status = engine.MoveCompleted
 	}
 	t.Pace.End(now, t.Rate, t.Moved)
 }
 
-func (t *MoveTask) moveSome(source *Queue, most int) {
+// moveSome moves messages of one partition, and reports whether they were its last.
+func (t *MoveTask) moveSome(source *Queue, most int) bool {
 	messages, last := t.movable(source, most)
 	var loadedFor *Queue
 	for i, m := range messages {
@@ -116,9 +129,7 @@ func (t *MoveTask) moveSome(source *Queue, most int) {
 	}
 	line{source}.update()
 	promotionLags := source.rows.firstDue() <= source.now
-	if last && !promotionLags && t.Status == engine.MoveRunning {
-		t.Status = engine.MoveCompleted
-	}
+	return last && !promotionLags && t.Status == engine.MoveRunning
 }
 
 // targetOf returns the queue that a message goes to, or why it cannot go.

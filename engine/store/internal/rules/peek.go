@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 
 	"queues/engine"
@@ -9,6 +10,8 @@ import (
 const (
 	// maxLookIDs is how many messages a view looks at if it needs only their ids.
 	maxLookIDs = 150_000
+	// maxLookInAll is how many messages a peek reads of all partitions together.
+	maxLookInAll = 4 * maxLook
 	// maxSuspects is how many groups BlockedGroups looks into.
 	maxSuspects = 100
 )
@@ -17,34 +20,86 @@ const (
 func idOf(sequence uint64) ID { return ID(min(sequence, Never-1)) }
 
 // Peek returns one page of the queue's messages; see [engine.Store].
-func (v View) Peek(p engine.PeekParams) (res engine.PeekResult) {
-	rows := maxLook
+func (v View) Peek(p engine.PeekParams) engine.PeekResult { return Views{v}.Peek(p) }
+
+// Views are the partitions of one queue in one snapshot.
+type Views []View
+
+// At returns a partition. In place of one that does not exist it returns the first, which finds nothing.
+func (vs Views) At(index int) View {
+	if index < 0 || index >= len(vs) {
+		return vs[0]
+	}
+	return vs[index]
+}
+
+// candidate is a message that a peek looks at; nil if there is none with its id.
+type candidate struct {
+	id      ID
+	message *Message
+}
+
+// Peek returns one page of the messages of all partitions.
+func (vs Views) Peek(p engine.PeekParams) (res engine.PeekResult) {
+	rows := min(maxLook, maxLookInAll/len(vs))
 	if p.State == engine.AnyState && len(p.Sequences) == 0 {
 		rows = min(rows, max(p.Limit, 1))
 	}
-	ids, messages := v.candidates(p, rows+1) // one more shows whether the queue goes on
-	var found []*Message
+	candidates := vs.candidates(p, rows+1) // one more shows whether the queue goes on
+	found := make([][]*Message, len(vs))
+	count := 0
 	var bytes int64
-	for _, m := range messages[:min(rows, len(messages))] {
+	for _, c := range candidates[:min(rows, len(candidates))] {
 		res.Scanned++
-		if !v.isLive(m) {
+		v := vs.At(PartitionOf(uint64(c.id)))
+		if !v.isLive(c.message) {
 			continue
 		}
-		state, _ := v.state(m)
+		state, _ := v.state(c.message)
 		if p.State != engine.AnyState && p.State != state {
 			continue
 		}
-		found = append(found, m)
-		bytes += m.Size
-		if bytes >= engine.MaxPeekBytes || len(found) >= p.Limit {
+		index := v.q.Number.Index()
+		found[index] = append(found[index], c.message)
+		count++
+		bytes += c.message.Size
+		if bytes >= engine.MaxPeekBytes || count >= p.Limit {
 			break
 		}
 	}
-	if res.Scanned < len(ids) {
-		res.Next = uint64(ids[res.Scanned-1])
+	if res.Scanned < len(candidates) {
+		res.Next = uint64(candidates[res.Scanned-1].id)
 	}
-	res.Messages = v.describe(found, p.BodyBytes)
+	for i, v := range vs {
+		res.Messages = append(res.Messages, v.describe(found[i], p.BodyBytes)...)
+	}
+	sortForPeek(res.Messages, p.Newest, func(m engine.Peeked) ID { return ID(m.Sequence) })
 	return res
+}
+
+func sortForPeek[T any](items []T, newest bool, id func(T) ID) {
+	slices.SortFunc(items, func(a, b T) int { return cmp.Compare(id(a), id(b)) })
+	if newest {
+		slices.Reverse(items)
+	}
+}
+
+// candidates returns up to limit of each partition, in the order of the peek.
+func (vs Views) candidates(p engine.PeekParams, limit int) (all []candidate) {
+	for _, v := range vs {
+		own := p
+		isElsewhere := func(sequence uint64) bool { return vs.At(PartitionOf(sequence)).q != v.q }
+		own.Sequences = slices.DeleteFunc(slices.Clone(p.Sequences), isElsewhere)
+		if len(own.Sequences) == 0 && len(p.Sequences) > 0 {
+			continue
+		}
+		ids, messages := v.candidates(own, limit)
+		for i, id := range ids {
+			all = append(all, candidate{id: id, message: messages[i]})
+		}
+	}
+	sortForPeek(all, p.Newest, func(c candidate) ID { return c.id })
+	return all
 }
 
 // candidates returns up to limit ids that a peek has to look at, in its order, with their

@@ -24,6 +24,11 @@ type Queue struct {
 
 // pending is what a queue knows only until the commit.
 type pending struct {
+	// BytesElsewhere is the size of the other partitions. The caller of a send with a limit sets it.
+	BytesElsewhere int64
+	// LastIDElsewhere is one that another partition has used; zero for none. New ids are higher.
+	LastIDElsewhere ID
+
 	tx *Tx
 	// now is the time of the transaction in this queue. It is never before the last commit.
 	now      Time
@@ -112,8 +117,7 @@ func (q *Queue) count(m *Message, n int64) {
 
 // insert puts a new message at the end of the queue.
 func (q *Queue) insert(m *Message, delay time.Duration) {
-	q.State.LastID++
-	m.ID = q.State.LastID
+	m.ID = nextID(q)
 	m.Arrived = q.now
 	m.Size = int64(len(m.Meta) + len(m.Body))
 	m.isNew = true

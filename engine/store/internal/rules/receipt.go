@@ -53,9 +53,9 @@ func (rs receipts) resolve(ref engine.Ref) (*Message, error) {
 	switch {
 	case !ok:
 		return nil, refuse(engine.InvalidReceipt, "the reference is malformed")
-	case Number(r.Queue) != q.Number:
+	case Number(r.Queue).Queue() != q.Number.Queue():
 		return nil, refuse(engine.InvalidReceipt, "the reference belongs to another queue")
-	case Epoch(r.Epoch) != q.State.Epoch:
+	case Epoch(r.Epoch) != q.State.Epoch || Number(r.Queue) != q.Number: // a failover may take a partition back
 		return nil, refuse(engine.MessageGone, "the message was purged")
 	}
 	m := q.find(ID(r.Message))

@@ -10,10 +10,13 @@ import (
 	"queues/engine/internal/codec"
 )
 
+// NoRoom is the InFlightLimit of a partition if the others have used up that of their queue.
+const NoRoom = -1
+
 // Receive claims messages; see [engine.Store]. [Fill] must follow in the same transaction.
 func (q *Queue) Receive(p *engine.ReceiveParams) (*Claim, error) {
 	q.consumed = true
-	c := &Claim{epoch: q.State.Epoch}
+	c := &Claim{Partitions: q.Partitions(), epoch: q.State.Epoch}
 	switch {
 	case q.OnHold:
 		return c, nil
@@ -67,7 +70,7 @@ type receive struct {
 // room returns how many messages the receive may take.
 func (r *receive) room() int {
 	p := r.params
-	if p.InFlightLimit > 0 {
+	if p.InFlightLimit != 0 {
 		free := p.InFlightLimit - r.q.State.Count[InFlight]
 		return int(max(0, min(int64(p.Max), free)))
 	}

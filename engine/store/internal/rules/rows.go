@@ -10,7 +10,7 @@ import (
 	"queues/engine/internal/codec"
 )
 
-// Number identifies a queue for as long as it lives. A store never uses one twice.
+// Number identifies a queue, or a partition of it, for as long as it lives. A store never uses one twice.
 type Number int64
 
 // Epoch identifies a queue's messages since its last purge. Epochs and queue numbers come

@@ -78,7 +78,7 @@ func (s sender) checkLimits(p *engine.SendParams, otherBytes int64) error {
 	for i := range p.Messages {
 		size += StoredSize(&p.Messages[i].Message)
 	}
-	return p.Limits.Check(size, otherBytes+size)
+	return p.Limits.Check(s.q.BytesElsewhere+size, otherBytes+size)
 }
 
 // checkUploads locks the uploads of new messages, and returns BodyGone unless all can be taken.
@@ -96,7 +96,7 @@ func (s sender) checkUploads(messages []engine.NewMessage) error {
 	var seen map[engine.BodyID]bool
 	for i, l := range bodies {
 		upload := qs[i].Upload
-		complete := upload.IsLive(q.Number, q.now) && upload.Chunks == int64(l.Chunks())
+		complete := upload.IsLive(q.Number.Queue(), q.now) && upload.Chunks == int64(l.Chunks())
 		taken := seen[l.ID] || q.HasTaken(l.ID)
 		if !complete || taken {
 			return refuse(engine.BodyGone, "the upload of the body has ended or is not complete")

@@ -14,7 +14,9 @@ type Tx struct {
 	// Named adds another queue to the transaction and returns it, settled; nil if there is
 	// no such queue. A [View] does not need it.
 	Named func(engine.QueueName) (*Queue, error)
-	Now   Time
+	// Numbered is Named for a partition that must exist.
+	Numbered func(Number) (*Queue, error)
+	Now      Time
 	// MayExpire is false while the clock is not trusted.
 	MayExpire bool
 	Limits    Limits

@@ -25,7 +25,7 @@ import (
 
 // Version is the number of the last migration. Each node records it in the
 // table node.
-const Version = 9
+const Version = 10
 
 //go:embed migrations/*.sql
 var files embed.FS

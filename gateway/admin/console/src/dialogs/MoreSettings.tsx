@@ -65,6 +65,7 @@ const LIMITS: Row[] = [
   ['queues:max-size', 'Extended max message size', 'up to 2GiB'],
 ]
 const DEDUP_WINDOW: Row = ['queues:dedup-window', 'Deduplication window', '5m, up to 1h']
+const PARTITIONS: Row = ['queues:partitions', 'Minimum partitions, over PostgreSQL', '1, up to 64']
 
 const ENCRYPTIONS = { server: "with the server's key", named: 'with a named key', none: 'none' }
 
@@ -108,7 +109,7 @@ export function MoreSettings({ queue, attributes, setAttributes, tags, setTags }
           mark={name => owned(queue, name)}
         />
         <Fields
-          rows={fifo ? [...LIMITS, DEDUP_WINDOW] : LIMITS}
+          rows={[...LIMITS, fifo ? DEDUP_WINDOW : PARTITIONS]}
           values={tags}
           set={setTags}
           mark={name => owned(queue, `tags.${name}`)}

@@ -61,6 +61,12 @@ export function About({ queue }: { queue: Queue }) {
               <dd>{period(extendedLimits.maxDelay)}</dd>
             </>
           )}
+          {queue.partitions > 1 && (
+            <>
+              <dt title="queues:partitions">Partitions{owned(queue, 'tags.queues:partitions')}</dt>
+              <dd>{queue.partitions}</dd>
+            </>
+          )}
           <dt title="Policy">Access policy{owned(queue, 'Policy')}</dt>
           <dd>
             <button

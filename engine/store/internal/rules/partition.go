@@ -1,0 +1,110 @@
+package rules
+
+import "queues/engine"
+
+// The rules treat each partition of a queue as a [Queue], with a number, a state and an epoch
+// of its own. The first partition has the queue's number. The others have their index in the
+// bits above it.
+const partitionShift = 56
+
+// Partition returns the number of a partition of the same queue.
+func (n Number) Partition(index int) Number { return n.Queue() | Number(index)<<partitionShift }
+
+// Queue returns the number of a partition's queue.
+func (n Number) Queue() Number { return n & (1<<partitionShift - 1) }
+
+// Index returns which partition of its queue a number is, from zero.
+func (n Number) Index() int { return int(n >> partitionShift) }
+
+// In a queue with several partitions an id is made of the time, a counter and the partition's
+// index. So ids are unique in the queue, and sort by arrival without a counter that the
+// partitions share. All such ids are at least firstTimedID, and all others are far below it.
+const (
+	timedShift   = 20
+	firstTimedID = 1 << 60
+)
+
+func timedID(t Time) ID { return max(firstTimedID, ID(t<<timedShift)) }
+
+// PartitionOf returns the index of the partition that has a sequence number.
+func PartitionOf(sequence uint64) int {
+	if sequence < firstTimedID {
+		return 0
+	}
+	return int(sequence % engine.MaxPartitions)
+}
+
+// nextID uses up an id.
+func nextID(q *Queue) ID {
+	id := q.State.LastID + 1
+	if q.Partitions() > 1 {
+		counter := max(q.State.LastID, q.LastIDElsewhere, timedID(q.now))/engine.MaxPartitions + 1
+		id = counter*engine.MaxPartitions + ID(q.Number.Index())
+	}
+	q.State.LastID = id
+	return id
+}
+
+// partitionAt returns a partition of the same queue, which joins the transaction.
+func partitionAt(q *Queue, index int) *Queue {
+	if index == q.Number.Index() {
+		return q
+	}
+	other, err := q.tx.Numbered(q.Number.Partition(index))
+	Abort(err)
+	return other
+}
+
+// partitionWith returns the partition that has a message, if any has.
+func partitionWith(q *Queue, sequence uint64) *Queue {
+	index := PartitionOf(sequence)
+	if index >= q.Partitions() {
+		return q
+	}
+	return partitionAt(q, index)
+}
+
+// AllPartitions returns the partitions of a queue in their order. They join the transaction.
+func AllPartitions(q *Queue) []*Queue {
+	all := make([]*Queue, q.Partitions())
+	for i := range all {
+		all[i] = partitionAt(q, i)
+	}
+	return all
+}
+
+// LastID returns the highest id that any of the partitions has used.
+func LastID(partitions []*Queue) (last ID) {
+	for _, p := range partitions {
+		last = max(last, p.State.LastID)
+	}
+	return last
+}
+
+// Receivable returns the most messages that a receive could get at a time, and when the next
+// one falls due at the earliest; [Never] for none.
+func (s *State) Receivable(now Time) (messages int64, nextDue Time) {
+	hidden := s.Lists[DueList]
+	switch {
+	case hidden.Size == 0:
+		return s.visible(), Never
+	case Time(hidden.Floor) <= now:
+		return s.visible() + hidden.Size, now + 1
+	}
+	return s.visible(), Time(hidden.Floor)
+}
+
+// Head returns a low estimate of the id that a receive would get first; [Never] if it would get a
+// message that has returned too often, or none.
+func (s *State) Head(now Time) ID {
+	head := int64(Never)
+	for _, kind := range [...]QueryKind{FreshList, ReadyList, LineList} {
+		if list := s.Lists[kind]; list.Size > 0 {
+			head = min(head, list.Floor)
+		}
+	}
+	if hidden := s.Lists[DueList]; hidden.Size > 0 && Time(hidden.Floor) <= now {
+		head = min(head, s.Lists[AllList].Floor)
+	}
+	return ID(head)
+}

@@ -1,0 +1,190 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+	"queues/engine/store/internal/rules"
+)
+
+// Numbers returns those of the queue's partitions.
+func (e *Entry) Numbers() []rules.Number {
+	numbers := make([]rules.Number, e.Partitions())
+	for i := range numbers {
+		numbers[i] = e.Number.Partition(i)
+	}
+	return numbers
+}
+
+// numberOfRef returns the partition that a reference names. The first partition refuses the
+// references that are not of this queue.
+func (e *Entry) numberOfRef(ref engine.Ref) rules.Number {
+	r, ok := codec.DecodeRef(ref)
+	if number := rules.Number(r.Queue); ok && number.Queue() == e.Number && number > 0 && number.Index() < engine.MaxPartitions {
+		return number
+	}
+	return e.Number
+}
+
+// mayPartition reports whether a queue can have several partitions. Hidden queues include topics,
+// whose numbers must come from one counter.
+func mayPartition(q *engine.Queue) bool { return q.Kind == engine.Standard && !q.Name.Hidden() }
+
+// partitionsFor returns how many partitions a queue gets: as many as are wanted or its tag asks for, if it may.
+func (t *Transaction) partitionsFor(q *engine.Queue, wanted int) int {
+	wanted = max(wanted, q.MinPartitions(), t.store.o.MinPartitions)
+	if wanted > q.Partitions() && mayPartition(q) && must(t.driver.MayPartition()) {
+		return wanted
+	}
+	return q.Partitions()
+}
+
+// newPartitions returns the first states of a queue's partitions from an index on. Their ids will be above lastID.
+func (t *Transaction) newPartitions(e *Entry, from int, lastID rules.ID, now rules.Time) (added []QueueState) {
+	for index := from; index < e.Partitions(); index++ {
+		state := rules.NewState(rules.Epoch(must(t.driver.NextNumber())), e.Revision, now)
+		state.LastID = lastID
+		added = append(added, QueueState{Number: e.Number.Partition(index), State: &state})
+	}
+	return added
+}
+
+// queueStates are the stored states of one queue, by partition.
+type queueStates struct {
+	*Entry
+	partitions []QueueState
+}
+
+func (q *queueStates) damaged() bool {
+	return slices.ContainsFunc(q.partitions, func(s QueueState) bool { return s.Damaged })
+}
+
+// readStates returns those of the queues that exist, in their order. It takes one read, and
+// one more for a queue whose partitions have risen since the registry last looked.
+func (r *Registry) readStates(from Reader, queues []rules.Number) (found []queueStates, err error) {
+	numbers := make([]rules.Number, 0, len(queues))
+	for _, number := range queues {
+		if e := r.ByNumber(number); e != nil {
+			numbers = append(numbers, e.Numbers()...)
+		}
+	}
+	states, err := from.States(numbers)
+	if err != nil {
+		return nil, err
+	}
+	for len(states) > 0 {
+		n := 1
+		for n < len(states) && states[n].Number.Index() > 0 {
+			n++
+		}
+		q := queueStates{partitions: states[:n:n]}
+		states = states[n:]
+		q.Entry, err = r.current(from, q.partitions[0])
+		if err != nil {
+			return nil, err
+		}
+		if q.Entry == nil {
+			continue
+		}
+		if q.Partitions() > n {
+			added, err := from.States(q.Numbers()[n:])
+			if err != nil {
+				return nil, err
+			}
+			q.partitions = append(q.partitions, added...)
+		}
+		found = append(found, q)
+	}
+	return found, nil
+}
+
+// readStatesOf is readStates for one queue, which must exist and be sound.
+func (r *Registry) readStatesOf(from Reader, e *Entry) (none queueStates, _ error) {
+	found, err := r.readStates(from, []rules.Number{e.Number})
+	switch {
+	case err != nil:
+		return none, err
+	case len(found) == 0 || found[0].ID != e.ID: // a database that was set back uses numbers again
+		return none, ErrQueueNotFound
+	case found[0].damaged():
+		return none, errDamagedState
+	}
+	return found[0], nil
+}
+
+// submitRefs runs a call for items that each have a reference, and returns the outcome of each.
+// The items of each partition are a call of their own, so that no worker waits for another.
+func submitRefs[T any](ctx context.Context, s *Store, e *Entry, name string, items []T, refOf func(T) engine.Ref, run func(*rules.Queue, []T) []error) ([]error, error) {
+	submit := func(number rules.Number, items []T) ([]error, error) {
+		var outcomes []error
+		err := s.submit(ctx, &call{
+			name: name, purpose: ForMessages, queue: number,
+			expect: func(q *rules.Queue) {
+				for _, item := range items {
+					q.ExpectRefs(refOf(item))
+				}
+			},
+			run: func(_ *Transaction, q *rules.Queue) error {
+				outcomes = run(q, items)
+				return nil
+			},
+		})
+		if err != nil {
+			return nil, err // the worker may still write outcomes
+		}
+		return outcomes, nil
+	}
+	isElsewhere := func(item T) bool { return e.numberOfRef(refOf(item)) != e.Number }
+	if !s.o.inCluster() || !slices.ContainsFunc(items, isElsewhere) {
+		return submit(e.Number, items)
+	}
+
+	var numbers []rules.Number
+	parts := map[rules.Number][]T{}
+	positions := map[rules.Number][]int{}
+	for i, item := range items {
+		number := e.numberOfRef(refOf(item))
+		if parts[number] == nil {
+			numbers = append(numbers, number)
+		}
+		parts[number] = append(parts[number], item)
+		positions[number] = append(positions[number], i)
+	}
+	outcomes := make([]error, len(items))
+	err := inParallel(numbers, name, func(number rules.Number) error {
+		part, err := submit(number, parts[number])
+		for i, outcome := range part {
+			outcomes[positions[number][i]] = outcome
+		}
+		return err
+	})
+	return outcomes, err
+}
+
+// inParallel runs the parts of a call, one for each partition. If only some fail, the outcome is unknown.
+func inParallel(numbers []rules.Number, name string, part func(rules.Number) error) error {
+	errs := make([]error, len(numbers))
+	var parts sync.WaitGroup
+	for i, number := range numbers[1:] {
+		parts.Go(func() { errs[i+1] = part(number) })
+	}
+	errs[0] = part(numbers[0])
+	parts.Wait()
+
+	failure := errors.Join(errs...)
+	mayHaveHappened := func(err error) bool { return err == nil || engine.ErrorCode(err) == engine.OutcomeUnknown }
+	isDeleted := func(err error) bool { return errors.Is(err, ErrQueueNotFound) }
+	switch {
+	case failure == nil:
+		return nil
+	case slices.ContainsFunc(errs, isDeleted):
+		return ErrQueueNotFound
+	case slices.ContainsFunc(errs, mayHaveHappened):
+		return &engine.Error{Code: engine.OutcomeUnknown, Text: name + " has failed in some partitions of the queue", Err: failure}
+	}
+	return errs[0]
+}

@@ -1,0 +1,184 @@
+package store
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+// More partitions take sends only while the present ones are busy with full batches: see [load].
+const (
+	// raiseAfter is how long all partitions must be busy before the queue gets more. That is for good.
+	raiseAfter = 30 * time.Second
+	// After quietAfter with only small batches, half as many partitions take sends.
+	quietAfter = 10 * time.Second
+	// raisePause is the least time between two attempts of a node to give a queue more partitions.
+	raisePause = 10 * time.Second
+)
+
+// partitions spreads the calls on a queue over its partitions, and adds more.
+type partitions struct{ store *Store }
+
+// traffic is what a node knows of the calls on one queue. It only guides them: any partition
+// is right for any send.
+type traffic struct {
+	snapshots snapshots
+	load      load
+
+	mu sync.Mutex
+	// active is how many partitions take sends, and turn counts the sends.
+	active, turn int
+	// lastID is the highest that this node has given out.
+	lastID rules.ID
+	// busySince is zero unless all partitions were busy at the last verdict.
+	busySince time.Time
+	// quietSince is the last batch that was not small.
+	quietSince time.Time
+	// raised is when this node last asked for more partitions.
+	raised time.Time
+}
+
+func newTraffic() *traffic {
+	return &traffic{snapshots: snapshots{reading: make(chan struct{}, 1)}, load: load{window: time.Second}, active: 1}
+}
+
+// destination is the partition that takes a send.
+type destination struct {
+	number rules.Number
+	// bytesElsewhere is the size of the other partitions, if the queue's size has a limit.
+	bytesElsewhere int64
+}
+
+// destination chooses the partition for a send.
+func (ps partitions) destination(ctx context.Context, e *Entry, limits engine.ByteLimits) (destination, error) {
+	to := destination{number: e.Number.Partition(ps.nextIndex(e))}
+	if limits.Queue == 0 || e.Partitions() == 1 {
+		return to, nil
+	}
+	shot, err := ps.snapshot(ctx, e)
+	if err == nil {
+		to.bytesElsewhere = shot.without(to.number, bytesOf)
+	}
+	return to, err
+}
+
+func (ps partitions) nextIndex(e *Entry) int {
+	s := ps.store
+	if !s.o.inCluster() || !mayPartition(e.Queue) {
+		return 0
+	}
+	least := max(e.MinPartitions(), s.o.MinPartitions)
+	if least == 1 && e.Partitions() == 1 {
+		return 0
+	}
+	t := s.registry.traffic(e.Number)
+	now := realNow()
+	if least > e.Partitions() { // the tag is from before an upgrade or a move
+		ps.raise(e, t, least, now)
+	}
+	return t.nextIndex(now, least, e.Partitions())
+}
+
+// nextIndex takes the active partitions in turn. They are at least least, if the queue has that many.
+func (t *traffic) nextIndex(now time.Time, least, partitions int) int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if now.Sub(t.quietSince) > quietAfter {
+		t.active /= 2
+		t.quietSince = now
+		t.busySince = time.Time{}
+	}
+	t.active = min(max(t.active, least), partitions)
+	t.turn++
+	return t.turn % t.active
+}
+
+// noteCommit learns from a worker's transaction whether the locks of its queues are the limit.
+func (ps partitions) noteCommit(now time.Time, calls []*call, took time.Duration) {
+	if isSmall(float64(len(calls)), took) {
+		return
+	}
+	s := ps.store
+	batches := map[rules.Number]int{}
+	for _, c := range calls {
+		batches[c.queue]++
+	}
+	for number, size := range batches {
+		if isSmall(float64(size), took) {
+			continue
+		}
+		e := s.registry.ByNumber(number)
+		if e == nil || !mayPartition(e.Queue) {
+			continue
+		}
+		t := s.registry.traffic(number)
+		needsMore := t.noteBatch(now, size, took, e.Partitions())
+		// More partitions than workers could not run at a time.
+		wanted := min(2*e.Partitions(), len(s.workers.all), engine.MaxPartitions)
+		if needsMore && wanted > e.Partitions() {
+			ps.raise(e, t, wanted, now)
+		}
+	}
+}
+
+// noteBatch takes a batch that is not small, and reports whether the queue needs more partitions.
+func (t *traffic) noteBatch(now time.Time, calls int, took time.Duration, partitions int) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.quietSince = now
+	v, ended := t.load.add(now, calls, took, t.active)
+	switch {
+	case !ended:
+	case v != double:
+		t.busySince = time.Time{}
+	case t.active < partitions:
+		t.active = min(2*t.active, partitions)
+		t.busySince = time.Time{}
+	case t.busySince.IsZero():
+		t.busySince = now
+	default:
+		return now.Sub(t.busySince) >= raiseAfter
+	}
+	return false
+}
+
+// raise gives a queue more partitions, in the background.
+func (ps partitions) raise(e *Entry, t *traffic, wanted int, now time.Time) {
+	if !t.mayRaise(now) {
+		return
+	}
+	s := ps.store
+	go func() {
+		unchanged := engine.UpdateQueueParams{Queue: e.ID, Change: func(*engine.Queue) error { return nil }}
+		q, err := updateQueue(context.Background(), s, unchanged, wanted)
+		switch {
+		case err != nil && engine.ErrorCode(err) != engine.Closed:
+			s.o.Log.Warn("cannot add partitions to a queue", slog.String("queue", e.Name.Name), slog.Any("error", err))
+		case err == nil && q.Partitions() > e.Partitions():
+			s.o.Log.Info("a queue has more partitions now", slog.String("queue", e.Name.Name), slog.Int("partitions", q.Partitions()))
+		}
+	}()
+}
+
+// mayRaise reports whether the last attempt is long enough ago, and then counts a new one.
+func (t *traffic) mayRaise(now time.Time) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if now.Sub(t.raised) < raisePause {
+		return false
+	}
+	t.raised = now
+	return true
+}
+
+// followIDs returns the highest id that this node has given out in a queue, after it has noted one more.
+func (t *traffic) followIDs(id rules.ID) rules.ID {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.lastID = max(t.lastID, id)
+	return t.lastID
+}

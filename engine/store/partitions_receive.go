@@ -1,0 +1,224 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+// snapshots lets the calls that need the states of a queue's partitions share one read.
+type snapshots struct {
+	// reading is a lock. It guards last.
+	reading chan struct{}
+	// begun counts the reads that have begun.
+	begun atomic.Int64
+	last  *snapshot
+
+	// mu guards receiving, and the promises of each snapshot.
+	mu sync.Mutex
+	// receiving counts this node's receives that wait for each partition.
+	receiving [engine.MaxPartitions]int
+}
+
+// snapshot is the result of one read.
+type snapshot struct {
+	queueStates
+	read int64
+	now  rules.Time
+	err  error
+	// promised counts the messages of each partition that receives have set out to take.
+	promised [engine.MaxPartitions]int64
+}
+
+// snapshot returns the states of a queue, with everything that was committed before the call.
+func (ps partitions) snapshot(ctx context.Context, e *Entry) (*snapshot, error) {
+	s := ps.store
+	all := &s.registry.traffic(e.Number).snapshots
+	before := all.begun.Load()
+	select {
+	case all.reading <- struct{}{}:
+		defer func() { <-all.reading }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if all.last == nil || all.last.read <= before {
+		shot := &snapshot{read: all.begun.Add(1)}
+		// Other callers share the result, so this caller must not cancel the read.
+		shot.err = s.driver.View(context.WithoutCancel(ctx), ForOther, func(r Reader) (err error) {
+			shot.queueStates, err = s.registry.readStatesOf(r, e)
+			return err
+		})
+		shot.now = s.driver.Now().Now
+		all.last = shot
+	}
+	return all.last, all.last.err
+}
+
+// without returns the sum of a size over all partitions but one.
+func (q *queueStates) without(number rules.Number, size func(*rules.State) int64) (sum int64) {
+	for _, p := range q.partitions {
+		if p.Number != number {
+			sum += size(p.State)
+		}
+	}
+	return sum
+}
+
+func bytesOf(s *rules.State) int64 { return s.Bytes }
+
+func inFlightOf(s *rules.State) int64 { return s.Count[rules.InFlight] }
+
+// limitedPause is how soon a receive that the in-flight limit has stopped looks again. Nothing
+// wakes it if the room comes from a partition without visible messages.
+const limitedPause = time.Second
+
+// spreadReceive is one receive from a queue with several partitions.
+type spreadReceive struct {
+	params   engine.ReceiveParams
+	shared   *snapshots
+	snapshot *snapshot
+	tried    [engine.MaxPartitions]bool
+	result   engine.ReceiveResult
+}
+
+// receive takes messages from one partition after another, until it has enough. It asks only
+// those in which a snapshot shows messages, so an empty receive locks nothing.
+func (ps partitions) receive(ctx context.Context, e *Entry, p *engine.ReceiveParams) (engine.ReceiveResult, error) {
+	result, err := ps.receiveOnce(ctx, e, p)
+	if err == nil && result.Limited {
+		// A state counts a message as in flight until a transaction sees that its timeout has ended.
+		return ps.receiveOnce(ctx, e, p)
+	}
+	return result, err
+}
+
+func (ps partitions) receiveOnce(ctx context.Context, e *Entry, p *engine.ReceiveParams) (none engine.ReceiveResult, _ error) {
+	s := ps.store
+	shot, err := ps.snapshot(ctx, e)
+	if err != nil || shot.OnHold {
+		return none, err
+	}
+	r := spreadReceive{params: *p, shared: &s.registry.traffic(e.Number).snapshots, snapshot: shot}
+	for r.wanted() > 0 {
+		index, found := r.begin()
+		if !found {
+			break
+		}
+		number := e.Number.Partition(index)
+		part, _, err := receiveFrom(ctx, s, e, number, r.paramsFor(number))
+		r.end(index)
+		if err != nil && len(r.result.Messages) == 0 {
+			return none, err
+		}
+		if err != nil { // the caller gets what is claimed, and the next receive meets the error
+			r.result.More = true
+			break
+		}
+		r.add(part)
+	}
+	return r.finish(), nil
+}
+
+func (r *spreadReceive) wanted() int { return r.params.Max - len(r.result.Messages) }
+
+// begin chooses the next partition: the one for which the fewest receives wait, so that all
+// work side by side, and of those the one with the oldest visible message.
+func (r *spreadReceive) begin() (index int, found bool) {
+	r.shared.mu.Lock()
+	defer r.shared.mu.Unlock()
+	waiting := &r.shared.receiving
+	partitions := r.snapshot.partitions
+	for i, p := range partitions {
+		messages, _ := p.State.Receivable(r.snapshot.now)
+		if r.tried[i] || messages <= r.snapshot.promised[i] {
+			continue
+		}
+		older := p.State.Head(r.snapshot.now) < partitions[index].State.Head(r.snapshot.now)
+		if !found || waiting[i] < waiting[index] || waiting[i] == waiting[index] && older {
+			index = i
+			found = true
+		}
+	}
+	if !found {
+		return 0, false
+	}
+	r.tried[index] = true
+	waiting[index]++
+	if r.hides() {
+		r.snapshot.promised[index] += int64(r.wanted())
+	}
+	return index, true
+}
+
+// hides reports whether other receives will miss the messages that this one takes.
+func (r *spreadReceive) hides() bool {
+	if r.params.Visibility != nil {
+		return *r.params.Visibility > 0
+	}
+	return r.snapshot.VisibilityTimeout > 0
+}
+
+func (r *spreadReceive) end(index int) {
+	r.shared.mu.Lock()
+	defer r.shared.mu.Unlock()
+	r.shared.receiving[index]--
+}
+
+// paramsFor leaves a partition what the others have left of the limits.
+func (r *spreadReceive) paramsFor(number rules.Number) *engine.ReceiveParams {
+	p := r.params
+	p.Max = r.wanted()
+	if p.InFlightLimit > 0 {
+		p.InFlightLimit -= r.snapshot.without(number, inFlightOf) + int64(len(r.result.Messages))
+		if p.InFlightLimit <= 0 {
+			p.InFlightLimit = rules.NoRoom
+		}
+	}
+	return &p
+}
+
+func (r *spreadReceive) add(part engine.ReceiveResult) {
+	all := &r.result
+	mixes := len(all.Messages) > 0 && len(part.Messages) > 0
+	all.Messages = append(all.Messages, part.Messages...)
+	if mixes {
+		slices.SortFunc(all.Messages, func(a, b engine.Delivery) int { return cmp.Compare(a.Sequence, b.Sequence) })
+	}
+	all.More = all.More || part.More
+	all.Limited = all.Limited || part.Limited
+	all.Sweep = all.Sweep || part.Sweep
+	all.PassedBy = max(all.PassedBy, part.PassedBy)
+	all.NextDue = engine.Earliest(all.NextDue, part.NextDue)
+}
+
+// finish adds what the snapshot says of the partitions that were not asked.
+func (r *spreadReceive) finish() engine.ReceiveResult {
+	all := r.result
+	now := r.snapshot.now
+	full := r.wanted() == 0
+	for i, p := range r.snapshot.partitions {
+		if !r.tried[i] {
+			messages, nextDue := p.State.Receivable(now)
+			all.More = all.More || full && messages > 0
+			all.NextDue = engine.Earliest(all.NextDue, nextDue.UTC())
+		}
+	}
+	empty := len(all.Messages) == 0
+	all.Limited = all.Limited && empty
+	if all.Limited {
+		all.NextDue = engine.Earliest(all.NextDue, now.Add(limitedPause).UTC())
+	}
+	if !empty || all.More || all.Limited {
+		all.PassedBy = 0
+	}
+	if full {
+		all.NextDue = time.Time{}
+	}
+	return all
+}

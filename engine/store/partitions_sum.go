@@ -1,0 +1,76 @@
+package store
+
+import (
+	"time"
+
+	"queues/engine"
+)
+
+// addStats adds the statistics of another partition.
+func addStats(sum *engine.QueueStats, o engine.QueueStats) {
+	points := addPoints(pointsOfMinutes(sum.Minutes), sum.Counts, pointsOfMinutes(o.Minutes), o.Counts)
+	sum.Minutes = nil
+	for _, p := range points {
+		sum.Minutes = append(sum.Minutes, engine.Minute{Start: p.Start, Totals: p.Totals, Level: p.Last.Level(), Before: p.Before.Level()})
+	}
+	sum.Counts.Add(o.Counts)
+	sum.Bytes += o.Bytes
+	sum.Totals.Add(o.Totals)
+	sum.LastSend = latest(sum.LastSend, o.LastSend)
+	sum.LastReceive = latest(sum.LastReceive, o.LastReceive)
+}
+
+func latest(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+func pointsOfMinutes(minutes []engine.Minute) (points []engine.Point) {
+	counts := func(l engine.Level) engine.Counts { return engine.Counts{Visible: l.Visible, InFlight: l.InFlight} }
+	for _, m := range minutes {
+		points = append(points, engine.Point{Start: m.Start, Totals: m.Totals, Before: counts(m.Before), Last: counts(m.Level)})
+	}
+	return points
+}
+
+// addPoints returns the history of two partitions together, given their sizes now. A peak is the
+// sum of theirs, which need not have come at the same moment.
+func addPoints(a []engine.Point, aNow engine.Counts, b []engine.Point, bNow engine.Counts) (sum []engine.Point) {
+	for len(a) > 0 || len(b) > 0 {
+		start := engine.Earliest(firstStart(a), firstStart(b))
+		var p, o engine.Point
+		p, a = takePoint(a, start, aNow)
+		o, b = takePoint(b, start, bNow)
+		p.Add(o.Totals)
+		p.Before.Add(o.Before)
+		p.Last.Add(o.Last)
+		p.Peak.Visible += o.Peak.Visible
+		p.Peak.InFlight += o.Peak.InFlight
+		p.Peak.Delayed += o.Peak.Delayed
+		p.Peak.Age = max(p.Peak.Age, o.Peak.Age)
+		p.Marks |= o.Marks
+		sum = append(sum, p)
+	}
+	return sum
+}
+
+func firstStart(points []engine.Point) time.Time {
+	if len(points) == 0 {
+		return time.Time{}
+	}
+	return points[0].Start
+}
+
+// takePoint returns the point that begins at start, and the later ones. It makes one for a quiet time.
+func takePoint(points []engine.Point, start time.Time, now engine.Counts) (engine.Point, []engine.Point) {
+	quiet := now
+	if len(points) > 0 {
+		if points[0].Start.Equal(start) {
+			return points[0], points[1:]
+		}
+		quiet = points[0].Before
+	}
+	return engine.Point{Start: start, Before: quiet, Last: quiet, Peak: quiet.At(start)}, points
+}

@@ -1,0 +1,200 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+	"queues/engine/store/postgres/pgtest"
+)
+
+// tryRaise sets the queue's least number of partitions, and returns how many it has then.
+func (p *peer) tryRaise(q *engine.Queue, partitions int) (int, error) {
+	updated, err := p.UpdateQueue(p.t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
+		q.Tags = map[string]string{engine.TagPartitions: strconv.Itoa(partitions)}
+		return nil
+	}})
+	if err != nil {
+		return 0, err
+	}
+	return updated.Partitions(), nil
+}
+
+func (p *peer) raise(q *engine.Queue, partitions int) {
+	p.t.Helper()
+	if got, err := p.tryRaise(q, partitions); got != partitions {
+		p.t.Fatalf("got %d partitions and %v, want %d", got, err, partitions)
+	}
+}
+
+// takeAll receives one message after another until none is left, and returns their bodies.
+func (p *peer) takeAll(q *engine.Queue) (bodies []string) {
+	p.t.Helper()
+	for {
+		r, err := p.Receive(p.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1})
+		p.check(err)
+		if len(r.Messages) == 0 {
+			return bodies
+		}
+		bodies = append(bodies, r.Messages[0].Body)
+	}
+}
+
+func TestPartitionsHideNoMessage(t *testing.T) {
+	t.Parallel()
+	o := peerOptions(t)
+	sender := startPeer(t, o)
+	listener := startPeer(t, o)
+	q := sender.create("q")
+	deaf := startPeer(t, o)
+	deaf.silence() // it has not heard of the raise
+	sender.raise(q, engine.MaxPartitions)
+	used := map[int]bool{}
+	for i := range engine.MaxPartitions {
+		sender.check(sender.trySend(q, "m"))
+		d := []*peer{deaf, listener, sender}[i%3].takeOnly(q, "m")
+		used[rules.PartitionOf(d.Sequence)] = true
+		sender.check(deaf.tryDelete(q, d))
+	}
+	if len(used) != engine.MaxPartitions {
+		t.Errorf("the messages went to %d partitions", len(used))
+	}
+	waiting := listener.poll(q)
+	sender.check(sender.trySend(q, "m"))
+	sender.check(<-waiting)
+}
+
+// A message in flight must not make its partition seem older than the others.
+func TestPartitionsGiveTheOldestVisibleMessageFirst(t *testing.T) {
+	t.Parallel()
+	p := startPeer(t, peerOptions(t))
+	q := p.create("q")
+	p.hold(q, "held")
+	var sent []string
+	for _, partitions := range []int{1, 2, 5} {
+		p.raise(q, partitions)
+		for range 7 {
+			sent = append(sent, fmt.Sprint(len(sent)))
+			p.check(p.trySend(q, sent[len(sent)-1]))
+		}
+	}
+	if got, err := p.tryRaise(q, 1); got != 5 {
+		t.Errorf("a lower tag leaves %d partitions and %v, want 5", got, err)
+	}
+	if got := p.takeAll(q); !slices.Equal(got, sent) {
+		t.Errorf("received %v", got)
+	}
+}
+
+// In each case one node raises and sends, while another does something else to the queue.
+func TestPartitionsRiseInARace(t *testing.T) {
+	t.Parallel()
+	o := peerOptions(t)
+	a := startPeer(t, o)
+	b := startPeer(t, o)
+	ctx := t.Context()
+	race := func(name string, other func(*engine.Queue) error) (*engine.Queue, error) {
+		q := a.create(name)
+		a.raise(q, 2)
+		for range 4 {
+			a.check(a.trySend(q, "before"))
+		}
+		var raising sync.WaitGroup
+		var err error
+		raising.Go(func() {
+			for partitions := 3; partitions <= 6 && err == nil; partitions++ {
+				_, err = a.tryRaise(q, partitions)
+				err = errors.Join(err, a.trySend(q, "during"))
+			}
+		})
+		otherErr := other(q)
+		raising.Wait()
+		b.check(otherErr)
+		return q, err
+	}
+	for round := range 10 {
+		q, err := race(fmt.Sprint("purged", round), func(q *engine.Queue) error { return b.PurgeQueue(ctx, engine.PurgeQueueParams{Queue: q.ID}) })
+		a.check(errors.Join(err, a.trySend(q, "after")))
+		if got := b.takeAll(q); slices.Contains(got, "before") || !slices.Contains(got, "after") {
+			t.Errorf("a purge has left %v", got)
+		}
+
+		_, err = race(fmt.Sprint("deleted", round), func(q *engine.Queue) error { return b.DeleteQueue(ctx, engine.DeleteQueueParams{Queue: q.ID}) })
+		if err != nil {
+			failWith(t, err, engine.QueueNotFound, "")
+		}
+
+		target := a.create(fmt.Sprint("target", round))
+		q, err = race(fmt.Sprint("moved", round), func(q *engine.Queue) error {
+			_, err := b.StartMove(ctx, engine.StartMoveParams{Source: q.ID, Target: &target.Name})
+			return err
+		})
+		a.check(err)
+		a.until("the task has ended", func() bool {
+			tasks, err := a.ListMoves(ctx, engine.ListMovesParams{Source: q.ID, Limit: 1})
+			return err == nil && tasks[0].Status == engine.MoveCompleted
+		})
+		if left, moved := b.takeAll(q), b.takeAll(target); slices.Contains(left, "before") || len(left)+len(moved) != 8 {
+			t.Errorf("a task has moved %v and left %v", moved, left)
+		}
+	}
+	a.check(Check(ctx, o)) // it finds the rows of a partition without a queue
+}
+
+func TestFailoverTakesARaiseBack(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	network := networkTo(t, server)
+	p := startPeer(t, Options{URL: pgtest.URLOf(network.Addr())})
+	q := p.create("q")
+	failOver := laggingStandby(t, server, network)
+	p.awaitReady()
+	p.raise(q, 4)
+	var lost []engine.Delivery
+	for range 4 {
+		lost = append(lost, p.hold(q, "lost"))
+	}
+	p.check(p.driver.with(t.Context(), p.driver.follow)) // as the next heartbeat would
+	failOver()
+	p.until("the node has noticed", func() bool { return p.driver.history.renewed.Load() != 0 })
+	p.awaitReady()
+
+	for _, partitions := range []int{1, 4} {
+		p.raise(q, partitions)
+		var held []engine.Delivery
+		for range 4 {
+			held = append(held, p.hold(q, "new"))
+		}
+		for _, d := range lost {
+			failWith(t, p.tryDelete(q, d), engine.MessageGone, "")
+		}
+		for _, d := range held {
+			p.check(p.tryDelete(q, d))
+		}
+	}
+}
+
+func TestPartitionsWaitForTheEndOfTheUpgrade(t *testing.T) {
+	t.Parallel()
+	o := peerOptions(t)
+	succeed(t, openError(t, o))
+	pgtest.Exec(t, o.URL, fmt.Sprintf("delete from %s.migration where number >= %d", o.Schema, partitionsSince))
+	p := startPeer(t, o)
+	q := p.create("q")
+	if got, err := p.tryRaise(q, 4); got != 1 {
+		t.Errorf("got %d partitions and %v, while older nodes may serve", got, err)
+	}
+	p.check(Migrate(t.Context(), o, Roles{}))
+	p.hold(q, "m")
+	p.until("the tag has its effect", func() bool {
+		now, err := p.FindQueue(t.Context(), q.Name)
+		return err == nil && now.Partitions() == 4
+	})
+}

@@ -1,0 +1,117 @@
+//go:build linux
+
+package main
+
+import (
+	"fmt"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/cmd/queues/loadgen"
+)
+
+// traffic is how clients use a real server.
+type traffic struct {
+	queues, batch int
+	fifo          bool
+}
+
+func (t traffic) String() string {
+	kind := "standard"
+	if t.fifo {
+		kind = "FIFO"
+	}
+	return fmt.Sprintf("%s, queues: %d, messages a call: %d", kind, t.queues, t.batch)
+}
+
+// costs measures what the capacity guide computes with. A message is sent, received and deleted.
+func costs(b *bench) (rows []row) {
+	s := b.serve(b.build())
+	sql := b.connect(b.server.URL() + "&search_path=" + b.schema())
+	rows = append(rows, storedSize(s, sql))
+	for _, t := range []traffic{{1, 1, false}, {100, 1, false}, {1, 10, false}, {100, 10, false}, {1, 10, true}} {
+		cycle := s.cycles(t)
+		b.once(callers, cycle)
+		var turns []sample
+		for range b.rounds {
+			before := b.number(sql, walBytesSQL)
+			turn := b.once(callers, cycle)
+			turn.bytes = (b.number(sql, walBytesSQL) - before) / turn.pieces
+			turns = append(turns, turn)
+		}
+		add := func(what string, figure func(sample) float64) {
+			each := func(s sample) float64 { return figure(s) / float64(t.batch) }
+			rows = append(rows, row{what: what + " a message; " + t.String(), figure: each, first: turns})
+		}
+		add("µs of a node", func(s sample) float64 { return s.node })
+		add("µs of the database", database)
+		add("Bytes of WAL", size)
+	}
+	return rows
+}
+
+const (
+	walBytesSQL   = `select (pg_current_wal_insert_lsn() - '0/0')::float`
+	tableBytesSQL = `select (pg_total_relation_size('message') + pg_total_relation_size('delivery'))::float / count(*) from message`
+)
+
+func size(s sample) float64 { return s.bytes }
+
+func storedSize(s *served, sql *pgx.Conn) row {
+	work := s.create(traffic{queues: 2, batch: 10})
+	turn := s.b.once(callers, s.jobs(work.Send))
+	turn.bytes = s.b.number(sql, tableBytesSQL)
+	return row{what: "Bytes of tables and indexes for a waiting message", figure: size, first: []sample{turn}}
+}
+
+func (b *bench) number(sql *pgx.Conn, query string) (n float64) {
+	if b.ok(nil) {
+		b.ok(sql.QueryRow(b.ctx, query).Scan(&n))
+	}
+	return n
+}
+
+// cycles creates queues with a backlog, and returns the work of one send, receive and delete.
+func (s *served) cycles(t traffic) work {
+	work := s.create(t)
+	backlog := work
+	backlog.Batch = 10
+	send := s.jobs(backlog.Send)
+	for i := 0; i < 20*t.queues+2*callers && s.b.ok(nil); i++ {
+		s.b.ok(send(0))
+	}
+	return s.jobs(work.Cycle)
+}
+
+// create creates the queues of a kind of traffic.
+func (s *served) create(t traffic) loadgen.Work {
+	wire, err := loadgen.NewWire(loadgen.WireOptions{URL: "http://" + s.addr, Body: len(body)})
+	work := loadgen.Work{Wire: wire, Batch: t.batch, FIFO: t.fifo}
+	name := "q%d-%d-%d"
+	if t.fifo {
+		work.Groups = loadgen.GroupPerMessage
+		name += ".fifo"
+	}
+	if s.b.ok(err) {
+		request := func(i int) *loadgen.Request { return wire.CreateQueue(fmt.Sprintf(name, t.queues, t.batch, i), t.fifo) }
+		work.Queues, err = (&loadgen.Server{Wire: wire}).Create(s.b.ctx, t.queues, request)
+		s.b.ok(err)
+	}
+	return work
+}
+
+// jobs gives each caller a job on its connection.
+func (s *served) jobs(prepare func() func(caller int) loadgen.Job) work {
+	if !s.b.ok(nil) {
+		return nil
+	}
+	newJob := prepare()
+	var jobs []loadgen.Job
+	for caller := range s.conns {
+		jobs = append(jobs, newJob(caller))
+	}
+	return func(caller int) error {
+		_, err := jobs[caller](s.conns[caller])
+		return err
+	}
+}

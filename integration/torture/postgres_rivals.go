@@ -1,0 +1,102 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"net/http/httptest"
+	"slices"
+	"strconv"
+
+	"queues/integration/torture/history"
+	"queues/integration/torture/load"
+)
+
+// freeAddress returns one on the loopback host of that number. Clients take their ports on the first, so it stays free.
+func freeAddress(ctx context.Context, host int) (string, error) {
+	l, err := new(net.ListenConfig).Listen(ctx, "tcp", fmt.Sprintf("127.0.0.%d:0", host))
+	if err != nil {
+		return "", err
+	}
+	return l.Addr().String(), l.Close()
+}
+
+func functionFlag(number int, queue, address string) string {
+	return fmt.Sprintf("--lambda=function%d=%s@%s,request-timeout=%v", number, queue, address, load.BatchTimeout)
+}
+
+// nodeFlags returns the flags of each node: the ports of its functions, and a limit of workers
+// that differs from the others'.
+func (w *wrecker) nodeFlags(ctx context.Context, nodes int) ([][]string, error) {
+	flags := make([][]string, nodes)
+	for n := range flags {
+		flags[n] = []string{"--store-workers=" + strconv.Itoa([]int{8, 1, 2}[n%3])}
+	}
+	for i, queue := range load.Contested {
+		var addresses []string
+		for n := range flags {
+			address, err := freeAddress(ctx, 2+i*nodes+n)
+			if err != nil {
+				return nil, err
+			}
+			addresses = append(addresses, address)
+			flags[n] = append(flags[n], functionFlag(i, queue, address))
+		}
+		w.rivals.UseFunction(queue, addresses...)
+	}
+	return flags, nil
+}
+
+// startRivals lets push, functions and both APIs compete for some queues, beside the other load.
+// The result stops their clients, and may be called again.
+func (w *wrecker) startRivals(ctx context.Context) (stop func(), err error) {
+	w.endpoint = httptest.NewServer(w.rivals)
+	if err := w.rivals.Create(ctx, w.endpoint.URL); err != nil {
+		return nil, err
+	}
+	working, end := context.WithCancel(ctx)
+	w.rivals.Start(working)
+	w.rivals.Open()
+	return func() {
+		end()
+		w.rivals.Wait()
+	}, nil
+}
+
+// judgeRivals waits until the subscriptions have emptied the rivals' queues, and checks their
+// history. Their clients must have stopped.
+func (w *wrecker) judgeRivals(ctx context.Context) error {
+	r := w.rivals
+	var left []string
+	isEmpty := func() bool {
+		left = undrained(ctx, r, w.Short)
+		return len(left) == 0
+	}
+	if !inTime(ctx, isEmpty) {
+		return fmt.Errorf("the subscriptions do not empty %v", left)
+	}
+	state := history.State{At: r.History.Now(), Contents: map[string][]history.Stored{}}
+	for _, queue := range load.Contested {
+		state.Contents[queue] = nil
+	}
+	if !w.Short { // the short form does not wait for all messages
+		r.History.AddState(state)
+	}
+	for _, found := range r.History.Check() {
+		w.violated("postgres: rivals: %v", found)
+	}
+	for _, text := range r.Failed() {
+		w.violated("postgres: rivals: %s", text)
+	}
+	served := r.Served()
+	for _, way := range slices.Sorted(maps.Keys(served)) {
+		w.say("postgres: %d deliveries from %s", served[way], way)
+		if served[way] == 0 {
+			w.violated("postgres: rivals: nothing was delivered from %s", way)
+		}
+	}
+	return nil
+}
