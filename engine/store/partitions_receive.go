@@ -60,7 +60,23 @@ func (ps partitions) snapshot(ctx context.Context, e *Entry) (*snapshot, error) 
 	return all.last, all.last.err
 }
 
-// without returns the sum of a size over all partitions but one.
+// mayLimitWrongly reports whether a receive could meet the in-flight limit only because of messages
+// whose timeouts have ended. A state counts them until a transaction has seen that.
+func (s *snapshot) mayLimitWrongly(p *engine.ReceiveParams) bool {
+	nearLimit := p.InFlightLimit > 0 && s.without(0, inFlightOf)+int64(p.Max) > p.InFlightLimit
+	hasDue := func(p QueueState) bool { return p.State.HasDue(s.now) }
+	return nearLimit && slices.ContainsFunc(s.partitions, hasDue)
+}
+
+// settledSnapshot first lets each partition end the timeouts that are over.
+func (ps partitions) settledSnapshot(ctx context.Context, e *Entry) (*snapshot, error) {
+	if _, err := ps.store.Counts(ctx, e.ID); err != nil {
+		return nil, err
+	}
+	return ps.snapshot(ctx, e)
+}
+
+// without returns the sum of a size over all partitions but one; zero for none.
 func (q *queueStates) without(number rules.Number, size func(*rules.State) int64) (sum int64) {
 	for _, p := range q.partitions {
 		if p.Number != number {
@@ -89,18 +105,12 @@ type spreadReceive struct {
 
 // receive takes messages from one partition after another, until it has enough. It asks only
 // those in which a snapshot shows messages, so an empty receive locks nothing.
-func (ps partitions) receive(ctx context.Context, e *Entry, p *engine.ReceiveParams) (engine.ReceiveResult, error) {
-	result, err := ps.receiveOnce(ctx, e, p)
-	if err == nil && result.Limited {
-		// A state counts a message as in flight until a transaction sees that its timeout has ended.
-		return ps.receiveOnce(ctx, e, p)
-	}
-	return result, err
-}
-
-func (ps partitions) receiveOnce(ctx context.Context, e *Entry, p *engine.ReceiveParams) (none engine.ReceiveResult, _ error) {
+func (ps partitions) receive(ctx context.Context, e *Entry, p *engine.ReceiveParams) (none engine.ReceiveResult, _ error) {
 	s := ps.store
 	shot, err := ps.snapshot(ctx, e)
+	if err == nil && shot.mayLimitWrongly(p) {
+		shot, err = ps.settledSnapshot(ctx, e)
+	}
 	if err != nil || shot.OnHold {
 		return none, err
 	}

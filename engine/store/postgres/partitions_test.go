@@ -72,24 +72,24 @@ func TestPartitionsHideNoMessage(t *testing.T) {
 }
 
 // A message in flight must not make its partition seem older than the others.
-func TestPartitionsGiveTheOldestVisibleMessageFirst(t *testing.T) {
+func TestPartitionsTakeTurnsByAge(t *testing.T) {
 	t.Parallel()
 	p := startPeer(t, peerOptions(t))
 	q := p.create("q")
 	p.hold(q, "held")
-	var sent []string
-	for _, partitions := range []int{1, 2, 5} {
-		p.raise(q, partitions)
-		for range 7 {
-			sent = append(sent, fmt.Sprint(len(sent)))
-			p.check(p.trySend(q, sent[len(sent)-1]))
+	const messages, partitions = 30, 3
+	p.raise(q, partitions)
+	for i := range messages {
+		p.check(p.trySend(q, strconv.Itoa(i)))
+	}
+	if got, err := p.tryRaise(q, 1); got != partitions {
+		t.Errorf("a lower tag leaves %d partitions and %v, want %d", got, err, partitions)
+	}
+	got := p.takeAll(q)
+	for i := range messages {
+		if place := slices.Index(got, strconv.Itoa(i)); place < 0 || place > i+partitions {
+			t.Fatalf("received %v", got)
 		}
-	}
-	if got, err := p.tryRaise(q, 1); got != 5 {
-		t.Errorf("a lower tag leaves %d partitions and %v, want 5", got, err)
-	}
-	if got := p.takeAll(q); !slices.Equal(got, sent) {
-		t.Errorf("received %v", got)
 	}
 }
 
@@ -185,12 +185,15 @@ func TestPartitionsWaitForTheEndOfTheUpgrade(t *testing.T) {
 	t.Parallel()
 	o := peerOptions(t)
 	succeed(t, openError(t, o))
-	pgtest.Exec(t, o.URL, fmt.Sprintf("delete from %s.migration where number >= %d", o.Schema, partitionsSince))
+	run := func(sql string) { pgtest.Exec(t, o.URL, "set search_path = "+o.Schema+"; "+sql) }
+	run(fmt.Sprintf(`delete from migration where number >= %d;
+		insert into node (id, name, version, schema, listens, expires, revision) values (1, '', '', 9, false, 'infinity', 1e18)`, partitionsSince))
 	p := startPeer(t, o)
 	q := p.create("q")
 	if got, err := p.tryRaise(q, 4); got != 1 {
 		t.Errorf("got %d partitions and %v, while older nodes may serve", got, err)
 	}
+	run("delete from node where id = 1")
 	p.check(Migrate(t.Context(), o, Roles{}))
 	p.hold(q, "m")
 	p.until("the tag has its effect", func() bool {

@@ -46,7 +46,7 @@ func TestUpgradeFromTheFirstVersion(t *testing.T) {
 
 	b.sql.do("delete from node where id = 1")
 	b.ok(Migrate(ctx, o, Roles{}))
-	b.wantRows(1, "migration where oldest > 1")
+	b.wantRows(2, "migration where oldest > 1")
 	b.ok(putKey())
 	b.ok(b.sendLarge(q, b.upload(q, 1)))
 	b.ok(Check(ctx, o))

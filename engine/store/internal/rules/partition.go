@@ -81,6 +81,12 @@ func LastID(partitions []*Queue) (last ID) {
 	return last
 }
 
+// HasDue reports whether the delay or the timeout of a hidden message may have ended.
+func (s *State) HasDue(now Time) bool {
+	hidden := s.Lists[DueList]
+	return hidden.Size > 0 && Time(hidden.Floor) <= now
+}
+
 // Receivable returns the most messages that a receive could get at a time, and when the next
 // one falls due at the earliest; [Never] for none.
 func (s *State) Receivable(now Time) (messages int64, nextDue Time) {
@@ -88,7 +94,7 @@ func (s *State) Receivable(now Time) (messages int64, nextDue Time) {
 	switch {
 	case hidden.Size == 0:
 		return s.visible(), Never
-	case Time(hidden.Floor) <= now:
+	case s.HasDue(now):
 		return s.visible() + hidden.Size, now + 1
 	}
 	return s.visible(), Time(hidden.Floor)
@@ -103,7 +109,7 @@ func (s *State) Head(now Time) ID {
 			head = min(head, list.Floor)
 		}
 	}
-	if hidden := s.Lists[DueList]; hidden.Size > 0 && Time(hidden.Floor) <= now {
+	if s.HasDue(now) {
 		head = min(head, s.Lists[AllList].Floor)
 	}
 	return ID(head)
