@@ -13,7 +13,7 @@ import (
 // bench, tags and policies are audited in their own tests.
 var views = []struct {
 	name, path string
-	// clicks lead from the path to the view, each as "role name".
+	// clicks lead from the path to the view, each as "role name". "see text" waits for a text in between.
 	clicks []string
 	// text shows that the view is complete.
 	text string
@@ -45,7 +45,7 @@ var views = []struct {
 	{"GoTo", "/dead", []string{"button Go to a queue or a message"}, "payments image-resize"},
 	{"Purge", "/q/jordan-test", []string{"button Purge"}, "to confirm"},
 	{"DeleteQueue", "/dead?settings=jordan-test", []string{"button Delete the queue"}, "to confirm"},
-	{"DeleteChosen", "/q/emails-dlq", []string{"checkbox Choose all 2", "button Delete"}, "Delete 2 dead letters"},
+	{"DeleteChosen", "/q/emails-dlq", []string{"checkbox Choose all 2", "see 2 go back to emails", "button Delete"}, "Delete 2 dead letters"},
 	{"EditAndResend", "/q/emails-dlq", []string{"button Edit and resend"}, "when the new message is stored"},
 	{"Export", "/q/emails-dlq", []string{"button Export"}, "Save as CSV"},
 }
@@ -60,7 +60,11 @@ func auditViews(_ *testing.T, p *page) {
 			}
 			for _, click := range v.clicks {
 				role, name, _ := strings.Cut(click, " ")
-				p.click(role, name)
+				if role == "see" { // what arrives late moves the buttons below it
+					p.see(name)
+				} else {
+					p.click(role, name)
+				}
 			}
 			p.see(v.text)
 			p.audit()
