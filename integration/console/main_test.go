@@ -23,6 +23,7 @@ var (
 	axeFile  = flag.String("axe", "", "the file axe.min.js")
 	binary   = flag.String("server", "../../bin/queues", "the built server")
 	patience = flag.Duration("patience", time.Minute, "how long to wait for anything")
+	postgres = flag.Bool("postgres", false, "keep the data in the PostgreSQL server of $QUEUES_TEST_POSTGRES")
 	pictures = flag.String("pictures", "", "a folder for a picture of every view and of every failure")
 )
 

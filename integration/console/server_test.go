@@ -4,14 +4,17 @@ package console
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"queues/cmd/queues/demo"
 	"queues/cmd/queues/server"
 	"queues/engine"
+	"queues/engine/store/postgres/pgtest"
 	"queues/integration/internal/harness"
 )
 
@@ -24,10 +27,26 @@ type client struct {
 	console string
 }
 
+// databases has the schema that stands for each data folder.
+var databases sync.Map
+
+// databaseFor returns what a server uses in place of a data folder; zero without the flag -postgres.
+func databaseFor(t *testing.T, data string) server.Database {
+	if !*postgres {
+		return server.Database{}
+	}
+	schema, known := databases.Load(data)
+	if !known {
+		schema = pgtest.Schema(t)
+		databases.Store(data, schema)
+	}
+	return server.Database{Store: pgtest.URL(t), StoreSchema: schema.(string)}
+}
+
 // inProcess starts an empty server whose clock runs, and can be moved.
 func inProcess(t *testing.T) (client, *clocked) {
 	t.Helper()
-	s, err := serveAt(server.Config{Listen: anyPort, Admin: anyPort}, time.Now())
+	s, err := serveAt(server.Config{Listen: anyPort, Admin: anyPort, Database: databaseFor(t, t.TempDir())}, time.Now())
 	check(t, err)
 	t.Cleanup(func() { check(t, s.Close()) })
 	s.RunClock()
@@ -50,8 +69,12 @@ func start(t *testing.T, data string, args ...string) *process {
 // startWithEnv adds variables to the server's environment, as NAME=value.
 func startWithEnv(t *testing.T, env []string, data string, args ...string) *process {
 	t.Helper()
+	store := []string{"--data=" + data}
+	if d := databaseFor(t, data); d.Given() {
+		store = []string{"--store=" + d.Store, "--store-schema=" + d.StoreSchema}
+	}
 	p := &harness.Process{
-		Args: append([]string{*binary, "serve", "--log-format=json", "--data=" + data}, args...),
+		Args: slices.Concat([]string{*binary, "serve", "--log-format=json"}, store, args),
 		Env:  append([]string{"QUEUES_LISTEN=" + anyPort, "QUEUES_ADMIN=" + anyPort}, env...),
 	}
 	check(t, p.Serve())

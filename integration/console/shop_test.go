@@ -25,6 +25,7 @@ var screenshots = flag.Bool("screenshots", false, "write the README's screenshot
 func TestShop(t *testing.T) {
 	// The shop's callers claim their addresses as if they came through a proxy.
 	config := server.Config{Listen: anyPort, Admin: anyPort, Dev: true, TrustedProxies: []string{"127.0.0.1"}}
+	config.Database = databaseFor(t, t.TempDir())
 	w := demo.New(&config)
 	s, err := server.New(config)
 	check(t, err)
