@@ -38,7 +38,8 @@ func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResul
 func (e *Entry) numbersOfEdits(edits []engine.Edit) (first rules.Number, others []rules.Number) {
 	for _, edit := range edits {
 		index := rules.PartitionOf(edit.Sequence)
-		if number := e.Number.Partition(index); index < e.Partitions() && !slices.Contains(others, number) {
+		number := e.Number.Partition(index)
+		if index < e.Partitions() && !slices.Contains(others, number) {
 			others = append(others, number)
 		}
 	}

@@ -68,7 +68,7 @@ func (s *Store) Move(ctx context.Context) (engine.SweepResult, error) {
 		return engine.SweepResult{}, err
 	}
 	defer s.Leave()
-	due, err := s.due(ctx, ForMove, stepTasks)
+	due, err := readDue(ctx, s, ForMove, stepTasks)
 	if err != nil {
 		return engine.SweepResult{}, err
 	}

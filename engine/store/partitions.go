@@ -24,7 +24,9 @@ func (e *Entry) Numbers() []rules.Number {
 // references that are not of this queue.
 func (e *Entry) numberOfRef(ref engine.Ref) rules.Number {
 	r, ok := codec.DecodeRef(ref)
-	if number := rules.Number(r.Queue); ok && number.Queue() == e.Number && number > 0 && number.Index() < engine.MaxPartitions {
+	number := rules.Number(r.Queue)
+	isPartition := number > 0 && number.Queue() == e.Number && number.Index() < engine.MaxPartitions
+	if ok && isPartition {
 		return number
 	}
 	return e.Number

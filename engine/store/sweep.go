@@ -11,7 +11,7 @@ import (
 // StepQueues is how many queues one transaction of background work locks.
 const StepQueues = 32
 
-func (s *Store) due(ctx context.Context, p Purpose, limit int) (due Due, err error) {
+func readDue(ctx context.Context, s *Store, p Purpose, limit int) (due Due, err error) {
 	err = s.driver.View(ctx, ForOther, func(r Reader) (err error) {
 		due, err = r.Due(p, s.driver.Now().Now, limit)
 		return err
@@ -46,7 +46,7 @@ func (s *Store) Sweep(ctx context.Context) (engine.SweepResult, error) {
 
 // sweepDue serves the first queues that are due. A queue with more to do stays due.
 func sweepDue(ctx context.Context, s *Store) (engine.SweepResult, error) {
-	due, err := s.due(ctx, ForSweep, StepQueues)
+	due, err := readDue(ctx, s, ForSweep, StepQueues)
 	if err != nil || len(due.Queues) == 0 {
 		return engine.SweepResult{Next: due.Next.UTC()}, err
 	}

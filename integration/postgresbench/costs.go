@@ -29,7 +29,13 @@ func costs(b *bench) (rows []row) {
 	s := b.serve(b.build())
 	sql := b.connect(b.server.URL() + "&search_path=" + b.schema())
 	rows = append(rows, storedSize(s, sql))
-	for _, t := range []traffic{{1, 1, false}, {100, 1, false}, {1, 10, false}, {100, 10, false}, {1, 10, true}} {
+	for _, t := range []traffic{
+		{queues: 1, batch: 1},
+		{queues: 100, batch: 1},
+		{queues: 1, batch: 10},
+		{queues: 100, batch: 10},
+		{queues: 1, batch: 10, fifo: true},
+	} {
 		cycle := s.cycles(t)
 		b.once(callers, cycle)
 		var turns []sample

@@ -22,7 +22,8 @@ func (b *bench) schema() string { return fmt.Sprint("s", b.schemas) }
 
 // makeSleep turns the newest store's schema into a sleeping database.
 func (b *bench) makeSleep(url string) {
-	if c := b.connect(url); b.ok(nil) {
+	c := b.connect(url)
+	if b.ok(nil) {
 		_, err := c.Exec(b.ctx, fmt.Sprintf(sleepSQL, b.schema()))
 		b.ok(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"queues/engine"
 )
 
-// manyCallers fill the batches of several partitions.
+// manyCallers fill the batches of several workers or partitions.
 const manyCallers = 512
 
 func partitions(b *bench) []row {

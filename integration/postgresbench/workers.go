@@ -12,11 +12,11 @@ import (
 
 // moreWorkers sends to a sleeping database, where only concurrency adds throughput.
 func moreWorkers(b *bench) []row {
-	const queues, senders = 96, 512
+	const queues = 96
 	b.turn *= 5 // a transaction takes up to a second
 	cluster := b.store(setup{nodes: 3, queues: queues, sleeping: true})
 	fixed := b.store(setup{queues: queues, sleeping: true, workers: 2})
-	s := b.turns(senders, cluster.sendAnywhere, fixed.sendAnywhere)
+	s := b.turns(manyCallers, cluster.sendAnywhere, fixed.sendAnywhere)
 	const what = "Sends/s to 96 queues on a sleeping database, 3 nodes ÷ 1 node with 2 workers"
 	return []row{{what: what, figure: rate, least: 3, first: s[0], second: s[1]}}
 }

@@ -38,7 +38,7 @@ type condition struct {
 	bytes           atomic.Int64
 	// denied is true from a "permission denied" until the role has all its rights.
 	denied atomic.Bool
-	held   atomic.Pointer[heldLock]
+	holder lastHolder
 }
 
 func within(span time.Duration, since *time.Time) bool {
@@ -145,7 +145,7 @@ func (d *driver) status() engine.StoreStatus {
 	status := engine.StoreStatus{DataBytes: c.bytes.Load(), WALBytes: -1, FreeBytes: -1}
 	status.Nodes = d.node.living.Load().versions
 	status.VacuumBlocker = d.node.vacuumBlockers.current.Load()
-	status.LockHolder = d.lockHolder()
+	status.LockHolder = c.holder.current()
 	status.Workers = d.store.ActiveWorkers()
 	if err := cmp.Or(c.failed.Load(), c.trouble.Load()); err != nil {
 		status.Err = *err

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -49,7 +50,7 @@ func (t *transaction) waitForLocks(b *pgx.Batch, queues []store.Lock) {
 	}
 	numbers := numbersOf(queues)
 	timeout := strconv.FormatInt(t.o.LockWait.Milliseconds(), 10)
-	b.Queue(lockQueuesSQL, t.driver.lockKeys(numbers), timeout).QueryRow(t.noteTimeout(numbers...))
+	b.Queue(lockQueuesSQL, lockKeys(t.driver, numbers), timeout).QueryRow(t.noteTimeout(numbers...))
 }
 
 // noteTimeout tells a timeout on the locks of these queues from one on a table or the catalog.
@@ -63,7 +64,7 @@ func (t *transaction) noteTimeout(queues ...rules.Number) func(pgx.Row) error {
 	}
 }
 
-func (d *driver) lockKeys(queues []rules.Number) []int64 {
+func lockKeys(d *driver, queues []rules.Number) []int64 {
 	keys := make([]int64, len(queues))
 	for i, number := range queues {
 		keys[i] = d.lockKey(number)
@@ -81,7 +82,7 @@ func (t *transaction) lockedError() error {
 	var locked store.LockedError
 	var n, pid int
 	var role string
-	rows, _ := t.conn.Query(t.ctx, holdersSQL, t.driver.lockKeys(t.timedOut)) // the rows have the error too
+	rows, _ := t.conn.Query(t.ctx, holdersSQL, lockKeys(t.driver, t.timedOut)) // the rows have the error too
 	_, err := pgx.ForEachRow(rows, []any{&n, &pid, &role}, func() error {
 		if len(locked.Queues) == 0 {
 			locked.Holder = describeHolder(pid, role)
@@ -96,9 +97,10 @@ func (t *transaction) lockedError() error {
 		return &engine.Error{Code: engine.Unavailable, Text: "a queue was locked; nothing was done, try again", Err: &locked}
 	}
 	queue := locked.Queues[0]
-	name := t.driver.queueName(queue)
+	name := queueName(t.driver.store.Registry(), queue)
 	if slices.Equal(t.timedOut, []rules.Number{t.o.Await}) {
-		t.driver.noteHolder(queue, engine.LockHolder{Queue: name, Who: locked.Holder})
+		t.driver.condition.holder.note(queue, engine.LockHolder{Queue: name, Who: locked.Holder})
+		t.driver.log.Error("calls fail because a queue is locked", slog.String("queue", name), slog.String("held_by", locked.Holder))
 	}
 	return &engine.Error{Code: engine.Unavailable, Text: "the queue " + name + " is locked; nothing was done, try again", Err: &locked}
 }
@@ -110,8 +112,8 @@ func describeHolder(pid int, role string) string {
 	return fmt.Sprintf("process %d of the role %s", pid, role)
 }
 
-func (d *driver) queueName(number rules.Number) string {
-	if e := d.store.Registry().ByNumber(number); e != nil {
+func queueName(r *store.Registry, number rules.Number) string {
+	if e := r.ByNumber(number); e != nil {
 		return e.Name.Name
 	}
 	return fmt.Sprint("with the number ", number)
@@ -122,29 +124,30 @@ func isLocked(err error) bool {
 	return locked
 }
 
-// heldLock is the last lock for which a call has waited in vain.
+// lastHolder has the last lock for which a call has waited in vain.
+type lastHolder struct{ held atomic.Pointer[heldLock] }
+
 type heldLock struct {
 	engine.LockHolder
 	queue rules.Number
 	seen  time.Time
 }
 
-func (d *driver) noteHolder(queue rules.Number, holder engine.LockHolder) {
-	d.condition.held.Store(&heldLock{LockHolder: holder, queue: queue, seen: time.Now()}) //nolint:forbidigo // the database takes real time
-	d.log.Error("calls fail because a queue is locked", slog.String("queue", holder.Queue), slog.String("held_by", holder.Who))
+func (h *lastHolder) note(queue rules.Number, holder engine.LockHolder) {
+	h.held.Store(&heldLock{LockHolder: holder, queue: queue, seen: time.Now()}) //nolint:forbidigo // the database takes real time
 }
 
-// forgetHolder ends the report of a holder if a commit has had its queue.
-func (d *driver) forgetHolder(committed []rules.Changes) {
-	held := d.condition.held.Load()
+// forget ends the report if a commit has had its queue.
+func (h *lastHolder) forget(committed []rules.Changes) {
+	held := h.held.Load()
 	if held != nil && slices.ContainsFunc(committed, func(c rules.Changes) bool { return c.Queue == held.queue }) {
-		d.condition.held.CompareAndSwap(held, nil)
+		h.held.CompareAndSwap(held, nil)
 	}
 }
 
-// lockHolder returns who has recently made calls fail; nil for nobody.
-func (d *driver) lockHolder() *engine.LockHolder {
-	held := d.condition.held.Load()
+// current returns who has recently made calls fail; nil for nobody.
+func (h *lastHolder) current() *engine.LockHolder {
+	held := h.held.Load()
 	if held == nil || !within(holderMemory, &held.seen) {
 		return nil
 	}

@@ -77,7 +77,8 @@ func TestPartitionsTakeTurnsByAge(t *testing.T) {
 	p := startPeer(t, peerOptions(t))
 	q := p.create("q")
 	p.hold(q, "held")
-	const messages, partitions = 30, 3
+	const messages = 30
+	const partitions = 3
 	p.raise(q, partitions)
 	for i := range messages {
 		p.check(p.trySend(q, strconv.Itoa(i)))

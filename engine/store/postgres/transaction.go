@@ -174,7 +174,7 @@ func (t *transaction) Commit(c *store.Changes) error {
 		return err
 	}
 	t.committed = true
-	t.driver.forgetHolder(c.Queues)
+	t.driver.condition.holder.forget(c.Queues)
 	if t.about != 0 || len(c.Reports) > 0 {
 		t.driver.node.notifier.add(t.about, c.Reports)
 	}

@@ -21,7 +21,8 @@ func partitioner(w *worker) {
 
 // raisePartitions changes how many partitions of the queues take sends, under a limit that rises slowly.
 func raisePartitions(w *worker, queues []string) {
-	const changesForOneMore, most = 100, 8
+	const changesForOneMore = 100
+	const most = 8
 	for changes := 0; w.rest(100 * w.Pace); changes++ {
 		limit := min(2+changes/changesForOneMore, most)
 		queue := queues[w.random.IntN(len(queues))]
