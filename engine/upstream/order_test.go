@@ -91,6 +91,22 @@ func TestDeduplicationCountsFromTheOriginalSend(t *testing.T) {
 	})
 }
 
+// A send that was passed on got no answer, its retry was stored here, and no node has pulled the first.
+func TestWayBackDropsTheTwinOfALocalSend(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.pair("q.fifo", nil)
+		n.reach("q.fifo", upstream.Local)
+		here.send("a1")
+		here.delete(here.expect("a1"))
+		n.aim("q.fifo", upstream.Proxy)
+		time.Sleep(time.Minute) // the last pull has ended
+		there.send("a1 a2")
+		here.drain("a2")
+		there.holds(0)
+	})
+}
+
 func TestWayBackDeliversLocalMessagesFirst(t *testing.T) {
 	inWorld(t, func(w *world) {
 		n := w.start()

@@ -102,7 +102,7 @@ func (l *link) startPoll(poll Poll) (_ <-chan answer, abandon func(), _ error) {
 
 func (l *link) answerWith(ctx context.Context, messages []Received) answer {
 	b := &batch{messages: messages, answered: l.clock.Now()}
-	mustKeep, err := l.mustKeep(ctx)
+	mustKeep, err := l.mustKeep(ctx, messages)
 	switch {
 	case err == nil && mustKeep:
 		return answer{isKept: l.keepForReceive(ctx, b)}
@@ -118,13 +118,30 @@ func (l *link) answerWith(ctx context.Context, messages []Received) answer {
 
 // mustKeep reports whether the messages of an answer belong in the local queue. The stage may have
 // changed during the poll. And older messages of a FIFO group may have been pulled meanwhile.
-func (l *link) mustKeep(ctx context.Context) (bool, error) {
+func (l *link) mustKeep(ctx context.Context, messages []Received) (bool, error) {
 	now, err := l.current(ctx)
 	if err != nil || !l.isFIFO || now.pulls() {
 		return now.pulls(), err
 	}
 	counts, err := l.local().Counts(ctx)
-	return total(counts) > 0, err
+	if err != nil || total(counts) > 0 {
+		return true, err
+	}
+	if !now.remembersLocalSends(l.clock.Now()) {
+		return false, nil
+	}
+	return l.hasTwin(ctx, messages)
+}
+
+// hasTwin reports whether one of the messages was also sent here, as the retry of a send whose answer
+// was lost. The commit of a kept batch drops it.
+func (l *link) hasTwin(ctx context.Context, messages []Received) (bool, error) {
+	probes := make([]engine.NewMessage, len(messages))
+	for i := range messages {
+		probes[i].Message = messages[i].Message
+	}
+	found, err := l.local().Probe(ctx, probes)
+	return slices.ContainsFunc(found, func(s engine.Sent) bool { return s.Duplicate }), err
 }
 
 // keepForReceive first extends the claim, since the consumer's may be too short for a commit.

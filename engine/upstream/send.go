@@ -32,7 +32,7 @@ func (s *Service) Send(ctx context.Context, q *engine.Queue, messages []engine.N
 func (l *link) sendInOrder(ctx context.Context, before state, messages []engine.NewMessage) (sent []engine.Sent, err error) {
 	sent = make([]engine.Sent, len(messages))
 	// On the way back, the upstream does not know the deduplication ids of the last local sends.
-	if l.clock.Now().Sub(before.LeftLocal) < engine.DedupWindow {
+	if before.remembersLocalSends(l.clock.Now()) {
 		if sent, err = l.local().Probe(ctx, messages); err != nil {
 			return nil, err
 		}

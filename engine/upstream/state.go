@@ -98,6 +98,11 @@ func (s *state) sendsHere() bool { return !s.exists() || s.Stage == Local }
 
 func (s *state) proxies() bool { return s.Stage == Proxy && !s.Paused }
 
+// remembersLocalSends reports whether the local queue may have deduplication ids that the upstream has not seen.
+func (s *state) remembersLocalSends(now time.Time) bool {
+	return now.Sub(s.LeftLocal) < engine.DedupWindow
+}
+
 func (s *state) pulls() bool { return s.exists() && s.Stage != Proxy && !s.Paused }
 
 // closes reports whether a FIFO queue is on its way to Local.
