@@ -74,6 +74,8 @@ const (
 	ForChunk
 	// ForInspection is a view that may read thousands of rows.
 	ForInspection
+	// ForStates is a view that reads only states. Its reads need not share a snapshot.
+	ForStates
 )
 
 // TxOptions describe a transaction.

@@ -50,7 +50,7 @@ func (ps partitions) snapshot(ctx context.Context, e *Entry) (*snapshot, error) 
 	if all.last == nil || all.last.read <= before {
 		shot := &snapshot{read: all.begun.Add(1)}
 		// Other callers share the result, so this caller must not cancel the read.
-		shot.err = s.driver.View(context.WithoutCancel(ctx), ForOther, func(r Reader) (err error) {
+		shot.err = s.driver.View(context.WithoutCancel(ctx), ForStates, func(r Reader) (err error) {
 			shot.queueStates, err = s.registry.readStatesOf(r, e)
 			return err
 		})

@@ -128,7 +128,12 @@ func (d *driver) View(ctx context.Context, p store.Purpose, fn func(store.Reader
 	case store.ForMessages:
 		with = d.limitedBy(d.contentReads)
 	}
-	return retrying(ctx, with, func(ctx context.Context, c *conn) error { return fn(&view{reader: d.reader(ctx, c)}) })
+	return retrying(ctx, with, func(ctx context.Context, c *conn) error {
+		if p == store.ForStates { // the end of a snapshot would take a round trip
+			return fn(d.reader(ctx, c))
+		}
+		return fn(&view{reader: d.reader(ctx, c)})
+	})
 }
 
 // limitedBy returns [driver.with] for work that must first pass a semaphore.
