@@ -47,6 +47,9 @@ type PeekParams struct {
 	Limit int
 	// BodyBytes is how much of each body to return. The cut may split a character.
 	BodyBytes int
+	// Barrier makes sure that no message arrives later with a lower number than those returned.
+	// In a queue with several partitions that takes a write.
+	Barrier bool
 }
 
 // PeekResult is one page of a queue's messages.

@@ -78,7 +78,8 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (result eng
 	}
 	if e.Partitions() == 1 {
 		var partitions int
-		result, partitions, err = receiveFrom(ctx, s, e, e.Number, &p)
+		result, partitions, err = receiveFrom(ctx, s, e, source{number: e.Number}, &p)
+		result.More = result.More || partitions > 1 // this node has not heard of the others yet
 		if err != nil || partitions == 1 || len(result.Messages) > 0 {
 			return result, err
 		}
@@ -86,15 +87,21 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (result eng
 	return s.partitions.receive(ctx, e, &p)
 }
 
+// source is the partition that a receive asks. optional is that of [call].
+type source struct {
+	number   rules.Number
+	optional bool
+}
+
 // receiveFrom claims messages of one partition. It also returns how many partitions the queue has now.
-func receiveFrom(ctx context.Context, s *Store, e *Entry, number rules.Number, p *engine.ReceiveParams) (result engine.ReceiveResult, _ int, _ error) {
+func receiveFrom(ctx context.Context, s *Store, e *Entry, from source, p *engine.ReceiveParams) (result engine.ReceiveResult, _ int, _ error) {
 	own := *p
 	if p.Receiver != nil {
 		own.Receiver = &takeOnce{Receiver: p.Receiver}
 	}
 	var claim *rules.Claim
 	c := &call{
-		name: "a receive", purpose: ForMessages, queue: number,
+		name: "a receive", purpose: ForMessages, queue: from.number, optional: from.optional,
 		expect: func(q *rules.Queue) { q.ExpectReceive(&own) },
 		run: func(_ *Transaction, q *rules.Queue) (err error) {
 			claim, err = q.Receive(&own)
@@ -110,11 +117,12 @@ func receiveFrom(ctx context.Context, s *Store, e *Entry, number rules.Number, p
 	}
 	result = claim.Result(s.noteDamage(e))
 	if len(result.Messages) == 0 && result.More && claim.Advanced() {
-		// All its messages were left out, and a long poll must try the next ones.
-		s.o.Report([]engine.Report{{Queue: e.ID, Ready: 1}})
+		reportReady(s, e) // all its messages were left out, and a long poll must try the next ones
 	}
 	return result, claim.Partitions, nil
 }
+
+func reportReady(s *Store, e *Entry) { s.o.Report([]engine.Report{{Queue: e.ID, Ready: 1}}) }
 
 // readRest reads the contents that a claim lacks. If it cannot, it undoes the receive.
 func (s *Store) readRest(ctx context.Context, receive *call, claim *rules.Claim) error {

@@ -120,13 +120,17 @@ func (ps partitions) receive(ctx context.Context, e *Entry, p *engine.ReceivePar
 		if !found {
 			break
 		}
-		number := e.Number.Partition(index)
-		part, _, err := receiveFrom(ctx, s, e, number, r.paramsFor(number))
+		// The timeouts of the claimed messages run already.
+		from := source{number: e.Number.Partition(index), optional: len(r.result.Messages) > 0}
+		part, _, err := receiveFrom(ctx, s, e, from, r.paramsFor(from.number))
 		r.end(index)
+		if err != nil {
+			reportReady(s, e) // other receives have left these messages to this one
+		}
 		if err != nil && len(r.result.Messages) == 0 {
 			return none, err
 		}
-		if err != nil { // the caller gets what is claimed, and the next receive meets the error
+		if err != nil { // the caller gets what is claimed, and a later receive meets the error
 			r.result.More = true
 			break
 		}

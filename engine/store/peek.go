@@ -33,7 +33,15 @@ func inView[T any](ctx context.Context, s *Store, id engine.QueueID, p Purpose, 
 
 // Peek returns one page of a queue's messages.
 func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResult, error) {
-	return inView(ctx, s, p.Queue, ForInspection, func(vs rules.Views) (engine.PeekResult, error) { return vs.Peek(p), nil })
+	partitions := 1
+	page, err := inView(ctx, s, p.Queue, ForInspection, func(vs rules.Views) (engine.PeekResult, error) {
+		partitions = len(vs)
+		return vs.Peek(p), nil
+	})
+	if err == nil && p.Barrier && partitions > 1 {
+		err = s.partitions.alignIDs(ctx, p.Queue)
+	}
+	return page, err
 }
 
 // Standing reports what delays a message's next receive.

@@ -176,7 +176,7 @@ func (c catalog) updateQueue(q *rules.Queue, p *engine.UpdateQueueParams, partit
 	for _, partition := range existing {
 		partition.Configure(updated, e.Revision)
 	}
-	added := c.t.newPartitions(e, len(existing), rules.LastID(existing), q.Now())
+	added := c.t.newPartitions(e, len(existing), rules.AlignIDs(existing), q.Now())
 	c.add(CatalogChange{Op: Updated, Entry: e, Partitions: added, At: q.Now()})
 	return updated, nil
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"queues/engine"
 	"queues/engine/store/internal/rules"
 )
 
@@ -79,10 +80,15 @@ func (s *stuckQueues) handOver(calls []*call, isStuck func(rules.Number) bool) [
 	return slices.DeleteFunc(calls, func(c *call) bool {
 		queues := append([]rules.Number{c.queue}, c.others...)
 		i := slices.IndexFunc(queues, isStuck)
-		if i >= 0 {
+		switch {
+		case i < 0:
+			return false
+		case c.optional:
+			c.Answer(&engine.Error{Code: engine.Unavailable, Text: "the queue is locked; nothing was done"})
+		default:
 			s.workerOf(queues[i]).inbox.PutBack(c)
 		}
-		return i >= 0
+		return true
 	})
 }
 

@@ -32,6 +32,8 @@ type call struct {
 	undo func(*rules.Queue)
 	// patient makes the caller stay once the call has begun, even if its context ends.
 	patient bool
+	// optional makes the call fail at once, rather than wait for a queue that is stuck.
+	optional bool
 
 	submitted time.Time
 	err       error

@@ -93,7 +93,7 @@ func (d *driver) storeOptions() store.Options {
 func (d *driver) Update(ctx context.Context, o store.TxOptions, fn func(store.Tx) error) error {
 	with := d.with
 	switch {
-	case o.Purpose == store.ForMessages && o.Await != 0:
+	case o.Await != 0:
 		with = d.withLockWaiter
 	case o.Purpose == store.ForMessages:
 		with = d.withReserved

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 	"time"
@@ -83,8 +84,8 @@ type intake struct {
 	at bookmark
 	// started is when a scan last began at the first number.
 	started int64
-	// damaged lists the queues to skip until the next full scan.
-	damaged  []int64
+	// skipped lists the damaged and the locked queues, until the next full scan.
+	skipped  []int64
 	cautious bool
 }
 
@@ -150,7 +151,7 @@ func (in *intake) drain(ctx context.Context) (found bool, err error) {
 func (in *intake) rewind(life string) {
 	in.at = bookmark{snapshot: "1:1:", life: life}
 	in.started = 0
-	in.damaged = []int64{}
+	in.skipped = []int64{}
 }
 
 // step moves the oldest arrivals. Concurrent nodes preserve the order: each
@@ -162,7 +163,7 @@ func (in *intake) step(ctx context.Context) (arrivals, error) {
 	}
 	defer in.driver.store.Leave()
 	// An occasional full scan finds rows that a tool has copied in.
-	if now := in.driver.now(); elapsed(in.started, now, oldRowsFullLook) || len(in.damaged) > 0 && elapsed(in.started, now, codec.MinuteMS) {
+	if now := in.driver.now(); elapsed(in.started, now, oldRowsFullLook) || len(in.skipped) > 0 && elapsed(in.started, now, codec.MinuteMS) {
 		in.rewind(in.at.life)
 		in.started = now
 	}
@@ -188,7 +189,7 @@ func (in *intake) look(ctx context.Context) (a arrivals, err error) {
 		last = in.at.number + cautiousSpan
 	}
 	err = in.driver.with(ctx, func(ctx context.Context, c *conn) error {
-		return c.QueryRow(ctx, findArrivalsSQL, in.at.number, in.at.snapshot, intakeRows, in.damaged, last).
+		return c.QueryRow(ctx, findArrivalsSQL, in.at.number, in.at.snapshot, intakeRows, in.skipped, last).
 			Scan(&a.next.number, &a.next.snapshot, &a.next.life, &a.numbers, &a.queues, &a.sizes, &a.free)
 	})
 	a.next.number, a.more = min(a.next.number, last), a.next.number > last
@@ -212,19 +213,22 @@ func (in *intake) look(ctx context.Context) (a arrivals, err error) {
 	return a, nil
 }
 
-// take moves arrivals into their queues. One damaged queue does not stop the others.
+// take moves arrivals into their queues. One damaged or locked queue does not stop the others.
 func (in *intake) take(ctx context.Context, a arrivals) error {
 	if in.driver.reserve.draining.Load() {
 		return errDiskFull
 	}
 	queues := slices.Compact(slices.Sorted(slices.Values(a.queues)))
 	err := in.driver.takeArrivals(ctx, queues, a.numbers)
+	if locked, ok := errors.AsType[*store.LockedError](err); ok {
+		in.skipped = append(in.skipped, bigints(locked.Queues)...) // the next step goes on without them
+	}
 	if !store.IsDamage(ctx, err) {
 		return err
 	}
 	for _, queue := range queues {
 		if err := in.driver.takeArrivals(ctx, []rules.Number{queue}, a.numbers); store.IsDamage(ctx, err) {
-			in.damaged = append(in.damaged, int64(queue))
+			in.skipped = append(in.skipped, int64(queue))
 			in.driver.log.Error("a queue rejects its messages sent in SQL; they are kept", slog.Int64("queue_number", int64(queue)), slog.Any("error", err))
 		} else if err != nil {
 			return err

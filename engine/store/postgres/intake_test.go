@@ -107,6 +107,19 @@ func TestIntakeOfAPreparedTransactionOverACrash(t *testing.T) {
 	b.wantBodies(q, "first prepared last")
 }
 
+func TestIntakeSkipsALockedQueue(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	locked := b.create("locked")
+	other := b.create("other")
+	b.session().do("select pg_advisory_lock($1)", b.driver.lockKey(locked.Number))
+	b.sql.do("select send('locked', 'kept'), send('other', 'a')")
+	_, err := b.driver.intake.step(t.Context())
+	failWith(t, err, engine.Unavailable, "locked")
+	b.wantArrived(other, "a")
+	b.wantRows(1, "arrival")
+}
+
 func TestIntakeBoundsBytes(t *testing.T) {
 	b := newBackstage(t)
 	b.create("q")

@@ -37,7 +37,7 @@ const (
 		where l.locktype = 'advisory' and l.objsubid = 1 and l.granted and k.n is not null
 			and l.database = (select oid from pg_database where datname = current_database()) order by k.n`
 
-	// lockWaiters limits the connections on which the workers of stuck queues wait.
+	// lockWaiters limits the connections on which transactions wait for stuck queues.
 	lockWaiters = 4
 	// holderMemory is how long a holder is reported after the last call that it has made fail.
 	holderMemory = 30 * time.Second
@@ -154,7 +154,7 @@ func (h *lastHolder) current() *engine.LockHolder {
 	return &held.LockHolder
 }
 
-// withLockWaiter is [driver.withReserved] for the worker of a stuck queue.
+// withLockWaiter is [driver.withReserved] for a transaction that awaits a stuck queue.
 func (d *driver) withLockWaiter(ctx context.Context, fn func(context.Context, *conn) error) error {
 	select {
 	case d.lockWaits <- struct{}{}:

@@ -9,10 +9,13 @@ import (
 	"strconv"
 	"sync"
 	"testing"
+	"time"
 
 	"queues/engine"
+	"queues/engine/store"
 	"queues/engine/store/internal/rules"
 	"queues/engine/store/postgres/pgtest"
+	"queues/engine/store/storetest"
 )
 
 // tryRaise sets the queue's least number of partitions, and returns how many it has then.
@@ -91,6 +94,41 @@ func TestPartitionsTakeTurnsByAge(t *testing.T) {
 		if place := slices.Index(got, strconv.Itoa(i)); place < 0 || place > i+partitions {
 			t.Fatalf("received %v", got)
 		}
+	}
+}
+
+// Under a clock that stands still, only the barrier tells the second node of the first one's ids.
+func TestPartitionsTakeNoLowerIDAfterABarrier(t *testing.T) {
+	t.Parallel()
+	o := peerOptions(t)
+	o.Clock = storetest.NewManualClock(time.Time{})
+	a := startPeer(t, o)
+	q := a.create("q")
+	a.raise(q, 2)
+	b := startPeer(t, o)
+	for range 4 { // the last goes to the first partition, and b begins with the second
+		a.check(a.trySend(q, "before"))
+	}
+	page, err := a.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Newest: true, Limit: 1, Barrier: true})
+	a.check(err)
+	b.check(b.trySend(q, "after"))
+	page, err = a.Peek(t.Context(), engine.PeekParams{Queue: q.ID, After: page.Messages[0].Sequence, Limit: 10})
+	if len(page.Messages) != 1 {
+		t.Errorf("got %d later messages and %v, want one", len(page.Messages), err)
+	}
+}
+
+func TestLockedPartitionHoldsUpNoClaimedMessage(t *testing.T) {
+	t.Parallel()
+	p := startPeer(t, peerOptions(t))
+	q := p.create("q")
+	p.raise(q, 2)
+	p.check(errors.Join(p.trySend(q, "free"), p.trySend(q, "locked"))) // the second goes to the first partition
+	p.session(p.o.URL, fmt.Sprintf("select pg_advisory_lock(%d)", p.driver.lockKey(p.driver.store.Registry().ByID(q.ID).Number)))
+	start := time.Now()
+	p.takeOnly(q, "free")
+	if took := time.Since(start); took >= store.LockTimeout {
+		t.Errorf("the receive took %v", took)
 	}
 }
 

@@ -129,7 +129,7 @@ func (q *Query) progress(next uint64, scanned, skipped int) Progress {
 // Last returns an Until that covers the messages which the queue has now and no
 // later ones; zero if it has none.
 func Last(ctx context.Context, g engine.Grant) (uint64, error) {
-	res, err := g.Peek(ctx, engine.PeekParams{Newest: true, Limit: 1})
+	res, err := g.Peek(ctx, engine.PeekParams{Newest: true, Limit: 1, Barrier: true})
 	if len(res.Messages) == 0 {
 		return res.Next, err
 	}

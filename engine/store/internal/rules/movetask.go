@@ -59,7 +59,7 @@ func (ts *MoveTasks) Start(source *Queue, p engine.StartMoveParams) error {
 			ID: engine.MoveID(uuid.New()), Source: source.Name, Rate: p.Rate,
 			Started: source.now.UTC(),
 		},
-		LastID: LastID(partitions),
+		LastID: AlignIDs(partitions),
 		Pace:   codec.Pace{From: int64(source.now), Due: int64(source.now)},
 	}
 	if p.Target != nil {
@@ -68,7 +68,6 @@ func (ts *MoveTasks) Start(source *Queue, p engine.StartMoveParams) error {
 	for _, p := range partitions {
 		task.ToMove += p.State.visible()
 		p.State.MoveFrom = 0
-		p.State.LastID = task.LastID // what comes later gets a higher id
 	}
 	*ts = slices.Insert((*ts)[:min(len(*ts), KeptTasks-1)], 0, task)
 	return nil

@@ -73,10 +73,13 @@ func AllPartitions(q *Queue) []*Queue {
 	return all
 }
 
-// LastID returns the highest id that any of the partitions has used.
-func LastID(partitions []*Queue) (last ID) {
+// AlignIDs returns the highest id that any of the partitions has used. All their new ids will be higher.
+func AlignIDs(partitions []*Queue) (last ID) {
 	for _, p := range partitions {
 		last = max(last, p.State.LastID)
+	}
+	for _, p := range partitions {
+		p.State.LastID = last
 	}
 	return last
 }
