@@ -61,14 +61,14 @@ func (ps partitions) snapshot(ctx context.Context, e *Entry) (*snapshot, error) 
 }
 
 // mayLimitWrongly reports whether a receive could meet the in-flight limit only because of messages
-// whose timeouts have ended. A state counts them until a transaction has seen that.
+// that have timed out or expired. A state counts them until a transaction has seen that.
 func (s *snapshot) mayLimitWrongly(p *engine.ReceiveParams) bool {
 	nearLimit := p.InFlightLimit > 0 && s.without(0, inFlightOf)+int64(p.Max) > p.InFlightLimit
-	hasDue := func(p QueueState) bool { return p.State.HasDue(s.now) }
-	return nearLimit && slices.ContainsFunc(s.partitions, hasDue)
+	isBehind := func(p QueueState) bool { return p.State.HasDue(s.now) || p.State.Oldest <= s.now.Back(s.Retention) }
+	return nearLimit && slices.ContainsFunc(s.partitions, isBehind)
 }
 
-// settledSnapshot first lets each partition end the timeouts that are over.
+// settledSnapshot first brings each partition up to date.
 func (ps partitions) settledSnapshot(ctx context.Context, e *Entry) (*snapshot, error) {
 	if _, err := ps.store.Counts(ctx, e.ID); err != nil {
 		return nil, err

@@ -193,8 +193,8 @@ func TestAScrapeAndTheWriterDoNotWaitForEachOther(t *testing.T) {
 		began := time.Now()
 		text := s.scrapeNow()
 		t.Logf("%d queues: %d bytes in %v", n, len(text), time.Since(began))
-		if got := strings.Count(string(text), `,queue="q`); got != 15*n {
-			t.Errorf("got %d series of queues, want %d", got, 15*n)
+		if got := strings.Count(string(text), `,queue="q`); got != 16*n {
+			t.Errorf("got %d series of queues, want %d", got, 16*n)
 		}
 	}()
 	sender.Wait()

@@ -28,7 +28,6 @@ var settings = []struct {
 	{"--queues", "QUEUES_QUEUES", "queues.yaml", func(c *server.Config) { c.Queues = "queues.yaml" }},
 	{"--declare", "QUEUES_DECLARE", "a,b", func(c *server.Config) { c.Declare = "a,b" }},
 	{"--sync", "QUEUES_SYNC", "normal", func(c *server.Config) { c.Sync = "normal" }},
-	{"--store-workers", "QUEUES_STORE_WORKERS", "4", func(c *server.Config) { c.StoreWorkers = 4 }},
 	{"--api-limits", "QUEUES_API_LIMITS", "off", func(c *server.Config) { c.APILimits = "off" }},
 	{"--max-project-queues", "QUEUES_MAX_PROJECT_QUEUES", "5", func(c *server.Config) { c.MaxProjectQueues = 5 }},
 	{"--cooldowns", "QUEUES_COOLDOWNS", "off", func(c *server.Config) { c.Cooldowns = "off" }},
