@@ -29,6 +29,10 @@ const (
 	// must answer between two faults, and recoveryLimit how long that may take.
 	leastWork     = 8
 	recoveryLimit = 90 * time.Second
+	// The long form aims at wantedRate calls a second over its whole time. After a fault it
+	// takes up to longestCatchUp to get back there.
+	wantedRate     = 510
+	longestCatchUp = 10 * time.Second
 )
 
 // wrecker breaks the pieces of a cluster while clients use it.
@@ -60,9 +64,8 @@ func overPostgres(ctx context.Context, t *torture) (err error) {
 	w := &wrecker{torture: t, cluster: cluster{launch: t.startServer}, load: t.newLoad(), recoveries: make(map[string][]time.Duration)}
 	w.failedPublishes = make(map[string]failedCalls)
 	w.load.Cluster = true
-	w.load.Pace = 10 * time.Millisecond
 	if t.Short {
-		w.load.Pace *= 4
+		w.load.Pace = 40 * time.Millisecond
 	}
 	w.load.Patience = 200 * time.Millisecond
 	w.rivals = load.NewRivals(w.load.Client, t.Seed)
@@ -134,6 +137,7 @@ func (w *wrecker) wreck(ctx context.Context, stopRivals func()) error {
 		if err := w.suffer(ctx, m); err != nil {
 			return fmt.Errorf("%s: %w", m.name, err)
 		}
+		w.catchUp()
 		w.faults++
 		if w.faults%faultsPerCheck == 0 || w.faults == len(plan) {
 			if err := w.check(ctx); err != nil || w.broken() {
@@ -148,6 +152,19 @@ func (w *wrecker) wreck(ctx context.Context, stopRivals func()) error {
 		return err
 	}
 	return w.loseOnPurpose(ctx)
+}
+
+// rate returns the calls a second so far.
+func (w *wrecker) rate() float64 {
+	return float64(w.load.Client.Calls()) / w.load.History.Now().Seconds()
+}
+
+// catchUp lets the load make up for the calls that outages and checks have prevented.
+func (w *wrecker) catchUp() {
+	end := time.Now().Add(longestCatchUp)
+	for !w.Short && w.rate() < wantedRate && time.Now().Before(end) {
+		time.Sleep(100 * time.Millisecond)
+	}
 }
 
 // suffer causes one fault and waits until the cluster has recovered.
@@ -329,7 +346,7 @@ func (w *wrecker) summary() {
 		w.say("postgres: %3d × %s; %d publishes refused, %d unanswered; all nodes had worked again after %v to %v",
 			len(times), name, failed.refused, failed.unanswered, minOf(times), maxOf(times))
 	}
-	w.say("postgres: %.0f calls a second, outages and checks included", float64(w.load.Client.Calls())/w.load.History.Now().Seconds())
+	w.say("postgres: %.0f calls a second, outages and checks included", w.rate())
 	w.say("postgres: %s", w.load.History.Tally())
 	var words []string
 	delivered := w.load.History.Delivered(0)
