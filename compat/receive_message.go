@@ -19,11 +19,11 @@ func (s *Service) receiveMessage(ctx context.Context, c Caller, in *sqs.ReceiveM
 	if err != nil {
 		return Result{}, err
 	}
-	p := engine.ReceiveParams{Max: 1, Wait: q.ReceiveWait, Receiver: c.Receiver, Carrier: engine.Carrier{BaseURL: c.BaseURL}}
-	if err := readReceive(&p, q.Queue, in); err != nil {
+	p, err := readReceive(&c, q.Queue, in)
+	if err != nil {
 		return Result{}, err
 	}
-	res, failure := q.Receive(ctx, p)
+	res, failure := q.Receive(ctx, *p)
 	if failure != nil && q.Kind == engine.FIFO && engine.ErrorCode(failure) == engine.InFlightLimit {
 		failure = nil // a FIFO queue at its limit returns no messages
 	}
@@ -50,23 +50,24 @@ func receiveResult(q engine.Grant, in *sqs.ReceiveMessageInput, messages []engin
 	}}
 }
 
-// readReceive validates the members of a receive, and puts those that are given into p.
-func readReceive(p *engine.ReceiveParams, q *engine.Queue, in *sqs.ReceiveMessageInput) *protocol.Error {
+// readReceive validates the members of a receive. Its result is on the heap, which keeps the stack of a waiting receive small.
+func readReceive(c *Caller, q *engine.Queue, in *sqs.ReceiveMessageInput) (*engine.ReceiveParams, *protocol.Error) {
+	p := &engine.ReceiveParams{Max: 1, Wait: q.ReceiveWait, Receiver: c.Receiver, Carrier: engine.Carrier{BaseURL: c.BaseURL}}
 	if n := in.MaxNumberOfMessages; n != nil {
 		if !RangeBatch.Holds(int64(*n)) {
-			return invalid(*n, "MaxNumberOfMessages", "Must be between 1 and 10, if provided.")
+			return nil, invalid(*n, "MaxNumberOfMessages", "Must be between 1 and 10, if provided.")
 		}
 		p.Max = int(*n)
 	}
 	if n := in.WaitTimeSeconds; n != nil {
 		if !RangeWait.Holds(int64(*n)) {
-			return invalid(*n, "WaitTimeSeconds", "Must be >= 0 and <= 20, if provided.")
+			return nil, invalid(*n, "WaitTimeSeconds", "Must be >= 0 and <= 20, if provided.")
 		}
 		p.Wait = time.Duration(*n) * time.Second
 	}
 	if n := in.VisibilityTimeout; n != nil {
 		if !RangeVisibility.Holds(int64(*n)) {
-			return invalid(*n, "VisibilityTimeout", "Must be >= 0 and <= 43200, if provided.")
+			return nil, invalid(*n, "VisibilityTimeout", "Must be >= 0 and <= 43200, if provided.")
 		}
 		hide := time.Duration(*n) * time.Second
 		p.Visibility = &hide
@@ -75,11 +76,11 @@ func readReceive(p *engine.ReceiveParams, q *engine.Queue, in *sqs.ReceiveMessag
 	if id := in.ReceiveRequestAttemptID; id != nil && q.Kind == engine.FIFO {
 		if !engine.ValidID(*id) {
 			const member = "ReceiveRequestAttemptId"
-			return invalid(*id, member, member+textBadID+".")
+			return nil, invalid(*id, member, member+textBadID+".")
 		}
 		p.AttemptID = *id
 	}
-	return nil
+	return p, nil
 }
 
 // received returns the wire form of one delivery.

@@ -77,49 +77,53 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (result eng
 		return result, err
 	}
 	if e.Partitions() == 1 {
-		var partitions int
-		result, partitions, err = receiveFrom(ctx, s, e, source{number: e.Number}, &p)
-		result.More = result.More || partitions > 1 // this node has not heard of the others yet
-		if err != nil || partitions == 1 || len(result.Messages) > 0 {
+		r := newReceive(e.Number, &p)
+		if err := s.submit(ctx, &r.call); err != nil {
 			return result, err
+		}
+		if r.claim.Partitions == 1 || !r.claim.IsEmpty() {
+			return r.result(ctx, s, e)
 		}
 	}
 	return s.partitions.receive(ctx, e, &p)
 }
 
-// source is the partition that a receive asks. optional is that of [call].
-type source struct {
-	number   rules.Number
-	optional bool
+// receive is the call that claims messages of one partition.
+type receive struct {
+	call
+	params engine.ReceiveParams
+	claim  *rules.Claim
 }
 
-// receiveFrom claims messages of one partition. It also returns how many partitions the queue has now.
-func receiveFrom(ctx context.Context, s *Store, e *Entry, from source, p *engine.ReceiveParams) (result engine.ReceiveResult, _ int, _ error) {
-	own := *p
+func newReceive(number rules.Number, p *engine.ReceiveParams) *receive {
+	r := &receive{params: *p}
 	if p.Receiver != nil {
-		own.Receiver = &takeOnce{Receiver: p.Receiver}
+		r.params.Receiver = &takeOnce{Receiver: p.Receiver}
 	}
-	var claim *rules.Claim
-	c := &call{
-		name: "a receive", purpose: ForMessages, queue: from.number, optional: from.optional,
-		expect: func(q *rules.Queue) { q.ExpectReceive(&own) },
+	r.call = call{
+		name: "a receive", purpose: ForMessages, queue: number,
+		expect: func(q *rules.Queue) { q.ExpectReceive(&r.params) },
 		run: func(_ *Transaction, q *rules.Queue) (err error) {
-			claim, err = q.Receive(&own)
+			r.claim, err = q.Receive(&r.params)
 			return err
 		},
-		undo: func(q *rules.Queue) { claim.Undo(q) },
+		undo: func(q *rules.Queue) { r.claim.Undo(q) },
 	}
-	if err := s.submit(ctx, c); err != nil {
-		return result, 0, err
+	return r
+}
+
+// result returns the claimed messages, after the commit.
+func (r *receive) result(ctx context.Context, s *Store, e *Entry) (result engine.ReceiveResult, _ error) {
+	if err := s.readRest(ctx, &r.call, r.claim); err != nil {
+		return result, err
 	}
-	if err := s.readRest(ctx, c, claim); err != nil {
-		return result, 0, err
-	}
-	result = claim.Result(s.noteDamage(e))
-	if len(result.Messages) == 0 && result.More && claim.Advanced() {
+	result = r.claim.Result(s.noteDamage(e))
+	if len(result.Messages) == 0 && result.More && r.claim.Advanced() {
 		reportReady(s, e) // all its messages were left out, and a long poll must try the next ones
 	}
-	return result, claim.Partitions, nil
+	hasUnknownPartitions := r.claim.Partitions > e.Partitions()
+	result.More = result.More || hasUnknownPartitions
+	return result, nil
 }
 
 func reportReady(s *Store, e *Entry) { s.o.Report([]engine.Report{{Queue: e.ID, Ready: 1}}) }

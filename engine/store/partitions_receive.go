@@ -120,9 +120,7 @@ func (ps partitions) receive(ctx context.Context, e *Entry, p *engine.ReceivePar
 		if !found {
 			break
 		}
-		// The timeouts of the claimed messages run already.
-		from := source{number: e.Number.Partition(index), optional: len(r.result.Messages) > 0}
-		part, _, err := receiveFrom(ctx, s, e, from, r.paramsFor(from.number))
+		part, err := r.receiveFrom(ctx, s, index)
 		r.end(index)
 		if err != nil {
 			reportReady(s, e) // other receives have left these messages to this one
@@ -137,6 +135,17 @@ func (ps partitions) receive(ctx context.Context, e *Entry, p *engine.ReceivePar
 		r.add(part)
 	}
 	return r.finish(), nil
+}
+
+func (r *spreadReceive) receiveFrom(ctx context.Context, s *Store, index int) (engine.ReceiveResult, error) {
+	e := r.snapshot.Entry
+	number := e.Number.Partition(index)
+	part := newReceive(number, r.paramsFor(number))
+	part.optional = len(r.result.Messages) > 0 // their timeouts run already
+	if err := s.submit(ctx, &part.call); err != nil {
+		return engine.ReceiveResult{}, err
+	}
+	return part.result(ctx, s, e)
 }
 
 func (r *spreadReceive) wanted() int { return r.params.Max - len(r.result.Messages) }

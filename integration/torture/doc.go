@@ -47,6 +47,8 @@
 //     each fault every node must do real work again. At the end an asynchronous
 //     standby is promoted, and the check must find the loss. It runs only when
 //     asked for, with PostgreSQL's programs from QUEUES_TEST_POSTGRES_BIN.
+//     Partitions rise meanwhile, the nodes have different numbers of workers, and the
+//     rivals of the part consumers work too. A node is also slowed, and a lock is held.
 //     The part encrypted-postgres does the same with keys and large bodies.
 //   - litestream: Litestream replicates a loaded server, and each is killed in turn.
 //     It runs only when asked for.

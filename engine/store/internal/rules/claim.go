@@ -81,10 +81,20 @@ func (c *Claim) ReadRest(r Reader) error {
 	return nil
 }
 
+// IsEmpty reports whether the receive has taken nothing.
+func (c *Claim) IsEmpty() bool { return len(c.result.Messages) == 0 }
+
 // Result returns the answer to the receive. It leaves out a message that has left the queue
 // since the commit. It also leaves out a damaged one, and passes that to damaged: its claim
 // ends with its deadline, and the others need not wait for it.
 func (c *Claim) Result(damaged func(ID, error)) engine.ReceiveResult {
+	if c.IsEmpty() {
+		return c.result // the frame of decode would double the stack of a long poll
+	}
+	return c.decode(damaged)
+}
+
+func (c *Claim) decode(damaged func(ID, error)) engine.ReceiveResult {
 	res := c.result
 	res.Messages = res.Messages[:0]
 	for i, d := range c.result.Messages {
