@@ -125,7 +125,7 @@ func (e *evaluator) round() (next wakeUp, err error) {
 			alarms[i], failure = e.evaluate(ctx, a, w, view)
 			err = cmp.Or(err, failure)
 		}
-		next.due = earlier(next.due, w.due)
+		next.due = engine.Earliest(next.due, w.due)
 	}
 	e.watches = watches
 	e.known.Store(&definitions{alarms: alarms, channels: known.channels})
@@ -165,18 +165,18 @@ func (e *evaluator) evaluate(ctx context.Context, a Alarm, w *watch, view *monit
 	since := make(map[Subject]time.Time, len(breaches))
 	var causes []Cause
 	for _, b := range breaches {
-		b.Since = earlier(b.Since, cmp.Or(w.breachedSince[b.Subject], now))
+		b.Since = engine.Earliest(b.Since, cmp.Or(w.breachedSince[b.Subject], now))
 		since[b.Subject] = b.Since
 		firesAt := b.Since.Add(pendingTime)
 		isPending := fires[b.Subject] == nil && now.Before(firesAt)
 		if isPending {
-			due = earlier(due, firesAt)
+			due = engine.Earliest(due, firesAt)
 			continue
 		}
 		causes = append(causes, b)
 	}
 	if a.SilencedAt(now) {
-		due = earlier(due, a.Silence.Until)
+		due = engine.Earliest(due, a.Silence.Until)
 	}
 	*w = watch{modified: a.Modified, breachedSince: since, version: a.version, revision: view.Revision, due: due}
 

@@ -124,7 +124,7 @@ func (e *evaluator) breaches(a Alarm, view *monitor.View, isFirstLook bool) (fou
 		if m.breached {
 			found = append(found, Cause{Subject: subject, Since: m.since, Value: m.value})
 		}
-		next = earlier(next, m.next)
+		next = engine.Earliest(next, m.next)
 	}
 	return found, next
 }
@@ -155,12 +155,4 @@ func (e *evaluator) notices(a Alarm, view *monitor.View) (found []Cause) {
 		add(KindChannel, engine.QueueName(c.Name), notice)
 	}
 	return found
-}
-
-// earlier returns the earlier of two times, of which zero means never.
-func earlier(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
 }

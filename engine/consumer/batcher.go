@@ -50,7 +50,7 @@ const (
 func (b *batcher) expect(at time.Time) {
 	b.claimsWanted = max(b.claimsWanted, 1)
 	b.needsCount = true
-	b.since = earlier(b.since, at)
+	b.since = engine.Earliest(b.since, at)
 }
 
 func (b *batcher) observe(activity engine.Activity, now time.Time) {
@@ -59,7 +59,7 @@ func (b *batcher) observe(activity engine.Activity, now time.Time) {
 		b.dueUnknown = b.dueUnknown || activity.Remote // it may replace lost notifications
 		b.expect(activity.At)
 	}
-	if b.due = earlier(b.due, activity.Due); !b.due.IsZero() && !b.due.After(now) {
+	if b.due = engine.Earliest(b.due, activity.Due); !b.due.IsZero() && !b.due.After(now) {
 		b.expect(b.due)
 		b.due = time.Time{}
 		b.dueUnknown = true
@@ -76,7 +76,7 @@ func (b *batcher) next(size int, timeout time.Duration, now time.Time) (step, ti
 	case b.claimsRunning > 0: // a count would include the messages being claimed
 		return stepWait, b.due
 	}
-	b.since = earlier(b.since, now)
+	b.since = engine.Earliest(b.since, now)
 	end := b.since.Add(timeout)
 	recount := b.countedAt.Add(countInterval)
 	if !b.needsCount {
@@ -86,11 +86,11 @@ func (b *batcher) next(size int, timeout time.Duration, now time.Time) (step, ti
 	case !end.After(now):
 		return stepClaim, time.Time{}
 	case !b.needsCount && !b.fifo:
-		return stepWait, earlier(end, b.due)
+		return stepWait, engine.Earliest(end, b.due)
 	case b.visible == 0 || b.visible+b.notified >= size || !recount.After(now):
 		return stepCount, time.Time{}
 	}
-	return stepWait, earlier(end, recount)
+	return stepWait, engine.Earliest(end, recount)
 }
 
 // count records the queue's counts. fullByBytes is true if the visible bytes fill a batch.
@@ -129,7 +129,7 @@ func (b *batcher) beginClaim(size int) (dueUnknown bool) {
 // claimsWanted to zero.
 func (b *batcher) endClaim(res *engine.ReceiveResult, size int, dueUnknown bool) {
 	b.claimsRunning--
-	b.due = earlier(b.due, res.NextDue)
+	b.due = engine.Earliest(b.due, res.NextDue)
 	n := len(res.Messages)
 	if dueUnknown && (n >= size || res.More) {
 		b.dueUnknown = true
@@ -146,6 +146,6 @@ func (b *batcher) endClaim(res *engine.ReceiveResult, size int, dueUnknown bool)
 	default:
 		// The remaining messages are no older than the claimed ones.
 		b.claimsWanted = min(b.claimsWanted+2, maxClaims)
-		b.since = later(b.since, res.Messages[n-1].Sent)
+		b.since = engine.Latest(b.since, res.Messages[n-1].Sent)
 	}
 }

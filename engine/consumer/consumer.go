@@ -153,7 +153,7 @@ func (c *consumer) maintain(ctx context.Context) time.Time {
 	err := errors.Join(releaseErr, groupsErr, c.publish(ctx))
 	c.logStoreError(ctx, err)
 	if stopped || err != nil {
-		return earlier(next, c.clock.Now().Add(maintainInterval))
+		return engine.Earliest(next, c.clock.Now().Add(maintainInterval))
 	}
 	return next
 }

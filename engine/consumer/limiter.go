@@ -150,7 +150,7 @@ func (l *limiter) failed(s *Settings, batch []engine.Delivery, res *Result, roun
 		l.extraConcurrency = max(l.concurrencyLimit(s)/2-1, 0)
 	}
 	l.streak.add(batch, round, reached)
-	l.waitUntil = later(l.waitUntil, now.Add(l.streak.wait(res)))
+	l.waitUntil = engine.Latest(l.waitUntil, now.Add(l.streak.wait(res)))
 	if l.streak.length >= failingStreak {
 		l.enter(Failing, ReasonEndpointFailing, now)
 	}

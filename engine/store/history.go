@@ -53,7 +53,7 @@ func readPoints(s *Store, from Reader, e *Entry, p engine.PointsParams) (sum eng
 		}
 		sum.Points = addPoints(sum.Points, sum.Counts, part.Points, part.Counts)
 		sum.Counts.Add(part.Counts)
-		sum.Now = latest(sum.Now, part.Now)
+		sum.Now = engine.Latest(sum.Now, part.Now)
 	}
 	return sum, nil
 }

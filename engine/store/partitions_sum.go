@@ -16,15 +16,8 @@ func addStats(sum *engine.QueueStats, o engine.QueueStats) {
 	sum.Counts.Add(o.Counts)
 	sum.Bytes += o.Bytes
 	sum.Totals.Add(o.Totals)
-	sum.LastSend = latest(sum.LastSend, o.LastSend)
-	sum.LastReceive = latest(sum.LastReceive, o.LastReceive)
-}
-
-func latest(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
+	sum.LastSend = engine.Latest(sum.LastSend, o.LastSend)
+	sum.LastReceive = engine.Latest(sum.LastReceive, o.LastReceive)
 }
 
 func pointsOfMinutes(minutes []engine.Minute) (points []engine.Point) {

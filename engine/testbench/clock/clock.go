@@ -174,11 +174,3 @@ func ready(c <-chan struct{}) bool {
 		return false
 	}
 }
-
-// earlier returns the earlier of two times, where zero is never.
-func earlier(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
-}

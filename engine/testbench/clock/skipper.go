@@ -143,7 +143,7 @@ func (s *Skipper) goal(ctx context.Context) (goal time.Time, err error) {
 			return time.Time{}, err
 		}
 		if !due.IsZero() {
-			goal = earlier(goal, earlier(due, end))
+			goal = engine.Earliest(goal, engine.Earliest(due, end))
 		}
 	}
 	return goal, nil
@@ -156,7 +156,7 @@ func (s *Skipper) firstDue(ctx context.Context, q *engine.Queue) (due time.Time,
 		page, err := s.store.Peek(ctx, p)
 		for _, m := range page.Messages {
 			if m.Until.Before(m.Sent.Add(q.Retention)) {
-				due = earlier(due, m.Until)
+				due = engine.Earliest(due, m.Until)
 			}
 		}
 		if p.After = page.Next; p.After == 0 || err != nil {

@@ -32,7 +32,7 @@ func (c *Clock) next() (next Next) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for t := range c.timers {
-		next.At = earlier(next.At, t.at)
+		next.At = engine.Earliest(next.At, t.at)
 		next.Paced = next.Paced || t.kind == pace
 	}
 	return next

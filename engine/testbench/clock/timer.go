@@ -57,7 +57,7 @@ func (t *timer) schedule(wall time.Time) {
 	left := t.at.Sub(t.clock.timeAt(wall))
 	due := t.limit
 	if left <= 0 || t.clock.stopped.IsZero() {
-		due = earlier(due, wall.Add(left))
+		due = engine.Earliest(due, wall.Add(left))
 	}
 	// The clock goes in milliseconds, so an earlier alarm would find nothing new.
 	wait := max(due.Sub(wall), time.Millisecond)

@@ -183,6 +183,7 @@ func followPage(r *request, p page, since revision, wait time.Duration) (*render
 	}
 }
 
+// earliest differs from [engine.Earliest] in that zero is long ago.
 func earliest(a, b time.Time) time.Time {
 	if b.Before(a) {
 		return b
