@@ -26,6 +26,7 @@ func trials() []trial {
 		{"far", far},
 		{"cells", twoCells},
 		{"rates", rateShare},
+		{"copies", busyCopies},
 		{"workers", moreWorkers},
 		{"partitions", partitions},
 		{"rising", risingPartitions},

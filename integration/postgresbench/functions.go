@@ -1,0 +1,96 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"time"
+
+	"queues/integration/internal/harness"
+	"queues/integration/internal/request"
+)
+
+// busyCopies runs two copies of one function at each of three nodes, and counts those that get work in each turn.
+func busyCopies(b *bench) []row {
+	const copies = 6
+	binary := b.build()
+	var url string
+	var runtimeAPIs []string
+	for range 3 {
+		address := b.freeAddress()
+		runtimeAPIs = append(runtimeAPIs, address)
+		url = "http://" + b.serve(binary, "--store-schema=shared", "--lambda=fn=q@"+address+",batch-size=1").addr
+	}
+	b.ok(harness.Call(b.ctx, http.DefaultClient, url, "CreateQueue", request.Args{"QueueName": "q"}, nil))
+
+	var samples []sample
+	for range b.rounds {
+		var gotWork [copies]bool
+		s := b.once(copies, func(caller int) error {
+			send := request.Args{"QueueUrl": url + "/q", "MessageBody": body}
+			if err := harness.Call(b.ctx, http.DefaultClient, url, "SendMessage", send, nil); err != nil {
+				return err
+			}
+			err := b.invoke(runtimeAPIs[caller%len(runtimeAPIs)])
+			if errors.Is(err, context.DeadlineExceeded) {
+				return nil
+			}
+			gotWork[caller] = true
+			return err
+		})
+		for _, got := range gotWork {
+			if got {
+				s.copies++
+			}
+		}
+		samples = append(samples, s)
+	}
+	count := func(s sample) float64 { return s.copies }
+	return []row{{what: "Copies of a function that get work, of 6 at 3 nodes", figure: count, least: copies, first: samples}}
+}
+
+// invoke is one invocation of a function that takes 100 ms. It waits for an event for at most one turn.
+func (b *bench) invoke(runtimeAPI string) error {
+	invocation := "http://" + runtimeAPI + "/2018-06-01/runtime/invocation/"
+	waiting, cancel := context.WithTimeout(b.ctx, b.turn)
+	defer cancel()
+	event, err := callRuntimeAPI(waiting, http.MethodGet, invocation+"next")
+	if err != nil {
+		return err
+	}
+	time.Sleep(100 * time.Millisecond)
+	_, err = callRuntimeAPI(b.ctx, http.MethodPost, invocation+event.Get("Lambda-Runtime-Aws-Request-Id")+"/response")
+	return err
+}
+
+// callRuntimeAPI returns the header of the response. Any status but 2xx is an error.
+func callRuntimeAPI(ctx context.Context, method, url string) (http.Header, error) {
+	r, err := http.NewRequestWithContext(ctx, method, url, http.NoBody)
+	if err != nil {
+		return nil, err
+	}
+	response, err := http.DefaultClient.Do(r)
+	if err != nil {
+		return nil, err
+	}
+	_, err = io.Copy(io.Discard, response.Body)
+	if response.StatusCode/100 != 2 {
+		err = fmt.Errorf("%s %s: %s", method, url, response.Status)
+	}
+	return response.Header, errors.Join(err, response.Body.Close())
+}
+
+// freeAddress returns one on a loopback host on which no client takes its ports.
+func (b *bench) freeAddress() string {
+	l, err := new(net.ListenConfig).Listen(b.ctx, "tcp", "127.0.0.2:0")
+	if !b.ok(err) {
+		return ""
+	}
+	b.ok(l.Close())
+	return l.Addr().String()
+}
