@@ -29,10 +29,12 @@ const (
 	// must answer between two faults, and recoveryLimit how long that may take.
 	leastWork     = 8
 	recoveryLimit = 90 * time.Second
-	// The long form aims at wantedRate calls a second over its whole time. After a fault it
+	// The long form aims at wantedRate successful calls a second over its whole time. After a fault it
 	// takes up to longestCatchUp to get back there.
-	wantedRate     = 510
-	longestCatchUp = 10 * time.Second
+	wantedRate     = 520
+	longestCatchUp = 30 * time.Second
+	// busyClients make calls that cost little, so that two cores reach that rate.
+	busyClients = 192
 )
 
 // wrecker breaks the pieces of a cluster while clients use it.
@@ -50,6 +52,8 @@ type wrecker struct {
 	recoveries map[string][]time.Duration
 	// refusedPublishes and unansweredPublishes count the calls since the last fault began.
 	refusedPublishes, unansweredPublishes atomic.Int64
+	// succeeded counts the calls of load that were answered with success.
+	succeeded atomic.Int64
 	// failedPublishes has their sums for each kind of fault.
 	failedPublishes map[string]failedCalls
 	// checked is the history's time of the last check.
@@ -66,6 +70,8 @@ func overPostgres(ctx context.Context, t *torture) (err error) {
 	w.load.Cluster = true
 	if t.Short {
 		w.load.Pace = 40 * time.Millisecond
+	} else {
+		w.load.Busy = busyClients
 	}
 	w.load.Patience = 200 * time.Millisecond
 	w.rivals = load.NewRivals(w.load.Client, t.Seed)
@@ -80,7 +86,11 @@ func overPostgres(ctx context.Context, t *torture) (err error) {
 		case a.Status == http.StatusServiceUnavailable:
 			w.refusedPublishes.Add(1)
 		}
-		if see := w.onAnswer.Load(); see != nil && a.Outcome == history.Done {
+		if a.Outcome != history.Done {
+			return
+		}
+		w.succeeded.Add(1)
+		if see := w.onAnswer.Load(); see != nil {
 			(*see)(action, a)
 		}
 	}
@@ -143,7 +153,8 @@ func (w *wrecker) wreck(ctx context.Context, stopRivals func()) error {
 			if err := w.check(ctx); err != nil || w.broken() {
 				return err
 			}
-			w.say("postgres: %d of %d faults, %d calls, %d events", w.faults, len(plan), w.load.Client.Calls(), w.load.History.Len())
+			w.say("postgres: %d of %d faults, %d calls, %d succeeded, %d events",
+				w.faults, len(plan), w.load.Client.Calls(), w.succeeded.Load(), w.load.History.Len())
 		}
 	}
 	w.summary()
@@ -154,9 +165,9 @@ func (w *wrecker) wreck(ctx context.Context, stopRivals func()) error {
 	return w.loseOnPurpose(ctx)
 }
 
-// rate returns the calls a second so far.
+// rate returns the calls a second that have succeeded so far.
 func (w *wrecker) rate() float64 {
-	return float64(w.load.Client.Calls()) / w.load.History.Now().Seconds()
+	return float64(w.succeeded.Load()) / w.load.History.Now().Seconds()
 }
 
 // catchUp lets the load make up for the calls that outages and checks have prevented.
@@ -346,7 +357,7 @@ func (w *wrecker) summary() {
 		w.say("postgres: %3d × %s; %d publishes refused, %d unanswered; all nodes had worked again after %v to %v",
 			len(times), name, failed.refused, failed.unanswered, minOf(times), maxOf(times))
 	}
-	w.say("postgres: %.0f calls a second, outages and checks included", w.rate())
+	w.say("postgres: %.0f successful calls a second, outages and checks included", w.rate())
 	w.say("postgres: %s", w.load.History.Tally())
 	var words []string
 	delivered := w.load.History.Delivered(0)

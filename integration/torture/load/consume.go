@@ -67,6 +67,17 @@ func consumer(queue string, h habits) func(*worker) {
 	}
 }
 
+// cycler sends one message, and then deletes what it can receive.
+func cycler(queue string) func(*worker) {
+	return func(w *worker) {
+		for w.rest(w.Pace) {
+			w.sendNow(queue, []outgoing{w.next(queue, "")})
+			got, _ := w.receive(queue, 5*time.Second, "")
+			w.remove(got)
+		}
+	}
+}
+
 // receive receives up to ten messages, with an attempt id unless that is empty,
 // and reports whether it was answered.
 func (w *worker) receive(queue string, hidden time.Duration, attempt string) ([]holding, bool) {

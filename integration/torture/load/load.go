@@ -24,6 +24,8 @@ type Load struct {
 	Look func(action string, a *wire.Answer)
 	// Large is how many clients send messages of 1 MiB, and as many receive them.
 	Large int
+	// Busy is how many more clients share one queue, and so share their commits.
+	Busy int
 	// Round, when set, is in every key, so that loads that follow each other on
 	// one server have no key in common.
 	Round int
@@ -91,6 +93,9 @@ func (l *Load) Start(ctx context.Context) {
 	all := append(clients(), topicClients()...)
 	for range l.Large {
 		all = append(all, largeSender, consumer(large, orderly))
+	}
+	for range l.Busy {
+		all = append(all, cycler(busy))
 	}
 	if l.secrets != nil {
 		all = append(all, hugeClients()...)

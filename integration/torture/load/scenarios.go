@@ -30,6 +30,7 @@ const (
 	tagged     = "tagged"
 	brief      = "brief"
 	large      = "large"
+	busy       = "busy"
 )
 
 // mostLarge is how many messages of 1 MiB are there before their senders rest.
@@ -52,7 +53,7 @@ func queues() map[string]history.Queue {
 		round: {DeadLetters: dead(round), MaxReceives: 1}, dead(round): {MovesTo: round},
 		drainOwner: {DeadLetters: drain, MaxReceives: 1}, drain: {MovesTo: drained}, drained: {},
 		settings: {}, tagged: {}, attempts: {FIFO: true}, byContent: {FIFO: true}, brief: {Retention: time.Minute},
-		large: {},
+		large: {}, busy: {},
 	}
 	for queue, s := range subscribers {
 		all[queue] = history.Queue{FIFO: strings.HasSuffix(queue, ".fifo"), Topic: s.topic}
