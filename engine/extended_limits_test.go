@@ -78,6 +78,18 @@ func TestOnlyAStandardQueueMayAskForPartitions(t *testing.T) {
 	}
 }
 
+func TestFIFOQueueIsNotCreatedWithPartitions(t *testing.T) {
+	t.Parallel()
+	inBubble(t, engine.Options{}, func(t *testing.T, b *bubble) {
+		name := engine.QueueName{Namespace: b.queue.Namespace, Name: "orders.fifo"}
+		tags := map[string]string{engine.TagPartitions: "4"}
+		_, err := b.CreateQueue(t.Context(), who, engine.CreateQueueParams{Name: name, Kind: engine.FIFO, Tags: tags})
+		if !engine.HasCode(err, engine.InvalidLimit) {
+			t.Errorf("got %v, want InvalidLimit", err)
+		}
+	})
+}
+
 func TestMisspelledLimitTagIsRefused(t *testing.T) {
 	t.Parallel()
 	for key, want := range map[string]bool{"queues:maxsize": true, "Queues:Max_Delay": true, "queues/dedupWindow": true, "queues:owner": false, "max-size": false} {

@@ -19,7 +19,7 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueuePa
 	case ErrorCode(err) != QueueNotFound, p.Name.Hidden():
 		return CreateQueueResult{}, err
 	}
-	if err := (&Queue{Settings: p.Settings, Tags: p.Tags}).CheckLimits(nil); err != nil {
+	if err := (&Queue{Kind: p.Kind, Settings: p.Settings, Tags: p.Tags}).CheckLimits(nil); err != nil {
 		return CreateQueueResult{}, err
 	}
 	if r := p.Settings.Redrive; r != nil && r.Target != p.Name {
