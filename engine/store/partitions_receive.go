@@ -20,10 +20,12 @@ type snapshots struct {
 	begun atomic.Int64
 	last  *snapshot
 
-	// mu guards receiving, and the promises of each snapshot.
+	// mu guards receiving, chosen, and the promises of each snapshot.
 	mu sync.Mutex
 	// receiving counts this node's receives that wait for each partition.
 	receiving [engine.MaxPartitions]int
+	// chosen is the partition that a receive of this node has asked last.
+	chosen int
 }
 
 // snapshot is the result of one read.
@@ -32,6 +34,8 @@ type snapshot struct {
 	read int64
 	now  rules.Time
 	err  error
+	// mayHaveNoisyGroup is true if that holds for any partition.
+	mayHaveNoisyGroup bool
 	// promised counts the messages of each partition that receives have set out to take.
 	promised [engine.MaxPartitions]int64
 }
@@ -55,6 +59,7 @@ func (ps partitions) snapshot(ctx context.Context, e *Entry) (*snapshot, error) 
 			return err
 		})
 		shot.now = s.driver.Now().Now
+		shot.mayHaveNoisyGroup = slices.ContainsFunc(shot.partitions, func(p QueueState) bool { return p.State.MayHaveNoisyGroup() })
 		all.last = shot
 	}
 	return all.last, all.last.err
@@ -151,19 +156,18 @@ func (r *spreadReceive) receiveFrom(ctx context.Context, s *Store, index int) (e
 func (r *spreadReceive) wanted() int { return r.params.Max - len(r.result.Messages) }
 
 // begin chooses the next partition: the one for which the fewest receives wait, so that all
-// work side by side, and of those the one with the oldest visible message.
+// work side by side, and of those the one with the lowest rank.
 func (r *spreadReceive) begin() (index int, found bool) {
 	r.shared.mu.Lock()
 	defer r.shared.mu.Unlock()
 	waiting := &r.shared.receiving
-	partitions := r.snapshot.partitions
-	for i, p := range partitions {
+	for i, p := range r.snapshot.partitions {
 		messages, _ := p.State.Receivable(r.snapshot.now)
 		if r.tried[i] || messages <= r.snapshot.promised[i] {
 			continue
 		}
-		older := p.State.Head(r.snapshot.now) < partitions[index].State.Head(r.snapshot.now)
-		if !found || waiting[i] < waiting[index] || waiting[i] == waiting[index] && older {
+		comesFirst := r.rank(i) < r.rank(index)
+		if !found || waiting[i] < waiting[index] || waiting[i] == waiting[index] && comesFirst {
 			index = i
 			found = true
 		}
@@ -172,11 +176,21 @@ func (r *spreadReceive) begin() (index int, found bool) {
 		return 0, false
 	}
 	r.tried[index] = true
+	r.shared.chosen = index
 	waiting[index]++
 	if r.hides() {
 		r.snapshot.promised[index] += int64(r.wanted())
 	}
 	return index, true
+}
+
+// rank puts the partition with the oldest visible message first. While a group may be noisy they
+// take turns instead, or its old backlog would hold up the quiet groups of the other partitions.
+func (r *spreadReceive) rank(index int) int64 {
+	if r.snapshot.mayHaveNoisyGroup {
+		return int64((index + engine.MaxPartitions - r.shared.chosen - 1) % engine.MaxPartitions)
+	}
+	return int64(r.snapshot.partitions[index].State.Head(r.snapshot.now))
 }
 
 // hides reports whether other receives will miss the messages that this one takes.

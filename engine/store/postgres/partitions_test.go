@@ -97,6 +97,32 @@ func TestPartitionsTakeTurnsByAge(t *testing.T) {
 	}
 }
 
+// The backlog is older than all that the new partitions have.
+func TestNoisyBacklogHoldsUpNoOtherPartition(t *testing.T) {
+	t.Parallel()
+	p := startPeer(t, peerOptions(t))
+	q := p.create("q")
+	send := func(group string, count int) {
+		m := engine.NewMessage{Message: engine.Message{Body: group, Group: group}}
+		_, err := p.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: slices.Repeat([]engine.NewMessage{m}, count)})
+		p.check(err)
+	}
+	const inFlight = 30
+	const backlog = 10
+	const partitions = 3
+	send("noisy", inFlight+backlog)
+	_, err := p.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: inFlight})
+	p.check(err)
+	p.raise(q, partitions)
+	for range partitions {
+		send("quiet", 1)
+	}
+	got := p.takeAll(q)
+	if len(got) != backlog+partitions || slices.Contains(got[partitions:], "quiet") {
+		t.Errorf("received %v, want the quiet ones first", got)
+	}
+}
+
 // Under a clock that stands still, only the barrier tells the second node of the first one's ids.
 func TestPartitionsTakeNoLowerIDAfterABarrier(t *testing.T) {
 	t.Parallel()

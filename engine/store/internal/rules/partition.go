@@ -103,6 +103,11 @@ func (s *State) Receivable(now Time) (messages int64, nextDue Time) {
 	return s.visible(), Time(hidden.Floor)
 }
 
+// MayHaveNoisyGroup reports whether groups have visible messages, and enough are in flight for one to be noisy.
+func (s *State) MayHaveNoisyGroup() bool {
+	return s.Lists[LineList].Size > 0 && s.Count[InFlight] >= noisyInFlight
+}
+
 // Head returns a low estimate of the id that a receive would get first; [Never] if it would get a
 // message that has returned too often, or none.
 func (s *State) Head(now Time) ID {
