@@ -3,8 +3,10 @@
 package postgres
 
 import (
+	"errors"
 	"fmt"
 	"runtime"
+	"sync"
 	"testing"
 	"time"
 
@@ -84,4 +86,29 @@ func TestLockHolderIsNamed(t *testing.T) {
 	if holder := b.Status().LockHolder; holder != nil {
 		t.Errorf("%v is still reported", holder)
 	}
+}
+
+func TestLockWaitsLeaveTheSharedConnectionsFree(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	other := b.create("other")
+	locked := b.create("locked")
+	transact := func(q *store.Entry) error {
+		return b.driver.store.Transact(t.Context(), []rules.Number{q.Number}, func(*store.Transaction) error { return nil })
+	}
+	b.sql.do("select pg_advisory_lock($1)", b.driver.lockKey(locked.Number))
+	var waiters sync.WaitGroup
+	errs := make([]error, sharedConnections)
+	for i := range errs {
+		waiters.Go(func() { errs[i] = transact(locked) })
+	}
+	// Each begins with a short wait, which is another statement.
+	b.awaitRows(len(errs), "pg_stat_activity where pg_backend_pid() = any(pg_blocking_pids(pid)) and query = '"+lockQueueSQL+"'")
+
+	if err := transact(other); err != nil {
+		t.Errorf("a transaction on another queue has failed: %v", err)
+	}
+	b.sql.do("select pg_advisory_unlock_all()")
+	waiters.Wait()
+	b.ok(errors.Join(errs...))
 }

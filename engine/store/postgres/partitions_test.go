@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -130,6 +131,53 @@ func TestLockedPartitionHoldsUpNoClaimedMessage(t *testing.T) {
 	if took := time.Since(start); took >= store.LockTimeout {
 		t.Errorf("the receive took %v", took)
 	}
+}
+
+// Other receives may have left the partition's messages to the one that has failed, and wait now.
+func TestFailedReceiveFromAPartitionWakesAnother(t *testing.T) {
+	t.Parallel()
+	var woken atomic.Int64
+	o := peerOptions(t)
+	o.MinPartitions = 2
+	o.Report = func(reports []engine.Report) {
+		for _, r := range reports {
+			woken.Add(int64(r.Ready))
+		}
+	}
+	b := openBackstage(t, o)
+	q := b.create("q")
+	b.ok(errors.Join(sendOne(t, b, q), sendOne(t, b, q))) // the second goes to the first partition
+	b.sql.do("select pg_advisory_lock($1)", b.driver.lockKey(q.Number))
+
+	before := woken.Load()
+	r, err := b.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 10})
+	b.ok(err)
+	if len(r.Messages) != 1 || !r.More {
+		t.Errorf("got %d messages and More %t, want the one of the free partition, and more", len(r.Messages), r.More)
+	}
+	if woken.Load() == before {
+		t.Error("no receive was woken")
+	}
+}
+
+// More makes the engine wake the next receive that waits.
+func TestReceiveSaysMoreAfterAnUnheardRaise(t *testing.T) {
+	t.Parallel()
+	o := peerOptions(t)
+	o.NoListen = true // or the raise would wait for the deaf node
+	sender := startPeer(t, o)
+	q := sender.create("q")
+	deaf := startPeer(t, o)
+	deaf.silence()
+	sender.raise(q, 2)
+	sender.check(errors.Join(sender.trySend(q, "m"), sender.trySend(q, "m"))) // one to each partition
+
+	r, err := deaf.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 10})
+	deaf.check(err)
+	if len(r.Messages) != 1 || !r.More {
+		t.Errorf("got %d messages and More %t, want the one of the first partition, and more", len(r.Messages), r.More)
+	}
+	deaf.takeOnly(q, "m")
 }
 
 // In each case one node raises and sends, while another does something else to the queue.
