@@ -245,4 +245,7 @@ func (s *session) printDeliveries(c *apitypes.ConsumerDetail) {
 	default:
 		s.out.Table([]terminal.Column{{Title: "At"}, {Title: "Messages", Right: true}, {Title: "Response"}, {Title: "Took", Right: true, Optional: 1}, {Title: "Effect", FreeText: true}}, rows)
 	}
+	if c.OtherNodes > 0 && !c.Elsewhere {
+		s.out.Say(terminal.Dim, "This is one of %d nodes. Workers at the others, and their deliveries, are not shown.", c.OtherNodes+1)
+	}
 }

@@ -133,6 +133,9 @@ func (s *callerView) consumerDetail(q *monitor.Queue, c monitor.Consumer) apityp
 			d.Connected = append(d.Connected, apitypes.ConsumerWorker{Client: w.Client, Address: w.Address, Busy: w.Busy, Since: stamp(w.Since)})
 		}
 	}
+	if c.Kind != consumer.KindSubscription {
+		d.OtherNodes = s.otherNodes()
+	}
 	if c.Kind == consumer.KindFunction {
 		d.Run = runLine(c.Name, c.Address, s.x.Host())
 	}

@@ -233,3 +233,13 @@ func TestConsumersComeInPages(t *testing.T) {
 		e.get(found+"&since="+rev).has("consumers.paused", 1)
 	})
 }
+
+func TestFunctionTellsOfOtherNodes(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := setup{engine: engine.Options{Nodes: func() int { return 3 }}}.start(t)
+		e.create("q")
+		e.putFunction("f", "q", endpoints{consumer.Answered}, consumer.Settings{})
+		e.get("/api/queues/q/consumers/f").has("otherNodes", 2)
+	})
+}

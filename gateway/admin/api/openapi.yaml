@@ -2292,6 +2292,7 @@ components:
         connected: {type: array, items: {$ref: '#/components/schemas/ConsumerWorker'}, description: Up to 100 workers.}
         deliveries: {type: array, items: {$ref: '#/components/schemas/Delivery'}, description: "The last 20 in this node's memory, newest first."}
         stoppedGroups: {type: array, items: {$ref: '#/components/schemas/StoppedGroup'}}
+        otherNodes: {type: integer, description: "How many other nodes serve. Their workers and deliveries are missing. Not for a subscription."}
         warning: {type: string, description: Names a setting that has no effect.}
         run: {type: string, description: "The command that starts a function's image as a worker."}
         canManage: {type: boolean, description: "The caller may pause, resume, test and change it."}

@@ -54,6 +54,8 @@ type ConsumerDetail struct {
 	Connected     []ConsumerWorker `json:"connected"`
 	Deliveries    []Delivery       `json:"deliveries"`
 	StoppedGroups []StoppedGroup   `json:"stoppedGroups"`
+	// OtherNodes counts the other nodes, whose workers and deliveries are missing. It is zero for a subscription.
+	OtherNodes int `json:"otherNodes,omitempty"`
 	// Warning names a setting that has no effect.
 	Warning string `json:"warning,omitempty"`
 	// Run is the command that starts a function's image as a worker.

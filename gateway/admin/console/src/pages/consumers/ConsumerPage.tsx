@@ -229,5 +229,11 @@ const Deliveries = ({ consumer }: { consumer: Consumer }) => (
     ) : (
       !consumer.deliveries.length && <p class="soft">None yet. Each batch shows up here with its response.</p>
     )}
+    {!!consumer.otherNodes && !consumer.elsewhere && (
+      <p class="soft above-1">
+        This is one of {consumer.otherNodes + 1} nodes. Workers at the others, and their deliveries, are not
+        shown.
+      </p>
+    )}
   </section>
 )
