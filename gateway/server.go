@@ -67,6 +67,9 @@ type Options struct {
 	// Busy, if set, reports whether a payload of this size would now be rejected for
 	// overload. Large bodies are then rejected unread. It must not block.
 	Busy func(bytes int64) bool
+	// LockWait is how long a sound store may keep a request waiting for a lock; zero for a store
+	// without locks. [Server.Stuck] allows that much more.
+	LockWait time.Duration
 	// Nodes share the rate of each access key: by RateShares, or equally if that is nil.
 	Nodes      engine.NodeCount
 	RateShares *engine.RateShares

@@ -38,20 +38,19 @@ func (w *work) leave(now time.Duration) {
 	w.count.Add(-1)
 }
 
-// stuck returns the number of requests being worked on and the time without progress.
-// ok is true if they are stuck.
-func (w *work) stuck() (requests int64, silent time.Duration, ok bool) {
+// progress returns the number of requests being worked on and the time without progress.
+func (w *work) progress() (requests int64, silent time.Duration) {
 	requests = w.count.Load()
 	silent = w.now() - time.Duration(max(w.rose.Load(), w.ended.Load()))
-	return requests, silent, requests > 0 && silent >= stuckAfter
+	return requests, silent
 }
 
 // Stuck returns an error for operators if requests have been in progress for three
-// seconds and none has finished. Requests waiting for messages or for their client do
-// not count.
+// seconds beyond [Options.LockWait] and none has finished. Requests waiting for messages
+// or for their client do not count.
 func (s *Server) Stuck() error {
-	requests, silent, ok := s.work.stuck()
-	if !ok {
+	requests, silent := s.work.progress()
+	if requests == 0 || silent < stuckAfter+s.o.LockWait {
 		return nil
 	}
 	return fmt.Errorf("requests are stuck: none has ended for %s, and %d are being worked on; the disk may hang, or the machine may be overloaded",

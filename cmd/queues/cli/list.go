@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/engine/monitor/diagnose"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -123,6 +124,7 @@ func (c *listCommand) fetch(ctx context.Context, s *session, limit int) (queueLi
 
 func (l *queueList) heading() string {
 	n := l.Summary
+	callsFail := l.Trouble != nil && (l.Trouble.Code == diagnose.Store || l.Trouble.Code == diagnose.QueueLocked)
 	switch {
 	case n.NeedYou > 0 && n.TopicsNeedYou > 0:
 		return count(n.NeedYou, "queue", "queues") + " and " + count(n.TopicsNeedYou, "topic", "topics") + " need you"
@@ -130,6 +132,8 @@ func (l *queueList) heading() string {
 		return count(n.TopicsNeedYou, "topic needs you", "topics need you")
 	case n.NeedYou > 0:
 		return count(n.NeedYou, "queue needs you", "queues need you")
+	case callsFail:
+		return "The store needs you"
 	case n.All == 0:
 		return "No queues yet"
 	default:

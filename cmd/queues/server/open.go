@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"time"
 
 	"queues/engine"
 	"queues/engine/recent"
+	enginestore "queues/engine/store"
 	"queues/engine/triage"
 	"queues/gateway"
 	"queues/gateway/requestlog"
@@ -131,6 +133,10 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 	if s.bench != nil && c.SkipTime {
 		api = s.bench.skipTime(api, s.store, s.log)
 	}
+	var lockWait time.Duration
+	if c.Database.Given() {
+		lockWait = enginestore.LockTimeout
+	}
 	s.gateway = gateway.New(gateway.Options{
 		API:            api,
 		Log:            s.log,
@@ -148,6 +154,7 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 		RequireTLS:     c.RequireTLS,
 		Drain:          s.drain,
 		Busy:           s.store.Busy,
+		LockWait:       lockWait,
 		Nodes:          s.nodes,
 		RateShares:     &s.rateShares,
 		Limits:         gateway.Limits{MaxBody: int64(c.MaxBody), MaxMemory: int64(c.MaxMemory), MaxConnections: c.MaxConnections},

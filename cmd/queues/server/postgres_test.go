@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
+
 	"queues/engine"
 	"queues/engine/consumer/subscription"
 	"queues/engine/store/postgres/pgtest"
@@ -127,6 +129,33 @@ func TestPostgresDamagedQueueHidesNoOther(t *testing.T) {
 	r.wantPage(t, "/api/queues", http.StatusOK, `"code":"damaged"`)
 	r.wantPage(t, "/metrics", http.StatusOK, `queues_messages_visible{account="000000000000",queue="good",region="us-east-1"} 1`)
 	wantExit(t, exitFailed, "the others are sound: delete the queues below", d.args("check")...)
+}
+
+// A balancer would end the requests to all other queues of a node that is not ready.
+func TestPostgresNodeStaysReadyBesideALockedQueue(t *testing.T) {
+	t.Parallel()
+	d := Database{Store: pgtest.URL(t), StoreSchema: pgtest.Schema(t)}
+	r := run(t, nodeOf(d))
+	r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, http.StatusOK, "jobs")
+	stranger, err := pgx.Connect(t.Context(), d.Store)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stranger.Close(context.Background())
+	lock := fmt.Sprintf("select pg_advisory_lock(('%s'::regnamespace::oid::bigint << 32) + number) from %[1]s.queue where name = 'jobs'", d.StoreSchema)
+	if _, err := stranger.Exec(t.Context(), lock); err != nil {
+		t.Fatal(err)
+	}
+
+	sending, sent := context.WithCancel(t.Context())
+	go func() {
+		defer sent()
+		r.want(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"hello"}`, http.StatusServiceUnavailable, "Retry later")
+	}()
+	for probe := time.Tick(250 * time.Millisecond); sending.Err() == nil; <-probe {
+		r.wantPage(t, "/health/ready", http.StatusOK, "ok")
+	}
+	wantExit(t, exitOK, "The store needs you", "ls", "--table", "--admin", r.AdminAddr())
 }
 
 func TestPostgresComesLateAndGoes(t *testing.T) {

@@ -25,7 +25,7 @@ const ORDERS = {
 const TABS = { need_you: 'Need you', fifo: 'FIFO', on_hold: 'On hold', idle: 'Idle' }
 const NONE = { need_you: 'needs you', fifo: 'is a FIFO queue', on_hold: 'is on hold', idle: 'is idle' }
 
-function answer({ main, needYou, onHold, topicsNeedYou = 0 }: Schema['Summary']) {
+function answer({ main, needYou, onHold, topicsNeedYou = 0 }: Schema['Summary'], trouble?: Schema['Notice']) {
   const troubled = needYou + topicsNeedYou
   if (troubled) {
     const who = [needYou && count(needYou, 'queue'), topicsNeedYou && count(topicsNeedYou, 'topic')]
@@ -36,6 +36,8 @@ function answer({ main, needYou, onHold, topicsNeedYou = 0 }: Schema['Summary'])
       about: others > 0 && `${count(others, `${other} is`, `${other}s are`)} well.`,
     }
   }
+  const callsFail = trouble?.code === 'store' || trouble?.code === 'queue_locked'
+  if (callsFail) return { title: 'The store needs you' }
   return { title: 'No queue needs you', about: onHold > 0 && `${count(onHold, 'is', 'are')} on hold.` }
 }
 
@@ -72,7 +74,7 @@ export function OverviewPage({ server }: { server?: Schema['Server'] }) {
 
   return (
     <div class={unfolded ? '' : 'folded'}>
-      <Head {...answer(summary)}>
+      <Head {...answer(summary, data.trouble)}>
         {can.send && <button onClick={openSend}>Send a message</button>}
         {can.create && <button onClick={openNewQueue}>New queue</button>}
       </Head>
