@@ -116,8 +116,13 @@ func TestAnAnswerThatRestsOnAnEarlierCommitWaitsForTheStandby(t *testing.T) {
 		call func(*queue)
 		want bool
 	}{
-		"a duplicate":        {func(q *queue) { q.sendAll(message("a", "id")) }, true},
-		"a message is gone":  {func(q *queue) { q.acknowledgeWith(engine.AcknowledgeParams{Refs: []engine.Ref{q.refWith(9, 9)}}) }, true},
+		"a duplicate":       {func(q *queue) { q.sendAll(message("a", "id")) }, true},
+		"a message is gone": {func(q *queue) { q.acknowledgeWith(engine.AcknowledgeParams{Refs: []engine.Ref{q.refWith(9, 9)}}) }, true},
+		"a change is refused": {func(q *queue) {
+			q.do(func(r *rules.Queue) {
+				r.ChangeVisibility(&engine.ChangeVisibilityParams{Changes: []engine.Change{{Ref: q.refWith(9, 9)}}})
+			})
+		}, true},
 		"an edit finds none": {func(q *queue) { q.edit(engine.EditRemove, 9, nil) }, true},
 		"an empty receive":   {func(q *queue) { q.receiveWith(engine.ReceiveParams{Max: 1, AttemptID: "other"}) }, false},
 		"a count":            {func(q *queue) { q.measure() }, false},

@@ -28,6 +28,7 @@ func (q *Queue) ChangeVisibility(p *engine.ChangeVisibilityParams) []error {
 		results[i] = rs.changeVisibility(c, p.MaxTotal)
 	}
 	line{q}.update()
+	q.confirm = true
 	return results
 }
 
