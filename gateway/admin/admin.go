@@ -48,6 +48,8 @@ type Options struct {
 	Tokens     func(token string) (*gateway.Identity, error)
 	MayOperate func(context.Context, *gateway.Identity, engine.RequestInfo) error
 	Sessions   Sessions
+	// MayReadMetrics is MayOperate for /metrics.
+	MayReadMetrics func(context.Context, *gateway.Identity, engine.RequestInfo) error
 	// Endpoint returns the SQS endpoint for a caller who used that Host. It is required.
 	Endpoint func(host string) string
 	// Counts, if set, returns the API port's counts. The admin port adds those of the process.
@@ -56,7 +58,7 @@ type Options struct {
 	Policy func(ctx context.Context, arn string) (QueuePolicy, error)
 	// Backup, if set, makes a copy of the data.
 	Backup func(context.Context) (Copy, error)
-	// API serves /api/, and Metrics /metrics, to operators. Either may be nil.
+	// API serves /api/, and Metrics /metrics. Either may be nil.
 	API     *api.API
 	Metrics http.Handler
 	// Bench serves /test/. It is nil except under "queues dev".
@@ -69,6 +71,9 @@ type Options struct {
 	Connections int
 	// Audit logs changes made through the API, reads of bodies and backups. It defaults to Log.
 	Audit *slog.Logger
+	// Strict gives callers on this machine no more than others: but for health checks, they need
+	// a token and TLS. It also sets the gateway's ProxiesNeedTLS.
+	Strict bool
 	// Certificate, RequireTLS and TrustedProxies are those of the gateway.
 	Certificate    gateway.Certificate
 	RequireTLS     bool
@@ -102,6 +107,7 @@ func New(o Options) *gateway.Server {
 	return gateway.New(gateway.Options{
 		Log: o.Log, Limits: limits, APIChecksOrigin: true, Tokens: o.Tokens, Sessions: o.Sessions.Find,
 		Certificate: o.Certificate, RequireTLS: o.RequireTLS, TrustedProxies: o.TrustedProxies, Audit: o.Audit, Drain: o.drain,
+		ProxiesNeedTLS: o.Strict,
 		API: gateway.Choice(func(x *gateway.Exchange) gateway.API {
 			// Probes and the console ask all the time. Denials, failures, changes and reads of
 			// bodies put themselves into the log.
@@ -212,11 +218,11 @@ func (p *port) Serve(x *gateway.Exchange) {
 func (p *port) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	_, hasToken := x.Token() // the server has not read it, so its owner would count as nobody
 	switch {
-	case isAPI(x.Request.URL.Path) && (r.Reason != gateway.TLSRequired || hasToken):
+	case isAPI(x.Request.URL.Path) && (r.Reason != gateway.TLSRequired || hasToken || p.o.Strict):
 		api.Reject(x, jsonapi.Rejected(r))
 		return
 	case r.Reason == gateway.Stopping, r.Reason == gateway.UnknownKey && isHealth(x.Request),
-		r.Reason == gateway.TLSRequired && (isHealth(x.Request) || isLocal(x.Request)):
+		r.Reason == gateway.TLSRequired && (isHealth(x.Request) || isLocal(x.Request) && !p.o.Strict):
 		p.Serve(x)
 		return
 	case r.Reason == gateway.UnknownKey:

@@ -19,13 +19,18 @@ func operatorOf(r *http.Request) string {
 // isHealth reports whether r is a health check, which anyone may make.
 func isHealth(r *http.Request) bool { return r.URL.Path == livePath || r.URL.Path == readyPath }
 
-// authorize admits callers with an operator's token, and applies admit to those without
+// authorize admits callers whose token allows the path, and applies admit to those without
 // a token. It returns the request to serve, or a handler that rejects it.
 func (p *port) authorize(x *gateway.Exchange) (*http.Request, http.Handler) {
 	r := x.Request
 	id := x.Caller.Identity()
 	switch {
 	case isHealth(r):
+		return r, nil
+	case id != nil && r.URL.Path == "/metrics":
+		if err := p.o.MayReadMetrics(r.Context(), id, x.Info()); err != nil {
+			return r, reply(http.StatusForbidden, status{"error", "the token's owner may not read metrics: that needs the role metrics, or queue:ReadMetrics by that name"})
+		}
 		return r, nil
 	case id != nil:
 		if err := p.o.MayOperate(r.Context(), id, x.Info()); err != nil {
@@ -51,6 +56,8 @@ func (p *port) admit(x *gateway.Exchange) (code int, reason string) {
 	case x.Caller.Identity() != nil:
 	case !p.isOwnHost(r.Host) && (p.o.Tokens == nil || !api.Owns(r.URL.Path)): // else the console asks to sign in
 		return http.StatusForbidden, "the Host of the request is not a name of this server: use its address, or name it with --admin-host"
+	case p.o.Strict:
+		return http.StatusUnauthorized, "with --strict, every caller needs a token: make one with \"queues keys new --token\" and send it as \"Authorization: Bearer TOKEN\""
 	case p.o.Tokens != nil && !isLocal(r):
 		return http.StatusUnauthorized, "callers on other machines need a token: make one with \"queues keys new --token\" and send it as \"Authorization: Bearer TOKEN\""
 	case !p.isOwnHost(r.Host):
