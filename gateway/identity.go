@@ -22,6 +22,11 @@ const anonymous = "anonymous"
 type Identity struct {
 	// Account has 12 digits. ID is stable across key changes. ARN names the principal.
 	Account, ID, ARN string
+	// KeyID is the ID of the key, token or session. Subject is who the OpenID Connect provider says it is, if one does.
+	KeyID, Subject string
+	// Role is the ARN of an assumed role, and Issued is when its session began. Both are zero for others.
+	Role   string
+	Issued time.Time
 	// Principal is passed to the engine's authorizer.
 	Principal any
 	// Rate limits the requests that the access key signs.
@@ -45,7 +50,7 @@ func (s *Server) readToken(x *Exchange) *Rejection {
 	if err != nil {
 		return &Rejection{Reason: UnknownKey, Status: http.StatusUnauthorized, Text: "The token is not accepted: " + err.Error() + "."}
 	}
-	x.identify(id)
+	x.Identify(id)
 	return nil
 }
 
@@ -80,8 +85,8 @@ func (x *Exchange) Reidentify() bool {
 	return x.s.readToken(x) == nil && x.Caller.proof != before
 }
 
-// identify makes the owner of a token or a session the caller.
-func (x *Exchange) identify(id *Identity) {
+// Identify makes the owner of a token or a session the caller.
+func (x *Exchange) Identify(id *Identity) {
 	x.Caller = Caller{Account: id.Account, Region: x.s.o.Region, Principal: id.ID, Signed: true, proof: &proof{identity: id}}
 }
 
@@ -126,7 +131,7 @@ func (x *Exchange) verify(body []byte) *Rejection {
 	p.identity = id
 	x.s.unverified.release(x.reservation)
 	x.Caller = Caller{Account: id.Account, Region: claim.Region, Principal: id.ID, Signed: true, proof: p}
-	return x.s.throttle(claim.KeyID, id.Rate)
+	return x.s.throttle(cmp.Or(id.Role, claim.KeyID), id.Rate) // a role gets a new key for the asking
 }
 
 // throttle counts a request against a key's rate. Verify the signature first: key ids
@@ -215,6 +220,12 @@ func (i *requestInfo) Value(key string) (string, bool) {
 			return "true", true
 		}
 		return "false", true
+	case "aws:TokenIssueTime":
+		id := i.Caller.Identity()
+		if id == nil || id.Issued.IsZero() {
+			return "", false
+		}
+		return id.Issued.UTC().Format(time.RFC3339), true
 	case "aws:UserAgent":
 		header = "User-Agent"
 	case "aws:Referer":

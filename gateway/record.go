@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"strings"
 
 	"queues/engine"
@@ -34,7 +35,8 @@ func (x *Exchange) traced() *requestlog.Trace {
 		Name: c.key, ID: c.Principal, Address: x.s.remote(x.Request), Namespace: engine.Namespace{Account: c.Account, Region: c.Region},
 	}
 	if id := c.Identity(); id != nil {
-		who.Name = id.ARN[max(strings.LastIndexByte(id.ARN, '/'), strings.LastIndexByte(id.ARN, ':'))+1:]
+		arn := cmp.Or(id.Role, id.ARN) // SDKs name a session by the time
+		who.Name = arn[max(strings.LastIndexByte(arn, '/'), strings.LastIndexByte(arn, ':'))+1:]
 	} else if len(c.key) > maxUnknownKey {
 		who.Name = c.Principal
 	}

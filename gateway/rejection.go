@@ -3,6 +3,7 @@ package gateway
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"queues/gateway/requestlog"
@@ -114,8 +115,12 @@ func longURL(limit int) *Rejection {
 	return &Rejection{Reason: LongURL, Status: http.StatusRequestURITooLong, Text: fmt.Sprintf("The URL must be shorter than %d bytes; send the parameters by POST.", limit+1)}
 }
 
-// overRate rejects a request over its key's rate limit.
+// overRate rejects a request over the rate limit of its key, or of its role if key is an ARN.
 func overRate(key string, limit int, sharing string, wait time.Duration) *Rejection {
+	kind := "access key"
+	if strings.HasPrefix(key, "arn:") {
+		kind = "role"
+	}
 	return &Rejection{Reason: Busy, Status: http.StatusTooManyRequests, RetryAfter: wait, Text: fmt.Sprintf(
-		"The access key %s is over its limit of %d requests a second%s. Wait a short while and then retry the operation.", key, limit, sharing)}
+		"The %s %s is over its limit of %d requests a second%s. Wait a short while and then retry the operation.", kind, key, limit, sharing)}
 }

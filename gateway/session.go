@@ -19,6 +19,9 @@ func (x *Exchange) SessionCookie(value string) *http.Cookie {
 	return &http.Cookie{Name: name, Value: value, HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: x.peer.scheme == "https"}
 }
 
+// SetCookie adds a cookie to the response.
+func (x *Exchange) SetCookie(c *http.Cookie) { http.SetCookie(x.w, c) }
+
 // readSession identifies the caller by a session cookie. A cookie that is not valid
 // counts as none: its owner cannot see or remove it, and must be able to sign in again.
 func (s *Server) readSession(x *Exchange) *Rejection {
@@ -34,7 +37,7 @@ func (s *Server) readSession(x *Exchange) *Rejection {
 		if !x.isFromOwnPage() {
 			return crossSiteSession
 		}
-		x.identify(id)
+		x.Identify(id)
 		break
 	}
 	return nil

@@ -18,7 +18,7 @@
 //
 // A member of an input or output is a *string, *int32, *int64, *bool or []byte, a slice of
 // strings, blobs or structs, or a map from strings to strings or to [MessageAttributeValue].
-// Its tags are:
+// Only in an output may it be a pointer to a struct. Its tags are:
 //
 //	json:"Name"             its name in AWS's model; required
 //	query:"Item"            its name in Query and XML, if that differs

@@ -42,7 +42,7 @@ func isAbsent(s *shape, v reflect.Value) bool {
 func appendJSONValue(b []byte, s *shape, v reflect.Value) []byte {
 	switch s.kind {
 	case kindStruct:
-		return appendJSONStruct(b, s, v)
+		return appendJSONStruct(b, s, reflect.Indirect(v))
 	case kindList:
 		b = append(b, '[')
 		for i := range v.Len() {

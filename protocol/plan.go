@@ -130,8 +130,8 @@ func (m *Model) fieldOf(index int, sf reflect.StructField) field {
 		}
 	}
 	switch {
-	case f.shape.kind == kindStruct:
-		panic("protocol: the struct " + sf.Name + " is not in a list or map")
+	case sf.Type.Kind() == reflect.Struct:
+		panic("protocol: the struct " + sf.Name + " is not in a list or map, or behind a pointer")
 	case f.shape.kind == kindList && !m.Flattened:
 		f.item = cmp.Or(sf.Tag.Get("item"), "member")
 	case f.shape.kind == kindMap && !m.Flattened:

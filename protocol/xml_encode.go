@@ -45,7 +45,7 @@ func appendXMLStruct(b []byte, s *shape, v reflect.Value) []byte {
 func appendXMLValue(b []byte, s *shape, v reflect.Value) []byte {
 	switch s.kind {
 	case kindStruct:
-		return appendXMLStruct(b, s, v)
+		return appendXMLStruct(b, s, reflect.Indirect(v))
 	case kindString:
 		return appendXMLText(b, reflect.Indirect(v).String())
 	case kindBlob:

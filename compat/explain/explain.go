@@ -5,6 +5,7 @@ package explain
 import (
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -40,8 +41,8 @@ func (q Question) Request(known []*keyring.Principal, at time.Time) (*policy.Req
 	maps.Copy(values, q.With)
 	r := &policy.Request{Actions: actions, Resource: policy.Resource{Service: service}, Time: at, Values: values}
 	for _, p := range known {
-		if q.Who == p.Name() || q.Who == p.Who.ID || q.Who == p.Who.ARN {
-			r.Principal = p.Who
+		if who, ok := named(p, q.Who); ok {
+			r.Principal = who
 			r.Identity = p.Policies
 			return r, nil
 		}
@@ -51,6 +52,20 @@ func (q Question) Request(known []*keyring.Principal, at time.Time) (*policy.Req
 		return nil, fmt.Errorf("the file of the keys has no principal %.200q, and it is not an ARN: \"queues keys list\" shows them", q.Who)
 	}
 	return r, nil
+}
+
+// named returns p as policies see it, if text names it. The bare name of a principal that has
+// only trust means its role.
+func named(p *keyring.Principal, text string) (policy.Principal, bool) {
+	isName := text == p.Name() || text == p.Who.ID
+	isOnlyRole := len(p.Trust) > 0 && len(p.Keys)+len(p.Tokens) == 0
+	if text == p.RoleARN() || isName && isOnlyRole {
+		return p.AsRole("explain"), true
+	}
+	if session := p.AsRole(path.Base(text)); text == session.ARN {
+		return session, true
+	}
+	return p.Who, isName || text == p.Who.ARN
 }
 
 // actionsOf returns the permissions that an action takes, and the service of its resource.

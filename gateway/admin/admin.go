@@ -26,6 +26,7 @@ import (
 	"queues/gateway/admin/testbench"
 	"queues/gateway/awsapi"
 	"queues/gateway/internal/jsonapi"
+	"queues/gateway/openid"
 )
 
 // Options configure the port. Health and Log are required.
@@ -48,6 +49,8 @@ type Options struct {
 	Tokens     func(token string) (*gateway.Identity, error)
 	MayOperate func(context.Context, *gateway.Identity, engine.RequestInfo) error
 	Sessions   Sessions
+	// OpenID signs people in through a provider; nil on a server without tokens.
+	OpenID *openid.Service
 	// Endpoint returns the SQS endpoint for a caller who used that Host. It is required.
 	Endpoint func(host string) string
 	// Counts, if set, returns the API port's counts. The admin port adds those of the process.
@@ -124,6 +127,8 @@ func actionOf(path string) string {
 	switch {
 	case path == sessionPath:
 		return "signIn"
+	case isSignInStep(path):
+		return signInSteps[path].action
 	case path == BackupPath, path == "/metrics", path == "/counts":
 		return path[1:]
 	case api.Owns(path):
@@ -188,6 +193,9 @@ func (p *port) Serve(x *gateway.Exchange) {
 	case path == sessionPath:
 		p.session(x).ServeHTTP(x.Stream(), x.Request)
 		return
+	case isSignInStep(path):
+		p.serveSignInStep(x)
+		return
 	case p.o.API != nil && api.Owns(path):
 		p.serveAPI(x)
 		return
@@ -211,8 +219,9 @@ func (p *port) Serve(x *gateway.Exchange) {
 // where nobody can eavesdrop, and for probes, which have no certificates.
 func (p *port) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	_, hasToken := x.Token() // the server has not read it, so its owner would count as nobody
+	needsTLS := hasToken || isSignInStep(x.Request.URL.Path)
 	switch {
-	case isAPI(x.Request.URL.Path) && (r.Reason != gateway.TLSRequired || hasToken):
+	case isAPI(x.Request.URL.Path) && (r.Reason != gateway.TLSRequired || needsTLS):
 		api.Reject(x, jsonapi.Rejected(r))
 		return
 	case r.Reason == gateway.Stopping, r.Reason == gateway.UnknownKey && isHealth(x.Request),

@@ -1,4 +1,4 @@
-// Package awsapi serves the AWS endpoints over HTTP: [SQS], [SNS], STS's GetCallerIdentity, and
+// Package awsapi serves the AWS endpoints over HTTP: [SQS], [SNS], two actions of STS, and
 // the special paths of LocalStack and ElasticMQ. A [Router] chooses among them. Package
 // protocol decodes their requests, and the packages compat and compat/topics execute them.
 // Calls of other services get an error, unless a [Forwarder] has passed them on.

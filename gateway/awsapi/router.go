@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"queues/gateway"
+	"queues/gateway/openid"
 	"queues/protocol"
 	"queues/protocol/sns"
 	"queues/protocol/sqs"
@@ -18,6 +19,8 @@ type Router struct {
 	SQS    gateway.API
 	SNS    gateway.API
 	Probes *Probes
+	// OpenID verifies web identity tokens; nil without access keys.
+	OpenID *openid.Service
 }
 
 // Choose returns the endpoint for a request. Services share the names of actions, so
@@ -31,13 +34,21 @@ func (r *Router) Choose(x *gateway.Exchange) gateway.API {
 		return otherServiceAPI(other)
 	case len(x.Request.Header["X-Amz-Target"]) > 0:
 		return r.SQS // no other service here speaks JSON
-	case isSignedFor(x.Request, sts.Service):
-		return stsAPI{}
+	case isForSTS(x):
+		return stsAPI{openID: r.OpenID}
 	case isCertificate(x.Request), isForSNS(x):
 		return r.SNS
 	default:
 		return r.SQS
 	}
+}
+
+// isForSTS reports whether a Query request is signed for STS, or is the one call of STS that needs no signature.
+func isForSTS(x *gateway.Exchange) bool {
+	if isSignedFor(x.Request, sts.Service) {
+		return true
+	}
+	return x.Request.Header.Get("Authorization") == "" && param(x, "Action") == string(sts.AssumeRoleWithWebIdentity)
 }
 
 // isForSNS reports whether a Query request is for SNS. Its signature decides, else an action that
@@ -50,20 +61,22 @@ func isForSNS(x *gateway.Exchange) bool {
 	if isSignedFor(r, sns.Service) {
 		return true
 	}
-	var form []byte
-	if hasForm(r) {
-		form, _ = x.Peek() // SQS reports a form that cannot be read
-	}
-	param := func(name string) string {
-		inURL, _ := gateway.Param([]byte(r.URL.RawQuery), name)
-		inForm, _ := gateway.Param(form, name)
-		return cmp.Or(inForm, inURL)
-	}
-	action := param("Action")
+	action := param(x, "Action")
 	if ofSQS := sqs.Service.NewInput(protocol.Operation(action)) != nil; ofSQS != sns.Has(action) {
 		return !ofSQS
 	}
-	return param("Version") == sns.Service.Version
+	return param(x, "Version") == sns.Service.Version
+}
+
+// param returns a parameter of the form, or else of the URL.
+func param(x *gateway.Exchange, name string) string {
+	var form []byte
+	if hasForm(x.Request) {
+		form, _ = x.Peek() // SQS reports a form that cannot be read
+	}
+	inURL, _ := gateway.Param([]byte(x.Request.URL.RawQuery), name)
+	inForm, _ := gateway.Param(form, name)
+	return cmp.Or(inForm, inURL)
 }
 
 func hasForm(r *http.Request) bool {

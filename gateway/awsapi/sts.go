@@ -6,17 +6,21 @@ import (
 
 	"queues/engine/arn"
 	"queues/gateway"
+	"queues/gateway/openid"
 	"queues/gateway/requestlog"
 	"queues/protocol"
 	"queues/protocol/sts"
 )
 
-// stsAPI tells callers who they are. Any valid signer may ask, regardless of policies.
-type stsAPI struct{}
+// stsAPI issues temporary credentials, and tells callers who they are. Any valid signer may ask
+// that, regardless of policies.
+type stsAPI struct {
+	openID *openid.Service
+}
 
 var stsCodec = protocol.Codec{Service: sts.Service, Format: protocol.Query}
 
-// Serve handles GetCallerIdentity.
+// Serve handles both actions.
 func (a stsAPI) Serve(x *gateway.Exchange) {
 	body, rejection := x.Body()
 	if rejection != nil {
@@ -33,6 +37,8 @@ func (a stsAPI) Serve(x *gateway.Exchange) {
 		a.fail(x, sts.Service.RejectAction(""))
 	case err != nil:
 		a.fail(x, err)
+	case call.Operation == sts.AssumeRoleWithWebIdentity:
+		a.assumeRole(x, call.Input.(*sts.AssumeRoleWithWebIdentityInput))
 	case !x.Caller.Signed:
 		a.fail(x, protocol.MissingAuthenticationToken.New("Request is missing Authentication Token"))
 	case !x.Caller.IsFor(sts.Service.Name):

@@ -24,7 +24,7 @@ func serveRouted(r *http.Request) *httptest.ResponseRecorder {
 	return w
 }
 
-// STS gets only the requests that are signed for it.
+// STS gets only the requests that are signed for it, and the one that needs no signature.
 func TestRouteToSTS(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -35,6 +35,7 @@ func TestRouteToSTS(t *testing.T) {
 		"Presigned":    {query: "X-Amz-Credential=KEY%2F20260101%2Fus-east-1%2Fsts%2Faws4_request", want: true},
 		"ForSQS":       {authorization: strings.Replace(signature, "/sts/", "/sqs/", 1)},
 		"Unsigned":     {query: "Action=GetCallerIdentity"},
+		"WebIdentity":  {query: "Action=AssumeRoleWithWebIdentity", want: true},
 		"ActionOfJSON": {target: "AmazonSQS.ListQueues", authorization: signature},
 	} {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/?"+test.query, nil)
@@ -50,7 +51,7 @@ func TestRouteToSTS(t *testing.T) {
 
 func TestSTSErrors(t *testing.T) {
 	t.Parallel()
-	const hint = " for version 2011-06-15: this server only has GetCallerIdentity."
+	const hint = " for version 2011-06-15: this server only has AssumeRoleWithWebIdentity and GetCallerIdentity."
 	for name, test := range map[string]struct{ form, code, message string }{
 		"UnknownAction": {form: "Action=AssumeRole", code: "InvalidAction", message: "Could not find operation AssumeRole" + hint},
 		"NoAction":      {code: "InvalidAction", message: "Could not find operation " + hint},

@@ -93,7 +93,10 @@ var adviceByCode = map[string]string{
 
 	// The other APIs.
 	"SignatureDoesNotMatch": checkKey,
-	"InvalidAction":         "Of STS this server answers GetCallerIdentity only.",
+	"InvalidAction":         "Of STS this server answers AssumeRoleWithWebIdentity and GetCallerIdentity only.",
+	"InvalidIdentityToken":  "The token's issuer and audience must be in the keys file. The server's log has the cause.",
+	"ExpiredTokenException": "Read the token's file again for each call, and check the clocks.",
+	"IDPCommunicationError": "The server cannot fetch the issuer's keys. Its log has the cause.",
 	"not_found":             "Check the path. SQS clients use the server's address without a path as the endpoint.",
 }
 

@@ -29,6 +29,8 @@ type Verifier struct {
 	// Key finds an access key by its id. It returns nil for one that is unknown or
 	// disabled.
 	Key func(id string) *Key
+	// SessionKey, if set, finds a temporary key that Key does not know. It may return nil.
+	SessionKey func(id, sessionToken string) *Key
 }
 
 // Claim is a request's claimed identity. Do not trust it until [Claim.Verify] returns
@@ -68,7 +70,11 @@ func (v *Verifier) Claim(r *http.Request, now time.Time) (Claim, *Error) {
 	if err := v.readScope(&c); err != nil {
 		return Claim{}, err
 	}
-	if c.Key = v.Key(c.KeyID); c.Key == nil {
+	c.Key = v.Key(c.KeyID)
+	if c.Key == nil && p.token != "" && v.SessionKey != nil {
+		c.Key = v.SessionKey(c.KeyID, p.token)
+	}
+	if c.Key == nil {
 		return Claim{}, errUnknownKey("The access key is unknown or disabled.")
 	}
 	if !wellFormed(p.signedHeaders) {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -34,6 +35,8 @@ type page struct {
 type traffic struct {
 	mu               sync.Mutex
 	requests, faults []string
+	// mayLeave is true once the tab signs in, and so visits a provider.
+	mayLeave atomic.Bool
 }
 
 func (tr *traffic) note(list *[]string, text string) {
@@ -84,6 +87,7 @@ func (p *page) watch(ctx context.Context) {
 			switch {
 			case own:
 				p.note(&p.requests, e.Request.Method+" /"+path)
+			case p.mayLeave.Load():
 			case !strings.HasPrefix(e.Request.URL, "data:"): // the browser's own icons
 				p.note(&p.faults, "a request to another host: "+e.Request.URL)
 			}

@@ -1,7 +1,7 @@
 // Package sts describes the AWS Security Token Service to package protocol. It has only
-// GetCallerIdentity, the one action that SQS clients such as Terraform call.
+// the two actions that SQS clients call: to get credentials, and to ask whose they are.
 //
-// https://docs.aws.amazon.com/STS/latest/APIReference/API_GetCallerIdentity.html
+// https://docs.aws.amazon.com/STS/latest/APIReference/API_Operations.html
 package sts
 
 import "queues/protocol"
@@ -39,11 +39,12 @@ var Service = protocol.NewService(protocol.Model{
 	Name:         "sts",
 	Version:      version,
 	XMLNamespace: "https://sts.amazonaws.com/doc/" + version + "/",
-	Errors:       []*protocol.Kind{Throttling, ValidationError},
+	Errors:       []*protocol.Kind{Throttling, ValidationError, InvalidIdentityToken, ExpiredIdentityToken, IDPCommunicationError},
 	UnknownAction: func(action string) string {
-		return "Could not find operation " + action + " for version " + version + ": this server only has GetCallerIdentity."
+		return "Could not find operation " + action + " for version " + version + ": this server only has AssumeRoleWithWebIdentity and GetCallerIdentity."
 	},
 	Operations: []protocol.Definition{
+		protocol.Define[AssumeRoleWithWebIdentityInput, AssumeRoleWithWebIdentityOutput](AssumeRoleWithWebIdentity),
 		protocol.Define[GetCallerIdentityInput, GetCallerIdentityOutput](GetCallerIdentity),
 	},
 })

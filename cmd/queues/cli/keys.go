@@ -13,7 +13,7 @@ import (
 // keysCommand is "queues keys".
 type keysCommand struct {
 	New     newKeyCommand     `cmd:"" help:"Create an access key or a token, and its principal if needed."`
-	List    listKeysCommand   `cmd:"" help:"List principals and their keys, without secrets."`
+	List    listKeysCommand   `cmd:"" help:"List principals, their keys and whom they trust, without secrets."`
 	Disable disableKeyCommand `cmd:"" help:"Disable a key or token. It can be enabled again."`
 	Enable  enableKeyCommand  `cmd:"" help:"Enable a key or token that was disabled."`
 	Remove  removeKeyCommand  `cmd:"" help:"Remove a key, a token, or a principal with all its keys."`
@@ -121,7 +121,10 @@ func (c listKeysCommand) Run(env Env) error {
 		for _, t := range p.Tokens {
 			row(p, "token", t.ID, day(t.Created), state(&t.Credential, now))
 		}
-		if len(p.Keys)+len(p.Tokens) == 0 {
+		for _, t := range p.Trust {
+			row(p, "trust", t.String(), "-", state(&keyring.Credential{Owner: p}, now))
+		}
+		if len(p.Keys)+len(p.Tokens)+len(p.Trust) == 0 {
 			row(p, "-", "-", "-", "no keys")
 		}
 	}

@@ -31,6 +31,7 @@ func (s *Server) openAdmin(proxies []netip.Prefix) {
 		RequireTLS:     s.config.RequireTLS,
 		Tokens:         s.credentials.tokens(),
 		Sessions:       s.credentials.sessions(s.store),
+		OpenID:         s.credentials.openID,
 		MayOperate:     s.credentials.mayOperate,
 		Health:         s.engine.Health,
 		Draining:       s.gateway.Draining,

@@ -11,6 +11,7 @@ import (
 	"queues/engine/auth/keyring"
 	"queues/gateway"
 	"queues/gateway/admin"
+	"queues/gateway/openid"
 	"queues/gateway/sigv4"
 )
 
@@ -67,8 +68,9 @@ func (c *credentials) signatures() *sigv4.Verifier {
 		return nil
 	}
 	return &sigv4.Verifier{
-		Services: []string{"sqs", "sns", "sts"},
-		IsRegion: gateway.IsRegion,
+		Services:   []string{"sqs", "sns", "sts"},
+		IsRegion:   gateway.IsRegion,
+		SessionKey: c.sessionKey,
 		Key: func(id string) *sigv4.Key {
 			k, err := c.keys.Key(id, time.Now())
 			// The verifier rejects a session that has ended, with AWS's own error for that.
@@ -92,6 +94,9 @@ func (c *credentials) sessions(data engine.Store) admin.Sessions {
 			return sessions.Begin(token, time.Now(), lasts)
 		},
 		Find: func(session string) (*gateway.Identity, error) {
+			if person := c.openID.Federation.FindSession(session, time.Now()); person != nil {
+				return openid.IdentityOf(person), nil
+			}
 			owner, err := sessions.Find(session, time.Now())
 			if err != nil {
 				return nil, err

@@ -13,6 +13,7 @@ import (
 	"queues/engine/store/encryption"
 	"queues/gateway"
 	"queues/gateway/certificate"
+	"queues/gateway/openid"
 )
 
 // credentials holds the access keys, the encryption keys and the TLS certificate. Each
@@ -23,7 +24,9 @@ type credentials struct {
 
 	keys *keyring.Keyring
 	// authorizer is set together with keys.
-	authorizer     *auth.Authorizer
+	authorizer *auth.Authorizer
+	// openID is set if keys is, once the store is open.
+	openID         *openid.Service
 	encryptionKeys *encryption.Keys
 	certificate    *certificate.Pair
 }

@@ -37,6 +37,7 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 	if err != nil {
 		return err
 	}
+	s.credentials.openFederation(s.store)
 	if err := s.openEncryption(ctx, wakeups); err != nil {
 		return err
 	}

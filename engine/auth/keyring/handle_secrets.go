@@ -1,11 +1,16 @@
 package keyring
 
 // Secrets returns what only the keys file, the environment and the credentials' holders know:
-// the secret of each access key and the hash of each token, in the order of the file. strong
-// has those that are enabled and too long to guess, or all if there is no such one. The
-// results must not be modified.
+// the session secret, then the secret of each access key and the hash of each token, in the
+// order of the file. strong has those that are enabled and too long to guess, or all if there
+// is no such one. The results must not be modified.
 func (k *Keyring) Secrets() (strong, all [][]byte) {
-	for _, p := range k.snapshot.Load().principals {
+	s := k.snapshot.Load()
+	if secret := s.sessionSecret.Reveal(); secret != "" {
+		all = append(all, []byte(secret))
+		strong = append(strong, []byte(secret))
+	}
+	for _, p := range s.principals {
 		for _, key := range p.Keys {
 			secret := []byte(key.Secret.Reveal())
 			all = append(all, secret)

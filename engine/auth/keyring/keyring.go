@@ -75,6 +75,9 @@ func (k *Keyring) load(files *configfile.Watcher) error {
 		if _, err := r.read(data); err != nil {
 			return err
 		}
+		if err := r.readNamedFiles(files); err != nil {
+			return err
+		}
 	}
 	if k.options.inEnvironment() {
 		if err := k.readEnvironment(files, r); err != nil {
@@ -82,6 +85,8 @@ func (k *Keyring) load(files *configfile.Watcher) error {
 		}
 	}
 	next := newSnapshot(r.principals)
+	next.issuers = r.issuers
+	next.sessionSecret = r.sessionSecret
 	if k.options.Prepare != nil {
 		for _, key := range next.keys {
 			key.Prepared = k.options.Prepare(key)

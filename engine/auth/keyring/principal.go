@@ -27,6 +27,10 @@ type Principal struct {
 	Tokens  []*Token
 	// Limit is the default for its keys; nil if the file sets none.
 	Limit *Limit
+	// Trust says who may act as the principal without a key; see [Federation].
+	Trust []*Trust
+	// MaxSessionDuration is the longest that its temporary keys last.
+	MaxSessionDuration time.Duration
 }
 
 // Name returns the name used in the file.
@@ -66,6 +70,8 @@ type Key struct {
 	SessionToken Secret
 	// Limit is nil if the file sets none.
 	Limit *Limit
+	// Session is nil unless the key is from [Federation].
+	Session *RoleSession
 	// Prepared is what [Options.Prepare] returned for the key.
 	Prepared any
 }
@@ -84,7 +90,9 @@ const (
 
 // snapshot is the principals at one moment. It is never modified.
 type snapshot struct {
-	principals []*Principal
+	principals    []*Principal
+	issuers       []*Issuer
+	sessionSecret Secret
 
 	keys   map[string]*Key
 	tokens map[string]*Token

@@ -35,7 +35,11 @@ func form(pattern, hint string) configfile.Form {
 type reader struct {
 	configfile.Reader
 	principals []*Principal
+	issuers    []*Issuer
 	warnings   []string
+	// sessionSecret is the content of sessionSecretFile, once readNamedFiles has run.
+	sessionSecretFile string
+	sessionSecret     Secret
 	// taken holds the ARNs and IDs seen so far, which must be unique.
 	taken map[string]bool
 }
@@ -67,9 +71,17 @@ func (r *reader) read(data []byte) (*yaml.Node, error) {
 		return nil, err
 	}
 	top := document.Content[0]
-	list := r.Mapping(top, "the file", "principals")["principals"]
+	fields := r.Mapping(top, "the file", "issuers", "principals", "session_secret_file")
+	list := fields["principals"]
 	if list == nil && r.Failures() == 0 { // the file may be half-written
 		r.Fail(top, `there is no "principals:"`)
+	}
+	r.sessionSecretFile = r.path(fields["session_secret_file"])
+	for _, item := range r.List(fields["issuers"]) {
+		r.issuer(item)
+	}
+	if len(r.issuers) > 0 && fields["session_secret_file"] == nil {
+		r.Fail(fields["issuers"], `issuers need a "session_secret_file:": make that file with "openssl rand -hex 32"`)
 	}
 	for _, item := range r.List(list) {
 		r.principal(item)
@@ -79,7 +91,8 @@ func (r *reader) read(data []byte) (*yaml.Node, error) {
 
 func (r *reader) principal(n *yaml.Node) {
 	before := r.Failures()
-	fields := r.Mapping(n, "a principal", "account", "expires", "id", "keys", "limit", "name", "policies", "tokens")
+	fields := r.Mapping(n, "a principal",
+		"account", "expires", "id", "keys", "limit", "max_session_duration", "name", "policies", "tokens", "trust")
 	name := r.Scalar(fields["name"], nameForm)
 	account := r.Scalar(fields["account"], accountForm)
 	id := r.Scalar(fields["id"], idForm)
@@ -91,6 +104,7 @@ func (r *reader) principal(n *yaml.Node) {
 	for _, item := range r.List(fields["tokens"]) {
 		r.token(item, p)
 	}
+	r.federation(fields, p)
 	switch {
 	case r.Failures() > before: // an invalid field would also be reported as missing
 	case name == "":

@@ -43,6 +43,32 @@ paths:
       responses:
         '204': {description: Done.}
         <<: *errors
+  /api/session/issuers:
+    get:
+      operationId: listIssuers
+      summary: The OpenID Connect providers through which people sign in
+      description: Everybody may ask.
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Issuers'}}}}
+        <<: *errors
+  /api/session/start:
+    post:
+      operationId: startSignIn
+      summary: Begin to sign in through a provider
+      description: Sets a cookie for 10 minutes. The provider sends the browser back to `/signin/ISSUER` at the request's Origin.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/StartSignIn'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/StartedSignIn'}}}}
+        <<: *errors
+  /api/session/finish:
+    post:
+      operationId: finishSignIn
+      summary: Turn the provider's code into a cookie for the console
+      description: Needs the cookie of `startSignIn`. It is 403 if no principal trusts a group of the person.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/FinishSignIn'}}}}
+      responses:
+        '204': {description: Done.}
+        <<: *errors
   /api/server:
     parameters: [{$ref: '#/components/parameters/in'}]
     get:
@@ -1342,6 +1368,32 @@ components:
         delete: {type: boolean}
         operate: {type: boolean, description: "queue:Operate"}
         hint: {type: string, description: How to get the missing permissions.}
+    Issuers:
+      type: object
+      additionalProperties: false
+      required: [issuers]
+      properties:
+        issuers: {type: array, items: {type: string}, description: Their names in the keys file.}
+    StartSignIn:
+      type: object
+      additionalProperties: false
+      required: [issuer]
+      properties:
+        issuer: {type: string}
+    StartedSignIn:
+      type: object
+      additionalProperties: false
+      required: [url]
+      properties:
+        url: {type: string, description: Where to send the browser.}
+    FinishSignIn:
+      type: object
+      additionalProperties: false
+      required: [issuer, code, state]
+      properties:
+        issuer: {type: string}
+        code: {type: string}
+        state: {type: string}
     Server:
       type: object
       additionalProperties: false

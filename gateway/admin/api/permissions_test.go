@@ -24,6 +24,9 @@ var matrix = map[string]struct{ request, needs string }{
 	"getOpenAPI":         {"GET /openapi.yaml", ""},
 	"createSession":      {"POST /session", ""},
 	"deleteSession":      {"DELETE /session", ""},
+	"listIssuers":        {"GET /session/issuers", ""},
+	"startSignIn":        {`POST /session/start {"issuer":"none"}`, ""},
+	"finishSignIn":       {`POST /session/finish {"issuer":"none","code":"c","state":"s"}`, ""},
 	"getServer":          {"GET /server", ""},
 	"getChanges":         {"GET /changes", "sqs:ListQueues"},
 	"listQueues":         {"GET /queues", "sqs:ListQueues"},
@@ -162,7 +165,11 @@ func TestPermissionMatrix(t *testing.T) {
 
 			e.do(method, path, body, "Authorization", "Bearer wrong").fails(401, "unauthenticated")
 			e.as("*", "queue:Operate").do(method, path, body, "Sec-Fetch-Site", "same-site").fails(403, "access_denied")
-			if path != "/api/session" {
+			if strings.HasSuffix(id, "SignIn") { // no permission replaces a provider
+				e.as("*", "queue:Operate").do(method, path, body).fails(400, "invalid_request")
+				return
+			}
+			if !strings.HasPrefix(path, "/api/session") {
 				remote := e.request(method, path, body)
 				remote.RemoteAddr = "10.0.0.7:50000"
 				e.serve(remote).fails(401, "unauthenticated")

@@ -50,7 +50,8 @@ func isPage(urlPath string) bool {
 	case "/", "/topics", "/dead", "/consumers", "/alarms", "/wiring", "/recent", "/calls", "/bench":
 		return true
 	}
-	return strings.HasPrefix(urlPath, "/q/") || strings.HasPrefix(urlPath, "/t/") || strings.HasPrefix(urlPath, "/guide/")
+	isBelow := func(folder string) bool { return strings.HasPrefix(urlPath, folder) }
+	return isBelow("/q/") || isBelow("/t/") || isBelow("/guide/") || isBelow("/signin/")
 }
 
 // New returns the handler of the paths that the console owns. It reads and compresses

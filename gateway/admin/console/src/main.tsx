@@ -1,4 +1,5 @@
 import { render } from 'preact'
+import { ReturnPage } from './dialogs/SignIn'
 import { App } from './frame/App'
 import { watchKeys } from './frame/keys'
 import { startClock } from './state/live'
@@ -9,4 +10,5 @@ applyTheme()
 startClock()
 watchLinks()
 watchKeys()
-render(<App />, document.getElementById('console')!)
+const issuer = /^\/signin\/([\w-]+)$/.exec(location.pathname)?.[1]
+render(issuer ? <ReturnPage issuer={issuer} /> : <App />, document.getElementById('console')!)

@@ -1,7 +1,8 @@
 // The token becomes a cookie that no script can read. Signing in or out reloads the page,
 // so that nothing stays of what the previous reader saw.
 
-import { useState } from 'preact/hooks'
+import type { ComponentChildren } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
 import { api } from '../api/client'
 import { useAction } from '../api/useAction'
 import { Field, Input } from '../parts/controls'
@@ -10,6 +11,7 @@ import { Logo } from '../parts/Icon'
 import { Failure } from '../parts/states'
 import { say } from '../state/frame'
 import { Cancel, Dialog } from './Dialog'
+import { backToPage, finishSignIn, ProviderButtons, useIssuers } from './Providers'
 
 function useSignIn() {
   const [token, setToken] = useState('')
@@ -35,43 +37,69 @@ function useSignIn() {
   return { fields, submit }
 }
 
+/** The frame of the pages that need no session. */
+export const Outside = ({ children }: { children: ComponentChildren }) => (
+  <>
+    <header class="top">
+      <span class="logo">
+        <Logo />
+      </span>
+      <b>Queues</b>
+    </header>
+    <main>
+      <div class="welcome">{children}</div>
+    </main>
+  </>
+)
+
 export function SignInPage() {
   const { fields, submit } = useSignIn()
+  const issuers = useIssuers()
   const onSubmit = (event: Event) => {
     event.preventDefault()
     submit()
   }
   return (
-    <>
-      <header class="top">
-        <span class="logo">
-          <Logo />
-        </span>
-        <b>Queues</b>
-      </header>
-      <main>
-        <div class="welcome">
-          <Head title="Sign in with a token" />
-          <form class="above-4" onSubmit={onSubmit}>
-            {fields}
-            <button type="submit" class="main above-4">
-              Sign in
-            </button>
-          </form>
-        </div>
-      </main>
-    </>
+    <Outside>
+      <Head title={issuers.length ? 'Sign in' : 'Sign in with a token'} />
+      <ProviderButtons issuers={issuers} />
+      <form class="above-4" onSubmit={onSubmit}>
+        {fields}
+        <button type="submit" class={issuers.length ? 'above-4' : 'main above-4'}>
+          Sign in
+        </button>
+      </form>
+    </Outside>
+  )
+}
+
+/** The provider sends the browser here, to /signin/ISSUER. */
+export function ReturnPage({ issuer }: { issuer: string }) {
+  const { run, error } = useAction()
+  useEffect(() => void run(() => finishSignIn(issuer)), [])
+  return (
+    <Outside>
+      <Head title={error ? 'You are not signed in' : 'Signing in…'} />
+      <Failure error={error} />
+      {error && (
+        <button class="main above-4" onClick={backToPage}>
+          Back to the console
+        </button>
+      )}
+    </Outside>
   )
 }
 
 export function SignInDialog() {
   const { fields, submit } = useSignIn()
+  const issuers = useIssuers()
   return (
-    <Dialog title="Sign in with a token" class="slim" onSubmit={submit}>
+    <Dialog title={issuers.length ? 'Sign in' : 'Sign in with a token'} class="slim" onSubmit={submit}>
+      <ProviderButtons issuers={issuers} />
       {fields}
       <div class="bar">
         <Cancel />
-        <button type="submit" class="main">
+        <button type="submit" class={issuers.length ? '' : 'main'}>
           Sign in
         </button>
       </div>
@@ -85,9 +113,17 @@ export function Account({ who }: { who: string }) {
       () => location.reload(),
       (error: Error) => say(`You are still signed in. ${error.message}`),
     )
+  const [, role, person] = /:assumed-role\/(.+)\/(.+)$/.exec(who) ?? []
   return (
-    <button class="plain" title={`Signed in as ${who}`} onClick={signOut}>
-      Sign out
-    </button>
+    <>
+      {person && (
+        <span class="who soft cut not-phone" title={`${person} as ${role}`}>
+          {person}
+        </span>
+      )}
+      <button class="plain" title={`Signed in as ${who}`} onClick={signOut}>
+        Sign out
+      </button>
+    </>
   )
 }

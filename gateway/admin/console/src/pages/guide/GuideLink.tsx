@@ -20,7 +20,7 @@ function guideOfPage() {
 
 /** Leads to the guide of the present page. */
 export function GuideLink() {
-  if (signedOut.get() || route.get().path.startsWith('/guide/')) return null
+  if (signedOut.get() || /^\/(guide|signin)\//.test(route.get().path)) return null
   const [name, anchor] = guideOfPage().split('#')
   return (
     <a class="button link soft" href={href(`/guide/${name}`) + (anchor ? `#${anchor}` : '')}>

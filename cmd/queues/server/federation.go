@@ -1,0 +1,39 @@
+package server
+
+import (
+	"time"
+
+	"queues/engine"
+	"queues/engine/auth/keyring"
+	"queues/gateway/openid"
+	"queues/gateway/sigv4"
+)
+
+// openFederation admits those whom the principals of the keys file trust. It calls no issuer.
+func (c *credentials) openFederation(data engine.Store) {
+	if c.keys == nil {
+		return
+	}
+	federation := &keyring.Federation{Keys: c.keys, Secret: data.Secret(), Prepare: c.prepareSession}
+	c.openID = &openid.Service{Federation: federation, Now: time.Now, Log: c.log}
+}
+
+// prepareSession builds the sigv4.Key for a session of a role.
+func (c *credentials) prepareSession(k *keyring.Key) any {
+	id := identityOf(k.Owner)
+	id.KeyID = k.ID
+	id.Subject = k.Session.Subject
+	id.Role = k.Owner.Who.Role
+	id.Issued = time.Unix(k.Session.Issued, 0)
+	id.Rate = c.config.rateOf(k)
+	return sigv4.NewSessionKey(k.Secret.Reveal(), k.SessionToken.Reveal(), k.Owner.Expires, id)
+}
+
+// sessionKey is [sigv4.Verifier.SessionKey].
+func (c *credentials) sessionKey(id, sessionToken string) *sigv4.Key {
+	k := c.openID.Federation.Key(id, sessionToken)
+	if k == nil {
+		return nil
+	}
+	return k.Prepared.(*sigv4.Key)
+}

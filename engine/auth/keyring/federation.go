@@ -1,0 +1,191 @@
+package keyring
+
+import (
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// Why a role cannot be assumed.
+var (
+	ErrAudience   = errors.New("no principal trusts that audience of the issuer")
+	ErrNotTrusted = errors.New("the role does not exist, has expired, or does not trust that subject")
+	ErrTooLong    = errors.New("the duration exceeds the role's max_session_duration")
+	ErrNoGroup    = errors.New("no principal trusts any of the groups")
+)
+
+// The purposes of [Federation.Derive]. A session token travels in presigned URLs, so it must not work as a cookie.
+const (
+	forSessionToken = "session token"
+	forSecretKey    = "secret access key"
+	forCookie       = "console session"
+)
+
+// maxCachedKeys bounds the temporary keys in memory. One that is dropped costs its next request a few HMACs.
+const maxCachedKeys = 4096
+
+// Federation turns verified claims into sessions of a principal: temporary keys for services, and
+// console sessions for people. It stores nothing. A session carries the claims and a MAC, and is
+// valid on every server with the same secrets for as long as the principal trusts those claims.
+type Federation struct {
+	Keys *Keyring
+	// Secret is the store's. Every MAC depends on it and on the file of session_secret_file.
+	Secret [32]byte
+	// Prepare is [Options.Prepare] for the keys of sessions.
+	Prepare func(*Key) any
+
+	mu sync.RWMutex
+	// cached has the temporary keys that were checked against cachedFor, by their IDs.
+	cached    map[string]*Key
+	cachedFor *snapshot
+}
+
+// RoleSession is the content of a session token or a person's cookie.
+type RoleSession struct {
+	Claims
+	KeyID       string `json:"key"`
+	PrincipalID string `json:"role"`
+	// Name ends the session's ARN.
+	Name string `json:"name"`
+	// Issued and Expires are in Unix seconds.
+	Issued  int64 `json:"iat"`
+	Expires int64 `json:"exp"`
+}
+
+// SessionRequest asks for a session of a role.
+type SessionRequest struct {
+	Claims   Claims
+	Name     string
+	Now      time.Time
+	Duration time.Duration
+}
+
+// Assume returns a temporary key of the role with that ARN. The error is [ErrAudience],
+// [ErrNotTrusted] or [ErrTooLong].
+func (f *Federation) Assume(roleARN string, request SessionRequest) (*Key, error) {
+	s := f.Keys.snapshot.Load()
+	if !s.trustsAudience(request.Claims) {
+		return nil, ErrAudience
+	}
+	for _, p := range s.principals {
+		claims, trusted := p.trusts(request.Claims)
+		if !trusted || p.RoleARN() != roleARN || p.hasExpired(request.Now) {
+			continue
+		}
+		if request.Duration > p.MaxSessionDuration {
+			return nil, ErrTooLong
+		}
+		return f.open(s, forSessionToken, f.seal(s, forSessionToken, request.session("ASIA", p, claims))), nil
+	}
+	return nil, ErrNotTrusted
+}
+
+// SignIn begins a console session of the first principal that trusts one of the person's
+// groups. The key's SessionToken is the cookie. The error is [ErrNoGroup].
+func (f *Federation) SignIn(request SessionRequest) (*Key, error) {
+	s := f.Keys.snapshot.Load()
+	for _, p := range s.principals {
+		claims, trusted := p.trusts(request.Claims)
+		if trusted && !p.hasExpired(request.Now) {
+			return f.open(s, forCookie, f.seal(s, forCookie, request.session("SESN", p, claims))), nil
+		}
+	}
+	return nil, ErrNoGroup
+}
+
+// FindSession returns what [Federation.SignIn] returned for a cookie, or nil if the session has ended.
+func (f *Federation) FindSession(cookie string, now time.Time) *Key {
+	key := f.open(f.Keys.snapshot.Load(), forCookie, cookie)
+	if key == nil || key.Check(now) != nil {
+		return nil
+	}
+	return key
+}
+
+// Key returns a temporary key, or nil. The caller must compare the key's SessionToken, and check
+// when its Owner expires: AWS tells only those who sign correctly that their key has expired.
+func (f *Federation) Key(id, sessionToken string) *Key {
+	s := f.Keys.snapshot.Load()
+	if key := f.cachedKey(s, id); key != nil {
+		return key
+	}
+	key := f.open(s, forSessionToken, strings.Clone(sessionToken))
+	if key == nil || key.ID != id {
+		return nil
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.cachedFor != s || len(f.cached) >= maxCachedKeys {
+		f.cached = map[string]*Key{}
+		f.cachedFor = s
+	}
+	f.cached[key.ID] = key
+	return key
+}
+
+func (f *Federation) cachedKey(s *snapshot, id string) *Key {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	if f.cachedFor != s {
+		return nil
+	}
+	return f.cached[id]
+}
+
+// Derive returns 43 characters that only a server with both secrets can compute from the text.
+// Each purpose gives other ones.
+func (f *Federation) Derive(purpose, text string) string {
+	return f.derive(f.Keys.snapshot.Load(), purpose, text)
+}
+
+func (f *Federation) derive(s *snapshot, purpose, text string) string {
+	mac := hmac.New(sha256.New, slices.Concat(f.Secret[:], []byte(s.sessionSecret.Reveal())))
+	mac.Write([]byte(purpose + "\x00" + text))
+	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
+}
+
+// seal returns "CONTENT.MAC".
+func (f *Federation) seal(s *snapshot, purpose string, session RoleSession) string {
+	data, _ := json.Marshal(session) // strings and numbers never fail
+	content := base64.RawURLEncoding.EncodeToString(data)
+	return content + "." + f.derive(s, purpose, content)
+}
+
+// open returns the key of a sealed session, or nil if that is forged or no longer trusted.
+func (f *Federation) open(s *snapshot, purpose, sealed string) *Key {
+	content, mac, _ := strings.Cut(sealed, ".")
+	if !hmac.Equal([]byte(mac), []byte(f.derive(s, purpose, content))) {
+		return nil
+	}
+	var session RoleSession
+	data, err := base64.RawURLEncoding.DecodeString(content)
+	if err != nil || json.Unmarshal(data, &session) != nil {
+		return nil
+	}
+	owner := s.ownerOf(&session)
+	if owner == nil {
+		return nil
+	}
+	key := &Key{
+		Credential:   Credential{ID: session.KeyID, Owner: owner},
+		Secret:       NewSecret(f.derive(s, forSecretKey, content)[:40]),
+		SessionToken: NewSecret(sealed),
+		Session:      &session,
+	}
+	key.Prepared = f.Prepare(key)
+	return key
+}
+
+func (q SessionRequest) session(idPrefix string, p *Principal, trusted Claims) RoleSession {
+	return RoleSession{
+		Claims: trusted, KeyID: idPrefix + rand.Text()[:16], PrincipalID: p.Who.ID, Name: q.Name,
+		Issued: q.Now.Unix(), Expires: q.Now.Add(q.Duration).Unix(),
+	}
+}

@@ -1,0 +1,161 @@
+package keyring
+
+import (
+	"cmp"
+	"crypto/x509"
+	"fmt"
+	"net/netip"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"queues/engine/configfile"
+)
+
+// minSessionSecretLength is that of 16 random bytes in hexadecimal.
+const minSessionSecretLength = 32
+
+var (
+	issuerNameForm = form(`\w[\w-]{0,63}`, "1 to 64 letters, digits, _ and -")
+	wordForm       = form(`[!-~]{1,255}`, "a text without spaces")
+	pathForm       = form(`.+`, "the path of a file")
+)
+
+// Issuer is an OpenID Connect provider whose tokens a principal may trust.
+type Issuer struct {
+	Name string
+	// URL is the "iss" of its tokens.
+	URL string
+	// JWKSURL, if set, replaces the "jwks_uri" of its discovery document.
+	JWKSURL string
+	// Authorities sign its certificate; nil for those of the system.
+	Authorities *x509.CertPool
+	// TokenFile, if set, holds a bearer token for its discovery document and its keys.
+	TokenFile string
+
+	// ClientID is empty unless people sign in through the issuer. A public client has no ClientSecret.
+	ClientID     string
+	ClientSecret Secret
+	// Scopes do not include "openid".
+	Scopes      []string
+	GroupsClaim string
+
+	caFile, clientSecretFile string
+}
+
+// Issuers returns all issuers. Nobody may change them.
+func (k *Keyring) Issuers() []*Issuer { return k.snapshot.Load().issuers }
+
+// Allows reports whether the server may call an address of the issuer, or send a browser there.
+// That takes HTTPS, unless both the address and the issuer are plain HTTP on loopback.
+func (i *Issuer) Allows(address string) bool {
+	u, err := url.Parse(address)
+	if err != nil || u.Hostname() == "" || u.User != nil {
+		return false
+	}
+	ip, _ := netip.ParseAddr(u.Hostname()) // a name is not loopback
+	isLoopback := ip.IsLoopback() || u.Hostname() == "localhost"
+	return u.Scheme == "https" || u.Scheme == "http" && isLoopback && strings.HasPrefix(i.URL, "http://")
+}
+
+func (r *reader) issuer(n *yaml.Node) {
+	before := r.Failures()
+	fields := r.Mapping(n, "an issuer",
+		"ca_file", "client_id", "client_secret_file", "groups_claim", "jwks_url", "name", "scopes", "token_file", "url")
+	i := &Issuer{
+		Name:             r.Scalar(fields["name"], issuerNameForm),
+		URL:              r.Scalar(fields["url"], wordForm),
+		JWKSURL:          r.Scalar(fields["jwks_url"], wordForm),
+		TokenFile:        r.path(fields["token_file"]),
+		ClientID:         r.Scalar(fields["client_id"], wordForm),
+		GroupsClaim:      cmp.Or(r.Scalar(fields["groups_claim"], wordForm), "groups"),
+		caFile:           r.path(fields["ca_file"]),
+		clientSecretFile: r.path(fields["client_secret_file"]),
+	}
+	for _, item := range r.List(fields["scopes"]) {
+		if scope := r.Scalar(item, wordForm); scope != "openid" {
+			i.Scopes = append(i.Scopes, scope)
+		}
+	}
+	forSignIn := cmp.Or(fields["client_secret_file"], fields["scopes"], fields["groups_claim"])
+	switch {
+	case r.Failures() > before:
+	case i.Name == "" || i.URL == "":
+		r.Fail(n, "an issuer needs name and url")
+	case !i.Allows(i.URL):
+		r.Fail(fields["url"], "expected an https URL, or an http URL on loopback")
+	case i.JWKSURL != "" && !i.Allows(i.JWKSURL):
+		r.Fail(fields["jwks_url"], "expected an https URL")
+	case i.ClientID == "" && forSignIn != nil:
+		r.Fail(forSignIn, "this is for sign-in, which needs client_id too")
+	default:
+		r.unique(n, "the name", "issuer "+i.Name)
+		r.unique(n, "the url", i.URL)
+	}
+	r.issuers = append(r.issuers, i)
+}
+
+// findIssuer returns the issuer of that name, or nil.
+func (r *reader) findIssuer(name string) *Issuer {
+	if at := slices.IndexFunc(r.issuers, func(i *Issuer) bool { return i.Name == name }); at >= 0 {
+		return r.issuers[at]
+	}
+	return nil
+}
+
+// path reads the path of a file. A relative one begins at the folder of the keys file.
+func (r *reader) path(n *yaml.Node) string {
+	path := r.Scalar(n, pathForm)
+	if path == "" || filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(filepath.Dir(r.File), path)
+}
+
+// readNamedFiles reads and watches the files that the keys file names. Only a server needs them.
+func (r *reader) readNamedFiles(files *configfile.Watcher) (err error) {
+	if r.sessionSecret, err = r.readSecret(files, r.sessionSecretFile); err != nil {
+		return fmt.Errorf("session_secret_file: %w", err)
+	}
+	if r.sessionSecretFile != "" && len(r.sessionSecret.Reveal()) < minSessionSecretLength {
+		return fmt.Errorf(`the secret in %s can be guessed: make one with "openssl rand -hex 32"`, r.sessionSecretFile)
+	}
+	for _, i := range r.issuers {
+		if i.ClientSecret, err = r.readSecret(files, i.clientSecretFile); err != nil {
+			return fmt.Errorf("client_secret_file of %s: %w", i.Name, err)
+		}
+		if i.Authorities, err = readAuthorities(files, i.caFile); err != nil {
+			return fmt.Errorf("ca_file of %s: %w", i.Name, err)
+		}
+	}
+	return nil
+}
+
+// readSecret returns an empty secret for an empty path.
+func (r *reader) readSecret(files *configfile.Watcher, path string) (Secret, error) {
+	if path == "" {
+		return Secret{}, nil
+	}
+	data, warnings, err := files.Read(path)
+	r.warnings = append(r.warnings, warnings...)
+	return NewSecret(strings.TrimSpace(string(data))), err
+}
+
+// readAuthorities returns nil for an empty path.
+func readAuthorities(files *configfile.Watcher, path string) (*x509.CertPool, error) {
+	if path == "" {
+		return nil, nil
+	}
+	data, _, err := files.Read(path) // everybody may read a certificate
+	if err != nil {
+		return nil, err
+	}
+	pool := x509.NewCertPool()
+	if !pool.AppendCertsFromPEM(data) {
+		return nil, fmt.Errorf("%s has no certificate in PEM", path)
+	}
+	return pool, nil
+}

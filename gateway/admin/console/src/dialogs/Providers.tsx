@@ -1,0 +1,52 @@
+// Signing in through an OpenID Connect provider. The page to come back to stays in this tab's
+// storage, so no link can choose it.
+
+import { api } from '../api/client'
+import { useAction } from '../api/useAction'
+import { useLoad } from '../api/useLoad'
+import { Failure } from '../parts/states'
+
+const PAGE_KEY = 'page-before-sign-in'
+
+export const useIssuers = () =>
+  useLoad('issuers', signal => api('get', '/api/session/issuers', { signal })).data?.issuers ?? []
+
+export function ProviderButtons({ issuers }: { issuers: string[] }) {
+  const { run, error } = useAction()
+  const start = (issuer: string) =>
+    run(async () => {
+      const { url } = await api('post', '/api/session/start', { body: { issuer } })
+      sessionStorage.setItem(PAGE_KEY, location.pathname + location.search)
+      location.assign(url)
+    })
+  if (!issuers.length) return null
+  return (
+    <div>
+      <div class="bar">
+        {issuers.map(issuer => (
+          <button key={issuer} type="button" class="main" onClick={() => start(issuer)}>
+            Sign in with {issuer}
+          </button>
+        ))}
+      </div>
+      <Failure error={error} />
+      <p class="soft above-4">Or use a token.</p>
+    </div>
+  )
+}
+
+/** The origin comes first, or a path such as //example.com would name another host. */
+export const backToPage = () => location.replace(location.origin + (sessionStorage.getItem(PAGE_KEY) ?? '/'))
+
+export async function finishSignIn(issuer: string) {
+  const answer = new URLSearchParams(location.search)
+  history.replaceState(null, '', location.pathname)
+  const code = answer.get('code')
+  if (!code) {
+    // Any link can lead here, so only an error's code is shown, and no text.
+    const reason = /^[a-z_]{1,40}$/.exec(answer.get('error') ?? '')?.[0] ?? 'no reason'
+    throw new Error(`The provider did not sign you in: ${reason}.`)
+  }
+  await api('post', '/api/session/finish', { body: { issuer, code, state: answer.get('state') ?? '' } })
+  backToPage()
+}

@@ -1,0 +1,150 @@
+package openid
+
+import (
+	"cmp"
+	"context"
+	"crypto"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/go-jose/go-jose/v4"
+	"golang.org/x/oauth2"
+
+	"queues/engine/auth/keyring"
+)
+
+const (
+	// maxAge is how long a node goes without asking an issuer, so a key that was withdrawn works that much longer.
+	maxAge = 10 * time.Minute
+	// minAge is the least time between two fetches. Anybody can cause one, with a key ID that is made up.
+	minAge = 10 * time.Second
+)
+
+// metadata is what an issuer publishes, as of the last fetch that succeeded. It is never modified.
+type metadata struct {
+	keys     []jose.JSONWebKey
+	endpoint oauth2.Endpoint
+	// asked is when the last fetch ended, and err is why it failed.
+	asked time.Time
+	err   error
+}
+
+// keysWithID returns the keys that may have signed a token. One without a key ID may be from any.
+func (m *metadata) keysWithID(id string) (keys []crypto.PublicKey) {
+	for _, k := range m.keys {
+		if id == "" || k.KeyID == id {
+			keys = append(keys, k.Key)
+		}
+	}
+	return keys
+}
+
+// providerKey has the settings that decide what is fetched. Other changes of the keys file keep the metadata.
+type providerKey struct {
+	url, jwksURL, clientID string
+}
+
+// provider is a node's memory of one issuer.
+type provider struct {
+	// fetching lets one request fetch. The others wait for its result.
+	fetching sync.Mutex
+	known    atomic.Pointer[metadata]
+}
+
+// metadataOf returns an issuer's metadata. It fetches that if it is old or lacks the key. The
+// error wraps [ErrUnreachable], and means that the key is not known from before either.
+func (s *Service) metadataOf(ctx context.Context, issuer *keyring.Issuer, keyID string) (*metadata, error) {
+	entry, _ := s.providers.LoadOrStore(providerKey{url: issuer.URL, jwksURL: issuer.JWKSURL, clientID: issuer.ClientID}, &provider{})
+	p := entry.(*provider)
+	known := p.known.Load()
+	if known == nil || known.keysWithID(keyID) == nil || s.Now().Sub(known.asked) >= maxAge {
+		known = s.refresh(ctx, p, issuer)
+	}
+	if known.err != nil && known.keysWithID(keyID) == nil {
+		return nil, fmt.Errorf("%w: %s: %w", ErrUnreachable, issuer.Name, known.err)
+	}
+	return known, nil
+}
+
+// refresh fetches the metadata, unless that was just tried. After a failure the old one stays.
+func (s *Service) refresh(ctx context.Context, p *provider, issuer *keyring.Issuer) *metadata {
+	p.fetching.Lock()
+	defer p.fetching.Unlock()
+	old := p.known.Load()
+	if old != nil && s.Now().Sub(old.asked) < minAge {
+		return old
+	}
+	// The result is for everybody, so a caller who hangs up must not spoil it.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
+	defer cancel()
+	next, err := fetch(ctx, issuer)
+	if err != nil {
+		if old != nil {
+			next = *old
+		}
+		err = fmt.Errorf("%.300w", err) // it may quote a whole page
+		s.Log.Warn("cannot fetch the keys of an issuer", slog.String("issuer", issuer.Name), slog.Int("known_keys", len(next.keys)), slog.Any("error", err))
+	}
+	next.asked = s.Now()
+	next.err = err
+	p.known.Store(&next)
+	return &next
+}
+
+// fetch reads the discovery document, unless nothing in it is needed, and the keys.
+func fetch(ctx context.Context, issuer *keyring.Issuer) (metadata, error) {
+	client := clientFor(issuer, issuer.TokenFile)
+	var m metadata
+	links := struct {
+		Keys string `json:"jwks_uri"`
+	}{}
+	if issuer.JWKSURL == "" || issuer.ClientID != "" {
+		discovered, err := oidc.NewProvider(oidc.ClientContext(ctx, client), issuer.URL)
+		if err != nil {
+			return metadata{}, err
+		}
+		_ = discovered.Claims(&links) // NewProvider has decoded the same field
+		m.endpoint = discovered.Endpoint()
+	}
+	if issuer.ClientID != "" && !issuer.Allows(m.endpoint.AuthURL) {
+		return metadata{}, fmt.Errorf("its authorization_endpoint is not an https URL: %q", m.endpoint.AuthURL)
+	}
+	var err error
+	m.keys, err = fetchKeys(ctx, client, cmp.Or(issuer.JWKSURL, links.Keys))
+	return m, err
+}
+
+// fetchKeys returns the public signing keys of a JSON Web Key Set. It skips those that it does not
+// understand, as RFC 7517 asks in section 5.
+func fetchKeys(ctx context.Context, client *http.Client, url string) (keys []jose.JSONWebKey, err error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return nil, err
+	}
+	response, err := client.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = response.Body.Close() }()
+	if response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s answers %s", url, response.Status)
+	}
+	var set struct{ Keys []json.RawMessage }
+	if err := json.NewDecoder(response.Body).Decode(&set); err != nil || set.Keys == nil {
+		return nil, errors.Join(fmt.Errorf("%s is not a key set", url), err)
+	}
+	for _, text := range set.Keys {
+		var key jose.JSONWebKey
+		if key.UnmarshalJSON(text) == nil && key.IsPublic() && key.Use != "enc" {
+			keys = append(keys, key)
+		}
+	}
+	return keys, nil
+}

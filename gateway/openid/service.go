@@ -1,0 +1,149 @@
+package openid
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/go-jose/go-jose/v4"
+
+	"queues/engine"
+	"queues/engine/auth/keyring"
+	"queues/gateway"
+	"queues/gateway/sigv4"
+)
+
+// Why a token is not accepted. Errors wrap these, or are an [UnknownIssuerError] or an [ExpiredError].
+var (
+	ErrMalformed   = errors.New("the token is not a JWT with an asymmetric signature")
+	ErrInvalid     = errors.New("the token is not valid")
+	ErrUnreachable = errors.New("the issuer cannot be reached")
+)
+
+// UnknownIssuerError is an issuer that the keys file does not have, as the caller has named it.
+type UnknownIssuerError string
+
+func (e UnknownIssuerError) Error() string {
+	return fmt.Sprintf("the keys file has no issuer %.200q", string(e))
+}
+
+// ExpiredError is the error for a genuine token that has expired.
+type ExpiredError = oidc.TokenExpiredError
+
+// maxSubjectBytes is from OpenID Connect Core 1.0, section 2.
+const maxSubjectBytes = 255
+
+// algorithms are the asymmetric ones. With any other, whoever knows the issuer's public key could sign.
+var algorithms = []jose.SignatureAlgorithm{
+	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
+}
+
+// Service verifies tokens. It is safe for concurrent use, and its exported fields are required.
+type Service struct {
+	Federation *keyring.Federation
+	Now        func() time.Time
+	Log        *slog.Logger
+
+	// providers has a *provider for each providerKey.
+	providers sync.Map
+	// redemptions counts the codes that each client address brings.
+	redemptions engine.Limiter[string]
+}
+
+// AssumeRequest asks for temporary credentials.
+type AssumeRequest struct {
+	Token, RoleARN, SessionName string
+	Duration                    time.Duration
+}
+
+// Assume trades a token for a temporary key. Its errors also wrap those of [keyring.Federation.Assume].
+// A nil Service knows no issuer.
+func (s *Service) Assume(ctx context.Context, r AssumeRequest) (*keyring.Key, error) {
+	token, err := parse(r.Token)
+	if err != nil {
+		return nil, err
+	}
+	issuer := s.findIssuer(func(i *keyring.Issuer) bool { return i.URL == token.issuer })
+	if issuer == nil {
+		return nil, UnknownIssuerError(token.issuer)
+	}
+	verified, err := s.verify(ctx, issuer, token)
+	if err != nil {
+		return nil, err
+	}
+	claims := keyring.Claims{Issuer: issuer.URL, Subject: verified.Subject, Audiences: verified.Audience}
+	key, err := s.Federation.Assume(r.RoleARN, keyring.SessionRequest{Claims: claims, Name: r.SessionName, Now: s.Now(), Duration: r.Duration})
+	if err != nil {
+		return nil, fmt.Errorf("%w: role %s, issuer %s, subject %s, audience %q", err, r.RoleARN, issuer.Name, claims.Subject, claims.Audiences)
+	}
+	return key, nil
+}
+
+// IdentityOf returns who holds the key of a session. [keyring.Federation.Prepare] must return a *[sigv4.Key].
+func IdentityOf(session *keyring.Key) *gateway.Identity {
+	return session.Prepared.(*sigv4.Key).Holder.(*gateway.Identity)
+}
+
+// issuers returns those of the keys file.
+func (s *Service) issuers() []*keyring.Issuer {
+	if s == nil {
+		return nil
+	}
+	return s.Federation.Keys.Issuers()
+}
+
+// findIssuer returns nil if there is no such one.
+func (s *Service) findIssuer(is func(*keyring.Issuer) bool) *keyring.Issuer {
+	for _, i := range s.issuers() {
+		if is(i) {
+			return i
+		}
+	}
+	return nil
+}
+
+// unverified is a token, with what it says about how to verify it.
+type unverified struct {
+	text, issuer, keyID, algorithm string
+}
+
+func parse(text string) (unverified, error) {
+	text = strings.TrimSpace(text) // a file may end with a line break
+	signed, err := jose.ParseSignedCompact(text, algorithms)
+	if err != nil {
+		return unverified{}, ErrMalformed // its error may quote the token
+	}
+	var claims struct {
+		Issuer string `json:"iss"`
+	}
+	if json.Unmarshal(signed.UnsafePayloadWithoutVerification(), &claims) != nil {
+		return unverified{}, ErrMalformed
+	}
+	header := signed.Signatures[0].Header
+	return unverified{text: text, issuer: claims.Issuer, keyID: header.KeyID, algorithm: header.Algorithm}, nil
+}
+
+// verify checks a token's signature, issuer, times and subject. The caller checks its audience.
+func (s *Service) verify(ctx context.Context, issuer *keyring.Issuer, token unverified) (*oidc.IDToken, error) {
+	known, err := s.metadataOf(ctx, issuer, token.keyID)
+	if err != nil {
+		return nil, err
+	}
+	config := &oidc.Config{SupportedSigningAlgs: []string{token.algorithm}, SkipClientIDCheck: true, Now: s.Now}
+	verified, err := oidc.NewVerifier(issuer.URL, &oidc.StaticKeySet{PublicKeys: known.keysWithID(token.keyID)}, config).Verify(ctx, token.text)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	subject := verified.Subject
+	if subject == "" || len(subject) > maxSubjectBytes || strings.ContainsFunc(subject, unicode.IsControl) {
+		return nil, fmt.Errorf("%w: its subject is missing, too long or not text", ErrInvalid)
+	}
+	return verified, nil
+}
