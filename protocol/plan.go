@@ -141,6 +141,19 @@ func (m *Model) fieldOf(index int, sf reflect.StructField) field {
 	return f
 }
 
+// requireFlat panics if a member of an input is a struct, which only the encoders support.
+func (s *shape) requireFlat() {
+	if s.elem != nil {
+		s.elem.requireFlat()
+	}
+	for _, f := range s.fields {
+		if f.shape.kind == kindStruct {
+			panic("protocol: the struct " + f.name + " of an input is not in a list or map")
+		}
+		f.shape.requireFlat()
+	}
+}
+
 // setXMLTags spells out the member's tags, so that encoding only appends.
 func (f *field) setXMLTags() {
 	element := f.query

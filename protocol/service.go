@@ -85,6 +85,7 @@ func NewService(m Model) *Service {
 	s := &Service{Model: m, plans: map[Operation]*operationPlan{}}
 	for _, d := range m.Operations {
 		plan := &operationPlan{name: d.name, newInput: d.newInput, input: m.shapeOf(d.input)}
+		plan.input.requireFlat()
 		if d.output != reflect.TypeFor[NoOutput]() {
 			plan.output = m.shapeOf(d.output)
 			plan.outputType = reflect.PointerTo(d.output)

@@ -93,7 +93,8 @@ func TestUnsupportedTypes(t *testing.T) {
 	for name, definition := range map[string]protocol.Definition{
 		"Float":        protocol.Define[struct{ A *float64 }, protocol.NoOutput]("A"),
 		"MapOfStructs": protocol.Define[struct{ A map[string]parcel }, protocol.NoOutput]("A"),
-		"NestedStruct": protocol.Define[parcel, struct{ A *parcel }]("A"),
+		"NestedStruct": protocol.Define[struct{ A *parcel }, parcel]("A"),
+		"BareStruct":   protocol.Define[parcel, struct{ A parcel }]("A"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -39,6 +39,7 @@ func isSignInStep(path string) bool { return signInSteps[path].serve != nil }
 
 func (p *port) serveSignInStep(x *gateway.Exchange) {
 	step := signInSteps[x.Request.URL.Path]
+	x.Entry.Changes = false // anybody may call, so only a sign-in that succeeds counts
 	if isCrossSite(x.Request, x.Host()) {
 		api.Reject(x, jsonapi.StatusError(http.StatusForbidden, textCrossSite))
 		return
@@ -50,6 +51,7 @@ func (p *port) serveSignInStep(x *gateway.Exchange) {
 	out, err := step.serve(p, x)
 	if err != nil {
 		x.Entry.Cause = err
+		x.Entry.Unlogged = false
 		api.Reject(x, signInError(err))
 		return
 	}
@@ -97,6 +99,7 @@ func (p *port) finishSignIn(x *gateway.Exchange) (any, error) {
 	}
 	id := openid.IdentityOf(session)
 	x.Identify(id)
+	x.Entry.Changes = true
 	p.o.Log.Info("signed in", slog.String("principal", id.ARN), slog.String("issuer", in.Issuer), slog.String("subject", id.Subject))
 	addCookie(x, x.SessionCookie(session.SessionToken.Reveal()), sessionLifetime)
 	return nil, nil

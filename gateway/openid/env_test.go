@@ -21,13 +21,15 @@ session_secret_file: session-secret
 issuers:
   - {name: ours, url: "OURS", client_id: console, client_secret_file: client-secret, scopes: [email] SETTINGS}
   - {name: other, url: "OTHER", client_id: console, client_secret_file: client-secret}
+  - {name: hidden, url: "http://127.0.0.1:1", jwks_url: "OTHER/keys"}
 principals:
   - {name: worker, account: "000000000000", id: worker, trust: [{issuer: ours, audience: queues, subject: "shop:*"}]}
   - {name: guest, account: "000000000000", id: guest, trust: [{issuer: other, audience: queues, subject: "shop:*"}]}
+  - {name: remote, account: "000000000000", id: remote, trust: [{issuer: hidden, audience: queues, subject: "shop:*"}]}
   - {name: oncall, account: "000000000000", id: oncall, trust: [{issuer: ours, group: sre}]}
 `
 
-// env is a node with two issuers, and a clock that tests move.
+// env is a node with its issuers, and a clock that tests move.
 type env struct {
 	*openid.Service
 	t           *testing.T

@@ -144,6 +144,9 @@ func TestKeysElsewhere(t *testing.T) {
 	e := newEnvWith(t, openidtest.Start(t, httptest.NewServer), `, jwks_url: "`+mirror.URL+`/keys"`, nil)
 	e.wantAssume("with a key of jwks_url", mirror.Token(claims{"iss": e.ours.URL, "sub": "shop:a", "aud": "queues"}), nil)
 	e.wantAssume("with a key of jwks_uri", e.podToken(), openid.ErrInvalid)
+	if err := e.assume("remote", e.other.Token(claims{"iss": "http://127.0.0.1:1", "sub": "shop:a", "aud": "queues"})); err != nil {
+		t.Errorf("with a url that cannot be reached: %v", err)
+	}
 }
 
 func TestHostileIssuer(t *testing.T) {

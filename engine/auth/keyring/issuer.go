@@ -20,7 +20,7 @@ const minSessionSecretLength = 32
 
 var (
 	issuerNameForm = form(`\w[\w-]{0,63}`, "1 to 64 letters, digits, _ and -")
-	wordForm       = form(`[!-~]{1,255}`, "a text without spaces")
+	wordForm       = form(`[!-~]+`, "a text without spaces")
 	pathForm       = form(`.+`, "the path of a file")
 )
 

@@ -21,7 +21,7 @@ const (
 	MaxSessionDuration     = 12 * time.Hour
 )
 
-var claimForm = form(`\PC{1,255}`, "a text of 1 to 255 characters")
+var claimForm = form(`.+`, "a line of text")
 
 // Claims are what a verified token says about its holder. A service has Audiences, and a
 // person who signs in has Groups. So neither matches the other's [Trust].
