@@ -130,8 +130,8 @@ func (m *Model) fieldOf(index int, sf reflect.StructField) field {
 		}
 	}
 	switch {
-	case f.shape.kind == kindStruct:
-		panic("protocol: the struct " + sf.Name + " is not in a list or map")
+	case sf.Type.Kind() == reflect.Struct:
+		panic("protocol: the struct " + sf.Name + " is not in a list or map, or behind a pointer")
 	case f.shape.kind == kindList && !m.Flattened:
 		f.item = cmp.Or(sf.Tag.Get("item"), "member")
 	case f.shape.kind == kindMap && !m.Flattened:
@@ -139,6 +139,19 @@ func (m *Model) fieldOf(index int, sf reflect.StructField) field {
 	}
 	f.setXMLTags()
 	return f
+}
+
+// requireFlat panics if a member of an input is a struct, which only the encoders support.
+func (s *shape) requireFlat() {
+	if s.elem != nil {
+		s.elem.requireFlat()
+	}
+	for _, f := range s.fields {
+		if f.shape.kind == kindStruct {
+			panic("protocol: the struct " + f.name + " of an input is not in a list or map")
+		}
+		f.shape.requireFlat()
+	}
 }
 
 // setXMLTags spells out the member's tags, so that encoding only appends.

@@ -12,7 +12,7 @@ import (
 // keysCommand is "queues keys".
 type keysCommand struct {
 	New     newKeyCommand     `cmd:"" help:"Create an access key or a token, and its principal if needed."`
-	List    listKeysCommand   `cmd:"" help:"List principals and their keys, with expiry and last use, and without secrets."`
+	List    listKeysCommand   `cmd:"" help:"List principals, whom they trust, and their keys with expiry and last use. It shows no secret."`
 	Disable disableKeyCommand `cmd:"" help:"Disable a key or token. It can be enabled again."`
 	Enable  enableKeyCommand  `cmd:"" help:"Enable a key or token that was disabled."`
 	Remove  removeKeyCommand  `cmd:"" help:"Remove a key, a token, or a principal with all its keys."`

@@ -54,7 +54,10 @@ func (c listKeysCommand) Run(ctx context.Context, env Env) error {
 		for _, t := range p.Tokens {
 			credential("token", &t.Credential)
 		}
-		if len(p.Keys)+len(p.Tokens) == 0 {
+		for _, t := range p.Trust {
+			row(p.Who.Account, p.Name(), role, "trust", t.String(), "-", minuteOrNever(p.Expires), "-", state(&keyring.Credential{Owner: p}, now))
+		}
+		if len(p.Keys)+len(p.Tokens)+len(p.Trust) == 0 {
 			row(p.Who.Account, p.Name(), role, "-", "-", "-", minuteOrNever(p.Expires), "-", "no keys")
 		}
 	}

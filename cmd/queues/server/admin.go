@@ -32,6 +32,7 @@ func (s *Server) openAdmin(proxies []netip.Prefix) {
 		Strict:         s.config.Strict,
 		Tokens:         s.credentials.tokens(),
 		Sessions:       s.credentials.sessions(s.store),
+		OpenID:         s.credentials.openID,
 		MayOperate:     s.credentials.mayOperate,
 		MayReadMetrics: s.credentials.mayReadMetrics,
 		Health:         s.engine.Health,

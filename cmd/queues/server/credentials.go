@@ -14,6 +14,7 @@ import (
 	"queues/engine/store/encryption"
 	"queues/gateway"
 	"queues/gateway/certificate"
+	"queues/gateway/openid"
 )
 
 // credentials holds the access keys, the encryption keys and the TLS certificate. Each
@@ -24,8 +25,10 @@ type credentials struct {
 
 	keys *keyring.Keyring
 	// authorizer and uses are set together with keys.
-	authorizer     *auth.Authorizer
-	uses           *lastuse.Recorder
+	authorizer *auth.Authorizer
+	uses       *lastuse.Recorder
+	// openID is set if keys is, once the store is open.
+	openID         *openid.Service
 	encryptionKeys *encryption.Keys
 	certificate    *certificate.Pair
 }
