@@ -3,41 +3,26 @@ package engine
 import (
 	"context"
 	"log/slog"
-	"maps"
-	"slices"
 	"strings"
+
+	"queues/engine/audit"
 )
 
-// maxLoggedValue bounds a setting's value in the log, in bytes. Only policies are longer.
+// maxLoggedValue bounds a setting's value in [Options].ChangeLog, in bytes. Only policies are longer.
 const maxLoggedValue = 2 << 10
 
-// LogChanges writes a line to [Options].Audit for each setting whose value differs between
-// before and after. A missing setting has the value "". No value may be a secret.
-func (e *Engine) LogChanges(ctx context.Context, queue QueueName, before, after map[string]string) {
-	e.logChanges(ctx, slog.String("queue", queue.Name), queue.Namespace, before, after)
-}
-
-// LogTopicChanges is [Engine.LogChanges] for a topic.
-func (e *Engine) LogTopicChanges(ctx context.Context, topic QueueName, before, after map[string]string) {
-	e.logChanges(ctx, slog.String("topic", topic.Name), topic.Namespace, before, after)
-}
-
-func (e *Engine) logChanges(ctx context.Context, name slog.Attr, space Namespace, before, after map[string]string) {
-	if e.options.Audit == nil {
+// LogChanges records how the settings of a thing have changed. Its kind is a word such as "queue"
+// or "topic". Only the audit log hears of things that are created or deleted.
+func (e *Engine) LogChanges(ctx context.Context, kind string, name QueueName, before, after audit.Settings) {
+	thing := []slog.Attr{slog.String(kind, name.Name), slog.String("region", name.Region), slog.String("account", name.Account)}
+	e.options.Audit.Change(ctx, before, after, thing...)
+	if e.options.ChangeLog == nil || before == nil || after == nil {
 		return
 	}
-	names := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
-	slices.Sort(names)
-	for _, setting := range slices.Compact(names) {
-		old, had := before[setting]
-		current, has := after[setting]
-		if old == current && had == has {
-			continue
-		}
-		from := firstLogged(old, current)
-		e.options.Audit.LogAttrs(ctx, slog.LevelInfo, "a setting was changed",
-			name, slog.String("region", space.Region), slog.String("account", space.Account),
-			slog.String("setting", setting), slog.String("old", excerpt(old, from)), slog.String("new", excerpt(current, from)))
+	for _, d := range audit.Differences(before, after) {
+		from := firstLogged(d.Old, d.New)
+		e.options.ChangeLog.LogAttrs(ctx, slog.LevelInfo, "a setting was changed", append(thing,
+			slog.String("setting", d.Setting), slog.String("old", excerpt(d.Old, from)), slog.String("new", excerpt(d.New, from)))...)
 	}
 }
 

@@ -10,9 +10,9 @@ import (
 func TestLongValuesShowTheirDifference(t *testing.T) {
 	t.Parallel()
 	var log strings.Builder
-	e := &Engine{options: Options{Audit: slog.New(slog.NewTextHandler(&log, nil))}}
+	e := &Engine{options: Options{ChangeLog: slog.New(slog.NewTextHandler(&log, nil))}}
 	same := strings.Repeat("x", 4*maxLoggedValue)
-	e.LogChanges(t.Context(), QueueName{Name: "jobs"}, map[string]string{"Policy": same + "Deny" + same}, map[string]string{"Policy": same + "Allow" + same})
+	e.LogChanges(t.Context(), "queue", QueueName{Name: "jobs"}, map[string]string{"Policy": same + "Deny" + same}, map[string]string{"Policy": same + "Allow" + same})
 	got := log.String()
 	if !strings.Contains(got, "xDenyx") || !strings.Contains(got, "xAllowx") || len(got) > 3*maxLoggedValue {
 		t.Errorf("got %d bytes, want both words in at most %d: %s", len(got), 3*maxLoggedValue, got)

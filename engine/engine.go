@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"slices"
 	"time"
+
+	"queues/engine/audit"
 )
 
 // Engine is the Queues domain over one store.
@@ -30,8 +32,9 @@ type Options struct {
 	// Clock is the same clock that the store was given.
 	Clock Clock
 	Log   *slog.Logger
-	// Audit logs each changed setting with its old and new value. Nil for no such lines.
-	Audit *slog.Logger
+	// ChangeLog and Audit get each changed setting with its old and new value. Either may be nil.
+	ChangeLog *slog.Logger
+	Audit     *audit.Log
 	// Wakeups must be the one that receives the store's reports.
 	Wakeups *Wakeups
 	// Nodes counts the nodes that serve the store; nil for an embedded store.

@@ -33,6 +33,9 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueuePa
 	p.MaxQueues = e.options.MaxQueues
 	made, err := e.store.CreateQueue(ctx, p)
 	e.wakeups.notifyAfter(err, QueueChanges)
+	if err == nil && made.Created && e.options.Audit != nil {
+		e.LogChanges(ctx, "queue", p.Name, nil, settingTexts(made.Queue))
+	}
 	return made, err
 }
 
@@ -121,7 +124,7 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 		g.engine.wakeups.notifyAfter(err, QueueChanges)
 		if err == nil {
 			g.engine.sweeper.kick() // a shorter retention may have expired many messages
-			g.engine.LogChanges(ctx, g.Name, oldTexts, settingTexts(updated))
+			g.engine.LogChanges(ctx, "queue", g.Name, oldTexts, settingTexts(updated))
 		}
 		if !errors.Is(err, errUnchecked) {
 			return err
@@ -145,6 +148,9 @@ func (g Grant) Delete(ctx context.Context) error {
 func (g Grant) delete(ctx context.Context, p DeleteQueueParams) error {
 	err := g.engine.store.DeleteQueue(ctx, p)
 	g.engine.sweeper.kick()
+	if err == nil && g.engine.options.Audit != nil {
+		g.engine.LogChanges(ctx, "queue", g.Name, settingTexts(g.Queue), nil)
+	}
 	return err
 }
 

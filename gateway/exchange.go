@@ -65,6 +65,8 @@ type Exchange struct {
 	trace requestlog.Trace
 	// injected is nil unless the test bench has injected a fault.
 	injected *requestlog.Injected
+	// audit is nil without an audit log.
+	audit *auditNotes
 
 	// listed is true if the request's origin is in Options.AllowOrigins.
 	listed bool
@@ -80,6 +82,8 @@ type Exchange struct {
 	ended bool
 	// dropsResponse makes Write close the connection, and undo nothing.
 	dropsResponse bool
+	// aborted is true if the API has cut off its response.
+	aborted bool
 }
 
 // ServeHTTP takes every request through the same steps, whatever its path.
@@ -103,6 +107,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer x.finish()
 	defer x.recoverPanic()
 	x.peer = s.peerOf(r)
+	x.beginAudit()
 	if s.o.Signatures == nil {
 		x.Caller = x.callerOf(credentialOf(r))
 	}
@@ -213,6 +218,7 @@ func (x *Exchange) recoverPanic() {
 	if v == nil {
 		return
 	}
+	x.aborted = x.written
 	if err, ok := v.(error); ok && errors.Is(err, http.ErrAbortHandler) { // the API aborts its own response
 		x.undo()
 		panic(v)
@@ -243,6 +249,7 @@ func (x *Exchange) finish() {
 	x.memoryMu.Unlock()
 	x.s.unverified.release(x.reservation)
 	x.record()
+	(*auditLine)(x).write()
 	(*logLine)(x).write()
 	if x.gone {
 		// Otherwise net/http would send an empty 200, which a half-closed client would take

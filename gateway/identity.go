@@ -22,6 +22,9 @@ const anonymous = "anonymous"
 type Identity struct {
 	// Account has 12 digits. ID is stable across key changes. ARN names the principal.
 	Account, ID, ARN string
+	// KeyID names the access key, the token or the session, and is no secret. Subject is whom a
+	// provider has vouched for, if one has. Both are for the audit log.
+	KeyID, Subject string
 	// Principal is passed to the engine's authorizer.
 	Principal any
 	// Rate limits the requests that the access key signs.

@@ -50,14 +50,17 @@ type Entry struct {
 	// Hint optionally returns details that are costly to compute. It is called only when
 	// a line is written.
 	Hint func() string
-	// Changes marks a request that changes a queue. Unless rejected, it is always logged.
+	// Changes marks a request that changes something. Unless rejected, it is always logged and audited.
 	Changes bool
 	// ReadsBodies marks a request that may show messages without receiving them. Unless
 	// rejected, it is logged at every level. Repeats are counted, and logged once a minute.
+	// The audit log has each one. The API must call [Exchange.AuditRead] before it sends a body.
 	ReadsBodies bool
 	// Unlogged marks requests that are neither logged nor counted, such as probes. It does
-	// not affect ReadsBodies.
+	// not affect ReadsBodies, or hide Changes from the audit log.
 	Unlogged bool
+	// OverLimit marks an error that is no denial, whatever its status.
+	OverLimit bool
 }
 
 // logLine is the view of a finished exchange that writes its line to the log.
@@ -91,7 +94,7 @@ func (l *logLine) write() {
 	level := l.level(failed, slow)
 	switch {
 	case change:
-		writeLine(l.s.audit, max(level, slog.LevelInfo), "request", append(l.attrs(l.event()), l.details()...))
+		writeLine(l.s.changes, max(level, slog.LevelInfo), "request", append(l.attrs(l.event()), l.details()...))
 	case log.Enabled(ctx, slog.LevelDebug):
 		writeLine(log, level, "request", append(l.attrs(l.event()), l.details()...))
 	case (failed || slow) && log.Enabled(ctx, level):

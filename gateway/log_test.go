@@ -36,8 +36,8 @@ func withLog(t *testing.T, level slog.Level, service gatewaytest.Service, test f
 		s := &logged{t: t, l: newPipeListener(t)}
 		s.Server = gatewaytest.New(gatewaytest.Options{
 			Service: service, HealthURL: func(string) string { return "http://h:2/health/ready" },
-			Log:   slog.New(slog.NewJSONHandler(&s.log, &slog.HandlerOptions{Level: level})),
-			Audit: slog.New(slog.NewJSONHandler(&s.audit, nil)),
+			Log:       slog.New(slog.NewJSONHandler(&s.log, &slog.HandlerOptions{Level: level})),
+			ChangeLog: slog.New(slog.NewJSONHandler(&s.audit, nil)),
 		})
 		served := make(chan error, 1)
 		go func() { served <- s.Serve(s.l) }()

@@ -138,11 +138,14 @@ func (s *stream) Write(p []byte) (int, error) {
 // Unwrap is for [http.ResponseController].
 func (s *stream) Unwrap() http.ResponseWriter { return s.ResponseWriter }
 
-// EntryOf returns the log entry of the request that w responds to, or nil if w does not come
-// from [Exchange.Stream].
-func EntryOf(w http.ResponseWriter) *Entry {
-	if s, ok := w.(*stream); ok {
-		return &s.x.Entry
+// ExchangeOf returns the request that w responds to, or nil if w neither comes from
+// [Exchange.Stream] nor unwraps to a writer that does.
+func ExchangeOf(w http.ResponseWriter) *Exchange {
+	switch w := w.(type) {
+	case *stream:
+		return w.x
+	case interface{ Unwrap() http.ResponseWriter }:
+		return ExchangeOf(w.Unwrap())
 	}
 	return nil
 }

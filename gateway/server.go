@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/audit"
 	"queues/gateway/requestlog"
 	"queues/gateway/sigv4"
 )
@@ -27,9 +28,11 @@ type Options struct {
 	// request may be evicted while its body arrives; see [Exchange.AllowEviction].
 	APIChecksOrigin bool
 	Log             *slog.Logger
-	// Audit logs changes to queues and reads of bodies, which Log's level must not hide. It
+	// ChangeLog logs changes to queues and reads of bodies, which Log's level must not hide. It
 	// defaults to Log.
-	Audit *slog.Logger
+	ChangeLog *slog.Logger
+	// Audit is nil without an audit log.
+	Audit *audit.Log
 	// Calls, if set, records recent requests.
 	Calls *requestlog.Log
 	// Signatures authenticates callers. The Holder of each key must be an [*Identity]. If
@@ -76,17 +79,19 @@ type Options struct {
 type Server struct {
 	o       Options
 	log     *slog.Logger
-	audit   *slog.Logger
+	changes *slog.Logger
 	summary *summary
 	// reads has its own summary, so that the errors of anonymous callers cannot crowd out
 	// who read message bodies.
-	reads   *summary
-	work    work
-	limits  Limits
-	origins map[string]bool
-	memory  budget
-	conns   *connections
-	http    *http.Server
+	reads *summary
+	// strangers sums their failures for the audit log, and is nil without one.
+	strangers *summary
+	work      work
+	limits    Limits
+	origins   map[string]bool
+	memory    budget
+	conns     *connections
+	http      *http.Server
 	// unverified is the part of memory that unverified callers may hold.
 	unverified *unverifiedBudget
 	// port is the listener's ":port" for URLs.
@@ -113,14 +118,17 @@ func New(o Options) *Server {
 	s := &Server{
 		o:       o,
 		log:     o.Log,
-		audit:   cmp.Or(o.Audit, o.Log),
+		changes: cmp.Or(o.ChangeLog, o.Log),
 		summary: newSummary(o.Log),
 		work:    work{began: time.Now()},
 		limits:  o.Limits.orDefaults(),
 		origins: make(map[string]bool, len(o.AllowOrigins)),
 		ended:   make(chan struct{}, 1),
 	}
-	s.reads = newSummary(s.audit)
+	s.reads = newSummary(s.changes)
+	if o.Audit != nil {
+		s.strangers = newSummary(o.Audit.Traffic)
+	}
 	s.o.PublicURL = strings.TrimRight(o.PublicURL, "/")
 	s.basePath = strings.TrimPrefix(s.o.PublicURL, originOf(s.o.PublicURL))
 	for _, origin := range o.AllowOrigins {
@@ -198,8 +206,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		_ = s.http.Close() // ends the contexts of the requests still running
 	}
 	s.await(time.Second)
-	s.summary.end()
-	s.reads.end()
+	s.endSummaries()
 	return err
 }
 
@@ -208,9 +215,16 @@ func (s *Server) Close() error {
 	s.draining.Store(true)
 	err := s.http.Close()
 	s.await(time.Second)
+	s.endSummaries()
+	return err
+}
+
+func (s *Server) endSummaries() {
 	s.summary.end()
 	s.reads.end()
-	return err
+	if s.strangers != nil {
+		s.strangers.end()
+	}
 }
 
 // await waits up to atMost for all requests to end.

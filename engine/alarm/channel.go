@@ -151,7 +151,7 @@ func (s *Service) PutChannel(ctx context.Context, name Name, d Destination, owne
 	}
 	defer s.edited()
 	random := subscription.NewSecret().Value
-	c, err = channelRecords.Update(ctx, s.engine, name.key(), func(c Channel) (*Channel, error) {
+	c, err = s.editChannel(ctx, name, func(c Channel) (*Channel, error) {
 		wanted := d
 		if wanted.URL != "" {
 			wanted.SigningSecret = cmp.Or(d.SigningSecret, c.SigningSecret, random)
@@ -184,7 +184,7 @@ func (s *Service) RemoveChannel(ctx context.Context, name Name) error {
 		}
 	}
 	defer s.edited()
-	_, err = channelRecords.Update(ctx, s.engine, name.key(), func(c Channel) (*Channel, error) { return nil, c.checkExists() })
+	_, err = s.editChannel(ctx, name, func(c Channel) (*Channel, error) { return nil, c.checkExists() })
 	return err
 }
 

@@ -40,7 +40,7 @@ func (s *Service) Put(ctx context.Context, name Name, rule Rule, owner Owner) (A
 	}
 	defer s.edited()
 	now := s.engine.Clock().Now()
-	return alarmRecords.Update(ctx, s.engine, name.key(), func(a Alarm) (*Alarm, error) {
+	return s.editAlarm(ctx, name, func(a Alarm) (*Alarm, error) {
 		if !a.Rule.Equal(rule) {
 			a.Rule = rule
 			a.Modified = now
@@ -76,7 +76,7 @@ func (s *Service) checkRoom(ctx context.Context, kind string, version int64, lim
 // Remove removes an alarm with its log, and notifies nobody. It returns AlarmNotFound.
 func (s *Service) Remove(ctx context.Context, name Name) error {
 	defer s.edited()
-	_, err := alarmRecords.Update(ctx, s.engine, name.key(), func(a Alarm) (*Alarm, error) { return nil, a.checkExists() })
+	_, err := s.editAlarm(ctx, name, func(a Alarm) (*Alarm, error) { return nil, a.checkExists() })
 	return err
 }
 
@@ -107,7 +107,7 @@ func (s *Service) Unsilence(ctx context.Context, name Name) (Alarm, error) {
 
 func (s *Service) setSilence(ctx context.Context, name Name, silence *Silence) (Alarm, error) {
 	defer s.edited()
-	return alarmRecords.Update(ctx, s.engine, name.key(), func(a Alarm) (*Alarm, error) {
+	return s.editAlarm(ctx, name, func(a Alarm) (*Alarm, error) {
 		if err := a.checkExists(); err != nil {
 			return nil, err
 		}

@@ -152,6 +152,7 @@ func (s *Service) delete(ctx context.Context, t *Topic) error {
 	if err := s.hidden.Delete(ctx, t.ID); err != nil {
 		return aboutTopic(err)
 	}
+	s.engine.LogChanges(ctx, "topic", engine.QueueName(t.Name), t.settingTexts(), nil)
 	s.cache.forget(t.ID)
 	s.recent.forget(t.ID)
 	s.cleanUp(ctx, t.subscriptions...)
@@ -204,7 +205,7 @@ func (s *Service) tryUpdate(ctx context.Context, id engine.QueueID, change func(
 		return nil, aboutTopic(err)
 	}
 	t := s.topicOf(ctx, stored)
-	s.engine.LogTopicChanges(ctx, engine.QueueName(t.Name), old.settingTexts(), t.settingTexts())
+	s.engine.LogChanges(ctx, "topic", engine.QueueName(t.Name), old.settingTexts(), t.settingTexts())
 	return t, nil
 }
 

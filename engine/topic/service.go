@@ -127,7 +127,11 @@ func (s *Service) Create(ctx context.Context, who engine.Principal, name Name, d
 	if err != nil {
 		return nil, false, err
 	}
-	return s.topicOf(ctx, made.Queue), made.Created, nil
+	t = s.topicOf(ctx, made.Queue)
+	if made.Created {
+		s.engine.LogChanges(ctx, "topic", engine.QueueName(name), nil, t.settingTexts())
+	}
+	return t, made.Created, nil
 }
 
 // refresh brings this node's topics and queues up to date. Otherwise the changes of other nodes

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/audit"
 	"queues/engine/auth"
 )
 
@@ -88,7 +89,7 @@ func (s *Service) Add(ctx context.Context, who engine.Principal, name engine.Que
 		err = s.CheckAddress(name, a)
 	}
 	if err == nil && l != nil {
-		_, err = l.update(ctx, func(s *state) { s.Address = a })
+		err = l.edit(ctx, func(s *state) { s.Address = a })
 	} else if err == nil {
 		err = s.create(ctx, q, a, first)
 	}
@@ -138,6 +139,9 @@ func (s *Service) create(ctx context.Context, q *engine.Queue, a Address, first 
 	if engine.HasCode(err, engine.RecordChanged) {
 		return nil
 	}
+	if err == nil {
+		s.engine.LogChanges(ctx, "queue", q.Name, audit.Settings{}, next.settingTexts())
+	}
 	return err
 }
 
@@ -150,9 +154,11 @@ func (s *Service) Remove(ctx context.Context, who engine.Principal, name engine.
 	if err != nil {
 		return err
 	}
+	known, _ := l.cached()
 	if err := s.deleteRecords(ctx, l.id); err != nil {
 		return err
 	}
+	s.engine.LogChanges(ctx, "queue", l.name, known.settingTexts(), audit.Settings{})
 	if _, err := s.refresh(ctx, l.id); err != nil {
 		return err
 	}

@@ -42,7 +42,7 @@ func (s *Service) Resume(ctx context.Context, who engine.Principal, name engine.
 	if err != nil {
 		return Status{}, err
 	}
-	_, err = l.update(ctx, func(s *state) {
+	err = l.edit(ctx, func(s *state) {
 		if s.Paused && s.Stage != Proxy { // it has missed deduplication ids, and messages
 			s.LeftProxy = l.clock.Now()
 		}

@@ -110,7 +110,7 @@ func (l *link) mayComeAlong(ctx context.Context, target Stage) error {
 func (l *link) aim(ctx context.Context, who engine.Principal, target Stage, force bool) error {
 	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
-	if _, err := l.update(ctx, func(s *state) { s.aim(target, l.isFIFO && !force, l.clock.Now()) }); err != nil {
+	if err := l.edit(ctx, func(s *state) { s.aim(target, l.isFIFO && !force, l.clock.Now()) }); err != nil {
 		return err
 	}
 	l.logEvent(slog.LevelInfo, "an upstream is switched", slog.String("to", string(target)), slog.String("by", who.ID), slog.Bool("force", force))

@@ -21,6 +21,7 @@ import (
 	"github.com/gorilla/mux"
 
 	"queues/engine"
+	"queues/engine/audit"
 	"queues/gateway"
 	"queues/gateway/admin/api"
 	"queues/gateway/admin/testbench"
@@ -67,8 +68,10 @@ type Options struct {
 	IsConsole func(path string) bool
 	// Connections bounds the open connections. Zero means [MaxConnections].
 	Connections int
-	// Audit logs changes made through the API, reads of bodies and backups. It defaults to Log.
-	Audit *slog.Logger
+	// ChangeLog logs changes made through the API, reads of bodies and backups. It defaults to Log.
+	ChangeLog *slog.Logger
+	// Audit is nil without an audit log.
+	Audit *audit.Log
 	// Certificate, RequireTLS and TrustedProxies are those of the gateway.
 	Certificate    gateway.Certificate
 	RequireTLS     bool
@@ -101,11 +104,14 @@ func New(o Options) *gateway.Server {
 	limits.MaxConnections = cmp.Or(o.Connections, MaxConnections)
 	return gateway.New(gateway.Options{
 		Log: o.Log, Limits: limits, APIChecksOrigin: true, Tokens: o.Tokens, Sessions: o.Sessions.Find,
-		Certificate: o.Certificate, RequireTLS: o.RequireTLS, TrustedProxies: o.TrustedProxies, Audit: o.Audit, Drain: o.drain,
+		Certificate: o.Certificate, RequireTLS: o.RequireTLS, TrustedProxies: o.TrustedProxies, Drain: o.drain,
+		ChangeLog: o.ChangeLog, Audit: o.Audit,
 		API: gateway.Choice(func(x *gateway.Exchange) gateway.API {
 			// Probes and the console ask all the time. Denials, failures, changes and reads of
-			// bodies put themselves into the log.
-			x.Entry = gateway.Entry{Action: actionOf(x.Request.URL.Path), Protocol: "admin", Unlogged: true}
+			// bodies put themselves into the log. For the audit log, every request that may
+			// change something does, unless its handler knows better.
+			onlyLooks := x.Request.Method == http.MethodGet || x.Request.Method == http.MethodHead
+			x.Entry = gateway.Entry{Action: actionOf(x.Request.URL.Path), Protocol: "admin", Changes: !onlyLooks, Unlogged: true}
 			if !isBackup(x) {
 				x.AllowEviction() // a body may take long to arrive, and a response to be read
 			}
@@ -148,7 +154,9 @@ func isAPI(path string) bool { return api.Owns(path) || testbench.Owns(path) }
 
 // port is the [gateway.API] of the admin port. It streams, because a backup may be long.
 type port struct {
-	o       Options
+	o      Options
+	routes *mux.Router
+	// handler is routes, behind the check of the origin.
 	handler http.Handler
 	health  healthCheck
 	// unready is true when the last health check failed.
@@ -177,6 +185,7 @@ func newPort(o Options) *port {
 	// Cross-site pages must not trigger changes or expensive work.
 	ownPages := http.NewCrossOriginProtection()
 	ownPages.SetDenyHandler(reply(http.StatusForbidden, status{"error", textCrossSite}))
+	p.routes = r
 	p.handler = ownPages.Handler(r)
 	return p
 }
@@ -267,8 +276,8 @@ func (p *port) isOwnHost(hostport string) bool {
 // reply responds with one status or, under /api/, with the API's form of an error.
 func reply(code int, s status) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if entry := gateway.EntryOf(w); entry != nil && code != http.StatusOK {
-			api.Record(entry, jsonapi.StatusError(code, s.Reason))
+		if x := gateway.ExchangeOf(w); x != nil && code != http.StatusOK {
+			api.Record(&x.Entry, jsonapi.StatusError(code, s.Reason))
 		}
 		var body any = s
 		if api.Owns(r.URL.Path) {

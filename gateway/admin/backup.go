@@ -67,9 +67,16 @@ func (w operatorWriter) Write(data []byte) (int, error) {
 	return w.ResponseWriter.Write(data)
 }
 
+// Unwrap is for [gateway.ExchangeOf].
+func (w operatorWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
 // backup makes a copy and sends it. The client stores it, because it may run as another
 // user or on another machine.
 func (p *port) backup(w http.ResponseWriter, r *http.Request) {
+	if refusal := gateway.ExchangeOf(w).AuditRead(); refusal != nil {
+		p.rejectBackup(w, r, errors.New(refusal.Detail))
+		return
+	}
 	begun := time.Now()
 	made, err := p.o.Backup(r.Context())
 	if err != nil {
@@ -84,12 +91,12 @@ func (p *port) backup(w http.ResponseWriter, r *http.Request) {
 	h.Set(BackupSize, strconv.FormatInt(made.Size, 10))
 	h.Set("Trailer", BackupSHA256)
 	// Even a part of the copy may hold messages.
-	audit := cmp.Or(p.o.Audit, p.o.Log)
+	log := cmp.Or(p.o.ChangeLog, p.o.Log)
 	if err := sendCopy(w, made); err != nil {
-		audit.Warn("a backup was interrupted", slog.String("operator", operatorOf(r)), slog.Any("error", err))
+		log.Warn("a backup was interrupted", slog.String("operator", operatorOf(r)), slog.Any("error", err))
 		panic(http.ErrAbortHandler) // so that the client sees an incomplete copy
 	}
-	audit.Info("a backup was made", slog.String("operator", operatorOf(r)), slog.Int64("bytes", made.Size), slog.Duration("took", time.Since(begun)))
+	log.Info("a backup was made", slog.String("operator", operatorOf(r)), slog.Int64("bytes", made.Size), slog.Duration("took", time.Since(begun)))
 }
 
 // sendCopy sends a copy in chunks.

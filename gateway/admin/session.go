@@ -33,6 +33,8 @@ func (p *port) session(x *gateway.Exchange) http.Handler {
 	case http.MethodPost:
 		return p.signIn(x)
 	case http.MethodDelete:
+		x.Entry.Action = "signOut"
+		x.Entry.Changes = x.Caller.Identity() != nil // otherwise nobody was signed in
 		return setCookie(x.SessionCookie(""), -1)
 	}
 	return reply(http.StatusMethodNotAllowed, status{"error", "the method is not allowed here"})

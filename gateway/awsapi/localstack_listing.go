@@ -63,9 +63,17 @@ func (s *SQS) list(c *call) protocol.Response {
 			return c.fail(errorOf(rejection))
 		}
 	}
-	return c.encode(s.o.Lister.ListMessages(c.Request.Context(), s.callerOf(c), compat.Listing{
+	result, err := s.o.Lister.ListMessages(c.Request.Context(), s.callerOf(c), compat.Listing{
 		QueueURL: sqs.Queue(c.decoded), Invisible: isOn("ShowInvisible", query, form), Delayed: isOn("ShowDelayed", query, form),
-	}))
+	})
+	if err != nil {
+		return c.fail(err)
+	}
+	c.auditMessages(result.Output)
+	if rejection := c.AuditRead(); rejection != nil {
+		return c.fail(errorOf(rejection))
+	}
+	return c.encode(result, nil)
 }
 
 // isOn reports whether a parameter is "true" or "1".

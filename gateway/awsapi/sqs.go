@@ -155,6 +155,9 @@ func (c *call) encode(result compat.Result, err *protocol.Error) protocol.Respon
 		return c.fail(err)
 	}
 	c.Undo = result.Undo
+	if c.AuditsMessages() && !c.listing {
+		c.auditMessages(result.Output)
+	}
 	c.Entry.Partial = cmp.Or(failedEntries(&result), failedPublishes(&result))
 	c.Entry.Changes = c.Entry.Changes || result.Created
 	if result.Warning != "" {
@@ -212,6 +215,7 @@ func (c *call) decodeWith(errorOf func(*gateway.Rejection) *protocol.Error, deco
 	c.decoded, err = decode()
 	c.req.Body = nil // the decoded call retains what it needs
 	c.Entry.Action = string(c.decoded.Operation)
+	c.auditOwner()
 	return err
 }
 
@@ -225,6 +229,7 @@ func (c *call) fail(err *protocol.Error) protocol.Response {
 	c.Entry.Code = err.Kind.Shape
 	c.Entry.Cause = err.Cause
 	c.Entry.Hint = err.Hint
+	c.Entry.OverLimit = limitKinds[err.Kind]
 	c.Entry.Text = cmp.Or(err.Message, err.Kind.Message)
 	switch err.Kind {
 	case sqs.RequestThrottled, protocol.Throttling, sqs.KmsThrottled:

@@ -60,8 +60,8 @@ type Options struct {
 	RequireTLS  bool
 	Drain       func()
 	Busy        func(bytes int64) bool
-	// Log and Audit discard their lines unless set.
-	Log, Audit *slog.Logger
+	// Log and ChangeLog discard their lines unless set.
+	Log, ChangeLog *slog.Logger
 }
 
 // New makes a server that listens nowhere yet.
@@ -72,7 +72,7 @@ func New(o Options) *gateway.Server {
 	const region = "us-east-1"
 	return gateway.New(gateway.Options{
 		API: awsapi.NewSQS(awsapi.Options{Service: o.Service, Region: region, HealthURL: o.HealthURL}),
-		Log: cmp.Or(o.Log, slog.New(slog.DiscardHandler)), Audit: o.Audit, Account: "000000000000", Region: region,
+		Log: cmp.Or(o.Log, slog.New(slog.DiscardHandler)), ChangeLog: o.ChangeLog, Account: "000000000000", Region: region,
 		PublicURL: o.PublicURL, TrustedProxies: o.TrustedProxies, AllowOrigins: o.AllowOrigins, Limits: o.Limits, Drain: o.Drain, Busy: o.Busy,
 		Signatures: o.Signatures, Certificate: o.Certificate, RequireTLS: o.RequireTLS, Calls: o.Calls,
 	})

@@ -10,6 +10,7 @@ import (
 
 	"queues/compat/eventsource"
 	"queues/engine"
+	"queues/engine/audit"
 	"queues/engine/consumer"
 )
 
@@ -18,6 +19,7 @@ type Node struct {
 	Consumers *consumer.Registry
 	Clock     engine.Clock
 	Log       *slog.Logger
+	Audit     *audit.Log
 	Access    Access
 	// Listen opens the port of a function.
 	Listen func(f eventsource.Function) (net.Listener, error)
@@ -141,7 +143,7 @@ func (s *Functions) open(f eventsource.Function) (Port, error) {
 	access := s.node.Access
 	host, _, _ := net.SplitHostPort(f.Listen) // it is validated
 	access.Hosts = append([]string{host}, access.Hosts...)
-	server := New(Options{Name: f.Name, Workers: s.Workers(f.Name), Log: s.node.Log, Access: access})
+	server := New(Options{Name: f.Name, Workers: s.Workers(f.Name), Log: s.node.Log, Audit: s.node.Audit, Access: access})
 	s.serving.Go(func() {
 		if err := server.Serve(l); err != nil {
 			server.api.log.Error("the port of a function has stopped accepting connections", slog.Any("error", err))

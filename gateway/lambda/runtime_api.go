@@ -81,6 +81,9 @@ func (a *runtimeAPI) next(x *gateway.Exchange) {
 		panic(http.ErrAbortHandler)
 	}
 	x.Entry.Action = "NextInvocation"
+	if x.AuditsMessages() {
+		auditBatch(x, call.Batch)
+	}
 	body := eventOf(call.Batch)
 	// ReserveResponse cannot fail before Undo is set. The consumer's budget already limits the
 	// batch, and an error would make the worker exit.
@@ -97,6 +100,21 @@ func (a *runtimeAPI) next(x *gateway.Exchange) {
 	x.SetHeader("Lambda-Runtime-Trace-Id", fmt.Sprintf("Root=1-%08x-%s;Parent=%s;Sampled=0", call.Sent.Unix(), random[:24], random[16:]))
 	x.Write(gateway.Response{Status: http.StatusOK, ContentType: jsonType, Body: body})
 }
+
+// auditBatch has a batch recorded as a receive.
+func auditBatch(x *gateway.Exchange, b consumer.Batch) {
+	x.Entry.Protocol = "lambda"
+	x.Entry.Queue = queueName(b.Queue.Name.Name)
+	x.AuditNamespace(b.Queue.Name.Namespace)
+	for i := range b.Messages {
+		x.AuditMessage(b.Messages[i].ID.String())
+	}
+}
+
+// queueName names a queue in the logs.
+type queueName string
+
+func (n queueName) String() string { return string(n) }
 
 // eventOf returns what a function gets for a batch.
 func eventOf(b consumer.Batch) []byte {

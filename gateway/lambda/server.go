@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"queues/compat/eventsource"
+	"queues/engine/audit"
 	"queues/engine/consumer"
 	"queues/gateway"
 )
@@ -28,6 +29,7 @@ type Options struct {
 	Name     string
 	Workers  *consumer.Workers
 	Log      *slog.Logger
+	Audit    *audit.Log
 	Access   Access
 	Response eventsource.ResponseOptions
 }
@@ -58,7 +60,7 @@ func New(o Options) *Server {
 	// A connection may be idle, or stream a response, for as long as a function runs.
 	timeout := eventsource.MaxTimeout + consumer.ClaimMargin
 	server := gateway.New(gateway.Options{
-		API: api, APIChecksOrigin: true, Log: log, Drain: api.workers.close,
+		API: api, APIChecksOrigin: true, Log: log, Audit: o.Audit, Drain: api.workers.close,
 		Limits: gateway.Limits{
 			MaxBody: maxResponseBytes, MaxMemory: portMemoryBytes, MaxConnections: 2 * eventsource.MaxConcurrency,
 			IdleTimeout: timeout, BodyTimeout: timeout, StopTimeout: time.Second,

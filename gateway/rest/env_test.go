@@ -70,7 +70,7 @@ func (s setup) start(t testing.TB) *env {
 	}
 	s.engine.Clock = e.clock
 	s.engine.Log = log
-	s.engine.Audit = log
+	s.engine.ChangeLog = log
 	e.engine = enginetest.New(t, enginetest.Options{Engine: s.engine, Wrap: s.store}).Engine
 	e.api = New(Options{Engine: e.engine, Subscriptions: e.subscriptions(log), Limits: s.limits})
 	front.API = e.api

@@ -53,6 +53,7 @@ func (r *request) encodeMessages(messages []engine.Delivery) []byte {
 	sources := map[engine.QueueName]*engine.Queue{{}: nil}
 	for i := range messages {
 		m := &messages[i]
+		r.auditMessage(m.ID)
 		if _, known := sources[m.Source]; !known {
 			// The messages are claimed, so they go out even if only the source's name is known.
 			sources[m.Source], _ = r.engine.LookupName(r.ctx, m.Source)

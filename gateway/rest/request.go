@@ -80,6 +80,7 @@ func (r *request) locate() error {
 	if r.vars.project == defaultProject {
 		r.space.Account = r.who.Account
 	}
+	r.x.AuditNamespace(r.space)
 	switch {
 	case !engine.IsAccount(r.space.Account):
 		return jsonapi.Invalid(`The project must be an account number of 12 digits, or "default".`)
@@ -145,6 +146,13 @@ func (r *request) decode(into any) error {
 	body := r.body
 	r.body = nil
 	return jsonapi.DecodeBody(r.x, body, into)
+}
+
+// auditMessage has a message that was sent or received recorded, if the audit log takes those.
+func (r *request) auditMessage(id engine.MessageID) {
+	if r.x.AuditsMessages() {
+		r.x.AuditMessage(id.String())
+	}
 }
 
 // or returns the value of a field, or the default if it was left out.

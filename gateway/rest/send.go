@@ -71,6 +71,7 @@ func (api *API) sendMessages(r *request) (any, error) {
 	sent, err := api.o.Limits.on(g).Send(r.ctx, messages)
 	out := make([]sentMessage, len(sent))
 	for i, s := range sent {
+		r.auditMessage(s.ID)
 		out[i] = sentAs(s, or(messages[i].Delay, g.Delay))
 	}
 	return messageList[sentMessage]{out}, err

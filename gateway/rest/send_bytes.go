@@ -51,6 +51,8 @@ func (api *API) sendBytes(r *request) (any, error) {
 		return nil, jsonapi.Rejected(r.x.Rejection())
 	case engine.HasCode(err, engine.MessageTooLong):
 		return nil, tooLarge(g.Queue, "The message has too many bytes with its attributes.")
+	case err == nil:
+		r.auditMessage(sent.ID)
 	}
 	return struct {
 		sentMessage

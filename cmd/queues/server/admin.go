@@ -23,7 +23,8 @@ import (
 func (s *Server) openAdmin(proxies []netip.Prefix) {
 	s.admin = admin.New(admin.Options{
 		Log:            s.log,
-		Audit:          s.output.auditLog(s.config),
+		ChangeLog:      s.output.changeLog(s.config),
+		Audit:          s.audit,
 		Hosts:          s.config.adminHosts(),
 		Connections:    thisMachine().adminConnections(),
 		TrustedProxies: proxies,
@@ -72,6 +73,7 @@ func (s *Server) adminAPI() *api.API {
 		Alarms:        s.alarms,
 		Files:         s.reconciler(),
 		FileTrouble:   s.queuesFileError,
+		Audit:         s.audit,
 		Encryption:    s.encrypted.Status,
 		Rewrap:        s.encrypted.Rewrap,
 		RotateHandles: s.rotateHandles,

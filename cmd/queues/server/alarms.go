@@ -28,11 +28,14 @@ func newAlarms(s *Server) *alarm.Service {
 
 // troubleOf returns the notice of the server itself, or nil. It names no file: it goes to a chat.
 func troubleOf(s *Server) *diagnose.Notice {
-	var ofFile *diagnose.Notice
+	var ofAudit, ofFile *diagnose.Notice
 	if s.queuesFileError() != nil {
 		ofFile = &diagnose.Notice{Code: "queues_file", Text: "The queues file is not applied. The server's log says why."}
 	}
-	return cmp.Or(monitor.NoticeOfStore(s.store.Status()), ofFile)
+	if s.audit.Status().Err != nil {
+		ofAudit = &diagnose.Notice{Code: "audit_log", Text: "The audit log cannot be written, so bodies and backups are refused."}
+	}
+	return cmp.Or(monitor.NoticeOfStore(s.store.Status()), ofAudit, ofFile)
 }
 
 // linkHost returns the name by which the reader of a notification may know the server.

@@ -26,6 +26,7 @@ func (c *credentials) tokens() func(string) (*gateway.Identity, error) {
 			return nil, err
 		}
 		id := identityOf(owner)
+		id.KeyID = keyring.TokenID(token)
 		id.Rate = c.config.rateOf(&keyring.Key{Credential: keyring.Credential{Owner: owner}})
 		return id, nil
 	}
@@ -47,6 +48,7 @@ func (c *credentials) principals() []*keyring.Principal {
 // prepareKey builds the sigv4.Key for a key.
 func (c *credentials) prepareKey(k *keyring.Key) any {
 	id := identityOf(k.Owner)
+	id.KeyID = k.ID
 	id.Rate = c.config.rateOf(k)
 	if token := k.SessionToken.Reveal(); token != "" {
 		return sigv4.NewSessionKey(k.Secret.Reveal(), token, k.Owner.Expires, id)
@@ -96,7 +98,9 @@ func (c *credentials) sessions(data engine.Store) admin.Sessions {
 			if err != nil {
 				return nil, err
 			}
-			return identityOf(owner), nil
+			id := identityOf(owner)
+			id.KeyID = keyring.TokenID(session)
+			return id, nil
 		},
 	}
 }

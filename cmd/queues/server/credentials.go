@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"queues/compat"
+	"queues/engine/audit"
 	"queues/engine/auth"
 	"queues/engine/auth/keyring"
 	"queues/engine/store/encryption"
@@ -20,6 +21,7 @@ import (
 type credentials struct {
 	config *Config
 	log    *slog.Logger
+	audit  *audit.Log
 
 	keys *keyring.Keyring
 	// authorizer is set together with keys.
@@ -34,7 +36,7 @@ func (c *credentials) openKeys() (err error) {
 	if !c.config.hasAccessKeys() {
 		return nil
 	}
-	o := keyring.Options{File: c.config.Keys, Account: c.config.Account, Log: c.log, Prepare: c.prepareKey}
+	o := keyring.Options{File: c.config.Keys, Account: c.config.Account, Log: c.log, Audit: c.audit, Prepare: c.prepareKey}
 	if c.config.KeyInEnvironment {
 		o.Getenv = os.Getenv
 	}
@@ -51,6 +53,9 @@ func (c *credentials) openEncryptionKeys() (err error) {
 	c.encryptionKeys, err = encryption.OpenKeys(c.config.EncryptionKeys, c.log)
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf(`--encryption-keys: restore the file, or make a first one with "queues encryption new": %w`, err)
+	}
+	if err == nil {
+		c.encryptionKeys.AuditTo(c.audit)
 	}
 	return err
 }

@@ -44,7 +44,9 @@ func (s *Server) openFunctions(list []eventsource.Function) error {
 		}
 		return listen("--lambda", f.Listen, l)
 	}
-	s.functions = lambda.NewFunctions(lambda.Node{Consumers: s.consumers, Clock: s.engine.Clock(), Log: s.log, Access: access, Listen: open})
+	s.functions = lambda.NewFunctions(lambda.Node{
+		Consumers: s.consumers, Clock: s.engine.Clock(), Log: s.log, Audit: s.audit, Access: access, Listen: open,
+	})
 	err = s.functions.Apply(list)
 	for _, unused := range given {
 		err = errors.Join(err, unused.Close())

@@ -23,20 +23,20 @@ func newLog(c Config, to io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(to, options))
 }
 
-// newAudit returns the audit logger, which ignores the configured level.
-func newAudit(c Config, to io.Writer) *slog.Logger {
+// newChangeLog returns a logger that ignores the configured level.
+func newChangeLog(c Config, to io.Writer) *slog.Logger {
 	c.LogLevel = "info"
 	return newLog(c, to)
 }
 
-// auditLog returns a logger whose lines have their own room in the log buffer.
-func (o *logWriter) auditLog(c Config) *slog.Logger { return newAudit(c, auditWriter{o}) }
+// changeLog returns a logger whose lines have their own room in the log buffer.
+func (o *logWriter) changeLog(c Config) *slog.Logger { return newChangeLog(c, auditWriter{o}) }
 
 // droppedLine returns a function that formats the warning about dropped log lines.
 func droppedLine(c Config) func(lines, changes int) []byte {
 	return func(lines, changes int) []byte {
 		var line bytes.Buffer
-		newAudit(c, &line).Warn("log lines are missing here: the output could not keep up",
+		newChangeLog(c, &line).Warn("log lines are missing here: the output could not keep up",
 			slog.Int("lines", lines), slog.Int("of_changes", changes))
 		return line.Bytes()
 	}

@@ -28,6 +28,9 @@ const (
 // failed writes. Buffered lines are lost if the process is killed.
 type logWriter struct {
 	to io.Writer
+	// maxBytes limits the buffered ordinary lines, and maxPause the backoff.
+	maxBytes int
+	maxPause time.Duration
 
 	// mu guards the fields below. It is never held during a write.
 	mu sync.Mutex
@@ -41,6 +44,12 @@ type logWriter struct {
 	bytes, audit int
 	// lines and changes count what was dropped since the last line.
 	lines, changes int
+	// lost counts all lines that were ever dropped.
+	lost int64
+	// current is the chunk that is being written since currentSince, or nil. err is that of the last write.
+	current      *chunk
+	currentSince time.Time
+	err          error
 	// writing is true while the write goroutine runs. due means to write without waiting
 	// for more lines. timer, if set, triggers the next write.
 	writing, due bool
@@ -57,6 +66,10 @@ type logWriter struct {
 type chunk struct {
 	text         []byte
 	bytes, audit int
+	// dropped is the sum of the counts in its warnings.
+	dropped int
+	// waiting are the callers of confirm.
+	waiting []chan<- error
 }
 
 // logWriterOf wraps w in a logWriter, unless it already is one.
@@ -64,7 +77,7 @@ func logWriterOf(w io.Writer) *logWriter {
 	if o, ok := w.(*logWriter); ok {
 		return o
 	}
-	return &logWriter{to: w, dropped: droppedLine(Config{LogFormat: "text"})}
+	return &logWriter{to: w, maxBytes: maxBufferedBytes, maxPause: maxBackoff, dropped: droppedLine(Config{LogFormat: "text"})}
 }
 
 // BufferLog wraps w so that writes to it never block or fail, as the server does with
@@ -85,12 +98,13 @@ func (o *logWriter) setFormat(c Config) {
 func (o *logWriter) Write(text []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	room := maxBufferedBytes
+	room := o.maxBytes
 	if o.lines > 0 {
 		room /= 2 // one large gap says more than many small ones
 	}
 	if o.bytes+len(text) > room {
 		o.lines++
+		o.lost++
 		return len(text), nil
 	}
 	o.fillGap()
@@ -112,13 +126,21 @@ func (o auditWriter) Write(text []byte) (int, error) {
 	if o.audit == maxAuditLines {
 		o.lines++
 		o.changes++
+		o.lost++
 		return len(text), nil
 	}
+	o.addAudit(text)
+	return len(text), nil
+}
+
+// addAudit appends an audit line, for which there must be room, and has it written now.
+func (o *logWriter) addAudit(line []byte) *chunk {
 	o.fillGap()
-	o.add(text).audit++
+	c := o.add(line)
+	c.audit++
 	o.audit++
 	o.wake(true)
-	return len(text), nil
+	return c
 }
 
 // add appends text to the buffer.
@@ -136,7 +158,7 @@ func (o *logWriter) add(text []byte) *chunk {
 // fillGap puts a line where others were dropped.
 func (o *logWriter) fillGap() {
 	if o.lines > 0 {
-		o.add(o.dropped(o.lines, o.changes))
+		o.add(o.dropped(o.lines, o.changes)).dropped += o.lines
 		o.lines = 0
 		o.changes = 0
 	}
@@ -171,10 +193,13 @@ func (o *logWriter) write() {
 	for c := o.next(); c != nil; c = o.next() {
 		n, err := o.to.Write(c.text)
 		if err != nil {
-			o.failed(c, n)
+			o.failed(c, n, err)
 			return
 		}
 		o.mu.Lock()
+		c.settle(nil)
+		o.current = nil
+		o.err = nil
 		o.pause = 0
 		o.bytes -= c.bytes
 		o.audit -= c.audit
@@ -192,6 +217,8 @@ func (o *logWriter) next() *chunk {
 	if len(o.chunks) > 1 || len(o.chunks) == 1 && o.due {
 		c := o.chunks[0]
 		o.chunks = o.chunks[1:]
+		o.current = c
+		o.currentSince = time.Now()
 		o.due = o.due && len(o.chunks) > 0
 		return c
 	}
@@ -207,13 +234,18 @@ func (o *logWriter) next() *chunk {
 }
 
 // failed puts back what was not written, and tries again later.
-func (o *logWriter) failed(c *chunk, written int) {
+func (o *logWriter) failed(c *chunk, written int, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	c.text = c.text[written:]
 	o.chunks = append([]*chunk{c}, o.chunks...)
+	for _, c := range o.chunks {
+		c.settle(err)
+	}
+	o.current = nil
+	o.err = err
 	o.writing = false
-	o.pause = min(max(minBackoff, 2*o.pause), maxBackoff)
+	o.pause = min(max(minBackoff, 2*o.pause), o.maxPause)
 	if o.timer != nil {
 		o.timer.Stop()
 	}

@@ -21,6 +21,6 @@ func (s *Server) metrics() http.Handler {
 	return metrics.New(metrics.Options{
 		Monitor: s.monitor, MaxQueues: s.config.MetricsQueues, Gateway: s.gateway, Calls: s.calls,
 		Store: s.store.Status, Commits: s.commits, Version: Version(), Log: s.log, FileTrouble: s.queuesFileError,
-		Encryption: s.encrypted.Status, Upstreams: s.upstreams, Alarms: s.alarms,
+		Encryption: s.encrypted.Status, Upstreams: s.upstreams, Alarms: s.alarms, Audit: s.audit,
 	})
 }

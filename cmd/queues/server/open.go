@@ -20,6 +20,10 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 		return err
 	}
 	s.source = source
+	if err := openAudit(s); err != nil {
+		return err
+	}
+	s.credentials.audit = s.audit
 	if err := errors.Join(s.credentials.openKeys(), s.credentials.openEncryptionKeys()); err != nil {
 		return err
 	}
@@ -80,7 +84,8 @@ func (s *Server) openEngine(wakeups *engine.Wakeups, hasScripts bool) (err error
 	o := engine.Options{
 		Clock:         c.Clock,
 		Log:           s.log,
-		Audit:         s.output.auditLog(s.config),
+		ChangeLog:     s.output.changeLog(s.config),
+		Audit:         s.audit,
 		Wakeups:       wakeups,
 		Nodes:         s.nodes,
 		RateShares:    &s.rateShares,
@@ -134,7 +139,8 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 	s.gateway = gateway.New(gateway.Options{
 		API:            api,
 		Log:            s.log,
-		Audit:          s.output.auditLog(s.config),
+		ChangeLog:      s.output.changeLog(s.config),
+		Audit:          s.audit,
 		Calls:          s.calls,
 		Account:        c.Account,
 		Region:         c.Region,

@@ -49,11 +49,12 @@ func (s *Server) reloadOnHangup() (stop func()) {
 // reloadOn reloads the server's files at every signal, until the channel is closed.
 func (s *Server) reloadOn(signals <-chan os.Signal) {
 	for range signals {
+		reopenAudit(s)
 		if s.fileWatcher != nil {
 			s.fileWatcher.Reload()
 		}
 		hasCredentials := s.credentials.reload()
-		if !hasCredentials && s.fileWatcher == nil {
+		if !hasCredentials && s.fileWatcher == nil && s.audit == nil {
 			s.log.LogAttrs(context.Background(), slog.LevelInfo, "there is nothing to read again: the server has no access keys")
 		}
 	}

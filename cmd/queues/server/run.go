@@ -114,7 +114,7 @@ func (s *Server) release() error {
 	if s.store != nil {
 		errs = append(errs, s.store.Close())
 	}
-	errs = append(errs, s.credentials.close())
+	errs = append(errs, s.credentials.close(), s.auditOutput.close())
 	if s.tempDir != "" {
 		errs = append(errs, os.RemoveAll(s.tempDir))
 	}

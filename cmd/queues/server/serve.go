@@ -63,7 +63,7 @@ func DryRun(ctx context.Context, c Config, stdout io.Writer) error {
 	_, _, notes, badFile := c.openSource(ctx)
 	warnOfLike(log, warnings)
 	warnOfFile(log, notes)
-	if err := errors.Join(badFile, files.openKeys(), files.openEncryptionKeys(), files.openCertificate(), files.close()); err != nil {
+	if err := errors.Join(badFile, c.checkAuditLog(), files.openKeys(), files.openEncryptionKeys(), files.openCertificate(), files.close()); err != nil {
 		return err
 	}
 	checked := "the settings, the keys or the certificate"

@@ -13,6 +13,7 @@ import (
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/alarm"
+	"queues/engine/audit"
 	"queues/engine/auth/handlekey"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
@@ -36,6 +37,9 @@ type Server struct {
 	output  *logWriter
 	log     *slog.Logger
 	created time.Time
+	// audit and its output are nil without --audit-log.
+	audit       *audit.Log
+	auditOutput *auditOutput
 	// firstStart is true if "queues dev" found no earlier data.
 	firstStart bool
 	// close runs release once.

@@ -43,6 +43,7 @@ func (c Config) Validate() error {
 		c.validateRates(),
 		c.validateFunctions(),
 		c.validateTopics(),
+		c.validateAudit(),
 		require(gateway.IsRegion(c.Region), "--region: %q is not the name of a region: use lower-case letters, digits and hyphens, such as eu-west-1", c.Region),
 		require(engine.IsAccount(c.Account), "--account: %q is not an account number: write 12 digits", c.Account),
 		c.validateStore(),

@@ -14,6 +14,7 @@ import (
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/engine"
+	"queues/engine/audit"
 	"queues/engine/configfile"
 )
 
@@ -32,6 +33,8 @@ type Watcher struct {
 	// Applied, if set, gets the file after each apply. It must not block.
 	Applied func(*queuefile.File)
 	Log     *slog.Logger
+	// Audit gets the changes of functions. It may be nil.
+	Audit *audit.Log
 
 	files     *configfile.Watcher
 	lastError atomic.Pointer[error]
@@ -53,7 +56,7 @@ type Watcher struct {
 // A valid file can fail for the store's state, such as a name that was just deleted. That stops
 // only a first start. Later the store has queues that clients need, so Start keeps retrying.
 func (f *Watcher) Start(ctx context.Context) (err error) {
-	lifetime, stop := context.WithCancel(context.WithoutCancel(ctx))
+	lifetime, stop := context.WithCancel(audit.WithFile(context.WithoutCancel(ctx), f.Source.Path))
 	defer context.AfterFunc(ctx, stop)()
 	f.stop = stop
 	f.retry = time.NewTimer(maxRetryDelay)
@@ -119,6 +122,7 @@ func (f *Watcher) apply(ctx context.Context, w *configfile.Watcher) error {
 		f.retry.Reset(f.retryDelay)
 		return err
 	}
+	f.Audit.ChangeAll(ctx, "function", functionTexts(f.applied.functions), functionTexts(l.functions))
 	f.retryDelay = 0
 	f.applied = l
 	f.lastError.Store(nil)
@@ -134,6 +138,15 @@ func (f *Watcher) apply(ctx context.Context, w *configfile.Watcher) error {
 		f.Applied(l.file)
 	}
 	return nil
+}
+
+func functionTexts(functions []eventsource.Function) map[string]audit.Settings {
+	texts := map[string]audit.Settings{}
+	for _, fn := range functions {
+		texts[fn.Name] = audit.FieldsOf("", queuefile.FromEventSource(fn))
+		texts[fn.Name]["queue"] = fn.Queue.Name
+	}
+	return texts
 }
 
 // read rejects a file that looks truncated. It may still be valid: a retention of 1209600

@@ -5,6 +5,9 @@ import (
 	"log/slog"
 	"sync/atomic"
 
+	"go.yaml.in/yaml/v4"
+
+	"queues/engine/audit"
 	"queues/engine/configfile"
 )
 
@@ -21,6 +24,8 @@ type Options struct {
 	Prepare func(*Key) any
 	// Log receives warnings about the keys and reload errors.
 	Log *slog.Logger
+	// Audit gets the changes of the file at each reload. It may be nil.
+	Audit *audit.Log
 }
 
 // Any reports whether there are keys anywhere. It does not read the file.
@@ -33,6 +38,8 @@ type Keyring struct {
 	files    *configfile.Watcher
 	// reloaded is the function of [Keyring.OnReload], or nil.
 	reloaded atomic.Pointer[func()]
+	// audited has the entries of the last file, if there is an audit log. Only load uses it.
+	audited map[string]audit.Settings
 }
 
 // Open reads the keys and watches their files until Close. Its errors
@@ -66,13 +73,14 @@ func (k *Keyring) Close() error { return k.files.Close() }
 // load reads all keys and activates them if they are valid.
 func (k *Keyring) load(files *configfile.Watcher) error {
 	r := newReader(k.options.File)
+	var document *yaml.Node
 	if k.options.File != "" {
 		data, warnings, err := files.Read(k.options.File)
 		if err != nil {
 			return err
 		}
 		r.warnings = warnings
-		if _, err := r.read(data); err != nil {
+		if document, err = r.read(data); err != nil {
 			return err
 		}
 	}
@@ -87,6 +95,7 @@ func (k *Keyring) load(files *configfile.Watcher) error {
 			key.Prepared = k.options.Prepare(key)
 		}
 	}
+	k.auditChanges(document)
 	k.snapshot.Store(next)
 	if reloaded := k.reloaded.Load(); reloaded != nil {
 		(*reloaded)()

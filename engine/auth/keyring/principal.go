@@ -82,6 +82,9 @@ const (
 	tokenLength   = tokenIDLength + 1 + 43 // 32 bytes in Base64
 )
 
+// TokenID returns the ID with which an accepted token, or a session of it, begins.
+func TokenID(accepted string) string { return accepted[:tokenIDLength] }
+
 // snapshot is the principals at one moment. It is never modified.
 type snapshot struct {
 	principals []*Principal

@@ -1,29 +1,36 @@
 package subscription
 
 import (
-	"encoding/json"
 	"maps"
 	"net/url"
 	"slices"
 	"strings"
+
+	"queues/engine/audit"
 )
 
-// settingTexts returns the settings for the log, as "subscription:NAME". It leaves out the
-// secrets: the values of the headers, and the endpoint's user and query.
-func (s Subscription) settingTexts() map[string]string {
+// settingTexts returns the settings for the logs, as "subscription:NAME" among those of the queue.
+// Of the secrets it shows only that they change: the values of the headers, the endpoint's user
+// and query, and the one that signs.
+func (e entry) settingTexts() audit.Settings {
 	const prefix = "subscription:"
-	texts := map[string]string{
-		prefix + "format":  string(s.Format),
-		prefix + "headers": strings.Join(slices.Sorted(maps.Keys(s.Headers)), ","),
+	if e.version == 0 {
+		return audit.Settings{}
 	}
-	if u, err := url.Parse(s.Endpoint); err == nil {
+	texts := audit.FieldsOf(prefix, e.Settings)
+	texts[prefix+"format"] = string(e.Format)
+	texts[prefix+"headers"] = strings.Join(slices.Sorted(maps.Keys(e.Headers)), ",")
+	if len(e.Secrets) > 0 {
+		texts[prefix+"signingSecret"] = audit.Secret(e.Secrets[0].Value)
+	}
+	for name, value := range e.Headers {
+		texts[prefix+"header:"+name] = audit.Secret(value)
+	}
+	if u, err := url.Parse(e.Endpoint); err == nil {
 		texts[prefix+"endpoint"] = u.Scheme + "://" + u.Host + u.EscapedPath()
-	}
-	var settings map[string]json.RawMessage
-	encoded, _ := json.Marshal(s.Settings) // texts and numbers always encode
-	_ = json.Unmarshal(encoded, &settings) // it is an object
-	for name, value := range settings {
-		texts[prefix+name] = strings.Trim(string(value), `"`)
+		if hidden := u.User.String() + u.RawQuery; hidden != "" {
+			texts[prefix+"endpointSecrets"] = audit.Secret(hidden)
+		}
 	}
 	return texts
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"queues/engine"
+	"queues/engine/audit"
 )
 
 // How long an old secret keeps signing after a rotation, by default and at most.
@@ -129,7 +130,7 @@ func (s *Service) edit(ctx context.Context, who engine.Principal, name engine.Qu
 	return s.store(ctx, q, change)
 }
 
-// store applies change to the stored subscription, and logs what it has changed.
+// store applies change to the stored subscription.
 func (s *Service) store(ctx context.Context, q *engine.Queue, change func(entry) (Subscription, error)) (View, error) {
 	var old entry
 	stored, err := s.update(ctx, q, func(e entry) (*entry, error) {
@@ -146,9 +147,6 @@ func (s *Service) store(ctx context.Context, q *engine.Queue, change func(entry)
 	if err != nil {
 		return View{}, err
 	}
-	if old.version != 0 && old.version != stored.version {
-		s.engine.LogChanges(ctx, q.Name, old.settingTexts(), stored.settingTexts())
-	}
 	v := s.view(s.withQueue(ctx, stored, q))
 	if !slices.Contains(old.Secrets, stored.Secrets[0]) {
 		v.SigningSecret = stored.Secrets[0].Value
@@ -156,14 +154,19 @@ func (s *Service) store(ctx context.Context, q *engine.Queue, change func(entry)
 	return v, nil
 }
 
-// update changes or removes a queue's record, and applies it to this node before returning.
+// update changes or removes a queue's record, logs what has changed, and applies it to this node before returning.
 func (s *Service) update(ctx context.Context, q *engine.Queue, change func(entry) (*entry, error)) (entry, error) {
 	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
-	stored, err := subscriptions.Update(ctx, s.engine, q.ID.String(), func(e entry) (*entry, error) { return change(e.of(q)) })
+	var before audit.Settings
+	stored, err := subscriptions.Update(ctx, s.engine, q.ID.String(), func(e entry) (*entry, error) {
+		before = e.settingTexts()
+		return change(e.of(q))
+	})
 	if err != nil {
 		return entry{}, err
 	}
+	s.engine.LogChanges(ctx, "queue", q.Name, before, stored.settingTexts())
 	if _, err := s.refresh(ctx, q.ID); err != nil {
 		s.o.Log.LogAttrs(ctx, slog.LevelDebug, "a stored subscription takes effect later", slog.Any("error", err))
 	}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"queues/engine/audit"
 	"queues/engine/configfile"
 )
 
@@ -23,6 +24,7 @@ type Keys struct {
 	changed func(*File)
 	// reloaded is the function of [Keys.OnReload], or nil.
 	reloaded func()
+	audit    *audit.Log
 }
 
 // OpenKeys reads a key file and watches it until Close. Its errors say what to do.
@@ -63,6 +65,7 @@ func (k *Keys) load(files *configfile.Watcher) error {
 	k.stale.Store(false)
 	k.mu.Lock()
 	defer k.mu.Unlock()
+	k.auditChanges(f)
 	k.file = f
 	if k.changed != nil {
 		k.changed(f)

@@ -19,6 +19,7 @@ import (
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/alarm"
+	"queues/engine/audit"
 	"queues/engine/auth/keyring"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
@@ -65,6 +66,8 @@ type Options struct {
 	// Files serves queues files. FileTrouble returns why that of this node is not applied; it may be nil.
 	Files       *reconcile.Service
 	FileTrouble func() error
+	// Audit is that of the admin port, or nil.
+	Audit *audit.Log
 	// Encryption returns the state of this node's encryption keys. It may be nil.
 	Encryption func() encryption.Status
 	// Rewrap wraps the data keys under the newest versions of their keys.
@@ -128,6 +131,9 @@ func (a *API) Serve(x *gateway.Exchange) {
 		body, err = json.Marshal(answer)
 	}
 	r.release()
+	if err == nil {
+		err = r.auditAnswer(answer)
+	}
 	switch {
 	case err != nil && r.streaming:
 		logCause(x, translate(err), err)

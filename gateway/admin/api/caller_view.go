@@ -105,7 +105,8 @@ func serverNotice(r *request) *apitypes.Notice {
 	if n := monitor.NoticeOfStore(status); n != nil && (n.Code == diagnose.Store || r.operator) {
 		return &apitypes.Notice{Code: n.Code, Text: n.Text}
 	}
-	return cmp.Or(r.api.keyNotice(), fileNotice(r), channelNotice(r), r.api.benchNotice(), oldDataNotice(r, status.OldDataFile))
+	return cmp.Or(r.api.keyNotice(), auditNotice(r), fileNotice(r), channelNotice(r), r.api.benchNotice(),
+		oldDataNotice(r, status.OldDataFile), auditGapNotice(r))
 }
 
 // oldDataNotice is for operators only, because it names one of the server's files.

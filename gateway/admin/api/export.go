@@ -59,6 +59,9 @@ func (a *API) exportMessages(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := AuditRead(r.x); err != nil {
+		return nil, err
+	}
 	e := export{exportFormat: jsonFormat, complete: complete}
 	contentType := "application/jsonl"
 	format := "jsonl"

@@ -104,6 +104,7 @@ func (a *API) sendBytes(r *request) (any, error) {
 		return nil, err
 	}
 	r.audit("1 sent")
+	r.x.AuditMessage(sent.ID.String())
 	return resultOf(sent.Sent), nil
 }
 

@@ -46,6 +46,10 @@ func (a *API) getMessageBody(r *request) (any, error) {
 	if m.KeyError != nil {
 		return nil, m.KeyError
 	}
+	r.x.AuditMessage(m.ID.String())
+	if err := AuditRead(r.x); err != nil {
+		return nil, err
+	}
 	if m.Large != nil {
 		return nil, downloadLarge(r, g, m)
 	}

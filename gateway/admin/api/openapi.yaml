@@ -1324,7 +1324,7 @@ components:
       additionalProperties: false
       required: [code, message]
       properties:
-        code: {type: string, description: "For programs: a code of the Queues API, such as invalid_request or queue_not_found, or one of this API, such as read_only or not_confirmed."}
+        code: {type: string, description: "For programs: a code of the Queues API, such as invalid_request or queue_not_found, or one of this API, such as read_only, not_confirmed or audit_log_failing."}
         message: {type: string, description: A human-readable message. It may change.}
         requestId: {type: string, description: Finds the request in the server's log.}
     Can:
@@ -1373,7 +1373,7 @@ components:
       additionalProperties: false
       required: [code, text]
       properties: &notice
-        code: {type: string, enum: [store, queue_locked, vacuum_blocked, queues_file, test_bench, old_data, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, no_consumer, group_blocked, in_flight_limit, too_slow, filter_deletes, dead_letters, expired, copies_lost, not_delivering, upstream_failing, upstream_behind, switch_waits, upstream_idle, channel_failing]}
+        code: {type: string, enum: [store, queue_locked, vacuum_blocked, queues_file, audit_log, test_bench, old_data, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, no_consumer, group_blocked, in_flight_limit, too_slow, filter_deletes, dead_letters, expired, copies_lost, not_delivering, upstream_failing, upstream_behind, switch_waits, upstream_idle, channel_failing]}
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID, /q/NAME/c/CONSUMER, /t/TOPIC or /alarms, without `in`."}

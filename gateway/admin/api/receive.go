@@ -37,6 +37,10 @@ func (a *API) receiveMessage(r *request) (any, error) {
 	if err = cmp.Or(r.acquire(a.messageSlots), r.reidentify()); err == nil {
 		_, err = r.open(engine.ActionReceive)
 	}
+	if err == nil {
+		r.x.AuditMessage(res.Messages[0].ID.String())
+		err = AuditRead(r.x)
+	}
 	if err != nil {
 		release(context.WithoutCancel(r.ctx))
 		return nil, err

@@ -80,7 +80,7 @@ func (r *request) audit(format string, args ...any) {
 	r.x.Entry.Hint = func() string { return fmt.Sprintf(format, args...) }
 }
 
-// dryRun keeps the request out of the audit log.
+// dryRun keeps the request from being logged and audited as a change.
 func (r *request) dryRun() {
 	r.x.Entry.Changes = false
 	r.x.Entry.Unlogged = true

@@ -74,6 +74,7 @@ func (a *API) sendMessages(r *request) (any, error) {
 			results[i].Error = jsonapi.Invalid("%s", jsonapi.Sentence(*out.Failed[j].Message))
 		} else {
 			results[i] = resultOf(sent[0])
+			r.x.AuditMessage(results[i].MessageID)
 			sent = sent[1:]
 		}
 	}

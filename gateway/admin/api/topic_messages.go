@@ -43,6 +43,7 @@ func publish(_ *API, r *request) (any, error) {
 		return nil, err
 	}
 	out := r.publishedOf(g.Name, published)
+	r.x.AuditMessage(out.MessageID)
 	if !r.seesTopic(g.Topic) {
 		out.Outcomes = nil
 	}

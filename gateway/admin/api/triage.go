@@ -95,6 +95,7 @@ func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request)
 		}
 		answer := planOf(&plan, of, r.can(g.Queue), s.noticeOfNamed)
 		answer.Next = plan.Next()
+		r.auditExample(answer)
 		return answer, nil
 	}
 	plan, task, err := a.o.Triage.Do(r.ctx, r.who, o, ok)
@@ -102,6 +103,7 @@ func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request)
 		return nil, triageError(r, o.To, err)
 	}
 	answer := planOf(&plan, of, r.can(g.Queue), noNotice)
+	r.auditExample(answer)
 	what := fmt.Sprintf("%d messages", plan.Count)
 	if task != nil {
 		answer.Task = new(a.taskOf(task))

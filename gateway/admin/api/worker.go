@@ -85,6 +85,10 @@ func (a *API) nextBatch(r *request) (any, error) {
 		return nil, err
 	}
 	r.x.Undo = giveBack
+	// A worker is a running consumer. It does not wait for the audit log, or stop with it.
+	for i := range call.Messages {
+		r.x.AuditMessage(call.Messages[i].ID.String())
+	}
 	return relay.Pack(call.Batch).PointingTo(a.o.Endpoint(r.x.Host())), nil
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/alarm"
+	"queues/engine/audit"
 	"queues/engine/monitor"
 	"queues/engine/store/encryption"
 	"queues/engine/upstream"
@@ -41,10 +42,11 @@ type Options struct {
 	Version    string
 	Log        *slog.Logger
 	Encryption func() encryption.Status
-	// FileTrouble returns why the queues file is not applied. Only it, Upstreams and Alarms may be nil.
+	// FileTrouble returns why the queues file is not applied. Only it and the fields below may be nil.
 	FileTrouble func() error
 	Upstreams   *upstream.Service
 	Alarms      *alarm.Service
+	Audit       *audit.Log
 }
 
 // New returns the handler of /metrics. It has a registry of its own and does nothing

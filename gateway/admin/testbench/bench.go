@@ -94,6 +94,16 @@ func (b *Bench) handleWith(pattern string, h handler, params jsonapi.Params) {
 	b.router.Add(method, path, route{serve: h, params: params})
 }
 
+// showingBodies has a route recorded as a read before it runs, since even its errors may quote bodies.
+func showingBodies(h handler) handler {
+	return func(r *request) (any, error) {
+		if err := api.AuditRead(r.x); err != nil {
+			return nil, err
+		}
+		return h(r)
+	}
+}
+
 // Owns reports whether a path belongs to the bench.
 func Owns(path string) bool { return strings.HasPrefix(path, "/test/") }
 

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"time"
 
+	"queues/gateway/admin/api"
 	"queues/gateway/internal/jsonapi"
 	"queues/gateway/internal/wire"
 )
@@ -63,7 +64,10 @@ func (b *Bench) snapshotRoutes() {
 		}
 		return s.Restore(r.ctx, name)
 	})
-	handle("GET /test/snapshots/{name}", func(_ *request, name string) (any, error) {
+	handle("GET /test/snapshots/{name}", func(r *request, name string) (any, error) {
+		if err := api.AuditRead(r.x); err != nil {
+			return nil, err
+		}
 		write, err := s.Export(name)
 		return file{"application/octet-stream", write}, err
 	})

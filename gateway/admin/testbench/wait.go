@@ -26,11 +26,11 @@ const exactCounts = 3
 
 func (b *Bench) askRoutes() {
 	b.handle("GET /test/queues/{name}/wait", b.waitForCounts, append([]string{"account", "region", "timeout"}, countNames...)...)
-	b.handleWith("GET /test/queues/{name}/messages/wait", b.waitForMessages, jsonapi.Params{
+	b.handleWith("GET /test/queues/{name}/messages/wait", showingBodies(b.waitForMessages), jsonapi.Params{
 		Single:   []string{"account", "region", "timeout", "group", "count"},
 		Repeated: []string{"body", "attribute"},
 	})
-	b.handle("GET /test/queues/{name}/history", b.history, "account", "region", "event", "limit")
+	b.handle("GET /test/queues/{name}/history", showingBodies(b.history), "account", "region", "event", "limit")
 }
 
 // findQueue returns the queue in the path.

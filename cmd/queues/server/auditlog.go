@@ -1,0 +1,109 @@
+package server
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"queues/engine/audit"
+)
+
+// standardOutput is the value of --audit-log that names no file.
+const standardOutput = "-"
+
+const (
+	// maxAuditTrafficBytes holds about 40,000 lines of sends, receives and denials.
+	maxAuditTrafficBytes = 16 << 20
+	// maxAuditBackoff is short, because bodies are refused until a write succeeds.
+	maxAuditBackoff = time.Second
+)
+
+// auditOutput is the way of the audit log's lines out of the process.
+type auditOutput struct {
+	buffer *logWriter
+	// to is file, or else standard output.
+	to   io.Writer
+	file *auditFile
+	log  *slog.Logger
+	// failing is true after a write has failed. closed ends the retries.
+	failing, closed atomic.Bool
+}
+
+func (c Config) validateAudit() error {
+	return require(!c.AuditMessages || c.AuditLog != "", "--audit-messages: it needs --audit-log")
+}
+
+// openAudit opens the log of --audit-log, if there is one.
+func openAudit(s *Server) error {
+	c := &s.config
+	if c.AuditLog == "" {
+		return nil
+	}
+	o := &auditOutput{log: s.log}
+	if c.AuditLog == standardOutput {
+		o.to = cmp.Or(c.Stdout, io.Discard)
+		c.Stdout = s.output // nothing else may come between the lines
+	} else {
+		o.file = &auditFile{path: c.AuditLog}
+		o.to = o.file
+		if _, err := o.file.open(); err != nil && !isPassing(err) {
+			return fmt.Errorf("--audit-log: %w", err)
+		}
+	}
+	o.buffer = &logWriter{to: o, maxBytes: maxAuditTrafficBytes, maxPause: maxAuditBackoff, dropped: lostLine}
+	s.auditOutput = o
+	s.audit = audit.New(audit.Output{
+		Changes: auditWriter{o.buffer}, Traffic: o.buffer, Confirm: o.buffer.confirm, Status: o.buffer.status,
+	}, c.AuditMessages)
+	host, _ := os.Hostname() // without a name the line still marks the start
+	s.audit.Changes.Info("started", slog.String("version", Version()), slog.String("host", host), slog.Bool("messages", c.AuditMessages))
+	return nil
+}
+
+func lostLine(lines, changes int) []byte {
+	return audit.Line("lost", slog.Int("lines", lines), slog.Int("of_changes", changes))
+}
+
+// Write passes lines on, and tells the server's log when that begins or ceases to fail.
+func (o *auditOutput) Write(lines []byte) (int, error) {
+	if o.closed.Load() {
+		return len(lines), nil
+	}
+	n, err := o.to.Write(lines)
+	failed := o.failing.Swap(err != nil)
+	switch {
+	case err != nil && !failed:
+		o.log.Error("the audit log cannot be written: bodies and backups are refused until it can", slog.Any("error", err))
+	case err == nil && failed:
+		o.log.Info("the audit log is written again")
+	}
+	return n, err
+}
+
+// reopenAudit answers SIGHUP. Each write follows the file's path, so one line is enough.
+func reopenAudit(s *Server) {
+	if s.audit != nil {
+		s.audit.Changes.Info("reopened")
+		s.auditOutput.buffer.flush()
+	}
+}
+
+// close writes what is left. No later line could count what it cannot write, so the server's log does.
+func (o *auditOutput) close() error {
+	if o == nil {
+		return nil
+	}
+	o.buffer.close()
+	o.closed.Store(true)
+	if lines := o.buffer.unwritten(); lines > 0 {
+		o.log.Error("the end of the audit log is lost", slog.Int("lines", lines))
+	}
+	if o.file == nil {
+		return nil
+	}
+	return o.file.replace(nil)
+}

@@ -1,0 +1,52 @@
+package alarm
+
+import (
+	"context"
+
+	"queues/engine"
+	"queues/engine/audit"
+)
+
+// editAlarm changes the record of an alarm as [engine.Records.Update] does, and logs what has changed.
+func (s *Service) editAlarm(ctx context.Context, name Name, change func(Alarm) (*Alarm, error)) (Alarm, error) {
+	var before audit.Settings
+	after, err := alarmRecords.Update(ctx, s.engine, name.key(), func(a Alarm) (*Alarm, error) {
+		before = a.settingTexts()
+		return change(a)
+	})
+	if err == nil {
+		s.engine.LogChanges(ctx, "alarm", engine.QueueName(name), before, after.settingTexts())
+	}
+	return after, err
+}
+
+// editChannel is editAlarm for a channel.
+func (s *Service) editChannel(ctx context.Context, name Name, change func(Channel) (*Channel, error)) (Channel, error) {
+	var before audit.Settings
+	after, err := channelRecords.Update(ctx, s.engine, name.key(), func(c Channel) (*Channel, error) {
+		before = c.settingTexts()
+		return change(c)
+	})
+	if err == nil {
+		s.engine.LogChanges(ctx, "channel", engine.QueueName(name), before, after.settingTexts())
+	}
+	return after, err
+}
+
+func (a Alarm) settingTexts() audit.Settings {
+	if a.version == 0 {
+		return nil
+	}
+	texts := audit.FieldsOf("", a.Rule)
+	if a.Silence != nil {
+		texts["silence"] = string(encode(a.Silence))
+	}
+	return texts
+}
+
+func (c Channel) settingTexts() audit.Settings {
+	if c.version == 0 {
+		return nil
+	}
+	return audit.Settings{"destination": c.Address(), "url": audit.Secret(c.URL), "signingSecret": audit.Secret(c.SigningSecret)}
+}

@@ -1,0 +1,105 @@
+package audit
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Settings are those of one thing, such as a queue, as texts by their names. They are nil for a
+// thing that does not exist. A value that is secret must come from [Secret].
+type Settings map[string]string
+
+// secretMark begins the value of a secret. No other value has it, since it is not UTF-8.
+const secretMark = "\xffsecret:"
+
+// Secret returns a value that changes whenever the secret does, and that logs show as "[secret]".
+func Secret(secret string) string {
+	if secret == "" {
+		return ""
+	}
+	digest := sha256.Sum256([]byte(secret))
+	return secretMark + string(digest[:])
+}
+
+func shown(value string) string {
+	if strings.HasPrefix(value, secretMark) {
+		return "[secret]"
+	}
+	return value
+}
+
+// FieldsOf returns the JSON fields of a struct as settings, with a prefix before each name.
+func FieldsOf(prefix string, object any) Settings {
+	var fields map[string]json.RawMessage
+	encoded, _ := json.Marshal(object)   // texts and numbers always encode
+	_ = json.Unmarshal(encoded, &fields) // it is an object
+	settings := Settings{}
+	for name, value := range fields {
+		settings[prefix+name] = strings.Trim(string(value), `"`)
+	}
+	return settings
+}
+
+// Difference is a setting that has changed. A missing setting has the value "".
+type Difference struct{ Setting, Old, New string }
+
+// Differences compares two versions of a thing's settings. The result is ordered by name, and has no secrets.
+func Differences(before, after Settings) []Difference {
+	var differences []Difference
+	for _, name := range namesIn(before, after) {
+		old, had := before[name]
+		current, has := after[name]
+		if old != current || had != has {
+			differences = append(differences, Difference{Setting: name, Old: shown(old), New: shown(current)})
+		}
+	}
+	return differences
+}
+
+// namesIn returns the keys that either map has, in order.
+func namesIn[V any](a, b map[string]V) []string {
+	names := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// Change records that a thing was created or deleted, or else each setting that differs. The
+// attributes name the thing, and ctx has the actor.
+func (l *Log) Change(ctx context.Context, before, after Settings, thing ...slog.Attr) {
+	if l == nil {
+		return
+	}
+	write := func(event string, details ...slog.Attr) {
+		l.Changes.LogAttrs(ctx, slog.LevelInfo, event, slices.Concat(thing, details, actorOf(ctx))...)
+	}
+	switch {
+	case before == nil && after != nil:
+		write("created", after.attr())
+	case before != nil && after == nil:
+		write("deleted", before.attr())
+	default:
+		for _, d := range Differences(before, after) {
+			write("changed", slog.String("setting", d.Setting), slog.String("old", d.Old), slog.String("new", d.New))
+		}
+	}
+}
+
+// ChangeAll is [Log.Change] for all things of one kind, by their names.
+func (l *Log) ChangeAll(ctx context.Context, kind string, before, after map[string]Settings) {
+	for _, name := range namesIn(before, after) {
+		l.Change(ctx, before[name], after[name], slog.String(kind, name))
+	}
+}
+
+func (s Settings) attr() slog.Attr {
+	values := make(map[string]string, len(s))
+	for name, value := range s {
+		values[name] = shown(value)
+	}
+	return slog.Any("settings", values)
+}

@@ -1,0 +1,35 @@
+package encryption
+
+import (
+	"context"
+	"strconv"
+	"strings"
+
+	"queues/engine/audit"
+)
+
+// AuditTo has the changes of each later version of the file recorded.
+func (k *Keys) AuditTo(log *audit.Log) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.audit = log
+}
+
+// auditChanges records how a file differs from the one in use. k.mu must be held.
+func (k *Keys) auditChanges(next *File) {
+	if k.audit != nil {
+		k.audit.ChangeAll(audit.WithFile(context.Background(), k.path), "encryption_key", settingTexts(k.file), settingTexts(next))
+	}
+}
+
+func settingTexts(f *File) map[string]audit.Settings {
+	keys := map[string]audit.Settings{}
+	for _, key := range f.Keys {
+		texts := audit.Settings{"aliases": strings.Join(key.Aliases, ","), "account": key.Account, "enabled": strconv.FormatBool(key.Enabled)}
+		for _, v := range key.Versions {
+			texts["version:"+strconv.Itoa(v.Number)] = audit.Secret(string(v.handleSecret))
+		}
+		keys[key.Name] = texts
+	}
+	return keys
+}

@@ -1,0 +1,80 @@
+package api
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+
+	"queues/gateway"
+	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
+)
+
+// AuditRead is [gateway.Exchange.AuditRead] with the error of the admin port.
+func AuditRead(x *gateway.Exchange) error {
+	refusal := x.AuditRead()
+	if refusal == nil {
+		return nil
+	}
+	return errors.Join(jsonapi.Errorf(refusal.Status, "audit_log_failing", "%s", refusal.Text), errors.New(refusal.Detail))
+}
+
+// auditAnswer records an answer that may have bodies, before it is sent. Other methods than GET
+// are changes and repairs, which must work without the log. Like a stream, they call
+// [AuditRead] themselves if they show a body.
+func (r *request) auditAnswer(answer any) error {
+	if !r.x.Entry.ReadsBodies || r.x.Request.Method != http.MethodGet || r.streaming {
+		return nil
+	}
+	switch answer := answer.(type) {
+	case apitypes.MessageDetail:
+		r.x.AuditMessage(answer.MessageID)
+	case apitypes.MessageList:
+		for _, m := range answer.Messages {
+			r.x.AuditMessage(m.MessageID)
+		}
+	case apitypes.TailPage:
+		for _, m := range answer.Messages {
+			r.x.AuditMessage(m.MessageID)
+		}
+	case apitypes.RecentList:
+		for _, m := range answer.Messages {
+			r.x.AuditMessage(m.MessageID)
+		}
+	case apitypes.RecentMessages:
+		for _, m := range answer.Messages {
+			r.x.AuditMessage(m.MessageID)
+		}
+	}
+	return AuditRead(r.x)
+}
+
+// auditExample takes the example out of a plan unless its read can be recorded. It is a part of a body.
+func (r *request) auditExample(plan *apitypes.Plan) {
+	if plan.Example != nil && AuditRead(r.x) != nil {
+		plan.Example = nil
+	}
+}
+
+// auditNotice tells everybody why bodies are refused. Only operators learn the cause, which names a file.
+func auditNotice(r *request) *apitypes.Notice {
+	status := r.api.o.Audit.Status()
+	if status.Err == nil {
+		return nil
+	}
+	text := "The audit log cannot be written, so bodies and backups are refused."
+	if r.operator {
+		text += fmt.Sprintf(" Lines lost so far: %d. The cause: %v.", status.Lost, status.Err)
+	}
+	return &apitypes.Notice{Code: "audit_log", Text: text}
+}
+
+// auditGapNotice stays until the node restarts, because the gap stays too.
+func auditGapNotice(r *request) *apitypes.Notice {
+	lost := r.api.o.Audit.Status().Lost
+	if lost == 0 || !r.operator {
+		return nil
+	}
+	const text = `The audit log works, but has gaps. Lines lost since this node started: %d. The event "lost" marks each gap.`
+	return &apitypes.Notice{Code: "audit_log", Text: fmt.Sprintf(text, lost)}
+}
