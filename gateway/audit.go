@@ -121,7 +121,7 @@ func (l *auditLine) isDenied() bool {
 		return false
 	}
 	_, lacksPermission := errors.AsType[*auth.DeniedError](l.Entry.Cause)
-	forbidden := l.status == http.StatusForbidden && !l.Entry.OverLimit
+	forbidden := l.status == http.StatusForbidden && !l.Entry.NoDenial
 	return lacksPermission || forbidden || l.status == http.StatusUnauthorized
 }
 

@@ -59,8 +59,8 @@ type Entry struct {
 	// Unlogged marks requests that are neither logged nor counted, such as probes. It does
 	// not affect ReadsBodies, or hide Changes from the audit log.
 	Unlogged bool
-	// OverLimit marks an error that is no denial, whatever its status.
-	OverLimit bool
+	// NoDenial marks an error that has the status 403 for another reason, such as a limit.
+	NoDenial bool
 }
 
 // logLine is the view of a finished exchange that writes its line to the log.

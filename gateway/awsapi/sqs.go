@@ -229,7 +229,7 @@ func (c *call) fail(err *protocol.Error) protocol.Response {
 	c.Entry.Code = err.Kind.Shape
 	c.Entry.Cause = err.Cause
 	c.Entry.Hint = err.Hint
-	c.Entry.OverLimit = limitKinds[err.Kind]
+	c.Entry.NoDenial = limitKinds[err.Kind]
 	c.Entry.Text = cmp.Or(err.Message, err.Kind.Message)
 	switch err.Kind {
 	case sqs.RequestThrottled, protocol.Throttling, sqs.KmsThrottled:

@@ -70,6 +70,9 @@ var troubles = map[string]trouble{
 		}
 	}},
 	"BrokenFile": {alerts: []string{"QueuesFileNotApplied"}, cause: func(*testServer) {}, series: map[string]float64{"queues_file_failing": 1}},
+	"AuditLogFails": {alerts: []string{"QueuesAuditLinesLost", "QueuesAuditLogFailing"}, cause: func(*testServer) {}, series: map[string]float64{
+		"queues_audit_log_failing": 1, "queues_audit_lines_lost_total": 3,
+	}},
 	"VacuumBlocked": {alerts: []string{"QueuesVacuumBlocked"}, cause: func(*testServer) {}, series: map[string]float64{
 		`queues_store_vacuum_blocked_seconds{kind="transaction",who="process 7"}`: 90,
 	}},

@@ -42,6 +42,7 @@ var settings = []struct {
 		c.AllowOrigin = []string{"https://a.example", "http://b.example:8080"}
 	}},
 	{"--log-level", "QUEUES_LOG_LEVEL", "debug", func(c *server.Config) { c.LogLevel = "debug" }},
+	{"--audit-log", "QUEUES_AUDIT_LOG", "-", func(c *server.Config) { c.AuditLog = "-" }},
 	{"--log-format", "QUEUES_LOG_FORMAT", "json", func(c *server.Config) { c.LogFormat = "json" }},
 	{"--max-body", "QUEUES_MAX_BODY", "8MiB", func(c *server.Config) { c.MaxBody = 8 << 20 }},
 	{"--max-memory", "QUEUES_MAX_MEMORY", "1GiB", func(c *server.Config) { c.MaxMemory = 1 << 30 }},

@@ -68,6 +68,21 @@ groups:
           summary: "A {{ $labels.kind }} has kept the database from reusing space for {{ $value | humanizeDuration }}: {{ $labels.who }}."
           description: "The database grows with every message until that ends. The console and the server's log say how to end it."
 
+      - alert: QueuesAuditLogFailing
+        expr: queues_audit_log_failing == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its audit log, and refuses bodies and backups."
+          description: "Free its disk, or start the reader of its pipe. Lines wait in memory, so a restart would lose them."
+
+      - alert: QueuesAuditLinesLost
+        expr: queues_audit_lines_lost_total > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The audit log of {{ $labels.instance }} has gaps."
+          description: "The event lost marks each gap. The server's own log may have the changes of that time. This ends with a restart."
+
       - alert: QueuesFileNotApplied
         expr: queues_file_failing == 1
         for: 5m

@@ -18,6 +18,7 @@ func TestMain(m *testing.M) {
 		os.Unsetenv(name)
 	}
 	os.Setenv("AWS_CONFIG_FILE", os.DevNull)
+	os.Setenv("AWS_EC2_METADATA_DISABLED", "true") // an upstream must not look for the machine's credentials
 	server.Execute = cli.Execute
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("net/http.(*conn).closeWriteAndWait"))
 }

@@ -15,6 +15,7 @@ func Response(status int, body []byte) gateway.Response {
 // ErrorResponse returns the response for an error, and sets the headers that go with it.
 func ErrorResponse(x *gateway.Exchange, e Error) gateway.Response {
 	e.RequestID = x.ID
+	x.Entry.NoDenial = e.Code == "encryption_key_unavailable"
 	if e.RetryAfter > 0 || e.Code == "overloaded" {
 		x.RetryAfter(gateway.Busy, e.RetryAfter)
 	}

@@ -1,0 +1,113 @@
+package server
+
+import (
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestLostAuditLinesAreCounted(t *testing.T) {
+	t.Parallel()
+	r, log := runAudited(t, onFreePorts(t))
+	r.ask(t, "POST /api/queues", `{"name":"jobs"}`, 201, "")
+	r.ask(t, "GET /api/queues/jobs/messages", "", 200, "")
+	r.ask(t, "GET /metrics", "", 200, "\nqueues_audit_log_failing 0")
+	noErrors(t, r.audit.Confirm("test")) // nothing is buffered now
+	log.broken.Store(true)
+	r.ask(t, "GET /api/queues/jobs/messages", "", 503, "audit_log_failing")
+	r.waitOutput(t, "the audit log cannot be written: bodies and backups are refused")
+	for r.audit.Status().Lost == 0 {
+		r.audit.Changes.Info("test")
+	}
+	r.ask(t, "GET /health/ready", "", 200, "")
+	r.ask(t, "GET /metrics", "", 200, "\nqueues_audit_log_failing 1")
+	r.ask(t, "GET /api/server", "", 200, `"code":"audit_log","text":"The audit log cannot be written`)
+	if notice := troubleOf(r.Server); notice == nil || notice.Code != "audit_log" {
+		t.Errorf("alarms get %v, want the notice audit_log", notice)
+	}
+
+	log.broken.Store(false)
+	r.auditOutput.buffer.close() // waits for the lines
+	lost := regexp.MustCompile(`"lines":(\d+)`).FindStringSubmatch(log.want(t, `"event":"lost"`))[1]
+	r.ask(t, "GET /metrics", "", 200, "\nqueues_audit_lines_lost_total "+lost+"\n")
+	r.ask(t, "GET /api/server", "", 200, "Lines lost since this node started: "+lost+".")
+	r.ask(t, "GET /api/queues/jobs/messages", "", 200, "")
+}
+
+// Only the first reader waits for a blocked output, and not for long.
+func TestConfirmGivesUpOnABlockedOutput(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		to := pages{held: make(chan struct{})}
+		o := logWriterOf(&to)
+		began := time.Now()
+		for range 2 {
+			if err := o.confirm([]byte("read\n")); !errors.Is(err, errStalled) || time.Since(began) != stallTimeout {
+				t.Errorf("got %v after %v, want errStalled after %v", err, time.Since(began), stallTimeout)
+			}
+		}
+		if got := o.unwritten(); got != 1 {
+			t.Errorf("got %d unwritten lines, want 1", got)
+		}
+		close(to.held)
+		synctest.Wait()
+		noErrors(t, o.status().Err, o.confirm([]byte("again\n")))
+		if got, _ := to.read(); got != "read\nagain\n" {
+			t.Errorf("got %q, want the first line and the last", got)
+		}
+	})
+}
+
+func TestAuditFileIsPrivateAndFollowsItsPath(t *testing.T) {
+	t.Parallel()
+	c := onFreePorts(t)
+	c.AuditLog = filepath.Join(t.TempDir(), "audit.log")
+	noErrors(t, os.WriteFile(c.AuditLog, []byte("earlier\n"), 0o644))
+	r := run(t, c)
+	noErrors(t, r.audit.Confirm("before"), os.Rename(c.AuditLog, c.AuditLog+".1"))
+	r.hangUp()
+	noErrors(t, r.end(t))
+	for path, want := range map[string][]string{c.AuditLog + ".1": {"earlier", "started", "before"}, c.AuditLog: {"reopened"}} {
+		text, readErr := os.ReadFile(path)
+		info, statErr := os.Stat(path)
+		noErrors(t, readErr, statErr)
+		if !regexp.MustCompile(`^.*` + strings.Join(want, ".*\n.*") + ".*\n$").Match(text) {
+			t.Errorf("%s: got %s, want the lines %v", path, text, want)
+		}
+		if info.Mode().Perm() != 0o600 && runtime.GOOS != "windows" {
+			t.Errorf("%s: got the mode %v, want 0600", path, info.Mode())
+		}
+	}
+}
+
+func TestPartOfALineIsRemoved(t *testing.T) {
+	t.Parallel()
+	f := &auditFile{path: filepath.Join(t.TempDir(), "audit.log")}
+	written := []byte("whole\npart")
+	_, err := f.Write(written)
+	removed := removePartialLine(f.file.Load(), written)
+	text, readErr := os.ReadFile(f.path)
+	noErrors(t, err, readErr, f.replace(nil))
+	if removed != len("part") || string(text) != "whole\n" {
+		t.Errorf("removed %d bytes and left %q, want 4 and the whole line", removed, text)
+	}
+}
+
+func TestUnusableAuditLogStopsTheStart(t *testing.T) {
+	t.Parallel()
+	c := onFreePorts(t)
+	c.AuditLog = filepath.Join(t.TempDir(), "missing", "audit.log")
+	_, startErr := New(c)
+	for _, err := range []error{startErr, DryRun(t.Context(), c, io.Discard), Config{AuditMessages: true}.Validate()} {
+		if err == nil || !strings.Contains(err.Error(), "--audit-log") {
+			t.Errorf("got %v, want an error that names the flag", err)
+		}
+	}
+}

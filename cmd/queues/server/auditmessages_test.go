@@ -1,0 +1,117 @@
+package server
+
+import (
+	"io"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// onAPIPort calls a route of the API port, which must succeed, and returns the response.
+func (r *running) onAPIPort(t *testing.T, route, body string) string {
+	t.Helper()
+	method, path, _ := strings.Cut(route, " ")
+	req, _ := http.NewRequestWithContext(t.Context(), method, "http://"+r.Addr()+path, strings.NewReader(body))
+	req.Header.Set("Content-Type", "application/json")
+	res, err := r.client.Do(req)
+	noErrors(t, err)
+	defer res.Body.Close()
+	text, _ := io.ReadAll(res.Body)
+	if res.StatusCode != http.StatusOK {
+		t.Fatalf("%s: got %s %s, want 200", route, res.Status, text)
+	}
+	return string(text)
+}
+
+// invoke handles one batch as a worker of the server's only function, and returns its event.
+func (r *running) invoke(t *testing.T) string {
+	t.Helper()
+	invocations := "http://" + r.functions.Ports()[0].Listener.Addr().String() + "/2018-06-01/runtime/invocation/"
+	next, err := r.client.Get(invocations + "next")
+	noErrors(t, err)
+	defer next.Body.Close()
+	event, _ := io.ReadAll(next.Body)
+	done, err := r.client.Post(invocations+next.Header.Get("Lambda-Runtime-Aws-Request-Id")+"/response", "application/json", strings.NewReader("{}"))
+	noErrors(t, err)
+	done.Body.Close()
+	return string(event)
+}
+
+func TestMessagesAreAuditedOnRequest(t *testing.T) {
+	t.Parallel()
+	for _, isOn := range []bool{true, false} {
+		c := onFreePorts(t)
+		c.AuditMessages = isOn
+		c.Declare = "queues: {jobs: }\ntopics: {news: }\n"
+		c.Lambda = []string{"work=jobs@127.0.0.1:0"}
+		r, log := runAudited(t, c)
+		sqs := func(action, more string) string {
+			_, response := r.call(t, action, `{"QueueUrl":"jobs"`+more+`}`)
+			return response
+		}
+		const messages = "POST /v1/projects/default/queues/jobs/messages"
+		const publish = "&TopicArn=arn:aws:sns:us-east-1:000000000000:news"
+		const entry = "&PublishBatchRequestEntries.member.1."
+		sns := snsCaller{t: t, r: r}
+		log.broken.Store(true) // that stops none of them
+		responses := map[string]string{}
+		responses["SendMessage"] = sqs("SendMessage", `,"MessageBody":"`+canary+`"`)
+		responses["ReceiveMessage"] = sqs("ReceiveMessage", "")
+		sqs("ReceiveMessage", "")
+		responses["SendMessageBatch"] = sqs("SendMessageBatch", `,"Entries":[{"Id":"a","MessageBody":"`+canary+`"}]`)
+		responses["ReceiveMessages"] = r.onAPIPort(t, messages+"/receive", "{}")
+		responses["SendMessages"] = r.onAPIPort(t, messages, `{"messages":[{"body":"`+canary+`"}]}`)
+		responses["NextInvocation"] = r.invoke(t)
+		responses["SendBytes"] = r.onAPIPort(t, messages+"/bytes", canary)
+		responses["Publish"] = sns.want("Publish&Message="+canary+publish, 200, "")
+		responses["PublishBatch"] = sns.want("PublishBatch"+entry+"Id=a"+entry+"Message="+canary+publish, 200, "")
+		log.broken.Store(false)
+		noErrors(t, r.end(t))
+
+		for action, response := range responses {
+			if isOn {
+				log.want(t, `"action":"`+action+`"`, `"message_ids":["`+messageIDIn(response)+`"]`, `"result":"ok"`)
+			} else {
+				log.wantNone(t, `"action":"`+action+`"`)
+			}
+		}
+		if strings.Count(log.String(), `"action":"ReceiveMessage"`) > 1 {
+			t.Errorf("an empty receive has a line:\n%s", log)
+		}
+		log.wantNone(t, canary, regexp.MustCompile(`"ReceiptHandle":"([^"]+)`).FindStringSubmatch(responses["ReceiveMessage"])[1])
+	}
+}
+
+// No read is merged with another, and each names its messages.
+func TestEachReadIsAudited(t *testing.T) {
+	t.Parallel()
+	c := onFreePorts(t)
+	c.Dev = true // for LocalStack's listing
+	c.Declare = "jobs"
+	r, log := runAudited(t, c)
+	id := messageIDIn(r.ask(t, "POST /api/queues/jobs/messages", `{"messages":[{"body":"`+canary+`"}]}`, 200, ""))
+	const listing = "/_aws/sqs/messages/us-east-1/000000000000/jobs"
+	for _, path := range []string{"/messages?find=" + canary, "/messages?find=" + canary, "/messages/1", "/messages/1/body", "/recent", "/messages.jsonl"} {
+		r.ask(t, "GET /api/queues/jobs"+path, "", 200, canary)
+	}
+	r.onAPIPort(t, "GET "+listing, "")
+	log.broken.Store(true)
+	res, err := r.client.Get("http://" + r.Addr() + listing)
+	noErrors(t, err)
+	res.Body.Close()
+	if res.StatusCode != http.StatusServiceUnavailable {
+		t.Errorf("the listing without the log: got %s, want 503", res.Status)
+	}
+	log.broken.Store(false)
+	noErrors(t, r.end(t))
+
+	for _, action := range []string{"listMessages", "getMessage", "getMessageBody", "listRecentOfQueue", "ListMessages"} {
+		log.want(t, `"event":"read"`, `"action":"`+action+`"`, `"queue":"jobs"`, `"message_ids":["`+id+`"]`)
+	}
+	log.want(t, `"event":"request"`, `"action":"exportMessages"`, `"result":"ok"`, "exported 1 messages")
+	if got := len(regexp.MustCompile(`"event":"read".*"listMessages"`).FindAllString(log.String(), -1)); got != 2 {
+		t.Errorf("got %d lines for two equal reads", got)
+	}
+	log.wantNone(t, canary)
+}
