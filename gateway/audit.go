@@ -19,7 +19,7 @@ const maxLoggedPath = 300
 type auditNotes struct {
 	// messageIDs are those that no line has named yet.
 	messageIDs []string
-	// space has the parts of the namespace that the request names itself.
+	// space is zero unless the API has named it.
 	space engine.Namespace
 	// reads is true once the API has called AuditRead.
 	reads bool
@@ -37,9 +37,6 @@ func (x *Exchange) beginAudit() {
 	x.Request = x.Request.WithContext(audit.WithActor(x.Request.Context(), (*auditLine)(x).actor))
 }
 
-// IsAudited reports whether the port has an audit log.
-func (x *Exchange) IsAudited() bool { return x.audit != nil }
-
 // AuditsMessages reports whether ordinary sends, publishes and receives must call [Exchange.AuditMessage].
 func (x *Exchange) AuditsMessages() bool { return x.audit != nil && x.s.o.Audit.Messages }
 
@@ -50,8 +47,7 @@ func (x *Exchange) AuditMessage(id string) {
 	}
 }
 
-// AuditNamespace names the account or the region of the request's queue or topic, which may not be
-// the caller's. Empty parts are.
+// AuditNamespace names the namespace of a topic, or of a queue that the request does not open in the engine.
 func (x *Exchange) AuditNamespace(space engine.Namespace) {
 	if x.audit != nil {
 		x.audit.space = space
@@ -164,13 +160,19 @@ func (l *auditLine) actor() []slog.Attr {
 // part of a body or a signature.
 func (l *auditLine) request() []slog.Attr {
 	e := (*logLine)(l).event()
+	space := l.audit.space
+	// The engine knows best: a caller can make a URL look like that of another queue.
+	if opened, ok := l.trace.Queue(); ok && !l.Entry.SNS {
+		e.queue = clip(opened.Name, maxLoggedName)
+		space = opened.Namespace
+	}
 	attrs := appendTexts(l.actor(),
 		slog.String("protocol", l.Entry.Protocol),
 		slog.String("method", clip(l.Request.Method, maxLoggedName)),
 		slog.String("path", clip(l.Request.URL.Path, maxLoggedPath)),
 		e.subject(),
-		slog.String("region", clip(cmp.Or(l.audit.space.Region, e.region), maxLoggedName)),
-		slog.String("account", clip(cmp.Or(l.audit.space.Account, e.account), maxLoggedName)))
+		slog.String("region", clip(cmp.Or(space.Region, e.region), maxLoggedName)),
+		slog.String("account", clip(cmp.Or(space.Account, e.account), maxLoggedName)))
 	if ids := l.audit.messageIDs; len(ids) > 0 {
 		attrs = append(attrs, slog.Any("message_ids", ids))
 	}

@@ -33,7 +33,7 @@ func withAudit(t *testing.T, test func(t *testing.T, log *gatewaytest.Log, purge
 		})
 		defer s.Close()
 		test(t, &log, func(address, token string) {
-			r := httptest.NewRequestWithContext(t.Context(), "POST", "http://localhost/", strings.NewReader(`{"QueueUrl":"/111122223333/jobs"}`))
+			r := httptest.NewRequestWithContext(t.Context(), "POST", "http://localhost/", strings.NewReader(`{"QueueUrl":"jobs"}`))
 			r.RemoteAddr = address + ":4000"
 			r.Header.Set("Authorization", "Bearer "+token)
 			r.Header.Set("Content-Type", "application/x-amz-json-1.0")
@@ -53,7 +53,7 @@ func TestAuditLineSaysWhoDidWhat(t *testing.T) {
 		}
 		for name, want := range map[string]string{
 			"time": "2000-01-01T00:00:00Z", "event": "request", "principal": "arn:role/oncall", "subject": "ada@example.com", "key_id": "SESSION1",
-			"remote": "10.0.0.1", "action": "PurgeQueue", "queue": "jobs", "account": "111122223333", "result": "ok",
+			"remote": "10.0.0.1", "action": "PurgeQueue", "queue": "jobs", "result": "ok",
 		} {
 			if got[0][name] != want {
 				t.Errorf("%s: got %v, want %s", name, got[0][name], want)
@@ -84,7 +84,8 @@ func TestStrangersAreSummedByAddressAndMinute(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		got := lines(t, log)
-		if last := got[len(got)-1]; len(got) != 1002 || last["many_callers"] != true || last["repeated"] != 99.0 {
+		last := got[len(got)-1]
+		if len(got) != 1002 || last["many_callers"] != true || last["repeated"] != 99.0 {
 			t.Errorf("got %d lines and at last %v, want 1,001 and a count of 99", len(got), last)
 		}
 	})

@@ -31,7 +31,7 @@ type Options struct {
 	// ChangeLog logs changes to queues and reads of bodies, which Log's level must not hide. It
 	// defaults to Log.
 	ChangeLog *slog.Logger
-	// Audit is nil without an audit log.
+	// Audit is nil without an audit log. It learns from Calls, if set, which queue a request has opened.
 	Audit *audit.Log
 	// Calls, if set, records recent requests.
 	Calls *requestlog.Log

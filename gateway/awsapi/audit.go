@@ -15,18 +15,12 @@ var limitKinds = map[*protocol.Kind]bool{
 	sns.TopicLimitExceeded: true, sns.SubscriptionLimitExceeded: true, sns.FilterPolicyLimitExceeded: true,
 }
 
-// auditOwner tells the audit log whose queue or topic the call names, by URL or by ARN.
-func (c *call) auditOwner() {
-	if !c.IsAudited() {
-		return
-	}
-	resource := sqs.Queue(c.decoded) + ":" + sns.Resource(c.decoded.Input) + ":" + c.req.Path
-	for part := range strings.FieldsFuncSeq(resource, func(r rune) bool { return r == '/' || r == ':' }) {
-		if engine.IsAccount(part) {
-			c.AuditNamespace(engine.Namespace{Account: part})
-			return
-		}
-	}
+// auditTopic tells the audit log whose topic a call names.
+func (c *call) auditTopic() {
+	_, rest, _ := strings.Cut(sns.Resource(c.decoded.Input), ":sns:")
+	region, rest, _ := strings.Cut(rest, ":")
+	account, _, _ := strings.Cut(rest, ":")
+	c.AuditNamespace(engine.Namespace{Account: account, Region: region})
 }
 
 // auditMessages tells the audit log the messages that an output has accepted or hands out.

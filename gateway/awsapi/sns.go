@@ -77,6 +77,7 @@ func (s *SNS) respond(c *call) protocol.Response {
 	}
 	c.Entry.Changes = snsChanges[c.decoded.Operation]
 	c.Entry.Topic = topicOf(c.decoded.Input)
+	c.auditTopic()
 	caller := topics.Caller{Caller: s.SQS.inNamespace(c), Unsigned: !c.Caller.Signed}
 	if c.decoded.Operation == sns.Subscribe {
 		caller.ARN = *callerIdentity(&c.Caller).ARN

@@ -215,7 +215,6 @@ func (c *call) decodeWith(errorOf func(*gateway.Rejection) *protocol.Error, deco
 	c.decoded, err = decode()
 	c.req.Body = nil // the decoded call retains what it needs
 	c.Entry.Action = string(c.decoded.Operation)
-	c.auditOwner()
 	return err
 }
 

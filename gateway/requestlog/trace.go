@@ -62,6 +62,17 @@ func (t *Trace) Opened(action engine.Action, name engine.QueueName, q *engine.Qu
 	}
 }
 
+// Queue returns the queue that the request has opened first, or has failed to open; false for none.
+func (t *Trace) Queue() (engine.QueueName, bool) {
+	switch {
+	case t.queue != nil:
+		return t.queue.Name, true
+	case t.missed != nil:
+		return *t.missed, true
+	}
+	return engine.QueueName{}, false
+}
+
 // OfSNS marks a request of SNS. The topic is empty if it names none.
 func (t *Trace) OfSNS(topic string, published int) {
 	t.sns = true

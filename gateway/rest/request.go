@@ -80,7 +80,6 @@ func (r *request) locate() error {
 	if r.vars.project == defaultProject {
 		r.space.Account = r.who.Account
 	}
-	r.x.AuditNamespace(r.space)
 	switch {
 	case !engine.IsAccount(r.space.Account):
 		return jsonapi.Invalid(`The project must be an account number of 12 digits, or "default".`)

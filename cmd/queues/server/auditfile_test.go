@@ -19,7 +19,6 @@ func TestLostAuditLinesAreCounted(t *testing.T) {
 	r.ask(t, "POST /api/queues", `{"name":"jobs"}`, 201, "")
 	r.ask(t, "GET /api/queues/jobs/messages", "", 200, "")
 	r.ask(t, "GET /metrics", "", 200, "\nqueues_audit_log_failing 0")
-	noErrors(t, r.audit.Confirm("test")) // nothing is buffered now
 	log.broken.Store(true)
 	r.ask(t, "GET /api/queues/jobs/messages", "", 503, "audit_log_failing")
 	r.waitOutput(t, "the audit log cannot be written: bodies and backups are refused")
@@ -33,8 +32,7 @@ func TestLostAuditLinesAreCounted(t *testing.T) {
 		t.Errorf("alarms get %v, want the notice audit_log", notice)
 	}
 
-	log.broken.Store(false)
-	r.auditOutput.buffer.close() // waits for the lines
+	log.mend(t, r)
 	lost := regexp.MustCompile(`"lines":(\d+)`).FindStringSubmatch(log.want(t, `"event":"lost"`))[1]
 	r.ask(t, "GET /metrics", "", 200, "\nqueues_audit_lines_lost_total "+lost+"\n")
 	r.ask(t, "GET /api/server", "", 200, "Lines lost since this node started: "+lost+".")

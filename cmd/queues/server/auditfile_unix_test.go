@@ -26,7 +26,7 @@ func TestAuditLogInAPipe(t *testing.T) {
 	if line, _ := bufio.NewReader(pipe).ReadString('\n'); !strings.Contains(line, `"event":"started"`) {
 		t.Errorf("got %s, want the first line", line)
 	}
-	r.auditOutput.buffer.close() // waits for the other lines
+	r.awaitAudit(t)
 	r.ask(t, "GET /api/queues/jobs/messages", "", 200, "")
 
 	noErrors(t, pipe.Close())

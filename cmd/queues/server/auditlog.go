@@ -16,7 +16,7 @@ import (
 const standardOutput = "-"
 
 const (
-	// maxAuditTrafficBytes holds about 40,000 lines of sends, receives and denials.
+	// maxAuditTrafficBytes holds about 35,000 lines of sends, receives and denials.
 	maxAuditTrafficBytes = 16 << 20
 	// maxAuditBackoff is short, because bodies are refused until a write succeeds.
 	maxAuditBackoff = time.Second

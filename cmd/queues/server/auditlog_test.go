@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"queues/engine/auth/keyring"
+	"queues/gateway/gatewaytest"
 )
 
 // auditLines is the standard output of a server with "--audit-log -". While it is broken, writes fail.
@@ -34,6 +35,22 @@ func runAudited(t *testing.T, c Config) (*running, *auditLines) {
 	c.Stdout = log
 	c.LogLevel = "error"
 	return run(t, c), log
+}
+
+// awaitAudit waits until all lines so far are written.
+func (r *running) awaitAudit(t *testing.T) {
+	t.Helper()
+	gatewaytest.WaitFor(t, "the audit log", func() bool {
+		r.auditOutput.buffer.flush() // no backoff
+		return r.auditOutput.buffer.unwritten() == 0
+	})
+}
+
+// mend lets the log be written again, and waits for what was held back.
+func (l *auditLines) mend(t *testing.T, r *running) {
+	t.Helper()
+	l.broken.Store(false)
+	r.awaitAudit(t)
 }
 
 // find returns the first line that has all the texts, or "".
@@ -89,7 +106,7 @@ func TestSignInsAndDenialsAreAudited(t *testing.T) {
 	r.browse(t, "POST", "/api/session", "Authorization", "Bearer guess")
 	r.browse(t, "GET", "/api/queues", "Authorization", "AWS AKIAOFSOMEBODYELSE:x")
 	r.want(t, "DeleteQueue", `{"QueueUrl":"jobs"}`, 403, "")
-	log.broken.Store(false)
+	log.mend(t, r)
 	noErrors(t, r.end(t))
 
 	log.want(t, `"action":"signIn"`, "user/other", keyID, `"remote":"127.0.0.1"`, `"result":"ok"`)
@@ -114,7 +131,9 @@ func TestChangesAreAuditedWithOldAndNewValues(t *testing.T) {
 	long := strings.Repeat("x", 3000) // the server's own log cuts such a value
 	r.want(t, "CreateQueue", `{"QueueName":"jobs","Attributes":{"DelaySeconds":"7"}}`, 200, "")
 	r.want(t, "SetQueueAttributes", `{"QueueUrl":"jobs","Attributes":{"VisibilityTimeout":"45"}}`, 200, "")
-	r.want(t, "PurgeQueue", `{"QueueUrl":"missing"}`, 400, "")
+	r.want(t, "PurgeQueue", `{"QueueUrl":"/111122223333/missing"}`, 400, "")
+	r.want(t, "PurgeQueue", `{"QueueUrl":"jobs?/111122223333/decoy"}`, 200, "")
+	sns.want("Subscribe&Protocol=sqs&Endpoint=arn:aws:sqs:us-east-1:000000000000:jobs&TopicArn=arn:aws:sns:us-east-1:111122223333:x", 404, "")
 	r.onAPIPort(t, "PATCH /v1/projects/default/queues/jobs", `{"delaySeconds":8}`)
 	r.ask(t, "POST /api/queues/jobs/subscription", `{"endpoint":"https://example.com/in?key=S3CRET1","headers":{"Token":"S3CRET2"}}`, 201, "")
 	r.ask(t, "PATCH /api/queues/jobs/subscription", `{"headers":{"Token":"S3CRET3"}}`, 200, "")
@@ -139,7 +158,9 @@ func TestChangesAreAuditedWithOldAndNewValues(t *testing.T) {
 	log.want(t, `"event":"request"`, `"action":"SetQueueAttributes"`, `"result":"ok"`, regexp.MustCompile(`"request_id":"[^"]+"`).FindString(change))
 	for _, texts := range [][]string{
 		{`"event":"created","queue":"jobs"`, `"DelaySeconds":"7"`, `"action":"CreateQueue"`},
-		{`"action":"PurgeQueue"`, `"result":"failed"`, `"code":"QueueDoesNotExist"`},
+		{`"action":"PurgeQueue"`, `"account":"111122223333"`, `"result":"failed"`, `"code":"QueueDoesNotExist"`},
+		{`"action":"PurgeQueue"`, `"queue":"jobs"`, `"account":"000000000000"`, `"result":"ok"`},
+		{`"action":"Subscribe"`, `"topic":"x"`, `"account":"111122223333"`},
 		{`"setting":"DelaySeconds","old":"7","new":"8"`, `"action":"UpdateQueue"`},
 		{`"setting":"subscription:endpoint","old":"","new":"https://example.com/in"`, `"action":"createSubscription"`},
 		{`"setting":"subscription:header:Token","old":"[secret]","new":"[secret]"`},

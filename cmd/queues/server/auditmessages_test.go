@@ -66,7 +66,7 @@ func TestMessagesAreAuditedOnRequest(t *testing.T) {
 		responses["SendBytes"] = r.onAPIPort(t, messages+"/bytes", canary)
 		responses["Publish"] = sns.want("Publish&Message="+canary+publish, 200, "")
 		responses["PublishBatch"] = sns.want("PublishBatch"+entry+"Id=a"+entry+"Message="+canary+publish, 200, "")
-		log.broken.Store(false)
+		log.mend(t, r)
 		noErrors(t, r.end(t))
 
 		for action, response := range responses {
@@ -103,7 +103,7 @@ func TestEachReadIsAudited(t *testing.T) {
 	if res.StatusCode != http.StatusServiceUnavailable {
 		t.Errorf("the listing without the log: got %s, want 503", res.Status)
 	}
-	log.broken.Store(false)
+	log.mend(t, r)
 	noErrors(t, r.end(t))
 
 	for _, action := range []string{"listMessages", "getMessage", "getMessageBody", "listRecentOfQueue", "ListMessages"} {

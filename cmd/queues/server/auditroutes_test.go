@@ -156,7 +156,7 @@ func TestEveryAdminRouteIsAudited(t *testing.T) {
 			changes = append(changes, called)
 		}
 	}
-	log.broken.Store(false)
+	log.mend(t, r)
 	noErrors(t, r.end(t))
 	for _, called := range changes {
 		if log.find(`"event":"request"`, fieldsOf(called)) == "" {
@@ -181,7 +181,7 @@ func TestWorkersAreAuditedAndGoOn(t *testing.T) {
 	r.ask(t, "PUT /api/workers/w", `{"name":"jobs","format":"function"}`, 200, "")
 	r.ask(t, "POST /api/workers/w/next?wait=25", "", 200, id)
 	r.ask(t, "DELETE /api/workers/w", "", 200, "")
-	log.broken.Store(false)
+	log.mend(t, r)
 	noErrors(t, r.end(t))
 	log.want(t, `"action":"putWorker"`, `"queue":"jobs"`, "works for")
 	log.want(t, `"action":"nextBatch"`, `"queue":"jobs"`, id)

@@ -129,7 +129,7 @@ func (s *Server) openEngine(wakeups *engine.Wakeups, hasScripts bool) (err error
 // openGateway builds the HTTP server of the API port.
 func (s *Server) openGateway(proxies []netip.Prefix) {
 	c := &s.config
-	if c.Admin != off { // otherwise nobody could read it
+	if c.Admin != off || s.audit != nil { // otherwise nobody could read it
 		s.calls = requestlog.New(c.Clock)
 	}
 	api := s.route()
