@@ -22,7 +22,8 @@ const anonymous = "anonymous"
 type Identity struct {
 	// Account has 12 digits. ID is stable across key changes. ARN names the principal.
 	Account, ID, ARN string
-	// KeyID is the ID of the key, token or session. Subject is who the OpenID Connect provider says it is, if one does.
+	// KeyID names the access key, the token or the session, and is no secret. Subject is whom a
+	// provider has vouched for, if one has. Both are for the audit log.
 	KeyID, Subject string
 	// Role is the ARN of an assumed role, and Issued is when its session began. Both are zero for others.
 	Role   string

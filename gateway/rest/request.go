@@ -147,6 +147,13 @@ func (r *request) decode(into any) error {
 	return jsonapi.DecodeBody(r.x, body, into)
 }
 
+// auditMessage has a message that was sent or received recorded, if the audit log takes those.
+func (r *request) auditMessage(id engine.MessageID) {
+	if r.x.AuditsMessages() {
+		r.x.AuditMessage(id.String())
+	}
+}
+
 // or returns the value of a field, or the default if it was left out.
 func or[T any](given *T, otherwise T) T {
 	if given == nil {

@@ -43,6 +43,7 @@ var settings = []struct {
 		c.AllowOrigin = []string{"https://a.example", "http://b.example:8080"}
 	}},
 	{"--log-level", "QUEUES_LOG_LEVEL", "debug", func(c *server.Config) { c.LogLevel = "debug" }},
+	{"--audit-log", "QUEUES_AUDIT_LOG", "-", func(c *server.Config) { c.AuditLog = "-" }},
 	{"--log-format", "QUEUES_LOG_FORMAT", "json", func(c *server.Config) { c.LogFormat = "json" }},
 	{"--max-body", "QUEUES_MAX_BODY", "8MiB", func(c *server.Config) { c.MaxBody = 8 << 20 }},
 	{"--max-memory", "QUEUES_MAX_MEMORY", "1GiB", func(c *server.Config) { c.MaxMemory = 1 << 30 }},
@@ -153,6 +154,7 @@ func TestBadSettings(t *testing.T) {
 		"LogLevel":         {"--log-level=loud", "debug, info, warn or error"},
 		"Cooldowns":        {"--cooldowns=60", "on or off"},
 		"Recent":           {"--recent=10", "on or off"},
+		"AuditMessages":    {"--audit-messages=true", "needs --audit-log"},
 		"LogFormat":        {"--log-format=xml", "text or json"},
 		"BodySmall":        {"--max-body=1KiB", "at least 1MiB"},
 		"BodyNoSize":       {"--max-body=lots", "not a size"},

@@ -27,6 +27,7 @@ func (c *credentials) tokens() func(string) (*gateway.Identity, error) {
 			return nil, err
 		}
 		id := identityOf(owner)
+		id.KeyID = keyring.TokenID(token)
 		id.Rate = c.config.rateOf(&keyring.Key{Credential: keyring.Credential{Owner: owner}})
 		return id, nil
 	}
@@ -69,6 +70,7 @@ func (c *credentials) principals() []*keyring.Principal {
 // prepareKey builds the sigv4.Key for a key.
 func (c *credentials) prepareKey(k *keyring.Key) any {
 	id := identityOf(k.Owner)
+	id.KeyID = k.ID
 	id.Rate = c.config.rateOf(k)
 	id.Verified = func() { c.uses.Note(k.ID) }
 	if token := k.SessionToken.Reveal(); token != "" {
@@ -123,7 +125,9 @@ func (c *credentials) sessions(data engine.Store) admin.Sessions {
 			if err != nil {
 				return nil, err
 			}
-			return identityOf(owner), nil
+			id := identityOf(owner)
+			id.KeyID = keyring.TokenID(session)
+			return id, nil
 		},
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"queues/compat"
+	"queues/engine/audit"
 	"queues/engine/auth"
 	"queues/engine/auth/keyring"
 	"queues/engine/auth/lastuse"
@@ -22,6 +23,7 @@ import (
 type credentials struct {
 	config *Config
 	log    *slog.Logger
+	audit  *audit.Log
 
 	keys *keyring.Keyring
 	// authorizer and uses are set together with keys.
@@ -40,7 +42,7 @@ func (c *credentials) openKeys() (err error) {
 		return nil
 	}
 	c.uses = lastuse.New()
-	o := keyring.Options{File: c.config.Keys, Account: c.config.Account, Log: c.log, Prepare: c.prepareKey, TokenUsed: c.uses.Note}
+	o := keyring.Options{File: c.config.Keys, Account: c.config.Account, Log: c.log, Audit: c.audit, Prepare: c.prepareKey, TokenUsed: c.uses.Note}
 	if c.config.KeyInEnvironment {
 		o.Getenv = os.Getenv
 	}
@@ -57,6 +59,9 @@ func (c *credentials) openEncryptionKeys() (err error) {
 	c.encryptionKeys, err = encryption.OpenKeys(c.config.EncryptionKeys, c.log)
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf(`--encryption-keys: restore the file, or make a first one with "queues encryption new": %w`, err)
+	}
+	if err == nil {
+		c.encryptionKeys.AuditTo(c.audit)
 	}
 	return err
 }

@@ -25,6 +25,10 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 	if missing := s.config.missingForStrict(functions); missing != nil {
 		return refuseStrictStart(ctx, s, missing)
 	}
+	if err := openAudit(s); err != nil {
+		return err
+	}
+	s.credentials.audit = s.audit
 	if err := errors.Join(s.credentials.openKeys(), s.credentials.openEncryptionKeys()); err != nil {
 		return err
 	}
@@ -87,7 +91,8 @@ func (s *Server) openEngine(wakeups *engine.Wakeups, hasScripts bool) (err error
 	o := engine.Options{
 		Clock:         c.Clock,
 		Log:           s.log,
-		Audit:         s.output.auditLog(s.config),
+		ChangeLog:     s.output.changeLog(s.config),
+		Audit:         s.audit,
 		Wakeups:       wakeups,
 		Nodes:         s.nodes,
 		RateShares:    &s.rateShares,
@@ -132,7 +137,7 @@ func (s *Server) openEngine(wakeups *engine.Wakeups, hasScripts bool) (err error
 // openGateway builds the HTTP server of the API port.
 func (s *Server) openGateway(proxies []netip.Prefix) {
 	c := &s.config
-	if c.Admin != off { // otherwise nobody could read it
+	if c.Admin != off || s.audit != nil { // otherwise nobody could read it
 		s.calls = requestlog.New(c.Clock)
 	}
 	api := s.route()
@@ -146,7 +151,8 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 	s.gateway = gateway.New(gateway.Options{
 		API:            api,
 		Log:            s.log,
-		Audit:          s.output.auditLog(s.config),
+		ChangeLog:      s.output.changeLog(s.config),
+		Audit:          s.audit,
 		Calls:          s.calls,
 		Account:        c.Account,
 		Region:         c.Region,

@@ -63,8 +63,8 @@ func DryRun(ctx context.Context, c Config, stdout io.Writer) error {
 	_, functions, notes, badFile := c.openSource(ctx)
 	warnOfLike(log, warnings)
 	warnOfFile(log, notes)
-	missing := c.missingForStrict(functions)
-	if err := errors.Join(badFile, missing, files.openKeys(), files.openEncryptionKeys(), files.openCertificate(), files.close()); err != nil {
+	badSettings := errors.Join(c.missingForStrict(functions), c.checkAuditLog())
+	if err := errors.Join(badFile, badSettings, files.openKeys(), files.openEncryptionKeys(), files.openCertificate(), files.close()); err != nil {
 		return err
 	}
 	checked := "the settings, the keys or the certificate"

@@ -1,0 +1,46 @@
+package awsapi
+
+import (
+	"strings"
+
+	"queues/engine"
+	"queues/protocol"
+	"queues/protocol/sns"
+	"queues/protocol/sqs"
+)
+
+// limitKinds are the errors that have the status 403, although they deny no permission.
+var limitKinds = map[*protocol.Kind]bool{
+	sqs.RequestThrottled: true, sqs.OverLimit: true, sqs.PurgeQueueInProgress: true,
+	sns.TopicLimitExceeded: true, sns.SubscriptionLimitExceeded: true, sns.FilterPolicyLimitExceeded: true,
+}
+
+// auditTopic tells the audit log whose topic a call names.
+func (c *call) auditTopic() {
+	_, rest, _ := strings.Cut(sns.Resource(c.decoded.Input), ":sns:")
+	region, rest, _ := strings.Cut(rest, ":")
+	account, _, _ := strings.Cut(rest, ":")
+	c.AuditNamespace(engine.Namespace{Account: account, Region: region})
+}
+
+// auditMessages tells the audit log the messages that an output has accepted or hands out.
+func (c *call) auditMessages(output any) {
+	switch out := output.(type) {
+	case *sqs.SendMessageOutput:
+		c.AuditMessage(*out.MessageID)
+	case *sqs.SendMessageBatchOutput:
+		for _, sent := range out.Successful {
+			c.AuditMessage(*sent.MessageID)
+		}
+	case *sqs.ReceiveMessageOutput:
+		for _, m := range out.Messages {
+			c.AuditMessage(*m.MessageID)
+		}
+	case *sns.PublishOutput:
+		c.AuditMessage(*out.MessageID)
+	case *sns.PublishBatchOutput:
+		for _, published := range out.Successful {
+			c.AuditMessage(*published.MessageID)
+		}
+	}
+}
