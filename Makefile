@@ -50,12 +50,13 @@ build: ## build ./bin/queues
 .PHONY: packages release publish module package-test package-check native-test module-test
 VERSION = $(shell cat cmd/queues/server/VERSION)
 ARCH    = $(shell $(GO) env GOARCH)
-dist: ## on Linux, build a static program and an image for this machine in ./dist; needs ca-certificates
+dist: ## on Linux, build a static program, an image and the Helm chart for this machine in ./dist; needs ca-certificates
 	@test "$$($(GO) env GOOS)" = linux || { echo "make dist needs Linux: use make build, or cmd/queues/package/Dockerfile"; exit 1; }
 	rm -rf dist
 	cmd/queues/package/cross/go build -buildvcs=auto -tags netgo,osusergo -ldflags "-s -w -linkmode external -extldflags -static" -o dist/queues ./cmd/queues
 	$(GO) run ./cmd/queues/package/pack notices linux/$(ARCH) >dist/NOTICES
 	cmd/queues/package/image dist/queues $(VERSION) $(ARCH) dist/queues-image.tar
+	cmd/queues/package/helm-chart queues $(VERSION) dist/queues-chart.tgz
 
 packages: ## on Debian, build a trial of every file of a release in ./dist; installs cross compilers as root, and goreleaser
 	cmd/queues/package/build
@@ -160,6 +161,11 @@ clients: build ## install real clients and run them against the build (ARGS="-li
 .PHONY: opentofu-test
 opentofu-test: build ## apply, change and destroy queues and topics with OpenTofu and the AWS provider; needs micromamba to install them
 	tofu=$$(.ci/opentofu) && OPENTOFU=$$tofu $(TEST) -tags opentofu -count=1 -timeout=30m -v ./integration/opentofu $(ARGS)
+
+.PHONY: kubernetes-test
+kubernetes-test: dist ## follow the Kubernetes guide in a real one-node cluster; needs micromamba, and root on Debian
+	tools=$$(.ci/kubernetes) && KUBERNETES_TOOLS=$$tools .ci/postgres newest \
+		$(TEST) -tags kubernetes -count=1 -timeout=40m -v ./integration/kubernetes $(ARGS)
 
 .PHONY: forwarding-test
 forwarding-test: build ## run a project with SeaweedFS and dynalite behind --forward; needs micromamba and npm to install them

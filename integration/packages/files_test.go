@@ -121,7 +121,7 @@ func TestOnlyATrialIsPrivate(t *testing.T) {
 	if trial {
 		contains(t, read(t, dist+"TRIAL"), "It skipped the checks", "govulncheck")
 	}
-	for _, tarball := range allBuilt(t, "*.tgz", 6) {
+	for _, tarball := range allBuilt(t, "*-npm*.tgz", 6) {
 		if got := manifestOf(t, tarball)["private"]; got != trial {
 			t.Errorf("%s: private is %v, want %v", tarball, got, trial)
 		}

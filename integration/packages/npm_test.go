@@ -31,7 +31,7 @@ func npmRegistry(t *testing.T) string {
 	t.Cleanup(server.Close)
 	routes.Handle("/", http.FileServer(http.Dir(dist)))
 	documents := map[string]object{}
-	for _, tarball := range allBuilt(t, "*.tgz", 6) {
+	for _, tarball := range allBuilt(t, "*-npm*.tgz", 6) {
 		manifest := manifestOf(t, tarball)
 		manifest["dist"] = object{"tarball": server.URL + "/" + filepath.Base(tarball)}
 		number := manifest["version"].(string)

@@ -1,0 +1,133 @@
+{{/* The pod of a node, the same on a volume and over PostgreSQL. */}}
+{{- define "queues.pod" -}}
+{{- $secrets := .Values.secrets }}
+{{- $folders := omit $secrets "metrics" -}}
+metadata:
+  labels:
+    {{- include "queues.selector" . | nindent 4 }}
+    {{- with .Values.podLabels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  annotations: {{ toJson .Values.podAnnotations }}
+spec:
+  serviceAccountName: {{ .Release.Name | quote }}
+  enableServiceLinks: false
+  # The preStop hook takes 10 seconds, and the server's stop up to 20.
+  terminationGracePeriodSeconds: 40
+  securityContext:
+    runAsNonRoot: true
+    runAsUser: 65532
+    runAsGroup: 65532
+    fsGroup: 65532
+    # Otherwise each start would open the data files to the group.
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile: {type: RuntimeDefault}
+  nodeSelector: {{ toJson .Values.nodeSelector }}
+  tolerations: {{ toJson .Values.tolerations }}
+  topologySpreadConstraints:
+    {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+    - topologyKey: {{ . }}
+      maxSkew: 1
+      whenUnsatisfiable: ScheduleAnyway
+      matchLabelKeys: [pod-template-hash]
+      labelSelector:
+        matchLabels:
+          {{- include "queues.selector" $ | nindent 10 }}
+    {{- end }}
+  {{- with .Values.image.pullSecrets }}
+  imagePullSecrets:
+    {{- range . }}
+    - name: {{ quote . }}
+    {{- end }}
+  {{- end }}
+  containers:
+    - name: queues
+      image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+      imagePullPolicy: IfNotPresent
+      securityContext:
+        allowPrivilegeEscalation: false
+        readOnlyRootFilesystem: true
+        capabilities: {drop: [ALL]}
+      resources: {{ toJson .Values.resources }}
+      terminationMessagePolicy: FallbackToLogsOnError
+      ports:
+        - {name: sqs, containerPort: 9324}
+        - {name: admin, containerPort: 9325}
+      envFrom: {{ toJson .Values.envFrom }}
+      env:
+        - {name: QUEUES_KEYS, value: /etc/queues/keys/keys.yaml}
+        {{- if .Values.strict }}
+        - {name: QUEUES_STRICT, value: "true"}
+        {{- end }}
+        {{- if $secrets.tls }}
+        - {name: QUEUES_TLS_CERT, value: /etc/queues/tls/tls.crt}
+        - {name: QUEUES_TLS_KEY, value: /etc/queues/tls/tls.key}
+        {{- end }}
+        {{- if $secrets.encryption }}
+        - {name: QUEUES_ENCRYPTION_KEYS, value: /etc/queues/encryption/encryption.yaml}
+        {{- end }}
+        {{- if .Values.queuesFile }}
+        - {name: QUEUES_QUEUES, value: /etc/queues/queues/queues.yaml}
+        {{- end }}
+        {{- if $secrets.database }}
+        - name: QUEUES_STORE
+          valueFrom:
+            secretKeyRef: {name: {{ quote $secrets.database }}, key: url}
+        {{- else }}
+        # The volume's top is open to the group, so the server makes a private folder in it.
+        - {name: QUEUES_DATA, value: /data/queues}
+        {{- end }}
+        {{- range $name, $value := .Values.env }}
+        {{- /* toJson keeps a large number from becoming 1e+06. */}}
+        - {name: {{ quote $name }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}}
+        {{- end }}
+      # The server is silent while it migrates its data. Allow 15 minutes.
+      startupProbe:
+        httpGet: {path: /health/live, port: admin}
+        periodSeconds: 2
+        timeoutSeconds: 2
+        failureThreshold: 450
+      livenessProbe:
+        httpGet: {path: /health/live, port: admin}
+        periodSeconds: 10
+        timeoutSeconds: 5
+      readinessProbe:
+        httpGet: {path: /health/ready, port: admin}
+        periodSeconds: 3
+        timeoutSeconds: 3
+      {{- if $secrets.database }}
+      # Keep serving until every machine has stopped sending new connections here.
+      lifecycle:
+        preStop:
+          sleep: {seconds: 10}
+      {{- end }}
+      # No subPath: the server must see each new version of a file.
+      volumeMounts:
+        - {name: data, mountPath: /data}
+        - {name: tmp, mountPath: /tmp}
+        {{- range $folder, $secret := $folders }}
+        {{- if $secret }}
+        - {name: {{ $folder }}, mountPath: /etc/queues/{{ $folder }}, readOnly: true}
+        {{- end }}
+        {{- end }}
+        {{- if .Values.queuesFile }}
+        - {name: queues, mountPath: /etc/queues/queues, readOnly: true}
+        {{- end }}
+  volumes:
+    - {name: tmp, emptyDir: {}}
+    {{- if $secrets.database }}
+    # Unused, but the image declares a volume there.
+    - {name: data, emptyDir: {}}
+    {{- end }}
+    {{- range $folder, $secret := $folders }}
+    {{- if $secret }}
+    - name: {{ $folder }}
+      # 288 is 0440. The server warns of a secret that everybody can read.
+      secret: {secretName: {{ quote $secret }}, defaultMode: 288}
+    {{- end }}
+    {{- end }}
+    {{- if .Values.queuesFile }}
+    - name: queues
+      configMap: {name: {{ quote .Release.Name }}}
+    {{- end }}
+{{- end }}

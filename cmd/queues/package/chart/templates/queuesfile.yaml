@@ -1,0 +1,8 @@
+{{- if .Values.queuesFile -}}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "queues.metadata" . | nindent 2 }}
+data:
+  queues.yaml: {{ toJson .Values.queuesFile }}
+{{- end }}

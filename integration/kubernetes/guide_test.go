@@ -1,0 +1,134 @@
+//go:build kubernetes && linux
+
+package kubernetes
+
+import (
+	"bufio"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// client runs testdata/client in the pod of the guide's worker.
+const client = "kubectl -n shop exec -i deployment/worker -- /client "
+
+// Each step needs those before it.
+func TestGuide(t *testing.T) {
+	o := newOperator(t)
+	o.follow("Install")
+	o.follow("Connect a service")
+	o.expectMessage("hello", func() {})
+	o.expectNoWarning()
+
+	o.expectMessage("outlives its pod", func() {
+		o.run(`kubectl -n queues delete pod queues-0`)
+		o.await(`kubectl -n queues wait --for condition=Ready pod/queues-0`)
+	})
+
+	o.follow("Change keys, certificates and queues")
+	o.follow("Scale consumers with KEDA")
+	o.follow("Monitor")
+	o.run(`kubectl -n queues get servicemonitor/queues prometheusrule/queues`)
+	o.expectReloads()
+	o.expectNoWarning()
+
+	o.run(`cp "$CLUSTER/tls.crt" db-ca.crt`)
+	o.follow("Run several nodes over PostgreSQL")
+	o.awaitPods("1 1")
+	o.expectNoWarning()
+	o.run(`kubectl -n queues wait --for 'jsonpath={.status.disruptionsAllowed}=1' --timeout 5m poddisruptionbudget/queues`)
+
+	o.underLoad(func() {
+		o.follow("Upgrade")
+		o.awaitPods("2 2")
+	})
+	o.run(`kubectl -n queues exec service/queues -- /queues postgres migrate`)
+	o.expectNoWarning()
+}
+
+// expectMessage sends a message, and receives it after something else has happened.
+func (o operator) expectMessage(body string, meanwhile func()) {
+	o.t.Helper()
+	o.run(client + "send " + strconv.Quote(body))
+	meanwhile()
+	if got := o.run(client + "receive"); got != body {
+		o.t.Errorf("got the message %q, want %q", got, body)
+	}
+}
+
+// expectReloads checks that the running server takes a new token and a new queue. It asks as
+// the ServiceMonitor tells Prometheus to.
+func (o operator) expectReloads() {
+	o.t.Helper()
+	const podID = `kubectl -n queues get pod queues-0 -o 'jsonpath={.metadata.uid}'`
+	before := o.run(podID)
+	o.run(`helm upgrade queues "$CHART" -n queues --reuse-values --set-string $'queuesFile=queues:\n  jobs:\n  added:\n'`)
+	o.await(`
+		address=$(kubectl -n queues get service queues -o 'jsonpath={.spec.clusterIP}')
+		token=$(kubectl -n queues get secret queues-metrics -o 'jsonpath={.data.token}' | base64 -d)
+		curl -fsS --cacert ca.crt --resolve "queues.queues.svc:9325:$address" --oauth2-bearer "$token" \
+			https://queues.queues.svc:9325/metrics | grep 'queue="added"'`)
+	if o.run(podID) != before {
+		o.t.Error("a change of the queues file replaced the pod")
+	}
+}
+
+// awaitPods waits until the server's only pods have images with these tags.
+func (o operator) awaitPods(tags string) {
+	o.t.Helper()
+	o.await(`test "$(kubectl -n queues get pods -o 'jsonpath={.items[*].spec.containers[*].image}' | sed 's/[^ ]*://g')" = "` + tags + `"`)
+}
+
+// underLoad checks that none of the worker's calls fails during a change.
+func (o operator) underLoad(change func()) {
+	o.t.Helper()
+	load := o.command(client + "load")
+	load.Stderr = os.Stderr
+	input, err := load.StdinPipe()
+	check(o.t, err)
+	output, err := load.StdoutPipe()
+	check(o.t, err)
+	check(o.t, load.Start())
+	lines := bufio.NewScanner(output)
+	lines.Scan() // it runs
+
+	change()
+
+	check(o.t, input.Close())
+	lines.Scan()
+	check(o.t, load.Wait())
+	messages, err := strconv.Atoi(lines.Text())
+	check(o.t, err)
+	o.t.Logf("%d messages were sent, received and deleted meanwhile", messages)
+	if messages < 100 {
+		o.t.Error("that is too few to show anything")
+	}
+}
+
+func TestWrongValuesAreRefused(t *testing.T) {
+	o := newOperator(t)
+	for values, want := range map[string]string{
+		"strict=true":                            "Set secrets.keys, secrets.tls (or strict=false), secrets.encryption (or strict=false).",
+		"strict=false,secrets.keys=k,replicas=2": "Set secrets.database (or replicas=1).",
+		"replica=2":                              "'replica' not allowed",
+		"secrets.key=k":                          "'key' not allowed",
+	} {
+		out, err := o.command(`helm template queues "$CHART" --set ` + values).CombinedOutput()
+		if err == nil || !strings.Contains(string(out), want) {
+			t.Errorf("%s: got %v, %s, want %q", values, err, out, want)
+		}
+	}
+}
+
+// The guide leaves these out.
+func TestOtherValuesAreValid(t *testing.T) {
+	o := newOperator(t)
+	values := []string{
+		"strict=false", "secrets.keys=k", "secrets.metrics=m", "monitoring.tlsConfig.serverName=n", "image.pullSecrets={p}",
+		"storage.className=c", "env.QUEUES_MAX_QUEUES=1000000", "envFrom[0].secretRef.name=e",
+		"podLabels.a=b", "podAnnotations.a=b", "nodeSelector.a=b", "tolerations[0].operator=Exists",
+	}
+	o.run(`helm lint --strict "$CHART"`)
+	o.run(`helm template other "$CHART" --set '` + strings.Join(values, ",") + `' | kubectl apply --dry-run=server -f -`)
+}

@@ -1,0 +1,115 @@
+//go:build kubernetes && linux
+
+package kubernetes
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+)
+
+// patience bounds each command and each wait. A cluster on a busy machine is slow.
+const patience = 10 * time.Minute
+
+var (
+	codeBlock = regexp.MustCompile("(?ms)^```(sh|yaml)\n(.*?)^```")
+	fileName  = regexp.MustCompile(`^# (\S+)\n`)
+	// alarming matches the lines of the server's log that an operator would have to look into.
+	alarming = regexp.MustCompile(`(?m)^.*level=(WARN|ERROR).*$`)
+)
+
+// operator works in one folder, with a shell.
+type operator struct {
+	t      *testing.T
+	folder string
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func newOperator(t *testing.T) operator {
+	t.Setenv("PATH", os.Getenv("DIST")+":"+os.Getenv("PATH"))
+	t.Setenv("CHART", filepath.Join(os.Getenv("DIST"), "queues-chart.tgz"))
+	return operator{t, t.TempDir()}
+}
+
+func (o operator) command(script string) *exec.Cmd {
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	o.t.Cleanup(cancel)
+	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
+	cmd.Dir = o.folder
+	cmd.WaitDelay = time.Second
+	return cmd
+}
+
+// run returns a script's output, and ends the test if it fails.
+func (o operator) run(script string) string {
+	o.t.Helper()
+	out, err := o.command(script).CombinedOutput()
+	if err != nil {
+		state, _ := o.command(`kubectl get pods -A; kubectl events -A; kubectl -n queues logs -l app.kubernetes.io/name --tail 40`).CombinedOutput()
+		o.t.Fatalf("%s\n%v\n%s\n%s", script, err, out, state)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+// await runs a script until it succeeds.
+func (o operator) await(script string) {
+	o.t.Helper()
+	deadline := time.Now().Add(patience / 2)
+	for o.command(script).Run() != nil {
+		if time.Now().After(deadline) {
+			o.run(script)
+		}
+		time.Sleep(time.Second)
+	}
+}
+
+// follow saves the files of a section of the guide, and runs its commands.
+func (o operator) follow(heading string) {
+	o.t.Helper()
+	o.t.Log(heading)
+	guide, err := os.ReadFile("../../cmd/queues/guide/kubernetes.md")
+	check(o.t, err)
+	_, section, _ := strings.Cut(string(guide), "\n## "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	blocks := codeBlock.FindAllStringSubmatch(section, -1)
+	if len(blocks) == 0 {
+		o.t.Fatalf("the guide has no code under %q", heading)
+	}
+	for _, block := range blocks {
+		language := block[1]
+		text := block[2]
+		if language == "sh" {
+			o.run(text)
+			continue
+		}
+		name := fileName.FindStringSubmatch(text)[1]
+		check(o.t, os.WriteFile(filepath.Join(o.folder, name), []byte(text), 0o644))
+	}
+}
+
+// expectNoWarning checks all that the server's pods have logged, and that none has restarted.
+func (o operator) expectNoWarning() {
+	o.t.Helper()
+	log := o.run(`kubectl -n queues logs -l app.kubernetes.io/name=queues --tail -1`)
+	if !strings.Contains(log, "level=INFO") {
+		o.t.Errorf("got no log: %s", log)
+	}
+	for _, line := range alarming.FindAllString(log, -1) {
+		o.t.Errorf("the server logged: %s", line)
+	}
+	restarts := o.run(`kubectl -n queues get pods -o 'jsonpath={..restartCount}'`)
+	if strings.Trim(restarts, "0 ") != "" {
+		o.t.Errorf("got %s restarts, want none", restarts)
+	}
+}
