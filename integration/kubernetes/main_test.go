@@ -40,6 +40,7 @@ func runInCluster() error {
 	}
 	defer os.Remove(client)
 
+	// The script starts a PostgreSQL of its own, with TLS, from the programs that .ci/postgres has found.
 	cluster := exec.Command("./cluster", os.Args...)
 	cluster.Env = append(os.Environ(), "DIST="+dist, "CLIENT="+client, "POSTGRES_BIN="+os.Getenv("QUEUES_TEST_POSTGRES_BIN"))
 	cluster.Stdout = os.Stdout
