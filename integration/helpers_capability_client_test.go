@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.yaml.in/yaml/v4"
@@ -134,7 +135,10 @@ func (c *capClient) takes(seconds time.Duration, f func()) {
 	c.env().took(c.t, begun, seconds*time.Second)
 }
 
-func (*capClient) pass(seconds time.Duration) { time.Sleep(seconds * time.Second) }
+func (*capClient) pass(seconds time.Duration) {
+	time.Sleep(seconds * time.Second)
+	synctest.Wait() // a heartbeat that meets the next send would wake a second receive
+}
 
 // capAnswer is an answer of either API, or a part of one.
 type capAnswer struct {
