@@ -63,5 +63,5 @@ func (e *NoGroupError) Error() string {
 	if len(e.Groups) == 0 {
 		return fmt.Sprintf("the provider names no groups of %s in the claim %q: an operator should check the issuer's scopes and groups_claim", e.Name, e.Claim)
 	}
-	return fmt.Sprintf("no principal trusts a group of %s: ask an operator to trust one of %.1000s", e.Name, strings.Join(e.Groups, ", "))
+	return fmt.Sprintf("no principal trusts a group of %s, so ask an operator for access. The groups are: %.1000s", e.Name, strings.Join(e.Groups, ", "))
 }

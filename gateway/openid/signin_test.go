@@ -65,7 +65,7 @@ func TestWhoSignsIn(t *testing.T) {
 		"OneGroup":        {claims{"groups": "sre"}, "oncall/ada@example.com"},
 		"UnverifiedEmail": {claims{"email_verified": false, "preferred_username": "ada"}, "oncall/ada"},
 		"OddName":         {claims{"email": nil, "sub": "auth0|a/b:c"}, "oncall/auth0-a-b-c"},
-		"OtherGroups":     {claims{"groups": []any{"staff", 7, "SRE"}}, "no principal trusts a group of ada@example.com: ask an operator to trust one of staff, SRE"},
+		"OtherGroups":     {claims{"groups": []any{"staff", 7, "SRE"}}, "no principal trusts a group of ada@example.com, so ask an operator for access. The groups are: staff, SRE"},
 		"NoGroups":        {claims{"groups": nil}, `names no groups of ada@example.com in the claim "groups"`},
 		"NotAService":     {claims{"groups": nil, "sub": "shop:a", "aud": []string{"console", "queues"}}, "names no groups"},
 	} {

@@ -140,7 +140,8 @@ func TestTemporaryCredentials(t *testing.T) {
 	t.Parallel()
 	f := federate(t)
 	keys := f.assume(t, "worker", "pod")
-	if left := time.Until(keys.Expires); !strings.HasPrefix(keys.AccessKeyID, "ASIA") || left < 55*time.Minute || left > time.Hour {
+	left := time.Until(keys.Expires)
+	if !strings.HasPrefix(keys.AccessKeyID, "ASIA") || left < 55*time.Minute || left > time.Hour {
 		t.Errorf("got %s for %v, want ASIA… for an hour", keys.AccessKeyID, left)
 	}
 	f.wantList(t, "at first", keys, "<nil>")
@@ -340,5 +341,18 @@ func TestSignInThroughAProvider(t *testing.T) {
 	}
 	if line := f.waitOutput(t, "signed in"); !strings.Contains(line, "assumed-role/worker/ada@example.com issuer=company subject=u-1") {
 		t.Errorf("the log has %q", line)
+	}
+}
+
+// Local callers may read without TLS, but get no session that way.
+func TestSignInKeepsToRequiredTLS(t *testing.T) {
+	t.Parallel()
+	c := onFreePorts(t)
+	c.Keys, _, _ = keysFor(t)
+	c.RequireTLS = true
+	c.TrustedProxies = []string{"127.0.0.1"}
+	f := &federated{running: run(t, c)}
+	if resp, body := f.post(t, "http://"+f.AdminAddr()+"/api/session/finish", "{}"); !strings.Contains(body, "over TLS only") {
+		t.Errorf("got %s %s, want a refusal", resp.Status, body)
 	}
 }

@@ -42,6 +42,7 @@ import (
 	"queues/gateway/gatewaytest"
 	"queues/gateway/gatewaytest/openapitest"
 	"queues/gateway/lambda"
+	"queues/gateway/openid"
 	"queues/gateway/requestlog"
 )
 
@@ -80,7 +81,8 @@ type env struct {
 
 // setup says how an env differs from the usual one.
 type setup struct {
-	keys bool
+	openID *openid.Service
+	keys   bool
 	// tokens replaces ownerOf.
 	tokens func(string) (*gateway.Identity, error)
 	engine engine.Options
@@ -111,7 +113,7 @@ func newEnv(t testing.TB) *env { return setup{}.start(t) }
 func (s setup) start(t testing.TB) *env {
 	e := &env{t: t, clock: storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC)), log: &gatewaytest.Log{}}
 	log := slog.New(slog.NewTextHandler(e.log, nil))
-	port := admin.Options{Log: log, Endpoint: func(string) string { return "http://localhost:9324" }}
+	port := admin.Options{Log: log, OpenID: s.openID, Endpoint: func(string) string { return "http://localhost:9324" }}
 	if s.keys {
 		authorizer := auth.New(auth.Options{PolicyOf: compat.PolicyOf, Log: log})
 		s.engine.Authorizer = authorizer

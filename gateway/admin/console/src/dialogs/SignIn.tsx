@@ -62,7 +62,9 @@ export function SignInPage() {
   return (
     <Outside>
       <Head title={issuers.length ? 'Sign in' : 'Sign in with a token'} />
-      <ProviderButtons issuers={issuers} />
+      <div class="above-4">
+        <ProviderButtons issuers={issuers} />
+      </div>
       <form class="above-4" onSubmit={onSubmit}>
         {fields}
         <button type="submit" class={issuers.length ? 'above-4' : 'main above-4'}>
