@@ -50,7 +50,8 @@ func TestContextOfAMessage(t *testing.T) {
 		},
 	} {
 		got := tracing.Of(&test.message)
-		if again := tracing.Of(&message{Attributes: got.Attributes()}); got != test.want || again != got {
+		again := tracing.Of(&message{Attributes: got.Attributes()})
+		if got != test.want || again != got {
 			t.Errorf("%s: got %+v and from its attributes %+v, want %+v", name, got, again, test.want)
 		}
 	}

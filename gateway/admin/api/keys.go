@@ -5,7 +5,7 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-func (a *API) listKeys(r *request) (any, error) {
+func listKeys(a *API, r *request) (any, error) {
 	if err := r.operate(); err != nil {
 		return nil, err
 	}
