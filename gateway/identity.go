@@ -26,6 +26,8 @@ type Identity struct {
 	Principal any
 	// Rate limits the requests that the access key signs.
 	Rate engine.Rate
+	// Verified, if set, is called for each request that the access key has signed. It must not block.
+	Verified func()
 }
 
 // Token returns the request's bearer token.
@@ -123,6 +125,9 @@ func (x *Exchange) verify(body []byte) *Rejection {
 		return badSignature(err, claim.KeyID)
 	}
 	id := claim.Key.Holder.(*Identity)
+	if id.Verified != nil {
+		id.Verified()
+	}
 	p.identity = id
 	x.s.unverified.release(x.reservation)
 	x.Caller = Caller{Account: id.Account, Region: claim.Region, Principal: id.ID, Signed: true, proof: p}

@@ -55,7 +55,7 @@ func (q Question) Request(known []*keyring.Principal, at time.Time) (*policy.Req
 
 // actionsOf returns the permissions that an action takes, and the service of its resource.
 func actionsOf(name string) (policy.Actions, policy.ServiceID, error) {
-	for _, own := range []policy.Actions{policy.Peek, policy.Edit, policy.Operate} {
+	for _, own := range []policy.Actions{policy.Peek, policy.Edit, policy.Operate, policy.ReadMetrics} {
 		if strings.EqualFold(name, own.String()) {
 			return own, policy.SQS, nil
 		}

@@ -147,8 +147,17 @@ func (z *Authorizer) request(a *engine.Access, need policy.Needs) policy.Request
 
 // MayOperate returns nil for somebody who may operate the server as a whole.
 func (z *Authorizer) MayOperate(ctx context.Context, who *Identity, request engine.RequestInfo) error {
+	return z.mayOnServer(ctx, who, policy.Operate, request)
+}
+
+// MayReadMetrics returns nil for somebody who may read the metrics of the server.
+func (z *Authorizer) MayReadMetrics(ctx context.Context, who *Identity, request engine.RequestInfo) error {
+	return z.mayOnServer(ctx, who, policy.ReadMetrics, request)
+}
+
+func (z *Authorizer) mayOnServer(ctx context.Context, who *Identity, action policy.Actions, request engine.RequestInfo) error {
 	r := policy.Request{
-		Principal: who.Who, Identity: who.Policies, Actions: policy.Operate, Resource: policy.Resource{Partition: arn.Partition("")},
+		Principal: who.Who, Identity: who.Policies, Actions: action, Resource: policy.Resource{Partition: arn.Partition("")},
 		Time: request.Time(), Values: request,
 	}
 	d := policy.Decide(&r)

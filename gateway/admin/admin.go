@@ -48,6 +48,8 @@ type Options struct {
 	Tokens     func(token string) (*gateway.Identity, error)
 	MayOperate func(context.Context, *gateway.Identity, engine.RequestInfo) error
 	Sessions   Sessions
+	// MayReadMetrics is MayOperate for /metrics.
+	MayReadMetrics func(context.Context, *gateway.Identity, engine.RequestInfo) error
 	// Endpoint returns the SQS endpoint for a caller who used that Host. It is required.
 	Endpoint func(host string) string
 	// Counts, if set, returns the API port's counts. The admin port adds those of the process.
@@ -56,7 +58,7 @@ type Options struct {
 	Policy func(ctx context.Context, arn string) (QueuePolicy, error)
 	// Backup, if set, makes a copy of the data.
 	Backup func(context.Context) (Copy, error)
-	// API serves /api/, and Metrics /metrics, to operators. Either may be nil.
+	// API serves /api/, and Metrics /metrics. Either may be nil.
 	API     *api.API
 	Metrics http.Handler
 	// Bench serves /test/. It is nil except under "queues dev".

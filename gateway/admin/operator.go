@@ -19,13 +19,18 @@ func operatorOf(r *http.Request) string {
 // isHealth reports whether r is a health check, which anyone may make.
 func isHealth(r *http.Request) bool { return r.URL.Path == livePath || r.URL.Path == readyPath }
 
-// authorize admits callers with an operator's token, and applies admit to those without
+// authorize admits callers whose token allows the path, and applies admit to those without
 // a token. It returns the request to serve, or a handler that rejects it.
 func (p *port) authorize(x *gateway.Exchange) (*http.Request, http.Handler) {
 	r := x.Request
 	id := x.Caller.Identity()
 	switch {
 	case isHealth(r):
+		return r, nil
+	case id != nil && r.URL.Path == "/metrics":
+		if err := p.o.MayReadMetrics(r.Context(), id, x.Info()); err != nil {
+			return r, reply(http.StatusForbidden, status{"error", "the token's owner may not read metrics: that needs the role metrics, or queue:ReadMetrics by that name"})
+		}
 		return r, nil
 	case id != nil:
 		if err := p.o.MayOperate(r.Context(), id, x.Info()); err != nil {

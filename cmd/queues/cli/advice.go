@@ -21,7 +21,7 @@ func (s *session) advice(ctx context.Context, err error, f *Flags) string {
 	switch {
 	case !ok:
 	case !s.HasToken() && slices.Contains([]string{"unauthenticated", "access_denied", "read_only"}, e.Code):
-		return "Set " + tokenVariable + ` to a token, which "queues keys new NAME --token --policy FILE" makes.`
+		return "Set " + tokenVariable + ` to a token, which "queues keys new NAME --token --role ROLE" makes.`
 	case e.Code == "missing_group_id":
 		return "Give it with --group. Unless the queue has --content-based-dedup, it needs --dedup too."
 	case e.Code == "missing_dedup_id":

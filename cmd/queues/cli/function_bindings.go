@@ -77,7 +77,7 @@ func (f *queueModuleFlags) moduleFor(ctx context.Context, w *worker, queues map[
 		return m, err
 	}
 	if at.Keys && os.Getenv(bindingTokenVariable) == "" {
-		return m, usage(`--binding: this server has keys, so put a token that may send into %s. "queues keys new NAME --token --policy FILE" makes one`, bindingTokenVariable)
+		return m, usage(`--binding: this server has keys, so put a token that may send into %s. "queues keys new NAME --token --role producer" makes one`, bindingTokenVariable)
 	}
 	for name, queue := range queues {
 		account := cmp.Or(queue.Account, at.Account)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"text/tabwriter"
 	"time"
 
 	"queues/engine/auth/keyring"
@@ -13,7 +12,7 @@ import (
 // keysCommand is "queues keys".
 type keysCommand struct {
 	New     newKeyCommand     `cmd:"" help:"Create an access key or a token, and its principal if needed."`
-	List    listKeysCommand   `cmd:"" help:"List principals and their keys, without secrets."`
+	List    listKeysCommand   `cmd:"" help:"List principals and their keys, with expiry and last use, and without secrets."`
 	Disable disableKeyCommand `cmd:"" help:"Disable a key or token. It can be enabled again."`
 	Enable  enableKeyCommand  `cmd:"" help:"Enable a key or token that was disabled."`
 	Remove  removeKeyCommand  `cmd:"" help:"Remove a key, a token, or a principal with all its keys."`
@@ -34,11 +33,14 @@ type keysFile struct {
 
 type newKeyCommand struct {
 	keysFile
-	Name    string `arg:"" help:"Name of the principal, such as that of a service. \"root\" may do everything in its account; all others need a policy."`
-	Account string `env:"QUEUES_ACCOUNT" default:"000000000000" placeholder:"DIGITS" help:"Account of the principal (${default})."`
-	Token   bool   `help:"Create a token, sent as \"Authorization: Bearer TOKEN\", instead of an AWS-style access key."`
-	Policy  string `placeholder:"FILE" help:"Policy of a new principal, as for an IAM user, in JSON or YAML. Later it is changed in the file of the keys."`
-	Expires string `placeholder:"DATE" help:"When the keys of a new principal expire, such as 2027-01-31 or 2027-01-31T18:00:00Z (never)."`
+	Name    string   `arg:"" help:"Name of the principal, such as that of a service. \"root\" may do everything in its account; all others need a role or a policy."`
+	Account string   `env:"QUEUES_ACCOUNT" default:"000000000000" placeholder:"DIGITS" help:"Account of the principal (${default})."`
+	Token   bool     `help:"Create a token, sent as \"Authorization: Bearer TOKEN\", instead of an AWS-style access key."`
+	Role    []string `placeholder:"ROLE" help:"Role of a new principal: producer, consumer, viewer, oncall, metrics or admin. Repeat it for several."`
+	Queue   []string `sep:"none" placeholder:"NAME" help:"Narrow the role to this queue, or to a pattern such as 'orders*'. Repeat it for more (all queues and topics)."`
+	Topic   []string `sep:"none" placeholder:"NAME" help:"The same for a topic."`
+	Policy  string   `placeholder:"FILE" help:"Policy of a new principal, as for an IAM user, in JSON or YAML. Later it is changed in the file of the keys."`
+	Expires string   `placeholder:"DATE" help:"When the key or token expires, such as 2027-01-31 or 2027-01-31T18:00:00Z (never)."`
 }
 
 // Help appears below the usage.
@@ -50,6 +52,7 @@ func (newKeyCommand) Help() string {
 // order converts the flags to a keyring.Request.
 func (c newKeyCommand) order() (keyring.Request, error) {
 	o := keyring.Request{Account: c.Account, Name: c.Name, Token: c.Token, PolicyFile: c.Policy, Now: time.Now()}
+	o.Roles = keyring.Roles{Names: c.Role, Queues: c.Queue, Topics: c.Topic}
 	var err error
 	if c.Expires != "" {
 		if o.Expires, err = keyring.ParseDate(c.Expires); err != nil {
@@ -78,7 +81,7 @@ func (c newKeyCommand) Run(env Env) error {
 	}
 	printLines(env.Err, issued.Warnings...)
 	if c.Name != "root" && len(issued.Owner.Policies) == 0 {
-		printLines(env.Err, fmt.Sprintf("%s has no policy yet and may do nothing: write one into %s, below \"policies:\"", c.Name, c.File))
+		printLines(env.Err, fmt.Sprintf("%s has no policy yet and may do nothing: give it a \"role:\" in %s, or a policy below \"policies:\"", c.Name, c.File))
 	}
 	return nil
 }
@@ -98,52 +101,6 @@ aws_secret_access_key = %s
 export AWS_ACCESS_KEY_ID=%[2]s
 export AWS_SECRET_ACCESS_KEY=%[3]s
 `, c.Name, issued.ID, secret)
-}
-
-type listKeysCommand struct{ keysFile }
-
-func (c listKeysCommand) Run(env Env) error {
-	principals, warnings, err := keyring.List(c.File)
-	if err != nil {
-		return err
-	}
-	printLines(env.Err, warnings...)
-	table := tabwriter.NewWriter(env.Out, 0, 0, 2, ' ', 0)
-	row := func(p *keyring.Principal, kind, id, created, state string) {
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", p.Who.Account, p.Name(), kind, id, created, state) // Flush has the error
-	}
-	_, _ = fmt.Fprintln(table, "ACCOUNT\tPRINCIPAL\tKIND\tID\tCREATED\tSTATE")
-	now := time.Now()
-	for _, p := range principals {
-		for _, k := range p.Keys {
-			row(p, "key", k.ID, day(k.Created), state(&k.Credential, now))
-		}
-		for _, t := range p.Tokens {
-			row(p, "token", t.ID, day(t.Created), state(&t.Credential, now))
-		}
-		if len(p.Keys)+len(p.Tokens) == 0 {
-			row(p, "-", "-", "-", "no keys")
-		}
-	}
-	return table.Flush()
-}
-
-func day(t time.Time) string {
-	if t.IsZero() {
-		return "-"
-	}
-	return t.Format(time.DateOnly)
-}
-
-func state(c *keyring.Credential, now time.Time) string {
-	err := c.Check(now)
-	switch {
-	case errors.Is(err, keyring.ErrDisabled):
-		return "disabled"
-	case errors.Is(err, keyring.ErrExpired):
-		return "expired"
-	}
-	return "enabled"
 }
 
 // keyID is the argument of the subcommands that change one key.

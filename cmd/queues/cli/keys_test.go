@@ -37,7 +37,7 @@ func TestKeys(t *testing.T) {
 	wantExit(t, exitOK, "", keys("disable", id)...)
 
 	code, stdout, stderr = execute(t, keys("list")...)
-	table := regexp.MustCompile(`^ACCOUNT .*\n0{12} +root +key +` + id + ` .* disabled\n0{12} +worker +token +` + token[:20] + ` .* enabled\n0{12} +reader +key .* expired\n$`)
+	table := regexp.MustCompile(`^ACCOUNT .*\n0{12} +root +- +key +` + id + ` .* disabled\n0{12} +worker +- +token +` + token[:20] + ` .* enabled\n0{12} +reader +- +key .* expired\n$`)
 	if code != exitOK || !table.MatchString(stdout) || strings.Contains(stdout+stderr, secret) || strings.Contains(stdout+stderr, token[21:]) {
 		t.Errorf("exit %d, listed\n%s%s", code, stdout, stderr)
 	}

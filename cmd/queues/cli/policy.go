@@ -32,7 +32,7 @@ type policyCommand struct {
 type explainCommand struct {
 	Who    string            `arg:"" help:"Name, ID or ARN of a principal in the file of the keys; any other ARN, or \"anonymous\", has no policies of its own. A topic's ARN asks whether a queue admits that topic."`
 	Action string            `arg:"" help:"Action, such as SendMessage, sqs:SendMessage, sns:Publish or queue:Operate."`
-	Queue  string            `arg:"" optional:"" help:"Name, URL or ARN of the queue, or name or ARN of the topic. Not for ListQueues, ListTopics and queue:Operate."`
+	Queue  string            `arg:"" optional:"" help:"Name, URL or ARN of the queue, or name or ARN of the topic. Not for ListQueues, ListTopics, queue:Operate and queue:ReadMetrics."`
 	Keys   string            `env:"QUEUES_KEYS" default:"keys.yaml" placeholder:"FILE" help:"File of the keys, with the policies of principals (./${default})."`
 	Policy string            `placeholder:"FILE" help:"Policy of the queue or topic. By default it is fetched from the server."`
 	Admin  string            `env:"QUEUES_ADMIN" default:"127.0.0.1:9325" placeholder:"HOST:PORT" help:"Admin port of the server, with https:// before it if that is on another machine and speaks TLS (${default})."`
@@ -86,7 +86,7 @@ func (c explainCommand) request(ctx context.Context) (*policy.Request, error) {
 	service := r.Resource.Service
 	r.Resource = policy.Resource{Service: service, Partition: arn.Partition(c.Region), Region: c.Region, Account: r.Principal.Account}
 	switch {
-	case actions == policy.Operate:
+	case actions&policy.OfServer != 0:
 		r.Resource.Region = ""
 		r.Resource.Account = ""
 		return r, nil

@@ -36,6 +36,27 @@ func (c *credentials) mayOperate(ctx context.Context, id *gateway.Identity, requ
 	return c.authorizer.MayOperate(ctx, id.Principal.(*auth.Identity), request)
 }
 
+// mayReadMetrics returns an error unless the caller holds queue:ReadMetrics.
+func (c *credentials) mayReadMetrics(ctx context.Context, id *gateway.Identity, request engine.RequestInfo) error {
+	return c.authorizer.MayReadMetrics(ctx, id.Principal.(*auth.Identity), request)
+}
+
+// lastUses returns the admin API's hook for the last uses of keys, or nil without access keys.
+func (c *credentials) lastUses(store engine.RecordStore) func(context.Context) (map[string]time.Time, error) {
+	if c.keys == nil {
+		return nil
+	}
+	return func(ctx context.Context) (map[string]time.Time, error) { return c.uses.List(ctx, store) }
+}
+
+// recordUses stores the last uses of keys until stop is called.
+func (c *credentials) recordUses(store engine.RecordStore) (stop func()) {
+	if c.keys == nil {
+		return func() {}
+	}
+	return c.uses.Start(store, c.log)
+}
+
 // principals returns those who have keys or tokens now.
 func (c *credentials) principals() []*keyring.Principal {
 	if c.keys == nil {
@@ -48,8 +69,9 @@ func (c *credentials) principals() []*keyring.Principal {
 func (c *credentials) prepareKey(k *keyring.Key) any {
 	id := identityOf(k.Owner)
 	id.Rate = c.config.rateOf(k)
+	id.Verified = func() { c.uses.Note(k.ID) }
 	if token := k.SessionToken.Reveal(); token != "" {
-		return sigv4.NewSessionKey(k.Secret.Reveal(), token, k.Owner.Expires, id)
+		return sigv4.NewSessionKey(k.Secret.Reveal(), token, k.End(), id)
 	}
 	return sigv4.NewKey(k.Secret.Reveal(), id)
 }

@@ -10,6 +10,7 @@ import (
 	"queues/compat"
 	"queues/engine/auth"
 	"queues/engine/auth/keyring"
+	"queues/engine/auth/lastuse"
 	"queues/engine/store/encryption"
 	"queues/gateway"
 	"queues/gateway/certificate"
@@ -22,8 +23,9 @@ type credentials struct {
 	log    *slog.Logger
 
 	keys *keyring.Keyring
-	// authorizer is set together with keys.
+	// authorizer and uses are set together with keys.
 	authorizer     *auth.Authorizer
+	uses           *lastuse.Recorder
 	encryptionKeys *encryption.Keys
 	certificate    *certificate.Pair
 }
@@ -34,7 +36,8 @@ func (c *credentials) openKeys() (err error) {
 	if !c.config.hasAccessKeys() {
 		return nil
 	}
-	o := keyring.Options{File: c.config.Keys, Account: c.config.Account, Log: c.log, Prepare: c.prepareKey}
+	c.uses = lastuse.New()
+	o := keyring.Options{File: c.config.Keys, Account: c.config.Account, Log: c.log, Prepare: c.prepareKey, TokenUsed: c.uses.Note}
 	if c.config.KeyInEnvironment {
 		o.Getenv = os.Getenv
 	}

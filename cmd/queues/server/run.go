@@ -19,6 +19,7 @@ const adminStopTimeout = time.Second
 func (s *Server) Run(ctx context.Context) error {
 	s.engine.Start()
 	noteStop := recordUptime(ctx, s.engine, s.log)
+	stopRecording := s.credentials.recordUses(s.engine)
 	s.triage.Start()
 	stopRetrying := s.startConsumers(ctx)
 	ended := make(chan error, 2)
@@ -54,6 +55,7 @@ func (s *Server) Run(ctx context.Context) error {
 	if stopped != nil {
 		stopped = fmt.Errorf("requests were cut off because they did not end in time: %w", stopped)
 	}
+	stopRecording()
 	noteStop()
 	err = errors.Join(err, stopped, s.Close())
 	for range running {

@@ -13,9 +13,11 @@ import (
 
 // template is a file without principals.
 const template = `# Who may use the server, and with which keys. "queues keys" changes this file and
-# keeps your comments. Everybody but root needs a policy, which is written as for an
-# IAM user, in YAML or JSON:
+# keeps your comments. Everybody but root needs a role, or a policy as for an IAM user,
+# in YAML or JSON:
 #
+#    role: producer
+#    queues: [orders, "jobs-*"]
 #    policies:
 #      - Version: "2012-10-17"
 #        Statement:

@@ -176,7 +176,7 @@ func TestChangeRejected(t *testing.T) {
 		"file does not exist":                   keyring.Remove(path+"x", "worker"),
 		"cannot be the name of a principal":     with(func(o *keyring.Request) { o.Name = "a b" }),
 		"is not an account":                     with(func(o *keyring.Request) { o.Account = "1" }),
-		"change its policies and expiry there":  with(func(o *keyring.Request) { o.Expires = noon }),
+		"change its role and policies there":    with(func(o *keyring.Request) { o.Roles.Names = []string{"admin"} }),
 		policy + ":1:1: policy of new: statement 1": with(func(o *keyring.Request) {
 			o.Name = "new"
 			o.PolicyFile = policy

@@ -35,16 +35,18 @@ type Request struct {
 	Account, Name string
 	// Token asks for a token in place of an access key.
 	Token bool
-	// PolicyFile names the JSON or YAML policy of a new principal, and Expires is
-	// its expiry. Both are optional.
+	// Roles and PolicyFile, which names a policy in JSON or YAML, are those of a new principal.
+	// Both are optional.
+	Roles      Roles
 	PolicyFile string
-	Expires    time.Time
-	Now        time.Time
+	// Expires is when the key or token expires; zero for never.
+	Expires time.Time
+	Now     time.Time
 }
 
-// Validate returns what is wrong with the name or the account.
+// Validate returns what is wrong with the name, the account or the roles.
 func (r *Request) Validate() error {
-	var errs []error
+	errs := []error{r.Roles.validate(r.Name)}
 	if !nameForm.Pattern.MatchString(r.Name) {
 		errs = append(errs, fmt.Errorf("%q cannot be the name of a principal: use %s", r.Name, nameForm.Hint))
 	}
@@ -94,8 +96,8 @@ func (e *editor) add(request Request, policy, credential *yaml.Node) error {
 		principal := request.newPrincipal(policy)
 		configfile.Append(principal, list, credential)
 		configfile.Append(e.top, "principals", principal)
-	case policy != nil || !request.Expires.IsZero():
-		return fmt.Errorf("%s is in %s already: change its policies and expiry there", request.Name, e.File)
+	case policy != nil || len(request.Roles.Names) > 0 && !request.Roles.equal(p.Roles):
+		return fmt.Errorf("%s is in %s already: change its role and policies there", request.Name, e.File)
 	default:
 		configfile.Append(e.node(p), list, credential)
 	}
@@ -111,6 +113,9 @@ func (r *Request) newCredential() (Issued, *yaml.Node) {
 	n := configfile.NewMapping()
 	configfile.Set(n, "id", configfile.NewString(id))
 	configfile.Set(n, "created", configfile.NewPlain(r.Now.UTC().Format(time.DateOnly)))
+	if !r.Expires.IsZero() {
+		configfile.Set(n, "expires", configfile.NewPlain(r.Expires.UTC().Format(time.RFC3339)))
+	}
 	if r.Token {
 		token := newToken(id)
 		hash := sha256.Sum256([]byte(token))
@@ -130,13 +135,11 @@ func (r *Request) newPrincipal(policy *yaml.Node) *yaml.Node {
 	if r.Name != rootName {
 		configfile.Set(n, "id", configfile.NewString(newPrincipalID()))
 	}
-	if !r.Expires.IsZero() {
-		configfile.Set(n, "expires", configfile.NewPlain(r.Expires.UTC().Format(time.RFC3339)))
-	}
+	r.Roles.writeTo(n)
 	switch {
 	case policy != nil:
 		configfile.Append(n, "policies", policy)
-	case r.Name != rootName:
+	case r.Name != rootName && len(r.Roles.Names) == 0:
 		configfile.Set(n, "policies", configfile.NewNull()) // shows where to write one
 	}
 	return n

@@ -19,6 +19,9 @@ type Options struct {
 	// Prepare derives the caller's data for each key whenever the keys are
 	// loaded. It may be nil.
 	Prepare func(*Key) any
+	// TokenUsed gets the ID of each token that is accepted, also through a session. It must
+	// not block, and may be nil.
+	TokenUsed func(id string)
 	// Log receives warnings about the keys and reload errors.
 	Log *slog.Logger
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"queues/engine"
 	"queues/engine/auth/policy"
 )
 
@@ -13,14 +14,16 @@ import (
 var (
 	ErrUnknown  = errors.New("the key is unknown")
 	ErrDisabled = errors.New("the key is disabled")
-	ErrExpired  = errors.New("the principal has expired")
+	ErrExpired  = errors.New("the key or its principal has expired")
 )
 
 // Principal is a user with access keys or tokens. Unless it is the root user of its account,
 // it may do only what a policy allows.
 type Principal struct {
-	Who      policy.Principal
+	Who policy.Principal
+	// Policies ends with the one that Roles stand for, if there are any.
 	Policies []*policy.Policy
+	Roles    Roles
 	// Expires is when its keys and tokens stop working; zero for never.
 	Expires time.Time
 	Keys    []*Key
@@ -42,16 +45,22 @@ type Credential struct {
 	ID    string
 	Owner *Principal
 	// Created is a day; zero for unknown.
-	Created  time.Time
+	Created time.Time
+	// Expires is its own expiry; zero for none. See [Credential.End].
+	Expires  time.Time
 	Disabled bool
 }
 
+// End returns when the credential or its owner expires; zero for never.
+func (c *Credential) End() time.Time { return engine.Earliest(c.Expires, c.Owner.Expires) }
+
 // Check returns [ErrDisabled] or [ErrExpired] if the credential is not valid at a time.
 func (c *Credential) Check(now time.Time) error {
+	end := c.End()
 	switch {
 	case c.Disabled:
 		return ErrDisabled
-	case !c.Owner.Expires.IsZero() && !now.Before(c.Owner.Expires):
+	case !end.IsZero() && !now.Before(end):
 		return ErrExpired
 	}
 	return nil
@@ -142,5 +151,12 @@ func (k *Keyring) token(text string, now time.Time) (*Token, error) {
 	if err := token.Check(now); err != nil {
 		return nil, err
 	}
+	k.noteUse(token)
 	return token, nil
+}
+
+func (k *Keyring) noteUse(t *Token) {
+	if k.options.TokenUsed != nil {
+		k.options.TokenUsed(t.ID)
+	}
 }

@@ -79,7 +79,7 @@ func (r *reader) read(data []byte) (*yaml.Node, error) {
 
 func (r *reader) principal(n *yaml.Node) {
 	before := r.Failures()
-	fields := r.Mapping(n, "a principal", "account", "expires", "id", "keys", "limit", "name", "policies", "tokens")
+	fields := r.Mapping(n, "a principal", "account", "expires", "id", "keys", "limit", "name", "policies", "queues", "role", "tokens", "topics")
 	name := r.Scalar(fields["name"], nameForm)
 	account := r.Scalar(fields["account"], accountForm)
 	id := r.Scalar(fields["id"], idForm)
@@ -107,6 +107,7 @@ func (r *reader) principal(n *yaml.Node) {
 		for _, item := range policies {
 			r.policy(item, p)
 		}
+		r.roles(n, fields, p)
 		r.principals = append(r.principals, p)
 	}
 }

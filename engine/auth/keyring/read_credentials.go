@@ -24,6 +24,7 @@ func (r *reader) credential(fields map[string]*yaml.Node, id configfile.Form, ow
 		ID:       r.Scalar(fields["id"], id),
 		Owner:    owner,
 		Created:  r.date(fields["created"]),
+		Expires:  r.date(fields["expires"]),
 		Disabled: r.Bool(fields["disabled"]),
 	}
 }
@@ -31,7 +32,7 @@ func (r *reader) credential(fields map[string]*yaml.Node, id configfile.Form, ow
 // key reads an access key, and adds it to p.
 func (r *reader) key(n *yaml.Node, p *Principal) {
 	before := r.Failures()
-	fields := r.Mapping(n, "a key", "created", "disabled", "id", "limit", "secret", "session_token")
+	fields := r.Mapping(n, "a key", "created", "disabled", "expires", "id", "limit", "secret", "session_token")
 	secret := r.Scalar(fields["secret"], secretForm)
 	k := &Key{
 		Credential:   r.credential(fields, idForm, p),
@@ -55,7 +56,7 @@ func (r *reader) key(n *yaml.Node, p *Principal) {
 // token reads the hash of a token, and adds it to p.
 func (r *reader) token(n *yaml.Node, p *Principal) {
 	before := r.Failures()
-	fields := r.Mapping(n, "a token", "created", "disabled", "id", "sha256")
+	fields := r.Mapping(n, "a token", "created", "disabled", "expires", "id", "sha256")
 	hash := r.Scalar(fields["sha256"], hashForm)
 	t := &Token{Credential: r.credential(fields, tokenIDForm, p)}
 	if r.Failures() > before {

@@ -50,6 +50,7 @@ func (s *Sessions) Find(session string, now time.Time) (*Principal, error) {
 	if err := t.Check(now); err != nil {
 		return nil, err
 	}
+	s.Keys.noteUse(t)
 	return t.Owner, nil
 }
 

@@ -40,10 +40,13 @@ const (
 	Peek
 	// Edit changes, removes and moves messages by their ids.
 	Edit
-	// Operate is for the server as a whole: backups, keys, metrics, the queues
+	// Operate is for the server as a whole: backups, keys, the queues
 	// of every account. It is granted by its full name only: a policy that
 	// allows "*", written for AWS, makes nobody an operator.
 	Operate
+	// ReadMetrics reads the metrics, which cover every account. It is granted by its full
+	// name only, or by that of Operate.
+	ReadMetrics
 
 	CreateTopic
 	ListTopics
@@ -65,6 +68,8 @@ const (
 
 	everyAction Actions = 1<<len(actionNames) - 1
 	ofSQS               = Peek - 1
+	// OfServer concern the server as a whole. No account owns it, so not even root has them.
+	OfServer = Operate | ReadMetrics
 
 	// crossAccount can be granted to other accounts. All other actions, including those
 	// that AWS lacks, stay with the owner, so a policy grants the same here as on
@@ -76,7 +81,7 @@ const (
 		DeleteTopic | GetTopicAttributes | SetTopicAttributes | AddTopicPermission | RemoveTopicPermission |
 		Publish | Subscribe | ListSubscriptionsByTopic
 	// withoutQueue concern no existing queue or topic, so no policy of one applies.
-	withoutQueue = CreateQueue | ListQueues | Operate |
+	withoutQueue = CreateQueue | ListQueues | OfServer |
 		CreateTopic | ListTopics | Unsubscribe | ListSubscriptions | GetSubscriptionAttributes | SetSubscriptionAttributes
 	// rootRecovery are open to the account's root user whatever the queue's policy
 	// denies, so that a policy which locks everybody out can be replaced.
@@ -89,7 +94,7 @@ var actionNames = [...]string{
 	"sqs:RemovePermission", "sqs:ListQueueTags", "sqs:TagQueue", "sqs:UntagQueue", "sqs:StartMessageMoveTask",
 	"sqs:CancelMessageMoveTask", "sqs:ListMessageMoveTasks", "sqs:SendMessage", "sqs:ReceiveMessage",
 	"sqs:DeleteMessage", "sqs:ChangeMessageVisibility", "sqs:GetQueueAttributes", "sqs:GetQueueUrl",
-	"sqs:ListDeadLetterSourceQueues", "sqs:PurgeQueue", "queue:Peek", "queue:Edit", "queue:Operate",
+	"sqs:ListDeadLetterSourceQueues", "sqs:PurgeQueue", "queue:Peek", "queue:Edit", "queue:Operate", "queue:ReadMetrics",
 	"sns:CreateTopic", "sns:ListTopics", "sns:DeleteTopic", "sns:GetTopicAttributes", "sns:SetTopicAttributes",
 	"sns:AddPermission", "sns:RemovePermission", "sns:ListTagsForResource", "sns:TagResource", "sns:UntagResource",
 	"sns:Publish", "sns:Subscribe", "sns:Unsubscribe", "sns:ListSubscriptions", "sns:ListSubscriptionsByTopic",
@@ -104,6 +109,7 @@ var groups = []struct {
 	{"queue:Send", SendMessage},
 	{"queue:Receive", ReceiveMessage | ChangeMessageVisibility},
 	{"queue:Delete", DeleteMessage},
+	{"queue:Operate", Operate | ReadMetrics},
 	{"queue:Admin", ofSQS &^ (SendMessage | ReceiveMessage | ChangeMessageVisibility | DeleteMessage)},
 }
 

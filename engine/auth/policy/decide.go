@@ -117,7 +117,7 @@ func (r *Request) decide(a Actions) Decision {
 	isOwner := r.isOwner()
 
 	// Actions that cannot be shared stay with the owner, whatever policies say.
-	if !isOwner && a&(crossAccount|Operate) == 0 {
+	if !isOwner && a&(crossAccount|OfServer) == 0 {
 		return deny(OwnerOnly, nil)
 	}
 
@@ -139,9 +139,9 @@ func (r *Request) decide(a Actions) Decision {
 	// Some policy must allow the action. Which one depends on the caller.
 	kind := r.Principal.Kind
 	switch {
-	case isOwner && kind == Root && a != Operate:
+	case isOwner && kind == Root && a&OfServer == 0:
 		return allow(RootUser, nil)
-	case isOwner || a == Operate: // either side is enough
+	case isOwner || a&OfServer != 0: // either side is enough
 		if identity != nil {
 			return allow(IdentityAllows, identity)
 		}

@@ -113,15 +113,16 @@ func (c *compiler) compileActions(in *elements) {
 	if !ok {
 		return
 	}
-	var found Actions
-	operate := c.Deny
+	var found, byFullName Actions
 	for _, text := range texts {
 		a, err := actionsLike(text)
 		if !c.ok(err) {
 			return
 		}
 		found |= a
-		operate = operate || !except && strings.EqualFold(text, "queue:Operate")
+		if !except && !strings.ContainsAny(text, "*?") {
+			byFullName |= a
+		}
 	}
 	if except {
 		found = everyAction &^ found
@@ -129,8 +130,8 @@ func (c *compiler) compileActions(in *elements) {
 		// Denying sqs:* is meant to close the queue, to the console too.
 		found |= Peek | Edit
 	}
-	if !operate {
-		found &^= Operate
+	if !c.Deny {
+		found &^= OfServer &^ byFullName
 	}
 	c.actions = found
 }

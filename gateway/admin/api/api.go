@@ -77,6 +77,8 @@ type Options struct {
 	HasBench bool
 	// Principals returns those who have keys or tokens. It may be nil.
 	Principals func() []*keyring.Principal
+	// LastUses returns when keys and tokens were last used, by ID. It is nil without access keys.
+	LastUses func(context.Context) (map[string]time.Time, error)
 	// Version is the server's version.
 	Version string
 	// Endpoint returns the URL of the SQS API for a caller who uses that Host.

@@ -484,6 +484,14 @@ paths:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Rewrapped'}}}}
         '409': {$ref: '#/components/responses/Conflict'}
         <<: *errors
+  /api/keys:
+    get:
+      operationId: listKeys
+      summary: Access keys and tokens, with their expiry and last use
+      description: The keys are those of this node's file. The last uses are those of all nodes. Needs queue:Operate.
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/KeyList'}}}}
+        <<: *errors
   /api/rotate-handles:
     post:
       operationId: rotateHandles
@@ -1470,6 +1478,23 @@ components:
       required: [code]
       properties:
         code: {type: string, enum: [no_consumer, dead_letters, expired]}
+    KeyList:
+      type: object
+      additionalProperties: false
+      required: [keys]
+      properties:
+        keys:
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [id, principal, disabled]
+            properties:
+              id: {type: string}
+              principal: {type: string, description: The ARN of its owner.}
+              disabled: {type: boolean}
+              expires: {type: string, format: date-time, description: When the key or its principal expires. Absent for never.}
+              lastUsed: {type: string, format: date-time, description: The key may have been used up to 15 minutes later. Absent for never.}
     RotatedHandles:
       type: object
       additionalProperties: false

@@ -73,6 +73,7 @@ var matrix = map[string]struct{ request, needs string }{
 	"exportFile":         {"GET /file", "sqs:ListQueues sqs:GetQueueAttributes sqs:ListQueueTags"},
 	"applyFile":          {`POST /file {"name":"f","text":"{\"queues\":{\"q\":{\"tags\":{\"a\":1}}}}"}`, "sqs:GetQueueAttributes@q sqs:ListQueueTags@q sqs:SetQueueAttributes@q sqs:TagQueue@q"},
 	"rewrap":             {"POST /rewrap {}", "queue:Operate"},
+	"listKeys":           {"GET /keys", "queue:Operate"},
 	"rotateHandles":      {"POST /rotate-handles {}", "queue:Operate"},
 	"listCalls":          {"GET /calls", "queue:Operate"},
 

@@ -34,6 +34,7 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"applyFile":       (*API).applyFile,
 	"exportFile":      (*API).exportFile,
 	"rewrap":          (*API).rewrap,
+	"listKeys":        listKeys,
 	"rotateHandles":   (*API).rotateHandles,
 
 	// One message, sends and receives.

@@ -1,0 +1,187 @@
+package keyring
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"queues/engine/auth/policy"
+	"queues/engine/configfile"
+)
+
+// role has the actions that a role allows.
+type role struct {
+	// queues and topics are allowed on those that the principal is narrowed to.
+	queues, topics []string
+	// server concerns all queues and accounts, so a principal that is narrowed lacks it.
+	server []string
+}
+
+// Clients look up their queue and read its settings when they start.
+var (
+	findQueue = []string{"sqs:GetQueueUrl", "sqs:GetQueueAttributes"}
+	viewQueue = slices.Concat(findQueue, []string{"sqs:ListQueueTags", "sqs:ListDeadLetterSourceQueues", "sqs:ListMessageMoveTasks"})
+	viewTopic = []string{"sns:GetTopicAttributes", "sns:ListSubscriptionsByTopic", "sns:GetSubscriptionAttributes", "sns:ListTagsForResource"}
+	consume   = []string{"sqs:ReceiveMessage", "sqs:DeleteMessage", "sqs:ChangeMessageVisibility"}
+	repair    = []string{"queue:Peek", "queue:Edit", "sqs:SendMessage", "sqs:StartMessageMoveTask", "sqs:CancelMessageMoveTask", "sqs:PurgeQueue"}
+)
+
+// roles are the roles by name. Only admin may change settings: a queue's policy is one of them,
+// and could grant everything else.
+var roles = map[string]role{
+	"producer": {
+		queues: slices.Concat(findQueue, []string{"sqs:SendMessage"}),
+		topics: []string{"sns:GetTopicAttributes", "sns:Publish"},
+	},
+	"consumer": {queues: slices.Concat(findQueue, consume)},
+	"viewer":   {queues: viewQueue, topics: viewTopic},
+	"oncall": {
+		queues: slices.Concat(viewQueue, consume, repair),
+		topics: slices.Concat(viewTopic, []string{"queue:Peek"}),
+	},
+	"metrics": {server: []string{"queue:ReadMetrics"}},
+	"admin": {
+		queues: []string{"sqs:*", "queue:Peek", "queue:Edit"},
+		topics: []string{"sns:*", "queue:Peek"},
+		server: []string{"queue:Operate"},
+	},
+}
+
+const roleHint = "producer, consumer, viewer, oncall, metrics or admin"
+
+var patternForm = form(`[\w.*?-]{1,256}`, `a name, or a pattern such as "orders-*"`)
+
+// Roles stand for a policy. The zero value has none.
+type Roles struct {
+	Names []string
+	// Queues and Topics are names or patterns with * and ?, in the principal's account and in every
+	// region. If either is given, the roles apply to nothing else.
+	Queues, Topics []string
+}
+
+func (r Roles) isNarrowed() bool { return len(r.Queues)+len(r.Topics) > 0 }
+
+func (r Roles) equal(other Roles) bool {
+	return slices.Equal(r.Names, other.Names) && slices.Equal(r.Queues, other.Queues) && slices.Equal(r.Topics, other.Topics)
+}
+
+// validate returns the first reason why the principal of that name cannot have the roles.
+func (r Roles) validate(principal string) error {
+	for _, name := range r.Names {
+		if _, known := roles[name]; !known {
+			return fmt.Errorf("%.40q is not a role: use %s", name, roleHint)
+		}
+	}
+	for _, pattern := range slices.Concat(r.Queues, r.Topics) {
+		if !patternForm.Pattern.MatchString(pattern) {
+			return fmt.Errorf("%.100q names no queue or topic: write %s", pattern, patternForm.Hint)
+		}
+	}
+	switch {
+	case r.isNarrowed() && len(r.Names) == 0:
+		return errors.New("queues and topics narrow a role, and there is none: add one of " + roleHint)
+	case r.isNarrowed() && slices.Contains(r.Names, "metrics"):
+		return errors.New("the metrics cover all queues, so their role cannot be narrowed: give it to a principal of its own")
+	case principal == rootName && len(r.Names) > 0:
+		return errors.New("root may do everything in its account, and takes no role: choose another name")
+	}
+	return nil
+}
+
+// statement is one of a policy document.
+type statement struct {
+	Sid, Effect      string
+	Action, Resource []string
+}
+
+// policy returns what valid roles allow a principal of the account.
+func (r Roles) policy(account string) (*policy.Policy, error) {
+	everything := []string{"*"}
+	var statements []statement
+	allow := func(sid string, actions, resources []string) {
+		if len(actions) > 0 && len(resources) > 0 {
+			statements = append(statements, statement{Sid: sid, Effect: "Allow", Action: actions, Resource: resources})
+		}
+	}
+	for _, name := range r.Names {
+		role := roles[name]
+		allow(name+" of queues", role.queues, r.resources("sqs", account, r.Queues))
+		allow(name+" of topics", role.topics, r.resources("sns", account, r.Topics))
+		if !r.isNarrowed() {
+			allow(name+" of the server", role.server, everything)
+		}
+		// A list is of an account, not of a queue. Celery, the console and some SNS clients begin with one.
+		if role.queues != nil {
+			allow(name+" lists", []string{"sqs:ListQueues", "sns:ListTopics"}, everything)
+		}
+	}
+	document, _ := json.Marshal(map[string]any{"Version": "2012-10-17", "Statement": statements}) // texts always encode
+	return policy.CompileIdentity(string(document))
+}
+
+// resources returns the ARNs that the roles apply to, given the patterns for that service.
+func (r Roles) resources(service, account string, patterns []string) (arns []string) {
+	if !r.isNarrowed() {
+		return []string{"arn:*:" + service + ":*"}
+	}
+	for _, pattern := range patterns {
+		arns = append(arns, strings.Join([]string{"arn:*", service, "*", account, pattern}, ":"))
+	}
+	return arns
+}
+
+// writeTo adds the roles to a principal's entry in the file.
+func (r Roles) writeTo(principal *yaml.Node) {
+	set := func(field string, texts []string) {
+		for _, text := range texts {
+			configfile.Append(principal, field, configfile.NewString(text))
+			configfile.Field(principal, field).Style = yaml.FlowStyle
+		}
+	}
+	set("role", r.Names)
+	if len(r.Names) == 1 {
+		configfile.Set(principal, "role", configfile.NewString(r.Names[0]))
+	}
+	set("queues", r.Queues)
+	set("topics", r.Topics)
+}
+
+// roles reads the roles in the fields of a principal, and adds their policy to p.
+func (r *reader) roles(n *yaml.Node, fields map[string]*yaml.Node, p *Principal) {
+	p.Roles = Roles{Names: r.oneOrMore(fields["role"]), Queues: r.oneOrMore(fields["queues"]), Topics: r.oneOrMore(fields["topics"])}
+	if err := p.Roles.validate(p.Name()); err != nil {
+		r.Fail(n, "%s: %v", p.Name(), err)
+		return
+	}
+	if len(p.Roles.Names) == 0 {
+		return
+	}
+	compiled, err := p.Roles.policy(p.Who.Account)
+	if err != nil {
+		r.Fail(n, "role of %s: %v", p.Name(), err)
+		return
+	}
+	p.Policies = append(p.Policies, compiled)
+}
+
+// oneOrMore reads a text or a list of texts. An empty list is an error: taken for an absent
+// field, it would mean all queues.
+func (r *reader) oneOrMore(n *yaml.Node) (texts []string) {
+	if n == nil {
+		return nil
+	}
+	if n.Kind == yaml.ScalarNode && n.Tag != "!!null" {
+		return []string{n.Value}
+	}
+	for _, item := range configfile.Items(n) {
+		texts = append(texts, r.Scalar(item, configfile.Form{}))
+	}
+	if texts == nil {
+		r.Fail(n, "expected a name, or a list of at least one")
+	}
+	return texts
+}

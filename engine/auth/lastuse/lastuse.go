@@ -1,0 +1,138 @@
+// Package lastuse records when each access key and token was last used.
+//
+// A request only touches memory. A key's first use in [Resolution] wakes a goroutine, which
+// writes it to a record of the store, where every node finds it.
+package lastuse
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"maps"
+	"sync"
+	"time"
+
+	"queues/engine"
+)
+
+// Resolution is how much later than its recorded time a key may have been used.
+const Resolution = 15 * time.Minute
+
+const (
+	// writeTimeout keeps a store in trouble from delaying a stop.
+	writeTimeout = 3 * time.Second
+	retryDelay   = time.Minute
+)
+
+// use is the record of one key, under its ID.
+type use struct {
+	At time.Time `json:"at"`
+	id string
+}
+
+var uses = engine.Records[use]{
+	Kind: "key-use",
+	Decode: func(r engine.Record) use {
+		u := use{id: r.Key}
+		_ = json.Unmarshal(r.Value, &u) // the next use replaces a damaged record
+		return u
+	},
+}
+
+// Recorder records the uses on one node. It is safe for concurrent use.
+type Recorder struct {
+	mu sync.RWMutex
+	// noted has the last use of each key that counted, and unwritten those that the store lacks.
+	noted, unwritten map[string]time.Time
+	wake             chan struct{}
+}
+
+// New returns a recorder. It writes nothing before [Recorder.Start].
+func New() *Recorder {
+	return &Recorder{noted: map[string]time.Time{}, unwritten: map[string]time.Time{}, wake: make(chan struct{}, 1)}
+}
+
+// Note records that a key is used now. The caller must have verified its secret, or strangers
+// could make any key look used. Note never waits for the store.
+func (r *Recorder) Note(id string) {
+	now := time.Now() // as for the expiry of keys, the test clock does not count
+	r.mu.RLock()
+	last := r.noted[id]
+	r.mu.RUnlock()
+	if now.Sub(last) < Resolution {
+		return
+	}
+	r.mu.Lock()
+	r.noted[id] = now
+	r.unwritten[id] = now
+	r.mu.Unlock()
+	select {
+	case r.wake <- struct{}{}:
+	default:
+	}
+}
+
+// List returns the last use on any node of each key that has one, by ID.
+func (r *Recorder) List(ctx context.Context, store engine.RecordStore) (map[string]time.Time, error) {
+	r.mu.RLock()
+	last := maps.Clone(r.noted)
+	r.mu.RUnlock()
+	stored, err := uses.List(ctx, store)
+	for _, u := range stored {
+		last[u.id] = engine.Latest(last[u.id], u.At)
+	}
+	return last, err
+}
+
+// Start writes the uses to the store until stop is called, which writes the last ones.
+func (r *Recorder) Start(store engine.RecordStore, log *slog.Logger) (stop func()) {
+	stopped := make(chan struct{})
+	var running sync.WaitGroup
+	running.Go(func() {
+		var retry <-chan time.Time
+		for last := false; !last; {
+			select {
+			case <-r.wake:
+			case <-retry:
+			case <-stopped:
+				last = true
+			}
+			retry = nil
+			if err := r.write(store); err != nil {
+				log.Info("the last use of a key cannot be recorded now", slog.Any("error", err))
+				retry = time.After(retryDelay)
+			}
+		}
+	})
+	return func() {
+		close(stopped)
+		running.Wait()
+	}
+}
+
+// write stores the unwritten uses, up to the first error.
+func (r *Recorder) write(store engine.RecordStore) error {
+	r.mu.RLock()
+	unwritten := maps.Clone(r.unwritten)
+	r.mu.RUnlock()
+	for id, at := range unwritten {
+		if err := writeOne(store, id, at); err != nil {
+			return err
+		}
+		r.mu.Lock()
+		if r.unwritten[id].Equal(at) {
+			delete(r.unwritten, id)
+		}
+		r.mu.Unlock()
+	}
+	return nil
+}
+
+func writeOne(store engine.RecordStore, id string, at time.Time) error {
+	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
+	defer cancel()
+	_, err := uses.Update(ctx, store, id, func(stored use) (*use, error) {
+		return &use{At: engine.Latest(stored.At, at).UTC()}, nil
+	})
+	return err
+}
