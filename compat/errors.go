@@ -115,6 +115,9 @@ func translate(err error, a about) *protocol.Error {
 	if d, ok := errors.AsType[*auth.DeniedError](err); ok {
 		return denied(d, a)
 	}
+	if e, ok := errors.AsType[*engine.Error](err); ok && e.Code == engine.NotStrict {
+		return &protocol.Error{Kind: sqs.InvalidAttributeValue, Message: e.Text, Cause: err}
+	}
 	if e, ok := errors.AsType[*engine.Error](err); ok && e.Code == engine.InvalidLimit {
 		return &protocol.Error{Kind: protocol.InvalidParameterValue, Message: e.Text, Cause: err}
 	}

@@ -60,7 +60,7 @@ func whyMalformed(document string) error {
 }
 
 // PolicyOf returns the document of a queue's policy, or empty if there is none.
-func PolicyOf(q *engine.Queue) string { return q.Extra[attrPolicy] }
+func PolicyOf(q *engine.Queue) string { return q.Extra[engine.ExtraPolicy] }
 
 // policyForm holds what is needed to check a policy's syntax and size.
 type policyForm struct {

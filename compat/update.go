@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"cmp"
 	"context"
 	"maps"
 
@@ -104,7 +105,8 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 		if len(q.Tags) > MaxTags {
 			return tooManyTags(name.Name)
 		}
-		return q.CheckLimits(was.Tags) // the engine does not see a dry run
+		// The engine does not see a dry run.
+		return cmp.Or(q.CheckLimits(was.Tags), engine.CheckStrict(s.engine, &was.Settings, q))
 	}
 	if u.DryRun {
 		err = change(new(*g.Queue))

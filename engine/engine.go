@@ -56,6 +56,8 @@ type Options struct {
 	MaxInline int64
 	// Authorizer decides who may do what. Nil lets everybody do everything.
 	Authorizer Authorizer
+	// Strict refuses settings that make a queue or a topic plain or public; see [Queue.Hazards].
+	Strict bool
 	// Admit may delay or refuse what is allowed. It is nil except in the test bench.
 	Admit func(ctx context.Context, action Action, queue QueueName) error
 	// Encrypts reports whether new messages of the queue are encrypted, or why its key

@@ -96,6 +96,9 @@ const (
 	// InvalidLimit: a tag that extends a limit is wrong, or a delay or a setting exceeds its
 	// limit. The text is for the caller.
 	InvalidLimit
+	// NotStrict: the engine is strict, and a queue or topic would be plain or public. The text is
+	// for the caller.
+	NotStrict
 	// UpstreamNotFound: the queue has no upstream.
 	UpstreamNotFound
 	// InvalidUpstream: an upstream cannot be added, switched or removed in that way. The text is

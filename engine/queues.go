@@ -9,7 +9,7 @@ import (
 )
 
 // CreateQueue makes a queue or finds the one that has the name. It returns
-// AccessDenied, InvalidLimit, errors of the redrive's target as [Engine.CheckNewRedrive], and
+// AccessDenied, InvalidLimit, NotStrict, errors of the redrive's target as [Engine.CheckNewRedrive], and
 // others as for [Store]. The engine sets p.Cooldown and p.MaxQueues.
 func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueueParams) (CreateQueueResult, error) {
 	found, err := e.OpenWith(ctx, Access{Who: who, Action: ActionCreate, Name: p.Name, Tags: p.Tags})
@@ -31,7 +31,7 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueuePa
 	p.Name = QueueName{Namespace{strings.Clone(p.Name.Account), strings.Clone(p.Name.Region)}, strings.Clone(p.Name.Name)}
 	p.Cooldown = e.options.NameCooldown
 	p.MaxQueues = e.options.MaxQueues
-	made, err := e.store.CreateQueue(ctx, p)
+	made, err := createQueue(ctx, e, p)
 	e.wakeups.notifyAfter(err, QueueChanges)
 	return made, err
 }
@@ -88,7 +88,8 @@ var errUnchecked = errors.New("the redrive's target was not checked")
 // Update changes settings and tags, all or nothing. Change edits a copy of the
 // queue; it must be quick and must not call the engine, and it may run more than
 // once. Its error is the call's. Touch sets Modified. A new target of the redrive
-// is checked as by [Engine.CheckNewRedrive], and the limits as by [Queue.CheckLimits].
+// is checked as by [Engine.CheckNewRedrive], the limits as by [Queue.CheckLimits], and the
+// settings as by [CheckStrict].
 func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error) error {
 	switch g.action {
 	case ActionConfigure, ActionTag, ActionUntag, ActionAllow, ActionDisallow:
@@ -99,7 +100,7 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 	var checked, required, target QueueName
 	var oldTexts map[string]string
 	for {
-		updated, err := g.engine.store.UpdateQueue(ctx, UpdateQueueParams{Queue: g.ID, Touch: touch, Requires: required, Change: func(q *Queue) error {
+		updated, err := updateQueue(ctx, g.engine, UpdateQueueParams{Queue: g.ID, Touch: touch, Requires: required, Change: func(q *Queue) error {
 			var before QueueName
 			if q.Redrive != nil {
 				before = q.Redrive.Target

@@ -54,6 +54,8 @@ type Options struct {
 	// RequireTLS rejects requests that the client sent in plaintext, directly or through
 	// a trusted proxy.
 	RequireTLS bool
+	// ProxiesNeedTLS rejects plaintext from a trusted proxy too, unless that is on loopback.
+	ProxiesNeedTLS bool
 	// TrustedProxies are the addresses whose X-Forwarded-Proto, -Host and -For
 	// are believed.
 	TrustedProxies []netip.Prefix

@@ -134,7 +134,7 @@ func (c *countedConn) isSecure() bool {
 // honors the scheme that a trusted proxy forwards.
 func (x *Exchange) lacksRequiredTLS() bool {
 	if x.peer.scheme == "https" {
-		return false
+		return x.s.o.ProxiesNeedTLS && !x.conn.isSecure() && !addrOf(x.Request.RemoteAddr).IsLoopback()
 	}
 	plainOnTLSPort := x.s.o.Certificate != nil && !x.conn.isSecure()
 	return x.s.o.RequireTLS || plainOnTLSPort

@@ -34,6 +34,9 @@ func nameOf(q *engine.Queue) (n Name) {
 	return n
 }
 
+// NameOf returns the name of the topic that a queue of the store holds, or false if it holds none.
+func NameOf(q *engine.Queue) (Name, bool) { return nameOf(q), q.Name.Namespace == topicsNamespace }
+
 // backlogOf returns the name of a subscription's backlog. Its bytes count for the topic's account.
 func backlogOf(topic Name, subscriptionID string) engine.QueueName {
 	return engine.QueueName{Namespace: engine.Namespace{Account: topic.Account, Region: backlogsRegion}, Name: subscriptionID}

@@ -22,7 +22,7 @@ import (
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_SetTopicAttributes.html
 const (
-	Policy                    = "Policy"
+	Policy                    = engine.ExtraPolicy
 	DeliveryPolicy            = "DeliveryPolicy"
 	SignatureVersion          = "SignatureVersion"
 	KMSMasterKeyID            = "KmsMasterKeyId"

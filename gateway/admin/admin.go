@@ -71,6 +71,9 @@ type Options struct {
 	Connections int
 	// Audit logs changes made through the API, reads of bodies and backups. It defaults to Log.
 	Audit *slog.Logger
+	// Strict gives callers on this machine no more than others: but for health checks, they need
+	// a token and TLS. It also sets the gateway's ProxiesNeedTLS.
+	Strict bool
 	// Certificate, RequireTLS and TrustedProxies are those of the gateway.
 	Certificate    gateway.Certificate
 	RequireTLS     bool
@@ -104,6 +107,7 @@ func New(o Options) *gateway.Server {
 	return gateway.New(gateway.Options{
 		Log: o.Log, Limits: limits, APIChecksOrigin: true, Tokens: o.Tokens, Sessions: o.Sessions.Find,
 		Certificate: o.Certificate, RequireTLS: o.RequireTLS, TrustedProxies: o.TrustedProxies, Audit: o.Audit, Drain: o.drain,
+		ProxiesNeedTLS: o.Strict,
 		API: gateway.Choice(func(x *gateway.Exchange) gateway.API {
 			// Probes and the console ask all the time. Denials, failures, changes and reads of
 			// bodies put themselves into the log.
@@ -214,11 +218,11 @@ func (p *port) Serve(x *gateway.Exchange) {
 func (p *port) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	_, hasToken := x.Token() // the server has not read it, so its owner would count as nobody
 	switch {
-	case isAPI(x.Request.URL.Path) && (r.Reason != gateway.TLSRequired || hasToken):
+	case isAPI(x.Request.URL.Path) && (r.Reason != gateway.TLSRequired || hasToken || p.o.Strict):
 		api.Reject(x, jsonapi.Rejected(r))
 		return
 	case r.Reason == gateway.Stopping, r.Reason == gateway.UnknownKey && isHealth(x.Request),
-		r.Reason == gateway.TLSRequired && (isHealth(x.Request) || isLocal(x.Request)):
+		r.Reason == gateway.TLSRequired && (isHealth(x.Request) || isLocal(x.Request) && !p.o.Strict):
 		p.Serve(x)
 		return
 	case r.Reason == gateway.UnknownKey:

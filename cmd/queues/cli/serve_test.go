@@ -23,6 +23,7 @@ var settings = []struct {
 	{"--admin", "QUEUES_ADMIN", "off", func(c *server.Config) { c.Admin = "off" }},
 	{"--admin-host", "QUEUES_ADMIN_HOST", "queues,queues.example", func(c *server.Config) { c.AdminHost = []string{"queues", "queues.example"} }},
 	{"--keys", "QUEUES_KEYS", "keys.yaml", func(c *server.Config) { c.Keys = "keys.yaml" }},
+	{"--strict", "QUEUES_STRICT", "true", func(c *server.Config) { c.Strict = true }},
 	{"--insecure", "QUEUES_INSECURE", "true", func(c *server.Config) { c.Insecure = true }},
 	{"--data", "QUEUES_DATA", "/var/lib/queues", func(c *server.Config) { c.Data = "/var/lib/queues" }},
 	{"--queues", "QUEUES_QUEUES", "queues.yaml", func(c *server.Config) { c.Queues = "queues.yaml" }},

@@ -29,6 +29,7 @@ func (s *Server) openAdmin(proxies []netip.Prefix) {
 		TrustedProxies: proxies,
 		Certificate:    s.credentials.getCertificate(),
 		RequireTLS:     s.config.RequireTLS,
+		Strict:         s.config.Strict,
 		Tokens:         s.credentials.tokens(),
 		Sessions:       s.credentials.sessions(s.store),
 		MayOperate:     s.credentials.mayOperate,

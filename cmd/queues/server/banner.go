@@ -28,7 +28,8 @@ func (s *Server) printBanner() {
 		s.log.Info("serving",
 			slog.String("endpoint", endpoint), slog.String("listen", s.Addr()), slog.String("admin", s.AdminAddr()), slog.String("console", s.ConsoleURL("localhost")),
 			slog.String("data", s.dataLocation()), slog.Bool("temporary", s.tempDir != ""), slog.String("sync", c.Sync),
-			slog.Bool("access_keys", s.credentials.keys != nil), slog.String("account", c.Account), slog.String("region", c.Region), slog.String("version", Version()),
+			slog.Bool("access_keys", s.credentials.keys != nil), slog.Bool("strict", c.Strict),
+			slog.String("account", c.Account), slog.String("region", c.Region), slog.String("version", Version()),
 			slog.Int64("max_memory", int64(c.MaxMemory)), slog.Int("max_connections", c.MaxConnections),
 			slog.Int64("memory_found", thisMachine().memory), slog.Bool("container", thisMachine().inContainer), slog.Int("open_files", thisMachine().files))
 		return
@@ -62,6 +63,9 @@ func (s *Server) printBanner() {
 	if s.credentials.keys != nil {
 		access = "callers sign with access keys, and policies say what they may do"
 		clientKey = "with one of the access keys"
+	}
+	if c.Strict {
+		access += " (strict)"
 	}
 	fmt.Fprintf(&b, "  access  %s\n", access)
 	fmt.Fprintf(&b, "  client  aws --endpoint-url %s sqs list-queues --region %s  (%s)\n", endpoint, c.Region, clientKey)

@@ -45,6 +45,7 @@ type Config struct {
 	StoreWorkers   int      `group:"Storage" env:"QUEUES_STORE_WORKERS" placeholder:"N" help:"With --store: the most transactions on messages that this server runs at a time, a power of two up to 64. It uses 2, and more under load. Each takes a connection (8)."`
 	EncryptionKeys string   `group:"Storage" env:"QUEUES_ENCRYPTION_KEYS" placeholder:"FILE" help:"File of encryption keys, created by \"queues encryption new\": messages are encrypted at rest. It is reloaded when it changes."`
 
+	Strict         bool     `group:"Access" env:"QUEUES_STRICT" help:"Require TLS, access keys, encryption and a verified database. No queue or topic may be plain or public, and loopback needs a token too. A start lists all that is missing."`
 	Keys           string   `group:"Access" env:"QUEUES_KEYS" placeholder:"FILE" help:"File of access keys, created by \"queues keys new\": callers must sign, and policies say what they may do."`
 	Insecure       bool     `group:"Access" env:"QUEUES_INSECURE" help:"Allow addresses that other machines can reach without access keys: whoever reaches the port may do everything."`
 	TLSCert        string   `group:"Access" name:"tls-cert" env:"QUEUES_TLS_CERT" placeholder:"FILE" help:"Certificate chain for both ports, in PEM. It is reloaded when it changes."`
@@ -137,6 +138,7 @@ type Config struct {
 func (c Config) withDefaults() Config {
 	c.likeDefaults()
 	c.AnyAdmin = c.AnyAdmin || c.Dev && c.Admin == ""
+	c.RequireTLS = c.RequireTLS || c.Strict
 	set(&c.Admin, defaultAdmin)
 	set(&c.Region, "us-east-1")
 	set(&c.Account, "000000000000")

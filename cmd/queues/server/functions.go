@@ -34,6 +34,9 @@ func (s *Server) openFunctions(list []eventsource.Function) error {
 	}
 	given := slices.Clone(s.config.LambdaListeners)
 	open := func(f eventsource.Function) (net.Listener, error) {
+		if s.config.Strict { // the queues file has got a function since the start
+			return nil, errFunctionPort(f)
+		}
 		var l net.Listener
 		if i := slices.IndexFunc(given, func(l net.Listener) bool { return listensAt(l, f.Listen) }); i >= 0 {
 			l = given[i]

@@ -20,6 +20,9 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 		return err
 	}
 	s.source = source
+	if missing := s.config.missingForStrict(functions); missing != nil {
+		return refuseStrictStart(ctx, s, missing)
+	}
 	if err := errors.Join(s.credentials.openKeys(), s.credentials.openEncryptionKeys()); err != nil {
 		return err
 	}
@@ -63,7 +66,8 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 	}
 	s.forwarder = s.config.newForwarder(s.log)
 	s.probes = s.newProbes()
-	if err := setUpQueues(ctx, s); err != nil {
+	// The queues file comes first, so that it can mend what --strict refuses.
+	if err := errors.Join(setUpQueues(ctx, s), checkStoredQueues(ctx, s)); err != nil {
 		return err
 	}
 	s.openGateway(proxies)
@@ -86,6 +90,7 @@ func (s *Server) openEngine(wakeups *engine.Wakeups, hasScripts bool) (err error
 		RateShares:    &s.rateShares,
 		Encrypts:      s.encrypted.Encrypts,
 		NoKeyFile:     s.credentials.encryptionKeys == nil,
+		Strict:        c.Strict,
 		MaxParked:     c.MaxWaiting,
 		MaxQueues:     c.MaxQueues,
 		InFlightLimit: c.InFlightLimit,
@@ -146,6 +151,7 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 		Tokens:         s.credentials.tokens(),
 		Certificate:    s.credentials.getCertificate(),
 		RequireTLS:     c.RequireTLS,
+		ProxiesNeedTLS: c.Strict,
 		Drain:          s.drain,
 		Busy:           s.store.Busy,
 		Nodes:          s.nodes,

@@ -60,10 +60,11 @@ func DryRun(ctx context.Context, c Config, stdout io.Writer) error {
 	c.DryRun = true
 	log := newLog(c, c.Output)
 	files := &credentials{config: &c, log: log}
-	_, _, notes, badFile := c.openSource(ctx)
+	_, functions, notes, badFile := c.openSource(ctx)
 	warnOfLike(log, warnings)
 	warnOfFile(log, notes)
-	if err := errors.Join(badFile, files.openKeys(), files.openEncryptionKeys(), files.openCertificate(), files.close()); err != nil {
+	missing := c.missingForStrict(functions)
+	if err := errors.Join(badFile, missing, files.openKeys(), files.openEncryptionKeys(), files.openCertificate(), files.close()); err != nil {
 		return err
 	}
 	checked := "the settings, the keys or the certificate"
@@ -79,6 +80,9 @@ func DryRun(ctx context.Context, c Config, stdout io.Writer) error {
 	verdict := "nothing is wrong with " + checked
 	if len(warnings)+len(notes) > 0 {
 		verdict = "the server would start, with the warnings above"
+	}
+	if c.Strict {
+		verdict += "; only a start finds queues and topics that are plain or public"
 	}
 	_, err = fmt.Fprintln(stdout, verdict)
 	return err

@@ -64,8 +64,10 @@ func (s *Server) ConsoleURL(host string) string {
 	}
 	address := Reachable(s.AdminAddr(), host)
 	url := s.urlOf(address)
-	// The certificate's name would not reach a loopback port, which needs no TLS anyway.
-	if at, err := netip.ParseAddrPort(s.AdminAddr()); err == nil && at.Addr().IsLoopback() && url != s.credentials.scheme()+address {
+	// The certificate's name would not reach a loopback port, which needs TLS only with --strict.
+	at, err := netip.ParseAddrPort(s.AdminAddr())
+	takesPlainHTTP := err == nil && at.Addr().IsLoopback() && !s.config.Strict
+	if takesPlainHTTP && url != s.credentials.scheme()+address {
 		url = "http://" + address
 	}
 	return url + "/"

@@ -84,7 +84,8 @@ func (c Config) validateAddress(flag, address string, given net.Listener) error 
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
 		return fmt.Errorf("%s: %q is not a port: use a number from 0, for any free one, to 65535", flag, port)
 	}
-	if !isLoopback(host) && !c.Insecure && !c.hasAccessKeys() {
+	// A strict start names missing keys with all else that is missing.
+	if !isLoopback(host) && !c.Insecure && !c.hasAccessKeys() && !c.Strict {
 		return fmt.Errorf("%s: other machines can reach %s, and requests are not authenticated: "+
 			"create an access key with \"queues keys new root\" and name its file with --keys, "+
 			"listen on 127.0.0.1, or pass --insecure to give everyone who reaches it full access", flag, address)
@@ -179,7 +180,7 @@ func (c Config) RejectZeros() error {
 func (c Config) validateTLS() error {
 	return errors.Join(
 		require((c.TLSCert == "") == (c.TLSKey == ""), "--tls-cert and --tls-key: one is useless without the other: give both, or neither"),
-		require(!c.RequireTLS || c.TLSCert != "" || len(c.TrustedProxies) > 0,
+		require(!c.RequireTLS || c.Strict || c.TLSCert != "" || len(c.TrustedProxies) > 0,
 			"--require-tls: nothing speaks TLS here, and every request would be rejected: give --tls-cert and --tls-key, or name the proxy that speaks it with --trusted-proxies"),
 	)
 }

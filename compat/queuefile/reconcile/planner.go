@@ -276,6 +276,9 @@ func (p *planner) project(s *step, keys []string) map[string]string {
 		if err := after.CheckLimits(s.before.Tags); err != nil {
 			p.reject(s.Name, "%v", err)
 		}
+		if err := engine.CheckStrict(p.Engine, &s.before.Settings, after); err != nil {
+			p.reject(s.Name, "%v", err)
+		}
 	case rejected.Cause != nil:
 		p.reject(s.Name, "%s %v", rejected.Message, rejected.Cause)
 	default:

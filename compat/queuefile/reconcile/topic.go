@@ -188,11 +188,16 @@ func (p *topicPlanner) projectTopic(s *topicStep, pruned []string) {
 		}
 	}
 	rules := topics.Options{Guarded: p.Engine.Guarded()}
+	before := engine.Settings{Extra: maps.Clone(s.after.Attributes)}
 	given := s.AllAttributes()
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if err := rules.SetAttribute(s.Name, s.after.Attributes, name, given[name]); err != nil {
 			p.rejectOn(s.subject.label, "%v", err)
 		}
+	}
+	after := engine.Queue{Settings: engine.Settings{Extra: s.after.Attributes}}
+	if err := engine.CheckStrict(p.Engine, &before, &after); err != nil {
+		p.rejectOn(s.subject.label, "%v", err)
 	}
 	maps.Copy(s.after.Tags, s.Tags)
 	if err := topics.CheckTags(s.after.Tags); err != nil {

@@ -2,7 +2,6 @@ package policy
 
 import (
 	"fmt"
-	"net/netip"
 	"regexp"
 	"slices"
 )
@@ -50,7 +49,7 @@ func (s *Statement) warnings() []string {
 		warn("no request here has %s, so it never applies", s.conditions[i].key.name)
 		return all
 	}
-	if !s.Deny && s.isPublic() {
+	if s.isPublic() {
 		warn("it lets everybody in")
 	}
 	for i := range s.conditions {
@@ -67,29 +66,6 @@ func (s *Statement) warnings() []string {
 		}
 	}
 	return all
-}
-
-// isPublic reports whether the statement applies to everybody and has no condition
-// on who calls or from where.
-func (s *Statement) isPublic() bool {
-	everybody := s.exceptPrincipals || slices.ContainsFunc(s.principals, func(w principalPattern) bool { return w.kind == anybody })
-	return everybody && !slices.ContainsFunc(s.conditions, func(c condition) bool {
-		who := c.key.trait == caller || c.key.name == "aws:PrincipalTag/"
-		return who && !c.holdsForPresence(false) && !slices.ContainsFunc(c.values, matchesAll)
-	})
-}
-
-// matchesAll reports whether a value of a condition excludes nothing.
-func matchesAll(o operand) bool {
-	switch o := o.(type) {
-	case like:
-		return o.text == anyText
-	case network:
-		return netip.Prefix(o).Bits() == 0
-	case arnLike:
-		return o.parts != nil && !slices.ContainsFunc(o.parts, func(p pattern) bool { return p.text != anyText })
-	}
-	return false
 }
 
 // requiresKey reports whether a condition requires the key to have a value.

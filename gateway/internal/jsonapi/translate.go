@@ -53,6 +53,7 @@ var translations = map[engine.Code]struct {
 	engine.InvalidSubscription:  {status: 400, code: "invalid_request", text: ""},
 	engine.SettingNotTaken:      {status: 400, code: "unsupported_for_queue_type", text: ""},
 	engine.InvalidLimit:         {status: 400, code: "invalid_request", text: ""},
+	engine.NotStrict:            {status: 400, code: "invalid_request", text: ""},
 	engine.InvalidEndpoint:      {status: 400, code: "invalid_endpoint", text: ""},
 	engine.KeyDisabled:          {status: 403, code: "encryption_key_unavailable", text: ""},
 	engine.KeyNotFound:          {status: 403, code: "encryption_key_unavailable", text: ""},

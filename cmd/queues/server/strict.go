@@ -1,0 +1,116 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"queues/compat"
+	"queues/compat/eventsource"
+	"queues/engine"
+	"queues/engine/topic"
+)
+
+// missingForStrict returns all that --strict requires of the settings and does not find, each with
+// how to mend it. It is nil without that flag.
+func (c *Config) missingForStrict(functions []eventsource.Function) error {
+	if !c.Strict {
+		return nil
+	}
+	missing := []error{
+		require(c.TLSCert != "" || c.hasLocalProxy(),
+			"--strict: there is no TLS: give --tls-cert and --tls-key, or name a proxy on loopback that speaks it with --trusted-proxies"),
+		require(c.hasAccessKeys(),
+			`--strict: there are no access keys: create one with "queues keys new NAME --role admin", and name its file with --keys`),
+		require(c.EncryptionKeys != "",
+			`--strict: messages are not encrypted: create a key with "queues encryption new", and name its file with --encryption-keys`),
+		require(!c.Database.Given() || c.Database.isVerified(),
+			"--strict: the database's certificate is not verified: add sslmode=verify-full to the URL of --store, and sslrootcert=FILE for your own CA"),
+		require(!c.Insecure, "--strict: --insecure says the opposite: leave out --insecure and QUEUES_INSECURE"),
+		require(!c.Dev, `--strict: "queues dev" has a test bench, which reads and deletes everything: run "queues serve"`),
+	}
+	for _, f := range functions {
+		missing = append(missing, errFunctionPort(f))
+	}
+	return errors.Join(missing...)
+}
+
+// errFunctionPort is why a strict server opens no port for a function.
+func errFunctionPort(f eventsource.Function) error {
+	const text = `--strict: the port of the function %s has neither TLS nor tokens: take it out of --lambda or the queues file, and run it with "queues function"`
+	return fmt.Errorf(text, f.Name)
+}
+
+// hasLocalProxy reports whether a proxy may end TLS without plain text crossing a network.
+func (c *Config) hasLocalProxy() bool {
+	proxies, _ := c.trustedProxies() // they are validated
+	return slices.ContainsFunc(proxies, func(p netip.Prefix) bool { return p.Addr().IsLoopback() })
+}
+
+// isVerified reports whether each way to the database is a Unix socket, or TLS that checks the
+// certificate and its name. It asks the driver, which also reads the variables PG* and service files.
+func (d Database) isVerified() bool {
+	config, err := d.parse()
+	if err != nil {
+		return false
+	}
+	first := &pgconn.FallbackConfig{Host: config.Host, Port: config.Port, TLSConfig: config.TLSConfig}
+	for _, way := range append(config.Fallbacks, first) {
+		network, _ := pgconn.NetworkAddress(way.Host, way.Port)
+		verified := way.TLSConfig != nil && !way.TLSConfig.InsecureSkipVerify // verify-ca skips it too, and checks no name
+		if network != "unix" && !verified {
+			return false
+		}
+	}
+	return true
+}
+
+// refuseStrictStart adds the hazards of the stored queues to what the settings lack, so that one
+// start lists everything. It creates no data folder, and gives no password to an unverified database.
+func refuseStrictStart(ctx context.Context, s *Server, missing error) error {
+	c := &s.config
+	if c.Database.Given() && !c.Database.isVerified() {
+		return errors.Join(missing, errors.New("--strict: the queues and topics are checked once the database is verified"))
+	}
+	if entries, _ := os.ReadDir(c.Data); len(entries) == 0 && !c.Database.Given() {
+		return missing
+	}
+	if _, err := s.openStore(ctx); err != nil {
+		return errors.Join(missing, fmt.Errorf("--strict: the queues and topics cannot be checked: %w", err))
+	}
+	return errors.Join(missing, checkStoredQueues(ctx, s))
+}
+
+// checkStoredQueues lists each queue and topic that is plain or public. It is nil without --strict.
+func checkStoredQueues(ctx context.Context, s *Server) error {
+	if !s.config.Strict {
+		return nil
+	}
+	all, err := s.store.Stats(ctx, engine.StatsParams{})
+	if err != nil {
+		return fmt.Errorf("--strict: the queues and topics cannot be checked: %w", err)
+	}
+	var lines []string
+	for _, stats := range all.Queues {
+		q := stats.Queue
+		arn := compat.QueueARN(q.Name)
+		if name, isTopic := topic.NameOf(q); isTopic {
+			arn = name.ARN()
+		}
+		for _, hazard := range q.Hazards(&engine.Settings{}) {
+			lines = append(lines, "--strict: "+arn+": "+hazard)
+		}
+	}
+	if lines == nil {
+		return nil
+	}
+	slices.Sort(lines)
+	lines = append(lines, "--strict: to change those, declare the new values in the file of --queues, which is applied first, or start once without --strict")
+	return errors.New(strings.Join(lines, "\n"))
+}

@@ -1,0 +1,45 @@
+package policy_test
+
+import (
+	"testing"
+
+	"queues/engine/auth/policy"
+)
+
+func TestWhichConditionsNarrow(t *testing.T) {
+	t.Parallel()
+	for condition, public := range map[string]bool{
+		`"ArnLike":{"aws:SourceArn":"arn:aws:sns:*:111122223333:*"}`:                      false,
+		`"StringLike":{"aws:SourceArn":"arn:aws:sns:*:111122223333:*"}`:                   false,
+		`"ArnEquals":{"aws:SourceArn":"arn:aws:s3:::bucket"}`:                             false,
+		`"StringEquals":{"aws:PrincipalAccount":["111122223333","444455556666"]}`:         false,
+		`"StringEquals":{"aws:SourceOwner":"111122223333"}`:                               false,
+		`"IpAddress":{"aws:SourceIp":["10.0.0.0/8","fd00::/8","2001:db8::/32"]}`:          false,
+		`"Bool":{"aws:SecureTransport":true},"StringEquals":{"aws:username":"shop"}`:      false,
+		`"ArnLike":{"aws:SourceArn":"arn:aws:sns:*:*:orders"}`:                            true,
+		`"ArnEquals":{"aws:PrincipalArn":"arn:aws:iam::*:root"}`:                          true,
+		`"StringLike":{"aws:PrincipalAccount":["111122223333","????????????"]}`:           true,
+		`"StringEquals":{"aws:PrincipalAccount":"${aws:PrincipalAccount}"}`:               true,
+		`"StringEqualsIgnoreCase":{"aws:userid":"Anonymous"}`:                             true,
+		`"StringEquals":{"aws:PrincipalType":"Anonymous"}`:                                true,
+		`"StringEqualsIfExists":{"aws:PrincipalAccount":"111122223333"}`:                  true,
+		`"ForAllValues:StringEquals":{"aws:SourceAccount":"111122223333"}`:                true,
+		`"ForAnyValue:StringNotEquals":{"aws:PrincipalAccount":"111122223333"}`:           true,
+		`"StringNotEquals":{"aws:SourceVpc":"vpc-1"}`:                                     true,
+		`"Null":{"aws:SourceIp":false}`:                                                   true,
+		`"NumericGreaterThan":{"aws:PrincipalAccount":0}`:                                 true,
+		`"IpAddress":{"aws:SourceIp":["0.0.0.0/1","128.0.0.0/1"]}`:                        true,
+		`"IpAddress":{"aws:SourceIp":"2000::/3"}`:                                         true,
+		`"IpAddress":{"aws:SourceIp":"::ffff:0.0.0.0/96"}`:                                true,
+		`"StringEquals":{"aws:Referer":"secret"},"DateLessThan":{"aws:EpochTime":"2999"}`: true,
+	} {
+		const others = `{"Effect":"Deny","Principal":"*","Action":"sqs:PurgeQueue"},{"Effect":"Allow","Principal":{"Service":"sns.amazonaws.com"},"Action":"sqs:*"}`
+		for _, who := range []string{`"Principal":"*"`, `"Principal":{"AWS":["111122223333","*"]}`, `"NotPrincipal":{"AWS":"111122223333"}`} {
+			p, err := policy.CompileQueue(`{"Version":"2012-10-17","Statement":[` + others + `,{"Effect":"Allow",` + who + `,"Action":"sqs:*","Condition":{` + condition + `}}]}`)
+			got := p.Public()
+			if err != nil || (got != nil) != public || public && (len(got) != 1 || got[0].Number != 3) {
+				t.Errorf("%s with %s: got %v, %v, want public: %t", who, condition, got, err, public)
+			}
+		}
+	}
+}
