@@ -12,6 +12,7 @@ import (
 	"queues/engine"
 	"queues/engine/consumer"
 	"queues/engine/topic/envelope"
+	"queues/engine/tracing"
 )
 
 const (
@@ -138,10 +139,11 @@ func (d delivery) isRaw() bool {
 // verbatim returns the batch as the endpoint or the function gets it.
 func (d delivery) verbatim(b consumer.Batch) consumer.Batch {
 	m := d.Delivery
+	m.Attributes = tracing.Of(&d.Message).Attributes()
 	if d.sub.Protocol == Lambda {
 		m.Body = envelope.LambdaEvent(m.Body, d.sub.ARN)
 	} else {
-		m.Attributes = asAttributes(d.headers())
+		m.Attributes = append(m.Attributes, asAttributes(d.headers())...)
 	}
 	b.Verbatim = true
 	b.Messages = []engine.Delivery{m}

@@ -8,6 +8,7 @@ import (
 	"queues/engine"
 	"queues/engine/topic/envelope"
 	"queues/engine/topic/filterpolicy"
+	"queues/engine/tracing"
 )
 
 // Result is what becomes of a message at one subscription.
@@ -162,7 +163,8 @@ func (r *router) content(ctx context.Context, m *outgoing, sub *Subscription) (e
 	switch {
 	case sub.Raw && sub.Protocol == SQS:
 		c.Attributes = m.Attributes
-	case sub.Raw:
+	case sub.Raw: // an endpoint gets no attributes, but the trace in them
+		c.Attributes = tracing.Of(&engine.Message{Attributes: m.Attributes}).Attributes()
 	case t.Name.FIFO():
 		plain := c.NewMessage
 		c.Numbered = func(sequence uint64) engine.NewMessage {

@@ -3,7 +3,6 @@ package lambda
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"strconv"
@@ -14,6 +13,7 @@ import (
 	"queues/compat/eventsource"
 	"queues/engine/arn"
 	"queues/engine/consumer"
+	"queues/engine/tracing"
 	"queues/gateway"
 	"queues/protocol"
 )
@@ -93,8 +93,7 @@ func (a *runtimeAPI) next(x *gateway.Exchange) {
 	x.SetHeader("Lambda-Runtime-Aws-Request-Id", call.ID)
 	x.SetHeader("Lambda-Runtime-Deadline-Ms", strconv.FormatInt(deadline.UnixMilli(), 10))
 	x.SetHeader("Lambda-Runtime-Invoked-Function-Arn", arn.New("lambda", queue.Region, queue.Account, "function:"+a.name).String())
-	// X-Ray's libraries fail in a function that has no trace.
-	x.SetHeader("Lambda-Runtime-Trace-Id", fmt.Sprintf("Root=1-%08x-%s;Parent=%s;Sampled=0", call.Sent.Unix(), random[:24], random[16:]))
+	x.SetHeader("Lambda-Runtime-Trace-Id", tracing.OfBatch(call.Messages).ForLambda(call.Sent, random))
 	x.Write(gateway.Response{Status: http.StatusOK, ContentType: jsonType, Body: body})
 }
 

@@ -23,6 +23,7 @@ import (
 
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
+	"queues/engine/tracing"
 )
 
 // dialect is what an endpoint gets, and how its answers are read.
@@ -128,6 +129,9 @@ func (t *batches) request(b *consumer.Batch) (http.Header, []byte, error) {
 	}
 	if b.Test {
 		h.Set("Queues-Test", "true")
+	}
+	for _, a := range tracing.OfBatch(b.Messages).Attributes() {
+		h.Set(a.Name, string(a.Value))
 	}
 	body, err := t.encode(h, b)
 	if err != nil {

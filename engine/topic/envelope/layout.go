@@ -3,6 +3,7 @@ package envelope
 import (
 	"cmp"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -39,6 +40,23 @@ func closeBody(attributes []engine.Attribute) string {
 		lines[i] = `    "` + escape(a.Name) + `" : ` + attributeObject(a)
 	}
 	return ",\n  \"MessageAttributes\" : {\n" + strings.Join(lines, ",\n") + "\n  }\n}"
+}
+
+// notificationStart is how the envelope of every message begins.
+const notificationStart = "{\n" + `  "Type" : "Notification",`
+
+// Attribute returns the value of an attribute in a result of [Envelope.Body]. It is empty if there is
+// no such attribute, or the body is something else. It reads only that line: no value has a line feed.
+func Attribute(body, name string) string {
+	if !strings.HasPrefix(body, notificationStart) {
+		return ""
+	}
+	_, rest, found := strings.Cut(body, "\n    \""+escape(name)+`" : `)
+	var object struct{ Value string }
+	if !found || json.NewDecoder(strings.NewReader(rest)).Decode(&object) != nil {
+		return ""
+	}
+	return object.Value
 }
 
 func attributeObject(a engine.Attribute) string {
