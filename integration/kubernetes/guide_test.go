@@ -27,6 +27,8 @@ func TestGuide(t *testing.T) {
 	})
 
 	o.follow("Change keys, certificates and queues")
+	o.run(`umask 077; echo made-up > keys/client-secret`)
+	o.follow("Sign in through your provider")
 	o.follow("Scale consumers with KEDA")
 	o.follow("Monitor")
 	o.run(`kubectl -n queues get servicemonitor/queues prometheusrule/queues`)
@@ -63,7 +65,8 @@ func (o operator) expectReloads() {
 	o.t.Helper()
 	const podID = `kubectl -n queues get pod queues-0 -o 'jsonpath={.metadata.uid}'`
 	before := o.run(podID)
-	o.run(`helm upgrade queues "$CHART" -n queues --reuse-values --set-string $'queuesFile=queues:\n  jobs:\n  added:\n'`)
+	o.save("values.yaml", []byte(`queuesFile: "queues: {jobs: {}, added: {}}\n"`))
+	o.run(`helm upgrade queues "$CHART" -n queues -f values.yaml`)
 	o.await(`
 		address=$(kubectl -n queues get service queues -o 'jsonpath={.spec.clusterIP}')
 		token=$(kubectl -n queues get secret queues-metrics -o 'jsonpath={.data.token}' | base64 -d)

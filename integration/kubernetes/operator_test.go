@@ -8,9 +8,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"go.yaml.in/yaml/v4"
 )
 
 // patience bounds each command and each wait. A cluster on a busy machine is slow.
@@ -18,7 +21,7 @@ const patience = 10 * time.Minute
 
 var (
 	codeBlock = regexp.MustCompile("(?ms)^```(sh|yaml)\n(.*?)^```")
-	fileName  = regexp.MustCompile(`^# (\S+)\n`)
+	fileName  = regexp.MustCompile(`^# ([\w./]+)`)
 	// alarming matches the lines of the server's log that an operator would have to look into.
 	alarming = regexp.MustCompile(`(?m)^.*level=(WARN|ERROR).*$`)
 )
@@ -93,8 +96,45 @@ func (o operator) follow(heading string) {
 			o.run(text)
 			continue
 		}
-		name := fileName.FindStringSubmatch(text)[1]
-		check(o.t, os.WriteFile(filepath.Join(o.folder, name), []byte(text), 0o644))
+		o.save(fileName.FindStringSubmatch(text)[1], []byte(text))
+	}
+}
+
+// save writes a YAML file, or adds to the one that is there.
+func (o operator) save(name string, text []byte) {
+	o.t.Helper()
+	path := filepath.Join(o.folder, name)
+	if old, err := os.ReadFile(path); err == nil {
+		var whole, addition yaml.Node
+		check(o.t, yaml.Unmarshal(old, &whole))
+		check(o.t, yaml.Unmarshal(text, &addition))
+		merge(whole.Content[0], addition.Content[0])
+		text, err = yaml.Marshal(&whole)
+		check(o.t, err)
+	}
+	check(o.t, os.MkdirAll(filepath.Dir(path), 0o755))
+	check(o.t, os.WriteFile(path, text, 0o644))
+}
+
+// merge extends mappings and lists, and replaces scalars.
+func merge(whole, addition *yaml.Node) {
+	switch whole.Kind {
+	case yaml.MappingNode:
+		values := map[string]*yaml.Node{}
+		for pair := range slices.Chunk(whole.Content, 2) {
+			values[pair[0].Value] = pair[1]
+		}
+		for pair := range slices.Chunk(addition.Content, 2) {
+			if value, ok := values[pair[0].Value]; ok {
+				merge(value, pair[1])
+			} else {
+				whole.Content = append(whole.Content, pair...)
+			}
+		}
+	case yaml.SequenceNode:
+		whole.Content = append(whole.Content, addition.Content...)
+	default:
+		*whole = *addition
 	}
 }
 
