@@ -61,13 +61,15 @@ var unaudited = []string{
 	"GET /api/openapi.yaml", "GET /api/server", "GET /api/changes", "GET /api/calls", "GET /api/file", "GET /api/wiring",
 	"GET /api/queues", "GET /api/queues/{name}", "GET /api/queues/{name}/history", "GET /api/dead-letters",
 	"GET /api/consumers", "GET /api/queues/{name}/consumers/{consumer}", "GET /api/upstreams", "GET /api/queues/{name}/upstream",
-	"GET /api/topics", "GET /api/topics/{topic}", "GET /api/alarms", "GET /api/tasks", "GET /api/tasks/{task}",
+	"GET /api/topics", "GET /api/topics/{topic}", "GET /api/alarms", "GET /api/tasks", "GET /api/tasks/{task}", "GET /api/keys",
 	"POST /api/queues/{name}/policy/explain", "POST /api/topics/{topic}/policy/explain", "POST /api/topics/{topic}/explain",
 	"POST /api/queues/{name}/upstream/check",
 	"GET /test/openapi.yaml", "GET /test/clock", "GET /test/faults", "GET /test/snapshots", "GET /test/queues/{name}/wait",
 	// TestWorkersAreAuditedAndGoOn covers joins and batches, and TestSignInsAndDenialsAreAudited sessions.
 	"PUT /api/workers/{worker}", "POST /api/workers/{worker}/next", "POST /api/workers/{worker}/answer",
 	"POST /api/session", "DELETE /api/session",
+	// TestFederationIsAudited covers sign-ins through a provider.
+	"GET /api/session/issuers", "POST /api/session/start", "POST /api/session/finish",
 }
 
 // withoutWaiting has what makes a route end at once, if only with an error.
