@@ -25,18 +25,6 @@ type auditNotes struct {
 	reads bool
 }
 
-// beginAudit makes the request the actor of the changes that it causes.
-// If it were inlined, its locals would add to the stack of every waiting receive.
-//
-//go:noinline
-func (x *Exchange) beginAudit() {
-	if x.s.o.Audit == nil {
-		return
-	}
-	x.audit = &auditNotes{}
-	x.Request = x.Request.WithContext(audit.WithActor(x.Request.Context(), (*auditLine)(x).actor))
-}
-
 // AuditsMessages reports whether ordinary sends, publishes and receives must call [Exchange.AuditMessage].
 func (x *Exchange) AuditsMessages() bool { return x.audit != nil && x.s.o.Audit.Messages }
 
@@ -75,6 +63,18 @@ func (x *Exchange) AuditRead() *Rejection {
 
 // auditLine is the view of an exchange that writes its lines to the audit log.
 type auditLine Exchange
+
+// begin makes the request the actor of the changes that it causes.
+// If it were inlined, its locals would add to the stack of every waiting receive.
+//
+//go:noinline
+func (l *auditLine) begin() {
+	if l.s.o.Audit == nil {
+		return
+	}
+	l.audit = &auditNotes{}
+	l.Request = l.Request.WithContext(audit.WithActor(l.Request.Context(), l.actor))
+}
 
 // write records the finished request, if a review would ask about it.
 func (l *auditLine) write() {

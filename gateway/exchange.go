@@ -107,7 +107,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer x.finish()
 	defer x.recoverPanic()
 	x.peer = s.peerOf(r)
-	x.beginAudit()
+	(*auditLine)(x).begin()
 	if s.o.Signatures == nil {
 		x.Caller = x.callerOf(credentialOf(r))
 	}

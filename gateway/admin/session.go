@@ -35,7 +35,7 @@ func (p *port) session(x *gateway.Exchange) http.Handler {
 	case http.MethodDelete:
 		x.Entry.Action = "signOut"
 		x.Entry.Changes = x.Caller.Identity() != nil // otherwise nobody was signed in
-		return setCookie(x.SessionCookie(""), -1)
+		return setSession(x, "", -time.Second)
 	}
 	return reply(http.StatusMethodNotAllowed, status{"error", "the method is not allowed here"})
 }
@@ -55,15 +55,13 @@ func (p *port) signIn(x *gateway.Exchange) http.Handler {
 		return unauthorized("The token is not accepted: " + err.Error() + ".")
 	}
 	p.o.Log.Info("signed in", slog.String("principal", id.ARN))
-	return setCookie(x.SessionCookie(value), int(sessionLifetime.Seconds()))
+	return setSession(x, value, sessionLifetime)
 }
 
-// setCookie responds with a cookie that browsers send to the API alone.
-func setCookie(c *http.Cookie, maxAge int) http.Handler {
-	c.Path = "/api"
-	c.MaxAge = maxAge
+// setSession responds with the session's cookie. A negative lifetime removes it.
+func setSession(x *gateway.Exchange, value string, lifetime time.Duration) http.Handler {
+	addCookie(x, x.SessionCookie(value), lifetime)
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		http.SetCookie(w, c)
 		w.Header().Set("Cache-Control", "no-store")
 		w.WriteHeader(http.StatusNoContent)
 	})
