@@ -63,7 +63,7 @@ func (l *Log) Status() Status {
 // Line returns an event as a line of the log.
 func Line(event string, attrs ...slog.Attr) []byte {
 	var line bytes.Buffer
-	newLogger(&line).LogAttrs(context.Background(), slog.LevelInfo, event, attrs...)
+	newLogger(&line).LogAttrs(context.Background(), slog.LevelInfo, event, attrs...) //nolint:sloglint // callers pass a constant
 	return line.Bytes()
 }
 

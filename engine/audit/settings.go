@@ -75,7 +75,7 @@ func (l *Log) Change(ctx context.Context, before, after Settings, thing ...slog.
 		return
 	}
 	write := func(event string, details ...slog.Attr) {
-		l.Changes.LogAttrs(ctx, slog.LevelInfo, event, slices.Concat(thing, details, actorOf(ctx))...)
+		l.Changes.LogAttrs(ctx, slog.LevelInfo, event, slices.Concat(thing, details, actorOf(ctx))...) //nolint:sloglint // it is a constant below
 	}
 	switch {
 	case before == nil && after != nil:

@@ -119,7 +119,7 @@ func (c Context) parentAsXRay() string {
 		return ""
 	}
 	sampled := 0
-	if strings.Contains("13579bdf", parts[4]) { // the lowest bit of the flags
+	if strings.ContainsAny(parts[4], "13579bdf") { // the lowest bit of the flags
 		sampled = 1
 	}
 	return fmt.Sprintf("Root=1-%s-%s;Parent=%s;Sampled=%d", parts[1], parts[2], parts[3], sampled)

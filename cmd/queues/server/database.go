@@ -51,6 +51,24 @@ func (d Database) Check(flag string) error {
 	return nil
 }
 
+// isVerified reports whether each way to the database is a Unix socket, or TLS that checks the
+// certificate and its name. It asks the driver, which also reads the variables PG* and service files.
+func (d Database) isVerified() bool {
+	config, err := d.parse()
+	if err != nil {
+		return false
+	}
+	first := &pgconn.FallbackConfig{Host: config.Host, Port: config.Port, TLSConfig: config.TLSConfig}
+	for _, way := range append(config.Fallbacks, first) {
+		network, _ := pgconn.NetworkAddress(way.Host, way.Port)
+		verified := way.TLSConfig != nil && !way.TLSConfig.InsecureSkipVerify // verify-ca skips it too, and checks no name
+		if network != "unix" && !verified {
+			return false
+		}
+	}
+	return true
+}
+
 func (d Database) parse() (*pgconn.Config, error) {
 	if !IsDatabaseURL(d.Store) {
 		return nil, errors.New("name the database like postgres://USER@HOST:5432/DATABASE")

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/jackc/pgx/v5/pgconn"
-
 	"queues/compat"
 	"queues/compat/eventsource"
 	"queues/engine"
@@ -51,24 +49,6 @@ func errFunctionPort(f eventsource.Function) error {
 func (c *Config) hasLocalProxy() bool {
 	proxies, _ := c.trustedProxies() // they are validated
 	return slices.ContainsFunc(proxies, func(p netip.Prefix) bool { return p.Addr().IsLoopback() })
-}
-
-// isVerified reports whether each way to the database is a Unix socket, or TLS that checks the
-// certificate and its name. It asks the driver, which also reads the variables PG* and service files.
-func (d Database) isVerified() bool {
-	config, err := d.parse()
-	if err != nil {
-		return false
-	}
-	first := &pgconn.FallbackConfig{Host: config.Host, Port: config.Port, TLSConfig: config.TLSConfig}
-	for _, way := range append(config.Fallbacks, first) {
-		network, _ := pgconn.NetworkAddress(way.Host, way.Port)
-		verified := way.TLSConfig != nil && !way.TLSConfig.InsecureSkipVerify // verify-ca skips it too, and checks no name
-		if network != "unix" && !verified {
-			return false
-		}
-	}
-	return true
 }
 
 // refuseStrictStart adds the hazards of the stored queues to what the settings lack, so that one

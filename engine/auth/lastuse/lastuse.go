@@ -55,7 +55,7 @@ func New() *Recorder {
 // Note records that a key is used now. The caller must have verified its secret, or strangers
 // could make any key look used. Note never waits for the store.
 func (r *Recorder) Note(id string) {
-	now := time.Now() // as for the expiry of keys, the test clock does not count
+	now := time.Now() //nolint:forbidigo // as for the expiry of keys, the test clock does not count
 	r.mu.RLock()
 	last := r.noted[id]
 	r.mu.RUnlock()
@@ -100,7 +100,7 @@ func (r *Recorder) Start(store engine.RecordStore, log *slog.Logger) (stop func(
 			retry = nil
 			if err := r.write(store); err != nil {
 				log.Info("the last use of a key cannot be recorded now", slog.Any("error", err))
-				retry = time.After(retryDelay)
+				retry = time.After(retryDelay) //nolint:forbidigo // the store recovers in real time
 			}
 		}
 	})
