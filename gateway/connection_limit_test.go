@@ -22,10 +22,12 @@ import (
 func TestConnectionLimit(t *testing.T) {
 	t.Parallel()
 	leave := make(chan struct{})
+	atWork := make(chan struct{})
 	b := gatewaytest.Start(t, gatewaytest.Options{
 		Limits: gateway.Limits{MaxConnections: 2},
 		Service: gatewaytest.Service(func(_ context.Context, _ compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
 			if call.Operation == sqs.DeleteQueue {
+				atWork <- struct{}{}
 				<-leave
 			}
 			return compat.Result{}, nil
@@ -47,7 +49,8 @@ func TestConnectionLimit(t *testing.T) {
 	two := b.Dial(t)
 	say(one, "DeleteQueue")
 	say(two, "DeleteQueue")
-	gatewaytest.WaitFor(t, "two at work", func() bool { return b.Running() == 2 })
+	<-atWork // until its body has arrived, a request may be evicted
+	<-atWork
 	rejected := func(c io.ReadWriter) {
 		t.Helper()
 		say(c, "GetQueueAttributes")
