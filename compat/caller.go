@@ -54,6 +54,8 @@ type Result struct {
 	Undo func(context.Context)
 	// Created is true if CreateQueue or CreateTopic made a new one.
 	Created bool
+	// NoEffect is true if a call that anybody may make has succeeded, and found nothing to change.
+	NoEffect bool
 	// FirstFailed is the error of the first failed entry of a batch, with the cause that
 	// Output lacks. It is nil for none.
 	FirstFailed *protocol.Error

@@ -25,7 +25,7 @@ func (s *Service) unsubscribe(ctx context.Context, c Caller, in *sns.Unsubscribe
 	}
 	switch {
 	case engine.HasCode(err, engine.TopicSubscriptionNotFound):
-		return none, nil
+		return compat.Result{NoEffect: c.Unsigned}, nil
 	case errors.Is(err, topic.ErrAuthenticated):
 		return none, sns.AuthorizationError.New("This subscription may only be deleted by an authorized user.")
 	}

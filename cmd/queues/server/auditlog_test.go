@@ -209,3 +209,17 @@ func TestReloadsAreAudited(t *testing.T) {
 		log.wantNone(t, secret[1])
 	}
 }
+
+// Unsubscribe needs no signature, and succeeds where there is no subscription.
+func TestStrangersCannotFloodTheLogsByUnsubscribing(t *testing.T) {
+	t.Parallel()
+	c := onFreePorts(t)
+	c.Keys, _, _ = keysFor(t)
+	r, log := runAudited(t, c)
+	snsCaller{t: t, r: r}.want("Unsubscribe&SubscriptionArn="+ordersARN+":11111111-1111-1111-1111-111111111111", 200, "UnsubscribeResponse")
+	noErrors(t, r.end(t))
+	log.wantNone(t, "Unsubscribe")
+	if got := r.output.String(); strings.Contains(got, "Unsubscribe") {
+		t.Errorf("the server's log has it as a change:\n%s", got)
+	}
+}
