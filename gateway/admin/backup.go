@@ -44,7 +44,7 @@ func isBackup(x *gateway.Exchange) bool {
 // writerFor returns the writer of a response. A backup takes long, so it ends when its
 // token may no longer operate the server.
 func (p *port) writerFor(x *gateway.Exchange) http.ResponseWriter {
-	if !isBackup(x) || x.Caller.Identity() == nil {
+	if x.Request.URL.Path != BackupPath || x.Caller.Identity() == nil {
 		return x.Stream()
 	}
 	return operatorWriter{ResponseWriter: x.Stream(), x: x, port: p}

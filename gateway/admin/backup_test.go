@@ -41,7 +41,12 @@ func serveBackup(t *testing.T, backup func(context.Context) (Copy, error)) strin
 // post asks for a backup, with headers by name and value.
 func post(t *testing.T, url string, headers ...string) (*http.Response, []byte, error) {
 	t.Helper()
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, url+BackupPath, nil)
+	return postBody(t, url, "", headers...)
+}
+
+func postBody(t *testing.T, url, requestBody string, headers ...string) (*http.Response, []byte, error) {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, url+BackupPath, strings.NewReader(requestBody))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,12 +169,12 @@ func (h readHook) Read([]byte) (int, error) {
 
 func TestBackupEndsWithItsToken(t *testing.T) {
 	t.Parallel()
-	for name, keepsToken := range map[string]bool{"Removed": false, "NoLongerAnOperator": true} {
-		t.Run(name, func(t *testing.T) { testBackupEnds(t, keepsToken) })
-	}
+	t.Run("Removed", func(t *testing.T) { testBackupEnds(t, false, "") })
+	t.Run("NoLongerAnOperator", func(t *testing.T) { testBackupEnds(t, true, "") })
+	t.Run("RequestWithABody", func(t *testing.T) { testBackupEnds(t, false, "x") })
 }
 
-func testBackupEnds(t *testing.T, keepsToken bool) {
+func testBackupEnds(t *testing.T, keepsToken bool, requestBody string) {
 	t.Helper()
 	var revoked atomic.Bool
 	o := options()
@@ -192,7 +197,7 @@ func testBackupEnds(t *testing.T, keepsToken bool) {
 	}
 	server := httptest.NewServer(New(o))
 	defer server.Close()
-	_, body, err := post(t, server.URL, "Authorization", "Bearer t")
+	_, body, err := postBody(t, server.URL, requestBody, "Authorization", "Bearer t")
 	if err == nil || bytes.Contains(body, []byte("secret")) {
 		t.Errorf("got %d bytes and %v, want a copy that is cut off", len(body), err)
 	}
