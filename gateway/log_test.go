@@ -166,6 +166,8 @@ func TestChangesHaveLines(t *testing.T) {
 		for _, test := range []struct{ action, body, queue string }{
 			{"DeleteQueue", `{"QueueUrl":"http://h/000000000000/jobs"}`, "jobs"},
 			{"PurgeQueue", `{"QueueUrl":"http://h/000000000000/jobs"}`, "jobs"},
+			{"PurgeQueue", `{"QueueUrl":"jobs?/decoy"}`, "jobs"},
+			{"PurgeQueue", `{"QueueUrl":"jobs/#/decoy"}`, "jobs"},
 			{"SetQueueAttributes", `{"QueueUrl":"http://h/000000000000/jobs"}`, "jobs"},
 			{"TagQueue", `{"QueueUrl":"http://h/000000000000/jobs"}`, "jobs"},
 			{"UntagQueue", `{"QueueUrl":"http://h/000000000000/jobs"}`, "jobs"},

@@ -24,7 +24,11 @@ type queueName call
 // String finds the name in the call's input, else in the request's path. Empty for
 // none.
 func (c *queueName) String() string {
-	name := strings.TrimRight(cmp.Or(compat.QueueOf(c.decoded), c.req.Path), "/")
+	name := cmp.Or(compat.QueueOf(c.decoded), c.req.Path)
+	if end := strings.IndexAny(name, "?#"); end >= 0 { // a query or a fragment names no queue
+		name = name[:end]
+	}
+	name = strings.TrimRight(name, "/")
 	return name[strings.LastIndexByte(name, '/')+1:]
 }
 
