@@ -23,8 +23,11 @@ func (a stsAPI) assumeRole(x *gateway.Exchange, in *sts.AssumeRoleWithWebIdentit
 		a.fail(x, invalid)
 		return
 	}
-	x.Waiting(true) // an issuer that hangs must not make the node unready
+	// An issuer that hangs must neither make the node unready, nor let strangers hold all connections.
+	x.Waiting(true)
+	x.AllowEviction()
 	key, err := a.openID.Assume(x.Request.Context(), request)
+	x.PreventEviction()
 	x.Waiting(false)
 	if err != nil {
 		x.Entry.Cause = err

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -53,15 +52,16 @@ type providerKey struct {
 
 // provider is a node's memory of one issuer.
 type provider struct {
-	// fetching lets one request fetch. The others wait for its result.
-	fetching sync.Mutex
+	// fetching is a semaphore that lets one request fetch. The others wait for its result.
+	fetching chan struct{}
 	known    atomic.Pointer[metadata]
 }
 
 // metadataOf returns an issuer's metadata. It fetches that if it is old or lacks the key. The
 // error wraps [ErrUnreachable], and means that the key is not known from before either.
 func (s *Service) metadataOf(ctx context.Context, issuer *keyring.Issuer, keyID string) (*metadata, error) {
-	entry, _ := s.providers.LoadOrStore(providerKey{url: issuer.URL, jwksURL: issuer.JWKSURL, clientID: issuer.ClientID}, &provider{})
+	key := providerKey{url: issuer.URL, jwksURL: issuer.JWKSURL, clientID: issuer.ClientID}
+	entry, _ := s.providers.LoadOrStore(key, &provider{fetching: make(chan struct{}, 1)})
 	p := entry.(*provider)
 	known := p.known.Load()
 	if known == nil || known.keysWithID(keyID) == nil || s.Now().Sub(known.asked) >= maxAge {
@@ -75,8 +75,12 @@ func (s *Service) metadataOf(ctx context.Context, issuer *keyring.Issuer, keyID 
 
 // refresh fetches the metadata, unless that was just tried. After a failure the old one stays.
 func (s *Service) refresh(ctx context.Context, p *provider, issuer *keyring.Issuer) *metadata {
-	p.fetching.Lock()
-	defer p.fetching.Unlock()
+	select {
+	case p.fetching <- struct{}{}:
+		defer func() { <-p.fetching }()
+	case <-ctx.Done(): // callers who have gone must not pile up
+		return &metadata{err: ctx.Err()}
+	}
 	old := p.known.Load()
 	if old != nil && s.Now().Sub(old.asked) < minAge {
 		return old

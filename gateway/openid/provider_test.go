@@ -101,6 +101,9 @@ func TestStrangersHoldUpNobody(t *testing.T) {
 	stranger.Go(func() { e.wantAssume("the stranger", e.other.Token(claims{"iss": e.ours.URL}), openid.ErrInvalid) })
 	<-hangs
 	e.wantAssume("while a stranger's fetch hangs", e.podToken(), nil)
+	if _, err := e.Assume(gone, openid.AssumeRequest{Token: e.other.Token(claims{"iss": e.ours.URL})}); !errors.Is(err, context.Canceled) {
+		t.Errorf("a second stranger who has gone: got %v, want an end without the fetch", err)
+	}
 	e.ours.Intercept(nil)
 	close(hangs)
 	stranger.Wait()

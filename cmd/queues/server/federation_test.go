@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -24,6 +25,7 @@ import (
 
 	"queues/engine/auth/keyring"
 	"queues/gateway"
+	"queues/gateway/gatewaytest"
 	"queues/gateway/openid/openidtest"
 )
 
@@ -389,4 +391,31 @@ func TestFederationIsAudited(t *testing.T) {
 	log.want(t, `"action":"signIn"`, `"result":"denied"`)
 	log.want(t, `"setting":"trust"`, "sre", "sales")
 	log.wantNone(t, keys.SessionToken, keys.SecretAccessKey, code, "eyJ")
+}
+
+func TestStrangersHoldNoConnectionsWhileAnIssuerHangs(t *testing.T) {
+	t.Parallel()
+	f := federate(t)
+	noErrors(t, f.end(t))
+	f.settings.MaxConnections = 2
+	f.running = run(t, f.settings)
+	hangs := make(chan struct{})
+	defer close(hangs)
+	f.provider.Intercept(func(http.ResponseWriter, *http.Request) bool {
+		<-hangs
+		return false
+	})
+	form := url.Values{
+		"Action": {"AssumeRoleWithWebIdentity"}, "RoleArn": {rolePrefix + "worker"}, "RoleSessionName": {"pod"}, "WebIdentityToken": {f.podToken()},
+	}
+	for i := range int64(2) {
+		conn, err := net.Dial("tcp", f.Addr())
+		noErrors(t, err)
+		defer conn.Close()
+		fmt.Fprintf(conn, "GET /?%s HTTP/1.1\r\nHost: localhost\r\n\r\n", form.Encode())
+		gatewaytest.WaitFor(t, "a stranger to wait", func() bool {
+			return f.gateway.Running() == i+1 && f.provider.Calls("/.well-known/openid-configuration") == 1
+		})
+	}
+	f.want(t, "ListQueues", "{}", http.StatusForbidden, "")
 }
