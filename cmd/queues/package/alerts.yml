@@ -78,6 +78,7 @@ groups:
 
       - alert: QueuesAuditLinesLost
         expr: queues_audit_lines_lost_total > 0
+        for: 1m
         labels: {severity: warning}
         annotations:
           summary: "The audit log of {{ $labels.instance }} has gaps."
