@@ -72,6 +72,12 @@ func (l *auditLines) want(t *testing.T, texts ...string) string {
 	return line
 }
 
+// await waits for a line that has all the texts.
+func (l *auditLines) await(t *testing.T, texts ...string) {
+	t.Helper()
+	gatewaytest.WaitFor(t, "a line with "+strings.Join(texts, " "), func() bool { return l.find(texts...) != "" })
+}
+
 func (l *auditLines) wantNone(t *testing.T, texts ...string) {
 	t.Helper()
 	for _, text := range texts {
@@ -103,17 +109,18 @@ func TestSignInsAndDenialsAreAudited(t *testing.T) {
 	if resp := r.browse(t, "POST", "/backup", "Authorization", "Bearer "+operator); resp.StatusCode != 503 {
 		t.Errorf("an operator's backup without the log: got %s, want 503", resp.Status)
 	}
+	log.mend(t, r)
 	r.browse(t, "POST", "/api/session", "Authorization", "Bearer guess")
+	// A request's line follows its response, and only a stranger's first failure gets one.
+	log.await(t, `"action":"signIn"`, `"principal":"anonymous"`, `"result":"denied"`)
 	r.browse(t, "GET", "/api/queues", "Authorization", "AWS AKIAOFSOMEBODYELSE:x")
 	r.want(t, "DeleteQueue", `{"QueueUrl":"jobs"}`, 403, "")
-	log.mend(t, r)
 	noErrors(t, r.end(t))
 
 	log.want(t, `"action":"signIn"`, "user/other", keyID, `"remote":"127.0.0.1"`, `"result":"ok"`)
 	log.want(t, `"action":"signOut"`, "user/other", keyID, `"result":"ok"`)
 	log.want(t, `"action":"backup"`, "user/other", keyID, `"result":"denied"`, "queue:Operate")
 	log.want(t, `"action":"backup"`, "user/operator", `"result":"failed"`, `"code":"unavailable"`)
-	log.want(t, `"action":"signIn"`, `"principal":"anonymous"`, `"result":"denied"`)
 	log.want(t, `"action":"DeleteQueue"`, `"principal":"anonymous"`, `"result":"denied"`)
 	log.want(t, `"remote":"127.0.0.1","repeated":1`)
 	if text := log.String(); strings.Count(text, `"action":"listCalls"`) != 2 || strings.Count(text, "signOut") != 1 {
