@@ -135,6 +135,32 @@ func TestLambdaClosedConnections(t *testing.T) {
 	})
 }
 
+// A Go client with concurrent calls can close every connection that has brought it a batch.
+func TestLambdaConcurrentClientClosesItsConnections(t *testing.T) {
+	for name, connections := range map[string]int{"one for both calls": 1, "one for each": 2} {
+		t.Run(name, func(t *testing.T) {
+			withLambda(t, "q", ",request-timeout=2m,batch-size=1", func(t *testing.T, r *lambdaRig, url string) {
+				r.setAttributes(t, url, attrs{"VisibilityTimeout": "0"})
+				var workers []*rawWorker
+				for range connections {
+					workers = append(workers, r.workerFrom("127.0.0.1", "aws-lambda-go/go1.26"))
+				}
+				r.send(t, url, "a")
+				first := workers[0].ask().take("a#1")
+				r.send(t, url, "b")
+				second := workers[connections-1].ask().take("b#1")
+				for _, w := range workers {
+					w.Close()
+					time.Sleep(10 * time.Second)
+				}
+				r.worker().post(first, "response", "null")
+				r.worker().post(second, "response", "null")
+				r.wantLeft(url, 0, 0)
+			})
+		})
+	}
+}
+
 func TestLambdaBatches(t *testing.T) {
 	withLambda(t, "q", ",batch-size=12,batch-timeout=5,max-concurrency=2", func(t *testing.T, r *lambdaRig, url string) {
 		for range 25 {

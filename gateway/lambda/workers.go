@@ -77,8 +77,8 @@ func (s *workerSet) watch(conn context.Context, w *worker) {
 	case <-conn.Done():
 	case <-s.open.Done():
 	}
+	defer s.forget(conn) // only after its calls, so that isDead sees them
 	s.mu.Lock()
-	delete(s.byConnection, conn)
 	dead := s.isDead(w)
 	deadline := w.deadline
 	s.mu.Unlock()
@@ -95,6 +95,12 @@ func (s *workerSet) watch(conn context.Context, w *worker) {
 	}
 }
 
+func (s *workerSet) forget(conn context.Context) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.byConnection, conn)
+}
+
 // isDead reports whether a worker's closed connection proves that its process exited.
 func (s *workerSet) isDead(w *worker) bool {
 	switch program, _, _ := strings.Cut(w.client, "/"); program {
@@ -102,12 +108,18 @@ func (s *workerSet) isDead(w *worker) bool {
 		return true
 	case "aws-lambda-go":
 		// With concurrent calls, a Go client also closes surplus idle connections.
-		for _, other := range s.byConnection {
-			if other.host == w.host && other.client == w.client {
-				return false
-			}
-		}
-		return time.Since(w.started) < goIdleTimeout
+		// Those that it keeps may never have asked for a batch.
+		return !s.mayBeConcurrent(w) && time.Since(w.started) < goIdleTimeout
 	}
 	return false
+}
+
+// mayBeConcurrent reports whether w's process may have another call or connection.
+func (s *workerSet) mayBeConcurrent(w *worker) bool {
+	for _, other := range s.byConnection {
+		if other != w && other.host == w.host && other.client == w.client {
+			return true
+		}
+	}
+	return len(w.Calls()) > 1
 }
