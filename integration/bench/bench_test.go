@@ -79,7 +79,7 @@ func TestEveryRow(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	report, err := b.whole(t.Context(), "the command")
+	report, err := b.whole(t.Context())
 	// Under the race detector the generator may well be the bottleneck.
 	if err != nil && err.Error() != strings.Join(b.failures, "\n") {
 		t.Fatal(err)
@@ -102,7 +102,7 @@ func TestEveryRow(t *testing.T) {
 		}
 	}
 	checkLatencies(t, b, report)
-	for _, want := range []string{"Machine: ", "the command", "| null handler |"} {
+	for _, want := range []string{"Machine: ", "| null handler |"} {
 		if !bytes.Contains(report, []byte(want)) {
 			t.Errorf("the report lacks %q:\n%s", want, report)
 		}
@@ -279,7 +279,7 @@ func TestFailuresFailTheRun(t *testing.T) {
 	b.server = os.Args[0]
 	b.run = regexp.MustCompile("^$")
 	b.fail("the generator is too slow")
-	report, err := b.whole(t.Context(), "the command")
+	report, err := b.whole(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "too slow") || !bytes.Contains(report, []byte("**Failure:** the generator is too slow.")) {
 		t.Errorf("got %v and\n%s", err, report)
 	}

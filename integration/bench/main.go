@@ -56,7 +56,7 @@ func run(ctx context.Context, args []string, out, progress io.Writer) error {
 		return err
 	}
 	record := results.Start(ctx, "bench", args)
-	report, err := b.whole(ctx, asMade("bench", args))
+	report, err := b.whole(ctx)
 	if len(report) > 0 {
 		if _, writeErr := out.Write(report); writeErr != nil {
 			return writeErr
@@ -66,7 +66,7 @@ func run(ctx context.Context, args []string, out, progress io.Writer) error {
 		}
 	}
 	if b.record && err == nil {
-		err = record.Save("integration/bench", string(report))
+		err = record.Save(results.Benchmarks, string(report))
 	}
 	if b.reportOnly {
 		return err
@@ -125,7 +125,7 @@ func rowNames() []string {
 
 // whole measures everything that was chosen and returns the report. After a
 // failure it reports what was measured before it.
-func (b *bench) whole(ctx context.Context, commandLine string) (report []byte, err error) {
+func (b *bench) whole(ctx context.Context) (report []byte, err error) {
 	if b.dir, err = tempDir(); err != nil {
 		return nil, err
 	}
@@ -150,7 +150,7 @@ func (b *bench) whole(ctx context.Context, commandLine string) (report []byte, e
 		err = errors.Join(err, errors.New(strings.Join(b.failures, "\n")))
 	}
 	if len(b.rows) > 0 {
-		report = b.report(commandLine)
+		report = b.report()
 	}
 	return report, err
 }
@@ -175,13 +175,4 @@ func parseRows(f *flag.FlagSet, args []string, pattern *string) (*regexp.Regexp,
 		return nil, nil
 	}
 	return regexp.Compile(*pattern)
-}
-
-// asMade returns the make command that repeats a run. make also sets SQLite's
-// compile flags.
-func asMade(target string, args []string) string {
-	if len(args) == 0 {
-		return "make " + target
-	}
-	return "make " + target + ` ARGS="` + strings.Join(args, " ") + `"`
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // report renders the comparison in Markdown.
-func (r *peersRun) report(commandLine string) []byte {
+func (r *peersRun) report() []byte {
 	var out bytes.Buffer
 	w := func(format string, args ...any) { fmt.Fprintf(&out, format+"\n", args...) }
 	w("| Server | Version | Language | Loaded in | Keeps messages in | After a crash |")
@@ -33,7 +33,7 @@ func (r *peersRun) report(commandLine string) []byte {
 	for _, text := range r.notes {
 		w("\n%s", text)
 	}
-	w("\n%s\n\nCommand: `%s`", machine(r.dir), commandLine)
+	w("\n%s", machine(r.dir))
 	return out.Bytes()
 }
 

@@ -197,7 +197,7 @@ func (r *peersRun) under(ctx context.Context, e *entry, o loadgen.Options, newJo
 
 // whole measures our own server and others and returns the report. After a
 // failure it reports what was measured before it.
-func (r *peersRun) whole(ctx context.Context, commandLine string, others ...contender) (report []byte, err error) {
+func (r *peersRun) whole(ctx context.Context, others ...contender) (report []byte, err error) {
 	if r.dir, err = tempDir(); err != nil {
 		return nil, err
 	}
@@ -218,5 +218,5 @@ func (r *peersRun) whole(ctx context.Context, commandLine string, others ...cont
 	if after, e := workSoFar(); e == nil {
 		r.judgeMachine(after.othersShare(before))
 	}
-	return r.report(commandLine), err
+	return r.report(), err
 }

@@ -54,6 +54,8 @@ const (
 // ownName is the server that the others are compared with.
 const ownName = "queues serve"
 
+const devName = "queues dev"
+
 // own are the forms of the server of this tree.
 func own(binary string) []contender {
 	form := func(name string, wire loadgen.Protocol, keeps storage, promise string, flags ...string) contender {
@@ -72,7 +74,7 @@ func own(binary string) []contender {
 		form(ownName, loadgen.JSON, synced, durable, "serve", "--sync=full"),
 		form(ownName+", in Query", loadgen.Query, synced, durable, "serve", "--sync=full"),
 		form("queues serve --sync=off", loadgen.JSON, onDisk, risky, "serve", "--sync=off"),
-		form("queues dev", loadgen.JSON, onDisk, "temporary data, which goes when it stops", "dev"),
+		form(devName, loadgen.JSON, onDisk, "temporary data, which goes when it stops", "dev"),
 	}
 }
 

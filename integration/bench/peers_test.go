@@ -207,7 +207,7 @@ func TestPeers(t *testing.T) {
 	missing.prepare = func(context.Context, *installer) (recipe, error) {
 		return recipe{}, errors.New("cannot be installed: no | network\nmore")
 	}
-	report, err := r.whole(t.Context(), "the command", contenderOf("instant"), contenderOf("broken", "sh", "-c", "exit 3"), missing)
+	report, err := r.whole(t.Context(), contenderOf("instant"), contenderOf("broken", "sh", "-c", "exit 3"), missing)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -233,10 +233,16 @@ func TestPeers(t *testing.T) {
 	}
 	for _, want := range []string{
 		`| missing | absent: cannot be installed: no \| network | `, "| broken | fails: does not start: ", "| queues dev | this tree | Go | JSON | ",
-		"| Send | memory only | instant | ≥ 0.5 ×, aim 1 × | ", "| Send | durable | none | ≥ 1 × | - | - |", "Command: `the command`",
+		"| Send | memory only | instant | ≥ 0.5 ×, aim 1 × | ", "| Send | durable | none | ≥ 1 × | - | - |",
 	} {
 		if !bytes.Contains(report, []byte(want)) {
 			t.Errorf("no %q in\n%s", want, report)
+		}
+	}
+	picture := chart(r.panels())
+	for name, want := range map[string]int{ownName: len(peerCases), devName: len(peerCases), "broken": 0, "missing": 0} {
+		if got := bytes.Count(picture, []byte(">"+name+"<")); got != want {
+			t.Errorf("the chart has %d bars of %s, want %d", got, name, want)
 		}
 	}
 	if bytes.Contains(report, []byte("data on unknown")) {
@@ -254,7 +260,7 @@ func TestPeersFailWithOurServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := r.whole(t.Context(), "the command", contenderOf("instant")); err == nil || !strings.Contains(err.Error(), ownName) {
+	if _, err := r.whole(t.Context(), contenderOf("instant")); err == nil || !strings.Contains(err.Error(), ownName) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -22,7 +22,7 @@ func comparePeers(ctx context.Context, args []string, out, progress io.Writer) e
 		return err
 	}
 	record := results.Start(ctx, "bench-peers", args)
-	report, err := r.whole(ctx, asMade("bench-peers", args), others()...)
+	report, err := r.whole(ctx, others()...)
 	if len(report) == 0 {
 		return err
 	}
@@ -30,7 +30,7 @@ func comparePeers(ctx context.Context, args []string, out, progress io.Writer) e
 		return e
 	}
 	if r.record && err == nil {
-		err = record.Save("integration/bench", string(report))
+		err = errors.Join(record.Save(results.Benchmarks, string(report)), os.WriteFile(chartFile, chart(r.panels()), 0o644))
 	}
 	if file != "" {
 		err = errors.Join(err, os.WriteFile(file, report, 0o644))

@@ -10,7 +10,7 @@ import (
 )
 
 // report renders the whole run in Markdown.
-func (b *bench) report(commandLine string) []byte {
+func (b *bench) report() []byte {
 	var out bytes.Buffer
 	w := func(format string, args ...any) { fmt.Fprintf(&out, format+"\n", args...) }
 	w("| Case | Target | Measured | Verdict |")
@@ -42,7 +42,7 @@ func (b *bench) report(commandLine string) []byte {
 	for _, text := range b.notes {
 		w("\n%s", text)
 	}
-	w("\n%s\n\nCommand: `%s`", machine(b.dir), commandLine)
+	w("\n%s", machine(b.dir))
 	return out.Bytes()
 }
 

@@ -89,7 +89,7 @@ func run(ctx context.Context, s settings, out io.Writer) (err error) {
 		}
 	}
 	if s.record {
-		err = record.Save("integration/postgresbench", report.String())
+		err = record.Save(results.Benchmarks, report.String())
 	}
 	return errors.Join(err, errors.Join(missed...))
 }

@@ -99,7 +99,7 @@ func (b *backupTest) judge(spoil func(data []byte) []byte) string {
 // TestBackupCanFail feeds faulty copies to the judge of the "backup" part.
 func TestBackupCanFail(t *testing.T) {
 	t.Parallel()
-	out := &torture{settings: settings{Short: true}, server: binary(t), dir: t.TempDir(), out: io.Discard, begun: time.Now()}
+	out := &torture{settings: settings{Short: true}, server: binary(t), dir: t.TempDir(), out: io.Discard, report: io.Discard, begun: time.Now()}
 	c, err := newBackupTrial(out, 2)
 	if err != nil {
 		t.Fatal(err)

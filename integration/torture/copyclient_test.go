@@ -43,7 +43,7 @@ func TestCutClientCanFail(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			// Anything not finished is refused by a program that fails.
-			tor := &torture{settings: settings{Short: true}, server: "false", out: io.Discard, dir: t.TempDir()}
+			tor := &torture{settings: settings{Short: true}, server: "false", out: io.Discard, report: io.Discard, dir: t.TempDir()}
 			c := &copyCutter{recording: &recording{torture: tor, name: name, dir: tor.dir}, images: make(map[string]int)}
 			for seed := range uint64(12) { // each cut survives in one way of many
 				random := rand.New(rand.NewPCG(seed, 1))
@@ -57,7 +57,7 @@ func TestCutClientCanFail(t *testing.T) {
 		})
 	}
 	// A program that accepts an unfinished copy is detected too.
-	tor := &torture{server: "true", out: io.Discard, dir: t.TempDir()}
+	tor := &torture{server: "true", out: io.Discard, report: io.Discard, dir: t.TempDir()}
 	c := &copyCutter{recording: &recording{torture: tor, dir: tor.dir}, images: make(map[string]int)}
 	if err := c.cutClient(t.Context(), rand.New(rand.NewPCG(1, 1)), &recordedCopy{data: made}, slices.Concat(create, sync, link, syncFolder, remove)); err != nil {
 		t.Fatal(err)

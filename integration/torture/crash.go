@@ -220,7 +220,7 @@ func (c *crasher) check(ctx context.Context) error {
 	if c.keys != "" && c.checks%quietEvery != 0 {
 		return c.start()
 	}
-	c.say("crash: %d of %d kills, %d calls, %d events, %d checks, %d violations",
+	c.progress("crash: %d of %d kills, %d calls, %d events, %d checks, %d violations",
 		c.total, c.wanted, c.load.Client.Calls(), c.load.History.Len(), c.checks, len(c.violations)-c.before)
 	return c.start()
 }

@@ -53,7 +53,8 @@
 //   - litestream: Litestream replicates a loaded server, and each is killed in turn.
 //     It runs only when asked for.
 //   - soak: the clients of crash, and some that come and go, for hours on one
-//     server. Nothing may grow. It runs only when asked for.
+//     server, which also pushes, keeps history and has an alarm. Nothing may grow.
+//     It runs only when asked for.
 //
 // The clients of crash also work in power, faults, backup, surroundings, postgres, litestream
 // and soak. Some of them publish to a standard and a FIFO topic, with three queues each. No

@@ -24,7 +24,7 @@ import (
 // markers. Its queue encrypts or not.
 func leaveMessage(t *testing.T, encrypts string, markers int) (*torture, string) {
 	t.Helper()
-	part := &torture{server: binary(t), dir: t.TempDir(), out: io.Discard, begun: time.Now(), random: rand.New(rand.NewPCG(1, 0))}
+	part := &torture{server: binary(t), dir: t.TempDir(), out: io.Discard, report: io.Discard, begun: time.Now(), random: rand.New(rand.NewPCG(1, 0))}
 	if err := part.encrypt(); err != nil {
 		t.Fatal(err)
 	}

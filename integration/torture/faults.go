@@ -102,7 +102,7 @@ func breaking(ctx context.Context, t *torture) error {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
 		if d := time.Since(began); d > 5*time.Second {
-			b.say("faults: %s took %v", s.name, d.Round(time.Second/10))
+			b.progress("faults: %s took %v", s.name, d.Round(time.Second/10))
 		}
 	}
 	if err := b.fillDisk(ctx); err != nil {
@@ -295,7 +295,7 @@ func (b *breaker) check(ctx context.Context, name string) error {
 	}
 	b.results["told"]++
 	if b.results["told"]%10 == 0 {
-		b.say("faults: %d scenarios, %d calls, %d events, %d violations", b.results["told"], b.load.Client.Calls(), b.load.History.Len(), len(b.violations)-b.before)
+		b.progress("faults: %d scenarios, %d calls, %d events, %d violations", b.results["told"], b.load.Client.Calls(), b.load.History.Len(), len(b.violations)-b.before)
 	}
 	return b.start()
 }

@@ -19,19 +19,21 @@ import (
 // guests are short-lived clients beside the load that leave nothing in its
 // queues. They expose leaks per connection, long poll or queue.
 type guests struct {
-	server string
-	group  sync.WaitGroup
-	mu     sync.Mutex
-	texts  []string
-	queues int
+	// server and admin are the URLs of the server's ports, and endpoint is where it pushes.
+	server, admin, endpoint string
+	group                   sync.WaitGroup
+	mu                      sync.Mutex
+	texts                   []string
+	// queues and pushed count the queues that came and went, and the messages sent to pushedQueue.
+	queues, pushed int
 }
 
 // idleQueue is a queue of the load to which nobody sends.
 const idleQueue = "settings"
 
 // newGuests starts all guests. They end soon after ctx.
-func newGuests(ctx context.Context, server string) *guests {
-	g := &guests{server: server}
+func newGuests(ctx context.Context, s *server, endpoint string) *guests {
+	g := &guests{server: s.URL(), admin: s.AdminURL(), endpoint: endpoint}
 	for range 40 {
 		g.group.Go(func() { g.wait20(ctx) })
 	}
@@ -40,6 +42,8 @@ func newGuests(ctx context.Context, server string) *guests {
 	}
 	g.group.Go(func() { g.breakOff(ctx) })
 	g.group.Go(func() { g.comeAndGo(ctx) })
+	g.group.Go(func() { g.feedPush(ctx) })
+	g.group.Go(func() { g.readHistory(ctx) })
 	return g
 }
 
@@ -59,13 +63,17 @@ func (g *guests) judge(ctx context.Context, action string, a wire.Answer) bool {
 		return true
 	}
 	if ctx.Err() == nil && a.Status != 503 {
-		g.mu.Lock()
-		defer g.mu.Unlock()
-		if len(g.texts) < 20 {
-			g.texts = append(g.texts, fmt.Sprintf("a guest's %s: status %d %s %s", action, a.Status, a.Code, a.Message))
-		}
+		g.fail(fmt.Sprintf("a guest's %s: status %d %s %s", action, a.Status, a.Code, a.Message))
 	}
 	return false
+}
+
+func (g *guests) fail(text string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if len(g.texts) < 20 {
+		g.texts = append(g.texts, text)
+	}
 }
 
 // wait20 waits for messages that do not come, again and again.
@@ -114,8 +122,8 @@ func (g *guests) breakOff(ctx context.Context) {
 	}
 }
 
-// comeAndGo makes queues, uses them once, some with the largest message, and
-// deletes them.
+// comeAndGo makes queues, uses them once, some with the largest message or with a
+// subscription, and deletes them.
 func (g *guests) comeAndGo(ctx context.Context) {
 	c := wire.New()
 	c.Use(g.server)
@@ -129,7 +137,11 @@ func (g *guests) comeAndGo(ctx context.Context) {
 			size = 1 << 20
 		}
 		url := wire.QueueURL(name)
-		g.judge(whole, "CreateQueue", c.Call(whole, "CreateQueue", wire.Args{"QueueName": name}))
+		if g.queues%10 == 5 {
+			g.judge(whole, "subscription", subscribe(whole, c, name, g.endpoint))
+		} else {
+			g.judge(whole, "CreateQueue", c.Call(whole, "CreateQueue", wire.Args{"QueueName": name}))
+		}
 		if g.judge(whole, "SendMessage", c.Call(whole, "SendMessage", wire.Args{"QueueUrl": url, "MessageBody": strings.Repeat("g", size)})) {
 			a := c.Call(whole, "ReceiveMessage", wire.Args{"QueueUrl": url})
 			if g.judge(whole, "ReceiveMessage", a) && len(a.Messages) == 1 && g.queues%2 == 0 {

@@ -31,7 +31,7 @@ const (
 // settings are the command line.
 type settings struct {
 	Short     bool          `help:"Every part in its short form, in some minutes."`
-	Record    bool          `help:"Save the output in integration/torture/RESULTS.md."`
+	Record    bool          `help:"Save the report in TORTURE.md."`
 	Part      []string      `placeholder:"NAME" help:"Only these parts: ${parts}."`
 	Seed      uint64        `placeholder:"N" help:"Repeat the choices of a run; 0 for new ones."`
 	Kills     int           `placeholder:"N" help:"Kills in the part crash (220; short: 40), in the part consumers (100; short: 8), and of nodes in the part postgres (100; short: 10)."`
@@ -110,9 +110,9 @@ func execute(ctx context.Context, args []string, out, errs io.Writer) int {
 	}
 	record := results.Start(ctx, "torture", args)
 	report := &results.Transcript{}
-	broken, err := run(ctx, s, io.MultiWriter(report, out))
+	broken, err := run(ctx, s, out, report)
 	if s.Record && err == nil {
-		err = record.Save("integration/torture", "```\n"+report.String()+"```")
+		err = record.Save(results.Torture, "```\n"+report.String()+"```")
 	}
 	switch {
 	case err != nil:
@@ -141,7 +141,8 @@ type torture struct {
 	secrecy
 	server, dir string
 	random      *rand.Rand
-	out         io.Writer
+	// out gets every line, and report all but those of progress.
+	out, report io.Writer
 	begun       time.Time
 	// violations are those of all parts so far. before is their number when the
 	// part in progress began.
@@ -151,7 +152,7 @@ type torture struct {
 
 // run runs the parts and prints what they did. It reports whether anything was
 // violated.
-func run(ctx context.Context, s settings, out io.Writer) (broken bool, err error) {
+func run(ctx context.Context, s settings, out, report io.Writer) (broken bool, err error) {
 	if s.Seed == 0 {
 		s.Seed = rand.Uint64()>>1 + 1
 	}
@@ -161,7 +162,7 @@ func run(ctx context.Context, s settings, out io.Writer) (broken bool, err error
 	set(&s.Copies, 60, 12, s.Short)
 	set(&s.Rounds, 100, 8, s.Short)
 	set(&s.Duration, 3*time.Hour, time.Minute, s.Short)
-	t := &torture{settings: s, server: s.Server, dir: s.Dir, out: out, begun: time.Now()}
+	t := &torture{settings: s, server: s.Server, dir: s.Dir, out: out, report: report, begun: time.Now()}
 	if t.dir == "" {
 		if t.dir, err = os.MkdirTemp("", "queues-torture-"); err != nil {
 			return false, err
@@ -235,13 +236,21 @@ func set[T int | time.Duration](value *T, full, short T, isShort bool) {
 	}
 }
 
-// say prints one line, after the time since the start.
+// say prints one line of the report.
 func (t *torture) say(format string, args ...any) {
+	t.print(io.MultiWriter(t.report, t.out), format, args...)
+}
+
+// progress prints one line that the report leaves out.
+func (t *torture) progress(format string, args ...any) { t.print(t.out, format, args...) }
+
+// print writes one line, after the time since the start.
+func (t *torture) print(to io.Writer, format string, args ...any) {
 	if t.keys != "" {
 		format = "encrypted " + format
 	}
 	// Nothing can be done about a terminal that is gone.
-	_, _ = fmt.Fprintf(t.out, "%7.1fs  %s\n", time.Since(t.begun).Seconds(), fmt.Sprintf(format, args...))
+	_, _ = fmt.Fprintf(to, "%7.1fs  %s\n", time.Since(t.begun).Seconds(), fmt.Sprintf(format, args...))
 }
 
 // violated notes a violation, once.

@@ -119,7 +119,7 @@ func (p *pointer) killAll(ctx context.Context, s *script) error {
 		}
 		kills++
 		if kills%100 == 0 {
-			p.say("points: %s: killed at %d of about %d calls", s.name, n, calls)
+			p.progress("points: %s: killed at %d of about %d calls", s.name, n, calls)
 		}
 	}
 	p.kills += kills

@@ -153,7 +153,7 @@ func (w *wrecker) wreck(ctx context.Context, stopRivals func()) error {
 			if err := w.check(ctx); err != nil || w.broken() {
 				return err
 			}
-			w.say("postgres: %d of %d faults, %d calls, %d succeeded, %d events",
+			w.progress("postgres: %d of %d faults, %d calls, %d succeeded, %d events",
 				w.faults, len(plan), w.load.Client.Calls(), w.succeeded.Load(), w.load.History.Len())
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"time"
@@ -32,6 +34,7 @@ const (
 type soaker struct {
 	*torture
 	dir, data string
+	endpoint  string
 	server    *server
 	client    *wire.Client
 	guests    *guests
@@ -40,6 +43,7 @@ type soaker struct {
 	calls     uint64
 	events    int
 	stored    int
+	pushed    int
 	// unwatched is the number of rounds whose store did not hold still for a copy.
 	unwatched int
 }
@@ -58,6 +62,15 @@ func soak(ctx context.Context, t *torture) error {
 	}
 	s.client.Use(s.server.URL())
 	if err := load.Create(ctx, s.client); err != nil {
+		return err
+	}
+	endpoint := httptest.NewServer(http.HandlerFunc(flakyEndpoint))
+	defer endpoint.Close()
+	s.endpoint = endpoint.URL
+	if a := subscribe(ctx, s.client, pushedQueue, s.endpoint); a.Outcome != history.Done {
+		return fmt.Errorf("cannot create %s and its subscription: status %d %s %s", pushedQueue, a.Status, a.Code, a.Message)
+	}
+	if err := watchAllQueues(ctx, s.server.AdminURL()); err != nil {
 		return err
 	}
 	s.say("soak: %v in rounds of %v", t.Duration, soakRound)
@@ -86,7 +99,7 @@ func (s *soaker) round(ctx context.Context, until time.Time, last bool) error {
 	l.Round = s.rounds
 	working, stop := context.WithDeadline(ctx, until)
 	defer stop()
-	s.guests = newGuests(working, s.server.URL())
+	s.guests = newGuests(working, s.server, s.endpoint)
 	l.Start(working)
 	l.Open()
 	err := s.watch(working, l)
@@ -97,6 +110,7 @@ func (s *soaker) round(ctx context.Context, until time.Time, last bool) error {
 	stop()
 	l.Wait()
 	s.guests.wait()
+	s.pushed += s.guests.pushed
 	if err != nil || ctx.Err() != nil || s.broken() {
 		return err
 	}
@@ -147,7 +161,7 @@ func (s *soaker) watch(ctx context.Context, l *load.Load) error {
 		s.samples = append(s.samples, u)
 		if time.Since(said) >= min(soakSay, s.Duration/4) {
 			said = time.Now()
-			s.say("soak: round %d, %d calls, %d events: %v", s.rounds, s.client.Calls(), s.events+l.History.Len(), &u)
+			s.progress("soak: round %d, %d calls, %d events: %v", s.rounds, s.client.Calls(), s.events+l.History.Len(), &u)
 		}
 	}
 }
@@ -216,8 +230,8 @@ func (s *soaker) empty(ctx context.Context, l *load.Load) error {
 
 // judge says how everything went and what grew.
 func (s *soaker) judge() {
-	s.say("soak: %d rounds, %d calls, %d events, %d messages found stored, %d samples; %d rounds were judged without their store",
-		s.rounds, s.calls, s.events, s.stored, len(s.samples), s.unwatched)
+	s.say("soak: %d rounds, %d calls, %d events, %d messages pushed, %d found stored, %d samples; %d rounds were judged without their store",
+		s.rounds, s.calls, s.events, s.pushed, s.stored, len(s.samples), s.unwatched)
 	for _, g := range gauges {
 		t := trendOf(g, s.samples)
 		s.say("soak: %v", &t)

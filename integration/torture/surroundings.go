@@ -281,7 +281,7 @@ func (s *surrounded) check(ctx context.Context, n int) error {
 	for _, text := range s.load.Failed() {
 		s.violated("surroundings: %s", text)
 	}
-	s.say("surroundings: %d of %d rounds, %d calls, %d events, %d violations", n, s.Rounds, s.load.Client.Calls(), s.load.History.Len(), len(s.violations)-s.before)
+	s.progress("surroundings: %d of %d rounds, %d calls, %d events, %d violations", n, s.Rounds, s.load.Client.Calls(), s.load.History.Len(), len(s.violations)-s.before)
 	return nil
 }
 

@@ -95,7 +95,7 @@ func (u *upgrader) upgradeOne(ctx context.Context, name string, data []byte, rou
 	}
 	before := u.images
 	length, err := u.cutMigration(ctx, name, data, want, moments)
-	u.say("upgrade: %s: %d messages, %d records of its migration, %d states of it", name, len(want), length, u.images-before)
+	u.progress("upgrade: %s: %d messages, %d records of its migration, %d states of it", name, len(want), length, u.images-before)
 	return err
 }
 

@@ -62,7 +62,7 @@ func TestUpgradeCanFail(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tor := &torture{settings: settings{Short: true}, dir: t.TempDir(), out: io.Discard}
+	tor := &torture{settings: settings{Short: true}, dir: t.TempDir(), out: io.Discard, report: io.Discard}
 	u := &upgrader{torture: tor, dir: tor.dir}
 	want, err := u.whole(t.Context(), old)
 	if err != nil {

@@ -1,16 +1,13 @@
-// Package results writes the RESULTS.md files of the measuring tools.
+// Package results writes the reports of the measuring tools into BENCHMARKS.md and TORTURE.md.
 //
-// A file has one section per command, so a partial run never replaces a full one.
+// A page has an introduction, and then one section per command. So a partial run never replaces a full one.
 package results
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -18,15 +15,16 @@ import (
 	"time"
 )
 
-// Usage is the help text of the flag -record.
-const Usage = "save the report in this tool's RESULTS.md"
+// Usage is the help text of the benchmarks' flag -record.
+const Usage = "save the report in BENCHMARKS.md"
 
+// The pages, relative to the top of the repository.
 const (
-	head = "# Results\n\n" +
-		"The tool in this folder writes this file when you run it with `-record`. Do not edit it.\n" +
-		"Each recorded command has one section below. [EARLIER.md](EARLIER.md) has older figures, copied by hand.\n"
-	sectionStart = "\n## `make "
+	Benchmarks = "BENCHMARKS.md"
+	Torture    = "TORTURE.md"
 )
+
+const sectionStart = "\n## `make "
 
 // Transcript collects a tool's output. It is safe for concurrent use.
 type Transcript struct {
@@ -60,8 +58,14 @@ func Start(ctx context.Context, target string, args []string) Run {
 	if len(args) > 0 {
 		r.command += ` ARGS="` + strings.Join(quoted(args), " ") + `"`
 	}
-	if out, err := exec.CommandContext(ctx, "git", "describe", "--always", "--dirty").Output(); err == nil {
-		r.commit = strings.TrimSpace(string(out))
+	commit, err := exec.CommandContext(ctx, "git", "rev-parse", "--short", "HEAD").Output()
+	if err != nil {
+		return r
+	}
+	r.commit = strings.TrimSpace(string(commit))
+	// The reports of earlier runs change no code.
+	if exec.CommandContext(ctx, "git", "diff", "--quiet", "HEAD", "--", ":/", ":!"+Benchmarks, ":!"+Torture, ":!*.svg").Run() != nil {
+		r.commit += "-dirty"
 	}
 	return r
 }
@@ -77,20 +81,23 @@ func quoted(args []string) []string {
 	return args
 }
 
-// Save writes report, which is Markdown, to RESULTS.md in folder. It replaces
-// the last report of the same command.
-func (r Run) Save(folder, report string) error {
-	file := filepath.Join(folder, "RESULTS.md")
-	old, err := os.ReadFile(file)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+// Save writes report, which is Markdown, in place of the page's last report of the same
+// command, or else at its end.
+func (r Run) Save(page, report string) error {
+	old, err := os.ReadFile(page)
+	if err != nil {
 		return err
 	}
 	title := r.command + "`\n"
-	sections := strings.Split(string(old), sectionStart)[1:]
-	sections = slices.DeleteFunc(sections, func(s string) bool { return strings.HasPrefix(s, title) })
-	sections = append(sections, fmt.Sprintf("%s\nRun on %s at commit %s, on %d cores (%s/%s). It took %s.\n\n%s\n",
+	section := fmt.Sprintf("%s\nRun on %s at commit %s, on %d cores (%s/%s). It took %s.\n\n%s\n",
 		title, r.started.UTC().Format(time.DateOnly), r.commit, runtime.NumCPU(), runtime.GOOS, runtime.GOARCH,
-		time.Since(r.started).Round(time.Second), strings.TrimSpace(report)))
-	slices.Sort(sections)
-	return os.WriteFile(file, []byte(head+sectionStart+strings.Join(sections, sectionStart)), 0o644)
+		time.Since(r.started).Round(time.Second), strings.TrimSpace(report))
+	parts := strings.Split(string(old), sectionStart)
+	last := slices.IndexFunc(parts, func(part string) bool { return strings.HasPrefix(part, title) })
+	if last < 0 {
+		parts = append(parts, section)
+	} else {
+		parts[last] = section
+	}
+	return os.WriteFile(page, []byte(strings.Join(parts, sectionStart)), 0o644)
 }

@@ -10,16 +10,19 @@ import (
 )
 
 func TestSaveReplacesOnlyItsOwnSection(t *testing.T) {
-	folder := t.TempDir()
+	page := filepath.Join(t.TempDir(), "page.md")
+	if err := os.WriteFile(page, []byte("# Results\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	save := func(report string, args ...string) {
-		if err := results.Start(t.Context(), "bench", args).Save(folder, report); err != nil {
+		if err := results.Start(t.Context(), "bench", args).Save(page, report); err != nil {
 			t.Fatal(err)
 		}
 	}
 	save("stale\n\n## A stale heading")
 	save("partial", "-run", "a|b")
 	save("fresh")
-	got, err := os.ReadFile(filepath.Join(folder, "RESULTS.md"))
+	got, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
 	}
