@@ -32,7 +32,7 @@ func (s *Store) commit(ctx context.Context, g *group) error {
 		}
 		return s.commit(ctx, g)
 	}
-	if len(g.calls) > 1 && mayBeOneCalls(ctx, err) {
+	if len(g.calls) > 1 && mayComeFromOneCall(ctx, err) {
 		// One damaged row, or one call that is too large, must not fail the others.
 		half := len(g.calls) / 2
 		for _, calls := range [...][]*call{g.calls[:half], g.calls[half:]} {
@@ -46,9 +46,9 @@ func (s *Store) commit(ctx context.Context, g *group) error {
 	return err
 }
 
-// mayBeOneCalls reports whether nothing has happened, and the error may come from only one of
+// mayComeFromOneCall reports whether nothing has happened, and the error may come from only one of
 // the calls or queues of a transaction.
-func mayBeOneCalls(ctx context.Context, err error) bool {
+func mayComeFromOneCall(ctx context.Context, err error) bool {
 	if err == nil || ctx.Err() != nil {
 		return false
 	}
@@ -64,7 +64,7 @@ func mayBeOneCalls(ctx context.Context, err error) bool {
 // IsDamage reports whether an error of [Store.Transact] may come from the data of one of its
 // queues. Nothing has happened then.
 func IsDamage(ctx context.Context, err error) bool {
-	return mayBeOneCalls(ctx, err) && !errors.Is(err, engine.ErrDiskFull)
+	return mayComeFromOneCall(ctx, err) && !errors.Is(err, engine.ErrDiskFull)
 }
 
 // tryUntilCommitted repeats a transaction after conflicts with other nodes, and while one of its
@@ -186,7 +186,7 @@ func (g *group) gather(t *Transaction) {
 
 // finish brings memory up to date after the commit, and answers the calls.
 func (g *group) finish(t *Transaction) {
-	t.publish()
+	t.announce()
 	for _, c := range g.calls {
 		callerLeft := !c.Answer(c.err)
 		if callerLeft && c.err == nil && c.undo != nil {

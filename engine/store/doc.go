@@ -8,7 +8,9 @@
 //
 //   - driver.go: what a database must do
 //   - store.go, worker.go, commit.go, transaction.go, cache.go: from a call to its commit
-//   - messages.go, edit.go, chunks.go, movetasks.go, sweep.go, records.go: the calls
+//   - workers.go, load.go, stuck.go: which worker takes a queue
+//   - messages.go, publish.go, edit.go, chunks.go, movetasks.go, sweep.go, records.go: the calls
+//   - partitions.go, partitions_*.go: queues with several partitions
 //   - queues.go, catalog.go, registry.go: creating, changing and finding queues
-//   - peek.go, stats.go, changelog.go: looking without a lock
+//   - peek.go, stats.go, history.go, changelog.go: reading without a lock
 package store

@@ -29,7 +29,7 @@ const (
 	smallFactor = 4
 )
 
-// load judges transactions, in windows of real time. It is safe for concurrent use.
+// load measures transactions, in windows of real time. It is safe for concurrent use.
 type load struct {
 	// window is the least time between two verdicts.
 	window time.Duration
@@ -55,7 +55,7 @@ func (l *load) add(now time.Time, calls int, took time.Duration, concurrency int
 	if elapsed < l.window {
 		return keep, false
 	}
-	v := l.judge(elapsed * time.Duration(concurrency))
+	v := l.verdict(elapsed * time.Duration(concurrency))
 	l.start = now
 	l.transactions = 0
 	l.calls = 0
@@ -63,8 +63,8 @@ func (l *load) add(now time.Time, calls int, took time.Duration, concurrency int
 	return v, true
 }
 
-// judge is the verdict on a window in which transactions could have run for the available time.
-func (l *load) judge(available time.Duration) verdict {
+// verdict is that on a window in which transactions could have run for the available time.
+func (l *load) verdict(available time.Duration) verdict {
 	calls := float64(l.calls) / float64(l.transactions)
 	took := l.busy / time.Duration(l.transactions)
 	noPause := l.busy.Seconds() >= busyShare*available.Seconds()

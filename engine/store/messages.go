@@ -200,13 +200,14 @@ func (s *Store) ChangeVisibility(ctx context.Context, p engine.ChangeVisibilityP
 // Counts returns the sizes of a queue.
 func (s *Store) Counts(ctx context.Context, queue engine.QueueID) (engine.Counts, error) {
 	return onQueue(ctx, s, queue, func(e *Entry, sum *engine.Counts) error {
-		for counted, partitions := 0, e.Partitions(); counted < partitions; counted++ {
-			number := e.Number.Partition(counted)
+		partitions := e.Partitions() // each count may find that there are more
+		for index := 0; index < partitions; index++ {
+			number := e.Number.Partition(index)
 			var counts engine.Counts
 			var risenTo int
 			err := s.submit(ctx, &call{name: "a count", purpose: ForMessages, queue: number, run: func(_ *Transaction, q *rules.Queue) error {
 				risenTo = q.Partitions()
-				if q.Number == number {
+				if q.Number == number { // else the first stands in for one that is gone
 					counts = q.Measure()
 				}
 				return nil

@@ -14,7 +14,7 @@ const stepTasks = 16
 // changeTasks applies change to the tasks of a source, stores them and returns the newest.
 func changeTasks(ctx context.Context, s *Store, source engine.QueueID, change func(*Transaction, *rules.Queue, *rules.MoveTasks) error) (engine.MoveTask, error) {
 	return onQueue(ctx, s, source, func(e *Entry, newest *engine.MoveTask) error {
-		return s.submit(ctx, &call{name: "the change of a move task", queue: e.Number, others: e.Numbers()[1:], run: func(t *Transaction, q *rules.Queue) error {
+		return s.submit(ctx, &call{name: "the change of a move task", queue: e.Number, others: e.otherPartitions(), run: func(t *Transaction, q *rules.Queue) error {
 			tasks := must(t.driver.MoveTasks(q.Number))
 			if err := change(t, q, &tasks); err != nil {
 				return err
@@ -77,7 +77,7 @@ func (s *Store) Move(ctx context.Context) (engine.SweepResult, error) {
 	for _, source := range due.Queues {
 		step := &call{name: "a step of a move task", purpose: ForMove, queue: source.Number, run: stepTask}
 		if e := s.registry.ByNumber(source.Number); e != nil {
-			step.others = e.Numbers()[1:]
+			step.others = e.otherPartitions()
 		}
 		err := s.submit(ctx, step)
 		if engine.ErrorCode(err) == engine.QueueNotFound {

@@ -20,6 +20,9 @@ func (e *Entry) Numbers() []rules.Number {
 	return numbers
 }
 
+// otherPartitions returns the numbers of all partitions but the first.
+func (e *Entry) otherPartitions() []rules.Number { return e.Numbers()[1:] }
+
 // numberOfRef returns the partition that a reference names. The first partition refuses the
 // references that are not of this queue.
 func (e *Entry) numberOfRef(ref engine.Ref) rules.Number {
@@ -58,7 +61,7 @@ func (t *Transaction) newPartitions(e *Entry, from int, lastID rules.ID, now rul
 // alignIDs waits for the sends under way, and makes all later ones get higher ids than those.
 func (ps partitions) alignIDs(ctx context.Context, queue engine.QueueID) error {
 	_, err := onQueue(ctx, ps.store, queue, func(e *Entry, _ *nothing) error {
-		return ps.store.submit(ctx, &call{name: "a barrier", queue: e.Number, others: e.Numbers()[1:], run: func(_ *Transaction, q *rules.Queue) error {
+		return ps.store.submit(ctx, &call{name: "a barrier", queue: e.Number, others: e.otherPartitions(), run: func(_ *Transaction, q *rules.Queue) error {
 			rules.AlignIDs(rules.AllPartitions(q))
 			return nil
 		}})
@@ -75,6 +78,20 @@ type queueStates struct {
 func (q *queueStates) damaged() bool {
 	return slices.ContainsFunc(q.partitions, func(s QueueState) bool { return s.Damaged })
 }
+
+// without returns the sum of a size over all partitions but one; zero for none.
+func (q *queueStates) without(number rules.Number, size func(*rules.State) int64) (sum int64) {
+	for _, p := range q.partitions {
+		if p.Number != number {
+			sum += size(p.State)
+		}
+	}
+	return sum
+}
+
+func bytesOf(s *rules.State) int64 { return s.Bytes }
+
+func inFlightOf(s *rules.State) int64 { return s.Count[rules.InFlight] }
 
 // readStates returns those of the queues that exist, in their order. It takes one read, and
 // one more for a queue whose partitions have risen since the registry last looked.

@@ -30,8 +30,8 @@ type traffic struct {
 	load      load
 
 	mu sync.Mutex
-	// active is how many partitions take sends, and turn counts the sends.
-	active, turn int
+	// active is how many partitions take sends, and sends counts those.
+	active, sends int
 	// lastID is the highest that this node has given out.
 	lastID rules.ID
 	// busySince is zero unless all partitions were busy at the last verdict.
@@ -71,20 +71,20 @@ func (ps partitions) nextIndex(e *Entry) int {
 	if !s.o.inCluster() || !mayPartition(e.Queue) {
 		return 0
 	}
-	least := max(e.MinPartitions(), s.o.MinPartitions)
-	if least == 1 && e.Partitions() == 1 {
+	minimum := max(e.MinPartitions(), s.o.MinPartitions)
+	if minimum == 1 && e.Partitions() == 1 {
 		return 0
 	}
 	t := s.registry.traffic(e.Number)
 	now := realNow()
-	if least > e.Partitions() { // the tag is from before an upgrade or a move
-		ps.raise(e, t, least, now)
+	if minimum > e.Partitions() { // the tag is from before an upgrade or a move
+		ps.raise(e, t, minimum, now)
 	}
-	return t.nextIndex(now, least, e.Partitions())
+	return t.nextIndex(now, minimum, e.Partitions())
 }
 
-// nextIndex takes the active partitions in turn. They are at least least, if the queue has that many.
-func (t *traffic) nextIndex(now time.Time, least, partitions int) int {
+// nextIndex takes the active partitions in turn. At least minimum are active, if the queue has that many.
+func (t *traffic) nextIndex(now time.Time, minimum, partitions int) int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if now.Sub(t.quietSince) > quietAfter {
@@ -92,9 +92,9 @@ func (t *traffic) nextIndex(now time.Time, least, partitions int) int {
 		t.quietSince = now
 		t.busySince = time.Time{}
 	}
-	t.active = min(max(t.active, least), partitions)
-	t.turn++
-	return t.turn % t.active
+	t.active = min(max(t.active, minimum), partitions)
+	t.sends++
+	return t.sends % t.active
 }
 
 // noteCommit learns from a worker's transaction whether the locks of its queues are the limit.

@@ -81,20 +81,6 @@ func (ps partitions) settledSnapshot(ctx context.Context, e *Entry) (*snapshot, 
 	return ps.snapshot(ctx, e)
 }
 
-// without returns the sum of a size over all partitions but one; zero for none.
-func (q *queueStates) without(number rules.Number, size func(*rules.State) int64) (sum int64) {
-	for _, p := range q.partitions {
-		if p.Number != number {
-			sum += size(p.State)
-		}
-	}
-	return sum
-}
-
-func bytesOf(s *rules.State) int64 { return s.Bytes }
-
-func inFlightOf(s *rules.State) int64 { return s.Count[rules.InFlight] }
-
 // limitedPause is how soon a receive that the in-flight limit has stopped looks again. Nothing
 // wakes it if the room comes from a partition without visible messages.
 const limitedPause = time.Second
@@ -214,7 +200,7 @@ func (r *spreadReceive) paramsFor(number rules.Number) *engine.ReceiveParams {
 	if p.InFlightLimit > 0 {
 		p.InFlightLimit -= r.snapshot.without(number, inFlightOf) + int64(len(r.result.Messages))
 		if p.InFlightLimit <= 0 {
-			p.InFlightLimit = rules.NoRoom
+			p.InFlightLimit = rules.InFlightUsedUp
 		}
 	}
 	return &p

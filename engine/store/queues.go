@@ -142,7 +142,7 @@ func updateQueue(ctx context.Context, s *Store, p engine.UpdateQueueParams, part
 	return onQueue(ctx, s, p.Queue, func(e *Entry, updated **engine.Queue) error {
 		return s.submit(ctx, &call{
 			// The caller's Change must not run after the call has returned.
-			name: "the update of a queue", purpose: ForCatalog, queue: e.Number, others: e.Numbers()[1:], patient: true,
+			name: "the update of a queue", purpose: ForCatalog, queue: e.Number, others: e.otherPartitions(), patient: true,
 			run: func(t *Transaction, q *rules.Queue) (err error) {
 				*updated, err = t.lockCatalog().updateQueue(q, &p, partitions)
 				return err
@@ -215,7 +215,7 @@ func (c catalog) deleteQueue(e *Entry, ifUnused bool) error {
 	}
 	deleted := &Entry{Queue: e.Queue, Number: e.Number, Revision: must(t.driver.NextNumber())}
 	change := CatalogChange{Op: Deleted, Entry: deleted, State: first, At: now}
-	for _, number := range t.store.registry.ByNumber(e.Number).Numbers()[1:] { // they may have risen since e
+	for _, number := range t.store.registry.ByNumber(e.Number).otherPartitions() { // they may have risen since e
 		if stored, found := t.storedState(number); found {
 			change.Partitions = append(change.Partitions, stored)
 		}
@@ -230,7 +230,7 @@ func (c catalog) deleteQueue(e *Entry, ifUnused bool) error {
 // PurgeQueue removes all messages of a queue.
 func (s *Store) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error {
 	_, err := onQueue(ctx, s, p.Queue, func(e *Entry, _ *nothing) error {
-		return s.submit(ctx, &call{name: "a purge", purpose: ForCatalog, queue: e.Number, others: e.Numbers()[1:], run: func(t *Transaction, q *rules.Queue) error {
+		return s.submit(ctx, &call{name: "a purge", purpose: ForCatalog, queue: e.Number, others: e.otherPartitions(), run: func(t *Transaction, q *rules.Queue) error {
 			return t.purge(rules.AllPartitions(q), p.Cooldown)
 		}})
 	})

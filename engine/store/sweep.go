@@ -38,10 +38,8 @@ func (s *Store) Sweep(ctx context.Context) (engine.SweepResult, error) {
 		return engine.SweepResult{}, errors.Join(failure, err)
 	case swept.More || collected.More:
 		return engine.SweepResult{More: true}, nil // a failed step fails again in the last one
-	case swept.Next.IsZero() || !collected.Next.IsZero() && collected.Next.Before(swept.Next):
-		return collected, failure
 	}
-	return swept, failure
+	return engine.SweepResult{Next: engine.Earliest(swept.Next, collected.Next)}, failure
 }
 
 // sweepDue serves the first queues that are due. A queue with more to do stays due.
@@ -55,7 +53,9 @@ func sweepDue(ctx context.Context, s *Store) (engine.SweepResult, error) {
 	if len(due.Queues) > 1 && IsDamage(ctx, err) {
 		// One damaged queue must not stop the others.
 		for i := range due.Queues {
-			result.More = s.submit(ctx, sweepCall(due.Queues[i:i+1])) == nil || result.More
+			if s.submit(ctx, sweepCall(due.Queues[i:i+1])) == nil {
+				result.More = true
+			}
 		}
 	}
 	return result, err

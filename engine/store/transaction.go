@@ -30,7 +30,7 @@ type Transaction struct {
 
 	catalogLocked bool
 	changes       Changes
-	// collectAt is when a sweep will find chunks to remove; zero for no news.
+	// collectAt is when a sweep will find chunks to remove; zero if this transaction leaves none.
 	collectAt rules.Time
 }
 
@@ -265,8 +265,8 @@ func (t *Transaction) commit() error {
 	return t.driver.Commit(all)
 }
 
-// publish tells the rest of this node about the commit.
-func (t *Transaction) publish() {
+// announce passes the commit on to the rest of this node.
+func (t *Transaction) announce() {
 	s := t.store
 	if len(t.changes.Catalog) > 0 {
 		s.registry.Apply(catalog{t}.update())

@@ -55,7 +55,7 @@ func (s *Store) submit(ctx context.Context, c *call) error {
 	if !s.o.inCluster() && w.runAlone(c) {
 		return c.Err()
 	}
-	c.submitted = time.Now() //nolint:forbidigo // the database takes real time
+	c.submitted = realNow()
 	if err := w.inbox.Put(c, c.bytes); err != nil {
 		return err
 	}
@@ -157,11 +157,11 @@ func (w *worker) clearCache() {
 const outageWait = 2 * time.Second
 
 func dropOverdue(calls []*call, outage error) []*call {
-	if outage == nil || engine.ErrorCode(outage) != engine.Unavailable {
+	if !engine.HasCode(outage, engine.Unavailable) {
 		return calls
 	}
 	return slices.DeleteFunc(calls, func(c *call) bool {
-		overdue := !c.submitted.IsZero() && time.Since(c.submitted) > outageWait //nolint:forbidigo // the database takes real time
+		overdue := !c.submitted.IsZero() && realNow().Sub(c.submitted) > outageWait
 		if overdue {
 			c.Answer(outage)
 		}

@@ -151,7 +151,7 @@ func (b *Inbox[R]) refusal(size int) error {
 	bytes := b.small.bytes + large
 	tooManyBytes := bytes > 0 && bytes+size > maxWaitingBytes
 	tooManyLargeBytes := b.classOf(size) == &b.large && large > 0 && large+size > maxLargeWaitingBytes
-	full := b.rest() >= maxWaiting || tooManyBytes || tooManyLargeBytes
+	full := b.count() >= maxWaiting || tooManyBytes || tooManyLargeBytes
 	switch {
 	case b.closed != nil:
 		return b.closed
@@ -188,18 +188,18 @@ func (b *Inbox[R]) notify() {
 func (b *Inbox[R]) Idle() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.closed == nil && b.rest() == 0
+	return b.closed == nil && b.count() == 0
 }
 
-// rest is how many requests wait. b.mu must be held.
-func (b *Inbox[R]) rest() int { return len(b.small.queue) + len(b.large.queue) }
+// count returns how many requests wait. b.mu must be held.
+func (b *Inbox[R]) count() int { return len(b.small.queue) + len(b.large.queue) }
 
 // Wait blocks until there is something for the worker to do. It returns false
 // when there never will be.
 func (b *Inbox[R]) Wait() bool {
 	for {
 		b.mu.Lock()
-		some := b.rest() > 0
+		some := b.count() > 0
 		closed := b.closed != nil
 		b.mu.Unlock()
 		if some || closed {
@@ -214,11 +214,6 @@ func (b *Inbox[R]) Wait() bool {
 func (b *Inbox[R]) Take(batch []R) []R {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.share(batch)
-}
-
-// share fills one transaction from both size classes. b.mu must be held.
-func (b *Inbox[R]) share(batch []R) []R {
 	if len(b.large.queue) == 0 {
 		return b.small.take(batch, maxBatch, maxBatchBytes)
 	}
@@ -232,24 +227,24 @@ func (b *Inbox[R]) share(batch []R) []R {
 
 // take moves requests into batch until it holds most requests or the moved ones
 // would exceed mostBytes. The first is taken whatever its size.
-func (l *sizeClass[R]) take(batch []R, most, mostBytes int) []R {
+func (c *sizeClass[R]) take(batch []R, most, mostBytes int) []R {
 	n := 0
 	bytes := 0
-	for _, r := range l.queue {
+	for _, r := range c.queue {
 		t := r.ticket()
 		if n > 0 && (len(batch) >= most || bytes+t.bytes > mostBytes) {
 			break
 		}
 		n++
-		l.bytes -= t.bytes
+		c.bytes -= t.bytes
 		if t.Begin() {
 			batch = append(batch, r)
 			bytes += t.bytes
 		}
 	}
-	rest := copy(l.queue, l.queue[n:])
-	clear(l.queue[rest:])
-	l.queue = l.queue[:rest]
+	rest := copy(c.queue, c.queue[n:])
+	clear(c.queue[rest:])
+	c.queue = c.queue[:rest]
 	return batch
 }
 
@@ -264,15 +259,15 @@ func (b *Inbox[R]) Close(err error) {
 }
 
 // Len returns how many requests wait, and how many of them were abandoned.
-func (b *Inbox[R]) Len() (all, left int) {
+func (b *Inbox[R]) Len() (all, abandoned int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, queue := range [][]R{b.small.queue, b.large.queue} {
 		for _, r := range queue {
 			if r.ticket().phase.Load() == gone {
-				left++
+				abandoned++
 			}
 		}
 	}
-	return b.rest(), left
+	return b.count(), abandoned
 }

@@ -68,10 +68,11 @@ func (m *MessageRow) breaks(q *queue) string {
 		otherGroup = m.FairGroup
 	}
 	mayBeAged := m.Origin != nil && !q.fifo()
+	idFits := m.ID >= 1 && m.ID <= q.stored.LastID && rules.PartitionOf(uint64(m.ID)) == q.index
 	switch {
 	case err != nil || m.Damage != nil:
 		return "a message that cannot be read"
-	case m.ID < 1 || rules.PartitionOf(uint64(m.ID)) != q.index || m.ID > q.stored.LastID || max(m.Arrived, m.LastReceived) > q.stored.Committed:
+	case !idFits || max(m.Arrived, m.LastReceived) > q.stored.Committed:
 		return "a message from the future"
 	case m.Arrived < q.arrived:
 		return "a message before its time"

@@ -213,7 +213,7 @@ func (q *queue) edit(op engine.EditOp, id uint64, target *queue) engine.Edited {
 
 func (q *queue) peek(p engine.PeekParams) (res engine.PeekResult) {
 	q.w.Helper()
-	q.view(func(v rules.View) { res = v.Peek(p) })
+	q.view(func(v rules.View) { res = rules.Views{v}.Peek(p) })
 	return res
 }
 

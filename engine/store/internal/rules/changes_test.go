@@ -191,7 +191,7 @@ func TestAFailedReadEndsTheTransaction(t *testing.T) {
 	q := w.standard(row{})
 	w.readError = errors.New("no answer")
 	equal(t, "a receive", w.try(func() { q.receive(1) }), w.readError)
-	equal(t, "a view", w.try(func() { rules.NewView(q.join(nil), nil).Peek(engine.PeekParams{Limit: 1}) }), w.readError)
+	equal(t, "a view", w.try(func() { rules.Views{rules.NewView(q.join(nil), nil)}.Peek(engine.PeekParams{Limit: 1}) }), w.readError)
 }
 
 func TestALostRowEndsTheTransaction(t *testing.T) {

@@ -15,10 +15,10 @@
 //
 //   - time.go, rows.go, state.go, memo.go: what is stored
 //   - query.go, list.go, workingset.go, prefetch.go: how rows come into memory
-//   - tx.go, queue.go, line.go: how rows change
+//   - tx.go, queue.go, line.go, partition.go: how rows change
 //   - settle.go: what time does
 //   - send.go, receive.go, claim.go, receipt.go, deadletter.go, movetask.go, edit.go, manage.go: the calls
 //   - offer.go, merge.go, parked.go: the order in which receives get messages
-//   - changes.go: how rows leave memory
-//   - view.go, peek.go: looking without changing anything
+//   - history.go, changes.go: how rows leave memory
+//   - view.go, peek.go: reading without changing anything
 package rules

@@ -7,7 +7,7 @@ import (
 	"queues/engine"
 )
 
-// keptInPlace is how many unreadable messages a receive may pass and leave where they are.
+// keptInPlace is how many unreadable messages a receive may skip and leave where they are.
 // There they keep their group's position, and a new redrive policy finds them.
 const keptInPlace = 16
 
@@ -83,35 +83,35 @@ func (ks dataKeys) has(key engine.KeyID) bool {
 	return found
 }
 
-// passing gathers the unreadable messages that one walk meets.
-type passing struct {
+// unreadables gathers the unreadable messages that one walk meets.
+type unreadables struct {
 	q        *Queue
 	most     int
 	messages []*Message
 }
 
-func newPassing(q *Queue) passing { return passing{q: q, most: q.tx.step()} }
+func newUnreadables(q *Queue) unreadables { return unreadables{q: q, most: q.tx.step()} }
 
-func (p *passing) add(m *Message) verdict {
-	p.messages = append(p.messages, m)
+func (u *unreadables) add(m *Message) verdict {
+	u.messages = append(u.messages, m)
 	switch {
-	case len(p.messages) >= p.most:
+	case len(u.messages) >= u.most:
 		return stop
-	case p.q.fifo():
+	case u.q.fifo():
 		return skipList
 	}
 	return goOn
 }
 
 // park keeps the progress of the walk.
-func (p *passing) park() {
-	if len(p.messages) == 0 {
+func (u *unreadables) park() {
+	if len(u.messages) == 0 {
 		return
 	}
-	q := p.q
-	few := len(p.messages) <= keptInPlace
+	q := u.q
+	few := len(u.messages) <= keptInPlace
 	var leaving []*Message
-	for _, m := range p.messages {
+	for _, m := range u.messages {
 		holdsFreshFloor := !q.fifo() && m.Receives == 0
 		if !m.Parked && (!few || holdsFreshFloor) {
 			leaving = append(leaving, m)
@@ -127,12 +127,12 @@ func (p *passing) park() {
 	line{q}.update()
 }
 
-// key returns the key of a message that the walk has passed or has left parked; zero for none.
-func (p *passing) key(unreadable dataKeys) engine.KeyID {
-	if len(p.messages) > 0 {
-		return p.messages[0].DataKey
+// key returns the key of a message that the walk has skipped or has left parked; zero for none.
+func (u *unreadables) key(unreadable dataKeys) engine.KeyID {
+	if len(u.messages) > 0 {
+		return u.messages[0].DataKey
 	}
-	for _, parked := range p.q.rows.parked {
+	for _, parked := range u.q.rows.parked {
 		if parked.Size > 0 && unreadable.has(parked.DataKey) {
 			return parked.DataKey
 		}

@@ -19,9 +19,6 @@ const (
 // idOf returns the id of a sequence number that a caller gave.
 func idOf(sequence uint64) ID { return ID(min(sequence, Never-1)) }
 
-// Peek returns one page of the queue's messages; see [engine.Store].
-func (v View) Peek(p engine.PeekParams) engine.PeekResult { return Views{v}.Peek(p) }
-
 // Views are the partitions of one queue in one snapshot.
 type Views []View
 
@@ -39,7 +36,7 @@ type candidate struct {
 	message *Message
 }
 
-// Peek returns one page of the messages of all partitions.
+// Peek returns one page of the messages of all partitions; see [engine.Store].
 func (vs Views) Peek(p engine.PeekParams) (res engine.PeekResult) {
 	rows := min(maxLook, maxLookInAll/len(vs))
 	if p.State == engine.AnyState && len(p.Sequences) == 0 {
@@ -130,10 +127,7 @@ func (v View) candidates(p engine.PeekParams, limit int) (ids []ID, messages []*
 		return withIDs(v.list(Query{Kind: AllList, From: SortKey{Key: int64(first)}}, all, limit).Messages)
 	}
 	ids = slices.DeleteFunc(ids, func(id ID) bool { return id < first || id > last })
-	slices.Sort(ids)
-	if p.Newest {
-		slices.Reverse(ids)
-	}
+	sortForPeek(ids, p.Newest, func(id ID) ID { return id })
 	ids = slices.Compact(ids)
 	ids = ids[:min(limit, len(ids))]
 	return ids, v.byIDs(ids)

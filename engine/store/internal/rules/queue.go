@@ -104,10 +104,7 @@ func (q *Queue) count(m *Message, n int64) {
 	}
 	switch {
 	case n > 0 && m.Place.Hidden():
-		due := m.Due.UTC()
-		if q.report.Due.IsZero() || due.Before(q.report.Due) {
-			q.report.Due = due
-		}
+		q.report.Due = engine.Earliest(q.report.Due, m.Due.UTC())
 	case n > 0:
 		q.report.Ready++
 	case m.Place.Hidden():

@@ -10,8 +10,8 @@ import (
 	"queues/engine/internal/codec"
 )
 
-// NoRoom is the InFlightLimit of a partition if the others have used up that of their queue.
-const NoRoom = -1
+// InFlightUsedUp is the InFlightLimit of a partition if the others have used up that of their queue.
+const InFlightUsedUp = -1
 
 // Receive claims messages; see [engine.Store]. [Fill] must follow in the same transaction.
 func (q *Queue) Receive(p *engine.ReceiveParams) (*Claim, error) {
@@ -63,7 +63,7 @@ type receive struct {
 	sawAll bool
 	// lacksDisk is true if the receive has left a message because the disk is full.
 	lacksDisk bool
-	// unreadable is the key of a message that it has passed by; zero for none.
+	// unreadable is the key of a message that it has skipped; zero for none.
 	unreadable engine.KeyID
 }
 
@@ -93,7 +93,7 @@ func (r *receive) choose(n int) {
 	retention := q.retention()
 	redrives := !r.params.NoRedrive || !q.fifo()
 	dead := deadLetters{from: q, most: maxMoved, maySkip: q.tx.skips()}
-	passed := newPassing(q)
+	skipped := newUnreadables(q)
 	reachedEnd := offer.walk(func(m *Message) verdict {
 		switch {
 		case retention.expired(m): // a dead letter that has arrived in this transaction
@@ -101,15 +101,15 @@ func (r *receive) choose(n int) {
 		case redrives && dead.is(m):
 			return dead.addOrSkip(m)
 		case offer.unreadable.has(m.DataKey):
-			return passed.add(m)
+			return skipped.add(m)
 		}
 		return r.take(m, n)
 	})
 	dead.move()
 	r.lacksDisk = r.lacksDisk || dead.lacksDisk
-	passed.park()
+	skipped.park()
 	r.sawAll = reachedEnd && !dead.mayHideOthers()
-	r.unreadable = passed.key(offer.unreadable)
+	r.unreadable = skipped.key(offer.unreadable)
 	if len(r.taken) > 0 || !dead.tooMany() {
 		return
 	}
@@ -143,17 +143,17 @@ func (r *receive) offersOthers() bool {
 	if len(offer.unreadable) == 0 || !offer.any() {
 		return offer.any()
 	}
-	passed := newPassing(r.q)
+	skipped := newUnreadables(r.q)
 	none := offer.walk(func(m *Message) verdict {
 		switch {
 		case offer.unreadable.has(m.DataKey):
-			return passed.add(m)
+			return skipped.add(m)
 		case slices.Contains(r.taken, m):
 			return goOn
 		}
 		return stop
 	})
-	passed.park()
+	skipped.park()
 	return !none
 }
 

@@ -288,7 +288,7 @@ func TestADamagedMessageIsReportedAndHoldsUpNoOther(t *testing.T) {
 		q := w.standard(row{n: 4})
 		q.message(1).Meta = []byte("damaged")
 		q.message(3).Damage = rules.ErrOrigin
-		equal(w, "damaged in a view", len(q.view(func(v rules.View) { v.Peek(engine.PeekParams{Limit: 4}) })), 2)
+		equal(w, "damaged in a view", len(q.view(func(v rules.View) { rules.Views{v}.Peek(engine.PeekParams{Limit: 4}) })), 2)
 		r := q.receive(4)
 		equal(w, "received", r.ids(), "2 4")
 		equal(w, "damaged", len(r.damaged) == 2 && r.damaged[0] == 1 && r.damaged[1] == 3, true)

@@ -3,6 +3,8 @@ package rules
 import (
 	"math"
 	"time"
+
+	"queues/engine/internal/codec"
 )
 
 // Never is later than every time, and higher than every id and sort key.
@@ -31,6 +33,9 @@ func (t Time) UTC() time.Time {
 	}
 	return time.UnixMilli(int64(t)).UTC()
 }
+
+// Minute returns the number of the minute that has t, as [codec.Minute] counts them.
+func (t Time) Minute() int64 { return int64(t) / codec.MinuteMS }
 
 func millis(d time.Duration) int64 {
 	if d <= 0 {

@@ -1,9 +1,6 @@
 package rules
 
-import (
-	"queues/engine"
-	"queues/engine/internal/codec"
-)
+import "queues/engine"
 
 // View is one queue in a snapshot of the database. It changes nothing. It derives from the
 // time what no transaction has promoted or expired yet. Use it inside [Run].
@@ -176,6 +173,3 @@ func (s *State) Stats(oldest []*Query) engine.QueueStats {
 	stats.Counts.Oldest = first.UTC()
 	return stats
 }
-
-// Minute returns the number of the minute that has t, as [codec.Minute] counts them.
-func (t Time) Minute() int64 { return int64(t) / codec.MinuteMS }
