@@ -142,7 +142,8 @@ func (w *writer) checkpointIfDue(ended bool) {
 	case pages >= walPages && !w.reserve.held:
 		// Disk space is short: reset the WAL now.
 		var busy bool
-		if busy, err = w.restartWAL(); busy {
+		busy, err = w.restartWAL()
+		if busy {
 			w.postponeCheckpoint()
 		}
 	case pages >= walPages && rest < walLittle, pages >= walRestart && rest < walPages, pages >= walLong:
@@ -232,7 +233,8 @@ func (w *writer) checkpointFailed(err error) {
 // waitForLock sets how long transactions wait for the lock.
 func (w *writer) waitForLock() error {
 	wait := lockWait
-	if w.hurries = w.store.hurried.Load(); w.hurries {
+	w.hurries = w.store.hurried.Load()
+	if w.hurries {
 		wait = lastLockWait
 	}
 	return w.conn.Exec(fmt.Sprintf("PRAGMA busy_timeout = %d", wait.Milliseconds()))

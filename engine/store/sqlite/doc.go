@@ -6,7 +6,7 @@
 //   - open.go, options.go, driver.go, clock.go, status.go: the store as a whole
 //   - writer.go, tx.go, commit.go, collect.go: transactions on the one connection that writes
 //   - session.go, read.go, queries.go, readers.go, write.go: the SQL
-//   - catalog.go, records.go, uploads.go, accounts.go, leases.go: all but messages
+//   - catalog.go, records.go, uploads.go, history.go, accounts.go, leases.go: all but messages
 //   - wal.go, checkpointer.go, fulldisk.go, failure.go, errors.go: the files and their failures
 //   - backup.go, restore_records.go, check.go: backups and checks
 //   - export.go, load.go, upgrade.go, snapshot.go, snapshot_file.go: all rows, out and in

@@ -7,7 +7,6 @@ import (
 	"queues/engine"
 	"queues/engine/store/internal/rules"
 	"queues/engine/store/sqlite/internal/datafile"
-	"queues/engine/store/sqlite/internal/sqlitedb"
 )
 
 // fail makes the store refuse everything from now on.
@@ -65,22 +64,4 @@ func (s *Store) noteDamage(err error) {
 		const message = "the data is damaged: " + datafile.AdviceDamaged
 		s.log.Error(message, slog.String("dir", s.o.Dir), slog.Any("error", err))
 	}
-}
-
-// lackRoom reports whether err means a full disk. If so, the store refuses new
-// data until the reserve is refilled.
-func (w *writer) lackRoom(err error) bool {
-	r := &w.reserve
-	if !sqlitedb.FullDisk(err) {
-		return false
-	}
-	r.retry = w.latest.Load() + reserveRetry
-	if !r.held {
-		return true
-	}
-	r.held = false
-	w.store.scarce.Store(true)
-	r.Free()
-	w.log.Error("the disk is full: nothing new is stored until there is room", slog.String("dir", w.store.o.Dir), slog.Any("error", err))
-	return true
 }

@@ -1,8 +1,11 @@
 package sqlite
 
 import (
+	"log/slog"
+
 	"queues/engine/store/internal/rules"
 	"queues/engine/store/sqlite/internal/datafile"
+	"queues/engine/store/sqlite/internal/sqlitedb"
 )
 
 const (
@@ -32,6 +35,24 @@ type reserve struct {
 func (w *writer) openReserve() {
 	w.reserve = reserve{Reserve: &w.store.file.Reserve, held: true}
 	w.lackRoom(w.reserve.Take())
+}
+
+// lackRoom reports whether err means a full disk. If so, the store refuses new
+// data until the reserve is refilled.
+func (w *writer) lackRoom(err error) bool {
+	r := &w.reserve
+	if !sqlitedb.FullDisk(err) {
+		return false
+	}
+	r.retry = w.latest.Load() + reserveRetry
+	if !r.held {
+		return true
+	}
+	r.held = false
+	w.store.scarce.Store(true)
+	r.Free()
+	w.log.Error("the disk is full: nothing new is stored until there is room", slog.String("dir", w.store.o.Dir), slog.Any("error", err))
+	return true
 }
 
 // maintainReserve refills the reserve after many writes, or if it is incomplete.

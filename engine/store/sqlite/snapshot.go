@@ -85,7 +85,7 @@ func (t *tx) save() (*Snapshot, error) {
 
 // Replace makes a snapshot the whole state, in one transaction. All its times move by its
 // age. Every queue gets a new epoch, so earlier references are as after a purge. The
-// caller must prompt the background work, and refresh what it has cached of records.
+// caller must wake the background work, and refresh what it has cached of records.
 func (s *Store) Replace(ctx context.Context, snap *Snapshot) error {
 	return s.Store.Replace(ctx, func() (catalog store.CatalogUpdate, err error) {
 		err = s.writer.update(true, func(t *tx) (err error) {

@@ -44,8 +44,8 @@ func (s *Snapshot) Encode(w io.Writer) error {
 }
 
 // DecodeSnapshot reads what Encode wrote, and trusts none of it. It restores the rows into
-// a scratch database and checks that as [Check] does. The caller judges each queue's name
-// and settings with accept, and must judge the records.
+// a scratch database and checks that as [Check] does. The caller checks each queue's name
+// and settings with accept, and must check the records.
 func DecodeSnapshot(ctx context.Context, r io.Reader, accept func(*engine.Queue) error) (*Snapshot, error) {
 	head, packed, err := readSnapshotFile(r)
 	if err != nil {

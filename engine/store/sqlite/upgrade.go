@@ -33,12 +33,8 @@ func copyLegacy(ctx context.Context, c datafile.LegacyCopy) (renewed int64, err 
 	return int64(source.Renewed), rowWriter{newSession(c.To)}.load(source)
 }
 
-// checkLegacy reads data as its upgrade would. It ignores data that needs none.
+// checkLegacy reads data as its upgrade would.
 func checkLegacy(ctx context.Context, c *sqlitedb.Conn) error {
-	version, err := c.Int("PRAGMA user_version")
-	if err != nil || version > legacy.LastVersion {
-		return err
-	}
 	source, err := legacy.Source(c, 0)
 	if err != nil {
 		return err

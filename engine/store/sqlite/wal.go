@@ -1,8 +1,6 @@
 package sqlite
 
-import (
-	"log/slog"
-)
+import "log/slog"
 
 const (
 	// walKept is the size to which a reset truncates the WAL. It is not zero,
@@ -120,7 +118,7 @@ func (w *writer) maintain() {
 // checkFilesIfDue checks that the files still exist.
 func (w *writer) checkFilesIfDue() {
 	w.unlooked += w.unmaintained
-	if w.fatal != nil || w.unlooked < walLook && w.latest.Load() < w.looked+lookEvery {
+	if w.unlooked < walLook && w.latest.Load() < w.looked+lookEvery {
 		return
 	}
 	w.unlooked = 0

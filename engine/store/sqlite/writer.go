@@ -74,7 +74,7 @@ func (w *writer) loadCounters() error {
 		return err
 	}
 	committed, err := w.sizes.load(w.conn)
-	w.latest.Store(max(w.latest.Load(), latest, committed))
+	w.latest.Store(max(latest, committed))
 	return err
 }
 

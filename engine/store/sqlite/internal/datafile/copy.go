@@ -90,11 +90,20 @@ func copyPages(from, to *sqlitedb.Conn, mayContinue func(size int64) error) (err
 	}
 }
 
+// FreeSpace returns the bytes that are free on the data's disk, or -1 if the system does
+// not say.
+func (f *File) FreeSpace() int64 {
+	if free, ok := system.FreeSpace(f.folder.o.Dir); ok {
+		return free
+	}
+	return -1
+}
+
 // HasRoom reports whether size bytes are free on the data's disk. It reports
 // true if the free space is unknown.
 func (f *File) HasRoom(size int64) bool {
-	free, ok := system.FreeSpace(f.folder.o.Dir)
-	return !ok || free >= size
+	free := f.FreeSpace()
+	return free < 0 || free >= size
 }
 
 // refusePartial refuses a copy that still has its temporary name. After a power
@@ -134,13 +143,4 @@ func filesIn(dir string) (paths []string) {
 		paths = append(paths, filepath.Join(dir, entry.Name()))
 	}
 	return paths
-}
-
-// FreeSpace returns the bytes that are free on the data's disk, or -1 if the system does
-// not say.
-func (f *File) FreeSpace() int64 {
-	if free, ok := system.FreeSpace(f.folder.o.Dir); ok {
-		return free
-	}
-	return -1
 }

@@ -90,20 +90,19 @@ func readWALPages(path string, page, from int64) (pages int64, inWAL map[int64]b
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
 	r := bufio.NewReaderSize(file, 1<<20)
-	order, head, err := readWALHeader(r)
-	if err != nil || head == nil || int64(binary.BigEndian.Uint32(head[8:])) != page {
-		return 0, nil, err
+	head, err := readWALHeader(r)
+	if err != nil || !head.valid || head.pageSize != page {
+		return 0, nil, endOfWAL(err)
 	}
-	salt := binary.BigEndian.Uint64(head[16:])
-	sum := binary.BigEndian.Uint64(head[24:])
+	sum := head.sum
 	inWAL = make(map[int64]bool)
 	var begun []int64
 	for frame := make([]byte, frameHeaderSize+page); ; {
 		if _, err := io.ReadFull(r, frame); err != nil {
 			return pages, inWAL, endOfWAL(err)
 		}
-		sum = walSum(order, walSum(order, sum, frame[:8]), frame[frameHeaderSize:])
-		if binary.BigEndian.Uint64(frame[8:]) != salt || binary.BigEndian.Uint64(frame[16:]) != sum {
+		sum = head.frameSum(sum, frame)
+		if binary.BigEndian.Uint64(frame[8:]) != head.salt || binary.BigEndian.Uint64(frame[16:]) != sum {
 			return pages, inWAL, nil
 		}
 		if n := int64(binary.BigEndian.Uint32(frame)); n > from {
@@ -117,21 +116,4 @@ func readWALPages(path string, page, from int64) (pages int64, inWAL map[int64]b
 			begun = begun[:0]
 		}
 	}
-}
-
-// readWALHeader returns the byte order of a WAL's checksums and its header, or
-// nil if the header is invalid.
-func readWALHeader(r io.Reader) (order binary.ByteOrder, head []byte, err error) {
-	head = make([]byte, walHeaderSize)
-	if _, err := io.ReadFull(r, head); err != nil {
-		return nil, nil, endOfWAL(err)
-	}
-	order = binary.LittleEndian
-	if binary.BigEndian.Uint32(head) == walMagic+1 {
-		order = binary.BigEndian
-	}
-	if binary.BigEndian.Uint32(head)&^1 != walMagic || walSum(order, 0, head[:24]) != binary.BigEndian.Uint64(head[24:]) {
-		return nil, nil, nil
-	}
-	return order, head, nil
 }

@@ -5,7 +5,6 @@ import (
 	"embed"
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 
 	"queues/engine"
@@ -72,10 +71,6 @@ func identify(c *sqlitedb.Conn) (version int64, err error) {
 // migrate upgrades the schema, or creates it in an empty file. It refuses a
 // file that is foreign or too new.
 func migrate(c *sqlitedb.Conn) error {
-	files, err := migrations()
-	if err != nil {
-		return err
-	}
 	version, err := identify(c)
 	if err != nil {
 		return err
@@ -87,7 +82,7 @@ func migrate(c *sqlitedb.Conn) error {
 		return fmt.Errorf("the data has schema %d, and was not upgraded", version)
 	}
 	for next := version + 1; next <= int64(SchemaVersion()); next++ {
-		if err := inTransaction(c, files[next-firstVersion], fmt.Sprintf("PRAGMA user_version = %d", next)); err != nil {
+		if err := inTransaction(c, migrations()[next-firstVersion], fmt.Sprintf("PRAGMA user_version = %d", next)); err != nil {
 			return err
 		}
 	}
@@ -105,9 +100,7 @@ func create(c *sqlitedb.Conn) error {
 		return err
 	}
 	var secret [32]byte
-	if _, err := rand.Read(secret[:]); err != nil {
-		return err
-	}
+	_, _ = rand.Read(secret[:]) // never fails
 	// Losing the empty store is harmless, but a half-created one is not.
 	if err := c.Exec("PRAGMA synchronous = FULL"); err != nil {
 		return err
@@ -121,11 +114,7 @@ func setLayout(c *sqlitedb.Conn) error {
 }
 
 func createTables(c *sqlitedb.Conn, secret [32]byte) error {
-	files, err := migrations()
-	if err != nil {
-		return err
-	}
-	return inTransaction(c, append(files,
+	return inTransaction(c, append(migrations(),
 		fmt.Sprintf("INSERT INTO meta VALUES ('secret', x'%x')", secret),
 		fmt.Sprintf("PRAGMA application_id = %d", applicationID),
 		fmt.Sprintf("PRAGMA user_version = %d", SchemaVersion()))...)
@@ -159,20 +148,12 @@ func inTransaction(c *sqlitedb.Conn, statements ...string) error {
 	return nil
 }
 
-// migrations returns the scripts in their order.
-func migrations() ([]string, error) {
-	names, err := fs.Glob(migrationFiles, "migrations/*.sql")
-	if err != nil {
-		return nil, err
+// migrations returns the scripts in their order. They are embedded, so no read fails.
+func migrations() (scripts []string) {
+	entries, _ := migrationFiles.ReadDir("migrations")
+	for _, entry := range entries {
+		text, _ := migrationFiles.ReadFile("migrations/" + entry.Name())
+		scripts = append(scripts, string(text))
 	}
-	slices.Sort(names)
-	var files []string
-	for _, name := range names {
-		text, err := migrationFiles.ReadFile(name)
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, string(text))
-	}
-	return files, nil
+	return scripts
 }

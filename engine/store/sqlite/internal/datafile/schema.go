@@ -65,15 +65,11 @@ func schemaOf(version int64) (map[string]string, error) {
 
 // OpenScratch opens an empty database in memory, with the schema of a version.
 func OpenScratch(version int64) (*sqlitedb.Conn, error) {
-	files, err := migrations()
-	if err != nil {
-		return nil, err
-	}
 	c, err := sqlitedb.OpenMemory()
 	if err != nil {
 		return nil, err
 	}
-	for _, file := range files[:version-firstVersion+1] {
+	for _, file := range migrations()[:version-firstVersion+1] {
 		if err := c.Exec(file); err != nil {
 			return nil, errors.Join(err, c.Close())
 		}

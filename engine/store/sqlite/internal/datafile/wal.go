@@ -20,6 +20,37 @@ const (
 	walMagic        = 0x377f0682
 )
 
+// walHeader is the beginning of a WAL.
+type walHeader struct {
+	// valid is false if its magic number or its checksum is wrong.
+	valid     bool
+	order     binary.ByteOrder
+	pageSize  int64
+	salt, sum uint64
+}
+
+func readWALHeader(r io.Reader) (walHeader, error) {
+	b := make([]byte, walHeaderSize)
+	if _, err := io.ReadFull(r, b); err != nil {
+		return walHeader{}, err
+	}
+	h := walHeader{
+		order: binary.LittleEndian, pageSize: int64(binary.BigEndian.Uint32(b[8:])),
+		salt: binary.BigEndian.Uint64(b[16:]), sum: binary.BigEndian.Uint64(b[24:]),
+	}
+	magic := binary.BigEndian.Uint32(b)
+	if magic == walMagic+1 {
+		h.order = binary.BigEndian
+	}
+	h.valid = magic&^1 == walMagic && walSum(h.order, 0, b[:24]) == h.sum
+	return h, nil
+}
+
+// frameSum returns the checksum that a frame must have after one with the checksum before.
+func (h walHeader) frameSum(before uint64, frame []byte) uint64 {
+	return walSum(h.order, walSum(h.order, before, frame[:8]), frame[frameHeaderSize:])
+}
+
 // rewriteWAL rewrites and syncs the WAL left by a crash, before any use. It may
 // exist only in the page cache: after a failed sync the kernel marks the pages
 // clean, and later syncs report no error. Appends to such a WAL would be lost

@@ -27,20 +27,16 @@ func checkWAL(path string) (err error) {
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
 	r := bufio.NewReaderSize(file, 1<<20)
-	head := make([]byte, walHeaderSize)
-	if _, err := io.ReadFull(r, head); err != nil {
+	head, err := readWALHeader(r)
+	if err != nil {
 		return endOfWAL(err)
 	}
-	order := binary.ByteOrder(binary.LittleEndian)
-	if binary.BigEndian.Uint32(head) == walMagic+1 {
-		order = binary.BigEndian
-	}
-	whole := binary.BigEndian.Uint32(head)&^1 == walMagic && walSum(order, 0, head[:24]) == binary.BigEndian.Uint64(head[24:])
-	headWhole := whole
-	salt := binary.BigEndian.Uint64(head[16:])
+	// intact is true until the first invalid frame.
+	intact := head.valid
+	salt := head.salt
 	// before is the previous frame's checksum; committed is true if that frame
 	// ended a transaction.
-	before := binary.BigEndian.Uint64(head[24:])
+	before := head.sum
 	committed := false
 	for frame := make([]byte, frameHeaderSize+PageSize); ; {
 		if _, err := io.ReadFull(r, frame); err != nil {
@@ -50,11 +46,12 @@ func checkWAL(path string) (err error) {
 		// Frames left from before a reset have another salt. If the header is damaged,
 		// compare each frame with the previous one.
 		same := binary.BigEndian.Uint64(frame[8:]) == salt
-		fits := same && walSum(order, walSum(order, before, frame[:8]), frame[frameHeaderSize:]) == sum
-		if whole = whole && fits; !whole && fits && committed {
+		fits := same && head.frameSum(before, frame) == sum
+		intact = intact && fits
+		if !intact && fits && committed {
 			return errWALDamaged
 		}
-		if !headWhole {
+		if !head.valid {
 			salt = binary.BigEndian.Uint64(frame[8:])
 			same = true
 		}

@@ -13,8 +13,7 @@ import (
 // Multi is a multi-row statement, prepared for several row counts. It buffers
 // rows until Flush.
 type Multi struct {
-	// sizes is in descending order and ends with 1.
-	sizes []int
+	// stmts has one for each of multiSizes.
 	stmts []*Stmt
 	// width is the number of parameters in a row. waiting holds the values of the
 	// current transaction's buffered rows, concatenated.
@@ -22,13 +21,13 @@ type Multi struct {
 	waiting []any
 }
 
-// multiSizes are the numbers of rows that statements are prepared for.
+// multiSizes are the numbers of rows that statements are prepared for. They descend to 1.
 var multiSizes = []int{32, 16, 8, 4, 2, 1}
 
 // PrepareMulti prepares a statement for each size: head, params once per row, and tail.
 func (c *Conn) PrepareMulti(name, head, params, tail string) *Multi {
-	m := &Multi{sizes: multiSizes, width: strings.Count(params, "?")}
-	for _, size := range m.sizes {
+	m := &Multi{width: strings.Count(params, "?")}
+	for _, size := range multiSizes {
 		rows := strings.TrimSuffix(strings.Repeat(params+", ", size), ", ")
 		m.stmts = append(m.stmts, c.Prepare(name, head+rows+tail))
 	}
@@ -44,7 +43,7 @@ func (m *Multi) Add(row []any) { m.waiting = append(m.waiting, row...) }
 func (m *Multi) Flush(run func(*Stmt) error) error {
 	defer m.Drop()
 	rows := m.waiting
-	for i, size := range m.sizes {
+	for i, size := range multiSizes {
 		for values := size * m.width; len(rows) >= values; rows = rows[values:] {
 			s := m.stmts[i]
 			s.Bind(rows[:values])
@@ -110,7 +109,7 @@ func (s *Stmt) Compile() error {
 //
 // It always uses the driver's Query, which binds and steps in one cgo call.
 // Exec makes one call per argument.
-func (s *Stmt) Run(each func(Row) error, args ...any) (err error) {
+func (s *Stmt) Run(each func(Row) error, args ...any) error {
 	s.Bind(args)
 	return s.Step(each)
 }
