@@ -34,7 +34,7 @@ type Copy struct {
 
 // Read implements [io.Reader]. It fails when the store needs the disk space.
 func (c *Copy) Read(p []byte) (int, error) {
-	if c.store.scarce.Load() {
+	if c.store.diskFull.Load() {
 		return 0, errBackupRoom(0)
 	}
 	return c.file.Read(p)
@@ -54,12 +54,12 @@ func (s *Store) Backup(ctx context.Context) (*Copy, error) {
 		return nil, err
 	}
 	defer s.Leave()
-	if !s.copying.CompareAndSwap(false, true) {
+	if !s.backingUp.CompareAndSwap(false, true) {
 		return nil, &engine.Error{Code: engine.Overloaded, Text: "a backup is being made: wait for it and try again"}
 	}
 	c, err := s.backup(ctx)
 	if err != nil {
-		s.copying.Store(false)
+		s.backingUp.Store(false)
 		return nil, s.translateBackup(err)
 	}
 	return c, nil
@@ -83,7 +83,7 @@ func (s *Store) backup(ctx context.Context) (*Copy, error) {
 		return nil, errors.Join(err, file.Close())
 	}
 	return &Copy{store: s, file: file, Size: info.Size(), close: sync.OnceValue(func() error {
-		defer s.copying.Store(false)
+		defer s.backingUp.Store(false)
 		return file.Close()
 	})}, nil
 }
@@ -95,8 +95,8 @@ func (s *Store) copyFile(ctx context.Context) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.viewing.Store(true)
-	defer s.viewing.Store(false)
+	s.backupHoldsWAL.Store(true)
+	defer s.backupHoldsWAL.Store(false)
 	file, err := s.file.Copy(from, func(size int64) error { return s.mayContinue(ctx, size) })
 	err = errors.Join(err, s.catchUpWAL(from), from.Close())
 	if err != nil && file != nil {
@@ -111,7 +111,7 @@ func (s *Store) mayContinue(ctx context.Context, size int64) error {
 		return err // the context has ended, or the store closes
 	}
 	s.Leave()
-	if s.scarce.Load() || !s.file.HasRoom(backupSpare) {
+	if s.diskFull.Load() || !s.file.HasRoom(backupSpare) {
 		return errBackupRoom(0)
 	}
 	if s.file.WALSize() > size+backupWAL {
@@ -127,7 +127,7 @@ func (s *Store) roomForBackup() error {
 		return err
 	}
 	need := info.Size() + s.file.WALSize() + backupSpare
-	if s.scarce.Load() || !s.file.HasRoom(need) {
+	if s.diskFull.Load() || !s.file.HasRoom(need) {
 		return errBackupRoom(need)
 	}
 	return nil

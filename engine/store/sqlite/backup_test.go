@@ -172,7 +172,7 @@ func TestBackupEnds(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f.scarce.Store(true)
+		f.diskFull.Store(true)
 		_, err = c.Read(make([]byte, 1))
 		wantCode(t, "reading on", err, engine.Unavailable)
 		if err := c.Close(); err != nil {
@@ -182,7 +182,7 @@ func TestBackupEnds(t *testing.T) {
 		wantCode(t, "a backup", err, engine.Unavailable)
 		f.noLeftovers()
 		f.ack(q, f.receive(q, 1)...)
-		f.scarce.Store(false)
+		f.diskFull.Store(false)
 		f.backup()
 	})
 	t.Run("Closed", func(t *testing.T) {

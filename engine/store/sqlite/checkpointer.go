@@ -173,9 +173,9 @@ func (w *writer) checkpointRest(before int64) error {
 	return err
 }
 
-// postponeCheckpoint postpones checkpoints for walLook transactions or walPages pages.
+// postponeCheckpoint postpones checkpoints for walCheckEvery transactions or walPages pages.
 func (w *writer) postponeCheckpoint() {
-	w.postponedTo = w.transactions + walLook
+	w.postponedTo = w.transactions + walCheckEvery
 	w.postponedPages = 0
 }
 
@@ -225,7 +225,7 @@ func (w *writer) checkpointFailed(err error) {
 		w.fail(err)
 		return
 	}
-	w.lackRoom(err)
+	w.noteFullDisk(err)
 	w.postponeCheckpoint()
 	w.log.Warn("a WAL checkpoint failed", slog.Any("error", err))
 }

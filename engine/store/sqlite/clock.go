@@ -11,13 +11,13 @@ const (
 	// aheadWarning is how far the stored time may be ahead of the clock without a
 	// warning.
 	aheadWarning = 5 * time.Minute
-	// behindDoubt is how far it may lag before the clock is suspect.
-	behindDoubt = time.Hour
+	// maxBehind is how far it may lag before the clock is suspect.
+	maxBehind = time.Hour
 )
 
-// holder is a clock that accepts a lower bound. It runs on from there while the
+// holdableClock is a clock that accepts a lower bound. It runs on from there while the
 // system clock is behind. Any other clock seems to stand still.
-type holder interface{ Hold(at time.Time) }
+type holdableClock interface{ Hold(at time.Time) }
 
 var (
 	readGrace = newStatement("grace.read", `SELECT CAST(value AS INTEGER) FROM meta WHERE key = 'grace'`)
@@ -41,10 +41,10 @@ func (w *writer) startClock() (err error) {
 	case behind < -aheadWarning:
 		w.log.Warn("the clock is behind the last time stored; deadlines count from the stored time until it has caught up",
 			slog.Time("stored", stored), slog.Time("clock", now))
-	case behind > behindDoubt && o.ExpiryGrace > 0:
+	case behind > maxBehind && o.ExpiryGrace > 0:
 		w.graceUntil = int64(rules.TimeOf(now).Add(o.ExpiryGrace))
 	}
-	if h, ok := o.Clock.(holder); ok {
+	if h, ok := o.Clock.(holdableClock); ok {
 		h.Hold(stored)
 	}
 	return nil

@@ -28,7 +28,7 @@ func (d driver) View(ctx context.Context, p store.Purpose, fn func(store.Reader)
 		return err
 	}
 	d.s.noteFailure(err)
-	if severityOf(err) == sqlitedb.Culpable {
+	if severityOf(err) == sqlitedb.CallAtFault {
 		return internal(err)
 	}
 	return unavailable(err)

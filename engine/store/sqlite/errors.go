@@ -42,7 +42,7 @@ func isRefusal(err error) bool {
 // severityOf blames a call for every failure that is not the database's, such as a panic.
 func severityOf(err error) sqlitedb.Severity {
 	if !errors.As(err, new(*storageError)) {
-		return sqlitedb.Culpable
+		return sqlitedb.CallAtFault
 	}
 	return sqlitedb.SeverityOf(err)
 }

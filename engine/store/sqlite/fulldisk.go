@@ -22,24 +22,24 @@ type reserve struct {
 	*datafile.Reserve
 	// held is true while the reserve is complete.
 	held bool
-	// grown is roughly how many pages were written since the last look.
+	// grown is roughly how many pages were written since the last refill or measurement.
 	grown int
 	// retry is the time of the next refill attempt.
 	retry int64
-	// spent is true from a WAL reset on a full disk until the next commit.
-	spent bool
+	// walWasReset is true from a WAL reset on a full disk until the next commit.
+	walWasReset bool
 }
 
 // openReserve takes the reserve. When there is no room for it, only removals
 // work until there is.
 func (w *writer) openReserve() {
 	w.reserve = reserve{Reserve: &w.store.file.Reserve, held: true}
-	w.lackRoom(w.reserve.Take())
+	w.noteFullDisk(w.reserve.Take())
 }
 
-// lackRoom reports whether err means a full disk. If so, the store refuses new
+// noteFullDisk reports whether err means a full disk. If so, the store refuses new
 // data until the reserve is refilled.
-func (w *writer) lackRoom(err error) bool {
+func (w *writer) noteFullDisk(err error) bool {
 	r := &w.reserve
 	if !sqlitedb.FullDisk(err) {
 		return false
@@ -49,7 +49,7 @@ func (w *writer) lackRoom(err error) bool {
 		return true
 	}
 	r.held = false
-	w.store.scarce.Store(true)
+	w.store.diskFull.Store(true)
 	r.Free()
 	w.log.Error("the disk is full: nothing new is stored until there is room", slog.String("dir", w.store.o.Dir), slog.Any("error", err))
 	return true
@@ -63,14 +63,14 @@ func (w *writer) maintainReserve() {
 	}
 	r.grown = 0
 	if !r.held && w.latest.Load() < r.retry {
-		r.Look()
+		r.UpdateLeft()
 		return
 	}
 	err := r.Fill(!r.held)
-	w.lackRoom(err)
+	w.noteFullDisk(err)
 	if err == nil && !r.held {
 		r.held = true
-		w.store.scarce.Store(false)
+		w.store.diskFull.Store(false)
 		w.log.Info("the disk has room again")
 	}
 }
@@ -78,10 +78,10 @@ func (w *writer) maintainReserve() {
 // makeRoom resets the WAL if err means a full disk, and reports whether to
 // retry the transaction. It does so at most once between commits.
 func (w *writer) makeRoom(err error) bool {
-	if !w.lackRoom(err) || w.reserve.spent {
+	if !w.noteFullDisk(err) || w.reserve.walWasReset {
 		return false
 	}
-	w.reserve.spent = true
+	w.reserve.walWasReset = true
 	w.awaitRound()
 	if w.fatal == nil {
 		_, _ = w.restartWAL() // the retry shows whether it helped

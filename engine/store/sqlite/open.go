@@ -45,9 +45,8 @@ type Store struct {
 	// failed is set after a fatal error, damaged after corruption was found, and lost
 	// while a file is missing.
 	failed, damaged, lost atomic.Pointer[error]
-	// copying is true while a backup is made or read, viewing while it holds the
-	// WAL, scarce while the disk is full.
-	copying, viewing, scarce atomic.Bool
+	// backingUp is true while a backup is made or read.
+	backingUp, backupHoldsWAL, diskFull atomic.Bool
 	// hurried is true while the process stops.
 	hurried atomic.Bool
 }
@@ -100,7 +99,7 @@ func (s *Store) openData(ctx context.Context, folder *datafile.Folder) (err erro
 	}()
 	catalog, err := reader{session: newSession(s.file.Conn)}.Catalog(0)
 	if errors.Is(err, errQueueRow) {
-		return datafile.NotWhole(s.file.Path(), err)
+		return datafile.Incomplete(s.file.Path(), err)
 	}
 	if err != nil {
 		return err

@@ -122,12 +122,12 @@ func TestSeverity(t *testing.T) {
 	}{
 		"Fsync":      {sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrFsync}, sqlitedb.Fatal},
 		"DirFsync":   {sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrDirFsync}, sqlitedb.Fatal},
-		"Write":      {sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrWrite}, sqlitedb.Passing},
-		"Full":       {sqlite3.Error{Code: sqlite3.ErrFull}, sqlitedb.Passing},
-		"SHM":        {sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrSHMSize}, sqlitedb.Doubtful},
-		"TooBig":     {sqlite3.Error{Code: sqlite3.ErrTooBig}, sqlitedb.Culpable},
-		"Constraint": {&storageError{point: "x", err: sqlite3.Error{Code: sqlite3.ErrConstraint}}, sqlitedb.Culpable},
-		"Other":      {errors.New("other"), sqlitedb.Passing},
+		"Write":      {sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrWrite}, sqlitedb.Transient},
+		"Full":       {sqlite3.Error{Code: sqlite3.ErrFull}, sqlitedb.Transient},
+		"SHM":        {sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrSHMSize}, sqlitedb.OutcomeUnknown},
+		"TooBig":     {sqlite3.Error{Code: sqlite3.ErrTooBig}, sqlitedb.CallAtFault},
+		"Constraint": {&storageError{point: "x", err: sqlite3.Error{Code: sqlite3.ErrConstraint}}, sqlitedb.CallAtFault},
+		"Other":      {errors.New("other"), sqlitedb.Transient},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -22,12 +22,12 @@ func TestFilesGone(t *testing.T) {
 	for name, file := range map[string]string{"Data": DataName, "WAL": DataName + "-wal", "Lock": LockName} {
 		for how, notice := range map[string]func(f *fixture, q *engine.Queue){
 			"Writing": func(f *fixture, q *engine.Queue) {
-				for range walLook {
+				for range walCheckEvery {
 					f.receive(q, 0)
 				}
 			},
 			"Waiting": func(f *fixture, q *engine.Queue) {
-				f.clock.advance(lookEvery * time.Millisecond)
+				f.clock.advance(fileCheckPauseMS * time.Millisecond)
 				f.receive(q, 0)
 			},
 			"Readiness": func(f *fixture, _ *engine.Queue) {

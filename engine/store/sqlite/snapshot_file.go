@@ -59,7 +59,7 @@ func DecodeSnapshot(ctx context.Context, r io.Reader, accept func(*engine.Queue)
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(prove(ctx, scratch, rows, accept), scratch.Close()); err != nil {
+	if err := errors.Join(tryRestore(ctx, scratch, rows, accept), scratch.Close()); err != nil {
 		return nil, err
 	}
 	return newSnapshot(rows, head.Records), nil
@@ -87,8 +87,8 @@ func readSnapshotFile(r io.Reader) (head snapshotHead, packed []byte, err error)
 	return head, packed, nil
 }
 
-// prove restores rows into an empty database, and checks it. It never commits.
-func prove(ctx context.Context, scratch *sqlitedb.Conn, rows *snapshot.Rows, accept func(*engine.Queue) error) error {
+// tryRestore restores rows into an empty database, and checks it. It never commits.
+func tryRestore(ctx context.Context, scratch *sqlitedb.Conn, rows *snapshot.Rows, accept func(*engine.Queue) error) error {
 	s := newSession(scratch)
 	s.before = func(string) error { return ctx.Err() }
 	if err := s.exec(beginTx); err != nil {

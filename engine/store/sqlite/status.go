@@ -16,7 +16,7 @@ func (s *Store) Status() engine.StoreStatus {
 	}
 	if err := cmp.Or(s.failed.Load(), s.damaged.Load(), s.lost.Load()); err != nil {
 		status.Err = *err
-	} else if s.scarce.Load() {
+	} else if s.diskFull.Load() {
 		status.Err = engine.ErrDiskFull
 	}
 	return status

@@ -9,10 +9,10 @@ const (
 	// walWanted is the size at which the writer forces a WAL reset. SQLite does it
 	// when a commit meets no reader, which under steady reading may take long.
 	walWanted = 64 << 20
-	// walLook is the number of transactions between checks of the WAL's size.
-	walLook = 64
-	// walRest is the number of transactions to wait after a failed reset.
-	walRest = 4096
+	// walCheckEvery is the number of transactions between checks of the WAL's size.
+	walCheckEvery = 64
+	// walResetPause is the number of transactions to wait after a failed reset.
+	walResetPause = 4096
 )
 
 // Hurry announces a shutdown. Later transactions wait only briefly for a lock
@@ -24,9 +24,9 @@ func (s *Store) Hurry() { s.hurried.Store(true) }
 const (
 	maintainAfter = 8
 	maintainGrown = 256
-	// lookEvery is the interval, in milliseconds, between checks that the files
-	// exist. walLook transactions also trigger a check.
-	lookEvery = 1000
+	// fileCheckPauseMS is the interval, in milliseconds, between checks that the files
+	// exist. walCheckEvery transactions also trigger a check.
+	fileCheckPauseMS = 1000
 )
 
 // walState is what the writer knows of its WAL and files between transactions.
@@ -36,13 +36,13 @@ type walState struct {
 	unmaintained, grown int
 	// maintenanceOwed is true while maintenance that was due is left to the maintainer.
 	maintenanceOwed bool
-	// transactions counts them all. At lookAt the WAL's size is checked next. Checkpoints are
+	// transactions counts them all. At nextWALCheck the WAL's size is checked next. Checkpoints are
 	// postponed until postponedTo, or until postponedPages, those added meanwhile, reach walPages.
-	transactions, lookAt, postponedTo, postponedPages int
-	// looked is the time of the last check that the files exist. unlooked counts the
+	transactions, nextWALCheck, postponedTo, postponedPages int
+	// filesCheckedAt is the time of the last check that the files exist. sinceFileCheck counts the
 	// transactions since.
-	looked   int64
-	unlooked int
+	filesCheckedAt int64
+	sinceFileCheck int
 	// shrunk is true while the file may still hold vacuumed pages. mustTruncate requests the
 	// checkpoint that truncates it.
 	shrunk, mustTruncate bool
@@ -54,15 +54,15 @@ func (w *writer) noteCommit(pages int) {
 	w.unmaintained++
 	w.grown += pages
 	w.reserve.grown += pages
-	w.reserve.spent = false
+	w.reserve.walWasReset = false
 }
 
 // maintenanceDue reports whether file maintenance is due.
 func (w *writer) maintenanceDue() bool {
-	walGrew := w.grown >= maintainGrown && !w.store.viewing.Load() // a backup keeps the WAL
-	reserveNeedsLook := !w.reserve.held || w.reserve.grown >= maintainGrown
-	filesNeedLook := w.latest.Load() >= w.looked+lookEvery
-	return w.unmaintained >= maintainAfter || walGrew || reserveNeedsLook || filesNeedLook || w.checkpointer.ended()
+	walGrew := w.grown >= maintainGrown && !w.store.backupHoldsWAL.Load()
+	reserveIsDue := !w.reserve.held || w.reserve.grown >= maintainGrown
+	fileCheckIsDue := w.latest.Load() >= w.filesCheckedAt+fileCheckPauseMS
+	return w.unmaintained >= maintainAfter || walGrew || reserveIsDue || fileCheckIsDue || w.checkpointer.ended()
 }
 
 // maintainer is the goroutine that maintains the files when no transaction's goroutine can.
@@ -117,19 +117,19 @@ func (w *writer) maintain() {
 
 // checkFilesIfDue checks that the files still exist.
 func (w *writer) checkFilesIfDue() {
-	w.unlooked += w.unmaintained
-	if w.unlooked < walLook && w.latest.Load() < w.looked+lookEvery {
+	w.sinceFileCheck += w.unmaintained
+	if w.sinceFileCheck < walCheckEvery && w.latest.Load() < w.filesCheckedAt+fileCheckPauseMS {
 		return
 	}
-	w.unlooked = 0
-	w.looked = w.latest.Load()
+	w.sinceFileCheck = 0
+	w.filesCheckedAt = w.latest.Load()
 	_ = w.store.checkFiles() // it logs the error
 }
 
 // maintainWAL keeps the WAL bounded.
 func (w *writer) maintainWAL() {
 	ended := w.collectRound()
-	if w.fatal != nil || w.store.viewing.Load() {
+	if w.fatal != nil || w.store.backupHoldsWAL.Load() {
 		return // a backup holds the WAL and checkpoints it afterwards
 	}
 	w.postponedPages += w.grown
@@ -138,17 +138,17 @@ func (w *writer) maintainWAL() {
 	}
 	w.grown = 0
 	w.transactions += w.unmaintained
-	if w.transactions < w.lookAt || w.fatal != nil || w.checkpointer.running {
+	if w.transactions < w.nextWALCheck || w.fatal != nil || w.checkpointer.running {
 		return
 	}
-	w.lookAt = w.transactions + walLook
+	w.nextWALCheck = w.transactions + walCheckEvery
 	size := w.store.file.WALSize()
 	if size < walWanted {
 		return
 	}
 	busy, err := w.restartWAL()
 	if err != nil || busy {
-		w.lookAt += walRest
+		w.nextWALCheck += walResetPause
 		w.log.Warn("the WAL could not be reset; another program may be reading it",
 			slog.Int64("bytes", size), slog.Any("error", err))
 	}
@@ -161,7 +161,7 @@ func (w *writer) truncateFreed() {
 		return
 	}
 	w.mustTruncate = false
-	if w.store.viewing.Load() {
+	if w.store.backupHoldsWAL.Load() {
 		w.shrunk = true // the next sweep asks again
 		return
 	}

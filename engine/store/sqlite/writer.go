@@ -189,13 +189,13 @@ func (w *writer) classify(failure error) (again bool, err error) {
 	case severity == sqlitedb.Fatal:
 		w.fail(failure)
 		return false, outcomeUnknown("the disk failed to make a write durable", failure)
-	case severity == sqlitedb.Doubtful:
+	case severity == sqlitedb.OutcomeUnknown:
 		w.makeRoom(failure) // the index of a long WAL needs more space
 		w.log.Error("a transaction failed and may still be on disk", slog.Any("error", failure))
 		return false, outcomeUnknown("the store failed while it was writing", failure)
 	case w.fatal != nil:
 		return false, unavailable(failure)
-	case severity == sqlitedb.Culpable:
+	case severity == sqlitedb.CallAtFault:
 		w.log.Error("a request cannot be done", slog.Any("error", failure))
 		return false, internal(failure)
 	}

@@ -123,7 +123,7 @@ func (f *Folder) examineData(c *sqlitedb.Conn, path string, size, walSize int64)
 	// At any size, check the rows that the store loads into memory.
 	err = errors.Join(checkSchema(c, version), checkMeta(c), checkCounters(c), f.o.Rules.ToStart(context.Background(), c))
 	if err != nil {
-		return NotWhole(path, err)
+		return Incomplete(path, err)
 	}
 	return nil
 }

@@ -28,8 +28,8 @@ func corrupt(text string, err error) *engine.Error {
 	return &engine.Error{Code: engine.DataCorrupt, Text: text, Advice: AdviceDamaged, Err: err}
 }
 
-// NotWhole returns the error for a data file that lacks required data.
-func NotWhole(path string, err error) error {
+// Incomplete returns the error for a data file that lacks required data.
+func Incomplete(path string, err error) error {
 	return corrupt("the data in "+path+" is incomplete", err)
 }
 

@@ -64,16 +64,16 @@ func (f *Folder) Open(ctx context.Context) (*File, error) {
 		f.removeLeftovers,    // their space may be needed
 		f.examine,            // the store is intact or empty
 
-		file.loosen,     // before anything is written without a sync
-		file.rewriteWAL, // before any append or checkpoint
+		file.clearSyncedMark, // before anything is written without a sync
+		file.rewriteWAL,      // before any append or checkpoint
 		upgrade,
 		file.create,  // for its owner's eyes only
 		file.takeWAL, // before SQLite makes another
 
 		file.connect,
 		file.migrate,
-		file.tighten, // only now is the file known to be ours
-		file.renew,   // after migrate, which knows its schema
+		file.restrictModes, // only now is the file known to be ours
+		file.renew,         // after migrate, which knows its schema
 		file.configure,
 		file.readMeta,
 		file.resetWAL, // before appending to a WAL that may have holes
@@ -88,8 +88,8 @@ func (f *Folder) Open(ctx context.Context) (*File, error) {
 	return file, nil
 }
 
-// loosen clears syncedMark unless every transaction will be synced.
-func (f *File) loosen() error {
+// clearSyncedMark clears syncedMark unless every transaction will be synced.
+func (f *File) clearSyncedMark() error {
 	if f.synced {
 		return nil
 	}
@@ -123,8 +123,8 @@ func (f *File) connect() (err error) {
 
 func (f *File) migrate() error { return migrate(f.Conn) }
 
-// tighten makes the files private to their owner.
-func (f *File) tighten() error {
+// restrictModes makes the files private to their owner.
+func (f *File) restrictModes() error {
 	for _, file := range []string{f.path, f.path + "-wal", f.path + "-shm"} {
 		info, err := os.Stat(file)
 		if errors.Is(err, fs.ErrNotExist) || err == nil && system.Mode(info).Perm()&0o077 == 0 {
@@ -199,7 +199,7 @@ func (f *File) Discard() {
 // Close closes the file and releases the folder. All other connections must be
 // closed: closing the last one checkpoints the WAL.
 func (f *File) Close() error {
-	if !f.Reserve.apart {
+	if !f.Reserve.separate {
 		keepWAL(f.Path())
 	}
 	return errors.Join(f.folder.noteClosed(), f.Conn.Close(), f.data.Close(), f.folder.release())

@@ -31,10 +31,10 @@ type Reserve struct {
 	pages, free *sqlitedb.Stmt
 	// left is the data's remaining space at the last measurement.
 	left int64
-	// apart is true if files cannot have blocks beyond their ends. The reserve is
+	// separate is true if files cannot have blocks beyond their ends. The reserve is
 	// then a separate file, emptied when the disk is full. Another program may take
 	// that space first.
-	apart bool
+	separate bool
 }
 
 func newReserve(f *File) Reserve {
@@ -49,7 +49,7 @@ func newReserve(f *File) Reserve {
 func (r *Reserve) Take() error {
 	err := r.fill(false)
 	if errors.Is(err, errors.ErrUnsupported) {
-		r.apart = true
+		r.separate = true
 		r.left = dataRoom
 		// On other systems every "queues dev" would begin with a warning that nobody can act on.
 		if r.file.folder.o.Synced || runtime.GOOS == "linux" {
@@ -70,7 +70,7 @@ func (r *Reserve) Take() error {
 // Fill tops up the reserve. Unless all is set, it does so only if little is
 // left.
 func (r *Reserve) Fill(all bool) error {
-	if r.apart && !all {
+	if r.separate && !all {
 		return nil
 	}
 	return r.fill(all)
@@ -81,8 +81,8 @@ func (r *Reserve) fill(all bool) error {
 		return err
 	}
 	switch {
-	case r.apart:
-		return fillFile(r.apartPath(), dataRoom)
+	case r.separate:
+		return fillFile(r.separatePath(), dataRoom)
 	case !sqlitedb.TruncateLess():
 		return errors.ErrUnsupported
 	}
@@ -92,9 +92,9 @@ func (r *Reserve) fill(all bool) error {
 // Left returns the data's remaining space at the last measurement.
 func (r *Reserve) Left() int64 { return r.left }
 
-// Look updates Left.
-func (r *Reserve) Look() {
-	if !r.apart {
+// UpdateLeft measures the remaining space again.
+func (r *Reserve) UpdateLeft() {
+	if !r.separate {
 		_, _ = r.measure()
 	}
 }
@@ -102,13 +102,13 @@ func (r *Reserve) Look() {
 // Free empties a separate reserve file. Space inside the store's own files is
 // already available to them.
 func (r *Reserve) Free() {
-	if r.apart {
-		_ = os.Truncate(r.apartPath(), 0)
+	if r.separate {
+		_ = os.Truncate(r.separatePath(), 0)
 	}
 }
 
-// apartPath returns the path of the separate reserve file.
-func (r *Reserve) apartPath() string { return filepath.Join(r.file.folder.o.Dir, reserveName) }
+// separatePath returns the path of the separate reserve file.
+func (r *Reserve) separatePath() string { return filepath.Join(r.file.folder.o.Dir, reserveName) }
 
 // measure updates r.left and returns the size of the data without free pages.
 func (r *Reserve) measure() (end int64, err error) {

@@ -17,7 +17,7 @@ func TestSeparateReserveSparesTheWAL(t *testing.T) {
 	}
 	var f *File
 	o.Fault = func(point string) error {
-		if point == "reserve" && !f.Reserve.apart {
+		if point == "reserve" && !f.Reserve.separate {
 			return errors.ErrUnsupported
 		}
 		return nil

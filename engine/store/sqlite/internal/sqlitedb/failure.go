@@ -12,12 +12,12 @@ import (
 type Severity uint8
 
 const (
-	// Passing means that the transaction is undone and the next one may succeed.
-	Passing Severity = iota
-	// Culpable means that one request of the transaction is at fault, not the database.
-	Culpable
-	// Doubtful means that the transaction may be on disk although it failed.
-	Doubtful
+	// Transient means that the transaction is undone and the next one may succeed.
+	Transient Severity = iota
+	// CallAtFault means that one request of the transaction is at fault, not the database.
+	CallAtFault
+	// OutcomeUnknown means that the transaction may be on disk although it failed.
+	OutcomeUnknown
 	// Fatal means that the state on disk is unknown.
 	Fatal
 )
@@ -29,21 +29,21 @@ func SeverityOf(err error) Severity {
 	}
 	e, ok := errors.AsType[sqlite3.Error](err)
 	if !ok {
-		return Passing
+		return Transient
 	}
 	switch e.ExtendedCode {
 	case sqlite3.ErrIoErrFsync, sqlite3.ErrIoErrDirFsync:
 		return Fatal
 	case sqlite3.ErrIoErrSHMMap, sqlite3.ErrIoErrSHMSize, sqlite3.ErrIoErrSHMLock, sqlite3.ErrIoErrSHMOpen:
-		return Doubtful
+		return OutcomeUnknown
 	}
 	switch e.Code {
 	case sqlite3.ErrTooBig, sqlite3.ErrConstraint, sqlite3.ErrMismatch, sqlite3.ErrRange, sqlite3.ErrMisuse:
-		return Culpable
+		return CallAtFault
 	case sqlite3.ErrNomem:
-		return Doubtful
+		return OutcomeUnknown
 	}
-	return Passing
+	return Transient
 }
 
 // FullDisk reports whether err means that the disk or the quota is full.
