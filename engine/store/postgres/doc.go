@@ -4,13 +4,13 @@
 // Where things are:
 //
 //   - open.go, options.go, driver.go: the public API, and the driver behind it
-//   - reader.go, transaction.go: round trips, locks and the commit
-//   - read.go, write.go, arrays.go: the SQL of messages
-//   - catalog.go, spread.go, records.go, moves.go, chunks.go, account.go: the SQL of all else
+//   - reader.go, transaction.go, locks.go: round trips, locks and the commit
+//   - read.go, write.go, arrays.go, partitions.go: the SQL of messages
+//   - catalog.go, spread.go, records.go, moves.go, chunks.go, history.go, account.go: the SQL of all else
 //   - sweep.go, garbage.go, overdue.go: finding background work, and deleting old rows
 //   - intake.go, arrival.go: messages that applications send in SQL
-//   - node.go, heartbeat.go, notifier.go, notification.go, listen.go, changes.go, watch.go: the other nodes
+//   - node.go, heartbeat.go, notifier.go, notification.go, listen.go, changes.go, watch.go, demand.go: the other nodes
 //   - dial.go, pool.go, conn.go, errors.go: connections, and what a failure means
-//   - health.go, watchdog.go, vacuum.go, clock.go, meta.go, upgrade.go: watching the database
+//   - health.go, watchdog.go, vacuum.go, reserve.go, clock.go, meta.go, upgrade.go: watching the database
 //   - check.go, import.go, import_rows.go: "queues check" and "queues postgres move"
 package postgres

@@ -66,7 +66,8 @@ func (h *heartbeat) run(ctx context.Context) {
 // nextPause slows the heartbeat in a test whose time runs much faster than the database's,
 // unless receives wait for other nodes. Days then pass in a few heartbeats.
 func (h *heartbeat) nextPause(pause, passed time.Duration) time.Duration {
-	if h.driver.o.Clock == nil || h.away || passed > pause/2 || len(h.peers) > 0 && len(h.waiting()) > 0 {
+	runsFast := h.driver.o.Clock != nil && !h.away && passed <= pause/2
+	if !runsFast || len(h.peers) > 0 && len(h.waiting()) > 0 {
 		return heartbeatPause
 	}
 	return min(4*pause, 30*24*time.Hour)
@@ -78,7 +79,8 @@ func (h *heartbeat) once(ctx context.Context) {
 	if err == nil && h.away {
 		h.takeOver()
 	}
-	if h.away = err != nil; !h.away {
+	h.away = err != nil
+	if !h.away {
 		err = h.catchUp(ctx)
 	}
 	err = errors.Join(err, h.reportDemand(ctx))
@@ -106,20 +108,20 @@ func (h *heartbeat) checkIn(ctx context.Context, c *conn) error {
 	h.notifier.setHeard(heard, mark)
 	h.meet(ids, names, versions)
 	listens := h.listens.Load()
-	if greet := h.away || listens != h.listened || elapsed(h.renewed, h.now, nodeLife.Milliseconds()); greet ||
-		elapsed(h.renewed, h.now, renewPause.Milliseconds()) {
-		if err := h.renew(ctx, c, listens, greet); err != nil {
-			return err
-		}
-		h.renewed = h.now
-		h.listened = listens
-		if greet {
-			h.driver.changes.suspect.Store(true) // the others may not have sent notifications until now
-		}
-		// While the row was expired, a migration may have locked this version out.
-		return h.driver.follow(ctx, c)
+	greet := h.away || listens != h.listened || elapsed(h.renewed, h.now, nodeLife.Milliseconds())
+	if !greet && !elapsed(h.renewed, h.now, renewPause.Milliseconds()) {
+		return nil
 	}
-	return nil
+	if err := h.renew(ctx, c, listens, greet); err != nil {
+		return err
+	}
+	h.renewed = h.now
+	h.listened = listens
+	if greet {
+		h.driver.changes.suspect.Store(true) // the others may not have sent notifications until now
+	}
+	// While the row was expired, a migration may have locked this version out.
+	return h.driver.follow(ctx, c)
 }
 
 // meet records the other live nodes.
@@ -197,13 +199,15 @@ func (h *heartbeat) wakeWaiting(ctx context.Context) error {
 	wake := map[rules.Number]engine.QueueID{}
 	tokens := map[rules.Number]int64{}
 	for _, id := range h.waiting() {
-		if e, err := h.driver.store.Entry(ctx, id); err == nil {
+		e, err := h.driver.store.Entry(ctx, id)
+		switch {
+		case err == nil:
 			for _, number := range e.Numbers() {
 				wake[number] = id
 			}
-		} else if engine.ErrorCode(err) == engine.QueueNotFound {
+		case engine.HasCode(err, engine.QueueNotFound):
 			reports = append(reports, engine.Report{Queue: id, Deleted: true, Remote: true})
-		} else {
+		default:
 			return err
 		}
 	}

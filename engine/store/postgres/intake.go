@@ -163,7 +163,9 @@ func (in *intake) step(ctx context.Context) (arrivals, error) {
 	}
 	defer in.driver.store.Leave()
 	// An occasional full scan finds rows that a tool has copied in.
-	if now := in.driver.now(); elapsed(in.started, now, oldRowsFullLook) || len(in.skipped) > 0 && elapsed(in.started, now, codec.MinuteMS) {
+	now := in.driver.now()
+	retriesSkipped := len(in.skipped) > 0 && elapsed(in.started, now, codec.MinuteMS)
+	if retriesSkipped || elapsed(in.started, now, oldRowsFullLook) {
 		in.rewind(in.at.life)
 		in.started = now
 	}
@@ -192,7 +194,8 @@ func (in *intake) look(ctx context.Context) (a arrivals, err error) {
 		return c.QueryRow(ctx, findArrivalsSQL, in.at.number, in.at.snapshot, intakeRows, in.skipped, last).
 			Scan(&a.next.number, &a.next.snapshot, &a.next.life, &a.numbers, &a.queues, &a.sizes, &a.free)
 	})
-	a.next.number, a.more = min(a.next.number, last), a.next.number > last
+	a.more = a.next.number > last
+	a.next.number = min(a.next.number, last)
 	in.cautious = err != nil || a.more
 	if err != nil {
 		return arrivals{}, err
@@ -227,7 +230,8 @@ func (in *intake) take(ctx context.Context, a arrivals) error {
 		return err
 	}
 	for _, queue := range queues {
-		if err := in.driver.takeArrivals(ctx, []rules.Number{queue}, a.numbers); store.IsDamage(ctx, err) {
+		err := in.driver.takeArrivals(ctx, []rules.Number{queue}, a.numbers)
+		if store.IsDamage(ctx, err) {
 			in.skipped = append(in.skipped, int64(queue))
 			in.driver.log.Error("a queue rejects its messages sent in SQL; they are kept", slog.Int64("queue_number", int64(queue)), slog.Any("error", err))
 		} else if err != nil {

@@ -90,9 +90,11 @@ func (l *listener) listen(ctx context.Context) error {
 	if err := l.tell(ctx, notification{}); err != nil {
 		return err
 	}
-	if heard, err := l.next(ctx, echoWait); err != nil {
+	heard, err := l.next(ctx, echoWait)
+	if err != nil {
 		return err
-	} else if !heard {
+	}
+	if !heard {
 		return errNoDelivery
 	}
 	if l.undelivered > 0 {

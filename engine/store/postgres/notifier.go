@@ -50,9 +50,7 @@ func (nf *notifier) add(about subjects, reports []engine.Report) {
 		old := nf.reports[r.Queue]
 		r.Ready += old.Ready
 		r.Deleted = r.Deleted || old.Deleted
-		if r.Due.IsZero() || !old.Due.IsZero() && old.Due.Before(r.Due) {
-			r.Due = old.Due
-		}
+		r.Due = engine.Earliest(r.Due, old.Due)
 		nf.reports[r.Queue] = pendingReport{r, nf.added}
 	}
 	if nf.heard {

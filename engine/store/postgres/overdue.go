@@ -37,7 +37,9 @@ func (o overdue) wake(d *driver, databaseTime int64, written bool) {
 	if d.o.Wakeups == nil {
 		return
 	}
-	if min(o.sweep, o.upload) < o.now-overdueAfter || o.garbage < databaseTime-overdueAfter || elapsed(d.sweeps.oldRows.ended.Load(), o.now, fullLook) {
+	sweepIsLate := min(o.sweep, o.upload) < o.now-overdueAfter
+	garbageIsLate := o.garbage < databaseTime-overdueAfter
+	if sweepIsLate || garbageIsLate || elapsed(d.sweeps.oldRows.ended.Load(), o.now, fullLook) {
 		d.o.Wakeups.Wake(engine.Sweeping)
 	}
 	if o.task < o.now-overdueAfter {
