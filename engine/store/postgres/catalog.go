@@ -89,7 +89,7 @@ func (d *driver) refreshRegistry(ctx context.Context, c *conn) error {
 }
 
 // CatalogChanged implements [store.Cluster].
-func (d *driver) CatalogChanged() { d.tellEngine(engine.QueueChanges) }
+func (d *driver) CatalogChanged() { d.notifyEngine(engine.QueueChanges) }
 
 // LockCatalog implements [store.Tx]. It takes a number too, since most changes need one.
 func (t *transaction) LockCatalog() error {

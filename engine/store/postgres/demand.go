@@ -17,12 +17,12 @@ const (
 	maxNotificationDemands = 400
 )
 
-// reportDemand tells the other nodes what this one uses of the rates that are nearly spent.
+// reportDemand sends the other nodes what this one uses of the rates that are near their limits.
 // Mostly there are none, and it sends nothing.
 func (h *heartbeat) reportDemand(ctx context.Context) error {
 	d := h.driver
 	report := d.o.RateShares.Report(len(h.peers)+1, d.storeClock().Now())
-	if len(report) == 0 || len(h.peers) == 0 || h.away {
+	if len(report) == 0 || len(h.peers) == 0 || h.unreachable {
 		return nil
 	}
 	return d.with(ctx, func(ctx context.Context, c *conn) error {
@@ -34,8 +34,8 @@ func (h *heartbeat) reportDemand(ctx context.Context) error {
 	})
 }
 
-// hearDemand ignores a payload that is not another node's report.
-func (n *node) hearDemand(payload string) {
+// handleDemand ignores a payload that is not another node's report.
+func (n *node) handleDemand(payload string) {
 	d := n.driver
 	from, report, ok := decodeDemand(d.Secret(), payload)
 	if ok && from != n.id {

@@ -42,7 +42,7 @@ type driver struct {
 	watchdog  watchdog
 	condition condition
 	reserve   reserve
-	history   history
+	timeline  timeline
 	// oldestAdmitted is the oldest version of nodes that the schema was last known to admit.
 	oldestAdmitted atomic.Int64
 
@@ -156,7 +156,7 @@ func (d *driver) limitedBy(semaphore chan struct{}) connector {
 // Now implements [store.Driver].
 func (d *driver) Now() store.Moment {
 	now := max(d.now(), d.clock.opened) // a test's clock may be set back
-	return store.Moment{Now: rules.Time(now), MayExpire: d.mayExpire(), Renewed: rules.Time(d.history.renewed.Load())}
+	return store.Moment{Now: rules.Time(now), MayExpire: d.mayExpire(), Renewed: rules.Time(d.timeline.renewed.Load())}
 }
 
 // Secret returns the 32 random bytes made with the schema.

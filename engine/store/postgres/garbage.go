@@ -78,9 +78,9 @@ func (d *driver) collectGarbage(ctx context.Context, c *conn, now int64) (found 
 
 // Durations for the deletion of old rows, in milliseconds.
 const (
-	oldRowsPause    = codec.MinuteMS
-	oldRowsFullLook = 60 * codec.MinuteMS
-	keptGroups      = 5 * codec.MinuteMS
+	oldRowsPause      = codec.MinuteMS
+	slowFullScanPause = 60 * codec.MinuteMS
+	keptGroups        = 5 * codec.MinuteMS
 	// keptCleared is far longer than the intake needs to drop what a purge has covered.
 	keptCleared = 14 * 24 * 60 * codec.MinuteMS
 )
@@ -137,7 +137,7 @@ func (l *oldRows) collect(ctx context.Context, c *conn, now int64) (more bool, e
 	}
 	defer l.busy.Store(false)
 	// Start over now and then to find rows that were skipped while locked.
-	if l.started == 0 || elapsed(l.started, now, oldRowsFullLook) {
+	if l.started == 0 || elapsed(l.started, now, slowFullScanPause) {
 		l.started = now
 		for i, kind := range oldRowsAt(0) {
 			l.from[i] = kind.kept

@@ -31,11 +31,11 @@ const (
 
 // condition is the database's health as this node has observed it.
 type condition struct {
-	// failed is permanent. trouble lasts until a health check succeeds.
-	failed, trouble atomic.Pointer[error]
-	full, measured  atomic.Pointer[time.Time]
-	checking        atomic.Bool
-	bytes           atomic.Int64
+	// failed is permanent. outage lasts until a health check succeeds.
+	failed, outage atomic.Pointer[error]
+	full, measured atomic.Pointer[time.Time]
+	checking       atomic.Bool
+	bytes          atomic.Int64
 	// denied is true from a "permission denied" until the role has all its rights.
 	denied atomic.Bool
 	holder lastHolder
@@ -52,7 +52,7 @@ func (d *driver) note(err error) {
 	case err == nil:
 		d.watchdog.answers.Add(1)
 		// Reads succeed even while no commit reaches the standby.
-		if c.trouble.Load() != nil && c.checking.CompareAndSwap(false, true) {
+		if c.outage.Load() != nil && c.checking.CompareAndSwap(false, true) {
 			d.pool.background(func(ctx context.Context) {
 				defer c.checking.Store(false)
 				_ = d.store.Health(ctx) // it notes what it finds
@@ -67,7 +67,7 @@ func (d *driver) note(err error) {
 		if sqlState(err) == stateNoRight {
 			c.denied.Store(true)
 		}
-		if c.trouble.Swap(new(err)) == nil {
+		if c.outage.Swap(new(err)) == nil {
 			d.log.Error("the database is not available", slog.Any("error", err))
 		}
 	}
@@ -117,7 +117,7 @@ func (d *driver) Health(ctx context.Context) error {
 		confirm(&b)
 		return c.commit(ctx, &b)
 	})
-	if err == nil && d.condition.trouble.Swap(nil) != nil {
+	if err == nil && d.condition.outage.Swap(nil) != nil {
 		d.log.Info("the database is available again")
 	}
 	if err == nil && d.diskFull(fullDiskMemory) {
@@ -147,7 +147,7 @@ func (d *driver) status() engine.StoreStatus {
 	status.VacuumBlocker = d.node.vacuumBlockers.current.Load()
 	status.LockHolder = c.holder.current()
 	status.Workers = d.store.ActiveWorkers()
-	if err := cmp.Or(c.failed.Load(), c.trouble.Load()); err != nil {
+	if err := cmp.Or(c.failed.Load(), c.outage.Load()); err != nil {
 		status.Err = *err
 	} else if d.diskFull(fullDiskMemory) {
 		status.Err = engine.ErrDiskFull

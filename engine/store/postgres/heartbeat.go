@@ -38,7 +38,8 @@ type heartbeat struct {
 	tokens map[rules.Number]int64
 	// stamps holds the last seen stamp of each record kind.
 	stamps map[string]int64
-	away   bool
+	// unreachable is true if the last heartbeat has failed.
+	unreachable bool
 }
 
 // run repeats the heartbeat until the context ends.
@@ -66,7 +67,7 @@ func (h *heartbeat) run(ctx context.Context) {
 // nextPause slows the heartbeat in a test whose time runs much faster than the database's,
 // unless receives wait for other nodes. Days then pass in a few heartbeats.
 func (h *heartbeat) nextPause(pause, passed time.Duration) time.Duration {
-	runsFast := h.driver.o.Clock != nil && !h.away && passed <= pause/2
+	runsFast := h.driver.o.Clock != nil && !h.unreachable && passed <= pause/2
 	if !runsFast || len(h.peers) > 0 && len(h.waiting()) > 0 {
 		return heartbeatPause
 	}
@@ -76,11 +77,11 @@ func (h *heartbeat) nextPause(pause, passed time.Duration) time.Duration {
 func (h *heartbeat) once(ctx context.Context) {
 	err := h.driver.with(ctx, h.checkIn)
 	h.driver.maintainReserve(h.snapshot != h.caughtUp)
-	if err == nil && h.away {
+	if err == nil && h.unreachable {
 		h.takeOver()
 	}
-	h.away = err != nil
-	if !h.away {
+	h.unreachable = err != nil
+	if !h.unreachable {
 		err = h.catchUp(ctx)
 	}
 	err = errors.Join(err, h.reportDemand(ctx))
@@ -94,38 +95,38 @@ func (h *heartbeat) checkIn(ctx context.Context, c *conn) error {
 	var (
 		ids             []int64
 		names, versions []string
-		heard           bool
+		peerListens     bool
 	)
 	mark := h.notifier.mark()
 	work := h.driver.newOverdue()
 	err := c.QueryRow(ctx, heartbeatSQL, h.id, work.now, work.sweepsFrom, work.garbageFrom, work.uploadsFrom).
-		Scan(&h.now, &h.snapshot, &ids, &names, &versions, &heard, &work.sweep, &work.garbage, &work.task, &work.upload, &work.arrivals)
+		Scan(&h.now, &h.snapshot, &ids, &names, &versions, &peerListens, &work.sweep, &work.garbage, &work.task, &work.upload, &work.arrivals)
 	if err != nil {
 		return err
 	}
 	h.driver.sawTime(h.now)
 	work.wake(h.driver, h.now, h.snapshot != h.caughtUp)
-	h.notifier.setHeard(heard, mark)
-	h.meet(ids, names, versions)
+	h.notifier.setPeerListens(peerListens, mark)
+	h.notePeers(ids, names, versions)
 	listens := h.listens.Load()
-	greet := h.away || listens != h.listened || elapsed(h.renewed, h.now, nodeLife.Milliseconds())
-	if !greet && !elapsed(h.renewed, h.now, renewPause.Milliseconds()) {
+	announce := h.unreachable || listens != h.listened || elapsed(h.renewed, h.now, nodeLife.Milliseconds())
+	if !announce && !elapsed(h.renewed, h.now, renewPause.Milliseconds()) {
 		return nil
 	}
-	if err := h.renew(ctx, c, listens, greet); err != nil {
+	if err := h.renew(ctx, c, listens, announce); err != nil {
 		return err
 	}
 	h.renewed = h.now
 	h.listened = listens
-	if greet {
+	if announce {
 		h.driver.changes.suspect.Store(true) // the others may not have sent notifications until now
 	}
 	// While the row was expired, a migration may have locked this version out.
 	return h.driver.follow(ctx, c)
 }
 
-// meet records the other live nodes.
-func (h *heartbeat) meet(ids []int64, names, versions []string) {
+// notePeers records the other live nodes.
+func (h *heartbeat) notePeers(ids []int64, names, versions []string) {
 	peers := map[int64]string{}
 	living := members{len(ids) + 1, map[string]int{h.driver.o.Version: 1}}
 	for i, id := range ids {
@@ -179,10 +180,10 @@ func (h *heartbeat) catchUp(ctx context.Context) error {
 		}
 		h.caughtUp = h.snapshot
 	}
-	if err := d.changes.runIfWanted(ctx); err != nil || !elapsed(h.vacuumBlockers.looked, h.now, blockerPause) {
+	if err := d.changes.runIfWanted(ctx); err != nil || !elapsed(h.vacuumBlockers.checked, h.now, blockerPause) {
 		return err
 	}
-	return d.with(ctx, func(ctx context.Context, c *conn) error { return h.vacuumBlockers.look(ctx, c, h.now, d.log) })
+	return d.with(ctx, func(ctx context.Context, c *conn) error { return h.vacuumBlockers.check(ctx, c, h.now, d.log) })
 }
 
 func (h *heartbeat) waiting() []engine.QueueID {

@@ -17,10 +17,10 @@ import (
 const arrivalPayload = "arrival"
 
 // Commits that closely follow a notification send none of their own. So the
-// intake scans again after firstEcho, doubling the delay up to lastEcho.
+// intake scans again after firstRescan, doubling the delay up to lastRescan.
 const (
-	firstEcho = 10 * time.Millisecond
-	lastEcho  = 320 * time.Millisecond
+	firstRescan = 10 * time.Millisecond
+	lastRescan  = 320 * time.Millisecond
 )
 
 // The bounds of one step.
@@ -76,9 +76,9 @@ type intake struct {
 	driver *driver
 	// notified signals that an application has committed a message.
 	notified signal
-	// glance requests a single scan, without follow-up scans.
-	glance signal
-	stop   func()
+	// scanOnce requests a single scan, without follow-up scans.
+	scanOnce signal
+	stop     func()
 
 	// The rest belongs to the goroutine.
 	at bookmark
@@ -90,7 +90,7 @@ type intake struct {
 }
 
 func newIntake(d *driver) *intake {
-	in := &intake{driver: d, notified: make(signal, 1), glance: make(signal, 1), stop: func() {}}
+	in := &intake{driver: d, notified: make(signal, 1), scanOnce: make(signal, 1), stop: func() {}}
 	in.rewind("")
 	return in
 }
@@ -109,17 +109,17 @@ func (in *intake) start() {
 }
 
 func (in *intake) run(ctx context.Context) {
-	var echo <-chan time.Time
-	pause := 2 * lastEcho
+	var rescan <-chan time.Time
+	pause := 2 * lastRescan
 	failing := false
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-in.notified:
-			pause = firstEcho
-		case <-in.glance:
-		case <-echo:
+			pause = firstRescan
+		case <-in.scanOnce:
+		case <-rescan:
 			pause *= 2
 		}
 		found, err := in.drain(ctx)
@@ -127,12 +127,12 @@ func (in *intake) run(ctx context.Context) {
 			in.driver.log.Warn("messages sent in SQL cannot be moved into their queues now; they are kept", slog.Any("error", err))
 		}
 		failing = err != nil
-		echo = nil
+		rescan = nil
 		if found {
-			pause = firstEcho
+			pause = firstRescan
 		}
-		if !failing && pause <= lastEcho {
-			echo = after(pause)
+		if !failing && pause <= lastRescan {
+			rescan = after(pause)
 		}
 	}
 }
@@ -165,11 +165,11 @@ func (in *intake) step(ctx context.Context) (arrivals, error) {
 	// An occasional full scan finds rows that a tool has copied in.
 	now := in.driver.now()
 	retriesSkipped := len(in.skipped) > 0 && elapsed(in.started, now, codec.MinuteMS)
-	if retriesSkipped || elapsed(in.started, now, oldRowsFullLook) {
+	if retriesSkipped || elapsed(in.started, now, slowFullScanPause) {
 		in.rewind(in.at.life)
 		in.started = now
 	}
-	a, err := in.look(ctx)
+	a, err := in.scan(ctx)
 	switch {
 	case err != nil:
 	case a.next.life != in.at.life && in.at.number > 0:
@@ -185,7 +185,7 @@ func (in *intake) step(ctx context.Context) (arrivals, error) {
 	return a, err
 }
 
-func (in *intake) look(ctx context.Context) (a arrivals, err error) {
+func (in *intake) scan(ctx context.Context) (a arrivals, err error) {
 	last := int64(rules.Never)
 	if in.cautious {
 		last = in.at.number + cautiousSpan

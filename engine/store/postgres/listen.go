@@ -76,7 +76,7 @@ func (l *listener) run(ctx context.Context) {
 			}
 			pause = min(quietWait<<min(l.undelivered-1, 10), longestRelisten)
 		}
-		rest(ctx, pause)
+		sleep(ctx, pause)
 		if ctx.Err() != nil {
 			return
 		}
@@ -87,14 +87,14 @@ func (l *listener) run(ctx context.Context) {
 
 // listen first proves that the connection delivers, by a notification over another one.
 func (l *listener) listen(ctx context.Context) error {
-	if err := l.tell(ctx, notification{}); err != nil {
+	if err := l.notify(ctx, notification{}); err != nil {
 		return err
 	}
-	heard, err := l.next(ctx, echoWait)
+	received, err := l.next(ctx, echoWait)
 	if err != nil {
 		return err
 	}
-	if !heard {
+	if !received {
 		return errNoDelivery
 	}
 	if l.undelivered > 0 {
@@ -113,13 +113,13 @@ func (l *listener) listen(ctx context.Context) error {
 }
 
 // next takes one notification. If none comes in time it tests the connection.
-func (l *listener) next(ctx context.Context, wait time.Duration) (heard bool, err error) {
+func (l *listener) next(ctx context.Context, wait time.Duration) (received bool, err error) {
 	waiting, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	n, err := l.conn.WaitForNotification(waiting)
 	switch {
 	case n != nil:
-		l.hear(n.Payload)
+		l.handle(n.Payload)
 		return true, nil
 	case waiting.Err() != nil:
 		return false, l.exec(ctx, "-- listening")
@@ -134,14 +134,14 @@ func (l *listener) exec(ctx context.Context, sql string) error {
 	return err
 }
 
-func (l *listener) hear(payload string) {
+func (l *listener) handle(payload string) {
 	if payload == arrivalPayload {
 		l.driver.intake.notified.raise()
 		return
 	}
 	b, ok := decodeNotification(l.driver.Secret(), payload)
 	if !ok {
-		l.hearDemand(payload)
+		l.handleDemand(payload)
 		return
 	}
 	if b.from == l.id {
@@ -154,7 +154,7 @@ func (l *listener) hear(payload string) {
 		l.driver.changes.suspect.Store(true)
 	}
 	if b.about&aboutLeases != 0 {
-		l.driver.tellEngine(engine.FreeLeases)
+		l.driver.notifyEngine(engine.FreeLeases)
 	}
 	if b.about&(aboutQueues|aboutNodes|aboutRecords) != 0 || l.driver.changes.wanted() {
 		l.hurry.raise()

@@ -42,14 +42,14 @@ func (d *driver) readMeta(ctx context.Context, c *conn) (m meta, err error) {
 	return m, err
 }
 
-// history is the furthest database state that a node has seen.
+// timeline is the furthest database state that a node has seen.
 //
 // A database that was set back in time would reuse ids, and an old receipt
 // handle would name another message. So it is marked as renewed, and each queue
 // renews itself when it is next used. Nobody can tell a failover that lost
 // commits from one that did not, so every recovery counts. That does no harm:
 // the handle of a message's last receive stays valid.
-type history struct {
+type timeline struct {
 	renewed, transactions atomic.Int64
 }
 
@@ -64,7 +64,7 @@ func (d *driver) attach(ctx context.Context, c *conn) error {
 	}
 	copy(d.secret[:], m.secret)
 	d.lockBase.Store(m.schemaOID << 32)
-	d.history.renewed.Store(m.renewed)
+	d.timeline.renewed.Store(m.renewed)
 	d.clock.learn(m, 0)
 	return d.refreshRegistry(ctx, c)
 }
@@ -86,8 +86,8 @@ func (d *driver) join(ctx context.Context) (*conn, error) {
 // agrees with the other nodes on the time.
 func (d *driver) follow(ctx context.Context, c *conn) error {
 	asked := d.now()
-	renewed := d.history.renewed.Load()
-	transactions := d.history.transactions.Load()
+	renewed := d.timeline.renewed.Load()
+	transactions := d.timeline.transactions.Load()
 	m, err := d.readMeta(ctx, c)
 	switch {
 	case err != nil:
@@ -110,15 +110,15 @@ func (d *driver) follow(ctx context.Context, c *conn) error {
 			return err
 		}
 	}
-	d.history.transactions.Store(m.transactions)
+	d.timeline.transactions.Store(m.transactions)
 	if m.renewed == renewed {
 		return nil
 	}
 	if err := d.refreshRegistry(ctx, c); err != nil {
 		return err
 	}
-	if d.history.renewed.CompareAndSwap(renewed, m.renewed) {
-		d.pool.cut(c) // they may lead to the former primary
+	if d.timeline.renewed.CompareAndSwap(renewed, m.renewed) {
+		d.pool.closeSockets(c) // they may lead to the former primary
 		d.log.Warn("the database has recovered, failed over or been restored; new sequence numbers leap ahead, so that none is used twice")
 	}
 	return nil
@@ -128,7 +128,7 @@ func (d *driver) follow(ctx context.Context, c *conn) error {
 func (d *driver) renew(ctx context.Context, c *conn, mark int64) error {
 	var b pgx.Batch
 	b.Queue(lockCatalogSQL, d.lockKey(0))
-	b.Queue(renewSQL, mark, max(d.now(), d.history.renewed.Load()+1))
+	b.Queue(renewSQL, mark, max(d.now(), d.timeline.renewed.Load()+1))
 	return c.commit(ctx, &b)
 }
 
@@ -162,6 +162,6 @@ func Renew(ctx context.Context, o Options) error {
 		if err := d.attach(ctx, c); err != nil {
 			return err
 		}
-		return d.renew(ctx, c, d.history.renewed.Load())
+		return d.renew(ctx, c, d.timeline.renewed.Load())
 	})
 }

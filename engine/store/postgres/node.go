@@ -18,8 +18,8 @@ import (
 
 const (
 	// A node's row need not be durable, and must not wait for a standby that is away.
-	hastySQL     = `select set_config('synchronous_commit', 'off', true)`
-	renewNodeSQL = `insert into node (id, name, version, schema, listens, expires) values ($1, $2, $3, $4, $5, clock_timestamp() + $6)
+	asyncCommitSQL = `select set_config('synchronous_commit', 'off', true)`
+	renewNodeSQL   = `insert into node (id, name, version, schema, listens, expires) values ($1, $2, $3, $4, $5, clock_timestamp() + $6)
 		on conflict (id) do update set listens = excluded.listens, expires = excluded.expires`
 	leaveSQL           = `delete from node where id = $1`
 	deleteDeadNodesSQL = `delete from node where id = any(array(
@@ -103,7 +103,7 @@ func (d *driver) stopNode() {
 	err := d.with(ctx, func(_ context.Context, c *conn) error {
 		var b pgx.Batch
 		b.Queue(leaveSQL, n.id)
-		n.notify(&b, last)
+		n.queueNotification(&b, last)
 		return c.SendBatch(ctx, &b).Close()
 	})
 	if err != nil {
@@ -111,16 +111,16 @@ func (d *driver) stopNode() {
 	}
 }
 
-// renew writes the node's row. With greet the others read the node table at once.
-func (n *node) renew(ctx context.Context, c *conn, listens, greet bool) error {
+// renew writes the node's row. With announce the others read the node table at once.
+func (n *node) renew(ctx context.Context, c *conn, listens, announce bool) error {
 	host, _ := os.Hostname() // the name is only for people
 	var b pgx.Batch
 	b.Queue(renewNodeSQL, n.id, fmt.Sprintf("%s, process %d", host, os.Getpid()), n.driver.o.Version, schema.Version, listens, nodeLife)
-	if greet {
+	if announce {
 		b.Queue(deleteDeadNodesSQL)
-		n.notify(&b, notification{about: aboutNodes})
+		n.queueNotification(&b, notification{about: aboutNodes})
 	} else {
-		b.Queue(hastySQL)
+		b.Queue(asyncCommitSQL)
 	}
 	return c.SendBatch(ctx, &b).Close()
 }
@@ -140,8 +140,8 @@ func after(d time.Duration) <-chan time.Time {
 	return time.After(d) //nolint:forbidigo // nodes hear of each other in real time
 }
 
-// rest waits until the time is over or the context ends.
-func rest(ctx context.Context, d time.Duration) {
+// sleep waits until the time is over or the context ends.
+func sleep(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
 	case <-after(d):

@@ -35,7 +35,7 @@ func FuzzNotification(f *testing.F) {
 func TestReportsAreMergedAndFitTheirPayloads(t *testing.T) {
 	t.Parallel()
 	nf := &newNode(&driver{}).notifier
-	nf.setHeard(true, 0)
+	nf.setPeerListens(true, 0)
 	want := map[engine.QueueID]engine.Report{}
 	got := map[engine.QueueID]engine.Report{}
 	for i := range 1000 {
@@ -66,8 +66,8 @@ func TestLoneNodeKeepsReportsForOneThatIsJoining(t *testing.T) {
 	mark := nf.mark()
 	late := []engine.Report{{Queue: engine.QueueID{2}, Ready: 1}}
 	nf.add(aboutCommits, late)
-	nf.setHeard(false, mark)
-	nf.setHeard(true, nf.mark())
+	nf.setPeerListens(false, mark)
+	nf.setPeerListens(true, nf.mark())
 	if b := nf.take(); b.about != aboutCommits || !cmp.Equal(b.reports, late) {
 		t.Errorf("got %+v, want what came after the last look at the node table", b)
 	}

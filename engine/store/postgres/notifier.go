@@ -14,13 +14,13 @@ import (
 
 // notifySQL waits for neither disk nor standby: a NOTIFY holds a lock of the whole server
 // until it has committed.
-const notifySQL = hastySQL + `, pg_notify($1, $2)`
+const notifySQL = asyncCommitSQL + `, pg_notify($1, $2)`
 
 // notifyPause is the least time between two notifications of a node.
 const notifyPause = 10 * time.Millisecond
 
 // notifier holds the changes not yet announced to other nodes. A lone node keeps it
-// until its next heartbeat, since another may have joined that it has not heard of
+// until its next heartbeat, since another may have joined that it does not know
 // yet.
 type notifier struct {
 	mu      sync.Mutex
@@ -28,9 +28,9 @@ type notifier struct {
 	reports map[engine.QueueID]pendingReport
 	// added counts the calls of add.
 	added uint64
-	// heard is true while another node listens. ready then holds a token if there is something to send.
-	heard bool
-	ready signal
+	// peerListens is true while another node listens. ready then holds a token if there is something to send.
+	peerListens bool
+	ready       signal
 }
 
 type pendingReport struct {
@@ -53,7 +53,7 @@ func (nf *notifier) add(about subjects, reports []engine.Report) {
 		r.Due = engine.Earliest(r.Due, old.Due)
 		nf.reports[r.Queue] = pendingReport{r, nf.added}
 	}
-	if nf.heard {
+	if nf.peerListens {
 		nf.ready.raise()
 	}
 }
@@ -65,13 +65,13 @@ func (nf *notifier) mark() uint64 {
 	return nf.added
 }
 
-// setHeard records whether another node listens. If none does, it drops the
+// setPeerListens records whether another node listens. If none does, it drops the
 // changes up to mark.
-func (nf *notifier) setHeard(heard bool, mark uint64) {
+func (nf *notifier) setPeerListens(peerListens bool, mark uint64) {
 	nf.mu.Lock()
 	defer nf.mu.Unlock()
-	nf.heard = heard
-	if heard {
+	nf.peerListens = peerListens
+	if peerListens {
 		nf.ready.raise()
 		return
 	}
@@ -85,7 +85,7 @@ func (nf *notifier) setHeard(heard bool, mark uint64) {
 func (nf *notifier) take() (b notification) {
 	nf.mu.Lock()
 	defer nf.mu.Unlock()
-	if !nf.heard {
+	if !nf.peerListens {
 		return b
 	}
 	b.about = nf.about
@@ -114,25 +114,25 @@ func (n *node) publish(ctx context.Context) {
 			continue
 		}
 		pause := notifyPause
-		if err := n.tell(ctx, b); err != nil {
+		if err := n.notify(ctx, b); err != nil {
 			n.driver.log.Debug("cannot notify the other nodes of commits", slog.Any("error", err))
 			n.notifier.add(b.about, b.reports)
 			pause = heartbeatPause
 		}
-		rest(ctx, pause)
+		sleep(ctx, pause)
 	}
 }
 
-// tell sends a notification in a transaction of its own.
-func (n *node) tell(ctx context.Context, what notification) error {
+// notify sends a notification in a transaction of its own.
+func (n *node) notify(ctx context.Context, what notification) error {
 	return n.driver.with(ctx, func(ctx context.Context, c *conn) error {
 		var b pgx.Batch
-		n.notify(&b, what)
+		n.queueNotification(&b, what)
 		return c.SendBatch(ctx, &b).Close()
 	})
 }
 
-func (n *node) notify(b *pgx.Batch, what notification) {
+func (n *node) queueNotification(b *pgx.Batch, what notification) {
 	what.from = n.id
 	b.Queue(notifySQL, n.channel(), what.encode(n.driver.Secret()))
 }

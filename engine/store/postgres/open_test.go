@@ -208,7 +208,7 @@ func TestOpenWithTLSAndPassword(t *testing.T) {
 
 	p.check(server.Exec(t.Context(), "alter user app password 'new'"))
 	p.until("the node says that its login is refused", func() bool {
-		p.driver.pool.cut(nil)
+		p.driver.pool.closeSockets(nil)
 		return strings.Contains(fmt.Sprint(p.Health(t.Context())), "refuses this node's login")
 	})
 	p.check(os.WriteFile(passwords, []byte("*:*:*:app:new"), 0o600))

@@ -32,14 +32,14 @@ func (o overdue) wake(d *driver, databaseTime int64, written bool) {
 	d.sweeps.garbage.found(o.garbageFrom, o.garbage, databaseTime)
 	d.sweeps.uploads.found(o.uploadsFrom, o.upload, o.now)
 	if o.arrivals && written {
-		d.intake.glance.raise()
+		d.intake.scanOnce.raise()
 	}
 	if d.o.Wakeups == nil {
 		return
 	}
 	sweepIsLate := min(o.sweep, o.upload) < o.now-overdueAfter
 	garbageIsLate := o.garbage < databaseTime-overdueAfter
-	if sweepIsLate || garbageIsLate || elapsed(d.sweeps.oldRows.ended.Load(), o.now, fullLook) {
+	if sweepIsLate || garbageIsLate || elapsed(d.sweeps.oldRows.ended.Load(), o.now, fullScanPause) {
 		d.o.Wakeups.Wake(engine.Sweeping)
 	}
 	if o.task < o.now-overdueAfter {

@@ -276,7 +276,7 @@ func TestFailoverTakesARaiseBack(t *testing.T) {
 	}
 	p.check(p.driver.with(t.Context(), p.driver.follow)) // as the next heartbeat would
 	failOver()
-	p.until("the node has noticed", func() bool { return p.driver.history.renewed.Load() != 0 })
+	p.until("the node has noticed", func() bool { return p.driver.timeline.renewed.Load() != 0 })
 	p.awaitReady()
 
 	for _, partitions := range []int{1, 4} {

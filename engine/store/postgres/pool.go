@@ -68,11 +68,11 @@ func (p *pool) take(ctx context.Context) (*conn, error) {
 			return c, nil
 		}
 	}
-	return nil, p.lack()
+	return nil, p.noConnection()
 }
 
-// lack returns the error of a call that got no connection.
-func (p *pool) lack() error {
+// noConnection returns the error of a call that got no connection.
+func (p *pool) noConnection() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.failure == nil {
@@ -108,7 +108,7 @@ func (p *pool) grow() {
 	if err == nil {
 		p.put(c)
 	} else {
-		rest(p.ctx, redialPause)
+		sleep(p.ctx, redialPause)
 	}
 	p.change(func() {
 		p.dialing = false
@@ -151,8 +151,8 @@ func (p *pool) discardIdle() {
 	}
 }
 
-// cut breaks all connections but one, also those in use.
-func (p *pool) cut(but *conn) {
+// closeSockets breaks all connections but one, also those in use.
+func (p *pool) closeSockets(but *conn) {
 	var all []*conn
 	p.change(func() { all = slices.Collect(maps.Keys(p.all)) })
 	for _, c := range all {

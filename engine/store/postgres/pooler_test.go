@@ -50,7 +50,7 @@ func TestPooler(t *testing.T) {
 	held := a.hold(q, "b")
 	a.check(server.Kill())
 	a.check(server.Start(t.Context()))
-	b.until("the node has noticed the recovery", func() bool { return b.driver.history.renewed.Load() != 0 })
+	b.until("the node has noticed the recovery", func() bool { return b.driver.timeline.renewed.Load() != 0 })
 	b.awaitReady()
 	b.check(b.tryDelete(q, held))
 }

@@ -132,7 +132,7 @@ func (d *driver) setDraining(draining bool) {
 		d.log.Info("all nodes refuse new data until the database's disk has room")
 	case was && !draining:
 		d.log.Info("the database's disk has room again")
-		d.intake.glance.raise()
+		d.intake.scanOnce.raise()
 	}
 }
 

@@ -122,7 +122,7 @@ func TestSetback(t *testing.T) {
 			if tc.restart {
 				p = startPeer(t, p.o)
 			}
-			p.until("the node has noticed", func() bool { return p.driver.history.renewed.Load() != 0 })
+			p.until("the node has noticed", func() bool { return p.driver.timeline.renewed.Load() != 0 })
 			p.awaitReady()
 
 			_, err = p.FindQueue(t.Context(), lostQueue.Name)
@@ -150,7 +150,7 @@ func TestSetbackIsNotSeenInMaintenance(t *testing.T) {
 	o := peerOptions(t)
 	succeed(t, openError(t, o))
 	pgtest.Exec(t, o.URL, "vacuum (full, freeze) "+o.Schema+".witness")
-	if mark := startPeer(t, o).driver.history.renewed.Load(); mark != 0 {
+	if mark := startPeer(t, o).driver.timeline.renewed.Load(); mark != 0 {
 		t.Errorf("the store was renewed at %d", mark)
 	}
 }

@@ -33,7 +33,7 @@ func (d *driver) awaitSpread(ctx context.Context, revision int64) {
 		if err != nil || !lags {
 			return
 		}
-		rest(ctx, pause)
+		sleep(ctx, pause)
 	}
 }
 
@@ -54,7 +54,7 @@ func (h *heartbeat) followCatalog(ctx context.Context, c *conn) error {
 	}
 	var b pgx.Batch
 	b.Queue(knowRevisionSQL, h.id, revision)
-	b.Queue(hastySQL)
+	b.Queue(asyncCommitSQL)
 	if err := c.SendBatch(ctx, &b).Close(); err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ func BenchmarkSQLSendLatency(t *testing.B) {
 			t.ReportMetric(took[len(took)*95/100], "p95-ms")
 		}
 	}
-	t.Run("AfterAPause", measure(2*lastEcho))
+	t.Run("AfterAPause", measure(2*lastRescan))
 	t.Run("Steady", measure(0))
 	t.Run("BesideAnOpenSender", func(t *testing.B) {
 		b.session().do("begin").do(sendKB)

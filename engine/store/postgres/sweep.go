@@ -17,9 +17,9 @@ const (
 	// lateCommit is the longest expected delay between a row's timestamp and its
 	// commit.
 	lateCommit = 2000
-	// fullLook is how often a scan starts over, to find rows that committed even
+	// fullScanPause is how often a scan starts over, to find rows that committed even
 	// later.
-	fullLook = 600_000
+	fullScanPause = 600_000
 )
 
 const (
@@ -35,37 +35,37 @@ const (
 
 // sweeps holds a node's state between sweeps. It is only an optimization.
 type sweeps struct {
-	queues, garbage, uploads beginning
+	queues, garbage, uploads scanStart
 	oldRows                  oldRows
 }
 
-// beginning is where a scan in the order of time starts. Before it are only deleted rows,
+// scanStart is where a scan in the order of time starts. Before it are only deleted rows,
 // which stay in the index for as long as any transaction is open.
-type beginning struct {
+type scanStart struct {
 	mu                   sync.Mutex
 	at, started, renewed int64
 }
 
-// from returns the beginning of a scan. A database that was set back may have old rows again.
-func (b *beginning) from(d *driver) int64 {
+// from returns where to start. A database that was set back may have old rows again.
+func (s *scanStart) from(d *driver) int64 {
 	now := d.now()
-	renewed := d.history.renewed.Load()
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if elapsed(b.started, now, fullLook) || renewed != b.renewed {
-		b.at = 0
-		b.started = now
-		b.renewed = renewed
+	renewed := d.timeline.renewed.Load()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if elapsed(s.started, now, fullScanPause) || renewed != s.renewed {
+		s.at = 0
+		s.started = now
+		s.renewed = renewed
 	}
-	return b.at
+	return s.at
 }
 
 // found notes the first row of a scan that began at from, and the time before that scan.
-func (b *beginning) found(from, first, now int64) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if from <= b.at { // else another scan has found something earlier meanwhile
-		b.at = min(first, now-lateCommit)
+func (s *scanStart) found(from, first, now int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if from <= s.at { // else another scan has found something earlier meanwhile
+		s.at = min(first, now-lateCommit)
 	}
 }
 

@@ -107,7 +107,7 @@ func TestSweepFindsALateCommit(t *testing.T) {
 	b := newBackstage(t)
 	b.sweepAll()
 	b.sql.do("insert into alarm values (1, 999)")
-	b.time.Advance(fullLook * time.Millisecond)
+	b.time.Advance(fullScanPause * time.Millisecond)
 	b.sweepAll()
 	b.wantRows(0, "alarm")
 }

@@ -54,58 +54,58 @@ type vacuumBlockers struct {
 	// since records when each blocker was first seen with its transaction id. That
 	// is the only known age of a slot, a standby or a session that this role may
 	// not inspect.
-	since          map[string]int64
-	looked, warned int64
+	since           map[string]int64
+	checked, warned int64
 }
 
-// look reads the blockers, and logs what has changed.
-func (h *vacuumBlockers) look(ctx context.Context, c *conn, now int64, log *slog.Logger) error {
-	h.looked = now
-	found, err := h.find(ctx, c, now)
+// check reads the blockers, and logs what has changed.
+func (v *vacuumBlockers) check(ctx context.Context, c *conn, now int64, log *slog.Logger) error {
+	v.checked = now
+	found, err := v.find(ctx, c, now)
 	if err != nil {
 		return err
 	}
-	last := h.current.Swap(found)
+	last := v.current.Swap(found)
 	switch {
 	case found == nil && last != nil:
 		log.Info("the database can reuse the space of deleted messages again")
-	case found != nil && (last == nil || last.Who != found.Who || elapsed(h.warned, now, blockerRepeat)):
-		h.warned = now
+	case found != nil && (last == nil || last.Who != found.Who || elapsed(v.warned, now, blockerRepeat)):
+		v.warned = now
 		log.Warn("the database cannot reuse the space of deleted messages", slog.String("held_by", found.Kind),
 			slog.String("who", found.Who), slog.Duration("age", found.Age.Truncate(time.Second)), slog.String("remedy", found.Remedy))
 	}
 	return nil
 }
 
-func (h *vacuumBlockers) find(ctx context.Context, c *conn, now int64) (found *engine.VacuumBlocker, err error) {
+func (v *vacuumBlockers) find(ctx context.Context, c *conn, now int64) (found *engine.VacuumBlocker, err error) {
 	rows, err := c.Query(ctx, blockersSQL)
 	if err != nil {
 		return nil, err
 	}
 	var (
-		holder engine.VacuumBlocker
-		xid    string
-		hidden bool
-		age    int64
+		blocker engine.VacuumBlocker
+		xid     string
+		hidden  bool
+		age     int64
 	)
 	since := map[string]int64{}
-	_, err = pgx.ForEachRow(rows, []any{&holder.Kind, &holder.Who, &holder.Remedy, &xid, &hidden, &age}, func() error {
-		key := xid + " " + holder.Who
-		if first, seen := h.since[key]; seen {
+	_, err = pgx.ForEachRow(rows, []any{&blocker.Kind, &blocker.Who, &blocker.Remedy, &xid, &hidden, &age}, func() error {
+		key := xid + " " + blocker.Who
+		if first, seen := v.since[key]; seen {
 			age = max(age, now-first)
 		}
 		since[key] = now - age
 		if found == nil && age >= blockerAge {
-			holder.Age = time.Duration(age) * time.Millisecond
+			blocker.Age = time.Duration(age) * time.Millisecond
 			if hidden {
-				holder.Remedy += ". To see its true age and its address here, grant pg_read_all_stats to the role that serves"
+				blocker.Remedy += ". To see its true age and its address here, grant pg_read_all_stats to the role that serves"
 			}
-			found = new(holder)
+			found = new(blocker)
 		}
 		return nil
 	})
 	if err == nil {
-		h.since = since
+		v.since = since
 	}
 	return found, err
 }

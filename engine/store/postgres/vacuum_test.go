@@ -25,7 +25,7 @@ func TestVacuumBlockerIsNamed(t *testing.T) {
 		var log strings.Builder
 		now += after
 		p.check(p.driver.with(t.Context(), func(ctx context.Context, c *conn) error {
-			return p.driver.node.vacuumBlockers.look(ctx, c, now, slog.New(slog.NewTextHandler(&log, nil)))
+			return p.driver.node.vacuumBlockers.check(ctx, c, now, slog.New(slog.NewTextHandler(&log, nil)))
 		}))
 		return log.String()
 	}

@@ -16,8 +16,8 @@ const (
 	listStampsSQL = `select key, version from record where kind = '\x00'`
 )
 
-// tellEngine passes on what other nodes have done.
-func (d *driver) tellEngine(t engine.Channel) {
+// notifyEngine passes on what other nodes have done.
+func (d *driver) notifyEngine(t engine.Channel) {
 	if w := d.o.Wakeups; w != nil {
 		w.Notify(t)
 	}
@@ -40,7 +40,7 @@ func (h *heartbeat) followRecords(ctx context.Context, c *conn) error {
 	for _, kinds := range []map[string]int64{stamps, h.stamps} {
 		for kind := range kinds {
 			if stamps[kind] != h.stamps[kind] {
-				h.driver.tellEngine(engine.RecordsOf(kind))
+				h.driver.notifyEngine(engine.RecordsOf(kind))
 			}
 		}
 	}

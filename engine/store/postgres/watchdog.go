@@ -41,7 +41,7 @@ var errSilent = unavailable(errors.New("the database does not answer"))
 // connections. It runs only while some work is slow, and has a reserved
 // connection.
 type watchdog struct {
-	looking atomic.Bool
+	running atomic.Bool
 	// answers counts the work that has succeeded.
 	answers atomic.Int64
 }
@@ -49,15 +49,15 @@ type watchdog struct {
 // watch runs until the context of some slow work ends.
 func (d *driver) watch(work context.Context) {
 	for work.Err() == nil {
-		if d.watchdog.looking.CompareAndSwap(false, true) {
+		if d.watchdog.running.CompareAndSwap(false, true) {
 			d.pool.background(d.examine)
 		}
-		rest(work, watchPause)
+		sleep(work, watchPause)
 	}
 }
 
 func (d *driver) examine(ctx context.Context) {
-	defer d.watchdog.looking.Store(false)
+	defer d.watchdog.running.Store(false)
 	ctx, cancel := context.WithTimeout(ctx, silence)
 	defer cancel()
 	answers := d.watchdog.answers.Load()
@@ -73,7 +73,7 @@ func (d *driver) examine(ctx context.Context) {
 		<-ctx.Done()
 	case errors.Is(ctx.Err(), context.DeadlineExceeded) && answers == d.watchdog.answers.Load():
 		d.note(errSilent)
-		d.pool.cut(nil)
+		d.pool.closeSockets(nil)
 	}
 }
 
