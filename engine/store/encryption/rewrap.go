@@ -75,7 +75,11 @@ func (s *Store) replaceLostCommon(ctx context.Context) error {
 	r := s.ring.Load()
 	d := r.keys[commonID]
 	server := r.file.server()
-	if d == nil || d.err == nil || d.Key == server.Name && d.Version >= server.Newest().Number {
+	if d == nil || d.err == nil {
+		return nil
+	}
+	rotatedSince := d.Key != server.Name || d.Version < server.Newest().Number
+	if !rotatedSince {
 		return nil
 	}
 	subscriptions, err := s.recordsOf(ctx, subscriptionKinds...)

@@ -33,7 +33,9 @@ func newRing(f *File, keys map[engine.KeyID]*dataKey) *ring {
 			continue
 		}
 		// Nodes may each have made one. A key that the store lacks would lose its messages.
-		if other := r.sealing[d.Key]; (other == nil || other.err != nil) && d.stored != 0 {
+		other := r.sealing[d.Key]
+		hasUsable := other != nil && other.err == nil
+		if !hasUsable && d.stored != 0 {
 			r.sealing[d.Key] = d
 		}
 	}
@@ -119,11 +121,13 @@ func (r *ring) keysOf(q *engine.Queue) (k *Key, sealer, hasher *dataKey, err err
 	if r.file != nil && q.Kind == engine.FIFO {
 		hasher, unusable = r.common()
 	}
-	if k, err = r.file.keyOf(q); k == nil || err != nil {
+	k, err = r.file.keyOf(q)
+	if k == nil || err != nil {
 		return nil, nil, hasher, err
 	}
 	// Messages under the wrong material would be lost once the right file is back.
-	if sealer = r.sealing[k.Name]; sealer == nil {
+	sealer = r.sealing[k.Name]
+	if sealer == nil {
 		_, unusable = r.common()
 	} else if sealer.err != nil {
 		unusable = sealer.err

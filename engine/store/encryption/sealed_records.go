@@ -109,10 +109,13 @@ func (s *Store) PutRecord(ctx context.Context, r engine.Record) (engine.Record, 
 // sealRecord is PutRecord's part of an edit.
 func (s *Store) sealRecord(ctx context.Context, p *engine.EditParams) error {
 	seal, err := s.sealerOfRecords(ctx, p.Record.Kind)
+	if err != nil {
+		return err
+	}
 	plain := *p
 	p.RecordValue = func(results []engine.Edited) []byte { return seal(plain.RecordAfter(results).Value) }
 	p.Record = &engine.Record{Kind: p.Record.Kind, Key: p.Record.Key, Version: p.Record.Version, Value: []byte("{}")}
-	return err
+	return nil
 }
 
 // Record opens what PutRecord has sealed.

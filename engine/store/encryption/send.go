@@ -21,7 +21,8 @@ func (s *Store) keysFor(ctx context.Context, queue engine.QueueID) (sealer, hash
 	for round := 0; err == nil && round < 4; round++ {
 		var k *Key
 		k, sealer, hasher, err = s.ring.Load().keysOf(q)
-		if k == nil || err != nil || sealer != nil && (hasher != nil || q.Kind != engine.FIFO) {
+		complete := sealer != nil && (hasher != nil || q.Kind != engine.FIFO)
+		if k == nil || err != nil || complete {
 			return sealer, hasher, err
 		}
 		err = s.withKeyLock(ctx, s.load, s.ensureDataKeys, func(ctx context.Context) error { return s.ensureDataKeyFor(ctx, k) })

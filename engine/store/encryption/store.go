@@ -89,7 +89,7 @@ func (s *Store) reload(f *File) {
 
 // change replaces the ring. It wakes all receivers if messages have become readable, and
 // likewise those who read subscriptions.
-func (s *Store) change(next func(*ring) *ring) *ring {
+func (s *Store) change(next func(*ring) *ring) {
 	s.changing.Lock()
 	defer s.changing.Unlock()
 	old := s.ring.Load()
@@ -115,7 +115,6 @@ func (s *Store) change(next func(*ring) *ring) *ring {
 			s.o.Wakeups.Notify(engine.RecordsOf(kind))
 		}
 	}
-	return r
 }
 
 // wake makes one receiver of each queue try again. It wakes the next if there is more.
