@@ -10,8 +10,8 @@ import (
 	"queues/engine/store/postgres/internal/schema"
 )
 
-// longTimeoutsSQL lets a transaction take as long as its data needs.
-const longTimeoutsSQL = `; set local statement_timeout = 0; set local idle_in_transaction_session_timeout = '10min'`
+// longTimeouts lets a transaction take as long as its data needs.
+const longTimeouts = `; set local statement_timeout = 0; set local idle_in_transaction_session_timeout = '10min'`
 
 const schemaVersionSQL = `select max(number) from migration`
 
@@ -35,7 +35,7 @@ func Check(ctx context.Context, o Options) error {
 		case version < chunksSince:
 			return unusable("the schema "+d.o.Schema+" is of an older version; run `queues postgres migrate` first", nil)
 		}
-		if _, err := c.Exec(ctx, "begin isolation level repeatable read read only"+longTimeoutsSQL); err != nil {
+		if _, err := c.Exec(ctx, "begin isolation level repeatable read read only"+longTimeouts); err != nil {
 			return err
 		}
 		findings, err = audit.Run(ctx, c.Conn)

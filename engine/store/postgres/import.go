@@ -50,7 +50,7 @@ func Import(ctx context.Context, o Options, from transfer.Source, progress func(
 	im := &importer{ctx: ctx, conn: c, header: from.Header, progress: progress, rows: map[table][][]any{}}
 	for _, step := range []func() error{
 		im.refuseUsed, // the lock would stop nodes that serve
-		func() error { return im.exec("begin" + longTimeoutsSQL + "; lock table meta, node, queue") },
+		func() error { return im.exec("begin" + longTimeouts + "; lock table meta, node, queue") },
 		im.refuseUsed,
 		im.refuseOlder,
 		func() error { return im.exec(importClearSQL) },

@@ -42,7 +42,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	return &Store{Store: d.store, driver: d}, nil
 }
 
-// Status returns the size of the schema and known error. It never waits for the database:
+// Status returns the size of the schema and any known error. It never waits for the database:
 // if the size is old, the next call gets a new one.
 func (s *Store) Status() engine.StoreStatus { return s.driver.status() }
 

@@ -7,7 +7,7 @@ import (
 	"queues/engine"
 )
 
-// Status returns the store's sizes and known error. Unlike Health it writes nothing
+// Status returns the store's sizes and any known error. Unlike Health it writes nothing
 // and never waits for the writer.
 func (s *Store) Status() engine.StoreStatus {
 	status := engine.StoreStatus{DataBytes: -1, WALBytes: s.file.WALSize(), FreeBytes: s.file.FreeSpace(), OldDataFile: s.file.Kept()}
