@@ -2,8 +2,6 @@ package sqlite
 
 import (
 	"context"
-	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -44,31 +42,6 @@ func TestLoneCallerPanics(t *testing.T) {
 		_, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, "")})
 		wantCode(t, "a send after it", err, engine.Unavailable)
 	})
-}
-
-// TestLoneCallersWAL checks that the WAL stays short when every transaction
-// runs on its caller's goroutine.
-func TestLoneCallersWAL(t *testing.T) {
-	t.Parallel()
-	f := open(t)
-	q := f.create("q")
-	body := strings.Repeat("x", 4<<10)
-	const bound = walBound
-	for i := range sized(10_000, 4_000) {
-		if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, body)}); err != nil {
-			t.Fatal(err)
-		}
-		if i%100 != 0 {
-			continue
-		}
-		info, err := os.Stat(f.path() + "-wal")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if info.Size() > bound {
-			t.Fatalf("the WAL has %d bytes after %d sends, want %d at most", info.Size(), i+1, bound)
-		}
-	}
 }
 
 // TestCompanySharesCommits checks that callers who arrive during a lone

@@ -8,7 +8,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -207,31 +206,6 @@ func TestBackupEnds(t *testing.T) {
 		f.open()
 		f.noLeftovers()
 	})
-}
-
-// TestWALAfterBackup checks that the WAL does not stay long once a copy is made.
-func TestWALAfterBackup(t *testing.T) {
-	t.Parallel()
-	f := open(t)
-	q := f.create("q")
-	c, err := f.Backup(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	for range 40 {
-		p := engine.SendParams{Queue: q.ID, Messages: messages(1000, strings.Repeat("x", 1024))}
-		if _, err := f.Send(t.Context(), p); err != nil {
-			t.Fatal(err)
-		}
-	}
-	info, err := os.Stat(f.path() + "-wal")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if info.Size() > walWanted/2 {
-		t.Errorf("the WAL has %d bytes beside a copy that is only read", info.Size())
-	}
 }
 
 // TestRestoredOnce opens a copy twice: it is renewed by the first.

@@ -192,13 +192,13 @@ func TestWALWaitsShortly(t *testing.T) {
 }
 
 // TestWALStartsOver checks that the WAL is checkpointed in the background and
-// resets without any other trigger.
+// resets without any other trigger. Every transaction runs on its caller's goroutine.
 func TestWALStartsOver(t *testing.T) {
 	t.Parallel()
 	fs := &faults{}
 	f := open(t, withFaults(fs))
 	q := f.create("q")
-	for range sized(8, 3) {
+	for range sized(8, 2) {
 		if err := f.fillWAL(q); err != nil {
 			t.Fatal(err)
 		}

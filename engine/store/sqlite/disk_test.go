@@ -195,13 +195,10 @@ func TestHurry(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.Hurry()
-	begun := time.Now()
-	for range 3 {
-		_, err = f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, "")})
-		wantCode(t, "a send", err, engine.Unavailable)
-	}
-	if took := time.Since(begun); took > lockWait/2 {
-		t.Errorf("three sends waited %v for the lock", took)
+	_, err = f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, "")})
+	wantCode(t, "a send", err, engine.Unavailable)
+	if got, want := f.number("PRAGMA busy_timeout"), lastLockWait.Milliseconds(); got != want {
+		t.Errorf("transactions wait %d ms for the lock, want %d", got, want)
 	}
 	if err := other.Exec("ROLLBACK"); err != nil {
 		t.Fatal(err)

@@ -45,6 +45,9 @@ func TestAnUnreadCopyDoesNotHoldTheWAL(t *testing.T) {
 		if err != nil {
 			return err
 		}
+		if s.backupHoldsWAL.Load() {
+			t.Error("the writer still leaves its checkpoints to the backup")
+		}
 		written := c.Exec("CREATE TABLE later (id INTEGER)")
 		busy, err := c.Int("PRAGMA wal_checkpoint(RESTART)")
 		if busy != 0 {

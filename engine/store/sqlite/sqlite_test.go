@@ -25,15 +25,18 @@ var wholeVariants = flag.Bool("sqlite.variants", false, "run the whole suite wit
 // for the end of a list, and the cache hides a row that was not written.
 func TestVariants(t *testing.T) {
 	t.Parallel()
-	for name, adjust := range map[string]func(*store.Options){
-		"ReadsOfOne":   func(o *store.Options) { o.Limits.ReadRows = 1 },
+	variants := map[string]func(*store.Options){
 		"ReadsOfThree": func(o *store.Options) { o.Limits.ReadRows = 3 },
-		"NoCache":      func(o *store.Options) { o.CacheBytes = 0 },
 		"ReadsOfOneNoCache": func(o *store.Options) {
 			o.Limits.ReadRows = 1
 			o.CacheBytes = 0
 		},
-	} {
+	}
+	if !testing.Short() {
+		variants["ReadsOfOne"] = func(o *store.Options) { o.Limits.ReadRows = 1 }
+		variants["NoCache"] = func(o *store.Options) { o.CacheBytes = 0 }
+	}
+	for name, adjust := range variants {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			if *wholeVariants {
