@@ -30,7 +30,7 @@ type traffic struct {
 	load      load
 
 	mu sync.Mutex
-	// active is how many partitions take sends, and sends counts those.
+	// active is how many partitions take sends. The count of sends chooses the next.
 	active, sends int
 	// lastID is the highest that this node has given out.
 	lastID rules.ID
