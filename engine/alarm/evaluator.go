@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 	"queues/engine/monitor"
 )
 
@@ -56,21 +57,22 @@ func newEvaluator(s *Service) *evaluator {
 	return &evaluator{Service: s, clock: s.engine.Clock(), holder: rand.Text()}
 }
 
-func (e *evaluator) run() {
-	defer e.clock.End()
+func (e *evaluator) run(ctx context.Context) {
 	defer e.releaseLease()
-	for warned := false; e.lifetime.Err() == nil; {
+	wasFailing := false
+	for ctx.Err() == nil {
 		alarmsChanged := alarmRecords.Watch(e.engine)
-		next, err := e.round()
-		if err != nil && !warned && e.lifetime.Err() == nil {
+		next, err := e.round(ctx)
+		if err != nil && !wasFailing && ctx.Err() == nil {
 			e.o.Log.Warn("alarms could not be evaluated", slog.Any("error", err))
 		}
-		warned = err != nil
+		wasFailing = err != nil
 		if err != nil {
 			next.due = e.nextStep()
 		}
-		if changed := e.await(next.due, alarmsChanged, next.queuesChanged); changed {
-			e.await(e.nextStep(), nil, nil)
+		changed := e.await(ctx, next.due, alarmsChanged, next.queuesChanged)
+		if changed {
+			e.await(ctx, e.nextStep(), nil, nil)
 		}
 	}
 }
@@ -79,21 +81,21 @@ func (e *evaluator) nextStep() time.Time { return e.clock.Now().Truncate(step).A
 
 // await waits for the first step from due on, for an edit on this node, or for the end of the service.
 // It reports whether one of the two channels came first.
-func (e *evaluator) await(due time.Time, alarmsChanged, queuesChanged <-chan struct{}) bool {
+func (e *evaluator) await(ctx context.Context, due time.Time, alarmsChanged, queuesChanged <-chan struct{}) bool {
 	var timeUp <-chan struct{}
 	if !due.IsZero() {
 		timer := e.clock.NewTimer(due.Add(step - 1).Truncate(step))
 		defer timer.Stop()
 		timeUp = timer.C()
 	}
-	got := e.clock.Select(engine.Signals{e.lifetime.Done(), e.edits, timeUp, alarmsChanged, queuesChanged})
+	got := e.clock.Select(engine.Signals{ctx.Done(), e.edits, timeUp, alarmsChanged, queuesChanged})
 	return got == alarmsChanged || got == queuesChanged
 }
 
 // round reads the definitions and, if it is this node's turn, evaluates the alarms. One that fails
 // does not block the others.
-func (e *evaluator) round() (next wakeUp, err error) {
-	ctx, cancel := context.WithTimeout(e.lifetime, roundTimeout)
+func (e *evaluator) round(ctx context.Context) (next wakeUp, err error) {
+	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
 	defer cancel()
 	known, err := e.reload(ctx)
 	if err != nil || len(known.alarms) == 0 {
@@ -147,7 +149,7 @@ func (e *evaluator) reload(ctx context.Context) (*definitions, error) {
 	}
 	known := &definitions{alarms: alarms, channels: channels}
 	e.known.Store(known)
-	signal(e.reloads)
+	background.Signal(e.reloads)
 	return known, nil
 }
 

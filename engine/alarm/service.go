@@ -3,11 +3,11 @@ package alarm
 import (
 	"context"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 
 	"queues/engine"
 	"queues/engine/consumer"
+	"queues/engine/internal/background"
 	"queues/engine/monitor"
 	"queues/engine/monitor/diagnose"
 	"queues/engine/topic"
@@ -50,10 +50,7 @@ type Service struct {
 	// reloads has a signal after known was replaced.
 	reloads chan struct{}
 
-	lifetime context.Context
-	cancel   context.CancelFunc
-	once     sync.Once
-	running  sync.WaitGroup
+	group *background.Group
 }
 
 // definitions are all alarms and channels. Nobody changes them.
@@ -74,27 +71,19 @@ func (d *definitions) channelsOf(a Alarm) (channels []Channel) {
 
 // New returns a service. No alarm fires before [Service.Start].
 func New(e *engine.Engine, o Options) *Service {
-	s := &Service{engine: e, o: o, edits: make(chan struct{}, 1), reloads: make(chan struct{}, 1)}
+	s := &Service{engine: e, o: o, edits: make(chan struct{}, 1), reloads: make(chan struct{}, 1), group: background.NewGroup(e.Clock())}
 	s.known.Store(&definitions{})
-	s.lifetime, s.cancel = context.WithCancel(context.Background())
 	return s
 }
 
 // Start evaluates the alarms until [Service.Close]. Without alarms it only waits for one.
 func (s *Service) Start() {
-	s.once.Do(func() {
-		s.engine.Clock().Begin()
-		s.running.Go(newEvaluator(s).run)
-		s.running.Go(s.watchTrouble)
-	})
+	s.group.GoActor(newEvaluator(s).run)
+	s.group.Go(s.watchTrouble)
 }
 
 // Close stops evaluating. It does not stop the deliveries: the registry of consumers does.
-func (s *Service) Close() {
-	s.cancel()
-	s.once.Do(func() {}) // prevent a later Start
-	s.running.Wait()
-}
+func (s *Service) Close() { s.group.Close() }
 
 // Known returns all alarms and channels from memory. They may be ten seconds old. Do not change them.
 func (s *Service) Known() ([]Alarm, []Channel) {
@@ -103,11 +92,4 @@ func (s *Service) Known() ([]Alarm, []Channel) {
 }
 
 // edited has the alarms evaluated at once.
-func (s *Service) edited() { signal(s.edits) }
-
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
+func (s *Service) edited() { background.Signal(s.edits) }

@@ -1,6 +1,7 @@
 package alarm
 
 import (
+	"context"
 	"log/slog"
 	"slices"
 	"time"
@@ -14,26 +15,26 @@ type route struct{ alarm, channel Name }
 // watchTrouble tells the alarms on all notices of the server's own trouble, such as a full disk.
 // That cannot wait for a commit. So it works from memory, apart from the evaluator, which may hang
 // in the store, and on the system's clock, since the engine's may be the database's.
-func (s *Service) watchTrouble() {
+func (s *Service) watchTrouble(ctx context.Context) {
 	clock := engine.NewSystemClock()
 	told := map[route]Cause{}
-	for s.lifetime.Err() == nil {
+	for ctx.Err() == nil {
 		known := s.known.Load()
 		if !slices.ContainsFunc(known.alarms, func(a Alarm) bool { return a.Rule.coversServer() }) {
 			clear(told)
 			s.trouble.Store(nil)
-			engine.Signals{s.lifetime.Done(), s.reloads}.Select()
+			engine.Signals{ctx.Done(), s.reloads}.Select()
 			continue
 		}
 		now := clock.Now()
 		s.readTrouble(now)
 		for _, a := range known.alarms {
 			if a.Rule.coversServer() && !s.paused() {
-				s.tellTrouble(a, known.channelsOf(a), told, now)
+				s.tellTrouble(ctx, a, known.channelsOf(a), told, now)
 			}
 		}
 		timer := clock.NewTimer(clock.Now().Add(noticeInterval))
-		engine.Signals{s.lifetime.Done(), timer.C()}.Select()
+		engine.Signals{ctx.Done(), timer.C()}.Select()
 		timer.Stop()
 	}
 }
@@ -50,7 +51,7 @@ func (s *Service) readTrouble(now time.Time) {
 }
 
 // tellTrouble sends each channel what it has not yet got. After a failure the next call tries again.
-func (s *Service) tellTrouble(a Alarm, channels []Channel, told map[route]Cause, now time.Time) {
+func (s *Service) tellTrouble(ctx context.Context, a Alarm, channels []Channel, told map[route]Cause, now time.Time) {
 	trouble := s.trouble.Load()
 	fires := trouble != nil && !a.SilencedAt(now) && now.Sub(trouble.Since) >= a.Rule.pendingTime()
 	for _, c := range channels {
@@ -68,7 +69,7 @@ func (s *Service) tellTrouble(a Alarm, channels []Channel, told map[route]Cause,
 		default:
 			continue
 		}
-		if err := s.send(s.lifetime, c, s.notificationOf(t)); err != nil {
+		if err := s.send(ctx, c, s.notificationOf(t)); err != nil {
 			s.o.Log.Debug("a channel was not told of the server's trouble", slog.String("channel", c.Name.Name), slog.Any("error", err))
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 )
 
 const (
@@ -75,7 +76,7 @@ func (a *attempt) finish() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.inFlight--
-	signal(a.wake)
+	background.Signal(a.wake)
 }
 
 // counts returns [Batch].Backlog.
@@ -177,5 +178,5 @@ func (a *attempt) updateLimiter(batch []engine.Delivery, s *settlement) {
 	default:
 		a.log.Warn("a consumer has stopped delivering; messages wait in the queue", slog.Any("state", after.State), slog.String("reason", after.Reason), slog.String("error", text))
 	}
-	signal(a.changed)
+	background.Signal(a.changed)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 )
 
 // claim returns the messages to deliver, and settles any others that it claimed.
@@ -49,7 +50,7 @@ func (a *attempt) claim(ctx context.Context) []engine.Delivery {
 	} else if a.runsHere {
 		a.standbyReason = ""
 	}
-	signal(a.wake)
+	background.Signal(a.wake)
 	return batch
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 )
 
 // consumer is one subscription or function on one node.
@@ -66,7 +67,7 @@ func (c *consumer) change(spec *Spec) {
 	c.limiter.waitUntil = time.Time{}
 	c.limiter.streak.length = min(c.limiter.streak.length, failingStreak)
 	c.stopDispatcher()
-	signal(c.changed)
+	background.Signal(c.changed)
 }
 
 // stopDispatcher cancels the claims in progress and prevents new ones. The caller holds mu.
@@ -106,7 +107,7 @@ func (c *consumer) run() {
 		if c.assign(canDeliver && held, standbyReason) {
 			c.startDispatcher(spec, l)
 		}
-		alive = await(c.lifetime.ctx, c.clock, c.maintain(c.lifetime.ctx), c.changed, workersChanged)
+		alive = background.Await(c.lifetime.ctx, c.clock, c.maintain(c.lifetime.ctx), c.changed, workersChanged)
 	}
 	c.dispatchers.Wait()
 	c.clock.Outside(true)

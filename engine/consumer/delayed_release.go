@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 )
 
 // delayedRelease is a retry that costs no receive. A release makes a message visible at
@@ -28,7 +29,7 @@ func (c *consumer) releaseAt(from source, ref engine.Ref, due time.Time) {
 	}
 	c.releases[i].deliveries = append(c.releases[i].deliveries, engine.Delivery{Ref: ref})
 	if i == 0 {
-		signal(c.changed)
+		background.Signal(c.changed)
 	}
 }
 

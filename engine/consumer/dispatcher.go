@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 )
 
 // dispatcher starts the attempts for one queue and one spec. consumer.mu guards its mutable
@@ -56,7 +57,7 @@ func (c *consumer) dispatchLoop(ctx context.Context, spec *Spec, l *lease) {
 			retry = c.clock.Now().Add(storeRetry)
 			created = nil
 		}
-		if !await(ctx, c.clock, retry, created, nil) {
+		if !background.Await(ctx, c.clock, retry, created, nil) {
 			return
 		}
 	}
@@ -118,7 +119,7 @@ func (d *dispatcher) dispatch(ctx context.Context) (err error) {
 		case claimErr != nil:
 			return claimErr
 		case next == stepWait || freed != nil:
-			await(ctx, d.clock, until, d.wake, freed)
+			background.Await(ctx, d.clock, until, d.wake, freed)
 		case next == stepCount:
 			err = d.count(ctx)
 		default:
@@ -178,7 +179,7 @@ func (d *dispatcher) startAttempt(ctx context.Context) {
 	if err != nil {
 		if ctx.Err() == nil {
 			d.log.Debug("the target of a consumer takes no batch", slog.Any("error", err))
-			await(ctx, d.clock, d.clock.Now().Add(maxProbeWait), nil, nil)
+			background.Await(ctx, d.clock, d.clock.Now().Add(maxProbeWait), nil, nil)
 		}
 		return
 	}

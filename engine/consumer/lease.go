@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 	"queues/engine/internal/fairshare"
 )
 
@@ -60,7 +61,7 @@ func (r *Registry) leaseFor(c *consumer, spec *Spec) *lease {
 			l.share = r.spread.Add()
 		}
 		r.leases[name] = l
-		spawn(r.engine.Clock(), &r.background, l.run)
+		spawn(r.engine.Clock(), &r.helpers, l.run)
 	}
 	l.users[c] = true
 	return l
@@ -76,7 +77,7 @@ func (l *lease) leave(c *consumer) {
 	defer l.registry.mu.Unlock()
 	delete(l.users, c)
 	if len(l.users) == 0 {
-		signal(l.wake)
+		background.Signal(l.wake)
 	}
 }
 
@@ -104,7 +105,7 @@ func (l *lease) want(c *consumer, wanted bool) {
 		l.consumers[c] = true
 	}
 	if idle != (len(l.consumers) == 0) {
-		signal(l.wake)
+		background.Signal(l.wake)
 	}
 }
 
@@ -113,7 +114,7 @@ func (l *lease) yield() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.yieldUntil = l.registry.engine.Clock().Now().Add(2 * leaseRetry)
-	signal(l.wake)
+	background.Signal(l.wake)
 }
 
 // held reports whether this node may claim now. If not, it returns the reason, if known.
@@ -132,7 +133,7 @@ func (l *lease) run() {
 	defer l.share.Remove()
 	requested := false
 	var leaseFreed <-chan struct{}
-	for next := (time.Time{}); await(ctx, clock, next, l.wake, leaseFreed); {
+	for next := (time.Time{}); background.Await(ctx, clock, next, l.wake, leaseFreed); {
 		l.letOthersAskFirst(ctx, clock, leaseFreed)
 		leaseFreed = l.registry.engine.Notified(engine.FreeLeases)
 		l.mu.Lock()
@@ -199,8 +200,8 @@ func (l *lease) acquire(ctx context.Context, clock engine.Clock) time.Time {
 	acquired := expired && l.standbyReason == ""
 	if l.standbyReason != before || acquired {
 		for c := range l.consumers {
-			signal(c.changed)
-			signal(c.wake)
+			background.Signal(c.changed)
+			background.Signal(c.wake)
 		}
 	}
 	return start.Add(pause)

@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 	"queues/engine/internal/fairshare"
 )
 
@@ -46,9 +47,10 @@ type Registry struct {
 	spread *fairshare.Set
 	// Stop ends these phases in order.
 	claiming, delivering, writing phase
-	running, background           sync.WaitGroup
+	// running has the goroutines of the consumers, and helpers those of the leases and of follow.
+	running, helpers sync.WaitGroup
 	// recordLock serializes record reads and writes, so that states is updated in order.
-	recordLock chan struct{}
+	recordLock background.Semaphore
 
 	mu        sync.Mutex
 	started   bool
@@ -68,12 +70,21 @@ func newPhase(parent context.Context) phase {
 	return phase{ctx, cancel}
 }
 
+// spawn runs an actor of the clock.
+func spawn(clock engine.SteppedClock, group *sync.WaitGroup, actor func()) {
+	clock.Begin()
+	group.Go(func() {
+		defer clock.End()
+		actor()
+	})
+}
+
 // New returns a registry without consumers.
 func New(e *engine.Engine, o Options) *Registry {
 	ctx := context.Background()
 	return &Registry{
 		engine: e, options: o, budget: budget{limit: cmp.Or(o.Memory, 128<<20)}, spread: fairshare.New(e.Nodes),
-		claiming: newPhase(ctx), delivering: newPhase(ctx), writing: newPhase(ctx), recordLock: make(chan struct{}, 1),
+		claiming: newPhase(ctx), delivering: newPhase(ctx), writing: newPhase(ctx), recordLock: make(background.Semaphore, 1),
 		consumers: map[string]*consumer{}, states: map[string]storedState{}, leases: map[string]*lease{},
 	}
 }
@@ -92,7 +103,7 @@ func (r *Registry) Start(ctx context.Context) error {
 		spawn(c.clock, &r.running, c.run)
 	}
 	if !r.engine.Embedded() {
-		spawn(r.engine.Clock(), &r.background, func() { r.follow(changed) })
+		spawn(r.engine.Clock(), &r.helpers, func() { r.follow(changed) })
 	}
 	return nil
 }
@@ -115,7 +126,7 @@ func (r *Registry) Stop(ctx context.Context) {
 	r.running.Wait()
 	r.delivering.cancel()
 	r.writing.cancel()
-	r.background.Wait()
+	r.helpers.Wait()
 }
 
 // Put adds a consumer, or updates the one with the same id. It does not block. Batches in

@@ -27,7 +27,7 @@ func stateOf(states map[string]storedState, spec *Spec) storedState {
 // Suspend runs replace, which may change all records, while no consumer claims. Each consumer
 // then continues in its stored state.
 func (r *Registry) Suspend(ctx context.Context, replace func() error) error {
-	return r.withRecordLock(ctx, func() error {
+	return r.recordLock.With(ctx, func() error {
 		before := map[*consumer]storedState{}
 		r.mu.Lock()
 		for _, c := range r.consumers {
@@ -122,7 +122,7 @@ func (r *Registry) ResumeRestored(ctx context.Context) (resumed, stillPaused int
 
 // endRestorePause lets new subscriptions start active again.
 func (r *Registry) endRestorePause(ctx context.Context) error {
-	return r.withRecordLock(ctx, func() error {
+	return r.recordLock.With(ctx, func() error {
 		pause, exists := r.states[restorePauseKey]
 		if !exists {
 			return nil

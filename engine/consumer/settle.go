@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 )
 
 // maxImmediateRetries limits how often a message is retried without delay. Otherwise an
@@ -141,7 +142,7 @@ func (s *settlement) withRetry(messages int, step func(context.Context) error) {
 			return
 		}
 		next := s.clock.Now().Add(doubled(firstWait, try, storeRetry))
-		if engine.HasCode(err, engine.Closed) || next.After(end) || !await(ctx, s.clock, next, nil, nil) {
+		if engine.HasCode(err, engine.Closed) || next.After(end) || !background.Await(ctx, s.clock, next, nil, nil) {
 			s.log.Warn("messages could not be settled, and will come again", slog.Int("messages", messages), slog.Any("error", err))
 			return
 		}

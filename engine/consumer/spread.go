@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 )
 
 const (
@@ -56,7 +57,7 @@ func (l *lease) letOthersAskFirst(ctx context.Context, clock engine.SteppedClock
 	select {
 	case <-leaseFreed:
 		if l.share.IsForOthers() {
-			await(ctx, clock, clock.Now().Add(headStart), nil, nil)
+			background.Await(ctx, clock, clock.Now().Add(headStart), nil, nil)
 		}
 	default:
 	}
@@ -72,13 +73,13 @@ func (l *lease) handOver(ctx context.Context, clock engine.SteppedClock) {
 	limit := clock.Now().Add(drainLimit)
 	for slices.ContainsFunc(l.wanting(), (*consumer).hasBatches) {
 		isLate := !clock.Now().Before(limit)
-		if isLate || !await(ctx, clock, clock.Now().Add(drainStep), nil, nil) {
+		if isLate || !background.Await(ctx, clock, clock.Now().Add(drainStep), nil, nil) {
 			return
 		}
 	}
 	l.yield()
 	for _, c := range l.wanting() {
-		signal(c.changed)
+		background.Signal(c.changed)
 	}
 }
 

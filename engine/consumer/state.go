@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 )
 
 // RecordKind is the kind of the records that hold the consumers' states.
@@ -70,19 +71,9 @@ func decodeState(rec engine.Record) (s storedState, err error) {
 	return s, err
 }
 
-func (r *Registry) withRecordLock(ctx context.Context, f func() error) error {
-	select {
-	case r.recordLock <- struct{}{}:
-		defer func() { <-r.recordLock }()
-		return f()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
 // Refresh reads the stored states now.
 func (r *Registry) Refresh(ctx context.Context) error {
-	return r.withRecordLock(ctx, func() error { return r.load(ctx) })
+	return r.recordLock.With(ctx, func() error { return r.load(ctx) })
 }
 
 func (r *Registry) load(ctx context.Context) error {
@@ -117,7 +108,7 @@ func (r *Registry) load(ctx context.Context) error {
 func (r *Registry) follow(changed <-chan struct{}) {
 	ctx := r.claiming.ctx
 	clock := r.engine.Clock()
-	for retry := (time.Time{}); await(ctx, clock, retry, changed, nil); {
+	for retry := (time.Time{}); background.Await(ctx, clock, retry, changed, nil); {
 		changed = stateRecords.Watch(r.engine)
 		retry = time.Time{}
 		if err := r.Refresh(ctx); err != nil {
@@ -131,7 +122,7 @@ func (r *Registry) follow(changed <-chan struct{}) {
 // again after a conflict with another node. Unlike [engine.Records.Update] it starts from
 // the cached state, and keeps the cache current.
 func (r *Registry) rewrite(ctx context.Context, id string, change func(storedState) (*storedState, error)) error {
-	return r.withRecordLock(ctx, func() error {
+	return r.recordLock.With(ctx, func() error {
 		for {
 			old := r.states[id]
 			s, err := change(old)
@@ -183,7 +174,7 @@ func (c *consumer) update(ctx context.Context, change func(*storedState) error) 
 	if !c.spec.Load().Temporary {
 		return c.registry.rewrite(ctx, c.id, edit)
 	}
-	return c.registry.withRecordLock(ctx, func() error {
+	return c.registry.recordLock.With(ctx, func() error {
 		s, err := edit(c.stored) // writers hold recordLock
 		if err == nil {
 			c.setStored(*s)
@@ -203,8 +194,8 @@ func (c *consumer) setStored(s storedState) {
 		c.stopDispatcher()
 	}
 	c.stored = s
-	signal(c.changed)
-	signal(c.wake)
+	background.Signal(c.changed)
+	background.Signal(c.wake)
 }
 
 // health merges the stored health with this node's newer data. The caller holds mu.

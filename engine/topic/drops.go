@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 )
 
 // Counts say what has become of a subscription's copies on this node, since it started.
@@ -112,13 +113,17 @@ var dropRecords = engine.Records[Drops]{
 	},
 }
 
-// dropLogPause is how long the log says nothing more of one subscription.
-const dropLogPause = time.Minute
+const (
+	// dropLogPause is how long the log says nothing more of one subscription.
+	dropLogPause = time.Minute
+	// dropWritePause is the least time between two writes of drops.
+	dropWritePause = time.Second
+)
 
 // drops collects the drops that are not stored yet, so that a publish need not wait for that.
 type drops struct {
 	// lock is held while they are stored, so that a reader counts none twice.
-	lock lock
+	lock background.Semaphore
 	// added holds a token after a drop.
 	added chan struct{}
 
@@ -136,14 +141,7 @@ func (s *Service) dropped(t *Topic, sub *Subscription, reason string) {
 		s.o.Log.Warn("a topic has dropped a copy", slog.String("topic", t.Name.Name), slog.String("region", t.Name.Region),
 			slog.String("account", t.Name.Account), slog.String("subscription", sub.ID), slog.String("reason", reason))
 	}
-	s.drops.signal()
-}
-
-func (d *drops) signal() {
-	select {
-	case d.added <- struct{}{}:
-	default:
-	}
+	background.Signal(s.drops.added)
 }
 
 // add reports whether the log should have the drop.
@@ -164,21 +162,20 @@ func (d *drops) add(id string, one Drops) bool {
 }
 
 // keepStoringDrops stores new drops at most once a second, until the service ends.
-func (s supervisor) keepStoringDrops() {
+func (s supervisor) keepStoringDrops(ctx context.Context) {
 	clock := s.engine.Clock()
-	defer clock.End()
-	for clock.Select(engine.Signals{s.lifetime.Done(), s.drops.added}) != s.lifetime.Done() {
-		if s.storeDrops(s.lifetime) != nil { // the store logs why
-			s.drops.signal()
+	for background.Await(ctx, clock, time.Time{}, s.drops.added, nil) {
+		if s.storeDrops(ctx) != nil { // the store logs why
+			background.Signal(s.drops.added)
 		}
-		s.rest(retryDelay)
+		background.Sleep(ctx, clock, dropWritePause)
 	}
 }
 
 // storeDrops adds this node's drops to the records. What it cannot store stays for the next call.
 func (s *Service) storeDrops(ctx context.Context) error {
 	d := &s.drops
-	return d.lock.with(ctx, func() error {
+	return d.lock.With(ctx, func() error {
 		for id, own := range d.snapshot() {
 			_, err := dropRecords.Update(ctx, s.engine, id, func(stored Drops) (*Drops, error) { return new(stored.plus(own)), nil })
 			if err != nil {
@@ -216,7 +213,7 @@ const dropsPatience = 250 * time.Millisecond
 func (s *Service) allDrops(ctx context.Context) (map[string]Drops, error) {
 	select {
 	case s.drops.lock <- struct{}{}:
-		defer func() { <-s.drops.lock }()
+		defer s.drops.lock.Release()
 	case <-time.After(dropsPatience): //nolint:forbidigo // see dropsPatience
 		// If the write ends just now, its drops count twice this once.
 	case <-ctx.Done():
@@ -240,7 +237,7 @@ func (s *Service) forgetDrops(ctx context.Context, ids []string) error {
 		return nil
 	}
 	defer s.recounts.Add(1)
-	return s.drops.lock.with(ctx, func() error {
+	return s.drops.lock.With(ctx, func() error {
 		s.drops.mu.Lock()
 		for _, id := range ids {
 			delete(s.drops.unstored, id)

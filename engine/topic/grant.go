@@ -162,7 +162,7 @@ func (s *Service) delete(ctx context.Context, t *Topic) error {
 // update changes a topic, and returns it as it is afterwards. The change runs outside the
 // store's transaction, because checking it compiles all filters.
 func (s *Service) update(ctx context.Context, id engine.QueueID, change func(*Definition) error) (updated *Topic, err error) {
-	err = s.changeLocks[int(id[0])%len(s.changeLocks)].with(ctx, func() error {
+	err = s.changeLocks[int(id[0])%len(s.changeLocks)].With(ctx, func() error {
 		for {
 			updated, err = s.tryUpdate(ctx, id, change)
 			if !errors.Is(err, engine.ErrTopicChanged) { // by another node

@@ -8,6 +8,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
+	"queues/engine/internal/background"
 )
 
 // Pusher sends the requests of HTTP subscriptions.
@@ -56,7 +57,7 @@ type Service struct {
 
 	cache cache
 	// changeLocks keep this node's changes of one topic from undoing each other's work.
-	changeLocks [64]lock
+	changeLocks [64]background.Semaphore
 	signing     signing
 	backlogs    backlogs
 	drops       drops
@@ -64,40 +65,20 @@ type Service struct {
 	// recounts grows after each change of counts or drops, for [Overview.Outdated].
 	recounts atomic.Uint64
 
-	lifetime context.Context
-	cancel   context.CancelFunc
-	once     sync.Once
-	running  sync.WaitGroup
+	group *background.Group
 }
 
 // New returns a service. Copies for endpoints and functions wait until [Service.Start].
 func New(e *engine.Engine, o Options) *Service {
-	s := &Service{engine: e, hidden: e.Hidden(), o: o}
+	s := &Service{engine: e, hidden: e.Hidden(), o: o, group: background.NewGroup(e.Clock())}
 	for i := range s.changeLocks {
-		s.changeLocks[i] = newLock()
+		s.changeLocks[i] = make(background.Semaphore, 1)
 	}
-	s.signing.lock = newLock()
-	s.backlogs.lock = newLock()
-	s.drops.lock = newLock()
+	s.signing.lock = make(background.Semaphore, 1)
+	s.backlogs.lock = make(background.Semaphore, 1)
+	s.drops.lock = make(background.Semaphore, 1)
 	s.drops.added = make(chan struct{}, 1)
-	s.lifetime, s.cancel = context.WithCancel(context.Background())
 	return s
-}
-
-// lock is a mutex that a caller can stop waiting for. Its holder may call the store.
-type lock chan struct{}
-
-func newLock() lock { return make(lock, 1) }
-
-// with runs f while it holds the lock.
-func (l lock) with(ctx context.Context, f func() error) error {
-	select {
-	case l <- struct{}{}:
-		defer func() { <-l }()
-		return f()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 // Create makes a topic with attributes and tags, or finds the one that has the name and leaves

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 	"queues/engine/topic/envelope"
 )
 
@@ -24,7 +25,7 @@ type signing struct {
 	last atomic.Pointer[readSigner]
 	// lock guards made, the key that this node has made. It serves again if the store refuses it,
 	// or loses it to a snapshot.
-	lock lock
+	lock background.Semaphore
 	made []byte
 }
 
@@ -55,7 +56,7 @@ func (s *Service) signer(ctx context.Context) (*envelope.Signer, error) {
 		return signer, nil
 	}
 	var signer *envelope.Signer
-	err := s.signing.lock.with(ctx, func() (err error) {
+	err := s.signing.lock.With(ctx, func() (err error) {
 		for signer == nil {
 			var r engine.Record
 			if signer, r, err = s.storedSigner(ctx); err != nil || signer != nil {

@@ -5,51 +5,44 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"sync"
 	"time"
 
 	"queues/engine"
 	"queues/engine/consumer"
+	"queues/engine/internal/background"
 )
 
 const (
-	// retryDelay is the wait after the store has failed, and between two writes of drops.
-	retryDelay = time.Second
 	// orphanAge is how long a Subscribe may take from its backlog to its subscription.
 	orphanAge = 10 * time.Minute
-	// pausePerHundred is the pause after a reconciliation, per hundred endpoints. Without it,
-	// subscribing n endpoints would read all of them n times.
-	pausePerHundred = 20 * time.Millisecond
+	// closeGrace is how long Close waits for the last drops to be stored.
+	closeGrace = 2 * time.Second
 )
 
 // backlogs has the version of each endpoint's record for which this node runs a consumer, and
 // zero for one that it cannot read.
 type backlogs struct {
 	// lock orders the reading and applying of records, and guards versions.
-	lock     lock
+	lock     background.Semaphore
 	versions map[string]int64
 }
 
 // Start gives each backlog a consumer, and follows changes until [Service.Close]. If the store
 // fails it keeps trying in the background.
 func (s *Service) Start() {
-	first := make(chan struct{})
-	s.once.Do(func() {
-		s.engine.Clock().Begin()
-		s.running.Go(func() { supervisor{s}.supervise(first) })
-		s.engine.Clock().Begin()
-		s.running.Go(supervisor{s}.keepStoringDrops)
-		<-first
-	})
+	s.group.GoActor(supervisor{s}.keepStoringDrops)
+	warn := func(err error) {
+		s.o.Log.Warn("topic subscriptions could not be brought up to date", slog.Any("error", err))
+	}
+	firstPass := background.Reconciler{Engine: s.engine, Kind: endpoints.Kind, Reconcile: supervisor{s}.reconcile, Warn: warn}.Start(s.group)
+	<-firstPass
 }
 
 // Close stops following changes. It does not stop the consumers: their registry does. Call it
 // after the last publish, since it stores the last drops.
 func (s *Service) Close() {
-	s.cancel()
-	s.once.Do(func() {}) // prevent a later Start
-	s.running.Wait()
-	ctx, cancel := context.WithTimeout(context.Background(), 2*retryDelay)
+	s.group.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), closeGrace)
 	defer cancel()
 	_ = s.storeDrops(ctx) // the log has them
 }
@@ -57,66 +50,10 @@ func (s *Service) Close() {
 // supervisor does the background work of a service.
 type supervisor struct{ *Service }
 
-// supervise reconciles after each change, and when an endpoint becomes an orphan. It closes first
-// after the first reconciliation.
-func (s supervisor) supervise(first chan<- struct{}) {
-	defer s.engine.Clock().End()
-	closeFirst := sync.OnceFunc(func() { close(first) })
-	defer closeFirst() // Close may come before the first round, and waits for Start
-	for warned := false; s.lifetime.Err() == nil; {
-		records := endpoints.Watch(s.engine)
-		topics := s.engine.Notified(engine.QueueChanges)
-		found, err := s.reconcile(s.lifetime)
-		closeFirst()
-		switch {
-		case err == nil:
-			s.awaitChange(found, records, topics)
-		case s.lifetime.Err() == nil && !warned:
-			s.o.Log.Warn("topic subscriptions could not be brought up to date", slog.Any("error", err))
-		}
-		warned = err != nil
-		if err != nil {
-			s.rest(retryDelay)
-		}
-	}
-}
-
-// reconciliation is what one pass over the records has found.
-type reconciliation struct {
-	endpoints int
-	// nextOrphan is when the first of them becomes an orphan, if nothing changes; zero for never.
-	nextOrphan time.Time
-}
-
-// awaitChange waits for a reason to reconcile again, or for the end of the service.
-func (s supervisor) awaitChange(found reconciliation, records, topics <-chan struct{}) {
-	clock := s.engine.Clock()
-	if found.endpoints == 0 {
-		topics = nil
-	} else if found.endpoints >= 100 {
-		s.rest(time.Duration(found.endpoints/100) * pausePerHundred)
-	}
-	var due <-chan struct{}
-	if !found.nextOrphan.IsZero() {
-		timer := clock.NewTimer(found.nextOrphan)
-		defer timer.Stop()
-		due = timer.C()
-	}
-	clock.Select(engine.Signals{s.lifetime.Done(), records, topics, due})
-}
-
-// rest waits for a while, or for the end of the service.
-func (s supervisor) rest(d time.Duration) {
-	clock := s.engine.Clock()
-	timer := clock.NewTimeout(clock.Now().Add(d))
-	defer timer.Stop()
-	clock.Select(engine.Signals{s.lifetime.Done(), timer.C()})
-}
-
 // reconcile makes the consumers match the records, and removes orphans. One failure does not
-// block the others.
-func (s supervisor) reconcile(ctx context.Context) (found reconciliation, err error) {
-	err = s.backlogs.lock.with(ctx, func() error {
+// block the others. The next pass is due when the first endpoint becomes an orphan.
+func (s supervisor) reconcile(ctx context.Context) (pass background.Pass, err error) {
+	err = s.backlogs.lock.With(ctx, func() error {
 		stored, err := endpoints.List(ctx, s.engine)
 		if err == nil && len(stored) > 0 {
 			err = s.refresh(ctx)
@@ -124,7 +61,7 @@ func (s supervisor) reconcile(ctx context.Context) (found reconciliation, err er
 		if err != nil {
 			return err
 		}
-		found.endpoints = len(stored)
+		pass.Records = len(stored)
 		versions := map[string]int64{}
 		for _, e := range stored {
 			orphanAt, failure := s.orphanAt(ctx, e)
@@ -132,9 +69,7 @@ func (s supervisor) reconcile(ctx context.Context) (found reconciliation, err er
 				err = cmp.Or(err, s.removeBacklog(ctx, e.Topic, e.id))
 				continue
 			}
-			if found.nextOrphan.IsZero() || !orphanAt.IsZero() && orphanAt.Before(found.nextOrphan) {
-				found.nextOrphan = orphanAt
-			}
+			pass.Due = engine.Earliest(pass.Due, orphanAt)
 			versions[e.id] = s.runConsumer(e)
 			err = cmp.Or(err, failure)
 		}
@@ -150,7 +85,7 @@ func (s supervisor) reconcile(ctx context.Context) (found reconciliation, err er
 		s.backlogs.versions = versions
 		return cmp.Or(err, s.forgetOrphanedDrops(ctx))
 	})
-	return found, err
+	return pass, err
 }
 
 // runConsumer makes an endpoint's consumer match its record, and returns its entry for [backlogs].
@@ -204,7 +139,7 @@ func RestoredConsumers(ctx context.Context, store engine.RecordStore) (ids []str
 // Suspend runs replace, which may change all topics and records. When it returns, exactly the
 // stored backlogs have consumers. The caller must then notify [Changes].
 func (s *Service) Suspend(ctx context.Context, replace func() error) error {
-	replaced := s.backlogs.lock.with(ctx, func() error {
+	replaced := s.backlogs.lock.With(ctx, func() error {
 		for id := range s.backlogs.versions {
 			s.o.Consumers.Remove(consumerID(id))
 		}

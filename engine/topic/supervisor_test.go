@@ -79,6 +79,14 @@ func TestOrphanOfACrashIsRemovedInTime(t *testing.T) {
 	})
 }
 
+func TestStartReturnsAfterClose(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		n := start(t, idle)
+		n.Close()
+		n.Start()
+	})
+}
+
 func TestSupervisorOutlastsAFailingStore(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		n := start(t)
@@ -91,11 +99,11 @@ func TestSupervisorOutlastsAFailingStore(t *testing.T) {
 		n.subscribeHook()
 		pass(0)
 		calls := n.store.count()
-		pass(10*retryDelay + retryDelay/2)
+		pass(10500 * time.Millisecond)
 		equal(t, n.store.count()-calls, 10)
 		equal(t, strings.Count(n.log.String(), "could not be brought up to date"), 1)
 		n.store.intercept(nil)
-		pass(retryDelay)
+		pass(time.Second)
 		n.posted()
 	})
 }

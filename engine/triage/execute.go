@@ -28,12 +28,10 @@ func (s *Service) Do(ctx context.Context, who engine.Principal, req Request, app
 	if err != nil {
 		return Plan{}, nil, err
 	}
-	select {
-	case s.planning <- struct{}{}:
-		defer func() { <-s.planning }()
-	case <-ctx.Done():
-		return Plan{}, nil, ctx.Err()
+	if err := s.planning.Acquire(ctx); err != nil {
+		return Plan{}, nil, err
 	}
+	defer s.planning.Release()
 	var first batch
 	err = s.count(ctx, selector, &plan, func(it item) {
 		if !first.full() {

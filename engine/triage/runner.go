@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 )
 
 // retryDelay is how long a task waits after a step that failed.
@@ -18,27 +19,20 @@ type stall struct {
 }
 
 // wake makes the runner read the tasks again.
-func (s *Service) wake() {
-	select {
-	case s.wakeups <- struct{}{}:
-	default:
-	}
-}
+func (s *Service) wake() { background.Signal(s.wakeups) }
 
 // run takes the steps of all tasks, one at a time.
-func (s *Service) run() {
-	defer close(s.done)
-	defer s.clock.End()
-	for s.ctx.Err() == nil {
-		tasks, err := s.load(s.ctx)
-		if err != nil && s.ctx.Err() == nil {
+func (s *Service) run(ctx context.Context) {
+	for ctx.Err() == nil {
+		tasks, err := s.load(ctx)
+		if err != nil && ctx.Err() == nil {
 			s.log.Warn("cannot read the tasks; will retry", slog.Any("error", err))
-			s.wait(s.clock.Now().Add(retryDelay))
+			s.wait(ctx, s.clock.Now().Add(retryDelay))
 			continue
 		}
 		for {
 			r, due := s.earliest(tasks)
-			if !s.wait(due) || !s.tryStep(s.ctx, r) {
+			if !s.wait(ctx, due) || !s.tryStep(ctx, r) {
 				break
 			}
 		}
@@ -67,14 +61,14 @@ func (s *Service) earliest(tasks []record) (next *record, at time.Time) {
 
 // wait reports whether at was reached before a wake-up or Close. A zero time is
 // never reached.
-func (s *Service) wait(at time.Time) bool {
+func (s *Service) wait(ctx context.Context, at time.Time) bool {
 	var due <-chan struct{}
 	if !at.IsZero() {
 		timer := s.clock.NewPace(at.Truncate(time.Millisecond))
 		defer timer.Stop()
 		due = timer.C()
 	}
-	return s.clock.Select(engine.Signals{due, s.wakeups, s.engine.Orphans(), s.ctx.Done()}) == due
+	return s.clock.Select(engine.Signals{due, s.wakeups, s.engine.Orphans(), ctx.Done()}) == due
 }
 
 // tryStep takes one step, and reports whether r now matches the stored record.

@@ -13,12 +13,12 @@
 package triage
 
 import (
-	"context"
 	"errors"
 	"log/slog"
 	"sync"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 	"queues/engine/triage/search"
 )
 
@@ -37,24 +37,20 @@ type Service struct {
 	clock  engine.SteppedClock
 	log    *slog.Logger
 	// planning bounds the requests that hold a batch in memory.
-	planning chan struct{}
+	planning background.Semaphore
 	wakeups  chan struct{}
 	// stalled has a stall for the id of each task whose last step failed on this node.
 	stalled sync.Map
 	// unreadable has the version of each bad record that was logged, by its key.
 	unreadable sync.Map
-	ctx        context.Context
-	cancel     context.CancelFunc
-	started    sync.Once
-	done       chan struct{}
+	group      *background.Group
 }
 
 // New returns a service. Tasks run from [Service.Start] on.
 func New(e *engine.Engine, log *slog.Logger) *Service {
-	ctx, cancel := context.WithCancel(context.Background())
 	return &Service{
 		engine: e, search: search.New(e.Clock()), clock: e.Clock(), log: log,
-		planning: make(chan struct{}, 2), wakeups: make(chan struct{}, 1), ctx: ctx, cancel: cancel, done: make(chan struct{}),
+		planning: make(background.Semaphore, 2), wakeups: make(chan struct{}, 1), group: background.NewGroup(e.Clock()),
 	}
 }
 
@@ -62,16 +58,7 @@ func New(e *engine.Engine, log *slog.Logger) *Service {
 func (s *Service) Searcher() *search.Searcher { return s.search }
 
 // Start resumes the stored tasks and runs new ones.
-func (s *Service) Start() {
-	s.started.Do(func() {
-		s.clock.Begin()
-		go s.run()
-	})
-}
+func (s *Service) Start() { s.group.GoActor(s.run) }
 
-// Close stops the work on tasks until the next start. It may be called more than once.
-func (s *Service) Close() {
-	s.cancel()
-	s.started.Do(func() { close(s.done) })
-	<-s.done
-}
+// Close stops the work on tasks. It may be called more than once.
+func (s *Service) Close() { s.group.Close() }

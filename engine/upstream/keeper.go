@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 )
 
 // dedupMargin allows for the error of a message's age. Without it, two messages that the upstream
@@ -57,7 +58,7 @@ func (l *link) extend(ctx context.Context, b *batch) error {
 type keeper struct {
 	*link
 	// committing serializes the commits, since each replaces the record of the ids.
-	committing semaphore
+	committing background.Semaphore
 
 	mu      sync.Mutex
 	waiting []*batch
@@ -73,7 +74,8 @@ func (k *keeper) commit(ctx context.Context, b *batch) error {
 	k.mu.Lock()
 	k.waiting = append(k.waiting, b)
 	k.mu.Unlock()
-	defer k.committing.acquire()()
+	k.committing <- struct{}{} // even if ctx ends: another commit may have taken the batch
+	defer k.committing.Release()
 	for !b.isSettled {
 		group := k.takeWaiting()
 		err := k.commitAll(ctx, group)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 )
 
 // link is this node's side of one upstream.
@@ -37,7 +38,7 @@ type link struct {
 func (s *Service) newLink(q *engine.Queue) *link {
 	l := &link{Service: s, id: q.ID, name: q.Name, isFIFO: q.Kind == engine.FIFO, meter: &meter{now: s.clock.Now}}
 	l.polls.polls = map[*openPoll]bool{}
-	l.keeper = &keeper{link: l, committing: make(semaphore, 1), deleted: map[engine.MessageID]bool{}}
+	l.keeper = &keeper{link: l, committing: make(background.Semaphore, 1), deleted: map[engine.MessageID]bool{}}
 	l.stage, l.endStage = context.WithCancel(context.Background())
 	return l
 }

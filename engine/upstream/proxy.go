@@ -79,7 +79,7 @@ func (l *link) startPoll(poll Poll) (_ <-chan answer, abandon func(), _ error) {
 	default:
 		return nil, nil, &engine.Error{Code: engine.Overloaded, Text: "too many receives wait for upstreams"}
 	}
-	started := l.spawn(func(ctx context.Context) {
+	started := l.group.Go(func(ctx context.Context) {
 		defer func() { <-l.proxyPolls }()
 		l.polls.add(open)
 		messages, err := l.remote().Receive(ctx, poll)

@@ -43,9 +43,9 @@ type puller struct {
 
 func (l *link) startPuller(term context.Context) *puller {
 	p := &puller{link: l, term: term, extra: make(chan struct{}, maxPolls-1), disturbed: l.clock.Now()}
-	l.spawn(p.pollSteadily)
+	l.group.Go(p.pollSteadily)
 	if l.isFIFO {
-		l.spawn(p.close)
+		l.group.Go(p.close)
 	}
 	return p
 }
@@ -129,7 +129,7 @@ func (p *puller) addPoll() {
 	default:
 		return
 	}
-	p.spawn(func(ctx context.Context) {
+	p.group.Go(func(ctx context.Context) {
 		defer func() { <-p.extra }()
 		for n := batchSize; n == batchSize && p.term.Err() == nil; {
 			var err error

@@ -9,11 +9,13 @@ import (
 	"path"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 	"queues/engine/internal/fairshare"
 )
 
@@ -49,18 +51,17 @@ type Service struct {
 	proxyPolls chan struct{}
 
 	// following serializes reading and applying records, so that a stale read never replaces a newer one.
-	following semaphore
-	isStarted bool
+	following background.Semaphore
+	isStarted atomic.Bool
 	followed  broadcast
 
-	mu       sync.RWMutex
-	links    map[engine.QueueID]*link
-	isClosed bool
+	mu    sync.RWMutex
+	links map[engine.QueueID]*link
 
-	// lifetime ends at Close. finishing, for deletes and releases, ends a little later.
-	lifetime, finishing context.Context
-	cancel, abort       context.CancelFunc
-	running             sync.WaitGroup
+	group *background.Group
+	// finishing is for deletes and releases. It ends a little later than the group's context.
+	finishing context.Context
+	abort     context.CancelFunc
 }
 
 // New returns a service, and makes the engine use it. Nothing is pulled before [Service.Start].
@@ -68,9 +69,9 @@ func New(e *engine.Engine, o Options) *Service {
 	o.Waits = cmp.Or(o.Waits, DefaultWaits)
 	s := &Service{
 		engine: e, o: o, clock: cmp.Or[engine.Clock](o.Clock, e.Clock()), holder: uuid.NewString(), leases: fairshare.New(e.Nodes),
-		following: make(semaphore, 1), proxyPolls: make(chan struct{}, maxProxyPolls), links: map[engine.QueueID]*link{},
+		following: make(background.Semaphore, 1), proxyPolls: make(chan struct{}, maxProxyPolls), links: map[engine.QueueID]*link{},
+		group: background.NewGroup(e.Clock()),
 	}
-	s.lifetime, s.cancel = context.WithCancel(context.Background())
 	s.finishing, s.abort = context.WithCancel(context.Background())
 	e.SetUpstreams(s)
 	return s
@@ -78,10 +79,9 @@ func New(e *engine.Engine, o Options) *Service {
 
 // Start follows the stored upstreams, and pulls, until [Service.Close].
 func (s *Service) Start() {
-	release := s.following.acquire()
-	s.isStarted = true
-	release()
-	s.spawn(s.supervise)
+	s.isStarted.Store(true)
+	warn := func(err error) { s.o.Log.Warn("upstreams could not be brought up to date", slog.Any("error", err)) }
+	background.Reconciler{Engine: s.engine, Kind: stateKind, Reconcile: s.followAll, Warn: warn}.Start(s.group)
 }
 
 // closeGrace is how long Close waits for deletes and releases.
@@ -89,24 +89,10 @@ const closeGrace = 2 * time.Second
 
 // Close ends the polls. A message that an upstream still hands to one returns after its timeout.
 func (s *Service) Close() {
-	s.mu.Lock()
-	s.isClosed = true
-	s.mu.Unlock()
-	s.cancel()
 	grace, cancel := context.WithTimeout(context.Background(), closeGrace)
 	defer cancel()
 	context.AfterFunc(grace, s.abort)
-	s.running.Wait()
-}
-
-// spawn runs work in the background, and reports false after Close.
-func (s *Service) spawn(work func(lifetime context.Context)) bool {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	if !s.isClosed {
-		s.running.Go(func() { work(s.lifetime) })
-	}
-	return !s.isClosed
+	s.group.Close()
 }
 
 func (s *Service) allLinks() []*link {
@@ -158,14 +144,6 @@ func (s *Service) localName(remote engine.QueueName, home engine.Namespace) engi
 		}
 	}
 	return engine.QueueName{Namespace: home, Name: remote.Name}
-}
-
-// semaphore is a lock that is held over calls of the store.
-type semaphore chan struct{}
-
-func (s semaphore) acquire() (release func()) {
-	s <- struct{}{}
-	return func() { <-s }
 }
 
 // broadcast wakes all who wait for its next event.

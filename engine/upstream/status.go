@@ -150,7 +150,7 @@ func (l *link) askForSizes() (answered <-chan struct{}, asked time.Time) {
 	done := make(chan struct{})
 	c.asked = now
 	c.answered = done
-	l.spawn(func(ctx context.Context) {
+	l.group.Go(func(ctx context.Context) {
 		defer close(done)
 		d, err := l.remote().Describe(ctx)
 		c.mu.Lock()

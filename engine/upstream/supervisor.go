@@ -4,44 +4,22 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"time"
 
 	"github.com/google/uuid"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 )
 
-// supervise applies the records after each change.
-func (s *Service) supervise(ctx context.Context) {
-	for delay := time.Duration(0); s.sleep(ctx, delay); {
-		records := states.Watch(s.engine)
-		queues := s.engine.Notified(engine.QueueChanges)
-		count, err := s.followAll(ctx)
-		if err != nil {
-			if delay == 0 && ctx.Err() == nil {
-				s.o.Log.Warn("upstreams could not be brought up to date", slog.Any("error", err))
-			}
-			delay = min(max(2*delay, minRetryDelay), time.Second)
-			continue
-		}
-		delay = 0
-		if count == 0 {
-			queues = nil
-		}
-		select {
-		case <-records:
-		case <-queues:
-		case <-ctx.Done():
-		}
+// followAll applies all records. One failure does not block the others.
+func (s *Service) followAll(ctx context.Context) (background.Pass, error) {
+	if err := s.following.Acquire(ctx); err != nil {
+		return background.Pass{}, err
 	}
-}
-
-// followAll applies all records, and returns their number. One failure does not block the others.
-func (s *Service) followAll(ctx context.Context) (int, error) {
-	defer s.following.acquire()()
+	defer s.following.Release()
 	stored, err := engine.AllRecords(ctx, s.engine, stateKind)
 	if err != nil {
-		return 0, err
+		return background.Pass{}, err
 	}
 	records := map[engine.QueueID]engine.Record{}
 	for _, l := range s.allLinks() {
@@ -55,12 +33,15 @@ func (s *Service) followAll(ctx context.Context) (int, error) {
 	for id, r := range records {
 		err = cmp.Or(err, s.follow(ctx, id, r))
 	}
-	return len(stored), err
+	return background.Pass{Records: len(stored)}, err
 }
 
 // refresh reads and applies the record of one queue. It returns nil if there is none.
 func (s *Service) refresh(ctx context.Context, id engine.QueueID) (*link, error) {
-	defer s.following.acquire()()
+	if err := s.following.Acquire(ctx); err != nil {
+		return nil, err
+	}
+	defer s.following.Release()
 	r, err := s.engine.Record(ctx, stateKind, id.String())
 	if err == nil {
 		err = s.follow(ctx, id, r)
@@ -98,7 +79,7 @@ func (s *Service) follow(ctx context.Context, id engine.QueueID, r engine.Record
 	s.mu.Lock()
 	s.links[id] = l
 	s.mu.Unlock()
-	l.setPulling(s.isStarted && next.pulls() && s.o.OnlyProxy == "", next.Address)
+	l.setPulling(s.isStarted.Load() && next.pulls() && s.o.OnlyProxy == "", next.Address)
 	if !q.HasUpstream { // an older version has written its settings
 		return l.local().Mark(ctx, true)
 	}
@@ -137,8 +118,8 @@ func (l *link) setPulling(wanted bool, from Address) {
 	if l.stopPulling != nil || !wanted {
 		return
 	}
-	ctx, cancel := context.WithCancel(l.lifetime)
+	ctx, cancel := context.WithCancel(l.group.Context())
 	l.stopPulling = cancel
 	l.pullsFrom = from
-	l.spawn(func(context.Context) { l.lead(ctx) })
+	l.group.Go(func(context.Context) { l.lead(ctx) })
 }

@@ -13,7 +13,7 @@ import (
 // Suspend runs replace, which may change all records, while no consumer claims. When it
 // returns, exactly the stored subscriptions run.
 func (s *Service) Suspend(ctx context.Context, replace func() error) error {
-	if err := s.lockReconcile(ctx); err != nil {
+	if err := s.reconcileLock.Acquire(ctx); err != nil {
 		return err
 	}
 	s.mu.Lock()
@@ -23,7 +23,7 @@ func (s *Service) Suspend(ctx context.Context, replace func() error) error {
 	}
 	s.mu.Unlock()
 	replaced := s.o.Consumers.Suspend(ctx, replace)
-	<-s.reconcileLock
+	s.reconcileLock.Release()
 	_, err := s.reconcileAll(ctx)
 	return errors.Join(replaced, err)
 }

@@ -8,6 +8,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
+	"queues/engine/internal/background"
 )
 
 // Pusher sends a subscription's HTTP requests.
@@ -34,22 +35,19 @@ type Service struct {
 	o      Options
 	// reconcileLock serializes reading and applying records, so that a stale read never overwrites a
 	// newer one.
-	reconcileLock chan struct{}
+	reconcileLock background.Semaphore
 	// Writing known requires both reconcileLock and mu. Reading it requires either.
 	mu    sync.RWMutex
 	known map[engine.QueueID]entry
 
-	lifetime context.Context
-	cancel   context.CancelFunc
-	once     sync.Once
-	running  sync.WaitGroup
+	group *background.Group
 }
 
 // New returns a service. [Service.Start] starts the stored subscriptions.
 func New(e *engine.Engine, o Options) *Service {
-	s := &Service{engine: e, o: o, reconcileLock: make(chan struct{}, 1), known: map[engine.QueueID]entry{}}
-	s.lifetime, s.cancel = context.WithCancel(context.Background())
-	return s
+	return &Service{
+		engine: e, o: o, reconcileLock: make(background.Semaphore, 1), known: map[engine.QueueID]entry{}, group: background.NewGroup(e.Clock()),
+	}
 }
 
 func errNotFound() error {

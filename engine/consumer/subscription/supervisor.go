@@ -5,103 +5,39 @@ import (
 	"context"
 	"log/slog"
 	"strings"
-	"time"
 
 	"github.com/google/uuid"
 
 	"queues/engine"
 	"queues/engine/consumer"
-)
-
-const (
-	// Retries of a failed reconciliation back off from minRetryDelay to maxRetryDelay.
-	minRetryDelay = time.Second
-	maxRetryDelay = 30 * time.Second
-	// pausePerHundred is the pause after a reconciliation, per hundred subscriptions. Without it,
-	// creating n subscriptions would read all of them n times.
-	pausePerHundred = 20 * time.Millisecond
+	"queues/engine/internal/background"
 )
 
 // Start gives each stored subscription a consumer, and follows changes until
 // [Service.Close]. If the store fails it keeps trying in the background.
 func (s *Service) Start() {
-	first := make(chan struct{})
-	s.once.Do(func() {
-		s.engine.Clock().Begin()
-		s.running.Go(func() { s.supervise(first) })
-		<-first
-	})
+	warn := func(err error) { s.o.Log.Warn("subscriptions could not be brought up to date", slog.Any("error", err)) }
+	firstPass := background.Reconciler{Engine: s.engine, Kind: recordKind, Reconcile: s.reconcileAll, Warn: warn}.Start(s.group)
+	<-firstPass
 }
 
 // Close stops following changes. It does not stop the consumers: their registry does.
-func (s *Service) Close() {
-	s.cancel()
-	s.once.Do(func() {}) // prevent a later Start
-	s.running.Wait()
-}
+func (s *Service) Close() { s.group.Close() }
 
-// supervise reconciles after each change. It closes first after the initial reconciliation.
-func (s *Service) supervise(first chan<- struct{}) {
-	defer s.engine.Clock().End()
-	for retry := minRetryDelay; ; {
-		records := subscriptions.Watch(s.engine)
-		queues := s.engine.Notified(engine.QueueChanges)
-		count, err := s.reconcileAll(s.lifetime)
-		if first != nil {
-			close(first)
-			first = nil
-		}
-		if s.lifetime.Err() != nil {
-			return
-		}
-		if err != nil {
-			s.o.Log.Warn("subscriptions could not be brought up to date", slog.Any("error", err), slog.String("again_in", retry.String()))
-			s.rest(retry)
-			retry = min(2*retry, maxRetryDelay)
-			continue
-		}
-		retry = minRetryDelay
-		if count == 0 {
-			queues = nil
-		} else if count >= 100 {
-			s.rest(time.Duration(count/100) * pausePerHundred)
-		}
-		if s.engine.Clock().Select(engine.Signals{s.lifetime.Done(), records, queues}) == s.lifetime.Done() {
-			return
-		}
+// reconcileAll applies all records. One failure does not block the others. It also deletes
+// orphaned consumer states, which may keep groups stopped.
+func (s *Service) reconcileAll(ctx context.Context) (background.Pass, error) {
+	if err := s.reconcileLock.Acquire(ctx); err != nil {
+		return background.Pass{}, err
 	}
-}
-
-func (s *Service) rest(d time.Duration) {
-	clock := s.engine.Clock()
-	timer := clock.NewTimeout(clock.Now().Add(d))
-	defer timer.Stop()
-	clock.Select(engine.Signals{s.lifetime.Done(), timer.C()})
-}
-
-func (s *Service) lockReconcile(ctx context.Context) error {
-	select {
-	case s.reconcileLock <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-// reconcileAll applies all records and returns their number. One failure does not block the
-// others. It also deletes orphaned consumer states, which may keep groups stopped.
-func (s *Service) reconcileAll(ctx context.Context) (count int, err error) {
-	if err := s.lockReconcile(ctx); err != nil {
-		return 0, err
-	}
-	defer func() { <-s.reconcileLock }()
+	defer s.reconcileLock.Release()
 	states, err := engine.AllRecords(ctx, s.engine, consumer.RecordKind) // read first: a state is written after its subscription
 	if err != nil {
-		return 0, err
+		return background.Pass{}, err
 	}
 	stored, err := engine.AllRecords(ctx, s.engine, recordKind) // reconcile decodes only what has changed
 	if err != nil {
-		return 0, err
+		return background.Pass{}, err
 	}
 	records := make(map[engine.QueueID]engine.Record, len(stored))
 	for queue := range s.known {
@@ -120,7 +56,7 @@ func (s *Service) reconcileAll(ctx context.Context) (count int, err error) {
 			err = s.o.Consumers.Delete(ctx, state.Key)
 		}
 	}
-	return len(stored), err
+	return background.Pass{Records: len(stored)}, err
 }
 
 // isOrphan reports whether a consumer belonged to a deleted subscription.
@@ -134,10 +70,10 @@ func (s *Service) isOrphan(consumerID string) bool {
 
 // refresh reads and applies the record of one queue.
 func (s *Service) refresh(ctx context.Context, queue engine.QueueID) (entry, error) {
-	if err := s.lockReconcile(ctx); err != nil {
+	if err := s.reconcileLock.Acquire(ctx); err != nil {
 		return entry{}, err
 	}
-	defer func() { <-s.reconcileLock }()
+	defer s.reconcileLock.Release()
 	r, err := s.engine.Record(ctx, recordKind, queue.String())
 	if err == nil {
 		err = s.reconcile(ctx, queue, r)

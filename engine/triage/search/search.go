@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 )
 
 // A step ends with the first peek that passes one of these bounds.
@@ -30,12 +31,12 @@ type Searcher struct {
 	clock engine.Clock
 	// Steps that read whole bodies hold the semaphore scans, so that they use one core
 	// however many people search. Other steps hold lists, and do not wait behind them.
-	scans, lists chan struct{}
+	scans, lists background.Semaphore
 }
 
 // New returns a searcher.
 func New(clock engine.Clock) *Searcher {
-	return &Searcher{clock: clock, scans: make(chan struct{}, 1), lists: make(chan struct{}, 1)}
+	return &Searcher{clock: clock, scans: make(background.Semaphore, 1), lists: make(background.Semaphore, 1)}
 }
 
 // Query describes one step.
@@ -82,12 +83,10 @@ func (s *Searcher) Step(ctx context.Context, g engine.Grant, q Query, visit func
 	if p.BodyBytes == engine.WholeBody {
 		semaphore = s.scans
 	}
-	select {
-	case semaphore <- struct{}{}:
-		defer func() { <-semaphore }()
-	case <-ctx.Done():
-		return Progress{}, ctx.Err()
+	if err := semaphore.Acquire(ctx); err != nil {
+		return Progress{}, err
 	}
+	defer semaphore.Release()
 	matcher := q.compile()
 	end := s.clock.Now().Add(StepTime)
 	skipped := 0
