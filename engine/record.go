@@ -72,6 +72,13 @@ func AllRecords(ctx context.Context, store RecordStore, kind string) ([]Record, 
 	}
 }
 
+// DeleteRecord removes a record, whatever its version. An absent one is no error.
+func DeleteRecord(ctx context.Context, store RecordStore, kind, key string) error {
+	anyValue := Records[struct{}]{Kind: kind, Decode: func(Record) struct{} { return struct{}{} }}
+	_, err := anyValue.Update(ctx, store, key, func(struct{}) (*struct{}, error) { return nil, nil })
+	return err
+}
+
 // Record returns one of a feature's records; see [Store].
 func (e *Engine) Record(ctx context.Context, kind, key string) (Record, error) {
 	return e.store.Record(ctx, kind, key)

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"log/slog"
-	"net/url"
 	"slices"
 	"time"
 
@@ -32,11 +31,7 @@ func (d Destination) Address() string {
 	if d.Topic != "" {
 		return "topic " + d.Topic
 	}
-	u, err := url.Parse(d.URL)
-	if err != nil || u.Host == "" {
-		return ""
-	}
-	return u.Scheme + "://" + u.Host
+	return consumer.Origin(d.URL)
 }
 
 // LogValue keeps the secrets out of logs.

@@ -161,7 +161,6 @@ func (s *Service) Marks(ctx context.Context, queue engine.QueueName, from, to ti
 func (s *Service) Reset(ctx context.Context, matches func(engine.Namespace) bool) (removed int, err error) {
 	defer s.edited()
 	for _, kind := range []string{alarmRecords.Kind, channelRecords.Kind} {
-		anyRecords := engine.Records[struct{}]{Kind: kind, Decode: func(engine.Record) struct{} { return struct{}{} }}
 		records, err := engine.AllRecords(ctx, s.engine, kind)
 		if err != nil {
 			return removed, err
@@ -170,7 +169,7 @@ func (s *Service) Reset(ctx context.Context, matches func(engine.Namespace) bool
 			if !matches(nameOf(r.Key).Namespace) {
 				continue
 			}
-			if _, err := anyRecords.Update(ctx, s.engine, r.Key, func(struct{}) (*struct{}, error) { return nil, nil }); err != nil {
+			if err := engine.DeleteRecord(ctx, s.engine, kind, r.Key); err != nil {
 				return removed, err
 			}
 			removed++

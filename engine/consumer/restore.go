@@ -64,7 +64,8 @@ func PausedRecord(id string, previous []byte) engine.Record {
 }
 
 // PauseRestored stores the state Paused with ReasonRestored for some consumers, and returns
-// for how many. One that is paused for another reason keeps that. Running nodes follow.
+// for how many. Otherwise they would deliver again what was delivered after the backup.
+// One that is paused for another reason keeps that. Running nodes follow.
 // Subscriptions that are made before [Registry.ResumeRestored] start in the same state.
 func PauseRestored(ctx context.Context, store engine.RecordStore, ids []string, now time.Time) (paused int, err error) {
 	for _, id := range append([]string{restorePauseKey}, ids...) {

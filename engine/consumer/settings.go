@@ -3,6 +3,7 @@ package consumer
 import (
 	"cmp"
 	"math/rand/v2"
+	"net/url"
 	"time"
 
 	"queues/engine"
@@ -49,6 +50,16 @@ type Spec struct {
 	Target   Target
 	// Temporary consumers are local to this node: they take no lease and store nothing.
 	Temporary bool
+}
+
+// Origin returns the scheme, host and port of a URL, which hold no secret. It is empty if the URL
+// lacks a scheme or a host.
+func Origin(text string) string {
+	u, err := url.Parse(text)
+	if err != nil || u.Scheme == "" || u.Host == "" {
+		return ""
+	}
+	return u.Scheme + "://" + u.Host
 }
 
 // requestTimeout returns how long the target has for the next batch.

@@ -125,8 +125,7 @@ func (s *Service) removeBacklog(ctx context.Context, topic Name, id string) erro
 	if err != nil {
 		return err
 	}
-	_, err = endpoints.Update(ctx, s.engine, id, func(endpoint) (*endpoint, error) { return nil, nil })
-	return err
+	return engine.DeleteRecord(ctx, s.engine, endpoints.Kind, id)
 }
 
 // cleanUp removes what belonged to subscriptions that no longer exist. Their end is committed, so

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 
 	"queues/engine"
+	"queues/engine/consumer"
 )
 
 // Preview answers what a plan must know before it changes anything. It asks for no permission.
@@ -36,7 +37,7 @@ func (p Preview) Admits(ctx context.Context, name Name, q *engine.Queue) bool {
 func (g Grant) SubscriptionOf(account string, protocol Protocol, endpoint string) *Subscription {
 	wanted := &Subscription{Owner: account, Protocol: protocol, Endpoint: endpoint}
 	if protocol.IsHTTP() {
-		wanted.Endpoint = originOf(endpoint)
+		wanted.Endpoint = consumer.Origin(endpoint)
 		wanted.Digest = g.digestOf(endpoint)
 	}
 	now := g.service.now()

@@ -246,7 +246,7 @@ func (s *Service) forgetDrops(ctx context.Context, ids []string) error {
 		stored, err := dropRecords.List(ctx, s.engine)
 		for _, d := range stored {
 			if err == nil && slices.Contains(ids, d.subscriptionID) {
-				_, err = dropRecords.Update(ctx, s.engine, d.subscriptionID, func(Drops) (*Drops, error) { return nil, nil })
+				err = engine.DeleteRecord(ctx, s.engine, dropRecords.Kind, d.subscriptionID)
 			}
 		}
 		return err

@@ -2,7 +2,6 @@ package topic
 
 import (
 	"context"
-	"net/url"
 	"slices"
 	"time"
 
@@ -10,6 +9,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/auth"
+	"queues/engine/consumer"
 )
 
 // Subscriber is the right to subscribe one endpoint to one topic.
@@ -114,7 +114,7 @@ func (g Subscriber) newSubscription(ctx context.Context, p SubscribeParams) (_ *
 		if err := s.o.Pusher.CheckSubscriber(g.endpoint, trusted); err != nil {
 			return nil, false, err
 		}
-		sub.Endpoint = originOf(g.endpoint)
+		sub.Endpoint = consumer.Origin(g.endpoint)
 		sub.Digest = g.digestOf(g.endpoint)
 	case g.protocol == Lambda && !trusted:
 		// A function has no policy that could say whose events it takes.
@@ -126,15 +126,6 @@ func (g Subscriber) newSubscription(ctx context.Context, p SubscribeParams) (_ *
 		sub.Authenticated = true
 	}
 	return sub, trusted, nil
-}
-
-// originOf returns the scheme and the host of a valid URL.
-func originOf(text string) string {
-	u, err := url.Parse(text)
-	if err != nil {
-		return ""
-	}
-	return u.Scheme + "://" + u.Host
 }
 
 // existingIn returns the index of the subscription that the wanted endpoint has, or -1.

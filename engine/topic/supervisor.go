@@ -193,7 +193,7 @@ func (s *Service) consumerOf(e endpoint) consumer.Spec {
 		spec.Target = workerTarget{target: target{Target: workers, service: s, endpoint: e}, WorkerTarget: workers}
 		return spec
 	}
-	spec.Address = originOf(e.URL)
+	spec.Address = consumer.Origin(e.URL)
 	spec.Settings.RequestTimeout = httpTimeout
 	spec.Target = target{Target: s.o.Pusher.Subscriber(e.id, e.URL, e.Trusted), service: s, endpoint: e}
 	return spec

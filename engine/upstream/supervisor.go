@@ -100,13 +100,10 @@ func (s *Service) unlink(id engine.QueueID) {
 
 // deleteRecords removes the state last, so that nothing remains that nobody would find.
 func (s *Service) deleteRecords(ctx context.Context, id engine.QueueID) error {
-	for _, kind := range []string{pulledKind, stateKind} {
-		records := engine.Records[struct{}]{Kind: kind, Decode: func(engine.Record) struct{} { return struct{}{} }}
-		if _, err := records.Update(ctx, s.engine, id.String(), func(struct{}) (*struct{}, error) { return nil, nil }); err != nil {
-			return err
-		}
+	if err := engine.DeleteRecord(ctx, s.engine, pulledKind, id.String()); err != nil {
+		return err
 	}
-	return nil
+	return engine.DeleteRecord(ctx, s.engine, stateKind, id.String())
 }
 
 // setPulling starts or stops the pull. Other credentials have another SenderId, so they start it anew.

@@ -1,15 +1,18 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"queues/cmd/queues/server"
 	"queues/engine"
 	"queues/engine/alarm"
+	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
 	"queues/engine/store/sqlite"
 	"queues/engine/topic"
@@ -56,17 +59,17 @@ type pausedCounts struct{ subscriptions, upstreams int }
 // pauseRestored pauses the push subscriptions and upstreams of queues, the endpoints and functions of
 // topics, and the channels of alarms. The channels together count as one subscription.
 func pauseRestored(ctx context.Context, store engine.RecordStore, now time.Time) (paused pausedCounts, err error) {
-	ofTopics, err := topic.RestoredConsumers(ctx, store)
+	ofQueues, queuesErr := subscription.RestoredConsumers(ctx, store)
+	ofTopics, topicsErr := topic.RestoredConsumers(ctx, store)
+	ofAlarms, alarmsErr := alarm.RestoredConsumers(ctx, store)
+	if err := cmp.Or(queuesErr, topicsErr, alarmsErr); err != nil {
+		return paused, err
+	}
+	paused.upstreams, err = upstream.PauseRestored(ctx, store)
 	if err != nil {
 		return paused, err
 	}
-	ofAlarms, err := alarm.RestoredConsumers(ctx, store)
-	if err == nil {
-		paused.upstreams, err = upstream.PauseRestored(ctx, store)
-	}
-	if err == nil {
-		paused.subscriptions, err = subscription.PauseRestored(ctx, store, now, append(ofTopics, ofAlarms...)...)
-	}
+	paused.subscriptions, err = consumer.PauseRestored(ctx, store, slices.Concat(ofQueues, ofTopics, ofAlarms), now)
 	return paused, err
 }
 

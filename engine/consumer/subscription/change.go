@@ -3,6 +3,8 @@ package subscription
 import (
 	"encoding/json"
 	"maps"
+
+	"queues/engine/consumer"
 )
 
 // Hidden replaces header values in the service's results. In a [Change] it keeps the
@@ -51,8 +53,9 @@ func (c Change) appliedTo(old Subscription) Subscription {
 		s.Headers = hide(old.Headers)
 	}
 	// Hidden values do not follow the endpoint to another host, whose owner could read them.
+	sameOrigin := consumer.Origin(s.Endpoint) == consumer.Origin(old.Endpoint)
 	for name, value := range old.Headers {
-		if s.Headers[name] == Hidden && origin(s.Endpoint) == origin(old.Endpoint) {
+		if s.Headers[name] == Hidden && sameOrigin {
 			s.Headers[name] = value
 		}
 	}

@@ -2,6 +2,7 @@ package subscription
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 
 	"github.com/google/uuid"
@@ -9,6 +10,23 @@ import (
 	"queues/engine"
 	"queues/engine/consumer"
 )
+
+// RestoredConsumers returns the ids of the consumers that must pause in a store that was restored
+// from a backup. It needs no running engine, and no encryption key.
+func RestoredConsumers(ctx context.Context, store engine.RecordStore) (ids []string, err error) {
+	records, err := engine.AllRecords(ctx, store, recordKind)
+	for _, r := range records {
+		// Read only the slug: a record that this version cannot decode may work in another.
+		var stored struct {
+			Slug string `json:"slug"`
+		}
+		queue, err := uuid.Parse(r.Key)
+		if err == nil && json.Unmarshal(r.Value, &stored) == nil {
+			ids = append(ids, Subscription{Queue: engine.QueueID(queue), Slug: stored.Slug}.consumerID())
+		}
+	}
+	return ids, err
+}
 
 // Suspend runs replace, which may change all records, while no consumer claims. When it
 // returns, exactly the stored subscriptions run.

@@ -137,7 +137,7 @@ func TestUnreadableRecord(t *testing.T) {
 		n.must(n.service.Pause(n.ctx, user, jobs))
 		for _, value := range []string{"\xff", "{}", strings.Replace(storedForm, "trusted", "filter", 1), strings.Replace(storedForm, "lambda", "new", 1)} {
 			n.overwrite(value)
-			n.equal("reason", ReasonUnreadable, n.must(n.get()).Status.Reason)
+			n.equal("reason", consumer.ReasonUnreadable, n.must(n.get()).Status.Reason)
 			n.equal("consumers", 1, len(n.consumers.List()))
 			n.fails(errOf(n.update(user, public)), engine.InvalidSubscription, "damaged")
 			n.fails(errOf(n.create(user, public)), engine.SubscriptionExists, "")
@@ -204,7 +204,7 @@ func TestCallerLeavesDuringAWrite(t *testing.T) {
 func TestNewSubscriptionStartsPausedUntilTheRestoreIsResumed(t *testing.T) {
 	onNode(t, func(n *node) {
 		n.stop()
-		paused, err := PauseRestored(n.ctx, n.model.Node(engine.NewSystemClock(), nil), time.Now())
+		paused, err := consumer.PauseRestored(n.ctx, n.model.Node(engine.NewSystemClock(), nil), nil, time.Now())
 		n.check(err)
 		n.equal("paused", 0, paused)
 		n.start()

@@ -5,11 +5,11 @@ import (
 	"encoding/base64"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
 
 	"queues/engine"
+	"queues/engine/consumer"
 )
 
 const (
@@ -25,7 +25,7 @@ func invalid(format string, args ...any) error {
 // Validate checks the rules that depend on neither the queue nor the server. It returns
 // InvalidSubscription or InvalidEndpoint.
 func (s Subscription) Validate() error {
-	if len(s.Endpoint) > maxEndpointBytes || origin(s.Endpoint) == "" {
+	if len(s.Endpoint) > maxEndpointBytes || consumer.Origin(s.Endpoint) == "" {
 		return &engine.Error{Code: engine.InvalidEndpoint, Text: "endpoint must be a URL of at most 2,048 bytes, such as https://example.com/jobs"}
 	}
 	if s.Format == FormatSQSD && s.BatchSize != 1 {
@@ -50,15 +50,6 @@ func (s Settings) checkQueue(q *engine.Queue) error {
 		return invalid("maxRetries needs a dead-letter queue: give the queue a redrive, or set maxRetries to null")
 	}
 	return nil
-}
-
-// origin returns scheme, host and port of a URL; empty if it has none.
-func origin(endpoint string) string {
-	u, err := url.Parse(endpoint)
-	if err != nil || u.Scheme == "" || u.Host == "" {
-		return ""
-	}
-	return u.Scheme + "://" + u.Host
 }
 
 // CheckSecrets returns InvalidSubscription for a secret that cannot sign.

@@ -6,10 +6,7 @@ import (
 	"queues/engine/consumer"
 )
 
-// ReasonUnreadable is why a subscription whose record cannot be read is paused.
-const ReasonUnreadable = consumer.ReasonUnreadable
-
-// unknownAddress stands for the endpoint of such a subscription.
+// unknownAddress stands for the endpoint of a subscription whose record cannot be read.
 const unknownAddress = "(unknown)"
 
 // View is a subscription as callers see it: without Secrets, and with [Hidden] for the
@@ -31,7 +28,7 @@ func (s *Service) view(e entry) View {
 	v.Status, runs = s.o.Consumers.Status(e.consumerID())
 	if e.unreadable {
 		v.Status.State = consumer.Paused
-		v.Status.Reason = ReasonUnreadable
+		v.Status.Reason = consumer.ReasonUnreadable
 	} else if !runs {
 		v.Status.State = consumer.Standby
 	}
@@ -48,7 +45,7 @@ func (s *Service) Consumers() []consumer.Status {
 		if e.unreadable {
 			all = append(all, consumer.Status{
 				ID: e.consumerID(), Kind: consumer.KindSubscription, Address: unknownAddress, Queue: e.QueueName, QueueID: e.Queue,
-				Settings: e.ConsumerSettings(), State: consumer.Paused, Reason: ReasonUnreadable,
+				Settings: e.ConsumerSettings(), State: consumer.Paused, Reason: consumer.ReasonUnreadable,
 			})
 		}
 	}
