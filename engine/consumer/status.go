@@ -72,8 +72,8 @@ type Status struct {
 	// Busy is the number of batches being delivered.
 	Busy int
 	// Workers is the number of workers of a [WorkerTarget] target.
-	Workers                   int
-	LastDelivery, LastSuccess time.Time
+	Workers      int
+	LastDelivery time.Time
 	// NextAttempt is the end of the wait after a failure; zero for none.
 	NextAttempt time.Time
 	Totals      Totals
@@ -222,7 +222,6 @@ func (c *consumer) record(res *Result, rec Record, lagSeconds float64) {
 		s.Totals.Duration += rec.Duration
 		s.Totals.LagSeconds += lagSeconds
 		if rec.Kind == Answered {
-			s.LastSuccess = rec.At
 			s.Totals.Partial += min(1, rec.Retried+rec.DeadLettered+rec.Stopped)
 		}
 	}

@@ -60,11 +60,8 @@ func lastRan(ctx context.Context, e *engine.Engine, u uptime) (time.Time, error)
 	all, err := e.Hidden().Stats(ctx, engine.StatsParams{})
 	last := u.Seen
 	for i := range all.Queues {
-		for _, t := range [...]time.Time{all.Queues[i].LastSend, all.Queues[i].LastReceive} {
-			if t.After(last) {
-				last = t
-			}
-		}
+		last = engine.Latest(last, all.Queues[i].LastSend)
+		last = engine.Latest(last, all.Queues[i].LastReceive)
 	}
 	return last, err
 }

@@ -59,13 +59,10 @@ func (mon *Monitor) classify(q *Queue, now time.Time) {
 	facts.Blocked = q.probed.blocked
 	// An empty receive, as behind a blocked group, still proves that there is a consumer.
 	if facts.Visible > 0 && now.Sub(facts.LastReceive) >= diagnose.LongWait {
-		if asked := mon.receiveLog.LastReceive(q.Queue.ID); asked.After(facts.LastReceive) {
-			facts.LastReceive = asked
-		}
+		facts.LastReceive = engine.Latest(facts.LastReceive, mon.receiveLog.LastReceive(q.Queue.ID))
 	}
-	// earlier views share them.
 	facts.Consumers = mon.ConsumerFacts(q)
-	q.Consumers = slices.Clone(q.Consumers)
+	q.Consumers = slices.Clone(q.Consumers) // earlier views share them
 	for i, c := range facts.Consumers {
 		q.Consumers[i].Notice = diagnose.OfConsumer(facts, c, now)
 	}
@@ -77,13 +74,13 @@ func (mon *Monitor) classify(q *Queue, now time.Time) {
 	case q.Minute != diagnose.Activity{}:
 		q.due = nextStep(now)
 	case len(q.hour) > 0 || q.Notice != nil:
-		if minute := now.Truncate(time.Minute).Add(time.Minute); minute.Before(q.due) {
-			q.due = minute
-		}
+		q.due = engine.Earliest(q.due, nextMinute(now))
 	}
 }
 
 func nextStep(now time.Time) time.Time { return now.Truncate(Step).Add(Step) }
+
+func nextMinute(now time.Time) time.Time { return now.Truncate(time.Minute).Add(time.Minute) }
 
 // setNoticeSince finds in the history when the problem began.
 func (q *Queue) setNoticeSince(inFlightLimit int64) {
@@ -157,7 +154,7 @@ func (mon *Monitor) probe(ctx context.Context, candidates []*Queue, now time.Tim
 			q.probed.version = q.Version
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case engine.ErrorCode(err) != engine.QueueNotFound: // one damaged queue must not hide all others
+		case !engine.HasCode(err, engine.QueueNotFound): // one damaged queue must not hide all others
 			mon.log.Warn("cannot inspect the messages of a queue", slog.String("queue", q.Queue.Name.Name), slog.Any("error", err))
 		}
 		mon.classify(q, now)

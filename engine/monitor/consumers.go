@@ -50,7 +50,7 @@ func (c Consumer) same(o Consumer) bool {
 func (c Consumer) sameConfig(o Consumer) bool {
 	a := c.Settings
 	b := o.Settings
-	// functions are never equal.
+	// Two funcs are never equal.
 	a.Size = nil
 	a.Filter = nil
 	b.Size = nil

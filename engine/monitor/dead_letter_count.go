@@ -56,12 +56,8 @@ func (mon *Monitor) countDeadLetters(ctx context.Context, q *Queue) error {
 	count := func(m *engine.Peeked) {
 		if !seen[m.Sequence] && m.Source == q.Queue.Name && m.Arrived.After(found.dismissed) {
 			found.Count++
-			if found.Since.IsZero() || m.Arrived.Before(found.Since) {
-				found.Since = m.Arrived
-			}
-			if m.Arrived.After(last) {
-				last = m.Arrived
-			}
+			found.Since = engine.Earliest(found.Since, m.Arrived)
+			last = engine.Latest(last, m.Arrived)
 		}
 		seen[m.Sequence] = true
 	}

@@ -106,7 +106,7 @@ func (mon *Monitor) updateTopics(ctx context.Context, v *View) (err error) {
 	}
 	v.feeds = map[engine.QueueName][]Feed{}
 	// Time alone moves the history, and ends pending subscriptions.
-	due := v.Now.Truncate(time.Minute).Add(time.Minute)
+	due := nextMinute(v.Now)
 	for _, status := range v.overview.Topics {
 		q := v.hidden[status.ID]
 		if q == nil { // it is newer than the statistics, so the next view has it
@@ -118,9 +118,7 @@ func (mon *Monitor) updateTopics(ctx context.Context, v *View) (err error) {
 			due = nextStep(v.Now)
 		}
 	}
-	if due.Before(v.due) {
-		v.due = due
-	}
+	v.due = engine.Earliest(v.due, due)
 	return nil
 }
 

@@ -139,11 +139,13 @@ func (v *View) In(space engine.Namespace) []*Queue {
 // Namespaces yields each namespace that has queues, and their number.
 func (v *View) Namespaces() iter.Seq2[engine.Namespace, int] {
 	return func(yield func(engine.Namespace, int) bool) {
-		for i, n := 0, 0; i < len(v.Queues); i += n {
+		for i := 0; i < len(v.Queues); {
 			space := v.Queues[i].Queue.Name.Namespace
-			if n = len(v.In(space)); !yield(space, n) {
+			n := len(v.In(space))
+			if !yield(space, n) {
 				return
 			}
+			i += n
 		}
 	}
 }

@@ -31,7 +31,7 @@ type Task struct {
 	State State `json:"state"`
 	// Failure is a sentence that says why the task failed.
 	Failure string `json:"failure,omitempty"`
-	// Moved counts the messages resent or deleted. Of is how many were expected: some
+	// Moved counts the messages resent or deleted. Expected may be more: some
 	// may leave the queue before the task reaches them.
 	Moved    int64     `json:"moved"`
 	Expected int64     `json:"of"`

@@ -3,6 +3,8 @@ package upstream
 import (
 	"context"
 	"time"
+
+	"queues/engine"
 )
 
 // close takes a FIFO queue from Pull through Closing to Local, whenever that is its target.
@@ -43,7 +45,5 @@ func (p *puller) disturb() {
 func (p *puller) noteCalm(at time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if at.After(p.calm) {
-		p.calm = at
-	}
+	p.calm = engine.Latest(p.calm, at)
 }

@@ -193,10 +193,7 @@ func (l *link) checkRemoval(ctx context.Context) error {
 	}
 	d, err := l.remote().Describe(ctx)
 	w := l.o.Waits
-	lastUse := known.Since
-	if pulled := known.Pulled.Add(w.Quiet); pulled.After(lastUse) {
-		lastUse = pulled
-	}
+	lastUse := engine.Latest(known.Since, known.Pulled.Add(w.Quiet))
 	wait := lastUse.Add(w.Settle).Sub(l.clock.Now())
 	switch {
 	case err != nil:

@@ -49,9 +49,7 @@ func (s *pollSet) abandoned() (count int, end time.Time) {
 		select {
 		case <-p.abandoned:
 			count++
-			if p.ends.After(end) {
-				end = p.ends
-			}
+			end = engine.Latest(end, p.ends)
 		default:
 		}
 	}

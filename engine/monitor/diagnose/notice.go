@@ -31,14 +31,14 @@ const (
 	UpstreamBehind  Code = "upstream_behind"
 	SwitchWaits     Code = "switch_waits"
 	FilterDeletes   Code = "filter_deletes"
+	// These two are of a topic subscription. CopiesLost may also say why more will be lost.
+	NotDelivering Code = "not_delivering"
+	CopiesLost    Code = "copies_lost"
 	// These two last until somebody acts, so they must not hide what goes wrong now.
 	DeadLetters Code = "dead_letters"
 	Expired     Code = "expired"
 	// UpstreamIdle is only advice.
 	UpstreamIdle Code = "upstream_idle"
-	// These two are of a topic subscription. CopiesLost may also say why more will be lost.
-	CopiesLost    Code = "copies_lost"
-	NotDelivering Code = "not_delivering"
 	// ChannelFailing is of a channel of alarms. It has no rank.
 	ChannelFailing Code = "channel_failing"
 )

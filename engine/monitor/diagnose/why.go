@@ -62,24 +62,24 @@ type Message struct {
 func WhyNot(q Queue, m Message, now time.Time) Why {
 	switch {
 	case m.Unreadable != "":
-		return Why{Reason: Unreadable, Text: "It cannot be decrypted, so no receive gets it. " + m.Unreadable, Until: time.Time{}}
+		return Why{Reason: Unreadable, Text: "It cannot be decrypted, so no receive gets it. " + m.Unreadable}
 	case q.OnHold:
-		return Why{Reason: Held, Text: "The queue is on hold: receives get nothing until it is released.", Until: time.Time{}}
+		return Why{Reason: Held, Text: "The queue is on hold: receives get nothing until it is released."}
 	case stopsGroup(q, m.Sequence):
-		return Why{Reason: StopsGroup, Text: "It has no retries left, and stops its message group until you remove it or resume the consumer.", Until: time.Time{}}
+		return Why{Reason: StopsGroup, Text: "It has no retries left, and stops its message group until you remove it or resume the consumer."}
 	case m.Delayed:
 		return Why{Reason: Delayed, Text: fmt.Sprintf("It is delayed for %s more, until %s.", Age(m.Until.Sub(now)), timestamp(m.Until)), Until: m.Until}
 	case m.InFlight:
 		return Why{Reason: InFlight, Text: inFlight(m, now), Until: m.Until}
 	case m.Blocked:
-		return Why{Reason: BehindGroup, Text: fmt.Sprintf("Its message group %s is blocked by an earlier message.", m.Group), Until: time.Time{}}
+		return Why{Reason: BehindGroup, Text: fmt.Sprintf("Its message group %s is blocked by an earlier message.", m.Group)}
 	case m.MaxReceives > 0 && m.Receives >= m.MaxReceives:
 		return Why{Reason: NextReceiveMovesIt, Text: fmt.Sprintf(
-			"It was received %s, as often as allowed: the next receive moves it to %s.", times(m.Receives), m.Target), Until: time.Time{}}
+			"It was received %s, as often as allowed: the next receive moves it to %s.", times(m.Receives), m.Target)}
 	case q.InFlightLimit > 0 && q.InFlight >= q.InFlightLimit:
-		return Why{Reason: LimitReached, Text: fmt.Sprintf("%s messages are in flight, which is the limit.", Number(q.InFlight)), Until: time.Time{}}
+		return Why{Reason: LimitReached, Text: fmt.Sprintf("%s messages are in flight, which is the limit.", Number(q.InFlight))}
 	case len(q.Consumers) > 0 && q.Minute.Deleted == 0:
-		return Why{Reason: ForConsumer, Text: "It is visible. " + waitsForConsumer(q.Consumers), Until: time.Time{}}
+		return Why{Reason: ForConsumer, Text: "It is visible. " + waitsForConsumer(q.Consumers)}
 	}
 	return whyNotYet(q, m, now)
 }
@@ -88,29 +88,27 @@ func WhyNot(q Queue, m Message, now time.Time) Why {
 func whyNotYet(q Queue, m Message, now time.Time) Why {
 	switch {
 	case q.LastReceive.IsZero():
-		return Why{Reason: NobodyAsks, Text: "No consumer has received from this queue yet.", Until: time.Time{}}
+		return Why{Reason: NobodyAsks, Text: "No consumer has received from this queue yet."}
 	case now.Sub(q.LastReceive) >= LongWait:
 		return Why{
 			Reason: NobodyAsks,
 			Text:   fmt.Sprintf("No active consumer: the last receive was at %s, %s ago.", timestamp(q.LastReceive), Age(now.Sub(q.LastReceive))),
-			Until:  time.Time{},
 		}
 	case m.Late:
-		return Why{Reason: Late, Text: fmt.Sprintf("It is visible, but comes after all others: it was received %s.", times(m.Receives)), Until: time.Time{}}
+		return Why{Reason: Late, Text: fmt.Sprintf("It is visible, but comes after all others: it was received %s.", times(m.Receives))}
 	case m.Noisy:
 		return Why{
 			Reason: NoisyGroup,
 			Text:   fmt.Sprintf("It is visible, but comes after other message groups: %s has many messages in flight.", m.Group),
-			Until:  time.Time{},
 		}
 	case m.Ahead == 0:
-		return Why{Reason: Ahead, Text: "It is visible, and next in line.", Until: time.Time{}}
+		return Why{Reason: Ahead, Text: "It is visible, and next in line."}
 	case m.AndMore:
-		return Why{Reason: Ahead, Text: fmt.Sprintf("It is visible. More than %s are ahead of it.", Number(m.Ahead)), Until: time.Time{}}
+		return Why{Reason: Ahead, Text: fmt.Sprintf("It is visible. More than %s are ahead of it.", Number(m.Ahead))}
 	case m.Ahead == 1:
-		return Why{Reason: Ahead, Text: "It is visible. 1 is ahead of it.", Until: time.Time{}}
+		return Why{Reason: Ahead, Text: "It is visible. 1 is ahead of it."}
 	}
-	return Why{Reason: Ahead, Text: fmt.Sprintf("It is visible. %s are ahead of it.", Number(m.Ahead)), Until: time.Time{}}
+	return Why{Reason: Ahead, Text: fmt.Sprintf("It is visible. %s are ahead of it.", Number(m.Ahead))}
 }
 
 func inFlight(m Message, now time.Time) string {

@@ -44,7 +44,7 @@ func (s *Searcher) baseline(ctx context.Context, open Opener, name engine.QueueN
 			return c.add(m) && c.Sampled < maxBaseline
 		})
 	}
-	if err != nil && engine.ErrorCode(err) != engine.AccessDenied && engine.ErrorCode(err) != engine.QueueNotFound {
+	if err != nil && !engine.HasCode(err, engine.AccessDenied) && !engine.HasCode(err, engine.QueueNotFound) {
 		return nil, err
 	}
 	return c, nil
