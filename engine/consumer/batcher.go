@@ -59,7 +59,8 @@ func (b *batcher) observe(activity engine.Activity, now time.Time) {
 		b.dueUnknown = b.dueUnknown || activity.Remote // it may replace lost notifications
 		b.expect(activity.At)
 	}
-	if b.due = engine.Earliest(b.due, activity.Due); !b.due.IsZero() && !b.due.After(now) {
+	b.due = engine.Earliest(b.due, activity.Due)
+	if !b.due.IsZero() && !b.due.After(now) {
 		b.expect(b.due)
 		b.due = time.Time{}
 		b.dueUnknown = true

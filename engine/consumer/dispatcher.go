@@ -94,7 +94,7 @@ func (c *consumer) enterStandby(err error, gone bool) {
 }
 
 // dispatch starts an attempt whenever a batch is due and allowed.
-func (d *dispatcher) dispatch(ctx context.Context) (err error) {
+func (d *dispatcher) dispatch(ctx context.Context) error {
 	watch := d.engine.Watch(d.queue, d.wake)
 	defer watch.Close()
 	d.mu.Lock()
@@ -102,8 +102,8 @@ func (d *dispatcher) dispatch(ctx context.Context) (err error) {
 	d.batcher.dueUnknown = true
 	d.batcher.expect(d.clock.Now())
 	d.mu.Unlock()
-	// The queue may have gone before the watch began.
-	for _, err = d.open(ctx, engine.ActionInspect); err == nil && ctx.Err() == nil; {
+	_, err := d.open(ctx, engine.ActionInspect) // the queue may have gone before the watch began
+	for err == nil && ctx.Err() == nil {
 		activity := watch.Take()
 		if activity.Deleted {
 			return &engine.Error{Code: engine.QueueNotFound, Text: "the queue was deleted"}

@@ -133,7 +133,8 @@ func (l *lease) run() {
 	defer l.share.Remove()
 	requested := false
 	var leaseFreed <-chan struct{}
-	for next := (time.Time{}); background.Await(ctx, clock, next, l.wake, leaseFreed); {
+	var next time.Time
+	for background.Await(ctx, clock, next, l.wake, leaseFreed) {
 		l.letOthersAskFirst(ctx, clock, leaseFreed)
 		leaseFreed = l.registry.engine.Notified(engine.FreeLeases)
 		l.mu.Lock()

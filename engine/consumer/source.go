@@ -26,7 +26,8 @@ func (s source) peek(ctx context.Context, sequences []uint64) (map[uint64]engine
 	}
 	found := make(map[uint64]engine.Peeked, len(sequences))
 	for chunk := range slices.Chunk(sequences, engine.MaxPeek) {
-		for p := (engine.PeekParams{Sequences: chunk, Limit: engine.MaxPeek}); ; {
+		p := engine.PeekParams{Sequences: chunk, Limit: engine.MaxPeek}
+		for {
 			page, err := q.Peek(ctx, p)
 			if err != nil {
 				return nil, err
@@ -34,9 +35,10 @@ func (s source) peek(ctx context.Context, sequences []uint64) (map[uint64]engine
 			for _, m := range page.Messages {
 				found[m.Sequence] = m
 			}
-			if p.After = page.Next; p.After == 0 {
+			if page.Next == 0 {
 				break
 			}
+			p.After = page.Next
 		}
 	}
 	return found, nil

@@ -108,7 +108,8 @@ func (r *Registry) load(ctx context.Context) error {
 func (r *Registry) follow(changed <-chan struct{}) {
 	ctx := r.claiming.ctx
 	clock := r.engine.Clock()
-	for retry := (time.Time{}); background.Await(ctx, clock, retry, changed, nil); {
+	var retry time.Time
+	for background.Await(ctx, clock, retry, changed, nil) {
 		changed = stateRecords.Watch(r.engine)
 		retry = time.Time{}
 		if err := r.Refresh(ctx); err != nil {

@@ -162,7 +162,8 @@ func (r *Registry) restartGroups(ctx context.Context, s storedState) error {
 		return err
 	}
 	// References do not survive a move to another store.
-	if stopped, _, err = r.partitionGroups(ctx, s); len(stopped) == 0 {
+	stopped, _, err = r.partitionGroups(ctx, s)
+	if len(stopped) == 0 {
 		return err
 	}
 	var edits []engine.Edit

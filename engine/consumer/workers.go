@@ -105,7 +105,8 @@ func (p *Workers) Join(client, address string) *Worker {
 	w := &Worker{pool: p, info: WorkerInfo{Client: client, Address: address, Since: p.clock.Now()}, left: make(chan struct{})}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.joined = append(p.joined, w); len(p.joined) == 1 {
+	p.joined = append(p.joined, w)
+	if len(p.joined) == 1 {
 		closeAndRenew(&p.changed)
 	}
 	return w
@@ -250,7 +251,8 @@ func (w *Worker) Leave() {
 	if i < 0 {
 		return
 	}
-	if p.joined = slices.Delete(p.joined, i, i+1); len(p.joined) == 0 {
+	p.joined = slices.Delete(p.joined, i, i+1)
+	if len(p.joined) == 0 {
 		closeAndRenew(&p.changed)
 	}
 	close(w.left)

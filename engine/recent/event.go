@@ -99,9 +99,12 @@ func (p Page) InOrder() []Event {
 	slices.SortStableFunc(p.Events, func(a, b Event) int { return cmp.Compare(a.order, b.order) })
 	receives := map[engine.Ref]*Event{}
 	for i := range p.Events {
-		if e := &p.Events[i]; e.Kind == Received {
+		e := &p.Events[i]
+		if e.Kind == Received {
 			receives[e.ref] = e
-		} else if r := receives[e.ref]; r != nil {
+			continue
+		}
+		if r := receives[e.ref]; r != nil {
 			e.meta = r.meta
 			e.body = r.body
 			e.Receives = r.Receives

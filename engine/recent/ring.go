@@ -92,7 +92,8 @@ func (r *ring) isForgotten(l *log, e *Event) bool { return e.begun <= max(l.purg
 func pop[T any](list *[]*T) *T {
 	first := (*list)[0]
 	(*list)[0] = nil
-	if *list = (*list)[1:]; len(*list) == 0 {
+	*list = (*list)[1:]
+	if len(*list) == 0 {
 		*list = nil
 	}
 	return first

@@ -128,8 +128,9 @@ func (s *Store) Release(ctx context.Context, queue engine.QueueID, refs []engine
 	if err := s.Store.Release(ctx, queue, refs); err != nil {
 		return err
 	}
-	for _, e.ref = range refs {
-		if s.ring.has(queue, e.ref) { // else it is from before a reset
+	for _, ref := range refs {
+		if s.ring.has(queue, ref) { // else it is from before a reset
+			e.ref = ref
 			s.ring.add(queue, e)
 		}
 	}

@@ -122,7 +122,8 @@ func (r *router) copyFor(ctx context.Context, m *outgoing, sub *Subscription) (n
 	if err != nil {
 		return none, outcome, err
 	}
-	if outcome.Reason = to.refuses(&c.Message, sub.Raw); outcome.Reason == "" {
+	outcome.Reason = to.refuses(&c.Message, sub.Raw)
+	if outcome.Reason == "" {
 		outcome.Result = Delivered
 		return r.addressed(c, m, sub, to.Queue), outcome, nil
 	}

@@ -201,7 +201,8 @@ func (s *Service) publishTrouble(ctx context.Context, t *Topic, sub *Subscriptio
 			sample.Dedup = "any"
 		}
 		var reason string
-		if to, reason, err = s.deadLetterQueue(ctx, t, sub.Subscription, &sample, to.refusal); to.Queue == nil {
+		to, reason, err = s.deadLetterQueue(ctx, t, sub.Subscription, &sample, to.refusal)
+		if to.Queue == nil {
 			return fmt.Sprintf("Copies are dropped, because %s.", reason), err
 		}
 		receiver = "the dead-letter queue " + to.Name.Name

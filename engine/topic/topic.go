@@ -144,7 +144,8 @@ func decode(q *engine.Queue) *Topic {
 	t := &Topic{ID: q.ID, Name: name, ARN: name.ARN(), Created: q.Created, Attributes: cloned(q.Extra), Tags: q.Tags, queue: q}
 	delete(t.Attributes, engine.ExtraVersion)
 	delete(t.Attributes, extraSubscriptions)
-	if t.Damage = errors.Join(t.decodeAttributes(), t.decodeSubscriptions(q.Extra[extraSubscriptions])); t.Damage != nil {
+	t.Damage = errors.Join(t.decodeAttributes(), t.decodeSubscriptions(q.Extra[extraSubscriptions]))
+	if t.Damage != nil {
 		t.subscriptions = nil
 	}
 	return t

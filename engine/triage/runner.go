@@ -83,7 +83,8 @@ func (s *Service) tryStep(ctx context.Context, r *record) bool {
 				slog.Int64("messages", r.Moved), slog.Any("left_out", r.LeftOut), slog.String("failure", r.Failure))
 		}
 	case ctx.Err() == nil && !engine.HasCode(err, engine.RecordChanged):
-		if _, again := s.stalled.Swap(r.ID, stall{err, s.clock.Now().Add(retryDelay)}); !again {
+		_, wasStalled := s.stalled.Swap(r.ID, stall{err, s.clock.Now().Add(retryDelay)})
+		if !wasStalled {
 			s.log.Warn("a task step failed and will be retried", slog.String("task", r.ID), slog.Any("error", err))
 		}
 	}

@@ -1,6 +1,7 @@
 package triage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"hash/fnv"
@@ -100,9 +101,7 @@ func (s *selector) step(ctx context.Context, p *Progress, want int, take func(it
 	if err := errors.Join(err, failed); err != nil {
 		return search.Progress{}, err
 	}
-	if p.After = done.Next; p.After == 0 {
-		p.After = p.Until
-	}
+	p.After = cmp.Or(done.Next, p.Until)
 	return done, nil
 }
 
@@ -127,7 +126,8 @@ func (s *selector) classify(m *engine.Peeked, held map[uint64]bool) (it item, wh
 	if to.Name == "" {
 		to = m.Source
 	}
-	if it.target, why, err = s.target(to); why != "" || err != nil {
+	it.target, why, err = s.target(to)
+	if why != "" || err != nil {
 		return it, why, err
 	}
 	it.Op = engine.EditMove

@@ -82,7 +82,8 @@ func (s *Service) load(ctx context.Context) ([]record, error) {
 		if r.unreadable == nil {
 			continue
 		}
-		if logged, _ := s.unreadable.Swap(r.key, r.version); logged != r.version {
+		logged, _ := s.unreadable.Swap(r.key, r.version)
+		if logged != r.version {
 			s.log.Warn("a task cannot be read and is skipped; its remaining messages stay where they are", slog.Any("error", r.unreadable))
 		}
 	}

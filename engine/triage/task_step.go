@@ -22,9 +22,11 @@ func (s *Service) step(ctx context.Context, r record) (record, error) {
 		return r, err
 	}
 	if r.To.Name != "" {
-		if _, why, err := selector.target(r.To); err != nil {
+		_, why, err := selector.target(r.To)
+		if err != nil {
 			return r, err
-		} else if why != "" {
+		}
+		if why != "" {
 			return s.fail(ctx, r, r.To)
 		}
 	}

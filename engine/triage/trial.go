@@ -167,7 +167,8 @@ func (s *Service) findDeadLetter(ctx context.Context, t trial) (found, certain b
 		if found || err != nil {
 			return found, false, err
 		}
-		if q.After = progress.Next; q.After == 0 {
+		q.After = progress.Next
+		if q.After == 0 {
 			stats, err := settledStats(ctx, dlq)
 			return false, err == nil && departed(stats) == t.DLQDeparted, err
 		}

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -165,7 +164,6 @@ func (f *findings) notePolicy(text string) {
 func principalsOf(text string) (services, others []string) {
 	var policy struct{ Statement any }
 	_ = json.Unmarshal([]byte(text), &policy) // none has no statement
-	found := map[bool]map[string]bool{true: {}, false: {}}
 	for _, item := range listOf(policy.Statement) {
 		statement, _ := item.(map[string]any)
 		if statement["Effect"] != "Allow" {
@@ -177,11 +175,17 @@ func principalsOf(text string) (services, others []string) {
 		}
 		for kind, names := range principals {
 			for _, name := range listOf(names) {
-				found[kind == "Service"][fmt.Sprint(name)] = true
+				if kind == "Service" {
+					services = append(services, fmt.Sprint(name))
+				} else {
+					others = append(others, fmt.Sprint(name))
+				}
 			}
 		}
 	}
-	return slices.Sorted(maps.Keys(found[true])), slices.Sorted(maps.Keys(found[false]))
+	slices.Sort(services)
+	slices.Sort(others)
+	return slices.Compact(services), slices.Compact(others)
 }
 
 func listOf(value any) []any {
@@ -194,7 +198,8 @@ func listOf(value any) []any {
 func (f *findings) noteOrder(ctx context.Context, client Client) {
 	f.add(Note, "SequenceNumber starts lower here: a consumer that skips numbers below the last one would drop messages.")
 	f.add(Note, "A Lambda trigger or another consumer that stays on the upstream cannot be seen from here, and would break the order.")
-	if self, err := client.SenderID(ctx); err != nil {
+	self, err := client.SenderID(ctx)
+	if err != nil {
 		f.add(Note, "The switch to local will wait until the server learns its own SenderId: %s.", textOf(err))
 	} else if self == "" {
 		f.add(Note, "Its server does not tell our SenderId, so producers that still send there cannot be seen. Move them all before it is local.")

@@ -80,11 +80,11 @@ func (k *keeper) commit(ctx context.Context, b *batch) error {
 		group := k.takeWaiting()
 		err := k.commitAll(ctx, group)
 		for _, member := range group {
-			if err != nil && len(group) > 1 { // one may fit where all do not
-				member.err = cmp.Or(k.commitAll(ctx, []*batch{member}), member.err)
-			} else if err != nil {
-				member.err = err
+			failure := err
+			if failure != nil && len(group) > 1 { // one may fit where all do not
+				failure = k.commitAll(ctx, []*batch{member})
 			}
+			member.err = cmp.Or(failure, member.err) // commitAll may have set it
 			member.isSettled = true
 		}
 	}

@@ -56,7 +56,11 @@ func (l *link) pullWhileLeased(ctx context.Context, share *fairshare.Lease) {
 
 // handOver releases the lease when the last poll has ended, so that one node pulls at a time.
 func (l *link) handOver(ctx context.Context, p *puller) {
-	for p.polls.Load() > 0 && l.sleep(ctx, leaseRetry) && l.lease(ctx, leaseTerm) {
+	for p.polls.Load() > 0 {
+		isRenewed := l.sleep(ctx, leaseRetry) && l.lease(ctx, leaseTerm)
+		if !isRenewed {
+			break
+		}
 	}
 	l.lease(ctx, 0)
 }

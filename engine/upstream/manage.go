@@ -85,13 +85,16 @@ func (s *Service) Add(ctx context.Context, who engine.Principal, name engine.Que
 		return Status{}, err
 	}
 	l, err := s.refresh(ctx, q.ID)
-	if err == nil {
-		err = s.CheckAddress(name, a)
+	if err != nil {
+		return Status{}, err
 	}
-	if err == nil && l != nil {
-		err = l.edit(ctx, func(s *state) { s.Address = a })
-	} else if err == nil {
+	if err := s.CheckAddress(name, a); err != nil {
+		return Status{}, err
+	}
+	if l == nil {
 		err = s.create(ctx, q, a, first)
+	} else {
+		err = l.edit(ctx, func(s *state) { s.Address = a })
 	}
 	if err != nil {
 		return Status{}, err

@@ -182,7 +182,8 @@ func (s *Service) clientOf(a Address, m *meter) Client {
 }
 
 func metered[T any](c meteredClient, action Action, call func() (T, error)) (result T, err error) {
-	if err = c.rejected; err == nil {
+	err = c.rejected
+	if err == nil {
 		result, err = call()
 	}
 	c.meter.noteRequest(action, err)

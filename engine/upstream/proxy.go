@@ -164,7 +164,8 @@ func (l *link) withoutPulled(ctx context.Context, messages []Received) ([]Receiv
 	}
 	pulled := decodePulledIDs(record.Value)
 	isNew := func(m Received) bool { return !pulled.has(m.ID) }
-	if repeated := slices.DeleteFunc(slices.Clone(messages), isNew); len(repeated) > 0 {
+	repeated := slices.DeleteFunc(slices.Clone(messages), isNew)
+	if len(repeated) > 0 {
 		l.count(func(t *Totals) { t.Suppressed += int64(len(repeated)) })
 		l.keeper.deleteUpstream(&batch{messages: repeated})
 	}

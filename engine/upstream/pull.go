@@ -72,7 +72,8 @@ func (p *puller) pollSteadily(ctx context.Context) {
 		if isReady {
 			n, err = p.poll(ctx, p.o.Waits.Poll)
 		}
-		if isFailing := err != nil; isFailing != wasFailing && p.term.Err() == nil {
+		isFailing := err != nil
+		if isFailing != wasFailing && p.term.Err() == nil {
 			wasFailing = isFailing
 			p.logPulling(err)
 		}

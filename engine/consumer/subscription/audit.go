@@ -26,11 +26,14 @@ func (e entry) settingTexts() audit.Settings {
 	for name, value := range e.Headers {
 		texts[prefix+"header:"+name] = audit.Secret(value)
 	}
-	if u, err := url.Parse(e.Endpoint); err == nil {
-		texts[prefix+"endpoint"] = u.Scheme + "://" + u.Host + u.EscapedPath()
-		if hidden := u.User.String() + u.RawQuery; hidden != "" {
-			texts[prefix+"endpointSecrets"] = audit.Secret(hidden)
-		}
+	u, err := url.Parse(e.Endpoint)
+	if err != nil {
+		return texts
+	}
+	texts[prefix+"endpoint"] = u.Scheme + "://" + u.Host + u.EscapedPath()
+	secrets := u.User.String() + u.RawQuery
+	if secrets != "" {
+		texts[prefix+"endpointSecrets"] = audit.Secret(secrets)
 	}
 	return texts
 }

@@ -49,7 +49,8 @@ func (c Change) appliedTo(old Subscription) Subscription {
 	if c.SigningSecret != nil {
 		s.Secrets = []Secret{{Value: *c.SigningSecret}}
 	}
-	if s.Headers = maps.Clone(c.Headers); s.Headers == nil {
+	s.Headers = maps.Clone(c.Headers)
+	if s.Headers == nil {
 		s.Headers = hide(old.Headers)
 	}
 	// Hidden values do not follow the endpoint to another host, whose owner could read them.

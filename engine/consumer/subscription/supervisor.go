@@ -90,7 +90,8 @@ func (s *Service) reconcile(ctx context.Context, queue engine.QueueID, r engine.
 	q, err := s.engine.Lookup(ctx, engine.QueueKey{ID: queue})
 	if engine.HasCode(err, engine.QueueNotFound) {
 		r.Value = nil
-		if _, err = s.engine.PutRecord(ctx, r); engine.HasCode(err, engine.RecordChanged) {
+		_, err = s.engine.PutRecord(ctx, r)
+		if engine.HasCode(err, engine.RecordChanged) {
 			err = nil // another node was faster
 		}
 		return cmp.Or(err, s.replace(ctx, queue, entry{}))

@@ -73,7 +73,8 @@ func Classify(q Queue, now time.Time) *Notice {
 	for _, rule := range []func(Queue, time.Time) *Notice{
 		expiring, wayBackWaits, failing, noConsumer, groupBlocked, inFlightLimit, tooSlow, deadLetters, expired,
 	} {
-		if worst = rule(q, now); worst != nil {
+		worst = rule(q, now)
+		if worst != nil {
 			break
 		}
 	}

@@ -25,7 +25,8 @@ func errorPattern(text string) string {
 			pattern += text
 			break
 		}
-		if isStatus := at[2] >= 0; isStatus {
+		isStatus := at[2] >= 0
+		if isStatus {
 			pattern += text[:at[1]]
 		} else {
 			pattern += text[:at[0]] + "*"

@@ -80,7 +80,8 @@ func (s *Searcher) Shared(ctx context.Context, g engine.Grant, f Filter, open Op
 		if err != nil {
 			return Shared{}, err
 		}
-		if q.After = progress.Next; q.After == 0 || c.full() {
+		q.After = progress.Next
+		if q.After == 0 || c.full() {
 			break
 		}
 	}
