@@ -109,7 +109,7 @@ type Cause struct {
 	Silenced bool `json:"silenced,omitempty"`
 }
 
-// Silence holds back the news that an alarm fires.
+// Silence holds back the notifications that an alarm fires.
 type Silence struct {
 	By    string    `json:"by"`
 	Since time.Time `json:"since"`

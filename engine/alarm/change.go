@@ -26,7 +26,7 @@ type transition struct {
 	before, after Alarm
 	at            time.Time
 	changed       bool
-	// fired and ended are the news for the channels.
+	// fired and ended are what the channels are notified of.
 	fired, ended []Cause
 }
 
@@ -83,14 +83,14 @@ func (a Alarm) transitionTo(causes []Cause, now time.Time) transition {
 }
 
 // standsFor reports whether a stored cause stays as it is, now that its subject has been found again.
-// Another notice is news, but does not end the first: it may only hide it.
+// Another notice is notified, but does not end the first: it may only hide it.
 func (c Cause) standsFor(found Cause, silenced bool) bool {
-	wasTold := !c.Silenced
+	wasNotified := !c.Silenced
 	isSame := c.Notice == found.Notice
 	if silenced {
-		return wasTold || isSame
+		return wasNotified || isSame
 	}
-	return wasTold && isSame
+	return wasNotified && isSame
 }
 
 // tracked returns the causes that fit into the record, and counts the rest. Those that it has stay.
@@ -144,8 +144,8 @@ func newest(log []Change) []Change {
 	return log
 }
 
-// hasNews reports whether the channels are to be told.
-func (t transition) hasNews() bool {
+// notifies reports whether the channels get a notification.
+func (t transition) notifies() bool {
 	return len(t.fired)+len(t.ended) > 0 || t.before.Notified != t.after.Notified
 }
 
@@ -155,7 +155,7 @@ func (s *Service) commit(ctx context.Context, t transition) error {
 	a := t.after
 	record := engine.Record{Kind: alarmRecords.Kind, Key: a.Name.key(), Version: a.version, Value: encode(a)}
 	var messages []engine.NewMessage
-	if t.hasNews() {
+	if t.notifies() {
 		body := string(encode(s.notificationOf(t)))
 		for _, c := range s.known.Load().channelsOf(a) {
 			id := uuid.New()

@@ -20,11 +20,11 @@ const (
 // Alarms returns the alarms of all namespaces, ordered by account, region and name.
 func (s *Service) Alarms(ctx context.Context) ([]Alarm, error) {
 	alarms, err := alarmRecords.List(ctx, s.engine)
-	return s.withTrouble(alarms), err
+	return s.withServerCause(alarms), err
 }
 
 // Put creates an alarm or replaces its rule. It keeps state and silence, so what still fires is not
-// told again. A zero owner keeps the stored one. Put returns InvalidAlarm.
+// notified again. A zero owner keeps the stored one. Put returns InvalidAlarm.
 func (s *Service) Put(ctx context.Context, name Name, rule Rule, owner Owner) (Alarm, error) {
 	if err := cmp.Or(checkName(name), rule.Check()); err != nil {
 		return Alarm{}, err
@@ -87,8 +87,8 @@ func (a Alarm) checkExists() error {
 	return nil
 }
 
-// Silence holds back the news that an alarm fires: for a time, or with zero until the alarm is ok
-// again. What still fires afterwards is told then. It returns AlarmNotFound or InvalidAlarm.
+// Silence holds back the notifications that an alarm fires: for a time, or with zero until it is ok
+// again. What still fires afterwards is notified then. It returns AlarmNotFound or InvalidAlarm.
 func (s *Service) Silence(ctx context.Context, name Name, by string, d time.Duration) (Alarm, error) {
 	if d < 0 || d > MaxSilence {
 		return Alarm{}, invalid("a silence lasts at most 30 days")

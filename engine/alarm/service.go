@@ -28,9 +28,9 @@ type Options struct {
 	Topics    *topic.Service
 	// View is [monitor.Monitor.Read]. It is not called before [Service.Start].
 	View func(context.Context) (*monitor.View, error)
-	// Trouble returns the notice of the server itself, or nil. It must not wait for the store.
-	Trouble func() *diagnose.Notice
-	Log     *slog.Logger
+	// ServerNotice returns the notice of the server itself, or nil. It must not wait for the store.
+	ServerNotice func() *diagnose.Notice
+	Log          *slog.Logger
 	// ConsoleURL starts the links in notifications, and ends in a slash; empty for no links.
 	ConsoleURL string
 	// Home is the namespace that a link need not name.
@@ -43,8 +43,8 @@ type Service struct {
 	o      Options
 	// known is what the evaluator has last read.
 	known atomic.Pointer[definitions]
-	// trouble is the server's notice as a cause; nil for none.
-	trouble atomic.Pointer[Cause]
+	// serverCause is the server's notice as a cause; nil for none.
+	serverCause atomic.Pointer[Cause]
 	// edits has a signal after this node has changed an alarm or a channel.
 	edits chan struct{}
 	// reloads has a signal after known was replaced.
@@ -79,7 +79,7 @@ func New(e *engine.Engine, o Options) *Service {
 // Start evaluates the alarms until [Service.Close]. Without alarms it only waits for one.
 func (s *Service) Start() {
 	s.group.GoActor(newEvaluator(s).run)
-	s.group.Go(s.watchTrouble)
+	s.group.Go(s.watchServer)
 }
 
 // Close stops evaluating. It does not stop the deliveries: the registry of consumers does.
@@ -88,7 +88,7 @@ func (s *Service) Close() { s.group.Close() }
 // Known returns all alarms and channels from memory. They may be ten seconds old. Do not change them.
 func (s *Service) Known() ([]Alarm, []Channel) {
 	known := s.known.Load()
-	return s.withTrouble(known.alarms), known.channels
+	return s.withServerCause(known.alarms), known.channels
 }
 
 // edited has the alarms evaluated at once.

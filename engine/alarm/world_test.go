@@ -90,7 +90,7 @@ func (w *world) start() *node {
 		return mon.Read(ctx)
 	}
 	n.alarms = alarm.New(n.engine, alarm.Options{
-		Consumers: n.consumers, Pusher: w, Topics: n.topics, View: view, Trouble: w.trouble, Log: made.Log, ConsoleURL: "http://console/", Home: home,
+		Consumers: n.consumers, Pusher: w, Topics: n.topics, View: view, ServerNotice: w.serverNotice, Log: made.Log, ConsoleURL: "http://console/", Home: home,
 	})
 	n.alarms.Start()
 	n.stop = sync.OnceFunc(func() {
@@ -154,7 +154,7 @@ func (s *mortalStore) Lease(ctx context.Context, p engine.LeaseParams) (bool, er
 	return s.Store.Lease(ctx, p)
 }
 
-func (w *world) trouble() *diagnose.Notice {
+func (w *world) serverNotice() *diagnose.Notice {
 	if w.diskFull.Load() {
 		return diagnose.OfStore(true)
 	}

@@ -79,7 +79,7 @@ const maxPublishTries = 20
 // for the bytes of large copies.
 //
 // A copy that its queue will never take goes to the subscription's dead-letter queue, or is
-// dropped with a notice. Any other trouble with a queue fails the call, which then stores nothing:
+// dropped with a notice. Any other error of a queue fails the call, which then stores nothing:
 // QueueFull, AccountFull, an error of its key, or one of [engine.Store]. A message that the topic
 // does not take returns a code of [Topic.CheckIDs], or MessageTooLong. So do copies of more than
 // [MaxCopiesBytes].

@@ -137,8 +137,8 @@ func (r *statusRead) subscription(ctx context.Context, t *Topic, sub *Subscripti
 			return status, err
 		}
 	}
-	trouble, err := s.troubleOf(ctx, t, &status, &backlog)
-	status.Notice = trouble
+	notice, err := s.noticeOf(ctx, t, &status, &backlog)
+	status.Notice = notice
 	if d := status.Drops; d.Count > 0 {
 		status.addLoss(fmt.Sprintf("%s dropped, the last because %s.", copiesWere(d.Count), d.Reason))
 	}
@@ -163,16 +163,16 @@ func copiesWere(n int64) string {
 	return fmt.Sprintf("%d copies were", n)
 }
 
-// troubleOf says why the next copy would not arrive, or returns "".
-func (s *Service) troubleOf(ctx context.Context, t *Topic, sub *SubscriptionStatus, backlog *engine.QueueStats) (string, error) {
+// noticeOf says why the next copy would not arrive, or returns "".
+func (s *Service) noticeOf(ctx context.Context, t *Topic, sub *SubscriptionStatus, backlog *engine.QueueStats) (string, error) {
 	var onTheWayIn, onTheWayOut string
 	var err error
 	if sub.State == Confirmed {
-		onTheWayIn, err = s.publishTrouble(ctx, t, sub)
+		onTheWayIn, err = s.publishNotice(ctx, t, sub)
 	}
 	if err == nil && sub.Protocol.hasBacklog() {
 		onTheWayIn = cmp.Or(onTheWayIn, fullness(backlog, s.engine.MaxBytes().Queue))
-		onTheWayOut, err = s.backlogTrouble(ctx, sub, backlog)
+		onTheWayOut, err = s.backlogNotice(ctx, sub, backlog)
 	}
 	return strings.TrimSpace(onTheWayIn + " " + onTheWayOut), err
 }
@@ -187,8 +187,8 @@ func fullness(backlog *engine.QueueStats, maxBytes int64) string {
 	return fmt.Sprintf("Its backlog has %d %% of --max-queue-bytes: a publish whose copy does not fit fails.", 100*backlog.Bytes/maxBytes)
 }
 
-// publishTrouble says why the next copy would not get into its queue or backlog, or returns "".
-func (s *Service) publishTrouble(ctx context.Context, t *Topic, sub *SubscriptionStatus) (string, error) {
+// publishNotice says why the next copy would not get into its queue or backlog, or returns "".
+func (s *Service) publishNotice(ctx context.Context, t *Topic, sub *SubscriptionStatus) (string, error) {
 	to, err := s.destinationOf(ctx, t, sub.Subscription)
 	if err != nil {
 		return "", err
@@ -214,8 +214,8 @@ func (s *Service) publishTrouble(ctx context.Context, t *Topic, sub *Subscriptio
 	return notice, nil
 }
 
-// backlogTrouble says why a backlog is not emptied, or returns "".
-func (s *Service) backlogTrouble(ctx context.Context, sub *SubscriptionStatus, backlog *engine.QueueStats) (string, error) {
+// backlogNotice says why a backlog is not emptied, or returns "".
+func (s *Service) backlogNotice(ctx context.Context, sub *SubscriptionStatus, backlog *engine.QueueStats) (string, error) {
 	c := sub.Consumer
 	if c == nil {
 		e, err := endpoints.Get(ctx, s.engine, sub.ID)

@@ -7,8 +7,8 @@ import (
 	"queues/engine"
 )
 
-// close takes a FIFO queue from Pull through Closing to Local, whenever that is its target.
-func (p *puller) close(ctx context.Context) {
+// advanceToLocal takes a FIFO queue from Pull through Closing to Local, whenever that is its target.
+func (p *puller) advanceToLocal(ctx context.Context) {
 	for p.term.Err() == nil {
 		changed := p.followed.next()
 		known, _ := p.cached()

@@ -117,15 +117,15 @@ func (l *link) answerWith(ctx context.Context, messages []Received) answer {
 // mustKeep reports whether the messages of an answer belong in the local queue. The stage may have
 // changed during the poll. And older messages of a FIFO group may have been pulled meanwhile.
 func (l *link) mustKeep(ctx context.Context, messages []Received) (bool, error) {
-	now, err := l.current(ctx)
-	if err != nil || !l.isFIFO || now.pulls() {
-		return now.pulls(), err
+	current, err := l.current(ctx)
+	if err != nil || !l.isFIFO || current.pulls() {
+		return current.pulls(), err
 	}
 	counts, err := l.local().Counts(ctx)
 	if err != nil || total(counts) > 0 {
 		return true, err
 	}
-	if !now.remembersLocalSends(l.clock.Now()) {
+	if !current.remembersLocalSends(l.clock.Now()) {
 		return false, nil
 	}
 	return l.hasTwin(ctx, messages)

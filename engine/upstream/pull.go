@@ -45,7 +45,7 @@ func (l *link) startPuller(term context.Context) *puller {
 	p := &puller{link: l, term: term, extra: make(chan struct{}, maxPolls-1), disturbed: l.clock.Now()}
 	l.group.Go(p.pollSteadily)
 	if l.isFIFO {
-		l.group.Go(p.close)
+		l.group.Go(p.advanceToLocal)
 	}
 	return p
 }

@@ -69,14 +69,14 @@ func (r *receiver) attempt(ctx context.Context) (res engine.ReceiveResult, again
 		}
 	}
 	poll := Poll{Max: r.p.Max, Wait: r.remaining().Round(time.Second), Visibility: r.visibility, AttemptID: r.p.AttemptID}
-	now, err := r.current(ctx)
-	if err == nil && now.proxies() {
-		now, err = r.hold(ctx, now, poll.Wait+poll.Visibility)
+	current, err := r.current(ctx)
+	if err == nil && current.proxies() {
+		current, err = r.hold(ctx, current, poll.Wait+poll.Visibility)
 	}
 	switch {
 	case err != nil:
 		return res, false, err
-	case !now.proxies(): // this node's supervisor is behind
+	case !current.proxies(): // this node's supervisor is behind
 		return r.receiveHere(ctx, stage, r.remaining())
 	}
 	return r.receiveThere(ctx, stage, arrivals, poll)

@@ -9,15 +9,15 @@ import (
 
 // Send implements [engine.Upstreams].
 func (s *Service) Send(ctx context.Context, q *engine.Queue, messages []engine.NewMessage) ([]engine.Sent, error) {
-	l, now, err := s.open(ctx, q)
-	if err != nil || now.sendsHere() {
+	l, current, err := s.open(ctx, q)
+	if err != nil || current.sendsHere() {
 		return nil, err
 	}
-	if err := l.usable(now); err != nil {
+	if err := l.usable(current); err != nil {
 		return nil, err
 	}
 	if l.isFIFO {
-		return l.sendInOrder(ctx, now, messages)
+		return l.sendInOrder(ctx, current, messages)
 	}
 	messages = slices.Clone(messages)
 	for i := range messages {
@@ -90,8 +90,8 @@ func (l *link) awaitArrival(ctx context.Context, messages []engine.NewMessage) e
 // giveUpWaiting puts off the switch. If it is too late for that, it stores the messages here, and
 // deduplication drops their twins when those are pulled.
 func (l *link) giveUpWaiting(ctx context.Context, messages []engine.NewMessage) error {
-	now, err := l.update(ctx, func(s *state) { s.restartQuiet(l.clock.Now(), l.o.Waits) })
-	if err == nil && now.Stage == Local {
+	after, err := l.update(ctx, func(s *state) { s.restartQuiet(l.clock.Now(), l.o.Waits) })
+	if err == nil && after.Stage == Local {
 		_, err = l.local().Store(ctx, messages, nil)
 	}
 	return err

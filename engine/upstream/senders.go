@@ -35,15 +35,15 @@ func (p *puller) noteSenders(ctx context.Context, b *batch) error {
 		p.count(func(t *Totals) { t.Late += own })
 		p.logEvent(slog.LevelWarn, "messages arrived from the upstream after the switch, so later ones of their groups may have overtaken them", slog.Int64("messages", own))
 	}
-	isNews := func(recorded, seen time.Time) bool { return seen.Sub(recorded) > p.o.Waits.Quiet }
-	if !isNews(known.Pulled, b.answered) && !isNews(known.OtherSent, otherSent) {
+	isOutdated := func(recorded, seen time.Time) bool { return seen.Sub(recorded) > p.o.Waits.Quiet }
+	if !isOutdated(known.Pulled, b.answered) && !isOutdated(known.OtherSent, otherSent) {
 		return nil
 	}
 	_, err := p.update(ctx, func(s *state) {
-		if isNews(s.Pulled, b.answered) {
+		if isOutdated(s.Pulled, b.answered) {
 			s.Pulled = b.answered
 		}
-		if isNews(s.OtherSent, otherSent) {
+		if isOutdated(s.OtherSent, otherSent) {
 			s.OtherSent = otherSent
 			s.OtherSender = otherSender
 		}

@@ -121,14 +121,14 @@ func (s *Service) open(ctx context.Context, q *engine.Queue) (*link, state, erro
 	if err != nil || l == nil {
 		return nil, state{}, err
 	}
-	now, err := l.current(ctx)
-	return l, now, err
+	current, err := l.current(ctx)
+	return l, current, err
 }
 
 // IsLocal implements [engine.Upstreams].
 func (s *Service) IsLocal(ctx context.Context, q *engine.Queue) (bool, error) {
-	_, now, err := s.open(ctx, q)
-	return now.sendsHere(), err
+	_, current, err := s.open(ctx, q)
+	return current.sendsHere(), err
 }
 
 // localName returns the queue that stands for one of an upstream's server: the one that has it as

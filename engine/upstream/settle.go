@@ -23,11 +23,11 @@ func (s *Service) Acknowledge(ctx context.Context, q *engine.Queue, handles []st
 
 // ChangeVisibility implements [engine.Upstreams].
 func (s *Service) ChangeVisibility(ctx context.Context, q *engine.Queue, changes []engine.HandleChange) ([]error, error) {
-	l, now, err := s.open(ctx, q)
-	if err != nil || !now.exists() {
+	l, current, err := s.open(ctx, q)
+	if err != nil || !current.exists() {
 		return unknownHandles(len(changes)), err
 	}
-	if err := l.usable(now); err != nil {
+	if err := l.usable(current); err != nil {
 		return nil, err
 	}
 	var longest time.Duration
@@ -35,8 +35,8 @@ func (s *Service) ChangeVisibility(ctx context.Context, q *engine.Queue, changes
 		longest = max(longest, change.Timeout)
 	}
 	// After HeldUntil no handle is valid, so a wrong one cannot put off a switch.
-	if l.clock.Now().Before(now.HeldUntil) {
-		if _, err := l.hold(ctx, now, longest); err != nil {
+	if l.clock.Now().Before(current.HeldUntil) {
+		if _, err := l.hold(ctx, current, longest); err != nil {
 			return nil, err
 		}
 	}
@@ -49,10 +49,10 @@ func unknownHandles(n int) []error {
 
 // hold records that a FIFO consumer may keep a message of the upstream for so long. Such a message
 // hides the rest of its group from the pull. It returns the state afterwards.
-func (l *link) hold(ctx context.Context, now state, d time.Duration) (state, error) {
+func (l *link) hold(ctx context.Context, current state, d time.Duration) (state, error) {
 	until := l.clock.Now().Add(d)
-	if !l.isFIFO || !until.After(now.HeldUntil) {
-		return now, nil
+	if !l.isFIFO || !until.After(current.HeldUntil) {
+		return current, nil
 	}
 	return l.update(ctx, func(s *state) {
 		if until.After(s.HeldUntil) {

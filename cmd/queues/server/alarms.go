@@ -15,14 +15,14 @@ import (
 // newAlarms returns the alarms of a server. None fires before startConsumers.
 func newAlarms(s *Server) *alarm.Service {
 	return alarm.New(s.engine, alarm.Options{
-		Consumers:  s.consumers,
-		Pusher:     s.pusher,
-		Topics:     s.topics,
-		View:       func(ctx context.Context) (*monitor.View, error) { return s.monitor.Read(ctx) },
-		Trouble:    func() *diagnose.Notice { return troubleOf(s) },
-		Log:        s.log,
-		ConsoleURL: s.ConsoleURL(s.config.linkHost()),
-		Home:       s.Home(),
+		Consumers:    s.consumers,
+		Pusher:       s.pusher,
+		Topics:       s.topics,
+		View:         func(ctx context.Context) (*monitor.View, error) { return s.monitor.Read(ctx) },
+		ServerNotice: func() *diagnose.Notice { return troubleOf(s) },
+		Log:          s.log,
+		ConsoleURL:   s.ConsoleURL(s.config.linkHost()),
+		Home:         s.Home(),
 	})
 }
 

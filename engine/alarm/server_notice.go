@@ -12,25 +12,25 @@ import (
 // route is the way from an alarm to one of its channels.
 type route struct{ alarm, channel Name }
 
-// watchTrouble tells the alarms on all notices of the server's own trouble, such as a full disk.
+// watchServer evaluates the notice of the server itself, such as that of a full disk.
 // That cannot wait for a commit. So it works from memory, apart from the evaluator, which may hang
 // in the store, and on the system's clock, since the engine's may be the database's.
-func (s *Service) watchTrouble(ctx context.Context) {
+func (s *Service) watchServer(ctx context.Context) {
 	clock := engine.NewSystemClock()
-	told := map[route]Cause{}
+	notified := map[route]Cause{}
 	for ctx.Err() == nil {
 		known := s.known.Load()
 		if !slices.ContainsFunc(known.alarms, func(a Alarm) bool { return a.Rule.coversServer() }) {
-			clear(told)
-			s.trouble.Store(nil)
+			clear(notified)
+			s.serverCause.Store(nil)
 			engine.Signals{ctx.Done(), s.reloads}.Select()
 			continue
 		}
 		now := clock.Now()
-		s.readTrouble(now)
+		s.readServerNotice(now)
 		for _, a := range known.alarms {
 			if a.Rule.coversServer() && !s.paused() {
-				s.tellTrouble(ctx, a, known.channelsOf(a), told, now)
+				s.notifyOfServer(ctx, a, known.channelsOf(a), notified, now)
 			}
 		}
 		timer := clock.NewTimer(clock.Now().Add(noticeInterval))
@@ -39,31 +39,31 @@ func (s *Service) watchTrouble(ctx context.Context) {
 	}
 }
 
-func (s *Service) readTrouble(now time.Time) {
-	notice := s.o.Trouble()
-	old := s.trouble.Load()
+func (s *Service) readServerNotice(now time.Time) {
+	notice := s.o.ServerNotice()
+	old := s.serverCause.Load()
 	switch {
 	case notice == nil:
-		s.trouble.Store(nil)
+		s.serverCause.Store(nil)
 	case old == nil || old.Notice != notice.Code:
-		s.trouble.Store(&Cause{Subject: Subject{Kind: KindServer}, Since: now, Notice: notice.Code, Text: notice.Text})
+		s.serverCause.Store(&Cause{Subject: Subject{Kind: KindServer}, Since: now, Notice: notice.Code, Text: notice.Text})
 	}
 }
 
-// tellTrouble sends each channel what it has not yet got. After a failure the next call tries again.
-func (s *Service) tellTrouble(ctx context.Context, a Alarm, channels []Channel, told map[route]Cause, now time.Time) {
-	trouble := s.trouble.Load()
-	fires := trouble != nil && !a.SilencedAt(now) && now.Sub(trouble.Since) >= a.Rule.pendingTime()
+// notifyOfServer sends each channel what it has not yet got. After a failure the next call tries again.
+func (s *Service) notifyOfServer(ctx context.Context, a Alarm, channels []Channel, notified map[route]Cause, now time.Time) {
+	cause := s.serverCause.Load()
+	fires := cause != nil && !a.SilencedAt(now) && now.Sub(cause.Since) >= a.Rule.pendingTime()
 	for _, c := range channels {
 		way := route{alarm: a.Name, channel: c.Name}
-		last, wasTold := told[way]
+		last, wasNotified := notified[way]
 		t := transition{before: a, after: a, at: now}
-		t.before.Notified = a.Notified || wasTold
+		t.before.Notified = a.Notified || wasNotified
 		switch {
-		case fires && last != *trouble:
-			t.fired = []Cause{*trouble}
-			t.after = a.with(*trouble)
-		case trouble == nil && wasTold:
+		case fires && last != *cause:
+			t.fired = []Cause{*cause}
+			t.after = a.with(*cause)
+		case cause == nil && wasNotified:
 			t.ended = []Cause{last}
 			t.before.Since = last.Since
 		default:
@@ -73,9 +73,9 @@ func (s *Service) tellTrouble(ctx context.Context, a Alarm, channels []Channel, 
 			s.o.Log.Debug("a channel was not told of the server's trouble", slog.String("channel", c.Name.Name), slog.Any("error", err))
 			continue
 		}
-		delete(told, way)
+		delete(notified, way)
 		if fires {
-			told[way] = *trouble
+			notified[way] = *cause
 		}
 	}
 }
@@ -89,16 +89,16 @@ func (a Alarm) with(c Cause) Alarm {
 	return a
 }
 
-// withTrouble returns the alarms with this node's trouble among the causes of those that cover it.
-func (s *Service) withTrouble(alarms []Alarm) []Alarm {
-	trouble := s.trouble.Load()
-	if trouble == nil {
+// withServerCause returns the alarms with the server's notice among the causes of those that cover it.
+func (s *Service) withServerCause(alarms []Alarm) []Alarm {
+	cause := s.serverCause.Load()
+	if cause == nil {
 		return alarms
 	}
 	alarms = slices.Clone(alarms)
 	for i, a := range alarms {
 		if a.Rule.coversServer() {
-			alarms[i] = a.with(*trouble)
+			alarms[i] = a.with(*cause)
 		}
 	}
 	return alarms
