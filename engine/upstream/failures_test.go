@@ -296,6 +296,30 @@ func TestCountsDoNotHideAFailingPull(t *testing.T) {
 	})
 }
 
+func TestLagAndFailureOfAPullEndWithItsLease(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.isCluster = true
+		n := w.start()
+		_, there := n.pair("q", nil)
+		there.send("old")
+		time.Sleep(time.Hour)
+		deny := func(bool) {
+			w.breakCalls(upstream.ActionReceive, &engine.Error{Code: engine.UpstreamFailed, Text: "denied", Err: upstream.ErrDenied})
+		}
+		n.atCommit.Store(&deny)
+		n.aim("q", upstream.Pull)
+		time.Sleep(time.Minute)
+		if got := n.status("q"); got.Lag < time.Hour || got.Failure == nil {
+			w.Fatalf("got the lag %v and the failure %+v, want an hour and a denial", got.Lag, got.Failure)
+		}
+		n.losesLeases.Store(true)
+		time.Sleep(time.Minute)
+		if got := n.status("q"); got.Lag != 0 || got.Failure != nil {
+			w.Errorf("got the lag %v and the failure %+v, want neither", got.Lag, got.Failure)
+		}
+	})
+}
+
 func TestBatchBeyondTheByteLimitArrivesInParts(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.limits.Queue = 5000

@@ -54,11 +54,7 @@ func (p *puller) pollSteadily(ctx context.Context) {
 	var identifyAt time.Time
 	isReady := false
 	wasFailing := false
-	defer func() { // another node may pull from now on
-		for _, step := range []Action{stepPoll, stepStore, stepDelete} {
-			p.noteOutcome(step, nil)
-		}
-	}()
+	defer p.forgetIfEnded()
 	for delay := time.Duration(0); p.sleep(p.term, delay); {
 		began := p.clock.Now()
 		if _, isIdentified := p.identity(); !isIdentified && !began.Before(identifyAt) {
@@ -87,6 +83,14 @@ func (p *puller) pollSteadily(ctx context.Context) {
 		default:
 			delay = 0
 		}
+	}
+}
+
+// forgetIfEnded drops the lag and the failures after the term. Another node may pull from then on,
+// so this one would never see them end.
+func (p *puller) forgetIfEnded() {
+	if p.term.Err() != nil {
+		p.forgetFailure()
 	}
 }
 
@@ -132,6 +136,7 @@ func (p *puller) addPoll() {
 	}
 	p.group.Go(func(ctx context.Context) {
 		defer func() { <-p.extra }()
+		defer p.forgetIfEnded()
 		for n := batchSize; n == batchSize && p.term.Err() == nil; {
 			var err error
 			if n, err = p.poll(ctx, extraPollWait); err != nil {

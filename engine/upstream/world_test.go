@@ -80,6 +80,8 @@ type node struct {
 	engine  *engine.Engine
 	wakeups *engine.Wakeups
 	isDead  atomic.Bool
+	// losesLeases makes the store say that another node has them.
+	losesLeases atomic.Bool
 	// atCommit, if set, runs before and after each commit of pulled messages.
 	atCommit atomic.Pointer[func(isDone bool)]
 }
@@ -183,6 +185,9 @@ func (s *nodeStore) Counts(ctx context.Context, queue engine.QueueID) (engine.Co
 }
 
 func (s *nodeStore) Lease(ctx context.Context, p engine.LeaseParams) (bool, error) {
+	if s.n.losesLeases.Load() {
+		return false, nil
+	}
 	return through(s, func() (bool, error) { return s.Store.Lease(ctx, p) })
 }
 
