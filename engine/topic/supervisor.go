@@ -34,7 +34,7 @@ func (s *Service) Start() {
 	warn := func(err error) {
 		s.o.Log.Warn("topic subscriptions could not be brought up to date", slog.Any("error", err))
 	}
-	firstPass := background.Reconciler{Engine: s.engine, Kind: endpoints.Kind, Reconcile: supervisor{s}.reconcile, Warn: warn}.Start(s.group)
+	firstPass := background.Reconciler{Engine: s.engine, Kind: endpoints.Kind, Reconcile: supervisor{s}.reconcile, OnFailure: warn}.Start(s.group)
 	<-firstPass
 }
 

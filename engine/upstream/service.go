@@ -81,7 +81,7 @@ func New(e *engine.Engine, o Options) *Service {
 func (s *Service) Start() {
 	s.isStarted.Store(true)
 	warn := func(err error) { s.o.Log.Warn("upstreams could not be brought up to date", slog.Any("error", err)) }
-	background.Reconciler{Engine: s.engine, Kind: stateKind, Reconcile: s.followAll, Warn: warn}.Start(s.group)
+	background.Reconciler{Engine: s.engine, Kind: stateKind, Reconcile: s.followAll, OnFailure: warn}.Start(s.group)
 }
 
 // closeGrace is how long Close waits for deletes and releases.

@@ -17,7 +17,7 @@ import (
 // [Service.Close]. If the store fails it keeps trying in the background.
 func (s *Service) Start() {
 	warn := func(err error) { s.o.Log.Warn("subscriptions could not be brought up to date", slog.Any("error", err)) }
-	firstPass := background.Reconciler{Engine: s.engine, Kind: recordKind, Reconcile: s.reconcileAll, Warn: warn}.Start(s.group)
+	firstPass := background.Reconciler{Engine: s.engine, Kind: recordKind, Reconcile: s.reconcileAll, OnFailure: warn}.Start(s.group)
 	<-firstPass
 }
 

@@ -24,8 +24,8 @@ type Reconciler struct {
 	Kind   string
 	// Reconcile reads and applies all records. After an error it is called again.
 	Reconcile func(context.Context) (Pass, error)
-	// Warn gets the first error of each series.
-	Warn func(error)
+	// OnFailure gets the first error of each series.
+	OnFailure func(error)
 }
 
 // Pass is what one call of [Reconciler].Reconcile has found.
@@ -60,7 +60,7 @@ func (r Reconciler) run(ctx context.Context, afterPass func()) {
 			return
 		}
 		if err != nil && !wasFailing {
-			r.Warn(err)
+			r.OnFailure(err)
 		}
 		wasFailing = err != nil
 		if pass.Records == 0 {
