@@ -15,16 +15,6 @@ import (
 
 const maxShownCauses = 20
 
-// operating returns a handler that needs queue:Operate.
-func operating(handler func(*API, *request) (any, error)) func(*API, *request) (any, error) {
-	return func(a *API, r *request) (any, error) {
-		if err := r.operate(); err != nil {
-			return nil, err
-		}
-		return handler(a, r)
-	}
-}
-
 // alarmIn returns the name of the alarm or the channel in the path, and has it audited.
 func alarmIn(r *request) alarm.Name {
 	name := cmp.Or(r.vars["alarm"], r.vars["channel"])
@@ -103,10 +93,10 @@ func firingAlarms(r *request) (n int) {
 	return n
 }
 
-func listAlarms(a *API, r *request) (any, error) {
+func listAlarms(r *request) (any, error) {
 	s, noView := viewFor(r, 0)
-	alarms, noAlarms := a.o.Alarms.Alarms(r.ctx)
-	channels, noChannels := a.o.Alarms.Channels(r.ctx)
+	alarms, noAlarms := r.api.o.Alarms.Alarms(r.ctx)
+	channels, noChannels := r.api.o.Alarms.Channels(r.ctx)
 	if err := cmp.Or(noView, noAlarms, noChannels); err != nil {
 		return nil, err
 	}
@@ -124,18 +114,18 @@ func listAlarms(a *API, r *request) (any, error) {
 	return list, nil
 }
 
-func putAlarm(a *API, r *request) (any, error) {
+func putAlarm(r *request) (any, error) {
 	var in alarm.Rule
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	put, err := a.o.Alarms.Put(r.ctx, alarmIn(r), in, alarm.Owner{})
+	put, err := r.api.o.Alarms.Put(r.ctx, alarmIn(r), in, alarm.Owner{})
 	return changedAlarm(r, put, err)
 }
 
-func deleteAlarm(a *API, r *request) (any, error) { return nil, a.o.Alarms.Remove(r.ctx, alarmIn(r)) }
+func deleteAlarm(r *request) (any, error) { return nil, r.api.o.Alarms.Remove(r.ctx, alarmIn(r)) }
 
-func silenceAlarm(a *API, r *request) (any, error) {
+func silenceAlarm(r *request) (any, error) {
 	var in apitypes.NewSilence
 	if err := r.decode(&in); err != nil {
 		return nil, err
@@ -148,27 +138,27 @@ func silenceAlarm(a *API, r *request) (any, error) {
 	if id := r.x.Caller.Identity(); id != nil {
 		by = id.ARN
 	}
-	silenced, err := a.o.Alarms.Silence(r.ctx, alarmIn(r), by, time.Duration(in.ForSeconds)*time.Second)
+	silenced, err := r.api.o.Alarms.Silence(r.ctx, alarmIn(r), by, time.Duration(in.ForSeconds)*time.Second)
 	return changedAlarm(r, silenced, err)
 }
 
-func unsilenceAlarm(a *API, r *request) (any, error) {
-	unsilenced, err := a.o.Alarms.Unsilence(r.ctx, alarmIn(r))
+func unsilenceAlarm(r *request) (any, error) {
+	unsilenced, err := r.api.o.Alarms.Unsilence(r.ctx, alarmIn(r))
 	return changedAlarm(r, unsilenced, err)
 }
 
-func putChannel(a *API, r *request) (any, error) {
+func putChannel(r *request) (any, error) {
 	var in alarm.Destination
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
 	name := alarmIn(r)
 	if in.Topic != "" { // the server will publish for the caller
-		if _, err := a.o.Topics.Open(r.ctx, r.who, engine.ActionSend, topic.Name(r.named(in.Topic))); err != nil {
+		if _, err := r.api.o.Topics.Open(r.ctx, r.who, engine.ActionSend, topic.Name(r.named(in.Topic))); err != nil {
 			return nil, err
 		}
 	}
-	c, secret, err := a.o.Alarms.PutChannel(r.ctx, name, in, alarm.Owner{})
+	c, secret, err := r.api.o.Alarms.PutChannel(r.ctx, name, in, alarm.Owner{})
 	if err != nil {
 		return nil, err
 	}
@@ -177,13 +167,13 @@ func putChannel(a *API, r *request) (any, error) {
 	return out, nil
 }
 
-func deleteChannel(a *API, r *request) (any, error) {
-	return nil, a.o.Alarms.RemoveChannel(r.ctx, alarmIn(r))
+func deleteChannel(r *request) (any, error) {
+	return nil, r.api.o.Alarms.RemoveChannel(r.ctx, alarmIn(r))
 }
 
-func testChannel(a *API, r *request) (any, error) {
+func testChannel(r *request) (any, error) {
 	r.x.Waiting(true) // for the webhook, which is no sign of a stuck server
 	defer r.x.Waiting(false)
-	failure, err := a.o.Alarms.Test(r.ctx, alarmIn(r))
+	failure, err := r.api.o.Alarms.Test(r.ctx, alarmIn(r))
 	return apitypes.ChannelTest{Delivered: failure == "", Error: failure}, err
 }

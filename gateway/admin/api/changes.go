@@ -110,7 +110,7 @@ const (
 	sharedAge = changeInterval / 2
 )
 
-func (a *API) getChanges(r *request) (any, error) {
+func getChanges(r *request) (any, error) {
 	p, badPage := followedPage(r)
 	since, badSince := parseRevision(r.query.Get("since"))
 	wait, badWait := r.wait()
@@ -122,7 +122,7 @@ func (a *API) getChanges(r *request) (any, error) {
 		return nil, err
 	}
 	if c.rev.whole == since.whole {
-		return apitypes.Changes{Rev: since.String(), Now: stamp(a.engine.Clock().Now()), Can: c.Can, Summary: c.Summary, Trouble: c.Trouble}, nil
+		return apitypes.Changes{Rev: since.String(), Now: stamp(r.api.engine.Clock().Now()), Can: c.Can, Summary: c.Summary, Trouble: c.Trouble}, nil
 	}
 	changed := c.Queues[:0]
 	for i, row := range c.Queues {

@@ -62,7 +62,7 @@ func findConsumer(r *request, actions ...engine.Action) (c monitor.Consumer, d a
 	return c, d, errNoConsumer
 }
 
-func (a *API) getConsumer(r *request) (any, error) {
+func getConsumer(r *request) (any, error) {
 	_, d, err := findConsumer(r, engine.ActionInspect)
 	return d, err
 }
@@ -89,50 +89,47 @@ func withConsumer(r *request, do func(ctx context.Context, id string) error, act
 	return err
 }
 
-func (a *API) pauseConsumer(r *request) (any, error) {
-	if err := withConsumer(r, a.o.Consumers.Pause, engine.ActionInspect, engine.ActionConfigure); err != nil {
+func pauseConsumer(r *request) (any, error) {
+	if err := withConsumer(r, r.api.o.Consumers.Pause, engine.ActionInspect, engine.ActionConfigure); err != nil {
 		return nil, err
 	}
 	return changedConsumer(r)
 }
 
-func (a *API) resumeConsumer(r *request) (any, error) {
-	if err := withConsumer(r, a.o.Consumers.Resume, managing[:]...); err != nil {
+func resumeConsumer(r *request) (any, error) {
+	if err := withConsumer(r, r.api.o.Consumers.Resume, managing[:]...); err != nil {
 		return nil, err
 	}
 	return changedConsumer(r)
 }
 
-func (a *API) resumeRestored(r *request) (any, error) {
-	if err := r.operate(); err != nil {
-		return nil, err
-	}
+func resumeRestored(r *request) (any, error) {
 	if err := r.decode(&struct{}{}); err != nil {
 		return nil, err
 	}
-	resumed, left, err := a.o.Consumers.ResumeRestored(r.ctx)
+	resumed, left, err := r.api.o.Consumers.ResumeRestored(r.ctx)
 	r.audit("%d subscriptions", resumed)
 	return apitypes.ResumedSubscriptions{Resumed: resumed, Left: left}, err
 }
 
-func (a *API) testConsumer(r *request) (any, error) {
+func testConsumer(r *request) (any, error) {
 	var record consumer.Record
 	err := withConsumer(r, func(_ context.Context, id string) (err error) {
-		ctx, cancel := r.park(a.engine.Clock().Now().Add(testWait))
+		ctx, cancel := r.park(r.api.engine.Clock().Now().Add(testWait))
 		defer cancel()
-		record, err = a.o.Consumers.Test(ctx, id)
+		record, err = r.api.o.Consumers.Test(ctx, id)
 		return err
 	}, managing[:]...)
 	return deliveryOf(record), err
 }
 
-func (a *API) createSubscription(r *request) (any, error) {
+func createSubscription(r *request) (any, error) {
 	r.status = http.StatusCreated
-	return subscribe(r, a.o.Subscriptions.Create)
+	return subscribe(r, r.api.o.Subscriptions.Create)
 }
 
-func (a *API) updateSubscription(r *request) (any, error) {
-	return subscribe(r, a.o.Subscriptions.Update)
+func updateSubscription(r *request) (any, error) {
+	return subscribe(r, r.api.o.Subscriptions.Update)
 }
 
 func subscribe(
@@ -153,19 +150,19 @@ func subscribe(
 	return changedSubscription(r, saved)
 }
 
-func (a *API) rotateSecret(r *request) (any, error) {
+func rotateSecret(r *request) (any, error) {
 	if err := requireAll(r, managing[:]...); err != nil {
 		return nil, err
 	}
-	saved, err := a.o.Subscriptions.RotateSecret(r.ctx, r.who, r.queue(), secretOverlap)
+	saved, err := r.api.o.Subscriptions.RotateSecret(r.ctx, r.who, r.queue(), secretOverlap)
 	if err != nil {
 		return nil, err
 	}
 	return changedSubscription(r, saved)
 }
 
-func (a *API) deleteSubscription(r *request) (any, error) {
-	return nil, a.o.Subscriptions.Delete(r.ctx, r.who, r.queue())
+func deleteSubscription(r *request) (any, error) {
+	return nil, r.api.o.Subscriptions.Delete(r.ctx, r.who, r.queue())
 }
 
 func changedSubscription(r *request, v subscription.View) (any, error) {

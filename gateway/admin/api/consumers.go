@@ -15,7 +15,7 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-func (a *API) listConsumers(r *request) (any, error) {
+func listConsumers(r *request) (any, error) {
 	c, err := renderOnce(r, consumersPage)
 	if err != nil {
 		return nil, err

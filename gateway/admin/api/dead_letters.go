@@ -8,7 +8,7 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-func (a *API) listDeadLetters(r *request) (any, error) {
+func listDeadLetters(r *request) (any, error) {
 	c, err := renderOnce(r, deadLettersPage)
 	if err != nil {
 		return nil, err

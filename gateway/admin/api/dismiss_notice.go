@@ -8,7 +8,7 @@ import (
 	"queues/gateway/internal/jsonapi"
 )
 
-func (a *API) dismissNotice(r *request) (any, error) {
+func dismissNotice(r *request) (any, error) {
 	g, err := r.open(engine.ActionConfigure)
 	if err == nil {
 		_, err = r.open(engine.ActionInspect) // for the answer

@@ -17,14 +17,11 @@ func (a *API) keyNotice() *apitypes.Notice {
 	return &apitypes.Notice{Code: diagnose.KeyUnavailable, Text: "Sends and subscriptions that need the encryption key fail. " + missing.Error()}
 }
 
-func (a *API) rewrap(r *request) (any, error) {
-	if err := r.operate(); err != nil {
-		return nil, err
-	}
+func rewrap(r *request) (any, error) {
 	if err := r.decode(&struct{}{}); err != nil {
 		return nil, err
 	}
-	res, err := a.o.Rewrap(r.ctx)
+	res, err := r.api.o.Rewrap(r.ctx)
 	r.audit("%d keys, %d problems", len(res.Keys), len(res.Problems))
 	return res, err
 }

@@ -15,7 +15,7 @@ import (
 // maxConditionKeys bounds a question, since each condition of a policy looks through them.
 const maxConditionKeys = 50
 
-func explainQueuePolicy(_ *API, r *request) (any, error) {
+func explainQueuePolicy(r *request) (any, error) {
 	g, err := r.open(engine.ActionInspect)
 	if err != nil {
 		return nil, err
@@ -23,7 +23,7 @@ func explainQueuePolicy(_ *API, r *request) (any, error) {
 	return explainPolicy(r, resourceOf(policy.SQS, g.Name, g.Tags), compat.PolicyOf(g.Queue))
 }
 
-func explainTopicPolicy(_ *API, r *request) (any, error) {
+func explainTopicPolicy(r *request) (any, error) {
 	g, err := r.openTopic(engine.ActionInspect)
 	if err != nil {
 		return nil, err

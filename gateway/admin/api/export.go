@@ -39,7 +39,7 @@ func (r *request) wantsCSV(otherFormat string) (bool, error) {
 	return format == "csv", err
 }
 
-func (a *API) exportMessages(r *request) (any, error) {
+func exportMessages(r *request) (any, error) {
 	filter, errFilter := queryFilter(r)
 	asCSV, errFormat := r.wantsCSV("jsonl")
 	complete, errComplete := r.query.Flag("complete")
@@ -50,8 +50,8 @@ func (a *API) exportMessages(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer a.exports.Add(-1)
-	if a.exports.Add(1) > maxExports {
+	defer r.api.exports.Add(-1)
+	if r.api.exports.Add(1) > maxExports {
 		return nil, jsonapi.StatusError(http.StatusTooManyRequests, "Too many exports are running. Retry later.")
 	}
 	// Without an end, an export would never catch up with a busy sender.

@@ -38,17 +38,17 @@ var alarmMarkKinds = map[alarm.State]string{alarm.Firing: "alarm_fired", alarm.O
 // longestRange bounds the times that a caller may name.
 const longestRange = 50 * 365 * 24 * time.Hour
 
-func getHistory(a *API, r *request) (any, error) {
+func getHistory(r *request) (any, error) {
 	g, err := r.open(engine.ActionInspect)
 	if err != nil {
 		return nil, err
 	}
-	asked, rangeErr := rangeOf(r.query, a.engine.Clock().Now())
+	asked, rangeErr := rangeOf(r.query, r.api.engine.Clock().Now())
 	asCSV, formatErr := r.wantsCSV("json")
 	if err := cmp.Or(rangeErr, formatErr); err != nil {
 		return nil, err
 	}
-	series, err := history.Read(r.ctx, a.engine, g, asked)
+	series, err := history.Read(r.ctx, r.api.engine, g, asked)
 	if err != nil {
 		return nil, err
 	}
@@ -56,11 +56,11 @@ func getHistory(a *API, r *request) (any, error) {
 		return nil, csv.NewWriter(r.stream("text/csv; charset=utf-8", g.Name.Name+"-history.csv")).WriteAll(historyTable(series))
 	}
 	h := historyOf(series)
-	return &h, a.addAlarmMarks(r, g.Queue, series, &h)
+	return &h, addAlarmMarks(r, g.Queue, series, &h)
 }
 
 // addAlarmMarks adds them for a caller who may see alarms.
-func (a *API) addAlarmMarks(r *request, q *engine.Queue, series history.Series, h *apitypes.QueueHistory) error {
+func addAlarmMarks(r *request, q *engine.Queue, series history.Series, h *apitypes.QueueHistory) error {
 	if !r.operator {
 		return nil
 	}
@@ -69,7 +69,7 @@ func (a *API) addAlarmMarks(r *request, q *engine.Queue, series history.Series, 
 	if start.Before(q.Created) { // an alarm knows only the name, which an earlier queue may have had
 		start = q.Created
 	}
-	marks, err := a.o.Alarms.Marks(r.ctx, q.Name, start, end)
+	marks, err := r.api.o.Alarms.Marks(r.ctx, q.Name, start, end)
 	for _, m := range marks {
 		h.Marks = append(h.Marks, apitypes.Mark{At: stamp(m.At), Kind: alarmMarkKinds[m.State], Alarm: m.Alarm})
 	}

@@ -5,15 +5,12 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-func listKeys(a *API, r *request) (any, error) {
-	if err := r.operate(); err != nil {
-		return nil, err
-	}
+func listKeys(r *request) (any, error) {
 	list := apitypes.KeyList{Keys: []apitypes.Key{}}
-	if a.o.LastUses == nil {
+	if r.api.o.LastUses == nil {
 		return list, nil
 	}
-	lastUses, err := a.o.LastUses(r.ctx)
+	lastUses, err := r.api.o.LastUses(r.ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -22,7 +19,7 @@ func listKeys(a *API, r *request) (any, error) {
 			ID: c.ID, Principal: c.Owner.Who.ARN, Disabled: c.Disabled, Expires: stamp(c.End()), LastUsed: stamp(lastUses[c.ID]),
 		})
 	}
-	for _, p := range a.o.Principals() {
+	for _, p := range r.api.o.Principals() {
 		for _, k := range p.Keys {
 			add(&k.Credential)
 		}

@@ -79,7 +79,7 @@ func copyBody(r *request, g engine.Grant, body *engine.Body, w io.Writer) error 
 }
 
 // sendBytes stores the request's body, whatever it is, as one message.
-func (a *API) sendBytes(r *request) (any, error) {
+func sendBytes(r *request) (any, error) {
 	g, err := r.open(engine.ActionSend)
 	if err != nil {
 		return nil, err

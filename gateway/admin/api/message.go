@@ -9,7 +9,7 @@ import (
 	"queues/protocol/sqs"
 )
 
-func (a *API) getMessage(r *request) (any, error) {
+func getMessage(r *request) (any, error) {
 	g, err := r.openToLook(r.queue())
 	if err != nil {
 		return nil, err
@@ -34,7 +34,7 @@ func (a *API) getMessage(r *request) (any, error) {
 	return d, err
 }
 
-func (a *API) getMessageBody(r *request) (any, error) {
+func getMessageBody(r *request) (any, error) {
 	g, err := r.open(engine.ActionPeek)
 	if err != nil {
 		return nil, err

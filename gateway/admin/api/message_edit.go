@@ -9,7 +9,7 @@ import (
 	"queues/gateway/internal/jsonapi"
 )
 
-func (a *API) deleteMessage(r *request) (any, error) {
+func deleteMessage(r *request) (any, error) {
 	g, err := r.open(engine.ActionEdit)
 	if err == nil {
 		_, err = editOne(r, g, engine.Edit{Op: engine.EditRemove})
@@ -17,7 +17,7 @@ func (a *API) deleteMessage(r *request) (any, error) {
 	return nil, err
 }
 
-func (a *API) releaseMessage(r *request) (any, error) {
+func releaseMessage(r *request) (any, error) {
 	g, err := r.open(engine.ActionEdit)
 	if err != nil {
 		return nil, err
@@ -29,12 +29,12 @@ func (a *API) releaseMessage(r *request) (any, error) {
 		return nil, err
 	}
 	if _, err = editOne(r, g, engine.Edit{Op: engine.EditRelease}); err == nil && m != nil {
-		a.o.Calls.Release(m.ID, m.Receives)
+		r.api.o.Calls.Release(m.ID, m.Receives)
 	}
 	return nil, err
 }
 
-func (a *API) deadLetterMessage(r *request) (any, error) {
+func deadLetterMessage(r *request) (any, error) {
 	g, err := r.open(engine.ActionEdit)
 	if err != nil {
 		return nil, err
@@ -49,7 +49,7 @@ func (a *API) deadLetterMessage(r *request) (any, error) {
 	return nil, err
 }
 
-func (a *API) resendMessage(r *request) (any, error) {
+func resendMessage(r *request) (any, error) {
 	g, err := r.open(engine.ActionEdit)
 	if err != nil {
 		return nil, err

@@ -78,7 +78,7 @@ func queueDetail(r *request) (*apitypes.QueueDetail, error) {
 	return c.Queue, nil
 }
 
-func (a *API) getQueue(r *request) (any, error) { return queueDetail(r) }
+func getQueue(r *request) (any, error) { return queueDetail(r) }
 
 // changedQueue returns the queue after a change. Its error must not read as a refusal,
 // neither to the caller nor in the audit log.
@@ -92,7 +92,7 @@ func changedQueue(r *request) (*apitypes.QueueDetail, error) {
 	return nil, errors.Join(jsonapi.Errorf(http.StatusServiceUnavailable, "done_not_shown", "It is done, but the queue cannot be shown now."), err)
 }
 
-func (a *API) createQueue(r *request) (any, error) {
+func createQueue(r *request) (any, error) {
 	var in apitypes.NewQueue
 	if err := r.decode(&in); err != nil {
 		return nil, err
@@ -101,7 +101,7 @@ func (a *API) createQueue(r *request) (any, error) {
 	r.status = http.StatusCreated
 	u := updateOf(in.Settings, r.space)
 	u.Tags = in.Tags
-	created, err := a.sqs.Create(r.ctx, r.caller(), engine.QueueName{Namespace: r.space, Name: in.Name}, u)
+	created, err := r.api.sqs.Create(r.ctx, r.caller(), engine.QueueName{Namespace: r.space, Name: in.Name}, u)
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +111,7 @@ func (a *API) createQueue(r *request) (any, error) {
 	return changedQueue(r)
 }
 
-func (a *API) purgeQueue(r *request) (any, error) {
+func purgeQueue(r *request) (any, error) {
 	g, err := r.open(engine.ActionPurge)
 	if err == nil {
 		_, err = r.open(engine.ActionInspect) // for the answer
@@ -134,7 +134,7 @@ func (a *API) purgeQueue(r *request) (any, error) {
 	return changedQueue(r)
 }
 
-func (a *API) deleteQueue(r *request) (any, error) {
+func deleteQueue(r *request) (any, error) {
 	g, err := r.open(engine.ActionDelete)
 	if err := cmp.Or(err, r.confirm(r.query.Get("confirm"))); err != nil {
 		return nil, err

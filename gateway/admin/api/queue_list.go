@@ -59,7 +59,7 @@ func orderKeys(q *monitor.Queue, order string, now time.Time) (first, second int
 	return 0, 0
 }
 
-func (a *API) listQueues(r *request) (any, error) {
+func listQueues(r *request) (any, error) {
 	c, err := renderOnce(r, queuesPage)
 	if err != nil {
 		return nil, err

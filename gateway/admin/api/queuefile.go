@@ -23,7 +23,7 @@ func withFile(r *request, work func(reconcile.Caller) error) error {
 	}
 }
 
-func (a *API) applyFile(r *request) (any, error) {
+func applyFile(r *request) (any, error) {
 	var in reconcile.Request
 	if err := r.decode(&in); err != nil {
 		return nil, err
@@ -33,7 +33,7 @@ func (a *API) applyFile(r *request) (any, error) {
 	}
 	var plan reconcile.Plan
 	err := withFile(r, func(c reconcile.Caller) (err error) {
-		plan, err = a.o.Files.Apply(r.ctx, c, in)
+		plan, err = r.api.o.Files.Apply(r.ctx, c, in)
 		return err
 	})
 	r.audit("%q: %s", in.Name, plan.Summary())
@@ -50,7 +50,7 @@ func (a *API) applyFile(r *request) (any, error) {
 	return plan, fileError(err)
 }
 
-func (a *API) exportFile(r *request) (any, error) {
+func exportFile(r *request) (any, error) {
 	all, err := r.query.Flag("all")
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func (a *API) exportFile(r *request) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		known, err := a.o.Files.TopicNamespaces(r.ctx, r.who)
+		known, err := r.api.o.Files.TopicNamespaces(r.ctx, r.who)
 		if err != nil {
 			return nil, err
 		}
@@ -69,7 +69,7 @@ func (a *API) exportFile(r *request) (any, error) {
 			known[space] = true
 		}
 		for space := range known {
-			if space != r.space && a.engine.MayList(r.ctx, r.who, space) == nil {
+			if space != r.space && r.api.engine.MayList(r.ctx, r.who, space) == nil {
 				spaces = append(spaces, space)
 			}
 		}
@@ -77,7 +77,7 @@ func (a *API) exportFile(r *request) (any, error) {
 	}
 	var file reconcile.Exported
 	err = withFile(r, func(c reconcile.Caller) (err error) {
-		file, err = a.o.Files.Export(r.ctx, c, spaces)
+		file, err = r.api.o.Files.Export(r.ctx, c, spaces)
 		return err
 	})
 	return file, fileError(err)

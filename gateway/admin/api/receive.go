@@ -12,7 +12,7 @@ import (
 
 // receiveMessage returns one message, so that its response fits the admin port's memory, and
 // a caller holds none that it has not handled.
-func (a *API) receiveMessage(r *request) (any, error) {
+func receiveMessage(r *request) (any, error) {
 	wait, waitErr := r.wait()
 	hidden, hiddenErr := r.query.Number("visibilityTimeout", -1, 0, int(compat.RangeVisibility.Max))
 	g, err := r.open(engine.ActionReceive)
@@ -34,7 +34,7 @@ func (a *API) receiveMessage(r *request) (any, error) {
 	}
 	// If the release fails, the message returns when its timeout expires.
 	release := func(ctx context.Context) { _ = g.Release(ctx, res.Messages) }
-	if err = cmp.Or(r.acquire(a.messageSlots), r.reidentify()); err == nil {
+	if err = cmp.Or(r.acquire(r.api.messageSlots), r.reidentify()); err == nil {
 		_, err = r.open(engine.ActionReceive)
 	}
 	if err == nil {
@@ -66,7 +66,7 @@ func receivedOf(d *engine.Delivery) apitypes.ReceivedMessage {
 	}
 }
 
-func (a *API) acknowledge(r *request) (any, error) {
+func acknowledge(r *request) (any, error) {
 	g, err := r.open(engine.ActionAcknowledge)
 	if err != nil {
 		return nil, err

@@ -23,30 +23,30 @@ const (
 
 // listCalls shows the calls of all accounts and regions, since a client in the wrong one
 // is what people look for. So it is for operators only.
-func (a *API) listCalls(r *request) (any, error) {
+func listCalls(r *request) (any, error) {
 	limit, badLimit := r.limit()
 	failed, badErrors := r.query.Flag("errors")
 	slow, badSlow := r.query.Flag("slow")
-	if err := cmp.Or(r.operate(), badLimit, badErrors, badSlow); err != nil {
+	if err := cmp.Or(badLimit, badErrors, badSlow); err != nil {
 		return nil, err
 	}
-	after, err := a.awaitCalls(r)
+	after, err := awaitCalls(r)
 	if err != nil {
 		return nil, err
 	}
-	recent := a.o.Calls.Recent()
-	now := a.engine.Clock().Now()
+	recent := r.api.o.Calls.Recent()
+	now := r.api.engine.Clock().Now()
 	var latest uint64
 	if len(recent) > 0 {
 		latest = recent[0].Rev
 	}
 	list := apitypes.CallList{Calls: []apitypes.Call{}, Next: fmt.Sprintf("%d-%d", latest, now.UnixMilli()), Can: r.can()}
-	summarizeCalls(&list, recent, a.o.Calls.History(now), now)
+	summarizeCalls(&list, recent, r.api.o.Calls.History(now), now)
 
 	known := map[string][]engine.Namespace{}
 	places := func(name string) []engine.Namespace {
 		if _, ok := known[name]; !ok && err == nil {
-			known[name], err = a.engine.Namespaces(r.ctx, name, maxPlaces)
+			known[name], err = r.api.engine.Namespaces(r.ctx, name, maxPlaces)
 		}
 		return known[name]
 	}
@@ -64,7 +64,7 @@ func (a *API) listCalls(r *request) (any, error) {
 // awaitCalls waits for a revision newer than the "after" parameter, or for a timeout,
 // and returns the parameter's revision. The cursor also holds a time, which limits a
 // reader of a busy server to one response a second.
-func (a *API) awaitCalls(r *request) (uint64, error) {
+func awaitCalls(r *request) (uint64, error) {
 	wait, err := r.wait()
 	if err != nil || r.query.Get("after") == "" {
 		return 0, err
@@ -78,14 +78,14 @@ func (a *API) awaitCalls(r *request) (uint64, error) {
 	if wait == 0 {
 		return rev, nil
 	}
-	now := a.engine.Clock().Now()
+	now := r.api.engine.Clock().Now()
 	pause, endPause := r.park(time.UnixMilli(min(int64(at), now.UnixMilli())).Add(time.Second))
 	defer endPause()
 	over, endWait := r.park(now.Add(wait))
 	defer endWait()
 	<-pause.Done()
 	select {
-	case <-a.o.Calls.Changed(rev):
+	case <-r.api.o.Calls.Changed(rev):
 	case <-over.Done():
 	}
 	return rev, cmp.Or(r.reidentify(), r.operate())

@@ -19,7 +19,7 @@ func (r *request) needRecent() error {
 	return nil
 }
 
-func listRecentOfQueue(_ *API, r *request) (any, error) {
+func listRecentOfQueue(r *request) (any, error) {
 	g, err := r.open(engine.ActionPeek)
 	if err := cmp.Or(err, r.needRecent()); err != nil {
 		return nil, err
@@ -27,7 +27,7 @@ func listRecentOfQueue(_ *API, r *request) (any, error) {
 	return r.recentList(g)
 }
 
-func listRecent(a *API, r *request) (any, error) {
+func listRecent(r *request) (any, error) {
 	if err := cmp.Or(r.mayList(), r.needRecent()); err != nil {
 		return nil, err
 	}
@@ -37,10 +37,10 @@ func listRecent(a *API, r *request) (any, error) {
 	}
 	var queues []engine.Grant
 	for _, q := range s.view.In(r.space) {
-		if !a.o.Recent.Has(q.Queue.ID) || !a.engine.May(r.ctx, r.who, engine.ActionPeek, q.Queue) {
+		if !r.api.o.Recent.Has(q.Queue.ID) || !r.api.engine.May(r.ctx, r.who, engine.ActionPeek, q.Queue) {
 			continue
 		}
-		g, err := r.noteRead(a.engine.Open(r.ctx, r.who, engine.ActionPeek, q.Queue.Name))
+		g, err := r.noteRead(r.api.engine.Open(r.ctx, r.who, engine.ActionPeek, q.Queue.Name))
 		switch {
 		case err == nil:
 			queues = append(queues, g)

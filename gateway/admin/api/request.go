@@ -58,7 +58,7 @@ func (r *request) run() (any, error) {
 			return nil, err
 		}
 	}
-	return handlers[to.id](r.api, r)
+	return handlers[to.id](r)
 }
 
 // decode reads the body into a struct.

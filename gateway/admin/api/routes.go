@@ -14,53 +14,66 @@ import (
 	"queues/gateway/internal/jsonapi"
 )
 
+// handler returns what is sent as JSON, or nil for 204.
+type handler func(*request) (any, error)
+
+// forOperators returns a handler that needs queue:Operate.
+func forOperators(serve handler) handler {
+	return func(r *request) (any, error) {
+		if err := r.operate(); err != nil {
+			return nil, err
+		}
+		return serve(r)
+	}
+}
+
 // handlers has a handler for each operationId but those of sessions, which the admin
-// port serves. A handler returns what is sent as JSON, or nil for 204.
-var handlers = map[string]func(*API, *request) (any, error){
+// port serves.
+var handlers = map[string]handler{
 	// The server and its queues.
-	"getOpenAPI":      (*API).getOpenAPI,
-	"getServer":       (*API).getServer,
-	"getChanges":      (*API).getChanges,
-	"listQueues":      (*API).listQueues,
-	"createQueue":     (*API).createQueue,
-	"getQueue":        (*API).getQueue,
-	"updateQueue":     (*API).updateQueue,
-	"deleteQueue":     (*API).deleteQueue,
-	"purgeQueue":      (*API).purgeQueue,
-	"dismissNotice":   (*API).dismissNotice,
+	"getOpenAPI":      getOpenAPI,
+	"getServer":       getServer,
+	"getChanges":      getChanges,
+	"listQueues":      listQueues,
+	"createQueue":     createQueue,
+	"getQueue":        getQueue,
+	"updateQueue":     updateQueue,
+	"deleteQueue":     deleteQueue,
+	"purgeQueue":      purgeQueue,
+	"dismissNotice":   dismissNotice,
 	"getHistory":      getHistory,
-	"listDeadLetters": (*API).listDeadLetters,
-	"getWiring":       (*API).getWiring,
-	"applyFile":       (*API).applyFile,
-	"exportFile":      (*API).exportFile,
-	"rewrap":          (*API).rewrap,
-	"listKeys":        listKeys,
-	"rotateHandles":   (*API).rotateHandles,
+	"listDeadLetters": listDeadLetters,
+	"getWiring":       getWiring,
+	"applyFile":       applyFile,
+	"exportFile":      exportFile,
+	"rewrap":          forOperators(rewrap),
+	"listKeys":        forOperators(listKeys),
+	"rotateHandles":   forOperators(rotateHandles),
 
 	// One message, sends and receives.
-	"getMessage":        (*API).getMessage,
-	"getMessageBody":    (*API).getMessageBody,
-	"deleteMessage":     (*API).deleteMessage,
-	"releaseMessage":    (*API).releaseMessage,
-	"deadLetterMessage": (*API).deadLetterMessage,
-	"resendMessage":     (*API).resendMessage,
-	"sendMessages":      (*API).sendMessages,
-	"sendBytes":         (*API).sendBytes,
-	"receiveMessage":    (*API).receiveMessage,
-	"acknowledge":       (*API).acknowledge,
-	"tailMessages":      (*API).tailMessages,
+	"getMessage":        getMessage,
+	"getMessageBody":    getMessageBody,
+	"deleteMessage":     deleteMessage,
+	"releaseMessage":    releaseMessage,
+	"deadLetterMessage": deadLetterMessage,
+	"resendMessage":     resendMessage,
+	"sendMessages":      sendMessages,
+	"sendBytes":         sendBytes,
+	"receiveMessage":    receiveMessage,
+	"acknowledge":       acknowledge,
+	"tailMessages":      tailMessages,
 
 	// Push subscriptions and functions.
-	"listConsumers":      (*API).listConsumers,
-	"getConsumer":        (*API).getConsumer,
-	"pauseConsumer":      (*API).pauseConsumer,
-	"resumeConsumer":     (*API).resumeConsumer,
-	"resumeRestored":     (*API).resumeRestored,
-	"testConsumer":       (*API).testConsumer,
-	"createSubscription": (*API).createSubscription,
-	"updateSubscription": (*API).updateSubscription,
-	"deleteSubscription": (*API).deleteSubscription,
-	"rotateSecret":       (*API).rotateSecret,
+	"listConsumers":      listConsumers,
+	"getConsumer":        getConsumer,
+	"pauseConsumer":      pauseConsumer,
+	"resumeConsumer":     resumeConsumer,
+	"resumeRestored":     forOperators(resumeRestored),
+	"testConsumer":       testConsumer,
+	"createSubscription": createSubscription,
+	"updateSubscription": updateSubscription,
+	"deleteSubscription": deleteSubscription,
+	"rotateSecret":       rotateSecret,
 
 	// Topics.
 	"listTopics":           listTopics,
@@ -90,37 +103,37 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"resumeUpstream": resumeUpstream,
 
 	// Alarms and their channels.
-	"listAlarms":     operating(listAlarms),
-	"putAlarm":       operating(putAlarm),
-	"deleteAlarm":    operating(deleteAlarm),
-	"silenceAlarm":   operating(silenceAlarm),
-	"unsilenceAlarm": operating(unsilenceAlarm),
-	"putChannel":     operating(putChannel),
-	"deleteChannel":  operating(deleteChannel),
-	"testChannel":    operating(testChannel),
+	"listAlarms":     forOperators(listAlarms),
+	"putAlarm":       forOperators(putAlarm),
+	"deleteAlarm":    forOperators(deleteAlarm),
+	"silenceAlarm":   forOperators(silenceAlarm),
+	"unsilenceAlarm": forOperators(unsilenceAlarm),
+	"putChannel":     forOperators(putChannel),
+	"deleteChannel":  forOperators(deleteChannel),
+	"testChannel":    forOperators(testChannel),
 
 	// Workers.
-	"putWorker":    (*API).putWorker,
-	"deleteWorker": (*API).deleteWorker,
-	"nextBatch":    (*API).nextBatch,
-	"answerBatch":  (*API).answerBatch,
+	"putWorker":    putWorker,
+	"deleteWorker": deleteWorker,
+	"nextBatch":    nextBatch,
+	"answerBatch":  answerBatch,
 
 	// Many messages, and tasks.
-	"listMessages":   (*API).listMessages,
-	"exportMessages": (*API).exportMessages,
-	"getShared":      (*API).getShared,
-	"resendMessages": (*API).resendMessages,
-	"deleteMessages": (*API).deleteMessages,
-	"listTasks":      (*API).listTasks,
-	"getTask":        (*API).getTask,
-	"cancelTask":     (*API).cancelTask,
+	"listMessages":   listMessages,
+	"exportMessages": exportMessages,
+	"getShared":      getShared,
+	"resendMessages": resendMessages,
+	"deleteMessages": deleteMessages,
+	"listTasks":      listTasks,
+	"getTask":        getTask,
+	"cancelTask":     cancelTask,
 
 	// Recent messages.
 	"listRecent":        listRecent,
 	"listRecentOfQueue": listRecentOfQueue,
 
 	// Recent calls.
-	"listCalls": (*API).listCalls,
+	"listCalls": forOperators(listCalls),
 }
 
 // OpenAPI is the contract, in YAML.
@@ -128,7 +141,7 @@ var handlers = map[string]func(*API, *request) (any, error){
 //go:embed openapi.yaml
 var OpenAPI string
 
-func (a *API) getOpenAPI(r *request) (any, error) {
+func getOpenAPI(r *request) (any, error) {
 	_, err := io.WriteString(r.stream("application/yaml", "openapi.yaml"), OpenAPI)
 	return nil, err
 }

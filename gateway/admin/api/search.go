@@ -11,7 +11,7 @@ import (
 	"queues/gateway/internal/jsonapi"
 )
 
-func (a *API) listMessages(r *request) (any, error) {
+func listMessages(r *request) (any, error) {
 	filter, errFilter := queryFilter(r)
 	limit, errLimit := r.limit()
 	order, errOrder := r.query.Choice("order", "oldest", "newest")
@@ -36,7 +36,7 @@ func (a *API) listMessages(r *request) (any, error) {
 	}
 	list := apitypes.MessageList{Messages: []apitypes.Message{}, Can: r.can(g.Queue)}
 	q := search.Query{Filter: filter, Newest: order == "newest", After: after, BodyBytes: startBytes, Want: limit}
-	progress, err := a.o.Triage.Searcher().Step(r.ctx, g, q, func(m *engine.Peeked) bool {
+	progress, err := r.api.o.Triage.Searcher().Step(r.ctx, g, q, func(m *engine.Peeked) bool {
 		list.Messages = append(list.Messages, rowOf(m))
 		return len(list.Messages) < limit
 	})
@@ -49,7 +49,7 @@ func (a *API) listMessages(r *request) (any, error) {
 		list.Next = formatSequence(progress.Next)
 	}
 	list.Of, err = messagesIn(r, g)
-	return list, cmp.Or(err, r.acquire(a.messageSlots))
+	return list, cmp.Or(err, r.acquire(r.api.messageSlots))
 }
 
 // messagesIn returns the size of a queue. Anyone who may look at its messages can count them.
@@ -63,7 +63,7 @@ func messagesIn(r *request, g engine.Grant) (int64, error) {
 
 var sharedKinds = []string{search.KindBody: "body", search.KindAttribute: "attribute", search.KindSource: "source", search.KindError: "error"}
 
-func (a *API) getShared(r *request) (any, error) {
+func getShared(r *request) (any, error) {
 	filter, err := queryFilter(r)
 	if err != nil {
 		return nil, err
@@ -72,8 +72,8 @@ func (a *API) getShared(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	openSource := func(name engine.QueueName) (engine.Grant, error) { return a.engine.OpenToPeek(r.ctx, r.who, name) }
-	shared, err := a.o.Triage.Searcher().Shared(r.ctx, g, filter, openSource)
+	openSource := func(name engine.QueueName) (engine.Grant, error) { return r.api.engine.OpenToPeek(r.ctx, r.who, name) }
+	shared, err := r.api.o.Triage.Searcher().Shared(r.ctx, g, filter, openSource)
 	if err != nil {
 		return nil, err
 	}

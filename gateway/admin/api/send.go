@@ -48,7 +48,7 @@ func attributeValues(list []apitypes.Attribute) (values map[string]sqs.MessageAt
 	return values, nil
 }
 
-func (a *API) sendMessages(r *request) (any, error) {
+func sendMessages(r *request) (any, error) {
 	g, err := r.open(engine.ActionSend)
 	if err != nil {
 		return nil, err

@@ -7,15 +7,15 @@ import (
 
 const maxNamespaces = 1000
 
-func (a *API) getServer(r *request) (any, error) {
+func getServer(r *request) (any, error) {
 	s, err := viewFor(r, 0)
 	if err != nil {
 		return nil, err
 	}
 	out := apitypes.Server{
-		Version: a.o.Version, Now: stamp(s.view.Now), Endpoint: a.o.Endpoint(r.x.Host()), Region: r.space.Region, Account: r.space.Account,
-		Namespaces: s.namespaces(), Keys: a.engine.Guarded(), Can: r.can(), Trouble: serverNotice(r),
-		TestBench: a.o.HasBench, Recent: a.o.Recent != nil,
+		Version: r.api.o.Version, Now: stamp(s.view.Now), Endpoint: r.api.o.Endpoint(r.x.Host()), Region: r.space.Region, Account: r.space.Account,
+		Namespaces: s.namespaces(), Keys: r.api.engine.Guarded(), Can: r.can(), Trouble: serverNotice(r),
+		TestBench: r.api.o.HasBench, Recent: r.api.o.Recent != nil,
 	}
 	if id := r.x.Caller.Identity(); id != nil {
 		out.Who = id.ARN

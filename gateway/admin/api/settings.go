@@ -42,7 +42,7 @@ func extendedLimitsOf(q *engine.Queue) (l apitypes.ExtendedLimits) {
 	return l
 }
 
-func (a *API) updateQueue(r *request) (any, error) {
+func updateQueue(r *request) (any, error) {
 	g, err := r.open(engine.ActionInspect)
 	if err != nil {
 		return nil, err
@@ -60,12 +60,12 @@ func (a *API) updateQueue(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	before, after, err := a.sqs.Update(r.ctx, r.caller(), g.Name, u)
+	before, after, err := r.api.sqs.Update(r.ctx, r.caller(), g.Name, u)
 	if err != nil {
 		return nil, err
 	}
-	out := apitypes.QueueUpdated{Effects: settingEffects(before, after, stats.Counts, a.engine.Clock().Now())}
-	out.Effects = append(out.Effects, attributeEffects(a.engine, before, after)...)
+	out := apitypes.QueueUpdated{Effects: settingEffects(before, after, stats.Counts, r.api.engine.Clock().Now())}
+	out.Effects = append(out.Effects, attributeEffects(r.api.engine, before, after)...)
 	out.Effects = append(out.Effects, tagEffects(in.Tags)...)
 	if in.DryRun {
 		r.dryRun()

@@ -8,7 +8,7 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-func (a *API) tailMessages(r *request) (any, error) {
+func tailMessages(r *request) (any, error) {
 	wait, waitErr := r.wait()
 	full, fullErr := r.query.Flag("full")
 	if err := cmp.Or(waitErr, fullErr); err != nil {
@@ -21,7 +21,7 @@ func (a *API) tailMessages(r *request) (any, error) {
 	p := engine.TailParams{After: r.query.Get("after"), Limit: engine.MaxPeek}
 	ctx := r.ctx
 	if p.After != "" && wait > 0 {
-		parked, cancel := r.park(a.engine.Clock().Now().Add(wait))
+		parked, cancel := r.park(r.api.engine.Clock().Now().Add(wait))
 		defer cancel()
 		ctx = parked
 		p.Wait = wait
@@ -31,13 +31,13 @@ func (a *API) tailMessages(r *request) (any, error) {
 		return nil, err
 	}
 	if len(res.Messages) > 0 {
-		if err := cmp.Or(r.acquire(a.messageSlots), r.mayStillLook(g)); err != nil {
+		if err := cmp.Or(r.acquire(r.api.messageSlots), r.mayStillLook(g)); err != nil {
 			return nil, err
 		}
 	}
 	// An interrupted wait returns no messages and the same cursor.
 	page := apitypes.TailPage{Messages: make([]apitypes.TailMessage, len(res.Messages)), Missed: res.Missed, Gap: res.Gap, Next: cmp.Or(res.Next, p.After), Can: r.can(g.Queue)}
-	page.OtherNodes = a.engine.Nodes() - 1
+	page.OtherNodes = r.api.engine.Nodes() - 1
 	for i := range res.Messages {
 		m := &res.Messages[i]
 		row := &page.Messages[i]

@@ -30,19 +30,19 @@ func (a *API) taskOf(t *triage.Task) apitypes.Task {
 	return answer
 }
 
-func (a *API) listTasks(r *request) (any, error) {
+func listTasks(r *request) (any, error) {
 	queue := r.query.Get("queue")
 	sources, own, err := moveSources(r, queue)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.acquire(a.taskSlots); err != nil {
+	if err := r.acquire(r.api.taskSlots); err != nil {
 		return nil, err
 	}
-	tasks, err := a.o.Triage.Tasks(r.ctx, r.who, r.space, sources)
+	tasks, err := r.api.o.Triage.Tasks(r.ctx, r.who, r.space, sources)
 	list := apitypes.TaskList{Tasks: []apitypes.Task{}, Can: r.can()}
 	for i := range tasks {
-		t := a.taskOf(&tasks[i])
+		t := r.api.taskOf(&tasks[i])
 		movesBack := t.Kind == triage.Move && t.To == "" && t.From == own
 		if queue == "" || t.From == queue || t.To == queue || slices.Contains(t.Targets, queue) || movesBack {
 			list.Tasks = append(list.Tasks, t)
@@ -51,24 +51,24 @@ func (a *API) listTasks(r *request) (any, error) {
 	return list, err
 }
 
-func (a *API) getTask(r *request) (any, error) {
-	if err := r.acquire(a.taskSlots); err != nil {
+func getTask(r *request) (any, error) {
+	if err := r.acquire(r.api.taskSlots); err != nil {
 		return nil, err
 	}
-	task, err := a.o.Triage.Task(r.ctx, r.who, r.space, r.vars["task"])
-	return a.taskOf(&task), err
+	task, err := r.api.o.Triage.Task(r.ctx, r.who, r.space, r.vars["task"])
+	return r.api.taskOf(&task), err
 }
 
-func (a *API) cancelTask(r *request) (any, error) {
-	if err := r.acquire(a.taskSlots); err != nil {
+func cancelTask(r *request) (any, error) {
+	if err := r.acquire(r.api.taskSlots); err != nil {
 		return nil, err
 	}
-	task, err := a.o.Triage.Cancel(r.ctx, r.who, r.space, r.vars["task"])
+	task, err := r.api.o.Triage.Cancel(r.ctx, r.who, r.space, r.vars["task"])
 	if err != nil {
 		return nil, err
 	}
 	r.audit("task %s of %s after %d messages", task.ID, task.Queue.Name, task.Moved)
-	return a.taskOf(&task), nil
+	return r.api.taskOf(&task), nil
 }
 
 // maxMoveSources bounds the queues whose SQS move tasks a list reads, one read each.

@@ -113,7 +113,7 @@ func topicPage(r *request) (page, error) {
 	}, nil
 }
 
-func getTopic(_ *API, r *request) (any, error) {
+func getTopic(r *request) (any, error) {
 	c, err := renderOnce(r, topicPage)
 	if err != nil {
 		return nil, err
@@ -126,14 +126,14 @@ func getTopic(_ *API, r *request) (any, error) {
 
 // changedTopic is [changedQueue] for a topic. The caller has checked maySeeTopic.
 func changedTopic(r *request) (any, error) {
-	d, err := getTopic(r.api, r)
+	d, err := getTopic(r)
 	if err != nil {
 		return nil, errors.Join(jsonapi.Errorf(http.StatusServiceUnavailable, "done_not_shown", "It is done, but the topic cannot be shown now."), err)
 	}
 	return d, nil
 }
 
-func createTopic(_ *API, r *request) (any, error) {
+func createTopic(r *request) (any, error) {
 	var in apitypes.NewTopic
 	if err := r.decode(&in); err != nil {
 		return nil, err
@@ -165,7 +165,7 @@ func topicAttributes(name topic.Name, in apitypes.NewTopic) map[string]string {
 	return attributes
 }
 
-func deleteTopic(_ *API, r *request) (any, error) {
+func deleteTopic(r *request) (any, error) {
 	g, err := r.openTopic(engine.ActionDelete)
 	if err != nil {
 		return nil, err

@@ -61,7 +61,7 @@ func (s *callerView) topicNotices() (notices []apitypes.TopicNotice) {
 
 func firstNamed[T any](all []T) []T { return all[:min(len(all), maxNamed)] }
 
-func listTopics(_ *API, r *request) (any, error) {
+func listTopics(r *request) (any, error) {
 	c, err := renderOnce(r, topicsPage)
 	if err != nil {
 		return nil, err

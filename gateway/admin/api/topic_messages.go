@@ -25,7 +25,7 @@ func (r *request) topicMessage(t *topic.Topic, in apitypes.TopicMessage) (topic.
 	})
 }
 
-func publish(_ *API, r *request) (any, error) {
+func publish(r *request) (any, error) {
 	g, err := r.openTopic(engine.ActionSend)
 	if err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func publish(_ *API, r *request) (any, error) {
 	return out, nil
 }
 
-func explainMessage(_ *API, r *request) (any, error) {
+func explainMessage(r *request) (any, error) {
 	g, err := r.openTopic(engine.ActionInspect)
 	if err := cmp.Or(err, r.maySeeTopic()); err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func explainMessage(_ *API, r *request) (any, error) {
 	return apitypes.Explanation{Outcomes: r.topicOutcomesOf(outcomes)}, err
 }
 
-func listRecentMessages(_ *API, r *request) (any, error) {
+func listRecentMessages(r *request) (any, error) {
 	g, err := r.openTopic(engine.ActionPeek)
 	limit, badLimit := r.limit()
 	filter, badFilter := queryFilter(r)

@@ -17,7 +17,7 @@ import (
 	"queues/protocol/sns"
 )
 
-func subscribeQueue(_ *API, r *request) (any, error) {
+func subscribeQueue(r *request) (any, error) {
 	if err := r.maySeeTopic(); err != nil {
 		return nil, err
 	}
@@ -89,11 +89,11 @@ func subscriptionAttributes(r *request, in apitypes.TopicSubscriptionSettings) m
 }
 
 // unsubscribeFromTopic also ends a pending subscription, which SNS refuses.
-func unsubscribeFromTopic(a *API, r *request) (any, error) {
+func unsubscribeFromTopic(r *request) (any, error) {
 	if err := r.maySeeTopic(); err != nil {
 		return nil, err
 	}
-	g, err := a.o.Topics.OpenSubscription(r.ctx, r.who, engine.ActionUnsubscribe, r.topic(), r.vars["subscription"])
+	g, err := r.api.o.Topics.OpenSubscription(r.ctx, r.who, engine.ActionUnsubscribe, r.topic(), r.vars["subscription"])
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +101,7 @@ func unsubscribeFromTopic(a *API, r *request) (any, error) {
 	return nil, g.Unsubscribe(r.ctx)
 }
 
-func dismissTopicNotice(a *API, r *request) (any, error) {
+func dismissTopicNotice(r *request) (any, error) {
 	g, err := r.openTopic(engine.ActionConfigure)
 	if err == nil {
 		err = r.maySeeTopic() // for the answer
@@ -115,7 +115,7 @@ func dismissTopicNotice(a *API, r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	statuses, err := a.o.Topics.Statuses(r.ctx, g.Topic)
+	statuses, err := r.api.o.Topics.Statuses(r.ctx, g.Topic)
 	if err != nil {
 		return nil, err
 	}

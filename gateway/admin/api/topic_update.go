@@ -8,7 +8,7 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-func updateTopic(a *API, r *request) (any, error) {
+func updateTopic(r *request) (any, error) {
 	if err := r.maySeeTopic(); err != nil {
 		return nil, err
 	}
@@ -18,14 +18,14 @@ func updateTopic(a *API, r *request) (any, error) {
 	}
 	u := topics.Update{Attributes: in.Attributes}
 	u.Tags, u.Untag = splitTags(in.Tags)
-	if err := a.o.SNS.Update(r.ctx, r.topicCaller(), r.topic(), u); err != nil {
+	if err := r.api.o.SNS.Update(r.ctx, r.topicCaller(), r.topic(), u); err != nil {
 		return nil, err
 	}
 	r.audit("attributes %q, %d tags", slices.Sorted(maps.Keys(in.Attributes)), len(in.Tags))
 	return changedTopic(r)
 }
 
-func updateTopicSubscription(a *API, r *request) (any, error) {
+func updateTopicSubscription(r *request) (any, error) {
 	if err := r.maySeeTopic(); err != nil {
 		return nil, err
 	}
@@ -34,7 +34,7 @@ func updateTopicSubscription(a *API, r *request) (any, error) {
 		return nil, err
 	}
 	id := r.vars["subscription"]
-	if err := a.o.SNS.UpdateSubscription(r.ctx, r.topicCaller(), r.topic(), id, subscriptionAttributes(r, in)); err != nil {
+	if err := r.api.o.SNS.UpdateSubscription(r.ctx, r.topicCaller(), r.topic(), id, subscriptionAttributes(r, in)); err != nil {
 		return nil, err
 	}
 	r.audit("subscription %s", id)

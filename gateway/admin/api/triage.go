@@ -15,15 +15,15 @@ import (
 // maxRate is more messages than a store moves in a second.
 const maxRate = 1_000_000
 
-func (a *API) deleteMessages(r *request) (any, error) {
+func deleteMessages(r *request) (any, error) {
 	var in apitypes.DeleteRequest
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	return a.carryOut(r, &in, triage.Request{Kind: triage.Delete})
+	return carryOut(r, &in, triage.Request{Kind: triage.Delete})
 }
 
-func (a *API) resendMessages(r *request) (any, error) {
+func resendMessages(r *request) (any, error) {
 	var in apitypes.ResendRequest
 	if err := r.decode(&in); err != nil {
 		return nil, err
@@ -41,7 +41,7 @@ func (a *API) resendMessages(r *request) (any, error) {
 		}
 		o.Set = &triage.Set{Path: in.Set.Path, Value: *in.Set.Value}
 	}
-	return a.carryOut(r, &in.DeleteRequest, o)
+	return carryOut(r, &in.DeleteRequest, o)
 }
 
 // approvalOf validates the fields that delete and resend share, except the filter.
@@ -63,7 +63,7 @@ func approvalOf(in *apitypes.DeleteRequest) (triage.Approval, error) {
 }
 
 // carryOut completes an order and runs it, dry or for real.
-func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request) (any, error) {
+func carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request) (any, error) {
 	if in.DryRun {
 		r.dryRun()
 	}
@@ -85,7 +85,7 @@ func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request)
 		return nil, err
 	}
 	if in.DryRun {
-		plan, err := a.o.Triage.DryRun(r.ctx, r.who, o, ok.Until, in.After)
+		plan, err := r.api.o.Triage.DryRun(r.ctx, r.who, o, ok.Until, in.After)
 		if err != nil {
 			return nil, triageError(r, o.To, err)
 		}
@@ -98,7 +98,7 @@ func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request)
 		r.auditExample(answer)
 		return answer, nil
 	}
-	plan, task, err := a.o.Triage.Do(r.ctx, r.who, o, ok)
+	plan, task, err := r.api.o.Triage.Do(r.ctx, r.who, o, ok)
 	if err != nil {
 		return nil, triageError(r, o.To, err)
 	}
@@ -106,7 +106,7 @@ func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request)
 	r.auditExample(answer)
 	what := fmt.Sprintf("%d messages", plan.Count)
 	if task != nil {
-		answer.Task = new(a.taskOf(task))
+		answer.Task = new(r.api.taskOf(task))
 		what = fmt.Sprintf("task %s for %d messages", task.ID, task.Expected)
 	}
 	if o.Kind == triage.Resend {

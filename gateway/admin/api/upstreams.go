@@ -34,7 +34,7 @@ func measureUpstreams(r *request, matches func(engine.QueueID) bool) {
 	r.api.o.Upstreams.Measure(r.ctx, matches)
 }
 
-func listUpstreams(a *API, r *request) (any, error) {
+func listUpstreams(r *request) (any, error) {
 	s, err := viewFor(r, 0)
 	if err := cmp.Or(r.mayList(), err); err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func listUpstreams(a *API, r *request) (any, error) {
 	}
 	measureUpstreams(r, func(id engine.QueueID) bool { return seen[id] })
 	list := apitypes.UpstreamList{Upstreams: []apitypes.Upstream{}}
-	for _, u := range a.o.Upstreams.All() {
+	for _, u := range r.api.o.Upstreams.All() {
 		if seen[u.QueueID] {
 			list.Upstreams = append(list.Upstreams, upstreamOf(s, u))
 		}
@@ -71,7 +71,7 @@ func currentUpstream(r *request) (none apitypes.Upstream, _ error) {
 	return upstreamOf(s, u), nil
 }
 
-func getUpstream(_ *API, r *request) (any, error) { return currentUpstream(r) }
+func getUpstream(r *request) (any, error) { return currentUpstream(r) }
 
 // decodeUpstreamChange checks first that the caller may see the answer.
 func decodeUpstreamChange(r *request, in any) error {
@@ -81,28 +81,28 @@ func decodeUpstreamChange(r *request, in any) error {
 	return r.decode(in)
 }
 
-func putUpstream(a *API, r *request) (any, error) {
+func putUpstream(r *request) (any, error) {
 	var in apitypes.NewUpstream
 	if err := decodeUpstreamChange(r, &in); err != nil {
 		return nil, err
 	}
-	if _, err := a.o.Upstreams.Add(r.ctx, r.who, r.queue(), in.Address, cmp.Or(in.Stage, upstream.Proxy)); err != nil {
+	if _, err := r.api.o.Upstreams.Add(r.ctx, r.who, r.queue(), in.Address, cmp.Or(in.Stage, upstream.Proxy)); err != nil {
 		return nil, err
 	}
 	r.audit("%s", in.URL)
 	return currentUpstream(r)
 }
 
-func deleteUpstream(a *API, r *request) (any, error) {
+func deleteUpstream(r *request) (any, error) {
 	force, err := r.query.Flag("force")
 	if err != nil {
 		return nil, err
 	}
 	r.audit("force %t", force)
-	return nil, a.o.Upstreams.Remove(r.ctx, r.who, r.queue(), force)
+	return nil, r.api.o.Upstreams.Remove(r.ctx, r.who, r.queue(), force)
 }
 
-func switchUpstream(a *API, r *request) (any, error) {
+func switchUpstream(r *request) (any, error) {
 	var in apitypes.Switch
 	if err := decodeUpstreamChange(r, &in); err != nil {
 		return nil, err
@@ -111,7 +111,7 @@ func switchUpstream(a *API, r *request) (any, error) {
 	if in.DryRun {
 		r.dryRun()
 	}
-	done, err := a.o.Upstreams.Switch(r.ctx, r.who, r.queue(), upstream.SwitchParams(in))
+	done, err := r.api.o.Upstreams.Switch(r.ctx, r.who, r.queue(), upstream.SwitchParams(in))
 	if err != nil {
 		return nil, err
 	}
@@ -122,20 +122,20 @@ func switchUpstream(a *API, r *request) (any, error) {
 	return apitypes.Switched{Upstream: upstreamOf(s, done.Status), Findings: append([]upstream.Finding{}, done.Findings...), Along: done.Along}, nil
 }
 
-func checkUpstream(a *API, r *request) (any, error) {
+func checkUpstream(r *request) (any, error) {
 	if err := decodeUpstreamChange(r, &struct{}{}); err != nil {
 		return nil, err
 	}
 	r.dryRun()
-	findings, err := a.o.Upstreams.CheckQueue(r.ctx, r.who, r.queue())
+	findings, err := r.api.o.Upstreams.CheckQueue(r.ctx, r.who, r.queue())
 	return apitypes.Findings{Findings: findings}, err
 }
 
-func resumeUpstream(a *API, r *request) (any, error) {
+func resumeUpstream(r *request) (any, error) {
 	if err := decodeUpstreamChange(r, &struct{}{}); err != nil {
 		return nil, err
 	}
-	if _, err := a.o.Upstreams.Resume(r.ctx, r.who, r.queue()); err != nil {
+	if _, err := r.api.o.Upstreams.Resume(r.ctx, r.who, r.queue()); err != nil {
 		return nil, err
 	}
 	return currentUpstream(r)

@@ -10,7 +10,7 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-func (a *API) getWiring(r *request) (any, error) {
+func getWiring(r *request) (any, error) {
 	c, err := renderOnce(r, wiringPage)
 	if err != nil {
 		return nil, err

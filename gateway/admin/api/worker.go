@@ -60,7 +60,7 @@ func (a *API) isOutdated(w *worker) bool {
 	return consumes || !declared && !w.topics
 }
 
-func (a *API) nextBatch(r *request) (any, error) {
+func nextBatch(r *request) (any, error) {
 	r.dryRun()
 	wait, waitErr := r.wait()
 	w, _, err := findWorker(r)
@@ -77,7 +77,7 @@ func (a *API) nextBatch(r *request) (any, error) {
 	giveBack := func(context.Context) {
 		call.Respond(consumer.Result{Kind: consumer.Unreached, Text: "the batch did not reach the worker"})
 	}
-	if err = cmp.Or(r.acquire(a.messageSlots), r.reidentify()); err == nil {
+	if err = cmp.Or(r.acquire(r.api.messageSlots), r.reidentify()); err == nil {
 		err = mayTake(r, w, call.Batch)
 	}
 	if err != nil {
@@ -89,7 +89,7 @@ func (a *API) nextBatch(r *request) (any, error) {
 	for i := range call.Messages {
 		r.x.AuditMessage(call.Messages[i].ID.String())
 	}
-	return relay.Pack(call.Batch).PointingTo(a.o.Endpoint(r.x.Host())), nil
+	return relay.Pack(call.Batch).PointingTo(r.api.o.Endpoint(r.x.Host())), nil
 }
 
 // mayTake returns nil if the caller may have a batch that was assigned to its worker.
@@ -101,7 +101,7 @@ func mayTake(r *request, w *worker, b consumer.Batch) error {
 	return err
 }
 
-func (a *API) answerBatch(r *request) (any, error) {
+func answerBatch(r *request) (any, error) {
 	r.dryRun()
 	w, g, err := findWorker(r)
 	if err != nil {
@@ -161,9 +161,9 @@ func acknowledgeLate(r *request, g engine.Grant, handles []string) (s relay.Sett
 }
 
 // deleteWorker releases the worker's unanswered batches. Leaving needs no permission.
-func (a *API) deleteWorker(r *request) (any, error) {
+func deleteWorker(r *request) (any, error) {
 	var all relay.Settled
-	w := a.workers.find(workerKeyOf(r))
+	w := r.api.workers.find(workerKeyOf(r))
 	if w == nil {
 		return all, nil
 	}

@@ -68,13 +68,13 @@ func (s *roster) find(key workerKey) *worker {
 }
 
 // putWorker lets a worker join, or notes that it is alive.
-func (a *API) putWorker(r *request) (any, error) {
+func putWorker(r *request) (any, error) {
 	var in relay.Join
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
 	r.dryRun() // a join is logged, but not each heartbeat or try
-	if a.workers.find(workerKeyOf(r)) == nil {
+	if r.api.workers.find(workerKeyOf(r)) == nil {
 		if err := joinWorker(r, in); err != nil {
 			return nil, err
 		}
@@ -84,10 +84,10 @@ func (a *API) putWorker(r *request) (any, error) {
 		return nil, err
 	}
 	w.silence.Reset(relay.Silence)
-	c, _ := a.o.Consumers.Status(w.consumerID)
+	c, _ := r.api.o.Consumers.Status(w.consumerID)
 	j := relay.Joined{
 		Queue: w.queue.Name, Region: w.queue.Region, Consumer: c.Name, Temporary: w.temporary, State: string(c.State), Reason: c.Reason,
-		BatchSize: c.Settings.BatchSize, RequestTimeoutSeconds: int(c.Settings.RequestTimeout.Seconds()), Endpoint: a.o.Endpoint(r.x.Host()),
+		BatchSize: c.Settings.BatchSize, RequestTimeoutSeconds: int(c.Settings.RequestTimeout.Seconds()), Endpoint: r.api.o.Endpoint(r.x.Host()),
 	}
 	if w.queue.Name == "" {
 		j.Consumer = w.name
@@ -101,7 +101,7 @@ func (a *API) putWorker(r *request) (any, error) {
 	if w.temporary {
 		return j, nil
 	}
-	if f, declared := a.o.Functions.Find(w.name); declared {
+	if f, declared := r.api.o.Functions.Find(w.name); declared {
 		j.SetAnswers(f.Response)
 	}
 	if err := addTopics(r, &j); err != nil {
