@@ -30,7 +30,7 @@ type placedConsumer struct {
 	row   apitypes.Consumer
 }
 
-// consumers returns the consumers that the caller may see, worst first.
+// consumers returns the consumers that the caller may see, in no order.
 func (s *callerView) consumers() (all []placedConsumer) {
 	add := func(q *monitor.Queue, c monitor.Consumer) {
 		at := place{first: int64(c.Notice.Rank()), name: c.Queue.Name + "," + c.Label()}
@@ -49,18 +49,16 @@ func (s *callerView) consumers() (all []placedConsumer) {
 			add(&monitor.Queue{QueueStats: engine.QueueStats{Queue: &engine.Queue{Name: c.Queue}}}, c)
 		}
 	}
-	slices.SortFunc(all, func(a, b placedConsumer) int { return a.compare(b.place) })
 	return all
 }
 
 func consumersPage(r *request) (page, error) {
-	p, err := pagerOf(r)
+	query, err := listQueryOf(r)
 	return func(s *callerView, changes *renderedPage) {
+		p := pager[placedConsumer]{listQuery: query}
 		list := &apitypes.ConsumerList{Consumers: []apitypes.Consumer{}}
-		var queues []*monitor.Queue
-		var last place
-		for _, at := range s.consumers() {
-			c := at.row
+		for _, one := range s.consumers() {
+			c := one.row
 			list.All++
 			if c.Notice != nil {
 				list.NeedYou++
@@ -68,20 +66,18 @@ func consumersPage(r *request) (page, error) {
 			if c.State == string(consumer.Paused) {
 				list.Paused++
 			}
-			if !p.matches(at.queue, c.Queue+","+c.Name+" "+c.Kind+" "+c.State+" "+c.Target) {
-				continue
-			}
-			list.Total++
-			switch {
-			case p.after != nil && at.compare(*p.after) <= 0:
-			case len(queues) == p.limit:
-				list.Next = last.String()
-			default:
-				list.Consumers = append(list.Consumers, c)
-				queues = append(queues, at.queue)
-				last = at.place
+			if s.finds(query.find, one.queue, c.Queue+","+c.Name+" "+c.Kind+" "+c.State+" "+c.Target) {
+				p.add(one.place, one)
 			}
 		}
+		shown, next := p.page()
+		var queues []*monitor.Queue
+		for _, one := range shown {
+			list.Consumers = append(list.Consumers, one.row)
+			queues = append(queues, one.queue)
+		}
+		list.Total = p.total
+		list.Next = next
 		list.Can = s.canAny(queues)
 		changes.Consumers = list
 		changes.Can = list.Can

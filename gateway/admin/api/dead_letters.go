@@ -17,12 +17,14 @@ func listDeadLetters(r *request) (any, error) {
 }
 
 func deadLettersPage(r *request) (page, error) {
-	empty, err := pagerOf(r)
+	query, err := listQueryOf(r)
 	return func(s *callerView, c *renderedPage) {
-		p := empty
+		p := pager[*monitor.Queue]{listQuery: query}
 		list := &apitypes.DeadLetterList{Queues: []apitypes.DeadLetterQueue{}}
 		for _, q := range s.queues() {
-			if s.holdsDeadLetters(q) && p.offer(q, -q.Messages(), 0) {
+			name := q.Queue.Name.Name
+			if s.holdsDeadLetters(q) && s.finds(query.find, q, name) {
+				p.add(place{first: -q.Messages(), name: name}, q)
 				list.Count += q.Messages()
 				list.Hour += q.ArrivedLastHour
 			}

@@ -10,8 +10,8 @@ import (
 	"queues/gateway/internal/jsonapi"
 )
 
-// place is a queue's position in a list. A cursor is the place of a page's last row, so
-// it stays valid if that queue is deleted.
+// place is a row's position in a list, smallest first. A cursor is the place of a page's last
+// row, so it stays valid if that row is deleted.
 type place struct {
 	first, second int64
 	name          string
@@ -36,76 +36,77 @@ func parsePlace(text string) (*place, error) {
 
 func (p place) String() string { return fmt.Sprintf(placeFormat, p.first, p.second, p.name) }
 
-// pager picks one page out of any number of queues, without sorting them all.
-type pager struct {
-	request *request
+// listQuery has the parameters that all lists take.
+type listQuery struct {
 	// find is in lower case.
 	find  string
 	after *place
 	limit int
-	// total counts the queues that match.
+}
+
+// listQueryOf reads find, after and limit.
+func listQueryOf(r *request) (query listQuery, err error) {
+	query.find = strings.ToLower(r.query.Get("find"))
+	query.limit, err = r.limit()
+	if err != nil || r.query.Get("after") == "" {
+		return query, err
+	}
+	query.after, err = parsePlace(r.query.Get("after"))
+	return query, err
+}
+
+// finds reports whether find names a tag of the queue, or else is part of the text.
+func (r *request) finds(find string, q *monitor.Queue, text string) bool {
+	if wanted, byTag := strings.CutPrefix(find, tagPrefix); byTag {
+		return hasTag(r.queueTags(q.Queue), wanted)
+	}
+	return find == "" || strings.Contains(strings.ToLower(text), find)
+}
+
+// pager picks one page out of any number of rows, without sorting them all.
+type pager[T any] struct {
+	listQuery
+	// total counts the rows of all pages.
 	total int
-	// best holds the candidates. Once cut is set, the first limit of them are sorted.
-	best []placed
-	cut  bool
+	// best holds the candidates. Once hasMore is set, the first limit of them are sorted.
+	best    []placed[T]
+	hasMore bool
 }
 
-type placed struct {
+type placed[T any] struct {
 	place
-	queue *monitor.Queue
+	row T
 }
 
-// pagerOf reads find, after and limit.
-func pagerOf(r *request) (p pager, err error) {
-	p.request = r
-	p.find = strings.ToLower(r.query.Get("find"))
-	if p.limit, err = r.limit(); err == nil && r.query.Get("after") != "" {
-		p.after, err = parsePlace(r.query.Get("after"))
-	}
-	return p, err
-}
-
-// matches reports whether find names a tag of the queue, or else is part of the text.
-func (p *pager) matches(q *monitor.Queue, text string) bool {
-	if wanted, byTag := strings.CutPrefix(p.find, tagPrefix); byTag {
-		return hasTag(p.request.queueTags(q.Queue), wanted)
-	}
-	return p.find == "" || strings.Contains(strings.ToLower(text), p.find)
-}
-
-// offer adds a queue with the keys of its order, smallest first. It reports whether the
-// queue matches.
-func (p *pager) offer(q *monitor.Queue, first, second int64) bool {
-	at := place{first: first, second: second, name: q.Queue.Name.Name}
-	if !p.matches(q, at.name) {
-		return false
-	}
+func (p *pager[T]) add(at place, row T) {
 	p.total++
-	if p.after != nil && at.compare(*p.after) <= 0 || p.cut && at.compare(p.best[p.limit-1].place) > 0 {
-		return true
+	onEarlierPage := p.after != nil && at.compare(*p.after) <= 0
+	onLaterPage := p.hasMore && at.compare(p.best[p.limit-1].place) > 0
+	if onEarlierPage || onLaterPage {
+		return
 	}
-	if p.best = append(p.best, placed{at, q}); len(p.best) >= 2*p.limit {
+	p.best = append(p.best, placed[T]{at, row})
+	if len(p.best) >= 2*p.limit {
 		p.trim()
 	}
-	return true
 }
 
-func (p *pager) trim() {
-	slices.SortFunc(p.best, func(a, b placed) int { return a.compare(b.place) })
+func (p *pager[T]) trim() {
+	slices.SortFunc(p.best, func(a, b placed[T]) int { return a.compare(b.place) })
 	if len(p.best) > p.limit {
 		p.best = p.best[:p.limit]
-		p.cut = true
+		p.hasMore = true
 	}
 }
 
 // page returns the page, and the cursor of the next one if there is one.
-func (p *pager) page() (queues []*monitor.Queue, next string) {
+func (p *pager[T]) page() (rows []T, next string) {
 	p.trim()
 	for _, b := range p.best {
-		queues = append(queues, b.queue)
+		rows = append(rows, b.row)
 	}
-	if p.cut {
+	if p.hasMore {
 		next = p.best[p.limit-1].String()
 	}
-	return queues, next
+	return rows, next
 }

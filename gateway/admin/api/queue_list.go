@@ -40,23 +40,24 @@ func (s *callerView) summary() apitypes.Summary {
 	}
 }
 
-// orderKeys returns a queue's sort keys. Its name breaks ties.
-func orderKeys(q *monitor.Queue, order string, now time.Time) (first, second int64) {
+func placeOfQueue(q *monitor.Queue, order string, now time.Time) place {
 	oldest := int64(math.MaxInt64)
 	if since := q.WaitsSince(now); !since.IsZero() {
 		oldest = since.UnixMilli()
 	}
+	at := place{name: q.Queue.Name.Name}
 	switch order {
 	case "worst":
-		return int64(q.Notice.Rank()), oldest
+		at.first = int64(q.Notice.Rank())
+		at.second = oldest
 	case "oldest":
-		return oldest, 0
+		at.first = oldest
 	case "visible":
-		return -q.Counts.Visible, 0
+		at.first = -q.Counts.Visible
 	case "sent":
-		return -q.Minute.Sent, 0
+		at.first = -q.Minute.Sent
 	}
-	return 0, 0
+	return at
 }
 
 func listQueues(r *request) (any, error) {
@@ -71,16 +72,15 @@ func listQueues(r *request) (any, error) {
 }
 
 func queuesPage(r *request) (page, error) {
-	empty, badPage := pagerOf(r)
+	query, badPage := listQueryOf(r)
 	show, badShow := r.query.Choice("show", showNames[:]...)
 	order, badOrder := r.query.Choice("order", "worst", "name", "visible", "oldest", "sent")
 	return func(s *callerView, c *renderedPage) {
-		p := empty
+		p := pager[*monitor.Queue]{listQuery: query}
 		tab := slices.Index(showNames[:], show)
 		for _, q := range s.queues() {
-			if shownBy(q)[tab] {
-				first, second := orderKeys(q, order, s.view.Now)
-				p.offer(q, first, second)
+			if shownBy(q)[tab] && s.finds(query.find, q, q.Queue.Name.Name) {
+				p.add(placeOfQueue(q, order, s.view.Now), q)
 			}
 		}
 		queues, next := p.page()

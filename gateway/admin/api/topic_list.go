@@ -70,22 +70,18 @@ func listTopics(r *request) (any, error) {
 }
 
 func topicsPage(r *request) (page, error) {
-	p, err := pagerOf(r)
+	query, err := listQueryOf(r)
 	return func(s *callerView, c *renderedPage) {
-		list := &apitypes.TopicList{Topics: []apitypes.Topic{}}
+		p := pager[*monitor.Topic]{listQuery: query}
+		for _, t := range s.topicsLike(query.find) {
+			p.add(placeOfTopic(t), t)
+		}
+		topics, next := p.page()
+		list := &apitypes.TopicList{Topics: []apitypes.Topic{}, Total: p.total, Next: next}
 		shown := []*topic.Topic{{Name: topic.Name(s.named("*"))}}
-		var last place
-		for _, t := range s.topicsLike(p.find) {
-			list.Total++
-			switch {
-			case p.after != nil && placeOfTopic(t).compare(*p.after) <= 0:
-			case len(list.Topics) == p.limit:
-				list.Next = last.String()
-			default:
-				list.Topics = append(list.Topics, s.topicRow(t))
-				shown = append(shown, t.Topic)
-				last = placeOfTopic(t)
-			}
+		for _, t := range topics {
+			list.Topics = append(list.Topics, s.topicRow(t))
+			shown = append(shown, t.Topic)
 		}
 		list.Can = s.topicCan(shown...)
 		c.Topics = list

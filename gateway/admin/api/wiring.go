@@ -19,13 +19,15 @@ func getWiring(r *request) (any, error) {
 }
 
 func wiringPage(r *request) (page, error) {
-	empty, err := pagerOf(r)
+	query, err := listQueryOf(r)
 	return func(s *callerView, c *renderedPage) {
-		p := empty
+		p := pager[*monitor.Queue]{listQuery: query}
 		w := &apitypes.Wiring{Queues: []apitypes.Wire{}, Faults: []apitypes.Fault{}}
-		told := map[[2]string]bool{} // one fix of a target serves all its sources
+		listed := map[[2]string]bool{} // one fix of a target serves all its sources
 		for _, q := range s.queues() {
-			if len(q.Sources) > 0 && q.Queue.Redrive == nil {
+			name := q.Queue.Name.Name
+			onlyTarget := len(q.Sources) > 0 && q.Queue.Redrive == nil
+			if onlyTarget || !s.finds(query.find, q, name) {
 				continue
 			}
 			rank := 2 * int64(q.Notice.Rank())
@@ -34,11 +36,13 @@ func wiringPage(r *request) (page, error) {
 			if faulty {
 				rank--
 			}
-			if !p.offer(q, rank, -q.Minute.Sent-q.Minute.Received) || !faulty || len(w.Faults) == maxNamed {
+			p.add(place{first: rank, second: -q.Minute.Sent - q.Minute.Received, name: name}, q)
+			if !faulty || len(w.Faults) == maxNamed {
 				continue
 			}
-			if key := [2]string{string(fault), q.Queue.Redrive.Target.Name}; !told[key] {
-				told[key] = true
+			key := [2]string{string(fault), q.Queue.Redrive.Target.Name}
+			if !listed[key] {
+				listed[key] = true
 				w.Faults = append(w.Faults, s.fault(q, fault))
 			}
 		}
@@ -46,7 +50,7 @@ func wiringPage(r *request) (page, error) {
 		for _, q := range queues {
 			w.Queues = append(w.Queues, s.wire(q))
 		}
-		for _, t := range firstNamed(s.topicsLike(p.find)) {
+		for _, t := range firstNamed(s.topicsLike(query.find)) {
 			w.Topics = append(w.Topics, s.topicRow(t))
 		}
 		w.Total = p.total
