@@ -3,8 +3,6 @@ package api
 import (
 	"cmp"
 	"encoding/hex"
-	"encoding/json"
-	"errors"
 	"io"
 	"maps"
 	"math"
@@ -15,9 +13,9 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/gateway"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
+	"queues/gateway/internal/wire"
 )
 
 func largeBodyOf(b *engine.LargeBody) *apitypes.LargeBody {
@@ -88,16 +86,8 @@ func sendBytes(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	length := r.x.Request.ContentLength
-	if refusal := r.x.BeginTransfer(length); refusal != nil {
-		return nil, jsonapi.Rejected(refusal)
-	}
-	body, done := r.x.Upload()
-	defer done()
-	sent, err := g.SendStream(r.ctx, m, engine.Stream{Reader: body, Length: length})
+	sent, err := jsonapi.Upload(r.x, g, m)
 	switch {
-	case errors.Is(err, gateway.ErrRejected):
-		return nil, jsonapi.Rejected(r.x.Rejection())
 	case engine.HasCode(err, engine.MessageTooLong):
 		return nil, jsonapi.Errorf(http.StatusRequestEntityTooLarge, "message_too_large", "The queue takes messages of %d bytes at most. Its tag %s raises that.", g.MaxSize(), engine.TagMaxSize)
 	case err != nil:
@@ -110,23 +100,26 @@ func sendBytes(r *request) (any, error) {
 
 // streamedMessage reads and checks all of a message but its body.
 func streamedMessage(r *request, q *engine.Queue) (none engine.NewMessage, err error) {
-	in := apitypes.NewMessage{Body: new("-")} // SQS's rules want one
-	for name, field := range map[string]**string{"group": &in.Group, "dedup": &in.Dedup} {
-		if r.query.Has(name) {
-			*field = new(r.query.Get(name))
-		}
+	delay, badDelay := r.query.Number("delay", 0, 0, math.MaxInt32)
+	values, types, badHeaders := jsonapi.UploadAttributes(r.x.Request.Header)
+	if err := cmp.Or(badDelay, badHeaders); err != nil {
+		return none, err
 	}
-	delay, err := r.query.Number("delay", -1, 0, math.MaxInt32)
+	// SQS's rules want a body.
+	in := apitypes.NewMessage{Body: new("-"), Group: r.query.Given("group"), Dedup: r.query.Given("dedup")}
 	if r.query.Has("delay") {
 		in.Delay = new(int32(delay))
 	}
-	values, valuesErr := objectHeader(r, "Queues-Attributes")
-	types, typesErr := objectHeader(r, "Queues-Attribute-Types")
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		in.Attributes = append(in.Attributes, apitypes.Attribute{Name: name, Type: cmp.Or(types[name], "String"), Value: values[name]})
+	for name := range types {
+		if _, ok := values[name]; !ok {
+			return none, jsonapi.Invalid("Queues-Attribute-Types names %.80q, which is not an attribute.", name)
+		}
 	}
-	entry, entryErr := batchEntry(q, in, 0)
-	if err := cmp.Or(err, valuesErr, typesErr, entryErr); err != nil {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		in.Attributes = append(in.Attributes, apitypes.Attribute{Name: name, Type: cmp.Or(types[name], wire.PlainType), Value: values[name]})
+	}
+	entry, err := batchEntry(q, in, 0)
+	if err != nil {
 		return none, err
 	}
 	m, failure := compat.NewMessage(r.caller(), q, entry)
@@ -135,12 +128,4 @@ func streamedMessage(r *request, q *engine.Queue) (none engine.NewMessage, err e
 		return none, failure
 	}
 	return m, nil
-}
-
-// objectHeader reads a header that holds a JSON object. It returns nil if there is none.
-func objectHeader(r *request, name string) (object map[string]string, err error) {
-	if text := r.x.Request.Header.Get(name); text != "" && json.Unmarshal([]byte(text), &object) != nil {
-		return nil, jsonapi.Invalid("The header %s must be a JSON object of strings.", name)
-	}
-	return object, nil
 }

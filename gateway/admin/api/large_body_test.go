@@ -42,7 +42,14 @@ func TestLargeMessagesAreShownAndDownloaded(t *testing.T) {
 	}
 	e.do("POST", "/api/queues/q/messages.bytes", longText+longText).fails(413, "message_too_large")
 	e.do("POST", "/api/queues/q/messages.bytes?dedup=d", binary).fails(400, "unsupported_for_queue_type")
-	e.do("POST", "/api/queues/q/messages.bytes", binary, "Queues-Attributes", "[]").fails(400, "invalid_request")
+	for _, header := range [][]string{
+		{"Queues-Attributes", "[]"},
+		{"Queues-Attributes", "{\"k\":\"\xff\"}"},
+		{"Queues-Attribute-Types", `{"k":"Number"}`},
+		{"Content-Encoding", "gzip"},
+	} {
+		e.do("POST", "/api/queues/q/messages.bytes", binary, header...).fails(400, "invalid_request")
+	}
 }
 
 func TestSearchCountsTheBodiesThatItSkips(t *testing.T) {

@@ -41,6 +41,14 @@ func (p Params) unknown(name string) error {
 	return Invalid("This call has no parameter %.40q. It takes: %s.", name, cmp.Or(known, "none"))
 }
 
+// Given returns a parameter, or nil if it is not given.
+func (q Query) Given(name string) *string {
+	if !q.Has(name) {
+		return nil
+	}
+	return new(q.Get(name))
+}
+
 // Number returns a parameter that is a whole number from least to most, or absent if it is
 // not given.
 func (q Query) Number(name string, absent, least, most int) (int, error) {
