@@ -297,10 +297,13 @@ func reply(code int, s status) http.Handler {
 		if api.Owns(r.URL.Path) {
 			body = jsonapi.ErrorBody{Error: *jsonapi.StatusError(code, s.Reason)}
 		}
-		w.Header().Set("Content-Type", "application/json")
-		w.Header().Set("Cache-Control", "no-store")
-		w.WriteHeader(code)
-		// A write error means the client is gone.
-		_ = json.NewEncoder(w).Encode(body)
+		writeJSON(w, code, body)
 	})
+}
+
+func writeJSON(w http.ResponseWriter, code int, body any) {
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Cache-Control", "no-store")
+	w.WriteHeader(code)
+	_ = json.NewEncoder(w).Encode(body) // a write error means the client is gone
 }

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"encoding/json"
 	"net/http"
 	"runtime/metrics"
 )
@@ -33,8 +32,5 @@ func (p *port) counts(w http.ResponseWriter, _ *http.Request) {
 			*to = samples[i].Value.Uint64()
 		}
 	}
-	w.Header().Set("Content-Type", "application/json")
-	w.Header().Set("Cache-Control", "no-store")
-	// A write error means the client is gone.
-	_ = json.NewEncoder(w).Encode(c)
+	writeJSON(w, http.StatusOK, c)
 }

@@ -1,9 +1,6 @@
 package admin
 
-import (
-	"encoding/json"
-	"net/http"
-)
+import "net/http"
 
 // PolicyPath serves the policy of the queue or topic whose ARN is in the "queue" parameter.
 const PolicyPath = "/policy"
@@ -25,7 +22,5 @@ func (p *port) policy(w http.ResponseWriter, r *http.Request) {
 		reply(http.StatusNotFound, status{"error", err.Error()}).ServeHTTP(w, r)
 		return
 	}
-	w.Header().Set("Content-Type", "application/json")
-	w.Header().Set("Cache-Control", "no-store")
-	_ = json.NewEncoder(w).Encode(q) // a write error means the client is gone
+	writeJSON(w, http.StatusOK, q)
 }

@@ -130,7 +130,7 @@ func (api *API) settle(r *request, action engine.Action, handles []string, do fu
 	}
 	for n, p := range parts {
 		done, err := do(p)
-		if err != nil && n == 0 && engine.ErrorCode(err) != engine.QueueNotFound {
+		if err != nil && n == 0 && !engine.HasCode(err, engine.QueueNotFound) {
 			return nil, err
 		}
 		for k, i := range p.entries {
@@ -142,11 +142,11 @@ func (api *API) settle(r *request, action engine.Action, handles []string, do fu
 	}
 	results := make([]result, len(handles))
 	for i, err := range outcomes {
-		results[i] = (result{Index: i, OK: err == nil})
+		results[i] = result{Index: i, OK: err == nil}
 		if err == nil {
 			continue
 		}
-		if engine.ErrorCode(err) == engine.QueueNotFound {
+		if engine.HasCode(err, engine.QueueNotFound) {
 			err = &engine.Error{Code: engine.MessageGone, Text: "the queue was deleted"}
 		}
 		results[i].Error = jsonapi.Translate(err)
@@ -178,9 +178,9 @@ func (api *API) split(r *request, action engine.Action, handles []string, outcom
 			}
 			parts[k].entries = append(parts[k].entries, i)
 			r.queue = parts[0].Queue // for the log
-		case engine.ErrorCode(err) == engine.UnknownReceipt:
+		case engine.HasCode(err, engine.UnknownReceipt):
 			forged++
-		case engine.ErrorCode(err) != engine.QueueNotFound && engine.ErrorCode(err) != engine.AccessDenied:
+		case !engine.HasCode(err, engine.QueueNotFound) && !engine.HasCode(err, engine.AccessDenied):
 			return nil, err
 		}
 	}

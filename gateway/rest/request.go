@@ -105,7 +105,7 @@ func (r *request) idOf(name engine.QueueName) (*string, error) {
 
 // orNone turns QueueNotFound into a nil result.
 func orNone[T any](found *T, err error) (*T, error) {
-	if err != nil && engine.ErrorCode(err) == engine.QueueNotFound {
+	if engine.HasCode(err, engine.QueueNotFound) {
 		return nil, nil
 	}
 	return found, err

@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -16,6 +15,7 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/engine/upstream"
+	"queues/gateway/internal/wire"
 )
 
 // The limits of a batch in SQS.
@@ -117,7 +117,7 @@ func entryOf(index int, m *engine.NewMessage) map[string]any {
 	attributes := map[string]attribute{}
 	for _, a := range m.Attributes {
 		attributes[a.Name] = attribute{DataType: a.Type, StringValue: string(a.Value)}
-		if isBinary(a.Type) {
+		if wire.IsBinary(a.Type) {
 			attributes[a.Name] = attribute{DataType: a.Type, BinaryValue: a.Value}
 		}
 	}
@@ -126,8 +126,6 @@ func entryOf(index int, m *engine.NewMessage) map[string]any {
 	}
 	return entry
 }
-
-func isBinary(dataType string) bool { return strings.HasPrefix(dataType, "Binary") }
 
 type message struct {
 	ID                  string `json:"MessageId"`
@@ -183,7 +181,7 @@ func (m message) received(now time.Time) upstream.Received {
 	for _, name := range slices.Sorted(maps.Keys(m.MessageAttributes)) {
 		a := m.MessageAttributes[name]
 		value := []byte(a.StringValue)
-		if isBinary(a.DataType) {
+		if wire.IsBinary(a.DataType) {
 			value = a.BinaryValue
 		}
 		d.Attributes = append(d.Attributes, engine.Attribute{Name: name, Type: a.DataType, Value: value})

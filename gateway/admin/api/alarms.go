@@ -67,7 +67,7 @@ func channelOf(r *request, c alarm.Channel) apitypes.Channel {
 
 // channelNotice tells operators of the first channel in their namespace that gets no notifications.
 func channelNotice(r *request) *apitypes.Notice {
-	if r.api.o.Alarms == nil || !r.operator {
+	if !r.operator {
 		return nil
 	}
 	_, channels := r.api.o.Alarms.Known()
@@ -81,7 +81,7 @@ func channelNotice(r *request) *apitypes.Notice {
 
 // firingAlarms counts those of an operator's namespace.
 func firingAlarms(r *request) (n int) {
-	if r.api.o.Alarms == nil || !r.operator {
+	if !r.operator {
 		return 0
 	}
 	alarms, _ := r.api.o.Alarms.Known()

@@ -61,8 +61,7 @@ type Options struct {
 	SNS    *topics.Service
 	// Upstreams must be those of the monitor.
 	Upstreams *upstream.Service
-	// Alarms may be nil only where nobody calls their operations.
-	Alarms *alarm.Service
+	Alarms    *alarm.Service
 	// Files serves queues files. FileTrouble returns why that of this node is not applied; it may be nil.
 	Files       *reconcile.Service
 	FileTrouble func() error
@@ -104,14 +103,15 @@ type API struct {
 	exports atomic.Int32
 	// Tasks have their own slots, since showing one may wait for the store's writer.
 	messageSlots, taskSlots semaphore
-	workers                 roster
-	fileSlot                chan struct{}
+	// fileSlot admits one queues file at a time, since a parsed one takes much memory.
+	fileSlot semaphore
+	workers  roster
 }
 
 // New returns an API. It does nothing between requests.
 func New(o Options) *API {
 	a := &API{o: o, engine: o.Engine, sqs: compat.New(o.Engine), messageSlots: make(semaphore, maxSlots), taskSlots: make(semaphore, maxSlots)}
-	a.fileSlot = make(chan struct{}, 1)
+	a.fileSlot = make(semaphore, 1)
 	a.serving, a.stop = context.WithCancel(context.Background())
 	return a
 }

@@ -53,6 +53,8 @@ func (s *callerView) queues() []*monitor.Queue {
 // maxNamed bounds the lists within an answer: sources, faults, subscribers and the like.
 const maxNamed = 100
 
+func firstNamed[T any](all []T) []T { return all[:min(len(all), maxNamed)] }
+
 // sources returns the queues whose dead letters come to q.
 func (s *callerView) sources(q *monitor.Queue) []string {
 	names := []string{}

@@ -174,7 +174,7 @@ func followPage(r *request, p page, since revision, wait time.Duration) (*render
 		ctx, cancel := r.park(earliest(s.view.Now.Truncate(monitor.Step).Add(monitor.Step), end))
 		err = r.api.engine.AwaitChange(ctx, s.view.Revision)
 		cancel()
-		if woken = err == nil; !woken && engine.ErrorCode(err) == engine.Closed {
+		if woken = err == nil; !woken && engine.HasCode(err, engine.Closed) {
 			return nil, err // an empty answer would be asked for again at once
 		}
 		if err := r.ctx.Err(); err != nil {

@@ -71,7 +71,7 @@ func getConsumer(r *request) (any, error) {
 func changedConsumer(r *request) (apitypes.ConsumerDetail, error) {
 	_, d, err := findConsumer(r)
 	if err != nil {
-		err = errors.Join(jsonapi.Errorf(http.StatusServiceUnavailable, "done_not_shown", "It is done, but the consumer cannot be shown now."), err)
+		err = errNotShown("consumer", err)
 	}
 	return d, err
 }

@@ -124,8 +124,7 @@ func (s *callerView) consumerDetail(q *monitor.Queue, c monitor.Consumer) apityp
 		d.StoppedGroups = append(d.StoppedGroups, apitypes.StoppedGroup{Group: g.Group, Head: formatSequence(g.Sequence), Since: stamp(g.Since)})
 	}
 	if pool := c.Pool(); pool != nil {
-		workers := pool.List()
-		for _, w := range workers[:min(len(workers), maxNamed)] {
+		for _, w := range firstNamed(pool.List()) {
 			d.Connected = append(d.Connected, apitypes.ConsumerWorker{Client: w.Client, Address: w.Address, Busy: w.Busy, Since: stamp(w.Since)})
 		}
 	}

@@ -68,6 +68,16 @@ var errNoQueue = &engine.Error{Code: engine.QueueNotFound, Text: "there is no su
 
 var errNoTopic = &engine.Error{Code: engine.TopicNotFound, Text: "there is no such topic"}
 
+// errNotShown is for a change that was made, but whose result cannot be read. It must not read
+// as a rejection, neither to the caller nor in the audit log.
+func errNotShown(what string, cause error) error {
+	return errors.Join(jsonapi.Errorf(http.StatusServiceUnavailable, "done_not_shown", "It is done, but the %s cannot be shown now.", what), cause)
+}
+
+func errNotConfirmed(what string) error {
+	return jsonapi.Errorf(http.StatusBadRequest, "not_confirmed", "This cannot be undone. Set confirm to the %s's name.", what)
+}
+
 // errNoTarget names the queue, because the path of the request names another one.
 func errNoTarget(name engine.QueueName) error {
 	return jsonapi.Errorf(http.StatusNotFound, "queue_not_found", "The target queue %.80q does not exist.", name.Name)

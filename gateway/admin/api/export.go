@@ -43,7 +43,7 @@ func exportMessages(r *request) (any, error) {
 	filter, errFilter := queryFilter(r)
 	asCSV, errFormat := r.wantsCSV("jsonl")
 	complete, errComplete := r.query.Flag("complete")
-	if err := errors.Join(errFilter, errFormat, errComplete); err != nil {
+	if err := cmp.Or(errFilter, errFormat, errComplete); err != nil {
 		return nil, err
 	}
 	g, err := r.open(engine.ActionPeek)

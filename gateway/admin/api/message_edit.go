@@ -25,7 +25,7 @@ func releaseMessage(r *request) (any, error) {
 	// Read first: the timeline needs to know which receive ends, and the next may start
 	// immediately. A caller without read access can still release the message.
 	m, err := messageHead(r)
-	if err != nil && engine.ErrorCode(err) != engine.AccessDenied {
+	if err != nil && !engine.HasCode(err, engine.AccessDenied) {
 		return nil, err
 	}
 	if _, err = editOne(r, g, engine.Edit{Op: engine.EditRelease}); err == nil && m != nil {
@@ -128,7 +128,7 @@ func messageSource(r *request) (none engine.QueueName, err error) {
 
 func openToMoveTo(r *request, name engine.QueueName) (engine.Grant, error) {
 	to, err := r.api.engine.Open(r.ctx, r.who, engine.ActionSend, name)
-	if err != nil && engine.ErrorCode(err) == engine.QueueNotFound {
+	if engine.HasCode(err, engine.QueueNotFound) {
 		err = errNoTarget(name)
 	}
 	return to, err

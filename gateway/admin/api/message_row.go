@@ -1,13 +1,13 @@
 package api
 
 import (
-	"encoding/base64"
 	"strconv"
 	"strings"
 
 	"queues/engine"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
+	"queues/gateway/internal/wire"
 )
 
 // startBytes is how much of a body a list shows.
@@ -37,10 +37,7 @@ func rowOf(m *engine.Peeked) apitypes.Message {
 func attributesOf(all []engine.Attribute) []apitypes.Attribute {
 	list := make([]apitypes.Attribute, len(all))
 	for i, a := range all {
-		list[i] = (apitypes.Attribute{Name: a.Name, Type: a.Type, Value: string(a.Value)})
-		if strings.HasPrefix(a.Type, "Binary") {
-			list[i].Value = base64.StdEncoding.EncodeToString(a.Value)
-		}
+		list[i] = apitypes.Attribute{Name: a.Name, Type: a.Type, Value: wire.AttributeValue(a)}
 	}
 	return list
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"net/http"
 
@@ -53,7 +52,7 @@ func (s *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 
 // queuePage renders one queue, or reports that it is gone.
 func queuePage(r *request) (page, error) {
-	if _, err := r.open(engine.ActionInspect); err != nil && engine.ErrorCode(err) != engine.QueueNotFound {
+	if _, err := r.open(engine.ActionInspect); err != nil && !engine.HasCode(err, engine.QueueNotFound) {
 		return nil, err
 	}
 	return func(s *callerView, c *renderedPage) {
@@ -80,16 +79,17 @@ func queueDetail(r *request) (*apitypes.QueueDetail, error) {
 
 func getQueue(r *request) (any, error) { return queueDetail(r) }
 
-// changedQueue returns the queue after a change. Its error must not read as a refusal,
-// neither to the caller nor in the audit log.
+// changedQueue returns the queue in the path after a change.
 func changedQueue(r *request) (*apitypes.QueueDetail, error) {
 	s, err := viewFor(r, 0)
-	if err == nil {
-		if q := s.view.Find(r.queue()); q != nil {
-			return s.render(func(s *callerView, c *renderedPage) { c.Queue = s.detail(q) }).Queue, nil
-		}
+	if err != nil {
+		return nil, errNotShown("queue", err)
 	}
-	return nil, errors.Join(jsonapi.Errorf(http.StatusServiceUnavailable, "done_not_shown", "It is done, but the queue cannot be shown now."), err)
+	q := s.view.Find(r.queue())
+	if q == nil {
+		return nil, errNotShown("queue", nil)
+	}
+	return s.render(func(s *callerView, c *renderedPage) { c.Queue = s.detail(q) }).Queue, nil
 }
 
 func createQueue(r *request) (any, error) {

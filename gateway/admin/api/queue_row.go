@@ -7,13 +7,12 @@ import (
 	"queues/engine"
 	"queues/engine/monitor"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/wire"
 )
-
-var kindNames = [...]string{engine.Standard: "standard", engine.FIFO: "fifo"}
 
 func (s *callerView) row(q *monitor.Queue) apitypes.Queue {
 	return apitypes.Queue{
-		Name: q.Queue.Name.Name, Kind: kindNames[q.Queue.Kind], OnHold: q.Queue.OnHold, IsDeadLetterQueue: len(q.Sources) > 0,
+		Name: q.Queue.Name.Name, Kind: wire.Type(q.Queue), OnHold: q.Queue.OnHold, IsDeadLetterQueue: len(q.Sources) > 0,
 		Visible: q.Counts.Visible, Delayed: q.Counts.Delayed, InFlight: q.Counts.InFlight, Oldest: stamp(q.WaitsSince(s.view.Now)),
 		Sent: q.Minute.Sent, Received: q.Minute.Received, Deleted: q.Minute.Deleted, Returned: q.Minute.Returned, Died: q.Minute.Dead,
 		DiedHour: q.DeadLetteredLastHour, History: apitypes.History{Visible: s.series(q, monitor.Visible)}, DeadLetters: s.target(q), Notice: s.noticeOf(q),

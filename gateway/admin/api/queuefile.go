@@ -12,15 +12,9 @@ import (
 	"queues/gateway/internal/jsonapi"
 )
 
-// withFile runs work for one request at a time, since a parsed file takes much memory.
-func withFile(r *request, work func(reconcile.Caller) error) error {
-	select {
-	case r.api.fileSlot <- struct{}{}:
-		defer func() { <-r.api.fileSlot }()
-		return work(reconcile.Caller{Who: r.who, Home: r.space, Operator: r.operator})
-	case <-r.ctx.Done():
-		return r.ctx.Err()
-	}
+// fileCaller returns the caller as the rules of queues files know it.
+func (r *request) fileCaller() reconcile.Caller {
+	return reconcile.Caller{Who: r.who, Home: r.space, Operator: r.operator}
 }
 
 func applyFile(r *request) (any, error) {
@@ -31,11 +25,10 @@ func applyFile(r *request) (any, error) {
 	if in.Name == "" || len(in.Name) > 255 {
 		return nil, jsonapi.Invalid("The name of the file must have 1 to 255 bytes.")
 	}
-	var plan reconcile.Plan
-	err := withFile(r, func(c reconcile.Caller) (err error) {
-		plan, err = r.api.o.Files.Apply(r.ctx, c, in)
-		return err
-	})
+	if err := r.acquire(r.api.fileSlot); err != nil {
+		return nil, err
+	}
+	plan, err := r.api.o.Files.Apply(r.ctx, r.fileCaller(), in)
 	r.audit("%q: %s", in.Name, plan.Summary())
 	if in.DryRun {
 		r.dryRun()
@@ -75,11 +68,10 @@ func exportFile(r *request) (any, error) {
 		}
 		slices.SortFunc(spaces, func(a, b engine.Namespace) int { return strings.Compare(a.Account+a.Region, b.Account+b.Region) })
 	}
-	var file reconcile.Exported
-	err = withFile(r, func(c reconcile.Caller) (err error) {
-		file, err = r.api.o.Files.Export(r.ctx, c, spaces)
-		return err
-	})
+	if err := r.acquire(r.api.fileSlot); err != nil {
+		return nil, err
+	}
+	file, err := r.api.o.Files.Export(r.ctx, r.fileCaller(), spaces)
 	return file, fileError(err)
 }
 

@@ -115,10 +115,13 @@ func (r *request) noteRead(g engine.Grant, err error) (engine.Grant, error) {
 // confirm refuses a destructive call unless the caller typed the queue's name.
 func (r *request) confirm(typed string) error {
 	if typed != r.vars["name"] {
-		return jsonapi.Errorf(http.StatusBadRequest, "not_confirmed", "This cannot be undone. Set confirm to the queue's name.")
+		return errNotConfirmed("queue")
 	}
 	return nil
 }
+
+// otherNodes counts the nodes whose memory a response lacks.
+func (r *request) otherNodes() int { return max(0, r.api.engine.Nodes()-1) }
 
 // limit returns the size of a page.
 func (r *request) limit() (int, error) { return r.query.Number("limit", 100, 1, 1000) }

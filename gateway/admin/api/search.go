@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"errors"
 	"time"
 
 	"queues/engine"
@@ -16,7 +15,7 @@ func listMessages(r *request) (any, error) {
 	limit, errLimit := r.limit()
 	order, errOrder := r.query.Choice("order", "oldest", "newest")
 	after, errAfter := parseSequence(cmp.Or(r.query.Get("after"), "0"))
-	if err := errors.Join(errFilter, errLimit, errOrder, errAfter); err != nil {
+	if err := cmp.Or(errFilter, errLimit, errOrder, errAfter); err != nil {
 		return nil, err
 	}
 	g, err := r.openToLook(r.queue())

@@ -4,12 +4,12 @@ import (
 	"encoding/base64"
 	"slices"
 	"strconv"
-	"strings"
 
 	"queues/compat"
 	"queues/engine"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
+	"queues/gateway/internal/wire"
 	"queues/protocol/sqs"
 )
 
@@ -38,7 +38,7 @@ func attributeValues(list []apitypes.Attribute) (values map[string]sqs.MessageAt
 			return nil, jsonapi.Invalid("The attribute %.80q is given twice.", a.Name)
 		}
 		value := sqs.MessageAttributeValue{DataType: &a.Type}
-		if !strings.HasPrefix(a.Type, "Binary") {
+		if !wire.IsBinary(a.Type) {
 			value.StringValue = &a.Value
 		} else if value.BinaryValue, err = base64.StdEncoding.DecodeString(a.Value); err != nil {
 			return nil, jsonapi.Invalid("The value of the attribute %.80q must be base64.", a.Name)

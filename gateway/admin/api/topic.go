@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"errors"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -83,8 +82,6 @@ func (s *callerView) topicDetail(t *monitor.Topic) *apitypes.TopicDetail {
 	return d
 }
 
-func (r *request) otherNodes() int { return max(0, r.api.engine.Nodes()-1) }
-
 // endpointOf returns a subscription's endpoint without the parts of a URL that hold secrets.
 func (r *request) endpointOf(sub *topic.Subscription) string {
 	if !sub.Protocol.IsHTTP() {
@@ -128,7 +125,7 @@ func getTopic(r *request) (any, error) {
 func changedTopic(r *request) (any, error) {
 	d, err := getTopic(r)
 	if err != nil {
-		return nil, errors.Join(jsonapi.Errorf(http.StatusServiceUnavailable, "done_not_shown", "It is done, but the topic cannot be shown now."), err)
+		return nil, errNotShown("topic", err)
 	}
 	return d, nil
 }
@@ -171,7 +168,7 @@ func deleteTopic(r *request) (any, error) {
 		return nil, err
 	}
 	if r.query.Get("confirm") != g.Name.Name {
-		return nil, jsonapi.Errorf(http.StatusBadRequest, "not_confirmed", "This cannot be undone. Set confirm to the topic's name.")
+		return nil, errNotConfirmed("topic")
 	}
 	return nil, g.Delete(r.ctx)
 }

@@ -59,8 +59,6 @@ func (s *callerView) topicNotices() (notices []apitypes.TopicNotice) {
 	return notices
 }
 
-func firstNamed[T any](all []T) []T { return all[:min(len(all), maxNamed)] }
-
 func listTopics(r *request) (any, error) {
 	c, err := renderOnce(r, topicsPage)
 	if err != nil {

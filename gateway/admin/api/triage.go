@@ -69,7 +69,7 @@ func carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request) (any, er
 	}
 	filter, errFilter := filterOf(&in.Selection)
 	ok, errApproval := approvalOf(in)
-	if err := errors.Join(errFilter, errApproval); err != nil {
+	if err := cmp.Or(errFilter, errApproval); err != nil {
 		return nil, err
 	}
 	o.Queue = r.queue()
@@ -87,7 +87,7 @@ func carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request) (any, er
 	if in.DryRun {
 		plan, err := r.api.o.Triage.DryRun(r.ctx, r.who, o, ok.Until, in.After)
 		if err != nil {
-			return nil, triageError(r, o.To, err)
+			return nil, triageError(o.To, err)
 		}
 		s, err := viewFor(r, 0)
 		if err != nil {
@@ -100,7 +100,7 @@ func carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request) (any, er
 	}
 	plan, task, err := r.api.o.Triage.Do(r.ctx, r.who, o, ok)
 	if err != nil {
-		return nil, triageError(r, o.To, err)
+		return nil, triageError(o.To, err)
 	}
 	answer := planOf(&plan, of, r.can(g.Queue), noNotice)
 	r.auditExample(answer)
@@ -116,12 +116,12 @@ func carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request) (any, er
 	return answer, nil
 }
 
-func triageError(r *request, to engine.QueueName, err error) error {
+func triageError(to engine.QueueName, err error) error {
 	switch {
 	case engine.HasCode(err, engine.NoTarget):
 		return errNoTarget(to)
 	case errors.Is(err, triage.ErrNotConfirmed):
-		return r.confirm("")
+		return errNotConfirmed("queue")
 	case errors.Is(err, triage.ErrTooManyTasks):
 		return jsonapi.StatusError(http.StatusTooManyRequests, err.Error())
 	case errors.Is(err, triage.ErrTooLong), errors.Is(err, triage.ErrBadCursor):

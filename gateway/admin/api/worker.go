@@ -27,7 +27,7 @@ func openToWork(r *request, queue engine.QueueName, forFunction bool) (g engine.
 			break
 		}
 	}
-	if forFunction && engine.ErrorCode(err) == engine.QueueNotFound {
+	if forFunction && engine.HasCode(err, engine.QueueNotFound) {
 		err = jsonapi.Errorf(http.StatusConflict, relay.CodeNoQueueYet, "The function's queue %s does not exist.", queue.Name)
 	}
 	return g, err
@@ -44,7 +44,7 @@ func findWorker(r *request) (*worker, engine.Grant, error) {
 		return nil, engine.Grant{}, errNoWorker
 	}
 	g, err := openToWork(r, w.queue, !w.temporary)
-	if engine.ErrorCode(err) == engine.QueueNotFound {
+	if engine.HasCode(err, engine.QueueNotFound) {
 		err = jsonapi.Errorf(http.StatusNotFound, relay.CodeQueueDeleted, "The queue %s was deleted.", w.queue.Name)
 	}
 	return w, g, err

@@ -1,10 +1,8 @@
 package testbench
 
 import (
-	"encoding/base64"
 	"encoding/hex"
 	"slices"
-	"strings"
 
 	"queues/engine"
 	"queues/engine/recent"
@@ -35,10 +33,7 @@ func messageOf(m engine.Message) *message {
 		out.Large = &largeBody{l.Bytes, hex.EncodeToString([]byte(l.Digest))}
 	}
 	for _, a := range m.Attributes {
-		out.Attributes[a.Name] = string(a.Value)
-		if strings.HasPrefix(a.Type, "Binary") {
-			out.Attributes[a.Name] = base64.StdEncoding.EncodeToString(a.Value)
-		}
+		out.Attributes[a.Name] = wire.AttributeValue(a)
 	}
 	return out
 }

@@ -45,7 +45,7 @@ func (r *request) findQueue() (*engine.Queue, error) {
 // lookup says where a missing queue is, since tests often sign for another region.
 func (r *request) lookup(name engine.QueueName) (*engine.Queue, error) {
 	q, err := r.bench.o.Engine.LookupName(r.ctx, name)
-	if err == nil || engine.ErrorCode(err) != engine.QueueNotFound {
+	if !engine.HasCode(err, engine.QueueNotFound) {
 		return q, err
 	}
 	hint := ""

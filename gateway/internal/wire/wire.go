@@ -56,7 +56,7 @@ func AppendMessage(b []byte, d *engine.Delivery, source *engine.Queue) []byte {
 		b = strconv.AppendInt(append(b, `,"largeBody":{"size":`...), p.Size, 10)
 		b = append(appendField(appendField(b, `,"sha256":`, p.SHA256), `,"url":`, p.URL), '}')
 	}
-	b = appendAttributes(append(b, `,"attributes":`...), attributes, valueOf)
+	b = appendAttributes(append(b, `,"attributes":`...), attributes, AttributeValue)
 	if slices.ContainsFunc(attributes, func(a engine.Attribute) bool { return a.Type != PlainType }) {
 		b = appendAttributes(append(b, `,"attributeTypes":`...), attributes, func(a engine.Attribute) string { return a.Type })
 	}
@@ -114,7 +114,8 @@ func appendAttributes(b []byte, attributes []engine.Attribute, text func(engine.
 	return append(b, '}')
 }
 
-func valueOf(a engine.Attribute) string {
+// AttributeValue returns a value as text: a binary one in base64.
+func AttributeValue(a engine.Attribute) string {
 	if IsBinary(a.Type) {
 		return base64.StdEncoding.EncodeToString(a.Value)
 	}
