@@ -102,7 +102,8 @@ func (l *auditLine) write() {
 func (l *auditLine) sumByAddress() {
 	sum := l.s.strangers
 	from := event{remote: l.s.remote(l.Request)}.clone()
-	if r := sum.first(from, l.ID); r != nil {
+	r := sum.first(from, l.ID)
+	if r != nil {
 		sum.keep(r, slog.LevelInfo, []slog.Attr{slog.String("remote", from.remote)})
 		writeLine(sum.log, slog.LevelInfo, "request", l.finished())
 	}
@@ -162,7 +163,8 @@ func (l *auditLine) request() []slog.Attr {
 	e := (*logLine)(l).event()
 	space := l.audit.space
 	// The engine knows best: a caller can make a URL look like that of another queue.
-	if opened, ok := l.trace.Queue(); ok && !l.Entry.SNS {
+	opened, ok := l.trace.Queue()
+	if ok && !l.Entry.SNS {
 		e.queue = clip(opened.Name, maxLoggedName)
 		space = opened.Namespace
 	}
@@ -173,8 +175,8 @@ func (l *auditLine) request() []slog.Attr {
 		e.subject(),
 		slog.String("region", clip(cmp.Or(space.Region, e.region), maxLoggedName)),
 		slog.String("account", clip(cmp.Or(space.Account, e.account), maxLoggedName)))
-	if ids := l.audit.messageIDs; len(ids) > 0 {
-		attrs = append(attrs, slog.Any("message_ids", ids))
+	if len(l.audit.messageIDs) > 0 {
+		attrs = append(attrs, slog.Any("message_ids", l.audit.messageIDs))
 	}
 	return attrs
 }

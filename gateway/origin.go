@@ -109,7 +109,8 @@ func cannotBeRebound(host string) bool {
 	if !ok {
 		return false
 	}
-	if name = strings.ToLower(name); name == "localhost" || strings.HasSuffix(name, ".localhost") {
+	name = strings.ToLower(name)
+	if name == "localhost" || strings.HasSuffix(name, ".localhost") {
 		return true
 	}
 	_, err := netip.ParseAddr(name)

@@ -76,7 +76,8 @@ func (x *Exchange) Write(r Response) {
 	}
 	// net/http buffers small responses until the handler returns, which is too late to
 	// notice a failed write.
-	if flushed := rc.Flush(); !errors.Is(flushed, http.ErrNotSupported) {
+	flushed := rc.Flush()
+	if !errors.Is(flushed, http.ErrNotSupported) {
 		err = errors.Join(err, flushed)
 	}
 	if err != nil {

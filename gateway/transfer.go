@@ -131,7 +131,8 @@ func (x *Exchange) Download(begin func() (status int), write func(io.Writer) err
 	if err == nil || !x.written {
 		return err
 	}
-	if x.gone = x.gone || x.Request.Context().Err() != nil; !x.gone {
+	x.gone = x.gone || x.Request.Context().Err() != nil
+	if !x.gone {
 		x.Entry.Code = "cut_off"
 		x.Entry.Text = "The body could not be read to its end."
 		x.Entry.Cause = err

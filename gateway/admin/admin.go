@@ -118,8 +118,8 @@ func New(o Options) *gateway.Server {
 			// Probes and the console ask all the time. Denials, failures, changes and reads of
 			// bodies put themselves into the log. For the audit log, every request that may
 			// change something does, unless its handler knows better.
-			onlyLooks := x.Request.Method == http.MethodGet || x.Request.Method == http.MethodHead
-			x.Entry = gateway.Entry{Action: actionOf(x.Request.URL.Path), Protocol: "admin", Changes: !onlyLooks, Unlogged: true}
+			onlyReads := x.Request.Method == http.MethodGet || x.Request.Method == http.MethodHead
+			x.Entry = gateway.Entry{Action: actionOf(x.Request.URL.Path), Protocol: "admin", Changes: !onlyReads, Unlogged: true}
 			if !isBackup(x) {
 				x.AllowEviction() // a body may take long to arrive, and a response to be read
 			}
@@ -206,26 +206,22 @@ func (p *port) Serve(x *gateway.Exchange) {
 	switch {
 	case path == sessionPath:
 		p.session(x).ServeHTTP(x.Stream(), x.Request)
-		return
 	case isSignInStep(path):
 		p.serveSignInStep(x)
-		return
 	case p.o.API != nil && api.Owns(path):
 		p.serveAPI(x)
-		return
 	case testbench.Owns(path):
 		p.serveBench(x)
-		return
 	case p.o.Console != nil && p.o.IsConsole(path):
 		p.o.Console.ServeHTTP(x.Stream(), x.Request)
-		return
+	default:
+		r, rejection := p.authorize(x)
+		if rejection != nil {
+			rejection.ServeHTTP(x.Stream(), r)
+			return
+		}
+		p.handler.ServeHTTP(p.writerFor(x), r)
 	}
-	r, rejection := p.authorize(x)
-	if rejection != nil {
-		rejection.ServeHTTP(x.Stream(), r)
-		return
-	}
-	p.handler.ServeHTTP(p.writerFor(x), r)
 }
 
 // Reject reports the server's rejection, with two exceptions. Health checks are served
@@ -234,23 +230,22 @@ func (p *port) Serve(x *gateway.Exchange) {
 func (p *port) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	_, hasToken := x.Token() // the server has not read it, so its owner would count as nobody
 	needsTLS := hasToken || p.o.Strict || isSignInStep(x.Request.URL.Path)
+	plaintext := r.Reason == gateway.TLSRequired
+	wrongToken := r.Reason == gateway.UnknownKey
 	switch {
-	case isAPI(x.Request.URL.Path) && (r.Reason != gateway.TLSRequired || needsTLS):
+	case isAPI(x.Request.URL.Path) && (!plaintext || needsTLS):
 		api.Reject(x, jsonapi.Rejected(r))
-		return
-	case r.Reason == gateway.Stopping, r.Reason == gateway.UnknownKey && isHealth(x.Request),
-		r.Reason == gateway.TLSRequired && (isHealth(x.Request) || isLocal(x.Request) && !p.o.Strict):
+	case r.Reason == gateway.Stopping,
+		isHealth(x.Request) && (wrongToken || plaintext),
+		plaintext && isLocal(x.Request) && !p.o.Strict:
 		p.Serve(x)
-		return
-	case r.Reason == gateway.UnknownKey:
+	case wrongToken:
 		unauthorized(r.Text).ServeHTTP(x.Stream(), x.Request)
-		return
+	case r.Status == http.StatusServiceUnavailable:
+		reply(r.Status, status{"unavailable", r.Text}).ServeHTTP(x.Stream(), x.Request)
+	default:
+		reply(r.Status, status{"error", r.Text}).ServeHTTP(x.Stream(), x.Request)
 	}
-	body := status{"error", r.Text}
-	if r.Status == http.StatusServiceUnavailable {
-		body.Status = "unavailable"
-	}
-	reply(r.Status, body).ServeHTTP(x.Stream(), x.Request)
 }
 
 // status is the body of every response.
@@ -290,7 +285,8 @@ func (p *port) isOwnHost(hostport string) bool {
 // reply responds with one status or, under /api/, with the API's form of an error.
 func reply(code int, s status) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if x := gateway.ExchangeOf(w); x != nil && code != http.StatusOK {
+		x := gateway.ExchangeOf(w)
+		if x != nil && code != http.StatusOK {
 			api.Record(&x.Entry, jsonapi.StatusError(code, s.Reason))
 		}
 		var body any = s

@@ -38,7 +38,8 @@ func (p *port) authorize(x *gateway.Exchange) (*http.Request, http.Handler) {
 		}
 		return r.WithContext(context.WithValue(r.Context(), operatorKey{}, id.ARN)), nil
 	}
-	switch code, reason := p.admit(x); code {
+	code, reason := p.admit(x)
+	switch code {
 	case 0:
 		return r, nil
 	case http.StatusUnauthorized:

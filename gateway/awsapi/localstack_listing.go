@@ -58,7 +58,8 @@ func (s *SQS) list(c *call) protocol.Response {
 	case c.decoded.Operation != sqs.ReceiveMessage:
 		return c.fail(errOnlyReceive)
 	}
-	if _, sent := c.Token(); sent {
+	_, hasToken := c.Token()
+	if hasToken {
 		if rejection := c.RequireToken(); rejection != nil {
 			return c.fail(errorOf(rejection))
 		}

@@ -62,8 +62,10 @@ func isForSNS(x *gateway.Exchange) bool {
 		return true
 	}
 	action := param(x, "Action")
-	if ofSQS := sqs.Service.NewInput(protocol.Operation(action)) != nil; ofSQS != sns.Has(action) {
-		return !ofSQS
+	ofSQS := sqs.Service.NewInput(protocol.Operation(action)) != nil
+	ofSNS := sns.Has(action)
+	if ofSQS != ofSNS {
+		return ofSNS
 	}
 	return param(x, "Version") == sns.Service.Version
 }

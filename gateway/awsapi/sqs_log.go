@@ -25,9 +25,8 @@ type queueName call
 // none.
 func (c *queueName) String() string {
 	name := cmp.Or(compat.QueueOf(c.decoded), c.req.Path)
-	if end := strings.IndexAny(name, "?#"); end >= 0 { // a query or a fragment names no queue
-		name = name[:end]
-	}
+	name, _, _ = strings.Cut(name, "?") // a query or a fragment names no queue
+	name, _, _ = strings.Cut(name, "#")
 	name = strings.TrimRight(name, "/")
 	return name[strings.LastIndexByte(name, '/')+1:]
 }
@@ -53,11 +52,12 @@ func failedEntries(result *compat.Result) *requestlog.Failure {
 			f.Code = kind.Shape
 		}
 	}
-	if first := result.FirstFailed; first != nil && first.Cause != nil {
+	first := result.FirstFailed
+	if first != nil && first.Cause != nil {
 		f.Cause = engine.ErrorCode(first.Cause)
 	}
-	if text := failed[0].Message; text != nil {
-		f.Text = *text
+	if failed[0].Message != nil {
+		f.Text = *failed[0].Message
 	}
 	return f
 }

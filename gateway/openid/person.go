@@ -26,7 +26,8 @@ type person struct {
 func personOf(token *oidc.IDToken, issuer *keyring.Issuer) person {
 	var all map[string]any
 	_ = token.Claims(&all) // it was decoded to be verified
-	if verified := all["email_verified"]; verified == false || verified == "false" {
+	verified := all["email_verified"]
+	if verified == false || verified == "false" {
 		delete(all, "email") // anybody may have typed it
 	}
 	email, _ := all["email"].(string)

@@ -157,7 +157,8 @@ func (p *Pusher) CheckEndpoint(endpoint string, trusted bool) error {
 	}
 	r := reachOf(u, trusted)
 	for _, a := range p.addressesOf(u.Hostname(), trusted) {
-		if err = p.checkAddress(netip.AddrPortFrom(a, port), r); err == nil {
+		err = p.checkAddress(netip.AddrPortFrom(a, port), r)
+		if err == nil {
 			return nil
 		}
 	}

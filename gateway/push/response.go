@@ -49,7 +49,9 @@ func (t *batches) result(ctx context.Context, response *http.Response, b *consum
 		case <-ctx.Done():
 			return result, ctx.Err()
 		}
-		if body, err = io.ReadAll(io.LimitReader(io.MultiReader(bytes.NewReader(body), response.Body), maxResponseBytes+1)); err != nil {
+		whole := io.MultiReader(bytes.NewReader(body), response.Body)
+		body, err = io.ReadAll(io.LimitReader(whole, maxResponseBytes+1))
+		if err != nil {
 			return result, err
 		}
 	}
@@ -115,7 +117,8 @@ func outcomes(body []byte, declaresJSON bool, format subscription.Format, batch 
 	if len(body) > maxResponseBytes {
 		return nil, errors.New("the response is longer than 1 MiB")
 	}
-	if body = trimmed(body); len(body) == 0 {
+	body = trimmed(body)
+	if len(body) == 0 {
 		return nil, nil
 	}
 	var top struct{ Results json.RawMessage }

@@ -191,9 +191,10 @@ func (t *Trace) End(action string, status int, took time.Duration, f *Failure) {
 	case t.queue != nil:
 		c.Queue = t.queue.Name
 		same.queue = t.queue.ID
-		if ok := status < 300; ok && t.did == engine.ActionDelete {
+		succeeded := status < 300
+		if succeeded && t.did == engine.ActionDelete {
 			t.log.callers.forget(t.queue.ID)
-		} else if ok && t.did == engine.ActionReceive && t.messages == 0 && t.Injected == nil {
+		} else if succeeded && t.did == engine.ActionReceive && t.messages == 0 && t.Injected == nil {
 			c.Folded = 1
 		}
 	case t.missed != nil:

@@ -50,7 +50,8 @@ func (api *API) listQueues(r *request) (any, error) {
 			return nil, err
 		}
 		for _, q := range page.Queues {
-			if q.Name.Name > after && strings.HasPrefix(wire.Name(q), p.Prefix) && (kind == "" || kind == wire.Type(q)) {
+			ofType := kind == "" || kind == wire.Type(q)
+			if ofType && q.Name.Name > after && strings.HasPrefix(wire.Name(q), p.Prefix) {
 				found = append(found, q)
 			}
 			p.After = q.Name.Name

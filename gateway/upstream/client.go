@@ -61,9 +61,14 @@ var (
 	regionForm = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,31}$`)
 )
 
+func isQueueURL(u *url.URL) bool {
+	hasAccountAndName := strings.Count(u.Path, "/") >= 2 && !strings.HasSuffix(u.Path, "/")
+	return u.Host != "" && u.User == nil && u.RawQuery == "" && hasAccountAndName
+}
+
 func connect(a upstream.Address, transports Transports) (*client, error) {
 	u, err := url.Parse(a.URL)
-	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || strings.Count(u.Path, "/") < 2 || strings.HasSuffix(u.Path, "/") {
+	if err != nil || !isQueueURL(u) {
 		return nil, errors.New("write a queue's URL, such as https://sqs.eu-west-1.amazonaws.com/123456789012/orders")
 	}
 	c := &client{queueURL: a.URL, region: a.Region, signer: v4.NewSigner()}

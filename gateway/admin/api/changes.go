@@ -70,36 +70,34 @@ func renderOnce(r *request, open func(*request) (page, error)) (*renderedPage, e
 // followedPage returns the page that the parameters view, queue and topic choose.
 func followedPage(r *request) (page, error) {
 	view, err := r.query.Choice("view", "queues", "queue", "dead_letters", "wiring", "consumers", "topics", "topic", "summary")
-	if r.vars["name"] = r.query.Get("queue"); r.vars["name"] != "" && !r.query.Has("view") {
+	if err != nil {
+		return nil, err
+	}
+	queue := r.query.Get("queue")
+	topic := r.query.Get("topic")
+	r.vars["name"] = queue
+	r.vars["topic"] = topic
+	switch {
+	case r.query.Has("view"):
+	case topic != "":
+		view = "topic"
+	case queue != "":
 		view = "queue"
 	}
-	r.vars["topic"] = r.query.Get("topic")
-	if r.vars["topic"] != "" && !r.query.Has("view") {
-		view = "topic"
-	}
-	switch {
-	case err != nil:
-		return nil, err
-	case (view == "queue") != (r.vars["name"] != ""):
+	if (view == "queue") != (queue != "") {
 		return nil, jsonapi.Invalid("The view queue needs the parameter queue, and no other view takes it.")
-	case (view == "topic") != (r.vars["topic"] != ""):
-		return nil, jsonapi.Invalid("The view topic needs the parameter topic, and no other view takes it.")
-	case view == "topic":
-		return topicPage(r)
-	case view == "topics":
-		return topicsPage(r)
-	case view == "queue":
-		return queuePage(r)
-	case view == "queues":
-		return queuesPage(r)
-	case view == "dead_letters":
-		return deadLettersPage(r)
-	case view == "wiring":
-		return wiringPage(r)
-	case view == "consumers":
-		return consumersPage(r)
 	}
-	return func(*callerView, *renderedPage) {}, nil
+	if (view == "topic") != (topic != "") {
+		return nil, jsonapi.Invalid("The view topic needs the parameter topic, and no other view takes it.")
+	}
+	return pages[view](r)
+}
+
+// pages has the page of each view. The summary is part of them all.
+var pages = map[string]func(*request) (page, error){
+	"queues": queuesPage, "queue": queuePage, "dead_letters": deadLettersPage, "wiring": wiringPage,
+	"consumers": consumersPage, "topics": topicsPage, "topic": topicPage,
+	"summary": func(*request) (page, error) { return func(*callerView, *renderedPage) {}, nil },
 }
 
 const (
@@ -163,8 +161,9 @@ func followPage(r *request, p page, since revision, wait time.Duration) (*render
 			rendered = s.view.Version
 		}
 		now := clock.Now()
-		stopping := r.api.stopping()
-		if c.rev.whole != since.whole || !now.Before(end) || stopping || clock.Frozen() && time.Since(begun) >= wait {
+		waitIsOver := !now.Before(end) || clock.Frozen() && time.Since(begun) >= wait
+		stopping := r.api.serving.Err() != nil
+		if c.rev.whole != since.whole || waitIsOver || stopping {
 			return c, nil
 		}
 		if woken { // by a queue that is not on the page
@@ -174,7 +173,8 @@ func followPage(r *request, p page, since revision, wait time.Duration) (*render
 		ctx, cancel := r.park(earliest(s.view.Now.Truncate(monitor.Step).Add(monitor.Step), end))
 		err = r.api.engine.AwaitChange(ctx, s.view.Revision)
 		cancel()
-		if woken = err == nil; !woken && engine.HasCode(err, engine.Closed) {
+		woken = err == nil
+		if engine.HasCode(err, engine.Closed) {
 			return nil, err // an empty answer would be asked for again at once
 		}
 		if err := r.ctx.Err(); err != nil {
@@ -190,6 +190,3 @@ func earliest(a, b time.Time) time.Time {
 	}
 	return a
 }
-
-// stopping reports whether the server has begun to shut down.
-func (a *API) stopping() bool { return a.serving.Err() != nil }

@@ -85,9 +85,10 @@ func consumersPage(r *request) (page, error) {
 }
 
 func (s *callerView) consumerRow(q *monitor.Queue, c monitor.Consumer) apitypes.Consumer {
+	runsSomewhere := c.State == consumer.Active || c.State == consumer.Failing || c.Reason == consumer.ReasonOtherNode
 	row := apitypes.Consumer{
 		Queue: c.Queue.Name, Name: c.Label(), Kind: string(c.Kind), Target: c.Address, State: string(c.State), Reason: c.Reason, Since: stamp(c.Since),
-		Elsewhere: !c.RunsHere && s.api.engine.Nodes() > 1 && (c.State == consumer.Active || c.State == consumer.Failing || c.Reason == consumer.ReasonOtherNode),
+		Elsewhere: !c.RunsHere && s.otherNodes() > 0 && runsSomewhere,
 		Workers:   c.Workers, Busy: c.Busy, Concurrency: c.ConcurrencyLimit, Visible: q.Counts.Visible, Oldest: stamp(q.WaitsSince(s.view.Now)),
 		Totals: apitypes.ConsumerTotals{
 			Batches: c.Batches(), FailedBatches: c.Batches() - c.Totals.Batches[consumer.Answered],

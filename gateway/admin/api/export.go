@@ -50,8 +50,9 @@ func exportMessages(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	running := r.api.exports.Add(1)
 	defer r.api.exports.Add(-1)
-	if r.api.exports.Add(1) > maxExports {
+	if running > maxExports {
 		return nil, jsonapi.StatusError(http.StatusTooManyRequests, "Too many exports are running. Retry later.")
 	}
 	// Without an end, an export would never catch up with a busy sender.

@@ -91,7 +91,8 @@ func receiveLimit(r *request, g engine.Grant) int {
 		return 0
 	}
 	// An allow policy counts when a redrive is set, not when a message moves.
-	if err := r.api.engine.CheckRedrive(r.ctx, g.Name, g.Kind, g.Redrive.Target); err != nil && !engine.HasCode(err, engine.TargetRefuses) {
+	err := r.api.engine.CheckRedrive(r.ctx, g.Name, g.Kind, g.Redrive.Target)
+	if err != nil && !engine.HasCode(err, engine.TargetRefuses) {
 		return 0
 	}
 	return g.Redrive.MaxReceives

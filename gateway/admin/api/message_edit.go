@@ -28,7 +28,8 @@ func releaseMessage(r *request) (any, error) {
 	if err != nil && !engine.HasCode(err, engine.AccessDenied) {
 		return nil, err
 	}
-	if _, err = editOne(r, g, engine.Edit{Op: engine.EditRelease}); err == nil && m != nil {
+	_, err = editOne(r, g, engine.Edit{Op: engine.EditRelease})
+	if err == nil && m != nil {
 		r.api.o.Calls.Release(m.ID, m.Receives)
 	}
 	return nil, err

@@ -57,7 +57,8 @@ func queuePage(r *request) (page, error) {
 	}
 	return func(s *callerView, c *renderedPage) {
 		q := s.view.Find(r.queue())
-		if c.Gone = !s.sees(q); !c.Gone {
+		c.Gone = !s.sees(q)
+		if !c.Gone {
 			c.Queue = s.detail(q)
 			c.Can = c.Queue.Can
 			c.commits = q.Version

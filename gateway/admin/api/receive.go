@@ -34,7 +34,8 @@ func receiveMessage(r *request) (any, error) {
 	}
 	// If the release fails, the message returns when its timeout expires.
 	release := func(ctx context.Context) { _ = g.Release(ctx, res.Messages) }
-	if err = cmp.Or(r.acquire(r.api.messageSlots), r.reidentify()); err == nil {
+	err = cmp.Or(r.acquire(r.api.messageSlots), r.reidentify())
+	if err == nil {
 		_, err = r.open(engine.ActionReceive)
 	}
 	if err == nil {
@@ -75,9 +76,9 @@ func acknowledge(r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	refusals, err := g.Acknowledge(r.ctx, engine.SettleParams{Handles: []string{in.ReceiptHandle}, Stale: engine.StaleFails})
+	outcomes, err := g.Acknowledge(r.ctx, engine.SettleParams{Handles: []string{in.ReceiptHandle}, Stale: engine.StaleFails})
 	if err != nil {
 		return nil, err
 	}
-	return nil, refusals[0]
+	return nil, outcomes[0]
 }

@@ -54,7 +54,8 @@ func listCalls(r *request) (any, error) {
 	for i := 0; i < len(recent) && len(list.Calls) < limit; i++ {
 		c := &recent[i]
 		seen := c.Rev <= after && after <= latest // a later cursor is another node's
-		if !seen && (!failed || c.Failed()) && (!slow || c.Took > slowCall) && callMentions(c, find) {
+		filteredOut := failed && !c.Failed() || slow && c.Took <= slowCall
+		if !seen && !filteredOut && callMentions(c, find) {
 			list.Calls = append(list.Calls, callRowOf(c, places))
 		}
 	}
@@ -123,8 +124,14 @@ func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 
 // callMentions reports whether a call contains text, which must be lower case.
 func callMentions(c *requestlog.Call, text string) bool {
 	has := func(field string) bool { return strings.Contains(strings.ToLower(field), text) }
-	return has(c.Queue.Name) || has(c.Topic) || has(c.Action) || has(c.Who.Name) || has(c.Who.Address) || has(c.Who.Client) || c.Failure != nil && has(c.Failure.Code) ||
-		c.Injected != nil && has("injected "+c.Injected.String())
+	fields := []string{c.Queue.Name, c.Topic, c.Action, c.Who.Name, c.Who.Address, c.Who.Client}
+	if c.Failure != nil {
+		fields = append(fields, c.Failure.Code)
+	}
+	if c.Injected != nil {
+		fields = append(fields, "injected "+c.Injected.String())
+	}
+	return slices.ContainsFunc(fields, has)
 }
 
 func callRowOf(c *requestlog.Call, places func(string) []engine.Namespace) apitypes.Call {

@@ -56,7 +56,10 @@ func (r *request) recentList(grants ...engine.Grant) (any, error) {
 	filter, badFilter := queryFilter(r)
 	limit, badLimit := r.limit()
 	full, badFull := r.query.Flag("full")
-	if err := cmp.Or(badFilter, badLimit, badFull, r.acquire(r.api.messageSlots)); err != nil {
+	if err := cmp.Or(badFilter, badLimit, badFull); err != nil {
+		return nil, err
+	}
+	if err := r.acquire(r.api.messageSlots); err != nil {
 		return nil, err
 	}
 	found, more, err := r.api.o.Recent.List(r.ctx, recent.ListParams{Queues: grants, Matches: filter.Matcher(), Limit: limit})

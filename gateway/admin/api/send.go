@@ -70,7 +70,8 @@ func sendMessages(r *request) (any, error) {
 	r.audit("%d sent", len(sent))
 	results := make([]apitypes.SendResult, len(entries))
 	for i, e := range entries {
-		if j := slices.IndexFunc(out.Failed, func(f sqs.BatchResultErrorEntry) bool { return *f.ID == *e.ID }); j >= 0 {
+		j := slices.IndexFunc(out.Failed, func(f sqs.BatchResultErrorEntry) bool { return *f.ID == *e.ID })
+		if j >= 0 {
 			results[i].Error = jsonapi.Invalid("%s", jsonapi.Sentence(*out.Failed[j].Message))
 		} else {
 			results[i] = resultOf(sent[0])

@@ -26,11 +26,13 @@ func settingEffects(was, is *engine.Queue, holds engine.Counts, now time.Time) [
 	}
 	span("retentionSeconds", "Messages are kept for", was.Retention, is.Retention)
 	age := now.Sub(holds.Oldest)
-	if is.Retention < was.Retention && !holds.Oldest.IsZero() && age >= is.Retention {
+	shortened := is.Retention < was.Retention
+	if shortened && !holds.Oldest.IsZero() && age >= is.Retention {
 		effects[0].Warning = true
 		effects[0].Text += " Older ones are deleted at once, and the oldest has been here for " + diagnose.Age(age) + "."
 	}
-	if is.Retention < was.Retention && holds.Delayed > 0 && is.Retention <= was.MaxDelay() && was.MaxDelay() > engine.DefaultMaxDelay {
+	hasLongDelays := holds.Delayed > 0 && was.MaxDelay() > engine.DefaultMaxDelay
+	if shortened && hasLongDelays && is.Retention <= was.MaxDelay() {
 		effects[0].Warning = true
 		effects[0].Text += " Messages with a longer delay will expire before they become visible."
 	}

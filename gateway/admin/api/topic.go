@@ -27,7 +27,8 @@ func (r *request) openTopic(action engine.Action) (topic.Grant, error) {
 // maySeeTopic is seesTopic for the topic in the path. Its error says what is missing.
 func (r *request) maySeeTopic() (err error) {
 	for _, action := range seeingTopic {
-		if _, err = r.openTopic(action); err != nil && !engine.HasCode(err, engine.TopicNotFound) {
+		_, err = r.openTopic(action)
+		if err != nil && !engine.HasCode(err, engine.TopicNotFound) {
 			break
 		}
 	}

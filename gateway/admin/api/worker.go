@@ -77,7 +77,8 @@ func nextBatch(r *request) (any, error) {
 	giveBack := func(context.Context) {
 		call.Respond(consumer.Result{Kind: consumer.Unreached, Text: "the batch did not reach the worker"})
 	}
-	if err = cmp.Or(r.acquire(r.api.messageSlots), r.reidentify()); err == nil {
+	err = cmp.Or(r.acquire(r.api.messageSlots), r.reidentify())
+	if err == nil {
 		err = mayTake(r, w, call.Batch)
 	}
 	if err != nil {
@@ -151,11 +152,15 @@ func acknowledgeLate(r *request, g engine.Grant, handles []string) (s relay.Sett
 		return s, errNoBatch
 	}
 	for some := range slices.Chunk(handles, 100) {
-		refusals, err := g.Acknowledge(r.ctx, engine.SettleParams{Handles: some, Stale: engine.StaleFails})
+		outcomes, err := g.Acknowledge(r.ctx, engine.SettleParams{Handles: some, Stale: engine.StaleFails})
 		if err != nil {
 			return s, err
 		}
-		s.Acked += int64(len(slices.DeleteFunc(refusals, func(refusal error) bool { return refusal != nil })))
+		for _, err := range outcomes {
+			if err == nil {
+				s.Acked++
+			}
+		}
 	}
 	return s, nil
 }

@@ -124,15 +124,16 @@ func joinWorker(r *request, in relay.Join) error {
 	if err != nil {
 		return jsonapi.Invalid("%v", err)
 	}
-	if spec.Settings, err = workerSettings(in, function); err == nil {
-		_, err = openToWork(r, spec.Queue, !spec.Temporary)
-	}
-	hasSettings := in.Options != (relay.Options{}) || len(in.Settings) > 0
-	if err == nil && !spec.Temporary && hasSettings {
-		err = errServerSets(in.Name)
-	}
+	spec.Settings, err = workerSettings(in, function)
 	if err != nil {
 		return err
+	}
+	if _, err := openToWork(r, spec.Queue, !spec.Temporary); err != nil {
+		return err
+	}
+	hasSettings := in.Options != (relay.Options{}) || len(in.Settings) > 0
+	if !spec.Temporary && hasSettings {
+		return errServerSets(in.Name)
 	}
 	r.audit("works for %s", spec.Name)
 	return addWorker(r, spec, pool, in, function)

@@ -1,6 +1,7 @@
 package testbench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -38,22 +39,23 @@ func (b *Bench) moveClock(r *request) (any, error) {
 		Advance *string `json:"advance"`
 		Freeze  *bool   `json:"freeze"`
 	}
-	var d time.Duration
-	err := r.decode(&in)
-	switch {
-	case err != nil:
-	case b.o.Clock == nil:
-		err = errNotEmbedded
-	case in.Advance != nil:
-		d, err = duration("advance", *in.Advance, maxAdvance)
-	case in.Freeze == nil:
-		err = jsonapi.Invalid(`Send {"advance":"31s"}, {"freeze":true} or both.`)
+	if err := r.decode(&in); err != nil {
+		return nil, err
 	}
-	if err == nil && in.Freeze != nil {
-		err = b.o.Clock.Freeze(r.ctx, *in.Freeze)
+	if b.o.Clock == nil {
+		return nil, errNotEmbedded
 	}
+	if in.Advance == nil && in.Freeze == nil {
+		return nil, jsonapi.Invalid(`Send {"advance":"31s"}, {"freeze":true} or both.`)
+	}
+	d, err := duration("advance", *cmp.Or(in.Advance, new("0s")), maxAdvance)
 	if err != nil {
 		return nil, err
+	}
+	if in.Freeze != nil {
+		if err := b.o.Clock.Freeze(r.ctx, *in.Freeze); err != nil {
+			return nil, err
+		}
 	}
 	if in.Advance == nil {
 		return b.clockState(nil), nil

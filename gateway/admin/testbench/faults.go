@@ -46,7 +46,9 @@ func (b *Bench) removeFaults(r *request) (any, error) {
 }
 
 func (b *Bench) removeFault(r *request) (any, error) {
-	if id, err := strconv.Atoi(r.vars["id"]); err != nil || !b.o.Faults.Remove(id) {
+	id, err := strconv.Atoi(r.vars["id"])
+	removed := err == nil && b.o.Faults.Remove(id)
+	if !removed {
 		return nil, jsonapi.Errorf(http.StatusNotFound, "not_found", "No rule has this id.")
 	}
 	return nil, nil

@@ -78,9 +78,11 @@ func (r *request) await(look func(engine.QueueStats) (missing string, err error)
 		now := res.Queues[0]
 		if over || now.Queue != last.Queue || now.Counts != last.Counts || now.Totals != last.Totals {
 			last = now
-			if missing, err := look(now); err != nil || missing == "" {
+			missing, err := look(now)
+			if err != nil || missing == "" {
 				return err
-			} else if over { // not 408 or 504, which clients retry by themselves
+			}
+			if over { // not 408 or 504, which clients retry by themselves
 				return jsonapi.Errorf(http.StatusExpectationFailed, "timeout", "Waited %s on queue %s for %s.", timeout, q.Name.Name, missing)
 			}
 		}
@@ -97,9 +99,11 @@ func (r *request) await(look func(engine.QueueStats) (missing string, err error)
 func (b *Bench) waitForCounts(r *request) (any, error) {
 	want := map[string]int64{}
 	for _, name := range countNames {
-		if n, err := r.query.Number(name, -1, 0, 1e9); err != nil {
+		n, err := r.query.Number(name, -1, 0, 1e9)
+		if err != nil {
 			return nil, err
-		} else if n >= 0 {
+		}
+		if n >= 0 {
 			want[name] = int64(n)
 		}
 	}
@@ -130,7 +134,9 @@ func (c *condition) missing(ctx context.Context, store *recent.Store, queue engi
 	met := true
 	for i, n := range []int64{counts.Visible, counts.InFlight, counts.Delayed, past.Sent, past.Received, past.Deleted} {
 		c.got[countNames[i]] = n
-		if w, asked := c.want[countNames[i]]; asked && (n < w || n > w && i < exactCounts) {
+		want, asked := c.want[countNames[i]]
+		holds := n == want || n > want && i >= exactCounts
+		if asked && !holds {
 			met = false
 		}
 	}
