@@ -30,6 +30,7 @@ func TestFaultRules(t *testing.T) {
 	e.call("POST /test/faults", `{"fault":"bad_day","queue":"b.fifo","seed":7}`).want(200, "empty_poll", `"seed":7`)
 	e.sqs("CreateQueue", `{"QueueName":"a"}`).want(403)
 	e.call("DELETE /test/faults?queue=", "").want(400)
+	e.call("DELETE /test/faults", `{"queue":"b.fifo"}`).want(400, "unknown_field")
 	e.call("DELETE /test/faults?queue=b.fifo", "").want(204)
 	e.call("DELETE /test/faults?account=111111111111", "").want(204)
 	e.call("GET /test/faults", "").want(200, `"hits":1}]`)

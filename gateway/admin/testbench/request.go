@@ -40,6 +40,13 @@ func (r *request) run() (answer any, err error) {
 	if err != nil {
 		return nil, err
 	}
+	// A filter in the body of a DELETE must not be ignored.
+	takesBody := r.x.Request.Method == http.MethodPost || r.x.Request.Method == http.MethodPut
+	if !takesBody && r.x.Request.ContentLength != 0 {
+		if err := r.decode(&struct{}{}); err != nil {
+			return nil, err
+		}
+	}
 	return to.serve(r)
 }
 
