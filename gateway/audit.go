@@ -51,7 +51,7 @@ func (x *Exchange) AuditRead() *Rejection {
 	err := x.s.o.Audit.Confirm("read", (*auditLine)(x).request()...)
 	x.audit.messageIDs = nil
 	if err != nil {
-		x.Entry.ReadsBodies = true // so that the refusal is recorded
+		x.Entry.ReadsBodies = true // so that the rejection is recorded
 		return &Rejection{
 			Reason: Unavailable, Status: http.StatusServiceUnavailable, Detail: "the audit log cannot be written: " + err.Error(),
 			Text: "The server cannot write its audit log. Until it can, it shows no message bodies and makes no backups.",

@@ -73,9 +73,9 @@ func (w operatorWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 // backup makes a copy and sends it. The client stores it, because it may run as another
 // user or on another machine.
 func (p *port) backup(w http.ResponseWriter, r *http.Request) {
-	refusal := gateway.ExchangeOf(w).AuditRead()
-	if refusal != nil {
-		p.rejectBackup(w, r, errors.New(refusal.Detail))
+	rejection := gateway.ExchangeOf(w).AuditRead()
+	if rejection != nil {
+		p.rejectBackup(w, r, errors.New(rejection.Detail))
 		return
 	}
 	begun := time.Now()

@@ -166,9 +166,8 @@ func accept(x *gateway.Exchange) {
 }
 
 func fail(x *gateway.Exchange, status int, code, text string) {
-	// clients do not show the text.
 	x.Entry.Code = code
-	x.Entry.Cause = errors.New(text)
+	x.Entry.Cause = errors.New(text) // for the log, since clients do not show the text
 	body := protocol.AppendJSONString([]byte(`{"errorMessage":`), text)
 	body = protocol.AppendJSONString(append(body, `,"errorType":`...), code)
 	x.Write(gateway.Response{Status: status, ContentType: jsonType, Body: append(body, '}')})

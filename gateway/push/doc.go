@@ -1,6 +1,5 @@
 // Package push delivers a queue's batches, or a topic's notifications, to an HTTP endpoint.
-// It implements
-// [consumer.Target]. The consumer decides when to claim, retry and pause.
+// It implements [consumer.Target]. The consumer decides when to claim, retry and pause.
 //
 // Decisions:
 //
@@ -13,6 +12,6 @@
 //     limits connections, and a stalled request blocks no other.
 //   - Signatures carry the wall clock, not the engine's: receivers compare it
 //     with theirs.
-//   - A result never quotes the response or the URL. Either may contain a secret, and
-//     results are logged.
+//   - A result's Text never quotes the response or the URL. Either may contain a secret, and
+//     that text is logged.
 package push

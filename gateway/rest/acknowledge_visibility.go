@@ -187,7 +187,7 @@ func (api *API) split(r *request, action engine.Action, handles []string, outcom
 	return parts, api.countLive(r, forged == len(handles))
 }
 
-// report returns the answer to a batch, and notes its failed entries for the recent calls.
+// report returns the response to a batch, and notes its failed entries for the recent calls.
 func (r *request) report(results []result) any {
 	entry := &r.x.Entry
 	for _, res := range results {

@@ -18,7 +18,7 @@ import (
 // handleHeader carries a receipt handle, which a URL would leave in logs.
 const handleHeader = "Queues-Receipt-Handle"
 
-// streamed is the result of an operation that has written its own answer.
+// streamed is the result of an operation that has written its own response.
 type streamed struct{}
 
 // fetchBody streams the body of the delivery that a receipt handle names.
@@ -67,8 +67,8 @@ func (api *API) openBody(r *request) (*engine.Body, error) {
 		return nil, err
 	}
 	r.queue = g.Queue // for the log
-	if refusal := r.x.BeginTransfer(-1); refusal != nil {
-		return nil, jsonapi.Rejected(refusal)
+	if rejection := r.x.BeginTransfer(-1); rejection != nil {
+		return nil, jsonapi.Rejected(rejection)
 	}
 	return g.ReceivedBody(r.ctx, handle)
 }

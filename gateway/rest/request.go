@@ -44,18 +44,18 @@ func (r *request) String() string {
 // read authenticates the caller, and then parses the parts common to all operations.
 func (r *request) read(to *route) error {
 	x := r.x
-	var refusal *gateway.Rejection
+	var rejection *gateway.Rejection
 	if to.brief {
 		x.Unwatch()
 	}
 	if r.vars.project != "" {
-		refusal = x.RequireToken()
+		rejection = x.RequireToken()
 	}
-	if refusal == nil && !to.streams {
-		r.body, refusal = x.Body()
+	if rejection == nil && !to.streams {
+		r.body, rejection = x.Body()
 	}
-	if refusal != nil {
-		return jsonapi.Rejected(refusal)
+	if rejection != nil {
+		return jsonapi.Rejected(rejection)
 	}
 	r.who = engine.Principal{Account: x.Caller.Account, ID: x.Caller.Principal, Request: x.Info()}
 	if id := x.Caller.Identity(); id != nil {

@@ -43,14 +43,14 @@ type API struct {
 // New makes the API.
 func New(o Options) *API { return &API{o: o} }
 
-// Serve answers a request.
+// Serve responds to a request.
 func (api *API) Serve(x *gateway.Exchange) {
-	answer, err := api.answer(x)
+	response, err := api.respond(x)
 	if err != nil {
-		answer = failure(x, err)
+		response = failure(x, err)
 	}
-	if answer.Status != 0 {
-		write(x, answer)
+	if response.Status != 0 {
+		write(x, response)
 	}
 }
 
@@ -59,8 +59,8 @@ func (*API) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	write(x, failure(x, jsonapi.Rejected(r)))
 }
 
-// answer returns an answer without a status if the operation has written its own.
-func (api *API) answer(x *gateway.Exchange) (none gateway.Response, err error) {
+// respond returns a response without a status if the operation has written its own.
+func (api *API) respond(x *gateway.Exchange) (none gateway.Response, err error) {
 	if x.Preflight("GET, POST, PUT, PATCH, DELETE") {
 		return gateway.Response{Status: http.StatusNoContent}, nil
 	}

@@ -11,7 +11,7 @@ import (
 
 // redriveRule says where messages go that were received too often.
 type redriveRule struct {
-	// DeadLetterQueue is nil in an answer if SQS has deleted that queue.
+	// DeadLetterQueue is nil in a response if SQS has deleted that queue.
 	DeadLetterQueue *string `json:"deadLetterQueue"`
 	MaxReceiveCount int     `json:"maxReceiveCount"`
 }

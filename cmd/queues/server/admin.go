@@ -75,7 +75,7 @@ func (s *Server) adminAPI() *api.API {
 		Upstreams:     s.upstreams,
 		Alarms:        s.alarms,
 		Files:         s.reconciler(),
-		FileTrouble:   s.queuesFileError,
+		FileError:     s.queuesFileError,
 		Audit:         s.audit,
 		Encryption:    s.encrypted.Status,
 		Rewrap:        s.encrypted.Rewrap,

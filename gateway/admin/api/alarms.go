@@ -44,7 +44,7 @@ func alarmOf(view *monitor.View, a alarm.Alarm) apitypes.Alarm {
 	return out
 }
 
-// changedAlarm is the answer to a change.
+// changedAlarm is the response to a change.
 func changedAlarm(r *request, a alarm.Alarm, err error) (any, error) {
 	if err != nil {
 		return nil, err

@@ -2,7 +2,7 @@
 // the command line and scripts all use it.
 //
 // openapi.yaml is the contract. Paths, methods and the names of parameters are read
-// from it, and the tests check every request and answer against it. A handler turns a
+// from it, and the tests check every request and response against it. A handler turns a
 // request into calls of the engine, which decides who may do what.
 package api
 
@@ -62,9 +62,9 @@ type Options struct {
 	// Upstreams must be those of the monitor.
 	Upstreams *upstream.Service
 	Alarms    *alarm.Service
-	// Files serves queues files. FileTrouble returns why that of this node is not applied; it may be nil.
-	Files       *reconcile.Service
-	FileTrouble func() error
+	// Files serves queues files. FileError returns why that of this node is not applied; it may be nil.
+	Files     *reconcile.Service
+	FileError func() error
 	// Audit is that of the admin port, or nil.
 	Audit *audit.Log
 	// Encryption returns the state of this node's encryption keys. It may be nil.
@@ -122,19 +122,19 @@ func Owns(path string) bool { return path == "/api" || strings.HasPrefix(path, "
 // Drain ends waiting requests and keeps later ones from waiting.
 func (a *API) Drain() { a.stop() }
 
-// Serve answers a request that the admin port has admitted. On a server with tokens, it
+// Serve responds to a request that the admin port has admitted. On a server with tokens, it
 // assumes that a caller without one is local.
 func (a *API) Serve(x *gateway.Exchange) {
 	r := &request{api: a, x: x, ctx: x.Request.Context(), status: http.StatusOK}
 	defer r.release() // after a panic
-	answer, err := r.run()
+	response, err := r.run()
 	var body []byte
-	if err == nil && answer != nil {
-		body, err = json.Marshal(answer)
+	if err == nil && response != nil {
+		body, err = json.Marshal(response)
 	}
 	r.release()
 	if err == nil {
-		err = r.auditAnswer(answer)
+		err = r.auditResponse(response)
 	}
 	switch {
 	case err != nil && r.streaming:
@@ -143,9 +143,9 @@ func (a *API) Serve(x *gateway.Exchange) {
 	case err != nil:
 		Fail(x, err)
 	case r.streaming:
-	case answer == nil:
+	case response == nil:
 		x.Write(gateway.Response{Status: http.StatusNoContent})
-	case !r.changes() && len(body) > smallAnswer && !x.Take(int64(len(body))/2):
+	case !r.changes() && len(body) > smallResponse && !x.Take(int64(len(body))/2):
 		Fail(x, errNoMemory)
 	default:
 		jsonapi.Protect(x)
@@ -153,5 +153,5 @@ func (a *API) Serve(x *gateway.Exchange) {
 	}
 }
 
-// smallAnswer is the largest response, in bytes, that is never refused for memory.
-const smallAnswer = 64 << 10
+// smallResponse is the largest response, in bytes, that is never refused for memory.
+const smallResponse = 64 << 10

@@ -12,37 +12,37 @@ import (
 
 // AuditRead is [gateway.Exchange.AuditRead] with the error of the admin port.
 func AuditRead(x *gateway.Exchange) error {
-	refusal := x.AuditRead()
-	if refusal == nil {
+	rejection := x.AuditRead()
+	if rejection == nil {
 		return nil
 	}
-	return errors.Join(jsonapi.Errorf(refusal.Status, "audit_log_failing", "%s", refusal.Text), errors.New(refusal.Detail))
+	return errors.Join(jsonapi.Errorf(rejection.Status, "audit_log_failing", "%s", rejection.Text), errors.New(rejection.Detail))
 }
 
-// auditAnswer records an answer that may have bodies, before it is sent. Other methods than GET
+// auditResponse records a response that may have bodies, before it is sent. Other methods than GET
 // are changes and repairs, which must work without the log. Like a stream, they call
 // [AuditRead] themselves if they show a body.
-func (r *request) auditAnswer(answer any) error {
+func (r *request) auditResponse(response any) error {
 	if !r.x.Entry.ReadsBodies || r.x.Request.Method != http.MethodGet || r.streaming {
 		return nil
 	}
-	switch answer := answer.(type) {
+	switch response := response.(type) {
 	case apitypes.MessageDetail:
-		r.x.AuditMessage(answer.MessageID)
+		r.x.AuditMessage(response.MessageID)
 	case apitypes.MessageList:
-		for _, m := range answer.Messages {
+		for _, m := range response.Messages {
 			r.x.AuditMessage(m.MessageID)
 		}
 	case apitypes.TailPage:
-		for _, m := range answer.Messages {
+		for _, m := range response.Messages {
 			r.x.AuditMessage(m.MessageID)
 		}
 	case apitypes.RecentList:
-		for _, m := range answer.Messages {
+		for _, m := range response.Messages {
 			r.x.AuditMessage(m.MessageID)
 		}
 	case apitypes.RecentMessages:
-		for _, m := range answer.Messages {
+		for _, m := range response.Messages {
 			r.x.AuditMessage(m.MessageID)
 		}
 	}

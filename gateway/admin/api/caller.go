@@ -71,8 +71,8 @@ func (r *request) reidentify() error {
 	return r.identify()
 }
 
-// mayStillLook refuses a caller who has lost a grant to look at messages.
-func (r *request) mayStillLook(g engine.Grant) error {
+// mayStillPeek refuses a caller who has lost a grant to peek.
+func (r *request) mayStillPeek(g engine.Grant) error {
 	if err := r.reidentify(); err != nil || r.x.Caller.Identity() == nil {
 		return err
 	}

@@ -28,7 +28,7 @@ func viewFor(r *request, maxAge time.Duration) (*callerView, error) {
 
 func (r *request) mayList() error { return r.api.engine.MayList(r.ctx, r.who, r.space) }
 
-// sees reports whether the queue exists and the caller may see its figures.
+// sees reports whether the queue exists and the caller may see its statistics.
 func (s *callerView) sees(q *monitor.Queue) bool {
 	return q != nil && (s.readOnly || s.api.engine.MayInspect(s.ctx, s.who, q.Queue))
 }
@@ -50,7 +50,7 @@ func (s *callerView) queues() []*monitor.Queue {
 	return s.listed
 }
 
-// maxNamed bounds the lists within an answer: sources, faults, subscribers and the like.
+// maxNamed bounds the lists within a response: sources, faults, subscribers and the like.
 const maxNamed = 100
 
 func firstNamed[T any](all []T) []T { return all[:min(len(all), maxNamed)] }

@@ -101,7 +101,7 @@ var pages = map[string]func(*request) (page, error){
 }
 
 const (
-	// changeInterval is the least time between two answers with changes.
+	// changeInterval is the least time between two responses with changes.
 	changeInterval = time.Second
 	// sharedAge is the maximum age of the view that open pages share. Sharing makes a
 	// hundred pages cost the store little more than one.
@@ -175,7 +175,7 @@ func followPage(r *request, p page, since revision, wait time.Duration) (*render
 		cancel()
 		woken = err == nil
 		if engine.HasCode(err, engine.Closed) {
-			return nil, err // an empty answer would be asked for again at once
+			return nil, err // an empty response would be asked for again at once
 		}
 		if err := r.ctx.Err(); err != nil {
 			return nil, err

@@ -11,7 +11,7 @@ import (
 func dismissNotice(r *request) (any, error) {
 	g, err := r.open(engine.ActionConfigure)
 	if err == nil {
-		_, err = r.open(engine.ActionInspect) // for the answer
+		_, err = r.open(engine.ActionInspect) // for the response
 	}
 	if err != nil {
 		return nil, err

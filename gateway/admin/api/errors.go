@@ -83,7 +83,7 @@ func errNoTarget(name engine.QueueName) error {
 	return jsonapi.Errorf(http.StatusNotFound, "queue_not_found", "The target queue %.80q does not exist.", name.Name)
 }
 
-// Fail answers a request to the admin port with any error.
+// Fail responds to a request to the admin port with any error.
 func Fail(x *gateway.Exchange, err error) {
 	e := translate(err)
 	logCause(x, e, err)
@@ -105,7 +105,7 @@ func logCause(x *gateway.Exchange, e *jsonapi.Error, cause error) {
 	x.Entry.Cause = cause
 }
 
-// Reject answers a request that the admin port does not let in.
+// Reject responds to a request that the admin port does not let in.
 func Reject(x *gateway.Exchange, e *jsonapi.Error) {
 	if e.Code == "batch_too_large" {
 		e.Code = "too_large" // only the Queues API may assume that a long body is a batch

@@ -107,7 +107,7 @@ func (e *export) run(r *request, g engine.Grant, q search.Query) error {
 		return e.flush()
 	}
 	for {
-		if err := cmp.Or(r.api.serving.Err(), r.mayStillLook(g)); err != nil {
+		if err := cmp.Or(r.api.serving.Err(), r.mayStillPeek(g)); err != nil {
 			return err
 		}
 		progress, err := r.api.o.Triage.Searcher().Step(r.ctx, g, q, e.add)

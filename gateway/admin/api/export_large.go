@@ -41,18 +41,18 @@ func (e *export) addLarge(r *request, g engine.Grant, m *engine.Peeked) error {
 	}
 	begun := false
 	encoder := base64.NewEncoder(base64.StdEncoding, &e.part)
-	err = copyBody(r, g, body, writerFunc(func(piece []byte) (int, error) {
+	err = copyBody(r, g, body, writerFunc(func(chunk []byte) (int, error) {
 		if !begun {
 			begun = true
 			e.beginLarge(m)
 		}
 		// Writes to a buffer do not fail.
 		if m.Large.Text {
-			_, _ = e.escape.WriteString(&e.part, string(piece))
+			_, _ = e.escape.WriteString(&e.part, string(chunk))
 		} else {
-			_, _ = encoder.Write(piece)
+			_, _ = encoder.Write(chunk)
 		}
-		return len(piece), cmp.Or(e.flush(), r.api.serving.Err())
+		return len(chunk), cmp.Or(e.flush(), r.api.serving.Err())
 	}))
 	switch {
 	case !begun && engine.HasCode(err, engine.BodyGone):

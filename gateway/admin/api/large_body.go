@@ -28,7 +28,7 @@ func largeBodyOf(b *engine.LargeBody) *apitypes.LargeBody {
 // firstBytes is how much of a binary body a message shows.
 const firstBytes = 256
 
-// startOfLarge returns the start of a large body: as text, or else as bytes. It reads one piece.
+// startOfLarge returns the start of a large body: as text, or else as bytes. It reads one chunk.
 func startOfLarge(r *request, g engine.Grant, m *engine.Peeked) (text string, binary []byte) {
 	if m.Large == nil {
 		return "", nil
@@ -50,8 +50,8 @@ func downloadLarge(r *request, g engine.Grant, m *engine.Peeked) error {
 	if err != nil {
 		return err
 	}
-	if refusal := r.x.BeginTransfer(body.Bytes); refusal != nil {
-		return jsonapi.Rejected(refusal)
+	if rejection := r.x.BeginTransfer(body.Bytes); rejection != nil {
+		return jsonapi.Rejected(rejection)
 	}
 	r.release()
 	name := m.ID.String() + ".bin"
@@ -65,13 +65,13 @@ func downloadLarge(r *request, g engine.Grant, m *engine.Peeked) error {
 	}, func(w io.Writer) error { return copyBody(r, g, body, w) })
 }
 
-// copyBody writes a whole body. That may take long, so it checks the caller before each piece.
+// copyBody writes a whole body. That may take long, so it checks the caller before each chunk.
 func copyBody(r *request, g engine.Grant, body *engine.Body, w io.Writer) error {
-	checked := writerFunc(func(piece []byte) (int, error) {
-		if err := r.mayStillLook(g); err != nil {
+	checked := writerFunc(func(chunk []byte) (int, error) {
+		if err := r.mayStillPeek(g); err != nil {
 			return 0, err
 		}
-		return w.Write(piece)
+		return w.Write(chunk)
 	})
 	return body.Copy(r.ctx, checked, 0, body.Bytes)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func getMessage(r *request) (any, error) {
-	g, err := r.openToLook(r.queue())
+	g, err := r.openToPeek(r.queue())
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +53,7 @@ func getMessageBody(r *request) (any, error) {
 	if m.Large != nil {
 		return nil, downloadLarge(r, g, m)
 	}
-	if m.Bytes > smallAnswer && !r.x.Take(int64(m.Bytes)) {
+	if m.Bytes > smallResponse && !r.x.Take(int64(m.Bytes)) {
 		return nil, errNoMemory
 	}
 	_, err = io.WriteString(r.stream("application/octet-stream", m.ID.String()+".txt"), m.Body)

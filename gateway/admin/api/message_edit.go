@@ -108,7 +108,7 @@ func messageTrace(r *request, edit engine.Grant) (string, error) {
 
 // messageHead returns the message in the path without its body.
 func messageHead(r *request) (*engine.Peeked, error) {
-	g, err := r.openToLook(r.queue())
+	g, err := r.openToPeek(r.queue())
 	if err != nil {
 		return nil, err
 	}

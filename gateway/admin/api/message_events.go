@@ -80,19 +80,19 @@ func receiverName(who requestlog.Who) string {
 // not guessed at.
 func timeLine(m *engine.Peeked, kind engine.Kind, sender string, known map[int]apitypes.Event, expires time.Time) []apitypes.Event {
 	events := []apitypes.Event{{At: stamp(m.Sent), What: "sent", Who: sender}}
-	told := 0
+	listed := 0
 	skipTo := func(number int) {
-		if number > told {
-			events = append(events, apitypes.Event{What: "not_kept", Count: number - told})
-			told = number
+		if number > listed {
+			events = append(events, apitypes.Event{What: "not_kept", Count: number - listed})
+			listed = number
 		}
 	}
-	tellUpTo := func(last int) {
+	listUpTo := func(last int) {
 		for _, number := range slices.Sorted(maps.Keys(known)) {
-			if number > told && number <= last {
+			if number > listed && number <= last {
 				skipTo(number - 1)
 				events = append(events, known[number])
-				told = number
+				listed = number
 			}
 		}
 		skipTo(last)
@@ -101,10 +101,10 @@ func timeLine(m *engine.Peeked, kind engine.Kind, sender string, known map[int]a
 		if kind == engine.FIFO {
 			events[0].At = apitypes.Time{} // the move reset its send time
 		}
-		tellUpTo(m.Receives - m.ReceivesHere)
+		listUpTo(m.Receives - m.ReceivesHere)
 		events = append(events, apitypes.Event{At: stamp(m.Arrived), What: "died"})
 	}
-	tellUpTo(m.Receives)
+	listUpTo(m.Receives)
 	switch {
 	case !m.Until.Before(expires):
 	case m.State == engine.StateDelayed:

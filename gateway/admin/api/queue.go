@@ -26,7 +26,7 @@ func (s *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 	d.Attributes = compat.OtherAttributes(q.Queue)
 	maps.Copy(d.Tags, s.queueTags(q.Queue))
 	if files := s.api.o.Files; files != nil {
-		// The figures matter more than the marks, and trouble reports a store that fails.
+		// The statistics matter more than this, and the server's notice reports a store that fails.
 		d.Declared, _ = files.Declared(s.ctx, s.who, q.Queue)
 	}
 	h := &d.History
@@ -115,7 +115,7 @@ func createQueue(r *request) (any, error) {
 func purgeQueue(r *request) (any, error) {
 	g, err := r.open(engine.ActionPurge)
 	if err == nil {
-		_, err = r.open(engine.ActionInspect) // for the answer
+		_, err = r.open(engine.ActionInspect) // for the response
 	}
 	if err != nil {
 		return nil, err

@@ -86,10 +86,10 @@ func fileError(err error) error {
 
 // fileNotice tells operators that this node's file is not applied.
 func fileNotice(r *request) *apitypes.Notice {
-	if r.api.o.FileTrouble == nil || !r.operator {
+	if r.api.o.FileError == nil || !r.operator {
 		return nil
 	}
-	err := r.api.o.FileTrouble()
+	err := r.api.o.FileError()
 	if err == nil {
 		return nil
 	}

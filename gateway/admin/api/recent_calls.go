@@ -92,7 +92,7 @@ func awaitCalls(r *request) (uint64, error) {
 	return rev, cmp.Or(r.reidentify(), r.operate())
 }
 
-// summarizeCalls computes the last minute's figures. Counts cover all calls, and durations only
+// summarizeCalls computes the last minute's statistics. Counts cover all calls, and durations only
 // the retained ones.
 func summarizeCalls(l *apitypes.CallList, recent []requestlog.Call, history [requestlog.Seconds]requestlog.Second, now time.Time) {
 	for i, s := range history {

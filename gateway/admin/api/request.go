@@ -99,8 +99,8 @@ func (r *request) open(action engine.Action) (engine.Grant, error) {
 	return r.noteRead(r.api.engine.Open(r.ctx, r.who, action, r.queue()))
 }
 
-// openToLook is [engine.Engine.OpenToPeek] for the caller.
-func (r *request) openToLook(name engine.QueueName) (engine.Grant, error) {
+// openToPeek is [engine.Engine.OpenToPeek] for the caller.
+func (r *request) openToPeek(name engine.QueueName) (engine.Grant, error) {
 	return r.noteRead(r.api.engine.OpenToPeek(r.ctx, r.who, name))
 }
 
@@ -126,7 +126,7 @@ func (r *request) otherNodes() int { return max(0, r.api.engine.Nodes()-1) }
 // limit returns the size of a page.
 func (r *request) limit() (int, error) { return r.query.Number("limit", 100, 1, 1000) }
 
-// wait returns how long the caller wants to wait for news.
+// wait returns how long the caller wants to wait for a change.
 func (r *request) wait() (time.Duration, error) {
 	n, err := r.query.Number("wait", 0, 0, 25)
 	return time.Duration(n) * time.Second, err

@@ -49,7 +49,7 @@ func parseRevision(text string) (v revision, err error) {
 func checksum(parts ...any) uint32 {
 	sum := crc32.NewIEEE()
 	if err := json.NewEncoder(sum).Encode(parts); err != nil {
-		panic(err) // answers hold only strings and whole numbers
+		panic(err) // responses hold only strings and whole numbers
 	}
 	return max(1, sum.Sum32())
 }

@@ -18,7 +18,7 @@ func listMessages(r *request) (any, error) {
 	if err := cmp.Or(errFilter, errLimit, errOrder, errAfter); err != nil {
 		return nil, err
 	}
-	g, err := r.openToLook(r.queue())
+	g, err := r.openToPeek(r.queue())
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func getShared(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	g, err := r.openToLook(r.queue())
+	g, err := r.openToPeek(r.queue())
 	if err != nil {
 		return nil, err
 	}
@@ -76,14 +76,14 @@ func getShared(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	answer := apitypes.Shared{Fields: []apitypes.SharedField{}, Sampled: shared.Sampled, Recent: shared.Recent, Since: stamp(shared.Since), Can: r.can(g.Queue)}
+	out := apitypes.Shared{Fields: []apitypes.SharedField{}, Sampled: shared.Sampled, Recent: shared.Recent, Since: stamp(shared.Since), Can: r.can(g.Queue)}
 	for _, f := range shared.Fields {
 		field := apitypes.SharedField{Kind: sharedKinds[f.Kind], Path: f.Path}
 		for _, v := range f.Values {
 			field.Values = append(field.Values, apitypes.SharedValue{Value: v.Value, Count: v.Count, Recent: v.Recent})
 		}
-		answer.Fields = append(answer.Fields, field)
+		out.Fields = append(out.Fields, field)
 	}
-	answer.Of, err = messagesIn(r, g)
-	return answer, err
+	out.Of, err = messagesIn(r, g)
+	return out, err
 }

@@ -14,7 +14,7 @@ func tailMessages(r *request) (any, error) {
 	if err := cmp.Or(waitErr, fullErr); err != nil {
 		return nil, err
 	}
-	g, err := r.openToLook(r.queue())
+	g, err := r.openToPeek(r.queue())
 	if err != nil {
 		return nil, err
 	}
@@ -31,7 +31,7 @@ func tailMessages(r *request) (any, error) {
 		return nil, err
 	}
 	if len(res.Messages) > 0 {
-		if err := cmp.Or(r.acquire(r.api.messageSlots), r.mayStillLook(g)); err != nil {
+		if err := cmp.Or(r.acquire(r.api.messageSlots), r.mayStillPeek(g)); err != nil {
 			return nil, err
 		}
 	}

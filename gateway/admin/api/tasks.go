@@ -12,22 +12,22 @@ import (
 )
 
 func (a *API) taskOf(t *triage.Task) apitypes.Task {
-	answer := apitypes.Task{
+	out := apitypes.Task{
 		ID: t.ID, Kind: t.Kind, From: t.Queue.Name, To: t.To.Name, Moved: t.Moved, Of: t.Expected, Rate: t.Rate,
 		Left:  int64(math.Ceil(t.TimeLeft(a.engine.Clock().Now()).Seconds())),
 		State: t.State, Started: stamp(t.Started), Text: t.Failure, Outcome: t.Outcome, LeftOut: leftOutOf(t.LeftOut),
 	}
 	for _, target := range t.Targets {
-		answer.Targets = append(answer.Targets, target.Name.Name)
+		out.Targets = append(out.Targets, target.Name.Name)
 	}
-	slices.Sort(answer.Targets)
-	if len(answer.Targets) == 1 {
-		answer.To = answer.Targets[0]
+	slices.Sort(out.Targets)
+	if len(out.Targets) == 1 {
+		out.To = out.Targets[0]
 	}
 	if t.Stalled != nil {
-		answer.Text = "Its last step failed and will be tried again. " + translate(t.Stalled).Message
+		out.Text = "Its last step failed and will be tried again. " + translate(t.Stalled).Message
 	}
-	return answer
+	return out
 }
 
 func listTasks(r *request) (any, error) {

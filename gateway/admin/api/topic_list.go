@@ -12,7 +12,7 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-// seeingTopic are the actions that show a topic: every answer about one names its subscribers.
+// seeingTopic are the actions that show a topic: every response about one names its subscribers.
 var seeingTopic = []engine.Action{engine.ActionInspect, engine.ActionListSubscriptions}
 
 func (r *request) mayListTopics(space engine.Namespace) error {
@@ -43,8 +43,8 @@ func placeOfTopic(t *monitor.Topic) place {
 	return place{first: int64(t.Worst.Rank()), name: t.Name.Name}
 }
 
-// troubledTopics returns those of the caller's topics that have a notice.
-func (s *callerView) troubledTopics() []*monitor.Topic {
+// topicsWithNotices returns those of the caller's topics that have a notice.
+func (s *callerView) topicsWithNotices() []*monitor.Topic {
 	all := s.topics()
 	if i := slices.IndexFunc(all, func(t *monitor.Topic) bool { return t.Worst == nil }); i >= 0 {
 		return all[:i]
@@ -53,7 +53,7 @@ func (s *callerView) troubledTopics() []*monitor.Topic {
 }
 
 func (s *callerView) topicNotices() (notices []apitypes.TopicNotice) {
-	for _, t := range firstNamed(s.troubledTopics()) {
+	for _, t := range firstNamed(s.topicsWithNotices()) {
 		notices = append(notices, apitypes.TopicNotice{Topic: t.Name.Name, Notice: *topicNotice(t.Name, t.Worst)})
 	}
 	return notices

@@ -104,7 +104,7 @@ func unsubscribeFromTopic(r *request) (any, error) {
 func dismissTopicNotice(r *request) (any, error) {
 	g, err := r.openTopic(engine.ActionConfigure)
 	if err == nil {
-		err = r.maySeeTopic() // for the answer
+		err = r.maySeeTopic() // for the response
 	}
 	if err != nil {
 		return nil, err

@@ -76,7 +76,7 @@ func carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request) (any, er
 	o.Filter = filter
 	o.InFlight = in.InFlight
 	// Do this first: an error after the change would suggest that nothing happened.
-	g, err := r.openToLook(o.Queue)
+	g, err := r.openToPeek(o.Queue)
 	if err != nil {
 		return nil, err
 	}
@@ -93,27 +93,27 @@ func carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request) (any, er
 		if err != nil {
 			return nil, err
 		}
-		answer := planOf(&plan, of, r.can(g.Queue), s.noticeOfNamed)
-		answer.Next = plan.Next()
-		r.auditExample(answer)
-		return answer, nil
+		out := planOf(&plan, of, r.can(g.Queue), s.noticeOfNamed)
+		out.Next = plan.Next()
+		r.auditExample(out)
+		return out, nil
 	}
 	plan, task, err := r.api.o.Triage.Do(r.ctx, r.who, o, ok)
 	if err != nil {
 		return nil, triageError(o.To, err)
 	}
-	answer := planOf(&plan, of, r.can(g.Queue), noNotice)
-	r.auditExample(answer)
+	out := planOf(&plan, of, r.can(g.Queue), noNotice)
+	r.auditExample(out)
 	what := fmt.Sprintf("%d messages", plan.Count)
 	if task != nil {
-		answer.Task = new(r.api.taskOf(task))
+		out.Task = new(r.api.taskOf(task))
 		what = fmt.Sprintf("task %s for %d messages", task.ID, task.Expected)
 	}
 	if o.Kind == triage.Resend {
 		what += fmt.Sprintf(" to %s, field changed: %t", cmp.Or(o.To.Name, "their sources"), o.Set != nil)
 	}
 	r.audit("%s", what)
-	return answer, nil
+	return out, nil
 }
 
 func triageError(to engine.QueueName, err error) error {

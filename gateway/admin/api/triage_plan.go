@@ -11,15 +11,15 @@ import (
 
 // planOf converts a plan. The notice of a target shows whether it is still failing.
 func planOf(p *triage.Plan, of int64, can apitypes.Can, noticeOf func(engine.QueueName) *apitypes.Notice) *apitypes.Plan {
-	answer := &apitypes.Plan{
+	out := &apitypes.Plan{
 		Matched: p.Matched(), Count: p.Count, Changed: p.Changed, Scanned: p.Scanned, Skipped: p.Skipped, Of: of, Targets: []apitypes.PlanTarget{},
 		Example: (*apitypes.Example)(p.Example), LeftOut: leftOutOf(p.LeftOut), Until: formatSequence(p.Until), Can: can,
 	}
 	for _, t := range p.Targets {
-		answer.Targets = append(answer.Targets, apitypes.PlanTarget{Queue: t.Queue.Name, Count: t.Count, Notice: noticeOf(t.Queue)})
+		out.Targets = append(out.Targets, apitypes.PlanTarget{Queue: t.Queue.Name, Count: t.Count, Notice: noticeOf(t.Queue)})
 	}
-	slices.SortStableFunc(answer.Targets, func(a, b apitypes.PlanTarget) int { return cmp.Compare(b.Count, a.Count) })
-	return answer
+	slices.SortStableFunc(out.Targets, func(a, b apitypes.PlanTarget) int { return cmp.Compare(b.Count, a.Count) })
+	return out
 }
 
 func leftOutOf(counts map[triage.Reason]int64) []apitypes.LeftOut {

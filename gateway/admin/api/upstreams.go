@@ -73,7 +73,7 @@ func currentUpstream(r *request) (none apitypes.Upstream, _ error) {
 
 func getUpstream(r *request) (any, error) { return currentUpstream(r) }
 
-// decodeUpstreamChange checks first that the caller may see the answer.
+// decodeUpstreamChange checks first that the caller may see the response.
 func decodeUpstreamChange(r *request, in any) error {
 	if _, err := r.open(engine.ActionInspect); err != nil {
 		return err

@@ -32,7 +32,7 @@ type Attribute struct {
 	Value string `json:"value,omitempty"`
 }
 
-// LargeBody describes a body that is kept in pieces. Only a download or an export has it.
+// LargeBody describes a body that is kept in chunks. Only a download or an export has it.
 type LargeBody struct {
 	Size   int64  `json:"size"`
 	SHA256 string `json:"sha256,omitempty"`

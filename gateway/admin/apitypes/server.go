@@ -49,7 +49,7 @@ type Notice struct {
 	Dismissible bool `json:"dismissible,omitempty"`
 }
 
-// RotatedHandles is the answer to a rotation of the secret of receipt handles.
+// RotatedHandles is the response to a rotation of the secret of receipt handles.
 type RotatedHandles struct {
 	// OldHandlesEnd is when the last handle of an earlier secret stops working.
 	OldHandlesEnd Time `json:"oldHandlesEnd"`

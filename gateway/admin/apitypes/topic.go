@@ -115,7 +115,7 @@ type TopicCan struct {
 	Hint        string `json:"hint,omitempty"`
 }
 
-// TopicNotice is the notice of a topic, in an answer about queues.
+// TopicNotice is the notice of a topic, in a response about queues.
 type TopicNotice struct {
 	Topic string `json:"topic"`
 	Notice

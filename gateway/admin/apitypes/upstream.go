@@ -12,7 +12,7 @@ type Upstream struct {
 	Paused     bool           `json:"paused,omitempty"`
 	WaitsFor   string         `json:"waitsFor,omitempty"`
 	WaitsUntil Time           `json:"waitsUntil,omitzero"`
-	// Here and There count all messages. There is nil if the upstream has never told.
+	// Here and There count all messages. There is nil if the upstream has never reported it.
 	Here  int64  `json:"here"`
 	There *int64 `json:"there,omitempty"`
 	// Pulled counts the last minute, on this node.
@@ -42,7 +42,7 @@ type Switch struct {
 	DryRun bool           `json:"dryRun,omitempty"`
 }
 
-// Switched is the answer to a [Switch]. Along is a dead-letter queue that is switched too.
+// Switched is the response to a [Switch]. Along is a dead-letter queue that is switched too.
 type Switched struct {
 	Upstream Upstream           `json:"upstream"`
 	Findings []upstream.Finding `json:"findings"`

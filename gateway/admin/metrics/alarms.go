@@ -4,7 +4,7 @@ import "queues/engine/alarm"
 
 // alarms collects the metrics of all alarms and channels, from memory. Only operators make them.
 // A server without any has none of these series.
-func (o Options) alarms(s sink) {
+func (o *Options) alarms(s sink) {
 	if o.Alarms == nil {
 		return
 	}

@@ -1,4 +1,4 @@
-// Package metrics serves the server's figures in Prometheus' formats.
+// Package metrics serves the server's statistics in Prometheus' formats.
 //
 // A scrape reads existing counters: the store's totals, and those of the log of calls.
 // It never goes through the store's writer, so it answers while that hangs. The number
@@ -27,7 +27,7 @@ import (
 // maxScrapes limits concurrent scrapes, and thus their memory. Others get 503.
 const maxScrapes = 4
 
-// Options say where the figures come from. All are required.
+// Options say where the statistics come from.
 type Options struct {
 	// Monitor is shared with the admin API, so that both agree.
 	Monitor *monitor.Monitor
@@ -42,11 +42,11 @@ type Options struct {
 	Version    string
 	Log        *slog.Logger
 	Encryption func() encryption.Status
-	// FileTrouble returns why the queues file is not applied. Only it and the fields below may be nil.
-	FileTrouble func() error
-	Upstreams   *upstream.Service
-	Alarms      *alarm.Service
-	Audit       *audit.Log
+	// FileError returns why the queues file is not applied. It and the fields below may be nil.
+	FileError func() error
+	Upstreams *upstream.Service
+	Alarms    *alarm.Service
+	Audit     *audit.Log
 }
 
 // New returns the handler of /metrics. It has a registry of its own and does nothing

@@ -16,7 +16,7 @@ func (o *Options) server(s sink) {
 	keys := o.Encryption()
 	ready := status.Err == nil && keys.Missing == nil && !o.Gateway.Draining() && o.Gateway.Stuck() == nil
 	s.gauge("queues_ready", "0 while the store is full, damaged or unreachable, its key is missing, requests are stuck, or the server stops.")(oneIf(ready))
-	s.gauge("queues_file_failing", "1 while the latest version of the file of --queues is not applied.")(oneIf(o.FileTrouble != nil && o.FileTrouble() != nil))
+	s.gauge("queues_file_failing", "1 while the latest version of the file of --queues is not applied.")(oneIf(o.FileError != nil && o.FileError() != nil))
 	s.gauge("queues_encryption_keys_failing", "1 while the latest version of the file of --encryption-keys is rejected.")(oneIf(keys.Stale))
 	s.gauge("queues_encryption_key_missing", "1 while the store has been encrypted and this node lacks its key.")(oneIf(keys.Missing != nil))
 	s.counter("queues_encryption_damaged_total", "Times that a receive met an encrypted message that is damaged.")(float64(keys.Damaged))

@@ -13,7 +13,7 @@ const measureWait = 500 * time.Millisecond
 
 // upstreams collects the metrics of all upstreams: only operators make them. A server without any
 // has none of these series.
-func (o Options) upstreams(s sink) {
+func (o *Options) upstreams(s sink) {
 	if o.Upstreams == nil {
 		return
 	}

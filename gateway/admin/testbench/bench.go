@@ -54,7 +54,7 @@ type Bench struct {
 	stop    context.CancelFunc
 }
 
-// handler returns the answer, which is sent as JSON. Nil means 204.
+// handler returns the response, which is sent as JSON. Nil means 204.
 type handler func(*request) (any, error)
 
 type route struct {
@@ -70,8 +70,8 @@ func New(o Options) *Bench {
 	b.handle("POST /test/clock", b.moveClock)
 	b.handle("POST /test/clock/run", b.runClock)
 	b.handleFaults()
-	b.askRoutes()
-	b.snapshotRoutes()
+	b.handleWaits()
+	b.handleSnapshots()
 	b.handle("POST /test/reset", b.reset)
 	b.handle("POST /test/namespaces", b.newNamespace)
 	b.handle("GET /test/openapi.yaml", func(*request) (any, error) {
@@ -110,15 +110,15 @@ func Owns(path string) bool { return strings.HasPrefix(path, "/test/") }
 // Drain ends the requests that wait.
 func (b *Bench) Drain() { b.stop() }
 
-// Serve answers a request that the admin port has let in.
+// Serve responds to a request that the admin port has let in.
 func (b *Bench) Serve(x *gateway.Exchange) {
 	ctx, cancel := context.WithCancel(x.Request.Context())
 	defer cancel()
 	defer context.AfterFunc(b.serving, cancel)()
 	r := &request{bench: b, x: x, ctx: ctx}
-	answer, err := r.run()
+	response, err := r.run()
 	if err == nil {
-		err = r.write(answer)
+		err = r.write(response)
 	}
 	if err != nil {
 		api.Fail(x, err)

@@ -10,8 +10,8 @@ import (
 	"queues/gateway/internal/wire"
 )
 
-// maxAnswer bounds the bytes of the messages in one answer.
-const maxAnswer = 8 << 20
+// maxResponse bounds the bytes of the messages in one response.
+const maxResponse = 8 << 20
 
 type message struct {
 	ID         string            `json:"messageId"`
@@ -21,7 +21,7 @@ type message struct {
 	Group      string            `json:"group,omitempty"`
 }
 
-// largeBody stands for a body that is kept in pieces. The history keeps no copy of it.
+// largeBody stands for a body that is kept in chunks. The history keeps no copy of it.
 type largeBody struct {
 	Size   int64  `json:"size"`
 	SHA256 string `json:"sha256"`
@@ -45,7 +45,7 @@ type historyEvent struct {
 	Receives int `json:"receives,omitempty"`
 }
 
-type historyAnswer struct {
+type historyResponse struct {
 	Sent     int64          `json:"sent"`
 	Received int64          `json:"received"`
 	Deleted  int64          `json:"deleted"`
@@ -69,7 +69,7 @@ func (b *Bench) history(r *request) (any, error) {
 	}
 	past := b.o.Recent.Read(q.ID, recent.Cursor{})
 	bytes := 0
-	out := historyAnswer{Sent: past.Sent, Received: past.Received, Deleted: past.Deleted, Complete: past.Dropped == 0, Events: []historyEvent{}}
+	out := historyResponse{Sent: past.Sent, Received: past.Received, Deleted: past.Deleted, Complete: past.Dropped == 0, Events: []historyEvent{}}
 	for _, e := range slices.Backward(past.InOrder()) {
 		if kind != "" && e.Kind != kind {
 			continue
@@ -79,7 +79,7 @@ func (b *Bench) history(r *request) (any, error) {
 			shown.message = messageOf(m)
 			bytes += m.HeldSize()
 		}
-		if len(out.Events) == limit || bytes > maxAnswer {
+		if len(out.Events) == limit || bytes > maxResponse {
 			out.Complete = false
 			break
 		}

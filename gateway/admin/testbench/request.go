@@ -24,13 +24,13 @@ type request struct {
 	query jsonapi.Query
 }
 
-// file is an answer that is not JSON.
+// file is a response that is not JSON.
 type file struct {
 	contentType string
 	write       func(io.Writer) error
 }
 
-func (r *request) run() (answer any, err error) {
+func (r *request) run() (response any, err error) {
 	to, vars, notFound := r.bench.router.Find(r.x)
 	if notFound != nil {
 		return nil, notFound
@@ -53,18 +53,18 @@ func (r *request) run() (answer any, err error) {
 // decode reads the body into a struct.
 func (r *request) decode(into any) error { return jsonapi.ReadBody(r.x, into) }
 
-func (r *request) write(answer any) error {
-	switch answer := answer.(type) {
+func (r *request) write(response any) error {
+	switch response := response.(type) {
 	case nil:
 		r.x.Write(gateway.Response{Status: http.StatusNoContent})
 	case file:
 		jsonapi.Protect(r.x)
-		r.x.SetHeader("Content-Type", answer.contentType)
-		if err := answer.write(r.x.Stream()); err != nil {
+		r.x.SetHeader("Content-Type", response.contentType)
+		if err := response.write(r.x.Stream()); err != nil {
 			panic(http.ErrAbortHandler) // nobody must take a part for the whole
 		}
 	default:
-		body, err := json.Marshal(answer)
+		body, err := json.Marshal(response)
 		if err != nil {
 			return err
 		}

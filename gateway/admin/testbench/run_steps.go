@@ -38,9 +38,9 @@ type clockRun struct {
 	pushed map[engine.QueueID]bool
 	// deadLetterQueues are those of topic subscriptions. Their messages have no mark.
 	deadLetterQueues map[engine.QueueName]bool
-	// answered is true once all consumers were back in this round. A step may end their
+	// consumersBack is true once all consumers were back in this round. A step may end their
 	// long polls, but they get no message without a new round.
-	answered bool
+	consumersBack bool
 }
 
 // outcome is the result of an attempt to take a step.
@@ -57,7 +57,7 @@ const (
 
 // round takes steps until a queue changes or inTime ends. It reports whether the run is done.
 func (run *clockRun) round(ctx, inTime context.Context) (done bool, err error) {
-	changed, err := run.look(ctx)
+	changed, err := run.read(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -90,8 +90,8 @@ func (run *clockRun) round(ctx, inTime context.Context) (done bool, err error) {
 	return false, nil
 }
 
-// look reads the state of a round, and returns a channel that its first change closes.
-func (run *clockRun) look(ctx context.Context) (changed <-chan struct{}, err error) {
+// read takes the state of a round, and returns a channel that its first change closes.
+func (run *clockRun) read(ctx context.Context) (changed <-chan struct{}, err error) {
 	stats, err := run.o.Recent.Stats(ctx, engine.StatsParams{})
 	if err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func (run *clockRun) look(ctx context.Context) (changed <-chan struct{}, err err
 		return nil, err
 	}
 	run.queues = stats.Queues
-	run.answered = false
+	run.consumersBack = false
 	run.findPushed()
 	if run.queue != nil {
 		run.missing, err = run.until.missing(ctx, run.o.Recent, run.queue.ID)
@@ -151,7 +151,7 @@ func (run *clockRun) findPushed() {
 // step moves the clock to its next timer, if that is needed and allowed.
 func (run *clockRun) step(next clock.Next, changed <-chan struct{}) outcome {
 	run.findPushed() // again: a new subscription has found its queue by now
-	run.answered = run.answered || !slices.ContainsFunc(run.queues, run.awaitsConsumer)
+	run.consumersBack = run.consumersBack || !slices.ContainsFunc(run.queues, run.awaitsConsumer)
 	busy := next.Paced || slices.ContainsFunc(run.queues, func(q engine.QueueStats) bool { return !run.isIdle(q) })
 	needsTime := next.Paced || slices.ContainsFunc(run.queues, run.needsTime)
 	result := again
@@ -162,7 +162,7 @@ func (run *clockRun) step(next clock.Next, changed <-chan struct{}) outcome {
 		case closed(changed):
 		case !busy && run.queue == nil:
 			result = idle
-		case !run.answered || !needsTime || next.At.IsZero():
+		case !run.consumersBack || !needsTime || next.At.IsZero():
 			result = blocked
 		case run.moved+span > run.limit:
 			result = overLimit

@@ -37,7 +37,7 @@ func (s Snapshot) MarshalJSON() ([]byte, error) {
 
 var snapshotName = regexp.MustCompile(`^[\w.-]{1,80}$`)
 
-func (b *Bench) snapshotRoutes() {
+func (b *Bench) handleSnapshots() {
 	s := b.o.Snapshots
 	handle := func(pattern string, h func(r *request, name string) (any, error)) {
 		b.handle(pattern, func(r *request) (any, error) {

@@ -24,7 +24,7 @@ var countNames = []string{"visible", "inFlight", "delayed", "sent", "received", 
 
 const exactCounts = 3
 
-func (b *Bench) askRoutes() {
+func (b *Bench) handleWaits() {
 	b.handle("GET /test/queues/{name}/wait", b.waitForCounts, append([]string{"account", "region", "timeout"}, countNames...)...)
 	b.handleWith("GET /test/queues/{name}/messages/wait", showingBodies(b.waitForMessages), jsonapi.Params{
 		Single:   []string{"account", "region", "timeout", "group", "count"},
@@ -55,9 +55,9 @@ func (r *request) lookup(name engine.QueueName) (*engine.Queue, error) {
 	return nil, jsonapi.Errorf(http.StatusNotFound, "queue_not_found", "Account %s has no queue %.80q in %s.%s", name.Account, name.Name, name.Region, hint)
 }
 
-// await calls look now, after each change of the queue, and at the timeout. It ends when
-// look no longer says what is missing. The timeout is wall time: the clock may be frozen.
-func (r *request) await(look func(engine.QueueStats) (missing string, err error)) error {
+// await calls check now, after each change of the queue, and at the timeout. It ends when
+// check no longer says what is missing. The timeout is wall time: the clock may be frozen.
+func (r *request) await(check func(engine.QueueStats) (missing string, err error)) error {
 	timeout, err := duration("timeout", cmp.Or(r.query.Get("timeout"), defaultTimeout), maxTimeout)
 	if err != nil {
 		return err
@@ -78,7 +78,7 @@ func (r *request) await(look func(engine.QueueStats) (missing string, err error)
 		now := res.Queues[0]
 		if over || now.Queue != last.Queue || now.Counts != last.Counts || now.Totals != last.Totals {
 			last = now
-			missing, err := look(now)
+			missing, err := check(now)
 			if err != nil || missing == "" {
 				return err
 			}
@@ -114,7 +114,7 @@ func (b *Bench) waitForCounts(r *request) (any, error) {
 	return c.got, r.await(func(q engine.QueueStats) (string, error) { return c.missing(r.ctx, b.o.Recent, q.Queue.ID) })
 }
 
-// condition has the numbers that a caller wants of a queue, and those that it had at the last look.
+// condition has the numbers that a caller wants of a queue, and those that it had at the last check.
 type condition struct {
 	want, got map[string]int64
 	cursor    recent.Cursor

@@ -64,11 +64,11 @@ func (b *Bench) waitForMessages(r *request) (any, error) {
 		return nil, err
 	}
 	s := search{pattern: pattern{texts: r.query.Values["body"], attributes: r.query.Values["attribute"], group: r.query.Get("group")}, count: count}
-	err = r.await(func(q engine.QueueStats) (string, error) { return s.look(r.ctx, b.o.Recent, q.Queue.ID) })
+	err = r.await(func(q engine.QueueStats) (string, error) { return s.check(r.ctx, b.o.Recent, q.Queue.ID) })
 	return map[string]any{"messages": s.found}, err
 }
 
-func (s *search) look(ctx context.Context, store *recent.Store, queue engine.QueueID) (missing string, err error) {
+func (s *search) check(ctx context.Context, store *recent.Store, queue engine.QueueID) (missing string, err error) {
 	past := store.Read(queue, s.cursor)
 	if past.Restarted {
 		*s = search{pattern: s.pattern, count: s.count}
@@ -94,15 +94,15 @@ func (s *search) look(ctx context.Context, store *recent.Store, queue engine.Que
 		more = page.Next != 0
 	}
 	switch {
-	case s.bytes > maxAnswer:
-		return "", jsonapi.Errorf(http.StatusRequestEntityTooLarge, "too_large", "The messages exceed %d MiB. Lower count, or wait for sent.", maxAnswer>>20)
+	case s.bytes > maxResponse:
+		return "", jsonapi.Errorf(http.StatusRequestEntityTooLarge, "too_large", "The messages exceed %d MiB. Lower count, or wait for sent.", maxResponse>>20)
 	case s.done():
 		return "", nil
 	}
 	return s.missing(past.Counts), nil
 }
 
-func (s *search) done() bool { return len(s.found) == s.count || s.bytes > maxAnswer }
+func (s *search) done() bool { return len(s.found) == s.count || s.bytes > maxResponse }
 
 func (s *search) consider(stored engine.Message) {
 	if s.done() {
