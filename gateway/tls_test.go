@@ -137,6 +137,7 @@ func TestNoTLSInCommon(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		gatewaytest.WaitFor(t, "the connection", func() bool { return b.Connections() == 1 })
 		c.Close()
 		gatewaytest.WaitFor(t, "the connection to go", func() bool { return b.Connections() == 0 })
 		if log := b.Log.String(); log != "" {
