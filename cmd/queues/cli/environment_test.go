@@ -33,6 +33,19 @@ func TestUnknownVariables(t *testing.T) {
 }
 
 func TestServeNamesAVariableOfDev(t *testing.T) {
+	ofServe, err := newParser(&commands{}, onlyCommandOf([]string{"serve"}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ofDev, err := newParser(&commands{}, onlyCommandOf([]string{"dev"}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range variables(ofDev) {
+		if !slices.Contains(variables(ofServe), name) && !slices.Contains(devVariables, name) {
+			t.Errorf("serve ignores %s in silence: add it to devVariables", name)
+		}
+	}
 	t.Setenv("QUEUES_FORWARD", "s3=http://127.0.0.1:1")
 	wantExit(t, exitOK, "QUEUES_FORWARD is ignored", "serve", "--dry-run")
 }

@@ -25,7 +25,7 @@ func (c *serveCommand) Run(ctx context.Context, env Env) error {
 }
 
 // devVariables are those of [devCommand]'s own flags. The image runs "queues serve" unless it gets a command.
-var devVariables = []string{"QUEUES_FORWARD", "QUEUES_SKIP_TIME", "QUEUES_SNAPSHOT"}
+var devVariables = []string{"QUEUES_BAD_DAY", "QUEUES_BAD_DAY_SEED", "QUEUES_DEMO", "QUEUES_FORWARD", "QUEUES_OPEN", "QUEUES_SKIP_TIME", "QUEUES_SNAPSHOT"}
 
 // devCommand is "queues dev". It has the flags of "queues serve", and those of the test bench.
 type devCommand struct {
