@@ -118,7 +118,10 @@ func (c *CLI) Run(ctx context.Context, command Command) (Effect, error) {
 }
 
 func (in *invocation) run() (map[string]any, error) {
-	service := strings.TrimSuffix(in.words[0], "api")
+	service := in.words[0]
+	if service == "s3api" {
+		service = "s3"
+	}
 	skip := func(reason string) error { return SkippedError(in.words[0] + " " + in.words[1] + " " + reason) }
 	switch {
 	case strings.Contains(strings.Join(in.words, "")+in.region(), Unknown):

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"queues/cmd/queues/internal/awscli"
 	"queues/compat/queuefile/importer"
 	"queues/engine/configfile"
 )
@@ -177,5 +178,17 @@ func TestComposeGivesMountsAndVariables(t *testing.T) {
 		"image/init.sh", `echo "$A$B${SHOP_STAGE:-}"; cat /seeds/*`)
 	if got := runPath(t, dir+"/compose.yaml", 0); got.output != "ab\n1\n" || got.notes != "" {
 		t.Errorf("got %q and the notes %q", got.output, got.notes)
+	}
+}
+
+func TestOnlyS3HasACommandThatEndsInAPI(t *testing.T) {
+	t.Parallel()
+	r, err := importer.Read(filepath.Join(project(t, "init.sh", "aws sqsapi list-queues"), "init.sh"), importer.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	report := Run(t.Context(), Options{Containers: r.Containers, Access: r.Access, CLI: &awscli.CLI{}})
+	if got := configfile.Problems(report.Notes).Error(); !strings.Contains(got, "sqsapi list-queues is not built in") {
+		t.Errorf("got %s, want a skipped command", got)
 	}
 }
