@@ -19,15 +19,15 @@ func newAlarms(s *Server) *alarm.Service {
 		Pusher:     s.pusher,
 		Topics:     s.topics,
 		View:       func(ctx context.Context) (*monitor.View, error) { return s.monitor.Read(ctx) },
-		Trouble:    func() *diagnose.Notice { return troubleOf(s) },
+		Trouble:    func() *diagnose.Notice { return serverNotice(s) },
 		Log:        s.log,
 		ConsoleURL: s.ConsoleURL(s.config.linkHost()),
 		Home:       s.Home(),
 	})
 }
 
-// troubleOf returns the notice of the server itself, or nil. It names no file: it goes to a chat.
-func troubleOf(s *Server) *diagnose.Notice {
+// serverNotice returns what is wrong with the server itself, or nil. It names no file: it goes to a chat.
+func serverNotice(s *Server) *diagnose.Notice {
 	var ofAudit, ofFile *diagnose.Notice
 	if s.queuesFileError() != nil {
 		ofFile = &diagnose.Notice{Code: "queues_file", Text: "The queues file is not applied. The server's log says why."}

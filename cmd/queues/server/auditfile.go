@@ -39,7 +39,10 @@ func (f *auditFile) Write(lines []byte) (int, error) {
 func removePartialLine(file *os.File, written []byte) int {
 	partial := len(written) - bytes.LastIndexByte(written, '\n') - 1
 	info, err := file.Stat()
-	if partial == 0 || err != nil || file.Truncate(info.Size()-int64(partial)) != nil {
+	if partial == 0 || err != nil {
+		return 0
+	}
+	if err := file.Truncate(info.Size() - int64(partial)); err != nil {
 		return 0
 	}
 	return partial
@@ -47,8 +50,9 @@ func removePartialLine(file *os.File, written []byte) int {
 
 // open returns the file that has the path, and creates it if there is none.
 func (f *auditFile) open() (*os.File, error) {
-	if file := f.file.Load(); file != nil && hasPath(file, f.path) {
-		return file, nil
+	current := f.file.Load()
+	if current != nil && hasPath(current, f.path) {
+		return current, nil
 	}
 	// Without O_NONBLOCK, the open of a pipe would wait for a reader.
 	file, err := system.OpenFile(f.path, os.O_WRONLY|os.O_APPEND|os.O_CREATE|syscall.O_NONBLOCK, 0o600)
@@ -63,10 +67,11 @@ func (f *auditFile) open() (*os.File, error) {
 
 // replace closes the open file, and keeps another or nil.
 func (f *auditFile) replace(file *os.File) error {
-	if old := f.file.Swap(file); old != nil {
-		return old.Close()
+	old := f.file.Swap(file)
+	if old == nil {
+		return nil
 	}
-	return nil
+	return old.Close()
 }
 
 func hasPath(file *os.File, path string) bool {
@@ -87,9 +92,9 @@ func makePrivate(file *os.File) error {
 	return system.Restrict(file.Name())
 }
 
-// isPassing reports whether an open failed for a full disk, or for a pipe without a reader. Neither
+// isTemporary reports whether an open failed for a full disk, or for a pipe without a reader. Neither
 // stops a start: the server may be needed to free the disk, and the reader may start after it.
-func isPassing(err error) bool { return system.IsDiskFull(err) || errors.Is(err, syscall.ENXIO) }
+func isTemporary(err error) bool { return system.IsDiskFull(err) || errors.Is(err, syscall.ENXIO) }
 
 // checkAuditLog reports what would stop a start. It creates nothing, and leaves a pipe alone: its
 // reader would take the close for the end.
@@ -102,13 +107,18 @@ func (c Config) checkAuditLog() error {
 	case errors.Is(err, os.ErrNotExist):
 		_, err = os.Stat(filepath.Dir(c.AuditLog))
 	case err == nil && info.Mode()&os.ModeNamedPipe == 0:
-		var file *os.File
-		if file, err = system.OpenFile(c.AuditLog, os.O_WRONLY|os.O_APPEND, 0); err == nil {
-			err = file.Close()
-		}
+		err = checkWritable(c.AuditLog)
 	}
 	if err != nil {
 		return fmt.Errorf("--audit-log: %w", err)
 	}
 	return nil
+}
+
+func checkWritable(path string) error {
+	file, err := system.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return err
+	}
+	return file.Close()
 }

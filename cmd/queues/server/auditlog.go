@@ -22,10 +22,10 @@ const (
 	maxAuditBackoff = time.Second
 )
 
-// auditOutput is the way of the audit log's lines out of the process.
+// auditOutput writes the audit log's lines to its file or to standard output.
 type auditOutput struct {
 	buffer *logWriter
-	// to is file, or else standard output.
+	// to is file, unless that is nil.
 	to   io.Writer
 	file *auditFile
 	log  *slog.Logger
@@ -50,14 +50,15 @@ func openAudit(s *Server) error {
 	} else {
 		o.file = &auditFile{path: c.AuditLog}
 		o.to = o.file
-		if _, err := o.file.open(); err != nil && !isPassing(err) {
+		_, err := o.file.open()
+		if err != nil && !isTemporary(err) {
 			return fmt.Errorf("--audit-log: %w", err)
 		}
 	}
-	o.buffer = &logWriter{to: o, maxBytes: maxAuditTrafficBytes, maxPause: maxAuditBackoff, dropped: lostLine}
+	o.buffer = &logWriter{to: o, maxBytes: maxAuditTrafficBytes, maxBackoff: maxAuditBackoff, dropped: lostLine}
 	s.auditOutput = o
 	s.audit = audit.New(audit.Output{
-		Changes: auditWriter{o.buffer}, Traffic: o.buffer, Confirm: o.buffer.confirm, Status: o.buffer.status,
+		Changes: changeWriter{o.buffer}, Traffic: o.buffer, Confirm: o.buffer.confirm, Status: o.buffer.status,
 	}, c.AuditMessages)
 	host, _ := os.Hostname() // without a name the line still marks the start
 	s.audit.Changes.Info("started", slog.String("version", Version()), slog.String("host", host), slog.Bool("messages", c.AuditMessages))
@@ -68,17 +69,17 @@ func lostLine(lines, changes int) []byte {
 	return audit.Line("lost", slog.Int("lines", lines), slog.Int("of_changes", changes))
 }
 
-// Write passes lines on, and tells the server's log when that begins or ceases to fail.
+// Write passes lines on, and logs when that starts or stops failing.
 func (o *auditOutput) Write(lines []byte) (int, error) {
 	if o.closed.Load() {
 		return len(lines), nil
 	}
 	n, err := o.to.Write(lines)
-	failed := o.failing.Swap(err != nil)
+	wasFailing := o.failing.Swap(err != nil)
 	switch {
-	case err != nil && !failed:
+	case err != nil && !wasFailing:
 		o.log.Error("the audit log cannot be written: bodies and backups are refused until it can", slog.Any("error", err))
-	case err == nil && failed:
+	case err == nil && wasFailing:
 		o.log.Info("the audit log is written again")
 	}
 	return n, err
@@ -99,7 +100,8 @@ func (o *auditOutput) close() error {
 	}
 	o.buffer.close()
 	o.closed.Store(true)
-	if lines := o.buffer.unwritten(); lines > 0 {
+	lines := o.buffer.unwritten()
+	if lines > 0 {
 		o.log.Error("the end of the audit log is lost", slog.Int("lines", lines))
 	}
 	if o.file == nil {

@@ -73,7 +73,8 @@ func (c *credentials) prepareKey(k *keyring.Key) any {
 	id.KeyID = k.ID
 	id.Rate = c.config.rateOf(k)
 	id.Verified = func() { c.uses.Note(k.ID) }
-	if token := k.SessionToken.Reveal(); token != "" {
+	token := k.SessionToken.Reveal()
+	if token != "" {
 		return sigv4.NewSessionKey(k.Secret.Reveal(), token, k.End(), id)
 	}
 	return sigv4.NewKey(k.Secret.Reveal(), id)
@@ -118,7 +119,8 @@ func (c *credentials) sessions(data engine.Store) admin.Sessions {
 			return sessions.Begin(token, time.Now(), lasts)
 		},
 		Find: func(session string) (*gateway.Identity, error) {
-			if person := c.openID.Federation.FindSession(session, time.Now()); person != nil {
+			person := c.openID.Federation.FindSession(session, time.Now())
+			if person != nil {
 				return openid.IdentityOf(person), nil
 			}
 			owner, err := sessions.Find(session, time.Now())

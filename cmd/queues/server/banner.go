@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"os"
 	"strings"
 )
 
@@ -73,16 +72,6 @@ func (s *Server) printBanner() {
 	s.describeFirstSteps(&b, endpoint)
 	// Go through the log writer, to keep the order and avoid interleaved lines.
 	_, _ = s.output.Write([]byte(b.String()))
-}
-
-// isFirstStart reports whether "queues dev" starts without earlier data. It must be
-// called before the store opens.
-func (c *Config) isFirstStart() bool {
-	if !c.Dev || c.Database.Given() {
-		return false
-	}
-	entries, _ := os.ReadDir(c.Data) // the store reports a folder that it cannot read
-	return len(entries) == 0
 }
 
 // describeFirstSteps adds the lines that take a newcomer to a first message.

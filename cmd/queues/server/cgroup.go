@@ -38,14 +38,15 @@ func containerMemory(root fs.FS) int64 {
 // memoryMount parses a mountinfo line. For a memory cgroup it returns the mounted group
 // and the mount point.
 func memoryMount(line string, unified bool) (top, at string, ok bool) {
-	mount, kind, _ := strings.Cut(line, " - ")
-	of := strings.Fields(mount)
-	is := strings.Fields(kind)
-	if len(of) < 5 || len(is) < 3 {
+	before, after, _ := strings.Cut(line, " - ")
+	mount := strings.Fields(before)     // id, parent, device, root, mount point
+	filesystem := strings.Fields(after) // type, source, options
+	if len(mount) < 5 || len(filesystem) < 3 {
 		return "", "", false
 	}
-	ok = unified && is[0] == "cgroup2" || !unified && is[0] == "cgroup" && hasWord(is[2], "memory")
-	return of[3], strings.TrimPrefix(of[4], "/"), ok
+	isVersion1 := !unified && filesystem[0] == "cgroup" && hasWord(filesystem[2], "memory")
+	isVersion2 := unified && filesystem[0] == "cgroup2"
+	return mount[3], strings.TrimPrefix(mount[4], "/"), isVersion1 || isVersion2
 }
 
 // within returns group's path relative to the mounted group top. In a container they

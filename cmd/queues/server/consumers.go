@@ -38,7 +38,8 @@ func (s *Server) openConsumers(functions []eventsource.Function) (err error) {
 func (s *Server) startConsumers(ctx context.Context) (giveUp func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var trying sync.WaitGroup
-	if err := s.consumers.Start(ctx); err != nil && ctx.Err() == nil {
+	err := s.consumers.Start(ctx)
+	if err != nil && ctx.Err() == nil {
 		s.log.LogAttrs(ctx, slog.LevelWarn, "subscriptions and functions wait for the store", slog.Any("error", err))
 		trying.Go(func() {
 			for err != nil {

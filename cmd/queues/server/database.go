@@ -86,10 +86,13 @@ func (d Database) parse() (*pgconn.Config, error) {
 		return config, nil
 	}
 	// The driver's error quotes the URL, and so may its cause.
-	if _, malformed := url.Parse(d.Store); malformed != nil || errors.Unwrap(err) == nil || passwordParameter.MatchString(d.Store) {
+	cause := errors.Unwrap(err)
+	_, malformed := url.Parse(d.Store)
+	mayQuotePassword := malformed != nil || passwordParameter.MatchString(d.Store)
+	if cause == nil || mayQuotePassword {
 		return nil, unreadable
 	}
-	return nil, errors.Unwrap(err)
+	return nil, cause
 }
 
 // String names the database for people, without a password.

@@ -107,7 +107,8 @@ func (c *Config) adoptElasticMQ(s *elasticmq.Server) (warnings []string) {
 		c.adoptPort(strconv.Itoa(s.BindPort))
 	}
 	isCallersHost := slices.Contains([]string{"", "*", "localhost"}, s.Host) && s.Protocol != "https"
-	if c.PublicURL == "" && (!isCallersHost || s.Port != 0 && s.Port != cmp.Or(s.BindPort, 9324)) {
+	isCallersPort := s.Port == 0 || s.Port == cmp.Or(s.BindPort, 9324)
+	if c.PublicURL == "" && (!isCallersHost || !isCallersPort) {
 		warnings = append(warnings, "node-address is not used: queue URLs have the address that the client used, unless you pass --public-url")
 	}
 	if c.Admin == "" && s.StatsPort != 0 && s.StatsPort != 9325 {

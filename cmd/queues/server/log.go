@@ -30,7 +30,7 @@ func newChangeLog(c Config, to io.Writer) *slog.Logger {
 }
 
 // changeLog returns a logger whose lines have their own room in the log buffer.
-func (o *logWriter) changeLog(c Config) *slog.Logger { return newChangeLog(c, auditWriter{o}) }
+func (o *logWriter) changeLog(c Config) *slog.Logger { return newChangeLog(c, changeWriter{o}) }
 
 // droppedLine returns a function that formats the warning about dropped log lines.
 func droppedLine(c Config) func(lines, changes int) []byte {

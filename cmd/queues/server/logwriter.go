@@ -12,10 +12,10 @@ const (
 	flushDelay = 50 * time.Millisecond
 	// chunkBytes is how many bytes of log are written together.
 	chunkBytes = 64 << 10
-	// maxBufferedBytes limits the bytes buffered for a blocked log. maxAuditLines separately limits
-	// the number of audit lines.
+	// maxBufferedBytes limits the bytes buffered for a blocked log. maxChangeLines separately limits
+	// the number of change lines.
 	maxBufferedBytes = 1 << 20
-	maxAuditLines    = 10_000
+	maxChangeLines   = 10_000
 	// closeTimeout limits the total wait for the log at exit.
 	closeTimeout = time.Second
 	// minBackoff and maxBackoff bound the backoff after a failed write.
@@ -28,22 +28,21 @@ const (
 // failed writes. Buffered lines are lost if the process is killed.
 type logWriter struct {
 	to io.Writer
-	// maxBytes limits the buffered ordinary lines, and maxPause the backoff.
-	maxBytes int
-	maxPause time.Duration
+	// maxBytes limits the buffered ordinary lines, and maxBackoff the backoff.
+	maxBytes   int
+	maxBackoff time.Duration
 
 	// mu guards the fields below. It is never held during a write.
 	mu sync.Mutex
-	// dropped formats the warning with the counts of all dropped lines and of audit
-	// lines.
+	// dropped formats the warning with the counts of all dropped lines and of change lines.
 	dropped func(lines, changes int) []byte
 	// chunks holds the buffered text, oldest first. New lines go into the last chunk.
 	chunks []*chunk
-	// bytes is the size of the buffered ordinary lines, and audit is the number of
-	// buffered audit lines. Both include the chunk being written.
-	bytes, audit int
-	// lines and changes count what was dropped since the last line.
-	lines, changes int
+	// bytes is the size of the buffered ordinary lines, and changes is the number of
+	// buffered change lines. Both include the chunk being written.
+	bytes, changes int
+	// gapLines and gapChanges count what was dropped since the last line.
+	gapLines, gapChanges int
 	// lost counts all lines that were ever dropped.
 	lost int64
 	// current is the chunk that is being written since currentSince, or nil. err is that of the last write.
@@ -54,18 +53,18 @@ type logWriter struct {
 	// for more lines. timer, if set, triggers the next write.
 	writing, due bool
 	timer        *time.Timer
-	// pause is the current backoff, or zero if there was no failure.
-	pause time.Duration
-	// until is the deadline of close. rest is closed when nothing is left to write or
-	// retry.
-	until time.Time
-	rest  chan struct{}
+	// backoff is zero if there was no failure.
+	backoff time.Duration
+	// closeDeadline is zero before close. idle is closed when nothing is left to write, or a
+	// write has failed.
+	closeDeadline time.Time
+	idle          chan struct{}
 }
 
 // chunk is a batch of lines and its share of the buffer limits.
 type chunk struct {
-	text         []byte
-	bytes, audit int
+	text           []byte
+	bytes, changes int
 	// dropped is the sum of the counts in its warnings.
 	dropped int
 	// waiting are the callers of confirm.
@@ -77,7 +76,7 @@ func logWriterOf(w io.Writer) *logWriter {
 	if o, ok := w.(*logWriter); ok {
 		return o
 	}
-	return &logWriter{to: w, maxBytes: maxBufferedBytes, maxPause: maxBackoff, dropped: droppedLine(Config{LogFormat: "text"})}
+	return &logWriter{to: w, maxBytes: maxBufferedBytes, maxBackoff: maxBackoff, dropped: droppedLine(Config{LogFormat: "text"})}
 }
 
 // BufferLog wraps w so that writes to it never block or fail, as the server does with
@@ -99,11 +98,11 @@ func (o *logWriter) Write(text []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	room := o.maxBytes
-	if o.lines > 0 {
+	if o.gapLines > 0 {
 		room /= 2 // one large gap says more than many small ones
 	}
 	if o.bytes+len(text) > room {
-		o.lines++
+		o.gapLines++
 		o.lost++
 		return len(text), nil
 	}
@@ -111,34 +110,34 @@ func (o *logWriter) Write(text []byte) (int, error) {
 	c := o.add(text)
 	c.bytes += len(text)
 	o.bytes += len(text)
-	o.wake(len(o.chunks) > 1 || !o.until.IsZero())
+	o.wake(len(o.chunks) > 1 || !o.closeDeadline.IsZero())
 	return len(text), nil
 }
 
-// auditWriter writes the lines about changes to queues. They have their own buffer
+// changeWriter writes the lines about changes to queues. They have their own buffer
 // limit and are flushed immediately.
-type auditWriter struct{ *logWriter }
+type changeWriter struct{ *logWriter }
 
 // Write buffers one line. It never fails or blocks.
-func (o auditWriter) Write(text []byte) (int, error) {
+func (o changeWriter) Write(text []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.audit == maxAuditLines {
-		o.lines++
-		o.changes++
+	if o.changes == maxChangeLines {
+		o.gapLines++
+		o.gapChanges++
 		o.lost++
 		return len(text), nil
 	}
-	o.addAudit(text)
+	o.addChange(text)
 	return len(text), nil
 }
 
-// addAudit appends an audit line, for which there must be room, and has it written now.
-func (o *logWriter) addAudit(line []byte) *chunk {
+// addChange appends a change line, for which there must be room, and has it written now.
+func (o *logWriter) addChange(line []byte) *chunk {
 	o.fillGap()
 	c := o.add(line)
-	c.audit++
-	o.audit++
+	c.changes++
+	o.changes++
 	o.wake(true)
 	return c
 }
@@ -157,10 +156,10 @@ func (o *logWriter) add(text []byte) *chunk {
 
 // fillGap puts a line where others were dropped.
 func (o *logWriter) fillGap() {
-	if o.lines > 0 {
-		o.add(o.dropped(o.lines, o.changes)).dropped += o.lines
-		o.lines = 0
-		o.changes = 0
+	if o.gapLines > 0 {
+		o.add(o.dropped(o.gapLines, o.gapChanges)).dropped += o.gapLines
+		o.gapLines = 0
+		o.gapChanges = 0
 	}
 }
 
@@ -168,7 +167,7 @@ func (o *logWriter) fillGap() {
 func (o *logWriter) wake(now bool) {
 	o.due = o.due || now
 	switch {
-	case o.writing || o.pause > 0 && o.timer != nil:
+	case o.writing || o.backoff > 0 && o.timer != nil:
 	case o.due:
 		o.writing = true
 		go o.write()
@@ -200,9 +199,9 @@ func (o *logWriter) write() {
 		c.settle(nil)
 		o.current = nil
 		o.err = nil
-		o.pause = 0
+		o.backoff = 0
 		o.bytes -= c.bytes
-		o.audit -= c.audit
+		o.changes -= c.changes
 		o.mu.Unlock()
 	}
 }
@@ -245,19 +244,19 @@ func (o *logWriter) failed(c *chunk, written int, err error) {
 	o.current = nil
 	o.err = err
 	o.writing = false
-	o.pause = min(max(minBackoff, 2*o.pause), o.maxPause)
+	o.backoff = min(max(minBackoff, 2*o.backoff), o.maxBackoff)
 	if o.timer != nil {
 		o.timer.Stop()
 	}
-	o.timer = time.AfterFunc(o.pause, o.flush)
+	o.timer = time.AfterFunc(o.backoff, o.flush)
 	o.releaseClose()
 }
 
 // releaseClose unblocks close.
 func (o *logWriter) releaseClose() {
-	if o.rest != nil {
-		close(o.rest)
-		o.rest = nil
+	if o.idle != nil {
+		close(o.idle)
+		o.idle = nil
 	}
 }
 
@@ -265,20 +264,20 @@ func (o *logWriter) releaseClose() {
 // failing log loses its lines. Later lines are written without delay.
 func (o *logWriter) close() {
 	o.mu.Lock()
-	if o.until.IsZero() {
-		o.until = time.Now().Add(closeTimeout)
+	if o.closeDeadline.IsZero() {
+		o.closeDeadline = time.Now().Add(closeTimeout)
 	}
-	if o.rest == nil {
-		o.rest = make(chan struct{})
+	if o.idle == nil {
+		o.idle = make(chan struct{})
 	}
-	rest := o.rest
-	left := time.Until(o.until)
+	idle := o.idle
+	left := time.Until(o.closeDeadline)
 	o.mu.Unlock()
 	o.flush()
 	timer := time.NewTimer(left)
 	defer timer.Stop()
 	select {
-	case <-rest:
+	case <-idle:
 	case <-timer.C:
 	}
 }

@@ -14,14 +14,14 @@ const stallTimeout = 2 * time.Second
 
 var errStalled = errors.New("its output does not take the lines in time")
 
-// confirm buffers an audit line, and waits until it is written. While the output is known to
+// confirm buffers a change line, and waits until it is written. While the output is known to
 // fail, it returns at once and buffers nothing.
 func (o *logWriter) confirm(line []byte) error {
 	outcome := make(chan error, 1)
 	o.mu.Lock()
-	err := o.trouble()
+	err := o.failure()
 	if err == nil {
-		c := o.addAudit(line)
+		c := o.addChange(line)
 		c.waiting = append(c.waiting, outcome)
 	}
 	o.mu.Unlock()
@@ -46,10 +46,10 @@ func (c *chunk) settle(err error) {
 	c.waiting = nil
 }
 
-// trouble returns why an audit line would not be written now, or nil. o.mu must be held.
-func (o *logWriter) trouble() error {
+// failure returns why a change line would not be written now, or nil. o.mu must be held.
+func (o *logWriter) failure() error {
 	isStalled := o.current != nil && time.Since(o.currentSince) >= stallTimeout
-	if isStalled || o.audit == maxAuditLines {
+	if isStalled || o.changes == maxChangeLines {
 		return cmp.Or(o.err, errStalled)
 	}
 	return o.err
@@ -58,14 +58,14 @@ func (o *logWriter) trouble() error {
 func (o *logWriter) status() audit.Status {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return audit.Status{Err: o.trouble(), Lost: o.lost}
+	return audit.Status{Err: o.failure(), Lost: o.lost}
 }
 
 // unwritten counts the lines that are still buffered, and the dropped ones that the output has not been told of.
 func (o *logWriter) unwritten() int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	lines := o.lines
+	lines := o.gapLines
 	for _, c := range append([]*chunk{o.current}, o.chunks...) {
 		if c != nil {
 			lines += bytes.Count(c.text, []byte("\n")) + c.dropped

@@ -83,7 +83,7 @@ func TestLogWriterGathers(t *testing.T) {
 		}
 		expect("a lot", 3)
 		o.Write([]byte("before\n"))
-		auditWriter{o}.Write([]byte("change\n"))
+		changeWriter{o}.Write([]byte("change\n"))
 		want.WriteString("before\nchange\n")
 		expect("a change", 4)
 		o.Write([]byte("last\n"))
@@ -104,7 +104,7 @@ func numbered(o *logWriter, from, to int) {
 	for i := from; i < to; i++ {
 		var w io.Writer = o
 		if i%10 == 0 {
-			w = auditWriter{o}
+			w = changeWriter{o}
 		}
 		fmt.Fprintf(w, "%d %s\n", i, strings.Repeat("x", 200))
 	}
@@ -141,8 +141,8 @@ func TestLogWriterHangs(t *testing.T) {
 		total, dropped, changes int
 	}{
 		// Each ordinary line of four to six digits takes some 206 bytes.
-		"AllChangesKept":  {10 * maxAuditLines, 10*maxAuditLines - maxAuditLines - maxBufferedBytes/207, 0},
-		"TooManyOfBoth":   {11 * maxAuditLines, 11*maxAuditLines - maxAuditLines - maxBufferedBytes/207, maxAuditLines / 10},
+		"AllChangesKept":  {10 * maxChangeLines, 10*maxChangeLines - maxChangeLines - maxBufferedBytes/207, 0},
+		"TooManyOfBoth":   {11 * maxChangeLines, 11*maxChangeLines - maxChangeLines - maxBufferedBytes/207, maxChangeLines / 10},
 		"EverythingFound": {4000, 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -22,8 +22,8 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 		return err
 	}
 	s.source = source
-	if missing := s.config.missingForStrict(functions); missing != nil {
-		return refuseStrictStart(ctx, s, missing)
+	if err := s.config.missingForStrict(functions); err != nil {
+		return refuseStrictStart(ctx, s, err)
 	}
 	if err := openAudit(s); err != nil {
 		return err

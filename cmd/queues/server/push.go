@@ -38,7 +38,8 @@ func (c Config) validatePush() error {
 func (c Config) pushOptions() (o push.Options, err error) {
 	o.Dial = c.PushDial
 	o.MaxConnections = thisMachine().pushConnections()
-	if o.Allowed, err = parseNetworks("--push-to", c.PushTo); err != nil || c.PushCA == "" {
+	o.Allowed, err = parseNetworks("--push-to", c.PushTo)
+	if err != nil || c.PushCA == "" {
 		return o, err
 	}
 	pem, err := os.ReadFile(c.PushCA)

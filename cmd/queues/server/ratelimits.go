@@ -17,7 +17,7 @@ func (c Config) validateRates() error {
 		inRange("--key-rate", c.KeyRate), inRange("--key-burst", c.KeyBurst),
 		inRange("--standard-rate", c.StandardRate), inRange("--fifo-rate", c.FIFORate),
 		inRange("--max-project-queues", c.MaxProjectQueues),
-		require(c.APILimits == "on" || c.APILimits == off, "--api-limits: %q is not a mode: use on or off", c.APILimits),
+		requireOnOrOff("--api-limits", c.APILimits),
 		require(c.KeyRate == 0 || c.hasAccessKeys(), "--key-rate: there are no access keys to limit: name their file with --keys"),
 		require(c.KeyBurst == 0 || c.KeyRate != 0, "--key-burst: it limits nothing by itself: give --key-rate too"),
 	)

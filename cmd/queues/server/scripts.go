@@ -77,13 +77,13 @@ func runScripts(ctx context.Context, s *Server, r importer.Result, output io.Wri
 	o.Like = cmp.Or(c.Like, awsapi.LocalStack)
 	router := awsapi.Router{SQS: awsapi.NewSQS(o), SNS: &awsapi.SNS{Service: s.sns, Certificate: s.topics.Certificate, SQS: o}, Probes: &awsapi.Probes{}}
 	quiet := slog.New(slog.DiscardHandler) // failures become notes
-	front := gateway.New(gateway.Options{
+	handler := gateway.New(gateway.Options{
 		API: gateway.Choice(router.Choose), Log: quiet, Account: c.Account, Region: c.Region, PublicURL: c.PublicURL, Forward: hookOf(s.forwarder),
 	})
-	defer func() { _ = front.Close() }()         // it has no connections
+	defer func() { _ = handler.Close() }()       // it has no connections
 	targets, _ := awsapi.ParseTargets(c.Forward) // they are validated
 	cli := &awscli.CLI{
-		Server: front, Host: Reachable(s.Addr(), "localhost"), Region: cmp.Or(r.File.Region, c.Region),
+		Server: handler, Host: Reachable(s.Addr(), "localhost"), Region: cmp.Or(r.File.Region, c.Region),
 		Forwards: func(service string) bool { return targets.Of(service) != nil },
 		Deploy: func(ctx context.Context, stack awscli.Stack) ([]string, error) {
 			home := engine.Namespace{Account: c.Account, Region: stack.Region}

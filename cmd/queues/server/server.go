@@ -90,7 +90,7 @@ type Server struct {
 	// forwarder is nil without --forward.
 	forwarder *awsapi.Forwarder
 
-	// The HTTP servers. All but gateway are nil if the admin port is off.
+	// The HTTP servers. admin and commits are nil if the admin port is off, and calls if the audit log is too.
 	gateway *gateway.Server
 	admin   *gateway.Server
 	calls   *requestlog.Log
@@ -125,7 +125,7 @@ func open(ctx context.Context, c Config, forScripts bool) (*Server, error) {
 		config:     c,
 		output:     logWriterOf(c.Output),
 		fatal:      make(chan error, 1),
-		firstStart: c.isFirstStart(),
+		firstStart: c.Dev && c.hasNoData(),
 		created:    time.Now(),
 	}
 	s.output.setFormat(c)

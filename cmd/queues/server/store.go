@@ -49,6 +49,15 @@ func (c Config) validateStore() error {
 		require(c.Sync == "", "--sync: with --store the database controls durability, through synchronous_commit and its standbys: leave out --sync and QUEUES_SYNC"))
 }
 
+// hasNoData reports whether the data folder is missing or empty. It is false for a database.
+func (c *Config) hasNoData() bool {
+	if c.Database.Given() {
+		return false
+	}
+	entries, _ := os.ReadDir(c.Data) // the store reports a folder that it cannot read
+	return len(entries) == 0
+}
+
 // openStore opens the store and returns the Wakeups that it reports commits to.
 // Afterwards the configuration holds the store's clock.
 func (s *Server) openStore(ctx context.Context) (*engine.Wakeups, error) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"slices"
 	"strings"
 
@@ -58,7 +57,7 @@ func refuseStrictStart(ctx context.Context, s *Server, missing error) error {
 	if c.Database.Given() && !c.Database.isVerified() {
 		return errors.Join(missing, errors.New("--strict: the queues and topics are checked once the database is verified"))
 	}
-	if entries, _ := os.ReadDir(c.Data); len(entries) == 0 && !c.Database.Given() {
+	if c.hasNoData() {
 		return missing
 	}
 	if _, err := s.openStore(ctx); err != nil {
@@ -80,7 +79,8 @@ func checkStoredQueues(ctx context.Context, s *Server) error {
 	for _, stats := range all.Queues {
 		q := stats.Queue
 		arn := compat.QueueARN(q.Name)
-		if name, isTopic := topic.NameOf(q); isTopic {
+		name, isTopic := topic.NameOf(q)
+		if isTopic {
 			arn = name.ARN()
 		}
 		for _, hazard := range q.Hazards(&engine.Settings{}) {

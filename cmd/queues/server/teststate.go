@@ -39,7 +39,8 @@ func (s *Server) openTestState(ctx context.Context, wakeups *engine.Wakeups) err
 	if err != nil {
 		return err
 	}
-	if _, err = s.bench.state.Import(ctx, startSnapshot, file); err == nil {
+	_, err = s.bench.state.Import(ctx, startSnapshot, file)
+	if err == nil {
 		_, err = s.bench.state.Restore(ctx, startSnapshot)
 	}
 	return errors.Join(err, file.Close())

@@ -14,7 +14,7 @@ func (c Config) validateTopics() error {
 	base, err := url.Parse(c.TopicCertificateURL)
 	isBase := err == nil && (base.Scheme == "http" || base.Scheme == "https") && base.Host != "" && base.RawQuery == ""
 	return errors.Join(
-		require(c.TopicSignatures == "on" || c.TopicSignatures == off, "--topic-signatures: %q is not a mode: use on or off", c.TopicSignatures),
+		requireOnOrOff("--topic-signatures", c.TopicSignatures),
 		require(c.TopicCertificateURL == "" || isBase, "--topic-certificate-url: %q is not a URL such as https://sns.us-east-1.amazonaws.com", c.TopicCertificateURL))
 }
 

@@ -9,7 +9,7 @@ import (
 	"queues/engine/history"
 )
 
-// uptimeTimeout keeps a store in trouble from delaying a start or a stop.
+// uptimeTimeout keeps a failing store from delaying a start or a stop.
 const uptimeTimeout = 3 * time.Second
 
 // recordUptime tells the history that this server runs, until stopped is called.

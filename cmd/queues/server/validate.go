@@ -48,8 +48,8 @@ func (c Config) Validate() error {
 		require(engine.IsAccount(c.Account), "--account: %q is not an account number: write 12 digits", c.Account),
 		c.validateStore(),
 		require(!c.SkipTime || c.testClock() != nil, "--skip-time: it needs the embedded store: leave out --store"),
-		require(c.Cooldowns == "on" || c.Cooldowns == off, "--cooldowns: %q is not a mode: use on or off", c.Cooldowns),
-		require(c.Recent == "on" || c.Recent == off, "--recent: %q is not a mode: use on or off", c.Recent),
+		requireOnOrOff("--cooldowns", c.Cooldowns),
+		requireOnOrOff("--recent", c.Recent),
 		require(has(logLevels, c.LogLevel), "--log-level: %q is not a level: use debug, info, warn or error", c.LogLevel),
 		require(c.LogFormat == "text" || c.LogFormat == "json", "--log-format: %q is not a format: use text or json", c.LogFormat),
 		require(c.MaxBody >= 1<<20, "--max-body: %s is smaller than the largest message: use at least 1MiB", c.MaxBody),
@@ -162,6 +162,10 @@ func require(ok bool, format string, args ...any) error {
 		return nil
 	}
 	return fmt.Errorf(format, args...)
+}
+
+func requireOnOrOff(flag, mode string) error {
+	return require(mode == "on" || mode == off, "%s: %q is not a mode: use on or off", flag, mode)
 }
 
 // RejectZeros rejects explicit zeros on the command line. In a Config built by a
