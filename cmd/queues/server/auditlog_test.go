@@ -141,7 +141,7 @@ func TestChangesAreAuditedWithOldAndNewValues(t *testing.T) {
 	r.want(t, "PurgeQueue", `{"QueueUrl":"/111122223333/missing"}`, 400, "")
 	r.want(t, "PurgeQueue", `{"QueueUrl":"jobs?/111122223333/decoy"}`, 200, "")
 	sns.want("Subscribe&Protocol=sqs&Endpoint=arn:aws:sqs:us-east-1:000000000000:jobs&TopicArn=arn:aws:sns:us-east-1:111122223333:x", 404, "")
-	r.onAPIPort(t, "PATCH /v1/projects/default/queues/jobs", `{"delaySeconds":8}`)
+	r.askAt(t, r.Addr(), "PATCH /v1/projects/default/queues/jobs", `{"delaySeconds":8}`, 200, "")
 	r.ask(t, "POST /api/queues/jobs/subscription", `{"endpoint":"https://example.com/in?key=S3CRET1","headers":{"Token":"S3CRET2"}}`, 201, "")
 	r.ask(t, "PATCH /api/queues/jobs/subscription", `{"headers":{"Token":"S3CRET3"}}`, 200, "")
 	r.ask(t, "POST /api/queues/jobs/subscription/rotate-secret", "", 200, "whsec_")

@@ -1,41 +1,18 @@
 package server
 
 import (
-	"io"
-	"net/http"
 	"regexp"
 	"strings"
 	"testing"
 )
 
-// onAPIPort calls a route of the API port, which must succeed, and returns the response.
-func (r *running) onAPIPort(t *testing.T, route, body string) string {
-	t.Helper()
-	method, path, _ := strings.Cut(route, " ")
-	req, _ := http.NewRequestWithContext(t.Context(), method, "http://"+r.Addr()+path, strings.NewReader(body))
-	req.Header.Set("Content-Type", "application/json")
-	res, err := r.client.Do(req)
-	noErrors(t, err)
-	defer res.Body.Close()
-	text, _ := io.ReadAll(res.Body)
-	if res.StatusCode != http.StatusOK {
-		t.Fatalf("%s: got %s %s, want 200", route, res.Status, text)
-	}
-	return string(text)
-}
-
 // invoke handles one batch as a worker of the server's only function, and returns its event.
 func (r *running) invoke(t *testing.T) string {
 	t.Helper()
 	invocations := "http://" + r.functions.Ports()[0].Listener.Addr().String() + "/2018-06-01/runtime/invocation/"
-	next, err := r.client.Get(invocations + "next")
-	noErrors(t, err)
-	defer next.Body.Close()
-	event, _ := io.ReadAll(next.Body)
-	done, err := r.client.Post(invocations+next.Header.Get("Lambda-Runtime-Aws-Request-Id")+"/response", "application/json", strings.NewReader("{}"))
-	noErrors(t, err)
-	done.Body.Close()
-	return string(event)
+	next, event := r.send(t, "GET", invocations+"next", "")
+	r.send(t, "POST", invocations+next.Header.Get("Lambda-Runtime-Aws-Request-Id")+"/response", "{}")
+	return event
 }
 
 func TestMessagesAreAuditedOnRequest(t *testing.T) {
@@ -60,10 +37,10 @@ func TestMessagesAreAuditedOnRequest(t *testing.T) {
 		responses["ReceiveMessage"] = sqs("ReceiveMessage", "")
 		sqs("ReceiveMessage", "")
 		responses["SendMessageBatch"] = sqs("SendMessageBatch", `,"Entries":[{"Id":"a","MessageBody":"`+canary+`"}]`)
-		responses["ReceiveMessages"] = r.onAPIPort(t, messages+"/receive", "{}")
-		responses["SendMessages"] = r.onAPIPort(t, messages, `{"messages":[{"body":"`+canary+`"}]}`)
+		responses["ReceiveMessages"] = r.askAt(t, r.Addr(), messages+"/receive", "{}", 200, "")
+		responses["SendMessages"] = r.askAt(t, r.Addr(), messages, `{"messages":[{"body":"`+canary+`"}]}`, 200, "")
 		responses["NextInvocation"] = r.invoke(t)
-		responses["SendBytes"] = r.onAPIPort(t, messages+"/bytes", canary)
+		responses["SendBytes"] = r.askAt(t, r.Addr(), messages+"/bytes", canary, 200, "")
 		responses["Publish"] = sns.want("Publish&Message="+canary+publish, 200, "")
 		responses["PublishBatch"] = sns.want("PublishBatch"+entry+"Id=a"+entry+"Message="+canary+publish, 200, "")
 		log.mend(t, r)
@@ -95,14 +72,9 @@ func TestEachReadIsAudited(t *testing.T) {
 	for _, path := range []string{"/messages?find=" + canary, "/messages?find=" + canary, "/messages/1", "/messages/1/body", "/recent", "/messages.jsonl"} {
 		r.ask(t, "GET /api/queues/jobs"+path, "", 200, canary)
 	}
-	r.onAPIPort(t, "GET "+listing, "")
+	r.askAt(t, r.Addr(), "GET "+listing, "", 200, "")
 	log.broken.Store(true)
-	res, err := r.client.Get("http://" + r.Addr() + listing)
-	noErrors(t, err)
-	res.Body.Close()
-	if res.StatusCode != http.StatusServiceUnavailable {
-		t.Errorf("the listing without the log: got %s, want 503", res.Status)
-	}
+	r.askAt(t, r.Addr(), "GET "+listing, "", 503, "")
 	log.mend(t, r)
 	noErrors(t, r.end(t))
 

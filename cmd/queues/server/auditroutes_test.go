@@ -2,9 +2,7 @@ package server
 
 import (
 	"cmp"
-	"io"
 	"maps"
-	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -89,13 +87,8 @@ func (r *running) try(t *testing.T, route, more string) (called string, status i
 		path += more
 		body = ""
 	}
-	req, _ := http.NewRequestWithContext(t.Context(), method, "http://"+r.AdminAddr()+path, strings.NewReader(body))
-	req.Header.Set("Content-Type", "application/json")
-	res, err := r.client.Do(req)
-	noErrors(t, err)
-	defer res.Body.Close()
-	text, _ := io.ReadAll(res.Body)
-	return called, res.StatusCode, string(text)
+	resp, response := r.send(t, method, "http://"+r.AdminAddr()+path, body)
+	return called, resp.StatusCode, response
 }
 
 // A new route fails this test until it is audited, or listed as one that need not be.

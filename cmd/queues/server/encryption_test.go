@@ -50,24 +50,6 @@ func (r *running) hangUp() {
 	r.reloadOn(hangups)
 }
 
-// ask calls a route of the admin port, such as "GET /metrics", and checks the response.
-func (r *running) ask(t *testing.T, route, body string, status int, text string) string {
-	t.Helper()
-	method, path, _ := strings.Cut(route, " ")
-	req, _ := http.NewRequestWithContext(t.Context(), method, "http://"+r.AdminAddr()+path, strings.NewReader(body))
-	req.Header.Set("Content-Type", "application/json")
-	res, err := r.client.Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer res.Body.Close()
-	got, _ := io.ReadAll(res.Body)
-	if res.StatusCode != status || !bytes.Contains(got, []byte(text)) {
-		t.Fatalf("%s: got %d %.2000s, want %d and %q", route, res.StatusCode, got, status, text)
-	}
-	return string(got)
-}
-
 func TestOperatorsSeeAMissingKey(t *testing.T) {
 	t.Parallel()
 	r := run(t, keyed(t))

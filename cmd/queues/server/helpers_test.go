@@ -3,6 +3,7 @@ package server
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"queues/engine/store/sqlite/sqlitetest"
+	"queues/engine/system"
 )
 
 // waitTimeout is the timeout for expected events. It allows for a heavily loaded machine.
@@ -124,25 +126,45 @@ func (r *running) waitOutput(t *testing.T, text string) (line string) {
 	}
 }
 
-// call sends a JSON request and returns status and body.
-func (r *running) call(t *testing.T, action, body string) (int, string) {
+// send makes a request, and returns the response with its body. headers alternates names and
+// values. The body is JSON unless they say otherwise.
+func (r *running) send(t *testing.T, method, address, body string, headers ...string) (*http.Response, string) {
 	t.Helper()
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+r.Addr()+"/", strings.NewReader(body))
-	if err != nil {
-		t.Fatal(err)
+	req, err := http.NewRequestWithContext(t.Context(), method, address, strings.NewReader(body))
+	noErrors(t, err)
+	req.Header.Set("Content-Type", "application/json")
+	for i := 0; i < len(headers); i += 2 {
+		req.Header.Set(headers[i], headers[i+1])
 	}
-	req.Header.Set("Content-Type", "application/x-amz-json-1.0")
-	req.Header.Set("X-Amz-Target", "AmazonSQS."+action)
 	resp, err := r.client.Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
+	noErrors(t, err)
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
-	if err != nil {
-		t.Fatal(err)
+	noErrors(t, err)
+	return resp, string(text)
+}
+
+// ask calls a route of the admin port, such as "GET /metrics". The response must have the status and text.
+func (r *running) ask(t *testing.T, route, body string, status int, text string) string {
+	t.Helper()
+	return r.askAt(t, r.AdminAddr(), route, body, status, text)
+}
+
+func (r *running) askAt(t *testing.T, address, route, body string, status int, text string) string {
+	t.Helper()
+	method, path, _ := strings.Cut(route, " ")
+	resp, got := r.send(t, method, "http://"+address+path, body)
+	if resp.StatusCode != status || !strings.Contains(got, text) {
+		t.Fatalf("%s: got %d %.2000s, want %d and %q", route, resp.StatusCode, got, status, text)
 	}
-	return resp.StatusCode, string(text)
+	return got
+}
+
+// call calls an action of SQS in JSON, and returns status and body.
+func (r *running) call(t *testing.T, action, body string) (int, string) {
+	t.Helper()
+	resp, text := r.send(t, "POST", "http://"+r.Addr()+"/", body, "Content-Type", "application/x-amz-json-1.0", "X-Amz-Target", "AmazonSQS."+action)
+	return resp.StatusCode, text
 }
 
 // want fails the test unless the call returns the status and text.
@@ -151,6 +173,11 @@ func (r *running) want(t *testing.T, action, body string, status int, text strin
 	if gotStatus, got := r.call(t, action, body); gotStatus != status || !strings.Contains(got, text) {
 		t.Fatalf("%s %s: got %d %s, want %d and %q", action, body, gotStatus, got, status, text)
 	}
+}
+
+// saveText replaces a file in one step, so that a server which watches it never finds it empty.
+func saveText(path, text string) error {
+	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path+".new", []byte(text), 0o600), system.Rename(path+".new", path))
 }
 
 // Execute is cli.Execute, with which tests make keys and inspect a server. Package cli

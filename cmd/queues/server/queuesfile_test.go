@@ -19,10 +19,6 @@ func noErrors(t *testing.T, errs ...error) {
 	}
 }
 
-func saveText(path, text string) error {
-	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600))
-}
-
 func withQueuesFile(t *testing.T, text string) Config {
 	c := onFreePorts(t)
 	c.Queues = filepath.Join(t.TempDir(), "queues.yaml")

@@ -68,14 +68,11 @@ topics:
 		}
 		for _, port := range r.functions.Ports() {
 			invocations := "http://" + port.Listener.Addr().String() + "/2018-06-01/runtime/invocation/"
-			call, err := r.client.Get(invocations + "next")
-			noErrors(t, err)
-			event, err := io.ReadAll(call.Body)
-			noErrors(t, err, call.Body.Close())
+			call, event := r.send(t, "GET", invocations+"next", "")
 			if got := call.Header.Get("Lambda-Runtime-Trace-Id"); got != ofFunctions {
 				t.Errorf("%s got the trace %s, want %s", port.Name, got, ofFunctions)
 			}
-			if inEvent := strings.Contains(string(event), `"AWSTraceHeader":"`+xray); inEvent != (header != "" && port.HasQueue()) {
+			if inEvent := strings.Contains(event, `"AWSTraceHeader":"`+xray); inEvent != (header != "" && port.HasQueue()) {
 				t.Errorf("%s got the event %s", port.Name, event)
 			}
 			done, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, invocations+call.Header.Get("Lambda-Runtime-Aws-Request-Id")+"/response", nil)
