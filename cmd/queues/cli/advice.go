@@ -89,8 +89,7 @@ func (s *session) findMissingTopic(ctx context.Context, name string) string {
 // describe returns what the server says of itself, or the zero value. An error only
 // makes the caller's hint shorter.
 func (s *session) describe(ctx context.Context) apitypes.Server {
-	var info apitypes.Server
-	_ = s.Get(ctx, "/server", nil, &info)
+	info, _ := s.Server(ctx)
 	return info
 }
 

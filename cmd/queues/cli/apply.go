@@ -68,8 +68,7 @@ type submission struct {
 
 func (c *fileFlags) submit(ctx context.Context, s *session, how submission) (changes int, err error) {
 	// Report errors in the file even if no server responds.
-	var at apitypes.Server
-	unreached := s.Get(ctx, "/server", nil, &at)
+	at, unreached := s.Server(ctx)
 	f, err := c.read(ctx, s, at, how.confined)
 	if err != nil {
 		return 0, s.listProblems(err.Error())

@@ -177,7 +177,8 @@ func (c backupCommand) download(ctx context.Context, w, stderr io.Writer) (size 
 		return len(b), nil
 	})))
 	var last []byte
-	if _, err = io.Copy(w, io.LimitReader(body, size-1)); err == nil {
+	_, err = io.Copy(w, io.LimitReader(body, size-1))
+	if err == nil {
 		last, err = io.ReadAll(io.LimitReader(body, 2)) // reads on to the trailer
 	}
 	if err != nil {

@@ -47,17 +47,6 @@ func (w interruptibleWriter) Write(b []byte) (int, error) {
 	}
 }
 
-// interruptibleStdin returns standard input. Reads fail when ctx ends, even while they block.
-func interruptibleStdin(ctx context.Context) io.ReadCloser {
-	r, w := io.Pipe()
-	go func() {
-		defer context.AfterFunc(ctx, func() { w.CloseWithError(ctx.Err()) })()
-		_, err := io.Copy(w, os.Stdin)
-		w.CloseWithError(err)
-	}()
-	return r
-}
-
 // isTerminal reports whether w is a character device.
 func isTerminal(w io.Writer) bool {
 	file, ok := w.(*os.File)

@@ -87,7 +87,7 @@ func damaged(err error) bool {
 
 // noData reports whether a folder never had a data file.
 func noData(dir string, err error) bool {
-	if _, there := os.Lstat(filepath.Join(dir, sqlite.DataName)); !errors.Is(there, fs.ErrNotExist) {
+	if _, err := os.Lstat(filepath.Join(dir, sqlite.DataName)); !errors.Is(err, fs.ErrNotExist) {
 		return false
 	}
 	e, ok := errors.AsType[sqlite3.Error](err)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -71,10 +70,11 @@ func (s *session) findConsumers(ctx context.Context, name, which string) ([]apit
 		return found, err
 	}
 	all, _ := s.listConsumers(ctx, name) // the queue's error says more
-	if i := slices.IndexFunc(all, func(c verbatim[apitypes.Consumer]) bool {
-		return c.v.Name == name && c.v.Kind != string(consumer.KindSubscription) && c.v.Kind != apitypes.KindPoller
-	}); i >= 0 {
-		return []apitypes.Consumer{all[i].v}, nil
+	for _, c := range all {
+		isFunction := c.v.Kind != string(consumer.KindSubscription) && c.v.Kind != apitypes.KindPoller
+		if isFunction && c.v.Name == name {
+			return []apitypes.Consumer{c.v}, nil
+		}
 	}
 	return nil, cmp.Or(err, errors.New(name+" has no push subscription or function"))
 }
@@ -89,8 +89,8 @@ type consumersCommand struct {
 func (consumersCommand) Help() string { return notForTopics }
 
 func (c *consumersCommand) Run(ctx context.Context, s *session) error {
-	var at apitypes.Server
-	if err := s.Get(ctx, "/server", nil, &at); err != nil {
+	at, err := s.Server(ctx)
+	if err != nil {
 		return err
 	}
 	s.now = func() time.Time { return at.Now.Time }

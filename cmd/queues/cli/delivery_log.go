@@ -32,7 +32,7 @@ type deliveryLog struct {
 	topics string
 }
 
-// delivery is a line of the feed: one batch and its result.
+// delivery is a line of the log: one batch and its result.
 type delivery struct {
 	ID       string    `json:"id"`
 	At       time.Time `json:"at"`
@@ -173,8 +173,10 @@ func (f *deliveryLog) delivered(d delivery, b consumer.Batch) error {
 	defer f.mu.Unlock()
 	out := f.s.out
 	st := terminal.Plain
-	for i := 0; f.bodies && i < len(b.Messages); i++ {
-		d.Bodies = append(d.Bodies, b.Messages[i].Body)
+	if f.bodies {
+		for _, m := range b.Messages {
+			d.Bodies = append(d.Bodies, m.Body)
+		}
 	}
 	f.batches++
 	if f.s.json {
@@ -185,8 +187,9 @@ func (f *deliveryLog) delivered(d delivery, b consumer.Batch) error {
 		st = terminal.Warn
 	}
 	out.Say(st, "%s  #%d  %-11s → %s in %s ms  %s", f.s.clock(d.At), f.batches, d.content(), d.answer(), number(d.TookMS), d.effect())
-	if open := d.Messages - d.Acked - d.Retried - d.DeadLettered - d.Deferred - d.Released - d.Stopped; open > 0 && !d.Test {
-		out.Say(terminal.Warn, "  ! The response did not settle %s, which may be delivered again unless already deleted.", messages(open))
+	unsettled := d.Messages - d.Acked - d.Retried - d.DeadLettered - d.Deferred - d.Released - d.Stopped
+	if unsettled > 0 && !d.Test {
+		out.Say(terminal.Warn, "  ! The response did not settle %s, which may be delivered again unless already deleted.", messages(unsettled))
 	}
 	for i, body := range d.Bodies {
 		line := terminal.Escape("          " + b.Messages[i].ID.String()[:8] + "  " + body)
@@ -209,7 +212,7 @@ func (f *deliveryLog) noteConnection(err error) {
 	default:
 		f.s.errOut.Say(terminal.Warn, "%v Trying again.", err)
 	}
-	f.unreachable = err != nil
+	f.unreachable = unreachable
 	if err == nil && f.queueMissing {
 		f.queueMissing = false
 		f.s.errOut.Say(terminal.Plain, "The queue exists now.")
@@ -259,7 +262,7 @@ const noTopics = "The function is subscribed to no topic now."
 func describeTopics(j relay.Joined) string {
 	switch {
 	case len(j.Topics) > 0:
-		return "The function is subscribed to " + count(int64(len(j.Topics)), "topic", "topics") + ": " + strings.Join(j.Topics, ", ") + "."
+		return "The function is subscribed to " + count(len(j.Topics), "topic", "topics") + ": " + strings.Join(j.Topics, ", ") + "."
 	case j.Queue == "":
 		return noTopics
 	}

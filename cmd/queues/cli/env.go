@@ -35,8 +35,8 @@ func (*envCommand) Help() string {
 }
 
 func (c *envCommand) Run(ctx context.Context, s *session) error {
-	var at apitypes.Server
-	if err := s.Get(ctx, "/server", nil, &at); err != nil {
+	at, err := s.Server(ctx)
+	if err != nil {
 		return err
 	}
 	values, err := awsVariables(&at)

@@ -42,7 +42,9 @@ func (w timeFormat) clock(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
-	if t = t.In(w.zone); t.Format(time.DateOnly) != w.now().In(w.zone).Format(time.DateOnly) {
+	t = t.In(w.zone)
+	today := w.now().In(w.zone).Format(time.DateOnly)
+	if t.Format(time.DateOnly) != today {
 		return t.Format("Jan 2 15:04:05")
 	}
 	return t.Format(time.TimeOnly)

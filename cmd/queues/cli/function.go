@@ -67,7 +67,7 @@ func (c *functionCommand) Run(ctx context.Context, s *session) error {
 		w.leave(ctx)
 		return err
 	}
-	w.printIntro(ctx, "running "+count(int64(c.Copies), "copy", "copies")+" of "+program.String())
+	w.printIntro(ctx, "running "+count(c.Copies, "copy", "copies")+" of "+program.String())
 	if len(c.Filter) > 0 && c.Filtered == "" {
 		log.say(terminal.Warn, "Messages that match no filter are deleted, as on AWS. --filtered leave keeps them.")
 	}

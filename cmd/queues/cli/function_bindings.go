@@ -12,7 +12,6 @@ import (
 	"queues/cmd/queues/internal/handler"
 	"queues/compat"
 	"queues/engine"
-	"queues/gateway/admin/apitypes"
 )
 
 // bindingTokenVariable holds the token that bindings send with. It is not the command's own
@@ -72,8 +71,8 @@ func (f *queueModuleFlags) moduleFor(ctx context.Context, w *worker, queues map[
 	if len(queues) == 0 {
 		return m, nil
 	}
-	var at apitypes.Server
-	if err := w.api.Get(ctx, "/server", nil, &at); err != nil {
+	at, err := w.api.Server(ctx)
+	if err != nil {
 		return m, err
 	}
 	if at.Keys && os.Getenv(bindingTokenVariable) == "" {

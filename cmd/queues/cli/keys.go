@@ -49,8 +49,8 @@ func (newKeyCommand) Help() string {
 		"In a shell or script: eval \"$(queues keys new NAME | grep ^export)\""
 }
 
-// order converts the flags to a keyring.Request.
-func (c newKeyCommand) order() (keyring.Request, error) {
+// request converts the flags to a keyring.Request.
+func (c newKeyCommand) request() (keyring.Request, error) {
 	o := keyring.Request{Account: c.Account, Name: c.Name, Token: c.Token, PolicyFile: c.Policy, Now: time.Now()}
 	o.Roles = keyring.Roles{Names: c.Role, Queues: c.Queue, Topics: c.Topic}
 	var err error
@@ -63,12 +63,12 @@ func (c newKeyCommand) order() (keyring.Request, error) {
 }
 
 func (c newKeyCommand) AfterApply() error {
-	_, err := c.order()
+	_, err := c.request()
 	return err
 }
 
 func (c newKeyCommand) Run(env Env) error {
-	o, err := c.order()
+	o, err := c.request()
 	if err != nil {
 		return err
 	}

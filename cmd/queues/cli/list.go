@@ -154,8 +154,8 @@ func (s *session) warnOfTopics(to *terminal.Screen, list *apitypes.QueueList) {
 
 // printEmptyHint says where the queues are, or how to make one.
 func (s *session) printEmptyHint(ctx context.Context) error {
-	var at apitypes.Server
-	if err := s.Get(ctx, "/server", nil, &at); err != nil {
+	at, err := s.Server(ctx)
+	if err != nil {
 		return err
 	}
 	s.out.Say(terminal.Plain, "%s", otherNamespaces(at))

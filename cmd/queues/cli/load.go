@@ -37,7 +37,7 @@ func (*loadCommand) Help() string {
 func (c *loadCommand) Run(ctx context.Context, s *session) error {
 	signal.Ignore(syscall.SIGPIPE) // a closed output must not end it before it has said where it stopped
 	var in io.Reader = s.in
-	if c.File != "-" {
+	if c.File != standardStream {
 		file, err := os.Open(c.File)
 		if err != nil {
 			return err

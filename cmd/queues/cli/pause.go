@@ -35,7 +35,7 @@ type resumeCommand struct {
 }
 
 // act makes a call on the consumer. It never guesses among several.
-func (c *consumerChoice) act(ctx context.Context, s *session, verb string, answer any) error {
+func (c *consumerChoice) act(ctx context.Context, s *session, verb string, response any) error {
 	found, err := s.findConsumers(ctx, c.Name, c.Consumer)
 	if err != nil {
 		return err
@@ -47,16 +47,7 @@ func (c *consumerChoice) act(ctx context.Context, s *session, verb string, answe
 		}
 		return usage("%s has several consumers: add one of %s", c.Name, strings.Join(names, ", "))
 	}
-	return s.Send(ctx, http.MethodPost, consumerPath(&found[0])+"/"+verb, struct{}{}, answer)
-}
-
-// done prints the server's response to a change, or the formatted message.
-func (s *session) done(answer any, format string, args ...any) {
-	if s.json {
-		s.out.JSON(answer)
-	} else {
-		s.out.Say(terminal.Plain, format, args...)
-	}
+	return s.Send(ctx, http.MethodPost, consumerPath(&found[0])+"/"+verb, struct{}{}, response)
 }
 
 func (c *pauseCommand) Run(ctx context.Context, s *session) error {

@@ -101,21 +101,13 @@ func (c explainCommand) request(ctx context.Context) (*policy.Request, error) {
 		return nil, err
 	}
 	r.Resource = policy.Resource{Service: service, Partition: arn.Partition(name.Region), Region: name.Region, Account: name.Account, Name: name.Name}
-	document := ""
-	if c.Policy != "" {
-		data, err := os.ReadFile(c.Policy)
-		if err != nil {
-			return nil, err
-		}
-		if _, err := policy.CompileQueue(string(data)); err != nil {
-			return nil, fmt.Errorf("%s: %w", c.Policy, err)
-		}
-		document = string(data)
-	} else if document, r.Resource.Tags, err = c.ask(ctx, r.Resource.ARN()); err != nil {
+	found, err := c.resourcePolicy(ctx, r.Resource.ARN())
+	if err != nil {
 		return nil, err
 	}
-	if document != "" {
-		r.Queue, _ = policy.CompileQueue(document) // a stored policy applies even if it has errors
+	r.Resource.Tags = found.Tags
+	if found.Policy != "" {
+		r.Queue, _ = policy.CompileQueue(found.Policy) // a stored policy applies even if it has errors
 	}
 	return r, nil
 }
@@ -143,16 +135,25 @@ func (c explainCommand) resourceName(service policy.ServiceID, home engine.Names
 	return name, nil
 }
 
-// ask asks the server for the policy and the tags of a queue.
-func (c explainCommand) ask(ctx context.Context, queueARN string) (document string, tags map[string]string, err error) {
+// resourcePolicy reads the file of --policy, or else asks the server for the policy and the tags.
+func (c explainCommand) resourcePolicy(ctx context.Context, queueARN string) (q admin.QueuePolicy, _ error) {
+	if c.Policy != "" {
+		data, err := os.ReadFile(c.Policy)
+		if err != nil {
+			return q, err
+		}
+		if _, err := policy.CompileQueue(string(data)); err != nil {
+			return q, fmt.Errorf("%s: %w", c.Policy, err)
+		}
+		return admin.QueuePolicy{Policy: string(data)}, nil
+	}
 	resp, err := adminclient.CallOnce(ctx, c.Admin, os.Getenv(tokenVariable), http.MethodGet, admin.PolicyPath+"?queue="+url.QueryEscape(queueARN), "did not return the queue's policy")
 	if err != nil {
-		return "", nil, fmt.Errorf("%w; or give the policy of the queue with --policy", err)
+		return q, fmt.Errorf("%w; or give the policy of the queue with --policy", err)
 	}
 	defer func() { _ = resp.Body.Close() }()
-	var q admin.QueuePolicy
 	if err := json.NewDecoder(resp.Body).Decode(&q); err != nil {
-		return "", nil, fmt.Errorf("%s does not respond like this version's admin port: %w", c.Admin, err)
+		return q, fmt.Errorf("%s does not respond like this version's admin port: %w", c.Admin, err)
 	}
-	return q.Policy, q.Tags, nil
+	return q, nil
 }

@@ -123,8 +123,11 @@ func denied(permission string, q *apitypes.QueueDetail) error {
 
 // prepare gets the confirmation and saves the messages. It returns nil if they may be deleted.
 func (c *deletion) prepare(ctx context.Context, s *session, q *apitypes.QueueDetail, v verb, result *outcome) error {
-	if err := c.confirm(s, q, v); err != nil || c.Save == "" {
+	if err := c.confirm(s, q, v); err != nil {
 		return err
+	}
+	if c.Save == "" {
+		return nil
 	}
 	saved, err := s.save(ctx, q, c.Save)
 	if err != nil {
@@ -156,7 +159,8 @@ func (c *deletion) confirm(s *session, q *apitypes.QueueDetail, v verb) (err err
 	if c.Save != "" {
 		s.narration().Say(terminal.Warn, "Messages that arrive while the file is written are %s unsaved.", v.past)
 	}
-	if c.Confirm, err = s.ask("Type the queue's name to %s it, or Enter to keep it as it is:", v.present); c.Confirm != c.Name {
+	c.Confirm, err = s.ask("Type the queue's name to %s it, or Enter to keep it as it is:", v.present)
+	if c.Confirm != c.Name {
 		return cmp.Or(err, errors.New("nothing was "+v.past))
 	}
 	return nil

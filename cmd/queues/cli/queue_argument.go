@@ -12,7 +12,6 @@ import (
 	"queues/compat"
 	"queues/compat/topics"
 	"queues/engine"
-	"queues/gateway/admin/apitypes"
 )
 
 // An argument or flag with the tag "queue" takes a queue's name, URL or ARN. The command
@@ -103,8 +102,8 @@ func (s *session) checkNamespace(ctx context.Context, queues []engine.QueueName)
 	if len(queues) == 0 {
 		return nil
 	}
-	var at apitypes.Server
-	if err := s.Get(ctx, "/server", nil, &at); err != nil {
+	at, err := s.Server(ctx)
+	if err != nil {
 		return err
 	}
 	for _, q := range queues {

@@ -51,8 +51,8 @@ func (c *redriveCommand) Validate(line *kong.Context) error {
 // resend is a redrive in progress. Its exported fields are the JSON output.
 type resend struct {
 	*session
-	path  string
-	order apitypes.ResendRequest
+	path    string
+	request apitypes.ResendRequest
 
 	Plan  verbatim[apitypes.Plan]  `json:"plan"`
 	Tried *verbatim[apitypes.Task] `json:"tried,omitempty"`
@@ -61,11 +61,11 @@ type resend struct {
 }
 
 func (c *redriveCommand) Run(ctx context.Context, s *session) error {
-	r := &resend{session: s, path: queuePath(c.Name) + "/resend", order: apitypes.ResendRequest{To: c.To, Rate: int(min(c.Rate, math.MaxInt32))}}
-	r.order.Selection = apitypes.Selection{IDs: c.IDs, Find: c.Find, From: c.From, Where: c.Where}
-	r.order.All = len(c.IDs)+len(c.Find)+len(c.Where)+len(c.From) == 0
+	r := &resend{session: s, path: queuePath(c.Name) + "/resend", request: apitypes.ResendRequest{To: c.To, Rate: int(min(c.Rate, math.MaxInt32))}}
+	r.request.Selection = apitypes.Selection{IDs: c.IDs, Find: c.Find, From: c.From, Where: c.Where}
+	r.request.All = len(c.IDs)+len(c.Find)+len(c.Where)+len(c.From) == 0
 	if path, value, ok := strings.Cut(c.Set, "="); ok {
-		r.order.Set = &apitypes.SetField{Path: path, Value: &value}
+		r.request.Set = &apitypes.SetField{Path: path, Value: &value}
 	} else if c.Set != "" {
 		return usage("--set: %q: write PATH=VALUE, such as provider=acme", c.Set)
 	}
@@ -108,45 +108,50 @@ func (c *redriveCommand) resendChosen(ctx context.Context, r *resend) error {
 		if !r.interactive {
 			return usage("nothing was resent: add --yes to do it, --first to try one, or --dry-run to preview it")
 		}
-		answer, err := r.choose("Try one first (t), resend %s (r), or keep them (K)?", number(r.order.Expect))
-		if first, rest = answer == 't', answer == 'r'; !first && !rest {
+		answer, err := r.choose("Try one first (t), resend %s (r), or keep them (K)?", number(r.request.Expect))
+		first = answer == 't'
+		rest = answer == 'r'
+		if !first && !rest {
 			return cmp.Or(err, errors.New("nothing was resent"))
 		}
 	}
 	if first {
-		if err := r.tryOne(ctx, c.Wait); err != nil || r.order.Expect == 0 {
+		err := r.tryOne(ctx, c.Wait)
+		if err != nil || r.request.Expect == 0 {
 			return err
 		}
 	}
 	if !rest && r.interactive {
-		answer, err := r.choose("Resend the other %s (r), or keep them (K)?", number(r.order.Expect))
-		rest = answer == 'r'
+		answer, err := r.choose("Resend the other %s (r), or keep them (K)?", number(r.request.Expect))
 		if err != nil {
 			return err
 		}
+		rest = answer == 'r'
 	}
 	if !rest {
-		r.narration().Say(terminal.Plain, "%s.", count(r.order.Expect, "other stays", "others stay"))
+		r.narration().Say(terminal.Plain, "%s.", count(r.request.Expect, "other stays", "others stay"))
 		return nil
 	}
 	return r.resendAll(ctx)
 }
 
-// dryRun makes the plan, and binds the order to the messages that it has seen.
+// dryRun makes the plan, and binds the request to the messages that it has seen.
 func (r *resend) dryRun(ctx context.Context) error {
 	defer r.errOut.EndProgress()
-	o := r.order
+	o := r.request
+	o.DryRun = true
 	p := &r.Plan.v
-	for o.DryRun = true; ; o.After = p.Next {
+	for {
 		if err := r.Post(ctx, r.path, o, &r.Plan); err != nil {
 			return err
 		}
 		if p.Next == "" {
-			r.order.Until = new(p.Until)
-			r.order.Expect = p.Count
+			r.request.Until = new(p.Until)
+			r.request.Expect = p.Count
 			return nil
 		}
 		r.showSearchProgress(p.Scanned, p.Of, p.Matched)
+		o.After = p.Next
 	}
 }
 

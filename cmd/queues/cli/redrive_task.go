@@ -34,10 +34,10 @@ type resendPlan struct {
 	Task *verbatim[apitypes.Task] `json:"task"`
 }
 
-// start sends the order.
+// start sends the request.
 func (r *resend) start(ctx context.Context, first bool) (done resendPlan, err error) {
-	r.order.First = first
-	err = r.Post(ctx, r.path, r.order, &done)
+	r.request.First = first
+	err = r.Post(ctx, r.path, r.request, &done)
 	return done, err
 }
 
@@ -71,7 +71,7 @@ func (r *resend) tryOne(ctx context.Context, wait time.Duration) error {
 		return t.Outcome == "visible" || t.Outcome == "in_flight" || t.Outcome == "" && t.State == "running"
 	})
 	r.Moved = t.Moved
-	r.order.Expect -= t.Moved
+	r.request.Expect -= t.Moved
 	switch {
 	case err != nil && ctx.Err() == nil:
 		return err
@@ -90,7 +90,8 @@ func (r *resend) resendAll(ctx context.Context) error {
 		return err
 	}
 	t := &apitypes.Task{State: "done", Moved: done.Count, LeftOut: done.LeftOut}
-	if r.Task = done.Task; r.Task != nil {
+	r.Task = done.Task
+	if r.Task != nil {
 		t = &r.Task.v
 		r.narration().Say(terminal.Dim, "Resending %s. Ctrl-C stops.", number(t.Of))
 		err = r.follow(ctx, r.Task, func() bool {
@@ -109,7 +110,7 @@ func (r *resend) resendAll(ctx context.Context) error {
 		return fmt.Errorf("%s after %s of %s. %s", t.State, number(t.Moved), messages(t.Of), cmp.Or(t.Text, "The others stay."))
 	}
 	r.narration().Say(terminal.Plain, "Resent %s.", messages(r.Moved))
-	if t.Moved != r.order.Expect {
+	if t.Moved != r.request.Expect {
 		r.printLeftOut(t.LeftOut)
 	}
 	return nil

@@ -90,6 +90,5 @@ func (c restoreCommand) restore(ctx context.Context, o sqlite.Options) error {
 	if isTerminal(os.Stdin) {
 		return errors.New("standard input has no backup: pipe one in, or name a file")
 	}
-	in := interruptibleStdin(ctx)
-	return errors.Join(sqlite.RestoreStream(ctx, in, o), in.Close())
+	return sqlite.RestoreStream(ctx, interruptible{ctx: ctx, r: os.Stdin}, o)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"queues/cmd/queues/cli/internal/terminal"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -22,10 +21,6 @@ func (*rotateHandlesCommand) Run(ctx context.Context, s *session) error {
 	if err := s.postForWholeServer(ctx, "/rotate-handles", &got); err != nil {
 		return err
 	}
-	if s.json {
-		s.out.JSON(got)
-		return nil
-	}
-	s.out.Say(terminal.Plain, "Receipt handles have a new secret. Those of the old one work until %s.", got.v.OldHandlesEnd.UTC().Format(time.RFC3339))
+	s.done(got, "Receipt handles have a new secret. Those of the old one work until %s.", got.v.OldHandlesEnd.UTC().Format(time.RFC3339))
 	return nil
 }

@@ -24,7 +24,8 @@ func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, path string
 		return 0, err
 	}
 	defer func() {
-		if err = cmp.Or(err, file.Close()); err != nil {
+		err = cmp.Or(err, file.Close())
+		if err != nil {
 			err = errors.Join(err, os.Remove(path))
 		}
 	}()

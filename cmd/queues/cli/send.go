@@ -51,7 +51,7 @@ type sender struct {
 	batch []newMessage
 	bytes int
 	sent  int64
-	// done is the last line that the server has answered for.
+	// done is the last line that the server has responded for.
 	done int
 }
 
@@ -112,7 +112,8 @@ func (s *sender) sendLines(ctx context.Context) error {
 		if n == 1 {
 			line = bytes.TrimPrefix(line, []byte(saved.ByteOrderMark))
 		}
-		if body := bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("\n")), []byte("\r")); len(body) > 0 {
+		body := bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("\n")), []byte("\r"))
+		if len(body) > 0 {
 			if err := s.add(ctx, body, n); err != nil {
 				return err
 			}
@@ -180,16 +181,16 @@ func (s *sender) flush(ctx context.Context) (refused error) {
 	if len(s.batch) == 0 {
 		return nil
 	}
-	var answer struct {
+	var response struct {
 		Results []verbatim[apitypes.SendResult]
 	}
-	if err := s.Post(ctx, queuePath(s.Name)+"/messages", map[string]any{"messages": s.batch}, &answer); err != nil {
+	if err := s.Post(ctx, queuePath(s.Name)+"/messages", map[string]any{"messages": s.batch}, &response); err != nil {
 		return err
 	}
-	if len(answer.Results) != len(s.batch) {
-		return fmt.Errorf("the server returned results for %d of %d messages", len(answer.Results), len(s.batch))
+	if len(response.Results) != len(s.batch) {
+		return fmt.Errorf("the server returned results for %d of %d messages", len(response.Results), len(s.batch))
 	}
-	for i, r := range answer.Results {
+	for i, r := range response.Results {
 		s.done = s.batch[i].line
 		s.report(r)
 		if r.v.Error != nil && refused == nil {

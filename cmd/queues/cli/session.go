@@ -95,12 +95,21 @@ func withSession(ctx context.Context, f *Flags, env Env, run func(*session) erro
 }
 
 // narration returns the screen that narrates a change. That is standard output, unless it
-// carries JSON or is redirected away from a user who must answer prompts.
+// carries JSON or is redirected away from a user who must response prompts.
 func (s *session) narration() *terminal.Screen {
 	if s.json || s.interactive && s.out.Columns() == 0 {
 		return s.errOut
 	}
 	return s.out
+}
+
+// done prints the server's response to a change, or the formatted message.
+func (s *session) done(response any, format string, args ...any) {
+	if s.json {
+		s.out.JSON(response)
+	} else {
+		s.out.Say(terminal.Plain, format, args...)
+	}
 }
 
 // tokenVariable holds the admin token. There is no flag, because other users can see
@@ -114,17 +123,17 @@ func queuePath(name string) string { return "/queues/" + url.PathEscape(name) }
 
 // postForWholeServer makes a call that concerns every region and account. The server rejects
 // it if it names one, so the session names none from then on.
-func (s *session) postForWholeServer(ctx context.Context, path string, answer any) error {
+func (s *session) postForWholeServer(ctx context.Context, path string, response any) error {
 	if err := s.UseNamespace(ctx, "", ""); err != nil {
 		return err
 	}
-	return s.Send(ctx, http.MethodPost, path, struct{}{}, answer)
+	return s.Send(ctx, http.MethodPost, path, struct{}{}, response)
 }
 
 // getWithRetry is Get for a server that has answered before. It waits for one that restarts.
-func (s *session) getWithRetry(ctx context.Context, path string, query url.Values, answer any) error {
+func (s *session) getWithRetry(ctx context.Context, path string, query url.Values, response any) error {
 	for wait := adminclient.MinBackoff; ; wait = min(2*wait, adminclient.MaxBackoff) {
-		err := s.Get(ctx, path, query, answer)
+		err := s.Get(ctx, path, query, response)
 		if err == nil && wait > adminclient.MinBackoff {
 			s.errOut.Say(terminal.Plain, "The server responds again.")
 		}

@@ -42,8 +42,8 @@ func (c *showCommand) AfterApply() error {
 }
 
 func (c *showCommand) Run(ctx context.Context, s *session) error {
-	var at apitypes.Server
-	if err := s.Get(ctx, "/server", nil, &at); err != nil {
+	at, err := s.Server(ctx)
+	if err != nil {
 		return err
 	}
 	s.now = func() time.Time { return at.Now.Time }
@@ -83,8 +83,8 @@ func (c *showCommand) Run(ctx context.Context, s *session) error {
 	if c.Newest {
 		query.Set("order", "newest")
 	}
-	var err error
-	if view.Messages, view.Skipped, err = s.search(ctx, c.Name, query, int(c.Limit), func(*apitypes.Message) bool { return true }); err != nil {
+	view.Messages, view.Skipped, err = s.search(ctx, c.Name, query, int(c.Limit), func(*apitypes.Message) bool { return true })
+	if err != nil {
 		return err
 	}
 	defer s.warnOfSkipped(view.Skipped)
@@ -264,7 +264,7 @@ func (s *session) printMessages(q *apitypes.QueueDetail, list []verbatim[apitype
 			s.out.Say(terminal.Dim, "All %d below have %s", len(rows), strings.Join(common, ", "))
 		}
 		s.out.Table([]terminal.Column{{Title: "ID"}, {Title: "Sent", Optional: 1}, {Title: "State"}, {Title: "Receives", Right: true, Optional: 2}, {Title: "Body", FreeText: true}}, rows)
-		s.out.Say(terminal.Dim, `%s of %s. "queues show %s ID" opens one.`, number(int64(len(rows))), messages(max(q.Messages(), int64(len(rows)))), q.Name)
+		s.out.Say(terminal.Dim, `%s of %s. "queues show %s ID" opens one.`, number(len(rows)), messages(max(q.Messages(), int64(len(rows)))), q.Name)
 		if !q.Can.Bodies {
 			s.out.Say(terminal.Dim, "Bodies need queue:Peek.")
 		}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"queues/cmd/queues/cli/internal/terminal"
-	"queues/engine/monitor/diagnose"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -48,7 +47,7 @@ func (c *showCommand) showHistory(ctx context.Context, s *session) error {
 		s.peakRow("Visible", h, "visible", number),
 		s.peakRow("In flight", h, "inFlight", number),
 		s.peakRow("Delayed", h, "delayed", number),
-		s.peakRow("Age of the oldest", h, "oldest", func(seconds int64) string { return diagnose.Age(time.Duration(seconds) * time.Second) }),
+		s.peakRow("Age of the oldest", h, "oldest", seconds),
 	)
 	s.out.BlankLine()
 	for _, m := range h.Marks {

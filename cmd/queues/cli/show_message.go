@@ -75,7 +75,9 @@ func (s *session) printMessage(m *apitypes.MessageDetail) {
 // printBody prints a body, and indents JSON.
 func (s *session) printBody(body string) {
 	var indented bytes.Buffer
-	if strings.Count(body, "[")+strings.Count(body, "{") <= maxIndented/max(len(body), 1) && json.Indent(&indented, []byte(body), "", "  ") == nil {
+	brackets := strings.Count(body, "[") + strings.Count(body, "{")
+	fits := brackets <= maxIndented/max(len(body), 1)
+	if fits && json.Indent(&indented, []byte(body), "", "  ") == nil {
 		body = indented.String()
 	}
 	for line := range strings.Lines(body) {

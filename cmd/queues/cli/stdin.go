@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"io"
+	"os"
 )
 
 // untilEnd returns a context that ends with the input. Every system closes the pipes of a
@@ -14,4 +15,39 @@ func untilEnd(ctx context.Context, input io.Reader) context.Context {
 		_, _ = io.Copy(io.Discard, input) // an error ends the input too
 	}()
 	return ctx
+}
+
+// sizeOf returns how much of a file is left to read, and zero for anything else.
+func sizeOf(r io.Reader) int64 {
+	if file, ok := r.(*os.File); ok {
+		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
+			at, _ := file.Seek(0, io.SeekCurrent) // a regular file has a position
+			return info.Size() - at
+		}
+	}
+	return 0
+}
+
+// interruptible lets Ctrl-C end a read of standard input.
+type interruptible struct {
+	ctx context.Context
+	r   io.Reader
+}
+
+func (i interruptible) Read(p []byte) (int, error) {
+	var n int
+	// The read may outlive p.
+	own := make([]byte, len(p))
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		n, err = i.r.Read(own)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return copy(p, own[:n]), err
+	case <-i.ctx.Done():
+		return 0, context.Cause(i.ctx)
+	}
 }

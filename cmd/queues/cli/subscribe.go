@@ -108,7 +108,8 @@ func (c *subscribeCommand) Run(ctx context.Context, s *session) (err error) {
 	}
 	var got verbatim[apitypes.ConsumerDetail]
 	// Ctrl-C waits for the response: it has the only copy of the secret.
-	if err = s.Send(context.WithoutCancel(ctx), method, path, change, &got); err == nil && c.NewSecret {
+	err = s.Send(context.WithoutCancel(ctx), method, path, change, &got)
+	if err == nil && c.NewSecret {
 		err = s.Post(ctx, path+"/rotate-secret", struct{}{}, &got)
 	}
 	if err != nil {

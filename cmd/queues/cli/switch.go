@@ -156,15 +156,23 @@ func (c *switchCommand) follow(ctx context.Context, s *session, name string, bef
 		case u.Target != upstream.Stage(c.To):
 			return fmt.Errorf("somebody has switched %s to %s meanwhile", name, u.Target)
 		case u.Stage == u.Target || c.NoWait:
-			back := before.Target
-			if back == u.Target { // it was switched before
-				back = map[bool]upstream.Stage{true: upstream.Local, false: upstream.Proxy}[back == upstream.Proxy]
-			}
-			s.done(got, "Back: queues switch %s --to %s", name, back)
+			s.done(got, "Back: queues switch %s --to %s", name, wayBack(before.Target, u.Target))
 			return nil
 		}
 		pause(ctx, switchCheck)
 	}
+}
+
+// wayBack returns the target that undoes a switch. If the switch was only repeated, the earlier
+// target is unknown, and it returns the opposite end.
+func wayBack(from, to upstream.Stage) upstream.Stage {
+	switch {
+	case from != to:
+		return from
+	case to == upstream.Proxy:
+		return upstream.Local
+	}
+	return upstream.Proxy
 }
 
 // narrateSwitch says what has changed since said.

@@ -38,7 +38,9 @@ func (c *tailCommand) Run(ctx context.Context, s *session) error {
 		return err
 	}
 	s.errOut.Say(terminal.Dim, "Watching what is sent to %s. Ctrl-C stops.", c.Name)
-	for seen, warned := uint(0), false; s.out.Err() == nil; {
+	var seen uint
+	warned := false
+	for s.out.Err() == nil {
 		if page.OtherNodes > 0 && !warned {
 			warned = true
 			s.errOut.Say(terminal.Warn, "This is one of %d nodes. What is sent through another is not shown: watch each with its own --admin.", page.OtherNodes+1)
@@ -52,7 +54,8 @@ func (c *tailCommand) Run(ctx context.Context, s *session) error {
 		err := s.getWithRetry(ctx, path, query, &page)
 		if ctx.Err() != nil && c.Count == 0 {
 			break // Ctrl-C is the usual end
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 		switch {

@@ -36,8 +36,8 @@ func (c *topicsCommand) AfterApply() error {
 }
 
 func (c *topicsCommand) Run(ctx context.Context, s *session) error {
-	var at apitypes.Server
-	if err := s.Get(ctx, "/server", nil, &at); err != nil {
+	at, err := s.Server(ctx)
+	if err != nil {
 		return err
 	}
 	s.now = func() time.Time { return at.Now.Time }

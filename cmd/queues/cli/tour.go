@@ -55,7 +55,8 @@ func (t tour) serve(ctx context.Context, c server.Config, env Env) error {
 	var failure error
 	c.Started = func(s *server.Server) {
 		showing.Go(func() {
-			if failure = unlessStopped(ctx, t.show(ctx, s, shop, env)); failure != nil {
+			failure = unlessStopped(ctx, t.show(ctx, s, shop, env))
+			if failure != nil {
 				stop()
 			}
 		})

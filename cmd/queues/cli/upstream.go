@@ -55,7 +55,7 @@ func (c *listUpstreamsCommand) Run(ctx context.Context, s *session) error {
 		{Title: "Queue"}, {Title: "Stage"}, {Title: "Here", Right: true}, {Title: "There", Right: true}, {Title: "Pulled/min", Right: true}, {Title: "Other senders"},
 	}, rows)
 	for _, one := range list.Upstreams {
-		s.printUpstreamTrouble(&one.v)
+		s.printUpstreamStatus(&one.v)
 	}
 	return nil
 }
@@ -89,7 +89,7 @@ func (s *session) otherSenders(u *apitypes.Upstream) string {
 	return "none seen"
 }
 
-func (s *session) printUpstreamTrouble(u *apitypes.Upstream) {
+func (s *session) printUpstreamStatus(u *apitypes.Upstream) {
 	if u.Error != "" {
 		s.out.Say(terminal.Warn, "%s: %s.", u.Queue, u.Error)
 	}
@@ -113,7 +113,7 @@ func (s *session) printUpstream(u *apitypes.Upstream) {
 		terminal.Cells("Stage", stageOf(u)),
 		terminal.Cells("There", thereOf(u)+" messages; "+number(u.Pulled)+" pulled in the last minute"),
 		terminal.Cells("Other senders", s.otherSenders(u)))
-	s.printUpstreamTrouble(u)
+	s.printUpstreamStatus(u)
 }
 
 type addUpstreamCommand struct {
@@ -145,10 +145,10 @@ type removeUpstreamCommand struct {
 
 func (c *removeUpstreamCommand) Run(ctx context.Context, s *session) error {
 	var before apitypes.Upstream
-	unknown := s.Get(ctx, upstreamPath(c.Name), nil, &before)
-	removed := s.Call(ctx, http.MethodDelete, upstreamPath(c.Name), url.Values{"force": {strconv.FormatBool(c.Force)}}, nil, &struct{}{})
-	if removed != nil {
-		return cmp.Or(unknown, removed)
+	getErr := s.Get(ctx, upstreamPath(c.Name), nil, &before)
+	err := s.Call(ctx, http.MethodDelete, upstreamPath(c.Name), url.Values{"force": {strconv.FormatBool(c.Force)}}, nil, &struct{}{})
+	if err != nil {
+		return cmp.Or(getErr, err)
 	}
 	s.done(map[string]any{"queue": c.Name, "removed": true}, "Removed the upstream of %s. Its sends are now stored here, and %s is as it was.", c.Name, cmp.Or(before.URL, "the upstream"))
 	return nil

@@ -56,14 +56,20 @@ type worker struct {
 // startWorker joins the server, waiting until it is reachable.
 func startWorker(ctx context.Context, s *session, f *deliveryLog, flags *workerFlags, request relay.Join) (*worker, error) {
 	w := &worker{api: s, log: f, path: "/workers/" + rand.Text(), request: request, grace: flags.Grace, create: flags.Create}
-	err := w.withRetry(ctx, func() (err error) {
-		w.joined, err = w.join(ctx)
-		return err
-	})
+	joined, err := w.joinWithRetry(ctx)
+	w.joined = joined
 	if adminclient.CodeOf(err) == "invalid_request" {
 		err = usage("%s", terminal.Escape(err.Error()))
 	}
 	return w, err
+}
+
+func (w *worker) joinWithRetry(ctx context.Context) (j relay.Joined, err error) {
+	err = w.withRetry(ctx, func() (err error) {
+		j, err = w.join(ctx)
+		return err
+	})
+	return j, err
 }
 
 // join registers the worker or sends its heartbeat. With --create it creates a missing queue
@@ -121,7 +127,8 @@ func (w *worker) withRetry(ctx context.Context, call func() error) error {
 			return err
 		}
 		pause(ctx, wait)
-		if _, err = w.join(ctx); err == nil {
+		_, err = w.join(ctx)
+		if err == nil {
 			w.log.noteConnection(nil)
 			err = call()
 		}
@@ -145,7 +152,7 @@ func (w *worker) run(ctx context.Context, targets []consumer.Target) error {
 	defer w.leave(ctx)
 	taking, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	working, cut := outlive(taking, w.grace)
+	working, stopWorking := outlive(taking, w.grace)
 	var heartbeats, deliveries sync.WaitGroup
 	w.log.state(w.joined)
 	heartbeats.Go(func() { fail(w.sendHeartbeats(working)) })
@@ -159,7 +166,7 @@ func (w *worker) run(ctx context.Context, targets []consumer.Target) error {
 		})
 	}
 	deliveries.Wait()
-	cut()
+	stopWorking()
 	heartbeats.Wait()
 	return unlessStopped(ctx, context.Cause(taking))
 }
@@ -187,11 +194,8 @@ func outlive(parent context.Context, by time.Duration) (context.Context, context
 
 func (w *worker) sendHeartbeats(ctx context.Context) error {
 	for pause(ctx, relay.Heartbeat) {
-		var j relay.Joined
-		if err := w.withRetry(ctx, func() (err error) {
-			j, err = w.join(ctx)
-			return err
-		}); err != nil {
+		j, err := w.joinWithRetry(ctx)
+		if err != nil {
 			return err
 		}
 		w.log.state(j)
@@ -233,10 +237,12 @@ func (w *worker) answer(ctx context.Context, b consumer.Batch, r consumer.Result
 	defer cancel()
 	answer := relay.AnswerOf(b, r)
 	post := func() error { return w.api.Send(ctx, http.MethodPost, w.path+"/answer", answer, &s) }
-	if err = w.withRetry(ctx, post); adminclient.CodeOf(err) != relay.CodeNoBatch {
+	err = w.withRetry(ctx, post)
+	if adminclient.CodeOf(err) != relay.CodeNoBatch {
 		return s, err
 	}
-	if answer.Handles = relay.Done(b, r); answer.Handles == nil {
+	answer.Handles = relay.Done(b, r)
+	if answer.Handles == nil {
 		return s, nil
 	}
 	err = w.withRetry(ctx, post)
@@ -269,7 +275,7 @@ func (w *worker) printIntro(ctx context.Context, doing string) {
 	}
 	w.log.say(terminal.Bold, "%s: %s%s", w.joined.Queue, visible, doing)
 	w.log.say(terminal.Plain, "%s", explainInFlight(&q))
-	w.log.say(terminal.Dim, "Region %s. Up to %s and %s for each batch. Ctrl-C stops.", w.joined.Region, messages(int64(w.joined.BatchSize)), period(w.joined.RequestTimeoutSeconds))
+	w.log.say(terminal.Dim, "Region %s. Up to %s and %s for each batch. Ctrl-C stops.", w.joined.Region, messages(w.joined.BatchSize), period(w.joined.RequestTimeoutSeconds))
 	if q.OnHold {
 		w.log.say(terminal.Warn, "The queue is on hold: nothing is delivered.")
 	}

@@ -67,6 +67,13 @@ func (c *Client) Get(ctx context.Context, path string, query url.Values, respons
 	return c.Call(ctx, http.MethodGet, path, query, nil, response)
 }
 
+// Server returns what the server says of itself, in the client's region and account.
+func (c *Client) Server(ctx context.Context) (apitypes.Server, error) {
+	var info apitypes.Server
+	err := c.Get(ctx, "/server", nil, &info)
+	return info, err
+}
+
 // Send makes a call with a body of JSON, once.
 func (c *Client) Send(ctx context.Context, method, path string, request, response any) error {
 	body, err := json.Marshal(request)
@@ -103,8 +110,8 @@ func (c *Client) UseNamespace(ctx context.Context, region, account string) error
 		return nil
 	}
 	if region == "" { // the API needs a region with an account
-		var info apitypes.Server
-		if err := c.Get(ctx, "/server", nil, &info); err != nil {
+		info, err := c.Server(ctx)
+		if err != nil {
 			return err
 		}
 		region = info.Region

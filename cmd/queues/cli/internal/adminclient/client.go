@@ -33,13 +33,14 @@ func New(address, token string) (*Client, error) {
 		text = "http://" + text
 	}
 	u, err := url.Parse(strings.TrimSuffix(text, "/"))
-	if err != nil || u.String() != u.Scheme+"://"+u.Host || u.Scheme != "https" && (u.Scheme != "http" || u.Port() == "") {
+	if err != nil || !isAddress(u) {
 		return nil, fmt.Errorf("--admin: %q is not an address: write HOST:PORT, such as 127.0.0.1:9325", address)
 	}
 	if u.Hostname() == "" || net.ParseIP(u.Hostname()).IsUnspecified() { // as the server's own --admin may be
 		u.Host = net.JoinHostPort("localhost", u.Port())
 	}
-	if token != "" && u.Scheme == "http" && u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback() {
+	isLocal := u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()
+	if token != "" && u.Scheme == "http" && !isLocal {
 		return nil, fmt.Errorf("--admin: everybody on the way to %s could read the token: begin the address with https://", address)
 	}
 	// Use no proxy and follow no redirects: either would expose the token.
@@ -48,6 +49,12 @@ func New(address, token string) (*Client, error) {
 		IdleConnTimeout: time.Second, ExpectContinueTimeout: ConnectTimeout, DisableCompression: true, MaxIdleConnsPerHost: relay.MaxConcurrency,
 	}
 	return &Client{address: address, base: u.String(), token: token, transport: transport}, nil
+}
+
+// isAddress reports whether u is a scheme and a host, and no more. Plain HTTP needs a port.
+func isAddress(u *url.URL) bool {
+	hasNoMore := u.String() == u.Scheme+"://"+u.Host
+	return hasNoMore && (u.Scheme == "https" || u.Scheme == "http" && u.Port() != "")
 }
 
 // Address returns the address as it was given to [New].
