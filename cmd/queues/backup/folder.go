@@ -95,7 +95,8 @@ func (f Folder) stage(ctx context.Context, dir string) (path string, err error) 
 	if err != nil {
 		return "", err
 	}
-	if err = f.Download(ctx, file); err == nil {
+	err = f.Download(ctx, file)
+	if err == nil {
 		err = file.Sync()
 	}
 	return file.Name(), errors.Join(err, file.Close())

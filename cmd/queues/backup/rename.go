@@ -13,7 +13,7 @@ import (
 func Place(from, path string) error {
 	// A link fails where a rename would overwrite.
 	if err := os.Link(from, path); err != nil {
-		if _, there := os.Lstat(path); there == nil {
+		if _, err := os.Lstat(path); err == nil {
 			return fmt.Errorf("%s exists by now and is not overwritten: give another name", path)
 		}
 		// Not every file system has links.

@@ -3,6 +3,7 @@ package bench
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"runtime"
 
 	"queues/cmd/queues/loadgen"
@@ -79,9 +80,7 @@ func (r *Result) fill(m loadgen.Measure) {
 	r.EmptyAnswers = m.Empty
 	r.Messages = m.Messages
 	r.Requests = m.Requests()
-	for kind, n := range m.Failures {
-		r.FailureCounts[kind] = n
-	}
+	maps.Copy(r.FailureCounts, m.Failures)
 	r.Latencies = []Latency{}
 	r.Generator.CoresOfAll = runtime.GOMAXPROCS(0)
 	r.Seconds = m.Elapsed.Seconds()

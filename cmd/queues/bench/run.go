@@ -104,7 +104,7 @@ func (r *run) create(ctx context.Context, name string, grace time.Duration) (str
 // hint suggests the other protocol if the server rejected this one but accepts that.
 // Otherwise it returns "".
 func (r *run) hint(ctx context.Context, err error) string {
-	if refused := (*loadgen.StatusError)(nil); !errors.As(err, &refused) {
+	if _, rejected := errors.AsType[*loadgen.StatusError](err); !rejected {
 		return ""
 	}
 	other := loadgen.JSON

@@ -63,7 +63,8 @@ func (c Caller) Call(ctx context.Context, action, queue string, in Args) (out An
 	}
 	header := c.header("sqs", "application/x-amz-json-1.0")
 	header.Set("X-Amz-Target", "AmazonSQS."+action)
-	if err = do(ctx, http.MethodPost, c.Endpoint, header, body, &out); err == nil && len(out.Failed) > 0 {
+	err = do(ctx, http.MethodPost, c.Endpoint, header, body, &out)
+	if err == nil && len(out.Failed) > 0 {
 		err = fmt.Errorf("%w: %v", ErrRefused, out.Failed)
 	}
 	if err != nil {

@@ -90,7 +90,8 @@ func (f *flow) work(ctx context.Context, s *Shop, limit int) error {
 		batch = 1 // or those behind a failing message would fail with it
 	}
 	for {
-		if err := receiver.Delete(ctx, f.queue, done); err != nil || limit == 0 || f.receiver == "" {
+		err := receiver.Delete(ctx, f.queue, done)
+		if err != nil || limit == 0 || f.receiver == "" {
 			return err
 		}
 		got, err := receiver.Receive(ctx, f.queue, min(batch, limit), f.timeout())

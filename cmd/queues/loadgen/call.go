@@ -46,8 +46,8 @@ func Cycles(cycles ...[]Call) func(int) Job {
 	}
 }
 
-// InTurn runs each ask once. A job that finds none left returns ErrEmpty. took, if set,
-// receives each ask's index and response, and counts toward the job's time.
+// InTurn makes each call once. A job that finds none left returns ErrEmpty. took, if set,
+// receives each call's index and response, and counts toward the job's time.
 func InTurn(calls []Call, took func(i int, body []byte)) func(int) Job {
 	var next atomic.Int64
 	return func(int) Job {

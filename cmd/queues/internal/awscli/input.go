@@ -189,7 +189,10 @@ func (in *invocation) convertEntries(t reflect.Type, object map[string]any) (err
 		var kind reflect.Type
 		if t.Kind() == reflect.Map {
 			kind = t.Elem()
-		} else if kind = membersOf(t)[key].Type; kind == nil {
+		} else {
+			kind = membersOf(t)[key].Type
+		}
+		if kind == nil {
 			return fmt.Errorf("unknown parameter %q", key)
 		}
 		object[key], err = in.convert(kind, object[key])

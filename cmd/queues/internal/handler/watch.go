@@ -78,7 +78,8 @@ func (w *Watcher) Next(ctx context.Context) (string, error) {
 				quiet = time.After(debounce)
 			}
 		case <-quiet:
-			if touched = slices.DeleteFunc(touched, w.isUnchanged); len(touched) > 0 {
+			touched = slices.DeleteFunc(touched, w.isUnchanged)
+			if len(touched) > 0 {
 				return filepath.Rel(w.program.Folder, touched[0])
 			}
 		}

@@ -107,7 +107,8 @@ func (c call) interpret(name string, at draft.Place, text string, parameters []s
 	file := &syntax.File{Name: name}
 	var mistake error
 	for statement, err := range syntax.NewParser().StmtsSeq(strings.NewReader(strings.ReplaceAll(text, "\r\n", "\n"))) {
-		if mistake = err; mistake != nil {
+		if err != nil {
+			mistake = err
 			break
 		}
 		file.Stmts = append(file.Stmts, statement)

@@ -195,9 +195,9 @@ func awk(c call, args []string) error {
 		if strings.TrimSpace(separator) != "" {
 			fields = between.Split(line, -1)
 		}
-		n, isLast := strconv.Atoi(parts[2])
-		if isLast != nil {
-			n = len(fields)
+		n := len(fields)
+		if parts[2] != "NF" {
+			n, _ = strconv.Atoi(parts[2]) // awkProgram has checked it
 		}
 		fields = slices.Concat([]string{line}, fields, []string{""})
 		if pattern.MatchString(line) {

@@ -49,8 +49,8 @@ func startGuard() (group int, dismiss func(), err error) {
 	}
 	return guard.Process.Pid, func() {
 		_ = pipe.Close()
-		_ = guard.Wait()
-	}, nil // it always dies of a signal
+		_ = guard.Wait() // it always dies of a signal
+	}, nil
 }
 
 func (g *group) terminate() { _ = syscall.Kill(-g.id, syscall.SIGTERM) }

@@ -87,10 +87,12 @@ func (s *State) Reset(ctx context.Context, name engine.QueueName, keepQueues boo
 // the next. A kept queue keeps its pause: its endpoint may be from a stranger's snapshot.
 func (s *State) resumeConsumers(ctx context.Context, r reset) error {
 	for _, c := range s.Consumers.List() {
-		if r.has(c.Queue) && (c.State == consumer.Failing || c.State == consumer.Paused && !r.keep) {
-			if err := s.Consumers.Resume(ctx, c.ID); err != nil && !errors.Is(err, consumer.ErrNotFound) {
-				return err
-			}
+		mustResume := c.State == consumer.Failing || c.State == consumer.Paused && !r.keep
+		if !r.has(c.Queue) || !mustResume {
+			continue
+		}
+		if err := s.Consumers.Resume(ctx, c.ID); err != nil && !errors.Is(err, consumer.ErrNotFound) {
+			return err
 		}
 	}
 	return nil
@@ -166,7 +168,8 @@ func (r *reset) clear(ctx context.Context, store engine.Store, q *engine.Queue) 
 	}
 	tasks, err := store.ListMoves(ctx, engine.ListMovesParams{Source: q.ID, Limit: 1})
 	if len(tasks) > 0 && tasks[0].Status == engine.MoveRunning {
-		if _, err = store.CancelMove(ctx, engine.CancelMoveParams{Source: q.ID, Task: tasks[0].ID}); err == nil {
+		_, err = store.CancelMove(ctx, engine.CancelMoveParams{Source: q.ID, Task: tasks[0].ID})
+		if err == nil {
 			_, err = store.Move(ctx) // its last step, so that the next test can start one
 		}
 	}
