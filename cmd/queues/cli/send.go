@@ -51,7 +51,7 @@ type sender struct {
 	batch []newMessage
 	bytes int
 	sent  int64
-	// done is the last line that the server has responded for.
+	// done is the last line that the server has answered for.
 	done int
 }
 

@@ -95,7 +95,7 @@ func withSession(ctx context.Context, f *Flags, env Env, run func(*session) erro
 }
 
 // narration returns the screen that narrates a change. That is standard output, unless it
-// carries JSON or is redirected away from a user who must response prompts.
+// carries JSON or is redirected away from a user who must answer prompts.
 func (s *session) narration() *terminal.Screen {
 	if s.json || s.interactive && s.out.Columns() == 0 {
 		return s.errOut
