@@ -2,8 +2,6 @@ package queuefile
 
 import (
 	"encoding/json"
-	"maps"
-	"slices"
 
 	"queues/compat"
 	"queues/engine"
@@ -76,52 +74,6 @@ type Channel struct {
 // Destination converts the channel for its service. Resolve the file first.
 func (c *Channel) Destination() alarm.Destination {
 	return alarm.Destination{URL: c.URL.Value, SigningSecret: c.SigningSecret.Value, Topic: c.Topic}
-}
-
-func (c *Channel) resolve(read func(Secret) (string, error)) error {
-	for _, s := range []*Secret{&c.URL, &c.SigningSecret} {
-		if !s.isReference() {
-			continue
-		}
-		value, err := read(*s)
-		if err != nil {
-			return err
-		}
-		*s = Secret{Value: value}
-	}
-	return nil
-}
-
-// Named is an alarm or a channel of a file with its full name.
-type Named[T any] struct {
-	Name  alarm.Name
-	Value T
-	at    path
-}
-
-// AlarmEntries returns all alarms. Home fills in the account and region that the file leaves out.
-func (f *File) AlarmEntries(home engine.Namespace) []Named[Alarm] {
-	return namedIn(f, home, "alarms", func(n Namespace) map[string]Alarm { return n.Alarms })
-}
-
-// ChannelEntries is [File.AlarmEntries] for channels.
-func (f *File) ChannelEntries(home engine.Namespace) []Named[*Channel] {
-	return namedIn(f, home, "channels", func(n Namespace) map[string]*Channel { return n.Channels })
-}
-
-func namedIn[T any](f *File, home engine.Namespace, key string, of func(Namespace) map[string]T) (all []Named[T]) {
-	add := func(n Namespace, at path) {
-		values := of(n)
-		for _, name := range slices.Sorted(maps.Keys(values)) {
-			full := alarm.Name{Namespace: f.namespaceOf(n, home), Name: name}
-			all = append(all, Named[T]{Name: full, Value: values[name], at: at.to(key, name)})
-		}
-	}
-	add(f.Namespace, nil)
-	for i, n := range f.Namespaces {
-		add(n, path{"namespaces", itemKey(i)})
-	}
-	return all
 }
 
 func alarmName(help string) *shape {

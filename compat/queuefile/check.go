@@ -1,7 +1,6 @@
 package queuefile
 
 import (
-	"cmp"
 	"errors"
 	"maps"
 	"slices"
@@ -13,33 +12,6 @@ import (
 	"queues/engine/consumer/subscription"
 	"queues/protocol/sqs"
 )
-
-// Entry is a queue of a file with its full name.
-type Entry struct {
-	Name engine.QueueName
-	*Queue
-	at path
-}
-
-// Entries returns all queues. Home fills in the account and region that the file leaves out.
-func (f *File) Entries(home engine.Namespace) (all []Entry) {
-	add := func(n Namespace, at path) {
-		namespace := f.namespaceOf(n, home)
-		for _, name := range slices.Sorted(maps.Keys(n.Queues)) {
-			all = append(all, Entry{Name: engine.QueueName{Namespace: namespace, Name: name}, Queue: cmp.Or(n.Queues[name], &Queue{}), at: at.to("queues", name)})
-		}
-	}
-	add(f.Namespace, nil)
-	for i, n := range f.Namespaces {
-		add(n, path{"namespaces", itemKey(i)})
-	}
-	return all
-}
-
-// namespaceOf completes the account and region of a part of the file.
-func (f *File) namespaceOf(n Namespace, home engine.Namespace) engine.Namespace {
-	return engine.Namespace{Account: cmp.Or(n.Account, f.Account, home.Account), Region: cmp.Or(n.Region, f.Region, home.Region)}
-}
 
 // failAt reports a mistake at the last key of the path that the file has.
 func (r *reader) failAt(at path, format string, args ...any) {
@@ -53,7 +25,6 @@ func (r *reader) failAt(at path, format string, args ...any) {
 func (r *reader) check(f *File) {
 	entries := f.Entries(engine.Namespace{})
 	declared := map[engine.QueueName]bool{}
-	taken := map[string]bool{}
 	for _, e := range entries {
 		if declared[e.Name] {
 			r.failAt(e.at, "the queue %s is declared twice in one account and region", e.Name.Name)
@@ -81,6 +52,7 @@ func (r *reader) check(f *File) {
 		}
 	}
 	r.checkTopics(f, declared)
+	taken := map[string]bool{} // names and addresses
 	for _, fn := range f.FunctionEntries(engine.Namespace{}) {
 		r.checkFunction(fn.at, fn.EventSource(), taken)
 		r.checkProgram(fn.at, fn.Program)

@@ -76,7 +76,7 @@ func (r *reader) checkTopicSettings(e TopicEntry) {
 	}
 }
 
-// explained replaces the refusals of SNS that give no reason.
+// explained replaces the rejections of SNS that give no reason.
 func explained(attribute string, err error) string {
 	switch err.Error() {
 	case attribute:

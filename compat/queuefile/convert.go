@@ -38,7 +38,8 @@ func FromAttributes(attributes, tags map[string]string) (*Queue, error) {
 		}
 	}
 	if text := attributes[attrPolicy]; text != "" {
-		if q.Policy = json.RawMessage(text); !json.Valid(q.Policy) {
+		q.Policy = json.RawMessage(text)
+		if !json.Valid(q.Policy) {
 			return nil, errors.New("the attribute Policy is not JSON")
 		}
 	}
@@ -52,7 +53,8 @@ func FromAttributes(attributes, tags map[string]string) (*Queue, error) {
 		if badJSON != nil || badCount != nil || p.DeadLetterTargetArn == "" {
 			return nil, errors.New("the attribute RedrivePolicy must be JSON with deadLetterTargetArn and maxReceiveCount")
 		}
-		q.Redrive = &Redrive{p.DeadLetterTargetArn[strings.LastIndex(p.DeadLetterTargetArn, ":")+1:], int(count)}
+		name := p.DeadLetterTargetArn[strings.LastIndex(p.DeadLetterTargetArn, ":")+1:]
+		q.Redrive = &Redrive{DeadLetterQueue: name, MaxReceiveCount: int(count)}
 	}
 	return q, nil
 }

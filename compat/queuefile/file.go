@@ -1,8 +1,8 @@
-// Package queuefile reads and writes the file that declares queues and topics.
+// Package queuefile reads and writes the file that declares queues, topics, functions and alarms.
 //
 // One table, in grammar.go, says what the file may hold. The parser walks it and the
 // JSON Schema is printed from it. The rules for values stay where the APIs have them:
-// in compat, topics, subscription and eventsource. Package reconcile applies a file.
+// in compat, topics, subscription, eventsource and alarm. Package reconcile applies a file.
 package queuefile
 
 import (

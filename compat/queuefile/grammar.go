@@ -93,23 +93,21 @@ func fileShape() *shape {
 			"groupId":    plain(text, "The message group. A FIFO queue needs one."),
 		}}},
 	}}
-	queues := &shape{kind: mapping, help: "Queues by name. A name that ends in .fifo makes a FIFO queue.", keys: name, each: queue}
-	topics := topicsShape()
-	channels := channelsShape()
-	alarms := alarmsShape()
-	functions := functionsShape("Lambda functions without a queue, by name. They get the events of topics.", nil)
-	account := matching(`^[0-9]{12}$`, "12 digits", "The account of the queues. Default: the server's.")
-	region := matching(`^[a-z0-9][a-z0-9-]{0,31}$`, "a region, such as eu-west-1", "The region of the queues. Default: the server's.")
-	return &shape{kind: mapping, help: "The queues and topics of a Queues server.", fields: fields{
-		"owner":   matching(`^.{1,255}$`, "one line of 1 to 255 characters", "Distinguishes this file from others on the same server. Pruning needs it."),
-		"account": account, "region": region, "queues": queues,
-		"topics": topics, "functions": functions, "channels": channels, "alarms": alarms,
-		"namespaces": {kind: list, help: "Queues and topics of more accounts and regions.", each: &shape{
-			kind: mapping, fields: fields{
-				"account": account, "region": region, "queues": queues, "topics": topics, "functions": functions, "channels": channels, "alarms": alarms,
-			},
-		}},
-	}}
+	namespace := fields{
+		"account":   matching(`^[0-9]{12}$`, "12 digits", "The account of the queues. Default: the server's."),
+		"region":    matching(`^[a-z0-9][a-z0-9-]{0,31}$`, "a region, such as eu-west-1", "The region of the queues. Default: the server's."),
+		"queues":    {kind: mapping, help: "Queues by name. A name that ends in .fifo makes a FIFO queue.", keys: name, each: queue},
+		"topics":    topicsShape(),
+		"functions": functionsShape("Lambda functions without a queue, by name. They get the events of topics.", nil),
+		"channels":  channelsShape(),
+		"alarms":    alarmsShape(),
+	}
+	top := fields{
+		"owner":      matching(`^.{1,255}$`, "one line of 1 to 255 characters", "Distinguishes this file from others on the same server. Pruning needs it."),
+		"namespaces": {kind: list, help: "Queues and topics of more accounts and regions.", each: &shape{kind: mapping, fields: namespace}},
+	}
+	maps.Copy(top, namespace)
+	return &shape{kind: mapping, help: "The queues and topics of a Queues server.", fields: top}
 }
 
 // attributesShape has all of [compat.Settings] but those with keys of their own.

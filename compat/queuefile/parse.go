@@ -242,7 +242,8 @@ func (r *reader) entries(n *yaml.Node, depth int) []entry {
 				sources = value.Content
 			}
 			for _, source := range sources {
-				if source = r.visit(source, depth); source.Kind == yaml.MappingNode {
+				source = r.visit(source, depth)
+				if source.Kind == yaml.MappingNode {
 					merged = append(merged, r.entries(source, depth+1)...)
 				} else {
 					r.Fail(key, "<< takes a mapping, or a list of them")

@@ -68,50 +68,53 @@ func (s Secret) Read(dir string) (string, error) {
 	return value, nil
 }
 
+// resolve replaces a reference by what read returns. After an error it stays a reference.
+func (s *Secret) resolve(read func(Secret) (string, error)) error {
+	if !s.isReference() {
+		return nil
+	}
+	value, err := read(*s)
+	if err == nil {
+		*s = Secret{Value: value}
+	}
+	return err
+}
+
 // Resolve replaces each reference to a secret by what read returns, and checks the values.
 func (f *File) Resolve(read func(Secret) (string, error)) error {
 	var errs []error
+	report := func(subject string, err error) {
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", subject, err))
+		}
+	}
 	for _, e := range f.Entries(engine.Namespace{}) {
 		sub := e.Subscription
-		q := compat.DefaultQueue(e.Name)
 		if sub == nil {
 			continue
 		}
-		failed := func(err error) bool {
-			if err != nil {
-				errs = append(errs, fmt.Errorf("the subscription of %s: %w", e.Name.Name, err))
-			}
-			return err != nil
-		}
-		resolve := func(s Secret) Secret {
-			if s.isReference() {
-				if value, err := read(s); !failed(err) {
-					return Secret{Value: value}
-				}
-			}
-			return s
-		}
-		sub.Endpoint = resolve(sub.Endpoint)
-		sub.SigningSecret = resolve(sub.SigningSecret)
+		subject := "the subscription of " + e.Name.Name
+		report(subject, sub.Endpoint.resolve(read))
+		report(subject, sub.SigningSecret.resolve(read))
 		for name, value := range sub.Headers {
-			sub.Headers[name] = resolve(value)
+			report(subject, value.resolve(read))
+			sub.Headers[name] = value
 		}
+		q := compat.DefaultQueue(e.Name)
 		if e.Redrive != nil {
 			q.Redrive = &engine.Redrive{}
 		}
-		failed(sub.check(q))
+		report(subject, sub.check(q))
 	}
 	for _, e := range f.TopicEntries(engine.Namespace{}) {
 		for i, s := range e.Subscribers {
-			if err := s.resolve(e.Name, read); err != nil {
-				errs = append(errs, fmt.Errorf("subscriber %d of the topic %s: %w", i+1, e.Name.Name, err))
-			}
+			report(fmt.Sprintf("subscriber %d of the topic %s", i+1, e.Name.Name), s.resolve(e.Name, read))
 		}
 	}
 	for _, e := range f.ChannelEntries(engine.Namespace{}) {
-		if err := e.Value.resolve(read); err != nil {
-			errs = append(errs, fmt.Errorf("the channel %s: %w", e.Name.Name, err))
-		}
+		subject := "the channel " + e.Name.Name
+		report(subject, e.Value.URL.resolve(read))
+		report(subject, e.Value.SigningSecret.resolve(read))
 	}
 	return errors.Join(errs...)
 }
@@ -120,10 +123,8 @@ func (s *Subscriber) resolve(of topic.Name, read func(Secret) (string, error)) e
 	if !s.URL.isReference() {
 		return nil
 	}
-	value, err := read(s.URL)
-	if err != nil {
+	if err := s.URL.resolve(read); err != nil {
 		return err
 	}
-	s.URL = Secret{Value: value}
 	return checkEndpoint(s.Subscription(of))
 }

@@ -1,7 +1,6 @@
 package queuefile
 
 import (
-	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -49,28 +48,6 @@ var subscriberKeys = map[string]string{
 
 // SubscriberAttributes returns the attributes of a subscription that a file owns, in order.
 func SubscriberAttributes() []string { return slices.Sorted(maps.Keys(subscriberKeys)) }
-
-// TopicEntry is a topic of a file with its full name.
-type TopicEntry struct {
-	Name topic.Name
-	*Topic
-	at path
-}
-
-// TopicEntries returns all topics. Home fills in the account and region that the file leaves out.
-func (f *File) TopicEntries(home engine.Namespace) (all []TopicEntry) {
-	add := func(n Namespace, at path) {
-		for _, name := range slices.Sorted(maps.Keys(n.Topics)) {
-			full := topic.Name{Namespace: f.namespaceOf(n, home), Name: name}
-			all = append(all, TopicEntry{Name: full, Topic: cmp.Or(n.Topics[name], &Topic{}), at: at.to("topics", name)})
-		}
-	}
-	add(f.Namespace, nil)
-	for i, n := range f.Namespaces {
-		add(n, path{"namespaces", itemKey(i)})
-	}
-	return all
-}
 
 // AllAttributes returns the attributes of SNS that the topic names, with Policy.
 func (t *Topic) AllAttributes() map[string]string {

@@ -1,0 +1,138 @@
+package queuefile
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"queues/engine"
+	"queues/engine/alarm"
+	"queues/engine/topic"
+)
+
+// The entries of a file are what it declares, with full names. They are ordered by section, and
+// then by name. In each method, home fills in the account and region that the file leaves out.
+
+// section is the top of a file, or one of its Namespaces.
+type section struct {
+	Namespace
+	name engine.Namespace
+	at   path
+}
+
+// Within returns the account and region. It takes those that are empty from outer.
+func (n Namespace) Within(outer engine.Namespace) engine.Namespace {
+	return engine.Namespace{Account: cmp.Or(n.Account, outer.Account), Region: cmp.Or(n.Region, outer.Region)}
+}
+
+func (f *File) sections(home engine.Namespace) []section {
+	top := f.Within(home)
+	all := []section{{Namespace: f.Namespace, name: top}}
+	for i, n := range f.Namespaces {
+		all = append(all, section{Namespace: n, name: n.Within(top), at: path{"namespaces", itemKey(i)}})
+	}
+	return all
+}
+
+// Entry is a queue of a file with its full name.
+type Entry struct {
+	Name engine.QueueName
+	*Queue
+	at path
+}
+
+// Entries returns all queues.
+func (f *File) Entries(home engine.Namespace) (all []Entry) {
+	for _, s := range f.sections(home) {
+		for _, name := range slices.Sorted(maps.Keys(s.Queues)) {
+			full := engine.QueueName{Namespace: s.name, Name: name}
+			all = append(all, Entry{Name: full, Queue: cmp.Or(s.Queues[name], &Queue{}), at: s.at.to("queues", name)})
+		}
+	}
+	return all
+}
+
+// TopicEntry is a topic of a file with its full name.
+type TopicEntry struct {
+	Name topic.Name
+	*Topic
+	at path
+}
+
+// TopicEntries returns all topics.
+func (f *File) TopicEntries(home engine.Namespace) (all []TopicEntry) {
+	for _, s := range f.sections(home) {
+		for _, name := range slices.Sorted(maps.Keys(s.Topics)) {
+			full := topic.Name{Namespace: s.name, Name: name}
+			all = append(all, TopicEntry{Name: full, Topic: cmp.Or(s.Topics[name], &Topic{}), at: s.at.to("topics", name)})
+		}
+	}
+	return all
+}
+
+// FunctionEntry is a function of a file with its name.
+type FunctionEntry struct {
+	Function
+	Name string
+	// Queue has only a namespace if the function has no queue.
+	Queue engine.QueueName
+
+	// siblings is the map that declares it.
+	siblings map[string]Function
+	at       path
+}
+
+// FunctionEntries returns all functions: those of queues, and then the others.
+func (f *File) FunctionEntries(home engine.Namespace) (all []FunctionEntry) {
+	add := func(functions map[string]Function, queue engine.QueueName, at path) {
+		for _, name := range slices.Sorted(maps.Keys(functions)) {
+			all = append(all, FunctionEntry{Function: functions[name], Name: name, Queue: queue, siblings: functions, at: at.to("functions", name)})
+		}
+	}
+	for _, e := range f.Entries(home) {
+		add(e.Functions, e.Name, e.at)
+	}
+	for _, s := range f.sections(home) {
+		add(s.Functions, engine.QueueName{Namespace: s.name}, s.at)
+	}
+	return all
+}
+
+// DropPrograms removes the programs of all functions, whose environments and arguments may hold secrets.
+func (f *File) DropPrograms() {
+	for _, e := range f.FunctionEntries(engine.Namespace{}) {
+		e.Program = Program{}
+		e.siblings[e.Name] = e.Function
+	}
+}
+
+// Named is an alarm or a channel of a file with its full name.
+type Named[T any] struct {
+	Name  alarm.Name
+	Value T
+	at    path
+}
+
+// AlarmEntries returns all alarms.
+func (f *File) AlarmEntries(home engine.Namespace) (all []Named[Alarm]) {
+	for _, s := range f.sections(home) {
+		all = appendNamed(all, s, "alarms", s.Alarms)
+	}
+	return all
+}
+
+// ChannelEntries returns all channels.
+func (f *File) ChannelEntries(home engine.Namespace) (all []Named[*Channel]) {
+	for _, s := range f.sections(home) {
+		all = appendNamed(all, s, "channels", s.Channels)
+	}
+	return all
+}
+
+func appendNamed[T any](all []Named[T], s section, key string, values map[string]T) []Named[T] {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		full := alarm.Name{Namespace: s.name, Name: name}
+		all = append(all, Named[T]{Name: full, Value: values[name], at: s.at.to(key, name)})
+	}
+	return all
+}
