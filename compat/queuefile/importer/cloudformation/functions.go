@@ -144,7 +144,7 @@ func (t *template) sourceQueue(at *yaml.Node, source string) *draft.Queue {
 	if t.queues[source] != nil || !t.addsSources || !strings.Contains(source, ":sqs:") {
 		return t.queues[source]
 	}
-	if local := t.ARN("sqs", "", name); local != source {
+	if local := t.ARN("sqs", name); local != source {
 		t.Note(t.at(at), "%q is taken as %q: set --region and --account if your clients use the first", source, local)
 	}
 	if t.queues[name] == nil {

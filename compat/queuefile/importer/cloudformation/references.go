@@ -106,7 +106,7 @@ func (t *template) attribute(reference string) (any, error) {
 		case attribute == "Arn", kind == topicType && (attribute == "" || attribute == "TopicArn"):
 			return fmt.Sprintf(naming.arn, arn.Partition(t.Region), t.Region, t.Account, name), err
 		case kind == queueType && (attribute == "" || attribute == "QueueUrl"):
-			return t.URL("", name), err
+			return t.URL(name), err
 		case attribute == "" || attribute == naming.property:
 			if isUnnamedForeign(resource) {
 				t.Note(t.at(resource), "%s has no %s: a reference to it gives %[1]q", id, naming.property)

@@ -35,7 +35,7 @@ func (t *template) snsEvent(key *yaml.Node, function string, properties *yaml.No
 	name, err := t.physicalName(function)
 	if err == nil {
 		s.protocol = string(topic.Lambda)
-		s.endpoint = t.ARN("lambda", "", "function:"+name)
+		s.endpoint = t.ARN("lambda", "function:"+name)
 		t.subscribe(key, s)
 	}
 	return err

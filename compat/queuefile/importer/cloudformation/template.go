@@ -214,7 +214,7 @@ func (t *template) checkProperties(id, properties *yaml.Node, nameProperty, name
 }
 
 func (t *template) declareQueue(id *yaml.Node, name string) *draft.Queue {
-	q := t.Declare(t.at(id), "", name)
+	q := t.Declare(t.at(id), name)
 	t.queues[name] = q
 	t.queues[q.ARN] = q
 	t.queues[q.URL] = q

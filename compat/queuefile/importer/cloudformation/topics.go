@@ -27,7 +27,7 @@ type subscription struct {
 
 func (t *template) topic(id, properties *yaml.Node) {
 	name, err := t.physicalName(id.Value)
-	if err == nil && t.FindTopic(t.ARN("sns", "", name)) != nil {
+	if err == nil && t.FindTopic(t.ARN("sns", name)) != nil {
 		err = fmt.Errorf("another topic is named %q", name)
 	}
 	if err != nil {
@@ -94,7 +94,7 @@ func (t *template) topicAt(n *yaml.Node) (*draft.Topic, error) {
 	switch {
 	case !ok:
 		return nil, errors.New("it needs the ARN of a topic")
-	case arn != t.ARN("sns", "", name.Name):
+	case arn != t.ARN("sns", name.Name):
 		return nil, fmt.Errorf("its topic is in the account %s and the region %s: --account and --region must name these", name.Account, name.Region)
 	}
 	t.Note(t.at(n), "the topic %q is not declared here: it is added without settings", name.Name)

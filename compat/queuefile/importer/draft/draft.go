@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"queues/compat/queuefile"
+	"queues/engine"
 	"queues/engine/arn"
 	"queues/engine/configfile"
 )
@@ -47,33 +48,42 @@ type Draft struct {
 	// Account and Region are the server's.
 	Account, Region string
 	// Home is the namespace that the source names for all its queues, if any.
-	Home      queuefile.Namespace
+	Home      engine.Namespace
 	LookupEnv func(string) (string, bool)
 	ReadFile  func(string) ([]byte, error)
 
-	queues        map[string]*Queue // by ARN
+	queues        map[string]*Queue // by name
 	topics        map[string]*Topic // by ARN
 	functions     map[string]queuefile.Function
 	notes, errors configfile.Problems
 	spent, depth  int
 }
 
-// Queue is a queue in the terms of SQS.
-type Queue struct {
-	Name, ARN, URL string
-	Tags           map[string]string
-	Functions      map[string]queuefile.Function
+// resource is what queues and topics have in common.
+type resource struct {
+	Tags map[string]string
 
 	at         Place
-	region     string
 	attributes map[string]string
-	places     map[string]Place
+	// places say where each attribute was set.
+	places map[string]Place
 }
 
-// Set sets an SQS attribute.
-func (q *Queue) Set(at Place, name, value string) {
-	q.attributes[name] = value
-	q.places[name] = at
+func newResource(at Place) resource {
+	return resource{Tags: map[string]string{}, at: at, attributes: map[string]string{}, places: map[string]Place{}}
+}
+
+// Set sets an attribute, by its name in SQS or SNS.
+func (r *resource) Set(at Place, name, value string) {
+	r.attributes[name] = value
+	r.places[name] = at
+}
+
+// Queue is a queue in the terms of SQS.
+type Queue struct {
+	resource
+	Name, ARN, URL string
+	Functions      map[string]queuefile.Function
 }
 
 // Note reports something that is left out or changed.
@@ -111,34 +121,28 @@ func (d *Draft) Enter(at Place) bool {
 // Leave ends the step that Enter began.
 func (d *Draft) Leave() { d.depth-- }
 
-// ARN returns the ARN of a resource. An empty region means the default.
-func (d *Draft) ARN(service, region, name string) string {
-	region = cmp.Or(region, d.Home.Region, d.Region)
-	return arn.New(service, region, cmp.Or(d.Home.Account, d.Account), name).String()
+// ARN returns the ARN of a resource of the source.
+func (d *Draft) ARN(service, name string) string {
+	return arn.New(service, cmp.Or(d.Home.Region, d.Region), cmp.Or(d.Home.Account, d.Account), name).String()
 }
 
 // URL returns the URL that a queue would have on AWS.
-func (d *Draft) URL(region, name string) string {
-	return fmt.Sprintf("https://sqs.%s.amazonaws.com/%s/%s", cmp.Or(region, d.Home.Region, d.Region), cmp.Or(d.Home.Account, d.Account), name)
+func (d *Draft) URL(name string) string {
+	return fmt.Sprintf("https://sqs.%s.amazonaws.com/%s/%s", cmp.Or(d.Home.Region, d.Region), cmp.Or(d.Home.Account, d.Account), name)
 }
 
 // Find returns a declared queue, or nil.
-func (d *Draft) Find(region, name string) *Queue { return d.queues[d.ARN("sqs", region, name)] }
+func (d *Draft) Find(name string) *Queue { return d.queues[name] }
 
 // Declare returns a queue, and adds it if it is new.
-func (d *Draft) Declare(at Place, region, name string) *Queue {
-	if q := d.Find(region, name); q != nil {
+func (d *Draft) Declare(at Place, name string) *Queue {
+	if q := d.Find(name); q != nil {
 		return q
 	}
-	q := &Queue{
-		Name: name, ARN: d.ARN("sqs", region, name), at: at, region: region,
-		URL:  d.URL(region, name),
-		Tags: map[string]string{}, Functions: map[string]queuefile.Function{},
-		attributes: map[string]string{}, places: map[string]Place{},
-	}
+	q := &Queue{resource: newResource(at), Name: name, ARN: d.ARN("sqs", name), URL: d.URL(name), Functions: map[string]queuefile.Function{}}
 	if d.queues == nil {
 		d.queues = map[string]*Queue{}
 	}
-	d.queues[q.ARN] = q
+	d.queues[name] = q
 	return q
 }

@@ -1,7 +1,6 @@
 package draft
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -18,40 +17,22 @@ func (d *Draft) Finish() (*queuefile.File, []configfile.Problem, error) {
 	if d.spent > budget {
 		return nil, d.notes.Sorted(), d.errors.Sorted()
 	}
-	regions := map[string]map[string]*queuefile.Queue{}
-	add := func(q *Queue, out *queuefile.Queue) {
-		region := cmp.Or(q.region, d.Home.Region)
-		if regions[region] == nil {
-			regions[region] = map[string]*queuefile.Queue{}
-		}
-		regions[region][q.Name] = out
-	}
-	d.unifyRegions()
-	for _, arn := range slices.Sorted(maps.Keys(d.queues)) {
-		q := d.queues[arn]
+	file := d.emptyFile()
+	for _, name := range slices.Sorted(maps.Keys(d.queues)) {
+		q := d.queues[name]
 		out := d.convert(q)
 		d.check(q, out)
-		add(q, out)
-		if r := out.Redrive; r != nil && d.Find(q.region, r.DeadLetterQueue) == nil {
+		file.Queues[name] = out
+		if r := out.Redrive; r != nil && d.Find(r.DeadLetterQueue) == nil {
 			d.Note(q.places["RedrivePolicy"], "the dead-letter queue %q is not declared here: it is added without settings", r.DeadLetterQueue)
-			add(d.Declare(q.at, q.region, r.DeadLetterQueue), &queuefile.Queue{})
+			d.Declare(q.at, r.DeadLetterQueue)
+			file.Queues[r.DeadLetterQueue] = &queuefile.Queue{}
 		}
 	}
-	topics := d.convertTopics()
+	file.Topics = d.convertTopics()
+	file.Functions = d.functions
 	if len(d.errors) > 0 {
 		return nil, d.notes.Sorted(), d.errors.Sorted()
-	}
-	file := &queuefile.File{Namespace: d.Home}
-	file.Queues = map[string]*queuefile.Queue{}
-	file.Topics = topics
-	file.Functions = d.functions
-	for _, region := range slices.Sorted(maps.Keys(regions)) {
-		if region == d.Home.Region || len(regions) == 1 {
-			file.Region = region
-			file.Queues = regions[region]
-		} else {
-			file.Namespaces = append(file.Namespaces, queuefile.Namespace{Region: region, Queues: regions[region]})
-		}
 	}
 	if problems := validate(file); problems != nil {
 		return nil, d.notes.Sorted(), problems
@@ -59,13 +40,8 @@ func (d *Draft) Finish() (*queuefile.File, []configfile.Problem, error) {
 	return file, d.notes.Sorted(), nil
 }
 
-// unifyRegions keeps queues that name the server's region together with those that name none.
-func (d *Draft) unifyRegions() {
-	for _, q := range d.queues {
-		if q.region == d.Region {
-			d.Home.Region = cmp.Or(d.Home.Region, d.Region)
-		}
-	}
+func (d *Draft) emptyFile() *queuefile.File {
+	return &queuefile.File{Namespace: queuefile.Namespace{Account: d.Home.Account, Region: d.Home.Region, Queues: map[string]*queuefile.Queue{}}}
 }
 
 func (d *Draft) convert(q *Queue) *queuefile.Queue {
@@ -104,7 +80,7 @@ func (d *Draft) redrive(at Place, q *Queue, text string) *queuefile.Redrive {
 		return nil
 	}
 	name := arn[strings.LastIndex(arn, ":")+1:]
-	if local := d.ARN("sqs", q.region, name); local != arn {
+	if local := d.ARN("sqs", name); local != arn {
 		d.Note(at, "%q is taken as %q: set --region and --account if your clients use the first", arn, local)
 	}
 	return &queuefile.Redrive{DeadLetterQueue: name, MaxReceiveCount: count}
@@ -112,22 +88,27 @@ func (d *Draft) redrive(at Place, q *Queue, text string) *queuefile.Redrive {
 
 // check validates one queue alone, so that its mistakes get lines of the source.
 func (d *Draft) check(q *Queue, out *queuefile.Queue) {
-	alone := queuefile.Namespace{Account: d.Home.Account, Region: cmp.Or(q.region, d.Home.Region), Queues: map[string]*queuefile.Queue{}}
+	alone := d.emptyFile()
 	if out.Redrive != nil {
 		alone.Queues[out.Redrive.DeadLetterQueue] = &queuefile.Queue{}
 	}
 	alone.Queues[q.Name] = out
-	for _, p := range validate(&queuefile.File{Namespace: alone}) {
-		at := q.at
-		match := ""
-		for name, place := range q.places {
-			if cmp.Or(len(name)-len(match), strings.Compare(name, match)) > 0 && strings.Contains(p.Text, name) {
-				at = place
-				match = name
-			}
-		}
-		d.Fail(at, "queue %q: %s", q.Name, p.Text)
+	for _, p := range validate(alone) {
+		d.Fail(q.placeOf(p.Text), "queue %q: %s", q.Name, p.Text)
 	}
+}
+
+// placeOf returns the place of the longest attribute that a mistake names, or else that of the queue.
+func (q *Queue) placeOf(mistake string) Place {
+	at := q.at
+	longest := 0
+	for _, name := range slices.Sorted(maps.Keys(q.places)) {
+		if len(name) >= longest && strings.Contains(mistake, name) {
+			at = q.places[name]
+			longest = len(name)
+		}
+	}
+	return at
 }
 
 // validate returns the mistakes that queuefile finds, without places.

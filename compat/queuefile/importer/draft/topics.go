@@ -12,12 +12,9 @@ import (
 
 // Topic is a topic in the terms of SNS. It is in the default account and region.
 type Topic struct {
+	resource
 	Name topic.Name
-	Tags map[string]string
 
-	at            Place
-	attributes    map[string]string
-	places        map[string]Place
 	subscriptions []subscription
 }
 
@@ -26,18 +23,12 @@ type subscription struct {
 	at Place
 }
 
-// Set sets an SNS attribute.
-func (t *Topic) Set(at Place, name, value string) {
-	t.attributes[name] = value
-	t.places[name] = at
-}
-
 // FindTopic returns a declared topic by its ARN, or nil.
 func (d *Draft) FindTopic(arn string) *Topic { return d.topics[arn] }
 
 // DeclareTopic adds a topic that is not declared yet.
 func (d *Draft) DeclareTopic(at Place, name string) *Topic {
-	t := &Topic{Tags: map[string]string{}, at: at, attributes: map[string]string{}, places: map[string]Place{}}
+	t := &Topic{resource: newResource(at)}
 	t.Name.Account = d.Account
 	t.Name.Region = d.Region
 	t.Name.Name = name
@@ -121,7 +112,7 @@ func (d *Draft) convertSubscription(t *Topic, s subscription) []*queuefile.Subsc
 	case err != nil:
 		d.Fail(s.at, "a subscription of the topic %q: %v", t.Name.Name, err)
 	case d.checkTopic(s.at, t, &queuefile.Topic{Subscribers: []*queuefile.Subscriber{alone}}):
-		out, _, _ := queuefile.FromTopicSubscription(s.Subscription, func(queue string) bool { return d.Find("", queue) != nil })
+		out, _, _ := queuefile.FromTopicSubscription(s.Subscription, func(queue string) bool { return d.Find(queue) != nil })
 		return []*queuefile.Subscriber{out}
 	}
 	return nil

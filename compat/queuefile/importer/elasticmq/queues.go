@@ -35,10 +35,10 @@ func (r *reader) queues() {
 			continue
 		}
 		queues[name] = n
-		r.Declare(n.at, "", name)
+		r.Declare(n.at, name)
 	}
 	for _, name := range slices.Sorted(maps.Keys(queues)) {
-		r.queue(r.Find("", name), queues[name])
+		r.queue(r.Find(name), queues[name])
 	}
 }
 
@@ -148,14 +148,14 @@ func (r *reader) deadLetters(q *draft.Queue, n *node) {
 		return
 	}
 	target := r.text(name)
-	if dead := cmp.Or(r.Find("", target), r.Find("", target+".fifo")); dead != nil {
+	if dead := cmp.Or(r.Find(target), r.Find(target+".fifo")); dead != nil {
 		target = dead.Name
 	}
 	if !isValidName(target) {
 		r.Note(name.at, "skipped deadLettersQueue: no queue of SQS can be named %q", target)
 		return
 	}
-	r.set(q, n, "RedrivePolicy", fmt.Sprintf(`{"deadLetterTargetArn":%q,"maxReceiveCount":%d}`, r.ARN("sqs", "", target), r.number(count)))
+	r.set(q, n, "RedrivePolicy", fmt.Sprintf(`{"deadLetterTargetArn":%q,"maxReceiveCount":%d}`, r.ARN("sqs", target), r.number(count)))
 }
 
 func isValidName(name string) bool {

@@ -99,7 +99,7 @@ func (s *service) sqsEvent(event *yaml.Node) *yaml.Node {
 			set(properties, "Queue", value)
 		case "queueName": // of the plugin serverless-offline-sqs
 			if configfile.Field(event, "arn") == nil {
-				set(properties, "Queue", scalar(value, s.ARN("sqs", "", value.Value)))
+				set(properties, "Queue", scalar(value, s.ARN("sqs", value.Value)))
 			}
 		case "maximumBatchingWindow":
 			set(properties, "MaximumBatchingWindowInSeconds", value)
