@@ -98,7 +98,7 @@ func (a *Access) Notes() []configfile.Problem {
 	return slices.Clone(a.withheld)
 }
 
-// checkLink refuses a link that leaves the folder that holds it, or leads to something
+// checkLink rejects a link that leaves the folder that holds it, or leads to something
 // hidden. The user chose the link's name, but a stranger may have chosen its target.
 func checkLink(path string) error {
 	path = filepath.Clean(path) // Lstat follows a link that ends in a slash

@@ -31,8 +31,6 @@ const (
 	composeFile
 )
 
-const maxFileBytes = queuefile.MaxBytes
-
 // Options supply the values that a file leaves open.
 type Options struct {
 	// Account and Region are the server's. ARNs are built from them.
@@ -202,9 +200,9 @@ func readFile(path string) ([]byte, error) {
 		return nil, err
 	}
 	// The files of /proc have the size 0, so our own environment stays unread.
-	data, err := io.ReadAll(io.LimitReader(f, min(info.Size(), maxFileBytes+1)))
-	if len(data) > maxFileBytes {
-		return nil, fmt.Errorf("%s is larger than %d MiB", path, maxFileBytes>>20)
+	data, err := io.ReadAll(io.LimitReader(f, min(info.Size(), queuefile.MaxBytes+1)))
+	if len(data) > queuefile.MaxBytes {
+		return nil, fmt.Errorf("%s is larger than %d MiB", path, queuefile.MaxBytes>>20)
 	}
 	return bytes.TrimPrefix(data, []byte("\uFEFF")), err
 }

@@ -68,7 +68,7 @@ func Export(ctx context.Context, o Options) (*queuefile.File, []configfile.Probl
 			}
 		}
 	}
-	if err := e.addTopics(ctx, o.Prefix); err != nil {
+	if err := e.addTopics(ctx); err != nil {
 		return nil, e.notes, err
 	}
 	if len(e.file.Queues) == 0 {

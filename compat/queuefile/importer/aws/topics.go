@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	sdk "github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 	"github.com/aws/aws-sdk-go-v2/service/sns/types"
 
@@ -17,7 +18,7 @@ import (
 
 // addTopics adds the topics whose names have the prefix. Queues come first, so that subscribers can
 // name them.
-func (e *export) addTopics(ctx context.Context, prefix string) error {
+func (e *export) addTopics(ctx context.Context) error {
 	if e.client.Options().BaseEndpoint != nil && e.sns.Options().BaseEndpoint == nil {
 		e.note("skipped all topics: only SQS has an endpoint of its own, so they would come from another server than the queues")
 		return nil
@@ -34,10 +35,10 @@ func (e *export) addTopics(ctx context.Context, prefix string) error {
 			return err
 		}
 		for _, t := range page.Topics {
-			name, ok := topics.TopicNamed(text(t.TopicArn))
+			name, ok := topics.TopicNamed(sdk.ToString(t.TopicArn))
 			if !ok {
-				e.note("skipped the topic %q, whose ARN is not valid here", text(t.TopicArn))
-			} else if strings.HasPrefix(name.Name, prefix) {
+				e.note("skipped the topic %q, whose ARN is not valid here", sdk.ToString(t.TopicArn))
+			} else if strings.HasPrefix(name.Name, e.o.Prefix) {
 				if err := e.skipOn(e.addTopic(ctx, name), "the topic "+name.Name); err != nil {
 					return fmt.Errorf("topic %s: %w", name.Name, err)
 				}
@@ -47,14 +48,7 @@ func (e *export) addTopics(ctx context.Context, prefix string) error {
 	return nil
 }
 
-func text(s *string) string {
-	if s == nil {
-		return ""
-	}
-	return *s
-}
-
-// codedError is an error that a service has answered.
+// codedError is an error that a service has returned.
 type codedError interface {
 	error
 	ErrorCode() string
@@ -80,7 +74,7 @@ func (e *export) addTopic(ctx context.Context, name topic.Name) error {
 	tagged, err := e.sns.ListTagsForResource(ctx, &sns.ListTagsForResourceInput{ResourceArn: new(name.ARN())})
 	if err == nil {
 		for _, tag := range tagged.Tags {
-			tags[text(tag.Key)] = text(tag.Value)
+			tags[sdk.ToString(tag.Key)] = sdk.ToString(tag.Value)
 		}
 	}
 	if err := e.skipOn(err, "the tags of the "+label); err != nil {
@@ -121,12 +115,12 @@ func (e *export) addSubscribers(ctx context.Context, name topic.Name, t *queuefi
 }
 
 func (e *export) addSubscriber(ctx context.Context, name topic.Name, t *queuefile.Topic, listed types.Subscription) error {
-	s := topics.Subscription{Topic: name, Protocol: topic.Protocol(text(listed.Protocol)), Endpoint: text(listed.Endpoint)}
+	s := topics.Subscription{Topic: name, Protocol: topic.Protocol(sdk.ToString(listed.Protocol)), Endpoint: sdk.ToString(listed.Endpoint)}
 	if s.Protocol.IsHTTP() {
 		s.Endpoint = queuefile.HideSecrets(s.Endpoint)
 	}
 	label := fmt.Sprintf("the subscriber %q of the topic %s", s.Endpoint, name.Name)
-	if state := text(listed.SubscriptionArn); !strings.HasPrefix(state, "arn:") {
+	if state := sdk.ToString(listed.SubscriptionArn); !strings.HasPrefix(state, "arn:") {
 		e.note("skipped %s: it is not confirmed (%s)", label, state)
 		return nil
 	}

@@ -199,7 +199,13 @@ func (t *template) queue(id, properties *yaml.Node) {
 	t.checkProperties(id, properties, "QueueName", name)
 	q := t.declareQueue(id, name)
 	for key, value := range configfile.Fields(properties) {
-		t.skipOn(t.property(q, key, value), key)
+		switch key.Value {
+		case "QueueName":
+		case "Tags":
+			t.skipOn(t.addTags(q.Tags, value), key)
+		default:
+			t.skipOn(t.property(q, key, value), key)
+		}
 	}
 }
 
@@ -232,15 +238,13 @@ func (t *template) addTags(to map[string]string, n *yaml.Node) error {
 	return nil
 }
 
-func (t *template) property(q *draft.Queue, key, n *yaml.Node) error {
-	if key.Value == "Tags" {
-		return t.addTags(q.Tags, n)
-	}
+// property sets the attribute that has a property's name, unless that has no value.
+func (t *template) property(of settable, key, n *yaml.Node) error {
 	value, err := t.eval(n)
-	if err != nil || value == nil || key.Value == "QueueName" {
+	if err != nil || value == nil {
 		return err
 	}
-	return t.set(q, key, key.Value, value)
+	return t.set(of, key, key.Value, value)
 }
 
 // set sets an attribute to a text, or to the JSON of another value.

@@ -46,17 +46,9 @@ func (t *template) topic(id, properties *yaml.Node) {
 		case "Tags":
 			t.skipOn(t.addTags(declared.Tags, value), key)
 		default:
-			t.skipOn(t.topicProperty(declared, key, value), key)
+			t.skipOn(t.property(declared, key, value), key)
 		}
 	}
-}
-
-func (t *template) topicProperty(declared *draft.Topic, key, n *yaml.Node) error {
-	value, err := t.eval(n)
-	if err != nil || value == nil {
-		return err
-	}
-	return t.set(declared, key, key.Value, value)
 }
 
 // inlineSubscriptions reads the items of a list one by one, so that each has its own line and

@@ -71,7 +71,7 @@ func (r *reader) queue(q *draft.Queue, n *node) {
 		case "maximumMessageSize":
 			r.set(q, v, "MaximumMessageSize", r.bytes(v))
 		case "contentBasedDeduplication":
-			if r.boolean(v) { // SQS refuses even false on a standard queue
+			if r.boolean(v) { // SQS rejects even false on a standard queue
 				r.set(q, v, "ContentBasedDeduplication", "true")
 			}
 		case "deadLettersQueue":
