@@ -1,24 +1,12 @@
 package compat
 
-import (
-	"strconv"
-	"strings"
-)
+import "strconv"
 
 // wholeNumber parses a string of decimal digits within the allowed range. Leading zeros
 // are accepted.
 func wholeNumber(s string, allowed Range) (int64, bool) {
-	for i := range len(s) {
-		if s[i] < '0' || s[i] > '9' {
-			return 0, false
-		}
-	}
-	digits := strings.TrimLeft(s, "0")
-	if digits == "" && s != "" {
-		digits = "0"
-	}
-	n, err := strconv.ParseInt(digits, 10, 64)
-	return n, err == nil && allowed.Holds(n)
+	n, err := strconv.ParseInt(s, 10, 64)
+	return n, err == nil && allDigits(s) && allowed.Holds(n)
 }
 
 // boolean parses true, True, false or False.

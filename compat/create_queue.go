@@ -38,7 +38,7 @@ func (s *Service) createQueue(ctx context.Context, c Caller, in *sqs.CreateQueue
 	if err != nil {
 		return Result{}, err
 	}
-	if err := checkTags(in.Tags); err != nil {
+	if err := CheckTags(in.Tags); err != nil {
 		return Result{}, err
 	}
 	if len(in.Tags) > MaxTags {
@@ -81,12 +81,12 @@ func (s *Service) existingQueue(ctx context.Context, c Caller, name engine.Queue
 	case engine.ErrorCode(err) == engine.QueueNotFound:
 		return nil, nil
 	}
-	return nil, translate(err, about{Queue: name.Name, URL: queueURL(c, name)})
+	return nil, translate(err, about{Queue: name.Name, URL: c.QueueURL(name)})
 }
 
 // created returns the response with the URL of a queue.
 func created(c Caller, name engine.QueueName) Result {
-	url := queueURL(c, name)
+	url := c.QueueURL(name)
 	return Result{Output: &sqs.CreateQueueOutput{QueueURL: &url}}
 }
 

@@ -26,7 +26,7 @@ func parseKmsMasterKeyID(_ *attributeReader, value string) (setter, *protocol.Er
 }
 
 func parseKmsDataKeyReuse(_ *attributeReader, value string) (setter, *protocol.Error) {
-	n, ok := wholeNumber(value, RangeKeyReuse)
+	n, ok := wholeNumber(value, rangeKeyReuse)
 	if !ok {
 		return nil, badAttribute(attrKmsDataKeyReuse)
 	}

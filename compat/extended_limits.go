@@ -7,8 +7,8 @@ import (
 	"queues/protocol"
 )
 
-// RangeExtendedDelay is the range of a delay, in seconds, that some tag and retention allow.
-var RangeExtendedDelay = Range{Min: 0, Max: RangeRetention.Max - 1}
+// rangeExtendedDelay is the range of a delay, in seconds, that some tag and retention allow.
+var rangeExtendedDelay = Range{Min: 0, Max: RangeRetention.Max - 1}
 
 // DelayRange returns the delays, in seconds, that a message of the queue may have.
 func DelayRange(q *engine.Queue) Range { return Range{Min: 0, Max: int64(q.MaxDelay() / time.Second)} }
@@ -18,7 +18,7 @@ func DelayRange(q *engine.Queue) Range { return Range{Min: 0, Max: int64(q.MaxDe
 func parseDelay(r *attributeReader, value string) (setter, *protocol.Error) {
 	allowed := rangeDelaySeconds
 	if r.extendsDelay {
-		allowed = RangeExtendedDelay
+		allowed = rangeExtendedDelay
 	}
 	n, ok := wholeNumber(value, allowed)
 	if !ok {

@@ -21,14 +21,14 @@ func FuzzQueueURL(f *testing.F) {
 		f.Add(url)
 	}
 	f.Fuzz(func(t *testing.T, url string) {
-		name, ok := parseQueueURL(fuzzCaller, url)
+		name, ok := fuzzCaller.QueueAt(url)
 		if !ok {
 			return
 		}
 		if !possibleName(name.Name) || !engine.IsAccount(name.Account) || name.Region != fuzzCaller.Region {
 			t.Fatalf("%q names the impossible queue %+v", url, name)
 		}
-		again, ok := parseQueueURL(Caller{Account: "999999999999", Region: fuzzCaller.Region}, queueURL(fuzzCaller, name))
+		again, ok := Caller{Account: "999999999999", Region: fuzzCaller.Region}.QueueAt(fuzzCaller.QueueURL(name))
 		if !ok || again != name {
 			t.Errorf("%q names %+v, whose own URL names %+v", url, name, again)
 		}

@@ -28,6 +28,6 @@ func (s *Service) getQueueURL(ctx context.Context, c Caller, in *sqs.GetQueueURL
 	if err != nil {
 		return Result{}, err
 	}
-	url := queueURL(c, q.Name)
+	url := c.QueueURL(q.Name)
 	return Result{Output: &sqs.GetQueueURLOutput{QueueURL: &url}}, nil
 }

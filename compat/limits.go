@@ -17,18 +17,18 @@ func (r Range) Holds(n int64) bool { return r.Min <= n && n <= r.Max }
 
 // The ranges of request members and queue attributes. Times are in seconds.
 var (
-	RangeBatch        = Range{Min: 1, Max: 10}           // MaxNumberOfMessages
-	RangeKeyReuse     = Range{Min: 60, Max: 86_400}      // KmsDataKeyReusePeriodSeconds
-	RangeMessageBytes = Range{Min: 1024, Max: 1_048_576} // MaximumMessageSize
-	RangeMoveRate     = Range{Min: 1, Max: 500}          // MaxNumberOfMessagesPerSecond
-	RangePage         = Range{Min: 1, Max: 1000}         // MaxResults
-	RangeReceiveCount = Range{Min: 1, Max: 1000}         // maxReceiveCount
-	RangeRetention    = Range{Min: 60, Max: 1_209_600}   // MessageRetentionPeriod
-	RangeVisibility   = Range{Min: 0, Max: 43_200}       // VisibilityTimeout
-	RangeWait         = Range{Min: 0, Max: 20}           // WaitTimeSeconds
+	RangeBatch        = Range{Min: 1, Max: 10}         // MaxNumberOfMessages
+	RangeMoveRate     = Range{Min: 1, Max: 500}        // MaxNumberOfMessagesPerSecond
+	RangePage         = Range{Min: 1, Max: 1000}       // MaxResults
+	RangeReceiveCount = Range{Min: 1, Max: 1000}       // maxReceiveCount
+	RangeRetention    = Range{Min: 60, Max: 1_209_600} // MessageRetentionPeriod
+	RangeVisibility   = Range{Min: 0, Max: 43_200}     // VisibilityTimeout
+	RangeWait         = Range{Min: 0, Max: 20}         // WaitTimeSeconds
 
 	rangeDelaySeconds = Range{Min: 0, Max: 900}
-	rangeMoveResults  = Range{Min: 1, Max: 10} // MaxResults of ListMessageMoveTasks
+	rangeKeyReuse     = Range{Min: 60, Max: 86_400}      // KmsDataKeyReusePeriodSeconds
+	rangeMessageBytes = Range{Min: 1024, Max: 1_048_576} // MaximumMessageSize
+	rangeMoveResults  = Range{Min: 1, Max: 10}           // MaxResults of ListMessageMoveTasks
 )
 
 // The defaults of queue attributes and request members.

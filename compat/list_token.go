@@ -49,7 +49,7 @@ func pageSize(n *int32) (limit int, paged bool, err *protocol.Error) {
 // page returns the URLs of a page, and a token if paged is set and more follow.
 func (l listing) page(c Caller, res engine.ListQueuesResult, paged bool) (urls []string, next *string) {
 	for _, q := range res.Queues {
-		urls = append(urls, queueURL(c, q.Name))
+		urls = append(urls, c.QueueURL(q.Name))
 	}
 	if paged && res.More && len(res.Queues) > 0 {
 		token := l.token(res.Queues[len(res.Queues)-1].Name.Name)

@@ -56,7 +56,7 @@ func (s *Service) openARN(ctx context.Context, c Caller, action engine.Action, t
 	if err == nil {
 		return q, nil
 	}
-	failure := translate(err, about{Queue: name.Name, URL: queueURL(c, name)})
+	failure := translate(err, about{Queue: name.Name, URL: c.QueueURL(name)})
 	if failure.Kind == sqs.QueueDoesNotExist {
 		return engine.Grant{}, unknown()
 	}

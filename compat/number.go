@@ -1,6 +1,9 @@
 package compat
 
-import "strings"
+import (
+	"strconv"
+	"strings"
+)
 
 // IsNumber reports whether s is a decimal number that a Number attribute may have: a
 // sign, digits with or without a point, an exponent; at most 38 digits besides leading
@@ -41,22 +44,9 @@ func splitExponent(s string) (mantissa string, exponent int, ok bool) {
 	if at < 0 {
 		return s, 0, true
 	}
-	mantissa = s[:at]
-	s = s[at+1:]
-	sign := 1
-	if s != "" && (s[0] == '-' || s[0] == '+') {
-		if s[0] == '-' {
-			sign = -1
-		}
-		s = s[1:]
-	}
-	if s == "" || len(s) > 8 || !allDigits(s) {
-		return "", 0, false
-	}
-	for i := range len(s) {
-		exponent = exponent*10 + int(s[i]-'0')
-	}
-	return mantissa, sign * exponent, true
+	text := s[at+1:]
+	exponent, err := strconv.Atoi(text)
+	return s[:at], exponent, err == nil && len(strings.TrimLeft(text, "+-")) <= 8
 }
 
 // allDigits reports whether s has only the digits 0 to 9; it may be empty.

@@ -18,7 +18,7 @@ func ParseQueue(text string, home engine.Namespace) (engine.QueueName, bool) {
 	case !strings.ContainsAny(text, ":/"):
 		return engine.QueueName{Namespace: home, Name: text}, true
 	}
-	name, ok := parseQueueURL(Caller{}, text)
+	name, ok := Caller{}.QueueAt(text)
 	isURL := strings.Contains(text, "://") || name.Account != ""
 	name.Account = cmp.Or(name.Account, home.Account)
 	name.Region = cmp.Or(RegionInURL(text), home.Region)

@@ -6,15 +6,14 @@ import (
 	"queues/engine"
 )
 
-// queueURL returns the URL that names the queue to this caller.
-func queueURL(c Caller, name engine.QueueName) string {
+// QueueURL returns the URL that names the queue to this caller.
+func (c Caller) QueueURL(name engine.QueueName) string {
 	return c.BaseURL + "/" + name.Account + "/" + name.Name
 }
 
-// parseQueueURL parses a QueueUrl leniently. Only the last two path segments count. A
-// single segment names a queue in the caller's account. It returns false if the URL
-// cannot name a queue.
-func parseQueueURL(c Caller, url string) (engine.QueueName, bool) {
+// QueueAt returns the queue that a URL names to this caller, or false if it can name none.
+// Only the last two path segments count. A single segment names a queue in the caller's account.
+func (c Caller) QueueAt(url string) (engine.QueueName, bool) {
 	if len(url) > maxQueueURL {
 		return engine.QueueName{}, false
 	}
@@ -38,9 +37,3 @@ func parseQueueURL(c Caller, url string) (engine.QueueName, bool) {
 	}
 	return engine.QueueName{Namespace: engine.Namespace{Account: account, Region: c.Region}, Name: name}, true
 }
-
-// QueueURL returns the URL that names the queue to this caller, for other APIs.
-func (c Caller) QueueURL(name engine.QueueName) string { return queueURL(c, name) }
-
-// QueueAt returns the queue that a URL names to this caller, or false if it can name none.
-func (c Caller) QueueAt(url string) (engine.QueueName, bool) { return parseQueueURL(c, url) }

@@ -1,6 +1,8 @@
 package compat
 
 import (
+	"strings"
+
 	"queues/engine"
 	"queues/protocol"
 	"queues/protocol/sqs"
@@ -97,16 +99,12 @@ func getRedriveAllowPolicy(q *engine.Queue, _ engine.Counts) (string, bool) {
 // escaping.
 func renderRedriveAllow(p engine.RedriveAllow) string {
 	text := `{"redrivePermission":"` + redrivePermissions[p.Who] + `"`
-	for i, source := range p.Sources {
-		if i == 0 {
-			text += `,"sourceQueueArns":["`
-		} else {
-			text += `","`
-		}
-		text += QueueARN(source)
+	var sources []string
+	for _, source := range p.Sources {
+		sources = append(sources, QueueARN(source))
 	}
-	if len(p.Sources) > 0 {
-		text += `"]`
+	if sources != nil {
+		text += `,"sourceQueueArns":["` + strings.Join(sources, `","`) + `"]`
 	}
 	return text + "}"
 }

@@ -2,7 +2,6 @@ package compat
 
 import (
 	"context"
-	"fmt"
 
 	"queues/engine"
 	"queues/protocol"
@@ -22,7 +21,7 @@ func New(e *engine.Engine) *Service { return &Service{engine: e} }
 func (s *Service) Do(ctx context.Context, c Caller, call protocol.Call) (Result, *protocol.Error) {
 	run, ok := operations[call.Operation]
 	if !ok {
-		return Result{}, protocol.UnknownOperation.New(fmt.Sprintf("The action %s is not valid for this endpoint.", clip(string(call.Operation))))
+		return Result{}, sqs.Service.RejectAction(string(call.Operation))
 	}
 	return run(s, ctx, c, call.Input)
 }
@@ -36,7 +35,7 @@ func (s *Service) open(ctx context.Context, c Caller, action engine.Action, url 
 // openWith is open for a request about tags.
 func (s *Service) openWith(ctx context.Context, c Caller, a engine.Access, url *string) (engine.Grant, *protocol.Error) {
 	var ok bool
-	if a.Name, ok = parseQueueURL(c, deref(url)); !ok {
+	if a.Name, ok = c.QueueAt(deref(url)); !ok {
 		return engine.Grant{}, sqs.QueueDoesNotExist.New("")
 	}
 	return s.openName(ctx, c, a)
@@ -50,7 +49,7 @@ func (s *Service) openName(ctx context.Context, c Caller, a engine.Access) (engi
 	a.Who = c.Who()
 	q, err := s.engine.OpenWith(ctx, a)
 	if err != nil {
-		failure := translate(err, about{Queue: a.Name.Name, URL: queueURL(c, a.Name)})
+		failure := translate(err, about{Queue: a.Name.Name, URL: c.QueueURL(a.Name)})
 		if failure.Kind == sqs.QueueDoesNotExist {
 			failure.Hint = s.regionHint(a.Name.Name)
 		}

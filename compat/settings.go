@@ -60,7 +60,7 @@ var Settings = []Setting{
 		Name:     attrDelay,
 		JSONName: "delaySeconds",
 		Unit:     Seconds,
-		Range:    RangeExtendedDelay,
+		Range:    rangeExtendedDelay,
 		Help:     "How long a new message is delayed. Over 15 minutes needs the tag queues:max-delay.",
 		number: &field[int]{
 			get:  func(s *engine.Settings) int { return toSeconds(s.Delay) },
@@ -85,7 +85,7 @@ var Settings = []Setting{
 		Name:     "MaximumMessageSize",
 		JSONName: "maxMessageBytes",
 		Unit:     Number,
-		Range:    RangeMessageBytes,
+		Range:    rangeMessageBytes,
 		Help:     "The largest message, in bytes.",
 		number: &field[int]{
 			get:  func(s *engine.Settings) int { return s.MaxMessageBytes },
@@ -138,7 +138,7 @@ var Settings = []Setting{
 	{
 		Name:           attrKmsDataKeyReuse,
 		Unit:           Seconds,
-		Range:          RangeKeyReuse,
+		Range:          rangeKeyReuse,
 		UnshownDefault: defaultKmsDataKeyReusePeriodSeconds,
 		Help:           "Always met: each message has a key of its own.",
 		parse:          parseKmsDataKeyReuse,

@@ -16,9 +16,6 @@ func ValidName(name string, kind engine.Kind) bool {
 	return checkName(&name, kind == engine.FIFO) == nil
 }
 
-// CheckTags rejects tags that no queue may have. It does not count them.
-func CheckTags(tags map[string]string) *protocol.Error { return checkTags(tags) }
-
 // CheckAttributes checks the attributes of a message and returns them ordered by name.
 func CheckAttributes(given map[string]sqs.MessageAttributeValue) ([]engine.Attribute, *protocol.Error) {
 	return checkMessageAttributes(given, sqs.SendMessage)

@@ -20,7 +20,7 @@ func (s *Service) tagQueue(ctx context.Context, c Caller, in *sqs.TagQueueInput)
 	if len(in.Tags) == 0 {
 		return Result{}, missing("Tags")
 	}
-	if err := checkTags(in.Tags); err != nil {
+	if err := CheckTags(in.Tags); err != nil {
 		return Result{}, err
 	}
 	failure := q.Update(ctx, false, func(q *engine.Queue) error {

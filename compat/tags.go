@@ -19,10 +19,10 @@ const (
 	textTagReserved    = "Tag keys must not begin with 'aws:'. This prefix is reserved for internal use."
 )
 
-// checkTags validates tags in key order.
+// CheckTags rejects tags that no queue may have, in key order. It does not count them.
 //
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/quotas-queues.html
-func checkTags(tags map[string]string) *protocol.Error {
+func CheckTags(tags map[string]string) *protocol.Error {
 	for _, key := range slices.Sorted(maps.Keys(tags)) {
 		if text := tagFault(key, tags[key]); text != "" {
 			return protocol.InvalidParameterValue.New(text)

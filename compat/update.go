@@ -54,7 +54,7 @@ func (s *Service) Create(ctx context.Context, c Caller, name engine.QueueName, u
 	if err := u.check(q.Kind); err != nil {
 		return false, err
 	}
-	if err := checkTags(u.Tags); err != nil {
+	if err := CheckTags(u.Tags); err != nil {
 		return false, err
 	}
 	if len(u.Tags) > MaxTags {
@@ -76,7 +76,7 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 	reader.extendsDelay = extendsDelay(u.Tags) || extendsDelay(g.Tags)
 	edit, wrong := reader.read(u.Attributes)
 	if wrong == nil {
-		wrong = checkTags(u.Tags)
+		wrong = CheckTags(u.Tags)
 	}
 	if wrong != nil {
 		return nil, nil, wrong
