@@ -35,5 +35,5 @@ func parseFullARN(text string) (arn.ARN, bool) {
 func queueIn(a arn.ARN) (engine.QueueName, bool) {
 	name := engine.QueueName{Namespace: engine.Namespace{Account: a.Account, Region: a.Region}, Name: a.Resource}
 	ofSQS := a.Service == sqs.Service.Name && a.Partition == arn.Partition(a.Region)
-	return name, ofSQS && engine.IsAccount(a.Account) && possibleName(a.Resource)
+	return name, ofSQS && engine.IsAccount(a.Account) && PossibleName(a.Resource)
 }

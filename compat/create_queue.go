@@ -2,9 +2,7 @@ package compat
 
 import (
 	"context"
-	"encoding/json"
 	"maps"
-	"reflect"
 
 	"queues/engine"
 	"queues/protocol"
@@ -109,11 +107,5 @@ func (e edit) differs(q *engine.Queue) string {
 
 // sameValue reports whether two values of an attribute are equivalent.
 func sameValue(name, a, b string) bool {
-	return a == b || name == attrPolicy && sameJSON(a, b)
-}
-
-// sameJSON reports whether two JSON texts are equal, ignoring key order.
-func sameJSON(a, b string) bool {
-	var x, y any
-	return json.Unmarshal([]byte(a), &x) == nil && json.Unmarshal([]byte(b), &y) == nil && reflect.DeepEqual(x, y)
+	return a == b || name == attrPolicy && SameJSON(a, b)
 }

@@ -25,7 +25,7 @@ func FuzzQueueURL(f *testing.F) {
 		if !ok {
 			return
 		}
-		if !possibleName(name.Name) || !engine.IsAccount(name.Account) || name.Region != fuzzCaller.Region {
+		if !PossibleName(name.Name) || !engine.IsAccount(name.Account) || name.Region != fuzzCaller.Region {
 			t.Fatalf("%q names the impossible queue %+v", url, name)
 		}
 		again, ok := Caller{Account: "999999999999", Region: fuzzCaller.Region}.QueueAt(fuzzCaller.QueueURL(name))
@@ -71,7 +71,7 @@ func FuzzPolicy(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		if p, ok := readPolicy(text); ok {
-			if !sameJSON(text, p.document) || len(p.statements) == 0 {
+			if !SameJSON(text, p.document) || len(p.statements) == 0 {
 				t.Errorf("%q is kept as %q", text, p.document)
 			}
 			if again, ok := readPolicy(p.document); !ok || again.document != p.document {

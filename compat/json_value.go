@@ -3,6 +3,7 @@ package compat
 import (
 	"bytes"
 	"encoding/json"
+	"reflect"
 	"slices"
 )
 
@@ -72,4 +73,10 @@ func either(m map[string]json.RawMessage, a, b string) (json.RawMessage, bool) {
 		return first, true
 	}
 	return second, true
+}
+
+// SameJSON reports whether two JSON texts are equal, ignoring key order.
+func SameJSON(a, b string) bool {
+	var x, y any
+	return json.Unmarshal([]byte(a), &x) == nil && json.Unmarshal([]byte(b), &y) == nil && reflect.DeepEqual(x, y)
 }

@@ -37,17 +37,17 @@ func checkName(name *string, fifo bool) *protocol.Error {
 	return nil
 }
 
-// possibleName reports whether some queue could have the name.
-func possibleName(name string) bool {
+// PossibleName reports whether some queue could have the name.
+func PossibleName(name string) bool {
 	return plainName(strings.TrimSuffix(name, fifoSuffix)) && len(name) <= maxQueueName
 }
 
-// plainName reports whether s is 1 to 80 letters, digits, hyphens and
-// underscores of ASCII: the alphabet of queue names, batch entry ids and labels.
-func plainName(s string) bool {
-	if s == "" || len(s) > maxQueueName {
-		return false
-	}
+// plainName reports whether s is plain and has at most 80 characters, as queue names, batch
+// entry ids and labels must.
+func plainName(s string) bool { return len(s) <= maxQueueName && IsPlain(s) }
+
+// IsPlain reports whether s is made of ASCII letters, digits, hyphens and underscores, and is not empty.
+func IsPlain(s string) bool {
 	for i := range len(s) {
 		c := s[i]
 		switch {
@@ -56,5 +56,5 @@ func plainName(s string) bool {
 			return false
 		}
 	}
-	return true
+	return s != ""
 }

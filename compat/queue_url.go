@@ -32,7 +32,7 @@ func (c Caller) QueueAt(url string) (engine.QueueName, bool) {
 			account = segment
 		}
 	}
-	if !possibleName(name) {
+	if !PossibleName(name) {
 		return engine.QueueName{}, false
 	}
 	return engine.QueueName{Namespace: engine.Namespace{Account: account, Region: c.Region}, Name: name}, true

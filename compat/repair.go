@@ -62,7 +62,7 @@ func repairRedrive(q *engine.Queue, value string) Repair {
 	switch {
 	case badJSON != nil || badCount != nil || target.Name == "":
 		return Repair{Value: value}
-	case !possibleName(target.Name):
+	case !PossibleName(target.Name):
 		return Repair{LeftOut: true, Warning: fmt.Sprintf("RedrivePolicy is left out: no queue can be named %q", clip(target.Name))}
 	case DefaultQueue(target).Kind != q.Kind:
 		return Repair{LeftOut: true, Warning: "RedrivePolicy is left out: a queue and its dead-letter queue must both be FIFO queues, or neither"}

@@ -43,7 +43,7 @@ func (s *Service) openWith(ctx context.Context, c Caller, a engine.Access, url *
 
 // openName opens the queue that has the name.
 func (s *Service) openName(ctx context.Context, c Caller, a engine.Access) (engine.Grant, *protocol.Error) {
-	if !possibleName(a.Name.Name) {
+	if !PossibleName(a.Name.Name) {
 		return engine.Grant{}, sqs.QueueDoesNotExist.New("")
 	}
 	a.Who = c.Who()

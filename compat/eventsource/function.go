@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"queues/compat"
 	"queues/engine"
 	"queues/engine/consumer"
 )
@@ -69,9 +70,8 @@ func (f Function) Validate() error {
 	if err := CheckName(f.Name); err != nil {
 		return err
 	}
-	isQueueName := isName(strings.TrimSuffix(f.Queue.Name, ".fifo")) && len(f.Queue.Name) <= 80
 	switch {
-	case f.HasQueue() && !isQueueName:
+	case f.HasQueue() && !compat.PossibleName(f.Queue.Name):
 		return fmt.Errorf("%q is neither the name nor the ARN of a queue", f.Queue.Name)
 	case !isAddress(f.Listen):
 		return fmt.Errorf("%q is not an address: write HOST:PORT, such as 127.0.0.1:9401", f.Listen)
@@ -81,7 +81,7 @@ func (f Function) Validate() error {
 
 // CheckName returns an error unless a function may have the name.
 func CheckName(name string) error {
-	if !isName(name) || len(name) > 64 {
+	if !compat.IsPlain(name) || len(name) > 64 {
 		return errors.New("the name of a function has 1 to 64 letters, digits, hyphens and underscores")
 	}
 	return nil
@@ -130,23 +130,6 @@ func isAddress(text string) bool {
 	return err == nil
 }
 
-func isName(text string) bool {
-	return text != "" && strings.Trim(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_") == ""
-}
-
-// DefaultSettings returns the default consumer settings of a function.
-func DefaultSettings() consumer.Settings {
-	// This queue yields the largest possible records.
-	long := strings.Repeat("x", 80)
-	largest := &engine.Queue{Kind: engine.FIFO, Name: engine.QueueName{Namespace: engine.Namespace{Account: long[:12], Region: long}, Name: long}}
-	return consumer.Settings{
-		BatchSize: defaultBatchSize, BatchBytes: MaxBytes, MaxBytes: MaxBytes,
-		Size:           func(d *engine.Delivery) int { return Size(largest, d) },
-		MaxConcurrency: MaxConcurrency, FixedConcurrency: true,
-		RequestTimeout: defaultTimeout, RetryAfterVisibility: true, BlameMessages: true,
-	}
-}
-
 // WorkerLimits returns the settings that hold for the function's queue and its topics together.
 func (f Function) WorkerLimits() consumer.WorkerLimits {
 	return consumer.WorkerLimits{
@@ -158,13 +141,16 @@ func (f Function) WorkerLimits() consumer.WorkerLimits {
 
 // ConsumerSettings returns the settings of the function's consumer. It fails for an invalid filter.
 func (f Function) ConsumerSettings() (consumer.Settings, error) {
-	s := DefaultSettings()
-	s.BatchSize = cmp.Or(f.BatchSize, s.BatchSize)
-	s.MaxConcurrency = cmp.Or(f.MaxConcurrency, s.MaxConcurrency)
-	s.BatchTimeout = f.BatchTimeout
-	s.RequestTimeout = cmp.Or(f.RequestTimeout, s.RequestTimeout)
-	s.Backoff = f.Backoff
-	s.Filtered = f.Filtered
+	// This queue yields the largest possible records.
+	long := strings.Repeat("x", 80)
+	largest := &engine.Queue{Kind: engine.FIFO, Name: engine.QueueName{Namespace: engine.Namespace{Account: long[:12], Region: long}, Name: long}}
+	s := consumer.Settings{
+		BatchSize: cmp.Or(f.BatchSize, defaultBatchSize), BatchTimeout: f.BatchTimeout, BatchBytes: MaxBytes, MaxBytes: MaxBytes,
+		Size:           func(d *engine.Delivery) int { return Size(largest, d) },
+		MaxConcurrency: cmp.Or(f.MaxConcurrency, MaxConcurrency), FixedConcurrency: true,
+		RequestTimeout: cmp.Or(f.RequestTimeout, defaultTimeout), RetryAfterVisibility: true, BlameMessages: true,
+		Backoff: f.Backoff, Filtered: f.Filtered,
+	}
 	if f.StopGroupAfter > 0 {
 		s.MaxRetries = new(f.StopGroupAfter - 1)
 		s.Exhausted = consumer.ExhaustedStopGroup

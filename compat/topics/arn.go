@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"queues/compat"
 	"queues/engine"
 	"queues/engine/arn"
 	"queues/engine/topic"
@@ -17,16 +18,7 @@ const maxTopicName = 256
 
 // ValidName reports whether some topic could have the name.
 func ValidName(name string) bool {
-	return len(name) <= maxTopicName && isPlain(strings.TrimSuffix(name, ".fifo"))
-}
-
-// isPlain reports whether a text is made of ASCII letters, digits, hyphens and underscores, and is not empty.
-func isPlain(text string) bool {
-	return text != "" && !strings.ContainsFunc(text, func(r rune) bool { return !isAlphanumeric(r) && r != '-' && r != '_' })
-}
-
-func isAlphanumeric(r rune) bool {
-	return 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9'
+	return len(name) <= maxTopicName && compat.IsPlain(strings.TrimSuffix(name, ".fifo"))
 }
 
 // TopicNamed returns the topic in an ARN, or false if it is no valid ARN of a topic.
@@ -34,7 +26,7 @@ func TopicNamed(text string) (topic.Name, bool) {
 	a, ok := arn.ParseSimple(text)
 	name := topic.Name{Namespace: engine.Namespace{Account: a.Account, Region: a.Region}, Name: a.Resource}
 	ofSNS := a.Service == sns.Service.Name && a.Partition == arn.Partition(a.Region)
-	return name, ok && ofSNS && isPlain(a.Region) && engine.IsAccount(a.Account) && ValidName(a.Resource)
+	return name, ok && ofSNS && compat.IsPlain(a.Region) && engine.IsAccount(a.Account) && ValidName(a.Resource)
 }
 
 // checkParts returns AWS's error for an ARN with too few colons.

@@ -2,12 +2,10 @@ package topics
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
-	"reflect"
-	"slices"
 	"strings"
 
+	"queues/compat"
 	"queues/engine/topic"
 	"queues/protocol"
 	"queues/protocol/sns"
@@ -40,10 +38,7 @@ func CheckTags(tags map[string]string) error {
 func IsDefaultPolicy(name topic.Name, policy string) bool {
 	usual := defaultPolicy(name)
 	older := strings.Replace(usual, `"SNS:Publish"`, `"SNS:Publish","SNS:Receive"`, 1)
-	return slices.ContainsFunc([]string{usual, older}, func(text string) bool {
-		var a, b any
-		return json.Unmarshal([]byte(text), &a) == nil && json.Unmarshal([]byte(policy), &b) == nil && reflect.DeepEqual(a, b)
-	})
+	return compat.SameJSON(policy, usual) || compat.SameJSON(policy, older)
 }
 
 // Subscription is what a Subscribe asks for.

@@ -69,6 +69,10 @@ func nameFault(name string) string {
 	return ""
 }
 
+func isAlphanumeric(r rune) bool {
+	return 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9'
+}
+
 // valueFault returns the error text for an invalid type or value, or "".
 func valueFault(name string, v protocol.MessageAttributeValue) string {
 	const maxType = 256

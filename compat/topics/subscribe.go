@@ -90,10 +90,10 @@ var phoneNumber = regexp.MustCompile(`^\+?[0-9]([-./]?[0-9])*$`)
 var endpointChecks = map[topic.Protocol]func(endpoint string) error{
 	topic.SQS: func(endpoint string) error {
 		queue, ok := compat.QueueNamed(endpoint)
-		return refuseUnless(ok && isPlain(queue.Region), "SQS endpoint ARN")
+		return refuseUnless(ok && compat.IsPlain(queue.Region), "SQS endpoint ARN")
 	},
 	topic.Lambda: func(endpoint string) error {
-		return refuseUnless(isPlain(topic.FunctionOf(endpoint)), "Lambda endpoint ARN")
+		return refuseUnless(compat.IsPlain(topic.FunctionOf(endpoint)), "Lambda endpoint ARN")
 	},
 	topic.HTTP:      checkScheme("http://"),
 	topic.HTTPS:     checkScheme("https://"),

@@ -108,7 +108,7 @@ func (a *subscriptionChange) readRedrive(value string) (string, error) {
 		return "", refusal("missing required value")
 	case !isARN:
 		return "", refusal("deadLetterTargetArn is an invalid arn")
-	case !isQueue || !isPlain(target.Region):
+	case !isQueue || !compat.IsPlain(target.Region):
 		return "", refusal("deadLetterTargetArn must be a SQS queue")
 	case target.Region != a.topic.Region:
 		return "", refusal("deadLetterTargetArn must be in the same region as the subscription")

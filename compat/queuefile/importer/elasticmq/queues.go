@@ -10,7 +10,6 @@ import (
 
 	"queues/compat"
 	"queues/compat/queuefile/importer/draft"
-	"queues/engine"
 )
 
 // queueKeys are those that ElasticMQ reads in a queue, in its older spelling.
@@ -30,7 +29,7 @@ func (r *reader) queues() {
 	queues := map[string]*node{}
 	for key, n := range r.section("queues") {
 		name := r.fullName(key, n)
-		if !isValidName(name) {
+		if !compat.PossibleName(name) {
 			r.Note(n.at, "skipped the queue %q: in SQS a name has 1 to 80 letters, digits, hyphens and underscores", name)
 			continue
 		}
@@ -151,13 +150,9 @@ func (r *reader) deadLetters(q *draft.Queue, n *node) {
 	if dead := cmp.Or(r.Find(target), r.Find(target+".fifo")); dead != nil {
 		target = dead.Name
 	}
-	if !isValidName(target) {
+	if !compat.PossibleName(target) {
 		r.Note(name.at, "skipped deadLettersQueue: no queue of SQS can be named %q", target)
 		return
 	}
 	r.set(q, n, "RedrivePolicy", fmt.Sprintf(`{"deadLetterTargetArn":%q,"maxReceiveCount":%d}`, r.ARN("sqs", target), r.number(count)))
-}
-
-func isValidName(name string) bool {
-	return compat.ValidName(name, compat.DefaultQueue(engine.QueueName{Name: name}).Kind)
 }
