@@ -29,7 +29,7 @@ func (s *Service) addPermission(ctx context.Context, c Caller, in *sns.AddPermis
 	granted := compat.Permission{Label: *in.Label, Accounts: in.AWSAccountIDs, Service: "SNS", Actions: in.ActionNames, Resource: t.ARN}
 	return none, changePolicy(ctx, t, func(p *compat.PolicyDocument) error {
 		if p.Has(granted.Label) {
-			return refusal("Statement already exists")
+			return rejection("Statement already exists")
 		}
 		p.Add(granted)
 		return nil

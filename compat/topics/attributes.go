@@ -23,7 +23,7 @@ const (
 )
 
 // errUnknownAttribute is for a name that cannot be set.
-const errUnknownAttribute refusal = "AttributeName"
+const errUnknownAttribute rejection = "AttributeName"
 
 // attributeChange sets the attributes of one topic or subscription.
 type attributeChange struct {
@@ -41,7 +41,7 @@ func (a *attributeChange) store(name, value string, err error) error {
 	case err != nil:
 		return err
 	case !protocol.ValidText(value):
-		return refusal(name)
+		return rejection(name)
 	case value == "":
 		delete(a.attributes, name)
 	default:
@@ -55,7 +55,7 @@ func readFlag(name, value string) (string, error) {
 	if strings.EqualFold(value, "true") {
 		return "true", nil
 	}
-	return "", refuseUnless(strings.EqualFold(value, "false"), invalidValue(name, value)+"Must be true or false.")
+	return "", rejectUnless(strings.EqualFold(value, "false"), invalidValue(name, value)+"Must be true or false.")
 }
 
 // readUnbuilt reads a policy that would claim a feature which this server lacks.
@@ -65,9 +65,9 @@ func (a *attributeChange) readUnbuilt(name, value string) (string, error) {
 	case value == "" || compact == "{}":
 		return "", nil
 	case !a.Lenient:
-		return "", refusal(name + ` Reason: this server does not archive, replay or inspect messages. "queues dev" accepts the attribute without effect`)
+		return "", rejection(name + ` Reason: this server does not archive, replay or inspect messages. "queues dev" accepts the attribute without effect`)
 	case !isJSON || len(compact) > maxStoredPolicy:
-		return "", refusal(name)
+		return "", rejection(name)
 	}
 	a.warning = name + " is stored and has no effect"
 	return compact, nil
@@ -79,7 +79,7 @@ func compactJSON(text string) (string, bool) {
 	return b.String(), err == nil
 }
 
-// invalidValue starts the refusal of an attribute that has a fixed set of values.
+// invalidValue starts the rejection of an attribute that has a fixed set of values.
 func invalidValue(name, value string) string {
 	return name + ": Invalid value [" + clip(value) + "]. "
 }
@@ -89,16 +89,16 @@ func setAll(given map[string]string, set func(name, value string) error) error {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		err := set(name, given[name])
 		if errors.Is(err, errUnknownAttribute) {
-			err = refusal("Unknown attribute " + clip(name))
+			err = rejection("Unknown attribute " + clip(name))
 		}
 		if err != nil {
-			return refused(inAttributes, err)
+			return rejected(inAttributes, err)
 		}
 	}
 	return nil
 }
 
-// attributeList builds the attributes of an answer, in AWS's order.
+// attributeList builds the attributes of a response, in AWS's order.
 type attributeList []sns.Attribute
 
 func (l *attributeList) add(name, value string) {

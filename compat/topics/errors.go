@@ -90,35 +90,35 @@ func wireErrorOf(err error) *protocol.Error {
 	return sns.InternalError.New("")
 }
 
-// refusal is why a value is refused: the text that follows "Invalid parameter: ".
-type refusal string
+// rejection is why a value is rejected: the text that follows "Invalid parameter: ".
+type rejection string
 
-func (r refusal) Error() string { return string(r) }
+func (r rejection) Error() string { return string(r) }
 
-func refuseUnless(ok bool, text string) error {
+func rejectUnless(ok bool, text string) error {
 	if ok {
 		return nil
 	}
-	return refusal(text)
+	return rejection(text)
 }
 
-// refusalOf turns the error of a parser into a refusal.
-func refusalOf(prefix string, err error) error {
+// rejectionOf turns the error of a parser into a rejection.
+func rejectionOf(prefix string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return refusal(prefix + err.Error())
+	return rejection(prefix + err.Error())
 }
 
-// refused turns a refusal into its wire error, with a text in front of it. Other errors stay.
-func refused(prefix string, err error) error {
-	if r, ok := errors.AsType[refusal](err); ok {
+// rejected turns a rejection into its wire error, with a text in front of it. Other errors stay.
+func rejected(prefix string, err error) error {
+	if r, ok := errors.AsType[rejection](err); ok {
 		return sns.Invalid(prefix + string(r))
 	}
 	return err
 }
 
-// inAttributes comes before the refusal of a value in the map Attributes.
+// inAttributes comes before the rejection of a value in the map Attributes.
 const inAttributes = "Attributes Reason: "
 
 // clip truncates input that an error quotes.

@@ -36,20 +36,20 @@ func (a *attributeChange) readPolicy(value string) (string, error) {
 	document, ok := compat.SplitPolicy(compact)
 	switch {
 	case !isJSON || !ok:
-		return "", refusal("Policy Error: null")
+		return "", rejection("Policy Error: null")
 	case len(compact) > maxPolicyBytes:
-		return "", refusal("Policy Error: The policy is longer than 30720 bytes")
+		return "", rejection("Policy Error: The policy is longer than 30720 bytes")
 	case document.Len() > maxPolicyStatements:
-		return "", refusal("Policy contains too many statements!")
+		return "", rejection("Policy contains too many statements!")
 	case document.Principals() > maxPolicyPrincipals:
-		return "", refusal("Policy contains too many principals!")
+		return "", rejection("Policy contains too many principals!")
 	case compact == defaultPolicy(a.topic):
 		return "", nil
 	}
 	if a.Guarded { // a policy must compile to be enforced
 		compiled, err := policy.CompileQueue(compact)
 		if err != nil {
-			return "", refusal("Policy Error: " + clip(err.Error()))
+			return "", rejection("Policy Error: " + clip(err.Error()))
 		}
 		a.warning = strings.Join(compiled.Warnings(), "; ")
 	}
@@ -66,5 +66,5 @@ func changePolicy(ctx context.Context, t topic.Grant, change func(*compat.Policy
 		a := attributeChange{topic: t.Name, attributes: d.Attributes}
 		return a.setOfTopic(topic.Policy, cmp.Or(document.String(), defaultPolicy(t.Name)))
 	})
-	return refused("", err)
+	return rejected("", err)
 }

@@ -51,7 +51,7 @@ func ReadMessage(c Caller, t *topic.Topic, in *sns.PublishInput) (topic.Message,
 	return m, err
 }
 
-// destinationOf returns the topic of a request. It refuses phones and mobile endpoints.
+// destinationOf returns the topic of a request. It rejects phones and mobile endpoints.
 func (c Caller) destinationOf(in *sns.PublishInput) (none topic.Name, _ error) {
 	switch {
 	case in.PhoneNumber != nil && !phoneNumber.MatchString(*in.PhoneNumber):

@@ -15,7 +15,7 @@ type Options struct {
 	// Guarded is true if the server has access keys.
 	Guarded bool
 	// Lenient stores the policies for archives, replays and data protection, which have no
-	// effect here. Otherwise they are refused.
+	// effect here. Otherwise they are rejected.
 	Lenient bool
 }
 

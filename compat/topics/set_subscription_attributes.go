@@ -23,11 +23,11 @@ func (s *Service) setSubscriptionAttributes(ctx context.Context, c Caller, in *s
 	a := subscriptionChange{protocol: t.Subscription.Protocol, endpoint: t.Subscription.Endpoint, owner: t.Subscription.Owner}
 	err = t.Configure(ctx, func(sub *topic.Subscription) error {
 		a.attributeChange = attributeChange{Options: s.o, topic: t.Name, attributes: sub.Attributes}
-		if *in.AttributeName == topic.RedrivePolicy && in.AttributeValue == nil { // an empty one is refused
+		if *in.AttributeName == topic.RedrivePolicy && in.AttributeValue == nil { // an empty one is rejected
 			delete(sub.Attributes, topic.RedrivePolicy)
 			return nil
 		}
 		return a.set(*in.AttributeName, deref(in.AttributeValue))
 	})
-	return compat.Result{Warning: a.warning}, refused("", err)
+	return compat.Result{Warning: a.warning}, rejected("", err)
 }

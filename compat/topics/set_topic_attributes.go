@@ -25,5 +25,5 @@ func (s *Service) setTopicAttributes(ctx context.Context, c Caller, in *sns.SetT
 		a.attributes = d.Attributes
 		return a.setOfTopic(*in.AttributeName, deref(in.AttributeValue))
 	})
-	return compat.Result{Warning: a.warning}, refused("", err)
+	return compat.Result{Warning: a.warning}, rejected("", err)
 }

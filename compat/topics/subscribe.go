@@ -90,10 +90,10 @@ var phoneNumber = regexp.MustCompile(`^\+?[0-9]([-./]?[0-9])*$`)
 var endpointChecks = map[topic.Protocol]func(endpoint string) error{
 	topic.SQS: func(endpoint string) error {
 		queue, ok := compat.QueueNamed(endpoint)
-		return refuseUnless(ok && compat.IsPlain(queue.Region), "SQS endpoint ARN")
+		return rejectUnless(ok && compat.IsPlain(queue.Region), "SQS endpoint ARN")
 	},
 	topic.Lambda: func(endpoint string) error {
-		return refuseUnless(compat.IsPlain(topic.FunctionOf(endpoint)), "Lambda endpoint ARN")
+		return rejectUnless(compat.IsPlain(topic.FunctionOf(endpoint)), "Lambda endpoint ARN")
 	},
 	topic.HTTP:      checkScheme("http://"),
 	topic.HTTPS:     checkScheme("https://"),
@@ -111,19 +111,19 @@ var endpointChecks = map[topic.Protocol]func(endpoint string) error{
 
 func checkScheme(prefix string) func(string) error {
 	return func(endpoint string) error {
-		return refuseUnless(strings.HasPrefix(endpoint, prefix), "Endpoint must match the specified protocol")
+		return rejectUnless(strings.HasPrefix(endpoint, prefix), "Endpoint must match the specified protocol")
 	}
 }
 
 func checkEmail(endpoint string) error {
 	address, err := mail.ParseAddress(endpoint)
-	return refuseUnless(err == nil && address.Address == endpoint, "Email address")
+	return rejectUnless(err == nil && address.Address == endpoint, "Email address")
 }
 
 func checkARN(text string) func(string) error {
 	return func(endpoint string) error {
 		_, ok := arn.Parse(endpoint)
-		return refuseUnless(ok, text)
+		return rejectUnless(ok, text)
 	}
 }
 
@@ -138,7 +138,7 @@ func checkEndpoint(name topic.Name, p topic.Protocol, endpoint string) error {
 		return sns.Invalid("Endpoint")
 	}
 	if err := check(endpoint); err != nil {
-		return refused("", err)
+		return rejected("", err)
 	}
 	if p == topic.SQS && strings.HasSuffix(endpoint, ".fifo") && !name.FIFO() {
 		// AWS doubles the prefix.

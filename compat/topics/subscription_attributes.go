@@ -32,7 +32,7 @@ func (a *subscriptionChange) setAll(given map[string]string) error {
 	return setAll(given, a.set)
 }
 
-// set checks one attribute, and stores its normal form. It returns a refusal.
+// set checks one attribute, and stores its normal form. It returns a rejection.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_SetSubscriptionAttributes.html
 func (a *subscriptionChange) set(name, value string) error {
@@ -50,20 +50,20 @@ func (a *subscriptionChange) read(name, value string) (string, error) {
 		return a.readRaw(value)
 	case topic.FilterPolicy:
 		p, err := filterpolicy.Parse(value, filterpolicy.Scope(a.attributes[topic.FilterPolicyScope]))
-		return p.String(), refusalOf("", err)
+		return p.String(), rejectionOf("", err)
 	case topic.FilterPolicyScope:
 		return a.readScope(filterpolicy.Scope(value))
 	case topic.RedrivePolicy:
 		normal, err := a.readRedrive(value)
-		return normal, refusalOf(name+": ", err)
+		return normal, rejectionOf(name+": ", err)
 	case topic.DeliveryPolicy:
 		if value != "" && !a.protocol.IsHTTP() {
-			return "", refusal("DeliveryPolicy: Delivery protocol [" + a.protocol + "] does not support a delivery policy.")
+			return "", rejection("DeliveryPolicy: Delivery protocol [" + a.protocol + "] does not support a delivery policy.")
 		}
 		p, err := deliverypolicy.ParseSubscription(value, a.attributes[topic.RawMessageDelivery] != "")
-		return p.String(), refusalOf(name+": ", err)
+		return p.String(), rejectionOf(name+": ", err)
 	case "SubscriptionRoleArn":
-		return value, refuseUnless(len(value) <= maxReference, name)
+		return value, rejectUnless(len(value) <= maxReference, name)
 	case "ReplayPolicy":
 		return a.readUnbuilt(name, value)
 	}
@@ -74,7 +74,7 @@ func (a *subscriptionChange) readRaw(value string) (string, error) {
 	flag, err := readFlag(topic.RawMessageDelivery, value)
 	canBeRaw := a.protocol == topic.SQS || a.protocol == topic.Firehose || a.protocol.IsHTTP()
 	if flag != "" && !canBeRaw {
-		return "", refusal("Delivery protocol [" + a.protocol + "] does not support raw message delivery.")
+		return "", rejection("Delivery protocol [" + a.protocol + "] does not support raw message delivery.")
 	}
 	return flag, err
 }
@@ -82,19 +82,19 @@ func (a *subscriptionChange) readRaw(value string) (string, error) {
 // readScope returns "" for the default. The policy must be valid in the new scope.
 func (a *subscriptionChange) readScope(scope filterpolicy.Scope) (string, error) {
 	if scope != filterpolicy.MessageAttributes && scope != filterpolicy.MessageBody {
-		return "", refusal(invalidValue(topic.FilterPolicyScope, string(scope)) + "Please use either MessageBody or MessageAttributes")
+		return "", rejection(invalidValue(topic.FilterPolicyScope, string(scope)) + "Please use either MessageBody or MessageAttributes")
 	}
 	_, err := filterpolicy.Parse(a.attributes[topic.FilterPolicy], scope)
 	if scope == filterpolicy.MessageAttributes {
 		scope = ""
 	}
-	return string(scope), refusalOf("", err)
+	return string(scope), rejectionOf("", err)
 }
 
 // readRedrive returns the policy without white space. Its queue need not exist.
 func (a *subscriptionChange) readRedrive(value string) (string, error) {
 	if !json.Valid([]byte(value)) {
-		return "", refusal("failed to parse JSON. " + jsonsyntax.Describe(value))
+		return "", rejection("failed to parse JSON. " + jsonsyntax.Describe(value))
 	}
 	var members map[string]any
 	_ = json.Unmarshal([]byte(value), &members) // what is no object has no members
@@ -105,19 +105,19 @@ func (a *subscriptionChange) readRedrive(value string) (string, error) {
 	isFIFO := strings.HasSuffix(target.Name, ".fifo")
 	switch {
 	case !given:
-		return "", refusal("missing required value")
+		return "", rejection("missing required value")
 	case !isARN:
-		return "", refusal("deadLetterTargetArn is an invalid arn")
+		return "", rejection("deadLetterTargetArn is an invalid arn")
 	case !isQueue || !compat.IsPlain(target.Region):
-		return "", refusal("deadLetterTargetArn must be a SQS queue")
+		return "", rejection("deadLetterTargetArn must be a SQS queue")
 	case target.Region != a.topic.Region:
-		return "", refusal("deadLetterTargetArn must be in the same region as the subscription")
+		return "", rejection("deadLetterTargetArn must be in the same region as the subscription")
 	case target.Account != a.owner:
-		return "", refusal("deadLetterTargetArn must belong to the same account as the subscription")
+		return "", rejection("deadLetterTargetArn must belong to the same account as the subscription")
 	case wantsFIFO && !isFIFO:
-		return "", refusal("must use a FIFO queue as DLQ for a FIFO Subscription to a FIFO Topic.")
+		return "", rejection("must use a FIFO queue as DLQ for a FIFO Subscription to a FIFO Topic.")
 	case isFIFO && !wantsFIFO:
-		return "", refusal("must use a standard queue as DLQ for a standard Subscription.")
+		return "", rejection("must use a standard queue as DLQ for a standard Subscription.")
 	}
 	return `{"deadLetterTargetArn":"` + text + `"}`, nil // no part of that ARN needs escaping
 }

@@ -23,7 +23,7 @@ const maxDisplayName = 100
 // feedbackAttribute matches the names of the settings of delivery logs, which are only stored.
 var feedbackAttribute = regexp.MustCompile(`^(HTTP|SQS|Lambda|Firehose|Application)(SuccessFeedbackRoleArn|FailureFeedbackRoleArn|SuccessFeedbackSampleRate)$`)
 
-// setOfTopic checks one attribute of a topic, and stores its normal form. It returns a refusal.
+// setOfTopic checks one attribute of a topic, and stores its normal form. It returns a rejection.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_SetTopicAttributes.html
 func (a *attributeChange) setOfTopic(name, value string) error {
@@ -34,21 +34,21 @@ func (a *attributeChange) setOfTopic(name, value string) error {
 func (a *attributeChange) readOfTopic(name, value string) (string, error) {
 	switch name {
 	case attrDisplayName:
-		return value, refuseUnless(utf8.RuneCountInString(value) <= maxDisplayName, name)
+		return value, rejectUnless(utf8.RuneCountInString(value) <= maxDisplayName, name)
 	case topic.Policy:
 		return a.readPolicy(value)
 	case topic.DeliveryPolicy:
 		p, err := deliverypolicy.ParseTopic(value)
-		return p.String(), refusalOf(name+": ", err)
+		return p.String(), rejectionOf(name+": ", err)
 	case topic.SignatureVersion:
-		return value, refuseUnless(value == "1" || value == "2", name+": Invalid value '["+clip(value)+"]'. Must be 1 or 2.")
+		return value, rejectUnless(value == "1" || value == "2", name+": Invalid value '["+clip(value)+"]'. Must be 1 or 2.")
 	case "TracingConfig":
-		return value, refuseUnless(value == "PassThrough" || value == "Active", "Invalid tracing config value: "+clip(value))
+		return value, rejectUnless(value == "PassThrough" || value == "Active", "Invalid tracing config value: "+clip(value))
 	case topic.KMSMasterKeyID:
-		return value, refuseUnless(len(value) <= maxReference, name)
+		return value, rejectUnless(len(value) <= maxReference, name)
 	case topic.MaximumMessageSize:
 		n, ok := integerWithin(value, 1024, 1048576)
-		return n, refuseUnless(ok, name+": "+clip(value)+" is not an integer between 1024 and 1048576 bytes")
+		return n, rejectUnless(ok, name+": "+clip(value)+" is not an integer between 1024 and 1048576 bytes")
 	case attrDataProtection:
 		return a.readUnbuilt(name, value)
 	}
@@ -64,14 +64,14 @@ func (a *attributeChange) readOfTopic(name, value string) (string, error) {
 func (a *attributeChange) readOfFIFOTopic(name, value string) (string, error) {
 	switch name {
 	case attrFIFOTopic:
-		return "", refuseUnless(strings.EqualFold(value, "true"), string(errUnknownAttribute))
+		return "", rejectUnless(strings.EqualFold(value, "true"), string(errUnknownAttribute))
 	case topic.ContentBasedDeduplication:
 		return readFlag(name, value)
 	case topic.FIFOThroughputScope:
 		if a.attributes[name] == "MessageGroup" && value == "Topic" {
-			return "", refusal("FifoThroughputScope: Once it is MessageGroup, it cannot be changed back to Topic.")
+			return "", rejection("FifoThroughputScope: Once it is MessageGroup, it cannot be changed back to Topic.")
 		}
-		return value, refuseUnless(value == "Topic" || value == "MessageGroup", invalidValue(name, value)+"Must be Topic or MessageGroup.")
+		return value, rejectUnless(value == "Topic" || value == "MessageGroup", invalidValue(name, value)+"Must be Topic or MessageGroup.")
 	case "ArchivePolicy":
 		return a.readUnbuilt(name, value)
 	}
@@ -80,10 +80,10 @@ func (a *attributeChange) readOfFIFOTopic(name, value string) (string, error) {
 
 func readFeedback(name, value string) (string, error) {
 	if !strings.HasSuffix(name, "SampleRate") {
-		return value, refuseUnless(len(value) <= maxReference, name)
+		return value, rejectUnless(len(value) <= maxReference, name)
 	}
 	n, ok := integerWithin(value, 0, 100)
-	return n, refuseUnless(ok, name+": "+clip(value)+" value provided is not an integer between 0-100")
+	return n, rejectUnless(ok, name+": "+clip(value)+" value provided is not an integer between 0-100")
 }
 
 func integerWithin(text string, least, most int) (string, bool) {

@@ -13,7 +13,7 @@ import (
 // Update combines SetTopicAttributes, TagResource and UntagResource in one change. It lets
 // other APIs apply SNS's rules.
 type Update struct {
-	// An empty value among the Attributes restores the default.
+	// Attributes are those of SetTopicAttributes, but an empty Policy restores the default.
 	Attributes, Tags map[string]string
 	Untag            []string
 }
