@@ -2,7 +2,6 @@ package reconcile
 
 import (
 	"context"
-	"slices"
 
 	"queues/compat/queuefile"
 	"queues/engine"
@@ -66,7 +65,7 @@ func (p *alarmPlanner) planAlarms(ctx context.Context, f *queuefile.File) error 
 	namedChannels := namesOf(p, "channel", channels)
 	for _, e := range channels {
 		p.planChannel(e.Name, e.Value.Destination())
-		if err := p.checkTopicOf(ctx, f, e); err != nil {
+		if err := p.checkTopicOf(ctx, e); err != nil {
 			return err
 		}
 	}
@@ -169,16 +168,14 @@ func secretDifference(setting, server, file string) Difference {
 }
 
 // checkTopicOf rejects a channel whose topic neither the file nor the server has.
-func (p *alarmPlanner) checkTopicOf(ctx context.Context, f *queuefile.File, e queuefile.Named[*queuefile.Channel]) error {
+func (p *alarmPlanner) checkTopicOf(ctx context.Context, e queuefile.Named[*queuefile.Channel]) error {
 	name := topic.Name{Namespace: e.Name.Namespace, Name: e.Value.Topic}
-	isDeclared := func(t queuefile.TopicEntry) bool { return t.Name == name }
-	if name.Name == "" || slices.ContainsFunc(f.TopicEntries(p.caller.Home), isDeclared) {
+	if name.Name == "" || p.topics.namedTopics[name] != nil {
 		return nil
 	}
-	_, err := p.Topics.Open(ctx, ServerCaller(p.home).Who, engine.ActionInspect, name)
-	if engine.HasCode(err, engine.TopicNotFound) {
+	t, err := p.lookupTopic(ctx, name)
+	if err == nil && t.Topic == nil {
 		p.rejectOn("channel "+p.label(e.Name), "there is no topic %.256q: add it to the file's topics", name.Name)
-		return nil
 	}
 	return err
 }

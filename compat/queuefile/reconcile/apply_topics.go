@@ -6,6 +6,7 @@ import (
 
 	"queues/compat/queuefile"
 	"queues/engine"
+	"queues/engine/arn"
 	"queues/engine/auth"
 	"queues/engine/topic"
 )
@@ -180,7 +181,7 @@ func (p *topicPlanner) principalARN(account string) string {
 	if id, ok := p.caller.Who.Identity.(*auth.Identity); ok {
 		return id.Who.ARN
 	}
-	return "arn:aws:iam::" + account + ":root"
+	return arn.Root(account).String()
 }
 
 // configureSubscription sets all attributes that a file owns in one change, if any differs.

@@ -1,4 +1,4 @@
-// Package reconcile reconciles a server's queues and topics with a queues file.
+// Package reconcile reconciles a server's queues, topics and alarms with a queues file.
 //
 // A file owns the settings that it names, and no others. So it can share a queue with
 // Terraform or with an operator. A change by hand is not undone at once: it may be the fix
@@ -15,6 +15,7 @@
 //
 // A topic has such a record too, and so has each of its subscribers. So each service's file
 // can subscribe to a topic that they all name, and prunes only its own subscribers.
+// An alarm or a channel needs no such record: it names its owner itself.
 //
 // Only a file that names its owner may prune. File names repeat, and an importer may skip a
 // queue that is still wanted. Imported files have no owner.

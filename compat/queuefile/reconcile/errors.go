@@ -17,7 +17,7 @@ func invalid(format string, args ...any) error {
 
 // PartlyAppliedError is a failure after the first write.
 type PartlyAppliedError struct {
-	// Subject names the queue, topic or subscriber at which it stopped.
+	// Subject names where it stopped, as [Change.Subject] does.
 	Subject string
 	Err     error
 }

@@ -1,7 +1,6 @@
 package reconcile
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -25,6 +24,10 @@ type exporter struct {
 	// showsURLs keeps the secrets in the URLs of subscribers.
 	showsURLs bool
 	notes     []string
+}
+
+func (e *exporter) skip(what string, why any) {
+	e.notes = append(e.notes, fmt.Sprintf("%s lacks %s: %v.", e.result, what, why))
 }
 
 // Export returns a file of all queues and topics in the namespaces. It holds no secret.
@@ -52,8 +55,11 @@ func (s *Service) Definitions(ctx context.Context, home engine.Namespace) (f *qu
 	plain.Functions = func() []eventsource.Function { return nil }
 	e := &exporter{Service: &plain, who: ServerCaller(home).Who, result: "The file that replaces the scripts in a reset or an import", showsURLs: true}
 	known, err := s.TopicNamespaces(ctx, e.who)
-	stats, unread := s.Engine.OperatorStats(ctx, engine.StatsParams{})
-	if err := cmp.Or(err, unread); err != nil {
+	if err != nil {
+		return nil, nil, err
+	}
+	stats, err := s.Engine.OperatorStats(ctx, engine.StatsParams{})
+	if err != nil {
 		return nil, nil, err
 	}
 	for _, q := range stats.Queues {
@@ -135,13 +141,18 @@ func (e *exporter) queue(ctx context.Context, q *engine.Queue) (*queuefile.Queue
 	if engine.HasCode(err, engine.InvalidSubscription) {
 		return nil, invalid("The export would lack the subscription of %s: %v.", q.Name.Name, err)
 	}
+	if err != nil {
+		return nil, err
+	}
 	if sub != nil {
 		out.Subscription = queuefile.FromSubscription(sub)
 	}
 	out.Functions = e.exportFunctions(q.Name)
-	source, unread := e.upstreamOf(ctx, q)
-	out.Upstream = exportedUpstream(source)
-	return out, cmp.Or(err, unread)
+	source, err := e.upstreamOf(ctx, q)
+	if source != nil { // without its stage, so that a server which gets the file begins in proxy
+		out.Upstream = &queuefile.Upstream{Address: source.Address}
+	}
+	return out, err
 }
 
 // exportFunctions returns the functions of a queue. For an empty name it returns those without one.

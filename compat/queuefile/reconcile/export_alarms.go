@@ -16,12 +16,15 @@ func (e *exporter) addAlarms(ctx context.Context, n *queuefile.Namespace) error 
 		return nil
 	}
 	alarms, channels, err := e.readAlarms(ctx)
+	if err != nil {
+		return err
+	}
 	space := engine.Namespace{Account: n.Account, Region: n.Region}
 	alarms = slices.DeleteFunc(alarms, func(a alarm.Alarm) bool { return a.Name.Namespace != space })
 	channels = slices.DeleteFunc(channels, func(c alarm.Channel) bool { return c.Name.Namespace != space })
 	if !e.operator && len(alarms)+len(channels) > 0 {
 		e.skip("the alarms and channels", "they need queue:Operate")
-		return err
+		return nil
 	}
 	n.Alarms = map[string]queuefile.Alarm{}
 	for _, a := range alarms {
@@ -38,5 +41,5 @@ func (e *exporter) addAlarms(ctx context.Context, n *queuefile.Namespace) error 
 			n.Channels[c.Name.Name].URL.Value = subscription.Hidden
 		}
 	}
-	return err
+	return nil
 }

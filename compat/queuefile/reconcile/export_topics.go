@@ -3,7 +3,6 @@ package reconcile
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -24,10 +23,6 @@ func (s *Service) TopicNamespaces(ctx context.Context, who engine.Principal) (ma
 		}
 	}
 	return namespaces, err
-}
-
-func (e *exporter) skip(what string, why any) {
-	e.notes = append(e.notes, fmt.Sprintf("%s lacks %s: %v.", e.result, what, why))
 }
 
 // skipDenied returns nil for a denial, which it notes.

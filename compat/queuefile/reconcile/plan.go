@@ -73,7 +73,7 @@ type Difference struct {
 	File    string `json:"file"`
 }
 
-// Exported is the file of a server. Notes name what it lacks of the topics.
+// Exported is the file of a server. Notes name what it lacks.
 type Exported struct {
 	Text  string   `json:"text"`
 	Notes []string `json:"notes,omitempty"`

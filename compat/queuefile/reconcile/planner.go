@@ -100,11 +100,7 @@ func (p *planner) plan(ctx context.Context, f *queuefile.File) (err error) {
 		}
 	}
 	for _, s := range p.steps {
-		if r := s.after.Redrive; r != nil && (s.before.Redrive == nil || s.before.Redrive.Target != r.Target) {
-			if target := p.named[r.Target]; target == nil || !target.after.RedriveAllow.Allows(s.Name) {
-				p.reject(s.Name, "the file must declare %s, with no RedriveAllowPolicy that denies this queue", r.Target.Name)
-			}
-		}
+		p.checkRedrive(s)
 	}
 	p.topics.planner = p
 	if err := p.topics.planTopics(ctx, f); err != nil {
@@ -123,6 +119,18 @@ func (p *planner) plan(ctx context.Context, f *queuefile.File) (err error) {
 	return nil
 }
 
+// checkRedrive rejects a new dead-letter queue that would not accept the queue.
+func (p *planner) checkRedrive(s *step) {
+	before := s.before.Redrive
+	after := s.after.Redrive
+	if after == nil || before != nil && before.Target == after.Target {
+		return
+	}
+	if target := p.named[after.Target]; target == nil || !target.after.RedriveAllow.Allows(s.Name) {
+		p.reject(s.Name, "the file must declare %s, with no RedriveAllowPolicy that denies this queue", after.Target.Name)
+	}
+}
+
 // mayAccess reports whether the caller may work in the queue's account.
 func (p *planner) mayAccess(name engine.QueueName) bool {
 	return p.caller.Operator || name.Account == p.caller.Who.Account
@@ -137,10 +145,11 @@ func (p *planner) find(ctx context.Context, s *step) (err error) {
 	if err := p.allowed(ctx, engine.Access{Who: p.caller.Who, Name: s.Name}, engine.ActionInspect, engine.ActionListTags); err != nil {
 		return err
 	}
-	if s.before, err = p.Engine.LookupName(ctx, s.Name); engine.HasCode(err, engine.QueueNotFound) {
+	s.before, err = p.Engine.LookupName(ctx, s.Name)
+	if engine.HasCode(err, engine.QueueNotFound) {
 		s.before = compat.DefaultQueue(s.Name)
 		s.creates = true
-		err = nil
+		return nil
 	}
 	return err
 }
@@ -180,11 +189,11 @@ func (p *planner) compare(ctx context.Context, s *step) error {
 	}
 	slices.Sort(keys)
 	attributes := p.project(s, keys)
-	if sub, err = p.subscription(ctx, s, sub == nil); err != nil {
+	if sub, err = p.planSubscription(ctx, s, sub == nil); err != nil {
 		return err
 	}
 	want := settingsOf(s.after, sub)
-	if want[keyUpstream], err = planUpstream(ctx, p, s, source, keys); err != nil {
+	if want[keyUpstream], err = p.planUpstream(ctx, s, source, keys); err != nil {
 		return err
 	}
 	if s.skipsUpstream {
@@ -225,7 +234,8 @@ func (p *planner) checkRetention(ctx context.Context, s *step) error {
 	}
 	p.note(s.Name, "the shorter retention deletes messages that are older than %s.", s.after.Retention)
 	n, err := p.counts(ctx, s.before)
-	if !n.Oldest.IsZero() && p.Engine.Clock().Now().Sub(n.Oldest) >= s.after.Retention && !p.request.DeleteMessages {
+	hasOlder := !n.Oldest.IsZero() && p.Engine.Clock().Now().Sub(n.Oldest) >= s.after.Retention
+	if hasOlder && !p.request.DeleteMessages {
 		p.reject(s.Name, `a retention of %s would delete messages now: write MessageRetentionPeriod: %.0f, or run "queues apply --delete-messages"`,
 			s.after.Retention, s.before.Retention.Seconds())
 	}
@@ -287,16 +297,18 @@ func (p *planner) project(s *step, keys []string) map[string]string {
 	return attributes
 }
 
-// subscription returns the declared subscription, without secrets.
-func (p *planner) subscription(ctx context.Context, s *step, isNew bool) (sub *subscription.Subscription, err error) {
-	if s.Subscription != nil {
-		sub, s.setsSubscription, err = p.Subscriptions.Preview(ctx, s.after, s.Subscription.AsChange())
-		if engine.HasCode(err, engine.InvalidSubscription) || engine.HasCode(err, engine.InvalidEndpoint) {
-			p.reject(s.Name, "subscription: %v", err)
-			err = nil
-		} else if isNew && s.Subscription.SigningSecret.Value == "" {
-			p.note(s.Name, "the subscription gets a random secret. Set signingSecret if the endpoint checks signatures.")
-		}
+// planSubscription returns the declared subscription, without secrets; nil for none.
+func (p *planner) planSubscription(ctx context.Context, s *step, isNew bool) (sub *subscription.Subscription, err error) {
+	if s.Subscription == nil {
+		return nil, nil
+	}
+	sub, s.setsSubscription, err = p.Subscriptions.Preview(ctx, s.after, s.Subscription.AsChange())
+	if engine.HasCode(err, engine.InvalidSubscription) || engine.HasCode(err, engine.InvalidEndpoint) {
+		p.reject(s.Name, "subscription: %v", err)
+		return sub, nil
+	}
+	if isNew && s.Subscription.SigningSecret.Value == "" {
+		p.note(s.Name, "the subscription gets a random secret. Set signingSecret if the endpoint checks signatures.")
 	}
 	return sub, err
 }

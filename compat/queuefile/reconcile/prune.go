@@ -43,7 +43,13 @@ func (p *planner) checkDropped(ctx context.Context) error {
 			continue
 		}
 		n, err := p.messages(ctx, q)
-		if err := cmp.Or(err, p.checkUnused(ctx, q), checkDroppedUpstream(ctx, p, q)); err != nil {
+		if err != nil {
+			return err
+		}
+		if err := p.checkUnused(ctx, q); err != nil {
+			return err
+		}
+		if err := p.checkDroppedUpstream(ctx, q); err != nil {
 			return err
 		}
 		if n > 0 && !p.request.DeleteMessages {
@@ -95,16 +101,23 @@ func (p *planner) drop(ctx context.Context, q *engine.Queue) error {
 	if !p.request.Prune {
 		return p.release(ctx, p.queueSubject(ctx, q))
 	}
-	n, err := p.messages(ctx, q)
-	if n > 0 && !p.request.DeleteMessages {
-		return invalid("A message has arrived since the plan, so the queue stays.")
-	}
-	g, denied := p.open(ctx, engine.ActionDelete, q)
-	if err = cmp.Or(err, denied); err == nil {
-		err = g.Delete(ctx)
-	}
-	if ignoreCode(err, engine.QueueNotFound) != nil {
+	if err := p.deleteQueue(ctx, q); ignoreCode(err, engine.QueueNotFound) != nil {
 		return err
 	}
 	return p.write(ctx, q.ID.String(), nil)
+}
+
+func (p *planner) deleteQueue(ctx context.Context, q *engine.Queue) error {
+	n, err := p.messages(ctx, q)
+	if err != nil {
+		return err
+	}
+	if n > 0 && !p.request.DeleteMessages {
+		return invalid("A message has arrived since the plan, so the queue stays.")
+	}
+	g, err := p.open(ctx, engine.ActionDelete, q)
+	if err != nil {
+		return err
+	}
+	return g.Delete(ctx)
 }

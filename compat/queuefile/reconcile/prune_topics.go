@@ -70,7 +70,8 @@ func (p *topicPlanner) findDroppedParts(ctx context.Context) error {
 // is gone.
 func (p *topicPlanner) partOf(ctx context.Context, r record) (d droppedPart, err error) {
 	name := topic.Name(r.Queue)
-	if d.topic, err = p.lookupTopic(ctx, name); d.topic.Topic == nil {
+	d.topic, err = p.lookupTopic(ctx, name)
+	if d.topic.Topic == nil {
 		return d, err
 	}
 	d.change = Change{Action: "delete", Topic: p.topicName(name)}
@@ -200,21 +201,28 @@ func (p *topicPlanner) dropPart(ctx context.Context, d droppedPart) error {
 	if !p.request.Prune {
 		return p.release(ctx, d.subject)
 	}
-	n, err := p.waitingCopies(ctx, d)
-	if n > 0 && !p.request.DeleteMessages {
-		return invalid("A copy has arrived since the plan, so the subscriber stays.")
-	}
-	g, denied := p.openToDelete(ctx, d)
-	err = cmp.Or(err, denied)
-	switch {
-	case err != nil:
-	case d.sub != nil:
-		err = g.Unsubscribe(ctx)
-	case g.ID == d.topic.ID:
-		err = g.Delete(ctx)
-	}
-	if ignoreGone(err) != nil {
+	if err := p.deletePart(ctx, d); ignoreGone(err) != nil {
 		return err
 	}
 	return p.write(ctx, d.id, nil)
+}
+
+func (p *topicPlanner) deletePart(ctx context.Context, d droppedPart) error {
+	n, err := p.waitingCopies(ctx, d)
+	if err != nil {
+		return err
+	}
+	if n > 0 && !p.request.DeleteMessages {
+		return invalid("A copy has arrived since the plan, so the subscriber stays.")
+	}
+	g, err := p.openToDelete(ctx, d)
+	switch {
+	case err != nil:
+		return err
+	case d.sub != nil:
+		return g.Unsubscribe(ctx)
+	case g.ID != d.topic.ID: // somebody has made another of that name
+		return nil
+	}
+	return g.Delete(ctx)
 }

@@ -49,7 +49,9 @@ func (s *Service) Apply(ctx context.Context, c Caller, in Request) (Plan, error)
 		running[fn.Name] = fn
 	}
 	for _, fn := range functionsOf(f, c.Home) {
-		if have := running[fn.Name]; have.Queue != fn.Queue || jsonOf(queuefile.FromEventSource(have)) != jsonOf(queuefile.FromEventSource(fn)) {
+		have := running[fn.Name]
+		isRunning := have.Queue == fn.Queue && jsonOf(queuefile.FromEventSource(have)) == jsonOf(queuefile.FromEventSource(fn))
+		if !isRunning {
 			out.Notes = append(out.Notes, "The function "+fn.Name+" is not applied: it opens a port, so the server must read it with --queues.")
 		}
 	}

@@ -188,7 +188,7 @@ func (p *topicPlanner) compareSubscriber(ctx context.Context, s *subscriberStep)
 	// A file owns a subscriber as a whole, so the record needs none of its settings.
 	s.record = p.claim(s.subject, settings{"Protocol": string(s.wanted.Protocol)}, nil)
 	p.notePending(s)
-	return p.noteRefusals(ctx, s)
+	return p.noteRejections(ctx, s)
 }
 
 // lapseOf says why a subscription that exists must be made again, or returns "". A pending one
@@ -216,8 +216,8 @@ func (p *topicPlanner) notePending(s *subscriberStep) {
 	}
 }
 
-// noteRefusals warns of the subscriber's queues that would not take a copy after the apply.
-func (p *topicPlanner) noteRefusals(ctx context.Context, s *subscriberStep) error {
+// noteRejections warns of the subscriber's queues that would not take a copy after the apply.
+func (p *topicPlanner) noteRejections(ctx context.Context, s *subscriberStep) error {
 	from := s.wanted.Topic
 	for _, name := range s.declared.Queues(from) {
 		q, err := p.queueAfter(ctx, name)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 
-	"queues/compat/queuefile"
 	"queues/engine"
 	"queues/engine/upstream"
 )
@@ -31,7 +30,7 @@ func upstreamSetting(u *upstream.Status) string {
 }
 
 // planUpstream returns the setting that the queue is to have. have is the one that it has.
-func planUpstream(ctx context.Context, p *planner, s *step, have *upstream.Status, keys []string) (want string, err error) {
+func (p *planner) planUpstream(ctx context.Context, s *step, have *upstream.Status, keys []string) (want string, err error) {
 	declared := s.Upstream
 	switch {
 	case declared == nil && have != nil && slices.Contains(keys, keyUpstream): // it is pruned
@@ -68,7 +67,7 @@ func planUpstream(ctx context.Context, p *planner, s *step, have *upstream.Statu
 }
 
 // checkDroppedUpstream holds the deletion of a queue to the rules for the removal of its upstream.
-func checkDroppedUpstream(ctx context.Context, p *planner, q *engine.Queue) error {
+func (p *planner) checkDroppedUpstream(ctx context.Context, q *engine.Queue) error {
 	have, err := p.upstreamOf(ctx, q)
 	if have == nil {
 		return err
@@ -102,12 +101,4 @@ func (p *planner) putUpstream(ctx context.Context, s *step) (err error) {
 	}
 	s.setsUpstream = false
 	return err
-}
-
-// exportedUpstream has no stage, so that a server which gets the file begins in proxy.
-func exportedUpstream(u *upstream.Status) *queuefile.Upstream {
-	if u == nil {
-		return nil
-	}
-	return &queuefile.Upstream{Address: u.Address}
 }
