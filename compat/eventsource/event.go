@@ -60,7 +60,9 @@ func appendSystemAttributes(b []byte, q *engine.Queue, d *engine.Delivery) []byt
 	b = appendNumber(b, `,"attributes":{"ApproximateReceiveCount":`, int64(d.Receives))
 	b = appendOptional(b, `,"AWSTraceHeader":`, d.Trace)
 	b = appendNumber(b, `,"SentTimestamp":`, d.Sent.UnixMilli())
-	if q.Kind == engine.FIFO {
+	if d.UpstreamSequence != "" {
+		b = appendString(b, `,"SequenceNumber":`, d.UpstreamSequence)
+	} else if q.Kind == engine.FIFO {
 		b = fmt.Appendf(b, `,"SequenceNumber":"%020d"`, d.Sequence)
 	}
 	b = appendOptional(b, `,"MessageGroupId":`, d.Group)

@@ -44,6 +44,16 @@ func TestGolden(t *testing.T) {
 	}
 }
 
+func TestEventHasTheSequenceNumberOfAnUpstream(t *testing.T) {
+	d := delivery(1, engine.Message{Group: "a"})
+	d.Sequence = 0
+	d.UpstreamSequence = "18849496460467696128"
+	got := string(Append(nil, &engine.Queue{Name: named("f.fifo"), Kind: engine.FIFO}, []engine.Delivery{d}))
+	if want := `"SequenceNumber":"18849496460467696128"`; !strings.Contains(got, want) {
+		t.Errorf("got %s, want %s in it", got, want)
+	}
+}
+
 func FuzzEvent(f *testing.F) {
 	f.Add("plain", "")
 	f.Add("\"\\\n\r\t<é", "\"")
