@@ -13,14 +13,14 @@ func (p *planner) apply(ctx context.Context) error {
 	if err := p.authorize(ctx); err != nil {
 		return err
 	}
-	for _, phase := range []func(context.Context, *step) error{
-		p.putQueue, p.putMessages, p.putRedrive, p.putDeadLetterUpstream, p.putUpstream, p.putSubscription, p.putRecord,
-	} {
-		for _, s := range p.steps {
-			if err := phase(ctx, s); err != nil {
-				return &PartlyAppliedError{Subject: p.displayName(s.Name), Err: err}
-			}
-		}
+	if err := p.runPhases(ctx, p.steps, p.putQueue, p.putMessages, p.putRedrive); err != nil {
+		return err
+	}
+	if err := p.runPhases(ctx, p.deadLetterQueuesFirst(), p.putUpstream); err != nil {
+		return err
+	}
+	if err := p.runPhases(ctx, p.steps, p.putSubscription, p.putRecord); err != nil {
+		return err
 	}
 	if err := p.topics.applyTopics(ctx); err != nil {
 		return err
@@ -41,6 +41,18 @@ func (p *planner) apply(ctx context.Context) error {
 	for _, key := range p.orphans {
 		if err := p.write(ctx, key, nil); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// runPhases takes all steps through one phase before it begins the next.
+func (p *planner) runPhases(ctx context.Context, steps []*step, phases ...func(context.Context, *step) error) error {
+	for _, phase := range phases {
+		for _, s := range steps {
+			if err := phase(ctx, s); err != nil {
+				return &PartlyAppliedError{Subject: p.displayName(s.Name), Err: err}
+			}
 		}
 	}
 	return nil

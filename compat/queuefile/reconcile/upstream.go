@@ -83,12 +83,25 @@ func (p *planner) rejectIfInvalid(name engine.QueueName, err error) error {
 	return err
 }
 
-// putDeadLetterUpstream comes first, since the check of a source looks for it.
-func (p *planner) putDeadLetterUpstream(ctx context.Context, s *step) error {
-	if s.Redrive != nil {
-		return nil
+// deadLetterQueuesFirst returns the steps, each after that of its dead-letter queue unless they
+// form a cycle. The check of a new upstream looks for that of the dead-letter queue.
+func (p *planner) deadLetterQueuesFirst() (ordered []*step) {
+	seen := map[*step]bool{}
+	var add func(*step)
+	add = func(s *step) {
+		if s == nil || seen[s] {
+			return
+		}
+		seen[s] = true
+		if r := s.after.Redrive; r != nil {
+			add(p.named[r.Target])
+		}
+		ordered = append(ordered, s)
 	}
-	return p.putUpstream(ctx, s)
+	for _, s := range p.steps {
+		add(s)
+	}
+	return ordered
 }
 
 func (p *planner) putUpstream(ctx context.Context, s *step) (err error) {
@@ -99,6 +112,5 @@ func (p *planner) putUpstream(ctx context.Context, s *step) (err error) {
 	default:
 		_, err = p.Upstreams.Add(ctx, p.caller.Who, s.Name, s.Upstream.Address, cmp.Or(s.Upstream.Stage, upstream.Proxy))
 	}
-	s.setsUpstream = false
 	return err
 }

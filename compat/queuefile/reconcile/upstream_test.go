@@ -133,13 +133,18 @@ func TestRefusedUpstreams(t *testing.T) {
 func TestDeadLetterQueueGetsItsUpstreamFirst(t *testing.T) {
 	t.Parallel()
 	s, aws := withUpstreams(t)
+	redriveTo := func(target string) func(*engine.Settings) {
+		return func(settings *engine.Settings) {
+			settings.Redrive = &engine.Redrive{Target: engine.QueueName{Namespace: upstreamtest.Home, Name: target}, MaxReceives: 3}
+		}
+	}
 	dead := aws.Create("dead", nil)
-	source := aws.Create("a", func(settings *engine.Settings) {
-		settings.Redrive = &engine.Redrive{Target: engine.QueueName{Namespace: upstreamtest.Home, Name: "dead"}, MaxReceives: 3}
-	})
+	retries := aws.Create("b", redriveTo("dead"))
+	source := aws.Create("a", redriveTo("b"))
 	const file = `queues:
-  a: {upstream: {url: %q, stage: pull}, redrive: {deadLetterQueue: dead, maxReceiveCount: 3}}
+  a: {upstream: {url: %q, stage: pull}, redrive: {deadLetterQueue: b, maxReceiveCount: 3}}
+  b: {upstream: {url: %q, stage: pull}, redrive: {deadLetterQueue: dead, maxReceiveCount: 3}}
   dead: {upstream: {url: %q, stage: pull}}`
-	s.want(Request{Text: fmt.Sprintf(file, source.URL, dead.URL)}, "create a, create dead")
-	s.wantStages("a pull", "dead pull")
+	s.want(Request{Text: fmt.Sprintf(file, source.URL, retries.URL, dead.URL)}, "create a, create b, create dead")
+	s.wantStages("a pull", "b pull", "dead pull")
 }
