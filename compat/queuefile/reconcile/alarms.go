@@ -83,6 +83,7 @@ func (p *alarmPlanner) planAlarms(ctx context.Context, f *queuefile.File) error 
 			p.dropChannel(c.Name)
 		}
 	}
+	p.checkPrunedTopics()
 	return nil
 }
 
@@ -126,7 +127,7 @@ func (p *alarmPlanner) put(change Change, exists bool, owner alarm.Owner, run fu
 
 func (p *alarmPlanner) planChannel(name alarm.Name, want alarm.Destination) {
 	have, exists := p.channels[name]
-	p.channels[name] = alarm.Channel{Name: name}
+	p.channels[name] = alarm.Channel{Name: name, Destination: want}
 	change := Change{Channel: p.label(name)}
 	if want.URL == subscription.Hidden { // as an export writes it
 		if have.URL == "" {
@@ -229,9 +230,25 @@ func (p *alarmPlanner) dropChannel(name alarm.Name) {
 	if !p.prune(change, remove) {
 		return
 	}
+	delete(p.channels, name)
 	for _, a := range p.alarms {
 		if a.Notifies(name) {
 			p.rejectOn(change.Subject(), "it cannot be pruned: the alarm %s notifies it", a.Name.Name)
+		}
+	}
+}
+
+// checkPrunedTopics rejects the deletion of a topic to which a channel will still publish.
+func (p *alarmPlanner) checkPrunedTopics() {
+	if !p.request.Prune {
+		return
+	}
+	for _, d := range p.topics.droppedParts {
+		for _, c := range p.channels {
+			target := topic.Name{Namespace: c.Name.Namespace, Name: c.Topic}
+			if d.kind == ofTopic && d.topic.Name == target {
+				p.rejectOn(d.label, "the topic cannot be pruned: the channel %s publishes to it", c.Name.Name)
+			}
 		}
 	}
 }
