@@ -112,7 +112,7 @@ type EditResult struct {
 // Edit removes, releases and moves messages in one commit; see [Store]. Every queue
 // that an edit names as its target must be among targets, opened for ActionSend.
 // Content that its target does not take fails the call, as in [Grant.Send], and so
-// does a new body over [ChunkBytes]. The engine sets Queue and AccountLimit.
+// does a new body that is binary or over [ChunkBytes]. The engine sets Queue and AccountLimit.
 func (g Grant) Edit(ctx context.Context, p EditParams, targets ...Grant) (EditResult, error) {
 	if err := g.permits(ActionEdit); err != nil {
 		return EditResult{}, err
@@ -168,7 +168,7 @@ func (e Edit) check(target *Queue) error {
 		return &Error{Code: Internal, Text: "the target of an edit was not opened to send"}
 	case e.Content == nil:
 		return nil
-	case e.Content.needsChunks():
+	case len(e.Content.Body) > ChunkBytes, e.Content.needsChunks() && !IsText(e.Content.Body):
 		return &Error{Code: MessageTooLong, Text: "an edited body has at most 1 MiB"}
 	}
 	m := *e.Content

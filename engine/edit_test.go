@@ -81,6 +81,28 @@ func TestEditChecksGrantsAndContent(t *testing.T) {
 	})
 }
 
+// Short text is stored inline whatever its content type, so an edit can bring it.
+func TestEditOfAMessageMarkedAsBytes(t *testing.T) {
+	t.Parallel()
+	inBubble(t, engine.Options{}, func(t *testing.T, b *bubble) {
+		b.send(0, "a")
+		to := b.to(engine.ActionSend)
+		edit := func(body string) error {
+			mark := engine.Attribute{Name: engine.ContentTypeAttribute, Type: "String", Value: []byte(engine.ContentBytes)}
+			content := &engine.NewMessage{Message: engine.Message{Body: body, Attributes: []engine.Attribute{mark}}}
+			move := engine.Edit{Sequence: 1, Op: engine.EditMove, Target: to.ID, Content: content}
+			_, err := b.to(engine.ActionEdit).Edit(t.Context(), engine.EditParams{Edits: []engine.Edit{move}}, to)
+			return err
+		}
+		if err := edit("\x00"); !engine.HasCode(err, engine.MessageTooLong) {
+			t.Errorf("a binary body: got %v, want MessageTooLong", err)
+		}
+		if err := edit("text"); err != nil || b.take().Body != "text" {
+			t.Errorf("a text: got %v, want it stored", err)
+		}
+	})
+}
+
 func FuzzRedactedFields(f *testing.F) {
 	known := map[string]string{`{"a":"v","b":{"c":["v"]},"d":"cu`: "[a b d]", `["v"]`: "[]", `"v"`: "[]", `{"a" "v"}`: "[a]", `{}"v"`: "[]"}
 	for body := range known {
