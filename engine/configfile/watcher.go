@@ -141,19 +141,8 @@ func (w *Watcher) affects(path string) bool {
 // Read reads a file for Load, as [Read] does. The file is watched from before
 // it is read, so that no change is missed.
 func (w *Watcher) Read(path string) (data []byte, warnings []string, err error) {
-	var watched resolvedPath
-	for {
-		resolved, err := resolve(path)
-		if err != nil {
-			return nil, nil, err
-		}
-		if slices.Equal(resolved, watched) {
-			return resolved.read(path)
-		}
-		w.watch(resolved)
-		w.paths[path] = resolved
-		watched = resolved
-	}
+	w.Add(path)
+	return Read(path)
 }
 
 // watch watches the folders along a path. The file is watched too: it may be
@@ -173,7 +162,7 @@ func (w *Watcher) watch(resolved resolvedPath) {
 	}
 }
 
-// Add watches a file or folder that Load is about to read by itself. It does not check who
+// Add watches a file or folder that Load is about to read. It does not check who
 // can write it. If the path leads nowhere, the nearest folder that exists is watched.
 func (w *Watcher) Add(path string) {
 	var watched resolvedPath

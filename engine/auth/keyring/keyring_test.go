@@ -141,7 +141,7 @@ func TestFindAllocates(t *testing.T) {
 	}
 }
 
-// The file is read again when it changes, in whichever way. A version with a
+// The file is read again when it changes, in whichever way. A version with an
 // error changes nothing.
 func TestReload(t *testing.T) {
 	t.Parallel()
@@ -224,7 +224,7 @@ func TestReloadSwappedLink(t *testing.T) {
 	}
 }
 
-// A folder that takes the place of another has other keys in it.
+// A folder that takes the place of another has other keys in it. It may come after a gap.
 func TestReloadSwappedFolder(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -236,7 +236,11 @@ func TestReloadSwappedFolder(t *testing.T) {
 	added := issue(t, at("next/keys.yaml"), "root", false)
 	k, lines := open(t, keyring.Options{File: at("live/keys.yaml")})
 	lines.wait(t, "keys are read")
-	if err := errors.Join(os.Rename(at("live"), at("before")), os.Rename(at("next"), at("live"))); err != nil {
+	if err := os.Rename(at("live"), at("before")); err != nil {
+		t.Fatal(err)
+	}
+	lines.wait(t, "the previous keys stay in use")
+	if err := os.Rename(at("next"), at("live")); err != nil {
 		t.Fatal(err)
 	}
 	lines.wait(t, "keys are read")
