@@ -177,10 +177,7 @@ func (e *Engine) grant(ctx context.Context, a Access) (Grant, error) {
 	if err != nil {
 		return Grant{}, err
 	}
-	g := Grant{Queue: q, engine: e, action: a.Action}
-	if q.HasUpstream {
-		g.request, _ = a.Who.Request.(UpstreamRequest)
-	}
+	g := Grant{Queue: q, engine: e, action: a.Action, request: a.Who.upstreamRequest(q)}
 	if g.request != nil && g.request.IsFromDownstream() {
 		return Grant{}, errChain
 	}

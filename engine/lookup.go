@@ -90,7 +90,7 @@ func (e *Engine) OpenHandle(ctx context.Context, who Principal, action Action, h
 	if err != nil {
 		return Grant{}, err
 	}
-	g := Grant{Queue: q, engine: e, action: action, observer: who.observer()}
+	g := Grant{Queue: q, engine: e, action: action, observer: who.observer(), request: who.upstreamRequest(q)}
 	if g.observer != nil {
 		g.observer.Opened(action, q.Name, q)
 	}

@@ -47,6 +47,15 @@ type UpstreamRequest interface {
 	IsFromDownstream() bool
 }
 
+// upstreamRequest returns the principal's request if the queue has an upstream. It may be nil then too.
+func (p *Principal) upstreamRequest(q *Queue) UpstreamRequest {
+	if !q.HasUpstream {
+		return nil
+	}
+	request, _ := p.Request.(UpstreamRequest)
+	return request
+}
+
 // errChain prevents loops. In one, a pull would take its own message for a repeat, and delete it.
 var errChain = &Error{Code: NotLocal, Text: "the queue has an upstream, so it cannot be one"}
 
