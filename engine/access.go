@@ -72,6 +72,18 @@ const (
 	ActionListOwnSubscriptions Action = "list subscriptions"
 )
 
+// SQSActions has the name of each action that SQS has too. It must not be modified.
+var SQSActions = map[Action]string{
+	ActionCreate: "CreateQueue", ActionDelete: "DeleteQueue", ActionPurge: "PurgeQueue",
+	ActionFind: "GetQueueUrl", ActionList: "ListQueues", ActionListSources: "ListDeadLetterSourceQueues",
+	ActionInspect: "GetQueueAttributes", ActionConfigure: "SetQueueAttributes",
+	ActionListTags: "ListQueueTags", ActionTag: "TagQueue", ActionUntag: "UntagQueue",
+	ActionAllow: "AddPermission", ActionDisallow: "RemovePermission",
+	ActionSend: "SendMessage", ActionReceive: "ReceiveMessage",
+	ActionAcknowledge: "DeleteMessage", ActionChangeVisibility: "ChangeMessageVisibility",
+	ActionStartMove: "StartMessageMoveTask", ActionCancelMove: "CancelMessageMoveTask", ActionListMoves: "ListMessageMoveTasks",
+}
+
 // Authorizer decides who may do what. It must be safe for concurrent use.
 type Authorizer interface {
 	// Authorize returns nil if the access is allowed, and AccessDenied otherwise.

@@ -83,22 +83,9 @@ const (
 )
 
 // NewSlug makes "que_" and 12 random characters.
-func NewSlug() string {
-	b := make([]byte, 0, slugLength)
-	for len(b) < cap(b) {
-		var random [16]byte
-		_, _ = rand.Read(random[:]) // never fails
-		for _, r := range random {
-			// Reject high values to avoid modulo bias.
-			if int(r) < 256/len(slugLetters)*len(slugLetters) && len(b) < cap(b) {
-				b = append(b, slugLetters[int(r)%len(slugLetters)])
-			}
-		}
-	}
-	return "que_" + string(b)
-}
+func NewSlug() string { return "que_" + strings.ToLower(rand.Text()[:slugLength]) }
 
-// IsSlug reports whether text has the form that [NewSlug] makes.
+// IsSlug reports whether text has the form of [Queue].Slug.
 func IsSlug(text string) bool {
 	random, ok := strings.CutPrefix(text, "que_")
 	return ok && len(random) == slugLength && strings.Trim(random, slugLetters) == ""

@@ -51,11 +51,7 @@ func (g Grant) send(ctx context.Context, messages []NewMessage) (sent []Sent, er
 		if err := g.admit(&messages[i]); err != nil {
 			return nil, err
 		}
-		id, err := uuid.NewRandom()
-		if err != nil {
-			return nil, &Error{Code: Internal, Text: "no random bytes for a message id", Err: err}
-		}
-		messages[i].ID = MessageID(id)
+		messages[i].ID = MessageID(uuid.New())
 		long = long || messages[i].needsChunks()
 	}
 	if g.hasUpstream() {

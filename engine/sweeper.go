@@ -108,16 +108,12 @@ func (s *sweeper) sleep(next time.Time, kicked, activity, sooner <-chan struct{}
 		switch s.clock.Select(Signals{s.ctx.Done(), kicked, due, sooner, activity}) {
 		case sooner:
 			again = true
-			if first := s.commits.firstDue(); isSooner(first, next) {
-				next = first
-			}
+			next = Earliest(next, s.commits.firstDue())
 		case activity:
 			// The first commit's timer also covers the later ones.
 			activity = nil
 			again = true
-			if lag := s.clock.Now().Add(sweepLag); isSooner(lag, next) {
-				next = lag
-			}
+			next = Earliest(next, s.clock.Now().Add(sweepLag))
 		}
 		if timer != nil {
 			timer.Stop()

@@ -162,9 +162,7 @@ func (g Grant) TotalCounts(ctx context.Context) (Counts, error) {
 	}
 	defer g.awaitUpstream()()
 	there, err := g.engine.upstreams.Counts(ctx, g.Queue)
-	counts.Visible += there.Visible
-	counts.InFlight += there.InFlight
-	counts.Delayed += there.Delayed
+	counts.Add(there)
 	return counts, err
 }
 

@@ -34,17 +34,15 @@ func (e *Engine) Watch(queue QueueID, wake chan<- struct{}) *Watch {
 }
 
 func (w *Watch) add(r Report) {
-	h := &w.activity
-	if r.Ready > 0 && h.Ready == 0 {
-		h.At = w.wakeups.clock.Now()
-	}
-	if isSooner(r.Due, h.Due) {
-		h.Due = r.Due
+	sum := &w.activity
+	if r.Ready > 0 && sum.Ready == 0 {
+		sum.At = w.wakeups.clock.Now()
 	}
 	const plenty = 1 << 29 // a store may overestimate without limit
-	h.Ready = min(h.Ready+min(r.Ready, plenty), plenty)
-	h.Deleted = h.Deleted || r.Deleted
-	h.Remote = h.Remote || r.Remote
+	sum.Ready = min(sum.Ready+min(r.Ready, plenty), plenty)
+	sum.Due = Earliest(sum.Due, r.Due)
+	sum.Deleted = sum.Deleted || r.Deleted
+	sum.Remote = sum.Remote || r.Remote
 	signal(w.wake)
 }
 

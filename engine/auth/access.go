@@ -19,42 +19,21 @@ type Identity struct {
 	EveryAccount bool
 }
 
-// Options configure an [Authorizer]. All are required.
-type Options struct {
-	// PolicyOf returns the document of a queue's policy; empty for none.
-	PolicyOf func(*engine.Queue) string
-	// Log gets a line for each decision, at the level debug.
-	Log *slog.Logger
-}
-
 // Authorizer decides by policies. It is an [engine.Authorizer].
 type Authorizer struct {
-	options  Options
+	log      *slog.Logger
 	compiled policies
 }
 
-// New returns an authorizer.
-func New(o Options) *Authorizer {
-	return &Authorizer{options: o, compiled: policies{compiled: make(map[weak.Pointer[engine.Queue]]*policy.Policy)}}
-}
-
-// operations maps each engine action to the SQS operation that needs the same
-// permissions.
-var operations = map[engine.Action]string{
-	engine.ActionCreate: "CreateQueue", engine.ActionFind: "GetQueueUrl", engine.ActionInspect: "GetQueueAttributes",
-	engine.ActionConfigure: "SetQueueAttributes", engine.ActionListTags: "ListQueueTags", engine.ActionTag: "TagQueue",
-	engine.ActionUntag: "UntagQueue", engine.ActionAllow: "AddPermission", engine.ActionDisallow: "RemovePermission",
-	engine.ActionPurge: "PurgeQueue", engine.ActionDelete: "DeleteQueue", engine.ActionSend: "SendMessage",
-	engine.ActionReceive: "ReceiveMessage", engine.ActionAcknowledge: "DeleteMessage",
-	engine.ActionChangeVisibility: "ChangeMessageVisibility", engine.ActionListSources: "ListDeadLetterSourceQueues",
-	engine.ActionStartMove: "StartMessageMoveTask", engine.ActionCancelMove: "CancelMessageMoveTask",
-	engine.ActionListMoves: "ListMessageMoveTasks", engine.ActionList: "ListQueues",
+// New returns an authorizer that logs each decision, at the level debug.
+func New(log *slog.Logger) *Authorizer {
+	return &Authorizer{log: log, compiled: policies{compiled: make(map[weak.Pointer[engine.Queue]]*policy.Policy)}}
 }
 
 // needs are the permissions that each action requires.
 var needs = func() map[engine.Action]policy.Needs {
-	all := make(map[engine.Action]policy.Needs, len(operations))
-	for action, operation := range operations {
+	all := make(map[engine.Action]policy.Needs, len(engine.SQSActions))
+	for action, operation := range engine.SQSActions {
 		all[action], _ = policy.NeedsOf(operation)
 	}
 	all[engine.ActionPeek] = policy.Needs{Queue: policy.Peek}
@@ -102,8 +81,8 @@ func (z *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
 	}
 	r := z.request(&a, need)
 	d := policy.Decide(&r)
-	if !a.Quiet && z.options.Log.Enabled(ctx, slog.LevelDebug) {
-		z.log(ctx, &r, d)
+	if !a.Quiet && z.log.Enabled(ctx, slog.LevelDebug) {
+		z.logDecision(ctx, &r, d)
 	}
 	if d.Allowed {
 		return nil
@@ -111,7 +90,7 @@ func (z *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
 	if a.Quiet {
 		return &engine.Error{Code: engine.AccessDenied, Text: "the access is denied"}
 	}
-	return z.deny(&r, d)
+	return deny(&r, d)
 }
 
 // request translates an access check into a policy request.
@@ -140,7 +119,7 @@ func (z *Authorizer) request(a *engine.Access, need policy.Needs) policy.Request
 	}
 	if a.Queue != nil {
 		r.Resource.Tags = a.Queue.Tags
-		r.Queue = z.compiled.of(a.Queue, z.options.PolicyOf(a.Queue))
+		r.Queue = z.compiled.of(a.Queue)
 	}
 	return r
 }
@@ -161,20 +140,20 @@ func (z *Authorizer) mayOnServer(ctx context.Context, who *Identity, action poli
 		Time: request.Time(), Values: request,
 	}
 	d := policy.Decide(&r)
-	z.log(ctx, &r, d)
+	z.logDecision(ctx, &r, d)
 	if d.Allowed {
 		return nil
 	}
-	return z.deny(&r, d)
+	return deny(&r, d)
 }
 
-// log names the statement that decided.
-func (z *Authorizer) log(ctx context.Context, r *policy.Request, d policy.Decision) {
+// logDecision names the statement that decided.
+func (z *Authorizer) logDecision(ctx context.Context, r *policy.Request, d policy.Decision) {
 	statement := ""
 	if d.Statement != nil {
 		statement = d.Statement.String()
 	}
-	z.options.Log.LogAttrs(ctx, slog.LevelDebug, "access", slog.Bool("allowed", d.Allowed), slog.String("principal", r.Principal.ARN),
+	z.log.LogAttrs(ctx, slog.LevelDebug, "access", slog.Bool("allowed", d.Allowed), slog.String("principal", r.Principal.ARN),
 		slog.String("permission", d.Action.String()), slog.String("resource", r.Resource.ARN()),
 		slog.String("reason", d.Reason.About(r.Resource.Service)), slog.String("statement", statement))
 }

@@ -21,13 +21,6 @@ const (
 
 var jobs = engine.QueueName{Namespace: engine.Namespace{Account: owner, Region: "us-east-1"}, Name: "jobs"}
 
-func newAuthorizer(log *slog.Logger) *auth.Authorizer {
-	return auth.New(auth.Options{
-		PolicyOf: func(q *engine.Queue) string { return q.Extra["Policy"] },
-		Log:      log,
-	})
-}
-
 // user is a user of an account with policies.
 func user(t *testing.T, account string, documents ...string) *auth.Identity {
 	t.Helper()
@@ -75,7 +68,7 @@ func denial(t *testing.T, z *auth.Authorizer, a engine.Access) *auth.DeniedError
 // suffices.
 func TestEveryAction(t *testing.T) {
 	t.Parallel()
-	z := newAuthorizer(slog.New(slog.DiscardHandler))
+	z := auth.New(slog.New(slog.DiscardHandler))
 	for action, permissions := range map[engine.Action]string{
 		engine.ActionCreate: "CreateQueue", engine.ActionFind: "GetQueueUrl", engine.ActionInspect: "GetQueueAttributes", engine.ActionConfigure: "SetQueueAttributes",
 		engine.ActionListTags: "ListQueueTags", engine.ActionTag: "TagQueue", engine.ActionUntag: "UntagQueue", engine.ActionAllow: "AddPermission",
@@ -109,7 +102,7 @@ func TestEveryAction(t *testing.T) {
 // conditions see the tags.
 func TestTagsAtCreation(t *testing.T) {
 	t.Parallel()
-	z := newAuthorizer(slog.New(slog.DiscardHandler))
+	z := auth.New(slog.New(slog.DiscardHandler))
 	create := statement("Allow", `"Action":"sqs:CreateQueue","Resource":"*"`)
 	tag := statement("Allow", `"Action":"sqs:TagQueue","Resource":"*","Condition":{"StringEquals":{"aws:RequestTag/team":"a"}}`)
 	for _, test := range []struct {
@@ -134,7 +127,7 @@ func TestTagsAtCreation(t *testing.T) {
 // exist, whatever its policy says.
 func TestStrangersLearnNothing(t *testing.T) {
 	t.Parallel()
-	z := newAuthorizer(slog.New(slog.DiscardHandler))
+	z := auth.New(slog.New(slog.DiscardHandler))
 	all := `"Action":"sqs:*","Resource":"*"`
 	tagged := statement("Allow", all+`,"Condition":{"StringEquals":{"aws:ResourceTag/team":"a"}}`)
 	for name, who := range map[string]*auth.Identity{
@@ -157,7 +150,7 @@ func TestStrangersLearnNothing(t *testing.T) {
 // A caller with some access to a queue learns which statement denies it.
 func TestDenialOfTheInvited(t *testing.T) {
 	t.Parallel()
-	z := newAuthorizer(slog.New(slog.DiscardHandler))
+	z := auth.New(slog.New(slog.DiscardHandler))
 	q := queueWith(`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"` + stranger + `"},"Action":"sqs:SendMessage"},
 		{"Sid":"Night","Effect":"Deny","Principal":"*","Action":"sqs:SendMessage"}]}`)
 	d := denial(t, z, ask(user(t, stranger, statement("Allow", `"Action":"sqs:*","Resource":"*"`)), engine.ActionSend, q))
@@ -169,7 +162,7 @@ func TestDenialOfTheInvited(t *testing.T) {
 // The queue's current policy applies, and is released with the queue.
 func TestPolicyOfAVersion(t *testing.T) {
 	t.Parallel()
-	z := newAuthorizer(slog.New(slog.DiscardHandler))
+	z := auth.New(slog.New(slog.DiscardHandler))
 	open := queueWith(statement("Allow", `"Principal":"*","Action":"sqs:SendMessage"`))
 	closed := queueWith("")
 	for range 2 {
@@ -194,7 +187,7 @@ func TestPolicyOfAVersion(t *testing.T) {
 func TestDebugLine(t *testing.T) {
 	t.Parallel()
 	var log bytes.Buffer
-	z := newAuthorizer(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug})))
+	z := auth.New(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug})))
 	who := user(t, owner, `{"Version":"2012-10-17","Statement":[{"Sid":"Jobs","Effect":"Allow","Action":"sqs:SendMessage","Resource":"*"}]}`)
 	if err := z.Authorize(t.Context(), ask(who, engine.ActionSend, queueWith(""))); err != nil {
 		t.Fatal(err)
@@ -208,7 +201,7 @@ func TestDebugLine(t *testing.T) {
 
 // An allowed request does not allocate.
 func TestAllocations(t *testing.T) {
-	z := newAuthorizer(slog.New(slog.DiscardHandler))
+	z := auth.New(slog.New(slog.DiscardHandler))
 	q := queueWith(statement("Deny", `"Principal":"*","Action":"sqs:*","Condition":{"StringEquals":{"aws:PrincipalAccount":"999999999999"}}`))
 	a := ask(user(t, owner, statement("Allow", `"Action":"sqs:SendMessage","Resource":"arn:aws:sqs:*:*:jobs"`)), engine.ActionSend, q)
 	if n := testing.AllocsPerRun(100, func() {

@@ -17,8 +17,9 @@ type policies struct {
 	compiled map[weak.Pointer[engine.Queue]]*policy.Policy
 }
 
-// of returns the policy of a queue, given its document; nil for an empty one.
-func (p *policies) of(q *engine.Queue, document string) *policy.Policy {
+// of returns the policy of a queue; nil if it has none.
+func (p *policies) of(q *engine.Queue) *policy.Policy {
+	document := q.Extra[engine.ExtraPolicy]
 	if document == "" {
 		return nil
 	}

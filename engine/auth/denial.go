@@ -33,7 +33,7 @@ func (d *DeniedError) Error() string {
 }
 
 // deny makes the error for a decision.
-func (z *Authorizer) deny(r *policy.Request, d policy.Decision) error {
+func deny(r *policy.Request, d policy.Decision) error {
 	foreign := r.Principal.Account == "" || r.Principal.Account != r.Resource.Account
 	if foreign && !queuePolicyAllowsAny(r) {
 		// This caller must not learn whether the queue exists, what its policy

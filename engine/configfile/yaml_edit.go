@@ -77,16 +77,6 @@ func joinComments(first, second string) string {
 	return first + "\n" + second
 }
 
-// keyAndValue returns both nodes of a mapping's field, or nils.
-func keyAndValue(mapping *yaml.Node, name string) (key, value *yaml.Node) {
-	for key, value := range Fields(mapping) {
-		if key.Value == name {
-			return key, value
-		}
-	}
-	return nil, nil
-}
-
 // Encode returns the text of an edited document from [Reader.Load]. It keeps the comments and
 // the order, but not blank lines or indentation. It fails if the text would read back differently.
 // The document is of no further use.

@@ -25,15 +25,20 @@ func Fields(n *yaml.Node) iter.Seq2[*yaml.Node, *yaml.Node] {
 
 // Field returns the node at a path of keys, or nil.
 func Field(n *yaml.Node, path ...string) *yaml.Node {
-	if len(path) == 0 {
-		return n
+	for _, name := range path {
+		_, n = keyAndValue(n, name)
 	}
-	for key, value := range Fields(n) {
-		if key.Value == path[0] {
-			return Field(value, path[1:]...)
+	return n
+}
+
+// keyAndValue returns both nodes of a mapping's field, or nils.
+func keyAndValue(mapping *yaml.Node, name string) (key, value *yaml.Node) {
+	for key, value := range Fields(mapping) {
+		if key.Value == name {
+			return key, value
 		}
 	}
-	return nil
+	return nil, nil
 }
 
 // Text returns the scalar at a path of keys, or "".

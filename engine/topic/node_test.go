@@ -159,8 +159,7 @@ func idle(s *setup) { s.idle = true }
 func inCluster(s *setup) { s.engine.Nodes = func() int { return 2 } }
 
 func guarded(s *setup) {
-	policyOf := func(q *engine.Queue) string { return q.Extra[Policy] }
-	s.engine.Authorizer = auth.New(auth.Options{PolicyOf: policyOf, Log: s.engine.Log})
+	s.engine.Authorizer = auth.New(s.engine.Log)
 }
 
 // sameData is for another node, or for a restart.

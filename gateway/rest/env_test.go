@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"queues/compat"
 	"queues/engine"
 	"queues/engine/auth"
 	"queues/engine/auth/policy"
@@ -64,7 +63,7 @@ func (s setup) start(t testing.TB) *env {
 	e.calls = requestlog.New(e.clock)
 	front := gateway.Options{Log: log, Account: account, Region: "us-east-1", Calls: e.calls}
 	if s.keys {
-		s.engine.Authorizer = auth.New(auth.Options{PolicyOf: compat.PolicyOf, Log: log})
+		s.engine.Authorizer = auth.New(log)
 		front.Tokens = ownerOf
 		front.Signatures = &sigv4.Verifier{}
 	}

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"os"
 
-	"queues/compat"
 	"queues/engine/audit"
 	"queues/engine/auth"
 	"queues/engine/auth/keyring"
@@ -47,7 +46,7 @@ func (c *credentials) openKeys() (err error) {
 		o.Getenv = os.Getenv
 	}
 	c.keys, err = keyring.Open(o)
-	c.authorizer = auth.New(auth.Options{PolicyOf: compat.PolicyOf, Log: c.log})
+	c.authorizer = auth.New(c.log)
 	return err
 }
 

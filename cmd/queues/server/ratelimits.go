@@ -26,7 +26,7 @@ func (c Config) validateRates() error {
 // rateOf returns the limit of a key: its own, else its principal's, else that of the flags.
 func (c *Config) rateOf(k *keyring.Key) engine.Rate {
 	if limit := cmp.Or(k.Limit, k.Owner.Limit); limit != nil {
-		return engine.Rate(*limit)
+		return *limit
 	}
 	return engine.Rate{PerSecond: c.KeyRate, Burst: c.KeyBurst}
 }

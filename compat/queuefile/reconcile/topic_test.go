@@ -241,7 +241,7 @@ func TestPruningLosesNoCopyAndNobodyElsesSubscriber(t *testing.T) {
 
 func TestRefusedTopicsChangeNothing(t *testing.T) {
 	t.Parallel()
-	s := newServer(t, auth.New(auth.Options{PolicyOf: compat.PolicyOf, Log: enginetest.New(t, enginetest.Options{}).Log}))
+	s := newServer(t, auth.New(enginetest.New(t, enginetest.Options{}).Log))
 	with := func(topic string) Request { return file("{queues: {a: }, topics: {t: " + topic + "}}") }
 	s.want(with(`{subscribers: [{url: "http://169.254.169.254/?hunter2"}]}`), "refused", "subscriber 1: the address is not allowed")
 	s.want(with(`{subscribers: [{url: {env: HOME}}]}`), "refused", "reads no variable")

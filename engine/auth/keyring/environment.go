@@ -2,7 +2,6 @@ package keyring
 
 import (
 	"fmt"
-	"strings"
 
 	"queues/engine/configfile"
 )
@@ -74,12 +73,11 @@ func (k *Keyring) variable(files *configfile.Watcher, r *reader, name string) (s
 	case path == "":
 		return value, nil
 	}
-	data, warnings, err := files.Read(path)
+	secret, err := r.readSecret(files, path)
 	if err != nil {
 		return "", fmt.Errorf("%s%s: %w", name, fileSuffix, err)
 	}
-	r.warnings = append(r.warnings, warnings...)
-	return strings.TrimSpace(string(data)), nil
+	return secret.Reveal(), nil
 }
 
 // find returns the principal of that name in an account, or nil.

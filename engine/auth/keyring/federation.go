@@ -76,7 +76,7 @@ func (f *Federation) Assume(roleARN string, request SessionRequest) (*Key, error
 	}
 	for _, p := range s.principals {
 		claims, trusted := p.trusts(request.Claims)
-		if !trusted || p.RoleARN() != roleARN || p.hasExpired(request.Now) {
+		if !trusted || p.RoleARN() != roleARN || hasExpired(p.Expires, request.Now) {
 			continue
 		}
 		if request.Duration > p.MaxSessionDuration {
@@ -93,7 +93,7 @@ func (f *Federation) SignIn(request SessionRequest) (*Key, error) {
 	s := f.Keys.snapshot.Load()
 	for _, p := range s.principals {
 		claims, trusted := p.trusts(request.Claims)
-		if trusted && !p.hasExpired(request.Now) {
+		if trusted && !hasExpired(p.Expires, request.Now) {
 			return f.open(s, forCookie, f.seal(s, forCookie, request.session("SESN", p, claims))), nil
 		}
 	}

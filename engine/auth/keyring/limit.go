@@ -5,31 +5,25 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"queues/engine"
 	"queues/engine/configfile"
 )
-
-// Limit bounds the requests of one access key. The zero value is no limit.
-type Limit struct {
-	PerSecond int
-	// Burst is zero if the file sets none.
-	Burst int
-}
 
 var countForm = form(`[1-9][0-9]{0,5}|1000000`, "a number from 1 to 1000000")
 
 // limit reads "none" or "{rate: 100, burst: 500}". It returns nil for an absent field.
-func (r *reader) limit(n *yaml.Node) *Limit {
+func (r *reader) limit(n *yaml.Node) *engine.Rate {
 	switch {
 	case n == nil:
 		return nil
 	case n.Value == "none":
-		return &Limit{}
+		return &engine.Rate{}
 	case configfile.Field(n, "rate") == nil:
 		r.Fail(n, `expected "none", or a limit like {rate: 100, burst: 500}`)
 		return nil
 	}
 	fields := r.Mapping(n, "a limit", "burst", "rate")
-	return &Limit{PerSecond: r.count(fields["rate"]), Burst: r.count(fields["burst"])}
+	return &engine.Rate{PerSecond: r.count(fields["rate"]), Burst: r.count(fields["burst"])}
 }
 
 func (r *reader) count(n *yaml.Node) int {

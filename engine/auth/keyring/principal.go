@@ -29,7 +29,7 @@ type Principal struct {
 	Keys    []*Key
 	Tokens  []*Token
 	// Limit is the default for its keys; nil if the file sets none.
-	Limit *Limit
+	Limit *engine.Rate
 	// Trust says who may act as the principal without a key; see [Federation].
 	Trust []*Trust
 	// MaxSessionDuration is the longest that its temporary keys last.
@@ -60,15 +60,17 @@ func (c *Credential) End() time.Time { return engine.Earliest(c.Expires, c.Owner
 
 // Check returns [ErrDisabled] or [ErrExpired] if the credential is not valid at a time.
 func (c *Credential) Check(now time.Time) error {
-	end := c.End()
 	switch {
 	case c.Disabled:
 		return ErrDisabled
-	case !end.IsZero() && !now.Before(end):
+	case hasExpired(c.End(), now):
 		return ErrExpired
 	}
 	return nil
 }
+
+// hasExpired takes a zero end for never.
+func hasExpired(end, now time.Time) bool { return !end.IsZero() && !now.Before(end) }
 
 // Key is an access key, which signs requests.
 type Key struct {
@@ -77,8 +79,8 @@ type Key struct {
 	// SessionToken is what a temporary key sends with each request; empty for a permanent
 	// key.
 	SessionToken Secret
-	// Limit is nil if the file sets none.
-	Limit *Limit
+	// Limit bounds its requests. It is nil if the file sets none, and zero for "none".
+	Limit *engine.Rate
 	// Session is nil unless the key is from [Federation].
 	Session *RoleSession
 	// Prepared is what [Options.Prepare] returned for the key.

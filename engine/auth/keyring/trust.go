@@ -8,6 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"queues/engine"
 	"queues/engine/arn"
 	"queues/engine/auth/policy"
 )
@@ -78,10 +79,6 @@ func (p *Principal) trusts(c Claims) (Claims, bool) {
 	return Claims{}, false
 }
 
-func (p *Principal) hasExpired(now time.Time) bool {
-	return !p.Expires.IsZero() && !now.Before(p.Expires)
-}
-
 // trustsAudience reports whether any principal trusts one of the audiences.
 func (s *snapshot) trustsAudience(c Claims) bool {
 	hasAudience := func(t *Trust) bool {
@@ -99,11 +96,8 @@ func (s *snapshot) ownerOf(session *RoleSession) *Principal {
 		if _, trusted := p.trusts(session.Claims); !trusted {
 			return nil
 		}
-		owner := &Principal{Who: p.AsRole(session.Name), Policies: p.Policies, Limit: p.Limit, Expires: time.Unix(session.Expires, 0)}
-		if p.hasExpired(owner.Expires) {
-			owner.Expires = p.Expires
-		}
-		return owner
+		expires := engine.Earliest(time.Unix(session.Expires, 0), p.Expires)
+		return &Principal{Who: p.AsRole(session.Name), Policies: p.Policies, Limit: p.Limit, Expires: expires}
 	}
 	return nil
 }

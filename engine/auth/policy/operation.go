@@ -11,14 +11,11 @@ type Needs struct {
 	Queue Actions
 	// Tags is needed there as well when the request brings tags.
 	Tags Actions
-	// Target is needed on each queue that gets the messages: the destination of
-	// a move, or the original queues if it has none.
-	Target Actions
 }
 
 // operations has the needs of the 23 operations of SQS, by their names.
 // Dead-letter queues are not among them: their redrive allow policy controls
-// who may use them.
+// who may use them. Nor are the targets of a move: the engine opens each to send.
 //
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-api-permissions-reference.html
 var operations = map[string]Needs{
@@ -42,7 +39,7 @@ var operations = map[string]Needs{
 	"SendMessage":                  {Queue: SendMessage},
 	"SendMessageBatch":             {Queue: SendMessage},
 	"SetQueueAttributes":           {Queue: SetQueueAttributes},
-	"StartMessageMoveTask":         {Queue: StartMessageMoveTask | ReceiveMessage | DeleteMessage | GetQueueAttributes, Target: SendMessage},
+	"StartMessageMoveTask":         {Queue: StartMessageMoveTask | ReceiveMessage | DeleteMessage | GetQueueAttributes},
 	"TagQueue":                     {Queue: TagQueue},
 	"UntagQueue":                   {Queue: UntagQueue},
 }

@@ -38,23 +38,6 @@ func TestMessageRoundTrip(t *testing.T) {
 	}
 }
 
-// A new id changes nothing else. An invalid message is refused.
-func TestSetMessageID(t *testing.T) {
-	t.Parallel()
-	m := engine.Message{ID: engine.MessageID{1}, Sender: "s", Dedup: "d"}
-	stored := EncodeMessage(&m)
-	m.ID = engine.MessageID{2, 3}
-	if err := SetMessageID(stored, m.ID); err != nil {
-		t.Fatal(err)
-	}
-	if got, err := DecodeMessage(stored); err != nil || cmp.Diff(m, got) != "" {
-		t.Errorf("got %+v, %v", got, err)
-	}
-	if err := SetMessageID(stored[:16], m.ID); err == nil {
-		t.Error("16 bytes were taken for a message")
-	}
-}
-
 func FuzzDecodeMessage(f *testing.F) {
 	m := engine.Message{Sender: "s", Attributes: []engine.Attribute{{Name: "a", Type: "String", Value: []byte("v")}}}
 	f.Add(EncodeMessage(&m))

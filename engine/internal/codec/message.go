@@ -140,15 +140,6 @@ func DecodeMessage(b []byte) (engine.Message, error) {
 	return m, nil
 }
 
-// SetMessageID replaces the id of an encoded message in place.
-func SetMessageID(stored []byte, id engine.MessageID) error {
-	if len(stored) < 1+len(id) {
-		return ErrMessage
-	}
-	copy(stored[1:], id[:])
-	return nil
-}
-
 // reader reads numbers and strings, and stops at the first missing one.
 type reader struct {
 	rest   []byte

@@ -171,9 +171,7 @@ func (c *Clock) lastWaits() map[engine.QueueID]time.Time {
 	defer c.mu.Unlock()
 	ends := map[engine.QueueID]time.Time{}
 	for r := range c.receives {
-		if r.at.After(ends[r.queue]) {
-			ends[r.queue] = r.at
-		}
+		ends[r.queue] = engine.Latest(ends[r.queue], r.at)
 	}
 	return ends
 }

@@ -58,11 +58,11 @@ func (in *Injector) Admit(ctx context.Context, action engine.Action, queue engin
 		return nil
 	}
 	c := callOf(ctx)
-	if c == nil || c.admitted || actionNames[action] == "" {
+	if c == nil || c.admitted || engine.SQSActions[action] == "" {
 		return nil
 	}
 	c.admitted = true
-	t := target{queue: queue, action: actionNames[action], client: c.Client}
+	t := target{queue: queue, action: engine.SQSActions[action], client: c.Client}
 	if r := in.tryInject(Latency, t); r != nil {
 		r.sleep(ctx, c.Client)
 	}

@@ -34,23 +34,13 @@ const (
 	BadDay Kind = "bad_day"
 )
 
+// The actions on messages. Rules use the names of SQS, whichever API a call comes through.
 const (
 	send    = "SendMessage"
 	receive = "ReceiveMessage"
 	remove  = "DeleteMessage"
 	change  = "ChangeMessageVisibility"
 )
-
-// actionNames are the names that rules use, whichever API a call comes through.
-var actionNames = map[engine.Action]string{
-	engine.ActionSend: send, engine.ActionReceive: receive, engine.ActionAcknowledge: remove, engine.ActionChangeVisibility: change,
-	engine.ActionCreate: "CreateQueue", engine.ActionDelete: "DeleteQueue", engine.ActionPurge: "PurgeQueue",
-	engine.ActionFind: "GetQueueUrl", engine.ActionList: "ListQueues", engine.ActionListSources: "ListDeadLetterSourceQueues",
-	engine.ActionInspect: "GetQueueAttributes", engine.ActionConfigure: "SetQueueAttributes",
-	engine.ActionListTags: "ListQueueTags", engine.ActionTag: "TagQueue", engine.ActionUntag: "UntagQueue",
-	engine.ActionAllow: "AddPermission", engine.ActionDisallow: "RemovePermission", engine.ActionListMoves: "ListMessageMoveTasks",
-	engine.ActionStartMove: "StartMessageMoveTask", engine.ActionCancelMove: "CancelMessageMoveTask",
-}
 
 var traits = map[Kind]struct {
 	// actions is nil for a kind that can hit any.
@@ -118,7 +108,7 @@ var queuePattern = regexp.MustCompile(`^[\w.-]{0,80}\*?$`)
 func (r *Rule) check() error {
 	t, known := traits[r.Kind]
 	if t.actions == nil {
-		t.actions = slices.Sorted(maps.Values(actionNames))
+		t.actions = slices.Sorted(maps.Values(engine.SQSActions))
 	}
 	switch {
 	case !known:
@@ -129,7 +119,7 @@ func (r *Rule) check() error {
 		return errors.New("bad_day takes no action, rate or count")
 	case r.Action != "" && !slices.Contains(t.actions, r.Action):
 		return fmt.Errorf("the action of %s must be one of %v", r.Kind, t.actions)
-	case r.Action == actionNames[engine.ActionList] && r.Queue != "":
+	case r.Action == engine.SQSActions[engine.ActionList] && r.Queue != "":
 		return errors.New("a rule for ListQueues takes no queue")
 	case t.standardOnly && strings.HasSuffix(r.Queue, ".fifo"):
 		return fmt.Errorf("%s happens only on standard queues", r.Kind)

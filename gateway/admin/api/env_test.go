@@ -16,7 +16,6 @@ import (
 	"testing"
 	"time"
 
-	"queues/compat"
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/alarm"
@@ -115,7 +114,7 @@ func (s setup) start(t testing.TB) *env {
 	log := slog.New(slog.NewTextHandler(e.log, nil))
 	port := admin.Options{Log: log, OpenID: s.openID, Endpoint: func(string) string { return "http://localhost:9324" }}
 	if s.keys {
-		authorizer := auth.New(auth.Options{PolicyOf: compat.PolicyOf, Log: log})
+		authorizer := auth.New(log)
 		s.engine.Authorizer = authorizer
 		port.Tokens = ownerOf
 		if s.tokens != nil {
