@@ -106,7 +106,7 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 			return tooManyTags(name.Name)
 		}
 		// The engine does not see a dry run.
-		return cmp.Or(q.CheckLimits(was.Tags), engine.CheckStrict(s.engine, &was.Settings, q))
+		return cmp.Or(q.CheckLimits(was.Tags), s.engine.CheckStrict(&was.Settings, q))
 	}
 	if u.DryRun {
 		err = change(new(*g.Queue))

@@ -23,7 +23,7 @@ func (g Grant) Acknowledge(ctx context.Context, p SettleParams) ([]error, error)
 	if err := g.permits(ActionAcknowledge); err != nil {
 		return nil, err
 	}
-	results, at, refs := g.engine.open(len(p.Handles), func(i int) string { return p.Handles[i] })
+	results, at, refs := g.engine.sealer.openAll(len(p.Handles), func(i int) string { return p.Handles[i] })
 	err := g.settleUpstream(results, func(foreign []int) ([]error, error) {
 		handles := make([]string, len(foreign))
 		for k, i := range foreign {
@@ -46,14 +46,14 @@ func (g Grant) Acknowledge(ctx context.Context, p SettleParams) ([]error, error)
 	return spread(results, at, outcomes, err)
 }
 
-// open unseals n handles. results has an error for each invalid handle; at and
+// openAll opens n handles. results has an error for each invalid handle; at and
 // refs hold the index and reference of each valid one.
-func (e *Engine) open(n int, handle func(int) string) (results []error, at []int, refs []Ref) {
+func (s *sealers) openAll(n int, handle func(int) string) (results []error, at []int, refs []Ref) {
 	results = make([]error, n)
 	at = make([]int, 0, n)
 	refs = make([]Ref, 0, n)
 	for i := range n {
-		ref, _, err := e.sealer.open(handle(i))
+		ref, _, err := s.open(handle(i))
 		if err != nil {
 			results[i] = err
 			continue

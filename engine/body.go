@@ -18,9 +18,9 @@ type Body struct {
 	// Digest is the SHA-256 of the body, as 32 bytes.
 	Digest string
 
-	store Store
-	short string
-	large *LargeBody
+	store  Store
+	inline string
+	large  *LargeBody
 }
 
 // ReceivedBody opens the body of a delivery, whatever its size. It takes the grant of
@@ -37,7 +37,7 @@ func (g Grant) ReceivedBody(ctx context.Context, handle string) (*Body, error) {
 	if err != nil {
 		return nil, err
 	}
-	return g.engine.bodyOf(&m), nil
+	return newBody(g.engine.store, &m), nil
 }
 
 // PeekedBody opens the body of a message that this grant for ActionPeek has returned.
@@ -49,15 +49,15 @@ func (g Grant) PeekedBody(m *Peeked) (*Body, error) {
 	if m.KeyError != nil {
 		return nil, m.KeyError
 	}
-	return g.engine.bodyOf(&m.Message), nil
+	return newBody(g.engine.store, &m.Message), nil
 }
 
-func (e *Engine) bodyOf(m *Message) *Body {
+func newBody(store Store, m *Message) *Body {
 	if l := m.Large; l != nil {
-		return &Body{Bytes: l.Bytes, Digest: l.Digest, store: e.store, large: l}
+		return &Body{Bytes: l.Bytes, Digest: l.Digest, store: store, large: l}
 	}
 	sum := m.digest()
-	return &Body{Bytes: int64(len(m.Body)), Digest: string(sum[:]), short: m.Body}
+	return &Body{Bytes: int64(len(m.Body)), Digest: string(sum[:]), inline: m.Body}
 }
 
 // Copy writes the bytes from one offset up to another, with one write for each chunk. It
@@ -65,7 +65,7 @@ func (e *Engine) bodyOf(m *Message) *Body {
 // digest before the last write, so a damaged one never arrives complete.
 func (b *Body) Copy(ctx context.Context, w io.Writer, from, to int64) error {
 	if b.large == nil {
-		_, err := io.WriteString(w, b.short[from:to])
+		_, err := io.WriteString(w, b.inline[from:to])
 		return err
 	}
 	sum := sha256.New()

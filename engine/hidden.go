@@ -22,7 +22,7 @@ func (e *Engine) Hidden() HiddenQueues { return HiddenQueues{e} }
 // Create makes a queue or finds the one that has the name. It counts against [Options].MaxQueues.
 func (h HiddenQueues) Create(ctx context.Context, p CreateQueueParams) (CreateQueueResult, error) {
 	p.MaxQueues = h.engine.options.MaxQueues
-	made, err := createQueue(ctx, h.engine, p)
+	made, err := h.engine.createQueue(ctx, p)
 	h.engine.wakeups.notifyAfter(err, QueueChanges)
 	return made, err
 }
@@ -39,7 +39,7 @@ func (h HiddenQueues) List(ctx context.Context, p ListQueuesParams) (ListQueuesR
 
 // Update changes settings and tags.
 func (h HiddenQueues) Update(ctx context.Context, p UpdateQueueParams) (*Queue, error) {
-	q, err := updateQueue(ctx, h.engine, p)
+	q, err := h.engine.updateQueue(ctx, p)
 	h.engine.wakeups.notifyAfter(err, QueueChanges)
 	return q, err
 }

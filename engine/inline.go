@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
-	"slices"
 )
 
 // BodyPath is where the API port serves the body of a receipt handle.
@@ -80,7 +79,8 @@ func (e *Engine) present(ctx context.Context, p *ReceiveParams, res ReceiveResul
 	}
 	rest := all[n:]
 	for i := range n {
-		if err = e.fill(ctx, &all[i], &c); err == nil {
+		err = c.fill(ctx, e.store, &all[i])
+		if err == nil {
 			continue
 		}
 		n = i
@@ -163,18 +163,23 @@ func (c *Carrier) reserveInline(all []Delivery, r Receiver) (n int) {
 }
 
 // fill replaces a delivery's Large by the body or by a pointer.
-func (e *Engine) fill(ctx context.Context, d *Delivery, c *Carrier) (err error) {
+func (c *Carrier) fill(ctx context.Context, store Store, d *Delivery) error {
 	large := d.Large
-	body := d.Message
-	inline := c.inlineBytes(d) > 0
 	if large == nil {
 		return nil
 	}
+	body := newBody(store, &d.Message)
+	isInline := c.inlineBytes(d) > 0
 	d.Large = nil
 	d.Binary = !large.Text
-	if inline {
-		if d.Body, err = e.bodyOf(&body).Start(ctx, large.Bytes); err != nil || c.Fits == nil || c.Fits(d) {
+	if isInline {
+		text, err := body.Start(ctx, large.Bytes)
+		if err != nil {
 			return err
+		}
+		d.Body = text
+		if c.Fits == nil || c.Fits(d) {
+			return nil
 		}
 	}
 	d.Pointer = PointerTo(large, c.BaseURL)
@@ -185,7 +190,8 @@ func (e *Engine) fill(ctx context.Context, d *Delivery, c *Carrier) (err error) 
 // unreadable returns the error for a delivery whose body cannot be read, or nil if its
 // message has gone since the receive.
 func (e *Engine) unreadable(ctx context.Context, queue QueueID, d *Delivery, cause error) error {
-	if _, err := e.store.Received(ctx, queue, d.Ref); err != nil && slices.Contains([]Code{MessageGone, StaleReceipt, QueueNotFound}, ErrorCode(err)) {
+	_, err := e.store.Received(ctx, queue, d.Ref)
+	if HasCode(err, MessageGone) || HasCode(err, StaleReceipt) || HasCode(err, QueueNotFound) {
 		return nil
 	}
 	e.options.Log.LogAttrs(ctx, slog.LevelError, "a large body is damaged", slog.String("message_id", d.ID.String()), slog.Any("error", cause))

@@ -23,35 +23,32 @@ func (g Grant) StartMove(ctx context.Context, who Principal, target *Grant, rate
 	}
 	p := StartMoveParams{Source: g.ID, Rate: rate}
 	if target != nil {
-		if err := target.permits(ActionSend); err != nil {
-			return MoveTask{}, err
-		}
 		p.Target = &target.Name
-	} else if err := g.maySendBack(ctx, who); err != nil {
+	}
+	targets, err := g.moveTargets(ctx, who, target)
+	if err != nil {
 		return MoveTask{}, err
 	}
-	if err := g.requireLocalEnds(ctx, target); err != nil {
-		return MoveTask{}, err
+	for _, q := range append(targets, g.Queue) {
+		if err := g.engine.requireLocal(ctx, q, "no task can move its messages"); err != nil {
+			return MoveTask{}, err
+		}
 	}
 	task, err := g.engine.store.StartMove(ctx, p)
 	g.engine.mover.kick()
 	return task, err
 }
 
-// requireLocalEnds checks the queues that a move task would take from and add to.
-func (g Grant) requireLocalEnds(ctx context.Context, target *Grant) (err error) {
-	var targets []*Queue
+// moveTargets returns the queues that a move task would add to, and checks that who may send there.
+func (g Grant) moveTargets(ctx context.Context, who Principal, target *Grant) ([]*Queue, error) {
 	if target != nil {
-		targets = []*Queue{target.Queue}
-	} else if targets, err = g.engine.Local(g.Queue).Sources(ctx); err != nil {
-		return err
+		return []*Queue{target.Queue}, target.permits(ActionSend)
 	}
-	for _, q := range append(targets, g.Queue) {
-		if err := g.engine.requireLocal(ctx, q, "no task can move its messages"); err != nil {
-			return err
-		}
+	sources, err := g.engine.Local(g.Queue).Sources(ctx)
+	if err != nil {
+		return nil, err
 	}
-	return nil
+	return sources, g.maySendBack(ctx, who, sources)
 }
 
 // CancelMove makes a running task stop; errors as for [Store].

@@ -31,7 +31,7 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueuePa
 	p.Name = QueueName{Namespace{strings.Clone(p.Name.Account), strings.Clone(p.Name.Region)}, strings.Clone(p.Name.Name)}
 	p.Cooldown = e.options.NameCooldown
 	p.MaxQueues = e.options.MaxQueues
-	made, err := createQueue(ctx, e, p)
+	made, err := e.createQueue(ctx, p)
 	e.wakeups.notifyAfter(err, QueueChanges)
 	if err == nil && made.Created && e.options.Audit != nil {
 		e.LogChanges(ctx, "queue", p.Name, nil, settingTexts(made.Queue))
@@ -85,6 +85,22 @@ func (e *Engine) ListQueues(ctx context.Context, who Principal, p ListQueuesPara
 	return e.store.ListQueues(ctx, p)
 }
 
+// queuesAtOnce is the page size for [allQueues].
+const queuesAtOnce = 1000
+
+// allQueues joins the pages of a list. list gets the last name of the previous page.
+func allQueues(list func(after string) (ListQueuesResult, error)) (all []*Queue, err error) {
+	after := ""
+	for {
+		page, err := list(after)
+		all = append(all, page.Queues...)
+		if err != nil || !page.More {
+			return all, err
+		}
+		after = all[len(all)-1].Name.Name
+	}
+}
+
 // errUnchecked stops a change whose redrive has a target that was not checked.
 var errUnchecked = errors.New("the redrive's target was not checked")
 
@@ -92,7 +108,7 @@ var errUnchecked = errors.New("the redrive's target was not checked")
 // queue; it must be quick and must not call the engine, and it may run more than
 // once. Its error is the call's. Touch sets Modified. A new target of the redrive
 // is checked as by [Engine.CheckNewRedrive], the limits as by [Queue.CheckLimits], and the
-// settings as by [CheckStrict].
+// settings as by [Engine.CheckStrict].
 func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error) error {
 	switch g.action {
 	case ActionConfigure, ActionTag, ActionUntag, ActionAllow, ActionDisallow:
@@ -103,7 +119,7 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 	var checked, required, target QueueName
 	var oldTexts map[string]string
 	for {
-		updated, err := updateQueue(ctx, g.engine, UpdateQueueParams{Queue: g.ID, Touch: touch, Requires: required, Change: func(q *Queue) error {
+		updated, err := g.engine.updateQueue(ctx, UpdateQueueParams{Queue: g.ID, Touch: touch, Requires: required, Change: func(q *Queue) error {
 			var before QueueName
 			if q.Redrive != nil {
 				before = q.Redrive.Target

@@ -138,7 +138,7 @@ func (g Grant) Stats(ctx context.Context) (QueueStats, error) {
 
 // OperatorStats returns the statistics of any queues but hidden ones, and asks for no permission. The
 // caller shows them only to those who may operate the server, or filters them with
-// [Engine.MayList] and [Engine.MayInspect].
+// [Engine.MayList] and [Engine.May].
 func (e *Engine) OperatorStats(ctx context.Context, p StatsParams) (StatsResult, error) {
 	res, err := e.store.Stats(ctx, p)
 	res.Queues = slices.DeleteFunc(res.Queues, func(q QueueStats) bool { return q.Queue.Name.Hidden() })
@@ -152,12 +152,6 @@ func (e *Engine) MayList(ctx context.Context, who Principal, space Namespace) er
 		return auth.Authorize(ctx, Access{Who: who, Action: ActionList, Name: QueueName{Namespace: space}})
 	}
 	return nil
-}
-
-// MayInspect reports whether the principal may see the settings and statistics of the
-// queue.
-func (e *Engine) MayInspect(ctx context.Context, who Principal, q *Queue) bool {
-	return e.May(ctx, who, ActionInspect, q)
 }
 
 // AwaitChange returns when the statistics or settings of some queue may have changed

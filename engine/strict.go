@@ -35,7 +35,7 @@ func (q *Queue) Hazards(before *Settings) (hazards []string) {
 // CheckStrict returns NotStrict if the engine is [Options].Strict and a change of settings adds a
 // hazard. For a new queue, before is the zero Settings. The engine checks every change itself;
 // this is for dry runs.
-func CheckStrict(e *Engine, before *Settings, after *Queue) error {
+func (e *Engine) CheckStrict(before *Settings, after *Queue) error {
 	if !e.options.Strict {
 		return nil
 	}
@@ -47,21 +47,21 @@ func CheckStrict(e *Engine, before *Settings, after *Queue) error {
 }
 
 // updateQueue is the store's UpdateQueue, and may also return NotStrict.
-func updateQueue(ctx context.Context, e *Engine, p UpdateQueueParams) (*Queue, error) {
+func (e *Engine) updateQueue(ctx context.Context, p UpdateQueueParams) (*Queue, error) {
 	change := p.Change
 	p.Change = func(q *Queue) error {
 		before := q.Settings.Clone()
 		if err := change(q); err != nil {
 			return err
 		}
-		return CheckStrict(e, &before, q)
+		return e.CheckStrict(&before, q)
 	}
 	return e.store.UpdateQueue(ctx, p)
 }
 
 // createQueue is the store's CreateQueue, and may also return NotStrict.
-func createQueue(ctx context.Context, e *Engine, p CreateQueueParams) (CreateQueueResult, error) {
-	if err := CheckStrict(e, &Settings{}, &Queue{Name: p.Name, Settings: p.Settings}); err != nil {
+func (e *Engine) createQueue(ctx context.Context, p CreateQueueParams) (CreateQueueResult, error) {
+	if err := e.CheckStrict(&Settings{}, &Queue{Name: p.Name, Settings: p.Settings}); err != nil {
 		return CreateQueueResult{}, err
 	}
 	return e.store.CreateQueue(ctx, p)

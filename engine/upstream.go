@@ -215,16 +215,10 @@ func (l LocalQueue) Mark(ctx context.Context, hasUpstream bool) error {
 }
 
 // Sources returns the queues whose dead letters come here.
-func (l LocalQueue) Sources(ctx context.Context) (all []*Queue, err error) {
-	p := ListSourcesParams{Target: l.g.Name, Limit: queuesAtOnce}
-	for {
-		page, err := l.g.engine.store.ListSources(ctx, p)
-		all = append(all, page.Queues...)
-		if err != nil || !page.More {
-			return all, err
-		}
-		p.After = all[len(all)-1].Name.Name
-	}
+func (l LocalQueue) Sources(ctx context.Context) ([]*Queue, error) {
+	return allQueues(func(after string) (ListQueuesResult, error) {
+		return l.g.engine.store.ListSources(ctx, ListSourcesParams{Target: l.g.Name, After: after, Limit: queuesAtOnce})
+	})
 }
 
 // Drained returns a channel that is closed once no receive may wait any longer.

@@ -29,7 +29,7 @@ func (g Grant) ChangeVisibility(ctx context.Context, p HideParams) ([]error, err
 	if err := g.permits(ActionChangeVisibility); err != nil {
 		return nil, err
 	}
-	results, at, refs := g.engine.open(len(p.Changes), func(i int) string { return p.Changes[i].Handle })
+	results, at, refs := g.engine.sealer.openAll(len(p.Changes), func(i int) string { return p.Changes[i].Handle })
 	err := g.settleUpstream(results, func(foreign []int) ([]error, error) {
 		changes := make([]HandleChange, len(foreign))
 		for k, i := range foreign {

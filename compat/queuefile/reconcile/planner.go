@@ -276,7 +276,7 @@ func (p *planner) project(s *step, keys []string) map[string]string {
 		if err := after.CheckLimits(s.before.Tags); err != nil {
 			p.reject(s.Name, "%v", err)
 		}
-		if err := engine.CheckStrict(p.Engine, &s.before.Settings, after); err != nil {
+		if err := p.Engine.CheckStrict(&s.before.Settings, after); err != nil {
 			p.reject(s.Name, "%v", err)
 		}
 	case rejected.Cause != nil:

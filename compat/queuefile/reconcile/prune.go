@@ -24,7 +24,7 @@ func (p *planner) findDropped(ctx context.Context) error {
 		case err != nil || q.ID.String() != key:
 			p.orphans = append(p.orphans, key)
 		// The same file may be applied once for each region. Those runs leave each other alone.
-		case r.Home != p.home || !p.Engine.MayInspect(ctx, p.caller.Who, q):
+		case r.Home != p.home || !p.Engine.May(ctx, p.caller.Who, engine.ActionInspect, q):
 		case len(r.Sharers) > 0:
 			p.leaveToOthers(p.queueSubject(ctx, q))
 		default:

@@ -196,7 +196,7 @@ func (p *topicPlanner) projectTopic(s *topicStep, pruned []string) {
 		}
 	}
 	after := engine.Queue{Settings: engine.Settings{Extra: s.after.Attributes}}
-	if err := engine.CheckStrict(p.Engine, &before, &after); err != nil {
+	if err := p.Engine.CheckStrict(&before, &after); err != nil {
 		p.rejectOn(s.subject.label, "%v", err)
 	}
 	maps.Copy(s.after.Tags, s.Tags)

@@ -30,7 +30,7 @@ func (r *request) mayList() error { return r.api.engine.MayList(r.ctx, r.who, r.
 
 // sees reports whether the queue exists and the caller may see its figures.
 func (s *callerView) sees(q *monitor.Queue) bool {
-	return q != nil && (s.readOnly || s.api.engine.MayInspect(s.ctx, s.who, q.Queue))
+	return q != nil && (s.readOnly || s.api.engine.May(s.ctx, s.who, engine.ActionInspect, q.Queue))
 }
 
 // queues returns the queues of the namespace that the caller may list and see.
