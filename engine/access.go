@@ -136,10 +136,12 @@ func (e *Engine) Open(ctx context.Context, who Principal, action Action, name Qu
 // The engine sets a.Queue.
 func (e *Engine) OpenWith(ctx context.Context, a Access) (Grant, error) {
 	g, err := e.grant(ctx, a)
-	if g.observer = a.Who.observer(); g.observer != nil {
+	g.observer = a.Who.observer()
+	if g.observer != nil {
 		g.observer.Opened(a.Action, a.Name, g.Queue)
 	}
-	if err == nil || a.Action == ActionCreate && ErrorCode(err) == QueueNotFound {
+	willCreate := a.Action == ActionCreate && HasCode(err, QueueNotFound)
+	if err == nil || willCreate {
 		if err := e.admit(ctx, a.Action, a.Name); err != nil {
 			return Grant{}, err
 		}

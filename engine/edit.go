@@ -138,7 +138,8 @@ func (g Grant) Edit(ctx context.Context, p EditParams, targets ...Grant) (EditRe
 	}
 	res, err := g.engine.store.Edit(ctx, p)
 	for i, done := range res.Edits {
-		if e := p.Edits[i]; e.Content != nil && done.Err == nil {
+		e := p.Edits[i]
+		if e.Content != nil && done.Err == nil {
 			g.engine.tails.notify(e.target(targets), []NewMessage{*e.Content}, []Sent{done.Sent})
 		}
 	}

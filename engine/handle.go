@@ -61,19 +61,21 @@ func (s *sealer) seal(ref Ref, rights handleRights) string {
 // this system never issued.
 func (s *sealer) open(handle string) (Ref, handleRights, error) {
 	// The decoder skips line breaks, which no handle of ours has.
-	if len(handle) <= maxHandleBytes && !strings.ContainsAny(handle, "\r\n") {
-		var buf [maxHandleBytes]byte
-		b, err := handleEncoding.AppendDecode(buf[:0], []byte(handle))
-		n := len(b) - handleMACBytes
-		if err == nil && n > handleHead {
-			var sum [sha256.Size]byte
-			want := s.mac(sum[:0], b[:n])[:handleMACBytes]
-			if hmac.Equal(want, b[n:]) && string(b[:len(handleVersion)]) == handleVersion {
-				return Ref(b[handleHead:n]), handleRights(b[handleHead-1]), nil
-			}
-		}
+	if len(handle) > maxHandleBytes || strings.ContainsAny(handle, "\r\n") {
+		return "", 0, errNotIssued()
 	}
-	return "", 0, errNotIssued()
+	var buf [maxHandleBytes]byte
+	b, err := handleEncoding.AppendDecode(buf[:0], []byte(handle))
+	n := len(b) - handleMACBytes
+	if err != nil || n <= handleHead {
+		return "", 0, errNotIssued()
+	}
+	var sum [sha256.Size]byte
+	want := s.mac(sum[:0], b[:n])[:handleMACBytes]
+	if !hmac.Equal(want, b[n:]) || string(b[:len(handleVersion)]) != handleVersion {
+		return "", 0, errNotIssued()
+	}
+	return Ref(b[handleHead:n]), handleRights(b[handleHead-1]), nil
 }
 
 func errNotIssued() error {

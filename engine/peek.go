@@ -165,7 +165,7 @@ const maxBlockedGroups = 10
 // OpenToPeek opens a queue for ActionPeek or, if that is denied, for ActionInspect.
 func (e *Engine) OpenToPeek(ctx context.Context, who Principal, name QueueName) (Grant, error) {
 	g, err := e.Open(ctx, who, ActionPeek, name)
-	if err != nil && ErrorCode(err) == AccessDenied {
+	if HasCode(err, AccessDenied) {
 		return e.Open(ctx, who, ActionInspect, name)
 	}
 	return g, err

@@ -48,7 +48,7 @@ func (e *Engine) CheckRedrive(ctx context.Context, source QueueName, kind Kind, 
 	}
 	q, err := e.store.FindQueue(ctx, target)
 	switch {
-	case err != nil && ErrorCode(err) == QueueNotFound:
+	case HasCode(err, QueueNotFound):
 		return &Error{Code: NoTarget, Text: "the redrive's target does not exist", Err: err}
 	case err != nil:
 		return err
@@ -184,7 +184,8 @@ func (g Grant) DeleteUnused(ctx context.Context) (sources []*Queue, err error) {
 			return sources, err
 		}
 		// The store refuses if a redrive was set since the list.
-		if err := g.delete(ctx, DeleteQueueParams{Queue: g.ID, IfUnused: true}); !errors.Is(err, ErrQueueInUse) {
+		err = g.delete(ctx, DeleteQueueParams{Queue: g.ID, IfUnused: true})
+		if !errors.Is(err, ErrQueueInUse) {
 			return nil, err
 		}
 	}

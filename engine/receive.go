@@ -73,7 +73,7 @@ func (e *Engine) receive(ctx context.Context, p *ReceiveParams) (res ReceiveResu
 			return ReceiveResult{}, &Error{Code: QueueNotFound, Text: "the queue was deleted while a receive waited on it"}
 		}
 		err = e.claim(ctx, p, &res)
-		if waited && err != nil && e.options.Nodes != nil && ErrorCode(err) == Unavailable {
+		if waited && !e.Embedded() && HasCode(err, Unavailable) {
 			// The database may be back before the wait is over. If not, the last attempt
 			// returns the error.
 			res.NextDue = e.clock.Now().Add(retryPause)

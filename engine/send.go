@@ -46,28 +46,30 @@ func (g Grant) endSend() {
 func (g Grant) countsSenders() bool { return g.limits != nil && g.limits.MaxSends > 0 }
 
 func (g Grant) send(ctx context.Context, messages []NewMessage) (sent []Sent, err error) {
-	long := false
+	needsChunks := false
 	for i := range messages {
 		if err := g.admit(&messages[i]); err != nil {
 			return nil, err
 		}
 		messages[i].ID = MessageID(uuid.New())
-		long = long || messages[i].needsChunks()
+		needsChunks = needsChunks || messages[i].needsChunks()
 	}
 	if g.hasUpstream() {
 		sent, err = g.sendUpstream(ctx, messages)
+		if err != nil {
+			return nil, err
+		}
+		if sent != nil {
+			if g.observer != nil {
+				g.observer.Sent(messages)
+			}
+			return sent, nil // a tail shows them if they are pulled
+		}
 	}
 	p := SendParams{Queue: g.ID, Messages: messages, Limits: g.engine.options.MaxBytes}
-	switch {
-	case err != nil:
-	case sent != nil:
-		if g.observer != nil {
-			g.observer.Sent(messages)
-		}
-		return sent, nil // a tail shows them if they are pulled
-	case long:
+	if needsChunks {
 		sent, err = g.sendInChunks(ctx, p)
-	default:
+	} else {
 		sent, err = g.engine.store.Send(ctx, p)
 	}
 	messages = messages[:len(sent)]

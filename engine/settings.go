@@ -44,7 +44,8 @@ type Settings struct {
 	Removals []Removal
 	// Dismissed says which notices somebody has dismissed. The engine only stores it.
 	Dismissed Dismissed
-	// Extra holds protocol-specific settings. The engine only stores them.
+	// Extra holds the settings of the APIs and of features. The engine acts only on the keys
+	// that it has constants for, such as [ExtraPolicy].
 	Extra map[string]string
 }
 
@@ -74,13 +75,15 @@ func (s *Settings) EncryptionKey() string {
 	if id == "" && s.Extra[ExtraManagedKey] != "false" {
 		return ServerKey
 	}
-	if a, ok := arn.ParseSimple(id); ok && strings.Contains(id, ":kms:") {
-		resource := a.Resource
-		if name, ok := strings.CutPrefix(resource, "key/"); ok && name != "" {
-			return name
-		} else if strings.HasPrefix(resource, "alias/") {
-			return resource
-		}
+	a, isARN := arn.ParseSimple(id)
+	if !isARN || !strings.Contains(id, ":kms:") {
+		return id
+	}
+	if name, ok := strings.CutPrefix(a.Resource, "key/"); ok && name != "" {
+		return name
+	}
+	if strings.HasPrefix(a.Resource, "alias/") {
+		return a.Resource
 	}
 	return id
 }

@@ -96,10 +96,9 @@ func (c *SystemClock) step() time.Time {
 	c.last = now
 	// If the wall clock was set back, keep advancing. Waiting for it would freeze
 	// every deadline.
-	if c.value = c.value.Add(passed); c.value.Before(now.wall) {
-		c.value = now.wall
-	}
-	if far := c.value.Sub(now.wall) > leapAhead; far != c.ahead {
+	c.value = Latest(c.value.Add(passed), now.wall)
+	far := c.value.Sub(now.wall) > leapAhead
+	if far != c.ahead {
 		c.ahead = far
 		c.since = now.mono
 	}

@@ -67,15 +67,17 @@ func (g Grant) sendInChunks(ctx context.Context, p SendParams) (sent []Sent, err
 		}
 	}()
 	for i := range p.Messages {
-		if m := &p.Messages[i]; m.needsChunks() {
-			body := Stream{strings.NewReader(m.Body), int64(len(m.Body))}
-			m.Body = ""
-			if _, err := g.upload(ctx, &m.Message, body, anySize); err != nil {
-				return nil, err
-			}
-			if m.Large != nil && !m.Large.Text {
-				given[i] = *m // watchers take a Body for text
-			}
+		m := &p.Messages[i]
+		if !m.needsChunks() {
+			continue
+		}
+		body := Stream{strings.NewReader(m.Body), int64(len(m.Body))}
+		m.Body = ""
+		if _, err := g.upload(ctx, &m.Message, body, anySize); err != nil {
+			return nil, err
+		}
+		if m.Large != nil && !m.Large.Text {
+			given[i] = *m // tails and observers take a Body for text
 		}
 	}
 	sent, err = g.engine.store.Send(ctx, p)
@@ -139,7 +141,8 @@ func (g Grant) newLargeBody() (*LargeBody, error) {
 	if g.engine.options.Encrypts == nil {
 		return b, nil
 	}
-	if _, err := g.engine.options.Encrypts(g.Queue); err != nil || g.engine.options.NoKeyFile {
+	_, err := g.engine.Encrypts(g.Queue)
+	if err != nil || g.engine.options.NoKeyFile {
 		return b, err
 	}
 	// Also for a queue that does not encrypt: it may before the upload ends.

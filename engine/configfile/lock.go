@@ -25,7 +25,8 @@ func lock(path string) (unlock func() error, err error) {
 				return nil, errors.Join(err, file.Close())
 			}
 		case errors.Is(err, fs.ErrExist):
-			if file, err = system.OpenFile(name, os.O_RDWR|system.NoFollow, 0); errors.Is(err, fs.ErrNotExist) {
+			file, err = system.OpenFile(name, os.O_RDWR|system.NoFollow, 0)
+			if errors.Is(err, fs.ErrNotExist) {
 				continue
 			}
 		}
@@ -50,9 +51,11 @@ func tryLock(file *os.File) (bool, error) {
 	if _, err := resolve(file.Name()); err != nil {
 		return false, err
 	}
-	if err := system.Lock(file); errors.Is(err, syscall.EINTR) {
+	err := system.Lock(file)
+	if errors.Is(err, syscall.EINTR) {
 		return false, nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return false, err
 	}
 	locked, err := file.Stat()

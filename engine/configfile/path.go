@@ -52,7 +52,8 @@ func resolveWith(path string, check func(folder, entry string, info fs.FileInfo)
 			return nil, err
 		}
 		if !missing && info.Mode()&fs.ModeSymlink != 0 {
-			if resolved = append(resolved, next); len(resolved) > maxLinks {
+			resolved = append(resolved, next)
+			if len(resolved) > maxLinks {
 				return nil, fmt.Errorf("%s goes through too many links", path)
 			}
 			target, err := os.Readlink(next)

@@ -43,7 +43,8 @@ func keyAndValue(mapping *yaml.Node, name string) (key, value *yaml.Node) {
 
 // Text returns the scalar at a path of keys, or "".
 func Text(n *yaml.Node, path ...string) string {
-	if n = Field(n, path...); n != nil {
+	n = Field(n, path...)
+	if n != nil {
 		return n.Value
 	}
 	return ""

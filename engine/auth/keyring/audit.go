@@ -40,7 +40,8 @@ func entriesOf(top *yaml.Node) map[string]audit.Settings {
 		}
 		for _, item := range configfile.Items(value) {
 			name := configfile.Text(item, "name")
-			if account := configfile.Text(item, "account"); account != "" {
+			account := configfile.Text(item, "account")
+			if account != "" {
 				name = account + "/" + name
 			}
 			entries[key.Value+"/"+name] = settingsOf(item)

@@ -82,7 +82,8 @@ func (f *Federation) Assume(roleARN string, request SessionRequest) (*Key, error
 		if request.Duration > p.MaxSessionDuration {
 			return nil, ErrTooLong
 		}
-		return f.open(s, forSessionToken, f.seal(s, forSessionToken, request.session("ASIA", p, claims))), nil
+		token := f.seal(s, forSessionToken, request.session("ASIA", p, claims))
+		return f.open(s, forSessionToken, token), nil
 	}
 	return nil, ErrNotTrusted
 }
@@ -94,7 +95,8 @@ func (f *Federation) SignIn(request SessionRequest) (*Key, error) {
 	for _, p := range s.principals {
 		claims, trusted := p.trusts(request.Claims)
 		if trusted && !hasExpired(p.Expires, request.Now) {
-			return f.open(s, forCookie, f.seal(s, forCookie, request.session("SESN", p, claims))), nil
+			cookie := f.seal(s, forCookie, request.session("SESN", p, claims))
+			return f.open(s, forCookie, cookie), nil
 		}
 	}
 	return nil, ErrNoGroup
@@ -113,10 +115,11 @@ func (f *Federation) FindSession(cookie string, now time.Time) *Key {
 // when its Owner expires: AWS tells only those who sign correctly that their key has expired.
 func (f *Federation) Key(id, sessionToken string) *Key {
 	s := f.Keys.snapshot.Load()
-	if key := f.cachedKey(s, id); key != nil {
+	key := f.cachedKey(s, id)
+	if key != nil {
 		return key
 	}
-	key := f.open(s, forSessionToken, strings.Clone(sessionToken))
+	key = f.open(s, forSessionToken, strings.Clone(sessionToken))
 	if key == nil || key.ID != id {
 		return nil
 	}

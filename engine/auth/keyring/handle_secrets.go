@@ -6,7 +6,8 @@ package keyring
 // is no such one. The results must not be modified.
 func (k *Keyring) Secrets() (strong, all [][]byte) {
 	s := k.snapshot.Load()
-	if secret := s.sessionSecret.Reveal(); secret != "" {
+	secret := s.sessionSecret.Reveal()
+	if secret != "" {
 		all = append(all, []byte(secret))
 		strong = append(strong, []byte(secret))
 	}

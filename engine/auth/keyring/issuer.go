@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"net/url"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
@@ -76,7 +75,8 @@ func (r *reader) issuer(n *yaml.Node) {
 		clientSecretFile: r.path(fields["client_secret_file"]),
 	}
 	for _, item := range r.List(fields["scopes"]) {
-		if scope := r.Scalar(item, wordForm); scope != "openid" {
+		scope := r.Scalar(item, wordForm)
+		if scope != "openid" {
 			i.Scopes = append(i.Scopes, scope)
 		}
 	}
@@ -100,8 +100,10 @@ func (r *reader) issuer(n *yaml.Node) {
 
 // findIssuer returns the issuer of that name, or nil.
 func (r *reader) findIssuer(name string) *Issuer {
-	if at := slices.IndexFunc(r.issuers, func(i *Issuer) bool { return i.Name == name }); at >= 0 {
-		return r.issuers[at]
+	for _, i := range r.issuers {
+		if i.Name == name {
+			return i
+		}
 	}
 	return nil
 }

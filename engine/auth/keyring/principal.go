@@ -158,7 +158,8 @@ func (k *Keyring) token(text string, now time.Time) (*Token, error) {
 	}
 	var sent [tokenLength]byte
 	copy(sent[:], text)
-	if hash := sha256.Sum256(sent[:]); subtle.ConstantTimeCompare(hash[:], token.hash[:]) == 0 {
+	hash := sha256.Sum256(sent[:])
+	if subtle.ConstantTimeCompare(hash[:], token.hash[:]) == 0 {
 		return nil, ErrUnknown
 	}
 	if err := token.Check(now); err != nil {

@@ -93,7 +93,8 @@ func (s *snapshot) ownerOf(session *RoleSession) *Principal {
 		if p.Who.ID != session.PrincipalID {
 			continue
 		}
-		if _, trusted := p.trusts(session.Claims); !trusted {
+		_, trusted := p.trusts(session.Claims)
+		if !trusted {
 			return nil
 		}
 		expires := engine.Earliest(time.Unix(session.Expires, 0), p.Expires)

@@ -98,7 +98,8 @@ type Decision struct {
 func Decide(r *Request) Decision {
 	var d Decision
 	for rest := r.Actions; rest != 0; rest &= rest - 1 {
-		if d = r.decide(rest & -rest); !d.Allowed {
+		d = r.decide(rest & -rest)
+		if !d.Allowed {
 			break
 		}
 	}
@@ -124,7 +125,8 @@ func (r *Request) decide(a Actions) Decision {
 	// An explicit deny in any policy wins.
 	var identity, queue *Statement
 	for _, p := range r.Identity {
-		if identity = r.findStatement(p, a, identity); identity != nil && identity.Deny {
+		identity = r.findStatement(p, a, identity)
+		if identity != nil && identity.Deny {
 			return deny(IdentityDenies, identity)
 		}
 	}

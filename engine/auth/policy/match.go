@@ -30,10 +30,12 @@ func match(text, s string) bool {
 		return false
 	}
 	for s = s[n:]; more; s = s[n:] {
-		if part, rest, more = strings.Cut(rest, anyText); !more {
+		part, rest, more = strings.Cut(rest, anyText)
+		if !more {
 			return matchSuffix(s, part)
 		}
-		if n = find(s, part); n < 0 {
+		n = find(s, part)
+		if n < 0 {
 			return false
 		}
 	}

@@ -182,7 +182,7 @@ func parseBinary(text string, _ syntax) (operand, error) {
 // is written as IPv6 counts as IPv4, here and in requests.
 func parseNetwork(text string, _ syntax) (operand, error) {
 	p, err := netip.ParsePrefix(text)
-	if a, single := netip.ParseAddr(text); single == nil {
+	if a, addrErr := netip.ParseAddr(text); addrErr == nil {
 		p = netip.PrefixFrom(a, a.BitLen())
 		err = nil
 	}

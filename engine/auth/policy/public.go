@@ -13,7 +13,8 @@ import (
 // https://docs.aws.amazon.com/AmazonS3/latest/userguide/access-control-block-public-access.html
 func (p *Policy) Public() (public []*Statement) {
 	for i := range p.statements {
-		if s := &p.statements[i]; s.isPublic() {
+		s := &p.statements[i]
+		if s.isPublic() {
 			public = append(public, s)
 		}
 	}
@@ -60,7 +61,8 @@ func isFixed(o operand) bool {
 
 // isFixedText reports whether a pattern has no wildcard and no variable, or is an ARN of one account.
 func isFixedText(text string) bool {
-	if parts := strings.Split(text, ":"); len(parts) >= 6 && isAccount(parts[4]) {
+	parts := strings.Split(text, ":")
+	if len(parts) >= 6 && isAccount(parts[4]) {
 		return true
 	}
 	isPattern := strings.Contains(text, anyText) || strings.Contains(text, anyOne) || strings.Contains(text, variable)

@@ -121,23 +121,32 @@ func DecodeMessage(b []byte) (engine.Message, error) {
 	m.Trace = d.text()
 	m.Group = d.text()
 	m.Dedup = d.text()
-	// Each attribute takes three bytes at least, which bounds the allocation.
-	if n := d.uvarint(); n > 0 && n-1 <= uint64(len(d.rest))/3 {
-		m.Attributes = make([]engine.Attribute, 0, n-1)
-		for range n - 1 {
-			a := engine.Attribute{Name: d.text(), Type: d.text()}
-			if size := d.uvarint(); size > 0 {
-				a.Value = append([]byte{}, d.take(size-1)...)
-			}
-			m.Attributes = append(m.Attributes, a)
-		}
-	} else if n > 0 {
-		return engine.Message{}, ErrMessage
-	}
+	m.Attributes = d.attributes()
 	if d.failed || len(d.rest) > 0 {
 		return engine.Message{}, ErrMessage
 	}
 	return m, nil
+}
+
+func (d *reader) attributes() []engine.Attribute {
+	countPlusOne := d.uvarint()
+	if countPlusOne == 0 {
+		return nil
+	}
+	count := countPlusOne - 1
+	// Each attribute takes three bytes at least, which bounds the allocation.
+	if count > uint64(len(d.rest))/3 {
+		d.failed = true
+		return nil
+	}
+	attributes := make([]engine.Attribute, count)
+	for i := range attributes {
+		attributes[i] = engine.Attribute{Name: d.text(), Type: d.text()}
+		if size := d.uvarint(); size > 0 {
+			attributes[i].Value = append([]byte{}, d.take(size-1)...)
+		}
+	}
+	return attributes
 }
 
 // reader reads numbers and strings, and stops at the first missing one.

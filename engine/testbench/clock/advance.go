@@ -96,7 +96,8 @@ func Persist(ctx context.Context, store engine.Store) error {
 	}
 	r.Value = nil
 	// The restore of a snapshot may have removed the record already.
-	if _, err = store.PutRecord(ctx, r); err != nil && engine.ErrorCode(err) != engine.RecordChanged {
+	_, err = store.PutRecord(ctx, r)
+	if err != nil && engine.ErrorCode(err) != engine.RecordChanged {
 		return err
 	}
 	return nil

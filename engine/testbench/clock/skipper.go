@@ -69,7 +69,8 @@ func (s *Skipper) skipOnce(ctx context.Context) error {
 	defer cancel()
 	<-pause.Done()
 	for ctx.Err() == nil && !ready(changed) {
-		if arrived, err := s.skip(ctx, changed); arrived || err != nil {
+		arrived, err := s.skip(ctx, changed)
+		if arrived || err != nil {
 			return err
 		}
 		engine.Signals{s.clock.maySkip, changed, ctx.Done()}.Select()
@@ -101,7 +102,8 @@ func (s *Skipper) skip(ctx context.Context, changed <-chan struct{}) (bool, erro
 		if _, worked := c.roundStatus(serverOnly); worked {
 			continue // the goal may be out of date
 		}
-		if moved := s.step(begun, at); !moved || at.Equal(goal) {
+		moved := s.step(begun, at)
+		if !moved || at.Equal(goal) {
 			return moved, nil
 		}
 	}
@@ -159,7 +161,8 @@ func (s *Skipper) firstDue(ctx context.Context, q *engine.Queue) (due time.Time,
 				due = engine.Earliest(due, m.Until)
 			}
 		}
-		if p.After = page.Next; p.After == 0 || err != nil {
+		p.After = page.Next
+		if p.After == 0 || err != nil {
 			return due, err
 		}
 	}

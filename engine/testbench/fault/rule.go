@@ -130,7 +130,8 @@ func (r *Rule) check() error {
 	case r.Delay != "" && t.delay == "":
 		return fmt.Errorf("%s takes no delay", r.Kind)
 	}
-	if d, err := engine.ParseDuration(cmp.Or(r.Delay, "0s")); err != nil || d < 0 || d > maxDelay {
+	d, err := engine.ParseDuration(cmp.Or(r.Delay, "0s"))
+	if err != nil || d < 0 || d > maxDelay {
 		return errors.New(`delay must be a duration such as "5s", from 0s to 15m`)
 	}
 	return nil
@@ -138,7 +139,8 @@ func (r *Rule) check() error {
 
 // expand checks a rule, and returns the rules that it stands for.
 func expand(r Rule) ([]Rule, error) {
-	if single := strings.TrimSuffix(r.Action, "Batch"); slices.Contains(traits[PartialBatch].actions, single) {
+	single := strings.TrimSuffix(r.Action, "Batch")
+	if slices.Contains(traits[PartialBatch].actions, single) {
 		r.Action = single
 	}
 	if err := r.check(); err != nil {
