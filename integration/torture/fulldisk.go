@@ -32,20 +32,12 @@ func (b *breaker) fillDisk(ctx context.Context) error {
 	// Another program has taken all free space.
 	b.faults.Limit(1)
 	b.refusedPublishes.Store(0)
-	isFull := false
 	size := 500_000
 	if b.keys != "" {
 		size = 5 << 20 // the room ends between two chunks
 	}
 	in := wire.Args{"QueueUrl": wire.QueueURL(ballast), "MessageBody": strings.Repeat(load.Marker, size/len(load.Marker))}
-	b.await(30*time.Second, func() bool {
-		a := b.load.Client.Call(ctx, "SendMessage", in)
-		isFull = a.Outcome == history.Refused && a.Status == 503
-		return isFull
-	})
-	if !isFull {
-		b.violated("faults: %s: the disk did not run full (%d calls found no room)\n%s", name, b.faults.Refused(), b.server.Log())
-	}
+	b.sendUntilRefused(ctx, in)
 	before := b.deletes.Load()
 	removed := 0
 	receives := 0
@@ -67,7 +59,13 @@ func (b *breaker) fillDisk(ctx context.Context) error {
 	if refused != "" || receives < 50 {
 		b.violated("faults: %s: %d purges, then %q; %d deletes by the clients, want 50\n%s", name, removed, refused, receives, b.server.Log())
 	}
-	still := b.load.Client.Call(ctx, "CreateQueue", wire.Args{"QueueName": "no-room"})
+	// The deletes free pages within the data file. The server looks for them once a
+	// second, so it may find room between a refused send and a creation, but not each time.
+	var still wire.Answer
+	for n := 1; n <= 3 && still.Status != 503; n++ {
+		b.sendUntilRefused(ctx, in)
+		still = b.load.Client.Call(ctx, "CreateQueue", wire.Args{"QueueName": fmt.Sprintf("no-room-%d", n)})
+	}
 	// The chunks of one refused or deleted body make room for many queues.
 	if still.Status != 503 && b.keys == "" {
 		b.violated("faults: %s: a creation was answered with %d on a full disk", name, still.Status)
@@ -87,4 +85,17 @@ func (b *breaker) fillDisk(ctx context.Context) error {
 		b.violated("faults: %s: afterwards: %v", name, err)
 	}
 	return b.check(ctx, name)
+}
+
+// sendUntilRefused repeats a send until the server has no room for it.
+func (b *breaker) sendUntilRefused(ctx context.Context, send wire.Args) {
+	isFull := false
+	b.await(30*time.Second, func() bool {
+		a := b.load.Client.Call(ctx, "SendMessage", send)
+		isFull = a.Outcome == history.Refused && a.Status == 503
+		return isFull
+	})
+	if !isFull {
+		b.violated("faults: full disk: the disk did not run full (%d calls found no room)\n%s", b.faults.Refused(), b.server.Log())
+	}
 }

@@ -4,6 +4,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -24,8 +25,9 @@ const (
 // record is what a witness has seen.
 type record struct {
 	from, until time.Duration
-	// sent are the moments when a send was answered with success.
-	sent []time.Duration
+	// sent are the moments when a send was answered with success, and refused those
+	// when the store could not take one.
+	sent, refused []time.Duration
 	// late is the worst delay seen by the witness's own work.
 	late time.Duration
 	// ready, unready and live are the times of health checks with that result. A
@@ -55,8 +57,12 @@ func (r *record) judge() []string {
 			wrong = append(wrong, fmt.Sprintf("no send was answered in %v, and readiness did not show it after %v", outage, shown.Round(time.Millisecond)))
 		}
 	}
+	// On a full disk, each delete makes room for a few sends. Readiness may say no as
+	// long as the store refuses others.
+	truthful := slices.Concat(r.ready, r.refused)
+	slices.Sort(truthful)
 	for _, served := range stretches(r.sent, steady) {
-		for _, gap := range gaps(within(r.ready, served.from, served.until), served.from, served.until, back) {
+		for _, gap := range gaps(truthful, served.from, served.until, back) {
 			wrong = append(wrong, fmt.Sprintf("sends were answered, and readiness said no or nothing in %v", gap))
 		}
 	}

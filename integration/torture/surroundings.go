@@ -117,6 +117,7 @@ func (s *surrounded) look(action string, a *wire.Answer) {
 	sends := strings.HasPrefix(action, "SendMessage")
 	deletes := strings.HasPrefix(action, "DeleteMessage")
 	done := a.Outcome == history.Done
+	storeRefused := strings.HasPrefix(a.Message, cannotNow)
 	switch {
 	case done && sends && len(a.Failed) == 0:
 		s.witness.note(&r.sent)
@@ -125,7 +126,9 @@ func (s *surrounded) look(action string, a *wire.Answer) {
 		if deletes && s.full.Load() {
 			s.removed.Add(1)
 		}
-	case !sends && strings.HasPrefix(a.Message, cannotNow) && (deletes || action == "PurgeQueue" || action == "ReceiveMessage"):
+	case storeRefused && sends:
+		s.witness.note(&r.refused)
+	case storeRefused && (deletes || action == "PurgeQueue" || action == "ReceiveMessage"):
 		s.witness.note(&r.denied)
 	}
 }

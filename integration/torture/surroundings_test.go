@@ -53,6 +53,8 @@ func TestRecord(t *testing.T) {
 		"NeverServed":    {record{ready: whole, live: whole}, "readiness did not show it"},
 		"ShortOutage":    {record{sent: join(often(call, 0, 5), often(call, 9, 20)), ready: whole, live: whole}, ""},
 		"NotBack":        {record{sent: often(call, 0, 20), ready: often(probe, 0, 10), unready: often(probe, 10.2, 20), live: whole}, "readiness said no"},
+		"PartlyServed":   {record{sent: often(call, 0, 20), refused: often(call, 10, 20), ready: often(probe, 0, 10), unready: often(probe, 10.2, 20), live: whole}, ""},
+		"RefusedEarlier": {record{sent: often(call, 0, 20), refused: often(call, 10, 12), ready: often(probe, 0, 10), unready: often(probe, 10.2, 20), live: whole}, "readiness said no"},
 		"NoAnswer":       {record{sent: often(call, 0, 20), ready: often(probe, 0, 10), live: whole}, "readiness said no or nothing"},
 		"Dead":           {record{sent: often(call, 0, 20), ready: whole, live: often(probe, 0, 10)}, "did not say that it lives"},
 		"Suspended":      {record{sent: often(call, 0, 20), ready: whole, live: often(probe, 0, 10), suspended: true}, ""},
