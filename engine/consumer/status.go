@@ -211,6 +211,10 @@ func (c *consumer) status() Status {
 func (c *consumer) record(res *Result, rec Record, lagSeconds float64) {
 	c.mu.Lock()
 	s := &c.stats
+	if s.Recent == nil {
+		// Growth by append would end at 32 records, which adds up over many consumers.
+		s.Recent = make([]Record, 0, keptRecords)
+	}
 	if len(s.Recent) == keptRecords {
 		s.Recent = slices.Delete(s.Recent, 0, 1)
 	}
