@@ -194,7 +194,7 @@ postgres-test: build ## test the PostgreSQL store in a short form, over servers 
 postgres-all: build ## run postgres-test in full, plus real clients, pgbouncer and the cluster example; needs root and Debian's packages
 	GO="$(GO)" TEST="$(TEST)" .ci/postgres-test full $(ARGS)
 
-postgres-bench: ## measure the PostgreSQL store against its targets, in a quarter of an hour (ARGS="-run cycle")
+postgres-bench: ## measure the PostgreSQL store against its targets, in about 25 minutes (ARGS="-run cycle")
 	.ci/postgres newest $(GO) run ./integration/postgresbench $(ARGS)
 
 cluster-example: build ## fail over two nodes behind HAProxy, over Patroni and etcd; installs Debian's packages as root
