@@ -45,6 +45,7 @@ import (
 //   - The limits on a queue's bytes and messages in flight. Concurrent calls may pass them by one
 //     transaction in each partition, and room under the latter may take a second to be noticed.
 //   - A [Receiver] takes all messages or none. It may get those of only some partitions.
+//   - The bounds on the work of a receive.
 //   - The peaks of a history. Those of the queue are their sums.
 //
 // A call that takes a QueueID returns QueueNotFound when that queue is

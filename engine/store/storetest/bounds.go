@@ -30,7 +30,8 @@ func boundTests(f Features) []test {
 	return tests
 }
 
-// The most that one transaction of any store moves, and looks at.
+// The most that one transaction of any store moves, and looks at. A receive may take
+// one in each partition.
 const (
 	mostMoved  = 100
 	mostLooked = 2000
@@ -65,8 +66,10 @@ func testBoundDeadLetters(t testing.TB, e *env, l layout) {
 	n := sized(3000, 400)
 	q, dead := l.spent(e, n)
 	r := l.wantAtOnce(e, q)
-	if moved := e.countsNow(dead).Visible; moved != mostMoved || !r.Sweep {
-		t.Errorf("one receive moved %d and asks for a sweep: %v; want %d and true", moved, r.Sweep, mostMoved)
+	moved := e.countsNow(dead).Visible
+	most := int64(mostMoved * q.Partitions())
+	if moved < mostMoved || moved > most || !r.Sweep {
+		t.Errorf("one receive moved %d and asks for a sweep: %v; want %d to %d, and true", moved, r.Sweep, mostMoved, most)
 	}
 	reopenIfPersistent(e)
 	l.wantAtOnce(e, q)
@@ -104,7 +107,7 @@ func testBoundUnreadable(t testing.TB, e *env, l layout) {
 			t.Fatal("receives never get through")
 		}
 	}
-	if receives < n/mostLooked {
+	if receives < n/(mostLooked*q.Partitions()) {
 		t.Errorf("%d receives have passed %d messages", receives, n)
 	}
 	for i, before := range []func(){func() {}, func() { reopenIfPersistent(e) }, func() { e.clock.Advance(59 * time.Minute) }} {

@@ -6,7 +6,7 @@ package storetest
 var onePartitionTests = []string{
 	// Oldest first
 	"Order/OldestFirst", "Order/ThirdReturnByDeadline", "Order/ThirdReturnRanksLast",
-	"Bounds/SearchKeepsWhatItFound", "Reopen/UnfinishedGarbage",
+	"Bounds/SearchKeepsWhatItFound", "Reopen/UnfinishedGarbage", "Steps/DueInOrder/Plain", "Steps/DueInOrder/ManyGroups",
 	"Moves/OriginUnknown", "MovePace/LaterArrivalsStay", "MovePace/Many",
 	// Fairness between groups
 	"Fair/QuietGoFirst", "Fair/GroupsComeLate", "Fair/ManyQuietGroups", "Fair/EachSideOldestFirst", "Fair/TwoNoisyGroups",
