@@ -121,6 +121,7 @@ func TestBroken(t *testing.T) {
 			s.deliver("q", "a", hour)
 			s.deliver("q", "a", hour)
 		}},
+		"PushedTwiceLongAfterARelease": {HeldTwice, func(s *script) { s.pushAfterRelease(second) }},
 		"LongerHoldIgnored": {HeldTwice, func(s *script) {
 			s.send("q", "a", Done)
 			s.change("q", "a", s.deliver("q", "a", 2*second), hour, Done)
@@ -236,6 +237,7 @@ func TestWhole(t *testing.T) {
 			s.do(Event{Op: Delete, Queue: "q", Key: "a", Handle: s.deliver("q", "a", hour), Outcome: Refused, Error: noSuchQueue})
 			s.AddSplit(Split{End: hour})
 		},
+		"ReleasedBetweenClaimAndPush": func(s *script) { s.pushAfterRelease(3 * second) },
 		"StillThere": func(s *script) {
 			s.send("q", "a", Done)
 			s.state(contents{"q": {"a"}}).Counts["q"] = Counts{Visible: 1}

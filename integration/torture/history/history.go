@@ -72,6 +72,8 @@ type Event struct {
 	Handle int `json:",omitempty"`
 	// Hidden is the timeout of a Deliver or a Change.
 	Hidden time.Duration `json:",omitempty"`
+	// Lead is how long before Start the server may have claimed a Deliver; zero if a client asked for it.
+	Lead time.Duration `json:",omitempty"`
 	// Attempt is the attempt id of a Receive and of what it delivers.
 	Attempt string `json:",omitempty"`
 	// Altered is set on a Deliver whose body is not what was sent.

@@ -155,7 +155,7 @@ func (x *index) heldUntil(m *message, d *Event, asOf time.Duration) time.Duratio
 	}
 	until := d.Start + d.Hidden
 	for _, c := range m.changes {
-		if c.Outcome == Refused || c.End < d.Start || c.Start > asOf {
+		if c.Outcome == Refused || c.End < d.Start-d.Lead || c.Start > asOf {
 			continue
 		}
 		if c.Handle != d.Handle {

@@ -46,6 +46,16 @@ func (s *script) deliver(queue, key string, hidden time.Duration) int {
 	return handle
 }
 
+// pushAfterRelease has a message delivered twice, two seconds after a client has released it too late.
+// The first of these deliveries has a lead.
+func (s *script) pushAfterRelease(lead time.Duration) {
+	s.send("q", "a", Done)
+	s.change("q", "a", s.deliver("q", "a", second/2), 0, Done)
+	s.at += second
+	s.do(Event{Op: Deliver, Queue: "q", Key: "a", ID: "id-a", Handle: s.NewHandle(), Call: s.NewCall(), Hidden: hour, Lead: lead, Outcome: Done})
+	s.deliver("q", "a", hour)
+}
+
 // attempt receives with an attempt id: a message under a handle, or nothing.
 func (s *script) attempt(key string, handle int) {
 	call := s.NewCall()

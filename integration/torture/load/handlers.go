@@ -16,13 +16,17 @@ import (
 	"queues/integration/torture/wire"
 )
 
+// claimLead is the most time between the server's claim of a batch and its delivery: see
+// canStillDeliver in package consumer. A slow store can take that long to answer the claim.
+const claimLead = 12 * time.Second
+
 // handle works on a batch that is ours until a deadline, and records it. It returns the ids
 // of the messages that failed, and whether the handler broke down. The server never says
 // what it made of an answer, so the outcome of each is unknown.
 func (r *Rivals) handle(queue, way string, batch []wire.Message, deadline time.Time) (failed []string, broke bool) {
 	arrived := r.History.Now()
 	call := r.History.NewCall()
-	claimed := arrived + min(0, time.Until(deadline)-BatchTimeout)
+	sent := arrived + min(0, time.Until(deadline)-BatchTimeout)
 	time.Sleep(rand.N(3 * r.Pace))
 	good := len(batch)
 	if broke = rand.IntN(100) == 0; broke {
@@ -39,8 +43,8 @@ func (r *Rivals) handle(queue, way string, batch []wire.Message, deadline time.T
 			failed = append(failed, m.MessageId)
 		}
 		r.History.Add(settled, history.Event{
-			Op: history.Deliver, Queue: queue, Key: key, ID: m.MessageId, Start: claimed, End: arrived, Outcome: history.Done,
-			Call: call, Position: i, Handle: settled.Handle, Hidden: BatchTimeout, Altered: altered,
+			Op: history.Deliver, Queue: queue, Key: key, ID: m.MessageId, Start: sent, End: arrived, Outcome: history.Done,
+			Call: call, Position: i, Handle: settled.Handle, Hidden: BatchTimeout, Lead: claimLead, Altered: altered,
 		})
 	}
 	r.live[queue].Add(int64(-good))
