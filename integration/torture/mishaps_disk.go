@@ -13,9 +13,9 @@ import (
 	"queues/integration/torture/wire"
 )
 
-// databaseDiskBytes is room for a primary, its standby and a copy. Each has 1 GB of WAL, and
-// gigabytes of deleted large bodies. The image takes only what is written.
-const databaseDiskBytes = 24 << 30
+// databaseDiskBytes is room for a primary, its standby and a copy, each with the WAL that it
+// keeps. The image takes only what is written.
+const databaseDiskBytes = 6 << 30
 
 // newDatabaseDisk makes a disk in a temporary folder that PostgreSQL's user may enter.
 func newDatabaseDisk(ctx context.Context) (d *disk, err error) {
