@@ -43,6 +43,9 @@ type node struct {
 func (c *cluster) open(ctx context.Context, nodeFlags [][]string) (err error) {
 	// A small WAL makes checkpoints come under load, and recovery short.
 	settings := []string{"shared_buffers = 32MB", "max_wal_size = 64MB", "min_wal_size = 32MB", "max_connections = 200"}
+	// Here the database seldom lives for a minute, which autovacuum waits by default. A crash also
+	// resets the counts of dead rows. So deleted bodies would fill the disk.
+	settings = append(settings, "autovacuum_naptime = 1s")
 	// Only a power cut needs fsync: a killed process leaves its writes with the kernel.
 	options := pgtest.ServerOptions{Settings: append(settings, "fsync = off")}
 	if c.disk != nil {
