@@ -93,8 +93,8 @@ func testBoundExpiry(t testing.TB, e *env, l layout) {
 // testBoundUnreadable checks that a backlog that was passed once stays passed: also after a
 // restart, and while it expires.
 func testBoundUnreadable(t testing.TB, e *env, l layout) {
-	n := overAStep()
 	q := e.create("q", l.option, withRetention(time.Hour))
+	n := overAStep() * q.Partitions()
 	sealed := func(m *engine.NewMessage) { m.Key = 7 }
 	l.fill(e, q, 1, sealed)
 	e.clock.Advance(time.Minute)
