@@ -3,6 +3,7 @@
 package console
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 	"time"
@@ -23,13 +24,15 @@ func TestWhyIsItNotDelivered(t *testing.T) {
 		// before runs before the message is sent, and after when it is there.
 		before, after func(c client, queue string)
 		want          string
+		// question is the heading above want, if it is not the usual one.
+		question string
 		// then goes on from the reason.
 		then func(p *page)
 	}{
 		{
 			queue: "Expired", attributes: []string{"MessageRetentionPeriod", "600"},
-			after: func(client, string) { s.Clock.Advance(11 * time.Minute) },
-			want:  "It is not in Expired any more.*expired",
+			after:    func(client, string) { s.Clock.Advance(11 * time.Minute) },
+			question: "What became of it", want: "expired", // the node remembers it, unlike a purged one
 		},
 		{
 			queue: "Purged",
@@ -104,7 +107,7 @@ func TestWhyIsItNotDelivered(t *testing.T) {
 				test.after(c, test.queue)
 			}
 			p.visit(path)
-			p.see(`Why is it not delivered\? ` + test.want)
+			p.see(cmp.Or(test.question, "Why is it not delivered") + `\? ` + test.want)
 			if test.then != nil {
 				test.then(p)
 			}
