@@ -77,11 +77,13 @@ func New(e *engine.Engine, o Options) *Service {
 	return s
 }
 
-// Start follows the stored upstreams, and pulls, until [Service.Close].
+// Start follows the stored upstreams, and pulls, until [Service.Close]. It returns after its
+// first attempt to read them, so that the first request sees them. It repeats a read that fails.
 func (s *Service) Start() {
 	s.isStarted.Store(true)
 	warn := func(err error) { s.o.Log.Warn("upstreams could not be brought up to date", slog.Any("error", err)) }
-	background.Reconciler{Engine: s.engine, Kind: stateKind, Reconcile: s.followAll, OnFailure: warn}.Start(s.group)
+	firstPass := background.Reconciler{Engine: s.engine, Kind: stateKind, Reconcile: s.followAll, OnFailure: warn}.Start(s.group)
+	<-firstPass
 }
 
 // closeGrace is how long Close waits for deletes and releases.

@@ -276,3 +276,13 @@ func TestQueueOnHoldHandsOutNothingOfTheUpstream(t *testing.T) {
 		there.expect("a")
 	})
 }
+
+func TestStartedNodeKnowsItsUpstreams(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.start().pair("jobs", func(*engine.Settings) {})
+		known := w.start().All()
+		if len(known) != 1 {
+			w.Errorf("a node that has just started knows %d upstreams, want 1", len(known))
+		}
+	})
+}
