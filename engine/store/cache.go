@@ -1,9 +1,17 @@
 package store
 
-import "queues/engine/store/internal/rules"
+import (
+	"time"
 
-// maxQueueBytes limits what one queue keeps in the cache.
-const maxQueueBytes = 2 << 20
+	"queues/engine/store/internal/rules"
+)
+
+const (
+	// maxQueueBytes limits what one queue keeps in the cache.
+	maxQueueBytes = 2 << 20
+	// idleAfter is how long after its last commit a queue counts as idle.
+	idleAfter = 100 * time.Millisecond
+)
 
 // cache keeps the queues of a worker, with their working sets, between transactions. In a
 // cluster each transaction compares them with the database. A nil cache keeps nothing.
@@ -11,6 +19,8 @@ type cache struct {
 	queues map[rules.Number]*rules.Queue
 	// weight and limit are in bytes.
 	weight, limit int
+	// trimmed is when the idle queues last gave up their rows.
+	trimmed rules.Time
 }
 
 // take removes a queue from the cache and returns it; nil if it is not there.
@@ -34,9 +44,13 @@ func (c *cache) put(q *rules.Queue) {
 	if c.queues == nil {
 		c.queues = make(map[rules.Number]*rules.Queue)
 	}
+	now := q.Now()
+	q.Committed()
+	if c.weight+q.Weight() > c.limit {
+		c.trimIdle(now)
+	}
 	free := c.limit - c.weight
-	fairShare := c.limit / 64
-	q.Committed(min(maxQueueBytes, max(free, fairShare)))
+	q.Shrink(min(maxQueueBytes, max(free, c.fairShare())))
 	c.queues[q.Number] = q
 	c.weight += q.Weight()
 	if c.weight <= c.limit {
@@ -46,6 +60,26 @@ func (c *cache) put(q *rules.Queue) {
 		c.take(number)
 		if c.weight <= c.limit {
 			return
+		}
+	}
+}
+
+// fairShare is what a queue may keep however full the cache is.
+func (c *cache) fairShare() int { return c.limit / 64 }
+
+// trimIdle shrinks the idle queues to their fair share. Otherwise they would keep the room
+// for good, and a busy queue would lose all that it has read ahead at each commit.
+func (c *cache) trimIdle(now rules.Time) {
+	idleSince := now.Back(idleAfter)
+	if c.trimmed > idleSince {
+		return
+	}
+	c.trimmed = now
+	for _, q := range c.queues {
+		if q.State.Committed <= idleSince {
+			c.weight -= q.Weight()
+			q.Shrink(c.fairShare())
+			c.weight += q.Weight()
 		}
 	}
 }

@@ -117,9 +117,8 @@ func (q *Queue) Changes(replicated bool) Changes {
 	return c
 }
 
-// Committed prepares the queue for another transaction. It shrinks its [Queue.Weight] to
-// about weight bytes or less.
-func (q *Queue) Committed(weight int) {
+// Committed prepares the queue for another transaction.
+func (q *Queue) Committed() {
 	w := &q.rows
 	for _, m := range w.changedMessages {
 		wasNew := m.isNew
@@ -145,8 +144,13 @@ func (q *Queue) Committed(weight int) {
 	q.pending = pending{}
 	q.commits++
 	w.endTx()
-	if w.weight() > weight {
-		w.shrink(weight * 3 / 4)
+}
+
+// Shrink lowers the queue's [Queue.Weight] to about weight bytes or less. It is valid only
+// between transactions.
+func (q *Queue) Shrink(weight int) {
+	if q.Weight() > weight {
+		q.rows.shrink(weight * 3 / 4)
 	}
 }
 

@@ -46,7 +46,9 @@ func walkList(t *testing.T, seed uint64, kind QueryKind) {
 		switch {
 		case op == 0: // keeps all rows, some or none
 			q.Changes(false)
-			q.Committed(q.Weight() * (8 + random.IntN(4)) / 10)
+			keep := q.Weight() * (8 + random.IntN(4)) / 10
+			q.Committed()
+			q.Shrink(keep)
 			db.rows = slices.Clone(want)
 			q.Begin(new(tx))
 		case op == 1:

@@ -171,7 +171,8 @@ func (w *world) commit() error {
 			}
 		}
 		if w.keep > 0 {
-			open.Committed(w.keep)
+			open.Committed()
+			open.Shrink(w.keep)
 			q.cached = open
 		}
 	}
