@@ -14,37 +14,54 @@ import (
 // turns, so that both see the same machine.
 func costTests() []test {
 	return []test{
-		{"Backlog", backlogCost(plainLayout, nil)},
-		{"ManyGroups", backlogCost(fifoMany, nil)},
-		{"LockedGroup", backlogCost(fifoOne, func(int) int { return 1 })},
-		{"LockedGroups", backlogCost(fifoMany, func(n int) int { return n })},
-		{"NoisyGroup", backlogCost(layout{groups: 1}, func(int) int { return 100 })},
-		{"DueAtOnce", testCostDueAtOnce},
+		{"Backlog", costTest(backlogCall(plainLayout, nil))},
+		{"ManyGroups", costTest(backlogCall(fifoMany, nil))},
+		{"LockedGroup", costTest(backlogCall(fifoOne, func(int) int { return 1 }))},
+		{"LockedGroups", costTest(backlogCall(fifoMany, func(n int) int { return n }))},
+		{"NoisyGroup", costTest(backlogCall(layout{groups: 1}, func(int) int { return 100 }))},
+		{"DueAtOnce", costTest(dueAtOnceCall)},
 	}
 }
 
-// costSizes returns the sizes of the small and of the large queue.
-func costSizes() [2]int { return [2]int{400, sized(40_000, 3000)} }
+// callMaker makes a queue of n messages, and returns the call to time on it.
+type callMaker func(e *env, name string, n int) (call func())
 
-// wantSameCost times rounds of a call on each queue. It compares the 10th percentiles: the
-// store's cost is in every sample, and other load only in some.
-func wantSameCost(t testing.TB, queues [2]*engine.Queue, call func(*engine.Queue)) {
-	t.Helper()
+// costTest wants a call on a large queue to cost at most three times as much as on a small one.
+// A busy machine can slow one queue's connection alone. The store's own cost shows in every attempt.
+func costTest(makeCall callMaker) func(testing.TB, *env) {
+	const attempts = 3
+	return func(t testing.TB, e *env) {
+		few := 400
+		many := sized(40_000, 3000)
+		for attempt := range attempts {
+			onSmall := makeCall(e, fmt.Sprint("small", attempt), few)
+			onLarge := makeCall(e, fmt.Sprint("large", attempt), many)
+			reopenIfPersistent(e)
+			small, large := timeInTurn(onSmall, onLarge)
+			t.Logf("%v with %d messages, %v with %d", small, few, large, many)
+			if large <= 3*small {
+				return
+			}
+		}
+		t.Error("the large queue costs over three times as much")
+	}
+}
+
+// timeInTurn returns the 10th percentiles of the times of two calls: the store's cost is in
+// every sample, and other load only in some.
+func timeInTurn(a, b func()) (tookA, tookB time.Duration) {
 	const rounds = 30
 	var took [2][]time.Duration
 	for range rounds {
-		for i, q := range queues {
+		for i, call := range [...]func(){a, b} {
 			start := time.Now() //nolint:forbidigo // times the store
-			call(q)
+			call()
 			took[i] = append(took[i], time.Since(start)) //nolint:forbidigo // as above
 		}
 	}
-	small := slices.Sorted(slices.Values(took[0]))[rounds/10]
-	large := slices.Sorted(slices.Values(took[1]))[rounds/10]
-	t.Logf("%v with %v messages", []time.Duration{small, large}, costSizes())
-	if large > 3*small { // a busy machine alone has given 1.7
-		t.Error("the large queue costs over three times as much")
-	}
+	slices.Sort(took[0])
+	slices.Sort(took[1])
+	return took[0][rounds/10], took[1][rounds/10]
 }
 
 // holdMany receives n messages for an hour. With reads of one row, a single receive of them
@@ -57,45 +74,35 @@ func holdMany(e *env, q *engine.Queue, n int) (held []engine.Delivery) {
 	return held
 }
 
-// backlogCost measures a send, a receive and a deletion of ten messages beside a backlog. held,
+// backlogCall is a send, a receive and a deletion of ten messages beside a backlog. held,
 // unless nil, says how many of its n messages are in flight.
-func backlogCost(l layout, held func(n int) int) func(testing.TB, *env) {
-	return func(t testing.TB, e *env) {
-		var queues [2]*engine.Queue
-		for i, n := range costSizes() {
-			queues[i] = e.create(fmt.Sprint("q", i), l.option)
-			l.fill(e, queues[i], n)
-			if held != nil {
-				holdMany(e, queues[i], held(n))
-			}
+func backlogCall(l layout, held func(n int) int) callMaker {
+	return func(e *env, name string, n int) func() {
+		q := e.create(name, l.option)
+		l.fill(e, q, n)
+		if held != nil {
+			holdMany(e, q, held(n))
 		}
-		reopenIfPersistent(e)
-		wantSameCost(t, queues, func(q *engine.Queue) {
+		return func() {
 			var ten []engine.NewMessage
 			for _, body := range strings.Fields("a b c d e f g a b c") {
 				ten = append(ten, l.message(body))
 			}
 			e.sendAll(q, ten...)
 			e.ackAll(q, takeAll(e, q, 10, time.Minute))
-		})
+		}
 	}
 }
 
-// testCostDueAtOnce deletes the first of many messages that have the same deadline. Each time
+// dueAtOnceCall deletes the first of many messages that have the same deadline. Each time
 // the store must find the next one to fall due, behind those that are gone.
-func testCostDueAtOnce(t testing.TB, e *env) {
-	var queues [2]*engine.Queue
-	held := make(map[*engine.Queue][]engine.Delivery)
-	for i, n := range costSizes() {
-		q := e.create(fmt.Sprint("q", i))
-		plainLayout.fill(e, q, n)
-		held[q] = holdMany(e, q, n)
-		queues[i] = q
-	}
-	reopenIfPersistent(e)
-	wantSameCost(t, queues, func(q *engine.Queue) {
-		e.ackAll(q, held[q][:10])
-		held[q] = held[q][10:]
+func dueAtOnceCall(e *env, name string, n int) func() {
+	q := e.create(name)
+	plainLayout.fill(e, q, n)
+	held := holdMany(e, q, n)
+	return func() {
+		e.ackAll(q, held[:10])
+		held = held[10:]
 		e.expect(q, "")
-	})
+	}
 }
