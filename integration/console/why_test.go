@@ -17,6 +17,10 @@ func TestWhyIsItNotDelivered(t *testing.T) {
 	c, s := inProcess(t)
 	c.create("dead")
 	p := open(t, s.Console, "/")
+	fateOfExpired := "expired"
+	if *postgres {
+		fateOfExpired = "gone, not known how" // another node may have deleted it
+	}
 	for _, test := range []struct {
 		queue      string
 		attributes []string
@@ -32,7 +36,7 @@ func TestWhyIsItNotDelivered(t *testing.T) {
 		{
 			queue: "Expired", attributes: []string{"MessageRetentionPeriod", "600"},
 			after:    func(client, string) { s.Clock.Advance(11 * time.Minute) },
-			question: "What became of it", want: "expired", // the node remembers it, unlike a purged one
+			question: "What became of it", want: fateOfExpired, // the node remembers it, unlike a purged one
 		},
 		{
 			queue: "Purged",
