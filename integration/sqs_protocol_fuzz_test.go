@@ -61,6 +61,16 @@ func FuzzRequest(f *testing.F) {
 	}
 	f.Add([]byte("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\nContent-Type: application/x-amz-json-1.0\r\nX-Amz-Target: AmazonSQS.ListQueues\r\n\r\n2\r\n{}\r\n0\r\n\r\nGET / HTTP/1.0\r\n\r\n"))
 	f.Add([]byte("OPTIONS * HTTP/1.1\r\nHost: a\r\nOrigin: http://b\r\nAccess-Control-Request-Method: POST\r\n\r\n"))
+	// The port also serves browsers and the Queues API, and rejects the calls of other services.
+	for _, start := range []string{
+		"GET / HTTP/1.1\r\nAccept: text/html",
+		"GET /v1/openapi.yaml HTTP/1.1",
+		"GET /v1/projects/default/queues HTTP/1.1",
+		"PUT /bucket HTTP/1.1\r\nAuthorization: AWS key:signature",
+		"POST / HTTP/1.1\r\nContent-Type: application/cbor\r\nAuthorization: Credential=key/20260101/eu-west-1/kinesis/aws4_request",
+	} {
+		f.Add([]byte(start + "\r\nHost: localhost\r\n\r\n"))
+	}
 	f.Fuzz(func(t *testing.T, request []byte) {
 		c, err := (&net.Dialer{}).DialContext(t.Context(), "unix", l.Addr().String())
 		if err != nil {
@@ -97,6 +107,13 @@ func FuzzRequest(f *testing.F) {
 	})
 }
 
+// otherHeaders are those that the port's responses can have beside [ours] and those of CORS.
+var otherHeaders = []string{
+	"Cache-Control", "Content-Security-Policy", "Cross-Origin-Resource-Policy", "Referrer-Policy", "X-Content-Type-Options",
+	"Location", "Queues-Poll", "Queues-Request-Id", "Retry-After", "Www-Authenticate",
+	"Smithy-Protocol", "X-Amz-Retry-After", "X-Amzn-Errortype",
+}
+
 // checkAnswer checks the invariants of every response. net/http answers
 // malformed HTTP itself, in plain text.
 func checkAnswer(t *testing.T, res *http.Response, body []byte) {
@@ -112,13 +129,16 @@ func checkAnswer(t *testing.T, res *http.Response, body []byte) {
 	}
 	for name, values := range res.Header {
 		cors := name == "Vary" || strings.HasPrefix(name, "Access-Control-")
-		if !ours[name] && !cors || len(values) != 1 {
+		known := cors || ours[name] || slices.Contains(otherHeaders, name)
+		if !known || len(values) != 1 {
 			t.Errorf("the header %s: %q", name, values)
 		}
 	}
 	kind, _, _ := strings.Cut(res.Header.Get("Content-Type"), ";")
 	switch {
-	case len(body) == 0:
+	case len(body) == 0, kind == "text/html", kind == "application/yaml":
+	case res.Header.Get("X-Amzn-Errortype") == "UnsupportedService":
+		// Its content type is the one that the other service's client has sent.
 	case slices.Contains([]string{"application/x-amz-json-1.0", "application/json"}, kind):
 		if !json.Valid(body) {
 			t.Errorf("no JSON: %q", body)
