@@ -136,7 +136,11 @@ func checkAnswer(t *testing.T, res *http.Response, body []byte) {
 	}
 	kind, _, _ := strings.Cut(res.Header.Get("Content-Type"), ";")
 	switch {
-	case len(body) == 0, kind == "text/html", kind == "application/yaml":
+	case len(body) == 0, kind == "application/yaml":
+	case kind == "text/html":
+		if res.Header.Get("Content-Security-Policy") == "" {
+			t.Errorf("a page without a security policy: %q", body)
+		}
 	case res.Header.Get("X-Amzn-Errortype") == "UnsupportedService":
 		// Its content type is the one that the other service's client has sent.
 	case slices.Contains([]string{"application/x-amz-json-1.0", "application/json"}, kind):
