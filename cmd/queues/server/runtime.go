@@ -4,6 +4,8 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
+	"sync"
 )
 
 // Tune configures the Go runtime as "queues serve" does for the given memory budget.
@@ -12,16 +14,15 @@ func Tune(budget Size) {
 	addProcessor()
 }
 
-// gcPercent is the default GOGC. The live heap is only a few megabytes, so at Go's 100
-// the GC would run dozens of times a second under load.
-const gcPercent = 400
+// gcTuner calls [followLiveHeap] once, however many servers the process has.
+var gcTuner sync.Once
 
 // tuneGC makes the GC run rarely until memory nears a soft limit. The limit is twice
 // the budget plus 256 MiB, capped to fit the machine or container. GOGC and GOMEMLIMIT
 // take precedence.
 func tuneGC(budget Size) {
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(gcPercent)
+		gcTuner.Do(followLiveHeap)
 	}
 	if os.Getenv("GOMEMLIMIT") == "" {
 		limit := 2*int64(budget) + 256<<20
@@ -30,6 +31,42 @@ func tuneGC(budget Size) {
 		}
 		debug.SetMemoryLimit(limit)
 	}
+}
+
+// gcPercent returns the GOGC for a live heap of this many bytes. That is usually a few
+// megabytes, so at Go's 100 the GC would run dozens of times a second under load. But at
+// a fixed 400 each further megabyte costs five, also one that a download has merely
+// allocated during a collection.
+func gcPercent(live uint64) int {
+	const (
+		least = 200
+		most  = 400
+		// garbage is the aim, in bytes between two collections.
+		garbage = 24 << 20
+	)
+	percent := 100 * garbage / max(live, 1)
+	return int(min(max(percent, least), most))
+}
+
+// followLiveHeap keeps GOGC at the [gcPercent] of the live heap.
+func followLiveHeap() {
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	current := 0
+	nowAndAfterEachGC(func() {
+		metrics.Read(live)
+		percent := gcPercent(live[0].Value.Uint64())
+		if percent != current {
+			debug.SetGCPercent(percent) // stops the world
+			current = percent
+		}
+	})
+}
+
+// nowAndAfterEachGC calls f for as long as the process runs, never twice at a time.
+func nowAndAfterEachGC(f func()) {
+	f()
+	// The next collection frees this object. Its pointer keeps it from sharing a block with others.
+	runtime.AddCleanup(new(*byte), nowAndAfterEachGC, f)
 }
 
 // addProcessor raises GOMAXPROCS by one, because the writer occupies a P while it
