@@ -1,8 +1,10 @@
 package server
 
 import (
+	"os"
+	"os/exec"
 	"runtime"
-	"sync/atomic"
+	"runtime/metrics"
 	"testing"
 )
 
@@ -16,21 +18,39 @@ func TestALargerHeapKeepsLessGarbageForItsSize(t *testing.T) {
 	}
 }
 
-// TestCallsGoOnAfterEachGC is not parallel: other tests would make its collections slow.
-func TestCallsGoOnAfterEachGC(t *testing.T) {
-	var calls atomic.Int64
-	nowAndAfterEachGC(func() { calls.Add(1) })
-	if calls.Load() == 0 {
-		t.Fatal("no call before the first collection")
+// TestGOGCFollowsTheLiveHeap runs itself in a new process, whose heap no other test fills.
+func TestGOGCFollowsTheLiveHeap(t *testing.T) {
+	t.Parallel()
+	const alone = "TEST_RUNS_ALONE"
+	if os.Getenv(alone) == "" {
+		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
+		child.Env = append(os.Environ(), alone+"=1", "GOGC=")
+		out, err := child.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		return
 	}
-	// The calls run beside the test, so one may miss some collections.
+	tuneGC(64 << 20)
+	collectUntilGOGC(t, 400)
+	held := make([]byte, 32<<20)
+	collectUntilGOGC(t, 200)
+	runtime.KeepAlive(held)
+	collectUntilGOGC(t, 400)
+}
+
+// collectUntilGOGC collects more than once, because GOGC is set beside the test.
+func collectUntilGOGC(t *testing.T, want uint64) {
+	t.Helper()
+	percent := []metrics.Sample{{Name: "/gc/gogc:percent"}}
 	for range 1000 {
 		runtime.GC()
-		if calls.Load() > 3 {
+		metrics.Read(percent)
+		if percent[0].Value.Uint64() == want {
 			return
 		}
 	}
-	t.Errorf("only %d calls", calls.Load())
+	t.Fatalf("GOGC is %d, want %d", percent[0].Value.Uint64(), want)
 }
 
 // TestAddProcessor is not parallel: it changes the whole process for a moment.
