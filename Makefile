@@ -95,7 +95,7 @@ roundtrip-test: ## test a built program on this system, with a kill and a restor
 	CGO_ENABLED=0 $(GO) test -tags platforms -count=1 -v ./integration/platforms -skip MacOS \
 		-binary "$(abspath $(or $(BINARY),bin/queues))" -launcher "$(LAUNCHER)" $(ARGS)
 
-# GOGC is the server's own default, and saves the tests and the linker time. make lint runs vet.
+# A high GOGC saves the tests and the linker time. make lint runs vet.
 # Go's test cache skips the packages that an edit cannot affect, unless ARGS has -shuffle or -count.
 # Tests often wait, so more packages run at once than there are CPUs. Package integration
 # is all tests, and compiles in half the time without optimization.
