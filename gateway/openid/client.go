@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"os"
 	"strings"
 	"time"
@@ -18,8 +19,8 @@ const (
 	maxResponseBytes = 1 << 20
 )
 
-// clientFor returns a client that calls an issuer and follows no redirect. It sends the token
-// of tokenFile, if that is set. Calls are rare, so it keeps no connection.
+// clientFor returns a client that calls an issuer and follows no redirect. If tokenFile is set, the client
+// sends its token, but only to the hosts that the keys file names. Calls are rare, so it keeps no connection.
 func clientFor(issuer *keyring.Issuer, tokenFile string) *http.Client {
 	next := &http.Transport{
 		Proxy:                  http.ProxyFromEnvironment,
@@ -44,7 +45,8 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !t.issuer.Allows(r.URL.String()) {
 		return nil, errors.New("this is not an https URL")
 	}
-	if t.tokenFile != "" {
+	isConfiguredHost := sameOrigin(r.URL, t.issuer.URL) || sameOrigin(r.URL, t.issuer.JWKSURL)
+	if t.tokenFile != "" && isConfiguredHost {
 		token, err := os.ReadFile(t.tokenFile) // Kubernetes replaces it every hour
 		if err != nil {
 			return nil, fmt.Errorf("token_file: %w", err)
@@ -58,4 +60,14 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	response.Body = http.MaxBytesReader(nil, response.Body, maxResponseBytes)
 	return response, nil
+}
+
+// sameOrigin reports whether two URLs have the same scheme, host and port.
+func sameOrigin(u *url.URL, address string) bool {
+	other, err := url.Parse(address)
+	if err != nil || u.Scheme != other.Scheme {
+		return false
+	}
+	const defaultPort = ":443"
+	return strings.EqualFold(strings.TrimSuffix(u.Host, defaultPort), strings.TrimSuffix(other.Host, defaultPort))
 }

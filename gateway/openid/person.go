@@ -6,8 +6,6 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/coreos/go-oidc/v3/oidc"
-
 	"queues/engine/auth/keyring"
 )
 
@@ -23,20 +21,29 @@ type person struct {
 	name string
 }
 
-func personOf(token *oidc.IDToken, issuer *keyring.Issuer) person {
-	var all map[string]any
-	_ = token.Claims(&all) // it was decoded to be verified
+func personOf(token *verifiedToken, issuer *keyring.Issuer) person {
+	all := token.claims
+	email, _ := all["email"].(string)
 	verified := all["email_verified"]
 	if verified == false || verified == "false" {
-		delete(all, "email") // anybody may have typed it
+		email = "" // anybody may have typed it
 	}
-	email, _ := all["email"].(string)
 	username, _ := all["preferred_username"].(string)
 	name := notInName.ReplaceAllString(cmp.Or(email, username, token.Subject), "-")
 	return person{
 		claims: keyring.Claims{Issuer: issuer.URL, Subject: token.Subject, Groups: stringsOf(all[issuer.GroupsClaim])},
 		name:   name[:min(len(name), maxNameBytes)],
 	}
+}
+
+// isUnconfirmed reports whether a claim is an email address or a phone number that the provider does not
+// mark as verified (OpenID Connect Core 1.0, section 5.1). Users can enter any value there, so it must not grant access.
+func (t *verifiedToken) isUnconfirmed(claim string) bool {
+	if claim != "email" && claim != "phone_number" {
+		return false
+	}
+	verified := t.claims[claim+"_verified"]
+	return verified != true && verified != "true" // some providers send a string
 }
 
 // stringsOf reads a claim that is a string or a list of them.
@@ -58,9 +65,15 @@ type NoGroupError struct {
 	// Name and Subject are the person's, and Claim is the issuer's groups_claim.
 	Name, Subject, Claim string
 	Groups               []string
+	// Unverified is true if the claim was ignored because the provider has not verified it.
+	Unverified bool
 }
 
 func (e *NoGroupError) Error() string {
+	if e.Unverified {
+		const text = "the provider has not verified the %[1]s of %[2]s (%[1]s_verified is not true): verify it at the provider, or ask an operator to change the issuer's groups_claim"
+		return fmt.Sprintf(text, e.Claim, e.Name)
+	}
 	if len(e.Groups) == 0 {
 		return fmt.Sprintf("the ID token names no groups of %s in the claim %q: an operator should check the issuer's scopes and groups_claim", e.Name, e.Claim)
 	}

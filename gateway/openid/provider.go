@@ -1,7 +1,6 @@
 package openid
 
 import (
-	"cmp"
 	"context"
 	"crypto"
 	"encoding/json"
@@ -9,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -121,8 +121,26 @@ func fetch(ctx context.Context, issuer *keyring.Issuer) (metadata, error) {
 		return metadata{}, fmt.Errorf("its authorization_endpoint is not an https URL: %q", m.endpoint.AuthURL)
 	}
 	var err error
-	m.keys, err = fetchKeys(ctx, client, cmp.Or(issuer.JWKSURL, links.Keys))
+	m.keys, err = fetchKeys(ctx, client, keySetURL(issuer, links.Keys))
 	return m, err
+}
+
+// kubernetesKeysPath is where a Kubernetes API server publishes its keys.
+const kubernetesKeysPath = "/openid/v1/jwks"
+
+// keySetURL returns the URL of an issuer's keys, given the jwks_uri of its discovery document.
+//
+// Kubernetes requires the token of token_file for its keys, but its jwks_uri has the IP address of
+// an API server, and the token is only sent to hosts that the keys file names. The issuer's URL
+// leads to the same API server, so the keys are fetched from that URL instead.
+func keySetURL(issuer *keyring.Issuer, discovered string) string {
+	if issuer.JWKSURL != "" {
+		return issuer.JWKSURL
+	}
+	if issuer.TokenFile != "" && strings.HasSuffix(discovered, kubernetesKeysPath) {
+		return strings.TrimSuffix(issuer.URL, "/") + kubernetesKeysPath
+	}
+	return discovered
 }
 
 // fetchKeys returns the public signing keys of a JSON Web Key Set. It skips those that it does not

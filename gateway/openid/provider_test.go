@@ -181,3 +181,42 @@ func TestHostileIssuer(t *testing.T) {
 		t.Errorf("the server was led to another issuer %d times", got)
 	}
 }
+
+func TestTokenFileIsSentOnlyToConfiguredHosts(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		// path is the path of the keys on a second host, which the discovery document names.
+		path                  string
+		configured            bool
+		wantIssuer, wantToken bool
+	}{
+		"DiscoveredHost": {path: "/keys"},
+		"ConfiguredHost": {path: "/keys", configured: true, wantToken: true},
+		"Kubernetes":     {path: "/openid/v1/jwks", wantIssuer: true, wantToken: true},
+	} {
+		issuer := openidtest.Start(t, httptest.NewServer)
+		second := openidtest.Start(t, httptest.NewServer)
+		serve := func(w http.ResponseWriter, r *http.Request) bool {
+			if r.URL.Path == discovery {
+				openidtest.Reply(w, http.StatusOK, claims{"issuer": issuer.URL, "authorization_endpoint": issuer.URL, "jwks_uri": second.URL + test.path})
+				return true
+			}
+			gotIssuer := "http://"+r.Host == issuer.URL
+			gotToken := r.Header.Get("Authorization") != ""
+			if gotIssuer != test.wantIssuer || gotToken != test.wantToken {
+				t.Errorf("%s: keys fetched from the issuer: %t, with the token: %t; want %t and %t", name, gotIssuer, gotToken, test.wantIssuer, test.wantToken)
+			}
+			key := issuer.Key()
+			openidtest.Reply(w, http.StatusOK, claims{"keys": []any{key.Public()}})
+			return true
+		}
+		issuer.Intercept(serve)
+		second.Intercept(serve)
+		settings := ", token_file: token"
+		if test.configured {
+			settings += `, jwks_url: "` + second.URL + test.path + `"`
+		}
+		e := newEnvWith(t, issuer, settings, map[string]string{"token": "secret"})
+		e.wantAssume(name, e.podToken(), nil)
+	}
+}

@@ -79,6 +79,12 @@ func (s *Service) Assume(ctx context.Context, r AssumeRequest) (*keyring.Key, er
 		return nil, err
 	}
 	claims := keyring.Claims{Issuer: issuer.URL, Subject: verified.Subject, Audiences: verified.Audience}
+	if verified.authorizedParty != "" {
+		// As on AWS, the client that obtained the token counts as its audience. Otherwise
+		// an untrusted client could ask the issuer for a token with a trusted audience.
+		// https://docs.aws.amazon.com/IAM/latest/UserGuide/id_roles_providers_create_oidc.html
+		claims.Audiences = []string{verified.authorizedParty}
+	}
 	key, err := s.Federation.Assume(r.RoleARN, keyring.SessionRequest{Claims: claims, Name: r.SessionName, Now: s.Now(), Duration: r.Duration})
 	if err != nil {
 		return nil, fmt.Errorf("%w: role %s, issuer %s, subject %s, audience %q", err, r.RoleARN, issuer.Name, claims.Subject, claims.Audiences)
@@ -131,7 +137,7 @@ func parse(text string) (unverified, error) {
 }
 
 // verify checks a token's signature, issuer, times and subject. The caller checks its audience.
-func (s *Service) verify(ctx context.Context, issuer *keyring.Issuer, token unverified) (*oidc.IDToken, error) {
+func (s *Service) verify(ctx context.Context, issuer *keyring.Issuer, token unverified) (*verifiedToken, error) {
 	known, err := s.metadataOf(ctx, issuer, token.keyID)
 	if err != nil {
 		return nil, err
@@ -145,5 +151,38 @@ func (s *Service) verify(ctx context.Context, issuer *keyring.Issuer, token unve
 	if subject == "" || len(subject) > maxSubjectBytes || strings.ContainsFunc(subject, unicode.IsControl) {
 		return nil, fmt.Errorf("%w: its subject is missing, too long or not text", ErrInvalid)
 	}
-	return verified, nil
+	return readClaims(verified)
+}
+
+// verifiedToken is a token with a valid signature, issuer, lifetime and subject.
+type verifiedToken struct {
+	*oidc.IDToken
+	// claims has all claims by their exact names.
+	claims map[string]any
+	// authorizedParty is the "azp" claim: the client to which the token was issued. It may be empty.
+	authorizedParty string
+}
+
+// standardClaims are the claims that go-oidc decodes for us. It uses encoding/json, which ignores
+// the case of names, so a custom claim "SUB" would replace "sub". Names are case-sensitive (RFC 7519, section 7.3).
+var standardClaims = []string{"iss", "sub", "aud", "exp", "nbf", "nonce"}
+
+// readClaims decodes all claims of a token. It returns [ErrInvalid] if a claim could be mistaken for a standard claim.
+func readClaims(token *oidc.IDToken) (*verifiedToken, error) {
+	var claims map[string]any
+	if token.Claims(&claims) != nil {
+		return nil, fmt.Errorf("%w: its claims cannot be decoded", ErrInvalid)
+	}
+	for name := range claims {
+		for _, standard := range standardClaims {
+			if name != standard && strings.EqualFold(name, standard) {
+				return nil, fmt.Errorf("%w: its claim %q differs from the standard claim %q only in case", ErrInvalid, name, standard)
+			}
+		}
+	}
+	party, isString := claims["azp"].(string)
+	if !isString && claims["azp"] != nil {
+		return nil, fmt.Errorf(`%w: its claim "azp" is not a string`, ErrInvalid)
+	}
+	return &verifiedToken{IDToken: token, claims: claims, authorizedParty: party}, nil
 }

@@ -98,10 +98,14 @@ func (s *Service) FinishSignIn(ctx context.Context, c Callback) (*keyring.Key, e
 	if err != nil {
 		return nil, err
 	}
-	if !slices.Contains(verified.Audience, issuer.ClientID) || !equal(verified.Nonce, s.derive("nonce", c.Attempt)) {
+	issuedToOther := verified.authorizedParty != "" && verified.authorizedParty != issuer.ClientID
+	if issuedToOther || !slices.Contains(verified.Audience, issuer.ClientID) || !equal(verified.Nonce, s.derive("nonce", c.Attempt)) {
 		return nil, fmt.Errorf("%w: it is for another client or another sign-in", ErrInvalid)
 	}
 	who := personOf(verified, issuer)
+	if verified.isUnconfirmed(issuer.GroupsClaim) {
+		return nil, &NoGroupError{Name: who.name, Subject: who.claims.Subject, Claim: issuer.GroupsClaim, Unverified: true}
+	}
 	key, err := s.Federation.SignIn(keyring.SessionRequest{Claims: who.claims, Name: who.name, Now: s.Now(), Duration: c.Duration})
 	if err != nil {
 		return nil, &NoGroupError{Name: who.name, Subject: who.claims.Subject, Claim: issuer.GroupsClaim, Groups: who.claims.Groups}

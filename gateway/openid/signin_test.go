@@ -4,12 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
 	"time"
 
 	"queues/gateway/openid"
+	"queues/gateway/openid/openidtest"
 )
 
 func redirectURI(issuer string) string { return "https://queues.example/signin/" + issuer }
@@ -64,6 +66,7 @@ func TestWhoSignsIn(t *testing.T) {
 	}{
 		"OneGroup":        {claims{"groups": "sre"}, "oncall/ada@example.com"},
 		"UnverifiedEmail": {claims{"email_verified": false, "preferred_username": "ada"}, "oncall/ada"},
+		"IssuedToUs":      {claims{"azp": "console"}, "oncall/ada@example.com"},
 		"OddName":         {claims{"email": nil, "sub": "auth0|a/b:c"}, "oncall/auth0-a-b-c"},
 		"OtherGroups":     {claims{"groups": []any{"staff", 7, "SRE"}}, "no principal trusts a group of ada@example.com, so ask an operator for access. The groups are: staff, SRE"},
 		"NoGroups":        {claims{"groups": nil}, `names no groups of ada@example.com in the claim "groups"`},
@@ -100,6 +103,7 @@ func TestAttacksOnSignIn(t *testing.T) {
 		"Replay":         {change: func(c *openid.Callback) { _, _ = e.FinishSignIn(t.Context(), *c) }, want: openid.ErrRefused},
 		"OtherNonce":     {claims: claims{"nonce": "old"}, want: openid.ErrInvalid},
 		"NoNonce":        {claims: claims{"nonce": nil}, want: openid.ErrInvalid},
+		"IssuedToOther":  {claims: claims{"aud": []string{"console", "wiki"}, "azp": "wiki"}, want: openid.ErrInvalid},
 		"TokenOfService": {claims: claims{"aud": "queues"}, want: openid.ErrInvalid},
 		"OtherIssuer":    {claims: claims{"iss": e.other.URL}, want: openid.ErrInvalid},
 		"Expired":        {claims: claims{"exp": 1}, want: openid.ErrInvalid},
@@ -133,5 +137,21 @@ func TestStrangersCannotFloodTheProviderWithCodes(t *testing.T) {
 	}
 	if _, err := e.FinishSignIn(t.Context(), e.visit(nil)); err != nil {
 		t.Errorf("from another address: %v", err)
+	}
+}
+
+func TestOnlyVerifiedAddressesCountAsGroups(t *testing.T) {
+	t.Parallel()
+	for _, claim := range []string{"email", "phone_number"} {
+		e := newEnvWith(t, openidtest.Start(t, httptest.NewServer), ", groups_claim: "+claim, nil)
+		for verified, wantAccepted := range map[any]bool{true: true, "true": true, nil: false, false: false, "no": false} {
+			_, err := e.FinishSignIn(t.Context(), e.visit(claims{claim: "sre", claim + "_verified": verified}))
+			if (err == nil) != wantAccepted {
+				t.Errorf("%s_verified is %v: got %v, want accepted: %t", claim, verified, err, wantAccepted)
+			}
+			if err != nil && !strings.Contains(err.Error(), claim+"_verified is not true") {
+				t.Errorf("the error does not name the claim: %v", err)
+			}
+		}
 	}
 }
