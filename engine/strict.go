@@ -26,7 +26,7 @@ func (q *Queue) Hazards(before *Settings) (hazards []string) {
 	}
 	compiled, _ := policy.CompileQueue(document) // a stored policy applies even if it has errors
 	for _, statement := range compiled.Public() {
-		const text = "%s of its policy is public: name a Principal, or narrow it by a condition such as aws:SourceArn or aws:PrincipalAccount"
+		const text = "%s of its policy is public: name an account, user or role as its Principal, or narrow it by a condition such as aws:SourceArn or aws:PrincipalAccount"
 		hazards = append(hazards, fmt.Sprintf(text, statement))
 	}
 	return hazards

@@ -107,6 +107,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer x.finish()
 	defer x.recoverPanic()
 	x.peer = s.peerOf(r)
+	if s.o.StrictTLS && x.peer.scheme == "https" {
+		w.Header().Set("Strict-Transport-Security", hstsPolicy)
+	}
 	(*auditLine)(x).begin()
 	if s.o.Signatures == nil {
 		x.Caller = x.callerOf(credentialOf(r))

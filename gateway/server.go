@@ -57,8 +57,9 @@ type Options struct {
 	// RequireTLS rejects requests that the client sent in plaintext, directly or through
 	// a trusted proxy.
 	RequireTLS bool
-	// ProxiesNeedTLS rejects plaintext from a trusted proxy too, unless that is on loopback.
-	ProxiesNeedTLS bool
+	// StrictTLS rejects plaintext from a trusted proxy too, unless the proxy is on loopback.
+	// It also adds Strict-Transport-Security to the responses to HTTPS requests.
+	StrictTLS bool
 	// TrustedProxies are the addresses whose X-Forwarded-Proto, -Host and -For
 	// are believed.
 	TrustedProxies []netip.Prefix

@@ -20,12 +20,28 @@ type Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
 // handshakeRecord is the first byte of every TLS connection, and of no HTTP request.
 const handshakeRecord = 0x16
 
+// hstsPolicy tells browsers to use only HTTPS for this host for one year (RFC 6797). It omits
+// includeSubDomains because other servers may own those names.
+const hstsPolicy = "max-age=31536000"
+
+// cipherSuites are the TLS 1.2 suites with forward secrecy and authenticated encryption. Go's default
+// also has CBC suites, which RFC 9325, section 4.2, advises against. The list does not affect TLS 1.3.
+var cipherSuites = []uint16{
+	tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,
+	tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
+	tls.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256,
+	tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
+	tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
+	tls.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
+}
+
 // newTLSConfig offers only HTTP/1.1. Disconnect detection, limits and deadlines all
 // assume one request at a time per connection.
 func newTLSConfig(certificate Certificate) *tls.Config {
 	return &tls.Config{
 		GetCertificate: certificate,
 		MinVersion:     tls.VersionTLS12,
+		CipherSuites:   cipherSuites,
 		NextProtos:     []string{"http/1.1"},
 		// Responses are written whole, so small first records would only add system calls.
 		DynamicRecordSizingDisabled: true,
@@ -134,7 +150,7 @@ func (c *countedConn) isSecure() bool {
 // honors the scheme that a trusted proxy forwards.
 func (x *Exchange) lacksRequiredTLS() bool {
 	if x.peer.scheme == "https" {
-		return x.s.o.ProxiesNeedTLS && !x.conn.isSecure() && !addrOf(x.Request.RemoteAddr).IsLoopback()
+		return x.s.o.StrictTLS && !x.conn.isSecure() && !addrOf(x.Request.RemoteAddr).IsLoopback()
 	}
 	plainOnTLSPort := x.s.o.Certificate != nil && !x.conn.isSecure()
 	return x.s.o.RequireTLS || plainOnTLSPort
@@ -152,7 +168,7 @@ func (s *Server) onFirstRead(remote string, read []byte, err error) {
 	case errors.As(err, &alert) && alert.Op == "remote error":
 		s.logTLSError(remote, err, "the client does not accept the certificate: it must match the name in the client's endpoint, and come from a CA that the client trusts")
 	default:
-		s.logTLSError(remote, err, "the client may not trust the certificate, or the client and the server have no version of TLS in common")
+		s.logTLSError(remote, err, "the client may not trust the certificate, or the client and the server have no cipher suite or no version of TLS in common")
 	}
 }
 

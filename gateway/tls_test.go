@@ -1,6 +1,7 @@
 package gateway_test
 
 import (
+	"crypto/tls"
 	"io"
 	"net"
 	"net/http"
@@ -144,4 +145,44 @@ func TestNoTLSInCommon(t *testing.T) {
 			t.Errorf("the log says %s", log)
 		}
 	})
+}
+
+func TestCBCCipherSuitesAreRejected(t *testing.T) {
+	t.Parallel()
+	b := gatewaytest.Start(t, gatewaytest.Options{Certificate: gatewaytest.ShownCertificate})
+	for suite, wantAccepted := range map[uint16]bool{
+		tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256: true,
+		tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA:    false,
+		tls.TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA:    false,
+	} {
+		config := b.Client.Transport.(*http.Transport).TLSClientConfig.Clone()
+		config.MaxVersion = tls.VersionTLS12
+		config.CipherSuites = []uint16{suite}
+		conn, err := tls.Dial("tcp", b.Addr, config)
+		if err == nil {
+			conn.Close()
+		}
+		if (err == nil) != wantAccepted {
+			t.Errorf("%s: got %v, want accepted: %t", tls.CipherSuiteName(suite), err, wantAccepted)
+		}
+	}
+}
+
+func TestStrictTLSSendsHSTS(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		strict       bool
+		scheme, want string
+	}{
+		"Strict":    {true, "https", "max-age=31536000"},
+		"Plaintext": {true, "http", ""}, // RFC 6797, section 7.2
+		"NotStrict": {false, "https", ""},
+	} {
+		b := gatewaytest.Start(t, gatewaytest.Options{Certificate: gatewaytest.ShownCertificate, StrictTLS: test.strict})
+		b.Scheme = test.scheme
+		response := b.Raw(t, http.MethodPost, jsonHead+"GetQueueUrl\nContent-Length: 17", `{"QueueName":"q"}`)
+		if got := response.Header.Get("Strict-Transport-Security"); got != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
 }

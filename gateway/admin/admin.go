@@ -78,7 +78,7 @@ type Options struct {
 	// Audit is nil without an audit log.
 	Audit *audit.Log
 	// Strict gives callers on this machine no more than others: but for health checks, they need
-	// a token and TLS. It also sets the gateway's ProxiesNeedTLS.
+	// a token and TLS. It also sets the gateway's StrictTLS.
 	Strict bool
 	// Certificate, RequireTLS and TrustedProxies are those of the gateway.
 	Certificate    gateway.Certificate
@@ -112,7 +112,7 @@ func New(o Options) *gateway.Server {
 	limits.MaxConnections = cmp.Or(o.Connections, MaxConnections)
 	return gateway.New(gateway.Options{
 		Log: o.Log, Limits: limits, APIChecksOrigin: true, Tokens: o.Tokens, Sessions: o.Sessions.Find,
-		Certificate: o.Certificate, RequireTLS: o.RequireTLS, ProxiesNeedTLS: o.Strict, TrustedProxies: o.TrustedProxies, Drain: o.drain,
+		Certificate: o.Certificate, RequireTLS: o.RequireTLS, StrictTLS: o.Strict, TrustedProxies: o.TrustedProxies, Drain: o.drain,
 		ChangeLog: o.ChangeLog, Audit: o.Audit,
 		API: gateway.Choice(func(x *gateway.Exchange) gateway.API {
 			// Probes and the console ask all the time. Denials, failures, changes and reads of

@@ -58,6 +58,7 @@ type Options struct {
 	// Certificate lets the server speak TLS; see [ShownCertificate].
 	Certificate gateway.Certificate
 	RequireTLS  bool
+	StrictTLS   bool
 	Drain       func()
 	Busy        func(bytes int64) bool
 	// Log and ChangeLog discard their lines unless set.
@@ -74,7 +75,7 @@ func New(o Options) *gateway.Server {
 		API: awsapi.NewSQS(awsapi.Options{Service: o.Service, Region: region, HealthURL: o.HealthURL}),
 		Log: cmp.Or(o.Log, slog.New(slog.DiscardHandler)), ChangeLog: o.ChangeLog, Account: "000000000000", Region: region,
 		PublicURL: o.PublicURL, TrustedProxies: o.TrustedProxies, AllowOrigins: o.AllowOrigins, Limits: o.Limits, Drain: o.Drain, Busy: o.Busy,
-		Signatures: o.Signatures, Certificate: o.Certificate, RequireTLS: o.RequireTLS, Calls: o.Calls,
+		Signatures: o.Signatures, Certificate: o.Certificate, RequireTLS: o.RequireTLS, StrictTLS: o.StrictTLS, Calls: o.Calls,
 	})
 }
 

@@ -164,7 +164,7 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 		Tokens:         s.credentials.tokens(),
 		Certificate:    s.credentials.getCertificate(),
 		RequireTLS:     c.RequireTLS,
-		ProxiesNeedTLS: c.Strict,
+		StrictTLS:      c.Strict,
 		Drain:          s.drain,
 		Busy:           s.store.Busy,
 		LockWait:       lockWait,

@@ -1,30 +1,84 @@
 package policy
 
 import (
+	"math"
 	"net/netip"
 	"slices"
 	"strings"
 )
 
-// Public returns the statements that allow something to everybody: to the principal "*", or
-// by NotPrincipal, without a condition that narrows it to callers that the policy names. Denials
-// do not count. It follows AWS's meaning of "public" for buckets.
+// snsService is the principal with which the topics of every account send to queues.
+const snsService = "sns.amazonaws.com"
+
+// Public returns the statements that allow access to callers whom the policy does not identify.
+// Such a statement has the principal "*", a NotPrincipal or the SNS service, and no condition that
+// narrows it to specific callers, topics or networks. Deny statements are not considered.
+//
+// The rules follow AWS's meaning of "public" for buckets. In addition, the limit on the size of a
+// network applies to all networks of the policy together, because many small ranges can cover the internet.
 //
 // https://docs.aws.amazon.com/AmazonS3/latest/userguide/access-control-block-public-access.html
 func (p *Policy) Public() (public []*Statement) {
+	var networks []netip.Prefix
 	for i := range p.statements {
 		s := &p.statements[i]
-		if s.isPublic() {
+		if s.allowsUnidentified() {
+			networks = append(networks, s.networks()...)
+		}
+	}
+	tooBroad := coversTooManyAddresses(networks)
+	for i := range p.statements {
+		s := &p.statements[i]
+		if !s.allowsUnidentified() {
+			continue
+		}
+		hasBroadNetworks := tooBroad && slices.ContainsFunc(s.networks(), isPublicNetwork)
+		if hasBroadNetworks || !slices.ContainsFunc(s.conditions, condition.narrows) {
 			public = append(public, s)
 		}
 	}
 	return public
 }
 
-func (s *Statement) isPublic() bool {
-	allows := !s.Deny && !s.invalid
-	everybody := s.exceptPrincipals || slices.ContainsFunc(s.principals, func(w principalPattern) bool { return w.kind == anybody })
-	return allows && everybody && !slices.ContainsFunc(s.conditions, condition.narrows)
+// allowsUnidentified reports whether the statement allows callers without identifying them by
+// anything other than their IP address.
+func (s *Statement) allowsUnidentified() bool {
+	if s.Deny || s.invalid {
+		return false
+	}
+	identifies := func(c condition) bool { return c.narrows() && c.networks() == nil }
+	isOpen := s.exceptPrincipals || slices.ContainsFunc(s.principals, isOpenPrincipal)
+	return isOpen && !slices.ContainsFunc(s.conditions, identifies)
+}
+
+// isOpenPrincipal reports whether any account can act as the principal. Any account can create
+// a topic and thereby send as SNS. No other service ever calls this server.
+func isOpenPrincipal(w principalPattern) bool {
+	isSNS := w.kind == aService && w.name == snsService
+	return isSNS || w.kind == anybody
+}
+
+// networks returns the IP ranges to which the statement's conditions restrict callers.
+func (s *Statement) networks() (all []netip.Prefix) {
+	for _, c := range s.conditions {
+		if c.narrows() {
+			all = append(all, c.networks()...)
+		}
+	}
+	return all
+}
+
+// networks returns the IP ranges of a condition on aws:SourceIp, and nil for other conditions.
+func (c condition) networks() (all []netip.Prefix) {
+	if c.key.name != "aws:SourceIp" {
+		return nil
+	}
+	for _, value := range c.values {
+		if n, ok := value.(network); ok {
+			all = append(all, netip.Prefix(n).Masked())
+		}
+	}
+	return all
 }
 
 // narrows reports whether only callers that the condition names can meet it.
@@ -54,7 +108,7 @@ func isFixed(o operand) bool {
 		}
 		return isFixedText(strings.Join(parts, ":"))
 	case network:
-		return isNarrowNetwork(netip.Prefix(o))
+		return !coversTooManyAddresses([]netip.Prefix{netip.Prefix(o)})
 	}
 	return false
 }
@@ -66,17 +120,45 @@ func isFixedText(text string) bool {
 		return true
 	}
 	isPattern := strings.Contains(text, anyText) || strings.Contains(text, anyOne) || strings.Contains(text, variable)
-	return !isPattern && !strings.EqualFold(text, "anonymous") // the aws:userid of all who do not sign
+	// All unsigned requests share one aws:userid, and all topics share one aws:PrincipalServiceName.
+	isShared := strings.EqualFold(text, "anonymous") || strings.EqualFold(text, snsService)
+	return !isPattern && !isShared
 }
 
-// uniqueLocal is the private range of IPv6, from RFC 4193.
-var uniqueLocal = netip.MustParsePrefix("fc00::/7")
+// privateNetworks cannot be reached from the internet (RFC 6890).
+var privateNetworks = []netip.Prefix{
+	netip.MustParsePrefix("10.0.0.0/8"),
+	netip.MustParsePrefix("100.64.0.0/10"),
+	netip.MustParsePrefix("127.0.0.0/8"),
+	netip.MustParsePrefix("172.16.0.0/12"),
+	netip.MustParsePrefix("192.168.0.0/16"),
+	netip.MustParsePrefix("::1/128"),
+	netip.MustParsePrefix("fc00::/7"),
+}
 
-// isNarrowNetwork has AWS's bounds: /8 for IPv4 and /32 for IPv6, or a private range.
-func isNarrowNetwork(p netip.Prefix) bool {
-	if p.Addr().Is4() {
-		return p.Bits() >= 8
+func isPublicNetwork(p netip.Prefix) bool {
+	return !slices.ContainsFunc(privateNetworks, func(private netip.Prefix) bool {
+		return private.Contains(p.Addr()) && p.Bits() >= private.Bits()
+	})
+}
+
+// coversTooManyAddresses reports whether the networks together have more public addresses than
+// one /8 of IPv4 or one /32 of IPv6, which are AWS's limits for a single range. It sorts networks.
+func coversTooManyAddresses(networks []netip.Prefix) bool {
+	slices.SortFunc(networks, netip.Prefix.Compare)
+	var ipv4, ipv6 float64 // fractions of the limits
+	var counted netip.Prefix
+	for _, p := range networks {
+		// Sorting puts each range directly before the ranges that it contains.
+		if counted.Overlaps(p) || !isPublicNetwork(p) {
+			continue
+		}
+		counted = p
+		if p.Addr().Is4() {
+			ipv4 += math.Ldexp(1, 8-p.Bits())
+		} else {
+			ipv6 += math.Ldexp(1, 32-p.Bits())
+		}
 	}
-	isPrivate := uniqueLocal.Contains(p.Addr()) && p.Bits() >= uniqueLocal.Bits()
-	return isPrivate || p.Bits() >= 32
+	return ipv4 > 1 || ipv6 > 1
 }

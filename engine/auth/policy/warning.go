@@ -11,12 +11,13 @@ import (
 // reason to reject the policy.
 func (p *Policy) Warnings() []string {
 	var all []string
+	public := p.Public()
 	for i := range p.statements {
 		s := &p.statements[i]
 		if s.invalid {
 			continue
 		}
-		for _, w := range s.warnings() {
+		for _, w := range s.warnings(slices.Contains(public, s)) {
 			all = append(all, s.String()+": "+w)
 		}
 	}
@@ -26,7 +27,7 @@ func (p *Policy) Warnings() []string {
 // userPath matches the name of a user with a path, as AWS has them.
 var userPath = regexp.MustCompile(`:user/.+/`)
 
-func (s *Statement) warnings() []string {
+func (s *Statement) warnings(isPublic bool) []string {
 	var all []string
 	warn := func(format string, a ...any) { all = append(all, fmt.Sprintf(format, a...)) }
 	if s.actions == 0 {
@@ -49,7 +50,7 @@ func (s *Statement) warnings() []string {
 		warn("no request here has %s, so it never applies", s.conditions[i].key.name)
 		return all
 	}
-	if s.isPublic() {
+	if isPublic {
 		warn("it lets everybody in")
 	}
 	for i := range s.conditions {
