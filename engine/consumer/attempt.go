@@ -149,9 +149,10 @@ func (a *attempt) updateLimiter(batch []engine.Delivery, s *settlement) {
 	firstInAWhile := now.Sub(l.LastErrorAt) > 2*maxWait
 	switch {
 	case s.succeeded:
-		l.succeeded(settings, s.ack, a.more || a.batcher.claimsWanted > 0, now)
+		l.succeeded(settings, batch, s.ack, a.more || a.batcher.claimsWanted > 0, now)
 	case !a.addressChanged():
-		l.failed(settings, batch, res, a.round, now)
+		s.blamed = l.causesGatewayError(batch, res, a.snapshot.Kind, now)
+		l.failed(settings, batch, res, a.round, a.inFlight-1, now)
 	}
 	if limit := a.registry.options.AutoPause; limit > 0 && l.failingFor(limit) {
 		l.enter(Paused, ReasonEndpointFailing, now)

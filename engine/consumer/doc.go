@@ -42,6 +42,10 @@
 //
 // The price: a long outage leaves many messages with only one receive left.
 //
+// Rule 1 has one exception, or a message that always crashes its handler behind a proxy would be
+// retried until it expires: a 502 or 504 counts a receive if the message keeps failing while
+// nearly all others succeed (gateway_errors.go).
+//
 // # Locks
 //
 // The lock order is registry, consumer, then lease, budget or pool. No lock is held during a call

@@ -28,6 +28,8 @@ const (
 	minFailingTime = 5 * time.Minute
 	// isolateAfter is the number of failed batches after which a message is delivered alone.
 	isolateAfter = 2
+	// stuckAfter is how long a message is throttled before the status reports it.
+	stuckAfter = 5 * time.Minute
 	// maxTracked bounds the messages whose failures the limiter remembers.
 	maxTracked = 2 * MaxBatchSize
 )
@@ -48,6 +50,11 @@ type limiter struct {
 	// failingSince is when deliveries from this node began to fail. A long gap restarts it.
 	failingSince time.Time
 	messages     map[engine.MessageID]messageFailures
+	successes    successCounts
+	// stuck is reported until stuckUntil, which each throttled retry extends. That also ends the
+	// report if somebody else deletes the message.
+	stuck      StuckMessage
+	stuckUntil time.Time
 }
 
 // streak describes the failures since the last success.
@@ -70,12 +77,17 @@ type messageFailures struct {
 	batches int32
 	// uncounted is the number of its failures that cost no receive.
 	uncounted int32
+	// alone counts the failed batches that had no other message.
+	alone                          int32
+	firstFailure, lastFailureAlone time.Time
+	// successesBefore counts the successes that began before firstFailure.
+	successesBefore successCounts
 }
 
 // reset returns to the active state.
 func (l *limiter) reset(since time.Time) {
 	h := health{State: Active, Since: since, LastError: l.LastError, LastErrorAt: l.LastErrorAt}
-	*l = limiter{health: h, messages: l.messages, nextExhaust: l.nextExhaust}
+	*l = limiter{health: h, messages: l.messages, successes: l.successes, nextExhaust: l.nextExhaust}
 }
 
 // inherit continues from the health that another node or an earlier process stored.
@@ -111,15 +123,31 @@ func (l *limiter) concurrencyLimit(s *Settings) int {
 
 // succeeded records a batch that shows a working target. backlog says whether more
 // messages wait.
-func (l *limiter) succeeded(s *Settings, acknowledged []engine.Delivery, backlog bool, now time.Time) {
+func (l *limiter) succeeded(s *Settings, batch, acknowledged []engine.Delivery, backlog bool, now time.Time) {
 	if backlog {
 		l.extraConcurrency = min(l.extraConcurrency+1, s.MaxConcurrency-1)
 	}
 	l.Failures = 0
 	l.endStreak(now)
+	l.successes.add(l.messages[batch[0].ID])
 	for i := range acknowledged {
 		delete(l.messages, acknowledged[i].ID)
+		if acknowledged[i].Sequence == l.stuck.Sequence {
+			l.stuckUntil = time.Time{}
+		}
 	}
+}
+
+// trackStuck remembers the oldest message that has been throttled for stuckAfter or longer. due is
+// when its next retry should have ended.
+func (l *limiter) trackStuck(d *engine.Delivery, due, now time.Time) {
+	since := l.messages[d.ID].firstFailure
+	hasOlder := now.Before(l.stuckUntil) && l.stuck.Sequence < d.Sequence
+	if since.IsZero() || now.Sub(since) < stuckAfter || hasOlder {
+		return
+	}
+	l.stuck = StuckMessage{Sequence: d.Sequence, Since: since}
+	l.stuckUntil = due.Add(maxWait)
 }
 
 func (l *limiter) endStreak(now time.Time) {
@@ -129,7 +157,7 @@ func (l *limiter) endStreak(now time.Time) {
 
 // failed records a batch in which nothing succeeded. round is the length of the streak
 // when the batch was claimed.
-func (l *limiter) failed(s *Settings, batch []engine.Delivery, res *Result, round int, now time.Time) {
+func (l *limiter) failed(s *Settings, batch []engine.Delivery, res *Result, round, othersInFlight int, now time.Time) {
 	l.recordFailure(res, now)
 	if res.Kind == Gone {
 		l.enter(Paused, ReasonEndpointGone, now)
@@ -137,9 +165,7 @@ func (l *limiter) failed(s *Settings, batch []engine.Delivery, res *Result, roun
 	}
 	reached := res.Kind != Unreached
 	if reached && res.Kind != Answered {
-		for i := range batch {
-			l.track(batch[i].ID, func(m *messageFailures) { m.batches++ })
-		}
+		l.trackFailedBatch(batch, othersInFlight, now)
 	}
 	if s.BlameMessages && reached && res.Kind != Throttled {
 		l.endStreak(now)

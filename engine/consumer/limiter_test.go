@@ -141,7 +141,7 @@ func TestBadHeadAfterAnOutage(t *testing.T) {
 
 func TestThrottledMessageHoldsUpNoOtherAndCostsNoReceive(t *testing.T) {
 	for _, throttle := range []consumer.Result{
-		{Kind: consumer.Throttled, Status: 502},
+		{Kind: consumer.Throttled, Status: 503},
 		{Kind: consumer.Throttled, Status: 429, RetryAfter: 2 * time.Second},
 	} {
 		run(t, setup{maxReceives: 2, options: consumer.Options{AutoPause: 10 * time.Minute}}, func(r *rig) {

@@ -72,7 +72,7 @@ func (s *settlement) isLastTry(receives int) bool {
 
 // countsReceive reports whether the failure of a message costs it a receive.
 func (s *settlement) countsReceive(d *engine.Delivery, last bool, now time.Time) bool {
-	if s.result.Kind == Throttled {
+	if s.result.Kind == Throttled && !s.blamed {
 		return false
 	}
 	if !last || s.succeeded {
@@ -123,6 +123,9 @@ func (s *settlement) retryUncounted(d *engine.Delivery, delay time.Duration, now
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.limiter.track(d.ID, func(m *messageFailures) { m.uncounted++ })
+	if s.result.Kind == Throttled {
+		s.limiter.trackStuck(d, now.Add(delay+s.timeout), now)
+	}
 }
 
 // noteRetry keeps the shortest delay for the record of the delivery.

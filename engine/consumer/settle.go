@@ -19,6 +19,8 @@ type settlement struct {
 	*attempt
 	// result is nil for messages that were not delivered.
 	result *Result
+	// blamed is true if a Throttled result is the message's fault, and so counts a receive.
+	blamed bool
 	// succeeded is true if the result shows that the target works.
 	succeeded                           bool
 	ack, retry, undo, deadLetters, stop []engine.Delivery

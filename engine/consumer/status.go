@@ -76,9 +76,19 @@ type Status struct {
 	LastDelivery time.Time
 	// NextAttempt is the end of the wait after a failure; zero for none.
 	NextAttempt time.Time
-	Totals      Totals
+	// Stuck is the oldest message that has been throttled for five minutes; zero for none.
+	Stuck  StuckMessage
+	Totals Totals
 	// Recent are the last 20 deliveries, newest first.
 	Recent []Record
+}
+
+// StuckMessage is a message that the target keeps throttling. Those failures count no receive, so
+// no retry limit ends them.
+type StuckMessage struct {
+	Sequence uint64
+	// Since is when the message first failed on this node.
+	Since time.Time
 }
 
 // StoppedGroup is a FIFO group that waits for an operator.
@@ -193,6 +203,9 @@ func (c *consumer) status() Status {
 		s.ConcurrencyLimit = c.limiter.concurrencyLimit(&spec.Settings)
 		if c.limiter.waitUntil.After(c.clock.Now()) {
 			s.NextAttempt = c.limiter.waitUntil
+		}
+		if c.limiter.stuckUntil.After(c.clock.Now()) {
+			s.Stuck = c.limiter.stuck
 		}
 	}
 	switch {

@@ -55,7 +55,8 @@ type Batch struct {
 type ResultKind string
 
 // The kinds of result. Failed, TimedOut and Crashed count a receive. Unreached and Gone
-// undo the claim at once, and Throttled when the retry is due.
+// undo the claim at once, and Throttled when the retry is due. But a Throttled with status 502 or
+// 504 counts a receive if its message keeps failing while nearly all others succeed.
 const (
 	// Answered: the target processed the batch; see [Result].Outcomes.
 	Answered ResultKind = "answered"

@@ -44,7 +44,7 @@ func (c Consumer) same(o Consumer) bool {
 	sameLoad := c.RunsHere == o.RunsHere && c.Busy == o.Busy && c.Workers == o.Workers
 	sameLastDelivery := slices.Equal(c.Recent[:min(1, len(c.Recent))], o.Recent[:min(1, len(o.Recent))])
 	sameProgress := sameLastDelivery && c.Totals.Filtered == o.Totals.Filtered && slices.Equal(c.StoppedGroups, o.StoppedGroups)
-	return c.ID == o.ID && sameState && sameLoad && sameProgress && c.sameConfig(o)
+	return c.ID == o.ID && c.Stuck == o.Stuck && sameState && sameLoad && sameProgress && c.sameConfig(o)
 }
 
 func (c Consumer) sameConfig(o Consumer) bool {
@@ -111,7 +111,7 @@ func (mon *Monitor) ConsumerFacts(q *Queue) (facts []diagnose.Consumer) {
 	for _, c := range q.Consumers {
 		f := diagnose.Consumer{
 			Name: c.Label(), Title: "The " + string(c.Kind), Condition: c.condition(), Since: c.Since, BatchTimeout: c.Settings.BatchTimeout,
-			Delivered: c.Batches() > 0 || c.Busy > 0, Succeeds: c.succeeds(),
+			Delivered: c.Batches() > 0 || c.Busy > 0, Succeeds: c.succeeds(), StuckMessage: c.Stuck.Sequence, StuckSince: c.Stuck.Since,
 		}
 		if c.Kind != consumer.KindSubscription {
 			f.Title += " " + c.Name

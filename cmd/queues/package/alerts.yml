@@ -199,7 +199,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The consumer of {{ $labels.queue }} fails, and only probes."
+          summary: "The consumer of {{ $labels.queue }} is failing, for all messages or persistently for one."
           description: "The console has its last error. Messages stay in the queue, and delivery resumes when the endpoint responds."
 
       - alert: QueueGroupStopped

@@ -22,6 +22,10 @@ type Consumer struct {
 	Delivered     bool
 	// Succeeds is true if this node saw its latest deliveries, and none of them failed.
 	Succeeds bool
+	// StuckMessage is the sequence number of a message that the endpoint has throttled since
+	// StuckSince; zero for none.
+	StuckMessage uint64
+	StuckSince   time.Time
 }
 
 // Condition says whether a consumer delivers, or why not.
@@ -75,6 +79,11 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 			groups += " and others"
 		}
 		return say(GroupStopped, first.Since, "has stopped the message group %s: the first message has no retries left. Retry it, or remove it.", groups)
+	case c.StuckMessage != 0:
+		n := say(ConsumerFailing, c.StuckSince, "has been retrying a message since %s, because the endpoint responds to it with 429, 502, 503 or 504. "+
+			"These retries do not count toward the retry limit. Fix the endpoint, or remove the message.", timestamp(c.StuckSince))
+		n.Message = c.StuckMessage
+		return n
 	case !q.ProxiesSince.IsZero() && q.Visible == 0:
 		return say(SwitchWaits, q.ProxiesSince, "gets no message of the upstream in the stage proxy. It starts once the queue is switched to pull or local.")
 	case c.Condition == WithoutWorkers && q.Visible > 0 && !now.Before(unservedSince(q).Add(workerGrace)):

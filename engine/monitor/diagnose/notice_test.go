@@ -287,6 +287,14 @@ func TestWords(t *testing.T) {
 	}
 }
 
+func TestConsumerWithAStuckMessageHasANotice(t *testing.T) {
+	t.Parallel()
+	got := OfConsumer(Queue{}, Consumer{StuckMessage: 7, StuckSince: now.Add(-time.Hour)}, now)
+	if got == nil || got.Code != ConsumerFailing || got.Message != 7 {
+		t.Errorf("got %+v, want %s for message 7", got, ConsumerFailing)
+	}
+}
+
 func TestAConsumerOfAFailingQueueHasANotice(t *testing.T) {
 	t.Parallel()
 	q := busy()
