@@ -1,6 +1,7 @@
 package eventsource
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -66,6 +67,12 @@ func (c *criteria) match(d *engine.Delivery) bool {
 	patterns := c.all
 	if _, isText := record["body"].(string); isText {
 		patterns = c.forText
+		// AWS Lambda was recorded matching ["plain"] with the JSON string "plain". An array matches
+		// if any element does, so this tries the body with and without its quotes.
+		var unquoted *string
+		if json.Unmarshal([]byte(d.Body), &unquoted) == nil && unquoted != nil {
+			record["body"] = []any{d.Body, *unquoted}
+		}
 	}
 	return slices.ContainsFunc(patterns, func(p *filter.Pattern) bool { return p.Match(record) })
 }

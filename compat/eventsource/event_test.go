@@ -3,6 +3,7 @@ package eventsource
 import (
 	"bytes"
 	"encoding/json"
+	"log/slog"
 	"os"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"queues/engine"
+	"queues/engine/consumer"
 )
 
 func named(name string) engine.QueueName {
@@ -94,6 +96,12 @@ var (
 		{text: `{"batchItemFailures":[{"itemIdentifier":null}]}`, mistake: "empty"},
 		{text: `{"batchItemFailures":[{"itemIdentifier":"other"}]}`, mistake: "no messageId"},
 		{text: `{"batchItemFailures":["ID"]}`, mistake: "must be a list"},
+		{text: `{"processed":["ID"]}`},
+		{text: `{"itemIdentifier":"123e4567-e89b-12d3-a456-426614174000"}`},
+		{text: `[{"itemIdentifier":"ID"}]`, mistake: "top level"},
+		{text: `{"batch_item_failures":[{"item_identifier":"ID"}]}`, mistake: "top level"},
+		{text: `{"batchItemFailure":["ID"]}`, mistake: "top level"},
+		{text: `{"statusCode":200,"body":"{\"batchItemFailures\":[{\"itemIdentifier\":\"ID\"}]}"}`, mistake: "top level"},
 		{text: `{"batchItemFailures":[],"n":NaN}`, mistake: "not a JSON object"},
 		{text: `"{\"batchItemFailures\":[]}"`, mistake: "not a JSON object"},
 	}
@@ -108,6 +116,22 @@ func TestFailures(t *testing.T) {
 		got, err := Failures([]byte(strings.ReplaceAll(c.text, "ID", second)), pair)
 		if !slices.Equal(got, want) || (err != nil) != (c.mistake != "") || err != nil && !strings.Contains(err.Error(), c.mistake) {
 			t.Errorf("%s: got %v, %v; want %v, %q", c.text, got, err, want, c.mistake)
+		}
+	}
+}
+
+func TestWrongCaseOfBatchItemFailuresRetriesAndWarns(t *testing.T) {
+	for key, wantWarning := range map[string]bool{"batchItemFailures": false, "BatchItemFailures": true} {
+		var log bytes.Buffer
+		body := []byte(`{"` + key + `":[{"itemIdentifier":"` + second + `"}]}`)
+		r := ResponseOptions{}.Result(body, consumer.Batch{Queue: &engine.Queue{}, Messages: pair}, slog.New(slog.NewTextHandler(&log, nil)))
+		if r.Outcomes[pair[1].ID].Action != consumer.Retry {
+			t.Errorf("%s: got %+v, want a retry", key, r)
+		}
+		for _, text := range []string{log.String(), r.Text} {
+			if strings.Contains(text, "AWS would delete") != wantWarning {
+				t.Errorf("%s: got %q, want a warning: %t", key, text, wantWarning)
+			}
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"regexp"
 
 	"queues/engine"
 )
@@ -20,6 +21,10 @@ func Failures(response []byte, batch []engine.Delivery) ([]engine.MessageID, err
 		if bytes.Contains(bytes.ToLower(response), []byte("batchitemfailures")) {
 			return nil, errors.New("the response mentions batchItemFailures but is not a JSON object")
 		}
+	}
+	if top.BatchItemFailures == nil && namesFailedItem(response, batch) {
+		return nil, errors.New(`the response names a failed message but has no batchItemFailures at its top level: ` +
+			`return {"batchItemFailures":[{"itemIdentifier":"MESSAGE ID"}]}`)
 	}
 	if top.BatchItemFailures == nil || string(top.BatchItemFailures) == "[]" {
 		return nil, nil
@@ -43,6 +48,20 @@ func Failures(response []byte, batch []engine.Delivery) ([]engine.MessageID, err
 		}
 	}
 	return failed, nil
+}
+
+// failedItem matches a key such as itemIdentifier in lower case, and captures the ID after it.
+var failedItem = regexp.MustCompile(`item_?(?:identifier|failures?)\W+([0-9a-f-]{36})`)
+
+// namesFailedItem reports whether a response tries to list a message of the batch as failed, however
+// the list is nested or encoded.
+func namesFailedItem(response []byte, batch []engine.Delivery) bool {
+	match := failedItem.FindSubmatch(bytes.ToLower(response))
+	if match == nil {
+		return false
+	}
+	_, known := IDs(batch)[string(match[1])]
+	return known
 }
 
 // Items yields the elements of a JSON list, and ends with nil if it is not a list of T.

@@ -79,6 +79,11 @@ func TestCriteria(t *testing.T) {
 		want          bool
 	}{
 		{`{"body":["5"]}`, `5`, true},
+		{`{"body":{"n":["10"]}}`, `{"n":10}`, true},
+		{`{"body":["plain"]}`, `"plain"`, true},
+		{`{"body":["\"plain\""]}`, `"plain"`, true},
+		{`{"body":["plain"]}`, `"other"`, false},
+		{`{"body":[""]}`, `null`, false},
 		{`{"body":[{"prefix":"{"}]}`, `{"a":1}`, false},
 		{`{"body":{"b":[{"exists":false}]}}`, `{"a":1}`, true},
 		{`{"body":{"b":[{"exists":false}]}}`, `text`, false},

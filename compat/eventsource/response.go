@@ -51,6 +51,10 @@ func (o ResponseOptions) Result(body []byte, b consumer.Batch, log *slog.Logger)
 		return r
 	}
 	r.Text = fmt.Sprintf("%d of %d listed in batchItemFailures", len(failed), len(b.Messages))
+	if !bytes.Contains(body, []byte(`"batchItemFailures"`)) {
+		r.Text += ", but AWS would delete them because the key's capitalization is wrong"
+		log.Warn("a function capitalized batchItemFailures incorrectly: the listed messages are retried, but AWS would delete them")
+	}
 	r.Outcomes = make(map[engine.MessageID]consumer.Outcome, len(failed))
 	for _, id := range failed {
 		r.Outcomes[id] = consumer.Outcome{Action: consumer.Retry}

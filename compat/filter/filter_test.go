@@ -8,7 +8,8 @@ import (
 // Each case has a pattern for the field "v", and values for it, separated by spaces. A
 // dash is no value.
 var cases = []struct{ pattern, match, others string }{
-	{`["a",5,null,"",true]`, `"a" 5 5.0 5e0 null "" true [0,[5]]`, `"A" "5" 5.1 false - [] {"a":5}`},
+	{`["a",5,null,"",true]`, `"a" 5 5.0 5e0 null "" true [0,[5]] "5" "true"`, `"A" "6" 5.1 false - [] {"a":5}`},
+	{`["10","true"]`, `"10" 10 true`, `"10.0" 1 false null`},
 	{`[9007199254740993]`, `9007199254740993`, `9007199254740992`},
 	{`[{"prefix":"us-"}]`, `"us-" "us-east"`, `"US-east" "xus-" 1 -`},
 	{`[{"suffix":".png"}]`, `"a.png"`, `"a.PNG" "a.pngx"`},

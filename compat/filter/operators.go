@@ -32,7 +32,7 @@ func operator(entry any) (name string, operand any) {
 // newPredicate reads one entry of a field's list.
 func newPredicate(entry any) (predicate, error) {
 	if isLeaf(entry) {
-		return equalTo(entry), nil
+		return looselyEqualTo(entry), nil
 	}
 	switch name, operand := operator(entry); name {
 	case "":
@@ -67,6 +67,24 @@ func equalTo(entry any) predicate {
 		n, ok := number(leaf)
 		return ok && n == want
 	}
+}
+
+// looselyEqualTo is equalTo, except that a string also equals a number or boolean with the same
+// text. AWS Lambda was recorded matching ["10"] with 10. anything-but stays strict, because a loose
+// comparison would make it delete more messages.
+func looselyEqualTo(entry any) predicate {
+	equal := equalTo(entry)
+	text := asText(entry)
+	return func(leaf any) bool { return equal(leaf) || asText(leaf) == text }
+}
+
+// asText converts a number or boolean to a string, and returns other leaves unchanged.
+func asText(leaf any) any {
+	switch leaf.(type) {
+	case json.Number, bool:
+		return fmt.Sprint(leaf)
+	}
+	return leaf
 }
 
 // onString makes a predicate that only strings can satisfy.

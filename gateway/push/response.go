@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -136,12 +138,28 @@ func outcomes(body []byte, declaresJSON bool, format subscription.Format, batch 
 		all[id] = consumer.Outcome{Action: consumer.Retry}
 	}
 	// A handler written for Lambda may mean anything by "results".
-	if top.Results != nil && format != subscription.FormatLambda {
+	if format == subscription.FormatLambda {
+		return all, nil
+	}
+	if top.Results != nil {
 		if err := addResults(all, top.Results, batch); err != nil {
 			return nil, err
 		}
+	} else if len(failed) == 0 && mentionsOutcome(body, batch) {
+		return nil, errors.New(`the response has outcomes but no results at its top level: ` +
+			`respond with a JSON object like {"results":[{"messageId":"ID","outcome":"retry"}]}, encoded once`)
 	}
 	return all, nil
+}
+
+// outcomeField matches the outcome of a result in lower case, with any quoting.
+var outcomeField = regexp.MustCompile(`outcome\W+(?:ack|retry|dead_?letter|defer)\b`)
+
+// mentionsOutcome reports whether a response tries to list results for the batch, however the list
+// is nested or encoded.
+func mentionsOutcome(body []byte, batch []engine.Delivery) bool {
+	isMentioned := func(d engine.Delivery) bool { return bytes.Contains(body, []byte(d.ID.String())) }
+	return outcomeField.Match(bytes.ToLower(body)) && slices.ContainsFunc(batch, isMentioned)
 }
 
 var actions = map[string]consumer.Action{"ack": consumer.Ack, "retry": consumer.Retry, "deadLetter": consumer.DeadLetter, "defer": consumer.Defer}
