@@ -56,10 +56,7 @@ func (a *subscriptionChange) read(name, value string) (string, error) {
 	case topic.RedrivePolicy:
 		normal, err := a.readRedrive(value)
 		return normal, rejectionOf(name+": ", err)
-	case topic.DeliveryPolicy:
-		if value != "" && !a.protocol.IsHTTP() {
-			return "", rejection("DeliveryPolicy: Delivery protocol [" + a.protocol + "] does not support a delivery policy.")
-		}
+	case topic.DeliveryPolicy: // stored for every protocol, although it affects only HTTP
 		p, err := deliverypolicy.ParseSubscription(value, a.attributes[topic.RawMessageDelivery] != "")
 		return p.String(), rejectionOf(name+": ", err)
 	case "SubscriptionRoleArn":

@@ -110,7 +110,8 @@ func TestSNSAttributesOfSubscriptions(t *testing.T) {
 			"RedriveFromFIFOToStandard", "<fifoSub>", "RedrivePolicy", redriveTo("<sqs>:dead"),
 			badRedrive("must use a FIFO queue as DLQ for a FIFO Subscription to a FIFO Topic."),
 		},
-		{"DeliveryPolicyOfAQueue", "<sub>", "DeliveryPolicy", `{"guaranteed":false}`, anyInvalid},
+		{"DeliveryPolicyOfAQueue", "<sub>", "DeliveryPolicy", terraformPolicy, terraformPolicy},
+		{"MalformedDeliveryPolicyOfAQueue", "<sub>", "DeliveryPolicy", `{"guaranteed":`, anyInvalid},
 		{"Role", "<sub>", "SubscriptionRoleArn", role, role},
 	}.ofSubscriptions(t)
 
@@ -239,3 +240,9 @@ func TestSNSDeliveryPolicies(t *testing.T) {
 		})
 	}
 }
+
+// terraformPolicy is a delivery policy with explicit nulls, like the one that the acceptance test
+// of Terraform's AWS provider sets on a queue's subscription.
+const terraformPolicy = `{"healthyRetryPolicy":{"minDelayTarget":5,"maxDelayTarget":20,"numRetries":5,"numMaxDelayRetries":null,` +
+	`"numNoDelayRetries":null,"numMinDelayRetries":null,"backoffFunction":null},` +
+	`"sicklyRetryPolicy":null,"throttlePolicy":null,"requestPolicy":null,"guaranteed":false}`

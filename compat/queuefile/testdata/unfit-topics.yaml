@@ -22,7 +22,7 @@ topics:
       - {queue: a, filter: {a: {b: [1]}}} # 20 nested
       - {queue: a} # 9 has this subscriber already
       - {function: f, raw: true} # 23 does not support raw
-      - {function: g, deliveryPolicy: {}} # 23 does not support a delivery policy
+      - {function: g, deliveryPolicy: {throttlePolicy: {maxReceivesPerSecond: 0}}} # 23 must be >= 1
       - {function: h, deadLetterQueue: b.fifo} # 23 must use a standard queue
       - {function: i, deadLetterQueue: "arn:aws:sqs:eu-west-1:111111111111:d"}
       - {url: {env: URL}, filter: {a: {b: [1]}}, filterScope: MessageBody}
