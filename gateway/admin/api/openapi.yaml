@@ -412,7 +412,9 @@ paths:
       summary: Register a worker or send its heartbeat
       description: >-
         This is how `queues listen` and `queues function` get batches. A worker joins a function of the server, or gets a temporary
-        consumer of a queue. It belongs to the caller and to this node, which allows 64 workers. Repeat the call every 3 s; that changes no setting.
+        consumer of a queue. It belongs to the caller and to this node, which allows 64 workers.
+        Without queue:Operate, a caller gets at most half of the slots that others do not hold, and an account three quarters.
+        Repeat the call every 3 s; that changes no setting.
         After 15 s without it the worker's batches count as crashed.
         Needs sqs:ReceiveMessage, sqs:DeleteMessage, sqs:ChangeMessageVisibility and sqs:GetQueueAttributes on the queue, if there is one.
         A function that has no queue, or is subscribed to a topic, needs queue:Operate.

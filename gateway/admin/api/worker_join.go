@@ -67,6 +67,33 @@ func (s *roster) find(key workerKey) *worker {
 	return s.all[key]
 }
 
+// checkCapacity returns a throttling error if the caller may not add a worker. Of the slots that
+// others do not hold, a caller may take half and an account three quarters, so that neither can lock
+// the others out. An operator may take every slot. s.mu must be held.
+func (s *roster) checkCapacity(key workerKey, isOperator bool) error {
+	var ofAccount, ofCaller int
+	for other := range s.all {
+		if other.account != key.account {
+			continue
+		}
+		ofAccount++
+		if other.caller == key.caller {
+			ofCaller++
+		}
+	}
+	free := maxWorkers - len(s.all)
+	hasFullShare := ofCaller >= free || ofAccount >= 3*free
+	switch {
+	case free == 0:
+		return jsonapi.Errorf(http.StatusTooManyRequests, "throttled", "This node has %d workers already.", maxWorkers)
+	case hasFullShare && !isOperator:
+		return jsonapi.Errorf(http.StatusTooManyRequests, "throttled",
+			"You have %d workers on this node and your account has %d, so the remaining slots are reserved for others. "+
+				"Use fewer workers with more concurrency each, or another node.", ofCaller, ofAccount)
+	}
+	return nil
+}
+
 // putWorker lets a worker join, or notes that it is alive.
 func putWorker(r *request) (any, error) {
 	var in relay.Join
@@ -179,12 +206,13 @@ func addWorker(r *request, spec consumer.Spec, pool *consumer.Workers, in relay.
 	consumers := r.api.o.Consumers
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch {
-	case s.all[key] != nil:
+	if s.all[key] != nil {
 		return nil
-	case len(s.all) == maxWorkers:
-		return jsonapi.Errorf(http.StatusTooManyRequests, "throttled", "This node has %d workers already.", maxWorkers)
-	case s.all == nil:
+	}
+	if err := s.checkCapacity(key, r.operator); err != nil {
+		return err
+	}
+	if s.all == nil {
 		s.all = map[workerKey]*worker{}
 	}
 	w := &worker{
