@@ -168,6 +168,24 @@ func TestRetriesEndInTheDeadLetterQueue(t *testing.T) {
 	}
 }
 
+func TestMaxReceivesPerSecondSpacesRequests(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		n := start(t)
+		n.confirmedHook(RawMessageDelivery, "true")
+		check(t, n.configure(orders, DeliveryPolicy, `{"http":{"defaultThrottlePolicy":{"maxReceivesPerSecond":4}}}`))
+		pass(time.Minute)
+		for range 20 {
+			n.publish("m")
+		}
+		pass(1900 * time.Millisecond)
+		equal(t, len(n.hook.take()), 8)
+
+		check(t, n.configure(orders, DeliveryPolicy, ""))
+		pass(200 * time.Millisecond)
+		equal(t, len(n.hook.take()), 12)
+	})
+}
+
 func TestDeadLetterOfMoreThanOneMiB(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		n := start(t)

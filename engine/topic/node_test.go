@@ -316,7 +316,7 @@ type post struct {
 
 func (h *hook) CheckSubscriber(string, bool) error { return nil }
 
-func (h *hook) Subscriber(string, string, bool) consumer.Target { return h }
+func (h *hook) Subscriber(string, string, string, bool) consumer.Target { return h }
 
 func (h *hook) Reserve(context.Context) (consumer.Slot, error) { return h, nil }
 

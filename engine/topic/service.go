@@ -17,7 +17,8 @@ type Pusher interface {
 	// an address that is not allowed. An operator's endpoint is trusted.
 	CheckSubscriber(url string, trusted bool) error
 	// Subscriber returns the target that posts verbatim batches to a URL. It does not block.
-	Subscriber(id, url string, trusted bool) consumer.Target
+	// Its requests count against the account's share of the node's push capacity.
+	Subscriber(account, id, url string, trusted bool) consumer.Target
 }
 
 // Functions has the functions of a node.

@@ -195,6 +195,7 @@ func (s *Service) consumerOf(e endpoint) consumer.Spec {
 	}
 	spec.Address = consumer.Origin(e.URL)
 	spec.Settings.RequestTimeout = httpTimeout
-	spec.Target = target{Target: s.o.Pusher.Subscriber(e.id, e.URL, e.Trusted), service: s, endpoint: e}
+	subscriber := s.o.Pusher.Subscriber(e.Topic.Account, e.id, e.URL, e.Trusted)
+	spec.Target = &throttledTarget{target: target{Target: subscriber, service: s, endpoint: e}}
 	return spec
 }

@@ -21,7 +21,7 @@ func TestOnlyATrustedEndpointsAnswerIsKept(t *testing.T) {
 	p := New(Options{Allowed: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}})
 	defer p.Close()
 	for trusted, want := range map[bool]string{true: "HTTP 500: hush", false: "the endpoint answered 500 Internal Server Error"} {
-		for _, target := range []consumer.Target{p.Target(subscribed(endpoint.URL, trusted)), p.Subscriber("id", endpoint.URL, trusted)} {
+		for _, target := range []consumer.Target{p.Target(subscribed(endpoint.URL, trusted)), p.Subscriber("account", "id", endpoint.URL, trusted)} {
 			slot, _ := target.Reserve(t.Context())
 			if r := slot.Deliver(t.Context(), notification()); r.LastError() != want || strings.Contains(r.Text, "hush") {
 				t.Errorf("trusted %v: got %+v, want the last error %q", trusted, r, want)

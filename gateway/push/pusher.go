@@ -55,7 +55,7 @@ func New(o Options) *Pusher {
 	o.MaxConnections = cmp.Or(o.MaxConnections, MaxConnections)
 	p := &Pusher{
 		options: o, lookup: net.DefaultResolver.LookupNetIP,
-		quota:         quota{size: o.MaxConnections, held: make(map[string]int)},
+		quota:         quota{size: o.MaxConnections, held: make(map[slotOwner]int), heldByAccount: make(map[string]int)},
 		longResponses: make(chan struct{}, maxLongResponses),
 	}
 	for r := range p.transports {

@@ -6,28 +6,38 @@ import (
 	"sync"
 )
 
+// accountSlotsPerFree is how many slots an account may hold for each slot that remains free.
+const accountSlotsPerFree = 7
+
+// slotOwner identifies a subscription in the quota. Alarms have no account.
+type slotOwner struct{ account, subscription string }
+
 // quota divides a node's concurrent requests among its subscriptions.
 //
 // Half of the slots are reserved for each subscription's first request, so slow endpoints
 // block no others until they fill that half. A subscription gets a slot from the other half
 // only while it holds no more than remain free. So each share shrinks as more endpoints
 // become slow.
+//
+// An account could still fill the node by creating many subscriptions, so it may take only seven
+// eighths of the slots that other accounts do not hold.
 type quota struct {
 	size int
 
-	mu      sync.Mutex
-	used    int
-	held    map[string]int // by subscription; no zeros
-	waiting []*waiter      // oldest first
+	mu            sync.Mutex
+	used          int
+	held          map[slotOwner]int // no zeros
+	heldByAccount map[string]int    // no zeros
+	waiting       []*waiter         // oldest first
 }
 
 type waiter struct {
-	owner    string
+	owner    slotOwner
 	admitted chan struct{}
 }
 
 // acquire waits for a slot. On success the caller must call release.
-func (q *quota) acquire(ctx context.Context, owner string) error {
+func (q *quota) acquire(ctx context.Context, owner slotOwner) error {
 	q.mu.Lock()
 	if q.admit(owner) {
 		q.mu.Unlock()
@@ -52,13 +62,17 @@ func (q *quota) acquire(ctx context.Context, owner string) error {
 	return ctx.Err()
 }
 
-func (q *quota) release(owner string) {
+func (q *quota) release(owner slotOwner) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.used--
 	q.held[owner]--
 	if q.held[owner] == 0 {
 		delete(q.held, owner)
+	}
+	q.heldByAccount[owner.account]--
+	if q.heldByAccount[owner.account] == 0 {
+		delete(q.heldByAccount, owner.account)
 	}
 	q.waiting = slices.DeleteFunc(q.waiting, func(w *waiter) bool {
 		admitted := q.admit(w.owner)
@@ -70,12 +84,14 @@ func (q *quota) release(owner string) {
 }
 
 // admit takes a slot if the owner is entitled to one.
-func (q *quota) admit(owner string) bool {
+func (q *quota) admit(owner slotOwner) bool {
 	sharedLeft := q.size/2 - (q.used - len(q.held))
-	if q.used == q.size || q.held[owner] > sharedLeft {
+	free := q.size - q.used
+	if q.heldByAccount[owner.account] >= accountSlotsPerFree*free || q.held[owner] > sharedLeft {
 		return false
 	}
 	q.used++
 	q.held[owner]++
+	q.heldByAccount[owner.account]++
 	return true
 }

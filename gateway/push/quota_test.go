@@ -8,15 +8,19 @@ import (
 )
 
 func TestSlowEndpointsLeaveRoom(t *testing.T) {
-	for _, c := range []struct{ slow, wantLeft int }{{1, 250}, {20, 20}, {1000, 1}} {
+	for _, c := range []struct {
+		slow     int
+		account  string
+		wantLeft int
+	}{{1, "slow", 250}, {20, "slow", 20}, {700, "slow", 1}, {1000, "other", 1}, {3000, "other", 200}} {
 		r := &New(Options{}).quota
 		for range 250 {
 			for i := range c.slow {
-				r.admit(strconv.Itoa(i))
+				r.admit(slotOwner{"slow", strconv.Itoa(i)})
 			}
 		}
 		left := 0
-		for r.admit("fast") {
+		for r.admit(slotOwner{c.account, "fast"}) {
 			left++
 		}
 		if left < c.wantLeft || r.used > MaxConnections {
@@ -32,7 +36,7 @@ func TestFullRoomAdmitsInOrder(t *testing.T) {
 		impatient, giveUp := context.WithCancel(t.Context())
 		for i, ctx := range []context.Context{t.Context(), impatient, t.Context(), t.Context()} {
 			go func() {
-				if r.acquire(ctx, strconv.Itoa(i)) == nil {
+				if r.acquire(ctx, slotOwner{subscription: strconv.Itoa(i)}) == nil {
 					entered <- strconv.Itoa(i)
 				}
 			}()
@@ -44,9 +48,9 @@ func TestFullRoomAdmitsInOrder(t *testing.T) {
 			if got := <-entered; got != want || len(entered) > 0 {
 				t.Fatalf("%s and %d more entered, want %s", got, len(entered), want)
 			}
-			r.release(want)
+			r.release(slotOwner{subscription: want})
 		}
-		if r.used+len(r.held)+len(r.waiting) != 0 {
+		if r.used+len(r.held)+len(r.heldByAccount)+len(r.waiting) != 0 {
 			t.Errorf("left behind: %+v", r)
 		}
 	})

@@ -38,15 +38,17 @@ func (p *Pusher) CheckSubscriber(endpoint string, trusted bool) error {
 // Subscriber returns the target for a topic's subscriber. It posts verbatim batches as SNS does.
 //
 // https://docs.aws.amazon.com/sns/latest/dg/sns-http-https-endpoint-as-subscriber.html
-func (p *Pusher) Subscriber(id, endpoint string, trusted bool) consumer.Target {
+func (p *Pusher) Subscriber(account, id, endpoint string, trusted bool) consumer.Target {
 	endpoint, user := splitUser(endpoint)
-	return p.newTarget(id, endpoint, trusted, notifications{user: user})
+	t := p.newTarget(slotOwner{account: account, subscription: id}, endpoint, trusted, notifications{})
+	t.user = user
+	return t
 }
 
 // notifications is the dialect of a topic's subscriber.
-type notifications struct{ user *url.Userinfo }
+type notifications struct{}
 
-func (n notifications) request(b *consumer.Batch) (http.Header, []byte, error) {
+func (notifications) request(b *consumer.Batch) (http.Header, []byte, error) {
 	m := &b.Messages[0]
 	h := http.Header{
 		"User-Agent":      {"Amazon Simple Notification Service Agent"},
@@ -55,10 +57,6 @@ func (n notifications) request(b *consumer.Batch) (http.Header, []byte, error) {
 	}
 	for _, a := range m.Attributes {
 		h[a.Name] = []string{string(a.Value)} // spelled as AWS spells it
-	}
-	if n.user != nil {
-		password, _ := n.user.Password()
-		(&http.Request{Header: h}).SetBasicAuth(n.user.Username(), password)
 	}
 	return h, []byte(m.Body), nil
 }

@@ -2,6 +2,9 @@ package push
 
 import (
 	"bytes"
+	"crypto/md5"
+	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strconv"
@@ -38,7 +41,7 @@ x-amz-sns-message-type: Notification
 		"https://ann:h%40sh@example.com/hook?a=1": want,
 		"https://example.com/hook?a=1":            strings.Replace(want, "Authorization: Basic YW5uOmhAc2g=\n", "", 1),
 	} {
-		r, err := New(Options{}).Subscriber("id", endpoint, false).(*target).request(t.Context(), new(notification()))
+		r, err := New(Options{}).Subscriber("account", "id", endpoint, false).(*target).request(t.Context(), new(notification()))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -65,16 +68,39 @@ func TestAnswersOfASubscriber(t *testing.T) {
 		consumer.Failed:   {429, 500, 503},
 	} {
 		for _, status := range statuses {
-			slot, _ := p.Subscriber("id", endpoint.URL+"/"+strconv.Itoa(status), true).Reserve(t.Context())
+			slot, _ := p.Subscriber("account", "id", endpoint.URL+"/"+strconv.Itoa(status), true).Reserve(t.Context())
 			if got := slot.Deliver(t.Context(), notification()); got.Kind != want || got.Status != status || got.RetryAfter != 0 {
 				t.Errorf("%d: got %+v, want %s", status, got, want)
 			}
 		}
 	}
 	// The address is checked again for each connection.
-	slot, _ := p.Subscriber("id", endpoint.URL+"/200", false).Reserve(t.Context())
+	slot, _ := p.Subscriber("account", "id", endpoint.URL+"/200", false).Reserve(t.Context())
 	if got := slot.Deliver(t.Context(), notification()); got.Kind != consumer.Unreached || !strings.Contains(got.Text, "not public") {
 		t.Errorf("an untrusted subscriber on loopback: got %+v", got)
+	}
+}
+
+func TestSubscriberWithDigestAuthentication(t *testing.T) {
+	hash := func(text string) string { return fmt.Sprintf("%x", md5.Sum([]byte(text))) }
+	valid := hash(hash("ann:hooks:hush") + ":abc:" + hash("POST:/hook?a=1"))
+	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); string(body) != notification().Messages[0].Body {
+			t.Errorf("got the body %q, want the notification", body)
+		}
+		if !strings.Contains(r.Header.Get("Authorization"), valid) {
+			w.Header().Set("WWW-Authenticate", `Digest realm="hooks", nonce="abc"`)
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+	}))
+	defer endpoint.Close()
+	p := New(Options{})
+	defer p.Close()
+	for user, want := range map[string]int{"ann:hush@": 200, "ann:wrong@": 401, "": 401} {
+		slot, _ := p.Subscriber("account", "id", "http://"+user+endpoint.Listener.Addr().String()+"/hook?a=1", true).Reserve(t.Context())
+		if got := slot.Deliver(t.Context(), notification()); got.Status != want {
+			t.Errorf("%q: got %+v, want status %d", user, got, want)
+		}
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/icholy/digest"
 	webhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"queues/engine/consumer"
@@ -36,12 +37,13 @@ type dialect interface {
 
 // target is the endpoint of one subscription, of a queue or a topic.
 type target struct {
-	pusher *Pusher
-	// id names the subscription in the quota.
-	id      string
+	pusher  *Pusher
+	owner   slotOwner
 	trusted bool
 	dialect dialect
 	url     *url.URL
+	// user has the credentials from the URL of a topic's subscriber; nil for none.
+	user *url.Userinfo
 	// invalid says why there is no url.
 	invalid error
 }
@@ -49,17 +51,17 @@ type target struct {
 // Target returns the target for a subscription. Without secrets its requests are unsigned.
 // It need not be closed.
 func (p *Pusher) Target(s subscription.Subscription) consumer.Target {
-	return p.newTarget(s.Slug, s.Endpoint, s.Trusted, &batches{pusher: p, sub: s})
+	return p.newTarget(slotOwner{account: s.QueueName.Account, subscription: s.Slug}, s.Endpoint, s.Trusted, &batches{pusher: p, sub: s})
 }
 
-func (p *Pusher) newTarget(id, endpoint string, trusted bool, d dialect) *target {
+func (p *Pusher) newTarget(owner slotOwner, endpoint string, trusted bool, d dialect) *target {
 	u, _, err := parseEndpoint(endpoint)
-	return &target{pusher: p, id: id, trusted: trusted, dialect: d, url: u, invalid: err}
+	return &target{pusher: p, owner: owner, trusted: trusted, dialect: d, url: u, invalid: err}
 }
 
 // Reserve waits until the node has room for a request.
 func (t *target) Reserve(ctx context.Context) (consumer.Slot, error) {
-	if err := t.pusher.quota.acquire(ctx, t.id); err != nil {
+	if err := t.pusher.quota.acquire(ctx, t.owner); err != nil {
 		return nil, err
 	}
 	return slot{t}, nil
@@ -68,7 +70,7 @@ func (t *target) Reserve(ctx context.Context) (consumer.Slot, error) {
 type slot struct{ *target }
 
 // Cancel releases the slot.
-func (s slot) Cancel() { s.pusher.quota.release(s.id) }
+func (s slot) Cancel() { s.pusher.quota.release(s.owner) }
 
 // Deliver posts the batch and reads the response.
 func (s slot) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
@@ -109,6 +111,10 @@ func (t *target) request(ctx context.Context, b *consumer.Batch) (*http.Request,
 	r := http.Request{
 		Method: http.MethodPost, URL: t.url, Header: h, ContentLength: int64(len(body)), Body: io.NopCloser(bytes.NewReader(body)),
 		GetBody: func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil },
+	}
+	if t.user != nil {
+		password, _ := t.user.Password()
+		r.SetBasicAuth(t.user.Username(), password)
 	}
 	return r.WithContext(ctx), nil
 }
@@ -165,8 +171,7 @@ func sign(h http.Header, secrets []string, id string, now time.Time, body []byte
 
 // post fails if no complete response comes. abort must end the request.
 func (t *target) post(r *http.Request, b *consumer.Batch, abort context.CancelFunc) (consumer.Result, error) {
-	// Not through an http.Client, which would follow redirects.
-	response, err := t.pusher.transports[reachOf(t.url, t.trusted)].RoundTrip(r)
+	response, err := t.roundTrip(r)
 	if err != nil {
 		return consumer.Result{}, err
 	}
@@ -177,6 +182,35 @@ func (t *target) post(r *http.Request, b *consumer.Batch, abort context.CancelFu
 		result.Answer = readAnswer(response, abort)
 	}
 	return result, err
+}
+
+// roundTrip sends a request, and repeats it once if the endpoint asks for Digest authentication.
+func (t *target) roundTrip(r *http.Request) (*http.Response, error) {
+	// Not through an http.Client, which would follow redirects.
+	transport := t.pusher.transports[reachOf(t.url, t.trusted)]
+	response, err := transport.RoundTrip(r)
+	if err != nil || response.StatusCode != http.StatusUnauthorized || t.user == nil {
+		return response, err
+	}
+	challenge, _ := digest.FindChallenge(response.Header) // without a usable challenge the 401 is final
+	if challenge == nil {
+		return response, nil
+	}
+	_ = response.Body.Close() // only the challenge is needed
+	password, _ := t.user.Password()
+	credentials, err := digest.Digest(challenge, digest.Options{
+		Method: r.Method, URI: r.URL.RequestURI(), GetBody: r.GetBody, Username: t.user.Username(), Password: password,
+	})
+	if err != nil {
+		return nil, err
+	}
+	authorized := r.Clone(r.Context())
+	authorized.Header.Set("Authorization", credentials.String())
+	authorized.Body, err = r.GetBody()
+	if err != nil {
+		return nil, err
+	}
+	return transport.RoundTrip(authorized)
 }
 
 // describeError describes a network error. The error's own text is unsafe: it may quote the

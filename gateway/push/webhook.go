@@ -12,7 +12,7 @@ import (
 // Webhook returns the target for a channel of alarms. It posts verbatim batches as JSON, signed as
 // a push is. Only operators set such a URL, so it is trusted.
 func (p *Pusher) Webhook(id, endpoint, secret string) consumer.Target {
-	return p.newTarget(id, endpoint, true, webhook{secret: secret})
+	return p.newTarget(slotOwner{subscription: id}, endpoint, true, webhook{secret: secret})
 }
 
 // webhook is the dialect of a channel of alarms.

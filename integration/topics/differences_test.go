@@ -197,17 +197,21 @@ func TestDiff45CredentialsAreSentAtOnce(t *testing.T) {
 	e.want(next().header.Get("Authorization"), "Basic dXNlcjpzZWNyZXQ=")
 }
 
-// The clock stands still, so a rate would hold back the second message for ever.
-func TestDiff46RateOfAnEndpointHasNoEffect(t *testing.T) {
+// The test clock is frozen, so the requests are spaced in real time.
+func TestDiff46RateOfAnEndpointAllowsNoBurst(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, shared)
 	next := e.watch()
 	e.must("ConfirmSubscription", "TopicArn=<topic>&Token="+e.invite(next))
 	e.want(e.setSubscription("<httpSub>", "RawMessageDelivery", "true"), success)
-	e.want(e.setSubscription("<httpSub>", "DeliveryPolicy", `{"throttlePolicy":{"maxReceivesPerSecond":1}}`), success)
+	e.want(e.setSubscription("<httpSub>", "DeliveryPolicy", `{"throttlePolicy":{"maxReceivesPerSecond":20}}`), success)
+	start := time.Now()
 	e.must("PublishBatch", "TopicArn=<topic>"+entries(numbered(10, "Id=#&Message=m")...))
 	for range 10 {
 		e.want(next().body, "m")
+	}
+	if took := time.Since(start); took < 400*time.Millisecond {
+		t.Errorf("10 requests took %s, want them 50 ms apart", took)
 	}
 }
 

@@ -1,7 +1,7 @@
 // Package deliverypolicy reads the DeliveryPolicy of an SNS topic or subscription. It says
-// when to retry a delivery to an HTTP endpoint, and with which content type.
+// when to retry a delivery to an HTTP endpoint, how fast to send, and with which content type.
 //
-// The rate, sicklyRetryPolicy and guaranteed are checked and read back, but have no effect.
+// sicklyRetryPolicy and guaranteed are checked and read back, but have no effect.
 //
 // https://docs.aws.amazon.com/sns/latest/dg/sns-message-delivery-retries.html
 package deliverypolicy
@@ -9,6 +9,7 @@ package deliverypolicy
 import (
 	"cmp"
 	"encoding/json"
+	"time"
 )
 
 // sections are the parts of a policy, in a subscription's form. Each is nil if absent.
@@ -102,6 +103,15 @@ func (p Policy) String() string { return marshal(p.sections) }
 
 // ContentType returns the Content-Type header of a request.
 func (p Policy) ContentType() string { return p.sections.Request.ContentType }
+
+// RequestInterval returns the time between requests that maxReceivesPerSecond allows, or zero if
+// the rate is unlimited.
+func (p Policy) RequestInterval() time.Duration {
+	if p.sections.Throttle == nil {
+		return 0
+	}
+	return time.Second / time.Duration(p.sections.Throttle.MaxReceivesPerSecond)
+}
 
 func marshal(v any) string {
 	text, err := json.Marshal(v)

@@ -16,7 +16,7 @@ import (
 
 func (endpoints) CheckSubscriber(string, bool) error { return nil }
 
-func (endpoints) Subscriber(_, url string, _ bool) consumer.Target {
+func (endpoints) Subscriber(_, _, url string, _ bool) consumer.Target {
 	return endpoints{consumer.ResultKind(path.Base(url))}
 }
 
