@@ -52,6 +52,15 @@ func (l *Log) Confirm(event string, attrs ...slog.Attr) error {
 	return l.output.Confirm(Line(event, attrs...))
 }
 
+// FileEvent records an event that concerns one of the server's configuration files.
+func (l *Log) FileEvent(event, path string, details ...slog.Attr) {
+	if l == nil {
+		return
+	}
+	ctx := WithFile(context.Background(), path)
+	l.Changes.LogAttrs(ctx, slog.LevelInfo, event, append(actorOf(ctx), details...)...) //nolint:sloglint // callers pass a constant
+}
+
 // Status returns the log's state. One that is off never fails.
 func (l *Log) Status() Status {
 	if l == nil {

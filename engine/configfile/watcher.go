@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/fsnotify/fsnotify"
 
+	"queues/engine/audit"
 	"queues/engine/system"
 )
 
@@ -28,6 +31,13 @@ type Options struct {
 	Failed func(error)
 	// Unwatched is called when changes may go unnoticed.
 	Unwatched func(error)
+	// StartOnError makes [Watch] succeed even if the first Load fails. The error is then
+	// reported like a failed reload.
+	StartOnError bool
+	// Audit records when reloading fails and when it recovers. It may be nil.
+	Audit *audit.Log
+	// Path is the file name in the audit entries.
+	Path string
 }
 
 // Watcher reloads files when they change.
@@ -41,6 +51,8 @@ type Watcher struct {
 	reloads chan chan error
 	stop    context.CancelFunc
 	done    chan struct{}
+	// lastError is nil if the latest Load succeeded.
+	lastError atomic.Pointer[error]
 }
 
 // Watch loads the files and watches them until Close.
@@ -50,9 +62,11 @@ func Watch(o Options) (*Watcher, error) {
 	if w.notify, err = fsnotify.NewWatcher(); err != nil {
 		o.Unwatched(err)
 	}
-	if err := o.Load(w); err != nil {
+	err = o.Load(w)
+	if err != nil && !o.StartOnError {
 		return nil, errors.Join(err, w.closeNotify())
 	}
+	w.report(err)
 	ctx, stop := context.WithCancel(context.Background())
 	w.stop = stop
 	go w.run(ctx)
@@ -68,6 +82,15 @@ func (w *Watcher) Reload() error {
 	case <-w.done:
 		return errClosed
 	}
+}
+
+// Err returns the reason why the latest version of the files is not in use, or nil if it
+// is. It does not block.
+func (w *Watcher) Err() error {
+	if err := w.lastError.Load(); err != nil {
+		return *err
+	}
+	return nil
 }
 
 // Close stops watching.
@@ -118,10 +141,29 @@ func (w *Watcher) run(ctx context.Context) {
 
 func (w *Watcher) reload() error {
 	err := w.options.Load(w)
-	if err != nil {
-		w.options.Failed(err)
-	}
+	w.report(err)
 	return err
+}
+
+// report records the result of a Load. A repeated error is audited only once, so that
+// retries do not flood the audit log.
+func (w *Watcher) report(err error) {
+	o := &w.options
+	previous := w.Err()
+	if err == nil {
+		w.lastError.Store(nil)
+		if previous != nil {
+			o.Audit.FileEvent("reload_recovered", o.Path)
+		}
+		return
+	}
+	w.lastError.Store(&err)
+	isNew := previous == nil || previous.Error() != err.Error()
+	shuttingDown := errors.Is(err, context.Canceled)
+	if isNew && !shuttingDown {
+		o.Audit.FileEvent("reload_failed", o.Path, slog.String("cause", err.Error()))
+	}
+	o.Failed(err)
 }
 
 // affects reports whether a change of a path can change the files. Their folder may be

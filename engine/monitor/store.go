@@ -7,9 +7,9 @@ import (
 	"queues/engine/monitor/diagnose"
 )
 
-// NoticeOfStore returns what is wrong with the store, or nil. Only operators may see
+// noticeOfStore returns what is wrong with the store, or nil. Only operators may see
 // [diagnose.QueueLocked] and [diagnose.VacuumBlocked], which name the database's users.
-func NoticeOfStore(status engine.StoreStatus) *diagnose.Notice {
+func noticeOfStore(status engine.StoreStatus) *diagnose.Notice {
 	full := errors.Is(status.Err, engine.ErrDiskFull)
 	blocker := status.VacuumBlocker
 	switch {

@@ -4,6 +4,7 @@ package certificate
 
 import (
 	"context"
+	"crypto/sha256"
 	"crypto/tls"
 	"fmt"
 	"log/slog"
@@ -12,15 +13,18 @@ import (
 	"sync/atomic"
 	"time"
 
+	"queues/engine/audit"
 	"queues/engine/configfile"
 )
 
-// Options say where the certificate is. All are required.
+// Options say where the certificate is. All except Audit are required.
 type Options struct {
 	// CertFile holds the certificate chain and KeyFile the private key, both in PEM. They
 	// may be the same file.
 	CertFile, KeyFile string
 	Log               *slog.Logger
+	// Audit records a replaced, rejected or expiring certificate.
+	Audit *audit.Log
 }
 
 // Pair is a certificate with its key. It is safe for concurrent use.
@@ -33,10 +37,12 @@ type Pair struct {
 
 // Open reads the files and watches them until Close. Its errors say what to do.
 func Open(o Options) (*Pair, error) {
-	p := &Pair{options: o, reminder: reminder{log: o.Log}}
+	p := &Pair{options: o, reminder: reminder{options: o}}
 	var err error
 	p.files, err = configfile.Watch(configfile.Options{
-		Load: p.load,
+		Load:  p.load,
+		Audit: o.Audit,
+		Path:  o.CertFile,
 		Failed: func(err error) {
 			o.Log.LogAttrs(context.Background(), slog.LevelError, "the new certificate cannot be used, so the old one stays in use", slog.Any("error", err))
 		},
@@ -56,9 +62,18 @@ func (p *Pair) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) { return p.cu
 // Reload reads the files again. On error the old certificate stays in use.
 func (p *Pair) Reload() error { return p.files.Reload() }
 
+// Expiry returns when the current certificate expires, and whether that time is near or past.
+func (p *Pair) Expiry() (expires time.Time, needsRenewal bool) {
+	leaf := p.current.Load().Leaf
+	return leaf.NotAfter, untilWarning(leaf) <= 0
+}
+
+// Err returns the reason why the latest version of the files was rejected, or nil.
+func (p *Pair) Err() error { return p.files.Err() }
+
 // Close stops watching the files.
 func (p *Pair) Close() error {
-	defer p.reminder.set(time.Time{})
+	defer p.reminder.set(nil)
 	return p.files.Close()
 }
 
@@ -78,8 +93,19 @@ func (p *Pair) NameFor(host string) string {
 
 // use makes pair the current certificate.
 func (p *Pair) use(pair *tls.Certificate) {
-	p.current.Store(pair)
-	p.reminder.set(pair.Leaf.NotAfter)
+	if previous := p.current.Swap(pair); previous != nil {
+		ctx := audit.WithFile(context.Background(), p.options.CertFile)
+		p.options.Audit.Change(ctx, auditSettings(previous), auditSettings(pair), slog.String("certificate", pair.Leaf.Subject.String()))
+	}
+	p.reminder.set(pair.Leaf)
+}
+
+func auditSettings(pair *tls.Certificate) audit.Settings {
+	return audit.Settings{
+		"sha256":  fmt.Sprintf("%x", sha256.Sum256(pair.Leaf.Raw)),
+		"names":   strings.Join(names(pair), ","),
+		"expires": pair.Leaf.NotAfter.UTC().Format(time.RFC3339),
+	}
 }
 
 // load reads the files and uses them if the key matches the certificate.
@@ -97,12 +123,9 @@ func (p *Pair) load(files *configfile.Watcher) error {
 		return fmt.Errorf("%s and %s are not a valid certificate and key: %w", p.options.CertFile, p.options.KeyFile, err)
 	}
 	p.use(&pair)
-	level := slog.LevelInfo
-	if time.Until(pair.Leaf.NotAfter) < warnBefore {
-		level = slog.LevelWarn
-	}
-	p.options.Log.LogAttrs(context.Background(), level, "certificate is read", slog.Any("names", names(&pair)),
+	p.options.Log.LogAttrs(context.Background(), slog.LevelInfo, "certificate is read", slog.Any("names", names(&pair)),
 		slog.Time("expires", pair.Leaf.NotAfter))
+	p.reminder.remind()
 	for _, warning := range warnings {
 		p.options.Log.LogAttrs(context.Background(), slog.LevelWarn, "warning about the certificate's key", slog.String("warning", warning))
 	}

@@ -2,6 +2,7 @@ package certificate
 
 import (
 	"context"
+	"crypto/x509"
 	"log/slog"
 	"sync"
 	"time"
@@ -13,21 +14,29 @@ const (
 	remindEvery = 24 * time.Hour
 )
 
+// untilWarning returns the time left before a certificate counts as expiring. A short-lived
+// certificate counts only in the last quarter of its lifetime, because it would otherwise
+// cause a permanent warning even when it is renewed on time.
+func untilWarning(leaf *x509.Certificate) time.Duration {
+	lifetime := leaf.NotAfter.Sub(leaf.NotBefore)
+	return time.Until(leaf.NotAfter.Add(-min(warnBefore, lifetime/4)))
+}
+
 // reminder warns of a certificate that nobody renews.
 type reminder struct {
-	log *slog.Logger
+	options Options
 
 	mu    sync.Mutex
 	timer *time.Timer
-	// expires is zero while the reminder is off.
-	expires time.Time
+	// leaf is nil while the reminder is off.
+	leaf *x509.Certificate
 }
 
-// set sets the expiry time. Zero stops the reminder.
-func (r *reminder) set(expires time.Time) {
+// set sets the certificate to watch. Nil stops the reminder.
+func (r *reminder) set(leaf *x509.Certificate) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.expires = expires
+	r.leaf = leaf
 	r.schedule()
 }
 
@@ -36,29 +45,34 @@ func (r *reminder) schedule() {
 	if r.timer != nil {
 		r.timer.Stop()
 	}
-	if r.expires.IsZero() {
+	if r.leaf == nil {
 		return
 	}
 	wait := remindEvery
-	if left := time.Until(r.expires); left > warnBefore {
-		wait = left - warnBefore
-	} else if left > 0 {
+	if left := untilWarning(r.leaf); left > 0 {
+		wait = left
+	} else if left := time.Until(r.leaf.NotAfter); left > 0 {
 		wait = min(wait, left)
 	}
 	r.timer = time.AfterFunc(wait, r.remind)
 }
 
+// remind reports a certificate that is expiring or has expired, and schedules the next check.
 func (r *reminder) remind() {
 	r.mu.Lock()
-	expires := r.expires
+	leaf := r.leaf
 	r.schedule()
 	r.mu.Unlock()
-	left := time.Until(expires)
-	switch {
-	case expires.IsZero() || left > warnBefore: // stopped or renewed meanwhile
-	case left > 0:
-		r.log.LogAttrs(context.Background(), slog.LevelWarn, "the certificate expires soon: renew it", slog.Time("expires", expires))
-	default:
-		r.log.LogAttrs(context.Background(), slog.LevelError, "the certificate has expired, and clients refuse it: renew it", slog.Time("expires", expires))
+	if leaf == nil || untilWarning(leaf) > 0 {
+		return
 	}
+	o := &r.options
+	expires := slog.Time("expires", leaf.NotAfter)
+	if time.Until(leaf.NotAfter) > 0 {
+		o.Log.LogAttrs(context.Background(), slog.LevelWarn, "the certificate expires soon: renew it", expires)
+		o.Audit.FileEvent("certificate_expiring", o.CertFile, expires)
+		return
+	}
+	o.Log.LogAttrs(context.Background(), slog.LevelError, "the certificate has expired, and clients refuse it: renew it", expires)
+	o.Audit.FileEvent("certificate_expired", o.CertFile, expires)
 }

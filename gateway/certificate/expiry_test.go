@@ -19,7 +19,7 @@ func TestExpiryIsWarnedOf(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const day = 24 * time.Hour
 		var log gatewaytest.Log
-		p := &Pair{reminder: reminder{log: slog.New(slog.NewTextHandler(&log, nil))}}
+		p := &Pair{reminder: reminder{options: Options{Log: slog.New(slog.NewTextHandler(&log, nil))}}}
 		renew := func() { p.use(&tls.Certificate{Leaf: &x509.Certificate{NotAfter: time.Now().Add(90 * day)}}) }
 		after := func(days time.Duration, warnings, errors int) {
 			t.Helper()
@@ -35,9 +35,21 @@ func TestExpiryIsWarnedOf(t *testing.T) {
 		after(2, 0, 2)
 		renew()
 		after(82, 0, 0)
-		p.reminder.set(time.Time{})
+		p.reminder.set(nil)
 		after(30, 0, 0)
 	})
+}
+
+func TestShortLivedCertificateNeedsRenewalInItsLastQuarter(t *testing.T) {
+	t.Parallel()
+	for left, want := range map[time.Duration]bool{7 * time.Hour: false, 5 * time.Hour: true, -time.Hour: true} {
+		var p Pair
+		expires := time.Now().Add(left)
+		p.current.Store(&tls.Certificate{Leaf: &x509.Certificate{NotBefore: expires.Add(-24 * time.Hour), NotAfter: expires}})
+		if _, got := p.Expiry(); got != want {
+			t.Errorf("with %s of 24h left: got needsRenewal %t, want %t", left, got, want)
+		}
+	}
 }
 
 func TestNameFor(t *testing.T) {

@@ -69,7 +69,7 @@ var troubles = map[string]trouble{
 			s.do("SendMessage", "orders", `"MessageBody":"`+strings.Repeat("x", 1e6)+`"`)
 		}
 	}},
-	"BrokenFile": {alerts: []string{"QueuesFileNotApplied"}, cause: func(*testServer) {}, series: map[string]float64{"queues_file_failing": 1}},
+	"BrokenFile": {alerts: []string{"QueuesFileNotApplied"}, cause: func(*testServer) {}, series: map[string]float64{`queues_file_failing{file="keys"}`: 1}},
 	"AuditLogFails": {alerts: []string{"QueuesAuditLinesLost", "QueuesAuditLogFailing"}, cause: func(*testServer) {}, series: map[string]float64{
 		"queues_audit_log_failing": 1, "queues_audit_lines_lost_total": 3,
 	}},
@@ -152,7 +152,7 @@ var troubles = map[string]trouble{
 	"NoWorkers":      {alerts: []string{"QueueNoWorkers"}, functions: []string{"f=orders@127.0.0.1:0"}, cause: func(s *testServer) { s.abandon("orders") }},
 	"QueueDamaged":   {alerts: []string{"QueueDamaged"}, cause: func(*testServer) {}, series: map[string]float64{`queues_notice{code="damaged"}`: 1}},
 	"KeyUnavailable": {alerts: []string{"QueueKeyUnavailable"}, cause: func(*testServer) {}, series: map[string]float64{`queues_notice{code="key_unavailable"}`: 1}},
-	"KeysFailing":    {alerts: []string{"QueuesEncryptionKeysFailing"}, cause: func(*testServer) {}, series: map[string]float64{"queues_encryption_keys_failing": 1}},
+	"Certificate":    {alerts: []string{"QueuesCertificateExpiring"}, cause: func(*testServer) {}, series: map[string]float64{"queues_certificate_expiring": 1}},
 	"MessageDamaged": {alerts: []string{"QueuesMessageDamaged"}, cause: func(*testServer) {}, series: map[string]float64{"queues_encryption_damaged_total": 1}},
 	"FilterDeletes":  {alerts: []string{"QueueFilterDeletes"}, cause: func(*testServer) {}, series: map[string]float64{`queues_notice{code="filter_deletes"}`: 1}},
 	"TopicDamaged":   {alerts: []string{"TopicDamaged"}, cause: func(*testServer) {}, series: map[string]float64{`queues_topic_notice{code="damaged"}`: 1}},

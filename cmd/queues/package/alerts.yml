@@ -89,16 +89,16 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot apply its queues file."
-          description: "The server keeps serving, but it would not start with a mistake in the file. The console and the log name the cause."
+          summary: "{{ $labels.instance }} cannot apply its {{ $labels.file }} file."
+          description: "The previous version stays in use, including any keys that you removed, and the next start may fail. The console and the log show the cause."
 
-      - alert: QueuesEncryptionKeysFailing
-        expr: queues_encryption_keys_failing == 1
+      - alert: QueuesCertificateExpiring
+        expr: queues_certificate_expiring == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot read its encryption keys again."
-          description: "It keeps the previous keys, also one that you meant to disable, and would not start. The log names the line."
+          summary: "The TLS certificate of {{ $labels.instance }} is about to expire or has expired."
+          description: "Replace the certificate and key files. The server reloads them without a restart."
 
       - alert: QueuesMessageDamaged
         expr: increase(queues_encryption_damaged_total[10m]) > 0

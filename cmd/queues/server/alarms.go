@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"net/url"
 	"time"
@@ -19,23 +18,11 @@ func newAlarms(s *Server) *alarm.Service {
 		Pusher:       s.pusher,
 		Topics:       s.topics,
 		View:         func(ctx context.Context) (*monitor.View, error) { return s.monitor.Read(ctx) },
-		ServerNotice: func() *diagnose.Notice { return serverNotice(s) },
+		ServerNotice: func() *diagnose.Notice { return s.status().AlarmNotice() },
 		Log:          s.log,
 		ConsoleURL:   s.ConsoleURL(s.config.linkHost()),
 		Home:         s.Home(),
 	})
-}
-
-// serverNotice returns what is wrong with the server itself, or nil. It names no file: it goes to a chat.
-func serverNotice(s *Server) *diagnose.Notice {
-	var ofAudit, ofFile *diagnose.Notice
-	if s.queuesFileError() != nil {
-		ofFile = &diagnose.Notice{Code: "queues_file", Text: "The queues file is not applied. The server's log says why."}
-	}
-	if s.audit.Status().Err != nil {
-		ofAudit = &diagnose.Notice{Code: "audit_log", Text: "The audit log cannot be written, so bodies and backups are refused."}
-	}
-	return cmp.Or(monitor.NoticeOfStore(s.store.Status()), ofAudit, ofFile)
 }
 
 // linkHost returns the name by which the reader of a notification may know the server.

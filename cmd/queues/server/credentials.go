@@ -55,12 +55,9 @@ func (c *credentials) openEncryptionKeys() (err error) {
 	if c.config.EncryptionKeys == "" {
 		return nil
 	}
-	c.encryptionKeys, err = encryption.OpenKeys(c.config.EncryptionKeys, c.log)
+	c.encryptionKeys, err = encryption.OpenKeys(c.config.EncryptionKeys, c.log, c.audit)
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf(`--encryption-keys: restore the file, or make a first one with "queues encryption new": %w`, err)
-	}
-	if err == nil {
-		c.encryptionKeys.AuditTo(c.audit)
 	}
 	return err
 }
@@ -68,7 +65,7 @@ func (c *credentials) openEncryptionKeys() (err error) {
 // openCertificate reads the certificate, if there is one.
 func (c *credentials) openCertificate() (err error) {
 	if c.config.TLSCert != "" {
-		c.certificate, err = certificate.Open(certificate.Options{CertFile: c.config.TLSCert, KeyFile: c.config.TLSKey, Log: c.log})
+		c.certificate, err = certificate.Open(certificate.Options{CertFile: c.config.TLSCert, KeyFile: c.config.TLSKey, Log: c.log, Audit: c.audit})
 	}
 	return err
 }

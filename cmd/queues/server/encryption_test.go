@@ -83,7 +83,7 @@ func TestOperatorsSeeAMissingKey(t *testing.T) {
 	}
 	os.WriteFile(r.config.EncryptionKeys, []byte("keys: ["), 0o600)
 	r.waitOutput(t, "the previous keys stay in use")
-	r.ask(t, "GET /metrics", "", 200, "queues_encryption_keys_failing 1")
+	r.ask(t, "GET /metrics", "", 200, `queues_file_failing{file="encryption_keys"} 1`)
 	r.want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "kept")
 }
 

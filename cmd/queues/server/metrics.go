@@ -20,7 +20,7 @@ func (s *Server) onCommit() engine.CommitFunc {
 func (s *Server) metrics() http.Handler {
 	return metrics.New(metrics.Options{
 		Monitor: s.monitor, MaxQueues: s.config.MetricsQueues, Gateway: s.gateway, Calls: s.calls,
-		Store: s.store.Status, Commits: s.commits, Version: Version(), Log: s.log, FileError: s.queuesFileError,
-		Encryption: s.encrypted.Status, Upstreams: s.upstreams, Alarms: s.alarms, Audit: s.audit,
+		Status: s.status, Commits: s.commits, Version: Version(), Log: s.log,
+		Encryption: s.encrypted.Status, Upstreams: s.upstreams, Alarms: s.alarms,
 	})
 }

@@ -148,10 +148,3 @@ func (s *Server) followQueuesFile(ctx context.Context) error {
 	s.fileWatcher = f
 	return nil
 }
-
-func (s *Server) queuesFileError() error {
-	if s.fileWatcher == nil {
-		return nil
-	}
-	return s.fileWatcher.Err()
-}

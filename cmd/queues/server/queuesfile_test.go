@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"queues/gateway/gatewaytest"
 )
 
 func noErrors(t *testing.T, errs ...error) {
@@ -28,12 +30,8 @@ func withQueuesFile(t *testing.T, text string) Config {
 
 func (r *running) wantFileFailing(t *testing.T, failing int) {
 	t.Helper()
-	resp, err := r.client.Get("http://" + r.AdminAddr() + "/metrics")
-	noErrors(t, err)
-	defer resp.Body.Close()
-	if got, _ := io.ReadAll(resp.Body); !strings.Contains(string(got), fmt.Sprint("\nqueues_file_failing ", failing)) {
-		t.Errorf("queues_file_failing is not %d", failing)
-	}
+	want := fmt.Sprint(`queues_file_failing{file="queues"} `, failing)
+	gatewaytest.WaitFor(t, want, func() bool { return strings.Contains(r.ask(t, "GET /metrics", "", 200, ""), want) })
 }
 
 func TestQueuesFileIsFollowed(t *testing.T) {

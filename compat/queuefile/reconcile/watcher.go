@@ -3,6 +3,7 @@ package reconcile
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
@@ -33,11 +34,10 @@ type Watcher struct {
 	// Applied, if set, gets the file after each apply. It must not block.
 	Applied func(*queuefile.File)
 	Log     *slog.Logger
-	// Audit gets the changes of functions. It may be nil.
+	// Audit gets the changes of functions, and failed reloads. It may be nil.
 	Audit *audit.Log
 
-	files     *configfile.Watcher
-	lastError atomic.Pointer[error]
+	files *configfile.Watcher
 	// forced requests an apply even if the file is unchanged.
 	forced  atomic.Bool
 	owner   atomic.Pointer[string]
@@ -65,22 +65,21 @@ func (f *Watcher) Start(ctx context.Context) (err error) {
 		stop()
 		return err
 	}
-	failed := func(err error) {
-		old := f.lastError.Swap(&err)
-		if lifetime.Err() == nil && (old == nil || (*old).Error() != err.Error()) {
-			f.Log.Error("the queues file is not applied", slog.String("file", f.Source.Path), slog.Any("error", err))
-		}
-	}
+	var previous error
 	f.files, err = configfile.Watch(configfile.Options{
 		Load: func(w *configfile.Watcher) error {
-			err := f.apply(lifetime, w)
-			if err != nil && len(declared) > 0 && lifetime.Err() == nil {
-				failed(err)
-				return nil
-			}
-			return err
+			previous = w.Err()
+			return f.apply(lifetime, w)
 		},
-		Failed: failed,
+		StartOnError: len(declared) > 0,
+		Audit:        f.Audit,
+		Path:         f.Source.Path,
+		Failed: func(err error) {
+			isNew := previous == nil || previous.Error() != err.Error()
+			if isNew && lifetime.Err() == nil {
+				f.Log.Error("the queues file is not applied", slog.String("file", f.Source.Path), slog.Any("error", err))
+			}
+		},
 		Unwatched: func(err error) {
 			f.Log.Warn("changes of the queues file may go unnoticed", slog.Any("error", err))
 		},
@@ -88,6 +87,9 @@ func (f *Watcher) Start(ctx context.Context) (err error) {
 	if err != nil {
 		stop()
 		return err
+	}
+	if err := f.Err(); err != nil && lifetime.Err() != nil { // the start was interrupted
+		return errors.Join(err, f.Close())
 	}
 	f.running.Go(func() {
 		for {
@@ -109,7 +111,7 @@ func (f *Watcher) apply(ctx context.Context, w *configfile.Watcher) error {
 		return err
 	}
 	// A touch, or another key of a ConfigMap, must not undo a change by hand.
-	repeated := f.Err() == nil && reflect.DeepEqual(l, f.applied)
+	repeated := w.Err() == nil && reflect.DeepEqual(l, f.applied)
 	if !f.forced.Swap(false) && repeated {
 		return nil
 	}
@@ -125,7 +127,6 @@ func (f *Watcher) apply(ctx context.Context, w *configfile.Watcher) error {
 	f.Audit.ChangeAll(ctx, "function", functionTexts(f.applied.functions), functionTexts(l.functions))
 	f.retryDelay = 0
 	f.applied = l
-	f.lastError.Store(nil)
 	f.owner.Store(new(cmp.Or(l.file.Owner, filepath.Base(f.Source.Path))))
 	for _, note := range l.notes {
 		done.Notes = append(done.Notes, note.String())
@@ -173,12 +174,7 @@ func (f *Watcher) Reload() {
 }
 
 // Err returns why the latest version of the file is not applied, or nil.
-func (f *Watcher) Err() error {
-	if err := f.lastError.Load(); err != nil {
-		return *err
-	}
-	return nil
-}
+func (f *Watcher) Err() error { return f.files.Err() }
 
 // Close interrupts an apply and ends the watching.
 func (f *Watcher) Close() error {

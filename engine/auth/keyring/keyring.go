@@ -51,7 +51,9 @@ func Open(o Options) (*Keyring, error) {
 	k := &Keyring{options: o}
 	var err error
 	k.files, err = configfile.Watch(configfile.Options{
-		Load: k.load,
+		Load:  k.load,
+		Audit: o.Audit,
+		Path:  o.File,
 		Failed: func(err error) {
 			o.Log.LogAttrs(context.Background(), slog.LevelError, "cannot reload the keys; the previous keys stay in use",
 				slog.Any("error", err))
@@ -69,6 +71,9 @@ func Open(o Options) (*Keyring, error) {
 
 // Reload reads the keys again. If it fails, the old keys stay in use.
 func (k *Keyring) Reload() error { return k.files.Reload() }
+
+// Err returns the reason why the latest version of the keys was rejected, or nil.
+func (k *Keyring) Err() error { return k.files.Err() }
 
 // Close stops watching. The last loaded keys remain available.
 func (k *Keyring) Close() error { return k.files.Close() }

@@ -43,6 +43,18 @@ const (
 	ChannelFailing Code = "channel_failing"
 )
 
+// These notices apply only to the server itself. They have no rank.
+const (
+	AuditLog            Code = "audit_log"
+	KeysFile            Code = "keys_file"
+	EncryptionKeysFile  Code = "encryption_keys_file"
+	CertificateFile     Code = "certificate_file"
+	QueuesFile          Code = "queues_file"
+	CertificateExpired  Code = "certificate_expired"
+	CertificateExpiring Code = "certificate_expiring"
+	TestBench           Code = "test_bench"
+)
+
 // Dismissible reports whether an operator can end such a notice while its cause remains.
 func (c Code) Dismissible() bool { return c == NoConsumer || c == DeadLetters || c == Expired }
 

@@ -8,16 +8,9 @@ import (
 	"queues/engine/audit"
 )
 
-// AuditTo has the changes of each later version of the file recorded.
-func (k *Keys) AuditTo(log *audit.Log) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.audit = log
-}
-
 // auditChanges records how a file differs from the one in use. k.mu must be held.
 func (k *Keys) auditChanges(next *File) {
-	if k.audit != nil {
+	if k.audit != nil && k.file != nil {
 		k.audit.ChangeAll(audit.WithFile(context.Background(), k.path), "encryption_key", settingTexts(k.file), settingTexts(next))
 	}
 }

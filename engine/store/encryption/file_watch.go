@@ -4,7 +4,6 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	"queues/engine/audit"
 	"queues/engine/configfile"
@@ -15,8 +14,7 @@ type Keys struct {
 	path  string
 	log   *slog.Logger
 	files *configfile.Watcher
-	// stale is true while the latest version of the file is rejected.
-	stale atomic.Bool
+	audit *audit.Log
 
 	mu   sync.Mutex
 	file *File
@@ -24,17 +22,18 @@ type Keys struct {
 	changed func(*File)
 	// reloaded is the function of [Keys.OnReload], or nil.
 	reloaded func()
-	audit    *audit.Log
 }
 
 // OpenKeys reads a key file and watches it until Close. Its errors say what to do.
-func OpenKeys(path string, log *slog.Logger) (*Keys, error) {
-	k := &Keys{path: path, log: log}
+// Later changes to the file are recorded in auditLog, which may be nil.
+func OpenKeys(path string, log *slog.Logger, auditLog *audit.Log) (*Keys, error) {
+	k := &Keys{path: path, log: log, audit: auditLog}
 	var err error
 	k.files, err = configfile.Watch(configfile.Options{
-		Load: k.load,
+		Load:  k.load,
+		Audit: auditLog,
+		Path:  path,
 		Failed: func(err error) {
-			k.stale.Store(true)
 			log.Error("cannot reload the encryption keys; the previous keys stay in use", slog.Any("error", err))
 		},
 		Unwatched: func(err error) {
@@ -50,6 +49,9 @@ func OpenKeys(path string, log *slog.Logger) (*Keys, error) {
 // Reload reads the file again. If it fails, the old keys stay in use.
 func (k *Keys) Reload() error { return k.files.Reload() }
 
+// Err returns the reason why the latest version of the file was rejected, or nil.
+func (k *Keys) Err() error { return k.files.Err() }
+
 // Close stops watching. The last loaded keys stay in use.
 func (k *Keys) Close() error { return k.files.Close() }
 
@@ -62,7 +64,6 @@ func (k *Keys) load(files *configfile.Watcher) error {
 	if err != nil {
 		return err
 	}
-	k.stale.Store(false)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.auditChanges(f)

@@ -81,7 +81,7 @@ func TestLostDataKeysAreStoredAgain(t *testing.T) {
 
 // watch gives the node a real watcher, as Rewrap needs.
 func (n *node) watch() {
-	n.o.Keys = must(OpenKeys(n.path, slog.New(slog.DiscardHandler)))
+	n.o.Keys = must(OpenKeys(n.path, slog.New(slog.DiscardHandler), nil))
 	n.t.Cleanup(func() { n.o.Keys.Close() })
 	n.o.Keys.watch(n.reload)
 }
@@ -129,7 +129,7 @@ func TestRewrap(t *testing.T) {
 	check(t, os.WriteFile(n.path, []byte("keys: ["), 0o600))
 	_, err = n.Rewrap(t.Context())
 	wantCode(t, err, engine.KeyInvalid)
-	equal(t, n.Status().Stale, true)
+	equal(t, n.o.Keys.Err() != nil, true)
 	n.send(q, "with the previous keys")
 	_, err = n.beside("").Rewrap(t.Context())
 	wantCode(t, err, engine.KeyNotFound)

@@ -76,8 +76,6 @@ func (s *Store) KeyErrorsVersion() uint64 { return s.stats.version.Load() }
 
 // Status is the state of encryption on this node.
 type Status struct {
-	// Stale is true while the latest version of the key file is rejected.
-	Stale bool
 	// Missing is not nil while the store has been encrypted and this node has no key file, or
 	// one without the material of the server's own key. It says which.
 	Missing error
@@ -88,7 +86,6 @@ type Status struct {
 // Status does not block.
 func (s *Store) Status() Status {
 	return Status{
-		Stale:   s.o.Keys != nil && s.o.Keys.stale.Load(),
 		Missing: s.ring.Load().missing(),
 		Damaged: s.stats.damaged.Load(),
 	}

@@ -19,7 +19,6 @@ import (
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/alarm"
-	"queues/engine/audit"
 	"queues/engine/auth/keyring"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
@@ -39,8 +38,8 @@ import (
 type Options struct {
 	Engine  *engine.Engine
 	Monitor *monitor.Monitor
-	// Store returns the store's status. It must not block.
-	Store func() engine.StoreStatus
+	// Status returns the state of this node. It must not block.
+	Status func() monitor.ServerStatus
 	// Calls is the log of the API port.
 	Calls *requestlog.Log
 	// Recent is nil if the server keeps no recent messages, of queues or of topics.
@@ -62,19 +61,12 @@ type Options struct {
 	// Upstreams must be those of the monitor.
 	Upstreams *upstream.Service
 	Alarms    *alarm.Service
-	// Files serves queues files. FileError returns why that of this node is not applied; it may be nil.
-	Files     *reconcile.Service
-	FileError func() error
-	// Audit is that of the admin port, or nil.
-	Audit *audit.Log
-	// Encryption returns the state of this node's encryption keys. It may be nil.
-	Encryption func() encryption.Status
+	// Files serves queues files.
+	Files *reconcile.Service
 	// Rewrap wraps the data keys under the newest versions of their keys.
 	Rewrap func(context.Context) (encryption.Rewrapped, error)
 	// RotateHandles replaces the secret of receipt handles, and returns when the old ones end.
 	RotateHandles func(context.Context) (time.Time, error)
-	// Bench describes how the test bench alters the server; empty if it does not. It may be nil.
-	Bench func() string
 	// HasBench is true if the admin port serves the test bench.
 	HasBench bool
 	// Principals returns those who have keys or tokens. It may be nil.

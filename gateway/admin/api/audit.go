@@ -2,7 +2,6 @@ package api
 
 import (
 	"errors"
-	"fmt"
 	"net/http"
 
 	"queues/gateway"
@@ -54,27 +53,4 @@ func (r *request) auditExample(plan *apitypes.Plan) {
 	if plan.Example != nil && AuditRead(r.x) != nil {
 		plan.Example = nil
 	}
-}
-
-// auditNotice tells everybody why bodies are refused. Only operators learn the cause, which names a file.
-func auditNotice(r *request) *apitypes.Notice {
-	status := r.api.o.Audit.Status()
-	if status.Err == nil {
-		return nil
-	}
-	text := "The audit log cannot be written, so bodies and backups are refused."
-	if r.operator {
-		text += fmt.Sprintf(" Lines lost so far: %d. The cause: %v.", status.Lost, status.Err)
-	}
-	return &apitypes.Notice{Code: "audit_log", Text: text}
-}
-
-// auditGapNotice stays until the node restarts, because the gap stays too.
-func auditGapNotice(r *request) *apitypes.Notice {
-	lost := r.api.o.Audit.Status().Lost
-	if lost == 0 || !r.operator {
-		return nil
-	}
-	const text = `The audit log works, but has gaps. Lines lost since this node started: %d. The event "lost" marks each gap.`
-	return &apitypes.Notice{Code: "audit_log", Text: fmt.Sprintf(text, lost)}
 }

@@ -101,31 +101,21 @@ func (s *callerView) linked(q *monitor.Queue, n *diagnose.Notice) *apitypes.Noti
 	return &apitypes.Notice{Code: n.Code, Text: n.Text, Since: stamp(n.Since), Link: link, Dismissible: n.Code.Dismissible()}
 }
 
-// serverNotice returns the notice shown on every page, or nil.
+// serverNotice returns the notice shown on every page, or nil. It is the most severe server
+// notice that the caller may see. A failing alarm channel outranks informational notices.
 func serverNotice(r *request) *apitypes.Notice {
-	status := r.api.o.Store()
-	if n := monitor.NoticeOfStore(status); n != nil && (n.Code == diagnose.Store || r.operator) {
-		return &apitypes.Notice{Code: n.Code, Text: n.Text}
-	}
-	return cmp.Or(r.api.keyNotice(), auditNotice(r), fileNotice(r), channelNotice(r), r.api.benchNotice(),
-		oldDataNotice(r, status.OldDataFile), auditGapNotice(r))
-}
-
-// oldDataNotice is for operators only, because it names one of the server's files.
-func oldDataNotice(r *request, file string) *apitypes.Notice {
-	if file == "" || !r.operator {
-		return nil
-	}
-	return &apitypes.Notice{Code: "old_data", Text: "The data from before the upgrade is still on the disk. " +
-		"Remove " + file + " once you need no way back to the previous version."}
-}
-
-// benchNotice keeps readers from taking a test's faults or clock for real ones.
-func (a *API) benchNotice() *apitypes.Notice {
-	if a.o.Bench != nil {
-		if text := a.o.Bench(); text != "" {
-			return &apitypes.Notice{Code: "test_bench", Text: "The test bench is active. " + text}
+	for _, n := range r.api.o.Status().Notices() {
+		if !n.Public && !r.operator {
+			continue
 		}
+		notice := &apitypes.Notice{Code: n.Code, Text: n.Text}
+		if r.operator && n.Detail != "" {
+			notice.Text += " " + n.Detail
+		}
+		if n.Informational {
+			return cmp.Or(channelNotice(r), notice)
+		}
+		return notice
 	}
-	return nil
+	return channelNotice(r)
 }

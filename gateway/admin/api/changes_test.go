@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/monitor"
 	"queues/gateway/admin/api"
 )
 
@@ -88,8 +89,8 @@ func TestChangesWithoutACommit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var full atomic.Bool
 		e := setup{api: func(o *api.Options) {
-			o.Store = func() engine.StoreStatus {
-				return engine.StoreStatus{Err: map[bool]error{true: engine.ErrDiskFull}[full.Load()]}
+			o.Status = func() monitor.ServerStatus {
+				return monitor.ServerStatus{Store: engine.StoreStatus{Err: map[bool]error{true: engine.ErrDiskFull}[full.Load()]}}
 			}
 		}}.start(t)
 		e.create("q")

@@ -146,7 +146,7 @@ func (s setup) start(t testing.TB) *env {
 		return encryption.Rewrapped{Keys: []encryption.RewrappedKey{{Name: "server", Newest: 2, Rewrapped: 1, Unneeded: []int{1}}}, Problems: []string{}}, nil
 	}
 	o.RotateHandles = func(context.Context) (time.Time, error) { return e.clock.Now().Add(12 * time.Hour), nil }
-	o.Store = func() engine.StoreStatus { return engine.StoreStatus{} }
+	o.Status = func() monitor.ServerStatus { return monitor.ServerStatus{} }
 	o.Triage = triage.New(e.engine, log)
 	o.Triage.Start()
 	t.Cleanup(o.Triage.Close)

@@ -1420,7 +1420,7 @@ components:
         testBench: {type: boolean, description: The admin port has the test bench under /test/.}
         who: {type: string, description: The ARN of the owner of the token or session.}
         can: {$ref: '#/components/schemas/Can'}
-        trouble: {allOf: [{$ref: '#/components/schemas/Notice'}], description: "Set if the store rejects new data. Operators also see it if the database cannot reuse space, this node's queues file is not applied, or a channel of alarms fails."}
+        trouble: {allOf: [{$ref: '#/components/schemas/Notice'}], description: "Set if the store rejects new data. Operators also see it if the database cannot reuse space, one of this node's configuration files is not applied, its TLS certificate needs renewal, or a channel of alarms fails."}
     Namespace:
       type: object
       additionalProperties: false
@@ -1435,7 +1435,7 @@ components:
       additionalProperties: false
       required: [code, text]
       properties: &notice
-        code: {type: string, enum: [store, queue_locked, vacuum_blocked, queues_file, audit_log, test_bench, old_data, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, no_consumer, group_blocked, in_flight_limit, too_slow, filter_deletes, dead_letters, expired, copies_lost, not_delivering, upstream_failing, upstream_behind, switch_waits, upstream_idle, channel_failing]}
+        code: {type: string, enum: [store, queue_locked, vacuum_blocked, keys_file, encryption_keys_file, certificate_file, certificate_expired, certificate_expiring, queues_file, audit_log, test_bench, old_data, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, no_consumer, group_blocked, in_flight_limit, too_slow, filter_deletes, dead_letters, expired, copies_lost, not_delivering, upstream_failing, upstream_behind, switch_waits, upstream_idle, channel_failing]}
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID, /q/NAME/c/CONSUMER, /t/TOPIC or /alarms, without `in`."}

@@ -8,7 +8,6 @@ import (
 
 	"queues/compat/queuefile/reconcile"
 	"queues/engine"
-	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )
 
@@ -82,20 +81,4 @@ func fileError(err error) error {
 		return jsonapi.Invalid("%s", e.Text)
 	}
 	return err
-}
-
-// fileNotice tells operators that this node's file is not applied.
-func fileNotice(r *request) *apitypes.Notice {
-	if r.api.o.FileError == nil || !r.operator {
-		return nil
-	}
-	err := r.api.o.FileError()
-	if err == nil {
-		return nil
-	}
-	first, _, more := strings.Cut(err.Error(), "\n")
-	if more {
-		first += " (the log has more)"
-	}
-	return &apitypes.Notice{Code: "queues_file", Text: "The queues file is not applied. " + first}
 }

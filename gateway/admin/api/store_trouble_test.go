@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"queues/engine"
+	"queues/engine/monitor"
 	"queues/gateway/admin/api"
 )
 
@@ -12,7 +13,7 @@ func TestStoreTroubleIsOnEveryPage(t *testing.T) {
 	t.Parallel()
 	var trouble error
 	e := setup{api: func(o *api.Options) {
-		o.Store = func() engine.StoreStatus { return engine.StoreStatus{Err: trouble} }
+		o.Status = func() monitor.ServerStatus { return monitor.ServerStatus{Store: engine.StoreStatus{Err: trouble}} }
 	}}.start(t)
 	for _, path := range []string{"/api/server", "/api/queues", "/api/changes?view=wiring"} {
 		trouble = nil
@@ -27,7 +28,9 @@ func TestStoreTroubleIsOnEveryPage(t *testing.T) {
 func TestTroubleOfADatabase(t *testing.T) {
 	t.Parallel()
 	status := engine.StoreStatus{Nodes: map[string]int{"1": 2}, VacuumBlocker: &engine.VacuumBlocker{Kind: "transaction", Who: "process 7", Remedy: "End it"}}
-	e := setup{keys: true, api: func(o *api.Options) { o.Store = func() engine.StoreStatus { return status } }}.start(t)
+	e := setup{keys: true, api: func(o *api.Options) {
+		o.Status = func() monitor.ServerStatus { return monitor.ServerStatus{Store: status} }
+	}}.start(t)
 	operator := e.as("sqs:*", "queue:Operate")
 	user := e.as("sqs:*")
 	operator.get("/api/server").has("trouble.text",
@@ -41,14 +44,11 @@ func TestTroubleOfADatabase(t *testing.T) {
 	user.get("/api/server").has("trouble.text", "Nothing new can be stored: the database is unreachable or read-only. This node's log says why.")
 }
 
-func TestNoticeOfOldData(t *testing.T) {
+func TestOnlyOperatorsSeeARejectedFile(t *testing.T) {
 	t.Parallel()
-	status := engine.StoreStatus{OldDataFile: "/data/queues.db.schema-9"}
-	e := setup{keys: true, api: func(o *api.Options) { o.Store = func() engine.StoreStatus { return status } }}.start(t)
-	operator := e.as("sqs:*", "queue:Operate")
-	operator.get("/api/server").has("trouble.code", "old_data", "trouble.text",
-		"The data from before the upgrade is still on the disk. Remove /data/queues.db.schema-9 once you need no way back to the previous version.")
-	e.as("sqs:*").get("/api/server").has("trouble", nil)
-	status.OldDataFile = ""
-	operator.get("/api/server").has("trouble", nil)
+	status := monitor.ServerStatus{KeysFile: errors.New("keys.yaml:3: first\nkeys.yaml:4: second"), TestBench: "The clock is frozen."}
+	e := setup{keys: true, api: func(o *api.Options) { o.Status = func() monitor.ServerStatus { return status } }}.start(t)
+	e.as("sqs:*", "queue:Operate").get("/api/server").has("trouble.code", "keys_file", "trouble.text",
+		"The keys file is not applied. Keys and permissions that you removed still work. keys.yaml:3: first (the log has more)")
+	e.as("sqs:*").get("/api/server").has("trouble.code", "test_bench")
 }

@@ -14,9 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"queues/engine"
 	"queues/engine/alarm"
-	"queues/engine/audit"
 	"queues/engine/monitor"
 	"queues/engine/store/encryption"
 	"queues/engine/upstream"
@@ -36,17 +34,15 @@ type Options struct {
 	// Gateway is the API port, and Calls its log.
 	Gateway *gateway.Server
 	Calls   *requestlog.Log
-	// Store must not wait for the store's writer.
-	Store      func() engine.StoreStatus
+	// Status must not wait for the store's writer.
+	Status     func() monitor.ServerStatus
 	Commits    *Commits
 	Version    string
 	Log        *slog.Logger
 	Encryption func() encryption.Status
-	// FileError returns why the queues file is not applied. It and the fields below may be nil.
-	FileError func() error
+	// Upstreams and Alarms may be nil.
 	Upstreams *upstream.Service
 	Alarms    *alarm.Service
-	Audit     *audit.Log
 }
 
 // New returns the handler of /metrics. It has a registry of its own and does nothing

@@ -12,15 +12,20 @@ import (
 
 // server collects the state of this node and its store.
 func (o *Options) server(s sink) {
-	status := o.Store()
+	node := o.Status()
+	status := node.Store
 	keys := o.Encryption()
 	ready := status.Err == nil && keys.Missing == nil && !o.Gateway.Draining() && o.Gateway.Stuck() == nil
 	s.gauge("queues_ready", "0 while the store is full, damaged or unreachable, its key is missing, requests are stuck, or the server stops.")(oneIf(ready))
-	s.gauge("queues_file_failing", "1 while the latest version of the file of --queues is not applied.")(oneIf(o.FileError != nil && o.FileError() != nil))
-	s.gauge("queues_encryption_keys_failing", "1 while the latest version of the file of --encryption-keys is rejected.")(oneIf(keys.Stale))
+	failing := s.gauge("queues_file_failing", "1 while the latest version of a watched file is not applied.", "file")
+	for _, file := range node.Files() {
+		failing(oneIf(file.Err != nil), file.Name)
+	}
+	s.gauge("queues_certificate_expiring", "1 while the TLS certificate is about to expire or has expired.")(oneIf(node.Certificate.NeedsRenewal))
+	s.gauge("queues_certificate_expiry_timestamp_seconds", "When the TLS certificate expires; 0 without TLS.")(float64(max(node.Certificate.Expires.Unix(), 0)))
 	s.gauge("queues_encryption_key_missing", "1 while the store has been encrypted and this node lacks its key.")(oneIf(keys.Missing != nil))
 	s.counter("queues_encryption_damaged_total", "Times that a receive met an encrypted message that is damaged.")(float64(keys.Damaged))
-	audited := o.Audit.Status()
+	audited := node.Audit
 	s.gauge("queues_audit_log_failing", "1 while the log of --audit-log cannot be written, so that bodies and backups are refused.")(oneIf(audited.Err != nil))
 	s.counter("queues_audit_lines_lost_total", "Lines that were dropped because the audit log could not take them.")(float64(audited.Lost))
 	s.gauge("queues_build_info", "Always 1.", "version", "goversion")(1, o.Version, runtime.Version())

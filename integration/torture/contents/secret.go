@@ -78,7 +78,7 @@ func (k Keys) decrypt(ctx context.Context, clock engine.Clock, s engine.Store) (
 		return r.Found, err
 	}
 	o := encryption.Options{Wakeups: engine.NewWakeups(clock), Log: slog.New(slog.DiscardHandler)}
-	if o.Keys, err = encryption.OpenKeys(string(k), o.Log); err != nil {
+	if o.Keys, err = encryption.OpenKeys(string(k), o.Log, nil); err != nil {
 		return found, err
 	}
 	defer func() { err = errors.Join(err, o.Keys.Close()) }()

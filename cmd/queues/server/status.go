@@ -1,0 +1,35 @@
+package server
+
+import (
+	"time"
+
+	"queues/engine/monitor"
+)
+
+// status collects the state of this node for the admin API, the alarms and the metrics.
+// It reads only memory, so it also works while the store is unresponsive.
+func (s *Server) status() monitor.ServerStatus {
+	status := monitor.ServerStatus{
+		Store:      s.store.Status(),
+		MissingKey: s.encrypted.Status().Missing,
+		Audit:      s.audit.Status(),
+		TestBench:  s.bench.banner(),
+	}
+	c := s.credentials
+	if c.keys != nil {
+		status.KeysFile = c.keys.Err()
+	}
+	if c.encryptionKeys != nil {
+		status.EncryptionKeysFile = c.encryptionKeys.Err()
+	}
+	if c.certificate != nil {
+		status.CertificateFile = c.certificate.Err()
+		expires, needsRenewal := c.certificate.Expiry()
+		// Clients check the certificate against real time, so the test clock does not apply.
+		status.Certificate = monitor.CertificateStatus{Expires: expires, NeedsRenewal: needsRenewal, Expired: time.Now().After(expires)}
+	}
+	if s.fileWatcher != nil {
+		status.QueuesFile = s.fileWatcher.Err()
+	}
+	return status
+}

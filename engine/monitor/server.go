@@ -1,0 +1,138 @@
+package monitor
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"queues/engine"
+	"queues/engine/audit"
+	"queues/engine/monitor/diagnose"
+)
+
+// ServerStatus is the state of one node, apart from its queues and topics. The admin API,
+// the alarms and the metrics all read it, so they report the same problems. The zero value
+// is a healthy node.
+type ServerStatus struct {
+	Store engine.StoreStatus
+	// MissingKey is not nil if the store is encrypted and this node lacks the key.
+	MissingKey error
+	Audit      audit.Status
+	// Each of these is the reason why the latest version of a watched file is not in use.
+	// It is nil if the file is in use or is not configured.
+	KeysFile, EncryptionKeysFile, CertificateFile, QueuesFile error
+	Certificate                                               CertificateStatus
+	// TestBench describes how the test bench alters the server. It is empty if it does not.
+	TestBench string
+}
+
+// CertificateStatus describes the TLS certificate in use. It is zero without TLS.
+type CertificateStatus struct {
+	Expires time.Time
+	// NeedsRenewal is true from shortly before Expires, and Expired is true after it.
+	NeedsRenewal, Expired bool
+}
+
+// FileStatus is the state of a file that the server reloads when it changes.
+type FileStatus struct {
+	// Name identifies the kind of file in metrics, for example "keys".
+	Name string
+	// Err is the reason why the latest version is not in use, or nil.
+	Err error
+
+	code diagnose.Code
+	text string
+}
+
+// Files returns the status of every kind of watched file, including files that are not configured.
+func (s ServerStatus) Files() []FileStatus {
+	return []FileStatus{
+		{
+			Name: "keys", Err: s.KeysFile, code: diagnose.KeysFile,
+			text: "The keys file is not applied. Keys and permissions that you removed still work.",
+		},
+		{
+			Name: "encryption_keys", Err: s.EncryptionKeysFile, code: diagnose.EncryptionKeysFile,
+			text: "The encryption keys file is not applied. Keys that you disabled are still in use.",
+		},
+		{
+			Name: "certificate", Err: s.CertificateFile, code: diagnose.CertificateFile,
+			text: "The new TLS certificate is not applied. The previous certificate is still in use.",
+		},
+		{Name: "queues", Err: s.QueuesFile, code: diagnose.QueuesFile, text: "The queues file is not applied."},
+	}
+}
+
+// ServerNotice is a notice about the server itself.
+type ServerNotice struct {
+	Code diagnose.Code
+	Text string
+	// Detail is the cause, or empty. It may name or quote the server's files, so only
+	// operators see it, and alarms do not send it.
+	Detail string
+	// Public is true if every caller may see Text. Otherwise only operators may.
+	Public bool
+	// Informational is true if there is nothing to fix, so no alarm fires.
+	Informational bool
+}
+
+// Notices returns all notices about the server, most severe first.
+func (s ServerStatus) Notices() []ServerNotice {
+	var notices []ServerNotice
+	add := func(n ServerNotice) { notices = append(notices, n) }
+	if n := noticeOfStore(s.Store); n != nil {
+		add(ServerNotice{Code: n.Code, Text: n.Text, Public: n.Code == diagnose.Store})
+	}
+	if s.MissingKey != nil {
+		text := "Sends and subscriptions that need the encryption key fail. " + s.MissingKey.Error()
+		add(ServerNotice{Code: diagnose.KeyUnavailable, Text: text, Public: true})
+	}
+	expires := s.Certificate.Expires.UTC().Format("2006-01-02 15:04 MST")
+	if s.Certificate.Expired {
+		add(ServerNotice{Code: diagnose.CertificateExpired, Text: "The TLS certificate expired on " + expires + ". Clients cannot connect until you renew it."})
+	}
+	if s.Audit.Err != nil {
+		add(ServerNotice{
+			Code: diagnose.AuditLog, Text: "The audit log cannot be written, so bodies and backups are refused.", Public: true,
+			Detail: fmt.Sprintf("Lines lost so far: %d. The cause: %v.", s.Audit.Lost, s.Audit.Err),
+		})
+	}
+	for _, file := range s.Files() {
+		if file.Err != nil {
+			add(ServerNotice{Code: file.code, Text: file.text, Detail: firstLine(file.Err)})
+		}
+	}
+	if s.Certificate.NeedsRenewal && !s.Certificate.Expired {
+		add(ServerNotice{Code: diagnose.CertificateExpiring, Text: "The TLS certificate expires on " + expires + ". Renew it; no restart is needed."})
+	}
+	if s.TestBench != "" {
+		add(ServerNotice{Code: diagnose.TestBench, Text: "The test bench is active. " + s.TestBench, Public: true, Informational: true})
+	}
+	if s.Audit.Lost > 0 && s.Audit.Err == nil {
+		const text = `The audit log works, but has gaps. Lines lost since this node started: %d. The event "lost" marks each gap.`
+		add(ServerNotice{Code: diagnose.AuditLog, Text: fmt.Sprintf(text, s.Audit.Lost), Informational: true})
+	}
+	return notices
+}
+
+// AlarmNotice returns the most severe notice that should fire an alarm, or nil.
+func (s ServerStatus) AlarmNotice() *diagnose.Notice {
+	for _, n := range s.Notices() {
+		if n.Informational {
+			continue
+		}
+		if n.Detail != "" {
+			n.Text += " The server's log says why."
+		}
+		return &diagnose.Notice{Code: n.Code, Text: n.Text}
+	}
+	return nil
+}
+
+func firstLine(err error) string {
+	first, _, more := strings.Cut(err.Error(), "\n")
+	if more {
+		first += " (the log has more)"
+	}
+	return first
+}
