@@ -10,6 +10,7 @@ import (
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/arn"
+	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
 	"queues/engine/topic"
 )
@@ -134,7 +135,11 @@ func HideSecrets(url string) string {
 	return scheme + "://" + rest
 }
 
-// HasHiddenParts reports whether the subscriber's URL lacks what [HideSecrets] takes out.
+// HasHiddenParts reports whether the subscriber's URL lacks what [HideSecrets] or
+// [consumer.RedactURL] takes out.
 func (s *Subscriber) HasHiddenParts() bool {
+	if consumer.IsRedactedURL(s.URL.Value) {
+		return true
+	}
 	return strings.Contains(s.URL.Value, "://"+subscription.Hidden+"@") || strings.HasSuffix(s.URL.Value, "?"+subscription.Hidden)
 }

@@ -22,7 +22,7 @@ func (s *Service) getSubscriptionAttributes(ctx context.Context, c Caller, in *s
 		return none, err
 	}
 	sub := t.Subscription
-	endpoint, err := s.topics.EndpointOf(ctx, sub)
+	endpoint, err := s.topics.VisibleEndpoint(ctx, c.Who(), sub)
 	if err != nil {
 		return none, err
 	}

@@ -20,7 +20,7 @@ func (s *Service) listSubscriptions(ctx context.Context, c Caller, in *sns.ListS
 		return none, err
 	}
 	out := &sns.ListSubscriptionsOutput{}
-	out.Subscriptions, out.NextToken, err = s.subscriptionPage(ctx, listingOf("subscriptions", c.Account, c.Region), in.NextToken, all)
+	out.Subscriptions, out.NextToken, err = s.subscriptionPage(ctx, c, listingOf("subscriptions", c.Account, c.Region), in.NextToken, all)
 	return compat.Result{Output: out}, err
 }
 
@@ -28,7 +28,7 @@ func (s *Service) listSubscriptions(ctx context.Context, c Caller, in *sns.ListS
 var listedAs = map[topic.State]string{topic.Pending: "PendingConfirmation", topic.Deleted: "Deleted"}
 
 // subscriptionPage returns the page of a token, and the next token. all is ordered by ARN.
-func (s *Service) subscriptionPage(ctx context.Context, list listing, token *string, all []*topic.Subscription) (_ []sns.Subscription, next *string, _ error) {
+func (s *Service) subscriptionPage(ctx context.Context, c Caller, list listing, token *string, all []*topic.Subscription) (_ []sns.Subscription, next *string, _ error) {
 	after, err := list.open(token)
 	if err != nil {
 		return nil, nil, err
@@ -40,7 +40,7 @@ func (s *Service) subscriptionPage(ctx context.Context, list listing, token *str
 	}
 	page := make([]sns.Subscription, len(all))
 	for i, sub := range all {
-		endpoint, err := s.topics.EndpointOf(ctx, sub)
+		endpoint, err := s.topics.VisibleEndpoint(ctx, c.Who(), sub)
 		if err != nil {
 			return nil, nil, err
 		}

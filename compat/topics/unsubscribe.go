@@ -19,7 +19,7 @@ func (s *Service) unsubscribe(ctx context.Context, c Caller, in *sns.Unsubscribe
 	switch {
 	case err != nil:
 	case c.Unsigned:
-		err = s.topics.UnsubscribeByLink(ctx, name, id)
+		err = s.topics.UnsubscribeByLink(ctx, name, id, deref(in.Token))
 	default:
 		err = s.unsubscribeSigned(ctx, c, name, id)
 	}

@@ -40,7 +40,8 @@ type Spec struct {
 	// most 100 characters.
 	ID   string
 	Kind Kind
-	// Name and Address are for display. Address is the destination, without secrets.
+	// Name and Address are for display. Address is the destination. A URL has no query, but its
+	// path may still be secret: see [RedactURL].
 	Name, Address string
 	Queue         engine.QueueName
 	// QueueID ties the consumer to one queue. With a zero id it consumes whichever queue

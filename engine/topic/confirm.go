@@ -112,12 +112,19 @@ func (s *Service) Confirm(ctx context.Context, text, region string, authenticate
 	return sub, err
 }
 
-// UnsubscribeByLink ends an HTTP subscription for anybody who knows its id, and sends its endpoint
-// a token that restores it. It returns TopicSubscriptionNotFound, [ErrPending] or [ErrAuthenticated].
-func (s *Service) UnsubscribeByLink(ctx context.Context, topic Name, id string) error {
+// UnsubscribeByLink ends an HTTP subscription for an unauthenticated caller, and sends its endpoint
+// a token that restores it. With access keys, linkToken must be the token from the subscription's
+// unsubscribe link. It returns TopicSubscriptionNotFound, [ErrPending] or [ErrAuthenticated].
+func (s *Service) UnsubscribeByLink(ctx context.Context, topic Name, id, linkToken string) error {
 	t, sub, err := s.currentSubscription(ctx, topic, id)
-	if err != nil || sub.State == Deleted {
+	if err != nil {
 		return err
+	}
+	if err := s.checkUnsubscribeToken(ctx, sub, linkToken); err != nil {
+		return err
+	}
+	if sub.State == Deleted {
+		return nil
 	}
 	secret := newSecret(t.ID)
 	t, sub, err = s.updateSubscription(ctx, t.ID, id, func(sub *Subscription) error {
@@ -153,7 +160,7 @@ func (s *Service) sendConfirmation(ctx context.Context, t *Topic, sub *Subscript
 		write = signer.UnsubscribeConfirmation
 	}
 	id := engine.MessageID(uuid.New())
-	confirmation := envelope.Confirmation{ID: id, TopicARN: t.ARN, Token: hex.EncodeToString(secret), Time: s.now(), To: s.o.recipient(sub)}
+	confirmation := envelope.Confirmation{ID: id, TopicARN: t.ARN, Token: hex.EncodeToString(secret), Time: s.now(), To: s.confirmationRecipient(sub)}
 	m := engine.NewMessage{Message: engine.Message{Sender: sender}}
 	if m.Body, err = write(confirmation, t.signatureVersion()); err != nil {
 		return err

@@ -26,6 +26,12 @@ func Check(name Name, d Definition) error {
 // CheckURL returns InvalidTopic or InvalidEndpoint unless an operator may subscribe the URL.
 func (p Preview) CheckURL(url string) error { return p.service.o.Pusher.CheckSubscriber(url, true) }
 
+// CheckConfirmable returns InvalidTopic if a new subscription of the protocol needs a
+// confirmation link that the server cannot build.
+func (p Preview) CheckConfirmable(protocol Protocol) error {
+	return p.service.checkConfirmable(protocol)
+}
+
 // Admits reports whether a queue's policy lets a topic send to it. Neither need exist.
 func (p Preview) Admits(ctx context.Context, name Name, q *engine.Queue) bool {
 	from := source{topic: &Topic{Name: name, ARN: name.ARN()}, now: p.service.now()}

@@ -24,7 +24,7 @@ func TestHandshake(t *testing.T) {
 		equal(t, len(token), 224)
 		equal(t, field(first.body, "SubscribeURL"), "http://server/?Action=ConfirmSubscription&TopicArn="+orders.ARN()+"&Token="+token)
 		n.publish("too early")
-		wantError(t, n.UnsubscribeByLink(n.ctx(), orders, sub.ID), ErrPending)
+		wantError(t, n.UnsubscribeByLink(n.ctx(), orders, sub.ID, ""), ErrPending)
 
 		equal(t, n.subscribeHook().ID, sub.ID)
 		second := n.posted()
@@ -84,7 +84,7 @@ func TestTokens(t *testing.T) {
 		sub := must(n.Confirm(n.ctx(), good, home.Region, true))
 		_, err = n.Confirm(n.ctx(), good, home.Region, true)
 		wantError(t, err, ErrAuthenticated)
-		wantError(t, n.UnsubscribeByLink(n.ctx(), orders, sub.ID), ErrAuthenticated)
+		wantError(t, n.UnsubscribeByLink(n.ctx(), orders, sub.ID, ""), ErrAuthenticated)
 		pass(72 * time.Hour)
 		n.wantEndpoints(1)
 	})
@@ -99,8 +99,8 @@ func TestUnsubscribeByLinkAndRestore(t *testing.T) {
 		n.posted()
 		n.hook.answer("")
 
-		check(t, n.UnsubscribeByLink(n.ctx(), orders, sub.ID))
-		check(t, n.UnsubscribeByLink(n.ctx(), orders, sub.ID))
+		check(t, n.UnsubscribeByLink(n.ctx(), orders, sub.ID, ""))
+		check(t, n.UnsubscribeByLink(n.ctx(), orders, sub.ID, ""))
 		n.publish("missed")
 		pass(time.Minute)
 		p := n.posted()
@@ -115,7 +115,7 @@ func TestUnsubscribeByLinkAndRestore(t *testing.T) {
 
 		check(t, n.unsubscribe(owner, sub))
 		equal(t, len(n.hook.take()), 0)
-		wantError(t, n.UnsubscribeByLink(n.ctx(), orders, n.subscribe(orders, "q").ID), ErrAuthenticated)
+		wantError(t, n.UnsubscribeByLink(n.ctx(), orders, n.subscribe(orders, "q").ID, ""), ErrAuthenticated)
 	})
 }
 

@@ -179,6 +179,11 @@ func (r *router) content(ctx context.Context, m *outgoing, sub *Subscription) (e
 		if err != nil {
 			return c, err
 		}
+		if !r.trial {
+			if to.UnsubscribeToken, err = r.service.unsubscribeToken(ctx, sub); err != nil {
+				return c, err
+			}
+		}
 		c.Body = signed.Body(to)
 	}
 	return c, nil

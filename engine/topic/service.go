@@ -42,6 +42,9 @@ type Options struct {
 	BaseURL string
 	// FixedBaseURL makes BaseURL hold for all subscriptions.
 	FixedBaseURL bool
+	// BaseURLIsGuess is true if the server does not know whether subscribers can reach BaseURL.
+	// With access keys, new HTTP subscriptions are then rejected.
+	BaseURLIsGuess bool
 	// CertificateBaseURL replaces the base in SigningCertURL, unless it is empty.
 	CertificateBaseURL string
 	// Unsigned gives queues and functions a signature of zeros. HTTP endpoints get a real one.

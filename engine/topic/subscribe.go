@@ -21,14 +21,18 @@ type Subscriber struct {
 
 // OpenToSubscribe is [Service.Open] for a subscription, whose endpoint policies may test.
 func (s *Service) OpenToSubscribe(ctx context.Context, who engine.Principal, name Name, protocol Protocol, endpoint string) (Subscriber, error) {
-	asking := who
-	asking.Request = requestValues{
+	g, err := s.Open(ctx, withEndpoint(who, protocol, endpoint), engine.ActionSubscribe, name)
+	g.access.Who = who
+	return Subscriber{Grant: g, protocol: protocol, endpoint: endpoint}, err
+}
+
+// withEndpoint adds the condition keys of a Subscribe call to a principal's request.
+func withEndpoint(who engine.Principal, protocol Protocol, endpoint string) engine.Principal {
+	who.Request = requestValues{
 		request: who.Request,
 		values:  map[string]string{"sns:Protocol": string(protocol), "sns:Endpoint": endpoint},
 	}
-	g, err := s.Open(ctx, asking, engine.ActionSubscribe, name)
-	g.access.Who = who
-	return Subscriber{Grant: g, protocol: protocol, endpoint: endpoint}, err
+	return who
 }
 
 // SubscribeParams describe a new subscription.
@@ -56,6 +60,11 @@ func (g Subscriber) Subscribe(ctx context.Context, p SubscribeParams) (*Subscrip
 	i, err := p.existingIn(known, wanted)
 	if err != nil {
 		return nil, err
+	}
+	if i < 0 || known[i].State != Confirmed {
+		if err := s.checkConfirmable(wanted.Protocol); err != nil {
+			return nil, err
+		}
 	}
 	// The backlog comes first, so that no copy lacks its queue. It is made again for a subscription
 	// that exists: a snapshot file has no URLs.
@@ -113,6 +122,12 @@ func (g Subscriber) newSubscription(ctx context.Context, p SubscribeParams) (_ *
 	case g.protocol.IsHTTP():
 		if err := s.o.Pusher.CheckSubscriber(g.endpoint, trusted); err != nil {
 			return nil, false, err
+		}
+		if consumer.IsRedactedURL(g.endpoint) {
+			return nil, false, invalid("Endpoint Reason: the URL was copied from a listing that hides its path; use the full URL")
+		}
+		if s.engine.Guarded() {
+			sub.BaseURL = "" // all links use the same address as the SubscribeURL
 		}
 		sub.Endpoint = consumer.Origin(g.endpoint)
 		sub.Digest = g.digestOf(g.endpoint)

@@ -139,7 +139,7 @@ func (s *Subscription) hasEndpointOf(other *Subscription) bool {
 
 // isServedBy reports whether a subscription that exists answers the wish for s. That of another
 // account does only once a queue or function has accepted it: otherwise that account would choose
-// the attributes. The ARN of an HTTP subscription ends it, so no other account may learn it.
+// the attributes. HTTP subscriptions are never shared between accounts.
 func (s *Subscription) isServedBy(existing *Subscription) bool {
 	accepted := existing.State == Confirmed && !s.Protocol.IsHTTP()
 	return s.hasEndpointOf(existing) && (s.Owner == existing.Owner || accepted)

@@ -35,7 +35,7 @@ func TestEndOfASubscriptionRemovesAllOfIt(t *testing.T) {
 		"DeleteTopic": func(n *node, _ *Subscription) error { return n.open(engine.ActionDelete, orders).Delete(n.ctx()) },
 		"Reset":       func(n *node, _ *Subscription) error { return n.Reset(n.ctx(), func(Name) bool { return true }, false) },
 		"Expiry": func(n *node, sub *Subscription) error {
-			err := n.UnsubscribeByLink(n.ctx(), orders, sub.ID)
+			err := n.UnsubscribeByLink(n.ctx(), orders, sub.ID, "")
 			pass(tokenLife)
 			n.wantEndpoints(1)
 			pass(orphanAge + time.Second)

@@ -689,7 +689,7 @@ components:
       type: object
       additionalProperties: false
       properties:
-        endpoint: {type: string, maxLength: 2048, description: A URL. Its query is shown only to callers who may configure the queue.}
+        endpoint: {type: string, maxLength: 2048, description: A URL. Its path and query are shown only to callers who may configure the queue.}
         format: {type: string, enum: [queues, lambda, sqsd], description: The default is `queues`.}
         headers: {type: object, maxProperties: 20, additionalProperties: {type: string}, description: Replaced as a whole. Values are shown as `(hidden)`. Sending that back keeps a value unless the host changes.}
         batchSize: {type: integer, minimum: 1, maximum: 100, description: The default is 10. Always 1 with `sqsd`.}

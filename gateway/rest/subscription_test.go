@@ -91,7 +91,7 @@ func TestSubscription(t *testing.T) {
 		for _, want := range []string{
 			"setting=subscription:maxRetries old=null new=2",
 			`setting=subscription:headers old="" new=Authorization`,
-			"setting=subscription:endpoint old=https://example.com/jobs new=https://example.com/other\n",
+			"setting=subscription:endpointSecrets old=[secret] new=[secret]\n",
 		} {
 			if log := e.log.String(); !strings.Contains(log, want) {
 				t.Errorf("the log lacks %q:\n%s", want, log)

@@ -35,14 +35,14 @@ func (p *program) startNodes(dir, keys string, tls bool) (*nodes, error) {
 		flags = append(flags, "--keys="+keys, "--log-level=debug")
 	}
 	if !tls {
-		return p.startWith(dir, flags)
+		return p.startWith(dir, "http:", flags)
 	}
 	certificate := filepath.Join(dir, certificateFile)
 	privateKey := filepath.Join(dir, privateKeyFile)
 	if err := writeCertificate(certificate, privateKey); err != nil {
 		return nil, err
 	}
-	n, err := p.startWith(dir, append(flags, "--tls-cert="+certificate, "--tls-key="+privateKey))
+	n, err := p.startWith(dir, "https:", append(flags, "--tls-cert="+certificate, "--tls-key="+privateKey))
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func writeCertificate(certificatePath, keyPath string) error {
 }
 
 // startWith starts the nodes, each with these flags.
-func (p *program) startWith(dir string, flags []string) (*nodes, error) {
+func (p *program) startWith(dir, scheme string, flags []string) (*nodes, error) {
 	if p.store == "" {
 		s, err := startServer(p.server, flags, "--listen=127.0.0.1:0", "--data="+filepath.Join(dir, "data"))
 		if err != nil {
@@ -73,6 +73,7 @@ func (p *program) startWith(dir string, flags []string) (*nodes, error) {
 		return nil, err
 	}
 	n := &nodes{url: d.URL(), balancer: d}
+	flags = append(flags, "--public-url="+strings.Replace(d.URL(), "http:", scheme, 1))
 	schema := "client_" + strings.ToLower(rand.Text())
 	for _, address := range d.Nodes() {
 		s, err := startServer(p.server, flags, "--listen="+address, "--store="+p.store, "--store-schema="+schema)

@@ -30,6 +30,8 @@ type ConfirmSubscriptionOutput struct {
 // UnsubscribeInput is the request of Unsubscribe.
 type UnsubscribeInput struct {
 	SubscriptionARN *string `json:"SubscriptionArn"`
+	// Token is not part of the AWS API. It authorizes the unsubscribe link in a notification.
+	Token *string `json:"Token"`
 }
 
 // ListSubscriptionsInput is the request of ListSubscriptions.

@@ -29,7 +29,7 @@ type Config struct {
 	Listen    string      `group:"Addresses" env:"QUEUES_LISTEN" placeholder:"HOST:PORT" help:"Address of the SQS, SNS and Queues APIs. An IP address alone gets the usual port (127.0.0.1:9324)."`
 	Admin     string      `group:"Addresses" env:"QUEUES_ADMIN" placeholder:"HOST:PORT" help:"Address of the admin port: console, health checks, metrics and backups, or \"off\" for none (127.0.0.1:9325; dev: any free port if that is taken)."`
 	AdminHost []string    `group:"Addresses" env:"QUEUES_ADMIN_HOST" placeholder:"NAME" help:"Host names that the admin port accepts without a token, besides IP addresses and localhost."`
-	PublicURL string      `group:"Addresses" name:"public-url" env:"QUEUES_PUBLIC_URL" placeholder:"URL" help:"Base of queue URLs, instead of the request's host. It may have a path."`
+	PublicURL string      `group:"Addresses" name:"public-url" env:"QUEUES_PUBLIC_URL" placeholder:"URL" help:"Base of queue URLs and of links in topic messages, instead of the request's host. It may have a path."`
 	Like      awsapi.Like `group:"Addresses" env:"QUEUES_LIKE" placeholder:"SERVER" help:"Stand in for \"localstack\" or \"elasticmq\": use its port, health checks and queue URLs, and take its init scripts or configuration."`
 
 	Queues    string            `group:"Queues" env:"QUEUES_QUEUES" placeholder:"FILE" help:"File that declares queues, or anything that \"queues import\" reads. It is applied at the start and when it changes, and deletes nothing."`

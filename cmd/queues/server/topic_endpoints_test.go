@@ -172,8 +172,12 @@ func TestTopicEndpointOnAServerWithKeys(t *testing.T) {
 	root.want(endpoint.subscribe(), 403, "Not authorized to subscribe internal endpoints")
 	operator.want("Subscribe&Protocol=http&Endpoint=http://"+root.r.AdminAddr()+onOrders, 403, "Not authorized to subscribe internal endpoints")
 
+	operator.host = "subscriber.localhost"
 	operator.want(endpoint.subscribe(), 200, "pending confirmation")
 	invitation := endpoint.next("Type", "SubscriptionConfirmation")
+	if !strings.HasPrefix(invitation["SubscribeURL"], "http://"+root.r.Addr()+"/") {
+		t.Fatalf("got the SubscribeURL %s, want the server's own address", invitation["SubscribeURL"])
+	}
 	anybody.verify(invitation, "1")
 	confirm := "ConfirmSubscription&Token=" + invitation["Token"]
 	anybody.want("ConfirmSubscription&Token=xyz"+onOrders, 400, "<Message>Invalid token<")
@@ -184,7 +188,7 @@ func TestTopicEndpointOnAServerWithKeys(t *testing.T) {
 	anybody.want(confirm+onOrders+"-missing&AuthenticateOnUnsubscribe=true", 200, subscription)
 	root.want(confirm+onOrders+"&AuthenticateOnUnsubscribe=yes", 200, subscription)
 
-	// The links have the address of the subscriber's call, and never that of the publisher's.
+	// The links have the server's own address, whatever Host the subscriber and the publisher sent.
 	publisher := root
 	publisher.host = "publisher.localhost"
 	publisher.want("Publish&Subject=s&Message=first"+onOrders, 200, "MessageId")
@@ -197,6 +201,8 @@ func TestTopicEndpointOnAServerWithKeys(t *testing.T) {
 	root.want("Publish&Message=second"+onOrders, 200, "MessageId")
 	anybody.verify(endpoint.next("Message", "second"), "2")
 
+	withoutToken, linkToken, _ := strings.Cut(first["UnsubscribeURL"], "&Token=")
+	anybody.follow(withoutToken, 403, "This subscription may only be deleted by an authorized user.")
 	anybody.follow(first["UnsubscribeURL"], 200, "UnsubscribeResponse")
 	farewell := endpoint.next("Type", "UnsubscribeConfirmation")
 	anybody.verify(farewell, "2")
@@ -207,9 +213,10 @@ func TestTopicEndpointOnAServerWithKeys(t *testing.T) {
 	root.want(confirm+onOrders+"&AuthenticateOnUnsubscribe=true", 403, "<Message>Subscription already confirmed<")
 	anybody.follow(first["UnsubscribeURL"], 403, "This subscription may only be deleted by an authorized user.")
 	root.want("Unsubscribe&SubscriptionArn="+subscription, 200, "")
-	for _, secret := range []string{"classified", invitation["Token"][32:64]} {
-		if strings.Contains(root.r.output.String(), secret) {
-			t.Errorf("the log has %s:\n%s", secret, root.r.output)
+	logs := root.r.ask(t, "GET /api/calls", "", 200, "Unsubscribe") + root.r.output.String()
+	for _, secret := range []string{"classified", invitation["Token"][32:64], linkToken} {
+		if strings.Contains(logs, secret) {
+			t.Errorf("the log has %s:\n%s", secret, logs)
 		}
 	}
 }

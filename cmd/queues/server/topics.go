@@ -30,6 +30,7 @@ func (s *Server) openTopics() {
 		Region:             c.Region,
 		BaseURL:            s.endpoint("localhost"),
 		FixedBaseURL:       c.PublicURL != "",
+		BaseURLIsGuess:     !c.knowsOwnURL(s.Addr()),
 		CertificateBaseURL: strings.TrimSuffix(c.TopicCertificateURL, "/"),
 		Unsigned:           c.TopicSignatures == off,
 		KeepRecent:         c.showsRecent(),

@@ -16,6 +16,20 @@ func (s *Server) endpoint(host string) string {
 	return s.urlOf(Reachable(s.Addr(), host))
 }
 
+// knowsOwnURL reports whether a server that listens on an address can tell where clients reach
+// it without trusting their Host header. The listen address is not enough if it is a wildcard,
+// or if clients connect through a proxy or a cluster's load balancer.
+func (c *Config) knowsOwnURL(listenAddress string) bool {
+	if c.PublicURL != "" {
+		return true
+	}
+	address, err := netip.ParseAddrPort(listenAddress)
+	if err != nil || address.Addr().IsUnspecified() || len(c.TrustedProxies) > 0 {
+		return false
+	}
+	return address.Addr().IsLoopback() || !c.Database.Given()
+}
+
 // LocalURL returns the URL of the SQS API for a program on this machine. It ignores --public-url.
 func (s *Server) LocalURL() string { return s.urlOf(Reachable(s.Addr(), "127.0.0.1")) }
 

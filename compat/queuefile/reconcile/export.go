@@ -11,6 +11,7 @@ import (
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/engine"
+	"queues/engine/consumer"
 )
 
 // exporter makes one export. What the caller may not read of topics becomes a note, so that a token
@@ -145,6 +146,9 @@ func (e *exporter) queue(ctx context.Context, q *engine.Queue) (*queuefile.Queue
 		return nil, err
 	}
 	if sub != nil {
+		if !e.showsURLs && !e.operator {
+			sub.Endpoint = consumer.RedactURL(sub.Endpoint)
+		}
 		out.Subscription = queuefile.FromSubscription(sub)
 	}
 	out.Functions = e.exportFunctions(q.Name)

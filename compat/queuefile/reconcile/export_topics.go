@@ -10,6 +10,7 @@ import (
 	"queues/compat/queuefile"
 	"queues/compat/topics"
 	"queues/engine"
+	"queues/engine/consumer"
 	"queues/engine/topic"
 )
 
@@ -102,6 +103,9 @@ func (e *exporter) subscriber(ctx context.Context, n *queuefile.Namespace, sub *
 		}
 		if !e.showsURLs {
 			endpoint = queuefile.HideSecrets(endpoint)
+			if !e.operator {
+				endpoint = consumer.RedactURL(endpoint)
+			}
 		}
 	}
 	stored := topics.Subscription{Topic: sub.Topic, Protocol: sub.Protocol, Endpoint: endpoint, Attributes: sub.Attributes}

@@ -207,7 +207,7 @@ func (p *planner) compare(ctx context.Context, s *step) error {
 	}
 	for _, key := range keys {
 		if have[key] != want[key] {
-			change.Differences = append(change.Differences, Difference{Setting: key, Server: have[key], File: want[key]})
+			change.Differences = append(change.Differences, Difference{Setting: key, Server: have[key], File: want[key]}.redactedUnless(p.caller.Operator))
 			s.set(key, attributes[key])
 		} else if key == keySubscription && s.setsSubscription {
 			change.Differences = append(change.Differences, Difference{Setting: key, Server: "a secret", File: "another secret"})

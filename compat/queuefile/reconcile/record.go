@@ -144,6 +144,7 @@ func (s *Service) Declared(ctx context.Context, who engine.Principal, q *engine.
 	}
 	now := settingsOf(q, sub)
 	now[keyUpstream] = upstreamSetting(source)
+	seesEndpoint := s.Engine.May(ctx, who, engine.ActionConfigure, q)
 	seesTags := s.Engine.May(ctx, who, engine.ActionListTags, q)
 	for _, key := range slices.Sorted(maps.Keys(r.Settings)) {
 		if !seesTags && strings.HasPrefix(key, tagPrefix) {
@@ -151,8 +152,23 @@ func (s *Service) Declared(ctx context.Context, who engine.Principal, q *engine.
 		}
 		out.Settings = append(out.Settings, key)
 		if now[key] != r.Settings[key] {
-			out.Differences = append(out.Differences, Difference{Setting: key, Server: now[key], File: r.Settings[key]})
+			out.Differences = append(out.Differences, Difference{Setting: key, Server: now[key], File: r.Settings[key]}.redactedUnless(seesEndpoint))
 		}
 	}
 	return out, nil
+}
+
+// redactedUnless hides the values of a push subscription, which include the endpoint's path,
+// unless the caller may see the endpoint. Other settings are returned unchanged.
+func (d Difference) redactedUnless(seesEndpoint bool) Difference {
+	if seesEndpoint || d.Setting != keySubscription {
+		return d
+	}
+	if d.Server != "" {
+		d.Server = "a subscription"
+	}
+	if d.File != "" {
+		d.File = "another subscription"
+	}
+	return d
 }

@@ -11,6 +11,7 @@ import (
 	"queues/compat/queuefile"
 	"queues/compat/topics"
 	"queues/engine"
+	"queues/engine/consumer"
 	"queues/engine/topic"
 )
 
@@ -35,6 +36,8 @@ func (p *topicPlanner) subscriberName(protocol topic.Protocol, endpoint string) 
 		return "queue " + p.displayName(queue)
 	case protocol == topic.Lambda:
 		return "function " + topic.FunctionOf(endpoint)
+	case protocol.IsHTTP() && !p.caller.Operator:
+		return consumer.RedactURL(endpoint)
 	case protocol.IsHTTP():
 		return queuefile.HideSecrets(endpoint)
 	}
@@ -139,8 +142,11 @@ func (p *topicPlanner) findHidden(ctx context.Context, t *topicStep) error {
 				return err
 			}
 			if sub.Protocol.IsHTTP() && sub.State != topic.Deleted && !named[sub] {
-				url = queuefile.HideSecrets(url)
-				found[url] = append(found[url], sub)
+				exported := queuefile.HideSecrets(url)
+				if wanted[exported] == nil { // an export by a non-operator also hides the path
+					exported = consumer.RedactURL(url)
+				}
+				found[exported] = append(found[exported], sub)
 			}
 		}
 	}
@@ -179,6 +185,11 @@ func (p *topicPlanner) compareSubscriber(ctx context.Context, s *subscriberStep)
 	change.Differences = differences(queuefile.SubscriberAttributes(), have, topicSettings(s.wanted.Attributes, nil))
 	s.configures = s.existing != nil && change.Differences != nil
 	s.subscribes = s.existing == nil || lapse != ""
+	if s.existing == nil || s.existing.State == topic.Deleted {
+		if err := topic.PreviewOf(p.Topics).CheckConfirmable(s.wanted.Protocol); err != nil {
+			p.rejectOn(s.subject.label, "%v", err)
+		}
+	}
 	if lapse != "" {
 		change.Differences = append(change.Differences, Difference{Setting: "state", Server: lapse, File: "subscribed"})
 	}

@@ -2,15 +2,15 @@ package subscription
 
 import (
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
 
 	"queues/engine/audit"
+	"queues/engine/consumer"
 )
 
 // settingTexts returns the settings for the logs, as "subscription:NAME" among those of the queue.
-// Of the secrets it shows only that they change: the values of the headers, the endpoint's user
+// Of the secrets it shows only that they change: the values of the headers, the endpoint's path
 // and query, and the one that signs.
 func (e entry) settingTexts() audit.Settings {
 	const prefix = "subscription:"
@@ -26,14 +26,10 @@ func (e entry) settingTexts() audit.Settings {
 	for name, value := range e.Headers {
 		texts[prefix+"header:"+name] = audit.Secret(value)
 	}
-	u, err := url.Parse(e.Endpoint)
-	if err != nil {
-		return texts
-	}
-	texts[prefix+"endpoint"] = u.Scheme + "://" + u.Host + u.EscapedPath()
-	secrets := u.User.String() + u.RawQuery
-	if secrets != "" {
-		texts[prefix+"endpointSecrets"] = audit.Secret(secrets)
+	redacted := consumer.RedactURL(e.Endpoint)
+	texts[prefix+"endpoint"] = redacted
+	if redacted != e.Endpoint {
+		texts[prefix+"endpointSecrets"] = audit.Secret(e.Endpoint)
 	}
 	return texts
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/engine/consumer"
 )
 
 // The calls in this file check no permission and trust the endpoint. They are for the
@@ -14,7 +15,7 @@ import (
 
 // Declare sets a queue's subscription to c, with defaults for unset fields. An existing one
 // keeps its id, secret and paused state. [Hidden] keeps a header's value or the endpoint's
-// query.
+// path or query.
 func (s *Service) Declare(ctx context.Context, q *engine.Queue, c Change) (View, error) {
 	return s.store(ctx, q, func(e entry) (Subscription, error) { return s.declared(e, c) })
 }
@@ -63,6 +64,9 @@ func (s *Service) declared(e entry, c Change) (Subscription, error) {
 		if *c.Endpoint != e.redacted().Endpoint {
 			return base, invalid("endpoint needs its query: a hidden one is kept only while the rest of the endpoint stays")
 		}
+		c.Endpoint = new(e.Endpoint)
+	}
+	if c.Endpoint != nil && *c.Endpoint == consumer.RedactURL(e.Endpoint) {
 		c.Endpoint = new(e.Endpoint)
 	}
 	if c.Headers != nil {

@@ -13,6 +13,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/audit"
+	"queues/engine/consumer"
 )
 
 // How long an old secret keeps signing after a rotation, by default and at most.
@@ -102,6 +103,9 @@ func (s *Service) applyChange(old entry, c Change, operator bool) (Subscription,
 	sub := c.appliedTo(old.Subscription)
 	if err := sub.Validate(); err != nil {
 		return sub, err
+	}
+	if consumer.IsRedactedURL(sub.Endpoint) {
+		return sub, invalid("endpoint was copied from a listing that hides its path: use the full URL")
 	}
 	// A redrive that was removed later must not block other changes.
 	if err := sub.checkQueue(old.queue); err != nil && (c.MaxRetries.Given || c.OnExhausted != nil) {

@@ -97,12 +97,12 @@ func (s *Service) Get(ctx context.Context, who engine.Principal, name engine.Que
 		return View{}, err
 	}
 	if !s.engine.May(ctx, who, engine.ActionConfigure, e.queue) {
-		e.Endpoint = e.address()
+		e.Endpoint = consumer.RedactURL(e.Endpoint)
 	}
 	return s.view(e), nil
 }
 
-// Of returns a queue's subscription from memory, with no query in its endpoint. It is
+// Of returns a queue's subscription from memory, with its endpoint redacted. It is
 // for callers who have checked the right to inspect the queue.
 func (s *Service) Of(queue engine.QueueID) (View, bool) {
 	s.mu.RLock()
@@ -111,7 +111,7 @@ func (s *Service) Of(queue engine.QueueID) (View, bool) {
 	if !ok {
 		return View{}, false
 	}
-	e.Endpoint = e.address()
+	e.Endpoint = consumer.RedactURL(e.Endpoint)
 	return s.view(e), true
 }
 

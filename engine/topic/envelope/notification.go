@@ -36,10 +36,16 @@ type Subscription struct {
 	BaseURL string
 	// CertificateBaseURL replaces BaseURL in the link to the certificate, unless it is empty.
 	CertificateBaseURL string
+	// UnsubscribeToken is added to the unsubscribe link, unless it is empty.
+	UnsubscribeToken string
 }
 
 func (s Subscription) unsubscribeURL() string {
-	return s.BaseURL + "/?Action=Unsubscribe&SubscriptionArn=" + s.ARN
+	link := s.BaseURL + "/?Action=Unsubscribe&SubscriptionArn=" + s.ARN
+	if s.UnsubscribeToken != "" {
+		link += "&Token=" + s.UnsubscribeToken
+	}
+	return link
 }
 
 func (s Subscription) certificateURL(path string) string {

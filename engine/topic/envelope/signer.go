@@ -2,6 +2,7 @@ package envelope
 
 import (
 	"crypto"
+	"crypto/hmac"
 	"crypto/rand"
 	"crypto/rsa"
 	_ "crypto/sha1" // the hash of version 1
@@ -10,6 +11,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/base64"
+	"encoding/hex"
 	"encoding/pem"
 	"fmt"
 	"io"
@@ -52,6 +54,8 @@ const (
 type Signer struct {
 	key                          *rsa.PrivateKey
 	certificate, certificatePath string
+	// unsubscribeKey is derived from key, so all nodes share it and nothing more is stored.
+	unsubscribeKey []byte
 }
 
 // Unsigned is the signer for when signing is off. It has no key and no certificate. It writes
@@ -98,6 +102,7 @@ func NewSigner(stored []byte) (*Signer, error) {
 	}
 	return &Signer{
 		key:             key,
+		unsubscribeKey:  hmacSHA256(x509.MarshalPKCS1PrivateKey(key), "unsubscribe links"),
 		certificate:     string(toPEM("CERTIFICATE", pair.Certificate[0])),
 		certificatePath: certificatePath(sha256.Sum256(pair.Certificate[0])),
 	}, nil
@@ -105,6 +110,18 @@ func NewSigner(stored []byte) (*Signer, error) {
 
 // Certificate returns the public certificate in PEM, and the URL path at which messages expect it.
 func (s *Signer) Certificate() (text, path string) { return s.certificate, s.certificatePath }
+
+// UnsubscribeToken returns a MAC of a subscription's ARN, as 64 hexadecimal digits. A caller
+// who presents it has seen one of the subscription's messages, and not only its ARN.
+func (s *Signer) UnsubscribeToken(subscriptionARN string) string {
+	return hex.EncodeToString(hmacSHA256(s.unsubscribeKey, subscriptionARN))
+}
+
+func hmacSHA256(key []byte, text string) []byte {
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte(text))
+	return mac.Sum(nil)
+}
 
 // certificatePath names a certificate by its digest, because validators cache it by its URL.
 func certificatePath(digest [sha256.Size]byte) string {

@@ -166,7 +166,7 @@ func deleteSubscription(r *request) (any, error) {
 }
 
 func changedSubscription(r *request, v subscription.View) (any, error) {
-	r.audit("%s pushes to %s", v.Slug, v.Status.Address)
+	r.audit("%s pushes to %s", v.Slug, consumer.RedactURL(v.Status.Address))
 	r.vars["consumer"] = string(consumer.KindSubscription)
 	d, err := changedConsumer(r)
 	d.SigningSecret = v.SigningSecret

@@ -96,6 +96,9 @@ func (s *callerView) consumerRow(q *monitor.Queue, c monitor.Consumer) apitypes.
 		},
 		LastErrorAt: stamp(c.LastErrorAt), Notice: s.linked(q, c.Notice),
 	}
+	if c.Kind == consumer.KindSubscription && !s.operator && !s.api.engine.May(s.ctx, s.who, engine.ActionConfigure, q.Queue) {
+		row.Target = consumer.RedactURL(c.Address)
+	}
 	if c.LastError != "" && s.seesErrors(q) {
 		row.LastError = c.LastError
 	}

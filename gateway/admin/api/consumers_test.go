@@ -98,7 +98,7 @@ func TestConsumerFromSubscribeToDelete(t *testing.T) {
 		e.do("DELETE", at, nil).status(204)
 		e.do("GET", subscriptionOfQ, nil).fails(404, "subscription_not_found")
 		e.get("/api/queues/q").has("consumers", nil)
-		for _, want := range []string{"pushes to https://example.com/answered", "rotateSecret", "pauseConsumer", "testConsumer", "deleteSubscription"} {
+		for _, want := range []string{"pushes to https://example.com/(hidden)", "rotateSecret", "pauseConsumer", "testConsumer", "deleteSubscription"} {
 			if !strings.Contains(e.log.String(), want) {
 				t.Errorf("the audit log lacks %q:\n%s", want, e.log)
 			}

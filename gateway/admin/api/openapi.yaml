@@ -2333,7 +2333,7 @@ components:
         queue: {type: string}
         name: {type: string}
         kind: {type: string, enum: [subscription, function, listener, poller], description: "A listener lasts while a command listens. A poller receives by itself: it is only in the list, as this node saw it."}
-        target: {type: string, description: "The endpoint without its query, the address of a function's port, or a poller's addresses."}
+        target: {type: string, description: "The endpoint without its query, the address of a function's port, or a poller's addresses. An endpoint's path is `/(hidden)` unless the caller is an operator or may configure the queue."}
         state: {type: string, enum: [active, failing, paused, standby, silent], description: A poller is silent after 5 minutes without a receive.}
         reason: {type: string, description: "manual, restored, unreadable, endpoint_failing, endpoint_gone or too_many_stopped_groups; in standby no_workers, no_queue, other_node or store_failing."}
         since: {type: string, format: date-time}
@@ -2571,7 +2571,7 @@ components:
       properties:
         <<: *subscriber
         arn: {type: string}
-        endpoint: {type: string, description: "An ARN, an address, or a URL without its user, password and query."}
+        endpoint: {type: string, description: "An ARN, an address, or a URL without its user, password and query. The path is `/(hidden)` unless the caller may create or change the subscription."}
         filter: {type: string, description: "The filter policy, as JSON text."}
         filterScope: {type: string, enum: [MessageAttributes, MessageBody], description: "What the filter tests."}
         deliveryPolicy: {type: string, description: "The retries of a URL, as JSON text."}

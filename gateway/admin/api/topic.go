@@ -88,7 +88,7 @@ func (r *request) endpointOf(sub *topic.Subscription) string {
 	if !sub.Protocol.IsHTTP() {
 		return sub.Endpoint
 	}
-	whole, _ := r.api.o.Topics.EndpointOf(r.ctx, sub) // without the record, the host will do
+	whole, _ := r.api.o.Topics.VisibleEndpoint(r.ctx, r.who, sub) // without the record, the host will do
 	u, err := url.Parse(whole)
 	if err != nil {
 		return sub.Endpoint

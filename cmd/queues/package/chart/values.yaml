@@ -24,6 +24,10 @@ secrets:
 # --strict. It needs secrets.tls and secrets.encryption.
 strict: true
 
+# --public-url: the URL at which clients and subscribers reach the server, such as https://queues.queues.svc:9324.
+# Required to subscribe HTTP endpoints to topics. Queue URLs then start with it too.
+publicURL: ""
+
 # More than one need secrets.database.
 replicas: 1
 

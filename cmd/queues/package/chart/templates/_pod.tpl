@@ -60,6 +60,9 @@ spec:
         {{- if .Values.strict }}
         - {name: QUEUES_STRICT, value: "true"}
         {{- end }}
+        {{- with .Values.publicURL }}
+        - {name: QUEUES_PUBLIC_URL, value: {{ quote . }}}
+        {{- end }}
         {{- if $secrets.tls }}
         - {name: QUEUES_TLS_CERT, value: /etc/queues/tls/tls.crt}
         - {name: QUEUES_TLS_KEY, value: /etc/queues/tls/tls.key}

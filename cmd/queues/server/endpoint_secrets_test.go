@@ -1,0 +1,101 @@
+package server
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// Nothing listens on port 1, so the deliveries fail.
+const fileWithSecretURLs = `
+owner: shop
+queues:
+  jobs:
+    subscription: {endpoint: "http://127.0.0.1:1/S3CRET?key=S3CRET"}
+topics:
+  orders:
+    subscribers:
+      - url: "http://S3CRET:password@127.0.0.1:1/S3CRET?key=S3CRET"
+`
+
+func TestViewersAndLogsDoNotSeeEndpointSecrets(t *testing.T) {
+	t.Parallel()
+	c := withQueuesFile(t, fileWithSecretURLs)
+	c.Keys = filepath.Join(t.TempDir(), "keys.yaml")
+	policy := filepath.Join(t.TempDir(), "policy.json")
+	noErrors(t, saveText(policy, `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":["sqs:*","sns:*","queue:Operate"],"Resource":"*"}}`))
+	operator := newHolder(t, c.Keys, "operator --policy "+policy)
+	_, token, _ := execute(t, "keys", "new", "operator", "--token", "--keys", c.Keys)
+	operator.token = strings.TrimSpace(token)
+	viewer := newHolder(t, c.Keys, "viewer --role viewer")
+	r := run(t, c)
+	operator.r = r
+	viewer.r = r
+	plan := func(file string) string {
+		body, _ := json.Marshal(map[string]any{"name": "queues.yaml", "text": "owner: shop\n" + file, "dryRun": true, "prune": true, "deleteMessages": true})
+		return string(body)
+	}
+	const redacted = "http://127.0.0.1:1/(hidden)"
+	const subscription = "/v1/projects/000000000000/queues/jobs/subscription"
+	api := "http://" + r.Addr()
+	operator.callAt(api, "PATCH "+subscription, `{"endpoint":"http://127.0.0.1:1/S3CRET/changed"}`, 200, "S3CRET")
+	operator.callAt(api, "POST "+subscription+"/test", "{}", 200, "")
+	operator.want("ListSubscriptionsByTopic"+onOrders, 200, "http://S3CRET:****@127.0.0.1:1/S3CRET?key=S3CRET")
+	var export struct{ Text string }
+	noErrors(t, json.Unmarshal([]byte(viewer.admin("GET /api/file", "", 200, redacted)), &export))
+
+	for name, got := range map[string]string{
+		"SNS":        viewer.want("ListSubscriptionsByTopic"+onOrders, 200, redacted),
+		"Queues API": viewer.callAt(api, "GET "+subscription, "", 200, redacted),
+		"topic":      viewer.admin("GET /api/topics/orders", "", 200, redacted),
+		"queue":      viewer.admin("GET /api/queues/jobs", "", 200, `"setting":"subscription"`),
+		"consumers":  viewer.admin("GET /api/consumers", "", 200, redacted),
+		"topology":   viewer.admin("GET /api/wiring", "", 200, "jobs"),
+		"plan":       viewer.admin("POST /api/file", plan("queues: {jobs: }\ntopics: {orders: }\n"), 200, redacted),
+		"export":     export.Text,
+		"log":        r.output.String(),
+	} {
+		if strings.Contains(got, "S3CRET") {
+			t.Errorf("%s: got %s, want no secret", name, got)
+		}
+	}
+
+	// A redacted URL stands for the stored URL in a file, and is never stored itself.
+	operator.admin("POST /api/file", plan(export.Text), 200, `"changes":[]`)
+	operator.callAt(api, "PATCH "+subscription, `{"endpoint":"`+redacted+`"}`, 400, "use the full URL")
+	operator.want("Subscribe&Protocol=http&Endpoint="+redacted+onOrders, 400, "use the full URL")
+}
+
+func TestKnowsOwnURL(t *testing.T) {
+	t.Parallel()
+	cluster := Config{Database: Database{Store: "postgres://db/queues"}}
+	for name, test := range map[string]struct {
+		config  Config
+		address string
+		want    bool
+	}{
+		"OneAddress":   {Config{}, "10.0.0.7:9324", true},
+		"Wildcard":     {Config{}, "[::]:9324", false},
+		"PublicURL":    {Config{PublicURL: "https://queues.example.com"}, "[::]:9324", true},
+		"Proxy":        {Config{TrustedProxies: []string{"127.0.0.1"}}, "127.0.0.1:9324", false},
+		"Cluster":      {cluster, "10.0.0.7:9324", false},
+		"LocalCluster": {cluster, "127.0.0.1:9324", true},
+	} {
+		if got := test.config.knowsOwnURL(test.address); got != test.want {
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
+		}
+	}
+}
+
+func TestFileWithHTTPSubscriberNeedsPublicURL(t *testing.T) {
+	t.Parallel()
+	c := withQueuesFile(t, "queues: {other: }\n")
+	c.Keys, _, _ = keysFor(t)
+	c.TrustedProxies = []string{"10.0.0.1"}
+	r := run(t, c)
+	noErrors(t, saveText(c.Queues, fileWithSecretURLs))
+	r.hangUp()
+	r.ask(t, "GET /api/server", "", 200, "--public-url")
+	r.ask(t, "GET /api/queues/jobs", "", 404, "")
+}
