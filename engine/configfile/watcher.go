@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync/atomic"
@@ -20,6 +21,9 @@ import (
 // file in several steps.
 const debounce = 100 * time.Millisecond
 
+// pollInterval is how often the files are checked if the operating system cannot watch them.
+const pollInterval = time.Second
+
 var errClosed = errors.New("the files are no longer watched")
 
 // Options say what to do with the files.
@@ -29,14 +33,14 @@ type Options struct {
 	Load func(*Watcher) error
 	// Failed is called when Load fails after a change.
 	Failed func(error)
-	// Unwatched is called when changes may go unnoticed.
-	Unwatched func(error)
+	// Log gets a warning if the files must be polled.
+	Log *slog.Logger
 	// StartOnError makes [Watch] succeed even if the first Load fails. The error is then
 	// reported like a failed reload.
 	StartOnError bool
 	// Audit records when reloading fails and when it recovers. It may be nil.
 	Audit *audit.Log
-	// Path is the file name in the audit entries.
+	// Path is the file name in the log and the audit entries.
 	Path string
 }
 
@@ -47,6 +51,10 @@ type Watcher struct {
 	notify *fsnotify.Watcher
 	// paths are the files that were read, by their names.
 	paths map[string]resolvedPath
+	// versions has the metadata of each path when it was last seen; nil for a missing file.
+	versions map[string]fs.FileInfo
+	// polls ticks every pollInterval. It is nil while the operating system reports all changes.
+	polls <-chan time.Time
 	// reloads has a channel for the result of each [Watcher.Reload].
 	reloads chan chan error
 	stop    context.CancelFunc
@@ -56,11 +64,16 @@ type Watcher struct {
 }
 
 // Watch loads the files and watches them until Close.
-func Watch(o Options) (*Watcher, error) {
-	w := &Watcher{options: o, paths: make(map[string]resolvedPath), reloads: make(chan chan error), done: make(chan struct{})}
+func Watch(o Options) (*Watcher, error) { return watchWith(o, fsnotify.NewWatcher) }
+
+func watchWith(o Options, newNotify func() (*fsnotify.Watcher, error)) (*Watcher, error) {
+	w := &Watcher{
+		options: o, paths: make(map[string]resolvedPath), versions: make(map[string]fs.FileInfo),
+		reloads: make(chan chan error), done: make(chan struct{}),
+	}
 	var err error
-	if w.notify, err = fsnotify.NewWatcher(); err != nil {
-		o.Unwatched(err)
+	if w.notify, err = newNotify(); err != nil {
+		w.startPolling(err)
 	}
 	err = o.Load(w)
 	if err != nil && !o.StartOnError {
@@ -126,8 +139,12 @@ func (w *Watcher) run(ctx context.Context) {
 				debounced = time.After(debounce)
 			}
 		case err := <-overflows: // events were lost, perhaps about our files
-			w.options.Unwatched(err)
+			w.startPolling(err)
 			if debounced == nil {
+				debounced = time.After(debounce)
+			}
+		case <-w.polls:
+			if w.poll() {
 				debounced = time.After(debounce)
 			}
 		case <-debounced:
@@ -137,6 +154,33 @@ func (w *Watcher) run(ctx context.Context) {
 			result <- w.reload()
 		}
 	}
+}
+
+// startPolling is the fallback if changes may go unreported, for example at the inotify limit.
+// Without it, a key that was removed from the keys file would keep working.
+func (w *Watcher) startPolling(cause error) {
+	if w.polls != nil {
+		return
+	}
+	w.polls = time.Tick(pollInterval)
+	w.options.Log.Warn("cannot watch a file, so it is checked for changes every second", slog.String("file", w.options.Path), slog.Any("error", cause))
+}
+
+// poll reports whether any file has changed since it was last seen.
+func (w *Watcher) poll() (changed bool) {
+	for path, before := range w.versions {
+		now, _ := os.Stat(path) // Load reports what it cannot read
+		w.versions[path] = now
+		changed = changed || !sameVersion(before, now)
+	}
+	return changed
+}
+
+func sameVersion(a, b fs.FileInfo) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return os.SameFile(a, b) && a.ModTime().Equal(b.ModTime()) && a.Size() == b.Size() && a.Mode() == b.Mode()
 }
 
 func (w *Watcher) reload() error {
@@ -195,18 +239,19 @@ func (w *Watcher) watch(resolved resolvedPath) {
 	}
 	for _, path := range resolved {
 		if err := w.notify.Add(filepath.Dir(path)); err != nil {
-			w.options.Unwatched(err)
+			w.startPolling(err)
 		}
 	}
 	// The folder's watch reports a missing file when it appears.
 	if err := w.notify.Add(resolved.file()); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		w.options.Unwatched(err)
+		w.startPolling(err)
 	}
 }
 
 // Add watches a file or folder that Load is about to read. It does not check who
 // can write it. If the path leads nowhere, the nearest folder that exists is watched.
 func (w *Watcher) Add(path string) {
+	w.versions[path], _ = os.Stat(path) // Load reports what it cannot read
 	var watched resolvedPath
 	for at := path; ; {
 		resolved, err := resolveWith(at, func(string, string, fs.FileInfo) error { return nil })

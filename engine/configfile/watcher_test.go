@@ -1,6 +1,10 @@
 package configfile
 
 import (
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -34,6 +38,39 @@ func TestReadWhenWritten(t *testing.T) {
 		synctest.Wait()
 		if len(read) != 1 || read[0] != pieces {
 			t.Errorf("it was read after %v pieces of %d", read, pieces)
+		}
+	})
+}
+
+func TestFileIsPolledIfItCannotBeWatched(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "keys.yaml")
+		loaded := make(chan string, 100)
+		load := func(w *Watcher) error {
+			w.Add(path)
+			data, _ := os.ReadFile(path)
+			loaded <- string(data)
+			return nil
+		}
+		atLimit := func() (*fsnotify.Watcher, error) { return nil, errors.New("too many open files") }
+		w, err := watchWith(Options{Load: load, Log: slog.New(slog.DiscardHandler)}, atLimit)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer w.Close()
+		<-loaded
+		for _, want := range []string{"two keys", "one key"} {
+			if err := os.WriteFile(path, []byte(want), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(10*pollInterval + debounce)
+			if len(loaded) != 1 {
+				t.Fatalf("got %d loads after one change, want 1", len(loaded))
+			}
+			if got := <-loaded; got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
 		}
 	})
 }

@@ -46,9 +46,7 @@ func Open(o Options) (*Pair, error) {
 		Failed: func(err error) {
 			o.Log.LogAttrs(context.Background(), slog.LevelError, "the new certificate cannot be used, so the old one stays in use", slog.Any("error", err))
 		},
-		Unwatched: func(err error) {
-			o.Log.LogAttrs(context.Background(), slog.LevelWarn, "a new certificate may go unnoticed until the server starts again", slog.Any("error", err))
-		},
+		Log: o.Log,
 	})
 	if err != nil {
 		return nil, err

@@ -80,9 +80,7 @@ func (f *Watcher) Start(ctx context.Context) (err error) {
 				f.Log.Error("the queues file is not applied", slog.String("file", f.Source.Path), slog.Any("error", err))
 			}
 		},
-		Unwatched: func(err error) {
-			f.Log.Warn("changes of the queues file may go unnoticed", slog.Any("error", err))
-		},
+		Log: f.Log,
 	})
 	if err != nil {
 		stop()

@@ -58,10 +58,7 @@ func Open(o Options) (*Keyring, error) {
 			o.Log.LogAttrs(context.Background(), slog.LevelError, "cannot reload the keys; the previous keys stay in use",
 				slog.Any("error", err))
 		},
-		Unwatched: func(err error) {
-			o.Log.LogAttrs(context.Background(), slog.LevelWarn, "changes of the keys may go unnoticed until the next SIGHUP",
-				slog.Any("error", err))
-		},
+		Log: o.Log,
 	})
 	if err != nil {
 		return nil, err
