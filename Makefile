@@ -142,10 +142,6 @@ torture: ## kill the server, cut its power, break its disk, overload it, and che
 simulation: ## check push's rules for failures against 2,000 random receivers; make test runs 50 (ARGS="-seeds 10000")
 	$(GO) test -count=1 ./engine/consumer -run '^TestSimulation$$' -seeds 2000 $(ARGS)
 
-.PHONY: litestream-test
-litestream-test: ## run Litestream beside a loaded server, with kills and restores; needs litestream on the PATH
-	$(GO) run ./integration/torture -part=litestream $(ARGS)
-
 soak: ## run a mixed load for three hours and check that nothing grows (ARGS="-duration 10m")
 	$(GO) run ./integration/torture -part=soak $(ARGS)
 

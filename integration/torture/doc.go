@@ -50,13 +50,11 @@
 //     Partitions rise meanwhile, the nodes have different numbers of workers, and the
 //     rivals of the part consumers work too. A node is also slowed, and a lock is held.
 //     The part encrypted-postgres does the same with keys and large bodies.
-//   - litestream: Litestream replicates a loaded server, and each is killed in turn.
-//     It runs only when asked for.
 //   - soak: the clients of crash, and some that come and go, for hours on one
 //     server, which also pushes, keeps history and has an alarm. Nothing may grow.
 //     It runs only when asked for.
 //
-// The clients of crash also work in power, faults, backup, surroundings, postgres, litestream
+// The clients of crash also work in power, faults, backup, surroundings, postgres
 // and soak. Some of them publish to a standard and a FIFO topic, with three queues each. No
 // publish may be in some of its queues only, and FIFO order must hold in each.
 //

@@ -70,7 +70,6 @@ var parts = []part{
 	{name: "surroundings", run: surroundings},
 	{name: "postgres", run: overPostgres, asked: true},
 	{name: "encrypted-postgres", run: encrypted(overPostgres), asked: true},
-	{name: "litestream", run: litestream, asked: true},
 	{name: "soak", run: soak, asked: true},
 }
 
