@@ -8,7 +8,6 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -193,15 +192,14 @@ func TestRestorePausesSubscriptions(t *testing.T) {
 // A server that is replaced serves on while it waits for the answer to a delivery, and settles it.
 func TestSubscriptionAcrossAHandover(t *testing.T) {
 	t.Parallel()
-	_, program := install(t, "")
-	r := program.start(t, serveArgs(t.TempDir()))
+	start := socketActivated(t)
+	r := start(binaryPath(t))
 	s := serverAt(t, r.URL())
 	u := newSubscriber(t, s)
 	u.send(s, "before")
 	answer := u.hold("before")
-	if err := r.Signal(syscall.SIGUSR2); err != nil {
-		t.Fatal(err)
-	}
+	stopped := make(chan error, 1)
+	go func() { stopped <- r.Stop() }()
 	for begun := time.Now(); !strings.Contains(r.Log(), `"stopping"`); time.Sleep(5 * time.Millisecond) {
 		if time.Since(begun) > harness.StartTimeout {
 			t.Fatalf("the server does not stop:\n%s", r.Log())
@@ -209,7 +207,10 @@ func TestSubscriptionAcrossAHandover(t *testing.T) {
 	}
 	u.send(s, "meanwhile")
 	close(answer)
+	if err := <-stopped; err != nil {
+		t.Fatal(err)
+	}
+	start(binaryPath(t))
 	close(u.hold("meanwhile"))
-	r.awaitRestart(t)
 	u.awaitCounts(s, 0)
 }

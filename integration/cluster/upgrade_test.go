@@ -6,14 +6,11 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 
 	"queues/engine/store/postgres/pgtest"
@@ -64,26 +61,21 @@ func (tr *traffic) goesOn() {
 	await(tr.t, "500 more messages have passed", func() bool { return tr.deleted.Load() >= enough })
 }
 
-// install replaces a program as mv does, so that those who run the old one go on.
-func install(t *testing.T, from, to string) {
-	t.Helper()
-	data, err := os.ReadFile(from)
-	check(t, err)
-	check(t, os.WriteFile(to+".new", data, 0o700))
-	check(t, os.Rename(to+".new", to))
-}
-
 // It follows the steps under "Upgrade" in the guide to PostgreSQL.
 func TestUpgradeNodeByNodeFailsNoCall(t *testing.T) {
 	store := []string{"--store", pgtest.URL(t), "--store-schema", pgtest.Schema(t)}
-	program := filepath.Join(t.TempDir(), "queues")
-	install(t, *older, program)
-	var nodes []*harness.Process
-	for _, n := range []int{1, 2} {
-		p := &harness.Process{Args: slices.Concat([]string{program, "serve", "--listen", nodeHost(n) + ":9324", "--admin", nodeHost(n) + ":9325"}, store)}
+	start := func(program string, sockets []harness.Socket) *harness.Process {
+		p := &harness.Process{Args: append([]string{program, "serve"}, store...)}
+		p.Inherit(sockets...)
 		check(t, p.Serve())
 		t.Cleanup(p.Kill)
-		nodes = append(nodes, p)
+		return p
+	}
+	var nodes []*harness.Process
+	var sockets [][]harness.Socket
+	for i, host := range []string{nodeHost(1), nodeHost(2)} {
+		sockets = append(sockets, []harness.Socket{harness.OpenSocket(t, "api", host+":9324"), harness.OpenSocket(t, "admin", host+":9325")})
+		nodes = append(nodes, start(*older, sockets[i]))
 	}
 	migrate := func() {
 		if out, err := exec.CommandContext(t.Context(), binary, append([]string{"postgres", "migrate"}, store...)...).CombinedOutput(); err != nil {
@@ -115,13 +107,9 @@ func TestUpgradeNodeByNodeFailsNoCall(t *testing.T) {
 
 	tr.goesOn()
 	migrate()
-	install(t, binary, program)
-	for _, node := range nodes {
-		check(t, node.Signal(syscall.SIGUSR2))
-		await(t, "the node runs the new program", func() bool {
-			running, _ := os.Readlink(fmt.Sprint("/proc/", node.PID(), "/exe")) // the old one's ends in "(deleted)"
-			return running == program
-		})
+	for i, node := range nodes {
+		check(t, node.Stop())
+		start(binary, sockets[i])
 		tr.goesOn()
 	}
 	migrate()

@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 )
 
@@ -81,10 +80,10 @@ func outlivesRestart(t *testing.T, command []string) {
 	for _, body := range []string{"first", "second", "third"} {
 		m.send(body)
 		m.wantBatch(body + "#1")
-		if err := m.server.Signal(syscall.SIGUSR2); err != nil {
+		if err := m.server.Stop(); err != nil {
 			t.Fatal(err)
 		}
-		m.awaitServing()
+		m.serve()
 	}
 	m.wantEnd(0)
 }

@@ -3,7 +3,6 @@
 package consumers
 
 import (
-	"encoding/json"
 	"net/http"
 	"strconv"
 	"strings"
@@ -21,16 +20,23 @@ type mapping struct {
 	t                      *testing.T
 	server                 *harness.Process
 	queue, api, runtimeAPI string
-	// log has the lines of the server, and batches what the workers got.
-	log, batches chan string
+	// args and sockets are the same for every start of the server.
+	args    []string
+	sockets []harness.Socket
+	// batches has what the workers got.
+	batches chan string
 }
 
 func startMapping(t *testing.T, queue, settings string) *mapping {
 	t.Parallel()
-	m := &mapping{t: t, queue: queue, log: make(chan string, 1000), batches: make(chan string, 1000)}
-	m.server = m.run("", m.log, "../../bin/queues", "serve", "--data", t.TempDir(), "--sync=off", "--listen=127.0.0.1:0", "--admin=off",
-		"--log-format=json", "--lambda", "fn="+queue+"@127.0.0.1:0"+settings)
-	m.awaitServing()
+	api := harness.OpenSocket(t, "api", "127.0.0.1:0")
+	function := harness.OpenSocket(t, "lambda", "127.0.0.1:0")
+	m := &mapping{
+		t: t, queue: queue, api: "http://" + api.Addr, runtimeAPI: function.Addr,
+		sockets: []harness.Socket{api, function}, batches: make(chan string, 1000),
+	}
+	m.args = []string{"../../bin/queues", "serve", "--data", t.TempDir(), "--sync=off", "--admin=off", "--lambda", "fn=" + queue + "@" + function.Addr + settings}
+	m.serve()
 	attributes := map[string]string{"VisibilityTimeout": "1"}
 	if strings.HasSuffix(queue, ".fifo") {
 		attributes["FifoQueue"] = "true"
@@ -72,16 +78,17 @@ func (m *mapping) await(lines <-chan string) string {
 	}
 }
 
-func (m *mapping) awaitServing() {
-	var said struct {
-		Msg, Endpoint string
-		RuntimeAPI    string `json:"runtime_api"`
+func (m *mapping) serve() {
+	m.server = &harness.Process{Args: m.args}
+	m.server.OnLine = func(line string) bool {
+		m.t.Log(line)
+		return false
 	}
-	for said.Msg != "serving" {
-		json.Unmarshal([]byte(m.await(m.log)), &said)
+	m.server.Inherit(m.sockets...)
+	if err := m.server.Serve(); err != nil {
+		m.t.Fatal(err)
 	}
-	m.api = said.Endpoint
-	m.runtimeAPI = said.RuntimeAPI
+	m.t.Cleanup(m.server.Kill)
 }
 
 // call calls SQS, and returns the attributes of the response.

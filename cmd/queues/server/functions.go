@@ -63,7 +63,7 @@ func hasFunction(list []eventsource.Function, name string) bool {
 }
 
 // listensAt reports whether l listens on the port of address. Port 0 matches any listener,
-// because a restart passes listeners in the order of their functions.
+// because a function without a fixed port can use whichever socket was inherited.
 func listensAt(l net.Listener, address string) bool {
 	_, port, _ := net.SplitHostPort(address) // it is validated
 	return port == "0" || strings.HasSuffix(l.Addr().String(), ":"+port)

@@ -73,7 +73,7 @@ type source struct {
 }
 
 // openSource checks the queues file. It returns the functions of --lambda and of the file too, which
-// open together, so that each finds the port that a restart hands over.
+// open together, so that each finds its inherited socket.
 func (c Config) openSource(ctx context.Context) (s *source, functions []eventsource.Function, notes []configfile.Problem, err error) {
 	flagged, _, _ := c.functions() // they are validated
 	s = &source{Source: reconcile.Source{Path: c.sourcePath(), InMemory: c.Declare != "", Home: c.home(), OtherFunctions: flagged}}

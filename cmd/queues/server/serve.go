@@ -11,8 +11,8 @@ import (
 )
 
 // Serve runs a server as the whole process until ctx ends. It takes inherited ports,
-// tunes the Go runtime, reloads its files on SIGHUP and restarts in place on SIGUSR2.
-// Windows has neither those signals nor inherited ports.
+// tunes the Go runtime and reloads its files on SIGHUP.
+// Windows has neither that signal nor inherited ports.
 func Serve(ctx context.Context, c Config) error {
 	ports, err := activation.Receive()
 	if err := errors.Join(err, c.inheritPorts(ports)); err != nil {
@@ -27,7 +27,7 @@ func Serve(ctx context.Context, c Config) error {
 		return err
 	}
 	defer s.reloadOnHangup()()
-	return s.runUntilReplaced(ctx)
+	return s.Run(ctx)
 }
 
 // inheritPorts uses inherited ports in place of --listen and --admin.

@@ -31,8 +31,6 @@ type Process struct {
 	Args []string
 	// Env are variables to add to [Environ], as NAME=value.
 	Env []string
-	// Files become its file descriptors from 3 on.
-	Files []*os.File
 	// Group gives it a process group. Its children then get its signals, and end with it.
 	Group bool
 	// OnLine sees each line of its output, and reports whether Log shall keep the line.
@@ -44,6 +42,8 @@ type Process struct {
 
 	cmd     *exec.Cmd
 	started time.Time
+	// files become its file descriptors from 3 on.
+	files []*os.File
 	// output is the end of the pipe from which the log is read; nil with LogFile.
 	output *os.File
 	// serving holds a token after the server has said where it listens.
@@ -74,7 +74,7 @@ func (p *Process) Start() error {
 
 	p.cmd = exec.CommandContext(context.Background(), p.Args[0], p.Args[1:]...) // Stop and Kill end it
 	p.cmd.Env = append(Environ(), p.Env...)
-	p.cmd.ExtraFiles = p.Files
+	p.cmd.ExtraFiles = p.files
 	p.cmd.Stdout = log
 	p.cmd.Stderr = log
 	p.cmd.SysProcAttr = attributes(p.Group)

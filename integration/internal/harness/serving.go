@@ -21,8 +21,7 @@ func (p *Process) Serve() error {
 	return p.Await()
 }
 
-// Await waits until the server says where it listens. After a restart in place, call it
-// again. A server that takes too long is killed.
+// Await waits until the server says where it listens. A server that takes too long is killed.
 func (p *Process) Await() error {
 	select {
 	case <-p.serving:

@@ -1,8 +1,4 @@
-// Package activation passes listening sockets from one server to the next, so that
-// clients wait during a restart instead of being refused.
-//
-// The sockets come from systemd or another sd_listen_fds supervisor, or from the server
-// itself when it execs its new version. An exec keeps the same process. So two servers
-// never run at once, the supervisor keeps its child, and a crash leaves nothing behind.
-// Windows has neither way.
+// Package activation receives listening sockets from systemd or another supervisor that
+// implements sd_listen_fds. The supervisor keeps the sockets open while the server restarts,
+// so clients wait instead of being refused. Windows has no socket activation.
 package activation

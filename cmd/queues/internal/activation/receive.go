@@ -16,7 +16,7 @@ type Ports struct {
 	API, Admin net.Listener
 	// Functions are the ports of the Lambda Runtime API.
 	Functions []net.Listener
-	// Stay is true when somebody else keeps them open too, as systemd does.
+	// Stay is true if any socket was inherited. The supervisor keeps it open after the server exits.
 	Stay bool
 }
 
@@ -35,30 +35,13 @@ const (
 	pidVariable   = "LISTEN_PID"
 	countVariable = "LISTEN_FDS"
 	namesVariable = "LISTEN_FDNAMES"
-	// ownVariable carries state across the server's own exec: the PID, Stay, and the
-	// descriptors, API port first. A function's descriptor has a ":name" suffix.
-	// systemd's fixed numbers cannot be used, because the running server may occupy them.
-	ownVariable = "_QUEUES_PORTS"
 )
 
 // Receive returns the inherited ports and unsets their variables. Call it only once.
 func Receive() (Ports, error) {
 	var numbers []int
 	var names []string
-	pid := strconv.Itoa(os.Getpid())
-	stay := false
-	if own := strings.Fields(os.Getenv(ownVariable)); len(own) > 2 && own[0] == pid {
-		stay = own[1] == strconv.FormatBool(true)
-		for _, text := range own[2:] {
-			text, name, _ := strings.Cut(text, ":")
-			number, err := strconv.Atoi(text)
-			if err != nil {
-				return Ports{}, fmt.Errorf("%s: %w", ownVariable, err)
-			}
-			numbers = append(numbers, number)
-			names = append(names, name)
-		}
-	} else if os.Getenv(pidVariable) == pid {
+	if os.Getenv(pidVariable) == strconv.Itoa(os.Getpid()) {
 		count, err := strconv.Atoi(os.Getenv(countVariable))
 		if err != nil {
 			return Ports{}, fmt.Errorf("%s: %w", countVariable, err)
@@ -67,17 +50,16 @@ func Receive() (Ports, error) {
 			numbers = append(numbers, firstSocket+i)
 		}
 		names = strings.Split(os.Getenv(namesVariable), ":")
-		stay = count > 0
 	}
 	var errs []error
-	for _, name := range []string{ownVariable, pidVariable, countVariable, namesVariable} {
+	for _, name := range []string{pidVariable, countVariable, namesVariable} {
 		errs = append(errs, os.Unsetenv(name))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return Ports{}, err
 	}
 	p, err := assign(numbers, names)
-	p.Stay = stay
+	p.Stay = len(numbers) > 0
 	return p, err
 }
 

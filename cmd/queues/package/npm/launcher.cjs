@@ -7,7 +7,7 @@ const { constants } = require('node:os')
 const packagedBinary = require('./queues-binary.cjs')
 
 const WINDOWS = process.platform === 'win32'
-const SIGNALS = WINDOWS ? ['SIGINT', 'SIGBREAK'] : ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR2']
+const SIGNALS = WINDOWS ? ['SIGINT', 'SIGBREAK'] : ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']
 
 function launch() {
   let child
