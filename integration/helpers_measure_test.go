@@ -2,9 +2,7 @@ package integration
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -17,6 +15,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+
+	"queues/integration/internal/harness"
 )
 
 // cpu returns the processor time that a process has used, in steps of 10 ms. It
@@ -54,28 +54,13 @@ func (p *process) memory(t *testing.T) int64 {
 	return n << 10
 }
 
-// adminCounts holds the counters from the admin port.
-type adminCounts struct {
-	Requests int
-	Reserved int64 `json:"reserved_bytes"`
-}
-
-// countsAt asks an admin port for its counts.
-func countsAt(t *testing.T, address string) (c adminCounts) {
+// metricAt returns a metric without labels from the admin port at address.
+func metricAt(t *testing.T, address, name string) (value int64) {
 	t.Helper()
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+address+"/counts", nil)
-	if err != nil {
+	if err := harness.ReadMetrics(t.Context(), "http://"+address, map[string]*int64{name: &value}); err != nil {
 		t.Fatal(err)
 	}
-	res, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer res.Body.Close()
-	if err := json.NewDecoder(res.Body).Decode(&c); err != nil {
-		t.Fatal(err)
-	}
-	return c
+	return value
 }
 
 // sizeOf returns the bytes of a file in a folder.
@@ -123,7 +108,7 @@ func idle(t *testing.T, w wire, queues, polls int) float64 {
 	var used float64
 	for deadline := time.Now().Add(patience); !t.Failed(); {
 		before := ended.Load()
-		all := countsAt(t, p.Addresses().Admin).Requests == polls
+		all := metricAt(t, p.Addresses().Admin, "queues_requests_running") == int64(polls)
 		if all {
 			// A long poll serves as the timer, since tests must not sleep.
 			e.receive(t, "beacon", waitFor(2))

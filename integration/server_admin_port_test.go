@@ -36,7 +36,7 @@ func (p *process) ask(t *testing.T, method, path string, headers ...string) *rep
 func TestAdminPortByOtherNames(t *testing.T) {
 	t.Parallel()
 	p := startBinary(t, "dev", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0")
-	for path, want := range map[string]int{"/health/live": 200, "/health/ready": 200, "/counts": 403, "/api/queues": 403, "/metrics": 403, "/": 200} {
+	for path, want := range map[string]int{"/health/live": 200, "/health/ready": 200, "/api/queues": 403, "/metrics": 403, "/": 200} {
 		if r := p.ask(t, "GET", path, "Host", "queues:9325"); r.Status != want {
 			t.Errorf("%s: %d %s, want %d", path, r.Status, r.Body, want)
 		}

@@ -61,7 +61,7 @@ func TestPathTricks(t *testing.T) {
 			"/../../etc/passwd", "/%2e%2e/%2e%2e/etc/passwd", "/..%2f..%2fetc%2fpasswd", "/" + e.account + "/..", "/" + e.account + "/.", "/" + e.account + "/%00",
 			"/" + e.account + "/q%00.fifo", "/" + e.account + "//", "/" + e.account + "/a%5cb", "/" + e.account + "/..%c0%af..", "/" + e.account + "/%ff%fe",
 			"/" + strings.Repeat("a/", 2000), "/" + strings.Repeat("../", 2000) + "etc/passwd", "//evil.example/q", "http://evil.example/" + e.account + "/none", "/;x=1/none", "/?/none",
-			"/" + e.account + "/queues.db", "/" + e.account + "/none?QueueUrl=../../etc/passwd", "/health/live", "/counts", "/debug/pprof/", "/favicon.ico", "*",
+			"/" + e.account + "/queues.db", "/" + e.account + "/none?QueueUrl=../../etc/passwd", "/health/live", "/metrics", "/debug/pprof/", "/favicon.ico", "*",
 		} {
 			for _, action := range []string{"PurgeQueue", "GetQueueAttributes", "DeleteQueue"} {
 				form := "Action=" + action

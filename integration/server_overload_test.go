@@ -89,7 +89,7 @@ func TestTooMuchWaitsForTheDisk(t *testing.T) {
 			// client for too slow.
 			for i := range room {
 				group.Go(send)
-				for deadline := time.Now().Add(patience); countsAt(t, a.AdminAddr()).Reserved < int64(i+2)<<20; {
+				for deadline := time.Now().Add(patience); metricAt(t, a.AdminAddr(), "queues_request_memory_bytes") < int64(i+2)<<20; {
 					if len(answers) > 0 {
 						t.Fatalf("a send was answered while send %d came: %+v", i, <-answers)
 					}

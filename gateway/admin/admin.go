@@ -56,8 +56,6 @@ type Options struct {
 	OpenID *openid.Service
 	// Endpoint returns the SQS endpoint for a caller who used that Host. It is required.
 	Endpoint func(host string) string
-	// Counts, if set, returns the API port's counts. The admin port adds those of the process.
-	Counts func() Counts
 	// Policy, if set, returns the policy of the queue with that ARN.
 	Policy func(ctx context.Context, arn string) (QueuePolicy, error)
 	// Backup, if set, makes a copy of the data.
@@ -140,7 +138,7 @@ func actionOf(path string) string {
 		return "signIn"
 	case isSignInStep(path):
 		return signInSteps[path].action
-	case path == BackupPath, path == "/metrics", path == "/counts":
+	case path == BackupPath, path == "/metrics":
 		return path[1:]
 	case api.Owns(path):
 		return "api"
@@ -180,7 +178,6 @@ func newPort(o Options) *port {
 	r := mux.NewRouter()
 	r.Path(livePath).Methods(http.MethodGet, http.MethodHead).HandlerFunc(p.live)
 	r.Path(readyPath).Methods(http.MethodGet, http.MethodHead).HandlerFunc(p.ready)
-	r.Path("/counts").Methods(http.MethodGet, http.MethodHead).HandlerFunc(p.counts)
 	if o.Metrics != nil {
 		r.Path("/metrics").Methods(http.MethodGet, http.MethodHead).Handler(o.Metrics)
 	}
@@ -190,7 +187,7 @@ func newPort(o Options) *port {
 	if o.Backup != nil {
 		r.Path(BackupPath).Methods(http.MethodPost).HandlerFunc(localOnly(p.backup))
 	}
-	r.NotFoundHandler = reply(http.StatusNotFound, status{"error", "there is nothing here; try /health/live, /health/ready, /counts or POST /backup"})
+	r.NotFoundHandler = reply(http.StatusNotFound, status{"error", "there is nothing here; try /health/live, /health/ready, /metrics or POST /backup"})
 	r.MethodNotAllowedHandler = reply(http.StatusMethodNotAllowed, status{"error", "the method is not allowed here"})
 	// Cross-site pages must not trigger changes or expensive work.
 	ownPages := http.NewCrossOriginProtection()

@@ -23,6 +23,7 @@ func options() Options {
 	return Options{
 		Health:   func(context.Context) error { return nil },
 		Endpoint: func(host string) string { return "http://api-for-" + host },
+		Metrics:  reply(http.StatusOK, status{Status: "ok"}),
 		Log:      slog.New(slog.DiscardHandler),
 	}
 }
@@ -60,7 +61,7 @@ func TestHealth(t *testing.T) {
 		"Ready":        {"/health/ready", nil, false, 200, status{Status: "ok"}},
 		"FullDisk":     {"/health/ready", errors.New("the disk is full"), false, 503, status{"unavailable", "the disk is full"}},
 		"Draining":     {"/health/ready", nil, true, 503, status{"unavailable", "the server is shutting down"}},
-		"NotFound":     {"/metricks", nil, false, 404, status{"error", "there is nothing here; try /health/live, /health/ready, /counts or POST /backup"}},
+		"NotFound":     {"/metricks", nil, false, 404, status{"error", "there is nothing here; try /health/live, /health/ready, /metrics or POST /backup"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -138,7 +139,7 @@ func TestHost(t *testing.T) {
 					t.Errorf("%s: status %d, want 200", path, code)
 				}
 			}
-			code, body := get(t, o, "GET", "/counts", test.host)
+			code, body := get(t, o, "GET", "/metrics", test.host)
 			if code != test.code || code == 403 && !strings.HasSuffix(body.Reason, "use its address, or name it with --admin-host") {
 				t.Errorf("got %d %+v, want %d", code, body, test.code)
 			}
@@ -159,14 +160,14 @@ func TestMethods(t *testing.T) {
 func TestRejections(t *testing.T) {
 	t.Parallel()
 	o := options()
-	o.Counts = func() Counts { panic("no counts") }
+	o.Metrics = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic("no metrics") })
 	for name, test := range map[string]struct {
 		path string
 		code int
 		want status
 	}{
 		"LongURL": {"/" + strings.Repeat("x", 17<<10), 414, status{"error", "The URL must be shorter than 16385 bytes; send the parameters by POST."}},
-		"Panic":   {"/counts", 500, status{"error", "The server has failed."}},
+		"Panic":   {"/metrics", 500, status{"error", "The server has failed."}},
 	} {
 		if code, body := get(t, o, "GET", test.path, "localhost"); code != test.code || body != test.want {
 			t.Errorf("%s: got %d %+v, want %d %+v", name, code, body, test.code, test.want)

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"testing"
 
@@ -13,7 +12,6 @@ import (
 func TestOwnRoutesAreKnownToTheAuditTest(t *testing.T) {
 	t.Parallel()
 	o := options()
-	o.Metrics = http.NotFoundHandler()
 	o.Policy = func(context.Context, string) (QueuePolicy, error) { return QueuePolicy{}, nil }
 	o.Backup = func(context.Context) (Copy, error) { return Copy{}, nil }
 	var got []string
@@ -22,7 +20,7 @@ func TestOwnRoutesAreKnownToTheAuditTest(t *testing.T) {
 		got = append(got, path)
 		return err
 	})
-	if want := []string{livePath, readyPath, "/counts", "/metrics", PolicyPath, BackupPath}; !slices.Equal(got, want) {
+	if want := []string{livePath, readyPath, "/metrics", PolicyPath, BackupPath}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v: add a new route here, and to adminRoutes in cmd/queues/server/auditroutes_test.go", got, want)
 	}
 }

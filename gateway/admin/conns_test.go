@@ -93,7 +93,7 @@ func (l pipes) Addr() net.Addr { return &net.UnixAddr{} }
 
 // Clients that never read their responses do not block health checks either.
 func TestUnreadResponsesMakeRoom(t *testing.T) {
-	for _, path := range []string{livePath, "/counts", BackupPath} {
+	for _, path := range []string{livePath, "/metrics", BackupPath} {
 		t.Run(path, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { testUnread(t, path) }) })
 	}
 }

@@ -34,8 +34,8 @@ func TestSQSCalls(t *testing.T) {
 		"OnAHealthPath": {"GET", "/health/ready?Action=ListQueues", "", nil, xml},
 		"Probe":         {"GET", "/health/ready", "", []string{"Accept", "*/*"}, `{"status":"ok"}`},
 		"ProbeSigned":   {"GET", "/health/live", "", []string{"Authorization", "Bearer x"}, `{"status":"ok"}`},
-		"OtherForm":     {"POST", "/counts", "a=b&xAction=1", []string{"Content-Type", form}, "not a name of this server"},
-		"OtherBody":     {"POST", "/counts", "Action=SendMessage", []string{"Content-Type", "text/plain"}, "not a name of this server"},
+		"OtherForm":     {"POST", "/metrics", "a=b&xAction=1", []string{"Content-Type", form}, "not a name of this server"},
+		"OtherBody":     {"POST", "/metrics", "Action=SendMessage", []string{"Content-Type", "text/plain"}, "not a name of this server"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -23,6 +23,7 @@ func TestWhoNeedsAToken(t *testing.T) {
 	o.MayOperate = func(_ context.Context, id *gateway.Identity, _ engine.RequestInfo) error {
 		return map[string]error{"other": errors.New("denied")}[id.ARN]
 	}
+	o.MayReadMetrics = o.MayOperate
 	o.Policy = func(context.Context, string) (QueuePolicy, error) { return QueuePolicy{}, nil }
 	o.Backup = func(context.Context) (Copy, error) { return Copy{}, errors.New("asked for a backup") }
 	const (
@@ -33,20 +34,20 @@ func TestWhoNeedsAToken(t *testing.T) {
 		method, path, peer, token, host string
 		status                          int
 	}{
-		"Local":              {"GET", "/counts", here, "", "localhost", 200},
-		"LocalOtherName":     {"GET", "/counts", here, "", "evil.example", 403},
-		"LocalWithToken":     {"GET", "/counts", here, "operator", "evil.example", 200},
-		"LocalWithWrongOne":  {"GET", "/counts", here, "other", "localhost", 403},
-		"LocalUnknownToken":  {"GET", "/counts", here, "unknown", "localhost", 401},
+		"Local":              {"GET", "/metrics", here, "", "localhost", 200},
+		"LocalOtherName":     {"GET", "/metrics", here, "", "evil.example", 403},
+		"LocalWithToken":     {"GET", "/metrics", here, "operator", "evil.example", 200},
+		"LocalWithWrongOne":  {"GET", "/metrics", here, "other", "localhost", 403},
+		"LocalUnknownToken":  {"GET", "/metrics", here, "unknown", "localhost", 401},
 		"HealthUnknownToken": {"GET", "/health/live", afar, "unknown", "localhost", 200},
 		"LocalBackup":        {"POST", "/backup", here, "", "localhost", 503},
 		"LocalPolicy":        {"GET", "/policy?queue=q", here, "", "localhost", 200},
-		"Remote":             {"GET", "/counts", afar, "", "10.2.2.2", 401},
+		"Remote":             {"GET", "/metrics", afar, "", "10.2.2.2", 401},
 		"RemoteHealth":       {"GET", "/health/ready", afar, "", "queues", 200},
 		"RemoteNothing":      {"GET", "/nothing", afar, "", "10.2.2.2", 401},
 		"RemoteBackup":       {"POST", "/backup", afar, "", "10.2.2.2", 401},
 		"RemotePolicy":       {"GET", "/policy?queue=q", afar, "", "10.2.2.2", 401},
-		"OperatorFromAfar":   {"GET", "/counts", afar, "operator", "10.2.2.2", 200},
+		"OperatorFromAfar":   {"GET", "/metrics", afar, "operator", "10.2.2.2", 200},
 		"OperatorsBackup":    {"POST", "/backup", afar, "operator", "queues", 503},
 		"OperatorsPolicy":    {"GET", "/policy?queue=q", afar, "operator", "queues", 200},
 		"SomebodyElseBackup": {"POST", "/backup", afar, "other", "10.2.2.2", 403},

@@ -5,13 +5,13 @@ package main
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strconv"
 	"time"
+
+	"queues/integration/internal/harness"
 )
 
 // usage is what a server uses at a moment.
@@ -59,39 +59,21 @@ func (s *server) usage(ctx context.Context, data string) (usage, error) {
 	if s.Addresses().Admin == "" {
 		return u, nil
 	}
-	err = u.readCounts(ctx, s.AdminURL())
+	err = u.readMetrics(ctx, s.AdminURL())
 	return u, err
 }
 
-// readCounts asks the admin port.
-func (u *usage) readCounts(ctx context.Context, admin string) error {
+// readMetrics asks the admin port.
+func (u *usage) readMetrics(ctx context.Context, admin string) error {
 	ctx, cancel := context.WithTimeout(ctx, usageTimeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, admin+"/counts", http.NoBody)
-	if err != nil {
-		return err
-	}
-	res, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return fmt.Errorf("the admin port: %w", err)
-	}
-	defer func() { _ = res.Body.Close() }()
-	var c struct {
-		Goroutines  int64 `json:"goroutines"`
-		Heap        int64 `json:"heap_bytes"`
-		Connections int64 `json:"connections"`
-		Requests    int64 `json:"requests"`
-		Reserved    int64 `json:"reserved_bytes"`
-	}
-	if err := json.NewDecoder(res.Body).Decode(&c); err != nil || c.Goroutines == 0 {
-		return fmt.Errorf("the counts of the admin port: status %d, %w", res.StatusCode, err)
-	}
-	u.goroutines = c.Goroutines
-	u.heap = c.Heap
-	u.connections = c.Connections
-	u.requests = c.Requests
-	u.reserved = c.Reserved
-	return nil
+	return harness.ReadMetrics(ctx, admin, map[string]*int64{
+		"go_goroutines":                &u.goroutines,
+		"go_memstats_heap_alloc_bytes": &u.heap,
+		"queues_connections":           &u.connections,
+		"queues_requests_running":      &u.requests,
+		"queues_request_memory_bytes":  &u.reserved,
+	})
 }
 
 func (u *usage) String() string {

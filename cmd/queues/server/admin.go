@@ -40,7 +40,6 @@ func (s *Server) openAdmin(proxies []netip.Prefix) {
 		Draining:       s.gateway.Draining,
 		Stuck:          s.gateway.Stuck,
 		Store:          s.store.Status,
-		Counts:         s.counts,
 		Backup:         s.backup,
 		Endpoint:       s.endpoint,
 		Policy:         s.policyOf,
@@ -84,11 +83,6 @@ func (s *Server) adminAPI() *api.API {
 		Endpoint:      s.endpoint,
 		MayOperate:    s.credentials.mayOperate,
 	})
-}
-
-// counts returns the counts of the API port.
-func (s *Server) counts() admin.Counts {
-	return admin.Counts{Connections: s.gateway.Connections(), Requests: s.gateway.Running(), ReservedBytes: s.gateway.Reserved()}
 }
 
 // adminHosts returns the names of the admin port beside localhost and addresses.

@@ -19,7 +19,7 @@ const canary = "c4n4ry"
 
 // adminRoutes returns every route of the admin port but the console's files, such as "GET /api/queues/{name}".
 func adminRoutes(t *testing.T) []string {
-	routes := []string{"GET /health/live", "GET /health/ready", "GET /counts", "GET /metrics", "GET /policy", "POST /backup"}
+	routes := []string{"GET /health/live", "GET /health/ready", "GET /metrics", "GET /policy", "POST /backup"}
 	for _, text := range []string{api.OpenAPI, testbench.OpenAPI} {
 		var contract struct{ Paths map[string]map[string]any }
 		noErrors(t, yaml.Unmarshal([]byte(text), &contract))
@@ -55,7 +55,7 @@ var readsBodies = map[string]string{
 
 // unaudited has the routes that change nothing and show no body, and those that need a test of their own.
 var unaudited = []string{
-	"GET /health/live", "GET /health/ready", "GET /counts", "GET /metrics", "GET /policy",
+	"GET /health/live", "GET /health/ready", "GET /metrics", "GET /policy",
 	"GET /api/openapi.yaml", "GET /api/server", "GET /api/changes", "GET /api/calls", "GET /api/file", "GET /api/wiring",
 	"GET /api/queues", "GET /api/queues/{name}", "GET /api/queues/{name}/history", "GET /api/dead-letters",
 	"GET /api/consumers", "GET /api/queues/{name}/consumers/{consumer}", "GET /api/upstreams", "GET /api/queues/{name}/upstream",

@@ -140,11 +140,11 @@ func TestTokens(t *testing.T) {
 		path, token, forwarded string
 		status                 int
 	}{
-		"Operator":       {"/counts", operator, "", 200},
-		"OperatorAfar":   {"/counts", operator, "10.1.1.1", 200},
-		"NoOperator":     {"/counts", other, "", 403},
-		"UnknownToken":   {"/counts", operator[:len(operator)-1] + "!", "", 401},
-		"OtherName":      {"/counts", "", "", 403},
+		"Operator":       {"/metrics", operator, "", 200},
+		"OperatorAfar":   {"/metrics", operator, "10.1.1.1", 200},
+		"NoOperator":     {"/metrics", other, "", 403},
+		"UnknownToken":   {"/metrics", operator[:len(operator)-1] + "!", "", 401},
+		"OtherName":      {"/metrics", "", "", 403},
 		"Health":         {"/health/ready", "", "10.1.1.1", 200},
 		"HealthNoMatter": {"/health/ready", "nonsense", "", 200},
 	} {
@@ -168,7 +168,7 @@ func TestTokens(t *testing.T) {
 			t.Errorf("%s: status %d, want %d", name, resp.StatusCode, test.status)
 		}
 	}
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+r.AdminAddr()+"/counts", nil)
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+r.AdminAddr()+"/metrics", nil)
 	if err != nil {
 		t.Fatal(err)
 	}

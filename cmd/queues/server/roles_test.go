@@ -108,7 +108,7 @@ func TestRolesAtWork(t *testing.T) {
 	consumer.aws("sqs", "ReceiveMessage&WaitTimeSeconds=20"+onQueue("jobs"), 200, "private")
 
 	metrics.admin("GET /metrics", "", 200, "queues_messages_visible")
-	for _, route := range []string{"POST /backup", "GET /counts", "GET /api/calls", "GET /api/queues", "GET /api/keys"} {
+	for _, route := range []string{"POST /backup", "GET /policy", "GET /api/calls", "GET /api/queues", "GET /api/keys"} {
 		metrics.admin(route, "", 403, "")
 	}
 	admin.admin("GET /metrics", "", 200, "queues_messages_visible")

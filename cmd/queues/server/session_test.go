@@ -87,23 +87,23 @@ func TestWhoMayUseASession(t *testing.T) {
 		headers []string
 		want    int
 	}{
-		"OwnPage":          {"GET /counts", []string{site, own}, 200},
-		"AddressBar":       {"GET /counts", []string{site, "none"}, 200},
-		"Prefetch":         {"GET /counts", []string{site, "none", "Sec-Purpose", "prefetch"}, 403},
-		"OtherSite":        {"GET /counts", []string{site, "cross-site"}, 403},
+		"OwnPage":          {"GET /metrics", []string{site, own}, 200},
+		"AddressBar":       {"GET /metrics", []string{site, "none"}, 200},
+		"Prefetch":         {"GET /metrics", []string{site, "none", "Sec-Purpose", "prefetch"}, 403},
+		"OtherSite":        {"GET /metrics", []string{site, "cross-site"}, 403},
 		"ListedOrigin":     {"GET /api/queues", []string{site, "cross-site", "Origin", listed}, 403},
 		"ListedWithToken":  {"GET /api/queues", []string{site, "cross-site", "Origin", listed, "Authorization", "Bearer " + operator}, 403},
-		"OtherPort":        {"GET /counts", []string{site, "same-site"}, 403},
-		"PlainOwnPage":     {"GET /counts", []string{"Referer", "http://queues.example:9325/q/jobs"}, 200},
-		"PlainOwnOrigin":   {"GET /counts", []string{"Origin", "http://queues.example:9325"}, 200},
-		"PlainOtherPort":   {"GET /counts", []string{"Referer", "http://queues.example:8080/"}, 403},
-		"PlainSandbox":     {"GET /counts", []string{"Origin", "null", "Referer", "http://queues.example:9325/"}, 403},
-		"PlainHiddenPage":  {"GET /counts", nil, 403},
-		"NoMoreThanToken":  {"GET /counts", []string{site, own, "Cookie", weak}, 403},
-		"TokenComesFirst":  {"GET /counts", []string{site, own, "Authorization", "Bearer wrong"}, 401},
-		"BehindPlantedOne": {"GET /counts", []string{site, own, "Cookie", "queues_session_9325=planted; " + cookie}, 200},
-		"Stale":            {"GET /counts", []string{site, own, "Cookie", cookie + "x", "Host", "10.2.2.2:9325"}, 401},
-		"StaleHostChecked": {"GET /counts", []string{site, own, "Cookie", cookie + "x"}, 403},
+		"OtherPort":        {"GET /metrics", []string{site, "same-site"}, 403},
+		"PlainOwnPage":     {"GET /metrics", []string{"Referer", "http://queues.example:9325/q/jobs"}, 200},
+		"PlainOwnOrigin":   {"GET /metrics", []string{"Origin", "http://queues.example:9325"}, 200},
+		"PlainOtherPort":   {"GET /metrics", []string{"Referer", "http://queues.example:8080/"}, 403},
+		"PlainSandbox":     {"GET /metrics", []string{"Origin", "null", "Referer", "http://queues.example:9325/"}, 403},
+		"PlainHiddenPage":  {"GET /metrics", nil, 403},
+		"NoMoreThanToken":  {"GET /metrics", []string{site, own, "Cookie", weak}, 403},
+		"TokenComesFirst":  {"GET /metrics", []string{site, own, "Authorization", "Bearer wrong"}, 401},
+		"BehindPlantedOne": {"GET /metrics", []string{site, own, "Cookie", "queues_session_9325=planted; " + cookie}, 200},
+		"Stale":            {"GET /metrics", []string{site, own, "Cookie", cookie + "x", "Host", "10.2.2.2:9325"}, 401},
+		"StaleHostChecked": {"GET /metrics", []string{site, own, "Cookie", cookie + "x"}, 403},
 		"Renewal":          {"POST /api/session", []string{site, own}, 401},
 		"WrongToken":       {"POST /api/session", []string{site, own, "Authorization", "Bearer wrong"}, 401},
 		"ForeignSignIn":    {"POST /api/session", []string{site, "cross-site", "Authorization", "Bearer " + operator}, 403},
@@ -131,7 +131,7 @@ func TestSessionOutlivesServerNotToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	r = run(t, c)
-	if resp := r.browse(t, "GET", "/counts", "Cookie", cookie, "Sec-Fetch-Site", "same-origin"); resp.StatusCode != 200 {
+	if resp := r.browse(t, "GET", "/metrics", "Cookie", cookie, "Sec-Fetch-Site", "same-origin"); resp.StatusCode != 200 {
 		t.Errorf("after a restart: got %s, want 200", resp.Status)
 	}
 	id, _, _ := strings.Cut(token, "_")
@@ -139,7 +139,7 @@ func TestSessionOutlivesServerNotToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.waitOutput(t, "tokens=1")
-	if resp := r.browse(t, "GET", "/counts", "Cookie", cookie, "Sec-Fetch-Site", "same-origin"); resp.StatusCode != 401 {
+	if resp := r.browse(t, "GET", "/metrics", "Cookie", cookie, "Sec-Fetch-Site", "same-origin"); resp.StatusCode != 401 {
 		t.Errorf("without its token: got %s, want 401", resp.Status)
 	}
 }

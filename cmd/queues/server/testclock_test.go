@@ -45,7 +45,7 @@ func TestAdvanceLeavesTheWallClock(t *testing.T) {
 		}
 	}
 
-	if resp := browsing.browse(t, "GET", "/counts", "Sec-Fetch-Site", "same-origin", "Cookie", cookie); resp.StatusCode != http.StatusOK {
+	if resp := browsing.browse(t, "GET", "/metrics", "Sec-Fetch-Site", "same-origin", "Cookie", cookie); resp.StatusCode != http.StatusOK {
 		t.Errorf("with an earlier session: got %s", resp.Status)
 	}
 	config := gatewaytest.ClientTLS()

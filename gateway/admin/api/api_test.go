@@ -22,7 +22,7 @@ func TestUnknownPathsAndMethods(t *testing.T) {
 		e.server.ServeHTTP(w, e.request(method, path, nil))
 		return answer{w, t}
 	}
-	for _, path := range []string{"/api", "/api/nothing", "/api/queues/", "/api/../counts"} {
+	for _, path := range []string{"/api", "/api/nothing", "/api/queues/", "/api/../metrics"} {
 		unchecked("GET", path).fails(404, "not_found")
 	}
 	if got := unchecked("PUT", "/api/queues").fails(405, "method_not_allowed").Header().Get("Allow"); got != "GET, POST" {
