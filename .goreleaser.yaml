@@ -16,7 +16,7 @@ builds:
     mod_timestamp: "{{ .Env.SOURCE_DATE_EPOCH }}"
     flags: [-trimpath, -buildvcs=auto]
     tags: [netgo, osusergo]
-    ldflags: [-s -w -funcalign 16 -linkmode external -extldflags -static]
+    ldflags: [-s -w -linkmode external -extldflags -static]
   - <<: *build
     id: macos
     targets: [darwin_amd64, darwin_arm64]

@@ -53,7 +53,7 @@ ARCH    = $(shell $(GO) env GOARCH)
 dist: ## on Linux, build a static program, an image and the Helm chart for this machine in ./dist; needs ca-certificates
 	@test "$$($(GO) env GOOS)" = linux || { echo "make dist needs Linux: use make build, or cmd/queues/package/Dockerfile"; exit 1; }
 	rm -rf dist
-	cmd/queues/package/cross/go build -buildvcs=auto -tags netgo,osusergo -ldflags "-s -w -funcalign 16 -linkmode external -extldflags -static" -o dist/queues ./cmd/queues
+	cmd/queues/package/cross/go build -buildvcs=auto -tags netgo,osusergo -ldflags "-s -w -linkmode external -extldflags -static" -o dist/queues ./cmd/queues
 	$(GO) run ./cmd/queues/package/pack notices linux/$(ARCH) >dist/NOTICES
 	cmd/queues/package/image dist/queues $(VERSION) $(ARCH) dist/queues-image.tar
 	cmd/queues/package/helm-chart queues $(VERSION) dist/queues-chart.tgz

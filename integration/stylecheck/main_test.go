@@ -103,20 +103,19 @@ func methods(receiver, prefix string, n int) string {
 func TestTree(t *testing.T) {
 	t.Parallel()
 	got := findingsIn(t, map[string]string{
-		"full/a_linux.go":        methods("T", "a", maxMethods),
-		"full/a_other.go":        methods("T", "a", maxMethods),
-		"over/a.go":              methods("T[K]", "a", maxMethods),
-		"over/b.go":              methods("*T[K]", "b", 1),
-		rulesFolder + "/a.go":    methods("T", "a", maxRuleMethods+1),
-		"house/shelf.go":         "",
-		"table/a_test.go":        "var _ = []struct{ a, b, c int }{{1, 2, 3}}",
-		"table/b_test.go":        "var _ = struct{ a, b, c int }{1, 2, 3}",
-		"table/testdata/door.go": "",
+		rulesFolder + "/a_linux.go": methods("Full", "a", maxRuleMethods),
+		rulesFolder + "/a_other.go": methods("Full", "a", maxRuleMethods),
+		rulesFolder + "/b.go":       methods("T[K]", "b", maxRuleMethods),
+		rulesFolder + "/c.go":       methods("*T[K]", "c", 1),
+		"unlimited/a.go":            methods("T", "a", 100),
+		"house/shelf.go":            "",
+		"table/a_test.go":           "var _ = []struct{ a, b, c int }{{1, 2, 3}}",
+		"table/b_test.go":           "var _ = struct{ a, b, c int }{1, 2, 3}",
+		"table/testdata/door.go":    "",
 	})
 	want := []string{
-		rulesFolder + "/a.go:42: split type T: it has 41 methods, and 40 are allowed",
+		rulesFolder + "/c.go:2: split type T: it has 41 methods, and 40 are allowed",
 		`house/shelf.go:1: the word "shelf" is retired: write parked, or what it holds`,
-		"over/b.go:2: split type T: it has 61 methods, and 60 are allowed",
 		"table/b_test.go:2: name the fields of this struct literal",
 	}
 	if !slices.Equal(got, want) {

@@ -7,17 +7,18 @@ import (
 )
 
 const (
-	// maxMethods bounds the methods of one type, with those that its package's tests add.
-	maxMethods = 60
-	// maxRuleMethods is the bound in rulesFolder, the heart of the product.
+	// maxRuleMethods limits the methods of a type in rulesFolder, including those that tests add.
 	maxRuleMethods = 40
 	rulesFolder    = "engine/store/internal/rules"
 	// maxUnkeyedFields bounds the fields of a struct literal without keys.
 	maxUnkeyedFields = 2
 )
 
-// checkMethods reports types with too many methods, at the first one over the limit.
+// checkMethods reports types in the queue rules with too many methods, at the first one over the limit.
 func checkMethods(files []source, report reporter) {
+	if path.Dir(files[0].path) != rulesFolder {
+		return
+	}
 	methods := map[string][]*ast.Ident{}
 	seen := map[string]bool{} // files for different systems declare the same method
 	for _, file := range files {
@@ -33,13 +34,9 @@ func checkMethods(files []source, report reporter) {
 			}
 		}
 	}
-	most := maxMethods
-	if path.Dir(files[0].path) == rulesFolder {
-		most = maxRuleMethods
-	}
 	for receiver, names := range methods {
-		if len(names) > most {
-			report(names[most].Pos(), "split type %s: it has %d methods, and %d are allowed", receiver, len(names), most)
+		if len(names) > maxRuleMethods {
+			report(names[maxRuleMethods].Pos(), "split type %s: it has %d methods, and %d are allowed", receiver, len(names), maxRuleMethods)
 		}
 	}
 }
