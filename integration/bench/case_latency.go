@@ -29,20 +29,8 @@ type latencyRow struct {
 	at     []series
 }
 
-// measureLatency measures each action at several numbers of connections.
+// measureLatency measures each action on messages at several numbers of connections.
 func measureLatency(ctx context.Context, b *bench) error {
-	if err := b.messageLatency(ctx); err != nil {
-		return err
-	}
-	if err := b.queueLatency(ctx); err != nil {
-		return err
-	}
-	b.add(rowLatency, row{title: "Latency of each action at 1, 8 and 64 connections", measured: "in the table below"})
-	return nil
-}
-
-// messageLatency measures the actions that deal with messages.
-func (b *bench) messageLatency(ctx context.Context) error {
 	server, err := b.serve(ctx)
 	if err != nil {
 		return err
@@ -64,7 +52,8 @@ func (b *bench) messageLatency(ctx context.Context) error {
 	for _, form := range latencyForms {
 		b.addLatencies(got, form.actions)
 	}
-	return b.stop(server)
+	b.add(rowLatency, row{title: "Latency of each message action at 1, 8 and 64 connections", measured: "in the table below"})
+	return nil
 }
 
 // addLatencies adds a row for each of the actions.

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -137,5 +138,17 @@ func (b *bench) manyLooks(ctx context.Context, few, many *process, one, all []st
 // lists is a list of the queues that begin with a prefix, which must be n. It
 // counts as one message.
 func (p *process) lists(prefix string, n int) func(int) loadgen.Job {
-	return loadgen.Cycles([]loadgen.Call{p.Wire.ListQueuesOf(prefix).Expect(loadgen.Queues(prefix, n))})
+	request := p.Wire.ListQueuesOf(prefix)
+	name := []byte("/" + prefix)
+	list := func(c *loadgen.Conn) (int, error) {
+		body, err := c.Do(request.Action, request.Bytes())
+		if err != nil {
+			return 0, err
+		}
+		if got := bytes.Count(body, name); got != n {
+			return 0, fmt.Errorf("ListQueues returned %d queues, want %d", got, n)
+		}
+		return 1, nil
+	}
+	return func(int) loadgen.Job { return list }
 }

@@ -59,15 +59,6 @@ func arnOf(queue string) string {
 	return "arn:aws:sqs:us-east-1:000000000000:" + queue[strings.LastIndexByte(queue, '/')+1:]
 }
 
-// named returns the URL of the named queue, derived from another queue's URL.
-func named(url, name string) string { return url[:strings.LastIndexByte(url, '/')+1] + name }
-
-// done makes each request once and checks its response.
-func (p *process) done(ctx context.Context, asks ...loadgen.Call) error {
-	_, err := p.under(ctx, loadgen.Options{Conns: min(fillConns, len(asks)), Jobs: int64(len(asks))}, loadgen.InTurn(asks, nil))
-	return err
-}
-
 // fillConns is how many connections fill a queue.
 const fillConns = 32
 

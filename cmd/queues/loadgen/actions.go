@@ -21,36 +21,19 @@ const (
 	CreateQueue
 	DeleteQueue
 	ListQueues
-	GetQueueURL
-	SetQueueAttributes
-	PurgeQueue
-	AddPermission
-	RemovePermission
-	TagQueue
-	UntagQueue
-	ListQueueTags
-	ListDeadLetterSourceQueues
-	StartMessageMoveTask
-	CancelMessageMoveTask
-	ListMessageMoveTasks
 	actionCount
 )
 
 var actionNames = [actionCount]string{
 	"SendMessage", "SendMessageBatch", "ReceiveMessage", "DeleteMessage", "DeleteMessageBatch", "ChangeMessageVisibility",
-	"ChangeMessageVisibilityBatch", "GetQueueAttributes", "CreateQueue", "DeleteQueue", "ListQueues", "GetQueueUrl", "SetQueueAttributes",
-	"PurgeQueue", "AddPermission", "RemovePermission", "TagQueue", "UntagQueue", "ListQueueTags", "ListDeadLetterSourceQueues",
-	"StartMessageMoveTask", "CancelMessageMoveTask", "ListMessageMoveTasks",
+	"ChangeMessageVisibilityBatch", "GetQueueAttributes", "CreateQueue", "DeleteQueue", "ListQueues",
 }
 
 // String returns the name on the wire.
 func (a Action) String() string { return actionNames[a] }
 
-// Errors for 200 responses with a missing or a wrong result.
-var (
-	ErrEmpty = errors.New("a response without messages")
-	ErrWrong = errors.New("a response that is not what was asked for")
-)
+// ErrEmpty reports a response with status 200 that lacks the expected messages.
+var ErrEmpty = errors.New("a response without messages")
 
 // StatusError is a response with a status other than 200.
 type StatusError struct {
@@ -89,8 +72,6 @@ func kindOf(err error) (kind string, fatal bool) {
 		return entry.Code, false
 	case errors.As(err, &entry):
 		return "responses that lack entries", false
-	case errors.Is(err, ErrWrong):
-		return ErrWrong.Error(), false
 	default:
 		return string(clip([]byte(err.Error()))), true
 	}

@@ -131,22 +131,18 @@ func (f *form) endEntries() {
 }
 
 // attributes writes attributes, given as alternating names and values.
-func (f *form) attributes(pairs ...string) { f.pairs("Attributes", "Attribute", "Name", pairs) }
-
-// pairs writes a map, given as alternating keys and values. query is the map's singular
-// name in Query, and key is the name of its key field.
-func (f *form) pairs(json, query, key string, pairs []string) {
+func (f *form) attributes(pairs ...string) {
 	if f.query {
 		for i := 0; i+1 < len(pairs); i += 2 {
-			f.list = query
+			f.list = "Attribute"
 			f.entry = i/2 + 1
-			f.text(key, pairs[i])
+			f.text("Name", pairs[i])
 			f.text("Value", pairs[i+1])
 		}
 		f.list = ""
 		return
 	}
-	f.name(json)
+	f.name("Attributes")
 	f.b = append(f.b, '{')
 	f.some = false
 	for i := 0; i+1 < len(pairs); i += 2 {

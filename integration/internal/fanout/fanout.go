@@ -99,7 +99,8 @@ func (s Shape) prepareTopic(ctx context.Context, server *loadgen.Server, queues 
 		if err != nil {
 			return nil, err
 		}
-		if hasCopy := loadgen.Attributes("ApproximateNumberOfMessages", "1")(ask, body); hasCopy != (i < s.Queues) {
+		hasCopy := bytes.Contains(body, []byte("<Name>ApproximateNumberOfMessages</Name><Value>1</Value>"))
+		if hasCopy != (i < s.Queues) {
 			return nil, fmt.Errorf("%s has a copy: %v", s.queue(i), hasCopy)
 		}
 	}
