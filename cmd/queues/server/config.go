@@ -33,7 +33,7 @@ type Config struct {
 	Like      awsapi.Like `group:"Addresses" env:"QUEUES_LIKE" placeholder:"SERVER" help:"Stand in for \"localstack\" or \"elasticmq\": use its port, health checks and queue URLs, and take its init scripts or configuration."`
 
 	Queues    string            `group:"Queues" env:"QUEUES_QUEUES" placeholder:"FILE" help:"File that declares queues, or anything that \"queues import\" reads. It is applied at the start and when it changes, and deletes nothing."`
-	Declare   string            `group:"Queues" env:"QUEUES_DECLARE" placeholder:"TEXT" help:"In place of --queues: names of queues with commas between them, or the text of such a file."`
+	Declare   string            `group:"Queues" env:"QUEUES_DECLARE" placeholder:"TEXT" help:"Queue names separated by commas, or the text of a queues file. With --queues, it adds to that file."`
 	Parameter map[string]string `group:"Queues" env:"QUEUES_PARAMETER" placeholder:"NAME=VALUE" help:"Parameter of the template or serverless.yml in --queues. For more repeat the flag, or put semicolons between them."`
 	Region    string            `group:"Queues" env:"QUEUES_REGION" placeholder:"NAME" help:"Region of requests that name none (us-east-1; for dev that of the AWS CLI, or else of the queues file)."`
 	Account   string            `group:"Queues" env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Default account. Without access keys, a 12-digit key id selects another (000000000000)."`

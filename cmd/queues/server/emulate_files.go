@@ -65,7 +65,7 @@ func (c *Config) adoptRegion() {
 	}
 }
 
-// findFiles looks where the other server's image has its files, unless the flags name some.
+// findFiles looks where the other server's image has its files, unless --queues names a file.
 func (c *Config) findFiles() (warnings []string) {
 	paths := []string{compose.HooksFolder, compose.OldHooksFolder, os.Getenv("INIT_SCRIPTS_PATH")}
 	if c.Like == awsapi.ElasticMQ {
@@ -84,8 +84,8 @@ func (c *Config) findFiles() (warnings []string) {
 		_, err := os.Stat(path)
 		switch {
 		case errors.Is(err, fs.ErrNotExist) || path == c.Queues:
-		case c.hasQueuesFile():
-			warnings = append(warnings, path+" is not read, because "+c.sourceFlag()+" names the queues")
+		case c.Queues != "":
+			warnings = append(warnings, path+" is not read, because --queues names the queues")
 		default:
 			c.Queues = path
 		}

@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -20,9 +19,12 @@ import (
 
 func (c Config) hasQueuesFile() bool { return c.Queues != "" || c.Declare != "" }
 
+// onlyDeclares reports whether --declare is the whole source, instead of an addition to --queues.
+func (c Config) onlyDeclares() bool { return c.Declare != "" && c.Queues == "" }
+
 // sourceFlag returns the flag that declares the queues.
 func (c Config) sourceFlag() string {
-	if c.Declare != "" {
+	if c.onlyDeclares() {
 		return "--declare"
 	}
 	return "--queues"
@@ -30,27 +32,48 @@ func (c Config) sourceFlag() string {
 
 // sourcePath returns the name of the queues file. That of --declare is on no disk.
 func (c Config) sourcePath() string {
-	if c.Declare != "" {
+	if c.onlyDeclares() {
 		return "QUEUES_DECLARE"
 	}
 	return c.Queues
 }
 
 func (c Config) validateSource() error {
-	return errors.Join(
-		require(c.Queues == "" || c.Declare == "", "--declare: --queues names the queues already: give one of them"),
-		require(len(c.Parameter) == 0 || c.hasQueuesFile(), "--parameter: it needs a template in --queues"))
+	return require(len(c.Parameter) == 0 || c.hasQueuesFile(), "--parameter: it needs a template in --queues")
 }
 
 // nameList matches words with commas or line breaks between them. Any other text is a file.
 var nameList = regexp.MustCompile(`^[\s,]*(?:[^\s,:{#]+[ \t]*(?:[,\r\n][\s,]*|$))+$`)
 
-// readSource reads --queues or --declare, and runs no script.
+// declaredText returns --declare as the text of a file.
+func (c Config) declaredText() string {
+	if !nameList.MatchString(c.Declare) {
+		return c.Declare
+	}
+	names := strings.FieldsFunc(c.Declare, func(r rune) bool { return strings.ContainsRune(", \t\r\n", r) })
+	return `queues: {"` + strings.Join(names, `": {}, "`) + `": {}}`
+}
+
+// addDeclared adds --declare to the file of --queues. It returns f unless both flags are given.
+func (c Config) addDeclared(f *queuefile.File) (*queuefile.File, error) {
+	if c.Declare == "" || c.Queues == "" {
+		return f, nil
+	}
+	extra, err := queuefile.Parse("QUEUES_DECLARE", []byte(c.declaredText()))
+	if err == nil {
+		f, err = f.Merge(extra, c.home())
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot add --declare to %s: %w", c.Queues, err)
+	}
+	return f, nil
+}
+
+// readSource reads --queues, or else --declare, and runs no script.
 func (c Config) readSource() (importer.Result, error) {
-	text := c.Declare
-	if nameList.MatchString(text) {
-		names := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(", \t\r\n", r) })
-		text = `queues: {"` + strings.Join(names, `": {}, "`) + `": {}}`
+	text := ""
+	if c.onlyDeclares() {
+		text = c.declaredText()
 	}
 	return importer.Read(c.sourcePath(), importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Text: text})
 }
@@ -68,6 +91,9 @@ type source struct {
 	// evaluated are the scripts that the last read has run on a temporary server. Once the file is
 	// followed, only its watcher may touch them.
 	evaluated []awsapi.Script
+	// awaitsScripts holds back --declare until the init scripts have run. A script would fail to
+	// create a queue with attributes if --declare had already created that queue.
+	awaitsScripts atomic.Bool
 	// leftByScripts, once it is set, replaces the file.
 	leftByScripts atomic.Pointer[queuefile.File]
 }
@@ -76,7 +102,7 @@ type source struct {
 // open together, so that each finds its inherited socket.
 func (c Config) openSource(ctx context.Context) (s *source, functions []eventsource.Function, notes []configfile.Problem, err error) {
 	flagged, _, _ := c.functions() // they are validated
-	s = &source{Source: reconcile.Source{Path: c.sourcePath(), InMemory: c.Declare != "", Home: c.home(), OtherFunctions: flagged}}
+	s = &source{Source: reconcile.Source{Path: c.sourcePath(), InMemory: c.onlyDeclares(), Home: c.home(), OtherFunctions: flagged}}
 	if !c.hasQueuesFile() {
 		return s, flagged, nil, nil
 	}
@@ -85,7 +111,8 @@ func (c Config) openSource(ctx context.Context) (s *source, functions []eventsou
 	}
 	s.Read = func() (*queuefile.File, []configfile.Problem, error) {
 		if left := s.leftByScripts.Load(); left != nil {
-			return left, nil, nil
+			f, err := c.addDeclared(left)
+			return f, nil, err
 		}
 		r, err := c.readSource()
 		if err == nil && (!c.runsScripts() || c.DryRun) {
@@ -97,6 +124,9 @@ func (c Config) openSource(ctx context.Context) (s *source, functions []eventsou
 		if err == nil && c.Dev && cmp.Or(r.File.Region, c.Region) != c.Region {
 			const text = "its queues are in %s, but the commands and the console begin in %s: pass --region %[1]s, and set that region in your clients"
 			r.Notes = append(r.Notes, draft.Place{File: s.Path}.Problem(text, r.File.Region, c.Region))
+		}
+		if err == nil && !s.awaitsScripts.Load() {
+			r.File, err = c.addDeclared(r.File)
 		}
 		return r.File, r.Notes, err
 	}
@@ -121,6 +151,7 @@ func setUpQueues(ctx context.Context, s *Server) error {
 		s.probes.Scripts = s.source.evaluated
 		return s.followQueuesFile(ctx)
 	}
+	s.source.awaitsScripts.Store(true)
 	if len(first.File.Queues) > 0 { // ElasticMQ's, in a compose file that has a set-up container too
 		if err := s.followQueuesFile(ctx); err != nil {
 			return err
@@ -128,7 +159,14 @@ func setUpQueues(ctx context.Context, s *Server) error {
 	} else {
 		warnOfFile(s.log, first.Notes)
 	}
-	return runInitScripts(ctx, s)
+	if err := runInitScripts(ctx, s); err != nil {
+		return err
+	}
+	s.source.awaitsScripts.Store(false)
+	if s.config.Declare == "" || s.config.onlyDeclares() {
+		return nil
+	}
+	return s.followQueuesFile(ctx)
 }
 
 // followQueuesFile applies the file, and from then on each of its changes.

@@ -157,3 +157,25 @@ func TestQueuesFileStopsOnlyAFirstStart(t *testing.T) {
 	r.waitOutput(t, "create b")
 	r.wantFileFailing(t, 0)
 }
+
+func TestDeclareAddsToQueues(t *testing.T) {
+	t.Parallel()
+	for name, text := range map[string]string{
+		"queues.yaml": "queues: {jobs: {attributes: {DelaySeconds: 7}}}\n",
+		"init.sh":     "#!/bin/sh\nawslocal sqs create-queue --queue-name jobs --attributes DelaySeconds=7\n",
+	} {
+		for _, data := range []string{"", t.TempDir()} {
+			c := onFreePorts(t)
+			c.Dev = true
+			c.Data = data
+			c.Queues = filepath.Join(t.TempDir(), name)
+			c.Declare = "queues: {jobs: {functions: {work: {}}}, added: {}}"
+			noErrors(t, saveText(c.Queues, text))
+			r := run(t, c)
+			for _, want := range []string{"DelaySeconds", "work:", "added:"} {
+				wantExit(t, exitOK, want, "export", "--admin", r.AdminAddr())
+			}
+			wantExit(t, exitFailed, "the queue jobs is already declared", "dev", "--dry-run", "--queues", c.Queues, "--declare", "queues: {jobs: {tags: {k: v}}}")
+		}
+	}
+}
