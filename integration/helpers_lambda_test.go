@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"queues/cmd/queues/server"
+	"queues/compat/eventsource"
+	"queues/engine"
 	"queues/engine/store/sqlite/sqlitetest"
 )
 
@@ -31,13 +33,21 @@ type lambdaRig struct {
 	data string
 }
 
-// startLambda gives the function no queue if the name is empty.
+// startLambda gives the function no queue if the name is empty. The settings are
+// KEY=VALUE pairs for [eventsource.Function.Set], separated by spaces.
 func startLambda(t *testing.T, queue, settings string, c server.Config) *lambdaRig {
 	t.Helper()
 	port := newPipeListener()
 	c.Data = sqlitetest.Dir(t)
 	c.Cooldowns = "off"
-	c.Lambda = []string{strings.TrimSuffix("fn="+queue, "=") + "@127.0.0.1:0" + settings}
+	f := eventsource.Function{Name: "fn", Queue: engine.QueueName{Name: queue}, Listen: "127.0.0.1:0"}
+	for setting := range strings.FieldsSeq(settings) {
+		key, value, _ := strings.Cut(setting, "=")
+		if err := f.Set(key, value); err != nil {
+			t.Fatalf("%s: %v", setting, err)
+		}
+	}
+	c.Functions = []eventsource.Function{f}
 	c.LambdaListeners = []net.Listener{port}
 	s, stop := startInProcessWith(t, c)
 	return &lambdaRig{env: s.client(t, wireJSON, "000000000000", "us-east-1"), t: t, port: port, stop: stop, data: c.Data}

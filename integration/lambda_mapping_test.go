@@ -49,7 +49,7 @@ func TestLambdaFailures(t *testing.T) {
 
 func TestLambdaAnswersInPart(t *testing.T) {
 	t.Parallel()
-	for settings, again := range map[string]string{",keep-order=on": "a-2#2 a-3#1", ",keep-order=off": "a-2#2", ",item-failures=off": ""} {
+	for settings, again := range map[string]string{"keep-order=on": "a-2#2 a-3#1", "keep-order=off": "a-2#2", "item-failures=off": ""} {
 		t.Run(settings, func(t *testing.T) {
 			withLambda(t, "q.fifo", settings, func(t *testing.T, r *lambdaRig, url string) {
 				r.put(t, url, "a-1", "a-2", "a-3", "b-1")
@@ -66,7 +66,7 @@ func TestLambdaAnswersInPart(t *testing.T) {
 }
 
 func TestLambdaStopsAGroup(t *testing.T) {
-	withLambda(t, "q.fifo", ",stop-group-after=2,item-failures=on", func(t *testing.T, r *lambdaRig, url string) {
+	withLambda(t, "q.fifo", "stop-group-after=2 item-failures=on", func(t *testing.T, r *lambdaRig, url string) {
 		r.put(t, url, "a-1")
 		w := r.worker()
 		w.post(w.ask().take("a-1#1"), "response", `"no object"`)
@@ -94,7 +94,7 @@ func TestLambdaHandlesAreLive(t *testing.T) {
 
 // A batch stays with its worker past the queue's visibility timeout, and a little past its own.
 func TestLambdaLateAnswers(t *testing.T) {
-	withLambda(t, "q", ",request-timeout=3m", func(t *testing.T, r *lambdaRig, url string) {
+	withLambda(t, "q", "request-timeout=3m", func(t *testing.T, r *lambdaRig, url string) {
 		w := r.worker()
 		for left, late := range []time.Duration{5 * time.Second, 20 * time.Second} {
 			r.send(t, url, "a")
@@ -108,7 +108,7 @@ func TestLambdaLateAnswers(t *testing.T) {
 }
 
 func TestLambdaClosedConnections(t *testing.T) {
-	withLambda(t, "q", ",request-timeout=2m", func(t *testing.T, r *lambdaRig, url string) {
+	withLambda(t, "q", "request-timeout=2m", func(t *testing.T, r *lambdaRig, url string) {
 		r.setAttributes(t, url, attrs{"VisibilityTimeout": "0"})
 		// These clients close a connection and live on.
 		for client, after := range map[string]time.Duration{"curl/8": 0, "aws-lambda-go/go1.26": 90 * time.Second} {
@@ -139,7 +139,7 @@ func TestLambdaClosedConnections(t *testing.T) {
 func TestLambdaConcurrentClientClosesItsConnections(t *testing.T) {
 	for name, connections := range map[string]int{"one for both calls": 1, "one for each": 2} {
 		t.Run(name, func(t *testing.T) {
-			withLambda(t, "q", ",request-timeout=2m,batch-size=1", func(t *testing.T, r *lambdaRig, url string) {
+			withLambda(t, "q", "request-timeout=2m batch-size=1", func(t *testing.T, r *lambdaRig, url string) {
 				r.setAttributes(t, url, attrs{"VisibilityTimeout": "0"})
 				var workers []*rawWorker
 				for range connections {
@@ -162,7 +162,7 @@ func TestLambdaConcurrentClientClosesItsConnections(t *testing.T) {
 }
 
 func TestLambdaBatches(t *testing.T) {
-	withLambda(t, "q", ",batch-size=12,batch-timeout=5,max-concurrency=2", func(t *testing.T, r *lambdaRig, url string) {
+	withLambda(t, "q", "batch-size=12 batch-timeout=5 max-concurrency=2", func(t *testing.T, r *lambdaRig, url string) {
 		for range 25 {
 			r.send(t, url, "a")
 		}
@@ -200,7 +200,7 @@ func TestLambdaFilters(t *testing.T) {
 	t.Parallel()
 	for filtered, want := range map[string]struct{ left, dead int }{"delete": {}, "leave": {left: 2}, "dead-letter": {dead: 2}} {
 		t.Run(filtered, func(t *testing.T) {
-			settings := `,filter={"body":{"n":[{"numeric":[">",1]}]}},filter={"body":["yes"]},filtered=` + filtered
+			settings := `filter={"body":{"n":[{"numeric":[">",1]}]}} filter={"body":["yes"]} filtered=` + filtered
 			withLambda(t, "q", settings, func(t *testing.T, r *lambdaRig, url string) {
 				dead := r.createNamed(t, "dead", nil)
 				r.setAttributes(t, url, attrs{"RedrivePolicy": redriveTo(r.arn(t, dead), 5)})
@@ -263,7 +263,7 @@ func TestLambdaErrorStaysOutOfTheLog(t *testing.T) {
 // DIFFERENCES 25: a function's late answer counts, its item failures need no
 // switch, and they keep the order of a group.
 func TestDiff25Lambda(t *testing.T) {
-	withLambda(t, "q.fifo", ",request-timeout=2m", func(t *testing.T, r *lambdaRig, url string) {
+	withLambda(t, "q.fifo", "request-timeout=2m", func(t *testing.T, r *lambdaRig, url string) {
 		r.put(t, url, "a-1", "a-2", "a-3")
 		w := r.worker()
 		call := w.ask().take("a-1#1 a-2#1 a-3#1")

@@ -131,7 +131,7 @@ func (r *lambdaRig) wantSignedWithSHA256(e topicEvent, signed string) {
 
 // However a call fails, its event comes again after one and two minutes. Then the envelope is a dead letter.
 func TestLambdaTopicFailures(t *testing.T) {
-	withTopicFunction(t, "", ",request-timeout=100", func(t *testing.T, r *lambdaRig) {
+	withTopicFunction(t, "", "request-timeout=100", func(t *testing.T, r *lambdaRig) {
 		dead := r.createNamed(t, "dead", nil)
 		r.subscribeFunction("t", "DisplayName", "any")
 		for name, fail := range map[string]func(*rawWorker, invocation){
@@ -163,7 +163,7 @@ func TestLambdaTopicFailures(t *testing.T) {
 }
 
 func TestLambdaSharesItsConcurrencyWithTopics(t *testing.T) {
-	withTopicFunction(t, "q", ",max-concurrency=1,batch-size=1", func(t *testing.T, r *lambdaRig) {
+	withTopicFunction(t, "q", "max-concurrency=1 batch-size=1", func(t *testing.T, r *lambdaRig) {
 		queue := r.createNamed(t, "q", nil)
 		r.createNamed(t, "dead", nil)
 		for _, topic := range []string{"a", "b"} {

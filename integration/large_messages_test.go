@@ -316,7 +316,7 @@ func TestOnlyTheFormatQueuesPushesBytesInline(t *testing.T) {
 }
 
 func TestLargeMessagesReachAFunction(t *testing.T) {
-	withLambda(t, "jobs", `,filter={"body":{"keep":[true]}}`, func(t *testing.T, r *lambdaRig, url string) {
+	withLambda(t, "jobs", `filter={"body":{"keep":[true]}}`, func(t *testing.T, r *lambdaRig, url string) {
 		setTag(t, r.env, url, engine.TagMaxSize, "8MiB").wantOK(t)
 		object := func(keep bool, filler string) string {
 			text, _ := json.Marshal(args{"keep": keep, "rest": filler})

@@ -7,43 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"queues/compat"
 	"queues/engine"
 	"queues/engine/consumer"
 )
-
-// ParseFunctions reads and validates functions, each written NAME=QUEUE@HOST:PORT[,SETTING=VALUE]…,
-// with semicolons between them. A queue is in home, unless its URL or ARN says otherwise.
-// NAME@HOST:PORT is a function of home that has no queue.
-func ParseFunctions(text string, home engine.Namespace) ([]Function, error) {
-	var functions []Function
-	for _, one := range splitOutsideJSON(text, ';') {
-		if one == "" {
-			continue
-		}
-		parts := splitOutsideJSON(one, ',')
-		names, listen, ok := strings.Cut(parts[0], "@")
-		name, queue, _ := strings.Cut(names, "=")
-		if !ok || strings.HasSuffix(names, "=") {
-			return nil, fmt.Errorf("%q: write NAME=QUEUE@HOST:PORT, such as worker=orders@127.0.0.1:9401, or NAME@HOST:PORT for topics alone", parts[0])
-		}
-		f := Function{Name: name, Listen: listen}
-		if f.Queue, ok = compat.ParseQueue(queue, home); !ok {
-			f.Queue = engine.QueueName{Namespace: home, Name: queue}
-		}
-		for _, part := range parts[1:] {
-			key, value, _ := strings.Cut(part, "=")
-			if !f.HasQueue() && key != "request-timeout" && key != "max-concurrency" {
-				return nil, fmt.Errorf("%s: %s: a function without a queue has only request-timeout and max-concurrency", name, part)
-			}
-			if err := f.Set(key, value); err != nil {
-				return nil, fmt.Errorf("%s: %s: %w", name, part, err)
-			}
-		}
-		functions = append(functions, f)
-	}
-	return functions, ValidateFunctions(functions)
-}
 
 // ValidateFunctions checks each function, and that no two share a name or a port.
 func ValidateFunctions(functions []Function) error {
@@ -60,33 +26,7 @@ func ValidateFunctions(functions []Function) error {
 	return nil
 }
 
-// splitOutsideJSON splits text at each separator that is not inside JSON.
-func splitOutsideJSON(text string, separator byte) []string {
-	var parts []string
-	start := 0
-	depth := 0
-	quoted := false
-	for i := 0; i < len(text); i++ {
-		c := text[i]
-		switch {
-		case quoted && c == '\\':
-			i++
-		case c == '"':
-			quoted = !quoted
-		case quoted:
-		case c == '{':
-			depth++
-		case c == '}':
-			depth--
-		case c == separator && depth == 0:
-			parts = append(parts, strings.TrimSpace(text[start:i]))
-			start = i + 1
-		}
-	}
-	return append(parts, strings.TrimSpace(text[start:]))
-}
-
-// Set reads one setting, spelled as in --lambda. It does not check how settings combine.
+// Set reads one setting, named like a flag of "queues function". It does not check how settings combine.
 func (f *Function) Set(key, value string) (err error) {
 	var n int
 	switch key {

@@ -11,6 +11,8 @@ import (
 
 	"queues/cmd/queues/demo"
 	"queues/cmd/queues/server"
+	"queues/compat/eventsource"
+	"queues/engine"
 )
 
 func TestConsumersAreMadeAndMended(t *testing.T) {
@@ -21,7 +23,8 @@ func TestConsumersAreMadeAndMended(t *testing.T) {
 		}
 	}))
 	defer endpoint.Close()
-	s, err := serveAt(server.Config{Listen: anyPort, Admin: anyPort, Lambda: []string{"resize=images@" + anyPort}}, time.Now())
+	functions := []eventsource.Function{{Name: "resize", Queue: engine.QueueName{Name: "images"}, Listen: anyPort}}
+	s, err := serveAt(server.Config{Listen: anyPort, Admin: anyPort, Functions: functions}, time.Now())
 	check(t, err)
 	t.Cleanup(func() { check(t, s.Close()) })
 	c := client{t: t, Caller: s.As("shop"), console: s.Console}

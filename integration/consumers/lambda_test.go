@@ -43,7 +43,7 @@ func TestRealFunctions(t *testing.T) {
 	}
 	t.Run("Go/concurrent", func(t *testing.T) {
 		// Go keeps two idle connections, and closes the others while their calls run.
-		m := startMapping(t, "q", ",batch-size=1")
+		m := startMapping(t, "q", "batchSize: 1")
 		m.send(strings.Fields(strings.Repeat("slow ", 6))...)
 		m.work("env", "AWS_LAMBDA_MAX_CONCURRENCY=6", bootstrap)
 		for range 6 {
@@ -54,7 +54,7 @@ func TestRealFunctions(t *testing.T) {
 }
 
 func consumes(t *testing.T, command []string, queue, handler, again string, dead int) {
-	m := startMapping(t, queue, ",request-timeout=2")
+	m := startMapping(t, queue, "requestTimeoutSeconds: 2")
 	m.send("a", handler, "z")
 	m.work(command...)
 	m.wantBatch(fmt.Sprintf("a#1 %s#1 z#1", handler))

@@ -3,6 +3,7 @@
 package consumers
 
 import (
+	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
@@ -35,16 +36,19 @@ func startMapping(t *testing.T, queue, settings string) *mapping {
 		t: t, queue: queue, api: "http://" + api.Addr, runtimeAPI: function.Addr,
 		sockets: []harness.Socket{api, function}, batches: make(chan string, 1000),
 	}
-	m.args = []string{"../../bin/queues", "serve", "--data", t.TempDir(), "--sync=off", "--admin=off", "--lambda", "fn=" + queue + "@" + function.Addr + settings}
-	m.serve()
-	attributes := map[string]string{"VisibilityTimeout": "1"}
+	attributes := "VisibilityTimeout: 1"
 	if strings.HasSuffix(queue, ".fifo") {
-		attributes["FifoQueue"] = "true"
-		attributes["ContentBasedDeduplication"] = "true"
+		attributes += ", ContentBasedDeduplication: true"
 	}
-	m.call("CreateQueue", request.Args{"QueueName": "dead-" + queue, "Attributes": attributes})
-	attributes["RedrivePolicy"] = `{"maxReceiveCount":2,"deadLetterTargetArn":"arn:aws:sqs:us-east-1:000000000000:dead-` + queue + `"}`
-	m.call("CreateQueue", request.Args{"QueueName": queue, "Attributes": attributes})
+	declared := fmt.Sprintf(`queues:
+  dead-%[1]s: {attributes: {%[2]s}}
+  %[1]s:
+    attributes: {%[2]s}
+    redrive: {deadLetterQueue: dead-%[1]s, maxReceiveCount: 2}
+    functions: {fn: {listen: %[3]q, %[4]s}}
+`, queue, attributes, function.Addr, settings)
+	m.args = []string{"../../bin/queues", "serve", "--data", t.TempDir(), "--sync=off", "--admin=off", "--declare", declared}
+	m.serve()
 	return m
 }
 

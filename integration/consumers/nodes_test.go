@@ -20,7 +20,7 @@ func TestAllCopiesOfAFunctionGetWork(t *testing.T) {
 	var served atomic.Int32
 	var n *node
 	for range 3 {
-		n = c.start(built, "--lambda", "fn=jobs0@127.0.0.1:0,batch-size=1")
+		n = c.start(built, "--declare", "queues: {jobs0: {functions: {fn: {batchSize: 1}}}}")
 		for range 2 {
 			go c.work(n, sync.OnceFunc(func() { served.Add(1) }))
 		}

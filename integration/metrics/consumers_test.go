@@ -9,11 +9,15 @@ import (
 	"time"
 
 	"queues/cmd/queues/server"
+	"queues/compat/eventsource"
+	"queues/engine"
 )
 
 // withFunction gives a queue a function without workers.
 func withFunction(queue string) func(*server.Config) {
-	return func(c *server.Config) { c.Lambda = []string{"f=" + queue + "@127.0.0.1:0"} }
+	return func(c *server.Config) {
+		c.Functions = []eventsource.Function{{Name: "f", Queue: engine.QueueName{Name: queue}, Listen: "127.0.0.1:0"}}
+	}
 }
 
 // subscribe pushes a queue to an endpoint that answers with a status.

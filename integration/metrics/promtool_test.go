@@ -76,7 +76,9 @@ func TestPromtoolFiresEachAlertForItsTroubleOnly(t *testing.T) {
 				c.MetricsQueues = 2
 				c.InFlightLimit = inFlightLimit
 				c.MaxQueueBytes = trouble.maxBytes
-				c.Lambda = trouble.functions
+				if trouble.hasFunction {
+					withFunction("orders")(c)
+				}
 			})
 			s.create("orders")
 			before := s.scrape().values()

@@ -22,9 +22,9 @@ type trouble struct {
 	alerts []string
 	cause  func(*testServer)
 	// series replace those that a test cannot bring about.
-	series    map[string]float64
-	maxBytes  server.Size
-	functions []string
+	series      map[string]float64
+	maxBytes    server.Size
+	hasFunction bool
 }
 
 // intrude opens the data as another program would.
@@ -149,7 +149,7 @@ var troubles = map[string]trouble{
 		s.subscribe("q.fifo", 500, `"maxRetries":0,"onExhausted":"stopGroup"`)
 		s.await(`code="group_stopped"`, time.Second/4)
 	}},
-	"NoWorkers":      {alerts: []string{"QueueNoWorkers"}, functions: []string{"f=orders@127.0.0.1:0"}, cause: func(s *testServer) { s.abandon("orders") }},
+	"NoWorkers":      {alerts: []string{"QueueNoWorkers"}, hasFunction: true, cause: func(s *testServer) { s.abandon("orders") }},
 	"QueueDamaged":   {alerts: []string{"QueueDamaged"}, cause: func(*testServer) {}, series: map[string]float64{`queues_notice{code="damaged"}`: 1}},
 	"KeyUnavailable": {alerts: []string{"QueueKeyUnavailable"}, cause: func(*testServer) {}, series: map[string]float64{`queues_notice{code="key_unavailable"}`: 1}},
 	"Certificate":    {alerts: []string{"QueuesCertificateExpiring"}, cause: func(*testServer) {}, series: map[string]float64{"queues_certificate_expiring": 1}},

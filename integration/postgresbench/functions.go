@@ -24,9 +24,9 @@ func busyProcesses(b *bench) []row {
 	for range 3 {
 		address := b.freeAddress()
 		runtimeAPIs = append(runtimeAPIs, address)
-		url = "http://" + b.serve(binary, "--store-schema=shared", "--lambda=fn=q@"+address+",batch-size=1").addr
+		declared := fmt.Sprintf("queues: {q: {functions: {fn: {listen: %q, batchSize: 1}}}}", address)
+		url = "http://" + b.serve(binary, "--store-schema=shared", "--declare", declared).addr
 	}
-	b.ok(harness.Call(b.ctx, http.DefaultClient, url, "CreateQueue", request.Args{"QueueName": "q"}, nil))
 
 	var samples []sample
 	for range b.rounds {

@@ -35,11 +35,11 @@ func consumers(ctx context.Context, t *torture) error {
 	c.data = filepath.Join(c.dir, "data")
 	endpoint := httptest.NewServer(c.rivals)
 	defer endpoint.Close()
-	if err := c.start(ctx, nil); err != nil {
+	if err := c.start(ctx); err != nil {
 		return err
 	}
 	defer func() { c.server.Kill() }()
-	if err := c.rivals.Create(ctx, endpoint.URL); err != nil {
+	if err := c.rivals.Subscribe(ctx, endpoint.URL); err != nil {
 		return err
 	}
 	if err := c.compete(ctx); err != nil {
@@ -55,18 +55,18 @@ func consumers(ctx context.Context, t *torture) error {
 	return c.judge(ctx)
 }
 
-// start starts the server with a function for each of these queues.
-func (c *contest) start(ctx context.Context, queues []string) error {
-	var args []string
-	for i, queue := range queues {
+// start starts the server with the contested queues and a function for each.
+func (c *contest) start(ctx context.Context) error {
+	var addresses []string
+	for i, queue := range load.Contested {
 		address, err := freeAddress(ctx, i+2)
 		if err != nil {
 			return err
 		}
 		c.rivals.UseFunction(queue, address)
-		args = append(args, functionFlag(i, queue, address))
+		addresses = append(addresses, address)
 	}
-	s, err := startServer(c.torture.server, c.data, nil, args...)
+	s, err := startServer(c.torture.server, c.data, nil, declareFlag(addresses))
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (c *contest) compete(ctx context.Context) error {
 		c.server.Kill()
 		c.rivals.Shut()
 		c.rivals.Settle()
-		if err := c.start(ctx, load.Contested); err != nil {
+		if err := c.start(ctx); err != nil {
 			return err
 		}
 		c.rivals.Open()

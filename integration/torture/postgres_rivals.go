@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strconv"
+	"strings"
 
 	"queues/integration/torture/history"
 	"queues/integration/torture/load"
@@ -24,28 +25,36 @@ func freeAddress(ctx context.Context, host int) (string, error) {
 	return l.Addr().String(), l.Close()
 }
 
-func functionFlag(number int, queue, address string) string {
-	return fmt.Sprintf("--lambda=function%d=%s@%s,request-timeout=%v", number, queue, address, load.BatchTimeout)
+// declareFlag returns the flag that declares the queues of [load.Contested]. Each queue gets
+// a function that listens on the address with the same index.
+func declareFlag(addresses []string) string {
+	var queues []string
+	for i, address := range addresses {
+		const format = "%s: {attributes: {VisibilityTimeout: 1}, functions: {function%d: {listen: %q, requestTimeoutSeconds: %g}}}"
+		queues = append(queues, fmt.Sprintf(format, load.Contested[i], i, address, load.BatchTimeout.Seconds()))
+	}
+	return "--declare=queues: {" + strings.Join(queues, ", ") + "}"
 }
 
 // nodeFlags returns the flags of each node: the ports of its functions, and a limit of workers
 // that differs from the others'.
 func (w *wrecker) nodeFlags(ctx context.Context, nodes int) ([][]string, error) {
-	flags := make([][]string, nodes)
-	for n := range flags {
-		flags[n] = []string{"--store-workers=" + strconv.Itoa([]int{8, 1, 2}[n%3])}
-	}
+	addressesOfNode := make([][]string, nodes)
 	for i, queue := range load.Contested {
 		var addresses []string
-		for n := range flags {
+		for n := range nodes {
 			address, err := freeAddress(ctx, 2+i*nodes+n)
 			if err != nil {
 				return nil, err
 			}
 			addresses = append(addresses, address)
-			flags[n] = append(flags[n], functionFlag(i, queue, address))
+			addressesOfNode[n] = append(addressesOfNode[n], address)
 		}
 		w.rivals.UseFunction(queue, addresses...)
+	}
+	flags := make([][]string, nodes)
+	for n := range flags {
+		flags[n] = []string{"--store-workers=" + strconv.Itoa([]int{8, 1, 2}[n%3]), declareFlag(addressesOfNode[n])}
 	}
 	return flags, nil
 }
@@ -54,7 +63,7 @@ func (w *wrecker) nodeFlags(ctx context.Context, nodes int) ([][]string, error) 
 // The result stops their clients, and may be called again.
 func (w *wrecker) startRivals(ctx context.Context) (stop func(), err error) {
 	w.endpoint = httptest.NewServer(w.rivals)
-	if err := w.rivals.Create(ctx, w.endpoint.URL); err != nil {
+	if err := w.rivals.Subscribe(ctx, w.endpoint.URL); err != nil {
 		return nil, err
 	}
 	working, end := context.WithCancel(ctx)

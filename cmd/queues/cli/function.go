@@ -12,7 +12,7 @@ import (
 // functionCommand is "queues function".
 type functionCommand struct {
 	Flags
-	Name       string   `arg:"" queue:"" help:"A function of the server (--lambda), or else a queue. The command waits until it exists."`
+	Name       string   `arg:"" queue:"" help:"A function of the server, or else a queue. The command waits until it exists."`
 	Command    []string `arg:"" optional:"" sep:"none" help:"Instead of --handler: after --, what starts a function with its own runtime, such as ./bootstrap."`
 	Handler    string   `placeholder:"FILE.EXPORT" help:"A handler in JavaScript, TypeScript or Python, such as index.handler or src/app.handler."`
 	Runtime    *string  `enum:"node,esbuild,python" placeholder:"RUNTIME" help:"What runs the handler: node, esbuild (and then node) or python (chosen by its file)."`
@@ -96,7 +96,7 @@ func (c *functionCommand) program() (p handler.Program, err error) {
 	return p, nil
 }
 
-// settings returns the flags that the server reads as it reads those of --lambda.
+// settings returns the flags that the server parses as the function's settings.
 func (c *functionCommand) settings() (all []relay.Setting) {
 	for _, pattern := range c.Filter {
 		all = append(all, relay.Setting{Name: "filter", Value: pattern})

@@ -10,7 +10,7 @@ import (
 
 func TestFunctionRejectsWrongFlags(t *testing.T) {
 	t.Parallel()
-	w := newFixture(t, server.Config{Lambda: []string{"billing=jobs@127.0.0.1:0"}}, "jobs")
+	w := newFixture(t, server.Config{Declare: "queues: {jobs: {functions: {billing: {}}}}"})
 	for line, want := range map[string]string{
 		"jobs":                                "name either a handler",
 		"jobs true --handler index.handler":   "name either a handler",

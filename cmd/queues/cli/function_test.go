@@ -125,7 +125,8 @@ func TestFunctionOutlivesRestartsOfTheServer(t *testing.T) {
 
 func TestFunctionJoinsOneOfTheServer(t *testing.T) {
 	t.Parallel()
-	w := newFixture(t, server.Config{Lambda: []string{"billing=jobs@127.0.0.1:0,batch-size=1,item-failures=on"}})
+	w := newFixture(t, server.Config{Declare: "queues: {jobs: {functions: {billing: {batchSize: 1, itemFailures: true}}}}", Cooldowns: "off"})
+	w.sqs("DeleteQueue", `{"QueueUrl":"jobs"}`)
 	h := newHandler(t)
 	p := w.function(h, "billing").says("queue jobs does not exist")
 	w.sqs("CreateQueue", `{"QueueName":"jobs"}`)
@@ -144,12 +145,12 @@ func TestFunctionJoinsOneOfTheServer(t *testing.T) {
 
 func TestFunctionThatTheServerLosesTakesNoQueueOfItsName(t *testing.T) {
 	t.Parallel()
-	w := newFixture(t, server.Config{Lambda: []string{"billing=jobs@127.0.0.1:0"}}, "jobs", "billing")
+	w := newFixture(t, server.Config{Declare: "queues: {jobs: {functions: {billing: {}}}}"}, "billing")
 	h := newHandler(t)
 	w.sendAll("billing", "a")
 	p := w.function(h, "billing").says("Up to 10 messages")
 	w.stop()
-	w.config.Lambda = nil
+	w.config.Declare = ""
 	w.start()
 	p.ends(1, "no longer has the function billing")
 	w.wantLeft("billing", "a:0")
@@ -157,7 +158,8 @@ func TestFunctionThatTheServerLosesTakesNoQueueOfItsName(t *testing.T) {
 
 func TestConsumersNamesTheQueueThatAFunctionLacks(t *testing.T) {
 	t.Parallel()
-	w := newFixture(t, server.Config{Lambda: []string{"billing=jobs@127.0.0.1:0"}})
+	w := newFixture(t, server.Config{Declare: "queues: {jobs: {functions: {billing: {}}}}"})
+	w.sqs("DeleteQueue", `{"QueueUrl":"jobs"}`)
 	w.run(piped(""), "consumers billing").ends(1, "billing waits for the queue jobs")
 }
 

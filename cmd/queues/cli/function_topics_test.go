@@ -65,8 +65,9 @@ func TestFunctionOfTopicsNeedsNoDeclaration(t *testing.T) {
 
 func TestFunctionOfTheServerGetsItsTopicsToo(t *testing.T) {
 	t.Parallel()
-	for _, function := range []string{"resize", "resize=jobs"} {
-		w := newFixture(t, server.Config{TopicSignatures: "off", Lambda: []string{function + "@127.0.0.1:0,request-timeout=7"}}, "jobs")
+	const function = "functions: {resize: {requestTimeoutSeconds: 7}}"
+	for _, declared := range []string{function, "queues: {jobs: {" + function + "}}"} {
+		w := newFixture(t, server.Config{TopicSignatures: "off", Declare: declared})
 		h := newHandler(t)
 		publishToResize(t, w.app.Load().Addr())
 		w.function(h, "resize --topics --request-timeout 1").ends(2, "is a function of the server")

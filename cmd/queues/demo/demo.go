@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/server"
+	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/testbench/clock"
 )
@@ -45,7 +46,7 @@ func New(c *server.Config) *Shop {
 	now := time.Now()
 	s := &Shop{clock: clock.NewFrozen(now.Add(-26 * time.Hour)), flows: flows(), present: now}
 	c.Clock = s.clock
-	c.Lambda = append(c.Lambda, function+"=invoices@127.0.0.1:0")
+	c.Functions = append(c.Functions, eventsource.Function{Name: function, Queue: engine.QueueName{Name: "invoices"}, Listen: "127.0.0.1:0"})
 	return s
 }
 

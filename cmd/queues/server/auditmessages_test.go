@@ -20,8 +20,7 @@ func TestMessagesAreAuditedOnRequest(t *testing.T) {
 	for _, isOn := range []bool{true, false} {
 		c := onFreePorts(t)
 		c.AuditMessages = isOn
-		c.Declare = "queues: {jobs: }\ntopics: {news: }\n"
-		c.Lambda = []string{"work=jobs@127.0.0.1:0"}
+		c.Declare = "queues: {jobs: {functions: {work: }}}\ntopics: {news: }\n"
 		r, log := runAudited(t, c)
 		sqs := func(action, more string) string {
 			_, response := r.call(t, action, `{"QueueUrl":"jobs"`+more+`}`)

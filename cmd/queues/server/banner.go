@@ -110,9 +110,8 @@ func (s *Server) logFunctions() {
 
 // describeFunctions explains how to start the workers of each function.
 func (s *Server) describeFunctions(b *strings.Builder) {
-	flagged := s.source.OtherFunctions
 	for _, p := range s.functions.Ports() {
-		fromFile := !hasFunction(flagged, p.Name)
+		fromFile := !hasFunction(s.config.Functions, p.Name)
 		if s.config.FunctionRunner != nil && fromFile {
 			continue // the runner introduces it
 		}

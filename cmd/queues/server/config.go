@@ -6,6 +6,7 @@ import (
 	"net"
 	"time"
 
+	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/gateway/awsapi"
 )
@@ -54,7 +55,6 @@ type Config struct {
 	TrustedProxies []string `group:"Access" env:"QUEUES_TRUSTED_PROXIES" placeholder:"CIDR" help:"Proxies whose X-Forwarded-Proto, -Host and -For are trusted."`
 	AllowOrigin    []string `group:"Access" env:"QUEUES_ALLOW_ORIGIN" placeholder:"ORIGIN" help:"Origins whose web pages may use the API, such as https://app.example.com."`
 
-	Lambda        []string       `group:"Functions and push" env:"QUEUES_LAMBDA" sep:"none" placeholder:"NAME=QUEUE@HOST:PORT" help:"Serve the Lambda Runtime API for a function that consumes a queue. NAME@HOST:PORT is a function that only topics call. Settings follow after commas: batch-size=10, batch-timeout=0s, request-timeout=30s, max-concurrency=1000, filter=PATTERN. For more functions repeat the flag, or put semicolons between them."`
 	LambdaFrom    []string       `group:"Functions and push" env:"QUEUES_LAMBDA_FROM" placeholder:"CIDR" help:"Networks from which functions may connect, and take messages without a key (loopback)."`
 	LambdaHost    []string       `group:"Functions and push" env:"QUEUES_LAMBDA_HOST" placeholder:"NAME" help:"Names by which functions know this server, beside addresses, names without a dot, and those in .internal, .local and .svc."`
 	PushTo        []string       `group:"Functions and push" env:"QUEUES_PUSH_TO" placeholder:"CIDR" help:"Networks that every subscription may push to, also by plain HTTP. Elsewhere only public HTTPS is allowed without queue:Operate."`
@@ -110,6 +110,9 @@ type Config struct {
 	// nil.
 	Listener      net.Listener `kong:"-"`
 	AdminListener net.Listener `kong:"-"`
+	// Functions are served in addition to the functions of the queues file. Their queues are in
+	// Account and Region, and the server does not create them: the demo creates its own.
+	Functions []eventsource.Function `kong:"-"`
 	// LambdaListeners are used for the functions that have their ports.
 	LambdaListeners []net.Listener `kong:"-"`
 	// PortsStay declares that Listener and AdminListener stay open for a successor.

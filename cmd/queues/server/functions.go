@@ -2,7 +2,6 @@ package server
 
 import (
 	"errors"
-	"fmt"
 	"net"
 	"slices"
 	"strings"
@@ -11,24 +10,29 @@ import (
 	"queues/gateway/lambda"
 )
 
-// functions reads --lambda and the flags that say who may be a worker.
-func (c Config) functions() ([]eventsource.Function, lambda.Access, error) {
-	list, err := eventsource.ParseFunctions(strings.Join(c.Lambda, ";"), c.home())
-	if err != nil {
-		return nil, lambda.Access{}, fmt.Errorf("--lambda: %w", err)
+// functions returns c.Functions with the server's account and region filled in.
+func (c Config) functions() []eventsource.Function {
+	list := slices.Clone(c.Functions)
+	for i := range list {
+		list[i].Queue.Namespace = c.home()
 	}
+	return list
+}
+
+// functionAccess parses the flags that say who may connect to a function's port.
+func (c Config) functionAccess() (lambda.Access, error) {
 	from, err := parseNetworks("--lambda-from", c.LambdaFrom)
-	return list, lambda.Access{From: from, Hosts: c.LambdaHost}, err
+	return lambda.Access{From: from, Hosts: c.LambdaHost}, err
 }
 
 func (c Config) validateFunctions() error {
-	_, _, err := c.functions()
+	_, err := c.functionAccess()
 	return err
 }
 
 // openFunctions opens the ports of the functions. Their workers wait until the consumers start.
 func (s *Server) openFunctions(list []eventsource.Function) error {
-	flagged, access, err := s.config.functions()
+	access, err := s.config.functionAccess()
 	if err != nil {
 		return err
 	}
@@ -42,10 +46,7 @@ func (s *Server) openFunctions(list []eventsource.Function) error {
 			l = given[i]
 			given = slices.Delete(given, i, i+1)
 		}
-		if l == nil && !hasFunction(flagged, f.Name) {
-			return listen("functions."+f.Name+".listen", f.Listen, nil)
-		}
-		return listen("--lambda", f.Listen, l)
+		return listen("functions."+f.Name+".listen", f.Listen, l)
 	}
 	s.functions = lambda.NewFunctions(lambda.Node{
 		Consumers: s.consumers, Clock: s.engine.Clock(), Log: s.log, Audit: s.audit, Access: access, Listen: open,

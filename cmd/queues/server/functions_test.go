@@ -9,6 +9,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"queues/compat/eventsource"
+	"queues/engine"
 )
 
 func TestBannerOffersToRunTheFunctionsOfTheFile(t *testing.T) {
@@ -16,7 +19,7 @@ func TestBannerOffersToRunTheFunctionsOfTheFile(t *testing.T) {
 	if err := os.WriteFile(file, []byte("queues: {q: {functions: {declared: {handler: index.handler}}}}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := Config{Dev: true, Listen: "127.0.0.1:0", Admin: off, Queues: file, Lambda: []string{"flagged=other@127.0.0.1:0"}}
+	c := Config{Dev: true, Listen: "127.0.0.1:0", Admin: off, Queues: file, Functions: []eventsource.Function{{Name: "other", Listen: "127.0.0.1:0"}}}
 	s, err := New(c.withDefaults())
 	if err != nil {
 		t.Fatal(err)
@@ -30,7 +33,7 @@ func TestBannerOffersToRunTheFunctionsOfTheFile(t *testing.T) {
 }
 
 func TestFunctionsChangeWhileServing(t *testing.T) {
-	c := Config{Dev: true, Listen: "127.0.0.1:0", Admin: off, Lambda: []string{"kept=q@127.0.0.1:0", "old=q@127.0.0.1:0"}}.withDefaults()
+	c := Config{Dev: true, Listen: "127.0.0.1:0", Admin: off, Declare: "queues: {q: {functions: {kept: {}, old: {}}}}"}.withDefaults()
 	a, err := New(c)
 	if err != nil {
 		t.Fatal(err)
@@ -44,8 +47,12 @@ func TestFunctionsChangeWhileServing(t *testing.T) {
 		t.Errorf("the start says:\n%s", &text)
 	}
 
-	c.Lambda = []string{"kept=other@127.0.0.1:0,batch-size=3", "blocked=q@" + a.Addr(), "new=q@" + before[1].Addr().String()}
-	list, _, _ := c.functions()
+	c.Functions = []eventsource.Function{
+		{Name: "kept", Queue: engine.QueueName{Name: "other"}, Listen: "127.0.0.1:0", BatchSize: 3},
+		{Name: "blocked", Queue: engine.QueueName{Name: "q"}, Listen: a.Addr()},
+		{Name: "new", Queue: engine.QueueName{Name: "q"}, Listen: before[1].Addr().String()},
+	}
+	list := c.functions()
 	if err := a.functions.Apply(slices.Concat(list, list)); err == nil || !slices.Equal(a.functionListeners(), before) {
 		t.Errorf("an invalid list: %v", err)
 	}

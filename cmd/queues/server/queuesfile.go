@@ -98,13 +98,12 @@ type source struct {
 	leftByScripts atomic.Pointer[queuefile.File]
 }
 
-// openSource checks the queues file. It returns the functions of --lambda and of the file too, which
+// openSource checks the queues file. It returns all functions of the server too, which
 // open together, so that each finds its inherited socket.
 func (c Config) openSource(ctx context.Context) (s *source, functions []eventsource.Function, notes []configfile.Problem, err error) {
-	flagged, _, _ := c.functions() // they are validated
-	s = &source{Source: reconcile.Source{Path: c.sourcePath(), InMemory: c.onlyDeclares(), Home: c.home(), OtherFunctions: flagged}}
+	s = &source{Source: reconcile.Source{Path: c.sourcePath(), InMemory: c.onlyDeclares(), Home: c.home(), OtherFunctions: c.functions()}}
 	if !c.hasQueuesFile() {
-		return s, flagged, nil, nil
+		return s, s.OtherFunctions, nil, nil
 	}
 	if s.first, err = c.readSource(); err != nil {
 		return nil, nil, nil, err

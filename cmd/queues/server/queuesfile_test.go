@@ -86,7 +86,7 @@ func TestQueuesFileRunsConsumers(t *testing.T) {
 	const file = "queues:\n  a: {subscription: {endpoint: {file: url}}}\n  %s: {functions: {work: {listen: %q}}}\n"
 	c := withQueuesFile(t, fmt.Sprintf(file, "b", "127.0.0.1:0"))
 	c.Keys, _, _ = keysFor(t) // the server needs no permission
-	c.Lambda = []string{"flagged=b@127.0.0.1:0"}
+	c.Declare = "queues: {a: {functions: {flagged: {}}}}"
 	url := filepath.Join(filepath.Dir(c.Queues), "url")
 	noErrors(t, saveText(url, "http://127.0.0.1:1/first"))
 	r := run(t, c)

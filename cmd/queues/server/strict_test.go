@@ -70,7 +70,7 @@ func TestStrictListsAllThatIsMissing(t *testing.T) {
 		t.Error("a refused start has made a data folder")
 	}
 
-	c = Config{Strict: true, Dev: true, Insecure: true, TrustedProxies: []string{"127.0.0.1"}, Lambda: []string{"resize=jobs@127.0.0.1:0"}}
+	c = Config{Strict: true, Dev: true, Insecure: true, TrustedProxies: []string{"127.0.0.1"}, Declare: "functions: {resize: {}}"}
 	c.Database.Store = "postgres://queues@db.invalid/queues?sslmode=require"
 	missing := []string{"--keys", "--encryption-keys", "sslmode=verify-full", "--insecure", "queues dev", "the function resize"}
 	wantLines(t, DryRun(t.Context(), c, io.Discard), missing...)

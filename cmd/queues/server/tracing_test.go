@@ -34,10 +34,10 @@ func TestTracesPassThrough(t *testing.T) {
 		}
 	}
 	c := onFreePorts(t)
-	c.Lambda = []string{"of-queue=work@127.0.0.1:0", "of-topic@127.0.0.1:0"}
 	c.Declare = strings.ReplaceAll(`
+functions: {of-topic: {}}
 queues:
-  work: {}
+  work: {functions: {of-queue: {}}}
   raw: {subscription: {endpoint: URL/raw-queue, batchTimeoutSeconds: 0}}
   wrapped: {subscription: {endpoint: URL/wrapped-queue, batchTimeoutSeconds: 0}}
 topics:

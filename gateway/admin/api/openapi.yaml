@@ -1251,7 +1251,7 @@ components:
       required: [name, value]
       properties:
         name: {type: string, enum: [filter, filtered, keep-order, stop-group-after]}
-        value: {type: string, description: As in `--lambda`.}
+        value: {type: string, description: As in the flags of `queues function`.}
     WorkerJoined:
       type: object
       additionalProperties: false

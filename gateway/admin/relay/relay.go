@@ -52,7 +52,7 @@ type Join struct {
 	Target         string `json:"target,omitempty"`
 	MaxConcurrency int    `json:"maxConcurrency,omitempty"`
 	Options
-	// Settings are for the temporary consumer of a function, spelled as in --lambda: a value
+	// Settings are for the temporary consumer of a function, named like a flag of "queues function": a value
 	// for filtered, keep-order and stop-group-after, and any number of them for filter.
 	Settings []Setting `json:"settings,omitempty"`
 }
@@ -66,7 +66,7 @@ type Setting struct {
 // settingNames are the settings of a function that [Options] lack.
 var settingNames = []string{"filter", "filtered", "keep-order", "stop-group-after"}
 
-// Function returns a function on the queue with the Settings. It fails as --lambda does.
+// Function returns a function on the queue with the Settings. It fails if a setting is invalid.
 func (j Join) Function(queue engine.QueueName) (eventsource.Function, error) {
 	f := eventsource.Function{Queue: queue}
 	for _, s := range j.Settings {

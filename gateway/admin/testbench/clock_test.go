@@ -117,7 +117,7 @@ func TestClockLeavesLambdaDeadlines(t *testing.T) {
 		t.Fatal(err)
 	}
 	e := start(t, func(c *server.Config) {
-		c.Lambda = []string{"f=q@" + l.Addr().String()}
+		c.Declare = "queues: {q: {functions: {f: {}}}}"
 		c.LambdaListeners = []net.Listener{l}
 	})
 	e.call("POST /test/clock", `{"advance":"336h"}`).want(200, `"settled":true`)

@@ -218,7 +218,7 @@ func TestSnapshotsAndSubscriptions(t *testing.T) {
 }
 
 func TestRestoreAndAFunction(t *testing.T) {
-	e := start(t, func(c *server.Config) { c.Lambda = []string{"f=q@127.0.0.1:0"} })
+	e := start(t, func(c *server.Config) { c.Declare = "queues: {q: {functions: {f: {}}}}" })
 	e.fill("q", "a")
 	const consumer = " /api/queues/q/consumers/f"
 	address := regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(e.call("GET"+consumer, "").want(200).body)

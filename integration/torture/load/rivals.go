@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"path"
 	"strings"
 	"sync"
 	"time"
@@ -31,8 +32,6 @@ const (
 // same messages. It is also the handler of the subscriptions' endpoint.
 type Rivals struct {
 	*Load
-	// ids has the id of each queue by its URL.
-	ids map[string]string
 	// ports has the addresses of each queue's function, one for each node.
 	ports sync.Map
 
@@ -42,7 +41,7 @@ type Rivals struct {
 
 // NewRivals makes the load. Nothing runs before [Rivals.Start].
 func NewRivals(client *wire.Client, seed uint64) *Rivals {
-	r := &Rivals{ids: make(map[string]string), served: make(map[string]int)}
+	r := &Rivals{served: make(map[string]int)}
 	queues := make(map[string]history.Queue)
 	for _, queue := range Contested {
 		queues[queue] = history.Queue{FIFO: strings.HasSuffix(queue, ".fifo"), Lasting: true}
@@ -57,23 +56,14 @@ func NewRivals(client *wire.Client, seed uint64) *Rivals {
 	return r
 }
 
-// Create makes the queues, and subscribes the endpoint at this URL to them.
-func (r *Rivals) Create(ctx context.Context, endpoint string) error {
+// Subscribe subscribes the endpoint at this URL to the contested queues, which must exist.
+func (r *Rivals) Subscribe(ctx context.Context, endpoint string) error {
 	for _, queue := range Contested {
-		in := wire.Args{"name": strings.TrimSuffix(queue, ".fifo"), "visibilityTimeoutSeconds": 1}
-		if r.History.Queues[queue].FIFO {
-			in["type"] = "fifo"
-		}
-		var made struct{ ID string }
-		a := r.Client.Native(ctx, wire.Queues, in, &made)
-		r.ids[wire.QueueURL(queue)] = made.ID
-		if a.Outcome == history.Done {
-			a = r.Client.Native(ctx, wire.Queues+"/"+made.ID+"/subscription", wire.Args{
-				"endpoint": endpoint + "/" + queue, "batchTimeoutSeconds": 0, "maxConcurrency": 3, "requestTimeoutSeconds": int(BatchTimeout / time.Second),
-			}, &made)
-		}
+		a := r.Client.Native(ctx, wire.Queues+"/"+queue+"/subscription", wire.Args{
+			"endpoint": endpoint + "/" + queue, "batchTimeoutSeconds": 0, "maxConcurrency": 3, "requestTimeoutSeconds": int(BatchTimeout / time.Second),
+		}, &struct{}{})
 		if a.Outcome != history.Done {
-			return fmt.Errorf("cannot create %s and its subscription: status %d %s %s", queue, a.Status, a.Code, a.Message)
+			return fmt.Errorf("cannot subscribe to %s: status %d %s %s", queue, a.Status, a.Code, a.Message)
 		}
 	}
 	return nil
@@ -120,7 +110,7 @@ func (r *Rivals) overEitherAPI(ctx context.Context, action string, in wire.Args)
 	if action == "TagQueue" || rand.IntN(2) == 0 {
 		a = r.Client.Call(ctx, action, in)
 	} else {
-		a = r.Client.CallNative(ctx, r.ids[url], action, in)
+		a = r.Client.CallNative(ctx, path.Base(url), action, in)
 		way = byNative
 	}
 	if action == "ReceiveMessage" {

@@ -72,7 +72,7 @@ func (c *Client) native(req *http.Request, read func(text []byte) error) Answer 
 }
 
 // CallNative makes an SQS call about messages over the Queues API, on the queue with
-// this id. It returns the answer in the form of SQS.
+// this id or name. It returns the answer in the form of SQS.
 func (c *Client) CallNative(ctx context.Context, id, action string, in Args) Answer {
 	var out struct {
 		Messages []struct {

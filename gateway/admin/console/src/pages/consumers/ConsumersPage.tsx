@@ -75,8 +75,8 @@ export function ConsumersPage() {
       {list.all === 0 ? (
         <p class="note calm">
           A worker that polls a queue shows up here with its first receive. A push subscription needs no
-          polling: it posts the messages to a URL. For a Lambda function, start the server with{' '}
-          <code>--lambda NAME=QUEUE@HOST:PORT</code>.
+          polling: it posts the messages to a URL. For a Lambda function, run{' '}
+          <code>queues function QUEUE --handler index.handler</code>.
         </p>
       ) : (
         list.total === 0 && (
