@@ -123,7 +123,7 @@ fuzz: ## run every fuzz target for FUZZTIME each
 	@GO="$(GO)" FUZZTIME="$(FUZZTIME)" .ci/fuzz
 
 bench: ## measure the server against a null handler, at depth and beside big jobs; fails when a target is missed (ARGS="-short -report-only")
-	$(GO) run ./integration/bench $(ARGS)
+	$(if $(filter -postgres,$(ARGS)),.ci/postgres newest) $(GO) run ./integration/bench $(ARGS)
 
 bench-peers: ## compare the server with SQS servers from npm and Go modules under the same load (installs them in the user's cache; ARGS="-run goaws")
 	$(GO) run ./integration/bench peers $(ARGS)
@@ -183,15 +183,12 @@ consumers-test: build ## run real Lambda functions and the recipes for push rece
 testbench-test: build ## run users' test suites against the test bench; needs Node, a JDK, pytest and boto3 (installs the last two as root)
 	python=$$(.ci/pytest) && QUEUES_TEST_PYTHON=$$python $(TEST) -tags testbench -count=1 -parallel 32 ./integration/testbench $(ARGS)
 
-.PHONY: postgres-test postgres-all postgres-bench cluster-example
+.PHONY: postgres-test postgres-all cluster-example
 postgres-test: build ## test the PostgreSQL store in a short form, over servers that it installs and starts (ARGS="suite race" for some parts)
 	GO="$(GO)" TEST="$(TEST)" .ci/postgres-test short $(ARGS)
 
 postgres-all: build ## run postgres-test in full, plus real clients, pgbouncer and the cluster example; needs root and Debian's packages
 	GO="$(GO)" TEST="$(TEST)" .ci/postgres-test full $(ARGS)
-
-postgres-bench: ## measure the PostgreSQL store against its targets, in about 25 minutes (ARGS="-run cycle")
-	.ci/postgres newest $(GO) run ./integration/postgresbench $(ARGS)
 
 cluster-example: build ## fail over two nodes behind HAProxy, over Patroni and etcd; installs Debian's packages as root
 	cmd/queues/package/cluster/install

@@ -93,7 +93,11 @@ func (b *bench) wants(name string) bool { return b.run == nil || b.run.MatchStri
 
 // measured runs every case that has a chosen row.
 func (b *bench) measured(ctx context.Context) error {
-	for _, c := range cases {
+	list := cases
+	if b.postgres {
+		list = postgresCases
+	}
+	for _, c := range list {
 		if !c.chosen(b.run) {
 			continue
 		}

@@ -84,7 +84,7 @@ func TestEveryRow(t *testing.T) {
 	if err != nil && err.Error() != strings.Join(b.failures, "\n") {
 		t.Fatal(err)
 	}
-	if got, want := len(b.rows), len(rowNames()); got != want {
+	if got, want := len(b.rows), len(rowNames(cases)); got != want {
 		t.Errorf("%d rows, want %d", got, want)
 	}
 	for _, r := range b.rows {

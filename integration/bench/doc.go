@@ -23,6 +23,9 @@
 //   - Nothing is left behind: processes are stopped by their ids, and the data
 //     lies in one temporary folder that goes at the end.
 //
+// With -postgres it measures the PostgreSQL store instead, using the PostgreSQL binaries in
+// QUEUES_TEST_POSTGRES_BIN. "make bench ARGS=-postgres" installs them.
+//
 // "bench regression" compares the binary of another revision with the tree's,
 // "bench peers" the tree's with third-party servers, which it installs outside
 // the tree. There a failure of another server is a result.

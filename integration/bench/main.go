@@ -12,8 +12,10 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"queues/integration/internal/harness"
 	"queues/integration/internal/results"
@@ -77,21 +79,28 @@ func run(ctx context.Context, args []string, out, progress io.Writer) error {
 // parse reads the command line.
 func parse(args []string, progress io.Writer) (b *bench, file string, err error) {
 	d := defaultSettings()
-	for _, a := range args {
-		if a == "-short" || a == "--short" {
-			d = shortSettings() // other flags override it
-		}
+	// These two flags change the defaults of other flags.
+	given := func(name string) bool { return slices.Contains(args, "-"+name) || slices.Contains(args, "--"+name) }
+	switch {
+	case given("short"):
+		d = shortSettings()
+	case given("postgres"):
+		d.duration = time.Second
+		d.rounds = 7
 	}
 	b = &bench{progress: progress}
 	f := flag.NewFlagSet("bench", flag.ContinueOnError)
 	f.SetOutput(progress)
 	f.Bool("short", false, "all rows in about a minute, with verdicts that mean little")
-	pattern := f.String("run", "", "only rows whose name matches this `regexp`: "+strings.Join(rowNames(), ", "))
+	pattern := f.String("run", "", "only rows whose name matches this `regexp`: "+strings.Join(rowNames(cases), ", "))
+	f.BoolVar(&b.postgres, "postgres", false, "measure the PostgreSQL store instead, with these rows: "+strings.Join(rowNames(postgresCases), ", "))
+	f.DurationVar(&b.idle, "idle", d.idle, "with -postgres, time under load beside an idle transaction")
+	f.IntVar(&b.workers, "workers", 0, "with -postgres, maximum workers of each node; 0 for the default")
 	f.BoolVar(&b.reportOnly, "report-only", false, "succeed although targets are missed")
 	f.BoolVar(&b.record, "record", false, results.Usage)
 	f.StringVar(&file, "o", "", "write the report to this `file` as well")
 	f.StringVar(&b.server, "server", "", "measure this `binary` instead of building ./cmd/queues")
-	f.StringVar(&b.baseline, "baseline", "", "in alarms-busy, compare with this older `binary`, to count the history's cost too")
+	f.StringVar(&b.baseline, "baseline", "", "compare with this older `binary` in the rows alarms-busy and before")
 	f.DurationVar(&b.duration, "duration", d.duration, "length of one turn")
 	f.IntVar(&b.rounds, "rounds", d.rounds, "turns of each side")
 	f.IntVar(&b.conns, "conns", d.conns, "connections under load")
@@ -115,9 +124,9 @@ func parse(args []string, progress io.Writer) (b *bench, file string, err error)
 	return b, file, b.settings.check()
 }
 
-func rowNames() []string {
+func rowNames(list []benchCase) []string {
 	var names []string
-	for _, c := range cases {
+	for _, c := range list {
 		names = append(names, c.rows...)
 	}
 	return names

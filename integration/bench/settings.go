@@ -35,13 +35,18 @@ type settings struct {
 	// body is the size of the large body, in MiB. store is a database for it, if not empty.
 	body  int
 	store string
+	// postgres selects postgresCases. For them, idle is the time under load beside an idle
+	// transaction, and workers limits the workers of each node unless it is zero.
+	postgres bool
+	idle     time.Duration
+	workers  int
 }
 
 func defaultSettings() settings {
 	return settings{
 		duration: 3 * time.Second, rounds: 5, conns: 64, settle: 20 * time.Second, window: 10 * time.Second,
 		shallow: 10_000, deep: 1_000_000, busy: 1000, polls: 10_000, wakes: 500, starts: 11,
-		deepest: 10_000_000, many: 10_000, standing: 100_000, mass: 1_000_000, body: 1024,
+		deepest: 10_000_000, many: 10_000, standing: 100_000, mass: 1_000_000, body: 1024, idle: 10 * time.Minute,
 	}
 }
 
@@ -51,7 +56,7 @@ func shortSettings() settings {
 	return settings{
 		duration: 300 * time.Millisecond, rounds: 2, conns: 64, settle: 2 * time.Second, window: 2 * time.Second,
 		shallow: 2000, deep: 50_000, busy: 200, polls: 2000, wakes: 50, starts: 3,
-		deepest: 200_000, many: 2000, standing: 5000, mass: 20_000, body: 128,
+		deepest: 200_000, many: 2000, standing: 5000, mass: 20_000, body: 128, idle: time.Second,
 	}
 }
 

@@ -18,10 +18,10 @@ const sleepSQL = `create function %[1]s.sleep() returns trigger language plpgsql
 		for each statement execute function %[1]s.sleep()`
 
 // schema returns the name of the newest store's schema.
-func (b *bench) schema() string { return fmt.Sprint("s", b.schemas) }
+func (b *trial) schema() string { return fmt.Sprint("s", b.schemas) }
 
 // makeSleep turns the newest store's schema into a sleeping database.
-func (b *bench) makeSleep(url string) {
+func (b *trial) makeSleep(url string) {
 	c := b.connect(url)
 	if b.ok(nil) {
 		_, err := c.Exec(b.ctx, fmt.Sprintf(sleepSQL, b.schema()))
@@ -30,7 +30,7 @@ func (b *bench) makeSleep(url string) {
 }
 
 // distant returns a URL of the database through a proxy, which delays and counts round trips.
-func (b *bench) distant(roundTrip time.Duration) string {
+func (b *trial) distant(roundTrip time.Duration) string {
 	proxy, err := pgtest.NewProxy(b.server.Addr())
 	if !b.ok(err) {
 		return ""
@@ -42,7 +42,7 @@ func (b *bench) distant(roundTrip time.Duration) string {
 }
 
 // roundTrips returns how many have passed the proxy.
-func (b *bench) roundTrips() float64 {
+func (b *trial) roundTrips() float64 {
 	if b.proxy == nil {
 		return 0
 	}

@@ -4,6 +4,7 @@ package main
 
 import (
 	"fmt"
+	"math"
 	"net/http"
 	"strings"
 	"time"
@@ -14,17 +15,16 @@ import (
 
 // rateShare gives one node of three all the sends of a queue that has a rate limit. Limits are
 // above the store, so this trial calls real servers.
-func rateShare(b *bench) []row {
+func (b *trial) rateShare() []trialResult {
 	const limit = 90
-	binary := b.build()
 	var url string
 	for range 3 {
-		url = "http://" + b.serve(binary, "--store-schema=shared", fmt.Sprint("--standard-rate=", limit)).addr
+		url = "http://" + b.serve(b.binary, "--store-schema=shared", fmt.Sprint("--standard-rate=", limit)).addr
 	}
 	b.ok(harness.Call(b.ctx, http.DefaultClient, url, "CreateQueue", request.Args{"QueueName": "q"}, nil))
 	send := func(int) error {
 		for {
-			err := harness.Call(b.ctx, http.DefaultClient, url, "SendMessage", request.Args{"QueueUrl": url + "/q", "MessageBody": body}, nil)
+			err := harness.Call(b.ctx, http.DefaultClient, url, "SendMessage", request.Args{"QueueUrl": url + "/q", "MessageBody": trialBody}, nil)
 			if err == nil || !strings.Contains(err.Error(), "over its limit") {
 				return err
 			}
@@ -35,7 +35,7 @@ func rateShare(b *bench) []row {
 	for start := time.Now(); b.ok(nil) && time.Since(start) < 5*time.Second; {
 		b.once(2, send)
 	}
-	share := func(s sample) float64 { return s.rate / limit }
-	const what = "Share of a queue's rate that one node of three grants when it has all the traffic"
-	return []row{{what: what, figure: share, least: 0.9, most: 1.1, first: b.turns(2, send)[0]}}
+	deviation := func(s sample) float64 { return math.Abs(s.rate/limit - 1) }
+	const what = "Relative deviation from a queue's rate limit when one node of three has all the traffic"
+	return []trialResult{{what: what, figure: deviation, most: 0.1, first: b.turns(2, send)[0]}}
 }

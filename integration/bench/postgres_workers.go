@@ -11,29 +11,29 @@ import (
 )
 
 // moreWorkers sends to a sleeping database, where only concurrency adds throughput.
-func moreWorkers(b *bench) []row {
+func (b *trial) moreWorkers() []trialResult {
 	const queues = 96
-	b.turn *= 5 // a transaction takes up to a second
-	cluster := b.store(setup{nodes: 3, queues: queues, sleeping: true})
-	fixed := b.store(setup{queues: queues, sleeping: true, workers: 2})
+	b.duration *= 5 // a transaction takes up to a second
+	cluster := b.newStore(setup{nodes: 3, queues: queues, sleeping: true})
+	fixed := b.newStore(setup{queues: queues, sleeping: true, workers: 2})
 	s := b.turns(manyCallers, cluster.sendAnywhere, fixed.sendAnywhere)
 	const what = "Sends/s to 96 queues on a sleeping database, 3 nodes ÷ 1 node with 2 workers"
-	return []row{{what: what, figure: rate, least: 3, first: s[0], second: s[1]}}
+	return []trialResult{{what: what, figure: rateFigure, least: 3, first: s[0], second: s[1]}}
 }
 
-func (s *side) sendAnywhere(caller int) error {
+func (s *storeSide) sendAnywhere(caller int) error {
 	return s.sendTo(s.nodes[caller%len(s.nodes)], s.queues[rand.N(len(s.queues))], 1)
 }
 
-func busyFIFO(b *bench) []row {
-	s := b.store(setup{kind: engine.FIFO, url: b.distant(1500 * time.Microsecond)})
+func (b *trial) busyFIFO() []trialResult {
+	s := b.newStore(setup{kind: engine.FIFO, url: b.distant(1500 * time.Microsecond)})
 	trips := func(s sample) float64 { return s.commitTrips }
 	const what = "Round trips a commit, FIFO, 256 callers with batches of ten"
-	return []row{{what: what, figure: trips, most: 4, first: b.turns(256, s.cycleOfTen)[0]}}
+	return []trialResult{{what: what, figure: trips, most: 4, first: b.turns(256, s.cycleOfTen)[0]}}
 }
 
 // cycleOfTen sends ten messages, and receives and deletes as many.
-func (s *side) cycleOfTen(int) error {
+func (s *storeSide) cycleOfTen(int) error {
 	node := s.nodes[0]
 	q := s.queues[0]
 	err := s.sendTo(node, q, 10)
@@ -58,24 +58,24 @@ func (s *side) cycleOfTen(int) error {
 const lockSQL = `select pg_advisory_lock(($1::text::regnamespace::oid::bigint << 32) + number) from queue where name = 'q0'`
 
 // heldLock has one caller wait for a locked queue, while the others use the other queues.
-func heldLock(b *bench) []row {
+func (b *trial) heldLock() []trialResult {
 	var turns []sample
 	for range b.rounds {
-		s := b.store(setup{queues: 9})
+		s := b.newStore(setup{queues: 9})
 		stranger := b.connect(b.server.URL() + "&search_path=" + b.schema())
 		if !b.ok(nil) {
 			return nil
 		}
-		b.once(callers, s.sendAnywhere)
+		b.once(trialCallers, s.sendAnywhere)
 		_, err := stranger.Exec(b.ctx, lockSQL, b.schema())
 		b.ok(err)
 		waited := make(chan error)
 		go func() { waited <- s.send(0) }()
-		others := &side{b: b, nodes: s.nodes, queues: s.queues[1:]}
-		turns = append(turns, b.once(callers, others.sendAnywhere))
+		others := &storeSide{b: b, nodes: s.nodes, queues: s.queues[1:]}
+		turns = append(turns, b.once(trialCallers, others.sendAnywhere))
 		_, err = stranger.Exec(b.ctx, "select pg_advisory_unlock_all()")
 		b.ok(errors.Join(err, <-waited))
 	}
 	slowest := func(s sample) float64 { return s.slowest / 1e6 }
-	return []row{{what: "Slowest call to another queue while a lock is held, seconds", figure: slowest, most: 0.3, first: turns}}
+	return []trialResult{{what: "Slowest call to another queue while a lock is held, seconds", figure: slowest, most: 0.3, first: turns}}
 }

@@ -21,11 +21,11 @@ import (
 )
 
 const (
-	callers = 64
-	groups  = 1000
+	trialCallers = 64
+	trialGroups  = 1000
 )
 
-var body = strings.Repeat("x", 1024)
+var trialBody = strings.Repeat("x", 1024)
 
 // setup describes a store under test. The zero value is one node with one standard queue.
 type setup struct {
@@ -41,15 +41,15 @@ type setup struct {
 	partitions int
 }
 
-// side is a store with its queues.
-type side struct {
-	b      *bench
+// storeSide is a store with its queues.
+type storeSide struct {
+	b      *trial
 	nodes  []engine.Store
 	queues []*engine.Queue
 }
 
-func (b *bench) store(o setup) *side {
-	s := &side{b: b}
+func (b *trial) newStore(o setup) *storeSide {
+	s := &storeSide{b: b}
 	b.schemas++
 	for range max(o.nodes, 1) {
 		node, err := b.open(o)
@@ -77,29 +77,28 @@ func (b *bench) store(o setup) *side {
 	return s
 }
 
-func (b *bench) open(o setup) (engine.Store, error) {
+func (b *trial) open(o setup) (engine.Store, error) {
 	if !o.embedded {
 		return postgres.Open(b.ctx, postgres.Options{
 			URL: cmp.Or(o.url, b.server.URL()), Schema: b.schema(), Workers: cmp.Or(o.workers, b.workers), NoCache: o.noCache,
 			OnCommit: func(engine.Commit) { b.commits.Add(1) },
 		})
 	}
-	dir, err := os.MkdirTemp("", "postgresbench")
+	dir, err := os.MkdirTemp(b.dir, "sqlite")
 	if err != nil {
 		return nil, err
 	}
-	b.ends = append(b.ends, func() error { return os.RemoveAll(dir) })
 	return sqlite.Open(b.ctx, sqlite.Options{Dir: dir, Clock: engine.NewSystemClock()})
 }
 
-func (s *side) sendTo(node engine.Store, q *engine.Queue, n int) error {
+func (s *storeSide) sendTo(node engine.Store, q *engine.Queue, n int) error {
 	messages := make([]engine.NewMessage, n)
 	for i := range messages {
 		m := &messages[i]
 		m.ID = engine.MessageID(uuid.New())
-		m.Body = body
+		m.Body = trialBody
 		if q.Kind == engine.FIFO {
-			m.Group = strconv.Itoa(rand.N(groups))
+			m.Group = strconv.Itoa(rand.N(trialGroups))
 			m.Dedup = m.ID.String()
 		}
 	}
@@ -107,15 +106,15 @@ func (s *side) sendTo(node engine.Store, q *engine.Queue, n int) error {
 	return err
 }
 
-func (s *side) send(int) error { return s.sendTo(s.nodes[0], s.queues[0], 1) }
+func (s *storeSide) send(int) error { return s.sendTo(s.nodes[0], s.queues[0], 1) }
 
-func (s *side) receive(int) error {
+func (s *storeSide) receive(int) error {
 	_, err := s.nodes[0].Receive(s.b.ctx, engine.ReceiveParams{Queue: s.queues[0].ID, Max: 1})
 	return err
 }
 
 // cycle sends, receives and deletes one message.
-func (s *side) cycle(caller int) error {
+func (s *storeSide) cycle(caller int) error {
 	node := s.nodes[caller%len(s.nodes)]
 	q := s.queues[rand.N(len(s.queues))]
 	err := s.sendTo(node, q, 1)
@@ -126,22 +125,22 @@ func (s *side) cycle(caller int) error {
 	if err != nil {
 		return err
 	}
-	if res.Messages[0].Body != body {
+	if res.Messages[0].Body != trialBody {
 		return errors.New("a body has changed")
 	}
 	results, err := node.Acknowledge(s.b.ctx, engine.AcknowledgeParams{Queue: q.ID, Refs: []engine.Ref{res.Messages[0].Ref}})
 	return errors.Join(append(results, err)...)
 }
 
-// plain is the usual queue in PostgreSQL, as pgmq has it: a table for each queue, a transaction
+// pgmq is the usual queue in PostgreSQL, as pgmq has it: a table for each queue, a transaction
 // for each call, and SKIP LOCKED.
-type plain struct {
-	b      *bench
+type pgmq struct {
+	b      *trial
 	conns  []*pgx.Conn
 	queues int
 }
 
-func (b *bench) connect(url string) *pgx.Conn {
+func (b *trial) connect(url string) *pgx.Conn {
 	c, err := pgx.Connect(b.ctx, url)
 	if b.ok(err) {
 		b.ends = append(b.ends, func() error { return c.Close(b.ctx) })
@@ -149,9 +148,9 @@ func (b *bench) connect(url string) *pgx.Conn {
 	return c
 }
 
-func (b *bench) plain(queues int) *plain {
-	p := &plain{b: b, queues: queues}
-	for range callers {
+func (b *trial) pgmq(queues int) *pgmq {
+	p := &pgmq{b: b, queues: queues}
+	for range trialCallers {
 		p.conns = append(p.conns, b.connect(b.server.URL()))
 	}
 	var tables []string
@@ -161,7 +160,7 @@ func (b *bench) plain(queues int) *plain {
 	}
 	b.ok(b.server.Exec(b.ctx, append(tables, `create table single (id bigint primary key generated always as identity, body bytea)`)...))
 	// No turn pays for preparing statements.
-	for caller := range callers {
+	for caller := range trialCallers {
 		for i := 0; i < queues && b.ok(nil); i++ {
 			b.ok(p.cycleOn(caller, i))
 		}
@@ -169,18 +168,18 @@ func (b *bench) plain(queues int) *plain {
 	return p
 }
 
-func (p *plain) insert(caller int) error {
-	_, err := p.conns[caller].Exec(p.b.ctx, `insert into single (body) values ($1)`, []byte(body))
+func (p *pgmq) insert(caller int) error {
+	_, err := p.conns[caller].Exec(p.b.ctx, `insert into single (body) values ($1)`, []byte(trialBody))
 	return err
 }
 
-func (p *plain) cycle(caller int) error { return p.cycleOn(caller, rand.N(p.queues)) }
+func (p *pgmq) cycle(caller int) error { return p.cycleOn(caller, rand.N(p.queues)) }
 
-func (p *plain) cycleOn(caller, queue int) error {
+func (p *pgmq) cycleOn(caller, queue int) error {
 	ctx := p.b.ctx
 	c := p.conns[caller]
 	table := "q" + strconv.Itoa(queue)
-	if _, err := c.Exec(ctx, `insert into `+table+` (body) values ($1)`, []byte(body)); err != nil {
+	if _, err := c.Exec(ctx, `insert into `+table+` (body) values ($1)`, []byte(trialBody)); err != nil {
 		return err
 	}
 	var id int64

@@ -25,8 +25,8 @@ func (t traffic) String() string {
 }
 
 // costs measures what the capacity guide computes with. A message is sent, received and deleted.
-func costs(b *bench) (rows []row) {
-	s := b.serve(b.build())
+func (b *trial) costs() (rows []trialResult) {
+	s := b.serve(b.binary)
 	sql := b.connect(b.server.URL() + "&search_path=" + b.schema())
 	rows = append(rows, storedSize(s, sql))
 	for _, t := range []traffic{
@@ -37,21 +37,21 @@ func costs(b *bench) (rows []row) {
 		{queues: 1, batch: 10, fifo: true},
 	} {
 		cycle := s.cycles(t)
-		b.once(callers, cycle)
+		b.once(trialCallers, cycle)
 		var turns []sample
 		for range b.rounds {
 			before := b.number(sql, walBytesSQL)
-			turn := b.once(callers, cycle)
+			turn := b.once(trialCallers, cycle)
 			turn.bytes = (b.number(sql, walBytesSQL) - before) / turn.pieces
 			turns = append(turns, turn)
 		}
 		add := func(what string, figure func(sample) float64) {
 			each := func(s sample) float64 { return figure(s) / float64(t.batch) }
-			rows = append(rows, row{what: what + " a message; " + t.String(), figure: each, first: turns})
+			rows = append(rows, trialResult{what: what + " a message; " + t.String(), figure: each, first: turns})
 		}
 		add("µs of a node", func(s sample) float64 { return s.node })
-		add("µs of the database", database)
-		add("Bytes of WAL", size)
+		add("µs of the database", databaseFigure)
+		add("Bytes of WAL", sizeFigure)
 	}
 	return rows
 }
@@ -61,16 +61,16 @@ const (
 	tableBytesSQL = `select (pg_total_relation_size('message') + pg_total_relation_size('delivery'))::float / count(*) from message`
 )
 
-func size(s sample) float64 { return s.bytes }
+func sizeFigure(s sample) float64 { return s.bytes }
 
-func storedSize(s *served, sql *pgx.Conn) row {
+func storedSize(s *served, sql *pgx.Conn) trialResult {
 	work := s.create(traffic{queues: 2, batch: 10})
-	turn := s.b.once(callers, s.jobs(work.Send))
+	turn := s.b.once(trialCallers, s.jobs(work.Send))
 	turn.bytes = s.b.number(sql, tableBytesSQL)
-	return row{what: "Bytes of tables and indexes for a waiting message", figure: size, first: []sample{turn}}
+	return trialResult{what: "Bytes of tables and indexes for a waiting message", figure: sizeFigure, first: []sample{turn}}
 }
 
-func (b *bench) number(sql *pgx.Conn, query string) (n float64) {
+func (b *trial) number(sql *pgx.Conn, query string) (n float64) {
 	if b.ok(nil) {
 		b.ok(sql.QueryRow(b.ctx, query).Scan(&n))
 	}
@@ -78,12 +78,12 @@ func (b *bench) number(sql *pgx.Conn, query string) (n float64) {
 }
 
 // cycles creates queues with a backlog, and returns the work of one send, receive and delete.
-func (s *served) cycles(t traffic) work {
+func (s *served) cycles(t traffic) operation {
 	work := s.create(t)
 	backlog := work
 	backlog.Batch = 10
 	send := s.jobs(backlog.Send)
-	for i := 0; i < 20*t.queues+2*callers && s.b.ok(nil); i++ {
+	for i := 0; i < 20*t.queues+2*trialCallers && s.b.ok(nil); i++ {
 		s.b.ok(send(0))
 	}
 	return s.jobs(work.Cycle)
@@ -91,7 +91,7 @@ func (s *served) cycles(t traffic) work {
 
 // create creates the queues of a kind of traffic.
 func (s *served) create(t traffic) loadgen.Work {
-	wire, err := loadgen.NewWire(loadgen.WireOptions{URL: "http://" + s.addr, Body: len(body)})
+	wire, err := loadgen.NewWire(loadgen.WireOptions{URL: "http://" + s.addr, Body: len(trialBody)})
 	work := loadgen.Work{Wire: wire, Batch: t.batch, FIFO: t.fifo}
 	name := "q%d-%d-%d"
 	if t.fifo {
@@ -107,7 +107,7 @@ func (s *served) create(t traffic) loadgen.Work {
 }
 
 // jobs gives each caller a job on its connection.
-func (s *served) jobs(prepare func() func(caller int) loadgen.Job) work {
+func (s *served) jobs(prepare func() func(caller int) loadgen.Job) operation {
 	if !s.b.ok(nil) {
 		return nil
 	}

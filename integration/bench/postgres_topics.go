@@ -3,8 +3,6 @@
 package main
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 
 	"queues/cmd/queues/loadgen"
@@ -14,12 +12,11 @@ import (
 
 // topics compares publishes with a send. Most of a publish's work is above the store, so this
 // trial calls real servers.
-func topics(b *bench) []row {
-	binary := b.build()
-	signing := b.serve(binary)
-	unsigned := b.serve(binary, fanout.UnsignedFlag)
+func (b *trial) topics() []trialResult {
+	signing := b.serve(b.binary)
+	unsigned := b.serve(b.binary, fanout.UnsignedFlag)
 	shapes := append([]fanout.Shape{{}}, fanout.Shapes...)
-	var sides []work
+	var sides []operation
 	for _, s := range shapes {
 		if s.Unsigned {
 			sides = append(sides, unsigned.prepare(s))
@@ -32,11 +29,11 @@ func topics(b *bench) []row {
 	}
 	// An extra turn takes what the database has left to do after the last shape. It must not
 	// make the send look dearer.
-	all := b.turns(callers, append(sides, sides[0])...)
+	all := b.turns(trialCallers, append(sides, sides[0])...)
 	samplesOf := func(name string) []sample {
 		return all[slices.IndexFunc(shapes, func(s fanout.Shape) bool { return s.Name == name })]
 	}
-	var rows []row
+	var rows []trialResult
 	for _, s := range fanout.Shapes {
 		publishes := slices.Clone(samplesOf(s.Name))
 		if s.Beyond != "" {
@@ -45,32 +42,20 @@ func topics(b *bench) []row {
 				publishes[i].node -= base.node
 			}
 		}
-		rows = append(rows, row{what: s.Title + ": CPU ÷ a send's", figure: cpu, aim: s.Aim, first: publishes, second: samplesOf("")})
+		rows = append(rows, trialResult{what: s.Title + ": CPU ÷ a send's", figure: cpuFigure, aim: s.Aim, first: publishes, second: samplesOf("")})
 	}
 	return rows
 }
 
-// build returns the path of the program, built from this tree.
-func (b *bench) build() string {
-	dir, err := os.MkdirTemp("", "postgresbench")
-	if !b.ok(err) {
-		return ""
-	}
-	binary := filepath.Join(dir, "queues")
-	b.ends = append(b.ends, func() error { return os.RemoveAll(dir) })
-	b.ok(harness.Build(b.ctx, ".", binary))
-	return binary
-}
-
 // served is a server in a process of its own, with a connection for each caller.
 type served struct {
-	b     *bench
+	b     *trial
 	addr  string
 	conns []*loadgen.Conn
 }
 
 // serve starts a server on a schema of its own. From then on only servers count as the node's CPU.
-func (b *bench) serve(binary string, flags ...string) *served {
+func (b *trial) serve(binary string, flags ...string) *served {
 	s := &served{b: b}
 	b.schemas++
 	args := []string{binary, "serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--store=" + b.server.URL(), "--store-schema=" + b.schema()}
@@ -82,7 +67,7 @@ func (b *bench) serve(binary string, flags ...string) *served {
 	b.nodePIDs = append(b.nodePIDs, p.PID())
 	s.addr = p.Addresses().API
 	server := loadgen.Server{Wire: &loadgen.Wire{Addr: s.addr}}
-	for range callers {
+	for range trialCallers {
 		c, err := server.Dial(b.ctx)
 		b.ok(err)
 		s.conns = append(s.conns, c)
@@ -90,7 +75,7 @@ func (b *bench) serve(binary string, flags ...string) *served {
 	return s
 }
 
-func (s *served) prepare(shape fanout.Shape) work {
+func (s *served) prepare(shape fanout.Shape) operation {
 	if !s.b.ok(nil) {
 		return nil
 	}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"time"
 
@@ -16,23 +15,23 @@ import (
 )
 
 // busyProcesses runs two processes of one function at each of three nodes, and counts those that get work in each turn.
-func busyProcesses(b *bench) []row {
+func (b *trial) busyProcesses() []trialResult {
 	const processes = 6
-	binary := b.build()
 	var url string
 	var runtimeAPIs []string
 	for range 3 {
-		address := b.freeAddress()
+		address, err := freeAddr(b.ctx)
+		b.ok(err)
 		runtimeAPIs = append(runtimeAPIs, address)
 		declared := fmt.Sprintf("queues: {q: {functions: {fn: {listen: %q, batchSize: 1}}}}", address)
-		url = "http://" + b.serve(binary, "--store-schema=shared", "--declare", declared).addr
+		url = "http://" + b.serve(b.binary, "--store-schema=shared", "--declare", declared).addr
 	}
 
 	var samples []sample
 	for range b.rounds {
 		var gotWork [processes]bool
 		s := b.once(processes, func(caller int) error {
-			send := request.Args{"QueueUrl": url + "/q", "MessageBody": body}
+			send := request.Args{"QueueUrl": url + "/q", "MessageBody": trialBody}
 			if err := harness.Call(b.ctx, http.DefaultClient, url, "SendMessage", send, nil); err != nil {
 				return err
 			}
@@ -51,13 +50,13 @@ func busyProcesses(b *bench) []row {
 		samples = append(samples, s)
 	}
 	count := func(s sample) float64 { return s.processes }
-	return []row{{what: "Processes of a function that get work, of 6 at 3 nodes", figure: count, least: processes, first: samples}}
+	return []trialResult{{what: "Processes of a function that get work, of 6 at 3 nodes", figure: count, least: processes, first: samples}}
 }
 
 // invoke is one invocation of a function that takes 100 ms. It waits for an event for at most one turn.
-func (b *bench) invoke(runtimeAPI string) error {
+func (b *trial) invoke(runtimeAPI string) error {
 	invocation := "http://" + runtimeAPI + "/2018-06-01/runtime/invocation/"
-	waiting, cancel := context.WithTimeout(b.ctx, b.turn)
+	waiting, cancel := context.WithTimeout(b.ctx, b.duration)
 	defer cancel()
 	event, err := callRuntimeAPI(waiting, http.MethodGet, invocation+"next")
 	if err != nil {
@@ -83,14 +82,4 @@ func callRuntimeAPI(ctx context.Context, method, url string) (http.Header, error
 		err = fmt.Errorf("%s %s: %s", method, url, response.Status)
 	}
 	return response.Header, errors.Join(err, response.Body.Close())
-}
-
-// freeAddress returns one on a loopback host on which no client takes its ports.
-func (b *bench) freeAddress() string {
-	l, err := new(net.ListenConfig).Listen(b.ctx, "tcp", "127.0.0.2:0")
-	if !b.ok(err) {
-		return ""
-	}
-	b.ok(l.Close())
-	return l.Addr().String()
 }

@@ -1,0 +1,21 @@
+//go:build linux
+
+package main
+
+import "fmt"
+
+// againstBefore compares real servers of this tree and of the flag -baseline.
+func (b *trial) againstBefore() (rows []trialResult) {
+	if b.baseline == "" {
+		return nil
+	}
+	now := b.serve(b.binary)
+	before := b.serve(b.baseline)
+	for _, queues := range []int{1, 100} {
+		t := traffic{queues: queues, batch: 1}
+		s := b.turns(trialCallers, now.cycles(t), before.cycles(t))
+		what := fmt.Sprintf("The database's CPU a message ÷ the earlier program's, queues: %d", queues)
+		rows = append(rows, trialResult{what: what, figure: databaseFigure, most: 1.05, first: s[0], second: s[1]})
+	}
+	return rows
+}
