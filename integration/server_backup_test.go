@@ -16,14 +16,14 @@ func TestBackupUnderLoad(t *testing.T) {
 	random := newSeed(t)
 	p := startBinary(t, serveArgs(t.TempDir())...)
 	e := newEnv(t, p.testServer(), wireJSON)
-	e.createNamed(t, "load", attrs{"VisibilityTimeout": fmt.Sprint(loadTimeout)})
+	e.createNamed(t, loadQueue, attrs{"VisibilityTimeout": fmt.Sprint(loadTimeout)})
 	still := e.createNamed(t, "still", nil)
 	e.sendBatch(t, still, "0", "1", "2")
 	fifo := e.createNamed(t, "still.fifo", attrs{"FifoQueue": "true"})
 	e.put(t, fifo, "g-1", "g-2", "h-1", "g-3")
 
-	l := newLedger()
-	done := l.run(t, p.testServer(), e, "load", 2000, random)
+	l := newRecordedLoad()
+	done := l.run(t, p.testServer(), e, 2000, random)
 	var copies []string
 	for i := range 3 {
 		copies = append(copies, filepath.Join(t.TempDir(), fmt.Sprint(i, ".db")))
@@ -43,7 +43,7 @@ func TestBackupUnderLoad(t *testing.T) {
 		wantBodies(t, e.receive(t, still), "0", "1", "2")
 		wantList(t, e.peek(t, still+".fifo", 10), "g-1 g-2 g-3 h-1")
 		for _, m := range e.drain(t, e.url+"/"+e.account+"/load") {
-			if !l.tried[*m.Body] {
+			if !l.hasSent(*m.Body) {
 				t.Errorf("%q was never sent", *m.Body)
 			}
 		}

@@ -51,7 +51,7 @@ func TestKilledServerKeepsItsPromises(t *testing.T) {
 	data := t.TempDir()
 	p := startBinary(t, serveArgs(data)...)
 	e := newEnv(t, p.testServer(), wireJSON)
-	e.createNamed(t, "load", nil)
+	e.createNamed(t, loadQueue, nil)
 	held := e.createNamed(t, "held", attrs{"VisibilityTimeout": "3600"})
 	for range 2 {
 		e.sendBatch(t, held, "0", "1", "2", "3", "4", "5", "6", "7", "8", "9")
@@ -59,11 +59,11 @@ func TestKilledServerKeepsItsPromises(t *testing.T) {
 	handles := append(e.receive(t, held), e.receive(t, held)...)
 	e.send(t, held, "delayed", delayed(900))
 
-	l := newLedger()
+	l := newRecordedLoad()
 	for round := range fullOrShort(restartRounds, 2) {
 		// The kill comes after a number of calls, not after a time.
 		killAt := int64(50 + random.IntN(fullOrShort(400, 100)))
-		done := l.run(t, p.testServer(), e, "load", killAt, random)
+		done := l.run(t, p.testServer(), e, killAt, random)
 		<-l.reached
 		p.Kill()
 		<-done
@@ -76,9 +76,9 @@ func TestKilledServerKeepsItsPromises(t *testing.T) {
 		e.delete(t, held, handles[0])
 		handles = handles[1:]
 		e.wantCounts(t, held, counts{Visible: "0", InFlight: fmt.Sprint(len(handles)), Delayed: "1"})
-		l.check(t, e, e.url+"/"+e.account+"/load")
+		l.check(t, e)
 	}
-	t.Logf("%d sends and %d deletes were acknowledged", len(l.sent), len(l.deleted))
+	t.Log(l.history.Tally())
 	if err := p.Stop(); err != nil {
 		t.Error(err)
 	}
