@@ -109,7 +109,7 @@ func TestLargeMessagesOverSQS(t *testing.T) {
 
 func TestLargestMessageOverSQS(t *testing.T) {
 	if testing.Short() {
-		t.Skip("long: make test-long runs it")
+		t.Skip("long: make check STEP=test-long runs it")
 	}
 	eachWire(t, []place{inBubble}, wires[:1], func(t *testing.T, e *env) {
 		q := e.api().createLarge(t, "standard")

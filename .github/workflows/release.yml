@@ -30,7 +30,7 @@ jobs:
           name: dist
           path: dist
           if-no-files-found: error
-      - run: make package-check
+      - run: make check STEP=install
 
   native:
     needs: build
@@ -52,7 +52,7 @@ jobs:
         with:
           name: dist
           path: dist
-      - run: make native-test
+      - run: make check STEP=native
         shell: bash
 
   publish:

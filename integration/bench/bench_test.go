@@ -56,7 +56,7 @@ func (w logWriter) Write(p []byte) (int, error) {
 // A server that held the body would miss the target by half.
 func TestLargeBodyStaysOutOfMemory(t *testing.T) {
 	if testing.Short() {
-		t.Skip("long: make test-long runs it")
+		t.Skip("long: make check STEP=test-long runs it")
 	}
 	t.Parallel()
 	if err := run(t.Context(), []string{"-run", "^large-", "-body", "96"}, logWriter{t}, logWriter{t}); err != nil {
@@ -67,7 +67,7 @@ func TestLargeBodyStaysOutOfMemory(t *testing.T) {
 // TestEveryRow runs everything against the built binary, at the smallest size.
 func TestEveryRow(t *testing.T) {
 	if testing.Short() {
-		t.Skip("long: make test-long runs it")
+		t.Skip("long: make check STEP=test-long runs it")
 	}
 	t.Parallel()
 	args := []string{

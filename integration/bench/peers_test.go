@@ -196,7 +196,7 @@ func contenderOf(name string, argv ...string) contender {
 // at once and one cannot be installed. All appear in the report.
 func TestPeers(t *testing.T) {
 	if testing.Short() {
-		t.Skip("long: make test-long runs it")
+		t.Skip("long: make check STEP=test-long runs it")
 	}
 	t.Parallel()
 	r, _, err := parsePeers([]string{"-rounds", "2", "-duration", "50ms", "-conns", "4", "-messages", "200", "-cache", t.TempDir()}, logWriter{t})

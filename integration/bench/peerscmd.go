@@ -21,7 +21,7 @@ func comparePeers(ctx context.Context, args []string, out, progress io.Writer) e
 	if err != nil {
 		return err
 	}
-	record := results.Start(ctx, "bench-peers", args)
+	record := results.Start(ctx, "bench", append([]string{"peers"}, args...))
 	report, err := r.whole(ctx, others()...)
 	if len(report) == 0 {
 		return err

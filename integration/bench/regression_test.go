@@ -95,7 +95,7 @@ func TestFigures(t *testing.T) {
 // but there must be one.
 func TestBinaryAgainstItself(t *testing.T) {
 	if testing.Short() {
-		t.Skip("long: make test-long runs it")
+		t.Skip("long: make check STEP=test-long runs it")
 	}
 	t.Parallel()
 	server, err := buildServer(t.Context(), t.TempDir(), io.Discard)

@@ -1,4 +1,4 @@
-// Package console tests the console in a real browser: make console-test.
+// Package console tests the console in a real browser: make check STEP=browser-all.
 //
 //   - The tests need Chromium, the AWS CLI and axe-core, so they have the build tag
 //     "browser". The script run installs what is missing.

@@ -32,7 +32,7 @@ func TestRealFunctions(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	if os.Getenv("LAMBDA_RIC") == "" {
-		t.Fatal("run this by make consumers-test")
+		t.Fatal("run this by make check STEP=consumers")
 	}
 	for client, command := range map[string][]string{"Go": {bootstrap}, "Node": {"node", os.Getenv("LAMBDA_RIC"), "function/index.handler"}} {
 		for _, h := range handlers {

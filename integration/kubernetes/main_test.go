@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 
 func runInCluster() error {
 	if os.Getenv("KUBERNETES_TOOLS") == "" || os.Geteuid() != 0 {
-		return errors.New("run make kubernetes-test, as root")
+		return errors.New("run make check STEP=kubernetes, as root")
 	}
 	dist, err := filepath.Abs("../../dist")
 	if err != nil {

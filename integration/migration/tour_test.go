@@ -313,7 +313,7 @@ func TestTourFromAnotherServer(t *testing.T) {
 // TestAWS has the real waits, so it takes one cut.
 func TestAWS(t *testing.T) {
 	if !*useAWS {
-		t.Skip("it uses your AWS account: run make aws-test")
+		t.Skip("it uses your AWS account: run make check STEP=aws")
 	}
 	c := newCluster(t, connectToAWS(t), false)
 	c.encrypt()

@@ -37,7 +37,7 @@ type project struct {
 func newProject(t *testing.T) *project {
 	installed := os.Getenv("OPENTOFU")
 	if installed == "" {
-		t.Fatal("OPENTOFU is not set: run make opentofu-test")
+		t.Fatal("OPENTOFU is not set: run make check STEP=opentofu")
 	}
 	p := &project{t: t, program: filepath.Join(installed, "bin", "tofu"), dir: t.TempDir()}
 	check(t, os.CopyFS(p.dir, os.DirFS("testdata")))

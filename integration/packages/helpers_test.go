@@ -1,7 +1,7 @@
 //go:build packages
 
 // Package packages tests the files of "make packages" with the programs that use them.
-// Run it by "make package-test".
+// Run it by "make check STEP=packages".
 package packages
 
 import (

@@ -23,7 +23,7 @@ const (
 	pythonLibrary = "../../cmd/queues/package/python"
 )
 
-// python has pytest and boto3. The Makefile finds it.
+// python has pytest and boto3. .ci/pytest finds it.
 var python = cmp.Or(os.Getenv("QUEUES_TEST_PYTHON"), "python3")
 
 // withLibraries copies files into a new folder, and the libraries beside them, as users do.

@@ -136,7 +136,7 @@ func TestDiff39TopicsCountAsQueues(t *testing.T) {
 
 func TestDiff40SubscriptionsOfATopicAreBounded(t *testing.T) {
 	if testing.Short() {
-		t.Skip("long: make test-long runs it")
+		t.Skip("long: make check STEP=test-long runs it")
 	}
 	t.Parallel()
 	e := newEnv(t, shared)
@@ -149,7 +149,7 @@ func TestDiff40SubscriptionsOfATopicAreBounded(t *testing.T) {
 
 func TestDiff41CopiesOfACallAreBounded(t *testing.T) {
 	if testing.Short() {
-		t.Skip("long: make test-long runs it")
+		t.Skip("long: make check STEP=test-long runs it")
 	}
 	t.Parallel()
 	e := newEnv(t, shared)

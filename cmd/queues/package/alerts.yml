@@ -1,4 +1,4 @@
-# Prometheus alert rules for Queues; see ../guide/metrics.md. "make metrics-test" tests them.
+# Prometheus alert rules for Queues; see ../guide/metrics.md. "make check STEP=metrics" tests them.
 groups:
   - name: queues-server
     rules:

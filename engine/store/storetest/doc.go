@@ -15,7 +15,7 @@
 //     order of messages among those that were returned three times and more,
 //     of groups that became available at one time, of dead letters that came
 //     together, of groups that waited for a key; reports that promise too much, lower bounds that are too low.
-//   - Twenty faults in faults_test.go prove that the suite can fail. "make mutants"
+//   - Twenty faults in faults_test.go prove that the suite can fail. "make check STEP=mutants"
 //     shows which lines of the store it leaves unchecked.
 //   - Numbers of the contract are constants of their own in the model and in the rules.
 //   - [Run] closes the store after every test and calls the harness's Check, so
