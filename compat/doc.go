@@ -13,4 +13,61 @@
 // Each action cites its page in AWS's API reference, which has its members, limits and error
 // codes. AWS documents neither the order of its checks nor most of its error texts. Those
 // follow its observed responses, and the facts in package integration test them.
+//
+// # Add or change an action
+//
+//  1. Define its input and output in protocol/sqs, and list it in service.go there. New errors go in
+//     errors.go. Add a case to protocol/actions_test.go, and its two requests to
+//     protocol/testdata/actions. Update the golden files with
+//     "go test ./protocol ./gateway/admin/api -update", and review the diff.
+//  2. Add a file to compat/ and a row to compat/operations.go. Validate in the same order as AWS, and
+//     cite its page.
+//  3. If it needs a transaction, extend engine/store.go. Add it to the model and tests in
+//     engine/store/storetest first, then to engine/store and its rules. Code that waits belongs in
+//     engine/.
+//  4. If it changes delivery order, update the models in integration/storm_*_test.go.
+//  5. Add a fact (a conformance test) to the action's file, integration/sqs_*. forEach runs a test in
+//     both protocols, and e.call sends requests that the SDK cannot.
+//  6. Run "make compatibility". It takes a few minutes and rewrites COMPATIBILITY.md, which CI checks.
+//
+// An action of SNS is in protocol/sns and compat/topics, and its facts are in integration/topics. If a
+// fact already shows what a bug report asks for, mark it with reportedAs instead of adding a test.
+// Never edit a fact to match the server. If we differ on purpose, add a row and a test to
+// DIFFERENCES.md.
+//
+// The engine uses its own terms: DeleteMessage is Acknowledge, SetQueueAttributes and the actions on
+// tags and permissions are Update, GetQueueAttributes is Counts, and GetQueueUrl is Open.
+//
+// # Add a queue setting
+//
+// These steps add a number, a duration or a switch to SQS, both JSON APIs, the queues file with its
+// schema, "plan", "export", "create" and "set". The first six change one file each, and the others are
+// tests.
+//
+//  1. engine/settings.go: add a field to Settings, and its text for the audit log to settingTexts.
+//  2. engine/internal/codec/settings.go: encode and decode it, with "omitempty". No migration is
+//     needed. Existing queues read it as zero, so zero must mean the old behavior.
+//  3. compat/settings.go: add a field to Values, a row to Settings, and a default other than zero to
+//     DefaultSettings. Write its Range in the row; compat/limits.go has only those that other code
+//     shares. If AWS lacks the setting, give the row an UnshownDefault, such as "0". SQS then shows the
+//     setting only when it has another value.
+//  4. gateway/rest/openapi.yaml: add it to NewQueue, QueueChange and Queue.
+//  5. gateway/admin/api/openapi.yaml: add it to Settings. Tests compare both OpenAPI files with the
+//     table.
+//  6. cmd/queues/guide/api.md: add it to the table of settings.
+//  7. engine/store/storetest/queues.go: set it in fullSettings, which tests that both drivers keep it.
+//  8. Update the golden files with "go test ./gateway/rest ./gateway/admin/api -update", and review the
+//     diff. TestUpdateAfterItsDryRun in gateway/admin/api/queue_test.go lists every setting: add yours
+//     by hand.
+//  9. Add a fact to integration/sqs_set_queue_attributes_test.go. If AWS lacks the setting, add a
+//     TestDiff test there instead, and its row to DIFFERENCES.md. Run "make compatibility".
+//
+// Then implement its rule. Use engine/message_rules.go if it depends only on the request. Use the queue
+// rules if it needs a transaction or affects receives, since settings can change during a long poll.
+// Such a rule needs three things in engine/store/storetest: a test, the model and a value in
+// walkmake.go.
+//
+// The console must offer it too, and a test checks that. For a duration, add it to DURATIONS in
+// gateway/admin/console/src/pages/queue/queue.ts. A dry run describes a change once
+// gateway/admin/api/settings_effects.go has a sentence for it.
 package compat

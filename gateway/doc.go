@@ -22,4 +22,24 @@
 //     not need the body run before it is read. A server without access keys trusts
 //     every request, so it listens on loopback by default and rejects cross-site
 //     requests.
+//
+// # Add an API
+//
+// gateway/awsapi/sts.go is a small example, and gateway/awsapi/sqs.go is a complete one.
+//
+//  1. Implement gateway.API in a new package. Serve handles a request. Reject writes the server's
+//     errors in your format.
+//  2. Call Exchange.Body for every request, because the gateway times its work from there.
+//  3. Set Exchange.Undo to release messages if the response cannot be sent. Put log fields in
+//     Exchange.Entry.
+//  4. Leave queue rules to the engine, and translate its error codes as compat/errors.go does. Do
+//     reject bodies that are empty or fail protocol.ValidText: SQS clients could not receive them.
+//  5. Route to it in cmd/queues/server/routing.go, or give it a port with gateway.New.
+//  6. Test it through gateway.Server, which is an http.Handler.
+//
+// Another AWS service needs no codec and no route of its own:
+//
+//  1. Describe it with a protocol.Model in a package under protocol/, as protocol/sts does.
+//  2. Implement gateway.API in a file of gateway/awsapi, and add a case to Router.Choose in router.go.
+//  3. If policies apply to it, add it to service.go and its actions to action.go in engine/auth/policy.
 package gateway

@@ -1,4 +1,4 @@
-# Untested: this workflow has not run on GitHub yet. CONTRIBUTING.md's "Make a release" names its secrets.
+# Untested: this workflow has not run on GitHub yet. .ci/RELEASING.md names its secrets.
 # One job builds. The others get its files, and check them against SHA256SUMS.
 name: Release
 on:

@@ -18,4 +18,17 @@
 //     stop cleanly.
 //   - Installations go to a cache and are used again. Registries are those
 //     that the machine's own npm, go and apt-get are set up for.
+//
+// # Add a real client to the tests
+//
+//  1. Write a script under integration/clients. It gets QUEUES_ENDPOINT and QUEUES_BODY.
+//  2. Print "version V" first and "done" last. For each step, print "ok NAME", "not ok NAME: why" or
+//     "skip NAME: why". Skip only features that the client lacks.
+//  3. Add a row to integration/clients/table.go. "may" must list exactly the permissions that the
+//     script uses. Set "full: true" if the client covers the whole API of SQS, and "topics: true" if it
+//     makes the tour of SNS.
+//  4. Run 'make clients ARGS="-only NAME"'. If it finds a server bug, add a test to integration/ with
+//     the fix.
+//
+// Go clients are separate modules. go-v2 has two module files, so run "go mod tidy" with each.
 package main

@@ -5,4 +5,18 @@
 // Their results go to standard output: as tables on a terminal, otherwise as the API's
 // own JSON, one object a line. Prompts and progress go to standard error. Text from the
 // server is untrusted, and is escaped before it reaches either.
+//
+// # Add a command
+//
+//  1. Add a file to cmd/queues/cli, with a struct and its Run method. The struct's tags define
+//     arguments and flags.
+//  2. To call a running server, embed Flags and let Run take a *session, as purge.go does. Use its Get
+//     and Post. Give the tag "queue" to each argument or flag that names a queue. It then takes a URL
+//     or an ARN too.
+//  3. Print with s.out.JSON if s.json is set, as it is in a pipe. Otherwise print text with s.out.Say.
+//  4. cmd/queues/cli/commands.go: add a field to "commands", with a "group". Put a rare command under a
+//     noun, such as "keys". The help, the completions and the man page then have it.
+//  5. Test it with newFixture, as purge_test.go does. "typed" runs it as in a terminal, and "piped" as
+//     in a script.
+//  6. Add it to the table in cmd/queues/guide/commands.md.
 package cli

@@ -89,12 +89,33 @@ func TestLinksResolve(t *testing.T) {
 
 func TestNamedSourcesExist(t *testing.T) {
 	for name, text := range documents(t) {
-		if !slices.Contains([]string{"ARCHITECTURE.md", "CONTRIBUTING.md", "DESIGN.md"}, path.Base(name)) {
+		if !slices.Contains([]string{"ARCHITECTURE.md", "CONTRIBUTING.md", "RELEASING.md", "DESIGN.md"}, path.Base(name)) {
 			continue
 		}
 		for _, m := range sourcePath.FindAllStringSubmatch(text, -1) {
 			if found, err := fs.Glob(repository, path.Clean(m[1])); err != nil || len(found) == 0 {
 				t.Errorf("%s names %s, which does not exist", name, m[1])
+			}
+		}
+	}
+}
+
+func TestRecipesNameExistingSources(t *testing.T) {
+	recipes := regexp.MustCompile(`\[(.*)\]\((.*/doc\.go)\)`).FindAllStringSubmatch(read(t, "CONTRIBUTING.md"), -1)
+	if len(recipes) == 0 {
+		t.Fatal("CONTRIBUTING.md links no recipe")
+	}
+	unquotedPath := regexp.MustCompile(` ((?:cmd|compat|engine|gateway|integration|protocol)/[\w./*-]*[\w*])`)
+	for _, recipe := range recipes {
+		title := recipe[1]
+		file := recipe[2]
+		_, text, ok := strings.Cut(read(t, file), "// # "+title+"\n")
+		if !ok {
+			t.Errorf("%s has no recipe %q", file, title)
+		}
+		for _, m := range unquotedPath.FindAllStringSubmatch(text, -1) {
+			if found, err := fs.Glob(repository, m[1]); err != nil || len(found) == 0 {
+				t.Errorf("%s names %s, which does not exist", file, m[1])
 			}
 		}
 	}

@@ -6,4 +6,15 @@
 //
 // The ports are bound first, and serve once the store is open. Shutdown closes the API
 // port, drains requests, stops the engine and closes the store.
+//
+// # Add a server flag
+//
+//  1. cmd/queues/server/config.go: add a field to Config, with the tags "group", "env" and "help".
+//     "queues serve" and "queues dev" then have it.
+//  2. Set a default other than zero in withDefaults, because programs that embed the server skip the
+//     tags. Use a pointer if zero or false must differ from the default, as PushAutoPause does.
+//  3. cmd/queues/server/validate.go: reject wrong values in Validate. Name the flag and the remedy.
+//  4. cmd/queues/cli/serve_test.go: add a row to "settings". If the field has a "default" tag, add its
+//     value to "defaults".
+//  5. Test its effect in cmd/queues/server. "run(t, onFreePorts(t))" starts a server.
 package server

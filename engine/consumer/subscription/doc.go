@@ -17,4 +17,15 @@
 //
 // A record that cannot be read is left alone, since a newer version may have written it.
 // It stops no other subscription, shows as a warning, and can be deleted.
+//
+// # Add a subscription setting
+//
+//  1. engine/consumer/subscription/settings.go: add a field to Settings and to Change, a row to Table,
+//     and its default. Both APIs and the queues file then have it. Older versions refuse a stored
+//     subscription with a field that they do not know.
+//  2. engine/consumer/subscription/consumer.go: convert it to and from consumer.Settings, where its
+//     rule lives.
+//  3. Add it to both OpenAPI files and to cmd/queues/guide/push.md.
+//  4. Give "queues subscribe" a flag of the same name, without Seconds, and the console a field in
+//     dialogs/Subscribe.tsx.
 package subscription

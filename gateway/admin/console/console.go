@@ -1,7 +1,3 @@
-// Package console serves the web console: one page, its script, its styles and its fonts.
-//
-// The files are the same for everybody and hold no data. The page asks the admin API
-// for all that it shows. The sources are in src; go generate bundles them into assets.
 package console
 
 //go:generate go run ./bundle

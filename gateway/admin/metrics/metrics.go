@@ -1,9 +1,3 @@
-// Package metrics serves the server's statistics in Prometheus' formats.
-//
-// A scrape reads existing counters: the store's totals, and those of the log of calls.
-// It never goes through the store's writer, so it answers while that hangs. The number
-// of series is bounded: actions and error codes are the APIs' fixed names, and at most
-// MaxQueues queues, and as many topics, have series of their own.
 package metrics
 
 import (

@@ -17,4 +17,13 @@
 //   - Data of a schema before 10 is copied into a new file, and the old one is kept.
 //
 // Start reading at [Own] and [Folder.Open].
+//
+// # Change the SQLite schema
+//
+//  1. Add a file to engine/store/sqlite/internal/datafile/migrations. Never edit a released migration.
+//  2. Extend "fill" and schemaQueues in engine/store/sqlite/schemas_test.go to cover the new data.
+//  3. Run "go test ./engine/store/sqlite -run TestOldSchemas -sqlite.schemas" once, and commit the
+//     database it writes.
+//  4. Add a test that kills the server during the migration, and checks that the next start finds every
+//     message.
 package datafile

@@ -1,0 +1,26 @@
+// Package console serves the web console: one page, its script, its styles and its fonts.
+//
+// The files are the same for everybody and hold no data. The page asks the admin API
+// for all that it shows. The sources are in src; go generate bundles them into assets.
+//
+// # Change the console
+//
+//  1. Run "make dev" and "make console". The page at http://127.0.0.1:9326 reloads when you save.
+//     "make console ADMIN=URL" uses another server.
+//  2. Run "make console-check ARGS=--write" to format, check types and run the unit tests. This needs
+//     Node.
+//  3. Run "go generate ./gateway/admin/console" and commit the bundle. This also resolves merge
+//     conflicts in it. "make test" fails if the bundle is stale or the page exceeds 200 KB.
+//  4. Add new pages and dialogs to integration/console/views_test.go, which checks accessibility and
+//     narrow screens. Name a new page's guide in src/pages/guide/GuideLink.tsx.
+//     If the first page changes its requests, update integration/bench/page.go to match.
+//  5. Run "make check STEP=browser-all". It needs Linux, Chromium, "aws" and "npm".
+//
+// That step takes these ARGS:
+//
+//   - "-run Shop/Views -pictures /tmp/views" saves a picture of every view.
+//   - "-run Shop/Screenshots -screenshots" updates the screenshots in the guides.
+//   - "-run Scale -queues 100000 -messages 10000000 -patience 10m" tests at full size.
+//
+// "make check STEP=postgres ARGS=browser" runs the browser tests over PostgreSQL.
+package console

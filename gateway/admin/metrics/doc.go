@@ -1,0 +1,18 @@
+// Package metrics serves the server's statistics in Prometheus' formats.
+//
+// A scrape reads existing counters: the store's totals, and those of the log of calls.
+// It never goes through the store's writer, so it answers while that hangs. The number
+// of series is bounded: actions and error codes are the APIs' fixed names, and at most
+// MaxQueues queues, and as many topics, have series of their own.
+//
+// # Add a metric
+//
+//  1. Add a gauge or a counter to queues.go, consumers.go or server.go in gateway/admin/metrics. Start
+//     its name with queues_.
+//  2. Take a total from "all" in queues.go. "shown" and consumers.go have only the queues within
+//     --metrics-queues.
+//  3. Add its row to cmd/queues/guide/metrics.md. A test compares the guide with the server.
+//  4. Test its value in integration/metrics, and run "make test PKG=./integration/metrics".
+//  5. If you use it in alerts.yml or dashboard.json in cmd/queues/package, run
+//     "make check STEP=metrics" too.
+package metrics
