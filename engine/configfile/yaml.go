@@ -3,6 +3,7 @@ package configfile
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -15,7 +16,7 @@ import (
 
 const maxProblems = 100
 
-// Reader reads one YAML file strictly, and collects its problems. No problem quotes the
+// Reader reads one YAML or JSON file strictly, and collects its problems. No problem quotes the
 // file, because a typing mistake can put a secret anywhere.
 //
 // The methods that take a node accept nil for an absent field. They return the zero value
@@ -66,6 +67,10 @@ func (r *Reader) Err() error {
 // Load returns the only document of a file, or nil after a problem. The document has one
 // child, the top node.
 func (r *Reader) Load(data []byte) *yaml.Node {
+	data = bytes.TrimPrefix(data, []byte("\uFEFF"))
+	if json.Valid(data) {
+		return r.loadJSON(data)
+	}
 	var document *yaml.Node
 	// With CRLF the library would write a blank line after each line of a comment.
 	data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
@@ -83,7 +88,7 @@ func (r *Reader) Load(data []byte) *yaml.Node {
 		}
 	}
 	if !errors.Is(err, io.EOF) {
-		r.failSyntax(err)
+		r.failSyntax(data, err)
 		return nil
 	}
 	if document == nil || isEmpty(document) {
@@ -107,7 +112,7 @@ func withAdvice(text, advice string) string { return strings.TrimSuffix(text+": 
 
 // failSyntax passes on the library's message only from the stages that quote at most one invalid
 // character.
-func (r *Reader) failSyntax(err error) {
+func (r *Reader) failSyntax(data []byte, err error) {
 	var at yaml.Node
 	var reason string
 	if e, ok := errors.AsType[*yaml.LoadError](err); ok {
@@ -119,6 +124,11 @@ func (r *Reader) failSyntax(err error) {
 		case yaml.ComposerStage:
 			reason = "an alias has no anchor: put a text that begins with * in quotes"
 		}
+	}
+	// If a JSON parser gets further, the YAML library has stopped at valid JSON before the mistake.
+	if inJSON := jsonErrorPosition(data); inJSON.Line > at.Line && at.Line > 0 {
+		r.Fail(inJSON, "this is not valid JSON")
+		return
 	}
 	r.Fail(&at, "%s", withAdvice("this is not YAML", reason))
 }
