@@ -95,7 +95,7 @@ func (f Folder) stage(ctx context.Context, dir string) (path string, err error) 
 	if err != nil {
 		return "", err
 	}
-	err = f.Download(ctx, file)
+	err = f.Download(ctx, system.NewSyncingWriter(file))
 	if err == nil {
 		err = file.Sync()
 	}

@@ -135,7 +135,7 @@ func (c backupCommand) fetch(ctx context.Context, path string, stderr io.Writer)
 	if err := system.Restrict(file.Name()); err != nil {
 		return 0, err
 	}
-	if size, _, err = c.download(ctx, file, stderr); err != nil {
+	if size, _, err = c.download(ctx, system.NewSyncingWriter(file), stderr); err != nil {
 		return 0, err
 	}
 	if err := errors.Join(file.Sync(), file.Close()); err != nil {

@@ -36,7 +36,7 @@ func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, path string
 	progress := func(lines int64) {
 		s.errOut.Progress(lines, q.Messages(), "%s of %s saved.", number(lines), number(q.Messages()))
 	}
-	if saved, err = s.export(ctx, q.Name, url.Values{}, file, progress); err != nil {
+	if saved, err = s.export(ctx, q.Name, url.Values{}, system.NewSyncingWriter(file), progress); err != nil {
 		return 0, err
 	}
 	return saved, errors.Join(file.Sync(), system.SyncFolder(filepath.Dir(path)))

@@ -186,11 +186,12 @@ func writeFile(ctx context.Context, in io.Reader, to string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, out.Close()) }()
+	w := system.NewSyncingWriter(out) // scheduled backups are test-restored beside a running server
 	for {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		_, err := io.CopyN(out, in, 64<<20)
+		_, err := io.CopyN(w, in, 64<<20)
 		switch {
 		case errors.Is(err, io.EOF):
 			return out.Sync()

@@ -1,0 +1,41 @@
+package system
+
+import "io"
+
+// maxUnsyncedBytes is small enough for a disk to write in a few milliseconds.
+const maxUnsyncedBytes = 4 << 20
+
+// WriteSyncer is the part of [os.File] that [NewSyncingWriter] needs.
+type WriteSyncer interface {
+	io.Writer
+	Sync() error
+}
+
+// NewSyncingWriter returns a writer that syncs the file after every 4 MiB. A failed sync fails the
+// write. The caller must still sync the file after the last write.
+//
+// Use it for large files that may share a disk with a running server. A single sync at the end
+// would queue the whole file on the disk at once, and the server's commits would wait behind it.
+func NewSyncingWriter(file WriteSyncer) io.Writer { return &syncingWriter{file: file} }
+
+type syncingWriter struct {
+	file          WriteSyncer
+	unsyncedBytes int
+}
+
+func (w *syncingWriter) Write(p []byte) (written int, err error) {
+	for len(p) > 0 {
+		n, err := w.file.Write(p[:min(len(p), maxUnsyncedBytes-w.unsyncedBytes)])
+		p = p[n:]
+		written += n
+		w.unsyncedBytes += n
+		if err == nil && w.unsyncedBytes == maxUnsyncedBytes {
+			w.unsyncedBytes = 0
+			err = w.file.Sync()
+		}
+		if err != nil {
+			return written, err
+		}
+	}
+	return written, nil
+}
