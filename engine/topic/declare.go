@@ -32,6 +32,16 @@ func (p Preview) CheckConfirmable(protocol Protocol) error {
 	return p.service.checkConfirmable(protocol)
 }
 
+// SecretURL returns the URL of an HTTP subscription including its password, or "" if this node
+// cannot read it. Use it to recreate the subscription, and [Service.EndpointOf] to display it.
+func (p Preview) SecretURL(ctx context.Context, sub *Subscription) (string, error) {
+	e, err := endpoints.Get(ctx, p.service.engine, sub.ID)
+	if err != nil {
+		return "", err
+	}
+	return e.URL, nil
+}
+
 // Admits reports whether a queue's policy lets a topic send to it. Neither need exist.
 func (p Preview) Admits(ctx context.Context, name Name, q *engine.Queue) bool {
 	from := source{topic: &Topic{Name: name, ARN: name.ARN()}, now: p.service.now()}

@@ -1,7 +1,6 @@
 package reconcile
 
 import (
-	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -90,14 +89,16 @@ func (e *exporter) subscriber(ctx context.Context, n *queuefile.Namespace, sub *
 	if sub.State == topic.Deleted {
 		return nil, nil
 	}
-	_, denied := e.Topics.OpenSubscription(ctx, e.who, engine.ActionInspectSubscription, sub.Topic, sub.ID)
-	lacksEndpoint, unread := topic.PreviewOf(e.Topics).LacksEndpoint(ctx, sub)
-	endpoint, err := e.Topics.EndpointOf(ctx, sub)
-	if err := cmp.Or(denied, unread, err); err != nil {
+	_, err := e.Topics.OpenSubscription(ctx, e.who, engine.ActionInspectSubscription, sub.Topic, sub.ID)
+	if err != nil {
 		return nil, err
 	}
+	endpoint := sub.Endpoint
 	if sub.Protocol.IsHTTP() {
-		if lacksEndpoint {
+		if endpoint, err = topic.PreviewOf(e.Topics).SecretURL(ctx, sub); err != nil {
+			return nil, err
+		}
+		if endpoint == "" {
 			e.skip("the subscription "+sub.ARN, "the server cannot read its URL")
 			return nil, nil
 		}
