@@ -86,7 +86,7 @@ func (c *removeChannelCommand) Run(ctx context.Context, s *session) error {
 	if err := s.Call(ctx, http.MethodDelete, channelPath(c.Channel), nil, nil, &struct{}{}); err != nil {
 		return err
 	}
-	s.done(map[string]any{"channel": c.Channel, "removed": true}, "Removed the channel %s.", c.Channel)
+	s.done(map[string]any{"channel": c.Channel, "removed": true}, "Removed the channel %s on the server at %s.", c.Channel, s.Address())
 	return nil
 }
 

@@ -157,7 +157,7 @@ func (c *removeAlarmCommand) Run(ctx context.Context, s *session) error {
 	if err := s.Call(ctx, http.MethodDelete, alarmPath(c.Alarm), nil, nil, &struct{}{}); err != nil {
 		return err
 	}
-	s.done(map[string]any{"alarm": c.Alarm, "removed": true}, "Removed the alarm %s.", c.Alarm)
+	s.done(map[string]any{"alarm": c.Alarm, "removed": true}, "Removed the alarm %s on the server at %s.", c.Alarm, s.Address())
 	return nil
 }
 

@@ -88,7 +88,7 @@ func (s *session) findConsumers(ctx context.Context, name, which string) ([]apit
 // consumersCommand is "queues consumers".
 type consumersCommand struct {
 	Flags
-	Name     string `arg:"" queue:"" optional:"" help:"A queue or a function, to show it with its last deliveries."`
+	Name     string `arg:"" queue:"read" optional:"" help:"A queue or a function, to show it with its last deliveries."`
 	Consumer string `arg:"" optional:"" help:"One consumer of the queue: \"subscription\", or a function."`
 }
 

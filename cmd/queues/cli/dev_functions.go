@@ -6,7 +6,6 @@ import (
 	"maps"
 	"path/filepath"
 	"reflect"
-	"regexp"
 	"slices"
 	"time"
 
@@ -23,7 +22,7 @@ const devGrace = 2 * time.Second
 
 // runFunctionsFlags have no environment variables: only the command line may make the server run programs.
 type runFunctionsFlags struct {
-	RunFunctions bool `help:"Run the handlers and commands that the file of --queues names, such as the functions of a SAM template. Use it only with a file that you trust."`
+	RunFunctions bool `help:"Run the handlers and commands that the file of --queues names, such as the functions of a SAM template. It implies --trust, so use it only with a file that you trust."`
 	Watch        bool `help:"With --run-functions, restart a function when a source file in its folder changes."`
 }
 
@@ -161,8 +160,13 @@ func (d *devFunctions) run(ctx context.Context, s *session, name string, declare
 		return err
 	}
 	w.joined.Endpoint = d.endpoint // a public URL may name any host
+	variables, err := functionVariables(ctx, w, &declared.Program)
+	if err != nil {
+		w.leave(ctx)
+		return err
+	}
 	w.printIntro(ctx, "running "+program.String())
-	f := &function{program: program, variables: confinedVariables(ctx, w, declared), watch: d.watch, worker: w}
+	f := &function{program: program, variables: variables, watch: d.watch, worker: w}
 	return f.run(ctx)
 }
 
@@ -173,33 +177,4 @@ func (d *devFunctions) program(declared queuefile.Program) (handler.Program, err
 	}
 	folder, err := filepath.Abs(folder)
 	return handler.Program{Handler: declared.Handler, Runtime: declared.Runtime, Command: declared.Command, Folder: folder}, err
-}
-
-// awsQueueURL matches the start of a queue's URL on AWS, which is what a template's Ref gives.
-var awsQueueURL = regexp.MustCompile(`https://(sqs\.[a-z0-9-]+|([a-z0-9-]+\.)?queue)\.amazonaws\.com(\.cn)?\b`)
-
-// confinedVariables returns the variables of a function that must not reach AWS by accident.
-// It gets none of the shell's endpoints, and none of the server's settings, which may be secret.
-func confinedVariables(ctx context.Context, w *worker, declared declaredFunction) []string {
-	variables := environWithout("QUEUES_", "AWS_ENDPOINT_URL")
-	if !w.api.describe(ctx).Keys { // old SDKs ignore the endpoint, and AWS rejects these credentials
-		variables = environWithout("QUEUES_", "AWS_ENDPOINT_URL", "AWS_PROFILE=", "AWS_DEFAULT_PROFILE=")
-		variables = append(variables, dummyCredentials(declared.queue.Account)...)
-	}
-	endpoint := w.joined.Endpoint
-	for name, value := range declared.Environment {
-		variables = append(variables, name+"="+value)
-	}
-	for i, variable := range variables {
-		// Some SDKs send to the host of a queue's URL.
-		variables[i] = awsQueueURL.ReplaceAllLiteralString(variable, endpoint)
-	}
-	fixed := map[string]string{"AWS_ENDPOINT_URL": endpoint, "AWS_ENDPOINT_URL_SQS": endpoint, "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS": "false"}
-	for name, value := range fixed {
-		if _, inFile := declared.Environment[name]; inFile {
-			w.log.say(terminal.Warn, "The file's %s is replaced by %s.", name, value)
-		}
-		variables = append(variables, name+"="+value)
-	}
-	return variables
 }

@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
-	"strings"
 
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/gateway/admin/apitypes"
@@ -73,17 +72,15 @@ var quotable = regexp.MustCompile(`^[\w:./\[\]%-]+$`)
 // awsVariables returns the variables for clients of a server. A shell will run them, so it
 // rejects a value that could end its quotes.
 func awsVariables(at *apitypes.Server) (map[string]string, error) {
-	values := map[string]string{
-		"AWS_ENDPOINT_URL":     at.Endpoint,
-		"AWS_ENDPOINT_URL_SQS": at.Endpoint, // an earlier value would override the other
-		"AWS_REGION":           at.Region,
-		"AWS_DEFAULT_REGION":   at.Region,
+	values := variableSet{
+		defaultEndpointVariable: at.Endpoint,
+		sqsEndpointVariable:     at.Endpoint, // earlier values of these two would override the default
+		snsEndpointVariable:     at.Endpoint,
+		"AWS_REGION":            at.Region,
+		"AWS_DEFAULT_REGION":    at.Region,
 	}
 	if !at.Keys {
-		for _, variable := range dummyCredentials(at.Account) {
-			name, value, _ := strings.Cut(variable, "=")
-			values[name] = value
-		}
+		values.add(dummyCredentials(at.Account))
 	}
 	for name, value := range values {
 		if !quotable.MatchString(value) {

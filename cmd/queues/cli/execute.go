@@ -66,6 +66,9 @@ func runInSession(ctx context.Context, line *kong.Context, flags *Flags, env Env
 		return err
 	}
 	return withSession(ctx, flags, env, func(s *session) error {
+		if err := s.checkQueueURLs(ctx, flags.queueURLs); err != nil {
+			return err
+		}
 		if err := s.checkNamespace(ctx, others); err != nil {
 			return err
 		}

@@ -52,7 +52,7 @@ func (c *functionCommand) Run(ctx context.Context, s *session) error {
 	if err != nil {
 		return err
 	}
-	bound, err := c.boundQueues(program, c.Processes)
+	bound, err := c.boundQueues(ctx, s, program, c.Processes)
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,12 @@ func (c *functionCommand) Run(ctx context.Context, s *session) error {
 	if len(c.Filter) > 0 && c.Filtered == "" {
 		log.say(terminal.Warn, "Messages that match no filter are deleted, as on AWS. --filtered leave keeps them.")
 	}
-	f := &function{program: program, variables: shellVariables(ctx, w), module: module, watch: c.Watch, worker: w}
+	variables, err := functionVariables(ctx, w, nil)
+	if err != nil {
+		w.leave(ctx)
+		return unlessStopped(ctx, err)
+	}
+	f := &function{program: program, variables: variables, module: module, watch: c.Watch, worker: w}
 	return f.run(ctx)
 }
 

@@ -41,7 +41,7 @@ func (m queueModule) variable(endpoint string) string {
 }
 
 // boundQueues checks the flags, and returns the queue of each binding.
-func (f *queueModuleFlags) boundQueues(program handler.Program, processes int) (map[string]engine.QueueName, error) {
+func (f *queueModuleFlags) boundQueues(ctx context.Context, s *session, program handler.Program, processes int) (map[string]engine.QueueName, error) {
 	given := len(f.Binding) > 0 || f.FetchPort != nil
 	if given && !program.IsQueueModule() {
 		return nil, usage("--binding and --fetch-port need a Node module that exports queue, as in --handler index.queue")
@@ -50,6 +50,7 @@ func (f *queueModuleFlags) boundQueues(program handler.Program, processes int) (
 		return nil, usage("--fetch-port needs --processes 1: only one process can have the port")
 	}
 	queues := map[string]engine.QueueName{}
+	var urls []queueURL
 	for _, binding := range f.Binding {
 		name, text, _ := strings.Cut(binding, "=")
 		queue, parsed := compat.ParseQueue(text, engine.Namespace{})
@@ -61,8 +62,11 @@ func (f *queueModuleFlags) boundQueues(program handler.Program, processes int) (
 			return nil, usage("--binding %s is given twice", name)
 		}
 		queues[name] = queue
+		if hasHost(text) {
+			urls = append(urls, queueURL{text: text, name: queue.Name})
+		}
 	}
-	return queues, nil
+	return queues, s.checkQueueURLs(ctx, urls)
 }
 
 // moduleFor binds the queues. They are in the worker's account and region, unless they name others.

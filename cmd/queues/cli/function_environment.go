@@ -3,14 +3,18 @@ package cli
 import (
 	"cmp"
 	"context"
+	"maps"
 	"net/url"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer/aws"
 	"queues/engine/system"
+	"queues/gateway/admin/apitypes"
 	"queues/gateway/lambda"
 )
 
@@ -33,39 +37,118 @@ func (f *function) environment(address string) []string {
 	return slices.Concat(defaults, f.variables, fixed)
 }
 
-// shellVariables returns the variables of "queues function": the user's own, and what is missing
-// to call this server. The token is withheld: it may allow more than the function needs.
-func shellVariables(ctx context.Context, w *worker) []string {
-	var endpoint []string
-	if os.Getenv("AWS_ENDPOINT_URL") == "" {
-		endpoint = []string{"AWS_ENDPOINT_URL_SQS=" + w.joined.Endpoint} // where the event's handles work
-		if w.joined.Queue == "" {
-			endpoint = append(endpoint, "AWS_ENDPOINT_URL_SNS="+w.joined.Endpoint) // where the event's topic is
+// The environment variables that set an AWS SDK's endpoints. A service's own variable takes precedence.
+const (
+	defaultEndpointVariable = "AWS_ENDPOINT_URL"
+	sqsEndpointVariable     = "AWS_ENDPOINT_URL_SQS"
+	snsEndpointVariable     = "AWS_ENDPOINT_URL_SNS"
+)
+
+// variableSet holds environment variables by name.
+type variableSet map[string]string
+
+// functionVariables returns the shell's environment, changed so that the function's SQS and SNS
+// clients call the worker's server. If that server is "queues dev", the function is also kept away
+// from other AWS services. declared is the entry in the queues file, or nil for "queues function".
+func functionVariables(ctx context.Context, w *worker, declared *queuefile.Program) ([]string, error) {
+	var at apitypes.Server
+	if err := w.api.getWithRetry(ctx, "/server", nil, &at); err != nil {
+		return nil, err
+	}
+	endpoint := w.joined.Endpoint
+	isDev := at.TestBench
+
+	v := variableSet{}
+	v.add(system.Environ())
+	delete(v, tokenVariable) // it may allow more than the function needs
+	if isDev {
+		v.removeOtherEndpoints(w.log)
+	}
+	v.setCredentials(ctx, &at, w.log)
+	if declared != nil {
+		v.addDeclared(declared.Environment, w.log)
+	}
+	if isDev {
+		v.redirectFromAWS(endpoint)
+	}
+	for _, name := range []string{sqsEndpointVariable, snsEndpointVariable} {
+		v[name] = cmp.Or(v[name], v[defaultEndpointVariable], endpoint)
+		if !belongsToEndpoint(v[name]+"/", endpoint, w.api.IsLocal()) {
+			w.log.say(terminal.Warn, "The function keeps your endpoint in %s, which differs from this server's (%s).", name, endpoint)
 		}
 	}
-	return slices.Concat(endpoint, environWithout(tokenVariable+"="), missingCredentials(ctx, w.api, w.log))
+
+	var entries []string
+	for name, value := range v {
+		entries = append(entries, name+"="+value)
+	}
+	return entries, nil
 }
 
-// environWithout returns this process's environment without the entries that have one of the prefixes.
-func environWithout(prefixes ...string) []string {
-	return slices.DeleteFunc(system.Environ(), func(entry string) bool {
-		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(entry, prefix) })
+// add sets variables from entries of the form NAME=value.
+func (v variableSet) add(entries []string) {
+	for _, entry := range entries {
+		name, value, _ := strings.Cut(entry, "=")
+		v[name] = value
+	}
+}
+
+// removeOtherEndpoints removes the endpoints of all services except SQS and SNS.
+func (v variableSet) removeOtherEndpoints(log *deliveryLog) {
+	for _, name := range slices.Sorted(maps.Keys(v)) {
+		if strings.HasPrefix(name, defaultEndpointVariable+"_") && name != sqsEndpointVariable && name != snsEndpointVariable {
+			delete(v, name)
+			log.say(terminal.Warn, `The function does not get your shell's %s. To reach that service, use "queues dev --forward".`, name)
+		}
+	}
+}
+
+// setCredentials sets dummy credentials if the user has none, because a function on Lambda always
+// has credentials. For "queues dev" they also replace the user's own, so that AWS rejects the calls
+// of an old SDK that ignores the endpoint variables.
+func (v variableSet) setCredentials(ctx context.Context, at *apitypes.Server, log *deliveryLog) {
+	replaces := at.TestBench && !at.Keys
+	if !replaces && aws.HasCredentials(ctx) {
+		return
+	}
+	if at.Keys {
+		log.say(terminal.Dim, "The function has no AWS credentials. To let it call SQS, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
+		return
+	}
+	if replaces {
+		delete(v, "AWS_PROFILE")
+		delete(v, "AWS_DEFAULT_PROFILE")
+	}
+	log.say(terminal.Dim, "The function gets dummy AWS credentials, which only this server accepts.")
+	v.add(dummyCredentials(at.Account))
+}
+
+// addDeclared adds the variables from the queues file. The shell of a declared function is the
+// server's, so its QUEUES_* settings may be secret, and its endpoints predate this server.
+func (v variableSet) addDeclared(declared map[string]string, log *deliveryLog) {
+	maps.DeleteFunc(v, func(name, _ string) bool {
+		return strings.HasPrefix(name, "QUEUES_") || strings.HasPrefix(name, defaultEndpointVariable)
 	})
+	maps.Copy(v, declared)
+	for _, name := range []string{defaultEndpointVariable, sqsEndpointVariable, "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"} {
+		if _, inFile := declared[name]; inFile {
+			delete(v, name)
+			log.say(terminal.Warn, "The file's %s is replaced, so that the function calls this server.", name)
+		}
+	}
 }
 
-// missingCredentials returns the variables for a function whose user has no AWS credentials,
-// because on Lambda it always has some.
-func missingCredentials(ctx context.Context, s *session, f *deliveryLog) []string {
-	if aws.HasCredentials(ctx) {
-		return nil
+// awsQueueURL matches the start of a queue's URL on AWS, which is what a template's Ref gives.
+var awsQueueURL = regexp.MustCompile(`https://(sqs\.[a-z0-9-]+|([a-z0-9-]+\.)?queue)\.amazonaws\.com(\.cn)?\b`)
+
+// redirectFromAWS makes endpoint the default for all services. It also rewrites AWS queue URLs,
+// because some SDKs send requests to the host of the queue URL.
+func (v variableSet) redirectFromAWS(endpoint string) {
+	for name, value := range v {
+		v[name] = awsQueueURL.ReplaceAllLiteralString(value, endpoint)
 	}
-	at := s.describe(ctx)
-	if at.Keys || at.Account == "" {
-		f.say(terminal.Dim, "The function has no AWS credentials. To let it call SQS, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
-		return nil
-	}
-	f.say(terminal.Dim, "The function gets dummy AWS credentials, which only this server accepts.")
-	return dummyCredentials(at.Account)
+	v[defaultEndpointVariable] = endpoint
+	v["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"] = "false"
 }
 
 // dummyCredentials work only on a server without keys, where a key of 12 digits selects that account.

@@ -25,7 +25,7 @@ const (
 // listCommand is "queues ls".
 type listCommand struct {
 	Flags
-	Find  string  `arg:"" queue:"" optional:"" name:"text" help:"Only queues with this in their name."`
+	Find  string  `arg:"" queue:"read" optional:"" name:"text" help:"Only queues with this in their name."`
 	Only  string  `enum:"all,need-you,fifo,on-hold,idle" default:"all" placeholder:"WHICH" help:"need-you, fifo, on-hold or idle (${default})."`
 	Order string  `enum:"worst,name,visible,oldest,sent" default:"worst" placeholder:"BY" help:"worst, name, visible, oldest or sent (${default})."`
 	Limit *uint32 `short:"n" placeholder:"N" help:"Maximum queues to list, 0 for all (40 in a table on a terminal, else all)."`

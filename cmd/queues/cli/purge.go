@@ -53,7 +53,7 @@ func (c *purgeCommand) Run(ctx context.Context, s *session) error {
 	if q.Stage != "" && q.Stage != upstream.Local {
 		return fmt.Errorf(`%s still sends to its upstream, so it cannot be purged until "queues switch %[1]s --to local"`, q.Name)
 	}
-	s.narration().Say(terminal.Plain, "A purge of %s deletes %s", q.Name, losses(&q))
+	s.narration().Say(terminal.Plain, "A purge of %s on the server at %s deletes %s", q.Name, s.Address(), losses(&q))
 	result := &outcome{Queue: q.Name, Messages: q.Messages(), Purged: new(false)}
 	if s.json {
 		defer s.out.JSON(result)
@@ -80,7 +80,7 @@ func (c *removeCommand) Run(ctx context.Context, s *session) error {
 	if err := s.Get(ctx, queuePath(c.Name), nil, &q); err != nil {
 		return err
 	}
-	s.narration().Say(terminal.Plain, "This deletes the queue %s with its settings, and %s", q.Name, losses(&q))
+	s.narration().Say(terminal.Plain, "This deletes the queue %s on the server at %s with its settings, and %s", q.Name, s.Address(), losses(&q))
 	if len(q.Sources) > 0 {
 		s.narration().Say(terminal.Warn, "It takes the dead letters of %s.", strings.Join(q.Sources, ", "))
 	}

@@ -16,7 +16,8 @@ import (
 
 // An argument or flag with the tag "queue" takes a queue's name, URL or ARN. The command
 // sees only the name. That of an argument chooses the region and account of the session, and
-// that of a flag must be in them.
+// that of a flag must be in them. A URL must belong to the session's server, unless the tag is
+// queue:"read", which marks the arguments of commands that change nothing.
 
 // resolveQueues replaces URLs and ARNs by names. It puts the argument and its namespace into f,
 // and returns the queues that flags have named with a region or an account.
@@ -33,6 +34,9 @@ func resolveQueues(line *kong.Context, f *Flags) (others []engine.QueueName, err
 			queue, ok := compat.ParseQueue(*text, engine.Namespace{})
 			if !ok {
 				return nil, usage("%q is not the name, URL or ARN of a queue", *text)
+			}
+			if hasHost(*text) {
+				f.queueURLs = append(f.queueURLs, queueURL{text: *text, name: queue.Name, readOnly: value.Tag.Get("queue") == "read"})
 			}
 			*text = queue.Name
 			if step.Flag == nil {

@@ -10,7 +10,7 @@ func TestURLOrARNNamesAQueue(t *testing.T) {
 	t.Setenv("QUEUES_REGION", "eu-north-1")
 	const (
 		arn = "arn:aws:sqs:eu-west-1:111122223333:jobs"
-		url = "https://sqs.eu-west-1.amazonaws.com/111122223333/jobs"
+		url = "http://sqs.example.com/queue/eu-west-1/111122223333/jobs"
 	)
 	w := newFixture(t, server.Config{})
 	w.run(piped(""), "create "+arn+" --dead-letter-queue "+url+"-dead").ends(0, `"arn":"`+arn+`"`, `"deadLetterQueue":"jobs-dead"`)
@@ -26,4 +26,26 @@ func TestURLOrARNNamesAQueue(t *testing.T) {
 	w.run(piped(""), "show "+arn+" --from arn:aws:sqs:eu-west-1:000000000000:other").ends(2, "another region or account")
 	w.run(piped(""), "purge old/jobs --confirm jobs").ends(2, "not the name, URL or ARN")
 	w.run(piped(""), "rm "+url+" --confirm "+url).ends(0, `"deleted":true`)
+}
+
+func TestURLOfAnotherServerChangesNothing(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs", "dead")
+	w.send("jobs", "a")
+	for _, base := range []string{"http://sqs.example.com:9424", "https://sqs.us-east-1.amazonaws.com"} {
+		url := base + "/000000000000/jobs"
+		for _, line := range []string{
+			"purge " + url + " --confirm jobs",
+			"rm jobs --confirm " + url,
+			"send " + url + " b",
+			"receive " + url + " --delete",
+			"redrive dead --yes --to " + url,
+		} {
+			w.run(piped(""), line).ends(2, "does not match the server at "+w.proxy.URL)
+		}
+		w.run(piped(""), "show "+url).ends(0, "may belong to another server")
+	}
+	w.wantVisible("jobs", 1)
+	w.run(piped(""), "purge 000000000000/jobs --confirm jobs").ends(0, "on the server at "+w.proxy.URL)
+	w.run(piped(""), "rm jobs --confirm jobs").ends(0, "on the server at "+w.proxy.URL)
 }

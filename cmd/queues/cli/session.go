@@ -28,6 +28,8 @@ type Flags struct {
 
 	// command is the command's name. argument is the name of its queue or topic; empty if it has none.
 	command, argument string
+	// queueURLs are the queue URLs on the command line.
+	queueURLs []queueURL
 }
 
 func (f *Flags) flags() *Flags { return f }

@@ -27,7 +27,7 @@ func (f *Filter) query() url.Values {
 // showCommand is "queues show".
 type showCommand struct {
 	Flags
-	Name string `arg:"" queue:"" name:"queue" help:"The queue."`
+	Name string `arg:"" queue:"read" name:"queue" help:"The queue."`
 	ID   string `arg:"" optional:"" help:"One message, by its ID in the list or its MessageId."`
 	Filter
 	State  string        `enum:",visible,in-flight,delayed" default:"" placeholder:"STATE" help:"Only messages that are visible, in-flight or delayed."`

@@ -137,6 +137,6 @@ func (c *unsubscribeCommand) Run(ctx context.Context, s *session) error {
 	if err := s.Call(ctx, http.MethodDelete, queuePath(c.Name)+"/subscription", nil, nil, &struct{}{}); err != nil {
 		return err
 	}
-	s.narration().Say(terminal.Plain, "Deleted the push subscription of %s. Its messages stay.", c.Name)
+	s.narration().Say(terminal.Plain, "Deleted the push subscription of %s on the server at %s. Its messages stay.", c.Name, s.Address())
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 // tailCommand is "queues tail".
 type tailCommand struct {
 	Flags
-	Name  string `arg:"" queue:"" name:"queue" help:"The queue."`
+	Name  string `arg:"" queue:"read" name:"queue" help:"The queue."`
 	Count uint   `short:"c" placeholder:"N" help:"Exit after this many messages."`
 	Full  bool   `help:"Print bodies as sent, not cut at the edge of the terminal."`
 }

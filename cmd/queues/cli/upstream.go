@@ -150,7 +150,8 @@ func (c *removeUpstreamCommand) Run(ctx context.Context, s *session) error {
 	if err != nil {
 		return cmp.Or(getErr, err)
 	}
-	s.done(map[string]any{"queue": c.Name, "removed": true}, "Removed the upstream of %s. Its sends are now stored here, and %s is as it was.", c.Name, cmp.Or(before.URL, "the upstream"))
+	s.done(map[string]any{"queue": c.Name, "removed": true},
+		"Removed the upstream of %s on the server at %s. Its sends are now stored here, and %s is as it was.", c.Name, s.Address(), cmp.Or(before.URL, "the upstream"))
 	return nil
 }
 

@@ -55,7 +55,8 @@ func (n *Namespace) Config() aws.Config {
 // Env returns the variables that point the SDK of a child process at this namespace.
 func (n *Namespace) Env() []string {
 	return []string{
-		"AWS_ENDPOINT_URL_SQS=" + n.Endpoint, "AWS_REGION=" + n.Region, "AWS_DEFAULT_REGION=" + n.Region,
+		"AWS_ENDPOINT_URL_SQS=" + n.Endpoint, "AWS_ENDPOINT_URL_SNS=" + n.Endpoint,
+		"AWS_REGION=" + n.Region, "AWS_DEFAULT_REGION=" + n.Region,
 		"AWS_ACCESS_KEY_ID=" + n.Account, "AWS_SECRET_ACCESS_KEY=" + secret,
 	}
 }

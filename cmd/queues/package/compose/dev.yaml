@@ -15,6 +15,7 @@ services:
     command: [sqs, create-queue, --queue-name, jobs]
     environment:
       AWS_ENDPOINT_URL_SQS: http://queues:9324
+      AWS_ENDPOINT_URL_SNS: http://queues:9324
       AWS_REGION: us-east-1
       AWS_ACCESS_KEY_ID: test
       AWS_SECRET_ACCESS_KEY: test

@@ -113,6 +113,7 @@ class Queues {
     const direct = [new URL(this.endpoint).hostname, others].filter(Boolean).join(',')
     return {
       AWS_ENDPOINT_URL_SQS: this.endpoint,
+      AWS_ENDPOINT_URL_SNS: this.endpoint,
       AWS_REGION: this.region,
       AWS_DEFAULT_REGION: this.region,
       AWS_ACCESS_KEY_ID: this.account,

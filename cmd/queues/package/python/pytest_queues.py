@@ -79,6 +79,7 @@ class Queues:
         direct = ",".join(filter(None, [urllib.parse.urlsplit(self.endpoint).hostname, others]))
         return {
             "AWS_ENDPOINT_URL_SQS": self.endpoint,
+            "AWS_ENDPOINT_URL_SNS": self.endpoint,
             "AWS_REGION": self.region,
             "AWS_DEFAULT_REGION": self.region,
             "AWS_ACCESS_KEY_ID": self.account,

@@ -21,6 +21,7 @@ const ConnectTimeout = 10 * time.Second
 type Client struct {
 	address, base, token string
 	transport            *http.Transport
+	isLocal              bool
 	// namespace is the API's parameter "in": REGION, REGION,ACCOUNT or empty.
 	namespace string
 }
@@ -48,7 +49,7 @@ func New(address, token string) (*Client, error) {
 		DialContext: (&net.Dialer{Timeout: ConnectTimeout}).DialContext, TLSHandshakeTimeout: ConnectTimeout,
 		IdleConnTimeout: time.Second, ExpectContinueTimeout: ConnectTimeout, DisableCompression: true, MaxIdleConnsPerHost: relay.MaxConcurrency,
 	}
-	return &Client{address: address, base: u.String(), token: token, transport: transport}, nil
+	return &Client{address: address, base: u.String(), token: token, transport: transport, isLocal: isLocal}, nil
 }
 
 // isAddress reports whether u is a scheme and a host, and no more. Plain HTTP needs a port.
@@ -59,6 +60,9 @@ func isAddress(u *url.URL) bool {
 
 // Address returns the address as it was given to [New].
 func (c *Client) Address() string { return c.address }
+
+// IsLocal reports whether the admin port has a loopback address.
+func (c *Client) IsLocal() bool { return c.isLocal }
 
 // HasToken reports whether the client sends a token.
 func (c *Client) HasToken() bool { return c.token != "" }
