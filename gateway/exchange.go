@@ -90,7 +90,7 @@ type Exchange struct {
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.begin()
 	defer s.end()
-	if s.o.Forward != nil && s.o.Forward(w, r) {
+	if s.forward(w, r) {
 		return
 	}
 	if s.basePath != "" {

@@ -50,8 +50,9 @@ type Options struct {
 	// PublicURL fixes the start of this server's URLs. If empty, they follow the caller's
 	// Host. If it has a path, a request below that path counts as if it lacked it.
 	PublicURL string
-	// Forward, if set, gets each request before any check, and reports whether it has answered it.
-	Forward func(http.ResponseWriter, *http.Request) bool
+	// Forward, if set, returns the handler for a request that belongs to another server, or nil.
+	// Only the origin and DNS rebinding checks apply to such a request.
+	Forward func(*http.Request) http.Handler
 	// Certificate lets the port speak TLS. Nil for plain HTTP.
 	Certificate Certificate
 	// RequireTLS rejects requests that the client sent in plaintext, directly or through

@@ -20,6 +20,9 @@ func (c *unlabeledCheck) run() *Rejection {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return nil
 	}
+	if isHarmless(r) {
+		return nil
+	}
 	rejection := c.suspectPage()
 	if rejection == nil || c.credentialsDecide() {
 		return nil
@@ -32,7 +35,7 @@ func (c *unlabeledCheck) suspectPage() *Rejection {
 	r := c.Request
 	site := FetchSite(r.Header)
 	switch {
-	case r.Header["Origin"] != nil, isHarmless(r):
+	case r.Header["Origin"] != nil:
 		return nil
 	case site == "none" && !onlyReads(r):
 		// The label survives redirects, so any site that the user opens can choose the URL.

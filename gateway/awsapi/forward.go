@@ -61,7 +61,7 @@ func (t Targets) Of(service string) *url.URL {
 	return cmp.Or(t[service], t[AnyService])
 }
 
-// Forwarder passes the requests of other services on, unchanged and unchecked. Make one with
+// Forwarder passes the requests of other services on, unchanged. Make one with
 // [NewForwarder].
 type Forwarder struct {
 	targets   Targets
@@ -88,19 +88,20 @@ const (
 // Close closes the idle connections.
 func (f *Forwarder) Close() { f.transport.CloseIdleConnections() }
 
-// Forward reports whether the request is for a target. If so, it has been answered.
-func (f *Forwarder) Forward(w http.ResponseWriter, r *http.Request) bool {
+// Handler returns the proxy to the request's target, or nil if the request is for this server.
+func (f *Forwarder) Handler(r *http.Request) http.Handler {
 	service := serviceToForward(r)
 	target := f.targets.Of(service)
 	if target == nil {
-		return false
+		return nil
 	}
 	fail := func(w http.ResponseWriter, _ *http.Request, err error) { f.fail(w, r, service, err) }
 	if slices.Contains(r.Header.Values("Via"), f.via) {
-		fail(w, r, fmt.Errorf("%s leads back to this server", target))
-		return true
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			fail(w, r, fmt.Errorf("%s leads back to this server", target))
+		})
 	}
-	proxy := httputil.ReverseProxy{
+	return &httputil.ReverseProxy{
 		Transport:    f.transport,
 		ErrorHandler: fail,
 		ErrorLog:     slog.NewLogLogger(f.log.Handler(), slog.LevelDebug),
@@ -112,8 +113,6 @@ func (f *Forwarder) Forward(w http.ResponseWriter, r *http.Request) bool {
 			p.Out.Header.Add("Via", f.via)
 		},
 	}
-	proxy.ServeHTTP(w, r)
-	return true
 }
 
 func (f *Forwarder) fail(w http.ResponseWriter, r *http.Request, service string, err error) {

@@ -34,7 +34,10 @@ type planCommand struct {
 }
 
 // applyCommand is "queues apply".
-type applyCommand struct{ fileFlags }
+type applyCommand struct {
+	fileFlags
+	Trust bool `help:"Let a compose file, a script or another tool's configuration read your environment variables and files outside its directory."`
+}
 
 // createsName reports whether the plan has a new queue or topic.
 func createsName(p reconcile.Plan) bool {
@@ -47,7 +50,7 @@ func createsName(p reconcile.Plan) bool {
 }
 
 func (c *planCommand) Run(ctx context.Context, s *session) error {
-	changes, err := c.submit(ctx, s, submission{dryRun: true, confined: !c.Trust})
+	changes, err := c.submit(ctx, s, submission{dryRun: true, scope: scopeUnlessTrusted(importer.Preview, c.Trust)})
 	if c.Check && changes > 0 {
 		return errors.New("the server differs from the file")
 	}
@@ -55,21 +58,20 @@ func (c *planCommand) Run(ctx context.Context, s *session) error {
 }
 
 func (c *applyCommand) Run(ctx context.Context, s *session) error {
-	_, err := c.submit(ctx, s, submission{})
+	_, err := c.submit(ctx, s, submission{scope: scopeUnlessTrusted(importer.Project, c.Trust)})
 	return err
 }
 
 // submission is how plan differs from apply.
 type submission struct {
 	dryRun bool
-	// confined is [importer.Options].Confined.
-	confined bool
+	scope  importer.Scope
 }
 
 func (c *fileFlags) submit(ctx context.Context, s *session, how submission) (changes int, err error) {
 	// Report errors in the file even if no server responds.
 	at, unreached := s.Server(ctx)
-	f, err := c.read(ctx, s, at, how.confined)
+	f, err := c.read(ctx, s, at, how.scope)
 	if err != nil {
 		return 0, s.listProblems(err.Error())
 	}
@@ -80,6 +82,10 @@ func (c *fileFlags) submit(ctx context.Context, s *session, how submission) (cha
 	}
 	if unreached != nil {
 		return 0, unreached
+	}
+	mayDelete := c.Prune || c.DeleteMessages
+	if mayDelete && !how.dryRun {
+		s.errOut.Say(terminal.Plain, "Applying %s to the server at %s.", c.File, s.Address())
 	}
 	var plan verbatim[reconcile.Plan]
 	err = s.Post(ctx, "/file", reconcile.Request{
@@ -105,8 +111,8 @@ func (c *fileFlags) submit(ctx context.Context, s *session, how submission) (cha
 }
 
 // read returns the file with the values of its secrets.
-func (c *fileFlags) read(ctx context.Context, s *session, at apitypes.Server, confined bool) (*queuefile.File, error) {
-	r, err := readSource(ctx, c.File, importer.Options{Account: at.Account, Region: at.Region, Parameters: c.Parameter, Confined: confined})
+func (c *fileFlags) read(ctx context.Context, s *session, at apitypes.Server, scope importer.Scope) (*queuefile.File, error) {
+	r, err := readSource(ctx, c.File, importer.Options{Account: at.Account, Region: at.Region, Parameters: c.Parameter, Scope: scope})
 	f := r.File
 	for _, note := range r.Notes { // they may explain the error
 		s.errOut.Say(terminal.Warn, "%s", note.String())
@@ -114,7 +120,7 @@ func (c *fileFlags) read(ctx context.Context, s *session, at apitypes.Server, co
 	if err != nil {
 		return nil, err
 	}
-	if confined {
+	if scope == importer.Preview {
 		if err := checkEndpointsAreWritten(f); err != nil {
 			return nil, err
 		}

@@ -24,7 +24,7 @@ type importCommand struct {
 }
 
 func (c importCommand) Run(ctx context.Context, env Env) error {
-	r, err := readSource(ctx, c.Path, importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Confined: !c.Trust})
+	r, err := readSource(ctx, c.Path, importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Scope: scopeUnlessTrusted(importer.Preview, c.Trust)})
 	if r.Server != nil {
 		r.Notes = append(r.Server.Notes, r.Notes...)
 	}
@@ -40,6 +40,14 @@ func (c importCommand) Run(ctx context.Context, env Env) error {
 	r.File.Account = cmp.Or(r.File.Account, c.Account)
 	r.File.Region = cmp.Or(r.File.Region, c.Region)
 	return writeQueuesFile(env.Out, r.File)
+}
+
+// scopeUnlessTrusted applies --trust to a command's default scope.
+func scopeUnlessTrusted(scope importer.Scope, trust bool) importer.Scope {
+	if trust {
+		return importer.Trusted
+	}
+	return scope
 }
 
 // readSource reads a file of any kind. If it has scripts, the file is what they leave.

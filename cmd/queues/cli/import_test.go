@@ -269,3 +269,25 @@ func TestImportReadsFilesBesideTheScript(t *testing.T) {
 	wantExit(t, 0, "orders", "import", filepath.Join(dir, "init.sh"), "--strict")
 	wantExit(t, 0, "orders", "import", dir)
 }
+
+func TestApplyNeedsTrustForTheShellsVariables(t *testing.T) {
+	t.Setenv("SHOP_STAGE", "qa")
+	admin := "--admin=" + run(t, onFreePorts(t)).AdminAddr()
+	path := filepath.Join(t.TempDir(), "init.sh")
+	noErrors(t, saveText(path, "awslocal sqs create-queue --queue-name jobs-$SHOP_STAGE"))
+	wantExit(t, 1, "the variable SHOP_STAGE", "apply", path, admin)
+	wantExit(t, 0, "jobs-qa", "apply", path, admin, "--trust")
+}
+
+func TestApplyAcceptsEscapedEmojiInJSON(t *testing.T) {
+	t.Parallel()
+	admin := "--admin=" + run(t, onFreePorts(t)).AdminAddr()
+	for name, text := range map[string]string{
+		"queues.json": `{"topics": {"a": {"attributes": {"DisplayName": "\ud83d\ude00"}}}}`,
+		"stack.json":  `{"Resources": {"B": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "b", "DisplayName": "\ud83d\ude00"}}}}`,
+	} {
+		path := filepath.Join(t.TempDir(), name)
+		noErrors(t, saveText(path, text))
+		wantExit(t, 0, "\U0001F600", "apply", path, admin)
+	}
+}

@@ -27,6 +27,7 @@ var settings = []struct {
 	{"--insecure", "QUEUES_INSECURE", "true", func(c *server.Config) { c.Insecure = true }},
 	{"--data", "QUEUES_DATA", "/var/lib/queues", func(c *server.Config) { c.Data = "/var/lib/queues" }},
 	{"--queues", "QUEUES_QUEUES", "queues.yaml", func(c *server.Config) { c.Queues = "queues.yaml" }},
+	{"--trust", "QUEUES_TRUST", "true", func(c *server.Config) { c.Trust = true }},
 	{"--declare", "QUEUES_DECLARE", "a,b", func(c *server.Config) { c.Declare = "a,b" }},
 	{"--sync", "QUEUES_SYNC", "normal", func(c *server.Config) { c.Sync = "normal" }},
 	{"--api-limits", "QUEUES_API_LIMITS", "off", func(c *server.Config) { c.APILimits = "off" }},

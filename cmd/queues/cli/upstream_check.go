@@ -74,7 +74,7 @@ func (s *session) printFindings(to *terminal.Screen, all []checked) {
 }
 
 func checkUpstreamsOfFile(ctx context.Context, path string) (all []checked, _ error) {
-	r, err := importer.Read(path, importer.Options{Confined: true})
+	r, err := importer.Read(path, importer.Options{Scope: importer.Preview})
 	if err != nil {
 		return nil, err
 	}

@@ -36,6 +36,7 @@ type Config struct {
 	Queues    string            `group:"Queues" env:"QUEUES_QUEUES" placeholder:"FILE" help:"File that declares queues, or anything that \"queues import\" reads. It is applied at the start and when it changes, and deletes nothing."`
 	Declare   string            `group:"Queues" env:"QUEUES_DECLARE" placeholder:"TEXT" help:"Queue names separated by commas, or the text of a queues file. With --queues, it adds to that file."`
 	Parameter map[string]string `group:"Queues" env:"QUEUES_PARAMETER" placeholder:"NAME=VALUE" help:"Parameter of the template or serverless.yml in --queues. For more repeat the flag, or put semicolons between them."`
+	Trust     bool              `group:"Queues" env:"QUEUES_TRUST" help:"Let the compose file, scripts or other tool's configuration in --queues read your environment variables and files outside its directory."`
 	Region    string            `group:"Queues" env:"QUEUES_REGION" placeholder:"NAME" help:"Region of requests that name none (us-east-1; for dev that of the AWS CLI, or else of the queues file)."`
 	Account   string            `group:"Queues" env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Default account. Without access keys, a 12-digit key id selects another (000000000000)."`
 	Cooldowns string            `group:"Queues" env:"QUEUES_COOLDOWNS" placeholder:"MODE" help:"AWS's 60-second waits before reusing a deleted queue's name or purging again: \"on\" or \"off\" (serve: on; dev: off)."`

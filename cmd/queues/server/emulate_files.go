@@ -88,6 +88,7 @@ func (c *Config) findFiles() (warnings []string) {
 			warnings = append(warnings, path+" is not read, because --queues names the queues")
 		default:
 			c.Queues = path
+			c.Trust = true // whoever mounted the file in this container also set its environment
 		}
 	}
 	return warnings

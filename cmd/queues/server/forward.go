@@ -20,7 +20,7 @@ func (c Config) validateForward() error {
 	guarded := c.hasAccessKeys() || c.RequireTLS
 	return errors.Join(
 		require(c.Dev, `--forward: only "queues dev" has it`),
-		require(!guarded, "--forward: requests are passed on unchecked: leave out access keys and --require-tls"),
+		require(!guarded, "--forward: forwarded requests are not authenticated: leave out access keys and --require-tls"),
 		require(c.PublicURL == "" || isOrigin(strings.TrimSuffix(c.PublicURL, "/")), "--forward: S3 would take the path of --public-url for a bucket: leave that path out"))
 }
 
@@ -34,9 +34,9 @@ func (c Config) newForwarder(log *slog.Logger) *awsapi.Forwarder {
 }
 
 // hookOf returns the hook of a gateway, which is nil for no forwarder.
-func hookOf(f *awsapi.Forwarder) func(http.ResponseWriter, *http.Request) bool {
+func hookOf(f *awsapi.Forwarder) func(*http.Request) http.Handler {
 	if f == nil {
 		return nil
 	}
-	return f.Forward
+	return f.Handler
 }

@@ -75,7 +75,12 @@ func (c Config) readSource() (importer.Result, error) {
 	if c.onlyDeclares() {
 		text = c.declaredText()
 	}
-	return importer.Read(c.sourcePath(), importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Text: text})
+	o := importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Text: text}
+	// The text of --declare is the user's own, and --run-functions already lets the file run any program.
+	if c.Trust || c.onlyDeclares() || c.FunctionRunner != nil {
+		o.Scope = importer.Trusted
+	}
+	return importer.Read(c.sourcePath(), o)
 }
 
 // runsScripts reports whether init scripts call this very server. Any other takes only the queues

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"path/filepath"
@@ -36,6 +37,9 @@ func runInitScripts(ctx context.Context, s *Server) error {
 		}
 	}
 	report := runScripts(ctx, s, s.source.first, s.config.Stdout)
+	if err := s.source.first.Access.Err(); err != nil {
+		return fmt.Errorf("%s: %w", s.config.sourceFlag(), err)
+	}
 	s.probes.Scripts = report.Scripts
 	warnOfFile(s.log, report.Notes)
 	for _, script := range report.Scripts {
@@ -139,6 +143,9 @@ func Evaluate(ctx context.Context, r importer.Result, home engine.Namespace) (_ 
 	}
 	s.source.Path = "scripts"
 	report := runScripts(ctx, s, r, nil)
+	if err := r.Access.Err(); err != nil {
+		return r, nil, err
+	}
 	left, notes, err := s.reconciler().Definitions(ctx, s.Home())
 	if err := cmp.Or(ctx.Err(), err); err != nil {
 		return r, nil, err

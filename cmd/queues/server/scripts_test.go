@@ -33,7 +33,7 @@ func TestScriptsLeaveTheirGoldenFiles(t *testing.T) {
 	}
 	for _, golden := range goldens {
 		path := strings.TrimSuffix(golden, ".golden")
-		r, err := importer.Read(path, importer.Options{})
+		r, err := importer.Read(path, importer.Options{Scope: importer.Trusted})
 		noErrors(t, err)
 		r, _, err = Evaluate(t.Context(), r, engine.Namespace{})
 		noErrors(t, err)
@@ -79,6 +79,23 @@ func TestResetKeepsTheQueuesOfScripts(t *testing.T) {
 	noErrors(t, r.bench.state.Reset(t.Context(), engine.QueueName{}, false))
 	r.want(t, "ListQueues", `{}`, 200, `["http://`+r.Addr()+`/000000000000/dead","http://`+r.Addr()+`/000000000000/jobs"]`)
 	r.want(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, "{}")
+}
+
+func TestScriptsSubscriptionKeepsItsPassword(t *testing.T) {
+	t.Parallel()
+	passwords := make(chan string, 10)
+	endpoint := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		_, password, _ := r.BasicAuth()
+		passwords <- password
+	}))
+	t.Cleanup(endpoint.Close)
+	c := withScript(t, "awslocal sns subscribe --topic-arn $(awslocal sns create-topic --name news --output text) "+
+		"--protocol http --notification-endpoint http://app:secret@"+endpoint.Listener.Addr().String())
+	c.Dev = false // the subscription is copied from a temporary server
+	run(t, c)
+	if got := <-passwords; got != "secret" {
+		t.Errorf("got the password %q, want secret", got)
+	}
 }
 
 func TestSeedsOfTheQueuesFile(t *testing.T) {
@@ -203,6 +220,7 @@ func TestForward(t *testing.T) {
 	c := withScript(t, "awslocal s3 mb s3://files\necho a | awslocal s3 cp - 's3://files/a b'\n"+
 		"awslocal dynamodb create-table --table-name t --key-schema AttributeName=id,KeyType=HASH --provisioned-throughput ReadCapacityUnits=1")
 	c.Forward = []string{"s3=" + target("s3"), target("rest")}
+	c.AllowOrigin = []string{"http://localhost:3000"}
 	s := transcribe(t, c)
 	s.expect("s3 for files.s3.localhost", "GET /", "Host: files.s3.localhost")
 	s.expect("s3 for", "GET /files//a%2Fb?AWSAccessKeyId=a;b", "Origin: http://localhost:3000")

@@ -10,68 +10,90 @@ import (
 	"sync"
 
 	"queues/compat/queuefile/importer/draft"
+	"queues/engine"
 	"queues/engine/configfile"
 	"queues/engine/system"
 )
 
+// Scope is what a source and its scripts may read. The project is the directory that contains the
+// source, or the source itself if it is a directory.
+type Scope int
+
+const (
+	// Project allows the project's files and a few harmless environment variables, such as the
+	// region. It is an error if the result depends on anything else.
+	Project Scope = iota
+	// Preview is for results that are printed and not applied. It also withholds the project's hidden
+	// files, and reports what it has withheld in notes instead of failing.
+	Preview
+	// Trusted allows all files and environment variables.
+	Trusted
+)
+
 // harmlessVariables hold no secret.
-var harmlessVariables = []string{"AWS_REGION", "AWS_DEFAULT_REGION"}
+var harmlessVariables = []string{"AWS_REGION", "AWS_DEFAULT_REGION", "DEFAULT_REGION", "AWS_DEFAULT_OUTPUT", "AWS_ENDPOINT_URL", "HOME", "PWD"}
 
 // Access decides what a source and its scripts may read. It is safe for concurrent use.
+//
+// It identifies a file or variable, together called an input, by a description such as "the variable STAGE".
 type Access struct {
 	lookupEnv func(string) (string, bool)
-	// source is the path that the user gave. folder is all that a confined source may read; it is
-	// empty for any other.
+	scope     Scope
+	// source is the path that the user gave, and folder is the project.
 	source, folder string
+	// grants reports whether an input is allowed although it is outside the scope.
+	grants func(input string) bool
 
 	mu       sync.Mutex
-	withheld configfile.Problems
+	withheld []string
 }
 
-// newAccess fails if a confined source is itself a link to a file that it may not read.
-func newAccess(path string, o Options) (*Access, error) {
-	a := &Access{lookupEnv: o.LookupEnv, source: path}
+func newAccess(path string, o Options) *Access {
+	a := &Access{lookupEnv: o.LookupEnv, scope: o.Scope, source: path, folder: path, grants: func(string) bool { return false }}
 	if a.lookupEnv == nil {
 		a.lookupEnv = os.LookupEnv
 	}
-	if !o.Confined {
-		return a, nil
-	}
-	a.folder = path
 	if !draft.IsFolder(path) {
 		a.folder = filepath.Dir(path)
 	}
-	return a, checkLink(path)
+	return a
 }
 
 // LookupEnv returns a variable of this process. One that is withheld is not set.
 func (a *Access) LookupEnv(name string) (string, bool) {
 	value, isSet := a.lookupEnv(name)
-	if !isSet || a.folder == "" || slices.Contains(harmlessVariables, name) {
+	input := "the variable " + name
+	if !isSet || a.allowsVariable(name, value) || a.grants(input) {
 		return value, isSet
 	}
-	a.withhold("the variable " + name)
+	a.Withhold(input)
 	return "", false
+}
+
+func (a *Access) allowsVariable(name, value string) bool {
+	selectsAccount := name == "AWS_ACCESS_KEY_ID" && engine.IsAccount(value) // a dummy key
+	return a.scope == Trusted || selectsAccount || slices.Contains(harmlessVariables, name)
 }
 
 // Environ returns the variables of this process that are not withheld, as NAME=value.
 func (a *Access) Environ() []string {
 	return slices.DeleteFunc(system.Environ(), func(variable string) bool {
-		name, _, _ := strings.Cut(variable, "=")
-		return a.folder != "" && !slices.Contains(harmlessVariables, name)
+		name, value, _ := strings.Cut(variable, "=")
+		return !a.allowsVariable(name, value)
 	})
 }
 
 // CheckPath returns why a file or folder may not be read, or nil.
 func (a *Access) CheckPath(name string) error {
-	if a.folder == "" {
+	input := fmt.Sprintf("the file %q", name)
+	if a.scope == Trusted || a.grants(input) {
 		return nil
 	}
-	inside, err := isVisibleInside(a.folder, name)
-	if err != nil || inside {
+	allowed, err := a.allowsPath(a.folder, name)
+	if err != nil || allowed {
 		return err
 	}
-	a.withhold(fmt.Sprintf("the file %q", name))
+	a.Withhold(input)
 	return fmt.Errorf("%q is %w %q", name, draft.ErrWithheld, a.folder)
 }
 
@@ -82,31 +104,46 @@ func (a *Access) readFile(name string) ([]byte, error) {
 	return readFile(name)
 }
 
-func (a *Access) withhold(what string) {
+// Withhold records that the source or a script has asked for an input that it may not read.
+func (a *Access) Withhold(input string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	note := draft.Place{File: a.source}.Problem(`%s was not read: pass --trust to read it, as "queues apply" and --queues do`, what)
-	if !slices.Contains(a.withheld, note) {
-		a.withheld = append(a.withheld, note)
+	if !slices.Contains(a.withheld, input) {
+		a.withheld = append(a.withheld, input)
 	}
 }
 
 // Notes names all that was withheld so far.
-func (a *Access) Notes() []configfile.Problem {
+func (a *Access) Notes() (notes []configfile.Problem) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return slices.Clone(a.withheld)
+	for _, input := range a.withheld {
+		notes = append(notes, draft.Place{File: a.source}.Problem("it uses %s, which may be private and was withheld: if you trust this project, pass --trust", input))
+	}
+	return notes
 }
 
-// checkLink rejects a link that leaves the folder that holds it, or leads to something
-// hidden. The user chose the link's name, but a stranger may have chosen its target.
-func checkLink(path string) error {
-	path = filepath.Clean(path) // Lstat follows a link that ends in a slash
-	if !isLink(path) {
+// Err returns the notes as [configfile.Problems] if the scope is [Project] and an input was
+// withheld. Scripts must then stop, because they would create the wrong queues.
+func (a *Access) Err() error {
+	if a.scope != Project {
 		return nil
 	}
-	inside, err := isVisibleInside(filepath.Dir(path), path)
-	if err != nil || inside {
+	if notes := a.Notes(); len(notes) > 0 {
+		return configfile.Problems(notes)
+	}
+	return nil
+}
+
+// checkSourceLink rejects a source that is a link to something outside the scope. The user chose the
+// link's name, but the project's author chose its target.
+func (a *Access) checkSourceLink() error {
+	path := filepath.Clean(a.source) // Lstat follows a link that ends in a slash
+	if a.scope == Trusted || !isLink(path) {
+		return nil
+	}
+	allowed, err := a.allowsPath(filepath.Dir(path), path)
+	if err != nil || allowed {
 		return err
 	}
 	return fmt.Errorf("%q is a link to something hidden, or outside its folder: pass --trust to follow it", path)
@@ -117,23 +154,43 @@ func isLink(path string) bool {
 	return err == nil && info.Mode()&fs.ModeSymlink != 0
 }
 
-// isVisibleInside reports whether name, after its links, is in folder or below it, and not
-// hidden as .env and .aws/credentials are.
-func isVisibleInside(folder, name string) (bool, error) {
+// allowsPath reports whether the scope includes a path, for a project in folder.
+func (a *Access) allowsPath(folder, name string) (bool, error) {
+	parts, err := relativeParts(folder, name)
+	if err != nil || slices.Contains(parts, "..") {
+		return false, err
+	}
+	if !slices.ContainsFunc(parts, isHidden) {
+		return true, nil
+	}
+	// A file that was downloaded to the home directory does not make .aws and .ssh part of its project.
+	return a.scope == Project && !containsHome(folder), nil
+}
+
+func containsHome(folder string) bool {
+	home, err := os.UserHomeDir()
+	if err != nil {
+		return false
+	}
+	parts, err := relativeParts(folder, home)
+	return err == nil && !slices.Contains(parts, "..")
+}
+
+// relativeParts returns the elements of the path from folder to name, after following links.
+func relativeParts(folder, name string) ([]string, error) {
 	folder, err := realPath(folder)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	name, err = realPath(name)
 	if err != nil {
-		return false, err
+		return nil, err
+	}
+	if !strings.EqualFold(filepath.VolumeName(folder), filepath.VolumeName(name)) {
+		return []string{".."}, nil // Windows has no relative path to another drive
 	}
 	relative, err := filepath.Rel(folder, name)
-	if err != nil {
-		return false, err
-	}
-	parts := strings.Split(filepath.ToSlash(relative), "/")
-	return !slices.Contains(parts, "..") && !slices.ContainsFunc(parts, isHidden), nil
+	return strings.Split(filepath.ToSlash(relative), "/"), err
 }
 
 // isHidden reports whether a part of a path is a hidden name. One with two leading dots is

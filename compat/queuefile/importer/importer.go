@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer/cloudformation"
@@ -42,10 +43,8 @@ type Options struct {
 	Text string
 	// LookupEnv defaults to os.LookupEnv.
 	LookupEnv func(string) (string, bool)
-	// Confined is for a source that may be a stranger's, when the result is printed. The
-	// source then reads no environment variable but the region, no hidden file, and no
-	// file outside its folder. A note names each. It may not be a link to such a file.
-	Confined bool
+	// Scope limits the files and environment variables that the source may read.
+	Scope Scope
 }
 
 // Result is the content of a file.
@@ -64,9 +63,6 @@ type Result struct {
 // Read reads a file of any kind, or a folder of init scripts. Mistakes in the content
 // are returned as configfile.Problems.
 func Read(path string, o Options) (r Result, err error) {
-	if r.Access, err = newAccess(path, o); err != nil {
-		return r, err
-	}
 	data := []byte(o.Text)
 	k := script
 	switch {
@@ -79,30 +75,56 @@ func Read(path string, o Options) (r Result, err error) {
 	if err := cmp.Or(err, checkFormat(path, data, k, o)); err != nil {
 		return r, err
 	}
-	d := o.draft()
+	if k == ownFile && o.Scope == Project {
+		o.Scope = Trusted // our format names the secrets that it reads, with {env:} and {file:}
+	}
+	access := newAccess(path, o)
+	if err := access.checkSourceLink(); err != nil {
+		return r, err
+	}
+	s := source{path: path, data: data, kind: k, options: o}
+	if o.Scope == Project {
+		return s.parseProject()
+	}
+	r, err = s.parse(access)
+	r.Notes = slices.Concat(access.Notes(), r.Notes)
+	return r, err
+}
+
+// source is a file that has been read but not parsed.
+type source struct {
+	path    string
+	data    []byte
+	kind    kind
+	options Options
+}
+
+// parse has no side effects, except that access records what it withholds.
+func (s source) parse(access *Access) (r Result, err error) {
+	r.Access = access
+	d := s.options.draft()
 	d.LookupEnv = r.Access.LookupEnv
 	d.ReadFile = r.Access.readFile
-	switch k {
+	switch s.kind {
 	case ownFile:
-		r.File, err = queuefile.Parse(path, data)
+		r.File, err = queuefile.Parse(s.path, s.data)
 		return r, err
 	case script:
-		r.Containers = []compose.Container{containerOf(path, o.Text)}
+		r.Containers = []compose.Container{containerOf(s.path, s.options.Text)}
 	case elasticMQConfiguration:
-		r.Server = elasticmq.Read(d, path, data)
+		r.Server = elasticmq.Read(d, s.path, s.data)
 	case template:
-		cloudformation.Read(d, path, data, o.Parameters)
+		cloudformation.Read(d, s.path, s.data, s.options.Parameters)
 	case serverlessService:
-		serverless.Read(d, path, data, o.Parameters)
+		serverless.Read(d, s.path, s.data, s.options.Parameters)
 	case composeFile:
-		project := compose.Read(d, path, data)
+		project := compose.Read(d, s.path, s.data)
 		r.Containers = project.Containers
 		if project.ConfigurationPath != "" {
 			r.Server = elasticmq.Read(d, project.ConfigurationPath, project.Configuration)
 		}
 	}
 	r.File, r.Notes, err = d.Finish()
-	r.Notes = slices.Concat(r.Access.Notes(), r.Notes)
 	return r, err
 }
 
@@ -125,6 +147,9 @@ var (
 	composeMark  = regexp.MustCompile(`(?m)^services\s*:`)
 	scriptMark   = regexp.MustCompile(`(?m)^(aws|awslocal) `)
 	hoconMark    = regexp.MustCompile(`(?m)^include classpath|^queues\s*[{=]`)
+
+	composeName  = regexp.MustCompile(`^(docker-)?compose[.-]`)
+	templateName = regexp.MustCompile(`^template\.|\.template\.json$`)
 )
 
 func kindOf(path string, data []byte) kind {
@@ -142,6 +167,16 @@ func kindOf(path string, data []byte) kind {
 		return composeFile
 	case scriptMark.Match(data):
 		return script
+	}
+	// Our own format may read any secret, so it must not hide under the name of another tool's file.
+	name := strings.ToLower(filepath.Base(path))
+	switch {
+	case composeName.MatchString(name):
+		return composeFile
+	case strings.HasPrefix(name, "serverless."):
+		return serverlessService
+	case templateName.MatchString(name):
+		return template
 	}
 	return ownFile
 }

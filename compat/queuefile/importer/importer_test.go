@@ -19,7 +19,7 @@ import (
 var update = flag.Bool("update", false, "write the golden files")
 
 func options() Options {
-	return Options{LookupEnv: func(name string) (string, bool) {
+	return Options{Scope: Trusted, LookupEnv: func(name string) (string, bool) {
 		value, ok := map[string]string{"API_PORT": "7000", "STAGE": "qa"}[name]
 		return value, ok
 	}}
@@ -40,7 +40,7 @@ func inFolder(t *testing.T, name, source string) (Result, error) {
 		t.Fatal(err)
 	}
 	o := options()
-	o.Confined = true
+	o.Scope = Preview
 	return Read(path, o)
 }
 

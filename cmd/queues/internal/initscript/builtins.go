@@ -17,6 +17,7 @@ func (sh *shell) adapt(ctx context.Context, args []string) ([]string, error) {
 	for len(args) > 1 && (args[0] == "builtin" || args[0] == "command") && slices.Contains(adapted, args[1]) {
 		args = args[1:]
 	}
+	c.checkIncludedCode(args)
 	last := args[len(args)-1]
 	name := args[0]
 	switch {

@@ -184,6 +184,7 @@ func printenv(c call, args []string) error {
 	if len(args) == 0 {
 		return env(c, nil)
 	}
+	c.checkVariable(args[0])
 	if !c.Env.Get(args[0]).Exported {
 		return interp.ExitStatus(1)
 	}

@@ -131,6 +131,9 @@ func (f *files) find(name string) (string, fileInfo, error) {
 var errNotMounted = errors.New("no such file in the script's folder or mounts")
 
 func (f *files) statExactly(name string) (fileInfo, error) {
+	if err := f.checkMount(name); err != nil {
+		return fileInfo{FileInfo: realInfo(), name: path.Base(name)}, err
+	}
 	f.mu.Lock()
 	data, isWritten := f.written[name]
 	info := fileInfo{FileInfo: realInfo(), name: path.Base(name), size: int64(len(data)), isDir: f.folders[name] && !isWritten}
@@ -200,6 +203,9 @@ func (f *files) list(name string) ([]fs.DirEntry, error) {
 
 // listExactly returns a folder's entries by name.
 func (f *files) listExactly(folder string) (entries []fs.DirEntry, err error) {
+	if err := f.checkListing(folder); err != nil {
+		return nil, err
+	}
 	f.mu.Lock()
 	names := slices.AppendSeq(slices.Collect(maps.Keys(f.written)), maps.Keys(f.folders))
 	isKnown := f.folders[folder]
@@ -232,8 +238,10 @@ func (f *files) listExactly(folder string) (entries []fs.DirEntry, err error) {
 // create returns a writer to a file in memory.
 func (f *files) create(name string, appends bool) io.Writer {
 	var earlier string
-	if _, err := f.statExactly(name); err == nil && appends {
-		earlier, _ = f.read(name) // a folder is replaced
+	if appends {
+		if _, err := f.statExactly(name); err == nil {
+			earlier, _ = f.read(name) // a folder is replaced
+		}
 	}
 	f.makeFolder(path.Dir(name))
 	f.remove(name)

@@ -66,7 +66,8 @@ var stages = []struct{ name, folder string }{
 	{name: "SHUTDOWN", folder: compose.HooksFolder + "/shutdown.d"},
 }
 
-// Run runs all scripts, one after the other. One that fails does not stop the next.
+// Run runs all scripts, one after the other. One that fails does not stop the next, unless it
+// needs a withheld input. The caller must check [importer.Access.Err] afterwards.
 func Run(ctx context.Context, o Options) Report {
 	var r Report
 	for _, c := range o.Containers {

@@ -41,7 +41,7 @@ type outcome struct {
 
 func runPath(t *testing.T, path string, timeout time.Duration) outcome {
 	t.Helper()
-	r, err := importer.Read(path, importer.Options{})
+	r, err := importer.Read(path, importer.Options{Scope: importer.Trusted})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,5 +190,13 @@ func TestOnlyS3HasACommandThatEndsInAPI(t *testing.T) {
 	report := Run(t.Context(), Options{Containers: r.Containers, Access: r.Access, CLI: &awscli.CLI{}})
 	if got := configfile.Problems(report.Notes).Error(); !strings.Contains(got, "sqsapi list-queues is not built in") {
 		t.Errorf("got %s, want a skipped command", got)
+	}
+}
+
+func TestOutputCannotControlTheTerminal(t *testing.T) {
+	t.Parallel()
+	const want = "ok\t ]52;c;YQ== \n"
+	if got := runText(t, `printf '\033[32mok\033[0m\t\033]52;c;YQ==\a\n'`); got.output != want {
+		t.Errorf("got %q, want %q", got.output, want)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -116,6 +117,19 @@ func printable(r rune) rune {
 	return r
 }
 
+var colorSequence = regexp.MustCompile(`\x1b\[[0-9;]*m`)
+
+// plainText removes colors from a script's output, and replaces the control characters with which
+// the script could rewrite the screen or set the clipboard.
+func plainText(output string) string {
+	return strings.Map(func(r rune) rune {
+		if r == '\n' || r == '\t' {
+			return r
+		}
+		return printable(r)
+	}, colorSequence.ReplaceAllString(output, ""))
+}
+
 // countCommand returns the number of a new command, and stops the script after too many.
 func (s *script) countCommand() int {
 	s.mu.Lock()
@@ -165,7 +179,7 @@ func (o standardOutput) Write(p []byte) (int, error) {
 	o.outputLength += len(p)
 	fits := o.outputLength <= maxOutputBytes
 	if fits {
-		_, _ = io.WriteString(o.output, strings.ReplaceAll(string(p), awscli.Unknown, "(skipped)")) // a closed pipe must not end the script
+		_, _ = io.WriteString(o.output, plainText(strings.ReplaceAll(string(p), awscli.Unknown, "(skipped)"))) // a closed pipe must not end the script
 	}
 	o.mu.Unlock()
 	if !fits {

@@ -113,6 +113,7 @@ func (c call) interpret(name string, at draft.Place, text string, parameters []s
 		}
 		file.Stmts = append(file.Stmts, statement)
 	}
+	c.checkVariables(file)
 	sh := &shell{script: c.script, at: at, depth: c.depth + 1, own: map[syntax.Pos]bool{}}
 	variables := append(c.exported(), "BASH_SOURCE="+name)
 	env := expand.ListEnviron(slices.Concat(variables, sh.survey(file, expand.ListEnviron(variables...)))...)
@@ -163,6 +164,10 @@ func (c call) runProgram(args []string) (err error) {
 			err = c.ctx.Err()
 		}
 	}()
+	if err := c.files.access.Err(); err != nil {
+		c.stop(err)
+		return c.ctx.Err()
+	}
 	name := path.Base(args[0])
 	err = c.dispatch(args)
 	_, isStatus := errors.AsType[interp.ExitStatus](err)

@@ -51,9 +51,6 @@ func (sh *shell) survey(file *syntax.File, env expand.Environ) (supplied []strin
 		if !fromOutside.MatchString(name) || shellOwn.MatchString(name) || env.Get(name).IsSet() {
 			continue
 		}
-		if sh.files.container.Variables == nil && !isServerSetting(name) {
-			sh.files.access.LookupEnv(name) // it notes one that is withheld
-		}
 		if mentioned[name] || hasDefault[name] || readsOtherFiles {
 			continue
 		}

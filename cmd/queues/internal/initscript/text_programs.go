@@ -152,6 +152,7 @@ func envsubst(c call, args []string) error {
 		if len(args) > 0 && !slices.ContainsFunc(named, func(other string) bool { return nameIn(other) == nameIn(reference) }) {
 			return reference
 		}
+		c.checkVariable(nameIn(reference))
 		return c.getenv(nameIn(reference))
 	})))
 }

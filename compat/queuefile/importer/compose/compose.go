@@ -37,6 +37,10 @@ type Container struct {
 	Dir string
 	// Command is the program and its arguments. Nil runs the hooks among the mounts.
 	Command []string
+	// WithheldVariables and WithheldMounts have the variable names and mount targets that depend on
+	// an input which the compose file may not read. The values describe that input. The keys may
+	// contain secrets, so scripts must not be able to list them.
+	WithheldVariables, WithheldMounts map[string]string
 }
 
 // Mount is a file or folder of the container.
