@@ -2,8 +2,9 @@ package system
 
 import "io"
 
-// maxUnsyncedBytes is small enough for a disk to write in a few milliseconds.
-const maxUnsyncedBytes = 4 << 20
+// MaxUnsyncedBytes is how much of a large file to write between syncs. A disk writes that much in a
+// few milliseconds.
+const MaxUnsyncedBytes = 4 << 20
 
 // WriteSyncer is the part of [os.File] that [NewSyncingWriter] needs.
 type WriteSyncer interface {
@@ -25,11 +26,11 @@ type syncingWriter struct {
 
 func (w *syncingWriter) Write(p []byte) (written int, err error) {
 	for len(p) > 0 {
-		n, err := w.file.Write(p[:min(len(p), maxUnsyncedBytes-w.unsyncedBytes)])
+		n, err := w.file.Write(p[:min(len(p), MaxUnsyncedBytes-w.unsyncedBytes)])
 		p = p[n:]
 		written += n
 		w.unsyncedBytes += n
-		if err == nil && w.unsyncedBytes == maxUnsyncedBytes {
+		if err == nil && w.unsyncedBytes == MaxUnsyncedBytes {
 			w.unsyncedBytes = 0
 			err = w.file.Sync()
 		}

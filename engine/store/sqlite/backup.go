@@ -12,6 +12,7 @@ import (
 	"queues/engine"
 	"queues/engine/store/sqlite/internal/datafile"
 	"queues/engine/store/sqlite/internal/sqlitedb"
+	"queues/engine/system"
 )
 
 const (
@@ -84,8 +85,23 @@ func (s *Store) backup(ctx context.Context) (*Copy, error) {
 	}
 	return &Copy{store: s, file: file, Size: info.Size(), close: sync.OnceValue(func() error {
 		defer s.backingUp.Store(false)
+		shrinkGradually(file, info.Size())
 		return file.Close()
 	})}, nil
+}
+
+// shrinkGradually frees most of a file's space in steps. On a file system that is mounted with
+// "discard", freeing a large file at once stalls commits. The number of steps is limited because the
+// client waits for them. Errors are ignored, because closing the unlinked file frees the rest.
+func shrinkGradually(file *os.File, size int64) {
+	const maxSteps = 256
+	step := max(system.MaxUnsyncedBytes, size/maxSteps)
+	for size > step {
+		size -= step
+		if err := errors.Join(file.Truncate(size), file.Sync()); err != nil {
+			return
+		}
+	}
 }
 
 // copyFile copies the data file, and leaves the WAL short.

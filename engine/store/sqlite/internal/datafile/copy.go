@@ -42,10 +42,26 @@ func (f *File) Copy(from *sqlitedb.Conn, mayContinue func(size int64) error) (*o
 	if err != nil {
 		return nil, err
 	}
-	if err := f.copyTo(path, from, mayContinue); err != nil {
+	if err := f.copyTo(path, from, withPeriodicSync(file.Sync, mayContinue)); err != nil {
 		return nil, errors.Join(err, file.Close(), os.Remove(path))
 	}
 	return system.Unlink(file)
+}
+
+// withPeriodicSync adds a sync of the copy to every few calls of mayContinue. The copy need not be
+// durable, but the kernel may otherwise write all of it at once, and commits would wait behind it.
+func withPeriodicSync(sync func() error, mayContinue func(size int64) error) func(size int64) error {
+	const stepsPerSync = system.MaxUnsyncedBytes / (copyStep * PageSize)
+	steps := 0
+	return func(size int64) error {
+		steps++
+		if steps%stepsPerSync == 0 {
+			if err := sync(); err != nil {
+				return err
+			}
+		}
+		return mayContinue(size)
+	}
 }
 
 // copyTo fills an empty file with a marked copy.
