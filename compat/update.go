@@ -110,6 +110,9 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 	}
 	if u.DryRun {
 		err = change(new(*g.Queue))
+		if err == nil {
+			err = s.AuthorizeRedrive(ctx, c, was.Redrive, is.Redrive)
+		}
 	} else {
 		err = g.Update(ctx, u.hasSettings(), change)
 	}
@@ -117,6 +120,18 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 		return nil, nil, err
 	}
 	return &was, &is, nil
+}
+
+// AuthorizeRedrive returns the AccessDenied error that changing a queue's redrive policy would
+// return, and changes nothing. Either policy may be nil. Keeping the same target is always allowed.
+func (s *Service) AuthorizeRedrive(ctx context.Context, c Caller, before, after *engine.Redrive) error {
+	if after == nil {
+		return nil
+	}
+	if before != nil && before.Target == after.Target {
+		return nil
+	}
+	return s.engine.AuthorizeTarget(ctx, c.Who(), after.Target)
 }
 
 // checkUpdate also checks a new target of the redrive, since the engine does not see a dry run.
@@ -140,7 +155,10 @@ func (s *Service) openToUpdate(ctx context.Context, c Caller, name engine.QueueN
 	if len(u.Untag) > 0 {
 		needs = append(needs, engine.Access{Action: engine.ActionUntag, TagKeys: u.Untag})
 	}
-	if u.hasSettings() || u.OnHold != nil || len(needs) == 0 {
+	if u.OnHold != nil {
+		needs = append(needs, engine.Access{Action: engine.ActionPause})
+	}
+	if u.hasSettings() || len(needs) == 0 {
 		needs = append(needs, engine.Access{Action: engine.ActionConfigure})
 	}
 	for _, a := range needs {

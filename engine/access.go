@@ -54,6 +54,10 @@ const (
 	ActionListMoves        Action = "list moves"
 	ActionPeek             Action = "peek" // read messages without receiving them
 	ActionEdit             Action = "edit" // remove, release and move chosen messages
+	// ActionPause holds a queue, pauses or resumes a consumer, dismisses a notice or silences an alarm.
+	ActionPause Action = "pause"
+	// ActionTarget names the queue as a dead-letter queue or a subscriber; see [Engine.AuthorizeTarget].
+	ActionTarget Action = "use as a target"
 	// ActionFetch reads the body of a delivery. Only its receipt handle allows that.
 	ActionFetch Action = "fetch a body"
 	// ActionList applies to an account in a region, not to one queue.
@@ -124,6 +128,9 @@ type Grant struct {
 	limits *Limits
 	// request is set only for a queue with an upstream, and may be nil then too.
 	request UpstreamRequest
+	// updater is the principal for whom [Grant.Update] authorizes a new dead-letter queue.
+	// It is nil if the action allows no update, and for the server's background work.
+	updater *Principal
 }
 
 // Open finds the queue that has the name and asks whether the principal may do
@@ -195,7 +202,23 @@ func (e *Engine) grant(ctx context.Context, a Access) (Grant, error) {
 	if g.request != nil && g.request.IsFromDownstream() {
 		return Grant{}, errChain
 	}
+	if a.Action.allowsUpdate() {
+		g.updater = new(a.Who)
+	}
 	return g, nil
+}
+
+// AuthorizeTarget returns AccessDenied if the principal may not direct messages into a queue by
+// naming it as a dead-letter queue or subscribing it to a topic. The queue need not exist.
+func (e *Engine) AuthorizeTarget(ctx context.Context, who Principal, target QueueName) error {
+	if !e.Guarded() {
+		return nil
+	}
+	q, err := e.store.FindQueue(ctx, target)
+	if err != nil && !HasCode(err, QueueNotFound) {
+		return err
+	}
+	return e.options.Authorizer.Authorize(ctx, Access{Who: who, Action: ActionTarget, Name: target, Queue: q})
 }
 
 // May reports whether [Engine.Open] would allow the action on the queue.

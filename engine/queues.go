@@ -23,6 +23,9 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueuePa
 		return CreateQueueResult{}, err
 	}
 	if r := p.Settings.Redrive; r != nil && r.Target != p.Name {
+		if err := e.AuthorizeTarget(ctx, who, r.Target); err != nil {
+			return CreateQueueResult{}, err
+		}
 		if p.Requires, err = e.CheckNewRedrive(ctx, p.Name, p.Kind, r.Target); err != nil {
 			return CreateQueueResult{}, err
 		}
@@ -104,15 +107,22 @@ func allQueues(list func(after string) (ListQueuesResult, error)) (all []*Queue,
 // errUnchecked stops a change whose redrive has a target that was not checked.
 var errUnchecked = errors.New("the redrive's target was not checked")
 
+// allowsUpdate reports whether a grant for the action may call [Grant.Update].
+func (a Action) allowsUpdate() bool {
+	switch a {
+	case ActionConfigure, ActionPause, ActionTag, ActionUntag, ActionAllow, ActionDisallow:
+		return true
+	}
+	return false
+}
+
 // Update changes settings and tags, all or nothing. Change edits a copy of the
 // queue; it must be quick and must not call the engine, and it may run more than
 // once. Its error is the call's. Touch sets Modified. A new target of the redrive
-// is checked as by [Engine.CheckNewRedrive], the limits as by [Queue.CheckLimits], and the
+// is checked as by [Engine.AuthorizeTarget] and [Engine.CheckNewRedrive], the limits as by [Queue.CheckLimits], and the
 // settings as by [Engine.CheckStrict].
 func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error) error {
-	switch g.action {
-	case ActionConfigure, ActionTag, ActionUntag, ActionAllow, ActionDisallow:
-	default:
+	if !g.action.allowsUpdate() {
 		return g.permits(ActionConfigure)
 	}
 	// The store cannot look up the target while it changes the queue.
@@ -145,6 +155,11 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 		}
 		if !errors.Is(err, errUnchecked) {
 			return err
+		}
+		if g.updater != nil {
+			if err := g.engine.AuthorizeTarget(ctx, *g.updater, target); err != nil {
+				return err
+			}
 		}
 		if required, err = g.engine.CheckNewRedrive(ctx, g.Name, g.Kind, target); err != nil {
 			return err

@@ -28,7 +28,15 @@ type auditNotes struct {
 }
 
 // AuditsMessages reports whether ordinary sends, publishes and receives must call [Exchange.AuditMessage].
-func (x *Exchange) AuditsMessages() bool { return x.audit != nil && x.s.o.Audit.Messages }
+func (x *Exchange) AuditsMessages() bool {
+	if x.audit == nil {
+		return false
+	}
+	if id := x.Caller.Identity(); id != nil && id.AuditMessages {
+		return true
+	}
+	return x.s.o.Audit.Messages
+}
 
 // AuditMessage has the request recorded, with the ID of a message that it has sent, received or shown.
 func (x *Exchange) AuditMessage(id string) {

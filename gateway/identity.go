@@ -28,6 +28,9 @@ type Identity struct {
 	// Role is the ARN of an assumed role, and Issued is when its session began. Both are zero for others.
 	Role   string
 	Issued time.Time
+	// AuditMessages records the owner's sends, publishes and receives in the audit log, even if
+	// the log does not record them for all callers.
+	AuditMessages bool
 	// Principal is passed to the engine's authorizer.
 	Principal any
 	// Rate limits the requests that the access key signs.

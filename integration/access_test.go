@@ -165,6 +165,26 @@ func TestPermissionsOfCreationsAndMoves(t *testing.T) {
 	}
 }
 
+// As on AWS, a dead-letter queue needs no Allow. Unlike on AWS, an explicit Deny applies to it.
+func TestDiff55DenyAppliesToDeadLetterQueues(t *testing.T) {
+	t.Parallel()
+	g := startGuarded(t)
+	maker := holder{account: homeAccount, name: "maker", policy: may("sqs:CreateQueue")}
+	g.write(t, append(everybody, maker))
+	home := g.as(t, wireJSON, ann)
+	open := home.createNamed(t, "open", nil)
+	closed := home.createNamed(t, "closed", policyOf(`{"Effect":"Deny","Principal":"*","Action":"sqs:SendMessage","Resource":"*"}`))
+	create := func(target string) error {
+		in := &sqs.CreateQueueInput{QueueName: aws.String("source"), Attributes: attrs{"RedrivePolicy": redriveTo(home.arn(t, target), 1)}}
+		_, err := g.as(t, wireJSON, maker).sqs.CreateQueue(t.Context(), in)
+		return err
+	}
+	wantDenied(t, "CreateQueue", create(closed), "AccessDenied", "closed with an explicit deny in a resource-based policy")
+	if err := create(open); err != nil {
+		t.Errorf("CreateQueue without a permission on the target: %v", err)
+	}
+}
+
 // Somebody who may do everything with a queue can close it to the world again.
 func TestRootRepairsAPolicy(t *testing.T) {
 	t.Parallel()

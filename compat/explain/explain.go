@@ -70,7 +70,7 @@ func named(p *keyring.Principal, text string) (policy.Principal, bool) {
 
 // actionsOf returns the permissions that an action takes, and the service of its resource.
 func actionsOf(name string) (policy.Actions, policy.ServiceID, error) {
-	for _, own := range []policy.Actions{policy.Peek, policy.Edit, policy.Operate, policy.ReadMetrics} {
+	for _, own := range []policy.Actions{policy.Peek, policy.Edit, policy.Pause, policy.Operate, policy.ReadMetrics} {
 		if strings.EqualFold(name, own.String()) {
 			return own, policy.SQS, nil
 		}

@@ -56,7 +56,7 @@ func translate(err error) *protocol.Error {
 		return e
 	}
 	if d, ok := errors.AsType[*auth.DeniedError](err); ok {
-		action := "SNS:" + strings.TrimPrefix(d.Permission.String(), "sns:")
+		action := strings.Replace(d.Permission.String(), "sns:", "SNS:", 1)
 		return &protocol.Error{Kind: sns.AuthorizationError, Message: compat.DenialText(d, action), Cause: d, Hint: func() string { return d.Hint }}
 	}
 	e := wireErrorOf(err)

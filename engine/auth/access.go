@@ -17,6 +17,10 @@ type Identity struct {
 	Policies []*policy.Policy
 	// EveryAccount is set for an operator on the admin port; see [policy.Request].
 	EveryAccount bool
+	// Narrowed is true if the caller's roles apply only to some queues and topics. QueuePatterns
+	// then has the names of those queues, with * and ? as wildcards. It may be empty.
+	Narrowed      bool
+	QueuePatterns []string
 }
 
 // Authorizer decides by policies. It is an [engine.Authorizer].
@@ -38,6 +42,7 @@ var needs = func() map[engine.Action]policy.Needs {
 	}
 	all[engine.ActionPeek] = policy.Needs{Queue: policy.Peek}
 	all[engine.ActionEdit] = policy.Needs{Queue: policy.Edit}
+	all[engine.ActionPause] = policy.Needs{Queue: policy.Pause}
 	return all
 }()
 
@@ -55,6 +60,7 @@ var topicNeeds = map[engine.Action]policy.Needs{
 	engine.ActionUntag:                 {Queue: policy.UntagTopic},
 	engine.ActionSend:                  {Queue: policy.Publish},
 	engine.ActionPeek:                  {Queue: policy.Peek},
+	engine.ActionPause:                 {Queue: policy.Pause},
 	engine.ActionSubscribe:             {Queue: policy.Subscribe},
 	engine.ActionUnsubscribe:           {Queue: policy.Unsubscribe},
 	engine.ActionListOwnSubscriptions:  {Queue: policy.ListSubscriptions},
@@ -70,6 +76,9 @@ func (z *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
 	}
 	if reader, ok := a.Who.Identity.(Reader); ok {
 		return reader.authorize(a.Action)
+	}
+	if a.Action == engine.ActionTarget {
+		return z.authorizeTarget(a)
 	}
 	table := needs
 	if a.Topic {

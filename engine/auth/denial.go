@@ -17,6 +17,8 @@ type DeniedError struct {
 	Service  policy.ServiceID
 	// Foreign is true for a queue of another account, and for an anonymous caller.
 	Foreign bool
+	// IsTarget is true if the request names Resource as a dead-letter queue or a subscriber.
+	IsTarget bool
 	// Statement is the one that denied; nil if none did.
 	Statement *policy.Statement
 	// Hint is a likely mistake, for the operator; mostly it is empty.

@@ -130,12 +130,20 @@ func (g Grant) Update(ctx context.Context, change func(*Definition) error) error
 }
 
 // Configure changes the attributes of the grant's subscription as Update does those of the topic.
-// It may also return TopicSubscriptionNotFound, TooManyFilters or TooManySubscriptions.
+// It may also return TopicSubscriptionNotFound, TooManyFilters, TooManySubscriptions, or
+// AccessDenied for a new dead-letter queue.
 func (g Grant) Configure(ctx context.Context, change func(*Subscription) error) error {
 	if err := g.permits(engine.ActionConfigureSubscription); err != nil {
 		return err
 	}
-	_, _, err := g.service.updateSubscription(ctx, g.ID, g.Subscription.ID, change)
+	_, _, err := g.service.updateSubscription(ctx, g.ID, g.Subscription.ID, func(sub *Subscription) error {
+		before := *sub
+		before.Attributes = cloned(sub.Attributes)
+		if err := change(sub); err != nil {
+			return err
+		}
+		return g.service.AuthorizeTargets(ctx, g.access.Who, &before, sub)
+	})
 	return err
 }
 

@@ -245,7 +245,7 @@ func (s *Service) backlogNotice(ctx context.Context, sub *SubscriptionStatus, ba
 // Dismiss ends the part of a subscription's notice that is about lost copies. It returns
 // TopicSubscriptionNotFound.
 func (g Grant) Dismiss(ctx context.Context, subscriptionID string) error {
-	if err := g.permits(engine.ActionConfigure); err != nil {
+	if err := g.permits(engine.ActionPause); err != nil {
 		return err
 	}
 	sub := g.subscription(subscriptionID, g.service.now())

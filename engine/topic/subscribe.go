@@ -49,11 +49,14 @@ type SubscribeParams struct {
 // until that is used.
 //
 // It returns InvalidTopic, InvalidEndpoint, TooManySubscriptions, TooManyFilters, or AccessDenied
-// for a function unless the principal is an operator.
+// for a function unless the principal is an operator, and for a queue that [Service.AuthorizeTargets] rejects.
 func (g Subscriber) Subscribe(ctx context.Context, p SubscribeParams) (*Subscription, error) {
 	s := g.service
 	wanted, trusted, err := g.newSubscription(ctx, p)
 	if err != nil {
+		return nil, err
+	}
+	if err := s.AuthorizeTargets(ctx, g.access.Who, nil, wanted); err != nil {
 		return nil, err
 	}
 	known := g.subscriptionsAt(s.now())

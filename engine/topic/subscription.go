@@ -1,7 +1,6 @@
 package topic
 
 import (
-	"encoding/json"
 	"fmt"
 	"time"
 
@@ -108,15 +107,11 @@ func (s *Subscription) complete(t *Topic) (err error) {
 	if s.Protocol == SQS {
 		s.Queue = queueOf(s.Endpoint)
 	}
-	if text := s.Attributes[RedrivePolicy]; text != "" {
-		var redrive struct {
-			Target string `json:"deadLetterTargetArn"`
-		}
-		if err := json.Unmarshal([]byte(text), &redrive); err != nil {
-			return fmt.Errorf("%s: %w", RedrivePolicy, err)
-		}
-		s.DeadLetterQueue = queueOf(redrive.Target)
+	deadLetterQueue, err := deadLetterQueueOf(s.Attributes[RedrivePolicy])
+	if err != nil {
+		return fmt.Errorf("%s: %w", RedrivePolicy, err)
 	}
+	s.DeadLetterQueue = deadLetterQueue
 	delivery, err := deliverypolicy.ParseSubscription(s.Attributes[DeliveryPolicy], s.Raw)
 	if err != nil {
 		return fmt.Errorf("%s: %w", DeliveryPolicy, err)

@@ -172,7 +172,7 @@ func TestDropsOfAllNodesStayUntilTheyAreDismissed(t *testing.T) {
 		a.queue("late")
 		restarted := start(t, a.sameData)
 		equal(t, restarted.status(sub).Notice, "4 copies were dropped, the last because the queue late does not exist.")
-		check(t, restarted.open(engine.ActionConfigure, orders).Dismiss(t.Context(), sub.ID))
+		check(t, restarted.open(engine.ActionPause, orders).Dismiss(t.Context(), sub.ID))
 		equal(t, a.status(sub).Notice, "")
 	})
 }
@@ -223,7 +223,7 @@ func TestRestoredBacklogWaitsAndItsExpiryIsANotice(t *testing.T) {
 		check(t, err)
 		equal(t, n.posted().body, "waits")
 		equal(t, n.status(sub).Notice, "1 copy was not delivered within 14 days.")
-		check(t, n.open(engine.ActionConfigure, orders).Dismiss(n.ctx(), sub.ID))
+		check(t, n.open(engine.ActionPause, orders).Dismiss(n.ctx(), sub.ID))
 		equal(t, n.status(sub).Notice, "")
 	})
 }

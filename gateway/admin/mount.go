@@ -53,7 +53,7 @@ func (p *port) serveBench(x *gateway.Exchange) {
 	case id == nil && p.o.Tokens != nil:
 		api.Reject(x, jsonapi.StatusError(http.StatusUnauthorized, "With access keys, the test bench needs a token that allows queue:Operate."))
 	case id != nil && p.o.MayOperate(x.Request.Context(), id, x.Info()) != nil:
-		api.Reject(x, jsonapi.StatusError(http.StatusForbidden, "This needs a policy that allows queue:Operate by that name."))
+		api.Reject(x, jsonapi.StatusError(http.StatusForbidden, "This needs the operator role, or a policy that allows queue:Operate by that name."))
 	default:
 		p.o.Bench.Serve(x)
 	}

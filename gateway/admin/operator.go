@@ -34,7 +34,7 @@ func (p *port) authorize(x *gateway.Exchange) (*http.Request, http.Handler) {
 		return r, nil
 	case id != nil:
 		if err := p.o.MayOperate(r.Context(), id, x.Info()); err != nil {
-			return r, reply(http.StatusForbidden, status{"error", "the token's owner may not operate the server: a policy of theirs has to allow queue:Operate by that name"})
+			return r, reply(http.StatusForbidden, status{"error", "the token's owner may not operate the server: that needs the operator role, or a policy that allows queue:Operate by that name"})
 		}
 		return r.WithContext(context.WithValue(r.Context(), operatorKey{}, id.ARN)), nil
 	}

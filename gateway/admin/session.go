@@ -1,10 +1,13 @@
 package admin
 
 import (
+	"cmp"
+	"context"
 	"log/slog"
 	"net/http"
 	"time"
 
+	"queues/engine"
 	"queues/gateway"
 )
 
@@ -14,12 +17,14 @@ const sessionPath = "/api/session"
 // sessionLifetime begins at sign-in. Use does not extend it.
 const sessionLifetime = 12 * time.Hour
 
-// Sessions stand in for tokens in browsers. Both functions are nil where there are no
+// Sessions stand in for tokens in browsers. All functions are nil where there are no
 // tokens.
 type Sessions struct {
 	// Begin returns the value of a new session, and Find its owner.
 	Begin func(token string, lifetime time.Duration) (string, error)
 	Find  func(session string) (*gateway.Identity, error)
+	// End makes Find reject a session of the principal with that ARN, on all nodes, until it expires.
+	End func(ctx context.Context, principal, session string, expires time.Time) error
 }
 
 // session signs a browser in or out. It needs no permission: a session may do what
@@ -35,7 +40,7 @@ func (p *port) session(x *gateway.Exchange) http.Handler {
 	case http.MethodDelete:
 		x.Entry.Action = "signOut"
 		x.Entry.Changes = x.Caller.Identity() != nil // otherwise nobody was signed in
-		return setSession(x, "", -time.Second)
+		return p.signOut(x)
 	}
 	return reply(http.StatusMethodNotAllowed, status{"error", "the method is not allowed here"})
 }
@@ -56,6 +61,37 @@ func (p *port) signIn(x *gateway.Exchange) http.Handler {
 	}
 	p.o.Log.Info("signed in", slog.String("principal", id.ARN))
 	return setSession(x, value, sessionLifetime)
+}
+
+// signOut revokes the request's session, so that a copy of its cookie stops working too.
+// It removes the browser's cookie even if that fails.
+func (p *port) signOut(x *gateway.Exchange) http.Handler {
+	signedOut := setSession(x, "", -time.Second)
+	if err := p.endSessions(x); err != nil {
+		x.Entry.Cause = err
+		x.Entry.Unlogged = false
+		return reply(http.StatusServiceUnavailable, status{"unavailable", "This browser is signed out, but the server could not revoke the session, " +
+			"so a copy of its cookie would work for up to 12 hours. The server's log has the cause."})
+	}
+	return signedOut
+}
+
+func (p *port) endSessions(x *gateway.Exchange) error {
+	if p.o.Sessions.End == nil {
+		return nil
+	}
+	ctx, cancel := engine.Detach(x.Request.Context()) // people close the tab right after they sign out
+	defer cancel()
+	for _, cookie := range x.Request.CookiesNamed(x.SessionCookie("").Name) {
+		id, err := p.o.Sessions.Find(cookie.Value)
+		if err != nil {
+			continue
+		}
+		if err := p.o.Sessions.End(ctx, cmp.Or(id.Role, id.ARN), cookie.Value, time.Now().Add(sessionLifetime)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // setSession responds with the session's cookie. A negative lifetime removes it.

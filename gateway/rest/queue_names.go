@@ -2,6 +2,7 @@ package rest
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/google/uuid"
@@ -24,9 +25,28 @@ func keyOf(text string) (engine.QueueKey, bool) {
 	return engine.QueueKey{ID: engine.QueueID(id)}, hasIDLength && err == nil
 }
 
+// sharedActions are the actions that a queue's policy can grant to another account.
+var sharedActions = []engine.Action{
+	engine.ActionSend, engine.ActionReceive, engine.ActionAcknowledge, engine.ActionChangeVisibility,
+	engine.ActionInspect, engine.ActionFind, engine.ActionListSources, engine.ActionPurge,
+}
+
+// lookup returns the queue with an id or slug, or nil. It also returns nil for a queue of another
+// account on which the caller has no permission, so that the caller cannot learn that it exists.
+func (r *request) lookup(key engine.QueueKey) (*engine.Queue, error) {
+	q, err := orNone(r.engine.Lookup(r.ctx, key))
+	if q == nil || q.Name.Account == r.who.Account {
+		return q, err
+	}
+	if !slices.ContainsFunc(sharedActions, func(action engine.Action) bool { return r.may(action, q) }) {
+		return nil, nil
+	}
+	return q, nil
+}
+
 // locateByKey finds the queue of a path that has an id or a slug.
 func (r *request) locateByKey(key engine.QueueKey) error {
-	q, err := orNone(r.engine.Lookup(r.ctx, key))
+	q, err := r.lookup(key)
 	if err != nil {
 		return err
 	}
@@ -78,7 +98,7 @@ func (r *request) explainMissing(err error) error {
 // none. A name means the queue of that kind in that namespace. The engine looks it up.
 func (r *request) relatedName(text string, space engine.Namespace, kind engine.Kind) (none engine.QueueName, err error) {
 	if key, ok := keyOf(text); ok {
-		q, err := orNone(r.engine.Lookup(r.ctx, key))
+		q, err := r.lookup(key)
 		if q == nil || q.Kind != kind {
 			return none, err
 		}

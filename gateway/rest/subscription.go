@@ -72,14 +72,14 @@ func (api *API) pauseSubscription(r *request) (any, error) {
 	if err := r.decode(&struct{}{}); err != nil {
 		return nil, err
 	}
-	return describeSubscription(api.o.Subscriptions.Pause(r.ctx, r.who, r.nameFor(engine.ActionConfigure)))
+	return describeSubscription(api.o.Subscriptions.Pause(r.ctx, r.who, r.nameFor(engine.ActionPause)))
 }
 
 func (api *API) resumeSubscription(r *request) (any, error) {
 	if err := r.decode(&struct{}{}); err != nil {
 		return nil, err
 	}
-	return describeSubscription(api.o.Subscriptions.Resume(r.ctx, r.who, r.nameFor(engine.ActionConfigure)))
+	return describeSubscription(api.o.Subscriptions.Resume(r.ctx, r.who, r.nameFor(engine.ActionPause)))
 }
 
 func (api *API) rotateSecret(r *request) (any, error) {

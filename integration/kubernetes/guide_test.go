@@ -40,7 +40,7 @@ func TestGuide(t *testing.T) {
 			kubectl -n queues port-forward service/queues 9325 >forward.log 2>&1 &
 			trap 'kill $!' EXIT
 			until grep -q Forwarding forward.log; do sleep 1; done
-			QUEUES_ADMIN=https://localhost:9325 QUEUES_TOKEN=$(cat admin.token) SSL_CERT_FILE=ca.crt queues backup backup.db`)
+			QUEUES_ADMIN=https://localhost:9325 QUEUES_TOKEN=$(cat operator.token) SSL_CERT_FILE=ca.crt queues backup backup.db`)
 		o.run(client + "receive") // now only the backup has it
 		o.follow("Back up and restore")
 	})

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -25,9 +26,15 @@ func channelPath(name string) string { return "/channels/" + url.PathEscape(name
 type listChannelsCommand struct{ Flags }
 
 func (c *listChannelsCommand) Run(ctx context.Context, s *session) error {
-	var list struct{ Channels []verbatim[apitypes.Channel] }
+	var list struct {
+		Channels []verbatim[apitypes.Channel]
+		Can      apitypes.Can
+	}
 	if err := s.Get(ctx, "/alarms", nil, &list); err != nil {
 		return err
+	}
+	if !list.Can.Operate {
+		return errors.New("listing channels needs the operator role, or a policy that allows queue:Operate")
 	}
 	var rows []terminal.Row
 	for _, one := range list.Channels {

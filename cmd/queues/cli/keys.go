@@ -36,7 +36,7 @@ type newKeyCommand struct {
 	Name    string   `arg:"" help:"Name of the principal, such as that of a service. \"root\" may do everything in its account; all others need a role or a policy."`
 	Account string   `env:"QUEUES_ACCOUNT" default:"000000000000" placeholder:"DIGITS" help:"Account of the principal (${default})."`
 	Token   bool     `help:"Create a token, sent as \"Authorization: Bearer TOKEN\", instead of an AWS-style access key."`
-	Role    []string `placeholder:"ROLE" help:"Role of a new principal: producer, consumer, viewer, oncall, metrics or admin. Repeat it for several."`
+	Role    []string `placeholder:"ROLE" help:"Role of a new principal: producer, consumer, viewer, oncall, metrics, admin (of one account) or operator (of the server). Repeat it for several."`
 	Queue   []string `sep:"none" placeholder:"NAME" help:"Narrow the role to this queue, or to a pattern such as 'orders*'. Repeat it for more (all queues and topics)."`
 	Topic   []string `sep:"none" placeholder:"NAME" help:"The same for a topic."`
 	Policy  string   `placeholder:"FILE" help:"Policy of a new principal, as for an IAM user, in JSON or YAML. Later it is changed in the file of the keys."`

@@ -32,7 +32,7 @@ func (s *Server) openAdmin(proxies []netip.Prefix) {
 		RequireTLS:     s.config.RequireTLS,
 		Strict:         s.config.Strict,
 		Tokens:         s.credentials.tokens(),
-		Sessions:       s.credentials.sessions(s.store),
+		Sessions:       s.credentials.sessions(s.engine, s.store),
 		OpenID:         s.credentials.openID,
 		MayOperate:     s.credentials.mayOperate,
 		MayReadMetrics: s.credentials.mayReadMetrics,

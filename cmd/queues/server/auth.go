@@ -9,6 +9,7 @@ import (
 	"queues/engine"
 	"queues/engine/auth"
 	"queues/engine/auth/keyring"
+	"queues/engine/auth/signout"
 	"queues/gateway"
 	"queues/gateway/admin"
 	"queues/gateway/openid"
@@ -83,7 +84,8 @@ func (c *credentials) prepareKey(k *keyring.Key) any {
 // identityOf returns a principal as the gateway and the engine's authorizer know it.
 func identityOf(p *keyring.Principal) *gateway.Identity {
 	return &gateway.Identity{
-		Account: p.Who.Account, ID: p.Who.ID, ARN: p.Who.ARN, Principal: &auth.Identity{Who: p.Who, Policies: p.Policies},
+		Account: p.Who.Account, ID: p.Who.ID, ARN: p.Who.ARN, AuditMessages: p.Roles.ForPeople(),
+		Principal: &auth.Identity{Who: p.Who, Policies: p.Policies, Narrowed: p.Roles.IsNarrowed(), QueuePatterns: p.Roles.Queues},
 	}
 }
 
@@ -109,16 +111,21 @@ func (c *credentials) signatures() *sigv4.Verifier {
 }
 
 // sessions returns the admin port's session hooks, which are nil without access keys.
-func (c *credentials) sessions(data engine.Store) admin.Sessions {
+func (c *credentials) sessions(e *engine.Engine, data engine.Store) admin.Sessions {
 	if c.keys == nil {
 		return admin.Sessions{}
 	}
 	sessions := &keyring.Sessions{Keys: c.keys, Secret: data.Secret()}
+	c.signOuts = signout.New(e, c.log)
 	return admin.Sessions{
+		End: c.signOuts.Add,
 		Begin: func(token string, lasts time.Duration) (string, error) {
 			return sessions.Begin(token, time.Now(), lasts)
 		},
 		Find: func(session string) (*gateway.Identity, error) {
+			if c.signOuts.Rejects(session) {
+				return nil, keyring.ErrEnded
+			}
 			person := c.openID.Federation.FindSession(session, time.Now())
 			if person != nil {
 				return openid.IdentityOf(person), nil
@@ -132,6 +139,14 @@ func (c *credentials) sessions(data engine.Store) admin.Sessions {
 			return id, nil
 		},
 	}
+}
+
+// followSignOuts keeps the list of signed-out sessions up to date until stop is called.
+func (c *credentials) followSignOuts(ctx context.Context) (stop func()) {
+	if c.signOuts == nil {
+		return func() {}
+	}
+	return c.signOuts.Start(ctx)
 }
 
 // operates reports whether a principal holds queue:Operate. Without keys, all callers do

@@ -11,6 +11,7 @@ import (
 	"queues/engine/auth"
 	"queues/engine/auth/keyring"
 	"queues/engine/auth/lastuse"
+	"queues/engine/auth/signout"
 	"queues/engine/store/encryption"
 	"queues/gateway"
 	"queues/gateway/certificate"
@@ -28,6 +29,8 @@ type credentials struct {
 	// authorizer and uses are set together with keys.
 	authorizer *auth.Authorizer
 	uses       *lastuse.Recorder
+	// signOuts is set if the server has keys and an admin port.
+	signOuts *signout.List
 	// openID is set if keys is, once the store is open.
 	openID         *openid.Service
 	encryptionKeys *encryption.Keys

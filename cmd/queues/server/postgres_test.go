@@ -41,6 +41,15 @@ func (r *running) wantPage(t *testing.T, path string, status int, text string) {
 	}
 }
 
+func TestPostgresSignOutReachesOtherNodes(t *testing.T) {
+	t.Parallel()
+	c := nodeOf(Database{pgtest.URL(t), pgtest.Schema(t)})
+	var token string
+	c.Keys, _, token = keysFor(t)
+	other := run(t, c)
+	checkSignOut(t, run(t, c), token, func() *running { return other })
+}
+
 // This follows the guide, with a role that may only serve.
 func TestPostgresFromMigrateToCheck(t *testing.T) {
 	t.Parallel()

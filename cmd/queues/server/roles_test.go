@@ -75,9 +75,9 @@ func TestRolesAtWork(t *testing.T) {
 	viewer := newHolder(t, c.Keys, "viewer --role viewer")
 	oncall := newHolder(t, c.Keys, "oncall --role oncall --queue jobs*")
 	metrics := newHolder(t, c.Keys, "prometheus --role metrics")
-	admin := newHolder(t, c.Keys, "admin --role admin")
+	operator := newHolder(t, c.Keys, "operator --role operator")
 	r := run(t, c)
-	for _, h := range []*holder{producer, consumer, viewer, oncall, metrics, admin} {
+	for _, h := range []*holder{producer, consumer, viewer, oncall, metrics, operator} {
 		h.r = r
 	}
 
@@ -111,8 +111,8 @@ func TestRolesAtWork(t *testing.T) {
 	for _, route := range []string{"POST /backup", "GET /policy", "GET /api/calls", "GET /api/queues", "GET /api/keys"} {
 		metrics.admin(route, "", 403, "")
 	}
-	admin.admin("GET /metrics", "", 200, "queues_messages_visible")
-	admin.admin("POST /api/queues?in=us-east-1,111111111111", `{"name":"theirs"}`, 201, "")
+	operator.admin("GET /metrics", "", 200, "queues_messages_visible")
+	operator.admin("POST /api/queues?in=us-east-1,111111111111", `{"name":"theirs"}`, 201, "")
 	wantExit(t, exitOK, `"metrics of the server"  allow   applies`, "policy", "explain", "--keys", c.Keys, "prometheus", "queue:ReadMetrics")
 }
 

@@ -20,6 +20,7 @@ func (s *Server) Run(ctx context.Context) error {
 	s.engine.Start()
 	noteStop := recordUptime(ctx, s.engine, s.log)
 	stopRecording := s.credentials.recordUses(s.engine)
+	stopFollowing := s.credentials.followSignOuts(ctx)
 	s.triage.Start()
 	stopRetrying := s.startConsumers(ctx)
 	ended := make(chan error, 2)
@@ -56,6 +57,7 @@ func (s *Server) Run(ctx context.Context) error {
 		stopped = fmt.Errorf("requests were cut off because they did not end in time: %w", stopped)
 	}
 	stopRecording()
+	stopFollowing()
 	noteStop()
 	err = errors.Join(err, stopped, s.Close())
 	for range running {

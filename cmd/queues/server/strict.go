@@ -24,7 +24,7 @@ func (c *Config) missingForStrict(functions []eventsource.Function) error {
 		require(c.TLSCert != "" || c.hasLocalProxy(),
 			"--strict: there is no TLS: give --tls-cert and --tls-key, or name a proxy on loopback that speaks it with --trusted-proxies"),
 		require(c.hasAccessKeys(),
-			`--strict: there are no access keys: create one with "queues keys new NAME --role admin", and name its file with --keys`),
+			`--strict: there are no access keys: create one with "queues keys new NAME --role operator", and name its file with --keys`),
 		require(c.EncryptionKeys != "",
 			`--strict: messages are not encrypted: create a key with "queues encryption new", and name its file with --encryption-keys`),
 		require(!c.Database.Given() || c.Database.isVerified(),

@@ -17,7 +17,7 @@ import (
 
 const publicPolicy = `{"Statement":[{"Effect":"Allow","Principal":"*","Action":"*"}]}`
 
-// strictConfig has all that --strict requires. The holder is an admin.
+// strictConfig has all that --strict requires. The holder is an operator.
 func strictConfig(t *testing.T) (Config, *holder) {
 	t.Helper()
 	dir := t.TempDir()
@@ -30,7 +30,7 @@ func strictConfig(t *testing.T) (Config, *holder) {
 	certificate, key, err := gatewaytest.NewCertificate("app")
 	noErrors(t, err, os.WriteFile(c.TLSCert, certificate, 0o600), os.WriteFile(c.TLSKey, key, 0o600))
 	wantExit(t, exitOK, "", "encryption", "new", "--encryption-keys", c.EncryptionKeys)
-	return c, newHolder(t, c.Keys, "admin --role admin")
+	return c, newHolder(t, c.Keys, "admin --role operator")
 }
 
 // runOverTLS starts a server whose certificate the holder trusts.

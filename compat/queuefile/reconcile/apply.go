@@ -84,6 +84,9 @@ func (p *planner) authorize(ctx context.Context) error {
 				}
 			}
 		}
+		if err := compat.New(p.Engine).AuthorizeRedrive(ctx, p.callerOf(s), s.before.Redrive, s.after.Redrive); err != nil {
+			return err
+		}
 	}
 	if p.request.Prune {
 		for _, q := range p.dropped {

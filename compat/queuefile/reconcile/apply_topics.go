@@ -73,10 +73,16 @@ func (p *topicPlanner) authorizeSubscriber(ctx context.Context, s *subscriberSte
 		}
 	}
 	if s.existing != nil && (s.configures || s.record != nil) {
-		_, err := p.openSubscription(ctx, engine.ActionConfigureSubscription, s.existing)
-		return ignoreGone(err)
+		if _, err := p.openSubscription(ctx, engine.ActionConfigureSubscription, s.existing); ignoreGone(err) != nil {
+			return err
+		}
 	}
-	return nil
+	before := s.existing
+	if s.subscribes {
+		before = nil
+	}
+	after := &topic.Subscription{Topic: s.wanted.Topic, Protocol: s.wanted.Protocol, Endpoint: s.wanted.Endpoint, Attributes: s.wanted.Attributes}
+	return p.Topics.AuthorizeTargets(ctx, p.as(s.wanted.Owner), before, after)
 }
 
 func (p *topicPlanner) openToSubscribe(ctx context.Context, s *subscriberStep) (topic.Subscriber, error) {

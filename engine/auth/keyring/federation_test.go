@@ -20,7 +20,7 @@ issuers:
   - {name: company, url: "https://login.example", client_id: console}
 principals:
   - {name: worker, account: "000000000000", id: W, trust: [{issuer: company, audience: queues, subject: "shop.eu:*:worker"}]}
-  - {name: admin, account: "000000000000", id: A, trust: [{issuer: company, group: admins}]}
+  - {name: admin, account: "000000000000", id: A, role: admin, queues: [jobs], trust: [{issuer: company, group: admins}]}
   - {name: viewer, account: "000000000000", id: V, trust: [{issuer: company, group: staff}]}
 `
 )
@@ -165,7 +165,7 @@ func TestFirstPrincipalWithAGroupWins(t *testing.T) {
 	t.Parallel()
 	f, rewrite := federate(t, trusting)
 	session, err := f.SignIn(person("staff", "admins"))
-	if err != nil || session.Owner.Who.Name != "admin" {
+	if err != nil || session.Owner.Who.Name != "admin" || !session.Owner.Roles.IsNarrowed() {
 		t.Fatalf("got %+v, %v, want admin", session, err)
 	}
 	cookie := session.SessionToken.Reveal()
@@ -202,7 +202,7 @@ func TestInvalidTrust(t *testing.T) {
 		"UnknownIssuer":   {"issuer: company", "issuer: other", ":5: a trust needs the name of one"},
 		"NoAudience":      {"audience: queues,", "", ":5: a trust needs audience and subject"},
 		"GroupAndSubject": {"group: admins", "group: admins, subject: a", ":6: a trust needs audience and subject"},
-		"Root":            {`name: admin, account: "000000000000", id: A`, `name: root, account: "000000000000"`, ":6: root cannot be a role"},
+		"Root":            {`name: admin, account: "000000000000", id: A, role: admin, queues: [jobs]`, `name: root, account: "000000000000"`, ":6: root cannot be a role"},
 		"TooLong":         {"id: W", "id: W, max_session_duration: 43201", ":5: expected 3600 to 43200"},
 	} {
 		err := rewrite(strings.Replace(trusting, test.old, test.new, 1), sessionSecret)

@@ -17,8 +17,10 @@ import (
 type role struct {
 	// queues and topics are allowed on those that the principal is narrowed to.
 	queues, topics []string
-	// server concerns all queues and accounts, so a principal that is narrowed lacks it.
+	// server concerns all queues and accounts, so a role with such actions cannot be narrowed.
 	server []string
+	// forPeople is true if the role is meant for people rather than for services.
+	forPeople bool
 }
 
 // Clients look up their queue and read its settings when they start.
@@ -28,9 +30,12 @@ var (
 	viewTopic = []string{"sns:GetTopicAttributes", "sns:ListSubscriptionsByTopic", "sns:GetSubscriptionAttributes", "sns:ListTagsForResource"}
 	consume   = []string{"sqs:ReceiveMessage", "sqs:DeleteMessage", "sqs:ChangeMessageVisibility"}
 	repair    = []string{"queue:Peek", "queue:Edit", "sqs:SendMessage", "sqs:StartMessageMoveTask", "sqs:CancelMessageMoveTask", "sqs:PurgeQueue"}
+
+	manageQueue = []string{"sqs:*", "queue:Peek", "queue:Edit"}
+	manageTopic = []string{"sns:*", "queue:Peek"}
 )
 
-// roles are the roles by name. Only admin may change settings: a queue's policy is one of them,
+// roles are the roles by name. Only admin and operator may change settings: a queue's policy is one of them,
 // and could grant everything else.
 var roles = map[string]role{
 	"producer": {
@@ -38,20 +43,18 @@ var roles = map[string]role{
 		topics: []string{"sns:GetTopicAttributes", "sns:Publish"},
 	},
 	"consumer": {queues: slices.Concat(findQueue, consume)},
-	"viewer":   {queues: viewQueue, topics: viewTopic},
+	"viewer":   {queues: viewQueue, topics: viewTopic, forPeople: true},
 	"oncall": {
-		queues: slices.Concat(viewQueue, consume, repair),
-		topics: slices.Concat(viewTopic, []string{"queue:Peek"}),
+		queues:    slices.Concat(viewQueue, consume, repair, []string{"queue:Pause"}),
+		topics:    slices.Concat(viewTopic, []string{"queue:Peek", "queue:Pause"}),
+		forPeople: true,
 	},
-	"metrics": {server: []string{"queue:ReadMetrics"}},
-	"admin": {
-		queues: []string{"sqs:*", "queue:Peek", "queue:Edit"},
-		topics: []string{"sns:*", "queue:Peek"},
-		server: []string{"queue:Operate"},
-	},
+	"metrics":  {server: []string{"queue:ReadMetrics"}},
+	"admin":    {queues: manageQueue, topics: manageTopic, forPeople: true},
+	"operator": {queues: manageQueue, topics: manageTopic, server: []string{"queue:Operate"}, forPeople: true},
 }
 
-const roleHint = "producer, consumer, viewer, oncall, metrics or admin"
+const roleHint = "producer, consumer, viewer, oncall, metrics, admin or operator"
 
 var patternForm = form(`[\w.*?-]{1,256}`, `a name, or a pattern such as "orders-*"`)
 
@@ -63,7 +66,13 @@ type Roles struct {
 	Queues, Topics []string
 }
 
-func (r Roles) isNarrowed() bool { return len(r.Queues)+len(r.Topics) > 0 }
+// ForPeople reports whether any of the roles is meant for people: viewer, oncall, admin or operator.
+func (r Roles) ForPeople() bool {
+	return slices.ContainsFunc(r.Names, func(name string) bool { return roles[name].forPeople })
+}
+
+// IsNarrowed reports whether the roles apply only to the listed queues and topics.
+func (r Roles) IsNarrowed() bool { return len(r.Queues)+len(r.Topics) > 0 }
 
 func (r Roles) equal(other Roles) bool {
 	return slices.Equal(r.Names, other.Names) && slices.Equal(r.Queues, other.Queues) && slices.Equal(r.Topics, other.Topics)
@@ -82,10 +91,12 @@ func (r Roles) validate(principal string) error {
 		}
 	}
 	switch {
-	case r.isNarrowed() && len(r.Names) == 0:
+	case r.IsNarrowed() && len(r.Names) == 0:
 		return errors.New("queues and topics narrow a role, and there is none: add one of " + roleHint)
-	case r.isNarrowed() && slices.Contains(r.Names, "metrics"):
+	case r.IsNarrowed() && slices.Contains(r.Names, "metrics"):
 		return errors.New("the metrics cover all queues, so their role cannot be narrowed: give it to a principal of its own")
+	case r.IsNarrowed() && slices.Contains(r.Names, "operator"):
+		return errors.New("the operator role manages the whole server, so it cannot be narrowed: use the admin role instead")
 	case principal == rootName && len(r.Names) > 0:
 		return errors.New("root may do everything in its account, and takes no role: choose another name")
 	}
@@ -111,9 +122,7 @@ func (r Roles) policy(account string) (*policy.Policy, error) {
 		role := roles[name]
 		allow(name+" of queues", role.queues, r.resources("sqs", account, r.Queues))
 		allow(name+" of topics", role.topics, r.resources("sns", account, r.Topics))
-		if !r.isNarrowed() {
-			allow(name+" of the server", role.server, everything)
-		}
+		allow(name+" of the server", role.server, everything)
 		// A list is of an account, not of a queue. Celery, the console and some SNS clients begin with one.
 		if role.queues != nil {
 			allow(name+" lists", []string{"sqs:ListQueues", "sns:ListTopics"}, everything)
@@ -125,7 +134,7 @@ func (r Roles) policy(account string) (*policy.Policy, error) {
 
 // resources returns the ARNs that the roles apply to, given the patterns for that service.
 func (r Roles) resources(service, account string, patterns []string) (arns []string) {
-	if !r.isNarrowed() {
+	if !r.IsNarrowed() {
 		return []string{"arn:*:" + service + ":*"}
 	}
 	for _, pattern := range patterns {

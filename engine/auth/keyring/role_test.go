@@ -57,8 +57,8 @@ func TestRolesAllowNoMoreThanTheySay(t *testing.T) {
 		{
 			"role: oncall",
 			"CancelMessageMoveTask ChangeMessageVisibility DeleteMessage Edit GetQueueAttributes GetQueueUrl ListDeadLetterSourceQueues " +
-				"ListMessageMoveTasks ListQueueTags ListQueues Peek PurgeQueue ReceiveMessage SendMessage StartMessageMoveTask",
-			viewsTopic + " Peek",
+				"ListMessageMoveTasks ListQueueTags ListQueues Pause Peek PurgeQueue ReceiveMessage SendMessage StartMessageMoveTask",
+			viewsTopic + " Pause Peek",
 		},
 		{"role: metrics", "ReadMetrics", "ReadMetrics"},
 		{"role: [metrics, producer]", "GetQueueAttributes GetQueueUrl ListQueues ReadMetrics SendMessage", "GetTopicAttributes ListTopics Publish ReadMetrics"},
@@ -71,6 +71,8 @@ func TestRolesAllowNoMoreThanTheySay(t *testing.T) {
 
 		{"policies: [{Statement: {Effect: Allow, Action: 'queue:Operate', Resource: '*'}}]", "Operate ReadMetrics", "Operate ReadMetrics"},
 		{"policies: [{Statement: {Effect: Allow, Action: ['queue:Read*', 'queue:Op?rate', 'queue:Peek'], Resource: '*'}}]", "Peek", "Peek"},
+		{"policies: [{Statement: {Effect: Allow, Action: 'sqs:SetQueueAttributes', Resource: '*'}}]", "Pause SetQueueAttributes", ""},
+		{"policies: [{Statement: {Effect: Allow, Action: 'sns:SetTopicAttributes', Resource: '*'}}]", "", "Pause SetTopicAttributes"},
 		{"role: metrics, policies: [{Statement: {Effect: Deny, Action: 'queue:Operate', Resource: '*'}}]", "", ""},
 	} {
 		p, err := principalWith(t, test.fields)
@@ -85,16 +87,16 @@ func TestRolesAllowNoMoreThanTheySay(t *testing.T) {
 	}
 }
 
-func TestOnlyAnAdminOfEverythingOperates(t *testing.T) {
+func TestOnlyTheOperatorRoleManagesTheServer(t *testing.T) {
 	t.Parallel()
-	for fields, want := range map[string]int{"role: admin": 24, "role: admin, queues: [orders]": 22} {
+	for fields, want := range map[string]int{"role: operator": 25, "role: admin": 23, "role: admin, queues: [orders]": 23} {
 		p, err := principalWith(t, fields)
 		if err != nil {
 			t.Fatal(err)
 		}
 		got := allowed(p, policy.SQS, "orders")
 		operates := strings.Contains(got, "Operate")
-		if len(strings.Fields(got)) != want || operates != (fields == "role: admin") {
+		if len(strings.Fields(got)) != want || operates != (fields == "role: operator") {
 			t.Errorf("%s: got %s, want %d actions", fields, got, want)
 		}
 	}
@@ -112,6 +114,7 @@ func TestWrongRoles(t *testing.T) {
 		"role: producer, topics: ['${a}']":      "names no queue or topic",
 		"role: producer, queues: ['arn:aws:*']": "names no queue",
 		"queues: [jobs]":                        "narrow a role, and there is none",
+		"role: operator, queues: [jobs]":        "use the admin role",
 		"role: metrics, queues: [jobs]":         "cannot be narrowed",
 	} {
 		if _, err := principalWith(t, fields); err == nil || !strings.Contains(err.Error(), want) {

@@ -2,6 +2,7 @@ package keyring
 
 import (
 	"crypto/hmac"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
 	"errors"
@@ -10,13 +11,14 @@ import (
 	"time"
 )
 
-// ErrEnded is returned for a session that has expired.
+// ErrEnded is returned for a session that has expired or was signed out.
 var ErrEnded = errors.New("the session has ended")
 
 // Sessions exchanges tokens for sessions that expire. It keeps
 // no state: every server with the same keys and the same Secret accepts them.
 //
-// A session is "TOKEN-ID.END.MAC". The MAC depends on Secret and on the token's hash, so
+// A session is "TOKEN-ID.END.NONCE.MAC". The nonce makes each session unique, so that signing out
+// ends no other session of the token. The MAC depends on Secret and on the token's hash, so
 // neither a backup nor the keys file alone is enough to forge one.
 type Sessions struct {
 	Keys *Keyring
@@ -31,17 +33,18 @@ func (s *Sessions) Begin(token string, now time.Time, lifetime time.Duration) (s
 	if err != nil {
 		return "", err
 	}
-	return s.sign(t, now.Add(lifetime).Unix()), nil
+	return s.sign(t, now.Add(lifetime).Unix(), rand.Text()), nil
 }
 
 // Find returns the owner of a session. The error is [ErrEnded] or that of
 // [Keyring.Token]: a session is accepted only while its token is.
 func (s *Sessions) Find(session string, now time.Time) (*Principal, error) {
 	id, rest, _ := strings.Cut(session, ".")
-	seconds, _, _ := strings.Cut(rest, ".")
+	seconds, rest, _ := strings.Cut(rest, ".")
+	nonce, _, _ := strings.Cut(rest, ".")
 	end, err := strconv.ParseInt(seconds, 10, 64)
 	t := s.Keys.snapshot.Load().tokens[id]
-	if err != nil || t == nil || !hmac.Equal([]byte(session), []byte(s.sign(t, end))) {
+	if err != nil || t == nil || !hmac.Equal([]byte(session), []byte(s.sign(t, end, nonce))) {
 		return nil, ErrUnknown
 	}
 	if now.Unix() >= end {
@@ -54,8 +57,8 @@ func (s *Sessions) Find(session string, now time.Time) (*Principal, error) {
 	return t.Owner, nil
 }
 
-func (s *Sessions) sign(t *Token, end int64) string {
-	claim := t.ID + "." + strconv.FormatInt(end, 10) + "."
+func (s *Sessions) sign(t *Token, end int64, nonce string) string {
+	claim := t.ID + "." + strconv.FormatInt(end, 10) + "." + nonce + "."
 	mac := hmac.New(sha256.New, append(t.hash[:], s.Secret[:]...))
 	mac.Write([]byte(claim))
 	return claim + base64.RawURLEncoding.EncodeToString(mac.Sum(nil))

@@ -40,6 +40,10 @@ const (
 	Peek
 	// Edit changes, removes and moves messages by their ids.
 	Edit
+	// Pause covers the interventions that lose no message: holding a queue, pausing and resuming
+	// a consumer, dismissing a notice and silencing an alarm. A statement that allows or denies
+	// SetQueueAttributes (on a topic, SetTopicAttributes) also allows or denies Pause.
+	Pause
 	// Operate is for the server as a whole: backups, keys, the queues
 	// of every account. It is granted by its full name only: a policy that
 	// allows "*", written for AWS, makes nobody an operator.
@@ -85,7 +89,7 @@ const (
 		CreateTopic | ListTopics | Unsubscribe | ListSubscriptions | GetSubscriptionAttributes | SetSubscriptionAttributes
 	// rootRecovery are open to the account's root user whatever the queue's policy
 	// denies, so that a policy which locks everybody out can be replaced.
-	rootRecovery = SetQueueAttributes | GetQueueAttributes | GetQueueURL | ListQueues | SetTopicAttributes | GetTopicAttributes
+	rootRecovery = SetQueueAttributes | GetQueueAttributes | GetQueueURL | ListQueues | SetTopicAttributes | GetTopicAttributes | Pause
 )
 
 // actionNames has the service and the name of each action, in the order of the constants.
@@ -94,7 +98,7 @@ var actionNames = [...]string{
 	"sqs:RemovePermission", "sqs:ListQueueTags", "sqs:TagQueue", "sqs:UntagQueue", "sqs:StartMessageMoveTask",
 	"sqs:CancelMessageMoveTask", "sqs:ListMessageMoveTasks", "sqs:SendMessage", "sqs:ReceiveMessage",
 	"sqs:DeleteMessage", "sqs:ChangeMessageVisibility", "sqs:GetQueueAttributes", "sqs:GetQueueUrl",
-	"sqs:ListDeadLetterSourceQueues", "sqs:PurgeQueue", "queue:Peek", "queue:Edit", "queue:Operate", "queue:ReadMetrics",
+	"sqs:ListDeadLetterSourceQueues", "sqs:PurgeQueue", "queue:Peek", "queue:Edit", "queue:Pause", "queue:Operate", "queue:ReadMetrics",
 	"sns:CreateTopic", "sns:ListTopics", "sns:DeleteTopic", "sns:GetTopicAttributes", "sns:SetTopicAttributes",
 	"sns:AddPermission", "sns:RemovePermission", "sns:ListTagsForResource", "sns:TagResource", "sns:UntagResource",
 	"sns:Publish", "sns:Subscribe", "sns:Unsubscribe", "sns:ListSubscriptions", "sns:ListSubscriptionsByTopic",
@@ -111,6 +115,17 @@ var groups = []struct {
 	{"queue:Delete", DeleteMessage},
 	{"queue:Operate", Operate | ReadMetrics},
 	{"queue:Admin", ofSQS &^ (SendMessage | ReceiveMessage | ChangeMessageVisibility | DeleteMessage)},
+}
+
+// withIncluding returns a single action together with the broader action that includes it, if any.
+func (a Actions) withIncluding(service ServiceID) Actions {
+	switch {
+	case a != Pause:
+		return a
+	case service == SNS:
+		return Pause | SetTopicAttributes
+	}
+	return Pause | SetQueueAttributes
 }
 
 // String returns the names as they appear in policies.

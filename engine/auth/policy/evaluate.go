@@ -41,7 +41,7 @@ func (v Verdict) String() string {
 // evaluate reports whether the statement applies to one action of a request. If a
 // condition fails, it returns that condition.
 func (s *Statement) evaluate(r *Request, a Actions) (Verdict, *condition) {
-	if s.actions&a == 0 {
+	if s.actions&a.withIncluding(r.Resource.Service) == 0 {
 		return OtherAction, nil
 	}
 	if s.invalid && !s.Deny {

@@ -96,10 +96,15 @@ func (s *Service) Get(ctx context.Context, who engine.Principal, name engine.Que
 	if err != nil {
 		return View{}, err
 	}
+	return s.viewFor(ctx, who, e), nil
+}
+
+// viewFor hides the endpoint's query, which may contain a token, unless the principal may configure the queue.
+func (s *Service) viewFor(ctx context.Context, who engine.Principal, e entry) View {
 	if !s.engine.May(ctx, who, engine.ActionConfigure, e.queue) {
 		e.Endpoint = consumer.RedactURL(e.Endpoint)
 	}
-	return s.view(e), nil
+	return s.view(e)
 }
 
 // Of returns a queue's subscription from memory, with its endpoint redacted. It is
@@ -117,12 +122,12 @@ func (s *Service) Of(queue engine.QueueID) (View, bool) {
 
 // Pause stops new deliveries on all nodes. Other receivers are not affected.
 func (s *Service) Pause(ctx context.Context, who engine.Principal, name engine.QueueName) (View, error) {
-	return s.withConsumer(ctx, who, name, s.o.Consumers.Pause, engine.ActionConfigure)
+	return s.withConsumer(ctx, who, name, s.o.Consumers.Pause, engine.ActionPause)
 }
 
 // Resume ends a pause or a wait after failures, and tries stopped groups again.
 func (s *Service) Resume(ctx context.Context, who engine.Principal, name engine.QueueName) (View, error) {
-	return s.withConsumer(ctx, who, name, s.o.Consumers.Resume, subscribeActions()...)
+	return s.withConsumer(ctx, who, name, s.o.Consumers.Resume, engine.ActionPause, engine.ActionReceive, engine.ActionAcknowledge)
 }
 
 // Test sends one signed request that has no message of the queue.
@@ -149,5 +154,5 @@ func (s *Service) withConsumer(ctx context.Context, who engine.Principal, name e
 	if err != nil {
 		return View{}, err
 	}
-	return s.view(e), nil
+	return s.viewFor(ctx, who, e), nil
 }

@@ -79,12 +79,14 @@ func TestRights(t *testing.T) {
 			who := without(action)
 			n.fails(errOf(n.create(who, public)), engine.AccessDenied, "")
 			n.fails(errOf(n.update(who, public)), engine.AccessDenied, "")
-			n.fails(errOf(s.Resume(n.ctx, who, jobs)), engine.AccessDenied, "")
 			n.fails(errOf(s.Test(n.ctx, who, jobs)), engine.AccessDenied, "")
 			n.fails(errOf(s.RotateSecret(n.ctx, who, jobs, 0)), engine.AccessDenied, "")
 		}
+		for _, action := range []engine.Action{engine.ActionPause, engine.ActionReceive, engine.ActionAcknowledge} {
+			n.fails(errOf(s.Resume(n.ctx, without(action), jobs)), engine.AccessDenied, "")
+		}
 		n.fails(errOf(s.Get(n.ctx, without(engine.ActionInspect), jobs)), engine.AccessDenied, "")
-		n.fails(errOf(s.Pause(n.ctx, without(engine.ActionConfigure), jobs)), engine.AccessDenied, "")
+		n.fails(errOf(s.Pause(n.ctx, without(engine.ActionPause), jobs)), engine.AccessDenied, "")
 		n.fails(s.Delete(n.ctx, without(engine.ActionConfigure), jobs), engine.AccessDenied, "")
 		n.must(s.Pause(n.ctx, without(engine.ActionReceive), jobs))
 		n.check(s.Delete(n.ctx, without(engine.ActionReceive), jobs))
@@ -112,6 +114,8 @@ func TestSecretsStayHidden(t *testing.T) {
 		listed, _ := n.service.Of(made.Queue)
 		for _, v := range []View{
 			listed, n.must(n.service.Get(n.ctx, without(engine.ActionConfigure), jobs)),
+			n.must(n.service.Pause(n.ctx, without(engine.ActionConfigure), jobs)),
+			n.must(n.service.Resume(n.ctx, without(engine.ActionConfigure), jobs)),
 			n.must(n.update(user, `{"endpoint":"https://a.example/y","headers":{"Authorization":"(hidden)","B":"hunter3"}}`)),
 		} {
 			if text := fmt.Sprintf("%+v", v); strings.Contains(text, "hunter") || strings.Contains(text, secretPrefix) || v.ID != made.ID {

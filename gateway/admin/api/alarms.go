@@ -22,13 +22,11 @@ func alarmIn(r *request) alarm.Name {
 	return alarm.Name(r.named(name))
 }
 
-func alarmOf(view *monitor.View, a alarm.Alarm) apitypes.Alarm {
+func alarmOf(s *callerView, a alarm.Alarm) apitypes.Alarm {
+	view := s.view
 	out := apitypes.Alarm{
 		Name: a.Name.Name, Rule: a.Rule, Condition: a.Rule.Condition(), State: a.State(), Since: stamp(a.Since),
-		Firing: len(a.Causes) + a.More, Causes: []apitypes.Cause{}, Owner: a.Owner.Name,
-	}
-	for _, c := range a.Causes[:min(len(a.Causes), maxShownCauses)] {
-		out.Causes = append(out.Causes, apitypes.Cause{Subject: c.Subject, Since: stamp(c.Since), Notice: c.Notice, Text: c.Text})
+		Firing: len(a.Causes) + a.More, Causes: s.alarmCauses(a), Owner: a.Owner.Name, CanSilence: s.maySilence(a.Rule),
 	}
 	if a.SilencedAt(view.Now) {
 		out.Silence = &apitypes.Silence{By: a.Silence.By, Since: stamp(a.Silence.Since), Until: stamp(a.Silence.Until)}
@@ -53,7 +51,7 @@ func changedAlarm(r *request, a alarm.Alarm, err error) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return alarmOf(s.view, a), nil
+	return alarmOf(s, a), nil
 }
 
 func channelOf(r *request, c alarm.Channel) apitypes.Channel {
@@ -79,14 +77,11 @@ func channelNotice(r *request) *apitypes.Notice {
 	return nil
 }
 
-// firingAlarms counts those of an operator's namespace.
-func firingAlarms(r *request) (n int) {
-	if !r.operator {
-		return 0
-	}
-	alarms, _ := r.api.o.Alarms.Known()
+// firingAlarms counts the firing alarms that the caller may see.
+func firingAlarms(s *callerView) (n int) {
+	alarms, _ := s.api.o.Alarms.Known()
 	for _, a := range alarms {
-		if a.Name.Namespace == r.space && a.State() == alarm.Firing {
+		if a.State() == alarm.Firing && s.seesAlarm(a) {
 			n++
 		}
 	}
@@ -94,6 +89,11 @@ func firingAlarms(r *request) (n int) {
 }
 
 func listAlarms(r *request) (any, error) {
+	if !r.operator {
+		if err := r.mayList(); err != nil {
+			return nil, err
+		}
+	}
 	s, noView := viewFor(r, 0)
 	alarms, noAlarms := r.api.o.Alarms.Alarms(r.ctx)
 	channels, noChannels := r.api.o.Alarms.Channels(r.ctx)
@@ -102,12 +102,12 @@ func listAlarms(r *request) (any, error) {
 	}
 	list := apitypes.AlarmList{Alarms: []apitypes.Alarm{}, Channels: []apitypes.Channel{}, Can: r.can()}
 	for _, one := range alarms {
-		if one.Name.Namespace == r.space {
-			list.Alarms = append(list.Alarms, alarmOf(s.view, one))
+		if s.seesAlarm(one) {
+			list.Alarms = append(list.Alarms, alarmOf(s, one))
 		}
 	}
 	for _, c := range channels {
-		if c.Name.Namespace == r.space {
+		if r.operator && c.Name.Namespace == r.space {
 			list.Channels = append(list.Channels, channelOf(r, c))
 		}
 	}
@@ -126,6 +126,9 @@ func putAlarm(r *request) (any, error) {
 func deleteAlarm(r *request) (any, error) { return nil, r.api.o.Alarms.Remove(r.ctx, alarmIn(r)) }
 
 func silenceAlarm(r *request) (any, error) {
+	if err := authorizeSilence(r); err != nil {
+		return nil, err
+	}
 	var in apitypes.NewSilence
 	if err := r.decode(&in); err != nil {
 		return nil, err
@@ -143,6 +146,9 @@ func silenceAlarm(r *request) (any, error) {
 }
 
 func unsilenceAlarm(r *request) (any, error) {
+	if err := authorizeSilence(r); err != nil {
+		return nil, err
+	}
 	unsilenced, err := r.api.o.Alarms.Unsilence(r.ctx, alarmIn(r))
 	return changedAlarm(r, unsilenced, err)
 }

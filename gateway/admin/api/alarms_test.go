@@ -64,6 +64,34 @@ func TestAlarms(t *testing.T) {
 	e.do("POST", "/api/channels/team/test", nil).fails(404, "channel_not_found")
 }
 
+func TestAlarmsFollowThePermissionsOnTheirQueues(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	operator := e.as("*", "queue:Operate")
+	for _, queue := range []string{"team-jobs", "pay"} {
+		e.create(queue)
+		e.send(queue, "a", "b")
+	}
+	operator.do("PUT", "/api/channels/c", `{"url":"https://example.com/answered"}`).status(200)
+	operator.do("PUT", "/api/alarms/all", `{"queues":"*","metric":"visible","above":1}`).status(200)
+	operator.do("PUT", "/api/alarms/pay", `{"queues":"pay","metric":"visible","above":9}`).status(200)
+	operator.do("PUT", "/api/alarms/team", `{"queues":"team-*","metric":"visible","above":9}`).status(200)
+	fired := e.engine.Notified(alarm.Changes())
+	e.alarms.Start()
+	<-fired
+
+	team := e.as("sqs:ListQueues", "sqs:GetQueueAttributes@team*", "queue:Pause@team*")
+	team.get("/api/alarms").has("alarms.*.name", "[all team]", "alarms.*.canSilence", "[false true]",
+		"alarms.0.causes.*.name", "[team-jobs]", "channels", "[]")
+	for name, status := range map[string]int{"team": 200, "all": 403, "pay": 403, "missing": 403} {
+		team.do("PUT", "/api/alarms/"+name+"/silence", `{"forSeconds":60}`).status(status)
+	}
+
+	const deny = `{"Statement":[{"Effect":"Deny","Principal":"*","Action":"sqs:SetQueueAttributes"}]}`
+	operator.do("PATCH", "/api/queues/team-jobs", map[string]any{"attributes": map[string]string{"Policy": deny}}).status(200)
+	team.do("DELETE", "/api/alarms/team/silence", nil).fails(403, "access_denied")
+}
+
 func TestAChannelNeedsTheRightToPublishToItsTopic(t *testing.T) {
 	t.Parallel()
 	e := setup{keys: true, api: withFiles}.start(t)

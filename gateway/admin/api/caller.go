@@ -87,7 +87,7 @@ func (r *request) mayStillPeek(g engine.Grant) error {
 // operate refuses a caller who may not operate the server.
 func (r *request) operate() error {
 	if !r.operator {
-		return jsonapi.Errorf(http.StatusForbidden, "access_denied", "This needs a policy that allows queue:Operate by that name.")
+		return jsonapi.Errorf(http.StatusForbidden, "access_denied", "This needs the operator role, or a policy that allows queue:Operate by that name.")
 	}
 	return nil
 }
@@ -98,6 +98,11 @@ func (r *request) caller() compat.Caller {
 		Account: r.space.Account, Region: r.space.Region, Principal: r.who.ID, Identity: r.who.Identity, Request: r.who.Request,
 		BaseURL: r.api.o.Endpoint(r.x.Host()),
 	}
+}
+
+// may reports whether the caller may perform all of the actions on a queue.
+func (r *request) may(q *engine.Queue, actions ...engine.Action) bool {
+	return !slices.ContainsFunc(actions, func(a engine.Action) bool { return !r.api.engine.May(r.ctx, r.who, a, q) })
 }
 
 // can returns what the caller may do with at least one of the queues or, if none is
@@ -118,7 +123,7 @@ func (r *request) can(queues ...*engine.Queue) apitypes.Can {
 		Bodies: may(engine.ActionPeek, "queue:Peek"), Edit: may(engine.ActionEdit, "queue:Edit"),
 		Send: may(engine.ActionSend, "sqs:SendMessage"), Create: may(engine.ActionCreate, "sqs:CreateQueue"),
 		Configure: may(engine.ActionConfigure, "sqs:SetQueueAttributes"), Purge: may(engine.ActionPurge, "sqs:PurgeQueue"),
-		Delete: may(engine.ActionDelete, "sqs:DeleteQueue"), Operate: r.operator,
+		Delete: may(engine.ActionDelete, "sqs:DeleteQueue"), Pause: may(engine.ActionPause, "queue:Pause"), Operate: r.operator,
 	}
 	c.Hint = r.hintFor(missing)
 	return c

@@ -18,6 +18,8 @@ type callerView struct {
 	// listed caches what queues returns, and listedTopics what topics returns.
 	listed       []*monitor.Queue
 	listedTopics []*monitor.Topic
+	// unpausable caches what unpausableQueues returns.
+	unpausable []string
 }
 
 // viewFor reads all queues; see [monitor.Monitor.Recent].

@@ -155,7 +155,7 @@ func followPage(r *request, p page, since revision, wait time.Duration) (*render
 		if err != nil {
 			return nil, err
 		}
-		isCurrent := c != nil && s.view.Version == rendered && c.Summary.AlarmsFiring == firingAlarms(r)
+		isCurrent := c != nil && s.view.Version == rendered && c.Summary.AlarmsFiring == firingAlarms(s)
 		if !isCurrent || !reflect.DeepEqual(serverNotice(r), c.Trouble) {
 			c = s.render(p)
 			rendered = s.view.Version

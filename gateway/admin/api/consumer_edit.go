@@ -18,6 +18,9 @@ import (
 // and deleting messages, because the consumer does both.
 var managing = [...]engine.Action{engine.ActionInspect, engine.ActionConfigure, engine.ActionReceive, engine.ActionAcknowledge}
 
+// resuming lists the permissions needed to resume a consumer without changing it.
+var resuming = [...]engine.Action{engine.ActionInspect, engine.ActionPause, engine.ActionReceive, engine.ActionAcknowledge}
+
 const (
 	// secretOverlap is how long the old secret signs beside a new one.
 	secretOverlap = 24 * time.Hour
@@ -90,14 +93,14 @@ func withConsumer(r *request, do func(ctx context.Context, id string) error, act
 }
 
 func pauseConsumer(r *request) (any, error) {
-	if err := withConsumer(r, r.api.o.Consumers.Pause, engine.ActionInspect, engine.ActionConfigure); err != nil {
+	if err := withConsumer(r, r.api.o.Consumers.Pause, engine.ActionInspect, engine.ActionPause); err != nil {
 		return nil, err
 	}
 	return changedConsumer(r)
 }
 
 func resumeConsumer(r *request) (any, error) {
-	if err := withConsumer(r, r.api.o.Consumers.Resume, managing[:]...); err != nil {
+	if err := withConsumer(r, r.api.o.Consumers.Resume, resuming[:]...); err != nil {
 		return nil, err
 	}
 	return changedConsumer(r)

@@ -115,7 +115,7 @@ func (s *callerView) consumerDetail(q *monitor.Queue, c monitor.Consumer) apityp
 	d := apitypes.ConsumerDetail{
 		Consumer: s.consumerRow(q, c), Settings: apitypes.ConsumerSettings{Settings: subscription.SettingsOf(c.Settings, q.Queue)},
 		Connected: []apitypes.ConsumerWorker{}, Deliveries: []apitypes.Delivery{}, StoppedGroups: []apitypes.StoppedGroup{},
-		CanManage: !slices.ContainsFunc(managing[:], func(a engine.Action) bool { return !s.api.engine.May(s.ctx, s.who, a, q.Queue) }),
+		CanManage: s.may(q.Queue, managing[:]...), CanPause: s.may(q.Queue, resuming[:]...),
 	}
 	seesErrors := s.seesErrors(q)
 	for _, record := range c.Recent {

@@ -9,7 +9,7 @@ import (
 )
 
 func dismissNotice(r *request) (any, error) {
-	g, err := r.open(engine.ActionConfigure)
+	g, err := r.open(engine.ActionPause)
 	if err == nil {
 		_, err = r.open(engine.ActionInspect) // for the response
 	}

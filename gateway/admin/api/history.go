@@ -59,11 +59,8 @@ func getHistory(r *request) (any, error) {
 	return &h, addAlarmMarks(r, g.Queue, series, &h)
 }
 
-// addAlarmMarks adds them for a caller who may see alarms.
+// addAlarmMarks adds the times at which alarms fired or ended for the queue.
 func addAlarmMarks(r *request, q *engine.Queue, series history.Series, h *apitypes.QueueHistory) error {
-	if !r.operator {
-		return nil
-	}
 	end := series.Periods[len(series.Periods)-1].Start.Add(series.Step)
 	start := series.Periods[0].Start
 	if start.Before(q.Created) { // an alarm knows only the name, which an earlier queue may have had

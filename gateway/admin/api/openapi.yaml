@@ -40,6 +40,7 @@ paths:
     delete:
       operationId: deleteSession
       summary: Sign out
+      description: Revokes the session on all nodes and removes its cookie. If the revocation cannot be stored, the cookie is still removed and the status is 503.
       responses:
         '204': {description: Done.}
         <<: *errors
@@ -141,7 +142,7 @@ paths:
       operationId: updateQueue
       summary: Change settings, tags and hold, all or nothing
       description: >-
-        Needs sqs:GetQueueAttributes, and sqs:SetQueueAttributes for settings and hold, sqs:TagQueue and sqs:UntagQueue for tags.
+        Needs sqs:GetQueueAttributes, and sqs:SetQueueAttributes for settings, queue:Pause for a hold, sqs:TagQueue and sqs:UntagQueue for tags.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/QueueUpdate'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/QueueUpdated'}}}}
@@ -324,7 +325,7 @@ paths:
       summary: Dismiss a queue's notice
       description: >-
         Ends the notice and its alert on all nodes, until there is a new cause. The code must be that of the queue's current notice.
-        Needs sqs:SetQueueAttributes and sqs:GetQueueAttributes.
+        Needs queue:Pause and sqs:GetQueueAttributes.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Dismissal'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/QueueDetail'}}}}
@@ -337,7 +338,9 @@ paths:
     get:
       operationId: listAlarms
       summary: List the alarms and their channels
-      description: Needs queue:Operate, as do all calls on alarms and channels.
+      description: >-
+        With sqs:ListQueues, it returns the alarms that cover a queue which the caller may see, and omits the causes that the caller may not see.
+        Seeing everything, including channels, needs queue:Operate. So does changing an alarm or a channel.
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/AlarmList'}}}}
         <<: *errors
@@ -364,7 +367,9 @@ paths:
     put:
       operationId: silenceAlarm
       summary: Hold back the news that an alarm fires
-      description: What still fires when the silence ends is told then. The end of what was told is never held back.
+      description: >-
+        What still fires when the silence ends is told then. The end of what was told is never held back.
+        Starting or ending a silence needs queue:Pause on every queue that the alarm covers, or queue:Operate.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewSilence'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Alarm'}}}}
@@ -898,7 +903,7 @@ paths:
       operationId: pauseConsumer
       summary: Stop delivering, on all nodes
       description: >-
-        Batches in flight are still settled. Receives are not affected. Needs sqs:GetQueueAttributes and sqs:SetQueueAttributes.
+        Batches in flight are still settled. Receives are not affected. Needs sqs:GetQueueAttributes and queue:Pause.
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerDetail'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -909,7 +914,7 @@ paths:
       operationId: resumeConsumer
       summary: Resume delivery and retry stopped groups
       description: >-
-        Needs the same permissions as createSubscription.
+        Needs sqs:GetQueueAttributes, queue:Pause, sqs:ReceiveMessage and sqs:DeleteMessage.
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerDetail'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -1091,7 +1096,7 @@ paths:
       operationId: dismissTopicNotice
       summary: Dismiss the notices about lost copies
       description: >-
-        Ends them on all nodes, until the next copy is lost. Needs sns:SetTopicAttributes, and the permissions of getTopic.
+        Ends them on all nodes, until the next copy is lost. Needs queue:Pause, and the permissions of getTopic.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/TopicDismissal'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/TopicDetail'}}}}
@@ -1367,13 +1372,14 @@ components:
       description: "What the caller may do with the queue, or, in a response about many, with any queue or one of those shown."
       type: object
       additionalProperties: false
-      required: [bodies, edit, send, create, configure, purge, delete, operate]
+      required: [bodies, edit, send, create, configure, pause, purge, delete, operate]
       properties:
         bodies: {type: boolean, description: "queue:Peek"}
         edit: {type: boolean, description: "queue:Edit"}
         send: {type: boolean}
         create: {type: boolean}
         configure: {type: boolean}
+        pause: {type: boolean, description: "queue:Pause"}
         purge: {type: boolean}
         delete: {type: boolean}
         operate: {type: boolean, description: "queue:Operate"}
@@ -1455,7 +1461,7 @@ components:
     Alarm:
       type: object
       additionalProperties: false
-      required: [name, condition, state, firing, causes]
+      required: [name, condition, state, firing, causes, canSilence]
       properties:
         <<: *rule
         name: {type: string}
@@ -1463,8 +1469,9 @@ components:
         state: {type: string, enum: [ok, firing]}
         since: {type: string, format: date-time}
         firing: {type: integer, description: The number of all causes.}
+        canSilence: {type: boolean, description: The caller may silence the alarm and end its silence.}
         causes:
-          description: The first 20.
+          description: The first 20 that the caller may see.
           type: array
           items:
             type: object
@@ -1650,7 +1657,7 @@ components:
         deadLetters: {type: integer, description: Messages in dead-letter queues.}
         topics: {type: integer, description: The topics that listTopics would show. Absent for none.}
         topicsNeedYou: {type: integer, description: How many of them have a notice. They are not in `needYou`. Absent for none.}
-        alarmsFiring: {type: integer, description: Only for operators. Absent for none.}
+        alarmsFiring: {type: integer, description: Counts the alarms that the caller may see. Absent for none.}
     Queue:
       description: "`sent`, `received`, `deleted`, `returned` and `deadLettered` count the last minute."
       type: object
@@ -1771,7 +1778,7 @@ components:
       additionalProperties: false
       required: [at, kind]
       properties:
-        at: {type: string, format: date-time, description: "Exact for an alarm, which only operators see. For the others it is the start of their period."}
+        at: {type: string, format: date-time, description: "Exact for an alarm. For the others it is the start of their period."}
         kind: {type: string, enum: [purged, configured, redriven, alarm_fired, alarm_ended]}
         alarm: {type: string}
     Target:
@@ -2363,7 +2370,7 @@ components:
     ConsumerDetail:
       type: object
       additionalProperties: false
-      required: [queue, name, kind, state, workers, busy, concurrency, visible, totals, settings, connected, deliveries, stoppedGroups, canManage]
+      required: [queue, name, kind, state, workers, busy, concurrency, visible, totals, settings, connected, deliveries, stoppedGroups, canManage, canPause]
       properties:
         <<: *consumer
         settings: {$ref: '#/components/schemas/ConsumerSettings'}
@@ -2374,7 +2381,8 @@ components:
         otherNodes: {type: integer, description: "How many other nodes serve. Their workers and deliveries are missing. Not for a subscription."}
         warning: {type: string, description: Names a setting that has no effect.}
         run: {type: string, description: "The command that starts a function's image as a worker."}
-        canManage: {type: boolean, description: "The caller may pause, resume, test and change it."}
+        canManage: {type: boolean, description: "The caller may test and change the consumer."}
+        canPause: {type: boolean, description: "The caller may pause and resume the consumer."}
         signingSecret: {type: string, description: "Only from the call that sets it or rotates it."}
     ConsumerSettings:
       description: Those of any consumer, under the names of SubscriptionChange. A function has wider ranges.
@@ -2630,14 +2638,15 @@ components:
       description: "As Can, for topics."
       type: object
       additionalProperties: false
-      required: [bodies, publish, create, subscribe, unsubscribe, configure, delete]
+      required: [bodies, publish, create, subscribe, unsubscribe, configure, pause, delete]
       properties:
         bodies: {type: boolean, description: "queue:Peek"}
         publish: {type: boolean}
         create: {type: boolean}
         subscribe: {type: boolean}
         unsubscribe: {type: boolean}
-        configure: {type: boolean, description: "It dismisses notices."}
+        configure: {type: boolean}
+        pause: {type: boolean, description: "queue:Pause, which dismisses notices."}
         delete: {type: boolean}
         hint: {type: string, description: "How to get the missing permissions."}
     TopicNotice:

@@ -34,10 +34,10 @@ var matrix = map[string]struct{ request, needs string }{
 	"getWiring":          {"GET /wiring", "sqs:ListQueues"},
 	"createQueue":        {`POST /queues {"name":"new","tags":{"a":"b"}}`, "sqs:CreateQueue@new sqs:TagQueue@new"},
 	"getQueue":           {"GET /queues/q", "sqs:GetQueueAttributes@q"},
-	"updateQueue":        {`PATCH /queues/q {"onHold":true,"tags":{"a":"b","c":null}}`, "sqs:GetQueueAttributes@q sqs:SetQueueAttributes@q sqs:TagQueue@q sqs:UntagQueue@q"},
+	"updateQueue":        {`PATCH /queues/q {"onHold":true,"tags":{"a":"b","c":null}}`, "sqs:GetQueueAttributes@q queue:Pause@q sqs:TagQueue@q sqs:UntagQueue@q"},
 	"deleteQueue":        {"DELETE /queues/q?confirm=q", "sqs:DeleteQueue@q"},
 	"purgeQueue":         {`POST /queues/q/purge {"confirm":"q"}`, "sqs:PurgeQueue@q sqs:GetQueueAttributes@q"},
-	"dismissNotice":      {`POST /queues/unread/dismiss {"code":"no_consumer"}`, "sqs:SetQueueAttributes@unread sqs:GetQueueAttributes@unread"},
+	"dismissNotice":      {`POST /queues/unread/dismiss {"code":"no_consumer"}`, "queue:Pause@unread sqs:GetQueueAttributes@unread"},
 	"sendMessages":       {`POST /queues/q/messages {"messages":[{"body":"m"}]}`, "sqs:SendMessage@q"},
 	"receiveMessage":     {"POST /queues/q/receive", "sqs:ReceiveMessage@q"},
 	"acknowledge":        {`POST /queues/q/acknowledge {"receiptHandle":"HANDLE"}`, "sqs:DeleteMessage@q"},
@@ -58,9 +58,9 @@ var matrix = map[string]struct{ request, needs string }{
 	"deleteMessages":     {`POST /queues/q/delete {"ids":["ID"],"confirm":"q"}`, "queue:Edit@q sqs:GetQueueAttributes@q"},
 	"listConsumers":      {"GET /consumers", "sqs:ListQueues"},
 	"getConsumer":        {"GET /queues/pushed/consumers/subscription", "sqs:GetQueueAttributes@pushed"},
-	"pauseConsumer":      {"POST /queues/pushed/consumers/subscription/pause", "sqs:GetQueueAttributes@pushed sqs:SetQueueAttributes@pushed"},
+	"pauseConsumer":      {"POST /queues/pushed/consumers/subscription/pause", "sqs:GetQueueAttributes@pushed queue:Pause@pushed"},
 	"resumeRestored":     {"POST /consumers/resume-restored {}", "queue:Operate"},
-	"resumeConsumer":     {"POST /queues/pushed/consumers/subscription/resume", managing},
+	"resumeConsumer":     {"POST /queues/pushed/consumers/subscription/resume", "sqs:GetQueueAttributes@pushed queue:Pause@pushed sqs:ReceiveMessage@pushed sqs:DeleteMessage@pushed"},
 	"testConsumer":       {"POST /queues/pushed/consumers/subscription/test", managing},
 	"createSubscription": {`POST /queues/pushed/subscription {"endpoint":"https://example.com/answered"}`, managing},
 	"updateSubscription": {`PATCH /queues/pushed/subscription {"batchSize":1}`, managing},
@@ -87,16 +87,16 @@ var matrix = map[string]struct{ request, needs string }{
 	"publish":              {`POST /topics/t/messages {"body":"private"}`, "sns:Publish@t"},
 	"explainMessage":       {`POST /topics/t/explain {"body":"m"}`, seeing},
 	"listRecentMessages":   {"GET /topics/t/messages", "queue:Peek@t " + seeing},
-	"dismissTopicNotice":   {"POST /topics/t/dismiss {}", "sns:SetTopicAttributes@t " + seeing},
+	"dismissTopicNotice":   {"POST /topics/t/dismiss {}", "queue:Pause@t " + seeing},
 	"subscribeQueue":       {`POST /topics/t/subscriptions {"queue":"q"}`, "sns:Subscribe@t " + seeing},
 	"unsubscribeFromTopic": {"DELETE /topics/t/subscriptions/SUB", "sns:Unsubscribe@t " + seeing},
 
 	"getHistory":              {"GET /queues/q/history", "sqs:GetQueueAttributes@q"},
-	"listAlarms":              {"GET /alarms", "queue:Operate"},
+	"listAlarms":              {"GET /alarms", "sqs:ListQueues"},
 	"putAlarm":                {`PUT /alarms/a {"notices":"all"}`, "queue:Operate"},
 	"deleteAlarm":             {"DELETE /alarms/a", "queue:Operate"},
-	"silenceAlarm":            {`PUT /alarms/a/silence {"forSeconds":60}`, "queue:Operate"},
-	"unsilenceAlarm":          {"DELETE /alarms/a/silence", "queue:Operate"},
+	"silenceAlarm":            {`PUT /alarms/a/silence {"forSeconds":60}`, "queue:Pause"},
+	"unsilenceAlarm":          {"DELETE /alarms/a/silence", "queue:Pause"},
 	"putChannel":              {`PUT /channels/c {"url":"https://example.com/private"}`, "queue:Operate"},
 	"deleteChannel":           {"DELETE /channels/c", "queue:Operate"},
 	"testChannel":             {"POST /channels/c/test", "queue:Operate"},
@@ -215,7 +215,7 @@ func TestListsShowOnlyWhatTheCallerMaySee(t *testing.T) {
 	mine := e.as("sqs:ListQueues", "sqs:GetQueueAttributes@mine", "sqs:SendMessage@mine")
 	mine.get("/api/queues").has("queues.*.name", "[mine]", "summary.all", 1, "summary.deadLetters", 0, "queues.0.deadLetters.count", 0, "can.send", true)
 	mine.get("/api/queues/mine").has("tags", "map[]", "history.dead", "[]", "can.bodies", false, "can.hint",
-		"To do more, you need a policy that allows queue:Peek, queue:Edit, sqs:CreateQueue, sqs:SetQueueAttributes, sqs:PurgeQueue, sqs:DeleteQueue.")
+		"To do more, you need a policy that allows queue:Peek, queue:Edit, sqs:CreateQueue, sqs:SetQueueAttributes, sqs:PurgeQueue, sqs:DeleteQueue, queue:Pause.")
 	mine.get("/api/wiring").has("queues.*.name", "[mine]", "faults", "[]")
 	for _, path := range []string{"/api/queues/theirs", "/api/queues/none", "/api/changes?queue=theirs"} {
 		mine.do("GET", path, nil).fails(403, "access_denied")

@@ -36,7 +36,7 @@ func (s *callerView) summary() apitypes.Summary {
 	}
 	return apitypes.Summary{
 		All: n[0], Main: n[1], NeedYou: n[2], FIFO: n[3], OnHold: n[4], Idle: n[5], DeadLetters: dead,
-		Topics: len(s.topics()), TopicsNeedYou: len(s.topicsWithNotices()), AlarmsFiring: firingAlarms(s.request),
+		Topics: len(s.topics()), TopicsNeedYou: len(s.topicsWithNotices()), AlarmsFiring: firingAlarms(s),
 	}
 }
 

@@ -103,11 +103,11 @@ var handlers = map[string]handler{
 	"resumeUpstream": resumeUpstream,
 
 	// Alarms and their channels.
-	"listAlarms":     forOperators(listAlarms),
+	"listAlarms":     listAlarms,
 	"putAlarm":       forOperators(putAlarm),
 	"deleteAlarm":    forOperators(deleteAlarm),
-	"silenceAlarm":   forOperators(silenceAlarm),
-	"unsilenceAlarm": forOperators(unsilenceAlarm),
+	"silenceAlarm":   silenceAlarm,
+	"unsilenceAlarm": unsilenceAlarm,
 	"putChannel":     forOperators(putChannel),
 	"deleteChannel":  forOperators(deleteChannel),
 	"testChannel":    forOperators(testChannel),

@@ -204,6 +204,7 @@ func (r *request) topicCan(topics ...*topic.Topic) apitypes.TopicCan {
 		Bodies: may(engine.ActionPeek, "queue:Peek"), Publish: may(engine.ActionSend, "sns:Publish"), Create: may(engine.ActionCreate, "sns:CreateTopic"),
 		Subscribe: may(engine.ActionSubscribe, "sns:Subscribe"), Unsubscribe: may(engine.ActionUnsubscribe, "sns:Unsubscribe"),
 		Configure: may(engine.ActionConfigure, "sns:SetTopicAttributes"), Delete: may(engine.ActionDelete, "sns:DeleteTopic"),
+		Pause: may(engine.ActionPause, "queue:Pause"),
 	}
 	c.Hint = r.hintFor(missing)
 	return c

@@ -102,7 +102,7 @@ func unsubscribeFromTopic(r *request) (any, error) {
 }
 
 func dismissTopicNotice(r *request) (any, error) {
-	g, err := r.openTopic(engine.ActionConfigure)
+	g, err := r.openTopic(engine.ActionPause)
 	if err == nil {
 		err = r.maySeeTopic() // for the response
 	}

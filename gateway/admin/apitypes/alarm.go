@@ -20,10 +20,12 @@ type Alarm struct {
 	Condition string      `json:"condition"`
 	State     alarm.State `json:"state"`
 	Since     Time        `json:"since,omitzero"`
-	// Firing counts all causes, and Causes has the first 20.
+	// Firing counts all causes, and Causes has the first 20 that the caller may see.
 	Firing  int      `json:"firing"`
 	Causes  []Cause  `json:"causes"`
 	Silence *Silence `json:"silence,omitempty"`
+	// CanSilence is true if the caller may silence the alarm and end its silence.
+	CanSilence bool `json:"canSilence"`
 	// Warning says why it cannot fire.
 	Warning string `json:"warning,omitempty"`
 	// Owner is that of the queues file that declares it.

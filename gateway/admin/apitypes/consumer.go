@@ -60,8 +60,10 @@ type ConsumerDetail struct {
 	Warning string `json:"warning,omitempty"`
 	// Run is the command that starts a function's image as a worker.
 	Run string `json:"run,omitempty"`
-	// CanManage is true if the caller may pause, resume, test and change it.
+	// CanManage is true if the caller may test and change the consumer.
 	CanManage bool `json:"canManage"`
+	// CanPause is true if the caller may pause and resume the consumer.
+	CanPause bool `json:"canPause"`
 	// SigningSecret signs the requests. Only the call that creates it returns it.
 	SigningSecret string `json:"signingSecret,omitempty"`
 }

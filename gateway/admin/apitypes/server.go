@@ -33,6 +33,7 @@ type Can struct {
 	Send      bool   `json:"send"`
 	Create    bool   `json:"create"`
 	Configure bool   `json:"configure"`
+	Pause     bool   `json:"pause"`
 	Purge     bool   `json:"purge"`
 	Delete    bool   `json:"delete"`
 	Operate   bool   `json:"operate"`

@@ -111,6 +111,7 @@ type TopicCan struct {
 	Subscribe   bool   `json:"subscribe"`
 	Unsubscribe bool   `json:"unsubscribe"`
 	Configure   bool   `json:"configure"`
+	Pause       bool   `json:"pause"`
 	Delete      bool   `json:"delete"`
 	Hint        string `json:"hint,omitempty"`
 }

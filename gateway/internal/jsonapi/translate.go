@@ -115,6 +115,9 @@ func Translate(err error) *Error {
 	}
 	if d, ok := errors.AsType[*auth.DeniedError](err); ok {
 		e.Message = fmt.Sprintf("%s lacks the permission %s: %s.", d.Who.ARN, d.Permission, d.Reason)
+		if d.IsTarget {
+			e.Message = fmt.Sprintf("%s cannot direct messages to %s without the permission %s: %s.", d.Who.ARN, d.Resource, d.Permission, d.Reason)
+		}
 	}
 	if domain.Code == engine.InvalidSubscription || domain.Code == engine.InvalidLimit {
 		e.Message = strings.TrimSuffix(domain.Text, ".") + "." // it may begin with the name of a field

@@ -113,7 +113,7 @@ export function Account({ who }: { who: string }) {
   const signOut = () =>
     api('delete', '/api/session', {}).then(
       () => location.reload(),
-      (error: Error) => showToast(`You are still signed in. ${error.message}`),
+      (error: Error) => showToast(`The sign-out did not complete. ${error.message}`),
     )
   const [, role, person] = /:assumed-role\/(.+)\/(.+)$/.exec(who) ?? []
   return (

@@ -51,7 +51,7 @@ function NoResponse({ since, retryAt, reason }: { since: number; retryAt: number
 export function Rights({ server }: { server?: Schema['Server'] }) {
   const can = useStore(status)?.can
   if (!can || !server) return null
-  const changes = [can.edit, can.send, can.create, can.configure, can.purge, can.delete]
+  const changes = [can.edit, can.send, can.create, can.configure, can.pause, can.purge, can.delete]
   if (can.bodies && changes.every(Boolean)) return null
   const signIn = (text: string) => (
     <button class="link" onClick={() => dialog.set(<SignInDialog />)}>

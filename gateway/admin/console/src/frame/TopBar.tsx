@@ -15,7 +15,7 @@ export const PAGES = [
   { path: '/topics', name: 'Topics', key: 't' },
   { path: '/dead', name: 'Dead letters', key: 'd' },
   { path: '/consumers', name: 'Consumers', key: 'u' },
-  { path: '/alarms', name: 'Alarms', key: 'a', needsOperate: true },
+  { path: '/alarms', name: 'Alarms', key: 'a' },
   { path: '/wiring', name: 'Wiring', key: 'w' },
   { path: '/recent', name: 'Recent', key: 'r', needsRecent: true },
   { path: '/calls', name: 'Calls', key: 'c', needsOperate: true },

@@ -29,18 +29,18 @@ export function AlarmsPage() {
   useChanges({ view: 'summary' })
   const { data, error } = useLoad([], signal => api('get', '/api/alarms', { signal }), POLL)
   if (!data) return <Pending error={error} />
-  const { alarms, channels } = data
+  const { alarms, channels, can } = data
 
   return (
     <>
       <Head {...headline(alarms)}>
-        <button onClick={() => dialog.set(<AlarmDialog />)}>New alarm</button>
+        {can.operate && <button onClick={() => dialog.set(<AlarmDialog />)}>New alarm</button>}
       </Head>
       <Failure error={error} />
       {alarms.length > 0 ? (
         <ul class="entries alarms" aria-label="Alarms">
           {alarms.map(alarm => (
-            <Row key={alarm.name} alarm={alarm} />
+            <Row key={alarm.name} alarm={alarm} canEdit={can.operate} />
           ))}
         </ul>
       ) : (
@@ -49,12 +49,12 @@ export function AlarmsPage() {
           ends.
         </p>
       )}
-      <Channels channels={channels} />
+      {can.operate && <Channels channels={channels} />}
     </>
   )
 }
 
-function Row({ alarm }: { alarm: Alarm }) {
+function Row({ alarm, canEdit }: { alarm: Alarm; canEdit: boolean }) {
   const { name, state, since, queues, notify, causes, firing, silence, warning, owner } = alarm
   const { run, error } = useAction()
   const unsilence = () =>
@@ -106,13 +106,19 @@ function Row({ alarm }: { alarm: Alarm }) {
         <Failure error={error} />
       </div>
       <div class="bar" role="group" aria-label={name}>
-        <button class="link" onClick={silence ? unsilence : () => dialog.set(<Silence alarm={alarm} />)}>
-          {silence ? 'End the silence' : 'Silence…'}
-        </button>
-        <button class="link" onClick={() => dialog.set(<AlarmDialog alarm={alarm} />)}>
-          Edit
-        </button>
-        <DeleteButton small onDelete={remove} />
+        {alarm.canSilence && (
+          <button class="link" onClick={silence ? unsilence : () => dialog.set(<Silence alarm={alarm} />)}>
+            {silence ? 'End the silence' : 'Silence…'}
+          </button>
+        )}
+        {canEdit && (
+          <>
+            <button class="link" onClick={() => dialog.set(<AlarmDialog alarm={alarm} />)}>
+              Edit
+            </button>
+            <DeleteButton small onDelete={remove} />
+          </>
+        )}
       </div>
     </li>
   )

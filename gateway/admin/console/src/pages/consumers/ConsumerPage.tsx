@@ -80,10 +80,12 @@ function Top({ consumer }: { consumer: Consumer }) {
         about={<State consumer={consumer} />}
       >
         {consumer.canManage && (
+          <button onClick={test} title="Delivers a made-up message. None of the queue is touched.">
+            Send a test
+          </button>
+        )}
+        {consumer.canPause && (
           <>
-            <button onClick={test} title="Delivers a made-up message. None of the queue is touched.">
-              Send a test
-            </button>
             {state !== 'paused' && consumer.stoppedGroups.length > 0 && (
               <button onClick={act('resume', 'The stopped message groups get another try.')}>
                 Retry the message groups

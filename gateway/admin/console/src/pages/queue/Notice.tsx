@@ -57,7 +57,7 @@ export function Notice({ queue }: { queue: Queue }) {
           See its calls
         </a>
       )}
-      {notice.dismissible && can.configure && <Dismiss name={name} code={notice.code as Dismissible} />}
+      {notice.dismissible && can.pause && <Dismiss name={name} code={notice.code as Dismissible} />}
     </div>
   )
 }

@@ -79,7 +79,7 @@ function Top({ queue }: { queue: Queue }) {
       >
         <ViewTabs queue={queue} current="queue" />
         {can.send && <button onClick={openSend}>Send a message</button>}
-        {can.configure && <button onClick={toggleHold}>{onHold ? 'End the hold' : 'Put on hold'}</button>}
+        {can.pause && <button onClick={toggleHold}>{onHold ? 'End the hold' : 'Put on hold'}</button>}
         {can.purge && <button onClick={() => dialog.set(<Purge queue={queue} />)}>Purge</button>}
       </Head>
       <Failure error={error} />

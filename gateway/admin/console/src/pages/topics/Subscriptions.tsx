@@ -132,7 +132,7 @@ function Row({ topic: { name: topic, can }, subscription }: { topic: Topic; subs
       </tr>
       {notice && (
         <NoticeRow of={label} text={notice.text} columns={6}>
-          {notice.dismissible && can.configure && <button onClick={dismiss}>Dismiss</button>}
+          {notice.dismissible && can.pause && <button onClick={dismiss}>Dismiss</button>}
         </NoticeRow>
       )}
     </tbody>
