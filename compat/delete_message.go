@@ -39,12 +39,12 @@ func checkHandle(handle *string) *protocol.Error {
 }
 
 // acknowledge deletes messages by handle and returns one outcome for each, nil on
-// success. A message that is already gone counts as deleted. On a standard queue a
-// stale handle deletes a message that no receive holds, as recorded on AWS. If a newer
-// receive holds it, the delete succeeds and does nothing. On a FIFO queue a handle is
-// valid until its timeout expires.
+// success. A message that is already gone counts as deleted. On a standard queue any
+// handle of a message deletes it, even during a newer receive, as recorded on AWS. Otherwise
+// a job that outlasts its visibility timeout would repeat forever. On a FIFO queue a handle
+// is valid until its timeout expires.
 func acknowledge(ctx context.Context, q engine.Grant, handles []string) ([]*protocol.Error, *protocol.Error) {
-	p := engine.SettleParams{Handles: handles, Stale: engine.StaleFailsInFlight}
+	p := engine.SettleParams{Handles: handles, Stale: engine.StaleActs}
 	if q.Kind == engine.FIFO {
 		p.Stale = engine.StaleFails
 		p.RefuseExpired = true
@@ -59,8 +59,10 @@ func acknowledge(ctx context.Context, q engine.Grant, handles []string) ([]*prot
 			continue
 		}
 		code := engine.ErrorCode(err)
-		leftToHolder := code == engine.StaleReceipt && q.Kind != engine.FIFO
-		if code != engine.MessageGone && !leftToHolder {
+		// A standard queue still rejects some handles from before a restore or a failover. AWS has no
+		// error for that: it documents that a delete with an old handle may succeed without deleting.
+		staleOnStandard := code == engine.StaleReceipt && q.Kind != engine.FIFO
+		if code != engine.MessageGone && !staleOnStandard {
 			outcomes[i] = translate(err, about{Queue: q.Name.Name, Handle: handles[i]})
 		}
 	}

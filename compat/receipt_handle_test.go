@@ -103,7 +103,7 @@ func TestDeleteMessage(t *testing.T) {
 		"ReceivedAgain": {func(e *env, url, _ *string) {
 			e.clock.Advance(time.Minute)
 			e.one(url)
-		}, "0 1 0"},
+		}, "0 0 0"},
 		"ReceivedAndFreed": {func(e *env, url, h *string) {
 			e.changeVisibility(url, h, 0)
 			e.changeVisibility(url, e.one(url).ReceiptHandle, 0)

@@ -95,9 +95,6 @@ type StaleRule uint8
 const (
 	// StaleFails refuses with StaleReceipt.
 	StaleFails StaleRule = iota
-	// StaleFailsInFlight is StaleFails while the message is in flight, and StaleActs
-	// while no receive holds it.
-	StaleFailsInFlight
 	// StaleActs treats the message as if the reference were the latest.
 	StaleActs
 )

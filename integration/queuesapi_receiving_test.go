@@ -85,10 +85,12 @@ var capsOfReceiving = []capability{
 		old := q.next("a", "visibilityTimeoutSeconds: 0")
 		fresh := q.next("a")
 		old.ack().ends(capStale, capOK)
-		if !c.overSQS { // AWS lets an older handle change the visibility
+		if c.overSQS { // AWS lets an older handle delete the message
+			q.counts(0, 0, 0)
+		} else {
 			old.hide(0).is(capStale)
+			q.counts(0, 1, 0)
 		}
-		q.counts(0, 1, 0)
 		fresh.ack().ok()
 		fresh.hide(0).ends(capStale, badParam)
 	})},

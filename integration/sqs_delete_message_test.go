@@ -64,7 +64,7 @@ func TestFactsOfDeleteMessage(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			e.receiveOne(t, url, hideFor(30))
 			e.call(t, action, handled(url, *first.ReceiptHandle)).wantOK(t)
-			e.wantCounts(t, url, counts{Visible: "0", InFlight: "1", Delayed: "0"})
+			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}},
 		fact{action: action, name: "FIFOAfterTheTimeout", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"VisibilityTimeout": "1"})

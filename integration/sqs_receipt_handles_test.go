@@ -134,17 +134,17 @@ func TestNoHandleInTheLog(t *testing.T) {
 	}
 }
 
-// DIFFERENCES 12: on a standard queue a delete with the handle of an earlier
-// receive succeeds and leaves the message to a newer receive that holds it. AWS
-// promises neither.
-func TestDiff12OldHandlesDeleteNothing(t *testing.T) {
+// A job that outlasts its visibility timeout deletes the message while a second worker holds it.
+func TestBatchDeleteWithAnOlderHandle(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		url := e.create(t, nil)
 		e.send(t, url, "b")
 		first := e.receiveOne(t, url)
 		e.changeVisibility(t, url, first, 0)
-		e.receiveOne(t, url)
-		e.delete(t, url, first)
-		e.wantCounts(t, url, counts{Visible: "0", InFlight: "1", Delayed: "0"})
+		second := e.receiveOne(t, url)
+		entries := list{args{"Id": "a", "ReceiptHandle": *first.ReceiptHandle}}
+		e.call(t, "DeleteMessageBatch", args{"QueueUrl": url, "Entries": entries}).wantOK(t)
+		e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
+		e.delete(t, url, second)
 	})
 }

@@ -221,16 +221,13 @@ func (r *recorder) beside(o porcupine.Operation) map[string]int {
 
 // mayMiss reports whether a step's claimed messages may vanish before they are
 // read. Messages that stay visible are read at once. Hidden ones vanish with
-// their queue or in a purge. Otherwise another client must make them visible
+// their queue or in a purge. Otherwise another client must delete them or make them visible
 // with an older handle (standard queues), or already have the handle from a
 // repeated attempt.
 func (s step) mayMiss(beside map[string]int) bool {
 	if s.do != "receive" || !s.hidden {
 		return false
 	}
-	shared := s.attempt != ""
-	if !strings.HasSuffix(s.queue, ".fifo") {
-		shared = beside["change"] > 0
-	}
+	shared := s.attempt != "" || !strings.HasSuffix(s.queue, ".fifo")
 	return beside["purge"]+beside["remove"] > 0 || shared && (beside["delete"] > 0 || beside["change"] > 0 && redriven(s.queue) > 0)
 }

@@ -89,7 +89,7 @@ func (q *plain) settle(s step, handle int) string {
 	at := q.at(key)
 	switch {
 	case s.do == "delete":
-		if at >= 0 && (q.messages[at].handle == handle || !q.messages[at].hidden) {
+		if at >= 0 {
 			q.messages = slices.Delete(q.messages, at, at+1)
 		}
 	case at < 0 && len(s.handles) > 1:

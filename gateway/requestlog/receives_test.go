@@ -25,13 +25,13 @@ func TestReceivesReportWhoHeldAMessage(t *testing.T) {
 	e.clock.Advance(time.Minute)
 	_, handle := e.receive("b", "q")
 	equal(t, "one alone failed at first", true, e.FailedWithOneConsumer(q, start))
-	e.do("a", "DeleteMessage", "q", stale) // succeeds and deletes nothing
 	e.clock.Advance(time.Second)
 	e.do("b", "ChangeMessageVisibility", "q", handle, `"VisibilityTimeout":0`)
 	_, handle = e.receive("c", "q")
 	e.do("c", "ChangeMessageVisibility", "q", handle, `"VisibilityTimeout":50`)
 	e.clock.Advance(time.Minute)
 	e.do("c", "ReceiveMessage", "q")
+	e.do("a", "DeleteMessage", "q", stale) // deletes nothing, because the message is a dead letter by now
 	_, handle = e.receive("d", "dead")
 
 	var got []string

@@ -119,7 +119,7 @@ func (t *Trace) Acknowledged(refs []engine.Ref, outcomes []error) {
 			t.messages++
 		}
 		t.log.receives.update(ref, func(r *receive) bool {
-			// A late delete may succeed and yet leave the message to its next receiver.
+			// A late delete is recorded even if it succeeds, because another consumer may have received the message.
 			if t.noteLateness(r) {
 				r.end = DeletedLate
 			}

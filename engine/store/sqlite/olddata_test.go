@@ -188,9 +188,9 @@ func TestOldRestoresStillCount(t *testing.T) {
 			f.clock.advance(time.Hour)
 			f.start()
 			q := f.find("purged")
-			stale := f.touch(q, 1)
-			f.touch(q, 1)
-			outcomes, err := f.Acknowledge(t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: refs(stale), Stale: engine.StaleActs})
+			foreign, _ := codec.DecodeRef(f.touch(q, 1)[0].Ref)
+			foreign.Stamp++ // a receive that this store never made
+			outcomes, err := f.Acknowledge(t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: []engine.Ref{foreign.Encode()}, Stale: engine.StaleActs})
 			if err != nil || (outcomes[0] == nil) != test.staleActs {
 				t.Errorf("a stale handle gave %v, %v; want it to act: %v", outcomes, err, test.staleActs)
 			}

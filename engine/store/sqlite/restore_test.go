@@ -56,7 +56,7 @@ func TestOldHandles(t *testing.T) {
 	}
 	old := append(refs(before[1:]), refs(after)...)
 	want := r.counts(q)
-	for name, stale := range map[string]engine.StaleRule{"Fails": engine.StaleFails, "FailsInFlight": engine.StaleFailsInFlight, "Acts": engine.StaleActs} {
+	for name, stale := range map[string]engine.StaleRule{"Fails": engine.StaleFails, "Acts": engine.StaleActs} {
 		if _, err := r.Acknowledge(t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: old, Stale: stale}); err != nil {
 			t.Fatal(err)
 		}

@@ -45,7 +45,7 @@ func testAckTwice(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	refs := refsOf(e.expectFor(q, 0, "a b"))
-	for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs} {
+	for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleActs} {
 		e.send(q, "c")
 		ref := refsOf(e.receiveFor(q, 10, time.Hour))
 		want := make([]int, len(ref))
@@ -142,7 +142,7 @@ func testAckForeign(_ testing.TB, e *env) {
 	invalid := int(engine.InvalidReceipt)
 	for i, q := range queues {
 		foreign := []engine.Ref{held[(i+1)%3].Ref, held[(i+2)%3].Ref}
-		for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs} {
+		for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleActs} {
 			e.ack(q, rule, foreign, invalid, invalid)
 			e.change(q, rule, 0, foreign, invalid, invalid)
 		}
@@ -172,7 +172,7 @@ func testAckMalformed(t testing.TB, e *env) {
 	for i := range want {
 		want[i] = int(engine.InvalidReceipt)
 	}
-	for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs} {
+	for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleActs} {
 		e.ack(q, rule, refs, want...)
 		e.change(q, rule, 0, refs, want...)
 	}

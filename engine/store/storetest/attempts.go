@@ -182,7 +182,6 @@ func testAttemptFailed(_ testing.TB, e *env) {
 	}, int(engine.VisibilityLimit))
 	e.change(q, engine.StaleFails, 0, old, int(engine.StaleReceipt))
 	e.ack(q, engine.StaleFails, old, int(engine.StaleReceipt))
-	e.ack(q, engine.StaleFailsInFlight, old, int(engine.StaleReceipt))
 	e.ack(other, engine.StaleFails, refsOf(first), int(engine.InvalidReceipt))
 	e.release(q, old...)
 	expectRepeat(e, q, "x", first)

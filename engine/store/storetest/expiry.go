@@ -89,7 +89,7 @@ func testExpiryInFlight(_ testing.TB, e *env) {
 	e.release(q, refsOf(got)...)
 	e.expect(q, "")
 	e.drain()
-	e.ack(q, engine.StaleFailsInFlight, refsOf(got), gone, gone, gone)
+	e.ack(q, engine.StaleActs, refsOf(got), gone, gone, gone)
 	e.clock.Advance(time.Hour)
 	e.expect(q, "")
 }

@@ -310,8 +310,6 @@ func testLockOld(_ testing.TB, e *env) {
 	held := e.expectOf(q, 1, time.Minute, "a1")
 	e.ack(q, engine.StaleFails, old, int(engine.StaleReceipt))
 	e.change(q, engine.StaleFails, 0, old, int(engine.StaleReceipt))
-	e.ack(q, engine.StaleFailsInFlight, old, int(engine.StaleReceipt))
-	e.change(q, engine.StaleFailsInFlight, 0, old, int(engine.StaleReceipt))
 	e.release(q, old...)
 	e.expect(q, "")
 	e.change(q, engine.StaleActs, 0, old, ok)

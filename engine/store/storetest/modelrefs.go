@@ -27,9 +27,7 @@ func (w *world) resolve(q *modelQueue, ref engine.Ref, rule engine.StaleRule, re
 	if err != nil {
 		return nil, err
 	}
-	held := msg.place == inFlight && now.Before(msg.due)
-	needsLatest := rule == engine.StaleFails || rule == engine.StaleFailsInFlight && held
-	if needsLatest && !latest {
+	if rule == engine.StaleFails && !latest {
 		return nil, fail(engine.StaleReceipt, "the message was received again")
 	}
 	if refuseExpired && !now.Before(msg.due) {

@@ -71,7 +71,7 @@ func testPurgeRefs(_ testing.TB, e *env) {
 	e.send(q, "a b c d e f g h i")
 	fresh := e.receive(q, 9)
 	gone := int(engine.MessageGone)
-	for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs} {
+	for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleActs} {
 		e.ack(q, rule, refsOf(old), gone, gone, gone)
 		e.change(q, rule, 0, refsOf(old), gone, gone, gone)
 		e.ackWith(engine.AcknowledgeParams{Queue: q.ID, Refs: refsOf(old), Stale: rule, RefuseExpired: true}, gone, gone, gone)

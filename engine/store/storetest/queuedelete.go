@@ -223,7 +223,7 @@ func testRecreated(t testing.TB, e *env) {
 	e.send(q, "x y z")
 	fresh := e.receive(q, 1)
 	invalid := int(engine.InvalidReceipt)
-	for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs} {
+	for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleActs} {
 		e.ack(q, rule, refsOf(held), invalid, invalid, invalid)
 		e.change(q, rule, 0, refsOf(held), invalid, invalid, invalid)
 	}

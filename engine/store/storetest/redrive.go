@@ -295,7 +295,7 @@ func testRedriveHandle(_ testing.TB, e *env) {
 	e.expectLook(q, 10, 0, "")
 	gone := int(engine.MessageGone)
 	invalid := int(engine.InvalidReceipt)
-	for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs} {
+	for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleActs} {
 		e.ack(q, rule, refsOf(held), gone, gone)
 		e.change(q, rule, time.Hour, refsOf(held), gone, gone)
 		e.change(q, rule, 0, refsOf(held), gone, gone)

@@ -135,7 +135,6 @@ func testReleaseStale(_ testing.TB, e *env) {
 	e.release(q, released)
 	latest := e.one(q, "a").Ref
 	e.ack(q, engine.StaleFails, []engine.Ref{released}, int(engine.StaleReceipt))
-	e.ack(q, engine.StaleFailsInFlight, []engine.Ref{released}, int(engine.StaleReceipt))
 	e.release(q, released)
 	e.wantSizes(q, 0, 1, 0)
 	e.ack(q, engine.StaleFails, []engine.Ref{latest}, ok)

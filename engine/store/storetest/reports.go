@@ -107,7 +107,7 @@ func testReportRoom(_ testing.TB, e *env) {
 	wantReport(e, q, 1, 0)
 
 	q, refs = full("AcknowledgeUnderAnotherRule")
-	e.ack(q, engine.StaleFailsInFlight, refs, ok, ok)
+	e.ack(q, engine.StaleActs, refs, ok, ok)
 	wantReport(e, q, 1, 0)
 
 	q, _ = full("Purge")

@@ -10,7 +10,6 @@ import (
 func staleTests() []test {
 	return []test{
 		{"Fails", testStaleFails},
-		{"FailsInFlight", testStaleFailsInFlight},
 		{"ActsOnAcknowledge", testStaleActsAck},
 		{"ActsOnChange", testStaleActsChange},
 		{"EveryOlderReceive", testStaleEvery},
@@ -46,21 +45,6 @@ func testStaleFails(_ testing.TB, e *env) {
 	e.ack(q, engine.StaleFails, []engine.Ref{old}, int(engine.MessageGone))
 }
 
-func testStaleFailsInFlight(_ testing.TB, e *env) {
-	q, old, latest := heldTwice(e, "q")
-	stale := int(engine.StaleReceipt)
-	e.ack(q, engine.StaleFailsInFlight, []engine.Ref{old, old}, stale, stale)
-	e.change(q, engine.StaleFailsInFlight, 0, []engine.Ref{old}, stale)
-	e.change(q, engine.StaleFailsInFlight, time.Hour, []engine.Ref{old}, stale)
-	e.expect(q, "")
-	e.wantSizes(q, 0, 1, 0)
-	e.clock.Advance(30*time.Second - time.Millisecond)
-	e.ack(q, engine.StaleFailsInFlight, []engine.Ref{old}, stale)
-	e.clock.Advance(time.Millisecond)
-	e.ack(q, engine.StaleFailsInFlight, []engine.Ref{old, latest}, ok, int(engine.MessageGone))
-	e.wantSizes(q, 0, 0, 0)
-}
-
 func testStaleActsAck(_ testing.TB, e *env) {
 	q, old, latest := heldTwice(e, "q")
 	e.ack(q, engine.StaleActs, []engine.Ref{old, latest}, ok, int(engine.MessageGone))
@@ -93,7 +77,7 @@ func testStaleEvery(_ testing.TB, e *env) {
 	for _, ref := range refs[:5] {
 		e.ack(q, engine.StaleFails, []engine.Ref{ref}, int(engine.StaleReceipt))
 		e.change(q, engine.StaleActs, time.Minute, []engine.Ref{ref}, ok)
-		e.ack(q, engine.StaleFailsInFlight, []engine.Ref{ref}, int(engine.StaleReceipt))
+		e.ack(q, engine.StaleFails, []engine.Ref{ref}, int(engine.StaleReceipt))
 		e.wantSizes(q, 0, 1, 0)
 		e.change(q, engine.StaleActs, 0, []engine.Ref{ref}, ok)
 	}
@@ -110,7 +94,7 @@ func testStaleVisible(_ testing.TB, e *env) {
 	e.change(q, engine.StaleActs, time.Minute, []engine.Ref{old}, ok)
 	e.expect(q, "")
 	e.change(q, engine.StaleFails, 0, []engine.Ref{latest}, ok)
-	e.ack(q, engine.StaleFailsInFlight, []engine.Ref{old}, ok)
+	e.ack(q, engine.StaleActs, []engine.Ref{old}, ok)
 	e.wantSizes(q, 0, 0, 0)
 }
 
@@ -126,7 +110,7 @@ func testStaleGone(_ testing.TB, e *env) {
 		q, old, latest := heldTwice(e, name)
 		remove(q, latest)
 		e.send(q, "b")
-		for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs} {
+		for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleActs} {
 			e.ack(q, rule, []engine.Ref{old, latest}, gone, gone)
 			e.change(q, rule, time.Minute, []engine.Ref{old, latest}, gone, gone)
 			e.change(q, rule, 0, []engine.Ref{old, latest}, gone, gone)

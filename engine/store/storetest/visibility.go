@@ -162,7 +162,7 @@ func testChangeGone(_ testing.TB, e *env) {
 	refs := append(refsOf(got), e.one(q, "expired").Ref)
 	e.clock.Advance(time.Hour)
 	gone := int(engine.MessageGone)
-	for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs} {
+	for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleActs} {
 		e.change(q, rule, 0, refs, gone, gone, gone)
 		e.change(q, rule, time.Hour, refs, gone, gone, gone)
 	}

@@ -116,6 +116,6 @@ func (g *generator) id() (id engine.MessageID) {
 
 // rule chooses a stale rule and whether expired deliveries are rejected.
 func (g *generator) rule() (engine.StaleRule, bool) {
-	rule := pick(g, engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs)
-	return rule, rule != engine.StaleFailsInFlight && g.chance(3)
+	rule := pick(g, engine.StaleFails, engine.StaleActs)
+	return rule, g.chance(3)
 }

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"hash/crc32"
 	"math/rand/v2"
 	"time"
 
@@ -63,7 +64,7 @@ func (rs receipts) resolve(ref engine.Ref) (*Message, error) {
 	switch {
 	case m == nil || m.Stamp == 0:
 		return nil, refuse(engine.MessageGone, "the message is acknowledged or gone")
-	case m.Stamp != r.Stamp && !rs.staleActs(m):
+	case m.Stamp != r.Stamp && !rs.staleActs(m, r.Stamp):
 		return nil, refuse(engine.StaleReceipt, "the message was received again since")
 	case rs.refuseExpired && !q.inFlight(m):
 		return nil, refuse(engine.ExpiredReceipt, "the deadline has passed")
@@ -72,11 +73,28 @@ func (rs receipts) resolve(ref engine.Ref) (*Message, error) {
 }
 
 // staleActs reports whether a reference that is not the latest may act on a message.
-func (rs receipts) staleActs(m *Message) bool {
-	if m.ID < rs.q.State.RenewedID {
-		return false // it may be from the history that the database has lost
+func (rs receipts) staleActs(m *Message, stamp int64) bool {
+	state := &rs.q.State
+	if m.ID < state.RenewedID && uint32(stamp) != state.renewalTag() {
+		// The reference may come from commits that the database has lost, in which the same
+		// ID belonged to another message.
+		return false
 	}
-	return rs.stale == engine.StaleActs || rs.stale == engine.StaleFailsInFlight && !rs.q.inFlight(m)
+	return rs.stale == engine.StaleActs
+}
+
+// newStamp returns a random number that identifies one receive of m. If m predates the queue's
+// last renewal, the low 32 bits record that the receive came after that renewal.
+func (s *State) newStamp(m *Message) int64 {
+	if m.ID < s.RenewedID {
+		return int64(rand.Int32())<<32 | int64(s.renewalTag())
+	}
+	return rand.Int64()
+}
+
+// renewalTag identifies the queue's last renewal; see [Queue.Renew].
+func (s *State) renewalTag() uint32 {
+	return crc32.ChecksumIEEE(appendNumbers(nil, int64(s.RenewedID)))
 }
 
 func (rs receipts) acknowledge(ref engine.Ref) error {
@@ -120,7 +138,7 @@ func (rs receipts) release(ref engine.Ref) {
 	if m.Receives == 0 {
 		m.FirstReceived = 0
 	}
-	m.Stamp = rand.Int64()
+	m.Stamp = q.State.newStamp(m)
 	m.LastReceived = m.PreviousReceived
 	q.totals.Undone++
 	q.makeVisible(m)

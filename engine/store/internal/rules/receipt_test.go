@@ -27,12 +27,12 @@ func TestWhichReferencesMayAct(t *testing.T) {
 		"the latest, expired":        {ref(2, 2), engine.StaleFails, false, noError},
 		"expired and refused":        {ref(2, 2), engine.StaleActs, true, engine.ExpiredReceipt},
 		"stale":                      {ref(2, old), engine.StaleFails, true, engine.StaleReceipt},
-		"stale while in flight":      {ref(1, old), engine.StaleFailsInFlight, false, engine.StaleReceipt},
-		"stale while visible":        {ref(2, old), engine.StaleFailsInFlight, false, noError},
+		"stale while in flight":      {ref(1, old), engine.StaleFails, false, engine.StaleReceipt},
+		"stale while visible":        {ref(2, old), engine.StaleActs, false, noError},
 		"stale and allowed":          {ref(1, old), engine.StaleActs, false, noError},
 		"never received":             {ref(3, old), engine.StaleActs, false, engine.MessageGone},
 		"never received, no stamp":   {ref(3, 0), engine.StaleFails, false, engine.MessageGone},
-		"never received and delayed": {ref(4, old), engine.StaleFailsInFlight, false, engine.MessageGone},
+		"never received and delayed": {ref(4, old), engine.StaleActs, false, engine.MessageGone},
 		"never sent":                 {ref(5, old), engine.StaleActs, false, engine.MessageGone},
 		"before the first":           {ref(0, old), engine.StaleActs, false, engine.MessageGone},
 		"malformed":                  {"ref", engine.StaleActs, false, engine.InvalidReceipt},
@@ -78,7 +78,21 @@ func TestAReferenceExpiresAtItsDeadlineAlsoWhilePromotionLags(t *testing.T) {
 	equal(t, "the code", q.acknowledgeWith(engine.AcknowledgeParams{Refs: []engine.Ref{q.ref(3)}, RefuseExpired: true}), engine.ExpiredReceipt)
 }
 
-func TestAStaleReferenceNeverActsOnAMessageFromBeforeARenewal(t *testing.T) {
+// After a failover, a job that outlasts its visibility timeout must still be able to delete its message.
+func TestStaleReferenceActsIfIssuedSinceTheLastRenewal(t *testing.T) {
+	q := newWorld(t).standard(row{})
+	var refs []engine.Ref
+	for _, at := range []rules.Time{start, start + 1} {
+		q.do(func(open *rules.Queue) { open.Renew(at) })
+		q.receiveFor(1, 0)
+		refs = append(refs, q.ref(1))
+	}
+	q.receive(1)
+	equal(t, "issued before", q.acknowledgeWith(engine.AcknowledgeParams{Refs: refs[:1], Stale: engine.StaleActs}), engine.StaleReceipt)
+	equal(t, "issued since", q.acknowledgeWith(engine.AcknowledgeParams{Refs: refs[1:], Stale: engine.StaleActs}), noError)
+}
+
+func TestUnknownReferenceDoesNotActOnAMessageFromBeforeARenewal(t *testing.T) {
 	q := newWorld(t).standard(row{receives: 1})
 	q.do(func(open *rules.Queue) { open.Renew(start) })
 	q.send("-")

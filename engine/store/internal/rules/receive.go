@@ -2,7 +2,6 @@ package rules
 
 import (
 	"cmp"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -197,7 +196,7 @@ func (r *receive) countReceive(m *Message) {
 	if m.Receives == 1 {
 		m.FirstReceived = now
 	}
-	m.Stamp = rand.Int64()
+	m.Stamp = r.q.State.newStamp(m)
 	m.PreviousReceived = m.LastReceived
 	m.LastReceived = now
 	m.Touched = false
