@@ -19,7 +19,7 @@ const (
 	attrRedriveAllowPolicy   = "RedriveAllowPolicy"
 	attrRedrivePolicy        = "RedrivePolicy"
 	attrSqsManagedSseEnabled = engine.ExtraManagedKey
-	attrDeduplicationScope   = "DeduplicationScope"
+	attrDeduplicationScope   = engine.ExtraDedupScope
 	attrFifoThroughputLimit  = "FifoThroughputLimit"
 )
 

@@ -8,14 +8,13 @@ import (
 	"queues/protocol/sqs"
 )
 
-// A FIFO queue has four more attributes. The engine keeps using the deduplication scope
-// that the queue was created with. The reported values are stored separately, for SQS
-// only. The throughput limit is not enforced.
+// A FIFO queue has four more attributes. A new deduplication scope applies after
+// [engine.DedupScopeDelay]. The throughput limit is not enforced.
 
 // Values of DeduplicationScope and FifoThroughputLimit, the default first.
 const (
 	scopeQueue = "queue"
-	scopeGroup = "messageGroup"
+	scopeGroup = engine.DedupScopeGroup
 	limitQueue = "perQueue"
 	limitGroup = "perMessageGroupId"
 )

@@ -187,20 +187,6 @@ func TestFIFODuplicates(t *testing.T) {
 	}
 }
 
-// The scope that a queue was created with stays in effect, whatever it shows.
-func TestDeduplicationScopeStays(t *testing.T) {
-	t.Parallel()
-	e := newEnv(t, engine.Options{})
-	url := e.createFIFO("q")
-	e.put(url, "A", "g1", "d")
-	e.run(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("DeduplicationScope", "messageGroup")})
-	if got := e.attributes(url, "DeduplicationScope")["DeduplicationScope"]; got != "messageGroup" {
-		t.Errorf("the scope shown is %s", got)
-	}
-	e.put(url, "B", "g2", "d")
-	e.wantCounts(url, "1 0 0")
-}
-
 // Content-based deduplication can be switched on later, for later sends.
 func TestContentBasedDeduplicationLater(t *testing.T) {
 	t.Parallel()

@@ -23,6 +23,8 @@ type PublishParams struct {
 // Publication is one message for a topic.
 type Publication struct {
 	ID MessageID
+	// Group is the message group, which a FIFO topic needs for deduplication.
+	Group string
 	// Dedup and OtherDedup are those of [NewMessage]. Only a FIFO topic has them.
 	Dedup, OtherDedup string
 	Copies            []Copy

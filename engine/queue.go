@@ -64,9 +64,11 @@ type Queue struct {
 	Slug string
 	Name QueueName
 	Kind Kind
-	// DedupPerGroup narrows the deduplication of a FIFO queue to each group. It
-	// is fixed at creation.
+	// DedupPerGroup is true if a FIFO queue was created with deduplication per message group.
+	// [ExtraDedupScope] overrides it, so use [Queue.DedupPerGroupAt] for the scope in effect.
 	DedupPerGroup bool
+	// DedupScopeChange is set by the store when an update changes [ExtraDedupScope].
+	DedupScopeChange DedupScopeChange
 	// AddedPartitions counts the partitions beside the first. Only the store changes it.
 	AddedPartitions int
 	Settings

@@ -244,8 +244,8 @@ var reportsOfDuplicates = []report{
 	}, nil},
 }
 
-// The scope of a queue says where an id is unique: the one it was made with,
-// also after a change.
+// The scope of a queue says where an id is unique: the previous scope still
+// applies right after a change, as recorded on AWS.
 func TestDeduplicationScope(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		for scope, other := range map[string]string{"queue": "messageGroup", "messageGroup": "queue"} {
@@ -300,14 +300,14 @@ func TestConcurrentDuplicates(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 15: the deduplication scope is that of the queue's creation.
-func TestDiff15ScopeOfCreation(t *testing.T) {
+func TestNewDeduplicationScopeAppliesAfterAMinute(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		url := e.createFIFO(t, nil)
-		e.setAttributes(t, url, attrs{"DeduplicationScope": "messageGroup"})
-		time.Sleep(24 * time.Hour)
 		e.send(t, url, "A", inGroup("g1"), as("d"))
+		e.setAttributes(t, url, attrs{"DeduplicationScope": "messageGroup"})
+		time.Sleep(time.Minute)
+		e.send(t, url, "retry of A", inGroup("g1"), as("d"))
 		e.send(t, url, "B", inGroup("g2"), as("d"))
-		wantBodies(t, e.receive(t, url), "A")
+		wantBodies(t, e.receive(t, url), "A", "B")
 	})
 }

@@ -59,7 +59,7 @@ type placedCopy struct {
 func newFanOut(ctx context.Context, s *Store, topic *Entry, p *engine.PublishParams) (*fanOut, error) {
 	f := &fanOut{PublishParams: p, topic: topic, byID: map[engine.QueueID]*target{}}
 	for i, m := range p.Messages {
-		f.entries = append(f.entries, engine.NewMessage{Message: engine.Message{ID: m.ID, Dedup: m.Dedup}, OtherDedup: m.OtherDedup})
+		f.entries = append(f.entries, engine.NewMessage{Message: engine.Message{ID: m.ID, Group: m.Group, Dedup: m.Dedup}, OtherDedup: m.OtherDedup})
 		for k := range m.Copies {
 			c := &m.Copies[k]
 			to := f.byID[c.Queue.ID]
@@ -112,7 +112,7 @@ func (f *fanOut) withAccountSizes(ctx context.Context, s *Store, remaining []*ta
 
 func (f *fanOut) expect(q *rules.Queue) {
 	if q.Number == f.topic.Number {
-		q.ExpectSend(f.entries...)
+		q.ExpectAccept(f.entries...)
 		return
 	}
 	for _, c := range f.byID[q.ID].copies {

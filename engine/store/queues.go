@@ -160,6 +160,7 @@ func (c catalog) updateQueue(q *rules.Queue, p *engine.UpdateQueueParams, partit
 		return nil, err
 	}
 	updated := withSettingsOf(q.Queue, edited)
+	updated.DedupScopeChange = q.NextDedupScopeChange(updated, q.Now().UTC())
 	if p.Touch {
 		updated.Modified = q.Now().UTC()
 	}

@@ -146,7 +146,11 @@ func (s *Service) tryPublish(ctx context.Context, t *Topic, messages []*outgoing
 			return nil, engine.ErrTopicChanged
 		}
 		outcomes[i] = matched
-		p.Messages[i] = engine.Publication{ID: m.id, Dedup: m.topicDedup(t), Copies: copies}
+		p.Messages[i] = engine.Publication{ID: m.id, Copies: copies}
+		if t.Name.FIFO() {
+			p.Messages[i].Group = m.Group
+			p.Messages[i].Dedup = m.dedup()
+		}
 	}
 	published, err := s.hidden.Publish(ctx, p)
 	if err != nil {
@@ -194,17 +198,6 @@ func (m *outgoing) dedup() string {
 		m.digest = hex.EncodeToString(sum[:])
 	}
 	return cmp.Or(m.Dedup, m.digest)
-}
-
-// topicDedup returns the id by which the topic finds duplicates; empty on a standard topic.
-func (m *outgoing) topicDedup(t *Topic) string {
-	switch {
-	case !t.Name.FIFO():
-		return ""
-	case t.Attributes[FIFOThroughputScope] == "MessageGroup":
-		return m.Group + " " + m.dedup() // no id has a space
-	}
-	return m.dedup()
 }
 
 func newMessageID() engine.MessageID { return engine.MessageID(uuid.New()) }

@@ -28,7 +28,7 @@ const (
 	KMSMasterKeyID            = "KmsMasterKeyId"
 	MaximumMessageSize        = "MaximumMessageSize"
 	ContentBasedDeduplication = "ContentBasedDeduplication"
-	FIFOThroughputScope       = "FifoThroughputScope"
+	FIFOThroughputScope       = engine.ExtraTopicDedupScope
 )
 
 // The limits of a topic. Sizes are in bytes.

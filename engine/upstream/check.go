@@ -82,8 +82,8 @@ func (f *findings) compareKinds(here, there *engine.Queue) {
 	switch {
 	case here.Kind != there.Kind:
 		f.add(Stop, "Only one of the two is a FIFO queue. Make this one anew, with the other kind.")
-	case here.DedupPerGroup != there.DedupPerGroup:
-		f.add(Stop, "The DeduplicationScope differs. Make this queue anew, with that of the upstream.")
+	case here.ConfiguredDedupPerGroup() != there.ConfiguredDedupPerGroup():
+		f.add(Stop, "The DeduplicationScope differs. Set this queue's DeduplicationScope to the upstream's value, and allow 60 seconds for it to apply.")
 	case here.Kind == engine.FIFO && there.Delay > 0:
 		f.add(Stop, "It is a FIFO queue with a delay, so every message would arrive old. Set DelaySeconds to 0 there: this queue applies its own.")
 	}

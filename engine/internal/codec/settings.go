@@ -24,6 +24,12 @@ type storedSettings struct {
 	Dismissed         storedDismissed   `json:"dismissed,omitzero"`
 	Extra             map[string]string `json:"extra"`
 	AddedPartitions   int               `json:"added_partitions,omitempty"`
+	DedupScopeChange  storedScopeChange `json:"dedup_scope_change,omitzero"`
+}
+
+type storedScopeChange struct {
+	At          time.Time `json:"at"`
+	WasPerGroup bool      `json:"was_per_group"`
 }
 
 type storedName struct {
@@ -69,6 +75,7 @@ func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 		Delay: q.Delay, MaxMessageBytes: q.MaxMessageBytes, Retention: q.Retention, OnHold: q.OnHold,
 		ReceiveWait: q.ReceiveWait, VisibilityTimeout: q.VisibilityTimeout, ContentDedup: q.ContentDedup, Extra: q.Extra,
 		Dismissed: storedDismissed(q.Dismissed), HasUpstream: q.HasUpstream, AddedPartitions: q.AddedPartitions,
+		DedupScopeChange: storedScopeChange(q.DedupScopeChange),
 	}
 	if r := q.Redrive; r != nil {
 		stored.Redrive = &storedRedrive{storeName(r.Target), r.MaxReceives}
@@ -103,6 +110,7 @@ func DecodeSettings(settings, tags string, q *engine.Queue) error {
 		return fmt.Errorf("settings: %d added partitions", stored.AddedPartitions)
 	}
 	q.AddedPartitions = stored.AddedPartitions
+	q.DedupScopeChange = engine.DedupScopeChange(stored.DedupScopeChange)
 	q.Settings = engine.Settings{
 		Delay: stored.Delay, MaxMessageBytes: stored.MaxMessageBytes, Retention: stored.Retention, OnHold: stored.OnHold,
 		ReceiveWait: stored.ReceiveWait, VisibilityTimeout: stored.VisibilityTimeout, ContentDedup: stored.ContentDedup, Extra: stored.Extra,

@@ -10,13 +10,14 @@ import (
 type modelSend struct {
 	id       engine.MessageID
 	sequence uint64
+	group    string
 	at       time.Time
 	window   time.Duration
 }
 
 // dedupKey is what a FIFO queue remembers a send by.
-func (q *modelQueue) dedupKey(msg engine.Message) string {
-	if q.DedupPerGroup {
+func (q *modelQueue) dedupKey(msg engine.Message, now time.Time) string {
+	if q.DedupPerGroupAt(now) {
 		return msg.Group + "\x00" + msg.Dedup
 	}
 	return msg.Dedup
@@ -24,8 +25,14 @@ func (q *modelQueue) dedupKey(msg engine.Message) string {
 
 // sentBefore returns the send that a message is a duplicate of.
 func (q *modelQueue) sentBefore(msg engine.Message, now time.Time) (modelSend, bool) {
-	before, known := q.sends[q.dedupKey(msg)]
-	return before, q.Kind == engine.FIFO && known && now.Sub(before.at) < before.window
+	for _, key := range []string{msg.Group + "\x00" + msg.Dedup, msg.Dedup} {
+		before, known := q.sends[key]
+		inScope := before.group == msg.Group || !q.DedupPerGroupAt(now)
+		if known && inScope && now.Sub(before.at) < before.window {
+			return before, q.Kind == engine.FIFO
+		}
+	}
+	return modelSend{}, false
 }
 
 // sentAsOther returns the send that has the other form of a message's deduplication id.

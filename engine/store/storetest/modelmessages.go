@@ -67,7 +67,7 @@ func (m *Model) send(q *modelQueue, messages []engine.NewMessage, now time.Time)
 			delay = *n.Delay
 		}
 		if window > 0 {
-			q.sends[q.dedupKey(msg.Message)] = modelSend{id: msg.ID, sequence: msg.sequence, at: now, window: window}
+			q.sends[q.dedupKey(msg.Message, now)] = modelSend{group: msg.Group, id: msg.ID, sequence: msg.sequence, at: now, window: window}
 		}
 		q.inherit(msg, n.History)
 		if msg.source.Name != "" {

@@ -164,6 +164,8 @@ func (m *Model) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 	if p.Touch && !reflect.DeepEqual(changed.Settings.Clone(), q.Settings.Clone()) {
 		q.marks |= engine.Configured
 	}
+	changed.DedupPerGroup = q.DedupPerGroup // only Settings and Tags may change
+	q.DedupScopeChange = q.NextDedupScopeChange(changed, now)
 	q.Settings = changed.Settings.Clone()
 	q.Tags = maps.Clone(changed.Tags)
 	if q.Kind == engine.FIFO {

@@ -25,15 +25,20 @@ type generator struct {
 func (g *generator) kind() engine.Kind { return pick(g, engine.Standard, engine.FIFO) }
 
 func (g *generator) settings(kind engine.Kind) engine.Settings {
-	return engine.Settings{
+	settings := engine.Settings{
 		Delay:             pick[time.Duration](g, 0, 0, 0, 0, 0, time.Second, time.Minute),
 		MaxMessageBytes:   1024,
 		Retention:         pick(g, time.Minute, time.Hour, 24*time.Hour, 4*24*time.Hour, 4*24*time.Hour, 14*24*time.Hour),
 		VisibilityTimeout: pick[time.Duration](g, 0, time.Second, 30*time.Second, 30*time.Second, 10*time.Minute),
 		OnHold:            g.chance(12),
 		Redrive:           g.redrive(kind),
-		Extra:             map[string]string{"n": fmt.Sprint(g.rng.IntN(100))},
 	}
+	n := g.rng.IntN(100)
+	settings.Extra = map[string]string{"n": fmt.Sprint(n)}
+	if kind == engine.FIFO && n < 40 {
+		settings.Extra[engine.ExtraDedupScope] = []string{"queue", engine.DedupScopeGroup}[n%2]
+	}
+	return settings
 }
 
 // tags makes the tags of a queue, now and then with a deduplication window. Most queues

@@ -114,6 +114,23 @@ func TestSnapshotKeepsTheTimeLeft(t *testing.T) {
 	}
 }
 
+func TestSnapshotKeepsAPendingDeduplicationScope(t *testing.T) {
+	clock, option := byHand(10)
+	e := start(t, option)
+	e.sqs("CreateQueue", `{"QueueName":"f.fifo","Attributes":{"FifoQueue":"true"}}`).want(200)
+	e.sqs("SendMessage", sendFIFO).want(200)
+	e.sqs("SetQueueAttributes", `{"QueueUrl":"f.fifo","Attributes":{"DeduplicationScope":"messageGroup"}}`).want(200)
+	e.call(save, "").want(200)
+	clock.Advance(time.Hour)
+	e.call(restore, "").want(200)
+	otherGroup := strings.Replace(sendFIFO, `"g"`, `"h"`, 1)
+	e.sqs("SendMessage", otherGroup).want(200)
+	e.has("f.fifo", "visible=1")
+	clock.Advance(time.Minute)
+	e.sqs("SendMessage", otherGroup).want(200)
+	e.has("f.fifo", "visible=2")
+}
+
 func TestResetEndsAMoveTaskAndRestoreResumesIt(t *testing.T) {
 	clock, option := byHand(1)
 	e := start(t, option)

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"encoding/binary"
 	"time"
 
 	"queues/engine"
@@ -43,11 +44,23 @@ type SentMemo struct {
 	ID        ID
 	// Waited is how long before the memo the message was sent: see [Queue.Admit].
 	Waited time.Duration
+	// GroupHash identifies the message's group. After a change to deduplication per group, it
+	// distinguishes a retry from another group's message. It is zero in entries written by v1.0.0-rc.1.
+	GroupHash int64
+}
+
+func groupHash(group string) int64 {
+	key := hash(group)
+	return int64(binary.BigEndian.Uint64(key[:]) >> 1)
 }
 
 // Encode returns the stored form.
 func (s SentMemo) Encode() []byte {
-	return appendNumbers(s.MessageID[:], int64(s.ID), s.Waited.Milliseconds())
+	value := appendNumbers(s.MessageID[:], int64(s.ID), s.Waited.Milliseconds())
+	if s.GroupHash != 0 {
+		value = appendNumbers(value, s.GroupHash)
+	}
+	return value
 }
 
 func decodeSentMemo(b []byte) (s SentMemo, ok bool) {
@@ -57,6 +70,7 @@ func decodeSentMemo(b []byte) (s SentMemo, ok bool) {
 	d := decoder{rest: b[copy(s.MessageID[:], b):]}
 	s.ID = ID(d.number())
 	s.Waited = time.Duration(d.number()) * time.Millisecond // it may be left out
+	s.GroupHash = d.number()
 	return s, true
 }
 

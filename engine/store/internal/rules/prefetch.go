@@ -27,11 +27,21 @@ func (q *Queue) ExpectSend(messages ...engine.NewMessage) {
 		if m.Group != "" {
 			e.groups = append(e.groups, GroupKey(q.Kind, m.Group))
 		}
-		if q.fifo() {
-			e.memos = append(e.memos, sender{q}.dedupKey(m.Group, m.Dedup))
-		}
-		if q.fifo() && m.OtherDedup != "" {
-			e.memos = append(e.memos, sender{q}.dedupKey(m.Group, m.OtherDedup))
+	}
+	q.ExpectAccept(messages...)
+}
+
+// ExpectAccept announces the deduplication lookups of new messages to [Prefetch].
+func (q *Queue) ExpectAccept(messages ...engine.NewMessage) {
+	if !q.fifo() {
+		return
+	}
+	e := &q.expected
+	for i := range messages {
+		m := &messages[i]
+		e.memos = sender{q}.appendLookupKeys(e.memos, m.Group, m.Dedup)
+		if m.OtherDedup != "" {
+			e.memos = sender{q}.appendLookupKeys(e.memos, m.Group, m.OtherDedup)
 		}
 	}
 }

@@ -37,7 +37,7 @@ func (q *Queue) Probe(messages []engine.NewMessage) []engine.Sent {
 	sent := s.otherOriginals(messages)
 	for i := range messages {
 		if q.fifo() {
-			sent[i] = cmp.Or(s.original(s.dedupKey(messages[i].Group, messages[i].Dedup), 0), sent[i])
+			sent[i] = cmp.Or(s.original(messages[i].Group, messages[i].Dedup, 0), sent[i])
 		}
 	}
 	q.confirm = true
@@ -106,22 +106,40 @@ func (s sender) checkUploads(messages []engine.NewMessage) error {
 	return nil
 }
 
+// dedupKey returns the key of a new deduplication entry, in the scope that is in effect.
 func (s sender) dedupKey(group, id string) Key {
-	if s.q.DedupPerGroup {
+	if s.q.DedupPerGroupAt(s.q.now.UTC()) {
 		return DedupKey(group, id)
 	}
 	return DedupKey("", id)
 }
 
-// original returns the send that a message would repeat; zero for none.
-func (s sender) original(key Key, waited time.Duration) engine.Sent {
-	memo := s.q.rows.recall(key)
-	first, ok := decodeSentMemo(memo.Value)
-	apart := s.q.now.Back(waited).Sub(memo.At.Back(first.Waited)).Abs()
-	if !ok || apart >= memo.Until.Sub(memo.At) {
-		return engine.Sent{}
+// appendLookupKeys appends the keys under which an earlier send of a message may be recorded.
+// If the scope has changed, both scopes are searched, so that a retry that spans the change is
+// still a duplicate.
+func (s sender) appendLookupKeys(keys []Key, group, id string) []Key {
+	if s.q.MayHaveUsedBothDedupScopes() {
+		return append(keys, DedupKey(group, id), DedupKey("", id))
 	}
-	return engine.Sent{ID: first.MessageID, Sequence: uint64(first.ID), Duplicate: true}
+	return append(keys, s.dedupKey(group, id))
+}
+
+// original returns the send that a message would repeat; zero for none.
+func (s sender) original(group, id string, waited time.Duration) engine.Sent {
+	var keys [2]Key
+	for _, key := range s.appendLookupKeys(keys[:0], group, id) {
+		memo := s.q.rows.recall(key)
+		first, ok := decodeSentMemo(memo.Value)
+		apart := s.q.now.Back(waited).Sub(memo.At.Back(first.Waited)).Abs()
+		if !ok || apart >= memo.Until.Sub(memo.At) {
+			continue
+		}
+		sameGroup := first.GroupHash == groupHash(group) || key == DedupKey(group, id)
+		if sameGroup || !s.q.DedupPerGroupAt(s.q.now.UTC()) {
+			return engine.Sent{ID: first.MessageID, Sequence: uint64(first.ID), Duplicate: true}
+		}
+	}
+	return engine.Sent{}
 }
 
 // otherOriginals returns the send that the OtherDedup of each message repeats; zero for none.
@@ -130,7 +148,7 @@ func (s sender) otherOriginals(messages []engine.NewMessage) []engine.Sent {
 	originals := make([]engine.Sent, len(messages))
 	for i := range messages {
 		if n := &messages[i]; n.OtherDedup != "" && s.q.fifo() {
-			originals[i] = s.original(s.dedupKey(n.Group, n.OtherDedup), 0)
+			originals[i] = s.original(n.Group, n.OtherDedup, 0)
 		}
 	}
 	return originals
@@ -143,17 +161,16 @@ func (s sender) once(take func(engine.NewMessage) engine.Sent, n engine.NewMessa
 	if !q.fifo() || n.DedupFor != nil && *n.DedupFor <= 0 {
 		return take(n)
 	}
-	key := s.dedupKey(n.Group, n.Dedup)
-	if first := cmp.Or(s.original(key, waited), other); first.Duplicate {
+	if first := cmp.Or(s.original(n.Group, n.Dedup, waited), other); first.Duplicate {
 		return first
 	}
 	sent := take(n)
-	value := SentMemo{MessageID: sent.ID, ID: ID(sent.Sequence), Waited: waited}
+	value := SentMemo{MessageID: sent.ID, ID: ID(sent.Sequence), Waited: waited, GroupHash: groupHash(n.Group)}
 	window := q.DedupWindow()
 	if n.DedupFor != nil {
 		window = *n.DedupFor
 	}
-	q.rows.memos.add(Memo{Key: key, At: q.now, Until: q.now.Add(window), Value: value.Encode()})
+	q.rows.memos.add(Memo{Key: s.dedupKey(n.Group, n.Dedup), At: q.now, Until: q.now.Add(window), Value: value.Encode()})
 	return sent
 }
 

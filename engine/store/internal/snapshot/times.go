@@ -41,6 +41,7 @@ func (f timeMap) row(row transfer.Row) transfer.Row {
 func (f timeMap) settings(q transfer.Queue) {
 	mapDate(&q.Created, f.past)
 	mapDate(&q.Modified, f.past)
+	mapDate(&q.DedupScopeChange.At, f.past)
 	// These do not come from the store's clock.
 	mapDate(&q.Dismissed.DeadLetters, f.deadline)
 	mapDate(&q.Dismissed.NoConsumer, f.deadline)
