@@ -4,6 +4,7 @@ package metrics_test
 
 import (
 	"database/sql"
+	"net/http"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -90,6 +91,11 @@ var troubles = map[string]trouble{
 	"Expiring": {alerts: []string{"QueueMessagesExpiring"}, cause: func(s *testServer) {
 		s.abandon("orders")
 		s.pass(95*time.Hour, "orders")
+	}},
+	"ExpiringOnHold": {alerts: []string{"QueueMessagesExpiring"}, cause: func(s *testServer) {
+		s.send("orders", 1)
+		s.request("PATCH", s.AdminAddr()+"/api/queues/orders", `{"onHold":true}`, http.Header{"Content-Type": {"application/json"}})
+		s.pass(73*time.Hour, "orders")
 	}},
 	"Failing": {alerts: []string{"QueueMessagesFailing"}, cause: func(s *testServer) {
 		s.send("orders", 10)

@@ -168,7 +168,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Messages of {{ $labels.queue }} are about to expire."
-          description: "Raise the queue's retention, or receive, resend or export them."
+          description: "Raise the queue's retention, or receive, resend or export them. Messages also expire while a queue is on hold."
 
       - alert: QueueKeyUnavailable
         expr: queues_notice{code="key_unavailable"}

@@ -8,8 +8,8 @@ import (
 
 // Thresholds for notices.
 const (
-	// expiryWarning is how long before the oldest message expires the warning starts.
-	expiryWarning = time.Hour
+	// delayedExpiryWarning is the shortest lead time to which a long delay can reduce the expiry warning.
+	delayedExpiryWarning = time.Hour
 	// firstConsumerGrace is how long messages may wait for a queue's first consumer to be deployed.
 	firstConsumerGrace = time.Hour
 	// growingMinutes is how long a backlog must grow before consumers count as too slow.
@@ -53,21 +53,22 @@ func NextChange(q Queue, now time.Time) time.Time {
 }
 
 // expiryWarningAt returns when to start warning that the oldest message will expire.
-// The lead time is shorter for a short retention, or the warning would never
-// end.
+// The lead time is a quarter of the retention: one day by default, which spans a night.
 func expiryWarningAt(q Queue) time.Time {
-	return q.Oldest.Add(q.Retention - min(expiryWarning, q.Retention/4))
+	lead := q.Retention / 4
+	if !q.OnHold {
+		// A message that is scheduled for late in its retention period is not overdue.
+		lead = min(lead, max(delayedExpiryWarning, (q.Retention-q.Delay)/4))
+	}
+	return q.Oldest.Add(q.Retention - lead)
 }
 
-// Classify returns a queue's most severe notice, or nil. A queue that is on hold gets none
-// unless it is damaged or full, lacks a key, or has one for its upstream.
+// Classify returns a queue's most severe notice, or nil. A hold suppresses only the notices
+// that consumers are absent or too slow, because it stops receives on purpose.
 // A notice ends with its cause or by a dismissal, never because it is old.
 func Classify(q Queue, now time.Time) *Notice {
 	if n := cmp.Or(damaged(q), full(q), keyUnavailable(q)); n != nil {
 		return n
-	}
-	if q.OnHold {
-		return q.OfUpstream
 	}
 	var worst *Notice
 	for _, rule := range []func(Queue, time.Time) *Notice{
@@ -193,7 +194,7 @@ func lacksConsumers(q Queue, now time.Time) bool {
 func noConsumer(q Queue, now time.Time) *Notice {
 	dismissed := q.NoConsumerDismissed.After(q.LastReceive)
 	switch {
-	case dismissed || !lacksConsumers(q, now):
+	case dismissed || q.OnHold || !lacksConsumers(q, now):
 		return nil
 	case q.LastReceive.IsZero():
 		return &Notice{Code: NoConsumer, Since: q.Oldest, Text: fmt.Sprintf(
@@ -236,7 +237,7 @@ func tooSlow(q Queue, now time.Time) *Notice {
 	n := len(q.VisibleBefore)
 	hasOldBacklog := !q.Oldest.IsZero() && now.Sub(q.Oldest) >= q.Delay+LongWait
 	hasConsumers := !q.LastReceive.IsZero() && !allPaused(q) && !lacksConsumers(q, now)
-	if !hasOldBacklog || !hasConsumers || n <= growingMinutes {
+	if q.OnHold || !hasOldBacklog || !hasConsumers || n <= growingMinutes {
 		return nil
 	}
 	before := q.VisibleBefore[n-growingMinutes-1:]

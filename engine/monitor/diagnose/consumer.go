@@ -58,7 +58,7 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 		return say(ConsumerPaused, c.Since, "paused itself at %s: %s. Nothing is delivered until you resume it. %s.", timestamp(c.Since), why, visible(q.Visible))
 	}
 	switch {
-	case q.OnHold || c.Condition == PausedManually:
+	case c.Condition == PausedManually:
 		return nil
 	case c.Condition == PausedAsRestored:
 		return say(ConsumerPaused, c.Since, `is paused, because the data was restored from a backup. Nothing is delivered until you resume it. %s. "queues resume --restored" resumes all.`, visible(q.Visible))
@@ -86,7 +86,7 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 		return n
 	case !q.ProxiesSince.IsZero() && q.Visible == 0:
 		return say(SwitchWaits, q.ProxiesSince, "gets no message of the upstream in the stage proxy. It starts once the queue is switched to pull or local.")
-	case c.Condition == WithoutWorkers && q.Visible > 0 && !now.Before(unservedSince(q).Add(workerGrace)):
+	case c.Condition == WithoutWorkers && !q.OnHold && q.Visible > 0 && !now.Before(unservedSince(q).Add(workerGrace)):
 		return say(NoWorkers, unservedSince(q), "has no workers. %s.", visible(q.Visible))
 	case c.Condition == Delivering && !c.Succeeds && fails(q):
 		return say(Failing, time.Time{}, "fails: %s of the last %s messages that were delivered came back.",

@@ -69,8 +69,8 @@ func TestJudge(t *testing.T) {
 			}, Expiring,
 			"Messages are lost from 2026-03-04T04:10:31Z on: the oldest has been here for 3 d 23 h.",
 		},
-		"an hour before the end is early enough": {func(q *Queue) {
-			q.Oldest = ago(94 * time.Hour)
+		"more than a quarter of the retention is left": {func(q *Queue) {
+			q.Oldest = ago(71 * time.Hour)
 			q.VisibleBefore = nil
 		}, "", ""},
 		"a queue that keeps messages for a minute": {
@@ -141,6 +141,27 @@ func TestJudge(t *testing.T) {
 				q.LastReceive = ago(time.Hour)
 			}, "", "",
 		},
+		"a day before expiry while on hold": {
+			func(q *Queue) {
+				q.OnHold = true
+				q.Oldest = ago(73 * time.Hour)
+			}, Expiring,
+			"Messages are lost from 2026-03-05T02:12:31Z on: the oldest has been here for 3 d 1 h.",
+		},
+		"expired while on hold": {func(q *Queue) {
+			q.OnHold = true
+			q.Expired = 50
+		}, Expired, "Messages were lost: 50 expired before a consumer deleted them."},
+		"a backlog that grows while on hold": {func(q *Queue) {
+			q.OnHold = true
+			q.Oldest = ago(time.Hour)
+			q.VisibleBefore = growth(100, 31)
+			q.Minute = Activity{Sent: 31}
+		}, "", ""},
+		"a message that is scheduled for the last day": {func(q *Queue) {
+			q.Delay = 90 * time.Hour
+			q.Oldest = ago(89 * time.Hour)
+		}, "", ""},
 		"a blocked group": {
 			func(q *Queue) {
 				q.FIFO = true

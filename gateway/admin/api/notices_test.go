@@ -30,11 +30,11 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 		"Expiring": func(e *env) {
 			e.letDie("q", 1)
 			e.send("q", "m")
-			e.elapse(95*time.Hour - 31*time.Second)
+			e.elapse(72*time.Hour - 31*time.Second)
 			e.get("/api/queues?show=main").has("queues.*.name", "[q]", "queues.0.notice.code", "no_consumer")
 			e.clock.Advance(time.Second)
 			e.get("/api/queues?show=main").has("queues.0.name", "dlq", "queues.0.notice.code", "expiring",
-				"queues.0.notice.text", "Messages are lost from 2026-03-08T03:00:00Z on: the oldest has been here for 3 d 23 h.")
+				"queues.0.notice.text", "Messages are lost from 2026-03-08T03:00:00Z on: the oldest has been here for 3 d.")
 		},
 		"FailingThenDeadLetters": func(e *env) {
 			e.sendMany("q", 2)
