@@ -177,6 +177,15 @@ func (g Grant) Delete(ctx context.Context) error {
 	return g.delete(ctx, DeleteQueueParams{Queue: g.ID})
 }
 
+// DeleteExported is [Grant.Delete] for a queue whose messages were exported up to the sequence
+// number until. If the queue has a later message, it deletes nothing and returns [ErrNewMessages].
+func (g Grant) DeleteExported(ctx context.Context, until uint64) error {
+	if err := g.permits(ActionDelete); err != nil {
+		return err
+	}
+	return g.delete(ctx, DeleteQueueParams{Queue: g.ID, Until: &until})
+}
+
 func (g Grant) delete(ctx context.Context, p DeleteQueueParams) error {
 	err := g.engine.store.DeleteQueue(ctx, p)
 	g.engine.sweeper.kick()

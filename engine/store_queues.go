@@ -87,6 +87,15 @@ type DeleteQueueParams struct {
 	// IfUnused refuses with [ErrQueueInUse] while the redrive of another queue in its
 	// namespace names this one.
 	IfUnused bool
+	// Until, unless it is nil, makes the call fail with [ErrNewMessages] if the queue has a
+	// message with a higher sequence number.
+	Until *uint64
+}
+
+// ErrNewMessages is a store's error for [DeleteQueueParams].Until.
+var ErrNewMessages error = &Error{
+	Code: RecordChanged,
+	Text: "the queue was not deleted, because new messages arrived after the export began; stop its producers and try again",
 }
 
 // A store's errors for changes that would leave a redrive without its target.

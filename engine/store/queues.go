@@ -195,13 +195,13 @@ func (s *Store) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) err
 	_, err := onQueue(ctx, s, p.Queue, func(e *Entry, _ *nothing) error {
 		return s.submit(ctx, &call{
 			name: "the deletion of a queue", purpose: ForCatalog, others: e.Numbers(),
-			run: func(t *Transaction, _ *rules.Queue) error { return t.lockCatalog().deleteQueue(e, p.IfUnused) },
+			run: func(t *Transaction, _ *rules.Queue) error { return t.lockCatalog().deleteQueue(e, p) },
 		})
 	})
 	return err
 }
 
-func (c catalog) deleteQueue(e *Entry, ifUnused bool) error {
+func (c catalog) deleteQueue(e *Entry, p engine.DeleteQueueParams) error {
 	t := c.t
 	now := t.rules.Now
 	if q := t.byNumber[e.Number]; q != nil {
@@ -211,8 +211,17 @@ func (c catalog) deleteQueue(e *Entry, ifUnused bool) error {
 	if !found {
 		return ErrQueueNotFound
 	}
-	if ifUnused && c.hasSource(e.Queue) {
+	if p.IfUnused && c.hasSource(e.Queue) {
 		return engine.ErrQueueInUse
+	}
+	if p.Until != nil {
+		q, err := t.Queue(e.Number)
+		if err != nil {
+			return err
+		}
+		if rules.HasMessageAfter(rules.AllPartitions(q), *p.Until) {
+			return engine.ErrNewMessages
+		}
 	}
 	deleted := &Entry{Queue: e.Queue, Number: e.Number, Revision: must(t.driver.NextNumber())}
 	change := CatalogChange{Op: Deleted, Entry: deleted, State: first, At: now}

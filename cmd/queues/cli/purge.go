@@ -20,7 +20,7 @@ type deletion struct {
 	Flags
 	Name    string `arg:"" queue:"" name:"queue" help:"The queue."`
 	Confirm string `queue:"" placeholder:"NAME" help:"The queue's name again, to confirm without a prompt."`
-	Save    string `placeholder:"FILE" help:"Save the messages to this new file first, for \"queues load\". If one cannot be saved, nothing is deleted. Messages sent meanwhile are deleted unsaved."`
+	Save    string `placeholder:"FILE" help:"Save the messages to this new file first, for \"queues load\". If one cannot be saved, nothing is deleted. Messages that arrive meanwhile are never deleted."`
 	DryRun  bool   `help:"Only show what would be deleted."`
 }
 
@@ -36,6 +36,8 @@ type outcome struct {
 	Deleted  *bool  `json:"deleted,omitempty"`
 	Saved    int64  `json:"saved"`
 	File     string `json:"file,omitempty"`
+	// savedUntil is the last sequence number that File covers; empty if nothing was saved.
+	savedUntil string
 }
 
 type (
@@ -67,11 +69,42 @@ func (c *purgeCommand) Run(ctx context.Context, s *session) error {
 	if err := c.prepare(ctx, s, &q, verb{"purge", "purged"}, result); err != nil {
 		return err
 	}
+	if c.Save != "" {
+		return c.deleteSaved(ctx, s, result)
+	}
 	if err := s.Post(ctx, queuePath(c.Name)+"/purge", map[string]string{"confirm": c.Confirm}, &q); err != nil {
 		return err
 	}
 	*result.Purged = true
 	s.narration().Say(terminal.Plain, "Purged %s.", q.Name)
+	return nil
+}
+
+// deleteSaved deletes only the messages that the file covers, because a purge would also
+// delete the messages that arrived while the file was written.
+func (c *purgeCommand) deleteSaved(ctx context.Context, s *session, result *outcome) error {
+	request := apitypes.DeleteRequest{All: true, InFlight: true, Until: &result.savedUntil, Expect: result.Saved, Confirm: c.Confirm}
+	var done struct {
+		Task *verbatim[apitypes.Task] `json:"task"`
+	}
+	if err := s.Post(ctx, queuePath(c.Name)+"/delete", request, &done); err != nil {
+		return fmt.Errorf("cannot delete the saved messages from %s: %w", c.Name, err)
+	}
+	if done.Task != nil {
+		task := &done.Task.v
+		err := s.followTask(ctx, done.Task, func() bool {
+			s.errOut.Progress(task.Moved, task.Of, "%s of %s deleted.", number(task.Moved), number(task.Of))
+			return task.State == "running"
+		})
+		if err != nil {
+			return fmt.Errorf("task %s may still be deleting the saved messages, and the console can stop it: %w", task.ID, err)
+		}
+		if task.State != "done" {
+			return fmt.Errorf("%s after deleting %s of %s. %s", task.State, number(task.Moved), messages(task.Of), cmp.Or(task.Text, "The others stay."))
+		}
+	}
+	*result.Purged = true
+	s.narration().Say(terminal.Plain, "Purged %s. Any messages that arrived after saving began were kept.", result.Queue)
 	return nil
 }
 
@@ -103,7 +136,8 @@ func (c *removeCommand) Run(ctx context.Context, s *session) error {
 	if err := c.prepare(ctx, s, &q, verb{"delete", "deleted"}, result); err != nil {
 		return err
 	}
-	if err := s.Call(ctx, http.MethodDelete, queuePath(c.Name), url.Values{"confirm": {c.Confirm}}, nil, &struct{}{}); err != nil {
+	query := url.Values{"confirm": {c.Confirm}, "until": {result.savedUntil}}
+	if err := s.Call(ctx, http.MethodDelete, queuePath(c.Name), query, nil, &struct{}{}); err != nil {
 		return err
 	}
 	*result.Deleted = true
@@ -133,9 +167,10 @@ func (c *deletion) prepare(ctx context.Context, s *session, q *apitypes.QueueDet
 	if err != nil {
 		return fmt.Errorf("the messages were not saved, so they stay: %w", err)
 	}
-	result.Saved = saved
+	result.Saved = saved.lines
+	result.savedUntil = saved.until
 	result.File = c.Save
-	s.narration().Say(terminal.Plain, `Saved %s to %s. "queues load" sends them again.`, messages(saved), c.Save)
+	s.narration().Say(terminal.Plain, `Saved %s to %s. "queues load" sends them again.`, messages(saved.lines), c.Save)
 	return nil
 }
 
@@ -155,9 +190,6 @@ func (c *deletion) confirm(s *session, q *apitypes.QueueDetail, v verb) (err err
 		if answer != 'n' {
 			c.Save = c.Name + s.now().UTC().Format("-20060102T150405Z.jsonl")
 		}
-	}
-	if c.Save != "" {
-		s.narration().Say(terminal.Warn, "Messages that arrive while the file is written are %s unsaved.", v.past)
 	}
 	c.Confirm, err = s.ask("Type the queue's name to %s it, or Enter to keep it as it is:", v.present)
 	if c.Confirm != c.Name {

@@ -5,10 +5,12 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"queues/cmd/queues/server"
+	"queues/engine"
 )
 
 func TestPurge(t *testing.T) {
@@ -29,7 +31,7 @@ func TestPurge(t *testing.T) {
 	w.modify.Store(nil)
 	w.wantVisible("jobs", 1)
 
-	w.run(typed("\njobs\n"), "purge jobs").ends(0, "purged unsaved", "Saved 1 message to jobs-", "Purged jobs.")
+	w.run(typed("\njobs\n"), "purge jobs").ends(0, "Saved 1 message to jobs-", "Purged jobs.")
 	w.wantVisible("jobs", 0)
 	w.send("jobs", "other")
 	files, _ := filepath.Glob("*")
@@ -49,4 +51,36 @@ func TestPurge(t *testing.T) {
 	}
 	w.run(piped(""), "purge jobs --confirm jobs").ends(0, `"messages":1,"purged":true`)
 	w.wantVisible("jobs", 0)
+}
+
+func TestSaveKeepsMessagesThatArriveMeanwhile(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		command        string
+		before, status int
+		output         string
+		left           int
+	}{
+		"purge":                   {"purge", 2, 0, `"purged":true,"saved":2`, 1},
+		"purge of an empty queue": {"purge", 0, 0, `"purged":true,"saved":0`, 1},
+		"purge that needs a task": {"purge", engine.MaxEdits + 1, 0, `"purged":true`, 1},
+		"rm":                      {"rm", 2, 1, "new messages arrived", 3},
+		"rm of an empty queue":    {"rm", 0, 1, "new messages arrived", 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newFixture(t, server.Config{}, "jobs")
+			if test.before > 0 {
+				w.sendAll("jobs", slices.Repeat([]string{"saved"}, test.before)...)
+			}
+			w.modify.Store(new(func(r *http.Response) {
+				if strings.HasSuffix(r.Request.URL.Path, ".jsonl") {
+					w.sqs("SendMessage", `{"QueueUrl":"jobs","MessageBody":"late"}`)
+				}
+			}))
+			file := filepath.Join(t.TempDir(), "saved.jsonl")
+			w.run(piped(""), test.command+" jobs --confirm jobs", "--save", file).ends(test.status, test.output)
+			w.wantVisible("jobs", test.left)
+		})
+	}
 }

@@ -113,8 +113,8 @@ func (c *receiveCommand) printLarge(ctx context.Context, s *session, id string) 
 		s.out.Write(string(part))
 		return len(part), s.out.Err()
 	})
-	lines, err := s.export(ctx, c.Name, url.Values{"ids": {id}}, out, func(int64) {})
-	if err == nil && lines == 0 {
+	written, err := s.export(ctx, c.Name, url.Values{"ids": {id}}, out, func(int64) {})
+	if err == nil && written.lines == 0 {
 		return errors.New("its body could not be fetched")
 	}
 	return err

@@ -41,14 +41,14 @@ func (r *resend) start(ctx context.Context, first bool) (done resendPlan, err er
 	return done, err
 }
 
-// follow polls a task while running returns true.
-func (r *resend) follow(ctx context.Context, t *verbatim[apitypes.Task], running func() bool) error {
-	defer r.errOut.EndProgress()
+// followTask polls a task while running returns true.
+func (s *session) followTask(ctx context.Context, t *verbatim[apitypes.Task], running func() bool) error {
+	defer s.errOut.EndProgress()
 	for running() {
 		if !pause(ctx, pollInterval) {
 			return context.Cause(ctx)
 		}
-		if err := r.getWithRetry(ctx, "/tasks/"+url.PathEscape(t.v.ID), nil, t); err != nil {
+		if err := s.getWithRetry(ctx, "/tasks/"+url.PathEscape(t.v.ID), nil, t); err != nil {
 			return err
 		}
 	}
@@ -66,7 +66,7 @@ func (r *resend) tryOne(ctx context.Context, wait time.Duration) error {
 	r.narration().Say(terminal.Plain, "Trying one.")
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	err = r.follow(ctx, r.Tried, func() bool {
+	err = r.followTask(ctx, r.Tried, func() bool {
 		r.errOut.Progress(0, 0, "It %s.", cmp.Or(outcomes[t.Outcome], "is on its way"))
 		return t.Outcome == "visible" || t.Outcome == "in_flight" || t.Outcome == "" && t.State == "running"
 	})
@@ -94,7 +94,7 @@ func (r *resend) resendAll(ctx context.Context) error {
 	if r.Task != nil {
 		t = &r.Task.v
 		r.narration().Say(terminal.Dim, "Resending %s. Ctrl-C stops.", number(t.Of))
-		err = r.follow(ctx, r.Task, func() bool {
+		err = r.followTask(ctx, r.Task, func() bool {
 			r.errOut.Progress(t.Moved, t.Of, "%s", progressOf(t))
 			return t.State == "running"
 		})

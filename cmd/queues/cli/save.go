@@ -17,11 +17,19 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
+// exported describes a finished export.
+type exported struct {
+	// lines is the number of messages that were written.
+	lines int64
+	// until is the last sequence number that the export covers. Later messages are not in it.
+	until string
+}
+
 // save exports a queue into a new file and syncs it. It leaves no part of a file behind.
-func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, path string) (saved int64, err error) {
+func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, path string) (saved exported, err error) {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
-		return 0, err
+		return exported{}, err
 	}
 	defer func() {
 		err = cmp.Or(err, file.Close())
@@ -30,30 +38,34 @@ func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, path string
 		}
 	}()
 	if err := system.Restrict(path); err != nil {
-		return 0, err
+		return exported{}, err
 	}
 	defer s.errOut.EndProgress()
 	progress := func(lines int64) {
 		s.errOut.Progress(lines, q.Messages(), "%s of %s saved.", number(lines), number(q.Messages()))
 	}
 	if saved, err = s.export(ctx, q.Name, url.Values{}, system.NewSyncingWriter(file), progress); err != nil {
-		return 0, err
+		return exported{}, err
+	}
+	if saved.until == "" {
+		return exported{}, errors.New("the export has no Queues-Until header; check whether a proxy removes it")
 	}
 	return saved, errors.Join(file.Sync(), system.SyncFolder(filepath.Dir(path)))
 }
 
 // export writes the messages that a filter chooses, and calls progress with the lines so far.
-func (s *session) export(ctx context.Context, queue string, filter url.Values, to io.Writer, progress func(int64)) (lines int64, err error) {
+func (s *session) export(ctx context.Context, queue string, filter url.Values, to io.Writer, progress func(int64)) (exported, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	stall := time.AfterFunc(adminclient.CallTimeout, func() { cancel(errors.New("the server has stopped sending")) })
 	defer stall.Stop()
 	filter.Set("complete", "true")
-	body, err := s.Open(ctx, http.MethodGet, queuePath(queue)+"/messages.jsonl", filter, nil)
+	body, header, err := s.Open(ctx, http.MethodGet, queuePath(queue)+"/messages.jsonl", filter, nil)
 	if err != nil {
-		return 0, err
+		return exported{}, err
 	}
 	defer func() { _ = body.Close() }()
+	var lines int64
 	whole := true
 	_, err = io.Copy(writerFunc(func(part []byte) (int, error) {
 		stall.Reset(adminclient.CallTimeout)
@@ -68,7 +80,7 @@ func (s *session) export(ctx context.Context, queue string, filter url.Values, t
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		err = errors.New("the export was cut off, and the server's log says why")
 	}
-	return lines, err
+	return exported{lines: lines, until: header.Get("Queues-Until")}, err
 }
 
 type writerFunc func([]byte) (int, error)

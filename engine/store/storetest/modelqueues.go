@@ -194,6 +194,11 @@ func (m *Model) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) err
 			return engine.ErrQueueInUse
 		}
 	}
+	for _, msg := range q.messages {
+		if p.Until != nil && msg.sequence > *p.Until && !q.over(msg, now) {
+			return engine.ErrNewMessages
+		}
+	}
 	delete(m.world.queues, q.ID)
 	m.world.moves = slices.DeleteFunc(m.world.moves, func(t *modelMove) bool { return t.queue == q.ID })
 	m.world.deleted[q.Name] = now

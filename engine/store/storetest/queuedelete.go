@@ -26,6 +26,31 @@ func testDelete(t testing.TB, e *env) {
 	e.expect(other, "x")
 }
 
+func testDeleteUntil(t testing.TB, e *env) {
+	deleteUntil := func(q *engine.Queue, until uint64) error {
+		return e.store.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: q.ID, Until: &until})
+	}
+	q := e.create("q")
+	exported := e.send(q, "a")[0].Sequence
+	later := e.send(q, "b")[0].Sequence
+	for _, until := range []uint64{0, exported} {
+		if err := deleteUntil(q, until); !errors.Is(err, engine.ErrNewMessages) {
+			t.Fatalf("deleting until %d: got %v, want %v", until, err, engine.ErrNewMessages)
+		}
+	}
+	e.wantSizes(q, 2, 0, 0)
+	if err := deleteUntil(q, later); err != nil {
+		t.Fatalf("deleting until the last message: %v", err)
+	}
+
+	expired := e.create("expired")
+	e.send(expired, "a b")
+	e.clock.Advance(defaults().Retention)
+	if err := deleteUntil(expired, 0); err != nil {
+		t.Fatalf("deleting a queue whose messages have expired: %v", err)
+	}
+}
+
 // testDeleteUnused puts a redrive and the deletion of its target in both orders.
 func testDeleteUnused(t testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead")

@@ -24,6 +24,7 @@ func queueTests() []test {
 		{"Identity", testIdentity},
 		{"Delete", testDelete},
 		{"DeleteIfUnused", testDeleteUnused},
+		{"DeleteUntil", testDeleteUntil},
 		{"CallsOnADeletedQueue", testCallsOnDeleted},
 		{"DeleteCooldown", testDeleteCooldown},
 		{"CooldownDoesNotHideTheQueueOfToday", testCooldownExisting},

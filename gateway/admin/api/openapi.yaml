@@ -156,9 +156,11 @@ paths:
         Needs sqs:DeleteQueue.
       parameters:
         - {name: confirm, in: query, required: true, schema: {type: string}, description: "The queue's name."}
+        - {name: until, in: query, schema: {$ref: '#/components/schemas/Sequence'}, description: "The Queues-Until header of an export. If the queue has a later message, the call fails with 409 and deletes nothing."}
       responses:
         '204': {description: Done.}
         '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
         <<: *errors
   /api/queues/{name}/purge:
     parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]

@@ -140,5 +140,12 @@ func deleteQueue(r *request) (any, error) {
 	if err := cmp.Or(err, r.confirm(r.query.Get("confirm"))); err != nil {
 		return nil, err
 	}
-	return nil, g.Delete(r.ctx)
+	if !r.query.Has("until") {
+		return nil, g.Delete(r.ctx)
+	}
+	until, err := parseSequence(r.query.Get("until"))
+	if err != nil {
+		return nil, err
+	}
+	return nil, g.DeleteExported(r.ctx, until)
 }

@@ -84,6 +84,17 @@ func AlignIDs(partitions []*Queue) (last ID) {
 	return last
 }
 
+// HasMessageAfter reports whether any of the partitions stores a message with a higher sequence number.
+func HasMessageAfter(partitions []*Queue, sequence uint64) bool {
+	for _, p := range partitions {
+		newest := p.rows.page(NewestList, Key{}, p.State.LastID, 1)
+		if len(newest) > 0 && newest[0].ID > idOf(sequence) {
+			return true
+		}
+	}
+	return false
+}
+
 // HasDue reports whether the delay or the timeout of a hidden message may have ended.
 func (s *State) HasDue(now Time) bool {
 	hidden := s.Lists[DueList]

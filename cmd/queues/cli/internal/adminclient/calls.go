@@ -28,23 +28,23 @@ const (
 	MaxBackoff = 2 * time.Second
 )
 
-// Open makes a call and returns the body of its response. Empty parameters are left out.
-func (c *Client) Open(ctx context.Context, method, path string, query url.Values, body io.Reader) (io.ReadCloser, error) {
+// Open makes a call and returns the body and the headers of its response. Empty parameters are left out.
+func (c *Client) Open(ctx context.Context, method, path string, query url.Values, body io.Reader) (io.ReadCloser, http.Header, error) {
 	all := url.Values{"in": {c.namespace}}
 	maps.Copy(all, query)
 	maps.DeleteFunc(all, func(_ string, values []string) bool { return slices.Equal(values, []string{""}) })
 	resp, err := c.do(ctx, method, "/api"+path+"?"+all.Encode(), body)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return resp.Body, nil
+	return resp.Body, resp.Header, nil
 }
 
 // Call makes a call with a timeout, and decodes its JSON response into response.
 func (c *Client) Call(ctx context.Context, method, path string, query url.Values, body io.Reader, response any) error {
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
-	r, err := c.Open(ctx, method, path, query, body)
+	r, _, err := c.Open(ctx, method, path, query, body)
 	if err != nil {
 		return err
 	}

@@ -55,7 +55,7 @@ func (u *upload) prepare(r *http.Request) {
 // Upload posts the bytes of one message, and decodes the JSON response into response.
 // length is zero if it is unknown. The body cannot be read again, so Upload never retries.
 func (c *Client) Upload(ctx context.Context, path string, query url.Values, body io.Reader, length int64, attributes []apitypes.Attribute, response any) error {
-	r, err := c.Open(ctx, http.MethodPost, path, query, &upload{body: body, length: length, attributes: attributes})
+	r, _, err := c.Open(ctx, http.MethodPost, path, query, &upload{body: body, length: length, attributes: attributes})
 	if StatusOf(err) == http.StatusRequestHeaderFieldsTooLarge {
 		return errors.New("the attributes of a binary or large body are too long: they travel in the request's headers, which hold 16 KiB")
 	}

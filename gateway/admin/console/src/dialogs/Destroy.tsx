@@ -21,15 +21,21 @@ interface Props {
   button: string
   keep?: string
   chosen?: Chosen
-  /** Absent while there is nothing to destroy. */
-  destroy?(confirm: string): Promise<string>
+  /** Absent while there is nothing to destroy. `savedUntil` is the last sequence number that was saved, if any. */
+  destroy?(confirm: string, savedUntil?: string): Promise<string>
   children: ComponentChildren
 }
 
 /** Reads an export. A proxy can hide that the server cut it off, but then it lacks its last line break. */
 async function wholeFile(response: Response) {
+  const until = response.headers.get('Queues-Until')
+  if (!until)
+    throw new ApiError(
+      'cut_off',
+      'The download has no Queues-Until header, so nothing was deleted. Check whether a proxy removes it.',
+    )
   const file = await response.blob().catch(() => undefined)
-  if (file && (!file.size || (await file.slice(-1).text()) === '\n')) return file
+  if (file && (!file.size || (await file.slice(-1).text()) === '\n')) return { file, until }
   throw new ApiError(
     'cut_off',
     "The download was interrupted, so nothing was deleted. The server's log says why.",
@@ -59,14 +65,16 @@ function Destroy({ queue, title, button, keep = 'Keep them', chosen, destroy, ch
   const submit = () =>
     confirmed &&
     run(async () => {
+      let savedUntil: string | undefined
       if (save) {
         // Nothing is deleted until the whole file is here. Closing the dialog stops both.
         const query = { ...chosen, complete: true }
         const url = urlOf('/api/queues/{name}/messages.jsonl', { name: queue.name, query })
-        const file = await fetchAll(url, { signal: closing.signal }, wholeFile)
+        const { file, until } = await fetchAll(url, { signal: closing.signal }, wholeFile)
         if (file.size) saveFile(`${queue.name}.jsonl`, file)
+        savedUntil = until
       }
-      const done = await confirmed(typed)
+      const done = await confirmed(typed, savedUntil)
       forgetSends(chosen?.ids)
       closeDialog()
       return done
@@ -80,9 +88,7 @@ function Destroy({ queue, title, button, keep = 'Keep them', chosen, destroy, ch
           Save them to a file first
         </Check>
       )}
-      {save && !chosen && (
-        <p class="note">Messages that arrive while the file is saved are deleted too, and are not in it.</p>
-      )}
+      {save && !chosen && <p class="note">Messages that arrive while the file is saved are not deleted.</p>}
       <Confirm name={queue.name} value={typed} set={setTyped} />
       {busy && <Loading text={save ? 'Saving them, then deleting …' : 'Deleting …'} />}
       <Failure error={error} />
@@ -99,7 +105,13 @@ function Destroy({ queue, title, button, keep = 'Keep them', chosen, destroy, ch
 export function Purge({ queue }: { queue: Queue }) {
   const { name } = queue
   const n = sizeOf(queue)
-  async function purge(confirm: string) {
+  async function purge(confirm: string, until?: string) {
+    if (until) {
+      // A purge would also delete the messages that arrived during the download.
+      const body = { all: true, inFlight: true, until, confirm }
+      const { task } = await api('post', '/api/queues/{name}/delete', { name, body })
+      return task ? `Deleting ${exact(task.of)}.` : `Purged ${name}.`
+    }
     await api('post', '/api/queues/{name}/purge', { name, body: { confirm } })
     return `Purged ${name}.`
   }
@@ -119,8 +131,8 @@ export function DeleteQueue({ queue }: { queue: Queue }) {
   const { name, sources, topics = [] } = queue
   const fedBy = [...new Set(topics.map(feed => feed.topic))]
   const n = sizeOf(queue)
-  async function remove(confirm: string) {
-    await api('delete', '/api/queues/{name}', { name, query: { confirm } })
+  async function remove(confirm: string, until?: string) {
+    await api('delete', '/api/queues/{name}', { name, query: { confirm, until } })
     go(href('/'))
     return `Deleted ${name}.`
   }
