@@ -117,7 +117,9 @@ type Store interface {
 	Publish(ctx context.Context, p PublishParams) ([]Published, error)
 	// Receive claims up to Max visible messages, oldest send first. On a
 	// standard queue a message keeps its place for its first two returns; once
-	// it was received three times it ranks behind all others. No message whose retention is
+	// it was received three times it ranks behind all others, except that the oldest such
+	// messages go ahead of a backlog that arrived over five minutes after their last receive.
+	// No message whose retention is
 	// over is returned, and none appears twice in one result.
 	//
 	// On a FIFO queue a receive takes from a group the longest run, from its oldest

@@ -14,6 +14,8 @@ import (
 const (
 	// keptReturns is how often a message may return and keep its place.
 	keptReturns = 2
+	// yieldTime is how long after its last receive a message that has lost its place yields to new arrivals.
+	yieldTime = 5 * time.Minute
 	// maxDeadLetters is how many dead letters one receive or one sweep step
 	// moves.
 	maxDeadLetters = 100
@@ -187,7 +189,34 @@ func (m *Model) offer(q *modelQueue, now time.Time) (offered []*modelMessage, he
 		}
 		return m.older(a, b)
 	})
-	return offered, held
+	return m.overdueFirst(offered), held
+}
+
+// overdueFirst moves the messages that have yielded long enough to the front. A store checks
+// only some of them, so in a randomized test the model follows the store's choice.
+func (m *Model) overdueFirst(offered []*modelMessage) []*modelMessage {
+	regular := slices.DeleteFunc(slices.Clone(offered), func(msg *modelMessage) bool { return msg.here > keptReturns })
+	var front, rest []*modelMessage
+	isOverdue := func(msg *modelMessage) bool {
+		if msg.here <= keptReturns || len(regular) == 0 {
+			return false
+		}
+		mayOvertake := func(other *modelMessage) bool { return other.arrived.Sub(msg.last) > yieldTime }
+		if m.rank == nil {
+			return mayOvertake(regular[0])
+		}
+		receivedEarlier := func(other *modelMessage) bool { return m.rank(other) >= 0 && m.rank(other) < m.rank(msg) }
+		staysAhead := func(other *modelMessage) bool { return receivedEarlier(other) && !slices.Contains(front, other) }
+		return m.rank(msg) != rankedLast && slices.ContainsFunc(regular, mayOvertake) && !slices.ContainsFunc(offered, staysAhead)
+	}
+	for _, msg := range offered {
+		if isOverdue(msg) {
+			front = append(front, msg)
+		} else {
+			rest = append(rest, msg)
+		}
+	}
+	return append(front, rest...)
 }
 
 // last returns how far back the noise of a message's group puts it.

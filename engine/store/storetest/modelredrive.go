@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"slices"
 	"time"
 
 	"queues/engine"
@@ -25,6 +26,7 @@ func (m *Model) deadLetter(q, target *modelQueue, dead []*modelMessage, now time
 	report := m.settled(target, now)
 	begin := target.turn(now)
 	var open uint64
+	anyLate := slices.ContainsFunc(dead, func(msg *modelMessage) bool { return msg.here > keptReturns })
 	for _, msg := range dead {
 		q.remove(msg)
 		letter := m.world.arrive(target, msg.Message, now)
@@ -42,7 +44,7 @@ func (m *Model) deadLetter(q, target *modelQueue, dead []*modelMessage, now time
 			letter.sent = msg.sent
 			letter.sentUpstream = msg.sentUpstream
 		}
-		if msg.Group != dead[0].Group && q.Kind == engine.FIFO || q.Kind == engine.Standard && msg.here > keptReturns {
+		if msg.Group != dead[0].Group && q.Kind == engine.FIFO || q.Kind == engine.Standard && anyLate {
 			if open == 0 {
 				open = letter.sequence
 			}

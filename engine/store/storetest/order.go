@@ -16,6 +16,7 @@ func orderTests() []test {
 		{"AcrossCallsAtOneInstant", testOrderSameInstant},
 		{"TwoReturnsKeepThePlace", testTwoReturns},
 		{"ThirdReturnRanksLast", testThirdReturn},
+		{"ThirdReturnIsNotStarved", testThirdReturnIsNotStarved},
 		{"ThirdReturnByDeadline", testThirdReturnByDeadline},
 		{"PoisonDoesNotStarve", testPoison},
 		{"RanksLastForGood", testRanksLast},
@@ -231,4 +232,27 @@ func testGaps(_ testing.TB, e *env) {
 	e.clock.Advance(30 * time.Second)
 	e.change(q, engine.StaleFails, time.Minute, []engine.Ref{got[4].Ref}, ok)
 	e.expect(q, "0 2 6 8 10 11")
+}
+
+// A backlog that never drains must not keep a message from being retried or dead-lettered.
+func testThirdReturnIsNotStarved(_ testing.TB, e *env) {
+	q := e.create("q")
+	dead := e.create("dead")
+	e.setRedrive(q, "dead", keptReturns+2)
+	e.send(q, "a")
+	for range keptReturns + 1 {
+		e.expectFor(q, 0, "a")
+	}
+	e.clock.Advance(yieldTime)
+	e.send(q, "b")
+	e.clock.Advance(time.Millisecond)
+	e.send(q, "c")
+	e.expectOf(q, 1, time.Hour, "b")
+	e.expectFor(q, 0, "a c")
+	e.expectOf(q, 1, time.Hour, "c")
+
+	e.clock.Advance(yieldTime + time.Millisecond)
+	e.send(q, "d e")
+	e.expectOf(q, 1, time.Hour, "d")
+	e.expect(dead, "a")
 }

@@ -5,7 +5,7 @@ package storetest
 // outcome does not depend on it.
 var onePartitionTests = []string{
 	// Oldest first
-	"Order/OldestFirst", "Order/ThirdReturnByDeadline", "Order/ThirdReturnRanksLast",
+	"Order/OldestFirst", "Order/ThirdReturnByDeadline", "Order/ThirdReturnRanksLast", "Order/ThirdReturnIsNotStarved",
 	"Bounds/SearchKeepsWhatItFound", "Reopen/UnfinishedGarbage", "Steps/DueInOrder/Plain", "Steps/DueInOrder/ManyGroups",
 	"Moves/OriginUnknown", "MovePace/LaterArrivalsStay", "MovePace/Many",
 	// Fairness between groups

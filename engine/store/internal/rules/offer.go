@@ -45,8 +45,11 @@ func (o offering) walk(visit visitor) bool {
 }
 
 // walkStandard visits the messages of quiet groups and then those of noisy ones. Each side
-// has its late messages last.
+// has its late messages last, unless they are overdue.
 func (o offering) walkStandard(visit visitor) bool {
+	if o.q.State.Count[Late] > 0 {
+		visit = (&overdueFirst{q: o.q, next: visit}).visit
+	}
 	w := &o.q.rows
 	quiet := merge{q: o.q, withLine: true, unread: []cursor{{list: &w.lists[FreshList]}, {list: &w.lists[ReadyList]}}}
 	quiet.addParked(Ready, quietSide, o.unreadable)

@@ -48,7 +48,7 @@ const (
 	InFlight
 	// Ready is visible. A message with a group on a standard queue is never Fresh.
 	Ready
-	// Late is visible on a standard queue, behind all others.
+	// Late is visible on a standard queue, behind all others until it is overdue; see [overdueFirst].
 	Late
 	places
 )
