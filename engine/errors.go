@@ -145,6 +145,8 @@ const (
 	DataInUse
 	// DataNewer: the data was written by a newer version of the program.
 	DataNewer
+	// DataOlder: the data was written by a version that is too old to upgrade from.
+	DataOlder
 	// DataUnusable: the data folder or file cannot be opened, read or written.
 	DataUnusable
 	// DataCorrupt: the data is damaged, and only a backup repairs it.

@@ -22,9 +22,6 @@ type StoreStatus struct {
 	// DataBytes and WALBytes are the sizes of the data and of its write-ahead log, and
 	// FreeBytes is the room that is left for both. A size that is not known is negative.
 	DataBytes, WALBytes, FreeBytes int64
-	// OldDataFile is the path of a file with the data from before an upgrade, which the
-	// operator may remove; empty for none.
-	OldDataFile string
 	// Nodes counts the live nodes by their program's version; nil for an embedded
 	// store. It must not be modified.
 	Nodes map[string]int

@@ -173,7 +173,7 @@ func (l *lease) acquire(ctx context.Context, clock engine.Clock) time.Time {
 	defer cancel()
 	start := clock.Now()
 	had, _ := l.held(start)
-	has, err := l.request(ctx)
+	has, err := l.registry.engine.Lease(ctx, l.params)
 	if has && err == nil && !had {
 		err = l.registry.Refresh(ctx) // the last holder may have paused something just now
 	}

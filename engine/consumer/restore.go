@@ -2,7 +2,6 @@ package consumer
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"maps"
 	"time"
@@ -49,18 +48,6 @@ func (r *Registry) Suspend(ctx context.Context, replace func() error) error {
 		}
 		return err
 	})
-}
-
-// PausedRecord returns the record of a paused consumer. Of an earlier state it keeps only
-// the stopped groups, so that a resume frees them.
-func PausedRecord(id string, previous []byte) engine.Record {
-	var s storedState
-	if s.parse(previous) != nil || len(s.Groups) > maxStoppedGroups {
-		s = storedState{}
-	}
-	s.health = health{State: Paused, Reason: ReasonManual, Since: s.Since}
-	value, _ := json.Marshal(s) // parse has tried it
-	return engine.Record{Kind: RecordKind, Key: id, Value: value}
 }
 
 // PauseRestored stores the state Paused with ReasonRestored for some consumers, and returns

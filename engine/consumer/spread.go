@@ -25,11 +25,6 @@ const (
 	headStart = 250 * time.Millisecond
 )
 
-// olderVersionsLease is the one lease under which older versions run all consumers without workers.
-// Nodes of this version take it under one holder's name. So either they have it together, or one
-// older node has it. None releases it, since the others may still need it.
-var olderVersionsLease = engine.LeaseParams{Name: "consumers", Holder: "nodes that spread consumers", For: leaseTerm}
-
 // leaseName returns the lease that a consumer needs in a cluster; empty if every node may run it.
 // isSpread is false for a lease that follows the workers.
 func leaseName(spec *Spec) (name string, isSpread bool) {
@@ -41,15 +36,6 @@ func leaseName(spec *Spec) (name string, isSpread bool) {
 		return "", false
 	}
 	return "consumer/" + cmp.Or(t.pool().id, spec.ID), false
-}
-
-// request asks the store for the lease, and reports whether this node may run its consumers.
-func (l *lease) request(ctx context.Context) (bool, error) {
-	has, err := l.registry.engine.Lease(ctx, l.params)
-	if err != nil || !has || l.share == nil {
-		return has, err
-	}
-	return l.registry.engine.Lease(ctx, olderVersionsLease)
 }
 
 // letOthersAskFirst waits a moment if a lease was released and this node has its share.

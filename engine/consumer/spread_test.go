@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"queues/engine"
 	"queues/engine/consumer"
 )
 
@@ -41,7 +40,7 @@ func TestLeasesSpreadAndAreTakenOver(t *testing.T) {
 
 		before := a.store.leases.Load()
 		pass(30 * time.Second)
-		a.equal("requests of an idle node", a.store.leases.Load()-before, int64(10*(2*2+2)))
+		a.equal("requests of an idle node", a.store.leases.Load()-before, int64(10*len(fourLeases)))
 
 		b.store.noLeases.Store(true)
 		pass(13 * time.Second)
@@ -70,22 +69,6 @@ func TestHandOverKeepsTheConcurrency(t *testing.T) {
 			a.equal("moved", b.countRunning(), wantMoved)
 		})
 	}
-}
-
-func TestOlderNodeAndNewerNodesExcludeEachOther(t *testing.T) {
-	run(t, setup{shared: true}, func(r *rig) {
-		older := func(term time.Duration) bool {
-			return must(r.engine.Lease(r.t.Context(), engine.LeaseParams{Name: "consumers", Holder: "older", For: term}))
-		}
-		older(time.Hour)
-		e := r.consume(consumer.Settings{}, accept)
-		r.send("m")
-		pass(10500 * time.Millisecond)
-		older(0)
-		pass(30 * time.Second)
-		e.got("11s m")
-		r.equal("the older node has the lease", older(time.Hour), false)
-	})
 }
 
 func TestWorkersOfAllNodes(t *testing.T) {

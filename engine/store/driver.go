@@ -180,7 +180,7 @@ type Tx interface {
 	// later transactions get higher ones.
 	NextNumber() (int64, error)
 	// MayPartition reports whether queues may get more partitions. They gain nothing from one writer.
-	MayPartition() (bool, error)
+	MayPartition() bool
 	// DeletedAt returns when a queue of this name was last deleted; zero if not recently.
 	DeletedAt(name engine.QueueName) (rules.Time, error)
 	// Room says what the disk can still take. Its error refuses new data, and leaves the

@@ -42,7 +42,7 @@ func mayPartition(q *engine.Queue) bool { return q.Kind == engine.Standard && !q
 // partitionsFor returns how many partitions a queue gets: as many as are wanted or its tag asks for, if it may.
 func (t *Transaction) partitionsFor(q *engine.Queue, wanted int) int {
 	wanted = max(wanted, q.MinPartitions(), t.store.o.MinPartitions)
-	if wanted > q.Partitions() && mayPartition(q) && must(t.driver.MayPartition()) {
+	if wanted > q.Partitions() && mayPartition(q) && t.driver.MayPartition() {
 		return wanted
 	}
 	return q.Partitions()

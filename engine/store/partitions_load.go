@@ -85,7 +85,7 @@ func (ps partitions) nextIndex(e *Entry) int {
 	}
 	t := s.registry.traffic(e.Number)
 	now := realNow()
-	if minimum > e.Partitions() { // the tag is from before an upgrade or a move
+	if minimum > e.Partitions() { // the tag is from before a move to PostgreSQL
 		ps.raise(e, t, minimum, now)
 	}
 	return t.nextIndex(now, minimum, e.Partitions())

@@ -71,8 +71,8 @@ func (t *Topic) digestOf(url string) string {
 	return hex.EncodeToString(digest[:])
 }
 
-// LacksEndpoint reports whether this node cannot read a subscription's URL or function, as after
-// the restore of a snapshot file. Subscribing again mends that.
+// LacksEndpoint reports whether this node cannot read a subscription's URL or function, for example
+// because its encryption key is lost. Subscribing again fixes that.
 func (p Preview) LacksEndpoint(ctx context.Context, sub *Subscription) (bool, error) {
 	if !sub.Protocol.hasBacklog() {
 		return false, nil

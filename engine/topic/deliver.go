@@ -160,7 +160,7 @@ func (d delivery) headers() map[string]string {
 		headerContentType:     d.sub.Delivery.ContentType(),
 	}
 	for _, a := range d.Attributes {
-		// A message from a snapshot file may have any attributes.
+		// A stored message may override these headers, but must not add others.
 		if _, known := headers[a.Name]; known {
 			headers[a.Name] = string(a.Value)
 		}

@@ -269,7 +269,6 @@ func TestConfirmationKeepsTheContentTypeOfItsSubscribe(t *testing.T) {
 	})
 }
 
-// A snapshot file can put any message into a backlog.
 func TestStoredMessageChoosesNoHeaders(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		n := start(t)

@@ -225,7 +225,7 @@ func (s *Service) backlogNotice(ctx context.Context, sub *SubscriptionStatus, ba
 		case e.version != 0:
 			return "Nothing is delivered, because this node cannot read the endpoint. Give the server its file of --encryption-keys, or subscribe again.", nil
 		}
-		return "Nothing is delivered, because the endpoint is not stored: a snapshot file has none. Subscribe again.", nil
+		return "Nothing is delivered, because the endpoint is not stored. Subscribe again.", nil
 	}
 	failing := c.ConsecutiveFailures > 0 && sub.Waiting > 0
 	servedElsewhere := !s.engine.Embedded() && backlog.Counts.InFlight > 0

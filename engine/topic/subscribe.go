@@ -70,7 +70,7 @@ func (g Subscriber) Subscribe(ctx context.Context, p SubscribeParams) (*Subscrip
 		}
 	}
 	// The backlog comes first, so that no copy lacks its queue. It is made again for a subscription
-	// that exists: a snapshot file has no URLs.
+	// that exists, which repairs an endpoint record that is missing or cannot be decrypted.
 	newID := wanted.ID
 	if i >= 0 {
 		wanted.ID = known[i].ID

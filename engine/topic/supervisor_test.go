@@ -268,39 +268,6 @@ func TestDamagedTopicCanOnlyBeDeleted(t *testing.T) {
 	})
 }
 
-func TestCheckQueue(t *testing.T) {
-	t.Parallel()
-	const id = "0b9d1f6e-3c1a-4c55-8f0e-2d7a5b6c4e31"
-	subscriptions := func(text string) func(*engine.Queue) {
-		return func(q *engine.Queue) { q.Extra = pairs(extraSubscriptions, text) }
-	}
-	for name, test := range map[string]struct {
-		name   engine.QueueName
-		change func(*engine.Queue)
-		good   bool
-	}{
-		"Topic":            {fifo.queue(), subscriptions(`[{"id":"` + id + `","protocol":"sqs","state":"confirmed"}]`), true},
-		"Backlog":          {backlogOf(orders, id), func(*engine.Queue) {}, true},
-		"OtherNamespace":   {orders.queue(), func(q *engine.Queue) { q.Name.Region = "/other" }, false},
-		"EscapeInName":     {orders.queue(), func(q *engine.Queue) { q.Name.Name += "\x1b" }, false},
-		"NullSubscription": {orders.queue(), subscriptions(`[null]`), false},
-		"FIFOEndpoint":     {fifo.queue(), subscriptions(`[{"id":"` + id + `","protocol":"http","state":"confirmed"}]`), false},
-		"NamedBacklog":     {backlogOf(orders, "name"), func(*engine.Queue) {}, false},
-		"FIFOBacklog":      {backlogOf(orders, id), func(q *engine.Queue) { q.Kind = engine.FIFO }, false},
-		"Redrive":          {backlogOf(orders, id), func(q *engine.Queue) { q.Redrive = &engine.Redrive{} }, false},
-		"NoRetention":      {backlogOf(orders, id), func(q *engine.Queue) { q.Retention = 0 }, false},
-	} {
-		q := &engine.Queue{ID: engine.QueueID{1}, Name: test.name, Settings: engine.Settings{Retention: backlogRetention}}
-		if test.name == fifo.queue() {
-			q.Kind = engine.FIFO
-		}
-		test.change(q)
-		if err := CheckQueue(q); (err == nil) != test.good {
-			t.Errorf("%s: got %v, want it accepted: %t", name, err, test.good)
-		}
-	}
-}
-
 func TestEngineShowsNoHiddenQueue(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		n := start(t)

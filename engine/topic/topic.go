@@ -5,13 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
 
 	"queues/engine"
 	"queues/engine/topic/deliverypolicy"
@@ -221,26 +218,6 @@ func (t *Topic) check() error {
 		return &engine.Error{Code: engine.TooManySubscriptions, Text: "the subscriptions of a topic can have at most 2 MiB together"}
 	}
 	return nil
-}
-
-// queueNames matches the names of the topics' hidden queues.
-var queueNames = regexp.MustCompile(`^[0-9]{12}:[\w-]+:[\w-]+(\.fifo)?$`)
-
-// CheckQueue returns an error for a hidden queue that this package would not have made.
-func CheckQueue(q *engine.Queue) error {
-	isBacklog := q.Name.Region == backlogsRegion && engine.IsAccount(q.Name.Account) && uuid.Validate(q.Name.Name) == nil
-	isTopic := q.Name.Namespace == topicsNamespace && queueNames.MatchString(q.Name.Name)
-	kindFits := strings.HasSuffix(q.Name.Name, ".fifo") == (q.Kind == engine.FIFO)
-	settingsFit := q.Retention == backlogRetention && q.Redrive == nil && q.Delay == 0 && q.MaxMessageBytes == 0 && !q.OnHold
-	switch {
-	case !isBacklog && !isTopic, !kindFits, q.ID == engine.QueueID{}:
-		return fmt.Errorf("no topic or backlog can be named %v", q.Name)
-	case !settingsFit:
-		return fmt.Errorf("the topic or backlog %s has a setting out of range", q.Name.Name)
-	case isBacklog:
-		return nil
-	}
-	return decode(q).check()
 }
 
 func invalid(format string, args ...any) error {

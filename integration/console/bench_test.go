@@ -44,12 +44,9 @@ func TestBenchIsControlled(t *testing.T) {
 	p.click("button", "Empty all queues")
 	p.click("button", `Delete every message\?`)
 	c.awaitCount("jobs", 0)
-	p.click("link", "Download")
-	p.chooseFile("copy.snapshot", p.saved())
-	p.see("copy has 1 queue")
 	p.click("button", "Restore")
 	p.click("button", `Replace all queues\?`)
-	p.see("Restored copy")
+	p.see("Restored seeded")
 	c.awaitCount("jobs", 1)
 }
 

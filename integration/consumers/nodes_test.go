@@ -3,7 +3,6 @@
 package consumers
 
 import (
-	"flag"
 	"regexp"
 	"slices"
 	"sync"
@@ -12,8 +11,6 @@ import (
 	"testing"
 	"time"
 )
-
-var older = flag.String("older", "", "a binary that runs all subscriptions on one node, to upgrade from")
 
 func TestAllCopiesOfAFunctionGetWork(t *testing.T) {
 	c := newCluster(t)
@@ -90,36 +87,5 @@ func TestUpstreamsSpreadAndOutliveNodes(t *testing.T) {
 	})
 	joined[0].Kill()
 	c.send(origin, queues...)
-	c.awaitAllMessages()
-}
-
-func TestUpgradeGivesNoSubscriptionTwoNodes(t *testing.T) {
-	if *older == "" {
-		t.Skip("it needs -older")
-	}
-	c := newCluster(t)
-	old := c.start(*older)
-	queues := c.create(old, "q", 24)
-	c.subscribe(old, queues)
-	c.awaitSpread(len(queues), old)
-	a := c.start(built)
-	b := c.start(built)
-	staysIdle := func(idle ...*node) {
-		for range 30 { // longer than a lease
-			c.send(a, queues[:4]...)
-			if counts := c.running(idle...); slices.Max(counts) > 0 {
-				t.Fatalf("nodes that should stand by run %v", counts)
-			}
-			time.Sleep(500 * time.Millisecond)
-		}
-	}
-	staysIdle(a, b)
-	c.check(old.Stop())
-	c.awaitSpread(len(queues), a, b)
-	old = c.start(*older)
-	staysIdle(old)
-	c.check(a.Stop())
-	c.check(b.Stop())
-	c.awaitSpread(len(queues), old)
 	c.awaitAllMessages()
 }

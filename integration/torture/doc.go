@@ -16,8 +16,6 @@
 //     writes present, missing, partial, reordered or torn.
 //   - faults: system calls fail: a full disk, a broken one, a failing
 //     sync, a read that fails or is short.
-//   - upgrade: a server is killed, and its power cut, while it migrates the data
-//     of every older schema, with both little and much data.
 //   - backup: the server, or the client, is killed while a copy is made, and
 //     every copy that was finished is restored. Then the power of both is cut:
 //     the data is as in power, an acknowledged copy exists and is complete,

@@ -60,7 +60,6 @@ var parts = []part{
 	{name: "points", run: points},
 	{name: "power", run: power},
 	{name: "faults", run: breaking},
-	{name: "upgrade", run: upgrade},
 	{name: "backup", run: backups},
 	{name: "encrypted-crash", run: encrypted(crash)},
 	{name: "encrypted-power", run: encrypted(power)},

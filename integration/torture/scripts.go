@@ -293,3 +293,19 @@ func (s *script) differs(found contents.Found, states []map[string]int) string {
 	}
 	return strings.Join(words, "; or ")
 }
+
+// difference says what is in one of two tallies and not in the other.
+func difference(want, got map[string]int) string {
+	var words []string
+	for _, key := range slices.Sorted(maps.Keys(want)) {
+		if got[key] != want[key] {
+			words = append(words, fmt.Sprintf("%s: %d, want %d", key, got[key], want[key]))
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(got)) {
+		if want[key] == 0 {
+			words = append(words, fmt.Sprintf("%s: %d, want none", key, got[key]))
+		}
+	}
+	return strings.Join(words, "; ")
+}

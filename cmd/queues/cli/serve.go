@@ -25,7 +25,7 @@ func (c *serveCommand) Run(ctx context.Context, env Env) error {
 }
 
 // devVariables are those of [devCommand]'s own flags. The image runs "queues serve" unless it gets a command.
-var devVariables = []string{"QUEUES_BAD_DAY", "QUEUES_BAD_DAY_SEED", "QUEUES_DEMO", "QUEUES_FORWARD", "QUEUES_OPEN", "QUEUES_SKIP_TIME", "QUEUES_SNAPSHOT"}
+var devVariables = []string{"QUEUES_BAD_DAY", "QUEUES_BAD_DAY_SEED", "QUEUES_DEMO", "QUEUES_FORWARD", "QUEUES_OPEN", "QUEUES_SKIP_TIME"}
 
 // devCommand is "queues dev". It has the flags of "queues serve", and those of the test bench.
 type devCommand struct {
@@ -33,7 +33,6 @@ type devCommand struct {
 	Tour   tour          `embed:"" group:"A first look"`
 	BadDay server.BadDay `embed:"" group:"Tests"`
 	Skip   bool          `group:"Tests" name:"skip-time" env:"QUEUES_SKIP_TIME" help:"Skip the delay of a message while a receive waits for it, no other call is running and no message is in flight."`
-	From   string        `group:"Tests" name:"snapshot" env:"QUEUES_SNAPSHOT" placeholder:"FILE" help:"Start with the queues and messages of a snapshot file. Its subscriptions are paused."`
 
 	StopWithStdin bool `group:"Tests" help:"Stop when standard input closes. A test that starts the server with a pipe then leaves nothing behind, even if it is killed."`
 
@@ -48,7 +47,6 @@ func (c *devCommand) AfterApply() error {
 	c.TestBench = true
 	c.Config.BadDay = c.BadDay
 	c.SkipTime = c.Skip
-	c.Snapshot = c.From
 	c.Forward = c.Others
 	return errors.Join(c.RejectZeros(), c.Validate(), c.Tour.check(&c.Config), c.Functions.check(c.Config))
 }

@@ -27,11 +27,11 @@ func (t tour) check(c *server.Config) error {
 	if !t.Demo {
 		return nil
 	}
-	realData := c.Data != "" || c.Database.Given() || c.Snapshot != ""
+	realData := c.Data != "" || c.Database.Given()
 	guarded := c.Keys != "" || c.KeyInEnvironment || c.RequireTLS
 	disturbed := c.SkipTime || c.BadDay != server.BadDay{}
 	return errors.Join(
-		require(!realData, "--demo: its made-up queues must not mix with real data: leave out --data, --store and --snapshot, and their variables"),
+		require(!realData, "--demo: its made-up queues must not mix with real data: leave out --data and --store, and their variables"),
 		require(!guarded, "--demo: the shop has no credentials: leave out access keys and --require-tls"),
 		require(!disturbed, "--demo: the shop moves the clock and has its own troubles: leave out --skip-time and --bad-day"),
 	)

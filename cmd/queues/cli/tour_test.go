@@ -16,7 +16,6 @@ func TestDemoRefusesRealData(t *testing.T) {
 	for flag, want := range map[string]string{
 		"--data=" + data:     "real data",
 		"--store=" + nowhere: "real data",
-		"--snapshot=file":    "real data",
 		"--keys=keys.yaml":   "no credentials",
 		"--admin=off":        "need the console",
 		"--bad-day":          "its own troubles",

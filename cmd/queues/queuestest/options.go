@@ -12,8 +12,5 @@ func SkipTime() Option { return func(c *server.Config) { c.SkipTime = true } }
 // QueuesFile creates the queues that a file declares.
 func QueuesFile(path string) Option { return func(c *server.Config) { c.Queues = path } }
 
-// SnapshotFile starts with the state in a file, such as one from [Server.Export].
-func SnapshotFile(path string) Option { return func(c *server.Config) { c.Snapshot = path } }
-
 // LogRequests logs a line for every request.
 func LogRequests() Option { return func(c *server.Config) { c.LogLevel = "debug" } }

@@ -134,7 +134,6 @@ func TestNamespacesAndResets(t *testing.T) {
 func TestFilesAndSnapshots(t *testing.T) {
 	t.Parallel()
 	declared := filepath.Join(t.TempDir(), "queues.yaml")
-	snapshot := filepath.Join(t.TempDir(), "seeded")
 	if err := os.WriteFile(declared, []byte("queues: {orders: {}}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -146,9 +145,6 @@ func TestFilesAndSnapshots(t *testing.T) {
 	q.WaitEmpty(t)
 	s.Restore(t, "seeded")
 	q.Wait(t, queuestest.Counts{Visible: 1})
-
-	s.Export(t, "seeded", snapshot)
-	q = queuestest.Start(t, queuestest.SnapshotFile(snapshot), queuestest.QueuesFile(declared)).Queue(t, "orders")
 	if m := q.WaitForMessage(t, queuestest.Match{}); m.ID != id {
 		t.Errorf("got %+v, want %s", m, id)
 	}

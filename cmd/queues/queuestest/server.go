@@ -5,7 +5,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"os"
 	"sync"
 	"testing"
 	"time"
@@ -139,12 +138,6 @@ func (s *Server) Save(t testing.TB, name string) {
 func (s *Server) Restore(t testing.TB, name string) {
 	t.Helper()
 	s.Call(t, "POST /test/snapshots/"+url.PathEscape(name)+"/restore", nil, nil)
-}
-
-// Export writes a saved snapshot to a file, for [SnapshotFile] or "queues dev --snapshot".
-func (s *Server) Export(t testing.TB, name, path string) {
-	t.Helper()
-	check(t, os.WriteFile(path, s.request(t, "GET /test/snapshots/"+url.PathEscape(name), nil), 0o600))
 }
 
 // testLog drops lines that come after the test has ended, when writing would panic.

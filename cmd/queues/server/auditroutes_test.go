@@ -47,7 +47,6 @@ var readsBodies = map[string]string{
 	"GET /api/topics/{topic}/messages":          "",
 	"GET /test/queues/{name}/history":           "",
 	"GET /test/queues/{name}/messages/wait":     "",
-	"GET /test/snapshots/{name}":                "",
 	"POST /api/queues/{name}/receive":           "?visibilityTimeout=0",
 	"POST /api/queues/{name}/resend":            `{"all":true,"dryRun":true,"to":"other","set":{"path":"word","value":"x"}}`,
 	"POST /backup":                              "",
@@ -105,7 +104,6 @@ func TestEveryAdminRouteIsAudited(t *testing.T) {
 	r.ask(t, "POST /api/queues/jobs/messages", `{"messages":[`+message+`,`+message+`]}`, 200, "")
 	r.ask(t, "POST /api/topics", `{"name":"news"}`, 201, "")
 	r.ask(t, "POST /api/topics/news/messages", message, 200, "")
-	r.ask(t, "POST /test/snapshots/jobs", "", 200, "")
 	read := func(route string) (string, int, string) {
 		return r.try(t, route, strings.Replace(readsBodies[route], "CURSOR", cursor, 1))
 	}
@@ -113,8 +111,7 @@ func TestEveryAdminRouteIsAudited(t *testing.T) {
 
 	for _, route := range reads {
 		called, status, response := read(route)
-		isCompressed := route == "GET /test/snapshots/{name}"
-		if status != 200 || !isCompressed && !strings.Contains(response, canary) {
+		if status != 200 || !strings.Contains(response, canary) {
 			t.Errorf("%s: got %d %.300q, want a body", route, status, response)
 		}
 		if log.find(`"event":"read"`, fieldsOf(called)) == "" {

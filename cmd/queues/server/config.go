@@ -93,8 +93,6 @@ type Config struct {
 	SkipTime bool `kong:"-"`
 	// BadDay needs TestBench.
 	BadDay BadDay `kong:"-"`
-	// Snapshot is a file for the test bench to restore at the start.
-	Snapshot string `kong:"-"`
 	// Forward has the items of --forward. It needs Dev.
 	Forward []string `kong:"-"`
 	// FunctionRunner is set by --run-functions.

@@ -159,7 +159,7 @@ func (c *Config) adoptLocalStack(r importer.Result) (warnings []string) {
 		{names: "ENFORCE_IAM", isMet: c.hasAccessKeys(), advice: "policies count only with --keys"},
 		{names: "USE_SSL", isMet: c.TLSCert != "", advice: "pass --tls-cert and --tls-key"},
 		{names: "EXTRA_CORS_ALLOWED_ORIGINS DISABLE_CORS_CHECKS", isMet: c.AllowOrigin != nil, advice: "name each origin with --allow-origin"},
-		{names: "AUTO_LOAD_POD", advice: "there are no Cloud Pods: see --snapshot"},
+		{names: "AUTO_LOAD_POD", advice: "there are no Cloud Pods: use --data to keep queues and messages between runs"},
 	} {
 		for name := range strings.FieldsSeq(v.names) {
 			isOn := !slices.Contains([]string{"", "0", "false"}, strings.ToLower(value(name)))

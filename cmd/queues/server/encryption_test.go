@@ -2,7 +2,6 @@ package server
 
 import (
 	"bytes"
-	"compress/gzip"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
@@ -210,15 +209,7 @@ func TestRewrapAndSnapshotsKeepMessagesReadable(t *testing.T) {
 	r.ask(t, "POST /test/snapshots/empty/restore", "", 200, "")
 	send("kept")
 	r.ask(t, "POST /test/snapshots/one", "", 200, "")
-
-	other := onFreePorts(t)
-	other.Dev = true
-	other.TestBench = true
-	other.Data = ""
-	other.EncryptionKeys = c.EncryptionKeys
-	other.Snapshot = filepath.Join(t.TempDir(), "snapshot")
-	os.WriteFile(other.Snapshot, []byte(r.ask(t, "GET /test/snapshots/one", "", 200, "")), 0o600)
-	run(t, other).want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "kept")
+	r.ask(t, "POST /test/snapshots/one/restore", "", 200, "")
 
 	rewrap := []string{"encryption", "rewrap", "--table", "--admin", r.AdminAddr()}
 	r.changeKeys(t, "rotate")
@@ -269,11 +260,6 @@ func TestEncryptedSubscriptionWaitsForItsKey(t *testing.T) {
 	r.subscribe(t, endpoint.URL)
 	if got := stored()[0].Version; got != version {
 		t.Errorf("the same declaration was stored again: got version %d, want %d", got, version)
-	}
-	r.ask(t, "POST /test/snapshots/s", "", 200, "")
-	z, _ := gzip.NewReader(strings.NewReader(r.ask(t, "GET /test/snapshots/s", "", 200, "")))
-	if snapshot, _ := io.ReadAll(z); !bytes.Contains(snapshot, []byte(`"Kind":"subscription"`)) {
-		t.Error("the snapshot's file lacks the subscription")
 	}
 	r.end(t)
 
@@ -337,15 +323,12 @@ func TestNoPlainTextInAnyFile(t *testing.T) {
 
 			root := filepath.Dir(c.Data)
 			wantExit(t, exitOK, "", "backup", filepath.Join(root, "backup"), "--admin", r.AdminAddr())
-			r.ask(t, "POST /test/snapshots/s", "", 200, "")
-			z, _ := gzip.NewReader(strings.NewReader(r.ask(t, "GET /test/snapshots/s", "", 200, "")))
 			files := map[string][]byte{}
-			files["snapshot"], _ = io.ReadAll(z)
 			readAll(root, "running ", files)
 			r.end(t)
 			readAll(root, "stopped ", files)
 			files["log"] = []byte(r.output.String())
-			for _, name := range []string{"running queues.db-wal", "stopped queues.db", "stopped backup", "snapshot"} {
+			for _, name := range []string{"running queues.db-wal", "stopped queues.db", "stopped backup"} {
 				found := bytes.Contains(files[name], []byte("secret-body"))
 				if len(files[name]) == 0 || found == encrypted {
 					t.Errorf("%s has %d bytes, and the body: %t", name, len(files[name]), found)

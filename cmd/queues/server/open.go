@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/netip"
 	"time"
 
@@ -68,9 +67,7 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 	}
 	s.upstreams = newUpstreams(s)
 	s.alarms = newAlarms(s)
-	if err := s.openTestState(ctx, wakeups); err != nil {
-		return fmt.Errorf("--snapshot: %w", err)
-	}
+	s.openTestState(wakeups)
 	s.forwarder = s.config.newForwarder(s.log)
 	s.probes = s.newProbes()
 	// The queues file comes first, so that it can mend what --strict refuses.

@@ -45,7 +45,7 @@ func runInitScripts(ctx context.Context, s *Server) error {
 	for _, script := range report.Scripts {
 		s.log.Info("an init script has ended", slog.String("script", script.Name), slog.String("state", script.State))
 	}
-	if ctx.Err() != nil || s.tempDir == "" || s.config.Snapshot != "" {
+	if ctx.Err() != nil || s.tempDir == "" {
 		return ctx.Err()
 	}
 	// All that the server has is from the scripts. As a file, it outlasts a reset.

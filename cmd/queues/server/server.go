@@ -101,7 +101,7 @@ type Server struct {
 // what to do. Those of the store are [engine.Error].
 func New(c Config) (*Server, error) { return newContext(context.Background(), c) }
 
-// newContext is New, and stops waiting for a database or upgrading a folder when ctx ends.
+// newContext is New, and stops waiting for a database when ctx ends.
 func newContext(ctx context.Context, c Config) (*Server, error) {
 	warnings, err := c.adopt()
 	if err != nil {

@@ -1,22 +1,15 @@
 package server
 
 import (
-	"context"
-	"errors"
-	"os"
-
 	"queues/cmd/queues/internal/teststate"
 	"queues/engine"
 	"queues/engine/store/sqlite"
 )
 
-// startSnapshot is the name that the file of --snapshot gets.
-const startSnapshot = "start"
-
-// openTestState prepares resets and snapshots, and restores the file of --snapshot.
-func (s *Server) openTestState(ctx context.Context, wakeups *engine.Wakeups) error {
+// openTestState prepares resets and snapshots.
+func (s *Server) openTestState(wakeups *engine.Wakeups) {
 	if s.bench == nil {
-		return nil
+		return
 	}
 	embedded, _ := s.store.(*sqlite.Store)
 	s.bench.state = &teststate.State{
@@ -29,19 +22,4 @@ func (s *Server) openTestState(ctx context.Context, wakeups *engine.Wakeups) err
 		Topics:        s.topics,
 		Alarms:        s.alarms,
 	}
-	if s.config.Snapshot == "" {
-		return nil
-	}
-	if s.tempDir == "" {
-		return errors.New("a snapshot would replace all data: leave out --data and --store")
-	}
-	file, err := os.Open(s.config.Snapshot)
-	if err != nil {
-		return err
-	}
-	_, err = s.bench.state.Import(ctx, startSnapshot, file)
-	if err == nil {
-		_, err = s.bench.state.Restore(ctx, startSnapshot)
-	}
-	return errors.Join(err, file.Close())
 }

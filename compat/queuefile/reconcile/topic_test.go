@@ -167,7 +167,7 @@ func TestTopicsRoundTrip(t *testing.T) {
 	s.want(file(`topics: {orders: {subscribers: [{url: "https://(hidden)@example.com/orders?(hidden)"}]}}`), "refused", "has 2 that look like it, and the file 1")
 	newServer(t, nil).want(file(exported.Text), "refused", "write the whole URL")
 
-	// A snapshot file has no URLs. They are subscribed again, and none is pruned.
+	// Subscribers whose endpoint records are missing are subscribed again, and none is pruned.
 	stored, err := s.Engine.Records(t.Context(), engine.ListRecordsParams{Kind: "topic-endpoint", Limit: 10})
 	s.must(err)
 	endpoints := engine.Records[int]{Kind: "topic-endpoint", Decode: func(engine.Record) int { return 0 }}

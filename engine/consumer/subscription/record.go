@@ -44,7 +44,12 @@ func decode(r engine.Record) entry {
 	if r.Version != 0 {
 		d := json.NewDecoder(bytes.NewReader(r.Value))
 		d.DisallowUnknownFields()
-		valid := d.Decode(&e.Subscription) == nil && e.Validate() == nil
+		stored := struct {
+			*Subscription
+			// v1.0.0-rc.1 wrote this redundant field next to a retry delay of 0.
+			NoRetryDelay bool `json:"noRetryDelay"`
+		}{Subscription: &e.Subscription}
+		valid := d.Decode(&stored) == nil && e.Validate() == nil
 		complete := len(e.Secrets) > 0 && len(e.Slug) == slugLength
 		if !valid || !complete {
 			e.Subscription = Default()
@@ -52,15 +57,10 @@ func decode(r engine.Record) entry {
 			e.undecryptable = r.Sealed()
 		}
 	}
-	if e.hasZeroRetryDelay() && !e.NoRetryDelay {
-		e.RetryDelaySeconds = nil
-	}
-	e.NoRetryDelay = false
 	return e
 }
 
 func (s Subscription) encode() []byte {
-	s.NoRetryDelay = s.hasZeroRetryDelay()
 	value, _ := json.Marshal(s) // texts, numbers and the clock's times always encode
 	return value
 }

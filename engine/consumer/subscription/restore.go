@@ -8,7 +8,6 @@ import (
 	"github.com/google/uuid"
 
 	"queues/engine"
-	"queues/engine/consumer"
 )
 
 // RestoredConsumers returns the ids of the consumers that must pause in a store that was restored
@@ -48,31 +47,3 @@ func (s *Service) Suspend(ctx context.Context, replace func() error) error {
 
 // Changes is the channel of changes to subscriptions.
 func Changes() engine.Channel { return engine.RecordsOf(recordKind) }
-
-// Sanitize returns the subscriptions among some records in a form that is safe to
-// export and to import. Each is paused and untrusted, and has a new secret, no headers and
-// no query in its endpoint. All other records are left out.
-func Sanitize(records []engine.Record) (safe []engine.Record) {
-	states := map[string][]byte{}
-	for _, r := range records {
-		if r.Kind == consumer.RecordKind {
-			states[r.Key] = r.Value
-		}
-	}
-	for _, r := range records {
-		id, err := uuid.Parse(r.Key)
-		if r.Kind != recordKind || err != nil {
-			continue
-		}
-		if e := decode(r).of(&engine.Queue{ID: engine.QueueID(id)}); e.checkUsable() == nil {
-			e.Endpoint = e.address()
-			e.Headers = nil
-			e.Secrets = []Secret{NewSecret()}
-			e.Trusted = false
-			r.Key = id.String()
-			r.Value = e.encode()
-			safe = append(safe, r, consumer.PausedRecord(e.consumerID(), states[e.consumerID()]))
-		}
-	}
-	return safe
-}

@@ -28,15 +28,8 @@ type Subscription struct {
 	// endpoint be any private address.
 	Trusted bool `json:"trusted,omitempty"`
 	Settings
-	// NoRetryDelay is set only in a record, to mark a RetryDelaySeconds of 0 as the user's
-	// choice. Earlier versions stored 0 for the default.
-	NoRetryDelay bool      `json:"noRetryDelay,omitempty"`
-	Created      time.Time `json:"created"`
-	Modified     time.Time `json:"modified"`
-}
-
-func (s Settings) hasZeroRetryDelay() bool {
-	return s.RetryDelaySeconds != nil && *s.RetryDelaySeconds == 0
+	Created  time.Time `json:"created"`
+	Modified time.Time `json:"modified"`
 }
 
 // Format is what the requests look like.

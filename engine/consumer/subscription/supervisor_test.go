@@ -38,10 +38,10 @@ func TestStoredForm(t *testing.T) {
 	})
 }
 
-func TestStoredZeroIsTheDefaultRetryDelayUnlessTheUserChoseIt(t *testing.T) {
+func TestRetryDelayOfZeroIsStored(t *testing.T) {
 	onNode(t, func(n *node) {
-		n.overwrite(strings.Replace(storedForm, `"retryDelaySeconds":6`, `"retryDelaySeconds":0`, 1))
-		n.equal("delay of an earlier version", (*int)(nil), n.must(n.get()).RetryDelaySeconds)
+		n.overwrite(strings.Replace(storedForm, `"retryDelaySeconds":6`, `"retryDelaySeconds":0,"noRetryDelay":true`, 1))
+		n.equal("delay that v1.0.0-rc.1 stored", new(0), n.must(n.get()).RetryDelaySeconds)
 		n.must(n.service.Declare(n.ctx, n.open(engine.ActionFind, "jobs").Queue, Change{
 			Endpoint:          new("https://a.example"),
 			RetryDelaySeconds: NullableInt{Given: true, Value: new(0)},

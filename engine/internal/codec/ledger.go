@@ -129,7 +129,7 @@ func DecodeLedger(b []byte) (Ledger, error) {
 // HasDetail reports whether [Ledger.AppendDetail] has anything to store.
 func (l *Ledger) HasDetail() bool { return l.FirstRow != 0 || l.Open.Detail != Detail{} }
 
-// AppendDetail appends what older versions do not know. They keep those bytes as they are.
+// AppendDetail appends FirstRow and the open minute's detail, which [Ledger.Append] leaves out.
 func (l *Ledger) AppendDetail(b []byte) []byte {
 	return l.Open.Detail.append(appendNumbers(b, l.FirstRow, l.Open.Number))
 }

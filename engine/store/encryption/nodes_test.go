@@ -149,8 +149,6 @@ func TestSubscriptionsNeedTheirKey(t *testing.T) {
 	wrong := n.beside(keyFile(t))
 	_, err := wrong.PutRecord(ctx, engine.Record{Kind: subscriptionKind, Key: "new", Value: []byte(value)})
 	wantCode(t, err, engine.KeyInvalid)
-	_, err = wrong.OpenSubscriptions([]engine.Record{stored})
-	wantCode(t, err, engine.KeyInvalid)
 	wrong.watch()
 	check(t, Rotate(wrong.path, ServerName))
 	_, err = wrong.Rewrap(ctx)

@@ -111,15 +111,3 @@ func (k *Key) unneeded(stored []wrapped) []int {
 	}
 	return numbers
 }
-
-// DataKeys returns the data keys among some records. They are wrapped, and so may leave the
-// server with the messages that need them.
-func DataKeys(records []engine.Record) (keys []engine.Record) {
-	for _, r := range records {
-		w, ok := readRecord(r)
-		if r.Kind == recordKind && ok && w.Key != "" {
-			keys = append(keys, w.record())
-		}
-	}
-	return keys
-}

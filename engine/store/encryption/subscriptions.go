@@ -2,7 +2,6 @@ package encryption
 
 import (
 	"context"
-	"slices"
 
 	"queues/engine"
 )
@@ -56,21 +55,4 @@ func (s *Store) sealSubscriptions(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// OpenSubscriptions returns records that were read below this layer, with the subscriptions
-// among them decrypted. It returns a key error if it cannot decrypt one.
-func (s *Store) OpenSubscriptions(records []engine.Record) ([]engine.Record, error) {
-	records = slices.Clone(records)
-	for i := range records {
-		r := &records[i]
-		if r.Kind != subscriptionKind {
-			continue
-		}
-		s.ring.Load().openRecord(r)
-		if r.Sealed() {
-			return nil, keyError(engine.KeyInvalid, "The subscription of the queue %s is encrypted under a key that the server lacks.", r.Key)
-		}
-	}
-	return records, nil
 }

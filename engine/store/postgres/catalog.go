@@ -3,9 +3,7 @@ package postgres
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/jackc/pgx/v5"
 
@@ -33,8 +31,8 @@ const (
 
 	lockCatalogSQL = `select pg_advisory_xact_lock($1)`
 	nextNumberSQL  = `select nextval('number'), ` + databaseNow
-	putQueueSQL    = `insert into queue (` + queueColumns + `, target) values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14)
-		on conflict (number) do update set revision = $2, settings = $10, tags = $11, modified = $13, target = $14`
+	putQueueSQL    = `insert into queue (` + queueColumns + `) values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)
+		on conflict (number) do update set revision = $2, settings = $10, tags = $11, modified = $13`
 	insertStateSQL = `insert into state (queue, version, token, epoch, latest, bytes, data) values ($1, $2, $3, $4, $5, $6, $7)`
 
 	deleteQueueSQL = `delete from queue where number = $1`
@@ -157,18 +155,10 @@ func putQueue(b *pgx.Batch, e *store.Entry) error {
 	if err != nil {
 		return err
 	}
-	// Only older nodes read this column.
-	var target *string
-	if r := e.Redrive; r != nil && r.Target.Namespace == e.Name.Namespace && isText(r.Target.Name) {
-		target = &r.Target.Name
-	}
 	b.Queue(putQueueSQL, e.Number, e.Revision, [16]byte(e.ID), e.Slug, e.Name.Account, e.Name.Region, e.Name.Name,
-		int16(e.Kind), e.DedupPerGroup, []byte(settings), []byte(tags), e.Created.UnixMilli(), e.Modified.UnixMilli(), target)
+		int16(e.Kind), e.DedupPerGroup, []byte(settings), []byte(tags), e.Created.UnixMilli(), e.Modified.UnixMilli())
 	return nil
 }
-
-// isText reports whether the database accepts s as text. Every queue name is valid text.
-func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }
 
 // insertState adds the statement that stores the first state of a queue.
 func insertState(b *pgx.Batch, number rules.Number, st *rules.State) {

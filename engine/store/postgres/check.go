@@ -32,8 +32,8 @@ func Check(ctx context.Context, o Options) error {
 			return err
 		case version > schema.Version:
 			return schema.ErrNewer
-		case version < chunksSince:
-			return unusable("the schema "+d.o.Schema+" is of an older version; run `queues postgres migrate` first", nil)
+		case version < schema.FirstVersion:
+			return schema.ErrOlder
 		}
 		if _, err := c.Exec(ctx, "begin isolation level repeatable read read only"+longTimeouts); err != nil {
 			return err

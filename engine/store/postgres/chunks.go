@@ -42,9 +42,6 @@ const (
 // conflict. That commit waits for the standby like any other. Otherwise the standby would
 // fall behind, and all sends would wait for it.
 func (t *transaction) PutChunk(body engine.BodyID, u rules.Upload, data []byte) error {
-	if err := t.needUpgrade("a large message", chunksSince); err != nil {
-		return err
-	}
 	sql := nextChunkSQL
 	if u.Chunks == 1 {
 		sql = firstChunkSQL

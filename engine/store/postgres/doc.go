@@ -11,6 +11,6 @@
 //   - intake.go, arrival.go: messages that applications send in SQL
 //   - node.go, heartbeat.go, notifier.go, notification.go, listen.go, changes.go, watch.go, demand.go: the other nodes
 //   - dial.go, pool.go, conn.go, errors.go: connections, and what a failure means
-//   - health.go, watchdog.go, vacuum.go, reserve.go, clock.go, meta.go, upgrade.go: watching the database
+//   - health.go, watchdog.go, vacuum.go, reserve.go, clock.go, meta.go: watching the database
 //   - check.go, import.go, import_rows.go: "queues check" and "queues postgres move"
 package postgres

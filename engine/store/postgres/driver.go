@@ -43,8 +43,6 @@ type driver struct {
 	condition condition
 	reserve   reserve
 	timeline  timeline
-	// oldestAdmitted is the oldest version of nodes that the schema was last known to admit.
-	oldestAdmitted atomic.Int64
 
 	clock    clock
 	node     *node

@@ -52,7 +52,6 @@ func Import(ctx context.Context, o Options, from transfer.Source, progress func(
 		im.refuseUsed, // the lock would stop nodes that serve
 		func() error { return im.exec("begin" + longTimeouts + "; lock table meta, node, queue") },
 		im.refuseUsed,
-		im.refuseOlder,
 		func() error { return im.exec(importClearSQL) },
 		func() error { return from.Rows(im.row) },
 		im.commit,
@@ -98,14 +97,6 @@ func (im *importer) refuseUsed() error {
 	}
 	im.number = max(im.number, im.header.LastNumber)
 	return nil
-}
-
-func (im *importer) refuseOlder() error {
-	var oldest int
-	if err := im.conn.QueryRow(im.ctx, oldestVersionSQL).Scan(&oldest); err != nil || oldest >= chunksSince {
-		return err
-	}
-	return unusable("the schema's upgrade is not finished; run `queues postgres migrate` first", nil)
 }
 
 // table names a table and, with spaces between them, the columns that an import fills.

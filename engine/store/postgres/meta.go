@@ -62,6 +62,9 @@ func (d *driver) attach(ctx context.Context, c *conn) error {
 	if m.oldestVersion > schema.Version {
 		return schema.ErrNewer
 	}
+	if m.oldestVersion < schema.FirstVersion {
+		return schema.ErrOlder
+	}
 	copy(d.secret[:], m.secret)
 	d.lockBase.Store(m.schemaOID << 32)
 	d.timeline.renewed.Store(m.renewed)

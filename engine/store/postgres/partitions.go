@@ -14,3 +14,6 @@ const (
 	// partitionsSQL has the numbers of all partitions of all queues.
 	partitionsSQL = `(select number from queue union all select number from ` + addedPartitionsSQL + ` a)`
 )
+
+// MayPartition implements [store.Tx].
+func (t *transaction) MayPartition() bool { return true }

@@ -321,24 +321,3 @@ func TestFailoverTakesARaiseBack(t *testing.T) {
 		}
 	}
 }
-
-func TestPartitionsWaitForTheEndOfTheUpgrade(t *testing.T) {
-	t.Parallel()
-	o := peerOptions(t)
-	succeed(t, openError(t, o))
-	run := func(sql string) { pgtest.Exec(t, o.URL, "set search_path = "+o.Schema+"; "+sql) }
-	run(fmt.Sprintf(`delete from migration where number >= %d;
-		insert into node (id, name, version, schema, listens, expires, revision) values (1, '', '', 9, false, 'infinity', 1e18)`, partitionsSince))
-	p := startPeer(t, o)
-	q := p.create("q")
-	if got, err := p.tryRaise(q, 4); got != 1 {
-		t.Errorf("got %d partitions and %v, while older nodes may serve", got, err)
-	}
-	run("delete from node where id = 1")
-	p.check(Migrate(t.Context(), o, Roles{}))
-	p.hold(q, "m")
-	p.until("the tag has its effect", func() bool {
-		now, err := p.FindQueue(t.Context(), q.Name)
-		return err == nil && now.Partitions() == 4
-	})
-}

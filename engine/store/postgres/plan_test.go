@@ -49,7 +49,7 @@ var smallTables = []string{"migration", "meta", "witness", "node", "undelivered"
 // bigTables say how to make row i of each other table. It belongs to the queue or epoch q
 // and the group g. With rare it is in the partial indexes.
 var bigTables = map[string]string{
-	"queue":    `i, i, g, 's', q, 'r', i, 0, false, '', '', i, i, case when rare then q end`,
+	"queue":    `i, i, g, 's', q, 'r', i, 0, false, '', '', i, i`,
 	"dropped":  `i, i, int8send(q), i`,
 	"record":   `int8send(q), int8send(i), i, ''`,
 	"lease":    `int8send(i), '', i`,

@@ -48,9 +48,6 @@ func (r *reader) Records(p engine.ListRecordsParams) (page []engine.Record, err 
 
 // PutRecord implements [store.Tx].
 func (t *transaction) PutRecord(r engine.Record) (engine.Record, error) {
-	if err := t.admitRecord(r.Kind); err != nil {
-		return r, err
-	}
 	sql := noRecordSQL
 	args := []any{[]byte(r.Kind), []byte(r.Key)}
 	switch {

@@ -178,7 +178,7 @@ func TestSQLSendRefusesAQueueThatEncrypts(t *testing.T) {
 		b.create(name, func(p *engine.CreateQueueParams) { p.Settings.Extra = extra })
 		b.sql.do("select send($1, 'no key file yet')", name)
 	}
-	_, err := b.PutRecord(t.Context(), engine.Record{Kind: dataKeyKind, Key: "1", Value: []byte("wrapped")})
+	_, err := b.PutRecord(t.Context(), engine.Record{Kind: "data-key", Key: "1", Value: []byte("wrapped")})
 	b.ok(err)
 	for name := range extras {
 		_, err := b.sql.Exec(t.Context(), "select send($1, 'secret')", name)

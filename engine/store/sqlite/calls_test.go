@@ -235,7 +235,7 @@ func (f *fixture) checkRows() {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	if err := errors.Join(c.Exec("BEGIN"), rowRules().All(context.Background(), c, false), c.Exec("COMMIT"), c.Close()); err != nil {
+	if err := errors.Join(c.Exec("BEGIN"), rowRules().All(context.Background(), c), c.Exec("COMMIT"), c.Close()); err != nil {
 		f.t.Errorf("the data is broken: %v", err)
 	}
 }

@@ -30,10 +30,7 @@ func CheckFile(ctx context.Context, path string) error {
 func rowRules() datafile.Rules {
 	return datafile.Rules{
 		ToStart: func(ctx context.Context, c *sqlitedb.Conn) error { return checkTables(ctx, c, startRules) },
-		All: func(ctx context.Context, c *sqlitedb.Conn, isLegacy bool) error {
-			if isLegacy {
-				return errors.Join(checkTables(ctx, c, fileRules), checkLegacy(ctx, c))
-			}
+		All: func(ctx context.Context, c *sqlitedb.Conn) error {
 			return errors.Join(checkTables(ctx, c, fileRules), checkRows(ctx, c), checkTables(ctx, c, tableRules))
 		},
 	}
@@ -103,14 +100,6 @@ func checkRows(ctx context.Context, c *sqlitedb.Conn) error {
 	if err != nil {
 		return err
 	}
-	blocks := selectBlocks
-	hasHistory, err := c.Int(`SELECT count(*) FROM sqlite_schema WHERE name = 'history'`)
-	if err != nil {
-		return err
-	}
-	if hasHistory == 0 { // a backup of schema 10
-		blocks = `SELECT 1 WHERE false`
-	}
 	checker := check.New(lastNumber)
 	s := rowScanner{checker}
 	for _, table := range []struct {
@@ -125,7 +114,7 @@ func checkRows(ctx context.Context, c *sqlitedb.Conn) error {
 		{checkGroupsSQL, s.group},
 		{selectMemos, s.memo},
 		{`SELECT queue, minute, data FROM minutes`, s.minute},
-		{blocks, s.block},
+		{selectBlocks, s.block},
 		{`SELECT source, tasks, due FROM move_tasks`, s.moveTasks},
 		{`SELECT queue, chunks, bytes, until, body FROM uploads`, s.upload},
 		{`SELECT body, count(*), min(number), max(number) FROM chunks GROUP BY body`, s.chunks},

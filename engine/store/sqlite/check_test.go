@@ -111,7 +111,7 @@ func TestCheckFindsDamage(t *testing.T) {
 		case func(*rules.State):
 			err = errors.Join(err, changeState(do))
 		}
-		found := rowRules().All(t.Context(), c, false)
+		found := rowRules().All(t.Context(), c)
 		if found == nil || !strings.Contains(found.Error(), d.want) {
 			t.Errorf("%v: found %v, want %q", d.do, found, d.want)
 		}

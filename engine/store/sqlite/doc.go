@@ -9,5 +9,5 @@
 //   - catalog.go, records.go, uploads.go, history.go, accounts.go, leases.go: all but messages
 //   - wal.go, checkpointer.go, fulldisk.go, failure.go, errors.go: the files and their failures
 //   - backup.go, restore_records.go, check.go: backups and checks
-//   - export.go, load.go, upgrade.go, snapshot.go, snapshot_file.go: all rows, out and in
+//   - export.go, load.go, snapshot.go: all rows, out and in
 package sqlite

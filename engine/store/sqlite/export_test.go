@@ -24,9 +24,9 @@ func TestExportRefuses(t *testing.T) {
 		return f.o.Dir
 	}
 	for dir, want := range map[string]string{
-		makeOld(t, 9).o.Dir:             "start the server on it once",
-		open(t).o.Dir:                   "in use",
-		changed("DELETE FROM messages"): "counters that differ",
+		changed("PRAGMA user_version = 10"): "once with v1.0.0-rc.1",
+		open(t).o.Dir:                       "in use",
+		changed("DELETE FROM messages"):     "counters that differ",
 		changed("INSERT INTO meta VALUES ('copied', x'0000000000000001')"): "start the server on it once",
 	} {
 		if err := Export(t.Context(), dir, func(transfer.Source) error { return nil }); err == nil || !strings.Contains(err.Error(), want) {

@@ -1,6 +1,7 @@
 package sqlite
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,7 +10,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/internal/codec"
+	"queues/engine/store/sqlite/internal/sqlitedb"
 )
 
 // makeOld makes a data folder as a program of an older schema left it, with what fill wrote
@@ -50,44 +51,9 @@ func (f *fixture) find(n string) *engine.Queue {
 	return q
 }
 
-// oldQueue returns an SQL expression for a column of queue_state.
-func oldQueue(n, column string) string {
-	return `(SELECT ` + column + ` FROM queue_state JOIN queues USING (number) WHERE name = '` + n + `')`
-}
-
-// Data from before fair queues takes messages with a group, and may have some already.
-func TestOldDataWithGroups(t *testing.T) {
-	t.Parallel()
-	f := makeOld(t, 3)
-	meta := codec.EncodeMessage(&engine.Message{Group: "a"})
-	execOn(t, f.o.Dir, fmt.Sprintf(`UPDATE messages SET meta = x'%x' WHERE body = 'attributes'`, meta))
-	f.start()
-	old := f.find("standard")
-	f.sendGrouped(old, "a-1")
-	f.expect(old, 10, time.Hour, "again fresh attributes a-1 late")
-}
-
-// A redrive policy from before there were dead letters takes effect.
-func TestSourcesOfOldData(t *testing.T) {
-	t.Parallel()
-	f := makeOld(t, 1)
-	execOn(t, f.o.Dir, `UPDATE queues SET settings = json_set(settings, '$.redrive',
-		json('{"account":"000000000000","region":"us-east-1","name":"dlq","max_receives":1}')) WHERE name = 'purged'`)
-	f.start()
-	dlq := f.create("dlq")
-	r, err := f.ListSources(t.Context(), engine.ListSourcesParams{Target: name("dlq"), Limit: 10})
-	if err != nil || len(r.Queues) != 1 || r.Queues[0].Name != name("purged") {
-		t.Fatalf("the sources are %v, %v", r.Queues, err)
-	}
-	f.touch(r.Queues[0], 1)
-	f.touch(r.Queues[0], 1)
-	f.expect(dlq, 1, time.Hour, "after")
-}
-
 func TestOldFIFOQueueRemembers(t *testing.T) {
 	t.Parallel()
-	f := makeOld(t, 9)
-	execOn(t, f.o.Dir, `UPDATE groups SET turn = turn + 100 WHERE name = 'c'`)
+	f := makeOld(t, firstSchema)
 	f.start()
 	line := f.find("line.fifo")
 	stored := f.peekAll(line)
@@ -103,7 +69,7 @@ func TestOldFIFOQueueRemembers(t *testing.T) {
 	if got := bodies(repeated); !slices.Equal(got, []string{"a-1", "a-2"}) || repeated[0].Receives != 1 {
 		t.Errorf("a repeated receive gave %v", got)
 	}
-	f.expect(line, 10, time.Hour, "d-1 c-1 c-2 e-1")
+	f.expect(line, 10, time.Hour, "c-1 c-2 d-1 e-1")
 
 	// This queue has a deduplication window of an hour.
 	sealed := f.find("sealed.fifo")
@@ -115,88 +81,38 @@ func TestOldFIFOQueueRemembers(t *testing.T) {
 	}
 }
 
-func TestOldTasksRecordsAndCooldownsGoOn(t *testing.T) {
+func TestUnsupportedSchemaIsRejectedAndLeftUnchanged(t *testing.T) {
 	t.Parallel()
-	f := makeOld(t, 9)
-	execOn(t, f.o.Dir, `INSERT INTO records VALUES ('kind', 'empty', 3, x''), ('kind', 'key', 4, x'01')`)
-	f.start()
-	for key, version := range map[string]int64{"empty": 3, "key": 4} {
-		if r, err := f.Record(t.Context(), "kind", key); err != nil || r.Version != version {
-			t.Errorf("got the record %+v, %v, want version %d", r, err, version)
+	stopped := makeOld(t, firstSchema)
+	c, err := sqlitedb.Open(stopped.dataFile(), fmt.Sprintf("user_version = %d", firstSchema-1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	// A copy of an open database has a WAL, like the data of a server that was killed.
+	killedDir, killedFile := copyFolder(t, stopped.o.Dir)
+	if err := c.Close(); err != nil {
+		t.Fatal(err)
+	}
+	before := map[string][]byte{}
+	for _, path := range []string{stopped.dataFile(), killedFile, killedFile + "-wal"} {
+		before[path] = readFile(t, path)
+	}
+
+	ctx := t.Context()
+	for _, dir := range []string{stopped.o.Dir, killedDir} {
+		_, err := Open(ctx, Options{Dir: dir, Clock: stopped.clock})
+		wantCode(t, "Open", err, engine.DataOlder)
+		wantCode(t, "Check", Check(ctx, dir), engine.DataOlder)
+	}
+	wantCode(t, "CheckFile", CheckFile(ctx, stopped.dataFile()), engine.DataOlder)
+	target := t.TempDir()
+	wantCode(t, "Restore", Restore(ctx, stopped.dataFile(), Options{Dir: target, Clock: stopped.clock}), engine.DataOlder)
+	if left := filesIn(t, target); len(left) > 0 {
+		t.Errorf("the rejected restore left the files %v", left)
+	}
+	for path, want := range before {
+		if !bytes.Equal(readFile(t, path), want) {
+			t.Errorf("%s was changed", path)
 		}
-	}
-	_, err := f.CreateQueue(t.Context(), engine.CreateQueueParams{Name: name("deleted"), Cooldown: time.Hour})
-	wantCode(t, "CreateQueue", err, engine.QueueDeletedRecently)
-	err = f.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: f.find("purged").ID, Cooldown: time.Hour})
-	wantCode(t, "PurgeQueue", err, engine.PurgeInProgress)
-
-	letters := f.find("letters")
-	f.send(letters, 1) // too late for the task
-	for range 10 {
-		f.clock.advance(time.Minute)
-		f.move()
-	}
-	tasks, err := f.ListMoves(t.Context(), engine.ListMovesParams{Source: letters.ID, Limit: 10})
-	if err != nil || len(tasks) != 2 || tasks[0].Status != engine.MoveCompleted || tasks[1].Status != engine.MoveCancelled {
-		t.Errorf("got the tasks %+v, %v, want a completed and a cancelled one", tasks, err)
-	}
-	f.expect(f.find("target"), 10, time.Hour, "dead-1 dead-2 moving-1 moving-2")
-	f.expect(letters, 10, time.Hour, "m0")
-}
-
-// The old store hid expired messages before it removed their rows.
-func TestOldExpiredMessagesStayExpired(t *testing.T) {
-	t.Parallel()
-	f := makeOld(t, 9)
-	execOn(t, f.o.Dir, `UPDATE moved SET sent = 0 WHERE id = (SELECT id FROM messages WHERE body = 'dead-2');
-		UPDATE queue_state SET cut = (SELECT id FROM messages WHERE queue = epoch AND body = 'c-1') WHERE epoch = `+oldQueue("line.fifo", "epoch"))
-	f.start()
-	for queue, want := range map[string]struct {
-		left    string
-		expired int64
-	}{"letters": {"dead-1 moving-1 moving-2", 1}, "line.fifo": {"c-2 d-1", 4}} {
-		q := f.find(queue)
-		f.expect(q, 10, time.Hour, want.left)
-		if got := f.stats(q).Totals.Expired; got != want.expired {
-			t.Errorf("%s: %d expired, want %d", queue, got, want.expired)
-		}
-	}
-}
-
-// A handle that is not the latest may come from another history of a restored store.
-func TestOldRestoresStillCount(t *testing.T) {
-	t.Parallel()
-	const skipped = 1_700_000_000_000 << 14
-	restored := fmt.Sprintf(`UPDATE queue_state SET cursor = %d + 5 WHERE number = 0; INSERT INTO meta VALUES ('renewed', x'%016[1]x');`, skipped)
-	const backup = `INSERT INTO meta VALUES ('copied', x'0000000000000001');`
-	renewed := uint64(newTestClock().Now().Add(time.Hour).UnixMilli())<<14 + 1
-	for title, test := range map[string]struct {
-		change    string
-		staleActs bool
-		// next is the sequence number of the next send.
-		next uint64
-	}{
-		"Never":            {change: `UPDATE queue_state SET cursor = 1000 WHERE number = 0`, staleActs: true, next: 1000},
-		"Restored":         {change: restored, next: skipped + 5},
-		"Backup":           {change: backup, next: renewed},
-		"BackupOfRestored": {change: restored + backup, next: renewed},
-	} {
-		t.Run(title, func(t *testing.T) {
-			t.Parallel()
-			f := makeOld(t, 9)
-			execOn(t, f.o.Dir, test.change)
-			f.clock.advance(time.Hour)
-			f.start()
-			q := f.find("purged")
-			foreign, _ := codec.DecodeRef(f.touch(q, 1)[0].Ref)
-			foreign.Stamp++ // a receive that this store never made
-			outcomes, err := f.Acknowledge(t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: []engine.Ref{foreign.Encode()}, Stale: engine.StaleActs})
-			if err != nil || (outcomes[0] == nil) != test.staleActs {
-				t.Errorf("a stale handle gave %v, %v; want it to act: %v", outcomes, err, test.staleActs)
-			}
-			if got := f.sendAll(q, engine.Message{Body: "new"})[0].Sequence; got != test.next {
-				t.Errorf("the next sequence number is %d, want %d", got, test.next)
-			}
-		})
 	}
 }

@@ -52,12 +52,9 @@ type Store struct {
 }
 
 // Open opens the data folder, and creates the store if there is none. It
-// returns DataInUse when another process has it, DataNewer when a newer version
-// wrote it, DataCorrupt when it is damaged, and DataUnusable when it cannot be
-// opened, read or written.
-//
-// It upgrades data of a schema before 10, which takes long if there is much. The end of ctx
-// stops that, and leaves the data as it was.
+// returns DataInUse when another process has it, DataNewer or DataOlder when its
+// schema is not supported, DataCorrupt when it is damaged, and DataUnusable when it
+// cannot be opened, read or written.
 func Open(ctx context.Context, o Options) (*Store, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -73,10 +70,10 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = s.openData(ctx, folder)
+	err = s.openData(folder)
 	if sqlitedb.FullDisk(err) {
 		folder.MakeRoom()
-		err = s.openData(ctx, folder)
+		err = s.openData(folder)
 	}
 	if err != nil {
 		return nil, folder.GiveUp(err)
@@ -88,8 +85,8 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 // (which takes the reserve), then the other connections. Only
 // then does it mark the data as in use and start goroutines, so a failure has
 // nothing to stop.
-func (s *Store) openData(ctx context.Context, folder *datafile.Folder) (err error) {
-	if s.file, err = folder.Open(ctx); err != nil {
+func (s *Store) openData(folder *datafile.Folder) (err error) {
+	if s.file, err = folder.Open(); err != nil {
 		return err
 	}
 	defer func() {
@@ -171,6 +168,6 @@ func writable(c *sqlitedb.Conn) error {
 func (o *Options) folder() datafile.Options {
 	return datafile.Options{
 		Dir: o.Dir, Synced: o.Sync == Full, Rules: rowRules(), Configure: o.configureWriter,
-		OnRestore: o.onRestore, Legacy: legacyData(), Now: o.Clock.Now, Log: o.logger(), Fault: o.Fault,
+		OnRestore: o.onRestore, Now: o.Clock.Now, Log: o.logger(), Fault: o.Fault,
 	}
 }

@@ -72,8 +72,7 @@ type Options struct {
 	//   - "begin", "commit", or "statement:" and a name, in a transaction;
 	//   - "checkpoint" before the writer's own checkpoint;
 	//   - "copy" before a background checkpoint, and "copying" on its goroutine;
-	//   - "reserve" before allocating disk space;
-	//   - "upgrade:" and a name, before each step of an upgrade.
+	//   - "reserve" before allocating disk space.
 	Fault func(point string) error
 
 	// adjust, unless nil, lets a test change the limits and the cache.

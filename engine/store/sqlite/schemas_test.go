@@ -16,13 +16,15 @@ import (
 
 	"queues/engine"
 	"queues/engine/internal/codec"
-	"queues/engine/store/sqlite/internal/legacy"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 )
 
 // makeSchemas writes the current schema's file of testdata if it is missing. Existing files
 // come from older versions and are never rewritten.
 var makeSchemas = flag.Bool("sqlite.schemas", false, "write the missing database of testdata for the current schema")
+
+// firstSchema is the schema version of v1.0.0-rc.1, the oldest that must still open.
+const firstSchema = 11
 
 // schemaFile is the database of a schema version.
 func schemaFile(version int) string {
@@ -38,18 +40,18 @@ var schemaQueues = map[string]struct {
 	since int
 	want  string
 }{
-	"standard":    {1, "again fresh attributes delayed held late"},
-	"purged":      {1, "after"},
-	"paused":      {1, "hidden shown"},
-	"line.fifo":   {2, "a-1 a-2 b-1 c-1 c-2 d-1"},
-	"slow.fifo":   {2, "a-1 b-1"},
-	"source":      {3, "stays"},
-	"letters":     {3, "dead-1 dead-2 moving-1 moving-2"},
-	"target":      {3, ""},
-	"shared":      {4, "a-1 a-2 b-1 plain"},
-	"counted":     {8, "first second"},
-	"sealed":      {9, "large unreadable \x00\xff"},
-	"sealed.fifo": {9, "unreadable behind"},
+	"standard":    {11, "again fresh attributes delayed held late"},
+	"purged":      {11, "after"},
+	"paused":      {11, "hidden shown"},
+	"line.fifo":   {11, "a-1 a-2 b-1 c-1 c-2 d-1"},
+	"slow.fifo":   {11, "a-1 b-1"},
+	"source":      {11, "stays"},
+	"letters":     {11, "dead-1 dead-2 moving-1 moving-2"},
+	"target":      {11, ""},
+	"shared":      {11, "a-1 a-2 b-1 plain"},
+	"counted":     {11, "first second"},
+	"sealed":      {11, "large unreadable \x00\xff"},
+	"sealed.fifo": {11, "unreadable behind"},
 }
 
 // fill uses every feature of the current schema.
@@ -188,7 +190,7 @@ func makeSchema(t *testing.T) {
 func TestOldSchemas(t *testing.T) {
 	t.Parallel()
 	newest := SchemaVersion()
-	for version := 1; version <= newest; version++ {
+	for version := firstSchema; version <= newest; version++ {
 		t.Run(fmt.Sprint(version), func(t *testing.T) {
 			t.Parallel()
 			_, err := os.Stat(schemaFile(version))
@@ -202,16 +204,10 @@ func TestOldSchemas(t *testing.T) {
 	}
 }
 
-// inFlightSQL returns a query for the messages in flight: the name of the queue, and the
+// inFlightSQL selects the messages in flight: the name of the queue, and the
 // parts of a reference.
-func inFlightSQL(version int) string {
-	if version <= legacy.LastVersion {
-		return `SELECT q.name, q.number, d.queue, d.id, d.stamp FROM deliveries AS d
-			JOIN queue_state AS s ON s.epoch = d.queue JOIN queues AS q ON q.number = s.number WHERE d.state = 2`
-	}
-	return `SELECT q.name, q.number, d.epoch, d.id, d.stamp FROM deliveries AS d
+const inFlightSQL = `SELECT q.name, q.number, d.epoch, d.id, d.stamp FROM deliveries AS d
 		JOIN states AS s ON s.epoch = d.epoch JOIN queues AS q ON q.number = s.queue WHERE d.place = 2`
-}
 
 func wantOldSchema(t *testing.T, version int) {
 	t.Helper()
@@ -232,7 +228,7 @@ func wantOldSchema(t *testing.T, version int) {
 		secret = slices.Clone(r.Blob(0))
 		return nil
 	}),
-		c.Query(inFlightSQL(version),
+		c.Query(inFlightSQL,
 			func(r sqlitedb.Row) error {
 				handles[r.Text(0)] = append(handles[r.Text(0)], codec.Ref{Queue: r.Int(1), Epoch: r.Int(2), Message: r.Int(3), Stamp: r.Int(4)}.Encode())
 				return nil
@@ -240,7 +236,7 @@ func wantOldSchema(t *testing.T, version int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(handles["standard"]) != 1 || version >= 2 && len(handles["line.fifo"]) != 3 {
+	if len(handles["standard"]) != 1 || len(handles["line.fifo"]) != 3 {
 		t.Fatalf("the data has the handles %v", handles)
 	}
 
@@ -250,7 +246,7 @@ func wantOldSchema(t *testing.T, version int) {
 		t.Error("the secret changed")
 	}
 	f.reopen() // which checks it
-	wantOldTotals(f, version)
+	wantOldTotals(f)
 	f.clock.advance(24 * time.Hour)
 	for name, want := range schemaQueues {
 		if want.since > version {
@@ -316,20 +312,11 @@ func changes(refs []engine.Ref) (all []engine.Change) {
 	return all
 }
 
-// wantOldTotals checks that stored totals are read, and that messages from before
-// there were any are in the level but not in the totals.
-func wantOldTotals(f *fixture, version int) {
+// wantOldTotals checks that stored totals are read.
+func wantOldTotals(f *fixture) {
 	f.t.Helper()
-	if version >= 8 {
-		s := f.stats(f.find("counted"))
-		if s.Totals.Sent != 2 || len(s.Minutes) != 2 || s.Minutes[0].Visible != 1 {
-			f.t.Errorf("got %+v, want one send in each of two minutes", s)
-		}
-		return
-	}
-	q := f.find("purged")
-	f.receive(q, 1)
-	if s := f.stats(q); s.Totals != (engine.Totals{Received: 1}) || len(s.Minutes) != 1 || s.Minutes[0].Before.Visible != 1 {
-		f.t.Errorf("got %+v, want one receive of a message that was there before", s)
+	s := f.stats(f.find("counted"))
+	if s.Totals.Sent != 2 || len(s.Minutes) != 2 || s.Minutes[0].Visible != 1 {
+		f.t.Errorf("got %+v, want one send in each of two minutes", s)
 	}
 }

@@ -31,14 +31,10 @@ var forgetDeletedName = newStatement("name.forget", `DELETE FROM deleted_names W
 type Snapshot struct {
 	Saved            time.Time
 	Queues, Messages int64
-	// Records are apart from the rows, because only their features know what is secret.
+	// Records are separate from the rows, so that the caller can replace some before a restore.
 	Records []engine.Record
 
 	rows *snapshot.Rows
-}
-
-func newSnapshot(rows *snapshot.Rows, records []engine.Record) *Snapshot {
-	return &Snapshot{Saved: rows.Saved.UTC(), Queues: rows.Queues, Messages: rows.Messages, Records: records, rows: rows}
 }
 
 // Bytes returns about how much memory the snapshot takes.
@@ -80,7 +76,7 @@ func (t *tx) save() (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newSnapshot(rows, records), nil
+	return &Snapshot{Saved: rows.Saved.UTC(), Queues: rows.Queues, Messages: rows.Messages, Records: records, rows: rows}, nil
 }
 
 // Replace makes a snapshot the whole state, in one transaction. All its times move by its

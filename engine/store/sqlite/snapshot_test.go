@@ -1,7 +1,6 @@
 package sqlite
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,8 +13,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/engine/store/internal/rules"
-	"queues/engine/store/internal/snapshot"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 	"queues/engine/store/transfer"
 )
@@ -35,16 +32,6 @@ func (f *fixture) replace(snap *Snapshot) {
 		f.t.Fatal(err)
 	}
 }
-
-func fileOf(t testing.TB, snap *Snapshot) []byte {
-	var file bytes.Buffer
-	if err := snap.Encode(&file); err != nil {
-		t.Fatal(err)
-	}
-	return file.Bytes()
-}
-
-func anyQueue(*engine.Queue) error { return nil }
 
 // varied is a store with every kind of row, and of time in a row.
 type varied struct {
@@ -101,13 +88,10 @@ func rowsAsJSON(f *fixture) (lines []string) {
 	return lines
 }
 
-func TestSnapshotFileRestoresAtAnotherTime(t *testing.T) {
+func TestSnapshotRestoresAtAnotherTime(t *testing.T) {
 	t.Parallel()
 	v := openVaried(t)
-	snap, err := DecodeSnapshot(t.Context(), bytes.NewReader(fileOf(t, v.save())), anyQueue)
-	if err != nil {
-		t.Fatal(err)
-	}
+	snap := v.save()
 	const decade = 3653*24*time.Hour + 3*time.Minute
 	for _, age := range []time.Duration{0, decade, -decade} {
 		f := open(t)
@@ -235,16 +219,6 @@ func TestSnapshotThatFailsToCommitChangesNothing(t *testing.T) {
 	}
 }
 
-func TestSnapshotFileHoldsTheLargestMessage(t *testing.T) {
-	t.Parallel()
-	f := open(t)
-	most := strings.Repeat("x", engine.ChunkBytes)
-	f.sendAll(f.create("q"), engine.Message{Body: most, Attributes: []engine.Attribute{{Value: []byte(most)}}})
-	if _, err := DecodeSnapshot(t.Context(), bytes.NewReader(fileOf(t, f.save())), anyQueue); err != nil {
-		t.Error(err)
-	}
-}
-
 func TestStateThatIsTooLargeForASnapshot(t *testing.T) {
 	t.Parallel()
 	f := open(t)
@@ -253,95 +227,4 @@ func TestStateThatIsTooLargeForASnapshot(t *testing.T) {
 	if _, err := f.Snapshot(t.Context()); !errors.Is(err, ErrSnapshotSize) {
 		t.Errorf("got %v, want %v", err, ErrSnapshotSize)
 	}
-}
-
-// forge returns a file of a snapshot in which change has edited each row of one type.
-func forge[R transfer.Row](change func(*R)) func(*testing.T, *Snapshot) []byte {
-	return func(t *testing.T, good *Snapshot) []byte {
-		now := good.rows.Saved
-		source := good.rows.Restore(snapshot.Target{Now: now}, nil)
-		forged := transfer.Source{Rows: func(yield func(transfer.Row) error) error {
-			return source.Rows(func(row transfer.Row) error {
-				if r, ok := row.(R); ok {
-					change(&r)
-					row = r
-				}
-				return yield(row)
-			})
-		}}
-		rows, err := snapshot.Save(forged, now, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return fileOf(t, newSnapshot(rows, nil))
-	}
-}
-
-func TestForgedSnapshotIsRefused(t *testing.T) {
-	t.Parallel()
-	good := openVaried(t).save()
-	const outOfRange = "out of range"
-	for i, c := range []struct {
-		file func(*testing.T, *Snapshot) []byte
-		want string
-	}{
-		{forge(func(q *transfer.Queue) { q.State.Count[rules.Fresh] = 9 }), "counters that differ"},
-		{forge(func(q *transfer.Queue) { q.State.Bytes++ }), "bytes that differ"},
-		{forge(func(q *transfer.Queue) { q.State.Lists[rules.AllList].Size = 1 << 50 }), "a list that differs"},
-		{forge(func(q *transfer.Queue) { q.State.Lists[rules.AllList].Floor = -1 }), outOfRange},
-		{forge(func(q *transfer.Queue) { q.State.LastID = rules.Never - 1 }), outOfRange},
-		{forge(func(q *transfer.Queue) { q.State.LastPosition = rules.Never }), outOfRange},
-		{forge(func(q *transfer.Queue) { q.State.Expired.ID = 1 << 50 }), outOfRange},
-		{forge(func(q *transfer.Queue) { q.State.Redelay.Below = 1 }), outOfRange},
-		{forge(func(q *transfer.Queue) { q.State.Parked += q.State.Parked }), outOfRange},
-		{forge(func(q *transfer.Queue) { q.State.Newer = "x" }), outOfRange},
-		{forge(func(q *transfer.Queue) { q.State.Ledger.Totals.Sent = -1 }), outOfRange},
-		{forge(func(q *transfer.Queue) { q.Created = q.Created.Add(time.Hour) }), outOfRange},
-		{forge(func(q *transfer.Queue) { q.Kind = 2 }), "row cannot be read"},
-		{forge(func(q *transfer.Queue) { q.ID = engine.QueueID{1} }), "UNIQUE"},
-		{forge(func(m *transfer.Message) { m.ID -= 100 }), "a message from the future"},
-		{forge(func(m *transfer.Message) { m.Epoch = 99 }), "no queue"},
-		{forge(func(m *transfer.Message) { m.Meta = []byte{0xff} }), "a message that cannot be read"},
-		{forge(func(m *transfer.Message) { m.Receives = rules.Never }), outOfRange},
-		{forge(func(m *transfer.Message) { m.Due <<= 20 }), outOfRange},
-		{forge(func(m *transfer.Message) { m.Body = strings.Repeat("x", 3<<20) }), outOfRange},
-		{forge(func(c *transfer.Chunk) { c.Index++ }), "without its whole body"},
-		{forge(func(g *transfer.Group) { g.Key = rules.Key{} }), outOfRange},
-		{forge(func(m *transfer.Memo) { m.Until += 1 << 40 }), outOfRange},
-		{forge(func(m *transfer.MoveTasks) { m.Tasks[0].Status = 9 }), outOfRange},
-		{forge(func(m *transfer.MoveTasks) { m.Tasks = append(m.Tasks, m.Tasks...) }), outOfRange},
-		{forge(func(n *transfer.DeletedName) { n.At += 1 << 30 }), outOfRange},
-		{func(*testing.T, *Snapshot) []byte {
-			return []byte(snapshotMagic + `{"Schema":9,"Saved":1,"NextID":1}` + "\n")
-		}, "it has schema 9 and this server has"},
-	} {
-		_, err := DecodeSnapshot(t.Context(), bytes.NewReader(c.file(t, good)), anyQueue)
-		if err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("case %d: got %v, want %s", i, err, c.want)
-		}
-	}
-}
-
-// FuzzDecodeSnapshot requires that a file which is accepted makes a store that works.
-func FuzzDecodeSnapshot(f *testing.F) {
-	f.Add(fileOf(f, open(f).save()))
-	f.Add(fileOf(f, openVaried(f).save()))
-	f.Fuzz(func(t *testing.T, file []byte) {
-		var queues []*engine.Queue
-		snap, err := DecodeSnapshot(t.Context(), bytes.NewReader(file), func(q *engine.Queue) error {
-			queues = append(queues, q)
-			return nil
-		})
-		if err != nil {
-			return
-		}
-		snap.Records = nil // they are the caller's to judge
-		store := open(t)
-		store.replace(snap)
-		store.clock.advance(time.Minute)
-		store.step()
-		for _, q := range queues {
-			store.receive(q, 10)
-		}
-	})
 }

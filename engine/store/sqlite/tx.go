@@ -39,7 +39,7 @@ func (t *tx) Optimistic() bool { return false }
 
 func (t *tx) LockCatalog() error { return nil }
 
-func (t *tx) MayPartition() (bool, error) { return false, nil }
+func (t *tx) MayPartition() bool { return false }
 
 func (t *tx) NextNumber() (int64, error) {
 	t.lastNumber++

@@ -1,5 +1,5 @@
 // Package transfer defines the rows by which one store is copied into another: by "queues
-// move", by the upgrade of old data, and by a snapshot. Neither side knows the other.
+// move" and by a snapshot. Neither side knows the other.
 package transfer
 
 import (

@@ -3,8 +3,8 @@ package testbench
 import (
 	"context"
 	_ "embed"
-	"io"
 	"log/slog"
+	"net/http"
 	"strings"
 
 	"queues/engine"
@@ -54,7 +54,7 @@ type Bench struct {
 	stop    context.CancelFunc
 }
 
-// handler returns the response, which is sent as JSON. Nil means 204.
+// handler returns the response, which is sent as JSON unless it is a [gateway.Response]. Nil means 204.
 type handler func(*request) (any, error)
 
 type route struct {
@@ -75,10 +75,7 @@ func New(o Options) *Bench {
 	b.handle("POST /test/reset", b.reset)
 	b.handle("POST /test/namespaces", b.newNamespace)
 	b.handle("GET /test/openapi.yaml", func(*request) (any, error) {
-		return file{"application/yaml", func(w io.Writer) error {
-			_, err := io.WriteString(w, OpenAPI)
-			return err
-		}}, nil
+		return gateway.Response{Status: http.StatusOK, ContentType: "application/yaml", Body: []byte(OpenAPI)}, nil
 	})
 	return b
 }

@@ -73,9 +73,6 @@ func (e *env) call(line, body string) answer {
 	method, path, _ := strings.Cut(line, " ")
 	r := e.request(method, path, "application/json", body)
 	w := httptest.NewRecorder()
-	if method == http.MethodPut {
-		r.Header.Set("Content-Type", "application/octet-stream")
-	}
 	var err error
 	if !testbench.Owns(path) {
 		port(e.app.AdminAddr()).ServeHTTP(w, r)

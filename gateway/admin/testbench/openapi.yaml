@@ -175,19 +175,6 @@ paths:
       responses:
         '200': {description: Saved., content: {application/json: {schema: {$ref: '#/components/schemas/Snapshot'}}}}
         <<: *errors
-    get:
-      operationId: downloadSnapshot
-      summary: Get the file, with all messages and without the secrets of subscriptions
-      responses:
-        '200': {description: The file., content: {application/octet-stream: {schema: {type: string, format: binary}}}}
-        <<: *errors
-    put:
-      operationId: uploadSnapshot
-      summary: Check a file and keep it, with its subscriptions paused
-      requestBody: {required: true, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
-      responses:
-        '200': {description: Ready to restore., content: {application/json: {schema: {$ref: '#/components/schemas/Snapshot'}}}}
-        <<: *errors
     delete:
       operationId: deleteSnapshot
       summary: Forget the snapshot if it exists

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"io"
 	"net/http"
 	"time"
 
@@ -22,12 +21,6 @@ type request struct {
 	// vars are the variables of the path.
 	vars  map[string]string
 	query jsonapi.Query
-}
-
-// file is a response that is not JSON.
-type file struct {
-	contentType string
-	write       func(io.Writer) error
 }
 
 func (r *request) run() (response any, err error) {
@@ -57,12 +50,9 @@ func (r *request) write(response any) error {
 	switch response := response.(type) {
 	case nil:
 		r.x.Write(gateway.Response{Status: http.StatusNoContent})
-	case file:
+	case gateway.Response:
 		jsonapi.Protect(r.x)
-		r.x.SetHeader("Content-Type", response.contentType)
-		if err := response.write(r.x.Stream()); err != nil {
-			panic(http.ErrAbortHandler) // nobody must take a part for the whole
-		}
+		r.x.Write(response)
 	default:
 		body, err := json.Marshal(response)
 		if err != nil {

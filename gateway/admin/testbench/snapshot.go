@@ -3,11 +3,9 @@ package testbench
 import (
 	"context"
 	"encoding/json"
-	"io"
 	"regexp"
 	"time"
 
-	"queues/gateway/admin/api"
 	"queues/gateway/internal/jsonapi"
 	"queues/gateway/internal/wire"
 )
@@ -17,8 +15,6 @@ type Snapshots interface {
 	List() []Snapshot
 	Save(ctx context.Context, name string) (Snapshot, error)
 	Restore(ctx context.Context, name string) (Snapshot, error)
-	Export(name string) (write func(io.Writer) error, err error)
-	Import(ctx context.Context, name string, file io.Reader) (Snapshot, error)
 	Remove(name string)
 }
 
@@ -53,8 +49,8 @@ func (b *Bench) handleSnapshots() {
 	}
 	handle("GET /test/snapshots", func(*request, string) (any, error) { return map[string]any{"snapshots": s.List()}, nil })
 	handle("POST /test/snapshots/{name}", func(r *request, name string) (any, error) {
-		if r.decode(&struct{}{}) != nil {
-			return nil, jsonapi.Invalid("POST saves the present state and takes no body. Upload a file with PUT.")
+		if err := r.decode(&struct{}{}); err != nil {
+			return nil, err
 		}
 		return s.Save(r.ctx, name)
 	})
@@ -63,17 +59,6 @@ func (b *Bench) handleSnapshots() {
 			return nil, err
 		}
 		return s.Restore(r.ctx, name)
-	})
-	handle("GET /test/snapshots/{name}", func(r *request, name string) (any, error) {
-		if err := api.AuditRead(r.x); err != nil {
-			return nil, err
-		}
-		write, err := s.Export(name)
-		return file{"application/octet-stream", write}, err
-	})
-	handle("PUT /test/snapshots/{name}", func(r *request, name string) (any, error) {
-		r.x.Stream() // sets the deadline of the body, which may exceed the port's size limit
-		return s.Import(r.ctx, name, r.x.Request.Body)
 	})
 	handle("DELETE /test/snapshots/{name}", func(_ *request, name string) (any, error) {
 		s.Remove(name)

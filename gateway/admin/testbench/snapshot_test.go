@@ -1,11 +1,7 @@
 package testbench_test
 
 import (
-	"bytes"
-	"compress/gzip"
-	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -16,14 +12,12 @@ import (
 	"time"
 
 	"queues/cmd/queues/server"
-	"queues/engine"
+	"queues/engine/store/sqlite"
 )
 
 const (
 	save     = "POST /test/snapshots/s"
 	restore  = "POST /test/snapshots/s/restore"
-	download = "GET /test/snapshots/s"
-	upload   = "PUT /test/snapshots/s"
 	sendFIFO = `{"QueueUrl":"f.fifo","MessageBody":"once","MessageGroupId":"g","MessageDeduplicationId":"d"}`
 )
 
@@ -77,11 +71,14 @@ func TestRestoreAndResetUnderLoad(t *testing.T) {
 		e.call("POST /test/reset", `{"keepQueues":true}`).want(204)
 		e.call(restore, "").want(200)
 	}
-	e.call(upload, e.call(download, "").body).want(200) // checks every invariant
+	backup := tempFile(t, "backup.db", e.call("POST /backup", "").want(200).body)
+	if err := sqlite.CheckFile(t.Context(), backup); err != nil {
+		t.Error(err)
+	}
 }
 
 func TestSnapshotKeepsTheTimeLeft(t *testing.T) {
-	_, option := byHand(10)
+	clock, option := byHand(10)
 	e := start(t, option)
 	e.fill("q", "held", "free")
 	e.take("q", 30)
@@ -91,27 +88,20 @@ func TestSnapshotKeepsTheTimeLeft(t *testing.T) {
 	const attempt = `{"QueueUrl":"f.fifo","ReceiveRequestAttemptId":"r"}`
 	e.sqs("ReceiveMessage", attempt).want(200, "once")
 	e.call(save, "").want(200)
-	file := tempFile(t, "bug.snapshot", e.call(download, "").want(200).body)
 
-	for _, day := range []int{3, 17} {
-		clock, option := byHand(day)
-		e := start(t, option, func(c *server.Config) { c.Snapshot = file })
-		clock.Advance(30*time.Second - time.Millisecond)
-		e.has("q", "visible=1&inFlight=1&delayed=1")
-		e.sqs("ReceiveMessage", attempt).want(200, "once")
-		clock.Advance(time.Millisecond)
-		e.has("q", "visible=3")
-		clock.Advance(269 * time.Second)
-		e.sqs("SendMessage", sendFIFO).want(200)
-		e.call("GET /test/queues/f.fifo/history", "").want(200, `"sent":0`, "deduplicated")
-		clock.Advance(time.Second)
-		e.sqs("SendMessage", sendFIFO).want(200)
-		e.has("f.fifo", "visible=2")
-	}
-	_, err := server.New(server.Config{Dev: true, TestBench: true, Listen: "127.0.0.1:0", Admin: "off", Snapshot: file, Data: t.TempDir()})
-	if err == nil || !strings.Contains(err.Error(), "leave out --data") {
-		t.Errorf("--snapshot with --data: got %v", err)
-	}
+	clock.Advance(7 * 24 * time.Hour)
+	e.call(restore, "").want(200)
+	clock.Advance(30*time.Second - time.Millisecond)
+	e.has("q", "visible=1&inFlight=1&delayed=1")
+	e.sqs("ReceiveMessage", attempt).want(200, "once")
+	clock.Advance(time.Millisecond)
+	e.has("q", "visible=3")
+	clock.Advance(269 * time.Second)
+	e.sqs("SendMessage", sendFIFO).want(200)
+	e.call("GET /test/queues/f.fifo/history", "").want(200, `"sent":0`, "deduplicated")
+	clock.Advance(time.Second)
+	e.sqs("SendMessage", sendFIFO).want(200)
+	e.has("f.fifo", "visible=2")
 }
 
 func TestSnapshotKeepsAPendingDeduplicationScope(t *testing.T) {
@@ -148,44 +138,9 @@ func TestResetEndsAMoveTaskAndRestoreResumesIt(t *testing.T) {
 	e.gets("source", "visible=2")
 }
 
-func unzip(t *testing.T, file string) string {
-	z, err := gzip.NewReader(strings.NewReader(file))
-	if err != nil {
-		t.Fatal(err)
-	}
-	plain, _ := io.ReadAll(z)
-	return string(plain)
-}
-
-func zip(plain string) string {
-	var file bytes.Buffer
-	z := gzip.NewWriter(&file)
-	io.WriteString(z, plain)
-	z.Close()
-	return file.String()
-}
-
-func TestBadSnapshotChangesNothing(t *testing.T) {
+func TestNumberOfSnapshotsIsLimited(t *testing.T) {
 	e := start(t)
-	e.fill("orders", "purged")
-	e.sqs("PurgeQueue", `{"QueueUrl":"orders"}`).want(200)
-	e.fill("orders", "a")
 	e.call(save, "").want(200)
-	good := e.call(download, "").body
-	plain := unzip(t, good)
-	flipped := []byte(good)
-	flipped[len(good)-6]++
-	if strings.Contains(plain, "purged") {
-		t.Error("the file has a purged message")
-	}
-	for _, bad := range []string{
-		"", "SQLite format 3\x00", good[:len(good)-1], string(flipped), zip(plain[:len(plain)-1]), zip(plain + "x"),
-		zip(strings.Replace(plain, "orders", "../<b>", 1)), zip(strings.Replace(plain, `"Schema":`, `"Schema":9`, 1)),
-	} {
-		e.call(upload, bad).want(400, "invalid_snapshot")
-	}
-	e.has("orders", "visible=1")
-	e.call(download, "").want(200, good)
 	for i := range 99 {
 		e.call(fmt.Sprint(save, i), "").want(200)
 	}
@@ -201,8 +156,7 @@ func TestSnapshotsAndSubscriptions(t *testing.T) {
 	e := start(t, func(c *server.Config) { c.PushTo = []string{"127.0.0.0/8"} })
 	e.fill("q", "a")
 	e.call("POST /test/snapshots/before", "").want(200)
-	created := e.call("POST /api/queues/q/subscription", `{"endpoint":"`+hook.URL+`/?k=hush","headers":{"X-Token":"hush"},"batchSize":1}`).want(201, "whsec_")
-	_, secret, _ := strings.Cut(created.body, "whsec_")
+	e.call("POST /api/queues/q/subscription", `{"endpoint":"`+hook.URL+`/?k=hush","headers":{"X-Token":"hush"},"batchSize":1}`).want(201, "whsec_")
 	e.gets("q", "deleted=1")
 	e.call(save, "").want(200)
 
@@ -215,23 +169,6 @@ func TestSnapshotsAndSubscriptions(t *testing.T) {
 	if len(tokens) != 2 || <-tokens+<-tokens != "hushhush" {
 		t.Fatal("want two pushes with their header")
 	}
-
-	plain := unzip(t, e.call(download, "").body)
-	var head struct{ Records []engine.Record }
-	if err := json.Unmarshal([]byte(strings.Split(plain, "\n")[1]), &head); err != nil {
-		t.Fatal(err)
-	}
-	if text := string(head.Records[0].Value); !strings.Contains(text, hook.URL) || strings.Contains(text, "hush") || strings.Contains(text, secret[:20]) {
-		t.Errorf("the file has %s", text)
-	}
-	// Its author takes the pause out of the file.
-	e.call(upload, zip(strings.Replace(plain, `"Kind":"consumer"`, `"Kind":"other"`, 1))).want(200)
-	e.call(restore, "").want(200)
-	e.fill("q", "c")
-	e.call("GET"+consumer, "").want(200, `"state":"paused"`)
-	e.has("q", "visible=1")
-	e.call("POST"+consumer+"/resume", "").want(200)
-	e.gets("q", "deleted=1")
 }
 
 func TestRestoreAndAFunction(t *testing.T) {
@@ -254,30 +191,20 @@ func TestRestoreAndAFunction(t *testing.T) {
 }
 
 func TestRestoreAppliesTheQueuesFile(t *testing.T) {
-	other := start(t)
-	other.sqs("CreateQueue", `{"QueueName":"q","Attributes":{"VisibilityTimeout":"1"}}`).want(200)
-	other.fill("q", "a")
-	other.fill("undeclared", "b")
-	other.call(save, "").want(200)
-	snapshot := tempFile(t, "bug.snapshot", other.call(download, "").want(200).body)
 	file := tempFile(t, "queues.yaml", "queues:\n  q: {attributes: {VisibilityTimeout: 7}}\n  declared: {}\n")
-	e := start(t, func(c *server.Config) {
-		c.Queues = file
-		c.Snapshot = snapshot
-		c.Cooldowns = "on"
-	})
-	wantBoth := func() {
-		t.Helper()
-		e.sqs("GetQueueAttributes", `{"QueueUrl":"q","AttributeNames":["All"]}`).want(200, `"VisibilityTimeout":"7"`)
-		e.has("q", "visible=1")
-		e.has("undeclared", "visible=1")
-		e.has("declared", "visible=0")
-	}
-	wantBoth()
+	e := start(t, func(c *server.Config) { c.Queues = file })
+	e.sqs("SetQueueAttributes", `{"QueueUrl":"q","Attributes":{"VisibilityTimeout":"1"}}`).want(200)
+	e.sqs("DeleteQueue", `{"QueueUrl":"declared"}`).want(200)
+	e.fill("q", "a")
+	e.fill("undeclared", "b")
+	e.call(save, "").want(200)
 	e.take("q", 600)
-	e.fill("declared", "c")
-	e.call("POST /test/snapshots/start/restore", "").want(200)
-	wantBoth()
+
+	e.call(restore, "").want(200)
+	e.sqs("GetQueueAttributes", `{"QueueUrl":"q","AttributeNames":["All"]}`).want(200, `"VisibilityTimeout":"7"`)
+	e.has("q", "visible=1")
+	e.has("undeclared", "visible=1")
+	e.has("declared", "visible=0")
 }
 
 // BenchmarkSnapshot saves and restores 10,000 messages over HTTP.

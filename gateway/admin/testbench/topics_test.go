@@ -116,27 +116,10 @@ func TestTopicEndpointWithTheClockAndSnapshots(t *testing.T) {
 	wantPosts(2)
 	e.has("dead", "visible=1")
 
-	// A snapshot in memory has the endpoint.
+	// A snapshot has the endpoint.
 	e.sns("DeleteTopic" + onTopic).want(200)
 	e.call(restore, "").want(200)
 	e.sns(publish).want(200)
 	e.call(runClock, `{"timeout":"1m"}`).want(200)
 	wantPosts(4)
-
-	// A file has neither the endpoint nor the signing key.
-	file := e.call(download, "").body
-	answer{t: t, body: unzip(t, file)}.lacks("hush", "topic-endpoint", "topic-key")
-	record, _ := json.Marshal(map[string]any{
-		"Kind": "topic-endpoint", "Key": id,
-		"Value": []byte(`{"topic":{"Account":"000000000000","Region":"us-east-1","Name":"news"},"protocol":"http","trusted":true,"url":"` + endpoint.URL + `"}`),
-	})
-	forged := regexp.MustCompile(`"Records":(null|\[\])`).ReplaceAllLiteralString(unzip(t, file), `"Records":[`+string(record)+`]`)
-	answer{t: t, body: forged}.want(0, "topic-endpoint")
-	e.call(upload, zip(forged)).want(200, `"queues":2,`)
-	e.call(restore, "").want(200)
-	e.sns(publish).want(200)
-	e.call("POST /test/clock", `{"advance":"1m"}`).want(200)
-	wantPosts(0)
-	e.sns(subscribe).want(200, id)
-	<-posts
 }

@@ -59,14 +59,6 @@ func NewWorld() *World {
 	}
 }
 
-// Place adds a file that was already durable when the recording began.
-func (w *World) Place(name string, inode uint64, data []byte) {
-	f := &file{durable: data}
-	w.names[name] = f
-	w.byID[inode] = f
-	w.durable[name] = f
-}
-
 // Apply does what a record says.
 func (w *World) Apply(r *Record) error {
 	w.count++

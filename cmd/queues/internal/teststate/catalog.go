@@ -20,7 +20,7 @@ const (
 
 // catalog keeps snapshots by name. They never change.
 type catalog struct {
-	// making is held while one is saved or read, so that only one is outside the bounds.
+	// making is held while a snapshot is saved, so that only one is outside the bounds.
 	making sync.Mutex
 	mu     sync.Mutex
 	saved  map[string]*sqlite.Snapshot

@@ -6,7 +6,4 @@
 // the next.
 //
 // A restore moves the times in the data and leaves the clock alone, which never runs backwards.
-//
-// Files go into bug reports and come out of them. Their records are disarmed in both
-// directions, and a file is checked in full before it counts as a snapshot.
 package teststate

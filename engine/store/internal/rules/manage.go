@@ -58,9 +58,6 @@ func (q *Queue) Purge(epoch Epoch, cooldown time.Duration) error {
 // messages for each second since 1970.
 const renewalShift = 14
 
-// RenewedAt returns a time for which [Queue.Renew] leaves a queue with this RenewedID alone.
-func RenewedAt(id ID) Time { return Time(max(0, id-1) >> renewalShift) }
-
 // Renew marks the queue, once, with the time at which its database was found set back. New
 // ids then skip all that the lost history may have used. Zero does nothing.
 func (q *Queue) Renew(at Time) {

@@ -48,12 +48,9 @@ func TestARenewalSkipsTheIDsOfALostHistoryOnce(t *testing.T) {
 	renew := func(at rules.Time) { q.do(func(open *rules.Queue) { open.Renew(at) }) }
 	renew(0)
 	equal(t, "zero wrote", q.wrote(), false)
-	equal(t, "RenewedAt of none", rules.RenewedAt(0), 0)
 	renew(start)
 	first := q.sendAll(message("", ""))[0].Sequence
 	equal(t, "the next id", first, uint64(start)<<14+1)
-	equal(t, "RenewedAt", rules.RenewedAt(q.state.RenewedID), start)
-	equal(t, "RenewedAt of the id before", rules.RenewedAt(q.state.RenewedID-1), start-1)
 	for _, at := range []rules.Time{start, start - 1} {
 		renew(at)
 		equal(t, "another renewal wrote", q.wrote(), false)

@@ -161,7 +161,8 @@ func (s *State) eachNumber(pending *int64, visit func(*int64)) {
 	}
 }
 
-// These begin Parked and the ledger's detail, which older versions take for parts of Newer.
+// These tags mark the optional parts of a stored state: Parked and the ledger's detail.
+// Whatever follows those parts is kept in Newer.
 const (
 	parkedTag = "\x01"
 	detailTag = "\x02"

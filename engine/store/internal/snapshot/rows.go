@@ -27,7 +27,7 @@ type Rows struct {
 	Saved rules.Time
 	// Queues leaves out those that are hidden.
 	Queues, Messages int64
-	// Packed is what [Load] reads.
+	// Packed holds the encoded rows. The encoding never leaves the process, so it may change freely.
 	Packed []byte
 
 	count        int
@@ -78,25 +78,6 @@ func isNeeded(row transfer.Row, now rules.Time) bool {
 		return r.Until > now && (r.Generation == current || r.Generation == current-1)
 	}
 	return true
-}
-
-// Load reads a stranger's packed rows, and checks the range of each value. The caller must
-// still restore them somewhere, and check that they agree with each other.
-func Load(packed []byte, saved rules.Time) (*Rows, error) {
-	if len(packed) > MaxBytes {
-		return nil, ErrSize
-	}
-	rows := &Rows{Saved: saved, Packed: packed}
-	err := unpack(packed, func(row transfer.Row) error {
-		if err := checkRanges(row, saved); err != nil {
-			return err
-		}
-		return rows.tally(row)
-	})
-	if err != nil {
-		return nil, err
-	}
-	return rows, nil
 }
 
 func (rs *Rows) tally(row transfer.Row) error {

@@ -12,9 +12,6 @@ import (
 
 var errRow = errors.New("a row cannot be read")
 
-// maxJSONBytes bounds settings, tags and move tasks. Decoding JSON can take many times its size.
-const maxJSONBytes = 1 << 20
-
 // unpack passes the rows to yield. Their bytes point into packed. A memo has no Generation.
 func unpack(packed []byte, yield func(transfer.Row) error) error {
 	u := unpacker{rest: packed}
@@ -40,13 +37,13 @@ type unpacker struct {
 
 // row returns nil after the last one.
 func (u *unpacker) row() transfer.Row {
-	switch u.upTo(tagDeletedName) {
+	switch u.number() {
 	case tagQueue:
 		return u.queue()
 	case tagMessage:
 		return u.message()
 	case tagChunk:
-		return transfer.Chunk{Index: int(u.upTo(engine.MaxBodyBytes / engine.ChunkBytes)), Body: engine.BodyID(u.key()), Data: u.blob()}
+		return transfer.Chunk{Index: int(u.number()), Body: engine.BodyID(u.key()), Data: u.blob()}
 	case tagGroup:
 		return transfer.Group{Epoch: rules.Epoch(u.number()), Group: rules.Group{
 			Members: rules.Extent{Floor: u.number(), Size: u.number()}, Hidden: u.number(), Position: u.number(), Key: u.key(),
@@ -55,7 +52,7 @@ func (u *unpacker) row() transfer.Row {
 		return transfer.Memo{Epoch: rules.Epoch(u.number()), Memo: rules.Memo{At: u.time(), Until: u.time(), Key: u.key(), Value: u.blob()}}
 	case tagMoveTasks:
 		source := rules.Number(u.number())
-		tasks, err := rules.DecodeMoveTasks(u.json())
+		tasks, err := rules.DecodeMoveTasks(u.blob())
 		u.require(err == nil)
 		return transfer.MoveTasks{Source: source, Tasks: tasks}
 	case tagDeletedName:
@@ -70,8 +67,8 @@ func (u *unpacker) queue() transfer.Queue {
 		Kind: u.kind(), Created: u.time().UTC(), Modified: u.time().UTC(), DedupPerGroup: u.flag(),
 		ID: engine.QueueID(u.key()), Name: u.name(), Slug: u.text(),
 	}
-	settings := string(u.json())
-	tags := string(u.json())
+	settings := u.text()
+	tags := u.text()
 	u.require(codec.DecodeSettings(settings, tags, q) == nil)
 	state, err := rules.DecodeState(u.blob())
 	u.require(err == nil)
@@ -90,7 +87,7 @@ func (u *unpacker) message() transfer.Message {
 	m.Body = u.text()
 	m.Size = int64(len(m.Meta) + len(m.Body))
 	m.DataKey, m.Large = codec.DecodeHead(m.Meta)
-	if place := rules.Place(u.upTo(int64(rules.Late))); place != rules.Fresh {
+	if place := rules.Place(u.number()); place != rules.Fresh {
 		m.Delivery = rules.Delivery{
 			Place: place, Due: u.time(), Stamp: u.number(), Receives: u.number(),
 			FirstReceived: u.time(), LastReceived: u.time(), PreviousReceived: u.time(), Touched: u.flag(), Parked: u.flag(),
@@ -116,30 +113,14 @@ func (u *unpacker) number() int64 {
 	return n
 }
 
-// upTo reads a number from zero to most.
-func (u *unpacker) upTo(most int64) int64 {
-	n := u.number()
-	u.require(within(n, 0, most))
-	return n
-}
-
 func (u *unpacker) blob() []byte {
 	size := u.number()
-	u.require(within(size, 0, int64(len(u.rest))))
+	u.require(size >= 0 && size <= int64(len(u.rest)))
 	if u.failed {
 		return nil
 	}
 	b := u.rest[:size:size]
 	u.rest = u.rest[size:]
-	return b
-}
-
-func (u *unpacker) json() []byte {
-	b := u.blob()
-	u.require(len(b) <= maxJSONBytes)
-	if u.failed {
-		return nil
-	}
 	return b
 }
 
@@ -156,6 +137,6 @@ func (u *unpacker) name() engine.QueueName {
 }
 
 func (u *unpacker) text() string      { return string(u.blob()) }
-func (u *unpacker) flag() bool        { return u.upTo(1) == 1 }
-func (u *unpacker) kind() engine.Kind { return engine.Kind(u.upTo(int64(engine.FIFO))) }
+func (u *unpacker) flag() bool        { return u.number() == 1 }
+func (u *unpacker) kind() engine.Kind { return engine.Kind(u.number()) }
 func (u *unpacker) time() rules.Time  { return rules.Time(u.number()) }

@@ -4,7 +4,6 @@ package sqlitetest
 
 import (
 	"bytes"
-	"context"
 	"crypto/rand"
 	"errors"
 	"io/fs"
@@ -65,7 +64,7 @@ var emptyStore = sync.OnceValues(func() (template, error) {
 	if err != nil {
 		return template{}, err
 	}
-	file, err := folder.Open(context.Background())
+	file, err := folder.Open()
 	if err != nil {
 		return template{}, folder.GiveUp(err)
 	}

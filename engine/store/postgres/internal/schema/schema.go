@@ -27,6 +27,10 @@ import (
 // table node.
 const Version = 10
 
+// FirstVersion is the number of the first migration. It is the schema of v1.0.0-rc.1, and the
+// oldest that this program can open.
+const FirstVersion = 10
+
 //go:embed migrations/*.sql
 var files embed.FS
 
@@ -52,7 +56,7 @@ func (m migration) adds() bool { return m.oldest == 0 }
 
 func readMigrations(from fs.FS) ([]migration, error) {
 	var all []migration
-	for number := 1; ; number++ {
+	for number := FirstVersion; ; number++ {
 		names, err := fs.Glob(from, fmt.Sprintf("migrations/%04d_*.sql", number))
 		if err != nil || len(names) == 0 {
 			return all, err
@@ -73,7 +77,7 @@ func readMigrations(from fs.FS) ([]migration, error) {
 // Migrate creates the schema or brings it up to date, and grants the roles
 // their rights, all in one transaction. The role that serves can call it while
 // there is nothing to do. It returns DataNewer for a schema that no longer
-// admits this version.
+// admits this version, and DataOlder for a schema before [FirstVersion].
 func Migrate(ctx context.Context, c *pgx.Conn, name string, roles Roles) error {
 	return migrate(ctx, c, files, name, roles)
 }
@@ -133,22 +137,26 @@ func plan(ctx context.Context, tx pgx.Tx, name string, all []migration) ([]migra
 		if err := tx.QueryRow(ctx, "select max(number), max(oldest) from "+quote(name)+".migration").Scan(&version, &oldest); err != nil {
 			return nil, err
 		}
+		if version < FirstVersion {
+			return nil, ErrOlder
+		}
 	case used: // grants go to all that is in the schema
 		return nil, refuse(nil, "the schema %s has other tables or functions; give queues a schema of its own", name)
 	case !exists:
 		all[0].sql = "create schema " + quote(name) + ";" + all[0].sql
 	}
-	pending := all[min(version, len(all)):]
+	newest := all[len(all)-1].number
+	pending := slices.DeleteFunc(all, func(m migration) bool { return m.number <= version })
 	switch {
-	case oldest > len(all):
+	case oldest > newest:
 		return nil, ErrNewer
 	case mayCreate && ours:
 		return spareOlderNodes(ctx, tx, pending)
 	case mayCreate:
 		return pending, nil
-	case slices.ContainsFunc(pending, migration.adds):
+	case !ours || slices.ContainsFunc(pending, migration.adds):
 		return nil, refuse(nil, "the schema %s needs a migration from version %d to %d, which the role %s may not make; "+
-			"run `queues postgres migrate` with a role that owns the schema or may create it", name, version, len(all), tx.Conn().Config().User)
+			"run `queues postgres migrate` with a role that owns the schema or may create it", name, version, newest, tx.Conn().Config().User)
 	}
 	return nil, nil
 }
@@ -176,5 +184,11 @@ func refuse(cause error, format string, args ...any) error {
 
 // ErrNewer is the error of a schema that no longer admits this version.
 var ErrNewer error = &engine.Error{Code: engine.DataNewer, Text: "a newer version of queues has migrated the schema; upgrade this node"}
+
+// ErrOlder is the error of a schema before [FirstVersion].
+var ErrOlder error = &engine.Error{
+	Code: engine.DataOlder,
+	Text: "the schema is from a version before v1.0.0-rc.1 and was not changed; stop all nodes, then run `queues postgres migrate` once with v1.0.0-rc.1",
+}
 
 func quote(name string) string { return pgx.Identifier{name}.Sanitize() }

@@ -93,17 +93,14 @@ func TestFailedMigrationLeavesNothing(t *testing.T) {
 	s.upgrade(Version+1, "", addition)
 }
 
-func TestOlderSchemaGetsTheReserve(t *testing.T) {
+func TestServerNeedsOnlyTheFunctionOfTheReserve(t *testing.T) {
 	s := newSite(t)
 	const role = "pg_signal_backend" // any that exists
 	if err := Migrate(t.Context(), s.conn, s.name, Roles{Serve: role}); err != nil {
 		t.Fatal(err)
 	}
-	s.exec("drop table full_disk, history; drop function resize_reserve; delete from migration where number > 3")
 	server := s.another()
 	server.exec("set role " + role)
-	server.upgrade(3, "needs a migration")
-	s.upgrade(Version, "")
 	server.upgrade(Version, "")
 	server.exec("select resize_reserve(8192)")
 	s.exec("revoke all on reserve from " + role) // as if another role than the function's owner had made the grants

@@ -81,9 +81,5 @@ func checkAll(ctx context.Context, c *sqlitedb.Conn, rules Rules) error {
 	if err := c.Exec("BEGIN"); err != nil {
 		return err
 	}
-	var tables error
-	if !isLegacy(version) {
-		tables = errors.Join(checkSchema(c, version), checkCounters(c))
-	}
-	return errors.Join(tables, checkMeta(c), rules.All(ctx, c, isLegacy(version)), c.Exec("COMMIT"))
+	return errors.Join(checkSchema(c, version), checkCounters(c), checkMeta(c), rules.All(ctx, c), c.Exec("COMMIT"))
 }

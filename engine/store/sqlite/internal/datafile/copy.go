@@ -15,12 +15,10 @@ import (
 const (
 	copyName    = "backup.tmp"
 	restoreName = "restore.tmp"
-	upgradeName = "upgrade.tmp"
 )
 
-// leftovers match the files of an interrupted backup, restore or upgrade. The last is
-// for SQLite's temporary files, which have a name only for a moment.
-var leftovers = []string{copyName + "*", restoreName + "*", upgradeName + "*", "etilqs_*"}
+// leftovers match the files of an interrupted backup or restore.
+var leftovers = []string{copyName + "*", restoreName + "*"}
 
 // PartialCopy is the [os.CreateTemp] pattern that names a copy until it is
 // complete and synced.

@@ -98,7 +98,6 @@ func (f *Folder) examineData(c *sqlitedb.Conn, path string, size, walSize int64)
 	if err != nil {
 		return err
 	}
-	f.version = version
 	if version == 0 && f.unclean { // the previous owner had finished creating the store
 		return unusable("the last server on "+path+" was killed, and now there is no data in the file or in its WAL "+path+
 			"-wal: put them back, or "+adviceRestore+"; "+adviceEmpty, nil)
@@ -113,9 +112,6 @@ func (f *Folder) examineData(c *sqlitedb.Conn, path string, size, walSize int64)
 	}
 	if err := checkLength(path, size, walSize); err != nil {
 		return err
-	}
-	if isLegacy(version) {
-		return nil // its upgrade checks all of it
 	}
 	if err := quickCheck(c, size+max(walSize, 0)); err != nil {
 		return err
@@ -194,6 +190,6 @@ func (f *Folder) recoverJournal(path string) error {
 	if err != nil {
 		return err
 	}
-	f.version, err = identify(c)
+	_, err = identify(c)
 	return errors.Join(err, c.Close())
 }

@@ -32,24 +32,21 @@ type Options struct {
 	Configure func(*sqlitedb.Conn) error
 	// OnRestore, unless nil, changes a restored copy before it is moved into place.
 	OnRestore func(context.Context, *sqlitedb.Conn) error
-	// Legacy is needed only for data of a schema before 10.
-	Legacy Legacy
 	// Now is the store's clock.
 	Now func() time.Time
 	Log *slog.Logger
 	// Fault injects errors in tests and may be nil. It is called with "open" before
-	// opening the data, with "reserve" before allocating disk space, and with "upgrade:"
-	// and a name before each step of an upgrade. Its result is treated as a system error.
+	// opening the data and with "reserve" before allocating disk space. Its result is
+	// treated as a system error.
 	Fault func(point string) error
 }
 
 // Rules check a store's rows. This package checks the files and the schema.
 type Rules struct {
-	// ToStart checks the rows needed at startup, for any size and any schema from 10 on.
+	// ToStart checks the rows needed at startup, for any size and any supported schema.
 	ToStart func(context.Context, *sqlitedb.Conn) error
-	// All checks everything. Of legacy data it checks the file's integrity, and what it
-	// can of the rows.
-	All func(ctx context.Context, c *sqlitedb.Conn, isLegacy bool) error
+	// All checks everything.
+	All func(context.Context, *sqlitedb.Conn) error
 }
 
 // Folder is a data folder that this process owns. Ownership ends with the
@@ -66,8 +63,6 @@ type Folder struct {
 	// synced is true when that owner also synced every transaction in the WAL before
 	// it wrote the next.
 	synced bool
-	// version is the schema that examine found; zero for none.
-	version int64
 }
 
 // Own creates the folder if necessary and locks it. It returns DataInUse when

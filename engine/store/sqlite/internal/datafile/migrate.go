@@ -25,12 +25,9 @@ const (
 	autoVacuum = 2
 )
 
-// firstVersion is the version that the first migration makes. Data of earlier versions has
-// other tables, and is copied into a new file.
-const firstVersion = 10
-
-// isLegacy reports whether data needs an upgrade before any migration.
-func isLegacy(version int64) bool { return version > 0 && version < firstVersion }
+// firstVersion is the schema version that the first migration creates. It is the schema of
+// v1.0.0-rc.1, and the oldest that this program can open.
+const firstVersion = 11
 
 // SchemaVersion is the version of the data that this program writes.
 func SchemaVersion() int {
@@ -38,8 +35,8 @@ func SchemaVersion() int {
 	return firstVersion - 1 + len(entries)
 }
 
-// identify returns the schema version of a database, zero for an empty one. One
-// that is not ours or too new is refused.
+// identify returns the schema version of a database, zero for an empty one. It rejects
+// a database that belongs to another program, or is too new or too old.
 func identify(c *sqlitedb.Conn) (version int64, err error) {
 	id, err := c.Int("PRAGMA application_id")
 	if err != nil {
@@ -64,12 +61,18 @@ func identify(c *sqlitedb.Conn) (version int64, err error) {
 		}
 	case version < 1:
 		return 0, corrupt("the data has lost its schema version", nil)
+	case version < firstVersion:
+		return 0, &engine.Error{
+			Code: engine.DataOlder,
+			Text: fmt.Sprintf("the data was written by a version before v1.0.0-rc.1 (schema %d, this version needs at least %d) and was not changed: "+
+				"upgrade it first by serving the data directory, or restoring the backup, once with v1.0.0-rc.1", version, firstVersion),
+		}
 	}
 	return version, nil
 }
 
 // migrate upgrades the schema, or creates it in an empty file. It refuses a
-// file that is foreign or too new.
+// file that is foreign, too new or too old.
 func migrate(c *sqlitedb.Conn) error {
 	version, err := identify(c)
 	if err != nil {
@@ -77,9 +80,6 @@ func migrate(c *sqlitedb.Conn) error {
 	}
 	if version == 0 {
 		return create(c)
-	}
-	if isLegacy(version) { // the file was replaced since it was examined
-		return fmt.Errorf("the data has schema %d, and was not upgraded", version)
 	}
 	for next := version + 1; next <= int64(SchemaVersion()); next++ {
 		if err := inTransaction(c, migrations()[next-firstVersion], fmt.Sprintf("PRAGMA user_version = %d", next)); err != nil {

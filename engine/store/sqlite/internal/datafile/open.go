@@ -1,7 +1,6 @@
 package datafile
 
 import (
-	"context"
 	"errors"
 	"io/fs"
 	"log/slog"
@@ -40,8 +39,6 @@ type File struct {
 	// process's locks on the file, so it closes after the last connection. A failed
 	// store never closes it.
 	data *os.File
-	// kept are the files from before an upgrade that were there at the start.
-	kept []string
 }
 
 // Open opens the data file, or creates it in an empty folder. The file counts
@@ -50,14 +47,11 @@ type File struct {
 // The order of the steps keeps the data safe. Checks come first, so refused
 // data stays unchanged. Work on the raw files follows, because SQLite trusts
 // the WAL that it finds. Only then does Open connect and migrate.
-//
-// The end of ctx stops only the upgrade of legacy data, which may take minutes.
-func (f *Folder) Open(ctx context.Context) (*File, error) {
+func (f *Folder) Open() (*File, error) {
 	if err := f.fault("open"); err != nil {
 		return nil, err
 	}
 	file := &File{folder: f, path: f.path(), synced: f.o.Synced}
-	upgrade := func() error { return file.upgrade(ctx) }
 	for _, step := range []func() error{
 		file.refuseElsewhere, // no other process may have the data
 		f.refuseMoved,        // nor another store
@@ -66,9 +60,8 @@ func (f *Folder) Open(ctx context.Context) (*File, error) {
 
 		file.clearSyncedMark, // before anything is written without a sync
 		file.rewriteWAL,      // before any append or checkpoint
-		upgrade,
-		file.create,  // for its owner's eyes only
-		file.takeWAL, // before SQLite makes another
+		file.create,          // for its owner's eyes only
+		file.takeWAL,         // before SQLite makes another
 
 		file.connect,
 		file.migrate,
@@ -78,7 +71,6 @@ func (f *Folder) Open(ctx context.Context) (*File, error) {
 		file.readMeta,
 		file.resetWAL, // before appending to a WAL that may have holes
 		file.openData,
-		file.findKept,
 	} {
 		if err := step(); err != nil {
 			file.Discard()

@@ -23,7 +23,7 @@ func options(dir string) Options {
 		Configure: func(c *sqlitedb.Conn) error { return c.Exec("PRAGMA wal_autocheckpoint = 0") },
 		Rules: Rules{
 			ToStart: func(context.Context, *sqlitedb.Conn) error { return nil },
-			All:     func(context.Context, *sqlitedb.Conn, bool) error { return nil },
+			All:     func(context.Context, *sqlitedb.Conn) error { return nil },
 		},
 	}
 }
@@ -34,7 +34,7 @@ func tryOpen(o Options) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, err := folder.Open(context.Background())
+	f, err := folder.Open()
 	if err == nil {
 		err = f.Begin()
 	}
@@ -93,11 +93,11 @@ func TestOpenAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := folder.Open(t.Context()); !errors.Is(err, syscall.ENOSPC) {
+	if _, err := folder.Open(); !errors.Is(err, syscall.ENOSPC) {
 		t.Fatalf("Open on a full disk: %v", err)
 	}
 	full = false
-	f, err := folder.Open(t.Context())
+	f, err := folder.Open()
 	if err != nil {
 		t.Fatal(folder.GiveUp(err))
 	}

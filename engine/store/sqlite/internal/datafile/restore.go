@@ -140,9 +140,6 @@ func (f *Folder) makeReady(ctx context.Context, path string) (err error) {
 	if err := checkLength(path, size, 0); err != nil {
 		return err
 	}
-	if err := f.upgradeCopy(ctx, path); err != nil {
-		return err
-	}
 	c, err := sqlitedb.Open(path, "synchronous = FULL")
 	if err != nil {
 		return err

@@ -51,30 +51,21 @@ func schemaOf(version int64) (map[string]string, error) {
 	if schema, ok := schemas.Load(version); ok {
 		return schema.(map[string]string), nil
 	}
-	c, err := OpenScratch(version)
+	c, err := sqlitedb.OpenMemory()
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = c.Close() }()
+	for _, script := range migrations()[:version-firstVersion+1] {
+		if err := c.Exec(script); err != nil {
+			return nil, err
+		}
+	}
 	schema, err := readSchema(c)
 	if err == nil {
 		schemas.Store(version, schema)
 	}
 	return schema, err
-}
-
-// OpenScratch opens an empty database in memory, with the schema of a version.
-func OpenScratch(version int64) (*sqlitedb.Conn, error) {
-	c, err := sqlitedb.OpenMemory()
-	if err != nil {
-		return nil, err
-	}
-	for _, file := range migrations()[:version-firstVersion+1] {
-		if err := c.Exec(file); err != nil {
-			return nil, errors.Join(err, c.Close())
-		}
-	}
-	return c, nil
 }
 
 // readSchema returns the text of everything in a schema.

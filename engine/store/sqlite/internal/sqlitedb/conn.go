@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/url"
 	"path/filepath"
-	"strings"
 
 	"github.com/mattn/go-sqlite3"
 )
@@ -123,14 +122,4 @@ func (c *Conn) Close() error {
 		}
 	}
 	return c.c.Close()
-}
-
-// SetTempFolder says where all connections of the process put their sorts and temporary
-// tables. Empty means the system's folder, which may be small or in memory.
-func SetTempFolder(dir string) error {
-	c, err := OpenMemory()
-	if err != nil {
-		return err
-	}
-	return errors.Join(c.Exec("PRAGMA temp_store_directory = '"+strings.ReplaceAll(dir, "'", "''")+"'"), c.Close())
 }

@@ -1,10 +1,9 @@
 import { useState } from 'preact/hooks'
-import { api, fetchAll, urlOf } from '../../api/client'
+import { api } from '../../api/client'
 import { useAction } from '../../api/useAction'
 import { POLL, useLoad } from '../../api/useLoad'
 import { DeleteButton, Input } from '../../parts/controls'
 import { Time } from '../../parts/figures'
-import { FileButton } from '../../parts/FileButton'
 import { Failure } from '../../parts/states'
 import { count } from '../../text/format'
 
@@ -23,12 +22,6 @@ export function Snapshots() {
   function save(event: Event) {
     event.preventDefault()
     act(() => api('post', PATH, { name: typed }), `Saved ${typed}.`)
-  }
-  function upload(file: File) {
-    const name = file.name.replace(/\.snapshot$/, '').replace(/[^\w.-]/g, '-')
-    const put = () =>
-      fetchAll(urlOf(PATH, { name }), { method: 'PUT', body: file }, response => response.json())
-    act(put, `Uploaded ${name}. It is ready to restore.`)
   }
   const isTaken = data?.snapshots.some(({ name }) => name === typed)
 
@@ -49,9 +42,6 @@ export function Snapshots() {
               question="Replace all queues?"
               onDelete={() => act(() => api('post', `${PATH}/restore`, { name }), `Restored ${name}.`)}
             />
-            <a class="button link soft" download={`${name}.snapshot`} href={urlOf(PATH, { name })}>
-              Download
-            </a>
             <DeleteButton
               small
               onDelete={() => act(() => api('delete', PATH, { name }), `Deleted ${name}.`)}
@@ -63,7 +53,6 @@ export function Snapshots() {
         <form class="bar above-2" onSubmit={save}>
           <Input required aria-label="Name of the snapshot" placeholder="Name" value={typed} set={setTyped} />
           <button type="submit">{isTaken ? 'Replace the snapshot' : 'Save a snapshot'}</button>
-          <FileButton text="Upload a file" set={upload} />
         </form>
       )}
       <Failure error={action.error ?? error} />

@@ -118,7 +118,16 @@ CREATE TABLE minutes (
   data   BLOB NOT NULL, -- codec.Minute
   PRIMARY KEY (queue, minute)
 ) STRICT, WITHOUT ROWID;
-CREATE INDEX minutes_age ON minutes (minute);
+
+-- The minutes, hours and days of each queue, packed into blocks. The table has row ids, since
+-- rows without them spill into an overflow page from 1 KB on.
+CREATE TABLE history (
+  queue  INTEGER NOT NULL,
+  step   INTEGER NOT NULL, -- the minutes of one point
+  start  INTEGER NOT NULL, -- in minutes since 1970
+  points BLOB NOT NULL,    -- codec.Block
+  PRIMARY KEY (queue, step, start)
+) STRICT;
 
 CREATE TABLE move_tasks (
   source  INTEGER PRIMARY KEY,

@@ -16,7 +16,3 @@ alter table piece set (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_thr
   toast.autovacuum_vacuum_scale_factor = 0, toast.autovacuum_vacuum_threshold = 50000, toast.autovacuum_vacuum_cost_delay = 0,
   toast.vacuum_truncate = off, toast.vacuum_index_cleanup = on);
 alter table upload set (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 1000, vacuum_truncate = off);
-
--- The end of a deduplication id's window; null for five minutes after "at". An id that
--- outlives its generation and the next has a copy in every second one.
-alter table memo add until bigint;

@@ -69,6 +69,9 @@ create table memo (
   version    bigint,
   at         bigint not null,
   value      bytea not null,
+  -- The end of a deduplication id's window; null for five minutes after "at". An id that
+  -- outlives its generation and the next has a copy in every second one.
+  until      bigint,
   primary key (generation, epoch, key, version));
 
 -- When a queue needs a sweep at the latest. A queue has at most one row.

@@ -41,14 +41,3 @@ create table full_disk (
   bytes    bigint not null default 0, -- the largest backlog that the tables of messages are known to take
   refill   timestamptz not null default '-infinity'); -- no node tries a refill before
 insert into full_disk default values;
-
--- For the roles that serve already.
-do $$
-declare
-  server regrole;
-begin
-  for server in select grantee from pg_class, aclexplode(relacl)
-      where oid = 'pulse'::regclass and privilege_type = 'INSERT' and grantee <> 0 loop
-    execute format('grant execute on function resize_reserve to %s', server);
-  end loop;
-end $$;

@@ -1,3 +1,5 @@
+-- oldest: 10
+
 -- The migrations that were applied, each with the oldest version that can work after it.
 create table migration (number int primary key, oldest int not null);
 
@@ -19,6 +21,7 @@ create unlogged table witness (
 insert into witness default values;
 
 -- Revisions come from the sequence under one lock, so they commit in their order.
+-- A schema that v1.0.0-rc.1 created also has an unused column, target, with the index queue_sources.
 create table queue (
   number          bigint primary key,
   revision        bigint not null,
@@ -32,12 +35,10 @@ create table queue (
   settings        bytea not null,    -- JSON
   tags            bytea not null,    -- JSON
   created         bigint not null,
-  modified        bigint not null,
-  target          text collate "C"); -- the name of its dead-letter queue, if that is in its namespace
+  modified        bigint not null);
 create unique index queue_name on queue (name, account, region) where name <> '';
 create index queue_list     on queue (account, region, name) where kind >= 0;
 create index queue_revision on queue (revision) where revision > 0;
-create index queue_sources  on queue (target, account, region, name) where target is not null;
 
 -- Deleted queues: for the cooldown of their names, and for nodes that still know them.
 create table dropped (

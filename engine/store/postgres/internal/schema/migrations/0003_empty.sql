@@ -1,3 +1,0 @@
--- This was what 0005 is now. A removal must follow all additions, or the first version's nodes
--- could not run during an upgrade.
-select;

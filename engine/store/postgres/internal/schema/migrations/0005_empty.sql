@@ -1,2 +1,0 @@
--- This was what 0007 is now: see 0003.
-select;

@@ -1,2 +1,0 @@
--- This was what 0009 is now: see 0003.
-select;
