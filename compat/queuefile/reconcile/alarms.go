@@ -10,37 +10,29 @@ import (
 	"queues/engine/topic"
 )
 
-// alarmPlanner is the part of a planner for alarms and channels. Each belongs wholly to the file that
-// has last declared it, and its own record says so.
-type alarmPlanner struct {
-	*planner
-	// alarms and channels are what the server will have, by name.
-	alarms   map[alarm.Name]alarm.Alarm
-	channels map[alarm.Name]alarm.Channel
-	// writes are in an order in which no alarm lacks its channel.
-	writes []alarmWrite
-	// newTopics are those to which a channel will begin to publish.
-	newTopics []topic.Name
-}
-
-type alarmWrite struct {
-	subject string
-	run     func(context.Context) error
-}
-
-func (p *alarmPlanner) thisFile() alarm.Owner {
+func (p *planner) thisFile() alarm.Owner {
 	return alarm.Owner{Name: p.owner, Home: p.home, Unnamed: p.unnamed}
 }
 
-// label returns a name, with its region and account if they are not the caller's.
-func (p *alarmPlanner) label(name alarm.Name) string {
+// alarmName returns a name, with its region and account if they are not the caller's.
+func (p *planner) alarmName(name alarm.Name) string {
 	if name.Namespace == p.caller.Home {
 		return name.Name
 	}
 	return name.Name + " in " + name.Region + "," + name.Account
 }
 
-func (p *alarmPlanner) planAlarms(ctx context.Context, f *queuefile.File) error {
+func (p *planner) alarmResource(name alarm.Name, exists bool) *resource {
+	key := resourceKey{kind: ofAlarm, name: engine.QueueName(name)}
+	return &resource{resourceKey: key, subject: Change{Alarm: p.alarmName(name)}, exists: exists}
+}
+
+func (p *planner) channelResource(name alarm.Name, exists bool) *resource {
+	key := resourceKey{kind: ofChannel, name: engine.QueueName(name)}
+	return &resource{resourceKey: key, subject: Change{Channel: p.alarmName(name)}, exists: exists}
+}
+
+func (p *planner) planAlarms(ctx context.Context, f *queuefile.File) error {
 	alarms := f.AlarmEntries(p.caller.Home)
 	channels := f.ChannelEntries(p.caller.Home)
 	mayManage := p.caller.Operator && p.Alarms != nil
@@ -54,37 +46,49 @@ func (p *alarmPlanner) planAlarms(ctx context.Context, f *queuefile.File) error 
 	if err != nil {
 		return err
 	}
-	p.alarms = map[alarm.Name]alarm.Alarm{}
+	alarmsByName := map[alarm.Name]alarm.Alarm{}
 	for _, a := range storedAlarms {
-		p.alarms[a.Name] = a
+		alarmsByName[a.Name] = a
 	}
-	p.channels = map[alarm.Name]alarm.Channel{}
+	channelsByName := map[alarm.Name]alarm.Channel{}
 	for _, c := range storedChannels {
-		p.channels[c.Name] = c
+		channelsByName[c.Name] = c
 	}
-	namedChannels := namesOf(p, "channel", channels)
 	for _, e := range channels {
-		p.planChannel(e.Name, e.Value.Destination())
-		if err := p.checkTopicOf(ctx, e); err != nil {
+		have, exists := channelsByName[e.Name]
+		if err := p.planChannel(ctx, p.channelResource(e.Name, exists), have, e.Value.Destination()); err != nil {
 			return err
 		}
 	}
-	namedAlarms := namesOf(p, "alarm", alarms)
 	for _, e := range alarms {
-		p.planAlarm(e.Name, e.Value.Rule())
+		have, exists := alarmsByName[e.Name]
+		p.planAlarm(p.alarmResource(e.Name, exists), have, e.Value.Rule(), channelsByName)
 	}
-	for _, a := range storedAlarms {
-		if a.Owner == p.thisFile() && !namedAlarms[a.Name] {
-			p.dropAlarm(a.Name)
+	return p.planStoredAlarms(ctx, storedAlarms, storedChannels)
+}
+
+// planStoredAlarms adds the references of the server's alarms and channels, and drops any that have left the file.
+func (p *planner) planStoredAlarms(ctx context.Context, alarms []alarm.Alarm, channels []alarm.Channel) error {
+	var dropped []*droppedResource
+	for _, a := range alarms {
+		r := p.alarmResource(a.Name, true)
+		p.addStoredReferences(alarmReferences(r.resourceKey, a.Rule)...)
+		if a.Owner == p.thisFile() && p.declared[r.resourceKey] == nil {
+			dropped = append(dropped, &droppedResource{resource: r, remove: func(ctx context.Context) error {
+				return ignoreCode(p.Alarms.Remove(ctx, a.Name), engine.AlarmNotFound)
+			}})
 		}
 	}
-	for _, c := range storedChannels {
-		if c.Owner == p.thisFile() && !namedChannels[c.Name] {
-			p.dropChannel(c.Name)
+	for _, c := range channels {
+		r := p.channelResource(c.Name, true)
+		p.addStoredReferences(channelReferences(r.resourceKey, c.Destination)...)
+		if c.Owner == p.thisFile() && p.declared[r.resourceKey] == nil {
+			dropped = append(dropped, &droppedResource{resource: r, remove: func(ctx context.Context) error {
+				return ignoreCode(p.Alarms.RemoveChannel(ctx, c.Name), engine.ChannelNotFound)
+			}})
 		}
 	}
-	p.checkPrunedTopics()
-	return nil
+	return p.drop(ctx, dropped)
 }
 
 func (s *Service) readAlarms(ctx context.Context) ([]alarm.Alarm, []alarm.Channel, error) {
@@ -96,65 +100,51 @@ func (s *Service) readAlarms(ctx context.Context) ([]alarm.Alarm, []alarm.Channe
 	return alarms, channels, err
 }
 
-// namesOf returns the names of the entries, and rejects those that repeat.
-func namesOf[T any](p *alarmPlanner, noun string, entries []queuefile.Named[T]) map[alarm.Name]bool {
-	named := map[alarm.Name]bool{}
-	for _, e := range entries {
-		if named[e.Name] {
-			p.rejectOn(noun+" "+p.label(e.Name), "the file declares it twice")
-		}
-		named[e.Name] = true
-	}
-	return named
-}
-
-// put plans a write. It is shown only if more than the owner differs.
-func (p *alarmPlanner) put(change Change, exists bool, owner alarm.Owner, run func(context.Context) error) {
-	change.Action = "create"
-	if exists {
-		change.Action = "update"
-	}
-	if change.Differences != nil {
-		p.result.Changes = append(p.result.Changes, change)
-	}
+// planPut plans the write of an alarm or a channel, which stores its owner along with its settings.
+// A change of the owner alone is written, but not listed as a change.
+func (p *planner) planPut(r *resource, diffs []Difference, owner alarm.Owner, put func(context.Context) error) {
+	p.addChange(r, diffs)
 	if owner.Name != "" && owner.Name != p.owner {
-		p.noteOn(change.Subject(), "%s takes it over from %s.", p.owner, owner.Name)
+		p.noteTakeover(r, owner.Name)
 	}
-	if change.Differences != nil || owner != p.thisFile() {
-		p.writes = append(p.writes, alarmWrite{subject: change.Subject(), run: run})
+	if diffs != nil || owner != p.thisFile() {
+		p.addWrite(r, put)
 	}
 }
 
-func (p *alarmPlanner) planChannel(name alarm.Name, want alarm.Destination) {
-	have, exists := p.channels[name]
-	p.channels[name] = alarm.Channel{Name: name, Destination: want}
-	change := Change{Channel: p.label(name)}
+func (p *planner) planChannel(ctx context.Context, r *resource, have alarm.Channel, want alarm.Destination) error {
+	p.declare(r)
+	p.addReferences(channelReferences(r.resourceKey, want)...)
 	if want.URL == subscription.Hidden { // as an export writes it
 		if have.URL == "" {
-			p.rejectOn(change.Subject(), "an export hides its url: write it, or {env: NAME}")
-			return
+			p.reject(r, "an export hides its url: write it, or {env: NAME}")
+			return nil
 		}
 		want.URL = have.URL
 	}
 	if err := p.Alarms.CheckDestination(want); err != nil {
-		p.rejectOn(change.Subject(), "%v", err)
+		p.reject(r, "%v", err)
 	}
+	var diffs []Difference
 	if have.Topic != want.Topic {
-		change.Differences = append(change.Differences, Difference{Setting: "topic", Server: have.Topic, File: want.Topic})
+		diffs = append(diffs, Difference{Setting: "topic", Server: have.Topic, File: want.Topic})
 	}
+	target := topic.Name{Namespace: r.name.Namespace, Name: want.Topic}
 	if want.Topic != "" && have.Topic != want.Topic {
-		p.newTopics = append(p.newTopics, topic.Name{Namespace: name.Namespace, Name: want.Topic})
+		// The server must not publish on behalf of a caller who may not.
+		p.addPermissionCheck(func(ctx context.Context) error { return p.allowedOnTopic(ctx, p.accessTo(target), engine.ActionSend) })
 	}
 	if have.URL != want.URL {
-		change.Differences = append(change.Differences, secretDifference("url", have.URL, want.URL))
+		diffs = append(diffs, secretDifference("url", have.URL, want.URL))
 	}
 	if want.SigningSecret != "" && have.SigningSecret != want.SigningSecret {
-		change.Differences = append(change.Differences, secretDifference("signingSecret", have.SigningSecret, want.SigningSecret))
+		diffs = append(diffs, secretDifference("signingSecret", have.SigningSecret, want.SigningSecret))
 	}
-	p.put(change, exists, have.Owner, func(ctx context.Context) error {
-		_, _, err := p.Alarms.PutChannel(ctx, name, want, p.thisFile())
+	p.planPut(r, diffs, have.Owner, func(ctx context.Context) error {
+		_, _, err := p.Alarms.PutChannel(ctx, alarm.Name(r.name), want, p.thisFile())
 		return err
 	})
+	return p.checkTopicOf(ctx, r, target)
 }
 
 // secretDifference describes two different secrets, of which one may be absent.
@@ -169,105 +159,36 @@ func secretDifference(setting, server, file string) Difference {
 }
 
 // checkTopicOf rejects a channel whose topic neither the file nor the server has.
-func (p *alarmPlanner) checkTopicOf(ctx context.Context, e queuefile.Named[*queuefile.Channel]) error {
-	name := topic.Name{Namespace: e.Name.Namespace, Name: e.Value.Topic}
-	if name.Name == "" || p.topics.namedTopics[name] != nil {
+func (p *planner) checkTopicOf(ctx context.Context, channel *resource, name topic.Name) error {
+	if name.Name == "" || p.declared[topicKey(name)] != nil {
 		return nil
 	}
 	t, err := p.lookupTopic(ctx, name)
 	if err == nil && t.Topic == nil {
-		p.rejectOn("channel "+p.label(e.Name), "there is no topic %.256q: add it to the file's topics", name.Name)
+		p.reject(channel, "there is no topic %.256q: add it to the file's topics", name.Name)
 	}
 	return err
 }
 
-func (p *alarmPlanner) planAlarm(name alarm.Name, want alarm.Rule) {
-	have, exists := p.alarms[name]
-	p.alarms[name] = alarm.Alarm{Name: name, Rule: want}
-	change := Change{Alarm: p.label(name)}
-	for _, channel := range want.Notify {
-		if _, known := p.channels[alarm.Name{Namespace: name.Namespace, Name: channel}]; !known {
-			p.rejectOn(change.Subject(), "there is no channel %s: add it to the file's channels", channel)
+func (p *planner) planAlarm(r *resource, have alarm.Alarm, want alarm.Rule, storedChannels map[alarm.Name]alarm.Channel) {
+	p.declare(r)
+	for _, ref := range alarmReferences(r.resourceKey, want) {
+		p.addReferences(ref)
+		_, isStored := storedChannels[alarm.Name(ref.to.name)]
+		if !isStored && p.declared[ref.to] == nil {
+			p.reject(r, "there is no channel %s: add it to the file's channels", ref.to.name.Name)
 		}
 	}
+	var diffs []Difference
 	if !have.Rule.Equal(want) {
 		d := Difference{Setting: "rule", File: jsonOf(queuefile.FromRule(want))}
-		if exists {
+		if r.exists {
 			d.Server = jsonOf(queuefile.FromRule(have.Rule))
 		}
-		change.Differences = []Difference{d}
+		diffs = append(diffs, d)
 	}
-	p.put(change, exists, have.Owner, func(ctx context.Context) error {
-		_, err := p.Alarms.Put(ctx, name, want, p.thisFile())
+	p.planPut(r, diffs, have.Owner, func(ctx context.Context) error {
+		_, err := p.Alarms.Put(ctx, alarm.Name(r.name), want, p.thisFile())
 		return err
 	})
-}
-
-// prune plans a deletion, or else a note. It reports which.
-func (p *alarmPlanner) prune(change Change, run func(context.Context) error) bool {
-	if !p.request.Prune {
-		p.noteLeft(change.Subject(), "it")
-		return false
-	}
-	change.Action = "delete"
-	p.result.Changes = append(p.result.Changes, change)
-	p.writes = append(p.writes, alarmWrite{subject: change.Subject(), run: run})
-	return true
-}
-
-func (p *alarmPlanner) dropAlarm(name alarm.Name) {
-	remove := func(ctx context.Context) error { return ignoreCode(p.Alarms.Remove(ctx, name), engine.AlarmNotFound) }
-	if p.prune(Change{Alarm: p.label(name)}, remove) {
-		delete(p.alarms, name)
-	}
-}
-
-func (p *alarmPlanner) dropChannel(name alarm.Name) {
-	change := Change{Channel: p.label(name)}
-	remove := func(ctx context.Context) error {
-		return ignoreCode(p.Alarms.RemoveChannel(ctx, name), engine.ChannelNotFound)
-	}
-	if !p.prune(change, remove) {
-		return
-	}
-	delete(p.channels, name)
-	for _, a := range p.alarms {
-		if a.Notifies(name) {
-			p.rejectOn(change.Subject(), "it cannot be pruned: the alarm %s notifies it", a.Name.Name)
-		}
-	}
-}
-
-// checkPrunedTopics rejects the deletion of a topic to which a channel will still publish.
-func (p *alarmPlanner) checkPrunedTopics() {
-	if !p.request.Prune {
-		return
-	}
-	for _, d := range p.topics.droppedParts {
-		for _, c := range p.channels {
-			target := topic.Name{Namespace: c.Name.Namespace, Name: c.Topic}
-			if d.kind == ofTopic && d.topic.Name == target {
-				p.rejectOn(d.label, "the topic cannot be pruned: the channel %s publishes to it", c.Name.Name)
-			}
-		}
-	}
-}
-
-// authorizeChannels keeps a caller from having the server publish where the caller may not.
-func (p *alarmPlanner) authorizeChannels(ctx context.Context) error {
-	for _, name := range p.newTopics {
-		if err := p.allowedOnTopic(ctx, p.topics.accessTo(name), engine.ActionSend); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (p *alarmPlanner) applyAlarms(ctx context.Context) error {
-	for _, w := range p.writes {
-		if err := w.run(ctx); err != nil {
-			return &PartlyAppliedError{Subject: w.subject, Err: err}
-		}
-	}
-	return nil
 }

@@ -11,68 +11,22 @@ import (
 	"queues/engine/topic"
 )
 
-// authorizeTopics checks every permission on topics before the first write.
-func (p *topicPlanner) authorizeTopics(ctx context.Context) error {
-	for _, t := range p.topicSteps {
-		for _, a := range p.accessesOf(t) {
-			if err := p.allowedOnTopic(ctx, a, a.Action); err != nil {
-				return err
-			}
-		}
-		for _, s := range t.subscribers {
-			if err := p.authorizeSubscriber(ctx, s); err != nil {
-				return err
-			}
-		}
-	}
-	if !p.request.Prune {
-		return nil
-	}
-	for _, d := range p.droppedParts {
-		if _, err := p.openToDelete(ctx, d); ignoreGone(err) != nil {
+func (p *planner) authorizeTopic(ctx context.Context, t *topicStep) error {
+	for _, a := range t.requiredAccess(p.as(t.Name.Account), t.update) {
+		if err := p.allowedOnTopic(ctx, a, a.Action); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// accessesOf returns all that a step does to its topic.
-func (p *topicPlanner) accessesOf(t *topicStep) []engine.Access {
-	a := p.accessTo(t.Name)
-	if t.creates() {
-		a.Action = engine.ActionCreate
-		a.Tags = t.tags
-		return []engine.Access{a}
-	}
-	if t.record == nil {
-		return p.updatesOf(t)
-	}
-	a.Action = engine.ActionConfigure
-	return append(p.updatesOf(t), a)
-}
-
-// updatesOf returns the changes of a topic that exists.
-func (p *topicPlanner) updatesOf(t *topicStep) (all []engine.Access) {
-	who := p.as(t.Name.Account)
-	if len(t.attributes) > 0 {
-		all = append(all, engine.Access{Who: who, Name: t.subject.name, Action: engine.ActionConfigure})
-	}
-	if len(t.untag) > 0 {
-		all = append(all, engine.Access{Who: who, Name: t.subject.name, Action: engine.ActionUntag, TagKeys: t.untag})
-	}
-	if len(t.tags) > 0 {
-		all = append(all, engine.Access{Who: who, Name: t.subject.name, Action: engine.ActionTag, Tags: t.tags})
-	}
-	return all
-}
-
-func (p *topicPlanner) authorizeSubscriber(ctx context.Context, s *subscriberStep) error {
+func (p *planner) authorizeSubscriber(ctx context.Context, s *subscriberStep) error {
 	if s.subscribes {
 		if _, err := p.openToSubscribe(ctx, s); ignoreGone(err) != nil {
 			return err
 		}
 	}
-	if s.existing != nil && (s.configures || s.record != nil) {
+	if s.existing != nil && (s.configures || s.newRecord != nil) {
 		if _, err := p.openSubscription(ctx, engine.ActionConfigureSubscription, s.existing); ignoreGone(err) != nil {
 			return err
 		}
@@ -85,7 +39,7 @@ func (p *topicPlanner) authorizeSubscriber(ctx context.Context, s *subscriberSte
 	return p.Topics.AuthorizeTargets(ctx, p.as(s.wanted.Owner), before, after)
 }
 
-func (p *topicPlanner) openToSubscribe(ctx context.Context, s *subscriberStep) (topic.Subscriber, error) {
+func (p *planner) openToSubscribe(ctx context.Context, s *subscriberStep) (topic.Subscriber, error) {
 	return p.Topics.OpenToSubscribe(ctx, p.as(s.wanted.Owner), s.wanted.Topic, s.wanted.Protocol, s.wanted.Endpoint)
 }
 
@@ -94,34 +48,14 @@ func ignoreGone(err error) error {
 	return ignoreCode(ignoreCode(err, engine.TopicNotFound), engine.TopicSubscriptionNotFound)
 }
 
-// applyTopics comes after the queues are made and before any is deleted, so that no copy lacks its queue.
-func (p *topicPlanner) applyTopics(ctx context.Context) error {
-	for _, t := range p.topicSteps {
-		if err := p.putTopic(ctx, t); err != nil {
-			return &PartlyAppliedError{Subject: t.subject.label, Err: err}
-		}
-		for _, s := range t.subscribers {
-			if err := p.putSubscriber(ctx, s); err != nil {
-				return &PartlyAppliedError{Subject: s.subject.label, Err: err}
-			}
-		}
-	}
-	for _, d := range p.droppedParts {
-		if err := p.dropPart(ctx, d); err != nil {
-			return &PartlyAppliedError{Subject: d.label, Err: err}
-		}
-	}
-	return nil
-}
-
-func (p *topicPlanner) putTopic(ctx context.Context, t *topicStep) error {
+func (p *planner) putTopic(ctx context.Context, t *topicStep) error {
 	created := false
-	if t.creates() {
+	if !t.exists {
 		made, isNew, err := p.Topics.Create(ctx, p.as(t.Name.Account), t.Name, t.after)
 		if err != nil {
 			return err
 		}
-		t.subject.id = made.ID.String()
+		t.id = made.ID.String()
 		created = isNew // or another caller was first, perhaps with other settings
 	}
 	if !created {
@@ -129,22 +63,19 @@ func (p *topicPlanner) putTopic(ctx context.Context, t *topicStep) error {
 			return err
 		}
 	}
-	if t.record == nil {
-		return nil
-	}
-	return p.write(ctx, t.subject.id, t.record)
+	return p.saveClaim(ctx, t.resource)
 }
 
 // updateTopic makes one change for each permission that it takes.
-func (p *topicPlanner) updateTopic(ctx context.Context, t *topicStep) error {
-	for _, a := range p.updatesOf(t) {
+func (p *planner) updateTopic(ctx context.Context, t *topicStep) error {
+	for _, a := range t.updateAccess(p.as(t.Name.Account), t.update) {
 		g, err := p.Topics.OpenWith(ctx, a)
 		if err != nil {
 			return err
 		}
 		err = g.Update(ctx, func(d *topic.Definition) error {
 			if a.Action == engine.ActionConfigure {
-				maps.Copy(d.Attributes, t.attributes)
+				maps.Copy(d.Attributes, t.update.Attributes)
 				maps.DeleteFunc(d.Attributes, func(_, value string) bool { return value == "" })
 			}
 			for _, key := range a.TagKeys {
@@ -160,7 +91,7 @@ func (p *topicPlanner) updateTopic(ctx context.Context, t *topicStep) error {
 	return nil
 }
 
-func (p *topicPlanner) putSubscriber(ctx context.Context, s *subscriberStep) error {
+func (p *planner) putSubscriber(ctx context.Context, s *subscriberStep) error {
 	sub := s.existing
 	if s.subscribes {
 		g, err := p.openToSubscribe(ctx, s)
@@ -176,14 +107,15 @@ func (p *topicPlanner) putSubscriber(ctx context.Context, s *subscriberStep) err
 			return err
 		}
 	}
-	if err := p.configureSubscription(ctx, sub, s.wanted.Attributes); err != nil || s.record == nil {
+	if err := p.configureSubscription(ctx, sub, s.wanted.Attributes); err != nil {
 		return err
 	}
-	return p.write(ctx, sub.ID, s.record)
+	s.id = sub.ID
+	return p.saveClaim(ctx, s.resource)
 }
 
 // principalARN returns the SubscriptionPrincipal of a new subscription.
-func (p *topicPlanner) principalARN(account string) string {
+func (p *planner) principalARN(account string) string {
 	if id, ok := p.caller.Who.Identity.(*auth.Identity); ok {
 		return id.Who.ARN
 	}
@@ -191,7 +123,7 @@ func (p *topicPlanner) principalARN(account string) string {
 }
 
 // configureSubscription sets all attributes that a file owns in one change, if any differs.
-func (p *topicPlanner) configureSubscription(ctx context.Context, sub *topic.Subscription, attributes map[string]string) error {
+func (p *planner) configureSubscription(ctx context.Context, sub *topic.Subscription, attributes map[string]string) error {
 	owned := queuefile.SubscriberAttributes()
 	if differences(owned, topicSettings(sub.Attributes, nil), topicSettings(attributes, nil)) == nil {
 		return nil

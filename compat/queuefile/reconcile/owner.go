@@ -2,81 +2,88 @@ package reconcile
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
-
-	"queues/engine"
 )
 
-// subject is what a file can own: a queue, a topic or a subscriber.
-type subject struct {
-	kind kind
-	// id is the key of its record. No record has that of a subject which does not exist yet.
-	id string
-	// name is that of the queue, or else of the topic. label names the subject in a note.
-	name  engine.QueueName
-	label string
-	// mayConfigure reports whether the caller may change it.
-	mayConfigure func() bool
-}
-
-func (p *planner) queueSubject(ctx context.Context, q *engine.Queue) subject {
-	return subject{
-		kind: ofQueue, id: q.ID.String(), name: q.Name, label: p.displayName(q.Name),
-		mayConfigure: func() bool { return p.Engine.May(ctx, p.caller.Who, engine.ActionConfigure, q) },
+// droppedSettings finds the settings that this file no longer names but that are still in effect.
+// It returns them as pruned if the request prunes, and otherwise as left.
+func (p *planner) droppedSettings(r *resource, named []string, have, defaults settings) (pruned, left []string) {
+	old := p.records[r.id]
+	keys := slices.DeleteFunc(slices.AppendSeq(slices.Clone(old.Left), maps.Keys(old.Settings)), func(key string) bool {
+		return old.Owner != p.owner || slices.Contains(named, key) || have[key] == defaults[key]
+	})
+	slices.Sort(keys)
+	if p.request.Prune {
+		return keys, nil
 	}
+	return nil, keys
 }
 
-// claim returns the record that says which file owns the subject; nil if the stored one stays.
-func (p *planner) claim(s subject, named settings, left []string) *record {
-	old := p.records[s.id]
+// claim decides whether this file owns or shares a resource, and sets newRecord if that changes its record.
+func (p *planner) claim(res *resource, named settings, left []string) {
+	old := p.records[res.id]
 	r := record{
-		Kind: s.kind, Owner: p.owner, Unnamed: p.unnamed, Home: p.home, Queue: s.name,
+		Kind: res.kind, Owner: p.owner, Unnamed: p.unnamed, Home: p.home, Queue: res.name,
 		Settings: named, Left: left, Sharers: without(old.Sharers, p.owner),
 	}
 	if len(left) > 0 {
-		p.noteLeft(s.label, strings.Join(left, ", "))
+		p.noteLeft(res, strings.Join(left, ", "))
 	}
-	switch {
-	case old.Owner == "" || old.Owner == p.owner || old.Dropped:
-	// A file that gets an owner must take its bare queues along.
-	case len(r.Settings) > 0 || old.Unnamed && !p.unnamed && len(old.Settings) == 0:
-		p.noteOn(s.label, "%s takes this %s over from %s.", p.owner, s.kind, old.Owner)
-		if !old.Unnamed {
-			r.Sharers = append(r.Sharers, old.Owner)
+	if old.Owner != "" && old.Owner != p.owner && !old.Dropped {
+		// A file that gains an "owner" line must also keep the resources that it declares without settings.
+		gainedOwner := old.Unnamed && !p.unnamed && len(old.Settings) == 0
+		switch {
+		case len(named) > 0 || gainedOwner:
+			p.noteTakeover(res, old.Owner)
+			if !old.Unnamed {
+				r.Sharers = append(r.Sharers, old.Owner)
+			}
+		case p.unnamed || slices.Contains(old.Sharers, p.owner) || !res.mayConfigure():
+			return
+		default: // so that files can share a dead-letter queue or a topic
+			r = old
+			r.Sharers = append(slices.Clone(old.Sharers), p.owner)
 		}
-	case p.unnamed || slices.Contains(old.Sharers, p.owner) || !s.mayConfigure():
-		return nil
-	default: // so that files can share a dead-letter queue or a topic
-		r = old
-		r.Sharers = append(slices.Clone(old.Sharers), p.owner)
 	}
-	if jsonOf(r) == jsonOf(old) {
-		return nil
+	if jsonOf(r) != jsonOf(old) {
+		res.newRecord = &r
 	}
-	return &r
 }
 
-func (p *planner) noteLeft(label, what string) {
+// saveClaim writes the result of claim. The resource must have been created.
+func (p *planner) saveClaim(ctx context.Context, r *resource) error {
+	if r.newRecord == nil {
+		return nil
+	}
+	return p.write(ctx, r.id, r.newRecord)
+}
+
+func (p *planner) noteTakeover(r *resource, from string) {
+	p.note(r, "%s takes %s over from %s.", p.owner, r.kind.phrase("this"), from)
+}
+
+func (p *planner) noteLeft(r *resource, what string) {
 	until := `"queues apply --prune"`
 	if p.unnamed {
 		until = "you remove it by hand"
 	}
-	p.noteOn(label, "the file no longer names %s. That stays until %s.", what, until)
+	p.note(r, "the file no longer names %s. That stays until %s.", what, until)
 }
 
-// leaveToOthers plans the release of a subject that has left this file, but not all others.
-func (p *planner) leaveToOthers(s subject) {
-	p.shared = append(p.shared, s)
-	p.noteOn(s.label, "the file no longer names this %s. It stays for %s.", s.kind, strings.Join(without(p.records[s.id].owners(), p.owner), ", "))
+// leaveToOthers plans the release of a resource that has left this file, but not all others.
+func (p *planner) leaveToOthers(res *resource) {
+	p.released = append(p.released, res)
+	p.note(res, "the file no longer names this %s. It stays for %s.", res.kind, strings.Join(without(p.records[res.id].owners(), p.owner), ", "))
 }
 
-// release ends the ownership of a subject that has left the file. The subject stays.
-func (p *planner) release(ctx context.Context, s subject) error {
-	if !s.mayConfigure() {
+// release ends the ownership of a resource that has left the file. The resource stays.
+func (p *planner) release(ctx context.Context, res *resource) error {
+	if !res.kind.hasRecord() || !res.mayConfigure() {
 		return nil
 	}
-	r := p.records[s.id]
+	r := p.records[res.id]
 	switch {
 	case r.Owner != p.owner:
 		r.Sharers = without(r.Sharers, p.owner)
@@ -85,15 +92,15 @@ func (p *planner) release(ctx context.Context, s subject) error {
 	default:
 		r.Dropped = true
 	}
-	return p.write(ctx, s.id, &r)
+	return p.write(ctx, res.id, &r)
 }
 
-// hasDeclared reports whether this file has declared a record's subject, and the caller may work on it.
+// hasDeclared reports whether this file has declared a record's resource, and the caller may work on it.
 func (p *planner) hasDeclared(r record) bool {
 	return slices.Contains(r.owners(), p.owner) && p.mayAccess(r.Queue)
 }
 
-// owners returns those of the files that name the subject.
+// owners returns those of the files that name the resource.
 func (r record) owners() []string { return append([]string{r.Owner}, r.Sharers...) }
 
 func without(owners []string, owner string) []string {

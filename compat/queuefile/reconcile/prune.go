@@ -4,120 +4,122 @@ import (
 	"cmp"
 	"context"
 	"slices"
-
-	"queues/engine"
 )
 
-// findDropped finds the queues that this file declared earlier and no longer names.
-func (p *planner) findDropped(ctx context.Context) error {
-	for key, r := range p.records {
-		if r.Kind != ofQueue || !p.hasDeclared(r) {
-			continue
-		}
-		if named := p.named[r.Queue]; named != nil && named.before.ID.String() == key {
-			continue
-		}
-		q, err := p.Engine.LookupName(ctx, r.Queue)
-		switch {
-		case ignoreCode(err, engine.QueueNotFound) != nil:
-			return err
-		case err != nil || q.ID.String() != key:
-			p.orphans = append(p.orphans, key)
-		// The same file may be applied once for each region. Those runs leave each other alone.
-		case r.Home != p.home || !p.Engine.May(ctx, p.caller.Who, engine.ActionInspect, q):
-		case len(r.Sharers) > 0:
-			p.leaveToOthers(p.queueSubject(ctx, q))
-		default:
-			p.dropped = append(p.dropped, q)
-		}
-	}
-	return p.checkDropped(ctx)
+// droppedResource is a resource that this file declared earlier and no longer names.
+type droppedResource struct {
+	*resource
+	// unreadable is true if the resource is corrupt or the caller may not see it. It is then left alone.
+	unreadable bool
+	// planRemoval runs the checks that are specific to the kind, and adds the permission checks and
+	// references that the removal depends on. It may be nil.
+	planRemoval func(context.Context) error
+	// messages counts the messages that the removal would delete: zero if the resource is already
+	// gone. It is nil for kinds that hold none.
+	messages func(context.Context) (int64, error)
+	// remove deletes the resource. It succeeds if the resource is already gone.
+	remove func(context.Context) error
 }
 
-// checkDropped plans the deletions, and rejects those that would lose messages.
-func (p *planner) checkDropped(ctx context.Context) error {
-	slices.SortFunc(p.dropped, func(a, b *engine.Queue) int { return cmp.Compare(p.displayName(a.Name), p.displayName(b.Name)) })
-	for _, q := range p.dropped {
-		if !p.request.Prune {
-			p.noteLeft(p.displayName(q.Name), "this queue")
+// finder returns the resource of a record, or nil if it was deleted. A resource that has been
+// created again under the same name has another ID, and does not belong to the record.
+type finder func(context.Context, record) (*droppedResource, error)
+
+// planDropped searches the ownership records for resources of the given kinds that have left the file.
+func (p *planner) planDropped(ctx context.Context, find finder, kinds ...kind) error {
+	declaredIDs := map[string]bool{}
+	for _, r := range p.declared {
+		declaredIDs[r.id] = true
+	}
+	var dropped []*droppedResource
+	for id, r := range p.records {
+		if !slices.Contains(kinds, r.Kind) || declaredIDs[id] || !p.hasDeclared(r) {
 			continue
 		}
-		n, err := p.messages(ctx, q)
+		d, err := find(ctx, r)
+		switch {
+		case err != nil:
+			return err
+		case d == nil:
+			p.orphans = append(p.orphans, id)
+		case d.unreadable || r.Home != p.home:
+			// The same file may be applied once for each region. Those runs leave each other alone.
+			continue
+		case len(r.Sharers) > 0:
+			p.leaveToOthers(d.resource)
+		default:
+			dropped = append(dropped, d)
+		}
+	}
+	slices.SortFunc(dropped, func(a, b *droppedResource) int {
+		return cmp.Or(cmp.Compare(a.subject.Subject(), b.subject.Subject()), cmp.Compare(a.id, b.id))
+	})
+	return p.drop(ctx, dropped)
+}
+
+// drop plans to delete the resources if the request prunes, and otherwise to release them.
+func (p *planner) drop(ctx context.Context, dropped []*droppedResource) error {
+	for _, d := range dropped {
+		if !p.request.Prune {
+			p.noteLeft(d.resource, d.kind.phrase("this"))
+			p.released = append(p.released, d.resource)
+			continue
+		}
+		if err := p.planPrune(ctx, d); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// planPrune plans a deletion, and rejects it if it would lose messages.
+func (p *planner) planPrune(ctx context.Context, d *droppedResource) (err error) {
+	if d.planRemoval != nil {
+		if err := d.planRemoval(ctx); err != nil {
+			return err
+		}
+	}
+	change := d.subject
+	change.Action = "delete"
+	if d.messages != nil {
+		if change.Messages, err = d.messages(ctx); err != nil {
+			return err
+		}
+	}
+	if change.Messages > 0 && !p.request.DeleteMessages {
+		if d.kind == ofSubscriber {
+			p.reject(d.resource, "copies still wait for it (%d): let it take them, or add --delete-messages", change.Messages)
+		} else {
+			p.reject(d.resource, "the queue still has messages (%d): empty it, or add --delete-messages", change.Messages)
+		}
+	}
+	p.result.Changes = append(p.result.Changes, change)
+	p.pruned = append(p.pruned, d)
+	return nil
+}
+
+// usersFirst orders deletions by kind, so that an apply that stops halfway leaves no alarm,
+// channel or subscriber without its target.
+func usersFirst(pruned []*droppedResource) []*droppedResource {
+	order := []kind{ofAlarm, ofChannel, ofSubscriber, ofTopic, ofQueue}
+	return slices.SortedStableFunc(slices.Values(pruned), func(a, b *droppedResource) int {
+		return cmp.Compare(slices.Index(order, a.kind), slices.Index(order, b.kind))
+	})
+}
+
+// prune deletes a resource and its ownership record.
+func (p *planner) prune(ctx context.Context, d *droppedResource) error {
+	if d.messages != nil && !p.request.DeleteMessages {
+		n, err := d.messages(ctx)
 		if err != nil {
 			return err
 		}
-		if err := p.checkUnused(ctx, q); err != nil {
-			return err
-		}
-		if err := p.checkDroppedUpstream(ctx, q); err != nil {
-			return err
-		}
-		if n > 0 && !p.request.DeleteMessages {
-			p.reject(q.Name, "the queue still has messages (%d): empty it, or add --delete-messages", n)
-		}
-		p.result.Changes = append(p.result.Changes, Change{Action: "delete", Queue: p.displayName(q.Name), Messages: n})
-	}
-	return p.topics.checkUnsubscribed(ctx)
-}
-
-func (p *planner) open(ctx context.Context, action engine.Action, q *engine.Queue) (engine.Grant, error) {
-	return p.Engine.OpenQueue(ctx, engine.Access{Who: p.caller.Who, Action: action}, q)
-}
-
-func (p *planner) counts(ctx context.Context, q *engine.Queue) (engine.Counts, error) {
-	g, err := p.open(ctx, engine.ActionInspect, q)
-	if err != nil {
-		return engine.Counts{}, err
-	}
-	return g.Counts(ctx)
-}
-
-func (p *planner) messages(ctx context.Context, q *engine.Queue) (int64, error) {
-	n, err := p.counts(ctx, q)
-	return n.Visible + n.InFlight + n.Delayed, err
-}
-
-// checkUnused rejects the deletion of the dead-letter queue of a queue that stays.
-func (p *planner) checkUnused(ctx context.Context, q *engine.Queue) error {
-	g, err := p.open(ctx, engine.ActionListSources, q)
-	if err != nil {
-		return err
-	}
-	// A page of this size has a source outside of the plan, if there is one.
-	page, err := g.Sources(ctx, "", len(p.steps)+len(p.dropped)+1)
-	for _, source := range page.Queues {
-		s := p.named[source.Name]
-		moves := s != nil && (s.after.Redrive == nil || s.after.Redrive.Target != q.Name)
-		if !moves && !slices.ContainsFunc(p.dropped, func(d *engine.Queue) bool { return d.ID == source.ID }) {
-			p.reject(q.Name, "the queue cannot be pruned: %s sends its dead letters to it", source.Name.Name)
+		if n > 0 {
+			return invalid("A message has arrived since the plan, so the %s stays.", d.kind)
 		}
 	}
-	return err
-}
-
-// drop handles a queue that was removed from the file. It deletes the queue only when
-// pruning.
-func (p *planner) drop(ctx context.Context, q *engine.Queue) error {
-	if !p.request.Prune {
-		return p.release(ctx, p.queueSubject(ctx, q))
-	}
-	if err := p.deleteQueue(ctx, q); ignoreCode(err, engine.QueueNotFound) != nil {
+	if err := d.remove(ctx); err != nil || !d.kind.hasRecord() {
 		return err
 	}
-	return p.write(ctx, q.ID.String(), nil)
-}
-
-func (p *planner) deleteQueue(ctx context.Context, q *engine.Queue) error {
-	n, err := p.messages(ctx, q)
-	if err != nil {
-		return err
-	}
-	if n > 0 && !p.request.DeleteMessages {
-		return invalid("A message has arrived since the plan, so the queue stays.")
-	}
-	g, err := p.open(ctx, engine.ActionDelete, q)
-	if err != nil {
-		return err
-	}
-	return g.Delete(ctx)
+	return p.write(ctx, d.id, nil)
 }

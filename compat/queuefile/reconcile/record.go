@@ -1,7 +1,6 @@
 package reconcile
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -65,17 +64,6 @@ func jsonOf(v any) string {
 	data, _ := json.Marshal(v) // texts and numbers always encode
 	return string(data)
 }
-
-// kind is what a record is about.
-type kind string
-
-const (
-	ofQueue      kind = ""
-	ofTopic      kind = "topic"
-	ofSubscriber kind = "subscriber"
-)
-
-func (k kind) String() string { return cmp.Or(string(k), "queue") }
 
 // record is the last applied declaration of a queue, a topic or a subscriber.
 type record struct {

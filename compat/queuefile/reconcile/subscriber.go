@@ -17,19 +17,17 @@ import (
 
 // subscriberStep is what happens to one subscriber of the file.
 type subscriberStep struct {
+	*resource
 	declared *queuefile.Subscriber
 	// wanted has its attributes in normal form once they are compared.
-	wanted  topics.Subscription
-	subject subject
+	wanted topics.Subscription
 	// existing is nil if the topic has no such subscription.
 	existing               *topic.Subscription
 	subscribes, configures bool
-	// record is nil if the stored one stays.
-	record *record
 }
 
 // subscriberName names an endpoint without its secrets.
-func (p *topicPlanner) subscriberName(protocol topic.Protocol, endpoint string) string {
+func (p *planner) subscriberName(protocol topic.Protocol, endpoint string) string {
 	queue, _ := compat.QueueNamed(endpoint)
 	switch {
 	case protocol == topic.SQS:
@@ -44,25 +42,25 @@ func (p *topicPlanner) subscriberName(protocol topic.Protocol, endpoint string) 
 	return string(protocol)
 }
 
-// subscriberSubject takes nil for a subscription that does not exist yet.
-func (p *topicPlanner) subscriberSubject(ctx context.Context, of topic.Name, name string, sub *topic.Subscription) subject {
-	label := Change{Topic: p.topicName(of), Subscriber: withoutPath(name)}.Subject() // notes are logged
-	s := subject{kind: ofSubscriber, name: engine.QueueName(of), label: label}
-	if sub != nil {
-		s.id = sub.ID
-		s.mayConfigure = func() bool {
+// subscriberResource describes a subscriber. sub is nil if the subscription does not exist yet.
+func (p *planner) subscriberResource(ctx context.Context, of topic.Name, name string, sub *topic.Subscription) *resource {
+	r := &resource{resourceKey: subscriberKey(of, ""), subject: Change{Topic: p.topicName(of), Subscriber: name}, exists: sub != nil}
+	if r.exists {
+		r.subscriptionID = sub.ID
+		r.id = sub.ID
+		r.mayConfigure = func() bool {
 			_, err := p.openSubscription(ctx, engine.ActionConfigureSubscription, sub)
 			return err == nil
 		}
 	}
-	return s
+	return r
 }
 
-func (p *topicPlanner) openSubscription(ctx context.Context, action engine.Action, sub *topic.Subscription) (topic.Grant, error) {
+func (p *planner) openSubscription(ctx context.Context, action engine.Action, sub *topic.Subscription) (topic.Grant, error) {
 	return p.Topics.OpenSubscription(ctx, p.as(sub.Topic.Account), action, sub.Topic, sub.ID)
 }
 
-func (p *topicPlanner) planSubscribers(ctx context.Context, t *topicStep) error {
+func (p *planner) planSubscribers(ctx context.Context, t *topicStep) error {
 	if err := p.findSubscribers(t); err != nil {
 		return err
 	}
@@ -70,7 +68,7 @@ func (p *topicPlanner) planSubscribers(ctx context.Context, t *topicStep) error 
 		return err
 	}
 	after := map[string]*topic.Subscription{}
-	if !t.creates() {
+	if t.exists {
 		for _, sub := range t.before.Subscriptions() {
 			after[sub.ID] = sub
 		}
@@ -79,6 +77,9 @@ func (p *topicPlanner) planSubscribers(ctx context.Context, t *topicStep) error 
 		if err := p.compareSubscriber(ctx, s); err != nil {
 			return err
 		}
+		p.addReferences(p.subscriberReferences(s.resourceKey, s.declared.Queues(t.Name)...)...)
+		p.addPermissionCheck(func(ctx context.Context) error { return p.authorizeSubscriber(ctx, s) })
+		p.addWrite(s.resource, func(ctx context.Context) error { return p.putSubscriber(ctx, s) })
 		sub := topic.Subscription{ID: uuid.NewString(), Protocol: s.wanted.Protocol, Endpoint: s.wanted.Endpoint, State: topic.Confirmed}
 		if s.existing != nil {
 			sub = *s.existing
@@ -90,13 +91,13 @@ func (p *topicPlanner) planSubscribers(ctx context.Context, t *topicStep) error 
 	// subscriber and its successor.
 	whole := topic.Definition{Attributes: t.after.Attributes, Subscriptions: slices.Collect(maps.Values(after))}
 	if err := topic.Check(t.Name, whole); err != nil {
-		p.rejectOn(t.subject.label, "%v", err)
+		p.reject(t.resource, "%v", err)
 	}
 	return nil
 }
 
 // findSubscribers adds a step for each valid subscriber, and finds its subscription.
-func (p *topicPlanner) findSubscribers(t *topicStep) error {
+func (p *planner) findSubscribers(t *topicStep) error {
 	seen := map[string]bool{}
 	for i, declared := range t.Subscribers {
 		s := &subscriberStep{declared: declared, wanted: declared.Subscription(t.Name)}
@@ -107,15 +108,15 @@ func (p *topicPlanner) findSubscribers(t *topicStep) error {
 		}
 		if s.wanted.Protocol.IsHTTP() {
 			if err := topic.PreviewOf(p.Topics).CheckURL(s.wanted.Endpoint); err != nil {
-				p.rejectOn(t.subject.label, "subscriber %d: %v", i+1, err)
+				p.reject(t.resource, "subscriber %d: %v", i+1, err)
 				continue
 			}
 		}
 		if seen[s.wanted.Endpoint] && !declared.HasHiddenParts() {
-			p.rejectOn(t.subject.label, "subscriber %d: the topic has this subscriber already", i+1)
+			p.reject(t.resource, "subscriber %d: the topic has this subscriber already", i+1)
 		}
 		seen[s.wanted.Endpoint] = true
-		if !t.creates() {
+		if t.exists {
 			s.existing = t.before.SubscriptionOf(s.wanted.Owner, s.wanted.Protocol, s.wanted.Endpoint)
 		}
 		t.subscribers = append(t.subscribers, s)
@@ -125,7 +126,7 @@ func (p *topicPlanner) findSubscribers(t *topicStep) error {
 
 // findHidden finds the subscriptions of URLs that are written as an export writes them. URLs that
 // look alike then are paired in the export's order, if the file still has them all.
-func (p *topicPlanner) findHidden(ctx context.Context, t *topicStep) error {
+func (p *planner) findHidden(ctx context.Context, t *topicStep) error {
 	wanted := map[string][]*subscriberStep{}
 	named := map[*topic.Subscription]bool{}
 	for _, s := range t.subscribers {
@@ -135,7 +136,7 @@ func (p *topicPlanner) findHidden(ctx context.Context, t *topicStep) error {
 		}
 	}
 	found := map[string][]*topic.Subscription{}
-	if len(wanted) > 0 && !t.creates() {
+	if len(wanted) > 0 && t.exists {
 		for _, sub := range t.before.Subscriptions() {
 			url, err := p.Topics.EndpointOf(ctx, sub)
 			if err != nil {
@@ -152,7 +153,7 @@ func (p *topicPlanner) findHidden(ctx context.Context, t *topicStep) error {
 	}
 	for _, url := range slices.Sorted(maps.Keys(wanted)) {
 		if len(found[url]) != len(wanted[url]) {
-			p.rejectOn(t.subject.label, "write the whole URL of %s: the server has %d that look like it, and the file %d",
+			p.reject(t.resource, "write the whole URL of %s: the server has %d that look like it, and the file %d",
 				withoutPath(queuefile.HideSecrets(url)), len(found[url]), len(wanted[url]))
 			continue
 		}
@@ -163,9 +164,9 @@ func (p *topicPlanner) findHidden(ctx context.Context, t *topicStep) error {
 	return nil
 }
 
-func (p *topicPlanner) compareSubscriber(ctx context.Context, s *subscriberStep) error {
-	change := Change{Action: "create", Topic: p.topicName(s.wanted.Topic), Subscriber: p.subscriberName(s.wanted.Protocol, s.wanted.Endpoint)}
-	s.subject = p.subscriberSubject(ctx, s.wanted.Topic, change.Subscriber, s.existing)
+func (p *planner) compareSubscriber(ctx context.Context, s *subscriberStep) error {
+	s.resource = p.subscriberResource(ctx, s.wanted.Topic, p.subscriberName(s.wanted.Protocol, s.wanted.Endpoint), s.existing)
+	p.declare(s.resource)
 	var have settings
 	lapse, err := p.lapseOf(ctx, s.existing)
 	if err != nil {
@@ -175,36 +176,33 @@ func (p *topicPlanner) compareSubscriber(ctx context.Context, s *subscriberStep)
 		if _, err := p.openSubscription(ctx, engine.ActionInspectSubscription, s.existing); ignoreCode(err, engine.TopicSubscriptionNotFound) != nil {
 			return err
 		}
-		change.Action = "update"
 		have = topicSettings(s.existing.Attributes, nil)
 		s.wanted.Owner = s.existing.Owner
 	}
 	if s.wanted.Attributes, err = s.wanted.NormalAttributes(); err != nil {
-		p.rejectOn(s.subject.label, "%v", err)
+		p.reject(s.resource, "%v", err)
 	}
-	change.Differences = differences(queuefile.SubscriberAttributes(), have, topicSettings(s.wanted.Attributes, nil))
-	s.configures = s.existing != nil && change.Differences != nil
+	diffs := differences(queuefile.SubscriberAttributes(), have, topicSettings(s.wanted.Attributes, nil))
+	s.configures = s.existing != nil && diffs != nil
 	s.subscribes = s.existing == nil || lapse != ""
 	if s.existing == nil || s.existing.State == topic.Deleted {
 		if err := topic.PreviewOf(p.Topics).CheckConfirmable(s.wanted.Protocol); err != nil {
-			p.rejectOn(s.subject.label, "%v", err)
+			p.reject(s.resource, "%v", err)
 		}
 	}
 	if lapse != "" {
-		change.Differences = append(change.Differences, Difference{Setting: "state", Server: lapse, File: "subscribed"})
+		diffs = append(diffs, Difference{Setting: "state", Server: lapse, File: "subscribed"})
 	}
-	if s.subscribes || s.configures {
-		p.result.Changes = append(p.result.Changes, change)
-	}
+	p.addChange(s.resource, diffs)
 	// A file owns a subscriber as a whole, so the record needs none of its settings.
-	s.record = p.claim(s.subject, settings{"Protocol": string(s.wanted.Protocol)}, nil)
+	p.claim(s.resource, settings{"Protocol": string(s.wanted.Protocol)}, nil)
 	p.notePending(s)
 	return p.noteRejections(ctx, s)
 }
 
 // lapseOf says why a subscription that exists must be made again, or returns "". A pending one
 // has been asked already.
-func (p *topicPlanner) lapseOf(ctx context.Context, sub *topic.Subscription) (string, error) {
+func (p *planner) lapseOf(ctx context.Context, sub *topic.Subscription) (string, error) {
 	if sub == nil {
 		return "", nil
 	}
@@ -218,28 +216,28 @@ func (p *topicPlanner) lapseOf(ctx context.Context, sub *topic.Subscription) (st
 	return "", err
 }
 
-func (p *topicPlanner) notePending(s *subscriberStep) {
+func (p *planner) notePending(s *subscriberStep) {
 	queue, isQueue := compat.QueueNamed(s.wanted.Endpoint)
 	isPending := s.existing != nil && s.existing.State == topic.Pending
 	willBePending := s.existing == nil && isQueue && queue.Account != s.wanted.Owner
 	if isPending || willBePending {
-		p.noteOn(s.subject.label, "it gets no messages until it confirms the subscription.")
+		p.note(s.resource, "it gets no messages until it confirms the subscription.")
 	}
 }
 
 // noteRejections warns of the subscriber's queues that would not take a copy after the apply.
-func (p *topicPlanner) noteRejections(ctx context.Context, s *subscriberStep) error {
+func (p *planner) noteRejections(ctx context.Context, s *subscriberStep) error {
 	from := s.wanted.Topic
 	for _, name := range s.declared.Queues(from) {
 		q, err := p.queueAfter(ctx, name)
 		switch {
 		case engine.HasCode(err, engine.AccessDenied):
 		case engine.HasCode(err, engine.QueueNotFound):
-			p.noteOn(s.subject.label, "the queue %s does not exist, and gets no copies until it does.", p.displayName(name))
+			p.note(s.resource, "the queue %s does not exist, and gets no copies until it does.", p.displayName(name))
 		case err != nil:
 			return err
 		case !topic.PreviewOf(p.Topics).Admits(ctx, from, q):
-			p.noteOn(s.subject.label, "the queue %s would refuse each copy. Its policy must allow sqs:SendMessage to the service sns.amazonaws.com for %s.",
+			p.note(s.resource, "the queue %s would refuse each copy. Its policy must allow sqs:SendMessage to the service sns.amazonaws.com for %s.",
 				p.displayName(name), from.ARN())
 		}
 	}
@@ -247,7 +245,7 @@ func (p *topicPlanner) noteRejections(ctx context.Context, s *subscriberStep) er
 }
 
 // queueAfter returns a queue as the file leaves it, if the caller may see it.
-func (p *topicPlanner) queueAfter(ctx context.Context, name engine.QueueName) (*engine.Queue, error) {
+func (p *planner) queueAfter(ctx context.Context, name engine.QueueName) (*engine.Queue, error) {
 	if s := p.named[name]; s != nil {
 		return s.after, nil
 	}

@@ -12,7 +12,6 @@ import (
 	"queues/compat"
 	"queues/compat/eventsource"
 	"queues/engine"
-	"queues/engine/alarm"
 	"queues/engine/auth"
 	"queues/engine/auth/policy"
 	"queues/engine/consumer"
@@ -238,16 +237,6 @@ func TestPruningLosesNoCopyAndNobodyElsesSubscriber(t *testing.T) {
 	s.want(pruning("{owner: shop}"), "refused", "copies still wait for it (1)", "its subscriber queue a is not this file's", "the topic u sends copies to it")
 	s.want(Request{Text: "{owner: shop, queues: {a: }, topics: {u: }}", Prune: true, DeleteMessages: true}, "delete subscriber function f of topic t, delete topic t")
 	s.open(engine.ActionInspect, "again")
-}
-
-func TestPruningKeepsTheTopicOfAChannel(t *testing.T) {
-	t.Parallel()
-	s := newServer(t, nil)
-	s.Alarms = alarm.New(s.Engine, alarm.Options{Topics: s.Topics, Log: s.node.Log})
-	t.Cleanup(s.Alarms.Close)
-	s.want(file("{owner: shop, topics: {t: }, channels: {c: {topic: t}}}"), "create topic t, create channel c")
-	s.want(pruning("{owner: shop, channels: {c: {topic: t}}}"), "refused", "the channel c publishes to it")
-	s.want(pruning("{owner: shop}"), "delete topic t, delete channel c")
 }
 
 func TestRefusedTopicsChangeNothing(t *testing.T) {

@@ -30,54 +30,54 @@ func upstreamSetting(u *upstream.Status) string {
 }
 
 // planUpstream returns the setting that the queue is to have. have is the one that it has.
-func (p *planner) planUpstream(ctx context.Context, s *step, have *upstream.Status, keys []string) (want string, err error) {
+func (p *planner) planUpstream(ctx context.Context, s *queueStep, have *upstream.Status, keys []string) (want string, err error) {
 	declared := s.Upstream
 	switch {
 	case declared == nil && have != nil && slices.Contains(keys, keyUpstream): // it is pruned
-		return "", p.rejectIfInvalid(s.Name, p.Upstreams.CheckRemoval(ctx, p.caller.Who, s.Name))
+		return "", p.rejectIfInvalid(s.resource, p.Upstreams.CheckRemoval(ctx, p.caller.Who, s.Name))
 	case declared == nil:
 		return upstreamSetting(have), nil
 	}
 	for _, other := range p.steps {
 		isShared := other != s && other.Upstream != nil && other.Upstream.URL == declared.URL
 		if isShared {
-			p.reject(s.Name, "the file gives that upstream to %s too", p.displayName(other.Name))
+			p.reject(s.resource, "the file gives that upstream to %s too", p.displayName(other.Name))
 		}
 	}
 	want = jsonOf(declared.Address)
 	first := cmp.Or(declared.Stage, upstream.Proxy)
 	switch {
 	case have != nil && declared.Stage != "" && have.Target != first:
-		p.note(s.Name, `its upstream stays in the stage %s: the file gives only the first, and "queues switch" changes it.`, have.Target)
-	case have == nil && p.records[s.before.ID.String()].Settings[keyUpstream] == want:
+		p.note(s.resource, `its upstream stays in the stage %s: the file gives only the first, and "queues switch" changes it.`, have.Target)
+	case have == nil && p.records[s.id].Settings[keyUpstream] == want:
 		// Adding it again would send everything to a queue that may be gone.
-		p.note(s.Name, `its upstream was removed, and stays so: delete "upstream" from the file.`)
+		p.note(s.resource, `its upstream was removed, and stays so: delete "upstream" from the file.`)
 		s.skipsUpstream = true
 		return want, nil
-	case have == nil && !s.creates:
+	case have == nil && s.exists:
 		n, err := p.messages(ctx, s.before)
 		if err != nil {
 			return "", err
 		}
 		if n > 0 {
-			p.reject(s.Name, "the queue has messages (%d), and must be empty to get an upstream", n)
+			p.reject(s.resource, "the queue has messages (%d), and must be empty to get an upstream", n)
 		}
 	}
-	return want, p.rejectIfInvalid(s.Name, p.Upstreams.CheckAddress(s.Name, declared.Address))
+	return want, p.rejectIfInvalid(s.resource, p.Upstreams.CheckAddress(s.Name, declared.Address))
 }
 
 // checkDroppedUpstream holds the deletion of a queue to the rules for the removal of its upstream.
-func (p *planner) checkDroppedUpstream(ctx context.Context, q *engine.Queue) error {
+func (p *planner) checkDroppedUpstream(ctx context.Context, r *resource, q *engine.Queue) error {
 	have, err := p.upstreamOf(ctx, q)
 	if have == nil {
 		return err
 	}
-	return p.rejectIfInvalid(q.Name, p.Upstreams.CheckRemoval(ctx, p.caller.Who, q.Name))
+	return p.rejectIfInvalid(r, p.Upstreams.CheckRemoval(ctx, p.caller.Who, q.Name))
 }
 
-func (p *planner) rejectIfInvalid(name engine.QueueName, err error) error {
+func (p *planner) rejectIfInvalid(r *resource, err error) error {
 	if engine.HasCode(err, engine.InvalidUpstream) {
-		p.reject(name, "%v", err)
+		p.reject(r, "%v", err)
 		return nil
 	}
 	return err
@@ -85,10 +85,10 @@ func (p *planner) rejectIfInvalid(name engine.QueueName, err error) error {
 
 // deadLetterQueuesFirst returns the steps, each after that of its dead-letter queue unless they
 // form a cycle. The check of a new upstream looks for that of the dead-letter queue.
-func (p *planner) deadLetterQueuesFirst() (ordered []*step) {
-	seen := map[*step]bool{}
-	var add func(*step)
-	add = func(s *step) {
+func (p *planner) deadLetterQueuesFirst() (ordered []*queueStep) {
+	seen := map[*queueStep]bool{}
+	var add func(*queueStep)
+	add = func(s *queueStep) {
 		if s == nil || seen[s] {
 			return
 		}
@@ -104,7 +104,7 @@ func (p *planner) deadLetterQueuesFirst() (ordered []*step) {
 	return ordered
 }
 
-func (p *planner) putUpstream(ctx context.Context, s *step) (err error) {
+func (p *planner) putUpstream(ctx context.Context, s *queueStep) (err error) {
 	switch {
 	case !s.setsUpstream:
 	case s.Upstream == nil:

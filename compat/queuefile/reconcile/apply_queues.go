@@ -1,0 +1,110 @@
+package reconcile
+
+import (
+	"context"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/protocol"
+	"queues/protocol/sqs"
+)
+
+// addQueueWrites takes all queues through one phase before the next phase begins.
+func (p *planner) addQueueWrites(steps []*queueStep, phases ...func(context.Context, *queueStep) error) {
+	for _, phase := range phases {
+		for _, s := range steps {
+			p.addWrite(s.resource, func(ctx context.Context) error { return phase(ctx, s) })
+		}
+	}
+}
+
+func (p *planner) authorizeQueue(ctx context.Context, s *queueStep) error {
+	for _, a := range s.requiredAccess(p.caller.Who, s.update) {
+		if err := p.allowed(ctx, a, a.Action); err != nil {
+			return err
+		}
+	}
+	var actions []engine.Action
+	if s.setsRedrive || s.setsSubscription || s.setsUpstream {
+		actions = append(actions, engine.ActionConfigure)
+	}
+	if s.seeds {
+		actions = append(actions, engine.ActionSend)
+	}
+	if s.setsSubscription && s.Subscription != nil {
+		actions = append(actions, engine.ActionReceive, engine.ActionAcknowledge)
+	}
+	if err := p.allowed(ctx, engine.Access{Who: p.caller.Who, Name: s.Name}, actions...); err != nil {
+		return err
+	}
+	return compat.New(p.Engine).AuthorizeRedrive(ctx, p.callerOf(s), s.before.Redrive, s.after.Redrive)
+}
+
+func (p *planner) callerOf(s *queueStep) compat.Caller {
+	who := p.caller.Who
+	return compat.Caller{Account: s.Name.Account, Region: s.Name.Region, Principal: who.ID, Identity: who.Identity, Request: who.Request}
+}
+
+func (p *planner) updateQueue(ctx context.Context, s *queueStep, u compat.Update) (err error) {
+	if len(u.Attributes)+len(u.Tags)+len(u.Untag) > 0 {
+		_, _, err = compat.New(p.Engine).Update(ctx, p.callerOf(s), s.Name, u)
+	}
+	return err
+}
+
+func (p *planner) putQueue(ctx context.Context, s *queueStep) error {
+	if !s.exists {
+		if s.after.Kind == engine.FIFO {
+			s.update.Attributes["FifoQueue"] = "true"
+		}
+		in := &sqs.CreateQueueInput{QueueName: &s.Name.Name, Attributes: s.update.Attributes, Tags: s.update.Tags}
+		created, rejected := compat.New(p.Engine).Do(ctx, p.callerOf(s), protocol.Call{Operation: sqs.CreateQueue, Input: in})
+		if rejected != nil && rejected.Kind != sqs.QueueNameExists {
+			return rejected
+		}
+		q, err := p.Engine.LookupName(ctx, s.Name)
+		if err != nil {
+			return err
+		}
+		s.after.ID = q.ID
+		s.id = q.ID.String()
+		if created.Created {
+			return nil
+		}
+		// Another caller created it first, perhaps with other settings.
+		s.seeds = false
+	}
+	return p.updateQueue(ctx, s, s.update)
+}
+
+func (p *planner) putMessages(ctx context.Context, s *queueStep) error {
+	if !s.seeds {
+		return nil
+	}
+	for i := range s.Messages {
+		if _, rejected := compat.New(p.Engine).Do(ctx, p.callerOf(s), protocol.Call{Operation: sqs.SendMessage, Input: s.Send(i)}); rejected != nil {
+			return rejected
+		}
+	}
+	return nil
+}
+
+func (p *planner) putRedrive(ctx context.Context, s *queueStep) error {
+	if !s.setsRedrive {
+		return nil
+	}
+	return p.updateQueue(ctx, s, compat.Update{Attributes: map[string]string{keyRedrive: compat.AttributesOf(s.after)[keyRedrive]}})
+}
+
+func (p *planner) putSubscription(ctx context.Context, s *queueStep) (err error) {
+	if s.setsSubscription && s.Subscription == nil {
+		err = ignoreCode(p.Subscriptions.Delete(ctx, p.caller.Who, s.Name), engine.SubscriptionNotFound)
+	} else if s.setsSubscription {
+		_, err = p.Subscriptions.Declare(ctx, s.after, s.Subscription.AsChange())
+	}
+	return err
+}
+
+func (p *planner) putRecord(ctx context.Context, s *queueStep) error {
+	return p.saveClaim(ctx, s.resource)
+}

@@ -1,0 +1,158 @@
+package reconcile
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"queues/engine"
+	"queues/engine/topic"
+)
+
+// findQueue is the [finder] for queues.
+func (p *planner) findQueue(ctx context.Context, r record) (*droppedResource, error) {
+	q, err := p.Engine.LookupName(ctx, r.Queue)
+	if err != nil || q.ID.String() != r.key {
+		return nil, ignoreCode(err, engine.QueueNotFound)
+	}
+	res := p.queueResource(ctx, q.Name, q)
+	return &droppedResource{
+		resource:    res,
+		unreadable:  !p.Engine.May(ctx, p.caller.Who, engine.ActionInspect, q),
+		planRemoval: func(ctx context.Context) error { return p.planQueueRemoval(ctx, res, q) },
+		messages: func(ctx context.Context) (int64, error) {
+			n, err := p.messages(ctx, q)
+			return n, ignoreCode(err, engine.QueueNotFound)
+		},
+		remove: func(ctx context.Context) error {
+			g, err := p.open(ctx, engine.ActionDelete, q)
+			if err == nil {
+				err = g.Delete(ctx)
+			}
+			return ignoreCode(err, engine.QueueNotFound)
+		},
+	}, nil
+}
+
+func (p *planner) planQueueRemoval(ctx context.Context, r *resource, q *engine.Queue) error {
+	p.addPermissionCheck(func(ctx context.Context) error {
+		return p.allowed(ctx, engine.Access{Who: p.caller.Who, Name: q.Name}, engine.ActionDelete)
+	})
+	g, err := p.open(ctx, engine.ActionListSources, q)
+	if err != nil {
+		return err
+	}
+	// A page of this size includes a source that is neither declared nor pruned, if any exists.
+	page, err := g.Sources(ctx, "", len(p.steps)+len(p.records)+1)
+	if err != nil {
+		return err
+	}
+	for _, source := range page.Queues {
+		p.addStoredReferences(redriveReferences(source)...)
+	}
+	return p.checkDroppedUpstream(ctx, r, q)
+}
+
+// findTopicOrSubscriber is the [finder] for topics and their subscribers.
+func (p *planner) findTopicOrSubscriber(ctx context.Context, r record) (*droppedResource, error) {
+	t, err := p.lookupTopic(ctx, topic.Name(r.Queue))
+	switch {
+	case t.Topic == nil:
+		return nil, err
+	case t.Damaged(): // its subscriptions are unknown
+		return &droppedResource{unreadable: true}, nil
+	case t.ID.String() == r.key:
+		return p.droppedTopic(ctx, t), nil
+	}
+	for _, sub := range t.Subscriptions() {
+		if sub.ID == r.key {
+			return p.droppedSubscriber(ctx, t.Topic, sub)
+		}
+	}
+	return nil, nil
+}
+
+func (p *planner) droppedTopic(ctx context.Context, t topic.Grant) *droppedResource {
+	return &droppedResource{
+		resource:    p.topicResource(ctx, t.Name, t.Topic),
+		unreadable:  !p.Topics.May(ctx, p.caller.Who, engine.ActionInspect, t.Topic),
+		planRemoval: func(ctx context.Context) error { return p.planTopicRemoval(ctx, t) },
+		remove: func(ctx context.Context) error {
+			g, err := p.Topics.Open(ctx, p.as(t.Name.Account), engine.ActionDelete, t.Name)
+			if err == nil && g.ID == t.ID { // a topic that was created again since the plan stays
+				err = g.Delete(ctx)
+			}
+			return ignoreGone(err)
+		},
+	}
+}
+
+func (p *planner) planTopicRemoval(ctx context.Context, t topic.Grant) error {
+	p.addPermissionCheck(func(ctx context.Context) error {
+		return p.allowedOnTopic(ctx, p.accessTo(t.Name), engine.ActionDelete)
+	})
+	for _, sub := range t.Subscriptions() {
+		if sub.State != topic.Deleted {
+			reason := fmt.Sprintf("its subscriber %s is not this file's alone: %s", p.subscriberName(sub.Protocol, sub.Endpoint), p.remedyFor(sub))
+			p.addStoredReferences(reference{from: subscriberKey(t.Name, sub.ID), to: topicKey(t.Name), reason: reason})
+		}
+	}
+	return p.allowedOnTopic(ctx, p.accessTo(t.Name), engine.ActionListSubscriptions)
+}
+
+// remedyFor says how to end a subscription that this file cannot prune.
+func (p *planner) remedyFor(sub *topic.Subscription) string {
+	r, declared := p.records[sub.ID]
+	others := without(r.owners(), p.owner)
+	if !declared || r.Dropped || len(others) == 0 {
+		return "unsubscribe it first"
+	}
+	return "unsubscribe it first, or prune it from " + strings.Join(others, ", ")
+}
+
+func (p *planner) droppedSubscriber(ctx context.Context, t *topic.Topic, sub *topic.Subscription) (*droppedResource, error) {
+	endpoint, err := p.Topics.EndpointOf(ctx, sub)
+	if err != nil {
+		return nil, err
+	}
+	return &droppedResource{
+		resource:    p.subscriberResource(ctx, t.Name, p.subscriberName(sub.Protocol, endpoint), sub),
+		unreadable:  !p.Topics.May(ctx, p.caller.Who, engine.ActionInspect, t),
+		planRemoval: func(ctx context.Context) error { return p.planSubscriberRemoval(ctx, sub) },
+		messages: func(ctx context.Context) (int64, error) {
+			n, err := p.waitingCopies(ctx, t, sub)
+			return n, ignoreGone(err)
+		},
+		remove: func(ctx context.Context) error {
+			g, err := p.openSubscription(ctx, engine.ActionUnsubscribe, sub)
+			if err == nil {
+				err = g.Unsubscribe(ctx)
+			}
+			return ignoreGone(err)
+		},
+	}, nil
+}
+
+func (p *planner) planSubscriberRemoval(ctx context.Context, sub *topic.Subscription) error {
+	p.addPermissionCheck(func(ctx context.Context) error {
+		_, err := p.openSubscription(ctx, engine.ActionUnsubscribe, sub)
+		return ignoreGone(err)
+	})
+	return p.allowedOnTopic(ctx, p.accessTo(sub.Topic), engine.ActionListSubscriptions)
+}
+
+// waitingCopies counts the backlog of a subscriber. A pending subscriber's backlog holds only its confirmation.
+func (p *planner) waitingCopies(ctx context.Context, t *topic.Topic, sub *topic.Subscription) (int64, error) {
+	if sub.Protocol == topic.SQS || sub.State == topic.Pending {
+		return 0, nil
+	}
+	statuses, err := p.Topics.Statuses(ctx, t)
+	for _, status := range statuses {
+		for _, s := range status.Subscriptions {
+			if s.ID == sub.ID {
+				return s.Waiting, err
+			}
+		}
+	}
+	return 0, err
+}

@@ -1,0 +1,270 @@
+package reconcile
+
+import (
+	"context"
+	"maps"
+	"strconv"
+	"strings"
+
+	"queues/compat"
+	"queues/compat/queuefile"
+	"queues/engine"
+	"queues/engine/consumer/subscription"
+)
+
+// queueStep is what happens to one queue of the file.
+type queueStep struct {
+	queuefile.Entry
+	*resource
+	before, after *engine.Queue
+	// update holds what differs, apart from redrive and subscription.
+	update                        compat.Update
+	setsRedrive, setsSubscription bool
+	// skipsUpstream is true if the file still has an upstream that was removed by hand.
+	setsUpstream, skipsUpstream bool
+	// seeds is true if the file's messages are to be sent.
+	seeds bool
+}
+
+// displayName returns the name of a queue, or its ARN if it is in another namespace.
+func (p *planner) displayName(name engine.QueueName) string {
+	if name.Namespace == p.caller.Home {
+		return name.Name
+	}
+	return compat.QueueARN(name)
+}
+
+// queueResource describes a queue. q is nil if the queue does not exist yet.
+func (p *planner) queueResource(ctx context.Context, name engine.QueueName, q *engine.Queue) *resource {
+	r := &resource{resourceKey: queueKey(name), subject: Change{Queue: p.displayName(name)}, exists: q != nil}
+	if r.exists {
+		r.id = q.ID.String()
+		r.mayConfigure = func() bool { return p.Engine.May(ctx, p.caller.Who, engine.ActionConfigure, q) }
+	}
+	return r
+}
+
+func (p *planner) planQueues(ctx context.Context, f *queuefile.File) error {
+	for _, e := range f.Entries(p.caller.Home) {
+		s := &queueStep{Entry: e}
+		if err := p.loadQueue(ctx, s); err != nil {
+			return err
+		}
+		p.declare(s.resource)
+		p.steps = append(p.steps, s)
+		p.named[e.Name] = s
+		if err := p.compareQueue(ctx, s); err != nil {
+			return err
+		}
+	}
+	for _, s := range p.steps {
+		p.checkRedrive(s)
+		p.addReferences(redriveReferences(s.after)...)
+		p.addPermissionCheck(func(ctx context.Context) error { return p.authorizeQueue(ctx, s) })
+	}
+	p.addQueueWrites(p.steps, p.putQueue, p.putMessages, p.putRedrive)
+	p.addQueueWrites(p.deadLetterQueuesFirst(), p.putUpstream)
+	p.addQueueWrites(p.steps, p.putSubscription, p.putRecord)
+	return nil
+}
+
+// checkRedrive rejects a new dead-letter queue that would not accept the queue.
+func (p *planner) checkRedrive(s *queueStep) {
+	before := s.before.Redrive
+	after := s.after.Redrive
+	if after == nil || before != nil && before.Target == after.Target {
+		return
+	}
+	if target := p.named[after.Target]; target == nil || !target.after.RedriveAllow.Allows(s.Name) {
+		p.reject(s.resource, "the file must declare %s, with no RedriveAllowPolicy that denies this queue", after.Target.Name)
+	}
+}
+
+func (p *planner) loadQueue(ctx context.Context, s *queueStep) (err error) {
+	// A declared endpoint is trusted, and a plan would confirm a guessed secret.
+	reachesOut := s.Subscription != nil || s.Upstream != nil
+	if !p.mayAccess(s.Name) || reachesOut && !p.caller.Operator {
+		return &engine.Error{Code: engine.AccessDenied, Text: "a file with subscriptions or upstreams, or with queues of another account, needs queue:Operate"}
+	}
+	if err := p.allowed(ctx, engine.Access{Who: p.caller.Who, Name: s.Name}, engine.ActionInspect, engine.ActionListTags); err != nil {
+		return err
+	}
+	s.before, err = p.Engine.LookupName(ctx, s.Name)
+	if engine.HasCode(err, engine.QueueNotFound) {
+		s.before = compat.DefaultQueue(s.Name)
+		s.resource = p.queueResource(ctx, s.Name, nil)
+		return nil
+	}
+	s.resource = p.queueResource(ctx, s.Name, s.before)
+	return err
+}
+
+// keys returns the settings that the file names.
+func (s *queueStep) keys() []string {
+	keys := settingKeys(s.Attributes, s.Tags)
+	for key, named := range map[string]bool{
+		keyPolicy: s.Policy != nil, keyRedrive: s.Redrive != nil, keySubscription: s.Subscription != nil, keyUpstream: s.Upstream != nil,
+	} {
+		if named {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+func (p *planner) compareQueue(ctx context.Context, s *queueStep) error {
+	sub, err := p.readableSubscription(ctx, s.before)
+	if err != nil {
+		return err
+	}
+	source, err := p.upstreamOf(ctx, s.before)
+	if err != nil {
+		return err
+	}
+	have := settingsOf(s.before, sub)
+	have[keyUpstream] = upstreamSetting(source)
+	pruned, left := p.droppedSettings(s.resource, s.keys(), have, settingsOf(compat.DefaultQueue(s.Name), nil))
+	keys := append(s.keys(), pruned...)
+	attributes := p.project(s, keys)
+	if sub, err = p.planSubscription(ctx, s, sub == nil); err != nil {
+		return err
+	}
+	want := settingsOf(s.after, sub)
+	if want[keyUpstream], err = p.planUpstream(ctx, s, source, keys); err != nil {
+		return err
+	}
+	if s.skipsUpstream {
+		have[keyUpstream] = want[keyUpstream]
+	}
+	if !s.exists {
+		clear(have) // the plan of a new queue also lists settings that equal their defaults
+	}
+	owned := want.only(s.keys())
+	if s.setsSubscription && have[keySubscription] == want[keySubscription] { // settings omit secrets
+		have[keySubscription] = "a secret"
+		want[keySubscription] = "another secret"
+	}
+	diffs := differences(keys, have, want)
+	s.setUpdate(diffs, attributes)
+	s.seeds = len(s.Messages) > 0 && !s.exists && p.Seeds && !p.request.repeated
+	if s.seeds {
+		diffs = append(diffs, Difference{Setting: "messages", File: strconv.Itoa(len(s.Messages))})
+	} else if len(s.Messages) > 0 && !p.Seeds {
+		p.note(s.resource, `its messages are skipped: only "queues dev" sends them.`)
+	}
+	p.addChange(s.resource, diffs)
+	p.claim(s.resource, owned, left)
+	return p.checkRetention(ctx, s)
+}
+
+// checkRetention rejects a retention that would delete messages at once. Somebody may have
+// raised it by hand to save them.
+func (p *planner) checkRetention(ctx context.Context, s *queueStep) error {
+	if !s.exists || s.after.Retention >= s.before.Retention {
+		return nil
+	}
+	p.note(s.resource, "the shorter retention deletes messages that are older than %s.", s.after.Retention)
+	n, err := p.counts(ctx, s.before)
+	hasOlder := !n.Oldest.IsZero() && p.Engine.Clock().Now().Sub(n.Oldest) >= s.after.Retention
+	if hasOlder && !p.request.DeleteMessages {
+		p.reject(s.resource, `a retention of %s would delete messages now: write MessageRetentionPeriod: %.0f, or run "queues apply --delete-messages"`,
+			s.after.Retention, s.before.Retention.Seconds())
+	}
+	return err
+}
+
+// project works out the queue after the step, and returns the attributes to set. A key
+// that the file does not name goes back to its default.
+func (p *planner) project(s *queueStep, keys []string) map[string]string {
+	attributes := map[string]string{}
+	values := compat.DefaultAttributes(s.Name)
+	values[keyPolicy] = string(s.Policy)
+	maps.Copy(values, s.Attributes)
+	s.after = new(*s.before)
+	s.after.Tags = maps.Collect(maps.All(s.before.Tags))
+	for _, key := range keys {
+		tag, isTag := strings.CutPrefix(key, tagPrefix)
+		switch {
+		case isTag:
+			delete(s.after.Tags, tag)
+		case key == keyRedrive:
+			s.after.Redrive = nil
+		case key != keySubscription && key != keyUpstream:
+			attributes[key] = values[key]
+		}
+	}
+	maps.Copy(s.after.Tags, s.Tags)
+	if len(s.after.Tags) > compat.MaxTags {
+		p.reject(s.resource, "the queue would have more than %d tags", compat.MaxTags)
+	}
+	if r := s.Redrive; r != nil {
+		s.after.Redrive = &engine.Redrive{Target: engine.QueueName{Namespace: s.Name.Namespace, Name: r.DeadLetterQueue}, MaxReceives: r.MaxReceiveCount}
+	}
+	after, rejected := compat.WithAttributes(s.after, attributes, p.Engine.Guarded())
+	switch {
+	case rejected == nil:
+		s.after = after
+		if err := after.CheckLimits(s.before.Tags); err != nil {
+			p.reject(s.resource, "%v", err)
+		}
+		if err := p.Engine.CheckStrict(&s.before.Settings, after); err != nil {
+			p.reject(s.resource, "%v", err)
+		}
+	case rejected.Cause != nil:
+		p.reject(s.resource, "%s %v", rejected.Message, rejected.Cause)
+	default:
+		p.reject(s.resource, "%s", rejected.Message)
+	}
+	return attributes
+}
+
+// planSubscription returns the declared subscription, without secrets; nil for none.
+func (p *planner) planSubscription(ctx context.Context, s *queueStep, isNew bool) (sub *subscription.Subscription, err error) {
+	if s.Subscription == nil {
+		return nil, nil
+	}
+	sub, s.setsSubscription, err = p.Subscriptions.Preview(ctx, s.after, s.Subscription.AsChange())
+	if engine.HasCode(err, engine.InvalidSubscription) || engine.HasCode(err, engine.InvalidEndpoint) {
+		p.reject(s.resource, "subscription: %v", err)
+		return sub, nil
+	}
+	if isNew && s.Subscription.SigningSecret.Value == "" {
+		p.note(s.resource, "the subscription gets a random secret. Set signingSecret if the endpoint checks signatures.")
+	}
+	return sub, err
+}
+
+// setUpdate assigns each difference to the write that resolves it.
+func (s *queueStep) setUpdate(diffs []Difference, attributes map[string]string) {
+	var attributesAndTags []Difference
+	for _, d := range diffs {
+		switch d.Setting {
+		case keyRedrive:
+			s.setsRedrive = true
+		case keySubscription:
+			s.setsSubscription = true
+		case keyUpstream:
+			s.setsUpstream = true
+		default:
+			attributesAndTags = append(attributesAndTags, d)
+		}
+	}
+	s.update = updateFor(attributesAndTags, attributes, s.after.Tags)
+}
+
+func (p *planner) open(ctx context.Context, action engine.Action, q *engine.Queue) (engine.Grant, error) {
+	return p.Engine.OpenQueue(ctx, engine.Access{Who: p.caller.Who, Action: action}, q)
+}
+
+func (p *planner) counts(ctx context.Context, q *engine.Queue) (engine.Counts, error) {
+	g, err := p.open(ctx, engine.ActionInspect, q)
+	if err != nil {
+		return engine.Counts{}, err
+	}
+	return g.Counts(ctx)
+}
+
+func (p *planner) messages(ctx context.Context, q *engine.Queue) (int64, error) {
+	n, err := p.counts(ctx, q)
+	return n.Visible + n.InFlight + n.Delayed, err
+}

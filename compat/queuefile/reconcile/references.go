@@ -1,0 +1,106 @@
+package reconcile
+
+import (
+	"context"
+	"slices"
+
+	"queues/engine"
+	"queues/engine/alarm"
+	"queues/engine/topic"
+)
+
+// reference says that one resource needs another, as a queue needs its dead-letter queue.
+type reference struct {
+	from, to resourceKey
+	// reason tells the caller why the target cannot be pruned.
+	reason string
+}
+
+// addReferences adds the references that a declared resource will have after the apply.
+func (p *planner) addReferences(refs ...reference) {
+	for _, ref := range refs {
+		p.references[ref.to] = append(p.references[ref.to], ref)
+	}
+}
+
+// addStoredReferences adds references that exist on the server. It skips declared resources,
+// because the file may change their targets, so call it only after their kind has been planned.
+func (p *planner) addStoredReferences(refs ...reference) {
+	for _, ref := range refs {
+		if p.declared[ref.from] == nil {
+			p.addReferences(ref)
+		}
+	}
+}
+
+// checkUnused rejects the deletion of any resource that a remaining resource refers to.
+func (p *planner) checkUnused() {
+	isPruned := map[resourceKey]bool{}
+	for _, d := range p.pruned {
+		isPruned[d.resourceKey] = true
+	}
+	for _, d := range p.pruned {
+		reported := map[string]bool{}
+		for _, ref := range p.references[d.resourceKey] {
+			if !isPruned[ref.from] && !reported[ref.reason] {
+				p.reject(d.resource, "%s cannot be pruned: %s", d.kind.phrase("the"), ref.reason)
+				reported[ref.reason] = true
+			}
+		}
+	}
+}
+
+func redriveReferences(q *engine.Queue) []reference {
+	if q.Redrive == nil {
+		return nil
+	}
+	return []reference{{from: queueKey(q.Name), to: queueKey(q.Redrive.Target), reason: q.Name.Name + " sends its dead letters to it"}}
+}
+
+func (p *planner) subscriberReferences(subscriber resourceKey, queues ...engine.QueueName) (refs []reference) {
+	reason := "the topic " + p.topicName(topic.Name(subscriber.name)) + " sends copies to it"
+	for _, queue := range queues {
+		refs = append(refs, reference{from: subscriber, to: queueKey(queue), reason: reason})
+	}
+	return refs
+}
+
+// addSubscriptionReferences adds the queues that the server's subscriptions deliver to. That
+// means reading every topic, so it does nothing unless a queue is pruned.
+func (p *planner) addSubscriptionReferences(ctx context.Context) error {
+	if !slices.ContainsFunc(p.pruned, func(d *droppedResource) bool { return d.kind == ofQueue }) {
+		return nil
+	}
+	all, err := p.Topics.All(ctx)
+	for _, t := range all {
+		g, err := p.lookupTopic(ctx, t.Name)
+		if err != nil {
+			return err
+		}
+		if g.Topic == nil {
+			continue
+		}
+		for _, sub := range g.Subscriptions() {
+			if sub.State == topic.Confirmed {
+				p.addStoredReferences(p.subscriberReferences(subscriberKey(t.Name, sub.ID), sub.Queue, sub.DeadLetterQueue)...)
+			}
+		}
+	}
+	return err
+}
+
+func channelReferences(channel resourceKey, d alarm.Destination) []reference {
+	if d.Topic == "" {
+		return nil
+	}
+	target := topicKey(topic.Name{Namespace: channel.name.Namespace, Name: d.Topic})
+	return []reference{{from: channel, to: target, reason: "the channel " + channel.name.Name + " publishes to it"}}
+}
+
+func alarmReferences(from resourceKey, rule alarm.Rule) (refs []reference) {
+	for _, channel := range rule.Notify {
+		target := resourceKey{kind: ofChannel, name: engine.QueueName{Namespace: from.name.Namespace, Name: channel}}
+		refs = append(refs, reference{from: from, to: target, reason: "the alarm " + from.name.Name + " notifies it"})
+	}
+	return refs
+}
