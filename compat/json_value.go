@@ -7,11 +7,12 @@ import (
 	"slices"
 )
 
-// compactJSON removes white space between tokens. It returns false if text is too long
-// or not valid JSON.
-func compactJSON(text string, longest int) ([]byte, bool) {
+// CompactJSON removes white space between tokens. It returns false if text is longer than
+// maxBytes or is not valid JSON. Call it before decoding a parameter, because decoded JSON
+// can take many times the memory of its text.
+func CompactJSON(text string, maxBytes int) ([]byte, bool) {
 	var b bytes.Buffer
-	if len(text) > longest || json.Compact(&b, []byte(text)) != nil {
+	if len(text) > maxBytes || json.Compact(&b, []byte(text)) != nil {
 		return nil, false
 	}
 	return b.Bytes(), true

@@ -99,7 +99,7 @@ func (p policyForm) checkLimits(overLimit *protocol.Kind) *protocol.Error {
 
 // readPolicy parses a policy. It returns false if text is malformed or too long.
 func readPolicy(text string) (policyForm, bool) {
-	document, ok := compactJSON(text, maxPolicy)
+	document, ok := CompactJSON(text, maxPolicy)
 	if !ok || !protocol.ValidText(text) {
 		return policyForm{}, false
 	}

@@ -47,7 +47,7 @@ func parseRedriveAllowPolicy(_ *attributeReader, value string) (setter, *protoco
 
 // readRedriveAllow parses the JSON form and reports whether it is valid.
 func readRedriveAllow(text string) (p engine.RedriveAllow, ok bool) {
-	document, ok := compactJSON(text, maxRedrivePolicyBytes)
+	document, ok := CompactJSON(text, maxRedrivePolicyBytes)
 	if !ok {
 		return p, false
 	}

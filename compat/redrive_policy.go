@@ -45,7 +45,7 @@ func badRedrive(value, reason string) *protocol.Error {
 // that the target exists.
 func readRedrivePolicy(value, account string) (engine.Redrive, *protocol.Error) {
 	var m map[string]json.RawMessage
-	document, ok := compactJSON(value, maxRedrivePolicyBytes)
+	document, ok := CompactJSON(value, maxRedrivePolicyBytes)
 	if !ok || json.Unmarshal(document, &m) != nil || m == nil {
 		return engine.Redrive{}, sqs.InvalidAttributeValue.New(textNotAMap)
 	}

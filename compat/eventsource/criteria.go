@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"queues/compat/filter"
 	"queues/engine"
+	"queues/engine/jsontree"
 )
 
 // criteria are the filters of one function.
@@ -20,6 +22,9 @@ type criteria struct {
 	needsBody bool
 	// needsRecord is true if a pattern names more than the body.
 	needsRecord bool
+	// largeBody lets the function filter one large body at a time, whatever its concurrency,
+	// because the consumers' memory budget does not count parsed bodies.
+	largeBody sync.Mutex
 }
 
 func newCriteria(queue engine.QueueName, patterns []string) (*criteria, error) {
@@ -63,7 +68,13 @@ func (c *criteria) match(d *engine.Delivery) bool {
 		event := filter.Decode(string(Append(nil, &c.queue, []engine.Delivery{rest})))
 		record = event.(map[string]any)["Records"].([]any)[0].(map[string]any)
 	}
-	record["body"] = filter.Decode(d.Body)
+	if c.needsBody {
+		if len(d.Body) > jsontree.LargeBytes {
+			c.largeBody.Lock()
+			defer c.largeBody.Unlock()
+		}
+		record["body"] = filter.DecodeBody(d.Body)
+	}
 	patterns := c.all
 	if _, isText := record["body"].(string); isText {
 		patterns = c.forText

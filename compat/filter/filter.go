@@ -16,6 +16,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"queues/engine/jsontree"
 )
 
 // MaxLength bounds the text of a pattern, in bytes.
@@ -54,6 +56,16 @@ func Decode(text string) any {
 	d.UseNumber()
 	var document any
 	if d.Decode(&document) != nil || strings.Trim(text[d.InputOffset():], " \t\r\n") != "" || isLeaf(document) {
+		return text
+	}
+	return document
+}
+
+// DecodeBody is like [Decode], but its result takes much less memory and is only useful to
+// [Pattern.Match].
+func DecodeBody(text string) any {
+	document, ok := jsontree.Parse(text, func(n json.Number) any { return n })
+	if !ok || isLeaf(document) {
 		return text
 	}
 	return document
@@ -133,7 +145,7 @@ func (p *Pattern) Paths() []string {
 	return paths
 }
 
-// Match reports whether a document fits the pattern. Its values are those of [Decode].
+// Match reports whether a document fits the pattern. Its values come from [Decode] or [DecodeBody].
 func (p *Pattern) Match(document any) bool {
 	for _, f := range p.fields {
 		found := false
@@ -159,12 +171,11 @@ func anyAt(value any, path string, t predicate) bool {
 	switch v := value.(type) {
 	case []any:
 		return slices.ContainsFunc(v, func(element any) bool { return anyAt(element, path, t) })
+	case jsontree.Object:
+		return slices.ContainsFunc(v, func(m jsontree.Member) bool { return anyInMember(m.Name, m.Value, path, t) })
 	case map[string]any:
 		for key, child := range v {
-			if path == "" {
-				break
-			}
-			if rest, ok := strings.CutPrefix(path[1:], key); ok && (rest == "" || rest[0] == '.') && anyAt(child, rest, t) {
+			if anyInMember(key, child, path, t) {
 				return true
 			}
 		}
@@ -173,9 +184,19 @@ func anyAt(value any, path string, t predicate) bool {
 	return path == "" && t(value)
 }
 
+// anyInMember is anyAt for one member of an object, whose name must be next in the path.
+func anyInMember(name string, value any, path string, t predicate) bool {
+	if path == "" {
+		return false
+	}
+	rest, ok := strings.CutPrefix(path[1:], name)
+	isWholeName := rest == "" || rest[0] == '.'
+	return ok && isWholeName && anyAt(value, rest, t)
+}
+
 func isLeaf(value any) bool {
 	switch value.(type) {
-	case []any, map[string]any:
+	case []any, map[string]any, jsontree.Object:
 		return false
 	}
 	return true

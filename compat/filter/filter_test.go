@@ -51,7 +51,7 @@ func TestMatch(t *testing.T) {
 		}
 		for want, values := range map[bool]string{true: c.match, false: c.others} {
 			for value := range strings.FieldsSeq(values) {
-				if got := p.Match(Decode(inField(value))); got != want {
+				if got := p.Match(DecodeBody(inField(value))); got != want {
 					t.Errorf("%s on %s: got %t", c.pattern, value, got)
 				}
 			}
@@ -88,7 +88,7 @@ func FuzzPattern(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if document := Decode(text); p.Match(document) != nested.Match(map[string]any{"v": []any{document}}) {
+		if document := Decode(text); p.Match(DecodeBody(text)) != nested.Match(map[string]any{"v": []any{document}}) {
 			t.Errorf("%s on %s differs when nested", pattern, text)
 		}
 	})

@@ -1,14 +1,13 @@
 package topics
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"maps"
 	"slices"
 	"strings"
 
+	"queues/compat"
 	"queues/engine/topic"
 	"queues/protocol"
 	"queues/protocol/sns"
@@ -16,10 +15,14 @@ import (
 
 // The bounds of values for which AWS documents none, in bytes.
 const (
-	// maxReference is for an endpoint, a role or a key.
+	// maxReference is for an endpoint, a role, a key or a token.
 	maxReference = 2048
 	// maxStoredPolicy is for a policy that has no effect.
 	maxStoredPolicy = 30 << 10
+	// maxIndentedPolicy is for a policy before its white space is removed.
+	maxIndentedPolicy = 256 << 10
+	// maxRedrivePolicy includes white space.
+	maxRedrivePolicy = 16 << 10
 )
 
 // errUnknownAttribute is for a name that cannot be set.
@@ -60,9 +63,9 @@ func readFlag(name, value string) (string, error) {
 
 // readUnbuilt reads a policy that would claim a feature which this server lacks.
 func (a *attributeChange) readUnbuilt(name, value string) (string, error) {
-	compact, isJSON := compactJSON(value)
+	compact, isJSON := compat.CompactJSON(value, maxIndentedPolicy)
 	switch {
-	case value == "" || compact == "{}":
+	case value == "" || string(compact) == "{}":
 		return "", nil
 	case !a.Lenient:
 		return "", rejection(name + ` Reason: this server does not archive, replay or inspect messages. "queues dev" accepts the attribute without effect`)
@@ -70,13 +73,7 @@ func (a *attributeChange) readUnbuilt(name, value string) (string, error) {
 		return "", rejection(name)
 	}
 	a.warning = name + " is stored and has no effect"
-	return compact, nil
-}
-
-func compactJSON(text string) (string, bool) {
-	var b bytes.Buffer
-	err := json.Compact(&b, []byte(text))
-	return b.String(), err == nil
+	return string(compact), nil
 }
 
 // invalidValue starts the rejection of an attribute that has a fixed set of values.

@@ -23,13 +23,16 @@ func (s *Service) createTopic(ctx context.Context, c Caller, in *sns.CreateTopic
 	if !ValidName(name.Name) || name.FIFO() != wantsFIFO {
 		return none, sns.Invalid("Topic Name")
 	}
+	tags, err := readTags(in.Tags)
+	if err != nil {
+		return none, err
+	}
+	if err := s.topics.AuthorizeCreate(ctx, c.Who(), name, tags); err != nil {
+		return none, err
+	}
 	given := givenAttributes(name, in)
 	a := attributeChange{Options: s.o, topic: name, attributes: map[string]string{}}
 	if err := setAll(given, a.setOfTopic); err != nil {
-		return none, err
-	}
-	tags, err := readTags(in.Tags)
-	if err != nil {
 		return none, err
 	}
 	t, created, err := s.topics.Create(ctx, c.Who(), name, topic.Definition{Attributes: a.attributes, Tags: tags})

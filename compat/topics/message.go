@@ -2,6 +2,7 @@ package topics
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf16"
@@ -47,13 +48,29 @@ func isSubject(text string) bool {
 	return strings.TrimSpace(text) != "" && !strings.ContainsFunc(text, unicode.IsControl) && len(utf16.Encode([]rune(text))) <= maxSubject
 }
 
+// structureKey is the name of a member of a message structure.
+type structureKey string
+
+// structureKeys are the members that have an effect.
+var structureKeys = []structureKey{"default", "sqs", "http", "https", "lambda"}
+
+// UnmarshalText turns all other names into the empty name, so that a structure with thousands of
+// members still decodes to a small map.
+func (k *structureKey) UnmarshalText(name []byte) error {
+	*k = structureKey(name)
+	if !slices.Contains(structureKeys, *k) {
+		*k = ""
+	}
+	return nil
+}
+
 // readStructure returns the text for each protocol. Members that are no strings are ignored,
 // except for a default that is no object or array.
 func readStructure(structure, body string) (map[string]string, error) {
 	if structure != "json" {
 		return nil, sns.Invalid("MessageStructure")
 	}
-	var members map[string]json.RawMessage
+	var members map[structureKey]json.RawMessage
 	if json.Unmarshal([]byte(body), &members) != nil {
 		return nil, sns.Invalid("Message Structure - JSON message body failed to parse")
 	}
@@ -63,9 +80,9 @@ func readStructure(structure, body string) (map[string]string, error) {
 		return nil, sns.Invalid("Message Structure - No default entry in JSON message body")
 	}
 	texts := map[string]string{fallback: string(given)}
-	for _, key := range []topic.Protocol{fallback, topic.SQS, topic.HTTP, topic.HTTPS, topic.Lambda} {
+	for _, key := range structureKeys {
 		var text string
-		if raw := members[string(key)]; raw != nil && raw[0] == '"' && json.Unmarshal(raw, &text) == nil {
+		if raw := members[key]; raw != nil && raw[0] == '"' && json.Unmarshal(raw, &text) == nil {
 			texts[string(key)] = text
 		}
 	}

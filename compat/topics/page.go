@@ -30,7 +30,8 @@ func (l listing) open(token *string) (last string, err error) {
 	if deref(token) == "" {
 		return "", nil
 	}
-	decoded, _ := base64.StdEncoding.DecodeString(*token) // a token that does not decode differs below
+	// A token that is too long or does not decode fails the comparison below.
+	decoded, _ := base64.StdEncoding.DecodeString((*token)[:min(len(*token), maxReference)])
 	last = string(decoded[min(checksumBytes, len(decoded)):])
 	if *l.token(last) != *token {
 		return "", sns.Invalid("NextToken Reason: token is invalid or expired")

@@ -32,13 +32,15 @@ func policyOf(name topic.Name, attributes map[string]string) string {
 
 // readPolicy returns a policy without white space, and "" for the default.
 func (a *attributeChange) readPolicy(value string) (string, error) {
-	compact, isJSON := compactJSON(value)
+	text, isJSON := compat.CompactJSON(value, maxIndentedPolicy)
+	if len(value) > maxIndentedPolicy || len(text) > maxPolicyBytes {
+		return "", rejection("Policy Error: The policy is longer than 30720 bytes")
+	}
+	compact := string(text)
 	document, ok := compat.SplitPolicy(compact)
 	switch {
 	case !isJSON || !ok:
 		return "", rejection("Policy Error: null")
-	case len(compact) > maxPolicyBytes:
-		return "", rejection("Policy Error: The policy is longer than 30720 bytes")
 	case document.Len() > maxPolicyStatements:
 		return "", rejection("Policy contains too many statements!")
 	case document.Principals() > maxPolicyPrincipals:

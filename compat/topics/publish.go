@@ -39,22 +39,22 @@ func (s *Service) publish(ctx context.Context, c Caller, in *sns.PublishInput) (
 
 // ReadMessage checks the message of a Publish, whatever its destination. Its error is a wire error.
 func ReadMessage(c Caller, t *topic.Topic, in *sns.PublishInput) (topic.Message, error) {
+	// AWS checks the size last, but a message that is too long must not be copied or parsed.
+	if compat.MessageSize(in.Message, in.MessageAttributes) > t.MaxMessageBytes {
+		return topic.Message{}, sns.Invalid("Message too long")
+	}
 	entry := sns.PublishBatchRequestEntry{
 		Message: in.Message, Subject: in.Subject, MessageStructure: in.MessageStructure,
 		MessageDeduplicationID: in.MessageDeduplicationID, MessageGroupID: in.MessageGroupID,
 	}
 	attributes, attributesErr := readAttributes(in.MessageAttributes, "messageAttributes")
-	m, err := newMessage(c, t, &entry, attributes, attributesErr)
-	if err == nil && m.Size() > t.MaxMessageBytes {
-		err = sns.Invalid("Message too long")
-	}
-	return m, err
+	return newMessage(c, t, &entry, attributes, attributesErr)
 }
 
 // destinationOf returns the topic of a request. It rejects phones and mobile endpoints.
 func (c Caller) destinationOf(in *sns.PublishInput) (none topic.Name, _ error) {
 	switch {
-	case in.PhoneNumber != nil && !phoneNumber.MatchString(*in.PhoneNumber):
+	case in.PhoneNumber != nil && !isPhoneNumber(*in.PhoneNumber):
 		return none, sns.Invalid("PhoneNumber Reason: " + clip(*in.PhoneNumber) + " is not valid to publish to")
 	case in.PhoneNumber != nil:
 		return none, sns.Invalid("PhoneNumber Reason: this server does not send SMS")

@@ -26,6 +26,9 @@ func (s *Service) subscribe(ctx context.Context, c Caller, in *sns.SubscribeInpu
 	if in.Protocol == nil {
 		return none, sns.Missing("protocol")
 	}
+	if len(deref(in.Endpoint)) > maxReference { // before policy conditions are matched against it
+		return none, sns.Invalid("Endpoint")
+	}
 	a := subscriptionChange{protocol: topic.Protocol(*in.Protocol), endpoint: deref(in.Endpoint), owner: c.Account}
 	a.attributeChange = attributeChange{Options: s.o, topic: name, attributes: map[string]string{}}
 	if c.Lenient && a.protocol == topic.SQS {
@@ -86,6 +89,10 @@ func (a *subscriptionChange) checkSame(existing *topic.Subscription, given map[s
 // phoneNumber is digits, with single separators between them.
 var phoneNumber = regexp.MustCompile(`^\+?[0-9]([-./]?[0-9])*$`)
 
+func isPhoneNumber(text string) bool {
+	return len(text) <= maxReference && phoneNumber.MatchString(text)
+}
+
 // endpointChecks return the error for an endpoint that does not fit its protocol.
 var endpointChecks = map[topic.Protocol]func(endpoint string) error{
 	topic.SQS: func(endpoint string) error {
@@ -100,7 +107,7 @@ var endpointChecks = map[topic.Protocol]func(endpoint string) error{
 	topic.Email:     checkEmail,
 	topic.EmailJSON: checkEmail,
 	topic.SMS: func(endpoint string) error {
-		if !phoneNumber.MatchString(endpoint) {
+		if !isPhoneNumber(endpoint) {
 			return sns.InvalidParameter.New("Invalid SMS endpoint: " + clip(endpoint))
 		}
 		return nil

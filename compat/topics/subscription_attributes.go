@@ -90,11 +90,15 @@ func (a *subscriptionChange) readScope(scope filterpolicy.Scope) (string, error)
 
 // readRedrive returns the policy without white space. Its queue need not exist.
 func (a *subscriptionChange) readRedrive(value string) (string, error) {
-	if !json.Valid([]byte(value)) {
+	if len(value) > maxRedrivePolicy {
+		return "", rejection("must be at most 16384 bytes long")
+	}
+	compact, isJSON := compat.CompactJSON(value, maxRedrivePolicy)
+	if !isJSON {
 		return "", rejection("failed to parse JSON. " + jsonsyntax.Describe(value))
 	}
 	var members map[string]any
-	_ = json.Unmarshal([]byte(value), &members) // what is no object has no members
+	_ = json.Unmarshal(compact, &members) // what is no object has no members
 	text, given := members["deadLetterTargetArn"].(string)
 	_, isARN := arn.Parse(text)
 	target, isQueue := compat.QueueNamed(text)

@@ -195,7 +195,7 @@ func TestATopicGetsCloudWatchsNotification(t *testing.T) {
 
 		g, err := w.topics.Open(w.t.Context(), somebody, engine.ActionPeek, ops)
 		w.must(err)
-		published, err := g.Recent()
+		published, err := g.Recent(w.t.Context())
 		if err != nil || len(published) != 1 {
 			t.Fatalf("got %v, %v", published, err)
 		}

@@ -20,7 +20,7 @@ func PreviewOf(s *Service) Preview { return Preview{service: s} }
 func Check(name Name, d Definition) error {
 	q := &engine.Queue{Name: name.queue()}
 	d.writeTo(q)
-	return decode(q).check()
+	return decode(q, nil).check()
 }
 
 // CheckURL returns InvalidTopic or InvalidEndpoint unless an operator may subscribe the URL.

@@ -1,12 +1,14 @@
 package topic
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
 	"time"
 
 	"queues/engine"
+	"queues/engine/topic/filterpolicy"
 )
 
 // Explain says what would become of a message at each subscription, if it were published now and
@@ -23,13 +25,19 @@ func (g Grant) Explain(ctx context.Context, m Message) ([]Outcome, error) {
 		return nil, err
 	}
 	s := g.service
+	recipients, err := s.recipients(ctx, g.Topic, &m)
+	if err != nil {
+		return nil, err
+	}
 	trial := s.newOutgoing(&m)
-	r := router{service: s, topic: g.Topic, budget: &budget{}, trial: true}
+	trial.recipients = recipients
+	r := router{service: s, topic: g.Topic, budget: s.newBudget(nil), trial: true}
 	_, matched, err := r.route(ctx, trial)
 	if err != nil {
 		return nil, err
 	}
-	return publication{topic: g.Topic, message: m, at: trial.at, matched: matched}.outcomes(), nil
+	explained, err := s.explain(ctx, publication{topic: g.Topic, message: m, at: trial.at, matched: matched})
+	return explained.Outcomes, err
 }
 
 // Recent is a message that was published through this node.
@@ -42,14 +50,19 @@ type Recent struct {
 	Outcomes []Outcome
 }
 
-// Recent returns the topic's last messages that this node remembers, newest first.
-func (g Grant) Recent() ([]Recent, error) {
+// Recent returns the topic's last messages that this node remembers, newest first. It evaluates
+// their filters again, so it may return Overloaded.
+func (g Grant) Recent(ctx context.Context) ([]Recent, error) {
 	if err := g.permits(engine.ActionPeek); err != nil {
 		return nil, err
 	}
 	var all []Recent
 	for _, p := range g.service.recent.of(g.ID) {
-		all = append(all, p.explained())
+		explained, err := g.service.explain(ctx, p)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, explained)
 	}
 	return all, nil
 }
@@ -69,17 +82,19 @@ type publication struct {
 	snapshotBytes int
 }
 
-func (p publication) explained() Recent {
-	return Recent{Sent: p.sent, Message: p.message, At: p.at, Outcomes: p.outcomes()}
-}
-
-// outcomes returns the outcome at every subscription, ordered by ARN.
-func (p publication) outcomes() []Outcome {
-	m := outgoing{Message: &p.message}
+// explain returns a message with its outcome at every subscription, ordered by ARN. After an error
+// the outcomes are still complete, but may not say why a filter did not match.
+func (s *Service) explain(ctx context.Context, p publication) (Recent, error) {
 	matched := make(map[*Subscription]Outcome, len(p.matched))
 	for _, o := range p.matched {
 		matched[o.Subscription] = o
 	}
+	reasons := map[*Subscription]string{}
+	err := s.forEachConfirmed(ctx, p.topic, &p.message, func(sub *Subscription, input *filterpolicy.Message) {
+		if _, passed := matched[sub]; !passed && !p.sent.Duplicate {
+			reasons[sub] = sub.filter.Explain(input)
+		}
+	})
 	var all []Outcome
 	for _, sub := range sortedByARN(p.topic.subscriptionsAt(p.at)) {
 		o, passed := matched[sub]
@@ -91,12 +106,12 @@ func (p publication) outcomes() []Outcome {
 		case sub.State == Deleted:
 			o = Outcome{Result: Unconfirmed, Reason: "the endpoint has unsubscribed"}
 		case !passed:
-			o = Outcome{Result: Filtered, Reason: sub.filter.Explain(&m.textOf(sub.Protocol).Message)}
+			o = Outcome{Result: Filtered, Reason: cmp.Or(reasons[sub], "the filter policy does not match")}
 		}
 		o.Subscription = sub
 		all = append(all, o)
 	}
-	return all
+	return Recent{Sent: p.sent, Message: p.message, At: p.at, Outcomes: all}, err
 }
 
 // The bounds of the recent messages.

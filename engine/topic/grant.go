@@ -168,7 +168,7 @@ func (s *Service) delete(ctx context.Context, t *Topic) error {
 }
 
 // update changes a topic, and returns it as it is afterwards. The change runs outside the
-// store's transaction, because checking it compiles all filters.
+// store's transaction, because checking it compiles the new filters.
 func (s *Service) update(ctx context.Context, id engine.QueueID, change func(*Definition) error) (updated *Topic, err error) {
 	err = s.changeLocks[int(id[0])%len(s.changeLocks)].With(ctx, func() error {
 		for {
@@ -184,6 +184,10 @@ func (s *Service) update(ctx context.Context, id engine.QueueID, change func(*De
 	return updated, err
 }
 
+// largeTopicBytes is the size of a topic's subscriptions above which a change waits for a turn,
+// because every change encodes and decodes all subscriptions.
+const largeTopicBytes = 128 << 10
+
 func (s *Service) tryUpdate(ctx context.Context, id engine.QueueID, change func(*Definition) error) (*Topic, error) {
 	old, err := s.findByID(ctx, id)
 	if err != nil {
@@ -192,14 +196,31 @@ func (s *Service) tryUpdate(ctx context.Context, id engine.QueueID, change func(
 	if old.Damage != nil {
 		return nil, old.errDamaged()
 	}
+	if len(old.queue.Extra[extraSubscriptions]) > largeTopicBytes {
+		release, err := s.largeChanges.acquire(ctx, old.Name.Account)
+		if err != nil {
+			return nil, err
+		}
+		defer release()
+	}
 	d := old.definitionAt(s.now())
 	if err := change(&d); err != nil {
 		return nil, err
 	}
 	next := *old.queue
 	d.writeTo(&next)
-	if err := decode(&next).check(); err != nil {
+	changed := decode(&next, old)
+	if err := changed.check(); err != nil {
 		return nil, err
+	}
+	if changed.filterBytes > old.filterBytes {
+		if err := s.filterGrowth.Acquire(ctx); err != nil {
+			return nil, err
+		}
+		defer s.filterGrowth.Release()
+		if err := s.checkFilterMemory(ctx, changed); err != nil {
+			return nil, err
+		}
 	}
 	stored, err := s.hidden.Update(ctx, engine.UpdateQueueParams{Queue: id, Change: func(q *engine.Queue) error {
 		if q.Extra[engine.ExtraVersion] != old.queue.Extra[engine.ExtraVersion] {

@@ -81,32 +81,38 @@ const maxPublishTries = 20
 // A copy that its queue will never take goes to the subscription's dead-letter queue, or is
 // dropped with a notice. Any other error of a queue fails the call, which then stores nothing:
 // QueueFull, AccountFull, an error of its key, or one of [engine.Store]. A message that the topic
-// does not take returns a code of [Topic.CheckIDs], or MessageTooLong. So do copies of more than
-// [MaxCopiesBytes].
+// does not take returns a code of [Topic.CheckIDs], or MessageTooLong. So do copies that exceed a
+// quarter of [Options].MaxMemory. An expensive publish waits for its turn, and returns Overloaded
+// if that takes too long.
 func (g Grant) Publish(ctx context.Context, messages []Message, memory engine.Receiver) ([]engine.Sent, error) {
 	outgoing := make([]*outgoing, len(messages))
 	for i := range messages {
 		outgoing[i] = g.service.newOutgoing(&messages[i])
 	}
-	return g.publish(ctx, outgoing, memory)
+	return g.publish(ctx, outgoing, g.service.newBudget(memory))
 }
 
 // PublishOne is [Grant.Publish] for one message. It also says what each subscription did with it.
+// It reserves at most 4 MiB from memory, because the admin port's small budget could never fit a
+// large fan-out. That is safe because only one large fan-out runs at a time.
 func (g Grant) PublishOne(ctx context.Context, m Message, memory engine.Receiver) (Recent, error) {
 	one := g.service.newOutgoing(&m)
 	one.published = &publication{}
-	if _, err := g.publish(ctx, []*outgoing{one}, memory); err != nil {
+	budget := g.service.newBudget(memory)
+	budget.maxReserved = largeFanOutBytes
+	if _, err := g.publish(ctx, []*outgoing{one}, budget); err != nil {
 		return Recent{}, err
 	}
-	return one.published.explained(), nil
+	// The message is stored, so a missing explanation must not make the caller publish it again.
+	explained, _ := g.service.explain(ctx, *one.published)
+	return explained, nil
 }
 
-func (g Grant) publish(ctx context.Context, outgoing []*outgoing, memory engine.Receiver) ([]engine.Sent, error) {
+func (g Grant) publish(ctx context.Context, outgoing []*outgoing, budget *budget) ([]engine.Sent, error) {
 	if err := g.permits(engine.ActionSend); err != nil {
 		return nil, err
 	}
 	s := g.service
-	budget := &budget{memory: memory}
 	for try := range maxPublishTries {
 		current := try > 0 || s.engine.Embedded()
 		sent, err := s.tryPublish(ctx, g.Topic, outgoing, budget, current)
@@ -129,14 +135,16 @@ func (s *Service) tryPublish(ctx context.Context, t *Topic, messages []*outgoing
 	if t.Damaged() {
 		return nil, t.errDamaged()
 	}
+	end, err := s.admit(ctx, t, messages, budget.memory)
+	if err != nil {
+		return nil, err
+	}
+	defer end()
 	budget.used = 0
 	r := router{service: s, topic: t, budget: budget}
 	p := engine.PublishParams{Topic: t.ID, Version: t.queue.Extra[engine.ExtraVersion], Messages: make([]engine.Publication, len(messages))}
 	outcomes := make([][]Outcome, len(messages))
 	for i, m := range messages {
-		if err := t.checkMessage(m.Message); err != nil {
-			return nil, err
-		}
 		copies, matched, err := r.route(ctx, m)
 		if err != nil {
 			return nil, err
@@ -174,6 +182,29 @@ func (s *Service) tryPublish(ctx context.Context, t *Topic, messages []*outgoing
 	return sent, nil
 }
 
+// admit checks the messages and finds their recipients. If the fan-out is large, it then waits for
+// a turn. The caller must call end after the commit.
+func (s *Service) admit(ctx context.Context, t *Topic, messages []*outgoing, request engine.Receiver) (end func(), err error) {
+	isExpensive := func(m *outgoing) bool { return t.filteringIsExpensive(m.Message) }
+	if request != nil && slices.ContainsFunc(messages, isExpensive) {
+		// Otherwise slow filters would look like a hanging disk, and fail the readiness check.
+		request.Waiting(true)
+		defer request.Waiting(false)
+	}
+	for _, m := range messages {
+		if err := t.checkMessage(m.Message); err != nil {
+			return nil, err
+		}
+		if m.recipients, err = s.recipients(ctx, t, m.Message); err != nil {
+			return nil, err
+		}
+	}
+	if !isLargeFanOut(messages) {
+		return func() {}, nil
+	}
+	return s.beginLargeFanOut(ctx, t.Name.Account)
+}
+
 // markDuplicates corrects the outcomes of copies that a FIFO queue has not stored. Each outcome but
 // Dropped has a copy, in the same order.
 func markDuplicates(matched []Outcome, copies []engine.Copy, stored []engine.Sent) {
@@ -201,31 +232,3 @@ func (m *outgoing) dedup() string {
 }
 
 func newMessageID() engine.MessageID { return engine.MessageID(uuid.New()) }
-
-// MaxCopiesBytes bounds all copies of one call together, since they share a commit.
-const MaxCopiesBytes = 32 << 20
-
-// freeBytes is how much of the copies the request's own reservation covers.
-const freeBytes = 64 << 10
-
-// budget counts the bytes of a call's copies.
-type budget struct {
-	memory         engine.Receiver
-	used, reserved int64
-}
-
-func (b *budget) add(bytes int) error {
-	b.used += int64(bytes)
-	if b.used > MaxCopiesBytes {
-		return &engine.Error{Code: engine.MessageTooLong, Text: "the copies for all subscriptions together are longer than 32 MiB"}
-	}
-	lacking := b.used - b.reserved
-	if b.memory == nil || lacking <= freeBytes {
-		return nil
-	}
-	if !b.memory.Take(lacking) {
-		return &engine.Error{Code: engine.Overloaded, Text: "the server lacks the memory for the copies; try again, or raise its --max-memory"}
-	}
-	b.reserved = b.used
-	return nil
-}

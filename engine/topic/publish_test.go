@@ -81,7 +81,7 @@ func TestRefusedCopyIsADeadLetterOrADrop(t *testing.T) {
 				n.subscribeRaw(orders, test.queue, RedrivePolicy, redriveTo("dead"))
 				foreseen := must(n.open(engine.ActionInspect, orders).Explain(n.ctx(), test.message))[0]
 				must(n.tryPublish(orders, test.message))
-				happened := must(n.open(engine.ActionPeek, orders).Recent())[0].Outcomes[0]
+				happened := must(n.open(engine.ActionPeek, orders).Recent(n.ctx()))[0].Outcomes[0]
 				for _, o := range []Outcome{foreseen, happened} {
 					equal(t, o.Result, test.want)
 					contains(t, o.Reason, test.reason)
@@ -172,8 +172,7 @@ func TestCopiesAreBounded(t *testing.T) {
 
 		// A second try needs no more memory.
 		n.store.once("Publish", func() error { return engine.ErrTopicChanged })
-		check(t, publish(400<<10))
-		wantCode(t, new(budget).add(MaxCopiesBytes+1), engine.MessageTooLong)
+		check(t, publish(400<<10+4*copyOverheadBytes))
 	})
 }
 
@@ -213,7 +212,7 @@ func TestRecentMessagesAreBounded(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		n := start(t)
 		n.topic(orders)
-		recent := func() []Recent { return must(n.open(engine.ActionPeek, orders).Recent()) }
+		recent := func() []Recent { return must(n.open(engine.ActionPeek, orders).Recent(n.ctx())) }
 		for i := range maxRecentOfTopic + 1 {
 			n.publish(fmt.Sprint(i))
 		}
@@ -244,7 +243,8 @@ func TestOneSignatureServesAllSubscriptions(t *testing.T) {
 		n.subscribe(orders, "a")
 		n.queue("a")
 		m := n.newOutgoing(&Message{Body: "m"})
-		r := router{service: n.Service, topic: n.open(engine.ActionSend, orders).Topic, budget: &budget{}}
+		r := router{service: n.Service, topic: n.open(engine.ActionSend, orders).Topic, budget: n.newBudget(nil)}
+		m.recipients = r.topic.subscriptions
 		copies, _, err := r.route(n.ctx(), m)
 		check(t, err)
 		equal(t, len(m.texts[0].envelopes), 1)

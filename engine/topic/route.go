@@ -3,11 +3,11 @@ package topic
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"queues/engine"
 	"queues/engine/topic/envelope"
-	"queues/engine/topic/filterpolicy"
 	"queues/engine/tracing"
 )
 
@@ -45,15 +45,35 @@ type outgoing struct {
 	// digest is the deduplication id from the content, once it is needed.
 	digest string
 	texts  []*text
+	// recipients are the subscriptions that get a copy in the current try.
+	recipients []*Subscription
 	// published, unless nil, is filled in after the commit.
 	published *publication
 }
 
 // text is one of a message's texts: there are several only with a structure.
 type text struct {
-	filterpolicy.Message
+	Body string
 	// envelopes has one for each signer and version that was needed.
 	envelopes map[signature]*envelope.Envelope
+	// lastFIFO is atomic because the store numbers the copies on its own goroutine.
+	lastFIFO atomic.Pointer[numberedEnvelope]
+}
+
+type numberedEnvelope struct {
+	*envelope.Envelope
+	sequence uint64
+}
+
+// fifoEnvelope returns the envelope that all copies of the text share. Without it, the store would
+// escape the text again for each copy, inside its transaction.
+func (t *text) fifoEnvelope(n envelope.Notification, sequence uint64) *envelope.Envelope {
+	last := t.lastFIFO.Load()
+	if last == nil || last.sequence != sequence {
+		last = &numberedEnvelope{Envelope: envelope.FIFO(n, SequenceNumber(sequence)), sequence: sequence}
+		t.lastFIFO.Store(last)
+	}
+	return last.Envelope
 }
 
 type signature struct {
@@ -72,7 +92,7 @@ func (m *outgoing) textOf(p Protocol) *text {
 			return t
 		}
 	}
-	t := &text{Message: filterpolicy.Message{Body: body, Attributes: m.Attributes}}
+	t := &text{Body: body}
 	m.texts = append(m.texts, t)
 	return t
 }
@@ -86,16 +106,17 @@ type router struct {
 	trial bool
 }
 
-// route returns a message's copies, and the outcome at each confirmed subscription whose
-// filter it passes.
+// route returns a message's copies, and the outcome at each of its recipients. A trial keeps no copies.
 func (r *router) route(ctx context.Context, m *outgoing) (copies []engine.Copy, matched []Outcome, err error) {
-	for _, sub := range r.topic.subscriptions {
-		if sub.State != Confirmed || !sub.filter.Match(&m.textOf(sub.Protocol).Message) {
-			continue
+	for _, sub := range m.recipients {
+		if err := ctx.Err(); err != nil {
+			return nil, nil, err
 		}
 		c, outcome, err := r.copyFor(ctx, m, sub)
 		if err == nil && c.Queue != nil {
-			copies = append(copies, c)
+			if !r.trial {
+				copies = append(copies, c)
+			}
 			err = r.budget.add(c.Size())
 		}
 		if err != nil {
@@ -170,7 +191,7 @@ func (r *router) content(ctx context.Context, m *outgoing, sub *Subscription) (e
 		plain := c.NewMessage
 		c.Numbered = func(sequence uint64) engine.NewMessage {
 			numbered := plain
-			numbered.Body = envelope.FIFO(notification, SequenceNumber(sequence)).Body(to)
+			numbered.Body = text.fifoEnvelope(notification, sequence).Body(to)
 			return numbered
 		}
 		c.NewMessage = c.Numbered(0)

@@ -1,6 +1,7 @@
 package topic
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -51,7 +52,12 @@ type Options struct {
 	Unsigned bool
 	// KeepRecent keeps the last messages in memory, for [Grant.Recent].
 	KeepRecent bool
+	// MaxMemory is the server's memory budget in bytes, from which the limits on compiled filters
+	// and on the copies of a publish are derived. Zero means 512 MiB.
+	MaxMemory int64
 }
+
+const defaultMaxMemory = 512 << 20
 
 // Service manages the topics of one node. It is safe for concurrent use.
 type Service struct {
@@ -69,15 +75,25 @@ type Service struct {
 	// recounts grows after each change of counts or drops, for [Overview.Outdated].
 	recounts atomic.Uint64
 
+	// These bound the memory, CPU time and store time that topics take from other requests.
+	expensiveFiltering, largeFanOuts, largeChanges *turns
+	// filterGrowth is held from the check of the filters' memory until the change is stored.
+	filterGrowth background.Semaphore
+
 	group *background.Group
 }
 
 // New returns a service. Copies for endpoints and functions wait until [Service.Start].
 func New(e *engine.Engine, o Options) *Service {
+	o.MaxMemory = cmp.Or(o.MaxMemory, defaultMaxMemory)
 	s := &Service{engine: e, hidden: e.Hidden(), o: o, group: background.NewGroup(e.Clock())}
 	for i := range s.changeLocks {
 		s.changeLocks[i] = make(background.Semaphore, 1)
 	}
+	s.expensiveFiltering = newTurns(2, "messages that are expensive to filter")
+	s.largeFanOuts = newTurns(1, "publishes with a large fan-out")
+	s.largeChanges = newTurns(2, "changes to large topics")
+	s.filterGrowth = make(background.Semaphore, 1)
 	s.signing.lock = make(background.Semaphore, 1)
 	s.backlogs.lock = make(background.Semaphore, 1)
 	s.drops.lock = make(background.Semaphore, 1)
@@ -85,11 +101,16 @@ func New(e *engine.Engine, o Options) *Service {
 	return s
 }
 
+// AuthorizeCreate returns AccessDenied if [Service.Create] would. An API calls it before it parses
+// the topic's attributes.
+func (s *Service) AuthorizeCreate(ctx context.Context, who engine.Principal, name Name, tags map[string]string) error {
+	return s.engine.Authorize(ctx, engine.Access{Who: who, Action: engine.ActionCreate, Name: engine.QueueName(name), Topic: true, Tags: tags})
+}
+
 // Create makes a topic with attributes and tags, or finds the one that has the name and leaves
 // it as it is. It returns AccessDenied, InvalidTopic or TooManyQueues: topics count as queues.
 func (s *Service) Create(ctx context.Context, who engine.Principal, name Name, d Definition) (t *Topic, created bool, err error) {
-	access := engine.Access{Who: who, Action: engine.ActionCreate, Name: engine.QueueName(name), Topic: true, Tags: d.Tags}
-	if err := s.engine.Authorize(ctx, access); err != nil {
+	if err := s.AuthorizeCreate(ctx, who, name, d.Tags); err != nil {
 		return nil, false, err
 	}
 	if err := s.refresh(ctx); err != nil {
@@ -105,7 +126,7 @@ func (s *Service) Create(ctx context.Context, who engine.Principal, name Name, d
 	q.Retention = backlogRetention // it keeps no messages, but every queue has one
 	d.Subscriptions = nil
 	d.writeTo(q)
-	if err := decode(q).check(); err != nil {
+	if err := decode(q, nil).check(); err != nil {
 		return nil, false, err
 	}
 	made, err := s.hidden.Create(ctx, engine.CreateQueueParams{Name: q.Name, Kind: q.Kind, Settings: q.Settings, Tags: q.Tags})
@@ -165,6 +186,9 @@ func errNoTopic() error {
 // cache has the last snapshot of each topic that this node has used. Decoding one compiles all
 // its filters.
 type cache struct {
+	// decodeLocks keep concurrent requests from each decoding the same topic.
+	decodeLocks [64]sync.Mutex
+
 	mu     sync.RWMutex
 	topics map[engine.QueueID]*Topic
 	// pruneAt is the size at which deleted topics leave.
@@ -173,31 +197,46 @@ type cache struct {
 
 // topicOf returns the topic that a hidden queue holds.
 func (s *Service) topicOf(ctx context.Context, q *engine.Queue) *Topic {
-	c := &s.cache
-	c.mu.RLock()
-	old := c.topics[q.ID]
-	c.mu.RUnlock()
-	if old != nil && old.queue == q {
-		return old
+	if t := s.cache.get(q.ID); t != nil && t.queue == q {
+		return t
 	}
-	t := decode(q)
+	t, mustPrune := s.cache.load(q)
+	if mustPrune {
+		if existing, err := s.queuesOfTopics(ctx); err == nil { // else the next time will do
+			s.cache.prune(existing)
+		}
+	}
+	return t
+}
+
+func (c *cache) get(id engine.QueueID) *Topic {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.topics[id]
+}
+
+// load decodes a topic and caches it, unless another request has just done so.
+func (c *cache) load(q *engine.Queue) (t *Topic, mustPrune bool) {
+	lock := &c.decodeLocks[int(q.ID[0])%len(c.decodeLocks)]
+	lock.Lock()
+	defer lock.Unlock()
+	old := c.get(q.ID)
+	if old != nil && old.queue == q {
+		return old, false
+	}
+	t = decode(q, old)
 	c.mu.Lock()
+	defer c.mu.Unlock()
 	t.inheritCounts(c.topics[q.ID])
 	if c.topics == nil {
 		c.topics = map[engine.QueueID]*Topic{}
 	}
 	c.topics[q.ID] = t
-	mustPrune := len(c.topics) > max(c.pruneAt, minPruneAt)
+	mustPrune = len(c.topics) > max(c.pruneAt, minPruneAt)
 	if mustPrune {
 		c.pruneAt = 2 * len(c.topics)
 	}
-	c.mu.Unlock()
-	if mustPrune {
-		if existing, err := s.queuesOfTopics(ctx); err == nil { // else the next time will do
-			c.prune(existing)
-		}
-	}
-	return t
+	return t, mustPrune
 }
 
 const minPruneAt = 100

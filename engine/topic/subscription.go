@@ -92,10 +92,12 @@ type Subscription struct {
 
 	filter *filterpolicy.Policy
 	counts *counters
+	// filterBytes estimates the memory of the filter, both compiled and in the topic's stored form.
+	filterBytes int64
 }
 
-// complete sets the fields that are not stored.
-func (s *Subscription) complete(t *Topic) (err error) {
+// complete sets the fields that are not stored, except for the filter.
+func (s *Subscription) complete(t *Topic) error {
 	knownState := s.State == Confirmed || s.State == Pending || s.State == Deleted
 	if uuid.Validate(s.ID) != nil || !knownState {
 		return fmt.Errorf("the subscription %.40q has no valid id or state", s.ID)
@@ -117,8 +119,7 @@ func (s *Subscription) complete(t *Topic) (err error) {
 		return fmt.Errorf("%s: %w", DeliveryPolicy, err)
 	}
 	s.Delivery = delivery.Effective(t.Delivery)
-	s.filter, err = filterpolicy.Parse(s.Attributes[FilterPolicy], filterpolicy.Scope(s.Attributes[FilterPolicyScope]))
-	return err
+	return nil
 }
 
 // HasFilter reports whether a filter policy chooses its messages.

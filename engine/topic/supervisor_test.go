@@ -243,7 +243,7 @@ func TestResetThatKeepsTopicsEmptiesThem(t *testing.T) {
 		check(t, n.Reset(n.ctx(), func(name Name) bool { return name == orders }, true))
 		pass(time.Minute)
 		equal(t, []any{len(n.hook.take()), n.status(hook).State, n.status(missing).Drops.Count}, []any{0, Confirmed, int64(0)})
-		equal(t, len(must(n.open(engine.ActionPeek, orders).Recent())), 0)
+		equal(t, len(must(n.open(engine.ActionPeek, orders).Recent(n.ctx()))), 0)
 		equal(t, must(n.tryPublish(fifo, once))[0].Duplicate, true)
 		check(t, n.Reset(n.ctx(), func(Name) bool { return true }, true))
 		equal(t, must(n.tryPublish(fifo, once))[0].Duplicate, false)

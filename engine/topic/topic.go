@@ -62,6 +62,8 @@ type Topic struct {
 	queue *engine.Queue
 	// subscriptions are in the order of their creation. Some may have expired.
 	subscriptions []*Subscription
+	// filterBytes is the sum over all subscriptions.
+	filterBytes int64
 	// endedCounts sums up the subscriptions that earlier snapshots had.
 	endedCounts Counts
 }
@@ -135,13 +137,14 @@ func (d *Definition) writeTo(q *engine.Queue) {
 	q.ContentDedup = d.Attributes[ContentBasedDeduplication] == "true"
 }
 
-// decode reads a topic from its queue.
-func decode(q *engine.Queue) *Topic {
+// decode reads a topic from its queue. It reuses the unchanged filters of an earlier snapshot,
+// which may be nil.
+func decode(q *engine.Queue, earlier *Topic) *Topic {
 	name := nameOf(q)
 	t := &Topic{ID: q.ID, Name: name, ARN: name.ARN(), Created: q.Created, Attributes: cloned(q.Extra), Tags: q.Tags, queue: q}
 	delete(t.Attributes, engine.ExtraVersion)
 	delete(t.Attributes, extraSubscriptions)
-	t.Damage = errors.Join(t.decodeAttributes(), t.decodeSubscriptions(q.Extra[extraSubscriptions]))
+	t.Damage = errors.Join(t.decodeAttributes(), t.decodeSubscriptions(q.Extra[extraSubscriptions], earlier))
 	if t.Damage != nil {
 		t.subscriptions = nil
 	}
@@ -160,7 +163,7 @@ func (t *Topic) decodeAttributes() (err error) {
 }
 
 // decodeSubscriptions rejects unknown fields: one may say which messages must not be delivered.
-func (t *Topic) decodeSubscriptions(text string) error {
+func (t *Topic) decodeSubscriptions(text string, earlier *Topic) error {
 	if text == "" {
 		return nil
 	}
@@ -169,6 +172,12 @@ func (t *Topic) decodeSubscriptions(text string) error {
 	if err := d.Decode(&t.subscriptions); err != nil {
 		return err
 	}
+	earlierByID := map[string]*Subscription{}
+	if earlier != nil {
+		for _, s := range earlier.subscriptions {
+			earlierByID[s.ID] = s
+		}
+	}
 	for _, s := range t.subscriptions {
 		if s == nil {
 			return errors.New("a subscription is null")
@@ -176,6 +185,10 @@ func (t *Topic) decodeSubscriptions(text string) error {
 		if err := s.complete(t); err != nil {
 			return err
 		}
+		if err := s.compileFilter(earlierByID[s.ID]); err != nil {
+			return err
+		}
+		t.filterBytes += s.filterBytes
 	}
 	return nil
 }

@@ -152,7 +152,7 @@ func TestDiff41CopiesOfACallAreBounded(t *testing.T) {
 		t.Skip("long: make check STEP=test-long runs it")
 	}
 	t.Parallel()
-	e := newEnv(t, shared)
+	e := withServe(t, server.Config{MaxMemory: 128 << 20})
 	topic := e.createTopic("t", attrs{"MaximumMessageSize": "1048576"})
 	e.createQueue("dead", nil)
 	for _, queue := range numbered(33, "q#") {

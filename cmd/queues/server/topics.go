@@ -34,6 +34,7 @@ func (s *Server) openTopics() {
 		CertificateBaseURL: strings.TrimSuffix(c.TopicCertificateURL, "/"),
 		Unsigned:           c.TopicSignatures == off,
 		KeepRecent:         c.showsRecent(),
+		MaxMemory:          int64(c.MaxMemory),
 	})
 	s.sns = topics.New(s.topics, topics.Options{Guarded: s.engine.Guarded(), Lenient: c.Dev})
 }

@@ -101,3 +101,26 @@ func (e *Envelope) Body(to Subscription) string {
 	}
 	return e.head + certificate + line("UnsubscribeURL", to.unsubscribeURL()) + e.tail
 }
+
+// EstimateSize returns the approximate length of [Envelope.Body] in bytes, without building it.
+func EstimateSize(message string, attributes []engine.Attribute) int {
+	const fixedBytes = 1 << 10
+	const bytesPerAttribute = 32
+	size := fixedBytes + estimateEscaped(message)
+	for _, a := range attributes {
+		size += bytesPerAttribute + len(a.Name) + len(a.Type) + estimateEscaped(a.Value)
+	}
+	return size
+}
+
+func estimateEscaped[T string | []byte](text T) int {
+	size := len(text)
+	for i := range len(text) {
+		if c := text[i]; c == '"' || c == '\\' || c == '\n' {
+			size++
+		} else if c < ' ' {
+			size += len("u0000")
+		}
+	}
+	return size
+}

@@ -9,8 +9,8 @@ import (
 
 // conditions holds those of one key. A leaf must meet one of them.
 type conditions struct {
-	// values is a set, because no limit counts the list of an "anything-but".
-	values map[any]bool
+	values valueSet
+	ranges intervals
 	tests  []func(leaf any) bool
 	// networks and foldedTests are apart, so that a string is converted once for all of them.
 	networks    []netip.Prefix
@@ -18,13 +18,6 @@ type conditions struct {
 	mayBeAbsent bool
 	// patterns counts each "wildcard" and "anything-but", and points is their price on AWS.
 	patterns, points int
-}
-
-func (c *conditions) addValue(leaf any) {
-	if c.values == nil {
-		c.values = map[any]bool{}
-	}
-	c.values[leaf] = true
 }
 
 func (c *conditions) addStringTest(test func(text string) bool) {
@@ -40,7 +33,7 @@ func (c *conditions) allow(leaf any) bool {
 			return true
 		}
 	}
-	if c.values[leaf] {
+	if c.values.contains(leaf) || c.ranges.contain(leaf) {
 		return true
 	}
 	text, isString := leaf.(string)
@@ -71,21 +64,6 @@ func equal(text, operand string) bool { return text == operand }
 // fold gives all cases of a letter one form, also where it has two lower cases, as sigma does.
 func fold(text string) string {
 	return strings.Map(func(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }, text)
-}
-
-// hasAnyPrefix searches a list that may be long. Once no prefix begins with another, only the
-// last one that sorts before a text can begin it.
-func hasAnyPrefix(prefixes []string) func(text string) bool {
-	var shortest []string
-	for _, prefix := range slices.Sorted(slices.Values(prefixes)) {
-		if len(shortest) == 0 || !strings.HasPrefix(prefix, shortest[len(shortest)-1]) {
-			shortest = append(shortest, prefix)
-		}
-	}
-	return func(text string) bool {
-		i, found := slices.BinarySearch(shortest, text)
-		return found || i > 0 && strings.HasPrefix(text, shortest[i-1])
-	}
 }
 
 // matchesWildcard needs no backtracking: the first occurrence of each part is the best.

@@ -1,6 +1,10 @@
 package filterpolicy
 
-import "strings"
+import (
+	"strings"
+
+	"queues/engine/jsontree"
+)
 
 // Match reports whether the policy lets the message through.
 func (p *Policy) Match(m *Message) bool {
@@ -46,15 +50,15 @@ func matching(keys []key, root any) keySets {
 // key in here lead to the value.
 func changes(keys []key, value any, here keySet, offset int) keySets {
 	switch value := value.(type) {
-	case object:
+	case jsontree.Object:
 		together := only(0)
 		for _, m := range value {
-			if below := leadingTo(keys, m.name, here, offset); below != 0 {
-				together = together.and(changes(keys, m.value, below, offset+len(m.name)+1))
+			if below := leadingTo(keys, m.Name, here, offset); below != 0 {
+				together = together.and(changes(keys, m.Value, below, offset+len(m.Name)+1))
 			}
 		}
 		return together
-	case array:
+	case []any:
 		if len(value) == 0 {
 			return only(0)
 		}

@@ -1,8 +1,11 @@
 package filterpolicy
 
 import (
+	"cmp"
 	"encoding/json"
 	"math"
+	"slices"
+	"sort"
 	"strconv"
 	"strings"
 )
@@ -29,7 +32,7 @@ func (p *parser) numeric(c *conditions) error {
 			return err
 		}
 	}
-	c.tests = append(c.tests, allowed.contains)
+	c.ranges = append(c.ranges, allowed)
 	return nil
 }
 
@@ -104,7 +107,29 @@ func (i interval) where(sign string, limit float64) interval {
 	return interval{limit, limit}
 }
 
-func (i interval) contains(leaf any) bool {
+// intervals holds the "numeric" conditions of a key.
+type intervals []interval
+
+// merged returns the same numbers as sorted intervals that do not overlap.
+func (all intervals) merged() intervals {
+	slices.SortFunc(all, func(a, b interval) int { return cmp.Compare(a.low, b.low) })
+	var merged intervals
+	for _, next := range all {
+		if last := len(merged) - 1; last >= 0 && next.low <= merged[last].high {
+			merged[last].high = max(merged[last].high, next.high)
+		} else {
+			merged = append(merged, next)
+		}
+	}
+	return merged
+}
+
+// contain reports whether a leaf is a number within one of the intervals, which must be merged.
+func (all intervals) contain(leaf any) bool {
 	n, ok := leaf.(float64)
-	return ok && i.low <= n && n <= i.high
+	if !ok {
+		return false
+	}
+	after := sort.Search(len(all), func(i int) bool { return all[i].low > n })
+	return after > 0 && n <= all[after-1].high
 }

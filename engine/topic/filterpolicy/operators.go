@@ -44,7 +44,9 @@ func (p *parser) operands(operator string) ([]string, error) {
 	if !ok {
 		return nil, p.refuse(operator + " match pattern must be a string")
 	}
-	return p.spellings(operand), nil
+	spellings := p.spellings(operand)
+	p.compiledBytes += len(spellings) * len(operand)
+	return spellings, nil
 }
 
 func (p *parser) onString(c *conditions, operator string, compare comparison) error {
@@ -102,16 +104,19 @@ func (p *parser) anythingBut(c *conditions) error {
 	c.tests = append(c.tests, func(leaf any) bool { return !excluded.allow(leaf) })
 	c.patterns++
 	c.points++
+	p.compiledBytes += keyBytes
 	if p.token == objectStart {
 		return p.expression(excluded, p.excludedOperator)
 	}
-	return p.oneOrMany(func() error {
+	err := p.oneOrMany(func() error {
 		switch p.token.(type) {
 		case string, json.Number:
 			return p.literal(excluded)
 		}
 		return p.refuse(badAnythingBut)
 	})
+	p.compiledBytes += excluded.values.finish()
+	return err
 }
 
 func (p *parser) excludedOperator(excluded *conditions, name string) error {
@@ -134,7 +139,9 @@ func (p *parser) excludedPrefixes(excluded *conditions) error {
 		prefixes = append(prefixes, p.spellings(prefix)...)
 		return nil
 	})
-	excluded.addStringTest(hasAnyPrefix(prefixes))
+	set := newPrefixSet(prefixes)
+	p.compiledBytes += set.size()
+	excluded.addStringTest(set.matches)
 	return err
 }
 

@@ -8,6 +8,12 @@ import (
 
 const emptyArray = "Empty arrays are not allowed"
 
+// The estimated memory of a key and of a condition, without their strings and lists.
+const (
+	keyBytes       = 384
+	conditionBytes = 96
+)
+
 // parser reads a policy from left to right. AWS reports a fault of grammar before any limit,
 // so the parser only counts, and checkLimits judges afterwards.
 type parser struct {
@@ -18,6 +24,8 @@ type parser struct {
 	// keys stops growing at the limit, because each holds a copy of its path.
 	keys     []key
 	keyCount int
+	// compiledBytes estimates the memory of the keys.
+	compiledBytes int
 
 	nested         bool
 	mostStars      int
@@ -53,6 +61,20 @@ func (p *parser) checkLimits(whole clause) error {
 		return &Error{Reason: "Wildcard complexity too high", Bare: true}
 	}
 	return nil
+}
+
+// dropReplacedKeys empties the keys that a later member with the same name has replaced. Their
+// conditions do not count as combinations, so evaluating them would bypass that limit.
+func (p *parser) dropReplacedKeys(whole clause) {
+	var used keySet
+	for needed := range whole.sufficient.all() {
+		used |= needed
+	}
+	for i := range p.keys {
+		if !used.has(i) {
+			p.keys[i] = key{}
+		}
+	}
 }
 
 // object reads what follows an opening brace. Of two members with one name, the last counts.
@@ -129,7 +151,10 @@ func (p *parser) key() (clause, error) {
 		return clause{}, p.refuse(emptyArray)
 	}
 	if p.keyCount < maxKeys {
-		p.keys = append(p.keys, key{path: strings.Join(p.path, ".") + ".", text: p.text[start:p.end], conditions: c})
+		path := strings.Join(p.path, ".") + "."
+		c.ranges = c.ranges.merged()
+		p.compiledBytes += keyBytes + len(path) + count*conditionBytes + c.values.finish()
+		p.keys = append(p.keys, key{path: path, text: p.text[start:p.end], conditions: c})
 	}
 	alone := clause{only(setOf(p.keyCount)), min(count*len(p.path), maxCombinations+1)}
 	p.keyCount++
@@ -153,16 +178,16 @@ func (p *parser) literal(c *conditions) error {
 	switch token := p.token.(type) {
 	case string:
 		for _, text := range p.spellings(token) {
-			c.addValue(text)
+			c.values.add(text)
 		}
 	case json.Number:
 		n, err := p.number(token)
 		if err != nil {
 			return err
 		}
-		c.addValue(n)
+		c.values.add(n)
 	default:
-		c.addValue(token)
+		c.values.add(token)
 	}
 	return nil
 }

@@ -7,7 +7,7 @@
 // a match takes at most the size of the message times the number of conditions.
 //
 // Lambda's filters in compat/filter have operators of the same names, but the packages share
-// no code. Most of an operator is its grammar and its errors, and those differ. So do numbers,
+// only the JSON parser. Most of an operator is its grammar and its errors, and those differ. So do numbers,
 // null, escapes and arrays. What is left is mostly one call of the standard library.
 package filterpolicy
 
@@ -15,6 +15,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"sync"
 
 	"queues/engine/topic/jsonsyntax"
 )
@@ -44,6 +45,8 @@ type Policy struct {
 	keys  []key
 	// sufficient has the sets of keys that satisfy the policy. Without "$or" there is one.
 	sufficient keySets
+	// compiledBytes estimates the memory of keys.
+	compiledBytes int
 }
 
 // key is what a policy allows at one path.
@@ -71,6 +74,12 @@ func (e *Error) Error() string {
 	return "FilterPolicy: " + e.Reason
 }
 
+// largeParse lets one policy of more than largeBytes be parsed at a time, because parsing
+// temporarily needs many times the size of the policy.
+var largeParse sync.Mutex
+
+const largeBytes = 16 << 10
+
 // Parse reads a policy. It returns nil for "" and "{}". Every error is an [*Error].
 func Parse(text string, scope Scope) (*Policy, error) {
 	if text == "" {
@@ -79,11 +88,17 @@ func Parse(text string, scope Scope) (*Policy, error) {
 	if len(text) > maxBytes {
 		return nil, &Error{Reason: fmt.Sprintf("must be at most %d bytes long in UTF-8 encoding", maxBytes)}
 	}
+	if len(text) > largeBytes {
+		largeParse.Lock()
+		defer largeParse.Unlock()
+	}
 	var compact bytes.Buffer
 	if json.Compact(&compact, []byte(text)) != nil {
 		return nil, &Error{Reason: "failed to parse JSON. " + jsonsyntax.Describe(text)}
 	}
-	text = compact.String()
+	if compact.Len() < len(text) { // otherwise share the caller's copy
+		text = compact.String()
+	}
 	if text == "{}" {
 		return nil, nil
 	}
@@ -98,7 +113,8 @@ func Parse(text string, scope Scope) (*Policy, error) {
 	if err := p.checkLimits(whole); err != nil {
 		return nil, err
 	}
-	return &Policy{text: text, scope: scope, keys: p.keys, sufficient: whole.sufficient}, nil
+	p.dropReplacedKeys(whole)
+	return &Policy{text: text, scope: scope, keys: p.keys, sufficient: whole.sufficient, compiledBytes: p.compiledBytes}, nil
 }
 
 // String returns the policy without white space, or "" for no policy.
@@ -107,4 +123,32 @@ func (p *Policy) String() string {
 		return ""
 	}
 	return p.text
+}
+
+// Scope returns the scope that was passed to [Parse], or zero for no policy.
+func (p *Policy) Scope() Scope {
+	if p == nil {
+		return ""
+	}
+	return p.scope
+}
+
+// Size estimates the memory of the policy in bytes, including its text. It is zero for no policy.
+func (p *Policy) Size() int {
+	if p == nil {
+		return 0
+	}
+	return len(p.text) + p.compiledBytes
+}
+
+// Steps estimates the worst-case work of [Policy.Match] if the part of the message in the policy's
+// scope has inputBytes. A step takes a few nanoseconds. The policy must not be nil.
+func (p *Policy) Steps(inputBytes int) int64 {
+	const traversalSteps = 8
+	perByte := traversalSteps
+	for i := range p.keys {
+		k := &p.keys[i]
+		perByte += len(k.tests) + len(k.networks) + len(k.foldedTests)
+	}
+	return int64(perByte) * int64(inputBytes)
 }

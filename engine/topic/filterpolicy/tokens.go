@@ -24,13 +24,9 @@ type tokens struct {
 }
 
 func newTokens(text string) tokens {
-	return tokens{text: text, decoder: newDecoder(text)}
-}
-
-func newDecoder(text string) *json.Decoder {
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()
-	return decoder
+	return tokens{text: text, decoder: decoder}
 }
 
 func (t *tokens) next() json.Token {

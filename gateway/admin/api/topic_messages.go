@@ -79,7 +79,7 @@ func listRecentMessages(r *request) (any, error) {
 		return nil, err
 	}
 	r.x.Entry.ReadsBodies = true
-	recent, err := g.Recent()
+	recent, err := g.Recent(r.ctx)
 	matches := filter.Matcher()
 	recent = slices.DeleteFunc(recent, func(m topic.Recent) bool {
 		return !matches(&engine.Peeked{Message: engine.Message{ID: m.ID, Body: m.Body, Attributes: m.Attributes, Group: m.Group, Dedup: m.Dedup}})

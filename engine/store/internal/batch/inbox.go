@@ -17,6 +17,9 @@ const (
 	maxWaiting           = 16384
 	maxWaitingBytes      = 64 << 20
 	maxLargeWaitingBytes = 48 << 20
+	// maxCountedBytes is the most that one request counts. A publish can be larger than the whole
+	// inbox, and all other requests would be rejected while it waits.
+	maxCountedBytes = 32 << 20
 )
 
 // The bounds of one transaction. A single request may be larger.
@@ -116,9 +119,9 @@ func New[R Request]() *Inbox[R] { return &Inbox[R]{wake: make(chan struct{}, 1)}
 // Put adds a request of a size in bytes. It returns Overloaded if too much is waiting.
 func (b *Inbox[R]) Put(r R, size int) error {
 	t := r.ticket()
-	t.bytes = size
+	t.bytes = min(size, maxCountedBytes)
 	t.done = make(chan struct{})
-	return b.add(r, size)
+	return b.add(r, t.bytes)
 }
 
 // PutBack lets a request that was taken from another inbox, and has had no effect, wait again.
@@ -174,7 +177,7 @@ func (b *Inbox[R]) classOf(size int) *sizeClass[R] {
 func (b *Inbox[R]) Busy(bytes int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.closed == nil && b.refusal(int(bytes)) != nil
+	return b.closed == nil && b.refusal(int(min(bytes, maxCountedBytes))) != nil
 }
 
 func (b *Inbox[R]) notify() {

@@ -45,7 +45,9 @@ func TestOverload(t *testing.T) {
 		"LargeBesideSmallOnes": {maxWaitingBytes / smallBytes, smallBytes, large, engine.Overloaded},
 		"RequestTooMany":       {maxWaiting, 0, 0, engine.Overloaded},
 		"HugeAlone":            {0, 0, 2 * maxWaitingBytes, 0},
-		"HugeInCompany":        {1, large, 2 * maxWaitingBytes, engine.Overloaded},
+		"HugeInCompany":        {16, large, 2 * maxWaitingBytes, 0},
+		"HugeBesideTooMany":    {17, large, 2 * maxWaitingBytes, engine.Overloaded},
+		"LargeBesideHuge":      {1, 2 * maxWaitingBytes, large, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

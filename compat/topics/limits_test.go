@@ -1,0 +1,69 @@
+package topics
+
+import (
+	"log/slog"
+	"runtime"
+	"strings"
+	"testing"
+
+	"queues/engine"
+	"queues/engine/auth"
+	"queues/engine/enginetest"
+	"queues/engine/topic"
+	"queues/protocol"
+	"queues/protocol/sns"
+)
+
+func createWith(attribute, value string) protocol.Call {
+	return protocol.Call{Operation: sns.CreateTopic, Input: &sns.CreateTopicInput{Name: new("other"), Attributes: map[string]string{attribute: value}}}
+}
+
+// This test counts the allocations of the process, so it must not run in parallel.
+func TestOversizedParametersAreRejectedWithoutParsing(t *testing.T) {
+	s := newService(t, Options{Lenient: true})
+	checkedCall(t, s, "CreateTopic&Name=t")
+	huge := `{"Statement":[` + strings.Repeat("0,", 1<<19) + `0]}`
+	subscribeWith := func(attribute string) protocol.Call {
+		return protocol.Call{Operation: sns.Subscribe, Input: &sns.SubscribeInput{
+			TopicARN: new(fuzzTopic), Protocol: new("sqs"), Endpoint: new(fuzzQueue), Attributes: map[string]string{attribute: huge},
+		}}
+	}
+	for name, call := range map[string]protocol.Call{
+		"Policy":               createWith("Policy", huge),
+		"DeliveryPolicy":       createWith("DeliveryPolicy", huge),
+		"DataProtectionPolicy": createWith("DataProtectionPolicy", huge),
+		"FilterPolicy":         subscribeWith("FilterPolicy"),
+		"RedrivePolicy":        subscribeWith("RedrivePolicy"),
+		"ReplayPolicy":         subscribeWith("ReplayPolicy"),
+		"MessageStructure":     {Operation: sns.Publish, Input: &sns.PublishInput{TopicARN: new(fuzzTopic), Message: &huge, MessageStructure: new("json")}},
+		"NextToken":            {Operation: sns.ListTopics, Input: &sns.ListTopicsInput{NextToken: &huge}},
+	} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, err := s.Do(t.Context(), fuzzCaller, call)
+		runtime.ReadMemStats(&after)
+		if err == nil || err.Kind != sns.InvalidParameter {
+			t.Errorf("%s: got %v, want InvalidParameter", name, err)
+		}
+		if got, want := int(after.TotalAlloc-before.TotalAlloc), len(huge)/4; got > want {
+			t.Errorf("%s: allocated %d bytes, want at most %d", name, got, want)
+		}
+	}
+}
+
+func TestIndentationDoesNotCountAgainstThePolicyLimit(t *testing.T) {
+	t.Parallel()
+	indented := `{"Statement":` + strings.Repeat(" ", 2*maxPolicyBytes) + `{"Effect":"Allow"}}`
+	if _, err := newService(t, Options{}).Do(t.Context(), fuzzCaller, createWith("Policy", indented)); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestCreateTopicAuthorizesBeforeParsing(t *testing.T) {
+	t.Parallel()
+	node := enginetest.New(t, enginetest.Options{Engine: engine.Options{Authorizer: auth.New(slog.New(slog.DiscardHandler))}})
+	s := New(topic.New(node.Engine, topic.Options{Log: node.Log}), Options{Guarded: true})
+	if _, err := s.Do(t.Context(), fuzzCaller, createWith("Policy", "not JSON")); err == nil || err.Kind != sns.AuthorizationError {
+		t.Errorf("got %v, want AuthorizationError", err)
+	}
+}

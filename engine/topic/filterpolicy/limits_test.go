@@ -1,0 +1,58 @@
+package filterpolicy
+
+import (
+	"runtime"
+	"strings"
+	"testing"
+)
+
+// heap returns the bytes that are live, and the bytes that were ever allocated. Tests that call it
+// must not run in parallel.
+func heap() (live, allocated int) {
+	var stats runtime.MemStats
+	runtime.GC()
+	runtime.GC() // empties the sync.Pools
+	runtime.ReadMemStats(&stats)
+	return int(stats.HeapAlloc), int(stats.TotalAlloc)
+}
+
+func TestCompiledListsAreCompactAndCounted(t *testing.T) {
+	for _, operand := range []string{`[` + list(20_000, `#`) + `]`, `[` + list(20_000, `"#"`) + `]`, `{"prefix":[` + list(20_000, `"#x"`) + `]}`} {
+		text := `{"k":[{"anything-but":` + operand + `}]}`
+		before, _ := heap()
+		p := mustParse(t, text, MessageBody)
+		after, _ := heap()
+		if got := after - before; got > p.Size() || p.Size() > 3*len(text) {
+			t.Errorf("%.40s of %d bytes: got %d bytes of heap and Size %d, want heap <= Size <= 3 times the text", text, len(text), got, p.Size())
+		}
+	}
+}
+
+func TestBodyIsParsedIntoOneCompactTree(t *testing.T) {
+	p := mustParse(t, `{"k":[1]}`, MessageBody)
+	m := &Message{Body: `{"k":[` + strings.Repeat(`{"":0},`, 10_000) + `1]}`}
+	_, before := heap()
+	checkMatch(t, p, m, true)
+	_, after := heap()
+	if got := (after - before) / len(m.Body); got > 30 {
+		t.Errorf("got allocations of %d times the body, want at most 30", got)
+	}
+}
+
+func TestReplacedKeyIsNotEvaluated(t *testing.T) {
+	t.Parallel()
+	p := mustParse(t, `{"k":[`+list(1000, `{"prefix":"#"}`)+`],"k":[1]}`, MessageBody)
+	if got, want := p.Steps(1), mustParse(t, `{"k":[1]}`, MessageBody).Steps(1); got != want {
+		t.Errorf("got %d steps, want %d", got, want)
+	}
+	checkMatch(t, p, &Message{Body: `{"k":1}`}, true)
+	checkMatch(t, p, &Message{Body: `{"k":"1","":0}`}, false)
+}
+
+func TestOverlappingNumericConditions(t *testing.T) {
+	t.Parallel()
+	p := mustParse(t, `{"k":[{"numeric":[">",9]},{"numeric":["=",2]},{"numeric":[">=",1,"<",5]},{"numeric":[">",4,"<",9]}]}`, MessageBody)
+	for number, want := range map[string]bool{"0": false, "1": true, "3": true, "5": true, "9": false, "1e999": true, `"1"`: false} {
+		checkMatch(t, p, &Message{Body: `{"k":` + number + `}`}, want)
+	}
+}
