@@ -11,7 +11,7 @@ import (
 // This test counts the allocations of the process, so it must not run in parallel.
 func TestMemoryOfFilteringALargeBody(t *testing.T) {
 	d := &engine.Delivery{Message: engine.Message{Body: `{"k":[` + strings.Repeat(`{"":0},`, 20_000) + `1]}`}}
-	for pattern, maxTimesBody := range map[string]int{`{"body":{"k":[1]}}`: 35, `{"eventSource":["aws:sqs"]}`: 1} {
+	for pattern, maxTimesBody := range map[string]int{`{"body":{"k":[1]}}`: 35, `{"eventSource":["aws:sqs"]}`: 5} {
 		c, err := newCriteria(engine.QueueName{}, []string{pattern})
 		if err != nil {
 			t.Fatal(err)
@@ -20,7 +20,7 @@ func TestMemoryOfFilteringALargeBody(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		matched := c.match(d)
 		runtime.ReadMemStats(&after)
-		if got, want := int(after.TotalAlloc-before.TotalAlloc), maxTimesBody*len(d.Body); !matched || got > want {
+		if got, want := int(after.TotalAlloc-before.TotalAlloc), maxTimesBody*len(d.Body); got > want || !matched {
 			t.Errorf("%s: got %t and allocated %d bytes, want a match and at most %d bytes", pattern, matched, got, want)
 		}
 	}

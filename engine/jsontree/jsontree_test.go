@@ -49,7 +49,8 @@ func FuzzParseAgreesWithEncodingJSON(f *testing.F) {
 		if ok != valid {
 			t.Fatalf("%q: got ok = %t, want %t", text, ok, valid)
 		}
-		if want := treeOf(decoded); ok && !reflect.DeepEqual(got, want) {
+		want := treeOf(decoded)
+		if ok && !reflect.DeepEqual(got, want) {
 			t.Errorf("%q: got %#v, want %#v", text, got, want)
 		}
 	})

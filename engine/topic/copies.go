@@ -13,6 +13,9 @@ const (
 	// maxCopiesBytes bounds the copies of one call however much memory the server has, because they
 	// share a commit. It fits [MaxSubscriptions] envelopes of [DefaultMessageBytes].
 	maxCopiesBytes = 320 << 20
+	// maxClusterCopiesBytes replaces maxCopiesBytes over PostgreSQL, where a commit needs about nine
+	// times the size of its copies in memory, and a much larger commit times out.
+	maxClusterCopiesBytes = 32 << 20
 	// largeFanOutBytes is the estimated size of all copies above which a publish waits for a turn.
 	largeFanOutBytes = 4 << 20
 	// maxFanOutPause bounds the pause after a large fan-out.
@@ -56,13 +59,19 @@ type budget struct {
 	// maxReserved is the most that is reserved from memory.
 	maxReserved           int64
 	limit, used, reserved int64
+	// limitedByMemory is true if a larger memory budget would raise limit.
+	limitedByMemory bool
 }
 
 // newBudget limits the copies to a quarter of the server's memory budget. A request reserves three
 // times their size, so any publish within the limit succeeds on an idle server.
 func (s *Service) newBudget(memory engine.Receiver) *budget {
-	limit := min(s.o.MaxMemory/4, maxCopiesBytes)
-	return &budget{memory: memory, limit: limit, maxReserved: limit}
+	ceiling := int64(maxCopiesBytes)
+	if !s.engine.Embedded() {
+		ceiling = maxClusterCopiesBytes
+	}
+	limit := min(s.o.MaxMemory/4, ceiling)
+	return &budget{memory: memory, limit: limit, maxReserved: limit, limitedByMemory: limit < ceiling}
 }
 
 // add counts one copy. It returns MessageTooLong or Overloaded.
@@ -70,7 +79,7 @@ func (b *budget) add(bytes int) error {
 	b.used += int64(bytes + copyOverheadBytes)
 	if b.used > b.limit {
 		text := fmt.Sprintf("the copies for all subscriptions together are larger than %d MiB; publish smaller messages or batches", b.limit>>20)
-		if b.limit < maxCopiesBytes {
+		if b.limitedByMemory {
 			text += ", or raise the server's --max-memory"
 		}
 		return &engine.Error{Code: engine.MessageTooLong, Text: text}

@@ -201,6 +201,8 @@ func TestLimitOfCopiesFollowsTheMemoryBudget(t *testing.T) {
 		_, err := small.tryPublish(orders, m)
 		wantCode(t, err, engine.MessageTooLong)
 		contains(t, err.Error(), "--max-memory")
+		_, err = start(t, idle, small.sameData, inCluster).tryPublish(orders, m)
+		wantCode(t, err, engine.MessageTooLong)
 		small.wantBodies("q0", "")
 
 		n := start(t, idle, small.sameData)

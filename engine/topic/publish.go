@@ -82,8 +82,8 @@ const maxPublishTries = 20
 // dropped with a notice. Any other error of a queue fails the call, which then stores nothing:
 // QueueFull, AccountFull, an error of its key, or one of [engine.Store]. A message that the topic
 // does not take returns a code of [Topic.CheckIDs], or MessageTooLong. So do copies that exceed a
-// quarter of [Options].MaxMemory. An expensive publish waits for its turn, and returns Overloaded
-// if that takes too long.
+// quarter of [Options].MaxMemory, or 32 MiB in a cluster. An expensive publish waits for its turn,
+// and returns Overloaded if that takes too long.
 func (g Grant) Publish(ctx context.Context, messages []Message, memory engine.Receiver) ([]engine.Sent, error) {
 	outgoing := make([]*outgoing, len(messages))
 	for i := range messages {

@@ -81,7 +81,7 @@ func (s *server) call(ctx context.Context, account, service, form string) error 
 	if err != nil || response.StatusCode == http.StatusOK {
 		return err
 	}
-	if strings.Contains(string(body), "Throttl") {
+	if response.StatusCode == http.StatusServiceUnavailable || strings.Contains(string(body), "Throttl") {
 		return errThrottled
 	}
 	return fmt.Errorf("%d %.500s", response.StatusCode, body)
