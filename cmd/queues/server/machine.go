@@ -78,13 +78,16 @@ func (m machine) heap() int64 {
 	return max(2*minBudget, m.memory-m.memory/8-outsideHeap-2*m.pageCache())
 }
 
-// budget returns the default of --max-memory, three fifths of the heap. The rest is for
-// GC headroom, connections and queues.
-func (m machine) budget() Size {
+// budget returns the default of --max-memory.
+func (m machine) budget() Size { return min(maxBudget, m.largestBudget()) }
+
+// largestBudget returns the largest --max-memory that is known to fit: three fifths of the heap.
+// The rest is for GC headroom, connections and queues.
+func (m machine) largestBudget() Size {
 	if m.memory == 0 {
 		return maxBudget
 	}
-	return Size(min(maxBudget, m.heap()*3/5) >> 20 << 20)
+	return Size((m.heap() * 3 / 5) >> 20 << 20)
 }
 
 const (

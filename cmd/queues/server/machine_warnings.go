@@ -8,9 +8,9 @@ func (c *Config) fit(m machine, log *slog.Logger) {
 	if m.memory > 0 && m.memory < minMachineMemory {
 		log.Warn("there is too little memory: the server may be killed; give it more",
 			slog.String("found", m.String()), slog.String("needed", Size(minMachineMemory).String()))
-	} else if c.MaxMemory > max(m.budget(), maxBudget) || m.inContainer && c.MaxMemory > m.budget() {
+	} else if c.MaxMemory > m.largestBudget() {
 		log.Warn("--max-memory is more than fits: the server may be killed; leave it out, or give the server more memory",
-			slog.String("max_memory", c.MaxMemory.String()), slog.String("fits", m.budget().String()), slog.String("found", m.String()))
+			slog.String("max_memory", c.MaxMemory.String()), slog.String("fits", m.largestBudget().String()), slog.String("found", m.String()))
 	}
 	if m.files > 0 && m.files < minFiles {
 		log.Warn("the open file limit is low, and each connection needs one; raise it (ulimit -n, LimitNOFILE, docker run --ulimit nofile)",
