@@ -16,7 +16,7 @@ func (q *Queue) Edit(p *engine.EditParams, otherBytes int64, targets map[engine.
 		byEditor[ed] = append(byEditor[ed], e)
 	}
 	for ed, edits := range byEditor {
-		ed.load(edits)
+		ed.load(edits, targets)
 	}
 	growth := func(e engine.Edit) (int64, error) { return editorOf(e).growth(e) }
 	if err := p.CheckGrowth(otherBytes+q.State.Bytes, growth); err != nil {
@@ -39,14 +39,15 @@ type editor struct {
 }
 
 // load reads what the edits need, in a few round trips.
-func (ed editor) load(edits []engine.Edit) {
+func (ed editor) load(edits []engine.Edit, targets map[engine.QueueID]*Queue) {
 	w := &ed.q.rows
 	var qs queries
 	for _, e := range edits {
 		qs.message(w, ID(e.Sequence))
 	}
 	qs.read()
-	var all, moving []*Message
+	var all []*Message
+	var forMoves queries
 	for _, e := range edits {
 		m := ed.q.find(ID(e.Sequence))
 		if m == nil {
@@ -54,12 +55,14 @@ func (ed editor) load(edits []engine.Edit) {
 		}
 		all = append(all, m)
 		moves := e.Op == engine.EditMove || e.Op == engine.EditDeadLetter
-		if moves && e.Content == nil {
-			moving = append(moving, m)
+		to := targets[e.Target]
+		if moves && to != nil && e.Content == nil {
+			forMoves.content(w, m)
+			forMoves.group(&to.rows, m.Group)
 		}
 	}
+	forMoves.read()
 	w.loadGroupHeads(all)
-	w.loadContents(moving...)
 }
 
 // growth returns by how many bytes an edit's content is larger than its message.

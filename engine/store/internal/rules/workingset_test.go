@@ -21,9 +21,10 @@ func TestTheRoundTripsOfACallDoNotGrowWithItsMessages(t *testing.T) {
 	}
 	send := func(q *queue) { q.sendAll(message("a", "1"), message("b", "2"), message("c", "3")) }
 	move := func(q *queue) {
+		target := q.w.fifo(row{group: "other"}) // an empty queue has no groups to read
 		var p engine.EditParams
 		for id := range uint64(n) {
-			p.Edits = append(p.Edits, engine.Edit{Op: engine.EditMove, Sequence: id + 1, Target: q.settings.ID})
+			p.Edits = append(p.Edits, engine.Edit{Op: engine.EditMove, Sequence: id + 1, Target: target.settings.ID})
 		}
 		_, _ = q.editWith(p, 0)
 	}
