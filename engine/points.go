@@ -66,6 +66,11 @@ func (c Counts) At(t time.Time) Peak {
 	return p
 }
 
+// SameSizes reports whether c and o have the same numbers of messages. It ignores Oldest.
+func (c Counts) SameSizes(o Counts) bool {
+	return c.Visible == o.Visible && c.InFlight == o.InFlight && c.Delayed == o.Delayed
+}
+
 // Point is what happened in a queue in one minute, hour or day. A time without a change has none.
 type Point struct {
 	Start time.Time
@@ -77,6 +82,12 @@ type Point struct {
 	// Peak ends with its last change. The oldest message goes on aging.
 	Peak  Peak
 	Marks Marks
+}
+
+// MessagesChanged reports whether any total or message count changed during the point.
+// It is false for a point that only records [Marks], such as a change of settings.
+func (p *Point) MessagesChanged() bool {
+	return p.Totals != Totals{} || !p.Last.SameSizes(p.Before)
 }
 
 // Extend adds a later point.

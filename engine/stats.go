@@ -67,7 +67,7 @@ type QueueStats struct {
 	// Minutes are the minutes of the last hour in which the queue changed, oldest first,
 	// the current one included. With [StatsParams].Since the first ones may be left out if
 	// they have not changed.
-	Minutes []Minute
+	Minutes []Point
 }
 
 // Messages returns how many messages the queue holds.
@@ -75,23 +75,6 @@ func (q *QueueStats) Messages() int64 { return q.Counts.Visible + q.Counts.InFli
 
 // KeptMinutes is how many full minutes [QueueStats] has before the current one.
 const KeptMinutes = 60
-
-// Minute is what happened in a queue in one minute of the clock.
-type Minute struct {
-	Start time.Time
-	// Totals count this minute alone.
-	Totals
-	// Level is that at the minute's end or, in the current minute, now.
-	Level
-	// Before is the level at the minute's start, and so in the quiet minutes before it.
-	Before Level
-}
-
-// Level is how many messages a queue holds at a moment.
-type Level struct{ Visible, InFlight int64 }
-
-// Level returns the visible messages and those in flight.
-func (c Counts) Level() Level { return Level{c.Visible, c.InFlight} }
 
 // Revision marks a moment in the changes of one node's store. It is opaque, and
 // empty for none.

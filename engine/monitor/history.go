@@ -29,7 +29,7 @@ const (
 	numStatistics
 )
 
-// minute is an [engine.Minute] in a third of the memory.
+// minute holds what the monitor needs of an [engine.Point], in a quarter of the memory.
 type minute struct {
 	number int32
 	values [numStatistics]int32
@@ -44,7 +44,7 @@ type hour []minute
 
 // merge returns a copy of the hour in which the newer data replaces everything from its
 // first minute on.
-func (h hour) merge(newer []engine.Minute) hour {
+func (h hour) merge(newer []engine.Point) hour {
 	if len(newer) == 0 {
 		return h
 	}
@@ -57,9 +57,9 @@ func (h hour) merge(newer []engine.Minute) hour {
 		for stat, value := range [numStatistics]int64{
 			Sent: n.Sent, Received: n.Delivered(), Deleted: n.Deleted, Returned: n.Returned, DeadLettered: n.DeadLettered, DeadArrived: n.DeadArrived,
 			Expired: n.Expired, SentBytes: n.SentBytes,
-			Visible: n.Visible, InFlight: n.InFlight, visibleBefore: n.Before.Visible, inFlightBefore: n.Before.InFlight,
+			Visible: n.Last.Visible, InFlight: n.Last.InFlight, visibleBefore: n.Before.Visible, inFlightBefore: n.Before.InFlight,
 			// No total counts removals, so derive them from the other numbers.
-			removed: max(0, n.Before.Visible+n.Before.InFlight+n.Sent+n.DeadArrived-n.Deleted-n.DeadLettered-n.Expired-n.Visible-n.InFlight),
+			removed: max(0, n.Before.Visible+n.Before.InFlight+n.Sent+n.DeadArrived-n.Deleted-n.DeadLettered-n.Expired-n.Last.Visible-n.Last.InFlight),
 		} {
 			m.values[stat] = int32(min(value, math.MaxInt32))
 		}

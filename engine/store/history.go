@@ -76,8 +76,7 @@ func readPartitionPoints(s *Store, from Reader, stored QueueState, p engine.Poin
 		return none, err
 	}
 
-	counts := state.Stats(oldest).Counts
-	counts.Oldest = counts.Oldest.Truncate(time.Second)
+	counts := inSeconds(state.Stats(oldest).Counts)
 	points := extend(blocks[0], p.Resolution, rows[queue])
 	if state.Ledger.Open.Number != 0 {
 		open := state.Ledger.Open.Point()
@@ -86,6 +85,12 @@ func readPartitionPoints(s *Store, from Reader, stored QueueState, p engine.Poin
 	}
 	points = slices.DeleteFunc(points, func(point engine.Point) bool { return point.Start.Before(first) })
 	return engine.PointsResult{Points: points, Counts: counts, Now: max(state.Committed, s.driver.Now().Now).UTC()}, nil
+}
+
+// inSeconds truncates c.Oldest to whole seconds, which is the precision of a point.
+func inSeconds(c engine.Counts) engine.Counts {
+	c.Oldest = c.Oldest.Truncate(time.Second)
+	return c
 }
 
 // extend returns the points of blocks and of the minutes after them.
@@ -113,7 +118,7 @@ func (t *Transaction) rollUp(queues []*rules.Queue) {
 	for _, q := range queues {
 		first := q.Now().UTC()
 		if minutes := rows[q.Number]; len(minutes) > 0 {
-			first = minutes[0].Minute().Start
+			first = minutes[0].Point().Start
 		}
 		for _, r := range engine.Resolutions {
 			ranges = append(ranges, BlockRange{Queue: q.Number, BlockKey: codec.BlockAt(r, first)})

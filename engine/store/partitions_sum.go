@@ -8,24 +8,12 @@ import (
 
 // addStats adds the statistics of another partition.
 func addStats(sum *engine.QueueStats, o engine.QueueStats) {
-	points := addPoints(pointsOfMinutes(sum.Minutes), sum.Counts, pointsOfMinutes(o.Minutes), o.Counts)
-	sum.Minutes = nil
-	for _, p := range points {
-		sum.Minutes = append(sum.Minutes, engine.Minute{Start: p.Start, Totals: p.Totals, Level: p.Last.Level(), Before: p.Before.Level()})
-	}
+	sum.Minutes = addPoints(sum.Minutes, inSeconds(sum.Counts), o.Minutes, inSeconds(o.Counts))
 	sum.Counts.Add(o.Counts)
 	sum.Bytes += o.Bytes
 	sum.Totals.Add(o.Totals)
 	sum.LastSend = engine.Latest(sum.LastSend, o.LastSend)
 	sum.LastReceive = engine.Latest(sum.LastReceive, o.LastReceive)
-}
-
-func pointsOfMinutes(minutes []engine.Minute) (points []engine.Point) {
-	counts := func(l engine.Level) engine.Counts { return engine.Counts{Visible: l.Visible, InFlight: l.InFlight} }
-	for _, m := range minutes {
-		points = append(points, engine.Point{Start: m.Start, Totals: m.Totals, Before: counts(m.Before), Last: counts(m.Level)})
-	}
-	return points
 }
 
 // addPoints returns the history of two partitions together, given their sizes now. A peak is the

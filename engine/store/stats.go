@@ -131,7 +131,7 @@ func (r *statsRead) read(from Reader, numbers []rules.Number) (page []engine.Que
 	}
 	statsOf := func(stored QueueState) engine.QueueStats {
 		stats := stored.State.Stats(oldest[stored.Number])
-		stats.Minutes = r.minutesOf(closed[stored.Number], stored.State.Ledger.Open)
+		stats.Minutes = r.minutesOf(closed[stored.Number], stored.State.Ledger.Open, stats.Counts)
 		r.now = max(r.now, stored.State.Committed)
 		return stats
 	}
@@ -149,13 +149,15 @@ func (r *statsRead) read(from Reader, numbers []rules.Number) (page []engine.Que
 	return page, nil
 }
 
-func (r *statsRead) minutesOf(closed []codec.Minute, open codec.Minute) (minutes []engine.Minute) {
+func (r *statsRead) minutesOf(closed []codec.Minute, open codec.Minute, now engine.Counts) (minutes []engine.Point) {
 	if !r.withMinutes {
 		return nil
 	}
+	open.Last.Oldest = inSeconds(now).Oldest
 	for _, m := range append(closed, open) {
-		if m.Number >= r.firstMinute && !m.HasOnlyMarks() {
-			minutes = append(minutes, m.Minute())
+		point := m.Point()
+		if m.Number >= r.firstMinute && point.MessagesChanged() {
+			minutes = append(minutes, point)
 		}
 	}
 	return minutes

@@ -3,6 +3,7 @@ package codec
 import (
 	"encoding/binary"
 	"errors"
+	"math"
 	"time"
 
 	"queues/engine"
@@ -98,6 +99,13 @@ func (d *reader) counts(at time.Time) engine.Counts {
 	return c
 }
 
+func (d *reader) peak() engine.Peak {
+	const maxSeconds = uint64(math.MaxInt64 / time.Second) // a corrupt age must not overflow
+	p := engine.Peak{Visible: d.number(), InFlight: d.number(), Delayed: d.number()}
+	p.Age = time.Duration(min(d.uvarint(), maxSeconds)) * time.Second
+	return p
+}
+
 // Unpack appends the points of a block. With [ErrBlock] it appends none.
 func (b Block) Unpack(points []engine.Point) ([]engine.Point, error) {
 	had := len(points)
@@ -112,7 +120,7 @@ func (b Block) Unpack(points []engine.Point) ([]engine.Point, error) {
 		next = index + 1
 		p := engine.Point{Start: minuteTime(b.Start + index*b.Step), Before: before, Marks: engine.Marks(d.number()), Totals: d.totals()}
 		p.Last = d.counts(p.Start)
-		p.Peak = engine.Peak{Visible: d.number(), InFlight: d.number(), Delayed: d.number(), Age: time.Duration(d.number()) * time.Second}
+		p.Peak = d.peak()
 		points = append(points, p)
 		before = p.Last
 	}

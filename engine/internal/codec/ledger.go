@@ -2,6 +2,7 @@ package codec
 
 import (
 	"errors"
+	"time"
 
 	"queues/engine"
 )
@@ -32,8 +33,7 @@ type Change struct {
 }
 
 func (l *Ledger) isChangedBy(c *Change) bool {
-	hasSameSizes := c.Counts.Level() == l.Open.Level && c.Counts.Delayed == l.Open.Delayed
-	return c.Totals != engine.Totals{} || c.Marks != 0 || !hasSameSizes
+	return c.Totals != engine.Totals{} || c.Marks != 0 || !c.Counts.SameSizes(l.Open.Last)
 }
 
 // BeginsMinute reports whether a change is the first of a new minute. [Ledger.BeginMinute]
@@ -46,14 +46,10 @@ func (l *Ledger) BeginsMinute(c *Change) bool {
 // oldestMS is when the oldest message before this commit was sent; zero for none.
 func (l *Ledger) BeginMinute(nowMS, oldestMS int64) (ended Minute) {
 	ended = l.Open
-	ended.OldestSecond = oldestMS / 1000
-	l.Open = Minute{
-		Number: nowMS / MinuteMS, Level: ended.Level, Before: ended.Level,
-		Detail: Detail{Delayed: ended.Delayed, DelayedBefore: ended.Delayed, OldestSecondBefore: ended.OldestSecond},
-	}
-	if oldestMS != 0 {
-		l.Open.PeakAgeSeconds = max(0, nowMS/1000-ended.OldestSecond)
-	}
+	l.Open = Minute{Number: nowMS / MinuteMS, Last: ended.Last}
+	ended.Last.Oldest = fromUnixSeconds(oldestMS / 1000)
+	l.Open.Before = ended.Last
+	l.Open.Peak.Age = ended.Last.At(time.UnixMilli(nowMS)).Age
 	return ended
 }
 
@@ -73,12 +69,9 @@ func (l *Ledger) Record(c *Change) {
 	l.Totals.Add(c.Totals)
 	m := &l.Open
 	m.Totals.Add(c.Totals)
-	m.Level = c.Counts.Level()
-	m.Delayed = c.Counts.Delayed
-	m.PeakVisible = max(m.PeakVisible, c.Counts.Visible)
-	m.PeakInFlight = max(m.PeakInFlight, c.Counts.InFlight)
-	m.PeakDelayed = max(m.PeakDelayed, c.Counts.Delayed)
-	m.Marks |= int64(c.Marks)
+	m.Last = c.Counts
+	m.Peak = m.Peak.Max(engine.Peak{Visible: c.Counts.Visible, InFlight: c.Counts.InFlight, Delayed: c.Counts.Delayed})
+	m.Marks |= c.Marks
 	if c.Totals.Sent > 0 {
 		l.LastSendMS = c.NowMS
 	}
@@ -119,7 +112,7 @@ func DecodeLedger(b []byte) (Ledger, error) {
 		return Ledger{}, nil
 	}
 	d := reader{rest: b}
-	l := Ledger{LastSendMS: d.number(), LastReceiveMS: d.number(), Closed: d.number(), Totals: d.totals(), Open: d.minute()}
+	l := Ledger{LastSendMS: d.number(), LastReceiveMS: d.number(), Closed: d.number(), Totals: d.totals(), Open: d.counters()}
 	if d.failed || len(d.rest) > 0 {
 		return Ledger{}, ErrLedger
 	}
@@ -127,11 +120,12 @@ func DecodeLedger(b []byte) (Ledger, error) {
 }
 
 // HasDetail reports whether [Ledger.AppendDetail] has anything to store.
-func (l *Ledger) HasDetail() bool { return l.FirstRow != 0 || l.Open.Detail != Detail{} }
+func (l *Ledger) HasDetail() bool { return l.FirstRow != 0 || l.Open.detail() != detailNumbers{} }
 
 // AppendDetail appends FirstRow and the open minute's detail, which [Ledger.Append] leaves out.
 func (l *Ledger) AppendDetail(b []byte) []byte {
-	return l.Open.Detail.append(appendNumbers(b, l.FirstRow, l.Open.Number))
+	detail := l.Open.detail()
+	return appendNumbers(appendNumbers(b, l.FirstRow, l.Open.Number), detail[:]...)
 }
 
 // ReadDetail reads what [Ledger.AppendDetail] wrote at the start of b, and returns the rest.
@@ -139,12 +133,12 @@ func (l *Ledger) ReadDetail(b []byte) (rest []byte, err error) {
 	d := reader{rest: b}
 	l.FirstRow = d.number()
 	number := d.number()
-	detail := d.detail()
+	open := d.withDetail(l.Open)
 	if d.failed {
 		return nil, ErrLedger
 	}
 	if number == l.Open.Number { // else an older version has begun another minute since
-		l.Open.Detail = detail
+		l.Open = open
 	}
 	return d.rest, nil
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"reflect"
 	"testing"
+	"time"
 
 	"queues/engine"
 )
@@ -19,7 +20,7 @@ func TestLedgerForm(t *testing.T) {
 	}
 	totals.Add(numbered)
 	want := Ledger{Totals: totals, LastSendMS: 11, LastReceiveMS: 12, Closed: 13, Open: Minute{
-		Number: 300, Totals: numbered, Level: engine.Level{Visible: 14, InFlight: 15}, Before: engine.Level{Visible: 16, InFlight: 17},
+		Number: 300, Totals: numbered, Last: engine.Counts{Visible: 14, InFlight: 15}, Before: engine.Counts{Visible: 16, InFlight: 17},
 	}}
 	stored := want.Append(nil)
 	if got, err := DecodeLedger(stored); err != nil || got != want || hex.EncodeToString(stored) != storedLedger {
@@ -32,6 +33,29 @@ func TestLedgerForm(t *testing.T) {
 	}
 	if _, err := DecodeLedger(append(stored, 0)); err == nil {
 		t.Error("a byte too many was ignored")
+	}
+}
+
+// storedMinute is a minute as v1.0.0-rc.1 stores it: number, sizes, totals and detail.
+const storedMinute = "01" + "02030405" + "060000000000000007" + "08093a39" + "0c0d0e0f" + "05"
+
+func TestStoredMinute(t *testing.T) {
+	t.Parallel()
+	want := engine.Point{
+		Start:  time.Unix(60, 0).UTC(),
+		Totals: engine.Totals{Sent: 6, SentBytes: 7},
+		Last:   engine.Counts{Visible: 2, InFlight: 3, Delayed: 8, Oldest: time.Unix(58, 0).UTC()},
+		Before: engine.Counts{Visible: 4, InFlight: 5, Delayed: 9, Oldest: time.Unix(57, 0).UTC()},
+		Peak:   engine.Peak{Visible: 12, InFlight: 13, Delayed: 14, Age: 15 * time.Second},
+		Marks:  engine.Purged | engine.Redriven,
+	}
+	stored, _ := hex.DecodeString(storedMinute)
+	m, err := DecodeMinute(stored)
+	if got := m.Point(); got != want || err != nil {
+		t.Errorf("got %+v, %v; want %+v", got, err, want)
+	}
+	if got := hex.EncodeToString(m.Append(nil)); got != storedMinute {
+		t.Errorf("encoded as %s, want %s", got, storedMinute)
 	}
 }
 

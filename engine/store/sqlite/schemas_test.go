@@ -316,7 +316,7 @@ func changes(refs []engine.Ref) (all []engine.Change) {
 func wantOldTotals(f *fixture) {
 	f.t.Helper()
 	s := f.stats(f.find("counted"))
-	if s.Totals.Sent != 2 || len(s.Minutes) != 2 || s.Minutes[0].Visible != 1 {
+	if s.Totals.Sent != 2 || len(s.Minutes) != 2 || s.Minutes[0].Last.Visible != 1 {
 		f.t.Errorf("got %+v, want one send in each of two minutes", s)
 	}
 }

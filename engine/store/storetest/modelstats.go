@@ -52,13 +52,6 @@ func (w *world) record(q *modelQueue) {
 	if did.Received > 0 {
 		s.LastReceive = w.latest
 	}
-	start := w.latest.Truncate(time.Minute)
-	if len(s.Minutes) == 0 || s.Minutes[len(s.Minutes)-1].Start.Before(start) {
-		s.Minutes = append(s.Minutes, engine.Minute{Start: start, Before: before.Level()})
-	}
-	minute := &s.Minutes[len(s.Minutes)-1]
-	minute.Add(did)
-	minute.Level = s.Counts.Level()
 }
 
 // change makes a new revision for a queue.
@@ -129,9 +122,10 @@ func (m *Model) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsRe
 func (q *modelQueue) statsAt(minutes bool, now time.Time) engine.QueueStats {
 	s := q.stats
 	s.Queue = copyQueue(q.Queue)
-	s.Minutes = nil
 	if minutes {
-		s.Minutes = mergeMinutes(slices.Clone(q.stats.Minutes), nil, now)
+		s.Minutes = slices.DeleteFunc(slices.Clone(q.points), func(p engine.Point) bool {
+			return p.Start.Before(firstKeptMinute(now)) || !p.MessagesChanged()
+		})
 	}
 	return s
 }
@@ -156,9 +150,9 @@ func firstKeptMinute(now time.Time) time.Time {
 
 // mergeMinutes updates a queue's minutes with those of a later, partial result, and
 // drops those that are no longer kept. It reuses the memory of known.
-func mergeMinutes(known, news []engine.Minute, now time.Time) []engine.Minute {
+func mergeMinutes(known, news []engine.Point, now time.Time) []engine.Point {
 	first := firstKeptMinute(now)
-	known = slices.DeleteFunc(known, func(m engine.Minute) bool {
+	known = slices.DeleteFunc(known, func(m engine.Point) bool {
 		return m.Start.Before(first) || len(news) > 0 && !m.Start.Before(news[0].Start)
 	})
 	return append(known, news...)

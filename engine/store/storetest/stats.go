@@ -75,12 +75,12 @@ func testStatsMinutes(t testing.TB, e *env) {
 	at(5 * time.Minute)
 	e.purge(q)
 	e.restart()
-	first := engine.Level{Visible: 1, InFlight: 2}
-	second := engine.Level{Visible: 1, InFlight: 1}
-	want := []engine.Minute{
-		{Start: start, Totals: engine.Totals{Sent: 3, SentBytes: 3 * size, Received: 2}, Level: first},
-		{Start: start.Add(time.Minute), Totals: engine.Totals{Deleted: 1}, Level: second, Before: first},
-		{Start: start.Add(5 * time.Minute), Before: second},
+	first := engine.Counts{Visible: 1, InFlight: 2, Oldest: start}
+	second := engine.Counts{Visible: 1, InFlight: 1, Oldest: start}
+	want := []engine.Point{
+		{Start: start, Totals: engine.Totals{Sent: 3, SentBytes: 3 * size, Received: 2}, Last: first, Peak: engine.Peak{Visible: 3, InFlight: 2}},
+		{Start: start.Add(time.Minute), Totals: engine.Totals{Deleted: 1}, Last: second, Before: first, Peak: engine.Peak{Visible: 1, InFlight: 2, Age: time.Minute}},
+		{Start: start.Add(5 * time.Minute), Before: second, Peak: engine.Peak{Visible: 1, InFlight: 1, Age: 5 * time.Minute}, Marks: engine.Purged},
 	}
 	for gone, after := range []time.Duration{60, 61, 62, 66} {
 		at(after * time.Minute)
@@ -102,7 +102,7 @@ func testStatsHour(t testing.TB, e *env) {
 		t.Fatalf("got %d minutes, want an hour and the current one", len(minutes))
 	}
 	for i, m := range minutes {
-		if m.Sent != 1 || m.Visible != int64(40+i) || !m.Start.Equal(firstKeptMinute(e.clock.Now()).Add(time.Duration(i)*time.Minute)) {
+		if m.Sent != 1 || m.Last.Visible != int64(40+i) || !m.Start.Equal(firstKeptMinute(e.clock.Now()).Add(time.Duration(i)*time.Minute)) {
 			t.Errorf("minute %d is %+v", i, m)
 		}
 	}

@@ -217,11 +217,10 @@ func (c *comparer) sameStats(q *walkQueue) {
 	}
 	if got.Totals != want.Totals || got.Bytes != want.Bytes || !sameCounts(got.Counts, want.Counts) ||
 		!got.LastSend.Equal(want.LastSend) || !got.LastReceive.Equal(want.LastReceive) {
-		want.Minutes = nil
 		c.log.failf("the store has the statistics\n%+v, the model\n%+v", got, want)
 	}
 }
 
 func sameCounts(a, b engine.Counts) bool {
-	return a.Level() == b.Level() && a.Delayed == b.Delayed && a.Oldest.Equal(b.Oldest)
+	return a.SameSizes(b) && a.Oldest.Equal(b.Oldest)
 }

@@ -110,7 +110,7 @@ func (q *queue) fill(rows []row) {
 			state.Parked += string(binary.AppendUvarint(nil, uint64(n)))
 		}
 	}
-	state.Ledger.Open = codec.Minute{Number: start.Minute(), Level: state.Counts().Level(), Detail: codec.Detail{Delayed: state.Count[rules.Delayed]}}
+	state.Ledger.Open = codec.Minute{Number: start.Minute(), Last: state.Counts()}
 }
 
 func (q *queue) fillGroup(m *rules.Message) {

@@ -107,7 +107,7 @@ func (r *restore) queue(q transfer.Queue) transfer.Queue {
 	// The minutes start over.
 	s.Ledger.Closed = 0
 	s.Ledger.FirstRow = 0
-	s.Ledger.Open = codec.Minute{Level: s.Ledger.Open.Level, Detail: codec.Detail{Delayed: s.Count[rules.Delayed]}}
+	s.Ledger.Open = codec.Minute{Last: s.Counts()}
 	return q
 }
 
