@@ -70,11 +70,11 @@ func FuzzPolicy(f *testing.F) {
 		f.Add(policy)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		if p, ok := readPolicy(text); ok {
+		if p, err := readPolicy(text); err == nil {
 			if !SameJSON(text, p.document) || len(p.statements) == 0 {
 				t.Errorf("%q is kept as %q", text, p.document)
 			}
-			if again, ok := readPolicy(p.document); !ok || again.document != p.document {
+			if again, err := readPolicy(p.document); err != nil || again.document != p.document {
 				t.Errorf("%q is kept as %q, which is not accepted as it is", text, p.document)
 			}
 		}
@@ -156,8 +156,8 @@ func FuzzPolicyDocument(f *testing.F) {
 	f.Add(`{"Statement":{"Sid":"a","Effect":"Allow","Principal":"*","Action":"*"}}`)
 	f.Add(`{"Id":"\u003c","Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":{"AWS":"*"},"Action":["sqs:A"],"Resource":"<&>"}]}`)
 	f.Fuzz(func(t *testing.T, text string) {
-		p, ok := readPolicy(text)
-		if !ok {
+		p, err := readPolicy(text)
+		if err != nil {
 			return
 		}
 		q := &engine.Queue{Settings: engine.Settings{Extra: map[string]string{attrPolicy: p.document}}}
@@ -170,11 +170,12 @@ func FuzzPolicyDocument(f *testing.F) {
 			return
 		}
 		open.Add(Permission{Label: label, Accounts: []string{"111111111111"}, Service: "SQS", Actions: []string{"*"}, Resource: "*"})
-		if _, ok := readPolicy(open.String()); !ok && len(open.String()) <= maxPolicy {
+		if _, err := readPolicy(open.String()); err != nil && len(open.String()) <= maxPolicy {
 			t.Errorf("with a statement more %s is no policy: %s", p.document, open.String())
 		}
 		open.Remove(label)
-		again, ok := readPolicy(open.String())
+		again, err := readPolicy(open.String())
+		ok := err == nil
 		if !ok && len(open.String()) <= maxPolicy || ok && len(again.statements) != len(p.statements) {
 			t.Errorf("%s became %s", p.document, open.String())
 		}

@@ -48,34 +48,6 @@ func oneOrMore(raw json.RawMessage) ([]json.RawMessage, bool) {
 	return items, true
 }
 
-// stringOrStrings reads a JSON string, or a non-empty array of them.
-func stringOrStrings(raw json.RawMessage) ([]string, bool) {
-	items, ok := oneOrMore(raw)
-	if !ok {
-		return nil, false
-	}
-	list := make([]string, len(items))
-	for i, item := range items {
-		if !isString(item) || json.Unmarshal(item, &list[i]) != nil {
-			return nil, false
-		}
-	}
-	return list, true
-}
-
-// either returns the value of key a or b, or false unless exactly one is present.
-func either(m map[string]json.RawMessage, a, b string) (json.RawMessage, bool) {
-	first, one := m[a]
-	second, other := m[b]
-	if one == other {
-		return nil, false
-	}
-	if one {
-		return first, true
-	}
-	return second, true
-}
-
 // SameJSON reports whether two JSON texts are equal, ignoring key order.
 func SameJSON(a, b string) bool {
 	var x, y any

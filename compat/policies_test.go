@@ -82,6 +82,11 @@ func TestPolicyAttribute(t *testing.T) {
 		"NumberSid":     statement(`{"Sid":1,"Effect":"Allow","Principal":"*","Action":"*"}`),
 		"TextCondition": statement(`{"Effect":"Allow","Principal":"*","Action":"*","Condition":"x"}`),
 		"OtherInside":   statement(`{"Effect":"Allow","Principal":"*","Action":"*","Foo":1}`),
+		"NoPrincipals":  statement(`{"Effect":"Allow","Principal":{},"Action":"*"}`),
+		"EmptyKind":     statement(`{"Effect":"Allow","NotPrincipal":{"AWS":[],"Service":"s"},"Action":"*"}`),
+		"BothActions":   statement(`{"Effect":"Allow","Principal":"*","Action":"*","NotAction":"*"}`),
+		"EffectTwice":   statement(`{"Effect":"Deny","Effect":"Allow","Principal":"*","Action":"*"}`),
+		"MapResource":   statement(`{"Effect":"Allow","Principal":"*","Action":"*","Resource":{"Ref":"Queue"}}`),
 		"Noncharacter":  statement("{\"Sid\":\"\uffff\",\"Effect\":\"Allow\",\"Principal\":\"*\",\"Action\":\"*\"}"),
 		"Nested":        statement(strings.Repeat("[", 4000)),
 	} {

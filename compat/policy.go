@@ -1,7 +1,7 @@
 package compat
 
 import (
-	"encoding/json"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -31,9 +31,9 @@ func parsePolicy(r *attributeReader, value string) (setter, *protocol.Error) {
 	if len(value) > maxPolicy {
 		return nil, overLimit.New(textPolicyTooLarge)
 	}
-	p, ok := readPolicy(value)
-	if !ok {
-		return nil, badAttribute(attrPolicy)
+	p, err := readPolicy(value)
+	if err != nil {
+		return nil, causedBy(err, badAttribute(attrPolicy))
 	}
 	if err := p.checkLimits(overLimit); err != nil {
 		return nil, err
@@ -42,21 +42,11 @@ func parsePolicy(r *attributeReader, value string) (setter, *protocol.Error) {
 	if r.guarded {
 		compiled, err := policy.CompileQueue(p.document)
 		if err != nil {
-			rejected := badAttribute(attrPolicy)
-			rejected.Cause = err
-			return nil, rejected
+			return nil, causedBy(err, badAttribute(attrPolicy))
 		}
 		r.warn(strings.Join(compiled.Warnings(), "; "))
 	}
 	return setExtra(attrPolicy, p.document), nil
-}
-
-// whyMalformed explains why readPolicy rejects a document.
-func whyMalformed(document string) error {
-	if _, err := policy.CompileQueue(document); err != nil {
-		return err
-	}
-	return errors.New(`each statement needs an Effect and an Action, and each action is "*" or begins with "sqs:"`)
 }
 
 // PolicyOf returns the document of a queue's policy, or empty if there is none.
@@ -66,14 +56,7 @@ func PolicyOf(q *engine.Queue) string { return q.Extra[engine.ExtraPolicy] }
 type policyForm struct {
 	// document is the whole policy in compact JSON.
 	document   string
-	statements []statement
-}
-
-// statement holds the sizes of one policy statement.
-type statement struct {
-	actions, principals, conditions int
-	// wildcard is true for an Allow that covers unnamed principals.
-	wildcard bool
+	statements []*policy.Elements
 }
 
 // checkLimits returns AWS's error for the first limit that the policy exceeds, or nil. All
@@ -84,94 +67,84 @@ func (p policyForm) checkLimits(overLimit *protocol.Kind) *protocol.Error {
 	}
 	const inStatement = "%d %s were found in a statement from the submitted policy, max allowed is %d"
 	for _, s := range p.statements {
+		actions := len(s.Action) + len(s.NotAction)
+		principals := s.Principal.Count() + s.NotPrincipal.Count()
 		switch {
-		case s.actions > maxPolicyActions:
-			return overLimit.New(fmt.Sprintf(inStatement, s.actions, "actions", maxPolicyActions))
-		case s.principals > maxPolicyPrincipals:
+		case actions > maxPolicyActions:
+			return overLimit.New(fmt.Sprintf(inStatement, actions, "actions", maxPolicyActions))
+		case principals > maxPolicyPrincipals:
 			// AWS puts the sentence where the attribute's name belongs.
-			return badAttribute(fmt.Sprintf(inStatement, s.principals, "principals", maxPolicyPrincipals))
-		case s.conditions > maxPolicyConditions:
-			return overLimit.New(fmt.Sprintf(inStatement, s.conditions, "conditions", maxPolicyConditions))
+			return badAttribute(fmt.Sprintf(inStatement, principals, "principals", maxPolicyPrincipals))
+		case len(s.Conditions) > maxPolicyConditions:
+			return overLimit.New(fmt.Sprintf(inStatement, len(s.Conditions), "conditions", maxPolicyConditions))
 		}
 	}
 	return nil
 }
 
-// readPolicy parses a policy. It returns false if text is malformed or too long.
-func readPolicy(text string) (policyForm, bool) {
+// readPolicy parses a policy and checks that SQS would accept its principals and actions.
+func readPolicy(text string) (policyForm, error) {
 	document, ok := CompactJSON(text, maxPolicy)
-	if !ok || !protocol.ValidText(text) {
-		return policyForm{}, false
-	}
-	top, ok := object(document, "Version", "Id", "Statement")
-	if !ok || top["Statement"] == nil {
-		return policyForm{}, false
-	}
-	if version, given := top["Version"]; given && string(version) != `"2012-10-17"` && string(version) != `"2008-10-17"` {
-		return policyForm{}, false
-	}
-	if id, given := top["Id"]; given && !isString(id) {
-		return policyForm{}, false
-	}
-	p := policyForm{document: string(document)}
-	items, ok := oneOrMore(top["Statement"])
 	if !ok {
-		return policyForm{}, false
+		return policyForm{}, errors.New("the policy is not valid JSON")
 	}
-	for _, item := range items {
-		s, ok := readStatement(item)
-		if !ok {
-			return policyForm{}, false
+	if !protocol.ValidText(text) {
+		return policyForm{}, errors.New("the policy contains a character that SQS does not allow")
+	}
+	statements, err := policy.Parse(string(document))
+	if err != nil {
+		return policyForm{}, err
+	}
+	for i, s := range statements {
+		if err := cmp.Or(checkPrincipals(s), checkActions(s)); err != nil {
+			return policyForm{}, fmt.Errorf("statement %d: %w", i+1, err)
 		}
-		p.statements = append(p.statements, s)
 	}
-	return p, true
+	return policyForm{document: string(document), statements: statements}, nil
 }
 
-// readStatement checks a statement's effect, principals and actions. Resources and
-// conditions may have any value.
-func readStatement(raw json.RawMessage) (statement, bool) {
-	m, ok := object(raw, "Sid", "Effect", "Principal", "NotPrincipal", "Action", "NotAction", "Resource", "NotResource", "Condition")
-	if !ok {
-		return statement{}, false
+// checkPrincipals accepts a statement without a Principal element, because AWS stores such
+// a statement. It applies to nobody.
+func checkPrincipals(s *policy.Elements) error {
+	if s.Principal != nil && s.NotPrincipal != nil {
+		return errors.New("there are both Principal and NotPrincipal")
 	}
-	if effect := string(m["Effect"]); effect != `"Allow"` && effect != `"Deny"` {
-		return statement{}, false
-	}
-	if sid, given := m["Sid"]; given && !isString(sid) {
-		return statement{}, false
-	}
-	var s statement
-	// AWS stores a statement without principals. It applies to nobody.
-	if m["Principal"] != nil || m["NotPrincipal"] != nil {
-		who, ok := either(m, "Principal", "NotPrincipal")
-		if !ok {
-			return statement{}, false
+	for _, principals := range []policy.Principals{s.Principal, s.NotPrincipal} {
+		if principals != nil && len(principals) == 0 {
+			return errors.New("the Principal is empty")
 		}
-		if s.principals, ok = countPrincipals(who); !ok {
-			return statement{}, false
+		for kind, names := range principals {
+			if len(names) == 0 {
+				return fmt.Errorf("the list of %s principals is empty", kind)
+			}
 		}
-		s.wildcard = string(m["Effect"]) == `"Allow"` && (m["NotPrincipal"] != nil || hasWildcard(who))
 	}
-	what, ok := either(m, "Action", "NotAction")
-	if !ok {
-		return statement{}, false
-	}
-	actions, ok := stringOrStrings(what)
-	if !ok || slices.ContainsFunc(actions, func(a string) bool { return !isAction(a) }) {
-		return statement{}, false
-	}
-	s.actions = len(actions)
-	if s.conditions, ok = countConditions(m["Condition"]); !ok {
-		return statement{}, false
-	}
-	return s, true
+	return nil
 }
 
-// hasWildcard reports whether the principals contain a "*", escaped or not.
-func hasWildcard(principals json.RawMessage) bool {
-	var who any
-	return json.Unmarshal(principals, &who) == nil && strings.Contains(fmt.Sprint(who), "*")
+func checkActions(s *policy.Elements) error {
+	if s.Action != nil && s.NotAction != nil {
+		return errors.New("there are both Action and NotAction")
+	}
+	actions := slices.Concat(s.Action, s.NotAction)
+	if len(actions) == 0 {
+		return errors.New("there is no Action")
+	}
+	for _, action := range actions {
+		if !isAction(action) {
+			return fmt.Errorf(`the action %.80q must be "*" or begin with "sqs:"`, action)
+		}
+	}
+	return nil
+}
+
+// allowsUnnamed reports whether a statement allows something to principals that it does not name.
+func allowsUnnamed(s *policy.Elements) bool {
+	unnamed := s.NotPrincipal != nil
+	for _, names := range s.Principal {
+		unnamed = unnamed || slices.ContainsFunc(names, func(name string) bool { return strings.Contains(name, "*") })
+	}
+	return s.Allow && unnamed
 }
 
 // isAction reports whether a is "*", an "sqs:" action, or one of our own "queue:"
@@ -179,41 +152,4 @@ func hasWildcard(principals json.RawMessage) bool {
 func isAction(a string) bool {
 	service, name, _ := strings.Cut(a, ":")
 	return a == "*" || name != "" && (strings.EqualFold(service, "sqs") || strings.EqualFold(service, "queue"))
-}
-
-// countPrincipals counts a statement's distinct principals: "*", or names grouped by kind.
-func countPrincipals(raw json.RawMessage) (int, bool) {
-	if string(raw) == `"*"` {
-		return 1, true
-	}
-	kinds, ok := object(raw, "AWS", "Service", "Federated", "CanonicalUser")
-	if !ok || len(kinds) == 0 {
-		return 0, false
-	}
-	n := 0
-	for _, names := range kinds {
-		list, ok := stringOrStrings(names)
-		if !ok {
-			return 0, false
-		}
-		slices.Sort(list)
-		n += len(slices.Compact(list))
-	}
-	return n, true
-}
-
-// countConditions counts the conditions of a statement: keys under operators.
-func countConditions(raw json.RawMessage) (int, bool) {
-	if raw == nil {
-		return 0, true
-	}
-	var operators map[string]map[string]any
-	if json.Unmarshal(raw, &operators) != nil {
-		return 0, false
-	}
-	n := 0
-	for _, keys := range operators {
-		n += len(keys)
-	}
-	return n, true
 }

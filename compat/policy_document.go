@@ -84,17 +84,6 @@ func sid(statement json.RawMessage) string {
 // Len returns the number of statements.
 func (p *PolicyDocument) Len() int { return len(p.statements) }
 
-// Principals counts the principals of all statements.
-func (p *PolicyDocument) Principals() (sum int) {
-	for _, s := range p.statements {
-		var m map[string]json.RawMessage
-		_ = json.Unmarshal(s, &m) // it is an object
-		n, _ := countPrincipals(m["Principal"])
-		sum += n
-	}
-	return sum
-}
-
 // Has reports whether a statement has the label.
 func (p *PolicyDocument) Has(label string) bool {
 	return slices.ContainsFunc(p.statements, func(s json.RawMessage) bool { return sid(s) == label })

@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"encoding/json"
 	"strings"
 
 	"queues/engine"
@@ -67,14 +68,8 @@ func readRedriveAllow(text string) (p engine.RedriveAllow, ok bool) {
 		return p, false
 	}
 	raw, given := m["sourceQueueArns"]
-	if !given || string(raw) == "[]" || string(raw) == "null" {
-		return p, true
-	}
-	if raw[0] != '[' {
-		return p, false
-	}
-	sources, ok := stringOrStrings(raw)
-	if !ok {
+	var sources []string
+	if given && json.Unmarshal(raw, &sources) != nil {
 		return p, false
 	}
 	for _, source := range sources {

@@ -46,9 +46,6 @@ type CheckedPolicy struct {
 func CheckPolicy(document string, guarded bool) (CheckedPolicy, *protocol.Error) {
 	r := attributeReader{guarded: guarded}
 	set, err := parsePolicy(&r, document)
-	form, wellFormed := readPolicy(document)
-	if err != nil && !wellFormed && len(document) <= maxPolicy {
-		err.Cause = whyMalformed(document)
-	}
-	return CheckedPolicy{Set: set, Warning: r.warning, Wildcard: slices.ContainsFunc(form.statements, func(s statement) bool { return s.wildcard })}, err
+	form, _ := readPolicy(document) // parsePolicy has reported any error
+	return CheckedPolicy{Set: set, Warning: r.warning, Wildcard: slices.ContainsFunc(form.statements, allowsUnnamed)}, err
 }

@@ -43,7 +43,7 @@ func (a *attributeChange) readPolicy(value string) (string, error) {
 		return "", rejection("Policy Error: null")
 	case document.Len() > maxPolicyStatements:
 		return "", rejection("Policy contains too many statements!")
-	case document.Principals() > maxPolicyPrincipals:
+	case countPrincipals(compact) > maxPolicyPrincipals:
 		return "", rejection("Policy contains too many principals!")
 	case compact == defaultPolicy(a.topic):
 		return "", nil
@@ -56,6 +56,15 @@ func (a *attributeChange) readPolicy(value string) (string, error) {
 		a.warning = strings.Join(compiled.Warnings(), "; ")
 	}
 	return compact, nil
+}
+
+// countPrincipals adds up the principals of a policy's statements.
+func countPrincipals(document string) (sum int) {
+	statements, _ := policy.Parse(document) // only a server that enforces policies rejects a malformed statement
+	for _, s := range statements {
+		sum += s.Principal.Count()
+	}
+	return sum
 }
 
 // changePolicy changes the statements of a topic's policy. One without statements becomes the default.

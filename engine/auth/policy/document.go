@@ -25,6 +25,26 @@ func CompileIdentity(document string) (*Policy, error) { return compile(document
 // to it. The error is that of [CompileIdentity].
 func CompileQueue(document string) (*Policy, error) { return compile(document, wildcards|ofQueue) }
 
+// Parse decodes the statements of a queue's or topic's policy. Unlike [CompileQueue], it checks
+// only structure and types, so it accepts actions, resources and condition keys that this
+// package cannot evaluate.
+//
+// The error describes every malformed statement. The result then holds whatever could be decoded.
+func Parse(document string) ([]*Elements, error) {
+	raw, _, err := readDocument(document, ofQueue)
+	if err != nil {
+		return nil, err
+	}
+	statements := make([]*Elements, len(raw))
+	var errs []error
+	for i := range raw {
+		if statements[i], err = parseStatement(raw[i]); err != nil {
+			errs = append(errs, fmt.Errorf("statement %d: %w", i+1, err))
+		}
+	}
+	return statements, errors.Join(errs...)
+}
+
 func compile(document string, s syntax) (*Policy, error) {
 	raw, s, err := readDocument(document, s)
 	if err != nil {

@@ -3,50 +3,66 @@ package policy
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 )
 
-// elements are the parts of a statement, decoded but not yet interpreted. A missing one
+// Elements are the parts of a statement, decoded but not yet interpreted. A missing element
 // is nil; an empty list is not.
 //
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_grammar.html
-type elements struct {
-	sid                     string
-	principal, notPrincipal *principals
-	action, notAction       []string
-	resource, notResource   []string
-	// conditions are sorted by operator, then by key.
-	conditions []conditionElement
+type Elements struct {
+	Sid string
+	// Allow is true only if the effect is exactly "Allow".
+	Allow                   bool
+	Principal, NotPrincipal Principals
+	Action, NotAction       []string
+	Resource, NotResource   []string
+	// Conditions are sorted by operator, then by key.
+	Conditions []ConditionElement
 }
 
-// principals is the element Principal or NotPrincipal.
-type principals struct {
-	// everybody is true for "*", and the lists are then nil.
-	everybody                                bool
-	aws, services, federated, canonicalUsers []string
+// Principals is the element Principal or NotPrincipal. It maps "AWS", "Service", "Federated"
+// and "CanonicalUser" to names. The short form "*" is decoded as {"AWS": ["*"]}.
+type Principals map[string][]string
+
+// Count returns the number of distinct principals, which is what AWS's quotas limit.
+func (p Principals) Count() int {
+	n := 0
+	for _, names := range p {
+		n += len(slices.Compact(slices.Sorted(slices.Values(names))))
+	}
+	return n
 }
 
-// conditionElement is one key under one operator. Each value is a string, a bool or a
+// ConditionElement is one key under one operator. Each value is a string, a bool or a
 // float64.
-type conditionElement struct {
-	operator, key string
-	values        []any
+type ConditionElement struct {
+	Operator, Key string
+	Values        []any
 }
 
-// decodeElements checks the structure and the types of a statement's members.
-func decodeElements(members map[string]json.RawMessage) (*elements, error) {
+// parseStatement checks the structure of a statement and the types of its elements.
+// With an error, the result holds the elements that could be decoded.
+func parseStatement(raw json.RawMessage) (*Elements, error) {
 	var d elementDecoder
-	in := &elements{
-		principal:    d.principals(members["Principal"]),
-		notPrincipal: d.principals(members["NotPrincipal"]),
-		conditions:   d.conditions(members["Condition"]),
-		sid:          d.text(members, "Sid"),
-		action:       d.texts(members, "Action"),
-		notAction:    d.texts(members, "NotAction"),
-		resource:     d.texts(members, "Resource"),
-		notResource:  d.texts(members, "NotResource"),
+	members := d.object(raw, "Sid", "Effect", "Principal", "NotPrincipal", "Action", "NotAction", "Resource", "NotResource", "Condition")
+	effect := string(members["Effect"])
+	if effect != `"Allow"` && effect != `"Deny"` {
+		d.fail(errors.New("the Effect is neither Allow nor Deny"))
+	}
+	in := &Elements{
+		Allow:        effect == `"Allow"`,
+		Principal:    d.principals(members["Principal"]),
+		NotPrincipal: d.principals(members["NotPrincipal"]),
+		Conditions:   d.conditions(members["Condition"]),
+		Sid:          d.text(members, "Sid"),
+		Action:       d.texts(members, "Action"),
+		NotAction:    d.texts(members, "NotAction"),
+		Resource:     d.texts(members, "Resource"),
+		NotResource:  d.texts(members, "NotResource"),
 	}
 	return in, d.err
 }
@@ -99,27 +115,26 @@ func (d *elementDecoder) texts(members map[string]json.RawMessage, name string) 
 	return texts
 }
 
-func (d *elementDecoder) principals(raw json.RawMessage) *principals {
+func (d *elementDecoder) principals(raw json.RawMessage) Principals {
 	switch string(raw) {
 	case "":
 		return nil
 	case `"*"`:
-		return &principals{everybody: true}
+		return Principals{"AWS": {"*"}}
 	}
 	members := d.object(raw, "AWS", "Service", "Federated", "CanonicalUser")
-	return &principals{
-		aws:            d.texts(members, "AWS"),
-		services:       d.texts(members, "Service"),
-		federated:      d.texts(members, "Federated"),
-		canonicalUsers: d.texts(members, "CanonicalUser"),
+	all := Principals{}
+	for _, kind := range slices.Sorted(maps.Keys(members)) {
+		all[kind] = d.texts(members, kind)
 	}
+	return all
 }
 
-func (d *elementDecoder) conditions(raw json.RawMessage) []conditionElement {
+func (d *elementDecoder) conditions(raw json.RawMessage) []ConditionElement {
 	if raw == nil {
 		return nil
 	}
-	var all []conditionElement
+	var all []ConditionElement
 	operators := d.object(raw)
 	for _, operator := range slices.Sorted(maps.Keys(operators)) {
 		keys := d.object(operators[operator])
@@ -128,7 +143,7 @@ func (d *elementDecoder) conditions(raw json.RawMessage) []conditionElement {
 			if slices.ContainsFunc(values, isNoScalar) {
 				d.fail(fmt.Errorf("a value for %s is not a text, a number, true or false", key))
 			}
-			all = append(all, conditionElement{operator: operator, key: key, values: values})
+			all = append(all, ConditionElement{Operator: operator, Key: key, Values: values})
 		}
 	}
 	return all

@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -48,8 +47,10 @@ func unreadable(number int) Statement {
 // widens a denial and never narrows it.
 func compileStatement(raw json.RawMessage, number int, s syntax) (Statement, error) {
 	c := compiler{Statement: unreadable(number), syntax: s}
-	if in, ok := c.parse(raw); ok {
-		c.Sid = in.sid
+	in, err := parseStatement(raw)
+	c.Deny = !in.Allow
+	if c.ok(err) {
+		c.Sid = in.Sid
 		c.compileActions(in)
 		// A statement only about other services never applies here. It may use
 		// condition keys that we do not know.
@@ -78,22 +79,6 @@ func (c *compiler) ok(err error) bool {
 	return err == nil
 }
 
-// parse reads the effect, and decodes the other elements. Any effect but a clear Allow
-// denies.
-func (c *compiler) parse(raw json.RawMessage) (*elements, bool) {
-	members, err := readObject(raw, "Sid", "Effect", "Principal", "NotPrincipal", "Action", "NotAction", "Resource", "NotResource", "Condition")
-	effect := string(members["Effect"])
-	c.Deny = effect != `"Allow"`
-	if !c.ok(err) {
-		return nil, false
-	}
-	if c.Deny && effect != `"Deny"` {
-		return nil, c.ok(errors.New("the Effect is neither Allow nor Deny"))
-	}
-	in, err := decodeElements(members)
-	return in, c.ok(err)
-}
-
 // either returns the texts of an element or of its opposite. A statement has one
 // of them, with at least one text.
 func (c *compiler) either(name string, is, isNot []string) (texts []string, except, ok bool) {
@@ -108,8 +93,8 @@ func (c *compiler) either(name string, is, isNot []string) (texts []string, exce
 	return nil, false, c.ok(fmt.Errorf("there is no %s", name))
 }
 
-func (c *compiler) compileActions(in *elements) {
-	texts, except, ok := c.either("Action", in.action, in.notAction)
+func (c *compiler) compileActions(in *Elements) {
+	texts, except, ok := c.either("Action", in.Action, in.NotAction)
 	if !ok {
 		return
 	}
@@ -136,28 +121,29 @@ func (c *compiler) compileActions(in *elements) {
 	c.actions = found
 }
 
-func (c *compiler) compilePrincipals(in *elements) {
-	of := cmp.Or(in.principal, in.notPrincipal)
-	c.exceptPrincipals = in.principal == nil && in.notPrincipal != nil
+func (c *compiler) compilePrincipals(in *Elements) {
+	c.exceptPrincipals = in.Principal == nil && in.NotPrincipal != nil
+	of := in.Principal
+	if c.exceptPrincipals {
+		of = in.NotPrincipal
+	}
 	given := of != nil
 	switch {
-	case in.principal != nil && in.notPrincipal != nil:
+	case in.Principal != nil && in.NotPrincipal != nil:
 		c.ok(errors.New("there are both Principal and NotPrincipal"))
 	case given && c.syntax&ofQueue == 0:
 		c.ok(errors.New("only a queue's policy says for whom it is"))
 	case !given && c.syntax&ofQueue != 0:
 		c.principals = []principalPattern{} // as on AWS, it applies to nobody
-	case given && of.everybody:
-		c.principals = []principalPattern{{kind: anybody}}
 	case given:
-		for _, text := range of.aws {
+		for _, text := range of["AWS"] {
 			c.principals = append(c.principals, parsePrincipalPattern(text))
 		}
-		for _, text := range of.services {
+		for _, text := range of["Service"] {
 			c.principals = append(c.principals, principalPattern{kind: aService, name: text})
 		}
 		// Federated and canonical users do not exist here.
-		for range len(of.federated) + len(of.canonicalUsers) {
+		for range len(of["Federated"]) + len(of["CanonicalUser"]) {
 			c.principals = append(c.principals, principalPattern{kind: nobody})
 		}
 		if c.principals == nil {
@@ -166,11 +152,11 @@ func (c *compiler) compilePrincipals(in *elements) {
 	}
 }
 
-func (c *compiler) compileResources(in *elements) {
-	if c.syntax&ofQueue != 0 && in.resource == nil && in.notResource == nil {
+func (c *compiler) compileResources(in *Elements) {
+	if c.syntax&ofQueue != 0 && in.Resource == nil && in.NotResource == nil {
 		return // the queue itself
 	}
-	texts, except, ok := c.either("Resource", in.resource, in.notResource)
+	texts, except, ok := c.either("Resource", in.Resource, in.NotResource)
 	if !ok {
 		return
 	}
@@ -188,13 +174,13 @@ func (c *compiler) compileResources(in *elements) {
 	c.exceptResources = except
 }
 
-func (c *compiler) compileConditions(in *elements) {
-	for _, e := range in.conditions {
-		if len(e.values) == 0 {
-			c.ok(fmt.Errorf("there is no value for %s", e.key))
+func (c *compiler) compileConditions(in *Elements) {
+	for _, e := range in.Conditions {
+		if len(e.Values) == 0 {
+			c.ok(fmt.Errorf("there is no value for %s", e.Key))
 			continue
 		}
-		cond, err := parseCondition(e.operator, e.key, c.textsOf(e), c.syntax)
+		cond, err := parseCondition(e.Operator, e.Key, c.textsOf(e), c.syntax)
 		if c.ok(err) {
 			c.conditions = append(c.conditions, cond)
 		}
@@ -202,9 +188,9 @@ func (c *compiler) compileConditions(in *elements) {
 }
 
 // textsOf returns a condition's values as if they had been written in quotes.
-func (c *compiler) textsOf(e conditionElement) []string {
+func (c *compiler) textsOf(e ConditionElement) []string {
 	var texts []string
-	for _, value := range e.values {
+	for _, value := range e.Values {
 		n, isNumber := value.(float64)
 		if !isNumber {
 			texts = append(texts, fmt.Sprint(value))
@@ -212,7 +198,7 @@ func (c *compiler) textsOf(e conditionElement) []string {
 		}
 		// Past this, decoding has rounded the number.
 		if math.Abs(n) >= 1<<53 {
-			c.ok(fmt.Errorf("the number for %s is too large without quotes", e.key))
+			c.ok(fmt.Errorf("the number for %s is too large without quotes", e.Key))
 		}
 		texts = append(texts, strconv.FormatFloat(n, 'f', -1, 64))
 	}
