@@ -77,6 +77,7 @@ func (g Grant) Tail(ctx context.Context, p TailParams) (TailResult, error) {
 		case <-ctx.Done():
 			return TailResult{}, ctx.Err()
 		case <-sent:
+		case <-t.ended:
 		case <-over.C():
 		case <-e.wakeups.drained:
 		}
@@ -88,6 +89,16 @@ func (g Grant) Tail(ctx context.Context, p TailParams) (TailResult, error) {
 	}
 	g.redact(res.Messages)
 	return res, nil
+}
+
+// EndTails discards the messages of all tails, which are unencrypted. Call it when an encryption
+// key becomes unusable. Waiting calls of [Grant.Tail] return, and the next calls report a gap.
+func (e *Engine) EndTails() {
+	e.tails.mu.Lock()
+	defer e.tails.mu.Unlock()
+	for _, t := range e.tails.queues {
+		e.tails.end(t)
+	}
 }
 
 // tails are the tails of all queues that have one.

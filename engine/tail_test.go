@@ -88,6 +88,18 @@ func TestTailLeavesOutDuplicatesAndOtherQueues(t *testing.T) {
 	})
 }
 
+func TestEndTailsWakesWaitingCalls(t *testing.T) {
+	t.Parallel()
+	inBubble(t, engine.Options{}, func(t *testing.T, b *bubble) {
+		start := time.Now()
+		time.AfterFunc(time.Second, b.EndTails)
+		b.tail("", time.Hour)
+		if waited := time.Since(start); waited != time.Second {
+			t.Errorf("the call returned after %v, want 1s", waited)
+		}
+	})
+}
+
 func TestWatchedQueuesAreBounded(t *testing.T) {
 	t.Parallel()
 	inBubble(t, engine.Options{}, func(t *testing.T, b *bubble) {

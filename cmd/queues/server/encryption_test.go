@@ -107,6 +107,23 @@ func TestRecentForgetsWhenAKeyIsDisabled(t *testing.T) {
 	}
 }
 
+func TestTailForgetsWhenAKeyIsDisabled(t *testing.T) {
+	t.Parallel()
+	c := keyed(t)
+	c.TestBench = false
+	c.Recent = "off"
+	r := run(t, c)
+	r.want(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	cursor := regexp.MustCompile(`"next":"([^"]+)"`).FindStringSubmatch(r.ask(t, "GET /api/queues/q/tail", "", 200, ""))[1]
+	tail := "GET /api/queues/q/tail?after=" + cursor
+	r.want(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"secret"}`, 200, "")
+	r.ask(t, tail, "", 200, "secret")
+	r.changeKeys(t, "disable", "own")
+	r.waitOutput(t, "messages under a data key cannot be read")
+	r.ask(t, tail, "", 200, `"messages":[]`)
+	r.ask(t, tail, "", 200, `"gap":true`)
+}
+
 func TestBenchHistoryForgetsWhenAKeyIsDisabled(t *testing.T) {
 	t.Parallel()
 	c := keyed(t)

@@ -59,12 +59,13 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 		return err
 	}
 	s.openTopics()
-	if s.recent != nil {
-		s.encrypted.OnUnreadable(func() {
+	s.encrypted.OnUnreadable(func() {
+		s.engine.EndTails()
+		if s.recent != nil {
 			s.recent.ForgetAll()
 			s.topics.ForgetRecent()
-		})
-	}
+		}
+	})
 	s.upstreams = newUpstreams(s)
 	s.alarms = newAlarms(s)
 	s.openTestState(wakeups)
