@@ -1,4 +1,4 @@
-# cmd/queues/package/build runs goreleaser, and prepares the variables and dist/stage.
+# .ci/release/build runs goreleaser, and prepares the variables and dist/stage.
 # It always builds a snapshot, so a trial and a release take the same path. goreleaser publishes nothing.
 version: 2
 project_name: queues
@@ -12,7 +12,7 @@ builds:
     targets: [linux_amd64, linux_arm64]
     main: ./cmd/queues
     binary: bin/queues
-    tool: cmd/queues/package/cross/go
+    tool: .ci/release/cross/go
     mod_timestamp: "{{ .Env.SOURCE_DATE_EPOCH }}"
     flags: [-trimpath, -buildvcs=auto]
     tags: [netgo, osusergo]
@@ -40,8 +40,8 @@ archives:
     builds_info: &root { owner: root, group: root }
     files:
       - &share { src: dist/stage/share, dst: share, info: *root }
-      - { src: cmd/queues/package/systemd/queues.*, dst: lib/systemd/system, strip_parent: true, info: *root }
-      - { src: cmd/queues/package/systemd/sysusers.conf, dst: lib/sysusers.d/queues.conf, info: *root }
+      - { src: cmd/queues/deploy/systemd/queues.*, dst: lib/systemd/system, strip_parent: true, info: *root }
+      - { src: cmd/queues/deploy/systemd/sysusers.conf, dst: lib/sysusers.d/queues.conf, info: *root }
   - <<: *archive
     id: macos
     ids: [macos]
@@ -65,8 +65,8 @@ nfpms:
     bindir: /usr # the program's name is bin/queues
     contents:
       - { src: dist/stage/queues.service, dst: /usr/lib/systemd/system/queues.service }
-      - { src: cmd/queues/package/systemd/queues.socket, dst: /usr/lib/systemd/system/queues.socket }
-      - { src: cmd/queues/package/systemd/sysusers.conf, dst: /usr/lib/sysusers.d/queues.conf }
+      - { src: cmd/queues/deploy/systemd/queues.socket, dst: /usr/lib/systemd/system/queues.socket }
+      - { src: cmd/queues/deploy/systemd/sysusers.conf, dst: /usr/lib/sysusers.d/queues.conf }
       - { src: dist/stage/queues.1.gz, dst: /usr/share/man/man1/queues.1.gz }
       - { src: dist/stage/share/bash-completion/completions/queues, dst: /usr/share/bash-completion/completions/queues }
       - { src: dist/stage/share/fish/vendor_completions.d/queues.fish, dst: /usr/share/fish/vendor_completions.d/queues.fish }
@@ -76,8 +76,8 @@ nfpms:
       # Slim Debian images keep only this file of a package's documents.
       - { src: dist/stage/copyright, dst: /usr/share/doc/queues/copyright, packager: deb }
     scripts:
-      postinstall: cmd/queues/package/systemd/postinstall
-      preremove: cmd/queues/package/systemd/preremove
+      postinstall: cmd/queues/deploy/systemd/postinstall
+      preremove: cmd/queues/deploy/systemd/preremove
 
 sboms:
   - artifacts: archive

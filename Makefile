@@ -96,27 +96,27 @@ regression: ## compare performance with a revision (REF=main)
 # The linker warns of dlopen, which SQLite calls only to load extensions. We load none,
 # and leaving that code out would compile SQLite a second time.
 dist: ## build a static binary, an image and the chart, on Linux
-	@test "$$($(GO) env GOOS)" = linux || { echo "make dist needs Linux: use make build, or cmd/queues/package/Dockerfile"; exit 1; }
+	@test "$$($(GO) env GOOS)" = linux || { echo "make dist needs Linux: use make build, or cmd/queues/deploy/Dockerfile"; exit 1; }
 	rm -rf dist
-	cmd/queues/package/cross/go build -buildvcs=auto -tags netgo,osusergo -ldflags "-s -w -linkmode external -extldflags -static" -o dist/queues ./cmd/queues
-	$(GO) run ./cmd/queues/package/pack notices linux/$(ARCH) >dist/NOTICES
-	cmd/queues/package/image dist/queues $(VERSION) $(ARCH) dist/queues-image.tar
-	cmd/queues/package/helm-chart queues $(VERSION) dist/queues-chart.tgz
+	.ci/release/cross/go build -buildvcs=auto -tags netgo,osusergo -ldflags "-s -w -linkmode external -extldflags -static" -o dist/queues ./cmd/queues
+	$(GO) run ./cmd/pack notices linux/$(ARCH) >dist/NOTICES
+	.ci/release/image dist/queues $(VERSION) $(ARCH) dist/queues-image.tar
+	.ci/release/helm-chart queues $(VERSION) dist/queues-chart.tgz
 
 packages: ## build a trial release in ./dist; needs root on Debian
-	cmd/queues/package/build
+	.ci/release/build
 
 release: ## check the tag and build a release (see .ci/RELEASING.md)
-	cmd/queues/package/release
+	.ci/release/release
 
 publish: ## upload the files of make release
-	cmd/queues/package/publish $(ARGS)
+	.ci/release/publish $(ARGS)
 
 module: ## rename the Go module (MODULE=host/owner/name)
-	cmd/queues/package/module "$(MODULE)"
+	.ci/release/module "$(MODULE)"
 
 # Prepares a throwaway Debian container for make ci. Only the workflows call it.
 ci-setup:
-	cmd/queues/package/cluster/install bzip2 default-jdk-headless python3-boto3 python3-pip python3-venv
+	cmd/queues/deploy/cluster/install bzip2 default-jdk-headless python3-boto3 python3-pip python3-venv
 	python3 -m pip install --break-system-packages 'boto3>=1.28' # Debian 12's ignores AWS_ENDPOINT_URL
 	git config --global --add safe.directory "$(CURDIR)"

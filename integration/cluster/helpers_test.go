@@ -17,7 +17,7 @@ import (
 
 const (
 	binary  = "../../bin/queues"
-	example = "../../cmd/queues/package/cluster/"
+	example = "../../cmd/queues/deploy/cluster/"
 	// front is the address in haproxy.cfg, and cellsFront that in cells.cfg.
 	front      = "http://127.17.0.1:9324"
 	cellsFront = "http://127.17.0.3:9324"

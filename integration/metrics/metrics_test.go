@@ -231,8 +231,8 @@ func TestTheGuideIsWhatTheServerSays(t *testing.T) {
 	}
 	sameSet(t, "metrics", metrics, all("^\\| `(queues_\\w+)` \\| (\\w+)", guide))
 	sameSet(t, "the example", all(`^(queues_messages_visible.*"orders".*)`, got), all(`^(queues_.*)`, guide))
-	sameSet(t, "alerts", all(`alert: (\w+)`, shipped("package/alerts.yml")), all("^\\| `((?:Queue|Topic)\\w+)`", guide))
-	for _, name := range all(`\b(queues_\w+?)(?:_bucket|_sum|_count)?\b`, guide+shipped("package/alerts.yml")+shipped("package/dashboard.json")) {
+	sameSet(t, "alerts", all(`alert: (\w+)`, shipped("deploy/alerts.yml")), all("^\\| `((?:Queue|Topic)\\w+)`", guide))
+	for _, name := range all(`\b(queues_\w+?)(?:_bucket|_sum|_count)?\b`, guide+shipped("deploy/alerts.yml")+shipped("deploy/dashboard.json")) {
 		if !slices.ContainsFunc(metrics, func(m string) bool { return strings.HasPrefix(m, name+" ") }) {
 			t.Errorf("the guide, a rule or the dashboard names %s, which is no metric", name)
 		}

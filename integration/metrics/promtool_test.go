@@ -27,7 +27,7 @@ func promtool(t *testing.T, input string, args ...string) {
 	cmd := exec.Command(cmp.Or(os.Getenv("PROMTOOL"), "promtool"), args...)
 	cmd.Dir = t.TempDir()
 	cmd.Stdin = strings.NewReader(input)
-	for name, text := range map[string]string{"input": input, "alerts.yml": shipped("package/alerts.yml"), "queues.token": "token"} {
+	for name, text := range map[string]string{"input": input, "alerts.yml": shipped("deploy/alerts.yml"), "queues.token": "token"} {
 		must(0, os.WriteFile(filepath.Join(cmd.Dir, name), []byte(text), 0o600))
 	}
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -101,7 +101,7 @@ func TestPromtoolFiresEachAlertForItsTroubleOnly(t *testing.T) {
 		})
 	}
 	slices.Sort(tested)
-	sameSet(t, "alerts with a trouble", all(`alert: (\w+)`, shipped("package/alerts.yml")), slices.Compact(tested))
+	sameSet(t, "alerts with a trouble", all(`alert: (\w+)`, shipped("deploy/alerts.yml")), slices.Compact(tested))
 }
 
 func TestPromtoolAcceptsMetricsRulesAndGuide(t *testing.T) {
@@ -122,7 +122,7 @@ func TestPromtoolFindsDataForEveryPanel(t *testing.T) {
 	var dashboard struct {
 		Panels []struct{ Targets []struct{ Expr string } }
 	}
-	must(0, json.Unmarshal([]byte(shipped("package/dashboard.json")), &dashboard))
+	must(0, json.Unmarshal([]byte(shipped("deploy/dashboard.json")), &dashboard))
 	variables := strings.NewReplacer("$instance", "a", "$queue", ".+", "$__rate_interval", "5m")
 	var tests []object
 	for _, panel := range dashboard.Panels {

@@ -19,9 +19,10 @@ import (
 )
 
 const (
-	dist     = "../../dist/"
-	sources  = "../../cmd/queues/package/"
-	patience = time.Minute
+	dist       = "../../dist/"
+	deployDir  = "../../cmd/queues/deploy/"
+	scriptsDir = "../../.ci/release/"
+	patience   = time.Minute
 )
 
 func check(t *testing.T, err error) {

@@ -138,9 +138,9 @@ func TestComposeFiles(t *testing.T) {
 // The Dockerfile's build has only the files that Docker would copy, and none of a release's tools.
 func TestBuildOfTheDockerfile(t *testing.T) {
 	tree := t.TempDir()
-	allowed := strings.ReplaceAll(read(t, sources+"Dockerfile.dockerignore"), "!", "")
+	allowed := strings.ReplaceAll(read(t, deployDir+"Dockerfile.dockerignore"), "!", "")
 	patterns := strings.Join(strings.Fields(allowed)[1:], " ")
-	succeed(t, inFolder("../..", "sh", "-c", "cp -r "+patterns+" "+tree))
+	succeed(t, inFolder("../..", "sh", "-c", "cp -r --parents "+patterns+" "+tree))
 	goroot := strings.TrimSpace(run(t, "go", "env", "GOROOT"))
 	run(t, "env", "PATH="+goroot+"/bin:/usr/bin:/bin", "make", "-C", tree, "dist")
 

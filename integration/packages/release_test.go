@@ -35,7 +35,7 @@ func (c checkout) fake(program, script string) {
 }
 
 func (c checkout) script(name string, args ...string) *exec.Cmd {
-	path, err := filepath.Abs(sources + name)
+	path, err := filepath.Abs(scriptsDir + name)
 	check(c.T, err)
 	return inFolder(c.root, path, args...)
 }

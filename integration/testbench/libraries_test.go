@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	nodeLibrary   = "../../cmd/queues/package/npm"
-	pythonLibrary = "../../cmd/queues/package/python"
+	nodeLibrary   = "../../cmd/queues/queuestest/node"
+	pythonLibrary = "../../cmd/queues/queuestest/python"
 )
 
 // python has pytest and boto3. .ci/pytest finds it.

@@ -213,7 +213,7 @@ func TestGuidesAndConsoleUseTheWordsOfSQS(t *testing.T) {
 
 // The example's files are tested with HAProxy, and the guide is not.
 func TestGuideQuotesTheExampleCluster(t *testing.T) {
-	example := read(t, "cmd/queues/package/cluster/haproxy.cfg") + read(t, "cmd/queues/package/cluster/cells.cfg")
+	example := read(t, "cmd/queues/deploy/cluster/haproxy.cfg") + read(t, "cmd/queues/deploy/cluster/cells.cfg")
 	blocks := regexp.MustCompile("(?ms)^```haproxy\n(.*?)^```").FindAllStringSubmatch(read(t, "cmd/queues/guide/scaling.md"), -1)
 	if len(blocks) == 0 {
 		t.Fatal("scaling.md quotes nothing")

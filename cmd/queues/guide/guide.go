@@ -9,7 +9,7 @@ import (
 	"regexp"
 	"strings"
 
-	packaging "queues/cmd/queues/package"
+	"queues/cmd/queues/deploy"
 )
 
 // Files holds each guide as NAME.md.
@@ -25,8 +25,8 @@ var (
 
 // attachments are the files that "queues guide" prints as they are.
 var attachments = []struct{ name, title, text string }{
-	{name: "alerts.yml", title: "The alert rules, for Prometheus", text: packaging.Alerts},
-	{name: "dashboard.json", title: "The dashboard, for Grafana", text: packaging.Dashboard},
+	{name: "alerts.yml", title: "The alert rules, for Prometheus", text: deploy.Alerts},
+	{name: "dashboard.json", title: "The dashboard, for Grafana", text: deploy.Dashboard},
 }
 
 // Attachment returns a file that goes with the guides, or false if none has that name. The

@@ -13,6 +13,6 @@
 //     --metrics-queues.
 //  3. Add its row to cmd/queues/guide/metrics.md. A test compares the guide with the server.
 //  4. Test its value in integration/metrics, and run "make test PKG=./integration/metrics".
-//  5. If you use it in alerts.yml or dashboard.json in cmd/queues/package, run
+//  5. If you use it in alerts.yml or dashboard.json in cmd/queues/deploy, run
 //     "make check STEP=metrics" too.
 package metrics

@@ -1,4 +1,4 @@
-// Copy cmd/queues/package/npm/queues.cjs beside this file. With queues on the PATH, run: node queues.test.mjs
+// Copy cmd/queues/queuestest/node/queues.cjs beside this file. With queues on the PATH, run: node queues.test.mjs
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { start } from './queues.cjs'

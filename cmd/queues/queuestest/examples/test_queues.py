@@ -1,4 +1,4 @@
-"""Copy cmd/queues/package/python/pytest_queues.py beside this file. With queues on the PATH, run: pytest"""
+"""Copy cmd/queues/queuestest/python/pytest_queues.py beside this file. With queues on the PATH, run: pytest"""
 
 pytest_plugins = ["pytest_queues"]  # or once, in conftest.py
 

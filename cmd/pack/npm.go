@@ -34,9 +34,9 @@ func (r release) writeNPMLauncher(built []platform) error {
 	}
 	var c contents
 	c.add("README.md", fmt.Appendf(nil, npmReadme, r.npmName()))
-	c.copy("launcher.cjs", 0o755, sources+"npm/launcher.cjs")
+	c.copy("launcher.cjs", 0o755, librariesDir+"node/launcher.cjs")
 	for _, name := range []string{"queues.cjs", "queues.d.cts", "queues-binary.cjs"} {
-		c.copy(name, 0o644, sources+"npm/"+name)
+		c.copy(name, 0o644, librariesDir+"node/"+name)
 	}
 	return r.writeNPM("", c, object{
 		"bin":                  object{"queues": "launcher.cjs"},

@@ -1,4 +1,4 @@
-# From the top of the repository: docker build -t queues -f cmd/queues/package/Dockerfile .
+# From the top of the repository: docker build -t queues -f cmd/queues/deploy/Dockerfile .
 FROM golang:1.26 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
@@ -10,7 +10,7 @@ FROM scratch
 COPY --from=build /src/dist/root /
 COPY --from=build --chown=65532:65532 /src/dist/owned /
 
-# The script "image" reads the lines below too: keep each on one line, in this form.
+# The script .ci/release/image reads the lines below too: keep each on one line, in this form.
 USER 65532:65532
 ENV PATH=/ QUEUES_LISTEN=0.0.0.0 QUEUES_ADMIN=0.0.0.0:9325
 EXPOSE 4566/tcp 9324/tcp 9325/tcp

@@ -44,7 +44,7 @@ func (r release) writeWheel(p platform, program string) error {
 	}
 
 	var c contents
-	c.copy("pytest_queues.py", 0o644, sources+"python/pytest_queues.py")
+	c.copy("pytest_queues.py", 0o644, librariesDir+"python/pytest_queues.py")
 	c.copy(stem+".data/scripts/"+p.program, 0o755, program)
 	c.copy(info+"licenses/LICENSE", 0o644, "LICENSE")
 	c.copy(info+"licenses/NOTICES", 0o644, r.notices)

@@ -1,5 +1,5 @@
-// Package packaging holds the files of a release that "queues guide" prints.
-package packaging
+// Package deploy holds the files of a release that "queues guide" prints.
+package deploy
 
 import _ "embed" // of the files
 

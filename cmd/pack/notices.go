@@ -110,7 +110,7 @@ func (n notices) addCLibrary(target string) error {
 	own := os.Getenv("LIBC_LICENSE")
 	switch {
 	case system == "darwin":
-		n["Zig's compiler runtime"] = []string{sources + "cross/zig-license.txt"}
+		n["Zig's compiler runtime"] = []string{crossDir + "zig-license.txt"}
 		return nil
 	case system == "windows":
 		return n.addDebianLibrary(target, "The MinGW-w64 runtime", "libmingwex.a")
@@ -144,7 +144,7 @@ func (n notices) addDebianLibrary(target, title, library string) error {
 
 func goFor(target string, args ...string) (string, error) {
 	system, processor, _ := strings.Cut(target, "/")
-	return output([]string{"GOOS=" + system, "GOARCH=" + processor}, sources+"cross/go", args...)
+	return output([]string{"GOOS=" + system, "GOARCH=" + processor}, crossDir+"go", args...)
 }
 
 func output(env []string, name string, args ...string) (string, error) {

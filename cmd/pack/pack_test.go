@@ -59,7 +59,7 @@ func TestNamesFollowTheRepository(t *testing.T) {
 }
 
 func TestVersionsOfAReleaseCandidate(t *testing.T) {
-	t.Chdir("../../../..")
+	t.Chdir("../..")
 	r := release{repository: "owner/name", tag: "v1.2.3-rc.10", notices: "LICENSE", out: t.TempDir()}
 	if got := r.version(); got != "1.2.3-rc.10" {
 		t.Errorf("got npm's version %s, want 1.2.3-rc.10", got)

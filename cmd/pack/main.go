@@ -18,7 +18,9 @@ import (
 )
 
 const (
-	sources = "cmd/queues/package/"
+	crossDir     = ".ci/release/cross/"
+	librariesDir = "cmd/queues/queuestest/"
+
 	summary = "A message queue server that speaks Amazon SQS and SNS"
 	license = "Apache-2.0"
 )
