@@ -28,12 +28,12 @@
 //  4. If it changes delivery order, update the models in integration/storm_*_test.go.
 //  5. Add a fact (a conformance test) to the action's file, integration/sqs_*. forEach runs a test in
 //     both protocols, and e.call sends requests that the SDK cannot.
-//  6. Run "make compatibility". It takes a few minutes and rewrites COMPATIBILITY.md, which CI checks.
+//  6. Run "make compatibility". It takes a few minutes and rewrites compatibility.md, which CI checks.
 //
 // An action of SNS is in protocol/sns and compat/topics, and its facts are in integration/topics. If a
 // fact already shows what a bug report asks for, mark it with reportedAs instead of adding a test.
 // Never edit a fact to match the server. If we differ on purpose, add a row and a test to
-// DIFFERENCES.md.
+// differences.md.
 //
 // The engine uses its own terms: DeleteMessage is Acknowledge, SetQueueAttributes and the actions on
 // tags and permissions are Update, GetQueueAttributes is Counts, and GetQueueUrl is Open.
@@ -54,13 +54,13 @@
 //  4. gateway/rest/openapi.yaml: add it to NewQueue, QueueChange and Queue.
 //  5. gateway/admin/api/openapi.yaml: add it to Settings. Tests compare both OpenAPI files with the
 //     table.
-//  6. cmd/queues/guide/api.md: add it to the table of settings.
+//  6. cmd/queues/docs/reference/api.md: add it to the table of settings.
 //  7. engine/store/storetest/queues.go: set it in fullSettings, which tests that both drivers keep it.
 //  8. Update the golden files with "go test ./gateway/rest ./gateway/admin/api -update", and review the
 //     diff. TestUpdateAfterItsDryRun in gateway/admin/api/queue_test.go lists every setting: add yours
 //     by hand.
 //  9. Add a fact to integration/sqs_set_queue_attributes_test.go. If AWS lacks the setting, add a
-//     TestDiff test there instead, and its row to DIFFERENCES.md. Run "make compatibility".
+//     TestDiff test there instead, and its row to differences.md. Run "make compatibility".
 //
 // Then implement its rule. Use engine/message_rules.go if it depends only on the request. Use the queue
 // rules if it needs a transaction or affects receives, since settings can change during a long poll.

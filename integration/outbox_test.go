@@ -17,7 +17,7 @@ import (
 // TestOutboxGuide runs all SQL of the guide, and receives what it sends.
 func TestOutboxGuide(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile("../cmd/queues/guide/outbox.md")
+	guide, err := os.ReadFile("../cmd/queues/docs/develop/outbox.md")
 	if err != nil {
 		t.Fatal(err)
 	}

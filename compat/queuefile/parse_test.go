@@ -140,7 +140,7 @@ namespaces: [{account: "111111111111", functions: {mail: }}]`)))
 }
 
 func TestExamplesOfTheGuide(t *testing.T) {
-	guide := must(os.ReadFile("../../cmd/queues/guide/queues-file.md"))
+	guide := must(os.ReadFile("../../cmd/queues/docs/develop/queues-file.md"))
 	examples := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(guide, -1)
 	if len(examples) == 0 {
 		t.Error("the guide has no example")

@@ -49,7 +49,7 @@ func TestRoutes(t *testing.T) {
 
 func TestEveryCodeIsExplained(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile("../../cmd/queues/guide/api.md")
+	guide, err := os.ReadFile("../../cmd/queues/docs/reference/api.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -136,7 +136,7 @@ func (r *report) writeClients(b *bytes.Buffer) {
 
 // writeDifferences writes the known differences.
 func (r *report) writeDifferences(b *bytes.Buffer) {
-	b.WriteString("## Known differences\n\n[DIFFERENCES.md](DIFFERENCES.md) has them with their tests.\n\n")
+	b.WriteString("## Known differences\n\n[differences.md](../reference/differences.md) has them with their tests.\n\n")
 	for _, d := range r.differences {
 		fmt.Fprintf(b, "- %s\n", d.text)
 	}

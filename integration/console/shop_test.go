@@ -97,7 +97,7 @@ func TestShop(t *testing.T) {
 func takeScreenshots(t *testing.T, p *page) {
 	folder := t.TempDir()
 	if *screenshots {
-		folder = "../../cmd/queues/guide/pictures"
+		folder = "../../cmd/queues/docs/pictures"
 	}
 	defer p.resize(1440, 900, 1)
 	take := func(name string, width, height int) {

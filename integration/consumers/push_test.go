@@ -20,7 +20,7 @@ import (
 // The receivers are taken from the guide, so what people copy is what is tested.
 func TestPushRecipes(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile("../../cmd/queues/guide/push.md")
+	guide, err := os.ReadFile("../../cmd/queues/docs/develop/push.md")
 	if err != nil {
 		t.Fatal(err)
 	}

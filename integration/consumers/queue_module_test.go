@@ -16,7 +16,7 @@ import (
 // The example is taken from the guide. Only its ports are replaced.
 func TestQueueHandlerExample(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile("../../cmd/queues/guide/queue-handlers.md")
+	guide, err := os.ReadFile("../../cmd/queues/docs/develop/queue-handlers.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,7 +32,7 @@ func check(t *testing.T, err error) {
 
 // guideFile saves the code block of the guide that begins with a text.
 func guideFile(t *testing.T, name, start string) string {
-	guide, err := os.ReadFile("../../cmd/queues/guide/from-localstack.md")
+	guide, err := os.ReadFile("../../cmd/queues/docs/migrate/from-localstack.md")
 	check(t, err)
 	block := regexp.MustCompile("(?s)```\\w+\n(" + regexp.QuoteMeta(start) + ".*?)```").FindSubmatch(guide)
 	if block == nil {

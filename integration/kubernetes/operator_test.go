@@ -81,7 +81,7 @@ func (o operator) await(script string) {
 func (o operator) follow(heading string) {
 	o.t.Helper()
 	o.t.Log(heading)
-	guide, err := os.ReadFile("../../cmd/queues/guide/kubernetes.md")
+	guide, err := os.ReadFile("../../cmd/queues/docs/operate/kubernetes.md")
 	check(o.t, err)
 	_, section, _ := strings.Cut(string(guide), "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")

@@ -18,7 +18,7 @@ import (
 
 const (
 	root  = "../../"
-	guide = "cmd/queues/guide/operations.md"
+	guide = "cmd/queues/docs/operate/operations.md"
 )
 
 // messageAt is the position of the message among the arguments of each logging function.

@@ -224,7 +224,7 @@ func TestTheGuideIsWhatTheServerSays(t *testing.T) {
 	s.abandon("orders")
 	s.try("ReceiveMessage", "none")
 	got := s.scrape() + backupScrape(0)
-	guide := shipped("guide/metrics.md")
+	guide := shipped("docs/reference/metrics.md")
 	metrics := all(`^# TYPE (queues_\w+) (\w+)`, got)
 	if runtime.GOOS != "linux" {
 		metrics = append(metrics, "queues_store_disk_free_bytes gauge")

@@ -114,7 +114,7 @@ func TestPromtoolAcceptsMetricsRulesAndGuide(t *testing.T) {
 	s.try("ReceiveMessage", "none")
 	promtool(t, string(s.scrape()+backupScrape(0)), "check", "metrics")
 	promtool(t, "", "check", "rules", "--lint-fatal", "alerts.yml")
-	promtool(t, strings.Join(all("(?s)^```yaml\n(.*?)^```", shipped("guide/metrics.md")), ""), "check", "config", "input")
+	promtool(t, strings.Join(all("(?s)^```yaml\n(.*?)^```", shipped("docs/reference/metrics.md")), ""), "check", "config", "input")
 }
 
 func TestPromtoolFindsDataForEveryPanel(t *testing.T) {

@@ -1,11 +1,11 @@
 // Package topics tests the SNS API from outside: through the AWS SDK, and with forms that no SDK
 // can send. The expected texts are AWS's.
 //
-// COMPATIBILITY.md counts the tests by their names:
+// compatibility.md counts the tests by their names:
 //
 //   - TestSNS…/Action/Name is a fact: one documented or recorded behaviour of SNS.
 //   - TestStartUp/Client replays what a client calls when it starts.
-//   - TestDiffNN shows a row of DIFFERENCES.md.
+//   - TestDiffNN shows a row of differences.md.
 //
 // The tests share one server, and each has an account of its own. The server's clock stands
 // still. A test that moves it must not run in parallel. With -short only some facts run.

@@ -18,5 +18,5 @@
 //     noun, such as "keys". The help, the completions and the man page then have it.
 //  5. Test it with newFixture, as purge_test.go does. "typed" runs it as in a terminal, and "piped" as
 //     in a script.
-//  6. Add it to the table in cmd/queues/guide/commands.md.
+//  6. Add it to the table in cmd/queues/docs/reference/commands.md.
 package cli

@@ -2,7 +2,7 @@ package cli
 
 import (
 	"queues/cmd/queues/cli/internal/terminal"
-	"queues/cmd/queues/guide"
+	"queues/cmd/queues/docs"
 )
 
 type guideCommand struct {
@@ -16,8 +16,8 @@ func (guideCommand) Help() string {
 
 func (c guideCommand) Run(env Env) error {
 	out := terminal.New(env.Out, env.OutWidth, env.Color)
-	file, isFile := guide.Attachment(c.Name)
-	text, isGuide := guide.Text(c.Name)
+	file, isFile := docs.Attachment(c.Name)
+	text, isGuide := docs.Text(c.Name)
 	switch {
 	case isFile:
 		out.Write(file)
@@ -26,7 +26,7 @@ func (c guideCommand) Run(env Env) error {
 	case c.Name != "":
 		return usage("there is no guide %q: \"queues guide\" lists them", c.Name)
 	default:
-		index, err := guide.Index()
+		index, err := docs.Index()
 		if err != nil {
 			return err
 		}

@@ -12,6 +12,7 @@ func TestGuideCommand(t *testing.T) {
 	}{
 		{"guide", "On a network", exitOK},
 		{"guide console", "(queues guide network)", exitOK},
+		{"guide compatibility", "(queues guide differences)", exitOK},
 		{"guide alerts.yml", "- alert: ", exitOK},
 		{"guide dashboard", `"panels"`, exitOK},
 		{"guide ../README", `"queues guide" lists them`, exitUsage},

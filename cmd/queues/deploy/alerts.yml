@@ -1,4 +1,4 @@
-# Prometheus alert rules for Queues; see ../guide/metrics.md. "make check STEP=metrics" tests them.
+# Prometheus alert rules for Queues; see ../docs/reference/metrics.md. "make check STEP=metrics" tests them.
 groups:
   - name: queues-server
     rules:
@@ -123,7 +123,7 @@ groups:
           summary: "{{ $value }} topics of {{ $labels.instance }} have no metrics."
           description: "Sums over topics lack them. Raise --metrics-queues, or delete topics that nobody uses."
 
-  # These come from "queues backup --every … --metrics …"; see ../guide/backup.md.
+  # These come from "queues backup --every … --metrics …"; see ../docs/operate/backup.md.
   - name: queues-backup
     rules:
       - alert: QueuesBackupFailing

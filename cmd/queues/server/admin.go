@@ -6,7 +6,7 @@ import (
 	"net"
 	"net/netip"
 
-	"queues/cmd/queues/guide"
+	"queues/cmd/queues/docs"
 	"queues/compat"
 	"queues/compat/topics"
 	"queues/engine"
@@ -46,7 +46,7 @@ func (s *Server) openAdmin(proxies []netip.Prefix) {
 		API:            s.adminAPI(),
 		Bench:          s.testBenchAPI(),
 		Metrics:        s.metrics(),
-		Console:        console.New(guide.Files),
+		Console:        console.New(docs.Files),
 		IsConsole:      console.Owns,
 	})
 }

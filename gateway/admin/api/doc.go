@@ -18,7 +18,7 @@
 //     call needs.
 //  6. Test the response with newEnv, as queue_test.go does. The tests check responses against the
 //     OpenAPI file.
-//  7. Add an example to cmd/queues/guide/admin-api.md.
+//  7. Add an example to cmd/queues/docs/reference/admin-api.md.
 //  8. If it shows bodies or changes nothing, list it in cmd/queues/server/auditroutes_test.go. Other
 //     calls are audited as changes.
 //

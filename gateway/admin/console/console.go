@@ -52,14 +52,14 @@ func isPage(urlPath string) bool {
 
 // New returns the handler of the paths that the console owns. It reads and compresses
 // a file at the first request for it, so a console that nobody opens costs nothing.
-// guides holds files NAME.md, which the page /guide/NAME shows.
+// guides holds files SECTION/NAME.md, which the page /guide/NAME shows.
 func New(guides fs.FS) http.Handler {
 	h := handler{}
 	for _, name := range must(fs.Glob(assets, "assets/*")) {
 		h["/"+name] = sync.OnceValue(func() file { return load(assets, name) })
 	}
-	for _, name := range must(fs.Glob(guides, "*.md")) {
-		h["/assets/guide/"+name] = sync.OnceValue(func() file { return load(guides, name) })
+	for _, name := range must(fs.Glob(guides, "*/*.md")) {
+		h["/assets/guide/"+path.Base(name)] = sync.OnceValue(func() file { return load(guides, name) })
 	}
 	return h
 }

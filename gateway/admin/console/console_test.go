@@ -20,7 +20,7 @@ func request(method, target string, headers ...string) *httptest.ResponseRecorde
 		r.Header.Set(headers[i], headers[i+1])
 	}
 	w := httptest.NewRecorder()
-	New(fstest.MapFS{"push.md": {Data: []byte("# Push <b>")}}).ServeHTTP(w, r)
+	New(fstest.MapFS{"develop/push.md": {Data: []byte("# Push <b>")}}).ServeHTTP(w, r)
 	return w
 }
 

@@ -11,7 +11,7 @@
 //     its name with queues_.
 //  2. Take a total from "all" in queues.go. "shown" and consumers.go have only the queues within
 //     --metrics-queues.
-//  3. Add its row to cmd/queues/guide/metrics.md. A test compares the guide with the server.
+//  3. Add its row to cmd/queues/docs/reference/metrics.md. A test compares the guide with the server.
 //  4. Test its value in integration/metrics, and run "make test PKG=./integration/metrics".
 //  5. If you use it in alerts.yml or dashboard.json in cmd/queues/deploy, run
 //     "make check STEP=metrics" too.

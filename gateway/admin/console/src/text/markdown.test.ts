@@ -37,6 +37,7 @@ test('a guide falls into blocks', () => {
 test('links lead to guides, headings and the web, and nowhere else', () => {
   const links = [
     'push.md#when-it-fails',
+    '../operate/backup.md',
     `#${anchorOf('With `--queues`')}`,
     'https://example.com',
     '../../SECURITY.md',
@@ -44,6 +45,7 @@ test('links lead to guides, headings and the web, and nowhere else', () => {
   ]
   deepEqual(links.map(targetOf), [
     '/guide/push#when-it-fails',
+    '/guide/backup',
     '#with---queues',
     'https://example.com',
     undefined,

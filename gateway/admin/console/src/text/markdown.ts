@@ -71,6 +71,6 @@ export const anchorOf = (heading: string) =>
 /** Where a guide's link leads in the console. Undefined for a file of the repository, and for any scheme but HTTP. */
 export function targetOf(link: string): string | undefined {
   if (/^(#|https?:\/\/)/.test(link)) return link
-  const [, name, anchor = ''] = /^([a-z-]+)\.md(#.*)?$/.exec(link) ?? []
+  const [, name, anchor = ''] = /^(?:\.\.\/[a-z]+\/)?([a-z-]+)\.md(#.*)?$/.exec(link) ?? []
   return name && `/guide/${name}${anchor}`
 }

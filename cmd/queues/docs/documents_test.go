@@ -1,0 +1,238 @@
+package docs_test
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+var (
+	repository = os.DirFS("../../..")
+
+	codeBlock   = regexp.MustCompile("(?ms)^ *```.*?^ *```")
+	packageTree = regexp.MustCompile("(?ms)^```tree\n(.*?)^```")
+	codeSpan    = regexp.MustCompile("`[^`]*`")
+	link        = regexp.MustCompile(`\]\(([^)\s]+)\)|(?:src|href)="([^"]+)"`)
+	heading     = regexp.MustCompile(`(?m)^#+ (.*)`)
+	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
+	sourcePath  = regexp.MustCompile("`((?:cmd|compat|engine|gateway|integration|protocol)/[\\w./*-]*)`")
+)
+
+func read(t *testing.T, name string) string {
+	t.Helper()
+	text, err := fs.ReadFile(repository, name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// documents returns the repository's Markdown files by path, without their code blocks.
+func documents(t *testing.T) map[string]string {
+	t.Helper()
+	all := map[string]string{}
+	err := fs.WalkDir(repository, ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && !holdsSources(name):
+			return fs.SkipDir
+		case path.Ext(name) == ".md":
+			all[name] = codeBlock.ReplaceAllString(read(t, name), "")
+		}
+		return nil
+	})
+	if err != nil || all["cmd/queues/docs/develop/sqs.md"] == "" {
+		t.Fatalf("cannot find the documents: %v", err)
+	}
+	return all
+}
+
+func holdsSources(folder string) bool {
+	top, _, _ := strings.Cut(folder, "/")
+	return path.Base(folder) != "node_modules" &&
+		slices.Contains([]string{".", ".ci", "cmd", "compat", "engine", "gateway", "integration", "protocol"}, top)
+}
+
+// hasAnchor reports whether GitHub derives anchor from a heading of text.
+func hasAnchor(text, anchor string) bool {
+	return slices.ContainsFunc(heading.FindAllStringSubmatch(text, -1), func(m []string) bool {
+		return strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-") == anchor
+	})
+}
+
+func TestLinksResolve(t *testing.T) {
+	all := documents(t)
+	for name, text := range all {
+		for _, m := range link.FindAllStringSubmatch(codeSpan.ReplaceAllString(text, ""), -1) {
+			file, anchor, _ := strings.Cut(m[1]+m[2], "#")
+			if strings.Contains(file, ":") {
+				continue // another site
+			}
+			target := name
+			if file != "" {
+				target = path.Join(path.Dir(name), file)
+			}
+			if _, err := fs.Stat(repository, target); err != nil {
+				t.Errorf("%s: %v", name, err)
+			} else if anchor != "" && !hasAnchor(all[target], anchor) {
+				t.Errorf("%s: %s has no heading #%s", name, target, anchor)
+			}
+		}
+	}
+}
+
+func TestNamedSourcesExist(t *testing.T) {
+	for name, text := range documents(t) {
+		if !slices.Contains([]string{"ARCHITECTURE.md", "CONTRIBUTING.md", "RELEASING.md", "DESIGN.md"}, path.Base(name)) {
+			continue
+		}
+		for _, m := range sourcePath.FindAllStringSubmatch(text, -1) {
+			if found, err := fs.Glob(repository, path.Clean(m[1])); err != nil || len(found) == 0 {
+				t.Errorf("%s names %s, which does not exist", name, m[1])
+			}
+		}
+	}
+}
+
+func TestRecipesNameExistingSources(t *testing.T) {
+	recipes := regexp.MustCompile(`\[(.*)\]\((.*/doc\.go)\)`).FindAllStringSubmatch(read(t, "CONTRIBUTING.md"), -1)
+	if len(recipes) == 0 {
+		t.Fatal("CONTRIBUTING.md links no recipe")
+	}
+	unquotedPath := regexp.MustCompile(` ((?:cmd|compat|engine|gateway|integration|protocol)/[\w./*-]*[\w*])`)
+	for _, recipe := range recipes {
+		title := recipe[1]
+		file := recipe[2]
+		_, text, ok := strings.Cut(read(t, file), "// # "+title+"\n")
+		if !ok {
+			t.Errorf("%s has no recipe %q", file, title)
+		}
+		for _, m := range unquotedPath.FindAllStringSubmatch(text, -1) {
+			if found, err := fs.Glob(repository, m[1]); err != nil || len(found) == 0 {
+				t.Errorf("%s names %s, which does not exist", file, m[1])
+			}
+		}
+	}
+}
+
+func TestOverviewsStayShort(t *testing.T) {
+	readme := read(t, "README.md")
+	if n := strings.Count(readme, "\n"); n >= 150 {
+		t.Errorf("README.md has %d lines, want under 150: move details to a guide", n)
+	}
+	for line := range strings.SplitSeq(link.ReplaceAllString(readme, ""), "\n") {
+		if utf8.RuneCountInString(line) > 120 {
+			t.Errorf("README.md has a line of over 120 characters: %s", line)
+		}
+	}
+	architecture := packageTree.ReplaceAllString(read(t, "ARCHITECTURE.md"), "")
+	if n := len(architecture); n > 6500 {
+		t.Errorf("ARCHITECTURE.md has %d bytes beside its tree, want at most 6500: move details to a DESIGN.md", n)
+	}
+	if rows := strings.Count(architecture, "\n| ") - 1; rows > 15 {
+		t.Errorf(`"Where do I change…" has %d rows, want at most 15: give a package a better name`, rows)
+	}
+}
+
+// listedFolders returns the paths in ARCHITECTURE.md's tree. Each line is relative to the
+// nearest line above it that is indented less.
+func listedFolders(t *testing.T) []string {
+	t.Helper()
+	var folders, parents []string
+	for line := range strings.Lines(packageTree.FindStringSubmatch(read(t, "ARCHITECTURE.md"))[1]) {
+		depth := (len(line) - len(strings.TrimLeft(line, " "))) / 2
+		parents = append(parents[:depth], strings.Fields(line)[0])
+		folders = append(folders, path.Join(parents...))
+	}
+	return folders
+}
+
+func TestTreeListsEveryPackage(t *testing.T) {
+	listed := listedFolders(t)
+	for _, folder := range listed {
+		if _, err := fs.Stat(repository, folder); err != nil {
+			t.Errorf("ARCHITECTURE.md lists %s: %v", folder, err)
+		}
+	}
+	err := fs.WalkDir(repository, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.IsDir() {
+			return err
+		}
+		// Real clients and examples are modules or programs of their own.
+		foreign := path.Dir(name) == "integration/clients" || entry.Name() == "testdata" || entry.Name() == "examples"
+		if foreign || !holdsSources(name) {
+			return fs.SkipDir
+		}
+		sources, err := fs.Glob(repository, name+"/*.go")
+		if len(sources) > 0 && !slices.Contains(listed, name) {
+			t.Errorf("ARCHITECTURE.md does not list the package %s", name)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestEveryGuideIsListed(t *testing.T) {
+	all := documents(t)
+	const index = "cmd/queues/docs/README.md"
+	byBaseName := map[string]string{}
+	for name, text := range all {
+		page, isGuide := strings.CutPrefix(name, "cmd/queues/docs/")
+		if !isGuide || name == index {
+			continue
+		}
+		if !strings.Contains(all[index], "("+page+")") {
+			t.Errorf("%s does not link %s", index, page)
+		}
+		if other, ok := byBaseName[path.Base(page)]; ok {
+			t.Errorf("%s and %s have the same name, so \"queues guide\" can show only one", page, other)
+		}
+		byBaseName[path.Base(page)] = page
+		if !strings.HasPrefix(text, "# ") {
+			t.Errorf("%s does not begin with a title, which \"queues guide\" lists", name)
+		}
+	}
+}
+
+// The words that SQS users search for are visible, in flight, visibility timeout, consumer and blocked.
+func TestGuidesAndConsoleUseTheWordsOfSQS(t *testing.T) {
+	retired := regexp.MustCompile(`(?i)\breceivers?\b|stands? still|hidden (after|for)|waiting messages?|messages? (is|are) waiting`)
+	for _, pattern := range []string{"cmd/queues/docs/*/*.md", "gateway/admin/console/assets/console.js", "gateway/*/openapi.yaml", "gateway/admin/*/openapi.yaml"} {
+		names, err := fs.Glob(repository, pattern)
+		if err != nil || len(names) == 0 {
+			t.Fatalf("cannot find %s: %v", pattern, err)
+		}
+		for _, name := range names {
+			if path.Dir(name) == "cmd/queues/docs/results" {
+				continue // recorded output of tools
+			}
+			if word := retired.FindString(read(t, name)); word != "" {
+				t.Errorf("%s says %q", name, word)
+			}
+		}
+	}
+}
+
+// The example's files are tested with HAProxy, and the guide is not.
+func TestGuideQuotesTheExampleCluster(t *testing.T) {
+	example := read(t, "cmd/queues/deploy/cluster/haproxy.cfg") + read(t, "cmd/queues/deploy/cluster/cells.cfg")
+	blocks := regexp.MustCompile("(?ms)^```haproxy\n(.*?)^```").FindAllStringSubmatch(read(t, "cmd/queues/docs/operate/scaling.md"), -1)
+	if len(blocks) == 0 {
+		t.Fatal("scaling.md quotes nothing")
+	}
+	for _, block := range blocks {
+		for line := range strings.Lines(block[1]) {
+			if !strings.Contains(example, line) {
+				t.Errorf("the example lacks this line of scaling.md: %s", line)
+			}
+		}
+	}
+}
