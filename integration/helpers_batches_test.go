@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -82,7 +83,7 @@ func (r *reply) wantOutcome(t *testing.T, want outcome) *reply {
 }
 
 // release frees messages at once, in one batch.
-func (e *env) release(t *testing.T, url string, ms ...sqsMessage) {
+func (e *env) release(t *testing.T, url string, ms ...types.Message) {
 	t.Helper()
 	var want outcome
 	entries := list{}

@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"bytes"
 	"encoding/json"
 	"encoding/xml"
 	"fmt"
@@ -145,32 +144,6 @@ func (r *reply) wantText(t *testing.T, part string) *reply {
 		t.Errorf("the message is %q, want %q in it", r.Message, part)
 	}
 	return r
-}
-
-// message is a received message as a plain call sees it.
-type message struct{ MessageId, ReceiptHandle, Body, MD5OfBody, MD5OfMessageAttributes string } //nolint:revive // the wire's spelling
-
-// messages reads the messages of a ReceiveMessage answer.
-func (r *reply) messages(t *testing.T) []message {
-	t.Helper()
-	r.wantOK(t)
-	var ms []message
-	var err error
-	if strings.HasPrefix(r.Header.Get("Content-Type"), "text/xml") {
-		var x struct {
-			Messages []message `xml:"ReceiveMessageResult>Message"`
-		}
-		err = xml.NewDecoder(bytes.NewBufferString(r.Body)).Decode(&x)
-		ms = x.Messages
-	} else {
-		var j struct{ Messages []message }
-		err = json.Unmarshal([]byte(r.Body), &j)
-		ms = j.Messages
-	}
-	if err != nil {
-		t.Fatalf("%v\n%s", err, r.Body)
-	}
-	return ms
 }
 
 // formHeader is the header of a Query request by POST.

@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -28,8 +27,9 @@ const (
 	capOK      = "ok"
 )
 
-// capClient speaks both APIs to a server that starts at the first call. It shares no
-// type with the server. Tests write JSON members in YAML's flow style, to save quotes.
+// capClient runs a capability test against a server that starts at the first call. It
+// sends SQS requests through env and Queues API requests through apiClient, so that one
+// test body can cover both APIs. Tests write JSON members in YAML's flow style, to save quotes.
 type capClient struct {
 	t      *testing.T
 	config server.Config
@@ -94,18 +94,10 @@ func (c *capClient) api(route, members string, a ...any) capAnswer {
 	if members != "" {
 		body = c.encode(fmt.Sprintf(members, a...))
 	}
-	req, err := http.NewRequestWithContext(c.t.Context(), method, c.env().url+path, bytes.NewReader(body))
-	c.must(err)
-	req.Header.Set("Content-Type", "application/json")
-	if !strings.HasPrefix(path, "/live/") {
-		req.Header.Set("Authorization", "Bearer "+c.token)
-	}
-	res, err := c.env().http.Do(req)
-	c.must(err)
-	defer res.Body.Close()
-	r := capAnswer{c: c, status: res.StatusCode, header: res.Header, outcome: capOK}
+	got := apiClient{c.env(), c.token}.call(c.t, method, path, string(body))
+	r := capAnswer{c: c, status: got.status, header: got.header, outcome: capOK}
 	if r.status != http.StatusNoContent {
-		c.must(json.NewDecoder(res.Body).Decode(&r.value))
+		c.must(json.Unmarshal(got.body, &r.value))
 	}
 	if r.status >= 300 {
 		r.outcome = fmt.Sprint(r.status, " ", r.text("error.code"))

@@ -38,14 +38,20 @@ func (c apiClient) try(ctx context.Context, method, path string, body any) (apiA
 		}
 		text = string(encoded)
 	}
-	req, err := http.NewRequestWithContext(ctx, method, c.testServer.url+path, strings.NewReader(text))
+	header := http.Header{"Content-Type": {"application/json"}}
+	if c.token != "" && !strings.HasPrefix(path, "/live/") {
+		header.Set("Authorization", "Bearer "+c.token)
+	}
+	return c.roundTrip(ctx, method, path, header, strings.NewReader(text))
+}
+
+// roundTrip sends a request with the given header and body, and reads the whole response.
+func (c apiClient) roundTrip(ctx context.Context, method, path string, header http.Header, body io.Reader) (apiAnswer, error) {
+	req, err := http.NewRequestWithContext(ctx, method, c.testServer.url+path, body)
 	if err != nil {
 		return apiAnswer{}, err
 	}
-	req.Header.Set("Content-Type", "application/json")
-	if c.token != "" && !strings.HasPrefix(path, "/live/") {
-		req.Header.Set("Authorization", "Bearer "+c.token)
-	}
+	req.Header = header
 	resp, err := c.http.Do(req)
 	if err != nil {
 		return apiAnswer{}, err
@@ -58,6 +64,16 @@ func (c apiClient) try(ctx context.Context, method, path string, body any) (apiA
 func (c apiClient) call(t *testing.T, method, path string, body any) apiAnswer {
 	t.Helper()
 	a, err := c.try(t.Context(), method, path, body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return a
+}
+
+// callRaw is like call, but it does not encode the body or add the client's token.
+func (c apiClient) callRaw(t *testing.T, method, path string, header http.Header, body io.Reader) apiAnswer {
+	t.Helper()
+	a, err := c.roundTrip(t.Context(), method, path, header, body)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,22 +10,25 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// received is a message of an answer, with all that stands in it.
-type received struct {
-	message
-	Attributes        map[string]string
-	MessageAttributes map[string]receivedValue
+// message is a message in a raw ReceiveMessage response of either protocol. Calls
+// through the SDK return types.Message instead.
+type message struct {
+	MessageId, ReceiptHandle, Body, MD5OfBody, MD5OfMessageAttributes string //nolint:revive // the wire's spelling
+
+	// encoding/xml cannot decode maps, so reply.messages fills them in.
+	Attributes        map[string]string        `xml:"-"`
+	MessageAttributes map[string]receivedValue `xml:"-"`
 }
 
 // receivedValue is the value of a message attribute.
 type receivedValue struct{ DataType, StringValue, BinaryValue string }
 
-// received reads the messages of an answer whole.
-func (r *reply) received(t *testing.T) []received {
+// messages decodes a ReceiveMessage response, which must be successful.
+func (r *reply) messages(t *testing.T) []message {
 	t.Helper()
 	r.wantOK(t)
 	if !strings.HasPrefix(r.Header.Get("Content-Type"), "text/xml") {
-		var j struct{ Messages []received }
+		var j struct{ Messages []message }
 		if err := json.Unmarshal([]byte(r.Body), &j); err != nil {
 			t.Fatalf("%v\n%s", err, r.Body)
 		}
@@ -44,9 +47,9 @@ func (r *reply) received(t *testing.T) []received {
 	if err := xml.Unmarshal([]byte(r.Body), &x); err != nil {
 		t.Fatalf("%v\n%s", err, r.Body)
 	}
-	var ms []received
+	var ms []message
 	for _, m := range x.Messages {
-		got := received{message: m.message}
+		got := m.message
 		for _, a := range m.Attribute {
 			if got.Attributes == nil {
 				got.Attributes = map[string]string{}
@@ -65,17 +68,17 @@ func (r *reply) received(t *testing.T) []received {
 }
 
 // pull receives with the given members from a queue and reads what comes.
-func (e *env) pull(t *testing.T, url string, in args) []received {
+func (e *env) pull(t *testing.T, url string, in args) []message {
 	t.Helper()
 	all := args{"QueueUrl": url}
 	for k, v := range in {
 		all[k] = v
 	}
-	return e.call(t, "ReceiveMessage", all).received(t)
+	return e.call(t, "ReceiveMessage", all).messages(t)
 }
 
 // pullOne is pull where exactly one message must come.
-func (e *env) pullOne(t *testing.T, url string, in args) received {
+func (e *env) pullOne(t *testing.T, url string, in args) message {
 	t.Helper()
 	got := e.pull(t, url, in)
 	if len(got) != 1 {
@@ -86,7 +89,7 @@ func (e *env) pullOne(t *testing.T, url string, in args) received {
 
 // checkDigests recomputes what clients recompute: the MD5 of the body, and that
 // of the attributes that came, which is there if and only if some came.
-func (m received) checkDigests(t *testing.T) {
+func (m message) checkDigests(t *testing.T) {
 	t.Helper()
 	if want := bodyDigest(m.Body); m.MD5OfBody != want {
 		t.Errorf("MD5OfBody is %q, want %q", m.MD5OfBody, want)
@@ -127,7 +130,7 @@ func wantNames[V any](t *testing.T, got map[string]V, want ...string) {
 }
 
 // bodiesOf returns the bodies of messages as one text, in their order.
-func bodiesOf(ms []received) string {
+func bodiesOf(ms []message) string {
 	var list []string
 	for _, m := range ms {
 		list = append(list, m.Body)
@@ -136,7 +139,7 @@ func bodiesOf(ms []received) string {
 }
 
 // wantTaken checks which messages came, in their order.
-func wantTaken(t *testing.T, got []received, want string) {
+func wantTaken(t *testing.T, got []message, want string) {
 	t.Helper()
 	if bodiesOf(got) != want {
 		t.Fatalf("received [%s], want [%s]", bodiesOf(got), want)

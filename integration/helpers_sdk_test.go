@@ -207,9 +207,6 @@ func (e *env) took(t *testing.T, since time.Time, want time.Duration) {
 // names returns the keys of a map, sorted.
 func names[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-// sqsMessage is short for the SDK's name of it.
-type sqsMessage = types.Message
-
 // sendBatch sends bodies as one batch with the ids "0", "1" and so on.
 func (e *env) sendBatch(t *testing.T, url string, bodies ...string) *sqs.SendMessageBatchOutput {
 	t.Helper()
@@ -253,7 +250,7 @@ func (e *env) poll(t *testing.T, url string, opts ...func(*sqs.ReceiveMessageInp
 }
 
 // receiveOneAgain receives one message and leaves it visible.
-func (e *env) receiveOneAgain(t *testing.T, url string) sqsMessage {
+func (e *env) receiveOneAgain(t *testing.T, url string) types.Message {
 	t.Helper()
 	m := e.receiveOne(t, url)
 	e.changeVisibility(t, url, m, 0)

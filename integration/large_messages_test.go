@@ -36,37 +36,15 @@ func (c apiClient) createLarge(t *testing.T, kind string) apiQueue {
 	return c.create(t, args{"name": freshName(), "type": kind, "tags": attrs{engine.TagMaxSize: "32MiB"}})
 }
 
-// exchangeRaw makes a call with plain bytes. header has pairs of a name and a value.
-func exchangeRaw(t *testing.T, e *env, method, path string, body io.Reader, header ...string) apiAnswer {
-	t.Helper()
-	req, err := http.NewRequestWithContext(t.Context(), method, e.testServer.url+path, body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i := 0; i < len(header); i += 2 {
-		req.Header.Set(header[i], header[i+1])
-	}
-	resp, err := e.http.Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer resp.Body.Close()
-	read, err := io.ReadAll(resp.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return apiAnswer{status: resp.StatusCode, header: resp.Header, body: read}
-}
-
 // uploadBody sends in chunks, with curl's Content-Type and without a token.
 func uploadBody(t *testing.T, e *env, q apiQueue, query, body string) apiAnswer {
 	t.Helper()
-	return exchangeRaw(t, e, "POST", q.path+"/messages/bytes"+query, io.MultiReader(strings.NewReader(body)), "Content-Type", "application/x-www-form-urlencoded")
+	return e.api().callRaw(t, "POST", q.path+"/messages/bytes"+query, formHeader.Clone(), io.MultiReader(strings.NewReader(body)))
 }
 
 func fetchBody(t *testing.T, e *env, handle string) apiAnswer {
 	t.Helper()
-	return exchangeRaw(t, e, "GET", "/live/v1/body", nil, "Queues-Receipt-Handle", handle)
+	return e.api().callRaw(t, "GET", "/live/v1/body", http.Header{"Queues-Receipt-Handle": {handle}}, nil)
 }
 
 // wantPointer checks that a received body points to want, and that the handle fetches that.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"queues/cmd/queues/server"
 	"queues/engine"
@@ -86,7 +87,7 @@ func jumped(t *testing.T, e *env, leap func(), jump time.Duration) {
 	to := e.arn(t, target)
 	e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &from, DestinationArn: &to, MaxNumberOfMessagesPerSecond: aws.Int32(1)})
 	idle := e.create(t, nil)
-	waited := make(chan []sqsMessage, 1)
+	waited := make(chan []types.Message, 1)
 	go func() { waited <- e.receive(t, idle, waitFor(20)) }()
 	time.Sleep(2500 * time.Millisecond)
 	moved := count(t, e, target)

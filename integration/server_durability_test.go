@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -155,7 +156,7 @@ var reportsOfDurability = []report{
 			k.createNamed(t, "long", attrs{"VisibilityTimeout": "3600"})
 			k.createNamed(t, "short", nil)
 			k.createNamed(t, "order.fifo", attrs{"FifoQueue": "true", "VisibilityTimeout": "3600"})
-			twice := func(name, body string, seconds int32) sqsMessage {
+			twice := func(name, body string, seconds int32) types.Message {
 				t.Helper()
 				k.send(t, name, body)
 				k.changeVisibility(t, name, k.receiveOne(t, name), 0)

@@ -15,7 +15,7 @@ func turns(name string, run func(t *testing.T, e *env, url string)) fact {
 }
 
 // wantOneOf checks messages that may come in several orders.
-func wantOneOf(t *testing.T, got []received, want ...string) {
+func wantOneOf(t *testing.T, got []message, want ...string) {
 	t.Helper()
 	for _, w := range want {
 		if bodiesOf(got) == w {

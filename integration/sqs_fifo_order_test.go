@@ -9,6 +9,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -22,7 +23,7 @@ var reportsOfGroups = []report{
 		for round := range fullOrShort(100, 20) {
 			u := e.createFIFO(t, nil)
 			e.call(t, "SendMessageBatch", args{"QueueUrl": u, "Entries": ten}).wantOK(t)
-			var got [2][]sqsMessage
+			var got [2][]types.Message
 			var wg sync.WaitGroup
 			for i := range got {
 				wg.Go(func() {
@@ -88,7 +89,7 @@ var reportsOfGroups = []report{
 		start := time.Now()
 		e.put(t, u, "g-B")
 		a := e.receiveOne(t, u)
-		wantBodies(t, []sqsMessage{a}, "g-A")
+		wantBodies(t, []types.Message{a}, "g-A")
 		e.delete(t, u, a)
 		e.wantNothing(t, u)
 		wantBodies(t, e.receive(t, u, waitFor(20)), "g-B")
@@ -113,12 +114,12 @@ var reportsOfGroups = []report{
 		wantBodies(t, e.receive(t, u), five...)
 	}, nil},
 	{16, "B149", "OneAfterTheOther", func(t *testing.T, e *env) {
-		for name, remove := range map[string]func(u string, m sqsMessage){
-			"delete": func(u string, m sqsMessage) { e.delete(t, u, m) },
-			"batch": func(u string, m sqsMessage) {
+		for name, remove := range map[string]func(u string, m types.Message){
+			"delete": func(u string, m types.Message) { e.delete(t, u, m) },
+			"batch": func(u string, m types.Message) {
 				e.call(t, "DeleteMessageBatch", args{"QueueUrl": u, "Entries": list{args{"Id": "a", "ReceiptHandle": *m.ReceiptHandle}}}).wantOutcome(t, outcome{OK: []string{"a"}})
 			},
-			"purge": func(u string, _ sqsMessage) {
+			"purge": func(u string, _ types.Message) {
 				time.Sleep(61 * time.Second)
 				e.call(t, "PurgeQueue", args{"QueueUrl": u}).wantOK(t)
 			},
@@ -138,7 +139,7 @@ var reportsOfGroups = []report{
 	}, nil},
 	{16, "B151", "ReleasedInTheMiddle", func(t *testing.T, e *env) {
 		five := []string{"g-1", "g-2", "g-3", "g-4", "g-5"}
-		hold := func() (u string, held []sqsMessage) {
+		hold := func() (u string, held []types.Message) {
 			t.Helper()
 			u = e.createFIFO(t, nil)
 			e.put(t, u, five...)

@@ -247,13 +247,13 @@ var reportsOfPolling = []report{
 	}, nil},
 	{15, "B134", "PollAndVisibility", func(t *testing.T, e *env) {
 		for name, tt := range map[string]struct {
-			change func(u string, m sqsMessage)
+			change func(u string, m types.Message)
 			want   time.Duration
 		}{
-			"Zero":    {func(u string, m sqsMessage) { e.changeVisibility(t, u, m, 0) }, time.Second},
-			"Two":     {func(u string, m sqsMessage) { e.changeVisibility(t, u, m, 2) }, 3 * time.Second},
-			"Nothing": {func(string, sqsMessage) {}, 3 * time.Second},
-			"Batch":   {func(u string, m sqsMessage) { e.release(t, u, m) }, time.Second},
+			"Zero":    {func(u string, m types.Message) { e.changeVisibility(t, u, m, 0) }, time.Second},
+			"Two":     {func(u string, m types.Message) { e.changeVisibility(t, u, m, 2) }, 3 * time.Second},
+			"Nothing": {func(string, types.Message) {}, 3 * time.Second},
+			"Batch":   {func(u string, m types.Message) { e.release(t, u, m) }, time.Second},
 		} {
 			u := e.create(t, nil)
 			e.send(t, u, name)

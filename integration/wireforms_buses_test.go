@@ -29,8 +29,8 @@ var busForms = []wireForm{
 		decode[urlAnswer](t, c.rootJSON(t, "CreateQueue", `{"Attributes":{"FifoQueue":"true"},"QueueName":"$N$"}`, "N", name))
 		attributes := map[string]messageAttribute{"NServiceBus.AmazonSQS.DelaySeconds": text("String", "3600")}
 		decode[sendAnswer](t, c.rootJSON(t, "SendMessage", `{"MessageAttributes":{"NServiceBus.AmazonSQS.DelaySeconds":{"DataType":"String","StringValue":"3600"}},"MessageBody":"b","MessageDeduplicationId":"d","MessageGroupId":"d","QueueUrl":"$U$"}`, "U", url)).check(t, "b", attributes)
-		receive := func() []received {
-			return c.rootJSON(t, "ReceiveMessage", `{"MaxNumberOfMessages":10,"MessageAttributeNames":["All"],"MessageSystemAttributeNames":["MessageDeduplicationId","SentTimestamp","ApproximateFirstReceiveTimestamp","ApproximateReceiveCount"],"QueueUrl":"$U$","WaitTimeSeconds":20}`, "U", url).received(t)
+		receive := func() []message {
+			return c.rootJSON(t, "ReceiveMessage", `{"MaxNumberOfMessages":10,"MessageAttributeNames":["All"],"MessageSystemAttributeNames":["MessageDeduplicationId","SentTimestamp","ApproximateFirstReceiveTimestamp","ApproximateReceiveCount"],"QueueUrl":"$U$","WaitTimeSeconds":20}`, "U", url).messages(t)
 		}
 		start := time.Now()
 		for time.Since(start) < 880*time.Second {
@@ -97,7 +97,7 @@ var busForms = []wireForm{
 		}
 		sent := decode[batchAnswer](t, c.rootJSON(t, "SendMessageBatch", entries(`"MessageAttributes":{"Content-Type":{"DataType":"String","StringValue":"application/vnd.masstransit+json"}},"MessageBody":"%s"`, 3, func(i int) string { return fmt.Sprint("body-", i) })))
 		sent.wantIDs(t, "0", "1", "2")
-		ms := c.rootJSON(t, "ReceiveMessage", `{"AttributeNames":["All"],"MaxNumberOfMessages":10,"MessageAttributeNames":["All"],"QueueUrl":"$URL$","WaitTimeSeconds":3}`).received(t)
+		ms := c.rootJSON(t, "ReceiveMessage", `{"AttributeNames":["All"],"MaxNumberOfMessages":10,"MessageAttributeNames":["All"],"QueueUrl":"$URL$","WaitTimeSeconds":3}`).messages(t)
 		for i, m := range ms {
 			m.checkDigests(t)
 			sent.Successful[i].check(t, m.Body, map[string]messageAttribute{"Content-Type": text("String", "application/vnd.masstransit+json")})

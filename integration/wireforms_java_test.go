@@ -90,7 +90,7 @@ var javaForms = []wireForm{
 		}
 		form = "Action=DeleteMessageBatch&Version=2012-11-05"
 		var words []string
-		for i, m := range c.queueForm(t, "Action=ReceiveMessage&Version=2012-11-05&MaxNumberOfMessages=10").received(t) {
+		for i, m := range c.queueForm(t, "Action=ReceiveMessage&Version=2012-11-05&MaxNumberOfMessages=10").messages(t) {
 			m.checkDigests(t)
 			form += fmt.Sprintf("&DeleteMessageBatchRequestEntry.%d.Id=%d&DeleteMessageBatchRequestEntry.%d.ReceiptHandle=$H%d$", i+1, i, i+1, i)
 			words = append(words, fmt.Sprint("H", i), m.ReceiptHandle)
@@ -143,7 +143,7 @@ var javaForms = []wireForm{
 		sent := decode[batchAnswer](t, c.rootJSON(t, "SendMessageBatch", `{"QueueUrl":"$URL$","Entries":[`+strings.Join(entries, ",")+`]}`))
 		sent.wantIDs(t, ids...)
 		var change, del []string
-		for i, m := range c.rootJSON(t, "ReceiveMessage", `{"QueueUrl":"$URL$","MaxNumberOfMessages":10,"VisibilityTimeout":30,"WaitTimeSeconds":0}`).received(t) {
+		for i, m := range c.rootJSON(t, "ReceiveMessage", `{"QueueUrl":"$URL$","MaxNumberOfMessages":10,"VisibilityTimeout":30,"WaitTimeSeconds":0}`).messages(t) {
 			m.checkDigests(t)
 			sent.Successful[i].check(t, m.Body, nil)
 			change = append(change, fmt.Sprintf(`{"Id":"%d","ReceiptHandle":"%s","VisibilityTimeout":60}`, i, m.ReceiptHandle))
@@ -166,7 +166,7 @@ var javaForms = []wireForm{
 			sent = append(sent, `"p`+name+`":{"StringValue":"`+value+`","DataType":"Number.`+name+`"}`)
 		}
 		decode[sendAnswer](t, c.rootJSON(t, "SendMessage", `{"QueueUrl":"$URL$","MessageBody":"b","MessageAttributes":{`+strings.Join(sent, ",")+`}}`)).check(t, "b", properties)
-		receive := func() received {
+		receive := func() message {
 			return c.rootJSON(t, "ReceiveMessage", `{"QueueUrl":"$URL$","AttributeNames":["All"],"MessageAttributeNames":["All"],"MaxNumberOfMessages":1,"WaitTimeSeconds":20}`).only(t)
 		}
 		m := receive()

@@ -47,9 +47,9 @@ X-Amzn-Query-Mode: true`
 
 // broadway receives in the form of Broadway's producer: one list with numbers,
 // one without a number and under the name of the JSON member.
-func (c *wireClient) broadway(t *testing.T) []received {
+func (c *wireClient) broadway(t *testing.T) []message {
 	t.Helper()
-	return c.queueForm(t, "Action=ReceiveMessage&AttributeName.1=ApproximateReceiveCount&AttributeName.2=SentTimestamp&MaxNumberOfMessages=10&MessageAttributeNames=All&QueueUrl=$URL$&WaitTimeSeconds=0").received(t)
+	return c.queueForm(t, "Action=ReceiveMessage&AttributeName.1=ApproximateReceiveCount&AttributeName.2=SentTimestamp&MaxNumberOfMessages=10&MessageAttributeNames=All&QueueUrl=$URL$&WaitTimeSeconds=0").messages(t)
 }
 
 var otherForms = []wireForm{

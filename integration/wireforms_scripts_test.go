@@ -75,7 +75,7 @@ var phpForms = []wireForm{
 		decode[sendAnswer](t, c.toQueue(t, "SendMessage", `{"QueueUrl":"$E$","MessageBody":"`+quoted+`"}`, "E", c.escaped())).check(t, job, nil)
 		decode[sendAnswer](t, c.toQueue(t, "SendMessage", `{"QueueUrl":"$E$","MessageBody":"later","DelaySeconds":900}`, "E", c.escaped())).check(t, "later", nil)
 		size("1")
-		pop := func() received {
+		pop := func() message {
 			return c.toQueue(t, "ReceiveMessage", `{"QueueUrl":"$E$","AttributeNames":["ApproximateReceiveCount"]}`, "E", c.escaped()).only(t)
 		}
 		m := pop()
@@ -124,7 +124,7 @@ var rubyForms = []wireForm{
 		}
 		c.sendBatch(t, c.url, "1", "2")
 		var entries []string
-		for i, m := range c.toQueue(t, "ReceiveMessage", `{"QueueUrl":"$URL$","MaxNumberOfMessages":10,"MessageAttributeNames":["All"],"AttributeNames":["All"]}`).received(t) {
+		for i, m := range c.toQueue(t, "ReceiveMessage", `{"QueueUrl":"$URL$","MaxNumberOfMessages":10,"MessageAttributeNames":["All"],"AttributeNames":["All"]}`).messages(t) {
 			m.checkDigests(t)
 			entries = append(entries, fmt.Sprintf(`{"Id":"%d","ReceiptHandle":"%s"}`, i, m.ReceiptHandle))
 		}

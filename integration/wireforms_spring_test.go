@@ -39,7 +39,7 @@ var springForms = []wireForm{
 		attributes := map[string]messageAttribute{"contentType": text("String", "application/json"), "JavaType": text("String", "java.lang.String"), "id": text("String", "1b8f6e0e-3e2e-4f6c-a9d1-0d5a8a2c7a55")}
 		decode[sendAnswer](t, c.rootJSON(t, "SendMessage", `{"QueueUrl":"$URL$","MessageBody":"\"text\"","MessageAttributes":{"contentType":{"StringValue":"application/json","DataType":"String"},"JavaType":{"StringValue":"java.lang.String","DataType":"String"},"id":{"StringValue":"1b8f6e0e-3e2e-4f6c-a9d1-0d5a8a2c7a55","DataType":"String"}},"MessageSystemAttributes":{"AWSTraceHeader":{"StringValue":"`+trace+`","DataType":"String"}}}`)).
 			check(t, `"text"`, attributes)
-		receive := func() received {
+		receive := func() message {
 			return c.rootJSON(t, "ReceiveMessage", `{"QueueUrl":"$URL$","AttributeNames":["All"],"MessageSystemAttributeNames":["All"],"MessageAttributeNames":["All"],"MaxNumberOfMessages":10,"WaitTimeSeconds":10}`).only(t)
 		}
 		m := receive()
@@ -55,7 +55,7 @@ var springForms = []wireForm{
 		c.put(t, url, "a-1", "a-2", "b-1")
 		for i, want := range []string{"a-1 a-2 b-1", ""} {
 			r := c.rootJSON(t, "ReceiveMessage", fmt.Sprintf(`{"QueueUrl":"$U$","AttributeNames":["All"],"MessageAttributeNames":["All"],"MaxNumberOfMessages":10,"WaitTimeSeconds":10,"ReceiveRequestAttemptId":"3f0d6b0c-8d0a-4c3a-9c55-7a2c1c7d0e0%d"}`, i), "U", url)
-			ms := r.received(t)
+			ms := r.messages(t)
 			wantTaken(t, ms, want)
 			var entries, ids []string
 			for _, m := range ms {

@@ -220,9 +220,9 @@ func (r *reply) wantNoQueue(t *testing.T) {
 }
 
 // only returns the one message of an answer, with its digests checked.
-func (r *reply) only(t *testing.T) received {
+func (r *reply) only(t *testing.T) message {
 	t.Helper()
-	ms := r.received(t)
+	ms := r.messages(t)
 	if len(ms) != 1 {
 		t.Fatalf("received %d messages: %s", len(ms), r.Body)
 	}
