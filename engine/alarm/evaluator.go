@@ -3,13 +3,13 @@ package alarm
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"log/slog"
 	"slices"
 	"time"
 
 	"queues/engine"
 	"queues/engine/internal/background"
+	"queues/engine/internal/lease"
 	"queues/engine/monitor"
 )
 
@@ -20,8 +20,6 @@ const (
 	// noticeInterval is how often notices are read while nothing changes. Some begin without a commit.
 	noticeInterval = 30 * time.Second
 
-	leaseName = "alarms"
-	leaseTime = 3 * step
 	// roundTimeout keeps a store that hangs from stopping the evaluator for good.
 	roundTimeout = time.Minute
 )
@@ -30,10 +28,9 @@ const (
 type evaluator struct {
 	*Service
 	clock engine.SteppedClock
-	// holder names this node in the lease, and holdsLease is true if it has it.
-	holder     string
-	holdsLease bool
-	watches    map[Name]*watch
+	// lease chooses the node that evaluates. It is wanted only while there are alarms.
+	lease   *lease.Lease
+	watches map[Name]*watch
 }
 
 // watch is what the evaluator remembers of an alarm. Without it a pending alarm may fire later.
@@ -54,11 +51,12 @@ type wakeUp struct {
 }
 
 func newEvaluator(s *Service) *evaluator {
-	return &evaluator{Service: s, clock: s.engine.Clock(), holder: rand.Text()}
+	o := lease.Options{Name: "alarms", Log: s.o.Log, OnChange: func(lease.Status) { s.edited() }}
+	return &evaluator{Service: s, clock: s.engine.Clock(), lease: lease.New(s.engine, o)}
 }
 
 func (e *evaluator) run(ctx context.Context) {
-	defer e.releaseLease()
+	e.group.GoActor(e.lease.Run)
 	wasFailing := false
 	for ctx.Err() == nil {
 		alarmsChanged := alarmRecords.Watch(e.engine)
@@ -98,16 +96,21 @@ func (e *evaluator) round(ctx context.Context) (next wakeUp, err error) {
 	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
 	defer cancel()
 	known, err := e.reload(ctx)
-	if err != nil || len(known.alarms) == 0 {
+	if err != nil {
 		return next, err
+	}
+	e.lease.SetWanted(len(known.alarms) > 0)
+	if len(known.alarms) == 0 {
+		return next, nil
 	}
 	if !e.engine.Embedded() {
 		next.due = e.nextStep()
-		e.holdsLease, err = e.engine.Lease(ctx, engine.LeaseParams{Name: leaseName, Holder: e.holder, For: leaseTime})
-		if !e.holdsLease {
+	}
+	if status := e.lease.Status(); status != lease.Held {
+		if status == lease.HeldElsewhere {
 			e.watches = nil
-			return next, err
 		}
+		return next, e.lease.Err()
 	}
 	view, err := e.o.View(ctx)
 	if err != nil {
@@ -195,14 +198,4 @@ func (e *evaluator) evaluate(ctx context.Context, a Alarm, w *watch, view *monit
 		return a, nil
 	}
 	return a, err
-}
-
-// releaseLease lets another node take over at its next step.
-func (e *evaluator) releaseLease() {
-	if !e.holdsLease {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	_, _ = e.engine.Lease(ctx, engine.LeaseParams{Name: leaseName, Holder: e.holder}) // else it expires
 }

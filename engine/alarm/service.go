@@ -45,7 +45,7 @@ type Service struct {
 	known atomic.Pointer[definitions]
 	// serverCause is the server's notice as a cause; nil for none.
 	serverCause atomic.Pointer[Cause]
-	// edits has a signal after this node has changed an alarm or a channel.
+	// edits has a signal after this node has changed an alarm or a channel, or its lease has changed.
 	edits chan struct{}
 	// reloads has a signal after known was replaced.
 	reloads chan struct{}

@@ -71,7 +71,7 @@ func (a *attempt) carrier() engine.Carrier {
 // outlasted the dispatcher, the lease or the claim's margin.
 func (a *attempt) canStillDeliver(ctx context.Context, d *engine.Delivery) bool {
 	now := a.clock.Now()
-	held, _ := a.lease.held(now)
+	held, _ := a.lease.held()
 	needed := a.timeout + ClaimMargin - responseGrace
 	return held && ctx.Err() == nil && d.Deadline.Sub(now) >= needed
 }

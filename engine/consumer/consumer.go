@@ -89,7 +89,7 @@ func workersOf(t Target) (workers int, changed <-chan struct{}, usesWorkers bool
 
 // run keeps a dispatcher running while this node may claim, and maintains the stored state.
 func (c *consumer) run() {
-	var l *lease
+	var l *sharedLease
 	for alive := true; alive; {
 		spec := c.spec.Load()
 		workers, workersChanged, usesWorkers := workersOf(spec.Target)
@@ -100,7 +100,7 @@ func (c *consumer) run() {
 		}
 		canDeliver := !usesWorkers || workers > 0
 		l.want(c, canDeliver)
-		held, standbyReason := l.held(c.clock.Now())
+		held, standbyReason := l.held()
 		if !usesWorkers && standbyReason == ReasonOtherNode {
 			standbyReason = "" // one node is as good as another
 		}
@@ -135,7 +135,7 @@ func (c *consumer) assign(runsHere bool, standbyReason string) bool {
 	return runsHere && c.cancelDispatcher == nil
 }
 
-func (c *consumer) startDispatcher(spec *Spec, l *lease) {
+func (c *consumer) startDispatcher(spec *Spec, l *sharedLease) {
 	c.dispatchers.Wait()
 	c.mu.Lock()
 	defer c.mu.Unlock()

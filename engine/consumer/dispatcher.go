@@ -7,6 +7,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/internal/background"
+	"queues/engine/internal/lease"
 )
 
 // dispatcher starts the attempts for one queue and one spec. consumer.mu guards its mutable
@@ -15,7 +16,7 @@ type dispatcher struct {
 	*consumer
 	source
 	config  *Spec
-	lease   *lease
+	lease   *sharedLease
 	batcher batcher
 	// sizeLimit estimates how many messages fit in the byte limit of a batch.
 	sizeLimit int
@@ -32,7 +33,7 @@ type dispatcher struct {
 // dispatchLoop runs a dispatcher, and restarts it after errors until the context ends. It
 // waits for a missing queue even if the spec has a queue id: this node may not know the
 // queue yet.
-func (c *consumer) dispatchLoop(ctx context.Context, spec *Spec, l *lease) {
+func (c *consumer) dispatchLoop(ctx context.Context, spec *Spec, l *sharedLease) {
 	warned := false
 	for {
 		e := c.registry.engine
@@ -132,7 +133,7 @@ func (d *dispatcher) dispatch(ctx context.Context) error {
 // next returns the next step and, for a wait, its end. The caller holds mu.
 func (d *dispatcher) next(now time.Time) (step, time.Time) {
 	settings := &d.config.Settings
-	held, _ := d.lease.held(now)
+	held, _ := d.lease.held()
 	paused := d.stored.State == Paused || d.limiter.State == Paused
 	switch {
 	case !held || paused || d.inFlight >= d.limiter.concurrencyLimit(settings):
@@ -206,7 +207,7 @@ func (d *dispatcher) reserve(ctx context.Context) (Slot, error) {
 // yieldWhileHung yields the lease whenever the workers neither process nor request a batch for a
 // lease term. They may be hung. Work for another consumer of the pool shows that they are not.
 func (d *dispatcher) yieldWhileHung(ctx context.Context, pool *Workers) {
-	term := time.NewTicker(leaseTerm) //nolint:forbidigo // workers hang in real time
+	term := time.NewTicker(lease.Term) //nolint:forbidigo // workers hang in real time
 	defer term.Stop()
 	for {
 		wasBusy := pool.busy()
@@ -216,7 +217,7 @@ func (d *dispatcher) yieldWhileHung(ctx context.Context, pool *Workers) {
 		case <-term.C:
 		}
 		if !wasBusy && !pool.busy() {
-			d.lease.yield()
+			d.lease.Yield()
 		}
 	}
 }

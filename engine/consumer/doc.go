@@ -17,7 +17,7 @@
 //     claims without the redrive, so no message overtakes if the server is killed before
 //     that write.
 //   - Consumers that can run on any node are hashed into 16 leases, so renewals do not grow with
-//     their number. The nodes share those leases out (spread.go). A lease keeps a consumer's
+//     their number. The nodes share those leases out (lease.go). A lease keeps a consumer's
 //     concurrency, rate and backoff in one node's memory. The claim prevents two holders of one
 //     message, and keeps FIFO order. The price: nodes get equal numbers of leases, not equal
 //     work, and a lease moves only if its batches end within five seconds.

@@ -1,50 +1,55 @@
 package consumer
 
 import (
+	"cmp"
 	"context"
-	"log/slog"
+	"hash/crc32"
+	"maps"
+	"slices"
+	"strconv"
 	"sync"
 	"time"
 
-	"github.com/google/uuid"
-
-	"queues/engine"
 	"queues/engine/internal/background"
-	"queues/engine/internal/fairshare"
+	"queues/engine/internal/lease"
 )
 
 const (
-	// A lease lasts leaseTerm. Its holder stops claiming leaseMargin before the end.
-	leaseTerm   = 10 * time.Second
-	leaseMargin = 2 * time.Second
-	// The holder renews after leaseRenewal. Other nodes retry after leaseRetry, or after
-	// leaseRenewal if they have their share.
-	leaseRenewal = 3 * time.Second
-	leaseRetry   = time.Second
+	// spreadLeases is how many leases the consumers without workers are hashed into. All nodes must
+	// agree on it and on the hash.
+	spreadLeases = 16
+	// drainLimit is how long consumers stop claiming so that their lease can move to another node.
+	drainLimit = 5 * time.Second
 )
 
-// lease entitles this node to run a set of consumers. The node requests it while any of
-// them needs it. A nil lease is always held.
-type lease struct {
-	registry *Registry
-	params   engine.LeaseParams
-	wake     chan struct{}
-	// share is nil for a lease that follows the workers.
-	share *fairshare.Lease
-	// users are the consumers that may want it. The registry's lock guards them.
+// leaseName returns the lease that a consumer needs in a cluster; empty if every node may run it.
+// isSpread is false for a lease that follows the workers.
+func leaseName(spec *Spec) (name string, isSpread bool) {
+	t, usesWorkers := spec.Target.(WorkerTarget)
+	switch {
+	case !usesWorkers:
+		return "consumers/" + strconv.Itoa(int(crc32.ChecksumIEEE([]byte(spec.ID))%spreadLeases)), true
+	case t.pool().Limits().PerNode && spec.Settings.Exhausted != ExhaustedStopGroup:
+		return "", false
+	}
+	return "consumer/" + cmp.Or(t.pool().id, spec.ID), false
+}
+
+// sharedLease entitles this node to run a set of consumers. The node requests the lease while any
+// of them can deliver. A nil sharedLease is always held.
+type sharedLease struct {
+	*lease.Lease
+	name string
+	stop context.CancelFunc
+	// users are the consumers that may want the lease. The registry's lock guards them.
 	users map[*consumer]bool
 
-	mu        sync.Mutex
-	consumers map[*consumer]bool
-	until     time.Time
-	// yieldUntil is when the node may request the lease again after yield.
-	yieldUntil time.Time
-	// standbyReason is why the last request failed, or empty.
-	standbyReason string
+	mu       sync.Mutex
+	wantedBy map[*consumer]bool
 }
 
 // leaseFor returns the lease that a consumer needs. It lasts until the consumer calls leave.
-func (r *Registry) leaseFor(c *consumer, spec *Spec) *lease {
+func (r *Registry) leaseFor(c *consumer, spec *Spec) *sharedLease {
 	name, isSpread := leaseName(spec)
 	if name == "" || spec.Temporary || r.engine.Embedded() {
 		return nil
@@ -53,165 +58,93 @@ func (r *Registry) leaseFor(c *consumer, spec *Spec) *lease {
 	defer r.mu.Unlock()
 	l := r.leases[name]
 	if l == nil {
-		l = &lease{
-			registry: r, params: engine.LeaseParams{Name: name, Holder: uuid.NewString(), For: leaseTerm},
-			wake: make(chan struct{}, 1), users: map[*consumer]bool{}, consumers: map[*consumer]bool{},
-		}
-		if isSpread {
-			l.share = r.spread.Add()
-		}
+		l = r.startLease(name, isSpread)
 		r.leases[name] = l
-		spawn(r.engine.Clock(), &r.helpers, l.run)
 	}
 	l.users[c] = true
 	return l
 }
 
-// leave ends a consumer's use of the lease.
-func (l *lease) leave(c *consumer) {
+func (r *Registry) startLease(name string, isSpread bool) *sharedLease {
+	ctx, stop := context.WithCancel(r.writing.ctx)
+	l := &sharedLease{name: name, stop: stop, users: map[*consumer]bool{}, wantedBy: map[*consumer]bool{}}
+	// Refresh is needed because the previous holder may have paused a consumer just now.
+	o := lease.Options{Name: name, Log: r.options.Log, OnChange: l.wakeConsumers, Prepare: r.Refresh}
+	if isSpread {
+		// Another node would not count this node's batches against their consumer's concurrency.
+		hasBatches := func() bool { return slices.ContainsFunc(l.wanting(), (*consumer).hasBatches) }
+		o.Balancing = &lease.Balancing{Set: r.spread, IsBusy: hasBatches, DrainLimit: drainLimit}
+	}
+	l.Lease = lease.New(r.engine, o)
+	spawn(r.engine.Clock(), &r.helpers, func() { l.Run(ctx) })
+	return l
+}
+
+// leave ends a consumer's use of the lease. The last user removes the lease from the registry.
+func (l *sharedLease) leave(c *consumer) {
 	if l == nil {
 		return
 	}
 	l.want(c, false)
-	l.registry.mu.Lock()
-	defer l.registry.mu.Unlock()
+	c.registry.mu.Lock()
+	defer c.registry.mu.Unlock()
 	delete(l.users, c)
 	if len(l.users) == 0 {
-		background.Signal(l.wake)
+		delete(c.registry.leases, l.name)
+		l.stop()
 	}
-}
-
-// forgetIfUnused removes the lease from the registry if it has no users, and reports that.
-func (l *lease) forgetIfUnused() bool {
-	l.registry.mu.Lock()
-	defer l.registry.mu.Unlock()
-	unused := len(l.users) == 0
-	if unused {
-		delete(l.registry.leases, l.params.Name)
-	}
-	return unused
 }
 
 // want sets whether a consumer needs the lease.
-func (l *lease) want(c *consumer, wanted bool) {
+func (l *sharedLease) want(c *consumer, wanted bool) {
 	if l == nil {
 		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	idle := len(l.consumers) == 0
-	delete(l.consumers, c)
+	delete(l.wantedBy, c)
 	if wanted {
-		l.consumers[c] = true
+		l.wantedBy[c] = true
 	}
-	if idle != (len(l.consumers) == 0) {
-		background.Signal(l.wake)
-	}
+	l.SetWanted(len(l.wantedBy) > 0)
 }
 
-// yield releases the lease long enough for another node to acquire it.
-func (l *lease) yield() {
+// wanting returns the consumers that need the lease.
+func (l *sharedLease) wanting() []*consumer {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.yieldUntil = l.registry.engine.Clock().Now().Add(2 * leaseRetry)
-	background.Signal(l.wake)
+	return slices.Collect(maps.Keys(l.wantedBy))
 }
 
 // held reports whether this node may claim now. If not, it returns the reason, if known.
-func (l *lease) held(now time.Time) (held bool, standbyReason string) {
+func (l *sharedLease) held() (held bool, standbyReason string) {
 	if l == nil {
 		return true, ""
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return now.Before(l.until), l.standbyReason
-}
-
-func (l *lease) run() {
-	ctx := l.registry.writing.ctx
-	clock := l.registry.engine.Clock()
-	defer l.share.Remove()
-	requested := false
-	var leaseFreed <-chan struct{}
-	var next time.Time
-	for background.Await(ctx, clock, next, l.wake, leaseFreed) {
-		l.letOthersAskFirst(ctx, clock, leaseFreed)
-		leaseFreed = l.registry.engine.Notified(engine.FreeLeases)
-		l.mu.Lock()
-		if !l.yieldUntil.After(clock.Now()) {
-			l.yieldUntil = time.Time{}
-		}
-		wanted := len(l.consumers) > 0 && l.yieldUntil.IsZero()
-		if !wanted {
-			l.until = time.Time{}
-			l.standbyReason = ""
-			next = l.yieldUntil
-		}
-		l.mu.Unlock()
-		if wanted {
-			next = l.acquire(ctx, clock)
-		} else if requested {
-			l.release()
-		}
-		if wanted && l.share.Offer(clock.Now()) {
-			l.handOver(ctx, clock)
-			next = clock.Now()
-		}
-		requested = wanted
-		if !wanted && l.forgetIfUnused() {
-			return
-		}
-	}
-	if requested {
-		l.release()
-	}
-}
-
-// acquire takes or renews the lease, and returns when to ask again.
-func (l *lease) acquire(ctx context.Context, clock engine.Clock) time.Time {
-	ctx, cancel := context.WithTimeout(ctx, leaseRenewal)
-	defer cancel()
-	start := clock.Now()
-	had, _ := l.held(start)
-	has, err := l.registry.engine.Lease(ctx, l.params)
-	if has && err == nil && !had {
-		err = l.registry.Refresh(ctx) // the last holder may have paused something just now
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	before := l.standbyReason
-	expired := !clock.Now().Before(l.until)
-	pause := leaseRetry
-	switch {
-	case err != nil && !expired:
-	case err != nil:
-		l.standbyReason = ReasonStoreFailing
-	case has:
-		l.until = start.Add(leaseTerm - leaseMargin)
-		l.standbyReason = ""
-		pause = leaseRenewal
+	switch l.Status() {
+	case lease.Held:
+		return true, ""
+	case lease.HeldElsewhere:
+		return false, ReasonOtherNode
+	case lease.StoreFailing:
+		return false, ReasonStoreFailing
 	default:
-		l.until = time.Time{}
-		l.standbyReason = ReasonOtherNode
+		return false, ""
 	}
-	l.share.SetHeld(has && err == nil)
-	if err == nil && l.share.IsForOthers() {
-		pause = leaseRenewal
-	}
-	acquired := expired && l.standbyReason == ""
-	if l.standbyReason != before || acquired {
-		for c := range l.consumers {
-			background.Signal(c.changed)
-			background.Signal(c.wake)
-		}
-	}
-	return start.Add(pause)
 }
 
-func (l *lease) release() {
-	ctx, cancel := context.WithTimeout(context.Background(), writeGrace)
-	defer cancel()
-	if _, err := l.registry.engine.Lease(ctx, engine.LeaseParams{Name: l.params.Name, Holder: l.params.Holder}); err != nil {
-		l.registry.options.Log.Info("a lease was not given back, and ends by itself", slog.String("lease", l.params.Name), slog.Any("error", err))
+func (l *sharedLease) wakeConsumers(status lease.Status) {
+	if status == lease.Draining {
+		return // the node may keep the lease, and dispatchers check the status before each claim
 	}
+	for _, c := range l.wanting() {
+		background.Signal(c.changed)
+		background.Signal(c.wake)
+	}
+}
+
+func (c *consumer) hasBatches() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.inFlight > 0
 }

@@ -14,7 +14,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/internal/background"
-	"queues/engine/internal/fairshare"
+	"queues/engine/internal/lease"
 )
 
 // ErrNotFound means that no consumer has the id.
@@ -44,7 +44,7 @@ type Registry struct {
 	options Options
 	budget  budget
 	// spread has the leases that are spread over the nodes.
-	spread *fairshare.Set
+	spread *lease.Set
 	// Stop ends these phases in order.
 	claiming, delivering, writing phase
 	// running has the goroutines of the consumers, and helpers those of the leases and of follow.
@@ -56,7 +56,7 @@ type Registry struct {
 	started   bool
 	consumers map[string]*consumer
 	states    map[string]storedState
-	leases    map[string]*lease
+	leases    map[string]*sharedLease
 }
 
 // phase is a context with its cancel function.
@@ -83,9 +83,9 @@ func spawn(clock engine.SteppedClock, group *sync.WaitGroup, actor func()) {
 func New(e *engine.Engine, o Options) *Registry {
 	ctx := context.Background()
 	return &Registry{
-		engine: e, options: o, budget: budget{limit: cmp.Or(o.Memory, 128<<20)}, spread: fairshare.New(e.Nodes),
+		engine: e, options: o, budget: budget{limit: cmp.Or(o.Memory, 128<<20)}, spread: lease.NewSet(e.Nodes),
 		claiming: newPhase(ctx), delivering: newPhase(ctx), writing: newPhase(ctx), recordLock: make(background.Semaphore, 1),
-		consumers: map[string]*consumer{}, states: map[string]storedState{}, leases: map[string]*lease{},
+		consumers: map[string]*consumer{}, states: map[string]storedState{}, leases: map[string]*sharedLease{},
 	}
 }
 

@@ -12,11 +12,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/google/uuid"
-
 	"queues/engine"
 	"queues/engine/internal/background"
-	"queues/engine/internal/fairshare"
+	"queues/engine/internal/lease"
 )
 
 // Options configure a [Service]. Connect, IsOperator and Log are required.
@@ -42,12 +40,10 @@ type Options struct {
 
 // Service serves the upstreams of one node. It is safe for concurrent use.
 type Service struct {
-	engine *engine.Engine
-	o      Options
-	clock  engine.Clock
-	// holder identifies this node in leases.
-	holder     string
-	leases     *fairshare.Set
+	engine     *engine.Engine
+	o          Options
+	clock      engine.Clock
+	leases     *lease.Set
 	proxyPolls chan struct{}
 
 	// following serializes reading and applying records, so that a stale read never replaces a newer one.
@@ -68,7 +64,7 @@ type Service struct {
 func New(e *engine.Engine, o Options) *Service {
 	o.Waits = cmp.Or(o.Waits, DefaultWaits)
 	s := &Service{
-		engine: e, o: o, clock: cmp.Or[engine.Clock](o.Clock, e.Clock()), holder: uuid.NewString(), leases: fairshare.New(e.Nodes),
+		engine: e, o: o, clock: cmp.Or[engine.Clock](o.Clock, e.Clock()), leases: lease.NewSet(e.Nodes),
 		following: make(background.Semaphore, 1), proxyPolls: make(chan struct{}, maxProxyPolls), links: map[engine.QueueID]*link{},
 		group: background.NewGroup(e.Clock()),
 	}

@@ -118,5 +118,5 @@ func (l *link) setPulling(wanted bool, from Address) {
 	ctx, cancel := context.WithCancel(l.group.Context())
 	l.stopPulling = cancel
 	l.pullsFrom = from
-	l.group.Go(func(context.Context) { l.lead(ctx) })
+	l.group.GoActor(func(context.Context) { l.pullWhileLeased(ctx) })
 }
