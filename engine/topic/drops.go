@@ -162,7 +162,7 @@ func (d *drops) add(id string, one Drops) bool {
 }
 
 // keepStoringDrops stores new drops at most once a second, until the service ends.
-func (s supervisor) keepStoringDrops(ctx context.Context) {
+func (s *Service) keepStoringDrops(ctx context.Context) {
 	clock := s.engine.Clock()
 	for background.Await(ctx, clock, time.Time{}, s.drops.added, nil) {
 		if s.storeDrops(ctx) != nil { // the store logs why
@@ -255,7 +255,7 @@ func (s *Service) forgetDrops(ctx context.Context, ids []string) error {
 
 // forgetOrphanedDrops removes the drops of subscriptions that have expired, or that ended before
 // another node stored them.
-func (s supervisor) forgetOrphanedDrops(ctx context.Context) error {
+func (s *Service) forgetOrphanedDrops(ctx context.Context) error {
 	stored, err := dropRecords.List(ctx, s.engine) // read first: a subscription is older than its drops
 	if err != nil || len(stored) == 0 {
 		return err

@@ -69,7 +69,7 @@ type Service struct {
 	// changeLocks keep this node's changes of one topic from undoing each other's work.
 	changeLocks [64]background.Semaphore
 	signing     signing
-	backlogs    backlogs
+	supervisor  *supervisor
 	drops       drops
 	recent      recent
 	// recounts grows after each change of counts or drops, for [Overview.Outdated].
@@ -95,7 +95,7 @@ func New(e *engine.Engine, o Options) *Service {
 	s.largeChanges = newTurns(2, "changes to large topics")
 	s.filterGrowth = make(background.Semaphore, 1)
 	s.signing.lock = make(background.Semaphore, 1)
-	s.backlogs.lock = make(background.Semaphore, 1)
+	s.supervisor = newSupervisor(s)
 	s.drops.lock = make(background.Semaphore, 1)
 	s.drops.added = make(chan struct{}, 1)
 	return s

@@ -19,23 +19,11 @@ const (
 	closeGrace = 2 * time.Second
 )
 
-// backlogs has the version of each endpoint's record for which this node runs a consumer, and
-// zero for one that it cannot read.
-type backlogs struct {
-	// lock orders the reading and applying of records, and guards versions.
-	lock     background.Semaphore
-	versions map[string]int64
-}
-
 // Start gives each backlog a consumer, and follows changes until [Service.Close]. If the store
 // fails it keeps trying in the background.
 func (s *Service) Start() {
-	s.group.GoActor(supervisor{s}.keepStoringDrops)
-	warn := func(err error) {
-		s.o.Log.Warn("topic subscriptions could not be brought up to date", slog.Any("error", err))
-	}
-	firstPass := background.Reconciler{Engine: s.engine, Kind: endpoints.Kind, Reconcile: supervisor{s}.reconcile, OnFailure: warn}.Start(s.group)
-	<-firstPass
+	s.group.GoActor(s.keepStoringDrops)
+	<-s.supervisor.reconciler.Start(s.group)
 }
 
 // Close stops following changes. It does not stop the consumers: their registry does. Call it
@@ -47,67 +35,99 @@ func (s *Service) Close() {
 	_ = s.storeDrops(ctx) // the log has them
 }
 
-// supervisor does the background work of a service.
-type supervisor struct{ *Service }
-
-// reconcile makes the consumers match the records, and removes orphans. One failure does not
-// block the others. The next pass is due when the first endpoint becomes an orphan.
-func (s supervisor) reconcile(ctx context.Context) (pass background.Pass, err error) {
-	err = s.backlogs.lock.With(ctx, func() error {
-		stored, err := endpoints.List(ctx, s.engine)
-		if err == nil && len(stored) > 0 {
-			err = s.refresh(ctx)
-		}
-		if err != nil {
-			return err
-		}
-		pass.Records = len(stored)
-		versions := map[string]int64{}
-		for _, e := range stored {
-			orphanAt, failure := s.orphanAt(ctx, e)
-			if !orphanAt.IsZero() && !s.now().Before(orphanAt) {
-				err = cmp.Or(err, s.removeBacklog(ctx, e.Topic, e.id))
-				continue
-			}
-			pass.Due = engine.Earliest(pass.Due, orphanAt)
-			versions[e.id] = s.runConsumer(e)
-			err = cmp.Or(err, failure)
-		}
-		for id := range s.backlogs.versions {
-			if _, stays := versions[id]; stays {
-				continue
-			}
-			if failure := s.o.Consumers.Delete(ctx, consumerID(id)); failure != nil {
-				versions[id] = 0 // to try again
-				err = cmp.Or(err, failure)
-			}
-		}
-		s.backlogs.versions = versions
-		return cmp.Or(err, s.forgetOrphanedDrops(ctx))
-	})
-	return pass, err
+// supervisor runs a consumer for the backlog of each stored endpoint, and removes orphaned backlogs.
+type supervisor struct {
+	service    *Service
+	consumers  *consumer.Registry
+	reconciler *background.Reconciler
+	// backlogs is keyed by subscription ID. Only functions that the reconciler calls use it.
+	backlogs map[string]backlogState
 }
 
-// runConsumer makes an endpoint's consumer match its record, and returns its entry for [backlogs].
-func (s supervisor) runConsumer(e endpoint) (version int64) {
+type backlogState struct {
+	// version is the version of the endpoint record that the consumer uses; zero without a consumer.
+	version int64
+	// orphanAt is when the backlog is to be removed; zero for never.
+	orphanAt time.Time
+}
+
+func newSupervisor(service *Service) *supervisor {
+	s := &supervisor{service: service, consumers: service.o.Consumers, backlogs: map[string]backlogState{}}
+	s.reconciler = background.NewReconciler(service.engine, background.ReconcilerOptions{
+		Kind: endpoints.Kind, BeforePass: service.refresh, Apply: s.apply, AfterPass: s.afterPass,
+		OnFailure: func(err error) {
+			service.o.Log.Warn("topic subscriptions could not be brought up to date", slog.Any("error", err))
+		},
+	})
+	return s
+}
+
+// apply makes an endpoint's consumer match its record, or removes the endpoint if it is an orphan.
+func (s *supervisor) apply(ctx context.Context, r engine.Record) error {
+	if r.Version == 0 {
+		return s.deleteConsumer(ctx, r.Key)
+	}
+	e := endpoints.Decode(r)
+	orphanAt, err := s.orphanAt(ctx, e)
+	if !orphanAt.IsZero() && !s.service.now().Before(orphanAt) {
+		return errors.Join(s.service.removeBacklog(ctx, e.Topic, e.id), s.deleteConsumer(ctx, e.id))
+	}
+	s.backlogs[e.id] = backlogState{version: s.runConsumer(e), orphanAt: orphanAt}
+	return err
+}
+
+// afterPass removes orphaned drops, and returns when the next endpoint becomes an orphan.
+func (s *supervisor) afterPass(ctx context.Context) (due time.Time, err error) {
+	for _, b := range s.backlogs {
+		due = engine.Earliest(due, b.orphanAt)
+	}
+	return due, s.service.forgetOrphanedDrops(ctx)
+}
+
+// runConsumer makes an endpoint's consumer match its record, and returns the version for [backlogState].
+func (s *supervisor) runConsumer(e endpoint) (version int64) {
 	if e.URL == "" { // its notice says so
-		s.o.Consumers.Remove(consumerID(e.id))
+		s.consumers.Remove(consumerID(e.id))
 		return 0
 	}
-	if s.backlogs.versions[e.id] != e.version {
-		s.o.Consumers.Put(s.consumerOf(e))
+	if s.backlogs[e.id].version != e.version {
+		s.consumers.Put(s.service.consumerOf(e))
 	}
 	return e.version
+}
+
+// deleteConsumer stops the consumer of a known backlog and deletes its stored state.
+func (s *supervisor) deleteConsumer(ctx context.Context, id string) error {
+	if _, isKnown := s.backlogs[id]; !isKnown {
+		return nil
+	}
+	if err := s.consumers.Delete(ctx, consumerID(id)); err != nil {
+		s.backlogs[id] = backlogState{} // the consumer has stopped, and the next pass deletes its state
+		return err
+	}
+	delete(s.backlogs, id)
+	return nil
+}
+
+// suspend stops all consumers, runs replace, and starts the consumers of the records stored then.
+func (s *supervisor) suspend(ctx context.Context, replace func() error) error {
+	return s.reconciler.Suspend(ctx, func() error {
+		for id := range s.backlogs {
+			s.consumers.Remove(consumerID(id))
+		}
+		clear(s.backlogs)
+		return replace()
+	})
 }
 
 // orphanAt returns when an endpoint is to be removed, because its subscription has expired, has
 // ended or never came to be. It returns zero for one that stays. Either time leaves room for a
 // Subscribe or a Confirm that is under way.
-func (s supervisor) orphanAt(ctx context.Context, e endpoint) (never time.Time, _ error) {
+func (s *supervisor) orphanAt(ctx context.Context, e endpoint) (never time.Time, _ error) {
 	if e.Created.IsZero() { // the record is damaged
 		return never, nil
 	}
-	t, err := s.findByID(ctx, engine.QueueID(e.TopicID))
+	t, err := s.service.findByID(ctx, engine.QueueID(e.TopicID))
 	switch {
 	case engine.HasCode(err, engine.TopicNotFound):
 		return e.Created.Add(orphanAge), nil
@@ -139,20 +159,15 @@ func RestoredConsumers(ctx context.Context, store engine.RecordStore) (ids []str
 // Suspend runs replace, which may change all topics and records. When it returns, exactly the
 // stored backlogs have consumers. The caller must then notify [Changes].
 func (s *Service) Suspend(ctx context.Context, replace func() error) error {
-	replaced := s.backlogs.lock.With(ctx, func() error {
-		for id := range s.backlogs.versions {
-			s.o.Consumers.Remove(consumerID(id))
-		}
-		s.backlogs.versions = nil
+	return s.supervisor.suspend(ctx, func() error {
 		if err := s.storeDrops(ctx); err != nil {
 			return err
 		}
-		return replace()
+		err := replace()
+		s.signing.last.Store(nil)
+		s.recent.forgetAll()
+		return err
 	})
-	s.signing.last.Store(nil)
-	s.recent.forgetAll()
-	_, err := supervisor{s}.reconcile(ctx)
-	return errors.Join(replaced, err)
 }
 
 // Reset deletes the topics that match. With keep it only empties them: they forget their

@@ -46,10 +46,9 @@ type Service struct {
 	leases     *lease.Set
 	proxyPolls chan struct{}
 
-	// following serializes reading and applying records, so that a stale read never replaces a newer one.
-	following background.Semaphore
-	isStarted atomic.Bool
-	followed  broadcast
+	reconciler *background.Reconciler
+	isStarted  atomic.Bool
+	followed   broadcast
 
 	mu    sync.RWMutex
 	links map[engine.QueueID]*link
@@ -65,10 +64,11 @@ func New(e *engine.Engine, o Options) *Service {
 	o.Waits = cmp.Or(o.Waits, DefaultWaits)
 	s := &Service{
 		engine: e, o: o, clock: cmp.Or[engine.Clock](o.Clock, e.Clock()), leases: lease.NewSet(e.Nodes),
-		following: make(background.Semaphore, 1), proxyPolls: make(chan struct{}, maxProxyPolls), links: map[engine.QueueID]*link{},
+		proxyPolls: make(chan struct{}, maxProxyPolls), links: map[engine.QueueID]*link{},
 		group: background.NewGroup(e.Clock()),
 	}
 	s.finishing, s.abort = context.WithCancel(context.Background())
+	s.reconciler = s.newReconciler()
 	e.SetUpstreams(s)
 	return s
 }
@@ -77,9 +77,7 @@ func New(e *engine.Engine, o Options) *Service {
 // first attempt to read them, so that the first request sees them. It repeats a read that fails.
 func (s *Service) Start() {
 	s.isStarted.Store(true)
-	warn := func(err error) { s.o.Log.Warn("upstreams could not be brought up to date", slog.Any("error", err)) }
-	firstPass := background.Reconciler{Engine: s.engine, Kind: stateKind, Reconcile: s.followAll, OnFailure: warn}.Start(s.group)
-	<-firstPass
+	<-s.reconciler.Start(s.group)
 }
 
 // closeGrace is how long Close waits for deletes and releases.

@@ -1,51 +1,21 @@
 package upstream
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
-
-	"github.com/google/uuid"
 
 	"queues/engine"
 	"queues/engine/internal/background"
 )
 
-// followAll applies all records. One failure does not block the others.
-func (s *Service) followAll(ctx context.Context) (background.Pass, error) {
-	if err := s.following.Acquire(ctx); err != nil {
-		return background.Pass{}, err
-	}
-	defer s.following.Release()
-	stored, err := engine.AllRecords(ctx, s.engine, stateKind)
-	if err != nil {
-		return background.Pass{}, err
-	}
-	records := map[engine.QueueID]engine.Record{}
-	for _, l := range s.allLinks() {
-		records[l.id] = engine.Record{}
-	}
-	for _, r := range stored {
-		if id, notID := uuid.Parse(r.Key); notID == nil {
-			records[engine.QueueID(id)] = r
-		}
-	}
-	for id, r := range records {
-		err = cmp.Or(err, s.follow(ctx, id, r))
-	}
-	return background.Pass{Records: len(stored)}, err
+func (s *Service) newReconciler() *background.Reconciler {
+	warn := func(err error) { s.o.Log.Warn("upstreams could not be brought up to date", slog.Any("error", err)) }
+	return background.NewReconciler(s.engine, background.ReconcilerOptions{Kind: stateKind, Apply: background.ByQueue(s.follow), OnFailure: warn})
 }
 
 // refresh reads and applies the record of one queue. It returns nil if there is none.
 func (s *Service) refresh(ctx context.Context, id engine.QueueID) (*link, error) {
-	if err := s.following.Acquire(ctx); err != nil {
-		return nil, err
-	}
-	defer s.following.Release()
-	r, err := s.engine.Record(ctx, stateKind, id.String())
-	if err == nil {
-		err = s.follow(ctx, id, r)
-	}
+	err := s.reconciler.Refresh(ctx, id.String())
 	return s.knownLink(id), err
 }
 

@@ -70,10 +70,10 @@ func New(e *engine.Engine, log *slog.Logger) *List {
 // attempt to read them, or when ctx is canceled.
 func (l *List) Start(ctx context.Context) (stop func()) {
 	group := background.NewGroup(l.engine.Clock())
-	reconciler := background.Reconciler{
-		Engine: l.engine, Kind: records.Kind, Reconcile: l.load,
+	reconciler := background.NewReconciler(l.engine, background.ReconcilerOptions{
+		Kind: records.Kind, IgnoreQueues: true, Apply: l.apply, AfterPass: l.afterPass,
 		OnFailure: func(err error) { l.log.Info("cannot read the signed-out sessions; retrying", slog.Any("error", err)) },
-	}
+	})
 	select {
 	case <-reconciler.Start(group):
 	case <-ctx.Done():
@@ -81,24 +81,24 @@ func (l *List) Start(ctx context.Context) (stop func()) {
 	return group.Close
 }
 
-// load returns an empty pass, because these records do not depend on queues.
-func (l *List) load(ctx context.Context) (background.Pass, error) {
-	stored, err := records.List(ctx, l.engine)
-	if err == nil {
-		l.remember(stored...)
-		l.loaded.Store(true)
-	}
-	return background.Pass{}, err
+func (l *List) apply(_ context.Context, r engine.Record) error {
+	l.remember(records.Decode(r))
+	return nil
+}
+
+func (l *List) afterPass(context.Context) (due time.Time, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.known.removeExpired()
+	l.loaded.Store(true)
+	return time.Time{}, nil
 }
 
 // remember merges instead of replacing, so that a slow read cannot undo a later sign-out.
-func (l *List) remember(stored ...sessions) {
+func (l *List) remember(stored sessions) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, s := range stored {
-		maps.Copy(l.known, s)
-	}
-	l.known.removeExpired()
+	maps.Copy(l.known, stored)
 }
 
 // Rejects reports whether the session with this cookie value must no longer be accepted.

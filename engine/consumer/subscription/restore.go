@@ -3,7 +3,6 @@ package subscription
 import (
 	"context"
 	"encoding/json"
-	"errors"
 
 	"github.com/google/uuid"
 
@@ -30,19 +29,15 @@ func RestoredConsumers(ctx context.Context, store engine.RecordStore) (ids []str
 // Suspend runs replace, which may change all records, while no consumer claims. When it
 // returns, exactly the stored subscriptions run.
 func (s *Service) Suspend(ctx context.Context, replace func() error) error {
-	if err := s.reconcileLock.Acquire(ctx); err != nil {
-		return err
-	}
-	s.mu.Lock()
-	for queue, e := range s.known {
-		s.o.Consumers.Remove(e.consumerID())
-		delete(s.known, queue)
-	}
-	s.mu.Unlock()
-	replaced := s.o.Consumers.Suspend(ctx, replace)
-	s.reconcileLock.Release()
-	_, err := s.reconcileAll(ctx)
-	return errors.Join(replaced, err)
+	return s.reconciler.Suspend(ctx, func() error {
+		s.mu.Lock()
+		for queue, e := range s.known {
+			s.o.Consumers.Remove(e.consumerID())
+			delete(s.known, queue)
+		}
+		s.mu.Unlock()
+		return s.o.Consumers.Suspend(ctx, replace)
+	})
 }
 
 // Changes is the channel of changes to subscriptions.

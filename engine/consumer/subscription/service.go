@@ -31,12 +31,10 @@ type Options struct {
 // Service manages the subscriptions of one node. Methods that take a principal may return
 // QueueNotFound, AccessDenied or, except for Create, SubscriptionNotFound.
 type Service struct {
-	engine *engine.Engine
-	o      Options
-	// reconcileLock serializes reading and applying records, so that a stale read never overwrites a
-	// newer one.
-	reconcileLock background.Semaphore
-	// Writing known requires both reconcileLock and mu. Reading it requires either.
+	engine     *engine.Engine
+	o          Options
+	reconciler *background.Reconciler
+	// Only functions that the reconciler calls write known, so they may read it without mu.
 	mu    sync.RWMutex
 	known map[engine.QueueID]entry
 
@@ -45,9 +43,9 @@ type Service struct {
 
 // New returns a service. [Service.Start] starts the stored subscriptions.
 func New(e *engine.Engine, o Options) *Service {
-	return &Service{
-		engine: e, o: o, reconcileLock: make(background.Semaphore, 1), known: map[engine.QueueID]entry{}, group: background.NewGroup(e.Clock()),
-	}
+	s := &Service{engine: e, o: o, known: map[engine.QueueID]entry{}, group: background.NewGroup(e.Clock())}
+	s.reconciler = s.newReconciler()
+	return s
 }
 
 func errNotFound() error {

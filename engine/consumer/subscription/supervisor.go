@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"strings"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -13,71 +14,61 @@ import (
 	"queues/engine/internal/background"
 )
 
+func (s *Service) newReconciler() *background.Reconciler {
+	return background.NewReconciler(s.engine, background.ReconcilerOptions{
+		Kind:      recordKind,
+		Apply:     background.ByQueue(s.reconcile),
+		AfterPass: func(ctx context.Context) (time.Time, error) { return time.Time{}, s.deleteOrphanedStates(ctx) },
+		OnFailure: func(err error) { s.o.Log.Warn("subscriptions could not be brought up to date", slog.Any("error", err)) },
+	})
+}
+
 // Start gives each stored subscription a consumer, and follows changes until
 // [Service.Close]. If the store fails it keeps trying in the background.
-func (s *Service) Start() {
-	warn := func(err error) { s.o.Log.Warn("subscriptions could not be brought up to date", slog.Any("error", err)) }
-	firstPass := background.Reconciler{Engine: s.engine, Kind: recordKind, Reconcile: s.reconcileAll, OnFailure: warn}.Start(s.group)
-	<-firstPass
-}
+func (s *Service) Start() { <-s.reconciler.Start(s.group) }
 
 // Close stops following changes. It does not stop the consumers: their registry does.
 func (s *Service) Close() { s.group.Close() }
 
-// reconcileAll applies all records. One failure does not block the others. It also deletes
-// orphaned consumer states, which may keep groups stopped.
-func (s *Service) reconcileAll(ctx context.Context) (background.Pass, error) {
-	if err := s.reconcileLock.Acquire(ctx); err != nil {
-		return background.Pass{}, err
-	}
-	defer s.reconcileLock.Release()
-	states, err := engine.AllRecords(ctx, s.engine, consumer.RecordKind) // read first: a state is written after its subscription
+// deleteOrphanedStates deletes the consumer states of deleted subscriptions, because such a state
+// may keep FIFO groups stopped.
+func (s *Service) deleteOrphanedStates(ctx context.Context) error {
+	states, err := engine.AllRecords(ctx, s.engine, consumer.RecordKind)
 	if err != nil {
-		return background.Pass{}, err
-	}
-	stored, err := engine.AllRecords(ctx, s.engine, recordKind) // reconcile decodes only what has changed
-	if err != nil {
-		return background.Pass{}, err
-	}
-	records := make(map[engine.QueueID]engine.Record, len(stored))
-	for queue := range s.known {
-		records[queue] = engine.Record{}
-	}
-	for _, r := range stored {
-		if id, err := uuid.Parse(r.Key); err == nil {
-			records[engine.QueueID(id)] = r
-		}
-	}
-	for queue, r := range records {
-		err = cmp.Or(err, s.reconcile(ctx, queue, r))
+		return err
 	}
 	for _, state := range states {
-		if err == nil && s.isOrphan(state.Key) {
+		isOrphan, err := s.isOrphan(ctx, state.Key)
+		if isOrphan {
 			err = s.o.Consumers.Delete(ctx, state.Key)
 		}
+		if err != nil {
+			return err
+		}
 	}
-	return background.Pass{Records: len(stored)}, err
+	return nil
 }
 
 // isOrphan reports whether a consumer belonged to a deleted subscription.
-func (s *Service) isOrphan(consumerID string) bool {
-	rest, ours := strings.CutPrefix(consumerID, consumerPrefix)
+func (s *Service) isOrphan(ctx context.Context, consumerID string) (bool, error) {
+	rest, hasPrefix := strings.CutPrefix(consumerID, consumerPrefix)
 	key, slug, _ := strings.Cut(rest, "/")
 	id, err := uuid.Parse(key)
-	e := s.known[engine.QueueID(id)]
-	return ours && err == nil && !e.unreadable && e.Slug != slug
+	isSubscription := hasPrefix && err == nil
+	mayOwnIt := func(e entry) bool { return e.unreadable || e.Slug == slug }
+	if !isSubscription || mayOwnIt(s.known[engine.QueueID(id)]) {
+		return false, nil
+	}
+	// The subscription may have been created after this pass read the records.
+	stored, err := subscriptions.Get(ctx, s.engine, key)
+	return err == nil && !mayOwnIt(stored), err
 }
 
 // refresh reads and applies the record of one queue.
 func (s *Service) refresh(ctx context.Context, queue engine.QueueID) (entry, error) {
-	if err := s.reconcileLock.Acquire(ctx); err != nil {
-		return entry{}, err
-	}
-	defer s.reconcileLock.Release()
-	r, err := s.engine.Record(ctx, recordKind, queue.String())
-	if err == nil {
-		err = s.reconcile(ctx, queue, r)
-	}
+	err := s.reconciler.Refresh(ctx, queue.String())
+	s.mu.RLock()
+	defer s.mu.RUnlock()
 	return s.known[queue], err
 }
 

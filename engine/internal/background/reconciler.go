@@ -1,9 +1,15 @@
 package background
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"maps"
+	"slices"
 	"sync"
 	"time"
+
+	"github.com/google/uuid"
 
 	"queues/engine"
 )
@@ -16,63 +22,154 @@ const (
 	pausePerHundred = 20 * time.Millisecond
 )
 
-// Reconciler keeps a node in line with the records of one kind, each of which belongs to a queue.
-// It makes a pass after each change of a record or a queue, on any node. Without records it
-// ignores the queues, so a feature that is not used costs nothing.
-type Reconciler struct {
-	Engine *engine.Engine
-	Kind   string
-	// Reconcile reads and applies all records. After an error it is called again.
-	Reconcile func(context.Context) (Pass, error)
-	// OnFailure gets the first error of each series.
+// ReconcilerOptions configure a [Reconciler]. BeforePass and AfterPass may be nil. Calls of Apply,
+// BeforePass and AfterPass never overlap, so state that only they use needs no lock.
+type ReconcilerOptions struct {
+	Kind string
+	// IgnoreQueues is for records that do not belong to queues. A change of a queue then causes no pass.
+	IgnoreQueues bool
+	// Apply makes the node match one record, which may be unchanged. A record that does not exist
+	// has only a kind and a key. After an error in a pass, the other records are still applied and
+	// the pass is repeated.
+	Apply func(context.Context, engine.Record) error
+	// BeforePass is called between reading the records and applying them, unless there are none.
+	BeforePass func(context.Context) error
+	// AfterPass is called after Apply has seen all records. It returns when the next pass is due
+	// even if nothing changes, or zero.
+	AfterPass func(context.Context) (due time.Time, err error)
+	// OnFailure gets the first error of each series of failed background passes.
 	OnFailure func(error)
 }
 
-// Pass is what one call of [Reconciler].Reconcile has found.
-type Pass struct {
-	// Records is their number.
-	Records int
-	// Due is when time alone calls for another pass; zero for never.
-	Due time.Time
+// ByQueue returns an Apply function for records whose keys are queue IDs. It skips other keys.
+func ByQueue(apply func(context.Context, engine.QueueID, engine.Record) error) func(context.Context, engine.Record) error {
+	return func(ctx context.Context, record engine.Record) error {
+		if id, err := uuid.Parse(record.Key); err == nil {
+			return apply(ctx, engine.QueueID(id), record)
+		}
+		return nil
+	}
 }
 
-// Start runs the reconciler until the group is closed. It returns a channel that is closed after
-// the first pass, even one that fails, or at once if the group is closed.
-func (r Reconciler) Start(g *Group) (firstPass <-chan struct{}) {
+// Reconciler keeps a node in line with the records of one kind.
+// It makes a pass over all records after each change of a record or a queue, on any node. Without
+// records it ignores the queues, so a feature that is not used costs nothing.
+type Reconciler struct {
+	engine *engine.Engine
+	o      ReconcilerOptions
+	// lock is held from reading a record until it is applied, so that a stale read never replaces
+	// a newer one. It also guards known.
+	lock Semaphore
+	// known has the key of each record that was seen, until its removal has been applied.
+	known map[string]bool
+}
+
+// NewReconciler returns a reconciler that makes no background passes before [Reconciler.Start].
+func NewReconciler(e *engine.Engine, o ReconcilerOptions) *Reconciler {
+	return &Reconciler{engine: e, o: o, lock: make(Semaphore, 1), known: map[string]bool{}}
+}
+
+// Start follows changes until the group is closed. It returns a channel that is closed after the
+// first pass, even if that fails, or at once if the group is closed.
+func (r *Reconciler) Start(g *Group) (firstPass <-chan struct{}) {
 	done := make(chan struct{})
-	afterPass := sync.OnceFunc(func() { close(done) })
-	started := g.GoActor(func(ctx context.Context) { r.run(ctx, afterPass) })
-	if !started {
-		close(done)
+	passed := sync.OnceFunc(func() { close(done) })
+	if !g.GoActor(func(ctx context.Context) { r.run(ctx, passed) }) {
+		passed()
 	}
 	return done
 }
 
-func (r Reconciler) run(ctx context.Context, afterPass func()) {
-	clock := r.Engine.Clock()
+// Refresh reads and applies one record now.
+func (r *Reconciler) Refresh(ctx context.Context, key string) error {
+	return r.lock.With(ctx, func() error {
+		record, err := r.engine.Record(ctx, r.o.Kind, key)
+		if err != nil {
+			return err
+		}
+		return r.apply(ctx, record)
+	})
+}
+
+// Suspend runs replace while no record is applied. It then makes a pass, even if replace has failed.
+func (r *Reconciler) Suspend(ctx context.Context, replace func() error) error {
+	replaceErr := r.lock.With(ctx, replace)
+	_, _, err := r.pass(ctx)
+	return errors.Join(replaceErr, err)
+}
+
+func (r *Reconciler) apply(ctx context.Context, record engine.Record) error {
+	err := r.o.Apply(ctx, record)
+	if record.Version != 0 {
+		r.known[record.Key] = true
+	} else if err == nil {
+		delete(r.known, record.Key)
+	}
+	return err
+}
+
+// pass applies all records and removals. It returns the number of stored records, the time from
+// AfterPass, and the first error.
+func (r *Reconciler) pass(ctx context.Context) (count int, due time.Time, err error) {
+	if err := r.lock.Acquire(ctx); err != nil {
+		return 0, due, err
+	}
+	defer r.lock.Release()
+	stored, err := engine.AllRecords(ctx, r.engine, r.o.Kind)
+	if err == nil && len(stored) > 0 && r.o.BeforePass != nil {
+		err = r.o.BeforePass(ctx)
+	}
+	if err != nil {
+		return 0, due, err
+	}
+	for _, record := range slices.Concat(stored, r.removedRecords(stored)) {
+		applyErr := r.apply(ctx, record)
+		err = cmp.Or(err, applyErr)
+	}
+	var afterErr error
+	if r.o.AfterPass != nil {
+		due, afterErr = r.o.AfterPass(ctx)
+	}
+	return len(stored), due, cmp.Or(err, afterErr)
+}
+
+// removedRecords returns an empty record for each known key that is no longer stored.
+func (r *Reconciler) removedRecords(stored []engine.Record) (removed []engine.Record) {
+	keys := maps.Clone(r.known)
+	for _, record := range stored {
+		delete(keys, record.Key)
+	}
+	for key := range keys {
+		removed = append(removed, engine.Record{Kind: r.o.Kind, Key: key})
+	}
+	return removed
+}
+
+func (r *Reconciler) run(ctx context.Context, passed func()) {
+	clock := r.engine.Clock()
 	wasFailing := false
 	for {
-		records := r.Engine.Notified(engine.RecordsOf(r.Kind))
-		queues := r.Engine.Notified(engine.QueueChanges)
-		pass, err := r.Reconcile(ctx)
-		afterPass()
+		records := r.engine.Notified(engine.RecordsOf(r.o.Kind))
+		queues := r.engine.Notified(engine.QueueChanges)
+		count, due, err := r.pass(ctx)
+		passed()
 		if ctx.Err() != nil {
 			return
 		}
 		if err != nil && !wasFailing {
-			r.OnFailure(err)
+			r.o.OnFailure(err)
 		}
 		wasFailing = err != nil
-		if pass.Records == 0 {
+		if count == 0 || r.o.IgnoreQueues {
 			queues = nil
 		}
-		if pass.Records >= 100 {
-			Sleep(ctx, clock, time.Duration(pass.Records/100)*pausePerHundred)
+		if count >= 100 {
+			Sleep(ctx, clock, time.Duration(count/100)*pausePerHundred)
 		}
 		if err != nil {
 			Sleep(ctx, clock, retryDelay)
 		} else {
-			Await(ctx, clock, pass.Due, records, queues)
+			Await(ctx, clock, due, records, queues)
 		}
 		if ctx.Err() != nil {
 			return
