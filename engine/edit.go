@@ -117,6 +117,9 @@ func (g Grant) Edit(ctx context.Context, p EditParams, targets ...Grant) (EditRe
 	if err := g.permits(ActionEdit); err != nil {
 		return EditResult{}, err
 	}
+	if err := checkRecordKind(p.Record); err != nil {
+		return EditResult{}, err
+	}
 	if len(p.Edits) > MaxEdits {
 		return EditResult{}, &Error{Code: Internal, Text: "an edit names too many messages"}
 	}

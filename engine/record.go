@@ -8,8 +8,8 @@ import (
 
 // Record is something small that a feature keeps in the store. [Records] gives it a type.
 type Record struct {
-	// Kind is the feature's own, Key unique within it. Both are printable ASCII, at
-	// most 128 characters each.
+	// Kind is a constant such as [AlarmRecord], and Key is unique within it. Both are printable
+	// ASCII, at most 128 characters each.
 	Kind, Key string
 	// Version changes with every change, and is never reused, not even after the
 	// record was removed and made again. Zero for a record that is not there.
@@ -91,6 +91,9 @@ func (e *Engine) Records(ctx context.Context, p ListRecordsParams) ([]Record, er
 
 // PutRecord stores or removes a feature's record; see [Store].
 func (e *Engine) PutRecord(ctx context.Context, r Record) (Record, error) {
+	if err := checkRecordKind(&r); err != nil {
+		return Record{}, err
+	}
 	stored, err := e.store.PutRecord(ctx, r)
 	e.wakeups.notifyAfter(err, RecordsOf(r.Kind))
 	return stored, err

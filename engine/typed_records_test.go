@@ -11,7 +11,7 @@ import (
 )
 
 var counters = engine.Records[int]{
-	Kind: "counter",
+	Kind: engine.UptimeRecord,
 	Decode: func(r engine.Record) int {
 		var n int
 		_ = json.Unmarshal(r.Value, &n) // an absent counter is zero

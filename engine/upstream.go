@@ -176,6 +176,9 @@ func (e *Engine) Local(q *Queue) LocalQueue { return LocalQueue{Grant{Queue: q, 
 // Store is the store's Send, under the ids that the messages have, and whatever their size. The
 // record may be nil.
 func (l LocalQueue) Store(ctx context.Context, messages []NewMessage, record *Record) ([]Sent, error) {
+	if err := checkRecordKind(record); err != nil {
+		return nil, err
+	}
 	e := l.g.engine
 	sent, err := l.g.sendInChunks(ctx, SendParams{Queue: l.g.ID, Messages: messages, Limits: e.options.MaxBytes, Record: record})
 	if record != nil {

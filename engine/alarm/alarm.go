@@ -125,7 +125,7 @@ type Change struct {
 }
 
 var alarmRecords = engine.Records[Alarm]{
-	Kind: "alarm",
+	Kind: engine.AlarmRecord,
 	Decode: func(r engine.Record) Alarm {
 		var a Alarm
 		if r.Version != 0 && (json.Unmarshal(r.Value, &a) != nil || a.Rule.Check() != nil) {

@@ -53,7 +53,7 @@ type Channel struct {
 }
 
 var channelRecords = engine.Records[Channel]{
-	Kind: "alarm-channel",
+	Kind: engine.AlarmChannelRecord,
 	Decode: func(r engine.Record) Channel {
 		var c Channel
 		if json.Unmarshal(r.Value, &c) != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // RecordKind is the kind of the records that hold the consumers' states.
-const RecordKind = "consumer"
+const RecordKind = engine.ConsumerRecord
 
 // health is a consumer's state and last failure.
 type health struct {

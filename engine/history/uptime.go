@@ -28,7 +28,7 @@ type uptime struct {
 
 const uptimeKey = "server"
 
-var uptimes = engine.Records[uptime]{Kind: "uptime", Decode: func(r engine.Record) (u uptime) {
+var uptimes = engine.Records[uptime]{Kind: engine.UptimeRecord, Decode: func(r engine.Record) (u uptime) {
 	if json.Unmarshal(r.Value, &u) != nil {
 		return uptime{}
 	}

@@ -36,7 +36,7 @@ type endpoint struct {
 
 // endpoints has an empty URL for a record that is absent, damaged or cannot be decrypted.
 var endpoints = engine.Records[endpoint]{
-	Kind: "topic-endpoint",
+	Kind: engine.TopicEndpointRecord,
 	Decode: func(r engine.Record) endpoint {
 		e := endpoint{id: r.Key, version: r.Version}
 		if json.Unmarshal(r.Value, &e) != nil {

@@ -105,7 +105,7 @@ func (d Drops) plus(later Drops) Drops {
 
 // dropRecords are kept under the ids of their subscriptions.
 var dropRecords = engine.Records[Drops]{
-	Kind: "topic-drops",
+	Kind: engine.TopicDropsRecord,
 	Decode: func(r engine.Record) Drops {
 		d := Drops{subscriptionID: r.Key}
 		_ = json.Unmarshal(r.Value, &d) // an absent or damaged record counts none

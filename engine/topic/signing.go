@@ -12,7 +12,7 @@ import (
 
 // The record of the key that signs messages. All nodes share it.
 const (
-	keyKind = "topic-key"
+	keyKind = engine.TopicKeyRecord
 	keyName = "signing"
 )
 

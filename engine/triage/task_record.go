@@ -14,7 +14,7 @@ import (
 	"queues/engine"
 )
 
-const recordKind = "triage-task"
+const recordKind = engine.TriageTaskRecord
 
 // maxTasks is how many tasks are kept. Their keys are the numbers below it, so nodes
 // cannot exceed it together, and a new task takes the place of the oldest that ended.

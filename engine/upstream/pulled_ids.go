@@ -9,7 +9,7 @@ import (
 )
 
 // pulledKind is the kind of the record that has a queue's [pulledIDs].
-const pulledKind = "upstream-pulled"
+const pulledKind = engine.UpstreamPulledRecord
 
 // A crash leaves a few ids behind, which nobody drops. These bound them.
 const (

@@ -75,7 +75,7 @@ type state struct {
 	unreadable bool
 }
 
-const stateKind = "upstream"
+const stateKind = engine.UpstreamRecord
 
 var states = engine.Records[state]{Kind: stateKind, Decode: decodeState}
 

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	recordKind = "declared"
+	recordKind = engine.DeclaredRecord
 	pageSize   = 500
 )
 

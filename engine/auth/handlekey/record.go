@@ -11,7 +11,7 @@ import (
 
 const (
 	// recordKind is also known to PostgreSQL's import, for which this record is no data.
-	recordKind = "handle-keys"
+	recordKind = engine.HandleKeysRecord
 	recordKey  = "all"
 	// storeSecretID stands for the store's own secret, which signed before there was a record.
 	storeSecretID = "store"

@@ -31,7 +31,7 @@ type use struct {
 }
 
 var uses = engine.Records[use]{
-	Kind: "key-use",
+	Kind: engine.KeyUseRecord,
 	Decode: func(r engine.Record) use {
 		u := use{id: r.Key}
 		_ = json.Unmarshal(r.Value, &u) // the next use replaces a damaged record

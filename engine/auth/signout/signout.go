@@ -36,7 +36,7 @@ func (s sessions) removeExpired() {
 }
 
 var records = engine.Records[sessions]{
-	Kind: "signed-out",
+	Kind: engine.SignedOutRecord,
 	Decode: func(r engine.Record) sessions {
 		var s sessions
 		if json.Unmarshal(r.Value, &s) != nil || s == nil {

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	recordKind = "subscription"
+	recordKind = engine.SubscriptionRecord
 	slugPrefix = "qsb_"
 	slugLength = len(slugPrefix) + 12
 

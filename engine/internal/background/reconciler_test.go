@@ -15,7 +15,7 @@ import (
 
 func TestReconcilerRetriesARemovalWithoutBlockingOtherRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const kind = "subscription"
+		const kind = engine.SubscriptionRecord
 		ctx := t.Context()
 		e := enginetest.New(t, enginetest.Options{Engine: engine.Options{Clock: engine.NewSystemClock()}}).Engine
 		removals := map[string]int{}

@@ -16,7 +16,7 @@ import (
 
 // recordKind is the kind of the records that hold data keys. PostgreSQL's function send
 // rejects plain text once there is one.
-const recordKind = "data-key"
+const recordKind = engine.DataKeyRecord
 
 // commonID is the data key that hashes deduplication ids and seals records, but no message.
 // There is one for the whole store, so that an id keeps its hash whatever happens to its

@@ -140,14 +140,14 @@ func TestSubscriptionsNeedTheirKey(t *testing.T) {
 	const value = `{"endpoint":"https://h/?private","headers":{"Authorization":"private"},"secrets":[{"value":"private"}],"slug":"s"}`
 	ctx := t.Context()
 	first := blankNode(t).beside("")
-	must(first.PutRecord(ctx, engine.Record{Kind: subscriptionKind, Key: "k", Value: []byte(value)}))
+	must(first.PutRecord(ctx, engine.Record{Kind: engine.SubscriptionRecord, Key: "k", Value: []byte(value)}))
 	n := first.beside(keyFile(t))
-	stored := n.records(subscriptionKind)[0]
+	stored := n.records(engine.SubscriptionRecord)[0]
 	lacks(t, stored.Value, "private")
-	equal(t, string(must(n.engine.Record(ctx, subscriptionKind, "k")).Value), value)
+	equal(t, string(must(n.engine.Record(ctx, engine.SubscriptionRecord, "k")).Value), value)
 
 	wrong := n.beside(keyFile(t))
-	_, err := wrong.PutRecord(ctx, engine.Record{Kind: subscriptionKind, Key: "new", Value: []byte(value)})
+	_, err := wrong.PutRecord(ctx, engine.Record{Kind: engine.SubscriptionRecord, Key: "new", Value: []byte(value)})
 	wantCode(t, err, engine.KeyInvalid)
 	wrong.watch()
 	check(t, Rotate(wrong.path, ServerName))

@@ -90,9 +90,9 @@ func (s *Store) replaceLostCommon(ctx context.Context) error {
 		if sub.Sealed() {
 			example := "that of the queue with the ID"
 			switch sub.Kind {
-			case topicEndpointKind:
+			case engine.TopicEndpointRecord:
 				example = "the topic subscription whose ARN ends in"
-			case channelKind:
+			case engine.AlarmChannelRecord:
 				example = "the channel of alarms"
 			}
 			const text = "%v Subscriptions need it, such as %s %s. Put it back, or delete them and rewrap again."

@@ -4,50 +4,23 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
-	"slices"
 
 	"queues/engine"
 )
-
-// privateFields says what is encrypted in a kind of records. A node that cannot decrypt
-// them sees [engine.SealedField] in their place.
-type privateFields struct {
-	// names are fields of the record's JSON; nil for all.
-	names []string
-	// optional is true if the record is of use without them. A node that cannot encrypt them
-	// then leaves them out. Otherwise it refuses to store the record.
-	optional bool
-}
-
-// private has the kinds of records that quote messages or hold secrets.
-var private = map[string]privateFields{
-	// Its filter, and the new value of a field.
-	"triage-task": {},
-	// An endpoint's or a function's response.
-	"consumer": {names: []string{"last_error"}, optional: true},
-	// An endpoint's query may hold a token.
-	subscriptionKind: {names: []string{"endpoint", "headers", "secrets"}},
-	// The URL of a topic's subscriber may hold a password.
-	topicEndpointKind: {names: []string{"url"}},
-	// The key that signs the messages of topics.
-	topicKeyKind: {},
-	// The path of a webhook is its key.
-	channelKind: {names: []string{"url", "signingSecret"}},
-}
 
 type object map[string]json.RawMessage
 
 // sealerOfRecords returns a function that seals the values of a kind of records.
 func (s *Store) sealerOfRecords(ctx context.Context, kind string) (func([]byte) []byte, error) {
-	fields, isPrivate := private[kind]
-	if !isPrivate || s.ring.Load().off() {
+	declared := engine.RecordKindOf(kind)
+	if !declared.HasSecrets() || s.ring.Load().off() {
 		return func(value []byte) []byte { return value }, nil
 	}
 	common, err := s.commonKey(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if common.err != nil && !fields.optional {
+	if common.err != nil && !declared.SecretsOptional {
 		return nil, common.err
 	}
 	return func(value []byte) []byte {
@@ -76,9 +49,9 @@ func (k *dataKey) sealFields(kind string, value []byte) ([]byte, bool) {
 	if json.Unmarshal(value, &fields) != nil {
 		return value, false // a removal
 	}
-	names := private[kind].names
+	declared := engine.RecordKindOf(kind)
 	hidden := maps.Clone(fields)
-	maps.DeleteFunc(hidden, func(name string, _ json.RawMessage) bool { return names != nil && !slices.Contains(names, name) })
+	maps.DeleteFunc(hidden, func(name string, _ json.RawMessage) bool { return !declared.IsSecret(name) })
 	if len(hidden) == 0 {
 		return value, false
 	}
@@ -136,7 +109,7 @@ func (s *Store) Records(ctx context.Context, p engine.ListRecordsParams) ([]engi
 
 func (r *ring) openRecord(record *engine.Record) {
 	common := r.keys[commonID]
-	if _, isPrivate := private[record.Kind]; !isPrivate || common == nil || common.err != nil {
+	if !engine.RecordKindOf(record.Kind).HasSecrets() || common == nil || common.err != nil {
 		return
 	}
 	var fields object

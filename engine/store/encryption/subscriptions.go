@@ -6,16 +6,8 @@ import (
 	"queues/engine"
 )
 
-// The kinds of records that hold secrets, in the packages subscription, topic and alarm.
-const (
-	subscriptionKind  = "subscription"
-	topicEndpointKind = "topic-endpoint"
-	topicKeyKind      = "topic-key"
-	channelKind       = "alarm-channel"
-)
-
 // subscriptionKinds are the kinds whose consumers stop without the common data key.
-var subscriptionKinds = []string{subscriptionKind, topicEndpointKind, channelKind}
+var subscriptionKinds = engine.RecordKindsWhere(func(k engine.RecordKind) bool { return k.NeededForDelivery })
 
 // recordsOf returns the records of some kinds as they are stored.
 func (s *Store) recordsOf(ctx context.Context, kinds ...string) (all []engine.Record, err error) {
@@ -36,7 +28,8 @@ func (s *Store) sealSubscriptions(ctx context.Context) error {
 	if common == nil {
 		return nil
 	}
-	records, err := s.recordsOf(ctx, subscriptionKind, topicEndpointKind, topicKeyKind, channelKind)
+	kinds := engine.RecordKindsWhere(func(k engine.RecordKind) bool { return k.EncryptExisting })
+	records, err := s.recordsOf(ctx, kinds...)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,16 @@
+package engine_test
+
+import (
+	"testing"
+
+	"queues/engine"
+	"queues/engine/enginetest"
+)
+
+func TestUndeclaredRecordKindIsRejected(t *testing.T) {
+	e := enginetest.New(t, enginetest.Options{}).Engine
+	_, err := e.PutRecord(t.Context(), engine.Record{Kind: "undeclared", Key: "k", Value: []byte("{}")})
+	if !engine.HasCode(err, engine.Internal) {
+		t.Errorf("got %v, want an internal error", err)
+	}
+}
