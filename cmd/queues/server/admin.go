@@ -49,6 +49,7 @@ func (s *Server) openAdmin(proxies []netip.Prefix) {
 		Console:        console.New(docs.Files),
 		IsConsole:      console.Owns,
 	})
+	s.onClose(s.closeAdmin)
 }
 
 // adminAPI builds the admin API.

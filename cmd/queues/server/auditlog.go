@@ -57,6 +57,7 @@ func openAudit(s *Server) error {
 	}
 	o.buffer = &logWriter{to: o, maxBytes: maxAuditTrafficBytes, maxBackoff: maxAuditBackoff, dropped: lostLine}
 	s.auditOutput = o
+	s.onClose(o.close)
 	s.audit = audit.New(audit.Output{
 		Changes: changeWriter{o.buffer}, Traffic: o.buffer, Confirm: o.buffer.confirm, Status: o.buffer.status,
 	}, c.AuditMessages)
@@ -95,9 +96,6 @@ func reopenAudit(s *Server) {
 
 // close writes what is left. No later line could count what it cannot write, so the server's log does.
 func (o *auditOutput) close() error {
-	if o == nil {
-		return nil
-	}
 	o.buffer.close()
 	o.closed.Store(true)
 	lines := o.buffer.unwritten()

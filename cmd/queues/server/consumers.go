@@ -23,6 +23,7 @@ func (s *Server) openConsumers(functions []eventsource.Function) (err error) {
 	if s.pusher, err = s.newPusher(); err != nil {
 		return err
 	}
+	s.stopOnClose(s.pusher.Close)
 	s.consumers = consumer.New(s.engine, consumer.Options{
 		Log: s.log, AutoPause: *s.config.PushAutoPause, Memory: max(minConsumerMemory, int64(s.config.MaxMemory)/4),
 		BaseURL: s.endpoint("localhost"),

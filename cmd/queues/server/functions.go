@@ -51,6 +51,7 @@ func (s *Server) openFunctions(list []eventsource.Function) error {
 	s.functions = lambda.NewFunctions(lambda.Node{
 		Consumers: s.consumers, Clock: s.engine.Clock(), Log: s.log, Audit: s.audit, Access: access, Listen: open,
 	})
+	s.onClose(s.functions.Close)
 	err = s.functions.Apply(list)
 	for _, unused := range given {
 		err = errors.Join(err, unused.Close())

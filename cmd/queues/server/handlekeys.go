@@ -29,6 +29,7 @@ func (s *Server) openHandleKeys(ctx context.Context, wakeups *engine.Wakeups) (e
 	if err != nil {
 		return fmt.Errorf("the secret of the receipt handles in %s cannot be read: %w", s.dataLocation(), err)
 	}
+	s.stopOnClose(s.handleKeys.Stop)
 	return nil
 }
 

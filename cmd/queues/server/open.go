@@ -28,6 +28,7 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 		return err
 	}
 	s.credentials.audit = s.audit
+	s.onClose(s.credentials.close)
 	if err := errors.Join(s.credentials.openKeys(), s.credentials.openEncryptionKeys()); err != nil {
 		return err
 	}
@@ -67,9 +68,13 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 		}
 	})
 	s.upstreams = newUpstreams(s)
+	s.stopOnClose(s.upstreams.Close)
 	s.alarms = newAlarms(s)
 	s.openTestState(wakeups)
 	s.forwarder = s.config.newForwarder(s.log)
+	if s.forwarder != nil {
+		s.stopOnClose(s.forwarder.Close)
+	}
 	s.probes = s.newProbes()
 	// The queues file comes first, so that it can mend what --strict refuses.
 	if err := errors.Join(setUpQueues(ctx, s), checkStoredQueues(ctx, s)); err != nil {
@@ -128,7 +133,9 @@ func (s *Server) openEngine(wakeups *engine.Wakeups, hasScripts bool) (err error
 		o.Admit = s.bench.faults.Admit
 	}
 	s.engine = engine.New(store, o)
+	s.stopOnClose(s.engine.Close)
 	s.triage = triage.New(s.engine, s.log)
+	s.stopOnClose(s.triage.Close)
 	return nil
 }
 
@@ -141,6 +148,7 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 	api := s.route()
 	if s.bench != nil && c.SkipTime {
 		api = s.bench.skipTime(api, s.store, s.log)
+		s.stopOnClose(s.bench.stopSkipping)
 	}
 	var lockWait time.Duration
 	if c.Database.Given() {
@@ -170,6 +178,7 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 		RateShares:     &s.rateShares,
 		Limits:         gateway.Limits{MaxBody: int64(c.MaxRequestBytes), MaxMemory: int64(c.MaxMemory), MaxConnections: c.MaxConnections},
 	})
+	s.onClose(s.gateway.Close)
 	if c.PortsStay {
 		s.gateway.KeepPort()
 	}

@@ -17,15 +17,23 @@ import (
 func (s *Server) openPorts() (err error) {
 	c := &s.config
 	s.listener, err = listen("--listen", c.Listen, c.Listener)
-	if err != nil || c.Admin == off {
+	if err != nil {
 		return err
+	}
+	s.onClose(s.listener.Close)
+	if c.Admin == off {
+		return nil
 	}
 	s.adminListener, err = listen("--admin", c.Admin, c.AdminListener)
 	if c.AnyAdmin && errors.Is(err, system.ErrAddressInUse) {
 		s.adminMoved = true
 		s.adminListener, err = listen("--admin", "127.0.0.1:0", nil)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	s.onClose(s.adminListener.Close)
+	return nil
 }
 
 // listen opens a port, unless the listener is given.

@@ -5,8 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
-	"os"
+	"slices"
 	"time"
 )
 
@@ -70,58 +69,35 @@ func (s *Server) Run(ctx context.Context) error {
 // call's error.
 func (s *Server) Close() error { return s.close() }
 
-// release closes in the reverse order of open.
+// onClose registers a function for Close. Like deferred calls, the functions run in reverse order,
+// so each part closes before the parts that it depends on. Call it only while the server opens.
+func (s *Server) onClose(closer func() error) { s.closers = append(s.closers, closer) }
+
+// stopOnClose is onClose for a function that cannot fail.
+func (s *Server) stopOnClose(stop func()) {
+	s.onClose(func() error {
+		stop()
+		return nil
+	})
+}
+
+// release closes all parts that were opened.
 func (s *Server) release() error {
-	if s.bench != nil && s.bench.stopSkipping != nil {
-		s.bench.stopSkipping()
-	}
+	// Consumers stop first, so that closing the ports does not count as failed deliveries.
 	s.stopConsumers(0)
 	var errs []error
-	if s.admin != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), adminStopTimeout)
-		defer cancel()
-		if s.admin.Shutdown(ctx) != nil {
-			errs = append(errs, s.admin.Close())
-		}
+	for _, closer := range slices.Backward(s.closers) {
+		errs = append(errs, closer())
 	}
-	if s.functions != nil {
-		errs = append(errs, s.functions.Close())
-	}
-	if s.gateway != nil {
-		errs = append(errs, s.gateway.Close())
-	}
-	if s.forwarder != nil {
-		s.forwarder.Close()
-	}
-	for _, l := range []net.Listener{s.adminListener, s.listener} {
-		if l != nil {
-			errs = append(errs, l.Close())
-		}
-	}
-	if s.topics != nil {
-		s.topics.Close()
-	}
-	if s.upstreams != nil {
-		s.upstreams.Close()
-		s.pusher.Close()
-	}
-	if s.handleKeys != nil {
-		s.handleKeys.Stop()
-	}
-	if s.engine != nil {
-		s.triage.Close()
-		s.engine.Close()
-	}
-	if s.encrypted != nil {
-		s.encrypted.Stop()
-	}
-	if s.store != nil {
-		errs = append(errs, s.store.Close())
-	}
-	errs = append(errs, s.credentials.close(), s.auditOutput.close())
-	if s.tempDir != "" {
-		errs = append(errs, os.RemoveAll(s.tempDir))
-	}
-	s.output.close()
 	return errors.Join(errs...)
+}
+
+// closeAdmin gives the admin port's requests a moment to finish, and then aborts them.
+func (s *Server) closeAdmin() error {
+	ctx, cancel := context.WithTimeout(context.Background(), adminStopTimeout)
+	defer cancel()
+	if s.admin.Shutdown(ctx) != nil {
+		return s.admin.Close()
+	}
+	return nil
 }

@@ -44,6 +44,8 @@ type Server struct {
 	firstStart bool
 	// close runs release once.
 	close func() error
+	// closers is the stack of functions that release calls.
+	closers []func() error
 
 	// The ports. adminListener is nil if the admin port is off.
 	listener      net.Listener
@@ -133,6 +135,7 @@ func open(ctx context.Context, c Config, forScripts bool) (*Server, error) {
 	s.config.fit(thisMachine(), s.log)
 	s.credentials = &credentials{config: &s.config, log: s.log}
 	s.close = sync.OnceValue(s.release)
+	s.stopOnClose(s.output.close)
 	if err := s.openParts(ctx, forScripts); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}

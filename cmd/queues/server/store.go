@@ -73,6 +73,7 @@ func (s *Server) openStore(ctx context.Context) (*engine.Wakeups, error) {
 		return nil, fmt.Errorf("%s: %w", s.config.Database, err)
 	}
 	s.store = opened
+	s.onClose(opened.Close)
 	s.nodes = opened.Nodes
 	s.config.Clock = opened.Clock()
 	later.Clock = opened.Clock()
@@ -88,6 +89,7 @@ func (s *Server) openFolder(ctx context.Context, report engine.ReportFunc) error
 			return fmt.Errorf("no temporary folder can be created: give one with --data: %w", err)
 		}
 		s.tempDir = dir
+		s.onClose(func() error { return os.RemoveAll(dir) })
 		c.Data = dir
 	}
 	opened, err := sqlite.Open(ctx, sqlite.Options{
@@ -98,6 +100,7 @@ func (s *Server) openFolder(ctx context.Context, report engine.ReportFunc) error
 		return err
 	}
 	s.store = opened
+	s.onClose(opened.Close)
 	return nil
 }
 
@@ -184,5 +187,6 @@ func (s *Server) openEncryption(ctx context.Context, wakeups *engine.Wakeups) (e
 	if err != nil {
 		return fmt.Errorf("the data keys in %s cannot be read: %w", s.dataLocation(), err)
 	}
+	s.stopOnClose(s.encrypted.Stop)
 	return nil
 }

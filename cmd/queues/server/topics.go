@@ -36,5 +36,6 @@ func (s *Server) openTopics() {
 		KeepRecent:         c.showsRecent(),
 		MaxMemory:          int64(c.MaxMemory),
 	})
+	s.stopOnClose(s.topics.Close)
 	s.sns = topics.New(s.topics, topics.Options{Guarded: s.engine.Guarded(), Lenient: c.Dev})
 }
