@@ -139,7 +139,7 @@ func (s *Service) cleanUp(ctx context.Context, ended ...*Subscription) {
 			failures = append(failures, s.removeBacklog(ctx, sub.Topic, sub.ID))
 		}
 	}
-	failures = append(failures, s.forgetDrops(ctx, idsOf(ended)))
+	failures = append(failures, s.drops.forget(ctx, idsOf(ended)))
 	if err := errors.Join(failures...); err != nil {
 		s.o.Log.Info("what an ended topic subscription has left is removed later", slog.Any("error", err))
 	}

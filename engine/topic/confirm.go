@@ -149,7 +149,7 @@ func (s *Service) sendConfirmation(ctx context.Context, t *Topic, sub *Subscript
 	if sub.Protocol != SQS && !sub.Protocol.IsHTTP() {
 		return nil
 	}
-	signer, err := s.signer(ctx)
+	signer, err := s.signing.signer(ctx)
 	if err != nil {
 		return err
 	}
@@ -178,7 +178,7 @@ func (s *Service) sendConfirmation(ctx context.Context, t *Topic, sub *Subscript
 		m.Dedup = id.String()
 	}
 	if refusal := to.refuses(&m.Message, false); refusal != "" {
-		s.dropped(t, sub, "the confirmation was not sent: "+refusal)
+		s.drops.record(t, sub, "the confirmation was not sent: "+refusal)
 		return nil
 	}
 	_, err = to.Send(ctx, []engine.NewMessage{m})

@@ -88,7 +88,7 @@ func (s slot) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
 	d := delivery{service: s.service, topic: t, sub: sub, backlog: b.Queue, Delivery: b.Messages[0]}
 	if sub.State != Confirmed && !d.isConfirmation() {
 		s.Cancel()
-		s.service.dropped(t, sub, "the endpoint has unsubscribed")
+		s.service.drops.record(t, sub, "the endpoint has unsubscribed")
 		return consumer.Result{Kind: consumer.Answered, Text: "not sent: the endpoint has unsubscribed"}
 	}
 	result := s.send(ctx, d, b)
@@ -208,7 +208,7 @@ func (d delivery) giveUp(ctx context.Context, reason, lastError string) error {
 	s := d.service
 	if d.isConfirmation() {
 		if d.sub.State != Confirmed { // else it did arrive
-			s.dropped(d.topic, d.sub, "the confirmation did not arrive: "+reason)
+			s.drops.record(d.topic, d.sub, "the confirmation did not arrive: "+reason)
 		}
 		return nil
 	}
@@ -217,7 +217,7 @@ func (d delivery) giveUp(ctx context.Context, reason, lastError string) error {
 		return err
 	}
 	if to.Queue == nil {
-		s.dropped(d.topic, d.sub, reason)
+		s.drops.record(d.topic, d.sub, reason)
 		return nil
 	}
 	edit := engine.Edit{Sequence: d.Sequence, Op: engine.EditMove, Target: to.ID, LastError: lastError} // so it keeps its encryption key

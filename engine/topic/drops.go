@@ -76,7 +76,7 @@ func (s *Service) count(t *Topic, matched []Outcome) {
 		}
 		switch o := matched[0]; o.Result {
 		case Dropped:
-			s.dropped(t, sub, o.Reason)
+			s.drops.record(t, sub, o.Reason)
 		case DeadLettered:
 			sub.counts.deadLettered.Add(1)
 		default:
@@ -122,6 +122,10 @@ const (
 
 // drops collects the drops that are not stored yet, so that a publish need not wait for that.
 type drops struct {
+	engine *engine.Engine
+	log    *slog.Logger
+	// recounts is the service's counter of changes.
+	recounts *atomic.Uint64
 	// lock is held while they are stored, so that a reader counts none twice.
 	lock background.Semaphore
 	// added holds a token after a drop.
@@ -132,26 +136,29 @@ type drops struct {
 	logged   map[string]time.Time
 }
 
-// dropped notes a copy that nobody gets.
-func (s *Service) dropped(t *Topic, sub *Subscription, reason string) {
-	defer s.recounts.Add(1)
+func newDrops(e *engine.Engine, log *slog.Logger, recounts *atomic.Uint64) *drops {
+	return &drops{
+		engine: e, log: log, recounts: recounts, lock: make(background.Semaphore, 1), added: make(chan struct{}, 1),
+		unstored: map[string]Drops{}, logged: map[string]time.Time{},
+	}
+}
+
+// record counts and logs a copy that nobody gets.
+func (d *drops) record(t *Topic, sub *Subscription, reason string) {
+	defer d.recounts.Add(1)
 	sub.counts.dropped.Add(1)
-	now := s.now()
-	if s.drops.add(sub.ID, Drops{Count: 1, Reason: reason, At: now.UTC()}) {
-		s.o.Log.Warn("a topic has dropped a copy", slog.String("topic", t.Name.Name), slog.String("region", t.Name.Region),
+	now := d.engine.Clock().Now()
+	if d.add(sub.ID, Drops{Count: 1, Reason: reason, At: now.UTC()}) {
+		d.log.Warn("a topic has dropped a copy", slog.String("topic", t.Name.Name), slog.String("region", t.Name.Region),
 			slog.String("account", t.Name.Account), slog.String("subscription", sub.ID), slog.String("reason", reason))
 	}
-	background.Signal(s.drops.added)
+	background.Signal(d.added)
 }
 
 // add reports whether the log should have the drop.
 func (d *drops) add(id string, one Drops) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.unstored == nil {
-		d.unstored = map[string]Drops{}
-		d.logged = map[string]time.Time{}
-	}
 	d.unstored[id] = d.unstored[id].plus(one)
 	if last, logged := d.logged[id]; logged && one.At.Sub(last) < dropLogPause {
 		return false
@@ -161,23 +168,22 @@ func (d *drops) add(id string, one Drops) bool {
 	return true
 }
 
-// keepStoringDrops stores new drops at most once a second, until the service ends.
-func (s *Service) keepStoringDrops(ctx context.Context) {
-	clock := s.engine.Clock()
-	for background.Await(ctx, clock, time.Time{}, s.drops.added, nil) {
-		if s.storeDrops(ctx) != nil { // the store logs why
-			background.Signal(s.drops.added)
+// keepStoring stores new drops at most once a second, until the service ends.
+func (d *drops) keepStoring(ctx context.Context) {
+	clock := d.engine.Clock()
+	for background.Await(ctx, clock, time.Time{}, d.added, nil) {
+		if d.store(ctx) != nil { // the store logs why
+			background.Signal(d.added)
 		}
 		background.Sleep(ctx, clock, dropWritePause)
 	}
 }
 
-// storeDrops adds this node's drops to the records. What it cannot store stays for the next call.
-func (s *Service) storeDrops(ctx context.Context) error {
-	d := &s.drops
+// store adds this node's drops to the records. What it cannot store stays for the next call.
+func (d *drops) store(ctx context.Context) error {
 	return d.lock.With(ctx, func() error {
 		for id, own := range d.snapshot() {
-			_, err := dropRecords.Update(ctx, s.engine, id, func(stored Drops) (*Drops, error) { return new(stored.plus(own)), nil })
+			_, err := dropRecords.Update(ctx, d.engine, id, func(stored Drops) (*Drops, error) { return new(stored.plus(own)), nil })
 			if err != nil {
 				return err
 			}
@@ -208,22 +214,22 @@ func (d *drops) subtract(id string, count int64) {
 // store's writer hangs. It is real time, since a test's clock may stand still.
 const dropsPatience = 250 * time.Millisecond
 
-// allDrops returns the drops of all subscriptions by their ids, with those that this node has
+// all returns the drops of all subscriptions by their ids, with those that this node has
 // yet to store.
-func (s *Service) allDrops(ctx context.Context) (map[string]Drops, error) {
+func (d *drops) all(ctx context.Context) (map[string]Drops, error) {
 	select {
-	case s.drops.lock <- struct{}{}:
-		defer s.drops.lock.Release()
+	case d.lock <- struct{}{}:
+		defer d.lock.Release()
 	case <-time.After(dropsPatience): //nolint:forbidigo // see dropsPatience
 		// If the write ends just now, its drops count twice this once.
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	unstored := s.drops.snapshot()
-	stored, err := dropRecords.List(ctx, s.engine)
+	unstored := d.snapshot()
+	stored, err := dropRecords.List(ctx, d.engine)
 	all := make(map[string]Drops, len(stored))
-	for _, d := range stored {
-		all[d.subscriptionID] = d
+	for _, record := range stored {
+		all[record.subscriptionID] = record
 	}
 	for id, own := range unstored {
 		all[id] = all[id].plus(own)
@@ -231,22 +237,22 @@ func (s *Service) allDrops(ctx context.Context) (map[string]Drops, error) {
 	return all, err
 }
 
-// forgetDrops removes the drops of the subscriptions with these ids.
-func (s *Service) forgetDrops(ctx context.Context, ids []string) error {
+// forget removes the drops of the subscriptions with these ids.
+func (d *drops) forget(ctx context.Context, ids []string) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	defer s.recounts.Add(1)
-	return s.drops.lock.With(ctx, func() error {
-		s.drops.mu.Lock()
+	defer d.recounts.Add(1)
+	return d.lock.With(ctx, func() error {
+		d.mu.Lock()
 		for _, id := range ids {
-			delete(s.drops.unstored, id)
+			delete(d.unstored, id)
 		}
-		s.drops.mu.Unlock()
-		stored, err := dropRecords.List(ctx, s.engine)
-		for _, d := range stored {
-			if err == nil && slices.Contains(ids, d.subscriptionID) {
-				err = engine.DeleteRecord(ctx, s.engine, dropRecords.Kind, d.subscriptionID)
+		d.mu.Unlock()
+		stored, err := dropRecords.List(ctx, d.engine)
+		for _, record := range stored {
+			if err == nil && slices.Contains(ids, record.subscriptionID) {
+				err = engine.DeleteRecord(ctx, d.engine, dropRecords.Kind, record.subscriptionID)
 			}
 		}
 		return err
@@ -276,5 +282,5 @@ func (s *Service) forgetOrphanedDrops(ctx context.Context) error {
 			delete(orphans, sub.ID)
 		}
 	}
-	return s.forgetDrops(ctx, slices.Collect(maps.Keys(orphans)))
+	return s.drops.forget(ctx, slices.Collect(maps.Keys(orphans)))
 }

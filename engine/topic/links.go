@@ -39,7 +39,7 @@ func (s *Service) unsubscribeToken(ctx context.Context, sub *Subscription) (stri
 	if !s.engine.Guarded() || !sub.Protocol.IsHTTP() {
 		return "", nil
 	}
-	signer, err := s.signer(ctx)
+	signer, err := s.signing.signer(ctx)
 	if err != nil {
 		return "", err
 	}

@@ -285,9 +285,9 @@ func TestKeyIsMadeOnceAlthoughTheStoreRefusesIt(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		n := start(t)
 		n.store.once("PutRecord "+keyKind, func() error { return errStore })
-		_, err := n.signer(n.ctx())
+		_, err := n.signing.signer(n.ctx())
 		wantError(t, err, errStore)
-		certificate, _ := must(n.signer(n.ctx())).Certificate()
+		certificate, _ := must(n.signing.signer(n.ctx())).Certificate()
 		contains(t, string(sharedKey()), certificate)
 	})
 }
@@ -323,11 +323,11 @@ func TestFullBacklogHasANotice(t *testing.T) {
 func TestSignerFollowsTheStore(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		n := start(t)
-		must(n.signer(n.ctx()))
+		must(n.signing.signer(n.ctx()))
 		lost := must(n.engine.Record(n.ctx(), keyKind, keyName))
 		lost.Value = nil
 		must(n.engine.PutRecord(n.ctx(), lost))
-		must(n.signer(n.ctx()))
+		must(n.signing.signer(n.ctx()))
 		contains(t, string(must(n.engine.Record(n.ctx(), keyKind, keyName)).Value), "CERTIFICATE")
 	})
 }

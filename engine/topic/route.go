@@ -215,7 +215,7 @@ func (r *router) sign(ctx context.Context, text *text, n envelope.Notification, 
 	key := signature{signer: envelope.Unsigned, version: r.topic.signatureVersion()}
 	wantsSignature := sub.Protocol.IsHTTP() || !r.service.o.Unsigned
 	if wantsSignature && !r.trial {
-		if key.signer, err = r.service.signer(ctx); err != nil {
+		if key.signer, err = r.service.signing.signer(ctx); err != nil {
 			return nil, err
 		}
 	}

@@ -68,9 +68,9 @@ type Service struct {
 	cache cache
 	// changeLocks keep this node's changes of one topic from undoing each other's work.
 	changeLocks [64]background.Semaphore
-	signing     signing
+	signing     *signing
 	supervisor  *supervisor
-	drops       drops
+	drops       *drops
 	recent      recent
 	// recounts grows after each change of counts or drops, for [Overview.Outdated].
 	recounts atomic.Uint64
@@ -94,10 +94,9 @@ func New(e *engine.Engine, o Options) *Service {
 	s.largeFanOuts = newTurns(1, "publishes with a large fan-out")
 	s.largeChanges = newTurns(2, "changes to large topics")
 	s.filterGrowth = make(background.Semaphore, 1)
-	s.signing.lock = make(background.Semaphore, 1)
+	s.signing = newSigning(e, o.Region)
 	s.supervisor = newSupervisor(s)
-	s.drops.lock = make(background.Semaphore, 1)
-	s.drops.added = make(chan struct{}, 1)
+	s.drops = newDrops(e, o.Log, &s.recounts)
 	return s
 }
 

@@ -22,11 +22,18 @@ type storedKey struct {
 
 // signing holds the signer once it is needed. Making a key takes about 50 ms.
 type signing struct {
-	last atomic.Pointer[readSigner]
+	engine *engine.Engine
+	// region is named in the certificate of a new key.
+	region string
+	last   atomic.Pointer[readSigner]
 	// lock guards made, the key that this node has made. It serves again if the store refuses it,
 	// or loses it to a snapshot.
 	lock background.Semaphore
 	made []byte
+}
+
+func newSigning(e *engine.Engine, region string) *signing {
+	return &signing{engine: e, region: region, lock: make(background.Semaphore, 1)}
 }
 
 // readSigner is a signer as it was read from the store.
@@ -51,12 +58,12 @@ func (s *signing) current() *envelope.Signer {
 }
 
 // signer returns the store's signer, and makes its key on first use.
-func (s *Service) signer(ctx context.Context) (*envelope.Signer, error) {
-	if signer := s.signing.current(); signer != nil {
+func (s *signing) signer(ctx context.Context) (*envelope.Signer, error) {
+	if signer := s.current(); signer != nil {
 		return signer, nil
 	}
 	var signer *envelope.Signer
-	err := s.signing.lock.With(ctx, func() (err error) {
+	err := s.lock.With(ctx, func() (err error) {
 		for signer == nil {
 			var r engine.Record
 			if signer, r, err = s.storedSigner(ctx); err != nil || signer != nil {
@@ -64,12 +71,12 @@ func (s *Service) signer(ctx context.Context) (*envelope.Signer, error) {
 			}
 			// This also replaces a key that was lost with its encryption key. A node that only
 			// lacks its key file cannot store one.
-			if s.signing.made == nil {
-				if s.signing.made, err = envelope.GenerateKey(s.o.Region); err != nil {
+			if s.made == nil {
+				if s.made, err = envelope.GenerateKey(s.region); err != nil {
 					return err
 				}
 			}
-			r.Value, _ = json.Marshal(storedKey{PEM: string(s.signing.made)}) // a text always encodes
+			r.Value, _ = json.Marshal(storedKey{PEM: string(s.made)}) // a text always encodes
 			if _, err := s.engine.PutRecord(ctx, r); err != nil && !engine.HasCode(err, engine.RecordChanged) {
 				return err
 			}
@@ -80,8 +87,8 @@ func (s *Service) signer(ctx context.Context) (*envelope.Signer, error) {
 }
 
 // storedSigner returns the signer. If the store has no usable key, it returns nil and the record.
-func (s *Service) storedSigner(ctx context.Context) (*envelope.Signer, engine.Record, error) {
-	if signer := s.signing.current(); signer != nil {
+func (s *signing) storedSigner(ctx context.Context) (*envelope.Signer, engine.Record, error) {
+	if signer := s.current(); signer != nil {
 		return signer, engine.Record{}, nil
 	}
 	changed := s.engine.Notified(engine.RecordsOf(keyKind))
@@ -93,7 +100,7 @@ func (s *Service) storedSigner(ctx context.Context) (*envelope.Signer, engine.Re
 	_ = json.Unmarshal(r.Value, &stored) // without a key there is no signer
 	signer, _ := envelope.NewSigner([]byte(stored.PEM))
 	if signer != nil {
-		s.signing.last.Store(&readSigner{Signer: signer, changed: changed})
+		s.last.Store(&readSigner{Signer: signer, changed: changed})
 	}
 	return signer, r, nil
 }
@@ -101,7 +108,7 @@ func (s *Service) storedSigner(ctx context.Context) (*envelope.Signer, engine.Re
 // Certificate returns the certificate in PEM that messages name by a URL path, or "" if it is
 // not the store's. It is public.
 func (s *Service) Certificate(ctx context.Context, path string) (string, error) {
-	signer, _, err := s.storedSigner(ctx)
+	signer, _, err := s.signing.storedSigner(ctx)
 	if err != nil || signer == nil {
 		return "", err
 	}

@@ -57,7 +57,7 @@ func (s *Service) Statuses(ctx context.Context, topics ...*Topic) ([]Status, err
 }
 
 func (r *statusRead) topics(ctx context.Context, topics []*Topic) (all []Status, err error) {
-	if r.drops, err = r.service.allDrops(ctx); err != nil {
+	if r.drops, err = r.service.drops.all(ctx); err != nil {
 		return nil, err
 	}
 	for _, t := range topics {
@@ -256,7 +256,7 @@ func (g Grant) Dismiss(ctx context.Context, subscriptionID string) error {
 }
 
 func (s *Service) dismiss(ctx context.Context, t *Topic, of ...*Subscription) error {
-	err := s.forgetDrops(ctx, idsOf(of))
+	err := s.drops.forget(ctx, idsOf(of))
 	for _, sub := range of {
 		if err == nil && sub.Protocol.hasBacklog() {
 			err = s.withBacklog(ctx, backlogOf(t.Name, sub.ID), func(q *engine.Queue) error { return dismissExpired(ctx, s.hidden, q) })

@@ -22,7 +22,7 @@ const (
 // Start gives each backlog a consumer, and follows changes until [Service.Close]. If the store
 // fails it keeps trying in the background.
 func (s *Service) Start() {
-	s.group.GoActor(s.keepStoringDrops)
+	s.group.GoActor(s.drops.keepStoring)
 	<-s.supervisor.reconciler.Start(s.group)
 }
 
@@ -32,7 +32,7 @@ func (s *Service) Close() {
 	s.group.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), closeGrace)
 	defer cancel()
-	_ = s.storeDrops(ctx) // the log has them
+	_ = s.drops.store(ctx) // the log has them
 }
 
 // supervisor runs a consumer for the backlog of each stored endpoint, and removes orphaned backlogs.
@@ -160,7 +160,7 @@ func RestoredConsumers(ctx context.Context, store engine.RecordStore) (ids []str
 // stored backlogs have consumers. The caller must then notify [Changes].
 func (s *Service) Suspend(ctx context.Context, replace func() error) error {
 	return s.supervisor.suspend(ctx, func() error {
-		if err := s.storeDrops(ctx); err != nil {
+		if err := s.drops.store(ctx); err != nil {
 			return err
 		}
 		err := replace()
