@@ -66,7 +66,7 @@ func (x *Exchange) AuditRead() *Rejection {
 	if x.audit == nil || x.audit.reads {
 		return nil
 	}
-	err := x.s.o.Audit.Confirm("read", (*auditLine)(x).request()...)
+	err := x.s.o.Audit.Confirm("read", x.auditRequestAttrs()...)
 	x.audit.messageIDs = nil
 	if err != nil {
 		x.Entry.ReadsBodies = true // so that the rejection is recorded
@@ -79,143 +79,140 @@ func (x *Exchange) AuditRead() *Rejection {
 	return nil
 }
 
-// auditLine is the view of an exchange that writes its lines to the audit log.
-type auditLine Exchange
-
-// begin makes the request the actor of the changes that it causes.
+// beginAudit makes the request the actor of the changes that it causes.
 // If it were inlined, its locals would add to the stack of every waiting receive.
 //
 //go:noinline
-func (l *auditLine) begin() {
-	if l.s.o.Audit == nil {
+func (x *Exchange) beginAudit() {
+	if x.s.o.Audit == nil {
 		return
 	}
-	l.audit = &auditNotes{}
-	l.Request = l.Request.WithContext(audit.WithActor(l.Request.Context(), l.actor))
+	x.audit = &auditNotes{}
+	x.Request = x.Request.WithContext(audit.WithActor(x.Request.Context(), x.auditActorAttrs))
 }
 
-// write records the finished request, if a review would ask about it.
-func (l *auditLine) write() {
-	if l.audit == nil {
+// writeAudit records the finished request, if a review would ask about it.
+func (x *Exchange) writeAudit() {
+	if x.audit == nil {
 		return
 	}
-	e := &l.Entry
-	log := l.s.o.Audit
-	denied := l.isDenied()
+	e := &x.Entry
+	log := x.s.o.Audit
+	denied := x.isDenied()
 	// Whoever cannot prove who they are must not be able to fill the disk.
-	strangerFailed := l.failed() && (*Exchange)(l).isUnverified() && (e.Changes || !e.Unlogged)
+	strangerFailed := x.failed() && x.isUnverified() && (e.Changes || !e.Unlogged)
 	switch {
-	case l.audit.reads:
-		writeLine(log.Changes, slog.LevelInfo, "request", l.finished())
-	case l.audit.subject != "":
-		writeLine(log.Traffic, slog.LevelInfo, "request", l.finished())
-	case strangerFailed, denied && l.Caller.Identity() == nil:
-		l.sumByAddress()
+	case x.audit.reads:
+		writeLine(log.Changes, slog.LevelInfo, "request", x.auditOutcomeAttrs())
+	case x.audit.subject != "":
+		writeLine(log.Traffic, slog.LevelInfo, "request", x.auditOutcomeAttrs())
+	case strangerFailed, denied && x.Caller.Identity() == nil:
+		x.auditOncePerAddress()
 	case e.Changes && !denied:
-		writeLine(log.Changes, slog.LevelInfo, "request", l.finished())
-	case denied, e.ReadsBodies, len(l.audit.messageIDs) > 0:
-		writeLine(log.Traffic, slog.LevelInfo, "request", l.finished())
+		writeLine(log.Changes, slog.LevelInfo, "request", x.auditOutcomeAttrs())
+	case denied, e.ReadsBodies, len(x.audit.messageIDs) > 0:
+		writeLine(log.Traffic, slog.LevelInfo, "request", x.auditOutcomeAttrs())
 	}
 }
 
-// sumByAddress records the first failure from an address, and only counts those that follow.
-func (l *auditLine) sumByAddress() {
-	sum := l.s.strangers
-	from := event{remote: l.s.remote(l.Request)}.clone()
-	r := sum.first(from, l.ID)
+// auditOncePerAddress records the first failure from an address, and only counts those that follow.
+func (x *Exchange) auditOncePerAddress() {
+	sum := x.s.strangers
+	from := event{remote: x.s.remote(x.Request)}.clone()
+	r := sum.first(from, x.ID)
 	if r != nil {
 		sum.keep(r, slog.LevelInfo, []slog.Attr{slog.String("remote", from.remote)})
-		writeLine(sum.log, slog.LevelInfo, "request", l.finished())
+		writeLine(sum.log, slog.LevelInfo, "request", x.auditOutcomeAttrs())
 	}
 }
 
-func (l *auditLine) failed() bool { return l.Entry.Code != "" || l.status >= http.StatusBadRequest }
+func (x *Exchange) failed() bool { return x.Entry.Code != "" || x.status >= http.StatusBadRequest }
 
 // isDenied reports whether the caller was not accepted, or lacked a permission. The status alone
 // does not tell: SQS hides some denials as a missing queue, and answers some limits with 403.
-func (l *auditLine) isDenied() bool {
-	if !l.failed() {
+func (x *Exchange) isDenied() bool {
+	if !x.failed() {
 		return false
 	}
-	_, lacksPermission := errors.AsType[*auth.DeniedError](l.Entry.Cause)
-	forbidden := l.status == http.StatusForbidden && !l.Entry.NoDenial
-	return lacksPermission || forbidden || l.status == http.StatusUnauthorized
+	_, lacksPermission := errors.AsType[*auth.DeniedError](x.Entry.Cause)
+	forbidden := x.status == http.StatusForbidden && !x.Entry.NoDenial
+	return lacksPermission || forbidden || x.status == http.StatusUnauthorized
 }
 
-func (l *auditLine) result() string {
+func (x *Exchange) auditResult() string {
 	switch {
-	case l.isDenied():
+	case x.isDenied():
 		return "denied"
-	case l.aborted, l.status == 0:
+	case x.aborted, x.status == 0:
 		return "interrupted"
-	case l.failed():
+	case x.failed():
 		return "failed"
 	}
 	return "ok"
 }
 
-// actor says who makes the request, by which key, and from where.
-func (l *auditLine) actor() []slog.Attr {
-	principal := cmp.Or(l.Caller.Name(), anonymous)
-	subject := l.audit.subject
+// auditActorAttrs says who makes the request, by which key, and from where.
+func (x *Exchange) auditActorAttrs() []slog.Attr {
+	principal := cmp.Or(x.Caller.Name(), anonymous)
+	subject := x.audit.subject
 	var keyID string
-	id := l.Caller.Identity()
+	id := x.Caller.Identity()
 	switch {
 	case id != nil:
 		keyID = id.KeyID
 		subject = id.Subject
-	case (*Exchange)(l).isUnverified(): // it could claim to be anybody
+	case x.isUnverified(): // it could claim to be anybody
 		principal = anonymous
-	case len(l.Caller.key) <= maxUnknownKey:
-		keyID = l.Caller.key
+	case len(x.Caller.key) <= maxUnknownKey:
+		keyID = x.Caller.key
 	}
 	return appendTexts(make([]slog.Attr, 0, 24), // with room for the rest of a line
 		slog.String("principal", principal),
 		slog.String("subject", subject),
 		slog.String("key_id", keyID),
-		slog.String("remote", l.s.remote(l.Request)),
-		slog.String("action", clip(l.Entry.Action, maxLoggedName)),
-		slog.String("request_id", l.ID))
+		slog.String("remote", x.s.remote(x.Request)),
+		slog.String("action", clip(x.Entry.Action, maxLoggedName)),
+		slog.String("request_id", x.ID))
 }
 
-// request adds to the actor what the request is about. It leaves out the query, which may hold a
+// auditRequestAttrs adds to the actor what the request is about. It leaves out the query, which may hold a
 // part of a body or a signature.
-func (l *auditLine) request() []slog.Attr {
-	e := (*logLine)(l).event()
-	space := l.audit.space
+func (x *Exchange) auditRequestAttrs() []slog.Attr {
+	e := x.logEvent()
+	space := x.audit.space
 	// The engine knows best: a caller can make a URL look like that of another queue.
-	opened, ok := l.trace.Queue()
-	if ok && !l.Entry.SNS {
+	opened, ok := x.trace.Queue()
+	if ok && !x.Entry.SNS {
 		e.queue = clip(opened.Name, maxLoggedName)
 		space = opened.Namespace
 	}
-	attrs := appendTexts(l.actor(),
-		slog.String("protocol", l.Entry.Protocol),
-		slog.String("method", clip(l.Request.Method, maxLoggedName)),
-		slog.String("path", clip(l.Request.URL.Path, maxLoggedPath)),
+	attrs := appendTexts(x.auditActorAttrs(),
+		slog.String("protocol", x.Entry.Protocol),
+		slog.String("method", clip(x.Request.Method, maxLoggedName)),
+		slog.String("path", clip(x.Request.URL.Path, maxLoggedPath)),
 		e.subject(),
 		slog.String("region", clip(cmp.Or(space.Region, e.region), maxLoggedName)),
 		slog.String("account", clip(cmp.Or(space.Account, e.account), maxLoggedName)))
-	if len(l.audit.messageIDs) > 0 {
-		attrs = append(attrs, slog.Any("message_ids", l.audit.messageIDs))
+	if len(x.audit.messageIDs) > 0 {
+		attrs = append(attrs, slog.Any("message_ids", x.audit.messageIDs))
 	}
 	return attrs
 }
 
-// finished adds to the request how it has ended.
-func (l *auditLine) finished() []slog.Attr {
-	e := &l.Entry
-	attrs := appendTexts(l.request(), slog.String("result", l.result()), slog.Int("status", l.status), slog.String("code", e.Code))
-	if e.Cause != nil && l.failed() {
+// auditOutcomeAttrs adds to the request how it has ended.
+func (x *Exchange) auditOutcomeAttrs() []slog.Attr {
+	e := &x.Entry
+	attrs := appendTexts(x.auditRequestAttrs(), slog.String("result", x.auditResult()), slog.Int("status", x.status), slog.String("code", e.Code))
+	if e.Cause != nil && x.failed() {
 		attrs = append(attrs, slog.String("cause", clip(e.Cause.Error(), maxLoggedCause)))
 	}
 	if e.Hint != nil {
 		attrs = appendTexts(attrs, slog.String("detail", clip(e.Hint(), maxLoggedCause)))
 	}
-	if l.gone {
+	if x.gone {
 		attrs = append(attrs, slog.Bool("client_gone", true))
 	}
-	return append(attrs, milliseconds("duration_ms", time.Since(l.start)))
+	return append(attrs, milliseconds("duration_ms", time.Since(x.start)))
 }
 
 // appendTexts appends the attributes that are not empty.

@@ -110,7 +110,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if s.o.StrictTLS && x.peer.scheme == "https" {
 		w.Header().Set("Strict-Transport-Security", hstsPolicy)
 	}
-	(*auditLine)(x).begin()
+	x.beginAudit()
 	if s.o.Signatures == nil {
 		x.Caller = x.callerOf(credentialOf(r))
 	}
@@ -156,7 +156,7 @@ func (x *Exchange) admit() *Rejection {
 	if s.o.APIChecksOrigin {
 		return nil
 	}
-	return (*unlabeledCheck)(x).run() // last, because an API may overrule it
+	return x.checkUnlabeled() // last, because an API may overrule it
 }
 
 // reject has the API write the rejection.
@@ -252,8 +252,8 @@ func (x *Exchange) finish() {
 	x.memoryMu.Unlock()
 	x.s.unverified.release(x.reservation)
 	x.record()
-	(*auditLine)(x).write()
-	(*logLine)(x).write()
+	x.writeAudit()
+	x.writeLog()
 	if x.gone {
 		// Otherwise net/http would send an empty 200, which a half-closed client would take
 		// for success.

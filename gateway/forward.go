@@ -15,7 +15,8 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) bool {
 	if target == nil {
 		return false
 	}
-	if rejection := checkForwarded(&Exchange{Request: r, s: s, w: w, peer: s.peerOf(r)}); rejection != nil {
+	x := &Exchange{Request: r, s: s, w: w, peer: s.peerOf(r)}
+	if rejection := x.checkForwarded(); rejection != nil {
 		http.Error(w, rejection.Text, rejection.Status)
 		return true
 	}
@@ -27,7 +28,7 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) bool {
 
 // checkForwarded rejects requests from web pages whose origin is not allowed. It makes no exception
 // for the path of the welcome page, because in S3 that path lists buckets or objects.
-func checkForwarded(x *Exchange) *Rejection {
+func (x *Exchange) checkForwarded() *Rejection {
 	r := x.Request
 	isRead := r.Method == http.MethodGet || r.Method == http.MethodHead
 	// Images and download links have no Origin header, but a page cannot forge its Referer's origin.
@@ -38,7 +39,7 @@ func checkForwarded(x *Exchange) *Rejection {
 		return crossSite
 	}
 	if isRead {
-		return (*unlabeledCheck)(x).suspectPage()
+		return x.suspectPage()
 	}
 	return nil
 }

@@ -63,65 +63,62 @@ type Entry struct {
 	NoDenial bool
 }
 
-// logLine is the view of a finished exchange that writes its line to the log.
-type logLine Exchange
-
-// write logs the request. Changes to queues always get a line, and at debug level so does
+// writeLog logs the request. Changes to queues always get a line, and at debug level so does
 // every request. Otherwise successes are summarized, and each distinct error or slow
 // call is logged once a minute.
-func (l *logLine) write() {
-	if l.Entry.ReadsBodies && !l.Entry.Changes && l.status < http.StatusBadRequest {
-		l.writeOnce(l.s.reads, slog.LevelInfo)
+func (x *Exchange) writeLog() {
+	if x.Entry.ReadsBodies && !x.Entry.Changes && x.status < http.StatusBadRequest {
+		x.writeLogOnce(x.s.reads, slog.LevelInfo)
 		return
 	}
-	if l.Entry.Unlogged {
+	if x.Entry.Unlogged {
 		return
 	}
-	log := l.s.log
-	sum := l.s.summary
-	ctx := l.Request.Context()
-	isError := l.Entry.Code != ""
-	failed := isError || l.gone
-	slow := l.worked >= slowCall
+	log := x.s.log
+	sum := x.s.summary
+	ctx := x.Request.Context()
+	isError := x.Entry.Code != ""
+	failed := isError || x.gone
+	slow := x.worked >= slowCall
 	// A rejection changes nothing, and must not crowd real changes out of the log.
-	change := l.Entry.Changes && (!isError || l.status >= 500)
-	if l.Entry.Action != "" && !failed && !change && log.Enabled(ctx, slog.LevelInfo) {
-		sum.succeeded(l.Entry.Action, l.worked)
+	change := x.Entry.Changes && (!isError || x.status >= 500)
+	if x.Entry.Action != "" && !failed && !change && log.Enabled(ctx, slog.LevelInfo) {
+		sum.succeeded(x.Entry.Action, x.worked)
 	}
-	if l.gone && !change { // for a change, the real status matters more
-		l.status = statusGone
+	if x.gone && !change { // for a change, the real status matters more
+		x.status = statusGone
 	}
-	level := l.level(failed, slow)
+	level := x.logLevel(failed, slow)
 	switch {
 	case change:
-		writeLine(l.s.changes, max(level, slog.LevelInfo), "request", append(l.attrs(l.event()), l.details()...))
+		writeLine(x.s.changes, max(level, slog.LevelInfo), "request", append(x.logAttrs(x.logEvent()), x.logDetails()...))
 	case log.Enabled(ctx, slog.LevelDebug):
-		writeLine(log, level, "request", append(l.attrs(l.event()), l.details()...))
+		writeLine(log, level, "request", append(x.logAttrs(x.logEvent()), x.logDetails()...))
 	case (failed || slow) && log.Enabled(ctx, level):
-		l.writeOnce(sum, level)
+		x.writeLogOnce(sum, level)
 	}
 }
 
-// writeOnce logs the request, unless it repeats a recent one. Then sum only counts it.
-func (l *logLine) writeOnce(sum *summary, level slog.Level) {
-	e := l.event()
-	r := sum.first(e, l.ID)
+// writeLogOnce logs the request, unless it repeats a recent one. Then sum only counts it.
+func (x *Exchange) writeLogOnce(sum *summary, level slog.Level) {
+	e := x.logEvent()
+	r := sum.first(e, x.ID)
 	if r == nil {
 		return
 	}
-	attrs := l.attrs(e.clone()) // they outlive the request
+	attrs := x.logAttrs(e.clone()) // they outlive the request
 	sum.keep(r, level, attrs)
-	writeLine(sum.log, level, "request", append(attrs, l.details()...))
+	writeLine(sum.log, level, "request", append(attrs, x.logDetails()...))
 }
 
-// level returns the request's log level.
-func (l *logLine) level(failed, slow bool) slog.Level {
+// logLevel returns the request's log level.
+func (x *Exchange) logLevel(failed, slow bool) slog.Level {
 	switch {
-	case l.injected.ExplainsError():
+	case x.injected.ExplainsError():
 		return slog.LevelInfo
-	case l.status >= 500 && l.status != http.StatusServiceUnavailable:
+	case x.status >= 500 && x.status != http.StatusServiceUnavailable:
 		return slog.LevelError
-	case l.status >= 500, slow:
+	case x.status >= 500, slow:
 		return slog.LevelWarn
 	case failed:
 		return slog.LevelInfo
@@ -143,17 +140,17 @@ type event struct {
 	queue, topic, region, account, principal, remote string
 }
 
-func (l *logLine) event() event {
+func (x *Exchange) logEvent() event {
 	e := event{
-		action: l.Entry.Action, code: l.Entry.Code, slow: l.worked >= slowCall, gone: l.gone, injected: l.injected.String(),
-		region: l.Caller.Region, account: l.Caller.Account, principal: l.Caller.Name(), remote: l.s.remote(l.Request),
+		action: x.Entry.Action, code: x.Entry.Code, slow: x.worked >= slowCall, gone: x.gone, injected: x.injected.String(),
+		region: x.Caller.Region, account: x.Caller.Account, principal: x.Caller.Name(), remote: x.s.remote(x.Request),
 	}
-	if l.Entry.Queue != nil {
-		e.queue = clip(l.Entry.Queue.String(), maxLoggedName)
+	if x.Entry.Queue != nil {
+		e.queue = clip(x.Entry.Queue.String(), maxLoggedName)
 	}
-	e.topic = clip(l.Entry.Topic, maxLoggedName)
-	if l.Entry.Cause != nil {
-		e.cause = fingerprint(l.Entry.Cause.Error())
+	e.topic = clip(x.Entry.Topic, maxLoggedName)
+	if x.Entry.Cause != nil {
+		e.cause = fingerprint(x.Entry.Cause.Error())
 	}
 	return e
 }
@@ -187,57 +184,57 @@ func (e event) subject() slog.Attr {
 	return slog.String("queue", e.queue)
 }
 
-// attrs returns the log attributes that all repeats of an event share.
-func (l *logLine) attrs(e event) []slog.Attr {
+// logAttrs returns the log attributes that all repeats of an event share.
+func (x *Exchange) logAttrs(e event) []slog.Attr {
 	attrs := make([]slog.Attr, 0, 16) // with the details
 	attrs = append(attrs,
 		slog.String("action", e.action),
-		slog.String("protocol", l.Entry.Protocol),
+		slog.String("protocol", x.Entry.Protocol),
 		e.subject(),
 		slog.String("region", e.region),
 		slog.String("account", e.account),
 		slog.String("principal", e.principal),
 		slog.String("remote", e.remote),
-		slog.Int("status", l.status))
-	if e.gone && l.status != statusGone {
+		slog.Int("status", x.status))
+	if e.gone && x.status != statusGone {
 		attrs = append(attrs, slog.Bool("client_gone", true))
 	}
 	if e.injected != "" {
 		attrs = append(attrs, slog.String("injected", e.injected))
 	}
-	if l.Entry.ReadsBodies {
+	if x.Entry.ReadsBodies {
 		attrs = append(attrs, slog.Bool("reads_bodies", true))
 	}
 	if e.slow {
 		attrs = append(attrs, slog.Bool("slow", true))
 	}
 	if e.code == "" {
-		if warning := l.Entry.Cause; warning != nil {
+		if warning := x.Entry.Cause; warning != nil {
 			attrs = append(attrs, slog.String("warning", clip(warning.Error(), maxLoggedCause)))
 		}
-		if l.Entry.Hint != nil {
-			attrs = append(attrs, slog.String("detail", clip(l.Entry.Hint(), maxLoggedCause)))
+		if x.Entry.Hint != nil {
+			attrs = append(attrs, slog.String("detail", clip(x.Entry.Hint(), maxLoggedCause)))
 		}
 		return attrs
 	}
 	attrs = append(attrs, slog.String("code", e.code))
-	if cause := l.Entry.Cause; cause != nil {
+	if cause := x.Entry.Cause; cause != nil {
 		attrs = append(attrs, slog.String("cause", clip(cause.Error(), maxLoggedCause)))
 	}
-	if l.Entry.Hint != nil {
-		if hint := l.Entry.Hint(); hint != "" {
+	if x.Entry.Hint != nil {
+		if hint := x.Entry.Hint(); hint != "" {
 			attrs = append(attrs, slog.String("hint", hint))
 		}
 	}
 	return attrs
 }
 
-// details returns the log attributes specific to this request.
-func (l *logLine) details() []slog.Attr {
+// logDetails returns the log attributes specific to this request.
+func (x *Exchange) logDetails() []slog.Attr {
 	return []slog.Attr{
-		milliseconds("duration_ms", time.Since(l.start)),
-		milliseconds("worked_ms", l.worked),
-		slog.String("request_id", l.ID),
+		milliseconds("duration_ms", time.Since(x.start)),
+		milliseconds("worked_ms", x.worked),
+		slog.String("request_id", x.ID),
 	}
 }
 

@@ -9,30 +9,27 @@ import (
 	"queues/engine"
 )
 
-// unlabeledCheck is the view of an exchange that detects a GET or HEAD that a web page may
-// have sent without saying so. Browsers send Origin with every other method, but
-// Sec-Fetch-Site only over TLS and to localhost.
-type unlabeledCheck Exchange
-
-// run returns nil if the request may go on.
-func (c *unlabeledCheck) run() *Rejection {
-	r := c.Request
+// checkUnlabeled rejects a GET or HEAD that a web page may have sent without saying so. Browsers
+// send Origin with every other method, but Sec-Fetch-Site only over TLS and to localhost.
+// It returns nil if the request may go on.
+func (x *Exchange) checkUnlabeled() *Rejection {
+	r := x.Request
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return nil
 	}
 	if isHarmless(r) {
 		return nil
 	}
-	rejection := c.suspectPage()
-	if rejection == nil || c.credentialsDecide() {
+	rejection := x.suspectPage()
+	if rejection == nil || x.credentialsDecide() {
 		return nil
 	}
 	return rejection
 }
 
 // suspectPage returns why a GET may come from a web page, or nil if it cannot or does no harm.
-func (c *unlabeledCheck) suspectPage() *Rejection {
-	r := c.Request
+func (x *Exchange) suspectPage() *Rejection {
+	r := x.Request
 	site := FetchSite(r.Header)
 	switch {
 	case r.Header["Origin"] != nil:
@@ -44,12 +41,12 @@ func (c *unlabeledCheck) suspectPage() *Rejection {
 		return nil
 	case IsFromBrowser(r):
 		return unlabeledPage
-	case !c.mayBeRebound():
+	case !x.mayBeRebound():
 		return nil
 	}
 	// After DNS rebinding a script can choose its User-Agent, so only the Host betrays it.
 	// Old SDKs call by GET under any name, and so may anybody where policies guard the queues.
-	anyHost := c.s.o.Signatures != nil || credentialOf(r).signed
+	anyHost := x.s.o.Signatures != nil || credentialOf(r).signed
 	if anyHost && !hasBrowserEncoding(r) {
 		return nil
 	}
@@ -58,16 +55,16 @@ func (c *unlabeledCheck) suspectPage() *Rejection {
 
 // credentialsDecide reports whether the request has a valid token, or a signature that the
 // server will check. Anything else that looks like credentials could pass as anonymous.
-func (c *unlabeledCheck) credentialsDecide() bool {
-	o := &c.s.o
-	if token, sent := bearerToken(c.Request); sent && o.Tokens != nil {
+func (x *Exchange) credentialsDecide() bool {
+	o := &x.s.o
+	if token, sent := bearerToken(x.Request); sent && o.Tokens != nil {
 		_, err := o.Tokens(token)
 		return err == nil
 	}
 	if o.Signatures == nil {
 		return false
 	}
-	claim, err := o.Signatures.Claim(c.Request, c.start)
+	claim, err := o.Signatures.Claim(x.Request, x.start)
 	return err != nil || claim.Key != nil
 }
 
@@ -112,11 +109,11 @@ const localStackDomain = "localhost.localstack.cloud"
 
 // mayBeRebound reports whether a stranger could have pointed the request's Host at this
 // server. Over TLS the certificate would not match.
-func (c *unlabeledCheck) mayBeRebound() bool {
-	name := HostName(c.Request.Host)
-	if c.peer.scheme == "https" || !IsPublicName(name) || strings.HasSuffix("."+name, "."+localStackDomain) {
+func (x *Exchange) mayBeRebound() bool {
+	name := HostName(x.Request.Host)
+	if x.peer.scheme == "https" || !IsPublicName(name) || strings.HasSuffix("."+name, "."+localStackDomain) {
 		return false
 	}
-	own, err := url.Parse(c.s.o.PublicURL)
+	own, err := url.Parse(x.s.o.PublicURL)
 	return err != nil || name != HostName(own.Host)
 }

@@ -52,7 +52,7 @@ type Subscription struct {
 }
 
 // CheckEndpoint returns an error unless the endpoint fits its protocol and the topic. Whether the
-// server may call a URL is for [topic.Preview.CheckURL] to say.
+// server may call a URL is for [topic.Service.CheckURL] to say.
 func (s Subscription) CheckEndpoint() error {
 	return withoutCode(checkEndpoint(s.Topic, s.Protocol, s.Endpoint))
 }

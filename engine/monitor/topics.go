@@ -101,7 +101,7 @@ func (mon *Monitor) updateTopics(ctx context.Context, v *View) (err error) {
 	for id, q := range v.hidden {
 		stats[id] = q.QueueStats
 	}
-	if v.overview, err = topic.ReadOverview(ctx, mon.Topics, stats); err != nil {
+	if v.overview, err = mon.Topics.ReadOverview(ctx, stats); err != nil {
 		return err
 	}
 	v.feeds = map[engine.QueueName][]Feed{}

@@ -11,7 +11,7 @@ import (
 // Edit removes, releases and moves chosen messages, and stores a record in the same commit.
 func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResult, error) {
 	return onQueue(ctx, s, p.Queue, func(e *Entry, result *engine.EditResult) error {
-		targets, err := editTargets(ctx, s, p.Edits)
+		targets, err := s.editTargets(ctx, p.Edits)
 		if err != nil {
 			return err
 		}
@@ -50,7 +50,7 @@ func (e *Entry) numbersOfEdits(edits []engine.Edit) (first rules.Number, others 
 }
 
 // editTargets returns the numbers of the targets that exist.
-func editTargets(ctx context.Context, s *Store, edits []engine.Edit) (numbers []rules.Number, err error) {
+func (s *Store) editTargets(ctx context.Context, edits []engine.Edit) (numbers []rules.Number, err error) {
 	seen := map[engine.QueueID]bool{{}: true}
 	for _, edit := range edits {
 		if seen[edit.Target] {

@@ -31,23 +31,23 @@ type RollUp struct {
 func (s *Store) Points(ctx context.Context, p engine.PointsParams) (engine.PointsResult, error) {
 	return onQueue(ctx, s, p.Queue, func(e *Entry, result *engine.PointsResult) error {
 		return s.driver.View(ctx, ForInspection, func(from Reader) (err error) {
-			*result, err = readPoints(s, from, e, p)
+			*result, err = s.readPoints(from, e, p)
 			return err
 		})
 	})
 }
 
-func readPoints(s *Store, from Reader, e *Entry, p engine.PointsParams) (sum engine.PointsResult, _ error) {
+func (s *Store) readPoints(from Reader, e *Entry, p engine.PointsParams) (sum engine.PointsResult, _ error) {
 	states, err := s.registry.readStatesOf(from, e)
 	if err != nil {
 		return sum, err
 	}
-	sum, err = readPartitionPoints(s, from, states.partitions[0], p)
+	sum, err = s.readPartitionPoints(from, states.partitions[0], p)
 	if err != nil {
 		return sum, err
 	}
 	for _, stored := range states.partitions[1:] {
-		part, err := readPartitionPoints(s, from, stored, p)
+		part, err := s.readPartitionPoints(from, stored, p)
 		if err != nil {
 			return sum, err
 		}
@@ -59,7 +59,7 @@ func readPoints(s *Store, from Reader, e *Entry, p engine.PointsParams) (sum eng
 }
 
 // readPartitionPoints joins the blocks, the minutes that have rows, and the open one.
-func readPartitionPoints(s *Store, from Reader, stored QueueState, p engine.PointsParams) (none engine.PointsResult, _ error) {
+func (s *Store) readPartitionPoints(from Reader, stored QueueState, p engine.PointsParams) (none engine.PointsResult, _ error) {
 	queue := stored.Number
 	state := stored.State
 	oldest := state.OldestQueries()

@@ -29,7 +29,7 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 			account.Adds += int64(m.Size())
 			held += m.HeldSize() + messageOverhead
 		}
-		to, err := s.partitions.destination(ctx, e, p.Limits)
+		to, err := s.chooseDestination(ctx, e, p.Limits)
 		if err != nil {
 			return err
 		}
@@ -85,7 +85,7 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (result eng
 			return r.result(ctx, s, e)
 		}
 	}
-	return s.partitions.receive(ctx, e, &p)
+	return s.receiveFromPartitions(ctx, e, &p)
 }
 
 // receive is the call that claims messages of one partition.
@@ -119,14 +119,14 @@ func (r *receive) result(ctx context.Context, s *Store, e *Entry) (result engine
 	}
 	result = r.claim.Result(s.noteDamage(e))
 	if len(result.Messages) == 0 && result.More && r.claim.Advanced() {
-		reportReady(s, e) // all its messages were left out, and a long poll must try the next ones
+		s.reportReady(e) // all its messages were left out, and a long poll must try the next ones
 	}
 	hasUnknownPartitions := r.claim.Partitions > e.Partitions()
 	result.More = result.More || hasUnknownPartitions
 	return result, nil
 }
 
-func reportReady(s *Store, e *Entry) { s.o.Report([]engine.Report{{Queue: e.ID, Ready: 1}}) }
+func (s *Store) reportReady(e *Entry) { s.o.Report([]engine.Report{{Queue: e.ID, Ready: 1}}) }
 
 // readRest reads the contents that a claim lacks. If it cannot, it undoes the receive.
 func (s *Store) readRest(ctx context.Context, receive *call, claim *rules.Claim) error {

@@ -68,7 +68,7 @@ func (s *Store) Move(ctx context.Context) (engine.SweepResult, error) {
 		return engine.SweepResult{}, err
 	}
 	defer s.Leave()
-	due, err := readDue(ctx, s, ForMove, stepTasks)
+	due, err := s.readDue(ctx, ForMove, stepTasks)
 	if err != nil {
 		return engine.SweepResult{}, err
 	}

@@ -58,10 +58,10 @@ func (t *Transaction) newPartitions(e *Entry, from int, lastID rules.ID, now rul
 	return added
 }
 
-// alignIDs waits for the sends under way, and makes all later ones get higher ids than those.
-func (ps partitions) alignIDs(ctx context.Context, queue engine.QueueID) error {
-	_, err := onQueue(ctx, ps.store, queue, func(e *Entry, _ *nothing) error {
-		return ps.store.submit(ctx, &call{name: "a barrier", queue: e.Number, others: e.otherPartitions(), run: func(_ *Transaction, q *rules.Queue) error {
+// alignPartitionIDs waits for the sends under way, and makes all later ones get higher ids than those.
+func (s *Store) alignPartitionIDs(ctx context.Context, queue engine.QueueID) error {
+	_, err := onQueue(ctx, s, queue, func(e *Entry, _ *nothing) error {
+		return s.submit(ctx, &call{name: "a barrier", queue: e.Number, others: e.otherPartitions(), run: func(_ *Transaction, q *rules.Queue) error {
 			rules.AlignIDs(rules.AllPartitions(q))
 			return nil
 		}})

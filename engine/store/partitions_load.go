@@ -21,9 +21,6 @@ const (
 	raisePause = 10 * time.Second
 )
 
-// partitions spreads the calls on a queue over its partitions, and adds more.
-type partitions struct{ store *Store }
-
 // traffic is what a node knows of the calls on one queue. It only guides them: any partition
 // is right for any send.
 type traffic struct {
@@ -56,26 +53,25 @@ type destination struct {
 	bytesElsewhere int64
 }
 
-// destination chooses the partition for a send. One damaged partition fails all receives, so the
+// chooseDestination chooses the partition for a send. One damaged partition fails all receives, so the
 // sound ones must take no message that nobody could receive.
-func (ps partitions) destination(ctx context.Context, e *Entry, limits engine.ByteLimits) (destination, error) {
-	to := destination{number: e.Number.Partition(ps.nextIndex(e))}
+func (s *Store) chooseDestination(ctx context.Context, e *Entry, limits engine.ByteLimits) (destination, error) {
+	to := destination{number: e.Number.Partition(s.nextPartition(e))}
 	if e.Partitions() == 1 {
 		return to, nil
 	}
-	needsOthers := limits.Queue != 0 || ps.store.registry.traffic(e.Number).metDamage.Load()
+	needsOthers := limits.Queue != 0 || s.registry.traffic(e.Number).metDamage.Load()
 	if !needsOthers {
 		return to, nil
 	}
-	shot, err := ps.snapshot(ctx, e)
+	shot, err := s.partitionSnapshot(ctx, e)
 	if err == nil {
 		to.bytesElsewhere = shot.without(to.number, bytesOf)
 	}
 	return to, err
 }
 
-func (ps partitions) nextIndex(e *Entry) int {
-	s := ps.store
+func (s *Store) nextPartition(e *Entry) int {
 	if !s.o.inCluster() || !mayPartition(e.Queue) {
 		return 0
 	}
@@ -86,7 +82,7 @@ func (ps partitions) nextIndex(e *Entry) int {
 	t := s.registry.traffic(e.Number)
 	now := realNow()
 	if minimum > e.Partitions() { // the tag is from before a move to PostgreSQL
-		ps.raise(e, t, minimum, now)
+		s.raisePartitions(e, t, minimum, now)
 	}
 	return t.nextIndex(now, minimum, e.Partitions())
 }
@@ -105,12 +101,11 @@ func (t *traffic) nextIndex(now time.Time, minimum, partitions int) int {
 	return t.sends % t.active
 }
 
-// noteCommit learns from a worker's transaction whether the locks of its queues are the limit.
-func (ps partitions) noteCommit(now time.Time, calls []*call, took time.Duration) {
+// notePartitionLoad learns from a worker's transaction whether the locks of its queues are the limit.
+func (s *Store) notePartitionLoad(now time.Time, calls []*call, took time.Duration) {
 	if isSmall(float64(len(calls)), took) {
 		return
 	}
-	s := ps.store
 	batches := map[rules.Number]int{}
 	for _, c := range calls {
 		batches[c.queue]++
@@ -128,7 +123,7 @@ func (ps partitions) noteCommit(now time.Time, calls []*call, took time.Duration
 		// More partitions than workers could not run at a time.
 		wanted := min(2*e.Partitions(), len(s.workers.all), engine.MaxPartitions)
 		if needsMore && wanted > e.Partitions() {
-			ps.raise(e, t, wanted, now)
+			s.raisePartitions(e, t, wanted, now)
 		}
 	}
 }
@@ -154,15 +149,14 @@ func (t *traffic) noteBatch(now time.Time, calls int, took time.Duration, partit
 	return false
 }
 
-// raise gives a queue more partitions, in the background.
-func (ps partitions) raise(e *Entry, t *traffic, wanted int, now time.Time) {
+// raisePartitions gives a queue more partitions, in the background.
+func (s *Store) raisePartitions(e *Entry, t *traffic, wanted int, now time.Time) {
 	if !t.mayRaise(now) {
 		return
 	}
-	s := ps.store
 	go func() {
 		unchanged := engine.UpdateQueueParams{Queue: e.ID, Change: func(*engine.Queue) error { return nil }}
-		q, err := updateQueue(context.Background(), s, unchanged, wanted)
+		q, err := s.updateQueue(context.Background(), unchanged, wanted)
 		switch {
 		case err != nil && engine.ErrorCode(err) != engine.Closed:
 			s.o.Log.Warn("cannot add partitions to a queue", slog.String("queue", e.Name.Name), slog.Any("error", err))

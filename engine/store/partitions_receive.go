@@ -40,9 +40,8 @@ type snapshot struct {
 	promised [engine.MaxPartitions]int64
 }
 
-// snapshot returns the states of a queue, with everything that was committed before the call.
-func (ps partitions) snapshot(ctx context.Context, e *Entry) (*snapshot, error) {
-	s := ps.store
+// partitionSnapshot returns the states of a queue, with everything that was committed before the call.
+func (s *Store) partitionSnapshot(ctx context.Context, e *Entry) (*snapshot, error) {
 	all := &s.registry.traffic(e.Number).snapshots
 	before := all.begun.Load()
 	select {
@@ -74,11 +73,11 @@ func (s *snapshot) mayLimitWrongly(p *engine.ReceiveParams) bool {
 }
 
 // settledSnapshot first brings each partition up to date.
-func (ps partitions) settledSnapshot(ctx context.Context, e *Entry) (*snapshot, error) {
-	if _, err := ps.store.Counts(ctx, e.ID); err != nil {
+func (s *Store) settledSnapshot(ctx context.Context, e *Entry) (*snapshot, error) {
+	if _, err := s.Counts(ctx, e.ID); err != nil {
 		return nil, err
 	}
-	return ps.snapshot(ctx, e)
+	return s.partitionSnapshot(ctx, e)
 }
 
 // limitedPause is how soon a receive that the in-flight limit has stopped looks again. Nothing
@@ -94,13 +93,12 @@ type spreadReceive struct {
 	result   engine.ReceiveResult
 }
 
-// receive takes messages from one partition after another, until it has enough. It asks only
+// receiveFromPartitions takes messages from one partition after another, until it has enough. It asks only
 // those in which a snapshot shows messages, so an empty receive locks nothing.
-func (ps partitions) receive(ctx context.Context, e *Entry, p *engine.ReceiveParams) (none engine.ReceiveResult, _ error) {
-	s := ps.store
-	shot, err := ps.snapshot(ctx, e)
+func (s *Store) receiveFromPartitions(ctx context.Context, e *Entry, p *engine.ReceiveParams) (none engine.ReceiveResult, _ error) {
+	shot, err := s.partitionSnapshot(ctx, e)
 	if err == nil && shot.mayLimitWrongly(p) {
-		shot, err = ps.settledSnapshot(ctx, e)
+		shot, err = s.settledSnapshot(ctx, e)
 	}
 	if err != nil || shot.OnHold {
 		return none, err
@@ -114,7 +112,7 @@ func (ps partitions) receive(ctx context.Context, e *Entry, p *engine.ReceivePar
 		part, err := r.receiveFrom(ctx, s, index)
 		r.end(index)
 		if err != nil {
-			reportReady(s, e) // other receives have left these messages to this one
+			s.reportReady(e) // other receives have left these messages to this one
 		}
 		if err != nil && len(r.result.Messages) == 0 {
 			return none, err

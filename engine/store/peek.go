@@ -39,7 +39,7 @@ func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResul
 		return vs.Peek(p), nil
 	})
 	if err == nil && p.Barrier && partitions > 1 {
-		err = s.partitions.alignIDs(ctx, p.Queue)
+		err = s.alignPartitionIDs(ctx, p.Queue)
 	}
 	return page, err
 }

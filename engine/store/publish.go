@@ -68,7 +68,7 @@ func newFanOut(ctx context.Context, s *Store, topic *Entry, p *engine.PublishPar
 				if err != nil {
 					return nil, err
 				}
-				partition, err := s.partitions.destination(ctx, e, p.Limits)
+				partition, err := s.chooseDestination(ctx, e, p.Limits)
 				if err != nil {
 					return nil, err
 				}

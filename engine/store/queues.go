@@ -39,7 +39,7 @@ func (s *Store) refresh(ctx context.Context) error {
 	return s.driver.View(ctx, ForOther, s.registry.Refresh)
 }
 
-func findQueue(ctx context.Context, s *Store, look func() *Entry) (*engine.Queue, error) {
+func (s *Store) findQueue(ctx context.Context, look func() *Entry) (*engine.Queue, error) {
 	if err := s.Enter(ctx); err != nil {
 		return nil, err
 	}
@@ -53,12 +53,12 @@ func findQueue(ctx context.Context, s *Store, look func() *Entry) (*engine.Queue
 
 // FindQueue returns the queue that has the name.
 func (s *Store) FindQueue(ctx context.Context, name engine.QueueName) (*engine.Queue, error) {
-	return findQueue(ctx, s, func() *Entry { return s.registry.ByName(name) })
+	return s.findQueue(ctx, func() *Entry { return s.registry.ByName(name) })
 }
 
 // LookupQueue returns the queue that has the key.
 func (s *Store) LookupQueue(ctx context.Context, key engine.QueueKey) (*engine.Queue, error) {
-	return findQueue(ctx, s, func() *Entry { return s.registry.byKey(key) })
+	return s.findQueue(ctx, func() *Entry { return s.registry.byKey(key) })
 }
 
 // Namespaces returns the namespaces that have a queue of the name.
@@ -71,16 +71,16 @@ func (s *Store) Namespaces(ctx context.Context, name string, limit int) ([]engin
 
 // ListQueues returns one page of a namespace's queues.
 func (s *Store) ListQueues(ctx context.Context, p engine.ListQueuesParams) (engine.ListQueuesResult, error) {
-	return listQueues(ctx, s, p, func(*Entry) bool { return true })
+	return s.listQueues(ctx, p, func(*Entry) bool { return true })
 }
 
 // ListSources returns one page of the queues whose redrive names the target.
 func (s *Store) ListSources(ctx context.Context, p engine.ListSourcesParams) (engine.ListQueuesResult, error) {
 	page := engine.ListQueuesParams{Namespace: p.Target.Namespace, After: p.After, Limit: p.Limit}
-	return listQueues(ctx, s, page, func(e *Entry) bool { return e.Redrive != nil && e.Redrive.Target == p.Target })
+	return s.listQueues(ctx, page, func(e *Entry) bool { return e.Redrive != nil && e.Redrive.Target == p.Target })
 }
 
-func listQueues(ctx context.Context, s *Store, p engine.ListQueuesParams, pass func(*Entry) bool) (engine.ListQueuesResult, error) {
+func (s *Store) listQueues(ctx context.Context, p engine.ListQueuesParams, pass func(*Entry) bool) (engine.ListQueuesResult, error) {
 	return entered(ctx, s, func(page *engine.ListQueuesResult) error {
 		if err := s.refresh(ctx); err != nil {
 			return err
@@ -134,11 +134,11 @@ func (c catalog) createQueue(p *engine.CreateQueueParams) (none engine.CreateQue
 
 // UpdateQueue changes settings and tags.
 func (s *Store) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*engine.Queue, error) {
-	return updateQueue(ctx, s, p, 1)
+	return s.updateQueue(ctx, p, 1)
 }
 
 // updateQueue also raises the partitions to a number.
-func updateQueue(ctx context.Context, s *Store, p engine.UpdateQueueParams, partitions int) (*engine.Queue, error) {
+func (s *Store) updateQueue(ctx context.Context, p engine.UpdateQueueParams, partitions int) (*engine.Queue, error) {
 	return onQueue(ctx, s, p.Queue, func(e *Entry, updated **engine.Queue) error {
 		return s.submit(ctx, &call{
 			// The caller's Change must not run after the call has returned.

@@ -31,13 +31,12 @@ type Options struct {
 
 // Store implements [engine.Store] over a [Driver].
 type Store struct {
-	driver     Driver
-	o          Options
-	registry   *Registry
-	changes    *ChangeLog
-	workers    workers
-	stuck      stuckQueues
-	partitions partitions
+	driver   Driver
+	o        Options
+	registry *Registry
+	changes  *ChangeLog
+	workers  workers
+	stuck    stuckQueues
 
 	mu      sync.RWMutex
 	closing bool
@@ -57,7 +56,6 @@ func New(d Driver, o Options) *Store {
 	s := &Store{driver: d, o: o, changes: newChangeLog()}
 	s.registry = newRegistry(s.changes, o.Cluster)
 	s.stuck = stuckQueues{store: s, workers: make(map[rules.Number]*worker)}
-	s.partitions = partitions{store: s}
 	s.close = sync.OnceValue(s.closeOnce)
 	return s
 }

@@ -11,7 +11,7 @@ import (
 // StepQueues is how many queues one transaction of background work locks.
 const StepQueues = 32
 
-func readDue(ctx context.Context, s *Store, p Purpose, limit int) (due Due, err error) {
+func (s *Store) readDue(ctx context.Context, p Purpose, limit int) (due Due, err error) {
 	err = s.driver.View(ctx, ForOther, func(r Reader) (err error) {
 		due, err = r.Due(p, s.driver.Now().Now, limit)
 		return err
@@ -25,7 +25,7 @@ func (s *Store) Sweep(ctx context.Context) (engine.SweepResult, error) {
 		return engine.SweepResult{}, err
 	}
 	defer s.Leave()
-	swept, failure := sweepDue(ctx, s)
+	swept, failure := s.sweepDue(ctx)
 	// Also after a failure: a damaged queue must not fill the disk.
 	var collected engine.SweepResult
 	err := s.submit(ctx, &call{name: "a sweep", run: func(t *Transaction, _ *rules.Queue) error {
@@ -43,8 +43,8 @@ func (s *Store) Sweep(ctx context.Context) (engine.SweepResult, error) {
 }
 
 // sweepDue serves the first queues that are due. A queue with more to do stays due.
-func sweepDue(ctx context.Context, s *Store) (engine.SweepResult, error) {
-	due, err := readDue(ctx, s, ForSweep, StepQueues)
+func (s *Store) sweepDue(ctx context.Context) (engine.SweepResult, error) {
+	due, err := s.readDue(ctx, ForSweep, StepQueues)
 	if err != nil || len(due.Queues) == 0 {
 		return engine.SweepResult{Next: due.Next.UTC()}, err
 	}

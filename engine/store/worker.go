@@ -143,7 +143,7 @@ func (w *worker) noteCommit(start time.Time, calls []*call) {
 	took := now.Sub(start)
 	w.usual += (took - w.usual) / 4
 	w.store.workers.noteCommit(now, len(calls), took)
-	w.store.partitions.noteCommit(now, calls, took)
+	w.store.notePartitionLoad(now, calls, took)
 }
 
 func (w *worker) clearCache() {

@@ -9,12 +9,6 @@ import (
 	"queues/engine/consumer"
 )
 
-// Preview answers what a plan must know before it changes anything. It asks for no permission.
-type Preview struct{ service *Service }
-
-// PreviewOf returns the preview of a service's topics.
-func PreviewOf(s *Service) Preview { return Preview{service: s} }
-
 // Check returns what a change would return that gives a topic these attributes and subscriptions:
 // InvalidTopic, TooManySubscriptions or TooManyFilters. The topic need not exist.
 func Check(name Name, d Definition) error {
@@ -24,18 +18,13 @@ func Check(name Name, d Definition) error {
 }
 
 // CheckURL returns InvalidTopic or InvalidEndpoint unless an operator may subscribe the URL.
-func (p Preview) CheckURL(url string) error { return p.service.o.Pusher.CheckSubscriber(url, true) }
-
-// CheckConfirmable returns InvalidTopic if a new subscription of the protocol needs a
-// confirmation link that the server cannot build.
-func (p Preview) CheckConfirmable(protocol Protocol) error {
-	return p.service.checkConfirmable(protocol)
-}
+func (s *Service) CheckURL(url string) error { return s.o.Pusher.CheckSubscriber(url, true) }
 
 // SecretURL returns the URL of an HTTP subscription including its password, or "" if this node
 // cannot read it. Use it to recreate the subscription, and [Service.EndpointOf] to display it.
-func (p Preview) SecretURL(ctx context.Context, sub *Subscription) (string, error) {
-	e, err := endpoints.Get(ctx, p.service.engine, sub.ID)
+// It checks no permissions.
+func (s *Service) SecretURL(ctx context.Context, sub *Subscription) (string, error) {
+	e, err := endpoints.Get(ctx, s.engine, sub.ID)
 	if err != nil {
 		return "", err
 	}
@@ -43,9 +32,9 @@ func (p Preview) SecretURL(ctx context.Context, sub *Subscription) (string, erro
 }
 
 // Admits reports whether a queue's policy lets a topic send to it. Neither need exist.
-func (p Preview) Admits(ctx context.Context, name Name, q *engine.Queue) bool {
-	from := source{topic: &Topic{Name: name, ARN: name.ARN()}, now: p.service.now()}
-	return p.service.engine.May(ctx, engine.Principal{ID: sender, Identity: service, Request: from}, engine.ActionSend, q)
+func (s *Service) Admits(ctx context.Context, name Name, q *engine.Queue) bool {
+	from := source{topic: &Topic{Name: name, ARN: name.ARN()}, now: s.now()}
+	return s.engine.May(ctx, engine.Principal{ID: sender, Identity: service, Request: from}, engine.ActionSend, q)
 }
 
 // SubscriptionOf returns the subscription, in any state, that an account's Subscribe of a whole
@@ -73,10 +62,10 @@ func (t *Topic) digestOf(url string) string {
 
 // LacksEndpoint reports whether this node cannot read a subscription's URL or function, for example
 // because its encryption key is lost. Subscribing again fixes that.
-func (p Preview) LacksEndpoint(ctx context.Context, sub *Subscription) (bool, error) {
+func (s *Service) LacksEndpoint(ctx context.Context, sub *Subscription) (bool, error) {
 	if !sub.Protocol.hasBacklog() {
 		return false, nil
 	}
-	e, err := endpoints.Get(ctx, p.service.engine, sub.ID)
+	e, err := endpoints.Get(ctx, s.engine, sub.ID)
 	return e.URL == "", err
 }

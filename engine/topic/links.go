@@ -11,9 +11,9 @@ import (
 var errNoPublicURL = invalid("Endpoint Reason: the server does not know its own address, so it cannot send a confirmation link; " +
 	"start it with --public-url set to the URL at which subscribers reach it")
 
-// checkConfirmable returns an error if the server cannot give a new subscription a working
+// CheckConfirmable returns an error if the server cannot give a new subscription a working
 // SubscribeURL. Queues are exempt, because their owners confirm with the token through the API.
-func (s *Service) checkConfirmable(protocol Protocol) error {
+func (s *Service) CheckConfirmable(protocol Protocol) error {
 	if protocol.IsHTTP() && s.engine.Guarded() && s.o.BaseURLIsGuess {
 		return errNoPublicURL
 	}

@@ -20,7 +20,7 @@ type Overview struct {
 
 // ReadOverview is [Service.Statuses] for all topics, for a caller who follows the statistics of the
 // hidden queues. It reads only those that the caller lacks.
-func ReadOverview(ctx context.Context, s *Service, stats map[engine.QueueID]engine.QueueStats) (Overview, error) {
+func (s *Service) ReadOverview(ctx context.Context, stats map[engine.QueueID]engine.QueueStats) (Overview, error) {
 	o := Overview{service: s, recounts: s.recounts.Load(), dropsStored: dropRecords.Watch(s.engine)}
 	topics, err := s.All(ctx)
 	if err != nil {

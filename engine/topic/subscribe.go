@@ -65,7 +65,7 @@ func (g Subscriber) Subscribe(ctx context.Context, p SubscribeParams) (*Subscrip
 		return nil, err
 	}
 	if i < 0 || known[i].State != Confirmed {
-		if err := s.checkConfirmable(wanted.Protocol); err != nil {
+		if err := s.CheckConfirmable(wanted.Protocol); err != nil {
 			return nil, err
 		}
 	}

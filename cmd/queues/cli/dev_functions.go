@@ -155,7 +155,7 @@ func (d *devFunctions) run(ctx context.Context, s *session, name string, declare
 	if err != nil {
 		return err
 	}
-	w, err := startWorker(ctx, s, log, &workerFlags{Grace: devGrace}, relay.Join{Name: name, Format: relay.Function, Target: program.String(), MaxConcurrency: 1})
+	w, err := s.startWorker(ctx, log, &workerFlags{Grace: devGrace}, relay.Join{Name: name, Format: relay.Function, Target: program.String(), MaxConcurrency: 1})
 	if err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ func (c *functionCommand) Run(ctx context.Context, s *session) error {
 	}
 	log := &deliveryLog{s: s, bodies: c.Bodies}
 	request := relay.Join{Name: c.Name, Topics: c.Topics, Format: relay.Function, Target: program.String(), MaxConcurrency: c.Processes, Options: c.options(c.RetryDelay), Settings: c.settings()}
-	w, err := startWorker(ctx, s, log, &c.workerFlags, request)
+	w, err := s.startWorker(ctx, log, &c.workerFlags, request)
 	if err != nil {
 		return unlessStopped(ctx, err)
 	}

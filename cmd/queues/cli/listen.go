@@ -55,7 +55,7 @@ func (c *listenCommand) Run(ctx context.Context, s *session) error {
 	}
 	u.RawQuery = "" // it may hold a secret
 	f := &deliveryLog{s: s, bodies: c.Bodies}
-	w, err := startWorker(ctx, s, f, &c.workerFlags, relay.Join{Name: c.Name, Format: c.Format, Target: u.String(), MaxConcurrency: c.MaxConcurrency, Options: c.options(&c.RetryDelay)})
+	w, err := s.startWorker(ctx, f, &c.workerFlags, relay.Join{Name: c.Name, Format: c.Format, Target: u.String(), MaxConcurrency: c.MaxConcurrency, Options: c.options(&c.RetryDelay)})
 	if err != nil {
 		return unlessStopped(ctx, err)
 	}

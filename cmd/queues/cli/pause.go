@@ -65,10 +65,10 @@ func (c *resumeCommand) Run(ctx context.Context, s *session) error {
 		return usage("name a queue or a function, or give --restored")
 	}
 	if c.Restored {
-		return resumeRestored(ctx, s)
+		return s.resumeRestored(ctx)
 	}
 	if c.Consumer == "upstream" {
-		return resumeUpstream(ctx, s, c.Name)
+		return s.resumeUpstream(ctx, c.Name)
 	}
 	var got verbatim[apitypes.ConsumerDetail]
 	chosen := consumerChoice{Name: c.Name, Consumer: c.Consumer}
@@ -79,7 +79,7 @@ func (c *resumeCommand) Run(ctx context.Context, s *session) error {
 	return nil
 }
 
-func resumeRestored(ctx context.Context, s *session) error {
+func (s *session) resumeRestored(ctx context.Context) error {
 	var got verbatim[apitypes.ResumedSubscriptions]
 	if err := s.postForWholeServer(ctx, "/consumers/resume-restored", &got); err != nil {
 		return err

@@ -155,7 +155,7 @@ func (c *removeUpstreamCommand) Run(ctx context.Context, s *session) error {
 	return nil
 }
 
-func resumeUpstream(ctx context.Context, s *session, name string) error {
+func (s *session) resumeUpstream(ctx context.Context, name string) error {
 	var got verbatim[apitypes.Upstream]
 	if err := s.Post(ctx, upstreamPath(name)+"/resume", struct{}{}, &got); err != nil {
 		return err

@@ -54,7 +54,7 @@ type worker struct {
 }
 
 // startWorker joins the server, waiting until it is reachable.
-func startWorker(ctx context.Context, s *session, f *deliveryLog, flags *workerFlags, request relay.Join) (*worker, error) {
+func (s *session) startWorker(ctx context.Context, f *deliveryLog, flags *workerFlags, request relay.Join) (*worker, error) {
 	w := &worker{api: s, log: f, path: "/workers/" + rand.Text(), request: request, grace: flags.Grace, create: flags.Create}
 	joined, err := w.joinWithRetry(ctx)
 	w.joined = joined

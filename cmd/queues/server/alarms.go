@@ -12,7 +12,7 @@ import (
 )
 
 // newAlarms returns the alarms of a server. None fires before startConsumers.
-func newAlarms(s *Server) *alarm.Service {
+func (s *Server) newAlarms() *alarm.Service {
 	return alarm.New(s.engine, alarm.Options{
 		Consumers:    s.consumers,
 		Pusher:       s.pusher,
@@ -37,7 +37,7 @@ func (c *Config) linkHost() string {
 }
 
 // newMonitor returns the monitor of the admin port and the alarms. It works only when they read it.
-func newMonitor(s *Server) *monitor.Monitor {
+func (s *Server) newMonitor() *monitor.Monitor {
 	var receives monitor.ReceiveLog = noReceiveLog{}
 	if s.calls != nil {
 		receives = s.calls

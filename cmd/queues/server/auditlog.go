@@ -38,7 +38,7 @@ func (c Config) validateAudit() error {
 }
 
 // openAudit opens the log of --audit-log, if there is one.
-func openAudit(s *Server) error {
+func (s *Server) openAudit() error {
 	c := &s.config
 	if c.AuditLog == "" {
 		return nil
@@ -87,7 +87,7 @@ func (o *auditOutput) Write(lines []byte) (int, error) {
 }
 
 // reopenAudit answers SIGHUP. Each write follows the file's path, so one line is enough.
-func reopenAudit(s *Server) {
+func (s *Server) reopenAudit() {
 	if s.audit != nil {
 		s.audit.Changes.Info("reopened")
 		s.auditOutput.buffer.flush()

@@ -22,9 +22,9 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 	}
 	s.source = source
 	if err := s.config.missingForStrict(functions); err != nil {
-		return refuseStrictStart(ctx, s, err)
+		return s.refuseStrictStart(ctx, err)
 	}
-	if err := openAudit(s); err != nil {
+	if err := s.openAudit(); err != nil {
 		return err
 	}
 	s.credentials.audit = s.audit
@@ -67,9 +67,9 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 			s.topics.ForgetRecent()
 		}
 	})
-	s.upstreams = newUpstreams(s)
+	s.upstreams = s.newUpstreams()
 	s.stopOnClose(s.upstreams.Close)
-	s.alarms = newAlarms(s)
+	s.alarms = s.newAlarms()
 	s.openTestState(wakeups)
 	s.forwarder = s.config.newForwarder(s.log)
 	if s.forwarder != nil {
@@ -77,11 +77,11 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 	}
 	s.probes = s.newProbes()
 	// The queues file comes first, so that it can mend what --strict refuses.
-	if err := errors.Join(setUpQueues(ctx, s), checkStoredQueues(ctx, s)); err != nil {
+	if err := errors.Join(s.setUpQueues(ctx), s.checkStoredQueues(ctx)); err != nil {
 		return err
 	}
 	s.openGateway(proxies)
-	s.monitor = newMonitor(s)
+	s.monitor = s.newMonitor()
 	if s.config.Admin != off {
 		s.openAdmin(proxies)
 	}

@@ -146,7 +146,7 @@ func (s *Server) reconciler() *reconcile.Service {
 }
 
 // setUpQueues comes before the ports serve, so the first request finds the queues.
-func setUpQueues(ctx context.Context, s *Server) error {
+func (s *Server) setUpQueues(ctx context.Context) error {
 	first := s.source.first
 	switch {
 	case !s.config.hasQueuesFile():
@@ -163,7 +163,7 @@ func setUpQueues(ctx context.Context, s *Server) error {
 	} else {
 		warnOfFile(s.log, first.Notes)
 	}
-	if err := runInitScripts(ctx, s); err != nil {
+	if err := s.runInitScripts(ctx); err != nil {
 		return err
 	}
 	s.source.awaitsScripts.Store(false)

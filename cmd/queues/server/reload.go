@@ -49,7 +49,7 @@ func (s *Server) reloadOnHangup() (stop func()) {
 // reloadOn reloads the server's files at every signal, until the channel is closed.
 func (s *Server) reloadOn(signals <-chan os.Signal) {
 	for range signals {
-		reopenAudit(s)
+		s.reopenAudit()
 		if s.fileWatcher != nil {
 			s.fileWatcher.Reload()
 		}

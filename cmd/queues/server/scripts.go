@@ -27,7 +27,7 @@ import (
 const targetsWait = time.Minute
 
 // runInitScripts runs the scripts once, on this server.
-func runInitScripts(ctx context.Context, s *Server) error {
+func (s *Server) runInitScripts(ctx context.Context) error {
 	if s.forwarder != nil {
 		s.log.Info("the init scripts wait for the servers of --forward", slog.Duration("at_most", targetsWait))
 		waiting, cancel := context.WithTimeout(ctx, targetsWait)
@@ -36,7 +36,7 @@ func runInitScripts(ctx context.Context, s *Server) error {
 			s.log.Warn("a server of --forward does not answer", slog.Any("error", err))
 		}
 	}
-	report := runScripts(ctx, s, s.source.first, s.config.Stdout)
+	report := s.runScripts(ctx, s.source.first, s.config.Stdout)
 	if err := s.source.first.Access.Err(); err != nil {
 		return fmt.Errorf("%s: %w", s.config.sourceFlag(), err)
 	}
@@ -75,7 +75,7 @@ func notesAt(path string, texts []string) (notes []configfile.Problem) {
 }
 
 // runScripts gives the scripts a gateway of their own, which has no port, no TLS and no injected faults.
-func runScripts(ctx context.Context, s *Server, r importer.Result, output io.Writer) initscript.Report {
+func (s *Server) runScripts(ctx context.Context, r importer.Result, output io.Writer) initscript.Report {
 	c := &s.config
 	o := s.sqsOptions()
 	o.Like = cmp.Or(c.Like, awsapi.LocalStack)
@@ -142,7 +142,7 @@ func Evaluate(ctx context.Context, r importer.Result, home engine.Namespace) (_ 
 		return r, nil, err
 	}
 	s.source.Path = "scripts"
-	report := runScripts(ctx, s, r, nil)
+	report := s.runScripts(ctx, r, nil)
 	if err := r.Access.Err(); err != nil {
 		return r, nil, err
 	}

@@ -52,7 +52,7 @@ func (c *Config) hasLocalProxy() bool {
 
 // refuseStrictStart adds the hazards of the stored queues to what the settings lack, so that one
 // start lists everything. It creates no data folder, and gives no password to an unverified database.
-func refuseStrictStart(ctx context.Context, s *Server, missing error) error {
+func (s *Server) refuseStrictStart(ctx context.Context, missing error) error {
 	c := &s.config
 	if c.Database.Given() && !c.Database.isVerified() {
 		return errors.Join(missing, errors.New("--strict: the queues and topics are checked once the database is verified"))
@@ -63,11 +63,11 @@ func refuseStrictStart(ctx context.Context, s *Server, missing error) error {
 	if _, err := s.openStore(ctx); err != nil {
 		return errors.Join(missing, fmt.Errorf("--strict: the queues and topics cannot be checked: %w", err))
 	}
-	return errors.Join(missing, checkStoredQueues(ctx, s))
+	return errors.Join(missing, s.checkStoredQueues(ctx))
 }
 
 // checkStoredQueues lists each queue and topic that is plain or public. It is nil without --strict.
-func checkStoredQueues(ctx context.Context, s *Server) error {
+func (s *Server) checkStoredQueues(ctx context.Context) error {
 	if !s.config.Strict {
 		return nil
 	}

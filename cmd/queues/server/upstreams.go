@@ -13,7 +13,7 @@ import (
 )
 
 // newUpstreams returns the upstreams of a server. Nothing is pulled before startConsumers.
-func newUpstreams(s *Server) *upstream.Service {
+func (s *Server) newUpstreams() *upstream.Service {
 	o := upstream.Options{
 		Connect:      sqsclient.Connector(s.pusher.UpstreamTransport),
 		IsOperator:   s.credentials.operates,

@@ -95,7 +95,7 @@ func (e *exporter) subscriber(ctx context.Context, n *queuefile.Namespace, sub *
 	}
 	endpoint := sub.Endpoint
 	if sub.Protocol.IsHTTP() {
-		if endpoint, err = topic.PreviewOf(e.Topics).SecretURL(ctx, sub); err != nil {
+		if endpoint, err = e.Topics.SecretURL(ctx, sub); err != nil {
 			return nil, err
 		}
 		if endpoint == "" {

@@ -107,7 +107,7 @@ func (p *planner) findSubscribers(t *topicStep) error {
 			return &engine.Error{Code: engine.AccessDenied, Text: "a file whose subscribers are URLs, functions or queues of another account needs queue:Operate"}
 		}
 		if s.wanted.Protocol.IsHTTP() {
-			if err := topic.PreviewOf(p.Topics).CheckURL(s.wanted.Endpoint); err != nil {
+			if err := p.Topics.CheckURL(s.wanted.Endpoint); err != nil {
 				p.reject(t.resource, "subscriber %d: %v", i+1, err)
 				continue
 			}
@@ -186,7 +186,7 @@ func (p *planner) compareSubscriber(ctx context.Context, s *subscriberStep) erro
 	s.configures = s.existing != nil && diffs != nil
 	s.subscribes = s.existing == nil || lapse != ""
 	if s.existing == nil || s.existing.State == topic.Deleted {
-		if err := topic.PreviewOf(p.Topics).CheckConfirmable(s.wanted.Protocol); err != nil {
+		if err := p.Topics.CheckConfirmable(s.wanted.Protocol); err != nil {
 			p.reject(s.resource, "%v", err)
 		}
 	}
@@ -209,7 +209,7 @@ func (p *planner) lapseOf(ctx context.Context, sub *topic.Subscription) (string,
 	if sub.State == topic.Deleted {
 		return "unsubscribed by its link", nil
 	}
-	lacks, err := topic.PreviewOf(p.Topics).LacksEndpoint(ctx, sub)
+	lacks, err := p.Topics.LacksEndpoint(ctx, sub)
 	if lacks {
 		return "without its endpoint", err
 	}
@@ -236,7 +236,7 @@ func (p *planner) noteRejections(ctx context.Context, s *subscriberStep) error {
 			p.note(s.resource, "the queue %s does not exist, and gets no copies until it does.", p.displayName(name))
 		case err != nil:
 			return err
-		case !topic.PreviewOf(p.Topics).Admits(ctx, from, q):
+		case !p.Topics.Admits(ctx, from, q):
 			p.note(s.resource, "the queue %s would refuse each copy. Its policy must allow sqs:SendMessage to the service sns.amazonaws.com for %s.",
 				p.displayName(name), from.ARN())
 		}

@@ -50,7 +50,7 @@ func (t *transaction) waitForLocks(b *pgx.Batch, queues []store.Lock) {
 	}
 	numbers := numbersOf(queues)
 	timeout := strconv.FormatInt(t.o.LockWait.Milliseconds(), 10)
-	b.Queue(lockQueuesSQL, lockKeys(t.driver, numbers), timeout).QueryRow(t.noteTimeout(numbers...))
+	b.Queue(lockQueuesSQL, t.driver.lockKeys(numbers), timeout).QueryRow(t.noteTimeout(numbers...))
 }
 
 // noteTimeout tells a timeout on the locks of these queues from one on a table or the catalog.
@@ -64,7 +64,7 @@ func (t *transaction) noteTimeout(queues ...rules.Number) func(pgx.Row) error {
 	}
 }
 
-func lockKeys(d *driver, queues []rules.Number) []int64 {
+func (d *driver) lockKeys(queues []rules.Number) []int64 {
 	keys := make([]int64, len(queues))
 	for i, number := range queues {
 		keys[i] = d.lockKey(number)
@@ -82,7 +82,7 @@ func (t *transaction) lockedError() error {
 	var locked store.LockedError
 	var n, pid int
 	var role string
-	rows, _ := t.conn.Query(t.ctx, holdersSQL, lockKeys(t.driver, t.timedOut)) // the rows have the error too
+	rows, _ := t.conn.Query(t.ctx, holdersSQL, t.driver.lockKeys(t.timedOut)) // the rows have the error too
 	_, err := pgx.ForEachRow(rows, []any{&n, &pid, &role}, func() error {
 		if len(locked.Queues) == 0 {
 			locked.Holder = describeHolder(pid, role)
