@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"queues/engine"
-	"queues/engine/arn"
+	"queues/engine/base/arn"
 	"queues/protocol/sqs"
 )
 

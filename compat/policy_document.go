@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/engine/arn"
+	"queues/engine/base/arn"
 	"queues/protocol"
 	"queues/protocol/sqs"
 )

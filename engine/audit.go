@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"strings"
 
-	"queues/engine/audit"
+	"queues/engine/base/audit"
 )
 
 // maxLoggedValue bounds a setting's value in [Options].ChangeLog, in bytes. Only policies are longer.

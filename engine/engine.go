@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"queues/engine/audit"
+	"queues/engine/base/audit"
 )
 
 // Engine is the Queues domain over one store.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"queues/engine/arn"
+	"queues/engine/base/arn"
 )
 
 // Settings are the properties of a queue that can change after its creation.

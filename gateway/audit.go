@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/audit"
 	"queues/engine/auth"
+	"queues/engine/base/audit"
 )
 
 // maxLoggedPath bounds a request's path in the audit log, in bytes.

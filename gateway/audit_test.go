@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"queues/engine/audit"
+	"queues/engine/base/audit"
 	"queues/gateway"
 	"queues/gateway/awsapi"
 	"queues/gateway/gatewaytest"

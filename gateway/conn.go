@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // countedConn is a connection that counts against the limit until closed.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/audit"
+	"queues/engine/base/audit"
 	"queues/gateway/requestlog"
 	"queues/gateway/sigv4"
 )

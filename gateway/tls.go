@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // Certificate returns the server's certificate. It is called for every connection,

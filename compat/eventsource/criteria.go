@@ -7,9 +7,9 @@ import (
 	"strings"
 	"sync"
 
-	"queues/compat/filter"
+	"queues/compat/eventsource/filter"
 	"queues/engine"
-	"queues/engine/jsontree"
+	"queues/engine/base/jsontree"
 )
 
 // criteria are the filters of one function.

@@ -5,7 +5,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/engine/alarm"
+	"queues/engine/monitor/alarm"
 )
 
 // Alarm is [alarm.Rule] as the file writes it.

@@ -9,7 +9,7 @@ import (
 	"queues/compat"
 	"queues/compat/topics"
 	"queues/engine"
-	"queues/engine/arn"
+	"queues/engine/base/arn"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
 	"queues/engine/topic"

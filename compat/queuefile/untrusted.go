@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // Bounds of a caller's file. Bytes alone are no bound: the YAML library takes over 1 GB

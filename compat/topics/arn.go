@@ -9,7 +9,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/engine/arn"
+	"queues/engine/base/arn"
 	"queues/engine/topic"
 	"queues/protocol/sns"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"queues/compat"
-	"queues/engine/arn"
+	"queues/engine/base/arn"
 	"queues/engine/topic"
 	"queues/protocol"
 	"queues/protocol/sns"

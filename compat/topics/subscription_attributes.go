@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"queues/compat"
-	"queues/engine/arn"
+	"queues/engine/base/arn"
 	"queues/engine/topic"
 	"queues/engine/topic/deliverypolicy"
 	"queues/engine/topic/filterpolicy"

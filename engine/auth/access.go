@@ -6,8 +6,8 @@ import (
 	"weak"
 
 	"queues/engine"
-	"queues/engine/arn"
 	"queues/engine/auth/policy"
+	"queues/engine/base/arn"
 )
 
 // Identity is an authenticated caller, as carried by a request's

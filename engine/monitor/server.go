@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/audit"
+	"queues/engine/base/audit"
 	"queues/engine/monitor/diagnose"
 )
 

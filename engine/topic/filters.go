@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"queues/engine"
-	"queues/engine/jsontree"
+	"queues/engine/base/jsontree"
 	"queues/engine/topic/filterpolicy"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/engine/arn"
+	"queues/engine/base/arn"
 )
 
 // Name names a topic that may or may not exist. Its last part has 1 to 256 characters, and

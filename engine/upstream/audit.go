@@ -4,7 +4,7 @@ import (
 	"context"
 	"strconv"
 
-	"queues/engine/audit"
+	"queues/engine/base/audit"
 )
 
 // settingTexts returns what people decide about an upstream, as settings of its queue.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/audit"
 	"queues/engine/auth"
+	"queues/engine/base/audit"
 )
 
 var errUnreadable = &engine.Error{

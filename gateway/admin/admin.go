@@ -21,7 +21,7 @@ import (
 	"github.com/gorilla/mux"
 
 	"queues/engine"
-	"queues/engine/audit"
+	"queues/engine/base/audit"
 	"queues/gateway"
 	"queues/gateway/admin/api"
 	"queues/gateway/admin/testbench"

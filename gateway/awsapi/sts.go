@@ -4,7 +4,7 @@ import (
 	"errors"
 	"net/http"
 
-	"queues/engine/arn"
+	"queues/engine/base/arn"
 	"queues/gateway"
 	"queues/gateway/openid"
 	"queues/gateway/requestlog"

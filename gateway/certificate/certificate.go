@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"queues/engine/audit"
-	"queues/engine/configfile"
+	"queues/engine/base/audit"
+	"queues/engine/base/configfile"
 )
 
 // Options say where the certificate is. All except Audit are required.

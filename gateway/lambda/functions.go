@@ -10,7 +10,7 @@ import (
 
 	"queues/compat/eventsource"
 	"queues/engine"
-	"queues/engine/audit"
+	"queues/engine/base/audit"
 	"queues/engine/consumer"
 )
 

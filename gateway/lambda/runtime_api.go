@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"queues/compat/eventsource"
-	"queues/engine/arn"
+	"queues/engine/base/arn"
 	"queues/engine/consumer"
 	"queues/engine/tracing"
 	"queues/gateway"

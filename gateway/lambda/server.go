@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"queues/compat/eventsource"
-	"queues/engine/audit"
+	"queues/engine/base/audit"
 	"queues/engine/consumer"
 	"queues/gateway"
 )

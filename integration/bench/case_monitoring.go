@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/alarm"
+	"queues/engine/monitor/alarm"
 )
 
 // alarmCount is how many alarms watch the queues. Each covers all of them.

@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"time"
 
+	"queues/engine/base/system"
 	"queues/engine/store/sqlite"
-	"queues/engine/system"
 )
 
 const (

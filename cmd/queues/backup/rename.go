@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // Place gives a closed file a durable name, which must be free. The caller removes from.

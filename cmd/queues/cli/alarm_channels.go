@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"queues/cmd/queues/cli/internal/terminal"
-	"queues/engine/alarm"
+	"queues/engine/monitor/alarm"
 	"queues/gateway/admin/apitypes"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/cli/internal/terminal"
-	"queues/engine/alarm"
+	"queues/engine/monitor/alarm"
 	"queues/gateway/admin/apitypes"
 )
 

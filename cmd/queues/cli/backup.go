@@ -19,8 +19,8 @@ import (
 	"queues/cmd/queues/backup"
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/server"
+	"queues/engine/base/system"
 	"queues/engine/store/sqlite"
-	"queues/engine/system"
 	"queues/gateway/admin"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"queues/engine/auth/keyring"
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // kubernetes matches the variables that Kubernetes injects for a service named "queues"

@@ -13,7 +13,7 @@ import (
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer/aws"
-	"queues/engine/system"
+	"queues/engine/base/system"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/lambda"
 )

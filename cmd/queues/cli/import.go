@@ -11,7 +11,7 @@ import (
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer"
 	"queues/engine"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 type importCommand struct {

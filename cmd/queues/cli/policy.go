@@ -18,9 +18,9 @@ import (
 	"queues/compat/queuefile/importer/aws"
 	"queues/compat/topics"
 	"queues/engine"
-	"queues/engine/arn"
 	"queues/engine/auth/keyring"
 	"queues/engine/auth/policy"
+	"queues/engine/base/arn"
 	"queues/gateway/admin"
 )
 

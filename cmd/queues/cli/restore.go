@@ -11,9 +11,9 @@ import (
 
 	"queues/cmd/queues/server"
 	"queues/engine"
-	"queues/engine/alarm"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
+	"queues/engine/monitor/alarm"
 	"queues/engine/store/sqlite"
 	"queues/engine/topic"
 	"queues/engine/upstream"

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/cli/internal/adminclient"
-	"queues/engine/system"
+	"queues/engine/base/system"
 	"queues/gateway/admin/apitypes"
 )
 

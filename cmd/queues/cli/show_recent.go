@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/cli/internal/terminal"
-	"queues/engine/recent"
+	"queues/engine/monitor/recent"
 	"queues/gateway/admin/apitypes"
 )
 

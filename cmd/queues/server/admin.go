@@ -11,7 +11,7 @@ import (
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/auth"
-	"queues/engine/recent"
+	"queues/engine/monitor/recent"
 	"queues/engine/topic"
 	"queues/gateway/admin"
 	"queues/gateway/admin/api"

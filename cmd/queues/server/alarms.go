@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/alarm"
 	"queues/engine/monitor"
+	"queues/engine/monitor/alarm"
 	"queues/engine/monitor/diagnose"
 )
 

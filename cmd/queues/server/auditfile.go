@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // auditFile appends to whichever file has a path at the time, so no line goes to one that was

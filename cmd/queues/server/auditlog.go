@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"queues/engine/audit"
+	"queues/engine/base/audit"
 )
 
 // standardOutput is the value of --audit-log that names no file.

@@ -7,11 +7,11 @@ import (
 	"log/slog"
 	"os"
 
-	"queues/engine/audit"
 	"queues/engine/auth"
 	"queues/engine/auth/keyring"
 	"queues/engine/auth/lastuse"
 	"queues/engine/auth/signout"
+	"queues/engine/base/audit"
 	"queues/engine/store/encryption"
 	"queues/gateway"
 	"queues/gateway/certificate"

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"queues/engine/base/system"
 	"queues/engine/store/sqlite/sqlitetest"
-	"queues/engine/system"
 )
 
 // waitTimeout is the timeout for expected events. It allows for a heavily loaded machine.

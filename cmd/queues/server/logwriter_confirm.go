@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"queues/engine/audit"
+	"queues/engine/base/audit"
 )
 
 // stallTimeout is how long a write may take before its output counts as blocked.

@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"sync"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 	"queues/gateway"
 	"queues/gateway/admin"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/recent"
+	"queues/engine/monitor/recent"
 	enginestore "queues/engine/store"
 	"queues/engine/triage"
 	"queues/gateway"

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"syscall"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // openPorts binds the ports before the store opens. A port conflict then leaves no

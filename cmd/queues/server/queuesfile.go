@@ -13,7 +13,7 @@ import (
 	"queues/compat/queuefile/importer"
 	"queues/compat/queuefile/importer/draft"
 	"queues/compat/queuefile/reconcile"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 	"queues/gateway/awsapi"
 )
 

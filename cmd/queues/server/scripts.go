@@ -18,7 +18,7 @@ import (
 	"queues/compat/queuefile/importer/draft"
 	"queues/compat/queuefile/reconcile"
 	"queues/engine"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 	"queues/gateway"
 	"queues/gateway/awsapi"
 )

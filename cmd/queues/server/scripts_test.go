@@ -18,7 +18,7 @@ import (
 	"queues/compat/queuefile/importer"
 	"queues/compat/queuefile/reconcile"
 	"queues/engine"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 	"queues/gateway/awsapi"
 )
 

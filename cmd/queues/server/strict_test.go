@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"queues/engine"
-	"queues/engine/alarm"
+	"queues/engine/monitor/alarm"
 	"queues/gateway/gatewaytest"
 )
 

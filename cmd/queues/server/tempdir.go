@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"time"
 
+	"queues/engine/base/system"
 	"queues/engine/store/sqlite"
-	"queues/engine/system"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // Old folders of a killed "queues dev" are removed. Locked folders, those with foreign

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/history"
+	"queues/engine/monitor/history"
 )
 
 // uptimeTimeout keeps a failing store from delaying a start or a stop.

@@ -11,8 +11,8 @@ import (
 
 	"queues/compat/queuefile/importer/draft"
 	"queues/engine"
-	"queues/engine/configfile"
-	"queues/engine/system"
+	"queues/engine/base/configfile"
+	"queues/engine/base/system"
 )
 
 // Scope is what a source and its scripts may read. The project is the directory that contains the

@@ -18,7 +18,7 @@ import (
 	"queues/compat/queuefile/importer/draft"
 	"queues/compat/queuefile/importer/elasticmq"
 	"queues/compat/queuefile/importer/serverless"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 type kind int

@@ -13,7 +13,7 @@ import (
 
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer/elasticmq"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 var update = flag.Bool("update", false, "write the golden files")

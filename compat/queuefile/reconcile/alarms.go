@@ -5,8 +5,8 @@ import (
 
 	"queues/compat/queuefile"
 	"queues/engine"
-	"queues/engine/alarm"
 	"queues/engine/consumer/subscription"
+	"queues/engine/monitor/alarm"
 	"queues/engine/topic"
 )
 

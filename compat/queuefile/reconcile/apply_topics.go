@@ -6,8 +6,8 @@ import (
 
 	"queues/compat/queuefile"
 	"queues/engine"
-	"queues/engine/arn"
 	"queues/engine/auth"
+	"queues/engine/base/arn"
 	"queues/engine/topic"
 )
 

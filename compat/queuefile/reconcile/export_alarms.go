@@ -6,8 +6,8 @@ import (
 
 	"queues/compat/queuefile"
 	"queues/engine"
-	"queues/engine/alarm"
 	"queues/engine/consumer/subscription"
+	"queues/engine/monitor/alarm"
 )
 
 // addAlarms exports the alarms and channels of a namespace, which only an operator may see.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"queues/engine"
-	"queues/engine/alarm"
+	"queues/engine/monitor/alarm"
 )
 
 func newServerWithAlarms(t *testing.T) server {

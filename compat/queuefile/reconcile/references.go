@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"queues/engine"
-	"queues/engine/alarm"
+	"queues/engine/monitor/alarm"
 	"queues/engine/topic"
 )
 

@@ -8,8 +8,8 @@ import (
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/engine"
-	"queues/engine/alarm"
 	"queues/engine/consumer/subscription"
+	"queues/engine/monitor/alarm"
 	"queues/engine/topic"
 	"queues/engine/upstream"
 )

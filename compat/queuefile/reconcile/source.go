@@ -9,7 +9,7 @@ import (
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/engine"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // Source is the file of a server.

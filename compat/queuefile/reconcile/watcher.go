@@ -15,8 +15,8 @@ import (
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/engine"
-	"queues/engine/audit"
-	"queues/engine/configfile"
+	"queues/engine/base/audit"
+	"queues/engine/base/configfile"
 )
 
 // A valid file that cannot be applied is retried after minRetryDelay, slowing down to maxRetryDelay.

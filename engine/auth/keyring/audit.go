@@ -7,8 +7,8 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"queues/engine/audit"
-	"queues/engine/configfile"
+	"queues/engine/base/audit"
+	"queues/engine/base/configfile"
 )
 
 // publicFields are the fields of a keys file whose values the audit log shows, with all that is

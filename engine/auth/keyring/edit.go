@@ -8,7 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // template is a file without principals.

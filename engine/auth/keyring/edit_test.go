@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine/auth/keyring"
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // byHand is a file as somebody may write it.

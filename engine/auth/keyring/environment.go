@@ -3,7 +3,7 @@ package keyring
 import (
 	"fmt"
 
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // The environment variables for a key pair. With the suffix _FILE, each names a

@@ -11,7 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // minSessionSecretLength is that of 16 random bytes in hexadecimal.

@@ -7,8 +7,8 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"queues/engine/audit"
-	"queues/engine/configfile"
+	"queues/engine/base/audit"
+	"queues/engine/base/configfile"
 )
 
 // Options say where to find the keys.

@@ -6,7 +6,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"queues/engine"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 var countForm = form(`[1-9][0-9]{0,5}|1000000`, "a number from 1 to 1000000")

@@ -10,9 +10,9 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"queues/engine/arn"
 	"queues/engine/auth/policy"
-	"queues/engine/configfile"
+	"queues/engine/base/arn"
+	"queues/engine/base/configfile"
 )
 
 // rootName is the name of the root user of each account.

@@ -5,7 +5,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // minSecretLength is the length below which a secret can be guessed.

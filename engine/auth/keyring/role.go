@@ -10,7 +10,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"queues/engine/auth/policy"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // role has the actions that a role allows.

@@ -9,8 +9,8 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"queues/engine"
-	"queues/engine/arn"
 	"queues/engine/auth/policy"
+	"queues/engine/base/arn"
 )
 
 // The lifetimes of temporary credentials, as on AWS:

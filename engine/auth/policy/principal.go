@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"queues/engine/arn"
+	"queues/engine/base/arn"
 )
 
 // Kind is what a principal is.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"queues/engine/arn"
+	"queues/engine/base/arn"
 )
 
 // Resource is the queue or topic that a request acts on. For [CreateQueue] it is the new

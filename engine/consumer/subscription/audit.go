@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"queues/engine/audit"
+	"queues/engine/base/audit"
 	"queues/engine/consumer"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"queues/engine"
-	"queues/engine/audit"
+	"queues/engine/base/audit"
 	"queues/engine/consumer"
 )
 

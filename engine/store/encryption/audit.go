@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"queues/engine/audit"
+	"queues/engine/base/audit"
 )
 
 // auditChanges records how a file differs from the one in use. k.mu must be held.

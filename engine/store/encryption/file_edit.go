@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"queues/engine"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // ServerName is the name that the server's own key gets in a new file.

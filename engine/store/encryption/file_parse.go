@@ -11,7 +11,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"queues/engine"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 var (

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync"
 
-	"queues/engine/audit"
-	"queues/engine/configfile"
+	"queues/engine/base/audit"
+	"queues/engine/base/configfile"
 )
 
 // Keys watches a key file. It is safe for concurrent use.

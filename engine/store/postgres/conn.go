@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 	"sync"
 
 	"queues/engine"
+	"queues/engine/base/system"
 	"queues/engine/store/sqlite/internal/datafile"
 	"queues/engine/store/sqlite/internal/sqlitedb"
-	"queues/engine/system"
 )
 
 const (

@@ -3,7 +3,7 @@ package filterpolicy
 import (
 	"strings"
 
-	"queues/engine/jsontree"
+	"queues/engine/base/jsontree"
 )
 
 // Match reports whether the policy lets the message through.

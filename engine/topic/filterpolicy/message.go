@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/engine/jsontree"
+	"queues/engine/base/jsontree"
 )
 
 // Message is a published message, for all the policies of its topic. It parses its body and

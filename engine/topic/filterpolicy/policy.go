@@ -6,7 +6,7 @@
 // the sets of keys that match together. So neither "$or" nor arrays need backtracking, and
 // a match takes at most the size of the message times the number of conditions.
 //
-// Lambda's filters in compat/filter have operators of the same names, but the packages share
+// Lambda's filters in compat/eventsource/filter have operators of the same names, but the packages share
 // only the JSON parser. Most of an operator is its grammar and its errors, and those differ. So do numbers,
 // null, escapes and arrays. What is left is mostly one call of the standard library.
 package filterpolicy

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"queues/engine"
-	"queues/engine/alarm"
 	"queues/engine/monitor"
+	"queues/engine/monitor/alarm"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/alarm"
 	"queues/engine/monitor"
+	"queues/engine/monitor/alarm"
 	"queues/engine/topic"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"queues/engine/alarm"
 	"queues/engine/consumer"
 	"queues/engine/monitor"
+	"queues/engine/monitor/alarm"
 	"queues/engine/monitor/diagnose"
 	"queues/gateway/admin/api"
 )

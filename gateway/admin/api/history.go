@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/alarm"
-	"queues/engine/history"
+	"queues/engine/monitor/alarm"
+	"queues/engine/monitor/history"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/engine/alarm"
+	"queues/engine/monitor/alarm"
 )
 
 func TestHistory(t *testing.T) {

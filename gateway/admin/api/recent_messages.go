@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"queues/engine"
-	"queues/engine/recent"
+	"queues/engine/monitor/recent"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )

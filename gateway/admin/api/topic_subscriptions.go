@@ -10,7 +10,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/engine/arn"
+	"queues/engine/base/arn"
 	"queues/engine/topic"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"

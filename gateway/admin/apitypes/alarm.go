@@ -1,7 +1,7 @@
 package apitypes
 
 import (
-	"queues/engine/alarm"
+	"queues/engine/monitor/alarm"
 	"queues/engine/monitor/diagnose"
 )
 

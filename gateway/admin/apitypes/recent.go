@@ -1,6 +1,6 @@
 package apitypes
 
-import "queues/engine/recent"
+import "queues/engine/monitor/recent"
 
 // RecentRow is a recent message of a queue, with its fate.
 type RecentRow struct {

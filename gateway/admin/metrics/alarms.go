@@ -1,6 +1,6 @@
 package metrics
 
-import "queues/engine/alarm"
+import "queues/engine/monitor/alarm"
 
 // alarms collects the metrics of all alarms and channels, from memory. Only operators make them.
 // A server without any has none of these series.

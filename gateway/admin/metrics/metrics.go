@@ -8,8 +8,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"queues/engine/alarm"
 	"queues/engine/monitor"
+	"queues/engine/monitor/alarm"
 	"queues/engine/store/encryption"
 	"queues/engine/upstream"
 	"queues/gateway"

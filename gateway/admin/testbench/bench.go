@@ -9,7 +9,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
-	"queues/engine/recent"
+	"queues/engine/monitor/recent"
 	"queues/engine/testbench/clock"
 	"queues/engine/testbench/fault"
 	"queues/engine/topic"

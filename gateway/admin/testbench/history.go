@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"queues/engine"
-	"queues/engine/recent"
+	"queues/engine/monitor/recent"
 	"queues/gateway/internal/jsonapi"
 	"queues/gateway/internal/wire"
 )

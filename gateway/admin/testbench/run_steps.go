@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/alarm"
 	"queues/engine/consumer"
+	"queues/engine/monitor/alarm"
 	"queues/engine/testbench/clock"
 	"queues/gateway/internal/jsonapi"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/recent"
+	"queues/engine/monitor/recent"
 	"queues/gateway/internal/jsonapi"
 )
 

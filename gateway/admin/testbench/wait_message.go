@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/engine/recent"
+	"queues/engine/monitor/recent"
 	"queues/gateway/internal/jsonapi"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // Ports holds a server's listening sockets. Absent ones are nil.

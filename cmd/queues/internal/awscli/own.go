@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"queues/engine/arn"
+	"queues/engine/base/arn"
 	"queues/protocol"
 	"queues/protocol/sns"
 	"queues/protocol/sqs"

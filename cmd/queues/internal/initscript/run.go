@@ -25,7 +25,7 @@ import (
 	"queues/compat/queuefile/importer"
 	"queues/compat/queuefile/importer/compose"
 	"queues/compat/queuefile/importer/draft"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 	"queues/gateway/awsapi"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"queues/cmd/queues/internal/awscli"
 	"queues/compat/queuefile/importer"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // The tests of "aws" need a server, and are in package server.

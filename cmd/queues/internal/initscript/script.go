@@ -17,7 +17,7 @@ import (
 
 	"queues/cmd/queues/internal/awscli"
 	"queues/compat/queuefile/importer/draft"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // The bounds of one script, with all that it starts.

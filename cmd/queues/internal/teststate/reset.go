@@ -9,11 +9,11 @@ import (
 
 	"queues/compat/queuefile/reconcile"
 	"queues/engine"
-	"queues/engine/alarm"
 	"queues/engine/auth/handlekey"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
-	"queues/engine/recent"
+	"queues/engine/monitor/alarm"
+	"queues/engine/monitor/recent"
 	"queues/engine/store/encryption"
 	"queues/engine/store/sqlite"
 	"queues/engine/topic"

@@ -22,7 +22,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"queues/compat/queuefile"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 	"queues/engine/upstream"
 )
 

@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"queues/compat/queuefile"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // outputProperties are the BuildProperties of esbuild that do not change what a handler does.

@@ -13,7 +13,7 @@ import (
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer/draft"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 const defaultTimeout = "3" // Lambda's, in seconds

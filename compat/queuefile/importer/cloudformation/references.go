@@ -10,8 +10,8 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"queues/compat/queuefile/importer/draft"
-	"queues/engine/arn"
-	"queues/engine/configfile"
+	"queues/engine/base/arn"
+	"queues/engine/base/configfile"
 )
 
 // naming says how a type of resource is named.

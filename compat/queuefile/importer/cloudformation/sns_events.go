@@ -8,7 +8,7 @@ import (
 
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer/draft"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 	"queues/engine/topic"
 )
 

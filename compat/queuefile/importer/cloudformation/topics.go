@@ -10,7 +10,7 @@ import (
 
 	"queues/compat/queuefile/importer/draft"
 	"queues/compat/topics"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 	"queues/engine/topic"
 )
 

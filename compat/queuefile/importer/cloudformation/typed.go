@@ -6,7 +6,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // typedText returns a text as it is, any other value as JSON, and "" for no value.

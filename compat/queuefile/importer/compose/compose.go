@@ -15,7 +15,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"queues/compat/queuefile/importer/draft"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // Where the images of LocalStack and ElasticMQ look for their files.

@@ -8,7 +8,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"queues/compat/queuefile/importer/draft"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // lookup returns a variable of the shell that would run compose. The server's own stay secret.

@@ -13,7 +13,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"queues/compat/queuefile/importer/draft"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 type reader struct {

@@ -9,8 +9,8 @@ import (
 
 	"queues/compat/queuefile"
 	"queues/engine"
-	"queues/engine/arn"
-	"queues/engine/configfile"
+	"queues/engine/base/arn"
+	"queues/engine/base/configfile"
 )
 
 // Limits of one import. The budget counts bytes, and each step costs as much as stepCost bytes.

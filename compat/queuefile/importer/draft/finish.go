@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"queues/compat/queuefile"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // Finish checks the queues and topics, and returns them as a file, with the notes.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"queues/compat/queuefile/importer/draft"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 func newDraft() *draft.Draft {

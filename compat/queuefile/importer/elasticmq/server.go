@@ -4,7 +4,7 @@ import (
 	"regexp"
 
 	"queues/engine"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // defaults are the settings of ElasticMQ's reference.conf to which a file may refer.

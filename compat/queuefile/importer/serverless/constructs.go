@@ -8,7 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // The defaults of the plugin Lift for a construct of the type queue.

@@ -15,7 +15,7 @@ import (
 
 	"queues/compat/queuefile/importer/cloudformation"
 	"queues/compat/queuefile/importer/draft"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 type service struct {

@@ -13,7 +13,7 @@ import (
 
 	"queues/compat/queuefile/importer/cloudformation"
 	"queues/compat/queuefile/importer/draft"
-	"queues/engine/configfile"
+	"queues/engine/base/configfile"
 )
 
 // The syntax is at https://www.serverless.com/framework/docs/guides/variables.

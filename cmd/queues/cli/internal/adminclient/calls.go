@@ -13,7 +13,7 @@ import (
 	"slices"
 	"time"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 	"queues/gateway/admin/apitypes"
 )
 

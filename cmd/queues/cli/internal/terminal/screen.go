@@ -9,7 +9,7 @@ import (
 	"time"
 	"unicode/utf16"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // Style is how text looks on a terminal. Color is for problems only.

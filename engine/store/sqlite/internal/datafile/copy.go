@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"queues/engine/base/system"
 	"queues/engine/store/sqlite/internal/sqlitedb"
-	"queues/engine/system"
 )
 
 // The names of unfinished copies in a data folder. After a crash, the next

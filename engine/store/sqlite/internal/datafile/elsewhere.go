@@ -7,7 +7,7 @@ import (
 	"os"
 
 	"queues/engine"
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // openByte is the byte of SQLite's shared memory file that every open

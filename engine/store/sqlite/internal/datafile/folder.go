@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"queues/engine/base/system"
 	"queues/engine/store/sqlite/internal/sqlitedb"
-	"queues/engine/system"
 )
 
 // The public file names of a data folder. SQLite adds -wal and -shm to DataName

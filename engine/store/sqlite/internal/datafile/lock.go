@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // We use our own lock because SQLite's exclusive mode would shut out our

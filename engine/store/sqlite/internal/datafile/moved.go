@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // movedName is the file that marks a folder whose messages are in another store too. Its

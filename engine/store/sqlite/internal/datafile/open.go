@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"runtime"
 
+	"queues/engine/base/system"
 	"queues/engine/store/sqlite/internal/sqlitedb"
-	"queues/engine/system"
 )
 
 // File is the data file of a folder, open together with its WAL.

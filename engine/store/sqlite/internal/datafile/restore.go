@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/engine/base/system"
 	"queues/engine/store/sqlite/internal/sqlitedb"
-	"queues/engine/system"
 )
 
 // Restore creates a data folder from a copy, which it does not change. It refuses a

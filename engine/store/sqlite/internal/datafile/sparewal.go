@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"runtime"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // Closing the database removes the WAL and its index. The disk may be too full

@@ -5,7 +5,7 @@ import (
 
 	"github.com/mattn/go-sqlite3"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // Severity classifies a failure by its consequences.

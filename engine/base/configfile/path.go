@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // maxLinks bounds the links on the way to a file.

@@ -3,7 +3,7 @@ package arn_test
 import (
 	"testing"
 
-	"queues/engine/arn"
+	"queues/engine/base/arn"
 )
 
 func TestParse(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/engine/alarm"
+	"queues/engine/monitor/alarm"
 )
 
 const step = 10 * time.Second

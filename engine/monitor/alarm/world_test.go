@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/alarm"
 	"queues/engine/consumer"
 	"queues/engine/enginetest"
 	"queues/engine/monitor"
+	"queues/engine/monitor/alarm"
 	"queues/engine/monitor/diagnose"
 	"queues/engine/store/storetest"
 	"queues/engine/topic"

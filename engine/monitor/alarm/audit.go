@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"queues/engine"
-	"queues/engine/audit"
+	"queues/engine/base/audit"
 )
 
 // editAlarm changes the record of an alarm as [engine.Records.Update] does, and logs what has changed.

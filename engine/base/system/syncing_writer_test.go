@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // recordingFile records its size at each sync.

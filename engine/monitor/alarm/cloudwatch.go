@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"queues/engine/arn"
+	"queues/engine/base/arn"
 	"queues/engine/topic"
 )
 

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // Change replaces a file atomically with the result of edit. A missing file starts as

@@ -8,8 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/engine/alarm"
 	"queues/engine/consumer"
+	"queues/engine/monitor/alarm"
 	"queues/engine/topic"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/windows"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // openToAll reports whether a file's ACL has an entry for everybody.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/fsnotify/fsnotify"
 
-	"queues/engine/audit"
-	"queues/engine/system"
+	"queues/engine/base/audit"
+	"queues/engine/base/system"
 )
 
 // debounce is how long after the last change the files are read. Some programs write a

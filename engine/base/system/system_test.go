@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 func check(t *testing.T, err error) {

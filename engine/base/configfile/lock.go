@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"queues/engine/system"
+	"queues/engine/base/system"
 )
 
 // lock waits until nobody else changes the file at path. Whoever can open a file or

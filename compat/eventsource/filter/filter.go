@@ -17,7 +17,7 @@ import (
 	"slices"
 	"strings"
 
-	"queues/engine/jsontree"
+	"queues/engine/base/jsontree"
 )
 
 // MaxLength bounds the text of a pattern, in bytes.
