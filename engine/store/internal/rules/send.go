@@ -106,9 +106,15 @@ func (s sender) checkUploads(messages []engine.NewMessage) error {
 	return nil
 }
 
-// dedupKey returns the key of a new deduplication entry, in the scope that is in effect.
-func (s sender) dedupKey(group, id string) Key {
-	if s.q.DedupPerGroupAt(s.q.now.UTC()) {
+// dedupsPerGroup reports the scope that was in effect when a message was sent. waited is the
+// time since that send; see [Queue.Admit].
+func (s sender) dedupsPerGroup(waited time.Duration) bool {
+	return s.q.DedupPerGroupAt(s.q.now.Back(waited).UTC())
+}
+
+// dedupKey returns the key of a new deduplication entry.
+func (s sender) dedupKey(group, id string, waited time.Duration) Key {
+	if s.dedupsPerGroup(waited) {
 		return DedupKey(group, id)
 	}
 	return DedupKey("", id)
@@ -121,7 +127,7 @@ func (s sender) appendLookupKeys(keys []Key, group, id string) []Key {
 	if s.q.MayHaveUsedBothDedupScopes() {
 		return append(keys, DedupKey(group, id), DedupKey("", id))
 	}
-	return append(keys, s.dedupKey(group, id))
+	return append(keys, s.dedupKey(group, id, 0))
 }
 
 // original returns the send that a message would repeat; zero for none.
@@ -135,7 +141,7 @@ func (s sender) original(group, id string, waited time.Duration) engine.Sent {
 			continue
 		}
 		sameGroup := first.GroupHash == groupHash(group) || key == DedupKey(group, id)
-		if sameGroup || !s.q.DedupPerGroupAt(s.q.now.UTC()) {
+		if sameGroup || !s.dedupsPerGroup(waited) {
 			return engine.Sent{ID: first.MessageID, Sequence: uint64(first.ID), Duplicate: true}
 		}
 	}
@@ -170,7 +176,7 @@ func (s sender) once(take func(engine.NewMessage) engine.Sent, n engine.NewMessa
 	if n.DedupFor != nil {
 		window = *n.DedupFor
 	}
-	q.rows.memos.add(Memo{Key: s.dedupKey(n.Group, n.Dedup), At: q.now, Until: q.now.Add(window), Value: value.Encode()})
+	q.rows.memos.add(Memo{Key: s.dedupKey(n.Group, n.Dedup, waited), At: q.now, Until: q.now.Add(window), Value: value.Encode()})
 	return sent
 }
 

@@ -164,6 +164,17 @@ func TestAnAdmittedMessageCanBeReceived(t *testing.T) {
 	}
 }
 
+func TestAdmittedMessagesUseTheDeduplicationScopeOfTheirSend(t *testing.T) {
+	for waited, want := range map[time.Duration]string{2 * time.Hour: "1-2", 0: "1"} {
+		q := newWorld(t).fifo()
+		q.settings.DedupScopeChange = engine.DedupScopeChange{At: q.w.now.Back(time.Hour).UTC(), WasPerGroup: true}
+		admit(q, message("a", "id"), waited)
+		admit(q, message("b", "id"), waited)
+		admit(q, message("a", "id"), waited)
+		equal(t, "stored", q.stored(), want)
+	}
+}
+
 func TestAdmittedMessagesAreDuplicatesIfTheyWereSentWithinOneWindow(t *testing.T) {
 	const window = engine.DedupWindow
 	for _, c := range []struct {
