@@ -195,6 +195,10 @@ func (l *Lease) request(ctx context.Context) time.Time {
 	l.mu.Lock()
 	l.err = err
 	if granted && err == nil {
+		if l.status == Held && !l.clock.Now().Before(l.heldUntil) {
+			// A caller of Status may have just seen the expiry, and now waits for OnChange.
+			l.status = Inactive
+		}
 		l.heldUntil = start.Add(Term - safetyMargin)
 	}
 	l.mu.Unlock()
