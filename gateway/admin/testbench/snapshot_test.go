@@ -114,10 +114,10 @@ func TestSnapshotKeepsAPendingDeduplicationScope(t *testing.T) {
 	clock.Advance(time.Hour)
 	e.call(restore, "").want(200)
 	otherGroup := strings.Replace(sendFIFO, `"g"`, `"h"`, 1)
-	e.sqs("SendMessage", otherGroup).want(200)
+	e.sqs("SendMessage", "%s", otherGroup).want(200)
 	e.has("f.fifo", "visible=1")
 	clock.Advance(time.Minute)
-	e.sqs("SendMessage", otherGroup).want(200)
+	e.sqs("SendMessage", "%s", otherGroup).want(200)
 	e.has("f.fifo", "visible=2")
 }
 
