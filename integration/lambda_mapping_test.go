@@ -260,7 +260,7 @@ func TestLambdaErrorStaysOutOfTheLog(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 25: a function's late answer counts, its item failures need no
+// Known difference: a function's late answer counts, its item failures need no
 // switch, and they keep the order of a group.
 func TestDiff25Lambda(t *testing.T) {
 	withLambda(t, "q.fifo", "request-timeout=2m", func(t *testing.T, r *lambdaRig, url string) {

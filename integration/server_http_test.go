@@ -150,7 +150,7 @@ func TestAbsurdHeaders(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 10: requests that a browser makes for a page of another site are
+// Known difference: requests that a browser makes for a page of another site are
 // refused, since this server listens where browsers run. AWS lets signatures
 // decide.
 func TestDiff10PagesOfOtherSitesAreRefused(t *testing.T) {

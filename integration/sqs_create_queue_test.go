@@ -225,7 +225,7 @@ func TestCreateQueueAgainWithPartOfHighThroughput(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 24: a server limits the number of queues. One more is refused and
+// Known difference: a server limits the number of queues. One more is refused and
 // the others can be used; when one is deleted there is room again.
 func TestDiff24MostQueues(t *testing.T) {
 	t.Parallel()

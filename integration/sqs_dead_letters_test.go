@@ -381,7 +381,7 @@ func TestDeadLetter(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 19: a dead letter has arrived when the receive that moved it is
+// Known difference: a dead letter has arrived when the receive that moved it is
 // answered.
 func TestDiff19MovedAtOnce(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {

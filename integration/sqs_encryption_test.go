@@ -173,7 +173,7 @@ func TestPushWaitsForItsKey(t *testing.T) {
 	r.want("sealed:1").reply <- func(http.ResponseWriter) {}
 }
 
-// DIFFERENCES 3: without a key file, encryption settings are stored and shown. Nothing
+// Known difference: without a key file, encryption settings are stored and shown. Nothing
 // could refuse, so a key that does not exist works.
 func TestDiff03EncryptionKeysAreNotUsed(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
@@ -183,7 +183,7 @@ func TestDiff03EncryptionKeysAreNotUsed(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 4: the key file stands in for KMS. An ARN's region and account do not count,
+// Known difference: the key file stands in for KMS. An ARN's region and account do not count,
 // and a disabled key stops at once, whatever the reuse period.
 func TestDiff04KeysComeFromAFile(t *testing.T) {
 	withEncryption(t, func(t *testing.T, r *keyedRig) {

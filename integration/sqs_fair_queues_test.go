@@ -117,7 +117,7 @@ func TestFactsOfFairQueues(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 20: of several noisy groups the oldest message goes first, not
+// Known difference: of several noisy groups the oldest message goes first, not
 // the group that holds the fewest.
 func TestDiff20NoisyGroupsByAge(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {

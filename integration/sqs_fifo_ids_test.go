@@ -80,7 +80,7 @@ func TestFactsOfFIFOIds(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 17: an attempt that cannot be repeated is a new receive.
+// Known difference: an attempt that cannot be repeated is a new receive.
 func TestDiff17AttemptAfterAChange(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		url := e.createFIFO(t, nil)

@@ -237,7 +237,7 @@ func TestFIFOGroupsTakeTurns(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 16: a FIFO queue takes as much as it can, not 300 calls a second.
+// Known difference: a FIFO queue takes as much as it can, not 300 calls a second.
 func TestDiff16NoThroughputQuota(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		url := e.createFIFO(t, attrs{"FifoThroughputLimit": "perQueue"})

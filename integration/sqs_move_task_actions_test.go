@@ -321,7 +321,7 @@ var reportsOfMoveTasks = []report{
 	}, nil},
 }
 
-// DIFFERENCES 23: an account may have more than 100 move tasks at once. That
+// Known difference: an account may have more than 100 move tasks at once. That
 // none is ended after 36 hours is not shown: it would take a message a second.
 func TestDiff23AnyNumberOfMoveTasks(t *testing.T) {
 	eachWire(t, []place{inBubble}, wiresInTurn(t), func(t *testing.T, e *env) {

@@ -285,7 +285,7 @@ func TestFactsOfQueryAnswers(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 14: whatever version of the API a Query request names, it gets
+// Known difference: whatever version of the API a Query request names, it gets
 // the one of 2012-11-05.
 func TestDiff14VersionsAreIgnored(t *testing.T) {
 	forServers(t, func(t *testing.T, s *testServer) {

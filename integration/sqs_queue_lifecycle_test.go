@@ -143,7 +143,7 @@ var reportsOfLifecycle = []report{
 	}, nil},
 }
 
-// DIFFERENCES 7: everything is consistent at once. AWS may serve a deleted
+// Known difference: everything is consistent at once. AWS may serve a deleted
 // queue for up to 60 seconds, and take as long to list a new one or to apply a
 // changed attribute.
 func TestDiff07ChangesAreSeenAtOnce(t *testing.T) {
@@ -165,7 +165,7 @@ func TestDiff07ChangesAreSeenAtOnce(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 9: in dev mode the rules of 60 seconds are off: a queue can be
+// Known difference: in dev mode the rules of 60 seconds are off: a queue can be
 // purged again and a name used again at once.
 func TestDiff09DevModeHasNoRests(t *testing.T) {
 	eachWire(t, []place{asBinary}, wires, func(t *testing.T, e *env) {

@@ -269,7 +269,7 @@ func TestQueueURLOfAnotherAccount(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 13: a queue's URL does not name its region, so queues of one name
+// Known difference: a queue's URL does not name its region, so queues of one name
 // in two regions have the same URL; the region of the request tells them apart.
 func TestDiff13URLsDoNotNameTheRegion(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {

@@ -177,7 +177,7 @@ func TestFactsOfReceive(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 8: a standard queue returns messages in the order they were sent,
+// Known difference: a standard queue returns messages in the order they were sent,
 // a short poll finds whatever is there, and nothing comes twice without a
 // timeout. AWS promises none of that.
 func TestDiff08StandardQueuesAreStricterThanPromised(t *testing.T) {

@@ -191,7 +191,7 @@ var reportsOfQueueAttributes = []report{
 	}, nil},
 }
 
-// DIFFERENCES 21: attributes and tags can be changed as fast as one likes. AWS
+// Known difference: attributes and tags can be changed as fast as one likes. AWS
 // answers RequestThrottled when attributes change again too soon, and to more
 // than 30 calls about tags in a second.
 func TestDiff21ChangesAreNotThrottled(t *testing.T) {

@@ -91,7 +91,7 @@ func TestFactsOfSignatures(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 6: without access keys signatures are read for account and region but
+// Known difference: without access keys signatures are read for account and region but
 // not verified, and a request without one is served.
 func TestDiff06SignaturesAreNotVerified(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
@@ -117,7 +117,7 @@ func TestDiff06SignaturesAreNotVerified(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 6: without access keys a queue's policy is stored and shown, but
+// Known difference: without access keys a queue's policy is stored and shown, but
 // not enforced.
 func TestDiff06PolicyIsNotEvaluated(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
@@ -128,7 +128,7 @@ func TestDiff06PolicyIsNotEvaluated(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 6: without access keys an access key of 12 digits is the
+// Known difference: without access keys an access key of 12 digits is the
 // account; any other is the default account 000000000000, and every account may
 // use the queues of all others by their URL.
 func TestDiff06AccessKeysNameAccounts(t *testing.T) {

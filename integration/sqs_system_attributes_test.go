@@ -176,7 +176,7 @@ func TestTimestampsAndCountsOfMessages(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 22: a trace header is text and is not parsed.
+// Known difference: a trace header is text and is not parsed.
 func TestDiff22AnyTraceHeader(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		url := e.create(t, nil)

@@ -22,7 +22,7 @@ const npmReadme = "# Queues\n\n" + summary + ". `npx %[1]s dev` runs it. In a te
 
 func (r release) npmName() string { return "@" + strings.ToLower(r.repository) }
 
-// npmSuffix is how npm/queues-binary.cjs finds the package of a platform.
+// npmSuffix is how queuestest/node/queues-binary.cjs finds the package of a platform.
 func (p platform) npmSuffix() string { return "-" + p.npmOS + "-" + p.npmCPU }
 
 // writeNPMLauncher writes the package that users name. Of its optional dependencies, npm

@@ -182,8 +182,8 @@ func errNoTopic() error {
 	return &engine.Error{Code: engine.TopicNotFound, Text: "the topic does not exist"}
 }
 
-// cache has the last snapshot of each topic that this node has used. Decoding one compiles all
-// its filters.
+// cache has the last snapshot of each topic that this node has used. Without an earlier
+// snapshot, decoding a topic compiles all its filters.
 type cache struct {
 	// decodeLocks keep concurrent requests from each decoding the same topic.
 	decodeLocks [64]sync.Mutex

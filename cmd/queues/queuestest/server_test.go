@@ -72,7 +72,6 @@ func TestFailuresSayWhy(t *testing.T) {
 	mustFail(t, "Waited 0s", func(t testing.TB) { q.WaitForMessage(t, queuestest.Match{Body: "two"}) })
 	mustFail(t, "must be one of", func(t testing.TB) { q.Inject(t, queuestest.Fault{Kind: "typo"}) })
 	mustFail(t, "none.yaml", func(t testing.TB) { queuestest.Start(t, queuestest.QueuesFile("none.yaml")) })
-	mustFail(t, "none.yaml", func(t testing.TB) { queuestest.Start(t, queuestest.QueuesFile("none.yaml")) })
 }
 
 func TestServerEndsWithTheTest(t *testing.T) {

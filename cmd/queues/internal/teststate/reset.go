@@ -84,7 +84,7 @@ func (s *State) Reset(ctx context.Context, name engine.QueueName, keepQueues boo
 }
 
 // resumeConsumers keeps the failures and pauses of one test from stopping deliveries in
-// the next. A kept queue keeps its pause: its endpoint may be from a stranger's snapshot.
+// the next. If the reset keeps the queues, paused consumers stay paused.
 func (s *State) resumeConsumers(ctx context.Context, r reset) error {
 	for _, c := range s.Consumers.List() {
 		mustResume := c.State == consumer.Failing || c.State == consumer.Paused && !r.keep
