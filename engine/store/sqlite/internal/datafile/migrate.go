@@ -81,8 +81,15 @@ func migrate(c *sqlitedb.Conn) error {
 	if version == 0 {
 		return create(c)
 	}
-	for next := version + 1; next <= int64(SchemaVersion()); next++ {
-		if err := inTransaction(c, migrations()[next-firstVersion], fmt.Sprintf("PRAGMA user_version = %d", next)); err != nil {
+	return applyMigrations(c, version, migrations())
+}
+
+// applyMigrations runs the scripts that data of the given version lacks, each in its own
+// transaction. The first script is the one that creates firstVersion.
+func applyMigrations(c *sqlitedb.Conn, version int64, scripts []string) error {
+	for _, script := range scripts[version-firstVersion+1:] {
+		version++
+		if err := inTransaction(c, script, fmt.Sprintf("PRAGMA user_version = %d", version)); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,33 @@
+package datafile
+
+import (
+	"testing"
+
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+func TestFailedMigrationIsRolledBackAndResumed(t *testing.T) {
+	t.Parallel()
+	c, err := sqlitedb.OpenMemory()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	wantVersion := func(want int64) {
+		t.Helper()
+		if got, err := c.Int("PRAGMA user_version"); err != nil || got != want {
+			t.Fatalf("got version %d, %v, want %d", got, err, want)
+		}
+	}
+	scripts := []string{"already applied", "CREATE TABLE a (n)", "CREATE TABLE b (n); not SQL"}
+	if err := applyMigrations(c, firstVersion, scripts); err == nil {
+		t.Fatal("an invalid script was applied")
+	}
+	wantVersion(firstVersion + 1)
+
+	scripts[2] = "CREATE TABLE b (n)"
+	if err := applyMigrations(c, firstVersion+1, scripts); err != nil {
+		t.Fatal(err)
+	}
+	wantVersion(firstVersion + 2)
+}
