@@ -87,7 +87,7 @@ func TestNeighbourFillsDisk(t *testing.T) {
 	}
 }
 
-// TestOldReserveFileOnFullDisk opens data of an earlier version, which kept its room in a
+// TestOldReserveFileOnFullDisk opens data from another file system, which kept its room in a
 // file of its own. That is less than the server wants now, and enough to receive and
 // delete everything.
 func TestOldReserveFileOnFullDisk(t *testing.T) {

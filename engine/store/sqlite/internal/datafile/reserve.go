@@ -62,7 +62,7 @@ func (r *Reserve) Take() error {
 		return r.fill(false)
 	}
 	if dropWAL(r.file.Path()) && err != nil {
-		return r.fill(false) // earlier versions had the room in that file
+		return r.fill(false) // on its previous file system, the data may have kept its reserve in that file
 	}
 	return err
 }
@@ -165,8 +165,7 @@ func (r *Reserve) fillWAL() error {
 }
 
 // fillBeyond preallocates room bytes after end. If less is free, it returns an
-// error but still takes a part. A part drains many messages, and may be all
-// that an earlier version reserved.
+// error but still takes a part. Even a part is enough to drain many messages.
 func fillBeyond(file *os.File, end, room int64) error {
 	failure := allocateBeyond(file, end+room)
 	for err := failure; sqlitedb.FullDisk(err) && room > 1<<20; err = allocateBeyond(file, end+room) {

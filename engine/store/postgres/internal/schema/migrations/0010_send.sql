@@ -1,4 +1,4 @@
--- The function send, and the way of its messages to their queues. See guide/outbox.md.
+-- The function send, and the way of its messages to their queues. See cmd/queues/docs/develop/outbox.md.
 
 -- Messages that applications have sent and no node has moved into their queues yet.
 -- Numbers give the order. No foreign key: it would lock the queue's row.
