@@ -149,8 +149,17 @@ func (t *torture) attack(ctx context.Context, a attack, data string) (err error)
 
 // watch records peak usage until the context ends.
 func (o *overload) watch(ctx context.Context) {
+	// A short attack needs frequent scrapes of /metrics. In a long attack, their garbage would inflate
+	// the memory that is being measured, so the interval grows.
+	start := time.Now()
+	var scraped time.Time
 	for ; ctx.Err() == nil; _ = pause(ctx, 50*time.Millisecond) {
-		o.look(ctx)
+		if time.Since(scraped) >= time.Since(start)/4 {
+			scraped = time.Now()
+			o.look(ctx)
+		} else if u, err := o.server.processUsage(o.data); err == nil {
+			o.record(u)
+		}
 	}
 }
 
@@ -160,6 +169,11 @@ func (o *overload) look(ctx context.Context) {
 	if err != nil {
 		return // the server has ended, which shows, or is too busy for this
 	}
+	o.record(u)
+}
+
+// record adds a sample to the peak values.
+func (o *overload) record(u usage) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.looks++

@@ -31,6 +31,16 @@ const usageTimeout = 10 * time.Second
 // usage looks at the process, its data folder and, when it has one, its admin
 // port.
 func (s *server) usage(ctx context.Context, data string) (usage, error) {
+	u, err := s.processUsage(data)
+	if err != nil || s.Addresses().Admin == "" {
+		return u, err
+	}
+	err = u.readMetrics(ctx, s.AdminURL())
+	return u, err
+}
+
+// processUsage returns the figures that the operating system provides, which cost the server nothing.
+func (s *server) processUsage(data string) (usage, error) {
 	u := usage{at: time.Now()}
 	proc := filepath.Join("/proc", strconv.Itoa(s.PID()))
 	status, err := os.ReadFile(filepath.Join(proc, "status"))
@@ -56,11 +66,7 @@ func (s *server) usage(ctx context.Context, data string) (usage, error) {
 		}
 		*to = info.Size()
 	}
-	if s.Addresses().Admin == "" {
-		return u, nil
-	}
-	err = u.readMetrics(ctx, s.AdminURL())
-	return u, err
+	return u, nil
 }
 
 // readMetrics asks the admin port.
