@@ -94,6 +94,10 @@ resource "aws_sns_topic_subscription" "ledger" {
   protocol             = "sqs"
   endpoint             = aws_sqs_queue.ledger.arn
   raw_message_delivery = true
+
+  delivery_policy = jsonencode({
+    healthyRetryPolicy = { minDelayTarget = 1, maxDelayTarget = 10, numRetries = 5, backoffFunction = "exponential" }
+  })
 }
 
 resource "aws_sns_topic_subscription" "webhook" {
