@@ -131,7 +131,8 @@ func TestSQLSendValidatesLikeSendMessage(t *testing.T) {
 			b.time.Advance(wait)
 			got := b.consume(q)
 			received += len(got)
-			if d := cmp.Diff(b.consume(twin), got, cmpopts.IgnoreFields(engine.Message{}, "ID"),
+			// Digest is an optional cache, which only SendMessage fills.
+			if d := cmp.Diff(b.consume(twin), got, cmpopts.IgnoreFields(engine.Message{}, "ID", "Digest"),
 				cmpopts.SortSlices(func(a, b engine.Message) bool { return a.Group < b.Group })); d != "" {
 				t.Errorf("%s after %v (-SendMessage +SQL):\n%s", name, wait, d)
 			}
