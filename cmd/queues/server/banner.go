@@ -77,6 +77,8 @@ func (s *Server) describeSettings(w *strings.Builder) {
 	}
 	if s.adminMoved {
 		row("Console", "%s   (%s is already in use)", s.ConsoleURL("localhost"), c.Admin)
+	} else if s.adminListener != nil && c.inImage() {
+		row("Console", "%s   (if the container publishes this port; publish it only on 127.0.0.1)", s.ConsoleURL("localhost"))
 	} else if s.adminListener != nil {
 		row("Console", "%s", s.ConsoleURL("localhost"))
 	}

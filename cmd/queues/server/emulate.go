@@ -138,7 +138,7 @@ func (s *Server) newProbes() *awsapi.Probes {
 // logEmulatorWarnings logs the emulator settings that --like could not apply.
 func logEmulatorWarnings(log *slog.Logger, warnings []string) {
 	for _, warning := range warnings {
-		log.Warn("a setting of the replaced emulator is ignored", slog.String("note", warning))
+		log.Warn("a setting of the replaced emulator is not fully supported", slog.String("note", warning))
 	}
 }
 

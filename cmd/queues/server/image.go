@@ -113,6 +113,7 @@ func (s *Server) startHooks(ctx context.Context) (stop func()) {
 			s.hooks.Run(starting, stage)
 		}
 		if starting.Err() == nil {
+			s.logFailedHooks()
 			s.output.flush()
 			s.printReadyLine()
 		}
@@ -163,6 +164,25 @@ func (s *Server) recordHooksForResets(ctx context.Context) {
 		return
 	}
 	s.source.scriptsResult.Store(&importer.Result{File: file})
+}
+
+// logFailedHooks names the init hooks that failed. The server becomes ready regardless, as LocalStack does,
+// and the output of later hooks can bury the original errors.
+func (s *Server) logFailedHooks() {
+	var failed []string
+	for _, script := range s.hooks.Status().Scripts {
+		if script.State == "ERROR" {
+			failed = append(failed, script.Name)
+		}
+	}
+	if len(failed) == 0 {
+		return
+	}
+	advice := "fix the errors above and restart the container"
+	if !s.firstStart {
+		advice += "; queues and topics were kept from an earlier run, so creating them with different attributes fails until you update or delete them"
+	}
+	s.log.Warn("resources may be missing because init hooks failed", slog.String("hooks", strings.Join(failed, ", ")), slog.String("advice", advice))
 }
 
 // isStarting reports whether the image's init hooks are still running.

@@ -98,6 +98,7 @@ func TestImageRunsHooksInOrder(t *testing.T) {
 		t.Errorf("got the output %q, want %q", got, want)
 	}
 	s.waitOutput(t, `1.sh error="exit status 1" output="no such bucket"`)
+	s.waitOutput(t, `init hooks failed" hooks="1.sh, mistyped.sh" advice="fix the errors above and restart the container"`)
 	s.waitOutput(t, "the source of a mount does not exist")
 	s.expect(`"1.sh", "state": "ERROR"}, {"stage": "READY", "name": "2.py", "state": "SUCCESSFUL"`, "GET /_localstack/init/ready")
 	settings, err := os.ReadFile(filepath.Join(c.LikeRoot, imageEnvFile))
@@ -215,6 +216,13 @@ func TestImagePersistsInTheVolume(t *testing.T) {
 	r.want(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"kept"}`, 200, "")
 	noErrors(t, r.end(t))
 	run(t, c).want(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, "kept")
+}
+
+func TestImageMentionsPersistedDataAfterHookFails(t *testing.T) {
+	t.Setenv("PERSISTENCE", "1")
+	c := imageConfig(t, readyHooks+"1.sh", "exit 1")
+	noErrors(t, run(t, c).end(t))
+	run(t, c).waitOutput(t, "kept from an earlier run")
 }
 
 func TestImageAppliesSettings(t *testing.T) {

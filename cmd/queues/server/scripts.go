@@ -47,7 +47,11 @@ func (s *Server) runInitScripts(ctx context.Context) error {
 	s.probes.Scripts = report.Scripts
 	logConfigWarnings(s.log, report.Notes)
 	for _, script := range report.Scripts {
-		s.log.Info("an init script has finished", slog.String("script", script.Name), slog.String("state", script.State))
+		if script.State == "SUCCESSFUL" {
+			s.log.Info("an init script has finished", slog.String("script", script.Name))
+		} else {
+			s.log.Info("an init script had failed or skipped commands; see the warnings", slog.String("script", script.Name))
+		}
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()

@@ -25,6 +25,10 @@ func (in *invocation) callNative() (map[string]any, error) {
 	service := nativeServices[in.words[0]]
 	operations := service.OperationNames()
 	i := slices.IndexFunc(operations, func(o protocol.Operation) bool { return normalizeName(string(o)) == normalizeName(in.words[1]) })
+	if i < 0 && service == sqs.Service && in.words[1] != "help" {
+		// Every SQS action is built in, so the real AWS CLI would reject this command too.
+		return nil, fmt.Errorf("sqs has no command %q; check the spelling", in.words[1])
+	}
 	if i < 0 {
 		return nil, errNotBuiltIn
 	}
