@@ -128,13 +128,20 @@ func (w *healthMonitor) await(ctx context.Context, timeout time.Duration, condit
 	return false
 }
 
-// awaitRecovery waits for a successful send and a successful readiness check, and reports whether both came in
-// time.
-func (w *healthMonitor) awaitRecovery(ctx context.Context) bool {
+// awaitRecovery waits for a successful send and a successful readiness check. If either does not come in
+// time, the error says what happened instead, so that a stuck server can be told from a busy machine.
+func (w *healthMonitor) awaitRecovery(ctx context.Context) error {
 	begun := w.now()
-	return w.await(ctx, recoveryDeadline+w.slack(), func(r *timeline) bool {
-		return len(within(r.sent, begun, w.now())) > 0 && len(within(r.ready, begun, w.now())) > 0
-	})
+	count := func(moments []time.Duration) int { return len(within(moments, begun, w.now())) }
+	timeout := recoveryDeadline + w.slack()
+	if w.await(ctx, timeout, func(r *timeline) bool { return count(r.sent) > 0 && count(r.ready) > 0 }) {
+		return nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	r := &w.timeline
+	return fmt.Errorf("no recovery within %v: %d sends, %d readiness checks and %d liveness checks succeeded; the machine delayed other work by up to %v; last error: %v",
+		timeout.Round(time.Millisecond), count(r.sent), count(r.ready), count(r.live), r.late.Round(time.Millisecond), w.complaint.Load())
 }
 
 // slack is how much longer things may take because the machine is busy.

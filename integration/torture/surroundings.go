@@ -219,8 +219,8 @@ func (s *environmentTrial) checkRecovery(ctx context.Context, name string) {
 	if s.filler != nil {
 		s.filler.mode.Store(takesNothing)
 	}
-	if !s.monitor.awaitRecovery(ctx) {
-		s.violated("%s: %v after the fault, sends or the readiness check still fail; last error: %v", name, recoveryDeadline, s.monitor.complaint.Load())
+	if err := s.monitor.awaitRecovery(ctx); err != nil {
+		s.violated("%s: %v", name, err)
 	}
 }
 
