@@ -29,11 +29,10 @@ const (
 	// must answer between two faults, and recoveryLimit how long that may take.
 	minCallsPerNode = 8
 	recoveryLimit   = 90 * time.Second
-	// A full run aims for an average of wantedRate successful calls per second. After a fault it spends up
-	// to longestCatchUp restoring that average.
-	wantedRate     = 520
-	longestCatchUp = 30 * time.Second
-	// busyClients make calls that cost little, so that two cores reach that rate.
+	// betweenFaults is how long a full run leaves a recovered cluster alone, so that clients that have backed
+	// off are active again at the next fault.
+	betweenFaults = time.Second
+	// busyClients make cheap calls, so that many calls are in progress at each fault even on two cores.
 	busyClients = 192
 )
 
@@ -147,7 +146,9 @@ func (w *clusterTrial) runFaults(ctx context.Context, stopCompetitors func()) er
 		if err := w.injectFault(ctx, m); err != nil {
 			return fmt.Errorf("%s: %w", m.name, err)
 		}
-		w.catchUp()
+		if !w.Short {
+			time.Sleep(betweenFaults)
+		}
 		w.faults++
 		if w.faults%faultsPerCheck == 0 || w.faults == len(plan) {
 			if err := w.check(ctx); err != nil || w.hasViolations() {
@@ -168,14 +169,6 @@ func (w *clusterTrial) runFaults(ctx context.Context, stopCompetitors func()) er
 // rate returns the calls per second that have succeeded so far.
 func (w *clusterTrial) rate() float64 {
 	return float64(w.succeeded.Load()) / w.load.History.Now().Seconds()
-}
-
-// catchUp lets the load make up for the calls that outages and checks have prevented.
-func (w *clusterTrial) catchUp() {
-	end := time.Now().Add(longestCatchUp)
-	for !w.Short && w.rate() < wantedRate && time.Now().Before(end) {
-		time.Sleep(100 * time.Millisecond)
-	}
 }
 
 // injectFault causes one fault and waits until the cluster has recovered.
