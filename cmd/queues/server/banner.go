@@ -75,11 +75,12 @@ func (s *Server) describeSettings(w *strings.Builder) {
 	if s.moto != nil {
 		row("Other APIs", "emulated by moto at the same address; only SQS and SNS are part of Queues")
 	}
-	if s.adminMoved {
+	switch {
+	case s.adminMoved:
 		row("Console", "%s   (%s is already in use)", s.ConsoleURL("localhost"), c.Admin)
-	} else if s.adminListener != nil && c.inImage() {
+	case s.adminListener != nil && c.inImage():
 		row("Console", "%s   (if the container publishes this port; publish it only on 127.0.0.1)", s.ConsoleURL("localhost"))
-	} else if s.adminListener != nil {
+	case s.adminListener != nil:
 		row("Console", "%s", s.ConsoleURL("localhost"))
 	}
 	if s.adminListener != nil && !c.Dev {
