@@ -26,6 +26,7 @@ func idleState(ctx context.Context, l *load.Load) (*history.State, error) {
 	if err := load.WaitForMoveTasks(ctx, l.Client); err != nil {
 		return nil, err
 	}
+	begun := l.History.Now()
 	state := &history.State{Counts: make(map[string]history.Counts)}
 	for queue := range l.History.Queues {
 		a := l.Client.Call(ctx, "GetQueueAttributes", wire.Args{"QueueUrl": wire.QueueURL(queue), "AttributeNames": []string{"All"}})
@@ -48,6 +49,7 @@ func idleState(ctx context.Context, l *load.Load) (*history.State, error) {
 		state.Counts[queue] = c
 	}
 	state.At = l.History.Now()
+	state.CountingTime = state.At - begun
 	return state, nil
 }
 

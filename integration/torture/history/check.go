@@ -241,7 +241,7 @@ func (x *index) checkCounts(f *findings, s *State, held map[string]int) {
 			continue
 		}
 		if kept := x.h.Queues[queue].Retention; kept > 0 {
-			x.checkRetention(f, s.At, queue, kept, c)
+			x.checkRetention(f, s, queue, kept, c)
 			continue
 		}
 		n := len(s.Contents[queue])

@@ -339,6 +339,13 @@ func TestValidHistoriesPass(t *testing.T) {
 			s.at += second
 			s.state(nil).Counts["brief"] = Counts{}
 		},
+		"ExpiredWhileCounting": func(s *script) {
+			s.send("brief", "a", Done)
+			s.at += 70 * second
+			state := s.state(nil)
+			state.Counts["brief"] = Counts{Visible: 1}
+			state.CountingTime = 20 * second
+		},
 		"MovedByATask": func(s *script) {
 			s.send("from", "a", Done)
 			s.do(Event{Op: Deliver, Queue: "to", Key: "a", ID: "new", Handle: s.NewHandle(), Call: 1, Outcome: Done})

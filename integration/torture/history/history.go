@@ -122,6 +122,8 @@ type State struct {
 	Contents map[string][]Stored
 	// Counts are what the server said; queues that were not asked are missing.
 	Counts map[string]Counts
+	// CountingTime is how long it took to read Counts, ending at At. Messages can expire during that time.
+	CountingTime time.Duration
 }
 
 // Task is one move task, as seen at its end.

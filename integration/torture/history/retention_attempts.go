@@ -5,11 +5,13 @@ import (
 	"time"
 )
 
-// counting is the time allowed for reading the counts of all queues.
-const counting = 5 * time.Second
+// minCountingTime is the minimum time allowed for reading the counts of all queues.
+const minCountingTime = 5 * time.Second
 
 // checkRetention checks the size of a queue that loses messages only by expiry.
-func (x *index) checkRetention(f *findings, at time.Duration, queue string, kept time.Duration, c Counts) {
+func (x *index) checkRetention(f *findings, s *State, queue string, kept time.Duration, c Counts) {
+	at := s.At
+	counting := max(minCountingTime, s.CountingTime)
 	least := 0
 	most := 0
 	for _, m := range x.messages {
