@@ -148,6 +148,11 @@ func (c *condition) missing(ctx context.Context, store *recent.Store, queue engi
 		}
 	}
 	if met {
+		// Refresh the counters, so that the response does not omit calls that finished between the two reads.
+		past = store.Read(queue, c.cursor)
+		c.got["sent"] = past.Sent
+		c.got["received"] = past.Received
+		c.got["deleted"] = past.Deleted
 		return "", err
 	}
 	return describe(c.want) + ". Saw " + describe(c.got), err
