@@ -50,7 +50,7 @@ func (s *Server) runInitScripts(ctx context.Context) error {
 		if script.State == "SUCCESSFUL" {
 			s.log.Info("an init script has finished", slog.String("script", script.Name))
 		} else {
-			s.log.Info("an init script had failed or skipped commands; see the warnings", slog.String("script", script.Name))
+			s.log.Info("some commands of an init script failed or were skipped; see the warnings above", slog.String("script", script.Name))
 		}
 	}
 	if ctx.Err() != nil {
