@@ -51,7 +51,9 @@ func postgresCase(name string, measure func(*trial) []trialResult) benchCase {
 		for _, end := range t.cleanups {
 			err = errors.Join(err, end())
 		}
-		if err := errors.Join(err, server.Close()); err != nil {
+		// A clean shutdown lets PostgreSQL wait for its child processes. If they were killed, their CPU time
+		// would be missing from our resource usage, and would be reported as background load.
+		if err := errors.Join(err, server.Stop(), server.Close()); err != nil {
 			return err
 		}
 		for _, c := range results {
