@@ -87,7 +87,8 @@ const (
 	TopicNotFound
 	// TopicSubscriptionNotFound: the topic has no subscription of that ID.
 	TopicSubscriptionNotFound
-	// InvalidTopic: the change to the topic is invalid. Clients see the text.
+	// InvalidTopic: the change to the topic is invalid, or the topic cannot deliver the message. Clients see
+	// the text.
 	InvalidTopic
 	// TooManySubscriptions: the topic has reached the limit on the number or total size of its
 	// subscriptions.

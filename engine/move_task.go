@@ -39,9 +39,9 @@ const (
 	TooLarge
 )
 
-// AcceptsMovedBody reports whether a move task may move a message with the given large body into the queue. If
-// body is nil the message always fits, because it is within SQS's limit and a store cannot measure an
-// encrypted message.
+// AcceptsMovedBody reports whether a move task or a redrive may move a message with the given large body into
+// the queue. If body is nil the message always fits, because it is within SQS's limit or came from a topic,
+// and a store cannot measure an encrypted message.
 func (q *Queue) AcceptsMovedBody(body *LargeBody) bool {
 	return body == nil || q.MaxSize() == 0 || body.Bytes <= q.MaxSize()
 }

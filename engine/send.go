@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"maps"
 
 	"github.com/google/uuid"
 )
@@ -21,6 +22,17 @@ func (g Grant) Send(ctx context.Context, messages []NewMessage) ([]Sent, error) 
 	}
 	defer g.endSend()
 	return g.send(ctx, messages)
+}
+
+// WithoutSizeLimit returns a grant whose sends ignore the queue's maximum message size. It is for messages
+// from topics, to which that limit does not apply on AWS, so APIs must not use it.
+func (g Grant) WithoutSizeLimit() Grant {
+	unlimited := *g.Queue
+	unlimited.MaxMessageBytes = 0
+	unlimited.Tags = maps.Clone(g.Tags)
+	delete(unlimited.Tags, TagMaxSize)
+	g.Queue = &unlimited
+	return g
 }
 
 // beginSend checks the grant, the concurrency limit and the rate limit. If it succeeds, the caller must

@@ -202,14 +202,3 @@ func (w *rawWorker) wantNothing() {
 	}
 	w.SetReadDeadline(time.Now().Add(time.Hour))
 }
-
-// Escaping makes this envelope longer than a small server delivers inline.
-func TestLambdaTopicSendsNoPointer(t *testing.T) {
-	withTopicFunction(t, "", "", func(t *testing.T, r *lambdaRig) {
-		r.subscribeFunction("t", "MaximumMessageSize", "1048576")
-		w := r.worker().requestNext()
-		r.callTopic("Publish", "t", "Message", strings.Repeat("\x01", 800_000))
-		time.Sleep(time.Second)
-		w.wantNothing()
-	})
-}

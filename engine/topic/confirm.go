@@ -184,11 +184,11 @@ func (s *Service) sendConfirmation(ctx context.Context, t *Topic, sub *Subscript
 		m.Group = "Subscription"
 		m.Dedup = id.String()
 	}
-	if rejection := to.rejectionReason(&m.Message, false); rejection != "" {
+	if rejection := to.rejectionReason(&m.Message); rejection != "" {
 		s.drops.record(t, sub, "the confirmation was not sent: "+rejection)
 		return nil
 	}
-	_, err = to.Send(ctx, []engine.NewMessage{m})
+	_, err = to.WithoutSizeLimit().Send(ctx, []engine.NewMessage{m})
 	if engine.HasCode(err, engine.QueueNotFound) {
 		return &engine.Error{Code: engine.Unavailable, Text: "the subscriber's queue was deleted just now; try again"}
 	}

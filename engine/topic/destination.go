@@ -16,8 +16,8 @@ import (
 // senderID is the SenderId of copies, in the form that AWS uses.
 const senderID = "AROAQUEUESTOPICSENDER:AWS-CLOUDCAST"
 
-// maxEnvelopeBytes limits the size of an envelope in a queue that accepts 1 MiB messages. As on AWS, the
-// envelope of the largest message may exceed the queue's own limit.
+// maxEnvelopeBytes limits the size of a copy, which is stored in one piece. It fits the envelope of a 1 MiB
+// message in which every character is a quote. As on AWS, a queue's own size limit does not apply to copies.
 const maxEnvelopeBytes = 2*engine.ChunkBytes + 64<<10
 
 // maxRawAttributes is how many attributes a queue's message can have.
@@ -137,27 +137,26 @@ func isText(m *engine.Message) bool {
 	return m.Body != "" && engine.IsText(m.Body) && !slices.ContainsFunc(m.Attributes, isInvalid)
 }
 
-// rejectionReason returns the reason why the destination cannot accept a message, or "" if it can. raw is false
-// for an envelope.
-func (d destination) rejectionReason(m *engine.Message, raw bool) string {
-	if d.rejection != "" {
-		return d.rejection
-	}
-	limit := d.MaxSize()
-	mayExceedQueueLimit := !raw && limit >= engine.ChunkBytes
-	if limit == 0 || mayExceedQueueLimit {
-		limit = maxEnvelopeBytes
-	}
-	limit = min(limit, maxEnvelopeBytes)
+// checkCopy returns an error if no queue could hold a subscription's copy. The error fails the publish, because
+// a dead-letter queue could not hold the copy either, and AWS's behavior is unknown.
+func checkCopy(m *engine.Message, sub *Subscription) error {
 	switch {
-	case int64(m.Size()) > limit && d.Name.Hidden():
-		return fmt.Sprintf("the copy is longer than %d bytes", limit)
-	case int64(m.Size()) > limit:
-		return fmt.Sprintf("the copy is longer than the %d bytes that the queue %s accepts", limit, d.Name.Name)
-	case raw && !d.Name.Hidden() && !isText(m):
-		return "the raw message is empty, or has characters that the queue " + d.Name.Name + " does not accept"
-	case d.Kind == engine.FIFO && m.Dedup == "":
+	case m.Size() > maxEnvelopeBytes:
+		const text = "with its JSON envelope and escaping, the message has %d bytes, but a subscriber can get at most %d; " +
+			"publish a shorter message, or encode its control characters in base64"
+		return &engine.Error{Code: engine.MessageTooLong, Text: fmt.Sprintf(text, m.Size(), maxEnvelopeBytes)}
+	case sub.Raw && sub.Protocol == SQS && !isText(m):
+		const text = "Message Reason: the message is empty or has characters that SQS does not allow, so the subscription %s cannot deliver it raw; " +
+			"encode the message in base64, or turn off RawMessageDelivery"
+		return &engine.Error{Code: engine.InvalidTopic, Text: fmt.Sprintf(text, sub.ARN)}
+	}
+	return nil
+}
+
+// rejectionReason returns the reason why the destination cannot accept a message, or "" if it can.
+func (d destination) rejectionReason(m *engine.Message) string {
+	if d.rejection == "" && d.Kind == engine.FIFO && m.Dedup == "" {
 		return "the queue " + d.Name.Name + " is FIFO, and the topic is not"
 	}
-	return ""
+	return d.rejection
 }

@@ -200,6 +200,18 @@ func TestDeadLetterOfMoreThanOneMiB(t *testing.T) {
 	})
 }
 
+func TestRawDeadLetterMayHaveControlCharacters(t *testing.T) {
+	inFakeTime(t, func(t *testing.T) {
+		n := start(t)
+		n.queue("dead")
+		n.confirmedHook(RawMessageDelivery, "true", RedrivePolicy, redriveTo("dead"))
+		n.hook.respondWith(consumer.Failed)
+		n.publish("a\x01")
+		advanceTime(time.Hour)
+		n.wantBodies("dead", "a\x01")
+	})
+}
+
 func TestCopyStaysUntilItsDeadLetterIsStored(t *testing.T) {
 	inFakeTime(t, func(t *testing.T) {
 		n := start(t)
@@ -291,7 +303,8 @@ func TestQueueOfAnotherAccountConfirms(t *testing.T) {
 		equal(t, must(n.confirm(post{body: m.Body})).State, Confirmed)
 
 		n.queue(theirs+"small", func(s *engine.Settings) { s.MaxMessageBytes = 1024 })
-		contains(t, n.status(n.subscribe(fifo, theirs+"small")).Notice, "the confirmation was not sent: the copy is longer")
+		n.subscribe(fifo, theirs+"small")
+		equal(t, len(n.received(theirs+"small").Body) > 1024, true)
 	})
 }
 

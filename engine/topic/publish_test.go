@@ -60,7 +60,6 @@ func TestFIFOTopicDropsDuplicatesForFiveMinutes(t *testing.T) {
 }
 
 func TestRejectedCopyIsDeadLetteredOrDropped(t *testing.T) {
-	long := strings.Repeat("x", 1025)
 	for name, test := range map[string]struct {
 		queue   string
 		message Message
@@ -68,15 +67,13 @@ func TestRejectedCopyIsDeadLetteredOrDropped(t *testing.T) {
 		reason  string
 	}{
 		"Missing":        {"missing", Message{Body: "m"}, DeadLettered, "the queue missing does not exist"},
-		"TooLong":        {"small", Message{Body: long}, DeadLettered, "longer than the 1024 bytes that the queue small accepts"},
-		"NoText":         {"small", Message{Body: "\x01"}, Dropped, "dead-lettering also failed"},
-		"ManyAttributes": {"small", Message{Body: "m", Attributes: make([]engine.Attribute, 11)}, Dropped, "at most 10 attributes"},
+		"ManyAttributes": {"q", Message{Body: "m", Attributes: make([]engine.Attribute, 11)}, Dropped, "at most 10 attributes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inFakeTime(t, func(t *testing.T) {
 				n := start(t)
 				n.topic(orders)
-				n.queue("small", func(s *engine.Settings) { s.MaxMessageBytes = 1024 })
+				n.queue("q")
 				n.queue("dead")
 				n.subscribeRaw(orders, test.queue, RedrivePolicy, redriveTo("dead"))
 				foreseen := must(n.open(engine.ActionInspect, orders).Explain(n.ctx(), test.message))[0]
@@ -86,8 +83,56 @@ func TestRejectedCopyIsDeadLetteredOrDropped(t *testing.T) {
 					equal(t, o.Result, test.want)
 					contains(t, o.Reason, test.reason)
 				}
-				n.wantBodies("small", "")
+				n.wantBodies("q", "")
 				n.wantBodies("dead", map[Result]string{DeadLettered: test.message.Body}[test.want])
+			})
+		})
+	}
+}
+
+func TestQueueSizeLimitDoesNotApplyToCopies(t *testing.T) {
+	inFakeTime(t, func(t *testing.T) {
+		n := start(t, unsigned)
+		n.topic(orders)
+		for _, name := range []string{"envelope", "raw", "dead"} {
+			n.queue(name, func(s *engine.Settings) { s.MaxMessageBytes = 1024 })
+		}
+		n.subscribe(orders, "envelope")
+		n.subscribeRaw(orders, "raw")
+		n.subscribeRaw(orders, "missing", RedrivePolicy, redriveTo("dead"))
+		long := strings.Repeat("x", 1025)
+		n.publish(long)
+		equal(t, field(n.received("envelope").Body, "Message"), long)
+		n.wantBodies("raw", long)
+		n.wantBodies("dead", long)
+	})
+}
+
+func TestCopyThatNoQueueCanHoldFailsThePublish(t *testing.T) {
+	for name, test := range map[string]struct {
+		message Message
+		want    engine.Code
+	}{
+		"LongEnvelope": {Message{Body: strings.Repeat("\x01", 400_000)}, engine.MessageTooLong},
+		"RawBody":      {Message{Body: "\x01"}, engine.InvalidTopic},
+		"RawAttribute": {Message{Body: "m", Attributes: []engine.Attribute{{Name: "a", Type: "String", Value: []byte{1}}}}, engine.InvalidTopic},
+		"RawAndEmpty":  {Message{Body: "m", Structure: pairs("default", "m", "sqs", "")}, engine.InvalidTopic},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inFakeTime(t, func(t *testing.T) {
+				n := start(t, unsigned)
+				n.topic(orders, MaximumMessageSize, "1048576")
+				n.queue("envelope")
+				n.subscribe(orders, "envelope")
+				if test.want == engine.InvalidTopic {
+					n.queue("raw")
+					n.subscribeRaw(orders, "raw")
+				}
+				_, err := n.open(engine.ActionInspect, orders).Explain(n.ctx(), test.message)
+				wantCode(t, err, test.want)
+				_, err = n.tryPublish(orders, Message{Body: "fits"}, test.message)
+				wantCode(t, err, test.want)
+				n.wantBodies("envelope", "")
 			})
 		})
 	}

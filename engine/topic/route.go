@@ -148,11 +148,14 @@ func (r *router) copyFor(ctx context.Context, m *outgoing, sub *Subscription) (n
 	if err != nil {
 		return none, outcome, err
 	}
+	if err := checkCopy(&c.Message, sub); err != nil {
+		return none, outcome, err
+	}
 	to, err := s.destinationOf(ctx, r.topic, sub)
 	if err != nil {
 		return none, outcome, err
 	}
-	outcome.Reason = to.rejectionReason(&c.Message, sub.Raw)
+	outcome.Reason = to.rejectionReason(&c.Message)
 	if outcome.Reason == "" {
 		outcome.Result = Delivered
 		return r.addressed(c, m, sub, to.Queue), outcome, nil
@@ -176,7 +179,7 @@ func (s *Service) deadLetterQueue(ctx context.Context, t *Topic, sub *Subscripti
 	if err != nil {
 		return destination{}, reason, err
 	}
-	if rejection := to.rejectionReason(m, sub.Raw); rejection != "" {
+	if rejection := to.rejectionReason(m); rejection != "" {
 		return destination{}, reason + "; dead-lettering also failed, because " + rejection, nil
 	}
 	return to, reason, nil

@@ -47,6 +47,24 @@ func TestDryRunMatchesRedrive(t *testing.T) {
 	})
 }
 
+// A topic's copy can exceed the size limit of its queue, and must still be able to return to that queue.
+func TestRedriveOfAnUnchangedMessageIgnoresTheSizeLimit(t *testing.T) {
+	withFixture(t, func(w *fixture) {
+		body := strings.Repeat("x", 90)
+		w.sendDeadLetters("work", body)
+		work, err := w.model.FindQueue(w.t.Context(), named("work"))
+		w.check(err)
+		_, err = w.model.UpdateQueue(w.t.Context(), engine.UpdateQueueParams{Queue: work.ID, Change: func(q *engine.Queue) error {
+			q.MaxMessageBytes = len(body) - 1
+			return nil
+		}})
+		w.check(err)
+		_, _, err = w.do(redrive(0))
+		w.check(err)
+		w.equal("resent", []string{body}, w.bodies("work"))
+	})
+}
+
 func TestLaterArrivalsAreExcluded(t *testing.T) {
 	withFixture(t, func(w *fixture) {
 		for _, n := range []int{0, 3, 150} {

@@ -141,8 +141,11 @@ func (s *selector) classify(m *engine.Peeked, held map[uint64]bool) (it item, wh
 	if why != "" {
 		return it, why, nil
 	}
+	// An edited message is a new message. An unchanged message moves as in a move task, because it may be a
+	// topic's copy that already exceeded the limit of the queue that it returns to.
+	editIsTooLarge := it.Content != nil && it.target.CheckSize(&it.Content.Message) != nil
 	switch {
-	case it.target.MaxSize() > 0 && int64(it.bytes) > it.target.MaxSize():
+	case editIsTooLarge, !it.target.AcceptsMovedBody(m.Large):
 		why = TooLarge
 	case it.Content != nil && len(it.Content.Body) > engine.ChunkBytes:
 		why = LargeBody
