@@ -137,13 +137,6 @@ var capsOfReceiving = []capability{
 		}
 		capAdmitted(c, 1, func() capResponse { return q.receive() }) // the last answer took the other
 	}},
-	{"89", "WithoutRoomToWaitAReceiveAnswersAtOnce", capBoth(func(c *capClient) {
-		c.config.MaxWaiting = 1
-		q := c.queue()
-		waiting := q.poll()
-		c.wantDuration(0, func() { q.wantMessages("", "waitSeconds: 20") })
-		c.wantDuration(20, func() { (<-waiting).wantBodies("") })
-	})},
 	{"90", "AStopAnswersWaitingReceives", capBoth(func(c *capClient) {
 		waiting := c.queue().poll()
 		begun := time.Now()

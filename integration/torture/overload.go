@@ -58,7 +58,7 @@ var attacks = []attack{
 	{name: "slow clients", args: nil, memory: 300e6, log: walBound, run: slowClients},
 	{name: "clients that never read", args: []string{"--max-memory=128MiB"}, memory: withBudget(128 << 20), log: walBound, run: neverRead},
 	{name: "the largest messages", args: []string{"--max-memory=256MiB"}, memory: withBudget(256 << 20), log: walBound, run: largestMessages},
-	{name: "waiting receives", args: []string{"--max-waiting=" + fmt.Sprint(pollLimit)}, memory: pollCount*40<<10 + 100e6, log: walBound, run: excessLongPolls},
+	{name: "waiting receives", args: []string{"--max-connections=" + fmt.Sprint(pollLimit)}, memory: pollCount*40<<10 + 100e6, log: walBound, run: excessLongPolls},
 	{name: "connections", args: []string{"--max-connections=" + fmt.Sprint(connLimit)}, memory: 200e6, log: walBound, run: excessConnections},
 }
 

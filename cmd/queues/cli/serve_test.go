@@ -49,7 +49,6 @@ var settings = []struct {
 	{"--max-request-bytes", "QUEUES_MAX_REQUEST_BYTES", "8MiB", func(c *server.Config) { c.MaxRequestBytes = 8 << 20 }},
 	{"--max-memory", "QUEUES_MAX_MEMORY", "1GiB", func(c *server.Config) { c.MaxMemory = 1 << 30 }},
 	{"--max-connections", "QUEUES_MAX_CONNECTIONS", "7", func(c *server.Config) { c.MaxConnections = 7 }},
-	{"--max-waiting", "QUEUES_MAX_WAITING", "7", func(c *server.Config) { c.MaxWaiting = 7 }},
 	{"--push-auto-pause", "QUEUES_PUSH_AUTO_PAUSE", "0", func(c *server.Config) { c.PushAutoPause = new(time.Duration) }},
 	{"--push-auto-pause", "QUEUES_PUSH_AUTO_PAUSE", "3d", func(c *server.Config) { c.PushAutoPause = new(72 * time.Hour) }},
 	{"--metrics-queues", "QUEUES_METRICS_QUEUES", "7", func(c *server.Config) { c.MetricsQueues = 7 }},
@@ -61,7 +60,7 @@ var settings = []struct {
 // defaults is the configuration without any flags.
 var defaults = server.Config{
 	LogLevel: "info", LogFormat: "text", MaxRequestBytes: 16 << 20, MaxMemory: server.DefaultMaxMemory(), MaxConnections: server.DefaultMaxConnections(),
-	MaxWaiting: 16384, MaxQueues: 100_000, MetricsQueues: 1000, PushAutoPause: new(24 * time.Hour),
+	MaxQueues: 100_000, MetricsQueues: 1000, PushAutoPause: new(24 * time.Hour),
 }
 
 // Every setting can be given as a flag to both commands, and in the
@@ -164,9 +163,7 @@ func TestBadSettings(t *testing.T) {
 		"MemorySmall":      {"--max-memory=1MiB", "at least 96MiB"},
 		"MemoryUnderBody":  {"--max-request-bytes=512MiB", "at least 1GiB"},
 		"NoConnections":    {"--max-connections=-1", "at least 1"},
-		"NoWaiting":        {"--max-waiting=-1", "at least 1"},
 		"ZeroConnections":  {"--max-connections=0", "at least 1"},
-		"ZeroWaiting":      {"--max-waiting=0", "at least 1"},
 		"QueuesApart":      {"--max-queues -1", "at least 1"},
 		"BodyApart":        {"--max-request-bytes -1", "not a size"},
 		"NoQueues":         {"--max-queues=-1", "at least 1"},

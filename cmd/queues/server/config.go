@@ -81,7 +81,6 @@ type Config struct {
 	MaxRequestBytes Size `group:"Size limits" env:"QUEUES_MAX_REQUEST_BYTES" default:"16MiB" placeholder:"SIZE" help:"Maximum size of a request body (default: ${default})."`
 	MaxMemory       Size `group:"Size limits" env:"QUEUES_MAX_MEMORY" default:"${max_memory}" placeholder:"SIZE" help:"Maximum memory for requests and responses in progress (default: ${default}, based on available memory)."`
 	MaxConnections  int  `group:"Size limits" env:"QUEUES_MAX_CONNECTIONS" default:"${max_connections}" placeholder:"N" help:"Maximum number of open connections (default: ${default}, based on memory and the open file limit)."`
-	MaxWaiting      int  `group:"Size limits" env:"QUEUES_MAX_WAITING" default:"16384" placeholder:"N" help:"Maximum number of concurrent long polls. Additional receives return immediately (default: ${default})."`
 	MaxQueues       int  `group:"Size limits" env:"QUEUES_MAX_QUEUES" default:"100000" placeholder:"N" help:"Maximum number of queues across all accounts and regions. Each uses 2 to 4 KB of memory (default: ${default})."`
 	MaxQueueBytes   Size `group:"Size limits" env:"QUEUES_MAX_QUEUE_BYTES" placeholder:"SIZE" help:"Maximum total size of the messages in a queue. Further sends fail with OverLimit (default: unlimited)."`
 	MaxAccountBytes Size `group:"Size limits" env:"QUEUES_MAX_ACCOUNT_BYTES" placeholder:"SIZE" help:"Maximum total size of the messages in an account (default: unlimited)."`
@@ -164,7 +163,6 @@ func (c Config) withDefaults() Config {
 	setDefault(&c.MaxRequestBytes, 16<<20)
 	setDefault(&c.MaxMemory, thisMachine().budget())
 	setDefault(&c.MaxConnections, thisMachine().connections())
-	setDefault(&c.MaxWaiting, 16384)
 	setDefault(&c.PushAutoPause, new(24*time.Hour))
 	setDefault(&c.MaxQueues, 100_000)
 	if c.Output == nil {

@@ -12,7 +12,7 @@ import (
 // defaults is the configuration without any flags.
 var defaults = Config{
 	LogLevel: "info", LogFormat: "text", MaxRequestBytes: 16 << 20, MaxMemory: thisMachine().budget(), MaxConnections: thisMachine().connections(),
-	MaxWaiting: 16384, MaxQueues: 100_000, MetricsQueues: 1000, PushAutoPause: new(24 * time.Hour),
+	MaxQueues: 100_000, MetricsQueues: 1000, PushAutoPause: new(24 * time.Hour),
 }
 
 // Empty fields take their command's defaults.

@@ -111,7 +111,6 @@ func (s *Server) openEngine(wakeups *engine.Wakeups, hasScripts bool) (err error
 		Encrypts:      s.encrypted.Encrypts,
 		NoKeyFile:     s.credentials.encryptionKeys == nil,
 		Strict:        c.Strict,
-		MaxLongPolls:  c.MaxWaiting,
 		MaxQueues:     c.MaxQueues,
 		InFlightLimit: c.InFlightLimit,
 		QueueRates:    engine.QueueRates{Standard: c.StandardRate, FIFO: c.FIFORate},

@@ -55,7 +55,6 @@ func (c Config) Validate() error {
 		require(c.MaxRequestBytes >= 1<<20, "--max-request-bytes must be at least 1MiB, the size of the largest message, but got %s", c.MaxRequestBytes),
 		require(c.MaxMemory >= max(lowestMaxMemory(), 2*c.MaxRequestBytes), "--max-memory %s is too small for --max-request-bytes %s; use at least %s, or lower the request limit", c.MaxMemory, c.MaxRequestBytes, max(lowestMaxMemory(), 2*c.MaxRequestBytes)),
 		require(c.MaxConnections >= 1, "--max-connections must be at least 1, but got %d", c.MaxConnections),
-		require(c.MaxWaiting >= 1, "--max-waiting must be at least 1, but got %d", c.MaxWaiting),
 		require(c.MetricsQueues >= 1, "--metrics-queues must be at least 1, but got %d", c.MetricsQueues),
 		require(*c.PushAutoPause >= 0, "--push-auto-pause must be a duration such as 24h, or 0 for never, but got %s", c.PushAutoPause),
 		require(c.MaxQueues >= 1, "--max-queues must be at least 1, but got %d", c.MaxQueues),
@@ -175,7 +174,6 @@ func (c Config) RejectZeros() error {
 		require(c.MaxRequestBytes != 0, "--max-request-bytes must be at least 1MiB; omit it to use the default"),
 		require(c.MaxMemory != 0, "--max-memory must be at least %s; omit it to use the default", lowestMaxMemory()),
 		require(c.MaxConnections != 0, "--max-connections must be at least 1"),
-		require(c.MaxWaiting != 0, "--max-waiting must be at least 1"),
 		require(c.MetricsQueues != 0, "--metrics-queues must be at least 1"),
 		require(c.MaxQueues != 0, "--max-queues must be at least 1"),
 	)
