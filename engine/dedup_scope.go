@@ -16,9 +16,9 @@ const (
 	TopicDedupScopeGroup = "MessageGroup"
 
 	// DedupScopeDelay is how long a queue keeps its previous deduplication scope after a change.
-	// AWS documents up to 60 seconds for attribute changes, and recordings of AWS show the
-	// previous scope during the first seconds.
-	DedupScopeDelay = time.Minute
+	// Recordings of AWS show the previous scope only during the first seconds. The delay is short
+	// because distinct messages can be discarded as duplicates until it ends.
+	DedupScopeDelay = 10 * time.Second
 )
 
 // DedupScopeChange records the latest change of a queue's deduplication scope. With the zero

@@ -15,8 +15,8 @@ type Totals struct {
 	Received int64
 	// Undone counts the deliveries that never reached the consumer. See [Store].Release.
 	Undone int64
-	// Deleted counts the messages that consumers acknowledged. Messages that an
-	// operator purges, removes or moves away count in none of this queue's totals.
+	// Deleted counts the messages that consumers acknowledged. [LifetimeTotals] counts the messages
+	// that an operator purges, removes or redrives.
 	Deleted int64
 	// Returned counts the deliveries whose visibility timeout expired or was set to zero.
 	Returned int64
@@ -46,6 +46,30 @@ func (t *Totals) Add(o Totals) {
 // Delivered returns how many deliveries reached their receiver.
 func (t Totals) Delivered() int64 { return max(0, t.Received-t.Undone) }
 
+// LifetimeTotals count the outcomes of messages that [Totals] leaves out. Unlike Totals, they are not
+// part of a queue's history. Every message in Totals.Sent or Totals.DeadArrived is either still in the queue,
+// or counted in exactly one of Deleted, DeadLettered, Expired, Purged, Removed and Redriven. Events that
+// v1.0.0-rc.2 or an earlier version handled are missing.
+type LifetimeTotals struct {
+	// Deduplicated counts the sends that succeeded without storing a message, because they were duplicates.
+	Deduplicated int64
+	// Purged counts the messages that purges deleted.
+	Purged int64
+	// Removed counts the messages that [EditRemove] deleted.
+	Removed int64
+	// Redriven counts the messages that a move task or [EditMove] took out of this queue. The target counts
+	// them as sent.
+	Redriven int64
+}
+
+// Add adds other totals to t.
+func (t *LifetimeTotals) Add(o LifetimeTotals) {
+	t.Deduplicated += o.Deduplicated
+	t.Purged += o.Purged
+	t.Removed += o.Removed
+	t.Redriven += o.Redriven
+}
+
 // QueueStats are the statistics of one queue, all from the same commit.
 type QueueStats struct {
 	Queue *Queue
@@ -55,8 +79,9 @@ type QueueStats struct {
 	Counts  Counts
 	// Bytes is the size of the stored messages: their bodies and what is stored with
 	// them, such as attributes and IDs, as engine/internal/codec packs it.
-	Bytes  int64
-	Totals Totals
+	Bytes    int64
+	Totals   Totals
+	Lifetime LifetimeTotals
 	// LastSend and LastReceive are when Sent and Received last grew; zero for never.
 	LastSend, LastReceive time.Time
 	// LastPurge is when the queue was last purged; zero for never.

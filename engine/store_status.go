@@ -31,6 +31,9 @@ type StoreStatus struct {
 	LockHolder *LockHolder
 	// Workers is how many transactions on messages this node runs at a time; zero for an embedded store.
 	Workers int
+	// DeletedWithQueues counts the messages that this node has deleted along with their queues since it
+	// started. It leaves out hidden queues, and queues whose state is corrupt.
+	DeletedWithQueues int64
 }
 
 // LockHolder describes a session of the database that keeps a queue locked.

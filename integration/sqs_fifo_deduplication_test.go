@@ -300,12 +300,12 @@ func TestConcurrentDuplicates(t *testing.T) {
 	})
 }
 
-func TestNewDeduplicationScopeAppliesAfterAMinute(t *testing.T) {
+func TestNewDeduplicationScopeAppliesAfterTenSeconds(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		url := e.createFIFO(t, nil)
 		e.send(t, url, "A", inGroup("g1"), withDedupID("d"))
 		e.setAttributes(t, url, attrs{"DeduplicationScope": "messageGroup"})
-		time.Sleep(time.Minute)
+		time.Sleep(10 * time.Second)
 		e.send(t, url, "retry of A", inGroup("g1"), withDedupID("d"))
 		e.send(t, url, "B", inGroup("g2"), withDedupID("d"))
 		wantBodies(t, e.receive(t, url), "A", "B")

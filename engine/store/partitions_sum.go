@@ -12,6 +12,7 @@ func addStats(sum *engine.QueueStats, o engine.QueueStats) {
 	sum.Counts.Add(o.Counts)
 	sum.Bytes += o.Bytes
 	sum.Totals.Add(o.Totals)
+	sum.Lifetime.Add(o.Lifetime)
 	sum.LastSend = engine.Latest(sum.LastSend, o.LastSend)
 	sum.LastReceive = engine.Latest(sum.LastReceive, o.LastReceive)
 }

@@ -234,10 +234,28 @@ func (c catalog) deleteQueue(e *Entry, p engine.DeleteQueueParams) error {
 		}
 		t.forget(number)
 	}
+	for _, stored := range append(change.Partitions, first) {
+		if !stored.Corrupt && !e.Name.Hidden() {
+			t.deletedWithQueues += stored.State.Messages()
+		}
+	}
 	c.add(change)
 	t.forget(e.Number)
 	t.changes.Reports = append(t.changes.Reports, engine.Report{Queue: e.ID, Deleted: true})
 	return nil
+}
+
+// DeletedWithQueues returns the value of [engine.StoreStatus].DeletedWithQueues.
+func (s *Store) DeletedWithQueues() int64 { return s.deletedWithQueues.Load() }
+
+// CountCleared counts a message whose send was acknowledged, but which a purge or a deletion covered before
+// the message reached its queue. q is nil if the queue was deleted.
+func (t *Transaction) CountCleared(q *rules.Queue) {
+	if q == nil {
+		t.deletedWithQueues++
+		return
+	}
+	q.CountPurgedSend()
 }
 
 // PurgeQueue removes all messages of a queue. It returns PurgeInProgress if the last purge was less than

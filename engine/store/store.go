@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"queues/engine"
 	"queues/engine/store/internal/rules"
@@ -38,6 +39,8 @@ type Store struct {
 	changes  *ChangeLog
 	workers  workers
 	stuck    stuckQueues
+
+	deletedWithQueues atomic.Int64
 
 	mu      sync.RWMutex
 	closing bool

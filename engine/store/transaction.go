@@ -32,6 +32,8 @@ type Transaction struct {
 	changes       Changes
 	// collectAt is when a sweep will find chunks to remove; zero if this transaction leaves none.
 	collectAt rules.Time
+	// deletedWithQueues counts the messages that this transaction deletes along with their queues.
+	deletedWithQueues int64
 }
 
 func newTransaction(s *Store, tx Tx, numbers []rules.Number) *Transaction {
@@ -288,6 +290,7 @@ func (t *Transaction) announce() {
 			s.registry.traffic(q.Number).observeID(q.State.LastID)
 		}
 	}
+	s.deletedWithQueues.Add(t.deletedWithQueues)
 	s.changes.noteCommit(t.changes.Queues, t.rules.Now)
 	reports := t.changes.Reports
 	if t.collectAt != 0 {

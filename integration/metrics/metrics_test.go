@@ -64,6 +64,34 @@ func TestQueueMetricsSurviveARestart(t *testing.T) {
 	}).scrape().has(t, want)
 }
 
+func TestMessagesThatNoConsumerDeletesAreCounted(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	s.create("other")
+	s.create("orders")
+	s.send("orders", 8)
+	s.admin("DELETE", "/queues/orders/messages/1", "")
+	for _, sequence := range []string{"2", "3"} {
+		s.admin("POST", "/queues/orders/messages/"+sequence+"/redrive", `{"destination":"other","message":{"body":"m"}}`)
+	}
+	s.do("PurgeQueue", "orders")
+	s.send("other", 2, `"DelaySeconds":100`)
+	s.do("DeleteQueue", "other")
+	s.create("orders.fifo", `"FifoQueue":"true"`)
+	s.send("orders.fifo", 4, `"MessageGroupId":"g","MessageDeduplicationId":"d"`)
+	s.admin("POST", "/topics", `{"name":"news.fifo"}`)
+	for range 2 {
+		s.admin("POST", "/topics/news.fifo/messages", `{"body":"m","groupId":"g","dedupId":"d"}`)
+	}
+	s.scrape().has(t, map[string]float64{
+		"queues_messages_removed_total" + orders: 1, "queues_messages_redriven_total" + orders: 2, "queues_messages_purged_total" + orders: 5,
+		"queues_messages_deleted_with_queue_total": 4,
+
+		`queues_messages_deduplicated_total{account="000000000000",queue="orders.fifo",region="us-east-1"}`: 3,
+		`queues_topic_deduplicated_total{account="000000000000",region="us-east-1",topic="news.fifo"}`:      1,
+	})
+}
+
 func TestRequestsAreCountedUnderTheServersOwnNames(t *testing.T) {
 	t.Parallel()
 	s := start(t)
@@ -193,8 +221,8 @@ func TestAScrapeAndTheWriterDoNotWaitForEachOther(t *testing.T) {
 		began := time.Now()
 		text := s.scrapeNow()
 		t.Logf("%d queues: %d bytes in %v", n, len(text), time.Since(began))
-		if got := strings.Count(string(text), `,queue="q`); got != 16*n {
-			t.Errorf("got %d series of queues, want %d", got, 16*n)
+		if got := strings.Count(string(text), `,queue="q`); got != 20*n {
+			t.Errorf("got %d series of queues, want %d", got, 20*n)
 		}
 	}()
 	sender.Wait()

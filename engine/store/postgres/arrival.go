@@ -131,17 +131,19 @@ type admission struct {
 	waited  time.Duration
 }
 
-// deliver adds staged messages to their queues and returns the rejected messages. It drops messages that a
-// purge covers. Storage limits do not apply, because the messages are already in the database.
+// deliver adds staged messages to their queues and returns the rejected messages. It only counts the
+// messages that a purge or a deletion covers. Storage limits do not apply, because the messages are
+// already in the database.
 func deliver(t *store.Transaction, all []arrival) (r rejections, err error) {
 	var admissions []admission
 	for _, a := range all {
-		if a.Cleared {
-			continue
-		}
 		q, err := t.Queue(a.Queue)
 		if err != nil && engine.ErrorCode(err) != engine.QueueNotFound {
 			return rejections{}, err
+		}
+		if a.Cleared {
+			t.CountCleared(q)
+			continue
 		}
 		m, err := a.message(q)
 		if err != nil {

@@ -169,6 +169,12 @@ func TestIntakeAfterPurgeAndDeletion(t *testing.T) {
 	b.ok(b.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: q.ID}))
 	open.do("commit").do("select send('q', 'after')")
 	b.wantArrived(q, "open after")
+	res, err := b.Stats(t.Context(), engine.StatsParams{Queue: q.ID})
+	b.ok(err)
+	stats := res.Queues[0]
+	if stats.Totals.Sent != 3 || stats.Lifetime.Purged != 1 {
+		t.Errorf("got %+v and %+v, want three sent and one purged", stats.Totals, stats.Lifetime)
+	}
 
 	open.do("begin; select send('q', 'late')")
 	b.sql.do("select send('q', 'before')")
@@ -176,6 +182,9 @@ func TestIntakeAfterPurgeAndDeletion(t *testing.T) {
 	open.do("commit")
 	b.wantArrived(b.create("q"), "")
 	b.wantRows(1, "undelivered", "undelivered where body = 'late' and name = 'q'")
+	if got, want := b.Status().DeletedWithQueues, stats.Messages()+1; got != want {
+		t.Errorf("%d messages were deleted with the queue, want %d", got, want)
+	}
 }
 
 // intakeLog is a log writer that forwards the intake's lines to a channel.

@@ -10,7 +10,7 @@ import (
 // Status returns the store's sizes and any known error. Unlike Health it writes nothing
 // and never waits for the writer.
 func (s *Store) Status() engine.StoreStatus {
-	status := engine.StoreStatus{DataBytes: -1, WALBytes: s.file.WALSize(), FreeBytes: s.file.FreeSpace()}
+	status := engine.StoreStatus{DataBytes: -1, WALBytes: s.file.WALSize(), FreeBytes: s.file.FreeSpace(), DeletedWithQueues: s.DeletedWithQueues()}
 	if info, err := os.Stat(s.file.Path()); err == nil {
 		status.DataBytes = info.Size()
 	}

@@ -72,10 +72,11 @@ type modelQueue struct {
 	messages []*modelMessage
 	sequence uint64
 	purged   time.Time
-	// stats are as of the last commit, and uncommitted holds the totals of the call in progress.
-	stats       engine.QueueStats
-	uncommitted engine.Totals
-	marks       engine.Marks
+	// stats are as of the last commit, and the uncommitted fields hold the totals of the call in progress.
+	stats               engine.QueueStats
+	uncommitted         engine.Totals
+	uncommittedLifetime engine.LifetimeTotals
+	marks               engine.Marks
 	// points holds the queue's per-minute statistics.
 	points []engine.Point
 

@@ -70,6 +70,7 @@ func (m *Model) edit(q *modelQueue, e engine.Edit, evenHeld bool, now time.Time)
 		return none, fail(engine.MessageInFlight, "the message is in flight")
 	case e.Op == engine.EditRemove:
 		q.remove(msg)
+		q.uncommittedLifetime.Removed++
 		return none, nil
 	case q.Kind == engine.FIFO && !evenHeld && q.groups[msg.Group].head.place == inFlight:
 		return none, fail(engine.MessageInFlight, "the first message of its group is in flight")

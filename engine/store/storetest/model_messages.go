@@ -58,6 +58,7 @@ func (m *Model) send(q *modelQueue, messages []engine.NewMessage, now time.Time)
 			m.data.bodies[n.Large.ID].end(!again)
 		}
 		if again {
+			q.uncommittedLifetime.Deduplicated++
 			sent = append(sent, engine.Sent{ID: before.id, Sequence: before.sequence, Duplicate: true})
 			continue
 		}

@@ -267,6 +267,7 @@ func (m *Model) moveAs(q, target *modelQueue, msg *modelMessage, n engine.NewMes
 	targetReport := m.settleAndReport(target, now)
 	begin := target.turn(now)
 	q.remove(msg)
+	q.uncommittedLifetime.Redriven++
 	q.marks |= engine.Redriven
 	content := copyMessage(n.Message)
 	delay := target.Delay

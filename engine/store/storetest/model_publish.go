@@ -35,6 +35,7 @@ func (m *Model) Publish(ctx context.Context, p engine.PublishParams) ([]engine.P
 			before, again = topic.sentAsOther(n, last, now)
 		}
 		if again {
+			topic.uncommittedLifetime.Deduplicated++
 			published[i].Sent = engine.Sent{ID: before.id, Sequence: before.sequence, Duplicate: true}
 			continue
 		}

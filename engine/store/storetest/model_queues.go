@@ -224,6 +224,7 @@ func (m *Model) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error
 			held++
 		}
 	}
+	q.uncommittedLifetime.Purged += int64(len(q.messages))
 	q.messages = nil
 	clear(q.groups)
 	clear(q.sends)

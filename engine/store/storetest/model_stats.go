@@ -36,6 +36,11 @@ func (w *modelData) record(q *modelQueue) {
 	did := q.uncommitted
 	before := q.stats.Counts
 	q.uncommitted = engine.Totals{}
+	if q.uncommittedLifetime != (engine.LifetimeTotals{}) {
+		s.Lifetime.Add(q.uncommittedLifetime)
+		q.uncommittedLifetime = engine.LifetimeTotals{}
+		w.change(q.ID)
+	}
 	s.Counts, s.Bytes = q.measure()
 	isQuiet := did == engine.Totals{} && s.Counts == before
 	if !isQuiet || q.marks != 0 {

@@ -210,13 +210,17 @@ func (c *comparer) sameStats(q *queuePair) {
 	model := c.view.queue(q)
 	got := readStats(c.e, engine.StatsParams{Queue: q.real}).Queues[0]
 	want := model.stats
+	if n := unaccounted(got); n != 0 {
+		c.log.failf("%d messages are neither stored nor counted under an outcome: %+v", n, got)
+	}
 	// A timeout or an expiry counts only if the store applied it before a call removed or
 	// hid the message, and stores may apply them at different times.
 	got.Totals.Returned = want.Totals.Returned
 	if !model.purged.IsZero() {
 		got.Totals.Expired = want.Totals.Expired
+		got.Lifetime.Purged = want.Lifetime.Purged
 	}
-	if got.Totals != want.Totals || got.Bytes != want.Bytes || !sameCounts(got.Counts, want.Counts) ||
+	if got.Totals != want.Totals || got.Lifetime != want.Lifetime || got.Bytes != want.Bytes || !sameCounts(got.Counts, want.Counts) ||
 		!got.LastSend.Equal(want.LastSend) || !got.LastReceive.Equal(want.LastReceive) {
 		c.log.failf("the store has the statistics\n%+v, the model\n%+v", got, want)
 	}

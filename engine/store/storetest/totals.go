@@ -86,6 +86,20 @@ func wantTotals(e *env, q *engine.Queue, want engine.Totals, bytes int64) {
 	}
 }
 
+func wantLifetime(e *env, q *engine.Queue, want engine.LifetimeTotals) {
+	e.t.Helper()
+	if got := statsOf(e, q).Lifetime; got != want {
+		e.t.Fatalf("%s has %+v, want %+v", q.Name.Name, got, want)
+	}
+}
+
+// unaccounted returns how many of the messages that entered a queue are neither in the queue nor counted
+// under an outcome. It is negative if a message was counted twice.
+func unaccounted(s engine.QueueStats) int64 {
+	t, l := s.Totals, s.Lifetime
+	return t.Sent + t.DeadArrived - s.Messages() - t.Deleted - t.DeadLettered - t.Expired - l.Purged - l.Removed - l.Redriven
+}
+
 func testTotalsCycle(t testing.TB, e kindEnv) {
 	q := e.create("q", e.kind)
 	e.expect(q, "")
@@ -114,6 +128,7 @@ func testTotalsCycle(t testing.TB, e kindEnv) {
 	e.purge(q)
 	e.drain()
 	wantTotals(e.env, q, want, 0)
+	wantLifetime(e.env, q, engine.LifetimeTotals{Purged: 2})
 	if s := statsOf(e.env, q); !s.LastSend.Equal(sent) || !s.LastReceive.Equal(received) {
 		t.Errorf("last send %v and receive %v, want %v and %v", s.LastSend, s.LastReceive, sent, received)
 	}
@@ -178,6 +193,7 @@ func testTotalsDeadLetters(_ testing.TB, e kindEnv) {
 	want.Add(engine.Totals{Sent: 2, SentBytes: 2 * size, Received: 1})
 	wantTotals(e.env, q, want, 2*size)
 	wantTotals(e.env, dead, engine.Totals{DeadArrived: 2}, 0)
+	wantLifetime(e.env, dead, engine.LifetimeTotals{Redriven: 2})
 }
 
 func testTotalsEdits(t testing.TB, e kindEnv) {
@@ -195,6 +211,7 @@ func testTotalsEdits(t testing.TB, e kindEnv) {
 		t.Fatal(err)
 	}
 	wantTotals(e.env, q, engine.Totals{Sent: 4, SentBytes: 4 * size, Received: 4, Returned: 1, DeadLettered: 1}, size)
+	wantLifetime(e.env, q, engine.LifetimeTotals{Removed: 1, Redriven: 1})
 	edited := storedSize(e.expectOne(other, "longer").Message)
 	wantTotals(e.env, other, engine.Totals{Sent: 1, SentBytes: edited, Received: 1, DeadArrived: 1}, edited+size)
 }
@@ -209,6 +226,9 @@ func testTotalsRepeats(_ testing.TB, e *env) {
 	}
 	size := storedSize(m.Message)
 	wantTotals(e, q, engine.Totals{Sent: 1, SentBytes: size, Received: 1}, size)
+	e.purge(q)
+	e.restart()
+	wantLifetime(e, q, engine.LifetimeTotals{Deduplicated: 2, Purged: 1})
 }
 
 // testTotalsOldDeadLetters lets dead letters expire by the send time that they kept.

@@ -41,6 +41,13 @@ var queueMetrics = Group{Labels: []string{"account", "region", "queue"}, Metrics
 	{Name: "queues_messages_dead_lettered_total", Type: "counter", Help: "Messages moved to the dead-letter queue."},
 	{Name: "queues_messages_expired_total", Type: "counter", Help: "Messages discarded because their retention period expired."},
 	{
+		Name: "queues_messages_deduplicated_total", Type: "counter", CloudWatch: "NumberOfDeduplicatedSentMessages",
+		Help: "Messages sent to a FIFO queue that were not stored because they were duplicates.",
+	},
+	{Name: "queues_messages_purged_total", Type: "counter", Help: "Messages deleted by purges."},
+	{Name: "queues_messages_removed_total", Type: "counter", Help: "Messages that operators selected and deleted, for example in the console."},
+	{Name: "queues_messages_redriven_total", Type: "counter", Help: "Messages that redrives took out of the queue. The destination counts them as sent."},
+	{
 		Name: "queues_sent_bytes_total", Type: "counter", CloudWatch: "SentMessageSize (Sum)",
 		Help: "Stored size of the messages sent, including attributes and IDs.",
 	},
@@ -91,6 +98,7 @@ var topicMetrics = Group{Labels: []string{"account", "region", "topic"}, Metrics
 		Name: "queues_topic_published_total", Type: "counter", CloudWatch: "NumberOfMessagesPublished",
 		Help: "Messages published through all nodes, excluding duplicates.",
 	},
+	{Name: "queues_topic_deduplicated_total", Type: "counter", Help: "Messages published to a FIFO topic through all nodes that were not delivered because they were duplicates."},
 	{
 		Name: "queues_topic_copies_total", Type: "counter", Labels: []string{"outcome"},
 		Help: "Deliveries to subscribers that this node completed, by outcome: delivered, filtered, dead_lettered or dropped.",
@@ -148,6 +156,7 @@ var serverMetrics = Group{Metrics: []Definition{
 	{Name: "queues_connections", Type: "gauge", Help: "Open connections to the API port."},
 	{Name: "queues_queues", Type: "gauge", Help: "Queues in all accounts and regions."},
 	{Name: "queues_queues_left_out", Type: "gauge", Help: "Queues that have no metrics because of --metrics-queues."},
+	{Name: "queues_messages_deleted_with_queue_total", Type: "counter", Help: "Messages that were still in a queue when this node deleted the queue."},
 	{Name: "queues_topics", Type: "gauge", Help: "Topics in all accounts and regions. Absent if there are no topics."},
 	{Name: "queues_topics_left_out", Type: "gauge", Help: "Topics that have no metrics because of --metrics-queues."},
 	{Name: "queues_store_readable", Type: "gauge", Help: "0 if this scrape could not read the queues and therefore has no queue metrics."},

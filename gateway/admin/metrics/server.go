@@ -48,6 +48,7 @@ func (o *Options) server(s sink) {
 	for version, n := range status.Nodes {
 		nodes(float64(n), version)
 	}
+	s.metric("queues_messages_deleted_with_queue_total")(float64(status.DeletedWithQueues))
 	s.metric("queues_store_workers")(float64(max(status.Workers, 1)))
 	h := cmp.Or(status.VacuumBlocker, &engine.VacuumBlocker{})
 	blocked := s.metric("queues_store_vacuum_blocked_seconds")

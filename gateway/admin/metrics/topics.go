@@ -22,6 +22,7 @@ func topics(s sink, view *monitor.View, limit int) {
 	s.metric("queues_topics_left_out")(float64(len(view.Topics) - len(shown)))
 
 	published := s.metric("queues_topic_published_total")
+	deduplicated := s.metric("queues_topic_deduplicated_total")
 	copies := s.metric("queues_topic_copies_total")
 	subscriptions := s.metric("queues_topic_subscriptions")
 	backlog := s.metric("queues_topic_backlog_copies")
@@ -40,6 +41,7 @@ func topics(s sink, view *monitor.View, limit int) {
 			waiting += sub.Waiting
 		}
 		published(float64(t.Stats.Totals.Sent), labels...)
+		deduplicated(float64(t.Stats.Lifetime.Deduplicated), labels...)
 		subscriptions(float64(len(t.Subscriptions)), labels...)
 		backlog(float64(waiting), labels...)
 		for result, n := range map[topic.Result]int64{

@@ -112,11 +112,12 @@ func TestCommitReportsTheEarliestDeadlineThatItSet(t *testing.T) {
 }
 
 func TestResponseBasedOnEarlierCommitWaitsForStandby(t *testing.T) {
+	probe := func(q *queue) { q.do(func(r *rules.Queue) { r.Probe([]engine.NewMessage{message("a", "id")}) }) }
 	for name, c := range map[string]struct {
 		call func(*queue)
 		want bool
 	}{
-		"a duplicate":       {func(q *queue) { q.sendAll(message("a", "id")) }, true},
+		"a probe":           {probe, true},
 		"a message is gone": {func(q *queue) { q.acknowledgeWith(engine.AcknowledgeParams{Refs: []engine.Ref{q.refWith(9, 9)}}) }, true},
 		"a change is refused": {func(q *queue) {
 			q.do(func(r *rules.Queue) {
@@ -126,9 +127,9 @@ func TestResponseBasedOnEarlierCommitWaitsForStandby(t *testing.T) {
 		"an edit finds none": {func(q *queue) { q.edit(engine.EditRemove, 9, nil) }, true},
 		"an empty receive":   {func(q *queue) { q.receiveWith(engine.ReceiveParams{Max: 1, AttemptID: "other"}) }, false},
 		"a count":            {func(q *queue) { q.measure() }, false},
-		"a duplicate, then an empty receive": {func(q *queue) {
+		"a probe, then an empty receive": {func(q *queue) {
 			q.w.inOneTx(func() {
-				q.sendAll(message("a", "id"))
+				probe(q)
 				q.receiveWith(engine.ReceiveParams{Max: 1, AttemptID: "other"})
 			})
 		}, true},

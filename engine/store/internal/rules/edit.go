@@ -107,6 +107,7 @@ func (ed editor) apply(e engine.Edit, to *Queue) (none engine.Sent, err error) {
 		return none, reject(engine.MessageInFlight, "the message is in flight")
 	case e.Op == engine.EditRemove:
 		q.remove(m)
+		q.State.Lifetime.Removed++
 		return none, nil
 	case !ed.evenInFlight && q.fifo() && q.inFlight(q.retention().liveHead(m)):
 		return none, reject(engine.MessageInFlight, "the first message of its group is in flight")

@@ -48,6 +48,8 @@ func (q *Queue) Purge(epoch Epoch, cooldown time.Duration) error {
 	q.State.Purged = q.now
 	q.State.LastID = old.LastID
 	q.State.Ledger = old.Ledger
+	q.State.Lifetime = old.Lifetime
+	q.State.Lifetime.Purged += old.Messages()
 	q.State.Newer = old.Newer
 	q.pending = pending{tx: q.tx, now: q.now, totals: q.totals, marks: q.marks | engine.Purged}
 	q.report.Ready = int(old.Count[InFlight]) // wake receivers that were blocked by the in-flight limit
@@ -55,6 +57,12 @@ func (q *Queue) Purge(epoch Epoch, cooldown time.Duration) error {
 	q.rows.clear()
 	q.Begin(q.tx)
 	return nil
+}
+
+// CountPurgedSend counts a message as sent and purged, without storing it.
+func (q *Queue) CountPurgedSend() {
+	q.totals.Sent++
+	q.State.Lifetime.Purged++
 }
 
 // rollbackShift converts a time into a message ID that is higher than any ID used so far. To overtake that

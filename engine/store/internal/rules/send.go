@@ -173,6 +173,7 @@ func (s sender) unlessDuplicate(take func(engine.NewMessage) engine.Sent, n engi
 		return take(n)
 	}
 	if first := cmp.Or(s.findDuplicate(n.Group, n.Dedup, waited), other); first.Duplicate {
+		q.State.Lifetime.Deduplicated++
 		return first
 	}
 	sent := take(n)
@@ -220,15 +221,22 @@ func (s sender) insert(m *Message, delay time.Duration) {
 	s.q.totals.SentBytes += m.Bytes()
 }
 
+// removeRedriven removes a message that continues as a new message. kept is the large body that the new
+// message takes over, or nil.
+func (s sender) removeRedriven(m *Message, kept *engine.LargeBody) {
+	s.q.remove(m)
+	s.q.setOrphaned(kept, false)
+	s.q.State.Lifetime.Redriven++
+	s.q.History().Mark(engine.Redriven)
+}
+
 // moveWithContent removes m and stores n in the queue to, under a new message ID.
 func (s sender) moveWithContent(m *Message, to *Queue, n engine.NewMessage) engine.Sent {
 	n.ID = engine.MessageID(uuid.New())
 	if to.fifo() {
 		n.Dedup = n.ID.String()
 	}
-	s.q.remove(m)
-	s.q.History().Mark(engine.Redriven)
-	s.q.setOrphaned(n.Large, false)
+	s.removeRedriven(m, n.Large)
 	sent := sender{to}.store(n)
 	readyGroups{to}.update()
 	return sent
@@ -248,8 +256,7 @@ func (s sender) moveUnchanged(m *Message, to *Queue) engine.Sent {
 // result has no message ID.
 func (s sender) moveCorrupt(m *Message, to *Queue) engine.Sent {
 	moved := &Message{Sent: to.now, Group: m.Group, DataKey: m.DataKey, Large: m.Large, Meta: m.Meta, Body: m.Body}
-	s.q.remove(m)
-	s.q.setOrphaned(m.Large, false)
+	s.removeRedriven(m, m.Large)
 	sender{to}.insert(moved, to.Delay)
 	readyGroups{to}.update()
 	return engine.Sent{Sequence: uint64(moved.ID)}

@@ -42,8 +42,9 @@ type State struct {
 	// MoveFrom is the ID at which a move task resumes scanning.
 	MoveFrom ID
 	// SweepAt is the latest time for the queue's next sweep, or Never.
-	SweepAt Time
-	Ledger  codec.Counters
+	SweepAt  Time
+	Ledger   codec.Counters
+	Lifetime engine.LifetimeTotals
 	// Parked has the extents of the lists of parked messages: see [State.Parkings].
 	Parked string
 	// Newer holds fields that later versions have added. This version preserves them, so
@@ -89,6 +90,9 @@ func NewState(epoch Epoch, revision int64, now Time) State {
 func (s *State) Counts() engine.Counts {
 	return engine.Counts{Visible: s.visible(), InFlight: s.Count[InFlight], Delayed: s.Count[Delayed]}
 }
+
+// Messages returns how many messages the queue holds.
+func (s *State) Messages() int64 { return s.Lists[AllList].Size }
 
 func (s *State) visible() int64 { return s.Count[Fresh] + s.Count[Ready] + s.Count[Late] }
 
@@ -168,11 +172,12 @@ func (s *State) eachNumber(pending *int64, visit func(*int64)) {
 	}
 }
 
-// These tags mark the optional parts of a stored state: Parked and the detailed counters. Whatever follows
-// those parts is kept in Newer.
+// These tags mark the optional parts of a stored state: Parked, the detailed counters and Lifetime.
+// Whatever follows those parts is kept in Newer.
 const (
-	parkedTag = "\x01"
-	detailTag = "\x02"
+	parkedTag   = "\x01"
+	detailTag   = "\x02"
+	lifetimeTag = "\x03"
 )
 
 // Encode serializes the queue's state for storage. [DecodeState] is its inverse.
@@ -189,6 +194,9 @@ func (s *State) Encode() []byte {
 	}
 	if s.Ledger.HasDetail() {
 		added = s.Ledger.AppendDetail(append(added, detailTag...))
+	}
+	if t := s.Lifetime; t != (engine.LifetimeTotals{}) {
+		added = appendNumbers(append(added, lifetimeTag...), t.Deduplicated, t.Purged, t.Removed, t.Redriven)
 	}
 	added = append(added, s.Newer...)
 	b = append(binary.AppendUvarint(b, uint64(len(added))), added...)
@@ -222,6 +230,14 @@ func DecodeState(b []byte) (State, error) {
 			return State{}, ErrState
 		}
 		s.Newer = string(rest)
+	}
+	if tagged, ok := strings.CutPrefix(s.Newer, lifetimeTag); ok {
+		added := decoder{rest: []byte(tagged)}
+		s.Lifetime = engine.LifetimeTotals{Deduplicated: added.number(), Purged: added.number(), Removed: added.number(), Redriven: added.number()}
+		if added.failed {
+			return State{}, ErrState
+		}
+		s.Newer = string(added.rest)
 	}
 	return s, nil
 }

@@ -54,6 +54,19 @@ func TestStoredParkings(t *testing.T) {
 	}
 }
 
+// Earlier versions must find the lifetime totals inside what they take for Newer.
+func TestStoredLifetimeTotals(t *testing.T) {
+	stored := strings.Replace(storedState, "\x03new", "\x08\x03\x01\x02\x03\x04new", 1)
+	st, err := DecodeState([]byte(stored))
+	want := engine.LifetimeTotals{Deduplicated: 1, Purged: 2, Removed: 3, Redriven: 4}
+	if err != nil || st.Lifetime != want || st.Newer != "new" || string(st.Encode()) != stored {
+		t.Errorf("decoded %+v and %q, %v; encoded %q", st.Lifetime, st.Newer, err, st.Encode())
+	}
+	if _, err := DecodeState([]byte(strings.Replace(storedState, "\x03new", "\x02\x03\x01", 1))); !errors.Is(err, ErrState) {
+		t.Errorf("truncated totals: %v", err)
+	}
+}
+
 func TestStoredOrigin(t *testing.T) {
 	want := Origin{Source: engine.QueueName{Namespace: engine.Namespace{Account: "account", Region: "region"}, Name: "name"}, Receives: 3, FirstReceived: 300}
 	if got, err := DecodeOrigin([]byte(storedOrigin)); err != nil || *got != want || string(want.Encode()) != storedOrigin {

@@ -171,7 +171,7 @@ func (s *State) Stats(oldest []*Query) engine.QueueStats {
 		}
 	}
 	stats := engine.QueueStats{
-		Counts: s.Counts(), Bytes: s.Bytes, Totals: s.Ledger.Totals, LastPurge: s.Purged.UTC(),
+		Counts: s.Counts(), Bytes: s.Bytes, Totals: s.Ledger.Totals, Lifetime: s.Lifetime, LastPurge: s.Purged.UTC(),
 		LastSend: Time(s.Ledger.LastSendMS).UTC(), LastReceive: Time(s.Ledger.LastReceiveMS).UTC(),
 	}
 	stats.Counts.Oldest = first.UTC()
