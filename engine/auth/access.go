@@ -27,6 +27,9 @@ type Identity struct {
 
 // Authorizer implements [engine.Authorizer] by evaluating identity policies and resource policies.
 type Authorizer struct {
+	// Accounts returns the current facts about accounts. It may be nil, and must be set before the first use.
+	Accounts func() policy.Accounts
+
 	log      *slog.Logger
 	compiled policyCache
 }
@@ -112,6 +115,7 @@ func (z *Authorizer) request(a *engine.Access, need policy.Needs) policy.Request
 		Resource: policy.Resource{Partition: arn.Partition(a.Name.Region), Region: a.Name.Region, Account: a.Name.Account, Name: a.Name.Name},
 		Tags:     a.Tags,
 		TagKeys:  a.TagKeys,
+		Accounts: z.accounts(),
 	}
 	if a.Topic {
 		r.Resource.Service = policy.SNS
@@ -136,6 +140,13 @@ func (z *Authorizer) request(a *engine.Access, need policy.Needs) policy.Request
 	return r
 }
 
+func (z *Authorizer) accounts() policy.Accounts {
+	if z.Accounts == nil {
+		return nil
+	}
+	return z.Accounts()
+}
+
 // MayOperate returns AccessDenied unless the caller has queue:Operate, the permission to administer the
 // whole server.
 func (z *Authorizer) MayOperate(ctx context.Context, who *Identity, request engine.RequestInfo) error {
@@ -151,7 +162,7 @@ func (z *Authorizer) MayReadMetrics(ctx context.Context, who *Identity, request 
 func (z *Authorizer) authorizeServerAction(ctx context.Context, who *Identity, action policy.Actions, request engine.RequestInfo) error {
 	r := policy.Request{
 		Principal: who.Who, Identity: who.Policies, Actions: action, Resource: policy.Resource{Partition: arn.Partition("")},
-		Time: request.Time(), Values: request,
+		Time: request.Time(), Values: request, Accounts: z.accounts(),
 	}
 	if who.NeverOperates {
 		r.Identity = nil

@@ -21,6 +21,9 @@ type DeniedError struct {
 	IsTarget bool
 	// Statement is the Deny statement that applied, or nil for an implicit denial.
 	Statement *policy.Statement
+	// MissingKey is the condition key without which the queue's policy rejects a service, if there is one.
+	// It reveals that the queue exists.
+	MissingKey policy.MissingKey
 	// Hint describes a likely misconfiguration for the operator. It is usually empty.
 	Hint string
 }
@@ -37,6 +40,10 @@ func (d *DeniedError) Error() string {
 // deny returns the AccessDenied error for a negative decision. The error reveals nothing about the queue
 // to a caller from another account whom the queue's policy does not allow.
 func deny(r *policy.Request, d policy.Decision) error {
+	var missing policy.MissingKey
+	if r.Principal.Kind == policy.Service {
+		missing = policy.DependsOnMissingKey(r, d.Action)
+	}
 	foreign := r.Principal.Account == "" || r.Principal.Account != r.Resource.Account
 	if foreign && !queuePolicyAllowsAny(r) {
 		// This caller must not learn whether the queue exists, what its policy
@@ -48,7 +55,7 @@ func deny(r *policy.Request, d policy.Decision) error {
 	}
 	return &engine.Error{Code: engine.AccessDenied, Text: "the access is denied", Err: &DeniedError{
 		Who: r.Principal, Permission: d.Action, Reason: d.Reason, Resource: r.Resource.ARN(), Foreign: foreign, Statement: d.Statement,
-		Service: r.Resource.Service, Hint: regionHint(r, d),
+		Service: r.Resource.Service, MissingKey: missing, Hint: regionHint(r, d),
 	}}
 }
 

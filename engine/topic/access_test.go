@@ -48,6 +48,7 @@ func TestQueuePolicyMustAllowTheTopic(t *testing.T) {
 		{policyAllowingSend(anybody, from("ArnEquals", own)), ""},
 		{policyAllowingSend(anybody, from("ArnLike", `"arn:aws:sns:us-east-1:`+account+`:ord*"`)), ""},
 		{policyAllowingSend(`"*"`, from("ArnLike", `"arn:aws:sns:*:*:*"`)), ""},
+		{policyAllowingSend(`{"Service":"sns.us-east-1.amazonaws.com"}`, from("ArnEquals", own)), ""},
 		{"", notAllowed},
 		{policyAllowingSend(sns, from("ArnEquals", other)), notAllowed},
 		{policyAllowingSend(anybody, `"StringEquals":{"aws:SourceAccount":"`+stranger+`"}`), notAllowed},
@@ -89,6 +90,44 @@ func TestDeadLetterQueuePolicyMustAllowTheTopic(t *testing.T) {
 		for _, sub := range []*Subscription{hook, missing} {
 			contains(t, n.status(sub).Drops.Reason, "dead-lettering also failed, because the policy of the queue closed does not allow")
 		}
+	})
+}
+
+func TestNoticeNamesAMissingConditionKey(t *testing.T) {
+	const theirs = "arn:aws:sqs:us-east-1:" + stranger + ":"
+	inFakeTime(t, func(t *testing.T) {
+		accounts := policy.Accounts{}
+		n := start(t, withAuthorizer, func(s *setup) {
+			s.engine.Authorizer.(*auth.Authorizer).Accounts = func() policy.Accounts { return accounts }
+		})
+		open := withPolicy(policyAllowingSend(`"*"`, ""))
+		byOrganization := withPolicy(policyAllowingSend(`{"Service":"sns.amazonaws.com"}`, `"StringEquals":{"aws:SourceOrgID":"o-1"}`))
+		n.topic(orders)
+		n.queue("q", byOrganization)
+		n.queue("dead", open)
+		n.queue("other", open)
+		own := n.subscribeRaw(orders, "q", RedrivePolicy, redriveTo("dead"))
+		n.subscribeRaw(orders, "other")
+		n.queue(theirs+"q", byOrganization)
+		n.queue(theirs+"secret", byOrganization)
+		consenting := owner
+		consenting.Account = stranger
+		foreign := must(n.subscribeAs(consenting, orders, SQS, theirs+"q", RawMessageDelivery, "true"))
+		guessed := n.subscribe(orders, theirs+"secret")
+
+		n.publish("first")
+		n.wantBodies("dead", "first")
+		n.wantBodies("other", "first")
+		for _, sub := range []*Subscription{own, foreign} {
+			contains(t, n.status(sub).Notice, "depends on aws:SourceOrgID, which is unknown until the keys file states it for the account "+account)
+		}
+		contains(t, n.status(guessed).Notice, "does not exist, or its policy does not allow this topic")
+
+		accounts[account] = policy.Facts{OrganizationID: "o-1"}
+		n.publish("second")
+		n.wantBodies("q", "second")
+		n.wantBodies(theirs+"q", "second")
+		equal(t, n.status(own).Notice, "")
 	})
 }
 

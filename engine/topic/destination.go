@@ -58,7 +58,7 @@ type destination struct {
 // backlog of an endpoint or function.
 func (s *Service) destinationOf(ctx context.Context, t *Topic, sub *Subscription) (destination, error) {
 	if sub.Protocol == SQS {
-		return s.openQueue(ctx, t, sub.Queue)
+		return s.openQueue(ctx, t, sub, sub.Queue)
 	}
 	if !sub.Protocol.hasBacklog() {
 		return destination{rejection: "this server does not deliver by the protocol " + string(sub.Protocol)}, nil
@@ -70,17 +70,22 @@ func (s *Service) destinationOf(ctx context.Context, t *Topic, sub *Subscription
 	return destination{Grant: g}, err
 }
 
-// openQueue looks up a queue and authorizes the topic to send to it. A missing queue or a denial is
-// reported in the destination instead of as an error. The lookup is by name, so a recreated queue
-// continues to receive copies.
-func (s *Service) openQueue(ctx context.Context, t *Topic, name engine.QueueName) (destination, error) {
+// openQueue looks up a subscription's queue or dead-letter queue, and authorizes the topic to send to it. A
+// missing queue or a denial is reported in the destination instead of as an error. The lookup is by name, so
+// a recreated queue continues to receive copies.
+func (s *Service) openQueue(ctx context.Context, t *Topic, sub *Subscription, name engine.QueueName) (destination, error) {
 	who := engine.Principal{ID: senderID}
 	if s.engine.HasAuthorizer() {
 		who.Identity = snsIdentity
 		who.Request = sourceConditions{topic: t, now: s.now()}
 	}
 	g, err := s.engine.Open(ctx, who, engine.ActionSend, name)
-	// A denial hides whether the queue exists. Only its own account may learn that.
+	// A denial hides whether the queue exists. Only its own account may learn that, or the topic's account
+	// once the subscription is confirmed, which shows that the queue's account wants the messages.
+	mayNameKey := name.Account == t.Name.Account || sub.State == Confirmed
+	if d, ok := errors.AsType[*auth.DeniedError](err); ok && d.MissingKey.Name != "" && mayNameKey {
+		return destination{rejection: missingKeyReason(queueDisplayName(t, name), d.MissingKey)}, nil
+	}
 	if engine.HasCode(err, engine.AccessDenied) && name.Account != t.Name.Account {
 		return destination{rejection: "the queue " + queueDisplayName(t, name) + " does not exist, or its policy does not allow this topic"}, nil
 	}
@@ -126,6 +131,15 @@ func denialReason(queue string, err error) string {
 		return fmt.Sprintf("%s of the policy of the queue %s denies this topic", d.Statement, queue)
 	}
 	return "the policy of the queue " + queue + " does not allow sqs:SendMessage to sns.amazonaws.com for this topic"
+}
+
+// missingKeyReason explains that a queue's policy rejected a send from a topic for lack of a condition key.
+func missingKeyReason(queue string, key policy.MissingKey) string {
+	if key.Account == "" {
+		return fmt.Sprintf("the policy of the queue %s depends on %s, which a topic on this server does not supply", queue, key.Name)
+	}
+	const text = `the policy of the queue %s depends on %s, which is unknown until the keys file states it for the account %s under "accounts:"`
+	return fmt.Sprintf(text, queue, key.Name, key.Account)
 }
 
 // isText reports whether the body is non-empty, and the body and the non-binary attributes contain only

@@ -175,7 +175,7 @@ func (s *Service) deadLetterQueue(ctx context.Context, t *Topic, sub *Subscripti
 	if sub.DeadLetterQueue == (engine.QueueName{}) {
 		return destination{}, reason, nil
 	}
-	to, err := s.openQueue(ctx, t, sub.DeadLetterQueue)
+	to, err := s.openQueue(ctx, t, sub, sub.DeadLetterQueue)
 	if err != nil {
 		return destination{}, reason, err
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/engine/auth/policy"
 )
 
 // Level is the severity of a [Finding].
@@ -156,7 +157,7 @@ func (f *findings) noteTopics(topics []string) {
 // may still use the upstream.
 func (f *findings) notePolicy(text string, isAttached bool) {
 	services, others := principalsOf(text)
-	services = slices.DeleteFunc(services, func(name string) bool { return name == "sns.amazonaws.com" && isAttached })
+	services = slices.DeleteFunc(services, func(name string) bool { return policy.IsSNS(name) && isAttached })
 	if len(services) > 0 {
 		f.add(Note, "%s may send to the upstream. AWS services cannot send to this server, so keep the upstream for them.", strings.Join(services, ", "))
 	}

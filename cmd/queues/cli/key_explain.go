@@ -76,6 +76,10 @@ func (c keyExplainCommand) request(ctx context.Context) (*policy.Request, error)
 	if err != nil {
 		return nil, err
 	}
+	r.Accounts, err = keyring.ListAccounts(c.File)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, err
+	}
 	actions := r.Actions
 	service := r.Resource.Service
 	r.Resource = policy.Resource{Service: service, Partition: arn.Partition(c.Region), Region: c.Region, Account: r.Principal.Account}

@@ -85,6 +85,7 @@ func (s *Server) adminAPI() *api.API {
 		RotateHandles: s.rotateHandles,
 		HasBench:      s.bench != nil,
 		Principals:    s.credentials.principals,
+		Accounts:      s.credentials.accounts,
 		LastUses:      s.credentials.lastUses(s.engine),
 		Version:       Version(),
 		Endpoint:      s.endpoint,

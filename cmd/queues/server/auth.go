@@ -10,6 +10,7 @@ import (
 	"queues/engine"
 	"queues/engine/auth"
 	"queues/engine/auth/keyring"
+	"queues/engine/auth/policy"
 	"queues/engine/auth/signout"
 	"queues/gateway"
 	"queues/gateway/admin"
@@ -90,6 +91,14 @@ func (c *credentials) principals() []*keyring.Principal {
 		return nil
 	}
 	return c.keys.Principals()
+}
+
+// accounts returns the facts that the keys file currently states about accounts, or nil without access keys.
+func (c *credentials) accounts() policy.Accounts {
+	if c.keys == nil {
+		return nil
+	}
+	return c.keys.Accounts()
 }
 
 // prepareKey returns the *sigv4.Key that verifies requests signed with the access key k. The result

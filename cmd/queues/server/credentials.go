@@ -50,6 +50,7 @@ func (c *credentials) openKeys() (err error) {
 	}
 	c.keys, err = keyring.Open(o)
 	c.authorizer = auth.New(c.log)
+	c.authorizer.Accounts = c.accounts
 	return err
 }
 

@@ -3,6 +3,7 @@ package keyring
 import (
 	"cmp"
 	"context"
+	"path"
 	"slices"
 
 	"go.yaml.in/yaml/v4"
@@ -15,7 +16,7 @@ import (
 // audit log. For any other field the log records only that it changed, so new fields are secret by
 // default.
 var publicFields = []string{
-	"account", "created", "disabled", "expires", "from", "id", "limit", "max_session_duration", "name", "policies", "queues", "role", "topics", "trust",
+	"account", "created", "disabled", "expires", "facts", "from", "id", "limit", "max_session_duration", "name", "policies", "queues", "role", "topics", "trust",
 	"ca_file", "client_id", "client_secret_file", "groups_claim", "jwks_url", "scopes", "session_secret_file", "token_file", "url",
 }
 
@@ -43,7 +44,7 @@ func entriesOf(top *yaml.Node) map[string]audit.Settings {
 			name := configfile.Text(item, "name")
 			account := configfile.Text(item, "account")
 			if account != "" {
-				name = account + "/" + name
+				name = path.Join(account, name)
 			}
 			entries[key.Value+"/"+name] = settingsOf(item)
 		}

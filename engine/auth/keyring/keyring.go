@@ -97,6 +97,7 @@ func (k *Keyring) load(files *configfile.Watcher) error {
 	}
 	next := newSnapshot(r.principals)
 	next.issuers = r.issuers
+	next.accounts = r.accounts
 	next.sessionSecret = r.sessionSecret
 	if k.options.Prepare != nil {
 		for _, key := range next.keys {

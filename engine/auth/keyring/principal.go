@@ -110,6 +110,7 @@ func TokenID(accepted string) string { return accepted[:tokenIDLength] }
 type snapshot struct {
 	principals    []*Principal
 	issuers       []*Issuer
+	accounts      policy.Accounts
 	sessionSecret Secret
 
 	keys   map[string]*Key

@@ -38,6 +38,7 @@ type reader struct {
 	configfile.Reader
 	principals []*Principal
 	issuers    []*Issuer
+	accounts   policy.Accounts
 	warnings   []string
 	// sessionSecret is the content of sessionSecretFile, once readNamedFiles has run.
 	sessionSecretFile string
@@ -47,7 +48,7 @@ type reader struct {
 }
 
 func newReader(path string) *reader {
-	return &reader{Reader: configfile.Reader{File: path}, taken: map[string]bool{}}
+	return &reader{Reader: configfile.Reader{File: path}, accounts: policy.Accounts{}, taken: map[string]bool{}}
 }
 
 func (r *reader) warn(n *yaml.Node, format string, args ...any) {
@@ -73,12 +74,15 @@ func (r *reader) read(data []byte) (*yaml.Node, error) {
 		return nil, err
 	}
 	top := document.Content[0]
-	fields := r.Mapping(top, "the file", "issuers", "principals", "session_secret_file")
+	fields := r.Mapping(top, "the file", "accounts", "issuers", "principals", "session_secret_file")
 	list := fields["principals"]
 	if list == nil && r.Failures() == 0 { // the file may be half-written
 		r.Fail(top, `there is no "principals:"`)
 	}
 	r.sessionSecretFile = r.path(fields["session_secret_file"])
+	for _, item := range r.List(fields["accounts"]) {
+		r.account(item)
+	}
 	for _, item := range r.List(fields["issuers"]) {
 		r.issuer(item)
 	}
@@ -191,12 +195,18 @@ func ParseDate(text string) (time.Time, error) {
 
 // List reads a keys file and returns its principals and any warnings.
 func List(path string) ([]*Principal, []string, error) {
+	r, err := readFile(path)
+	return r.principals, r.warnings, err
+}
+
+// readFile reads a keys file, but not the files that it names. The reader is not nil, even with an error.
+func readFile(path string) (*reader, error) {
+	r := newReader(path)
 	data, warnings, err := configfile.Read(path)
 	if err != nil {
-		return nil, nil, err
+		return r, err
 	}
-	r := newReader(path)
 	r.warnings = warnings
 	_, err = r.read(data)
-	return r.principals, r.warnings, err
+	return r, err
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"queues/engine/auth/keyring"
+	"queues/engine/auth/policy"
 )
 
 // write makes a file of keys and returns its path.
@@ -33,6 +34,8 @@ principals:
     account: 000000000000
     id: AIDAWORKER
 `
+	organized = `
+  - {account: 000000000000, facts: {organization_id: o-1, organization_path: o-1/r-1/ou-1-a/}}`
 )
 
 func withoutColumns(err error) string {
@@ -54,7 +57,7 @@ func TestInvalidFiles(t *testing.T) {
 		"UnknownAlias":     {root + "    keys: *SECRET", ":5: this is not YAML: an alias"},
 		"Alias":            {"principals: &SECRET []\nmore: *SECRET", ":2: aliases"},
 		"UnknownField":     {root + "    SECRET: x", ":5: unknown field: a principal has account, expires, id, keys, limit, max_session_duration, name, policies, queues"},
-		"UnknownTopField":  {root + "SECRET: x", ":5: unknown field: the file has issuers, principals, session_secret_file"},
+		"UnknownTopField":  {root + "SECRET: x", ":5: unknown field: the file has accounts, issuers, principals, session_secret_file"},
 		"FieldIsList":      {root + "    [SECRET]: x", ":5: unknown field"},
 		"FieldTwice":       {root + "    name: SECRET", ":5: name appears twice"},
 		"NoList":           {"principals: SECRET", ":1: expected a list"},
@@ -81,6 +84,10 @@ func TestInvalidFiles(t *testing.T) {
 		"TokenWithoutHash": {root + "    tokens:\n      - {id: TOKNAAAAAAAAAAAAAAAA}", ":6: a token needs id and sha256"},
 		"TokenInClear":     {root + "    tokens:\n      - {id: TOKNAAAAAAAAAAAAAAAA, sha256: SECRET}", ":6: expected the SHA-256"},
 		"TokenWithOtherID": {root + "    tokens:\n      - {id: SECRET, sha256: " + strings.Repeat("0", 64) + "}", ":6: expected an ID"},
+		"AccountNoFacts":   {root + "accounts:\n  - account: 000000000000", ":6: an account needs account, and facts"},
+		"AccountTwice":     {root + "accounts:" + organized + organized, ":7: the account 000000000000 appears twice"},
+		"BadOrganization":  {root + "accounts:" + strings.Replace(organized, "o-1,", "SECRET,", 1), ":6: expected an organization ID"},
+		"PathOfAnotherOrg": {root + "accounts:" + strings.Replace(organized, "o-1,", "o-2,", 1), ":6: the organization_path must start with"},
 		"SeveralErrors":    {root + "    expires: never\n    keys: none", ":6: expected a list"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -122,6 +129,15 @@ func TestPolicies(t *testing.T) {
 	want := path + ":14:9: policy of worker: statement 1: none of its actions applies to queues"
 	if len(warnings) != 1 || warnings[0] != want {
 		t.Errorf("warnings are %q, want %q", warnings, want)
+	}
+}
+
+func TestAccountFacts(t *testing.T) {
+	t.Parallel()
+	accounts, err := keyring.ListAccounts(write(t, root+"accounts:"+organized))
+	want := policy.Facts{OrganizationID: "o-1", OrganizationPath: "o-1/r-1/ou-1-a/"}
+	if err != nil || len(accounts) != 1 || accounts["000000000000"] != want {
+		t.Errorf("got %v, %v, want %v", accounts, err, want)
 	}
 }
 

@@ -2,7 +2,6 @@ package policy
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -69,7 +68,7 @@ func parseCondition(operator, name string, values []string, s syntax) (condition
 
 // holds reports whether the request meets the condition.
 func (c *condition) holds(r *Request) bool {
-	if c.key.trait == list {
+	if c.key.list {
 		return c.holdsForList(r)
 	}
 	value, ok := r.value(c.key)
@@ -79,13 +78,10 @@ func (c *condition) holds(r *Request) bool {
 	return c.passes(r, value)
 }
 
-// holdsForList evaluates the condition for the multivalued key aws:TagKeys. Without ForAllValues or
+// holdsForList evaluates the condition for a key with several values. Without ForAllValues or
 // ForAnyValue, no value matches.
 func (c *condition) holdsForList(r *Request) bool {
-	values := r.TagKeys
-	if values == nil {
-		values = slices.Collect(maps.Keys(r.Tags))
-	}
+	values := r.listValues(c.key)
 	if c.null || len(values) == 0 {
 		return c.holdsForPresence(len(values) > 0)
 	}

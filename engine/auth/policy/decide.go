@@ -27,6 +27,11 @@ type Request struct {
 	TagKeys []string
 	// Values supplies the other condition keys. It may be nil.
 	Values Values
+	// Accounts has the facts that the operator has stated. It may be nil.
+	Accounts Accounts
+
+	// missed, unless nil, receives each key that a condition needs and the server cannot supply.
+	missed *MissingKey
 }
 
 // Reason is why something is allowed or denied.

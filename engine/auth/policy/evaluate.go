@@ -67,7 +67,7 @@ func (s *Statement) evaluate(r *Request, a Actions) (Verdict, *condition) {
 func (s *Statement) evaluatePrincipal(r *Request) Verdict {
 	c := notNamed
 	for i := range s.principals {
-		c = max(c, s.principals[i].match(&r.Principal))
+		c = max(c, s.principals[i].match(r))
 	}
 	switch {
 	// Only a principal listed by name is exempt from a denial: in AWS's own

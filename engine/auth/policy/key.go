@@ -2,6 +2,8 @@ package policy
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,6 +26,8 @@ type key struct {
 	name  string // as in keys
 	tag   string // what follows the name, if the key is about a tag
 	trait trait
+	// list is true if the key has several values.
+	list bool
 }
 
 // trait classifies the condition keys that need special handling.
@@ -33,7 +37,7 @@ const (
 	plain  trait = iota
 	caller       // identifies the caller or its origin, so it can restrict a public statement
 	tagged       // is a prefix that a tag name follows
-	list         // has several values
+	stated       // has a value only for an account whose [Facts] the operator has stated
 	absent       // is valid on AWS, but never present in a request to this server
 )
 
@@ -49,6 +53,7 @@ var keys = []key{
 	{name: "aws:PrincipalArn", trait: caller},
 	{name: "aws:PrincipalIsAWSService"},
 	{name: "aws:PrincipalServiceName", trait: caller},
+	{name: "aws:PrincipalServiceNamesList", trait: caller, list: true},
 	{name: "aws:PrincipalTag/", trait: tagged},
 	{name: "aws:PrincipalType"},
 	{name: "aws:Referer"},
@@ -60,7 +65,8 @@ var keys = []key{
 	{name: "aws:SourceAccount", trait: caller},
 	{name: "aws:SourceArn", trait: caller},
 	{name: "aws:SourceIp", trait: caller},
-	{name: "aws:TagKeys", trait: list},
+	{name: "aws:SourceOwner", trait: caller},
+	{name: "aws:TagKeys", list: true},
 	{name: "aws:TokenIssueTime"},
 	{name: "aws:UserAgent"},
 	{name: "aws:ViaAWSService"},
@@ -68,6 +74,14 @@ var keys = []key{
 	{name: "aws:username", trait: caller},
 	{name: "sns:Endpoint"},
 	{name: "sns:Protocol"},
+
+	// The paths are lists on AWS, but an account has only one path.
+	{name: "aws:PrincipalOrgID", trait: stated},
+	{name: "aws:PrincipalOrgPaths", trait: stated},
+	{name: "aws:ResourceOrgID", trait: stated},
+	{name: "aws:ResourceOrgPaths", trait: stated},
+	{name: "aws:SourceOrgID", trait: stated},
+	{name: "aws:SourceOrgPaths", trait: stated},
 
 	{name: "aws:AssumedRoot", trait: absent},
 	{name: "aws:CalledVia", trait: absent},
@@ -77,15 +91,7 @@ var keys = []key{
 	{name: "aws:Ec2InstanceSourcePrivateIPv4", trait: absent},
 	{name: "aws:Ec2InstanceSourceVpc", trait: absent},
 	{name: "aws:FederatedProvider", trait: absent},
-	{name: "aws:PrincipalOrgID", trait: absent},
-	{name: "aws:PrincipalOrgPaths", trait: absent},
-	{name: "aws:PrincipalServiceNamesList", trait: absent},
-	{name: "aws:ResourceOrgID", trait: absent},
-	{name: "aws:ResourceOrgPaths", trait: absent},
 	{name: "aws:SourceIdentity", trait: absent},
-	{name: "aws:SourceOrgID", trait: absent},
-	{name: "aws:SourceOrgPaths", trait: absent},
-	{name: "aws:SourceOwner", trait: absent},
 	{name: "aws:SourceVpc", trait: absent},
 	{name: "aws:SourceVpcArn", trait: absent},
 	{name: "aws:SourceVpce", trait: absent},
@@ -116,8 +122,8 @@ func findKey(name string, s syntax) (key, error) {
 
 // value returns the value of a single-valued condition key, and reports whether the request has that key.
 func (r *Request) value(k key) (string, bool) {
-	if k.trait == absent {
-		return "", false
+	if k.trait == absent || k.trait == stated {
+		return r.fact(k)
 	}
 	who := &r.Principal
 	signed := who.Kind != Anonymous
@@ -156,13 +162,35 @@ func (r *Request) value(k key) (string, bool) {
 		return r.Resource.Account, true
 	case "aws:ResourceTag/":
 		return findTag(r.Resource.Tags, k.tag)
+	case "aws:SourceOwner":
+		// It is the deprecated name of aws:SourceAccount. As on AWS, a user's request never has it.
+		if who.Kind != Service {
+			return "", false
+		}
+		return r.supplied("aws:SourceAccount")
 	case "aws:ViaAWSService":
 		return "false", true
 	}
+	return r.supplied(k.name)
+}
+
+// supplied returns the value of a key in r.Values, which may be nil.
+func (r *Request) supplied(name string) (string, bool) {
 	if r.Values == nil {
 		return "", false
 	}
-	return r.Values.Value(k.name)
+	return r.Values.Value(name)
+}
+
+// listValues returns the values of a condition key that has several.
+func (r *Request) listValues(k key) []string {
+	switch {
+	case k.name == "aws:PrincipalServiceNamesList":
+		return r.serviceNames()
+	case r.TagKeys != nil:
+		return r.TagKeys
+	}
+	return slices.Collect(maps.Keys(r.Tags))
 }
 
 // principalTypes are the values of aws:PrincipalType.

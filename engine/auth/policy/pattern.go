@@ -80,7 +80,7 @@ func parsePlaceholder(inner string, s syntax) (placeholder, error) {
 	if err != nil {
 		return placeholder{}, err
 	}
-	if k.trait == list {
+	if k.list {
 		return placeholder{}, fmt.Errorf("the variable ${%s} would have several values", inner)
 	}
 	if optional {

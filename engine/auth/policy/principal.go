@@ -2,6 +2,8 @@ package policy
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 
 	"queues/engine/base/arn"
@@ -74,6 +76,33 @@ func ParsePrincipal(text string) (Principal, error) {
 	return p, nil
 }
 
+// serviceNames returns the names of the calling service, or nil if the caller is no service. Besides its
+// global name, a service has a regional name such as sns.af-south-1.amazonaws.com. Between regions, AWS uses
+// the name in whichever is an opt-in region, so the names for both the source and the resource count.
+//
+// https://docs.aws.amazon.com/sns/latest/dg/sns-cross-region-delivery.html
+func (r *Request) serviceNames() []string {
+	if r.Principal.Kind != Service {
+		return nil
+	}
+	service, _, _ := strings.Cut(r.Principal.Name, ".")
+	sourceARN, _ := r.supplied("aws:SourceArn")
+	source, _ := arn.Parse(sourceARN)
+	names := []string{r.Principal.Name}
+	for _, region := range []string{source.Region, r.Resource.Region} {
+		if region != "" {
+			names = append(names, service+"."+region+".amazonaws.com")
+		}
+	}
+	return names
+}
+
+var snsName = regexp.MustCompile(`^sns\.([^.]+\.)?amazonaws\.com$`)
+
+// IsSNS reports whether name is the global or a regional service principal of SNS, with which the topics of
+// every account send to queues.
+func IsSNS(name string) bool { return snsName.MatchString(name) }
+
 // baseName returns the part of s after the last slash.
 func baseName(s string) string { return s[strings.LastIndexByte(s, '/')+1:] }
 
@@ -133,8 +162,9 @@ func parsePrincipalPattern(text string) principalPattern {
 	return principalPattern{kind: onePrincipal, name: text}
 }
 
-// match reports whether the entry names the principal itself, only its account, or neither.
-func (w *principalPattern) match(p *Principal) principalMatch {
+// match reports whether the entry names the caller itself, only its account, or neither.
+func (w *principalPattern) match(r *Request) principalMatch {
+	p := &r.Principal
 	var is bool
 	switch w.kind {
 	case anybody:
@@ -147,7 +177,7 @@ func (w *principalPattern) match(p *Principal) principalMatch {
 	case aRole:
 		is = p.Kind == Session && p.Account == w.account && p.Name == w.name
 	case aService:
-		is = p.Kind == Service && p.Name == w.name
+		is = p.Kind == Service && (p.Name == w.name || slices.Contains(r.serviceNames(), w.name))
 	case onePrincipal:
 		id, _, _ := strings.Cut(p.ID, ":") // a session's ID begins with the role's
 		is = p.Account != "" && (p.ARN == w.name || id == w.name)

@@ -7,9 +7,6 @@ import (
 	"strings"
 )
 
-// snsService is the principal with which the topics of every account send to queues.
-const snsService = "sns.amazonaws.com"
-
 // Public returns the statements that allow access to callers whom the policy does not identify.
 // Such a statement has the principal "*", a NotPrincipal or the SNS service, and no condition that
 // narrows it to specific callers, topics or networks. Deny statements are not considered.
@@ -54,7 +51,7 @@ func (s *Statement) allowsUnidentified() bool {
 // isOpenPrincipal reports whether any account can act as the principal. Any account can create
 // a topic and thereby send as SNS. No other service ever calls this server.
 func isOpenPrincipal(w principalPattern) bool {
-	isSNS := w.kind == aService && w.name == snsService
+	isSNS := w.kind == aService && IsSNS(w.name)
 	return isSNS || w.kind == anybody
 }
 
@@ -86,6 +83,11 @@ func (c condition) narrows() bool {
 	holdsWithoutKey := c.holdsForPresence(false)
 	if holdsWithoutKey || c.key.trait == absent {
 		return !holdsWithoutKey
+	}
+	if c.key.trait == stated {
+		// Only the accounts that the operator has listed have such a key, but the resource's key says
+		// nothing about the caller.
+		return !strings.HasPrefix(c.key.name, "aws:Resource")
 	}
 	namesCallers := c.key.trait == caller || c.key.name == "aws:PrincipalTag/"
 	isBroad := func(o operand) bool { return !isFixed(o) }
@@ -121,7 +123,7 @@ func isFixedText(text string) bool {
 	}
 	isPattern := strings.Contains(text, anyText) || strings.Contains(text, anyOne) || strings.Contains(text, variable)
 	// All unsigned requests share one aws:userid, and all topics share one aws:PrincipalServiceName.
-	isShared := strings.EqualFold(text, "anonymous") || strings.EqualFold(text, snsService)
+	isShared := strings.EqualFold(text, "anonymous") || IsSNS(strings.ToLower(text))
 	return !isPattern && !isShared
 }
 

@@ -59,7 +59,9 @@ func (s *Statement) warnings(isPublic bool) []string {
 			warn("no request to this server has %s, so it denies even the callers that it should exempt", c.key.name)
 		case c.key.trait == absent:
 			warn("no request to this server has %s, so the condition keeps nobody out", c.key.name)
-		case c.key.trait == list && c.each == single && !c.null:
+		case c.key.trait == stated:
+			warn(`%s has a value only if the keys file states the account's organization under "accounts:"`, c.key.name)
+		case c.key.list && c.each == single && !c.null:
 			warn("%s has several values and needs ForAllValues or ForAnyValue", c.key.name)
 		case c.each == forAll && !s.Deny && !s.requiresKey(c.key):
 			warn("%s holds for requests without %s too, unless a condition with Null demands it", c.name, c.key.name)

@@ -14,6 +14,7 @@ import (
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/auth/keyring"
+	"queues/engine/auth/policy"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
 	"queues/engine/monitor"
@@ -68,6 +69,8 @@ type Options struct {
 	HasBench bool
 	// Principals returns the owners of all access keys and tokens. It may be nil.
 	Principals func() []*keyring.Principal
+	// Accounts returns the facts that the keys file states about accounts. It may be nil.
+	Accounts func() policy.Accounts
 	// LastUses returns when keys and tokens were last used, by ID. It is nil without access keys.
 	LastUses func(context.Context) (map[string]time.Time, error)
 	// Version is the server's version.

@@ -86,5 +86,8 @@ func policyRequest(r *request, q explain.Question, resource policy.Resource) (*p
 		return nil, jsonapi.Invalid("%s is not an action on a %s.", asked.Actions, explain.ResourceType(resource.Service))
 	}
 	asked.Resource = resource
+	if r.api.o.Accounts != nil {
+		asked.Accounts = r.api.o.Accounts()
+	}
 	return asked, nil
 }
