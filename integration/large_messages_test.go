@@ -267,7 +267,7 @@ func TestLargeMessagesArePushed(t *testing.T) {
 					} else if m.Body != text {
 						t.Errorf("got %.100s, want the whole text", m.Body)
 					}
-					p.respond(204, "")
+					p.respond(200, "")
 				}
 				r.wantEmpty()
 			})

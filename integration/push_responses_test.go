@@ -51,7 +51,7 @@ func TestPushWorkerDaemonForm(t *testing.T) {
 			if string(p.body) != want || p.header.Get("X-Aws-Sqsd-Queue") != "jobs" || p.header.Get("Content-Type") != "text/plain" || !p.signedWith(r.secret) {
 				t.Fatalf("pushed %s with %v", p.body, p.header)
 			}
-			p.respond(202, "")
+			p.respond(200, "")
 		}
 		r.wantEmpty()
 	})

@@ -36,7 +36,9 @@ func (t *queueDialect) result(ctx context.Context, response *http.Response, b *c
 		return failureOf(response.StatusCode, response.Header, time.Now()), nil
 	}
 	result := consumer.Result{Kind: consumer.Answered, Status: response.StatusCode}
-	if response.ContentLength == 0 {
+	if t.sub.Format == subscription.FormatSQSD && response.StatusCode != http.StatusOK {
+		result.Kind = consumer.Failed
+		result.Text = describeStatus(response.StatusCode) + ": the sqsd format requires 200, as Elastic Beanstalk does"
 		return result, nil
 	}
 	body, err := io.ReadAll(io.LimitReader(response.Body, shortResponseBytes))
@@ -58,9 +60,13 @@ func (t *queueDialect) result(ctx context.Context, response *http.Response, b *c
 		}
 	}
 	var invalid error
-	if isCompressed(response) && len(body) > 0 {
+	switch {
+	case isCompressed(response) && len(body) > 0:
 		invalid = errors.New("the response is compressed, which the request did not allow")
-	} else {
+	case isFunctionError(response.Header, body, t.sub.Format):
+		invalid = errors.New("the response reports that the Lambda function failed")
+		result.ResponseBody = string(body[:min(len(body), engine.MaxErrorBytes)])
+	default:
 		result.Outcomes, invalid = parseOutcomes(body, declaresJSON, t.sub.Format, b.Messages)
 	}
 	if invalid != nil {
@@ -68,6 +74,28 @@ func (t *queueDialect) result(ctx context.Context, response *http.Response, b *c
 		result.Text = invalid.Error()
 	}
 	return result, nil
+}
+
+// runtimeFailure matches the plain text with which Lambda reports a timeout or a crash.
+var runtimeFailure = regexp.MustCompile(`^[^{\["<\n]*(Task timed out after|Runtime exited |Process exited before completing request)`)
+
+// isFunctionError reports whether a 2xx response describes the failure of a Lambda function. The Invoke API
+// returns status 200 whenever the function was started, and marks a failure with a header. AWS's Runtime
+// Interface Emulator omits that header, so only the body shows the failure.
+//
+// https://docs.aws.amazon.com/lambda/latest/api/API_Invoke.html#API_Invoke_ResponseSyntax
+func isFunctionError(h http.Header, body []byte, format subscription.Format) bool {
+	body = trimBody(body)
+	if h.Get("X-Amz-Function-Error") != "" || runtimeFailure.Match(body) {
+		return true
+	}
+	var top struct{ ErrorMessage, ErrorType string }
+	_ = json.Unmarshal(body, &top) // any other body leaves the fields empty
+	if format == subscription.FormatLambda {
+		return top.ErrorMessage != "" || top.ErrorType != "" // runtimes omit either one
+	}
+	// An ordinary service may use one of these keys for its own purposes.
+	return top.ErrorMessage != "" && top.ErrorType != ""
 }
 
 // failureOf converts a non-2xx response to a delivery result, with a hint about the likely cause.

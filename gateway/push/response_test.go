@@ -50,6 +50,17 @@ var responses = []struct {
 	{"lambda", isJSON, `[{"itemIdentifier":"ID"}]`, "failed"},
 	{"lambda", "", `{"results":[1],"batchItemFailures":[{"itemIdentifier":"ID"}]}`, "answered retry"},
 	{"lambda", "", `{"batchItemFailures":[{}]}`, "failed"},
+	{"lambda", "", `{"errorMessage":"boom","errorType":"Error","stackTrace":[]}`, "failed"},
+	{"lambda", "", `{"errorMessage":"","errorType":"Exception"}`, "failed"},
+	{"lambda", "", `{"errorMessage":"2026-01-02T03:04:05Z 7 Task timed out after 3.00 seconds"}`, "failed"},
+	{"lambda", "", `{"errorType":"Error","errorMessage":"` + strings.Repeat("x", shortResponseBytes) + `"}`, "failed"},
+	{"lambda", "", "Task timed out after 3.00 seconds", "failed"},
+	{"lambda", "", "RequestId: 7 Error: Runtime exited with error: exit status 1", "failed"},
+	{"lambda", "X-Amz-Function-Error: Unhandled", "", "failed"},
+	{"lambda", isJSON, `{"errorMessage":null,"errorType":""}`, "answered"},
+	{"lambda", isJSON, `{"statusCode":500,"body":"Task timed out after a while"}`, "answered"},
+	{"queues", "", `{"errorMessage":"'Records'","errorType":"KeyError"}`, "failed"},
+	{"queues", isJSON, `{"errorMessage":"already shipped"}`, "answered"},
 	{"sqsd", isJSON, `{"results":[`, "answered"},
 }
 
@@ -62,13 +73,23 @@ func TestResponses(t *testing.T) {
 		name, value, _ := strings.Cut(c.header, ": ")
 		body := strings.NewReader(strings.ReplaceAll(c.body, "ID", batch[0].ID.String()))
 		to := queueDialect{pusher: p, sub: subscription.Subscription{Format: c.format}}
-		r, err := to.result(t.Context(), &http.Response{StatusCode: 202, ContentLength: -1, Header: http.Header{name: {value}}, Body: io.NopCloser(body)}, &consumer.Batch{Messages: batch})
+		r, err := to.result(t.Context(), &http.Response{StatusCode: 200, ContentLength: -1, Header: http.Header{name: {value}}, Body: io.NopCloser(body)}, &consumer.Batch{Messages: batch})
 		got := string(r.Kind)
 		for _, o := range r.Outcomes {
 			got += strings.TrimSuffix(fmt.Sprintf(" %s %v", []string{"ack", "retry", "deadLetter", "defer"}[o.Action], o.Delay), " <nil>")
 		}
 		if err != nil || got != c.want || len(p.longResponses) > 0 {
 			t.Errorf("%s %.100s: got %q (%s), %v; want %q", c.format, c.body, got, r.Text, err, c.want)
+		}
+	}
+}
+
+func TestOnlySQSDRequiresStatus200(t *testing.T) {
+	for format, want := range map[subscription.Format]consumer.ResultKind{"queues": consumer.Answered, "lambda": consumer.Answered, "sqsd": consumer.Failed} {
+		to := queueDialect{sub: subscription.Subscription{Format: format}}
+		r, err := to.result(t.Context(), &http.Response{StatusCode: 204, Body: http.NoBody}, &consumer.Batch{Messages: sample().Messages})
+		if err != nil || r.Kind != want {
+			t.Errorf("%s: got %+v, %v; want %s", format, r, err, want)
 		}
 	}
 }

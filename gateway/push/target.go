@@ -180,9 +180,9 @@ func (t *target) post(r *http.Request, b *consumer.Batch, abort context.CancelFu
 	}
 	defer response.Body.Close() //nolint:errcheck // it is only read
 	result, err := t.dialect.result(r.Context(), response, b)
-	// Keep the body only for trusted endpoints. Otherwise a user could read an internal service through
-	// the recorded errors.
-	if t.trusted && result.Kind == consumer.Failed {
+	if !t.trusted {
+		result.ResponseBody = "" // otherwise a user could read an internal service through the recorded errors
+	} else if result.Kind == consumer.Failed && result.ResponseBody == "" {
 		result.ResponseBody = readErrorBody(response, abort)
 	}
 	return result, err

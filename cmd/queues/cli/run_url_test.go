@@ -56,7 +56,7 @@ func TestRunURLCreatesTheQueueAndSupportsEachFormat(t *testing.T) {
 		if _, err := verify.Push(c.Request, key, verify.DefaultMaxBytes); err != nil || secret.MatchString(p.err.String()) {
 			t.Errorf("%s: %v, after %s", format, err, &p.err)
 		}
-		c.answer(204, "")
+		c.answer(200, "")
 		p.says(`"acked":1`).stop(`"bodies":["<héllo>"]`)
 	}
 }
