@@ -151,6 +151,16 @@ func TestFilter(t *testing.T) {
 	}
 }
 
+func TestFilteredMessageThatIsLeftNeverBecomesADeadLetter(t *testing.T) {
+	run(t, setup{maxReceives: 3}, func(r *rig) {
+		r.consume(consumer.Settings{Filter: func(*engine.Delivery) bool { return false }, Filtered: consumer.FilteredLeave}, accept)
+		r.send("a")
+		advance(time.Hour + time.Second)
+		r.wantMessages("dead")
+		r.wantMessages("q", "a#1")
+	})
+}
+
 func TestQueuePauseAndPurge(t *testing.T) {
 	run(t, setup{}, func(r *rig) {
 		hold := func(on bool) {

@@ -150,7 +150,7 @@ func (s *settlement) addFiltered(d *engine.Delivery) {
 		s.deadLetters = append(s.deadLetters, *d)
 		s.setError(d, rejectedByFilter)
 	default:
-		s.hideFor(d, max(s.snapshot.VisibilityTimeout, time.Second))
+		s.releaseAfter(d, max(s.snapshot.VisibilityTimeout, time.Second), s.claimedAt)
 		s.blockGroup(d)
 	}
 }

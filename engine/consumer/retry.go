@@ -121,13 +121,19 @@ func (s *settlement) retryCounted(d *engine.Delivery, delay time.Duration) {
 	s.tally.Retried++
 }
 
-// retryUncounted schedules a retry that does not increase the receive count, by keeping the message
-// claimed until the retry is due. See [delayedRelease].
-func (s *settlement) retryUncounted(d *engine.Delivery, delay time.Duration, now time.Time) {
+// releaseAfter keeps a message claimed for delay, and then makes it visible without counting the receive.
+// It returns the delay, shortened to what a claim allows. See [delayedRelease].
+func (s *settlement) releaseAfter(d *engine.Delivery, delay time.Duration, now time.Time) time.Duration {
 	delay = min(delay, MaxDelay-ClaimMargin)
-	s.noteRetry(delay)
 	s.hideFor(d, delay+ClaimMargin)
 	s.uncounted = append(s.uncounted, uncountedRetry{ref: d.Ref, due: now.Add(delay)})
+	return delay
+}
+
+// retryUncounted schedules a retry that does not increase the receive count.
+func (s *settlement) retryUncounted(d *engine.Delivery, delay time.Duration, now time.Time) {
+	delay = s.releaseAfter(d, delay, now)
+	s.noteRetry(delay)
 	s.tally.Undone++
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -141,7 +141,7 @@ const (
 	// FilteredDeadLetter moves the message to the dead-letter queue. If there is none, it acts like
 	// FilteredLeave.
 	FilteredDeadLetter
-	// FilteredLeave hides the message for the queue's visibility timeout, which counts as a receive.
+	// FilteredLeave hides the message for the queue's visibility timeout, without counting a receive.
 	FilteredLeave
 )
 

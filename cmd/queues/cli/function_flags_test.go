@@ -32,7 +32,7 @@ func TestFunctionFilters(t *testing.T) {
 	h := newHandler(t)
 	for _, c := range []struct{ queue, flag, said, left string }{
 		{"deleting", "", "match no filter are deleted", ""},
-		{"leaving", "--filtered leave", "", "c:1"},
+		{"leaving", "--filtered leave", "", "c:0"},
 	} {
 		w.sendAll(c.queue, "c", "a", "b")
 		p := w.function(h, c.queue+` --filter {"body":["a"]} --filter {"body":["b"]} `+c.flag)
