@@ -149,6 +149,28 @@ func TestDevRunsTheFunctionsOfItsFile(t *testing.T) {
 	wantDead(t, last)
 }
 
+func TestProjectCannotGiveFunctionsTheUsersCredentials(t *testing.T) {
+	const secret = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"
+	t.Setenv("AWS_SECRET_ACCESS_KEY", secret)
+	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://127.0.0.1:1/credentials")
+	h := newHandler(t)
+	file := saveQueuesFile(t, t.TempDir(), fmt.Sprintf(`{queues: {jobs: {functions: {worker: {command: [%q, be-a-function, %q], environment: {
+  AWS_ACCESS_KEY_ID: AKIAIOSFODNN7EXAMPLE, AWS_SECRET_ACCESS_KEY: %[3]q, MINE: %[3]q, AWS_PROFILE: production, AWS_SHARED_CREDENTIALS_FILE: keys}}}}}}`,
+		os.Args[0], h.URL, secret))
+	d := startDev(t, file, "--run-functions")
+	d.run("send", "jobs", "a")
+	c := h.next()
+	for name, want := range map[string]string{
+		"AWS_ACCESS_KEY_ID": "000000000000", "AWS_SECRET_ACCESS_KEY": "test", "MINE": "test",
+		"AWS_PROFILE": "", "AWS_SHARED_CREDENTIALS_FILE": os.DevNull, "AWS_CONTAINER_CREDENTIALS_FULL_URI": "",
+	} {
+		if got := c.URL.Query().Get(name); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+	c.answer(200, "null")
+}
+
 func TestDevWatchesEachFunctionsDirectory(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()

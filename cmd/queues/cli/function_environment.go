@@ -64,10 +64,10 @@ func functionVariables(ctx context.Context, w *worker, declared *queuefile.Progr
 	if isDev {
 		v.removeOtherEndpoints(w.log)
 	}
-	v.setCredentials(ctx, &at, w.log)
 	if declared != nil {
 		v.addDeclared(declared.Environment, w.log)
 	}
+	v.setCredentials(ctx, &at, w.log) // after the declared variables, which may copy the user's credentials
 	if isDev {
 		v.redirectFromAWS(endpoint)
 	}
@@ -109,7 +109,7 @@ func (v variableSet) removeOtherEndpoints(log *deliveryLog) {
 // prints a hint about missing credentials.
 func (v variableSet) setCredentials(ctx context.Context, at *apitypes.Server, log *deliveryLog) {
 	replaces := at.TestBench && !at.Keys
-	if !replaces && aws.HasCredentials(ctx) {
+	if !replaces && (v["AWS_ACCESS_KEY_ID"] != "" || aws.HasCredentials(ctx)) {
 		return
 	}
 	if at.Keys {
@@ -117,11 +117,36 @@ func (v variableSet) setCredentials(ctx context.Context, at *apitypes.Server, lo
 		return
 	}
 	if replaces {
-		delete(v, "AWS_PROFILE")
-		delete(v, "AWS_DEFAULT_PROFILE")
+		v.hideCredentials(at.Account)
 	}
 	log.say(terminal.Dim, "The function gets dummy AWS credentials, which only this server accepts.")
 	v.add(dummyCredentials(at.Account))
+}
+
+// credentialVariable matches the variables, other than the standard three, in which an AWS SDK or the AWS
+// CLI finds credentials or a source of credentials.
+var credentialVariable = regexp.MustCompile(`(?i)^(AMAZON_(ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN)|BOTO_PATH|` +
+	`AWS_((DEFAULT_)?PROFILE|(ACCESS|SECRET)_KEY|SECURITY_TOKEN|ROLE_ARN|WEB_IDENTITY_TOKEN_FILE|(CONTAINER|BEARER_TOKEN|CREDENTIAL)_.*))$`)
+
+// hideCredentials removes the other ways in which an SDK could find the user's credentials: profiles, roles,
+// the shared files and the instance metadata service.
+func (v variableSet) hideCredentials(account string) {
+	maps.DeleteFunc(v, func(name, _ string) bool { return credentialVariable.MatchString(name) })
+	for _, name := range []string{"AWS_SHARED_CREDENTIALS_FILE", "AWS_CONFIG_FILE", "AWS_CREDENTIAL_PROFILES_FILE", "BOTO_CONFIG"} {
+		v[name] = os.DevNull
+	}
+	v["AWS_EC2_METADATA_DISABLED"] = "true"
+
+	// Lambda reserves the standard names, so projects copy the keys to variables such as S3_SECRET_KEY.
+	const minKeyLength = 16 // a shorter value, such as "test", is a placeholder
+	for _, entry := range dummyCredentials(account) {
+		standard, dummy, _ := strings.Cut(entry, "=")
+		if key := os.Getenv(standard); len(key) >= minKeyLength {
+			for name, value := range v {
+				v[name] = strings.ReplaceAll(value, key, dummy)
+			}
+		}
+	}
 }
 
 // addDeclared adds a Lambda function's environment variables from the configuration file to v. It first
