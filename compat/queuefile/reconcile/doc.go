@@ -2,8 +2,8 @@
 // as a file.
 //
 // A file owns only the settings that it declares, so it can share a queue with Terraform or an operator. A
-// manual change is not reverted automatically, because it may be the fix for an outage. It is reported as
-// a difference until the file is updated or applied again.
+// manual change is not reverted by a reload or a restart, because it may be the fix for an outage. It is
+// reported as a difference until that setting changes in the file, or someone applies the file on request.
 //
 // The whole file and all permissions are checked before the first write. The writes are idempotent but not
 // atomic, so the next apply completes a failed apply, and two nodes can apply a file concurrently without

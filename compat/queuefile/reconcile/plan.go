@@ -35,6 +35,8 @@ type Request struct {
 	repeated bool
 	// unsubscribes prunes only the subscribers that have just left the file and have no backlog.
 	unsubscribes bool
+
+	manualChanges manualChanges
 }
 
 // Plan lists the changes that applying a file has made, or would make in a dry run.

@@ -153,7 +153,7 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) error {
 		have[keySubscription] = "a secret"
 		want[keySubscription] = "another secret"
 	}
-	diffs := differences(keys, have, want)
+	diffs := p.withoutManualChanges(s.resource, differences(keys, have, want), owned)
 	s.setUpdate(diffs, attributes)
 	s.seeds = len(s.Messages) > 0 && !s.exists && p.Seeds && !p.request.repeated
 	if s.seeds {
@@ -168,23 +168,29 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) error {
 	}
 	p.addChange(s.resource, diffs)
 	p.claim(s.resource, owned, left)
-	return p.checkRetention(ctx, s)
+	return p.checkRetention(ctx, s, owned)
 }
 
-// checkRetention rejects a shorter retention period if it would delete messages immediately, because an
-// operator may have raised the period to save them.
-func (p *planner) checkRetention(ctx context.Context, s *queueStep) error {
-	if !s.exists || s.after.Retention >= s.before.Retention {
+// checkRetention rejects a shorter retention period if it would delete messages immediately, or if an
+// operator has raised the period and the queue still has messages that the operator may want to save.
+func (p *planner) checkRetention(ctx context.Context, s *queueStep, declared settings) error {
+	_, setsRetention := s.update.Attributes[keyRetention]
+	if !s.exists || !setsRetention || s.after.Retention >= s.before.Retention {
 		return nil
 	}
 	p.note(s.resource, "the shorter retention deletes messages that are older than %s.", s.after.Retention)
 	n, err := p.counts(ctx, s.before)
-	hasOlder := !n.Oldest.IsZero() && p.Engine.Clock().Now().Sub(n.Oldest) >= s.after.Retention
-	if hasOlder && !p.request.DeleteMessages {
-		p.reject(s.resource, `a retention of %s would delete messages now: write MessageRetentionPeriod: %.0f, or run "queues config apply --force"`,
-			s.after.Retention, s.before.Retention.Seconds())
+	if err != nil || p.request.DeleteMessages {
+		return err
 	}
-	return err
+	const advice = `write MessageRetentionPeriod: %.0f, or run "queues config apply --force"`
+	switch {
+	case !n.Oldest.IsZero() && p.Engine.Clock().Now().Sub(n.Oldest) >= s.after.Retention:
+		p.reject(s.resource, "a retention of %s would delete messages now: "+advice, s.after.Retention, s.before.Retention.Seconds())
+	case n.Visible+n.InFlight+n.Delayed > 0 && p.changedByHand(s.resource, keyRetention, declared):
+		p.reject(s.resource, "the retention was raised by hand, and the queue's messages could expire under the file's: "+advice, s.before.Retention.Seconds())
+	}
+	return nil
 }
 
 // projectQueue sets s.after to the queue as it will be after the apply, and returns the attributes to write.

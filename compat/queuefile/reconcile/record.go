@@ -20,10 +20,11 @@ const (
 	pageSize   = 500
 )
 
-// The keys of [settings] that are not plain attributes.
+// The keys of [settings] that get special treatment.
 const (
 	keyPolicy       = "Policy"
 	keyRedrive      = "RedrivePolicy"
+	keyRetention    = "MessageRetentionPeriod"
 	keySubscription = "consumer"
 	keyUpstream     = "upstream"
 	tagPrefix       = "tags."

@@ -188,7 +188,12 @@ func (p *planner) compareSubscriber(ctx context.Context, s *subscriberStep) erro
 	if s.wanted.Attributes, err = s.wanted.NormalizedAttributes(); err != nil {
 		p.reject(s.resource, "%v", err)
 	}
-	diffs := differences(queuefile.SubscriberAttributes(), have, topicSettings(s.wanted.Attributes, nil))
+	want := topicSettings(s.wanted.Attributes, nil)
+	declared := subscriberRecord(s.wanted.Protocol, want)
+	diffs := p.withoutManualChanges(s.resource, differences(queuefile.SubscriberAttributes(), have, want), declared)
+	if s.existing != nil {
+		p.projectSubscriber(s, diffs, declared)
+	}
 	s.configures = s.existing != nil && diffs != nil
 	s.subscribes = s.existing == nil || lapse != ""
 	if s.existing == nil || s.existing.State == topic.Deleted {
@@ -200,10 +205,27 @@ func (p *planner) compareSubscriber(ctx context.Context, s *subscriberStep) erro
 		diffs = append(diffs, Difference{Setting: "state", Server: lapse, File: "subscribed"})
 	}
 	p.addChange(s.resource, diffs)
-	// A file owns a subscriber as a whole, so the record needs none of its settings.
-	p.claim(s.resource, settings{"Protocol": string(s.wanted.Protocol)}, nil)
+	p.claim(s.resource, declared, nil)
 	p.notePending(s)
 	return p.noteRejections(ctx, s)
+}
+
+// projectSubscriber sets s.wanted.Attributes to those of the existing subscription with diffs resolved. It
+// makes the plan fail if that removes a dead-letter queue that was added by hand.
+func (p *planner) projectSubscriber(s *subscriberStep, diffs []Difference, declared settings) {
+	after := map[string]string{}
+	for _, name := range queuefile.SubscriberAttributes() {
+		after[name] = s.existing.Attributes[name]
+	}
+	for _, d := range diffs {
+		after[d.Setting] = s.wanted.Attributes[d.Setting]
+		removesDeadLetterQueue := d.Setting == topic.RedrivePolicy && d.File == ""
+		if removesDeadLetterQueue && p.changedByHand(s.resource, d.Setting, declared) && !p.request.DeleteMessages {
+			p.reject(s.resource, `its dead-letter queue was added by hand: write deadLetterQueue in the file, or run "queues config apply --force" to remove it`)
+		}
+	}
+	maps.DeleteFunc(after, func(_, value string) bool { return value == "" })
+	s.wanted.Attributes = after
 }
 
 // resubscribeReason returns the reason why an existing subscription must be subscribed again, or "". A pending

@@ -120,7 +120,7 @@ func (p *planner) compareTopic(s *topicStep) {
 	pruned, left := p.droppedSettings(s.resource, keys, have, nil)
 	p.projectTopic(s, pruned)
 	want := topicSettings(s.after.Attributes, s.after.Tags)
-	diffs := differences(slices.Concat(keys, pruned), have, want)
+	diffs := p.withoutManualChanges(s.resource, differences(slices.Concat(keys, pruned), have, want), want)
 	s.update = updateFor(diffs, s.after.Attributes, s.after.Tags)
 	p.addChange(s.resource, diffs)
 	p.claim(s.resource, want.only(keys), left)

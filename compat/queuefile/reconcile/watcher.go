@@ -26,7 +26,7 @@ const (
 )
 
 // Watcher applies a server's configuration file at startup and after each change. It never deletes
-// messages.
+// messages, and it keeps a manual change until the file changes that setting.
 type Watcher struct {
 	Service *Service
 	Source  Source
@@ -42,11 +42,13 @@ type Watcher struct {
 
 	files *configfile.Watcher
 	// forced requests an apply even if the file is unchanged.
-	forced  atomic.Bool
-	owner   atomic.Pointer[string]
-	file    atomic.Pointer[queuefile.File]
-	stop    context.CancelFunc
-	running sync.WaitGroup
+	forced atomic.Bool
+	// reverting is true during [Watcher.Revert].
+	reverting atomic.Bool
+	owner     atomic.Pointer[string]
+	file      atomic.Pointer[queuefile.File]
+	stop      context.CancelFunc
+	running   sync.WaitGroup
 
 	// The remaining fields are used only by the callbacks of the file watcher.
 	applied    loaded
@@ -113,13 +115,16 @@ func (f *Watcher) apply(ctx context.Context, w *configfile.Watcher) error {
 	if err != nil {
 		return err
 	}
-	// Touching the file, or changing another key of its ConfigMap, must not revert a manual change.
+	// Touching the file, or changing another key of its ConfigMap, must not recreate a queue that was deleted by hand.
 	repeated := w.Err() == nil && reflect.DeepEqual(l, f.applied)
 	if !f.forced.Swap(false) && repeated {
 		return nil
 	}
 	isReload := f.applied.file != nil
-	request := Request{Name: filepath.Base(f.Source.Path), repeated: repeated, unsubscribes: f.Unsubscribes && isReload}
+	request := Request{Name: filepath.Base(f.Source.Path), repeated: repeated, manualChanges: keepManual, unsubscribes: f.Unsubscribes && isReload}
+	if f.reverting.Load() {
+		request.manualChanges = revertAll
+	}
 	done, err := f.Service.run(ctx, ServerCaller(f.Source.Home), request, l.file)
 	if err == nil {
 		err = f.SetFunctions(l.functions)
@@ -184,6 +189,13 @@ func (f *Watcher) read(w *configfile.Watcher) (loaded, error) {
 func (f *Watcher) Reload() {
 	f.forced.Store(true)
 	_ = f.files.Reload() // Failed logs the error
+}
+
+// Revert is like Reload, but also reverts manual changes. It serves the resets between tests.
+func (f *Watcher) Revert() {
+	f.reverting.Store(true)
+	defer f.reverting.Store(false)
+	f.Reload()
 }
 
 // File returns the last version that was applied, or nil. The caller must not change it.

@@ -221,7 +221,7 @@ func (s *State) wake() {
 }
 
 func (s *State) applyFile() error {
-	s.File.Reload()
+	s.File.Revert()
 	if err := s.File.Err(); err != nil {
 		return &apitypes.Error{Status: http.StatusConflict, Code: "file_not_applied", Message: "The operation completed, but the configuration file could not be applied: " + err.Error()}
 	}

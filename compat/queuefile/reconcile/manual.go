@@ -1,0 +1,67 @@
+package reconcile
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+
+	"queues/compat/queuefile"
+	"queues/engine/topic"
+)
+
+// manualChanges says what an apply does with a setting that was changed on the server and not in the file.
+type manualChanges uint8
+
+const (
+	// revertSafely reverts the change, but needs [Request].DeleteMessages if the change protects messages.
+	revertSafely manualChanges = iota
+	// keepManual leaves the change in place, with a note.
+	keepManual
+	// revertAll treats the change like any other difference.
+	revertAll
+)
+
+// changedByHand reports whether the file still declares a setting as it did at its last apply, so that a
+// difference must come from a later change on the server. declared holds the settings as they are recorded.
+func (p *planner) changedByHand(r *resource, key string, declared settings) bool {
+	if p.request.manualChanges == revertAll {
+		return false
+	}
+	last := p.records[r.id]
+	applied, wasDeclared := last.Settings[key]
+	wasDeclared = wasDeclared || r.kind == ofSubscriber // a file owns a subscriber as a whole
+	return last.Owner == p.owner && !last.Dropped && wasDeclared && applied == declared[key]
+}
+
+// withoutManualChanges returns the differences that this apply resolves. If the server applies its own
+// file, they exclude the settings that were changed by hand, because such a change may be what keeps
+// messages from being lost, and nobody has asked to revert it.
+func (p *planner) withoutManualChanges(r *resource, diffs []Difference, declared settings) []Difference {
+	if p.request.manualChanges != keepManual {
+		return diffs
+	}
+	return slices.DeleteFunc(diffs, func(d Difference) bool {
+		// Consumers and upstreams are compared without their secrets, so the file may have changed unseen.
+		if d.Setting == keySubscription || d.Setting == keyUpstream || !p.changedByHand(r, d.Setting, declared) {
+			return false
+		}
+		p.note(r, `%s was changed by hand, and is kept. Update the file, or run "queues config apply" to revert the change.`, d.Setting)
+		return true
+	})
+}
+
+// subscriberRecord returns the settings to record for a subscriber with the given attributes. They are
+// hashed, because a filter policy can be as large as a whole record.
+func subscriberRecord(protocol topic.Protocol, attributes settings) settings {
+	recorded := settings{"Protocol": string(protocol)}
+	for _, name := range queuefile.SubscriberAttributes() {
+		value := attributes[name]
+		if name == topic.FilterPolicy || name == topic.FilterPolicyScope { // they only work as a pair
+			value = attributes[topic.FilterPolicyScope] + attributes[topic.FilterPolicy]
+		}
+		if value != "" {
+			recorded[name] = fmt.Sprintf("%x", sha256.Sum256([]byte(value)))
+		}
+	}
+	return recorded
+}
