@@ -108,6 +108,17 @@ type Permission struct {
 
 // Add appends the statement for a permission.
 func (p *PolicyDocument) Add(granted Permission) {
+	p.statements = append(p.statements, json.RawMessage(granted.statement()))
+}
+
+// HasExactly reports whether the policy contains the statement that Add would append.
+func (p *PolicyDocument) HasExactly(granted Permission) bool {
+	statement := granted.statement()
+	return slices.ContainsFunc(p.statements, func(s json.RawMessage) bool { return string(s) == statement })
+}
+
+// statement returns the permission as a policy statement in compact JSON.
+func (granted Permission) statement() string {
 	resource, _ := arn.Parse(granted.Resource)
 	var principals, actions []string
 	for _, account := range granted.Accounts {
@@ -118,9 +129,8 @@ func (p *PolicyDocument) Add(granted Permission) {
 	for _, action := range granted.Actions {
 		actions = append(actions, granted.Service+":"+action)
 	}
-	statement := `{"Sid":"` + granted.Label + `","Effect":"Allow","Principal":{"AWS":` + oneOrList(principals) +
+	return `{"Sid":"` + granted.Label + `","Effect":"Allow","Principal":{"AWS":` + oneOrList(principals) +
 		`},"Action":` + oneOrList(actions) + `,"Resource":"` + granted.Resource + `"}`
-	p.statements = append(p.statements, json.RawMessage(statement))
 }
 
 // oneOrList encodes one text as a JSON string and several as an array. It escapes

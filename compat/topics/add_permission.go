@@ -15,7 +15,7 @@ var grantable = []string{
 	"PutDataProtectionPolicy", "Receive", "RemovePermission", "SetTopicAttributes", "Subscribe",
 }
 
-// addPermission adds a statement to the topic's policy.
+// addPermission adds a statement to the topic's policy. As on AWS, repeating an identical call succeeds.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_AddPermission.html
 func (s *Service) addPermission(ctx context.Context, c Caller, in *sns.AddPermissionInput) (none compat.Result, _ error) {
@@ -28,6 +28,9 @@ func (s *Service) addPermission(ctx context.Context, c Caller, in *sns.AddPermis
 	}
 	granted := compat.Permission{Label: *in.Label, Accounts: in.AWSAccountIDs, Service: "SNS", Actions: in.ActionNames, Resource: t.ARN}
 	return none, changePolicy(ctx, t, func(p *compat.PolicyDocument) error {
+		if p.HasExactly(granted) {
+			return nil
+		}
 		if p.Has(granted.Label) {
 			return rejection("Statement already exists")
 		}

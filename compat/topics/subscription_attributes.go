@@ -3,6 +3,7 @@ package topics
 import (
 	"encoding/json"
 	"maps"
+	"slices"
 	"strings"
 
 	"queues/compat"
@@ -104,6 +105,10 @@ func (a *subscriptionChange) readRedrive(value string) (string, error) {
 	var members map[string]any
 	_ = json.Unmarshal(compact, &members) // other JSON values have no members, and are rejected below
 	text, given := members["deadLetterTargetArn"].(string)
+	delete(members, "deadLetterTargetArn")
+	if len(members) > 0 { // such as the maxReceiveCount of a queue's RedrivePolicy
+		return "", rejection("invalid JSON. Attribute " + clip(slices.Min(slices.Collect(maps.Keys(members)))) + " is unknown.")
+	}
 	_, isARN := arn.Parse(text)
 	target, isQueue := compat.ParseQueueARN(text)
 	wantsFIFO := a.topic.FIFO() && strings.HasSuffix(a.endpoint, ".fifo")

@@ -96,6 +96,10 @@ func TestSNSAttributesOfSubscriptions(t *testing.T) {
 		{"EmptyRedrive", "<sub>", "RedrivePolicy", "", anyInvalid},
 		{"RedriveThatIsNoJSON", "<sub>", "RedrivePolicy", "{x}", badRedrive(failedToParse + badCharacter)},
 		{"RedriveWithoutTarget", "<sub>", "RedrivePolicy", "{}", badRedrive("missing required value")},
+		{
+			"RedriveWithMaxReceiveCount", "<sub>", "RedrivePolicy", `{"deadLetterTargetArn":"<sqs>:dead","maxReceiveCount":5}`,
+			badRedrive("invalid JSON. Attribute maxReceiveCount is unknown."),
+		},
 		{"RedriveToAName", "<sub>", "RedrivePolicy", redriveTo("dead"), badRedrive("deadLetterTargetArn is an invalid arn")},
 		{"RedriveToATopic", "<sub>", "RedrivePolicy", redriveTo("<topic>"), badRedrive("deadLetterTargetArn must be a SQS queue")},
 		{

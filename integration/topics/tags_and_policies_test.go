@@ -84,8 +84,13 @@ func TestSNSPolicies(t *testing.T) {
 			add(e, all...)
 			wantAction(e, `["SNS:`+strings.Join(all, `","SNS:`)+`"]`)
 		},
-		"LabelTwice": func(e *env) {
+		"SameCallTwice": func(e *env) {
 			add(e, "Publish")
+			add(e, "Publish")
+			wantAction(e, `"SNS:Publish"`)
+		},
+		"LabelTwice": func(e *env) {
+			add(e, "Subscribe")
 			e.wantCall("AddPermission", "TopicArn=<topic>"+permission, invalid("Statement already exists"))
 		},
 	}.run(t, "AddPermission")
