@@ -83,7 +83,7 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 	}
 	before, after, err = s.UpdateOpened(ctx, g, u)
 	if err == nil && u.DryRun {
-		err = s.AuthorizeRedrive(ctx, c, before.Redrive, after.Redrive)
+		err = s.AuthorizeRedrive(ctx, c, name, before.Redrive, after.Redrive)
 	}
 	return before, after, err
 }
@@ -150,14 +150,14 @@ func (s *Service) UpdateOpened(ctx context.Context, g engine.Grant, u Update) (b
 
 // AuthorizeRedrive returns the AccessDenied error that changing a queue's redrive policy would
 // return, and changes nothing. Either policy may be nil. Keeping the same target is always allowed.
-func (s *Service) AuthorizeRedrive(ctx context.Context, c Caller, before, after *engine.Redrive) error {
+func (s *Service) AuthorizeRedrive(ctx context.Context, c Caller, queue engine.QueueName, before, after *engine.Redrive) error {
 	if after == nil {
 		return nil
 	}
 	if before != nil && before.Target == after.Target {
 		return nil
 	}
-	return s.engine.AuthorizeTarget(ctx, c.Who(), after.Target)
+	return s.engine.AuthorizeDeadLetterQueue(ctx, c.Who(), queue, after.Target)
 }
 
 // checkUpdate validates an update. It checks a new dead-letter queue only in a dry run. Otherwise the

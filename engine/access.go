@@ -3,6 +3,8 @@ package engine
 import (
 	"context"
 	"time"
+
+	"queues/engine/base/arn"
 )
 
 // Principal is the caller of a request. Each API derives it from the request's
@@ -26,6 +28,34 @@ type RequestInfo interface {
 	// Value returns the value of a policy condition key, such as aws:SourceIp, and reports whether the
 	// request has that key.
 	Value(key string) (string, bool)
+}
+
+// WithConditionKeys returns a copy of p whose request has additional condition keys. The values must come
+// from the server's own knowledge of the call, never from a header.
+func (p Principal) WithConditionKeys(values map[string]string) Principal {
+	p.Request = requestValues{request: p.Request, values: values}
+	return p
+}
+
+// requestValues adds condition keys to a request, which may be nil.
+type requestValues struct {
+	request RequestInfo
+	values  map[string]string
+}
+
+func (r requestValues) Time() time.Time {
+	if r.request == nil {
+		return time.Time{}
+	}
+	return r.request.Time()
+}
+
+func (r requestValues) Value(key string) (string, bool) {
+	value, known := r.values[key]
+	if known || r.request == nil {
+		return value, known
+	}
+	return r.request.Value(key)
 }
 
 // Action is something that a principal may do to a queue.
@@ -222,6 +252,13 @@ func (e *Engine) AuthorizeTarget(ctx context.Context, who Principal, target Queu
 		return err
 	}
 	return e.options.Authorizer.Authorize(ctx, Access{Who: who, Action: ActionTarget, Name: target, Queue: q})
+}
+
+// AuthorizeDeadLetterQueue is [Engine.AuthorizeTarget] for the dead-letter queue of the queue source. Policies
+// see the source as aws:SourceArn, because they often deny every send that does not come from that queue.
+func (e *Engine) AuthorizeDeadLetterQueue(ctx context.Context, who Principal, source, target QueueName) error {
+	sourceARN := arn.New("sqs", source.Region, source.Account, source.Name).String()
+	return e.AuthorizeTarget(ctx, who.WithConditionKeys(map[string]string{"aws:SourceArn": sourceARN}), target)
 }
 
 // May reports whether [Engine.Open] would allow the action on the queue.

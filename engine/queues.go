@@ -23,7 +23,7 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueuePa
 		return CreateQueueResult{}, err
 	}
 	if r := p.Settings.Redrive; r != nil && r.Target != p.Name {
-		if err := e.AuthorizeTarget(ctx, who, r.Target); err != nil {
+		if err := e.AuthorizeDeadLetterQueue(ctx, who, p.Name, r.Target); err != nil {
 			return CreateQueueResult{}, err
 		}
 		if p.Requires, err = e.CheckNewRedrive(ctx, p.Name, p.Kind, r.Target); err != nil {
@@ -172,7 +172,7 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 			return err
 		}
 		if g.updater != nil {
-			if err := g.engine.AuthorizeTarget(ctx, *g.updater, target); err != nil {
+			if err := g.engine.AuthorizeDeadLetterQueue(ctx, *g.updater, g.Name, target); err != nil {
 				return err
 			}
 		}

@@ -185,6 +185,18 @@ func TestDiff55DenyAppliesToDeadLetterQueues(t *testing.T) {
 	}
 }
 
+func TestDeadLetterQueueMayAdmitOnlyItsSource(t *testing.T) {
+	t.Parallel()
+	home := startAuthServer(t).as(t, wireJSON, ann)
+	dead := home.createNamed(t, "dead", policyOf(`{"Effect":"Deny","Principal":"*","Action":"sqs:SendMessage",`+
+		`"Condition":{"ArnNotLike":{"aws:SourceArn":"arn:aws:sqs:*:`+homeAccount+`:source-*"}}}`))
+	redrive := attrs{"RedrivePolicy": redriveTo(home.arn(t, dead), 1)}
+	home.createNamed(t, "source-new", redrive)
+	home.setAttributes(t, home.createNamed(t, "source-old", nil), redrive)
+	_, err := home.sqs.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("other"), Attributes: redrive})
+	wantDenied(t, "CreateQueue", err, "AccessDenied", "dead with an explicit deny in a resource-based policy")
+}
+
 // A caller with full access to a queue can revoke its public access.
 func TestRootRepairsAPolicy(t *testing.T) {
 	t.Parallel()

@@ -83,7 +83,7 @@ func (r *queueRequest) tryLocally(ctx context.Context) (compat.Result, error) {
 	}
 	names := []string{r.name.Name}
 	if target, ok := compat.TargetIn(r.call, r.name); ok && target != r.name && target.Namespace == r.name.Namespace {
-		if err := r.engine.AuthorizeTarget(ctx, r.caller.Who(), target); err != nil {
+		if err := r.engine.AuthorizeDeadLetterQueue(ctx, r.caller.Who(), r.name, target); err != nil {
 			return compat.Result{}, err
 		}
 		names = append(names, target.Name)

@@ -29,11 +29,7 @@ func (s *Service) OpenToSubscribe(ctx context.Context, who engine.Principal, nam
 
 // withEndpoint adds the condition keys of a Subscribe call to a principal's request.
 func withEndpoint(who engine.Principal, protocol Protocol, endpoint string) engine.Principal {
-	who.Request = requestValues{
-		request: who.Request,
-		values:  map[string]string{"sns:Protocol": string(protocol), "sns:Endpoint": endpoint},
-	}
-	return who
+	return who.WithConditionKeys(map[string]string{"sns:Protocol": string(protocol), "sns:Endpoint": endpoint})
 }
 
 // SubscribeParams describe a new subscription.
@@ -210,25 +206,4 @@ func (g Grant) Unsubscribe(ctx context.Context) error {
 		g.service.cleanUp(ctx, g.Subscription)
 	}
 	return err
-}
-
-// requestValues adds condition keys to a request, which may be nil.
-type requestValues struct {
-	request engine.RequestInfo
-	values  map[string]string
-}
-
-func (r requestValues) Time() time.Time {
-	if r.request == nil {
-		return time.Time{}
-	}
-	return r.request.Time()
-}
-
-func (r requestValues) Value(key string) (string, bool) {
-	value, known := r.values[key]
-	if known || r.request == nil {
-		return value, known
-	}
-	return r.request.Value(key)
 }

@@ -14,10 +14,7 @@ import (
 func (s *Service) AuthorizeTargets(ctx context.Context, who engine.Principal, before, after *Subscription) error {
 	// Queue policies often deny every send that does not come from a certain topic. Such a
 	// statement must not prevent a subscription to that same topic.
-	who.Request = requestValues{
-		request: who.Request,
-		values:  map[string]string{"aws:SourceArn": after.Topic.ARN(), "aws:SourceAccount": after.Topic.Account},
-	}
+	who = who.WithConditionKeys(map[string]string{"aws:SourceArn": after.Topic.ARN(), "aws:SourceAccount": after.Topic.Account})
 	for _, target := range after.targets() {
 		if before != nil && slices.Contains(before.targets(), target) {
 			continue

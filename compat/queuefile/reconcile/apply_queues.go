@@ -38,7 +38,7 @@ func (p *planner) authorizeQueue(ctx context.Context, s *queueStep) error {
 	if err := p.checkQueueAccess(ctx, engine.Access{Who: p.caller.Who, Name: s.Name}, actions...); err != nil {
 		return err
 	}
-	return compat.New(p.Engine).AuthorizeRedrive(ctx, p.callerOf(s), s.before.Redrive, s.after.Redrive)
+	return compat.New(p.Engine).AuthorizeRedrive(ctx, p.callerOf(s), s.Name, s.before.Redrive, s.after.Redrive)
 }
 
 func (p *planner) callerOf(s *queueStep) compat.Caller {
