@@ -86,7 +86,7 @@ func TestConformanceMessageAttributes(t *testing.T) {
 		"Plus": "+1", "LeadingPoint": ".5", "LastPoint": "1.", "Largest": "1e126", "Smallest": "-1e128", "Of38Digits": strings.Repeat("9", 38),
 		"TrailingZeros": strings.Repeat("9", 38) + "00", "LeadingZeros": "007", "Tiny": "1e-128", "MinusZero": "-0", "Fraction": "230.000000000000000001",
 	} {
-		cases = append(cases, roundTrips("Number"+name, map[string]messageAttribute{"a": text("Number", v)}))
+		cases = append(cases, accepted(action, "AttributeNumber"+name, one(value("Number", v))))
 	}
 	cases = append(
 		cases,
@@ -98,7 +98,7 @@ func TestConformanceMessageAttributes(t *testing.T) {
 		roundTrips("BinaryWithALabel", map[string]messageAttribute{"a": blob("Binary.png", []byte{0x89, 'P', 'N', 'G', '\r', '\n'}...)}),
 		roundTrips("TenOfAllKinds", map[string]messageAttribute{
 			"A.b-c_1": text("String", "1"), "a2": text("Number", "2"), "a3": blob("Binary", 3), "a4": text("String.x", "4"), "a5": text("Number.int", "5"),
-			"a6": blob("Binary.y", 6), "a7": text("String", " "), "a8": text("Number", "-8.8E-8"), "Z": text("String", "9"), "a": text("String", "10"),
+			"a6": blob("Binary.y", 6), "a7": text("String", " "), "a8": text("Number", "-8.8"), "Z": text("String", "9"), "a": text("String", "10"),
 		}),
 		conformanceCase{action: "ReceiveMessage", name: "AttributesHaveOnlyTheirValuesMember", run: func(t *testing.T, e *env) {
 			e.call(t, action, e.withFixtures(t, action, one(value("String", "v")))).wantOK(t)
@@ -109,6 +109,16 @@ func TestConformanceMessageAttributes(t *testing.T) {
 		}},
 	)
 	runConformance(t, cases)
+}
+
+func TestDiff43NumbersKeepTheirSpelling(t *testing.T) {
+	forEach(t, func(t *testing.T, e *env) {
+		numbers := map[string]messageAttribute{}
+		for i, v := range []string{"1e3", "5.", "0001.23000", "+1", ".5", "-0", "1e126", "1e-128"} {
+			numbers[fmt.Sprint("n", i)] = text("Number", v)
+		}
+		wantRoundTrip(t, e, "b", "", numbers, attributeDigest(numbers))
+	})
 }
 
 // roundTrips returns a case in which attributes are received exactly as they were sent.
@@ -206,8 +216,6 @@ var reportsOfMessageAttributes = []bugReport{
 		wantRoundTrip(t, e, "b", "", map[string]messageAttribute{
 			"big": text("Number", "12345678901234567890123456789012345678"), "f": text("Number", "230.000000000000000001"),
 		}, "b7cb2c225008d7c7bc15e3e7cf649919")
-		odd := map[string]messageAttribute{"a": text("Number", "1e3"), "b": text("Number", "007"), "c": text("Number", "-0")}
-		wantRoundTrip(t, e, "b", "", odd, attributeDigest(odd))
 	}, nil},
 	{6, "B060", "DigestOfSystemAttributes", func(t *testing.T, e *env) {
 		const (

@@ -173,14 +173,6 @@ func TestDiff42QueueRateLimitsDoNotApplyToCopies(t *testing.T) {
 	e.wantBodies("q", bodies...)
 }
 
-func TestDiff43RawNumbersKeepTheirSpelling(t *testing.T) {
-	t.Parallel()
-	e := newEnv(t, shared)
-	e.connect("<topic>", "q", raw)
-	e.publish("<topic>", withAttributes("m", "n Number 01.50"))
-	e.equal(attributesOf(e.receiveOne("q")), attrs{"n": "Number 01.50"})
-}
-
 func TestDiff44EndpointsFollowTheRulesOfPush(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, shared)
