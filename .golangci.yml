@@ -84,13 +84,13 @@ linters:
           deny:
             - { pkg: queues/engine/store, desc: the model is the oracle and shares no code with the store }
         sdk:
-          files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go", "!${base-path}/cmd/queues/server/*_test.go", "!**/importer/aws/*.go", "!**/awscli/send.go", "!${base-path}/gateway/upstream/*.go", "!**/queuestest/*.go"]
+          files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go", "!${base-path}/cmd/queues/server/*_test.go", "!**/importer/aws/*.go", "!${base-path}/gateway/upstream/*.go", "!**/queuestest/*.go"]
           deny:
-            - { pkg: github.com/aws, desc: the AWS SDK is for the export from AWS, upstreams, the signatures of init scripts, and tests of the whole server and of signatures }
+            - { pkg: github.com/aws, desc: the AWS SDK is for the export from AWS, upstreams, and tests of the whole server and of signatures }
         importer:
-          files: ["${base-path}/compat/queuefile/importer/**", "**/internal/initscript/**", "**/internal/awscli/**", "!$test"]
+          files: ["${base-path}/compat/queuefile/importer/**", "!$test"]
           deny:
-            - { pkg: os/exec, desc: no file and no script starts a program }
+            - { pkg: os/exec, desc: no imported file starts a program }
     forbidigo:
       analyze-types: true
       forbid:

@@ -112,8 +112,6 @@ const (
 	// idleTimeout is below Node's 5 s, so that a target does not close a connection that is being reused.
 	idleTimeout = 4 * time.Second
 	dialTimeout = time.Second
-	// redialDelay is how often Await tries a target that is still starting.
-	redialDelay = 100 * time.Millisecond
 )
 
 // Close closes the idle connections.
@@ -254,21 +252,6 @@ func (f *Forwarder) Reachable(ctx context.Context, others []string) []string {
 	return slices.DeleteFunc(slices.Compact(services), func(service string) bool {
 		return service == AnyService || !accepts[f.targets.Of(service)]
 	})
-}
-
-// Await waits until every target has accepted a connection. If ctx is canceled first, it returns the last
-// dial error.
-func (f *Forwarder) Await(ctx context.Context) error {
-	for _, target := range f.targets {
-		for err := f.dial(ctx, target); err != nil; err = f.dial(ctx, target) {
-			select {
-			case <-ctx.Done():
-				return fmt.Errorf("%s: %w", target, err)
-			case <-time.After(redialDelay):
-			}
-		}
-	}
-	return nil
 }
 
 // dial checks that a target accepts connections. The bundled emulator counts as reachable before it starts.

@@ -29,8 +29,6 @@ type Script struct {
 	Stage, Name string
 	// State is UNKNOWN before the script starts, then RUNNING, and finally SUCCESSFUL or ERROR.
 	State string
-	// Warnings is the number of warnings logged for the script, for example about skipped commands.
-	Warnings int
 }
 
 // InitStatus is the progress of the init scripts.
@@ -63,11 +61,8 @@ func (s InitStatus) scriptsJSON(stages ...string) string {
 		if !slices.Contains(stages, script.Stage) {
 			continue
 		}
-		entry := fmt.Sprintf(`{"stage": "%s", "name": %s, "state": "%s"`, script.Stage, protocol.AppendJSONString(nil, script.Name), script.State)
-		if script.Warnings > 0 {
-			entry += fmt.Sprintf(`, "warnings": %d`, script.Warnings)
-		}
-		entries = append(entries, entry+"}")
+		entry := fmt.Sprintf(`{"stage": "%s", "name": %s, "state": "%s"}`, script.Stage, protocol.AppendJSONString(nil, script.Name), script.State)
+		entries = append(entries, entry)
 	}
 	return strings.Join(entries, ", ")
 }

@@ -36,8 +36,6 @@ type Probes struct {
 	Forwarded func(context.Context) []string
 	// Root turns on "/", for which LocalStack and Floci return 200.
 	Root bool
-	// Scripts are the init scripts that ran before the port began to serve.
-	Scripts []Script
 	// Hooks, if set, returns the progress of the init scripts that run while the port serves.
 	Hooks func() InitStatus
 }
@@ -64,12 +62,10 @@ func isRootProbe(r *http.Request) bool {
 }
 
 func (p *Probes) initStatus() InitStatus {
-	status := InitStatus{Completed: StartupStages}
-	if p.Hooks != nil {
-		status = p.Hooks()
+	if p.Hooks == nil {
+		return InitStatus{Completed: StartupStages}
 	}
-	status.Scripts = slices.Concat(p.Scripts, status.Scripts)
-	return status
+	return p.Hooks()
 }
 
 // Serve responds to a health or status request, such as /_localstack/health. The status is 503 if the

@@ -19,8 +19,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
+	"queues/gateway/gatewaytest"
 	"queues/integration/internal/harness"
 )
+
+const shop = "{queues: {billing: {}, shipping: {}}, topics: {orders: {subscribers: [{queue: billing, raw: true}, {queue: shipping, raw: true}]}}}"
 
 func check(t *testing.T, err error) {
 	t.Helper()
@@ -40,7 +43,7 @@ func freePorts(t *testing.T, n int) (ports []string) {
 	return ports
 }
 
-// startProject starts all three servers at once, as compose does, and returns the endpoint.
+// startProject starts all three servers, and returns the endpoint.
 func startProject(t *testing.T) string {
 	installed := os.Getenv("EMULATORS")
 	if installed == "" {
@@ -52,7 +55,7 @@ func startProject(t *testing.T) string {
 	for i, part := range []string{"s3", "master", "volume", "filer"} {
 		weed = append(weed, "-"+part+".port="+ports[2*i], "-"+part+".port.grpc="+ports[2*i+1])
 	}
-	dynalite := []string{filepath.Join(installed, "node_modules", ".bin", "dynalite"), "--host", "127.0.0.1", "--port", ports[8]}
+	dynalite := []string{filepath.Join(installed, "node_modules", ".bin", "dynalite"), "--createTableMs", "0", "--host", "127.0.0.1", "--port", ports[8]}
 	credentials := []string{"AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test", "AWS_DEFAULT_REGION=us-east-1"}
 	for _, args := range [][]string{weed, dynalite} {
 		p := &harness.Process{Args: args, Group: true}
@@ -61,13 +64,16 @@ func startProject(t *testing.T) string {
 	}
 	server := &harness.Process{Env: credentials, Args: []string{
 		"../../bin/queues", "dev", "--like=localstack", "--port=0", "--admin=off", "--log-format=json",
-		"--config=testdata/shop.sh",
+		"--declare=" + shop,
 		"--forward=s3=http://127.0.0.1:" + ports[0] + ",dynamodb=http://127.0.0.1:" + ports[8],
 	}}
 	check(t, server.Serve())
 	t.Cleanup(func() { check(t, errors.Join(server.Stop(), server.LoggedError())) })
-	if strings.Contains(server.Log(), `"WARN"`) {
-		t.Fatal(server.WithLog(errors.New("the script has not run cleanly")))
+	for _, port := range []string{ports[0], ports[8]} {
+		gatewaytest.WaitFor(t, "the port "+port, func() bool {
+			conn, err := net.Dial("tcp", "127.0.0.1:"+port)
+			return err == nil && conn.Close() == nil
+		})
 	}
 	return server.URL()
 }
@@ -124,7 +130,12 @@ func (c client) presigned(method, path, body string) *http.Request {
 func TestForwardedProject(t *testing.T) {
 	c := client{t: t, endpoint: startProject(t), secret: "test"}
 	c.expect(c.request(http.MethodGet, c.endpoint+"/_localstack/health", ""), `{"dynamodb": "running", "s3": "running", "sns": "running", "sqs": "running"}`)
-	c.expect(c.request(http.MethodGet, c.endpoint+"/_localstack/init/ready", ""), `"state": "SUCCESSFUL"}`)
+	c.expect(c.presigned(http.MethodPut, "/invoices", ""), "200 OK")
+	c.expect(c.presigned(http.MethodPut, "/invoices/hello.txt", "hello"), "200 OK")
+	c.expect(c.call("dynamodb", "DynamoDB_20120810.CreateTable", `{"TableName":"orders","BillingMode":"PAY_PER_REQUEST",`+
+		`"AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}],"KeySchema":[{"AttributeName":"id","KeyType":"HASH"}]}`), "200 OK")
+	c.expect(c.call("dynamodb", "DynamoDB_20120810.PutItem", `{"TableName":"orders","Item":{"id":{"S":"1"}}}`), "200 OK")
+	c.expect(c.request(http.MethodGet, c.endpoint+"/?Action=Publish&TopicArn=arn:aws:sns:us-east-1:000000000000:orders&Message=the+first+order", ""), "200 OK")
 	for _, queue := range []string{"billing", "shipping"} {
 		c.expect(c.call("sqs", "AmazonSQS.ReceiveMessage", `{"QueueUrl":"`+queue+`"}`), `"Body":"the first order"`)
 	}

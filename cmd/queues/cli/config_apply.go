@@ -36,7 +36,7 @@ type configPlanCommand struct {
 // configApplyCommand is "queues config apply".
 type configApplyCommand struct {
 	fileFlags
-	Trust bool `help:"Allow the project's files and scripts to read your environment variables and files outside its directory."`
+	Trust bool `help:"Allow the project's files to read your environment variables and files outside its directory."`
 }
 
 // createsResource reports whether the plan creates any resource other than a topic subscription.
@@ -82,7 +82,7 @@ type submission struct {
 func (c *fileFlags) submit(ctx context.Context, s *session, how submission) (changes int, err error) {
 	// Report errors in the file even if no server responds.
 	at, unreached := s.Server(ctx)
-	f, err := c.read(ctx, s, at, how.scope)
+	f, err := c.read(s, at, how.scope)
 	if err != nil {
 		return 0, s.listProblems(err.Error())
 	}
@@ -146,8 +146,8 @@ func (s *session) printAlarmWarnings(ctx context.Context, p reconcile.Plan) {
 }
 
 // read loads the configuration file or project, prints its warnings, and resolves its secrets.
-func (c *fileFlags) read(ctx context.Context, s *session, at apitypes.Server, scope importer.Scope) (*queuefile.File, error) {
-	r, project, err := readSource(ctx, s.errOut, c.File, importer.Options{Account: at.Account, Region: at.Region, Parameters: c.Parameter, Scope: scope})
+func (c *fileFlags) read(s *session, at apitypes.Server, scope importer.Scope) (*queuefile.File, error) {
+	r, project, err := readSource(s.errOut, c.File, importer.Options{Account: at.Account, Region: at.Region, Parameters: c.Parameter, Scope: scope})
 	if err == nil {
 		c.File = project.Chosen.Path // it names the owner, and the paths of secrets are relative to it
 		r.Notes = append(r.Notes, project.WarnIfEmpty(r)...)

@@ -22,14 +22,14 @@ func TestPlanApplyExport(t *testing.T) {
 	r.want(t, "GetQueueUrl", `{"QueueName":"orders"}`, 400, "")
 }
 
-func TestSkippedQueueIsNotPruned(t *testing.T) {
+func TestImportedFileCannotPrune(t *testing.T) {
 	t.Parallel()
 	r := run(t, onFreePorts(t))
-	script := filepath.Join(t.TempDir(), "init.sh")
-	noErrors(t, saveText(script, "awslocal sqs create-queue --queue-name a\n"))
-	wantExit(t, 0, "create", "config", "apply", script, "--server", r.AdminAddr())
-	noErrors(t, saveText(script, "awslocal sqs create-queue --queue-name $(./name)\n"))
-	wantExit(t, 1, "queues config convert", "config", "apply", script, "--prune", "--server", r.AdminAddr())
+	file := filepath.Join(t.TempDir(), "elasticmq.conf")
+	noErrors(t, saveText(file, "queues { a {} }\n"))
+	wantExit(t, 0, "create", "config", "apply", file, "--server", r.AdminAddr())
+	noErrors(t, saveText(file, "queues {}\n"))
+	wantExit(t, 1, "queues config convert", "config", "apply", file, "--prune", "--server", r.AdminAddr())
 	r.want(t, "GetQueueUrl", `{"QueueName":"a"}`, 200, "")
 }
 

@@ -2,22 +2,19 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
 
 	"queues/cmd/queues/cli/internal/terminal"
-	"queues/cmd/queues/server"
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer"
-	"queues/engine"
 	"queues/engine/base/configfile"
 )
 
 type configConvertCommand struct {
 	jsonFlag
-	Path           string            `arg:"" help:"Project directory, CloudFormation or SAM template, serverless.yml, Compose file, ElasticMQ configuration or init scripts."`
+	Path           string            `arg:"" help:"Project directory, CloudFormation or SAM template, serverless.yml or ElasticMQ configuration."`
 	Parameter      map[string]string `mapsep:"none" placeholder:"NAME=VALUE" help:"Parameter for a template or serverless.yml. Can be repeated."`
 	Account        string            `env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Account ID to use if the source does not specify one."`
 	Region         string            `env:"QUEUES_REGION" placeholder:"NAME" help:"Region to use if the source does not specify one."`
@@ -30,8 +27,8 @@ func (configConvertCommand) Help() string {
 		examples("queues config convert template.yaml > queues.yaml")
 }
 
-func (c configConvertCommand) Run(ctx context.Context, env Env) error {
-	r, _, err := readSource(ctx, terminal.New(env.Err, env.ErrWidth, env.Color), c.Path, importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Scope: scopeUnlessTrusted(importer.Preview, c.Trust)})
+func (c configConvertCommand) Run(env Env) error {
+	r, _, err := readSource(terminal.New(env.Err, env.ErrWidth, env.Color), c.Path, importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Scope: scopeUnlessTrusted(importer.Preview, c.Trust)})
 	if r.Server != nil {
 		r.Notes = append(r.Server.Notes, r.Notes...)
 	}
@@ -59,8 +56,8 @@ func scopeUnlessTrusted(scope importer.Scope, trust bool) importer.Scope {
 }
 
 // readSource imports a file in any supported format, or detects the project in a directory and prints
-// which file it chose. Init scripts run against a temporary server to find out what they create.
-func readSource(ctx context.Context, stderr *terminal.Screen, path string, o importer.Options) (importer.Result, importer.Detection, error) {
+// which file it chose.
+func readSource(stderr *terminal.Screen, path string, o importer.Options) (importer.Result, importer.Detection, error) {
 	project, err := importer.Detect(path, o)
 	if err != nil {
 		return importer.Result{}, project, err
@@ -76,11 +73,10 @@ func readSource(ctx context.Context, stderr *terminal.Screen, path string, o imp
 	if err != nil {
 		return r, project, project.Explain(err)
 	}
-	r, _, err = server.Evaluate(ctx, r, engine.Namespace{Account: o.Account, Region: o.Region})
 	if others := project.Unused(r); len(others) > 0 {
 		stderr.Say(terminal.Plain, "Also found, but not read: %s", others)
 	}
-	return r, project, err
+	return r, project, nil
 }
 
 func writeNotes(stderr io.Writer, notes []configfile.Problem) {

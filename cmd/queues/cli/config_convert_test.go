@@ -165,22 +165,18 @@ func TestUntrustedFilesRevealNoSecrets(t *testing.T) {
 	const secret = "hunter2"
 	t.Setenv("SHOP_PASSWORD", secret)
 	admin := "--server=" + run(t, onFreePorts(t)).AdminAddr()
-	const create = "awslocal sqs create-queue --queue-name "
 	for name, test := range map[string]struct{ file, text string }{
-		"Variable": {file: "init.sh", text: create + "q$SHOP_PASSWORD"},
-		"Hidden":   {file: "init.sh", text: create + "q$(cat .password)"},
-		"Mount":    {file: "compose.yaml", text: "services:\n  a:\n    volumes: ['../private:/etc/localstack/init/ready.d']"},
-		"Include":  {file: "a.conf", text: `include "../private.conf"`},
-		"HOCON":    {file: "a.conf", text: "queues { q { tags { a = ${SHOP_PASSWORD} } } }"},
+		"Hidden":  {file: "a.conf", text: `include ".private.conf"`},
+		"Include": {file: "a.conf", text: `include "../private.conf"`},
+		"HOCON":   {file: "a.conf", text: "queues { q { tags { a = ${SHOP_PASSWORD} } } }"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			home := t.TempDir()
 			path := filepath.Join(home, "download", test.file)
 			for file, text := range map[string]string{
-				"private/a.sh":          create + secret,
-				"private.conf":          "queues { " + secret + " {} }",
-				"download/.password":    secret,
-				"download/" + test.file: test.text + "\n",
+				"private.conf":           "queues { " + secret + " {} }",
+				"download/.private.conf": "queues { " + secret + " {} }",
+				"download/" + test.file:  test.text + "\n",
 			} {
 				file = filepath.Join(home, file)
 				noErrors(t, os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600))
@@ -202,28 +198,27 @@ func TestUntrustedFilesRevealNoSecrets(t *testing.T) {
 func TestInputThatIsALink(t *testing.T) {
 	t.Parallel()
 	const secret = "hunter2"
-	const create = "awslocal sqs create-queue --queue-name "
 	admin := "--server=" + run(t, onFreePorts(t)).AdminAddr()
 	home := t.TempDir()
 	in := func(name string) string { return filepath.Join(home, name) }
 	noErrors(t,
-		saveText(in("private/a.sh"), create+secret),
-		saveText(in("download/.hidden"), create+secret),
-		os.Symlink("../private/a.sh", in("download/outside.sh")),
-		os.Symlink(".hidden", in("download/hidden.sh")),
+		saveText(in("private/a.conf"), "queues { "+secret+" {} }"),
+		saveText(in("download/.hidden"), "queues { "+secret+" {} }"),
+		os.Symlink("../private/a.conf", in("download/outside.conf")),
+		os.Symlink(".hidden", in("download/hidden.conf")),
 		os.Symlink("../private", in("download/folder")),
-		saveText(in("map/..2026_01/init.sh"), create+"orders"),
+		saveText(in("map/..2026_01/init.conf"), "queues { orders {} }"),
 		os.Symlink("..2026_01", in("map/..data")),
-		os.Symlink("..data/init.sh", in("map/init.sh")))
+		os.Symlink("..data/init.conf", in("map/init.conf")))
 	for _, command := range [][]string{{"config", "convert"}, {"config", "plan", admin}} {
-		for _, link := range []string{in("download/outside.sh"), in("download/hidden.sh"), in("download/folder"), in("download/folder") + "/"} {
+		for _, link := range []string{in("download/outside.conf"), in("download/hidden.conf"), in("download/folder"), in("download/folder") + "/"} {
 			_, stdout, stderr := execute(t, append(command, link)...)
 			if strings.Contains(stdout+stderr, secret) || !strings.Contains(stderr, "pass --trust") {
 				t.Errorf("%s %s: got %s%s, want a refusal", command[0], link, stdout, stderr)
 			}
 			wantExit(t, 0, secret, append(command, link, "--trust")...)
 		}
-		wantExit(t, 0, "orders", append(command, in("map/init.sh"))...)
+		wantExit(t, 0, "orders", append(command, in("map/init.conf"))...)
 		wantExit(t, 0, "orders", append(command, in("map"))...)
 	}
 }
@@ -260,21 +255,11 @@ func TestPlanShowsNoEndpointFromTheEnvironment(t *testing.T) {
 	}
 }
 
-func TestImportReadsFilesBesideTheScript(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	noErrors(t,
-		saveText(filepath.Join(dir, "init.sh"), "awslocal sqs create-queue --queue-name $(cat name)\n"),
-		saveText(filepath.Join(dir, "name"), "orders\n"))
-	wantExit(t, 0, "orders", "config", "convert", filepath.Join(dir, "init.sh"), "--fail-on-warnings")
-	wantExit(t, 0, "orders", "config", "convert", dir)
-}
-
 func TestApplyNeedsTrustForTheShellsVariables(t *testing.T) {
 	t.Setenv("SHOP_STAGE", "qa")
 	admin := "--server=" + run(t, onFreePorts(t)).AdminAddr()
-	path := filepath.Join(t.TempDir(), "init.sh")
-	noErrors(t, saveText(path, "awslocal sqs create-queue --queue-name jobs-$SHOP_STAGE"))
+	path := filepath.Join(t.TempDir(), "init.conf")
+	noErrors(t, saveText(path, "queues { jobs { tags { stage = jobs-${SHOP_STAGE} } } }"))
 	wantExit(t, 1, "the variable SHOP_STAGE", "config", "apply", path, admin)
 	wantExit(t, 0, "jobs-qa", "config", "apply", path, admin, "--trust")
 }

@@ -40,7 +40,7 @@ var devVariables = []string{"QUEUES_BAD_DAY", "QUEUES_BAD_DAY_SEED", "QUEUES_DEM
 
 // devCommand is "queues dev". It has the flags of "queues serve", and those of the test bench.
 type devCommand struct {
-	Project *string `arg:"" optional:"" help:"Project to load: a directory, configuration file, template, serverless.yml, Compose file or init scripts. See \"queues help projects\"."`
+	Project *string `arg:"" optional:"" help:"Project to load: a directory, configuration file, template, serverless.yml or ElasticMQ configuration. See \"queues help projects\"."`
 	All     bool    `help:"Show the help with all flags, including those for production."`
 
 	server.Config

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -16,7 +15,7 @@ var durabilities = map[string]string{
 
 // printBanner tells the user where the server listens and what it loaded. With JSON
 // logging it writes log lines instead.
-func (s *Server) printBanner(ctx context.Context) {
+func (s *Server) printBanner() {
 	if s.config.NoBanner {
 		return
 	}
@@ -28,7 +27,7 @@ func (s *Server) printBanner(ctx context.Context) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Queues %s%s\n\n", Version(), s.mode())
 	s.describeSettings(&b)
-	s.describeLoaded(ctx, &b)
+	s.describeLoaded(&b)
 	s.describeFunctions(&b)
 	s.describeNextSteps(&b)
 	// A single write through the log writer keeps log lines out of the banner.

@@ -2,7 +2,6 @@ package server
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"net"
 	"slices"
@@ -19,8 +18,8 @@ import (
 // maxListed is how many resources of each kind the banner lists before it counts the rest.
 const maxListed = 8
 
-// describeLoaded lists the queues and topics that the configuration or the init scripts declared.
-func (s *Server) describeLoaded(ctx context.Context, w *strings.Builder) {
+// describeLoaded lists the queues and topics that the configuration declared.
+func (s *Server) describeLoaded(w *strings.Builder) {
 	if !s.config.hasConfigFile() {
 		s.mentionProject(w)
 		return
@@ -29,11 +28,11 @@ func (s *Server) describeLoaded(ctx context.Context, w *strings.Builder) {
 	if s.config.onlyDeclares() {
 		name = s.config.sourceFlag()
 	}
-	file, err := s.loadedDefinitions(ctx)
-	if err != nil {
+	if err := s.fileWatcher.Err(); err != nil {
 		fmt.Fprintf(w, "  Could not load %s: %v\n\n", name, err)
 		return
 	}
+	file := s.fileWatcher.File()
 	fmt.Fprintf(w, "  Loaded %s\n", name)
 	rows := slices.Concat(abridge(s.queueRows(file), "queues list"), abridge(s.topicRows(file), "queues topic list"))
 	if len(rows) == 0 {
@@ -42,20 +41,6 @@ func (s *Server) describeLoaded(ctx context.Context, w *strings.Builder) {
 	writeRows(w, rows)
 	s.describeProject(w)
 	w.WriteString("\n")
-}
-
-// loadedDefinitions returns the configuration that was applied last. Init scripts have no such
-// file, so their result is read from the store.
-func (s *Server) loadedDefinitions(ctx context.Context) (*queuefile.File, error) {
-	ranScripts := s.source.first.Containers != nil && s.config.runsScripts()
-	if ranScripts || s.fileWatcher == nil {
-		file, _, err := s.reconciler().Definitions(ctx, s.Home())
-		return file, err
-	}
-	if err := s.fileWatcher.Err(); err != nil {
-		return nil, err
-	}
-	return s.fileWatcher.File(), nil
 }
 
 // queueRows returns a tab-separated row for each queue. Dead-letter queues come last, so that

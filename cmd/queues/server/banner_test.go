@@ -19,7 +19,7 @@ func startupOutput(t *testing.T, c Config) (text, endpoint string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.printBanner(t.Context())
+	s.printBanner()
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -32,12 +32,12 @@ type Config struct {
 	Admin     string      `group:"Addresses" env:"QUEUES_ADMIN" placeholder:"HOST:PORT" help:"Address for the console, admin API and metrics, or \"off\" (default: 127.0.0.1:9325; dev picks another port if it is in use)."`
 	AdminHost []string    `group:"Addresses" env:"QUEUES_ADMIN_HOST" placeholder:"NAME" help:"Host names that the admin port accepts without a token, in addition to IP addresses and localhost."`
 	PublicURL string      `group:"Addresses" name:"public-url" env:"QUEUES_PUBLIC_URL" placeholder:"URL" help:"Base URL for queue URLs and for links in notifications. It can include a path (default: the request's host)."`
-	Like      awsapi.Like `group:"Addresses" env:"QUEUES_LIKE" placeholder:"SERVER" help:"Use the port, queue URLs, health checks and init scripts or configuration of another server: localstack (or a version, as in localstack:3), floci or elasticmq."`
+	Like      awsapi.Like `group:"Addresses" env:"QUEUES_LIKE" placeholder:"SERVER" help:"Use the port, queue URLs, health checks and settings of another server: localstack (or a version, as in localstack:3), floci or elasticmq."`
 
 	ConfigFile string            `group:"Queues" name:"config" env:"QUEUES_CONFIG" placeholder:"FILE" help:"Configuration file, or a project directory or file (see \"queues help projects\"). It is applied at startup and whenever it changes, and never deletes queues or topics."`
 	Declare    string            `group:"Queues" env:"QUEUES_DECLARE" placeholder:"TEXT" help:"Queues to create, as comma-separated names or inline YAML. They are added to the configuration file's queues."`
 	Parameter  map[string]string `group:"Queues" env:"QUEUES_PARAMETER" placeholder:"NAME=VALUE" help:"Parameter for a template or serverless.yml. Can be repeated, or separated by semicolons."`
-	Trust      bool              `group:"Queues" env:"QUEUES_TRUST" help:"Allow the project's files and scripts to read your environment variables and files outside its directory."`
+	Trust      bool              `group:"Queues" env:"QUEUES_TRUST" help:"Allow the project's files to read your environment variables and files outside its directory."`
 	Region     string            `group:"Queues" env:"QUEUES_REGION" placeholder:"NAME" help:"Region for requests that do not specify one (default: us-east-1; dev prefers the AWS CLI's or the project's region)."`
 	Account    string            `group:"Queues" env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Default account ID. On a server without access keys, a 12-digit access key ID selects another account (default: 000000000000)."`
 	Cooldowns  string            `group:"Queues" env:"QUEUES_COOLDOWNS" placeholder:"MODE" help:"Enforce AWS's 60-second waits before recreating a deleted queue or purging again: \"on\" or \"off\" (default: on for serve, off for dev)."`

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"regexp"
 	"strings"
 
@@ -69,8 +70,7 @@ func (c Config) addDeclared(f *queuefile.File) (*queuefile.File, error) {
 	return f, nil
 }
 
-// readSource imports the resource definitions from --config, or from --declare if --config is not set. It
-// does not run init scripts.
+// readSource imports the resource definitions from --config, or from --declare if --config is not set.
 func (c Config) readSource() (importer.Result, error) {
 	return importer.Read(c.sourcePath(), c.importOptions())
 }
@@ -88,15 +88,10 @@ func (c Config) importOptions() importer.Options {
 	return o
 }
 
-// runsScripts reports whether init scripts run against this server. Otherwise they run against a temporary
-// server, and only the resulting queues and topics are applied, because seed messages do not belong in
-// production and scripts have no access key.
-func (c Config) runsScripts() bool { return c.Dev && !c.hasAccessKeys() }
-
 // openSource reads and validates the configuration file or project. It also returns the file's warnings
 // and all of the server's functions, whose ports must open together so that each gets its inherited
 // socket.
-func (c Config) openSource(ctx context.Context) (s *source, functions []eventsource.Function, notes []configfile.Problem, err error) {
+func (c Config) openSource() (s *source, functions []eventsource.Function, notes []configfile.Problem, err error) {
 	s = &source{Source: reconcile.Source{Path: c.sourcePath(), InMemory: c.onlyDeclares(), Home: c.home(), OtherFunctions: c.functions()}}
 	if !c.hasConfigFile() {
 		return s, s.OtherFunctions, nil, nil
@@ -104,7 +99,7 @@ func (c Config) openSource(ctx context.Context) (s *source, functions []eventsou
 	if s.first, err = c.readSource(); err != nil {
 		return nil, nil, nil, c.project.Explain(err)
 	}
-	s.Read = func(watch func(string)) (*queuefile.File, []configfile.Problem, error) { return s.load(ctx, &c, watch) }
+	s.Read = func(watch func(string)) (*queuefile.File, []configfile.Problem, error) { return s.load(&c, watch) }
 	functions, notes, err = s.Check()
 	return s, functions, notes, err
 }
@@ -116,39 +111,10 @@ func (s *Server) reconciler() *reconcile.Service {
 	}
 }
 
-// setUpQueues applies the configuration file and runs the init scripts. It runs before requests are
-// served, so that the first request finds the queues.
-func (s *Server) setUpQueues(ctx context.Context) error {
-	first := s.source.first
-	switch {
-	case !s.config.hasConfigFile():
-		return nil
-	case first.Containers == nil || !s.config.runsScripts():
-		s.probes.Scripts = s.source.evaluated
-		return s.watchConfigFile(ctx)
-	}
-	s.source.awaitsScripts.Store(true)
-	if len(first.File.Queues) > 0 { // a compose file can have both an ElasticMQ configuration and a setup container
-		if err := s.watchConfigFile(ctx); err != nil {
-			return err
-		}
-	} else {
-		logConfigWarnings(s.log, first.Notes)
-	}
-	if err := s.runInitScripts(ctx); err != nil {
-		return err
-	}
-	s.source.awaitsScripts.Store(false)
-	if s.config.Declare == "" || s.config.onlyDeclares() {
-		return nil
-	}
-	return s.watchConfigFile(ctx)
-}
-
-// watchConfigFile applies the configuration file and watches it for changes. Later calls reload the file.
+// watchConfigFile applies the configuration file and watches it for changes. It runs before requests
+// are served, so that the first request finds the queues.
 func (s *Server) watchConfigFile(ctx context.Context) error {
-	if s.fileWatcher != nil {
-		s.fileWatcher.Reload()
+	if s.source.Read == nil {
 		return nil
 	}
 	defer s.terminal.beginLoading()()
@@ -163,4 +129,10 @@ func (s *Server) watchConfigFile(ctx context.Context) error {
 	}
 	s.fileWatcher = f
 	return nil
+}
+
+func logConfigWarnings(log *slog.Logger, notes []configfile.Problem) {
+	for _, note := range notes {
+		log.Warn("warning about the configuration file", slog.String("note", note.String()))
+	}
 }

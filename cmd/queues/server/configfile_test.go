@@ -162,7 +162,7 @@ func TestDeclareAddsToQueues(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
 		"queues.yaml": "queues: {jobs: {attributes: {DelaySeconds: 7}}}\n",
-		"init.sh":     "#!/bin/sh\nawslocal sqs create-queue --queue-name jobs --attributes DelaySeconds=7\n",
+		"queues.json": `{"queues": {"jobs": {"attributes": {"DelaySeconds": 7}}}}`,
 	} {
 		for _, data := range []string{"", t.TempDir()} {
 			c := onFreePorts(t)
@@ -178,4 +178,21 @@ func TestDeclareAddsToQueues(t *testing.T) {
 			wantExit(t, exitFailed, "the queue jobs is already declared", "dev", "--dry-run", "--config", c.ConfigFile, "--declare", "queues: {jobs: {tags: {k: v}}}")
 		}
 	}
+}
+
+func TestSeedsOfTheQueuesFile(t *testing.T) {
+	t.Parallel()
+	const file = "queues: {jobs.fifo: {messages: [{body: {n: 1}, groupId: g, attributes: {a: b}}, {body: {n: 1}, groupId: g}]}}"
+	c := onFreePorts(t)
+	c.Dev = true
+	c.Declare = file
+	r := run(t, c)
+	r.fileWatcher.Reload()
+	r.want(t, "GetQueueAttributes", `{"QueueUrl":"jobs.fifo","AttributeNames":["ApproximateNumberOfMessages"]}`, 200, `"2"`)
+	r.want(t, "ReceiveMessage", `{"QueueUrl":"jobs.fifo","MessageAttributeNames":["All"]}`, 200, `"Body":"{\"n\":1}"`)
+
+	r = run(t, withQueuesFile(t, file))
+	r.waitOutput(t, "its messages are skipped")
+	r.want(t, "ReceiveMessage", `{"QueueUrl":"jobs.fifo"}`, 200, "{}")
+	wantExit(t, exitFailed, "MessageGroupId", "dev", "--dry-run", "--declare", "queues: {a.fifo: {messages: [{body: b}]}}")
 }

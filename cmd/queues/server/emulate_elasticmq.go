@@ -4,18 +4,28 @@ import (
 	"cmp"
 	"net"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 
-	"queues/compat/queuefile/importer/compose"
 	"queues/compat/queuefile/importer/elasticmq"
 	"queues/gateway/awsapi"
 )
 
-// javaProperties returns ElasticMQ's settings from the JVM options. The image's entrypoint adds
-// the container's arguments to JAVA_OPTS.
+// elasticMQConfigFiles are the paths at which the images of ElasticMQ read their configuration.
+var elasticMQConfigFiles = []string{"/opt/elasticmq.conf", "/opt/custom/elasticmq.conf", "/opt/config/elasticmq.conf", "/etc/elasticmq/elasticmq.conf"}
+
+// javaProperty matches a JVM option that overrides a setting of ElasticMQ.
+var javaProperty = regexp.MustCompile(`-D(config\.file|aws\.(?:region|accountId)|(?:queues|rest-sqs|rest-stats|node-address|messages-storage|auto-create-queues)[\w.-]*)=["']?([^\s"']*)`)
+
+// javaProperties returns ElasticMQ's settings from the JVM options, of which later ones win. The image's
+// entrypoint adds the container's arguments to JAVA_OPTS.
 func javaProperties() map[string]string {
-	return compose.ElasticMQProperties(os.Getenv("JAVA_TOOL_OPTIONS"), os.Getenv("JAVA_OPTS"))
+	properties := map[string]string{}
+	for _, match := range javaProperty.FindAllStringSubmatch(os.Getenv("JAVA_TOOL_OPTIONS")+" "+os.Getenv("JAVA_OPTS"), -1) {
+		properties[match[1]] = match[2]
+	}
+	return properties
 }
 
 // replacesElasticMQ reports whether any port behaves like ElasticMQ.
@@ -27,13 +37,13 @@ func (c *Config) replacesElasticMQ() bool {
 func (c *Config) isElasticMQContainer() bool {
 	properties := javaProperties()
 	delete(properties, "aws.region") // the AWS SDK for Java reads this property too
-	return len(properties) > 0 || slices.ContainsFunc(compose.ElasticMQConfigFiles, c.exists)
+	return len(properties) > 0 || slices.ContainsFunc(elasticMQConfigFiles, c.exists)
 }
 
 // findElasticMQConfiguration selects the file and the overrides that ElasticMQ would read.
 func (c *Config) findElasticMQConfiguration() {
 	properties := javaProperties()
-	paths := compose.ElasticMQConfigFiles
+	paths := elasticMQConfigFiles
 	if file := properties["config.file"]; file != "" {
 		// A relative path starts in the working directory of the JVM image or the native image.
 		paths = []string{file, resolveIn("/opt/docker", file), resolveIn("/", file)}

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"queues/cmd/queues/internal/devimage"
 	"queues/compat/queuefile/importer"
-	"queues/compat/queuefile/importer/compose"
 	"queues/gateway/awsapi"
 )
 
@@ -27,20 +27,16 @@ func (c *Config) applyEmulatorSettings() (warnings []string, err error) {
 		c.adoptRegion()
 		return nil, nil
 	}
-	if c.Like == awsapi.ElasticMQ {
-		c.findElasticMQConfiguration()
-	} else if !c.inImage() { // the image runs hooks with real interpreters
-		c.adoptFiles(compose.HooksDir, compose.FlociHooksDir, compose.OldHooksDir, os.Getenv("INIT_SCRIPTS_PATH"))
+	if c.Like == awsapi.LocalStack {
+		c.adoptLocalStack(os.Getenv)
+		return c.emulated.warnings, c.checkHooks()
 	}
+	c.findElasticMQConfiguration()
 	r := importer.Result{}
 	if c.hasConfigFile() {
 		if r, err = c.withDefaults().readSource(); err != nil {
 			return nil, fmt.Errorf("%s: %w", c.sourceFlag(), err)
 		}
-	}
-	if c.Like == awsapi.LocalStack {
-		c.adoptLocalStack(r)
-		return c.emulated.warnings, nil
 	}
 	if r.Server != nil {
 		c.adoptElasticMQ(r.Server)
@@ -54,6 +50,12 @@ func (c *Config) applyEmulatorSettings() (warnings []string, err error) {
 	setDefault(&c.Account, r.File.Account)
 	reached := len(r.File.Namespaces) == 0 && c.Region == cmp.Or(r.File.Region, c.Region) && c.Account == cmp.Or(r.File.Account, c.Account)
 	return c.emulated.warnings, require(reached, "--like elasticmq serves one region and account, and %s has queues in another: drop --region and --account, or change the file", c.ConfigFile)
+}
+
+// checkHooks returns an error if init hooks are mounted outside the development image, where they cannot run.
+func (c *Config) checkHooks() error {
+	hook := devimage.FirstHook(c.LikeRoot)
+	return require(hook == "" || c.inImage(), "%s: init scripts run only in the development image. %s", hook, importer.ImageChange)
 }
 
 // adoptRegion defaults a development server's region to the region in its configuration file, so that the

@@ -23,22 +23,6 @@ func mounted(t *testing.T, path, content string) string {
 	return root
 }
 
-func TestLikeInitScripts(t *testing.T) {
-	t.Parallel()
-	for _, folder := range []string{"/etc/localstack/init/ready.d", "/etc/floci/init/ready.d", "/docker-entrypoint-initaws.d"} {
-		c := devLike(t, awsapi.LocalStack)
-		stdout := &output{}
-		c.Stdout = stdout
-		c.LikeRoot = mounted(t, folder+"/01.sh", "awslocal sqs create-queue --queue-name jobs --region us-east-1 >/dev/null\nawslocal kms create-key >/dev/null\n")
-		s := transcribe(t, c)
-		s.expect("/jobs<", "GET /?Action=ListQueues") // the very first request
-		s.expect(`{"completed": true, "scripts": [{"stage": "READY", "name": "01.sh", "state": "ERROR", "warnings": 2}]}`, "GET /_localstack/init/ready")
-		if err := s.end(t); err != nil || stdout.String() != "Ready.\n" || !strings.Contains(s.output.String(), "01.sh:2") {
-			t.Errorf("error %v, standard output %q, log:\n%s", err, stdout, s.output)
-		}
-	}
-}
-
 func TestLikeElasticMQConfiguration(t *testing.T) {
 	t.Parallel()
 	const full = "queues { jobs {} }\nrest-sqs.bind-port = 4100\naws { region = eu-central-1, accountId = 123456789012 }"
@@ -63,9 +47,15 @@ func TestLikeElasticMQConfiguration(t *testing.T) {
 	}
 }
 
-func TestInitEndpointNamesScriptsThatRanOnATemporaryServer(t *testing.T) {
+func TestHooksOutsideTheImagePreventTheStart(t *testing.T) {
 	t.Parallel()
-	c := withScript(t, "awslocal sqs create-queue --queue-name jobs\nexit 1\n")
-	c.Dev = false
-	transcribe(t, c).expect(`"name": "init.sh", "state": "ERROR"`, "GET /_localstack/init/ready")
+	for _, folder := range []string{"/etc/localstack/init/ready.d", "/etc/floci/init/start.d", "/docker-entrypoint-initaws.d"} {
+		c := devLike(t, awsapi.LocalStack)
+		c.LikeRoot = mounted(t, folder+"/01.sh", "awslocal sqs create-queue --queue-name jobs\n")
+		if s, err := New(c); err == nil {
+			t.Errorf("%s: the server started without running its hook (%v)", folder, s.Close())
+		} else if !strings.Contains(err.Error(), "image: queues-dev") {
+			t.Errorf("%s: got %v, want the change to the image", folder, err)
+		}
+	}
 }

@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"net"
 	"net/url"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 
-	"queues/compat/queuefile/importer"
 	"queues/engine"
 	"queues/gateway/awsapi"
 )
@@ -36,19 +34,12 @@ func (v variables) list(names ...string) []string {
 	return strings.Fields(strings.ReplaceAll(v.get(names...), ",", " "))
 }
 
-// adoptLocalStack applies the environment variables of LocalStack and Floci. If the source is a
-// compose file, the variables of its service replace our own.
+// adoptLocalStack applies the environment variables of LocalStack and Floci.
 //
 // https://docs.localstack.cloud/aws/capabilities/config/configuration/
 // https://github.com/floci-io/floci/blob/main/docs/configuration/environment-variables.md
-func (c *Config) adoptLocalStack(r importer.Result) {
-	v := variables(os.Getenv)
-	c.adoptURLs(v) // host names from a compose file would not resolve outside its network
-	fromComposeFile := len(r.Containers) > 0 && r.Containers[0].Variables != nil
-	if fromComposeFile {
-		v = func(name string) string { return r.Containers[0].Variables[name] }
-		setDefault(&c.Region, r.File.Region)
-	}
+func (c *Config) adoptLocalStack(v variables) {
+	c.adoptURLs(v)
 	if account := v.get("FLOCI_DEFAULT_ACCOUNT_ID", "TEST_AWS_ACCOUNT_ID"); engine.IsAccount(account) {
 		setDefault(&c.Account, account)
 	} else if account != "" {
@@ -60,9 +51,6 @@ func (c *Config) adoptLocalStack(r importer.Result) {
 	}
 	c.adoptListenAddresses(v)
 	c.adoptOrigins(v)
-	if fromComposeFile && c.importOptions().Scope != importer.Trusted {
-		c.keepLocalOrigins()
-	}
 	c.adoptPersistence(v)
 	c.adoptTLS(v)
 	c.adoptLogLevel(v)
@@ -159,20 +147,6 @@ func (c *Config) adoptOrigins(v variables) {
 		return
 	}
 	c.emulated.origins = origins
-}
-
-// keepLocalOrigins removes all non-loopback CORS origins from the emulator's settings, with a warning for
-// each, so that an untrusted project cannot open the server to other websites.
-func (c *Config) keepLocalOrigins() {
-	var local []string
-	for _, origin := range c.emulated.origins {
-		if isLoopback(parseAddress(origin).Host) {
-			local = append(local, origin)
-		} else {
-			c.emulated.warn("the project allows web pages from %q to call the server, which applies only with --trust", origin)
-		}
-	}
-	c.emulated.origins = local
 }
 
 // adoptPersistence stores data durably if the emulator's environment variables ask for persistence.

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -66,31 +65,6 @@ func TestHostVariableDeterminesLinks(t *testing.T) {
 	transcribe(t, c).expect(">http://public:1/000000000000/jobs<", "GET /?Action=CreateQueue&QueueName=jobs")
 }
 
-func TestComposeFileChangesNeitherListenHostNorURLs(t *testing.T) {
-	t.Parallel()
-	const file = "services:\n  aws: {image: localstack/localstack, environment: {GATEWAY_LISTEN: '0.0.0.0:5000,:443', LOCALSTACK_HOST: 'aws:5000', DATA_DIR: /etc}}"
-	c := Config{Dev: true, Like: awsapi.LocalStack, ConfigFile: filepath.Join(mounted(t, "compose.yaml", file), "compose.yaml")}
-	_, err := c.applyEmulatorSettings()
-	noErrors(t, err)
-	if c.Listen != "127.0.0.1:5000" || c.Data != "" || c.emulated.external.Host != "" || c.emulated.extraPorts != nil {
-		t.Errorf("got the address %s, the data directory %q and %+v", c.Listen, c.Data, c.emulated)
-	}
-}
-
-func TestComposeFileAdmitsOtherWebsitesOnlyIfTrusted(t *testing.T) {
-	t.Parallel()
-	const origins = "*,http://localhost:3000,https://other.example"
-	const file = "services:\n  aws: {image: localstack/localstack, environment: {EXTRA_CORS_ALLOWED_ORIGINS: '" + origins + "'}}"
-	for trust, want := range map[bool]string{false: "http://localhost:3000", true: origins} {
-		c := Config{Dev: true, Trust: trust, Like: awsapi.LocalStack, ConfigFile: filepath.Join(mounted(t, "compose.yaml", file), "compose.yaml")}
-		_, err := c.applyEmulatorSettings()
-		noErrors(t, err)
-		if got := strings.Join(c.emulated.origins, ","); got != want {
-			t.Errorf("with Trust=%t, got the origins %s, want %s", trust, got, want)
-		}
-	}
-}
-
 func TestCooldownAndOriginVariables(t *testing.T) {
 	setVariables(t, "SQS_DELAY_PURGE_RETRY=1 EXTRA_CORS_ALLOWED_ORIGINS=app://.,http://localhost:3000")
 	s := transcribe(t, devLike(t, awsapi.LocalStack))
@@ -148,28 +122,6 @@ func TestTopicTagsKeepTheirOrderUnderLike(t *testing.T) {
 		keys := regexp.MustCompile(`<Key>\w`).FindAllString(s.ask("GET /?Action=ListTagsForResource&ResourceArn="+newsARN), -1)
 		if got := strings.ReplaceAll(strings.Join(keys, " "), "<Key>", ""); got != want {
 			t.Errorf("like %q: got the keys %s, want %s", like, got, want)
-		}
-	}
-}
-
-func TestBuiltInShellRecommendsTheImage(t *testing.T) {
-	t.Parallel()
-	const count = `{"QueueUrl":"jobs","AttributeNames":["ApproximateNumberOfMessages"]}`
-	for _, test := range []struct{ script, warning, state string }{
-		{"set -e\nawslocal secretsmanager create-secret --name a\n" + seedsJobs, "create-secret is not built in", "ERROR"},
-		{seedsJobs + "declare -A Q=([pay.fifo]=5)", "the built-in shell cannot parse", "ERROR"},
-		{seedsJobs + "if awslocal s3api head-bucket --bucket a 2>/dev/null; then exit 0; fi", "even in conditions", "ERROR"},
-		{seedsJobs + "echo | python3 -c pass", "skipped python3", "ERROR"},
-		{"while true; do " + seedsJobs + "sleep 60; done &", "endless loop", "SUCCESSFUL"},
-		{seedsJobs + "while sleep 60; do " + seedsJobs + "done &", "endless loop", "SUCCESSFUL"},
-		{seedsJobs + "AWS_REGION=eu-west-2 awslocal sqs list-queues", "AWS_REGION selects eu-west-2", "SUCCESSFUL"},
-	} {
-		s := transcribe(t, withScript(t, test.script))
-		s.expect(test.state, "GET /_localstack/init/ready")
-		s.want(t, "GetQueueAttributes", count, 200, `"1"`)
-		noErrors(t, s.end(t))
-		if log := s.output.String(); !strings.Contains(log, test.warning) || !strings.Contains(log, "queues-dev image") || strings.Contains(log, "zsh") {
-			t.Errorf("%s: got the log\n%s\nwant %q and the image", test.script, log, test.warning)
 		}
 	}
 }

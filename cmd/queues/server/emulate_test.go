@@ -271,3 +271,53 @@ func TestFirstSteps(t *testing.T) {
 		}
 	}
 }
+
+func TestExportNamesARedriveThatItLeavesOut(t *testing.T) {
+	t.Parallel()
+	r := run(t, devLike(t, awsapi.LocalStack))
+	r.want(t, "CreateQueue", `{"QueueName":"jobs","Attributes":`+
+		`{"RedrivePolicy":"{\"deadLetterTargetArn\":\"arn:aws:sqs:us-east-1:000000000000:dead\",\"maxReceiveCount\":2}"}}`, 200, "")
+	wantExit(t, exitOK, "omits the redrive of jobs", "config", "export", "--server", r.AdminAddr())
+}
+
+func TestLikeRepairsCalls(t *testing.T) {
+	t.Parallel()
+	const create = `{"QueueName":"jobs","Attributes":{"DelaySeconds":"5000",` +
+		`"RedrivePolicy":"{\"deadLetterTargetArn\":\"arn:aws:sqs:eu-west-1:queue:dead\",\"maxReceiveCount\":2}"}}`
+	run(t, devLike(t, "")).want(t, "CreateQueue", create, 400, "")
+	r := run(t, devLike(t, awsapi.ElasticMQ))
+	r.want(t, "CreateQueue", create, 200, "")
+	r.waitOutput(t, "DelaySeconds is changed to 900")
+	r.want(t, "CreateQueue", `{"QueueName":"dead","Attributes":{"DelaySeconds":"1"}}`, 200, "")
+	r.want(t, "ListDeadLetterSourceQueues", `{"QueueUrl":"http://localhost/123456789012/dead"}`, 200, "/jobs")
+	r.want(t, "CreateQueue", `{"QueueName":"a","Attributes":{"FifoQueue":"true"}}`, 200, "/a.fifo")
+	r.want(t, "CreateQueue", `{"QueueName":"b","Attributes":{"Colour":"red"}}`, 400, "InvalidAttributeName")
+}
+
+func TestDryRunNamesWhatIsNotCarriedOver(t *testing.T) {
+	t.Setenv("PERSISTENCE", "1")
+	t.Setenv("LOCALSTACK_SQS_ENDPOINT_STRATEGY", "unknown")
+	t.Setenv("SERVICES", "sqs,s3,kms")
+	t.Setenv("JAVA_OPTS", "-Xmx1g -Dqueues.a.delay=1s")
+	for _, c := range []struct{ like, declare, want string }{
+		{"localstack", "a", "PERSISTENCE is not used"},
+		{"localstack", "a", "SQS_ENDPOINT_STRATEGY is not used"},
+		{"localstack", "a", "SERVICES has kms, which"},
+		{"elasticmq", "a", "the -D options are not used"},
+		{"elasticmq", "queues { a.copyTo = b }", "skipped copyTo"},
+		{"elasticmq", "queues {}\nmessages-storage.enabled = true", "use --data"},
+	} {
+		wantExit(t, exitOK, c.want, "dev", "--dry-run", "--like", c.like, "--declare", c.declare, "--forward", "s3=http://127.0.0.1:1")
+	}
+}
+
+func TestPublicURLWithAPath(t *testing.T) {
+	t.Parallel()
+	c := devLike(t, "")
+	c.PublicURL = "https://example.com/mq/"
+	s := transcribe(t, c)
+	s.expect(">https://example.com/mq/000000000000/jobs<", "GET /mq?Action=CreateQueue&QueueName=jobs")
+	s.expect(":000000000000:jobs<", "GET /mq/000000000000/jobs"+askARN)
+	s.expect(":000000000000:jobs<", "GET /000000000000/jobs"+askARN) // the proxy has removed the path
+	s.expect("200 ", "GET /mq/_localstack/health")
+}

@@ -1,9 +1,13 @@
 package server
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
 	"testing"
 
 	"queues/gateway/awsapi"
@@ -88,4 +92,65 @@ func TestForwardWarnsThatEventsCannotArrive(t *testing.T) {
 	s.waitOutput(t, `bucket notifications will not arrive" advice="use the queues-dev image`)
 	s.expect("200", "POST / {}", signedFor("events"), "X-Amz-Target: AWSEvents.PutTargets")
 	s.waitOutput(t, "EventBridge rules will not arrive")
+}
+
+func signedFor(service string) string {
+	return strings.Replace(signedAs("test", "us-east-1"), "/sqs/", "/"+service+"/", 1)
+}
+
+func TestOtherServicesGetAnErrorInTheirFormat(t *testing.T) {
+	t.Parallel()
+	s := transcribe(t, devLike(t, ""))
+	const form = "Content-Type: application/x-www-form-urlencoded"
+	s.expect("?><Error><Code>UnsupportedService</Code><Message>This is Queues", "PUT /bucket", signedFor("s3"))
+	s.expect(`{"__type":"UnsupportedService","message":"This is Queues`, "POST / {}", signedFor("dynamodb"), "X-Amz-Target: DynamoDB_20120810.ListTables")
+	s.expect("<ErrorResponse><Error><Type>Sender</Type><Code>UnsupportedService", "POST / Action=ListUsers", signedFor("iam"), form)
+	s.expect("--forward lambda=URL", "GET /2015-03-31/functions", signedFor("lambda"))
+	s.expect("<ListQueuesResult", "POST / Action=ListQueues", signedFor("localhost"), form) // a guess from the host
+	s.waitOutput(t, "and not s3")
+}
+
+func TestForward(t *testing.T) {
+	t.Parallel()
+	var mu sync.Mutex
+	var seen []string
+	target := func(name string) string {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			body, _ := io.ReadAll(r.Body)
+			mu.Lock()
+			defer mu.Unlock()
+			seen = append(seen, fmt.Sprint(name, " ", r.Method, " ", r.RequestURI, " ", string(body)))
+			fmt.Fprintf(w, `{"by": "%s for %s"}`, name, r.Host)
+		}))
+		t.Cleanup(server.Close)
+		return server.URL
+	}
+	c := devLike(t, awsapi.LocalStack)
+	c.Forward = []string{"s3=" + target("s3"), target("rest")}
+	c.AllowOrigin = []string{"http://localhost:3000"}
+	s := transcribe(t, c)
+	s.expect("s3 for", "PUT /files/a%20b a", signedFor("s3"))
+	s.expect("s3 for files.s3.localhost", "GET /", "Host: files.s3.localhost")
+	s.expect("s3 for", "GET /files//a%2Fb?AWSAccessKeyId=a;b", "Origin: http://localhost:3000")
+	s.expect("rest for", "POST / {}", signedFor("kms"), "X-Amz-Target: TrentService.ListKeys")
+	s.expect("<ListQueuesResult", "GET /?Action=ListQueues")
+	s.expect(`"services": {"s3": "running", "sns"`, "GET /_localstack/health")
+	mu.Lock()
+	defer mu.Unlock()
+	for _, want := range []string{"s3 PUT /files/a%20b a", "s3 GET /files//a%2Fb?AWSAccessKeyId=a;b ", "rest POST / {}"} {
+		if !slices.Contains(seen, want) {
+			t.Errorf("got %q, want %q among them", seen, want)
+		}
+	}
+}
+
+func TestForwardToAServerThatIsDown(t *testing.T) {
+	t.Parallel()
+	c := devLike(t, awsapi.LocalStack)
+	c.Forward = []string{"s3=http://127.0.0.1:1"}
+	s := transcribe(t, c)
+	s.expect("502 application/xml", "GET /files/a", signedFor("s3"))
+	s.expect(`"services": {"sns"`, "GET /_localstack/health")
+	wantExit(t, 2, "unknown flag --forward", "serve", "--forward", c.Forward[0])
+	wantExit(t, 2, "remove the access keys", "dev", "--forward", c.Forward[0], "--keys", "keys.yaml")
 }

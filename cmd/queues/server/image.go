@@ -16,7 +16,6 @@ import (
 
 	"queues/cmd/queues/internal/devimage"
 	"queues/compat/queuefile"
-	"queues/compat/queuefile/importer"
 	"queues/engine/base/configfile"
 	"queues/gateway/awsapi"
 )
@@ -48,7 +47,7 @@ func (c *Config) detectReplacedServer() {
 	hasVariables := slices.ContainsFunc(os.Environ(), func(variable string) bool {
 		return strings.HasPrefix(variable, "SERVICES=") || strings.HasPrefix(variable, "LOCALSTACK_") || strings.HasPrefix(variable, "FLOCI_")
 	})
-	if !hasVariables && !devimage.HasHooks(c.LikeRoot) {
+	if !hasVariables && devimage.FirstHook(c.LikeRoot) == "" {
 		c.emulated.elasticMQPort = defaultPort
 		c.emulated.extraPorts = []string{defaultPort}
 	}
@@ -146,9 +145,9 @@ func (s *Server) followHooks(ctx context.Context) error {
 	}
 	s.source.Path = "init-hooks"
 	s.source.InMemory = true
-	s.source.scriptsResult.Store(&importer.Result{File: &queuefile.File{}})
+	s.source.ofHooks.Store(&queuefile.File{})
 	s.source.Read = func(func(string)) (*queuefile.File, []configfile.Problem, error) {
-		return s.source.scriptsResult.Load().File, nil, nil
+		return s.source.ofHooks.Load(), nil, nil
 	}
 	return s.watchConfigFile(ctx)
 }
@@ -158,12 +157,12 @@ func (s *Server) recordHooksForResets(ctx context.Context) {
 	if !s.resetRestoresHooks() {
 		return
 	}
-	file, _, err := s.reconciler().Definitions(ctx, s.Home())
+	file, err := s.reconciler().Definitions(ctx, s.Home())
 	if err != nil {
-		logConfigWarnings(s.log, notesAt(s.source.Path, []string{"a reset will delete the queues and topics of the init hooks: " + err.Error()}))
+		logConfigWarnings(s.log, []configfile.Problem{{File: s.source.Path, Text: "a reset will delete the queues and topics of the init hooks: " + err.Error()}})
 		return
 	}
-	s.source.scriptsResult.Store(&importer.Result{File: file})
+	s.source.ofHooks.Store(file)
 }
 
 // logFailedHooks names the init hooks that failed. The server becomes ready regardless, as LocalStack does,

@@ -303,7 +303,7 @@ func TestBannerFollowsEarlierLogLines(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.log.Warn("before")
-	a.printBanner(t.Context())
+	a.printBanner()
 	if err := a.Close(); err != nil {
 		t.Fatal(err)
 	}

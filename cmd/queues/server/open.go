@@ -16,8 +16,8 @@ import (
 )
 
 // openParts opens all components in order. After a failure, Close releases the opened ones.
-func (s *Server) openParts(ctx context.Context, forScripts bool) error {
-	source, functions, _, err := s.config.openSource(context.WithoutCancel(ctx))
+func (s *Server) openParts(ctx context.Context) error {
+	source, functions, _, err := s.config.openSource()
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 	if err := s.openEncryption(ctx, wakeups); err != nil {
 		return err
 	}
-	if err := s.openEngine(wakeups, forScripts || source.first.Containers != nil); err != nil {
+	if err := s.openEngine(wakeups); err != nil {
 		return err
 	}
 	if err := s.openHandleKeys(ctx, wakeups); err != nil {
@@ -85,7 +85,7 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 	}
 	s.probes = s.newProbes()
 	// Apply the configuration file first, so that it can fix queues that --strict would reject.
-	if err := errors.Join(s.setUpQueues(ctx), s.followHooks(ctx), s.checkStoredQueues(ctx)); err != nil {
+	if err := errors.Join(s.watchConfigFile(ctx), s.followHooks(ctx), s.checkStoredQueues(ctx)); err != nil {
 		return err
 	}
 	s.openGateway(proxies)
@@ -98,7 +98,7 @@ func (s *Server) openParts(ctx context.Context, forScripts bool) error {
 
 // openEngine creates the engine. If they are enabled, it first wraps the store with the recorder of recent
 // messages and with fault injection.
-func (s *Server) openEngine(wakeups *engine.Wakeups, hasScripts bool) (err error) {
+func (s *Server) openEngine(wakeups *engine.Wakeups) (err error) {
 	c := &s.config
 	o := engine.Options{
 		Clock:         c.Clock,
@@ -118,7 +118,7 @@ func (s *Server) openEngine(wakeups *engine.Wakeups, hasScripts bool) (err error
 		// Escaping can make a body take seven times its size in the memory budget.
 		MaxInline: int64(min(c.MaxRequestBytes, c.MaxMemory/8)),
 		// Neither LocalStack nor ElasticMQ looks for the dead-letter queue.
-		AllowMissingTargets: (c.Like != "" || hasScripts) && c.runsScripts(),
+		AllowMissingTargets: c.Like != "" && c.Dev && !c.hasAccessKeys(),
 	}
 	if s.credentials.authorizer != nil {
 		o.Authorizer = s.credentials.authorizer

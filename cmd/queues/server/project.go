@@ -3,16 +3,12 @@ package server
 import (
 	"fmt"
 	"log/slog"
-	"strconv"
 	"strings"
 
 	"queues/compat/queuefile/importer"
-	"queues/gateway/awsapi"
 )
 
-// adoptProject replaces a directory in --config with the file that describes the project. From a
-// compose file it takes --like and the published port, unless flags set them. It takes no address,
-// so a project cannot expose the server to the network.
+// adoptProject replaces a directory in --config with the file that describes the project.
 func (c *Config) adoptProject() (err error) {
 	if c.ConfigFile == "" {
 		return nil
@@ -31,26 +27,15 @@ func (c *Config) adoptProject() (err error) {
 	if c.Dev && !c.hasAccessKeys() {
 		setDefault(&c.Account, r.File.Account) // otherwise clients with dummy credentials would not find the queues
 	}
-	withoutVersion, _, _ := strings.Cut(r.Emulator.Like, ":")
-	if c.Like == "" || string(c.Like) == withoutVersion {
-		c.Like = awsapi.Like(r.Emulator.Like)
-	}
-	if port := r.Emulator.HostPort(); port != 0 {
-		c.adoptPort(strconv.Itoa(port))
-	}
 	return nil
 }
 
 // ConfigPath returns the path of --config, or the file that was detected if that is a project's directory.
 func (s *Server) ConfigPath() string { return s.config.ConfigFile }
 
-// describeProject writes the startup banner's lines about the loaded project: the emulator service that
-// this server replaces, the number of skipped resources, and the files that were found but not loaded.
+// describeProject writes the startup banner's lines about the loaded project: the number of skipped
+// resources, and the files that were found but not loaded.
 func (s *Server) describeProject(w *strings.Builder) {
-	if emulator := s.source.first.Emulator; emulator.Service != "" && s.config.Like != "" {
-		like := strings.TrimSuffix(string(s.config.Like)+":"+s.config.emulated.version, ":")
-		fmt.Fprintf(w, "    Replaces the service %q (--like %s)\n", emulator.Service, like)
-	}
 	if n := s.source.first.Skipped; n == 1 {
 		w.WriteString("    Skipped 1 resource of another service (details: --log-level debug)\n")
 	} else if n > 1 {

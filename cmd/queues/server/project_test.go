@@ -5,64 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"queues/gateway/awsapi"
 )
-
-func TestComposeProjectSetsLikeAndPortButNoAddress(t *testing.T) {
-	t.Parallel()
-	localStack := mounted(t, "compose.yaml", composeWith("", "ports: ['0.0.0.0:4567:4000']\n    environment: ['GATEWAY_LISTEN=0.0.0.0:4000']"))
-	elasticMQ := mounted(t, "compose.yaml", "services: {q: {volumes: ['./a.conf:/opt/elasticmq.conf']}}")
-	noErrors(t, saveText(filepath.Join(elasticMQ, "a.conf"), `rest-sqs {bind-hostname = "0.0.0.0", bind-port = 9000}`))
-	for _, test := range []struct {
-		config  Config
-		like    awsapi.Like
-		address string
-	}{
-		{Config{ConfigFile: localStack, Dev: true}, awsapi.LocalStack, "127.0.0.1:4567"},
-		{Config{ConfigFile: localStack, Dev: true, Port: new(uint16(5000))}, awsapi.LocalStack, "127.0.0.1:5000"},
-		{Config{ConfigFile: localStack, Dev: true, Listen: "127.0.0.1:5000"}, awsapi.LocalStack, "127.0.0.1:5000"},
-		{Config{ConfigFile: localStack}, "", "127.0.0.1:9324"},
-		{Config{ConfigFile: elasticMQ, Dev: true}, awsapi.ElasticMQ, "127.0.0.1:9000"},
-	} {
-		c := test.config
-		noErrors(t, c.adoptProject())
-		if _, err := c.applyEmulatorSettings(); err != nil || c.Like != test.like || c.ListenAddress() != test.address {
-			t.Errorf("got --like %q on %s, %v; want %q on %s", c.Like, c.ListenAddress(), err, test.like, test.address)
-		}
-	}
-}
-
-func TestComposeHostNamesStayOutOfURLs(t *testing.T) {
-	t.Parallel()
-	for _, service := range []string{
-		"image: localstack/localstack, environment: ['LOCALSTACK_HOST=aws:4566', HOSTNAME_EXTERNAL=aws]",
-		"image: floci/floci, environment: [FLOCI_HOSTNAME=aws, 'FLOCI_BASE_URL=http://aws:4566']",
-		"volumes: ['./a.conf:/opt/elasticmq.conf']",
-	} {
-		c := devLike(t, "")
-		c.ConfigFile = mounted(t, "compose.yaml", "services: {aws: {"+service+"}}")
-		noErrors(t, saveText(filepath.Join(c.ConfigFile, "a.conf"), "node-address {host = aws, port = 1}"))
-		r := run(t, c)
-		r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "http://"+r.Addr()+"/")
-		r.waitOutput(t, "found no queues or topics")
-	}
-}
-
-func TestComposeImageSelectsTheEmulator(t *testing.T) {
-	t.Parallel()
-	for service, want := range map[string]string{
-		"image: 'localstack/localstack:3.8', volumes: ['./a.sh:/etc/localstack/init/ready.d/a.sh']": "(--like localstack:3.8)",
-		"image: 'floci/floci:1.0', volumes: ['./a.sh:/etc/floci/init/start.d/a.sh']":                "(--like localstack)",
-	} {
-		dir := mounted(t, "compose.yaml", "services: {aws: {"+service+"}}")
-		noErrors(t, saveText(filepath.Join(dir, "a.sh"), createQueue+"jobs"))
-		text, _ := startupOutput(t, Config{ConfigFile: dir, Like: awsapi.LocalStack})
-		if !strings.Contains(text, want) || !strings.Contains(text, "/jobs\n") || strings.Contains(text, "not loaded") {
-			t.Errorf("want %s, the hook's queue and no other candidate:\n%s", want, text)
-		}
-	}
-}
 
 func TestOtherServicesAreSummarizedWithoutWarnings(t *testing.T) {
 	t.Parallel()
@@ -78,31 +21,6 @@ func TestDevTakesTheAccountOfItsProject(t *testing.T) {
 	c := devLike(t, "")
 	c.ConfigFile = mounted(t, "queues.yaml", "account: '111122223333'\nqueues: {jobs: {}}")
 	run(t, c).want(t, "GetQueueUrl", `{"QueueName":"jobs"}`, 200, "/111122223333/jobs")
-}
-
-func TestComposeProjectIsReloaded(t *testing.T) {
-	t.Parallel()
-	for _, data := range []string{"", t.TempDir()} {
-		c := devLike(t, awsapi.LocalStack)
-		c.Data = data
-		c.ConfigFile = mounted(t, "compose.yaml", "include: [aws.yaml]")
-		save := func(name, text string) { noErrors(t, saveText(filepath.Join(c.ConfigFile, name), text)) }
-		save("aws.yaml", composeWith("", "environment: ['NAME=${QUEUE_NAME:-first}']"))
-		save("init/a.sh", seedsJobs+createQueue+"$NAME")
-		r := run(t, c)
-
-		save(".env", "QUEUE_NAME=from-env")
-		r.waitOutput(t, "create from-env")
-		save("init/b.sh", createQueue+"from-hook")
-		r.waitOutput(t, "create from-hook")
-		save("compose.override.yaml", "services: {aws: {extends: {file: base.yaml, service: a}}}")
-		r.waitOutput(t, "base.yaml does not exist")
-		r.wantFileFailing(t, 1)
-		save("base.yaml", "services: {a: {environment: [NAME=from-base], ports: ['1:4566']}}")
-		r.waitOutput(t, "create from-base")
-		r.waitOutput(t, "restart the server")
-		r.want(t, "GetQueueAttributes", `{"QueueUrl":"jobs","AttributeNames":["ApproximateNumberOfMessages"]}`, 200, `"1"`)
-	}
 }
 
 func TestCloudAssemblyIsReloadedAfterItWasDeleted(t *testing.T) {
@@ -173,30 +91,29 @@ func TestResetFollowsAReloadedProject(t *testing.T) {
 	checkResetAfterReload(t, c)
 }
 
-// checkResetAfterReload checks that a reset restores the latest version of a project, without messages.
+// checkResetAfterReload checks that a reset restores the latest version of a project.
 func checkResetAfterReload(t *testing.T, c Config) {
 	c.Dev = true
 	c.TestBench = true
 	c.Region = "us-east-1"
-	c.ConfigFile = mounted(t, "compose.yaml", composeWith("", ""))
+	c.ConfigFile = mounted(t, "serverless.yml", serverlessWith("${env:QUEUE_NAME}"))
 	save := func(name, text string) { noErrors(t, saveText(filepath.Join(c.ConfigFile, name), text)) }
-	save("init/a.sh", seedsJobs+createQueue+"removed")
+	save(".env", "QUEUE_NAME=removed")
 	r := run(t, c)
-	save("init/a.sh", seedsJobs+createQueue+"added")
+	save(".env", "QUEUE_NAME=added")
 	r.waitOutput(t, "create added")
 	r.want(t, "GetQueueUrl", `{"QueueName":"removed"}`, 200, "")
 	r.want(t, "DeleteQueue", `{"QueueUrl":"added"}`, 200, "")
 	r.ask(t, "POST /test/reset", "{}", 204, "")
 	r.want(t, "GetQueueUrl", `{"QueueName":"removed"}`, 400, "")
 	r.want(t, "GetQueueUrl", `{"QueueName":"added"}`, 200, "")
-	r.want(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, "{}")
 
 	// A reset cannot recreate a changed queue while the project is invalid, so the next reload must.
 	r.want(t, "TagQueue", `{"QueueUrl":"added","Tags":{"of":"a test"}}`, 200, "")
-	save("compose.yaml", "services: [")
+	save("serverless.yml", "service: [\n")
 	r.wantFileFailing(t, 1)
 	r.ask(t, "POST /test/reset", "{}", 409, "file_not_applied")
-	save("compose.yaml", composeWith("", ""))
+	save("serverless.yml", serverlessWith("${env:QUEUE_NAME}"))
 	r.wantFileFailing(t, 0)
 	r.want(t, "ListQueueTags", `{"QueueUrl":"added"}`, 200, "{}")
 }
@@ -224,4 +141,46 @@ func TestReloadKeepsTheTestClockAndSurvivesASnapshot(t *testing.T) {
 	_, err = r.bench.state.Restore(t.Context(), "before")
 	noErrors(t, err)
 	r.want(t, "ReceiveMessage", `{"QueueUrl":"added"}`, 200, "{}")
+}
+
+func TestQueuesWithoutAFile(t *testing.T) {
+	t.Parallel()
+	const template = "Parameters: {Stage: {Type: String}}\nResources: {Q: {Type: 'AWS::SQS::Queue', Properties: {QueueName: !Sub 'jobs-${Stage}.fifo'}}}"
+	for _, text := range []string{"mails, jobs-qa.fifo", "queues { jobs-qa { fifo = true } }", template} {
+		c := onFreePorts(t)
+		c.Dev = true
+		c.Declare = text
+		if text == template {
+			c.Parameter = map[string]string{"Stage": "qa"}
+		}
+		run(t, c).want(t, "GetQueueUrl", `{"QueueName":"jobs-qa.fifo"}`, 200, "")
+	}
+}
+
+func TestDevDefaultsToTheConfigFilesRegion(t *testing.T) {
+	t.Parallel()
+	c := devLike(t, "")
+	c.Declare = "region: eu-north-1\nqueues: {jobs: {}}"
+	transcribe(t, c).expect("/jobs<", "GET /?Action=ListQueues")
+	wantExit(t, exitOK, "its queues are in eu-north-1", "dev", "--dry-run", "--region", "us-west-2", "--declare", c.Declare)
+}
+
+func TestComposeFilesAndScriptsNeedTheImage(t *testing.T) {
+	t.Parallel()
+	const script = "awslocal sqs create-queue --queue-name jobs\n"
+	for name, text := range map[string]string{
+		"compose.yaml":       "services: {aws: {image: localstack/localstack}}",
+		"docker-compose.yml": "include: [aws.yaml]",
+		"init.sh":            script,
+		"init.py":            "import boto3",
+		"ready.d/init.sh":    script,
+	} {
+		dir := mounted(t, name, text)
+		for _, path := range []string{dir, filepath.Join(dir, name)} {
+			wantExit(t, exitFailed, "image: queues-dev", "dev", "--dry-run", path)
+			wantExit(t, exitFailed, "image: queues-dev", "config", "convert", path)
+		}
+		wantExit(t, exitFailed, "image: queues-dev", "serve", "--dry-run", "--config", filepath.Join(dir, name))
+	}
+	wantExit(t, exitFailed, "image: queues-dev", "dev", "--dry-run", "--declare", script)
 }

@@ -30,7 +30,7 @@ func (s *Server) Run(ctx context.Context) error {
 		go func() { ended <- s.admin.Serve(s.adminListener) }()
 	}
 	s.warnIfExposed()
-	s.printBanner(ctx)
+	s.printBanner()
 	s.output.flush()
 	stopHooks := s.startHooks(ctx)
 	stopRunner := s.startRunner(ctx)

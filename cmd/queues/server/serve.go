@@ -63,7 +63,7 @@ func DryRun(ctx context.Context, c Config, stdout io.Writer) error {
 	c.DryRun = true
 	log := newLog(c, c.Output)
 	files := &credentials{config: &c, log: log}
-	_, functions, notes, badFile := c.openSource(ctx)
+	_, functions, notes, badFile := c.openSource()
 	logEmulatorWarnings(log, warnings)
 	logConfigWarnings(log, notes)
 	badSettings := errors.Join(c.missingForStrict(functions), c.checkAuditLog())

@@ -122,16 +122,6 @@ func newServer(ctx context.Context, c Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := open(ctx, c, false)
-	if err == nil {
-		logEmulatorWarnings(s.log, warnings)
-	}
-	return s, err
-}
-
-// open creates a server from c without detecting a project or reading an emulator's settings. forScripts
-// is true for the temporary server of [Evaluate].
-func open(ctx context.Context, c Config, forScripts bool) (*Server, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
@@ -150,9 +140,10 @@ func open(ctx context.Context, c Config, forScripts bool) (*Server, error) {
 	s.credentials = &credentials{config: &s.config, log: s.log}
 	s.close = sync.OnceValue(s.release)
 	s.stopOnClose(s.output.close)
-	if err := s.openParts(ctx, forScripts); err != nil {
+	if err := s.openParts(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
+	logEmulatorWarnings(s.log, warnings)
 	return s, nil
 }
 

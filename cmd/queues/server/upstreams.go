@@ -37,7 +37,7 @@ func (s *Server) newUpstreams() *upstream.Service {
 }
 
 // gatewayMemory is the budget of --max-memory. It looks the gateway up for each call, because the gateway is
-// created after the upstreams and the init scripts.
+// created after the upstreams.
 type gatewayMemory struct{ server *Server }
 
 func (m gatewayMemory) Reserve(bytes int64) bool {

@@ -11,13 +11,11 @@ import (
 
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer/draft"
-	"queues/engine"
 	"queues/engine/base/configfile"
-	"queues/engine/base/system"
 )
 
-// Scope is what a source and its scripts may read. The project is [Options.Directory], or else the
-// directory that contains the source, or the source itself if it is a directory.
+// Scope is what a source may read. The project is [Options.Directory], or else the directory that
+// contains the source.
 type Scope int
 
 const (
@@ -33,11 +31,10 @@ const (
 
 // harmlessVariables hold no secret.
 var harmlessVariables = []string{
-	"AWS_REGION", "AWS_DEFAULT_REGION", "DEFAULT_REGION", "AWS_DEFAULT_OUTPUT", "AWS_ENDPOINT_URL", "HOME", "PWD",
-	"COMPOSE_FILE", "COMPOSE_PATH_SEPARATOR", "COMPOSE_PROFILES", "COMPOSE_PROJECT_NAME",
+	"AWS_REGION", "AWS_DEFAULT_REGION", "DEFAULT_REGION", "AWS_ENDPOINT_URL", "HOME", "PWD",
 }
 
-// Access decides what a source and its scripts may read. It is safe for concurrent use.
+// Access decides what a source may read. It is safe for concurrent use.
 //
 // It identifies a file or variable, together called an input, by a description such as "the variable STAGE".
 type Access struct {
@@ -45,8 +42,6 @@ type Access struct {
 	scope     Scope
 	// source is the path that the user gave, and directory is the project.
 	source, directory string
-	// grants reports whether an input is allowed although it is outside the scope.
-	grants func(input string) bool
 
 	mu       sync.Mutex
 	withheld []string
@@ -54,7 +49,7 @@ type Access struct {
 }
 
 func newAccess(path string, o Options) *Access {
-	a := &Access{lookupEnv: o.LookupEnv, scope: o.Scope, source: path, directory: path, grants: func(string) bool { return false }}
+	a := &Access{lookupEnv: o.LookupEnv, scope: o.Scope, source: path, directory: path}
 	a.inputs = map[string]fs.FileInfo{}
 	if a.lookupEnv == nil {
 		a.lookupEnv = os.LookupEnv
@@ -71,32 +66,18 @@ func newAccess(path string, o Options) *Access {
 // variable, LookupEnv records the attempt for [Access.Notes] and reports the variable as unset.
 func (a *Access) LookupEnv(name string) (string, bool) {
 	value, isSet := a.lookupEnv(name)
-	input := "the variable " + name
-	if !isSet || a.allowsVariable(name, value) || a.grants(input) {
+	if !isSet || a.scope == Trusted || slices.Contains(harmlessVariables, name) {
 		return value, isSet
 	}
-	a.Withhold(input)
+	a.withhold("the variable " + name)
 	return "", false
 }
 
-func (a *Access) allowsVariable(name, value string) bool {
-	selectsAccount := name == "AWS_ACCESS_KEY_ID" && engine.IsAccount(value) // a dummy key
-	return a.scope == Trusted || selectsAccount || slices.Contains(harmlessVariables, name)
-}
-
-// Environ returns the variables of this process that are not withheld, as NAME=value.
-func (a *Access) Environ() []string {
-	return slices.DeleteFunc(system.Environ(), func(variable string) bool {
-		name, value, _ := strings.Cut(variable, "=")
-		return !a.allowsVariable(name, value)
-	})
-}
-
-// CheckPath returns an error that wraps [draft.ErrWithheld] if a path is outside the scope, or another
+// checkPath returns an error that wraps [draft.ErrWithheld] if a path is outside the scope, or another
 // error if the path cannot be resolved. It records the path as withheld or as an input.
-func (a *Access) CheckPath(name string) error {
+func (a *Access) checkPath(name string) error {
 	input := fmt.Sprintf("the file %q", name)
-	if a.scope == Trusted || a.grants(input) {
+	if a.scope == Trusted {
 		a.recordInput(name)
 		return nil
 	}
@@ -105,12 +86,12 @@ func (a *Access) CheckPath(name string) error {
 		a.recordInput(name)
 		return err
 	}
-	a.Withhold(input)
+	a.withhold(input)
 	return fmt.Errorf("%q is %w %q", name, draft.ErrWithheld, a.directory)
 }
 
 func (a *Access) readFile(name string) ([]byte, error) {
-	if err := a.CheckPath(name); err != nil {
+	if err := a.checkPath(name); err != nil {
 		return nil, err
 	}
 	return readFile(name, queuefile.MaxBytes)
@@ -121,14 +102,14 @@ func (a *Access) readFile(name string) ([]byte, error) {
 const maxManifestBytes = 64 << 20
 
 func (a *Access) readManifest(name string) ([]byte, error) {
-	if err := a.CheckPath(name); err != nil {
+	if err := a.checkPath(name); err != nil {
 		return nil, err
 	}
 	return readFile(name, maxManifestBytes)
 }
 
-// Withhold records that the source or a script has asked for an input that it may not read.
-func (a *Access) Withhold(input string) {
+// withhold records that the source has asked for an input that it may not read.
+func (a *Access) withhold(input string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !slices.Contains(a.withheld, input) {
@@ -147,8 +128,7 @@ func (a *Access) Notes() (notes []configfile.Problem) {
 }
 
 // Err returns a [configfile.Problems] that lists the files and environment variables that the imported
-// project was not allowed to read. Init scripts must then stop, because they would create the wrong
-// queues. It returns nil if nothing was denied or the scope is not [Project].
+// project was not allowed to read. It returns nil if nothing was denied or the scope is not [Project].
 func (a *Access) Err() error {
 	if a.scope != Project {
 		return nil

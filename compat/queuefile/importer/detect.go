@@ -18,13 +18,12 @@ import (
 
 // Candidate is a file or directory that may declare a project's queues.
 type Candidate struct {
-	// Path is a file, or a directory of init scripts.
 	Path string
 	// Format is a name for people, such as "CDK app".
 	Format string
 }
 
-// String returns a text such as "compose.yaml (Compose project)".
+// String returns a text such as "serverless.yml (Serverless service)".
 func (c Candidate) String() string {
 	path := c.Path
 	if strings.ContainsFunc(path, unicode.IsControl) { // a file name must not control the terminal
@@ -62,8 +61,8 @@ type Detection struct {
 	Others Candidates
 }
 
-// Unused returns the detected sources that were neither chosen for the import nor read by it, as a script
-// that a compose file mounts would be. The init scripts of r must have run.
+// Unused returns the detected sources that were neither chosen for the import nor read by it, as an
+// included file would be.
 func (d Detection) Unused(r Result) Candidates {
 	return slices.DeleteFunc(slices.Clone(d.Others), func(c Candidate) bool { return r.Access.hasRead(c.Path) })
 }
@@ -76,19 +75,17 @@ func (d Detection) Explain(err error) error {
 	return fmt.Errorf("%w\nInstead of %s, you can name one of these: %s", err, d.Chosen.Path, d.Others)
 }
 
-// WarnIfEmpty returns a note if the chosen candidate declares nothing. The scripts of r must have run.
+// WarnIfEmpty returns a note if the chosen candidate declares nothing.
 func (d Detection) WarnIfEmpty(r Result) []configfile.Problem {
 	f := r.File
 	declared := len(f.Queues) + len(f.Topics) + len(f.Functions) + len(f.Alarms) + len(f.Channels) + len(f.Namespaces)
-	// ElasticMQ without a configuration is the usual way to let the application create its queues.
-	isPlainElasticMQ := r.Emulator.Like == "elasticmq" && r.Server == nil
-	if d.Chosen.Path == "" || declared > 0 || isPlainElasticMQ {
+	if d.Chosen.Path == "" || declared > 0 {
 		return nil
 	}
 	return []configfile.Problem{{File: d.Chosen.Path, Text: "found no queues or topics to create"}}
 }
 
-// Detect chooses the source from which to import queues, such as a template or a compose file, in the
+// Detect chooses the source from which to import queues, such as a template, in the
 // directory path. It returns an error if it finds none. If path is a file, it chooses that file, except
 // that cdk.json resolves to its cloud assembly.
 func Detect(path string, o Options) (Detection, error) {
@@ -117,13 +114,13 @@ func Detect(path string, o Options) (Detection, error) {
 	return d, d.Explain(err)
 }
 
-// CandidatesIn returns the projects that [Detect] would choose from, or nil if it cannot read the directory.
+// CandidatesIn returns the projects in a directory that need no Docker, or nil if it cannot read the directory.
 func CandidatesIn(path string, o Options) Candidates {
 	dir, err := openDirectory(path, o)
 	if err != nil {
 		return nil
 	}
-	return dir.candidates()
+	return slices.DeleteFunc(dir.candidates(), func(c Candidate) bool { return c.Format == imageFormat })
 }
 
 // cdkApp returns the cloud assembly that a cdk.json refers to. It may not exist yet.
@@ -145,15 +142,16 @@ const lookedFor = `
   cdk.json        a CDK app, or the manifest.json of its cloud assembly
   template.yaml   a SAM template, or any CloudFormation template with queues or topics
   serverless.yml  a Serverless service
-  compose.yaml    a Compose project with LocalStack, Floci or ElasticMQ
-  elasticmq.conf  an ElasticMQ configuration
-  ready.d, *.sh   init scripts that call SQS or SNS`
+  elasticmq.conf  an ElasticMQ configuration`
 
 func (dir directory) noProjectError() error {
 	name, _ := filepath.Abs(dir.path) // the path as given will do otherwise
 	text := "no project found in " + cmp.Or(name, dir.path) + ". Looked for:" + lookedFor
 	if files := dir.matching("*.tf", "*.tofu", "Pulumi.yaml"); len(files) > 0 {
-		text += fmt.Sprintf("\n%s: %v", files[0], CheckSupported(files[0], nil))
+		text += fmt.Sprintf("\n%s: %v", files[0], checkSupported(files[0], nil))
+	}
+	if files := dir.matching("*compose*.yaml", "*compose*.yml", "*.sh", "*.py"); len(files) > 0 {
+		text += "\nCompose files and init scripts need the development image. " + ImageChange
 	}
 	if below := dir.projectsBelow(); len(below) > 0 {
 		return fmt.Errorf("%s\nName one of the projects in its subdirectories: %s", text, below)

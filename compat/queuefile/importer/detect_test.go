@@ -48,16 +48,14 @@ const (
 
 func TestDetect(t *testing.T) {
 	for want, files := range map[string]tree{
-		"queues.yaml cdk.out/manifest.json template.yml serverless.yml docker-compose.yml mq.conf init.sh sqs.json serverless.ts": {
+		"queues.yaml cdk.out/manifest.json template.yml serverless.yml mq.conf sqs.json serverless.ts docker-compose.yml init.sh": {
 			"queues.yaml": "", "cdk.out/manifest.json": jobsManifest, "template.yml": "", "serverless.yml": "", "docker-compose.yml": onlyLocalStack,
 			"mq.conf": "queues {}", "nginx.conf": "http {}", "init.sh": jobsScript, "sqs.json": jobsTemplate, "serverless.ts": "",
 		},
 		"build/manifest.json": {"cdk.json": `{"output": "build"}`, "node_modules/a/init.sh": jobsScript},
 		"manifest.json":       {"manifest.json": jobsManifest, "A.template.json": jobsTemplate},
 		"compose.dev.yaml":    {"compose.yaml": "services: {db: {image: postgres}}", "compose.dev.yaml": onlyLocalStack},
-		"compose.yaml":        {"compose.yaml": "services: {db: {image: postgres}}", "compose.override.yaml": onlyLocalStack},
-		"ops/a.yaml":          {".env": "COMPOSE_FILE=ops/a.yaml", "ops/a.yaml": onlyLocalStack},
-		".":                   {"ready.d/a.py": ""},
+		"ready.d":             {"ready.d/a.py": ""},
 		"init.sh":             {"package.json": "{}", "build.sh": "make", "init.sh": jobsScript},
 
 		"template.yaml queues.yaml": {"template.yaml": "", "queues.yaml": jobsTemplate},
@@ -82,7 +80,7 @@ func TestProjectErrors(t *testing.T) {
 		"main.tf: this is Terraform":           {"main.tf": ""},
 		"cdk synth":                            {"cdk.json": "{}"},
 		"cdk.json is not valid":                {"cdk.json": "{"},
-		"one of these: compose.yaml":           {"template.yaml": "Resources: [", "compose.yaml": onlyLocalStack},
+		"one of these: compose.yaml (needs the queues-dev image)": {"template.yaml": "Resources: [", "compose.yaml": onlyLocalStack},
 	} {
 		files.enter(t)
 		if _, err := detectAndRead(".", Project); !strings.Contains(fmt.Sprint(err), want) {
@@ -108,7 +106,7 @@ func TestAllStacksOfAProjectAreRead(t *testing.T) {
 }
 
 func TestFilesOfTheChosenProjectAreNotReportedAsUnused(t *testing.T) {
-	tree{"compose.yaml": "services: {q: {volumes: ['./a.conf:/opt/elasticmq.conf']}}", "a.conf": "queues {}", "b.conf": "queues {}"}.enter(t)
+	tree{"elasticmq.conf": `include "a.conf"`, "a.conf": "queues {}", "b.conf": "queues {}"}.enter(t)
 	d, _ := Detect(".", options())
 	r, err := detectAndRead(".", Project)
 	if got := d.Unused(r).String(); got != "b.conf (ElasticMQ configuration)" || err != nil {
@@ -118,21 +116,12 @@ func TestFilesOfTheChosenProjectAreNotReportedAsUnused(t *testing.T) {
 
 func TestDetectedProjectIsConfined(t *testing.T) {
 	const consumer = "queues: {q: {consumer: {endpoint: 'http://127.0.0.1:1', headers: {A: %s}}}}"
-	const usesName = "services: {a: {command: 'awslocal sqs create-queue --queue-name q$NAME'}}"
 	for name, files := range map[string]tree{
-		"OwnVariable":      {"queues.yaml": fmt.Sprintf(consumer, "{env: STAGE}")},
-		"OwnFile":          {"queues.yaml": fmt.Sprintf(consumer, "{file: ../.env}")},
-		"CDKOutput":        {"cdk.json": `{"output": ".."}`, "../manifest.json": jobsManifest, "../A.template.json": jobsTemplate},
-		"ComposeFile":      {".env": "COMPOSE_FILE=../a.yaml"},
-		"Include":          {"compose.yaml": "include: [../a.yaml]"},
-		"Extends":          {"compose.yaml": "services: {a: {extends: {file: ../a.yaml, service: hunter2}}}"},
-		"IncludedEnvFile":  {"compose.yaml": "include: [{path: b.yaml, env_file: ../.env}]", "b.yaml": usesName},
-		"ProjectDirectory": {"compose.yaml": "include: [{path: b.yaml, project_directory: ..}]", "b.yaml": usesName},
-		"ShellInDotEnv":    {"compose.yaml": usesName, ".env": "NAME=$STAGE"},
-		"PublishedPort":    {"compose.yaml": "services: {a: {image: floci/floci, ports: ['${API_PORT:-1}:4566']}}"},
+		"OwnVariable": {"queues.yaml": fmt.Sprintf(consumer, "{env: STAGE}")},
+		"OwnFile":     {"queues.yaml": fmt.Sprintf(consumer, "{file: ../.env}")},
+		"CDKOutput":   {"cdk.json": `{"output": ".."}`, "../manifest.json": jobsManifest, "../A.template.json": jobsTemplate},
 	} {
 		files["../.env"] = "NAME=hunter2"
-		files["../a.yaml"] = "services: {hunter2: {image: localstack/localstack}}"
 		files.enter(t)
 		_, err := detectAndRead(".", Project)
 		if got := fmt.Sprint(err); !strings.Contains(got, "--trust") || strings.Contains(got, "hunter2") {

@@ -6,6 +6,6 @@
 // input is an error. Valid input that is not supported causes only a warning, called a note, so that a
 // stack with tables and buckets still yields its queues. Errors and notes have line numbers.
 //
-// Importers do not run code. They locate init scripts for the caller to run. Variables, substitutions and
-// intrinsic functions can loop or expand without limit, so all evaluation is charged to one budget.
+// Importers do not run code. Variables, substitutions and intrinsic functions can loop or expand
+// without limit, so all evaluation is charged to one budget.
 package importer

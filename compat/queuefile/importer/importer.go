@@ -14,7 +14,6 @@ import (
 
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer/cloudformation"
-	"queues/compat/queuefile/importer/compose"
 	"queues/compat/queuefile/importer/draft"
 	"queues/compat/queuefile/importer/elasticmq"
 	"queues/compat/queuefile/importer/serverless"
@@ -56,22 +55,19 @@ type Options struct {
 
 // Result is the outcome of an import.
 type Result struct {
-	// File holds the declared resources, excluding any that the scripts in Containers create.
+	// File holds the declared resources.
 	File *queuefile.File
 	// Notes are warnings about parts that were skipped or changed.
 	Notes []configfile.Problem
 	// Skipped counts the resources and events of other services. A note lists their types.
 	Skipped int
-	// Containers hold init scripts, which the caller must run. Access limits what the scripts may read.
-	Containers []compose.Container
-	Access     *Access
+	// Access knows the files that were read.
+	Access *Access
 	// Server is set for ElasticMQ only.
 	Server *elasticmq.Server
-	// Emulator is set for a compose file only.
-	Emulator compose.Emulator
 }
 
-// Read reads a file of any kind, or a directory of init scripts. Pass a path from the user through
+// Read reads a file of any supported format. Pass a path from the user through
 // [Detect] first. Mistakes in the content are returned as configfile.Problems. [Result.Access] is
 // set even after an error.
 func Read(path string, o Options) (r Result, err error) {
@@ -99,9 +95,9 @@ func Read(path string, o Options) (r Result, err error) {
 }
 
 func openSource(path string, o Options, access *Access) (s source, err error) {
-	s = source{path: path, data: []byte(o.Text), kind: script, options: o}
-	// A project can refer to any path, for example in COMPOSE_FILE.
-	if o.Directory != "" && errors.Is(access.CheckPath(path), draft.ErrWithheld) {
+	s = source{path: path, data: []byte(o.Text), options: o}
+	// A project can refer to any path, for example in cdk.json.
+	if o.Directory != "" && errors.Is(access.checkPath(path), draft.ErrWithheld) {
 		return s, configfile.Problems(access.Notes())
 	}
 	switch {
@@ -109,7 +105,9 @@ func openSource(path string, o Options, access *Access) (s source, err error) {
 		s.kind = kindOf(path, s.data)
 	case filepath.Base(path) == cdkManifest:
 		s.kind = cloudAssembly
-	case !draft.IsDir(path):
+	case draft.IsDir(path): // Detect chooses only directories of init hooks
+		s.kind = script
+	default:
 		access.recordInput(path)
 		s.data, err = readFile(path, queuefile.MaxBytes)
 		s.kind = kindOf(path, s.data)
@@ -130,13 +128,13 @@ func (s source) checkSecrets(access *Access) error {
 	}
 	for _, e := range f.Entries(engine.Namespace{}) {
 		if e.Upstream != nil {
-			access.Withhold(fmt.Sprintf("your AWS identity (for the upstream of queue %q)", e.Name.Name))
+			access.withhold(fmt.Sprintf("your AWS identity (for the upstream of queue %q)", e.Name.Name))
 		}
 	}
 	// Only what access records matters. The caller reports other errors when it reads the secrets.
 	_ = f.Resolve(func(secret queuefile.Secret) (string, error) {
 		if secret.File != "" {
-			return "", access.CheckPath(secret.Path(filepath.Dir(s.path)))
+			return "", access.checkPath(secret.Path(filepath.Dir(s.path)))
 		}
 		access.LookupEnv(secret.Env)
 		return "", nil
@@ -161,8 +159,6 @@ func (s source) parse(access *Access) (r Result, err error) {
 	case ownFile:
 		r.File, err = queuefile.Parse(s.path, s.data)
 		return r, err
-	case script:
-		r.Containers = []compose.Container{containerOf(s.path, s.options.Text)}
 	case elasticMQConfiguration:
 		r.Server = elasticmq.Read(d, s.path, s.data, s.options.Properties)
 	case template:
@@ -175,8 +171,6 @@ func (s source) parse(access *Access) (r Result, err error) {
 		cloudformation.ReadAssembly(d, s.path, s.options.Parameters)
 	case serverlessService:
 		serverless.Read(d, s.path, s.data, s.options.Parameters)
-	case composeFile:
-		s.readCompose(d, &r)
 	}
 	r.Skipped = d.Skipped
 	r.File, r.Notes, err = d.Finish()
@@ -197,41 +191,9 @@ func (s source) siblingTemplates(access *Access) []string {
 	return append([]string{s.path}, slices.DeleteFunc(dir.otherTemplates(), func(path string) bool { return path == s.path })...)
 }
 
-func (s source) readCompose(d *draft.Draft, r *Result) {
-	project := compose.Read(d, s.path, s.data, s.options.Directory)
-	r.Containers = project.Containers
-	r.Emulator = project.Emulator
-	if !project.Found() && !d.Failed() {
-		d.Note(draft.Place{File: s.path}, "no service is LocalStack, Floci or ElasticMQ, or creates queues with the AWS CLI")
-	}
-	if project.ConfigurationPath == "" && len(project.Properties) == 0 {
-		return
-	}
-	d.LookupEnv = func(name string) (string, bool) {
-		value, isSet := project.ConfigurationVariables[name]
-		return value, isSet
-	}
-	r.Server = elasticmq.Read(d, project.ConfigurationPath, project.Configuration, project.Properties)
-	r.Emulator.Port = cmp.Or(r.Server.BindPort, r.Emulator.Port)
-}
-
-// ReadTemplate imports text as a CloudFormation or SAM template. It reads no files or environment
-// variables, so it is safe for a template that a script supplies.
-func ReadTemplate(name, text string, o Options) (r Result, err error) {
-	d := o.draft()
-	cloudformation.Read(d, name, []byte(text), o.Parameters)
-	r.Skipped = d.Skipped
-	r.File, r.Notes, err = d.Finish()
-	return r, err
-}
-
-func (o Options) draft() *draft.Draft {
-	return &draft.Draft{Account: cmp.Or(o.Account, "000000000000"), Region: cmp.Or(o.Region, "us-east-1")}
-}
-
 // confinedDraft returns a draft that reads files and environment variables through access.
 func (o Options) confinedDraft(access *Access) *draft.Draft {
-	d := o.draft()
+	d := &draft.Draft{Account: cmp.Or(o.Account, "000000000000"), Region: cmp.Or(o.Region, "us-east-1")}
 	d.LookupEnv = access.LookupEnv
 	d.ReadFile = access.readFile
 	d.ReadManifest = access.readManifest
@@ -284,40 +246,19 @@ func checkFormat(path string, data []byte, k kind, o Options) error {
 	if k != ownFile && !bytes.HasPrefix(data, []byte("#!")) {
 		data = nil // it may quote another format
 	}
-	err := CheckSupported(path, data)
-	if len(o.Parameters) > 0 && k != template && k != cloudAssembly && k != serverlessService && err == nil {
-		err = errors.New("only templates and serverless.yml have parameters: set environment variables instead")
-	}
-	if err != nil {
+	err := checkSupported(path, data)
+	takesParameters := k == template || k == cloudAssembly || k == serverlessService
+	switch {
+	case err != nil:
 		return fmt.Errorf("%s: %w", path, err)
+	case k == composeFile:
+		return fmt.Errorf("%s: %s", path, runCompose)
+	case k == script:
+		return fmt.Errorf("%s: %s", path, runScript)
+	case len(o.Parameters) > 0 && !takesParameters:
+		return fmt.Errorf("%s: only templates and serverless.yml have parameters: set environment variables instead", path)
 	}
 	return nil
-}
-
-// containerOf returns a container that runs a script, or a directory of scripts, as LocalStack's init
-// hooks. If text is not empty, it is the script's content.
-func containerOf(path, text string) compose.Container {
-	const ready = compose.HooksDir + "/ready.d"
-	c := compose.Container{At: draft.Place{File: path}, Name: filepath.Base(path)}
-	if text == "" && draft.IsDir(path) {
-		c.Mounts = []compose.Mount{{Target: ready, Source: path}}
-		isStage := func(name string) bool { return draft.IsDir(filepath.Join(path, name)) }
-		if slices.ContainsFunc(hookStages, isStage) {
-			c.Mounts[0].Target = compose.HooksDir
-		}
-		return c
-	}
-	c.Command = []string{ready + "/" + c.Name}
-	if text != "" {
-		c.Mounts = []compose.Mount{{Target: c.Command[0], Content: text}}
-		return c
-	}
-	c.Mounts = []compose.Mount{{Target: c.Command[0], Source: path}}
-	// A script at the root of an image must not see the whole disk.
-	if directory, err := filepath.Abs(filepath.Dir(path)); err == nil && filepath.Dir(directory) != directory {
-		c.Mounts = append(c.Mounts, compose.Mount{Target: ready, Source: filepath.Dir(path)})
-	}
-	return c
 }
 
 func readFile(path string, maxBytes int) ([]byte, error) {

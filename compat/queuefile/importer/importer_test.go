@@ -44,7 +44,6 @@ func inFolder(t *testing.T, name, source string) (Result, error) {
 	return Read(path, o)
 }
 
-// The golden files of scripts are in cmd/queues/server, because scripts need a server.
 func TestGolden(t *testing.T) {
 	for _, path := range samples(t) {
 		t.Run(path, func(t *testing.T) {
@@ -93,12 +92,6 @@ func TestUnusedParameterOfAServiceIsNamed(t *testing.T) {
 	notes := fmt.Sprint(r.Notes)
 	if err != nil || !strings.Contains(notes, `"Stage" is not used`) || strings.Contains(notes, `"retries"`) {
 		t.Errorf("got the notes %s, %v; want one on Stage", notes, err)
-	}
-}
-
-func TestEmptyDirectoryHasNoQueues(t *testing.T) {
-	if r, err := Read(t.TempDir(), options()); err != nil || len(r.File.Queues) != 0 {
-		t.Errorf("file %v, error %v", r.File, err)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"queues/engine/base/configfile"
 )
 
-// maxInputs bounds the paths that are watched, because a script can ask for any number of them.
+// maxInputs bounds the paths that are watched, because a source can ask for any number of them.
 const maxInputs = 2000
 
 // recordInput remembers the state of a file or directory that is about to be read.
@@ -20,7 +20,7 @@ func (a *Access) recordInput(path string) {
 	}
 }
 
-// Paths returns the files and directories that the source and its scripts have asked for so far,
+// Paths returns the files and directories that the source has asked for so far,
 // including missing files. A change to any of them can change the result.
 func (a *Access) Paths() []string {
 	a.mu.Lock()

@@ -6,7 +6,18 @@ import (
 	"regexp"
 )
 
+// ImageChange shows how to switch a Compose project to the development image.
+const ImageChange = `Change one line of your Compose file, and run "docker compose up" (see "queues help docker"):
+  -   image: localstack/localstack    # or Floci, or ElasticMQ
+  +   image: queues-dev`
+
 const (
+	runCompose = "this is a Compose file, which needs the development image. " + ImageChange
+
+	// We never run a script ourselves, because on the host it could reach AWS with the user's credentials.
+	runScript = "init scripts run only in the development image. " + ImageChange + `
+To run a script by hand instead, see "queues help from-localstack".`
+
 	runIt = `start "queues dev", and run it with the variables that "queues env" prints`
 
 	applyTerraform = `this is Terraform, which is applied to the running server: start "queues dev", and run ` +
@@ -35,18 +46,18 @@ var unsupportedFormats = []struct {
 	{
 		name:    regexp.MustCompile(`\.py$`),
 		content: regexp.MustCompile(`^#!.*python`),
-		advice:  "this is Python, which Queues cannot run as an init script: " + runIt,
+		advice:  "this is Python, and " + runScript,
 	},
 	{
 		name:    regexp.MustCompile(`\.([cm]?[jt]s|ps1|rb)$`),
 		content: regexp.MustCompile(`^#!.*(node|ruby|pwsh)`),
-		advice:  "this is a program, but init scripts must be shell scripts: " + runIt,
+		advice:  "this is a program: " + runIt,
 	},
 }
 
-// CheckSupported returns an error with advice if a file has a known but unsupported format, such as Terraform.
+// checkSupported returns an error with advice if a file has a known but unsupported format, such as Terraform.
 // Otherwise it returns nil.
-func CheckSupported(path string, data []byte) error {
+func checkSupported(path string, data []byte) error {
 	for _, format := range unsupportedFormats {
 		contentMatches := format.content != nil && format.content.Match(data)
 		if format.name.MatchString(filepath.Base(path)) || contentMatches {

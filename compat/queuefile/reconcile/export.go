@@ -20,20 +20,18 @@ type exporter struct {
 	*Service
 	who      engine.Principal
 	operator bool
-	// result is the subject of the warnings, such as "The export".
-	result string
 	// showsURLs keeps the secrets in the URLs of subscribers.
 	showsURLs bool
 	notes     []string
 }
 
 func (e *exporter) skip(what string, why any) {
-	e.notes = append(e.notes, fmt.Sprintf("%s omits %s: %v.", e.result, what, why))
+	e.notes = append(e.notes, fmt.Sprintf("The export omits %s: %v.", what, why))
 }
 
 // Export returns a configuration file with all resources in the namespaces. Secrets are hidden.
 func (s *Service) Export(ctx context.Context, c Caller, namespaces []engine.Namespace) (Exported, error) {
-	e := &exporter{Service: s, who: c.Who, operator: c.Operator, result: "The export"}
+	e := &exporter{Service: s, who: c.Who, operator: c.Operator}
 	f, err := e.file(ctx, c.Home, namespaces)
 	if err != nil {
 		return Exported{}, err
@@ -51,34 +49,33 @@ func (s *Service) Export(ctx context.Context, c Caller, namespaces []engine.Name
 // Definitions exports all queues and topics, to capture what init scripts have created on an empty server.
 // Unlike [Service.Export], it keeps full URLs, omits functions and alarms, and adds missing dead-letter
 // queues.
-func (s *Service) Definitions(ctx context.Context, home engine.Namespace) (f *queuefile.File, notes []string, err error) {
+func (s *Service) Definitions(ctx context.Context, home engine.Namespace) (f *queuefile.File, err error) {
 	plain := *s
 	plain.Alarms = nil // scripts cannot create alarms
 	plain.Functions = func() []eventsource.Function { return nil }
-	e := &exporter{Service: &plain, who: ServerCaller(home).Who, result: "The file that replaces the scripts in a reset or an import", showsURLs: true}
+	e := &exporter{Service: &plain, who: ServerCaller(home).Who, showsURLs: true}
 	known, err := s.TopicNamespaces(ctx, e.who)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	stats, err := s.Engine.OperatorStats(ctx, engine.StatsParams{})
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	for _, q := range stats.Queues {
 		known[q.Queue.Name.Namespace] = true
 	}
 	byName := func(a, b engine.Namespace) int { return strings.Compare(a.Account+a.Region, b.Account+b.Region) }
 	if f, err = e.file(ctx, home, slices.SortedFunc(maps.Keys(known), byName)); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	for _, n := range append(f.Namespaces, f.Namespace) {
 		for _, name := range missingTargets(n) {
 			target := n.Queues[name].Redrive.DeadLetterQueue
 			n.Queues[target] = &queuefile.Queue{}
-			e.notes = append(e.notes, fmt.Sprintf("no script creates %q, the dead-letter queue of %q: it is added with default settings", target, name))
 		}
 	}
-	return f, e.notes, nil
+	return f, nil
 }
 
 // missingTargets returns, in order, the queues whose dead-letter queue does not exist.

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"queues/compat/queuefile/importer/compose"
 	"queues/gateway/awsapi"
 )
 
@@ -39,23 +38,29 @@ type hookDirectory struct {
 // https://github.com/floci-io/floci/blob/main/docs/configuration/initialization-hooks.md
 func directoriesOf(stage string) []hookDirectory {
 	name := "/" + strings.ToLower(stage) + ".d"
-	floci := cmp.Or(os.Getenv("FLOCI_INIT_HOOKS_DIR"), compose.FlociHooksDir)
+	floci := cmp.Or(os.Getenv("FLOCI_INIT_HOOKS_DIR"), "/etc/floci/init")
 	flociShell := cmp.Or(os.Getenv("FLOCI_INIT_HOOKS_SHELL_EXECUTABLE"), "bash")
 	directories := []hookDirectory{{path: floci + name, shell: flociShell}}
 	if stage == awsapi.StageShutdown {
 		directories = append(directories, hookDirectory{path: floci + "/stop.d", shell: flociShell})
 	}
-	directories = append(directories, hookDirectory{path: compose.HooksDir + name, recursive: true, overridable: true})
+	directories = append(directories, hookDirectory{path: "/etc/localstack/init" + name, recursive: true, overridable: true})
 	if stage == awsapi.StageReady {
 		// Before version 2, LocalStack ran these scripts with bash regardless of their "#!" line.
-		directories = append(directories, hookDirectory{path: cmp.Or(os.Getenv("INIT_SCRIPTS_PATH"), compose.OldHooksDir), shell: "bash"})
+		directories = append(directories, hookDirectory{path: cmp.Or(os.Getenv("INIT_SCRIPTS_PATH"), "/docker-entrypoint-initaws.d"), shell: "bash"})
 	}
 	return directories
 }
 
-// HasHooks reports whether any init hook is mounted. root is as in [HookOptions].
-func HasHooks(root string) bool {
-	return slices.ContainsFunc(awsapi.Stages, func(stage string) bool { return len(findHooks(root, stage)) > 0 })
+// FirstHook returns the path of the first mounted init hook, or "" if there is none. root is as in
+// [HookOptions].
+func FirstHook(root string) string {
+	for _, stage := range awsapi.Stages {
+		if hooks := findHooks(root, stage); len(hooks) > 0 {
+			return hooks[0].path
+		}
+	}
+	return ""
 }
 
 // findHooks returns the hooks of a stage in the order in which they run.

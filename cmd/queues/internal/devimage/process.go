@@ -1,8 +1,7 @@
 // Package devimage runs the child processes of the development image: a project's init hooks,
 // and moto, which emulates the AWS services other than SQS and SNS.
 //
-// The processes are not sandboxed, because the container isolates them. Outside the image,
-// package initscript interprets the hooks instead.
+// The processes are not sandboxed, because the container isolates them. Outside the image, hooks never run.
 package devimage
 
 import (

@@ -1,1 +1,0 @@
-{"DelaySeconds": "8"}

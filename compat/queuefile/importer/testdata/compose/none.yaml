@@ -1,1 +1,0 @@
-services: {db: {image: postgres}}

@@ -1,1 +1,0 @@
-queues { jobs.tags.stage = ${PREFIX} }
