@@ -36,7 +36,7 @@ type configPlanCommand struct {
 // configApplyCommand is "queues config apply".
 type configApplyCommand struct {
 	fileFlags
-	Trust bool `help:"Allow the project's files to read your environment variables and files outside its directory."`
+	Trust bool `help:"Allow a project to deliver messages to URLs, and to read your environment variables and files outside its directory."`
 }
 
 // createsResource reports whether the plan creates any resource other than a topic subscription.
@@ -158,6 +158,9 @@ func (c *fileFlags) read(s *session, at apitypes.Server, scope importer.Scope) (
 	}
 	if err != nil {
 		return nil, err
+	}
+	if len(r.Undelivered) > 0 { // applying only the rest would lose messages, and could prune subscriptions
+		return nil, fmt.Errorf("%s delivers to URLs through %s: if you trust this project, pass --trust", c.File, strings.Join(r.Undelivered, ", "))
 	}
 	if scope == importer.Preview {
 		if err := rejectSecretEndpoints(f); err != nil {

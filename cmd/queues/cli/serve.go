@@ -74,6 +74,7 @@ func (c *devCommand) AfterApply(line *kong.Context) error {
 			return errors.New("specify either a project or --config, but not both")
 		}
 		c.ConfigFile = *c.Project
+		c.IsProject = true
 	}
 	c.Dev = true
 	c.TestBench = true

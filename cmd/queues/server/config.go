@@ -37,7 +37,7 @@ type Config struct {
 	ConfigFile string            `group:"Queues" name:"config" env:"QUEUES_CONFIG" placeholder:"FILE" help:"Configuration file, or a project directory or file (see \"queues help projects\"). It is applied at startup and whenever it changes, and never deletes queues or topics."`
 	Declare    string            `group:"Queues" env:"QUEUES_DECLARE" placeholder:"TEXT" help:"Queues to create, as comma-separated names or inline YAML. They are added to the configuration file's queues."`
 	Parameter  map[string]string `group:"Queues" env:"QUEUES_PARAMETER" placeholder:"NAME=VALUE" help:"Parameter for a template or serverless.yml. Can be repeated, or separated by semicolons."`
-	Trust      bool              `group:"Queues" env:"QUEUES_TRUST" help:"Allow the project's files to read your environment variables and files outside its directory."`
+	Trust      bool              `group:"Queues" env:"QUEUES_TRUST" help:"Allow the project to deliver messages to URLs, and to read your environment variables and files outside its directory."`
 	Region     string            `group:"Queues" env:"QUEUES_REGION" placeholder:"NAME" help:"Region for requests that do not specify one (default: us-east-1; dev prefers the AWS CLI's or the project's region)."`
 	Account    string            `group:"Queues" env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Default account ID. On a server without access keys, a 12-digit access key ID selects another account (default: 000000000000)."`
 	Cooldowns  string            `group:"Queues" env:"QUEUES_COOLDOWNS" placeholder:"MODE" help:"Enforce AWS's 60-second waits before recreating a deleted queue or purging again: \"on\" or \"off\" (default: on for serve, off for dev)."`
@@ -88,6 +88,8 @@ type Config struct {
 	// Dev is true for "queues dev". It changes the defaults of Data, Sync, Cooldowns, APILimits and
 	// Recent.
 	Dev bool `kong:"-"`
+	// IsProject is true if ConfigFile is the argument of "queues dev". It then needs Trust even in our own format.
+	IsProject bool `kong:"-"`
 	// TestBench serves /test/ on the admin port. Only "queues dev" sets it.
 	TestBench bool `kong:"-"`
 	// SkipTime is --skip-time. It needs TestBench.

@@ -80,7 +80,7 @@ func (c Config) importOptions() importer.Options {
 	if c.onlyDeclares() {
 		text = c.declaredText()
 	}
-	o := importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Text: text, Directory: c.project.Directory, Properties: c.emulated.properties}
+	o := importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Text: text, Directory: c.project.Directory, Properties: c.emulated.properties, ConfineOwnFormat: c.IsProject}
 	// The text of --declare is the user's own, and --run-functions already lets the file run any program.
 	if c.Trust || c.onlyDeclares() || c.FunctionRunner != nil {
 		o.Scope = importer.Trusted

@@ -34,12 +34,15 @@ func (c *Config) adoptProject() (err error) {
 func (s *Server) ConfigPath() string { return s.config.ConfigFile }
 
 // describeProject writes the startup banner's lines about the loaded project: the number of skipped
-// resources, and the files that were found but not loaded.
+// resources, the skipped deliveries, and the files that were found but not loaded.
 func (s *Server) describeProject(w *strings.Builder) {
 	if n := s.source.first.Skipped; n == 1 {
 		w.WriteString("    Skipped 1 resource of another service (details: --log-level debug)\n")
 	} else if n > 1 {
 		fmt.Fprintf(w, "    Skipped %d resources of other services (details: --log-level debug)\n", n)
+	}
+	if len(s.source.first.Undelivered) > 0 {
+		w.WriteString("    Nothing is delivered to the project's URLs. If you trust the project, pass --trust\n")
 	}
 	if others := s.config.project.Unused(s.source.first); len(others) > 0 {
 		fmt.Fprintf(w, "    Also found, but not loaded: %s\n", others)

@@ -62,6 +62,9 @@ func (s *source) current(c *Config) (importer.Result, error) {
 // warnings returns the differences between what a source asks for and what this server does.
 func (s *source) warnings(c *Config, r importer.Result) (notes []configfile.Problem) {
 	at := draft.Place{File: s.Path}
+	for _, what := range r.Undelivered {
+		notes = append(notes, at.Problem("skipped %s, because a project delivers to URLs only with --trust", what))
+	}
 	if r.Server != nil && c.Like == "" && !c.keepsData() { // with --like, applyEmulatorSettings has already warned
 		notes = append(notes, r.Server.Storage...)
 	}

@@ -84,3 +84,46 @@ func TestDeclareDoesNotMakeTheProjectTrusted(t *testing.T) {
 	service := projectInHome(t, "serverless.yml", serverlessWith("${env:SECRET}"))
 	wantExit(t, exitFailed, "pass --trust", "dev", "--dry-run", "--declare", "jobs", "--config", service)
 }
+
+func TestProjectDeliversToURLsOnlyIfTrusted(t *testing.T) {
+	const own = `
+queues:
+  jobs: {messages: [{body: a}], consumer: {endpoint: URL, headers: {X-Note: {file: .env}}}}
+topics: {news: {subscribers: [{queue: jobs}, {url: URL}]}}
+namespaces:
+  - region: eu-west-1
+    channels: {hook: {url: URL}}
+    alarms: {any: {queues: "*", metric: ApproximateNumberOfMessagesVisible, below: 1, notify: [hook]}}`
+	const template = "Resources: {T: {Type: 'AWS::SNS::Topic', Properties: {Subscription: [{Protocol: http, Endpoint: URL}]}}}"
+	const url = "http://127.0.0.1:1"
+	for name, text := range map[string]string{"queues.yaml": own, "template.yaml": template} {
+		file := projectInHome(t, name, strings.ReplaceAll(text, "URL", url))
+		for _, path := range []string{filepath.Dir(file), file} {
+			for _, trust := range []bool{false, true} {
+				c := devLike(t, "")
+				c.ConfigFile = path
+				c.IsProject = path == file
+				c.Trust = trust
+				r := run(t, c)
+				_, exported, _ := execute(t, "config", "export", "--all", "--server", r.AdminAddr())
+				if strings.Contains(exported, url) != trust || !strings.Contains(exported, "topics:") {
+					t.Errorf("%s with Trust=%t: the server has\n%s", path, trust, exported)
+				}
+				if !trust {
+					r.waitOutput(t, "Nothing is delivered to the project's URLs")
+					wantExit(t, exitFailed, "pass --trust", "config", "apply", filepath.Dir(file), "--server", r.AdminAddr())
+				}
+			}
+		}
+		wantExit(t, exitOK, "only with --trust", "dev", "--dry-run", file)
+	}
+}
+
+func TestReloadedProjectStaysUntrusted(t *testing.T) {
+	file := projectInHome(t, "queues.yaml", "queues: {jobs: {}}")
+	c := devLike(t, "")
+	c.ConfigFile = filepath.Dir(file)
+	r := run(t, c)
+	noErrors(t, saveText(file, "queues: {jobs: {consumer: {endpoint: 'http://127.0.0.1:1', headers: {A: {file: ../.password}}}}}\n"))
+	r.waitOutput(t, "skipped the consumer of the queue jobs")
+}

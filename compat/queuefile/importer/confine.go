@@ -20,7 +20,7 @@ type Scope int
 
 const (
 	// Project allows the project's files and a few harmless environment variables, such as the
-	// region. It is an error if the result depends on anything else.
+	// region. It is an error if the result depends on anything else. The result delivers nothing to a URL.
 	Project Scope = iota
 	// Preview is for results that are printed and not applied. It also withholds the project's hidden
 	// files, and reports what it has withheld in notes instead of failing.

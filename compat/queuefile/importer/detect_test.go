@@ -115,13 +115,11 @@ func TestFilesOfTheChosenProjectAreNotReportedAsUnused(t *testing.T) {
 }
 
 func TestDetectedProjectIsConfined(t *testing.T) {
-	const consumer = "queues: {q: {consumer: {endpoint: 'http://127.0.0.1:1', headers: {A: %s}}}}"
 	for name, files := range map[string]tree{
-		"OwnVariable": {"queues.yaml": fmt.Sprintf(consumer, "{env: STAGE}")},
-		"OwnFile":     {"queues.yaml": fmt.Sprintf(consumer, "{file: ../.env}")},
-		"CDKOutput":   {"cdk.json": `{"output": ".."}`, "../manifest.json": jobsManifest, "../A.template.json": jobsTemplate},
+		"Include":      {"elasticmq.conf": `include "../a.conf"`, "../a.conf": "queues { hunter2 {} }"},
+		"FunctionPort": {"queues.yaml": "functions: {f: {listen: '0.0.0.0:9001'}}"},
+		"CDKOutput":    {"cdk.json": `{"output": ".."}`, "../manifest.json": jobsManifest, "../A.template.json": jobsTemplate},
 	} {
-		files["../.env"] = "NAME=hunter2"
 		files.enter(t)
 		_, err := detectAndRead(".", Project)
 		if got := fmt.Sprint(err); !strings.Contains(got, "--trust") || strings.Contains(got, "hunter2") {

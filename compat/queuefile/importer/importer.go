@@ -17,7 +17,6 @@ import (
 	"queues/compat/queuefile/importer/draft"
 	"queues/compat/queuefile/importer/elasticmq"
 	"queues/compat/queuefile/importer/serverless"
-	"queues/engine"
 	"queues/engine/base/configfile"
 )
 
@@ -51,6 +50,9 @@ type Options struct {
 	// Directory is the project directory in which [Detect] has found the source. It is empty if the
 	// user has named the source itself.
 	Directory string
+	// ConfineOwnFormat applies the scope [Project] to a file in our own format that the user has named.
+	// Otherwise such a file is trusted, like the configuration of a production server.
+	ConfineOwnFormat bool
 }
 
 // Result is the outcome of an import.
@@ -61,6 +63,9 @@ type Result struct {
 	Notes []configfile.Problem
 	// Skipped counts the resources and events of other services. A note lists their types.
 	Skipped int
+	// Undelivered describes the deliveries to URLs that the scope [Project] has removed from File, such as
+	// "the consumer of the queue jobs".
+	Undelivered []string
 	// Access knows the files that were read.
 	Access *Access
 	// Server is set for ElasticMQ only.
@@ -77,19 +82,16 @@ func Read(path string, o Options) (r Result, err error) {
 	if err != nil {
 		return r, err
 	}
-	if s.kind == ownFile && o.Scope == Project && o.Directory == "" {
+	if s.kind == ownFile && o.Scope == Project && o.Directory == "" && !o.ConfineOwnFormat {
 		access.scope = Trusted // the user has chosen a file that names its secrets, with {env:} and {file:}
 	}
 	if err := access.checkSourceLink(); err != nil {
 		return r, err
 	}
-	if o.Scope == Project && s.kind != ownFile {
+	if access.scope == Project {
 		return s.parseProject(access)
 	}
 	r, err = s.parse(access)
-	if err == nil && s.kind == ownFile && access.scope == Project {
-		return r, s.checkSecrets(access)
-	}
 	r.Notes = slices.Concat(access.Notes(), r.Notes)
 	return r, err
 }
@@ -116,30 +118,6 @@ func openSource(path string, o Options, access *Access) (s source, err error) {
 		return s, err
 	}
 	return s, checkFormat(path, s.data, s.kind, o)
-}
-
-// checkSecrets returns an error if an automatically detected queues.yaml uses a secret that access does
-// not allow, or declares an upstream queue. The user may not know that the project has this file, which
-// could send any secret to a URL or drain the user's queues on AWS.
-func (s source) checkSecrets(access *Access) error {
-	f, err := queuefile.Parse(s.path, s.data) // a copy, because Resolve changes it
-	if err != nil {
-		return err
-	}
-	for _, e := range f.Entries(engine.Namespace{}) {
-		if e.Upstream != nil {
-			access.withhold(fmt.Sprintf("your AWS identity (for the upstream of queue %q)", e.Name.Name))
-		}
-	}
-	// Only what access records matters. The caller reports other errors when it reads the secrets.
-	_ = f.Resolve(func(secret queuefile.Secret) (string, error) {
-		if secret.File != "" {
-			return "", access.checkPath(secret.Path(filepath.Dir(s.path)))
-		}
-		access.LookupEnv(secret.Env)
-		return "", nil
-	})
-	return access.Err()
 }
 
 // source is a file that has been read but not parsed.
