@@ -84,11 +84,11 @@ linters:
           deny:
             - { pkg: queues/engine/store, desc: the model is the oracle and shares no code with the store }
         sdk:
-          files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go", "!${base-path}/cmd/queues/server/*_test.go", "!**/importer/aws/*.go", "!${base-path}/gateway/upstream/*.go", "!**/queuestest/*.go"]
+          files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go", "!${base-path}/cmd/queues/server/*_test.go", "!**/project/aws/*.go", "!${base-path}/gateway/upstream/*.go", "!**/queuestest/*.go"]
           deny:
             - { pkg: github.com/aws, desc: the AWS SDK is for the export from AWS, upstreams, and tests of the whole server and of signatures }
         importer:
-          files: ["${base-path}/compat/queuefile/importer/**", "!$test"]
+          files: ["${base-path}/cmd/queues/dev/project/**", "!$test"]
           deny:
             - { pkg: os/exec, desc: no imported file starts a program }
     forbidigo:

@@ -5,7 +5,7 @@ package console
 import (
 	"testing"
 
-	"queues/cmd/queues/demo"
+	"queues/cmd/queues/dev/demo"
 	"queues/integration/internal/harness"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/go-rod/rod/lib/input"
 
-	"queues/cmd/queues/demo"
+	"queues/cmd/queues/dev/demo"
 )
 
 func TestBodyOfOneMiB(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"queues/cmd/queues/demo"
+	"queues/cmd/queues/dev/demo"
 	"queues/cmd/queues/server"
 	"queues/engine/store/storetest"
 )

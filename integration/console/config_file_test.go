@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"queues/cmd/queues/demo"
+	"queues/cmd/queues/dev/demo"
 )
 
 func TestSettingsFromConfigFileAreMarked(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"queues/cmd/queues/demo"
+	"queues/cmd/queues/dev/demo"
 )
 
 func (p *page) auditAs(view string) { p.run(view, func(_ *testing.T, p *page) { p.audit() }) }

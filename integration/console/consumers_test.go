@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/demo"
+	"queues/cmd/queues/dev/demo"
 	"queues/cmd/queues/server"
 	"queues/compat/eventsource"
 	"queues/engine"

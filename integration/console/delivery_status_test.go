@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/demo"
+	"queues/cmd/queues/dev/demo"
 )
 
 // Each case causes one delivery status and checks its explanation. TestScale covers the in-flight limit,

@@ -7,7 +7,7 @@ import (
 
 	"github.com/go-rod/rod/lib/input"
 
-	"queues/cmd/queues/demo"
+	"queues/cmd/queues/dev/demo"
 )
 
 func TestKeyboardOnlyOperation(t *testing.T) {

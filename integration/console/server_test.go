@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/demo"
+	"queues/cmd/queues/dev/demo"
 	"queues/cmd/queues/server"
 	"queues/engine"
 	"queues/engine/store/postgres/pgtest"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"queues/cmd/queues/demo"
+	"queues/cmd/queues/dev/demo"
 )
 
 func TestSettingsHaveUnits(t *testing.T) {

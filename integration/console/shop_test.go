@@ -13,7 +13,7 @@ import (
 	"sync"
 	"testing"
 
-	"queues/cmd/queues/demo"
+	"queues/cmd/queues/dev/demo"
 	"queues/cmd/queues/server"
 	"queues/gateway/gatewaytest"
 )

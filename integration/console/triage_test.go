@@ -13,7 +13,7 @@ import (
 	"github.com/go-rod/rod/lib/input"
 	"github.com/google/go-cmp/cmp"
 
-	"queues/cmd/queues/demo"
+	"queues/cmd/queues/dev/demo"
 )
 
 func sortedBodies(messages []demo.Message) (bodies []string) {

@@ -10,9 +10,9 @@ import (
 
 	"queues/cmd/queues/bench"
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/cmd/queues/dev/project/aws"
 	"queues/cmd/queues/loadgen"
 	"queues/cmd/queues/server"
-	"queues/compat/queuefile/importer/aws"
 )
 
 // benchCommand is "queues admin bench".

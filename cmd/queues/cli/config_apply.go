@@ -10,8 +10,8 @@ import (
 
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/cmd/queues/dev/project"
 	"queues/compat/queuefile"
-	"queues/compat/queuefile/importer"
 	"queues/compat/queuefile/reconcile"
 	"queues/engine"
 	"queues/gateway/admin/apitypes"
@@ -54,7 +54,7 @@ func (*configPlanCommand) Help() string {
 }
 
 func (c *configPlanCommand) Run(ctx context.Context, s *session) error {
-	changes, err := c.submit(ctx, s, submission{dryRun: true, scope: scopeUnlessTrusted(importer.Preview, c.Trust)})
+	changes, err := c.submit(ctx, s, submission{dryRun: true, scope: scopeUnlessTrusted(project.Preview, c.Trust)})
 	if c.Check && changes > 0 {
 		return errors.New("the server differs from the file")
 	}
@@ -67,14 +67,14 @@ func (*configApplyCommand) Help() string {
 }
 
 func (c *configApplyCommand) Run(ctx context.Context, s *session) error {
-	_, err := c.submit(ctx, s, submission{scope: scopeUnlessTrusted(importer.Project, c.Trust)})
+	_, err := c.submit(ctx, s, submission{scope: scopeUnlessTrusted(project.Project, c.Trust)})
 	return err
 }
 
 // submission holds the options in which "config plan" and "config apply" differ.
 type submission struct {
 	dryRun bool
-	scope  importer.Scope
+	scope  project.Scope
 }
 
 // submit sends the configuration file to the server, prints the resulting plan, and returns the number of
@@ -146,11 +146,11 @@ func (s *session) printAlarmWarnings(ctx context.Context, p reconcile.Plan) {
 }
 
 // read loads the configuration file or project, prints its warnings, and resolves its secrets.
-func (c *fileFlags) read(s *session, at apitypes.Server, scope importer.Scope) (*queuefile.File, error) {
-	r, project, err := readSource(s.errOut, c.File, importer.Options{Account: at.Account, Region: at.Region, Parameters: c.Parameter, Scope: scope})
+func (c *fileFlags) read(s *session, at apitypes.Server, scope project.Scope) (*queuefile.File, error) {
+	r, found, err := readSource(s.errOut, c.File, project.Options{Account: at.Account, Region: at.Region, Parameters: c.Parameter, Scope: scope})
 	if err == nil {
-		c.File = project.Chosen.Path // it names the owner, and the paths of secrets are relative to it
-		r.Notes = append(r.Notes, project.WarnIfEmpty(r)...)
+		c.File = found.Chosen.Path // it names the owner, and the paths of secrets are relative to it
+		r.Notes = append(r.Notes, found.WarnIfEmpty(r)...)
 	}
 	f := r.File
 	for _, note := range r.Notes { // they may explain the error
@@ -162,7 +162,7 @@ func (c *fileFlags) read(s *session, at apitypes.Server, scope importer.Scope) (
 	if len(r.Undelivered) > 0 { // applying only the rest would lose messages, and could prune subscriptions
 		return nil, fmt.Errorf("%s delivers to URLs through %s: if you trust this project, pass --trust", c.File, strings.Join(r.Undelivered, ", "))
 	}
-	if scope == importer.Preview {
+	if scope == project.Preview {
 		if err := rejectSecretEndpoints(f); err != nil {
 			return nil, err
 		}

@@ -7,8 +7,8 @@ import (
 	"io"
 
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/cmd/queues/dev/project"
 	"queues/compat/queuefile"
-	"queues/compat/queuefile/importer"
 	"queues/engine/base/configfile"
 )
 
@@ -28,7 +28,7 @@ func (configConvertCommand) Help() string {
 }
 
 func (c configConvertCommand) Run(env Env) error {
-	r, _, err := readSource(terminal.New(env.Err, env.ErrWidth, env.Color), c.Path, importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Scope: scopeUnlessTrusted(importer.Preview, c.Trust)})
+	r, _, err := readSource(terminal.New(env.Err, env.ErrWidth, env.Color), c.Path, project.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Scope: scopeUnlessTrusted(project.Preview, c.Trust)})
 	if r.Server != nil {
 		r.Notes = append(r.Server.Notes, r.Notes...)
 	}
@@ -47,36 +47,36 @@ func (c configConvertCommand) Run(env Env) error {
 }
 
 // scopeUnlessTrusted returns which files and environment variables an imported project may read:
-// [importer.Trusted] if --trust is set, and otherwise scope.
-func scopeUnlessTrusted(scope importer.Scope, trust bool) importer.Scope {
+// [project.Trusted] if --trust is set, and otherwise scope.
+func scopeUnlessTrusted(scope project.Scope, trust bool) project.Scope {
 	if trust {
-		return importer.Trusted
+		return project.Trusted
 	}
 	return scope
 }
 
 // readSource imports a file in any supported format, or detects the project in a directory and prints
 // which file it chose.
-func readSource(stderr *terminal.Screen, path string, o importer.Options) (importer.Result, importer.Detection, error) {
-	project, err := importer.Detect(path, o)
+func readSource(stderr *terminal.Screen, path string, o project.Options) (project.Result, project.Detection, error) {
+	found, err := project.Detect(path, o)
 	if err != nil {
-		return importer.Result{}, project, err
+		return project.Result{}, found, err
 	}
-	if project.Chosen.Path != path {
-		stderr.Say(terminal.Plain, "Reading %s", project.Chosen)
+	if found.Chosen.Path != path {
+		stderr.Say(terminal.Plain, "Reading %s", found.Chosen)
 	}
-	o.Directory = project.Directory
-	r, err := importer.Read(project.Chosen.Path, o)
+	o.Directory = found.Directory
+	r, err := project.Read(found.Chosen.Path, o)
 	if r.Server != nil {
 		r.Notes = append(r.Notes, r.Server.Storage...)
 	}
 	if err != nil {
-		return r, project, project.Explain(err)
+		return r, found, found.Explain(err)
 	}
-	if others := project.Unused(r); len(others) > 0 {
+	if others := found.Unused(r); len(others) > 0 {
 		stderr.Say(terminal.Plain, "Also found, but not read: %s", others)
 	}
-	return r, project, nil
+	return r, found, nil
 }
 
 func writeNotes(stderr io.Writer, notes []configfile.Problem) {

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	importSamples  = "../../../compat/queuefile/importer/testdata/"
+	importSamples  = "../dev/project/testdata/"
 	sampleTemplate = importSamples + "cloudformation/stack.yaml"
 )
 

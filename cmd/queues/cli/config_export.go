@@ -11,8 +11,8 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/cmd/queues/dev/project/aws"
 	"queues/compat/queuefile"
-	"queues/compat/queuefile/importer/aws"
 	"queues/compat/queuefile/reconcile"
 )
 

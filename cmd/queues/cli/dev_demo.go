@@ -9,7 +9,7 @@ import (
 	"runtime"
 	"sync"
 
-	"queues/cmd/queues/demo"
+	"queues/cmd/queues/dev/demo"
 	"queues/cmd/queues/server"
 )
 

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/cmd/queues/dev/project/aws"
 	"queues/compat/queuefile"
-	"queues/compat/queuefile/importer/aws"
 	"queues/engine/base/system"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/lambda"

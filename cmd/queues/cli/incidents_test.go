@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/demo"
+	"queues/cmd/queues/dev/demo"
 	"queues/cmd/queues/server"
 	"queues/engine/monitor/alarm"
 	"queues/engine/testbench/clock"

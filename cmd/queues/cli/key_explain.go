@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/cmd/queues/dev/project/aws"
 	"queues/compat"
 	"queues/compat/explain"
-	"queues/compat/queuefile/importer/aws"
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/auth/keyring"

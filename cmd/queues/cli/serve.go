@@ -8,8 +8,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"queues/cmd/queues/dev/project/aws"
 	"queues/cmd/queues/server"
-	"queues/compat/queuefile/importer/aws"
 )
 
 // serveCommand is "queues serve".

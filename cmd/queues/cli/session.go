@@ -14,8 +14,8 @@ import (
 
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/cmd/queues/dev/project/aws"
 	"queues/cmd/queues/server"
-	"queues/compat/queuefile/importer/aws"
 	"queues/engine"
 	"queues/gateway"
 	"queues/gateway/admin/apitypes"

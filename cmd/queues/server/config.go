@@ -6,8 +6,8 @@ import (
 	"net"
 	"time"
 
+	"queues/cmd/queues/dev/project"
 	"queues/compat/eventsource"
-	"queues/compat/queuefile/importer"
 	"queues/engine"
 	"queues/gateway/awsapi"
 )
@@ -98,7 +98,7 @@ type Config struct {
 	BadDay BadDay `kong:"-"`
 	// Forward has the items of --forward. It needs Dev.
 	Forward []string `kong:"-"`
-	// MotoLauncher is set only by the development image; see [devimage.MotoOptions]. It also makes
+	// MotoLauncher is set only by the development image; see [image.MotoOptions]. It also makes
 	// the server run init hooks with real interpreters, and use the replaced server's volumes.
 	MotoLauncher string `kong:"-"`
 	// FunctionRunner is set by --run-functions.
@@ -140,7 +140,7 @@ type Config struct {
 	LikeRoot string `kong:"-"`
 
 	// project is the result of detecting the project that ConfigFile names.
-	project importer.Detection
+	project project.Detection
 	// NoListen is for tests; see postgres.Options.
 	NoListen bool `kong:"-"`
 	// Fault is for tests; see sqlite.Options.

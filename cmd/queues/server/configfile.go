@@ -7,9 +7,9 @@ import (
 	"regexp"
 	"strings"
 
+	"queues/cmd/queues/dev/project"
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
-	"queues/compat/queuefile/importer"
 	"queues/compat/queuefile/reconcile"
 	"queues/engine/base/configfile"
 )
@@ -71,19 +71,19 @@ func (c Config) addDeclared(f *queuefile.File) (*queuefile.File, error) {
 }
 
 // readSource imports the resource definitions from --config, or from --declare if --config is not set.
-func (c Config) readSource() (importer.Result, error) {
-	return importer.Read(c.sourcePath(), c.importOptions())
+func (c Config) readSource() (project.Result, error) {
+	return project.Read(c.sourcePath(), c.importOptions())
 }
 
-func (c Config) importOptions() importer.Options {
+func (c Config) importOptions() project.Options {
 	text := ""
 	if c.onlyDeclares() {
 		text = c.declaredText()
 	}
-	o := importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Text: text, Directory: c.project.Directory, Properties: c.emulated.properties, ConfineOwnFormat: c.IsProject}
+	o := project.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Text: text, Directory: c.project.Directory, Properties: c.emulated.properties, ConfineOwnFormat: c.IsProject}
 	// The text of --declare is the user's own, and --run-functions already lets the file run any program.
 	if c.Trust || c.onlyDeclares() || c.FunctionRunner != nil {
-		o.Scope = importer.Trusted
+		o.Scope = project.Trusted
 	}
 	return o
 }

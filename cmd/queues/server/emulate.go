@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"queues/cmd/queues/internal/devimage"
+	"queues/cmd/queues/dev/image"
 	"queues/gateway/admin"
 	"queues/gateway/awsapi"
 )
@@ -128,7 +128,7 @@ func (s *Server) newProbes() *awsapi.Probes {
 	if s.forwarder != nil {
 		listed := s.config.emulated.services
 		if s.moto != nil {
-			listed = slices.Concat(listed, devimage.MotoServices)
+			listed = slices.Concat(listed, image.MotoServices)
 		}
 		p.Forwarded = func(ctx context.Context) []string { return s.forwarder.Reachable(ctx, listed) }
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"queues/compat/queuefile/importer/elasticmq"
+	"queues/cmd/queues/dev/project/elasticmq"
 	"queues/gateway/awsapi"
 )
 

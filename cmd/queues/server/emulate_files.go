@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"queues/cmd/queues/internal/devimage"
-	"queues/compat/queuefile/importer"
+	"queues/cmd/queues/dev/image"
+	"queues/cmd/queues/dev/project"
 	"queues/gateway/awsapi"
 )
 
@@ -32,7 +32,7 @@ func (c *Config) applyEmulatorSettings() (warnings []string, err error) {
 		return c.emulated.warnings, c.checkHooks()
 	}
 	c.findElasticMQConfiguration()
-	r := importer.Result{}
+	r := project.Result{}
 	if c.hasConfigFile() {
 		if r, err = c.withDefaults().readSource(); err != nil {
 			return nil, fmt.Errorf("%s: %w", c.sourceFlag(), err)
@@ -54,8 +54,8 @@ func (c *Config) applyEmulatorSettings() (warnings []string, err error) {
 
 // checkHooks returns an error if init hooks are mounted outside the development image, where they cannot run.
 func (c *Config) checkHooks() error {
-	hook := devimage.FirstHook(c.LikeRoot)
-	return require(hook == "" || c.inImage(), "%s: init scripts run only in the development image. %s", hook, importer.ImageChange)
+	hook := image.FirstHook(c.LikeRoot)
+	return require(hook == "" || c.inImage(), "%s: init scripts run only in the development image. %s", hook, project.ImageChange)
 }
 
 // adoptRegion defaults a development server's region to the region in its configuration file, so that the

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"queues/cmd/queues/internal/devimage"
+	"queues/cmd/queues/dev/image"
 	"queues/compat/queuefile"
 	"queues/engine/base/configfile"
 	"queues/gateway/awsapi"
@@ -47,7 +47,7 @@ func (c *Config) detectReplacedServer() {
 	hasVariables := slices.ContainsFunc(os.Environ(), func(variable string) bool {
 		return strings.HasPrefix(variable, "SERVICES=") || strings.HasPrefix(variable, "LOCALSTACK_") || strings.HasPrefix(variable, "FLOCI_")
 	})
-	if !hasVariables && devimage.FirstHook(c.LikeRoot) == "" {
+	if !hasVariables && image.FirstHook(c.LikeRoot) == "" {
 		c.emulated.elasticMQPort = defaultPort
 		c.emulated.extraPorts = []string{defaultPort}
 	}
@@ -71,14 +71,14 @@ func (s *Server) openImage() (err error) {
 	}
 	output := cmp.Or(c.Stdout, io.Discard)
 	hookEnv := slices.Concat(env, []string{"AWS_ENDPOINT_URL=" + cmp.Or(os.Getenv("AWS_ENDPOINT_URL"), endpoint)})
-	s.hooks = devimage.NewHooks(devimage.HookOptions{
+	s.hooks = image.NewHooks(image.HookOptions{
 		Root: c.LikeRoot, Env: hookEnv, Region: c.Region, Output: output, Log: s.log, BeforeReady: s.recordHooksForResets,
 	})
 	if !c.usesMoto() {
 		return nil
 	}
 	motoEnv := slices.Concat(env, []string{"AWS_ENDPOINT_URL=" + endpoint, "MOTO_ACCOUNT_ID=" + c.Account, "MOTO_PORT=" + port})
-	s.moto, err = devimage.NewMoto(devimage.MotoOptions{Launcher: c.MotoLauncher, Env: motoEnv, Output: output, Log: s.log})
+	s.moto, err = image.NewMoto(image.MotoOptions{Launcher: c.MotoLauncher, Env: motoEnv, Output: output, Log: s.log})
 	if err != nil {
 		return err
 	}

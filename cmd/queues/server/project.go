@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"strings"
 
-	"queues/compat/queuefile/importer"
+	"queues/cmd/queues/dev/project"
 )
 
 // adoptProject replaces a directory in --config with the file that describes the project.
@@ -13,7 +13,7 @@ func (c *Config) adoptProject() (err error) {
 	if c.ConfigFile == "" {
 		return nil
 	}
-	if c.project, err = importer.Detect(c.ConfigFile, c.importOptions()); err != nil {
+	if c.project, err = project.Detect(c.ConfigFile, c.importOptions()); err != nil {
 		return err
 	}
 	c.ConfigFile = c.project.Chosen.Path
@@ -65,7 +65,7 @@ func (s *Server) mentionProject(w *strings.Builder) {
 	if !s.config.Dev {
 		return
 	}
-	if found := importer.CandidatesIn(".", importer.Options{}); len(found) > 0 {
+	if found := project.CandidatesIn(".", project.Options{}); len(found) > 0 {
 		fmt.Fprintf(w, "  Found %s. To load it, run: queues dev .\n\n", found[0])
 	}
 }

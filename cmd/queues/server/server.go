@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"queues/cmd/queues/internal/devimage"
+	"queues/cmd/queues/dev/image"
 	"queues/compat/account"
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/reconcile"
@@ -98,8 +98,8 @@ type Server struct {
 	// forwarder is nil without --forward and moto.
 	forwarder *awsapi.Forwarder
 	// hooks and moto are nil outside the development image.
-	hooks *devimage.Hooks
-	moto  *devimage.Moto
+	hooks *image.Hooks
+	moto  *image.Moto
 
 	// The HTTP servers. admin and commits are nil if the admin port is off. calls is nil if both the admin
 	// port and the audit log are off.

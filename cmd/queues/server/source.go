@@ -5,9 +5,9 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"queues/cmd/queues/dev/project"
+	"queues/cmd/queues/dev/project/draft"
 	"queues/compat/queuefile"
-	"queues/compat/queuefile/importer"
-	"queues/compat/queuefile/importer/draft"
 	"queues/compat/queuefile/reconcile"
 	"queues/engine/base/configfile"
 )
@@ -16,7 +16,7 @@ import (
 type source struct {
 	reconcile.Source
 	// first is the result of reading the source at startup. It is zero if there is no source.
-	first importer.Result
+	first project.Result
 	// ofHooks has the queues and topics that the image's init hooks have created. Once it is set, it
 	// replaces the source.
 	ofHooks atomic.Pointer[queuefile.File]
@@ -25,7 +25,7 @@ type source struct {
 // load returns the resource definitions from --config and --declare, with any warnings. It calls watch for
 // each file that the result depends on, and implements [reconcile.Source.Read].
 func (s *source) load(c *Config, watch func(path string)) (*queuefile.File, []configfile.Problem, error) {
-	var r importer.Result
+	var r project.Result
 	var err error
 	// The files are known only after they have been read. The second round catches a change that
 	// came before they were watched.
@@ -48,9 +48,9 @@ func (s *source) load(c *Config, watch func(path string)) (*queuefile.File, []co
 }
 
 // current returns the resources that the configuration file or project currently defines.
-func (s *source) current(c *Config) (importer.Result, error) {
+func (s *source) current(c *Config) (project.Result, error) {
 	if file := s.ofHooks.Load(); file != nil {
-		return importer.Result{File: file}, nil
+		return project.Result{File: file}, nil
 	}
 	r, err := c.readSource()
 	if err == nil {
@@ -60,7 +60,7 @@ func (s *source) current(c *Config) (importer.Result, error) {
 }
 
 // warnings returns the differences between what a source asks for and what this server does.
-func (s *source) warnings(c *Config, r importer.Result) (notes []configfile.Problem) {
+func (s *source) warnings(c *Config, r project.Result) (notes []configfile.Problem) {
 	at := draft.Place{File: s.Path}
 	for _, what := range r.Undelivered {
 		notes = append(notes, at.Problem("skipped %s, because a project delivers to URLs only with --trust", what))

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"queues/cmd/queues/internal/teststate"
+	"queues/cmd/queues/dev/state"
 	"queues/engine/testbench/clock"
 	"queues/engine/testbench/fault"
 	"queues/gateway/admin/testbench"
@@ -24,7 +24,7 @@ type testBench struct {
 	faults *fault.Injector
 	// clock is nil if tests cannot move the time, as with PostgreSQL.
 	clock *clock.Clock
-	state *teststate.State
+	state *state.State
 	// stopSkipping is nil without --skip-time.
 	stopSkipping func()
 }

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"queues/cmd/queues/internal/teststate"
+	"queues/cmd/queues/dev/state"
 	"queues/engine"
 	"queues/engine/store/sqlite"
 )
@@ -13,7 +13,7 @@ func (s *Server) openTestState(wakeups *engine.Wakeups) {
 		return
 	}
 	embedded, _ := s.store.(*sqlite.Store)
-	s.bench.state = &teststate.State{
+	s.bench.state = &state.State{
 		Recent:        s.recent,
 		Embedded:      embedded,
 		Encrypted:     s.encrypted,

@@ -1,0 +1,263 @@
+package project
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"queues/cmd/queues/dev/project/cloudformation"
+	"queues/cmd/queues/dev/project/draft"
+	"queues/cmd/queues/dev/project/elasticmq"
+	"queues/cmd/queues/dev/project/serverless"
+	"queues/compat/queuefile"
+	"queues/engine/base/configfile"
+)
+
+type kind int
+
+const (
+	ownFile kind = iota
+	script
+	elasticMQConfiguration
+	template
+	serverlessService
+	composeFile
+	cloudAssembly
+)
+
+// Options configures an import.
+type Options struct {
+	// Account and Region are the server's. ARNs are built from them.
+	Account, Region string
+	// Parameters override the defaults of a template. For a Serverless service they are its
+	// options and parameters.
+	Parameters map[string]string
+	// Properties override settings of an ElasticMQ configuration, like the -D options of a JVM.
+	Properties map[string]string
+	// Text, unless it is empty, is the content of the file, which then need not exist.
+	Text string
+	// LookupEnv defaults to os.LookupEnv.
+	LookupEnv func(string) (string, bool)
+	// Scope limits the files and environment variables that the source may read.
+	Scope Scope
+	// Directory is the project directory in which [Detect] has found the source. It is empty if the
+	// user has named the source itself.
+	Directory string
+	// ConfineOwnFormat applies the scope [Project] to a file in our own format that the user has named.
+	// Otherwise such a file is trusted, like the configuration of a production server.
+	ConfineOwnFormat bool
+}
+
+// Result is the outcome of an import.
+type Result struct {
+	// File holds the declared resources.
+	File *queuefile.File
+	// Notes are warnings about parts that were skipped or changed.
+	Notes []configfile.Problem
+	// Skipped counts the resources and events of other services. A note lists their types.
+	Skipped int
+	// Undelivered describes the deliveries to URLs that the scope [Project] has removed from File, such as
+	// "the consumer of the queue jobs".
+	Undelivered []string
+	// Access knows the files that were read.
+	Access *Access
+	// Server is set for ElasticMQ only.
+	Server *elasticmq.Server
+}
+
+// Read reads a file of any supported format. Pass a path from the user through
+// [Detect] first. Mistakes in the content are returned as configfile.Problems. [Result.Access] is
+// set even after an error.
+func Read(path string, o Options) (r Result, err error) {
+	access := newAccess(path, o)
+	r.Access = access
+	s, err := openSource(path, o, access)
+	if err != nil {
+		return r, err
+	}
+	if s.kind == ownFile && o.Scope == Project && o.Directory == "" && !o.ConfineOwnFormat {
+		access.scope = Trusted // the user has chosen a file that names its secrets, with {env:} and {file:}
+	}
+	if err := access.checkSourceLink(); err != nil {
+		return r, err
+	}
+	if access.scope == Project {
+		return s.parseProject(access)
+	}
+	r, err = s.parse(access)
+	r.Notes = slices.Concat(access.Notes(), r.Notes)
+	return r, err
+}
+
+func openSource(path string, o Options, access *Access) (s source, err error) {
+	s = source{path: path, data: []byte(o.Text), options: o}
+	// A project can refer to any path, for example in cdk.json.
+	if o.Directory != "" && errors.Is(access.checkPath(path), draft.ErrWithheld) {
+		return s, configfile.Problems(access.Notes())
+	}
+	switch {
+	case o.Text != "":
+		s.kind = kindOf(path, s.data)
+	case filepath.Base(path) == cdkManifest:
+		s.kind = cloudAssembly
+	case draft.IsDir(path): // Detect chooses only directories of init hooks
+		s.kind = script
+	default:
+		access.recordInput(path)
+		s.data, err = readFile(path, queuefile.MaxBytes)
+		s.kind = kindOf(path, s.data)
+	}
+	if err != nil {
+		return s, err
+	}
+	return s, checkFormat(path, s.data, s.kind, o)
+}
+
+// source is a file that has been read but not parsed.
+type source struct {
+	path    string
+	data    []byte
+	kind    kind
+	options Options
+}
+
+// parse runs the importer for the source's format. It has no side effects, except that access records its
+// inputs.
+func (s source) parse(access *Access) (r Result, err error) {
+	r.Access = access
+	d := s.options.confinedDraft(access)
+	switch s.kind {
+	case ownFile:
+		r.File, err = queuefile.Parse(s.path, s.data)
+		return r, err
+	case elasticMQConfiguration:
+		r.Server = elasticmq.Read(d, s.path, s.data, s.options.Properties)
+	case template:
+		if stacks := s.siblingTemplates(access); stacks != nil {
+			cloudformation.ReadStacks(d, stacks, s.options.Parameters)
+		} else {
+			cloudformation.Read(d, s.path, s.data, s.options.Parameters)
+		}
+	case cloudAssembly:
+		cloudformation.ReadAssembly(d, s.path, s.options.Parameters)
+	case serverlessService:
+		serverless.Read(d, s.path, s.data, s.options.Parameters)
+	}
+	r.Skipped = d.Skipped
+	r.File, r.Notes, err = d.Finish()
+	return r, err
+}
+
+// siblingTemplates returns all templates of a project that is a directory of templates, or else nil.
+func (s source) siblingTemplates(access *Access) []string {
+	if s.options.Directory == "" {
+		return nil
+	}
+	dir, err := openDirectory(s.options.Directory, s.options)
+	if err != nil || slices.Contains(templateNames, filepath.Base(s.path)) {
+		return nil
+	}
+	access.recordInput(dir.path) // to notice a new template
+	// The source stays first even if it has become invalid, so that its error is reported.
+	return append([]string{s.path}, slices.DeleteFunc(dir.otherTemplates(), func(path string) bool { return path == s.path })...)
+}
+
+// confinedDraft returns a draft that reads files and environment variables through access.
+func (o Options) confinedDraft(access *Access) *draft.Draft {
+	d := &draft.Draft{Account: cmp.Or(o.Account, "000000000000"), Region: cmp.Or(o.Region, "us-east-1")}
+	d.LookupEnv = access.LookupEnv
+	d.ReadFile = access.readFile
+	d.ReadManifest = access.readManifest
+	return d
+}
+
+var (
+	templateMark = regexp.MustCompile(`(?m)^Resources\s*:|^AWSTemplateFormatVersion|(?s:"Resources"\s*:\s*\{.*"AWS::)`)
+	serviceMark  = regexp.MustCompile(`(?m)^(service|frameworkVersion)\s*:`)
+	composeMark  = regexp.MustCompile(`(?m)^(services|include)\s*:`)
+	scriptMark   = regexp.MustCompile(`(?m)^(aws|awslocal) `)
+	hoconMark    = regexp.MustCompile(`(?m)^include classpath|^queues\s*[{=]`)
+
+	composeName  = regexp.MustCompile(`^(docker-)?compose[.-]`)
+	templateName = regexp.MustCompile(`^template\.|\.template\.json$`)
+)
+
+// kindOf detects a file's format from its name and content.
+func kindOf(path string, data []byte) kind {
+	ext := filepath.Ext(path)
+	switch {
+	case ext == ".sh" || ext == ".bash" || bytes.HasPrefix(data, []byte("#!")):
+		return script
+	case ext == ".conf" || ext == ".hocon" || hoconMark.Match(data):
+		return elasticMQConfiguration
+	case serviceMark.Match(data) || filepath.Base(path) == "serverless.json":
+		return serverlessService
+	case templateMark.Match(data):
+		return template
+	case composeMark.Match(data):
+		return composeFile
+	case scriptMark.Match(data):
+		return script
+	}
+	// Our own format may read any secret, so it must not hide under the name of another tool's file.
+	name := strings.ToLower(filepath.Base(path))
+	switch {
+	case composeName.MatchString(name):
+		return composeFile
+	case strings.HasPrefix(name, "serverless."):
+		return serverlessService
+	case templateName.MatchString(name):
+		return template
+	}
+	return ownFile
+}
+
+// checkFormat returns an error if a file's format is unsupported, or does not accept the given parameters.
+func checkFormat(path string, data []byte, k kind, o Options) error {
+	if k != ownFile && !bytes.HasPrefix(data, []byte("#!")) {
+		data = nil // it may quote another format
+	}
+	err := checkSupported(path, data)
+	takesParameters := k == template || k == cloudAssembly || k == serverlessService
+	switch {
+	case err != nil:
+		return fmt.Errorf("%s: %w", path, err)
+	case k == composeFile:
+		return fmt.Errorf("%s: %s", path, runCompose)
+	case k == script:
+		return fmt.Errorf("%s: %s", path, runScript)
+	case len(o.Parameters) > 0 && !takesParameters:
+		return fmt.Errorf("%s: only templates and serverless.yml have parameters: set environment variables instead", path)
+	}
+	return nil
+}
+
+func readFile(path string, maxBytes int) ([]byte, error) {
+	// Opening a pipe would block until somebody writes to it.
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("%s is not a regular file", path)
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }() // only read
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
+	}
+	// Files in /proc report a size of 0, so this limit keeps a project from reading this process's
+	// environment.
+	data, err := io.ReadAll(io.LimitReader(f, min(info.Size(), int64(maxBytes)+1)))
+	if len(data) > maxBytes {
+		return nil, fmt.Errorf("%s is larger than %d MiB", path, maxBytes>>20)
+	}
+	return bytes.TrimPrefix(data, []byte("\uFEFF")), err
+}

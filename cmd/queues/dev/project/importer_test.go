@@ -1,0 +1,148 @@
+package project
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"queues/cmd/queues/dev/project/elasticmq"
+	"queues/compat/queuefile"
+	"queues/engine/base/configfile"
+)
+
+var update = flag.Bool("update", false, "write the golden files")
+
+func options() Options {
+	return Options{Scope: Trusted, LookupEnv: func(name string) (string, bool) {
+		value, ok := map[string]string{"API_PORT": "7000", "STAGE": "qa"}[name]
+		return value, ok
+	}}
+}
+
+func samples(t testing.TB) []string {
+	paths, err := filepath.Glob("testdata/*/*")
+	if len(paths) == 0 {
+		t.Fatalf("no samples: %v", err)
+	}
+	return slices.DeleteFunc(paths, func(p string) bool { return filepath.Ext(p) == ".golden" || strings.Contains(p, ".inc") })
+}
+
+// inFolder imports a source from an otherwise empty directory.
+func inFolder(t *testing.T, name, source string) (Result, error) {
+	path := filepath.Join(t.TempDir(), name)
+	if err := os.WriteFile(path, []byte(source), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	o := options()
+	o.Scope = Preview
+	return Read(path, o)
+}
+
+func TestGolden(t *testing.T) {
+	for _, path := range samples(t) {
+		t.Run(path, func(t *testing.T) {
+			r, err := Read(path, options())
+			got := fmt.Sprintf("-- errors\n%v\n", err)
+			if err == nil {
+				data, _ := queuefile.Marshal(r.File)
+				got = string(data)
+			}
+			if r.Server != nil {
+				r.Notes = append(r.Notes, r.Server.Storage...)
+			}
+			if len(r.Notes) > 0 {
+				got += fmt.Sprintf("-- notes\n%v\n", configfile.Problems(r.Notes).Sorted())
+			}
+			got = strings.ReplaceAll(got, filepath.Dir(path)+"/", "")
+			if *update {
+				os.WriteFile(path+".golden", []byte(got), 0o644)
+			}
+			want, _ := os.ReadFile(path + ".golden")
+			if diff := cmp.Diff(string(want), got); diff != "" {
+				t.Error(diff)
+			}
+		})
+	}
+}
+
+func TestElasticMQServerSettings(t *testing.T) {
+	r, err := Read("testdata/elasticmq/shop.conf", options())
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Server.Notes = nil
+	r.Server.Storage = nil
+	want := &elasticmq.Server{
+		Protocol: "https", Host: "*", Port: 7000, ContextPath: "mq", BindHost: "0.0.0.0", BindPort: 7000, StatsPort: 9325,
+		Account: "001122334455", Region: "eu-north-1",
+	}
+	if diff := cmp.Diff(want, r.Server); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestUnusedParameterOfAServiceIsNamed(t *testing.T) {
+	r, err := Read("testdata/serverless/billing.yml", Options{Parameters: map[string]string{"Stage": "a", "retries": "2"}})
+	notes := fmt.Sprint(r.Notes)
+	if err != nil || !strings.Contains(notes, `"Stage" is not used`) || strings.Contains(notes, `"retries"`) {
+		t.Errorf("got the notes %s, %v; want one on Stage", notes, err)
+	}
+}
+
+func TestBrokenAndEndlessSources(t *testing.T) {
+	const limit = "the input is too complex"
+	for _, c := range []struct{ name, source, want string }{
+		{"cut.conf", "queues {\n a {", "cut.conf:2: not valid HOCON"},
+		{"quote.conf", "a = 1\nb = \"x\nc = 2\nd = 3", "quote.conf:2: not valid HOCON"},
+		{"list.conf", "a = [=", "expected a value"},
+		{"cycle.conf", "a = ${b}\nb = ${a}\nqueues = ${a}", "has no value"},
+		{"self.conf", "include \"self.conf\"\ninclude \"self.conf\"", limit},
+		{"deep.conf", strings.Repeat("a {", 1000), limit},
+		{"serverless.yml", "service: ${self:a}\na: ${self:service}", limit},
+		{"main.tf", "", "this is Terraform"},
+		{"queues", "resource \"aws_sqs_queue\" \"a\" {}", "this is Terraform"},
+		{"serverless.ts", "", "serverless print"},
+		{"init", "#!/usr/bin/env python3", "this is Python"},
+		{"cut.yaml", "Resources:\n  A: [", "cut.yaml:"},
+		{"alias.yaml", "Resources: &a [*a, *a]", limit},
+		{"self.yaml", "Resources: {A: {Type: 'AWS::SQS::Queue', Properties: {QueueName: !Ref A}}}", limit},
+		{"own.yaml", "queues:\n  a: {tgas: {}}", "own.yaml:2:7:"},
+	} {
+		if _, err := inFolder(t, c.name, c.source); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: got %v, want %q", c.name, err, c.want)
+		}
+	}
+}
+
+// FuzzImport checks that each source yields an error or a file that the server accepts.
+func FuzzImport(f *testing.F) {
+	extensions := []string{".conf", ".yaml", ".json", ".yml"}
+	for _, path := range samples(f) {
+		if data, err := os.ReadFile(path); err == nil {
+			f.Add(uint8(slices.Index(extensions, filepath.Ext(path))), string(data))
+		}
+	}
+	f.Fuzz(func(t *testing.T, kind uint8, source string) {
+		name := "a" + extensions[int(kind)%len(extensions)]
+		r, err := inFolder(t, name, source)
+		if err != nil {
+			if err.Error() == "" {
+				t.Fatalf("error %q", err)
+			}
+			return
+		}
+		data, err := queuefile.Marshal(r.File)
+		if err == nil {
+			_, err = queuefile.Parse(name, data)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	})
+}
