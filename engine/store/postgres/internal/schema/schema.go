@@ -5,6 +5,9 @@
 // "-- oldest: N". It is postponed until no node with a schema version below N is running, and then locks
 // such nodes out. The server must work both before and after it. Later migrations cannot be applied while
 // it is postponed.
+//
+// If older nodes would mishandle what this version writes, the line is "-- oldest: N, required". Such a
+// migration is never postponed, so the server does not start while one of those nodes is running.
 package schema
 
 import (
@@ -15,6 +18,7 @@ import (
 	"hash/crc32"
 	"io/fs"
 	"slices"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -24,7 +28,7 @@ import (
 
 // Version is the number of the last migration. Each node records it in the
 // table node.
-const Version = 11
+const Version = 12
 
 // FirstVersion is the number of the first migration. It is the schema of v1.0.0-rc.1, and the
 // oldest that this program can open.
@@ -51,7 +55,10 @@ type migration struct {
 	sql            string
 }
 
-func (m migration) adds() bool { return m.oldest == 0 }
+// required reports whether the server cannot run before the migration is applied.
+func (m migration) required() bool {
+	return m.oldest == 0 || strings.Contains(m.sql, fmt.Sprintf("-- oldest: %d, required\n", m.oldest))
+}
 
 func readMigrations(from fs.FS) ([]migration, error) {
 	var all []migration
@@ -153,7 +160,7 @@ func plan(ctx context.Context, tx pgx.Tx, name string, all []migration) ([]migra
 		return compatibleWithRunningNodes(ctx, tx, pending)
 	case mayCreate:
 		return pending, nil
-	case !ours || slices.ContainsFunc(pending, migration.adds):
+	case !ours || slices.ContainsFunc(pending, migration.required):
 		return nil, unusable(nil, "the schema %s needs a migration from version %d to %d, which the role %s may not make; "+
 			"run `queues admin postgres migrate` with a role that owns the schema or may create it", name, version, newest, tx.Conn().Config().User)
 	}
@@ -170,7 +177,7 @@ func compatibleWithRunningNodes(ctx context.Context, tx pgx.Tx, pending []migrat
 		switch {
 		case err != nil:
 			return nil, err
-		case older && slices.ContainsFunc(pending[i:], migration.adds):
+		case older && slices.ContainsFunc(pending[i:], migration.required):
 			return nil, &engine.Error{Code: engine.DataInUse, Text: fmt.Sprintf("nodes with a schema version below %d are running; upgrade or stop them first", m.oldest)}
 		case older:
 			return pending[:i], nil

@@ -84,6 +84,20 @@ func TestRemovalWaitsForOlderNodes(t *testing.T) {
 	s.upgrade(Version+2, "newer version")
 }
 
+// Version 10 treats a message with a digest as corrupt. Version 11 must keep running during an upgrade.
+func TestUpgradeExcludesVersion10ButNot11(t *testing.T) {
+	s := newTestSchema(t)
+	s.exec("delete from migration where number = 12")
+	s.exec("insert into node (id, name, version, schema, listens, expires) values (1, '', '', 10, false, 'infinity')")
+	s.upgrade(11, "upgrade or stop them")
+	s.exec("update node set schema = 11")
+	s.upgrade(Version, "")
+	var oldest int
+	if err := s.conn.QueryRow(s.Context(), "select max(oldest) from migration").Scan(&oldest); err != nil || oldest != 11 {
+		t.Errorf("the oldest allowed version is %d (%v), want 11", oldest, err)
+	}
+}
+
 func TestFailedMigrationLeavesNothing(t *testing.T) {
 	s := newTestSchema(t)
 	s.upgrade(Version, "division by zero", addition, "select 1/0;")

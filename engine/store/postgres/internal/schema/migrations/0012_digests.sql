@@ -1,0 +1,3 @@
+-- oldest: 11, required
+-- Since version 11, message.meta can end with the digest of the body. Version 10 must not open the
+-- database, because it would treat such messages as corrupt.
