@@ -95,6 +95,36 @@ func TestReceiptHandlesAfterRestore(t *testing.T) {
 	}
 }
 
+// A volume snapshot has no backup mark, so each restore of it assigns the same IDs again.
+func TestHandlesDoNotMatchOtherMessagesAfterAVolumeSnapshot(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	q := f.create("q")
+	if err := f.Close(); err != nil {
+		t.Fatal(err)
+	}
+	snapshot := os.DirFS(f.o.Dir)
+	var old []engine.Ref
+	for range 3 {
+		r := open(t, func(o *Options) {
+			o.Dir = t.TempDir()
+			if err := os.CopyFS(o.Dir, snapshot); err != nil {
+				t.Fatal(err)
+			}
+		})
+		r.send(q, 1)
+		held := r.receive(q, 1)
+		if _, err := r.Acknowledge(t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: old, Stale: engine.AcceptStale}); err != nil {
+			t.Fatal(err)
+		}
+		if c := r.counts(q); c.InFlight != 1 {
+			t.Fatalf("handles of %d earlier restores left %+v", len(old), c)
+		}
+		old = append(old, held[0].Ref)
+	}
+	f.open()
+}
+
 // TestRestoredStoresDoNotShareHandles restores one copy twice: the handles of one store do not work
 // on the other.
 func TestRestoredStoresDoNotShareHandles(t *testing.T) {

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"hash/crc32"
+	"math"
 	"math/rand/v2"
 	"time"
 
@@ -75,24 +76,34 @@ func (rs receipts) resolve(ref engine.Ref) (*Message, error) {
 }
 
 // acceptsStale reports whether a reference from an earlier receive, identified by stamp, may still delete or
-// change the message.
+// change the message. The ID alone does not show that the reference belongs to m, because a database that
+// was restored to an earlier state may have given the same ID to another message.
 func (rs receipts) acceptsStale(m *Message, stamp int64) bool {
 	state := &rs.q.State
-	if m.ID < state.RenewedID && uint32(stamp) != state.rollbackTag() {
-		// The reference may come from commits that the database has lost, in which the same
-		// ID belonged to another message.
+	switch {
+	case rs.stale != engine.AcceptStale:
 		return false
+	case m.ID < state.RenewedID:
+		return uint32(stamp) == state.rollbackTag()
+	case stamp >= 0 || m.Stamp >= 0: // v1.0.0-rc.2 or an earlier version made a stamp without a tag
+		return true
 	}
-	return rs.stale == engine.AcceptStale
+	return uint32(stamp) == uint32(m.Stamp)
 }
 
-// newStamp returns a random number that identifies one receive of m. If m predates the last database
-// rollback, the low 32 bits record that the receive came after that rollback.
+// newStamp returns the number that identifies the next receive of m. The sign bit is set, and the next 31
+// bits are random. The low 32 bits are a tag that is chosen at random for the first receive and then kept,
+// so it tells m from other messages with the same ID, even after a restore that nobody has detected. If m
+// predates the last detected rollback, the tag instead records that the receive came after that rollback.
 func (s *State) newStamp(m *Message) int64 {
-	if m.ID < s.RenewedID {
-		return int64(rand.Int32())<<32 | int64(s.rollbackTag())
+	tag := uint32(m.Stamp)
+	switch {
+	case m.ID < s.RenewedID:
+		tag = s.rollbackTag()
+	case m.Stamp == 0:
+		tag = rand.Uint32()
 	}
-	return rand.Int64()
+	return math.MinInt64 | int64(rand.Int32())<<32 | int64(tag)
 }
 
 // rollbackTag returns a checksum that identifies the last database rollback; see [Queue.SkipLostIDs].

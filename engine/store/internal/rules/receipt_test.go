@@ -92,6 +92,24 @@ func TestStaleReferenceWorksIfIssuedAfterLastRollback(t *testing.T) {
 	equal(t, "issued since", q.acknowledgeWith(engine.AcknowledgeParams{Refs: refs[1:], Stale: engine.AcceptStale}), noError)
 }
 
+func TestReferenceOfAnOlderVersionStaysValid(t *testing.T) {
+	q := newFakeStore(t).standard(row{receives: 1})
+	old := q.ref(1)
+	q.receiveFor(1, 0)
+	q.receive(1)
+	equal(t, "the code", q.acknowledgeWith(engine.AcknowledgeParams{Refs: []engine.Ref{old}, Stale: engine.AcceptStale}), noError)
+}
+
+// Two stores with the same history are what restoring one volume snapshot twice produces.
+func TestReferenceDoesNotMatchAnotherMessageWithTheSameID(t *testing.T) {
+	lost := newFakeStore(t).standard(row{})
+	restored := newFakeStore(t).standard(row{})
+	lost.receive(1)
+	restored.receive(1)
+	p := engine.AcknowledgeParams{Refs: []engine.Ref{lost.ref(1)}, Stale: engine.AcceptStale}
+	equal(t, "the code", restored.acknowledgeWith(p), engine.StaleReceipt)
+}
+
 func TestUnknownReferenceIsRejectedForMessageFromBeforeRollback(t *testing.T) {
 	q := newFakeStore(t).standard(row{receives: 1})
 	q.do(func(open *rules.Queue) { open.SkipLostIDs(start) })
