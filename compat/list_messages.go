@@ -100,7 +100,7 @@ func peekAll(ctx context.Context, c Caller, q engine.Grant) ([]engine.Peeked, *p
 func (l Listing) message(q *engine.Queue, m *engine.Peeked) sqs.Message {
 	out := wireMessage(q, &engine.Delivery{
 		Message: m.Message, Handle: listedHandle, Sequence: m.Sequence,
-		Sent: m.Sent, FirstReceived: m.FirstReceived, Receives: m.Receives, Source: m.Source,
+		Sent: m.SentTimestamp, FirstReceived: m.FirstReceived, Receives: m.Receives, Source: m.Source,
 	}, selection{all: true}, selection{all: true})
 	if m.FirstReceived.IsZero() {
 		out.Attributes["ApproximateFirstReceiveTimestamp"] = "0"

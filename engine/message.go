@@ -112,7 +112,7 @@ type Delivery struct {
 	Sequence uint64
 	// UpstreamSequence is the same as [Sent].UpstreamSequence.
 	UpstreamSequence string
-	// Sent is when the message was sent.
+	// Sent is when the message was sent. Dead-lettering does not change it.
 	Sent time.Time
 	// FirstReceived is the time of the message's first receive, which may be this receive.
 	FirstReceived time.Time

@@ -74,6 +74,8 @@ type Peeked struct {
 	// Sent is when its retention began, Arrived when it came into this queue. They
 	// differ for the dead letters of standard queues.
 	Sent, Arrived time.Time
+	// SentTimestamp is the send time that consumers see, as in [Delivery].Sent.
+	SentTimestamp time.Time
 	// Receives counts the message's receives in all queues, and ReceivesHere only in this queue.
 	Receives, ReceivesHere int
 	// FirstReceived is the first receive in any queue, and LastReceived is the last receive in this queue.

@@ -138,9 +138,10 @@ type Store interface {
 	// usual. A dead letter keeps its ID, content, group, first receive time and total receive count, and
 	// records this queue as its source. In the dead-letter queue it is visible immediately, ranks last,
 	// and starts with a per-queue receive count of zero. On a standard queue it keeps its send time, so
-	// its retention period continues. On a FIFO queue the send time is reset, and the message ID becomes
-	// the deduplication ID without a check for duplicates. If a queue is its own dead-letter queue, the
-	// message starts over and is not considered again by the same receive.
+	// its retention period continues. On a FIFO queue it keeps its send time too, but its retention period
+	// restarts, and the message ID becomes the deduplication ID without a check for duplicates. If a queue
+	// is its own dead-letter queue, the message starts over and is not considered again by the same
+	// receive.
 	//
 	// One receive dead-letters a bounded number of messages, oldest first, and skips the rest. No receive
 	// returns a skipped message, and later messages are still received in order. On a FIFO queue, a
@@ -218,8 +219,9 @@ type Store interface {
 	// The order across groups may change.
 	//
 	// A moved message becomes a new message, with a new ID, sequence number and send time, no receives and
-	// no source. The target's delay applies. A FIFO message keeps its group and uses its new ID as its
-	// deduplication ID. A task completes when no eligible message remains, or fails at the first message
+	// no source. The target's delay applies. A FIFO message keeps its group and uses its old ID as its
+	// deduplication ID, without a check for duplicates.
+	// A task completes when no eligible message remains, or fails at the first message
 	// that cannot be moved. See [MoveFailure].
 	Move(ctx context.Context) (SweepResult, error)
 

@@ -278,9 +278,9 @@ func TestMovesAndEdits(t *testing.T) {
 	must(n.Edit(ctx, p))
 	equal(t, n.stored(to)[0].Key, stored[0].Key)
 	equal(t, n.ring.Load().keys[n.stored(to)[1].Key].Key, "own")
-	for _, d := range n.want(to, "moved private").Messages {
-		equal(t, d.Dedup, d.ID.String())
-	}
+	got := n.want(to, "moved private").Messages
+	equal(t, got[0].Dedup, stored[0].ID.String())
+	equal(t, got[1].Dedup, got[1].ID.String())
 }
 
 func TestCorruptMessageBlocksOnlyItsGroup(t *testing.T) {

@@ -110,9 +110,9 @@ type modelMessage struct {
 	size     int64
 	sent     time.Time
 	arrived  time.Time
-	// sentUpstream is shown in place of sent, unless it is zero.
-	sentUpstream time.Time
-	place        place
+	// sentShown is shown in place of sent, unless it is zero.
+	sentShown time.Time
+	place     place
 	// due is the end of the delay or the deadline; it stays when that is over.
 	due time.Time
 	// receives counts the receives in all queues, and receivesHere only in this queue.

@@ -85,7 +85,7 @@ func (m *Model) edit(q *modelQueue, e engine.Edit, evenHeld bool, now time.Time)
 	case e.Content == nil:
 		m.move(q, target, msg, now)
 	default:
-		m.moveAs(q, target, msg, *e.Content, now)
+		m.moveAs(q, target, msg, *e.Content, "", now)
 	}
 	arrived := target.messages[len(target.messages)-1]
 	arrived.lastError = cmp.Or(e.LastError, arrived.lastError)

@@ -93,7 +93,7 @@ func (q *modelQueue) inherit(msg *modelMessage, h *engine.UpstreamOrigin) {
 	if h == nil {
 		return
 	}
-	msg.sentUpstream = h.Sent
+	msg.sentShown = h.Sent
 	msg.source = h.Source
 	if h.Receives > 0 {
 		msg.receives = h.Receives

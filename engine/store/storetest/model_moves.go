@@ -258,11 +258,11 @@ func (w *modelData) destination(t *modelMove, q *modelQueue, msg *modelMessage) 
 
 // move moves a message to another queue as a new message.
 func (m *Model) move(q, target *modelQueue, msg *modelMessage, now time.Time) {
-	m.moveAs(q, target, msg, engine.NewMessage{Message: msg.Message}, now)
+	m.moveAs(q, target, msg, engine.NewMessage{Message: msg.Message}, msg.ID.String(), now)
 }
 
-// moveAs removes msg from q and stores n in target as a new message.
-func (m *Model) moveAs(q, target *modelQueue, msg *modelMessage, n engine.NewMessage, now time.Time) {
+// moveAs removes msg from q and stores n in target as a new message. An empty dedup means its new ID.
+func (m *Model) moveAs(q, target *modelQueue, msg *modelMessage, n engine.NewMessage, dedup string, now time.Time) {
 	sourceReport := engine.Report{Queue: q.ID}
 	targetReport := m.settleAndReport(target, now)
 	begin := target.turn(now)
@@ -273,7 +273,7 @@ func (m *Model) moveAs(q, target *modelQueue, msg *modelMessage, n engine.NewMes
 	delay := target.Delay
 	content.ID = engine.MessageID(uuid.New())
 	if target.Kind == engine.FIFO {
-		content.Dedup = content.ID.String()
+		content.Dedup = cmp.Or(dedup, content.ID.String())
 	} else if n.Delay != nil {
 		delay = *n.Delay
 	}

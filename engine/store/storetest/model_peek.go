@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -13,6 +14,7 @@ func (msg *modelMessage) peeked(bodyBytes int) engine.Peeked {
 		Message: copyMessage(msg.Message), Sequence: msg.sequence, BodyBytes: msg.BodySize(), Bytes: msg.Size(),
 		State: engine.StateVisible, Sent: msg.sent, Arrived: msg.arrived, Receives: msg.receives, ReceivesHere: msg.receivesHere,
 		FirstReceived: msg.first, LastReceived: msg.last, Source: msg.source, LastError: msg.lastError,
+		SentTimestamp: cmp.Or(msg.sentShown, msg.sent),
 	}
 	p.Body = p.Body[:min(bodyBytes, len(p.Body))]
 	switch msg.place {

@@ -303,7 +303,7 @@ func (msg *modelMessage) delivered() engine.Delivery {
 		Message:       copyMessage(msg.Message),
 		Ref:           msg.ref,
 		Sequence:      msg.sequence,
-		Sent:          cmp.Or(msg.sentUpstream, msg.sent),
+		Sent:          cmp.Or(msg.sentShown, msg.sent),
 		FirstReceived: msg.first,
 		Receives:      msg.receives,
 		Source:        msg.source,

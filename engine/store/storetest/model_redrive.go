@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -39,9 +40,10 @@ func (m *Model) deadLetter(q, target *modelQueue, dead []*modelMessage, now time
 		target.uncommitted.DeadArrived++
 		if target.Kind == engine.FIFO {
 			letter.Dedup = letter.ID.String()
+			letter.sentShown = cmp.Or(msg.sentShown, msg.sent)
 		} else {
 			letter.sent = msg.sent
-			letter.sentUpstream = msg.sentUpstream
+			letter.sentShown = msg.sentShown
 		}
 		otherFIFOGroup := q.Kind == engine.FIFO && msg.Group != dead[0].Group
 		lateStandard := q.Kind == engine.Standard && anyLate

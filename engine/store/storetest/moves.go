@@ -303,7 +303,7 @@ func testMoveFIFO(_ testing.TB, e *env) {
 	n := withDedup("a1", "x")
 	e.sendAll(dead, n)
 	e.sendGrouped(dead, "b1 a2 b2 a3")
-	sendDup(e, target, "a0", "x", asNew)
+	sendDup(e, target, "a0", n.ID.String(), asNew) // a1 gets this deduplication ID too, but must not be dropped
 	e.clock.Advance(time.Minute)
 	task := e.moves.start(dead, target, 0)
 	e.moves.drain()
@@ -318,7 +318,8 @@ func testMoveFIFO(_ testing.TB, e *env) {
 			last["a"] = d.Sequence
 			continue
 		}
-		if d.ID == n.ID || d.Dedup != d.ID.String() || !d.Sent.Equal(e.clock.Now()) || d.Sequence <= last[d.Group] {
+		hasOldID := d.Dedup == n.ID.String()
+		if d.ID == n.ID || hasOldID != (d.Body == "a1") || !d.Sent.Equal(e.clock.Now()) || d.Sequence <= last[d.Group] {
 			e.t.Errorf("%s: id %v, deduplication id %q, sent %v, sequence %d after %d",
 				d.Body, d.ID, d.Dedup, d.Sent, d.Sequence, last[d.Group])
 		}

@@ -134,8 +134,11 @@ func (c *comparer) sameDelivery(got, want engine.Delivery) {
 			c.log.failf("a message that was moved has the id %v, before %v, at the send %v", got.ID, before, c.ids[want.Body])
 		}
 		c.moved[want.ID] = got.ID
+		sameInBothStores := want.Dedup == "" || want.Dedup == c.ids[want.Body].String()
 		if want.Dedup == want.ID.String() {
 			want.Dedup = got.ID.String()
+		} else if !sameInBothStores { // it is the ID that an earlier move assigned
+			want.Dedup = got.Dedup
 		}
 		want.ID = got.ID
 	}

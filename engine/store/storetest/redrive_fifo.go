@@ -76,13 +76,12 @@ func testRedriveFIFOKept(t testing.TB, e *env) {
 	first := e.expectOf(q, 1, 0, "a1")[0]
 	e.clock.Advance(20 * time.Minute)
 	e.expectRetrying(q, 1, 0, "")
-	moved := e.clock.Now()
 	e.clock.Advance(time.Hour - time.Millisecond)
 	d := e.expectOf(dead, 10, 0, "a1")[0]
 	if d.ID != n.ID || d.Group != "a" || d.Dedup != n.ID.String() || d.Sender != "me" || d.Trace != "trace" || len(d.Attributes) != 1 {
 		t.Errorf("the dead letter is %+v", d.Message)
 	}
-	if !d.Sent.Equal(moved) || !d.FirstReceived.Equal(first.FirstReceived) || d.Receives != 2 || d.Source != q.Name || d.Sequence == 0 {
+	if !d.Sent.Equal(first.Sent) || !d.FirstReceived.Equal(first.FirstReceived) || d.Receives != 2 || d.Source != q.Name || d.Sequence == 0 {
 		t.Errorf("the dead letter was sent %v, first received %v, %d times, source %v, sequence %d",
 			d.Sent, d.FirstReceived, d.Receives, d.Source, d.Sequence)
 	}

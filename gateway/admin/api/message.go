@@ -22,7 +22,7 @@ func getMessage(r *request) (any, error) {
 	d := apitypes.MessageDetail{
 		Message: rowOf(m), MaxReceiveCount: receiveLimit(r, g),
 		Sender: m.Sender, DedupID: m.Dedup, TraceHeader: m.Trace, FirstReceivedAt: stamp(m.FirstReceived), LastReceivedAt: stamp(m.LastReceived),
-		ExpiresAt: stamp(expires), Events: timeline(m, g.Kind, senderName(r, g, m.Sender), known, expires), Can: r.permissions(g.Queue),
+		ExpiresAt: stamp(expires), Events: timeline(m, senderName(r, g, m.Sender), known, expires), Can: r.permissions(g.Queue),
 	}
 	d.Start, d.FirstBytes = previewLarge(r, g, m)
 	d.Content = contentOf(m)

@@ -80,8 +80,8 @@ func receiverName(who requestlog.Who) string {
 
 // timeline returns a message's past and scheduled events in order. Receives without known details are
 // collapsed into "not_kept" events.
-func timeline(m *engine.Peeked, kind engine.Kind, sender string, known map[int]apitypes.Event, expires time.Time) []apitypes.Event {
-	events := []apitypes.Event{{At: stamp(m.Sent), What: "sent", Who: sender}}
+func timeline(m *engine.Peeked, sender string, known map[int]apitypes.Event, expires time.Time) []apitypes.Event {
+	events := []apitypes.Event{{At: stamp(m.SentTimestamp), What: "sent", Who: sender}}
 	listed := 0
 	skipTo := func(number int) {
 		if number > listed {
@@ -100,9 +100,6 @@ func timeline(m *engine.Peeked, kind engine.Kind, sender string, known map[int]a
 		skipTo(last)
 	}
 	if m.Source.Name != "" {
-		if kind == engine.FIFO {
-			events[0].At = apitypes.Time{} // the move reset its send time
-		}
 		listUpTo(m.Receives - m.ReceivesHere)
 		events = append(events, apitypes.Event{At: stamp(m.Arrived), What: "dead_lettered"})
 	}

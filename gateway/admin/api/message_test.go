@@ -209,6 +209,6 @@ func TestBlockedGroupIsRepaired(t *testing.T) {
 	e.do("POST", next("q.fifo", "b")+"/dead-letter", nil).status(204)
 	next("q.fifo", "c")
 	letter := next("dead.fifo", "b")
-	e.get(letter).has("deadLetterSourceName", "q.fifo", "events.0.at", nil)
+	e.get(letter).has("deadLetterSourceName", "q.fifo", "events.0.at", "2026-03-04T03:00:00.000Z")
 	e.do("POST", letter+"/dead-letter", nil).fails(400, "invalid_redrive")
 }

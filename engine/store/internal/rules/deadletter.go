@@ -147,8 +147,8 @@ func moveDeadLetter(from, to *Queue, m *Message) *Message {
 		Meta: m.Meta, Body: m.Body,
 	}
 	if to.fifo() {
+		origin.Sent = m.sentTimestamp()
 		letter.Sent = to.now
-		origin.Sent = 0
 		if to.State.LastID+1 == m.ID { // the sequence number must change, but the two queues' counters can coincide
 			to.State.LastID++
 		}

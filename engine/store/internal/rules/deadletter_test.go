@@ -27,7 +27,7 @@ func TestMessageIsDeadLetteredAtMaxReceives(t *testing.T) {
 }
 
 func TestDeadLetterKeepsItsHistory(t *testing.T) {
-	for kind, wantSent := range map[engine.Kind]rules.Time{standard: start.Back(time.Hour), fifo: start} {
+	for _, kind := range []engine.Kind{standard, fifo} {
 		forEachCacheMode(t, func(w *fakeStore) {
 			q := w.create(kind, row{group: "a", receives: 2, age: time.Hour, key: 7})
 			second := q.redrive(2)
@@ -44,7 +44,7 @@ func TestDeadLetterKeepsItsHistory(t *testing.T) {
 			equal(w, "Receives", d.Receives, 4)
 			equal(w, "FirstReceived", d.FirstReceived, w.in(-time.Hour))
 			equal(w, "Source", d.Source, second.settings.Name)
-			equal(w, "Sent", d.Sent, wantSent.UTC())
+			equal(w, "Sent", d.Sent, start.Back(time.Hour).UTC())
 			equal(w, "its id is its deduplication id", d.Dedup == d.ID.String(), kind == fifo)
 		})
 	}

@@ -124,7 +124,7 @@ func (ed editor) move(e engine.Edit, m *Message, to *Queue) (none engine.Sent, e
 	case e.Content != nil && !m.keepsBody(e.Content):
 		return none, reject(engine.BodyGone, "the large body belongs to a different message")
 	case e.Content != nil:
-		return sender{q}.moveWithContent(m, to, *e.Content), nil
+		return sender{q}.moveWithContent(m, to, *e.Content, ""), nil
 	case to.Kind != q.Kind:
 		return none, reject(engine.TargetKindMismatch, "the source and the target must both be standard queues or both be FIFO queues")
 	case e.Op == engine.EditMove:

@@ -80,7 +80,7 @@ func TestMovedMessageIsANewOne(t *testing.T) {
 			d := target.receive(1).Messages[0]
 			equal(w, "the result", sent, engine.Sent{ID: d.ID, Sequence: 1})
 			equal(w, "it has a new id", d.ID != messageID(1), true)
-			equal(w, "its id is its deduplication id", d.Dedup == d.ID.String(), kind == fifo)
+			equal(w, "its old id is its deduplication id", d.Dedup == messageID(1).String(), kind == fifo)
 			equal(w, "its content", d.Group+" "+d.Body, "a body")
 			equal(w, "it has no past", d.Receives == 1 && d.Source == engine.QueueName{} && d.Sent.Equal(start.UTC()), true)
 		})

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -186,7 +185,7 @@ func (r *receive) deliver(repeated bool) []engine.Delivery {
 		ref := codec.Ref{Queue: int64(q.Number), Epoch: int64(q.State.Epoch), Message: int64(m.ID), Stamp: m.Stamp}
 		history := m.history()
 		deliveries[i] = engine.Delivery{
-			Ref: ref.Encode(), Sequence: uint64(m.ID), Sent: cmp.Or(history.Sent, m.Sent).UTC(), Deadline: deadline.UTC(),
+			Ref: ref.Encode(), Sequence: uint64(m.ID), Sent: m.sentTimestamp().UTC(), Deadline: deadline.UTC(),
 			FirstReceived: history.FirstReceived.UTC(), Receives: int(history.Receives), Source: history.Source,
 		}
 	}

@@ -148,6 +148,14 @@ func (m *Message) history() (all Origin) {
 	return all
 }
 
+// sentTimestamp returns the send time that consumers see.
+func (m *Message) sentTimestamp() Time {
+	if m.Origin == nil || m.Origin.Sent == 0 {
+		return m.Sent
+	}
+	return m.Origin.Sent
+}
+
 func (m *Message) lastError() string {
 	if m.Origin == nil {
 		return ""
@@ -182,8 +190,8 @@ type Delivery struct {
 	Place Place
 	// Due is when a hidden message becomes visible; zero for a visible one.
 	Due Time
-	// Stamp is a random number that changes with each receive. It distinguishes the latest delivery
-	// reference from stale references.
+	// Stamp changes with each receive. It distinguishes the latest delivery reference from stale
+	// references, and from references to other messages; see [State.newStamp].
 	Stamp int64
 	// Receives counts the receives in this queue. PreviousReceived is the time of the receive before the
 	// last, which a release restores.
@@ -218,7 +226,8 @@ type Origin struct {
 	Source        engine.QueueName
 	Receives      int64
 	FirstReceived Time
-	// Sent is when the message was sent to an upstream, or zero if it was sent locally.
+	// Sent is the send time that consumers see, or zero if that is [Message].Sent. The two differ for a
+	// message that was sent to an upstream, and for a FIFO queue's dead letter.
 	Sent Time
 	// LastError is the error of the last failed delivery; see [engine.Peeked].
 	LastError string

@@ -230,11 +230,12 @@ func (s sender) removeRedriven(m *Message, kept *engine.LargeBody) {
 	s.q.History().Mark(engine.Redriven)
 }
 
-// moveWithContent removes m and stores n in the queue to, under a new message ID.
-func (s sender) moveWithContent(m *Message, to *Queue, n engine.NewMessage) engine.Sent {
+// moveWithContent removes m and stores n in the queue to, under a new message ID. On a FIFO queue that ID
+// is also the deduplication ID, unless dedup is set. A moved message is never dropped as a duplicate.
+func (s sender) moveWithContent(m *Message, to *Queue, n engine.NewMessage, dedup string) engine.Sent {
 	n.ID = engine.MessageID(uuid.New())
 	if to.fifo() {
-		n.Dedup = n.ID.String()
+		n.Dedup = cmp.Or(dedup, n.ID.String())
 	}
 	s.removeRedriven(m, n.Large)
 	sent := sender{to}.store(n)
@@ -242,14 +243,15 @@ func (s sender) moveWithContent(m *Message, to *Queue, n engine.NewMessage) engi
 	return sent
 }
 
-// moveUnchanged moves m to the queue to, as a new message with the same content.
+// moveUnchanged moves m to the queue to, as a new message with the same content. As on AWS, a FIFO
+// message gets its old message ID as its deduplication ID.
 func (s sender) moveUnchanged(m *Message, to *Queue) engine.Sent {
 	s.q.rows.loadContents(m)
 	decoded, err := m.content(s.q.Kind).decode()
 	if err != nil {
 		return s.moveCorrupt(m, to)
 	}
-	return s.moveWithContent(m, to, engine.NewMessage{Message: decoded})
+	return s.moveWithContent(m, to, engine.NewMessage{Message: decoded}, decoded.ID.String())
 }
 
 // moveCorrupt moves a corrupt message without decoding it, so that it does not block later messages. The

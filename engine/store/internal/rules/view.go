@@ -141,7 +141,7 @@ func (v View) peeked(m *Message, prefix string) engine.Peeked {
 	p := engine.Peeked{
 		Message: message, Sequence: uint64(m.ID), State: state, Until: until.UTC(),
 		BodyBytes: inlineBody + message.BodySize(), Bytes: inlineBody + message.Size(),
-		Sent: m.Sent.UTC(), Arrived: m.Arrived.UTC(), Source: history.Source, LastError: history.LastError,
+		SentTimestamp: m.sentTimestamp().UTC(), Sent: m.Sent.UTC(), Arrived: m.Arrived.UTC(), Source: history.Source, LastError: history.LastError,
 		Receives: int(history.Receives), ReceivesHere: int(m.Receives), FirstReceived: history.FirstReceived.UTC(),
 	}
 	p.Body = prefix

@@ -101,7 +101,7 @@ func TestPeekDescribesAMessage(t *testing.T) {
 	want := engine.Peeked{
 		Message:  engine.Message{ID: messageID(1), Group: "a", Large: largeBody(1)},
 		Sequence: 1, BodyBytes: engine.ChunkBytes + 5, Bytes: engine.ChunkBytes + 5, State: engine.StateInFlight, Until: w.in(time.Second),
-		Sent: w.in(-time.Hour), Arrived: w.in(-time.Minute), Receives: 3, ReceivesHere: 1,
+		Sent: w.in(-time.Hour), SentTimestamp: w.in(-time.Hour), Arrived: w.in(-time.Minute), Receives: 3, ReceivesHere: 1,
 		FirstReceived: w.in(-time.Hour), LastReceived: w.in(-time.Minute), Source: source.settings.Name,
 	}
 	for bytes, body := range map[int]string{-1: "", 0: "", 1: "b", math.MaxInt: "body"} {
