@@ -55,6 +55,12 @@ func (h HiddenQueues) Delete(ctx context.Context, queue QueueID) error {
 	return h.engine.store.DeleteQueue(ctx, DeleteQueueParams{Queue: queue})
 }
 
+// DeleteIfEmpty removes a queue, or returns [ErrNewMessages] if it has any messages.
+func (h HiddenQueues) DeleteIfEmpty(ctx context.Context, queue QueueID) error {
+	defer h.engine.sweeper.kick()
+	return h.engine.store.DeleteQueue(ctx, DeleteQueueParams{Queue: queue, Until: new(uint64(0))})
+}
+
 // Purge removes the messages and the deduplication IDs of a queue.
 func (h HiddenQueues) Purge(ctx context.Context, queue QueueID) error {
 	defer h.engine.sweeper.kick()

@@ -29,6 +29,9 @@ type notifications struct {
 // possible.
 func (e *Engine) Notified(ch Channel) <-chan struct{} { return e.wakeups.Notified(ch) }
 
+// Notify wakes the channel's waiters on this node.
+func (e *Engine) Notify(ch Channel) { e.wakeups.Notify(ch) }
+
 // Notified returns a channel that is closed at the next notification on ch. It serves store layers, which
 // cannot call [Engine.Notified].
 func (w *Wakeups) Notified(ch Channel) <-chan struct{} {

@@ -8,6 +8,7 @@ import (
 	"queues/engine"
 	"queues/engine/base/audit"
 	"queues/engine/monitor/diagnose"
+	"queues/engine/topic"
 )
 
 // ServerStatus is the state of one node, apart from its queues and topics. The admin API,
@@ -23,7 +24,8 @@ type ServerStatus struct {
 	KeysFile, EncryptionKeysFile, CertificateFile, QueuesFile error
 	Certificate                                               CertificateStatus
 	// Migration has a sentence for each problem of the attached AWS account.
-	Migration []string
+	Migration     []string
+	DeletedTopics topic.DeletedTopics
 	// TestBench describes how the test bench alters the server. It is empty if it does not.
 	TestBench string
 }
@@ -111,8 +113,22 @@ func (s ServerStatus) Notices() []ServerNotice {
 	if s.Certificate.NeedsRenewal && !s.Certificate.Expired {
 		add(ServerNotice{Code: diagnose.CertificateExpiring, Text: "The TLS certificate expires on " + expires + ". Renew it; no restart is needed."})
 	}
+	if n := s.Store.Undelivered; n > 0 {
+		const text = "Messages sent in SQL could not be added to their queues. Rows in the table undelivered: %d. Read their reasons, and send them again or delete them."
+		add(ServerNotice{Code: diagnose.Undelivered, Text: fmt.Sprintf(text, n)})
+	}
+	if d := s.DeletedTopics.Drops; d.Count+d.DeadLetters > 0 {
+		add(ServerNotice{
+			Code: diagnose.DeletedTopic, Text: "Topics were deleted before their subscribers had received all messages, and some messages could not be delivered.",
+			Detail: fmt.Sprintf("%s The latest topic is %s.", d.Sentence(), d.Topic.ARN()),
+		})
+	}
 	if s.TestBench != "" {
 		add(ServerNotice{Code: diagnose.TestBench, Text: "The test bench is active. " + s.TestBench, Public: true, Informational: true})
+	}
+	if n := s.DeletedTopics.Waiting; n > 0 {
+		const text = "Topics were deleted before their subscribers had received all messages. Messages still awaiting delivery: %d."
+		add(ServerNotice{Code: diagnose.DeletedTopic, Text: fmt.Sprintf(text, n), Informational: true})
 	}
 	if s.Audit.Lost > 0 && s.Audit.Err == nil {
 		const text = `The audit log works, but has gaps. Lines lost since this node started: %d. The event "lost" marks each gap.`

@@ -39,14 +39,16 @@ type Feed struct {
 	DeadLetters bool
 }
 
-// NoticeOf returns a notice if a topic subscription has lost messages or is not delivering, and nil
-// otherwise.
-func NoticeOf(s *topic.SubscriptionStatus) *diagnose.Notice {
+// NoticeOf returns a notice if topic subscriptions have lost or dead-lettered messages or are not
+// delivering, and nil otherwise.
+func NoticeOf(h topic.Health) *diagnose.Notice {
 	switch {
-	case s.Dismissible:
-		return &diagnose.Notice{Code: diagnose.CopiesLost, Text: s.Notice}
-	case s.Notice != "":
-		return &diagnose.Notice{Code: diagnose.NotDelivering, Text: s.Notice}
+	case h.Lost:
+		return &diagnose.Notice{Code: diagnose.CopiesLost, Text: h.Notice}
+	case h.Dismissible:
+		return &diagnose.Notice{Code: diagnose.DeadLetters, Text: h.Notice}
+	case h.Notice != "":
+		return &diagnose.Notice{Code: diagnose.NotDelivering, Text: h.Notice}
 	}
 	return nil
 }
@@ -132,7 +134,7 @@ func (v *View) addTopic(t *Topic) {
 	var worstEndpoint string
 	for i := range t.Subscriptions {
 		s := &t.Subscriptions[i]
-		if n := NoticeOf(s); n != nil {
+		if n := NoticeOf(s.Health); n != nil {
 			t.SubscriptionsWithNotices++
 			// Among equals the endpoint decides, since the order of ARNs is random.
 			if cmp.Or(cmp.Compare(n.Rank(), t.Worst.Rank()), cmp.Compare(s.Endpoint, worstEndpoint)) < 0 {
@@ -146,5 +148,8 @@ func (v *View) addTopic(t *Topic) {
 		if s.DeadLetterQueue.Name != "" {
 			v.feeds[s.DeadLetterQueue] = append(v.feeds[s.DeadLetterQueue], Feed{Topic: t, Subscription: s, DeadLetters: true})
 		}
+	}
+	if n := NoticeOf(t.Removed.Health); n.Rank() < t.Worst.Rank() {
+		t.Worst = n
 	}
 }

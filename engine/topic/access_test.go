@@ -127,7 +127,7 @@ func TestNoticeNamesAMissingConditionKey(t *testing.T) {
 		n.publish("second")
 		n.wantBodies("q", "second")
 		n.wantBodies(theirs+"q", "second")
-		equal(t, n.status(own).Notice, "")
+		contains(t, n.status(own).Notice, "1 message was moved to the dead-letter queue")
 	})
 }
 

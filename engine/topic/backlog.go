@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"log/slog"
 	"net/url"
 	"strings"
 	"time"
@@ -12,11 +11,17 @@ import (
 	"github.com/google/uuid"
 
 	"queues/engine"
+	"queues/engine/consumer"
 )
 
-// backlogRetention is how long a copy can wait for its endpoint or function. It is the maximum retention
-// period of a queue.
-const backlogRetention = 14 * 24 * time.Hour
+const (
+	// backlogRetention is how long a copy can wait for its endpoint or function. It is the maximum retention
+	// period of a queue. The supervisor enforces it.
+	backlogRetention = 14 * 24 * time.Hour
+	// neverExpires is the retention period of a backlog queue, because the store's own expiry would bypass
+	// the subscription's dead-letter queue.
+	neverExpires = 100 * 365 * 24 * time.Hour
+)
 
 // endpoint is the stored record of an HTTP or Lambda subscription, keyed by subscription ID. It is created
 // before the backlog queue and deleted after it, so the records identify every backlog that a crash has
@@ -30,11 +35,23 @@ type endpoint struct {
 	URL string `json:"url,omitempty"`
 	// Trusted is true if an operator subscribed the URL, which lifts the restrictions on private
 	// addresses.
-	Trusted bool      `json:"trusted,omitempty"`
-	Created time.Time `json:"created"`
+	Trusted bool `json:"trusted,omitempty"`
+	// Created is zero once Removal is set. Nodes of v1.0.0-rc.2 delete every backlog without a subscription,
+	// except if this time is zero.
+	Created time.Time `json:"created,omitzero"`
+	// Removal is nil until the subscription is about to be removed.
+	Removal *removal `json:"removal,omitempty"`
 
 	id      string
 	version int64
+}
+
+// address returns the endpoint in the form of [Subscription].Endpoint, which holds no secret.
+func (e endpoint) address() string {
+	if e.Protocol.IsHTTP() {
+		return consumer.Origin(e.URL)
+	}
+	return e.URL
 }
 
 // endpoints accesses the endpoint records. A record that is absent, corrupt or cannot be decrypted has an
@@ -71,7 +88,7 @@ func (g Subscriber) createBacklog(ctx context.Context, sub *Subscription, truste
 	if err != nil {
 		return err
 	}
-	settings := engine.Settings{Retention: backlogRetention, VisibilityTimeout: time.Minute, Extra: t.backlogKey()}
+	settings := engine.Settings{Retention: neverExpires, VisibilityTimeout: time.Minute, Extra: t.backlogKey()}
 	_, err = s.hidden.Create(ctx, engine.CreateQueueParams{Name: backlogOf(t.Name, sub.ID), Settings: settings})
 	return err
 }
@@ -125,30 +142,17 @@ func (s *Service) withBacklog(ctx context.Context, name engine.QueueName, do fun
 	return err
 }
 
-// removeBacklog removes a subscription's hidden queue and then its record.
-func (s *Service) removeBacklog(ctx context.Context, topic Name, id string) error {
-	err := s.withBacklog(ctx, backlogOf(topic, id), func(q *engine.Queue) error { return s.hidden.Delete(ctx, q.ID) })
-	if err != nil {
-		return err
+// removeBacklogIfEmpty removes a subscription's hidden queue and then its record, unless the queue has
+// messages.
+func (s *Service) removeBacklogIfEmpty(ctx context.Context, topic Name, id string) (removed bool, _ error) {
+	err := s.withBacklog(ctx, backlogOf(topic, id), func(q *engine.Queue) error { return s.hidden.DeleteIfEmpty(ctx, q.ID) })
+	if errors.Is(err, engine.ErrNewMessages) {
+		return false, nil
 	}
-	return engine.DeleteRecord(ctx, s.engine, endpoints.Kind, id)
-}
-
-// cleanUp removes the backlogs, endpoint records and drop records of deleted subscriptions. It only logs
-// failures, because the deletion is already committed and the supervisor removes leftovers.
-func (s *Service) cleanUp(ctx context.Context, ended ...*Subscription) {
-	ctx, cancel := engine.Detach(ctx)
-	defer cancel()
-	var failures []error
-	for _, sub := range ended {
-		if sub.Protocol.hasBacklog() {
-			failures = append(failures, s.removeBacklog(ctx, sub.Topic, sub.ID))
-		}
+	if err == nil {
+		err = engine.DeleteRecord(ctx, s.engine, endpoints.Kind, id)
 	}
-	failures = append(failures, s.drops.forget(ctx, idsOf(ended)))
-	if err := errors.Join(failures...); err != nil {
-		s.o.Log.Info("cannot clean up after a deleted topic subscription; cleanup will be retried", slog.Any("error", err))
-	}
+	return err == nil, err
 }
 
 // EndpointOf returns a subscription's full endpoint, with any URL password replaced by "****". If this

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -81,30 +82,44 @@ type slot struct {
 // Deliver sends the batch's single message using the subscription's current settings. If the attempt
 // fails, it schedules a retry, or dead-letters or drops the message after the last retry.
 func (s slot) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
-	t, sub, err := s.service.findSubscription(ctx, s.endpoint.Topic, s.endpoint.id)
-	if err != nil || sub.State != Confirmed { // another node may have just made or confirmed it
-		t, sub, err = s.service.currentSubscription(ctx, s.endpoint.Topic, s.endpoint.id)
-	}
-	if err != nil {
+	d := delivery{service: s.service, endpoint: s.endpoint, backlog: b.Queue, Delivery: b.Messages[0]}
+	var err error
+	if d.topic, d.sub, err = s.service.subscriptionOf(ctx, s.endpoint); err != nil {
 		s.Cancel()
 		return consumer.Result{Kind: consumer.Unreached, Text: err.Error()}
 	}
-	d := delivery{service: s.service, topic: t, sub: sub, backlog: b.Queue, Delivery: b.Messages[0]}
-	if sub.State != Confirmed && !d.isConfirmation() {
+	result := s.attempt(ctx, &d, b)
+	settled := result.Settled
+	result.Settled = func(r consumer.Record) {
+		if settled != nil {
+			settled(r)
+		}
+		s.service.supervisor.afterDelivery(s.endpoint.id)
+	}
+	return result
+}
+
+// attempt makes one delivery attempt, and records its outcome if that is final.
+func (s slot) attempt(ctx context.Context, d *delivery, b consumer.Batch) consumer.Result {
+	wanted := d.sub.State == Confirmed
+	if isConfirmation(&d.Message) {
+		wanted = !d.sub.removed
+	}
+	if !wanted {
 		s.Cancel()
-		s.service.drops.record(t, sub, "the endpoint has unsubscribed")
-		return consumer.Result{Kind: consumer.Answered, Text: "not sent: the endpoint has unsubscribed"}
+		return consumer.Result{
+			Kind: consumer.Answered, Text: "not sent: " + reasonUnsubscribed,
+			Outcomes: map[engine.MessageID]consumer.Outcome{d.ID: d.giveUp(ctx, reasonUnsubscribed, "")},
+		}
 	}
 	result := s.send(ctx, d, b)
 	if result.Kind == consumer.Answered {
 		result.Outcomes = nil
-		if !d.isConfirmation() {
-			sub.counts.delivered.Add(1)
-		}
+		d.afterResponse(ctx, result)
 		return result
 	}
 	// An interrupted delivery is not a failure of the endpoint.
-	workerLeft := sub.Protocol == Lambda && result.Kind == consumer.Unreached
+	workerLeft := d.sub.Protocol == Lambda && result.Kind == consumer.Unreached
 	interrupted := workerLeft || errors.Is(ctx.Err(), context.Canceled)
 	if !interrupted {
 		result.Kind = consumer.Failed
@@ -113,9 +128,12 @@ func (s slot) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
 	return result
 }
 
+// reasonUnsubscribed explains the exit of a copy whose endpoint has asked for no more messages.
+const reasonUnsubscribed = "the endpoint has unsubscribed"
+
 // send passes the message to the endpoint or function. It fails if the body was replaced by a pointer,
 // because a subscriber cannot download a body from a hidden queue.
-func (s slot) send(ctx context.Context, d delivery, b consumer.Batch) consumer.Result {
+func (s slot) send(ctx context.Context, d *delivery, b consumer.Batch) consumer.Result {
 	if d.Pointer != nil {
 		s.Cancel()
 		return consumer.Result{Kind: consumer.Failed, Text: "the envelope was too long for this server's --max-request-bytes or --max-memory"}
@@ -126,27 +144,28 @@ func (s slot) send(ctx context.Context, d delivery, b consumer.Batch) consumer.R
 // delivery is one attempt to deliver a message from a backlog.
 type delivery struct {
 	engine.Delivery
-	service *Service
-	topic   *Topic
-	sub     *Subscription
-	backlog *engine.Queue
+	service  *Service
+	endpoint endpoint
+	topic    *Topic
+	sub      *Subscription
+	backlog  *engine.Queue
 }
 
-func (d delivery) isConfirmation() bool {
-	return slices.ContainsFunc(d.Attributes, func(a engine.Attribute) bool { return a.Name == headerMessageType })
+func isConfirmation(m *engine.Message) bool {
+	return slices.ContainsFunc(m.Attributes, func(a engine.Attribute) bool { return a.Name == headerMessageType })
 }
 
 // isRaw reports whether the body is a raw message rather than an envelope. It inspects the body because
 // RawMessageDelivery may have changed since the publish. Only an envelope can contain the message ID that
 // the server generated.
-func (d delivery) isRaw() bool {
+func (d *delivery) isRaw() bool {
 	const head = 128
-	return !d.isConfirmation() && !strings.Contains(d.Body[:min(len(d.Body), head)], d.ID.String())
+	return !isConfirmation(&d.Message) && !strings.Contains(d.Body[:min(len(d.Body), head)], d.ID.String())
 }
 
 // verbatim returns the batch in its final form: with a Lambda event as the body, or with the HTTP headers
 // as attributes.
-func (d delivery) verbatim(b consumer.Batch) consumer.Batch {
+func (d *delivery) verbatim(b consumer.Batch) consumer.Batch {
 	m := d.Delivery
 	m.Attributes = tracing.Of(&d.Message).Attributes()
 	if d.sub.Protocol == Lambda {
@@ -160,7 +179,7 @@ func (d delivery) verbatim(b consumer.Batch) consumer.Batch {
 	return b
 }
 
-func (d delivery) headers() map[string]string {
+func (d *delivery) headers() map[string]string {
 	headers := map[string]string{
 		headerMessageType:     "Notification",
 		headerMessageID:       d.ID.String(),
@@ -183,65 +202,112 @@ func (d delivery) headers() map[string]string {
 	return headers
 }
 
-// retryDelay returns the delay before the next attempt, or false if no retries remain.
-func (d delivery) retryDelay() (time.Duration, bool) {
-	if d.sub.Protocol != Lambda {
-		return d.sub.Delivery.RetryDelay(d.Receives)
+// reload looks up the subscription again, because it may have been changed or removed during the request.
+// After an error, the earlier settings stay in use.
+func (d *delivery) reload(ctx context.Context) {
+	if t, sub, err := d.service.subscriptionOf(ctx, d.endpoint); err == nil {
+		d.topic, d.sub = t, sub
 	}
-	if d.Receives > len(functionRetries) {
+}
+
+// afterResponse records the outcome of an attempt that is not retried. As on AWS, that includes a redirect
+// or a client error, although the endpoint has most likely not processed the message.
+func (d *delivery) afterResponse(ctx context.Context, result consumer.Result) {
+	d.reload(ctx)
+	outcome := Outcome{Subscription: d.sub, Result: Delivered}
+	if d.sub.Protocol.IsHTTP() && result.Status >= 300 {
+		outcome.Result = Dropped
+		outcome.Reason = fmt.Sprintf("%s returned %d, and only 429 and 5xx are retried or dead-lettered, as on AWS", d.sub.subscriber(), result.Status)
+	}
+	switch {
+	case !isConfirmation(&d.Message):
+		d.service.recordOutcome(d.topic, outcome)
+	case outcome.Result == Dropped:
+		d.service.recordLostConfirmation(d.topic, d.sub, outcome.Reason)
+	}
+}
+
+// retryDelay returns the delay after the given number of failed attempts, or false if no retries remain.
+func (d *delivery) retryDelay(failures int) (time.Duration, bool) {
+	if d.sub.Protocol != Lambda {
+		return d.sub.Delivery.RetryDelay(failures)
+	}
+	if failures > len(functionRetries) {
 		return 0, false
 	}
-	return functionRetries[d.Receives-1], true
+	return functionRetries[failures-1], true
+}
+
+// keepAfterStoreError is the outcome for a message whose next step could not be stored.
+func keepAfterStoreError() consumer.Outcome {
+	return consumer.Outcome{Action: consumer.Retry, Delay: new(time.Minute)}
 }
 
 // afterFailure returns the outcome of a failed attempt, which is a retry if any retries remain. Otherwise
 // it dead-letters or drops the message.
-func (d delivery) afterFailure(ctx context.Context, result consumer.Result) consumer.Outcome {
-	if delay, retries := d.retryDelay(); retries {
+func (d *delivery) afterFailure(ctx context.Context, result consumer.Result) consumer.Outcome {
+	ctx, cancel := engine.Detach(ctx)
+	defer cancel()
+	failures, err := d.earlierFailures(ctx)
+	if err != nil {
+		return keepAfterStoreError()
+	}
+	failures++
+	if delay, retries := d.retryDelay(failures); retries {
+		if d.storeFailures(ctx, failures) != nil {
+			return keepAfterStoreError()
+		}
 		return consumer.Outcome{Action: consumer.Retry, Delay: &delay}
 	}
 	cause := result.Text
 	if result.Quoted {
 		cause = "it reported an error" // its text may quote the message
 	}
-	reason := fmt.Sprintf("%s has failed %d times; the last time %s", d.sub.subscriber(), d.Receives, cause)
-	ctx, cancel := engine.Detach(ctx)
-	defer cancel()
-	if err := d.deadLetterOrDrop(ctx, reason, result.LastError()); err != nil { // when in doubt, keep the message
-		return consumer.Outcome{Action: consumer.Retry, Delay: new(time.Minute)}
-	}
-	return consumer.Outcome{Action: consumer.Ack}
+	return d.giveUp(ctx, fmt.Sprintf("%s has failed %d times; the last time %s", d.sub.subscriber(), failures, cause), result.LastError())
 }
 
-// deadLetterOrDrop moves the message to the subscription's dead-letter queue, or records a drop if there is no
-// usable dead-letter queue. Confirmations are never dead-lettered.
-func (d delivery) deadLetterOrDrop(ctx context.Context, reason, lastError string) error {
-	s := d.service
-	if d.isConfirmation() {
-		if d.sub.State != Confirmed { // otherwise the endpoint evidently received it
-			s.drops.record(d.topic, d.sub, "the confirmation did not arrive: "+reason)
-		}
-		return nil
+// failuresPrefix precedes the number of failed attempts in the last error of a message in a backlog. The
+// receive count cannot serve, because it includes the attempts that a crash or a shutdown interrupted.
+const failuresPrefix = "failed attempts: "
+
+// earlierFailures returns how often the endpoint or function has failed on the message before this attempt.
+func (d *delivery) earlierFailures(ctx context.Context) (int, error) {
+	if d.Receives == 1 {
+		return 0, nil
 	}
-	to, reason, err := s.deadLetterQueue(ctx, d.topic, d.sub, &d.Message, reason)
+	g, err := d.service.engine.Reopen(ctx, engine.ActionPeek, d.backlog.Name, d.backlog.ID)
+	if err != nil {
+		return 0, err
+	}
+	page, err := g.Peek(ctx, engine.PeekParams{Sequences: []uint64{d.Sequence}})
+	if err != nil || len(page.Messages) == 0 {
+		return 0, err
+	}
+	failures, _ := strconv.Atoi(strings.TrimPrefix(page.Messages[0].LastError, failuresPrefix)) // no text means no failures
+	return max(failures, 0), nil
+}
+
+func (d *delivery) storeFailures(ctx context.Context, failures int) error {
+	g, err := d.service.engine.Reopen(ctx, engine.ActionEdit, d.backlog.Name, d.backlog.ID)
 	if err != nil {
 		return err
 	}
-	if to.Queue == nil {
-		s.drops.record(d.topic, d.sub, reason)
-		return nil
-	}
-	edit := engine.Edit{Sequence: d.Sequence, Op: engine.EditMove, Target: to.ID, LastError: lastError} // a move preserves the encryption key
-	from, err := s.engine.Reopen(ctx, engine.ActionEdit, d.backlog.Name, d.backlog.ID)
-	if err != nil {
-		return err
-	}
-	res, err := from.Edit(ctx, engine.EditParams{Edits: []engine.Edit{edit}, InFlight: true}, to.Grant)
-	if err == nil {
-		err = res.Edits[0].Err
-	}
-	if err == nil {
-		d.sub.counts.deadLettered.Add(1)
-	}
+	edit := engine.Edit{Sequence: d.Sequence, Op: engine.EditSetError, LastError: failuresPrefix + strconv.Itoa(failures)}
+	_, err = g.Edit(ctx, engine.EditParams{Edits: []engine.Edit{edit}})
 	return err
+}
+
+// giveUp dead-letters or drops the message, and returns the outcome for the consumer.
+func (d *delivery) giveUp(ctx context.Context, reason, lastError string) consumer.Outcome {
+	ctx, cancel := engine.Detach(ctx)
+	defer cancel()
+	if d.service.refresh(ctx) != nil { // another node may have just added a dead-letter queue
+		return keepAfterStoreError()
+	}
+	d.reload(ctx)
+	p := giveUpParams{messages: []engine.Peeked{{Message: d.Message, Sequence: d.Sequence}}, reason: reason, lastError: lastError, inFlight: true}
+	if d.service.giveUp(ctx, d.topic, d.sub, p) != nil {
+		return keepAfterStoreError()
+	}
+	return consumer.Outcome{Action: consumer.Ack}
 }

@@ -1,7 +1,10 @@
 package topic
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"log/slog"
 	"maps"
@@ -14,104 +17,94 @@ import (
 	"queues/engine/internal/background"
 )
 
-// Counts holds the number of a subscription's copies with each outcome, on this node since it started.
+// Counts holds the number of copies with each outcome, on this node since it started.
 type Counts struct {
 	// Delivered counts the copies that reached the queue, the endpoint or the function.
 	Delivered, Filtered, DeadLettered, Dropped int64
 }
 
-// counters is the atomic form of [Counts]. All snapshots of a topic share a subscription's counters.
+// counters is the atomic form of [Counts]. All snapshots of a topic share their counters.
 type counters struct{ delivered, filtered, deadLettered, dropped atomic.Int64 }
 
 func (c *counters) load() Counts {
 	return Counts{Delivered: c.delivered.Load(), Filtered: c.filtered.Load(), DeadLettered: c.deadLettered.Load(), Dropped: c.dropped.Load()}
 }
 
-// inheritCounts takes over the subscription counters from an earlier snapshot of the topic, which may be
-// nil. The counts of removed subscriptions are added to endedCounts.
+func (c *counters) add(r Result) {
+	switch r {
+	case Delivered:
+		c.delivered.Add(1)
+	case Filtered:
+		c.filtered.Add(1)
+	case DeadLettered:
+		c.deadLettered.Add(1)
+	default:
+		c.dropped.Add(1)
+	}
+}
+
+// inheritCounts takes over the counters from an earlier snapshot of the topic, which may be nil.
 func (t *Topic) inheritCounts(earlier *Topic) {
 	if earlier == nil {
 		return
 	}
+	t.counts = earlier.counts
 	byID := make(map[string]*counters, len(earlier.subscriptions))
 	for _, s := range earlier.subscriptions {
 		byID[s.ID] = s.counts
 	}
 	for _, s := range t.subscriptions {
-		if c := byID[s.ID]; c != nil {
-			s.counts = c
-			delete(byID, s.ID)
-		}
-	}
-	t.endedCounts = earlier.endedCounts
-	for _, c := range byID {
-		t.endedCounts.add(c.load())
+		s.counts = cmp.Or(byID[s.ID], s.counts)
 	}
 }
 
-func (c *Counts) add(more Counts) {
-	c.Delivered += more.Delivered
-	c.Filtered += more.Filtered
-	c.DeadLettered += more.DeadLettered
-	c.Dropped += more.Dropped
-}
-
-// totalCounts returns the sum of the counts of all current and former subscriptions.
-func (t *Topic) totalCounts() Counts {
-	total := t.endedCounts
-	for _, s := range t.subscriptions {
-		total.add(s.counts.load())
-	}
-	return total
-}
-
-// recordOutcomes counts one published message as filtered, delivered, dead-lettered or dropped for each
-// subscription. matched holds the outcomes of the subscriptions whose filters matched, in the order of
-// t.subscriptions.
-func (s *Service) recordOutcomes(t *Topic, matched []Outcome) {
-	defer s.countsVersion.Add(1)
-	for _, sub := range t.subscriptions {
-		if len(matched) == 0 || matched[0].Subscription != sub {
-			if sub.State == Confirmed {
-				sub.counts.filtered.Add(1)
-			}
-			continue
-		}
-		switch o := matched[0]; o.Result {
-		case Dropped:
-			s.drops.record(t, sub, o.Reason)
-		case DeadLettered:
-			sub.counts.deadLettered.Add(1)
-		default:
-			if !sub.Protocol.hasBacklog() { // otherwise the backlog's consumer counts the delivery
-				sub.counts.delivered.Add(1)
-			}
-		}
-		matched = matched[1:]
-	}
-}
-
-// Drops summarizes the copies that a subscription has dropped on all nodes since the last [Grant.Dismiss].
+// Drops summarizes the copies that were dropped or dead-lettered on all nodes since the last
+// [Grant.Dismiss]. It covers one subscription, or all removed subscriptions of a topic.
 type Drops struct {
 	Count int64 `json:"count"`
 	// Reason and At describe the most recent drop. Reason never contains message content.
 	Reason string    `json:"reason"`
 	At     time.Time `json:"at"`
+	// DeadLetters and the next two fields are the same for the copies that went to the dead-letter queue.
+	DeadLetters      int64     `json:"deadLetters,omitempty"`
+	DeadLetterReason string    `json:"deadLetterReason,omitempty"`
+	DeadLetterAt     time.Time `json:"deadLetterAt,omitzero"`
+	// Topic is set only for removed subscriptions.
+	Topic Name `json:"topic,omitzero"`
 
-	subscriptionID string
+	key string
 }
 
-// plus returns the sum of both counts, with the reason and time of later.
+func (d Drops) ofRemoved() bool { return d.Topic != Name{} }
+
+// plus returns the sums of the counts, with the reasons and times of later if it has any.
 func (d Drops) plus(later Drops) Drops {
-	later.Count += d.Count
-	return later
+	if later.Count > 0 {
+		d.Reason, d.At = later.Reason, later.At
+	}
+	if later.DeadLetters > 0 {
+		d.DeadLetterReason, d.DeadLetterAt = later.DeadLetterReason, later.DeadLetterAt
+	}
+	if later.Count > 0 || d.Count == 0 {
+		d.Topic = later.Topic
+	}
+	d.Count += later.Count
+	d.DeadLetters += later.DeadLetters
+	return d
 }
 
-// dropRecords accesses the stored [Drops], keyed by subscription ID.
+// removedKey returns the key of the [Drops] that a topic's removed subscriptions share. It is a digest,
+// because a topic's name can be longer than a record's key.
+func removedKey(topic Name) string {
+	digest := sha256.Sum256([]byte(topic.ARN()))
+	return "removed/" + hex.EncodeToString(digest[:])
+}
+
+// dropRecords accesses the stored [Drops], keyed by subscription ID or [removedKey].
 var dropRecords = engine.Records[Drops]{
 	Kind: engine.TopicDropsRecord,
 	Decode: func(r engine.Record) Drops {
-		d := Drops{subscriptionID: r.Key}
+		d := Drops{key: r.Key}
 		_ = json.Unmarshal(r.Value, &d) // an absent or corrupt record means no drops
 		return d
 	},
@@ -148,30 +141,44 @@ func newDropTracker(e *engine.Engine, log *slog.Logger, countsVersion *atomic.Ui
 	}
 }
 
-// record counts a message that was discarded instead of delivered to sub, schedules the count to be
-// stored, and logs a rate-limited warning.
+// record adds a dropped message to the subscription's notice, and logs a rate-limited warning.
 func (d *dropTracker) record(t *Topic, sub *Subscription, reason string) {
-	defer d.countsVersion.Add(1)
-	sub.counts.dropped.Add(1)
-	now := d.engine.Clock().Now()
-	if d.add(sub.ID, Drops{Count: 1, Reason: reason, At: now.UTC()}) {
+	now := d.engine.Clock().Now().UTC()
+	d.add(t, sub, Drops{Count: 1, Reason: reason, At: now})
+	if d.mayLog(sub.ID, now) {
 		d.log.Warn("a topic has dropped a copy", slog.String("topic", t.Name.Name), slog.String("region", t.Name.Region),
 			slog.String("account", t.Name.Account), slog.String("subscription", sub.ID), slog.String("reason", reason))
 	}
+}
+
+// recordDeadLetter adds a dead-lettered message to the subscription's notice.
+func (d *dropTracker) recordDeadLetter(t *Topic, sub *Subscription, reason string) {
+	d.add(t, sub, Drops{DeadLetters: 1, DeadLetterReason: reason, DeadLetterAt: d.engine.Clock().Now().UTC()})
+}
+
+// add buffers more drops of a subscription, and schedules them to be stored.
+func (d *dropTracker) add(t *Topic, sub *Subscription, more Drops) {
+	key := sub.ID
+	if sub.removed {
+		key = removedKey(t.Name)
+		more.Topic = t.Name
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.buffered[key] = d.buffered[key].plus(more)
+	d.countsVersion.Add(1)
 	background.Signal(d.added)
 }
 
-// add increases the in-memory count of undeliverable messages for the subscription with the given ID, and
-// reports whether the rate limit allows logging a warning.
-func (d *dropTracker) add(id string, drop Drops) bool {
+// mayLog reports whether the rate limit allows a warning about the subscription with the given ID.
+func (d *dropTracker) mayLog(id string, now time.Time) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.buffered[id] = d.buffered[id].plus(drop)
-	if last, logged := d.logged[id]; logged && drop.At.Sub(last) < dropLogInterval {
+	if last, logged := d.logged[id]; logged && now.Sub(last) < dropLogInterval {
 		return false
 	}
-	maps.DeleteFunc(d.logged, func(_ string, last time.Time) bool { return drop.At.Sub(last) >= dropLogInterval })
-	d.logged[id] = drop.At
+	maps.DeleteFunc(d.logged, func(_ string, last time.Time) bool { return now.Sub(last) >= dropLogInterval })
+	d.logged[id] = now
 	return true
 }
 
@@ -196,7 +203,7 @@ func (d *dropTracker) flush(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			d.subtract(id, own.Count)
+			d.subtract(id, own)
 		}
 		return nil
 	})
@@ -210,15 +217,15 @@ func (d *dropTracker) snapshot() map[string]Drops {
 	return maps.Clone(d.buffered)
 }
 
-// subtract reduces a subscription's buffered count of undeliverable messages by count, after that amount
-// has been stored.
-func (d *dropTracker) subtract(id string, count int64) {
+// subtract reduces a subscription's buffered counts by the counts that have been stored.
+func (d *dropTracker) subtract(id string, stored Drops) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	rest := d.buffered[id]
-	rest.Count -= count
+	rest.Count -= stored.Count
+	rest.DeadLetters -= stored.DeadLetters
 	d.buffered[id] = rest
-	if rest.Count <= 0 {
+	if rest.Count <= 0 && rest.DeadLetters <= 0 {
 		delete(d.buffered, id)
 	}
 }
@@ -241,7 +248,7 @@ func (d *dropTracker) all(ctx context.Context) (map[string]Drops, error) {
 	stored, err := dropRecords.List(ctx, d.engine)
 	all := make(map[string]Drops, len(stored))
 	for _, record := range stored {
-		all[record.subscriptionID] = record
+		all[record.key] = record
 	}
 	for id, own := range buffered {
 		all[id] = all[id].plus(own)
@@ -264,37 +271,49 @@ func (d *dropTracker) forget(ctx context.Context, ids []string) error {
 		d.mu.Unlock()
 		stored, err := dropRecords.List(ctx, d.engine)
 		for _, record := range stored {
-			if err == nil && slices.Contains(ids, record.subscriptionID) {
-				err = engine.DeleteRecord(ctx, d.engine, dropRecords.Kind, record.subscriptionID)
+			if err == nil && slices.Contains(ids, record.key) {
+				err = engine.DeleteRecord(ctx, d.engine, dropRecords.Kind, record.key)
 			}
 		}
 		return err
 	})
 }
 
-// forgetOrphanedDrops deletes the counts of undeliverable messages for subscriptions that no longer exist.
-// Such counts remain when a subscription expires, or is deleted before another node stores its count. It
-// deletes nothing while any topic is corrupt.
-func (s *Service) forgetOrphanedDrops(ctx context.Context) error {
-	stored, err := dropRecords.List(ctx, s.engine) // read before the topics, so that no new subscription is missed
-	if err != nil || len(stored) == 0 {
-		return err
+// deletedTopicNoticePeriod is how long the drops of a deleted topic are reported. Nobody can dismiss them,
+// unless the topic is created again.
+const deletedTopicNoticePeriod = 24 * time.Hour
+
+// reviewDrops returns the sum of the recent drops of deleted topics, and deletes their older drops. It also
+// deletes the drops of subscriptions that no longer exist, which remain when a subscription expires, or is
+// deleted before another node stores its count. It keeps those drops while any topic is corrupt.
+func (s *Service) reviewDrops(ctx context.Context) (ofDeletedTopics Drops, _ error) {
+	drops, err := s.drops.all(ctx) // read before the topics, so that no new subscription is missed
+	if err != nil || len(drops) == 0 {
+		return Drops{}, err
 	}
 	topics, err := s.All(ctx)
 	if err != nil {
-		return err
+		return Drops{}, err
 	}
-	orphans := map[string]bool{}
-	for _, d := range stored {
-		orphans[d.subscriptionID] = true
-	}
+	now := s.now()
 	for _, t := range topics {
-		if t.Corrupt() { // the records may belong to its unreadable subscriptions
-			return nil
-		}
-		for _, sub := range t.subscriptionsAt(s.now()) {
-			delete(orphans, sub.ID)
+		delete(drops, removedKey(t.Name))
+		for _, sub := range t.subscriptionsAt(now) {
+			delete(drops, sub.ID)
 		}
 	}
-	return s.drops.forget(ctx, slices.Collect(maps.Keys(orphans)))
+	anyCorrupt := slices.ContainsFunc(topics, (*Topic).Corrupt)
+	var orphans []string
+	oldestFirst := func(a, b string) int { return drops[a].At.Compare(drops[b].At) }
+	for _, key := range slices.SortedFunc(maps.Keys(drops), oldestFirst) {
+		d := drops[key]
+		isRecent := now.Sub(engine.Latest(d.At, d.DeadLetterAt)) < deletedTopicNoticePeriod
+		switch {
+		case d.ofRemoved() && isRecent:
+			ofDeletedTopics = ofDeletedTopics.plus(d)
+		case d.ofRemoved() || !anyCorrupt:
+			orphans = append(orphans, key)
+		}
+	}
+	return ofDeletedTopics, s.drops.forget(ctx, orphans)
 }

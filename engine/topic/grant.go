@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 )
 
 // Grant authorizes one action on one topic, and is returned by [Service.Open]. Calling a method for a
@@ -148,8 +149,8 @@ func (g Grant) Configure(ctx context.Context, change func(*Subscription) error) 
 	return err
 }
 
-// Delete deletes the topic, its subscriptions and their backlogs. Messages already delivered to queues are
-// not affected.
+// Delete deletes the topic and its subscriptions. Messages already delivered to queues are not affected, and
+// the copies in backlogs are still delivered.
 func (g Grant) Delete(ctx context.Context) error {
 	if err := g.requireAction(engine.ActionDelete); err != nil {
 		return err
@@ -161,21 +162,35 @@ func (g Grant) Delete(ctx context.Context) error {
 }
 
 func (s *Service) delete(ctx context.Context, t *Topic) error {
-	if err := s.hidden.Delete(ctx, t.ID); err != nil {
+	err := s.changeLock(t.ID).With(ctx, func() (err error) {
+		if t, err = s.findByID(ctx, t.ID); err != nil { // it may have gained a subscription
+			return err
+		}
+		if err := s.prepareRemoval(ctx, t, t.subscriptions); err != nil {
+			return err
+		}
+		return s.hidden.Delete(ctx, t.ID)
+	})
+	if err != nil {
 		return asTopicError(err)
 	}
 	s.engine.LogChanges(ctx, "topic", engine.QueueName(t.Name), t.settingTexts(), nil)
 	s.cache.forget(t.ID)
 	s.recent.forget(t.ID)
 	s.cleanUp(ctx, t.subscriptions...)
+	s.supervisor.wake()
 	return nil
+}
+
+func (s *Service) changeLock(topic engine.QueueID) background.Semaphore {
+	return s.changeLocks[int(topic[0])%len(s.changeLocks)]
 }
 
 // update applies change to a topic and returns the new snapshot, retrying if another node changes the
 // topic concurrently. change runs outside the store's transaction, because validating the result compiles
 // the new filters.
 func (s *Service) update(ctx context.Context, id engine.QueueID, change func(*Definition) error) (updated *Topic, err error) {
-	err = s.changeLocks[int(id[0])%len(s.changeLocks)].With(ctx, func() error {
+	err = s.changeLock(id).With(ctx, func() error {
 		for {
 			updated, err = s.tryUpdate(ctx, id, change)
 			if !errors.Is(err, engine.ErrTopicChanged) { // by another node
@@ -230,6 +245,9 @@ func (s *Service) tryUpdate(ctx context.Context, id engine.QueueID, change func(
 		}
 	}
 	if err := s.checkAttached(ctx, old, &next); err != nil {
+		return nil, err
+	}
+	if err := s.prepareRemoval(ctx, old, old.subscriptionsMissingFrom(changed)); err != nil {
 		return nil, err
 	}
 	stored, err := s.hidden.Update(ctx, engine.UpdateQueueParams{Queue: id, Change: func(q *engine.Queue) error {

@@ -110,18 +110,20 @@ type node struct {
 	store   *testStore
 	wakeups *engine.Wakeups
 	hook    *hook
-	log     *logBuffer
-	stop    func()
+	// function is the worker pool of all functions.
+	function *consumer.Workers
+	log      *logBuffer
+	stop     func()
 }
 
 func start(t *testing.T, changes ...func(*setup)) *node {
 	clock := engine.NewSystemClock()
-	n := &node{t: t, hook: &hook{}, log: &logBuffer{}, wakeups: engine.NewWakeups(clock)}
+	n := &node{t: t, hook: &hook{}, function: consumer.NewWorkers(clock), log: &logBuffer{}, wakeups: engine.NewWakeups(clock)}
 	log := slog.New(slog.NewTextHandler(n.log, nil))
 	s := setup{
 		engine: engine.Options{Clock: clock, Log: log, Wakeups: n.wakeups},
 		topics: Options{
-			Pusher: n.hook, Log: log, Region: home.Region, BaseURL: "http://server", KeepRecent: true,
+			Pusher: n.hook, Functions: n, Log: log, Region: home.Region, BaseURL: "http://server", KeepRecent: true,
 			IsOperator: func(context.Context, engine.Principal) bool { return false },
 		},
 	}
@@ -150,6 +152,8 @@ func start(t *testing.T, changes ...func(*setup)) *node {
 	t.Cleanup(n.stop)
 	return n
 }
+
+func (n *node) Workers(string) *consumer.Workers { return n.function }
 
 func unsigned(s *setup) { s.topics.Unsigned = true }
 
@@ -305,6 +309,10 @@ type hook struct {
 	posts []post
 	// result is how a post ends; empty for Answered.
 	result consumer.ResultKind
+	// status is the HTTP status of an answer.
+	status int
+	// hangs makes a post last until it is interrupted.
+	hangs bool
 }
 
 type post struct {
@@ -322,7 +330,7 @@ func (h *hook) Reserve(context.Context) (consumer.Slot, error) { return h, nil }
 
 func (h *hook) Cancel() {}
 
-func (h *hook) Deliver(_ context.Context, b consumer.Batch) consumer.Result {
+func (h *hook) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
 	p := post{headers: map[string]string{}, body: b.Messages[0].Body, at: time.Now(), timeout: b.Deadline.Sub(b.Sent)}
 	for _, a := range b.Messages[0].Attributes {
 		p.headers[a.Name] = string(a.Value)
@@ -330,8 +338,12 @@ func (h *hook) Deliver(_ context.Context, b consumer.Batch) consumer.Result {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.posts = append(h.posts, p)
+	if h.hangs {
+		<-ctx.Done()
+		return consumer.Result{Kind: consumer.Crashed}
+	}
 	if h.result == "" {
-		return consumer.Result{Kind: consumer.Answered}
+		return consumer.Result{Kind: consumer.Answered, Status: h.status}
 	}
 	return consumer.Result{Kind: h.result, Text: "it was down"}
 }

@@ -140,7 +140,7 @@ func (r *router) route(ctx context.Context, m *outgoing) (copies []engine.Copy, 
 func (r *router) copyFor(ctx context.Context, m *outgoing, sub *Subscription) (none engine.Copy, _ Outcome, _ error) {
 	s := r.service
 	outcome := Outcome{Subscription: sub, Result: Dropped}
-	if sub.Raw && sub.Protocol == SQS && len(m.Attributes) > maxRawAttributes {
+	if sub.Raw && sub.Protocol == SQS && len(m.Attributes) > maxRawAttributes { // AWS does not dead-letter it either
 		outcome.Reason = fmt.Sprintf("a raw message for a queue can have at most %d attributes", maxRawAttributes)
 		return none, outcome, nil
 	}
@@ -160,29 +160,11 @@ func (r *router) copyFor(ctx context.Context, m *outgoing, sub *Subscription) (n
 		outcome.Result = Delivered
 		return r.addressed(c, m, sub, to.Queue), outcome, nil
 	}
-	to, outcome.Reason, err = s.deadLetterQueue(ctx, r.topic, sub, &c.Message, outcome.Reason)
+	to, outcome, err = s.exitFor(ctx, r.topic, sub, &c.Message, outcome.Reason)
 	if err != nil || to.Queue == nil {
 		return none, outcome, err
 	}
-	outcome.Result = DeadLettered
 	return r.addressed(c, m, sub, to.Queue), outcome, nil
-}
-
-// deadLetterQueue opens the subscription's dead-letter queue for a copy that failed for the given reason.
-// The destination's Queue is nil if there is no dead-letter queue or it rejects the copy. The returned
-// reason includes any such rejection.
-func (s *Service) deadLetterQueue(ctx context.Context, t *Topic, sub *Subscription, m *engine.Message, reason string) (destination, string, error) {
-	if sub.DeadLetterQueue == (engine.QueueName{}) {
-		return destination{}, reason, nil
-	}
-	to, err := s.openQueue(ctx, t, sub, sub.DeadLetterQueue)
-	if err != nil {
-		return destination{}, reason, err
-	}
-	if rejection := to.rejectionReason(m); rejection != "" {
-		return destination{}, reason + "; dead-lettering also failed, because " + rejection, nil
-	}
-	return to, reason, nil
 }
 
 // content builds a subscription's copy, either raw or in an envelope. The copy includes the FIFO fields,

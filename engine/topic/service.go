@@ -77,6 +77,8 @@ type Service struct {
 	recent      recent
 	// countsVersion grows after each change of counts or drops, for [Overview.Outdated].
 	countsVersion atomic.Uint64
+	// deletedTopicCounts counts the copies that outlive their topic.
+	deletedTopicCounts counters
 
 	// These bound the memory, CPU time and store time that topics take from other requests.
 	expensiveFiltering, largeFanOuts, largeChanges *turns

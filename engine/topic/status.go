@@ -21,6 +21,9 @@ type Status struct {
 	Counts Counts
 	// Subscriptions are ordered by ARN.
 	Subscriptions []SubscriptionStatus
+	// Removed covers the copies that were in a backlog when their subscription was removed, also from an
+	// earlier topic with this name.
+	Removed RemovedStatus
 	// Notice is a message for operators if the topic is corrupt. Otherwise it is empty.
 	Notice string
 }
@@ -34,11 +37,24 @@ type SubscriptionStatus struct {
 	Waiting int64
 	// Consumer is the status of the backlog's consumer, or nil if there is none on this node.
 	Consumer *consumer.Status
-	// Notice describes any problems for operators. A current problem disappears when it is resolved, but
-	// lost copies are reported until [Grant.Dismiss].
+	Health
+}
+
+// RemovedStatus is the combined status of a topic's removed subscriptions.
+type RemovedStatus struct {
+	// Waiting counts the copies in their backlogs.
+	Waiting int64
+	Drops   Drops
+	Health
+}
+
+// Health describes delivery problems. The zero value means that there are none.
+type Health struct {
+	// Notice is the text for operators. A current problem disappears when it is resolved, but dropped and
+	// dead-lettered copies are reported until [Grant.Dismiss].
 	Notice string
-	// Dismissible is true if Notice reports lost copies.
-	Dismissible bool
+	// Dismissible is true if Notice reports dropped or dead-lettered copies, and Lost if any were dropped.
+	Dismissible, Lost bool
 }
 
 // Statuses returns the status of each topic, omitting topics that have been deleted. It checks no
@@ -101,7 +117,7 @@ func (r *statusReader) statsOf(ctx context.Context, queue engine.QueueID) (_ eng
 
 func (r *statusReader) topic(ctx context.Context, t *Topic) (status Status, err error) {
 	status.Topic = t
-	status.Counts = t.totalCounts()
+	status.Counts = t.counts.load()
 	if status.Stats, err = r.statsOf(ctx, t.ID); err != nil {
 		return status, err
 	}
@@ -114,6 +130,31 @@ func (r *statusReader) topic(ctx context.Context, t *Topic) (status Status, err 
 			return status, err
 		}
 		status.Subscriptions = append(status.Subscriptions, one)
+	}
+	status.Removed, err = r.removed(ctx, t)
+	return status, err
+}
+
+func (r *statusReader) removed(ctx context.Context, t *Topic) (status RemovedStatus, _ error) {
+	for _, id := range r.service.supervisor.leftovers.Load().byTopic[t.Name] {
+		err := r.service.withBacklog(ctx, backlogOf(t.Name, id), func(q *engine.Queue) error {
+			backlog, err := r.statsOf(ctx, q.ID)
+			status.Waiting += backlog.Messages()
+			return err
+		})
+		if err != nil {
+			return status, err
+		}
+	}
+	if status.Waiting > 0 {
+		status.Notice = fmt.Sprintf("Messages still awaiting delivery: %d.", status.Waiting)
+	}
+	if len(r.drops) > 0 {
+		status.Drops = r.drops[removedKey(t.Name)]
+		status.addDrops(status.Drops)
+	}
+	if status.Notice != "" {
+		status.Notice = "Subscriptions were removed before they had received all messages. " + status.Notice
 	}
 	return status, nil
 }
@@ -139,23 +180,38 @@ func (r *statusReader) subscription(ctx context.Context, t *Topic, sub *Subscrip
 	}
 	notice, err := s.noticeOf(ctx, t, &status, &backlog)
 	status.Notice = notice
-	if d := status.Drops; d.Count > 0 {
-		status.addLoss(fmt.Sprintf("%s dropped, most recently because %s.", copiesWere(d.Count), d.Reason))
-	}
-	if expired > 0 {
+	if expired > 0 { // before the upgrade from a version whose backlogs expired in the store
 		status.addLoss(fmt.Sprintf("%s not delivered within 14 days.", copiesWere(expired)))
 	}
+	status.addDrops(status.Drops)
 	return status, err
 }
 
-// addLoss appends a sentence about lost messages to the warning that is shown for the subscription, and
-// makes the warning dismissible.
-func (s *SubscriptionStatus) addLoss(sentence string) {
-	if s.Notice != "" {
-		sentence = " " + sentence
+// addDrops adds dropped copies to the notice. It mentions dead letters only if there is nothing worse to
+// report.
+func (h *Health) addDrops(d Drops) {
+	switch {
+	case d.Count > 0:
+		h.addLoss(d.Sentence())
+	case d.DeadLetters > 0 && h.Notice == "":
+		h.Notice = d.Sentence()
+		h.Dismissible = true
 	}
-	s.Notice += sentence
-	s.Dismissible = true
+}
+
+// addLoss appends a sentence about lost messages to the notice, and makes the notice dismissible.
+func (h *Health) addLoss(sentence string) {
+	h.Notice = strings.TrimSpace(h.Notice + " " + sentence)
+	h.Dismissible = true
+	h.Lost = true
+}
+
+// Sentence describes the dropped copies, or the dead letters if no copy was dropped.
+func (d Drops) Sentence() string {
+	if d.Count == 0 {
+		return fmt.Sprintf("%s moved to the dead-letter queue, most recently because %s.", copiesWere(d.DeadLetters), d.DeadLetterReason)
+	}
+	return fmt.Sprintf("%s dropped, most recently because %s.", copiesWere(d.Count), d.Reason)
 }
 
 // copiesWere returns "1 message was" or "N messages were".
@@ -204,13 +260,13 @@ func (s *Service) publishNotice(ctx context.Context, t *Topic, sub *Subscription
 		if t.Name.FIFO() {
 			sample.Dedup = "any"
 		}
-		var reason string
-		to, reason, err = s.deadLetterQueue(ctx, t, sub.Subscription, &sample, to.rejection)
+		var exit Outcome
+		to, exit, err = s.exitFor(ctx, t, sub.Subscription, &sample, to.rejection)
 		if to.Queue == nil {
-			return fmt.Sprintf("Messages are dropped because %s.", reason), err
+			return fmt.Sprintf("Messages are dropped because %s.", exit.Reason), err
 		}
 		receiver = "the dead-letter queue " + to.Name.Name
-		notice = fmt.Sprintf("Messages go to %s, because %s.", receiver, reason)
+		notice = fmt.Sprintf("Messages go to %s, because %s.", receiver, exit.Reason)
 	}
 	if _, keyErr := s.engine.Encrypts(to.Queue); keyErr != nil {
 		notice = fmt.Sprintf("Publishing a matching message fails because the copy for %s cannot be encrypted. %v", receiver, keyErr)
@@ -246,7 +302,7 @@ func (s *Service) backlogNotice(ctx context.Context, sub *SubscriptionStatus, ba
 	return "", nil
 }
 
-// Dismiss clears a subscription's warning about messages that were dropped or expired before delivery. It
+// Dismiss clears a subscription's warning about messages that were dropped or dead-lettered. It
 // returns TopicSubscriptionNotFound for an unknown ID.
 func (g Grant) Dismiss(ctx context.Context, subscriptionID string) error {
 	if err := g.requireAction(engine.ActionPause); err != nil {
@@ -257,6 +313,15 @@ func (g Grant) Dismiss(ctx context.Context, subscriptionID string) error {
 		return errNoSubscription()
 	}
 	return g.service.dismiss(ctx, g.Topic, sub)
+}
+
+// DismissRemoved clears the topic's warning about the dropped and dead-lettered messages of its removed
+// subscriptions.
+func (g Grant) DismissRemoved(ctx context.Context) error {
+	if err := g.requireAction(engine.ActionPause); err != nil {
+		return err
+	}
+	return g.service.drops.forget(ctx, []string{removedKey(g.Name)})
 }
 
 // dismiss clears the given subscriptions' warnings about messages that were dropped or expired before

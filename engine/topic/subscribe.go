@@ -189,8 +189,8 @@ func (p SubscribeParams) addTo(d *Definition, wanted Subscription, t token) (id 
 	return wanted.ID, nil
 }
 
-// Unsubscribe deletes the grant's subscription, whatever its state, and its backlog. It returns
-// TopicSubscriptionNotFound if the topic has been deleted.
+// Unsubscribe deletes the grant's subscription, whatever its state. The copies in its backlog are still
+// delivered. It returns TopicSubscriptionNotFound if the topic has been deleted.
 func (g Grant) Unsubscribe(ctx context.Context) error {
 	if err := g.requireAction(engine.ActionUnsubscribe); err != nil {
 		return err

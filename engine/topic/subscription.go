@@ -93,6 +93,8 @@ type Subscription struct {
 
 	filter *filterpolicy.Policy
 	counts *counters
+	// removed is true for a subscription that has left its topic, but still has a backlog.
+	removed bool
 	// filterBytes estimates the memory of the filter, both compiled and in the topic's stored form.
 	filterBytes int64
 }

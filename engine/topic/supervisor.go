@@ -3,8 +3,12 @@ package topic
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
+	"sync/atomic"
 	"time"
+
+	"github.com/google/uuid"
 
 	"queues/engine"
 	"queues/engine/consumer"
@@ -12,8 +16,15 @@ import (
 )
 
 const (
-	// orphanAge is how long a backlog may exist without its subscription before it is removed.
+	// orphanAge is how long an empty backlog waits for a subscription that is being created or confirmed.
 	orphanAge = 10 * time.Minute
+	// expiryGrace is how long after its start a node lets no copy expire, because the machine may have booted
+	// with a wrong clock. It is at least as long as the stores' own grace periods.
+	expiryGrace = 15 * time.Minute
+	// recheckInterval is the wait before the supervisor repeats work that it could not finish.
+	recheckInterval = time.Minute
+	// wakeInterval is the minimum time between the passes that deliveries cause.
+	wakeInterval = time.Second
 	// closeGrace is how long Close waits for the last drops to be stored.
 	closeGrace = 2 * time.Second
 )
@@ -22,6 +33,8 @@ const (
 // [Service.Close]. If the store fails, it retries in the background.
 func (s *Service) Start() {
 	s.group.GoActor(s.drops.flushLoop)
+	s.supervisor.expiresFrom = s.now().Add(expiryGrace)
+	s.group.GoActor(s.supervisor.wakeLoop)
 	<-s.supervisor.reconciler.Start(s.group)
 }
 
@@ -35,24 +48,50 @@ func (s *Service) Close() {
 	_ = s.drops.flush(ctx) // best effort; drops are also logged
 }
 
-// supervisor runs a consumer for the backlog of each stored endpoint, and removes orphaned backlogs.
+// supervisor runs a consumer for the backlog of each stored endpoint, expires old copies, and removes the
+// backlogs of removed subscriptions once they are empty.
 type supervisor struct {
 	service    *Service
 	consumers  *consumer.Registry
 	reconciler *background.Reconciler
+	// expiresFrom is the end of the [expiryGrace].
+	expiresFrom time.Time
+	// woken asks wakeLoop for another pass.
+	woken chan struct{}
+	// leftovers is the result of the last pass. It is never nil.
+	leftovers atomic.Pointer[leftovers]
 	// backlogs is keyed by subscription ID. Only functions that the reconciler calls use it.
 	backlogs map[string]backlogState
 }
 
+// leftovers describes what removed subscriptions have left behind.
+type leftovers struct {
+	// byTopic and ids both have the IDs of the removed subscriptions that still have a backlog.
+	byTopic map[Name][]string
+	ids     map[string]bool
+	// deleted has no Counts.
+	deleted DeletedTopics
+}
+
 type backlogState struct {
+	topic Name
 	// version is the version of the endpoint record that the consumer uses; zero without a consumer.
 	version int64
-	// orphanAt is when the backlog is to be removed; zero for never.
+	// orphanAt is when the backlog may be removed if it is empty; zero for never.
 	orphanAt time.Time
+	// checkAt is when a copy may expire next; zero for now.
+	checkAt time.Time
+	// waiting is the number of messages at the last check.
+	waiting int64
+}
+
+func (b backlogState) orphanedAt(now time.Time) bool {
+	return !b.orphanAt.IsZero() && !now.Before(b.orphanAt)
 }
 
 func newSupervisor(service *Service) *supervisor {
-	s := &supervisor{service: service, consumers: service.o.Consumers, backlogs: map[string]backlogState{}}
+	s := &supervisor{service: service, consumers: service.o.Consumers, woken: make(chan struct{}, 1), backlogs: map[string]backlogState{}}
+	s.leftovers.Store(&leftovers{})
 	s.reconciler = background.NewReconciler(service.engine, background.ReconcilerOptions{
 		Kind: endpoints.Kind, BeforePass: service.refresh, Apply: s.apply, AfterPass: s.afterPass,
 		OnFailure: func(err error) {
@@ -62,29 +101,142 @@ func newSupervisor(service *Service) *supervisor {
 	return s
 }
 
-// apply starts, updates or stops delivery to an HTTP or Lambda endpoint to match its stored record r. If
-// the endpoint's subscription is gone and the grace period has passed, apply also deletes the record and
-// the queue of undelivered messages.
-func (s *supervisor) apply(ctx context.Context, r engine.Record) error {
+// wake requests a pass, and does not block.
+func (s *supervisor) wake() { background.Signal(s.woken) }
+
+// afterDelivery requests a pass if the delivery may have emptied the backlog of a removed subscription.
+func (s *supervisor) afterDelivery(id string) {
+	if s.leftovers.Load().ids[id] {
+		s.wake()
+	}
+}
+
+// wakeLoop starts the passes that wake requests, until ctx is canceled.
+func (s *supervisor) wakeLoop(ctx context.Context) {
+	clock := s.service.engine.Clock()
+	for background.Await(ctx, clock, time.Time{}, s.woken, nil) {
+		s.service.engine.Notify(Changes())
+		background.Sleep(ctx, clock, wakeInterval)
+	}
+}
+
+// apply starts, updates or stops delivery to an HTTP or Lambda endpoint to match its stored record r, and
+// does any work that its backlog needs.
+func (s *supervisor) apply(ctx context.Context, r engine.Record) (err error) {
 	if r.Version == 0 {
 		return s.deleteConsumer(ctx, r.Key)
 	}
 	e := endpoints.Decode(r)
-	orphanAt, err := s.orphanAt(ctx, e)
-	if !orphanAt.IsZero() && !s.service.now().Before(orphanAt) {
-		return errors.Join(s.service.removeBacklog(ctx, e.Topic, e.id), s.deleteConsumer(ctx, e.id))
+	b := s.backlogs[e.id]
+	b.topic = e.Topic
+	b.orphanAt, err = s.orphanAt(ctx, e)
+	now := s.service.now()
+	if b.orphanedAt(now) || !now.Before(b.checkAt) {
+		removed, err := s.maintain(ctx, e, &b)
+		if removed {
+			return s.deleteConsumer(ctx, e.id)
+		}
+		if err != nil && ctx.Err() == nil { // one corrupt backlog must not make the reconciler repeat every pass
+			s.service.o.Log.Info("cannot check the backlog of a topic subscription; the check will be retried",
+				slog.String("topic", e.Topic.Name), slog.String("subscription", e.id), slog.Any("error", err))
+		}
 	}
-	s.backlogs[e.id] = backlogState{version: s.runConsumer(e), orphanAt: orphanAt}
+	b.version = s.runConsumer(e)
+	s.backlogs[e.id] = b
 	return err
 }
 
-// afterPass deletes the dropped-message counts of subscriptions that no longer exist. It returns when the
-// next endpoint of an expired or missing subscription is due for removal, or zero if there is none.
-func (s *supervisor) afterPass(ctx context.Context) (due time.Time, err error) {
-	for _, b := range s.backlogs {
-		due = engine.Earliest(due, b.orphanAt)
+// maintain gives up on a bounded number of messages that can no longer be delivered, and removes the backlog
+// if it is orphaned and empty. It sets b.waiting and b.checkAt.
+func (s *supervisor) maintain(ctx context.Context, e endpoint, b *backlogState) (removed bool, _ error) {
+	now := s.service.now()
+	b.checkAt = now.Add(recheckInterval)
+	stats, err := s.inspect(ctx, e)
+	if err != nil {
+		return false, err
 	}
-	return due, s.service.forgetOrphanedDrops(ctx)
+	b.waiting = stats.Messages()
+	if b.waiting == 0 && b.orphanedAt(now) {
+		_ = s.service.drops.flush(ctx) // the removal makes the other nodes read the drops; flushLoop retries
+		return s.service.removeBacklogIfEmpty(ctx, e.Topic, e.id)
+	}
+	expiry := engine.Latest(engine.Earliest(stats.Counts.Oldest, now).Add(backlogRetention), s.expiresFrom)
+	if now.Before(expiry) && !b.orphanedAt(now) {
+		b.checkAt = expiry
+		return false, nil
+	}
+	t, sub, err := s.service.subscriptionOf(ctx, e)
+	found := false
+	switch {
+	case err != nil:
+		return false, err
+	case sub.removed && sub.State != Confirmed:
+		found, err = s.service.evict(ctx, t, sub, anyAge, reasonUnsubscribed)
+	case now.Before(expiry):
+		b.checkAt = expiry
+	case s.service.engine.Clock().Trusted():
+		found, err = s.service.evict(ctx, t, sub, backlogRetention, fmt.Sprintf("%s did not receive it within 14 days", sub.subscriber()))
+	}
+	if found && err == nil {
+		b.checkAt = now
+	}
+	return false, err
+}
+
+// inspect returns the statistics of an endpoint's backlog, which are zero if the backlog does not exist. It
+// also turns off the store's expiry in a backlog that an older version has created.
+func (s *supervisor) inspect(ctx context.Context, e endpoint) (stats engine.QueueStats, _ error) {
+	hidden := s.service.hidden
+	err := s.service.withBacklog(ctx, backlogOf(e.Topic, e.id), func(q *engine.Queue) error {
+		if q.Retention != neverExpires {
+			_, err := hidden.Update(ctx, engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
+				q.Retention = neverExpires
+				return nil
+			}})
+			if err != nil {
+				return err
+			}
+		}
+		res, err := hidden.Stats(ctx, engine.StatsParams{Queue: q.ID})
+		if err == nil {
+			stats = res.Queues[0]
+		}
+		return err
+	})
+	return stats, err
+}
+
+// afterPass updates s.leftovers, and returns when the next pass is due, or zero.
+func (s *supervisor) afterPass(ctx context.Context) (due time.Time, err error) {
+	now := s.service.now()
+	old := s.leftovers.Load()
+	left := &leftovers{byTopic: map[Name][]string{}, ids: map[string]bool{}}
+	for id, b := range s.backlogs {
+		due = engine.Earliest(due, b.checkAt)
+		if !b.orphanedAt(now) {
+			due = engine.Earliest(due, b.orphanAt)
+			continue
+		}
+		left.byTopic[b.topic] = append(left.byTopic[b.topic], id)
+		left.ids[id] = true
+		if _, err := s.service.find(ctx, b.topic); engine.HasCode(err, engine.TopicNotFound) {
+			left.deleted.Waiting += b.waiting
+		}
+		if !old.ids[id] { // afterDelivery did not know of it, and its last delivery may just have ended
+			s.wake()
+		}
+	}
+	if left.deleted.Drops, err = s.service.reviewDrops(ctx); err != nil {
+		left.deleted.Drops = old.deleted.Drops
+	}
+	if left.deleted.Drops.ofRemoved() { // they lapse, or their topic is created again
+		due = engine.Earliest(due, now.Add(orphanAge))
+	}
+	s.leftovers.Store(left)
+	if len(left.ids)+len(old.ids) > 0 {
+		s.service.countsVersion.Add(1)
+	}
+	return due, err
 }
 
 // runConsumer starts or updates the consumer that delivers messages to e, and returns the version of the
@@ -125,24 +277,28 @@ func (s *supervisor) suspend(ctx context.Context, replace func() error) error {
 	})
 }
 
-// orphanAt returns when an endpoint should be removed because its subscription expires, was deleted or was
-// never created. It returns zero if the endpoint must be kept. The time includes a grace period for a
-// concurrent Subscribe or Confirm.
+// orphanAt returns when an endpoint is no longer needed for new messages, because its subscription expires,
+// was removed or was never created. It returns zero if the endpoint must be kept. The time includes a grace
+// period for a concurrent Subscribe or Confirm.
 func (s *supervisor) orphanAt(ctx context.Context, e endpoint) (never time.Time, _ error) {
-	if e.Created.IsZero() { // the record is corrupt
+	if e.TopicID == uuid.Nil { // the record is corrupt
 		return never, nil
+	}
+	withoutSubscription := e.Created.Add(orphanAge)
+	if e.Removal != nil {
+		withoutSubscription = s.service.now()
 	}
 	t, err := s.service.findByID(ctx, engine.QueueID(e.TopicID))
 	switch {
 	case engine.HasCode(err, engine.TopicNotFound):
-		return e.Created.Add(orphanAge), nil
+		return withoutSubscription, nil
 	case err != nil || t.Corrupt():
 		return never, err
 	}
 	sub := t.subscription(e.id, time.Time{})
 	switch {
 	case sub == nil:
-		return e.Created.Add(orphanAge), nil
+		return withoutSubscription, nil
 	case sub.Expires.IsZero():
 		return never, nil
 	}
@@ -176,7 +332,8 @@ func (s *Service) Suspend(ctx context.Context, replace func() error) error {
 }
 
 // Reset deletes the topics whose names match. If keep is true, it keeps the topics and only clears their
-// deduplication entries, backlogs, drops and recent messages.
+// deduplication entries, backlogs, drops and recent messages. Either way, it discards the copies that wait
+// for removed subscriptions.
 func (s *Service) Reset(ctx context.Context, matches func(Name) bool, keep bool) error {
 	topics, err := s.All(ctx)
 	if err != nil {
@@ -194,7 +351,7 @@ func (s *Service) Reset(ctx context.Context, matches func(Name) bool, keep bool)
 			return err
 		}
 	}
-	return nil
+	return s.resetRemoved(ctx, matches)
 }
 
 // purge clears a topic's deduplication entries, backlogs, drops and recent messages.
@@ -218,7 +375,7 @@ func (s *Service) consumerOf(e endpoint) consumer.Spec {
 		spec.Target = workerTarget{target: target{Target: workers, service: s, endpoint: e}, WorkerTarget: workers}
 		return spec
 	}
-	spec.Address = consumer.Origin(e.URL)
+	spec.Address = e.address()
 	spec.Settings.RequestTimeout = httpTimeout
 	subscriber := s.o.Pusher.Subscriber(e.Topic.Account, e.id, e.URL, e.Trusted)
 	spec.Target = &throttledTarget{target: target{Target: subscriber, service: s, endpoint: e}}

@@ -20,12 +20,12 @@ func TestIdleServiceHasNoTimersAndMakesNoCalls(t *testing.T) {
 		advanceTime(time.Hour)
 		equal(t, []int{clock.Timers(), n.store.count() - calls}, []int{0, 1})
 
-		n.confirmedHook()
+		n.confirmedHook() // its backlog is checked for expired copies every 14 days
 		advanceTime(time.Hour)
 		calls = n.store.count()
 		clock.Advance(time.Hour)
 		advanceTime(time.Hour)
-		equal(t, []int{clock.Timers(), n.store.count() - calls}, []int{0, 0})
+		equal(t, []int{clock.Timers(), n.store.count() - calls}, []int{1, 0})
 	})
 }
 
@@ -33,7 +33,10 @@ func TestRemovingASubscriptionCleansUpItsState(t *testing.T) {
 	for name, end := range map[string]func(*node, *Subscription) error{
 		"Unsubscribe": func(n *node, sub *Subscription) error { return n.unsubscribe(owner, sub) },
 		"DeleteTopic": func(n *node, _ *Subscription) error { return n.open(engine.ActionDelete, orders).Delete(n.ctx()) },
-		"Reset":       func(n *node, _ *Subscription) error { return n.Reset(n.ctx(), func(Name) bool { return true }, false) },
+		"Reset": func(n *node, _ *Subscription) error {
+			n.publish("waits")
+			return n.Reset(n.ctx(), func(Name) bool { return true }, false)
+		},
 		"Expiry": func(n *node, sub *Subscription) error {
 			err := n.UnsubscribeByLink(n.ctx(), orders, sub.ID, "")
 			advanceTime(tokenLifetime)
@@ -49,8 +52,6 @@ func TestRemovingASubscriptionCleansUpItsState(t *testing.T) {
 				n.hook.respondWith(consumer.Failed)
 				n.publish("dropped")
 				advanceTime(time.Hour)
-				n.publish("waits")
-				advanceTime(0)
 				check(t, n.o.Consumers.Pause(n.ctx(), consumerID(sub.ID)))
 				logged := n.log.String()
 				check(t, end(n, sub))
@@ -222,7 +223,7 @@ func TestRestoredBacklogIsPausedAndReportsExpiredMessages(t *testing.T) {
 		_, _, err := n.o.Consumers.ResumeRestored(n.ctx())
 		check(t, err)
 		equal(t, n.posted().body, "waits")
-		equal(t, n.status(sub).Notice, "1 message was not delivered within 14 days.")
+		equal(t, n.status(sub).Notice, "1 message was dropped, most recently because the endpoint https://hook.example did not receive it within 14 days.")
 		check(t, n.open(engine.ActionPause, orders).Dismiss(n.ctx(), sub.ID))
 		equal(t, n.status(sub).Notice, "")
 	})

@@ -26,7 +26,7 @@ type throttledTarget struct {
 // Reserve waits until the subscription's rate limit allows another request, and then reserves a delivery
 // slot. No message is claimed yet, so the wait uses up neither a retry nor the request's timeout.
 func (t *throttledTarget) Reserve(ctx context.Context) (consumer.Slot, error) {
-	_, sub, err := t.service.findSubscription(ctx, t.endpoint.Topic, t.endpoint.id)
+	_, sub, err := t.service.subscriptionOf(ctx, t.endpoint)
 	if err == nil { // otherwise Deliver reports the error
 		if err := t.wait(ctx, sub.Delivery.RequestInterval()); err != nil {
 			return nil, err

@@ -73,6 +73,40 @@ func TestTopicsAreMeasured(t *testing.T) {
 	s.scrape().has(t, want)
 }
 
+func TestCopiesOfRemovedSubscriptionsAreMeasured(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	for _, name := range []string{"stays", "goes"} {
+		s.admin("POST", "/topics", `{"name":"`+name+`"}`)
+		s.admin("POST", "/topics/"+name+"/subscriptions", `{"function":"fn"}`)
+		s.publish(name)
+	}
+	id := all(`"arn":"arn:aws:sns:[^"]*:stays:([^"]+)"`, s.admin("GET", "/topics/stays", ""))[0]
+	s.admin("DELETE", "/topics/stays/subscriptions/"+id, "")
+	s.admin("DELETE", "/topics/goes?confirm=goes", "")
+	await := func(path, pattern string) {
+		t.Helper()
+		for deadline := time.Now().Add(10 * time.Second); all("("+pattern+")", s.admin("GET", path, "")) == nil; {
+			if time.Now().After(deadline) {
+				t.Fatalf("%s: got %s, want %s", path, s.admin("GET", path, ""), pattern)
+			}
+			s.clock.Advance(time.Second)
+		}
+	}
+	await("/topics/stays", `"not_delivering".*awaiting delivery: 1`)
+	await("/server", `"deleted_topic".*awaiting delivery: 1`)
+
+	s.clock.Advance(15 * 24 * time.Hour)
+	await("/topics/stays", `"copies_lost".*1 message was dropped`)
+	await("/server", `"deleted_topic".*1 message was dropped`)
+	s.scrape().has(t, map[string]float64{
+		`queues_topic_copies_total{account="000000000000",outcome="dropped",region="us-east-1",topic="stays"}`: 1,
+		`queues_deleted_topic_copies_total{outcome="dropped"}`:                                                 1,
+	})
+	s.admin("POST", "/topics/stays/dismiss", "{}")
+	sameSet(t, "notices", nil, all(`^queues_topic_notice.*code="(\w+)"`, s.scrape()))
+}
+
 func TestAScrapeDoesNotWaitForTheWriteOfDrops(t *testing.T) {
 	t.Parallel()
 	s := start(t)

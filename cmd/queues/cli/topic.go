@@ -173,8 +173,12 @@ func nameIn(name, in string) string {
 
 func (s *session) printTopic(t *apitypes.TopicDetail) {
 	s.out.Say(terminal.Bold, "Topic %s", t.Name)
-	if t.Notice != nil && t.NeedAttention == 0 {
+	hasTopicNotice := func(sub apitypes.TopicSubscription) bool { return valueOf(sub.Notice).Text == t.Notice.Text }
+	if t.Notice != nil && !slices.ContainsFunc(t.Subscriptions, hasTopicNotice) {
 		s.out.Say(terminal.Warn, "! %s", s.notice(t.Notice))
+		if t.Notice.Dismissible {
+			s.out.Say(terminal.Dim, `"queues topic update %s --dismiss" dismisses this notice.`, t.Name)
+		}
 	}
 	s.out.BlankLine()
 	s.out.Fields(

@@ -111,7 +111,7 @@ type topicDeleteCommand struct {
 }
 
 func (*topicDeleteCommand) Help() string {
-	return "Subscribed queues keep their messages. Messages that are still waiting for an HTTP endpoint or a function are deleted." +
+	return "Subscribed queues keep their messages. Messages that are still waiting for an HTTP endpoint or a function are delivered or dead-lettered as usual." +
 		examples("queues topic delete orders")
 }
 
@@ -132,11 +132,11 @@ func (c *topicDeleteCommand) Run(ctx context.Context, s *session) error {
 	return nil
 }
 
-// warnOfBacklogs reports the undelivered messages that are lost if the subscriptions are removed.
+// warnOfBacklogs reports the undelivered messages that remain after the subscriptions are removed.
 func (s *session) warnOfBacklogs(subscriptions ...apitypes.TopicSubscription) {
 	for _, sub := range subscriptions {
 		if sub.Waiting > 0 {
-			s.errOut.Say(terminal.Warn, "This deletes %s that %s has not received yet.", messages(sub.Waiting), subscriptionTitle(&sub))
+			s.errOut.Say(terminal.Warn, "The server will keep trying to deliver %s that %s has not received yet.", messages(sub.Waiting), subscriptionTitle(&sub))
 		}
 	}
 }

@@ -190,7 +190,7 @@ type topicUnsubscribeCommand struct {
 }
 
 func (*topicUnsubscribeCommand) Help() string {
-	return "A queue keeps its messages. Messages that are still waiting for an HTTP endpoint or a function are deleted. " +
+	return "A queue keeps its messages. Messages that are still waiting for an HTTP endpoint or a function are delivered or dead-lettered as usual. " +
 		`Write a URL as "queues topic show" prints it, without credentials or a query.` +
 		examples("queues topic unsubscribe orders billing", "queues topic unsubscribe orders --function resize --yes")
 }

@@ -72,7 +72,7 @@ func TestEndpointsAndFunctionsSubscribeToATopic(t *testing.T) {
 
 	w.run(typed(""), "topic subscribe orders --function resize").ends(0, "Subscribed function resize")
 	w.run(typed(""), "topic publish orders m").ends(0)
-	w.run(typed("y\n"), "topic unsubscribe orders --function resize").ends(0, "deletes 1 message that function resize has not received")
+	w.run(typed("y\n"), "topic unsubscribe orders --function resize").ends(0, "keep trying to deliver 1 message that function resize has not received")
 	w.run(typed(""), "topic show orders").ends(0, "No subscribers")
 }
 

@@ -10,11 +10,12 @@ import (
 // It reads only memory, so it also works while the store is unresponsive.
 func (s *Server) status() monitor.ServerStatus {
 	status := monitor.ServerStatus{
-		Store:      s.store.Status(),
-		MissingKey: s.encrypted.Status().Missing,
-		Audit:      s.audit.Status(),
-		Migration:  s.account.Problems(),
-		TestBench:  s.bench.banner(),
+		Store:         s.store.Status(),
+		MissingKey:    s.encrypted.Status().Missing,
+		Audit:         s.audit.Status(),
+		Migration:     s.account.Problems(),
+		DeletedTopics: s.topics.DeletedTopics(),
+		TestBench:     s.bench.banner(),
 	}
 	c := s.credentials
 	if c.keys != nil {

@@ -58,6 +58,8 @@ const (
 	CertificateExpired  Code = "certificate_expired"
 	CertificateExpiring Code = "certificate_expiring"
 	Migration           Code = "migration"
+	Undelivered         Code = "undelivered"
+	DeletedTopic        Code = "deleted_topic"
 	TestBench           Code = "test_bench"
 )
 

@@ -118,6 +118,7 @@ func (d *driver) takeArrivals(ctx context.Context, queues []rules.Number, number
 	})
 	// Warn after an unknown outcome too: a spurious warning is better than none.
 	if len(rejected.numbers) > 0 && (err == nil || engine.ErrorCode(err) == engine.OutcomeUnknown) {
+		d.health.undelivered.Add(int64(len(rejected.numbers))) // until the next measurement
 		d.log.Warn("messages sent in SQL were put into the table undelivered", slog.Int("messages", len(rejected.numbers)),
 			slog.String("queue", rejected.names[0]), slog.String("reason", rejected.reasons[0]))
 	}

@@ -28,6 +28,7 @@ const (
 
 	sizeSQL = `select coalesce(sum(pg_total_relation_size(objid)), 0)::bigint from pg_depend
 		where refclassid = 'pg_namespace'::regclass and refobjid = (select oid from pg_namespace where nspname = $1) and classid = 'pg_class'::regclass`
+	countUndeliveredSQL = `select count(*) from (select from undelivered limit 100000) u`
 )
 
 // healthState is the database's health as this node has observed it.
@@ -37,6 +38,7 @@ type healthState struct {
 	full, measured atomic.Pointer[time.Time]
 	checking       atomic.Bool
 	bytes          atomic.Int64
+	undelivered    atomic.Int64
 	// denied is true from a "permission denied" until the role has all its permissions.
 	denied atomic.Bool
 	holder lastHolder
@@ -153,6 +155,7 @@ func (d *driver) status() engine.StoreStatus {
 	status.Nodes = d.node.living.Load().versions
 	status.VacuumBlocker = d.node.vacuumBlockers.current.Load()
 	status.LockHolder = c.holder.current()
+	status.Undelivered = c.undelivered.Load()
 	status.Workers = d.store.ActiveWorkers()
 	if err := cmp.Or(c.failed.Load(), c.outage.Load()); err != nil {
 		status.Err = *err
@@ -169,13 +172,17 @@ func (d *driver) status() engine.StoreStatus {
 	return status
 }
 
-// measure reads and caches the total size of the schema's tables.
+// measure reads and caches the total size of the schema's tables, and the number of undelivered messages.
 func (d *driver) measure(ctx context.Context, c *conn) error {
-	var bytes int64
+	var bytes, undelivered int64
 	if err := c.QueryRow(ctx, sizeSQL, d.o.Schema).Scan(&bytes); err != nil {
 		return err
 	}
+	if err := c.QueryRow(ctx, countUndeliveredSQL).Scan(&undelivered); err != nil {
+		return err
+	}
 	d.health.bytes.Store(bytes)
+	d.health.undelivered.Store(undelivered)
 	d.health.measured.Store(new(time.Now()))
 	return nil
 }

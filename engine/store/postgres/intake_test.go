@@ -185,6 +185,16 @@ func TestIntakeAfterPurgeAndDeletion(t *testing.T) {
 	if got, want := b.Status().DeletedWithQueues, stats.Messages()+1; got != want {
 		t.Errorf("%d messages were deleted with the queue, want %d", got, want)
 	}
+	wantUndelivered := func(want int64) {
+		t.Helper()
+		b.ok(b.driver.withConn(t.Context(), b.driver.measure))
+		if got := b.driver.status().Undelivered; got != want {
+			t.Errorf("the status has %d undelivered messages, want %d", got, want)
+		}
+	}
+	wantUndelivered(1)
+	b.sql.do("delete from undelivered")
+	wantUndelivered(0)
 }
 
 // intakeLog is a log writer that forwards the intake's lines to a channel.

@@ -1155,7 +1155,7 @@ paths:
       operationId: deleteTopic
       summary: Delete a topic with its subscriptions
       description: >-
-        Pending deliveries to HTTP endpoints and functions are discarded. Messages already in queues remain. Requires sns:DeleteTopic.
+        Pending deliveries to HTTP endpoints and functions continue. Messages already in queues remain. Requires sns:DeleteTopic.
       parameters:
         - {name: confirm, in: query, required: true, schema: {type: string}, description: "The topic's name."}
       responses:
@@ -1224,7 +1224,7 @@ paths:
       operationId: dismissTopicNotice
       summary: Dismiss the notices about lost copies
       description: >-
-        Dismisses the notices on all nodes until another message is lost. Requires queue:Pause and the permissions of getTopic.
+        Dismisses the notices on all nodes until another message is lost or dead-lettered. Requires queue:Pause and the permissions of getTopic.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/TopicDismissal'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/TopicDetail'}}}}
@@ -1265,7 +1265,7 @@ paths:
       operationId: unsubscribeFromTopic
       summary: Delete a topic subscription
       description: >-
-        Pending deliveries to its HTTP endpoint or function are discarded. Requires sns:Unsubscribe and the permissions of getTopic.
+        Pending deliveries to its HTTP endpoint or function continue. Requires sns:Unsubscribe and the permissions of getTopic.
       responses:
         '204': {description: Done.}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -1574,7 +1574,7 @@ components:
       additionalProperties: false
       required: [code, text]
       properties: &notice
-        code: {type: string, enum: [store, queue_locked, vacuum_blocked, keys_file, encryption_keys_file, certificate_file, certificate_expired, certificate_expiring, migration, queues_file, audit_log, test_bench, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, late_deletes, failing, no_consumer, group_blocked, in_flight_limit, too_slow, poison_messages, filter_deletes, alarm, dead_letters, expired, copies_lost, not_delivering, upstream_failing, upstream_behind, switch_waits, upstream_idle, channel_failing]}
+        code: {type: string, enum: [store, queue_locked, vacuum_blocked, keys_file, encryption_keys_file, certificate_file, certificate_expired, certificate_expiring, migration, queues_file, audit_log, undelivered, deleted_topic, test_bench, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, late_deletes, failing, no_consumer, group_blocked, in_flight_limit, too_slow, poison_messages, filter_deletes, alarm, dead_letters, expired, copies_lost, not_delivering, upstream_failing, upstream_behind, switch_waits, upstream_idle, channel_failing]}
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID, /q/NAME/c/CONSUMER, /t/TOPIC or /alarms, without `in`."}

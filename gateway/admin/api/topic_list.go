@@ -134,7 +134,7 @@ func worstFirst(t *monitor.Topic) []*topic.SubscriptionStatus {
 		all[i] = &t.Subscriptions[i]
 	}
 	slices.SortStableFunc(all, func(a, b *topic.SubscriptionStatus) int {
-		byNotice := cmp.Compare(monitor.NoticeOf(a).Rank(), monitor.NoticeOf(b).Rank())
+		byNotice := cmp.Compare(monitor.NoticeOf(a.Health).Rank(), monitor.NoticeOf(b.Health).Rank())
 		return cmp.Or(byNotice, strings.Compare(subscriberName(a.Subscription), subscriberName(b.Subscription)))
 	})
 	return all
@@ -144,7 +144,8 @@ func topicNotice(of topic.Name, n *diagnose.Notice) *apitypes.Notice {
 	if n == nil {
 		return nil
 	}
-	return &apitypes.Notice{Code: n.Code, Text: n.Text, Link: "/t/" + of.Name, Dismissible: n.Code == diagnose.CopiesLost}
+	dismissible := n.Code == diagnose.CopiesLost || n.Code == diagnose.DeadLetters
+	return &apitypes.Notice{Code: n.Code, Text: n.Text, Link: "/t/" + of.Name, Dismissible: dismissible}
 }
 
 func subscriberName(sub *topic.Subscription) string {
@@ -167,7 +168,7 @@ func subscriberOf(sub *topic.Subscription) apitypes.Subscriber {
 
 func subscriberWithNotice(sub *topic.SubscriptionStatus) apitypes.Subscriber {
 	out := subscriberOf(sub.Subscription)
-	out.Notice = topicNotice(sub.Topic, monitor.NoticeOf(sub))
+	out.Notice = topicNotice(sub.Topic, monitor.NoticeOf(sub.Health))
 	return out
 }
 

@@ -136,8 +136,14 @@ func dismissTopicNotice(r *request) (any, error) {
 		}
 		dismissed++
 	}
+	if in.Subscription == "" && statuses[0].Removed.Dismissible {
+		if err := g.DismissRemoved(r.ctx); err != nil {
+			return nil, err
+		}
+		dismissed++
+	}
 	if dismissed == 0 {
-		return nil, jsonapi.Errorf(http.StatusConflict, "no_notice", "There is no notice about lost copies to dismiss. Other notices disappear when their cause is fixed.")
+		return nil, jsonapi.Errorf(http.StatusConflict, "no_notice", "There is no notice about lost or dead-lettered copies to dismiss. Other notices disappear when their cause is fixed.")
 	}
 	r.audit("lost copies of %d subscriptions", dismissed)
 	return changedTopic(r)

@@ -103,7 +103,7 @@ var topicMetrics = Group{Labels: []string{"account", "region", "topic"}, Metrics
 		Name: "queues_topic_copies_total", Type: "counter", Labels: []string{"outcome"},
 		Help: "Deliveries to subscribers that this node completed, by outcome: delivered, filtered, dead_lettered or dropped.",
 	},
-	{Name: "queues_topic_backlog_copies", Type: "gauge", Help: "Messages awaiting delivery to HTTP endpoints and functions."},
+	{Name: "queues_topic_backlog_copies", Type: "gauge", Help: "Messages awaiting delivery to HTTP endpoints and functions, including those of removed subscriptions."},
 	{Name: "queues_topic_subscriptions", Type: "gauge", Help: "Subscriptions to the topic, in any state."},
 	{Name: "queues_topic_notice", Type: "gauge", Labels: []string{"code"}, Help: "1 for each kind of problem that the topic or its subscriptions have."},
 }}
@@ -159,6 +159,10 @@ var serverMetrics = Group{Metrics: []Definition{
 	{Name: "queues_messages_deleted_with_queue_total", Type: "counter", Help: "Messages that were still in a queue when this node deleted the queue."},
 	{Name: "queues_topics", Type: "gauge", Help: "Topics in all accounts and regions. Absent if there are no topics."},
 	{Name: "queues_topics_left_out", Type: "gauge", Help: "Topics that have no metrics because of --metrics-queues."},
+	{
+		Name: "queues_deleted_topic_copies_total", Type: "counter", Labels: []string{"outcome"},
+		Help: "Deliveries to subscribers that this node completed after their topic was deleted, by outcome.",
+	},
 	{Name: "queues_store_readable", Type: "gauge", Help: "0 if this scrape could not read the queues and therefore has no queue metrics."},
 	{Name: "queues_store_commits_total", Type: "counter", Help: "Committed write transactions."},
 	{Name: "queues_store_commit_failures_total", Type: "counter", Help: "Failed transactions."},
@@ -167,6 +171,7 @@ var serverMetrics = Group{Metrics: []Definition{
 	{Name: "queues_store_data_bytes", Type: "gauge", Help: "Size of the SQLite file or the PostgreSQL tables."},
 	{Name: "queues_store_wal_bytes", Type: "gauge", Help: "Size of the write-ahead log (SQLite only)."},
 	{Name: "queues_store_disk_free_bytes", Type: "gauge", Help: "Free space on the data disk (SQLite on Linux only)."},
+	{Name: "queues_store_undelivered_messages", Type: "gauge", Help: "Messages sent in SQL that are in the table undelivered (PostgreSQL only)."},
 	{Name: "queues_store_workers", Type: "gauge", Help: "Current limit on concurrent message transactions on this node."},
 	{
 		Name: "queues_store_vacuum_blocked_seconds", Type: "gauge", Labels: []string{"kind", "who"},

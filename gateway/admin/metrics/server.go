@@ -26,6 +26,11 @@ func (o *Options) server(s sink) {
 	s.metric("queues_encryption_key_missing")(oneIf(keys.Missing != nil))
 	s.metric("queues_encryption_damaged_total")(float64(keys.Corrupt))
 	s.metric("queues_migration_problems")(float64(len(node.Migration)))
+	copies := s.metric("queues_deleted_topic_copies_total")
+	for result, n := range byOutcome(node.DeletedTopics.Counts) {
+		copies(float64(n), string(result))
+	}
+	s.metric("queues_store_undelivered_messages")(float64(status.Undelivered))
 	audited := node.Audit
 	s.metric("queues_audit_log_failing")(oneIf(audited.Err != nil))
 	s.metric("queues_audit_lines_lost_total")(float64(audited.Lost))

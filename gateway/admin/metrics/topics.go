@@ -36,7 +36,7 @@ func topics(s sink, view *monitor.View, limit int) {
 		if t.Notice != "" { // the topic is corrupt, and zeros would look like an idle topic
 			continue
 		}
-		var waiting int64
+		waiting := t.Removed.Waiting
 		for _, sub := range t.Subscriptions {
 			waiting += sub.Waiting
 		}
@@ -44,12 +44,14 @@ func topics(s sink, view *monitor.View, limit int) {
 		deduplicated(float64(t.Stats.Lifetime.Deduplicated), labels...)
 		subscriptions(float64(len(t.Subscriptions)), labels...)
 		backlog(float64(waiting), labels...)
-		for result, n := range map[topic.Result]int64{
-			topic.Delivered: t.Counts.Delivered, topic.Filtered: t.Counts.Filtered, topic.DeadLettered: t.Counts.DeadLettered, topic.Dropped: t.Counts.Dropped,
-		} {
+		for result, n := range byOutcome(t.Counts) {
 			copies(float64(n), append(labels, string(result))...)
 		}
 	}
+}
+
+func byOutcome(c topic.Counts) map[topic.Result]int64 {
+	return map[topic.Result]int64{topic.Delivered: c.Delivered, topic.Filtered: c.Filtered, topic.DeadLettered: c.DeadLettered, topic.Dropped: c.Dropped}
 }
 
 // noticeCodes returns the codes of all notices of a topic and its subscriptions, so that one problem does
@@ -60,9 +62,12 @@ func noticeCodes(t *monitor.Topic) map[diagnose.Code]bool {
 		codes[t.Worst.Code] = true
 	}
 	for i := range t.Subscriptions {
-		if n := monitor.NoticeOf(&t.Subscriptions[i]); n != nil {
+		if n := monitor.NoticeOf(t.Subscriptions[i].Health); n != nil {
 			codes[n.Code] = true
 		}
+	}
+	if n := monitor.NoticeOf(t.Removed.Health); n != nil {
+		codes[n.Code] = true
 	}
 	return codes
 }

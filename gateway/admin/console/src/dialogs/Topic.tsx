@@ -64,7 +64,7 @@ export function DeleteTopic({ topic: { name, subscriptions } }: { topic: Topic }
     <Dialog title={`Delete the topic ${name}?`} class="slim" onSubmit={remove}>
       <p>
         This cannot be undone. The topic's subscriptions are also deleted. Messages already delivered to
-        queues are kept. {waiting > 0 && `${pluralize(waiting, 'undelivered message')} will be lost.`}
+        queues are kept. {waiting > 0 && `Delivery of ${pluralize(waiting, 'waiting message')} continues.`}
       </p>
       <ConfirmName name={name} value={typed} set={setTyped} />
       <ErrorMessage error={error} />

@@ -14,7 +14,7 @@ import { MAX_ROWS } from '../../parts/rowOrder'
 import { dialog, useOwnsConfiguration } from '../../state/frame'
 import { mutationCount } from '../../state/live'
 import { param, queuePath } from '../../state/route'
-import { pluralize, formatInteger } from '../../text/format'
+import { formatInteger } from '../../text/format'
 import { hrefIn, matchesSearch, subscriberLabel, STATES, subscriberHref, type Topic } from './parts'
 
 type Subscription = Schema['TopicSubscription']
@@ -120,12 +120,7 @@ function Row({ topic: { name: topic, can }, subscription }: { topic: Topic; subs
               </button>
             )}
             {ownsConfiguration && can.unsubscribe && (
-              <DeleteButton
-                small
-                text="Unsubscribe"
-                question={question(subscription)}
-                onDelete={unsubscribe}
-              />
+              <DeleteButton small text="Unsubscribe" question="Really unsubscribe?" onDelete={unsubscribe} />
             )}
             <ErrorMessage error={error} />
           </div>
@@ -139,9 +134,6 @@ function Row({ topic: { name: topic, can }, subscription }: { topic: Topic; subs
     </tbody>
   )
 }
-
-const question = ({ waiting }: Subscription) =>
-  waiting ? `Unsubscribe and delete ${pluralize(waiting, 'undelivered message')}?` : 'Really unsubscribe?'
 
 function Settings({ subscription }: { subscription: Subscription }) {
   const { state, expires, filter, deadLetterQueue, lastError, lastErrorAt } = subscription

@@ -1,3 +1,5 @@
+import { api } from '../../api/client'
+import { useAction } from '../../api/useAction'
 import { useChanges } from '../../api/useChanges'
 import { Publish } from '../../dialogs/Publish'
 import { TopicSubscriptionDialog } from '../../dialogs/TopicSubscription'
@@ -26,7 +28,7 @@ export function TopicPage({ name }: { name: string }) {
     )
   const topic = data?.topic
   if (!topic) return <PagePlaceholder error={error} />
-  const { can, notice, subscriptions } = topic
+  const { can, subscriptions } = topic
 
   return (
     <>
@@ -52,7 +54,7 @@ export function TopicPage({ name }: { name: string }) {
       </PageHeader>
       <Announce queues={[topic]} />
       <ErrorMessage error={error} />
-      {notice?.code === 'damaged' && <p class="note above-2">{notice.text}</p>}
+      <TopicNotice topic={topic} />
       <div class="split above-4">
         <div>
           <Published topic={topic} />
@@ -100,5 +102,24 @@ function Published({ topic: { history, createdAt } }: { topic: Topic }) {
       from={(end - values.length) * MINUTE * 1000}
       stepSeconds={MINUTE}
     />
+  )
+}
+
+/** Shows the topic's notice, unless the row of a subscription already shows it. */
+function TopicNotice({ topic: { name, can, notice, subscriptions } }: { topic: Topic }) {
+  const { run, error } = useAction()
+  if (!notice || subscriptions.some((s) => s.notice?.text === notice.text)) return null
+  const dismiss = () =>
+    run(async () => {
+      await api('post', '/api/topics/{topic}/dismiss', { topic: name, body: {} })
+      return 'Dismissed. The problem will be shown again if another message is dropped.'
+    })
+  return (
+    <>
+      <p class="note above-2">
+        {notice.text} {notice.dismissible && can.pause && <button onClick={dismiss}>Dismiss</button>}
+      </p>
+      <ErrorMessage error={error} />
+    </>
   )
 }

@@ -1,0 +1,277 @@
+package topic
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/store/storetest"
+)
+
+const functionARN = "arn:aws:lambda:us-east-1:" + account + ":function:fn"
+
+// subscribeFunction creates the topic orders with a subscription of a function that has no worker yet.
+func (n *node) subscribeFunction(attributes ...string) *Subscription {
+	n.topic(orders)
+	return must(n.subscribeAs(owner, orders, Lambda, functionARN, attributes...))
+}
+
+// runFunction connects a worker that passes the function's events to the fake endpoint.
+func (n *node) runFunction() {
+	w := n.function.Join("test", "")
+	go func() {
+		for {
+			call, err := w.Next(n.ctx())
+			if err != nil {
+				return
+			}
+			call.Respond(n.hook.Deliver(n.ctx(), call.Batch))
+		}
+	}()
+}
+
+func (n *node) topicStatus() Status {
+	advanceTime(0)
+	return must(n.Statuses(n.ctx(), n.open(engine.ActionInspect, orders).Topic))[0]
+}
+
+func (n *node) deleteTopic() { check(n.t, n.open(engine.ActionDelete, orders).Delete(n.ctx())) }
+
+func TestWaitingCopiesOutliveTheirSubscription(t *testing.T) {
+	subscribers := map[string]func(*node, ...string) *Subscription{"Endpoint": (*node).confirmedHook, "Function": (*node).subscribeFunction}
+	removals := map[string]func(*node, *Subscription){
+		"Unsubscribe": func(n *node, sub *Subscription) { check(n.t, n.unsubscribe(owner, sub)) },
+		"DeleteTopic": func(n *node, _ *Subscription) { n.deleteTopic() },
+		"ReplaceTopic": func(n *node, _ *Subscription) {
+			n.deleteTopic()
+			n.topic(orders)
+		},
+	}
+	ends := map[Result]Counts{Delivered: {Delivered: 5}, DeadLettered: {DeadLettered: 5}, Dropped: {Dropped: 5}}
+	for subscriber, subscribe := range subscribers {
+		for removal, remove := range removals {
+			for end, want := range ends {
+				t.Run(fmt.Sprint(subscriber, "/", removal, "/", end), func(t *testing.T) {
+					inFakeTime(t, func(t *testing.T) {
+						old := start(t, unsigned)
+						old.queue("dead")
+						redrive := map[Result]string{DeadLettered: redriveTo("dead")}[end]
+						sub := subscribe(old, RawMessageDelivery, fmt.Sprint(subscriber == "Endpoint"), RedrivePolicy, redrive)
+						old.runFunction()
+						old.hook.respondWith(consumer.Failed)
+						for range 5 {
+							old.publish("m")
+						}
+						equal(t, len(old.hook.take()), 5)
+						remove(old, sub)
+						old.stop()
+
+						n := start(t, old.sameData)
+						n.runFunction()
+						if end != Delivered {
+							n.hook.respondWith(consumer.Failed)
+						}
+						report := func() (Counts, int64, Drops) {
+							if removal == "DeleteTopic" {
+								d := n.DeletedTopics()
+								return d.Counts, d.Waiting, d.Drops
+							}
+							s := n.topicStatus()
+							return s.Counts, s.Removed.Waiting, s.Removed.Drops
+						}
+						_, waiting, _ := report()
+						equal(t, waiting, 5)
+						advanceTime(time.Hour)
+						counts, waiting, drops := report()
+						equal(t, []any{counts, waiting, drops.Count, drops.DeadLetters}, []any{want, int64(0), want.Dropped, want.DeadLettered})
+						equal(t, int64(len(n.receive("dead"))), want.DeadLettered)
+						n.wantEndpoints(0)
+					})
+				})
+			}
+		}
+	}
+}
+
+func TestLossesOfRemovedSubscriptionsAreReported(t *testing.T) {
+	inFakeTime(t, func(t *testing.T) {
+		n := start(t, unsigned)
+		lose := func() {
+			sub := n.subscribeFunction()
+			n.publish("m")
+			check(t, n.unsubscribe(owner, sub))
+			contains(t, n.topicStatus().Removed.Notice, "Messages still awaiting delivery: 1.")
+			advanceTime(backlogRetention + time.Minute)
+		}
+		lose()
+		removed := n.topicStatus().Removed
+		equal(t, removed.Lost, true)
+		contains(t, removed.Notice, "1 message was dropped, most recently because the function fn did not receive it within 14 days.")
+		check(t, n.open(engine.ActionPause, orders).DismissRemoved(n.ctx()))
+		equal(t, n.topicStatus().Removed.Health, Health{})
+
+		lose()
+		n.deleteTopic()
+		advanceTime(time.Minute)
+		equal(t, n.DeletedTopics().Drops.Topic, orders)
+		advanceTime(deletedTopicNoticePeriod + orphanAge)
+		equal(t, n.DeletedTopics(), DeletedTopics{})
+		equal(t, len(must(dropRecords.List(n.ctx(), n.model))), 0)
+	})
+}
+
+func TestRemovalFailsUnlessTheSettingsAreSaved(t *testing.T) {
+	inFakeTime(t, func(t *testing.T) {
+		n := start(t)
+		sub := n.subscribeFunction()
+		n.store.once("PutRecord "+endpoints.Kind, func() error { return errStore })
+		wantError(t, n.unsubscribe(owner, sub), errStore)
+		equal(t, n.status(sub).State, Confirmed)
+	})
+}
+
+func TestEndpointThatUsedItsLinkGetsNoMoreCopies(t *testing.T) {
+	for _, paused := range []bool{false, true} {
+		t.Run(fmt.Sprint(paused), func(t *testing.T) {
+			inFakeTime(t, func(t *testing.T) {
+				n := start(t)
+				n.queue("dead")
+				sub := n.confirmedHook(RawMessageDelivery, "true", RedrivePolicy, redriveTo("dead"))
+				n.hook.respondWith(consumer.Failed)
+				n.publish("m")
+				n.posted()
+				n.hook.respondWith("")
+				if paused { // the copy then waits until the subscription expires
+					check(t, n.o.Consumers.Pause(n.ctx(), consumerID(sub.ID)))
+				}
+				check(t, n.UnsubscribeByLink(n.ctx(), orders, sub.ID, ""))
+				advanceTime(tokenLifetime + time.Hour)
+				for _, p := range n.hook.take() {
+					equal(t, p.headers[headerMessageType], "UnsubscribeConfirmation")
+				}
+				n.wantBodies("dead", "m")
+				equal(t, n.topicStatus().Counts, Counts{DeadLettered: 1})
+				n.wantEndpoints(0)
+			})
+		})
+	}
+}
+
+func TestRemovingAnUnreadableEndpointDeadLettersItsCopies(t *testing.T) {
+	inFakeTime(t, func(t *testing.T) {
+		n := start(t, unsigned)
+		n.queue("dead")
+		sub := n.subscribeFunction(RedrivePolicy, redriveTo("dead"))
+		n.publish("m")
+		r := must(n.engine.Record(n.ctx(), endpoints.Kind, sub.ID))
+		r.Value = []byte(`{"sealed":""}`)
+		must(n.engine.PutRecord(n.ctx(), r))
+		check(t, n.unsubscribe(owner, sub))
+		equal(t, field(n.received("dead").Body, "Message"), "m")
+		n.wantEndpoints(0)
+	})
+}
+
+func TestExpiredCopiesAreDeadLettered(t *testing.T) {
+	inFakeTime(t, func(t *testing.T) {
+		old := start(t, unsigned, idle)
+		old.queue("dead")
+		sub := old.subscribeFunction(RedrivePolicy, redriveTo("dead"))
+		must(old.hidden.Update(old.ctx(), engine.UpdateQueueParams{Queue: old.backlogQueues()[0].ID, Change: func(q *engine.Queue) error {
+			q.Retention = backlogRetention // as earlier versions have stored it
+			return nil
+		}}))
+		const copies = engine.MaxEdits + 1
+		for range copies {
+			old.publish("old")
+		}
+		advanceTime(time.Hour)
+		old.publish("young")
+
+		a := start(t, old.sameData)
+		b := start(t, old.sameData)
+		advanceTime(backlogRetention - time.Hour - time.Second)
+		equal(t, a.status(sub).Waiting, copies+1)
+		advanceTime(2 * time.Second)
+		equal(t, a.status(sub).Waiting, 1)
+		equal(t, a.status(sub).Counts.DeadLettered+b.status(sub).Counts.DeadLettered, copies)
+		equal(t, field(a.receive("dead")[0].Body, "Message"), "old")
+	})
+}
+
+func TestNoCopyExpiresWhileTheClockIsInDoubt(t *testing.T) {
+	inFakeTime(t, func(t *testing.T) {
+		clock := storetest.NewManualClock(time.Time{})
+		withClock := func(s *setup) { s.engine.Clock = clock }
+		old := start(t, unsigned, idle, withClock)
+		sub := old.subscribeFunction()
+		old.publish("m")
+		clock.Advance(2 * backlogRetention)
+
+		n := start(t, withClock, func(s *setup) { s.model = old.model })
+		wantWaitingAfter := func(d time.Duration, want int64) {
+			t.Helper()
+			advanceTime(0)
+			clock.Advance(d)
+			advanceTime(0)
+			equal(t, n.status(sub).Waiting, want)
+		}
+		wantWaitingAfter(expiryGrace-time.Second, 1)
+		clock.SetTrusted(false)
+		wantWaitingAfter(time.Hour, 1)
+		clock.SetTrusted(true)
+		wantWaitingAfter(recheckInterval, 0)
+	})
+}
+
+func TestInterruptedAttemptIsNotAFailure(t *testing.T) {
+	inFakeTime(t, func(t *testing.T) {
+		killed := start(t)
+		sub := killed.confirmedHook(RawMessageDelivery, "true")
+		killed.hook.respondWith(consumer.Failed)
+		killed.publish("m")
+		killed.posted()
+		killed.hook.mu.Lock()
+		killed.hook.hangs = true
+		killed.hook.mu.Unlock()
+		advanceTime(21 * time.Second)
+		now, cancel := context.WithCancel(t.Context())
+		cancel()
+		killed.o.Consumers.Stop(now)
+		killed.stop()
+		killed.posted()
+
+		n := start(t, killed.sameData)
+		n.hook.respondWith(consumer.Failed)
+		advanceTime(time.Hour)
+		equal(t, len(n.hook.take()), 3)
+		contains(t, n.status(sub).Notice, "has failed 4 times")
+	})
+}
+
+func TestRedirectsAndClientErrorsAreReportedAsDrops(t *testing.T) {
+	for _, status := range []int{301, 403, 404} {
+		t.Run(fmt.Sprint(status), func(t *testing.T) {
+			inFakeTime(t, func(t *testing.T) {
+				n := start(t)
+				n.queue("dead")
+				n.hook.status = status
+				sub := n.subscribeHook(RawMessageDelivery, "true", RedrivePolicy, redriveTo("dead"))
+				confirmation := n.posted()
+				contains(t, n.status(sub).Notice, fmt.Sprint("the confirmation did not arrive: the endpoint https://hook.example returned ", status))
+				must(n.confirm(confirmation))
+				check(t, n.open(engine.ActionPause, orders).Dismiss(n.ctx(), sub.ID))
+
+				n.publish("m")
+				advanceTime(time.Hour)
+				n.posted()
+				n.wantBodies("dead", "")
+				equal(t, n.status(sub).Counts, Counts{Dropped: 1})
+				contains(t, n.status(sub).Notice, fmt.Sprint("1 message was dropped, most recently because the endpoint https://hook.example returned ", status))
+			})
+		})
+	}
+}

@@ -1,0 +1,231 @@
+package topic
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"math"
+	"slices"
+	"time"
+
+	"queues/engine"
+)
+
+// removal is what a backlog still needs to know about its subscription after the subscription has left its
+// topic. It is stored in the endpoint record.
+type removal struct {
+	State State `json:"state"`
+	// Attributes are the subscription's attributes that affect a delivery.
+	Attributes map[string]string `json:"attributes,omitempty"`
+	// TopicDeliveryPolicy is the topic's attribute DeliveryPolicy.
+	TopicDeliveryPolicy string `json:"topicDeliveryPolicy,omitempty"`
+}
+
+// prepareRemoval saves the settings of subscriptions in their endpoint records. It must succeed before the
+// subscriptions leave the topic. It has no effect for as long as they stay.
+func (s *Service) prepareRemoval(ctx context.Context, t *Topic, subscriptions []*Subscription) error {
+	for _, sub := range subscriptions {
+		if !sub.Protocol.hasBacklog() {
+			continue
+		}
+		r := &removal{State: sub.State, Attributes: map[string]string{}, TopicDeliveryPolicy: t.Attributes[DeliveryPolicy]}
+		for _, name := range []string{RawMessageDelivery, DeliveryPolicy, RedrivePolicy} {
+			r.Attributes[name] = sub.Attributes[name]
+		}
+		_, err := endpoints.Update(ctx, s.engine, sub.ID, func(e endpoint) (*endpoint, error) {
+			if e.URL == "" {
+				return nil, errUnreadableEndpoint
+			}
+			e.Removal = r
+			e.Created = time.Time{}
+			return &e, nil
+		})
+		if err != nil && !errors.Is(err, errUnreadableEndpoint) { // see [Service.cleanUpBacklog]
+			return err
+		}
+	}
+	return nil
+}
+
+// errUnreadableEndpoint prevents rewriting an endpoint record, which would lose its encrypted URL.
+var errUnreadableEndpoint = errors.New("the endpoint is missing or cannot be read")
+
+// subscriptionsMissingFrom returns the subscriptions of t that a later snapshot does not have.
+func (t *Topic) subscriptionsMissingFrom(later *Topic) []*Subscription {
+	kept := make(map[string]bool, len(later.subscriptions))
+	for _, sub := range later.subscriptions {
+		kept[sub.ID] = true
+	}
+	return slices.DeleteFunc(slices.Clone(t.subscriptions), func(sub *Subscription) bool { return kept[sub.ID] })
+}
+
+// subscriptionOf returns the topic and the subscription whose settings apply to an endpoint's backlog. If
+// the subscription was removed, they are rebuilt from the endpoint record.
+func (s *Service) subscriptionOf(ctx context.Context, e endpoint) (*Topic, *Subscription, error) {
+	t, sub, err := s.findSubscription(ctx, e.Topic, e.id)
+	if err != nil || sub.State != Confirmed { // another node may have just made or confirmed it
+		t, sub, err = s.currentSubscription(ctx, e.Topic, e.id)
+	}
+	if !engine.HasCode(err, engine.TopicSubscriptionNotFound) {
+		return t, sub, err
+	}
+	if t, err := s.find(ctx, e.Topic); err == nil {
+		if expired := t.subscription(e.id, time.Time{}); expired != nil {
+			return t, expired.asRemoved(), nil
+		}
+	}
+	r := e.Removal
+	if r == nil { // e may be older than the removal
+		stored, err := endpoints.Get(ctx, s.engine, e.id)
+		if err != nil {
+			return nil, nil, err
+		}
+		r = stored.Removal
+	}
+	if r == nil { // the topic was corrupt, or an older version removed the subscription
+		r = &removal{State: Confirmed}
+	}
+	t = s.formerTopic(ctx, e.Topic)
+	t.Attributes = map[string]string{DeliveryPolicy: r.TopicDeliveryPolicy}
+	sub = &Subscription{ID: e.id, Protocol: e.Protocol, Endpoint: e.address(), State: r.State, Attributes: r.Attributes, removed: true}
+	return t, sub, errors.Join(t.decodeAttributes(), sub.setDerivedFields(t))
+}
+
+// asRemoved returns a copy of the subscription whose outcomes are reported for its topic.
+func (s *Subscription) asRemoved() *Subscription {
+	removed := *s
+	removed.removed = true
+	return &removed
+}
+
+// formerTopic returns a stand-in for the topic of a removed subscription. Its outcomes count for the topic
+// that has the name now, or else for [Service.DeletedTopics].
+func (s *Service) formerTopic(ctx context.Context, name Name) *Topic {
+	t := &Topic{Name: name, ARN: name.ARN(), counts: &s.deletedTopicCounts}
+	if current, err := s.find(ctx, name); err == nil {
+		t.counts = current.counts
+	}
+	return t
+}
+
+// cleanUp removes the drop records of removed subscriptions, and their backlogs if they are empty. It only
+// logs failures, because the removal is already committed and the supervisor removes leftovers.
+func (s *Service) cleanUp(ctx context.Context, removed ...*Subscription) {
+	ctx, cancel := engine.Detach(ctx)
+	defer cancel()
+	var failures []error
+	for _, sub := range removed {
+		if sub.Protocol.hasBacklog() {
+			failures = append(failures, s.cleanUpBacklog(ctx, sub))
+		}
+	}
+	failures = append(failures, s.drops.forget(ctx, idsOf(removed)))
+	if err := errors.Join(failures...); err != nil {
+		s.o.Log.Info("cannot clean up after a deleted topic subscription; cleanup will be retried", slog.Any("error", err))
+	}
+}
+
+// cleanUpBacklog removes the backlog of a removed subscription, unless it still has copies to deliver.
+func (s *Service) cleanUpBacklog(ctx context.Context, sub *Subscription) error {
+	e, err := endpoints.Get(ctx, s.engine, sub.ID)
+	if err != nil {
+		return err
+	}
+	// Removing a subscription is how an operator recovers from a lost encryption key, so an unreadable
+	// endpoint must not stay.
+	t, sub := s.formerTopic(ctx, sub.Topic), sub.asRemoved()
+	reason := "the subscription was removed while its endpoint could not be read"
+	undeliverable := e.URL == ""
+	if !undeliverable {
+		if t, sub, err = s.subscriptionOf(ctx, e); err != nil {
+			return err
+		}
+		reason = reasonUnsubscribed
+		undeliverable = sub.removed && sub.State != Confirmed
+	}
+	for more := undeliverable; more; {
+		if more, err = s.evict(ctx, t, sub, anyAge, reason); err != nil {
+			return err
+		}
+	}
+	_, err = s.removeBacklogIfEmpty(ctx, sub.Topic, sub.ID)
+	return err
+}
+
+// anyAge makes [Service.evict] take all messages, including those in flight.
+const anyAge = time.Duration(math.MinInt64)
+
+// evict gives up on one page of a backlog's visible messages that have at least the given age, and reports
+// whether it found any.
+func (s *Service) evict(ctx context.Context, t *Topic, sub *Subscription, age time.Duration, reason string) (found bool, _ error) {
+	err := s.withBacklog(ctx, backlogOf(t.Name, sub.ID), func(q *engine.Queue) error {
+		g, err := s.engine.Reopen(ctx, engine.ActionPeek, q.Name, q.ID)
+		if err != nil {
+			return err
+		}
+		// Reading the bodies bounds the bytes that one commit moves.
+		p := engine.PeekParams{State: engine.StateVisible, Limit: engine.MaxEdits, BodyBytes: engine.WholeBody}
+		if age == anyAge {
+			p.State = engine.AnyState
+		}
+		page, err := g.Peek(ctx, p)
+		if err != nil {
+			return err
+		}
+		now := s.now()
+		old := slices.DeleteFunc(page.Messages, func(m engine.Peeked) bool { return now.Sub(m.Sent) < age })
+		found = len(old) > 0
+		return s.giveUp(ctx, t, sub, giveUpParams{messages: old, reason: reason, inFlight: age == anyAge})
+	})
+	return found, err
+}
+
+// DeletedTopics describes the copies that were still in a backlog when their topic was deleted.
+type DeletedTopics struct {
+	// Counts has their outcomes on this node since it started.
+	Counts Counts
+	// Waiting is how many are still in a backlog. It may lag on nodes that do not deliver them.
+	Waiting int64
+	// Drops has the copies that were dropped or dead-lettered, until a topic has had none for 24 hours. Its
+	// Topic and reasons describe the topic with the most recent drop.
+	Drops Drops
+}
+
+// DeletedTopics reports on the topics that no longer exist. It reads only memory, and checks no permissions.
+func (s *Service) DeletedTopics() DeletedTopics {
+	d := s.supervisor.leftovers.Load().deleted
+	d.Counts = s.deletedTopicCounts.load()
+	return d
+}
+
+// resetRemoved discards the backlogs and the drops of the matching topics' removed subscriptions.
+func (s *Service) resetRemoved(ctx context.Context, matches func(Name) bool) error {
+	defer s.supervisor.wake()
+	stored, err := endpoints.List(ctx, s.engine)
+	if err != nil {
+		return err
+	}
+	for _, e := range stored {
+		if e.Removal == nil || !matches(e.Topic) {
+			continue
+		}
+		_, sub, err := s.subscriptionOf(ctx, e)
+		if err == nil && sub.removed {
+			err = s.withBacklog(ctx, backlogOf(e.Topic, e.id), func(q *engine.Queue) error { return s.hidden.Delete(ctx, q.ID) })
+			if err == nil {
+				err = engine.DeleteRecord(ctx, s.engine, endpoints.Kind, e.id)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	drops, err := s.drops.all(ctx)
+	var keys []string
+	for key, d := range drops {
+		if d.ofRemoved() && matches(d.Topic) {
+			keys = append(keys, key)
+		}
+	}
+	return errors.Join(err, s.drops.forget(ctx, keys))
+}
