@@ -163,6 +163,19 @@ func TestLambdaTopicFailures(t *testing.T) {
 	})
 }
 
+func TestLambdaTopicRetrySurvivesADeployment(t *testing.T) {
+	withTopicFunction(t, "", "", func(t *testing.T, r *lambdaRig) {
+		r.createNamed(t, "dead", nil)
+		old := r.subscribeFunction("t", "DisplayName", "any")
+		r.callTopic("Publish", "t", "Message", "m")
+		w := r.worker()
+		w.post(w.requestNext().takeEvent("m").invocation, "error", `{"errorType":"Error"}`)
+		r.callTopic("Unsubscribe", "t", "SubscriptionArn", old)
+		r.subscribeFunction("t", "DisplayName", "any")
+		w.post(w.requestNext().takeEvent("m").invocation, "response", "")
+	})
+}
+
 func TestLambdaSharesItsConcurrencyWithTopics(t *testing.T) {
 	withTopicFunction(t, "q", "max-concurrency=1 batch-size=1", func(t *testing.T, r *lambdaRig) {
 		queue := r.createNamed(t, "q", nil)

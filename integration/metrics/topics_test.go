@@ -104,7 +104,9 @@ func TestCopiesOfRemovedSubscriptionsAreMeasured(t *testing.T) {
 		`queues_deleted_topic_copies_total{outcome="dropped"}`:                                                 1,
 	})
 	s.admin("POST", "/topics/stays/dismiss", "{}")
-	sameSet(t, "notices", nil, all(`^queues_topic_notice.*code="(\w+)"`, s.scrape()))
+	if found := all("^(queues_topic_notice.*)", s.scrape()); found != nil {
+		t.Errorf("after the dismissal: got %q, want no notice", found)
+	}
 }
 
 func TestAScrapeDoesNotWaitForTheWriteOfDrops(t *testing.T) {

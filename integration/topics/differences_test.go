@@ -215,6 +215,10 @@ func TestDiff47FunctionsNeedNotExist(t *testing.T) {
 	e.publish("<topic>", text("m"))
 	e.advance(time.Hour)
 	e.wantBodies("dead")
+
+	e.must("DeleteTopic", "TopicArn=<topic>")
+	e.advance(14 * 24 * time.Hour)
+	e.want(e.receiveEnvelope("dead").Message, "m")
 }
 
 func TestDiff48LinksLeadToThisServer(t *testing.T) {

@@ -207,8 +207,10 @@ func (s *session) printFilePlan(p reconcile.Plan, dryRun bool) {
 		switch {
 		case c.Action != "delete":
 			s.out.Say(terminal.Bold, "%s %s", c.Action, c.Subject())
-		case c.Queue != "" || c.Messages > 0:
+		case c.Queue != "":
 			s.out.Say(terminal.Alert, "delete %s, with %s", c.Subject(), messages(c.Messages))
+		case c.Messages > 0:
+			s.out.Say(terminal.Alert, "delete %s, but keep trying to deliver %s", c.Subject(), messages(c.Messages))
 		default:
 			s.out.Say(terminal.Alert, "delete %s", c.Subject())
 		}

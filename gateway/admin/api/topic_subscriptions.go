@@ -143,7 +143,7 @@ func dismissTopicNotice(r *request) (any, error) {
 		dismissed++
 	}
 	if dismissed == 0 {
-		return nil, jsonapi.Errorf(http.StatusConflict, "no_notice", "There is no notice about lost or dead-lettered copies to dismiss. Other notices disappear when their cause is fixed.")
+		return nil, jsonapi.Errorf(http.StatusConflict, "no_notice", "There is no notice about lost copies or dead letters to dismiss. Other notices disappear when their cause is fixed.")
 	}
 	r.audit("lost copies of %d subscriptions", dismissed)
 	return changedTopic(r)
