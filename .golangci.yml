@@ -48,13 +48,20 @@ linters:
           deny:
             - { pkg: queues/engine/store, desc: calls reach the store through the engine }
             - { pkg: queues/gateway, desc: the gateway calls compat and not the reverse }
-            - { pkg: queues/cmd, desc: only cmd wires the parts together }
+            - { pkg: queues/cmd, desc: only cmd wires the parts together and imports other tools' files }
+            - { pkg: github.com/pelletier, desc: importers belong in cmd/queues/dev/project }
         gateway:
           files: ["${base-path}/gateway/**", "!$test"]
           deny:
             - { pkg: queues/engine/store/sqlite, desc: calls reach the store through the engine }
             - { pkg: queues/engine/store/postgres, desc: calls reach the store through the engine }
             - { pkg: queues/cmd, desc: only cmd wires the parts together }
+        server:
+          files: ["${base-path}/cmd/queues/server/**", "!$test"]
+          deny:
+            - { pkg: queues/cmd/queues/dev, desc: dev and its importers extend the server through its hooks }
+            - { pkg: queues/engine/testbench, desc: dev adds the test bench }
+            - { pkg: queues/gateway/admin/testbench, desc: dev adds the test bench }
         product:
           files: ["!${base-path}/integration/**", "!$test", "!**/*test/**"]
           deny:

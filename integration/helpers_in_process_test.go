@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"queues/cmd/queues/dev"
 	"queues/cmd/queues/server"
 	"queues/engine/store/sqlite/sqlitetest"
 )
@@ -94,7 +95,7 @@ func startInProcess(t *testing.T) *testServer {
 // runInProcess runs a server in this process until stop, or until the test ends.
 func runInProcess(t *testing.T, c server.Config) (stop func()) {
 	t.Helper()
-	a, err := server.New(overStore(t, c))
+	a, err := newServer(overStore(t, c))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,4 +167,12 @@ func (s *sharedInProcessServer) stop() error {
 	}
 	s.cancel()
 	return <-s.ended
+}
+
+// newServer opens a server, through package dev if it has the test bench.
+func newServer(c server.Config) (*server.Server, error) {
+	if c.TestBench {
+		return dev.New(dev.Config{Config: c})
+	}
+	return server.New(c)
 }

@@ -5,12 +5,13 @@ package console
 import (
 	"testing"
 
+	"queues/cmd/queues/dev"
 	"queues/cmd/queues/dev/demo"
 	"queues/cmd/queues/server"
 )
 
 func TestInjectedFaultsAreMarked(t *testing.T) {
-	a, err := server.New(server.Config{Dev: true, TestBench: true, Listen: anyPort, Admin: anyPort})
+	a, err := dev.New(dev.Config{Config: server.Config{Dev: true, TestBench: true, Listen: anyPort, Admin: anyPort}})
 	check(t, err)
 	ended := make(chan error)
 	go func() { ended <- a.Run(t.Context()) }()

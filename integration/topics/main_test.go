@@ -24,6 +24,7 @@ import (
 	"testing"
 	"time"
 
+	"queues/cmd/queues/dev"
 	"queues/cmd/queues/server"
 )
 
@@ -87,7 +88,7 @@ func start(c server.Config) (*testServer, error) {
 	c.Listen = "127.0.0.1:0"
 	c.Sync = "off"
 	c.PushDial = dialEndpoint
-	running, err := server.New(c)
+	running, err := newServer(c)
 	if err != nil {
 		return nil, err
 	}
@@ -113,4 +114,12 @@ func (s *testServer) bench(route, body string) error {
 		err = fmt.Errorf("%s: %d %s", route, r.status, r.body)
 	}
 	return err
+}
+
+// newServer opens a server, through package dev if it has the test bench.
+func newServer(c server.Config) (*server.Server, error) {
+	if c.TestBench {
+		return dev.New(dev.Config{Config: c})
+	}
+	return server.New(c)
 }

@@ -150,7 +150,7 @@ func (c *fileFlags) read(s *session, at apitypes.Server, scope project.Scope) (*
 	r, found, err := readSource(s.errOut, c.File, project.Options{Account: at.Account, Region: at.Region, Parameters: c.Parameter, Scope: scope})
 	if err == nil {
 		c.File = found.Chosen.Path // it names the owner, and the paths of secrets are relative to it
-		r.Notes = append(r.Notes, found.WarnIfEmpty(r)...)
+		r.Notes = append(r.Notes, r.File.WarnIfEmpty(c.File)...)
 	}
 	f := r.File
 	for _, note := range r.Notes { // they may explain the error

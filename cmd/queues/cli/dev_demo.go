@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"sync"
 
+	"queues/cmd/queues/dev"
 	"queues/cmd/queues/dev/demo"
 	"queues/cmd/queues/server"
 )
@@ -20,7 +21,7 @@ type demoFlags struct {
 }
 
 // check rejects server settings that would break the demo or mix it with real data.
-func (t demoFlags) check(c *server.Config) error {
+func (t demoFlags) check(c *dev.Config) error {
 	if c.Admin == off && (t.Demo || t.Open) {
 		return errors.New("--demo and --open require the console; remove --admin off")
 	}
@@ -29,7 +30,7 @@ func (t demoFlags) check(c *server.Config) error {
 	}
 	realData := c.Data != "" || c.Database.Given()
 	guarded := c.Keys != "" || c.KeyInEnvironment || c.RequireTLS
-	disturbed := c.SkipTime || c.BadDay != server.BadDay{}
+	disturbed := c.SkipTime || c.BadDay != dev.BadDay{}
 	return errors.Join(
 		require(!realData, "--demo cannot be combined with --data or --store, because its sample queues would mix with real data"),
 		require(!guarded, "--demo cannot be combined with access keys or --require-tls, because its clients have no credentials"),
@@ -38,13 +39,13 @@ func (t demoFlags) check(c *server.Config) error {
 }
 
 // serve runs the server. Once it has started, serve also runs the demo and opens a browser, if requested.
-func (t demoFlags) serve(ctx context.Context, c server.Config, env Env) error {
+func (t demoFlags) serve(ctx context.Context, c dev.Config, env Env) error {
 	if !t.Demo && !t.Open {
-		return serve(ctx, c, env)
+		return serveDev(ctx, c, env)
 	}
 	var shop *demo.Shop
 	if t.Demo {
-		shop = demo.New(&c)
+		shop = demo.New(&c.Config)
 		if c.LogLevel == "info" { // the shop's calls would flood the terminal
 			c.LogLevel = "warn"
 		}
@@ -61,7 +62,7 @@ func (t demoFlags) serve(ctx context.Context, c server.Config, env Env) error {
 			}
 		})
 	}
-	err := serve(ctx, c, env)
+	err := serveDev(ctx, c, env)
 	stop()
 	showing.Wait()
 	return errors.Join(err, failure)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/cmd/queues/dev"
 	"queues/cmd/queues/internal/handler"
 	"queues/cmd/queues/server"
 	"queues/compat/queuefile"
@@ -40,7 +41,7 @@ func (f runFunctionsFlags) check(c server.Config) error {
 
 // runner returns the hook that runs the project's functions alongside the server, or nil without
 // --run-functions.
-func (f runFunctionsFlags) runner(c server.Config, env Env) server.FunctionRunner {
+func (f runFunctionsFlags) runner(c server.Config, env Env) dev.FunctionRunner {
 	if !f.RunFunctions {
 		return nil
 	}

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/cli"
+	"queues/cmd/queues/dev"
 	"queues/cmd/queues/server"
 	"queues/engine/store/sqlite/sqlitetest"
 	"queues/engine/store/storetest"
@@ -96,7 +97,7 @@ func (w *fixture) must(err error) {
 
 func (w *fixture) start() {
 	w.t.Helper()
-	a, err := server.New(w.config)
+	a, err := dev.New(dev.Config{Config: w.config})
 	w.must(err)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"queues/cmd/queues/dev"
 	"queues/cmd/queues/server"
 	"queues/engine/store/sqlite/sqlitetest"
 )
@@ -62,7 +63,7 @@ func run(t *testing.T, c server.Config) *running {
 	}
 	out := &output{}
 	c.Output = out
-	a, err := server.New(c)
+	a, err := newServer(c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -213,4 +214,12 @@ func keysFor(t *testing.T) (file, operator, other string) {
 	}
 	issue("root", "")
 	return file, issue("operator", `"Action":"queue:Operate"`), issue("other", `"Action":"*"`)
+}
+
+// newServer opens a server, through package dev if it has the test bench.
+func newServer(c server.Config) (*server.Server, error) {
+	if c.TestBench {
+		return dev.New(dev.Config{Config: c})
+	}
+	return server.New(c)
 }

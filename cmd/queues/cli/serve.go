@@ -8,6 +8,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"queues/cmd/queues/dev"
 	"queues/cmd/queues/dev/project/aws"
 	"queues/cmd/queues/server"
 )
@@ -31,28 +32,29 @@ func (c *serveCommand) Run(ctx context.Context, env Env) error {
 	if _, err := os.Stat(defaultKeysFile); err == nil && c.Keys == "" {
 		printLines(env.Err, "warning: ./"+defaultKeysFile+" is ignored; to require its access keys, pass --keys "+defaultKeysFile)
 	}
+	warnings, err := dev.Config{Config: c.Config}.CheckProduction()
+	if err != nil {
+		return err
+	}
+	c.Emulation.Warnings = warnings
 	return serve(ctx, c.Config, env)
 }
 
 // devVariables are the environment variables that only "queues dev" reads. They are easy to set in vain,
 // because the container image runs "queues serve" by default.
-var devVariables = []string{"QUEUES_BAD_DAY", "QUEUES_BAD_DAY_SEED", "QUEUES_DEMO", "QUEUES_FORWARD", "QUEUES_IMAGE_MOTO", "QUEUES_OPEN", "QUEUES_SKIP_TIME"}
+var devVariables = []string{
+	"QUEUES_BAD_DAY", "QUEUES_BAD_DAY_SEED", "QUEUES_DEMO", "QUEUES_FORWARD", "QUEUES_IMAGE_MOTO", "QUEUES_OPEN",
+	"QUEUES_PARAMETER", "QUEUES_SKIP_TIME", "QUEUES_TRUST",
+}
 
-// devCommand is "queues dev". It has the flags of "queues serve", and those of the test bench.
+// devCommand is "queues dev". It has the flags of "queues serve", and those of package dev.
 type devCommand struct {
 	Project *string `arg:"" optional:"" help:"Project to load: a directory, configuration file, template, serverless.yml or ElasticMQ configuration. See \"queues help projects\"."`
 	All     bool    `help:"Show the help with all flags, including those for production."`
 
-	server.Config
-	DemoFlags demoFlags     `embed:"" group:"Demo"`
-	BadDay    server.BadDay `embed:"" group:"Tests"`
-	Skip      bool          `group:"Tests" name:"skip-time" env:"QUEUES_SKIP_TIME" help:"Skip ahead over message delays when clients are only waiting and no message is in flight."`
-
-	StopWithStdin bool `group:"Tests" help:"Exit when standard input closes, so that the server does not outlive the test that started it."`
-
-	Others []string `group:"Addresses" name:"forward" env:"QUEUES_FORWARD" placeholder:"SERVICE=URL" help:"Forward requests for other AWS services, as in s3=http://localhost:8333. A URL without a service name is the default for all other services."`
-
-	ImageMoto string `group:"Addresses" hidden:"" env:"QUEUES_IMAGE_MOTO" placeholder:"FILE" help:"Launcher of moto. Only the development image sets it."`
+	dev.Config
+	DemoFlags     demoFlags `embed:"" group:"Demo"`
+	StopWithStdin bool      `group:"Tests" help:"Exit when standard input closes, so that the server does not outlive the test that started it."`
 
 	Functions runFunctionsFlags `embed:"" group:"Functions and push"`
 }
@@ -63,9 +65,9 @@ func (*devCommand) Help() string {
 		examples("queues dev", "queues dev template.yaml", "queues dev . --run-functions --watch", "queues dev --declare jobs,orders.fifo")
 }
 
-// AfterApply enables development mode, copies the project argument and the flags of "queues dev" into the
-// server configuration, and validates the result. Kong calls it after parsing.
-func (c *devCommand) AfterApply(line *kong.Context) error {
+// Validate enables development mode, copies the project argument into the configuration, and
+// validates the result. Kong calls it after parsing.
+func (c *devCommand) Validate(line *kong.Context) error {
 	if c.Project != nil {
 		if *c.Project == "" {
 			return errors.New("the project path is empty; specify a file or directory, or omit the argument")
@@ -78,24 +80,29 @@ func (c *devCommand) AfterApply(line *kong.Context) error {
 	}
 	c.Dev = true
 	c.TestBench = true
-	c.Config.BadDay = c.BadDay
-	c.SkipTime = c.Skip
-	c.Forward = c.Others
-	c.MotoLauncher = c.ImageMoto
-	return errors.Join(c.RejectZeros(), c.Validate(), c.DemoFlags.check(&c.Config), c.Functions.check(c.Config))
+	return errors.Join(c.RejectZeros(), c.Config.Validate(), c.DemoFlags.check(&c.Config), c.Functions.check(c.Config.Config))
 }
 
 func (c *devCommand) Run(ctx context.Context, env Env) error {
-	if c.Like == "" && c.ImageMoto == "" {
+	if c.Like == "" && c.MotoLauncher == "" {
 		// Default to the region that the commands and SDKs use, so that the console shows their queues. An
 		// unreadable AWS profile is reported by the first client command.
 		c.Region, _ = aws.Region(ctx, c.Region)
 	}
-	c.FunctionRunner = c.Functions.runner(c.Config, env)
+	c.FunctionRunner = c.Functions.runner(c.Config.Config, env)
 	if c.StopWithStdin {
 		ctx = cancelOnEOF(ctx, env.In)
 	}
 	return c.DemoFlags.serve(ctx, c.Config, env)
+}
+
+// serveDev runs a development server.
+func serveDev(ctx context.Context, c dev.Config, env Env) error {
+	built, err := c.Build()
+	if err != nil {
+		return err
+	}
+	return serve(ctx, built, env)
 }
 
 func serve(ctx context.Context, c server.Config, env Env) error {

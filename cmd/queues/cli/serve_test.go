@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"queues/cmd/queues/dev"
 	"queues/cmd/queues/server"
 )
 
@@ -28,7 +29,6 @@ var settings = []struct {
 	{"--insecure", "QUEUES_INSECURE", "true", func(c *server.Config) { c.Insecure = true }},
 	{"--data", "QUEUES_DATA", "/var/lib/queues", func(c *server.Config) { c.Data = "/var/lib/queues" }},
 	{"--config", "QUEUES_CONFIG", "queues.yaml", func(c *server.Config) { c.ConfigFile = "queues.yaml" }},
-	{"--trust", "QUEUES_TRUST", "true", func(c *server.Config) { c.Trust = true }},
 	{"--declare", "QUEUES_DECLARE", "a,b", func(c *server.Config) { c.Declare = "a,b" }},
 	{"--sync", "QUEUES_SYNC", "normal", func(c *server.Config) { c.Sync = "normal" }},
 	{"--api-limits", "QUEUES_API_LIMITS", "off", func(c *server.Config) { c.APILimits = "off" }},
@@ -231,7 +231,9 @@ func TestKeyInEnvironment(t *testing.T) {
 
 func TestOnlyDevHasBadDays(t *testing.T) {
 	t.Setenv("QUEUES_BAD_DAY_SEED", "")
-	if got := parseConfig(t, "dev", "--bad-day").BadDay; got != (server.BadDay{On: true}) {
+	line, err := parse([]string{"dev", "--bad-day"}, io.Discard, io.Discard)
+	noErrors(t, err)
+	if got := line.Selected().Target.FieldByName("BadDay").Interface(); got != (dev.BadDay{On: true}) {
 		t.Errorf("got %+v, want a bad day", got)
 	}
 	wantExit(t, 2, "--bad-day", "serve", "--bad-day")
@@ -245,7 +247,11 @@ func parseConfig(t *testing.T, args ...string) server.Config {
 	if err != nil || out.Len() > 0 {
 		t.Fatalf("%v: %v, printed %q", args, err, &out)
 	}
-	return line.Selected().Target.FieldByName("Config").Interface().(server.Config)
+	config := line.Selected().Target.FieldByName("Config").Interface()
+	if c, ok := config.(dev.Config); ok {
+		return c.Config
+	}
+	return config.(server.Config)
 }
 
 func TestProjectOverridesConfigVariable(t *testing.T) {

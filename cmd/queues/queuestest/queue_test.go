@@ -11,13 +11,13 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 	"github.com/google/go-cmp/cmp"
 
+	"queues/cmd/queues/dev"
 	"queues/cmd/queues/queuestest"
-	"queues/cmd/queues/server"
 )
 
 func TestClockAndFaults(t *testing.T) {
 	t.Parallel()
-	s := queuestest.Start(t, func(c *server.Config) {
+	s := queuestest.Start(t, func(c *dev.Config) {
 		c.Account = "111122223333"
 		c.Region = "eu-west-1"
 	})

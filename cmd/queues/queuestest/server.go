@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"queues/cmd/queues/dev"
 	"queues/cmd/queues/server"
 )
 
@@ -26,11 +27,11 @@ func Start(t testing.TB, options ...Option) *Server {
 	t.Helper()
 	log := &testLog{to: t.Output()}
 	t.Cleanup(log.close)
-	c := server.Config{Dev: true, TestBench: true, NoBanner: true, Listen: "127.0.0.1:0", Admin: "127.0.0.1:0", Output: log}
+	c := dev.Config{Config: server.Config{Dev: true, TestBench: true, NoBanner: true, Listen: "127.0.0.1:0", Admin: "127.0.0.1:0", Output: log}}
 	for _, option := range options {
 		option(&c)
 	}
-	a, err := server.New(c)
+	a, err := dev.New(c)
 	check(t, err)
 
 	s := &Server{AdminURL: "http://" + a.AdminAddr(), http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 100}}}

@@ -38,20 +38,21 @@ func (s *Server) openAdmin(proxies []netip.Prefix) {
 		MayReadMetrics: s.credentials.mayReadMetrics,
 		Health:         s.engine.Health,
 		Draining:       s.gateway.Draining,
-		Stuck:          s.checkServing,
-		Starting:       s.isStarting,
+		Stuck:          s.gateway.Stuck,
 		Store:          s.store.Status,
 		Backup:         s.backup,
 		Endpoint:       s.endpoint,
 		Policy:         s.policyOf,
 		API:            s.adminAPI(),
-		Bench:          s.testBenchAPI(),
 		Metrics:        s.metrics(),
 		Console:        console.New(docs.JSON),
 		IsConsole:      console.Owns,
 	}
-	if s.config.replacesElasticMQ() && s.credentials.keys == nil {
+	if s.config.Like == awsapi.ElasticMQ && s.credentials.keys == nil {
 		o.ElasticMQStats = s.engine.OperatorStats
+	}
+	if s.config.Hooks.ConfigureAdmin != nil {
+		s.config.Hooks.ConfigureAdmin(&o)
 	}
 	s.admin = admin.New(o)
 	s.onClose(s.closeAdmin)
@@ -83,7 +84,7 @@ func (s *Server) adminAPI() *api.API {
 		Files:         s.reconciler(),
 		Rewrap:        s.encrypted.Rewrap,
 		RotateHandles: s.rotateHandles,
-		HasBench:      s.bench != nil,
+		HasBench:      s.config.TestBench,
 		Principals:    s.credentials.principals,
 		Accounts:      s.credentials.accounts,
 		LastUses:      s.credentials.lastUses(s.engine),

@@ -13,6 +13,20 @@ var durabilities = map[string]string{
 	"off":    "a power loss can corrupt the data",
 }
 
+// Summary holds what package dev adds to the startup banner. Any field may be empty.
+type Summary struct {
+	// OtherAPIs says what serves the AWS services other than SQS and SNS.
+	OtherAPIs string
+	// Project names the loaded project, and Details are lines about that project.
+	Project string
+	Details []string
+	// Suggestion is printed if nothing was loaded.
+	Suggestion string
+	// RunsFunctions is true with --run-functions. CouldRunFunctions is true if adding that flag would
+	// start at least one function.
+	RunsFunctions, CouldRunFunctions bool
+}
+
 // printBanner tells the user where the server listens and what it loaded. With JSON
 // logging it writes log lines instead.
 func (s *Server) printBanner() {
@@ -20,7 +34,6 @@ func (s *Server) printBanner() {
 		return
 	}
 	if s.config.LogFormat == "json" {
-		s.logProject()
 		s.logServing()
 		return
 	}
@@ -71,13 +84,13 @@ func (s *Server) describeSettings(w *strings.Builder) {
 		fmt.Fprintf(w, "  %-12s %s\n", label, fmt.Sprintf(format, args...))
 	}
 	row("SQS and SNS", "%s   %s, account %s", s.endpoint("localhost"), c.Region, c.Account)
-	if s.moto != nil {
-		row("Other APIs", "emulated by moto at the same address; only SQS and SNS are part of Queues")
+	if c.Summary.OtherAPIs != "" {
+		row("Other APIs", "%s", c.Summary.OtherAPIs)
 	}
 	switch {
 	case s.adminMoved:
 		row("Console", "%s   (%s is already in use)", s.ConsoleURL("localhost"), c.Admin)
-	case s.adminListener != nil && c.inImage():
+	case s.adminListener != nil && c.Emulation.InImage:
 		row("Console", "%s   (if the container publishes this port; publish it only on 127.0.0.1)", s.ConsoleURL("localhost"))
 	case s.adminListener != nil:
 		row("Console", "%s", s.ConsoleURL("localhost"))
@@ -109,7 +122,7 @@ func (s *Server) describeSettings(w *strings.Builder) {
 func (s *Server) describeNextSteps(w *strings.Builder) {
 	step := func(goal, command string) { fmt.Fprintf(w, "  %-36s %s\n", goal+":", command) }
 	// Our commands need the admin port, and with access keys also a token. A user of the image has not installed them.
-	if s.adminListener == nil || s.credentials.keys != nil || s.config.inImage() {
+	if s.adminListener == nil || s.credentials.keys != nil || s.config.Emulation.InImage {
 		step("To connect the AWS CLI", fmt.Sprintf("aws --endpoint-url %s --region %s sqs list-queues\n", s.endpoint("localhost"), s.config.Region))
 		return
 	}

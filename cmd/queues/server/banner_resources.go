@@ -21,10 +21,12 @@ const maxListed = 8
 // describeLoaded lists the queues and topics that the configuration declared.
 func (s *Server) describeLoaded(w *strings.Builder) {
 	if !s.config.hasConfigFile() {
-		s.mentionProject(w)
+		if s.config.Summary.Suggestion != "" {
+			fmt.Fprintf(w, "  %s\n\n", s.config.Summary.Suggestion)
+		}
 		return
 	}
-	name := cmp.Or(s.config.project.Chosen.String(), s.source.Path)
+	name := cmp.Or(s.config.Summary.Project, s.config.ConfigFile)
 	if s.config.onlyDeclares() {
 		name = s.config.sourceFlag()
 	}
@@ -39,7 +41,7 @@ func (s *Server) describeLoaded(w *strings.Builder) {
 		rows = []string{"no queues or topics"}
 	}
 	writeRows(w, rows)
-	s.describeProject(w)
+	writeRows(w, s.config.Summary.Details)
 	w.WriteString("\n")
 }
 
@@ -107,7 +109,7 @@ func (s *Server) describeFunctions(w *strings.Builder) {
 	var ports []lambda.Port
 	var rows []string
 	for _, p := range s.functions.Ports() {
-		if s.config.FunctionRunner != nil && !hasFunction(s.config.Functions, p.Name) {
+		if s.config.Summary.RunsFunctions && !hasFunction(s.config.Functions, p.Name) {
 			continue
 		}
 		source := "topic events"
@@ -122,7 +124,7 @@ func (s *Server) describeFunctions(w *strings.Builder) {
 	}
 	w.WriteString("  Functions that are not running yet\n")
 	writeRows(w, abridge(rows, "queues consumer list"))
-	if s.couldRunFunctions() {
+	if s.config.Summary.CouldRunFunctions {
 		w.WriteString("    Add --run-functions to run their code.\n")
 	} else {
 		w.WriteString("    Start each function with its environment variable. For containers, see \"queues help lambda\".\n")
@@ -133,18 +135,9 @@ func (s *Server) describeFunctions(w *strings.Builder) {
 	w.WriteString("\n")
 }
 
-// couldRunFunctions reports whether adding --run-functions would start at least one function.
-func (s *Server) couldRunFunctions() bool {
-	file := s.source.first.File
-	if !s.config.Dev || s.config.FunctionRunner != nil || s.config.onlyDeclares() || file == nil {
-		return false
-	}
-	return slices.ContainsFunc(file.FunctionEntries(s.Home()), queuefile.FunctionEntry.CanRun)
-}
-
 func listensBeyondLoopback(p lambda.Port) bool {
 	host, _, _ := net.SplitHostPort(p.Listener.Addr().String()) // a listener's address has a port
-	return !isLoopback(host)
+	return !IsLoopback(host)
 }
 
 // abridge replaces the end of a long list with a count and the command that shows the whole list.

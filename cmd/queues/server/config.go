@@ -6,8 +6,8 @@ import (
 	"net"
 	"time"
 
-	"queues/cmd/queues/dev/project"
 	"queues/compat/eventsource"
+	"queues/compat/queuefile/reconcile"
 	"queues/engine"
 	"queues/gateway/awsapi"
 )
@@ -18,9 +18,9 @@ const off = "off"
 // defaultAdmin is the default admin address, which is also the default of the commands' --server.
 const defaultAdmin = "127.0.0.1:9325"
 
-// cooldown is how long AWS blocks the name of a deleted queue, and a second
+// Cooldown is how long AWS blocks the name of a deleted queue, and a second
 // purge of the same queue.
-const cooldown = 60 * time.Second
+const Cooldown = 60 * time.Second
 
 // Config holds all settings. The tags define flags and environment variables. Fields
 // without a flag are for programs and tests that embed the server.
@@ -32,15 +32,13 @@ type Config struct {
 	Admin     string      `group:"Addresses" env:"QUEUES_ADMIN" placeholder:"HOST:PORT" help:"Address for the console, admin API and metrics, or \"off\" (default: 127.0.0.1:9325; dev picks another port if it is in use)."`
 	AdminHost []string    `group:"Addresses" env:"QUEUES_ADMIN_HOST" placeholder:"NAME" help:"Host names that the admin port accepts without a token, in addition to IP addresses and localhost."`
 	PublicURL string      `group:"Addresses" name:"public-url" env:"QUEUES_PUBLIC_URL" placeholder:"URL" help:"Base URL for queue URLs and for links in notifications. It can include a path (default: the request's host)."`
-	Like      awsapi.Like `group:"Addresses" env:"QUEUES_LIKE" placeholder:"SERVER" help:"Use the port, queue URLs, health checks and settings of another server: localstack (or a version, as in localstack:3), floci or elasticmq."`
+	Like      awsapi.Like `group:"Addresses" env:"QUEUES_LIKE" placeholder:"SERVER" help:"Use the port, queue URLs and health checks of another server: localstack (or a version, as in localstack:3), floci or elasticmq. \"queues dev\" also reads that server's settings."`
 
-	ConfigFile string            `group:"Queues" name:"config" env:"QUEUES_CONFIG" placeholder:"FILE" help:"Configuration file, or a project directory or file (see \"queues help projects\"). It is applied at startup and whenever it changes, and never deletes queues or topics."`
-	Declare    string            `group:"Queues" env:"QUEUES_DECLARE" placeholder:"TEXT" help:"Queues to create, as comma-separated names or inline YAML. They are added to the configuration file's queues."`
-	Parameter  map[string]string `group:"Queues" env:"QUEUES_PARAMETER" placeholder:"NAME=VALUE" help:"Parameter for a template or serverless.yml. Can be repeated, or separated by semicolons."`
-	Trust      bool              `group:"Queues" env:"QUEUES_TRUST" help:"Allow the project to deliver messages to URLs, and to read your environment variables and files outside its directory."`
-	Region     string            `group:"Queues" env:"QUEUES_REGION" placeholder:"NAME" help:"Region for requests that do not specify one (default: us-east-1; dev prefers the AWS CLI's or the project's region)."`
-	Account    string            `group:"Queues" env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Default account ID. On a server without access keys, a 12-digit access key ID selects another account (default: 000000000000)."`
-	Cooldowns  string            `group:"Queues" env:"QUEUES_COOLDOWNS" placeholder:"MODE" help:"Enforce AWS's 60-second waits before recreating a deleted queue or purging again: \"on\" or \"off\" (default: on for serve, off for dev)."`
+	ConfigFile string `group:"Queues" name:"config" env:"QUEUES_CONFIG" placeholder:"FILE" help:"Configuration file. It is applied at startup and whenever it changes, and never deletes queues or topics. \"queues dev\" also accepts a project."`
+	Declare    string `group:"Queues" env:"QUEUES_DECLARE" placeholder:"TEXT" help:"Queues to create, as comma-separated names or inline YAML. They are added to the configuration file's queues."`
+	Region     string `group:"Queues" env:"QUEUES_REGION" placeholder:"NAME" help:"Region for requests that do not specify one (default: us-east-1; dev prefers the AWS CLI's or the project's region)."`
+	Account    string `group:"Queues" env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Default account ID. On a server without access keys, a 12-digit access key ID selects another account (default: 000000000000)."`
+	Cooldowns  string `group:"Queues" env:"QUEUES_COOLDOWNS" placeholder:"MODE" help:"Enforce AWS's 60-second waits before recreating a deleted queue or purging again: \"on\" or \"off\" (default: on for serve, off for dev)."`
 
 	Data           string   `group:"Storage" env:"QUEUES_DATA" placeholder:"DIR" help:"Directory to store data in (default: ./data for serve, a temporary directory for dev)."`
 	Sync           string   `group:"Storage" env:"QUEUES_SYNC" placeholder:"MODE" help:"Durability of acknowledged requests: \"full\" survives power loss, \"normal\" survives a process crash, and \"off\" risks corruption if the machine crashes (default: full for serve, off for dev)."`
@@ -88,21 +86,16 @@ type Config struct {
 	// Dev is true for "queues dev". It changes the defaults of Data, Sync, Cooldowns, APILimits and
 	// Recent.
 	Dev bool `kong:"-"`
-	// IsProject is true if ConfigFile is the argument of "queues dev". It then needs Trust even in our own format.
-	IsProject bool `kong:"-"`
-	// TestBench serves /test/ on the admin port. Only "queues dev" sets it.
+	// TestBench prepares the store and the services for tests that move the clock and reset the data.
+	// Package dev then adds the test bench's API.
 	TestBench bool `kong:"-"`
-	// SkipTime is --skip-time. It needs TestBench.
-	SkipTime bool `kong:"-"`
-	// BadDay injects a preset of faults. It needs TestBench.
-	BadDay BadDay `kong:"-"`
-	// Forward has the items of --forward. It needs Dev.
-	Forward []string `kong:"-"`
-	// MotoLauncher is set only by the development image; see [image.MotoOptions]. It also makes
-	// the server run init hooks with real interpreters, and use the replaced server's volumes.
-	MotoLauncher string `kong:"-"`
-	// FunctionRunner is set by --run-functions.
-	FunctionRunner FunctionRunner `kong:"-"`
+	// Source, if set, is read in place of ConfigFile, or in place of Declare if ConfigFile is empty. The
+	// server fills in its Home and OtherFunctions.
+	Source *reconcile.Source `kong:"-"`
+	// Emulation, Summary and Hooks are set by package dev.
+	Emulation Emulation `kong:"-"`
+	Summary   Summary   `kong:"-"`
+	Hooks     Hooks     `kong:"-"`
 	// AnyAdmin makes the admin port fall back to a free port if Admin is in use. It is implied if Dev is
 	// set and Admin is empty.
 	AnyAdmin bool `kong:"-"`
@@ -126,31 +119,25 @@ type Config struct {
 	Output io.Writer `kong:"-"`
 	// Terminal is true if Output is a terminal. "queues dev" then shortens its startup log.
 	Terminal bool `kong:"-"`
-	// Started, if set, is called once the server serves and has printed its banner. It must not block.
-	Started func(*Server) `kong:"-"`
 	// NoBanner suppresses the startup banner.
 	NoBanner bool `kong:"-"`
-	// Stdout receives the output of init scripts, and the ready line of --like. Nil discards them.
+	// Stdout receives the audit log if AuditLog is "-". Nil discards it.
 	Stdout io.Writer `kong:"-"`
 	// InFlightLimit is for tests; see engine.Options.
 	InFlightLimit int64 `kong:"-"`
 	// PushDial is for tests; see push.Options.
 	PushDial func(ctx context.Context, network, address string) (net.Conn, error) `kong:"-"`
-	// LikeRoot replaces "/" as the root under which --like looks for files. It is for tests.
-	LikeRoot string `kong:"-"`
-
-	// project is the result of detecting the project that ConfigFile names.
-	project project.Detection
 	// NoListen is for tests; see postgres.Options.
 	NoListen bool `kong:"-"`
 	// Fault is for tests; see sqlite.Options.
 	Fault func(point string) error `kong:"-"`
 
-	emulated emulated
+	// likeVersion is LocalStack's version or image tag, such as "3.8" in --like localstack:3.8.
+	likeVersion string
 }
 
-// withDefaults fills the fields that are empty, as the command line would.
-func (c Config) withDefaults() Config {
+// WithDefaults returns c with its empty fields filled in, as the command line would.
+func (c Config) WithDefaults() Config {
 	c.likeDefaults()
 	if c.Dev && c.Admin == "" {
 		c.AnyAdmin = true
@@ -183,7 +170,7 @@ func (c Config) withDefaults() Config {
 		return c
 	}
 	if c.Clock == nil {
-		c.Clock = c.newClock()
+		c.Clock = engine.NewSystemClock()
 	}
 	if c.Dev {
 		setDefault(&c.Sync, "off")

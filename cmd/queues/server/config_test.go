@@ -18,8 +18,8 @@ var defaults = Config{
 // Empty fields take their command's defaults.
 func TestDefaults(t *testing.T) {
 	t.Parallel()
-	serve := Config{}.withDefaults()
-	dev := Config{Dev: true}.withDefaults()
+	serve := Config{}.WithDefaults()
+	dev := Config{Dev: true}.WithDefaults()
 	if serve.Sync != "full" || serve.Data != "data" {
 		t.Errorf("serve: sync %q, data %q; want full, data", serve.Sync, serve.Data)
 	}
@@ -35,7 +35,7 @@ func TestDefaults(t *testing.T) {
 	if serve.Recent != "off" || dev.Recent != "on" {
 		t.Errorf("recent messages: serve %q, dev %q; want off, on", serve.Recent, dev.Recent)
 	}
-	if serve.AnyAdmin || !dev.AnyAdmin || (Config{Dev: true, Admin: "127.0.0.1:9325"}).withDefaults().AnyAdmin {
+	if serve.AnyAdmin || !dev.AnyAdmin || (Config{Dev: true, Admin: "127.0.0.1:9325"}).WithDefaults().AnyAdmin {
 		t.Error("another admin port is for dev alone, when none was asked for")
 	}
 	for _, c := range []Config{serve, dev} {

@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"strings"
 
-	"queues/cmd/queues/dev/project"
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/reconcile"
@@ -28,25 +27,21 @@ func (c Config) sourceFlag() string {
 	return "--config"
 }
 
-// sourcePath returns the path of the configuration file, or a placeholder name if only --declare is set.
-func (c Config) sourcePath() string {
+// SourcePath returns the path of the configuration file, or a placeholder name if only --declare is set.
+func (c Config) SourcePath() string {
 	if c.onlyDeclares() {
 		return "QUEUES_DECLARE"
 	}
 	return c.ConfigFile
 }
 
-func (c Config) validateSource() error {
-	return require(len(c.Parameter) == 0 || c.hasConfigFile(), "--parameter requires a template in --config")
-}
-
 // nameList matches queue names separated by commas or line breaks. Any other value of --declare is the
 // content of a configuration file.
 var nameList = regexp.MustCompile(`^[\s,]*(?:[^\s,:{#]+[ \t]*(?:[,\r\n][\s,]*|$))+$`)
 
-// declaredText returns the value of --declare in configuration file syntax. A list of names is expanded to
+// DeclaredText returns the value of --declare in configuration file syntax. A list of names is expanded to
 // queues with default settings, and any other value is returned unchanged.
-func (c Config) declaredText() string {
+func (c Config) DeclaredText() string {
 	if !nameList.MatchString(c.Declare) {
 		return c.Declare
 	}
@@ -55,12 +50,12 @@ func (c Config) declaredText() string {
 }
 
 // addDeclared merges the resources from --declare with f, the configuration loaded from --config. It
-// returns f unchanged unless both flags are set.
+// returns f unchanged without --declare.
 func (c Config) addDeclared(f *queuefile.File) (*queuefile.File, error) {
-	if c.Declare == "" || c.ConfigFile == "" {
+	if c.Declare == "" {
 		return f, nil
 	}
-	extra, err := queuefile.Parse("QUEUES_DECLARE", []byte(c.declaredText()))
+	extra, err := queuefile.Parse("QUEUES_DECLARE", []byte(c.DeclaredText()))
 	if err == nil {
 		f, err = f.Merge(extra, c.home())
 	}
@@ -70,65 +65,82 @@ func (c Config) addDeclared(f *queuefile.File) (*queuefile.File, error) {
 	return f, nil
 }
 
-// readSource imports the resource definitions from --config, or from --declare if --config is not set.
-func (c Config) readSource() (project.Result, error) {
-	return project.Read(c.sourcePath(), c.importOptions())
+// read parses the file of --config, or --declare if --config is not set.
+func (c Config) read(func(path string)) (*queuefile.File, []configfile.Problem, error) {
+	data := []byte(c.DeclaredText())
+	if c.ConfigFile != "" {
+		var err error
+		if data, err = queuefile.ReadFile(c.ConfigFile, queuefile.MaxBytes); err != nil {
+			return nil, nil, err
+		}
+	}
+	f, err := queuefile.Parse(c.SourcePath(), data)
+	return f, nil, err
 }
 
-func (c Config) importOptions() project.Options {
-	text := ""
-	if c.onlyDeclares() {
-		text = c.declaredText()
+// source returns the combination of --config and --declare. Its Read is nil if there is nothing to apply.
+func (c Config) source() reconcile.Source {
+	s := reconcile.Source{Path: c.SourcePath(), InMemory: c.onlyDeclares()}
+	if c.Source != nil {
+		s = *c.Source
+	} else if c.hasConfigFile() {
+		s.Read = c.read
 	}
-	o := project.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Text: text, Directory: c.project.Directory, Properties: c.emulated.properties, ConfineOwnFormat: c.IsProject}
-	// The text of --declare is the user's own, and --run-functions already lets the file run any program.
-	if c.Trust || c.onlyDeclares() || c.FunctionRunner != nil {
-		o.Scope = project.Trusted
+	s.Home = c.home()
+	s.OtherFunctions = c.functions()
+	if c.ConfigFile == "" {
+		return s
 	}
-	return o
+	read := s.Read
+	s.Read = func(watch func(path string)) (*queuefile.File, []configfile.Problem, error) {
+		f, notes, err := read(watch)
+		if err != nil {
+			return nil, notes, err
+		}
+		notes = append(notes, f.WarnIfEmpty(c.ConfigFile)...)
+		f, err = c.addDeclared(f)
+		return f, notes, err
+	}
+	return s
 }
 
-// openSource reads and validates the configuration file or project. It also returns the file's warnings
-// and all of the server's functions, whose ports must open together so that each gets its inherited
-// socket.
-func (c Config) openSource() (s *source, functions []eventsource.Function, notes []configfile.Problem, err error) {
-	s = &source{Source: reconcile.Source{Path: c.sourcePath(), InMemory: c.onlyDeclares(), Home: c.home(), OtherFunctions: c.functions()}}
-	if !c.hasConfigFile() {
-		return s, s.OtherFunctions, nil, nil
+// checkSource reads and validates the configuration file. It returns the file's warnings and all of the
+// server's functions, whose ports must open together so that each gets its inherited socket.
+func (c Config) checkSource() ([]eventsource.Function, []configfile.Problem, error) {
+	s := c.source()
+	if s.Read == nil {
+		return s.OtherFunctions, nil, nil
 	}
-	if s.first, err = c.readSource(); err != nil {
-		return nil, nil, nil, c.project.Explain(err)
-	}
-	s.Read = func(watch func(string)) (*queuefile.File, []configfile.Problem, error) { return s.load(&c, watch) }
-	functions, notes, err = s.Check()
-	return s, functions, notes, err
+	return s.Check()
 }
 
-func (s *Server) reconciler() *reconcile.Service {
-	return &reconcile.Service{
-		Engine: s.engine, Subscriptions: s.subscriptions, Topics: s.topics, Upstreams: s.upstreams, Alarms: s.alarms,
-		Functions: s.functions.List, Seeds: s.config.Dev,
-	}
-}
-
-// watchConfigFile applies the configuration file and watches it for changes. It runs before requests
-// are served, so that the first request finds the queues.
+// watchConfigFile applies the configuration file and watches it for changes. It runs before requests are
+// served, so that the first request finds the queues.
 func (s *Server) watchConfigFile(ctx context.Context) error {
-	if s.source.Read == nil {
+	source := s.config.source()
+	if source.Read == nil {
 		return nil
 	}
 	defer s.terminal.beginLoading()()
-	f := &reconcile.Watcher{Service: s.reconciler(), Source: s.source.Source, SetFunctions: s.functions.Apply, Log: s.log, Audit: s.audit}
-	f.Unsubscribes = s.config.Dev
-	if s.config.FunctionRunner != nil {
-		s.appliedFiles = make(chan *queuefile.File, 1)
-		f.Applied = s.announceFile
+	f := &reconcile.Watcher{
+		Service: s.reconciler(), Source: source, SetFunctions: s.functions.Apply, Log: s.log, Audit: s.audit,
+		Unsubscribes: s.config.Dev, Applied: s.config.Hooks.ConfigApplied,
 	}
 	if err := f.Start(ctx); err != nil {
 		return fmt.Errorf("%s: %w", s.config.sourceFlag(), err)
 	}
 	s.fileWatcher = f
 	return nil
+}
+
+// ConfigPath returns [Config.ConfigFile].
+func (s *Server) ConfigPath() string { return s.config.ConfigFile }
+
+func (s *Server) reconciler() *reconcile.Service {
+	return &reconcile.Service{
+		Engine: s.engine, Subscriptions: s.subscriptions, Topics: s.topics, Upstreams: s.upstreams, Alarms: s.alarms,
+		Functions: s.functions.List, Seeds: s.config.Dev,
+	}
 }
 
 func logConfigWarnings(log *slog.Logger, notes []configfile.Problem) {

@@ -196,3 +196,56 @@ func TestSeedsOfTheQueuesFile(t *testing.T) {
 	r.want(t, "ReceiveMessage", `{"QueueUrl":"jobs.fifo"}`, 200, "{}")
 	wantExit(t, exitFailed, "MessageGroupId", "dev", "--dry-run", "--declare", "queues: {a.fifo: {messages: [{body: b}]}}")
 }
+
+func TestReloadUnsubscribesOnlyInDevelopment(t *testing.T) {
+	t.Parallel()
+	const orders = "arn:aws:sns:us-east-1:000000000000:orders"
+	for _, isDev := range []bool{true, false} {
+		c := withQueuesFile(t, "queues: {jobs: }\nfunctions: {busy: {}}\ntopics: {orders: {subscribers: [{queue: jobs}, {function: busy}]}}\n")
+		c.Dev = isDev
+		r := run(t, c)
+		wantExit(t, 0, "jobs", "topic", "publish", orders, "first", "--server", r.AdminAddr())
+		noErrors(t, saveText(c.ConfigFile, "queues: {reloaded: }\ntopics: {orders: }\n"))
+		r.waitOutput(t, "create reloaded")
+		// The function stays subscribed because it has a backlog.
+		wantExit(t, 0, "busy", "topic", "publish", orders, "second", "--server", r.AdminAddr())
+		want := `"2"`
+		if isDev {
+			want = `"1"`
+		}
+		r.want(t, "GetQueueAttributes", `{"QueueUrl":"jobs","AttributeNames":["ApproximateNumberOfMessages"]}`, 200, want)
+	}
+}
+
+func TestResetFollowsAReloadedProject(t *testing.T) {
+	t.Parallel()
+	c := onFreePorts(t)
+	c.Data = ""
+	checkResetAfterReload(t, c)
+}
+
+// checkResetAfterReload checks that a reset restores the latest version of a project.
+func checkResetAfterReload(t *testing.T, c Config) {
+	c.Dev = true
+	c.TestBench = true
+	c.Region = "us-east-1"
+	c.ConfigFile = withQueuesFile(t, "queues: {removed: {}}\n").ConfigFile
+	save := func(text string) { noErrors(t, saveText(c.ConfigFile, text+"\n")) }
+	r := run(t, c)
+	save("queues: {added: {}}")
+	r.waitOutput(t, "create added")
+	r.want(t, "GetQueueUrl", `{"QueueName":"removed"}`, 200, "")
+	r.want(t, "DeleteQueue", `{"QueueUrl":"added"}`, 200, "")
+	r.ask(t, "POST /test/reset", "{}", 204, "")
+	r.want(t, "GetQueueUrl", `{"QueueName":"removed"}`, 400, "")
+	r.want(t, "GetQueueUrl", `{"QueueName":"added"}`, 200, "")
+
+	// A reset cannot recreate a changed queue while the project is invalid, so the next reload must.
+	r.want(t, "TagQueue", `{"QueueUrl":"added","Tags":{"of":"a test"}}`, 200, "")
+	save("queues: [")
+	r.wantFileFailing(t, 1)
+	r.ask(t, "POST /test/reset", "{}", 409, "file_not_applied")
+	save("queues: {added: {}}")
+	r.wantFileFailing(t, 0)
+	r.want(t, "ListQueueTags", `{"QueueUrl":"added"}`, 200, "{}")
+}

@@ -3,8 +3,6 @@ package server
 import (
 	"errors"
 	"net"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -14,26 +12,8 @@ import (
 	"queues/engine"
 )
 
-func TestBannerOffersToRunTheFunctionsOfTheFile(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "queues.yaml")
-	if err := os.WriteFile(file, []byte("queues: {q: {functions: {declared: {handler: index.handler}}}}"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	c := Config{Dev: true, Listen: "127.0.0.1:0", Admin: off, ConfigFile: file, Functions: []eventsource.Function{{Name: "other", Listen: "127.0.0.1:0"}}}
-	s, err := New(c.withDefaults())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer s.Close()
-	var text strings.Builder
-	s.describeFunctions(&text)
-	if strings.Count(text.String(), "--run-functions") != 1 {
-		t.Errorf("want --run-functions for the declared function alone:\n%s", &text)
-	}
-}
-
 func TestFunctionsChangeWhileServing(t *testing.T) {
-	c := Config{Dev: true, Listen: "127.0.0.1:0", Admin: off, Declare: "queues: {q: {functions: {kept: {}, old: {}}}}"}.withDefaults()
+	c := Config{Dev: true, Listen: "127.0.0.1:0", Admin: off, Declare: "queues: {q: {functions: {kept: {}, old: {}}}}"}.WithDefaults()
 	a, err := New(c)
 	if err != nil {
 		t.Fatal(err)

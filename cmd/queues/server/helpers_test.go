@@ -62,6 +62,11 @@ func run(t *testing.T, c Config) *running {
 	}
 	out := &output{}
 	c.Output = out
+	if c.TestBench {
+		var err error
+		c, err = AddTestBench(c)
+		noErrors(t, err)
+	}
 	a, err := New(c)
 	if err != nil {
 		t.Fatal(err)
@@ -183,6 +188,9 @@ func saveText(path, text string) error {
 // Execute is cli.Execute, with which tests make keys and inspect a server. Package cli
 // imports this one, so TestMain sets it from outside.
 var Execute func(ctx context.Context, args []string, stdout, stderr io.Writer) int
+
+// AddTestBench builds a configuration with package dev, which imports this one too.
+var AddTestBench func(Config) (Config, error)
 
 // The program's exit codes.
 const (

@@ -9,7 +9,7 @@ import (
 // NewLog returns the logger of "queues serve" for c, and a function that flushes it at
 // exit.
 func NewLog(c Config) (log *slog.Logger, end func()) {
-	c = c.withDefaults()
+	c = c.WithDefaults()
 	output := logWriterOf(c.Output)
 	return newLog(c, output), output.close
 }

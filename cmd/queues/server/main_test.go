@@ -7,6 +7,7 @@ import (
 	"go.uber.org/goleak"
 
 	"queues/cmd/queues/cli"
+	"queues/cmd/queues/dev"
 	"queues/cmd/queues/server"
 )
 
@@ -20,5 +21,6 @@ func TestMain(m *testing.M) {
 	os.Setenv("AWS_CONFIG_FILE", os.DevNull)
 	os.Setenv("AWS_EC2_METADATA_DISABLED", "true") // an upstream must not look for the machine's credentials
 	server.Execute = cli.Execute
+	server.AddTestBench = func(c server.Config) (server.Config, error) { return dev.Config{Config: c}.Build() }
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("net/http.(*conn).closeWriteAndWait"))
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/netip"
-	"slices"
 	"time"
 
 	"queues/engine"
@@ -17,11 +16,10 @@ import (
 
 // openParts opens all components in order. After a failure, Close releases the opened ones.
 func (s *Server) openParts(ctx context.Context) error {
-	source, functions, _, err := s.config.openSource()
+	functions, _, err := s.config.checkSource()
 	if err != nil {
 		return err
 	}
-	s.source = source
 	if err := s.config.missingForStrict(functions); err != nil {
 		return s.strictStartError(ctx, err)
 	}
@@ -36,7 +34,10 @@ func (s *Server) openParts(ctx context.Context) error {
 	if err := s.openPorts(); err != nil {
 		return err
 	}
-	s.openExtraPorts()
+	if wrap := s.config.Hooks.WrapListener; wrap != nil {
+		s.listener = &onceListener{Listener: wrap(s.listener, s.log)}
+		s.onClose(s.listener.Close)
+	}
 	if err := s.credentials.openCertificate(); err != nil {
 		return err
 	}
@@ -75,17 +76,12 @@ func (s *Server) openParts(ctx context.Context) error {
 		return err
 	}
 	s.alarms = s.newAlarms()
-	s.openTestState(wakeups)
-	if err := s.openImage(); err != nil {
-		return err
-	}
-	s.forwarder = s.newForwarder()
-	if s.forwarder != nil {
-		s.stopOnClose(s.forwarder.Close)
-	}
 	s.probes = s.newProbes()
 	// Apply the configuration file first, so that it can fix queues that --strict would reject.
-	if err := errors.Join(s.watchConfigFile(ctx), s.followHooks(ctx), s.checkStoredQueues(ctx)); err != nil {
+	if err := errors.Join(s.watchConfigFile(ctx), s.checkStoredQueues(ctx)); err != nil {
+		return err
+	}
+	if err := s.callOpened(wakeups); err != nil {
 		return err
 	}
 	s.openGateway(proxies)
@@ -96,8 +92,8 @@ func (s *Server) openParts(ctx context.Context) error {
 	return nil
 }
 
-// openEngine creates the engine. If they are enabled, it first wraps the store with the recorder of recent
-// messages and with fault injection.
+// openEngine creates the engine. It first wraps the store with the recorder of recent messages, if that
+// is enabled, and with [Hooks.WrapStore].
 func (s *Server) openEngine(wakeups *engine.Wakeups) (err error) {
 	c := &s.config
 	o := engine.Options{
@@ -123,11 +119,9 @@ func (s *Server) openEngine(wakeups *engine.Wakeups) (err error) {
 	if s.credentials.authorizer != nil {
 		o.Authorizer = s.credentials.authorizer
 	}
-	if c.Cooldowns != off || c.emulated.nameCooldown {
-		o.NameCooldown = cooldown
-	}
-	if c.Cooldowns != off || c.emulated.purgeCooldown {
-		o.PurgeCooldown = cooldown
+	if c.Cooldowns != off {
+		o.NameCooldown = Cooldown
+		o.PurgeCooldown = Cooldown
 	}
 	var store engine.Store = s.encrypted
 	if c.TestBench || c.showsRecent() {
@@ -135,12 +129,10 @@ func (s *Server) openEngine(wakeups *engine.Wakeups) (err error) {
 		s.recent = recent.Wrap(store, recent.Options{Clock: c.Clock, Embedded: s.nodes == nil, TestBench: c.TestBench})
 		store = s.recent
 	}
-	if c.TestBench {
-		if s.bench, err = newTestBench(c, s.log); err != nil {
+	if c.Hooks.WrapStore != nil {
+		if store, err = c.Hooks.WrapStore(store, &o); err != nil {
 			return err
 		}
-		store = s.bench.faults.Store(store)
-		o.Admit = s.bench.faults.Admit
 	}
 	s.engine = engine.New(store, o)
 	s.stopOnClose(s.engine.Close)
@@ -155,17 +147,12 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 	if c.Admin != off || s.audit != nil { // otherwise nobody could read it
 		s.calls = requestlog.New(c.Clock)
 	}
-	api := s.route()
-	if s.bench != nil && c.SkipTime {
-		api = s.bench.skipTime(api, s.store, s.log)
-		s.stopOnClose(s.bench.stopSkipping)
-	}
 	var lockWait time.Duration
 	if c.Database.Given() {
 		lockWait = enginestore.LockTimeout
 	}
-	s.gateway = gateway.New(gateway.Options{
-		API:            api,
+	o := gateway.Options{
+		API:            s.route(c.Like),
 		Log:            s.log,
 		ChangeLog:      s.output.changeLog(s.config),
 		Audit:          s.audit,
@@ -173,15 +160,13 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 		Account:        c.Account,
 		Region:         c.Region,
 		PublicURL:      c.PublicURL,
-		Forward:        forwarderOrNil(s.forwarder),
 		TrustedProxies: proxies,
-		AllowOrigins:   slices.Concat(c.AllowOrigin, c.emulated.origins),
-		OwnHost:        c.emulated.external.Host,
+		AllowOrigins:   c.AllowOrigin,
+		OwnHost:        c.Emulation.Address.Host,
 		Signatures:     s.credentials.signatures(),
 		Tokens:         s.credentials.tokens(),
 		EndpointTokens: s.credentials.endpointTokens(),
-		Certificate:    s.apiCertificate(),
-		OptionalTLS:    c.emulated.optionalTLS,
+		Certificate:    s.credentials.getCertificate(),
 		RequireTLS:     c.RequireTLS,
 		StrictTLS:      c.Strict,
 		Drain:          s.drain,
@@ -190,7 +175,11 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 		Nodes:          s.nodes,
 		RateShares:     &s.rateShares,
 		Limits:         gateway.Limits{MaxBody: int64(c.MaxRequestBytes), MaxMemory: int64(c.MaxMemory), MaxConnections: c.MaxConnections},
-	})
+	}
+	if c.Hooks.ConfigureGateway != nil {
+		c.Hooks.ConfigureGateway(&o)
+	}
+	s.gateway = gateway.New(o)
 	s.onClose(s.gateway.Close)
 	if c.PortsStay {
 		s.gateway.KeepPort()

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"slices"
 	"sync"
 	"syscall"
 
@@ -87,11 +86,7 @@ func (s *Server) AdminAddr() string {
 // warnIfExposed logs each disabled protection on an address that others can reach,
 // directly or through a proxy.
 func (s *Server) warnIfExposed() {
-	if slices.Contains(s.config.emulated.origins, "*") {
-		s.log.Warn("a protection is off", slog.String("address", s.Addr()),
-			slog.String("risk", "every website that you visit can call this server: remove DISABLE_CORS_CHECKS, and list your origins in EXTRA_CORS_ALLOWED_ORIGINS"))
-	}
-	if s.config.inImage() && s.credentials.keys == nil { // the container's port mappings decide who can connect
+	if s.config.Emulation.InImage && s.credentials.keys == nil {
 		s.log.Info("requests are not authenticated, so publish this container's ports only on 127.0.0.1")
 		return
 	}
@@ -100,7 +95,7 @@ func (s *Server) warnIfExposed() {
 			continue
 		}
 		host, _, err := net.SplitHostPort(l.Addr().String())
-		local := isLoopback(host)
+		local := IsLoopback(host)
 		proxied := l == s.listener && len(s.config.TrustedProxies) > 0
 		exposed := !local || proxied
 		if err != nil || !exposed {

@@ -7,35 +7,18 @@ import (
 	"queues/gateway/rest"
 )
 
-// route returns the API that dispatches requests on the API ports.
-func (s *Server) route() gateway.API {
-	o := s.sqsOptions()
-	api := s.routeWith(o)
-	port := s.config.emulated.elasticMQPort
-	if port == "" {
-		return api
-	}
-	o.Like = awsapi.ElasticMQ
-	elasticMQ := s.routeWith(o)
-	return gateway.APISelector(func(x *gateway.Exchange) gateway.API {
-		if arrivedOn(x.Request, port) {
-			return elasticMQ
-		}
-		return api
-	})
-}
-
-// routeWith returns the API that dispatches the requests of one port. SQS calls may use any
+// route returns the API that dispatches the requests of one port. SQS calls may use any
 // path. So the Queues API gets a request on its own paths only if it has a token or is
 // not an SQS call.
-func (s *Server) routeWith(o awsapi.Options) gateway.API {
+func (s *Server) route(like awsapi.Like) gateway.API {
+	o := s.sqsOptions(like)
 	var sqsAPI gateway.API = awsapi.NewSQS(o)
 	var snsAPI gateway.API = &awsapi.SNS{Service: s.account.SNS(), Certificate: s.topics.Certificate, SQS: o}
 	queuesAPI := s.queuesAPI()
-	if s.bench != nil {
-		sqsAPI = gateway.FaultyAPI{API: sqsAPI, Faults: s.bench.faults, PartialSends: true}
-		snsAPI = gateway.FaultyAPI{API: snsAPI, Faults: s.bench.faults}
-		queuesAPI = gateway.FaultyAPI{API: queuesAPI, Faults: s.bench.faults}
+	if wrap := s.config.Hooks.WrapAPI; wrap != nil {
+		sqsAPI = wrap(sqsAPI, true)
+		snsAPI = wrap(snsAPI, false)
+		queuesAPI = wrap(queuesAPI, false)
 	}
 	awsAPIs := awsapi.Router{SQS: sqsAPI, SNS: snsAPI, Probes: s.probes, OpenID: s.credentials.openID, CanForward: s.config.Dev}
 	return gateway.APISelector(func(x *gateway.Exchange) gateway.API {
@@ -49,10 +32,10 @@ func (s *Server) routeWith(o awsapi.Options) gateway.API {
 	})
 }
 
-func (s *Server) sqsOptions() awsapi.Options {
+func (s *Server) sqsOptions(like awsapi.Like) awsapi.Options {
 	o := awsapi.Options{
 		Service:    s.account.SQS(),
-		Like:       s.config.Like,
+		Like:       like,
 		External:   s.externalAddress(),
 		Account:    s.config.Account,
 		Region:     s.config.Region,

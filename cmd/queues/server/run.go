@@ -32,10 +32,9 @@ func (s *Server) Run(ctx context.Context) error {
 	s.warnIfExposed()
 	s.printBanner()
 	s.output.flush()
-	stopHooks := s.startHooks(ctx)
-	stopRunner := s.startRunner(ctx)
-	if s.config.Started != nil {
-		s.config.Started(s)
+	stopHook := func() {}
+	if s.config.Hooks.Started != nil {
+		stopHook = s.config.Hooks.Started(ctx)
 	}
 
 	var err error
@@ -48,8 +47,7 @@ func (s *Server) Run(ctx context.Context) error {
 		err = fmt.Errorf("the store has failed and nothing more can be stored in %s: acknowledged requests are safe; "+
 			"fix the cause and start again: %w", s.dataLocation(), fatal)
 	}
-	stopHooks()
-	stopRunner()
+	stopHook()
 	stopRetrying()
 	s.stopConsumers(consumersStopTimeout)
 	stopped := s.gateway.Shutdown(context.WithoutCancel(ctx))

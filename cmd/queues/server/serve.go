@@ -52,19 +52,11 @@ func (c *Config) inheritPorts(ports activation.Ports) error {
 // DryRun performs the startup steps that are safe beside a running server, and prints what
 // it checked. The caller must have validated c.
 func DryRun(ctx context.Context, c Config, stdout io.Writer) error {
-	if err := c.adoptProject(); err != nil {
-		return err
-	}
-	warnings, err := c.applyEmulatorSettings()
-	if err != nil {
-		return err
-	}
-	c = c.withDefaults()
-	c.DryRun = true
+	c = c.WithDefaults()
 	log := newLog(c, c.Output)
 	files := &credentials{config: &c, log: log}
-	_, functions, notes, badFile := c.openSource()
-	logEmulatorWarnings(log, warnings)
+	functions, notes, badFile := c.checkSource()
+	logEmulatorWarnings(log, c.Emulation.Warnings)
 	logConfigWarnings(log, notes)
 	badSettings := errors.Join(c.missingForStrict(functions), c.checkAuditLog())
 	if err := errors.Join(badFile, badSettings, files.openKeys(), files.openEncryptionKeys(), files.openCertificate(), files.close()); err != nil {
@@ -81,12 +73,12 @@ func DryRun(ctx context.Context, c Config, stdout io.Writer) error {
 		checked = "the database, " + checked
 	}
 	verdict := "no problems found in " + checked
-	if len(warnings)+len(notes) > 0 {
+	if len(c.Emulation.Warnings)+len(notes) > 0 {
 		verdict = "the server would start, with the warnings above"
 	}
 	if c.Strict {
 		verdict += "; unencrypted or public queues and topics are detected only at startup"
 	}
-	_, err = fmt.Fprintln(stdout, verdict)
+	_, err := fmt.Fprintln(stdout, verdict)
 	return err
 }

@@ -6,11 +6,8 @@ import (
 	"log/slog"
 	"net"
 	"sync"
-	"time"
 
-	"queues/cmd/queues/dev/image"
 	"queues/compat/account"
-	"queues/compat/queuefile"
 	"queues/compat/queuefile/reconcile"
 	"queues/compat/topics"
 	"queues/engine"
@@ -40,7 +37,6 @@ type Server struct {
 	output   *logWriter
 	log      *slog.Logger
 	terminal terminalLog
-	created  time.Time
 	// audit and its output are nil without --audit-log.
 	audit       *audit.Log
 	auditOutput *auditOutput
@@ -84,22 +80,11 @@ type Server struct {
 	monitor       *monitor.Monitor
 	// handleKeys is nil without access keys and encryption keys.
 	handleKeys *handlekey.Service
-	// source is --config or --declare. fileWatcher is nil while there is no file to apply.
-	source      *source
+	// fileWatcher is nil without --config and --declare.
 	fileWatcher *reconcile.Watcher
-	// appliedFiles has the newest file for [Config.FunctionRunner]; nil without it.
-	appliedFiles chan *queuefile.File
 	// recent is nil unless the admin port or the test bench reads it.
 	recent *recent.Store
-	// bench is nil unless [Config.TestBench] is set.
-	bench *testBench
-
 	probes *awsapi.Probes
-	// forwarder is nil without --forward and moto.
-	forwarder *awsapi.Forwarder
-	// hooks and moto are nil outside the development image.
-	hooks *image.Hooks
-	moto  *image.Moto
 
 	// The HTTP servers. admin and commits are nil if the admin port is off. calls is nil if both the admin
 	// port and the audit log are off.
@@ -115,23 +100,15 @@ func New(c Config) (*Server, error) { return newServer(context.Background(), c) 
 
 // newServer is like [New], but stops waiting for the database when ctx is done.
 func newServer(ctx context.Context, c Config) (*Server, error) {
-	if err := c.adoptProject(); err != nil {
-		return nil, err
-	}
-	warnings, err := c.applyEmulatorSettings()
-	if err != nil {
-		return nil, err
-	}
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
-	c = c.withDefaults()
+	c = c.WithDefaults()
 	s := &Server{
 		config:     c,
 		output:     logWriterOf(c.Output),
 		fatal:      make(chan error, 1),
 		firstStart: c.Dev && c.hasNoData(),
-		created:    time.Now(),
 	}
 	s.output.setFormat(c)
 	s.terminal.output = s.output
@@ -143,7 +120,7 @@ func newServer(ctx context.Context, c Config) (*Server, error) {
 	if err := s.openParts(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
-	logEmulatorWarnings(s.log, warnings)
+	logEmulatorWarnings(s.log, c.Emulation.Warnings)
 	return s, nil
 }
 

@@ -15,7 +15,9 @@ func (s *Server) status() monitor.ServerStatus {
 		Audit:         s.audit.Status(),
 		Migration:     s.account.Problems(),
 		DeletedTopics: s.topics.DeletedTopics(),
-		TestBench:     s.bench.banner(),
+	}
+	if s.config.Hooks.Notice != nil {
+		status.TestBench = s.config.Hooks.Notice()
 	}
 	c := s.credentials
 	if c.keys != nil {

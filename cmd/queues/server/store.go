@@ -148,9 +148,6 @@ func (s *Server) onFatal(err error) {
 // drain runs at the start of shutdown. It ends all waiting for messages and for other
 // programs' locks on the data.
 func (s *Server) drain() {
-	if s.bench != nil {
-		s.bench.faults.RemoveWithin(engine.QueueName{}) // ends injected latency
-	}
 	if embedded, ok := s.store.(*sqlite.Store); ok {
 		embedded.BeginShutdown()
 	}

@@ -8,15 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"queues/engine/testbench/clock"
 	"queues/gateway/gatewaytest"
 )
 
 func TestOnlyDevMovesTime(t *testing.T) {
 	wantExit(t, 2, "--skip-time", "serve", "--skip-time")
 	wantExit(t, 2, "requires the embedded store", "dev", "--skip-time", "--store", "postgres://localhost/queues")
-	if (Config{}).withDefaults().testClock() != nil {
-		t.Error("serve has the test clock")
-	}
 }
 
 func TestAdvanceLeavesTheWallClock(t *testing.T) {
@@ -40,7 +38,7 @@ func TestAdvanceLeavesTheWallClock(t *testing.T) {
 	browsing := run(t, c)
 	cookie, _ := browsing.signIn(t, token)
 	for _, r := range []*running{signing, browsing} {
-		if _, err := r.config.testClock().Advance(t.Context(), 50*365*24*time.Hour); err != nil {
+		if _, err := r.config.Clock.(*clock.Clock).Advance(t.Context(), 50*365*24*time.Hour); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -38,5 +38,5 @@ func (s *Server) openTopics() {
 		MaxMemory:          int64(c.MaxMemory),
 	})
 	s.stopOnClose(s.topics.Close)
-	s.sns = topics.New(s.topics, topics.Options{HasAuthorizer: s.engine.HasAuthorizer(), Lenient: c.Dev, CreateOnSubscribe: beforeLocalStack41.MatchString(c.emulated.version)})
+	s.sns = topics.New(s.topics, topics.Options{HasAuthorizer: s.engine.HasAuthorizer(), Lenient: c.Dev, CreateOnSubscribe: beforeLocalStack41.MatchString(c.likeVersion)})
 }

@@ -29,7 +29,7 @@ func (s *Server) newUpstreams() *upstream.Service {
 	if s.config.Dev {
 		o.OnlyProxy = "it is for development, and may lose its data"
 	}
-	if s.bench != nil {
+	if s.config.TestBench {
 		o.OnlyProxy = "it has a test bench, which can delete its data"
 		o.Clock = engine.NewSystemClock()
 	}
@@ -54,7 +54,7 @@ func (s *Server) openAccount(ctx context.Context) (err error) {
 		IsOperator: s.credentials.isOperator, Log: s.log, Home: s.Home(),
 	}
 	switch {
-	case s.config.Dev || s.bench != nil:
+	case s.config.Dev || s.config.TestBench:
 		o.Forbidden = "it runs for development or tests"
 	case s.config.Insecure:
 		o.Forbidden = "it runs with --insecure"

@@ -31,12 +31,10 @@ func lowestMaxMemory() Size { return min(minMaxMemory, thisMachine().budget()) }
 // Validate reports every problem in the configuration, with its fix. Empty fields are
 // valid and take their defaults.
 func (c Config) Validate() error {
-	c = c.withDefaults()
+	c = c.WithDefaults()
 	return errors.Join(
 		c.validateAddresses(),
 		c.validateLike(),
-		c.validateSource(),
-		c.validateForward(),
 		c.validateURLs(),
 		c.validateTLS(),
 		c.validatePush(),
@@ -47,7 +45,6 @@ func (c Config) Validate() error {
 		require(gateway.IsRegion(c.Region), "--region: invalid region %q; use lowercase letters, digits and hyphens, such as eu-west-1", c.Region),
 		require(engine.IsAccount(c.Account), "--account must be 12 digits, but got %q", c.Account),
 		c.validateStore(),
-		require(!c.SkipTime || c.testClock() != nil, "--skip-time requires the embedded store; remove --store"),
 		requireOnOrOff("--cooldowns", c.Cooldowns),
 		requireOnOrOff("--recent", c.Recent),
 		require(has(logLevels, c.LogLevel), "--log-level must be debug, info, warn or error, but got %q", c.LogLevel),
@@ -85,7 +82,7 @@ func (c Config) validateAddress(flag, address, example string, given net.Listene
 		return fmt.Errorf("%s: invalid port %q; use 1 to 65535, or 0 for any free port", flag, port)
 	}
 	// With --strict, missing keys are reported later, together with the other requirements.
-	if !isLoopback(host) && !c.Insecure && !c.hasAccessKeys() && !c.Strict {
+	if !IsLoopback(host) && !c.Insecure && !c.hasAccessKeys() && !c.Strict {
 		return fmt.Errorf("%s: other machines can reach %s, and requests are not authenticated: "+
 			`create an access key with "queues key create root" and pass its file with --keys, `+
 			"listen on 127.0.0.1, or pass --insecure to give everyone who reaches it full access", flag, address)
@@ -93,8 +90,8 @@ func (c Config) validateAddress(flag, address, example string, given net.Listene
 	return nil
 }
 
-// isLoopback reports whether host is loopback, without a DNS lookup.
-func isLoopback(host string) bool {
+// IsLoopback reports whether host is loopback, without a DNS lookup.
+func IsLoopback(host string) bool {
 	if strings.EqualFold(host, "localhost") {
 		return true
 	}
@@ -106,11 +103,11 @@ func isLoopback(host string) bool {
 func (c Config) validateURLs() error {
 	var errs []error
 	if c.PublicURL != "" {
-		errs = append(errs, require(isOrigin(plainPath.ReplaceAllString(c.PublicURL, "$1")),
+		errs = append(errs, require(IsOrigin(plainPath.ReplaceAllString(c.PublicURL, "$1")),
 			"--public-url: invalid URL %q; use only a scheme, host, port and path, such as https://example.com/sqs", c.PublicURL))
 	}
 	for _, origin := range c.AllowOrigin {
-		errs = append(errs, require(isOrigin(origin),
+		errs = append(errs, require(IsOrigin(origin),
 			"--allow-origin: invalid origin %q; use only a scheme, host and port, such as https://app.example.com", origin))
 	}
 	_, err := c.trustedProxies()
@@ -120,8 +117,8 @@ func (c Config) validateURLs() error {
 // plainPath matches a URL whose path needs no escapes. Its group is what comes before the path.
 var plainPath = regexp.MustCompile(`^(\w+://[^/]*)(/[\w~-][\w.~-]*)*/?$`)
 
-// isOrigin reports whether text is scheme://host[:port] and no more.
-func isOrigin(text string) bool {
+// IsOrigin reports whether text is scheme://host[:port] and no more.
+func IsOrigin(text string) bool {
 	u, err := url.Parse(text)
 	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && gateway.IsHost(u.Host) && text == u.Scheme+"://"+u.Host
 }

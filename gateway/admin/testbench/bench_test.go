@@ -3,7 +3,7 @@ package testbench_test
 import (
 	"testing"
 
-	"queues/cmd/queues/server"
+	"queues/cmd/queues/dev"
 )
 
 func TestInvalidRequestsAreRejected(t *testing.T) {
@@ -15,6 +15,6 @@ func TestInvalidRequestsAreRejected(t *testing.T) {
 }
 
 func TestServeHasNoBench(t *testing.T) {
-	e := start(t, func(c *server.Config) { c.TestBench = false })
+	e := start(t, func(c *dev.Config) { c.TestBench = false })
 	e.call("GET /test/openapi.yaml", "").want(404, "queues dev")
 }

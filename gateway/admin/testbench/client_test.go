@@ -5,14 +5,14 @@ import (
 	"strings"
 	"time"
 
-	"queues/cmd/queues/server"
+	"queues/cmd/queues/dev"
 	"queues/engine/store/storetest"
 )
 
 // manualClock gives the server a clock that only the test moves.
-func manualClock(day int) (*storetest.ManualClock, func(*server.Config)) {
+func manualClock(day int) (*storetest.ManualClock, func(*dev.Config)) {
 	clock := storetest.NewManualClock(time.Date(2030, 1, day, 0, day, 0, 0, time.UTC))
-	return clock, func(c *server.Config) { c.Clock = clock }
+	return clock, func(c *dev.Config) { c.Clock = clock }
 }
 
 // fill creates a queue and sends it messages.

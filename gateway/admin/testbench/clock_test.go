@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/server"
+	"queues/cmd/queues/dev"
 	"queues/engine"
 )
 
@@ -46,10 +46,10 @@ func TestClockExpiresEachMessageOnTime(t *testing.T) {
 }
 
 func TestClockOfAnotherOwner(t *testing.T) {
-	e := start(t, func(c *server.Config) { c.Clock = engine.NewSystemClock() })
+	e := start(t, func(c *dev.Config) { c.Clock = engine.NewSystemClock() })
 	e.call("GET /test/clock", "").want(409, "not_embedded")
 	e.call("POST /test/clock", `{"advance":"1s"}`).want(409, "not_embedded")
-	if err := (server.Config{SkipTime: true}).Validate(); err == nil {
+	if err := (dev.Config{SkipTime: true}).Validate(); err == nil {
 		t.Error("serve can skip time")
 	}
 }
@@ -58,9 +58,9 @@ func TestClockSurvivesRestart(t *testing.T) {
 	dir := t.TempDir()
 	var before, after struct{ Now time.Time }
 	t.Run("advance", func(t *testing.T) {
-		start(t, func(c *server.Config) { c.Data = dir }).call("POST /test/clock", `{"advance":"48h"}`).into(&before)
+		start(t, func(c *dev.Config) { c.Data = dir }).call("POST /test/clock", `{"advance":"48h"}`).into(&before)
 	})
-	start(t, func(c *server.Config) { c.Data = dir }).call("GET /test/clock", "").into(&after)
+	start(t, func(c *dev.Config) { c.Data = dir }).call("GET /test/clock", "").into(&after)
 	if after.Now.Before(before.Now.Add(-time.Minute)) {
 		t.Errorf("the clock went back from %v to %v", before.Now, after.Now)
 	}
@@ -116,7 +116,7 @@ func TestLambdaDeadlinesUseWallTime(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := start(t, func(c *server.Config) {
+	e := start(t, func(c *dev.Config) {
 		c.Declare = "queues: {q: {functions: {f: {}}}}"
 		c.LambdaListeners = []net.Listener{l}
 	})
@@ -141,7 +141,7 @@ func TestLambdaDeadlinesUseWallTime(t *testing.T) {
 
 func TestClockSkipsOnlyWithoutOtherCalls(t *testing.T) {
 	t.Parallel()
-	e := start(t, func(c *server.Config) { c.SkipTime = true })
+	e := start(t, func(c *dev.Config) { c.SkipTime = true })
 	e.sqs("CreateQueue", `{"QueueName":"q"}`).want(200)
 	e.sqs("SendMessage", `{"QueueUrl":"q","MessageBody":"late","DelaySeconds":20}`).want(200)
 	other, err := net.Dial("tcp", e.app.Addr())

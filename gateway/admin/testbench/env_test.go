@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"queues/cmd/queues/dev"
 	"queues/cmd/queues/server"
 	"queues/gateway/admin/testbench"
 	"queues/gateway/gatewaytest/openapitest"
@@ -29,13 +30,13 @@ type env struct {
 	header http.Header
 }
 
-func start(t testing.TB, changes ...func(*server.Config)) *env {
+func start(t testing.TB, changes ...func(*dev.Config)) *env {
 	t.Helper()
-	c := server.Config{Dev: true, TestBench: true, Listen: "127.0.0.1:0", Admin: "127.0.0.1:0"}
+	c := dev.Config{Config: server.Config{Dev: true, TestBench: true, Listen: "127.0.0.1:0", Admin: "127.0.0.1:0"}}
 	for _, change := range changes {
 		change(&c)
 	}
-	a, err := server.New(c)
+	a, err := dev.New(c)
 	if err != nil {
 		t.Fatal(err)
 	}

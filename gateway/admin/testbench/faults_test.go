@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"queues/cmd/queues/server"
+	"queues/cmd/queues/dev"
 )
 
 func TestFaultRules(t *testing.T) {
@@ -96,7 +96,7 @@ func TestConsoleNamesEachFault(t *testing.T) {
 }
 
 func TestBadDayPresetAtStartup(t *testing.T) {
-	e := start(t, func(c *server.Config) { c.BadDay.Seed = new(int64(7)) })
+	e := start(t, func(c *dev.Config) { c.BadDay.Seed = new(int64(7)) })
 	e.call("POST /test/faults", `{"fault":"late"}`).want(200)
 	e.call("POST /test/reset", "{}").want(204)
 	e.call("GET /test/faults", "").want(200, "duplicate", `"seed":7,"hits":0}]`)

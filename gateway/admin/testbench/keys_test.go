@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"queues/cmd/queues/cli"
-	"queues/cmd/queues/server"
+	"queues/cmd/queues/dev"
 )
 
 func TestBenchRequiresOperatorWithKeys(t *testing.T) {
@@ -21,7 +21,7 @@ func TestBenchRequiresOperatorWithKeys(t *testing.T) {
 	}
 	user := token("user", "sqs:*")
 	operator := token("operator", "queue:Operate")
-	e := start(t, func(c *server.Config) { c.Keys = keys })
+	e := start(t, func(c *dev.Config) { c.Keys = keys })
 	e.call("POST /test/reset", "").want(401)
 	e.header.Set("Authorization", user)
 	e.call("POST /test/reset", "").want(403)

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"testing"
 
-	"queues/cmd/queues/server"
+	"queues/cmd/queues/dev"
 )
 
 func TestResetAndNamespaces(t *testing.T) {
-	e := start(t, func(c *server.Config) { c.Cooldowns = "on" })
+	e := start(t, func(c *dev.Config) { c.Cooldowns = "on" })
 	var space struct{ Account string }
 	e.call("POST /test/namespaces", "").into(&space)
 	e.header.Set("Authorization", "AWS4-HMAC-SHA256 Credential="+space.Account+"/20300101/us-east-1/sqs/aws4_request, SignedHeaders=host, Signature=0")
@@ -49,7 +49,7 @@ func TestResetAndNamespaces(t *testing.T) {
 }
 
 func TestResetEndsTheNoticeOfExpiredMessages(t *testing.T) {
-	e := start(t, func(*server.Config) {})
+	e := start(t, func(*dev.Config) {})
 	e.fill("q", "lost")
 	e.call("POST /test/clock", `{"advance":"120h"}`).want(200)
 	e.wantCounts("q", "visible=0")
@@ -68,7 +68,7 @@ func tempFile(t *testing.T, name, content string) string {
 
 func TestResetKeepsTheConfigFile(t *testing.T) {
 	file := tempFile(t, "queues.yaml", "owner: shop\nqueues:\n  q: {attributes: {VisibilityTimeout: 7}}\n  f.fifo: {}\n  changed: {}\n")
-	e := start(t, func(c *server.Config) {
+	e := start(t, func(c *dev.Config) {
 		c.ConfigFile = file
 		c.Cooldowns = "on"
 	})
@@ -89,7 +89,7 @@ func TestResetKeepsTheConfigFile(t *testing.T) {
 
 func TestResetKeepsTheTopicsOfTheFile(t *testing.T) {
 	file := tempFile(t, "queues.yaml", "queues: {q: }\ntopics:\n  kept: &t {subscribers: [{queue: q, raw: true}]}\n  changed: *t\n  joined: *t\n  deleted: *t\n")
-	e := start(t, func(c *server.Config) { c.ConfigFile = file })
+	e := start(t, func(c *dev.Config) { c.ConfigFile = file })
 	sns := func(action, topic, more string) response {
 		form := "Version=2010-03-31&Action=" + action + "&TopicArn=arn:aws:sns:us-east-1:000000000000:" + topic + more
 		w := httptest.NewRecorder()
@@ -120,7 +120,7 @@ func TestResetKeepsTheTopicsOfTheFile(t *testing.T) {
 func TestResetEndsAPause(t *testing.T) {
 	secret := tempFile(t, "secret", "whsec_"+strings.Repeat("A", 44))
 	file := tempFile(t, "queues.yaml", "queues:\n  q: {consumer: {endpoint: 'http://127.0.0.1:1/', signingSecret: {file: "+secret+"}}}\n")
-	e := start(t, func(c *server.Config) { c.ConfigFile = file })
+	e := start(t, func(c *dev.Config) { c.ConfigFile = file })
 	const consumer = " /api/queues/q/consumers/subscription"
 	e.call("POST"+consumer+"/pause", "").want(200)
 	e.call("POST /test/reset", `{"keepQueues":true}`).want(204)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/server"
+	"queues/cmd/queues/dev"
 	"queues/engine"
 	"queues/gateway/gatewaytest"
 )
@@ -192,5 +192,5 @@ func TestRunRejectsInvalidRequests(t *testing.T) {
 		e.call(runClock, bad).want(400, "invalid")
 	}
 	e.call(runClock, `{"queue":"none"}`).want(404)
-	start(t, func(c *server.Config) { c.Clock = engine.NewSystemClock() }).call(runClock, "").want(409, "not_embedded")
+	start(t, func(c *dev.Config) { c.Clock = engine.NewSystemClock() }).call(runClock, "").want(409, "not_embedded")
 }

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/server"
+	"queues/cmd/queues/dev"
 	"queues/engine/store/sqlite"
 )
 
@@ -153,7 +153,7 @@ func TestSnapshotsAndSubscriptions(t *testing.T) {
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { tokens <- r.Header.Get("X-Token") }))
 	defer hook.Close()
 	const consumer = " /api/queues/q/consumers/subscription"
-	e := start(t, func(c *server.Config) { c.PushTo = []string{"127.0.0.0/8"} })
+	e := start(t, func(c *dev.Config) { c.PushTo = []string{"127.0.0.0/8"} })
 	e.fill("q", "a")
 	e.call("POST /test/snapshots/before", "").want(200)
 	e.call("POST /api/queues/q/subscription", `{"endpoint":"`+hook.URL+`/?k=hush","headers":{"X-Token":"hush"},"batchSize":1}`).want(201, "whsec_")
@@ -172,7 +172,7 @@ func TestSnapshotsAndSubscriptions(t *testing.T) {
 }
 
 func TestRestoreAndAFunction(t *testing.T) {
-	e := start(t, func(c *server.Config) { c.Declare = "queues: {q: {functions: {f: {}}}}" })
+	e := start(t, func(c *dev.Config) { c.Declare = "queues: {q: {functions: {f: {}}}}" })
 	e.fill("q", "a")
 	const consumer = " /api/queues/q/consumers/f"
 	address := regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(e.call("GET"+consumer, "").want(200).body)
@@ -192,7 +192,7 @@ func TestRestoreAndAFunction(t *testing.T) {
 
 func TestRestoreAppliesTheConfigFile(t *testing.T) {
 	file := tempFile(t, "queues.yaml", "queues:\n  q: {attributes: {VisibilityTimeout: 7}}\n  declared: {}\n")
-	e := start(t, func(c *server.Config) { c.ConfigFile = file })
+	e := start(t, func(c *dev.Config) { c.ConfigFile = file })
 	e.sqs("SetQueueAttributes", `{"QueueUrl":"q","Attributes":{"VisibilityTimeout":"1"}}`).want(200)
 	e.sqs("DeleteQueue", `{"QueueUrl":"declared"}`).want(200)
 	e.fill("q", "a")

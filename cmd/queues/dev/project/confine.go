@@ -94,7 +94,7 @@ func (a *Access) readFile(name string) ([]byte, error) {
 	if err := a.checkPath(name); err != nil {
 		return nil, err
 	}
-	return readFile(name, queuefile.MaxBytes)
+	return queuefile.ReadFile(name, queuefile.MaxBytes)
 }
 
 // maxManifestBytes exceeds the limit for other files, because a CDK manifest has metadata and stack
@@ -105,7 +105,7 @@ func (a *Access) readManifest(name string) ([]byte, error) {
 	if err := a.checkPath(name); err != nil {
 		return nil, err
 	}
-	return readFile(name, maxManifestBytes)
+	return queuefile.ReadFile(name, maxManifestBytes)
 }
 
 // withhold records that the source has asked for an input that it may not read.

@@ -13,7 +13,6 @@ import (
 	"unicode"
 
 	"queues/cmd/queues/dev/project/draft"
-	"queues/engine/base/configfile"
 )
 
 // Candidate is a file or directory that may declare a project's queues.
@@ -73,16 +72,6 @@ func (d Detection) Explain(err error) error {
 		return err
 	}
 	return fmt.Errorf("%w\nInstead of %s, you can name one of these: %s", err, d.Chosen.Path, d.Others)
-}
-
-// WarnIfEmpty returns a note if the chosen candidate declares nothing.
-func (d Detection) WarnIfEmpty(r Result) []configfile.Problem {
-	f := r.File
-	declared := len(f.Queues) + len(f.Topics) + len(f.Functions) + len(f.Alarms) + len(f.Channels) + len(f.Namespaces)
-	if d.Chosen.Path == "" || declared > 0 {
-		return nil
-	}
-	return []configfile.Problem{{File: d.Chosen.Path, Text: "found no queues or topics to create"}}
 }
 
 // Detect chooses the source from which to import queues, such as a template, in the

@@ -5,8 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -96,6 +94,20 @@ func Read(path string, o Options) (r Result, err error) {
 	return r, err
 }
 
+// CheckOwnFormat returns an error with advice unless path is a file in our own format. It does not parse
+// the file.
+func CheckOwnFormat(path string) error {
+	const advice = `run "queues config convert %s > queues.yaml", review the result, and pass that file to --config`
+	if draft.IsDir(path) {
+		return fmt.Errorf("%s is a directory: name the configuration file, or "+advice, path, path)
+	}
+	s, err := openSource(path, Options{}, newAccess(path, Options{}))
+	if err == nil && s.kind != ownFile {
+		return fmt.Errorf("%s is another tool's file: "+advice, path, path)
+	}
+	return err
+}
+
 func openSource(path string, o Options, access *Access) (s source, err error) {
 	s = source{path: path, data: []byte(o.Text), options: o}
 	// A project can refer to any path, for example in cdk.json.
@@ -111,7 +123,7 @@ func openSource(path string, o Options, access *Access) (s source, err error) {
 		s.kind = script
 	default:
 		access.recordInput(path)
-		s.data, err = readFile(path, queuefile.MaxBytes)
+		s.data, err = queuefile.ReadFile(path, queuefile.MaxBytes)
 		s.kind = kindOf(path, s.data)
 	}
 	if err != nil {
@@ -237,27 +249,4 @@ func checkFormat(path string, data []byte, k kind, o Options) error {
 		return fmt.Errorf("%s: only templates and serverless.yml have parameters: set environment variables instead", path)
 	}
 	return nil
-}
-
-func readFile(path string, maxBytes int) ([]byte, error) {
-	// Opening a pipe would block until somebody writes to it.
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s is not a regular file", path)
-	}
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = f.Close() }() // only read
-	info, err := f.Stat()
-	if err != nil {
-		return nil, err
-	}
-	// Files in /proc report a size of 0, so this limit keeps a project from reading this process's
-	// environment.
-	data, err := io.ReadAll(io.LimitReader(f, min(info.Size(), int64(maxBytes)+1)))
-	if len(data) > maxBytes {
-		return nil, fmt.Errorf("%s is larger than %d MiB", path, maxBytes>>20)
-	}
-	return bytes.TrimPrefix(data, []byte("\uFEFF")), err
 }

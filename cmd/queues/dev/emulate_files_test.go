@@ -1,11 +1,13 @@
-package server
+package dev
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"queues/cmd/queues/server"
 	"queues/gateway/awsapi"
 )
 
@@ -28,18 +30,16 @@ func TestLikeElasticMQConfiguration(t *testing.T) {
 	const full = "queues { jobs {} }\nrest-sqs.bind-port = 4100\naws { region = eu-central-1, accountId = 123456789012 }"
 	for conf, arn := range map[string]string{full: "sqs:eu-central-1:123456789012:jobs", "queues { jobs {} }": "sqs:elasticmq:000000000000:jobs"} {
 		c := devLike(t, awsapi.ElasticMQ)
-		stdout := &output{}
-		c.Stdout = stdout
-		c.LikeRoot = mounted(t, "/opt/elasticmq.conf", conf)
+		c.Root = mounted(t, "/opt/elasticmq.conf", conf)
 		s := transcribe(t, c)
 		s.expect(arn, "GET /queue/jobs"+askARN, signedAs("x", "us-east-1"))
-		if err := s.end(t); err != nil || !strings.HasPrefix(stdout.String(), "=== ElasticMQ server (Queues ") {
-			t.Errorf("error %v, standard output %q", err, stdout)
+		if err := s.end(); err != nil || !strings.HasPrefix(s.stdout.String(), "=== ElasticMQ server (Queues ") {
+			t.Errorf("error %v, standard output %q", err, s.stdout)
 		}
 	}
 
-	c := Config{Like: awsapi.ElasticMQ, Listen: "0.0.0.0", LikeRoot: mounted(t, "/opt/elasticmq.conf", full)}
-	if _, err := c.applyEmulatorSettings(); err != nil || c.Listen != "0.0.0.0:4100" {
+	c := Config{Config: server.Config{Like: awsapi.ElasticMQ, Listen: "0.0.0.0"}, Root: mounted(t, "/opt/elasticmq.conf", full)}
+	if err := c.applyEmulatorSettings(); err != nil || c.Listen != "0.0.0.0:4100" {
 		t.Errorf("it listens on %s: %v", c.Listen, err)
 	}
 	if code, _, stderr := execute(t, "dev", "--dry-run", "--like=elasticmq", "--region=us-east-1", "--config", c.ConfigFile); code == exitOK || !strings.Contains(stderr, "one region") {
@@ -51,11 +51,27 @@ func TestHooksOutsideTheImagePreventTheStart(t *testing.T) {
 	t.Parallel()
 	for _, folder := range []string{"/etc/localstack/init/ready.d", "/etc/floci/init/start.d", "/docker-entrypoint-initaws.d"} {
 		c := devLike(t, awsapi.LocalStack)
-		c.LikeRoot = mounted(t, folder+"/01.sh", "awslocal sqs create-queue --queue-name jobs\n")
+		c.Root = mounted(t, folder+"/01.sh", "awslocal sqs create-queue --queue-name jobs\n")
 		if s, err := New(c); err == nil {
 			t.Errorf("%s: the server started without running its hook (%v)", folder, s.Close())
 		} else if !strings.Contains(err.Error(), "image: queues-dev") {
 			t.Errorf("%s: got %v, want the change to the image", folder, err)
+		}
+	}
+}
+
+func TestServeRejectsWhatOnlyDevLoads(t *testing.T) {
+	t.Setenv("LOCALSTACK_HOST", "aws:4566")
+	dir := mounted(t, "template.yaml", "Resources: {Jobs: {Type: AWS::SQS::Queue}}")
+	for _, path := range []string{dir, filepath.Join(dir, "template.yaml")} {
+		wantExit(t, exitFailed, "queues config convert", "serve", "--dry-run", "--config", path)
+	}
+	wantExit(t, 2, "unknown flag --trust", "serve", "--trust")
+	wantExit(t, exitOK, "LOCALSTACK_HOST is ignored", "serve", "--dry-run", "--like", "localstack")
+	for like, path := range map[awsapi.Like]string{awsapi.LocalStack: "/etc/localstack/init/ready.d/a.sh", awsapi.ElasticMQ: "/opt/elasticmq.conf"} {
+		c := Config{Config: server.Config{Like: like}, Root: mounted(t, path, "")}
+		if _, err := c.CheckProduction(); !strings.Contains(fmt.Sprint(err), "image: queues-dev") {
+			t.Errorf("with %s: got %v, want the change to the image", path, err)
 		}
 	}
 }

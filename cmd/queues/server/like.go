@@ -1,19 +1,16 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net"
 	"os"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
-	"time"
 
-	"queues/cmd/queues/dev/image"
 	"queues/gateway/admin"
 	"queues/gateway/awsapi"
 )
@@ -21,31 +18,14 @@ import (
 // defaultPort is the port of the API, and also ElasticMQ's port.
 const defaultPort = "9324"
 
-// emulated holds the settings of the replaced server that have no flag.
-type emulated struct {
-	// version is LocalStack's version or image tag, such as "3.8" in --like localstack:3.8.
-	version string
-	// external lacks its ListenPort; see [Server.externalAddress].
-	external awsapi.ExternalAddress
-	// origins are like [Config.AllowOrigin], but may contain "*" and schemes other than HTTP.
-	origins []string
-	// services are the names in LocalStack's SERVICES.
-	services                    []string
-	purgeCooldown, nameCooldown bool
-	// extraPorts also serve the API. elasticMQPort, if set, is the one that behaves like ElasticMQ.
-	extraPorts    []string
-	elasticMQPort string
-	// optionalTLS serves HTTPS besides HTTP. Without certificateFile, the certificate is self-signed.
-	optionalTLS              bool
-	certificateFile, keyFile string
-	// properties override settings in ElasticMQ's configuration.
-	properties map[string]string
-	// warnings describe the settings that cannot be applied.
-	warnings []string
-}
-
-func (e *emulated) warn(format string, args ...any) {
-	e.warnings = append(e.warnings, fmt.Sprintf(format, args...))
+// Emulation holds what package dev has found out about the emulator that the server replaces.
+type Emulation struct {
+	// Address is the address in queue URLs and links. The server fills in its ListenPort.
+	Address awsapi.ExternalAddress
+	// InImage is true in the development image, where the container's port mappings decide who can connect.
+	InImage bool
+	// Warnings describe the emulator's settings that cannot be applied.
+	Warnings []string
 }
 
 // beforeLocalStack41 matches the image tags of LocalStack before version 4.1, which accepted a
@@ -59,7 +39,7 @@ func (c *Config) parseLike() {
 	switch like := awsapi.Like(name); like {
 	case awsapi.LocalStack:
 		c.Like = like
-		setDefault(&c.emulated.version, version)
+		setDefault(&c.likeVersion, version)
 	case awsapi.ElasticMQ:
 		c.Like = like
 	case "floci":
@@ -68,8 +48,8 @@ func (c *Config) parseLike() {
 }
 
 func (s *Server) externalAddress() awsapi.ExternalAddress {
-	address := s.config.emulated.external
-	address.ListenPort = portOf(s.listener.Addr())
+	address := s.config.Emulation.Address
+	_, address.ListenPort, _ = net.SplitHostPort(s.Addr()) // empty for a listener without a port
 	return address
 }
 
@@ -80,7 +60,9 @@ func (c *Config) likeDefaults() {
 	switch c.Like {
 	case awsapi.LocalStack:
 		port = "4566"
-		setDefault(&c.Region, variables(os.Getenv).get("FLOCI_DEFAULT_REGION", "AWS_DEFAULT_REGION", "DEFAULT_REGION"))
+		for _, name := range []string{"FLOCI_DEFAULT_REGION", "AWS_DEFAULT_REGION", "DEFAULT_REGION"} {
+			setDefault(&c.Region, strings.TrimSpace(cmp.Or(os.Getenv(name), os.Getenv("LOCALSTACK_"+name))))
+		}
 	case awsapi.ElasticMQ:
 		setDefault(&c.Region, "elasticmq")
 	}
@@ -108,8 +90,8 @@ func (c Config) validateLike() error {
 // with --like or in the development image.
 func (s *Server) newProbes() *awsapi.Probes {
 	health := admin.SharedCheck(s.engine.Health)
-	p := &awsapi.Probes{
-		LocalStack: s.config.Like == awsapi.LocalStack || s.credentials.keys == nil || s.config.inImage(),
+	return &awsapi.Probes{
+		LocalStack: s.config.Like == awsapi.LocalStack || s.credentials.keys == nil || s.config.Emulation.InImage,
 		Root:       s.config.Like == awsapi.LocalStack,
 		Health:     s.config.Like != "",
 		Ready: func(ctx context.Context) error {
@@ -119,44 +101,14 @@ func (s *Server) newProbes() *awsapi.Probes {
 			if err := health(ctx); err != nil {
 				return err
 			}
-			return s.checkServing()
+			return s.gateway.Stuck()
 		},
 	}
-	if s.hooks != nil {
-		p.Hooks = s.hooks.Status
-	}
-	if s.forwarder != nil {
-		listed := s.config.emulated.services
-		if s.moto != nil {
-			listed = slices.Concat(listed, image.MotoServices)
-		}
-		p.Forwarded = func(ctx context.Context) []string { return s.forwarder.Reachable(ctx, listed) }
-	}
-	return p
 }
 
 // logEmulatorWarnings logs the emulator settings that --like could not apply.
 func logEmulatorWarnings(log *slog.Logger, warnings []string) {
 	for _, warning := range warnings {
 		log.Warn("a setting of the replaced emulator is not fully supported", slog.String("note", warning))
-	}
-}
-
-// printReadyLine prints the startup line of the emulator that --like names, such as LocalStack's "Ready.",
-// because scripts wait for that line. It writes to standard output, so the log keeps its format. It does
-// nothing without --like.
-func (s *Server) printReadyLine() {
-	if s.config.Like == "" || s.config.Stdout == nil {
-		return
-	}
-	var lines string
-	if s.config.replacesElasticMQ() {
-		lines = fmt.Sprintf("=== ElasticMQ server (Queues %s) started in %d ms ===\n", Version(), time.Since(s.created).Milliseconds())
-	}
-	if s.config.Like == awsapi.LocalStack {
-		lines += "Ready.\n"
-	}
-	if _, err := fmt.Fprint(s.config.Stdout, lines); err != nil {
-		s.log.Info("cannot print the ready line", slog.Any("error", err))
 	}
 }

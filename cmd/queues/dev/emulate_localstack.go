@@ -1,4 +1,4 @@
-package server
+package dev
 
 import (
 	"cmp"
@@ -41,9 +41,9 @@ func (v variables) list(names ...string) []string {
 func (c *Config) adoptLocalStack(v variables) {
 	c.adoptURLs(v)
 	if account := v.get("FLOCI_DEFAULT_ACCOUNT_ID", "TEST_AWS_ACCOUNT_ID"); engine.IsAccount(account) {
-		setDefault(&c.Account, account)
+		c.Account = cmp.Or(c.Account, account)
 	} else if account != "" {
-		c.emulated.warn("the account ID %q is not used because it does not have 12 digits", account)
+		c.warn("the account ID %q is not used because it does not have 12 digits", account)
 	}
 	if c.Cooldowns == "" {
 		c.emulated.purgeCooldown = v.isOn("SQS_DELAY_PURGE_RETRY")
@@ -61,7 +61,7 @@ func (c *Config) adoptLocalStack(v variables) {
 // adoptURLs applies the variables that determine queue URLs and the links in SNS messages.
 func (c *Config) adoptURLs(v variables) {
 	if host := v.get("SNS_CERT_URL_HOST"); host != "" {
-		setDefault(&c.TopicCertificateURL, "https://"+host)
+		c.TopicCertificateURL = cmp.Or(c.TopicCertificateURL, "https://"+host)
 	}
 	var address awsapi.ExternalAddress
 	strategy := "off"
@@ -78,7 +78,7 @@ func (c *Config) adoptURLs(v variables) {
 	}
 	address.Strategy = cmp.Or(v.get("SQS_ENDPOINT_STRATEGY"), strategy)
 	if !slices.Contains(awsapi.EndpointStrategies, address.Strategy) {
-		c.emulated.warn("SQS_ENDPOINT_STRATEGY is not used: it must be one of %s", strings.Join(awsapi.EndpointStrategies, ", "))
+		c.warn("SQS_ENDPOINT_STRATEGY is not used: it must be one of %s", strings.Join(awsapi.EndpointStrategies, ", "))
 		address.Strategy = strategy
 	}
 	c.adoptExternalAddress(address)
@@ -132,18 +132,13 @@ func (c *Config) adoptListenAddresses(v variables) {
 	c.emulated.extraPorts = append(c.emulated.extraPorts, ports...)
 }
 
-// adoptOrigins applies the emulator's CORS variables to a development server, unless --allow-origin is
-// set.
+// adoptOrigins applies the emulator's CORS variables, unless --allow-origin is set.
 func (c *Config) adoptOrigins(v variables) {
 	origins := v.list("FLOCI_SECURITY_EXTRA_CORS_ALLOWED_ORIGINS", "EXTRA_CORS_ALLOWED_ORIGINS")
 	if v.isOn("DISABLE_CORS_CHECKS") {
 		origins = []string{"*"}
 	}
 	if len(origins) == 0 || len(c.AllowOrigin) > 0 {
-		return
-	}
-	if !c.Dev {
-		c.emulated.warn(`the CORS variables apply only to "queues dev": name each origin with --allow-origin`)
 		return
 	}
 	c.emulated.origins = origins
@@ -177,7 +172,7 @@ func (c *Config) adoptTLS(v variables) {
 		c.emulated.certificateFile = certificate
 		c.emulated.keyFile = cmp.Or(v.get("FLOCI_TLS_KEY_PATH"), certificate)
 	} else if certificate != "" {
-		c.emulated.warn("the custom certificate is not used because its path is in a container: pass --tls-cert and --tls-key")
+		c.warn("the custom certificate is not used because its path is in a container: pass --tls-cert and --tls-key")
 	}
 }
 
@@ -209,10 +204,10 @@ func (c *Config) adoptServices(v variables) {
 		return slices.Contains([]string{"sqs", "sns", "sts"}, service) || targets.Of(service) != nil
 	})
 	if c.inImage() && !c.usesMoto() {
-		c.emulated.warn("only SQS and SNS are served, because moto does not work with access keys, --require-tls or a path in --public-url")
+		c.warn("only SQS and SNS are served, because moto does not work with access keys, --require-tls or a path in --public-url")
 	}
 	if !c.inImage() && len(missing) > 0 {
-		c.emulated.warn("SERVICES has %s, which this server lacks: pass --forward, or %s", strings.Join(missing, ", "), awsapi.ImageAdvice)
+		c.warn("SERVICES has %s, which this server lacks: pass --forward, or %s", strings.Join(missing, ", "), awsapi.ImageAdvice)
 	}
 }
 
@@ -231,12 +226,12 @@ var unsupportedVariables = []struct{ name, defaultValue, reason string }{
 func (c *Config) warnOfUnsupported(v variables) {
 	for _, variable := range unsupportedVariables {
 		if v.isOn(variable.name) && v.get(variable.name) != variable.defaultValue {
-			c.emulated.warn("%s is not used: %s", variable.name, variable.reason)
+			c.warn("%s is not used: %s", variable.name, variable.reason)
 		}
 	}
 	for _, name := range []string{"ENFORCE_IAM", "FLOCI_SERVICES_IAM_ENFORCEMENT_ENABLED", "FLOCI_AUTH_VALIDATE_SIGNATURES"} {
 		if v.isOn(name) && !c.hasAccessKeys() {
-			c.emulated.warn("%s is not used: signatures and policies are checked only if you define access keys with --keys", name)
+			c.warn("%s is not used: signatures and policies are checked only if you define access keys with --keys", name)
 		}
 	}
 }

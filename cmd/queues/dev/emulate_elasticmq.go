@@ -1,4 +1,4 @@
-package server
+package dev
 
 import (
 	"cmp"
@@ -30,7 +30,7 @@ func javaProperties() map[string]string {
 
 // replacesElasticMQ reports whether any port behaves like ElasticMQ.
 func (c *Config) replacesElasticMQ() bool {
-	return c.Like == awsapi.ElasticMQ || c.emulated.elasticMQPort != ""
+	return c.like() == awsapi.ElasticMQ || c.emulated.elasticMQPort != ""
 }
 
 // isElasticMQContainer reports whether the container has a configuration file or JVM options for ElasticMQ.
@@ -48,7 +48,7 @@ func (c *Config) findElasticMQConfiguration() {
 		// A relative path starts in the working directory of the JVM image or the native image.
 		paths = []string{file, resolveIn("/opt/docker", file), resolveIn("/", file)}
 		if !slices.ContainsFunc(paths, c.exists) {
-			c.emulated.warn("-Dconfig.file is not used: %s does not exist", file)
+			c.warn("-Dconfig.file is not used: %s does not exist", file)
 		}
 	}
 	delete(properties, "config.file")
@@ -62,6 +62,27 @@ func (c *Config) findElasticMQConfiguration() {
 	}
 }
 
+// adoptElasticMQConfiguration finds ElasticMQ's configuration, and applies its settings, region and account.
+func (c *Config) adoptElasticMQConfiguration() error {
+	c.findElasticMQConfiguration()
+	if !c.hasConfigFile() {
+		return nil
+	}
+	r, err := c.readSource()
+	if err != nil {
+		return err
+	}
+	if r.Server != nil {
+		c.adoptElasticMQ(r.Server)
+	} else if len(c.emulated.properties) > 0 {
+		c.warn("the -D options are not used because %s is not an ElasticMQ configuration", c.SourcePath())
+	}
+	c.Region = cmp.Or(c.Region, r.File.Region)
+	c.Account = cmp.Or(c.Account, r.File.Account)
+	reached := len(r.File.Namespaces) == 0 && c.Region == cmp.Or(r.File.Region, c.Region) && c.Account == cmp.Or(r.File.Account, c.Account)
+	return require(reached, "--like elasticmq serves one region and account, and %s has queues in another: drop --region and --account, or change the file", c.SourcePath())
+}
+
 // adoptElasticMQ applies the settings of an ElasticMQ configuration other than its queues.
 //
 // https://github.com/softwaremill/elasticmq#installation-stand-alone
@@ -71,7 +92,7 @@ func (c *Config) adoptElasticMQ(s *elasticmq.Server) {
 		c.adoptPort(strconv.Itoa(s.BindPort))
 	}
 	// The image always sets the admin address, so its default port is not the user's choice.
-	host, port, _ := net.SplitHostPort(cmp.Or(c.Admin, defaultAdmin))
+	host, port, _ := net.SplitHostPort(c.WithDefaults().Admin)
 	hasImageDefault := c.inImage() && port == "9325"
 	movesAdmin := s.StatsPort != 0 && strconv.Itoa(s.StatsPort) != port
 	if movesAdmin && (c.Admin == "" || hasImageDefault) {

@@ -1,8 +1,7 @@
-package server
+package dev
 
 import (
 	"cmp"
-	"slices"
 	"sync/atomic"
 
 	"queues/cmd/queues/dev/project"
@@ -12,25 +11,40 @@ import (
 	"queues/engine/base/configfile"
 )
 
-// source is the configuration file or project of a server.
+// source reads the project or configuration file for the server, at startup and after each change.
 type source struct {
-	reconcile.Source
+	config *Config
 	// first is the result of reading the source at startup. It is zero if there is no source.
 	first project.Result
-	// ofHooks has the queues and topics that the image's init hooks have created. Once it is set, it
-	// replaces the source.
-	ofHooks atomic.Pointer[queuefile.File]
+	// followsHooks is true if ofHooks gets the queues and topics that the image's init hooks have created.
+	// Once ofHooks is set, it replaces the source.
+	followsHooks bool
+	ofHooks      atomic.Pointer[queuefile.File]
 }
 
-// load returns the resource definitions from --config and --declare, with any warnings. It calls watch for
+// open reads the source for the first time, and makes it the server's [server.Config.Source].
+func (s *source) open() (err error) {
+	c := s.config
+	s.followsHooks = c.resetRestoresHooks()
+	if c.hasConfigFile() {
+		c.Source = &reconcile.Source{Path: c.SourcePath(), InMemory: c.ConfigFile == "", Read: s.load}
+		s.first, err = c.readSource()
+	} else if s.followsHooks {
+		c.Source = &reconcile.Source{Path: "init-hooks", InMemory: true, Read: s.load}
+		s.ofHooks.Store(&queuefile.File{})
+	}
+	return c.project.Explain(err)
+}
+
+// load returns the resource definitions of the source, with any warnings. It calls watch for
 // each file that the result depends on, and implements [reconcile.Source.Read].
-func (s *source) load(c *Config, watch func(path string)) (*queuefile.File, []configfile.Problem, error) {
+func (s *source) load(watch func(path string)) (*queuefile.File, []configfile.Problem, error) {
 	var r project.Result
 	var err error
 	// The files are known only after they have been read. The second round catches a change that
 	// came before they were watched.
 	for range 2 {
-		r, err = s.current(c)
+		r, err = s.current()
 		if r.Access == nil {
 			break
 		}
@@ -41,34 +55,32 @@ func (s *source) load(c *Config, watch func(path string)) (*queuefile.File, []co
 			break
 		}
 	}
-	if err == nil {
-		r.File, err = c.addDeclared(r.File)
-	}
 	return r.File, r.Notes, err
 }
 
 // current returns the resources that the configuration file or project currently defines.
-func (s *source) current(c *Config) (project.Result, error) {
+func (s *source) current() (project.Result, error) {
 	if file := s.ofHooks.Load(); file != nil {
 		return project.Result{File: file}, nil
 	}
-	r, err := c.readSource()
+	r, err := s.config.readSource()
 	if err == nil {
-		r.Notes = slices.Concat(r.Notes, s.warnings(c, r), c.project.WarnIfEmpty(r))
+		r.Notes = append(r.Notes, s.warnings(r)...)
 	}
 	return r, err
 }
 
 // warnings returns the differences between what a source asks for and what this server does.
-func (s *source) warnings(c *Config, r project.Result) (notes []configfile.Problem) {
-	at := draft.Place{File: s.Path}
+func (s *source) warnings(r project.Result) (notes []configfile.Problem) {
+	c := s.config
+	at := draft.Place{File: c.SourcePath()}
 	for _, what := range r.Undelivered {
 		notes = append(notes, at.Problem("skipped %s, because a project delivers to URLs only with --trust", what))
 	}
 	if r.Server != nil && c.Like == "" && !c.keepsData() { // with --like, applyEmulatorSettings has already warned
 		notes = append(notes, r.Server.Storage...)
 	}
-	if c.Dev && cmp.Or(r.File.Region, c.Region) != c.Region {
+	if cmp.Or(r.File.Region, c.Region) != c.Region {
 		const text = "its queues are in %s, but the commands and the console default to %s: pass --region %[1]s, and set that region in your clients"
 		notes = append(notes, at.Problem(text, r.File.Region, c.Region))
 	}

@@ -1,4 +1,4 @@
-package server
+package dev
 
 import (
 	"fmt"
@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -92,22 +91,6 @@ func TestForwardWarnsThatEventsCannotArrive(t *testing.T) {
 	s.waitOutput(t, `bucket notifications will not arrive" advice="use the queues-dev image`)
 	s.expect("200", "POST / {}", signedFor("events"), "X-Amz-Target: AWSEvents.PutTargets")
 	s.waitOutput(t, "EventBridge rules will not arrive")
-}
-
-func signedFor(service string) string {
-	return strings.Replace(signedAs("test", "us-east-1"), "/sqs/", "/"+service+"/", 1)
-}
-
-func TestOtherServicesGetAnErrorInTheirFormat(t *testing.T) {
-	t.Parallel()
-	s := transcribe(t, devLike(t, ""))
-	const form = "Content-Type: application/x-www-form-urlencoded"
-	s.expect("?><Error><Code>UnsupportedService</Code><Message>This is Queues", "PUT /bucket", signedFor("s3"))
-	s.expect(`{"__type":"UnsupportedService","message":"This is Queues`, "POST / {}", signedFor("dynamodb"), "X-Amz-Target: DynamoDB_20120810.ListTables")
-	s.expect("<ErrorResponse><Error><Type>Sender</Type><Code>UnsupportedService", "POST / Action=ListUsers", signedFor("iam"), form)
-	s.expect("--forward lambda=URL", "GET /2015-03-31/functions", signedFor("lambda"))
-	s.expect("<ListQueuesResult", "POST / Action=ListQueues", signedFor("localhost"), form) // a guess from the host
-	s.waitOutput(t, "and not s3")
 }
 
 func TestForward(t *testing.T) {

@@ -1,9 +1,8 @@
-package server
+package dev
 
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"net"
 	"os"
@@ -12,60 +11,24 @@ import (
 
 	"queues/cmd/queues/dev/image"
 	"queues/cmd/queues/dev/project"
+	"queues/cmd/queues/server"
 	"queues/gateway/awsapi"
 )
 
-// applyEmulatorSettings reads the files and environment variables of the emulator that --like names, and
-// applies the settings that no flag overrides. It returns a warning for each setting that it cannot apply.
-// Call it before withDefaults.
-func (c *Config) applyEmulatorSettings() (warnings []string, err error) {
-	if c.Like == "" && c.inImage() {
-		c.detectReplacedServer()
-	}
-	c.parseLike()
-	if c.Like == "" {
-		c.adoptRegion()
-		return nil, nil
-	}
-	if c.Like == awsapi.LocalStack {
-		c.adoptLocalStack(os.Getenv)
-		return c.emulated.warnings, c.checkHooks()
-	}
-	c.findElasticMQConfiguration()
-	r := project.Result{}
-	if c.hasConfigFile() {
-		if r, err = c.withDefaults().readSource(); err != nil {
-			return nil, fmt.Errorf("%s: %w", c.sourceFlag(), err)
-		}
-	}
-	if r.Server != nil {
-		c.adoptElasticMQ(r.Server)
-	} else if len(c.emulated.properties) > 0 {
-		c.emulated.warn("the -D options are not used because %s is not an ElasticMQ configuration", c.sourceFlag())
-	}
-	if r.File == nil {
-		return c.emulated.warnings, nil
-	}
-	setDefault(&c.Region, r.File.Region)
-	setDefault(&c.Account, r.File.Account)
-	reached := len(r.File.Namespaces) == 0 && c.Region == cmp.Or(r.File.Region, c.Region) && c.Account == cmp.Or(r.File.Account, c.Account)
-	return c.emulated.warnings, require(reached, "--like elasticmq serves one region and account, and %s has queues in another: drop --region and --account, or change the file", c.ConfigFile)
-}
-
 // checkHooks returns an error if init hooks are mounted outside the development image, where they cannot run.
 func (c *Config) checkHooks() error {
-	hook := image.FirstHook(c.LikeRoot)
+	hook := image.FirstHook(c.Root)
 	return require(hook == "" || c.inImage(), "%s: init scripts run only in the development image. %s", hook, project.ImageChange)
 }
 
 // adoptRegion defaults a development server's region to the region in its configuration file, so that the
 // banner, the console and the commands show the file's queues.
 func (c *Config) adoptRegion() {
-	if !c.Dev || c.Region != "" || !c.hasConfigFile() {
+	if c.Region != "" || !c.hasConfigFile() {
 		return
 	}
-	r, err := c.withDefaults().readSource()
-	if err == nil { // openSource reports it
+	r, err := c.readSource()
+	if err == nil { // source.open reports it
 		c.Region = r.File.Region
 	}
 }
@@ -73,7 +36,7 @@ func (c *Config) adoptRegion() {
 // exists reports whether a path exists in the container. A path that we may not read counts too,
 // so that the error is reported.
 func (c *Config) exists(path string) bool {
-	_, err := os.Stat(filepath.Join(c.LikeRoot, path))
+	_, err := os.Stat(filepath.Join(c.Root, path))
 	return path != "" && !errors.Is(err, fs.ErrNotExist)
 }
 
@@ -84,12 +47,12 @@ func (c *Config) adoptFiles(paths ...string) {
 		if !c.exists(path) {
 			continue
 		}
-		path = filepath.Join(c.LikeRoot, path)
+		path = filepath.Join(c.Root, path)
 		if c.ConfigFile == "" {
 			c.ConfigFile = path
 			c.Trust = true // whoever mounted the file in this container also set its environment
 		} else if path != c.ConfigFile {
-			c.emulated.warn("%s is not read, because the queues come from %s", path, c.ConfigFile)
+			c.warn("%s is not read, because the queues come from %s", path, c.ConfigFile)
 		}
 	}
 }
@@ -104,24 +67,24 @@ func (c *Config) adoptPort(port string) {
 // adoptBindHosts restricts the image to loopback if the replaced server listened only there, which
 // matters on the host's network. No setting of the replaced server widens the listen address.
 func (c *Config) adoptBindHosts(hosts ...string) {
-	isExposed := slices.ContainsFunc(hosts, func(host string) bool { return !isLoopback(host) })
+	isExposed := slices.ContainsFunc(hosts, func(host string) bool { return !server.IsLoopback(host) })
 	if !c.inImage() || isExposed || !net.ParseIP(c.Listen).IsUnspecified() {
 		return
 	}
 	c.Listen = "127.0.0.1"
-	c.Admin = Reachable(c.Admin, c.Listen)
+	c.Admin = server.Reachable(c.Admin, c.Listen)
 }
 
 // adoptExternalAddress makes generated URLs use the address from the replaced emulator's settings, unless
 // --public-url is set. It ignores localhost and IP addresses, because the address that the client used
 // also works from other containers. An invalid address causes a warning.
 func (c *Config) adoptExternalAddress(a awsapi.ExternalAddress) {
-	if c.PublicURL != "" || a.Host == "" || isLoopback(a.Host) || net.ParseIP(a.Host) != nil {
+	if c.PublicURL != "" || a.Host == "" || server.IsLoopback(a.Host) || net.ParseIP(a.Host) != nil {
 		return
 	}
-	if !isOrigin(cmp.Or(a.Scheme, "http") + "://" + a.Host + ":" + cmp.Or(a.Port, defaultPort)) {
-		c.emulated.warn("the host %q is not used in URLs because its name, port or scheme is not valid", a.Host)
+	if !server.IsOrigin(cmp.Or(a.Scheme, "http") + "://" + a.Host + ":" + cmp.Or(a.Port, elasticMQPort)) {
+		c.warn("the host %q is not used in URLs because its name, port or scheme is not valid", a.Host)
 		return
 	}
-	c.emulated.external = a
+	c.Emulation.Address = a
 }

@@ -1,4 +1,4 @@
-package server
+package dev
 
 import (
 	"os"
@@ -10,7 +10,7 @@ import (
 func TestOtherServicesAreSummarizedWithoutWarnings(t *testing.T) {
 	t.Parallel()
 	dir := mounted(t, "template.yaml", "Resources: {Jobs: {Type: AWS::SQS::Queue}, A: {Type: AWS::S3::Bucket}, B: {Type: AWS::IAM::Role}}")
-	text, _ := startupOutput(t, Config{ConfigFile: dir})
+	text := startupOutput(t, dir)
 	if !strings.Contains(text, "Skipped 2 resources of other services") || strings.Contains(text, "S3::Bucket") || strings.Contains(text, "QueueName") {
 		t.Errorf("want a count of the other resources and no warnings:\n%s", text)
 	}
@@ -49,86 +49,30 @@ func TestChosenProjectIsNamed(t *testing.T) {
 	t.Chdir(mounted(t, "queues.yaml", "queues: {jobs: {}}"))
 	noErrors(t, saveText("serverless.yml", serverlessWith("mails")))
 	const chosen = "queues.yaml (Queues configuration)"
-	text, _ := startupOutput(t, Config{})
+	text := startupOutput(t, "")
 	if !strings.Contains(text, "Found "+chosen) || strings.Contains(text, "Loaded") {
 		t.Errorf("without a project, want only a mention:\n%s", text)
 	}
-	text, _ = startupOutput(t, Config{ConfigFile: "."})
+	text = startupOutput(t, ".")
 	if !strings.Contains(text, "Loaded "+chosen) || !strings.Contains(text, "not loaded: serverless.yml") {
 		t.Errorf("want both candidates:\n%s", text)
 	}
-	r := run(t, onFreePorts(t))
+	r := run(t, devLike(t, ""))
 	wantExit(t, exitOK, "Reading "+chosen, "config", "apply", ".", "--server", r.AdminAddr())
 	r.want(t, "GetQueueUrl", `{"QueueName":"jobs"}`, 200, "")
 	wantExit(t, exitOK, "not read: serverless.yml", "config", "convert", ".")
 	wantExit(t, exitFailed, "no project found", "dev", "--dry-run", t.TempDir())
 }
 
-func TestReloadUnsubscribesOnlyInDevelopment(t *testing.T) {
-	t.Parallel()
-	const orders = "arn:aws:sns:us-east-1:000000000000:orders"
-	for _, isDev := range []bool{true, false} {
-		c := withQueuesFile(t, "queues: {jobs: }\nfunctions: {busy: {}}\ntopics: {orders: {subscribers: [{queue: jobs}, {function: busy}]}}\n")
-		c.Dev = isDev
-		r := run(t, c)
-		wantExit(t, 0, "jobs", "topic", "publish", orders, "first", "--server", r.AdminAddr())
-		noErrors(t, saveText(c.ConfigFile, "queues: {reloaded: }\ntopics: {orders: }\n"))
-		r.waitOutput(t, "create reloaded")
-		// The function stays subscribed because it has a backlog.
-		wantExit(t, 0, "busy", "topic", "publish", orders, "second", "--server", r.AdminAddr())
-		want := `"2"`
-		if isDev {
-			want = `"1"`
-		}
-		r.want(t, "GetQueueAttributes", `{"QueueUrl":"jobs","AttributeNames":["ApproximateNumberOfMessages"]}`, 200, want)
-	}
-}
-
-func TestResetFollowsAReloadedProject(t *testing.T) {
-	t.Parallel()
-	c := onFreePorts(t)
-	c.Data = ""
-	checkResetAfterReload(t, c)
-}
-
-// checkResetAfterReload checks that a reset restores the latest version of a project.
-func checkResetAfterReload(t *testing.T, c Config) {
-	c.Dev = true
-	c.TestBench = true
-	c.Region = "us-east-1"
-	c.ConfigFile = mounted(t, "serverless.yml", serverlessWith("${env:QUEUE_NAME}"))
-	save := func(name, text string) { noErrors(t, saveText(filepath.Join(c.ConfigFile, name), text)) }
-	save(".env", "QUEUE_NAME=removed")
-	r := run(t, c)
-	save(".env", "QUEUE_NAME=added")
-	r.waitOutput(t, "create added")
-	r.want(t, "GetQueueUrl", `{"QueueName":"removed"}`, 200, "")
-	r.want(t, "DeleteQueue", `{"QueueUrl":"added"}`, 200, "")
-	r.ask(t, "POST /test/reset", "{}", 204, "")
-	r.want(t, "GetQueueUrl", `{"QueueName":"removed"}`, 400, "")
-	r.want(t, "GetQueueUrl", `{"QueueName":"added"}`, 200, "")
-
-	// A reset cannot recreate a changed queue while the project is invalid, so the next reload must.
-	r.want(t, "TagQueue", `{"QueueUrl":"added","Tags":{"of":"a test"}}`, 200, "")
-	save("serverless.yml", "service: [\n")
-	r.wantFileFailing(t, 1)
-	r.ask(t, "POST /test/reset", "{}", 409, "file_not_applied")
-	save("serverless.yml", serverlessWith("${env:QUEUE_NAME}"))
-	r.wantFileFailing(t, 0)
-	r.want(t, "ListQueueTags", `{"QueueUrl":"added"}`, 200, "{}")
-}
-
 func TestReloadKeepsTheTestClockAndSurvivesASnapshot(t *testing.T) {
 	t.Parallel()
-	c := onFreePorts(t)
-	c.Dev = true
+	c := devLike(t, "")
 	c.TestBench = true
 	c.ConfigFile = mounted(t, "queues.yaml", "queues: {jobs: {}}")
 	r := run(t, c)
 	r.ask(t, "POST /test/clock", `{"freeze":true}`, 200, "")
 	r.ask(t, "POST /test/clock", `{"advance":"720h"}`, 200, "") // a message with the real time would have expired
-	_, err := r.bench.state.Save(t.Context(), "before")
-	noErrors(t, err)
+	r.ask(t, "POST /test/snapshots/before", "", 200, "")
 	r.want(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"delayed","DelaySeconds":900}`, 200, "")
 	noErrors(t, saveText(filepath.Join(c.ConfigFile, "queues.yaml"), "queues: {jobs: {tags: {a: b}}, added: {messages: [{body: seed}]}}"))
 	r.waitOutput(t, "create added")
@@ -138,8 +82,7 @@ func TestReloadKeepsTheTestClockAndSurvivesASnapshot(t *testing.T) {
 	r.want(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, "delayed")
 	r.want(t, "ReceiveMessage", `{"QueueUrl":"added","VisibilityTimeout":0}`, 200, "seed")
 
-	_, err = r.bench.state.Restore(t.Context(), "before")
-	noErrors(t, err)
+	r.ask(t, "POST /test/snapshots/before/restore", "", 200, "")
 	r.want(t, "ReceiveMessage", `{"QueueUrl":"added"}`, 200, "{}")
 }
 
@@ -147,8 +90,7 @@ func TestQueuesWithoutAFile(t *testing.T) {
 	t.Parallel()
 	const template = "Parameters: {Stage: {Type: String}}\nResources: {Q: {Type: 'AWS::SQS::Queue', Properties: {QueueName: !Sub 'jobs-${Stage}.fifo'}}}"
 	for _, text := range []string{"mails, jobs-qa.fifo", "queues { jobs-qa { fifo = true } }", template} {
-		c := onFreePorts(t)
-		c.Dev = true
+		c := devLike(t, "")
 		c.Declare = text
 		if text == template {
 			c.Parameter = map[string]string{"Stage": "qa"}
@@ -183,4 +125,18 @@ func TestComposeFilesAndScriptsNeedTheImage(t *testing.T) {
 		wantExit(t, exitFailed, "image: queues-dev", "serve", "--dry-run", "--config", filepath.Join(dir, name))
 	}
 	wantExit(t, exitFailed, "image: queues-dev", "dev", "--dry-run", "--declare", script)
+}
+
+func TestBannerOffersToRunTheFunctionsOfTheFile(t *testing.T) {
+	t.Parallel()
+	text := startupOutput(t, mounted(t, "queues.yaml", "queues: {q: {functions: {declared: {handler: index.handler}}}}"))
+	if strings.Count(text, "--run-functions") != 1 {
+		t.Errorf("want --run-functions for the declared function:\n%s", text)
+	}
+}
+
+func TestProjectArgumentTakesParameters(t *testing.T) {
+	t.Parallel()
+	dir := mounted(t, "template.yaml", "Parameters: {Name: {Type: String}}\nResources: {Q: {Type: 'AWS::SQS::Queue', Properties: {QueueName: !Ref Name}}}")
+	wantExit(t, exitOK, "no problems found", "dev", dir, "--parameter", "Name=jobs", "--dry-run", "--skip-time")
 }

@@ -112,7 +112,7 @@ func TestLikeDefaults(t *testing.T) {
 		"127.0.0.1:9324 us-west-2": {Like: awsapi.LocalStack, Listen: "127.0.0.1:9324", Region: "us-west-2"},
 		"0.0.0.0:9324 elasticmq":   {Like: awsapi.ElasticMQ, Listen: "0.0.0.0"},
 	} {
-		if c = c.withDefaults(); c.Listen+" "+c.Region != want {
+		if c = c.WithDefaults(); c.Listen+" "+c.Region != want {
 			t.Errorf("got %s %s, want %s", c.Listen, c.Region, want)
 		}
 	}
@@ -294,23 +294,6 @@ func TestLikeRepairsCalls(t *testing.T) {
 	r.want(t, "CreateQueue", `{"QueueName":"b","Attributes":{"Colour":"red"}}`, 400, "InvalidAttributeName")
 }
 
-func TestDryRunNamesWhatIsNotCarriedOver(t *testing.T) {
-	t.Setenv("PERSISTENCE", "1")
-	t.Setenv("LOCALSTACK_SQS_ENDPOINT_STRATEGY", "unknown")
-	t.Setenv("SERVICES", "sqs,s3,kms")
-	t.Setenv("JAVA_OPTS", "-Xmx1g -Dqueues.a.delay=1s")
-	for _, c := range []struct{ like, declare, want string }{
-		{"localstack", "a", "PERSISTENCE is not used"},
-		{"localstack", "a", "SQS_ENDPOINT_STRATEGY is not used"},
-		{"localstack", "a", "SERVICES has kms, which"},
-		{"elasticmq", "a", "the -D options are not used"},
-		{"elasticmq", "queues { a.copyTo = b }", "skipped copyTo"},
-		{"elasticmq", "queues {}\nmessages-storage.enabled = true", "use --data"},
-	} {
-		wantExit(t, exitOK, c.want, "dev", "--dry-run", "--like", c.like, "--declare", c.declare, "--forward", "s3=http://127.0.0.1:1")
-	}
-}
-
 func TestPublicURLWithAPath(t *testing.T) {
 	t.Parallel()
 	c := devLike(t, "")
@@ -320,4 +303,78 @@ func TestPublicURLWithAPath(t *testing.T) {
 	s.expect(":000000000000:jobs<", "GET /mq/000000000000/jobs"+askARN)
 	s.expect(":000000000000:jobs<", "GET /000000000000/jobs"+askARN) // the proxy has removed the path
 	s.expect("200 ", "GET /mq/_localstack/health")
+}
+
+func signedFor(service string) string {
+	return strings.Replace(signedAs("test", "us-east-1"), "/sqs/", "/"+service+"/", 1)
+}
+
+func TestOtherServicesGetAnErrorInTheirFormat(t *testing.T) {
+	t.Parallel()
+	s := transcribe(t, devLike(t, ""))
+	const form = "Content-Type: application/x-www-form-urlencoded"
+	s.expect("?><Error><Code>UnsupportedService</Code><Message>This is Queues", "PUT /bucket", signedFor("s3"))
+	s.expect(`{"__type":"UnsupportedService","message":"This is Queues`, "POST / {}", signedFor("dynamodb"), "X-Amz-Target: DynamoDB_20120810.ListTables")
+	s.expect("<ErrorResponse><Error><Type>Sender</Type><Code>UnsupportedService", "POST / Action=ListUsers", signedFor("iam"), form)
+	s.expect("--forward lambda=URL", "GET /2015-03-31/functions", signedFor("lambda"))
+	s.expect("<ListQueuesResult", "POST / Action=ListQueues", signedFor("localhost"), form) // a guess from the host
+	s.waitOutput(t, "and not s3")
+}
+
+func TestSubscribeBeforeCreateTopic(t *testing.T) {
+	t.Parallel()
+	for version, want := range map[string]bool{"3": true, "0.14.2": true, "4.0.3-arm64": true, "4": false, "4.1": false, "2026.03": false, "latest": false} {
+		if got := beforeLocalStack41.MatchString(version); got != want {
+			t.Errorf("version %s: got %t, want %t", version, got, want)
+		}
+	}
+	const newsARN = "arn:aws:sns:us-east-1:000000000000:news"
+	const subscribeJobs = "GET /?Action=Subscribe&TopicArn=" + newsARN + "&Protocol=sqs&Endpoint=arn:aws:sqs:us-east-1:000000000000:jobs"
+	s := transcribe(t, devLike(t, awsapi.LocalStack))
+	s.expect("404 ", subscribeJobs)
+	s.waitOutput(t, "QUEUES_LIKE=localstack:3")
+
+	c := devLike(t, "localstack:3")
+	c.Declare = "jobs"
+	s = transcribe(t, c)
+	s.expect("400 ", subscribeJobs+".fifo")
+	s.expect("404 ", "GET /?Action=GetTopicAttributes&TopicArn="+newsARN)
+	s.expect("200 ", subscribeJobs)
+	s.waitOutput(t, "created the missing topic news")
+	s.expect("200 ", "GET /?Action=CreateTopic&Name=news")
+	s.expect("200 ", "GET /?Action=Publish&Message=hello&TopicArn="+newsARN)
+	s.expect("hello", listJobs)
+}
+
+func TestTopicTagsKeepTheirOrderUnderLike(t *testing.T) {
+	t.Parallel()
+	const newsARN = "arn:aws:sns:us-east-1:000000000000:news"
+	for like, want := range map[awsapi.Like]string{awsapi.LocalStack: "b a c", "": "a b c"} {
+		s := transcribe(t, devLike(t, like))
+		tags := func(first, second string) string {
+			return "&Tags.member.1.Key=" + first + "&Tags.member.1.Value=1&Tags.member.2.Key=" + second + "&Tags.member.2.Value=2"
+		}
+		s.expect("200 ", "GET /?Action=CreateTopic&Name=news"+tags("c", "b"))
+		s.expect("200 ", "GET /?Action=UntagResource&TagKeys.member.1=c&ResourceArn="+newsARN)
+		s.expect("200 ", "GET /?Action=TagResource&ResourceArn="+newsARN+tags("a", "c"))
+		s.expect("200 ", "GET /?Action=TagResource&ResourceArn="+newsARN+tags("c", "b"))
+		keys := regexp.MustCompile(`<Key>\w`).FindAllString(s.ask("GET /?Action=ListTagsForResource&ResourceArn="+newsARN), -1)
+		if got := strings.ReplaceAll(strings.Join(keys, " "), "<Key>", ""); got != want {
+			t.Errorf("like %q: got the keys %s, want %s", like, got, want)
+		}
+	}
+}
+
+func TestDelayedMessageArrivesWithAMarginUnderLike(t *testing.T) {
+	t.Parallel()
+	c := devLike(t, awsapi.LocalStack)
+	c.Declare = "jobs"
+	r := run(t, c)
+	r.want(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"due","DelaySeconds":2}`, 200, "")
+	c.Clock.(*storetest.ManualClock).Advance(2 * time.Second)
+	start := time.Now()
+	r.want(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, "due")
+	if got := time.Since(start); got < 50*time.Millisecond {
+		t.Errorf("got the message after %s, want at least 50ms", got)
+	}
 }

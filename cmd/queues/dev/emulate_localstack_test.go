@@ -1,12 +1,10 @@
-package server
+package dev
 
 import (
-	"regexp"
+	"net"
 	"strings"
 	"testing"
-	"time"
 
-	"queues/engine/store/storetest"
 	"queues/gateway/awsapi"
 )
 
@@ -42,7 +40,8 @@ func TestHostVariablesDetermineQueueURLs(t *testing.T) {
 		t.Run(test.env, func(t *testing.T) {
 			setVariables(t, test.env)
 			s := transcribe(t, devLike(t, awsapi.LocalStack))
-			withPort := strings.NewReplacer("PORT", portOf(s.listener.Addr())).Replace
+			_, port, _ := net.SplitHostPort(s.Addr())
+			withPort := strings.NewReplacer("PORT", port).Replace
 			url := "http://" + withPort(test.want) + "/000000000000/jobs"
 			s.expect(">"+url+"<", "GET /?Action=CreateQueue&QueueName=jobs", "Host: "+withPort(test.host), signedAs("test", test.region))
 			s.expect("sqs:"+test.region, "GET /"+askARN+"&QueueUrl="+url, signedAs("test", test.region))
@@ -80,62 +79,21 @@ func TestCooldownAndOriginVariables(t *testing.T) {
 	s = transcribe(t, devLike(t, awsapi.LocalStack))
 	s.expect("200 ", "GET /?Action=ListQueues", "Origin: https://other.example")
 	s.waitOutput(t, "every website that you visit")
-	production := devLike(t, awsapi.LocalStack)
-	production.Dev = false
-	transcribe(t, production).expect("403 ", "GET /?Action=ListQueues", "Origin: https://other.example")
 }
 
-func TestSubscribeBeforeCreateTopic(t *testing.T) {
-	t.Parallel()
-	for version, want := range map[string]bool{"3": true, "0.14.2": true, "4.0.3-arm64": true, "4": false, "4.1": false, "2026.03": false, "latest": false} {
-		if got := beforeLocalStack41.MatchString(version); got != want {
-			t.Errorf("version %s: got %t, want %t", version, got, want)
-		}
-	}
-	s := transcribe(t, devLike(t, awsapi.LocalStack))
-	s.expect("404 ", subscribeJobs)
-	s.waitOutput(t, "QUEUES_LIKE=localstack:3")
-
-	c := devLike(t, "localstack:3")
-	c.Declare = "jobs"
-	s = transcribe(t, c)
-	s.expect("400 ", subscribeJobs+".fifo")
-	s.expect("404 ", "GET /?Action=GetTopicAttributes&TopicArn="+newsARN)
-	s.expect("200 ", subscribeJobs)
-	s.waitOutput(t, "created the missing topic news")
-	s.expect("200 ", "GET /?Action=CreateTopic&Name=news")
-	s.expect("200 ", "GET /?Action=Publish&Message=hello&TopicArn="+newsARN)
-	s.expect("hello", listJobs)
-}
-
-func TestTopicTagsKeepTheirOrderUnderLike(t *testing.T) {
-	t.Parallel()
-	for like, want := range map[awsapi.Like]string{awsapi.LocalStack: "b a c", "": "a b c"} {
-		s := transcribe(t, devLike(t, like))
-		tags := func(first, second string) string {
-			return "&Tags.member.1.Key=" + first + "&Tags.member.1.Value=1&Tags.member.2.Key=" + second + "&Tags.member.2.Value=2"
-		}
-		s.expect("200 ", "GET /?Action=CreateTopic&Name=news"+tags("c", "b"))
-		s.expect("200 ", "GET /?Action=UntagResource&TagKeys.member.1=c&ResourceArn="+newsARN)
-		s.expect("200 ", "GET /?Action=TagResource&ResourceArn="+newsARN+tags("a", "c"))
-		s.expect("200 ", "GET /?Action=TagResource&ResourceArn="+newsARN+tags("c", "b"))
-		keys := regexp.MustCompile(`<Key>\w`).FindAllString(s.ask("GET /?Action=ListTagsForResource&ResourceArn="+newsARN), -1)
-		if got := strings.ReplaceAll(strings.Join(keys, " "), "<Key>", ""); got != want {
-			t.Errorf("like %q: got the keys %s, want %s", like, got, want)
-		}
-	}
-}
-
-func TestDelayedMessageArrivesWithAMarginUnderLike(t *testing.T) {
-	t.Parallel()
-	c := devLike(t, awsapi.LocalStack)
-	c.Declare = "jobs"
-	r := run(t, c)
-	r.want(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"due","DelaySeconds":2}`, 200, "")
-	c.Clock.(*storetest.ManualClock).Advance(2 * time.Second)
-	start := time.Now()
-	r.want(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, "due")
-	if got := time.Since(start); got < 50*time.Millisecond {
-		t.Errorf("got the message after %s, want at least 50ms", got)
+func TestDryRunNamesWhatIsNotCarriedOver(t *testing.T) {
+	t.Setenv("PERSISTENCE", "1")
+	t.Setenv("LOCALSTACK_SQS_ENDPOINT_STRATEGY", "unknown")
+	t.Setenv("SERVICES", "sqs,s3,kms")
+	t.Setenv("JAVA_OPTS", "-Xmx1g -Dqueues.a.delay=1s")
+	for _, c := range []struct{ like, declare, want string }{
+		{"localstack", "a", "PERSISTENCE is not used"},
+		{"localstack", "a", "SQS_ENDPOINT_STRATEGY is not used"},
+		{"localstack", "a", "SERVICES has kms, which"},
+		{"elasticmq", "a", "the -D options are not used"},
+		{"elasticmq", "queues { a.copyTo = b }", "skipped copyTo"},
+		{"elasticmq", "queues {}\nmessages-storage.enabled = true", "use --data"},
+	} {
+		wantExit(t, exitOK, c.want, "dev", "--dry-run", "--like", c.like, "--declare", c.declare, "--forward", "s3=http://127.0.0.1:1")
 	}
 }

@@ -1,4 +1,4 @@
-package server
+package dev
 
 import (
 	"context"
@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"queues/cmd/queues/dev/state"
+	"queues/engine/store/sqlite"
 	"queues/engine/testbench/clock"
 	"queues/engine/testbench/fault"
+	"queues/gateway"
 	"queues/gateway/admin/testbench"
 )
 
@@ -24,9 +26,6 @@ type testBench struct {
 	faults *fault.Injector
 	// clock is nil if tests cannot move the time, as with PostgreSQL.
 	clock *clock.Clock
-	state *state.State
-	// stopSkipping is nil without --skip-time.
-	stopSkipping func()
 }
 
 func newTestBench(c *Config, log *slog.Logger) (*testBench, error) {
@@ -43,11 +42,8 @@ func newTestBench(c *Config, log *slog.Logger) (*testBench, error) {
 	return b, err
 }
 
-// banner returns the console's notice about injected faults and a changed clock, or "". b may be nil.
-func (b *testBench) banner() string {
-	if b == nil {
-		return ""
-	}
+// notice returns the console's notice about injected faults and a changed clock, or "".
+func (b *testBench) notice() string {
 	var kinds, sentences []string
 	for _, rule := range b.faults.List() {
 		kinds = append(kinds, string(rule.Kind))
@@ -71,29 +67,40 @@ func (b *testBench) banner() string {
 	return strings.Join(sentences, " ")
 }
 
-// testBenchAPI returns the admin port's /test/ API for resets, snapshots, fault injection and clock
-// control, or nil if these test features are disabled.
-func (s *Server) testBenchAPI() *testbench.Bench {
-	b := s.bench
-	if b == nil {
-		return nil
+// injectFaults wraps an API so that the faults of the test bench apply to its requests.
+func (s *session) injectFaults(api gateway.API, isSQS bool) gateway.API {
+	return gateway.FaultyAPI{API: api, Faults: s.bench.faults, PartialSends: isSQS}
+}
+
+// testBenchAPI returns the admin port's /test/ API for resets, snapshots, fault injection and clock control.
+func (s *session) testBenchAPI(endpoint func(host string) string) *testbench.Bench {
+	embedded, _ := s.Store.(*sqlite.Store)
+	data := &state.State{
+		Recent:        s.Recent,
+		Embedded:      embedded,
+		Encrypted:     s.Encrypted,
+		Wakeups:       s.Wakeups,
+		Consumers:     s.Consumers,
+		Subscriptions: s.Services.Subscriptions,
+		Topics:        s.Services.Topics,
+		Alarms:        s.Services.Alarms,
+		File:          s.Watcher,
 	}
-	b.state.File = s.fileWatcher
 	o := testbench.Options{
-		Engine:    s.engine,
+		Engine:    s.Services.Engine,
 		Home:      s.Home(),
-		Endpoint:  s.endpoint,
-		Log:       s.log,
-		Faults:    b.faults,
-		Clock:     b.clock,
-		SaveTime:  func(ctx context.Context) error { return clock.Persist(ctx, s.store) },
-		Recent:    s.recent,
-		Consumers: s.consumers,
-		Topics:    s.topics,
-		Reset:     b.state.Reset,
+		Endpoint:  endpoint,
+		Log:       s.Log,
+		Faults:    s.bench.faults,
+		Clock:     s.bench.clock,
+		SaveTime:  func(ctx context.Context) error { return clock.Persist(ctx, s.Store) },
+		Recent:    s.Recent,
+		Consumers: s.Consumers,
+		Topics:    s.Services.Topics,
+		Reset:     data.Reset,
 	}
-	if b.state.Embedded != nil {
-		o.Snapshots = b.state
+	if embedded != nil {
+		o.Snapshots = data
 	}
 	return testbench.New(o)
 }

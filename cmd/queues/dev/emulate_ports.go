@@ -1,4 +1,4 @@
-package server
+package dev
 
 import (
 	"context"
@@ -17,24 +17,24 @@ import (
 
 // openExtraPorts also serves the API on the other ports of the replaced server. A port that
 // cannot be opened is skipped, because most projects use only the first.
-func (s *Server) openExtraPorts() {
+func (s *session) openExtraPorts(first net.Listener, log *slog.Logger) net.Listener {
 	host, _, _ := net.SplitHostPort(s.config.Listen) // it is validated
-	listeners := []net.Listener{s.listener}
+	listeners := []net.Listener{first}
 	for _, port := range slices.Compact(slices.Sorted(slices.Values(s.config.emulated.extraPorts))) {
-		if port == portOf(s.listener.Addr()) {
+		if port == portOf(first.Addr()) {
 			continue
 		}
 		l, err := (&net.ListenConfig{}).Listen(context.Background(), "tcp", net.JoinHostPort(host, port))
 		if err != nil {
-			s.log.Warn("cannot open an additional port of the replaced server", slog.Any("error", err))
+			log.Warn("cannot open an additional port of the replaced server", slog.Any("error", err))
 			continue
 		}
 		listeners = append(listeners, l)
 	}
-	if len(listeners) > 1 {
-		s.listener = &onceListener{Listener: mergeListeners(listeners)}
-		s.onClose(s.listener.Close)
+	if len(listeners) == 1 {
+		return first
 	}
+	return mergeListeners(listeners)
 }
 
 func portOf(address net.Addr) string {
@@ -42,10 +42,14 @@ func portOf(address net.Addr) string {
 	return port
 }
 
-// arrivedOn reports whether a request came in through the given port of this server.
-func arrivedOn(r *http.Request, port string) bool {
-	address, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
-	return ok && portOf(address) == port
+// routeByPort sends the requests that arrive on a port to api, and all other requests to others.
+func routeByPort(port string, api, others gateway.API) gateway.API {
+	return gateway.APISelector(func(x *gateway.Exchange) gateway.API {
+		if address, ok := x.Request.Context().Value(http.LocalAddrContextKey).(net.Addr); ok && portOf(address) == port {
+			return api
+		}
+		return others
+	})
 }
 
 // mergedListener accepts connections from several listeners, so that they share one gateway and its limits.
@@ -103,12 +107,8 @@ func (m *mergedListener) Close() (err error) {
 	return err
 }
 
-// apiCertificate returns the certificate of the API port, or nil if the port serves only HTTP.
-func (s *Server) apiCertificate() gateway.Certificate {
-	e := &s.config.emulated
-	if !e.optionalTLS {
-		return s.credentials.getCertificate()
-	}
+// certificate returns the certificate with which the API port also accepts HTTPS.
+func (e *emulated) certificate() gateway.Certificate {
 	selfSigned := sync.OnceValues(func() (*tls.Certificate, error) {
 		return certificate.SelfSigned("localhost", "localhost.localstack.cloud", "*.localhost.localstack.cloud")
 	})

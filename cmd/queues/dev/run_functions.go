@@ -1,20 +1,21 @@
-package server
+package dev
 
 import (
 	"context"
 	"sync"
 
+	"queues/cmd/queues/server"
 	"queues/compat/queuefile"
 )
 
 // FunctionRunner runs the code of the configuration file's functions until ctx is done. It receives the
 // file each time --config is applied, and must not modify it. Files applied through the admin API are
 // never sent to it, so API callers cannot run code.
-type FunctionRunner func(ctx context.Context, s *Server, files <-chan *queuefile.File)
+type FunctionRunner func(ctx context.Context, s *server.Server, files <-chan *queuefile.File)
 
 // announceFile sends f to the [FunctionRunner], replacing any file that it has not received yet. It must
 // not be called concurrently.
-func (s *Server) announceFile(f *queuefile.File) {
+func (s *session) announceFile(f *queuefile.File) {
 	select {
 	case <-s.appliedFiles:
 	default:
@@ -24,11 +25,11 @@ func (s *Server) announceFile(f *queuefile.File) {
 
 // startRunner starts [Config.FunctionRunner], if it is set. Call stop while the ports still
 // serve, so that running batches can finish.
-func (s *Server) startRunner(ctx context.Context) (stop func()) {
+func (s *session) startRunner(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	if run := s.config.FunctionRunner; run != nil {
-		running.Go(func() { run(ctx, s, s.appliedFiles) })
+		running.Go(func() { run(ctx, s.Server, s.appliedFiles) })
 	}
 	return func() {
 		cancel()

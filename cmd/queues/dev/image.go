@@ -1,4 +1,4 @@
-package server
+package dev
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,8 +16,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/dev/image"
-	"queues/compat/queuefile"
-	"queues/engine/base/configfile"
+	"queues/cmd/queues/server"
 	"queues/gateway/awsapi"
 )
 
@@ -33,7 +33,7 @@ func (c *Config) inImage() bool { return c.MotoLauncher != "" }
 // usesMoto reports whether requests for other services go to moto. They do not when the server
 // replaces ElasticMQ, whose context paths would look like buckets.
 func (c *Config) usesMoto() bool {
-	return c.inImage() && c.Like == awsapi.LocalStack && c.canForward() == nil
+	return c.inImage() && c.like() == awsapi.LocalStack && c.canForward() == nil
 }
 
 // detectReplacedServer sets Like from the container's mounts and environment. Without any hint,
@@ -47,42 +47,45 @@ func (c *Config) detectReplacedServer() {
 	hasVariables := slices.ContainsFunc(os.Environ(), func(variable string) bool {
 		return strings.HasPrefix(variable, "SERVICES=") || strings.HasPrefix(variable, "LOCALSTACK_") || strings.HasPrefix(variable, "FLOCI_")
 	})
-	if !hasVariables && image.FirstHook(c.LikeRoot) == "" {
-		c.emulated.elasticMQPort = defaultPort
-		c.emulated.extraPorts = []string{defaultPort}
+	if !hasVariables && image.FirstHook(c.Root) == "" {
+		c.emulated.elasticMQPort = elasticMQPort
+		c.emulated.extraPorts = []string{elasticMQPort}
 	}
 }
 
 // openImage prepares the hooks and moto of the development image. It starts no process.
-func (s *Server) openImage() (err error) {
-	c := &s.config
+func (s *session) openImage() (err error) {
+	c := s.config
 	if !c.inImage() {
 		return nil
 	}
-	port := portOf(s.listener.Addr())
-	endpoint := s.urlOf(Reachable(s.Addr(), "localhost"))
+	_, port, _ := net.SplitHostPort(s.Addr()) // a listener's address has a port
+	endpoint := s.URLOf(server.Reachable(s.Addr(), "localhost"))
 	settings := fmt.Appendf(nil, "endpoint=%s\nregion=%s\naccount=%s\n", endpoint, c.Region, c.Account)
-	if err := os.WriteFile(filepath.Join(c.LikeRoot, imageEnvFile), settings, 0o644); err != nil {
-		s.log.Warn("the image's tools will assume the default port and region", slog.Any("error", err))
+	if err := os.WriteFile(filepath.Join(c.Root, imageEnvFile), settings, 0o644); err != nil {
+		s.Log.Warn("the image's tools will assume the default port and region", slog.Any("error", err))
 	}
 	env := environmentWithoutPrefix()
-	if s.adminListener != nil {
-		env = append(env, "QUEUES_SERVER="+Reachable(s.AdminAddr(), "127.0.0.1"))
+	if s.AdminAddr() != "" {
+		env = append(env, "QUEUES_SERVER="+server.Reachable(s.AdminAddr(), "127.0.0.1"))
 	}
-	output := cmp.Or(c.Stdout, io.Discard)
+	output := cmp.Or(s.Stdout, io.Discard)
 	hookEnv := slices.Concat(env, []string{"AWS_ENDPOINT_URL=" + cmp.Or(os.Getenv("AWS_ENDPOINT_URL"), endpoint)})
 	s.hooks = image.NewHooks(image.HookOptions{
-		Root: c.LikeRoot, Env: hookEnv, Region: c.Region, Output: output, Log: s.log, BeforeReady: s.recordHooksForResets,
+		Root: c.Root, Env: hookEnv, Region: c.Region, Output: output, Log: s.Log, BeforeReady: s.recordHookResources,
 	})
+	s.Probes.Hooks = s.hooks.Status
 	if !c.usesMoto() {
 		return nil
 	}
 	motoEnv := slices.Concat(env, []string{"AWS_ENDPOINT_URL=" + endpoint, "MOTO_ACCOUNT_ID=" + c.Account, "MOTO_PORT=" + port})
-	s.moto, err = image.NewMoto(image.MotoOptions{Launcher: c.MotoLauncher, Env: motoEnv, Output: output, Log: s.log})
+	s.moto, err = image.NewMoto(image.MotoOptions{Launcher: c.MotoLauncher, Env: motoEnv, Output: output, Log: s.Log})
 	if err != nil {
 		return err
 	}
-	s.stopOnClose(s.moto.Close)
+	s.OnClose(s.moto.Close)
+	ready := s.Probes.Ready
+	s.Probes.Ready = func(ctx context.Context) error { return errors.Join(ready(ctx), s.motoErr()) }
 	return nil
 }
 
@@ -100,7 +103,7 @@ func environmentWithoutPrefix() []string {
 
 // startHooks runs the image's init hooks in the background, and then prints the ready line.
 // stop interrupts the init hooks, runs the shutdown hooks and kills all child processes.
-func (s *Server) startHooks(ctx context.Context) (stop func()) {
+func (s *session) startHooks(ctx context.Context) (stop func()) {
 	if s.hooks == nil {
 		s.printReadyLine()
 		return func() {}
@@ -113,7 +116,7 @@ func (s *Server) startHooks(ctx context.Context) (stop func()) {
 		}
 		if starting.Err() == nil {
 			s.logFailedHooks()
-			s.output.flush()
+			s.FlushLog()
 			s.printReadyLine()
 		}
 	})
@@ -133,33 +136,20 @@ func (s *Server) startHooks(ctx context.Context) (stop func()) {
 
 // resetRestoresHooks reports whether a reset re-creates the queues and topics of the image's hooks.
 // With persistent data, they cannot be told from the queues of earlier runs.
-func (s *Server) resetRestoresHooks() bool {
-	return s.hooks != nil && s.tempDir != "" && s.config.ConfigFile == "" && len(s.hooks.Status().Scripts) > 0
+func (c *Config) resetRestoresHooks() bool {
+	return c.inImage() && !c.keepsData() && c.ConfigFile == "" && image.FirstHook(c.Root) != ""
 }
 
-// followHooks sets up an in-memory configuration file from which a test reset restores the resources of
-// the init hooks. The file is empty until recordHooksForResets fills it.
-func (s *Server) followHooks(ctx context.Context) error {
-	if !s.resetRestoresHooks() || s.fileWatcher != nil {
-		return nil
-	}
-	s.source.Path = "init-hooks"
-	s.source.InMemory = true
-	s.source.ofHooks.Store(&queuefile.File{})
-	s.source.Read = func(func(string)) (*queuefile.File, []configfile.Problem, error) {
-		return s.source.ofHooks.Load(), nil, nil
-	}
-	return s.watchConfigFile(ctx)
-}
-
-// recordHooksForResets records the current queues and topics, without changing them.
-func (s *Server) recordHooksForResets(ctx context.Context) {
-	if !s.resetRestoresHooks() {
+// recordHookResources exports the queues and topics that the init hooks have created, and makes that export
+// the server's configuration file. A test reset applies the file, and so restores those resources without
+// running the hooks again.
+func (s *session) recordHookResources(ctx context.Context) {
+	if !s.source.followsHooks {
 		return
 	}
-	file, err := s.reconciler().Definitions(ctx, s.Home())
+	file, err := s.Services.Definitions(ctx, s.Home())
 	if err != nil {
-		logConfigWarnings(s.log, []configfile.Problem{{File: s.source.Path, Text: "a reset will delete the queues and topics of the init hooks: " + err.Error()}})
+		s.Log.Warn("warning about the configuration file", slog.String("note", "a reset will delete the queues and topics of the init hooks: "+err.Error()))
 		return
 	}
 	s.source.ofHooks.Store(file)
@@ -167,7 +157,7 @@ func (s *Server) recordHooksForResets(ctx context.Context) {
 
 // logFailedHooks names the init hooks that failed. The server becomes ready regardless, as LocalStack does,
 // and the output of later hooks can bury the original errors.
-func (s *Server) logFailedHooks() {
+func (s *session) logFailedHooks() {
 	var failed []string
 	for _, script := range s.hooks.Status().Scripts {
 		if script.State == "ERROR" {
@@ -178,21 +168,21 @@ func (s *Server) logFailedHooks() {
 		return
 	}
 	advice := "fix the errors above and restart the container"
-	if !s.firstStart {
+	if !s.FirstStart {
 		advice += "; queues and topics were kept from an earlier run, so creating them with different attributes fails until you update or delete them"
 	}
-	s.log.Warn("resources may be missing because init hooks failed", slog.String("hooks", strings.Join(failed, ", ")), slog.String("advice", advice))
+	s.Log.Warn("resources may be missing because init hooks failed", slog.String("hooks", strings.Join(failed, ", ")), slog.String("advice", advice))
 }
 
 // isStarting reports whether the image's init hooks are still running.
-func (s *Server) isStarting() bool {
+func (s *session) isStarting() bool {
 	return s.hooks != nil && !s.hooks.Status().IsCompleted(awsapi.StageReady)
 }
 
-// checkServing returns an error if requests hang or moto has exited.
-func (s *Server) checkServing() error {
-	if s.moto != nil && s.moto.Err() != nil {
-		return s.moto.Err()
+// motoErr returns an error if moto has exited.
+func (s *session) motoErr() error {
+	if s.moto == nil {
+		return nil
 	}
-	return s.gateway.Stuck()
+	return s.moto.Err()
 }

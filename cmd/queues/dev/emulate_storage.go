@@ -1,6 +1,7 @@
-package server
+package dev
 
 import (
+	"cmp"
 	"os"
 	"path"
 	"path/filepath"
@@ -8,35 +9,35 @@ import (
 	"strings"
 )
 
-func (c *Config) keepsData() bool { return c.Data != "" || c.Database.Given() || !c.Dev }
+func (c *Config) keepsData() bool { return c.Data != "" || c.Database.Given() }
 
 // persistIn places the data directory under the first of directories that is on a volume, or else under
 // directories[0]. It changes nothing if storage is already configured, and only warns outside the
 // development image. setting is the name of the emulator's persistence option, for use in warnings.
 func (c *Config) persistIn(setting string, directories ...string) {
 	if c.usesMoto() {
-		c.emulated.warn("%s keeps only SQS and SNS data: buckets, tables and the other resources of moto are lost when the container stops", setting)
+		c.warn("%s keeps only SQS and SNS data: buckets, tables and the other resources of moto are lost when the container stops", setting)
 	}
 	if c.keepsData() {
 		return
 	}
 	if !c.inImage() {
-		c.emulated.warn("%s is not used because its directory is in a container: use --data to keep queues and messages", setting)
+		c.warn("%s is not used because its directory is in a container: use --data to keep queues and messages", setting)
 		return
 	}
 	directory := directories[0]
 	if i := slices.IndexFunc(directories, c.isOnVolume); i >= 0 {
 		directory = directories[i]
 	} else {
-		c.emulated.warn("%s keeps data only until the container is removed: mount a volume at %s", setting, directory)
+		c.warn("%s keeps data only until the container is removed: mount a volume at %s", setting, directory)
 	}
-	c.Data = filepath.Join(c.LikeRoot, directory, "queues")
-	setDefault(&c.Sync, "full")
+	c.Data = filepath.Join(c.Root, directory, "queues")
+	c.Sync = cmp.Or(c.Sync, "full")
 }
 
 // isOnVolume reports whether a directory is at or below a mount point other than the root.
 func (c *Config) isOnVolume(directory string) bool {
-	mounts, _ := os.ReadFile(filepath.Join(c.LikeRoot, "/proc/mounts")) // without /proc, no volume is known
+	mounts, _ := os.ReadFile(filepath.Join(c.Root, "/proc/mounts")) // without /proc, no volume is known
 	for line := range strings.Lines(string(mounts)) {
 		fields := strings.Fields(line) // device, mount point, type and options
 		if len(fields) > 2 && fields[2] != "tmpfs" && strings.HasPrefix(directory+"/", fields[1]+"/") {

@@ -1,6 +1,6 @@
 //go:build unix
 
-package server
+package dev
 
 import (
 	"crypto/tls"
@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"testing"
 
-	"queues/engine"
+	"queues/cmd/queues/server"
 	"queues/gateway/awsapi"
 )
 
@@ -44,16 +44,14 @@ func init() {
 func imageConfig(t *testing.T, files ...string) Config {
 	c := devLike(t, awsapi.LocalStack)
 	c.Data = ""
-	c.Sync = ""
-	c.Stdout = &output{}
-	c.LikeRoot = mounted(t, imageEnvFile, "")
-	c.MotoLauncher = filepath.Join(c.LikeRoot, "moto")
+	c.Root = mounted(t, imageEnvFile, "")
+	c.MotoLauncher = filepath.Join(c.Root, "moto")
 	// A file cannot be executed while the forked child of a parallel test has it open for writing.
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
-	noErrors(t, os.WriteFile(c.MotoLauncher, fmt.Appendf(nil, "#!/bin/sh\nexec '%s' act-as-moto\n", os.Args[0]), 0o700))
+	noErrors(t, os.WriteFile(c.MotoLauncher, fmt.Appendf(nil, "#!/bin/sh\n: >$0.started\nexec '%s' act-as-moto\n", os.Args[0]), 0o700))
 	for i := 0; i < len(files); i += 2 {
-		noErrors(t, saveText(filepath.Join(c.LikeRoot, files[i]), strings.ReplaceAll(files[i+1], "$ROOT", c.LikeRoot)))
+		noErrors(t, saveText(filepath.Join(c.Root, files[i]), strings.ReplaceAll(files[i+1], "$ROOT", c.Root)))
 	}
 	return c
 }
@@ -61,13 +59,13 @@ func imageConfig(t *testing.T, files ...string) Config {
 // waitStdout waits for a line of standard output, and returns all standard output.
 func (r *running) waitStdout(t *testing.T, text string) string {
 	t.Helper()
-	stdout := &running{output: r.config.Stdout.(*output)}
+	stdout := &running{output: r.stdout}
 	stdout.waitOutput(t, text)
 	return stdout.output.String()
 }
 
 func namedPipe(t *testing.T, c Config) string {
-	path := filepath.Join(c.LikeRoot, "pipe")
+	path := filepath.Join(c.Root, "pipe")
 	noErrors(t, syscall.Mkfifo(path, 0o600))
 	return path
 }
@@ -91,7 +89,7 @@ func TestImageRunsHooksInOrder(t *testing.T) {
 		readyHooks+"..data/1.sh", "echo hidden",
 		readyHooks+"notes.txt", "echo text",
 	)
-	noErrors(t, os.Mkdir(filepath.Join(c.LikeRoot, readyHooks, "mistyped.sh"), 0o700))
+	noErrors(t, os.Mkdir(filepath.Join(c.Root, readyHooks, "mistyped.sh"), 0o700))
 	s := transcribe(t, c)
 	want := "billing http://" + s.Addr() + "\nno such bucket\npython in us-east-1\nfloci\nlegacy\ngenerated\nno newline\nReady.\n"
 	if got := s.waitStdout(t, "Ready."); got != want {
@@ -101,7 +99,7 @@ func TestImageRunsHooksInOrder(t *testing.T) {
 	s.waitOutput(t, `init hooks failed" hooks="1.sh, mistyped.sh" advice="fix the errors above and restart the container"`)
 	s.waitOutput(t, "the source of a mount does not exist")
 	s.expect(`"1.sh", "state": "ERROR"}, {"stage": "READY", "name": "2.py", "state": "SUCCESSFUL"`, "GET /_localstack/init/ready")
-	settings, err := os.ReadFile(filepath.Join(c.LikeRoot, imageEnvFile))
+	settings, err := os.ReadFile(filepath.Join(c.Root, imageEnvFile))
 	if want := "endpoint=http://" + s.Addr() + "\nregion=us-east-1\naccount=000000000000\n"; string(settings) != want {
 		t.Errorf("got the settings %q and %v, want %q", settings, err, want)
 	}
@@ -126,7 +124,7 @@ func TestImageServesDuringHooksAndIsReadyAfterThem(t *testing.T) {
 	s.expect("200 ", "GET /_localstack/ready")
 	s.running.ask(t, "GET /health/ready", "", 200, "")
 	s.want(t, "CreateQueue", `{"QueueName":"from-test"}`, 200, "")
-	noErrors(t, s.bench.state.Reset(t.Context(), engine.QueueName{}, false))
+	s.running.ask(t, "POST /test/reset", "{}", 204, "")
 	s.want(t, "ListQueues", `{}`, 200, `["http://`+s.Addr()+`/000000000000/from-hook"]`)
 }
 
@@ -144,7 +142,7 @@ func TestImageStopKillsHooksAndTheirJobs(t *testing.T) {
 	job, err := os.Open(pipe) // returns only if the job has outlived its hook
 	noErrors(t, err)
 	defer job.Close()
-	noErrors(t, r.end(t))
+	noErrors(t, r.end())
 	_, err = io.ReadAll(job) // returns once the job has been killed
 	noErrors(t, err)
 	if got := r.waitStdout(t, "goodbye"); got != "stuck\ngoodbye\n" {
@@ -163,7 +161,7 @@ func TestImageStartsMotoOnFirstUse(t *testing.T) {
 	s.expect("200 ", "GET /")
 	s.expect("<Account>111122223333<", "POST / Action=GetCallerIdentity", signedFor("sts"), form)
 	s.expect("403 ", "PUT /files/a", "Origin: https://evil.example")
-	if s.moto.Started() {
+	if _, err := os.Stat(c.MotoLauncher + ".started"); err == nil {
 		t.Fatal("moto started before it was needed")
 	}
 	s.expect("moto for 111122223333 at http://"+s.Addr(), "PUT /files", signedFor("s3"))
@@ -181,7 +179,8 @@ func TestImageStartsMotoOnFirstUse(t *testing.T) {
 func TestImageWithAccessKeysForwardsNothing(t *testing.T) {
 	t.Parallel()
 	c := imageConfig(t)
-	c.Keys, _, _ = keysFor(t)
+	c.Keys = filepath.Join(t.TempDir(), "keys.yaml")
+	wantExit(t, exitOK, "", "key", "create", "root", "--keys", c.Keys)
 	s := transcribe(t, c)
 	s.expect("UnsupportedService", "PUT /files", signedFor("s3"))
 	s.waitOutput(t, "moto does not work with access keys")
@@ -194,10 +193,12 @@ func TestImageServesHTTPSAndElasticMQsPort(t *testing.T) {
 	noErrors(t, err)
 	c.Listener = free
 	c.emulated.elasticMQPort = portOf(free.Addr())
-	c.emulated.extraPorts = []string{"0"}
+	other, err := net.Listen("tcp", "127.0.0.1:0")
+	noErrors(t, err, other.Close())
+	c.emulated.extraPorts = []string{portOf(other.Addr())}
 	r := run(t, c)
 	r.waitStdout(t, "=== ElasticMQ server")
-	localStack := r.listener.(*onceListener).Listener.(*mergedListener).listeners[1].Addr().String()
+	localStack := other.Addr().String()
 	const createWithoutSuffix = "/?Action=CreateQueue&QueueName=a&Attribute.1.Name=FifoQueue&Attribute.1.Value=true"
 	r.askAt(t, localStack, "GET "+createWithoutSuffix, "", 400, "")
 	r.askAt(t, r.Addr(), "GET "+createWithoutSuffix, "", 200, "/a.fifo")
@@ -214,14 +215,14 @@ func TestImagePersistsInTheVolume(t *testing.T) {
 	r.waitOutput(t, "the other resources of moto are lost")
 	r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
 	r.want(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"kept"}`, 200, "")
-	noErrors(t, r.end(t))
+	noErrors(t, r.end())
 	run(t, c).want(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, "kept")
 }
 
 func TestImageMentionsPersistedDataAfterHookFails(t *testing.T) {
 	t.Setenv("PERSISTENCE", "1")
 	c := imageConfig(t, readyHooks+"1.sh", "exit 1")
-	noErrors(t, run(t, c).end(t))
+	noErrors(t, run(t, c).end())
 	run(t, c).waitOutput(t, "kept from an earlier run")
 }
 
@@ -253,15 +254,14 @@ func TestImageAppliesSettings(t *testing.T) {
 	} {
 		t.Run(test.want, func(t *testing.T) {
 			setVariables(t, test.env)
-			c := Config{Dev: true, MotoLauncher: "moto", Listen: "0.0.0.0", Admin: "0.0.0.0:9325", LikeRoot: t.TempDir()}
+			c := Config{Config: server.Config{Dev: true, Listen: "0.0.0.0", Admin: "0.0.0.0:9325"}, MotoLauncher: "moto", Root: t.TempDir()}
 			if test.file != "" {
-				c.LikeRoot = mounted(t, test.file, test.content)
+				c.Root = mounted(t, test.file, test.content)
 			}
-			warnings, err := c.applyEmulatorSettings()
-			noErrors(t, err)
-			c = c.withDefaults()
+			noErrors(t, c.applyEmulatorSettings())
+			c.Config = c.WithDefaults()
 			got := fmt.Sprintln(c.Like, c.Listen, c.emulated.extraPorts, c.Admin, c.Region, c.Account, "log="+c.LogLevel,
-				"data="+strings.TrimPrefix(c.Data, c.LikeRoot), c.Sync, "url="+c.emulated.external.BaseURL("http://caller"), warnings)
+				"data="+strings.TrimPrefix(c.Data, c.Root), c.Sync, "url="+c.Emulation.Address.BaseURL("http://caller"), c.Emulation.Warnings)
 			if !strings.Contains(got, test.want) {
 				t.Errorf("got %s, want %q", got, test.want)
 			}

@@ -1,0 +1,49 @@
+package dev
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"queues/cmd/queues/dev/image"
+	"queues/cmd/queues/server"
+	"queues/gateway/awsapi"
+)
+
+func (c *Config) validateForward() error {
+	if len(c.Forward) == 0 {
+		return nil
+	}
+	if _, err := awsapi.ParseTargets(c.Forward); err != nil {
+		return fmt.Errorf("--forward: %w", err)
+	}
+	return c.canForward()
+}
+
+// canForward returns an error if other settings rule out forwarding.
+func (c *Config) canForward() error {
+	guarded := c.hasAccessKeys() || c.RequireTLS || c.Strict
+	return errors.Join(
+		require(!guarded, "--forward: forwarded requests are not authenticated: remove the access keys and --require-tls"),
+		require(c.PublicURL == "" || server.IsOrigin(strings.TrimSuffix(c.PublicURL, "/")), "--forward: S3 would take the path of --public-url for a bucket name; remove the path"))
+}
+
+// openForwarder creates the proxy for other AWS services, and lists those services in the health checks.
+// It does nothing without --forward and moto.
+func (s *session) openForwarder() {
+	targets, _ := awsapi.ParseTargets(s.config.Forward) // they are validated
+	listed := s.config.emulated.services
+	switch {
+	case s.moto != nil:
+		s.forwarder = awsapi.NewForwarder(targets, s.moto, s.Log)
+		listed = slices.Concat(listed, image.MotoServices)
+	case len(targets) > 0:
+		s.forwarder = awsapi.NewForwarder(targets, nil, s.Log)
+	default:
+		return
+	}
+	s.OnClose(s.forwarder.Close)
+	s.Probes.Forwarded = func(ctx context.Context) []string { return s.forwarder.Reachable(ctx, listed) }
+}
