@@ -1,15 +1,22 @@
 package eventsource
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 
 	"queues/compat/eventsource/filter"
 	"queues/engine"
 	"queues/engine/base/jsontree"
+)
+
+// The steps that filtering one message may take; see [filter.MatchAny]. They allow a few milliseconds for a
+// small message, and a few hundred for a megabyte.
+const (
+	stepsPerMessage = 1 << 19
+	stepsPerByte    = 32
 )
 
 // criteria are the filters of one function.
@@ -59,10 +66,11 @@ func newCriteria(queue engine.QueueName, patterns []string) (*criteria, error) {
 	return c, nil
 }
 
-// match reports whether a message matches at least one of the patterns.
-func (c *criteria) match(d *engine.Delivery) bool {
+// match reports whether a message matches at least one of the patterns. If it cannot tell, it returns
+// [filter.ErrTooExpensive] or the context's error.
+func (c *criteria) match(ctx context.Context, d *engine.Delivery) (bool, error) {
 	if d.Pointer != nil && c.needsBody {
-		return true // a large body is not loaded, and a false mismatch would delete the message
+		return true, nil // a large body is not loaded, and a false mismatch would delete the message
 	}
 	record := map[string]any{}
 	if c.needsRecord {
@@ -75,6 +83,9 @@ func (c *criteria) match(d *engine.Delivery) bool {
 		if len(d.Body) > jsontree.LargeBytes {
 			c.largeBody.Lock()
 			defer c.largeBody.Unlock()
+			if err := ctx.Err(); err != nil {
+				return false, err
+			}
 		}
 		record["body"] = filter.DecodeBody(d.Body)
 	}
@@ -88,5 +99,5 @@ func (c *criteria) match(d *engine.Delivery) bool {
 			record["body"] = []any{d.Body, *unquoted}
 		}
 	}
-	return slices.ContainsFunc(patterns, func(p *filter.Pattern) bool { return p.Match(record) })
+	return filter.MatchAny(ctx, patterns, record, stepsPerMessage+stepsPerByte*d.Size())
 }

@@ -97,8 +97,11 @@ func TestCriteria(t *testing.T) {
 		{`{"attributes":{"MessageGroupId":["g"]}}`, `text`, false},
 	} {
 		criteria, err := newCriteria(engine.QueueName{}, []string{c.pattern})
+		if err != nil {
+			t.Fatalf("%+v: %v", c, err)
+		}
 		m := engine.Message{Body: c.body, Attributes: []engine.Attribute{{Name: "kind", Type: "String", Value: []byte("x")}}}
-		if err != nil || criteria.match(&engine.Delivery{Message: m}) != c.want {
+		if got, err := criteria.match(t.Context(), &engine.Delivery{Message: m}); err != nil || got != c.want {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}
@@ -115,7 +118,7 @@ func FuzzTexts(f *testing.F) {
 		if r := (ResponseOptions{ItemFailures: ItemFailuresOff}).Result([]byte(text), b, slog.New(slog.DiscardHandler)); r.Kind != consumer.Answered || r.Outcomes != nil {
 			t.Errorf("without item failures: %+v", r)
 		}
-		if !criteria.match(&b.Messages[0]) {
+		if matched, _ := criteria.match(t.Context(), &b.Messages[0]); !matched {
 			t.Error("the message was filtered")
 		}
 	})

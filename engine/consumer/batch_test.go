@@ -2,6 +2,7 @@ package consumer_test
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -141,7 +142,7 @@ func TestFilter(t *testing.T) {
 		consumer.FilteredLeave:      {"0s a1", "a2#1 a3#0", ""},
 	} {
 		run(t, setup{kind: engine.FIFO, maxReceives: 5}, func(r *rig) {
-			e := r.consume(consumer.Settings{Filter: func(d *engine.Delivery) bool { return d.Body != "a2" }, Filtered: rule}, accept)
+			e := r.consume(consumer.Settings{Filter: func(_ context.Context, d *engine.Delivery) (bool, error) { return d.Body != "a2", nil }, Filtered: rule}, accept)
 			r.send("a1", "a2", "a3")
 			e.wantBatches(want.batch)
 			r.wantMessages("q", strings.Fields(want.q)...)
@@ -153,11 +154,34 @@ func TestFilter(t *testing.T) {
 
 func TestFilteredMessageThatIsLeftNeverBecomesADeadLetter(t *testing.T) {
 	run(t, setup{maxReceives: 3}, func(r *rig) {
-		r.consume(consumer.Settings{Filter: func(*engine.Delivery) bool { return false }, Filtered: consumer.FilteredLeave}, accept)
+		r.consume(consumer.Settings{Filter: func(context.Context, *engine.Delivery) (bool, error) { return false, nil }, Filtered: consumer.FilteredLeave}, accept)
 		r.send("a")
 		advance(time.Hour + time.Second)
 		r.wantMessages("dead")
 		r.wantMessages("q", "a#1")
+	})
+}
+
+func TestMessageIsDeliveredIfTheFilterFails(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		fails := func(context.Context, *engine.Delivery) (bool, error) { return false, errors.New("too expensive") }
+		e := r.consume(consumer.Settings{Filter: fails}, accept)
+		r.send("a")
+		e.wantBatches("0s a")
+	})
+}
+
+// Filtering the whole claim would take longer than a claim may, so the batch would never be delivered.
+func TestSlowFilterShortensTheBatch(t *testing.T) {
+	run(t, setup{kind: engine.FIFO}, func(r *rig) {
+		slow := func(context.Context, *engine.Delivery) (bool, error) {
+			time.Sleep(5 * time.Second)
+			return true, nil
+		}
+		e := r.consume(consumer.Settings{Filter: slow}, accept)
+		r.send("a1", "a2", "a3")
+		advance(time.Minute)
+		e.wantBatches("5s a1", "10s a2", "15s a3")
 	})
 }
 

@@ -27,7 +27,7 @@ func (a *attempt) claim(ctx context.Context) []engine.Delivery {
 	a.snapshot = q.Queue
 	a.claimedAt = a.clock.Now()
 	rest := settlement{attempt: a}
-	batch := a.selectBatch(a.deliverable(res.Messages, &rest), &rest)
+	batch := a.selectBatch(a.deliverable(ctx, res.Messages, &rest), &rest)
 	res.More = res.More || len(rest.undo) > 0 || err != nil
 	rest.settle()
 	if len(batch) > 0 && !a.canStillDeliver(ctx, &batch[0]) {
@@ -95,9 +95,14 @@ func (a *attempt) claimFailed(err error) {
 	}
 }
 
+// maxFilterTime limits how long the messages of one claim are filtered. It is far below responseGrace,
+// because a claim that takes longer than that is released and would be filtered again forever.
+const maxFilterTime = time.Second
+
 // deliverable returns the claimed messages that should be delivered. It adds to rest the messages that are
-// filtered out, have no retries left, or must wait behind a filtered message of their FIFO group.
-func (a *attempt) deliverable(claimed []engine.Delivery, rest *settlement) []engine.Delivery {
+// filtered out, have no retries left, or must wait behind a filtered message of their FIFO group or for
+// the next claim.
+func (a *attempt) deliverable(ctx context.Context, claimed []engine.Delivery, rest *settlement) []engine.Delivery {
 	settings := &a.config.Settings
 	deliversAll := settings.Filter == nil && settings.MaxRetries == nil
 	if len(claimed) == 0 || deliversAll {
@@ -105,12 +110,14 @@ func (a *attempt) deliverable(claimed []engine.Delivery, rest *settlement) []eng
 	}
 	kept := make([]engine.Delivery, 0, len(claimed))
 	var filtered, exhausted int64
+	outOfTime := false
 	for i := range claimed {
 		d := &claimed[i]
+		outOfTime = outOfTime || (i > 0 && a.clock.Now().Sub(a.claimedAt) > maxFilterTime)
 		switch {
-		case rest.blockedGroups[d.Group]:
+		case rest.blockedGroups[d.Group] || outOfTime || ctx.Err() != nil:
 			rest.undo = append(rest.undo, *d)
-		case settings.Filter != nil && !settings.Filter(d):
+		case a.filterRejects(ctx, d):
 			filtered++
 			rest.addFiltered(d)
 		case a.exhaustedEarlier(d) && rest.canDeadLetter():
@@ -129,6 +136,20 @@ func (a *attempt) deliverable(claimed []engine.Delivery, rest *settlement) []eng
 		a.log.Warn("a consumer's filter has rejected a message for the first time", slog.Bool("deleted", settings.Filtered == FilteredDelete))
 	}
 	return kept
+}
+
+// filterRejects reports whether the consumer has a filter that rejects the message. If the filter fails,
+// the message is delivered, because a rejected message may be deleted.
+func (a *attempt) filterRejects(ctx context.Context, d *engine.Delivery) bool {
+	filter := a.config.Settings.Filter
+	if filter == nil {
+		return false
+	}
+	matches, err := filter(ctx, d)
+	if err != nil && ctx.Err() == nil && !a.filterFailed.Swap(true) {
+		a.log.Warn("a consumer delivers messages that its filter cannot evaluate", slog.String("message_id", d.ID.String()), slog.Any("error", err))
+	}
+	return err == nil && !matches
 }
 
 // exhaustedEarlier reports whether a message had used up its retries before this receive, as happens after

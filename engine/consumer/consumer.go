@@ -27,6 +27,8 @@ type consumer struct {
 	// losesErrors is true while the last errors of messages cannot be stored. It prevents repeated
 	// warnings.
 	losesErrors atomic.Bool
+	// filterFailed is true once a failure of the filter has been logged.
+	filterFailed atomic.Bool
 
 	mu      sync.Mutex
 	stored  storedState

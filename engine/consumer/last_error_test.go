@@ -1,6 +1,7 @@
 package consumer_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -28,10 +29,10 @@ func TestDeadLettersKeepLastError(t *testing.T) {
 			"a1 " + asked + "retry it", "a2 " + asked + "retry it along with an earlier message of its group",
 		}},
 		"Filtered": {engine.Standard, consumer.Settings{
-			Filter: func(d *engine.Delivery) bool { return d.Body != "a2" }, Filtered: consumer.FilteredDeadLetter,
+			Filter: func(_ context.Context, d *engine.Delivery) (bool, error) { return d.Body != "a2", nil }, Filtered: consumer.FilteredDeadLetter,
 		}, accept, []string{"a2 the consumer's filter rejected it"}},
 		"LongAnswer": {engine.Standard, consumer.Settings{
-			Filter: func(d *engine.Delivery) bool { return d.Body == "a1" },
+			Filter: func(_ context.Context, d *engine.Delivery) (bool, error) { return d.Body == "a1", nil },
 		}, answer, []string{"a1 HTTP 500: x" + strings.Repeat("é", 506)}},
 	} {
 		t.Run(name, func(t *testing.T) {

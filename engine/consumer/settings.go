@@ -2,6 +2,7 @@ package consumer
 
 import (
 	"cmp"
+	"context"
 	"math/rand/v2"
 	"net/url"
 	"time"
@@ -116,8 +117,8 @@ type Settings struct {
 	BlameMessages bool
 
 	// Filter, if not nil, reports whether to deliver a message. Filtered applies to the
-	// rejected ones.
-	Filter   func(*engine.Delivery) bool
+	// rejected ones. It must return soon after its context is done. After an error, the message is delivered.
+	Filter   func(context.Context, *engine.Delivery) (bool, error)
 	Filtered Filtered
 }
 

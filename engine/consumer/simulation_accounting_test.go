@@ -236,7 +236,9 @@ func (w *world) configureConsumers() {
 	w.Put(consumer.Spec{ID: "q", Queue: named("q"), Settings: settings, Target: w})
 	w.Put(consumer.Spec{ID: "events", Queue: named("events"), Target: w.function, Settings: consumer.Settings{
 		BlameMessages: true, FixedConcurrency: true, RetryAfterVisibility: true,
-		Filter:   func(d *engine.Delivery) bool { return !strings.Contains(d.Body, "unwanted") },
+		Filter: func(_ context.Context, d *engine.Delivery) (bool, error) {
+			return !strings.Contains(d.Body, "unwanted"), nil
+		},
 		Filtered: consumer.FilteredDelete,
 	}})
 }

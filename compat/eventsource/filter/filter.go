@@ -62,7 +62,7 @@ func Decode(text string) any {
 }
 
 // DecodeBody is like [Decode], but its result takes much less memory and is only useful to
-// [Pattern.Match].
+// [MatchAny].
 func DecodeBody(text string) any {
 	document, ok := jsontree.Parse(text, func(n json.Number) any { return n })
 	if !ok || isLeaf(document) {
@@ -146,57 +146,6 @@ func (p *Pattern) Paths() []string {
 		paths = append(paths, other.Paths()...)
 	}
 	return paths
-}
-
-// Match reports whether a document fits the pattern. Its values come from [Decode] or [DecodeBody].
-func (p *Pattern) Match(document any) bool {
-	for _, f := range p.fields {
-		found := false
-		matched := anyAt(document, "."+f.path, func(leaf any) bool {
-			found = true
-			return matchesAny(f.predicates, leaf)
-		})
-		validlyAbsent := !found && f.mayBeAbsent
-		if !matched && !validlyAbsent {
-			return false
-		}
-	}
-	for _, choice := range p.alternatives {
-		if !slices.ContainsFunc(choice, func(other *Pattern) bool { return other.Match(document) }) {
-			return false
-		}
-	}
-	return true
-}
-
-// anyAt reports whether a leaf at the path satisfies the predicate. The path has a dot before
-// each name.
-func anyAt(value any, path string, t predicate) bool {
-	switch v := value.(type) {
-	case []any:
-		return slices.ContainsFunc(v, func(element any) bool { return anyAt(element, path, t) })
-	case jsontree.Object:
-		return slices.ContainsFunc(v, func(m jsontree.Member) bool { return anyInMember(m.Name, m.Value, path, t) })
-	case map[string]any:
-		for key, child := range v {
-			if anyInMember(key, child, path, t) {
-				return true
-			}
-		}
-		return false
-	}
-	return path == "" && t(value)
-}
-
-// anyInMember reports whether path starts with the JSON object key name, and a leaf of value at the rest
-// of the path satisfies t. The path has a dot before each key.
-func anyInMember(name string, value any, path string, t predicate) bool {
-	if path == "" {
-		return false
-	}
-	rest, ok := strings.CutPrefix(path[1:], name)
-	isWholeName := rest == "" || rest[0] == '.'
-	return ok && isWholeName && anyAt(value, rest, t)
 }
 
 func isLeaf(value any) bool {

@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"math"
 	"strings"
 	"testing"
 )
@@ -43,6 +44,15 @@ func inField(value string) string {
 	return `{"v":` + value + `}`
 }
 
+func matches(t *testing.T, p *Pattern, document any) bool {
+	t.Helper()
+	matched, err := MatchAny(t.Context(), []*Pattern{p}, document, math.MaxInt)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return matched
+}
+
 func TestMatch(t *testing.T) {
 	for _, c := range cases {
 		p, err := Parse(inField(c.pattern))
@@ -51,7 +61,7 @@ func TestMatch(t *testing.T) {
 		}
 		for want, values := range map[bool]string{true: c.match, false: c.others} {
 			for value := range strings.FieldsSeq(values) {
-				if got := p.Match(DecodeBody(inField(value))); got != want {
+				if got := matches(t, p, DecodeBody(inField(value))); got != want {
 					t.Errorf("%s on %s: got %t", c.pattern, value, got)
 				}
 			}
@@ -88,7 +98,7 @@ func FuzzPattern(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if document := Decode(text); p.Match(DecodeBody(text)) != nested.Match(map[string]any{"v": []any{document}}) {
+		if document := Decode(text); matches(t, p, DecodeBody(text)) != matches(t, nested, map[string]any{"v": []any{document}}) {
 			t.Errorf("%s on %s differs when nested", pattern, text)
 		}
 	})

@@ -12,12 +12,8 @@ import (
 
 const ignoreCase = "equals-ignore-case"
 
-// predicate checks one leaf: a string, a [json.Number], a bool or nil.
-type predicate func(leaf any) bool
-
-func matchesAny(predicates []predicate, leaf any) bool {
-	return slices.ContainsFunc(predicates, func(t predicate) bool { return t(leaf) })
-}
+// predicate tests the current leaf of a matcher.
+type predicate func(*matcher) bool
 
 // operator returns the key and value of a single-key object. Otherwise name is empty.
 func operator(entry any) (name string, operand any) {
@@ -41,7 +37,7 @@ func newPredicate(entry any) (predicate, error) {
 		if operand != true {
 			return nil, errors.New("exists takes true or false")
 		}
-		return func(any) bool { return true }, nil
+		return func(*matcher) bool { return true }, nil
 	case "anything-but":
 		return anythingBut(operand)
 	case "numeric":
@@ -62,12 +58,9 @@ const maxExact = 1 << 53
 func equalTo(entry any) predicate {
 	want, isNumber := number(entry)
 	if !isNumber || math.Abs(want) >= maxExact {
-		return func(leaf any) bool { return leaf == entry }
+		return func(m *matcher) bool { return m.leaf.value == entry }
 	}
-	return func(leaf any) bool {
-		n, ok := number(leaf)
-		return ok && n == want
-	}
+	return func(m *matcher) bool { return m.leaf.isNumber && m.leaf.number == want }
 }
 
 // looselyEqualTo is equalTo, except that a string also equals a number or boolean with the same
@@ -75,34 +68,36 @@ func equalTo(entry any) predicate {
 // comparison would make it delete more messages.
 func looselyEqualTo(entry any) predicate {
 	equal := equalTo(entry)
-	text := asText(entry)
-	return func(leaf any) bool { return equal(leaf) || asText(leaf) == text }
-}
-
-// asText converts a number or boolean to a string, and returns other leaves unchanged.
-func asText(leaf any) any {
-	switch leaf.(type) {
-	case json.Number, bool:
-		return fmt.Sprint(leaf)
+	if entry == nil {
+		return equal
 	}
-	return leaf
+	text := newLeaf(entry).text
+	return func(m *matcher) bool { return equal(m) || (m.leaf.value != nil && m.leaf.text == text) }
 }
 
 // onString makes a predicate that only strings can satisfy.
 func onString(matches func(string) bool) predicate {
-	return func(leaf any) bool {
-		text, ok := leaf.(string)
+	return func(m *matcher) bool {
+		text, ok := m.leaf.value.(string)
 		return ok && matches(text)
+	}
+}
+
+// scanning is like onString, for a test that may read the whole string.
+func scanning(matches func(string) bool) predicate {
+	return func(m *matcher) bool {
+		text, ok := m.leaf.value.(string)
+		return ok && m.spend(parseSteps+len(text)) && matches(text)
 	}
 }
 
 // stringPredicate compiles a prefix, suffix, equals-ignore-case or wildcard operator.
 func stringPredicate(name string, operand any) (predicate, error) {
-	fold := func(text string) string { return text }
 	isAffix := name == "prefix" || name == "suffix"
-	if inner, text := operator(operand); inner == ignoreCase && isAffix {
-		operand = text
-		fold = strings.ToLower
+	inner, innerOperand := operator(operand)
+	ignoresCase := inner == ignoreCase && isAffix
+	if ignoresCase {
+		operand = innerOperand
 	}
 	var compare func(text, want string) bool
 	switch name {
@@ -124,8 +119,11 @@ func stringPredicate(name string, operand any) (predicate, error) {
 	if name == "wildcard" {
 		return wildcard(want)
 	}
-	want = fold(want)
-	return onString(func(text string) bool { return compare(fold(text), want) }), nil
+	if ignoresCase {
+		want = strings.ToLower(want)
+		return scanning(func(text string) bool { return compare(strings.ToLower(text), want) }), nil
+	}
+	return onString(func(text string) bool { return compare(text, want) }), nil
 }
 
 // anythingBut compiles the anything-but operator, which matches every value that its operand does not
@@ -153,7 +151,7 @@ func anythingBut(operand any) (predicate, error) {
 			return nil, err
 		}
 	}
-	return func(leaf any) bool { return !matchesAny(predicates, leaf) }, nil
+	return func(m *matcher) bool { return !m.matchesAny(predicates) }, nil
 }
 
 // bound is one comparison of "numeric".
@@ -191,9 +189,8 @@ func numeric(operand any) (predicate, error) {
 	if len(bounds) == 2 && !isRange {
 		return nil, invalid
 	}
-	return func(leaf any) bool {
-		n, ok := number(leaf)
-		return ok && low.allows(n) && high.allows(n)
+	return func(m *matcher) bool {
+		return m.leaf.isNumber && low.allows(m.leaf.number) && high.allows(m.leaf.number)
 	}, nil
 }
 
@@ -211,7 +208,7 @@ func cidr(operand any) (predicate, error) {
 	if err != nil {
 		return nil, errors.New(`cidr takes a network, such as "10.0.0.0/24"`)
 	}
-	return onString(func(text string) bool {
+	return scanning(func(text string) bool {
 		addr, err := netip.ParseAddr(text)
 		return err == nil && prefix.Contains(addr)
 	}), nil
@@ -225,7 +222,7 @@ func wildcard(pattern string) (predicate, error) {
 		return nil, err
 	}
 	last := len(literals) - 1
-	return onString(func(text string) bool {
+	return scanning(func(text string) bool {
 		text, ok := strings.CutPrefix(text, literals[0])
 		if last == 0 {
 			return ok && text == ""

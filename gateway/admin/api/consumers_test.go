@@ -122,7 +122,7 @@ func TestConsumerNotices(t *testing.T) {
 			e.do("POST", "/api/queues/q/consumers/f/pause", nil).status(200)
 		}, nil, "The function f is paused"},
 		"Filter": {func(e *env) {
-			e.putFunction("f", "q", endpoints{consumer.Answered}, consumer.Settings{Filter: func(*engine.Delivery) bool { return false }})
+			e.putFunction("f", "q", endpoints{consumer.Answered}, consumer.Settings{Filter: func(context.Context, *engine.Delivery) (bool, error) { return false, nil }})
 		}, "filter_deletes", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
