@@ -208,8 +208,8 @@ type Tx interface {
 	EndUpload(body engine.BodyID, now rules.Time) error
 	// RollUp writes blocks of a queue's history, and deletes the rows that they replace.
 	RollUp(r RollUp) error
-	// CollectGarbage deletes a bounded number of garbage rows: rows of old epochs, expired deduplication entries,
-	// and the chunks of ended uploads. idle is true if no other work is waiting.
+	// CollectGarbage deletes garbage, bounded in rows and in bytes: rows of old epochs, expired deduplication
+	// entries, and the chunks of ended uploads. idle is true if no other work is waiting.
 	CollectGarbage(now rules.Time, idle bool) (engine.SweepResult, error)
 
 	// Commit writes the changes and makes the transaction durable.

@@ -16,6 +16,9 @@ import (
 // garbageRows is the maximum number of rows that one garbage collection step deletes from a table.
 const garbageRows = 500
 
+// garbageBytes is the size of the deleted messages after which a step deletes no more messages.
+const garbageBytes = 8 << 20
+
 const insertGarbageSQL = `insert into garbage (epoch) values ($1)`
 
 // collectGarbageSQL deletes some rows of the discarded epoch that has waited longest and that no other
@@ -25,18 +28,20 @@ const insertGarbageSQL = `insert into garbage (epoch) values ($1)`
 const collectGarbageSQL = `with
 	g as (delete from garbage where ctid = (
 		select ctid from garbage where at >= $1 order by at, epoch limit 1 for update skip locked) returning *),
-	m as (delete from message where ctid = any(array(select r.ctid from g cross join lateral (
-		select ctid from message where epoch = g.epoch and id >= g.next_id order by id limit $2) r)) returning id, substr(meta, 1, 33) as head),
+	oldest as (select r.ctid as place, sum(r.bytes) over (order by r.id) - r.bytes as bytes_before from g cross join lateral (
+		select ctid, id, octet_length(meta) + octet_length(body) as bytes from message where epoch = g.epoch and id >= g.next_id order by id limit $2) r),
+	m as (delete from message where ctid = any(array(select place from oldest where bytes_before < $5)) returning id, substr(meta, 1, 33) as head),
+	rest as (select count(*) = $2 or count(*) > (select count(*) from m) as has_messages from oldest),
 	loose as (insert into upload (body, until) select encode(substr(head, 18), 'hex')::uuid, $3 from m
 		where substr(head, 1, 1) in ('\x05', '\x07') and length(head) = 33 on conflict do nothing),
 	d as (delete from delivery where ctid = any(array(select r.ctid from g cross join lateral (
 		select ctid from delivery where epoch = g.epoch and id between g.next_id and (select max(id) from m) order by id limit $2) r))),
 	p as (delete from grp where ctid = any(array(select r.ctid from g cross join lateral (
 		select ctid from grp where epoch = g.epoch and grp >= g.next_grp order by grp, version limit $2) r
-		where (select count(*) from m) < $2)) returning grp),
+		where not (select has_messages from rest))) returning grp),
 	again as (insert into garbage (epoch, next_id, next_grp)
 		select epoch, coalesce((select max(id) + 1 from m), next_id), coalesce((select max(grp::text collate "C")::uuid from p), next_grp)
-		from g where (select count(*) from m) = $2 or (select count(*) from p) = $2)
+		from g where (select has_messages from rest) or (select count(*) from p) = $2)
 	select exists (select from g), least((select at from garbage where at >= $1 order by at, epoch limit 1), ` + databaseNow + `), ` + databaseNow + `,
 		(select until from upload where until > 0 and until >= $4 order by until limit 1)`
 
@@ -65,7 +70,7 @@ func (d *driver) collectGarbage(ctx context.Context, c *conn, now int64) (found 
 	var until *int64
 	from := d.sweeps.garbage.from(d)
 	uploadsFrom := d.sweeps.uploads.from(d)
-	if err := c.QueryRow(ctx, collectGarbageSQL, from, garbageRows, now, uploadsFrom).Scan(&found, &first, &databaseTime, &until); err != nil {
+	if err := c.QueryRow(ctx, collectGarbageSQL, from, garbageRows, now, uploadsFrom, garbageBytes).Scan(&found, &first, &databaseTime, &until); err != nil {
 		return false, 0, err
 	}
 	uploadEnds = rules.Never

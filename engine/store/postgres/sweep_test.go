@@ -4,10 +4,13 @@ package postgres
 
 import (
 	"context"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/google/uuid"
 
 	"queues/engine"
 	"queues/engine/store/internal/rules"
@@ -32,6 +35,23 @@ func TestSweepCollectsGarbageInSteps(t *testing.T) {
 	b.sweepAll()
 	b.wantRows(3, "message", "delivery", "grp")
 	b.wantRows(0, "garbage")
+}
+
+func TestSweepOfLargeMessagesIsBoundedInBytes(t *testing.T) {
+	b := newManualNode(t)
+	q := b.create("q")
+	for range 12 {
+		id := uuid.New()
+		m := engine.Message{ID: engine.MessageID(id), Body: strings.Repeat("x", 1<<20), Group: "g", Dedup: id.String()}
+		_, err := b.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{{Message: m}}})
+		b.ok(err)
+	}
+	b.ok(b.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: q.ID}))
+	_, err := b.Sweep(t.Context())
+	b.ok(err)
+	b.wantRows(4, "message")
+	b.sweepAll()
+	b.wantRows(0, "message", "delivery", "grp", "garbage")
 }
 
 func TestSweepCollectsOldRows(t *testing.T) {
@@ -90,7 +110,7 @@ func TestSweepWalksDeletedRowsOnce(t *testing.T) {
 	b.sql.do("delete from alarm; delete from garbage; delete from memo")
 	look := func() [2]int {
 		o := b.driver.newOverdue()
-		return [...]int{b.pages(nextSweepsSQL, o.sweepsFrom, o.now, 1), b.pages(collectGarbageSQL, o.garbageFrom, 1, o.now, o.uploadsFrom)}
+		return [...]int{b.pages(nextSweepsSQL, o.sweepsFrom, o.now, 1), b.pages(collectGarbageSQL, o.garbageFrom, 1, o.now, o.uploadsFrom, garbageBytes)}
 	}
 	if n := b.pages(nextSweepsSQL, 0, b.driver.now(), 1); n < 50 {
 		t.Fatalf("the deleted rows cost only %d pages", n)

@@ -45,8 +45,9 @@ func (c *Copy) Read(p []byte) (int, error) {
 // Close discards the temporary backup file and frees its disk space.
 func (c *Copy) Close() error { return c.close() }
 
-// Backup copies a consistent snapshot of the running store. The file is in the
-// data directory but already unlinked, so it cannot be left behind.
+// Backup copies a consistent snapshot of the running store, without the messages that were
+// deleted or purged before the call. The file is in the data directory but
+// already unlinked, so it cannot be left behind.
 //
 // It returns Overloaded while another backup is being created or read. It returns Unavailable if disk
 // space runs out, the WAL grows too large or a data file is missing. It returns Closed if the store
@@ -73,7 +74,7 @@ func (s *Store) backup(ctx context.Context) (*Copy, error) {
 	if err := s.file.CheckFilesExist(); err != nil {
 		return nil, err
 	}
-	if err := s.checkSpaceForBackup(); err != nil {
+	if err := s.collectDeleted(ctx); err != nil {
 		return nil, err
 	}
 	file, err := s.copyFile(ctx)
@@ -113,9 +114,13 @@ func (s *Store) copyFile(ctx context.Context) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+	size, err := s.checkSpaceForBackup(from)
+	if err != nil {
+		return nil, errors.Join(err, from.Close())
+	}
 	s.backupHoldsWAL.Store(true)
 	defer s.backupHoldsWAL.Store(false)
-	file, err := s.file.Copy(from, func(size int64) error { return s.mayContinue(ctx, size) })
+	file, err := s.file.Copy(s.o.cacheSize(2), func() error { return s.mayContinue(ctx, size) })
 	err = errors.Join(err, s.catchUpWAL(from), from.Close())
 	if err != nil && file != nil {
 		err = errors.Join(err, file.Close())
@@ -139,18 +144,18 @@ func (s *Store) mayContinue(ctx context.Context, size int64) error {
 	return nil
 }
 
-// checkSpaceForBackup returns an error unless the disk has enough free space for a copy of the database
-// and its WAL.
-func (s *Store) checkSpaceForBackup() error {
-	info, err := os.Stat(s.file.Path())
+// checkSpaceForBackup returns the number of bytes in use in the database, or an error if the disk has too
+// little free space for a copy of them.
+func (s *Store) checkSpaceForBackup(c *sqlitedb.Conn) (int64, error) {
+	size, err := c.Int("SELECT (page_count - freelist_count) * page_size FROM pragma_page_count, pragma_freelist_count, pragma_page_size")
 	if err != nil {
-		return err
+		return 0, err
 	}
-	need := info.Size() + s.file.WALSize() + backupMinFreeBytes
+	need := size + s.file.WALSize() + backupMinFreeBytes
 	if s.diskFull.Load() || !s.file.HasFreeSpace(need) {
-		return errNoSpaceForBackup(need)
+		return 0, errNoSpaceForBackup(need)
 	}
-	return nil
+	return size, nil
 }
 
 // catchUpWAL checkpoints the WAL that built up during a backup. Otherwise the

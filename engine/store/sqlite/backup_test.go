@@ -1,6 +1,7 @@
 package sqlite
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,8 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -135,6 +138,42 @@ func TestBackupUnderLoad(t *testing.T) {
 	}
 }
 
+func TestBackupHoldsNoDeletedMessages(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	kept := f.create("kept")
+	drained := f.create("drained")
+	purged := f.create("purged")
+	for _, repeats := range []int{1, 100, 20_000} { // within a page, and on pages of their own
+		for range 5 {
+			f.sendAll(kept, engine.Message{Body: "kept"})
+			f.sendAll(drained, engine.Message{Body: strings.Repeat("deleted body", repeats)})
+			f.sendAll(purged, engine.Message{Body: strings.Repeat("deleted body", repeats)})
+		}
+	}
+	f.sendAll(purged, engine.Message{Large: f.upload(purged, 3)})
+	for range 15 {
+		f.ack(drained, f.receive(drained, 1)...)
+	}
+	if err := f.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: purged.ID}); err != nil {
+		t.Fatal(err)
+	}
+	path := f.backup()
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, deleted := range []string{"deleted body", "chunk 0", "chunk 2"} {
+		if bytes.Contains(data, []byte(deleted)) {
+			t.Errorf("the backup contains %q", deleted)
+		}
+	}
+	if len(data) > 256<<10 {
+		t.Errorf("the backup of 15 small messages has %d bytes", len(data))
+	}
+	restored(t, path, f.clock).wantSizes(kept, 15, 0, 0)
+}
+
 // TestInterruptedBackup interrupts a backup in every way.
 func TestInterruptedBackup(t *testing.T) {
 	t.Parallel()
@@ -146,6 +185,16 @@ func TestInterruptedBackup(t *testing.T) {
 		if _, err := f.Backup(ctx); !errors.Is(err, context.Canceled) {
 			t.Errorf("Backup gave %v, want a cancellation", err)
 		}
+		f.backup()
+	})
+	t.Run("DuringTheCopy", func(t *testing.T) {
+		t.Parallel()
+		f := open(t)
+		f.sendAll(f.create("q"), slices.Repeat([]engine.Message{{Body: strings.Repeat("x", 1<<20)}}, 5)...)
+		if _, err := f.file.Copy(f.o.cacheSize(2), func() error { return context.Canceled }); !errors.Is(err, context.Canceled) {
+			t.Errorf("Copy gave %v, want a cancellation", err)
+		}
+		f.noLeftovers()
 		f.backup()
 	})
 	t.Run("OneAtATime", func(t *testing.T) {

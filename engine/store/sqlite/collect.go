@@ -1,8 +1,12 @@
 package sqlite
 
 import (
+	"context"
+	"time"
+
 	"queues/engine"
 	"queues/engine/internal/codec"
+	"queues/engine/store"
 	"queues/engine/store/internal/rules"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 )
@@ -11,7 +15,10 @@ var (
 	firstUpload  = newStatement("collect.first_upload", `SELECT until, body FROM uploads INDEXED BY uploads_end ORDER BY until LIMIT 1`)
 	deleteChunks = newStatement("collect.chunks", `DELETE FROM chunks WHERE rowid IN (SELECT rowid FROM chunks WHERE body = ? LIMIT ?) RETURNING 1`)
 
-	firstGarbage          = newStatement("collect.first_epoch", `SELECT min(epoch) FROM garbage`)
+	firstGarbage = newStatement("collect.first_epoch", `SELECT min(epoch) FROM garbage`)
+	// octet_length does not read the value.
+	readGarbageSizes = newStatement("collect.sizes", `SELECT octet_length(meta) + octet_length(body)
+		FROM messages INDEXED BY messages_all WHERE epoch = ? ORDER BY id LIMIT ?`)
 	deleteGarbageMessages = newStatement("collect.messages", `DELETE FROM messages WHERE rowid IN (
 		SELECT rowid FROM messages INDEXED BY messages_all WHERE epoch = ? ORDER BY id LIMIT ?) RETURNING id, substr(meta, 1, 49)`)
 	deleteGarbageGroups = newStatement("collect.groups", `DELETE FROM groups WHERE number IN (
@@ -23,7 +30,7 @@ var (
 		SELECT generation, epoch, key FROM memos WHERE generation = ? LIMIT ?) RETURNING 1`)
 
 	freePages = newStatement("collect.free_pages", `PRAGMA freelist_count`)
-	vacuum    = newStatement("collect.vacuum", `PRAGMA incremental_vacuum(256)`)
+	vacuum    = newStatement("collect.vacuum", `PRAGMA incremental_vacuum(16)`)
 )
 
 const (
@@ -31,11 +38,19 @@ const (
 	// maximum while other calls are waiting for the writer.
 	idleRows = 250
 	busyRows = 100
-	// chunkRows is what removing a chunk costs, in rows.
+	// chunkRows is what removing a chunk costs, in rows. SQLite reads every page of a value to free it, so a
+	// message costs one more row for each rowBytes. That limits a step to about 10 MiB.
 	chunkRows = 25
+	rowBytes  = engine.ChunkBytes / chunkRows
 	// keptPages is the number of free pages that the data file keeps, because shrinking and regrowing the
 	// file is expensive.
 	keptPages = 4096
+	// idleVacuums is the maximum number of vacuum statements in one step. The step ends early after
+	// maxVacuumTime, because SQLite may search the whole list of free pages for each page that it frees.
+	idleVacuums   = 16
+	maxVacuumTime = 10 * time.Millisecond
+	// vacuumPause is the wait after a step that ran beside other work.
+	vacuumPause = 100 * time.Millisecond
 )
 
 // collector holds the state of one garbage collection step. See [tx.Collect].
@@ -48,8 +63,8 @@ type collector struct {
 	next rules.Time
 }
 
-// CollectGarbage deletes a limited number of obsolete rows. If there are none and the store is idle, it shrinks
-// the data file instead.
+// CollectGarbage deletes a limited number of obsolete rows. If there are none, it shrinks the data file
+// instead.
 func (t *tx) CollectGarbage(now rules.Time, idle bool) (engine.SweepResult, error) {
 	c := collector{session: t.session, now: now, left: busyRows, next: rules.Never}
 	if idle {
@@ -67,12 +82,37 @@ func (t *tx) CollectGarbage(now rules.Time, idle bool) (engine.SweepResult, erro
 	if c.writes > writes {
 		return engine.SweepResult{More: true}, nil // the last step returns the space to the file system
 	}
-	more := false
-	var err error
-	if idle {
-		more, err = t.shrink()
+	shrunk, err := t.shrink(idle)
+	if shrunk {
+		c.next = min(c.next, now.Add(vacuumPause))
 	}
-	return engine.SweepResult{More: more, Next: c.next.UTC()}, err
+	return engine.SweepResult{More: shrunk && idle, Next: c.next.UTC()}, err
+}
+
+// collectDeleted finishes the garbage collection of purged queues, deleted queues and the large bodies of
+// deleted messages, in steps between which other calls can write.
+func (s *Store) collectDeleted(ctx context.Context) error {
+	now := s.writer.now() // fixed, so that later deletions of large bodies do not prolong the loop
+	for more := true; more; {
+		err := s.writer.update(false, func(t *tx) error {
+			c := collector{session: t.session, now: now, left: busyRows}
+			for _, step := range [...]func() error{c.deleteExpiredChunks, c.deleteDiscardedEpochs} {
+				if err := step(); err != nil {
+					return err
+				}
+			}
+			more = c.writes > 0
+			return t.Commit(&store.Changes{Calls: 1})
+		})
+		if err != nil {
+			return err
+		}
+		if err := s.Enter(ctx); err != nil {
+			return err // the context is done or the store is closing
+		}
+		s.Leave()
+	}
+	return nil
 }
 
 // remove runs a statement that deletes up to limit rows with the given key, and returns the number of
@@ -124,7 +164,7 @@ func (c *collector) deleteDiscardedEpochs() error {
 		if err != nil || epoch == 0 {
 			return err
 		}
-		if err := c.deleteMessages(epoch); err != nil || c.left == 0 {
+		if err := c.deleteMessages(epoch); err != nil || c.left <= 0 {
 			return err
 		}
 		removed, err := c.remove(deleteGarbageGroups, epoch, c.left)
@@ -143,16 +183,25 @@ func (c *collector) deleteDiscardedEpochs() error {
 // deleteMessages deletes the oldest messages of a discarded epoch, within the step's row budget. It marks
 // their large bodies for deletion by later steps.
 func (c *collector) deleteMessages(epoch int64) error {
-	var last int64
+	var count, last int64
+	err := c.query(readGarbageSizes, func(row sqlitedb.Row) error {
+		if c.left > 0 {
+			c.left -= 1 + row.Int(0)/rowBytes
+			count++
+		}
+		return nil
+	}, epoch, c.left)
+	if err != nil {
+		return err
+	}
 	var bodies []engine.BodyID
-	err := c.query(deleteGarbageMessages, func(row sqlitedb.Row) error {
-		c.left--
+	err = c.query(deleteGarbageMessages, func(row sqlitedb.Row) error {
 		last = max(last, row.Int(0))
 		if _, large := codec.DecodeHead(row.Blob(1)); large != nil {
 			bodies = append(bodies, large.ID)
 		}
 		return nil
-	}, epoch, c.left)
+	}, epoch, count)
 	if err != nil {
 		return err
 	}
@@ -181,7 +230,8 @@ func (c *collector) deleteExpiredDedupEntries() error {
 }
 
 // shrink returns some free pages to the file system when there are many, and reports whether it did.
-func (t *tx) shrink() (bool, error) {
+// Unless the store is idle, it returns only a few pages.
+func (t *tx) shrink(idle bool) (bool, error) {
 	free, err := t.session.queryInt(freePages, 0)
 	if err != nil {
 		return false, err
@@ -193,5 +243,12 @@ func (t *tx) shrink() (bool, error) {
 		return false, nil
 	}
 	w.shrunk = true
-	return true, t.session.exec(vacuum)
+	start := time.Now() //nolint:forbidigo // times the disk, not a message
+	for range idleVacuums {
+		err := t.session.exec(vacuum)
+		if err != nil || !idle || time.Since(start) > maxVacuumTime { //nolint:forbidigo // as above
+			return true, err
+		}
+	}
+	return true, nil
 }

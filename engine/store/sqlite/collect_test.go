@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -32,6 +33,23 @@ func TestGarbageCollectionStepIsSmallerWhenBusy(t *testing.T) {
 	for _, table := range []string{"messages", "deliveries", "groups", "garbage"} {
 		f.wantRows(table, 0)
 	}
+}
+
+func TestGarbageCollectionStepIsBoundedInBytes(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	q := f.create("q")
+	if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(15, strings.Repeat("x", 1<<20))}); err != nil {
+		t.Fatal(err)
+	}
+	if err := f.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: q.ID}); err != nil {
+		t.Fatal(err)
+	}
+	f.sweepOnce()
+	f.wantRows("messages", 5)
+	f.checkRows()
+	f.sweep()
+	f.wantRows("messages", 0)
 }
 
 // TestTwoSweepsInOneTransaction has a receive beside them that makes the queue due again at the

@@ -1,7 +1,9 @@
 package datafile
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -24,14 +26,11 @@ var leftovers = []string{copyName + "*", restoreName + "*"}
 // complete and synced.
 const PartialCopy = ".queues-backup-*.tmp"
 
-// copyStep is the number of pages copied between calls to mayContinue.
-const copyStep = 256
-
-// Copy copies a snapshot of the database. The WAL cannot reset while from holds
-// the snapshot. The returned file is in the directory but already unlinked, so it
-// cannot be left behind. Copy calls mayContinue repeatedly with the size of the
-// copy in bytes.
-func (f *File) Copy(from *sqlitedb.Conn, mayContinue func(size int64) error) (*os.File, error) {
+// Copy copies a snapshot of the database, without blocking the writer. The WAL cannot reset meanwhile.
+// The returned file is in the directory but already unlinked, so it cannot be left behind. cacheSize is
+// the pragma that sizes the copy's page cache. Copy stops if mayContinue, which it calls regularly,
+// returns an error.
+func (f *File) Copy(cacheSize string, mayContinue func() error) (*os.File, error) {
 	path := filepath.Join(f.dir.o.Dir, copyName)
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -40,69 +39,87 @@ func (f *File) Copy(from *sqlitedb.Conn, mayContinue func(size int64) error) (*o
 	if err != nil {
 		return nil, err
 	}
-	if err := f.copyTo(path, from, withPeriodicSync(file.Sync, mayContinue)); err != nil {
-		return nil, errors.Join(err, file.Close(), os.Remove(path))
+	p := &copyProgress{sync: file.Sync, mayContinue: mayContinue}
+	if err := f.copyTo(path, cacheSize, p); err != nil {
+		return nil, errors.Join(cmp.Or(p.err, err), file.Close(), os.Remove(path))
 	}
 	return system.Unlink(file)
 }
 
-// withPeriodicSync adds a sync of the copy to every few calls of mayContinue. The copy need not be
-// durable, but the kernel may otherwise write all of it at once, and commits would wait behind it.
-func withPeriodicSync(sync func() error, mayContinue func(size int64) error) func(size int64) error {
-	const stepsPerSync = system.MaxUnsyncedBytes / (copyStep * PageSize)
-	steps := 0
-	return func(size int64) error {
-		steps++
-		if steps%stepsPerSync == 0 {
-			if err := sync(); err != nil {
-				return err
-			}
+// copyProgress follows a running copy.
+type copyProgress struct {
+	sync, mayContinue func() error
+	unsyncedBytes     int64
+	// err is why the copy was stopped.
+	err error
+}
+
+// add counts a copied row, and returns an error if the copy must stop. It syncs the copy regularly. The
+// copy need not be durable, but the kernel may otherwise write all of it at once, and commits would
+// wait behind it.
+func (p *copyProgress) add(rowBytes int64) (bool, error) {
+	const indexBytes = 100 // an estimate for one row
+	p.unsyncedBytes += rowBytes + indexBytes
+	if p.unsyncedBytes >= system.MaxUnsyncedBytes {
+		p.unsyncedBytes = 0
+		if p.err = p.sync(); p.err == nil {
+			p.err = p.mayContinue()
 		}
-		return mayContinue(size)
 	}
+	return true, p.err
 }
 
 // copyTo copies the database into the empty file at path, and marks that file as a backup.
-func (f *File) copyTo(path string, from *sqlitedb.Conn, mayContinue func(size int64) error) error {
-	to, err := sqlitedb.Open(path, "journal_mode = OFF", "synchronous = OFF")
+func (f *File) copyTo(path, cacheSize string, p *copyProgress) (err error) {
+	c, err := sqlitedb.Open(path, "journal_mode = OFF", "synchronous = OFF", cacheSize)
 	if err != nil {
 		return err
 	}
-	err = copyPages(from, to, mayContinue)
-	if err == nil {
-		err = markCopy(to, f.dir.o.Now())
+	defer func() { err = errors.Join(err, c.Close()) }()
+	if err := errors.Join(setLayout(c), c.Raw().RegisterFunc("progress", p.add, false)); err != nil {
+		return err
 	}
-	return errors.Join(err, to.Close())
+	if err := c.AttachReadOnly(f.Path(), "live"); err != nil {
+		return err
+	}
+	if err := copyRows(c); err != nil {
+		return err
+	}
+	return markCopy(c, f.dir.o.Now())
 }
 
-// copyPages copies a consistent snapshot with SQLite's backup API, without blocking the writer. It stops
-// if mayContinue returns an error.
-func copyPages(from, to *sqlitedb.Conn, mayContinue func(size int64) error) (err error) {
-	if err := from.Exec("BEGIN"); err != nil {
+// copyStatementsSQL returns the statements that copy each table and index of the database "live". Tables
+// come first, and rows last, because building an index afterwards would need temporary files.
+const copyStatementsSQL = `WITH objects AS (SELECT * FROM live.sqlite_schema WHERE name NOT GLOB 'sqlite_*')
+	SELECT type = 'index' AS phase, sql FROM objects
+	UNION ALL
+	SELECT 2, format('INSERT INTO main."%w" SELECT * FROM live."%w" WHERE progress(%s)', o.name, o.name,
+		(SELECT group_concat(format('ifnull(octet_length("%w"), 0)', c.name), ' + ') FROM pragma_table_info(o.name, 'live') AS c))
+	FROM objects AS o WHERE type = 'table'
+	ORDER BY phase`
+
+// copyRows copies one snapshot of the attached database "live" into the empty main database. It copies
+// rows instead of pages, because free pages and the unused parts of pages still hold deleted messages.
+func copyRows(c *sqlitedb.Conn) error {
+	if err := c.Exec("BEGIN"); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, from.Exec("COMMIT")) }()
-	if _, err := from.Int("SELECT count(*) FROM meta"); err != nil { // starts the snapshot
-		return err
-	}
-	b, err := to.Raw().Backup("main", from.Raw(), "main")
+	var statements []string
+	err := c.Query(copyStatementsSQL, func(r sqlitedb.Row) error {
+		statements = append(statements, r.Text(1))
+		return nil
+	})
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, b.Finish()) }()
-	for {
-		if err := mayContinue(int64(b.PageCount()) * PageSize); err != nil {
+	statements = append(statements,
+		fmt.Sprintf("PRAGMA application_id = %d", applicationID), fmt.Sprintf("PRAGMA user_version = %d", SchemaVersion()), "COMMIT")
+	for _, statement := range statements {
+		if err := c.Exec(statement); err != nil {
 			return err
-		}
-		before := b.Remaining()
-		done, err := b.Step(copyStep)
-		if done || err != nil {
-			return err
-		}
-		if b.Remaining() == before && before > 0 {
-			return errors.New("the copy makes no progress: something else has opened " + copyName)
 		}
 	}
+	return nil
 }
 
 // FreeSpace returns the free bytes on the data directory's file system, or -1 if unknown.

@@ -9,10 +9,9 @@ func TestCopyIsSyncedWhileItGrows(t *testing.T) {
 		syncs++
 		return nil
 	}
-	step := withPeriodicSync(sync, func(int64) error { return nil })
-	const size = 40 << 20
-	for range size / (copyStep * PageSize) {
-		if err := step(size); err != nil {
+	p := copyProgress{sync: sync, mayContinue: func() error { return nil }}
+	for range 40 {
+		if _, err := p.add(1 << 20); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -34,13 +34,11 @@ func Open(path string, pragmas ...string) (*Conn, error) {
 
 // OpenAs is like [Open], but takes a mode such as [ReadOnly].
 func OpenAs(mode, path string, pragmas ...string) (*Conn, error) {
-	path, err := filepath.Abs(path)
+	uri, err := fileURI(path, mode+"&_mutex=no&_busy_timeout=10000")
 	if err != nil {
 		return nil, err
 	}
-	// Escape the path: it may contain URL metacharacters.
-	dsn := url.URL{Scheme: "file", OmitHost: true, Path: path, RawQuery: mode + "&_mutex=no&_busy_timeout=10000"}
-	c, err := openDSN(dsn.String())
+	c, err := openDSN(uri)
 	if err != nil {
 		return nil, err
 	}
@@ -51,6 +49,22 @@ func OpenAs(mode, path string, pragmas ...string) (*Conn, error) {
 		}
 	}
 	return c, nil
+}
+
+// fileURI returns the URI of a database file. It escapes the path, which may contain URL metacharacters.
+func fileURI(path, query string) (string, error) {
+	path, err := filepath.Abs(path)
+	uri := url.URL{Scheme: "file", OmitHost: true, Path: path, RawQuery: query}
+	return uri.String(), err
+}
+
+// AttachReadOnly makes the existing database at path readable under the given schema name.
+func (c *Conn) AttachReadOnly(path, schema string) error {
+	uri, err := fileURI(path, ReadOnly)
+	if err != nil {
+		return err
+	}
+	return c.Query("ATTACH ? AS ?", nil, uri, schema)
 }
 
 // OpenMemory opens an empty database in memory.
