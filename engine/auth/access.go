@@ -3,7 +3,6 @@ package auth
 import (
 	"context"
 	"log/slog"
-	"weak"
 
 	"queues/engine"
 	"queues/engine/auth/policy"
@@ -36,8 +35,12 @@ type Authorizer struct {
 
 // New returns an authorizer that logs each decision at the debug level.
 func New(log *slog.Logger) *Authorizer {
-	return &Authorizer{log: log, compiled: policyCache{compiled: make(map[weak.Pointer[engine.Queue]]*policy.Policy)}}
+	return &Authorizer{log: log, compiled: policyCache{compiled: map[string]*policy.Policy{}, maxBytes: defaultCacheBytes}}
 }
+
+// SetCacheBytes limits the memory of the compiled policies of queues and topics. The default is 16 MiB.
+// Call it before the authorizer is used.
+func (z *Authorizer) SetCacheBytes(limit int64) { z.compiled.maxBytes = limit }
 
 // needs are the permissions that each action requires.
 var needs = func() map[engine.Action]policy.Needs {
@@ -135,7 +138,7 @@ func (z *Authorizer) request(a *engine.Access, need policy.Needs) policy.Request
 	}
 	if a.Queue != nil {
 		r.Resource.Tags = a.Queue.Tags
-		r.Queue = z.compiled.of(a.Queue)
+		r.Queue = z.compiled.of(a.Queue.Extra[engine.ExtraPolicy])
 	}
 	return r
 }

@@ -3,11 +3,11 @@ package auth_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"log/slog"
 	"runtime"
 	"strings"
 	"testing"
-	"time"
 
 	"queues/engine"
 	"queues/engine/auth"
@@ -158,26 +158,59 @@ func TestDenialNamesTheStatementToCallersWithAccess(t *testing.T) {
 	}
 }
 
-// The queue's current policy applies, and is released with the queue.
-func TestPolicyCacheFollowsQueueVersions(t *testing.T) {
+// This test measures the heap of the process, so it must not run in parallel.
+func TestMemoryOfCompiledPoliciesIsBounded(t *testing.T) {
+	const limit = 4 << 20
+	heap := func() int64 {
+		runtime.GC()
+		var stats runtime.MemStats
+		runtime.ReadMemStats(&stats)
+		return int64(stats.HeapAlloc)
+	}
+	many := func(item string, n int) string { return "[" + strings.Repeat(item+",", n) + item + "]" }
+	for name, rest := range map[string]string{
+		"resources": `"Resource":` + many(`"*"`, 1900),
+		"ARNs":      `"Condition":{"ArnNotLike":{"aws:SourceArn":` + many(`"*"`, 1900) + `}}`,
+		"strings":   `"Condition":{"StringNotEquals":{"aws:SourceArn":` + many(`1`, 3800) + `}}`,
+	} {
+		z := auth.New(slog.New(slog.DiscardHandler))
+		z.SetCacheBytes(limit)
+		var queues []*engine.Queue
+		for i := range 50 {
+			queues = append(queues, queueWith(statement("Allow", fmt.Sprintf(`"Sid":"s%d","Principal":"*","Action":"sqs:SendMessage",%s`, i, rest))))
+		}
+		before := heap()
+		for _, q := range append(queues, queues[0]) {
+			if err := z.Authorize(t.Context(), accessFor(nil, engine.ActionSend, q)); err != nil {
+				t.Fatalf("%s: %v", name, err)
+			}
+		}
+		if grown := heap() - before; grown > limit*5/4 {
+			t.Errorf("%s: the policies take %d bytes, want about %d", name, grown, limit)
+		}
+		denial(t, z, accessFor(nil, engine.ActionSend, queueWith("")))
+		runtime.KeepAlive(queues)
+	}
+}
+
+// A statement that is too expensive for a request allows nothing, and denies as if it applied.
+func TestWorkOfAStatementIsBounded(t *testing.T) {
 	t.Parallel()
 	z := auth.New(slog.New(slog.DiscardHandler))
-	open := queueWith(statement("Allow", `"Principal":"*","Action":"sqs:SendMessage"`))
-	closed := queueWith("")
-	for range 2 {
-		if err := z.Authorize(t.Context(), accessFor(nil, engine.ActionSend, open)); err != nil {
-			t.Error(err)
-		}
-		denial(t, z, accessFor(nil, engine.ActionSend, closed))
-	}
-	if n := z.Compiled(); n != 1 {
-		t.Errorf("%d policies are compiled, want 1", n)
-	}
-	runtime.KeepAlive(open)
-	for deadline := time.Now().Add(time.Minute); z.Compiled() > 0; runtime.Gosched() {
-		runtime.GC()
-		if time.Now().After(deadline) {
-			t.Fatal("the policy outlives its queue")
+	for name, condition := range map[string]string{
+		"patterns":  `{"ForAllValues:StringNotLike":{"aws:TagKeys":[` + strings.Repeat(`"*a?b*",`, 900) + `"x"]}}`,
+		"variables": `{"ForAllValues:StringNotEquals":{"aws:TagKeys":"` + strings.Repeat("${aws:RequestTag/k}", 400) + `"}}`,
+	} {
+		allow := statement("Allow", `"Action":"sqs:TagQueue","Resource":"*","Condition":`+condition)
+		deny := statement("Deny", `"Action":"sqs:TagQueue","Resource":"*","Condition":`+strings.Replace(condition, "AllValues:StringNot", "AnyValue:String", 1))
+		for _, who := range []*auth.Identity{user(t, owner, allow), user(t, owner, statement("Allow", `"Action":"*","Resource":"*"`), deny)} {
+			a := accessFor(who, engine.ActionTag, queueWith(""))
+			a.Tags = map[string]string{"k": "v"}
+			if err := z.Authorize(t.Context(), a); err != nil {
+				t.Errorf("%s: %v", name, err)
+			}
+			a.Tags = map[string]string{"k": strings.Repeat("v", 10_000), strings.Repeat("k", 10_000): "v"}
+			denial(t, z, a)
 		}
 	}
 }

@@ -1,47 +1,61 @@
 package auth
 
 import (
-	"runtime"
+	"strings"
 	"sync"
-	"weak"
 
-	"queues/engine"
 	"queues/engine/auth/policy"
 )
 
-// policyCache caches compiled queue policies by queue snapshot. Every update produces a new [engine.Queue],
-// so each version is compiled once and evicted when its snapshot is garbage collected.
+// defaultCacheBytes holds about 10,000 typical policies.
+const defaultCacheBytes = 16 << 20
+
+// policyCache caches the compiled policies of queues and topics by their text. A compiled policy can take
+// 50 times the memory of its text, so the cache has a limit in bytes and evicts random policies.
 type policyCache struct {
 	mu       sync.RWMutex
-	compiled map[weak.Pointer[engine.Queue]]*policy.Policy
+	compiled map[string]*policy.Policy
+	bytes    int64
+	maxBytes int64
 }
 
-// of returns the queue's compiled policy, or nil if it has none.
-func (p *policyCache) of(q *engine.Queue) *policy.Policy {
-	document := q.Extra[engine.ExtraPolicy]
+// of returns the compiled form of a policy, or nil if the document is empty.
+func (c *policyCache) of(document string) *policy.Policy {
 	if document == "" {
 		return nil
 	}
-	key := weak.Make(q)
-	p.mu.RLock()
-	known := p.compiled[key]
-	p.mu.RUnlock()
+	c.mu.RLock()
+	known := c.compiled[document]
+	c.mu.RUnlock()
 	if known != nil {
 		return known
 	}
 	// A stored policy is usable even if it has errors.
 	made, _ := policy.CompileQueue(document)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.compiled[key] == nil {
-		p.compiled[key] = made
-		runtime.AddCleanup(q, p.forget, key)
-	}
+	c.add(document, made)
 	return made
 }
 
-func (p *policyCache) forget(key weak.Pointer[engine.Queue]) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	delete(p.compiled, key)
+func (c *policyCache) add(document string, p *policy.Policy) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.compiled[document] != nil {
+		return
+	}
+	c.bytes += entryBytes(document, p)
+	for text, other := range c.compiled {
+		if c.bytes <= c.maxBytes {
+			break
+		}
+		c.bytes -= entryBytes(text, other)
+		delete(c.compiled, text)
+	}
+	c.compiled[document] = p
+}
+
+// entryBytes estimates the memory of a cached policy: its text, the copies of its strings, its policy
+// variables and the rest of its compiled form.
+func entryBytes(document string, p *policy.Policy) int64 {
+	const variableBytes = 128
+	return int64(2*len(document) + variableBytes*strings.Count(document, "${") + p.Size())
 }

@@ -110,6 +110,9 @@ func (c *condition) holdsForPresence(present bool) bool {
 // passes reports whether one request value satisfies the condition, taking negation into account.
 func (c *condition) passes(r *Request, value string) bool {
 	for _, v := range c.values {
+		if !r.spend(len(value)) {
+			return false // the statement's verdict ignores the result
+		}
 		if matchesOperand(r, v, value) {
 			return !c.negated
 		}

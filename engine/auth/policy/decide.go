@@ -32,6 +32,8 @@ type Request struct {
 
 	// missed, unless nil, receives each key that a condition needs and the server cannot supply.
 	missed *MissingKey
+	// comparedBytes counts the work of the statement that is being evaluated.
+	comparedBytes int
 }
 
 // Reason is why something is allowed or denied.

@@ -13,6 +13,32 @@ import (
 // use.
 type Policy struct{ statements []Statement }
 
+// Size estimates the memory of the policy in bytes, without its strings and policy variables.
+func (p *Policy) Size() int {
+	// The approximate sizes of the structures on a 64-bit machine, with what they point to.
+	const (
+		statementBytes = 256
+		principalBytes = 40
+		resourceBytes  = 200
+		conditionBytes = 128
+		operandBytes   = 80
+		patternBytes   = 48
+	)
+	size := 0
+	for _, s := range p.statements {
+		size += statementBytes + principalBytes*cap(s.principals) + resourceBytes*cap(s.resources) + conditionBytes*cap(s.conditions)
+		for _, c := range s.conditions {
+			size += operandBytes * cap(c.values)
+			for _, value := range c.values {
+				if name, ok := value.(arnLike); ok {
+					size += patternBytes * cap(name.parts)
+				}
+			}
+		}
+	}
+	return size
+}
+
 // CompileIdentity compiles an identity policy, which says what its principal may do.
 //
 // The error describes invalid or unknown parts; do not store such a document.

@@ -22,6 +22,8 @@ const (
 	OtherRegion
 	// ConditionFails: one of its conditions does not hold.
 	ConditionFails
+	// TooExpensive: an Allow statement needs too many comparisons for the request.
+	TooExpensive
 )
 
 // String describes the verdict as a phrase that follows the statement's name.
@@ -35,12 +37,40 @@ func (v Verdict) String() string {
 		OtherResource:  "is about other queues",
 		OtherRegion:    "is about this queue in another region",
 		ConditionFails: "has a condition that does not hold",
+		TooExpensive:   "needs too many comparisons for this request, so it allows nothing",
 	}[v]
 }
 
-// evaluate reports whether the statement applies to one action of a request. If a
-// condition fails, it returns that condition.
+// maxComparedBytes limits the work of one statement, which is otherwise the size of the statement times
+// the size of the request's values. Authorization comes before validation, so those values can be huge.
+const maxComparedBytes = 1 << 19
+
+// spend counts the work of comparing or copying bytes of the request, and reports whether the
+// statement's evaluation may continue.
+func (r *Request) spend(bytes int) bool {
+	const fixedBytes = 8
+	if r.comparedBytes <= maxComparedBytes {
+		r.comparedBytes += fixedBytes + bytes
+	}
+	return r.comparedBytes <= maxComparedBytes
+}
+
+// evaluate reports whether the statement applies to one action of a request. If a condition fails, it
+// returns that condition. Like an invalid statement, a statement that is too expensive allows nothing,
+// and denies as if it applied.
 func (s *Statement) evaluate(r *Request, a Actions) (Verdict, *condition) {
+	r.comparedBytes = 0
+	v, failed := s.evaluateElements(r, a)
+	switch {
+	case r.comparedBytes <= maxComparedBytes:
+		return v, failed
+	case s.Deny:
+		return Applies, nil
+	}
+	return TooExpensive, nil
+}
+
+func (s *Statement) evaluateElements(r *Request, a Actions) (Verdict, *condition) {
 	if s.actions&a.withIncluding(r.Resource.Service) == 0 {
 		return OtherAction, nil
 	}

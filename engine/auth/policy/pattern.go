@@ -94,7 +94,8 @@ func parsePlaceholder(inner string, s syntax) (placeholder, error) {
 }
 
 // expand substitutes the request's values for the variables. It returns false
-// if one has no value. Substituted text is literal, never a wildcard.
+// if one has no value, or the statement has become too expensive.
+// Substituted text is literal, never a wildcard.
 func (p *pattern) expand(r *Request) (string, bool) {
 	if p.variables == nil {
 		return p.text, true
@@ -104,6 +105,9 @@ func (p *pattern) expand(r *Request) (string, bool) {
 	for i := range p.variables {
 		v := &p.variables[i]
 		value, ok := r.value(v.key)
+		if !r.spend(len(value) + len(r.Tags)) { // finding a tag scans all of them
+			return "", false
+		}
 		if !ok {
 			if !v.optional {
 				return "", false
