@@ -111,6 +111,20 @@ type StatsParams struct {
 	Since Revision
 	// Minutes asks for [QueueStats].Minutes.
 	Minutes bool
+	// TakeMinutes, if not nil, receives each queue's minutes as they are read, and the result omits them.
+	// The minutes of all queues together can take gigabytes. The call is made on the caller's goroutine.
+	TakeMinutes func(QueueID, []Point)
+}
+
+// PassMinutes moves the minutes of the queues to p.TakeMinutes, if it is set. Stores call it.
+func (p *StatsParams) PassMinutes(queues []QueueStats) {
+	if p.TakeMinutes == nil {
+		return
+	}
+	for i := range queues {
+		p.TakeMinutes(queues[i].Queue.ID, queues[i].Minutes)
+		queues[i].Minutes = nil
+	}
 }
 
 // StatsResult has the statistics of the chosen queues.

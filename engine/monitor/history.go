@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"queues/engine"
@@ -43,17 +44,22 @@ func (m *minute) start() time.Time { return time.Unix(int64(m.number)*60, 0).UTC
 // views share it.
 type hour []minute
 
-// merge returns the per-minute history h with the newer points appended. They replace any entries from
+// merge returns the per-minute history h with the newer minutes appended. They replace any entries from
 // their first minute on. It does not modify h.
-func (h hour) merge(newer []engine.Point) hour {
+func (h hour) merge(newer hour) hour {
 	if len(newer) == 0 {
 		return h
 	}
-	for len(h) > 0 && h[len(h)-1].number >= minuteNumber(newer[0].Start) {
+	for len(h) > 0 && h[len(h)-1].number >= newer[0].number {
 		h = h[:len(h)-1]
 	}
-	h = append(make(hour, 0, len(h)+len(newer)), h...)
-	for _, n := range newer {
+	return slices.Concat(h, newer)
+}
+
+// hourOf converts the points of a queue's minutes.
+func hourOf(points []engine.Point) hour {
+	h := make(hour, 0, len(points))
+	for _, n := range points {
 		m := minute{number: minuteNumber(n.Start)}
 		for stat, value := range [numStatistics]int64{
 			Sent: n.Sent, Received: n.Delivered(), Deleted: n.Deleted, Returned: n.Returned, DeadLettered: n.DeadLettered, DeadArrived: n.DeadArrived,

@@ -85,7 +85,11 @@ func (mon *Monitor) Recent(ctx context.Context, maxAge time.Duration) (*View, er
 
 // update returns a new view with the changes since old. It does not modify old.
 func (mon *Monitor) update(ctx context.Context, old *View) (*View, error) {
-	res, err := mon.engine.Hidden().Stats(ctx, engine.StatsParams{Since: old.Revision, Minutes: true})
+	minutes := map[engine.QueueID]hour{}
+	res, err := mon.engine.Hidden().Stats(ctx, engine.StatsParams{
+		Since: old.Revision, Minutes: true,
+		TakeMinutes: func(queue engine.QueueID, points []engine.Point) { minutes[queue] = hourOf(points) },
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -105,8 +109,8 @@ func (mon *Monitor) update(ctx context.Context, old *View) (*View, error) {
 		return &v, nil
 	}
 	v.Version++
-	v.takeHidden(&res)
-	if v.merge(res) {
+	v.takeHidden(&res, minutes)
+	if v.merge(res, minutes) {
 		v.linkSources()
 	}
 	if limit := mon.engine.MaxBytes().Account; limit > 0 {
@@ -149,7 +153,7 @@ func (mon *Monitor) update(ctx context.Context, old *View) (*View, error) {
 // merge replaces v.Queues with a copy that reflects the changed and deleted queues in res. It reports
 // whether a queue was added, deleted or given a different dead-letter queue, in which case the caller must
 // call linkSources.
-func (v *View) merge(res engine.StatsResult) (relink bool) {
+func (v *View) merge(res engine.StatsResult, minutes map[engine.QueueID]hour) (relink bool) {
 	if !res.Partial {
 		v.Queues = nil
 	}
@@ -172,8 +176,7 @@ func (v *View) merge(res engine.StatsResult) (relink bool) {
 			}
 			relink = relink || old.target() != q.target()
 		}
-		q.hour = q.hour.merge(stats.Minutes)
-		q.Minutes = nil
+		q.hour = q.hour.merge(minutes[stats.Queue.ID])
 	}
 	if len(added) > 0 {
 		v.insert(added)

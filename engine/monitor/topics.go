@@ -67,7 +67,7 @@ func (v *View) Feeds(queue engine.QueueName) []Feed { return v.feeds[queue] }
 
 // takeHidden updates v.hidden with the statistics of internal queues in res, and removes those queues from
 // res.Queues so that they are not listed with users' queues.
-func (v *View) takeHidden(res *engine.StatsResult) {
+func (v *View) takeHidden(res *engine.StatsResult, minutes map[engine.QueueID]hour) {
 	isHidden := func(q engine.QueueStats) bool { return q.Queue.Name.Hidden() }
 	old := v.hidden
 	v.hidden = map[engine.QueueID]*Queue{}
@@ -82,8 +82,7 @@ func (v *View) takeHidden(res *engine.StatsResult) {
 		if before := v.hidden[stats.Queue.ID]; before != nil {
 			q.hour = before.hour
 		}
-		q.hour = q.hour.merge(stats.Minutes).trim(v.Now)
-		q.Minutes = nil
+		q.hour = q.hour.merge(minutes[stats.Queue.ID]).trim(v.Now)
 		v.hidden[stats.Queue.ID] = q
 	}
 	for _, id := range res.Deleted {

@@ -21,7 +21,7 @@ const (
 func (s *Store) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsResult, error) {
 	return withOpenStore(ctx, s, func(result *engine.StatsResult) error {
 		now := s.driver.Now().Now
-		r := statsRead{store: s, result: result, withMinutes: p.Minutes, now: now, firstMinute: now.Minute() - engine.KeptMinutes}
+		r := statsRead{store: s, result: result, params: p, now: now, firstMinute: now.Minute() - engine.KeptMinutes}
 		var err error
 		if p.Queue == (engine.QueueID{}) {
 			err = r.all(ctx, p.Since)
@@ -38,7 +38,7 @@ func (s *Store) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsRe
 type statsRead struct {
 	store       *Store
 	result      *engine.StatsResult
-	withMinutes bool
+	params      engine.StatsParams
 	firstMinute int64
 	now         rules.Time
 }
@@ -102,6 +102,7 @@ func (r *statsRead) addPage(ctx context.Context, p Purpose, numbers []rules.Numb
 		page, err = r.read(from, numbers)
 		return err
 	})
+	r.params.PassMinutes(page)
 	r.result.Queues = append(r.result.Queues, page...)
 	return err
 }
@@ -121,7 +122,7 @@ func (r *statsRead) read(from Reader, numbers []rules.Number) (page []engine.Que
 		for _, stored := range q.partitions {
 			oldest[stored.Number] = stored.State.OldestQueries()
 			queries = append(queries, oldest[stored.Number]...)
-			if r.withMinutes && stored.State.Ledger.Open.Number > r.firstMinute {
+			if r.params.Minutes && stored.State.Ledger.Open.Number > r.firstMinute {
 				withClosedMinutes = append(withClosedMinutes, stored.Number)
 			}
 		}
@@ -157,7 +158,7 @@ func (r *statsRead) read(from Reader, numbers []rules.Number) (page []engine.Que
 // closed holds the completed minutes, open is the current minute, and now holds the current message
 // counts.
 func (r *statsRead) minutesOf(closed []codec.Minute, open codec.Minute, now engine.Counts) (minutes []engine.Point) {
-	if !r.withMinutes {
+	if !r.params.Minutes {
 		return nil
 	}
 	open.Last.Oldest = inSeconds(now).Oldest

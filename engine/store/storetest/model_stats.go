@@ -106,6 +106,7 @@ func (m *Model) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsRe
 			return engine.StatsResult{}, err
 		}
 		res.Queues = append(res.Queues, q.statsAt(p.Minutes, now))
+		p.PassMinutes(res.Queues[len(res.Queues)-1:])
 		return res, nil
 	}
 	since, malformed := strconv.Atoi(string(p.Since))
@@ -119,6 +120,7 @@ func (m *Model) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsRe
 			res.Deleted = append(res.Deleted, id)
 		case q != nil:
 			res.Queues = append(res.Queues, q.statsAt(p.Minutes, now))
+			p.PassMinutes(res.Queues[len(res.Queues)-1:])
 		}
 	}
 	return res, nil

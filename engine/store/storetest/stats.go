@@ -41,10 +41,11 @@ func testStatsChoice(t testing.TB, e *env) {
 	e.create("b")
 	e.create("other", inAccount)
 	e.send(a, "m")
-	for p, want := range map[engine.StatsParams]string{
+	for given, want := range map[*engine.StatsParams]string{
 		{}: "a b far other", {Since: "no revision"}: "a b far other",
 		{Queue: far.ID}: "far", {Queue: a.ID}: "a",
 	} {
+		p := *given
 		r := readStats(e, p)
 		if got := namesIn(r); got != want || r.Partial || !r.Now.Equal(e.clock.Now()) {
 			t.Errorf("Stats(%+v) gave %q at %v, partial: %v; want %q", p, got, r.Now, r.Partial, want)
@@ -52,6 +53,11 @@ func testStatsChoice(t testing.TB, e *env) {
 		if slices.ContainsFunc(r.Queues, func(s engine.QueueStats) bool { return len(s.Minutes) > 0 }) {
 			t.Errorf("Stats(%+v) gave minutes", p)
 		}
+	}
+	taken := map[engine.QueueID]int{}
+	r := readStats(e, engine.StatsParams{Minutes: true, TakeMinutes: func(id engine.QueueID, minutes []engine.Point) { taken[id] = len(minutes) }})
+	if taken[a.ID] != 1 || slices.ContainsFunc(r.Queues, func(s engine.QueueStats) bool { return s.Minutes != nil }) {
+		t.Errorf("TakeMinutes got %d minutes, want 1 and none in the result", taken[a.ID])
 	}
 }
 
