@@ -45,6 +45,7 @@ var translations = map[engine.Code]translation{
 	engine.QueueNotFound:        {sqs.QueueDoesNotExist, nil},
 	engine.QueueDeletedRecently: {sqs.QueueDeletedRecently, text("You must wait 60 seconds after deleting a queue before you can create another with the same name.")},
 	engine.TooManyQueues:        {sqs.OverLimit, text("The server has reached its maximum number of queues. Delete unused queues, or raise the server's --max-queues.")},
+	engine.MemoryLimit:          {sqs.OverLimit, nil},
 	engine.QueueFull: {sqs.OverLimit, func(a errorContext) string {
 		return fmt.Sprintf("The queue %s would hold more bytes than its quota allows. Receive and delete its messages, purge it, or raise the server's --max-queue-bytes.", a.Queue)
 	}},
@@ -138,7 +139,7 @@ func translate(err error, a errorContext) *protocol.Error {
 	}
 	if cause, ok := errors.AsType[*engine.Error](err); ok && engine.IsKeyError(err) {
 		e.Message = cause.Text // it names the key
-	} else if ok && slices.Contains(upstreamErrorCodes, cause.Code) {
+	} else if ok && (cause.Code == engine.MemoryLimit || slices.Contains(upstreamErrorCodes, cause.Code)) {
 		e.Message = strings.ToUpper(cause.Text[:1]) + cause.Text[1:] + "."
 	}
 	return e

@@ -75,7 +75,7 @@ func TestTranslate(t *testing.T) {
 		engine.DataUnusable:         {protocol.InternalFailure, ""},
 	}
 	for code := range engine.DataCorrupt + 1 {
-		if code == engine.InvalidLimit || code == engine.StrictViolation || engine.IsKeyError(&engine.Error{Code: code}) {
+		if code == engine.InvalidLimit || code == engine.MemoryLimit || code == engine.StrictViolation || engine.IsKeyError(&engine.Error{Code: code}) {
 			continue // its own text is for the caller
 		}
 		if slices.Contains(upstreamErrorCodes, code) {

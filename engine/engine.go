@@ -53,6 +53,8 @@ type Options struct {
 	NameCooldown, PurgeCooldown time.Duration
 	// MaxQueues limits the total number of queues in all accounts and regions. Zero means no limit.
 	MaxQueues int
+	// MaxQueueMemory limits the memory of all queues and topics, with their settings.
+	MaxQueueMemory QueueMemoryLimit
 	// MaxBytes limits the storage of each queue and each account.
 	MaxBytes ByteLimits
 	// MaxInline is the size in bytes of the largest body that a receive returns inline instead of as a

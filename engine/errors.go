@@ -18,6 +18,8 @@ const (
 	QueueDeletedRecently
 	// TooManyQueues: the limit on queues is reached.
 	TooManyQueues
+	// MemoryLimit: the queues, topics or subscriptions would take too much memory. Clients see the text.
+	MemoryLimit
 	// PurgeInProgress: the last purge of the queue is too recent.
 	PurgeInProgress
 	// UnknownReceipt: this server did not issue the receipt handle.

@@ -21,9 +21,10 @@ type HiddenQueues struct{ engine *Engine }
 func (e *Engine) Hidden() HiddenQueues { return HiddenQueues{e} }
 
 // Create creates a queue, or returns the existing queue with that name. The queue counts toward
-// [Options].MaxQueues.
+// [Options].MaxQueues and [Options].MaxQueueMemory.
 func (h HiddenQueues) Create(ctx context.Context, p CreateQueueParams) (CreateQueueResult, error) {
 	p.MaxQueues = h.engine.options.MaxQueues
+	p.MaxMemory = h.engine.options.MaxQueueMemory
 	if err := h.engine.CheckStrict(&Settings{}, &Queue{Name: p.Name, Settings: p.Settings}); err != nil {
 		return CreateQueueResult{}, err
 	}

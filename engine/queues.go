@@ -10,7 +10,8 @@ import (
 
 // CreateQueue creates a queue. If a queue with that name exists, it returns that queue without comparing
 // settings. It returns AccessDenied, InvalidLimit, StrictViolation, NotLocal, or an error of
-// [Engine.CheckNewRedrive] or [Store].CreateQueue. The engine sets p.Cooldown and p.MaxQueues.
+// [Engine.CheckNewRedrive] or [Store].CreateQueue. The engine sets p.Cooldown, p.MaxQueues and
+// p.MaxMemory.
 func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueueParams) (CreateQueueResult, error) {
 	found, err := e.OpenWith(ctx, Access{Who: who, Action: ActionCreate, Name: p.Name, Tags: p.Tags})
 	switch {
@@ -34,6 +35,7 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueuePa
 	p.Name = QueueName{Namespace{strings.Clone(p.Name.Account), strings.Clone(p.Name.Region)}, strings.Clone(p.Name.Name)}
 	p.Cooldown = e.options.NameCooldown
 	p.MaxQueues = e.options.MaxQueues
+	p.MaxMemory = e.options.MaxQueueMemory
 	if err := e.CheckStrict(&Settings{}, &Queue{Name: p.Name, Settings: p.Settings}); err != nil {
 		return CreateQueueResult{}, err
 	}

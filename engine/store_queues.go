@@ -16,6 +16,8 @@ type CreateQueueParams struct {
 	MaxQueues int
 	// MaxInNamespace limits the number of queues in the new queue's namespace. Zero means no limit.
 	MaxInNamespace int
+	// MaxMemory makes the call fail with MemoryLimit if the queues would take too much memory.
+	MaxMemory QueueMemoryLimit
 	// Requires optionally names a queue that must exist at commit time. If it does not, the call returns
 	// NoTarget.
 	Requires QueueName
@@ -76,6 +78,8 @@ type UpdateQueueParams struct {
 	Change func(*Queue) error
 	// Touch sets Modified to the time of the commit.
 	Touch bool
+	// MaxMemory makes the call fail with MemoryLimit if the queues would take too much memory.
+	MaxMemory QueueMemoryLimit
 	// Requires optionally names a queue that must exist at commit time. If it does not, the call returns
 	// NoTarget.
 	Requires QueueName

@@ -50,6 +50,7 @@ func (e *Engine) CheckStrict(before *Settings, after *Queue) error {
 // updateQueue atomically applies p.Change to a stored queue and returns the updated queue. In strict mode,
 // it rejects a change that would make the queue unencrypted or public (see [Engine.CheckStrict]).
 func (e *Engine) updateQueue(ctx context.Context, p UpdateQueueParams) (*Queue, error) {
+	p.MaxMemory = e.options.MaxQueueMemory
 	change := p.Change
 	p.Change = func(q *Queue) error {
 		before := q.Settings.Clone()

@@ -37,6 +37,7 @@ var translations = map[engine.Code]translation{
 	engine.StrictViolation:           {sns.InvalidParameter, "Invalid parameter: "},
 	engine.MessageTooLong:            {sns.InvalidParameter, "Invalid parameter: Message too long: "},
 	engine.TooManyQueues:             {sns.TopicLimitExceeded, "Topics and their HTTP and function subscriptions count as queues, and "},
+	engine.MemoryLimit:               {sns.TopicLimitExceeded, "Could not complete request: "},
 	engine.TooManySubscriptions:      {sns.SubscriptionLimitExceeded, "Could not complete request: "},
 	engine.TooManyFilters:            {kind: sns.FilterPolicyLimitExceeded},
 	engine.AccessDenied:              {sns.AuthorizationError, "Not authorized: "},

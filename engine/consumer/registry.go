@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
@@ -32,6 +33,8 @@ type Options struct {
 	Log *slog.Logger
 	// Memory limits the bytes of the messages in flight; zero means 128 MiB.
 	Memory int64
+	// MaxConsumers is the number of consumers at which [Registry.CheckRoom] fails; zero means no limit.
+	MaxConsumers int
 	// BaseURL is where targets reach the API port, to fetch large bodies.
 	BaseURL string
 	// AutoPause is how long a consumer may fail before it is paused; zero means forever.
@@ -129,6 +132,19 @@ func (r *Registry) Stop(ctx context.Context) {
 	r.delivering.cancel()
 	r.writing.cancel()
 	r.helpers.Wait()
+}
+
+// CheckRoom returns MemoryLimit if there is no memory for another consumer. Call it before storing a new
+// subscription, because every node keeps a consumer for every stored subscription.
+func (r *Registry) CheckRoom() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if limit := r.options.MaxConsumers; limit > 0 && len(r.consumers) >= limit {
+		const format = "the server has memory for only %d subscriptions of endpoints and functions; " +
+			"delete some, or give the server more memory and raise its --max-memory"
+		return &engine.Error{Code: engine.MemoryLimit, Text: fmt.Sprintf(format, limit)}
+	}
+	return nil
 }
 
 // Put adds a consumer, or updates the one with the same ID. It does not block. Batches in

@@ -76,6 +76,11 @@ func (c catalog) count(space engine.Namespace) (all, inSpace int) {
 	return all, inSpace
 }
 
+// memory returns the estimated memory of all queues, in bytes.
+func (c catalog) memory() int64 {
+	return c.t.store.registry.memory() + c.t.addedMemory
+}
+
 // hasSource reports whether another queue sends its dead letters to target.
 func (c catalog) hasSource(target *engine.Queue) bool {
 	isSource := func(e *Entry) bool { return e != nil && e.IsSourceOf(target) }
@@ -90,6 +95,12 @@ func (c catalog) hasSource(target *engine.Queue) bool {
 }
 
 func (c catalog) add(change CatalogChange) {
+	if old := c.byName(change.Entry.Name); old != nil {
+		c.t.addedMemory -= old.ResidentBytes()
+	}
+	if change.Op != Deleted {
+		c.t.addedMemory += change.Entry.ResidentBytes()
+	}
 	c.t.changes.Catalog = append(c.t.changes.Catalog, change)
 }
 

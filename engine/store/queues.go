@@ -121,6 +121,9 @@ func (c catalog) createQueue(p *engine.CreateQueueParams) (none engine.CreateQue
 	if err := p.CheckQuotas(c.count(p.Name.Namespace)); err != nil {
 		return none, err
 	}
+	if err := p.MaxMemory.Check(c.memory(), nil, &engine.Queue{Name: p.Name, Settings: p.Settings, Tags: p.Tags}); err != nil {
+		return none, err
+	}
 	number := must(t.driver.NextNumber())
 	e := &Entry{Number: rules.Number(number), Revision: number, Queue: &engine.Queue{
 		ID: engine.QueueID(uuid.New()), Slug: engine.NewSlug(), Name: p.Name,
@@ -163,6 +166,9 @@ func (c catalog) updateQueue(q *rules.Queue, p *engine.UpdateQueueParams, partit
 		return nil, err
 	}
 	updated := withSettingsOf(q.Queue, edited)
+	if err := p.MaxMemory.Check(c.memory(), q.Queue, updated); err != nil {
+		return nil, err
+	}
 	updated.DedupScopeChange = q.NextDedupScopeChange(updated, q.Now().UTC())
 	if p.Touch {
 		updated.Modified = q.Now().UTC()

@@ -36,6 +36,8 @@ type Registry struct {
 	// name across namespaces.
 	namespaces map[engine.Namespace][]*Entry
 	namesakes  map[string][]*Entry
+	// memoryBytes is the sum of [engine.Queue.ResidentBytes].
+	memoryBytes int64
 	// traffics maps queue numbers to [*traffic], for queues that are busy, corrupt or partitioned.
 	traffics sync.Map
 }
@@ -115,6 +117,13 @@ func (r *Registry) count(space engine.Namespace) (all, inSpace int) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return len(r.numbers), len(r.namespaces[space])
+}
+
+// memory returns the estimated memory of all queues, in bytes.
+func (r *Registry) memory() int64 {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.memoryBytes
 }
 
 // namespacesOf returns up to limit namespaces that contain a queue with the given name.
@@ -218,6 +227,7 @@ func (r *Registry) Apply(u CatalogUpdate) {
 }
 
 func (r *Registry) add(e *Entry) {
+	r.memoryBytes += e.ResidentBytes()
 	r.numbers[e.Number] = e
 	r.ids[e.ID] = e
 	r.slugs[e.Slug] = e
@@ -228,6 +238,7 @@ func (r *Registry) add(e *Entry) {
 }
 
 func (r *Registry) remove(e *Entry) {
+	r.memoryBytes -= e.ResidentBytes()
 	delete(r.numbers, e.Number)
 	delete(r.ids, e.ID)
 	delete(r.slugs, e.Slug)

@@ -29,7 +29,9 @@ type Transaction struct {
 	corrupt  []QueueState
 
 	catalogLocked bool
-	changes       Changes
+	// addedMemory is how many bytes the changes to the catalog add to the memory of all queues.
+	addedMemory int64
+	changes     Changes
 	// collectAt is when a sweep will find chunks to remove; zero if this transaction leaves none.
 	collectAt rules.Time
 	// deletedWithQueues counts the messages that this transaction deletes along with their queues.

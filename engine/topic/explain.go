@@ -80,8 +80,8 @@ type publication struct {
 	at      time.Time
 	// matched is the result of [router.route].
 	matched []Outcome
-	// snapshotBytes estimates the memory of topic. It is zero unless the snapshot differs from the
-	// previous message's.
+	// snapshotBytes estimates the memory of topic. It is zero while topic is the current snapshot, which the
+	// service keeps anyway, and if the next message has the same snapshot.
 	snapshotBytes int
 }
 
@@ -147,24 +147,46 @@ func (r *recent) add(p publication) {
 		r.topics = map[engine.QueueID][]publication{}
 	}
 	id := p.topic.ID
-	// The service caches the newest snapshot anyway, so only additional snapshots cost memory.
-	if earlier := r.topics[id]; len(earlier) > 0 && earlier[len(earlier)-1].topic != p.topic {
-		p.snapshotBytes = 2 * len(p.topic.queue.Extra[extraSubscriptions])
-	}
+	r.chargeOutdated(p.topic)
 	if len(r.topics[id]) == maxRecentPerTopic {
 		r.removeOldest(id)
 	}
-	// Map iteration order is random, which spreads evictions evenly over the topics.
-	for other := range r.topics {
-		for r.bytes+p.bytes() > maxRecentBytes && len(r.topics[other]) > 0 {
-			r.removeOldest(other)
-		}
-		if r.bytes+p.bytes() <= maxRecentBytes {
-			break
-		}
-	}
+	r.makeRoom(p.bytes())
 	r.topics[id] = append(r.topics[id], p)
 	r.bytes += p.bytes()
+}
+
+// topicChanged counts the memory of the topic's earlier snapshot, if only the history still needs it.
+func (r *recent) topicChanged(current *Topic) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.chargeOutdated(current)
+	r.makeRoom(0)
+}
+
+// chargeOutdated counts the snapshot of a topic's last message, unless that snapshot is current.
+func (r *recent) chargeOutdated(current *Topic) {
+	all := r.topics[current.ID]
+	if len(all) == 0 {
+		return
+	}
+	if last := &all[len(all)-1]; last.topic != current && last.snapshotBytes == 0 {
+		last.snapshotBytes = int(last.topic.queue.ResidentBytes())
+		r.bytes += last.snapshotBytes
+	}
+}
+
+// makeRoom evicts messages until bytes more fit, or no message is left.
+func (r *recent) makeRoom(bytes int) {
+	// Map iteration order is random, which spreads evictions evenly over the topics.
+	for id := range r.topics {
+		for r.bytes+bytes > maxRecentBytes && len(r.topics[id]) > 0 {
+			r.removeOldest(id)
+		}
+		if r.bytes+bytes <= maxRecentBytes {
+			return
+		}
+	}
 }
 
 func (r *recent) removeOldest(topic engine.QueueID) {

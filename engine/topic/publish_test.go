@@ -273,12 +273,20 @@ func TestRecentMessagesAreBounded(t *testing.T) {
 
 func TestRecentMessageLimitCountsTopicSnapshots(t *testing.T) {
 	t.Parallel()
-	q := &engine.Queue{Settings: engine.Settings{Extra: pairs(extraSubscriptions, strings.Repeat("x", 1<<20))}}
+	q := &engine.Queue{Name: orders.queue(), Settings: engine.Settings{Extra: pairs(extraSubscriptions, strings.Repeat("x", 1<<20))}}
 	var r recent
 	for range maxRecentPerTopic {
 		r.add(publication{topic: &Topic{queue: q}})
 	}
-	equal(t, len(r.of(q.ID)), 3)
+	equal(t, len(r.of(q.ID)), 3) // two outdated snapshots and the current snapshot
+
+	// Each of many topics has one message, and changes afterwards.
+	r.forgetAll()
+	for i := range byte(10) {
+		r.add(publication{topic: &Topic{ID: engine.QueueID{i}, queue: q}})
+		r.topicChanged(&Topic{ID: engine.QueueID{i}})
+	}
+	equal(t, len(r.topics), 2)
 }
 
 func TestOneSignatureServesAllSubscriptions(t *testing.T) {

@@ -214,6 +214,7 @@ func (s *Service) topicOf(ctx context.Context, q *engine.Queue) *Topic {
 		return t
 	}
 	t, mustPrune := s.cache.load(q)
+	s.recent.topicChanged(t)
 	if mustPrune {
 		if existing, err := s.queuesOfTopics(ctx); err == nil { // after an error, a later call prunes
 			s.cache.prune(existing)

@@ -21,6 +21,7 @@ var adviceByMistake = map[Mistake]string{
 // adviceByCause covers errors whose engine code is more specific than their wire code.
 var adviceByCause = map[engine.Code]string{
 	engine.TooManyQueues:      "Delete unused queues, or raise --max-queues.",
+	engine.MemoryLimit:        "Delete unused queues, topics and subscriptions, or give the server more memory and raise --max-memory.",
 	engine.QueueFull:          "Check whether the queue's consumers are running and deleting the messages that they receive. Sends succeed again as soon as there is free space.",
 	engine.AccountFull:        "Check the account's largest queues, including dead-letter queues. Sends succeed again as soon as there is free space.",
 	engine.NoGroup:            "Every message sent to a FIFO queue needs a message group ID. Messages with the same ID are delivered in order.",

@@ -16,6 +16,8 @@ const (
 	consumersStopTimeout = 10 * time.Second
 	// minConsumerMemory has room for a few of the largest batches.
 	minConsumerMemory = 32 << 20
+	// consumerBytes is the memory of an idle subscription, with its goroutines and its recent deliveries.
+	consumerBytes = 32 << 10
 )
 
 // openConsumers sets up subscriptions and functions. Nothing runs before startConsumers.
@@ -26,7 +28,7 @@ func (s *Server) openConsumers(functions []eventsource.Function) (err error) {
 	s.stopOnClose(s.pusher.Close)
 	s.consumers = consumer.New(s.engine, consumer.Options{
 		Log: s.log, AutoPause: *s.config.PushAutoPause, Memory: max(minConsumerMemory, int64(s.config.MaxMemory)/4),
-		BaseURL: s.endpoint("localhost"),
+		BaseURL: s.endpoint("localhost"), MaxConsumers: int(s.config.memoryShare(4) / consumerBytes),
 	})
 	s.subscriptions = subscription.New(s.engine, subscription.Options{
 		Consumers: s.consumers, Pusher: s.pusher, IsOperator: s.credentials.isOperator, Log: s.log,

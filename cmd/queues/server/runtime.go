@@ -25,12 +25,27 @@ func tuneGC(budget Size) {
 		gcTuner.Do(followLiveHeap)
 	}
 	if os.Getenv("GOMEMLIMIT") == "" {
-		limit := 2*int64(budget) + 256<<20
-		if heap := thisMachine().heap(); heap > 0 {
-			limit = min(limit, heap)
-		}
-		debug.SetMemoryLimit(limit)
+		debug.SetMemoryLimit(heapLimit(budget))
 	}
+}
+
+// heapLimit returns the soft limit of the Go heap for a memory budget, in bytes.
+func heapLimit(budget Size) int64 {
+	limit := 2*int64(budget) + 256<<20
+	if heap := thisMachine().heap(); heap > 0 {
+		limit = min(limit, heap)
+	}
+	return limit
+}
+
+// memoryShare returns a fraction of the heap's limit in bytes, as the budget for something that callers
+// make the server keep. A lower GOMEMLIMIT replaces the limit.
+func (c *Config) memoryShare(divisor int64) int64 {
+	limit := heapLimit(c.MaxMemory)
+	if os.Getenv("GOMEMLIMIT") != "" {
+		limit = min(limit, debug.SetMemoryLimit(-1))
+	}
+	return limit / divisor
 }
 
 // gcPercent returns the GOGC value for a live heap of the given size in bytes. The live heap is usually a

@@ -145,6 +145,9 @@ func (s *Service) store(ctx context.Context, q *engine.Queue, change func(entry)
 	stored, err := s.update(ctx, q, func(e entry) (*entry, error) {
 		old = e
 		sub, err := change(e)
+		if err == nil && e.version == 0 {
+			err = s.o.Consumers.CheckRoom()
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -35,6 +35,7 @@ func named(name string) engine.QueueName {
 // node is a server with an in-memory store, simulated time and a queue "jobs". It also implements the
 // store, authorizer and pusher interfaces.
 type node struct {
+	maxConsumers int
 	engine.Store
 	t         *testing.T
 	ctx       context.Context
@@ -72,7 +73,7 @@ func (n *node) start() {
 			return n
 		},
 	}).Engine
-	n.consumers = consumer.New(n.engine, consumer.Options{Log: log})
+	n.consumers = consumer.New(n.engine, consumer.Options{Log: log, MaxConsumers: n.maxConsumers})
 	n.service = New(n.engine, Options{
 		Consumers: n.consumers, Pusher: n, Log: log,
 		IsOperator: func(_ context.Context, who engine.Principal) bool { return who == operator },

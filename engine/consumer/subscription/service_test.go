@@ -35,6 +35,21 @@ func TestSubscriptionLifecycle(t *testing.T) {
 	})
 }
 
+func TestNumberOfSubscriptionsIsLimited(t *testing.T) {
+	onNode(t, func(n *node) {
+		const endpoint = `{"endpoint":"https://example.com/jobs"}`
+		n.stop()
+		n.maxConsumers = 1
+		n.start()
+		n.createQueue("other")
+		n.must(n.create(user, endpoint))
+		n.fails(errOf(n.service.Create(n.ctx, user, named("other"), n.change(endpoint))), engine.MemoryLimit, "only 1 subscriptions")
+		n.must(n.update(user, `{"batchSize":2}`))
+		n.check(n.service.Delete(n.ctx, user, jobs))
+		n.must(n.service.Create(n.ctx, user, named("other"), n.change(endpoint)))
+	})
+}
+
 func TestInvalidSettings(t *testing.T) {
 	onNode(t, func(n *node) {
 		n.fails(errOf(n.create(user, `{}`)), engine.InvalidEndpoint, "endpoint")

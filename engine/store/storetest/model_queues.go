@@ -50,6 +50,9 @@ func (m *Model) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 		Created:       now,
 		Modified:      now,
 	}
+	if err := p.MaxMemory.Check(m.data.memory(), nil, q); err != nil {
+		return engine.CreateQueueResult{}, err
+	}
 	m.data.queues[q.ID] = &modelQueue{
 		Queue:    q,
 		groups:   make(map[string]*modelGroup),
@@ -68,6 +71,14 @@ func (w *modelData) named(name engine.QueueName) *modelQueue {
 		}
 	}
 	return nil
+}
+
+// memory returns the estimated memory of all queues, in bytes.
+func (w *modelData) memory() (sum int64) {
+	for _, q := range w.queues {
+		sum += q.ResidentBytes()
+	}
+	return sum
 }
 
 // lacks reports whether a required queue is missing.
@@ -154,6 +165,9 @@ func (m *Model) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 	}
 	changed := copyQueue(q.Queue)
 	if err := p.Change(changed); err != nil {
+		return nil, err
+	}
+	if err := p.MaxMemory.Check(m.data.memory(), q.Queue, changed); err != nil {
 		return nil, err
 	}
 	report := m.settleAndReport(q, now)

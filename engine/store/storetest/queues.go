@@ -3,6 +3,7 @@ package storetest
 import (
 	"maps"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -31,6 +32,7 @@ func queueTests() []test {
 		{"RecreatedQueueIsDistinct", testRecreated},
 		{"ManyQueues", testManyQueues},
 		{"TooManyQueues", testTooManyQueues},
+		{"MemoryLimit", testQueueMemoryLimit},
 		{"SecretAndHealth", testSecretAndHealth},
 		{"Close", testClose},
 	}
@@ -309,6 +311,39 @@ func testTooManyQueues(t testing.TB, e *env) {
 	}
 	if _, err := create("d", 0); err != nil {
 		t.Fatalf("CreateQueue without a bound: %v", err)
+	}
+}
+
+func testQueueMemoryLimit(t testing.TB, e *env) {
+	const limit = 800_000
+	tags := func(bytes int) map[string]string { return map[string]string{"k": strings.Repeat("v", bytes)} }
+	create := func(name string, bytes int) (*engine.Queue, error) {
+		r, err := e.store.CreateQueue(t.Context(), engine.CreateQueueParams{Name: named(name), Settings: defaults(), Tags: tags(bytes), MaxMemory: limit})
+		return r.Queue, err
+	}
+	setPolicy := func(q *engine.Queue, bytes int, limit engine.QueueMemoryLimit) error {
+		_, err := e.store.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, MaxMemory: limit, Change: func(q *engine.Queue) error {
+			q.Extra = map[string]string{engine.ExtraPolicy: strings.Repeat("p", bytes)}
+			return nil
+		}})
+		return err
+	}
+	a, err := create("a", 600_000)
+	if err != nil {
+		t.Fatalf("CreateQueue below the limit: %v", err)
+	}
+	_, err = create("b", 150_000)
+	wantCode(t, "CreateQueue in the last eighth", err, engine.MemoryLimit)
+	if err := setPolicy(a, 150_000, limit); err != nil {
+		t.Errorf("UpdateQueue in the last eighth: %v", err)
+	}
+	wantCode(t, "UpdateQueue beyond the limit", setPolicy(a, 250_000, limit), engine.MemoryLimit)
+	if err := setPolicy(a, 100_000, 1); err != nil {
+		t.Errorf("UpdateQueue that frees memory, above a lowered limit: %v", err)
+	}
+	e.delete(a)
+	if _, err := create("b", 650_000); err != nil {
+		t.Errorf("CreateQueue after a deletion: %v", err)
 	}
 }
 

@@ -21,6 +21,7 @@ var translations = map[engine.Code]struct {
 	engine.Internal:             {status: 500, code: "internal", text: "An internal error occurred. Search the server's log for this request ID to find the cause."},
 	engine.QueueNotFound:        {status: 404, code: "queue_not_found", text: "The queue was deleted."},
 	engine.QueueDeletedRecently: {status: 409, code: "queue_deleted_recently", text: "A queue of this name was deleted less than 60 seconds ago."},
+	engine.MemoryLimit:          {status: 409, code: "queue_limit_exceeded", text: ""},
 	engine.TooManyQueues:        {status: 409, code: "queue_limit_exceeded", text: ""},
 	engine.PurgeInProgress:      {status: 429, code: "purge_too_soon", text: "The queue was purged less than 60 seconds ago."},
 	engine.UnknownReceipt:       {status: 400, code: "receipt_handle_invalid", text: "This server did not issue the receipt handle."},

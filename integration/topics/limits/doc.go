@@ -1,5 +1,6 @@
-// Package limits measures a real server under the most expensive SNS requests, with the settings
-// that the server derives from the Helm chart's 512 MiB. It needs Linux and takes about two minutes:
+// Package limits measures a real server under the most expensive SNS requests, and with the most
+// queues, policies, tags and subscriptions. It uses the settings that the server derives
+// from the Helm chart's 512 MiB. It needs Linux and takes about three minutes:
 //
 //	go test ./integration/topics/limits -bench . -benchtime 1x
 //

@@ -26,6 +26,10 @@ func BenchmarkLimits(b *testing.B) {
 		{"FanOut", func(s *server) { fanOut(s, time.Second) }},
 		{"FanOutFlood", func(s *server) { fanOut(s, 100*time.Millisecond) }},
 		{"LargestFanOut", largestFanOut},
+		{"QueuePolicies", queuePolicies},
+		{"MostQueues", func(s *server) { fillMemory(s, "sqs", "Action=CreateQueue&QueueName=q#") }},
+		{"MostTags", mostTags},
+		{"MostEndpoints", mostEndpoints},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			for b.Loop() {
@@ -169,4 +173,79 @@ func largestFanOut(s *server) {
 	for range 5 {
 		s.check(s.sns(publishArray("0")))
 	}
+}
+
+// each calls f with the numbers from 0 to n-1 on several goroutines, until f returns an error. It
+// returns the number of successful calls, and the error.
+func each(n int64, f func(i int64) error) (int64, error) {
+	var next, done atomic.Int64
+	var failure atomic.Pointer[error]
+	var clients sync.WaitGroup
+	for range 16 {
+		clients.Go(func() {
+			for i := next.Add(1) - 1; i < n && failure.Load() == nil; i = next.Add(1) - 1 {
+				if err := f(i); err != nil {
+					failure.Store(&err)
+					return
+				}
+				done.Add(1)
+			}
+		})
+	}
+	clients.Wait()
+	if err := failure.Load(); err != nil {
+		return done.Load(), *err
+	}
+	return done.Load(), nil
+}
+
+// queuePolicies creates and uses queues whose policies differ, and take 50 times their size when compiled.
+func queuePolicies(s *server) {
+	const queues = 3210
+	s.check(s.Stop())
+	s.startWithKey()
+	_, err := each(queues, func(i int64) error {
+		policy := fmt.Sprintf(`{"Statement":[{"Sid":"s%d","Effect":"Allow","Principal":"*","Action":"sqs:SendMessage","Resource":[%s]}]}`, i, list(1950, `"*"`))
+		return s.signedCall(fmt.Sprintf("Action=CreateQueue&QueueName=q%d&Attribute.1.Name=Policy&Attribute.1.Value=%s", i, url.QueryEscape(policy)))
+	})
+	s.check(err)
+	_, err = each(2*queues, func(i int64) error {
+		return s.signedCall(fmt.Sprintf("Action=SendMessage&MessageBody=m&QueueUrl=%s/%s/q%d", s.URL(), busyAccount, i%queues))
+	})
+	s.check(err)
+}
+
+// fillMemory repeats a call, until the server refuses it for lack of memory. It replaces each "#" with the
+// number of the call, and each "~" with that number modulo 20.
+func fillMemory(s *server, service, form string) {
+	created, err := each(100_000, func(i int64) error {
+		if i%500 == 0 && s.peakMiB() > containerMiB {
+			return errors.New("the server is too large")
+		}
+		text := strings.NewReplacer("#", fmt.Sprint(i), "~", fmt.Sprint(i%20)).Replace(form)
+		return s.call(s.b.Context(), busyAccount, service, text)
+	})
+	s.b.ReportMetric(float64(created), "created")
+	response, scrapeErr := client.Get(s.AdminURL() + "/metrics") // loads every queue into the monitor
+	s.check(scrapeErr)
+	s.check(response.Body.Close())
+	if err == nil || !strings.Contains(err.Error(), "--max-memory") {
+		s.b.Errorf("got %v after %d calls, want the limit on memory", err, created)
+	}
+}
+
+func mostTags(s *server) {
+	form := "Action=CreateQueue&QueueName=q#"
+	for i := range 50 {
+		form += fmt.Sprintf("&Tag.%d.Key=%[1]d%s&Tag.%[1]d.Value=%[3]s", i+1, strings.Repeat("键", 126), strings.Repeat("值", 256))
+	}
+	fillMemory(s, "sqs", form)
+}
+
+// mostEndpoints spreads its subscriptions over 20 topics, because a topic has at most 1,000.
+func mostEndpoints(s *server) {
+	for i := range 20 {
+		s.createTopic(fmt.Sprint("t", i), 0, "")
+	}
+	fillMemory(s, "sns", "Action=Subscribe&Protocol=lambda&Endpoint=arn:aws:lambda:us-east-1:"+busyAccount+":function:f#&TopicArn="+topicARN("t~"))
 }

@@ -2,6 +2,7 @@ package limits
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"flag"
 	"fmt"
@@ -16,6 +17,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+
 	"queues/integration/internal/harness"
 )
 
@@ -26,6 +30,11 @@ const (
 	busyAccount  = "111111111111"
 	otherAccount = "222222222222"
 )
+
+var key = aws.Credentials{AccessKeyID: "AKIAIOSFODNN7EXAMPLE", SecretAccessKey: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"}
+
+// client reuses the connections of concurrent calls.
+var client = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 100}}
 
 var errThrottled = errors.New("the request was throttled")
 
@@ -44,13 +53,18 @@ func (s *server) check(err error) {
 }
 
 // start uses the limits that the server derives in a container of containerMiB.
-func (s *server) start() {
+func (s *server) start(env ...string) {
 	s.Process = &harness.Process{
 		Args: []string{s.binary, "serve", "--data=" + s.data, "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--max-memory=220MiB", "--max-connections=2048"},
-		Env:  []string{"GOMEMLIMIT=368MiB"},
+		Env:  append(env, "GOMEMLIMIT=368MiB"),
 	}
 	s.check(s.Serve())
 	s.b.Cleanup(s.Kill)
+}
+
+// startWithKey starts a server that requires the access key of [server.signedCall] and enforces policies.
+func (s *server) startWithKey() {
+	s.start("QUEUES_ACCOUNT="+busyAccount, "QUEUES_ACCESS_KEY_ID="+key.AccessKeyID, "QUEUES_SECRET_ACCESS_KEY="+key.SecretAccessKey)
 }
 
 func executable(b *testing.B) string {
@@ -66,13 +80,30 @@ func executable(b *testing.B) string {
 
 // call posts a form in the Query protocol. Without access keys, the key ID selects the account.
 func (s *server) call(ctx context.Context, account, service, form string) error {
+	return s.post(ctx, form, func(request *http.Request) error {
+		request.Header.Set("Authorization", "AWS4-HMAC-SHA256 Credential="+account+"/20260101/us-east-1/"+service+"/aws4_request, SignedHeaders=host, Signature=00")
+		return nil
+	})
+}
+
+// signedCall posts a signed SQS form in the Query protocol.
+func (s *server) signedCall(form string) error {
+	ctx := s.b.Context()
+	return s.post(ctx, form, func(request *http.Request) error {
+		return v4.NewSigner().SignHTTP(ctx, key, request, fmt.Sprintf("%x", sha256.Sum256([]byte(form))), "sqs", "us-east-1", time.Now())
+	})
+}
+
+func (s *server) post(ctx context.Context, form string, sign func(*http.Request) error) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.URL(), strings.NewReader(form))
 	if err != nil {
 		return err
 	}
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	request.Header.Set("Authorization", "AWS4-HMAC-SHA256 Credential="+account+"/20260101/us-east-1/"+service+"/aws4_request, SignedHeaders=host, Signature=00")
-	response, err := http.DefaultClient.Do(request)
+	if err := sign(request); err != nil {
+		return err
+	}
+	response, err := client.Do(request)
 	if err != nil {
 		return err
 	}
@@ -111,14 +142,20 @@ func (s *server) procFile(name string) string {
 	return string(text)
 }
 
-func (s *server) reportPeakMemory(unit string) {
-	_, line, _ := strings.Cut(s.procFile("status"), "VmHWM:")
+// peakMiB returns the server's peak resident memory, or zero if the server has exited.
+func (s *server) peakMiB() int {
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.PID()))
+	_, line, _ := strings.Cut(string(status), "VmHWM:")
 	var kib int
-	_, err := fmt.Sscan(line, &kib)
-	s.check(err)
-	s.b.ReportMetric(float64(kib>>10), unit)
-	if kib>>10 > containerMiB {
-		s.b.Errorf("got a peak of %d MiB, want at most %d", kib>>10, containerMiB)
+	_, _ = fmt.Sscan(line, &kib)
+	return kib >> 10
+}
+
+func (s *server) reportPeakMemory(unit string) {
+	peak := s.peakMiB()
+	s.b.ReportMetric(float64(peak), unit)
+	if peak == 0 || peak > containerMiB {
+		s.b.Errorf("got a peak of %d MiB, want a running server with at most %d", peak, containerMiB)
 	}
 }
 
