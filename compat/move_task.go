@@ -34,6 +34,7 @@ var moveFailures = map[engine.MoveFailure]string{
 	engine.TargetGone:    sqs.QueueDoesNotExist.QueryCode,
 	engine.SourceUnknown: "CouldNotDetermineMessageSource",
 	engine.TooLarge:      protocol.InvalidParameterValue.QueryCode, // the error that sending the message would return
+	engine.TimedOut:      "TaskTimedOut",                           // AWS's text is not known
 }
 
 // openARN opens the queue that an ARN member names. A queue in another region, or in an

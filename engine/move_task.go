@@ -37,7 +37,12 @@ const (
 	SourceUnknown
 	// TooLarge: a message's body does not fit its target; see [Queue.AcceptsMovedBody].
 	TooLarge
+	// TimedOut: messages were still left after [MaxMoveDuration].
+	TimedOut
 )
+
+// MaxMoveDuration is how long a move task may run. It matches the SQS quota.
+const MaxMoveDuration = 36 * time.Hour
 
 // AcceptsMovedBody reports whether a move task or a redrive may move a message with the given large body into
 // the queue. If body is nil the message always fits, because it is within SQS's limit or came from a topic,
@@ -56,8 +61,8 @@ type MoveTask struct {
 	Rate    int
 	Status  MoveStatus
 	Failure MoveFailure
-	// Moved counts the messages moved so far. ToMove is the number of visible messages when the task
-	// started.
+	// Moved counts the messages moved so far. ToMove is the number of messages in the source when the
+	// task started, including in-flight and delayed messages.
 	Moved, ToMove int64
 	Started       time.Time
 }

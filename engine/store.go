@@ -214,15 +214,17 @@ type Store interface {
 	// it skips work that another node is doing. After every commit, each message is in exactly one of the
 	// two queues and the task's counter is exact.
 	//
-	// Only visible messages that arrived before the task started are moved, oldest first. A FIFO message
-	// moves only after all earlier messages of its group, so it stays if it is behind a hidden message.
+	// Only messages that arrived before the task started are moved, oldest first. The task waits for
+	// in-flight and delayed messages until they are visible or gone. If a call ends that wait early, the
+	// task notices within ten seconds. A FIFO message moves only after all earlier messages of its group.
 	// The order across groups may change.
 	//
 	// A moved message becomes a new message, with a new ID, sequence number and send time, no receives and
 	// no source. The target's delay applies. A FIFO message keeps its group and uses its old ID as its
 	// deduplication ID, without a check for duplicates.
-	// A task completes when no eligible message remains, or fails at the first message
-	// that cannot be moved. See [MoveFailure].
+	//
+	// A task completes when none of its messages remains. It fails at the first message that cannot be
+	// moved, or after [MaxMoveDuration] while the clock is trusted. See [MoveFailure].
 	Move(ctx context.Context) (SweepResult, error)
 
 	// Sweep performs one bounded step of maintenance. It makes due messages visible, deletes expired

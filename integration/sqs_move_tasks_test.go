@@ -79,19 +79,19 @@ func TestConformanceMoveTasks(t *testing.T) {
 				t.Errorf("received [%s]", got)
 			}
 		}},
-		{action: start, name: "OnlyVisibleMessagesAreMoved", run: func(t *testing.T, e *env) {
+		{action: start, name: "HiddenMessagesAreMovedOnceVisible", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			target := e.create(t, nil)
 			e.deadLettered(t, dlq, "held", "visible")
-			e.send(t, dlq, "delayed", delayed(900))
-			e.pull(t, dlq, receiveArgs(1, 600))
+			e.send(t, dlq, "delayed", delayed(20))
+			e.pull(t, dlq, receiveArgs(1, 10))
 			e.move(t, args{"SourceArn": e.arn(t, dlq), "DestinationArn": e.arn(t, target)})
 			got := e.awaitTask(t, e.arn(t, dlq))
-			if got.Status != "COMPLETED" || *got.ApproximateNumberOfMessagesToMove != 1 || *got.ApproximateNumberOfMessagesMoved != 1 {
+			if got.Status != "COMPLETED" || *got.ApproximateNumberOfMessagesToMove != 3 || *got.ApproximateNumberOfMessagesMoved != 3 {
 				t.Errorf("the task is %+v", got)
 			}
-			wantReceived(t, e.pull(t, target, allAttributes), "visible")
-			e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "1", Delayed: "1"})
+			wantReceived(t, e.pull(t, target, allAttributes), "visible held delayed")
+			e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}},
 		{action: start, name: "TheRateIsKept", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
@@ -323,11 +323,14 @@ func TestMoveTaskKeepsGroupsInOrder(t *testing.T) {
 			}
 		}
 		held := e.receiveOne(t, dlq, upTo(1))
-		move(2, 0)
+		e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source, DestinationArn: &destination})
+		time.Sleep(time.Second)
 		e.wantCounts(t, dlq, counts{Visible: "1", InFlight: "1", Delayed: "0"})
 		wantList(t, e.peek(t, target, 10), "b-1 b-2")
 		e.changeVisibility(t, dlq, held, 0)
-		move(2, 0)
+		wantTask(t, e.awaitTask(t, source), task{
+			Status: "COMPLETED", DestinationArn: destination, ApproximateNumberOfMessagesMoved: new(4), ApproximateNumberOfMessagesToMove: new(4),
+		})
 		e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		wantList(t, e.peek(t, target, 10), "b-1 b-2 a-1 a-2")
 

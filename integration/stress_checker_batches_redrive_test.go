@@ -231,6 +231,12 @@ func TestStressCheckerValidatesDeadLetters(t *testing.T) {
 				letter(s)
 				s.then(at(dead, starting), good)
 				s.then(at(dead, receives(1)), named("a", 2, "i"))
+				s.then(at(dead, listing), taskStatus("RUNNING", 0, 1))
+			}},
+			"CompletedWhileInFlight": {false, func(s *script) {
+				letter(s)
+				s.then(at(dead, starting), good)
+				s.then(at(dead, receives(1)), named("a", 2, "i"))
 				s.then(at(dead, listing), taskStatus("COMPLETED", 0, 1))
 			}},
 			"MovedAndInBoth": {false, func(s *script) {

@@ -78,13 +78,12 @@ func (q *baseQueue) deadLetter(places []int) {
 	}
 }
 
-// bind assigns all messages, or none, to a move task, and returns how many can
-// be received.
-func (q *baseQueue) bind(bound bool) (visible int) {
+// bind assigns all messages to a move task, and returns their number.
+func (q *baseQueue) bind() int {
 	for i := range q.messages {
-		q.messages[i].inMoveTask = bound
+		q.messages[i].inMoveTask = true
 	}
-	return countByState(q.messages)[0]
+	return len(q.messages)
 }
 
 // noneMissed reports whether every message that a receive claimed without returning it has since been

@@ -2,6 +2,7 @@ package integration
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -53,7 +54,7 @@ func (p *redrivePair) next(s step, a stepResult) (sequential, bool) {
 			return n, a.code == badParam
 		}
 		n.dead = p.dead.clone()
-		n.task = taskProgress{status: "RUNNING", toMove: n.dead.base().bind(true)}
+		n.task = taskProgress{status: "RUNNING", toMove: n.dead.base().bind()}
 		return n, a.code == ""
 	case "tasks":
 		return n, a.code == "" && a.task == p.task
@@ -105,17 +106,15 @@ func (p *redrivePair) backgroundStates() []sequential {
 		if all[i].task.status != "RUNNING" {
 			continue
 		}
-		places := all[i].dead.movable()
-		for _, at := range places {
+		for _, at := range all[i].dead.movable() {
 			n := all[i].copy()
 			n.source.arrive(n.dead.leave(at).movedCopy(true))
 			n.task.moved++
 			add(n)
 		}
-		if len(places) == 0 {
+		if !slices.ContainsFunc(all[i].dead.base().messages, func(m modelMessage) bool { return m.inMoveTask }) {
 			n := all[i].copy()
 			n.task.status = "COMPLETED"
-			n.dead.base().bind(false)
 			add(n)
 		}
 	}

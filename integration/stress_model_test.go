@@ -158,6 +158,7 @@ func newModel(queue string) sequential {
 //     rotate among groups. Groups that one batch makes available may come in any order.
 //   - The receive that encounters an exhausted message dead-letters it, keeping its ID.
 //   - A move task runs in the background, moves one message at a time with a new ID, and counts them.
+//     It completes only when none of its messages is left.
 //
 // The model omits time, shared dead-letter queues, sends to a dead-letter queue, canceled or rate-limited
 // tasks, fair queues, and the deletion of a queue in a redrivePair. Other tests cover these.

@@ -84,7 +84,8 @@ func (s *step) fill(random *rand.Rand, name string, fifo bool) {
 	}
 }
 
-// drain completes a history: it waits for the move task to end, and receives all visible messages.
+// drain completes a history: it waits for the move task to end, and receives all visible messages. It does
+// not wait if the dead-letter queue has messages in flight, because the task may be waiting for them.
 func (r *recorder) drain(t *testing.T, e *env, client int, queue string) {
 	t.Helper()
 	all := []string{queue}
@@ -92,6 +93,9 @@ func (r *recorder) drain(t *testing.T, e *env, client int, queue string) {
 		all = append(all, deadLetterQueueOf(queue))
 		deadline := time.Now().Add(waitTimeout)
 		for r.perform(t, e, client, step{queue: deadLetterQueueOf(queue), do: "tasks"}).task.status == "RUNNING" {
+			if inFlight := r.perform(t, e, client, step{queue: deadLetterQueueOf(queue), do: "count"}).counts[1]; inFlight > 0 {
+				break
+			}
 			if time.Now().After(deadline) {
 				t.Fatal("the move task has not ended")
 			}

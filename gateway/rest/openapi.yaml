@@ -535,7 +535,7 @@ components:
         maxMessagesPerSecond: {type: integer}
         moved: {type: integer}
         toMove: {type: integer}
-        failureReason: {type: string, enum: [destination_gone, source_unknown, message_too_large]}
+        failureReason: {type: string, enum: [destination_gone, source_unknown, message_too_large, timed_out]}
         startedAt: {type: string, format: date-time}
     RedriveList:
       type: object

@@ -34,6 +34,7 @@ var (
 	}
 	redriveFailures = map[engine.MoveFailure]string{
 		engine.TargetGone: "destination_gone", engine.SourceUnknown: "source_unknown", engine.TooLarge: "message_too_large",
+		engine.TimedOut: "timed_out",
 	}
 )
 

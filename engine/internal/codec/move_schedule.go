@@ -27,10 +27,24 @@ func (p *MoveSchedule) Begin(nowMS int64, rate int, moved, limit int64) int64 {
 // far.
 func (p *MoveSchedule) End(nowMS int64, rate int, moved int64) {
 	p.Due = nowMS
-	r := int64(rate)
 	if p.allowance(nowMS, rate, moved, 1) == 0 {
-		p.Due = p.From + moved/r*1000 + (moved%r*1000+r-1)/r
+		p.Due = p.From + offsetMS(rate, moved)
 	}
+}
+
+// Pause follows [MoveSchedule.End], and postpones the next step until untilMS unless it is due later. The
+// schedule resumes at that step, so that the task does not make up for the pause with a burst.
+func (p *MoveSchedule) Pause(untilMS int64, rate int, moved int64) {
+	p.Due = max(p.Due, untilMS)
+	if rate > 0 {
+		p.From = p.Due - offsetMS(rate, moved)
+	}
+}
+
+// offsetMS returns how long after the start of a schedule message k may move. rate must be positive.
+func offsetMS(rate int, k int64) int64 {
+	r := int64(rate)
+	return k/r*1000 + (k%r*1000+r-1)/r
 }
 
 // allowance returns how many more messages the schedule allows at nowMS, up to limit.

@@ -16,6 +16,10 @@ const (
 	keptMoves = 10
 	// maxMoved is how many messages of one task a step moves.
 	maxMoved = 100
+	// moveTimeout is how long a task may run.
+	moveTimeout = 36 * time.Hour
+	// movePause is how long a task that waits for hidden messages may take to notice a change.
+	movePause = 10 * time.Second
 )
 
 // modelMove is a task that moves messages.
@@ -24,7 +28,7 @@ type modelMove struct {
 	queue engine.QueueID
 	// last is the last sequence that was in the source at the start.
 	last uint64
-	// next is when the rate allows the next message.
+	// next is when the rate allows the next message, or when a waiting task looks again.
 	next time.Time
 }
 
@@ -91,41 +95,30 @@ func (m *Model) StartMove(ctx context.Context, p engine.StartMoveParams) (engine
 	t := &modelMove{queue: q.ID, last: q.sequence, next: now}
 	t.MoveTask = engine.MoveTask{
 		ID: engine.MoveID(uuid.New()), Source: q.Name, Target: p.Target, Rate: p.Rate,
-		ToMove: int64(len(q.movable(q.sequence, now))), Started: now,
+		ToMove: int64(len(q.remaining(q.sequence, now))), Started: now,
 	}
 	t.MoveTask = t.snapshot()
 	m.data.moves = append(m.data.moves, t)
 	return t.snapshot(), nil
 }
 
-// movable returns the visible messages up to a sequence, the oldest first.
-func (q *modelQueue) movable(last uint64, now time.Time) []*modelMessage {
-	var all []*modelMessage
-	for _, msg := range q.messages {
-		if msg.place == visible && msg.sequence <= last && !q.expired(msg, now) {
+// remaining returns the messages up to a sequence, the oldest first.
+func (q *modelQueue) remaining(last uint64, now time.Time) []*modelMessage {
+	return slices.DeleteFunc(slices.Clone(q.messages), func(msg *modelMessage) bool { return msg.sequence > last || q.expired(msg, now) })
+}
+
+// movable returns the visible messages up to a sequence, the oldest first. On a FIFO queue it leaves out
+// the messages behind a hidden message of their group.
+func (q *modelQueue) movable(last uint64, now time.Time) (all []*modelMessage) {
+	blocked := make(map[string]bool)
+	for _, msg := range q.remaining(last, now) {
+		if msg.place != visible {
+			blocked[msg.Group] = q.Kind == engine.FIFO
+		} else if !blocked[msg.Group] {
 			all = append(all, msg)
 		}
 	}
 	return all
-}
-
-// leading drops the messages behind an invisible one of their group on a FIFO
-// queue: a message moves only when it is the first of its group by then.
-func (q *modelQueue) leading(all []*modelMessage, now time.Time) []*modelMessage {
-	if q.Kind != engine.FIFO {
-		return all
-	}
-	hidden := make(map[string]uint64)
-	for _, msg := range q.messages {
-		first, ok := hidden[msg.Group]
-		if msg.place != visible && !q.expired(msg, now) && (!ok || msg.sequence < first) {
-			hidden[msg.Group] = msg.sequence
-		}
-	}
-	return slices.DeleteFunc(all, func(msg *modelMessage) bool {
-		first, ok := hidden[msg.Group]
-		return ok && msg.sequence > first
-	})
 }
 
 // CancelMove makes a running task stop.
@@ -204,9 +197,19 @@ func (m *Model) advance(t *modelMove, now time.Time) {
 	if m.moveProgress != nil {
 		stop, ends = m.moveProgress(t.ID)
 	}
-	for waiting := q.leading(q.movable(t.last, now), now); ; waiting = waiting[1:] {
+	if ends && !q.untrusted && now.Sub(t.Started) >= moveTimeout && len(q.remaining(t.last, now)) > 0 {
+		t.Status = engine.MoveFailed
+		t.Failure = engine.TimedOut
+		return
+	}
+	for waiting := q.movable(t.last, now); ; waiting = waiting[1:] {
 		switch {
 		case t.Moved >= stop && !ends:
+			return
+		case len(waiting) == 0 && len(q.remaining(t.last, now)) > 0:
+			if !t.next.After(now) {
+				t.next = earlier(now.Add(time.Second), q.nextDue(now))
+			}
 			return
 		case len(waiting) == 0:
 			t.Status = engine.MoveCompleted

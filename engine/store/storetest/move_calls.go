@@ -102,6 +102,13 @@ func (m moveCalls) wantNoStart(p engine.StartMoveParams, code engine.Code) {
 	wantCode(m.e.t, "StartMove", err, code)
 }
 
+// resume lets enough time pass for waiting tasks to notice a change, and to move what they can.
+func (m moveCalls) resume() {
+	m.e.t.Helper()
+	m.e.clock.Advance(movePause)
+	m.drain()
+}
+
 // stepUntil steps the tasks as the engine does, with the clock going where the
 // next step is announced, until the time is over. It calls look after each
 // step.

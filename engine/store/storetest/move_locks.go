@@ -42,13 +42,12 @@ func testMoveHeldHead(_ testing.TB, e *env) {
 	held := e.expectOf(dead, 1, time.Minute, "a1")
 	task := e.moves.start(dead, target, 0)
 	e.moves.drain()
-	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 2)
+	e.moves.want(dead, task, engine.MoveRunning, engine.NoFailure, 2)
 	e.wantSizes(dead, 1, 1, 0)
 	e.expect(dead, "")
 	e.change(dead, engine.RejectStale, 0, refsOf(held), ok)
-	next := e.moves.start(dead, target, 0)
-	e.moves.drain()
-	e.moves.want(dead, next, engine.MoveCompleted, engine.NoFailure, 2)
+	e.moves.resume()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 4)
 	e.expectOf(target, 10, time.Minute, "b1 b2 a1 a2")
 }
 
@@ -60,10 +59,12 @@ func testMoveHeldMiddle(_ testing.TB, e *env) {
 	e.change(dead, engine.RejectStale, 0, refsOf(got[:1]), ok)
 	task := e.moves.start(dead, target, 0)
 	e.moves.drain()
-	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
-	e.expect(target, "a1")
+	e.moves.want(dead, task, engine.MoveRunning, engine.NoFailure, 1)
+	e.expectFor(target, 0, "a1")
 	e.ack(dead, engine.RejectStale, refsOf(got[1:]), ok)
-	e.expect(dead, "a3 a4")
+	e.moves.resume()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 3)
+	e.expect(target, "a1 a3 a4")
 }
 
 // testMoveDelayedHead has a dead letter, which no delay holds back, behind a
@@ -79,10 +80,12 @@ func testMoveDelayedHead(_ testing.TB, e *env) {
 	e.wantSizes(dead, 2, 0, 1)
 	task := e.moves.start(dead, target, 0)
 	e.moves.drain()
-	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
-	e.expect(target, "b1")
+	e.moves.want(dead, task, engine.MoveRunning, engine.NoFailure, 1)
+	e.expectFor(target, time.Hour, "b1")
 	e.clock.Advance(time.Minute)
-	e.expect(dead, "a1 a2")
+	e.moves.drain()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 3)
+	e.expect(target, "a1 a2")
 }
 
 func testMoveGroupFreed(_ testing.TB, e *env) {
@@ -133,7 +136,7 @@ func testMoveBehindMany(t testing.TB, e *env) {
 	task := e.moves.start(dead, target, 0)
 	e.sendGrouped(dead, "g0x4 late1")
 	e.moves.drain()
-	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 3*groups)
+	e.moves.want(dead, task, engine.MoveRunning, engine.NoFailure, 3*groups)
 	e.wantSizes(dead, locked-1+2, 1, 0)
 	for range groups {
 		for name, bodies := range groupsIn(t, e.receiveFor(target, 3, time.Hour)) {
@@ -143,9 +146,8 @@ func testMoveBehindMany(t testing.TB, e *env) {
 		}
 	}
 	e.change(dead, engine.RejectStale, 0, refsOf(held), ok)
-	next := e.moves.start(dead, target, 0)
-	e.moves.drain()
-	e.moves.want(dead, next, engine.MoveCompleted, engine.NoFailure, locked+2)
+	e.moves.resume()
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 3*groups+locked)
 	e.expectOf(target, 3, time.Hour, "a0 a1 a2")
 }
 
@@ -159,6 +161,6 @@ func testMoveLockedRate(_ testing.TB, e *env) {
 	e.moves.drain()
 	e.moves.want(dead, task, engine.MoveRunning, engine.NoFailure, 1)
 	e.moves.stepUntil(e.clock.Now().Add(10*time.Second), func() {})
-	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 3)
+	e.moves.want(dead, task, engine.MoveRunning, engine.NoFailure, 3)
 	e.expect(target, "b1 b2 b3")
 }

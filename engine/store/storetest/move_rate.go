@@ -11,7 +11,9 @@ import (
 func moveRateTests() []test {
 	return []test{
 		{"LaterArrivalsStay", testMoveLater},
-		{"HiddenStay", testMoveHidden},
+		{"WaitsForHidden", testMoveHidden},
+		{"EndsWhileWaiting", testMoveEndsWhileWaiting},
+		{"NoBurstAfterWaiting", testMoveRateAfterWaiting},
 		{"FreedMeanwhile", testMoveFreed},
 		{"Rate", testMoveRate},
 		{"NoCatchUpAfterPause", testMovePause},
@@ -41,24 +43,74 @@ func testMoveLater(_ testing.TB, e *env) {
 	e.expect(target, "d e f g")
 }
 
-func testMoveHidden(_ testing.TB, e *env) {
+func testMoveHidden(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
-	e.send(dead, "a b c")
+	e.send(dead, "a b")
 	held := e.expectOf(dead, 2, time.Minute, "a b")
-	e.sendLater(dead, time.Minute, "d")
+	e.send(dead, "c")
+	e.sendLater(dead, 2*time.Minute, "d")
 	task := e.moves.start(dead, target, 0)
-	if task.ToMove != 1 {
-		e.t.Errorf("%d messages are to move, want the visible one", task.ToMove)
+	if task.ToMove != 4 {
+		t.Errorf("%d messages are to move, want 4", task.ToMove)
 	}
+	e.send(dead, "later")
 	e.moves.drain()
-	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 1)
-	e.expect(target, "c")
-	e.wantSizes(dead, 0, 2, 1)
+	e.moves.want(dead, task, engine.MoveRunning, engine.NoFailure, 1)
 	e.ack(dead, engine.RejectStale, refsOf(held[:1]), ok)
-	e.clock.Advance(time.Minute)
-	e.moves.drain()
-	e.expect(dead, "b d")
+	e.restart()
+	e.moves.stepUntil(task.Started.Add(time.Minute+time.Millisecond), func() {})
+	e.moves.want(dead, task, engine.MoveRunning, engine.NoFailure, 2)
+	e.moves.stepUntil(task.Started.Add(2*time.Minute+time.Millisecond), func() {})
+	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 3)
+	e.wantSizes(target, 3, 0, 0)
+	e.expect(dead, "later")
+}
+
+func testMoveEndsWhileWaiting(t testing.TB, e *env) {
+	target := e.create("target")
+	for name, c := range map[string]struct {
+		end     func(*engine.Queue, engine.MoveTask, []engine.Ref)
+		status  engine.MoveStatus
+		failure engine.MoveFailure
+	}{
+		"deleted": {status: engine.MoveCompleted, end: func(q *engine.Queue, _ engine.MoveTask, held []engine.Ref) {
+			e.ack(q, engine.RejectStale, held, ok)
+		}},
+		"purged": {status: engine.MoveCompleted, end: func(q *engine.Queue, _ engine.MoveTask, _ []engine.Ref) { e.purge(q) }},
+		"expired": {status: engine.MoveCompleted, end: func(q *engine.Queue, _ engine.MoveTask, _ []engine.Ref) {
+			e.update(q, func(q *engine.Queue) { q.Retention = time.Minute })
+			e.clock.Advance(time.Minute)
+		}},
+		"cancelled": {status: engine.MoveCancelled, end: func(q *engine.Queue, task engine.MoveTask, _ []engine.Ref) {
+			if _, err := e.moves.cancel(q, task); err != nil {
+				t.Fatal(err)
+			}
+		}},
+		"timed-out": {status: engine.MoveFailed, failure: engine.TimedOut, end: func(q *engine.Queue, task engine.MoveTask, _ []engine.Ref) {
+			e.clock.Set(task.Started.Add(moveTimeout - time.Millisecond))
+			e.moves.drain()
+			e.moves.want(q, task, engine.MoveRunning, engine.NoFailure, 0)
+		}},
+	} {
+		q := e.create(name, withRetention(2*moveTimeout))
+		e.send(q, "a")
+		held := e.expectOf(q, 1, 2*moveTimeout, "a")
+		task := e.moves.start(q, target, 0)
+		e.moves.drain()
+		c.end(q, task, refsOf(held))
+		e.moves.resume()
+		e.moves.want(q, task, c.status, c.failure, 0)
+	}
+}
+
+func testMoveRateAfterWaiting(_ testing.TB, e *env) {
+	dead := e.create("dead")
+	e.send(dead, "a b c")
+	e.expectOf(dead, 3, 10*time.Second, "a b c")
+	task := e.moves.start(dead, e.create("target"), 1)
+	e.moves.stepUntil(task.Started.Add(10500*time.Millisecond), func() {})
+	e.moves.want(dead, task, engine.MoveRunning, engine.NoFailure, 1)
 }
 
 func testMoveFreed(_ testing.TB, e *env) {
@@ -67,9 +119,6 @@ func testMoveFreed(_ testing.TB, e *env) {
 	e.send(dead, "a b c")
 	e.expectOf(dead, 1, time.Second, "a")
 	task := e.moves.start(dead, target, 1)
-	if task.ToMove != 2 {
-		e.t.Errorf("%d messages are to move, want 2", task.ToMove)
-	}
 	e.moves.step()
 	e.clock.Advance(time.Second)
 	e.moves.stepUntil(e.clock.Now().Add(10*time.Second), func() {})

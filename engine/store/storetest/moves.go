@@ -30,7 +30,7 @@ func moveTests() []test {
 		{"Reports", testMoveReports},
 		{"FIFO", testMoveFIFO},
 		{"FIFOToItsOrigin", testMoveFIFOOrigin},
-		{"ReleasedSinceTheLast", testMoveReleased},
+		{"Released", testMoveReleased},
 		{"BehindAnExpired", testMoveBehindExpired},
 	}
 }
@@ -349,8 +349,8 @@ func testMoveFIFOOrigin(_ testing.TB, e *env) {
 // isRest reports whether a list of bodies is the end of another.
 func isRest(bodies, of string) bool { return strings.HasSuffix(of, bodies) }
 
-// testMoveReleased releases messages that were in flight while a task ran. The
-// next task moves them.
+// testMoveReleased releases messages that were in flight when a task started.
+// The task goes back for them.
 func testMoveReleased(_ testing.TB, e *env) {
 	for _, kind := range kinds {
 		q := e.createOfKind(kind, kind)
@@ -362,8 +362,7 @@ func testMoveReleased(_ testing.TB, e *env) {
 		e.moves.drain()
 		e.release(q, held[0].Ref)
 		e.change(q, engine.RejectStale, 0, refsOf(held[1:]), ok)
-		e.moves.start(q, target, 0)
-		e.moves.drain()
+		e.moves.resume()
 		e.expectOf(target, 10, time.Hour, "c1 a1 b1")
 		// Many that were never received, before one that was.
 		const n = 150

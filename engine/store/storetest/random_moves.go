@@ -45,6 +45,7 @@ func (w *randomTest) startMove() {
 	w.compare.sameTask(got, want)
 	if inOneGo {
 		w.drainMoves()
+		w.cancel(q, w.tasks[len(w.tasks)-1]) // it may be waiting for hidden messages
 	}
 }
 
@@ -103,18 +104,22 @@ func (w *randomTest) stepMoves() engine.SweepResult {
 }
 
 // drainMoves steps until nothing is left to do at once: then every task without
-// a rate has ended.
+// a rate has ended, or has announced its next step.
 func (w *randomTest) drainMoves() {
 	w.t.Helper()
-	for i := 0; w.stepMoves().More; i++ {
+	result := w.stepMoves()
+	for i := 0; result.More; i++ {
 		if i > maxSweeps {
 			w.log.failf("there is more to move after %d steps", i)
 		}
+		result = w.stepMoves()
 	}
+	stepsSoon := !result.Next.IsZero() && result.Next.Sub(w.e.clock.Now()) <= movePause
 	for _, q := range w.queues {
 		got, _, _ := w.listMoves(q)
 		for _, t := range got {
-			if t.Status == engine.MoveCancelling || t.Status == engine.MoveRunning && t.Rate == 0 {
+			stalled := t.Status == engine.MoveRunning && t.Rate == 0 && !stepsSoon
+			if t.Status == engine.MoveCancelling || stalled {
 				w.log.failf("a task with nothing left to do has the status %d", t.Status)
 			}
 		}
@@ -131,6 +136,10 @@ func (w *randomTest) cancelMove() {
 	if w.gen.chance(10) {
 		q = pick(w.gen, w.queues...)
 	}
+	w.cancel(q, t)
+}
+
+func (w *randomTest) cancel(q *queuePair, t taskPair) {
 	w.log.note("CancelMove %v", q)
 	_, err := w.e.store.CancelMove(w.t.Context(), engine.CancelMoveParams{Source: q.real, Task: t.real})
 	_, wantErr := w.model.CancelMove(w.t.Context(), engine.CancelMoveParams{Source: q.model, Task: t.model})

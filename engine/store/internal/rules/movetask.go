@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -13,6 +14,13 @@ import (
 
 // KeptTasks is how many move tasks of a source are kept.
 const KeptTasks = 10
+
+// A task that waits for hidden messages must poll, because a call may delete them or make them visible at
+// any time. Each poll is a commit, so the pause grows from minMovePause to maxMovePause as the task ages.
+const (
+	minMovePause = time.Second
+	maxMovePause = 10 * time.Second
+)
 
 // MoveTask is the stored form of a move task. It is encoded as JSON, so its fields must not be renamed.
 type MoveTask struct {
@@ -66,7 +74,7 @@ func (ts *MoveTasks) Start(source *Queue, p engine.StartMoveParams) error {
 		task.Target = new(*p.Target)
 	}
 	for _, p := range partitions {
-		task.ToMove += p.State.visible()
+		task.ToMove += p.State.Messages()
 		p.State.MoveFrom = 0
 	}
 	*ts = slices.Insert((*ts)[:min(len(*ts), KeptTasks-1)], 0, task)
@@ -94,23 +102,44 @@ func (t *MoveTask) Step(source *Queue) {
 		t.Status = engine.MoveCancelled
 		return
 	}
-	now := int64(source.now)
-	allowed := t.Pace.Begin(now, t.Rate, t.Moved, int64(source.tx.Limits.moveStep()))
+	partitions := AllPartitions(source)
+	now := source.now
+	age := now.Sub(TimeOf(t.Started))
+	allowed := t.Pace.Begin(int64(now), t.Rate, t.Moved, int64(source.tx.Limits.moveStep()))
 	until := t.Moved + allowed
-	done := true
-	for _, p := range AllPartitions(source) {
+	timedOut := age >= engine.MaxMoveDuration && source.tx.MayExpire // the clock may have jumped
+	idle := true
+	for _, p := range partitions {
 		mayMove := t.Status == engine.MoveRunning && !p.State.lagging()
-		emptied := mayMove && t.moveSome(p, int(until-t.Moved))
-		done = done && emptied
+		caughtUp := mayMove && (timedOut || t.moveSome(p, int(until-t.Moved)))
+		idle = idle && caughtUp
 	}
-	if done {
+	t.Pace.End(int64(now), t.Rate, t.Moved)
+	switch {
+	case !idle:
+		return
+	case !slices.ContainsFunc(partitions, t.hasMessagesIn):
 		t.Status = engine.MoveCompleted
+	case timedOut:
+		t.Status = engine.MoveFailed
+		t.Failure = engine.TimedOut
+	default:
+		next := now.Add(min(max(age/60, minMovePause), maxMovePause))
+		for _, p := range partitions {
+			next = min(next, p.rows.firstDue())
+		}
+		t.Pace.Pause(int64(next), t.Rate, t.Moved)
 	}
-	t.Pace.End(now, t.Rate, t.Moved)
 }
 
-// moveSome moves up to limit messages out of one partition, and reports whether the task is finished with
-// that partition.
+// hasMessagesIn reports whether a partition still holds a message that was there when the task started.
+func (t *MoveTask) hasMessagesIn(p *Queue) bool {
+	first, ok := p.rows.at(&p.rows.lists[AllList], 0)
+	return ok && first.message.ID <= t.LastID
+}
+
+// moveSome moves up to limit messages out of one partition, and reports whether it has moved all that can
+// move now.
 func (t *MoveTask) moveSome(source *Queue, limit int) bool {
 	messages, last := t.movable(source, limit)
 	var loadedFor *Queue

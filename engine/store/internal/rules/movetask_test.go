@@ -27,22 +27,26 @@ func startMove(q *queue, target *queue, rate int) *rules.MoveTask {
 	return tasks.Active()
 }
 
-func TestMoveTaskMovesWhatWasVisibleAtItsStartInSteps(t *testing.T) {
+func TestMoveTaskMovesWhatWasThereAtItsStartInSteps(t *testing.T) {
 	forEachCacheMode(t, func(w *fakeStore) {
 		w.limits.MoveStep = 2
 		q := w.standard(row{}, row{inFlight: time.Hour}, row{group: "a"}, row{delayed: time.Hour}, row{receives: late}, row{key: 7, parked: true})
 		target := w.standard()
 		task := startMove(q, target, 0)
-		equal(w, "it is described", task.ToMove == 4 && task.Source == q.settings.Name && task.Started.Equal(start.UTC()), true)
+		equal(w, "it is described", task.ToMove == 6 && task.Source == q.settings.Name && task.Started.Equal(start.UTC()), true)
 		q.send("-")
 		q.do(task.Step)
 		equal(w, "after a step", q.stored(), "2 4-7")
 		equal(w, "Status", task.Status, engine.MoveRunning)
 		q.do(task.Step)
 		equal(w, "after two", q.stored(), "2 4 7")
+		equal(w, "Status while two are hidden", task.Status, engine.MoveRunning)
+		w.advance(time.Hour)
+		q.do(task.Step)
+		equal(w, "after three", q.stored(), "7")
 		equal(w, "Status then", task.Status, engine.MoveCompleted)
-		equal(w, "Moved", task.Moved, 4)
-		equal(w, "received in the target", target.receive(10).ids(), "1-4")
+		equal(w, "Moved", task.Moved, 6)
+		equal(w, "received in the target", target.receive(10).ids(), "1-6")
 	})
 }
 
@@ -53,7 +57,7 @@ func TestMoveTaskMovesAFIFOMessageOnlyAfterThoseBeforeItInItsGroup(t *testing.T)
 		task := startMove(q, w.fifo(), 0)
 		q.do(task.Step)
 		equal(w, "stored", q.stored(), "2 5-7")
-		equal(w, "Status", task.Status, engine.MoveCompleted)
+		equal(w, "Status", task.Status, engine.MoveRunning)
 	})
 }
 
