@@ -115,8 +115,9 @@ type Store interface {
 	// was submitted, the store undoes the claim as Release would.
 	//
 	// On a standard queue, a message keeps its position the first two times that it becomes visible again.
-	// After three receives it ranks behind all other messages. To prevent starvation, the oldest such
-	// messages go ahead of a backlog that arrived more than five minutes after their last receive.
+	// After three receives it ranks behind all other messages. Such messages take turns, and none of
+	// them starves: they go ahead of a backlog that arrived more than five minutes after their last
+	// receive, in the next round of turns at the latest.
 	//
 	// If a standard queue has messages with a group, fair queuing applies: messages of quiet groups come
 	// before messages of noisy groups, each oldest first. A group is noisy while it has at least 30

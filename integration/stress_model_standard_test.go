@@ -1,27 +1,33 @@
 package integration
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
 
 // standardModel models a standard queue. It delivers the oldest message first, except that messages
-// received three times or more come last.
+// received three times or more come last, and take turns.
 type standardModel struct {
 	baseQueue
 
 	// absent is true while the queue is deleted. Recreating it invalidates all handles.
 	absent bool
+	// turn is the position at which the next receive starts among the late messages. Any turn is allowed.
+	turn int
 }
 
-func (q *standardModel) clone() queueModel { return &standardModel{q.baseQueue.copy(), q.absent} }
-func (q *standardModel) base() *baseQueue  { return &q.baseQueue }
+func (q *standardModel) clone() queueModel {
+	return &standardModel{q.baseQueue.copy(), q.absent, q.turn}
+}
+func (q *standardModel) base() *baseQueue { return &q.baseQueue }
 
 func (q *standardModel) text() string {
 	var b strings.Builder
 	if q.absent {
 		b.WriteString("absent ")
 	}
+	fmt.Fprint(&b, q.turn, " ")
 	q.write(&b)
 	return b.String()
 }
@@ -104,15 +110,16 @@ func (q *standardModel) settle(s step, handle int) string {
 // messages that it passes.
 func (q *standardModel) receive(s step, a stepResult) bool {
 	var order, letters []int
-	for _, late := range []bool{false, true} {
-		for i, m := range q.messages {
-			switch {
-			case m.hidden || m.delayed || late != (m.receives >= 3) || len(order) == s.maxMessages:
-			case q.isExhausted(m):
-				letters = append(letters, i)
-			default:
-				order = append(order, i)
-			}
+	regular, late := q.visibleIndexes()
+	turn := min(q.turn, len(late))
+	for _, i := range slices.Concat(regular, late[turn:], late[:turn]) {
+		if len(order) == s.maxMessages {
+			break
+		}
+		if q.isExhausted(q.messages[i]) {
+			letters = append(letters, i)
+		} else {
+			order = append(order, i)
 		}
 	}
 	var want []*modelMessage
@@ -124,7 +131,31 @@ func (q *standardModel) receive(s step, a stepResult) bool {
 	return ok
 }
 
-func (q *standardModel) orders() []queueModel { return []queueModel{q} }
+// visibleIndexes returns the indexes of the visible messages. late has those that were received three times
+// or more.
+func (q *standardModel) visibleIndexes() (regular, late []int) {
+	for i, m := range q.messages {
+		if m.hidden || m.delayed {
+			continue
+		}
+		if m.receives >= 3 {
+			late = append(late, i)
+		} else {
+			regular = append(regular, i)
+		}
+	}
+	return regular, late
+}
+
+func (q *standardModel) orders() (all []queueModel) {
+	_, late := q.visibleIndexes()
+	for turn := range max(1, len(late)) {
+		n := *q
+		n.turn = turn
+		all = append(all, &n)
+	}
+	return all
+}
 
 func (q *standardModel) arrive(m modelMessage) { q.messages = append(q.messages, m) }
 

@@ -190,11 +190,15 @@ func (m *Model) offer(q *modelQueue, now time.Time) (offered []*modelMessage, he
 		}
 		return m.compareOrder(a, b)
 	})
-	return m.overdueFirst(offered), held
+	quiet := slices.IndexFunc(offered, func(msg *modelMessage) bool { return m.priorityClass(msg, noisy) > 0 })
+	if quiet < 0 {
+		quiet = len(offered)
+	}
+	return append(m.overdueFirst(offered[:quiet]), m.overdueFirst(offered[quiet:])...), held
 }
 
-// overdueFirst moves the messages that have yielded long enough to the front. A store checks
-// only some of them, so in a randomized test the model follows the store's choice.
+// overdueFirst moves the messages that have yielded long enough to the front. A store may
+// leave some of them for its next round, so in a randomized test the model follows the store's choice.
 func (m *Model) overdueFirst(offered []*modelMessage) []*modelMessage {
 	regular := slices.DeleteFunc(slices.Clone(offered), func(msg *modelMessage) bool { return msg.receivesHere > maxReceivesBeforeLate })
 	var front, rest []*modelMessage
@@ -245,6 +249,8 @@ func (m *Model) compareOrder(a, b *modelMessage) int {
 		return -1
 	case m.rank != nil && (aLast || aPlace == bPlace):
 		return cmp.Or(cmp.Compare(m.rank(a), m.rank(b)), cmp.Compare(a.sequence, b.sequence))
+	case aLast:
+		return cmp.Or(a.last.Compare(b.last), cmp.Compare(a.delivery, b.delivery))
 	}
 	return cmp.Or(cmp.Compare(aPlace, bPlace), cmp.Compare(a.sequence, b.sequence))
 }

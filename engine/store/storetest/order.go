@@ -17,6 +17,8 @@ func orderTests() []test {
 		{"TwoReturnsKeepThePlace", testTwoReturns},
 		{"ThirdReturnRanksLast", testThirdReturn},
 		{"ThirdReturnIsNotStarved", testThirdReturnIsNotStarved},
+		{"ThirdReturnsTakeTurns", testThirdReturnsTakeTurns},
+		{"PoisonDoesNotStarveRetries", testPoisonDoesNotStarveRetries},
 		{"ThirdReturnByDeadline", testThirdReturnByDeadline},
 		{"PoisonDoesNotStarve", testPoison},
 		{"KeepsRankingLast", testRanksLast},
@@ -255,4 +257,59 @@ func testThirdReturnIsNotStarved(_ testing.TB, e *env) {
 	e.send(q, "d e")
 	e.expectOf(q, 1, time.Hour, "d")
 	e.expect(dead, "a")
+}
+
+// failThreeTimes sends poison messages and then good ones, and returns each of them three times.
+func failThreeTimes(e *env, q *engine.Queue, poison, good int) {
+	e.t.Helper()
+	for i := range poison + good {
+		body := "good"
+		if i < poison {
+			body = "poison"
+		}
+		e.send(q, fmt.Sprint(body, i))
+	}
+	for range maxReceivesBeforeLate + 1 {
+		e.receiveFor(q, poison+good, 0)
+	}
+}
+
+// consumeOne receives a message and returns its body. It deletes the message unless it is poison, which
+// returns at once.
+func consumeOne(e *env, q *engine.Queue) string {
+	e.t.Helper()
+	got := e.receiveFor(q, 1, 0)
+	body := bodiesOf(got)
+	if !strings.HasPrefix(body, "poison") {
+		e.ack(q, engine.RejectStale, refsOf(got), ok)
+	}
+	return body
+}
+
+func testThirdReturnsTakeTurns(_ testing.TB, e *env) {
+	const poison, good = 4, 4
+	q := e.create("q")
+	failThreeTimes(e, q, poison, good)
+	for range 3 * (poison + good) {
+		e.clock.Advance(time.Millisecond)
+		consumeOne(e, q)
+	}
+	e.wantSizes(q, poison, 0, 0)
+}
+
+// Every receive finds a new message waiting.
+func testPoisonDoesNotStarveRetries(t testing.TB, e *env) {
+	const poison, good = 20, 10
+	q := e.create("q")
+	failThreeTimes(e, q, poison, good)
+	for range 6 {
+		e.clock.Advance(yieldTime / 2)
+		e.send(q, "new")
+		for overtaken := 0; consumeOne(e, q) != "new"; overtaken++ {
+			if overtaken > 2*(poison+good) {
+				t.Fatal("the messages that failed block the queue")
+			}
+		}
+	}
+	e.wantSizes(q, poison, 0, 0)
 }

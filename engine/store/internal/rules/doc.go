@@ -17,7 +17,7 @@
 //   - tx.go, queue.go, ready_groups.go, partition.go: how rows change
 //   - settle.go: expiry, delays and visibility timeouts
 //   - send.go, receive.go, claim.go, receipt.go, deadletter.go, movetask.go, edit.go, manage.go: the calls
-//   - scan.go, merge.go, parked.go: the order in which receives get messages
+//   - scan.go, merge.go, late.go, parked.go: the order in which receives get messages
 //   - history.go, changes.go: statistics, and what a commit writes
 //   - view.go, peek.go: reading without changing anything
 package rules

@@ -4,6 +4,7 @@ package rules
 const (
 	KeptInPlace       = maxUnparked
 	MaxExpiredBytes   = maxExpiredBytes
+	MaxLateSkips      = maxLateSkips
 	MaxLook           = maxScan
 	MaxMoved          = maxMoved
 	MaxMovedBytes     = maxMovedBytes

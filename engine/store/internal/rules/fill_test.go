@@ -18,6 +18,8 @@ type row struct {
 	group string
 	// receives is at least one for a message in flight.
 	receives int64
+	// justReceived dates the last receive now instead of at its arrival.
+	justReceived bool
 	// inFlight and delayed say for how long it is hidden from now on; negative for overdue.
 	inFlight, delayed time.Duration
 	key               engine.KeyID
@@ -71,6 +73,9 @@ func (r row) message(kind engine.Kind, id rules.ID, now rules.Time) *rules.Messa
 		m.Stamp = int64(id)
 		m.FirstReceived = m.Arrived
 		m.LastReceived = m.Arrived
+		if r.justReceived {
+			m.LastReceived = now
+		}
 	}
 	return m
 }

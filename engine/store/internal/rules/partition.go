@@ -122,8 +122,9 @@ func (s *State) MayHaveNoisyGroup() bool {
 	return s.Lists[ReadyGroupList].Size > 0 && s.Count[InFlight] >= noisyInFlight
 }
 
-// Head returns a lower bound for the ID of the next message to be received. It ignores [Late] and parked
-// messages, and returns [Never] if there are no others.
+// Head returns a lower bound for the ID of the next message to be received. It ignores parked messages.
+// If only [Late] messages are left, it returns the ID of the first arrival that they may overtake, so that
+// the backlog of other partitions does not starve them. It returns [Never] if there is no message.
 func (s *State) Head(now Time) ID {
 	head := int64(Never)
 	for _, kind := range [...]QueryKind{FreshList, ReadyList, ReadyGroupList} {
@@ -133,6 +134,9 @@ func (s *State) Head(now Time) ID {
 	}
 	if s.HasDue(now) {
 		head = min(head, s.Lists[AllList].Floor)
+	}
+	if head == Never && s.Lists[LateList].Size > 0 {
+		return timedID(s.LateRounds.Quiet.Since.Add(lateYieldTime))
 	}
 	return ID(head)
 }

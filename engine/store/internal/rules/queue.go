@@ -175,7 +175,12 @@ func (q *Queue) relocate(m *Message, to location) {
 }
 
 func (q *Queue) makeVisible(m *Message) {
-	q.relocate(m, location{place: VisiblePlace(q.Kind, m.Receives)})
+	place := VisiblePlace(q.Kind, m.Receives)
+	if place == Late && q.State.Lists[LateList].Size == 0 {
+		first := LateRound{Since: m.LastReceived}
+		q.State.LateRounds = LateRounds{Quiet: first, Noisy: first}
+	}
+	q.relocate(m, location{place: place})
 }
 
 // endHiding makes a message visible. If the message was in flight, the statistics count it as returned.

@@ -91,7 +91,7 @@ func (r *receive) reserveMemory() bool {
 // messages.
 func (r *receive) choose(n int) {
 	q := r.q
-	scan := scanner{q: q, unreadable: r.params.Unreadable}
+	scan := scanner{q: q, unreadable: r.params.Unreadable, receives: true}
 	retention := q.retention()
 	redrives := !r.params.NoRedrive || !q.fifo()
 	dead := deadLetters{from: q, limit: maxMoved, maxSkips: q.tx.skipBudget()}

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
@@ -51,7 +52,7 @@ const (
 	// Ready is visible. A message with a group on a standard queue is never Fresh.
 	Ready
 	// Late is a visible message of a standard queue that was received more than maxReceivesBeforeLate times. It is
-	// delivered after all others until it is overdue; see [overdueFirst].
+	// delivered after all others until it is overdue; see [lateScan].
 	Late
 	places
 )
@@ -341,6 +342,12 @@ type decoder struct {
 func (d *decoder) fail() {
 	d.rest = nil
 	d.failed = true
+}
+
+// skipTag consumes tag if it comes next, and reports whether it did.
+func (d *decoder) skipTag(tag string) (found bool) {
+	d.rest, found = bytes.CutPrefix(d.rest, []byte(tag))
+	return found
 }
 
 func (d *decoder) number() int64 {

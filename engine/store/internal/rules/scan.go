@@ -20,6 +20,8 @@ type scanner struct {
 	q *Queue
 	// Parked messages with these keys are left out.
 	unreadable dataKeys
+	// receives is true if the visitor takes the messages, so that the scan advances the queue's [LateRounds].
+	receives bool
 }
 
 // hasReceivable reports whether a receive may find a message, assuming that all messages can be decrypted.
@@ -48,29 +50,22 @@ func (o scanner) walk(visit visitor) bool {
 // reached the end. As in SQS fair queues, quiet groups come before noisy groups. Within each class,
 // repeatedly received ([Late]) messages come last unless they have waited too long.
 func (o scanner) walkStandard(visit visitor) bool {
-	if o.q.State.Count[Late] > 0 {
-		visit = (&overdueFirst{q: o.q, next: visit}).visit
-	}
 	w := &o.q.rows
+	rounds := &w.state.LateRounds
+	if !o.receives {
+		rounds = new(*rounds)
+	}
+	late := lateScan{scanner: o, class: quietGroups, round: &rounds.Quiet, visit: visit, visited: map[*Message]bool{}}
 	quiet := merge{q: o.q, withReadyGroups: true, unread: []cursor{{list: &w.lists[FreshList]}, {list: &w.lists[ReadyList]}}}
 	quiet.addParked(Ready, quietGroups, o.unreadable)
-	if !quiet.walk(visit) || !o.walkLate(quietGroups, visit) {
+	if !late.walkWith(&quiet) {
 		return false
 	}
+	late.class = noisyGroups
+	late.round = &rounds.Noisy
 	noisy := merge{q: o.q, unread: quiet.noisy}
 	noisy.addParked(Ready, noisyGroups, o.unreadable)
-	return noisy.walk(visit) && o.walkLate(noisyGroups, visit)
-}
-
-// walkLate visits the visible messages that were deprioritized after repeated receives ([Late]) and whose
-// group has the given class, quiet or noisy. It reports whether it reached the end.
-func (o scanner) walkLate(class groupClass, visit visitor) bool {
-	if o.q.State.Count[Late] == 0 {
-		return true
-	}
-	late := merge{q: o.q, unread: []cursor{{list: &o.q.rows.lists[LateList], class: class}}}
-	late.addParked(Late, class, o.unreadable)
-	return late.walk(visit)
+	return late.walkWith(&noisy)
 }
 
 // walkReadyGroups visits the messages of each ready group of a FIFO queue. It returns false if the visitor stops

@@ -35,8 +35,8 @@ func TestQuietGroupsPrecedeNoisyGroupsWithLateMessagesLast(t *testing.T) {
 		unreadable []engine.KeyID
 		order      []uint64
 	}{
-		{nil, []uint64{11, 12, 13, 14, 15, 16, 7, 8, 9, 10, 4, 5, 6, 1, 2, 3}},
-		{[]engine.KeyID{7}, []uint64{12, 13, 14, 15, 16, 8, 9, 10, 5, 6, 1, 3}},
+		{nil, []uint64{11, 12, 13, 14, 15, 16, 7, 9, 8, 10, 4, 5, 6, 2, 1, 3}},
+		{[]engine.KeyID{7}, []uint64{12, 13, 14, 15, 16, 9, 8, 10, 5, 6, 1, 3}},
 		{[]engine.KeyID{7, 8}, []uint64{12, 13, 14, 16, 8, 10, 5, 1, 3}},
 	} {
 		forEachCacheMode(t, func(w *fakeStore) {
@@ -100,7 +100,7 @@ func TestMessageLosesItsPlaceWithItsThirdReturn(t *testing.T) {
 }
 
 func TestLateMessagesFarBackCountAsNoisy(t *testing.T) {
-	const last = rules.MaxLook
+	const last = rules.MaxLateSkips
 	for _, c := range []struct {
 		noisy int
 		want  string
@@ -108,6 +108,35 @@ func TestLateMessagesFarBackCountAsNoisy(t *testing.T) {
 		w := newFakeStore(t)
 		q := w.standard(row{n: c.noisy, group: "noisy", receives: late}, row{receives: late}, row{n: 30, group: "noisy", inFlight: time.Hour})
 		equal(t, "received", q.receive(2*last).ids(), c.want)
+	}
+}
+
+func TestOverdueMessageGetsItsTurn(t *testing.T) {
+	overdue := row{receives: late, age: time.Hour}
+	for name, c := range map[string]struct {
+		rows []row
+		want rules.ID
+	}{
+		"behind many that have just failed": {[]row{{n: 3 * rules.MaxLateSkips, receives: late, age: time.Hour, justReceived: true}, overdue, {n: 50}}, 3*rules.MaxLateSkips + 1},
+		"that was parked":                   {[]row{{receives: late, age: time.Hour, key: 7, parked: true}, {n: 50}}, 1},
+		"of a noisy group, behind quiet poison": {[]row{
+			{receives: late, age: time.Hour, group: "noisy"}, {receives: late}, {n: 50, group: "noisy"},
+			{n: rules.NoisyInFlight, group: "noisy", inFlight: time.Hour},
+		}, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			forEachCacheMode(t, func(w *fakeStore) {
+				q := w.standard(c.rows...)
+				for range 4 {
+					for _, d := range q.receiveFor(2, 0).Messages {
+						if rules.ID(d.Sequence) == c.want {
+							return
+						}
+					}
+				}
+				w.Errorf("message %d was not received", c.want)
+			})
+		})
 	}
 }
 

@@ -41,6 +41,8 @@ type State struct {
 	DeadLettersPending bool
 	// MoveFrom is the ID at which a move task resumes scanning.
 	MoveFrom ID
+	// LateRounds matters only while the queue has [Late] messages.
+	LateRounds LateRounds
 	// SweepAt is the latest time for the queue's next sweep, or Never.
 	SweepAt  Time
 	Ledger   codec.Counters
@@ -172,12 +174,13 @@ func (s *State) eachNumber(pending *int64, visit func(*int64)) {
 	}
 }
 
-// These tags mark the optional parts of a stored state: Parked, the detailed counters and Lifetime.
-// Whatever follows those parts is kept in Newer.
+// These tags mark the optional parts of a stored state: Parked, the detailed counters, Lifetime and
+// LateRounds. Whatever follows those parts is kept in Newer.
 const (
 	parkedTag   = "\x01"
 	detailTag   = "\x02"
 	lifetimeTag = "\x03"
+	roundsTag   = "\x04"
 )
 
 // Encode serializes the queue's state for storage. [DecodeState] is its inverse.
@@ -197,6 +200,9 @@ func (s *State) Encode() []byte {
 	}
 	if t := s.Lifetime; t != (engine.LifetimeTotals{}) {
 		added = appendNumbers(append(added, lifetimeTag...), t.Deduplicated, t.Purged, t.Removed, t.Redriven)
+	}
+	if r := s.LateRounds; r != (LateRounds{}) {
+		added = appendNumbers(append(added, roundsTag...), int64(r.Quiet.From), int64(r.Quiet.Since), int64(r.Noisy.From), int64(r.Noisy.Since))
 	}
 	added = append(added, s.Newer...)
 	b = append(binary.AppendUvarint(b, uint64(len(added))), added...)
@@ -231,13 +237,17 @@ func DecodeState(b []byte) (State, error) {
 		}
 		s.Newer = string(rest)
 	}
-	if tagged, ok := strings.CutPrefix(s.Newer, lifetimeTag); ok {
-		added := decoder{rest: []byte(tagged)}
+	added := decoder{rest: []byte(s.Newer)}
+	if added.skipTag(lifetimeTag) {
 		s.Lifetime = engine.LifetimeTotals{Deduplicated: added.number(), Purged: added.number(), Removed: added.number(), Redriven: added.number()}
-		if added.failed {
-			return State{}, ErrState
-		}
-		s.Newer = string(added.rest)
 	}
+	if added.skipTag(roundsTag) {
+		s.LateRounds.Quiet = LateRound{From: ID(added.number()), Since: Time(added.number())}
+		s.LateRounds.Noisy = LateRound{From: ID(added.number()), Since: Time(added.number())}
+	}
+	if added.failed {
+		return State{}, ErrState
+	}
+	s.Newer = string(added.rest)
 	return s, nil
 }

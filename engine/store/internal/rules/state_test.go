@@ -54,13 +54,14 @@ func TestStoredParkings(t *testing.T) {
 	}
 }
 
-// Earlier versions must find the lifetime totals inside what they take for Newer.
-func TestStoredLifetimeTotals(t *testing.T) {
-	stored := strings.Replace(storedState, "\x03new", "\x08\x03\x01\x02\x03\x04new", 1)
+// Earlier versions must find the lifetime totals and the rounds inside what they take for Newer.
+func TestStoredLifetimeTotalsAndRounds(t *testing.T) {
+	stored := strings.Replace(storedState, "\x03new", "\x0d\x03\x01\x02\x03\x04\x04\x05\x06\x07\x08new", 1)
 	st, err := DecodeState([]byte(stored))
 	want := engine.LifetimeTotals{Deduplicated: 1, Purged: 2, Removed: 3, Redriven: 4}
-	if err != nil || st.Lifetime != want || st.Newer != "new" || string(st.Encode()) != stored {
-		t.Errorf("decoded %+v and %q, %v; encoded %q", st.Lifetime, st.Newer, err, st.Encode())
+	rounds := LateRounds{Quiet: LateRound{5, 6}, Noisy: LateRound{7, 8}}
+	if err != nil || st.Lifetime != want || st.LateRounds != rounds || st.Newer != "new" || string(st.Encode()) != stored {
+		t.Errorf("decoded %+v, %v; encoded %q", st, err, st.Encode())
 	}
 	if _, err := DecodeState([]byte(strings.Replace(storedState, "\x03new", "\x02\x03\x01", 1))); !errors.Is(err, ErrState) {
 		t.Errorf("truncated totals: %v", err)

@@ -258,6 +258,28 @@ func (w *workingSet) page(kind QueryKind, key Key, from ID, n int) []*Message {
 	return q.Messages
 }
 
+// following returns up to n messages of a list that is ordered by ID, starting at the ID from. next is the
+// ID at which to continue, or Never at the end of the list. Unlike [workingSet.at], it does not load the
+// start of the list. The result may be empty before the end.
+func (w *workingSet) following(l *list, from ID, n int) (found []*Message, next ID) {
+	next = ID(l.unread.Key)
+	if l.complete() {
+		next = Never
+	} else if next <= from {
+		next = Never
+		if page := w.page(l.kind, l.key, from, n); int64(len(page)) == w.tx.Limits.rows(n) {
+			next = page[len(page)-1].ID + 1
+		}
+	}
+	for _, e := range l.entries.all()[l.index(SortKey{Key: int64(from)}):] {
+		if e.message.ID >= next || len(found) == n {
+			return found, min(next, e.message.ID)
+		}
+		found = append(found, e.message)
+	}
+	return found, next
+}
+
 // loadGroups reads the groups of messages that are about to change, in one round trip.
 func (w *workingSet) loadGroups(messages []*Message) {
 	var qs queries

@@ -64,6 +64,8 @@ func (f timeMap) state(s *rules.State) {
 			mapMS(&list.Floor, f.deadline)
 		}
 	}
+	s.LateRounds.Quiet.Since = f.past(s.LateRounds.Quiet.Since)
+	s.LateRounds.Noisy.Since = f.past(s.LateRounds.Noisy.Since)
 	mapMS(&s.Ledger.LastSendMS, f.past)
 	mapMS(&s.Ledger.LastReceiveMS, f.past)
 }
