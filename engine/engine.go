@@ -27,6 +27,8 @@ type Engine struct {
 	tails         *tails
 	upstreams     Upstreams
 	attached      atomic.Pointer[Namespace]
+	// lastCorrupt is when a receive on this node last skipped a corrupt message, or nil.
+	lastCorrupt atomic.Pointer[time.Time]
 }
 
 // Options configure an [Engine]. Clock, Log and Wakeups are required.

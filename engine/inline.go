@@ -211,6 +211,7 @@ func (e *Engine) unreadableBodyError(ctx context.Context, queue QueueID, d *Deli
 	if HasCode(err, MessageGone) || HasCode(err, StaleReceipt) || HasCode(err, QueueNotFound) {
 		return nil
 	}
+	e.noteCorruptMessage()
 	e.options.Log.LogAttrs(ctx, slog.LevelError, "a large body is corrupt", slog.String("message_id", d.ID.String()), slog.Any("error", cause))
 	return &Error{Code: Internal, Text: "the body of message " + d.ID.String() + " cannot be read", Err: cause}
 }

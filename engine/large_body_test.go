@@ -331,6 +331,9 @@ func TestCorruptBodyIsAnError(t *testing.T) {
 					if _, err := b.openFor(engine.ActionReceive).Receive(t.Context(), engine.ReceiveParams{Max: 10}); !engine.HasCode(err, engine.Internal) {
 						t.Errorf("receive: got %v", err)
 					}
+					if !b.SkipsCorruptMessages() {
+						t.Error("the corrupt message is not reported")
+					}
 					if d := b.receiveOne(); d.Body != "behind" || d.Receives != 1 {
 						t.Errorf("then got %.20q, received %d times", d.Body, d.Receives)
 					}

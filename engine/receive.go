@@ -154,6 +154,9 @@ func (e *Engine) prepareDeliveries(ctx context.Context, p *ReceiveParams, res *R
 	if res.Sweep {
 		e.sweeper.kick()
 	}
+	if res.SkippedCorrupt {
+		e.noteCorruptMessage()
+	}
 	if err := ctx.Err(); err != nil && len(res.Messages) > 0 {
 		if releaseErr := e.release(context.WithoutCancel(ctx), p.Queue, res.Messages); releaseErr != nil {
 			return releaseErr
@@ -197,4 +200,14 @@ func (e *Engine) release(ctx context.Context, queue QueueID, deliveries []Delive
 		refs[i] = d.Ref
 	}
 	return e.store.Release(ctx, queue, refs)
+}
+
+func (e *Engine) noteCorruptMessage() { e.lastCorrupt.Store(new(e.clock.Now())) }
+
+// SkipsCorruptMessages reports whether a receive on this node has skipped a corrupt message in the last 24
+// hours. That is longer than any visibility timeout, so the report lasts while receives keep finding the
+// message.
+func (e *Engine) SkipsCorruptMessages() bool {
+	last := e.lastCorrupt.Load()
+	return last != nil && e.clock.Now().Sub(*last) < 24*time.Hour
 }

@@ -26,6 +26,8 @@ type ServerStatus struct {
 	// Migration has a sentence for each problem of the attached AWS account.
 	Migration     []string
 	DeletedTopics topic.DeletedTopics
+	// CorruptMessages is the result of [engine.Engine.SkipsCorruptMessages].
+	CorruptMessages bool
 	// TestBench describes how the test bench alters the server. It is empty if it does not.
 	TestBench string
 }
@@ -109,6 +111,11 @@ func (s ServerStatus) Notices() []ServerNotice {
 	if len(s.Migration) > 0 {
 		text := fmt.Sprintf(`%s Run "queues migrate status" to see all problems (%d).`, s.Migration[0], len(s.Migration))
 		add(ServerNotice{Code: diagnose.Migration, Text: text})
+	}
+	if s.CorruptMessages {
+		const text = "A corrupt message could not be delivered in the last 24 hours. It will move to the dead-letter queue if there is one, " +
+			"and otherwise expire. Find it in the server log, and check the disk."
+		add(ServerNotice{Code: diagnose.CorruptMessages, Text: text})
 	}
 	if s.Certificate.NeedsRenewal && !s.Certificate.Expired {
 		add(ServerNotice{Code: diagnose.CertificateExpiring, Text: "The TLS certificate expires on " + expires + ". Renew it; no restart is needed."})

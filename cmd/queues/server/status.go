@@ -19,6 +19,7 @@ func (s *Server) status() monitor.ServerStatus {
 	if s.config.Hooks.Notice != nil {
 		status.TestBench = s.config.Hooks.Notice()
 	}
+	status.CorruptMessages = s.engine.SkipsCorruptMessages()
 	c := s.credentials
 	if c.keys != nil {
 		status.KeysFile = c.keys.Err()

@@ -55,6 +55,7 @@ const (
 	EncryptionKeysFile  Code = "encryption_keys_file"
 	CertificateFile     Code = "certificate_file"
 	QueuesFile          Code = "queues_file"
+	CorruptMessages     Code = "corrupt_messages"
 	CertificateExpired  Code = "certificate_expired"
 	CertificateExpiring Code = "certificate_expiring"
 	Migration           Code = "migration"

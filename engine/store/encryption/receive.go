@@ -20,12 +20,14 @@ const (
 // cannot be used. If that leaves no messages, res.KeyError says why.
 func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (res engine.ReceiveResult, err error) {
 	for range maxReceiveAttempts {
+		skippedCorrupt := res.SkippedCorrupt
 		r := s.ring.Load()
 		p.Unreadable = r.unreadable
 		res, err = s.Store.Receive(ctx, p)
 		if err != nil {
 			return res, err
 		}
+		res.SkippedCorrupt = res.SkippedCorrupt || skippedCorrupt
 		if len(res.Messages) == 0 {
 			if res.BlockingKey != 0 {
 				res.KeyError = r.keys[res.BlockingKey].err
@@ -43,7 +45,7 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (res engine
 		}
 	}
 	s.wake(p.Queue)
-	return engine.ReceiveResult{More: true}, nil
+	return engine.ReceiveResult{More: true, SkippedCorrupt: res.SkippedCorrupt}, nil
 }
 
 // openAll decrypts the received messages in place. It removes from res, and returns to the queue, each
@@ -71,6 +73,7 @@ func (s *Store) openAll(ctx context.Context, queue engine.QueueID, res *engine.R
 			continue
 		case errors.Is(err, errCorrupt):
 			corrupt = append(corrupt, *d)
+			res.SkippedCorrupt = true
 		default:
 			undone = append(undone, *d)
 		}

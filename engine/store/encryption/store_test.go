@@ -309,8 +309,10 @@ func TestCorruptMessageBlocksOnlyItsGroup(t *testing.T) {
 	n.send(many, "whole")
 	one := engine.ReceiveParams{Queue: many.ID, Max: 1}
 	res := must(n.Receive(t.Context(), one))
-	equal(t, res.More && len(res.Messages) == 0, true)
-	equal(t, must(n.Receive(t.Context(), one)).Messages[0].Body, "whole")
+	equal(t, res.More && res.SkippedCorrupt && len(res.Messages) == 0, true)
+	res = must(n.Receive(t.Context(), one))
+	equal(t, res.Messages[0].Body, "whole")
+	equal(t, res.SkippedCorrupt, true)
 }
 
 func TestTheURLOfAChannelIsSealed(t *testing.T) {

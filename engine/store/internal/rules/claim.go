@@ -108,6 +108,7 @@ func (c *Claim) decode(onCorrupt func(ID, error)) engine.ReceiveResult {
 		message, err := c.contents[i].decode()
 		if err != nil {
 			onCorrupt(ID(d.Sequence), err)
+			res.SkippedCorrupt = true
 			continue
 		}
 		d.Message = message

@@ -291,6 +291,7 @@ func TestCorruptMessageIsReportedAndBlocksNothing(t *testing.T) {
 		equal(w, "damaged in a view", len(q.view(func(v rules.View) { rules.Views{v}.Peek(engine.PeekParams{Limit: 4}) })), 2)
 		r := q.receive(4)
 		equal(w, "received", r.ids(), "2 4")
+		equal(w, "SkippedCorrupt", r.SkippedCorrupt, true)
 		equal(w, "damaged", len(r.damaged) == 2 && r.damaged[0] == 1 && r.damaged[1] == 3, true)
 	})
 }
