@@ -17,8 +17,8 @@ type conformanceCase struct {
 	in wireName
 	// run is called once for each server mode and protocol.
 	run func(t *testing.T, e *env)
-	// report is the ID of a bug report that the case also covers, or empty.
-	report string
+	// reportKind is the kind of a bug report that the case also covers, or 0.
+	reportKind int
 	// onBinary runs it against the binary too.
 	onBinary bool
 	// timeless means that the case neither waits nor reads the clock, and stays in its own account. With
@@ -50,9 +50,9 @@ func (f conformanceCase) only(in wireName) conformanceCase {
 	return f
 }
 
-// reportedAs marks the case as the test of a bug report. See reportsCoveredByConformance.
-func (f conformanceCase) reportedAs(id string) conformanceCase {
-	f.report = id
+// reportedAs marks the case as the test of a bug report of the given kind. See kindNames.
+func (f conformanceCase) reportedAs(kind int) conformanceCase {
+	f.reportKind = kind
 	return f
 }
 
@@ -93,8 +93,8 @@ func runConformance(t *testing.T, cases []conformanceCase) {
 		}
 		seen[path] = true
 		t.Run(path, func(t *testing.T) {
-			if f.report != "" {
-				t.Attr("report", reportPath(t, f.report))
+			if f.reportKind != 0 {
+				t.Attr("report", kindPath(f.reportKind))
 			}
 			in := sampledWires(t)
 			switch {

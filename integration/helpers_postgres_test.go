@@ -27,7 +27,9 @@ var storeURL = flag.String("store", "", "run over the PostgreSQL database at thi
 var skippedOnPostgres = []string{
 	"TestBackup", "TestHandlesFromBeforeARestore", "TestQueuesDrainOnAFullDisk", "TestOldReserveFileOnFullDisk", "TestReadinessOfAHungStore",
 	"TestSecondServerOnTheSameDataIsRejected", "TestStalledDiskShedsLoad", "TestClockJumps", "TestWrongClockDeletesNothing",
-	"TestRestorePausesSubscriptions", "TestBugReports/Kind22/(B185|B187|B188|B191)", "TestCapability/^(47|56)_",
+	"TestRestorePausesSubscriptions",
+	"TestBugReports/Kind22/(IdlePollsCostNothing|MemoryAndFilesStayAsTheyAre|DepthCostsNothing|OthersLookAtTheData)",
+	"TestCapability/^(NoAnswerBeforeTheCommit|TooManySendsAtOnce)$",
 	// These slow tests do not depend on the store.
 	"TestLowFileDescriptorLimit", "TestBlockedLogDoesNotStallTheServer", "TestStressChecker", "Fuzz",
 }

@@ -109,7 +109,7 @@ func capPushSetting(c *capClient, name string, usual any, least, most int) {
 }
 
 var capsOfPush = []capability{
-	{"106", "ASubscriptionPushesWhatEitherAPISent", func(c *capClient) {
+	{"ASubscriptionPushesWhatEitherAPISent", func(c *capClient) {
 		e := c.endpoint()
 		q := c.queue()
 		slug := q.subscribe("").like("slug", "^qsb_[0-9a-z]{12}$").like("signingSecret", "^whsec_").text("slug")
@@ -119,13 +119,13 @@ var capsOfPush = []capability{
 		e.gets("a b").respond("")
 		q.counts(0, 0, 0)
 	}},
-	{"107", "OneSubscriptionForAQueue", capBoth(func(c *capClient) {
+	{"OneSubscriptionForAQueue", capBoth(func(c *capClient) {
 		q := c.queue()
 		q.subscribe("").ok()
 		q.subscribe("").is("409 subscription_exists")
 		q.put("a").next("a").wantReceiveCount(1).ack().ok()
 	})},
-	{"108", "ASubscriptionGoesWithItsQueue", func(c *capClient) {
+	{"ASubscriptionGoesWithItsQueue", func(c *capClient) {
 		e := c.endpoint()
 		for _, c.overSQS = range []bool{false, true} {
 			q := c.queue()
@@ -136,7 +136,7 @@ var capsOfPush = []capability{
 			e.silent()
 		}
 	}},
-	{"109", "AFullBatchLeavesAtOnce", func(c *capClient) {
+	{"AFullBatchLeavesAtOnce", func(c *capClient) {
 		e := c.endpoint()
 		q := c.queue()
 		hundred := strings.Join(capWords(100), " ")
@@ -146,7 +146,7 @@ var capsOfPush = []capability{
 		c.wantDuration(0, func() { e.gets(hundred).respond("") })
 		e.gets("more").respond("")
 	}},
-	{"110", "TheWindowCountsFromTheOldestReadyMessage", func(c *capClient) {
+	{"TheWindowCountsFromTheOldestReadyMessage", func(c *capClient) {
 		e := c.endpoint()
 		q := c.queue()
 		capPushSetting(c, "batchTimeoutSeconds", 5, 0, 60)
@@ -156,7 +156,7 @@ var capsOfPush = []capability{
 		q.put("b").counts(2, 0, 0)
 		c.wantDuration(2, func() { e.gets("a b").respond("") })
 	}},
-	{"111", "NoRetriesMeansOneDelivery", func(c *capClient) {
+	{"NoRetriesMeansOneDelivery", func(c *capClient) {
 		e := c.endpoint()
 		capPushSetting(c, "maxRetries", "null", 0, 100)
 		q, dead := c.withDeadLetterQueue(1000)
@@ -165,7 +165,7 @@ var capsOfPush = []capability{
 		e.silent()
 		dead.wantMessages("a")
 	}},
-	{"112", "ConcurrencyGrowsToItsBound", func(c *capClient) {
+	{"ConcurrencyGrowsToItsBound", func(c *capClient) {
 		e := c.endpoint()
 		q := c.queue()
 		capPushSetting(c, "maxConcurrency", 10, 1, 250)
@@ -177,7 +177,7 @@ var capsOfPush = []capability{
 		}
 		c.want(most == 7, "%d pushes were open at once, want 7", most)
 	}},
-	{"113", "ARetryWaitsInFlight", func(c *capClient) {
+	{"ARetryWaitsInFlight", func(c *capClient) {
 		e := c.endpoint()
 		q := c.queue()
 		capPushSetting(c, "retryDelaySeconds", "null", 0, 43_200)
@@ -187,7 +187,7 @@ var capsOfPush = []capability{
 		c.wantDuration(7, func() { e.gets("a").respond("a: retry, delaySeconds: 0") })
 		c.wantDuration(0, func() { e.gets("a").respond("") })
 	}},
-	{"114", "TheQueueNamesWhereDeadLettersGo", func(c *capClient) {
+	{"TheQueueNamesWhereDeadLettersGo", func(c *capClient) {
 		e := c.endpoint()
 		c.want(c.queue().subscribe("maxRetries: 1").status == 400, "maxRetries is taken without a dead-letter queue")
 		q, dead := c.withDeadLetterQueue(1000)
@@ -195,7 +195,7 @@ var capsOfPush = []capability{
 		e.gets("a").respond("a: deadLetter")
 		dead.next("a").has("deadLetterSource: %q", q.id)
 	}},
-	{"115", "TheFirstResultForAMessageCounts", func(c *capClient) {
+	{"TheFirstResultForAMessageCounts", func(c *capClient) {
 		e := c.endpoint()
 		q := c.queue()
 		q.put("a b c").subscribe(capAtOnce).ok()
@@ -203,7 +203,7 @@ var capsOfPush = []capability{
 		c.wantDuration(9, func() { e.gets("b").respond("") })
 		q.counts(0, 0, 0)
 	}},
-	{"116", "TheStatusSettlesWhatIsLeft", func(c *capClient) {
+	{"TheStatusSettlesWhatIsLeft", func(c *capClient) {
 		e := c.endpoint()
 		q := c.queue()
 		q.put("a b c").subscribe("").ok()
@@ -213,7 +213,7 @@ var capsOfPush = []capability{
 		e.gets("b c").respondStatus(204)
 		q.counts(0, 0, 0)
 	}},
-	{"117", "SilenceIsOneFailedDelivery", func(c *capClient) {
+	{"SilenceIsOneFailedDelivery", func(c *capClient) {
 		e := c.endpoint()
 		q := c.queue("visibilityTimeoutSeconds: 1")
 		q.put("a").subscribe("requestTimeoutSeconds: 61").ok()
@@ -221,7 +221,7 @@ var capsOfPush = []capability{
 		e.silent()
 		e.gets("a").has("messages: [{receiveCount: 2}]")
 	}},
-	{"118", "NoBackoffUnlessAskedFor", func(c *capClient) {
+	{"NoBackoffUnlessAskedFor", func(c *capClient) {
 		e := c.endpoint()
 		q := c.queue()
 		q.put("a").subscribe(capAtOnce + "retryDelaySeconds: 4").has("retryBackoff: none")
@@ -236,7 +236,7 @@ var capsOfPush = []capability{
 		waited := time.Since(begun).Seconds()
 		c.want(waited >= 0.8*64 && waited <= 1.2*64, "the fifth retry waited %v s, want 64 s ± 20 %%", waited)
 	}},
-	{"119", "WhatABatchSays", func(c *capClient) {
+	{"WhatABatchSays", func(c *capClient) {
 		e := c.endpoint()
 		q := c.fifo()
 		id := q.send("a", "groupId: g, attributes: {k: v}").text("messages.0.messageId")
@@ -245,7 +245,7 @@ var capsOfPush = []capability{
 		p.has("type: queues.batch, batchId: %q, subscription: %s, queue: {id: %q, name: %s, type: fifo}, metrics: {}", p.header.Get("Webhook-Id"), slug, q.id, q.name)
 		p.has("messages: [{messageId: %q, groupId: g, attributes: {k: v}, receiveCount: 1}]", id).like("messages.0.sentAt", `^2000-.*:00\.\d{3}Z$`)
 	}},
-	{"120", "AJobThatFailsIsRetriedTwiceAndThenDead", func(c *capClient) {
+	{"AJobThatFailsIsRetriedTwiceAndThenDead", func(c *capClient) {
 		e := c.endpoint()
 		q, dead := c.withDeadLetterQueue(1000)
 		q.put("/jobs/good /jobs/fail").subscribe("maxRetries: 2").ok()
@@ -256,7 +256,7 @@ var capsOfPush = []capability{
 		dead.wantMessages("/jobs/fail")
 		q.counts(0, 0, 0)
 	}},
-	{"121", "PullWorksBesidePush", func(c *capClient) {
+	{"PullWorksBesidePush", func(c *capClient) {
 		e := c.endpoint()
 		q := c.queue()
 		q.put("a b c").subscribe("batchSize: 1, maxConcurrency: 1").ok()

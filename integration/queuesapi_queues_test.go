@@ -8,19 +8,19 @@ import (
 )
 
 var capsOfQueues = []capability{
-	{"1", "AProjectIsAnAccount", func(c *capClient) {
+	{"AProjectIsAnAccount", func(c *capClient) {
 		q := c.queue()
 		c.api("GET /v1/projects/"+capAccount+"/queues", "").has("queues: [{id: %q}]", q.id)
 		c.api("GET /v1/projects/"+otherAccount+"/queues", "").has("queues: []")
 		c.api("GET /v1/projects/"+otherAccount+"/queues/"+q.id, "").is(capNoQueue)
 		c.api("POST /v1/projects/"+otherAccount+"/queues", "name: a").like("sqs.arn", ":"+otherAccount+":a$")
 	}},
-	{"2", "IdAndSlugNameTheSameQueue", func(c *capClient) {
+	{"IdAndSlugNameTheSameQueue", func(c *capClient) {
 		q := c.queue().put("a")
 		q.id = q.get().like("id", capUUID).like("slug", "^que_[0-9a-z]{12}$").text("slug")
 		q.wantMessages("a")
 	}},
-	{"3", "FormOfNames", func(c *capClient) {
+	{"FormOfNames", func(c *capClient) {
 		for _, name := range []string{"a.b", "a b", "é", strings.Repeat("n", 81)} {
 			c.create("name: %q", name).is(capInvalid)
 			c.sqs("CreateQueue", "QueueName: %q", name).is(badParam)
@@ -29,43 +29,43 @@ var capsOfQueues = []capability{
 		c.create("name: %s, type: fifo", strings.Repeat("n", 76)).is(capInvalid)
 		c.create("name: %s, type: fifo", strings.Repeat("n", 75)).like("name", "^n{75}$").like("sqs.url", `/n{75}\.fifo$`)
 	}},
-	{"4", "OnlySQSLetsTwoTypesShareAName", func(c *capClient) {
+	{"OnlySQSLetsTwoTypesShareAName", func(c *capClient) {
 		c.create("name: a").ok()
 		c.create("name: a, type: fifo").is("409 queue_name_taken")
 		c.sqs("CreateQueue", "QueueName: a.fifo, Attributes: {FifoQueue: 'true'}").ok()
 		c.api("GET "+capQueues+"?name=a", "").has("queues: [{name: a}, {name: a}]")
 	}},
-	{"5", "NameAndTypeNeverChange", func(c *capClient) {
+	{"NameAndTypeNeverChange", func(c *capClient) {
 		q := c.queue()
 		q.set("name", "other").is("400 immutable_field")
 		q.set("type", "fifo").is("400 immutable_field")
 		q.sqs("SetQueueAttributes", "Attributes: {FifoQueue: 'true'}").is(badName)
 	}},
-	{"6", "TwoTypes", func(c *capClient) {
+	{"TwoTypes", func(c *capClient) {
 		c.queue().get().has("type: standard")
 		c.fifo().attributes().has("FifoQueue: 'true'")
 		c.create("name: a, type: ordered").is(capInvalid)
 	}},
-	{"7", "OnlySQSCreatesTwice", func(c *capClient) {
+	{"OnlySQSCreatesTwice", func(c *capClient) {
 		r := c.create("name: a, delaySeconds: 5")
 		c.want(r.status == 201 && r.header.Get("Location") != "", "status %d with %v, want 201 and a Location", r.status, r.header)
 		c.create("name: a, delaySeconds: 5").is("409 queue_name_taken")
 		c.sqs("CreateQueue", "QueueName: a, Attributes: {DelaySeconds: '5'}").has("QueueUrl: %q", r.queue().url)
 		c.sqs("CreateQueue", "QueueName: a, Attributes: {DelaySeconds: '6'}").is("QueueAlreadyExists")
 	}},
-	{"8", "SuffixAndAttributeGoTogether", func(c *capClient) {
+	{"SuffixAndAttributeGoTogether", func(c *capClient) {
 		c.sqs("CreateQueue", "QueueName: a.fifo").is(badParam)
 		c.sqs("CreateQueue", "QueueName: a, Attributes: {FifoQueue: 'true'}").is(badParam)
 		c.sqs("CreateQueue", "QueueName: a.fifo, Attributes: {FifoQueue: 'true'}").ok()
 		c.api("GET "+capQueues+"?type=fifo", "").has("queues: [{name: a, type: fifo}]")
 	}},
-	{"9", "URLByName", func(c *capClient) {
+	{"URLByName", func(c *capClient) {
 		url := c.env().url + "/" + capAccount + "/a"
 		c.sqs("GetQueueUrl", "QueueName: a").is(noQueue)
 		c.create("name: a").has("sqs: {url: %q}", url)
 		c.sqs("GetQueueUrl", "QueueName: a").has("QueueUrl: %q", url)
 	}},
-	{"10", "ListsByPrefixInPages", func(c *capClient) {
+	{"ListsByPrefixInPages", func(c *capClient) {
 		a1 := c.create("name: a1").queue()
 		a2 := c.create("name: a2").queue()
 		c.create("name: b").ok()
@@ -75,25 +75,25 @@ var capsOfQueues = []capability{
 		token := c.sqs("ListQueues", "QueueNamePrefix: a, MaxResults: 1").has("QueueUrls: [%q]", a1.url).text("NextToken")
 		c.sqs("ListQueues", "QueueNamePrefix: a, MaxResults: 1, NextToken: %q", token).has("QueueUrls: [%q], NextToken: null", a2.url)
 	}},
-	{"11", "ADeletedQueueIsGoneAtOnce", capBoth(func(c *capClient) {
+	{"ADeletedQueueIsGoneAtOnce", capBoth(func(c *capClient) {
 		q := c.queue().put("a")
 		q.delete().ok()
 		q.receive().isEither(capNoQueue, noQueue)
 		q.send("b").isEither(capNoQueue, noQueue)
 	})},
-	{"12", "DeletionEndsWaitingReceives", capBoth(func(c *capClient) {
+	{"DeletionEndsWaitingReceives", capBoth(func(c *capClient) {
 		q := c.queue()
 		waiting := q.poll()
 		q.delete().ok()
 		c.wantDuration(0, func() { (<-waiting).isEither(capNoQueue, noQueue) })
 	})},
-	{"13", "DeletionEndsHandles", capBoth(func(c *capClient) {
+	{"DeletionEndsHandles", capBoth(func(c *capClient) {
 		m := c.queue().put("a").next("a")
 		m.q.delete().ok()
 		m.ack().isEither(capStale, noQueue)
 		m.changeVisibility(5).isEither(capStale, noQueue)
 	})},
-	{"14", "OnlySQSDeletesADeadLetterQueueInUse", func(c *capClient) {
+	{"OnlySQSDeletesADeadLetterQueueInUse", func(c *capClient) {
 		q, dead := c.withDeadLetterQueue(1)
 		dead.delete().is("409 queue_in_use").has("error: {details: {sources: [%q]}}", q.id)
 		q.set("redrive", "null").ok()
@@ -103,7 +103,7 @@ var capsOfQueues = []capability{
 		q.put("a").next("a").changeVisibility(0).ok()
 		q.wantMessages("a")
 	}},
-	{"15", "ANameRestsForAMinute", func(c *capClient) {
+	{"ANameRestsForAMinute", func(c *capClient) {
 		q, _ := c.withDeadLetterQueue(1)
 		q.put("a").delete().ok()
 		c.advance(50)
@@ -113,7 +113,7 @@ var capsOfQueues = []capability{
 		c.create("name: %s", q.name).has("redrive: null").queue().wantMessages("")
 		q.api("GET", "").is(capNoQueue)
 	}},
-	{"16", "APurgeTakesWhatWasSentBefore", capBoth(func(c *capClient) {
+	{"APurgeTakesWhatWasSentBefore", capBoth(func(c *capClient) {
 		q := c.queue().put("held waiting")
 		q.next("held")
 		q.send("delayed", "delaySeconds: 5").ok()
@@ -122,7 +122,7 @@ var capsOfQueues = []capability{
 		c.advance(31)
 		q.wantMessages("later")
 	})},
-	{"17", "OnePurgeAMinute", func(c *capClient) {
+	{"OnePurgeAMinute", func(c *capClient) {
 		q := c.queue()
 		q.purge().text("purgedBefore")
 		c.advance(50)
@@ -131,12 +131,12 @@ var capsOfQueues = []capability{
 		c.advance(11)
 		q.purge().ok()
 	}},
-	{"18", "APurgeEndsHandles", capBoth(func(c *capClient) {
+	{"APurgeEndsHandles", capBoth(func(c *capClient) {
 		m := c.queue().put("a").next("a")
 		m.q.purge().ok()
 		m.ack().isEither(capStale, capOK)
 	})},
-	{"19", "Tags", func(c *capClient) {
+	{"Tags", func(c *capClient) {
 		q := c.queue("tags: {a: one}")
 		q.api("PUT /tags", "tags: {b: two}").ok()
 		q.sqs("TagQueue", "Tags: {c: three}").ok()
@@ -146,31 +146,31 @@ var capsOfQueues = []capability{
 		q.api("PUT /tags", "tags: {%s: v}", strings.Join(capWords(48), ": v,")).ok()
 		q.api("PUT /tags", "tags: {more: v}").is("400 too_many_tags")
 	}},
-	{"20", "SourcesOfADeadLetterQueue", func(c *capClient) {
+	{"SourcesOfADeadLetterQueue", func(c *capClient) {
 		q, dead := c.withDeadLetterQueue(1)
 		dead.api("GET /dead-letter-sources", "").has("queues: [{id: %q}]", q.id)
 		dead.sqs("ListDeadLetterSourceQueues", "").has("queueUrls: [%q]", q.url)
 		q.api("GET /dead-letter-sources", "").has("queues: []")
 	}},
-	{"21", "TheNumberOfQueuesIsBounded", func(c *capClient) {
+	{"TheNumberOfQueuesIsBounded", func(c *capClient) {
 		c.config.MaxQueues = 1
 		c.queue()
 		c.create("name: a").is("409 queue_limit_exceeded")
 		c.sqs("CreateQueue", "QueueName: b").is("OverLimit")
 	}},
-	{"22", "RegionsAreApart", capBoth(func(c *capClient) {
+	{"RegionsAreApart", capBoth(func(c *capClient) {
 		q := c.queue().put("a")
 		far := c.api("POST "+capQueues+"?region=eu-west-1", "name: %s", q.name).like("sqs.arn", ":eu-west-1:").queue()
 		far.get().has("counts: {visible: 0}")
 		c.api("GET "+capQueues+"?name="+q.name, "").has("queues: [{id: %q}]", q.id)
 		q.redrive(far, 1).isEither("400 invalid_redrive", badParam)
 	})},
-	{"23", "OnePartition", func(c *capClient) {
+	{"OnePartition", func(c *capClient) {
 		q := c.queue()
 		c.want(q.set("partitions", 2).status == 400, "partitions can be set")
 		q.get().has("partitions: 1")
 	}},
-	{"24", "SendsAtOnceAreAllStored", capBoth(func(c *capClient) {
+	{"SendsAtOnceAreAllStored", capBoth(func(c *capClient) {
 		q := c.queue()
 		var senders sync.WaitGroup
 		for _, word := range capWords(20) {
@@ -179,7 +179,7 @@ var capsOfQueues = []capability{
 		senders.Wait()
 		q.counts(20, 0, 0)
 	})},
-	{"25", "QueuesSurviveARestart", func(c *capClient) {
+	{"QueuesSurviveARestart", func(c *capClient) {
 		q := c.queue("delaySeconds: 7")
 		slug := q.get().text("slug")
 		c.restart()
@@ -202,9 +202,9 @@ func capSetting(c *capClient, name string, usual, least, most int) capQueue {
 }
 
 var capsOfSettings = []capability{
-	{"26", "VisibilityTimeout", capBoth(func(c *capClient) { capSetting(c, "visibilityTimeoutSeconds", 30, 0, 43_200) })},
-	{"27", "Retention", capBoth(func(c *capClient) { capSetting(c, "retentionSeconds", 345_600, 60, 1_209_600) })},
-	{"28", "ANewDelayMovesOnlyFIFOMessages", capBoth(func(c *capClient) {
+	{"VisibilityTimeout", capBoth(func(c *capClient) { capSetting(c, "visibilityTimeoutSeconds", 30, 0, 43_200) })},
+	{"Retention", capBoth(func(c *capClient) { capSetting(c, "retentionSeconds", 345_600, 60, 1_209_600) })},
+	{"ANewDelayMovesOnlyFIFOMessages", capBoth(func(c *capClient) {
 		q := capSetting(c, "delaySeconds", 0, 0, 900).put("a")
 		f := c.queue("type: fifo, contentBasedDedup: true, delaySeconds: 900").put("a")
 		q.set("delaySeconds", 0).ok()
@@ -212,11 +212,11 @@ var capsOfSettings = []capability{
 		q.wantMessages("")
 		f.wantMessages("a")
 	})},
-	{"29", "ReceiveWait", capBoth(func(c *capClient) {
+	{"ReceiveWait", capBoth(func(c *capClient) {
 		q := capSetting(c, "receiveWaitSeconds", 0, 0, 20)
 		c.wantDuration(20, func() { q.wantMessages("") })
 	})},
-	{"30", "Redrive", capBoth(func(c *capClient) {
+	{"Redrive", capBoth(func(c *capClient) {
 		q, dead := c.withDeadLetterQueue(1000)
 		q.get().has("redrive: {deadLetterQueue: %q, maxReceiveCount: 1000}", dead.id)
 		q.attributes().has("RedrivePolicy: %q", redriveTo(dead.arn, 1000))
@@ -225,7 +225,7 @@ var capsOfSettings = []capability{
 		q.do("PATCH", "redrive: null", "SetQueueAttributes", "Attributes: {RedrivePolicy: ''}").ok()
 		q.get().has("redrive: null")
 	})},
-	{"31", "DeduplicationByTheBodyAlone", capBoth(func(c *capClient) {
+	{"DeduplicationByTheBodyAlone", capBoth(func(c *capClient) {
 		c.want(c.queue().set("contentBasedDedup", true).status == 400, "a standard queue takes the setting")
 		q := c.queue("type: fifo")
 		q.wantSetting("contentBasedDedup", false)
@@ -233,31 +233,31 @@ var capsOfSettings = []capability{
 		q.put("a1 a1 a2").api("POST /messages", "messages: [{body: a1, groupId: a, attributes: {k: v}}]").ok()
 		q.wantMessages("a1 a2")
 	})},
-	{"32", "AnUpdateKeepsWhatItDoesNotName", capBoth(func(c *capClient) {
+	{"AnUpdateKeepsWhatItDoesNotName", capBoth(func(c *capClient) {
 		q, _ := c.withDeadLetterQueue(3, "delaySeconds: 7")
 		q.set("retentionSeconds", 99).ok()
 		q.get().has("delaySeconds: 7, retentionSeconds: 99, redrive: {maxReceiveCount: 3}")
 	})},
-	{"33", "ANewTimeoutIsForLaterReceives", capBoth(func(c *capClient) {
+	{"ANewTimeoutIsForLaterReceives", capBoth(func(c *capClient) {
 		q := c.queue("visibilityTimeoutSeconds: 15").put("a")
 		q.next("a")
 		q.set("visibilityTimeoutSeconds", 2).ok()
 		c.wantDuration(15, func() { q.next("a", "waitSeconds: 20") })
 		c.wantDuration(2, func() { q.next("a", "waitSeconds: 20") })
 	})},
-	{"34", "ANewRetentionActsOnStoredMessages", capBoth(func(c *capClient) {
+	{"ANewRetentionActsOnStoredMessages", capBoth(func(c *capClient) {
 		q := c.queue().put("old")
 		c.advance(61)
 		q.put("new").set("retentionSeconds", 60).ok()
 		q.wantMessages("new")
 	})},
-	{"35", "ANewRedriveActsOnStoredMessages", capBoth(func(c *capClient) {
+	{"ANewRedriveActsOnStoredMessages", capBoth(func(c *capClient) {
 		q, dead := c.withDeadLetterQueue(9)
 		q.put("a").redrive(dead, 1).ok()
 		q.deadLetter("a")
 		dead.wantMessages("a")
 	})},
-	{"36", "UnknownSettingsAreRefusedAndThoseOfAWSKept", capBoth(func(c *capClient) {
+	{"UnknownSettingsAreRefusedAndThoseOfAWSKept", capBoth(func(c *capClient) {
 		const ofAWS = "KmsMasterKeyId: key, DeduplicationScope: messageGroup, FifoThroughputLimit: perMessageGroupId"
 		q := c.fifo()
 		q.set("shade", 1).isEither("400 unknown_field", badName)
@@ -265,7 +265,7 @@ var capsOfSettings = []capability{
 		q.set("delaySeconds", 1).ok()
 		q.attributes().has(ofAWS)
 	})},
-	{"37", "AttributesThatAreOnlyRead", func(c *capClient) {
+	{"AttributesThatAreOnlyRead", func(c *capClient) {
 		q := c.queue()
 		created := time.Now().Unix()
 		c.advance(5)
@@ -274,7 +274,7 @@ var capsOfSettings = []capability{
 		q.sqs("SetQueueAttributes", "Attributes: {QueueArn: other}").is(badName)
 		q.sqs("GetQueueAttributes", "").ok().has("Attributes: null")
 	}},
-	{"38", "ABadSettingCreatesNothing", func(c *capClient) {
+	{"ABadSettingCreatesNothing", func(c *capClient) {
 		for name, n := range map[string]int{"delaySeconds": 901, "retentionSeconds": 59, "visibilityTimeoutSeconds": -1} {
 			c.create("name: a, %s: %d", name, n).is(capInvalid)
 			c.sqs("CreateQueue", "QueueName: a, Attributes: {%s: %q}", capSQSNames.Replace(name), fmt.Sprint(n)).is(badAttr)

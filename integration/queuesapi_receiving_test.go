@@ -6,14 +6,14 @@ import (
 )
 
 var capsOfReceiving = []capability{
-	{"74", "OneToTenInAReceive", capBoth(func(c *capClient) {
+	{"OneToTenInAReceive", capBoth(func(c *capClient) {
 		q := c.queue().put("a b c d e f g h i j k l")
 		q.receive("maxMessages: 0").isEither(capInvalid, badParam)
 		q.receive("maxMessages: 11").isEither(capInvalid, badParam)
 		q.receive().wantBodies("a")
 		q.wantMessages("b c d e f g h i j k")
 	})},
-	{"75", "InFlightIsHiddenFromBothAPIs", capBoth(func(c *capClient) {
+	{"InFlightIsHiddenFromBothAPIs", capBoth(func(c *capClient) {
 		q := c.queue().put("a")
 		q.next("a")
 		c.overSQS = !c.overSQS
@@ -22,21 +22,21 @@ var capsOfReceiving = []capability{
 		c.advance(1)
 		q.wantMessages("a")
 	})},
-	{"76", "EachReceiveCounts", func(c *capClient) {
+	{"EachReceiveCounts", func(c *capClient) {
 		q := c.queue().put("a")
 		for n := 1; n <= 4; n++ {
 			q.next("a").wantReceiveCount(n).changeVisibility(0).ok()
 			c.overSQS = !c.overSQS
 		}
 	}},
-	{"77", "TheTimeoutOfAReceiveBeatsThatOfItsQueue", capBoth(func(c *capClient) {
+	{"TheTimeoutOfAReceiveBeatsThatOfItsQueue", capBoth(func(c *capClient) {
 		q := c.queue("visibilityTimeoutSeconds: 9").put("a")
 		q.next("a", "visibilityTimeoutSeconds: 0")
 		q.next("a", "visibilityTimeoutSeconds: 3").wantReceiveCount(2)
 		c.wantDuration(3, func() { q.next("a", "waitSeconds: 20") })
 		c.wantDuration(9, func() { q.next("a", "waitSeconds: 20") })
 	})},
-	{"78", "AnExtensionCountsFromNow", capBoth(func(c *capClient) {
+	{"AnExtensionCountsFromNow", capBoth(func(c *capClient) {
 		m := c.queue().put("a").next("a")
 		c.advance(25)
 		r := m.changeVisibility(15).ok()
@@ -45,13 +45,13 @@ var capsOfReceiving = []capability{
 		}
 		c.wantDuration(15, func() { m.q.next("a", "waitSeconds: 20") })
 	})},
-	{"79", "AReleasedMessageKeepsItsPlace", capBoth(func(c *capClient) {
+	{"AReleasedMessageKeepsItsPlace", capBoth(func(c *capClient) {
 		for _, q := range []capQueue{c.queue(), c.fifo()} {
 			q.put("a1 a2").next("a1").changeVisibility(0).ok()
 			q.wantMessages("a1 a2")
 		}
 	})},
-	{"80", "TwelveHoursFromTheReceive", capBoth(func(c *capClient) {
+	{"TwelveHoursFromTheReceive", capBoth(func(c *capClient) {
 		m := c.queue().put("a").next("a")
 		c.advance(10)
 		m.changeVisibility(100).ok()
@@ -62,7 +62,7 @@ var capsOfReceiving = []capability{
 		}
 		m.changeVisibility(43_180).ok()
 	})},
-	{"81", "EachReceiveHasItsOwnHandle", capBoth(func(c *capClient) {
+	{"EachReceiveHasItsOwnHandle", capBoth(func(c *capClient) {
 		q := c.queue().put("a")
 		first := q.next("a", "visibilityTimeoutSeconds: 0")
 		second := q.next("a")
@@ -71,7 +71,7 @@ var capsOfReceiving = []capability{
 		second.ack().ok()
 		q.counts(0, 0, 0)
 	})},
-	{"82", "AHandleOutlivesItsTimeout", capBoth(func(c *capClient) {
+	{"AHandleOutlivesItsTimeout", capBoth(func(c *capClient) {
 		standard := c.queue().put("a").next("a")
 		fifo := c.fifo().put("a").next("a")
 		c.advance(31)
@@ -80,7 +80,7 @@ var capsOfReceiving = []capability{
 		fifo.ack().isEither(capOK, badParam)
 		fifo.q.wantMessages(c.either("", "a"))
 	})},
-	{"83", "AStaleHandleChangesNothing", capBoth(func(c *capClient) {
+	{"AStaleHandleChangesNothing", capBoth(func(c *capClient) {
 		q := c.queue().put("a")
 		old := q.next("a", "visibilityTimeoutSeconds: 0")
 		fresh := q.next("a")
@@ -94,7 +94,7 @@ var capsOfReceiving = []capability{
 		fresh.ack().ok()
 		fresh.changeVisibility(0).isEither(capStale, badParam)
 	})},
-	{"84", "TheHandleIsTheCredential", func(c *capClient) {
+	{"TheHandleIsTheCredential", func(c *capClient) {
 		c.requireKeys(root)
 		m := c.queue().put("a").next("a")
 		c.token = "unknown"
@@ -103,7 +103,7 @@ var capsOfReceiving = []capability{
 		m.changeVisibility(5).ok()
 		m.ack().ok()
 	}},
-	{"85", "WhoLostAccessMayFinish", func(c *capClient) {
+	{"WhoLostAccessMayFinish", func(c *capClient) {
 		c.requireKeys(ann)
 		m := c.queue().put("a b").next("a")
 		m.q.setPolicy("Deny", ann.arn(), "queue:Receive, queue:Delete")
@@ -111,7 +111,7 @@ var capsOfReceiving = []capability{
 		m.changeVisibility(5).ok()
 		m.ack().ok()
 	}},
-	{"86", "AReceiveWaitsForAMessage", capBoth(func(c *capClient) {
+	{"AReceiveWaitsForAMessage", capBoth(func(c *capClient) {
 		q := c.queue("receiveWaitSeconds: 9")
 		q.receive("waitSeconds: 21").isEither(capInvalid, badParam)
 		c.wantDuration(0, func() { q.wantMessages("", "waitSeconds: 0") })
@@ -120,14 +120,14 @@ var capsOfReceiving = []capability{
 		q.put("a")
 		c.wantDuration(0, func() { (<-waiting).wantBodies("a") })
 	})},
-	{"87", "WhoWaitsLongestIsServedFirst", capBoth(func(c *capClient) {
+	{"WhoWaitsLongestIsServedFirst", capBoth(func(c *capClient) {
 		q := c.queue()
 		for _, waiting := range []<-chan capResponse{q.poll(), q.poll(), q.poll()} {
 			q.put("a")
 			(<-waiting).wantBodies("a")
 		}
 	})},
-	{"88", "WaitingUsesNoThroughput", func(c *capClient) {
+	{"WaitingUsesNoThroughput", func(c *capClient) {
 		c.config.StandardRate = 2
 		q := c.queue()
 		for _, waiting := range []<-chan capResponse{q.poll(), q.poll(), q.poll(), q.poll()} {
@@ -137,7 +137,7 @@ var capsOfReceiving = []capability{
 		}
 		capAdmitted(c, 1, func() capResponse { return q.receive() }) // the last answer took the other
 	}},
-	{"90", "AStopAnswersWaitingReceives", capBoth(func(c *capClient) {
+	{"AStopAnswersWaitingReceives", capBoth(func(c *capClient) {
 		waiting := c.queue().poll()
 		begun := time.Now()
 		c.stop()
@@ -145,7 +145,7 @@ var capsOfReceiving = []capability{
 		c.want(time.Since(begun) <= 2*time.Second, "the stop took %v", time.Since(begun))
 		c.restart()
 	})},
-	{"91", "MessagesInFlightAreBounded", capBoth(func(c *capClient) {
+	{"MessagesInFlightAreBounded", capBoth(func(c *capClient) {
 		c.config.InFlightLimit = 1
 		standard := c.queue().put("a b").next("a")
 		fifo := c.fifo().put("a b").next("a")
@@ -154,11 +154,11 @@ var capsOfReceiving = []capability{
 		standard.ack().ok()
 		standard.q.next("b")
 	})},
-	{"92", "TheEndOfATimeoutWakesAReceive", capBoth(func(c *capClient) {
+	{"TheEndOfATimeoutWakesAReceive", capBoth(func(c *capClient) {
 		m := c.queue().put("a").next("a", "visibilityTimeoutSeconds: 1")
 		c.wantDuration(1, func() { (<-m.q.poll()).wantBodies("a") })
 	})},
-	{"93", "ToAcknowledgeIsToDelete", func(c *capClient) {
+	{"ToAcknowledgeIsToDelete", func(c *capClient) {
 		q := c.queue().put("a b c")
 		ms := q.wantMessages("a b c")
 		c.want(ms[0].ack().status == 204, "an acknowledgement is not answered with 204")
@@ -168,13 +168,13 @@ var capsOfReceiving = []capability{
 		c.advance(31)
 		q.wantMessages("")
 	}},
-	{"94", "AMessageComesUntilItIsAcknowledged", capBoth(func(c *capClient) {
+	{"AMessageComesUntilItIsAcknowledged", capBoth(func(c *capClient) {
 		q := c.queue().put("a b")
 		q.wantMessages("a b")[1].ack().ok()
 		c.advance(30)
 		q.wantMessages("a")
 	})},
-	{"94a", "TheLifeOfAMessage", capBoth(func(c *capClient) {
+	{"TheLifeOfAMessage", capBoth(func(c *capClient) {
 		q := c.queue("delaySeconds: 5").put("a")
 		q.counts(0, 0, 1)
 		c.advance(5)
@@ -186,13 +186,13 @@ var capsOfReceiving = []capability{
 		q.next("a").ack().ok()
 		q.counts(0, 0, 0)
 	})},
-	{"94b", "OnlySQSDeletesTwice", capBoth(func(c *capClient) {
+	{"OnlySQSDeletesTwice", capBoth(func(c *capClient) {
 		m := c.queue().put("a").next("a")
 		c.queue().sqs("DeleteMessage", "ReceiptHandle: %q", m.handle).is(badHandle)
 		m.ack().ok()
 		m.ack().isEither(capStale, capOK)
 	})},
-	{"94c", "AHandleIsSignedAndOutlivesItsServer", capBoth(func(c *capClient) {
+	{"AHandleIsSignedAndOutlivesItsServer", capBoth(func(c *capClient) {
 		m := c.queue().put("a").next("a")
 		if !c.overSQS {
 			m.like("receiptHandle", `^[\w=-]{1,512}$`)
@@ -209,7 +209,7 @@ var capsOfReceiving = []capability{
 }
 
 var capsOfDeadLetters = []capability{
-	{"95", "MessagesExpireInFlightToo", capBoth(func(c *capClient) {
+	{"MessagesExpireInFlightToo", capBoth(func(c *capClient) {
 		q := c.queue("retentionSeconds: 60").put("a b")
 		c.advance(59)
 		m := q.next("a")
@@ -218,7 +218,7 @@ var capsOfDeadLetters = []capability{
 		q.counts(0, 0, 0)
 		m.ack().isEither(capStale, capOK)
 	})},
-	{"96", "AReceiveTooManyMovesTheMessage", capBoth(func(c *capClient) {
+	{"AReceiveTooManyMovesTheMessage", capBoth(func(c *capClient) {
 		q, dead := c.withDeadLetterQueue(2)
 		q.put("a").next("a").changeVisibility(0).ok()
 		q.next("a").changeVisibility(0).ok()
@@ -226,7 +226,7 @@ var capsOfDeadLetters = []capability{
 		q.wantMessages("")
 		dead.wantMessages("a")
 	})},
-	{"97", "ThreeRetriesAreFourReceives", func(c *capClient) {
+	{"ThreeRetriesAreFourReceives", func(c *capClient) {
 		e := c.endpoint()
 		for receives, retries := range map[int]string{4: "null", 1000: "3"} {
 			q, dead := c.withDeadLetterQueue(receives)
@@ -237,7 +237,7 @@ var capsOfDeadLetters = []capability{
 			dead.next("a", "waitSeconds: 20")
 		}
 	}},
-	{"98", "WithoutADeadLetterQueueAMessageStays", func(c *capClient) {
+	{"WithoutADeadLetterQueueAMessageStays", func(c *capClient) {
 		e := c.endpoint()
 		q := c.queue().put("a")
 		q.subscribe(capAtOnce).ok()
@@ -247,19 +247,19 @@ var capsOfDeadLetters = []capability{
 		e.gets("a").respond("a: deadLetter")
 		e.gets("a").respond("")
 	}},
-	{"99", "ADeadLetterQueueIsAnotherOfTheSameType", capBoth(func(c *capClient) {
+	{"ADeadLetterQueueIsAnotherOfTheSameType", capBoth(func(c *capClient) {
 		q := c.queue()
 		f := c.fifo()
 		q.redrive(f, 1).isEither("400 invalid_redrive", badParam)
 		f.redrive(q, 1).isEither("400 invalid_redrive", badParam)
 		q.redrive(q, 1).isEither("400 invalid_redrive", capOK) // AWS allows it
 	})},
-	{"100", "ADeadLetterQueueMustExist", capBoth(func(c *capClient) {
+	{"ADeadLetterQueueMustExist", capBoth(func(c *capClient) {
 		gone := c.queue()
 		gone.delete().ok()
 		c.queue().redrive(gone, 1).isEither("400 invalid_redrive", badParam)
 	})},
-	{"101", "OnlyAFIFODeadLetterStartsItsRetentionAgain", capBoth(func(c *capClient) {
+	{"OnlyAFIFODeadLetterStartsItsRetentionAgain", capBoth(func(c *capClient) {
 		for kind, left := range map[string]string{"type: standard": "", "type: fifo, contentBasedDedup: true": "a"} {
 			q, dead := c.withDeadLetterQueue(1, kind, "retentionSeconds: 60")
 			q.put("a")
@@ -270,26 +270,26 @@ var capsOfDeadLetters = []capability{
 			dead.wantMessages(left)
 		}
 	})},
-	{"102", "ADeadLetterNamesItsSource", capBoth(func(c *capClient) {
+	{"ADeadLetterNamesItsSource", capBoth(func(c *capClient) {
 		q, dead := c.withDeadLetterQueue(1)
 		q.put("a").deadLetter("a")
 		dead.next("a").has(c.either("deadLetterSource: %q", "Attributes: {DeadLetterQueueSourceArn: %q}"), c.either(q.id, q.arn))
 	})},
-	{"103", "ADeadLetterKeepsItsTotalAndGetsNewTries", func(c *capClient) {
+	{"ADeadLetterKeepsItsTotalAndGetsNewTries", func(c *capClient) {
 		q, dead := c.withDeadLetterQueue(1)
 		dead.redrive(c.queue(), 1).ok()
 		q.put("a").deadLetter("a")
 		c.overSQS = true
 		dead.deadLetter("a").wantReceiveCount(2)
 	}},
-	{"104", "ADeadLetterKeepsItsGroupButNotItsHandle", func(c *capClient) {
+	{"ADeadLetterKeepsItsGroupButNotItsHandle", func(c *capClient) {
 		q, dead := c.withDeadLetterQueue(1, "type: fifo, contentBasedDedup: true")
 		dead.put("a1") // its deduplication ID must not swallow the dead letter
 		q.put("a1").deadLetter("a1").ack().is(capStale)
 		q.put("a2").deadLetter("a2")
 		dead.wantMessages("a1 a1 a2")[2].has("groupId: a")
 	}},
-	{"105", "DeadLettersGoBack", func(c *capClient) {
+	{"DeadLettersGoBack", func(c *capClient) {
 		q, dead := c.withDeadLetterQueue(1)
 		q.put("a").deadLetter("a")
 		q.api("POST /redrives", " ").is("400 not_a_dead_letter_queue")

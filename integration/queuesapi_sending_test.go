@@ -21,7 +21,7 @@ func capAdmitted(c *capClient, want int, call func() capResponse) {
 }
 
 var capsOfSending = []capability{
-	{"39", "ABodyIsTextThatXMLCanHold", capBoth(func(c *capClient) {
+	{"ABodyIsTextThatXMLCanHold", capBoth(func(c *capClient) {
 		q := c.queue()
 		q.send("a\x00").isEither("400 invalid_message_contents", "InvalidMessageContents")
 		q.send("\ufffe").isEither("400 invalid_message_contents", "InvalidMessageContents")
@@ -30,20 +30,20 @@ var capsOfSending = []capability{
 		c.overSQS = !c.overSQS
 		q.wantMessages("é\t<🚀>\r\n")
 	})},
-	{"40", "TenAttributes", capBoth(func(c *capClient) {
+	{"TenAttributes", capBoth(func(c *capClient) {
 		q := c.queue("visibilityTimeoutSeconds: 0")
 		q.sendWithAttributes("a", capWords(10)...).ok()
 		q.api("POST /messages/receive", "maxMessages: 1").has("messages: [{attributes: {w0: v, w9: v}, attributeTypes: null}]")
 		q.sqs("ReceiveMessage", "MessageAttributeNames: [All]").has("Messages: [{MessageAttributes: {w9: {DataType: String, StringValue: v}}}]")
 	})},
-	{"41", "NamesOfAttributes", capBoth(func(c *capClient) {
+	{"NamesOfAttributes", capBoth(func(c *capClient) {
 		q := c.queue()
 		for _, name := range []string{"AWS.a", "amazon.a", ".a", "a.", "a..b", "a b"} {
 			q.sendWithAttributes("a", name).isEither(capInvalid, badParam)
 		}
 		q.sendWithAttributes("a", "a.b-C_9", strings.Repeat("n", 256)).ok()
 	})},
-	{"42", "TypesOfAttributesAreKept", func(c *capClient) {
+	{"TypesOfAttributesAreKept", func(c *capClient) {
 		const typed = "MessageAttributes: {i: {DataType: Number, StringValue: '7'}, b: {DataType: Binary.png, BinaryValue: AP8=}}"
 		q := c.queue("visibilityTimeoutSeconds: 0")
 		q.sqs("SendMessage", "MessageBody: a, "+typed).ok()
@@ -51,7 +51,7 @@ var capsOfSending = []capability{
 		c.overSQS = true
 		q.next("a").has(typed)
 	}},
-	{"43", "SizeCountsBodyAndAttributes", capBoth(func(c *capClient) {
+	{"SizeCountsBodyAndAttributes", capBoth(func(c *capClient) {
 		c.queue().get().has("maxMessageBytes: 262144")
 		c.sqs("CreateQueue", "QueueName: large").ok()
 		c.api("GET "+capQueues+"?name=large", "").has("queues: [{maxMessageBytes: 1048576}]")
@@ -60,13 +60,13 @@ var capsOfSending = []capability{
 		q.sendWithAttributes(fits, "k").ok()
 		q.sendWithAttributes(fits+"x", "k").isEither("413 message_too_large", badParam)
 	})},
-	{"44", "ThreeWaysToBeTooLarge", capBoth(func(c *capClient) {
+	{"ThreeWaysToBeTooLarge", capBoth(func(c *capClient) {
 		q := c.queue("maxMessageBytes: 1024")
 		q.send(strings.Repeat("x", 1025)).isEither("413 message_too_large", badParam)
 		q.sendWithAttributes("a", capWords(11)...).isEither("413 too_many_attributes", badParam)
 		q.sendWithAttributes("a", strings.Repeat("n", 257)).isEither("413 attribute_name_too_long", badParam)
 	})},
-	{"45", "AQueueMayTakeLargeBodies", func(c *capClient) {
+	{"AQueueMayTakeLargeBodies", func(c *capClient) {
 		q := c.queue()
 		body := strings.Repeat("\x00", 1<<20+1)
 		at := apiQueue{path: capQueues + "/" + q.id}
@@ -76,7 +76,7 @@ var capsOfSending = []capability{
 		m := q.receive().has("messages: [{largeBody: {size: %d}}]", len(body))
 		wantPointer(c.t, c.env(), m.text("messages.0.body"), m.text("messages.0.receiptHandle"), body)
 	}},
-	{"46", "AMessageKeepsItsId", capBoth(func(c *capClient) {
+	{"AMessageKeepsItsId", capBoth(func(c *capClient) {
 		q, dead := c.withDeadLetterQueue(2, "visibilityTimeoutSeconds: 0")
 		path := c.either("messages.0.messageId", "MessageId")
 		ids := []string{q.send("a").like(path, capUUID).text(path), q.next("a").id, q.next("a").id}
@@ -84,7 +84,7 @@ var capsOfSending = []capability{
 		ids = slices.Compact(append(ids, dead.next("a").id))
 		c.want(len(ids) == 1, "the message had the ids %v", ids)
 	})},
-	{"47", "NoAnswerBeforeTheCommit", func(c *capClient) {
+	{"NoAnswerBeforeTheCommit", func(c *capClient) {
 		var broken atomic.Bool
 		c.config.Fault = func(point string) error {
 			if point == "commit" && broken.Load() {
@@ -101,7 +101,7 @@ var capsOfSending = []capability{
 		c.restart()
 		q.wantMessages("kept")
 	}},
-	{"48", "TheDelayOfAMessageBeatsThatOfItsQueue", capBoth(func(c *capClient) {
+	{"TheDelayOfAMessageBeatsThatOfItsQueue", capBoth(func(c *capClient) {
 		q := c.queue("delaySeconds: 100")
 		q.send("never", "delaySeconds: 901").isEither(capInvalid, badParam)
 		q.send("soon", "delaySeconds: 5").ok()
@@ -109,18 +109,18 @@ var capsOfSending = []capability{
 		q.wantMessages("now")
 		c.wantDuration(5, func() { q.wantMessages("soon", "waitSeconds: 20") })
 	})},
-	{"49", "AFIFOMessageHasNoDelayOfItsOwn", capBoth(func(c *capClient) {
+	{"AFIFOMessageHasNoDelayOfItsOwn", capBoth(func(c *capClient) {
 		q := c.fifo()
 		q.send("a", "groupId: g, delaySeconds: 1").isEither("400 unsupported_for_queue_type", badParam)
 		q.send("a", "groupId: g, delaySeconds: 0").ok()
 	})},
-	{"50", "TheAnswerToASend", func(c *capClient) {
+	{"TheAnswerToASend", func(c *capClient) {
 		c.queue().api("POST /messages", "messages: [{body: a}, {body: b, delaySeconds: 1}]").
 			has("messages: [{state: visible, deduplicated: false}, {state: delayed}]").like("messages.0.sequence", `^\d+$`)
 		c.fifo().sqs("SendMessage", "MessageBody: a, MessageGroupId: g").like("SequenceNumber", `^\d+$`).
 			has("MD5OfMessageBody: %q, MD5OfMessageAttributes: null", bodyDigest("a"))
 	}},
-	{"51", "OnlySQSStoresAPartOfABatch", func(c *capClient) {
+	{"OnlySQSStoresAPartOfABatch", func(c *capClient) {
 		q := c.queue("maxMessageBytes: 1024")
 		large := strings.Repeat("x", 1025)
 		q.sendBatch("a", large).is("413 message_too_large").has("error: {details: {index: 1}}")
@@ -128,7 +128,7 @@ var capsOfSending = []capability{
 		q.sendBatch("b", large).has("Successful: [{Id: '0'}], Failed: [{Id: '1', Code: %s, SenderFault: true}]", badParam)
 		q.wantMessages("b")
 	}},
-	{"52", "TheSizeOfABatch", func(c *capClient) {
+	{"TheSizeOfABatch", func(c *capClient) {
 		q := c.queue()
 		half := strings.Repeat("x", 128<<10)
 		q.sendBatch(half, half).ok()
@@ -138,7 +138,7 @@ var capsOfSending = []capability{
 		tooLong := list{args{"Id": "a", "MessageBody": strings.Repeat(half, 8)}, args{"Id": "b", "MessageBody": "x"}}
 		c.env().call(c.t, "SendMessageBatch", args{"QueueUrl": q.url, "Entries": tooLong}).wantCode(c.t, batchPrefix+"BatchRequestTooLong")
 	}},
-	{"53", "TheTraceHeaderIsTheOnlySystemAttribute", func(c *capClient) {
+	{"TheTraceHeaderIsTheOnlySystemAttribute", func(c *capClient) {
 		c.overSQS = true
 		q := c.queue("maxMessageBytes: 1024")
 		full := strings.Repeat("x", 1024)
@@ -146,7 +146,7 @@ var capsOfSending = []capability{
 		q.send(full, "MessageSystemAttributes: {AWSTraceHeader: {DataType: String, StringValue: '"+trace+"'}}").ok()
 		q.next(full).has("Attributes: {AWSTraceHeader: %q}", trace)
 	}},
-	{"54", "ContentTypes", func(c *capClient) {
+	{"ContentTypes", func(c *capClient) {
 		q, dead := c.withDeadLetterQueue(1, "visibilityTimeoutSeconds: 0")
 		q.api("POST /messages", `messages: [{body: a}, {body: '[1]', contentType: json}, {body: AP8=, contentType: bytes}]`).ok()
 		q.send("a", "contentType: v8").is(capInvalid)
@@ -157,7 +157,7 @@ var capsOfSending = []capability{
 		dead.receive("maxMessages: 10").
 			has("messages: [{body: a, contentType: text}, {body: '[1]', contentType: json}, {body: AP8=, contentType: bytes, largeBody: null}]")
 	}},
-	{"55", "AHundredInASendAndTenOverSQS", capBoth(func(c *capClient) {
+	{"AHundredInASendAndTenOverSQS", capBoth(func(c *capClient) {
 		most := 100
 		if c.overSQS {
 			most = 10
@@ -170,7 +170,7 @@ var capsOfSending = []capability{
 			q.wantMessages(strings.Join(words, " "))
 		}
 	})},
-	{"56", "TooManySendsAtOnce", func(c *capClient) {
+	{"TooManySendsAtOnce", func(c *capClient) {
 		const most = 256
 		disk := newStallingDisk()
 		defer disk.unblock()
@@ -190,17 +190,17 @@ var capsOfSending = []capability{
 		first.is("503 overloaded").retryAfter(1, 60)
 		q.counts(most, 0, 0)
 	}},
-	{"57", "AllProducersShareAQueue", func(c *capClient) {
+	{"AllProducersShareAQueue", func(c *capClient) {
 		q := c.queue().put("native")
 		q.sqs("SendMessage", "MessageBody: json").ok()
 		c.env().withProtocol(c.t, wireQuery).send(c.t, q.url, "query")
 		q.wantMessages("native json query")
 	}},
-	{"58", "AStandardQueueStoresDuplicates", capBoth(func(c *capClient) {
+	{"AStandardQueueStoresDuplicates", capBoth(func(c *capClient) {
 		both := c.queue().put("a a").wantMessages("a a")
 		c.want(both[0].id != both[1].id, "two messages have one id")
 	})},
-	{"59", "ThroughputOfAStandardQueue", func(c *capClient) {
+	{"ThroughputOfAStandardQueue", func(c *capClient) {
 		q := c.queue()
 		capAdmitted(c, 3000, func() capResponse { return q.api("POST /messages/receive", "") })
 		q.put("a").sqs("ReceiveMessage", "").has("Messages: [{Body: a}]")
@@ -208,7 +208,7 @@ var capsOfSending = []capability{
 		c.advance(1)
 		q.wantMessages("")
 	}},
-	{"60", "ThroughputOfAFIFOQueue", func(c *capClient) {
+	{"ThroughputOfAFIFOQueue", func(c *capClient) {
 		q := c.fifo()
 		capAdmitted(c, 300, func() capResponse { return q.receive() })
 		capAdmitted(c, 300, func() capResponse { return q.send("a", "groupId: g") })
@@ -219,7 +219,7 @@ var capsOfSending = []capability{
 			q.receive().ok()
 		}
 	}},
-	{"61", "TheOperatorSetsTheThroughput", capBoth(func(c *capClient) {
+	{"TheOperatorSetsTheThroughput", capBoth(func(c *capClient) {
 		c.config.StandardRate = 3
 		c.config.FIFORate = 2
 		q := c.queue()
@@ -230,21 +230,21 @@ var capsOfSending = []capability{
 }
 
 var capsOfGroups = []capability{
-	{"62", "AFIFOMessageNeedsAGroup", capBoth(func(c *capClient) {
+	{"AFIFOMessageNeedsAGroup", capBoth(func(c *capClient) {
 		q := c.fifo()
 		q.send("a").isEither("400 missing_group_id", noParam)
 		q.send("a", "groupId: é").isEither(capInvalid, badParam)
 		q.send("a", "groupId: "+strings.Repeat("g", 129)).isEither(capInvalid, badParam)
 		q.send("a", "groupId: "+strings.Repeat("g", 128)).ok()
 	})},
-	{"63", "OrderHoldsWithinAGroup", capBoth(func(c *capClient) {
+	{"OrderHoldsWithinAGroup", capBoth(func(c *capClient) {
 		q := c.fifo().put("a1 b3 a2 b1 b2")
 		q.next("a1")
 		for _, body := range []string{"b3", "b1", "b2"} {
 			q.next(body).ack().ok()
 		}
 	})},
-	{"64", "AGroupWaitsForItsWholeBatch", capBoth(func(c *capClient) {
+	{"AGroupWaitsForItsWholeBatch", capBoth(func(c *capClient) {
 		q := c.fifo().put("a1 a2")
 		batch := q.wantMessages("a1 a2")
 		batch[0].ack().ok()
@@ -252,17 +252,17 @@ var capsOfGroups = []capability{
 		batch[1].ack().ok()
 		q.wantMessages("a3")
 	})},
-	{"65", "AHiddenMessageBlocksItsGroup", capBoth(func(c *capClient) {
+	{"AHiddenMessageBlocksItsGroup", capBoth(func(c *capClient) {
 		q := c.fifo().put("a1 a2")
 		q.next("a1").changeVisibility(7).ok()
 		c.wantDuration(7, func() { q.wantMessages("a1 a2", "waitSeconds: 20") })
 	})},
-	{"66", "GroupsRunSideBySide", capBoth(func(c *capClient) {
+	{"GroupsRunSideBySide", capBoth(func(c *capClient) {
 		q := c.fifo().put("a1 a2 b1 c1")
 		q.next("a1")
 		q.wantMessages("b1 c1")
 	})},
-	{"67", "DuplicatesAreDroppedForFiveMinutes", capBoth(func(c *capClient) {
+	{"DuplicatesAreDroppedForFiveMinutes", capBoth(func(c *capClient) {
 		q := c.fifo()
 		q.send("first", "groupId: g, dedupId: d").ok()
 		q.next("first").ack().ok()
@@ -272,7 +272,7 @@ var capsOfGroups = []capability{
 		q.send("third", "groupId: g, dedupId: d").ok()
 		q.wantMessages("third")
 	})},
-	{"68", "ADuplicateIsAnsweredAsItsOriginal", func(c *capClient) {
+	{"ADuplicateIsAnsweredAsItsOriginal", func(c *capClient) {
 		q := c.fifo()
 		first := q.send("a", "groupId: g").at("messages.0")
 		id := first.text("messageId")
@@ -280,10 +280,10 @@ var capsOfGroups = []capability{
 		q.send("a", "groupId: g").has("messages: [{messageId: %q, sequence: %q, deduplicated: true}]", id, sequence)
 		q.sqs("SendMessage", "MessageBody: a, MessageGroupId: g").has("MessageId: %q", id).like("SequenceNumber", "^0*"+sequence+"$")
 	}},
-	{"69", "AFIFOMessageNeedsADeduplicationId", capBoth(func(c *capClient) {
+	{"AFIFOMessageNeedsADeduplicationId", capBoth(func(c *capClient) {
 		c.queue("type: fifo").send("a", "groupId: g").isEither("400 missing_dedup_id", badParam)
 	})},
-	{"70", "AGroupOfAStandardQueueBlocksNothing", capBoth(func(c *capClient) {
+	{"AGroupOfAStandardQueueBlocksNothing", capBoth(func(c *capClient) {
 		q := c.queue()
 		q.send("a", "dedupId: d").isEither("400 unsupported_for_queue_type", badParam)
 		for _, body := range []string{"a", "b"} {
@@ -291,13 +291,13 @@ var capsOfGroups = []capability{
 			q.next(body).has(c.either("groupId: %s", "Attributes: {MessageGroupId: %s}"), "g")
 		}
 	})},
-	{"71", "StoredOnceButDeliveredAtLeastOnce", capBoth(func(c *capClient) {
+	{"StoredOnceButDeliveredAtLeastOnce", capBoth(func(c *capClient) {
 		q := c.fifo().put("a a")
 		q.wantMessages("a")
 		c.advance(30)
 		q.wantMessages("a")[0].wantReceiveCount(2)
 	})},
-	{"72", "AnAttemptIdRepeatsAReceive", func(c *capClient) {
+	{"AnAttemptIdRepeatsAReceive", func(c *capClient) {
 		c.overSQS = true
 		q := c.fifo().put("a b")
 		m := q.next("a", "ReceiveRequestAttemptId: try")

@@ -77,7 +77,7 @@ type capLocal struct{ net.Conn }
 func (capLocal) RemoteAddr() net.Addr { return apiAddr }
 
 var capsOfOperation = []capability{
-	{"122", "OneAllowIsNeededAndADenyWins", func(c *capClient) {
+	{"OneAllowIsNeededAndADenyWins", func(c *capClient) {
 		c.requireKeys(root, ann, nobody)
 		q := c.queue()
 		q.wantCanSend(ann, true)
@@ -89,7 +89,7 @@ var capsOfOperation = []capability{
 		q.api("DELETE /policy", "").ok()
 		q.wantCanSend(ann, true)
 	}},
-	{"123", "FourGroupsOfActions", func(c *capClient) {
+	{"FourGroupsOfActions", func(c *capClient) {
 		c.requireKeys(root, nobody)
 		for _, group := range []string{"queue:Send", "queue:Receive", "queue:Delete", "queue:Admin"} {
 			c.token = capToken(root)
@@ -108,7 +108,7 @@ var capsOfOperation = []capability{
 			}
 		}
 	}},
-	{"124", "AnotherAccountNeedsTheConsentOfTheQueue", func(c *capClient) {
+	{"AnotherAccountNeedsTheConsentOfTheQueue", func(c *capClient) {
 		c.requireKeys(root, bob)
 		q := c.queue()
 		q.wantCanSend(bob, false)
@@ -117,7 +117,7 @@ var capsOfOperation = []capability{
 		c.signed(root, "SetQueueAttributes", args{"QueueUrl": q.url, "Attributes": attrs{"KmsMasterKeyId": "own"}}).wantOK(c.t)
 		q.api("PUT /policy", "Statement: [{Effect: Allow, Principal: '*', Action: queue:Send, Resource: %q}]", q.arn).is("400 invalid_policy")
 	}},
-	{"125", "ADisabledKeyHidesItsMessagesUntilItIsBack", func(c *capClient) {
+	{"ADisabledKeyHidesItsMessagesUntilItIsBack", func(c *capClient) {
 		c.config.EncryptionKeys = encryptionKeys(c.t)
 		q := c.queue()
 		q.get().has("encryption: active, encryptionKey: null")
@@ -137,7 +137,7 @@ var capsOfOperation = []capability{
 		c.restart()
 		q.wantMessages("old")
 	}},
-	{"126", "PlainHTTPCanBeRefused", func(c *capClient) {
+	{"PlainHTTPCanBeRefused", func(c *capClient) {
 		certificate, key, err := gatewaytest.NewCertificate("queues")
 		c.must(err)
 		c.config.TLSCert = c.file(certificate)
@@ -147,7 +147,7 @@ var capsOfOperation = []capability{
 		c.want(c.create("name: a").status == 403, "the Queues API answers in the clear")
 		c.want(c.api("POST /live/v1/acknowledge", "receiptHandle: h").status == 403, "a live route answers in the clear")
 	}},
-	{"127", "MetricsOfAQueue", func(c *capClient) {
+	{"MetricsOfAQueue", func(c *capClient) {
 		api := newPipeListener()
 		admin := newPipeListener()
 		c.config.Listener = api
@@ -167,7 +167,7 @@ var capsOfOperation = []capability{
 			c.want(strings.Contains(page, line), "the metrics lack %s", line)
 		}
 	}},
-	{"128", "Counts", func(c *capClient) {
+	{"Counts", func(c *capClient) {
 		q := c.queue().put("a b c d e")
 		q.receive("maxMessages: 2").ok()
 		q.send("f", "delaySeconds: 60").ok()
@@ -176,7 +176,7 @@ var capsOfOperation = []capability{
 		q.get().has("counts: {visible: 3, inFlight: 2, delayed: 1, truncated: false}")
 		q.api("GET /counts", "").has("oldestMessageAgeSeconds: 9")
 	}},
-	{"129", "ErrorsHaveOneFormAndSayWhenToRetry", func(c *capClient) {
+	{"ErrorsHaveOneFormAndSayWhenToRetry", func(c *capClient) {
 		q := c.queue()
 		q.purge().ok()
 		for status, r := range map[int]capResponse{
@@ -187,7 +187,7 @@ var capsOfOperation = []capability{
 			c.want(r.status == status && (r.header.Get("Retry-After") != "") == (status == 429), "got %s with %v, want %d", r.outcome, r.header, status)
 		}
 	}},
-	{"131", "AStopWaitsTenSecondsForPushes", func(c *capClient) {
+	{"AStopWaitsTenSecondsForPushes", func(c *capClient) {
 		e := c.endpoint()
 		quick := c.queue()
 		slow := c.queue()
@@ -202,14 +202,14 @@ var capsOfOperation = []capability{
 		quick.counts(0, 0, 0)
 		e.gets("slow").respond("")
 	}},
-	{"132", "DigestsOfANativeMessage", func(c *capClient) {
+	{"DigestsOfANativeMessage", func(c *capClient) {
 		q := c.queue()
 		q.send("é", "attributes: {b: two, a: one}").ok()
 		c.overSQS = true
 		q.next("é").has("MD5OfBody: %q, MD5OfMessageAttributes: %q", bodyDigest("é"),
 			attributeDigest(map[string]messageAttribute{"a": text("String", "one"), "b": text("String", "two")}))
 	}},
-	{"133", "SettingsOfTheServer", func(c *capClient) {
+	{"SettingsOfTheServer", func(c *capClient) {
 		c.config = server.Config{Data: c.config.Data, Region: "eu-west-1", Account: homeAccount, PublicURL: "https://queues.example"}
 		c.create("name: a").has("sqs: {url: 'https://queues.example/%s/a', arn: 'arn:aws:sqs:eu-west-1:%[1]s:a'}", homeAccount)
 	}},

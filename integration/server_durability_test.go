@@ -56,7 +56,7 @@ func totalMessages(t *testing.T, e *env, url string) int {
 }
 
 var reportsOfDurability = []bugReport{
-	{21, "B180", "DeletedDeadLettersStayDeleted", nil, func(t *testing.T, w wire) {
+	{21, "DeletedDeadLettersStayDeleted", nil, func(t *testing.T, w wire) {
 		k := startRestartable(t, w)
 		k.createNamed(t, "dlq", nil)
 		k.createNamed(t, "q", attrs{"VisibilityTimeout": "0", "RedrivePolicy": redriveTo(k.arn(t, "dlq"), 1)})
@@ -102,7 +102,7 @@ var reportsOfDurability = []bugReport{
 			t.Errorf("%d and %d messages, want %d in all", a, b, n)
 		}
 	}},
-	{21, "B182", "AttributesAfterARestart", nil, func(t *testing.T, w wire) {
+	{21, "AttributesAfterARestart", nil, func(t *testing.T, w wire) {
 		k := startRestartable(t, w)
 		k.createNamed(t, "dlq", nil)
 		k.createNamed(t, "dlq.fifo", attrs{"FifoQueue": "true"})
@@ -149,7 +149,7 @@ var reportsOfDurability = []bugReport{
 			k.delete(t, "q.fifo", k.receiveOne(t, "q.fifo"))
 		}
 	}},
-	{21, "B183", "MessagesAfterARestart", nil, func(t *testing.T, w wire) {
+	{21, "MessagesAfterARestart", nil, func(t *testing.T, w wire) {
 		for _, kill := range []bool{false, true} {
 			k := startRestartable(t, w)
 			k.createNamed(t, "long", attrs{"VisibilityTimeout": "3600"})

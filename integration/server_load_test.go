@@ -13,7 +13,7 @@ import (
 )
 
 var reportsOfLoad = []bugReport{
-	{22, "B185", "IdlePollsCostNothing", nil, func(t *testing.T, w wire) {
+	{22, "IdlePollsCostNothing", nil, func(t *testing.T, w wire) {
 		if used := idleCPU(t, w, 12, 12); used > 0.02 {
 			t.Errorf("12 polls use %.1f %% of a processor", used*100)
 		}
@@ -22,7 +22,7 @@ var reportsOfLoad = []bugReport{
 			t.Errorf("%d polls use %.1f %% of a processor", polls, used*100)
 		}
 	}},
-	{22, "B187", "MemoryAndFilesStayAsTheyAre", func(t *testing.T, e *env) {
+	{22, "MemoryAndFilesStayAsTheyAre", func(t *testing.T, e *env) {
 		u := e.createFIFO(t, nil)
 		var sizes []int64
 		for range 6 {
@@ -68,7 +68,7 @@ var reportsOfLoad = []bugReport{
 	}},
 	// The measurement does not depend on the protocol, so the two protocols split
 	// the queues.
-	{22, "B188", "DepthCostsNothing", nil, func(t *testing.T, w wire) {
+	{22, "DepthCostsNothing", nil, func(t *testing.T, w wire) {
 		p := startBinary(t, "dev", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0")
 		e := newEnv(t, p.testServer(), w)
 		tens := fullOrShort(100, 20)
@@ -108,7 +108,7 @@ var reportsOfLoad = []bugReport{
 			}
 		}
 	}},
-	{22, "B190", "MixedBatchesLoseNothing", func(t *testing.T, e *env) {
+	{22, "MixedBatchesLoseNothing", func(t *testing.T, e *env) {
 		dlq := e.create(t, nil)
 		u := e.create(t, attrs{"VisibilityTimeout": "5", "RedrivePolicy": redriveTo(e.arn(t, dlq), 100)})
 		var work sync.WaitGroup
@@ -179,7 +179,7 @@ var reportsOfLoad = []bugReport{
 		e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		e.wantCounts(t, dlq, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	}, nil},
-	{22, "B191", "OthersLookAtTheData", nil, func(t *testing.T, w wire) {
+	{22, "OthersLookAtTheData", nil, func(t *testing.T, w wire) {
 		k := startRestartable(t, w)
 		k.createNamed(t, "q", nil)
 		outside := func() *sql.Conn {

@@ -64,7 +64,7 @@ var fifoSystemAttributes = []string{
 }
 
 var reportsOfSelection = []bugReport{
-	{7, "B063", "NothingAskedNothingReturned", func(t *testing.T, e *env) {
+	{7, "NothingAskedNothingReturned", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		e.send(t, u, "b", func(in *sqs.SendMessageInput) {
 			in.MessageAttributes = map[string]messageAttribute{"version": text("Number", "1")}
@@ -74,7 +74,7 @@ var reportsOfSelection = []bugReport{
 			t.Errorf("%s", r.Body)
 		}
 	}, nil},
-	{7, "B064", "Patterns", func(t *testing.T, e *env) {
+	{7, "Patterns", func(t *testing.T, e *env) {
 		u := e.create(t, attrs{"VisibilityTimeout": "0"})
 		all := map[string]messageAttribute{"Hello": text("String", "1"), "Help.Me": text("String", "2"), "General": text("String", "3")}
 		e.send(t, u, "b", func(in *sqs.SendMessageInput) { in.MessageAttributes = all })
@@ -91,7 +91,7 @@ var reportsOfSelection = []bugReport{
 			}
 		}
 	}, nil},
-	{7, "B066", "SystemAttributesAreFiltered", func(t *testing.T, e *env) {
+	{7, "SystemAttributesAreFiltered", func(t *testing.T, e *env) {
 		standard := e.create(t, attrs{"VisibilityTimeout": "0"})
 		fifo := e.createFIFO(t, attrs{"VisibilityTimeout": "0"})
 		e.send(t, standard, "b")
@@ -131,7 +131,7 @@ var reportsOfSelection = []bugReport{
 		}
 		want(args{"AttributeNames": list{"SenderId"}, "MessageSystemAttributeNames": list{"SentTimestamp"}}, "SenderId", "SentTimestamp")
 	}, nil},
-	{7, "B068", "SequenceNumbersOfASend", func(t *testing.T, e *env) {
+	{7, "SequenceNumbersOfASend", func(t *testing.T, e *env) {
 		u := e.createFIFO(t, nil)
 		sent := map[string]string{}
 		last := ""

@@ -50,14 +50,14 @@ func TestConformanceBatches(t *testing.T) {
 				}
 			}},
 			accepted(action, "TenEntries", with(ids(10)...)),
-			rejected(action, "ElevenEntries", with(ids(11)...), batchPrefix+"TooManyEntriesInBatchRequest", "Maximum number of entries per request are 10. You have sent 11.").reportedAs("B079"),
+			rejected(action, "ElevenEntries", with(ids(11)...), batchPrefix+"TooManyEntriesInBatchRequest", "Maximum number of entries per request are 10. You have sent 11.").reportedAs(9),
 			rejected(action, "AnEntryWithoutAnId", args{"Entries": list{entry("a", "%HANDLE"), withoutID}}, noParam, "The request must contain the parameter "+action+"RequestEntry.2.Id."),
 			rejected(action, "AnEmptyEntryId", with(""), batchPrefix+"InvalidBatchEntryId", badID),
 			rejected(action, "AnEntryIdWithAnExclamationMark", with("good", "bad!"), batchPrefix+"InvalidBatchEntryId", badID),
 			rejected(action, "AnEntryIdWithAnAccent", with("é"), batchPrefix+"InvalidBatchEntryId", badID),
 			rejected(action, "AnEntryIdOf81", with(strings.Repeat("i", 81)), batchPrefix+"InvalidBatchEntryId", badID),
 			rejected(action, "EntryIdsBeforeHandles", args{"Entries": list{garbage}}, batchPrefix+"InvalidBatchEntryId", badID),
-			rejected(action, "ARepeatedEntryId", with("1", "2", "2", "1"), batchPrefix+"BatchEntryIdsNotDistinct", "Id 2 repeated.").reportedAs("B081"),
+			rejected(action, "ARepeatedEntryId", with("1", "2", "2", "1"), batchPrefix+"BatchEntryIdsNotDistinct", "Id 2 repeated.").reportedAs(9),
 			rejected(action, "TheNumberBeforeTheIds", with("1", "1", "!", "", "5", "6", "7", "8", "9", "10", "11"), batchPrefix+"TooManyEntriesInBatchRequest", "Maximum number of entries per request are 10. You have sent 11."),
 			rejected(action, "TheQueueBeforeTheEntries", args{"QueueUrl": "nowhere", "Entries": list{}}, noQueue, ""),
 			conformanceCase{action: action, name: "EntryIdsComeBackVerbatim", timeless: true, run: func(t *testing.T, e *env) {
@@ -66,7 +66,7 @@ func TestConformanceBatches(t *testing.T) {
 				ok, failed := e.call(t, action, e.withFixtures(t, action, in)).batch(t, e, action)
 				wantList(t, ok, strings.Join(want, " "))
 				wantFailedEntries(t, failed)
-			}}.reportedAs("B086"),
+			}}.reportedAs(9),
 		)
 	}
 	runConformance(t, cases)
@@ -76,7 +76,7 @@ func TestConformanceBatches(t *testing.T) {
 func sendEntry(id, body string) args { return args{"Id": id, "MessageBody": body} }
 
 var reportsOfBatches = []bugReport{
-	{9, "B082", "OneBadHandle", func(t *testing.T, e *env) {
+	{9, "OneBadHandle", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		e.send(t, u, "b")
 		want := outcome{OK: []string{"a"}, Failed: []string{"b ReceiptHandleIsInvalid"}}
@@ -87,7 +87,7 @@ var reportsOfBatches = []bugReport{
 		}
 		e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	}, nil},
-	{9, "B084", "SizeOfBatches", func(t *testing.T, e *env) {
+	{9, "SizeOfBatches", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		half := strings.Repeat("x", 1<<19)
 		both := outcome{OK: []string{"a", "b"}}
@@ -100,7 +100,7 @@ var reportsOfBatches = []bugReport{
 		e.call(t, "SendMessageBatch", args{"QueueUrl": small, "Entries": list{sendEntry("a", half[:2048]), sendEntry("b", "x")}}).wantOutcome(t, both)
 		e.wantCounts(t, small, counts{Visible: "2", InFlight: "0", Delayed: "0"})
 	}, nil},
-	{9, "B087", "NumbersOutOfOrder", func(t *testing.T, e *env) {
+	{9, "NumbersOutOfOrder", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		e.sendBatch(t, u, "0", "1", "2", "3", "4", "5", "6", "7", "8", "9")
 		form := "Action=DeleteMessageBatch&QueueUrl=" + u
@@ -113,7 +113,7 @@ var reportsOfBatches = []bugReport{
 		e.query(t, form).wantOutcome(t, want)
 		e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	}, nil},
-	{9, "B088", "EntriesOneByOne", func(t *testing.T, e *env) {
+	{9, "EntriesOneByOne", func(t *testing.T, e *env) {
 		u := e.create(t, attrs{"MaximumMessageSize": "1024"})
 		e.call(t, "SendMessageBatch", args{"QueueUrl": u, "Entries": list{
 			sendEntry("good1", "1"),

@@ -39,7 +39,7 @@ func TestConformanceQueueNames(t *testing.T) {
 		rejected(action, "ABlankInTheName", named("a b", nil), badParam, badQueueName),
 		rejected(action, "ASlashInTheName", named("a/b", nil), badParam, badQueueName),
 		rejected(action, "ADotInTheName", named("a.b", nil), badParam, badQueueName),
-		rejected(action, "AnExclamationMarkInTheName", named("a!", nil), badParam, badQueueName).reportedAs("B017"),
+		rejected(action, "AnExclamationMarkInTheName", named("a!", nil), badParam, badQueueName).reportedAs(2),
 		rejected(action, "AnAccentedLetter", named("é", nil), badParam, badQueueName),
 		rejected(action, "AnEmptyName", named("", nil), badParam, noEmptyQueueName),
 		rejected(action, "WithoutAName", args{}, badParam, noQueueName),
@@ -130,7 +130,7 @@ func TestConformanceCreateQueue(t *testing.T) {
 			e.createNamed(t, "other", nil)
 			time.Sleep(time.Second)
 			e.createNamed(t, "rests", nil)
-		}}.reportedAs("B107"),
+		}}.reportedAs(11),
 		{action: action, name: "ARecreatedQueueIsNew", run: checkRecreatedQueue},
 		{action: action, name: "TheURLEndsWithTheName", run: func(t *testing.T, e *env) {
 			if got, want := e.createNamed(t, "q", nil), e.url+"/"+e.account+"/q"; got != want {
@@ -140,7 +140,7 @@ func TestConformanceCreateQueue(t *testing.T) {
 		conformanceCase{action: action, name: "TagsInLowerCase", run: func(t *testing.T, e *env) {
 			e.call(t, action, args{"QueueName": "tagged", "tags": attrs{"k1": "v1", "k2": ""}}).wantOK(t)
 			e.wantTags(t, "tagged", attrs{"k1": "v1", "k2": ""})
-		}}.reportedAs("B007").alsoOnBinary(),
+		}}.reportedAs(1).alsoOnBinary(),
 		// Programs write this spelling too.
 		conformanceCase{action: action, name: "TagsInUpperCase", run: func(t *testing.T, e *env) {
 			e.call(t, action, args{"QueueName": "tagged", "Tags": attrs{"k1": "v1", "k2": ""}}).wantOK(t)

@@ -267,7 +267,7 @@ func TestConformanceRedrive(t *testing.T) {
 }
 
 var reportsOfDeadLetters = []bugReport{
-	{18, "B163", "ExactCount", func(t *testing.T, e *env) {
+	{18, "ExactCount", func(t *testing.T, e *env) {
 		for _, times := range []int{1, 3} {
 			dlq := e.create(t, nil)
 			u := e.withDeadLetters(t, dlq, times)
@@ -283,7 +283,7 @@ var reportsOfDeadLetters = []bugReport{
 			wantBodies(t, e.receive(t, dlq), "m")
 		}
 	}, nil},
-	{18, "B164", "MoveOnTheNextReceive", func(t *testing.T, e *env) {
+	{18, "MoveOnTheNextReceive", func(t *testing.T, e *env) {
 		dlq := e.create(t, nil)
 		u := e.create(t, attrs{"VisibilityTimeout": "1", "RedrivePolicy": redriveTo(e.arn(t, dlq), 1)})
 		e.send(t, u, "m")
@@ -296,7 +296,7 @@ var reportsOfDeadLetters = []bugReport{
 		e.wantCounts(t, dlq, counts{Visible: "1", InFlight: "0", Delayed: "0"})
 		wantBodies(t, e.receive(t, dlq), "m")
 	}, nil},
-	{18, "B166", "NoDeadLetterQueue", func(t *testing.T, e *env) {
+	{18, "NoDeadLetterQueue", func(t *testing.T, e *env) {
 		dlq := e.create(t, nil)
 		arn := e.arn(t, dlq)
 		u := e.create(t, attrs{"VisibilityTimeout": "0"})
@@ -318,7 +318,7 @@ var reportsOfDeadLetters = []bugReport{
 	}, nil},
 	// The reports would keep the deduplication IDs; AWS documents that a moved
 	// message has its own ID for one.
-	{18, "B168", "EqualBodiesIntoFIFO", func(t *testing.T, e *env) {
+	{18, "EqualBodiesIntoFIFO", func(t *testing.T, e *env) {
 		dlq := e.createFIFO(t, nil)
 		u := e.createFIFO(t, attrs{"ContentBasedDeduplication": "true", "VisibilityTimeout": "0", "RedrivePolicy": redriveTo(e.arn(t, dlq), 1)})
 		e.send(t, u, "same", inGroup("g"), withDedupID("d1"))
@@ -340,7 +340,7 @@ var reportsOfDeadLetters = []bugReport{
 			}
 		}
 	}, nil},
-	{18, "B170", "OldHandleAfterTheMove", func(t *testing.T, e *env) {
+	{18, "OldHandleAfterTheMove", func(t *testing.T, e *env) {
 		dlq := e.create(t, nil)
 		u := e.create(t, attrs{"VisibilityTimeout": "2", "RedrivePolicy": redriveTo(e.arn(t, dlq), 1)})
 		e.send(t, u, "m")

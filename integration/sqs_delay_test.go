@@ -77,7 +77,7 @@ func TestShortDelay(t *testing.T) {
 }
 
 var reportsOfPrecedence = []bugReport{
-	{14, "B127", "TimeoutOfTheQueue", func(t *testing.T, e *env) {
+	{14, "TimeoutOfTheQueue", func(t *testing.T, e *env) {
 		u := e.create(t, attrs{"VisibilityTimeout": "2"})
 		e.send(t, u, "b")
 		e.receiveOne(t, u)
@@ -94,7 +94,7 @@ var reportsOfPrecedence = []bugReport{
 		e.receiveOne(t, u)
 		e.wantNothing(t, u)
 	}, nil},
-	{14, "B130", "ZeroDelay", func(t *testing.T, e *env) {
+	{14, "ZeroDelay", func(t *testing.T, e *env) {
 		u := e.createFIFO(t, nil)
 		in := func(id string, delay int) args {
 			return args{"Id": id, "MessageBody": id, "MessageGroupId": "g", "MessageDeduplicationId": id, "DelaySeconds": delay}
@@ -112,7 +112,7 @@ var reportsOfPrecedence = []bugReport{
 		e.call(t, "SendMessageBatch", args{"QueueUrl": u, "Entries": list{in("4", 0), in("5", 2)}}).wantStatus(t, 400).wantCode(t, "InvalidParameterValue")
 		wantBodies(t, e.receive(t, u), "1", "2")
 	}, nil},
-	{14, "B132", "ChangedDelay", func(t *testing.T, e *env) {
+	{14, "ChangedDelay", func(t *testing.T, e *env) {
 		u := e.create(t, attrs{"DelaySeconds": "10"})
 		fifo := e.createFIFO(t, attrs{"DelaySeconds": "10"})
 		start := time.Now()

@@ -41,7 +41,7 @@ func TestConformanceDeleteMessage(t *testing.T) {
 				e.call(t, action, in).wantOK(t)
 			}
 			e.wantCounts(t, "q", counts{Visible: "0", InFlight: "0", Delayed: "0"})
-		}}.reportedAs("B122"),
+		}}.reportedAs(13),
 		{action: action, name: "AMessageThatHasExpired", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"MessageRetentionPeriod": "60"})
 			e.send(t, url, "b")
@@ -73,7 +73,7 @@ func TestConformanceDeleteMessage(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			e.call(t, action, handled(url, handle)).wantRejection(t, e, badParam, "Value "+handle+" for parameter ReceiptHandle is invalid. Reason: The receipt handle has expired.")
 			e.wantCounts(t, url, counts{Visible: "1", InFlight: "0", Delayed: "0"})
-		}}.reportedAs("B118"),
+		}}.reportedAs(13),
 		{action: action, name: "FIFOWithinAnExtendedTimeout", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"VisibilityTimeout": "1"})
 			e.put(t, url, "g-1")

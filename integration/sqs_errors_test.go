@@ -139,7 +139,7 @@ func TestConformanceErrors(t *testing.T) {
 }
 
 var reportsOfErrors = []bugReport{
-	{2, "B011", "DeleteOfAMissingQueue", func(t *testing.T, e *env) {
+	{2, "DeleteOfAMissingQueue", func(t *testing.T, e *env) {
 		r := e.post(t, "/", jsonHeader("DeleteQueue"), `{"QueueUrl":"`+e.url+`/000000000000/never"}`)
 		if r.Status != 400 || r.Body != `{"__type":"com.amazonaws.sqs#QueueDoesNotExist","message":"The specified queue does not exist."}` ||
 			r.Header.Get("X-Amzn-Query-Error") != noQueue+";Sender" {
@@ -147,7 +147,7 @@ var reportsOfErrors = []bugReport{
 		}
 		e.call(t, "DeleteQueue", args{"QueueUrl": e.url + "/000000000000/never"}).wantStatus(t, 400).wantCode(t, noQueue)
 	}, nil},
-	{2, "B012", "ShapesInJSON", func(t *testing.T, e *env) {
+	{2, "ShapesInJSON", func(t *testing.T, e *env) {
 		r := e.post(t, "/", jsonHeader("GetQueueUrl"), `{"QueueName":"nope"}`).wantCode(t, noQueue).wantShape(t, sqsShape+"QueueDoesNotExist")
 		e.createNamed(t, "q", attrs{"VisibilityTimeout": "1"})
 		s := e.post(t, "/", jsonHeader("CreateQueue"), `{"QueueName":"q","Attributes":{"VisibilityTimeout":"2"}}`).wantCode(t, "QueueAlreadyExists").wantShape(t, sqsShape+"QueueNameExists")
@@ -155,15 +155,15 @@ var reportsOfErrors = []bugReport{
 			t.Errorf("legacy codes in %s or %s", r.Body, s.Body)
 		}
 	}, nil},
-	{2, "B014", "CodesInQuery", func(t *testing.T, e *env) {
+	{2, "CodesInQuery", func(t *testing.T, e *env) {
 		e.query(t, "Action=GetQueueUrl&QueueName=nope").wantStatus(t, 400).wantCode(t, noQueue).wantMessage(t, "The specified queue does not exist for this wsdl version.")
 		e.createNamed(t, "q", attrs{"DelaySeconds": "1"})
 		e.query(t, "Action=CreateQueue&QueueName=q&Attribute.1.Name=DelaySeconds&Attribute.1.Value=2").wantStatus(t, 400).wantCode(t, "QueueAlreadyExists")
 	}, nil},
-	{2, "B016", "SchemaOfErrorsInXML", func(t *testing.T, e *env) {
+	{2, "SchemaOfErrorsInXML", func(t *testing.T, e *env) {
 		e.query(t, "Action=ReceiveMessage&QueueUrl=nope").wantStatus(t, 400).wantCode(t, noQueue).wantErrorFormat(t, wireQuery)
 	}, nil},
-	{2, "B018", "ErrorsNameTheTrueFault", func(t *testing.T, e *env) {
+	{2, "ErrorsNameTheTrueFault", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		e.query(t, "Action=SendMessage&MessageBody=x").wantStatus(t, 400).wantCode(t, noQueue)
 		e.post(t, "/", jsonHeader("SendMessage"), `{"MessageBody":"x"}`).wantStatus(t, 400).wantCode(t, noQueue)
@@ -178,7 +178,7 @@ var reportsOfErrors = []bugReport{
 			}
 		}
 	}, nil},
-	{2, "B020", "UnknownAndMisplacedActions", func(t *testing.T, e *env) {
+	{2, "UnknownAndMisplacedActions", func(t *testing.T, e *env) {
 		e.createNamed(t, "q", nil)
 		path := "/" + e.account + "/q"
 		for _, action := range []string{"FooBar", "ListQueues", "CreateQueue"} {

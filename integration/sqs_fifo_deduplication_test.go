@@ -98,7 +98,7 @@ func TestConformanceDeduplication(t *testing.T) {
 			url := e.createFIFO(t, content)
 			first := e.sendTo(t, url, ofContent("same", "g"))
 			wantDuplicate(t, first, e.sendTo(t, url, grouped("other", "g", hashOf("same"))), "other")
-		}}.reportedAs("B156"),
+		}}.reportedAs(17),
 		{action: "SetQueueAttributes", name: "ContentBasedDeduplicationLater", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			in := ofContent("b", "g")
@@ -132,7 +132,7 @@ func TestConformanceDeduplication(t *testing.T) {
 }
 
 var reportsOfDuplicates = []bugReport{
-	{17, "B152", "DuplicateOfADeleted", func(t *testing.T, e *env) {
+	{17, "DuplicateOfADeleted", func(t *testing.T, e *env) {
 		u := e.createFIFO(t, nil)
 		first := e.send(t, u, "1", inGroup("g"), withDedupID("d1"))
 		e.delete(t, u, e.receiveOne(t, u))
@@ -150,7 +150,7 @@ var reportsOfDuplicates = []bugReport{
 		}
 		wantBodies(t, e.receive(t, u), "3")
 	}, nil},
-	{17, "B153", "ScopeOfGroup", func(t *testing.T, e *env) {
+	{17, "ScopeOfGroup", func(t *testing.T, e *env) {
 		for want, a := range map[string]attrs{
 			"[A]": nil, "[A B]": {"DeduplicationScope": "messageGroup", "FifoThroughputLimit": "perMessageGroupId"},
 		} {
@@ -165,7 +165,7 @@ var reportsOfDuplicates = []bugReport{
 			}
 		}
 	}, nil},
-	{17, "B157", "PlainDuplicates", func(t *testing.T, e *env) {
+	{17, "PlainDuplicates", func(t *testing.T, e *env) {
 		u := e.createFIFO(t, nil)
 		ids := map[string]bool{}
 		for _, body := range []string{"1", "2", "3"} {
@@ -198,7 +198,7 @@ var reportsOfDuplicates = []bugReport{
 		}
 		e.wantCounts(t, race, counts{Visible: fmt.Sprint(rounds), InFlight: "0", Delayed: "0"})
 	}, nil},
-	{17, "B158", "PurgeForgets", func(t *testing.T, e *env) {
+	{17, "PurgeForgets", func(t *testing.T, e *env) {
 		u := e.createFIFO(t, nil)
 		first := e.send(t, u, "message-1", inGroup("g"), withDedupID("d"))
 		e.call(t, "PurgeQueue", args{"QueueUrl": u}).wantOK(t)
@@ -207,7 +207,7 @@ var reportsOfDuplicates = []bugReport{
 		}
 		wantBodies(t, e.receive(t, u), "message-2")
 	}, nil},
-	{17, "B160", "AttemptAfterADelete", func(t *testing.T, e *env) {
+	{17, "AttemptAfterADelete", func(t *testing.T, e *env) {
 		u := e.createFIFO(t, nil)
 		e.put(t, u, "g-1", "g-2")
 		attempt := args{"QueueUrl": u, "MaxNumberOfMessages": 10, "ReceiveRequestAttemptId": "r1"}
@@ -221,7 +221,7 @@ var reportsOfDuplicates = []bugReport{
 			t.Errorf("received %s", m.Body)
 		}
 	}, nil},
-	{17, "B161", "GroupsOnStandardQueues", func(t *testing.T, e *env) {
+	{17, "GroupsOnStandardQueues", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		e.call(t, "SendMessage", args{"QueueUrl": u, "MessageBody": "1", "MessageGroupId": "tenant-1"}).wantOK(t)
 		ok, _ := e.call(t, "SendMessageBatch", args{"QueueUrl": u, "Entries": list{

@@ -14,7 +14,7 @@ import (
 )
 
 var reportsOfGroups = []bugReport{
-	{16, "B141", "TwoReceivesAtOnce", func(t *testing.T, e *env) {
+	{16, "TwoReceivesAtOnce", func(t *testing.T, e *env) {
 		ten := list{}
 		for i := 1; i <= 10; i++ {
 			body := fmt.Sprint("g-", i)
@@ -53,7 +53,7 @@ var reportsOfGroups = []bugReport{
 			wantBodies(t, e.receive(t, u), "g-5", "g-6", "g-7", "g-8", "g-9", "g-10")
 		}
 	}, nil},
-	{16, "B142", "SendToALockedGroup", func(t *testing.T, e *env) {
+	{16, "SendToALockedGroup", func(t *testing.T, e *env) {
 		u := e.createFIFO(t, nil)
 		e.put(t, u, "g-1", "g-2")
 		held := e.receive(t, u, hideFor(30))
@@ -68,7 +68,7 @@ var reportsOfGroups = []bugReport{
 		}
 		wantBodies(t, e.receive(t, u), "g-3")
 	}, nil},
-	{16, "B144", "ManyOfOneGroup", func(t *testing.T, e *env) {
+	{16, "ManyOfOneGroup", func(t *testing.T, e *env) {
 		u := e.createFIFO(t, nil)
 		e.put(t, u, "g-1", "g-2", "g-3", "h-1", "g-4", "g-5", "g-6", "g-7")
 		first := e.receive(t, u, upTo(5))
@@ -82,7 +82,7 @@ var reportsOfGroups = []bugReport{
 			t.Errorf("received %q", got)
 		}
 	}, nil},
-	{16, "B146", "DelayedBehindVisible", func(t *testing.T, e *env) {
+	{16, "DelayedBehindVisible", func(t *testing.T, e *env) {
 		u := e.createFIFO(t, attrs{"DelaySeconds": "3"})
 		e.put(t, u, "g-A")
 		time.Sleep(3500 * time.Millisecond)
@@ -95,7 +95,7 @@ var reportsOfGroups = []bugReport{
 		wantBodies(t, e.receive(t, u, waitFor(20)), "g-B")
 		e.wantElapsed(t, start, 3*time.Second)
 	}, nil},
-	{16, "B147", "OrderAfterTimeouts", func(t *testing.T, e *env) {
+	{16, "OrderAfterTimeouts", func(t *testing.T, e *env) {
 		five := []string{"g-1", "g-2", "g-3", "g-4", "g-5"}
 		u := e.createFIFO(t, attrs{"VisibilityTimeout": "1"})
 		e.put(t, u, five[:4]...)
@@ -113,7 +113,7 @@ var reportsOfGroups = []bugReport{
 		}
 		wantBodies(t, e.receive(t, u), five...)
 	}, nil},
-	{16, "B149", "OneAfterTheOther", func(t *testing.T, e *env) {
+	{16, "OneAfterTheOther", func(t *testing.T, e *env) {
 		for name, remove := range map[string]func(u string, m types.Message){
 			"delete": func(u string, m types.Message) { e.delete(t, u, m) },
 			"batch": func(u string, m types.Message) {
@@ -137,7 +137,7 @@ var reportsOfGroups = []bugReport{
 			e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 		}
 	}, nil},
-	{16, "B151", "ReleasedInTheMiddle", func(t *testing.T, e *env) {
+	{16, "ReleasedInTheMiddle", func(t *testing.T, e *env) {
 		five := []string{"g-1", "g-2", "g-3", "g-4", "g-5"}
 		hold := func() (u string, held []types.Message) {
 			t.Helper()

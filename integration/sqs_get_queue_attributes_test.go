@@ -21,7 +21,7 @@ func TestConformanceGetQueueAttributes(t *testing.T) {
 	}
 	type of = []types.QueueAttributeName
 	runConformance(t, []conformanceCase{
-		responds(action, "WithoutNames", args{}, "{}", "<GetQueueAttributesResult/>").reportedAs("B070"),
+		responds(action, "WithoutNames", args{}, "{}", "<GetQueueAttributesResult/>").reportedAs(7),
 		responds(action, "NoNamesInTheList", args{"AttributeNames": list{}}, "{}", "<GetQueueAttributesResult/>"),
 		responds(action, "TheFormOfItsAnswer", args{"AttributeNames": list{"DelaySeconds"}}, `{"Attributes":{"DelaySeconds":"0"}}`,
 			"<GetQueueAttributesResult><Attribute><Name>DelaySeconds</Name><Value>0</Value></Attribute></GetQueueAttributesResult>"),
@@ -32,7 +32,7 @@ func TestConformanceGetQueueAttributes(t *testing.T) {
 		given("OneTwice", of{"DelaySeconds", "DelaySeconds"}, "DelaySeconds"),
 		given("OneWithAndOneWithoutAValue", of{"Policy", "DelaySeconds"}, "DelaySeconds"),
 		given("All", of{"All"}, standardAttributes...),
-		given("AllAndOne", of{"All", "QueueArn"}, standardAttributes...).reportedAs("B009"),
+		given("AllAndOne", of{"All", "QueueArn"}, standardAttributes...).reportedAs(1),
 		rejected(action, "AnUnknownName", args{"AttributeNames": list{"Foobar"}}, badName, "Unknown Attribute Foobar."),
 		rejected(action, "AllInLowerCase", args{"AttributeNames": list{"all"}}, badName, "Unknown Attribute all."),
 		rejected(action, "AllAndAnUnknownName", args{"AttributeNames": list{"All", "Foobar"}}, badName, "Unknown Attribute Foobar."),

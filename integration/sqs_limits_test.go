@@ -7,7 +7,7 @@ import (
 )
 
 var reportsOfLimits = []bugReport{
-	{8, "B071", "EmptyBodies", func(t *testing.T, e *env) {
+	{8, "EmptyBodies", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		for _, in := range []args{{"QueueUrl": u}, {"QueueUrl": u, "MessageBody": ""}} {
 			e.call(t, "SendMessage", in).wantStatus(t, 400).wantCode(t, "MissingParameter").wantShape(t, coralShape+"MissingRequiredParameterException").
@@ -18,7 +18,7 @@ var reportsOfLimits = []bugReport{
 			wantOutcome(t, outcome{OK: []string{"b"}, Failed: []string{"a MissingParameter"}})
 		wantBodies(t, e.receive(t, u), " ", "\t")
 	}, nil},
-	{8, "B072", "SizeOfTheQueue", func(t *testing.T, e *env) {
+	{8, "SizeOfTheQueue", func(t *testing.T, e *env) {
 		u := e.create(t, attrs{"MaximumMessageSize": "1024"})
 		k := map[string]args{"k": {"DataType": "String", "StringValue": "x"}}
 		for _, tt := range []struct {
@@ -45,7 +45,7 @@ var reportsOfLimits = []bugReport{
 		}).wantOK(t)
 		e.wantCounts(t, u, counts{Visible: "4", InFlight: "0", Delayed: "0"})
 	}, nil},
-	{8, "B074", "NumberOfMessages", func(t *testing.T, e *env) {
+	{8, "NumberOfMessages", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		e.sendBatch(t, u, "1", "2")
 		for _, n := range []int{0, -1, 11, 1000} {
@@ -57,7 +57,7 @@ var reportsOfLimits = []bugReport{
 			t.Errorf("%d messages", n)
 		}
 	}, nil},
-	{8, "B076", "HugeTimeouts", func(t *testing.T, e *env) {
+	{8, "HugeTimeouts", func(t *testing.T, e *env) {
 		u := e.create(t, attrs{"VisibilityTimeout": "77"})
 		for _, v := range []string{"43201", "9223372036854775807", "9223372036854775808", "1e9", "", " 5", "5.0", "-1"} {
 			e.call(t, "SetQueueAttributes", args{"QueueUrl": u, "Attributes": attrs{"VisibilityTimeout": v}}).wantStatus(t, 400).wantCode(t, "InvalidAttributeValue")
@@ -70,7 +70,7 @@ var reportsOfLimits = []bugReport{
 		e.send(t, u, "b")
 		wantBodies(t, e.receive(t, u), "b")
 	}, nil},
-	{8, "B077", "Names", func(t *testing.T, e *env) {
+	{8, "Names", func(t *testing.T, e *env) {
 		e.createNamed(t, strings.Repeat("n", 80), nil)
 		longest := strings.Repeat("n", 75) + ".fifo"
 		for _, name := range []string{strings.Repeat("n", 81), "a b", "a/b", "a.b", "x.fifo", "", longest} {

@@ -82,7 +82,7 @@ func pollDurationCase(name string, in args, want time.Duration) conformanceCase 
 
 func TestConformancePolls(t *testing.T) {
 	cases := []conformanceCase{
-		pollDurationCase("WaitOfTheQueue", nil, 3*time.Second).reportedAs("B128"),
+		pollDurationCase("WaitOfTheQueue", nil, 3*time.Second).reportedAs(14),
 		pollDurationCase("NoWaitOfTheRequest", args{"WaitTimeSeconds": 0}, 0),
 		pollDurationCase("WaitOfTheRequest", args{"WaitTimeSeconds": 1}, time.Second),
 		pollDurationCase("LongestWait", args{"WaitTimeSeconds": 20}, 20*time.Second),
@@ -229,7 +229,7 @@ func TestConformancePolls(t *testing.T) {
 }
 
 var reportsOfPolling = []bugReport{
-	{15, "B133", "PollAndDelay", func(t *testing.T, e *env) {
+	{15, "PollAndDelay", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		start := time.Now()
 		e.send(t, u, "b", delayed(2))
@@ -245,7 +245,7 @@ var reportsOfPolling = []bugReport{
 			e.wantElapsed(t, start, 3*time.Second)
 		}
 	}, nil},
-	{15, "B134", "PollAndVisibility", func(t *testing.T, e *env) {
+	{15, "PollAndVisibility", func(t *testing.T, e *env) {
 		for name, tt := range map[string]struct {
 			change func(u string, m types.Message)
 			want   time.Duration
@@ -267,7 +267,7 @@ var reportsOfPolling = []bugReport{
 			wantBodies(t, got.messages, name)
 		}
 	}, nil},
-	{15, "B136", "PollsOfTwentySeconds", func(t *testing.T, e *env) {
+	{15, "PollsOfTwentySeconds", func(t *testing.T, e *env) {
 		u := e.createNamed(t, "q", nil)
 		start := time.Now()
 		var polls []<-chan pollResult
@@ -292,7 +292,7 @@ var reportsOfPolling = []bugReport{
 			}
 		}
 	}, nil},
-	{15, "B137", "PollOfADeletedQueue", func(t *testing.T, e *env) {
+	{15, "PollOfADeletedQueue", func(t *testing.T, e *env) {
 		u := e.createNamed(t, "q", nil)
 		start := time.Now()
 		poll := e.poll(t, u, waitFor(15))
@@ -314,7 +314,7 @@ var reportsOfPolling = []bugReport{
 			t.Errorf("%s with receive count %s", *m.Body, receiveCount(m))
 		}
 	}, nil},
-	{15, "B139", "PollsWithABacklog", func(t *testing.T, e *env) {
+	{15, "PollsWithABacklog", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		e.sendBatch(t, u, "1", "2", "3", "4")
 		start := time.Now()

@@ -138,13 +138,13 @@ func roundTrips(name string, a map[string]messageAttribute) conformanceCase {
 }
 
 var reportsOfMessageAttributes = []bugReport{
-	{6, "B050", "CustomLabelIsHashed", func(t *testing.T, e *env) {
+	{6, "CustomLabelIsHashed", func(t *testing.T, e *env) {
 		wantRoundTrip(t, e, "b", "", map[string]messageAttribute{"ts": text("Number.java.lang.Long", "1")}, "c87e5c97ccd59d6b9bd1aaeaf34b4aa6")
 	}, nil},
-	{6, "B051", "DigestOfAttributes", func(t *testing.T, e *env) {
+	{6, "DigestOfAttributes", func(t *testing.T, e *env) {
 		wantRoundTrip(t, e, "b", "", map[string]messageAttribute{"content-encoding": text("String", "lz4")}, "d5b1c8868f6406a7a6a8f4cebc4fcc94")
 	}, nil},
-	{6, "B053", "NoDigestOfNothing", func(t *testing.T, e *env) {
+	{6, "NoDigestOfNothing", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		for _, given := range []string{``, `,"MessageAttributes":{}`, `,"MessageAttributes":null`, "query"} {
 			r := e.call(t, "SendMessage", args{"QueueUrl": u, "MessageBody": "b"})
@@ -158,7 +158,7 @@ var reportsOfMessageAttributes = []bugReport{
 			}
 		}
 	}, nil},
-	{6, "B055", "DigestsOfADuplicateAreItsOwn", func(t *testing.T, e *env) {
+	{6, "DigestsOfADuplicateAreItsOwn", func(t *testing.T, e *env) {
 		u := e.createFIFO(t, nil)
 		kv := map[string]messageAttribute{"k": text("String", "v")}
 		first := e.send(t, u, "hi", inGroup("g"), withDedupID("d1"), func(in *sqs.SendMessageInput) { in.MessageAttributes = kv })
@@ -183,7 +183,7 @@ var reportsOfMessageAttributes = []bugReport{
 			t.Errorf("received %s as %s with %s", *m.Body, *m.MD5OfBody, aws.ToString(m.MD5OfMessageAttributes))
 		}
 	}, nil},
-	{6, "B056", "BinaryOverQuery", func(t *testing.T, e *env) {
+	{6, "BinaryOverQuery", func(t *testing.T, e *env) {
 		const senders = 20
 		each := fullOrShort(50, 5)
 		u := e.create(t, nil)
@@ -212,12 +212,12 @@ var reportsOfMessageAttributes = []bugReport{
 			}
 		}
 	}, nil},
-	{6, "B058", "NumbersStayText", func(t *testing.T, e *env) {
+	{6, "NumbersStayText", func(t *testing.T, e *env) {
 		wantRoundTrip(t, e, "b", "", map[string]messageAttribute{
 			"big": text("Number", "12345678901234567890123456789012345678"), "f": text("Number", "230.000000000000000001"),
 		}, "b7cb2c225008d7c7bc15e3e7cf649919")
 	}, nil},
-	{6, "B060", "DigestOfSystemAttributes", func(t *testing.T, e *env) {
+	{6, "DigestOfSystemAttributes", func(t *testing.T, e *env) {
 		const (
 			system = "5ae4d5d7636402d80f4eb6d213245a88"
 			user   = "235c5c510d26fb653d073faed50ae77c"
@@ -249,7 +249,7 @@ var reportsOfMessageAttributes = []bugReport{
 			}
 		}
 	}, nil},
-	{6, "B061", "EmptyAttributeValue", func(t *testing.T, e *env) {
+	{6, "EmptyAttributeValue", func(t *testing.T, e *env) {
 		const says = "Message (user) attribute 'piyo' must contain a non-empty value of type 'String'."
 		u := e.create(t, nil)
 		empty := map[string]args{"piyo": {"DataType": "String", "StringValue": ""}}
@@ -262,7 +262,7 @@ var reportsOfMessageAttributes = []bugReport{
 		}
 		wantBodies(t, e.receive(t, u), "1", "3")
 	}, nil},
-	{6, "B062", "NamesAndTypesOfAttributes", func(t *testing.T, e *env) {
+	{6, "NamesAndTypesOfAttributes", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		for name, dataType := range map[string]string{
 			"AWS.x": "String", "amazon.x": "String", "aWs.x": "String", "x.": "String", ".x": "String", "x..y": "String", "a!": "String", "a b": "String",

@@ -104,15 +104,15 @@ func wantRoundTrip(t *testing.T, e *env, body, digest string, attributes map[str
 }
 
 var reportsOfText = []bugReport{
-	{5, "B041", "NonAsciiBodies", func(t *testing.T, e *env) {
+	{5, "NonAsciiBodies", func(t *testing.T, e *env) {
 		wantRoundTrip(t, e, "Toolbox – reset", "47eabceba6e365fa68b699c79d3c4584", nil, "")
 		wantRoundTrip(t, e, "héllo – 世界 🚀", "0ad8b7968ab46ae1fe60656ff1e9fcc6", nil, "")
 	}, nil},
-	{5, "B043", "CarriageReturns", func(t *testing.T, e *env) {
+	{5, "CarriageReturns", func(t *testing.T, e *env) {
 		crlf := map[string]messageAttribute{"x": text("String", "a\r\nb")}
 		wantRoundTrip(t, e, "a\r\nb", "65d5f03c46e62e3f2babbe712d2ce464", crlf, attributeDigest(crlf))
 	}, nil},
-	{5, "B044", "Markup", func(t *testing.T, e *env) {
+	{5, "Markup", func(t *testing.T, e *env) {
 		markup := map[string]messageAttribute{"x": text("String", "<&>")}
 		wantRoundTrip(t, e, `<a>&"'</a>`, "d272f11d37883acbe615a88510a14bc0", markup, attributeDigest(markup))
 		wantRoundTrip(t, e, `]]>`, "", nil, "")
@@ -122,7 +122,7 @@ var reportsOfText = []bugReport{
 		e.call(t, "TagQueue", args{"QueueUrl": u, "Tags": attrs{"k": "<&>"}}).wantStatus(t, 400).wantCode(t, "InvalidParameterValue")
 		e.wantTags(t, u, nil)
 	}, nil},
-	{5, "B045", "ControlCharacters", func(t *testing.T, e *env) {
+	{5, "ControlCharacters", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		for _, bad := range []string{`a\u0000b`, `\u0008`, `\u000b`, `\u001f`, `\ufffe`, `\uffff`, `\ud800`, `\udc00x`, `\ud800\ud800`} {
 			e.post(t, "/", jsonHeader("SendMessage"), `{"QueueUrl":"`+u+`","MessageBody":"`+bad+`"}`).wantStatus(t, 400).wantCode(t, "InvalidMessageContents").wantShape(t, sqsShape+"InvalidMessageContents")
@@ -139,7 +139,7 @@ var reportsOfText = []bugReport{
 		}
 		wantBodies(t, e.receive(t, u), "\t\n\r", "\u007f\u0085", "🚀")
 	}, nil},
-	{5, "B047", "PlusInForms", func(t *testing.T, e *env) {
+	{5, "PlusInForms", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		for _, body := range []string{"a%2Bb+c%2520d%26e%3Df", "a%2Bb%20c%2520d%26e%3Df"} {
 			e.query(t, "Action=SendMessage&QueueUrl="+u+"&MessageBody="+body).wantOK(t)
@@ -152,7 +152,7 @@ var reportsOfText = []bugReport{
 			}
 		}
 	}, nil},
-	{5, "B049", "UnusualCodePoints", func(t *testing.T, e *env) {
+	{5, "UnusualCodePoints", func(t *testing.T, e *env) {
 		wantRoundTrip(t, e, "\u007f\u0080\u009f", "fcd82c11e3ccf6d09b20b7a8099f4cc9", nil, "")
 		wantRoundTrip(t, e, "\u007f\u0080\u009f Ã", "", nil, "")
 	}, nil},

@@ -193,7 +193,7 @@ func TestConformanceListMessageMoveTasks(t *testing.T) {
 }
 
 var reportsOfMoveTasks = []bugReport{
-	{19, "B171", "SeveralOrigins", func(t *testing.T, e *env) {
+	{19, "SeveralOrigins", func(t *testing.T, e *env) {
 		for _, straight := range []bool{false, true} {
 			dlq := e.create(t, nil)
 			a := e.deadLettered(t, dlq, "a1", "a2")
@@ -218,7 +218,7 @@ var reportsOfMoveTasks = []bugReport{
 			}
 		}
 	}, nil},
-	{19, "B173", "ListedTasks", func(t *testing.T, e *env) {
+	{19, "ListedTasks", func(t *testing.T, e *env) {
 		dlq := e.create(t, nil)
 		to := e.create(t, nil)
 		e.deadLettered(t, dlq, "1", "2", "3")
@@ -262,7 +262,7 @@ var reportsOfMoveTasks = []bugReport{
 		e.call(t, "ListMessageMoveTasks", args{"SourceArn": source + "-none"}).wantStatus(t, 404).wantCode(t, "ResourceNotFoundException").
 			wantShape(t, sqsShape+"ResourceNotFoundException")
 	}, nil},
-	{19, "B174", "ArrivalsDuringAMove", func(t *testing.T, e *env) {
+	{19, "ArrivalsDuringAMove", func(t *testing.T, e *env) {
 		const (
 			n    = 1000
 			more = 200

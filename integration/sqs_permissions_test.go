@@ -171,7 +171,7 @@ func TestConformanceRemovePermission(t *testing.T) {
 }
 
 var reportsOfPermissions = []bugReport{
-	{12, "B111", "Permissions", func(t *testing.T, e *env) {
+	{12, "Permissions", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		arn := e.arn(t, u)
 		add := args{"QueueUrl": u, "Label": "l", "AWSAccountIds": list{"111111111111", "222222222222"}, "Actions": list{"ReceiveMessage"}}
@@ -194,7 +194,7 @@ var reportsOfPermissions = []bugReport{
 		e.call(t, "AddPermission", add).wantStatus(t, 400).wantCode(t, noQueue)
 		e.call(t, "RemovePermission", remove).wantStatus(t, 400).wantCode(t, noQueue)
 	}, nil},
-	{12, "B113", "PoliciesReadBackEqual", func(t *testing.T, e *env) {
+	{12, "PoliciesReadBackEqual", func(t *testing.T, e *env) {
 		policy := `{"Statement":[{"Action":["sqs:SendMessage"],"Condition":{"ArnEquals":{"aws:SourceArn":"arn:aws:sns:us-east-1:000000000000:t"}},"Effect":"Allow","Principal":{"Service":"sns.amazonaws.com"},"Resource":"*"}]}`
 		u := e.create(t, nil)
 		e.setAttributes(t, u, attrs{"Policy": policy})

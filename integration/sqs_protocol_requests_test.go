@@ -12,7 +12,7 @@ import (
 )
 
 var reportsOfDecoding = []bugReport{
-	{1, "B001", "JSONErrorsAreJSON", func(t *testing.T, e *env) {
+	{1, "JSONErrorsAreJSON", func(t *testing.T, e *env) {
 		for _, tt := range []struct{ action, body, code, shape string }{
 			{"GetQueueUrl", `{"QueueName":"nope"}`, noQueue, sqsShape + "QueueDoesNotExist"},
 			{"CreateQueue", `{"QueueName":`, "MalformedInput", coralShape + "SerializationException"},
@@ -26,7 +26,7 @@ var reportsOfDecoding = []bugReport{
 			}
 		}
 	}, nil},
-	{1, "B003", "HeaderNamesInAnyCaseAndChunks", func(t *testing.T, e *env) {
+	{1, "HeaderNamesInAnyCaseAndChunks", func(t *testing.T, e *env) {
 		for i, target := range []string{"x-amz-target", "X-AMZ-TARGET", "X-Amz-Target"} {
 			for j, length := range []string{"Connection: keep-alive", "Transfer-Encoding: chunked"} {
 				name := strings.Repeat("long-name", 8) + string(rune('a'+2*i+j))
@@ -36,7 +36,7 @@ var reportsOfDecoding = []bugReport{
 			}
 		}
 	}, nil},
-	{1, "B004", "FormsWithCharsetAndGets", func(t *testing.T, e *env) {
+	{1, "FormsWithCharsetAndGets", func(t *testing.T, e *env) {
 		h := http.Header{"Content-Type": {"application/x-www-form-urlencoded; charset=utf-8"}}
 		path := "/" + e.account + "/q"
 		for _, r := range []*reply{
@@ -51,7 +51,7 @@ var reportsOfDecoding = []bugReport{
 		}
 		wantBodies(t, e.receive(t, "q"), "hi there", "hi there", "hi there")
 	}, nil},
-	{1, "B006", "MessageAttributeNameWithoutNumber", func(t *testing.T, e *env) {
+	{1, "MessageAttributeNameWithoutNumber", func(t *testing.T, e *env) {
 		u := e.create(t, attrs{"VisibilityTimeout": "0"})
 		e.send(t, u, "b", func(in *sqs.SendMessageInput) {
 			in.MessageAttributes = map[string]messageAttribute{"x": text("String", "v"), "y": text("String", "w")}
@@ -63,7 +63,7 @@ var reportsOfDecoding = []bugReport{
 			}
 		}
 	}, nil},
-	{1, "B010", "NumbersAsTextAndTextAsNumbers", func(t *testing.T, e *env) {
+	{1, "NumbersAsTextAndTextAsNumbers", func(t *testing.T, e *env) {
 		e.post(t, "/", jsonHeader("CreateQueue"), `{"QueueName":"n","Attributes":{"VisibilityTimeout":20,"FifoQueue":true}}`).wantStatus(t, 400).wantCode(t, "InvalidParameterValue")
 		e.post(t, "/", jsonHeader("CreateQueue"), `{"QueueName":"n.fifo","Attributes":{"VisibilityTimeout":20,"FifoQueue":true}}`).wantOK(t)
 		if got := e.attributes(t, "n.fifo", "VisibilityTimeout", "FifoQueue"); got["VisibilityTimeout"] != "20" || got["FifoQueue"] != "true" {
@@ -82,7 +82,7 @@ var reportsOfDecoding = []bugReport{
 
 // requestRequirements concern the requests that the server must accept.
 var requestRequirements = []requirement{
-	{1, "ContentTypeChoosesTheProtocol", "Amazon::SQS::Simple", func(t *testing.T, e *env) {
+	{"ContentTypeChoosesTheProtocol", "Amazon::SQS::Simple", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		for _, path := range []string{"/", e.path(u), "/any/other"} {
 			h := formHeader.Clone()
@@ -93,7 +93,7 @@ var requestRequirements = []requirement{
 		}
 		e.wantCounts(t, u, counts{Visible: "6", InFlight: "0", Delayed: "0"})
 	}},
-	{2, "TheLastSegmentIsTheQueue", "boto 2, fog, KEDA, proxies", func(t *testing.T, e *env) {
+	{"TheLastSegmentIsTheQueue", "boto 2, fog, KEDA, proxies", func(t *testing.T, e *env) {
 		e.createNamed(t, "jobs", nil)
 		own := e.account + "/jobs"
 		for _, u := range []string{"https://sqs.us-east-1.example/" + own, "http://other:1/" + own, "jobs", "/jobs", "http://" + e.host + "/" + own + "/"} {
@@ -103,20 +103,20 @@ var requestRequirements = []requirement{
 		e.post(t, "/http://"+e.host+"/"+own, formHeader, "Action=SendMessage&MessageBody=b").wantOK(t)
 		e.wantCounts(t, e.url+"/"+own, counts{Visible: "7", InFlight: "0", Delayed: "0"})
 	}},
-	{3, "QueueURLsAreOnTheCallersHost", "JavaScript v2, Perl, Ruby, PHP, Java v1, Terraform", func(t *testing.T, e *env) {
+	{"QueueURLsAreOnTheCallersHost", "JavaScript v2, Perl, Ruby, PHP, Java v1, Terraform", func(t *testing.T, e *env) {
 		want := "http://queues.example:4566/" + e.account + "/jobs"
 		if got := createUnderHost(t, e, "jobs", "queues.example:4566"); !strings.Contains(got.Body, want) {
 			t.Errorf("the answer is %s, want %s in it", got.Body, want)
 		}
 	}},
-	{4, "AHostWithoutPortGetsTheListeners", "Perl, fog, Ruby v1", func(t *testing.T, e *env) {
+	{"AHostWithoutPortGetsTheListeners", "Perl, fog, Ruby v1", func(t *testing.T, e *env) {
 		host, _, _ := strings.Cut(e.host, ":")
 		want := "http://" + e.host + "/" + e.account + "/jobs"
 		if got := createUnderHost(t, e, "jobs", host); !strings.Contains(got.Body, want) {
 			t.Errorf("the answer is %s, want %s in it", got.Body, want)
 		}
 	}},
-	{13, "ListsOfFormsNeedNoNumbers", "Perl, boto 2, fog, JavaScript v3 of old, ex_aws", func(t *testing.T, e *env) {
+	{"ListsOfFormsNeedNoNumbers", "Perl, boto 2, fog, JavaScript v3 of old, ex_aws", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		e.query(t, "Action=SetQueueAttributes&Attribute.Name=DelaySeconds&Attribute.Value=0&QueueUrl="+u).wantOK(t)
 		e.query(t, "Action=SendMessage&MessageBody=b&MessageAttribute.3.Name=n&MessageAttribute.3.Value.DataType=Number&MessageAttribute.3.Value.StringValue=1&QueueUrl="+u).wantOK(t)
@@ -128,7 +128,7 @@ var requestRequirements = []requirement{
 		}
 		e.query(t, "Action=SendMessageBatch&SendMessageBatchRequestEntry=&QueueUrl="+u).wantCode(t, "AWS.SimpleQueueService.EmptyBatchRequest")
 	}},
-	{14, "VersionAndOrderAreFree", "aws-lite, kombu, JavaScript v3 of old, boto 2, sqs of npm", func(t *testing.T, e *env) {
+	{"VersionAndOrderAreFree", "aws-lite, kombu, JavaScript v3 of old, boto 2, sqs of npm", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		for _, form := range []string{"Action=SendMessage&MessageBody=b&QueueUrl=" + u, "Version=2009-02-01&MessageBody=b&QueueUrl=" + u + "&Action=SendMessage"} {
 			e.post(t, "/", formHeader, form).wantOK(t)
@@ -136,7 +136,7 @@ var requestRequirements = []requirement{
 		}
 		e.wantCounts(t, u, counts{Visible: "4", InFlight: "0", Delayed: "0"})
 	}},
-	{15, "SignaturesAreTakenAsTheyAre", "Go v2 without a region, Perl, boto 2, sqs of npm", func(t *testing.T, e *env) {
+	{"SignaturesAreTakenAsTheyAre", "Go v2 without a region, Perl, boto 2, sqs of npm", func(t *testing.T, e *env) {
 		const head = "AWS4-HMAC-SHA256 Credential=KEY/20260101/"
 		for _, sent := range []string{
 			"", head + "/sqs/aws4_request, SignedHeaders=host, Signature=00", head + "us-east-1/s3/aws4_request, SignedHeaders=host, Signature=00",
@@ -151,7 +151,7 @@ var requestRequirements = []requirement{
 		}
 		e.get(t, "/?Action=ListQueues&AWSAccessKeyId=KEY&SignatureVersion=2&SignatureMethod=HmacSHA256&Signature=AAAA", http.Header{"Authorization": nil}).wantOK(t)
 	}},
-	{19, "JSONIsReadLeniently", "sqs-consumer, AWS's newer SDKs", func(t *testing.T, e *env) {
+	{"JSONIsReadLeniently", "sqs-consumer, AWS's newer SDKs", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		for _, kind := range []string{"application/x-amz-json-1.0", "application/x-amz-json-1.1", "application/x-amz-json-1.0; charset=utf-8"} {
 			h := jsonHeader("ReceiveMessage")

@@ -20,7 +20,7 @@ import (
 
 // responseRequirements concern the server's responses.
 var responseRequirements = []requirement{
-	{5, "DigestsOfBodies", "the SDKs of JavaScript, Go, Java, Ruby, .NET, PHP", func(t *testing.T, e *env) {
+	{"DigestsOfBodies", "the SDKs of JavaScript, Go, Java, Ruby, .NET, PHP", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		const body = "é\r\n\t\"<&>"
 		sum := md5.Sum([]byte(body))
@@ -35,7 +35,7 @@ var responseRequirements = []requirement{
 			t.Errorf("the batch has digest %q, want %s", aws.ToString(out.Successful[0].MD5OfMessageBody), want)
 		}
 	}},
-	{6, "DigestsOfTheAttributesReturned", "the SDKs of Java, .NET, Ruby, PHP", func(t *testing.T, e *env) {
+	{"DigestsOfTheAttributesReturned", "the SDKs of Java, .NET, Ruby, PHP", func(t *testing.T, e *env) {
 		u := e.create(t, attrs{"VisibilityTimeout": "0"})
 		values := map[string]args{"a": {"DataType": "String", "StringValue": "x"}, "b": {"DataType": "Number", "StringValue": "1"}}
 		e.call(t, "SendMessage", args{"QueueUrl": u, "MessageBody": "b", "MessageAttributes": values}).wantOK(t)
@@ -55,7 +55,7 @@ var responseRequirements = []requirement{
 			}
 		}
 	}},
-	{7, "EveryJSONErrorHasTheOldCode", "the AWS CLI, JavaScript v2, Go v1, Terraform, Shoryuken", func(t *testing.T, e *env) {
+	{"EveryJSONErrorHasTheOldCode", "the AWS CLI, JavaScript v2, Go v1, Terraform, Shoryuken", func(t *testing.T, e *env) {
 		for action, in := range map[string]string{"GetQueueUrl": `{"QueueName":"no"}`, "SendMessage": `{"QueueUrl":"` + e.url + `/` + e.account + `/no","MessageBody":"b"}`, "NoSuch": `{}`, "CreateQueue": `{"QueueName":"!"}`} {
 			r := e.post(t, "/", jsonHeader(action), in)
 			code, fault, _ := strings.Cut(r.Header.Get("X-Amzn-Query-Error"), ";")
@@ -64,13 +64,13 @@ var responseRequirements = []requirement{
 			}
 		}
 	}},
-	{8, "JSONErrorsHaveTheNameOfTheShape", "Spring, MassTransit, all SDKs of today", func(t *testing.T, e *env) {
+	{"JSONErrorsHaveTheNameOfTheShape", "Spring, MassTransit, all SDKs of today", func(t *testing.T, e *env) {
 		r := e.post(t, "/", jsonHeader("GetQueueUrl"), `{"QueueName":"no"}`)
 		if r.Shape != "com.amazonaws.sqs#QueueDoesNotExist" || r.Code != "AWS.SimpleQueueService.NonExistentQueue" {
 			t.Errorf("the error is %q with the code %q", r.Shape, r.Code)
 		}
 	}},
-	{9, "XMLIsSpelledAsAWSDoes", "JavaScript v3 of old, sqs of npm, every parser of XML", func(t *testing.T, e *env) {
+	{"XMLIsSpelledAsAWSDoes", "JavaScript v3 of old, sqs of npm, every parser of XML", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		e.send(t, u, "a\rb\nc\td<e>&")
 		r := e.query(t, "Action=ReceiveMessage&QueueUrl="+u).wantOK(t)
@@ -78,7 +78,7 @@ var responseRequirements = []requirement{
 			t.Errorf("the answer is %q, want %q in it", r.Body, want)
 		}
 	}},
-	{10, "XMLHasItsResultEvenWhenEmpty", "botocore", func(t *testing.T, e *env) {
+	{"XMLHasItsResultEvenWhenEmpty", "botocore", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		for action, want := range map[string]string{"ListQueueTags": "ListQueueTagsResult", "ReceiveMessage": "ReceiveMessageResult", "ListDeadLetterSourceQueues": "ListDeadLetterSourceQueuesResult"} {
 			if r := e.query(t, "Action="+action+"&QueueUrl="+u).wantOK(t); !strings.Contains(r.Body, "<"+want) {
@@ -86,7 +86,7 @@ var responseRequirements = []requirement{
 			}
 		}
 	}},
-	{11, "ErrorsAreInTheProtocol", "JavaScript v3, Go v1, Go v2", func(t *testing.T, e *env) {
+	{"ErrorsAreInTheProtocol", "JavaScript v3, Go v1, Go v2", func(t *testing.T, e *env) {
 		header := jsonHeader("NoSuch")
 		kind := "application/x-amz-json-1.0"
 		if e.wire.query {
@@ -101,14 +101,14 @@ var responseRequirements = []requirement{
 			}
 		}
 	}},
-	{12, "JSONHasItsTypes", "Go v1, Go v2", func(t *testing.T, e *env) {
+	{"JSONHasItsTypes", "Go v1, Go v2", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		r := e.post(t, "/", jsonHeader("DeleteMessageBatch"), `{"QueueUrl":"`+u+`","Entries":[{"Id":"a","ReceiptHandle":"nonsense"}]}`).wantOK(t)
 		if !strings.Contains(r.Body, `"SenderFault":true`) {
 			t.Errorf("the answer is %s", r.Body)
 		}
 	}},
-	{16, "APollThatIsCutOffTakesNothing", "sqs-consumer, JavaScript's AbortSignal, Go's contexts, Spring", func(t *testing.T, e *env) {
+	{"APollThatIsCutOffTakesNothing", "sqs-consumer, JavaScript's AbortSignal, Go's contexts, Spring", func(t *testing.T, e *env) {
 		u := e.create(t, attrs{"VisibilityTimeout": "1"})
 		abort, got := e.abortable(t, u)
 		if e.bubble {
@@ -129,14 +129,14 @@ var responseRequirements = []requirement{
 			t.Errorf("receive count %s, want 1", receiveCount(m))
 		}
 	}},
-	{17, "AttributesThatAreNotSetAreLeftOut", "NServiceBus, Spring", func(t *testing.T, e *env) {
+	{"AttributesThatAreNotSetAreLeftOut", "NServiceBus, Spring", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		if got := e.attributes(t, u, "RedrivePolicy"); len(got) != 0 {
 			t.Errorf("got %v, want nothing", got)
 		}
 		e.call(t, "GetQueueAttributes", args{"QueueUrl": u, "AttributeNames": list{"NoSuch"}}).wantCode(t, "InvalidAttributeName")
 	}},
-	{18, "AttributesComeBackAsSent", "Terraform", func(t *testing.T, e *env) {
+	{"AttributesComeBackAsSent", "Terraform", func(t *testing.T, e *env) {
 		dead := e.createNamed(t, "dead", nil)
 		u := e.create(t, attrs{"DelaySeconds": "7", "SqsManagedSseEnabled": "false"})
 		policy := `{"maxReceiveCount":3,"deadLetterTargetArn":"` + e.arn(t, dead) + `"}`
@@ -157,7 +157,7 @@ var responseRequirements = []requirement{
 			t.Errorf("after it was cleared the policy is %v", got)
 		}
 	}},
-	{20, "JSONLeavesOutWhatIsEmpty", "the AWS CLI", func(t *testing.T, e *env) {
+	{"JSONLeavesOutWhatIsEmpty", "the AWS CLI", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		for action, in := range map[string]string{"ReceiveMessage": `{"QueueUrl":"` + u + `"}`, "ListQueueTags": `{"QueueUrl":"` + u + `"}`, "ListQueues": `{"QueueNamePrefix":"nothing"}`} {
 			if r := e.post(t, "/", jsonHeader(action), in).wantOK(t); r.Body != "{}" {
@@ -165,7 +165,7 @@ var responseRequirements = []requirement{
 			}
 		}
 	}},
-	{21, "HeadersOfAnswers", "Go, JavaScript, botocore", func(t *testing.T, e *env) {
+	{"HeadersOfAnswers", "Go, JavaScript, botocore", func(t *testing.T, e *env) {
 		r := e.call(t, "ListQueues", args{}).wantOK(t)
 		want := "application/x-amz-json-1.0"
 		if e.wire.query {

@@ -48,6 +48,6 @@ func TestConformancePurgeQueue(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			e.call(t, action, in).wantOK(t)
 			e.wantCounts(t, "q", counts{Visible: "0", InFlight: "0", Delayed: "0"})
-		}}.reportedAs("B178"),
+		}}.reportedAs(20),
 	})
 }

@@ -163,7 +163,7 @@ func hasDefaults(name, queue string, want attrs) conformanceCase {
 func TestConformanceAttributeDefaults(t *testing.T) {
 	runConformance(t, []conformanceCase{
 		hasDefaults("AllOfAFreshStandardQueue", "q", nil),
-		hasDefaults("AllOfAFreshFIFOQueue", "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "false", "DeduplicationScope": "queue", "FifoThroughputLimit": "perQueue"}).reportedAs("B099"),
+		hasDefaults("AllOfAFreshFIFOQueue", "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "false", "DeduplicationScope": "queue", "FifoThroughputLimit": "perQueue"}).reportedAs(10),
 	})
 }
 

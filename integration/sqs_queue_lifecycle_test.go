@@ -14,7 +14,7 @@ import (
 )
 
 var reportsOfLifecycle = []bugReport{
-	{11, "B101", "SameAttributesAgain", func(t *testing.T, e *env) {
+	{11, "SameAttributesAgain", func(t *testing.T, e *env) {
 		a := attrs{
 			"DelaySeconds": "900", "VisibilityTimeout": "43200", "MaximumMessageSize": "1024", "MessageRetentionPeriod": "1209600", "ReceiveMessageWaitTimeSeconds": "20",
 			"RedrivePolicy": redriveTo(e.arn(t, e.create(t, nil)), 100),
@@ -23,7 +23,7 @@ var reportsOfLifecycle = []bugReport{
 			t.Errorf("%s and %s", first, second)
 		}
 	}, nil},
-	{11, "B103", "ExistingQueueAgain", func(t *testing.T, e *env) {
+	{11, "ExistingQueueAgain", func(t *testing.T, e *env) {
 		urls := map[string]bool{}
 		for _, a := range []attrs{{"DelaySeconds": "5"}, nil, {"DelaySeconds": "5"}, {"DelaySeconds": "5", "VisibilityTimeout": "30"}} {
 			urls[e.createNamed(t, "q", a)] = true
@@ -36,7 +36,7 @@ var reportsOfLifecycle = []bugReport{
 			wantShape(t, sqsShape+"QueueNameExists").wantMessage(t, "A queue already exists with the same name and a different value for attribute DelaySeconds")
 		e.wantAttributes(t, "q", attrs{"DelaySeconds": "5"})
 	}, nil},
-	{11, "B105", "CreateKeepsMessages", func(t *testing.T, e *env) {
+	{11, "CreateKeepsMessages", func(t *testing.T, e *env) {
 		u := e.createNamed(t, "q", nil)
 		e.sendBatch(t, u, "1", "2", "3", "4")
 		e.send(t, u, "5", delayed(60))
@@ -48,7 +48,7 @@ var reportsOfLifecycle = []bugReport{
 		time.Sleep(60 * time.Second)
 		wantBodies(t, e.receive(t, u), "2", "3", "4", "5")
 	}, nil},
-	{11, "B106", "RecreatedIsNew", func(t *testing.T, e *env) {
+	{11, "RecreatedIsNew", func(t *testing.T, e *env) {
 		dlq := e.create(t, nil)
 		u := e.createNamed(t, "q", attrs{"VisibilityTimeout": "1", "RedrivePolicy": redriveTo(e.arn(t, dlq), 5)})
 		e.call(t, "TagQueue", args{"QueueUrl": u, "Tags": attrs{"k": "v"}}).wantOK(t)
@@ -73,7 +73,7 @@ var reportsOfLifecycle = []bugReport{
 		}
 		wantBodies(t, e.receive(t, fifo), "new")
 	}, nil},
-	{11, "B108", "DeletedIsNotListed", func(t *testing.T, e *env) {
+	{11, "DeletedIsNotListed", func(t *testing.T, e *env) {
 		dlq := e.createNamed(t, "dlq", nil)
 		u := e.createNamed(t, "q", attrs{"RedrivePolicy": redriveTo(e.arn(t, dlq), 1)})
 		e.deleteQueue(t, u)
@@ -87,7 +87,7 @@ var reportsOfLifecycle = []bugReport{
 			t.Errorf("sources %v %v", out, err)
 		}
 	}, nil},
-	{11, "B109", "PagesOfAList", func(t *testing.T, e *env) {
+	{11, "PagesOfAList", func(t *testing.T, e *env) {
 		const queues = 1050
 		var want []string
 		for i := range queues {

@@ -54,7 +54,7 @@ func TestConformanceQueueURLs(t *testing.T) {
 		reaches("BareName", "q"), reaches("SlashName", "/q"), reaches("AccountAndName", "ACCOUNT/q"), reaches("Path", "/ACCOUNT/q"),
 		reaches("TrailingSlash", "http://HOST/ACCOUNT/q/"), reaches("HostWithoutPort", "http://localhost/ACCOUNT/q"),
 		reaches("OtherPort", "http://other:1/ACCOUNT/q"), reaches("OtherScheme", "https://HOST/ACCOUNT/q"),
-		reaches("OfAWS", "https://sqs.us-east-1.amazonaws.com/ACCOUNT/q").reportedAs("B024"), reaches("OfAWSInAnotherRegion", "https://sqs.eu-west-1.amazonaws.com/ACCOUNT/q"),
+		reaches("OfAWS", "https://sqs.us-east-1.amazonaws.com/ACCOUNT/q").reportedAs(3), reaches("OfAWSInAnotherRegion", "https://sqs.eu-west-1.amazonaws.com/ACCOUNT/q"),
 		reaches("LegacyOfAWS", "https://queue.amazonaws.com/ACCOUNT/q"), reaches("LegacyOfAWSWithARegion", "https://us-east-1.queue.amazonaws.com/ACCOUNT/q"),
 		reaches("OfOtherServers", "http://sqs.us-east-1.localhost.localstack.cloud:4566/queue/us-east-1/ACCOUNT/q"),
 		reaches("WithoutAccount", "http://HOST/q"), reaches("UnderQueue", "http://HOST/queue/q"), reaches("DoubleSlash", "http://HOST//ACCOUNT/q"),
@@ -143,7 +143,7 @@ func TestConformanceQueueOfARequest(t *testing.T) {
 }
 
 var reportsOfURLs = []bugReport{
-	{3, "B021", "UrlsOfTheCallersHost", func(t *testing.T, e *env) {
+	{3, "UrlsOfTheCallersHost", func(t *testing.T, e *env) {
 		for _, host := range []string{"mq.internal:18080", "10.1.2.3:99", "queues:80"} {
 			want := "http://" + host + "/" + e.account + "/q"
 			for _, r := range []*reply{
@@ -159,7 +159,7 @@ var reportsOfURLs = []bugReport{
 		}
 		wantBodies(t, e.receive(t, e.createNamed(t, "q", nil)), "mq.internal:18080", "10.1.2.3:99", "queues:80")
 	}, nil},
-	{3, "B023", "UrlsOfNobodyElsesDomain", func(t *testing.T, e *env) {
+	{3, "UrlsOfNobodyElsesDomain", func(t *testing.T, e *env) {
 		for _, region := range []string{"us-east-1", "eu-central-1", "cn-north-1"} {
 			c := e.client(t, e.wire, e.account, region)
 			u := c.create(t, nil)
@@ -177,7 +177,7 @@ var reportsOfURLs = []bugReport{
 			}
 		}
 	}, nil},
-	{3, "B025", "PostsToTheQueuesPath", func(t *testing.T, e *env) {
+	{3, "PostsToTheQueuesPath", func(t *testing.T, e *env) {
 		u := e.createNamed(t, "q", nil)
 		for _, form := range []string{"Action=ReceiveMessage&MaxNumberOfMessages=5&Version=2012-11-05", "Action=ReceiveMessage&QueueUrl="} {
 			e.send(t, u, "b")
@@ -186,7 +186,7 @@ var reportsOfURLs = []bugReport{
 			}
 		}
 	}, nil},
-	{3, "B027", "BareNameAsUrl", func(t *testing.T, e *env) {
+	{3, "BareNameAsUrl", func(t *testing.T, e *env) {
 		u := e.createNamed(t, "TestQueue", nil)
 		e.send(t, "TestQueue", "b")
 		e.wantCounts(t, "TestQueue", counts{Visible: "1", InFlight: "0", Delayed: "0"})
@@ -195,7 +195,7 @@ var reportsOfURLs = []bugReport{
 		e.purge(t, "TestQueue")
 		e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	}, nil},
-	{3, "B029", "DotInTheNameOfAFIFOQueue", func(t *testing.T, e *env) {
+	{3, "DotInTheNameOfAFIFOQueue", func(t *testing.T, e *env) {
 		u := e.createNamed(t, "status.fifo", attrs{"FifoQueue": "true"})
 		if want := e.url + "/" + e.account + "/status.fifo"; u != want {
 			t.Errorf("URL %s, want %s", u, want)
@@ -210,7 +210,7 @@ var reportsOfURLs = []bugReport{
 		e.put(t, u, "g-1")
 		wantBodies(t, e.receive(t, u), "g-1")
 	}, nil},
-	{3, "B030", "ParameterBeforePath", func(t *testing.T, e *env) {
+	{3, "ParameterBeforePath", func(t *testing.T, e *env) {
 		e.createNamed(t, "a", nil)
 		b := e.createNamed(t, "b", nil)
 		path := "/" + e.account + "/a"
@@ -221,7 +221,7 @@ var reportsOfURLs = []bugReport{
 			}
 		}
 	}, nil},
-	{3, "B031", "PathsWithoutAccount", func(t *testing.T, e *env) {
+	{3, "PathsWithoutAccount", func(t *testing.T, e *env) {
 		u := e.createNamed(t, "demo-queue", nil)
 		for _, path := range []string{"/demo-queue", "/queue/demo-queue"} {
 			e.post(t, path, formHeader, "Action=SendMessage&MessageBody="+path).wantOK(t)
@@ -229,7 +229,7 @@ var reportsOfURLs = []bugReport{
 		e.post(t, "/000000000000/does-not-exist", formHeader, "Action=SendMessage&MessageBody=b").wantStatus(t, 400).wantCode(t, noQueue)
 		wantBodies(t, e.receive(t, u), "/demo-queue", "/queue/demo-queue")
 	}, nil},
-	{3, "B032", "UrlWithoutAQueue", func(t *testing.T, e *env) {
+	{3, "UrlWithoutAQueue", func(t *testing.T, e *env) {
 		r := e.post(t, "/", jsonHeader("PurgeQueue"), `{"QueueUrl":"http://x/"}`).wantStatus(t, 400).wantCode(t, noQueue).wantShape(t, sqsShape+"QueueDoesNotExist")
 		r.wantErrorFormat(t, wireJSON)
 		e.call(t, "PurgeQueue", args{"QueueUrl": "http://x/"}).wantStatus(t, 400).wantCode(t, noQueue)

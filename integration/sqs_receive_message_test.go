@@ -173,7 +173,7 @@ func TestConformanceReceive(t *testing.T) {
 			wantReceived(t, e.pull(t, url, nil), "g-1")
 			e.wantCounts(t, url, counts{Visible: "2", InFlight: "1", Delayed: "0"})
 			wantReceived(t, e.pull(t, url, allAttributes), "")
-		}}.reportedAs("B176"),
+		}}.reportedAs(20),
 	})
 }
 

@@ -89,7 +89,7 @@ func TestConformanceValueForms(t *testing.T) {
 }
 
 var reportsOfShapes = []bugReport{
-	{4, "B033", "EmptyReceive", func(t *testing.T, e *env) {
+	{4, "EmptyReceive", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		for _, wait := range []int{-1, 0, 1} {
 			in := args{"QueueUrl": u}
@@ -103,7 +103,7 @@ var reportsOfShapes = []bugReport{
 		}
 	}, nil},
 	// Time in a bubble begins in 2000, whose milliseconds have 12 digits.
-	{4, "B035", "MillisecondsAsDigits", func(t *testing.T, e *env) {
+	{4, "MillisecondsAsDigits", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		sent := fmt.Sprint(time.Now().UnixMilli())
 		e.send(t, u, "b")
@@ -131,7 +131,7 @@ var reportsOfShapes = []bugReport{
 			t.Errorf("sent %s, first received %s, now %s", sent, first, now)
 		}
 	}},
-	{4, "B037", "SecondsAsDigits", func(t *testing.T, e *env) {
+	{4, "SecondsAsDigits", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		created := fmt.Sprint(time.Now().Unix())
 		want := func(modified string) {
@@ -153,7 +153,7 @@ var reportsOfShapes = []bugReport{
 			t.Errorf("%v", a)
 		}
 	}},
-	{4, "B038", "UnsetAttributesAreAbsent", func(t *testing.T, e *env) {
+	{4, "UnsetAttributesAreAbsent", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		unset := list{"Policy", "RedrivePolicy", "RedriveAllowPolicy", "KmsMasterKeyId"}
 		all := e.call(t, "GetQueueAttributes", args{"QueueUrl": u, "AttributeNames": list{"All"}}).wantOK(t)
@@ -169,7 +169,7 @@ var reportsOfShapes = []bugReport{
 			t.Errorf("%s", some.Body)
 		}
 	}, nil},
-	{4, "B040", "FormOfBatchAnswersInXML", func(t *testing.T, e *env) {
+	{4, "FormOfBatchAnswersInXML", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		form := "Action=SendMessageBatch&QueueUrl=" + u
 		for _, n := range []string{"1", "2", "3"} {

@@ -55,7 +55,7 @@ func TestDefaultRetentionIsFourDays(t *testing.T) {
 }
 
 var reportsOfCounters = []bugReport{
-	{20, "B179", "Retention", func(t *testing.T, e *env) {
+	{20, "Retention", func(t *testing.T, e *env) {
 		u := e.create(t, attrs{"MessageRetentionPeriod": "60"})
 		e.send(t, u, "b")
 		m := e.receiveOne(t, u, hideFor(120))

@@ -80,7 +80,7 @@ func TestConformanceSendMessage(t *testing.T) {
 		rejected(action, "AnEmptyBody", args{"MessageBody": ""}, noParam, noBody),
 		rejected(action, "FIFOWithoutABody", toFIFO(args{"MessageBody": nil}), noParam, noBody),
 		rejected(action, "AnIllegalCharacterInTheBody", args{"MessageBody": "a\x01b"}, "InvalidMessageContents", badBody),
-		rejected(action, "FIFOWithoutAGroup", toFIFO(args{"MessageGroupId": nil}), noParam, noGroup).reportedAs("B019"),
+		rejected(action, "FIFOWithoutAGroup", toFIFO(args{"MessageGroupId": nil}), noParam, noGroup).reportedAs(2),
 		rejected(action, "FIFOWithoutGroupAndId", toFIFO(args{"MessageGroupId": nil, "MessageDeduplicationId": nil}), noParam, noGroup),
 		rejected(action, "FIFOAnEmptyGroup", toFIFO(args{"MessageGroupId": ""}), badParam, badID("", "MessageGroupId")),
 		rejected(action, "FIFOAGroupWithABlank", toFIFO(args{"MessageGroupId": "a b"}), badParam, badID("a b", "MessageGroupId")),

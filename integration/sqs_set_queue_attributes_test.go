@@ -94,7 +94,7 @@ func TestConformanceChangedAttributes(t *testing.T) {
 }
 
 var reportsOfQueueAttributes = []bugReport{
-	{10, "B089", "EveryAttributeAtOnce", func(t *testing.T, e *env) {
+	{10, "EveryAttributeAtOnce", func(t *testing.T, e *env) {
 		dlq := e.create(t, nil)
 		want := attrs{
 			"VisibilityTimeout": "69", "DelaySeconds": "5", "ReceiveMessageWaitTimeSeconds": "1", "MessageRetentionPeriod": "604800", "MaximumMessageSize": "2048",
@@ -104,7 +104,7 @@ var reportsOfQueueAttributes = []bugReport{
 		other := attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true", "DeduplicationScope": "messageGroup", "FifoThroughputLimit": "perMessageGroupId"}
 		e.wantAttributes(t, e.createFIFO(t, other), other)
 	}, nil},
-	{10, "B090", "EncryptionSettings", func(t *testing.T, e *env) {
+	{10, "EncryptionSettings", func(t *testing.T, e *env) {
 		e.wantAttributes(t, e.create(t, nil), attrs{"SqsManagedSseEnabled": "true"})
 		u := e.create(t, attrs{"SqsManagedSseEnabled": "false"})
 		e.wantAttributes(t, u, attrs{"SqsManagedSseEnabled": "false"})
@@ -117,12 +117,12 @@ var reportsOfQueueAttributes = []bugReport{
 			wantCode(t, "InvalidAttributeName").wantText(t, "You can use one type of server-side encryption (SSE) at one time.")
 		e.wantAttributes(t, u, kms)
 	}, nil},
-	{10, "B092", "RedrivePolicyIsNormalised", func(t *testing.T, e *env) {
+	{10, "RedrivePolicyIsNormalised", func(t *testing.T, e *env) {
 		arn := e.arn(t, e.create(t, nil))
 		u := e.create(t, attrs{"RedrivePolicy": "{\n \"maxReceiveCount\": \"3\",\n \"deadLetterTargetArn\": \"" + arn + "\" }"})
 		e.wantAttributes(t, u, attrs{"RedrivePolicy": `{"deadLetterTargetArn":"` + arn + `","maxReceiveCount":3}`})
 	}, nil},
-	{10, "B094", "PeriodWithoutKey", func(t *testing.T, e *env) {
+	{10, "PeriodWithoutKey", func(t *testing.T, e *env) {
 		u := e.create(t, attrs{"KmsDataKeyReusePeriodSeconds": "60"})
 		if diff := cmp.Diff(standardAttributes, names(e.attributes(t, u, "All"))); diff != "" {
 			t.Errorf("attributes (-want +got):\n%s", diff)
@@ -137,7 +137,7 @@ var reportsOfQueueAttributes = []bugReport{
 			e.call(t, "CreateQueue", args{"QueueName": "q", "Attributes": attrs{"KmsDataKeyReusePeriodSeconds": v}}).wantStatus(t, 400).wantCode(t, "InvalidAttributeValue")
 		}
 	}, nil},
-	{10, "B095", "FifoAttributesOfStandardQueues", func(t *testing.T, e *env) {
+	{10, "FifoAttributesOfStandardQueues", func(t *testing.T, e *env) {
 		for _, tt := range []struct{ name, value, says string }{
 			{"FifoQueue", "false", "Unknown Attribute FifoQueue."},
 			{"ContentBasedDeduplication", "false", "Unknown Attribute ContentBasedDeduplication."},
@@ -149,7 +149,7 @@ var reportsOfQueueAttributes = []bugReport{
 		}
 		e.wantAttributes(t, e.createNamed(t, "x.fifo", attrs{"FifoQueue": "True"}), attrs{"FifoQueue": "true"})
 	}, nil},
-	{10, "B097", "AllOrNothing", func(t *testing.T, e *env) {
+	{10, "AllOrNothing", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		set := attrs{
 			"DelaySeconds": "1", "MaximumMessageSize": "2048", "MessageRetentionPeriod": "70", "ReceiveMessageWaitTimeSeconds": "2", "VisibilityTimeout": "3",
@@ -169,7 +169,7 @@ var reportsOfQueueAttributes = []bugReport{
 			t.Errorf("(-before +after):\n%s", diff)
 		}
 	}, nil},
-	{10, "B100", "FifoQueueOnAnExistingQueue", func(t *testing.T, e *env) {
+	{10, "FifoQueueOnAnExistingQueue", func(t *testing.T, e *env) {
 		set := func(u string, a attrs) *reply {
 			t.Helper()
 			return e.call(t, "SetQueueAttributes", args{"QueueUrl": u, "Attributes": a})

@@ -37,7 +37,7 @@ func TestConformanceVisibility(t *testing.T) {
 			// Its handle still deletes it.
 			e.remove(t, url, handle).wantOK(t)
 			e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
-		}}.reportedAs("B120").alsoOnBinary(),
+		}}.reportedAs(13).alsoOnBinary(),
 		{action: change, name: "ReceivedForTwelveHours", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.send(t, url, "b")
@@ -121,7 +121,7 @@ func TestConformanceVisibility(t *testing.T) {
 }
 
 var reportsOfVisibility = []bugReport{
-	{13, "B114", "HeartbeatsCountFromTheCall", func(t *testing.T, e *env) {
+	{13, "HeartbeatsCountFromTheCall", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		e.send(t, u, "b")
 		m := e.receiveOne(t, u, hideFor(2))
@@ -136,7 +136,7 @@ var reportsOfVisibility = []bugReport{
 		e.wantElapsed(t, start, 10*time.Second)
 		wantBodies(t, got.messages, "b")
 	}, nil},
-	{13, "B115", "ChangeWithAnExpiredHandle", func(t *testing.T, e *env) {
+	{13, "ChangeWithAnExpiredHandle", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		e.send(t, u, "b")
 		m := e.receiveOne(t, u, hideFor(1))
@@ -148,7 +148,7 @@ var reportsOfVisibility = []bugReport{
 		e.receiveOne(t, u, waitFor(20))
 		e.wantElapsed(t, start, 30*time.Second)
 	}, nil},
-	{13, "B117", "TwelveHoursInAll", func(t *testing.T, e *env) {
+	{13, "TwelveHoursInAll", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		e.send(t, u, "b")
 		m := e.receiveOne(t, u)
@@ -166,7 +166,7 @@ var reportsOfVisibility = []bugReport{
 		time.Sleep(time.Second)
 		e.receiveOne(t, u)
 	}, nil},
-	{13, "B124", "NoTimeout", func(t *testing.T, e *env) {
+	{13, "NoTimeout", func(t *testing.T, e *env) {
 		u := e.createFIFO(t, attrs{"VisibilityTimeout": "0"})
 		e.put(t, u, "g-1")
 		e.call(t, "DeleteMessage", args{"QueueUrl": u, "ReceiptHandle": *e.receiveOne(t, u).ReceiptHandle}).wantStatus(t, 400).
@@ -175,7 +175,7 @@ var reportsOfVisibility = []bugReport{
 		e.call(t, "DeleteMessage", args{"QueueUrl": u, "ReceiptHandle": *e.receiveOne(t, u, hideFor(30)).ReceiptHandle}).wantOK(t)
 		e.wantCounts(t, u, counts{Visible: "0", InFlight: "0", Delayed: "0"})
 	}, nil},
-	{13, "B125", "OnceInAnAnswer", func(t *testing.T, e *env) {
+	{13, "OnceInAnAnswer", func(t *testing.T, e *env) {
 		for _, want := range []int{1, 3} {
 			u := e.create(t, attrs{"VisibilityTimeout": "0"})
 			for i := range want {

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -22,7 +23,7 @@ type coverage map[string]bool
 type report struct {
 	// conformance has the passed conformance cases by action, then by name.
 	conformance map[string]map[string]coverage
-	// bugReports has the covered bug reports by kind, then by ID.
+	// bugReports has the covered bug reports by kind, then by name.
 	bugReports map[int]map[string]coverage
 	// kinds are the kinds' names, as far as their tests say them.
 	kinds map[int]string
@@ -40,14 +41,12 @@ type report struct {
 
 var (
 	// These patterns parse test names.
-	kindName        = regexp.MustCompile(`^Kind([0-9]{2})$`)
-	caseName        = regexp.MustCompile(`^(B[0-9]+)([A-Z]|$)`)
-	diffName        = regexp.MustCompile(`^TestDiff([0-9]{2})`)
-	requirementName = regexp.MustCompile(`^Requirement[0-9]`)
+	kindName = regexp.MustCompile(`^Kind([0-9]{2})$`)
+	diffName = regexp.MustCompile(`^TestDiff([0-9]{2})`)
 )
 
 // addResults classifies the tests of a run by name. A test that did not pass or occurs twice is an error.
-// The test attribute "kind" names a bug category, and "report" (KindNN/Bnnn) links a conformance case to a
+// The test attribute "kind" names a bug category, and "report" (KindNN) links a conformance case to a
 // bug report.
 func (r *report) addResults(ended outcomes, said attributes) error {
 	r.conformance = map[string]map[string]coverage{}
@@ -72,14 +71,14 @@ func (r *report) addResults(ended outcomes, said attributes) error {
 			}
 			from[caseID] = parts[0]
 			markCovered(r.conformance, parts[1], parts[2], last)
-			if bugReport := said[parts[0]+"/"+caseID]["report"]; bugReport != "" {
-				errs = append(errs, r.addBugReport(strings.Split(parts[0]+"/"+bugReport+"/"+last, "/"), said))
+			if kind := said[parts[0]+"/"+caseID]["report"]; kind != "" {
+				errs = append(errs, r.addBugReport([]string{parts[0], kind, caseID, last}, said))
 			}
 		case strings.HasPrefix(name, "TestBugReports") && inProtocol:
 			if err := r.addBugReport(parts, said); err != nil {
 				errs = append(errs, err)
 			}
-		case strings.HasPrefix(name, "TestClientRequirements/") && len(parts) == 2 && requirementName.MatchString(last):
+		case strings.HasPrefix(name, "TestClientRequirements/") && len(parts) == 2:
 			r.requirements = append(r.requirements, last)
 		case strings.HasPrefix(name, "TestClientReplays/") && len(parts) == 3:
 			r.replays[parts[1]]++
@@ -95,21 +94,16 @@ func (r *report) addResults(ended outcomes, said attributes) error {
 
 // addBugReport records a passed bug report test, given the parts of its name.
 func (r *report) addBugReport(parts []string, said attributes) error {
-	kind := 0
-	for i, p := range parts[1:] {
-		if m := kindName.FindStringSubmatch(p); m != nil {
-			if _, err := fmt.Sscanf(m[1], "%d", &kind); err != nil {
-				return err
-			}
-		} else if m := caseName.FindStringSubmatch(p); m != nil && kind != 0 {
-			markCovered(r.bugReports, kind, m[1], parts[len(parts)-1])
-			if name := said[strings.Join(parts[:i+2], "/")]["kind"]; name != "" {
-				r.kinds[kind] = name
-			}
-			return nil
-		}
+	m := kindName.FindStringSubmatch(parts[1])
+	if m == nil || len(parts) < 4 {
+		return fmt.Errorf("the test %s names no report of a kind", strings.Join(parts, "/"))
 	}
-	return fmt.Errorf("the test %s names no report of a kind", strings.Join(parts, "/"))
+	kind, _ := strconv.Atoi(m[1]) // it has two digits
+	markCovered(r.bugReports, kind, parts[2], parts[len(parts)-1])
+	if name := said[strings.Join(parts[:3], "/")]["kind"]; name != "" {
+		r.kinds[kind] = name
+	}
+	return nil
 }
 
 // markCovered records that a test passed in a protocol.

@@ -19,15 +19,15 @@ const aRun = `{"Action":"start","Package":"p"}
 {"Action":"pass","Package":"p","Test":"TestConformanceA/SendMessage/OnlyQuery/Bubble/Query"}
 {"Action":"pass","Package":"p","Test":"TestConformanceA/AnyAction/Two/Bubble/JSON"}
 {"Action":"pass","Package":"p","Test":"TestConformanceA"}
-{"Action":"attr","Package":"p","Test":"TestBugReports/Kind02/B014Name","Key":"kind","Value":"errors"}
-{"Action":"pass","Package":"p","Test":"TestBugReports/Kind02/B014Name/Bubble/JSON"}
-{"Action":"pass","Package":"p","Test":"TestBugReports/Kind02/B014Name/Binary/JSON"}
-{"Action":"attr","Package":"p","Test":"TestConformanceA/SendMessage/OnlyQuery","Key":"report","Value":"Kind11/B101"}
+{"Action":"attr","Package":"p","Test":"TestBugReports/Kind02/Name","Key":"kind","Value":"errors"}
+{"Action":"pass","Package":"p","Test":"TestBugReports/Kind02/Name/Bubble/JSON"}
+{"Action":"pass","Package":"p","Test":"TestBugReports/Kind02/Name/Binary/JSON"}
+{"Action":"attr","Package":"p","Test":"TestConformanceA/SendMessage/OnlyQuery","Key":"report","Value":"Kind11"}
 {"Action":"pass","Package":"p","Test":"TestDiff02Policy"}
 {"Action":"pass","Package":"p","Test":"TestDiff02Policy/Bubble/JSON"}
 {"Action":"pass","Package":"p","Test":"TestDiff14Versions"}
-{"Action":"pass","Package":"p","Test":"TestClientRequirements/Requirement01Name"}
-{"Action":"pass","Package":"p","Test":"TestClientRequirements/Requirement01Name/Bubble"}
+{"Action":"pass","Package":"p","Test":"TestClientRequirements/Name"}
+{"Action":"pass","Package":"p","Test":"TestClientRequirements/Name/Bubble"}
 {"Action":"pass","Package":"p","Test":"TestClientReplays/KEDA/Scaler"}
 {"Action":"pass","Package":"p","Test":"TestClientReplays/KEDA/Scaler/Bubble"}
 {"Action":"pass","Package":"p"}
@@ -214,8 +214,8 @@ func TestFailures(t *testing.T) {
 		"NoEvents":            {"FAIL", someDifferences, "", `the tests said "FAIL"`},
 		"FailedInTheEnd":      {strings.Replace(aRun, `{"Action":"pass","Package":"p"}`, `{"Action":"output","Package":"p","Output":"goroutines left"}`+"\n"+`{"Action":"fail","Package":"p"}`, 1), someDifferences, "", "goroutines left"},
 		"FirstPackageFailed":  {`{"Action":"output","Package":"t","Output":"no server"}` + "\n" + `{"Action":"fail","Package":"t"}` + "\n" + aRun, someDifferences, "", "no server"},
-		"ReportOfNoNumber":    {aRun + `{"Action":"pass","Test":"TestBugReports/Kind01/name/Bubble/JSON"}`, someDifferences, "", "names no report"},
-		"ReportOfNoKind":      {aRun + `{"Action":"pass","Test":"TestBugReports/B001Name/Bubble/JSON"}`, someDifferences, "", "names no report"},
+		"ReportOfNoName":      {aRun + `{"Action":"pass","Test":"TestBugReports/Kind01/JSON"}`, someDifferences, "", "names no report"},
+		"ReportOfNoKind":      {aRun + `{"Action":"pass","Test":"TestBugReports/Name/Bubble/JSON"}`, someDifferences, "", "names no report"},
 		"DifferenceUntested":  {aRun, someDifferences + "| More | every action | `TestDiff15` |\n", "", "difference 15 has no test that passes"},
 		"DifferenceUnlisted":  {aRun, strings.Join(strings.SplitAfter(someDifferences, "\n")[:5], ""), "", "TestDiff14 is about no row"},
 		"DifferenceOfTwo":     {aRun, someDifferences + "| More | `TestDiff15` |\n", "", "a row has 2 cells"},
