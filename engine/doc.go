@@ -32,5 +32,4 @@
 //   - The engine does not poll. After each commit, the store sends a [Report] that wakes waiting receives.
 //
 // DESIGN.md explains the reasons and the trade-offs.
-// is over, or with a purge or the deletion of its queue, whatever its state.
 package engine

@@ -91,12 +91,14 @@ func (e *Engine) requireLocal(ctx context.Context, q *Queue, consequence string)
 	if err != nil || isLocal {
 		return err
 	}
-	return &Error{Code: NotLocal, Text: "the queue " + q.Name.Name + " still sends to its upstream, so " + consequence + ` until "queues migrate switch ` + q.Name.Name + ` --to local"`}
+	return &Error{Code: NotLocal, Text: "the queue " + q.Name.Name + " still sends to its upstream, so " + consequence + " until it is switched to the stage local"}
 }
 
-// rejectInProxy returns NotLocal if the queue only proxies to its upstream, so that a local change, such
-// as "a purge", would miss the messages. If such a queue belongs to an attached AWS account, the result
-// comes from [Engine.CheckChange] instead, which requires AWS to make the change first.
+// rejectInProxy returns NotLocal if the queue is in the stage proxy. All its messages are then in the
+// upstream, so a change on this server would report success without affecting them. change names the
+// operation in the error, as in "a purge".
+//
+// In an attached AWS account, such changes are forwarded to AWS, so [Engine.CheckChange] decides instead.
 func (e *Engine) rejectInProxy(ctx context.Context, q *Queue, change string) error {
 	if !q.HasUpstream || e.upstreams == nil {
 		return nil
@@ -109,7 +111,7 @@ func (e *Engine) rejectInProxy(ctx context.Context, q *Queue, change string) err
 		return e.CheckChange(ctx, q.Name.Namespace)
 	}
 	const text = `the queue %s is in the stage proxy, so %s would not affect the messages in its upstream: ` +
-		`call the upstream directly, or run "queues migrate switch %[1]s --to pull"`
+		`call the upstream directly, or switch the queue to the stage pull`
 	return &Error{Code: NotLocal, Text: fmt.Sprintf(text, q.Name.Name, change)}
 }
 

@@ -76,9 +76,11 @@ func (s *settlement) isLastTry(receives int) bool {
 	return s.atRedriveLimit(receives) && !s.config.Settings.BlameMessages
 }
 
-// countsReceive reports whether a failure should count toward the message's receive count. last is true if
-// this was its last allowed attempt. Throttling usually does not count, and neither do most last attempts
-// during an outage.
+// countsReceive reports whether a failed delivery counts toward the message's receive count, and so brings
+// the message closer to the dead-letter queue. last is true if it was the message's last allowed attempt.
+//
+// A failure that is probably not the message's fault does not count. That applies to throttling, unless the
+// messages are blamed for it, and to a last attempt while every delivery fails (see [limiter.mayExhaust]).
 func (s *settlement) countsReceive(d *engine.Delivery, last bool, now time.Time) bool {
 	if s.result.Kind == Throttled && !s.blamed {
 		return false

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	"queues/engine"
@@ -27,7 +28,7 @@ const (
 // https://docs.aws.amazon.com/xray/latest/devguide/xray-concepts.html#xray-concepts-tracingheader
 var (
 	parentForm = regexp.MustCompile(`^[0-9a-f]{2}-([0-9a-f]{8})([0-9a-f]{24})-([0-9a-f]{16})-[0-9a-f]([0-9a-f])$`)
-	stateForm  = regexp.MustCompile(`^[!-~][ -~]{0,511}$`)
+	stateForm  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[!-~][ -~]{0,511}$`) })
 	xrayForm   = regexp.MustCompile(`^([ -~]*; ?)?Root=1-[0-9a-f]{8}-[0-9a-f]{24}(;[ -~]*)?$`)
 )
 
@@ -50,7 +51,7 @@ func Of(m *engine.Message) Context {
 		XRay:   cmp.Or(valid(xrayForm, attribute(m, xrayName)), valid(xrayForm, m.Trace)),
 	}
 	if c.Parent != "" {
-		c.State = valid(stateForm, attribute(m, stateName))
+		c.State = valid(stateForm(), attribute(m, stateName))
 	}
 	return c
 }

@@ -44,9 +44,9 @@ func (k *Keyring) readEnvironment(files *configfile.Watcher, r *reader) error {
 		return err
 	}
 	switch {
-	case !idForm.Pattern.MatchString(id):
+	case !idForm.Matches(id):
 		return fmt.Errorf("%s must be letters and digits, such as %s", idVariable, newKeyID())
-	case !secretForm.Pattern.MatchString(secret):
+	case !secretForm.Matches(secret):
 		return fmt.Errorf("%s must be text without spaces, ideally 40 random letters and digits", secretVariable)
 	case r.taken[id]:
 		return fmt.Errorf("the key %s of the environment is in %s too: remove it from one of them", id, r.File)

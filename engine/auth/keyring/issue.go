@@ -51,10 +51,10 @@ type Request struct {
 func (r *Request) Validate() error {
 	_, networksErr := sourceNetworks(r.Name, r.EndpointToken, r.From)
 	errs := []error{r.Roles.validate(r.Name), networksErr}
-	if !nameForm.Pattern.MatchString(r.Name) {
+	if !nameForm.Matches(r.Name) {
 		errs = append(errs, fmt.Errorf("%q cannot be the name of a principal: use %s", r.Name, nameForm.Hint))
 	}
-	if !accountForm.Pattern.MatchString(r.Account) {
+	if !accountForm.Matches(r.Account) {
 		errs = append(errs, fmt.Errorf("%q is not an account: use %s", r.Account, accountForm.Hint))
 	}
 	return errors.Join(errs...)

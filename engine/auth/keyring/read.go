@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 	"unicode/utf8"
 
@@ -30,7 +31,9 @@ var (
 // form returns a format that requires the whole value to match pattern. hint describes the format in
 // errors.
 func form(pattern, hint string) configfile.Form {
-	return configfile.Form{Pattern: regexp.MustCompile("^(" + pattern + ")$"), Hint: hint}
+	// Large repeat counts are slow to compile, and most commands read no keys file.
+	compiled := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("^(" + pattern + ")$") })
+	return configfile.Form{Matches: func(value string) bool { return compiled().MatchString(value) }, Hint: hint}
 }
 
 // reader reads a keys file.

@@ -87,7 +87,7 @@ func (r Roles) validate(principal string) error {
 		}
 	}
 	for _, pattern := range slices.Concat(r.Queues, r.Topics) {
-		if !patternForm.Pattern.MatchString(pattern) {
+		if !patternForm.Matches(pattern) {
 			return fmt.Errorf("%.100q names no queue or topic: write %s", pattern, patternForm.Hint)
 		}
 	}

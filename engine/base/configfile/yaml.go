@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -35,8 +34,9 @@ type Reader struct {
 
 // Form is the required format of a scalar value.
 type Form struct {
-	Pattern *regexp.Regexp
-	// Hint describes the pattern, such as "12 digits".
+	// Matches reports whether a value has the format. Nil accepts every value.
+	Matches func(string) bool
+	// Hint describes the format, such as "12 digits".
 	Hint string
 }
 
@@ -172,7 +172,7 @@ func (r *Reader) Scalar(n *yaml.Node, form Form) string {
 	if n == nil {
 		return ""
 	}
-	matches := form.Pattern == nil || form.Pattern.MatchString(n.Value)
+	matches := form.Matches == nil || form.Matches(n.Value)
 	if n.Kind != yaml.ScalarNode || !matches {
 		r.Fail(n, "expected %s", cmp.Or(form.Hint, "a single value"))
 		return ""
@@ -180,7 +180,7 @@ func (r *Reader) Scalar(n *yaml.Node, form Form) string {
 	return n.Value
 }
 
-var boolForm = Form{Pattern: regexp.MustCompile(`^(true|false)$`), Hint: "true or false"}
+var boolForm = Form{Matches: func(value string) bool { return value == "true" || value == "false" }, Hint: "true or false"}
 
 // Bool reads true or false.
 func (r *Reader) Bool(n *yaml.Node) bool { return r.Scalar(n, boolForm) == "true" }

@@ -72,7 +72,7 @@ func (w *wrappedKey) record() engine.Record {
 // A corrupt value yields a data key that cannot be unwrapped.
 func readRecord(r engine.Record) (w wrappedKey, ok bool) {
 	id, err := strconv.ParseInt(r.Key, 16, 64)
-	if json.Unmarshal(r.Value, &w) != nil || !validName.MatchString(w.Key) || len(w.Sealed) != nonceBytes+keyBytes+tagBytes {
+	if json.Unmarshal(r.Value, &w) != nil || !validName().MatchString(w.Key) || len(w.Sealed) != nonceBytes+keyBytes+tagBytes {
 		w = wrappedKey{}
 	}
 	w.id = engine.KeyID(id)

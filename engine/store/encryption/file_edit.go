@@ -44,13 +44,13 @@ func (k NewKey) Validate() error {
 	switch {
 	case k.Name == "" && (len(k.Aliases) > 0 || k.Account != ""):
 		return errors.New("a key with an alias or an account needs a name")
-	case k.Name != "" && !validName.MatchString(k.Name):
+	case k.Name != "" && !validName().MatchString(k.Name):
 		return fmt.Errorf("%q: %s", k.Name, wantName)
 	case k.Account != "" && !engine.IsAccount(k.Account):
 		return fmt.Errorf("%q: %s", k.Account, wantAccount)
 	}
 	for _, alias := range k.Aliases {
-		if !validAlias.MatchString(alias) {
+		if !validAlias().MatchString(alias) {
 			return fmt.Errorf("%q: %s", alias, wantAlias)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"sync"
 
 	"go.yaml.in/yaml/v4"
 
@@ -15,8 +16,8 @@ import (
 )
 
 var (
-	validName  = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$`)
-	validAlias = regexp.MustCompile(`^alias/[A-Za-z0-9/_-]{1,250}$`)
+	validName  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$`) })
+	validAlias = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^alias/[A-Za-z0-9/_-]{1,250}$`) })
 )
 
 const (
@@ -72,11 +73,11 @@ func (p *parser) key(n *yaml.Node) *Key {
 		Account: p.text(fields["account"]),
 		Enabled: fields["enabled"] == nil || p.Bool(fields["enabled"]),
 	}
-	p.require(validName.MatchString(k.Name), n, wantName)
+	p.require(validName().MatchString(k.Name), n, wantName)
 	p.require(fields["account"] == nil || engine.IsAccount(k.Account), n, wantAccount)
 	for _, item := range p.List(fields["aliases"]) {
 		alias := p.text(item)
-		p.require(validAlias.MatchString(alias), item, wantAlias)
+		p.require(validAlias().MatchString(alias), item, wantAlias)
 		p.require(alias != engine.ServerKey || k.Account == "", item, "the server's own key is for all accounts")
 		k.Aliases = append(k.Aliases, alias)
 	}

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"queues/engine"
@@ -110,8 +111,8 @@ type Rule struct {
 const maxDelay = 15 * time.Minute
 
 var (
-	queuePattern = regexp.MustCompile(`^[\w.-]{0,80}\*?$`)
-	topicPattern = regexp.MustCompile(`^[\w.-]{0,256}\*?$`)
+	queuePattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\w.-]{0,80}\*?$`) })
+	topicPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\w.-]{0,256}\*?$`) })
 )
 
 // check rejects a rule that is malformed or could never hit.
@@ -123,7 +124,7 @@ func (r *Rule) check() error {
 	switch {
 	case !known:
 		return fmt.Errorf("fault must be one of %v", slices.Sorted(maps.Keys(traits)))
-	case !queuePattern.MatchString(r.Queue):
+	case !queuePattern().MatchString(r.Queue):
 		return errors.New("queue must be a name, URL or ARN, or a prefix followed by *")
 	case r.Kind == BadDay && (r.Action != "" || r.Rate != nil || r.Count != nil):
 		return errors.New("bad_day takes no action, rate or count")
@@ -154,7 +155,7 @@ func (r *Rule) checkTopic(actions []string) error {
 	}
 	hitsCopies := r.Kind == Duplicate || r.Kind == Late
 	switch {
-	case !topicPattern.MatchString(r.Topic):
+	case !topicPattern().MatchString(r.Topic):
 		return errors.New("topic must be a name or ARN, or a prefix followed by *")
 	case !slices.Contains(actions, publish):
 		return fmt.Errorf("%s does not apply to topics", r.Kind)

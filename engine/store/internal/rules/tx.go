@@ -93,7 +93,9 @@ func (tx *Tx) stepBudget() int {
 	return min(step, max(minStep, 2*step-tx.settled))
 }
 
-// skipBudget returns how many dead letters the next receive may skip.
+// skipBudget returns how many messages the next receive may pass over one at a time, because they are due
+// for the dead-letter queue but this transaction cannot move any more. The limit shrinks as the receives of
+// the transaction skip more messages, which keeps the transaction short.
 func (tx *Tx) skipBudget() int { return min(maxSkipped, max(minStep, maxSkippedTotal-tx.skipped)) }
 
 // mayMove reports whether the transaction's byte budget allows another move, and if so charges m to that
