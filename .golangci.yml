@@ -49,7 +49,6 @@ linters:
             - { pkg: queues/engine/store, desc: calls reach the store through the engine }
             - { pkg: queues/gateway, desc: the gateway calls compat and not the reverse }
             - { pkg: queues/cmd, desc: only cmd wires the parts together and imports other tools' files }
-            - { pkg: github.com/pelletier, desc: importers belong in cmd/queues/dev/project }
         gateway:
           files: ["${base-path}/gateway/**", "!$test"]
           deny:
@@ -98,6 +97,7 @@ linters:
           files: ["${base-path}/cmd/queues/dev/project/**", "!$test"]
           deny:
             - { pkg: os/exec, desc: no imported file starts a program }
+            - { pkg: net/http, desc: no imported file reaches the network }
     forbidigo:
       analyze-types: true
       forbid:

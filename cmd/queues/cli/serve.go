@@ -65,9 +65,9 @@ func (*devCommand) Help() string {
 		examples("queues dev", "queues dev template.yaml", "queues dev . --run-functions --watch", "queues dev --declare jobs,orders.fifo")
 }
 
-// Validate enables development mode, copies the project argument into the configuration, and
+// AfterApply enables development mode, copies the project argument into the configuration, and
 // validates the result. Kong calls it after parsing.
-func (c *devCommand) Validate(line *kong.Context) error {
+func (c *devCommand) AfterApply(line *kong.Context) error {
 	if c.Project != nil {
 		if *c.Project == "" {
 			return errors.New("the project path is empty; specify a file or directory, or omit the argument")
@@ -80,7 +80,7 @@ func (c *devCommand) Validate(line *kong.Context) error {
 	}
 	c.Dev = true
 	c.TestBench = true
-	return errors.Join(c.RejectZeros(), c.Config.Validate(), c.DemoFlags.check(&c.Config), c.Functions.check(c.Config.Config))
+	return errors.Join(c.RejectZeros(), c.Check(), c.DemoFlags.check(&c.Config), c.Functions.check(c.Config.Config))
 }
 
 func (c *devCommand) Run(ctx context.Context, env Env) error {

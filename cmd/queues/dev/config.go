@@ -59,7 +59,7 @@ func (c Config) Build() (server.Config, error) {
 	if err := c.applyEmulatorSettings(); err != nil {
 		return server.Config{}, err
 	}
-	if err := c.Validate(); err != nil {
+	if err := c.Check(); err != nil {
 		return server.Config{}, err
 	}
 	if c.TestBench && c.Clock == nil && !c.Database.Given() {
@@ -76,11 +76,12 @@ func (c Config) Build() (server.Config, error) {
 	return c.Config, nil
 }
 
-// Validate reports every problem in the configuration, with its fix.
-func (c Config) Validate() error {
+// Check reports every problem in the configuration, with its fix. It is not named Validate, because the
+// flag parser would call such a method before the command has set ConfigFile and TestBench.
+func (c Config) Check() error {
 	hasTestClock := c.TestBench && !c.Database.Given() && (c.Clock == nil || c.testClock() != nil)
 	return errors.Join(
-		c.Config.Validate(),
+		c.Validate(),
 		c.validateForward(),
 		require(len(c.Parameter) == 0 || c.hasConfigFile(), "--parameter requires a template in --config"),
 		require(!c.SkipTime || hasTestClock, "--skip-time requires the embedded store; remove --store"))

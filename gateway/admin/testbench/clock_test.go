@@ -49,7 +49,7 @@ func TestClockOfAnotherOwner(t *testing.T) {
 	e := start(t, func(c *dev.Config) { c.Clock = engine.NewSystemClock() })
 	e.call("GET /test/clock", "").want(409, "not_embedded")
 	e.call("POST /test/clock", `{"advance":"1s"}`).want(409, "not_embedded")
-	if err := (dev.Config{SkipTime: true}).Validate(); err == nil {
+	if err := (dev.Config{SkipTime: true}).Check(); err == nil {
 		t.Error("serve can skip time")
 	}
 }

@@ -119,7 +119,7 @@ func openSource(path string, o Options, access *Access) (s source, err error) {
 		s.kind = kindOf(path, s.data)
 	case filepath.Base(path) == cdkManifest:
 		s.kind = cloudAssembly
-	case draft.IsDir(path): // Detect chooses only directories of init hooks
+	case slices.Contains(hookStages, filepath.Base(path)):
 		s.kind = script
 	default:
 		access.recordInput(path)
