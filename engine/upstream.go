@@ -15,6 +15,8 @@ type Upstreams interface {
 	IsLocal(ctx context.Context, q *Queue) (bool, error)
 	// IsProxy reports whether the queue's messages stay in its upstream.
 	IsProxy(ctx context.Context, q *Queue) (bool, error)
+	// IsReturning reports whether the local messages are being moved to the upstream, so that no consumer may get them.
+	IsReturning(q *Queue) bool
 	// Send forwards messages and returns one result per message. It returns nil, nil if the messages must
 	// be stored locally instead.
 	Send(ctx context.Context, q *Queue, messages []NewMessage) ([]Sent, error)

@@ -75,6 +75,9 @@ func (g Grant) Claim(ctx context.Context, p ReceiveParams) (ReceiveResult, error
 	if err := g.requireAction(ActionReceive); err != nil {
 		return ReceiveResult{}, err
 	}
+	if g.hasUpstream() && g.engine.upstreams.IsReturning(g.Queue) { // nothing announces the end of a return
+		return ReceiveResult{NextDue: g.engine.clock.Now().Add(retryPause)}, nil
+	}
 	p.Queue = g.ID
 	p.InFlightLimit = g.engine.options.InFlightLimit
 	var res ReceiveResult

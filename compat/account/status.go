@@ -159,17 +159,42 @@ func (b *statusBuilder) addQueues(ctx context.Context, space engine.Namespace) e
 		}
 	}
 	for q, u := range upstreams {
+		facts, err := b.proxyFactsOf(ctx, q, u)
+		if err != nil {
+			return err
+		}
 		// Queues with their own redrive policy keep their command, because they may form a cycle.
-		b.status.Queues[u.QueueID] = b.queueAdvice(q, u, followsSource[q.Name] && q.Redrive == nil)
+		b.status.Queues[u.QueueID] = b.queueAdvice(q, u, facts, followsSource[q.Name] && q.Redrive == nil)
 		b.hasWorkLeft = b.hasWorkLeft || u.Stage != upstream.Local
 	}
 	return nil
 }
 
+// proxyFacts are the stored facts on which the advice for a queue in Proxy depends. They are zero in other stages.
+type proxyFacts struct {
+	localMessages int64
+	risks         []string
+}
+
+func (b *statusBuilder) proxyFactsOf(ctx context.Context, q *engine.Queue, u upstream.Status) (facts proxyFacts, err error) {
+	if u.Stage != upstream.Proxy {
+		return facts, nil
+	}
+	counts, err := b.engine.Local(q).Counts(ctx)
+	facts.localMessages = counts.Visible + counts.InFlight + counts.Delayed
+	if err == nil {
+		facts.risks, err = b.o.Upstreams.SwitchRisks(ctx, q)
+	}
+	if engine.HasCode(err, engine.QueueNotFound) { // deleted just now
+		return facts, nil
+	}
+	return facts, err
+}
+
 // queueAdvice returns what blocks a queue's migration from AWS, and the "queues migrate" command to run
 // next. It suggests no new stage if followsSource is true, because a dead-letter queue is switched with
 // its source queues.
-func (b *statusBuilder) queueAdvice(q *engine.Queue, u upstream.Status, followsSource bool) Advice {
+func (b *statusBuilder) queueAdvice(q *engine.Queue, u upstream.Status, facts proxyFacts, followsSource bool) Advice {
 	name := q.Name.Name
 	isAttached := b.status.Account.Exists()
 	state := b.states[queueResource(name)]
@@ -189,6 +214,12 @@ func (b *statusBuilder) queueAdvice(q *engine.Queue, u upstream.Status, followsS
 		}
 	case len(state.Missing) > 0:
 		advice.Next = command + string(u.Target)
+	case u.IsReturning:
+		block("The return of its local messages has not finished.")
+		advice.Next = "queues migrate return " + name
+	case facts.localMessages > 0:
+		block(fmt.Sprintf("Local messages: %d. Consumers of the upstream do not get them.", facts.localMessages))
+		advice.Next = "queues migrate return " + name
 	case followsSource:
 		return advice
 	case cannotPull != "":
@@ -199,6 +230,10 @@ func (b *statusBuilder) queueAdvice(q *engine.Queue, u upstream.Status, followsS
 		if risks := upstream.PullRisks(q); len(risks) > 0 && isAttached {
 			advice.Blockers = append(advice.Blockers, risks...)
 			advice.Next += " --force"
+		}
+		if len(facts.risks) > 0 {
+			advice.Blockers = append(advice.Blockers, facts.risks...)
+			advice.Next = ""
 		}
 	case u.Stage == upstream.Local && isAttached:
 		return advice

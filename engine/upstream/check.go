@@ -37,7 +37,9 @@ type Subject struct {
 	Topics []string
 	// MaxBytes is the queue's storage limit. Zero means no limit.
 	MaxBytes int64
-	// Force turns the [PullRisks] from stops into notes.
+	// Risks has sentences about what else makes pulling risky, each with its remedy.
+	Risks []string
+	// Force turns Risks and the [PullRisks] from stops into notes.
 	Force bool
 	// IsAttached is true if the queue belongs to the attached account, whose topics can migrate too.
 	IsAttached bool
@@ -74,6 +76,13 @@ func Check(ctx context.Context, client Client, s Subject) []Finding {
 			f.add(Note, "%s", risk)
 		} else {
 			f.add(Stop, "%s Change that setting where the queue is defined, or accept the risk with --force.", risk)
+		}
+	}
+	for _, risk := range s.Risks {
+		if s.Force {
+			f.add(Note, "%s", risk)
+		} else {
+			f.add(Stop, "%s Or accept the risk with --force.", risk)
 		}
 	}
 	f.checkPermissions(ctx, client)
@@ -225,6 +234,23 @@ func (s *Service) CannotPull(q *engine.Queue) string {
 	return ""
 }
 
+// SwitchRisks returns sentences about what makes it risky for q to leave Proxy now, each with its remedy. A switch
+// must be forced to accept them. It does not call the upstream.
+func (s *Service) SwitchRisks(ctx context.Context, q *engine.Queue) (risks []string, _ error) {
+	var current state
+	if l := s.knownLink(q.ID); l != nil {
+		current, _ = l.cached()
+	}
+	if current.Stage != Proxy {
+		return nil, nil
+	}
+	if current.PartlyReturned {
+		const text = `Its oldest messages may have been returned, and would be pulled behind the local messages. Finish "queues migrate return %s" first.`
+		risks = append(risks, fmt.Sprintf(text, q.Name.Name))
+	}
+	return risks, nil
+}
+
 // check returns the obstacles and warnings for pulling messages from q's upstream into q. It runs [Check]
 // with this server's storage quotas, topics and dead-letter queue.
 func (s *Service) check(ctx context.Context, q *engine.Queue, client Client, force bool) []Finding {
@@ -242,6 +268,9 @@ func (s *Service) check(ctx context.Context, q *engine.Queue, client Client, for
 	}
 	if err == nil && s.o.Topics != nil && !subject.IsAttached {
 		subject.Topics, err = s.o.Topics(ctx, q.Name)
+	}
+	if err == nil {
+		subject.Risks, err = s.SwitchRisks(ctx, q)
 	}
 	if err != nil {
 		f.add(Stop, "This server cannot read its own queues: %s.", textOf(err))

@@ -7,6 +7,8 @@
 //	pull    the upstream      the local queue, which pulls from the upstream
 //	local   the local queue   the local queue, which still pulls
 //
+// After a rollback, [Service.Return] moves the local messages to the upstream.
+//
 // The server's claim on a batch is the upstream visibility timeout during which it must store or
 // deliver that batch.
 //

@@ -32,7 +32,7 @@ type link struct {
 	queue  *engine.Queue
 	known  state
 	client Client
-	// stage is canceled when the stage or the pause flag changes.
+	// stage is canceled when the stage or the pause flag changes, and when a return begins or ends.
 	stage    context.Context
 	endStage context.CancelFunc
 }
@@ -56,7 +56,9 @@ func (l *link) follow(q *engine.Queue, next state) {
 		l.client = l.clientOf(next.Address, l.meter)
 	}
 	// Since differs too if the stage has changed and changed back.
-	if next.Stage == before.Stage && next.Since.Equal(before.Since) && next.Paused == before.Paused {
+	isSameStage := next.Stage == before.Stage && next.Since.Equal(before.Since)
+	now := l.clock.Now()
+	if isSameStage && next.Paused == before.Paused && next.isReturning(now) == before.isReturning(now) {
 		return
 	}
 	l.endStage()
@@ -73,6 +75,12 @@ func (l *link) cached() (state, context.Context) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.known, l.stage
+}
+
+// isReturning reports whether consumers must get no local messages, because of a return to the upstream.
+func (l *link) isReturning() bool {
+	known, _ := l.cached()
+	return known.isReturning(l.clock.Now())
 }
 
 // current returns the state by which to route a call. For a FIFO queue it reads the store instead of the

@@ -201,7 +201,7 @@ func (l *link) checkRemoval(ctx context.Context) error {
 	if known.Stage == Proxy {
 		counts, err := l.local().Counts(ctx)
 		if err == nil && total(counts) > 0 {
-			err = invalid("the queue %s has %d local messages that are not in its upstream: consume them first", name, total(counts))
+			err = invalid(`the queue %s has %d local messages that are not in its upstream: consume them first, or run "queues migrate return %[1]s"`, name, total(counts))
 		}
 		return err
 	}

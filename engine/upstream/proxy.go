@@ -89,10 +89,10 @@ func (l *link) routePolled(ctx context.Context, messages []Received) pollResult 
 
 // mustCommit reports whether polled messages must be committed locally instead of going to a consumer. That
 // is the case if pulling began during the poll, or if the local FIFO queue has older messages or has seen
-// a duplicate.
+// a duplicate. A return never gets its messages back.
 func (l *link) mustCommit(ctx context.Context, messages []Received) (bool, error) {
 	current, err := l.current(ctx)
-	if err != nil || !l.isFIFO || current.pulls() {
+	if err != nil || !l.isFIFO || current.pulls() || current.isReturning(l.clock.Now()) {
 		return current.pulls(), err
 	}
 	counts, err := l.local().Counts(ctx)

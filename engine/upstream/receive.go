@@ -56,6 +56,9 @@ func (r *receiver) remaining() time.Duration { return max(0, r.ends.Sub(r.clock.
 // retry after an empty result.
 func (r *receiver) attempt(ctx context.Context) (res engine.ReceiveResult, again bool, err error) {
 	known, stage := r.cached()
+	if known.Paused && known.PartlyReturned { // the oldest messages are upstream
+		return res, false, r.checkUsable(known)
+	}
 	if !known.proxies() { // a local receive is safe in every stage
 		return r.receiveLocal(ctx, stage, r.remaining())
 	}
@@ -71,7 +74,7 @@ func (r *receiver) attempt(ctx context.Context) (res engine.ReceiveResult, again
 	switch {
 	case err != nil:
 		return res, false, err
-	case r.isFIFO && total(counts) > 0: // local messages are older than the upstream's messages
+	case r.isFIFO && total(counts) > 0 && !r.isReturning(): // local messages are older than the upstream's messages
 		wait := min(r.emptyCheck, r.remaining())
 		r.emptyCheck = min(2*r.emptyCheck, maxEmptyCheck)
 		return r.receiveLocal(ctx, stage, wait)
@@ -96,8 +99,11 @@ func (r *receiver) attempt(ctx context.Context) (res engine.ReceiveResult, again
 
 func total(c engine.Counts) int64 { return c.Visible + c.InFlight + c.Delayed }
 
-// tryReceiveLocal receives from the local queue without waiting.
+// tryReceiveLocal receives from the local queue without waiting, unless its messages are being returned.
 func (r *receiver) tryReceiveLocal(ctx context.Context) (engine.ReceiveResult, error) {
+	if r.isReturning() {
+		return engine.ReceiveResult{}, nil
+	}
 	p := r.p
 	p.Wait = 0
 	return r.localQueue.Receive(ctx, p)

@@ -2,6 +2,7 @@ package upstream
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"queues/engine"
@@ -16,6 +17,10 @@ func (s *Service) Send(ctx context.Context, q *engine.Queue, messages []engine.N
 	}
 	if err := l.checkUsable(current); err != nil {
 		return nil, err
+	}
+	if current.PartlyReturned {
+		const text = `a new message would overtake the local messages of %s, until "queues migrate return %[1]s" has succeeded`
+		return nil, &engine.Error{Code: engine.UpstreamFailed, Text: fmt.Sprintf(text, l.name.Name)}
 	}
 	if l.isFIFO {
 		return l.sendInOrder(ctx, current, messages)

@@ -155,6 +155,12 @@ func (s *Service) IsProxy(ctx context.Context, q *engine.Queue) (bool, error) {
 	return current.Stage == Proxy, err
 }
 
+// IsReturning reports whether q's local messages are being returned to its upstream. It reads only memory.
+func (s *Service) IsReturning(q *engine.Queue) bool {
+	l := s.knownLink(q.ID)
+	return l != nil && l.isReturning()
+}
+
 // localName maps the name of an upstream queue to the local queue that replaces it, or else to the same
 // name in home. An empty name is returned unchanged.
 func (s *Service) localName(remote engine.QueueName, home engine.Namespace) engine.QueueName {

@@ -67,6 +67,12 @@ type state struct {
 	// QuietSince is when Closing last saw a sign that an acknowledged send may still be upstream.
 	QuietSince time.Time `json:"quietSince,omitzero"`
 
+	// ReturningUntil is when a return stops keeping consumers from the local messages, unless its next step extends
+	// that time. It is zero once the return has ended.
+	ReturningUntil time.Time `json:"returningUntil,omitzero"`
+	// PartlyReturned is true while a FIFO queue's upstream may have older messages than the local queue.
+	PartlyReturned bool `json:"partlyReturned,omitempty"`
+
 	// Pulled is when a message was last pulled, and OtherSent is when a producer last sent directly to the
 	// upstream. Both lag by up to [Waits].Quiet, to save writes.
 	Pulled      time.Time `json:"pulled,omitzero"`
@@ -110,6 +116,11 @@ func (s *state) remembersLocalSends(now time.Time) bool {
 
 func (s *state) pulls() bool { return s.exists() && s.Stage != Proxy && !s.Paused }
 
+// isReturning reports whether the local messages are reserved for a return to the upstream.
+func (s *state) isReturning(now time.Time) bool {
+	return s.PartlyReturned || now.Before(s.ReturningUntil)
+}
+
 // isSwitchingToLocal reports whether a switch to Local has been requested but has not completed.
 func (s *state) isSwitchingToLocal() bool { return s.Target == Local && s.Stage != Local }
 
@@ -120,6 +131,8 @@ func (s *state) enter(stage Stage, now time.Time) {
 		return
 	case Proxy:
 		s.LeftProxy = now
+		s.ReturningUntil = time.Time{}
+		s.PartlyReturned = false
 	case Local:
 		s.LeftLocal = now
 	}

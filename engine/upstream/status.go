@@ -19,6 +19,8 @@ type Status struct {
 	// Since is when the stage began, and Asked when the target was set.
 	Since, Asked time.Time
 	Paused       bool
+	// IsReturning is true if a return of the local messages is running or was interrupted.
+	IsReturning bool
 	// WaitsFor completes the sentence "The switch waits for …", and is empty if no switch is pending.
 	// WaitsUntil is the earliest end of the wait, or zero if that is unknown.
 	WaitsFor   string
@@ -73,6 +75,7 @@ func (l *link) status() Status {
 	s := Status{
 		QueueID: l.id, Queue: l.name, Address: known.Address, Stage: known.Stage, Target: known.Target, Since: known.Since, Asked: known.Asked,
 		Paused: known.Paused, LastPulled: known.Pulled, OtherSent: known.OtherSent, OtherSender: known.OtherSender,
+		IsReturning: known.PartlyReturned || !known.ReturningUntil.IsZero(),
 	}
 	s.WaitsFor, s.WaitsUntil = known.waitsFor(l.o.Waits, l.clock.Now())
 	s.RemovalWait = l.removalWait(known)

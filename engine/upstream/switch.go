@@ -88,10 +88,10 @@ func (s *Service) Switch(ctx context.Context, who engine.Principal, name engine.
 // errors, because nothing may block a rollback.
 func (l *link) rollbackNotes(ctx context.Context) []Finding {
 	var f findings
-	const text = `Local messages: %d. They are not copied back, so keep the consumers on this server until "queues migrate status" shows none.`
+	const text = `Local messages: %d. Only consumers of this server get them, unless you run "queues migrate return %s".`
 	counts, err := l.local().Counts(ctx)
 	if err == nil && total(counts) > 0 {
-		f.add(Note, text, total(counts))
+		f.add(Note, text, total(counts), l.name.Name)
 	}
 	if l.isFIFO {
 		f.add(Note, "Keep the producers on this server for 5 more minutes: the upstream would treat a retry of a local send as a new message.")
@@ -124,11 +124,21 @@ func (l *link) checkDeadLetterSwitch(ctx context.Context, target Stage, force bo
 func (l *link) setTarget(ctx context.Context, who engine.Principal, target Stage, force bool) error {
 	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
-	if err := l.edit(ctx, func(s *state) { s.setTarget(target, l.isFIFO && !force, l.clock.Now()) }); err != nil {
+	var isBlocked bool
+	err := l.edit(ctx, func(s *state) {
+		isBlocked = s.PartlyReturned && target != Proxy && !force // a return may have begun since the check
+		if !isBlocked {
+			s.setTarget(target, l.isFIFO && !force, l.clock.Now())
+		}
+	})
+	if err != nil {
 		return err
 	}
+	if isBlocked {
+		return invalid("the queue %s cannot leave the stage proxy while its messages are being returned", l.name.Name)
+	}
 	l.logEvent(slog.LevelInfo, "an upstream is switched", slog.String("to", string(target)), slog.String("by", who.ID), slog.Bool("force", force))
-	_, err := l.refresh(ctx, l.id)
+	_, err = l.refresh(ctx, l.id)
 	return err
 }
 

@@ -44,6 +44,8 @@ type account struct {
 	// pollSeconds is the longest poll that the server's waits allow for.
 	pollSeconds    int32
 	lacksMoveTasks bool
+	// sharesGroups is true if concurrent long polls can get messages of the same FIFO group.
+	sharesGroups bool
 }
 
 func (a *account) shortenWaits() *account {
@@ -88,7 +90,7 @@ func startMoto(t testing.TB) *account {
 	t.Cleanup(p.Kill)
 	address := regexp.MustCompile(`http://127\.0\.0\.1:\d+`)
 	eventually(t, "moto listens", func() bool { return address.MatchString(p.Log()) })
-	a := &account{id: "123456789012", endpoint: address.FindString(p.Log()), lacksMoveTasks: true}
+	a := &account{id: "123456789012", endpoint: address.FindString(p.Log()), lacksMoveTasks: true, sharesGroups: true}
 	a.direct = aws.Config{
 		Region: "eu-west-1", BaseEndpoint: &a.endpoint,
 		Credentials: credentials.NewStaticCredentialsProvider("ASIAROLEOFTHESHOP000", "secret", "session"),
@@ -162,14 +164,20 @@ func (o *operator) argumentsOf(line string) []string {
 	if !strings.Contains(readRunbook(o.t), line+"\n") {
 		o.t.Fatalf("the runbook does not have the command %q", line)
 	}
-	line = strings.NewReplacer("123456789012", o.account.id, "10.0.0.0/16", "127.0.0.0/8").Replace(line)
+	line = strings.NewReplacer("123456789012", o.account.id, "10.0.0.0/16", "127.0.0.0/8", "'", "").Replace(line)
 	line = regexp.MustCompile(`billing|shipping|orders|ledger|payments`).ReplaceAllString(line, o.prefix+"$0")
 	return strings.Fields(line)[1:]
 }
 
 func (o *operator) try(line string, extraArgs ...string) error {
 	o.t.Helper()
-	ctx, cancel := context.WithTimeout(o.t.Context(), waitTimeout)
+	return o.tryUntil(o.t.Context(), line, extraArgs...)
+}
+
+// tryUntil runs a command of the runbook, and kills it when ctx ends.
+func (o *operator) tryUntil(ctx context.Context, line string, extraArgs ...string) error {
+	o.t.Helper()
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, binary, append(o.argumentsOf(line), extraArgs...)...)
 	cmd.Env = append(harness.Environ(), "AWS_REGION="+o.account.direct.Region, "QUEUES_TOKEN="+o.token, "QUEUES_SERVER="+o.anyNode().AdminURL())

@@ -59,6 +59,8 @@ type application struct {
 	// fifoPause is locked to pause everything that sends to a FIFO queue or topic.
 	fifoPause            sync.RWMutex
 	producers, consumers workers
+	// returnsMessages is set if the test kills the server while it returns messages to AWS.
+	returnsMessages bool
 }
 
 // workers has the functions that stop running goroutines.
@@ -160,7 +162,9 @@ func (a *application) deploy(r release, settings aws.Config) {
 		}
 		l := a.loads[queue]
 		l.queue = client
-		l.callsMayFail = a.killsNodes
+		l.callsMayFail = a.killsNodes || a.returnsMessages
+		l.idsChange = a.returnsMessages
+		l.ignoresViolations = a.returnsMessages && a.account.sharesGroups
 		l.waitSeconds = a.account.pollSeconds
 		l.timeoutSeconds = a.account.pollSeconds + 10
 		a.consumers = append(a.consumers, l.consume(2))

@@ -23,6 +23,7 @@ func TestAWS(t *testing.T) {
 	}
 	acct := connectToAWS(t)
 	t.Run("Journey", func(t *testing.T) { followRunbook(t, acct) })
+	t.Run("Return", func(t *testing.T) { returnToAWS(t, acct, false) })
 	t.Run("CallsInEveryStage", func(t *testing.T) { callInEveryStage(t, acct) })
 	t.Run("SingleQueues", func(t *testing.T) {
 		c := newCluster(t, acct.origin, false)

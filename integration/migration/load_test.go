@@ -26,6 +26,10 @@ type load struct {
 	ledger upstreamtest.Checker
 	// callsMayFail is set while the fake injects faults.
 	callsMayFail bool
+	// idsChange is set if messages may be returned to the upstream, which gives them new IDs.
+	idsChange bool
+	// ignoresViolations limits the checks to lost messages.
+	ignoresViolations bool
 	// waitSeconds and timeoutSeconds are the wait time and the visibility timeout of each receive.
 	waitSeconds, timeoutSeconds int32
 
@@ -80,6 +84,9 @@ func (l *load) send(m upstreamtest.Message) {
 	l.mu.Unlock()
 	for l.t.Context().Err() == nil {
 		id, err := l.queue.send(l.t.Context(), m.Body(), group, dedup)
+		if l.idsChange {
+			id = upstreamtest.AnyID
+		}
 		if err == nil {
 			l.ledger.Sent(m, id)
 			return
@@ -116,6 +123,9 @@ func (l *load) processBatch(ctx context.Context) error {
 	until := time.Now().Add(time.Duration(l.timeoutSeconds) * time.Second)
 	in := &sqs.ReceiveMessageInput{QueueUrl: &l.queue.url, MaxNumberOfMessages: 10, WaitTimeSeconds: l.waitSeconds, VisibilityTimeout: l.timeoutSeconds}
 	out, err := l.queue.sdk.ReceiveMessage(ctx, in)
+	if err == nil {
+		err = l.rejectPoison(out)
+	}
 	if err != nil || len(out.Messages) == 0 {
 		return err
 	}
@@ -165,7 +175,7 @@ func (l *load) verify() {
 	await(time.Minute, func() bool { return l.ledger.Summary().Missing == 0 })
 	got := l.ledger.Summary()
 	l.t.Logf("%s: %d messages; latency: median %v, p99 %v, maximum %v", path.Base(l.queue.url), got.Sent, l.latency(50), l.latency(99), l.latency(100))
-	if got.Sent == 0 || got.Missing > 0 || len(got.Violations) > 0 {
+	if got.Sent == 0 || got.Missing > 0 || len(got.Violations) > 0 && !l.ignoresViolations {
 		l.t.Errorf("%d of %d messages are missing. Violations: %q", got.Missing, got.Sent, got.Violations)
 	}
 	l.mu.Lock()

@@ -23,6 +23,7 @@ type migrateCommand struct {
 	Check  migrateCheckCommand  `cmd:"" help:"Check whether queues can be migrated, without changing anything."`
 	Attach migrateAttachCommand `cmd:"" suggest:"create" help:"Attach an AWS account, or a single SQS queue."`
 	Switch migrateSwitchCommand `cmd:"" suggest:"cutover" help:"Switch a queue or a topic from AWS to this server, or back."`
+	Return migrateReturnCommand `cmd:"" suggest:"rollback" help:"Move the local messages and dead letters of rolled-back queues to AWS."`
 	Resume migrateResumeCommand `cmd:"" help:"Resume a migration that was paused by restoring a backup."`
 	Detach migrateDetachCommand `cmd:"" suggest:"delete" help:"Detach the AWS account or a single queue, leaving AWS unchanged."`
 }

@@ -141,8 +141,13 @@ func (s *session) postForWholeServer(ctx context.Context, path string, response 
 // getWithRetry is like Get, but retries temporary errors until ctx is done, so it survives a server
 // restart.
 func (s *session) getWithRetry(ctx context.Context, path string, query url.Values, response any) error {
+	return s.retry(ctx, func() error { return s.Get(ctx, path, query, response) })
+}
+
+// retry repeats a call for as long as the server is unreachable or busy. The call must be safe to repeat.
+func (s *session) retry(ctx context.Context, call func() error) error {
 	for wait := adminclient.MinBackoff; ; wait = min(2*wait, adminclient.MaxBackoff) {
-		err := s.Get(ctx, path, query, response)
+		err := call()
 		if err == nil && wait > adminclient.MinBackoff {
 			s.errOut.Say(terminal.Plain, "Reconnected to the server.")
 		}

@@ -72,7 +72,7 @@ func Classify(q Queue, now time.Time) *Notice {
 	}
 	var worst *Notice
 	for _, rule := range []func(Queue, time.Time) *Notice{
-		expiring, rollbackBlocked, lateDeletes, failing, noConsumer, groupBlocked, inFlightLimit, tooSlow, poisonMessages, deadLetters, expired,
+		expiring, strandedByRollback, rollbackBlocked, lateDeletes, failing, noConsumer, groupBlocked, inFlightLimit, tooSlow, poisonMessages, deadLetters, expired,
 	} {
 		worst = rule(q, now)
 		if worst != nil {

@@ -67,3 +67,14 @@ func rollbackBlocked(q Queue, now time.Time) *Notice {
 	}
 	return n
 }
+
+// strandedByRollback returns a notice if a queue in the proxy stage has local messages that no consumer receives,
+// because the consumers of the upstream cannot see them.
+func strandedByRollback(q Queue, now time.Time) *Notice {
+	isUnread := q.Visible > 0 && now.Sub(q.LastReceive) >= LongWait && !q.Paused && !q.IsDeadLetterQueue
+	if !isUnread || q.ProxiesSince.IsZero() || now.Sub(q.ProxiesSince) < time.Minute {
+		return nil
+	}
+	return &Notice{Code: NoConsumer, Since: q.ProxiesSince, Text: fmt.Sprintf(
+		`No consumer receives the local messages, and consumers of the upstream cannot see them. Local messages: %s. To move them to the upstream, run "queues migrate return".`, Number(q.Visible))}
+}

@@ -53,7 +53,7 @@ func TestQueueWithAnUpstream(t *testing.T) {
 	wantNotice(t, "a failure comes first", Classify(q, now), UpstreamFailing, "")
 	q.OfUpstream = nil
 	q.ProxiesSince = ago(time.Hour)
-	wantNotice(t, "in proxy, consumers may be on the upstream", Classify(q, now), "", "")
+	wantNotice(t, "in proxy, consumers of the upstream miss local messages", Classify(q, now), NoConsumer, "queues migrate return")
 	q.Visible = 0
 	q.Consumers = []Consumer{{Title: "The function worker"}}
 	wantNotice(t, "but none of ours", Classify(q, now), SwitchWaits, "worker receives no messages from the upstream")

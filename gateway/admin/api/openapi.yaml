@@ -397,6 +397,49 @@ paths:
                   findings: {$ref: '#/components/schemas/Findings'}
         '404': {$ref: '#/components/responses/NotFound'}
         <<: *errors
+  /api/queues/{name}/upstream/return:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: returnMessages
+      summary: Move the local messages of a queue in the proxy stage to its upstream
+      description: >-
+        Each call works for a few seconds, so repeat it until `done` is true. Consumers get no local messages meanwhile, and a FIFO queue rejects sends.
+        It requires queue:Peek and queue:Edit in addition to the permissions of putUpstream.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                force: {type: boolean, description: "Give up the order of a FIFO queue, if the upstream has newer messages or refuses a message."}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [moved, remaining, done]
+                properties:
+                  moved: {type: integer, description: The number of messages that this call has moved.}
+                  remaining: {type: integer, description: The number of messages that are still local.}
+                  done: {type: boolean, description: True if none of the remaining messages can be returned.}
+                  waitsFor: {type: string, description: 'Completes "The return waits for".'}
+                  deadLetterQueue: {type: string, description: "The queue's dead-letter queue, if that has local messages."}
+                  refused:
+                    description: Up to 100 messages that cannot be returned. Later messages of their FIFO groups stay local too.
+                    type: array
+                    items:
+                      type: object
+                      additionalProperties: false
+                      required: [sequence, reason]
+                      properties:
+                        sequence: {$ref: '#/components/schemas/Sequence'}
+                        reason: {type: string}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
   /api/queues/{name}/upstream/resume:
     parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
     post:

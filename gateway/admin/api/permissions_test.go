@@ -118,6 +118,7 @@ var matrix = map[string]struct{ request, needs string }{
 	"deleteUpstream": {"DELETE /queues/moved/upstream", "queue:Operate sqs:SetQueueAttributes@moved"},
 	"switchUpstream": {`POST /queues/moved/upstream/switch {"to":"local"}`, moving},
 	"checkUpstream":  {"POST /queues/moved/upstream/check {}", moving},
+	"returnMessages": {"POST /queues/moved/upstream/return {}", moving + " queue:Peek@moved queue:Edit@moved"},
 	"resumeUpstream": {"POST /queues/moved/upstream/resume {}", moving},
 }
 

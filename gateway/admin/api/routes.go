@@ -105,6 +105,7 @@ var handlers = map[string]handler{
 	"switchUpstream": switchUpstream,
 	"checkUpstream":  checkUpstream,
 	"resumeUpstream": resumeUpstream,
+	"returnMessages": returnMessages,
 
 	// Alarms and their channels.
 	"listAlarms":     listAlarms,

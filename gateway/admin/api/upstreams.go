@@ -125,6 +125,18 @@ func resumeUpstream(r *request) (any, error) {
 	return currentUpstream(r)
 }
 
+func returnMessages(r *request) (any, error) {
+	var in apitypes.Return
+	if err := decodeUpstreamChange(r, &in); err != nil {
+		return nil, err
+	}
+	r.x.Waiting(true)
+	defer r.x.Waiting(false)
+	step, err := r.api.o.Upstreams.Return(r.ctx, r.who, r.queue(), in.Force)
+	r.audit("%d messages, force %t", step.Moved, in.Force)
+	return step, err
+}
+
 // leftUpstream reports the messages that a redrive or a deletion cannot reach, because the queue's
 // upstream holds them.
 func leftUpstream(r *request, q *engine.Queue, kind triage.Kind) []apitypes.LeftOut {

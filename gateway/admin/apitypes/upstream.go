@@ -51,6 +51,12 @@ type Switched struct {
 	Removed bool `json:"removed,omitempty"`
 }
 
+// Return is the request for one step of moving a queue's local messages to its upstream. The response is an
+// [upstream.Returned].
+type Return struct {
+	Force bool `json:"force,omitempty"`
+}
+
 // Findings are the result of an upstream's check.
 type Findings struct {
 	Findings []upstream.Finding `json:"findings"`

@@ -1,0 +1,37 @@
+package cli_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestReturnMovesMessagesAndDeadLettersToAWS(t *testing.T) {
+	m := newMove(t)
+	m.aws.applyConfig("queues: {dead: , jobs: {attributes: {MaximumMessageSize: 2048}, redrive: {deadLetterQueue: dead, maxReceiveCount: 3}}}").ends(0)
+	m.run(typed(""), "migrate attach --profile work --endpoint http://"+m.aws.app.Load().Addr()).ends(0)
+	m.run(typed(""), "migrate switch jobs --to local --yes --force").ends(0)
+	for _, args := range []string{"jobs " + strings.Repeat("a", 2000), "jobs small", "dead poison"} {
+		m.run(piped(""), "send "+args).ends(0)
+	}
+	m.run(typed(""), "migrate return --yes").ends(1, "nothing was returned")
+	m.run(typed(""), "migrate switch jobs --to proxy").ends(0, "Local messages: 2.")
+	m.run(typed(""), "migrate status").ends(0, "Next: queues migrate return jobs", "Next: queues migrate return dead")
+	m.run(piped(""), "migrate return jobs").ends(2, "pass --yes")
+	m.aws.wantVisible("jobs", 0)
+
+	m.stop() // ends the pull's last polls, which the stopped clock of m.aws would keep open
+	m.start()
+	m.clock.Advance(time.Minute)
+	go func() { // a return also waits for the receives under way
+		for ticks := time.Tick(50 * time.Millisecond); t.Context().Err() == nil; <-ticks {
+			m.clock.Advance(time.Second)
+		}
+	}()
+	m.aws.sqs("SetQueueAttributes", `{"QueueUrl":"jobs","Attributes":{"MaximumMessageSize":"1024"}}`)
+	m.run(typed("y\n"), "migrate return jobs").ends(1, "jobs: returned 1 message.", "dead: returned 1 message.", "Message 1: it has 2000 bytes")
+	m.aws.sqs("SetQueueAttributes", `{"QueueUrl":"jobs","Attributes":{"MaximumMessageSize":"2048"}}`)
+	m.run(typed(""), "migrate return --yes").ends(0, "jobs: returned 1 message.")
+	m.aws.wantVisible("jobs", 2)
+	m.aws.wantVisible("dead", 1)
+}

@@ -1,0 +1,297 @@
+package upstream_test
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/upstream"
+)
+
+// rolledBack returns a queue that has left Local just now with a message for each word, and its upstream.
+func (n *node) rolledBack(name, bodies string) (here, there queue) {
+	n.w.Helper()
+	here, there = n.pair(name, nil)
+	n.completeSwitch(name, upstream.Local)
+	here.send(bodies)
+	n.completeSwitch(name, upstream.Proxy)
+	return here, there
+}
+
+// tryReturn takes steps as the command does, and adds up their messages.
+func (n *node) tryReturn(name string, force bool) (last upstream.Returned, err error) {
+	var moved int64
+	for range 3600 {
+		last, err = n.Return(n.w.Context(), anybody, named(name), force)
+		moved += last.Moved
+		last.Moved = moved
+		if err != nil || last.IsDone {
+			return last, err
+		}
+		time.Sleep(time.Second)
+	}
+	return last, fmt.Errorf("after an hour the return has %+v", last)
+}
+
+func (n *node) wantReturn(name string, force bool, moved, remaining int64) upstream.Returned {
+	n.w.Helper()
+	got, err := n.tryReturn(name, force)
+	if err != nil || got.Moved != moved || got.Remaining != remaining {
+		n.w.Fatalf("got %+v, %v; want %d moved and %d remaining", got, err, moved, remaining)
+	}
+	return got
+}
+
+// store adds messages to the local queue in any stage.
+func (q queue) store(messages ...engine.NewMessage) {
+	q.w.Helper()
+	_, err := q.engine.Local(q.open(engine.ActionSend).Queue).Store(q.w.Context(), messages, nil)
+	q.w.must(err)
+}
+
+func (q queue) peek() []engine.Peeked {
+	q.w.Helper()
+	page, err := q.open(engine.ActionPeek).Peek(q.w.Context(), engine.PeekParams{Limit: engine.MaxPeek, BodyBytes: engine.WholeBody})
+	q.w.must(err)
+	return page.Messages
+}
+
+// interruptAtSend runs a return on n, and kills n once the upstream has accepted the nth message.
+func (n *node) interruptAtSend(name string, nth int64) {
+	n.w.Helper()
+	var sends atomic.Int64
+	n.w.aws.SetHook(func(action upstream.Action, isResponse bool) error {
+		if action == upstream.ActionSend && isResponse && sends.Add(1) == nth {
+			n.isDead.Store(true)
+			return errDead
+		}
+		return nil
+	})
+	if _, err := n.tryReturn(name, false); err == nil {
+		n.w.Fatal("the return has succeeded on a dead node")
+	}
+	n.kill()
+	n.w.aws.SetHook(nil)
+}
+
+func TestReturnKeepsContentAndDelay(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.pair("mails", func(s *engine.Settings) { s.Delay = time.Hour / 4 })
+		n.completeSwitch("mails", upstream.Local)
+		content := engine.Message{Body: "now", Group: "tenant", Trace: "Root=1", Attributes: []engine.Attribute{{Name: "a", Type: "Binary", Value: []byte{0, 1}}}}
+		here.store(engine.NewMessage{Message: content, Delay: new(time.Duration)}, engine.NewMessage{Message: engine.Message{Body: "later"}, Delay: new(10 * time.Minute)})
+		due := here.peek()[1].Until
+		_, err := n.tryReturn("mails", true)
+		w.wantError(err, engine.InvalidUpstream, "--to proxy")
+		n.completeSwitch("mails", upstream.Proxy)
+		_, err = n.Return(w.Context(), engine.Principal{ID: "application"}, named("mails"), true)
+		w.wantError(err, engine.AccessDenied, "queue:Operate")
+
+		n.wantReturn("mails", false, 2, 0)
+		got := there.peek()
+		slices.SortFunc(got, func(a, b engine.Peeked) int { return cmp.Compare(b.Body, a.Body) })
+		content.ID, content.Sender, content.Digest = got[0].ID, got[0].Sender, got[0].Digest
+		if fmt.Sprint(got[0].Message) != fmt.Sprint(content) || got[0].State != engine.StateVisible || got[0].Receives != 0 {
+			w.Errorf("got %+v, want %+v to be visible and never received", got[0], content)
+		}
+		if late := got[1].Until.Sub(due); late < 0 || late > time.Second {
+			w.Errorf("the delay ends %v late, want at most a second", late)
+		}
+	})
+}
+
+func TestReturnTakesAPoisonMessageFromItsConsumer(t *testing.T) {
+	for _, name := range []string{"mails", "orders.fifo"} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				n := w.start()
+				here, there := n.rolledBack(name, "poison")
+				var hasReturned atomic.Bool
+				var consumers sync.WaitGroup
+				consumers.Go(func() {
+					for !hasReturned.Load() {
+						here.receive(20 * time.Second)
+					}
+				})
+				consumers.Go(func() { // as a function does
+					for ; !hasReturned.Load(); time.Sleep(time.Millisecond * 100) {
+						_, _ = here.open(engine.ActionReceive).Claim(w.Context(), engine.ReceiveParams{Max: 1})
+					}
+				})
+				defer consumers.Wait()
+				defer hasReturned.Store(true)
+				n.wantReturn(name, false, 1, 0)
+				there.wantCount(1)
+			})
+		})
+	}
+}
+
+func TestReturnLetsConsumersFinish(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.rolledBack("orders.fifo", "a1")
+		time.Sleep(time.Minute)
+		held := here.expect("a1")
+		here.store(engine.NewMessage{Message: engine.Message{Body: "a2", Group: "a", Dedup: "a2"}}, engine.NewMessage{Message: engine.Message{Body: "b1", Group: "b", Dedup: "b1"}})
+		step, err := n.Return(w.Context(), anybody, here.name, false)
+		if err != nil || step.IsDone || step.Moved != 1 || !strings.Contains(step.WaitsFor, "in flight") {
+			w.Fatalf("got %+v, %v; want only b1 to move", step, err)
+		}
+		here.delete(held)
+		n.wantReturn("orders.fifo", false, 1, 0)
+		there.drain("b1 a2")
+	})
+}
+
+func TestInterruptedFIFOReturnKeepsTheOrder(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.isCluster = true
+		first, second := w.start(), w.start()
+		_, there := first.rolledBack("orders.fifo", "a1 a2 a3 a4")
+		first.interruptAtSend("orders.fifo", 2)
+		there.wantCount(2)
+
+		time.Sleep(2 * time.Minute)
+		here := second.queue("orders.fifo")
+		here.wantCount(3)
+		_, err := here.trySend("a5")
+		w.wantError(err, engine.UpstreamFailed, "queues migrate return orders.fifo")
+		_, err = second.Switch(w.Context(), anybody, here.name, upstream.SwitchParams{To: upstream.Pull})
+		w.wantError(err, engine.InvalidUpstream, "queues migrate return orders.fifo")
+		here.delete(here.expect("a1 a2"))
+		here.expect("")
+
+		second.wantReturn("orders.fifo", false, 3, 0)
+		here.send("a5")
+		here.drain("a3 a4 a5")
+	})
+}
+
+func TestInterruptedReturnReleasesAStandardQueue(t *testing.T) {
+	inWorld(t, func(w *world) {
+		first := w.start()
+		_, there := first.rolledBack("mails", "a")
+		first.interruptAtSend("mails", 1)
+		there.drain("a")
+		second := w.start()
+		second.queue("mails").drain("a")
+		if !second.status("mails").IsReturning || !second.wantReturn("mails", false, 0, 0).IsDone || second.status("mails").IsReturning {
+			w.Error("want the status to show the return until it has been repeated")
+		}
+	})
+}
+
+func TestReturnedFIFOMessageIsNoDuplicateOfItsOriginal(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		_, there := n.pair("orders.fifo", nil)
+		there.send("a1")
+		n.completeSwitch("orders.fifo", upstream.Pull)
+		time.Sleep(time.Second)
+		n.completeSwitch("orders.fifo", upstream.Proxy)
+		n.wantReturn("orders.fifo", false, 1, 0)
+		there.drain("a1")
+	})
+}
+
+func TestFIFOReturnNeedsAnEmptyUpstream(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.rolledBack("orders.fifo", "a1")
+		time.Sleep(time.Minute)
+		here.send("a2")
+		_, err := n.tryReturn("orders.fifo", false)
+		w.wantError(err, engine.InvalidUpstream, "--to pull")
+
+		n.completeSwitch("orders.fifo", upstream.Pull) // as the error advises
+		time.Sleep(time.Second)
+		n.completeSwitch("orders.fifo", upstream.Proxy)
+		n.wantReturn("orders.fifo", false, 2, 0)
+		here.store(engine.NewMessage{Message: engine.Message{Body: "a0", Group: "a", Dedup: "a0"}})
+		n.wantReturn("orders.fifo", true, 1, 0)
+		there.drain("a1 a2 a0")
+	})
+}
+
+func TestRefusedMessagesStayLocal(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.pair("mails", func(s *engine.Settings) { s.MaxMessageBytes = 1024 })
+		here.store(
+			engine.NewMessage{Message: engine.Message{Body: strings.Repeat("a", 1025)}},
+			engine.NewMessage{Message: engine.Message{Body: strings.Repeat("a", engine.ChunkBytes+1)}},
+			engine.NewMessage{Message: engine.Message{Body: "tomorrow"}, Delay: new(24 * time.Hour)},
+			engine.NewMessage{Message: engine.Message{Body: "fine"}})
+		got := fmt.Sprint(n.wantReturn("mails", false, 1, 3).Refused)
+		for _, want := range []string{"MaximumMessageSize is 1024", "larger than 1 MiB", "only 15 minutes"} {
+			if !strings.Contains(got, want) {
+				w.Errorf("got %s, want %q", got, want)
+			}
+		}
+		there.drain("fine")
+		if len(here.receive(0)) == 0 {
+			w.Error("consumers do not get the refused messages")
+		}
+	})
+}
+
+func TestRefusedFIFOMessageHoldsBackItsGroup(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.pair("orders.fifo", func(s *engine.Settings) { s.MaxMessageBytes = 1024 })
+		for _, body := range []string{"a1", strings.Repeat("a", 1025), "a3"} {
+			here.store(engine.NewMessage{Message: engine.Message{Body: body, Group: "a", Dedup: body[:2]}})
+		}
+		w.breakCalls(upstream.ActionSend, &engine.Error{Code: engine.UpstreamRejected, Text: "too many attributes"})
+		if got := n.wantReturn("orders.fifo", false, 0, 3).Refused; len(got) != 1 || got[0].Reason != "too many attributes" {
+			w.Errorf("got %+v, want the upstream's reason for the first message", got)
+		}
+		w.breakCalls(upstream.ActionSend, &engine.Error{Code: engine.Throttled, Text: "slow down"})
+		_, err := n.tryReturn("orders.fifo", false)
+		w.wantError(err, engine.InvalidUpstream, "slow down")
+		w.aws.SetHook(nil)
+
+		n.wantReturn("orders.fifo", false, 1, 2)
+		here.drain("a1")
+		n.wantReturn("orders.fifo", true, 1, 1)
+		there.drain("a3")
+		here.send("b1")
+	})
+}
+
+func TestConcurrentReturnsSendEachMessageOnce(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.isCluster = true
+		nodes := []*node{w.start(), w.start()}
+		const backlog = 200
+		here, there := nodes[0].rolledBack("mails", strings.Repeat("m ", backlog))
+		time.Sleep(time.Minute)
+		w.aws.SetHook(func(upstream.Action, bool) error {
+			time.Sleep(200 * time.Millisecond)
+			return nil
+		})
+		step, err := nodes[0].Return(w.Context(), anybody, here.name, false)
+		if err != nil || step.Moved == 0 || step.Remaining == 0 || step.Moved+step.Remaining != backlog {
+			w.Fatalf("got %+v, %v; want a part of the backlog", step, err)
+		}
+		var operators sync.WaitGroup
+		for _, n := range nodes {
+			operators.Go(func() {
+				if _, err := n.tryReturn("mails", false); err != nil {
+					w.Error(err)
+				}
+			})
+		}
+		operators.Wait()
+		here.wantCount(0)
+		there.wantCount(backlog)
+	})
+}
