@@ -248,7 +248,20 @@ func (s *Service) SwitchRisks(ctx context.Context, q *engine.Queue) (risks []str
 		const text = `Its oldest messages may have been returned, and would be pulled behind the local messages. Finish "queues migrate return %s" first.`
 		risks = append(risks, fmt.Sprintf(text, q.Name.Name))
 	}
-	return risks, nil
+	if !current.HeldUntil.IsZero() || s.o.NeedsReceives == nil {
+		return risks, nil
+	}
+	// SQS does not report its consumers, so any queue may have one, except a dead-letter queue.
+	sources, err := s.engine.Local(q).Sources(ctx)
+	if err != nil || len(sources) > 0 {
+		return risks, err
+	}
+	needsReceives, err := s.o.NeedsReceives(ctx, q.Name)
+	if needsReceives {
+		risks = append(risks, "No consumer has polled it through this server, and a switch would take the messages from any consumer of the upstream, such as a Lambda trigger. "+
+			"Point its consumers at this server first.")
+	}
+	return risks, err
 }
 
 // check returns the obstacles and warnings for pulling messages from q's upstream into q. It runs [Check]

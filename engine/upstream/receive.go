@@ -28,6 +28,7 @@ func (s *Service) Receive(ctx context.Context, q *engine.Queue, p engine.Receive
 	case l == nil || q.Paused:
 		return s.engine.Local(q).Receive(ctx, p)
 	}
+	l.recordFirstReceive(ctx)
 	r := &receiver{link: l, localQueue: s.engine.Local(q), p: p, ends: s.clock.Now().Add(p.Wait), visibility: q.VisibilityTimeout, emptyCheck: minEmptyCheck}
 	if p.Visibility != nil {
 		r.visibility = *p.Visibility
@@ -38,6 +39,15 @@ func (s *Service) Receive(ctx context.Context, q *engine.Queue, p engine.Receive
 			return res, err
 		}
 	}
+}
+
+// recordFirstReceive stores that a consumer uses this server. After a failure, the next receive tries again.
+func (l *link) recordFirstReceive(ctx context.Context) {
+	if known, _ := l.cached(); !known.HeldUntil.IsZero() || known.unreadable {
+		return
+	}
+	_, _ = l.update(ctx, func(s *state) { s.HeldUntil = engine.Latest(s.HeldUntil, l.clock.Now()) })
+	_, _ = l.refresh(ctx, l.id)
 }
 
 // receiver holds the state of one receive call on a queue that has an upstream.

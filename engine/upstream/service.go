@@ -32,6 +32,9 @@ type Options struct {
 	Unprotected bool
 	// Topics returns the names of the topics that deliver to a queue. It may be nil.
 	Topics func(context.Context, engine.QueueName) ([]string, error)
+	// NeedsReceives reports whether only receives can show that a queue's consumers use this server. That is false
+	// if the queue has a function or a push subscription, or is a topic's dead-letter queue. Nil disables that check.
+	NeedsReceives func(context.Context, engine.QueueName) (bool, error)
 	// StartsPaused reports whether a new upstream is paused, as after a restore. It may be nil.
 	StartsPaused func(context.Context) (bool, error)
 	// Clock defaults to the engine's clock. It must not be an adjustable clock, because upstreams run in

@@ -62,7 +62,8 @@ type state struct {
 	// LeftProxy and LeftLocal are when those stages last ended.
 	LeftProxy time.Time `json:"leftProxy,omitzero"`
 	LeftLocal time.Time `json:"leftLocal,omitzero"`
-	// HeldUntil is the time by which all upstream receipt handles of FIFO consumers have expired.
+	// HeldUntil is the time by which all upstream receipt handles of FIFO consumers have expired. On any queue, it is
+	// zero only until the first receive. A separate field for that would make the record unreadable to older nodes.
 	HeldUntil time.Time `json:"heldUntil,omitzero"`
 	// QuietSince is when Closing last saw a sign that an acknowledged send may still be upstream.
 	QuietSince time.Time `json:"quietSince,omitzero"`

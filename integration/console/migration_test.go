@@ -21,6 +21,7 @@ func TestMigrationOfAnAttachedAccount(t *testing.T) {
 	p := open(t, s.console, "/migration")
 	p.see("No migration in progress")
 	s.admin("PUT", "/migration/account", fmt.Sprintf(`{"endpoint": %q}`, aws.Endpoint), &struct{}{})
+	s.receive("billing", 1, 0) // a switch needs a consumer
 
 	p.visit("/")
 	p.click("link", "Migration")

@@ -25,6 +25,7 @@ func TestSwitchToLocalAndBack(t *testing.T) {
 		s.admin("PUT", "/queues/"+name+"/upstream", address, &struct{}{})
 	}
 
+	s.receive("jobs", 1, 0) // a switch needs a consumer
 	p := open(t, s.console, "/")
 	p.has("link", "plain")
 	p.has("link", "jobs proxy")

@@ -202,7 +202,7 @@ func (o *operator) attach() {
 
 // switchByAPI makes a switch that the runbook has no command for. collection is "queues" or "topics".
 func (o *operator) switchByAPI(collection, name string, in apitypes.Switch) error {
-	return o.call(o.t.Context(), http.MethodPost, o.anyNode().AdminURL()+"/api/"+collection+"/"+o.prefix+name+"/upstream/switch", in, nil)
+	return o.postSwitch(o.anyNode().AdminURL()+"/api/"+collection+"/"+o.prefix+name+"/upstream", in)
 }
 
 func (o *operator) migration() (m apitypes.Migration) {

@@ -124,12 +124,17 @@ func (o *operator) purgeAndDelete(name string, queue sdkClient) {
 func TestFirstPolicyMigratesButChangesNothing(t *testing.T) {
 	t.Parallel()
 	a := newApplication(newOperator(t, startFakeAccount(t, fakeaws.Behavior{}, runbookPolicies(t)[:1]), false))
-	url := a.declare(firstRelease, a.account.direct)["billing"]
+	urls := a.declare(firstRelease, a.account.direct)
 	a.attach()
+	sdk := sqs.NewFromConfig(a.throughQueues())
+	for _, url := range urls { // a switch needs a consumer
+		_, err := sdk.ReceiveMessage(t.Context(), &sqs.ReceiveMessageInput{QueueUrl: &url})
+		check(t, err)
+	}
 	a.switchQueues()
 	a.switchTopics()
 
-	sdk := sqs.NewFromConfig(a.throughQueues())
+	url := urls["billing"]
 	_, err := sdkClient{sdk, url}.send(t.Context(), "kept", nil, nil)
 	check(t, err)
 	denied := map[string]error{}

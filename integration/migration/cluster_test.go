@@ -178,5 +178,21 @@ func (c *cluster) status(name string) (u apitypes.Upstream, err error) {
 }
 
 func (c *cluster) requestStage(name string, to upstream.Stage) error {
-	return c.call(c.t.Context(), http.MethodPost, c.upstreamURL(name)+"/switch", apitypes.Switch{To: to}, nil)
+	return c.postSwitch(c.upstreamURL(name), apitypes.Switch{To: to})
+}
+
+// postSwitch requests a switch. If no consumer has started yet, it first forces the queue to Pull, which
+// leaves the waits of a FIFO queue in place.
+func (c *cluster) postSwitch(upstreamURL string, in apitypes.Switch) error {
+	post := func(in apitypes.Switch) error {
+		return c.call(c.t.Context(), http.MethodPost, upstreamURL+"/switch", in, nil)
+	}
+	err := post(in)
+	if err == nil || !strings.Contains(err.Error(), "No consumer has polled") {
+		return err
+	}
+	if err := post(apitypes.Switch{To: upstream.Pull, Force: true}); err != nil || in.To == upstream.Pull {
+		return err
+	}
+	return post(in)
 }

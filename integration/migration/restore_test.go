@@ -161,7 +161,7 @@ func TestRestoredStrictServerLeavesAWSAloneUntilResumed(t *testing.T) {
 		check(t, send(c.sdk, pages, secret))
 		c.command("alarm channel create ops --topic alerts")
 		c.command("alarm create backlog --metric ApproximateNumberOfMessagesVisible --above 0 --notify ops --queue", jobs)
-		c.command("migrate switch --to pull --yes", jobs)
+		c.command("migrate switch --to pull --yes --force", jobs)
 		check(t, send(c.sdk, jobs, secret))
 		awaitMessage(t, c.sdk, pages, `\"NewStateValue\":\"ALARM\"`)
 

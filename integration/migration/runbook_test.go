@@ -27,9 +27,9 @@ func followRunbook(t *testing.T, acct *account) {
 
 	t.Log("attach and migrate")
 	a.attach()
-	a.run("queues migrate check")
 	a.deploy(firstRelease, a.throughQueues())
 	a.awaitTraffic()
+	a.run("queues migrate check")
 	a.switchQueues()
 	a.switchTopics()
 

@@ -43,6 +43,13 @@ func (m move) add(name string) *process {
 	return m.run(typed(""), "migrate attach --profile work --upstream-region us-east-1", name, m.urlOf(name)).ends(0)
 }
 
+// poll shows the server that the queues have consumers, and leaves their messages visible.
+func (m move) poll(names ...string) {
+	for _, name := range names {
+		m.sqs("ReceiveMessage", `{"QueueUrl":"`+name+`","VisibilityTimeout":0}`)
+	}
+}
+
 // wantRow wants a line that begins with the cells, whatever the spaces between them.
 func (p *process) wantRow(cells string) {
 	p.w.t.Helper()
@@ -101,6 +108,7 @@ func TestUpstreamIsAddedShownAndRemoved(t *testing.T) {
 	m.run(typed(""), "purge jobs --dry-run").ends(1, "cannot purge jobs")
 	m.run(typed(""), "delete jobs --dry-run").ends(0, "It has an upstream")
 
+	m.poll("jobs")
 	m.run(typed(""), "migrate switch jobs --to pull --yes").ends(0)
 	m.run(typed(""), "migrate detach jobs").ends(1, "switch it to local or proxy first")
 	m.run(typed(""), "migrate detach jobs --force").ends(0, "Detached jobs")
@@ -111,6 +119,7 @@ func TestSwitch(t *testing.T) {
 	m := newMove(t, "jobs", "jobs.fifo", "other")
 	for _, name := range []string{"jobs", "jobs.fifo", "other"} {
 		m.add(name)
+		m.poll(name)
 	}
 	m.run(typed(""), "migrate switch jobs --to local --dry-run").ends(0).wantLastLine("jobs would switch from proxy to local.")
 	m.run(piped(""), "migrate switch jobs --to local").ends(2, "pass --yes")
@@ -130,6 +139,24 @@ func TestSwitch(t *testing.T) {
 		m.wantListed(row)
 	}
 	m.run(typed(""), "migrate switch --queue none* --to proxy").ends(1, "no queue that matches")
+}
+
+func TestQueueWithoutAKnownConsumerStaysInProxy(t *testing.T) {
+	m := newMove(t)
+	m.aws.applyConfig("queues: {dead: , pushed: , jobs: {redrive: {deadLetterQueue: dead, maxReceiveCount: 3}}}").ends(0)
+	m.run(typed(""), "migrate attach --profile work --endpoint http://"+m.aws.app.Load().Addr()).ends(0)
+	m.applyConfig("queues: {pushed: {consumer: {endpoint: 'http://127.0.0.1:1/'}}}").ends(0)
+	m.run(typed(""), "migrate check jobs").ends(1).wantRow("jobs stop No consumer has polled it")
+	m.run(typed(""), "migrate switch jobs --to local --dry-run").ends(1, "No consumer")
+	m.run(typed(""), "migrate switch jobs --to pull --dry-run --force").ends(0)
+	if status := m.run(typed(""), "migrate status").ends(0, "No consumer", "Next: queues migrate switch pushed"); strings.Contains(status.out.String(), "switch jobs") {
+		t.Errorf("the status recommends the switch:\n%s", &status.out)
+	}
+
+	m.poll("jobs")
+	m.stop()
+	m.start()
+	m.run(typed(""), "migrate check").ends(0)
 }
 
 func TestRedriveReportsTheDeadLettersThatStayUpstream(t *testing.T) {
@@ -159,11 +186,13 @@ func (f *fixture) applyConfig(text string) *process {
 func TestAccountIsMigratedAcrossARestore(t *testing.T) {
 	m, attach := newAccountMove(t)
 	m.run(typed(""), attach).ends(0, "with 1 queue and 1 topic")
+	m.poll("jobs")
 	m.run(typed(""), "migrate status").ends(0, "Next: queues migrate switch jobs --to pull", "The queue jobs is not local.").wantRow("news proxy")
 	m.run(typed(""), "topic publish news forwarded").ends(0, "Published to news on AWS")
 	m.aws.wantVisible("jobs", 1)
 	m.sqs("CreateQueue", `{"QueueName":"new"}`)
 	m.aws.wantVisible("new", 0)
+	m.poll("new")
 	m.run(typed(""), "migrate switch --topic news --to local").ends(1, "jobs is not local")
 	m.run(typed(""), "migrate switch --queue * --to local --yes").ends(0)
 	m.run(typed(""), "migrate switch --topic news --to local").ends(0).wantLastLine("To undo: queues migrate switch --topic news --to proxy")
@@ -220,6 +249,7 @@ func TestOneFailedCheckPreventsAllSwitches(t *testing.T) {
 	m.aws.sqs("DeleteQueue", `{"QueueUrl":"jobs-lost"}`)
 	m.add("jobs")
 	m.add("jobs-lost").wantRow("Attached jobs-lost")
+	m.poll("jobs")
 	m.run(typed(""), "migrate check jobs").ends(0).wantRow("jobs ok Messages upstream: 0.")
 	m.run(typed(""), "migrate check").ends(1).wantRow("jobs-lost stop The upstream cannot be read: the upstream queue does not exist")
 	m.run(typed(""), "migrate switch --queue jobs* --to pull --yes").ends(1, "jobs-lost: ", "cannot leave the stage proxy")
@@ -238,6 +268,7 @@ func TestServerForDevelopmentOnlyProxies(t *testing.T) {
 func TestRestoredUpstreamWaitsToBeResumed(t *testing.T) {
 	m := newMove(t, "jobs")
 	m.add("jobs")
+	m.poll("jobs")
 	m.run(typed(""), "migrate switch jobs --to local --yes").ends(0)
 	said := m.restore()
 	if !strings.Contains(said, "upstreams paused: 1") {

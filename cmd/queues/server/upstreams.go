@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"os"
+	"slices"
 	"strconv"
 	"time"
 
@@ -17,14 +18,15 @@ import (
 // runs.
 func (s *Server) newUpstreams() *upstream.Service {
 	o := upstream.Options{
-		Connect:      sqsclient.Connector(s.pusher.UpstreamTransport, &s.awsProfiles),
-		IsOperator:   s.credentials.isOperator,
-		Log:          s.log,
-		Topics:       s.topics.DeliveringTo,
-		StartsPaused: func(ctx context.Context) (bool, error) { return consumer.IsRestored(ctx, s.engine) },
-		Waits:        upstreamWaits(),
-		Memory:       gatewayMemory{s},
-		Unprotected:  s.config.Insecure && s.credentials.keys == nil,
+		Connect:       sqsclient.Connector(s.pusher.UpstreamTransport, &s.awsProfiles),
+		IsOperator:    s.credentials.isOperator,
+		Log:           s.log,
+		Topics:        s.topics.DeliveringTo,
+		NeedsReceives: s.needsReceives,
+		StartsPaused:  func(ctx context.Context) (bool, error) { return consumer.IsRestored(ctx, s.engine) },
+		Waits:         upstreamWaits(),
+		Memory:        gatewayMemory{s},
+		Unprotected:   s.config.Insecure && s.credentials.keys == nil,
 	}
 	if s.config.Dev {
 		o.OnlyProxy = "it is for development, and may lose its data"
@@ -34,6 +36,15 @@ func (s *Server) newUpstreams() *upstream.Service {
 		o.Clock = engine.NewSystemClock()
 	}
 	return upstream.New(s.engine, o)
+}
+
+// needsReceives implements [upstream.Options].NeedsReceives.
+func (s *Server) needsReceives(ctx context.Context, queue engine.QueueName) (bool, error) {
+	if slices.ContainsFunc(s.consumers.List(), func(c consumer.Status) bool { return c.Queue == queue }) {
+		return false, nil
+	}
+	isDeadLetterQueue, err := s.topics.DeadLetterQueues(ctx)
+	return !isDeadLetterQueue[queue], err
 }
 
 // gatewayMemory is the budget of --max-memory. It looks the gateway up for each call, because the gateway is

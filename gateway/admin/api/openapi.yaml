@@ -357,7 +357,7 @@ paths:
               required: [to]
               properties:
                 to: {$ref: '#/components/schemas/TargetStage'}
-                force: {type: boolean, description: "Skip the waits of a FIFO queue, at the risk of its order, and pull despite a low maxReceiveCount or a FIFO delay."}
+                force: {type: boolean, description: "Skip the waits of a FIFO queue, at the risk of its order, and pull despite a low maxReceiveCount, a FIFO delay, no known consumer or an unfinished return."}
                 dryRun: {type: boolean}
       responses:
         '200':
