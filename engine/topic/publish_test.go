@@ -67,7 +67,7 @@ func TestRejectedCopyIsDeadLetteredOrDropped(t *testing.T) {
 		reason  string
 	}{
 		"Missing":        {"missing", Message{Body: "m"}, DeadLettered, "the queue missing does not exist"},
-		"ManyAttributes": {"q", Message{Body: "m", Attributes: make([]engine.Attribute, 11)}, Dropped, "at most 10 attributes"},
+		"ManyAttributes": {"q", Message{Body: "m", Attributes: make([]engine.Attribute, 11)}, DeadLettered, "at most 10 attributes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inFakeTime(t, func(t *testing.T) {

@@ -140,10 +140,6 @@ func (r *router) route(ctx context.Context, m *outgoing) (copies []engine.Copy, 
 func (r *router) copyFor(ctx context.Context, m *outgoing, sub *Subscription) (none engine.Copy, _ Outcome, _ error) {
 	s := r.service
 	outcome := Outcome{Subscription: sub, Result: Dropped}
-	if sub.Raw && sub.Protocol == SQS && len(m.Attributes) > maxRawAttributes { // AWS does not dead-letter it either
-		outcome.Reason = fmt.Sprintf("a raw message for a queue can have at most %d attributes", maxRawAttributes)
-		return none, outcome, nil
-	}
 	c, err := r.content(ctx, m, sub)
 	if err != nil {
 		return none, outcome, err
@@ -156,6 +152,9 @@ func (r *router) copyFor(ctx context.Context, m *outgoing, sub *Subscription) (n
 		return none, outcome, err
 	}
 	outcome.Reason = to.rejectionReason(&c.Message)
+	if len(c.Attributes) > maxRawAttributes { // unlike on AWS, the dead-letter queue still accepts the copy
+		outcome.Reason = fmt.Sprintf("a raw message for a queue can have at most %d attributes", maxRawAttributes)
+	}
 	if outcome.Reason == "" {
 		outcome.Result = Delivered
 		return r.addressed(c, m, sub, to.Queue), outcome, nil

@@ -121,14 +121,12 @@ func TestSNSCopies(t *testing.T) {
 			e.equal(attributesOf(m), attrs{"s": "String v", "n": "Number.java.lang.Long 1", "b": "Binary \x00\xff", "a": "String.Array [1]"})
 		},
 		"ElevenAttributesOnlyInAnEnvelope": func(e *env) {
-			e.createQueue("dead", nil)
-			e.connect("<topic>", "raw", attrs{"RawMessageDelivery": "true", "RedrivePolicy": redriveTo("<sqs>:dead")})
+			e.connect("<topic>", "raw", raw)
 			e.publish("<topic>", withAttributes("ten", numbered(10, "a# String v")...))
 			e.connect("<topic>", "q", nil)
 			e.publish("<topic>", withAttributes("eleven", numbered(11, "a# String v")...))
 			e.equal(len(e.receiveEnvelope("q").MessageAttributes), 11)
 			e.wantBodies("raw", "ten")
-			e.wantBodies("dead")
 		},
 		"GroupFromStandardToStandard": func(e *env) {
 			e.connect("<topic>", "q", raw)

@@ -252,3 +252,12 @@ func TestDiff50OnlyFiveTokensConfirm(t *testing.T) {
 	e.wantCall("ConfirmSubscription", "TopicArn=<topic>&Token="+tokens[0], invalid("Token"))
 	e.must("ConfirmSubscription", "TopicArn=<topic>&Token="+tokens[1])
 }
+
+func TestDiff56RawCopyWithElevenAttributesIsDeadLettered(t *testing.T) {
+	e := newEnv(t, shared)
+	e.createQueue("dead", nil)
+	e.connect("<topic>", "raw", attrs{"RawMessageDelivery": "true", "RedrivePolicy": redriveTo("<sqs>:dead")})
+	e.publish("<topic>", withAttributes("eleven", numbered(11, "a# String v")...))
+	e.wantBodies("raw")
+	e.wantBodies("dead", "eleven")
+}
