@@ -49,7 +49,7 @@ var attributes = withSettings(map[string]attribute{
 	"ApproximateNumberOfMessages":           countAttribute(func(n engine.Counts) int64 { return n.Visible }),
 	"ApproximateNumberOfMessagesDelayed":    countAttribute(func(n engine.Counts) int64 { return n.Delayed }),
 	"ApproximateNumberOfMessagesNotVisible": countAttribute(func(n engine.Counts) int64 { return n.InFlight }),
-	"CreatedTimestamp":                      readOnly(func(q *engine.Queue) string { return strconv.FormatInt(q.Created.Unix(), 10) }),
+	"CreatedTimestamp":                      readOnly(func(q *engine.Queue) string { return strconv.FormatInt(q.CreatedTimestamp().Unix(), 10) }),
 	"LastModifiedTimestamp":                 readOnly(func(q *engine.Queue) string { return strconv.FormatInt(q.Modified.Unix(), 10) }),
 	"QueueArn":                              readOnly(func(q *engine.Queue) string { return QueueARN(q.Name) }),
 })

@@ -35,6 +35,7 @@ func (s *Service) listMessageMoveTasks(ctx context.Context, c Caller, in *sqs.Li
 	}
 	out := &sqs.ListMessageMoveTasksOutput{}
 	for _, t := range tasks {
+		t.Started = s.engine.WallTime(t.Started)
 		out.Results = append(out.Results, moveTaskEntry(t))
 	}
 	return Result{Output: out}, nil

@@ -143,6 +143,9 @@ func (e *Engine) Encrypts(q *Queue) (bool, error) {
 // Clock returns the engine's clock.
 func (e *Engine) Clock() SteppedClock { return e.clock }
 
+// WallTime converts a time of the engine's clock to the wall time that users are shown.
+func (e *Engine) WallTime(t time.Time) time.Time { return SkewOf(e.clock).Wall(t) }
+
 // Namespaces returns up to limit namespaces that contain a queue with the given name, so that an error can
 // point a caller to the right account or region. It omits hidden namespaces.
 func (e *Engine) Namespaces(ctx context.Context, name string, limit int) ([]Namespace, error) {

@@ -120,6 +120,12 @@ type Delivery struct {
 	Receives int
 	// Source is the queue from which the message was dead-lettered, or zero if it is not a dead letter.
 	Source QueueName
-	// Deadline is when the message becomes visible again.
+	// Deadline is when the message becomes visible again, by the engine's clock.
 	Deadline time.Time
+	// Ahead is how far the engine's clock was ahead of the wall clock during the receive. Sent and
+	// FirstReceived are wall time.
+	Ahead time.Duration
 }
+
+// VisibleAt returns Deadline as wall time.
+func (d *Delivery) VisibleAt() time.Time { return Skew{Ahead: d.Ahead}.Wall(d.Deadline) }

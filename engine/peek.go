@@ -74,7 +74,8 @@ type Peeked struct {
 	// Sent is when its retention began, Arrived when it came into this queue. They
 	// differ for the dead letters of standard queues.
 	Sent, Arrived time.Time
-	// SentTimestamp is the send time that consumers see, as in [Delivery].Sent.
+	// SentTimestamp is the send time that consumers see, as in [Delivery].Sent. It and FirstReceived are
+	// wall time, and the other times use the engine's clock.
 	SentTimestamp time.Time
 	// Receives counts the message's receives in all queues, and ReceivesHere only in this queue.
 	Receives, ReceivesHere int

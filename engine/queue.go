@@ -72,9 +72,14 @@ type Queue struct {
 	Settings
 	Tags map[string]string
 	// Created and Modified are when the queue was made and when its settings
-	// last changed, to the millisecond.
+	// last changed, to the millisecond. Modified is wall time. Created uses the
+	// engine's clock, which was then CreatedAhead ahead of the wall clock.
 	Created, Modified time.Time
+	CreatedAhead      time.Duration
 }
+
+// CreatedTimestamp returns Created as wall time.
+func (q *Queue) CreatedTimestamp() time.Time { return q.Created.Add(-q.CreatedAhead) }
 
 // The random part of a slug.
 const (

@@ -70,6 +70,7 @@ func (untrackedClock) End()                              {}
 func (untrackedClock) Select(s Signals) <-chan struct{}  { return s.Select() }
 func (untrackedClock) SetExternalWait(bool)              {}
 func (untrackedClock) Frozen() bool                      { return false }
+func (c untrackedClock) Skew() Skew                      { return SkewOf(c.Clock) }
 func (c untrackedClock) NewRateTimer(at time.Time) Timer { return c.NewTimer(at) }
 func (c untrackedClock) NewTimeout(at time.Time) Timer   { return c.NewTimer(at) }
 

@@ -33,7 +33,7 @@ import (
 //
 // Intervals are half-open: a message is visible exactly at its deadline, and gone exactly at the end of
 // its retention period. While the clock is not trusted, no message expires. An overdue message can then
-// still be received, block its group and be moved.
+// still be received, block its group and be moved. Retention never counts from before [Skew.RetainFrom].
 //
 // # Partitions
 //

@@ -34,10 +34,25 @@ type StoreStatus struct {
 	Undelivered int64
 	// Workers is how many transactions on messages this node runs at a time; zero for an embedded store.
 	Workers int
+	// Clock says whether expiry is suspended because the clock may be wrong.
+	Clock ClockState
 	// DeletedWithQueues counts the messages that this node has deleted along with their queues since it
 	// started. It leaves out hidden queues, and queues whose state is corrupt.
 	DeletedWithQueues int64
 }
+
+// ClockState says whether a store trusts its clock. No message expires unless the state is [ClockTrusted].
+type ClockState uint8
+
+// The states of a store's clock.
+const (
+	ClockTrusted ClockState = iota
+	// ClockUnconfirmed follows a start long after the last commit. The store cannot tell that from a jump of
+	// the clock, but usually the server was only stopped or idle.
+	ClockUnconfirmed
+	// ClockSuspect means that the clock has jumped forward, is unset, or differs from the database's clock.
+	ClockSuspect
+)
 
 // LockHolder describes a session of the database that keeps a queue locked.
 type LockHolder struct {

@@ -5,24 +5,16 @@ import (
 	"time"
 )
 
-// The clock is not trusted for jumpDistrust after the wall clock jumps forward by more than jumpThreshold
-// relative to the monotonic clock. A wrong clock is usually corrected within minutes.
-const (
-	jumpThreshold = time.Hour
-	jumpDistrust  = 10 * time.Minute
-	// aheadDistrust limits how long the clock is distrusted for being ahead. It is SQS's maximum retention
-	// period.
-	aheadDistrust = 14 * 24 * time.Hour
-)
+// jumpDistrust is how long the clock is not trusted after the wall clock jumps forward by more than
+// [MaxClockError]. A wrong clock is usually corrected within minutes.
+const jumpDistrust = 10 * time.Minute
 
 // SystemClock follows the machine's wall clock but never runs backwards: while
 // the wall clock is behind the last returned time, it advances by monotonic
-// time.
+// time, and reports the difference as its [Skew].
 //
-// It is not trusted for ten minutes after a leap ahead of more than an hour. It
-// is also not trusted while it is more than an hour ahead of the wall clock,
-// since one of the two was wrong. That distrust ends after the longest
-// retention, when older messages have expired by either clock.
+// It is not trusted for ten minutes after a leap ahead of more than an hour, and
+// while the wall clock is unset.
 type SystemClock struct {
 	source func() reading
 	mu     sync.Mutex
@@ -31,10 +23,7 @@ type SystemClock struct {
 	value time.Time
 	// distrusted is the monotonic time at which the distrust after a forward jump ends.
 	distrusted time.Duration
-	// ahead is true while this clock is more than jumpThreshold ahead of the wall clock. since is the
-	// monotonic time at which ahead last changed.
-	ahead bool
-	since time.Duration
+	skew       Skew
 }
 
 // reading is one sample of the wall clock and the monotonic clock.
@@ -74,34 +63,54 @@ func (c *SystemClock) Now() time.Time {
 }
 
 // JumpTo moves the clock forward to at, unless it is already later. A store calls it with the time of its
-// last commit, so that time never runs backwards across a restart.
+// last commit, so that time never runs backwards across a restart. It does not change [Skew].Doubted,
+// because only the store knows whether the resulting skew is new.
 func (c *SystemClock) JumpTo(at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.step()
-	if c.value.Before(at) {
-		c.value = at
-		c.step()
-	}
+	c.value = Latest(c.step(), at)
+	c.measureAhead()
 }
 
 // step samples the source and returns the clock's time.
 func (c *SystemClock) step() time.Time {
 	now := c.source()
 	passed := now.mono - c.last.mono
-	if now.wall.Sub(c.last.wall)-passed > jumpThreshold {
-		c.distrusted = now.mono + jumpDistrust
-	}
+	jumped := now.wall.Sub(c.last.wall)-passed > MaxClockError
 	c.last = now
 	// If the wall clock was set back, keep advancing. Waiting for it would freeze
 	// every deadline.
 	c.value = Latest(c.value.Add(passed), now.wall)
-	far := c.value.Sub(now.wall) > jumpThreshold
-	if far != c.ahead {
-		c.ahead = far
-		c.since = now.mono
+	if jumped {
+		c.distrusted = now.mono + jumpDistrust
+		c.skew.Doubted = c.value.Add(jumpDistrust)
+	}
+	wasLarge := c.skew.IsLarge()
+	c.measureAhead()
+	if c.skew.IsLarge() && !wasLarge {
+		c.skew.Doubted = Latest(c.skew.Doubted, c.value)
 	}
 	return c.value
+}
+
+// measureAhead updates the skew. It ignores changes of less than a second, so that the jitter between
+// samples cannot reorder timestamps.
+func (c *SystemClock) measureAhead() {
+	ahead := c.value.Sub(c.last.wall).Round(time.Millisecond)
+	switch {
+	case ahead < time.Second || WallClockIsUnset(c.last.wall, c.value):
+		c.skew.Ahead = 0
+	case (ahead - c.skew.Ahead).Abs() >= time.Second:
+		c.skew.Ahead = ahead
+	}
+}
+
+// Skew returns how the clock differs from the wall clock.
+func (c *SystemClock) Skew() Skew {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.step()
+	return c.skew
 }
 
 // NewTimer makes a timer that fires once the clock reaches at.
@@ -112,12 +121,12 @@ func (c *SystemClock) NewTimer(at time.Time) Timer {
 }
 
 // Trusted reports whether messages may expire. It is false for ten minutes after a large forward jump, and
-// while this clock is far ahead of the wall clock.
+// while the wall clock is unset.
 func (c *SystemClock) Trusted() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.step()
-	return c.last.mono >= c.distrusted && (!c.ahead || c.last.mono-c.since >= aheadDistrust)
+	return c.last.mono >= c.distrusted && !WallClockIsUnset(c.last.wall, c.value)
 }
 
 type systemTimer struct {

@@ -87,8 +87,8 @@ func TestSystemClockHandlesWallClockJumps(t *testing.T) {
 	if got := step(time.Second, 0).Sub(first); got != 2*time.Second {
 		t.Errorf("beside a wall that is behind the clock moved by %v, want 2s", got)
 	}
-	if c.Trusted() {
-		t.Error("trusted two hours ahead of the wall")
+	if got, want := c.Skew(), (Skew{Ahead: 2 * time.Hour, Doubted: first.Add(time.Second)}); got != want || !c.Trusted() {
+		t.Errorf("two hours ahead of the wall the skew is %+v, want %+v and a trusted clock", got, want)
 	}
 	step(0, 45*time.Minute)
 	step(0, 45*time.Minute)
@@ -153,23 +153,33 @@ func TestSystemClockJumpTo(t *testing.T) {
 	now.mono = 2 * time.Hour
 	now.wall = now.wall.Add(2 * time.Hour)
 	c.JumpTo(now.wall.Add(24 * time.Hour))
-	if c.Trusted() {
-		t.Error("trusted a day ahead of the wall")
-	}
-	now.mono += 13 * 24 * time.Hour
-	now.wall = now.wall.Add(13 * 24 * time.Hour)
-	if c.Trusted() {
-		t.Error("trusted after 13 days, a day ahead of the wall")
-	}
-	now.mono += 25 * time.Hour
-	now.wall = now.wall.Add(25 * time.Hour)
-	if !c.Trusted() {
-		t.Error("not trusted after 14 days: what is left is of this clock's time")
+	if got, want := c.Skew(), (Skew{Ahead: 24 * time.Hour}); got != want {
+		t.Errorf("the skew is %+v, want %+v", got, want)
 	}
 	now.mono += time.Hour
 	now.wall = now.wall.Add(25 * time.Hour)
 	c.JumpTo(held)
 	if got := c.Now(); !got.Equal(now.wall) {
 		t.Errorf("once the wall has caught up it says %v, want %v", got, now.wall)
+	}
+}
+
+func TestSystemClockIgnoresAWallClockIn1970(t *testing.T) {
+	t.Parallel()
+	now := reading{wall: time.Unix(30, 0)}
+	c := newSystemClock(func() reading { return now })
+	if !c.Trusted() {
+		t.Error("not trusted although it has never seen another date")
+	}
+	stored := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+	c.JumpTo(stored)
+	if c.Trusted() || c.Skew().Ahead != 0 {
+		t.Errorf("trusted: %v, skew: %+v; want neither expiry nor timestamps of 1970", c.Trusted(), c.Skew())
+	}
+	now.wall = stored.Add(time.Minute)
+	c.Now()
+	now.mono += jumpDistrust
+	if !c.Trusted() {
+		t.Error("not trusted after the correction")
 	}
 }

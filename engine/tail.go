@@ -223,17 +223,18 @@ func (ts *tails) notify(q *Queue, messages []NewMessage, sent []Sent) {
 		return
 	}
 	now := ts.clock.Now()
+	wall := SkewOf(ts.clock).Wall(now)
 	for i, s := range sent {
 		if !s.Duplicate {
-			t.add(tailSnapshot(q, &messages[i], s, now))
+			t.add(tailSnapshot(q, &messages[i], s, now, wall))
 		}
 	}
 }
 
 // tailSnapshot returns the tail's snapshot of a new message. It copies the content, so that the tail does not
 // keep the request's buffer alive.
-func tailSnapshot(q *Queue, n *NewMessage, s Sent, now time.Time) Peeked {
-	m := Peeked{Sequence: s.Sequence, BodyBytes: n.BodySize(), Bytes: n.Size(), State: StateVisible, Sent: now, SentTimestamp: now, Arrived: now}
+func tailSnapshot(q *Queue, n *NewMessage, s Sent, now, wall time.Time) Peeked {
+	m := Peeked{Sequence: s.Sequence, BodyBytes: n.BodySize(), Bytes: n.Size(), State: StateVisible, Sent: now, SentTimestamp: wall, Arrived: now}
 	m.Message = Message{
 		ID: s.ID, Body: strings.Clone(n.Body[:min(len(n.Body), MaxTailBody)]),
 		Sender: strings.Clone(n.Sender), Group: strings.Clone(n.Group),

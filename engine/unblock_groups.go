@@ -140,7 +140,8 @@ func (g Grant) recordRemovals(ctx context.Context, leaving []Peeked) {
 	var removals []Removal
 	for _, m := range leaving {
 		if m.ReceivesHere > 1 {
-			removals = append(removals, Removal{Group: m.Group, Sequence: m.Sequence, Receives: m.ReceivesHere, LastReceived: m.LastReceived})
+			last := g.engine.WallTime(m.LastReceived) // it is compared with FirstReceived, which is wall time
+			removals = append(removals, Removal{Group: m.Group, Sequence: m.Sequence, Receives: m.ReceivesHere, LastReceived: last})
 		}
 	}
 	if len(removals) == 0 {

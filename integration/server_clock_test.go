@@ -236,6 +236,49 @@ func TestWrongClockDeletesNothing(t *testing.T) {
 			wantBodies(t, e.receive(t, url), "a", "b")
 		})
 	})
+	// The clock is wrong for five minutes. Then timestamps are real again, and retention works but ends for
+	// no message too early.
+	for name, jump := range map[string]time.Duration{"Hours": 8 * time.Hour, "Years": 3650 * day} {
+		for how, restarts := range map[string]bool{"Running": false, "OverRestarts": true} {
+			t.Run("Recovers"+name+how, func(t *testing.T) {
+				bubble(t, func(t *testing.T, e *env, wrong *skewedClock, restart func() *env) {
+					set := func(by time.Duration) {
+						wrong.set(by)
+						if restarts {
+							e = restart()
+						}
+					}
+					old := e.create(t, attrs{"MessageRetentionPeriod": "1800"})
+					e.send(t, old, "old")
+					began := time.Now()
+					set(jump)
+					e.send(t, e.create(t, nil), "stores the wrong time")
+					time.Sleep(5 * time.Minute)
+					set(-jump)
+					time.Sleep(6 * time.Minute)
+
+					url := e.create(t, attrs{"MessageRetentionPeriod": "60"})
+					e.send(t, url, "new")
+					now := fmt.Sprint(time.Now().UnixMilli())
+					got := e.pullOne(t, url, allAttributes).Attributes
+					created := e.attributes(t, url, "CreatedTimestamp")["CreatedTimestamp"]
+					if got["SentTimestamp"] != now || got["ApproximateFirstReceiveTimestamp"] != now || !strings.HasPrefix(now, created) {
+						t.Errorf("at %s the queue was created at %s, and the message has %v", now, created, got)
+					}
+					time.Sleep(time.Minute)
+					e.wantCounts(t, url, counts{Visible: "0", InFlight: "0", Delayed: "0"})
+
+					time.Sleep(time.Until(began.Add(29 * time.Minute)))
+					if got := e.pullOne(t, old, allAttributes).Attributes["SentTimestamp"]; got != fmt.Sprint(began.UnixMilli()) {
+						t.Errorf("the old message's timestamp changed from %d to %s", began.UnixMilli(), got)
+					}
+					set(0) // a restart must not begin the retention period again
+					time.Sleep(12 * time.Minute)
+					e.wantCounts(t, old, counts{Visible: "0", InFlight: "0", Delayed: "0"})
+				})
+			})
+		}
+	}
 	t.Run("StaysAhead", func(t *testing.T) {
 		bubble(t, func(t *testing.T, e *env, wrong *skewedClock, _ func() *env) {
 			url := e.create(t, nil)

@@ -113,6 +113,7 @@ func (a *attempt) counts(ctx context.Context) engine.Counts {
 func (c *consumer) deliver(ctx context.Context, slot Slot, b Batch, requestTimeout time.Duration) (Result, Record) {
 	b.ID = uuid.NewString()
 	b.Sent = c.clock.Now()
+	b.Skew = engine.SkewOf(c.clock)
 	b.Deadline = b.Sent.Add(requestTimeout)
 	timeout := requestTimeout + responseGrace
 	if !b.Test {

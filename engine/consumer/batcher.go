@@ -154,6 +154,7 @@ func (b *batcher) endClaim(res *engine.ReceiveResult, size int, dueUnknown bool)
 	default:
 		// The remaining messages are no older than the claimed ones.
 		b.claimsWanted = min(b.claimsWanted+2, maxClaims)
-		b.since = engine.Latest(b.since, res.Messages[n-1].Sent)
+		last := &res.Messages[n-1]
+		b.since = engine.Latest(b.since, last.Sent.Add(last.Ahead))
 	}
 }

@@ -272,7 +272,7 @@ func (r *Registry) Test(ctx context.Context, id string) (Record, error) {
 	if workers, _, usesWorkers := workersOf(spec.Target); !usesWorkers || workers > 0 {
 		rec.Text = "the target had no capacity for a batch"
 		if slot, err := spec.Target.Reserve(ctx); err == nil {
-			res, rec = c.deliver(ctx, slot, testBatch(q.Queue, rec.At), timeout)
+			res, rec = c.deliver(ctx, slot, testBatch(q.Queue, r.engine.WallTime(rec.At)), timeout)
 		}
 	}
 	c.record(&res, rec, 0)

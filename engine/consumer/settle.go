@@ -177,7 +177,7 @@ func (s *settlement) acknowledge(ctx context.Context) error {
 	for i, failure := range results {
 		if failure == nil || engine.HasCode(failure, engine.MessageGone) { // the handler may have deleted it
 			s.tally.Acked++
-			s.lagSeconds += max(0, now.Sub(s.ack[i].Sent).Seconds())
+			s.lagSeconds += max(0, now.Sub(s.ack[i].Sent.Add(s.ack[i].Ahead)).Seconds())
 		}
 	}
 	return err

@@ -43,6 +43,8 @@ type Batch struct {
 	// Sent is when the delivery started, and Deadline is when the response is due. Both use the engine's
 	// clock.
 	Sent, Deadline time.Time
+	// Skew converts those times to wall time.
+	Skew engine.Skew
 	// Backlog has the queue's counts, up to a second old. See [Settings].Backlog.
 	Backlog engine.Counts
 	// Test marks a batch with one synthetic message, which is in no queue.

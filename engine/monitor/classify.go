@@ -30,6 +30,7 @@ func (mon *Monitor) classify(q *Queue, now time.Time) {
 		NoConsumerDismissed: q.Queue.Dismissed.NoConsumer, VisibilityTimeout: q.Queue.VisibilityTimeout, LateDeletes: mon.lateDeletes(q, now),
 	}
 	facts.Corrupt = q.Corrupt
+	facts.ClockAhead = engine.SkewOf(mon.engine.Clock()).Ahead
 	q.upstream.addTo(&facts)
 	q.keys = mon.keyProblems(q.Queue)
 	if unreadableVersion := mon.unreadableVersion(); unreadableVersion != q.unreadableVersion {

@@ -95,6 +95,7 @@ func (mon *Monitor) update(ctx context.Context, old *View) (*View, error) {
 	}
 	v := *old
 	v.Now = res.Now
+	v.Skew = engine.SkewOf(mon.engine.Clock())
 	v.Revision = res.Revision
 	v.consumers = groupByQueue(mon.consumers())
 	v.keys = mon.keysVersion()

@@ -93,6 +93,9 @@ func (s ServerStatus) Notices() []ServerNotice {
 		text := "Sends and subscriptions that need the encryption key fail. " + s.MissingKey.Error()
 		add(ServerNotice{Code: diagnose.KeyUnavailable, Text: text, Public: true})
 	}
+	if s.Store.Clock == engine.ClockSuspect {
+		add(ServerNotice{Code: diagnose.Clock, Text: "The clock may be wrong, so no message expires for now. " + s.clockAdvice()})
+	}
 	expires := s.Certificate.Expires.UTC().Format("2006-01-02 15:04 MST")
 	if s.Certificate.Expired {
 		add(ServerNotice{Code: diagnose.CertificateExpired, Text: "The TLS certificate expired on " + expires + ". Clients cannot connect until you renew it."})
@@ -133,6 +136,10 @@ func (s ServerStatus) Notices() []ServerNotice {
 	if s.TestBench != "" {
 		add(ServerNotice{Code: diagnose.TestBench, Text: "The test bench is active. " + s.TestBench, Public: true, Informational: true})
 	}
+	if s.Store.Clock == engine.ClockUnconfirmed {
+		text := "A server started more than an hour after the last write, so no message expires for now, in case the clock is wrong. " + s.clockAdvice()
+		add(ServerNotice{Code: diagnose.Clock, Text: text, Informational: true})
+	}
 	if n := s.DeletedTopics.Waiting; n > 0 {
 		const text = "Topics were deleted before their subscribers had received all messages. Messages still awaiting delivery: %d."
 		add(ServerNotice{Code: diagnose.DeletedTopic, Text: fmt.Sprintf(text, n), Informational: true})
@@ -142,6 +149,14 @@ func (s ServerStatus) Notices() []ServerNotice {
 		add(ServerNotice{Code: diagnose.AuditLog, Text: fmt.Sprintf(text, s.Audit.Lost), Informational: true})
 	}
 	return notices
+}
+
+func (s ServerStatus) clockAdvice() string {
+	machines := "this machine"
+	if s.Store.Nodes != nil {
+		machines = "the database and the nodes"
+	}
+	return "Check the time on " + machines + ". After a jump forward, you have ten minutes to correct it before messages expire by the new time."
 }
 
 // AlarmNotice returns the most severe notice that should fire an alarm, or nil.

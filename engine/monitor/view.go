@@ -19,6 +19,8 @@ type View struct {
 	// Topics are in the order of [topic.Service.All].
 	Topics []*Topic
 	Now    time.Time
+	// Skew converts the times in the view to wall time.
+	Skew engine.Skew
 	// Revision is for [engine.Engine.AwaitChange].
 	Revision engine.Revision
 	// Version increases whenever Queues or Topics change.

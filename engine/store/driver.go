@@ -97,6 +97,7 @@ type Moment struct {
 	Now rules.Time
 	// MayExpire is false while the clock may be wrong. No message expires during that time.
 	MayExpire bool
+	Skew      engine.Skew
 	// RolledBack is when the driver last detected that a restore or failover had rolled the database back. It
 	// is zero if that has never happened.
 	RolledBack rules.Time

@@ -20,7 +20,7 @@ func withQueueView[T any](ctx context.Context, s *Store, id engine.QueueID, p Pu
 			var views rules.Views
 			for _, stored := range states.partitions {
 				q := rules.New(states.Queue, stored.Number, *stored.State)
-				q.Begin(&rules.Tx{Reader: r, Now: moment.Now, MayExpire: moment.MayExpire})
+				q.Begin(&rules.Tx{Reader: r, Now: moment.Now, MayExpire: moment.MayExpire, Skew: moment.Skew})
 				views = append(views, rules.NewView(q, s.corruptionReporter(e)))
 			}
 			return rules.Run(func() (err error) {

@@ -128,7 +128,8 @@ func (c catalog) createQueue(p *engine.CreateQueueParams) (none engine.CreateQue
 	e := &Entry{Number: rules.Number(number), Revision: number, Queue: &engine.Queue{
 		ID: engine.QueueID(uuid.New()), Slug: engine.NewSlug(), Name: p.Name,
 		Kind: p.Kind, DedupPerGroup: p.Kind == engine.FIFO && p.DedupPerGroup,
-		Settings: p.Settings.Clone(), Tags: maps.Clone(p.Tags), Created: now.UTC(), Modified: now.UTC(),
+		Settings: p.Settings.Clone(), Tags: maps.Clone(p.Tags),
+		Created: now.UTC(), CreatedAhead: t.rules.Skew.Ahead, Modified: t.rules.Wall(now).UTC(),
 	}}
 	state := rules.NewState(rules.Epoch(number), e.Revision, now)
 	e.AddedPartitions = t.partitionsFor(e.Queue, 1) - 1
@@ -171,7 +172,7 @@ func (c catalog) updateQueue(q *rules.Queue, p *engine.UpdateQueueParams, partit
 	}
 	updated.DedupScopeChange = q.NextDedupScopeChange(updated, q.Now().UTC())
 	if p.Touch {
-		updated.Modified = q.Now().UTC()
+		updated.Modified = c.t.rules.Wall(q.Now()).UTC()
 	}
 	updated.AddedPartitions = c.t.partitionsFor(updated, partitions) - 1
 	if reflect.DeepEqual(updated, q.Queue) {

@@ -93,6 +93,7 @@ func (t *Transaction) readClock() {
 	moment := t.store.driver.Now()
 	t.rules.Now = moment.Now
 	t.rules.MayExpire = moment.MayExpire
+	t.rules.Skew = moment.Skew
 	t.rolledBack = moment.RolledBack
 }
 

@@ -167,7 +167,7 @@ func (s *Service) sendConfirmation(ctx context.Context, t *Topic, sub *Subscript
 		write = signer.UnsubscribeConfirmation
 	}
 	id := engine.MessageID(uuid.New())
-	confirmation := envelope.Confirmation{ID: id, TopicARN: t.ARN, Token: hex.EncodeToString(secret), Time: s.now(), To: s.confirmationRecipient(sub)}
+	confirmation := envelope.Confirmation{ID: id, TopicARN: t.ARN, Token: hex.EncodeToString(secret), Time: s.engine.WallTime(s.now()), To: s.confirmationRecipient(sub)}
 	m := engine.NewMessage{Message: engine.Message{Sender: senderID}}
 	if m.Body, err = write(confirmation, t.signatureVersion()); err != nil {
 		return err

@@ -34,7 +34,7 @@ func (s *Service) SecretURL(ctx context.Context, sub *Subscription) (string, err
 // QueueAllows reports whether a queue's policy allows a topic to send to it. Neither the topic nor the queue
 // has to exist.
 func (s *Service) QueueAllows(ctx context.Context, name Name, q *engine.Queue) bool {
-	from := sourceConditions{topic: &Topic{Name: name, ARN: name.ARN()}, now: s.now()}
+	from := sourceConditions{topic: &Topic{Name: name, ARN: name.ARN()}, now: s.engine.WallTime(s.now())}
 	return s.engine.May(ctx, engine.Principal{ID: senderID, Identity: snsIdentity, Request: from}, engine.ActionSend, q)
 }
 

@@ -77,7 +77,7 @@ func (s *Service) openQueue(ctx context.Context, t *Topic, sub *Subscription, na
 	who := engine.Principal{ID: senderID}
 	if s.engine.HasAuthorizer() {
 		who.Identity = snsIdentity
-		who.Request = sourceConditions{topic: t, now: s.now()}
+		who.Request = sourceConditions{topic: t, now: s.engine.WallTime(s.now())}
 	}
 	g, err := s.engine.Open(ctx, who, engine.ActionSend, name)
 	// A denial hides whether the queue exists. Only its own account may learn that, or the topic's account

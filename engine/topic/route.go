@@ -44,7 +44,8 @@ type Outcome struct {
 type outgoing struct {
 	*Message
 	id engine.MessageID
-	at time.Time
+	// at is the time of the publish by the engine's clock, and timestamp is the same as wall time.
+	at, timestamp time.Time
 	// digest is the content-based deduplication ID, computed on first use.
 	digest string
 	texts  []*cachedBody
@@ -87,7 +88,8 @@ type signature struct {
 }
 
 func (s *Service) newOutgoing(m *Message) *outgoing {
-	return &outgoing{Message: m, id: newMessageID(), at: s.now()}
+	now := s.now()
+	return &outgoing{Message: m, id: newMessageID(), at: now, timestamp: s.engine.WallTime(now)}
 }
 
 // textOf returns the cached body for a protocol. Protocols with identical bodies share an entry.
@@ -175,7 +177,7 @@ func (r *router) content(ctx context.Context, m *outgoing, sub *Subscription) (e
 	if t.Name.FIFO() {
 		c.Dedup = m.dedup()
 	}
-	notification := envelope.Notification{ID: m.id, TopicARN: t.ARN, Subject: m.Subject, Message: text.Body, Time: m.at, Attributes: m.Attributes}
+	notification := envelope.Notification{ID: m.id, TopicARN: t.ARN, Subject: m.Subject, Message: text.Body, Time: m.timestamp, Attributes: m.Attributes}
 	to := r.service.o.recipient(sub)
 	switch {
 	case sub.Raw && sub.Protocol == SQS:

@@ -98,7 +98,7 @@ func (a *runtimeAPI) next(x *gateway.Exchange) {
 	x.SetHeader("Lambda-Runtime-Aws-Request-Id", call.ID)
 	x.SetHeader("Lambda-Runtime-Deadline-Ms", strconv.FormatInt(deadline.UnixMilli(), 10))
 	x.SetHeader("Lambda-Runtime-Invoked-Function-Arn", arn.New("lambda", queue.Region, queue.Account, "function:"+a.name).String())
-	x.SetHeader("Lambda-Runtime-Trace-Id", tracing.OfBatch(call.Messages).ForLambda(call.Sent, random))
+	x.SetHeader("Lambda-Runtime-Trace-Id", tracing.OfBatch(call.Messages).ForLambda(call.Skew.Wall(call.Sent), random))
 	x.Write(gateway.Response{Status: http.StatusOK, ContentType: jsonType, Body: body})
 }
 

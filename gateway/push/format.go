@@ -55,7 +55,7 @@ func (t *queueDialect) encodeBatch(kind string, b *consumer.Batch, messages []en
 	member(`,"name":`, wire.Name(b.Queue))
 	member(`,"type":`, wire.Type(b.Queue))
 	member(`},"subscription":`, t.sub.Slug)
-	member(`,"sentAt":`, wire.Time(b.Sent))
+	member(`,"sentAt":`, wire.Time(b.Skew.Wall(b.Sent)))
 	var age time.Duration
 	if !b.Backlog.Oldest.IsZero() {
 		age = max(0, b.Sent.Sub(b.Backlog.Oldest))

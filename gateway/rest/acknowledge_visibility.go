@@ -6,7 +6,6 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/gateway/internal/jsonapi"
-	"queues/gateway/internal/wire"
 	"queues/gateway/requestlog"
 )
 
@@ -89,7 +88,7 @@ func (api *API) changeVisibility(r *request) (any, error) {
 	})
 	for i := range results {
 		if results[i].OK {
-			results[i].VisibleAt = wire.Time(now.Add(changes[i].Timeout))
+			results[i].VisibleAt = r.timestamp(now.Add(changes[i].Timeout))
 		}
 	}
 	switch {

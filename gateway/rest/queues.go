@@ -134,6 +134,6 @@ func (*API) purgeQueue(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	before := wire.Time(r.engine.Clock().Now())
+	before := r.timestamp(r.engine.Clock().Now())
 	return map[string]string{"purgedBefore": before}, g.Purge(r.ctx)
 }

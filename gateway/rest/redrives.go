@@ -8,7 +8,6 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/gateway/internal/jsonapi"
-	"queues/gateway/internal/wire"
 )
 
 // keptRedrives is the number of redrives that a store keeps per queue.
@@ -41,7 +40,7 @@ var (
 func (r *request) redriveOf(t engine.MoveTask) (o redriveObject, err error) {
 	o = redriveObject{
 		ID: t.ID.String(), Status: redriveStatuses[t.Status], Source: r.queue.ID.String(), Rate: t.Rate,
-		Moved: t.Moved, ToMove: t.ToMove, FailureReason: redriveFailures[t.Failure], StartedAt: wire.Time(t.Started),
+		Moved: t.Moved, ToMove: t.ToMove, FailureReason: redriveFailures[t.Failure], StartedAt: r.timestamp(t.Started),
 	}
 	if t.Target != nil {
 		o.Destination, err = r.idOf(*t.Target)

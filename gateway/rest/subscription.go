@@ -49,11 +49,11 @@ func (api *API) createSubscription(r *request) (any, error) {
 	if err := r.decode(&c); err != nil {
 		return nil, err
 	}
-	return describeSubscription(api.o.Subscriptions.Create(r.ctx, r.who, r.nameFor(engine.ActionConfigure), c))
+	return r.describeSubscription(api.o.Subscriptions.Create(r.ctx, r.who, r.nameFor(engine.ActionConfigure), c))
 }
 
 func (api *API) getSubscription(r *request) (any, error) {
-	return describeSubscription(api.o.Subscriptions.Get(r.ctx, r.who, r.nameFor(engine.ActionInspect)))
+	return r.describeSubscription(api.o.Subscriptions.Get(r.ctx, r.who, r.nameFor(engine.ActionInspect)))
 }
 
 func (api *API) updateSubscription(r *request) (any, error) {
@@ -61,7 +61,7 @@ func (api *API) updateSubscription(r *request) (any, error) {
 	if err := r.decode(&c); err != nil {
 		return nil, err
 	}
-	return describeSubscription(api.o.Subscriptions.Update(r.ctx, r.who, r.nameFor(engine.ActionConfigure), c))
+	return r.describeSubscription(api.o.Subscriptions.Update(r.ctx, r.who, r.nameFor(engine.ActionConfigure), c))
 }
 
 func (api *API) deleteSubscription(r *request) (any, error) {
@@ -72,14 +72,14 @@ func (api *API) pauseSubscription(r *request) (any, error) {
 	if err := r.decode(&struct{}{}); err != nil {
 		return nil, err
 	}
-	return describeSubscription(api.o.Subscriptions.Pause(r.ctx, r.who, r.nameFor(engine.ActionPause)))
+	return r.describeSubscription(api.o.Subscriptions.Pause(r.ctx, r.who, r.nameFor(engine.ActionPause)))
 }
 
 func (api *API) resumeSubscription(r *request) (any, error) {
 	if err := r.decode(&struct{}{}); err != nil {
 		return nil, err
 	}
-	return describeSubscription(api.o.Subscriptions.Resume(r.ctx, r.who, r.nameFor(engine.ActionPause)))
+	return r.describeSubscription(api.o.Subscriptions.Resume(r.ctx, r.who, r.nameFor(engine.ActionPause)))
 }
 
 func (api *API) rotateSecret(r *request) (any, error) {
@@ -89,7 +89,7 @@ func (api *API) rotateSecret(r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	return describeSubscription(api.o.Subscriptions.RotateSecret(r.ctx, r.who, r.nameFor(engine.ActionConfigure), time.Duration(in.OverlapSeconds)*time.Second))
+	return r.describeSubscription(api.o.Subscriptions.RotateSecret(r.ctx, r.who, r.nameFor(engine.ActionConfigure), time.Duration(in.OverlapSeconds)*time.Second))
 }
 
 func (api *API) testSubscription(r *request) (any, error) {
@@ -100,10 +100,10 @@ func (api *API) testSubscription(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return describeDelivery(record), nil
+	return r.describeDelivery(record), nil
 }
 
-func describeSubscription(v subscription.View, err error) (any, error) {
+func (r *request) describeSubscription(v subscription.View, err error) (any, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +113,7 @@ func describeSubscription(v subscription.View, err error) (any, error) {
 		State: st.State, StateReason: nullIfZero(st.Reason), Settings: v.Settings, Headers: v.Headers,
 		LastError: nullIfZero(st.LastError), ConsecutiveFailures: st.ConsecutiveFailures,
 		StoppedGroups: []stoppedGroupObject{}, Warning: nullIfZero(v.Warning), SigningSecret: v.SigningSecret,
-		CreatedAt: wire.Time(v.Created), UpdatedAt: wire.Time(v.Modified),
+		CreatedAt: r.timestamp(v.Created), UpdatedAt: r.timestamp(v.Modified),
 	}
 	switch {
 	case st.Reason == consumer.ReasonStoreFailing:
@@ -124,18 +124,18 @@ func describeSubscription(v subscription.View, err error) (any, error) {
 	}
 	for _, record := range st.Recent {
 		if !record.Test {
-			o.LastDelivery = describeDelivery(record)
+			o.LastDelivery = r.describeDelivery(record)
 			break
 		}
 	}
 	for _, g := range st.StoppedGroups {
-		o.StoppedGroups = append(o.StoppedGroups, stoppedGroupObject{GroupID: g.Group, MessageID: g.MessageID, Since: wire.Time(g.Since)})
+		o.StoppedGroups = append(o.StoppedGroups, stoppedGroupObject{GroupID: g.Group, MessageID: g.MessageID, Since: r.timestamp(g.Since)})
 	}
 	return o, nil
 }
 
-func describeDelivery(r consumer.Record) *deliveryObject {
-	return &deliveryObject{At: wire.Time(r.At), Status: nullIfZero(r.Status), DurationMs: r.Duration.Milliseconds(), Error: nullIfZero(r.Text)}
+func (r *request) describeDelivery(d consumer.Record) *deliveryObject {
+	return &deliveryObject{At: r.timestamp(d.At), Status: nullIfZero(d.Status), DurationMs: d.Duration.Milliseconds(), Error: nullIfZero(d.Text)}
 }
 
 func nullIfZero[T comparable](value T) *T {
@@ -145,3 +145,6 @@ func nullIfZero[T comparable](value T) *T {
 	}
 	return &value
 }
+
+// timestamp formats a time of the engine's clock as wall time.
+func (r *request) timestamp(t time.Time) string { return wire.Time(r.engine.WallTime(t)) }

@@ -25,6 +25,7 @@ type storedSettings struct {
 	Extra             map[string]string `json:"extra"`
 	AddedPartitions   int               `json:"added_partitions,omitempty"`
 	DedupScopeChange  storedScopeChange `json:"dedup_scope_change,omitzero"`
+	CreatedAhead      time.Duration     `json:"created_ahead,omitempty"`
 }
 
 type storedScopeChange struct {
@@ -75,7 +76,7 @@ func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 		Delay: q.Delay, MaxMessageBytes: q.MaxMessageBytes, Retention: q.Retention, Paused: q.Paused,
 		ReceiveWait: q.ReceiveWait, VisibilityTimeout: q.VisibilityTimeout, ContentDedup: q.ContentDedup, Extra: q.Extra,
 		Dismissed: storedDismissed(q.Dismissed), HasUpstream: q.HasUpstream, AddedPartitions: q.AddedPartitions,
-		DedupScopeChange: storedScopeChange(q.DedupScopeChange),
+		DedupScopeChange: storedScopeChange(q.DedupScopeChange), CreatedAhead: q.CreatedAhead,
 	}
 	if r := q.Redrive; r != nil {
 		stored.Redrive = &storedRedrive{storeName(r.Target), r.MaxReceives}
@@ -110,6 +111,7 @@ func DecodeSettings(settings, tags string, q *engine.Queue) error {
 		return fmt.Errorf("settings: %d added partitions", stored.AddedPartitions)
 	}
 	q.AddedPartitions = stored.AddedPartitions
+	q.CreatedAhead = stored.CreatedAhead
 	q.DedupScopeChange = engine.DedupScopeChange(stored.DedupScopeChange)
 	q.Settings = engine.Settings{
 		Delay: stored.Delay, MaxMessageBytes: stored.MaxMessageBytes, Retention: stored.Retention, Paused: stored.Paused,

@@ -181,7 +181,7 @@ func (s *Service) Test(ctx context.Context, name Name) (failure string, err erro
 	if err := cmp.Or(err, c.checkExists()); err != nil {
 		return "", err
 	}
-	n := s.newNotification("queues.ping", name.sibling("test"), s.engine.Clock().Now())
+	n := s.newNotification("queues.ping", name.sibling("test"), s.engine.WallTime(s.engine.Clock().Now()))
 	n.Text = strings.TrimSpace("This is a test of the channel " + name.Name + ". Alarm notifications will be sent to this destination.\n" + n.Link)
 	if err := s.send(ctx, c, n); err != nil {
 		failure = err.Error()

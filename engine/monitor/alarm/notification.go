@@ -45,6 +45,11 @@ func (s *Service) newNotification(kind string, name Name, now time.Time) Notific
 }
 
 func (s *Service) notificationOf(t transition) Notification {
+	skew := engine.SkewOf(s.engine.Clock())
+	t.at = skew.Wall(t.at)
+	t.before.Since = skew.Wall(t.before.Since)
+	t.fired = causesInWallTime(t.fired, skew)
+	t.ended = causesInWallTime(t.ended, skew)
 	a := t.after
 	n := s.newNotification("queues.alarm", a.Name, t.at)
 	n.State = a.State()
@@ -58,6 +63,14 @@ func (s *Service) notificationOf(t transition) Notification {
 	}
 	n.Text = strings.TrimSpace(t.text() + "\n" + n.Link)
 	return n
+}
+
+func causesInWallTime(causes []Cause, skew engine.Skew) (converted []Cause) {
+	for _, c := range causes {
+		c.Since = skew.Wall(c.Since)
+		converted = append(converted, c)
+	}
+	return converted
 }
 
 // link returns the URL of a console page in a namespace, or "" if there is no console.

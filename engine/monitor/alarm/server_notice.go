@@ -34,7 +34,7 @@ func (s *Service) watchServer(ctx context.Context) {
 			engine.Signals{ctx.Done(), s.reloads}.Select()
 			continue
 		}
-		now := clock.Now()
+		now := clock.Skew().Wall(clock.Now()).Add(engine.SkewOf(s.engine.Clock()).Ahead) // comparable with the engine's times
 		s.readServerNotice(now)
 		for _, a := range known.alarms {
 			if a.Rule.coversServer() && !s.paused() {

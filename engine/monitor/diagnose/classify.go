@@ -125,7 +125,7 @@ func expiring(q Queue, now time.Time) *Notice {
 		return nil
 	}
 	return &Notice{Code: Expiring, Since: expiryWarningAt(q), Text: fmt.Sprintf(
-		"Messages will start to expire at %s. The oldest message has been in the queue for %s.", timestamp(ends), Age(now.Sub(q.Oldest)))}
+		"Messages will start to expire at %s. The oldest message has been in the queue for %s.", timestamp(ends, q.ClockAhead), Age(now.Sub(q.Oldest)))}
 }
 
 // isFailing reports whether the queue's consumers are failing. It stays true if successful deletes of redriven
@@ -145,7 +145,7 @@ func failing(q Queue, _ time.Time) *Notice {
 		text = fmt.Sprintf("Messages are failing: %s of the last %s deliveries were returned to the queue. Check the last error of those messages.", Number(q.Minute.Returned), Number(ended))
 	}
 	if q.DeadLetteredLastHour > 1 && !q.DeadLetteredSince.IsZero() {
-		text += fmt.Sprintf(" %s were moved to the dead-letter queue since %s.", Number(q.DeadLetteredLastHour), timestamp(q.DeadLetteredSince))
+		text += fmt.Sprintf(" %s were moved to the dead-letter queue since %s.", Number(q.DeadLetteredLastHour), timestamp(q.DeadLetteredSince, q.ClockAhead))
 	}
 	return &Notice{Code: Failing, Text: text}
 }
@@ -161,9 +161,9 @@ func deadLetters(q Queue, now time.Time) *Notice {
 	}
 	switch {
 	case now.Sub(pending.Since) >= time.Hour:
-		text += " since " + timestamp(pending.Since)
+		text += " since " + timestamp(pending.Since, q.ClockAhead)
 		if !pending.Last.IsZero() {
-			text += fmt.Sprintf(". The most recent arrived at %s, %s ago", timestamp(pending.Last), Age(now.Sub(pending.Last)))
+			text += fmt.Sprintf(". The most recent arrived at %s, %s ago", timestamp(pending.Last, q.ClockAhead), Age(now.Sub(pending.Last)))
 		}
 	case q.OneConsumer:
 		text += " in the last hour, all from the same consumer"
@@ -203,7 +203,7 @@ func noConsumer(q Queue, now time.Time) *Notice {
 			"No active consumer: no message was ever received from this queue. %s.", availableClause(q.Visible))}
 	}
 	return &Notice{Code: NoConsumer, Since: q.LastReceive, Text: fmt.Sprintf(
-		"No active consumer: the last receive was at %s, %s ago. %s.", timestamp(q.LastReceive), Age(now.Sub(q.LastReceive)), availableClause(q.Visible))}
+		"No active consumer: the last receive was at %s, %s ago. %s.", timestamp(q.LastReceive, q.ClockAhead), Age(now.Sub(q.LastReceive)), availableClause(q.Visible))}
 }
 
 func groupBlocked(q Queue, now time.Time) *Notice {

@@ -56,7 +56,7 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 		return &Notice{Code: code, Consumer: c.Name, Since: since, Text: c.Title + " " + fmt.Sprintf(format, args...)}
 	}
 	paused := func(why string) *Notice {
-		return say(ConsumerPaused, c.Since, "was paused automatically at %s: %s. Nothing is delivered until you resume it. %s.", timestamp(c.Since), why, availableClause(q.Visible))
+		return say(ConsumerPaused, c.Since, "was paused automatically at %s: %s. Nothing is delivered until you resume it. %s.", timestamp(c.Since, q.ClockAhead), why, availableClause(q.Visible))
 	}
 	switch {
 	case c.Condition == PausedManually:
@@ -72,7 +72,7 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 	case c.Condition == PausedAsStopped:
 		return paused("too many message groups have stopped")
 	case c.Condition == Probing:
-		return say(ConsumerFailing, c.Since, "has been failing since %s, so it delivers one message at a time until a delivery succeeds. %s.", timestamp(c.Since), availableClause(q.Visible))
+		return say(ConsumerFailing, c.Since, "has been failing since %s, so it delivers one message at a time until a delivery succeeds. %s.", timestamp(c.Since, q.ClockAhead), availableClause(q.Visible))
 	case len(c.Stopped) > 0:
 		first := slices.MinFunc(c.Stopped, func(a, b Group) int { return a.Since.Compare(b.Since) })
 		groups := first.Name
@@ -82,7 +82,7 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 		return say(GroupStopped, first.Since, "has stopped the message group %s: the first message has no retries left. Retry it, or remove it.", groups)
 	case c.StuckMessage != 0:
 		n := say(ConsumerFailing, c.StuckSince, "has been retrying a message since %s, because the endpoint responds to it with 429, 502, 503 or 504. "+
-			"These retries do not count toward the retry limit. Fix the endpoint, or remove the message.", timestamp(c.StuckSince))
+			"These retries do not count toward the retry limit. Fix the endpoint, or remove the message.", timestamp(c.StuckSince, q.ClockAhead))
 		n.Message = c.StuckMessage
 		return n
 	case !q.ProxiesSince.IsZero() && q.Visible == 0:

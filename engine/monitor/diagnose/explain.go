@@ -69,9 +69,9 @@ func ExplainMessage(q Queue, m Message, now time.Time) Explanation {
 	case stopsGroup(q, m.Sequence):
 		return Explanation{Reason: StopsGroup, Text: "The message has no retries left, and blocks its message group until you remove it or resume the consumer."}
 	case m.Delayed:
-		return Explanation{Reason: Delayed, Text: fmt.Sprintf("The message is delayed for %s more, until %s.", Age(m.Until.Sub(now)), timestamp(m.Until)), Until: m.Until}
+		return Explanation{Reason: Delayed, Text: fmt.Sprintf("The message is delayed for %s more, until %s.", Age(m.Until.Sub(now)), timestamp(m.Until, q.ClockAhead)), Until: m.Until}
 	case m.InFlight:
-		return Explanation{Reason: InFlight, Text: inFlight(m, now), Until: m.Until}
+		return Explanation{Reason: InFlight, Text: inFlight(q, m, now), Until: m.Until}
 	case m.Blocked:
 		return Explanation{Reason: BehindGroup, Text: fmt.Sprintf("Its message group %s is blocked by an earlier message.", m.Group)}
 	case m.MaxReceives > 0 && m.Receives >= m.MaxReceives:
@@ -93,7 +93,7 @@ func explainAvailable(q Queue, m Message, now time.Time) Explanation {
 	case now.Sub(q.LastReceive) >= LongWait:
 		return Explanation{
 			Reason: NoReceives,
-			Text:   fmt.Sprintf("No active consumer: the last receive was at %s, %s ago.", timestamp(q.LastReceive), Age(now.Sub(q.LastReceive))),
+			Text:   fmt.Sprintf("No active consumer: the last receive was at %s, %s ago.", timestamp(q.LastReceive, q.ClockAhead), Age(now.Sub(q.LastReceive))),
 		}
 	case m.Late:
 		return Explanation{Reason: Late, Text: fmt.Sprintf("The message is available, but other messages are delivered first because it was received %s.", times(m.Receives))}
@@ -113,13 +113,13 @@ func explainAvailable(q Queue, m Message, now time.Time) Explanation {
 }
 
 // inFlight describes who received an in-flight message and what happens if it is not deleted.
-func inFlight(m Message, now time.Time) string {
+func inFlight(q Queue, m Message, now time.Time) string {
 	holder := m.Holder
 	if holder == "" {
 		holder = "a consumer"
 	}
 	text := fmt.Sprintf("The message is in flight for %s more: %s received it at %s and has until %s to delete it. If it does not, the message becomes visible again.",
-		Age(m.Until.Sub(now)), holder, timestamp(m.Received), timestamp(m.Until))
+		Age(m.Until.Sub(now)), holder, timestamp(m.Received, q.ClockAhead), timestamp(m.Until, q.ClockAhead))
 	if m.MaxReceives == 0 {
 		return text
 	}

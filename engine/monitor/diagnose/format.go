@@ -59,8 +59,10 @@ func Period(d time.Duration) string {
 	return Number(int64(d/day)) + " days"
 }
 
-// timestamp formats t as RFC 3339 in UTC.
-func timestamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+// timestamp formats t as RFC 3339 in UTC. ahead is how far the clock of t is ahead of the wall clock.
+func timestamp(t time.Time, ahead time.Duration) string {
+	return t.Add(-ahead).UTC().Format(time.RFC3339)
+}
 
 // availableClause returns a clause such as "3 messages are available".
 func availableClause(n int64) string {

@@ -4,6 +4,8 @@ import "time"
 
 // Queue holds the facts needed to classify a queue.
 type Queue struct {
+	// ClockAhead is subtracted from the times that notices show; see engine.Skew.
+	ClockAhead   time.Duration
 	FIFO, Paused bool
 	// ProxiesSince is when the queue entered the proxy stage, or zero in any other stage. OfUpstream is
 	// the result of [OfUpstream].

@@ -15,6 +15,8 @@ const (
 
 // Upstream is the state of a queue's upstream. It is zero if the queue has no upstream.
 type Upstream struct {
+	// ClockAhead is subtracted from the times that notices show; see engine.Skew.
+	ClockAhead      time.Duration
 	Queue           string
 	IsLocal, Paused bool
 	// Since is when its stage began, and LastPulled is zero for never.
@@ -47,7 +49,7 @@ func OfUpstream(u Upstream, now time.Time) *Notice {
 		return &Notice{Code: SwitchWaits, Since: u.SwitchRequested, Text: "The switch to local is waiting for " + u.WaitsFor + "."}
 	case u.IsLocal && now.Sub(idleSince) >= longIdle:
 		return &Notice{Code: UpstreamIdle, Since: idleSince, Text: fmt.Sprintf(
-			"No messages have arrived from the upstream since %s. You can detach it, unless a producer still sends to it.", timestamp(idleSince))}
+			"No messages have arrived from the upstream since %s. You can detach it, unless a producer still sends to it.", timestamp(idleSince, u.ClockAhead))}
 	}
 	return nil
 }
@@ -60,7 +62,7 @@ func rollbackBlocked(q Queue, now time.Time) *Notice {
 		return nil
 	}
 	n := &Notice{Code: SwitchWaits, Since: q.ProxiesSince, Text: fmt.Sprintf(
-		"Upstream messages are not delivered until all local messages are deleted or dead-lettered. Local messages: %s, the oldest sent at %s.", Number(local), timestamp(q.Oldest))}
+		"Upstream messages are not delivered until all local messages are deleted or dead-lettered. Local messages: %s, the oldest sent at %s.", Number(local), timestamp(q.Oldest, q.ClockAhead))}
 	if q.Blocked != nil {
 		n.Message = q.Blocked.Head
 		n.Text += " The first message of group " + q.Blocked.Name + " keeps failing."

@@ -72,7 +72,7 @@ func (p *lifecycle) message() *Message {
 	content, _ := p.first.Message() // a send or a receive has its message
 	m := &Message{Outcome: Outcome{Status: StatusUnknown}, Queue: p.queue, Key: p.first.order, arrived: p.first.At}
 	m.Peeked = engine.Peeked{
-		Message: content, Sequence: p.first.sequence, Sent: p.first.sent, SentTimestamp: p.first.sent, Receives: p.receives,
+		Message: content, Sequence: p.first.sequence, Sent: p.first.sent, Receives: p.receives,
 		BodyBytes: content.BodySize(), Bytes: content.Size(),
 	}
 	if p.outcome != nil {

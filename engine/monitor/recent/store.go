@@ -111,7 +111,7 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 		e.begun = begun
 		e.ref = d.Ref
 		e.sequence = d.Sequence
-		e.sent = d.Sent
+		e.sent = d.Sent.Add(d.Ahead)
 		e.Receives = d.Receives
 		s.ring.add(p.Queue, e)
 		if d.Source.Name != "" {

@@ -7,11 +7,10 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/store/internal/rules"
 )
 
 const (
-	// maxClockSkew is the largest offset or jump after which the clock is still trusted.
-	maxClockSkew = time.Hour
 	// expiryPauseAfterJump is how long expiry is suspended after the clock jumps. A wrong clock is usually
 	// corrected by then.
 	expiryPauseAfterJump = 10 * time.Minute
@@ -37,9 +36,11 @@ type clock struct {
 	mu sync.Mutex
 	// base is the value that the clock had at the local time seen.
 	base, seen time.Time
-	// ahead is the offset from the database's clock, and doubted is the time until which expiry is
-	// suspended. Both are in milliseconds, and are shared through the table meta.
+	// ahead is the offset from the database's clock, and doubted is [engine.Skew].Doubted, before which
+	// no message expires. Both are in milliseconds, and are shared through the table meta.
 	ahead, doubted int64
+	// jumped is like doubted, but covers only the jumps that this node has seen.
+	jumped int64
 	// shared is the value of ahead that this node last agreed to.
 	shared int64
 	// opened is the time of the last commit before Open.
@@ -82,8 +83,9 @@ func (c *clock) observeLocked(databaseMS int64) {
 	if databaseMS+c.ahead > now+clockSlack {
 		c.ahead = max(0, now-databaseMS) // the database's clock was corrected after being set back
 	}
-	if databaseMS-now > maxClockSkew.Milliseconds() {
-		c.doubted = max(c.doubted, databaseMS+expiryPauseAfterJump.Milliseconds())
+	if databaseMS-now > engine.MaxClockError.Milliseconds() {
+		c.jumped = databaseMS + expiryPauseAfterJump.Milliseconds()
+		c.doubted = max(c.doubted, c.jumped)
 	}
 	c.advance(databaseMS + c.ahead)
 }
@@ -94,6 +96,7 @@ func (c *clock) observeLocked(databaseMS int64) {
 func (c *clock) mergeShared(m meta, asked int64) (ahead, doubted int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	wasClose := !c.seen.IsZero() && c.ahead <= engine.MaxClockError.Milliseconds()
 	if c.seen.IsZero() || m.ahead > c.shared {
 		c.advance(m.now + m.ahead)
 	}
@@ -104,6 +107,13 @@ func (c *clock) mergeShared(m meta, asked int64) (ahead, doubted int64) {
 	}
 	c.observeLocked(m.now)
 	c.shared = c.ahead
+	now := c.read().UnixMilli()
+	if wasClose && c.ahead > engine.MaxClockError.Milliseconds() {
+		c.doubted = max(c.doubted, now-clockSlack) // in the past on every node, so expiry is not suspended
+	}
+	if c.doubted > now+engine.MaxClockError.Milliseconds() { // it was set by a wrong clock that left no commit
+		c.doubted = now + expiryPauseAfterJump.Milliseconds()
+	}
 	return c.ahead, c.doubted
 }
 
@@ -121,11 +131,43 @@ func (c *clock) expirySuspended(now int64) bool {
 	return now < c.doubted
 }
 
-// Trusted reports whether the time is reliable. It is false for a while after a jump, and whenever the
-// local system clock differs by more than maxClockSkew.
-func (c *clock) Trusted() bool {
+// Skew returns how the clock differs from the wall clock. After the database's clock was set back, the
+// node's own clock decides: if it is closer to the database's time than to the store's, then the database's
+// clock was corrected, and otherwise it is wrong now.
+func (c *clock) Skew() engine.Skew {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	skew := engine.Skew{Doubted: rules.Time(c.doubted).UTC()}
+	if c.ahead < clockSlack {
+		return skew
+	}
+	now := c.read()
+	ahead := time.Duration(c.ahead) * time.Millisecond
+	if time.Until(now) > ahead/2 && !engine.WallClockIsUnset(now.Add(-ahead), now) {
+		skew.Ahead = ahead
+	}
+	return skew
+}
+
+// disagrees reports whether the node's own clock is far from the store's wall time.
+func (c *clock) disagrees() bool {
 	now := c.Now()
-	return !c.expirySuspended(now.UnixMilli()) && time.Since(now).Abs() <= maxClockSkew
+	if skew := c.Skew(); skew.IsLarge() {
+		now = skew.Wall(now)
+	}
+	return time.Since(now).Abs() > engine.MaxClockError
+}
+
+// Trusted reports whether the time is reliable. It is false for a while after a jump, and whenever the
+// local system clock differs by more than [engine.MaxClockError].
+func (c *clock) Trusted() bool { return !c.expirySuspended(c.Now().UnixMilli()) && !c.disagrees() }
+
+// isSuspect reports whether this node has evidence that the clock is wrong, beyond an old last commit.
+func (c *clock) isSuspect() bool {
+	disagrees := c.disagrees()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return disagrees || c.read().UnixMilli() < c.jumped
 }
 
 // NewTimer makes a timer that fires once the clock reaches at.
@@ -155,7 +197,7 @@ func (d *driver) startClock(ctx context.Context, c *conn) error {
 	now := d.now()
 	d.clock.mu.Lock()
 	defer d.clock.mu.Unlock()
-	if now-latest > maxClockSkew.Milliseconds() && d.o.ExpiryGrace > 0 {
+	if now-latest > engine.MaxClockError.Milliseconds() && d.o.ExpiryGrace > 0 {
 		d.clock.doubted = max(d.clock.doubted, now+d.o.ExpiryGrace.Milliseconds())
 	}
 	d.clock.opened = latest
@@ -178,6 +220,17 @@ func (d *driver) now() int64 { return d.storeClock().Now().UnixMilli() }
 // mayExpire reports whether the clock is reliable enough to delete expired messages.
 func (d *driver) mayExpire() bool {
 	return d.storeClock().Trusted() && !d.clock.expirySuspended(d.now())
+}
+
+// clockState says whether messages may expire, and if not, why.
+func (d *driver) clockState() engine.ClockState {
+	switch {
+	case d.mayExpire():
+		return engine.ClockTrusted
+	case d.clock.isSuspect():
+		return engine.ClockSuspect
+	}
+	return engine.ClockUnconfirmed
 }
 
 // observeTime synchronizes the store's clock with a value of [databaseNow] that has just arrived. It does

@@ -80,3 +80,36 @@ func TestClockIsUntrustedAfterJumpOrSkew(t *testing.T) {
 		}
 	})
 }
+
+func TestClockRecoversWhenTheDatabaseIsCorrected(t *testing.T) {
+	withClock(t, 0, func(t *testing.T, r *clockRig) {
+		r.off = 8 * time.Hour
+		r.heartbeat(&r.clock)
+		jumped := r.Now()
+		time.Sleep(time.Hour)
+		if r.Trusted() || !r.isSuspect() {
+			t.Error("trusted while the database is ahead")
+		}
+		r.heartbeat(&r.clock)
+		r.off = 0
+		for _, c := range []*clock{&r.clock, {}} {
+			r.heartbeat(c)
+			skew := c.Skew()
+			if !c.Trusted() || time.Since(skew.Wall(c.Now())).Abs() > 5*time.Millisecond || skew.RetainFrom().Before(jumped) {
+				t.Errorf("trusted: %v, skew: %+v after a jump at %v", c.Trusted(), skew, jumped)
+			}
+		}
+	})
+}
+
+func TestClockForgetsASuspensionThatAWrongClockLeft(t *testing.T) {
+	withClock(t, 0, func(t *testing.T, r *clockRig) {
+		r.meta.doubted = time.Now().AddDate(10, 0, 0).UnixMilli()
+		r.heartbeat(&r.clock)
+		time.Sleep(expiryPauseAfterJump + time.Second)
+		r.heartbeat(&r.clock)
+		if !r.Trusted() {
+			t.Error("not trusted again")
+		}
+	})
+}

@@ -159,7 +159,7 @@ func (d *driver) limitedBy(semaphore chan struct{}) connector {
 // a restore or failover was last detected.
 func (d *driver) Now() store.Moment {
 	now := max(d.now(), d.clock.opened) // a test's clock may be set back
-	return store.Moment{Now: rules.Time(now), MayExpire: d.mayExpire(), RolledBack: rules.Time(d.timeline.renewed.Load())}
+	return store.Moment{Now: rules.Time(now), MayExpire: d.mayExpire(), Skew: engine.SkewOf(d.storeClock()), RolledBack: rules.Time(d.timeline.renewed.Load())}
 }
 
 // Secret returns the 32 random bytes that were generated when the schema was created.

@@ -156,6 +156,7 @@ func (d *driver) status() engine.StoreStatus {
 	status.VacuumBlocker = d.node.vacuumBlockers.current.Load()
 	status.LockHolder = c.holder.current()
 	status.Undelivered = c.undelivered.Load()
+	status.Clock = d.clockState()
 	status.Workers = d.store.ActiveWorkers()
 	if err := cmp.Or(c.failed.Load(), c.outage.Load()); err != nil {
 		status.Err = *err

@@ -15,7 +15,8 @@ const (
 	readMetaSQL = `select secret, renewed, ahead, doubted, (select oid::bigint from pg_namespace where nspname = $1),
 		exists (select from witness where one and xmin = writer), pg_snapshot_xmax(pg_current_snapshot())::text::bigint,
 		(select max(oldest) from migration where number > 0), ` + databaseNow + ` from meta where one`
-	shareClockSQL = `update meta set ahead = case when ahead = $1 then $2 else ahead end, doubted = greatest(doubted, $3) where one`
+	shareClockSQL = `update meta set ahead = case when ahead = $1 then $2 else ahead end, 
+		doubted = case when doubted = $3 then $4 else greatest(doubted, $4) end where one`
 
 	// Queue numbers, revisions and versions of records skip all values that the
 	// lost history may have used: 16,000 for each second since 1970.
@@ -159,7 +160,7 @@ func (d *driver) shareClock(ctx context.Context, c *conn, m meta, asked int64) e
 		d.log.Warn("the database's clock was set back; the store's clock keeps running ahead of it", slog.Duration("ahead", time.Duration(ahead)*time.Millisecond))
 	}
 	var b pgx.Batch
-	b.Queue(shareClockSQL, m.ahead, ahead, doubted)
+	b.Queue(shareClockSQL, m.ahead, ahead, m.doubted, doubted)
 	return c.commit(ctx, &b)
 }
 

@@ -89,6 +89,24 @@ func TestOpenComparesTheClockWithTheLastCommit(t *testing.T) {
 	}
 }
 
+func TestOpenRecoversFromAClockThatWasAhead(t *testing.T) {
+	t.Parallel()
+	o := peerOptions(t)
+	p := startPeer(t, o)
+	old := p.create("old")
+	p.check(p.trySend(old, "kept"))
+	p.engine.Close()
+	p.Close()
+	pgtest.Exec(t, o.URL, fmt.Sprintf("update %s.state set latest = latest + %d", o.Schema, (3650*24*time.Hour).Milliseconds()))
+
+	p = startPeer(t, o)
+	d := p.sendAndReceive(p.create("new"), "a")
+	if time.Since(d.Sent).Abs() > time.Minute || time.Until(p.Clock().Now()) < time.Hour || p.Status().Clock != engine.ClockTrusted {
+		t.Errorf("sent at %v, the store's time is %v, and its state is %v", d.Sent, p.Clock().Now(), p.Status().Clock)
+	}
+	p.takeOnly(old, "kept")
+}
+
 func TestOpenWithThreeRoles(t *testing.T) {
 	t.Parallel()
 	server := peerServer(t, "synchronous_commit = off", "default_transaction_isolation = serializable")

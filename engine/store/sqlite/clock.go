@@ -1,74 +1,121 @@
 package sqlite
 
 import (
+	"errors"
 	"log/slog"
 	"time"
 
+	"queues/engine"
+	"queues/engine/store"
 	"queues/engine/store/internal/rules"
 )
 
-const (
-	// aheadWarning is how far the stored time may be ahead of the clock without a
-	// warning.
-	aheadWarning = 5 * time.Minute
-	// maxBehind is how old the last stored time may be at startup before we suspect that the clock has
-	// jumped forward.
-	maxBehind = time.Hour
-)
+// aheadWarning is how far the stored time may be ahead of the clock without a warning.
+const aheadWarning = 5 * time.Minute
 
 // holdableClock is a clock that can jump forward to a given time, and keeps running from there while the
 // system clock is behind. With any other clock, the store's time stands still until the clock catches up.
 type holdableClock interface{ JumpTo(at time.Time) }
 
 var (
-	readGrace = newStatement("grace.read", `SELECT CAST(value AS INTEGER) FROM meta WHERE key = 'grace'`)
-	putGrace  = newStatement("grace.put", `REPLACE INTO meta VALUES ('grace', CAST(? AS BLOB))`)
+	readClockMark = newStatement("clock.read", `SELECT CAST(value AS INTEGER) FROM meta WHERE key = ?`)
+	putClockMark  = newStatement("clock.put", `REPLACE INTO meta VALUES (?, CAST(? AS BLOB))`)
 )
 
-// startClock keeps the clock from starting before the last commit. If that commit is older than maxBehind,
-// the clock may be wrong, so message expiry is suspended for ExpiryGrace. It also resumes a grace period
-// that a restart interrupted.
-func (w *writer) startClock() (err error) {
+// clockMarks is what the store remembers about its clock across a restart.
+type clockMarks struct {
+	// doubted is [engine.Skew].Doubted. No message expires before that time.
+	doubted rules.Time
+	// ahead is true if the skew was large.
+	ahead bool
+}
+
+// startClock keeps the clock from starting before the last commit. If that commit is more than
+// [engine.MaxClockError] old, the clock may be wrong, so message expiry is suspended for ExpiryGrace. It
+// also resumes a grace period that a restart interrupted.
+func (w *writer) startClock() error {
 	o := &w.store.o
-	stored := rules.Time(w.latest.Load()).UTC()
-	if stored.IsZero() {
+	stored := rules.Time(w.latest.Load())
+	if stored == 0 {
 		return nil
 	}
-	w.graceUntil, err = w.control.queryInt(readGrace, 0)
-	if err != nil {
+	doubted, doubtedErr := w.control.queryInt(readClockMark, 0, "grace")
+	ahead, aheadErr := w.control.queryInt(readClockMark, 0, "ahead")
+	if err := errors.Join(doubtedErr, aheadErr); err != nil {
 		return err
 	}
-	now := o.Clock.Now()
+	w.savedClock = clockMarks{doubted: rules.Time(doubted), ahead: ahead != 0}
+	now := rules.TimeOf(o.Clock.Now())
+	w.doubted = w.savedClock.doubted
+	if start := max(now, stored); w.doubted > start.Add(engine.MaxClockError) { // a wrong clock set it, but changed no queue
+		w.doubted = start.Add(o.ExpiryGrace)
+	}
 	behind := now.Sub(stored)
 	switch {
-	case behind < -aheadWarning:
-		w.log.Warn("the clock is behind the last time stored; deadlines count from the stored time until it has caught up",
-			slog.Time("stored", stored), slog.Time("clock", now))
-	case behind > maxBehind && o.ExpiryGrace > 0:
-		w.graceUntil = int64(rules.TimeOf(now).Add(o.ExpiryGrace))
+	case behind < -aheadWarning && !w.savedClock.ahead:
+		w.warnOfClockBehind(-behind)
+		if behind < -engine.MaxClockError {
+			w.doubted = max(w.doubted, stored)
+		}
+	case behind > engine.MaxClockError && o.ExpiryGrace > 0:
+		w.log.Info("the last commit is old and the clock may be wrong, so no message expires for now",
+			slog.Time("stored", stored.UTC()), slog.Time("clock", now.UTC()))
+		w.doubted = now.Add(o.ExpiryGrace)
 	}
 	if h, ok := o.Clock.(holdableClock); ok {
-		h.JumpTo(stored)
+		h.JumpTo(stored.UTC())
 	}
+	w.loggedAhead.Store(w.skew().IsLarge())
 	return nil
 }
 
-// storeGrace saves the end of the current expiry grace period, if any, so that the period survives a
-// restart. The next start cannot detect the clock jump again, because this commit stores the suspect time.
-func (t *tx) storeGrace() error {
+func (w *writer) warnOfClockBehind(by time.Duration) {
+	w.log.Warn("the clock is behind the last time stored; timeouts continue normally, and messages may be kept longer", slog.Duration("behind", by))
+}
+
+// skew returns the clock's skew, including the doubts from before the store was opened.
+func (w *writer) skew() engine.Skew {
+	skew := engine.SkewOf(w.store.o.Clock)
+	skew.Doubted = engine.Latest(skew.Doubted, w.doubted.UTC())
+	return skew
+}
+
+// moment reads the clock, and logs when it has become suspect or was set back.
+func (w *writer) moment() (store.Moment, engine.ClockState) {
+	now := w.now()
+	suspect := !w.store.o.Clock.Trusted()
+	skew := w.skew()
+	if !w.loggedSuspect.Swap(suspect) && suspect {
+		w.log.Warn("the clock may be wrong, so no message expires for now", slog.Time("store", now.UTC()))
+	}
+	if !w.loggedAhead.Swap(skew.IsLarge()) && skew.IsLarge() {
+		w.warnOfClockBehind(skew.Ahead)
+	}
+	state := engine.ClockTrusted
+	if suspect {
+		state = engine.ClockSuspect
+	} else if now < w.doubted {
+		state = engine.ClockUnconfirmed
+	}
+	return store.Moment{Now: now, MayExpire: state == engine.ClockTrusted, Skew: skew, RolledBack: rules.Time(w.store.file.Renewed)}, state
+}
+
+// saveClock stores the clock's marks if they have changed, and returns them. The next start could not
+// detect a jump of the clock again, because this commit stores the suspect time.
+func (t *tx) saveClock() (clockMarks, error) {
 	o := &t.w.store.o
-	if o.ExpiryGrace == 0 {
-		return nil
-	}
-	now := t.w.now()
-	until := rules.Time(t.w.graceUntil)
+	skew := t.w.skew()
+	marks := clockMarks{doubted: max(0, rules.TimeOf(skew.Doubted)), ahead: skew.IsLarge()}
 	if !o.Clock.Trusted() {
-		until = now.Add(o.ExpiryGrace)
+		marks.doubted = max(marks.doubted, t.w.now().Add(o.ExpiryGrace))
 	}
-	if until <= now {
-		return nil
+	if marks == t.w.savedClock {
+		return marks, nil
 	}
-	return t.session.exec(putGrace, int64(until))
+	if err := t.session.exec(putClockMark, "grace", int64(marks.doubted)); err != nil {
+		return marks, err
+	}
+	return marks, t.session.exec(putClockMark, "ahead", boolColumn(marks.ahead))
 }
 
 // now returns the clock's time, or the latest time that the store has used if the clock has gone backward.

@@ -26,8 +26,10 @@ func (t *tx) Commit(c *store.Changes) error {
 		return nil
 	}
 	wrote := t.session.writes > 0
+	clock := t.w.savedClock
 	if wrote {
-		if err := t.storeGrace(); err != nil {
+		var err error
+		if clock, err = t.saveClock(); err != nil {
 			return err
 		}
 	}
@@ -44,6 +46,7 @@ func (t *tx) Commit(c *store.Changes) error {
 	}
 	t.w.begun = false
 	t.w.lastNumber = t.lastNumber
+	t.w.savedClock = clock
 	t.w.sizes.apply(c)
 	if wrote && report != nil {
 		report(engine.Commit{Requests: c.Calls, Sync: time.Since(start)}) //nolint:forbidigo // as above

@@ -35,10 +35,8 @@ func (d driver) View(ctx context.Context, p store.Purpose, fn func(store.Reader)
 }
 
 func (d driver) Now() store.Moment {
-	w := d.s.writer
-	now := w.now()
-	mayExpire := int64(now) >= w.graceUntil && d.s.o.Clock.Trusted()
-	return store.Moment{Now: now, MayExpire: mayExpire, RolledBack: rules.Time(d.s.file.Renewed)}
+	moment, _ := d.s.writer.moment()
+	return moment
 }
 
 func (d driver) WithAccountSize(_ context.Context, _ store.AccountParams, fn func(store.AccountSize) error) error {

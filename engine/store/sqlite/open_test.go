@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -169,6 +170,9 @@ func TestStoredClock(t *testing.T) {
 		if c := f.counts(q); c.Visible != 3 {
 			t.Errorf("within the grace there are %+v, want 3 visible", c)
 		}
+		if got := f.Status().Clock; got != engine.ClockUnconfirmed {
+			t.Errorf("within the grace the clock's state is %v", got)
+		}
 		f.sweep()
 		f.clock.advance(10 * time.Minute)
 		if c := f.counts(q); c != (engine.Counts{}) {
@@ -199,6 +203,33 @@ func TestStoredClock(t *testing.T) {
 				t.Errorf("after the grace there are %+v, want 1 visible", c)
 			}
 		})
+	}
+}
+
+// Data that is ahead of the clock, without any record of a jump, may still hold messages from before a jump.
+func TestRetentionRestartsOnceWhenTheStoredTimeIsFarAhead(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	wall := f.clock.Now()
+	q := f.create("q", func(s *engine.Settings) { s.Retention = time.Hour })
+	f.send(q, 1)
+	f.clock.advance(8 * time.Hour)
+	other := f.create("other")
+	var passed atomic.Int64
+	for i, want := range []int64{1, 1, 0} {
+		f.finish()
+		f.o.Clock = engine.NewSystemClockOf(func() (time.Time, time.Duration) {
+			return wall.Add(time.Duration(passed.Load())), time.Duration(passed.Load())
+		})
+		f.open()
+		passed.Add(int64(25 * time.Minute))
+		f.send(other, 1)
+		if got := f.counts(q).Visible; got != want {
+			t.Errorf("after %d minutes there are %d messages, want %d", 25*(i+1), got, want)
+		}
+	}
+	if got, want := f.receive(other, 1)[0].Sent, wall.Add(25*time.Minute); !got.Equal(want) {
+		t.Errorf("a new message was sent at %v, want %v", got, want)
 	}
 }
 

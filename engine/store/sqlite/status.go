@@ -11,6 +11,7 @@ import (
 // and never waits for the writer.
 func (s *Store) Status() engine.StoreStatus {
 	status := engine.StoreStatus{DataBytes: -1, WALBytes: s.file.WALSize(), FreeBytes: s.file.FreeSpace(), DeletedWithQueues: s.DeletedWithQueues()}
+	_, status.Clock = s.writer.moment()
 	if info, err := os.Stat(s.file.Path()); err == nil {
 		status.DataBytes = info.Size()
 	}

@@ -21,11 +21,14 @@ var (
 type writer struct {
 	store *Store
 	log   *slog.Logger
-	// latest is the latest time that the store has used, and graceUntil when expiry begins
-	// after a start that found the stored time far behind. Both are Unix milliseconds.
-	latest     atomic.Int64
-	graceUntil int64
-	maintainer maintainer
+	// latest is the latest time that the store has used, in Unix milliseconds.
+	latest atomic.Int64
+	// doubted is [engine.Skew].Doubted as of the start. savedClock is what the last commit stored.
+	doubted    rules.Time
+	savedClock clockMarks
+	// loggedSuspect and loggedAhead keep a problem of the clock from being logged again.
+	loggedSuspect, loggedAhead atomic.Bool
+	maintainer                 maintainer
 
 	// mu is held during a transaction and during maintenance, and guards the rest.
 	mu   sync.Mutex

@@ -78,6 +78,15 @@ func (c *Clock) timeAt(wall time.Time) time.Time {
 // clock, because such jumps are intentional.
 func (c *Clock) Trusted() bool { return c.touched.Load() || c.wall.Trusted() }
 
+// Skew returns how the clock differs from the wall clock. It is zero once a test has moved or frozen the
+// clock, so that timestamps show the test's time.
+func (c *Clock) Skew() engine.Skew {
+	if c.touched.Load() {
+		return engine.Skew{}
+	}
+	return c.wall.Skew()
+}
+
 // Frozen reports whether [Clock.Freeze] has stopped the clock.
 func (c *Clock) Frozen() bool { return c.touched.Load() && c.State().Frozen }
 

@@ -124,7 +124,7 @@ func (a *API) Serve(x *gateway.Exchange) {
 	response, err := r.run()
 	var body []byte
 	if err == nil && response != nil {
-		body, err = json.Marshal(response)
+		body, err = json.Marshal(inWallTime(response, r.skew()))
 	}
 	r.release()
 	if err == nil {

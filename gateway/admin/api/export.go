@@ -65,7 +65,7 @@ func exportMessages(r *request) (any, error) {
 	if err := AuditRead(r.x); err != nil {
 		return nil, err
 	}
-	e := export{exportFormat: jsonFormat, complete: complete}
+	e := export{exportFormat: jsonFormat, complete: complete, skew: r.skew()}
 	contentType := "application/jsonl"
 	format := "jsonl"
 	if asCSV {
@@ -90,6 +90,7 @@ func exportMessages(r *request) (any, error) {
 
 // export writes the messages of a search to a client.
 type export struct {
+	skew engine.Skew
 	exportFormat
 	// complete makes a message that cannot be decrypted an error.
 	complete bool
@@ -152,7 +153,7 @@ func undecryptable(m *engine.Peeked) error {
 }
 
 func (e *export) addLine(m *engine.Peeked) {
-	row := apitypes.ExportedMessage{Message: rowOf(m), DedupID: m.Dedup, Sender: m.Sender, TraceHeader: m.Trace}
+	row := apitypes.ExportedMessage{Message: inWallTime(rowOf(m), e.skew), DedupID: m.Dedup, Sender: m.Sender, TraceHeader: m.Trace}
 	row.Start = ""
 	row.Content = contentOf(m)
 	if row.LargeBody != nil {

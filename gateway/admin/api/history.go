@@ -43,17 +43,22 @@ func getHistory(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	asked, rangeErr := rangeOf(r.query, r.api.engine.Clock().Now())
+	skew := r.skew()
+	asked, rangeErr := rangeOf(r.query, skew.Wall(r.api.engine.Clock().Now()))
 	asCSV, formatErr := r.wantsCSV("json")
 	if err := cmp.Or(rangeErr, formatErr); err != nil {
 		return nil, err
+	}
+	asked.From = asked.From.Add(skew.Ahead)
+	if !asked.To.IsZero() {
+		asked.To = asked.To.Add(skew.Ahead)
 	}
 	series, err := history.Read(r.ctx, r.api.engine, g, asked)
 	if err != nil {
 		return nil, err
 	}
 	if asCSV {
-		return nil, csv.NewWriter(r.stream("text/csv; charset=utf-8", g.Name.Name+"-history.csv")).WriteAll(historyTable(series))
+		return nil, csv.NewWriter(r.stream("text/csv; charset=utf-8", g.Name.Name+"-history.csv")).WriteAll(historyTable(series, skew))
 	}
 	h := historyOf(series)
 	return &h, addAlarmMarks(r, g.Queue, series, &h)
@@ -139,7 +144,7 @@ func historyOf(series history.Series) apitypes.QueueHistory {
 
 // historyTable returns the CSV rows for a series: a header and one row per period. Rows for gaps contain
 // only the time.
-func historyTable(series history.Series) [][]string {
+func historyTable(series history.Series, skew engine.Skew) [][]string {
 	header := slices.Concat([]string{"start"}, sumNames, sizeNames)
 	for _, name := range sizeNames {
 		header = append(header, name+"Peak")
@@ -147,7 +152,7 @@ func historyTable(series history.Series) [][]string {
 	table := [][]string{header}
 	for _, p := range series.Periods {
 		row := make([]string, len(header))
-		row[0] = p.Start.Format(time.RFC3339)
+		row[0] = skew.Wall(p.Start).Format(time.RFC3339)
 		if !p.IsGap {
 			for i, value := range slices.Concat(sumsOf(p.Totals), sizesOf(p.Last), sizesOf(p.Peak)) {
 				row[1+i] = strconv.FormatInt(value, 10)

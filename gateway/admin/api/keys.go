@@ -16,7 +16,7 @@ func listKeys(r *request) (any, error) {
 	}
 	add := func(c *keyring.Credential) {
 		list.Keys = append(list.Keys, apitypes.Key{
-			ID: c.ID, Principal: c.Owner.Who.ARN, Disabled: c.Disabled, Expires: stamp(c.EffectiveExpiry()), LastUsed: stamp(lastUses[c.ID]),
+			ID: c.ID, Principal: c.Owner.Who.ARN, Disabled: c.Disabled, Expires: wallStamp(c.EffectiveExpiry()), LastUsed: wallStamp(lastUses[c.ID]),
 		})
 	}
 	for _, p := range r.api.o.Principals() {

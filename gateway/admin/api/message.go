@@ -21,7 +21,7 @@ func getMessage(r *request) (any, error) {
 	expires := m.Sent.Add(g.Retention)
 	d := apitypes.MessageDetail{
 		Message: rowOf(m), MaxReceiveCount: receiveLimit(r, g),
-		Sender: m.Sender, DedupID: m.Dedup, TraceHeader: m.Trace, FirstReceivedAt: stamp(m.FirstReceived), LastReceivedAt: stamp(m.LastReceived),
+		Sender: m.Sender, DedupID: m.Dedup, TraceHeader: m.Trace, FirstReceivedAt: wallStamp(m.FirstReceived), LastReceivedAt: stamp(m.LastReceived),
 		ExpiresAt: stamp(expires), Events: timeline(m, senderName(r, g, m.Sender), known, expires), Can: r.permissions(g.Queue),
 	}
 	d.Start, d.FirstBytes = previewLarge(r, g, m)
@@ -114,6 +114,7 @@ func whyNotDelivered(r *request, g engine.Grant, m *engine.Peeked, holder string
 		return apitypes.DeliveryStatus{}, err
 	}
 	q := diagnose.Queue{FIFO: g.Kind == engine.FIFO, Paused: g.Paused, InFlightLimit: e.InFlightLimit(), LastReceive: r.api.o.Calls.LastReceive(g.ID)}
+	q.ClockAhead = r.skew().Ahead
 	if s := view.Find(g.Name); s != nil {
 		q.Consumers = r.api.o.Monitor.ConsumerStates(s)
 		q.Minute = s.Minute

@@ -25,7 +25,7 @@ func knownReceives(r *request, g engine.Grant, m *engine.Peeked) map[int]apitype
 	if m.ReceivesHere > 0 {
 		known[m.Receives] = apitypes.Event{At: stamp(m.LastReceived), What: "received", Count: m.Receives}
 	}
-	known[1] = apitypes.Event{At: stamp(m.FirstReceived), What: "received", Count: 1}
+	known[1] = apitypes.Event{At: wallStamp(m.FirstReceived), What: "received", Count: 1}
 	// Name another queue's receivers only if the caller may look at that queue.
 	mayName := map[engine.QueueID]bool{g.ID: true}
 	if m.Source.Name != "" {
@@ -81,7 +81,7 @@ func receiverName(who requestlog.Who) string {
 // timeline returns a message's past and scheduled events in order. Receives without known details are
 // collapsed into "not_kept" events.
 func timeline(m *engine.Peeked, sender string, known map[int]apitypes.Event, expires time.Time) []apitypes.Event {
-	events := []apitypes.Event{{At: stamp(m.SentTimestamp), What: "sent", Who: sender}}
+	events := []apitypes.Event{{At: wallStamp(m.SentTimestamp), What: "sent", Who: sender}}
 	listed := 0
 	skipTo := func(number int) {
 		if number > listed {

@@ -16,7 +16,7 @@ import (
 func (s *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 	d := &apitypes.QueueDetail{
 		Queue: s.row(q), Settings: settingsOf(q.Queue), ExtendedLimits: extendedLimitsOf(q.Queue), Tags: map[string]string{},
-		URL: s.caller().QueueURL(q.Queue.Name), ARN: compat.QueueARN(q.Queue.Name), CreatedAt: stamp(q.Queue.Created), Bytes: q.Bytes,
+		URL: s.caller().QueueURL(q.Queue.Name), ARN: compat.QueueARN(q.Queue.Name), CreatedAt: wallStamp(q.Queue.CreatedTimestamp()), Bytes: q.Bytes,
 		LastSend: stamp(q.LastSend), LastReceive: stamp(q.LastReceive), FirstExpires: stamp(q.FirstExpires()),
 		Sources: s.sources(q), Topics: s.feeds(q), ArrivedHour: q.ArrivedLastHour, Callers: []apitypes.Caller{}, Can: s.permissions(q.Queue),
 		Partitions: q.Queue.Partitions(),

@@ -57,7 +57,7 @@ func receiveMessage(r *request) (any, error) {
 
 func receivedOf(d *engine.Delivery) apitypes.ReceivedMessage {
 	row := apitypes.Message{
-		Sequence: formatSequence(d.Sequence), MessageID: d.ID.String(), State: stateNames[engine.StateInFlight], SentAt: stamp(d.Sent), VisibleAt: stamp(d.Deadline),
+		Sequence: formatSequence(d.Sequence), MessageID: d.ID.String(), State: stateNames[engine.StateInFlight], SentAt: wallStamp(d.Sent), VisibleAt: stamp(d.Deadline),
 		ReceiveCount: d.Receives, Size: d.Size(), GroupID: d.Group, DeadLetterSourceName: d.Source.Name,
 		Content: wire.ContentOf(&d.Message, wire.BodyState{Binary: d.Binary, Partial: d.Pointer != nil}),
 	}

@@ -9,7 +9,6 @@ import (
 
 	"queues/engine"
 	"queues/gateway"
-	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )
 
@@ -174,6 +173,3 @@ func (r *request) beginFile(contentType, filename string) {
 	r.x.SetHeader("Content-Type", contentType)
 	r.x.SetHeader("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": filename}))
 }
-
-// stamp wraps t in the type that encodes times in the admin API's JSON format.
-func stamp(t time.Time) apitypes.Time { return apitypes.Time{Time: t} }

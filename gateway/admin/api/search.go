@@ -27,7 +27,7 @@ func listMessages(r *request) (any, error) {
 		if err != nil || order == "newest" {
 			return nil, jsonapi.Invalid("The parameter sentFrom takes a time in RFC 3339, and lists the oldest first.")
 		}
-		before, err := search.SequenceBefore(r.ctx, g, from)
+		before, err := search.SequenceBefore(r.ctx, g, from.Add(r.skew().Ahead))
 		if err != nil {
 			return nil, err
 		}

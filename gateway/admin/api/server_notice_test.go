@@ -44,6 +44,19 @@ func TestDatabaseNotices(t *testing.T) {
 	user.get("/api/server").has("serverNotice.text", "New messages cannot be stored because the database is unreachable or read-only. See this node's log for the cause.")
 }
 
+func TestClockNotice(t *testing.T) {
+	t.Parallel()
+	var status monitor.ServerStatus
+	e := setup{api: func(o *api.Options) { o.Status = func() monitor.ServerStatus { return status } }}.start(t)
+	for state, fires := range map[engine.ClockState]bool{engine.ClockSuspect: true, engine.ClockUnconfirmed: false} {
+		status.Store.Clock = state
+		e.get("/api/server").has("serverNotice.code", "clock")
+		if got := status.AlarmNotice() != nil; got != fires {
+			t.Errorf("state %d fires an alarm: %v, want %v", state, got, fires)
+		}
+	}
+}
+
 func TestOnlyOperatorsSeeARejectedFile(t *testing.T) {
 	t.Parallel()
 	status := monitor.ServerStatus{KeysFile: errors.New("keys.yaml:3: first\nkeys.yaml:4: second"), TestBench: "The clock is frozen."}

@@ -59,7 +59,7 @@ func (r *request) callSNS(op protocol.Operation, input any) (created bool, _ err
 
 func (s *callerView) topicDetail(t *monitor.Topic) *apitypes.TopicDetail {
 	d := &apitypes.TopicDetail{
-		Topic: s.topicRow(t), ARN: t.ARN, CreatedAt: stamp(t.Created), MaxMessageBytes: t.MaxMessageBytes,
+		Topic: s.topicRow(t), ARN: t.ARN, CreatedAt: wallStamp(t.Created), MaxMessageBytes: t.MaxMessageBytes,
 		ContentBasedDedup: t.Attributes[topic.ContentBasedDeduplication] == "true",
 		Subscriptions:     []apitypes.TopicSubscription{}, OtherNodes: s.otherNodes(), Can: s.topicPermissions(t.Topic),
 		Attributes: t.Attributes, Tags: s.topicTags(t.Topic),

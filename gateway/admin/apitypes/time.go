@@ -7,7 +7,11 @@ import (
 )
 
 // Time is written in RFC 3339, in UTC, with milliseconds. The zero time is an empty string.
-type Time struct{ time.Time }
+type Time struct {
+	time.Time
+	// OnEngineClock marks a time that the server must convert to wall time before it encodes a response.
+	OnEngineClock bool
+}
 
 // String returns the time in RFC 3339 format, in UTC with milliseconds, or "" for the zero time.
 func (t Time) String() string {

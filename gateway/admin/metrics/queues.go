@@ -64,8 +64,8 @@ func (o *Options) queues(s sink) {
 	gauge("queues_oldest_message_age_seconds", func(q queue) float64 {
 		return max(0, now.Sub(cmp.Or(q.Counts.Oldest, now)).Seconds())
 	})
-	gauge("queues_last_send_timestamp_seconds", func(q queue) float64 { return unix(q.LastSend) })
-	gauge("queues_last_receive_timestamp_seconds", func(q queue) float64 { return unix(q.LastReceive) })
+	gauge("queues_last_send_timestamp_seconds", func(q queue) float64 { return unix(view.Skew.Wall(q.LastSend)) })
+	gauge("queues_last_receive_timestamp_seconds", func(q queue) float64 { return unix(view.Skew.Wall(q.LastReceive)) })
 	gauge("queues_partitions", func(q queue) float64 { return float64(q.Queue.Partitions()) })
 	gauge("queues_on_hold", func(q queue) float64 { return oneIf(q.Queue.Paused) })
 

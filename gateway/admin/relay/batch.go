@@ -80,7 +80,7 @@ func Pack(b consumer.Batch) Batch {
 		m := message{
 			Sequence: d.Sequence, MessageID: uuid.UUID(d.ID), ReceiptHandle: d.Handle, Body: []byte(d.Body), LargeBody: d.Pointer, Binary: d.Binary,
 			Sender: d.Sender, TraceHeader: d.Trace, GroupID: d.Group, DedupID: d.Dedup, Source: nameOf(d.Source),
-			SentAt: d.Sent.UTC(), FirstReceivedAt: d.FirstReceived.UTC(), VisibleAt: d.Deadline.UTC(), ReceiveCount: d.Receives,
+			SentAt: d.Sent.UTC(), FirstReceivedAt: d.FirstReceived.UTC(), VisibleAt: d.VisibleAt().UTC(), ReceiveCount: d.Receives,
 			Attributes: map[string][]byte{}, AttributeTypes: map[string]string{},
 		}
 		if b.Verbatim {

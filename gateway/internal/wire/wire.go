@@ -65,7 +65,7 @@ func AppendMessage(b []byte, d *engine.Delivery, source *engine.Queue) []byte {
 	b = strconv.AppendUint(append(b, `,"sequence":"`...), d.Sequence, 10)
 	b = d.Sent.UTC().AppendFormat(append(b, `","sentAt":"`...), timeLayout)
 	b = d.FirstReceived.UTC().AppendFormat(append(b, `","firstReceivedAt":"`...), timeLayout)
-	b = d.Deadline.UTC().AppendFormat(append(b, `","visibleAt":"`...), timeLayout)
+	b = d.VisibleAt().UTC().AppendFormat(append(b, `","visibleAt":"`...), timeLayout)
 	b = strconv.AppendInt(append(b, `","receiveCount":`...), int64(d.Receives), 10)
 	b = appendField(b, `,"deadLetterSourceName":`, strings.TrimSuffix(d.Source.Name, FIFOSuffix))
 	if source == nil {

@@ -186,7 +186,7 @@ func (r *receive) deliver(repeated bool) []engine.Delivery {
 		history := m.history()
 		deliveries[i] = engine.Delivery{
 			Ref: ref.Encode(), Sequence: uint64(m.ID), Sent: m.sentTimestamp().UTC(), Deadline: deadline.UTC(),
-			FirstReceived: history.FirstReceived.UTC(), Receives: int(history.Receives), Source: history.Source,
+			FirstReceived: history.FirstReceived.UTC(), Receives: int(history.Receives), Source: history.Source, Ahead: q.tx.Skew.Ahead,
 		}
 	}
 	readyGroups{q}.update()
@@ -200,7 +200,7 @@ func (r *receive) countReceive(m *Message) {
 	now := r.q.now
 	m.Receives++
 	if m.Receives == 1 {
-		m.FirstReceived = now
+		m.FirstReceived = r.q.tx.Wall(now)
 	}
 	m.Stamp = r.q.State.newStamp(m)
 	m.PreviousReceived = m.LastReceived

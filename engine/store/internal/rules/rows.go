@@ -85,7 +85,7 @@ type Message struct {
 	// Size is the combined size of Meta and Body in bytes.
 	Size  int64
 	Group Key
-	// Origin is nil unless the message is a dead letter, was pulled from an upstream, or has a last error.
+	// Origin is nil unless the message is a dead letter, shows another send time than Sent, or has a last error.
 	Origin *Origin
 	// DataKey, Large.ID and Large.Bytes are decoded from the start of Meta; see [codec.DecodeHead].
 	DataKey engine.KeyID
@@ -195,7 +195,7 @@ type Delivery struct {
 	// references, and from references to other messages; see [State.newStamp].
 	Stamp int64
 	// Receives counts the receives in this queue. PreviousReceived is the time of the receive before the
-	// last, which a release restores.
+	// last, which a release restores. FirstReceived is wall time, because consumers see it.
 	Receives                                      int64
 	FirstReceived, LastReceived, PreviousReceived Time
 	// Touched is true if its visibility has changed since the last receive.
@@ -228,7 +228,8 @@ type Origin struct {
 	Receives      int64
 	FirstReceived Time
 	// Sent is the send time that consumers see, or zero if that is [Message].Sent. The two differ for a
-	// message that was sent to an upstream, and for a FIFO queue's dead letter.
+	// message that was sent to an upstream, for a FIFO queue's dead letter, and if the store's clock was
+	// ahead of the wall clock.
 	Sent Time
 	// LastError is the error of the last failed delivery; see [engine.Peeked].
 	LastError string

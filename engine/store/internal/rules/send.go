@@ -207,6 +207,9 @@ func (s sender) store(n engine.NewMessage) engine.Sent {
 		Sent: q.now, Group: GroupKey(q.Kind, n.Group), DataKey: n.Key, Large: n.Large,
 		Meta: codec.EncodeMessage(&n.Message), Body: n.Body, Origin: originOf(n.UpstreamOrigin),
 	}
+	if wall := q.tx.Wall(q.now); wall != q.now && m.Origin == nil {
+		m.Origin = &Origin{Sent: wall}
+	}
 	if m.isDeadLetter() {
 		delay = 0
 	}

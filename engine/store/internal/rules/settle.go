@@ -21,10 +21,11 @@ type retention struct {
 }
 
 func (q *Queue) retention() retention {
-	if !q.tx.MayExpire {
+	upTo := q.now.Back(q.Retention)
+	if !q.tx.MayExpire || upTo < q.tx.retainFrom() {
 		return retention{q: q}
 	}
-	return retention{q: q, upTo: q.now.Back(q.Retention)}
+	return retention{q: q, upTo: upTo}
 }
 
 func (r retention) expired(m *Message) bool {
@@ -140,7 +141,7 @@ func (r retention) nextSweep() Time {
 	}
 	next := q.rows.firstDue()
 	if q.State.Oldest != Never {
-		end := q.State.Oldest.Add(q.Retention)
+		end := max(q.State.Oldest, q.tx.retainFrom()).Add(q.Retention)
 		switch {
 		case !q.tx.MayExpire:
 			end = max(end, q.now.Add(distrustPause))

@@ -19,6 +19,8 @@ type Tx struct {
 	Now           Time
 	// MayExpire is false while the clock is not trusted.
 	MayExpire bool
+	// Skew says how Now differs from the wall clock.
+	Skew      engine.Skew
 	Limits    Limits
 	FreeSpace FreeSpace
 
@@ -85,6 +87,12 @@ const (
 	// maxSearched bounds the rows that receives read on their way to visible messages.
 	maxSearched = 10_000
 )
+
+// Wall converts t to wall time.
+func (tx *Tx) Wall(t Time) Time { return max(1, t.Back(tx.Skew.Ahead)) }
+
+// retainFrom returns the earliest time from which retention periods count; see [engine.Skew.RetainFrom].
+func (tx *Tx) retainFrom() Time { return max(0, TimeOf(tx.Skew.RetainFrom())) }
 
 // stepBudget returns how many messages one step of [Queue.Settle] may expire, make visible or delay. The
 // limit shrinks as the transaction processes more messages, which keeps the transaction short.

@@ -1,0 +1,24 @@
+package api
+
+import (
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/gateway/admin/apitypes"
+)
+
+func TestResponsesShowWallTime(t *testing.T) {
+	t.Parallel()
+	now := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+	skew := engine.Skew{Ahead: 8 * time.Hour}
+	due := now.Add(skew.Ahead)
+	shared := &apitypes.MessageList{Messages: []apitypes.Message{{SentAt: wallStamp(now), VisibleAt: stamp(due)}}}
+	got := inWallTime[any](shared, skew).(*apitypes.MessageList).Messages[0]
+	if !got.SentAt.Equal(now) || !got.VisibleAt.Equal(now) || !got.ArrivedAt.IsZero() {
+		t.Errorf("got %+v", got)
+	}
+	if !shared.Messages[0].VisibleAt.Equal(due) {
+		t.Error("the original was modified")
+	}
+}
