@@ -76,7 +76,7 @@ func TestRedriveTargetDeletedAndRecreated(t *testing.T) {
 	e.wantCounts(dlq, "1 0 0")
 }
 
-// On a FIFO queue a moved message keeps its group, its ID becomes its deduplication ID,
+// On a FIFO queue a moved message keeps its group and its SentTimestamp, its ID becomes its deduplication ID,
 // and its retention restarts.
 func TestRedriveFIFO(t *testing.T) {
 	t.Parallel()
@@ -97,7 +97,7 @@ func TestRedriveFIFO(t *testing.T) {
 	for i, sent := range []*sqs.SendMessageOutput{first, second} {
 		want := pairs(
 			"ApproximateReceiveCount", "2", "ApproximateFirstReceiveTimestamp", strconv.FormatInt(storetest.Epoch.UnixMilli(), 10),
-			"SentTimestamp", strconv.FormatInt(storetest.Epoch.Add(time.Hour).UnixMilli(), 10), "SenderId", "AIDATESTUSER", "MessageGroupId", "g",
+			"SentTimestamp", strconv.FormatInt(storetest.Epoch.UnixMilli(), 10), "SenderId", "AIDATESTUSER", "MessageGroupId", "g",
 			"MessageDeduplicationId", *sent.MessageID, "SequenceNumber", got[i].Attributes["SequenceNumber"], "DeadLetterQueueSourceArn", ownARN+".fifo",
 		)
 		if diff := cmp.Diff(want, got[i].Attributes); diff != "" {
