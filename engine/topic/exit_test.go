@@ -227,6 +227,33 @@ func TestNoCopyExpiresWhileTheClockIsInDoubt(t *testing.T) {
 	})
 }
 
+// correctedClock has jumped ahead by a year, and the wall clock was then corrected.
+type correctedClock struct {
+	*storetest.ManualClock
+	jumped time.Time
+}
+
+func (c correctedClock) Skew() engine.Skew {
+	return engine.Skew{Ahead: 365 * 24 * time.Hour, Doubted: c.jumped}
+}
+
+func TestCopiesGetAFullRetentionPeriodAfterAWrongJump(t *testing.T) {
+	inFakeTime(t, func(t *testing.T) {
+		clock := correctedClock{ManualClock: storetest.NewManualClock(time.Time{})}
+		clock.jumped = clock.Now().Add(clock.Skew().Ahead)
+		n := start(t, unsigned, func(s *setup) { s.engine.Clock = clock })
+		sub := n.subscribeFunction()
+		n.publish("m")
+		advanceTime(0)
+		clock.Advance(clock.Skew().Ahead + backlogRetention - time.Second)
+		advanceTime(0)
+		equal(t, n.status(sub).Waiting, 1)
+		clock.Advance(time.Second)
+		advanceTime(0)
+		equal(t, n.status(sub).Waiting, 0)
+	})
+}
+
 func TestInterruptedAttemptIsNotAFailure(t *testing.T) {
 	inFakeTime(t, func(t *testing.T) {
 		killed := start(t)

@@ -160,7 +160,9 @@ func (s *supervisor) maintain(ctx context.Context, e endpoint, b *backlogState) 
 		_ = s.service.drops.flush(ctx) // the removal makes the other nodes read the drops; flushLoop retries
 		return s.service.removeBacklogIfEmpty(ctx, e.Topic, e.id)
 	}
-	expiry := engine.Latest(engine.Earliest(stats.Counts.Oldest, now).Add(backlogRetention), s.expiresFrom)
+	// As in the store, a clock that once jumped ahead must not make the copies look older than they are.
+	retainedSince := engine.Latest(engine.Earliest(stats.Counts.Oldest, now), engine.SkewOf(s.service.engine.Clock()).RetainFrom())
+	expiry := engine.Latest(retainedSince.Add(backlogRetention), s.expiresFrom)
 	if now.Before(expiry) && !b.orphanedAt(now) {
 		b.checkAt = expiry
 		return false, nil
