@@ -46,7 +46,7 @@ func (m move) add(name string) *process {
 // poll shows the server that the queues have consumers, and leaves their messages visible.
 func (m move) poll(names ...string) {
 	for _, name := range names {
-		m.sqs("ReceiveMessage", `{"QueueUrl":"`+name+`","VisibilityTimeout":0}`)
+		m.sqs("ReceiveMessage", `{"QueueUrl":%q,"VisibilityTimeout":0}`, name)
 	}
 }
 

@@ -84,7 +84,7 @@ func TestPublishFailsUntilEachSubscribedQueueIsLocal(t *testing.T) {
 	e.createWithUpstream("moved")
 	e.topic("t", `"queue":"plain"`, `"queue":"moved"`)
 	e.do("POST", "/api/queues/moved/upstream/check", "{}").mentions("Publish fails on the local topics that deliver to it: t.")
-	e.do("POST", "/api/topics/t/messages", `{"body":"m"}`).fails(409, "not_local").mentions("queues migrate switch moved --to local")
+	e.do("POST", "/api/topics/t/messages", `{"body":"m"}`).fails(409, "not_local").mentions("until it is switched to the stage local")
 	e.do("POST", "/api/queues/moved/upstream/switch", `{"to":"local"}`).status(200)
 	e.publish("t", `"body":"m"`)
 	for _, name := range []string{"plain", "moved"} {
