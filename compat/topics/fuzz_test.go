@@ -12,6 +12,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/engine/consumer"
 	"queues/engine/enginetest"
 	"queues/engine/topic"
 	"queues/protocol"
@@ -44,7 +45,7 @@ func newService(t *testing.T, o Options) *Service {
 		t.Fatal(err)
 	}
 	return New(topic.New(node.Engine, topic.Options{
-		Pusher: noEndpoints{}, Log: node.Log, Unsigned: true,
+		Consumers: consumer.New(node.Engine, consumer.Options{Log: node.Log}), Pusher: noEndpoints{}, Log: node.Log, Unsigned: true,
 		IsOperator: func(context.Context, engine.Principal) bool { return true },
 	}), o)
 }
