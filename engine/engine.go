@@ -13,20 +13,20 @@ import (
 
 // Engine serves queues and messages from one [Store]. It is safe for concurrent use.
 type Engine struct {
-	options       Options
-	store         Store
-	clock         SteppedClock
-	wakeups       *Wakeups
-	handles       *handleKeyring
-	rateBuckets   Limiter[rateKey]
-	senders       senders
-	sweeper       *sweeper
-	mover         *sweeper
-	longPollSlots chan struct{}
-	chunkWrites   chan struct{}
-	tails         *tails
-	upstreams     Upstreams
-	attached      atomic.Pointer[Namespace]
+	options     Options
+	store       Store
+	clock       SteppedClock
+	wakeups     *Wakeups
+	handles     *handleKeyring
+	rateBuckets Limiter[rateKey]
+	senders     senders
+	sweeper     *sweeper
+	mover       *sweeper
+	limitLog    LimitLog
+	chunkWrites chan struct{}
+	tails       *tails
+	upstreams   Upstreams
+	attached    atomic.Pointer[Namespace]
 	// lastCorrupt is when a receive on this node last skipped a corrupt message, or nil.
 	lastCorrupt atomic.Pointer[time.Time]
 }
@@ -76,35 +76,27 @@ type Options struct {
 	// AllowMissingTargets lets a redrive policy name a dead-letter queue that does not exist yet. Messages
 	// stay in the source queue until the dead-letter queue is created.
 	AllowMissingTargets bool
-	// MaxLongPolls limits the number of concurrent long polls. Beyond the limit, a receive makes one attempt
-	// and returns without waiting. Zero means 100,000.
-	MaxLongPolls int
 }
-
-// defaultMaxLongPolls allows for 3 GB: a waiting receive takes about 30 KB, mostly
-// for its connection.
-const defaultMaxLongPolls = 100_000
 
 // defaultInFlightLimit matches the SQS quota.
 const defaultInFlightLimit = 120_000
 
 // New returns an engine that uses store. Call [Engine.Start] to start its background work.
 func New(store Store, o Options) *Engine {
-	o.MaxLongPolls = cmp.Or(o.MaxLongPolls, defaultMaxLongPolls)
 	o.InFlightLimit = cmp.Or(o.InFlightLimit, defaultInFlightLimit)
 	o.MaxInline = cmp.Or(o.MaxInline, DefaultMaxInline)
 	return &Engine{
-		options:       o,
-		store:         store,
-		clock:         stepped(o.Clock),
-		wakeups:       o.Wakeups,
-		handles:       newHandleKeyring(o.Clock, store.Secret()),
-		rateBuckets:   Limiter[rateKey]{Nodes: o.Nodes, Shares: o.RateShares},
-		sweeper:       newSweeper(store.Sweep, o.Clock, o.Log, o.Wakeups, o.Wakeups.workSignals[Sweeping]),
-		mover:         newSweeper(store.Move, o.Clock, o.Log, nil, o.Wakeups.workSignals[Moving]),
-		longPollSlots: make(chan struct{}, o.MaxLongPolls),
-		chunkWrites:   make(chan struct{}, maxChunkWrites),
-		tails:         &tails{clock: o.Clock, drained: o.Wakeups.drained, queues: make(map[QueueID]*tail)},
+		options:     o,
+		store:       store,
+		clock:       stepped(o.Clock),
+		wakeups:     o.Wakeups,
+		handles:     newHandleKeyring(o.Clock, store.Secret()),
+		rateBuckets: Limiter[rateKey]{Nodes: o.Nodes, Shares: o.RateShares},
+		sweeper:     newSweeper(store.Sweep, o.Clock, o.Log, o.Wakeups, o.Wakeups.workSignals[Sweeping]),
+		mover:       newSweeper(store.Move, o.Clock, o.Log, nil, o.Wakeups.workSignals[Moving]),
+		limitLog:    LimitLog{clock: o.Clock, log: o.Log},
+		chunkWrites: make(chan struct{}, maxChunkWrites),
+		tails:       &tails{clock: o.Clock, drained: o.Wakeups.drained, queues: make(map[QueueID]*tail)},
 	}
 }
 

@@ -171,6 +171,8 @@ type Error struct {
 	// RetryAfter is how long to wait after Throttled, QueueDeletedRecently and
 	// PurgeInProgress.
 	RetryAfter time.Duration
+	// Limit is the limit that caused Overloaded or Throttled, or zero. Use [LimitOf] to read it.
+	Limit Limit
 	// MaxTimeout is the longest timeout that would have avoided VisibilityLimit.
 	MaxTimeout time.Duration
 }

@@ -14,6 +14,8 @@ const MaxRate = 1_000_000
 const (
 	// maxRetryAfter is the longest wait that AWS's SDKs honour.
 	maxRetryAfter = 5 * time.Second
+	// maxOverdraft is how far [Limiter.Overdraw] may borrow from future tokens.
+	maxOverdraft = time.Minute
 	// minBucketsToPrune is the number of buckets below which pruning is not worthwhile.
 	minBucketsToPrune = 64
 )
@@ -57,6 +59,12 @@ func (l *Limiter[K]) Take(key K, rate Rate, now time.Time) time.Duration {
 	return l.take(key, rate, now, payNow)
 }
 
+// Overdraw is like Take, but if no token is available, it borrows from the tokens of the next minute. Later
+// calls of Take wait correspondingly longer.
+func (l *Limiter[K]) Overdraw(key K, rate Rate, now time.Time) time.Duration {
+	return l.take(key, rate, now, payOnCredit)
+}
+
 // payment says when a call spends its token.
 type payment uint8
 
@@ -66,6 +74,8 @@ const (
 	// always succeeds because it may borrow a future token.
 	payLater
 	payOwed
+	// payOnCredit may borrow a future token, up to maxOverdraft.
+	payOnCredit
 )
 
 // take returns zero if the key's token bucket allows a call, and otherwise how long to wait. pay selects
@@ -118,6 +128,9 @@ func (b *bucket) take(now time.Time, pay payment, divisor float64) time.Duration
 	interval := time.Duration(float64(time.Second) * divisor / float64(b.rate.PerSecond))
 	spare := float64(cmp.Or(b.rate.Burst, b.rate.PerSecond)-1) / divisor
 	next := b.full.Add(-interval * time.Duration(spare))
+	if pay == payOnCredit {
+		next = next.Add(-maxOverdraft)
+	}
 	if !next.After(now) || pay == payOwed {
 		if pay != payLater {
 			b.full = b.full.Add(interval)

@@ -54,3 +54,17 @@ func TestLimiterPrunesIdleKeys(t *testing.T) {
 		t.Errorf("the busy key waits %v, want %v", got, want)
 	}
 }
+
+func TestOverdraftIsBoundedAndRepaid(t *testing.T) {
+	t.Parallel()
+	var l Limiter[string]
+	now := time.Unix(1e9, 0)
+	rate := Rate{PerSecond: 1}
+	calls := 0
+	for calls < 1000 && l.Overdraw("a", rate, now) == 0 {
+		calls++
+	}
+	if wait := l.Take("a", rate, now); calls != 61 || wait != 61*time.Second {
+		t.Errorf("%d calls overdrew, and the next must wait %v; want 61 and 61s", calls, wait)
+	}
+}

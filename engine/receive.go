@@ -9,8 +9,8 @@ import (
 // afterwards, open the queue for ActionAcknowledge. The engine sets p.Queue and p.InFlightLimit.
 //
 // If p.Wait is positive, Receive waits until a message is available, the wait time expires, ctx is
-// canceled, the queue is deleted or the engine drains. An empty result is not an error. If ctx is
-// canceled, any claimed messages are released as if they had never been received.
+// canceled, the queue is deleted, the engine drains or a [Poller] ends the wait. An empty result is not
+// an error. If ctx is canceled, any claimed messages are released as if they had never been received.
 //
 // At the in-flight limit, a long poll waits for capacity and a short poll returns InFlightLimit. If the
 // only available messages cannot be decrypted, Receive returns the key's error after the wait. It also
@@ -55,18 +55,22 @@ const retryPause = time.Second
 // It avoids copying its parameters and results, because a waiting receive needs a third more memory if its
 // stack outgrows 8 KiB. "make regression" measures this.
 func (e *Engine) receive(ctx context.Context, p *ReceiveParams) (res ReceiveResult, err error) {
-	if p.Wait <= 0 || !e.acquireLongPollSlot() {
+	if p.Wait <= 0 || e.isDraining() {
 		err = e.receiveNow(ctx, p, &res)
 		res.WaitSkipped = p.Wait > 0
 		return res, err
 	}
-	defer func() { <-e.longPollSlots }()
 
 	timeout := e.clock.BeginReceive(ctx, *p)
 	defer timeout.Stop()
 	x := e.wakeups.join(p.Queue, p.Max)
 	more := false
 	defer func() { e.wakeups.leave(x, more) }()
+	poller, _ := p.Receiver.(Poller)
+	if poller != nil {
+		defer poller.EndPoll()
+	}
+	var interrupted <-chan struct{}
 	for waited := false; ; waited = true {
 		if !e.wakeups.beginAttempt(x) {
 			return ReceiveResult{}, &Error{Code: QueueNotFound, Text: "the queue was deleted while a receive waited on it"}
@@ -84,8 +88,11 @@ func (e *Engine) receive(ctx context.Context, p *ReceiveParams) (res ReceiveResu
 			return res, err
 		}
 		e.wakeups.scheduleWakeup(x, res.NextDue)
+		if poller != nil && !waited {
+			interrupted = poller.BeginPoll()
+		}
 		p.waiting(true)
-		switch e.clock.Select(Signals{x.wake, ctx.Done(), timeout.C(), e.wakeups.drained}) {
+		switch e.clock.Select(Signals{x.wake, ctx.Done(), timeout.C(), e.wakeups.drained, interrupted}) {
 		case x.wake:
 			p.waiting(false)
 		case ctx.Done():
@@ -98,6 +105,9 @@ func (e *Engine) receive(ctx context.Context, p *ReceiveParams) (res ReceiveResu
 			return res, err
 		case e.wakeups.drained:
 			return res, nil
+		case interrupted:
+			res.WaitSkipped = true
+			return res, nil
 		}
 	}
 }
@@ -109,16 +119,10 @@ func (p *ReceiveParams) waiting(waits bool) {
 	}
 }
 
-// acquireLongPollSlot counts a receive toward the limit on concurrent long polls, without blocking. It
-// reports false if the limit is reached or the engine is shutting down.
-func (e *Engine) acquireLongPollSlot() bool {
+// isDraining reports whether the engine is shutting down.
+func (e *Engine) isDraining() bool {
 	select {
 	case <-e.wakeups.drained:
-		return false
-	default:
-	}
-	select {
-	case e.longPollSlots <- struct{}{}:
 		return true
 	default:
 		return false

@@ -256,17 +256,6 @@ func TestDrainEndsPolls(t *testing.T) {
 	})
 }
 
-func TestPollsOverTheLimitDoNotWait(t *testing.T) {
-	inBubble(t, engine.Options{MaxLongPolls: 2}, func(t *testing.T, b *bubble) {
-		first := b.poll(t.Context(), 1, 5*time.Second)
-		second := b.poll(t.Context(), 1, 5*time.Second)
-		wantPoll(t, "the third", <-b.poll(t.Context(), 1, 5*time.Second), 0)
-		wantPoll(t, "the first", <-first, 5*time.Second)
-		wantPoll(t, "the second", <-second, 5*time.Second)
-		wantPoll(t, "one after them", <-b.poll(t.Context(), 1, 5*time.Second), 5*time.Second)
-	})
-}
-
 func TestInFlightLimit(t *testing.T) {
 	inBubble(t, engine.Options{InFlightLimit: 2}, func(t *testing.T, b *bubble) {
 		b.send(0, "1", "2", "3")

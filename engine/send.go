@@ -42,7 +42,7 @@ func (g Grant) beginSend() error {
 		return err
 	}
 	if g.countsSenders() && !g.engine.senders.enter(g.ID, g.limits.MaxSends) {
-		return &Error{Code: Overloaded, Text: "the queue has too many concurrent sends"}
+		return &Error{Code: Overloaded, Limit: LimitQueuesAPI, Text: "the queue has too many concurrent sends"}
 	}
 	err := g.throttle(payNow)
 	if err != nil {

@@ -81,5 +81,5 @@ func (g Grant) throttle(pay payment) error {
 		return nil
 	}
 	text := fmt.Sprintf("the queue is over its limit of %d %ss per second%s", limit, g.action, g.engine.rateBuckets.SharingNote())
-	return &Error{Code: Throttled, Text: text, RetryAfter: wait}
+	return &Error{Code: Throttled, Limit: LimitQueueRate, Text: text, RetryAfter: wait}
 }

@@ -133,12 +133,9 @@ func (g Grant) sendUpstream(ctx context.Context, messages []NewMessage) ([]Sent,
 }
 
 // receiveWithUpstream receives from a queue that has an upstream, letting [Upstreams] choose between local
-// and upstream messages. It clears p.Wait if all long-poll slots are taken. It is a separate function to
+// and upstream messages. It is a separate function to
 // keep the stack of local receives small.
 func (g Grant) receiveWithUpstream(ctx context.Context, p *ReceiveParams) (ReceiveResult, error) {
-	if p.Wait > 0 && len(g.engine.longPollSlots) == cap(g.engine.longPollSlots) {
-		p.Wait = 0
-	}
 	return g.engine.upstreams.Receive(ctx, g.Queue, *p)
 }
 

@@ -4,7 +4,6 @@ package gateway
 var advice = map[Reason]string{
 	Internal:            "This is an internal server error. Please report it, with the cause from the server log.",
 	Stopping:            "The server was stopping. The request had no effect, and SDKs retry automatically.",
-	TooManyConnections:  "Configure clients to reuse connections, or raise --max-connections.",
 	NoMemory:            "Too many large messages are in transit at once. Use smaller batches, or raise --max-memory.",
 	Busy:                "The request rate exceeds the disk's capacity or the key's rate limit. Send fewer requests, or use batches.",
 	SlowBody:            "The client stopped in the middle of its request. Check the network and any proxies.",

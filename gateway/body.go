@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"os"
 	"time"
+
+	"queues/engine"
 )
 
 const (
@@ -46,6 +48,7 @@ func (x *Exchange) PeekBody() ([]byte, *Rejection) {
 	if rejection == nil {
 		x.body = body
 		x.read = true
+		x.markKnown()
 		x.Waiting(false)
 	}
 	return x.body, rejection
@@ -65,6 +68,7 @@ func (x *Exchange) readBody() ([]byte, *Rejection) {
 	// Reject early. Reading and decoding a megabyte on every retry would take CPU from
 	// other requests.
 	if length > largeBodyBytes && x.s.o.Busy != nil && x.s.o.Busy(min(length, maxPayloadBytes)) {
+		x.s.o.LimitLog.Record(engine.LimitPendingWrites)
 		return nil, busy
 	}
 	if !x.s.o.APIChecksOrigin && x.Caller.Identity() == nil {
@@ -97,6 +101,9 @@ func (x *Exchange) readAll(length, limit int64) ([]byte, *Rejection) {
 	var body []byte
 	var counted int64 // bytes of the memory budget reserved for the buffer
 	count := func(size int64) bool {
+		if size <= counted {
+			return true
+		}
 		if !x.s.memory.reserveBody(size) {
 			return false
 		}
@@ -110,6 +117,9 @@ func (x *Exchange) readAll(length, limit int64) ([]byte, *Rejection) {
 			needed := min(maxBytes, max(firstBufferBytes, 4*n))
 			var fits bool
 			switch {
+			case n > 0 && x.s.limits.WaitForMemory:
+				// Reserve the whole length at once, or partly read bodies could deadlock.
+				fits = x.retryUntil(func() bool { return count(maxBytes) })
 			case !unverified, length > 0 && x.reservation != nil:
 				fits = count(needed)
 			case n == 0:
@@ -141,6 +151,18 @@ func (x *Exchange) readAll(length, limit int64) ([]byte, *Rejection) {
 			return nil, brokenBody
 		}
 	}
+}
+
+// retryUntil calls done until it returns true, and reports whether it did before the request was canceled.
+func (x *Exchange) retryUntil(done func() bool) bool {
+	for !done() {
+		select {
+		case <-time.After(10 * time.Millisecond):
+		case <-x.Request.Context().Done():
+			return false
+		}
+	}
+	return true
 }
 
 // DiscardBody discards up to maxBytes of the remaining body. Many clients read the response

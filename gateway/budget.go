@@ -1,11 +1,16 @@
 package gateway
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"queues/engine"
+)
 
 // budget counts the bytes of bodies and responses in memory.
 type budget struct {
-	limit int64
-	used  atomic.Int64
+	limit    int64
+	used     atomic.Int64
+	limitLog *engine.LimitLog
 }
 
 // reserve reserves n bytes if they fit, and reports whether they did.
@@ -13,8 +18,13 @@ func (b *budget) reserve(n int64) bool { return b.reserveWithin(b.limit, n) }
 
 // reserveBody reserves n bytes of memory for a request body, and reports whether they fit. Large bodies
 // may use only half the limit. Otherwise busy senders would starve receives and deletes, and queues would
-// only grow.
+// only grow. The smallest bodies always fit, so that receives cannot starve deletes. The connection limit
+// bounds their memory.
 func (b *budget) reserveBody(n int64) bool {
+	if n <= firstBufferBytes {
+		b.force(n)
+		return true
+	}
 	if n > largeBodyBytes {
 		return b.reserveWithin(b.limit/2, n)
 	}
@@ -24,6 +34,7 @@ func (b *budget) reserveBody(n int64) bool {
 func (b *budget) reserveWithin(limit, n int64) bool {
 	if b.used.Add(n) > limit {
 		b.used.Add(-n)
+		b.limitLog.Record(engine.LimitMemory)
 		return false
 	}
 	return true

@@ -14,4 +14,7 @@ func TestLargeBodiesCannotExhaustTheBudget(t *testing.T) {
 	if !b.reserveBody(largeBodyBytes) || !b.reserve(5*largeBodyBytes) || b.reserve(1) {
 		t.Error("a small body or an answer does not get what is left")
 	}
+	if !b.reserveBody(firstBufferBytes) {
+		t.Error("a full budget rejects the body of a delete")
+	}
 }

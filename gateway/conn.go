@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"bytes"
+	"container/list"
 	"context"
 	"errors"
 	"net"
@@ -24,10 +25,20 @@ import (
 type countedConn struct {
 	net.Conn
 	conns *connections
-	// isSpare is true for a connection over the limit. Only its own requests change it,
-	// under conns.mu.
-	isSpare bool
+	// isSpare is true for a connection over the limit. It changes under conns.mu.
+	isSpare atomic.Bool
+	// isKnown is true once the server has accepted the caller of a request. It changes under conns.mu.
+	isKnown atomic.Bool
 	closed  sync.Once
+
+	// conns.mu guards the state of the connection's long poll. While the poll waits, a regular connection
+	// has its place in conns.polls, and a spare connection has the timer of its pause.
+	poll  *list.Element
+	pause *time.Timer
+	// interrupt is closed to end the poll, and interrupted is true from then on.
+	interrupt   chan struct{}
+	interrupted bool
+
 	// remote is the peer's address without its port.
 	remote string
 	// writeTimeout is the minimum time allowed for a write. writeDeadline is the current
@@ -89,10 +100,11 @@ const maxHeaderLines = 256
 var errManyLines = errors.New("the request has too many header lines")
 
 func newConn(c net.Conn, l *limitedListener, isSpare bool) *countedConn {
-	conn := &countedConn{Conn: c, conns: l.conns, isSpare: isSpare, writeTimeout: l.writeTimeout, opened: time.Now(), onFirstRead: l.onFirstRead, inHeaders: true}
+	conn := &countedConn{Conn: c, conns: l.conns, writeTimeout: l.writeTimeout, opened: time.Now(), onFirstRead: l.onFirstRead, inHeaders: true}
 	if addr := c.RemoteAddr(); addr != nil {
 		conn.remote = hostOf(addr.String())
 	}
+	conn.isSpare.Store(isSpare)
 	conn.idle.Store(unused)
 	l.conns.add(conn)
 	return conn

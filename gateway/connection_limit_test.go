@@ -3,11 +3,15 @@ package gateway_test
 import (
 	"bufio"
 	"context"
+	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"queues/compat"
@@ -17,65 +21,139 @@ import (
 	"queues/protocol/sqs"
 )
 
-// While all connections are busy, one over the limit gets a rejection. Closing others
-// frees the slots.
-func TestConnectionLimit(t *testing.T) {
+// outcomeOf sends a request and describes its response, as in "200 after 1s, closed".
+func outcomeOf(c net.Conn, request string) string {
+	began := time.Now()
+	go io.WriteString(c, request)
+	resp, err := http.ReadResponse(bufio.NewReader(c), nil)
+	if err != nil {
+		return err.Error()
+	}
+	defer resp.Body.Close()
+	outcome := fmt.Sprintf("%d after %v", resp.StatusCode, time.Since(began))
+	if resp.Close {
+		go io.Copy(io.Discard, c) // the end of TLS
+		outcome += ", closed"
+	}
+	return outcome
+}
+
+// poller serves a receive like the engine: a padded request is a long poll of 20 seconds, and any other
+// returns at once.
+var poller = gatewaytest.Service(func(ctx context.Context, c compat.Caller, _ protocol.Call) (compat.Result, *protocol.Error) {
+	if x := c.Receiver.(*gateway.Exchange); x.Request.ContentLength == pollBytes {
+		defer x.EndPoll()
+		select {
+		case <-time.After(20 * time.Second):
+		case <-x.BeginPoll():
+		case <-ctx.Done():
+		}
+	}
+	return compat.Result{Output: &sqs.ReceiveMessageOutput{}}, nil
+})
+
+const pollBytes, workBytes = 200, 100
+
+// At the connection limit every request is served, and an authenticated request takes the place of the oldest poll.
+func TestPollsGiveWay(t *testing.T) {
 	t.Parallel()
-	leave := make(chan struct{})
-	atWork := make(chan struct{})
-	b := gatewaytest.Start(t, gatewaytest.Options{
-		Limits: gateway.Limits{MaxConnections: 2},
-		Service: gatewaytest.Service(func(_ context.Context, _ compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
-			if call.Operation == sqs.DeleteQueue {
-				atWork <- struct{}{}
-				<-leave
-			}
-			return compat.Result{}, nil
-		}),
+	const undisturbed = "200 after 20s"
+	for name, test := range map[string]struct {
+		size             int
+		secret           string
+		newcomer, oldest string
+	}{
+		"Work":           {workBytes, knownSecret, "200 after 0s", "200 after 2s, closed"},
+		"Poll":           {pollBytes, knownSecret, undisturbed, "200 after 2.25s, closed"},
+		"UnsignedWork":   {workBytes, "", "200 after 0s, closed", undisturbed},
+		"UnsignedPoll":   {pollBytes, "", "200 after 250ms, closed", undisturbed},
+		"WrongSignature": {workBytes, "a wrong secret", "403 after 0s, closed", undisturbed},
+	} {
+		for _, transport := range []string{"", gatewaytest.OverTLS} {
+			t.Run(name+transport, func(t *testing.T) {
+				o := gatewaytest.Options{Service: poller, Signatures: oneKey, Limits: gateway.Limits{MaxConnections: 2}}
+				inBubbleWith(t, o, func(t *testing.T, l *pipeListener) {
+					var all sync.WaitGroup
+					start := func(who, request, want string) {
+						c := l.dial()
+						all.Go(func() {
+							if got := outcomeOf(c, request); got != want {
+								t.Errorf("%s: got %s, want %s", who, got, want)
+							}
+							go io.Copy(io.Discard, c)
+						})
+						time.Sleep(time.Second)
+					}
+					start("the oldest poll", receiveOfSize(pollBytes, knownSecret), test.oldest)
+					start("the second poll", receiveOfSize(pollBytes, knownSecret), undisturbed)
+					start("the newcomer", receiveOfSize(test.size, test.secret), test.newcomer)
+					all.Wait()
+				})
+			})
+		}
+	}
+}
+
+// While all connections are at work, further clients wait, and are then served without keeping their connections.
+func TestClientsWaitForASpareConnection(t *testing.T) {
+	inBubbleWith(t, gatewaytest.Options{Service: sleeper(5 * time.Second), Limits: gateway.Limits{MaxConnections: 1}}, func(t *testing.T, l *pipeListener) {
+		outcomes := make(chan string, gateway.SpareConnections+2)
+		for range cap(outcomes) {
+			c := l.dial()
+			defer c.Close()
+			go func() { outcomes <- outcomeOf(c, receive) }()
+			synctest.Wait()
+		}
+		got := map[string]int{}
+		for range cap(outcomes) {
+			got[<-outcomes]++
+		}
+		want := map[string]int{"200 after 5s": 1, "200 after 5s, closed": gateway.SpareConnections, "200 after 10s, closed": 1}
+		if !maps.Equal(got, want) {
+			t.Errorf("got %v, want %v", got, want)
+		}
 	})
-	say := func(c io.Writer, action string) {
-		t.Helper()
-		io.WriteString(c, strings.ReplaceAll(jsonHead, "\n", "\r\n")+action+"\r\nContent-Length: 16\r\n\r\n{\"QueueUrl\":\"q\"}")
-	}
-	hear := func(c io.Reader) gatewaytest.Response {
-		t.Helper()
-		resp, err := http.ReadResponse(bufio.NewReader(c), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return gatewaytest.ReadResponse(t, resp)
-	}
-	one := b.Dial(t)
-	two := b.Dial(t)
-	say(one, "DeleteQueue")
-	say(two, "DeleteQueue")
-	<-atWork // until its body has arrived, a request may be evicted
-	<-atWork
-	rejected := func(c io.ReadWriter) {
-		t.Helper()
-		say(c, "GetQueueAttributes")
-		if a := hear(c); a.StatusCode != 503 || !a.Close || !strings.Contains(a.Text, `"__type":"com.amazon.coral.service#ServiceUnavailable"`) {
-			t.Errorf("over the limit: got %d, closed %t, %s; want 503 ServiceUnavailable and closed", a.StatusCode, a.Close, a.Text)
-		}
-	}
-	rejected(b.Dial(t))
-	gatewaytest.WaitFor(t, "the third connection to go", func() bool { return b.Connections() == 2 })
+}
 
-	// Any number of silent connections does not keep a request from getting its rejection.
-	for range gateway.SpareConnections + 10 {
-		b.Dial(t)
-	}
-	rejected(b.Dial(t))
-	if n := b.Connections(); n > 2+gateway.SpareConnections {
-		t.Errorf("%d connections are open", n)
-	}
-
-	close(leave)
-	for _, c := range []net.Conn{one, two} {
-		if a := hear(c); a.StatusCode != 200 {
-			t.Errorf("a connection at work: status %d, want 200", a.StatusCode)
+// On a server that is full of real clients, slow new clients do not evict each other.
+func TestNewConnectionsGetTimeForTheirRequest(t *testing.T) {
+	const limit = 200
+	inBubbleWith(t, gatewaytest.Options{Service: poller, Limits: gateway.Limits{MaxConnections: limit}}, func(t *testing.T, l *pipeListener) {
+		var all sync.WaitGroup
+		start := func(delay time.Duration) {
+			c := l.dial()
+			all.Go(func() {
+				time.Sleep(delay)
+				if got := outcomeOf(c, receiveOfSize(pollBytes, "")); !strings.HasPrefix(got, "200") {
+					t.Errorf("got %s, want 200", got)
+				}
+			})
+			time.Sleep(time.Microsecond)
 		}
-	}
+		for range limit * 3 / 4 {
+			start(0)
+		}
+		for range limit {
+			start(500 * time.Millisecond)
+		}
+		all.Wait()
+	})
+}
+
+// A function's worker is idle while it runs a batch, and would count as crashed if it lost its connection.
+func TestKeepIdle(t *testing.T) {
+	inBubbleWith(t, gatewaytest.Options{Service: sleeper(0), Limits: gateway.Limits{MaxConnections: 1, KeepIdle: true}}, func(t *testing.T, l *pipeListener) {
+		worker := l.dial()
+		defer worker.Close()
+		outcomeOf(worker, receive)
+		time.Sleep(time.Minute)
+		if got := outcomeOf(l.dial(), receive); got != "200 after 0s, closed" {
+			t.Errorf("a new connection: got %s", got)
+		}
+		if got := outcomeOf(worker, receive); got != "200 after 0s" {
+			t.Errorf("the idle connection: got %s", got)
+		}
+	})
 }
 
 // A connection that has been idle for a while makes room for a new one, and one

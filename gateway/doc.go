@@ -11,7 +11,7 @@
 //   - The API writes every response, even for rejections and panics, so the client gets the format that it
 //     expects. The exception is a request that net/http cannot parse.
 //   - There are limits on connections, headers, each body, the total memory of bodies and responses, and
-//     the time that a client may take to send or read. No limit interrupts a long poll.
+//     the time that a client may take to send or read. Only the connection limit ends a long poll early.
 //   - If a response cannot be written, the received messages are released. Receives are canceled when the
 //     client disconnects, while short requests run to completion.
 //   - Paths are never cleaned or redirected, because clients put whole URLs, double slashes and trailing

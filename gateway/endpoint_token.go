@@ -74,5 +74,5 @@ func (s *Server) readEndpointToken(x *Exchange, token string) *Rejection {
 	}
 	x.Identify(id)
 	x.Caller.Region = cmp.Or(credentialOf(x.Request).region, s.o.Region)
-	return s.throttle(id.KeyID, id.Rate)
+	return nil // the rate limit depends on the action, so verify applies it
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"queues/engine"
 	"queues/gateway/requestlog"
 )
 
@@ -148,7 +149,7 @@ func (s *Server) authenticate(x *Exchange, endpointToken string) *Rejection {
 	return nil
 }
 
-// admit checks the origin, Host, TLS, URL length, connection limit and shutdown state before any work is
+// admit checks the origin, Host, TLS, URL length and shutdown state before any work is
 // done. It returns nil if the request may proceed.
 func (x *Exchange) admit() *Rejection {
 	s := x.s
@@ -163,9 +164,8 @@ func (x *Exchange) admit() *Rejection {
 	if s.draining.Load() && !s.keepsPort.Load() {
 		return stopping
 	}
-	if c := x.conn; c != nil && c.isSpare && !s.conns.admit(c) {
-		x.w.Header().Set("Connection", "close")
-		return tooManyConnections
+	if c := x.conn; c != nil && c.isSpare.Load() {
+		s.conns.admit(c)
 	}
 	if len(x.Request.RequestURI) > s.limits.MaxHeader {
 		return longURL(s.limits.MaxHeader)
@@ -273,6 +273,7 @@ func (x *Exchange) finish() {
 	x.s.memory.release(x.reservedBytes)
 	x.memoryMu.Unlock()
 	x.s.unverified.release(x.reservation)
+	x.s.o.LimitLog.Record(engine.LimitOf(x.Entry.Cause))
 	x.record()
 	x.writeAudit()
 	x.writeLog()

@@ -73,7 +73,7 @@ func (x *Exchange) RequireToken() *Rejection {
 		return rejection
 	}
 	id := x.Caller.Identity()
-	rejection := x.s.throttle(id.ARN, id.Rate)
+	rejection := x.throttle(id.ARN, id.Rate, nil)
 	if rejection != nil {
 		rejection.Text = fmt.Sprintf("The tokens of %s are over their limit of %d requests per second%s.", id.ARN, id.Rate.PerSecond, x.s.keyRates.SharingNote())
 	}
@@ -115,9 +115,13 @@ func (s *Server) readSignature(x *Exchange) *Rejection {
 }
 
 // verify checks the request's signature against the body, sets the verified caller and applies its rate
-// limit. It does nothing if the request is unsigned or already verified.
+// limit. It does nothing if the request is unsigned or already verified. For a caller with an endpoint
+// token, it only applies the rate limit.
 func (x *Exchange) verify(body []byte) *Rejection {
 	p := x.Caller.proof
+	if p != nil && x.hasEndpointToken && x.s.o.EndpointTokens != nil {
+		return x.throttle(p.identity.KeyID, p.identity.Rate, body)
+	}
 	if p == nil || p.identity != nil {
 		return nil
 	}
@@ -141,19 +145,29 @@ func (x *Exchange) verify(body []byte) *Rejection {
 	p.identity = id
 	x.s.unverified.release(x.reservation)
 	x.Caller = Caller{Account: id.Account, Region: claim.Region, Principal: id.ID, Signed: true, proof: p}
-	return x.s.throttle(cmp.Or(id.Role, claim.KeyID), id.Rate) // limit by role, because a role can get any number of keys
+	return x.throttle(cmp.Or(id.Role, claim.KeyID), id.Rate, body) // limit by role, because a role can get any number of keys
 }
 
 // throttle counts a request against a key's rate limit, and returns a rejection if the limit is exceeded.
 // Verify the signature first: key IDs are not secret, so anyone could otherwise exhaust the limit.
-func (s *Server) throttle(key string, rate engine.Rate) *Rejection {
+//
+// A consumer's polls could use up the limit, so that its deletes fail and its jobs repeat. Deletes and
+// visibility changes therefore overdraw the limit, which slows down the receives that cause them.
+func (x *Exchange) throttle(key string, rate engine.Rate, body []byte) *Rejection {
 	if rate.PerSecond == 0 {
 		return nil
 	}
-	if wait := s.keyRates.Take(key, rate, time.Now()); wait > 0 {
-		return rateLimitExceeded(key, rate.PerSecond, s.keyRates.SharingNote(), wait)
+	s := x.s
+	take := s.keyRates.Take
+	if s.o.Settles != nil && s.o.Settles(x.Request, body) {
+		take = s.keyRates.Overdraw
 	}
-	return nil
+	wait := take(key, rate, time.Now())
+	if wait == 0 {
+		return nil
+	}
+	s.o.LimitLog.Record(engine.LimitKeyRate)
+	return rateLimitExceeded(key, rate.PerSecond, s.keyRates.SharingNote(), wait)
 }
 
 // signedHosts returns the hosts that the client may have signed instead of arrived, the request's Host

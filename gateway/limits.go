@@ -19,13 +19,19 @@ type Limits struct {
 	MaxMemory int64
 	// MaxConnections limits the open connections. At the limit, a new connection evicts a
 	// long-idle one. If none is idle, up to [SpareConnections] more are accepted. Their
-	// requests evict a connection without a verified caller, or else are rejected. Any
-	// beyond those are closed immediately.
+	// requests are served, and take the place of a connection without a verified caller or
+	// of the oldest long poll. Any beyond those wait to be accepted.
 	MaxConnections int
 	// EvictAnyIdle lets a new connection over MaxConnections evict any idle one, however
 	// briefly idle, starting with those already served. No spare connections are
 	// accepted. Use it for a port that must serve short probes under any load.
 	EvictAnyIdle bool
+	// KeepIdle protects connections that have served a request from eviction. Use it for a port
+	// whose clients fail if they lose an idle connection.
+	KeepIdle bool
+	// WaitForMemory makes a body that does not fit MaxMemory wait instead of being rejected. Use it
+	// for a port whose clients do not retry.
+	WaitForMemory bool
 	// MaxHeader bounds the request line and headers, in bytes. A GET carries
 	// its parameters there.
 	MaxHeader int

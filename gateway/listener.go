@@ -1,17 +1,22 @@
 package gateway
 
 import (
+	"container/list"
 	"crypto/tls"
 	"net"
 	"net/http"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
+
+	"queues/engine"
+	"queues/engine/base/system"
 )
 
-// SpareConnections is the number of connections accepted over the limit. Their requests
-// are rejected unless another connection can be evicted. A rejected client backs off and
-// retries instead of hanging.
+// SpareConnections is the number of connections accepted over the limit, so that the server can learn
+// what their clients want. A spare connection serves one request, and then closes unless it has taken the
+// place of a regular connection.
 const SpareConnections = 64
 
 // minIdle is how long a connection must be idle before a new one may evict it. Active
@@ -38,27 +43,40 @@ type limitedListener struct {
 
 // connections are the open connections of a server.
 type connections struct {
-	// max is the limit. Up to spare more connections are accepted; see admit.
+	// max is the limit. Up to spare more connections are accepted.
 	max, spare int64
-	// minIdle is the minimum idle time for eviction while spare connections remain.
+	// minIdle is the minimum idle time for eviction.
 	minIdle time.Duration
 	// servedFirst evicts connections that were already served first. The others may be
 	// about to send a request.
 	servedFirst bool
+	limitLog    *engine.LimitLog
 	open        atomic.Int64
+	// backlog is the number of connections that waited in the kernel when the limit was last reached.
+	backlog atomic.Int64
+	// freed is signaled when a connection closes.
+	freed chan struct{}
 
 	mu  sync.Mutex
 	all map[*countedConn]struct{}
-	// admitted counts the connections in all that are not spare.
-	admitted int64
+	// admitted counts the connections in all that are not spare, and known counts those with isKnown.
+	admitted, known int64
+	// polls lists the regular connections whose long poll can be ended, oldest first.
+	polls list.List
 }
 
 func newConnections(l Limits) *connections {
-	c := &connections{max: int64(l.MaxConnections), spare: SpareConnections, minIdle: minIdle, all: make(map[*countedConn]struct{})}
+	c := &connections{
+		max: int64(l.MaxConnections), spare: SpareConnections, minIdle: minIdle,
+		freed: make(chan struct{}, 1), all: make(map[*countedConn]struct{}),
+	}
 	if l.EvictAnyIdle {
 		c.spare = 0
 		c.minIdle = 0
 		c.servedFirst = true
+	}
+	if l.KeepIdle {
+		c.minIdle = l.IdleTimeout
 	}
 	return c
 }
@@ -67,50 +85,73 @@ func (c *connections) add(conn *countedConn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.all[conn] = struct{}{}
-	if !conn.isSpare {
+	if !conn.isSpare.Load() {
 		c.admitted++
 	}
 }
 
 func (c *connections) remove(conn *countedConn) {
-	c.open.Add(-1)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.all, conn)
-	if !conn.isSpare {
+	c.forgetPoll(conn)
+	if !conn.isSpare.Load() {
 		c.admitted--
 	}
-}
-
-// admit finds capacity for a connection that was accepted over the connection limit and has now sent a
-// request, and reports whether it succeeded. If necessary, it evicts a connection that has been idle for
-// minIdle or has no verified caller.
-func (c *connections) admit(conn *countedConn) bool {
-	for !c.promoteSpare(conn) {
-		evicted := c.closeLongestIdle(func(other *countedConn, idle time.Duration) bool {
-			return !other.isSpare && (idle >= c.minIdle || other.isUnverified())
-		})
-		if !evicted {
-			return false
-		}
+	if conn.isKnown.Load() {
+		c.known--
 	}
-	return true
+	c.open.Add(-1)
+	select {
+	case c.freed <- struct{}{}:
+	default:
+	}
 }
 
-// promoteSpare turns a connection that was accepted over the connection limit into a regular connection if
-// there is now capacity, and reports whether it did. It also returns true if conn is already closed.
-func (c *connections) promoteSpare(conn *countedConn) bool {
+// markKnown records that the server has accepted the request's caller, unless it has not.
+func (x *Exchange) markKnown() {
+	conn := x.conn
+	if conn == nil || conn.isKnown.Load() || x.isUnverified() {
+		return
+	}
+	c := conn.conns
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if _, open := c.all[conn]; !open {
-		return true
+	if _, open := c.all[conn]; open {
+		conn.isKnown.Store(true)
+		c.known++
 	}
-	if c.admitted >= c.max {
-		return false
+}
+
+// admit tries to find capacity for a spare connection that has sent a request, by evicting a connection that
+// is idle or has no verified caller. It never ends a long poll, because the caller is not known yet.
+func (c *connections) admit(conn *countedConn) {
+	for {
+		c.mu.Lock()
+		_, open := c.all[conn]
+		done := !open || c.promote(conn, false)
+		c.mu.Unlock()
+		if done || !c.closeLongestIdle(c.givesWayToSpare) {
+			return
+		}
 	}
-	c.admitted++
-	conn.isSpare = false
-	return true
+}
+
+// givesWayToSpare reports whether a connection may be evicted to give its place to a spare connection.
+func (c *connections) givesWayToSpare(conn *countedConn, idle time.Duration) bool {
+	wasRefused := conn.servedUnverified.Load() && !conn.isKnown.Load()
+	return !conn.isSpare.Load() && (idle >= c.minIdle || wasRefused || c.isStalled(conn, idle))
+}
+
+// isStalled reports whether a connection has had its chance to present a verified caller. c.mu must be held.
+//
+// If most connections are unknown, they crowd out real clients, and get no time at all. Otherwise the server
+// is full of real clients, and a new connection needs time for its handshake: evicting it would only make
+// its client reconnect and evict the next. That time shrinks when the backlog grows very long.
+func (c *connections) isStalled(conn *countedConn, idle time.Duration) bool {
+	unknown := int64(len(c.all)) - c.known
+	isFlood := unknown > max(c.spare, c.known) && !conn.isKnown.Load()
+	return conn.isUnverified() && (isFlood || idle >= min(minIdle, 16*c.pause()))
 }
 
 // evictionSample is the number of connections that are compared to choose one for eviction. Scanning all
@@ -122,12 +163,6 @@ const evictionSample = 2 * SpareConnections
 // found one.
 func (c *connections) closeIdle(atLeast time.Duration) bool {
 	return c.closeLongestIdle(func(_ *countedConn, idle time.Duration) bool { return idle >= atLeast })
-}
-
-// closeUnverified closes the slowest connection that has no verified caller, and reports
-// whether it found one.
-func (c *connections) closeUnverified() bool {
-	return c.closeLongestIdle(func(conn *countedConn, _ time.Duration) bool { return conn.isUnverified() })
 }
 
 // closeLongestIdle closes the eligible connection that has been idle longest, and reports
@@ -224,22 +259,15 @@ func (c *countedConn) preventEviction() {
 	}
 }
 
-// Accept returns the next connection, wrapped for TLS if configured. Over the connection limit, it evicts
-// idle or unauthenticated connections and accepts a limited number of extra connections. It closes any
-// further new connections.
+// Accept returns the next connection, wrapped for TLS if configured. If all regular and spare connections
+// are in use, it waits, so that further clients queue up in the kernel.
 func (l *limitedListener) Accept() (net.Conn, error) {
 	for {
 		c, err := l.Listener.Accept()
 		if err != nil {
 			return nil, l.acceptError(err)
 		}
-		n := l.conns.open.Add(1)
-		if n > l.conns.max && l.conns.closeIdle(l.conns.minIdle) {
-			n--
-		}
-		// Prefer the new connection to an unverified or idle one: it probably has a request.
-		if n > l.conns.max+l.conns.spare && !l.conns.closeUnverified() && !l.conns.closeIdle(0) {
-			l.conns.open.Add(-1)
+		if !l.makeRoom() {
 			_ = c.Close()
 			continue
 		}
@@ -247,6 +275,42 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 			c = newSecureConn(c, l.tls)
 			_ = c.SetWriteDeadline(time.Now().Add(l.handshakeTimeout)) // or its first read fails
 		}
-		return newConn(c, l, n > l.conns.max), nil
+		return newConn(c, l, l.conns.open.Add(1) > l.conns.max), nil
 	}
+}
+
+// evictionInterval is how often a waiting Accept looks again for a connection to evict.
+const evictionInterval = 20 * time.Millisecond
+
+// makeRoom waits until one more connection may be opened, and evicts an idle or stalled connection if
+// necessary. It returns false if the listener closes, or if a port without spare connections is full.
+func (l *limitedListener) makeRoom() bool {
+	c := l.conns
+	for c.open.Load() >= c.max && !c.closeIdle(c.minIdle) {
+		if c.spare == 0 {
+			return false
+		}
+		c.limitLog.Record(engine.LimitConnections)
+		c.backlog.Store(l.backlog())
+		if c.open.Load() < c.max+c.spare || c.closeLongestIdle(c.isStalled) {
+			break
+		}
+		select {
+		case <-c.freed:
+		case <-time.After(evictionInterval):
+		case <-l.closed:
+			return false
+		}
+	}
+	return true
+}
+
+// backlog returns how many connections wait to be accepted, or an estimate if the system does not say.
+func (l *limitedListener) backlog() int64 {
+	if socket, ok := l.Listener.(syscall.Conn); ok {
+		if n, ok := system.Backlog(socket); ok {
+			return int64(n)
+		}
+	}
+	return 3 * SpareConnections
 }

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"queues/compat"
 	"queues/gateway"
@@ -15,13 +17,13 @@ import (
 )
 
 // The bodies of all requests together have a limit, and past it a request is rejected
-// before its body is read, with an error that every SDK retries.
+// with an error that every SDK retries. Small requests such as deletes always fit.
 func TestMemoryLimit(t *testing.T) {
 	t.Parallel()
 	entered := make(chan struct{})
 	leave := make(chan struct{})
 	b := gatewaytest.Start(t, gatewaytest.Options{
-		Limits: gateway.Limits{MaxBody: 80, MaxMemory: 100},
+		Limits: gateway.Limits{MaxBody: 20_000, MaxMemory: 20_000},
 		Service: gatewaytest.Service(func(ctx context.Context, _ compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
 			if call.Operation == sqs.DeleteQueue {
 				close(entered)
@@ -31,7 +33,8 @@ func TestMemoryLimit(t *testing.T) {
 		}),
 	})
 	first := make(chan gatewaytest.Response, 1)
-	held := `{"QueueUrl":"` + strings.Repeat("q", 45) + `"}`
+	held := `{"QueueUrl":"` + strings.Repeat("q", 11_000) + `"}`
+	large := "{" + strings.Repeat(" ", 9998) + "}"
 	request := b.JSON(t, "DeleteQueue", held)
 	go func() {
 		resp, err := b.Client.Do(request)
@@ -47,8 +50,8 @@ func TestMemoryLimit(t *testing.T) {
 		head, body string
 		status     int
 	}{
-		"Declared":     {jsonHead + "ListQueues\nContent-Length: 60", "", 503},
-		"Chunked":      {jsonHead + "ListQueues\nTransfer-Encoding: chunked", "2\r\n{}\r\n0\r\n\r\n", 503},
+		"Declared":     {jsonHead + "ListQueues\nContent-Length: 10000", large, 503},
+		"Chunked":      {jsonHead + "ListQueues\nTransfer-Encoding: chunked", "2710\r\n" + large + "\r\n0\r\n\r\n", 503},
 		"SmallOneFits": {jsonHead + "ListQueues\nContent-Length: 2", "{}", 200},
 	} {
 		a := b.Raw(t, "POST", test.head, test.body)
@@ -197,4 +200,20 @@ func TestFinishedRequestCannotReserveMemory(t *testing.T) {
 	if room(1000) || b.Reserved() != 0 {
 		t.Errorf("a request that has ended holds %d bytes", b.Reserved())
 	}
+}
+
+func TestBodiesWaitForMemory(t *testing.T) {
+	const size = 100 << 10
+	o := gatewaytest.Options{Service: sleeper(time.Second), Limits: gateway.Limits{MaxMemory: 3 * size, WaitForMemory: true}}
+	inBubbleWith(t, o, func(t *testing.T, l *pipeListener) {
+		var all sync.WaitGroup
+		for range 3 {
+			all.Go(func() {
+				if got := statusOf(l.dial(), receiveOfSize(size, "")); got != 200 {
+					t.Errorf("got %d, want 200", got)
+				}
+			})
+		}
+		all.Wait()
+	})
 }

@@ -19,8 +19,6 @@ const (
 	Internal Reason = iota
 	// Stopping means the server is shutting down.
 	Stopping
-	// TooManyConnections means Limits.MaxConnections was reached and no connection could be evicted.
-	TooManyConnections
 	// NoMemory means the request or its response does not fit the memory budget.
 	NoMemory
 	// Busy means the server is overloaded, or a key has exceeded its rate limit.
@@ -71,17 +69,16 @@ type Rejection struct {
 
 // These rejections have fixed texts.
 var (
-	internal           = &Rejection{Reason: Internal, Status: http.StatusInternalServerError, Text: "An internal error occurred."}
-	stopping           = &Rejection{Reason: Stopping, Status: http.StatusServiceUnavailable, Text: "The server is shutting down."}
-	transferAborted    = &Rejection{Reason: Stopping, Status: http.StatusServiceUnavailable, Text: "The server is shutting down, and cannot wait for the rest of the body."}
-	tooManyConnections = &Rejection{Reason: TooManyConnections, Status: http.StatusServiceUnavailable, Text: "The server has too many open connections. Try again."}
-	noMemory           = &Rejection{Reason: NoMemory, Status: http.StatusServiceUnavailable, Text: "The server has reached its memory limit for requests and responses. Try again."}
-	busy               = &Rejection{Reason: Busy, Status: http.StatusTooManyRequests, Text: "The server has too much work waiting. Wait a short while and then retry the operation."}
-	slowBody           = &Rejection{Reason: SlowBody, Status: http.StatusServiceUnavailable, Text: "The body of the request did not arrive in time."}
-	brokenBody         = &Rejection{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "The body of the request could not be read."}
-	emptyBody          = &Rejection{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "A message needs a body of at least one byte."}
-	badHost            = &Rejection{Reason: BadHost, Status: http.StatusBadRequest, Text: "The Host of the request must be a name or address with an optional port."}
-	crossSite          = &Rejection{Reason: CrossSite, Status: http.StatusForbidden, Text: "The request comes from a web page of another site, " +
+	internal        = &Rejection{Reason: Internal, Status: http.StatusInternalServerError, Text: "An internal error occurred."}
+	stopping        = &Rejection{Reason: Stopping, Status: http.StatusServiceUnavailable, Text: "The server is shutting down."}
+	transferAborted = &Rejection{Reason: Stopping, Status: http.StatusServiceUnavailable, Text: "The server is shutting down, and cannot wait for the rest of the body."}
+	noMemory        = &Rejection{Reason: NoMemory, Status: http.StatusServiceUnavailable, Text: "The server has reached its memory limit for requests and responses. Try again."}
+	busy            = &Rejection{Reason: Busy, Status: http.StatusTooManyRequests, Text: "The server has too much work waiting. Wait a short while and then retry the operation."}
+	slowBody        = &Rejection{Reason: SlowBody, Status: http.StatusServiceUnavailable, Text: "The body of the request did not arrive in time."}
+	brokenBody      = &Rejection{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "The body of the request could not be read."}
+	emptyBody       = &Rejection{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "A message needs a body of at least one byte."}
+	badHost         = &Rejection{Reason: BadHost, Status: http.StatusBadRequest, Text: "The Host of the request must be a name or address with an optional port."}
+	crossSite       = &Rejection{Reason: CrossSite, Status: http.StatusForbidden, Text: "The request comes from a web page of another site, " +
 		"which may not use this server. The server's --allow-origin option lists the origins that may."}
 	noToken     = &Rejection{Reason: UnknownKey, Status: http.StatusUnauthorized, Text: `Send a token as "Authorization: Bearer TOKEN". "queues key create NAME --token" makes one.`}
 	tlsRequired = &Rejection{Reason: TLSRequired, Status: http.StatusForbidden, Text: "The server accepts requests over TLS only: use https:// in the endpoint."}

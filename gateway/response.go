@@ -65,7 +65,7 @@ func (x *Exchange) Write(r Response) {
 		// the start of the next request is unknown.
 		_ = rc.EnableFullDuplex()
 	}
-	if x.unread || x.s.draining.Load() {
+	if x.unread || x.s.draining.Load() || !x.keepsConnection() {
 		x.SetHeader("Connection", "close")
 	}
 	x.written = true
@@ -90,6 +90,10 @@ func (x *Exchange) Write(r Response) {
 		x.linger()
 	}
 }
+
+// keepsConnection reports whether the connection stays open after the response. A client that has asked to
+// close it needs no place within the limit.
+func (x *Exchange) keepsConnection() bool { return !x.Request.Close && x.HoldConnection() }
 
 // clientIsGone reports whether the client has disconnected. Asking the socket costs a system
 // call, which is worth it only if the request has something to undo.
@@ -122,6 +126,9 @@ type stream struct {
 func (s *stream) WriteHeader(status int) {
 	if !s.x.written && status >= http.StatusOK {
 		s.x.addRetryAfter(status)
+		if !s.x.keepsConnection() {
+			s.x.SetHeader("Connection", "close")
+		}
 		s.x.status = status
 		s.x.written = true
 	}

@@ -10,12 +10,11 @@ import (
 // retryDelays holds the range of retry delays for each reason. Each client gets a
 // random delay, so they do not all return at once. AWS SDKs wait at most 5 s.
 var retryDelays = map[Reason][2]time.Duration{
-	Stopping:           {time.Second, 3 * time.Second}, // another server has to start
-	TooManyConnections: {time.Second, 3 * time.Second},
-	NoMemory:           {100 * time.Millisecond, time.Second},
-	Busy:               {100 * time.Millisecond, time.Second},
-	SlowBody:           {100 * time.Millisecond, time.Second},
-	Unavailable:        {time.Second, 5 * time.Second}, // an operator has to free disk space
+	Stopping:    {time.Second, 3 * time.Second}, // another server has to start
+	NoMemory:    {100 * time.Millisecond, time.Second},
+	Busy:        {100 * time.Millisecond, time.Second},
+	SlowBody:    {100 * time.Millisecond, time.Second},
+	Unavailable: {time.Second, 5 * time.Second}, // an operator has to free disk space
 }
 
 // SetRetryAfter sets the response's retry headers. If after is zero, it picks a delay that

@@ -80,6 +80,11 @@ type Options struct {
 	// Busy, if set, reports whether a payload of this size would now be rejected for
 	// overload. Large bodies are then rejected unread. It must not block.
 	Busy func(bytes int64) bool
+	// Settles, if set, reports whether a request deletes received messages or changes their visibility.
+	// Such a request may overdraw its caller's rate limit. body is nil for a caller with a bearer token.
+	Settles func(r *http.Request, body []byte) bool
+	// LimitLog, if set, records the limits that requests reach.
+	LimitLog *engine.LimitLog
 	// LockWait is how long a healthy store may make a request wait for a lock, or zero for a store without
 	// locks. [Server.Stuck] adds it to its threshold.
 	LockWait time.Duration
@@ -154,7 +159,9 @@ func New(o Options) *Server {
 	s.keyRates.Shares = o.RateShares
 	s.memory.limit = s.limits.MaxMemory
 	s.unverified = newUnverifiedBudget(s.limits.MaxMemory / 8)
+	s.memory.limitLog = o.LimitLog
 	s.conns = newConnections(s.limits)
+	s.conns.limitLog = o.LimitLog
 	s.http = &http.Server{
 		Handler: s,
 		// Leave a margin, so that the API can reject a long URL in its own format.

@@ -22,7 +22,6 @@ func TestOverTLS(t *testing.T) {
 		"DisconnectJustBeforeReceiveReleasesMessages": TestDisconnectJustBeforeReceiveReleasesMessages,
 		"ClientGoneWhileWaiting":                      TestClientGoneWhileWaiting,
 		"CloseCancelsUnwatchedRequests":               TestCloseCancelsUnwatchedRequests,
-		"ConnectionLimit":                             TestConnectionLimit,
 		"ExpectContinue":                              TestExpectContinue,
 		"IdleConnectionsAreEvicted":                   TestIdleConnectionsAreEvicted,
 		"IdleUploadsDoNotExhaustMemory":               TestIdleUploadsDoNotExhaustMemory,

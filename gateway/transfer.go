@@ -34,6 +34,8 @@ func (x *Exchange) BeginTransfer(length int64) *Rejection {
 	}
 	if x.rejection == nil {
 		x.reservedBytes += needed
+		x.markKnown()
+		x.HoldConnection() // without a place, the transfer proceeds on its spare connection
 		x.Waiting(false)
 	}
 	return x.rejection

@@ -5,6 +5,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"queues/engine"
 )
 
 // evictAfter is the minimum age at which an unverified request can be evicted for its memory. Legitimate
@@ -127,7 +129,10 @@ func (x *Exchange) reserveUnverified(size int64) bool {
 		return false
 	}
 	if x.reservation == nil {
-		x.reservation = &reservation{began: x.start, evict: x.conn.evict}
+		x.reservation = &reservation{began: x.start, evict: func() {
+			x.s.o.LimitLog.Record(engine.LimitMemory)
+			x.conn.evict()
+		}}
 	}
 	return b.reserve(x.Request.Context(), x.reservation, size)
 }

@@ -168,7 +168,7 @@ func TestVerificationReleasesTheUnverifiedBudget(t *testing.T) {
 }
 
 // However many connections have no verified caller, and however new they are, valid calls
-// get every place. Only those make the server full.
+// get every place.
 func TestUnverifiedConnectionsAreEvicted(t *testing.T) {
 	t.Parallel()
 	const places = 8
@@ -189,14 +189,11 @@ func TestUnverifiedConnectionsAreEvicted(t *testing.T) {
 					}
 					c := s.dial()
 					all.Go(func() {
-						if got := statusOf(c, request); got != http.StatusOK {
-							t.Errorf("a valid call: got %d, want 200", got)
+						if got := outcomeOf(c, request); got != "200 after 5s" {
+							t.Errorf("a valid call: got %s, want 200 after 5s", got)
 						}
 					})
 					synctest.Wait()
-				}
-				if got := statusOf(s.dial(), request); got != http.StatusServiceUnavailable {
-					t.Errorf("a call beside %d valid ones: got %d, want 503", places, got)
 				}
 				all.Wait()
 			})

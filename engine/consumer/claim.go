@@ -92,6 +92,7 @@ func (a *attempt) claimFailed(err error) {
 		a.sizeLimit = a.size / 2 // send a smaller batch now rather than wait for slow targets
 	default:
 		a.shortage = shortage{bytes: bytes, divisible: a.size > 1}
+		a.engine.LimitLog().Record(engine.LimitMemory)
 	}
 }
 

@@ -31,6 +31,9 @@ func (mon *Monitor) classify(q *Queue, now time.Time) {
 	}
 	facts.Corrupt = q.Corrupt
 	facts.ClockAhead = engine.SkewOf(mon.engine.Clock()).Ahead
+	if q.Minute != (diagnose.Activity{}) {
+		facts.ServerLimit = mon.limitOnDeletes()
+	}
 	q.upstream.addTo(&facts)
 	q.keys = mon.keyProblems(q.Queue)
 	if unreadableVersion := mon.unreadableVersion(); unreadableVersion != q.unreadableVersion {
@@ -82,6 +85,16 @@ func (mon *Monitor) classify(q *Queue, now time.Time) {
 	case len(q.hour) > 0 || len(q.Problems) > 0:
 		q.due = engine.Earliest(q.due, nextMinute(now))
 	}
+}
+
+// limitOnDeletes describes a limit that this node has reached and that can delay deletes, or returns "".
+func (mon *Monitor) limitOnDeletes() string {
+	for _, limit := range mon.engine.LimitLog().Reached() {
+		if limit == engine.LimitConnections || limit == engine.LimitPendingWrites {
+			return limit.Advice()
+		}
+	}
+	return ""
 }
 
 func nextStep(now time.Time) time.Time { return now.Truncate(Step).Add(Step) }

@@ -28,6 +28,8 @@ type ServerStatus struct {
 	DeletedTopics topic.DeletedTopics
 	// CorruptMessages is the result of [engine.Engine.SkipsCorruptMessages].
 	CorruptMessages bool
+	// Limits are the limits that this node has reached in the last five minutes.
+	Limits []engine.Limit
 	// TestBench describes how the test bench alters the server. It is empty if it does not.
 	TestBench string
 }
@@ -111,6 +113,17 @@ func (s ServerStatus) Notices() []ServerNotice {
 			add(ServerNotice{Code: file.code, Text: file.text, Detail: firstLine(file.Err)})
 		}
 	}
+	var capacity, quotas []string
+	for _, limit := range s.Limits {
+		if limit.IsQuota() {
+			quotas = append(quotas, limit.Advice())
+		} else {
+			capacity = append(capacity, limit.Advice())
+		}
+	}
+	if capacity != nil {
+		add(ServerNotice{Code: diagnose.ServerLimit, Text: strings.Join(capacity, " "), Public: true})
+	}
 	if len(s.Migration) > 0 {
 		text := fmt.Sprintf(`%s Run "queues migrate status" to see all problems (%d).`, s.Migration[0], len(s.Migration))
 		add(ServerNotice{Code: diagnose.Migration, Text: text})
@@ -147,6 +160,9 @@ func (s ServerStatus) Notices() []ServerNotice {
 	if s.Audit.Lost > 0 && s.Audit.Err == nil {
 		const text = `The audit log works, but has gaps. Lines lost since this node started: %d. The event "lost" marks each gap.`
 		add(ServerNotice{Code: diagnose.AuditLog, Text: fmt.Sprintf(text, s.Audit.Lost), Informational: true})
+	}
+	if quotas != nil {
+		add(ServerNotice{Code: diagnose.ServerLimit, Text: strings.Join(quotas, " "), Informational: true})
 	}
 	return notices
 }

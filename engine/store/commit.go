@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"queues/engine"
+	"queues/engine/store/internal/batch"
 	"queues/engine/store/internal/rules"
 )
 
@@ -208,10 +209,13 @@ func (g *callGroup) finish(t *Transaction) {
 
 // undoCall returns a call that releases the messages claimed by the receive c.
 func undoCall(c *call) *call {
-	return &call{name: "the undoing of " + c.name, purpose: ForMessages, queue: c.queue, run: func(_ *Transaction, q *rules.Queue) error {
-		c.undo(q)
-		return nil
-	}}
+	return &call{
+		Ticket: batch.Ticket{Settles: true}, name: "the undoing of " + c.name, purpose: ForMessages, queue: c.queue,
+		run: func(_ *Transaction, q *rules.Queue) error {
+			c.undo(q)
+			return nil
+		},
+	}
 }
 
 // Transact locks the queues, brings them up to date with [rules.Queue.Settle], and runs fn in that

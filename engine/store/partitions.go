@@ -8,6 +8,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/internal/codec"
+	"queues/engine/store/internal/batch"
 	"queues/engine/store/internal/rules"
 )
 
@@ -159,7 +160,7 @@ func submitRefs[T any](ctx context.Context, s *Store, e *Entry, name string, ite
 	submit := func(number rules.Number, items []T) ([]error, error) {
 		var outcomes []error
 		err := s.submit(ctx, &call{
-			name: name, purpose: ForMessages, queue: number,
+			Ticket: batch.Ticket{Settles: true}, name: name, purpose: ForMessages, queue: number,
 			expect: func(q *rules.Queue) {
 				for _, item := range items {
 					q.ExpectRefs(refOf(item))

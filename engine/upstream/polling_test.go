@@ -79,6 +79,58 @@ func TestReceiveTakesOverAnAbandonedPoll(t *testing.T) {
 	})
 }
 
+// spareConnection is the [engine.Poller] of a request that must give up its connection after 100 ms.
+type spareConnection struct{}
+
+func (spareConnection) Take(int64) bool      { return true }
+func (spareConnection) Waiting(bool)         {}
+func (spareConnection) EndPoll()             {}
+func (spareConnection) HoldConnection() bool { return false }
+
+func (spareConnection) BeginPoll() <-chan struct{} {
+	end := make(chan struct{})
+	time.AfterFunc(100*time.Millisecond, func() { close(end) })
+	return end
+}
+
+func TestReceiveOverTheConnectionLimitLeavesNoPollOpen(t *testing.T) {
+	forBothQueueTypes(t, func(w *world, name string) {
+		here, there := w.start().pair(name, nil)
+		p := longPoll
+		p.Receiver = spareConnection{}
+		began := time.Now()
+		here.expectFirstReceive(p, "")
+		if took := time.Since(began); took > time.Second {
+			w.Errorf("the receive held its connection for %v", took)
+		}
+		there.send("a")
+		time.Sleep(time.Second)
+		there.delete(there.expect("a")) // an open poll would have taken it
+		there.send("b")
+		here.expectFirstReceive(p, "b")
+	})
+}
+
+func TestReceiveOverThePollLimitStillGetsMessages(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.options.MaxPolls = 8
+		n := w.start()
+		idle, _ := n.pair("idle", nil)
+		here, there := n.pair("q", nil)
+		var receives sync.WaitGroup
+		for range 10 {
+			receives.Go(func() { idle.expectFirstReceive(longPoll, "") })
+			time.Sleep(10 * time.Millisecond)
+		}
+		time.AfterFunc(3*time.Second, func() { there.send("a") })
+		here.expectFirstReceive(longPoll, "a")
+		if got := fmt.Sprint(n.engine.LimitLog().Reached()); got != "[upstream_polls]" {
+			w.Errorf("the limits %s were reached, want upstream_polls", got)
+		}
+		receives.Wait()
+	})
+}
+
 func TestBufferedMessageGetsTheTimeoutOfItsReceive(t *testing.T) {
 	forBothQueueTypes(t, func(w *world, name string) {
 		here, there := w.start().pair(name, func(s *engine.Settings) { s.VisibilityTimeout = time.Second })

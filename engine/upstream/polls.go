@@ -63,13 +63,22 @@ func (s *pollSet) takeOver(w *waiter) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, p := range s.polls {
-		if p.Wait > 0 && !p.hasResponse && p.waiter.hasLeft() {
+		if p.isAbandoned() {
 			p.waiter = w
 			return true
 		}
 	}
 	return false
 }
+
+// hasAbandoned reports whether there is a long poll that a waiter could take over.
+func (s *pollSet) hasAbandoned() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(s.polls, (*openPoll).isAbandoned)
+}
+
+func (p *openPoll) isAbandoned() bool { return p.Wait > 0 && !p.hasResponse && p.waiter.hasLeft() }
 
 // finish marks an upstream poll as having its response, so that no other receive can adopt the poll. It
 // returns the receive that last waited for the poll.

@@ -8,9 +8,8 @@ import (
 	"queues/engine"
 )
 
-// maxProxyPolls limits the concurrent upstream polls that a node makes in Proxy, including abandoned
-// polls.
-const maxProxyPolls = 2000
+// MaxPolls is the default of [Options.MaxPolls].
+const MaxPolls = 2000
 
 // pollResult is the result of a poll, after the checks of [link.routePolled].
 type pollResult struct {
@@ -31,7 +30,7 @@ func (l *link) startPoll(w *waiter) error {
 	select {
 	case l.proxyPolls <- struct{}{}:
 	default:
-		return &engine.Error{Code: engine.Overloaded, Text: "too many receives wait for upstreams"}
+		return &engine.Error{Code: engine.Overloaded, Limit: engine.LimitUpstreamPolls, Text: "too many receives wait for upstreams"}
 	}
 	open := l.polls.add(w)
 	started := l.group.Go(func(ctx context.Context) {

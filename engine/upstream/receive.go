@@ -14,6 +14,9 @@ const (
 	maxEmptyCheck = time.Second
 )
 
+// shortPollInterval is how often a waiting receive checks the upstream if it may not make a long poll.
+const shortPollInterval = time.Second
+
 // maxBufferedVisibility is just under the 12 hours for which SQS hides a message. That limit counts from the
 // receive, so it includes the time in the buffer.
 const maxBufferedVisibility = 12*time.Hour - time.Minute
@@ -104,7 +107,27 @@ func (r *receiver) attempt(ctx context.Context) (res engine.ReceiveResult, again
 	case !current.proxies(): // this node's cached state is outdated
 		return r.receiveLocal(ctx, stage, r.remaining())
 	}
-	return r.receiveUpstream(ctx, stage, arrivals, poll)
+	if poll.Wait == 0 || r.mayPollLong() {
+		return r.receiveUpstream(ctx, stage, arrivals, poll)
+	}
+	poll.Wait = 0
+	res, again, err = r.receiveUpstream(ctx, stage, arrivals, poll)
+	if err != nil || len(res.Messages) > 0 || again {
+		return res, again, err
+	}
+	return r.receiveLocal(ctx, stage, min(shortPollInterval, r.remaining()))
+}
+
+// mayPollLong reports whether the receive may wait in a long poll of the upstream. Such a poll is never
+// ended early, so it must not hold the last free polls of the node or a connection that others need.
+func (r *receiver) mayPollLong() bool {
+	isFull := len(r.proxyPolls) >= cap(r.proxyPolls)*7/8
+	if isFull && !r.polls.hasAbandoned() {
+		r.engine.LimitLog().Record(engine.LimitUpstreamPolls)
+		return false
+	}
+	poller, ok := r.p.Receiver.(engine.Poller)
+	return !ok || poller.HoldConnection()
 }
 
 func total(c engine.Counts) int64 { return c.Visible + c.InFlight + c.Delayed }

@@ -42,6 +42,9 @@ type Options struct {
 	Clock engine.Clock
 	// Waits default to [DefaultWaits].
 	Waits Waits
+	// MaxPolls limits the concurrent upstream polls that a node makes in Proxy, including abandoned polls.
+	// An eighth of them is reserved for short polls. Zero means [MaxPolls].
+	MaxPolls int
 	// Memory bounds the messages that are buffered in Proxy. Nil means no limit.
 	Memory Memory
 }
@@ -77,7 +80,7 @@ func New(e *engine.Engine, o Options) *Service {
 	o.Memory = cmp.Or[Memory](o.Memory, unlimitedMemory{})
 	s := &Service{
 		engine: e, o: o, clock: cmp.Or[engine.Clock](o.Clock, e.Clock()), leases: lease.NewSet(e.Nodes),
-		proxyPolls: make(chan struct{}, maxProxyPolls), links: map[engine.QueueID]*link{},
+		proxyPolls: make(chan struct{}, cmp.Or(o.MaxPolls, MaxPolls)), links: map[engine.QueueID]*link{},
 		group: background.NewGroup(e.Clock()),
 	}
 	s.finishing, s.abort = context.WithCancel(context.Background())

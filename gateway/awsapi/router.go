@@ -106,6 +106,22 @@ func IsAWSCall(x *gateway.Exchange) bool {
 	return rejection != nil || namesAction(form)
 }
 
+// Settles reports whether a request is an SQS call that deletes received messages or changes their visibility.
+func Settles(r *http.Request, body []byte) bool {
+	action, isJSON := strings.CutPrefix(r.Header.Get("X-Amz-Target"), sqs.Service.TargetPrefix)
+	if !isJSON {
+		inURL, _ := gateway.Param([]byte(r.URL.RawQuery), "Action")
+		inForm, _ := gateway.Param(body, "Action")
+		action = cmp.Or(inForm, inURL)
+	}
+	switch protocol.Operation(action) {
+	case sqs.DeleteMessage, sqs.DeleteMessageBatch, sqs.ChangeMessageVisibility, sqs.ChangeMessageVisibilityBatch:
+		return true
+	default:
+		return false
+	}
+}
+
 // namesAction reports whether form-encoded text has an Action.
 func namesAction(encoded []byte) bool {
 	_, ok := gateway.Param(encoded, "Action")

@@ -76,6 +76,12 @@ func (a *runtimeAPI) next(x *gateway.Exchange) {
 		a.Reject(x, rejection)
 		return
 	}
+	// The Runtime API has no empty response with which a waiting worker could give way, so the spare
+	// connections stay free for results.
+	if !x.HoldConnection() {
+		fail(x, http.StatusServiceUnavailable, "ServiceUnavailable", "The function's port has reached its connection limit. Run fewer workers.")
+		return
+	}
 	x.Waiting(true)
 	call, deadline, err := a.workers.next(x)
 	if err != nil { // the worker has disconnected, or the server is stopping

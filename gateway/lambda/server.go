@@ -63,6 +63,8 @@ func New(o Options) *Server {
 		API: api, APIChecksOrigin: true, Log: log, Audit: o.Audit, Drain: api.workers.close,
 		Limits: gateway.Limits{
 			MaxBody: maxResponseBytes, MaxMemory: portMemoryBytes, MaxConnections: 2 * eventsource.MaxConcurrency,
+			// A worker is idle while its function runs, and never posts a result twice.
+			KeepIdle: true, WaitForMemory: true,
 			IdleTimeout: timeout, BodyTimeout: timeout, StopTimeout: time.Second,
 		},
 	})

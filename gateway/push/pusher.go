@@ -10,6 +10,8 @@ import (
 	"net/netip"
 	"syscall"
 	"time"
+
+	"queues/engine"
 )
 
 const (
@@ -34,6 +36,8 @@ type Options struct {
 	// MaxConnections limits concurrent requests. A smaller number of idle connections is kept
 	// in addition.
 	MaxConnections int
+	// LimitLog, if set, records when a request has to wait for MaxConnections.
+	LimitLog *engine.LimitLog
 	// Dial is for tests. It replaces the network, and with it the check at dial time.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
@@ -55,7 +59,7 @@ func New(o Options) *Pusher {
 	o.MaxConnections = cmp.Or(o.MaxConnections, MaxConnections)
 	p := &Pusher{
 		options: o, lookup: net.DefaultResolver.LookupNetIP,
-		quota:         quota{size: o.MaxConnections, held: make(map[slotOwner]int), heldByAccount: make(map[string]int)},
+		quota:         quota{size: o.MaxConnections, limitLog: o.LimitLog, held: make(map[slotOwner]int), heldByAccount: make(map[string]int)},
 		longResponses: make(chan struct{}, maxLongResponses),
 	}
 	for r := range p.transports {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"sync"
+
+	"queues/engine"
 )
 
 // accountSlotsPerFree is how many slots an account may hold for each slot that remains free.
@@ -22,7 +24,8 @@ type slotOwner struct{ account, subscription string }
 // An account could still fill the node by creating many subscriptions, so it may take only seven
 // eighths of the slots that other accounts do not hold.
 type quota struct {
-	size int
+	size     int
+	limitLog *engine.LimitLog
 
 	mu            sync.Mutex
 	used          int
@@ -47,6 +50,7 @@ func (q *quota) acquire(ctx context.Context, owner slotOwner) error {
 	w := &waiter{owner, make(chan struct{})}
 	q.waiting = append(q.waiting, w)
 	q.mu.Unlock()
+	q.limitLog.Record(engine.LimitPushes)
 
 	select {
 	case <-w.admitted:

@@ -2,6 +2,7 @@ package rest
 
 import (
 	"net/http"
+	"strings"
 
 	"queues/compat"
 	"queues/engine"
@@ -57,7 +58,14 @@ func (api *API) throttleLive(r *request, forged bool) error {
 	if wait == 0 {
 		return nil
 	}
+	r.engine.LimitLog().Record(engine.LimitQueuesAPI)
 	err := jsonapi.Errorf(http.StatusTooManyRequests, "throttled", "This address is over its limit of %d %s per second.", rate, what)
 	err.RetryAfter = wait
 	return err
+}
+
+// Settles reports whether a request with a token acknowledges messages or changes their visibility.
+func Settles(r *http.Request) bool {
+	path := r.URL.Path
+	return IsAPIPath(path) && (strings.HasSuffix(path, "/messages/acknowledge") || strings.HasSuffix(path, "/messages/visibility"))
 }

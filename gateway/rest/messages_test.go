@@ -155,13 +155,12 @@ func TestRates(t *testing.T) {
 func TestLongPollsCountWhenTheyReturn(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		e := setup{engine: engine.Options{MaxLongPolls: 3}, limits: Limits{Rates: engine.QueueRates{Standard: 1}}}.start(t)
+		e := setup{limits: Limits{Rates: engine.QueueRates{Standard: 1}}}.start(t)
 		q := e.create(`{"name":"q","receiveWaitSeconds":20}`)
 		for range 3 {
 			go func() { e.receive(q, "").want(200, "messages", "[]").hasHeader("Queues-Poll", "") }()
 		}
 		synctest.Wait()
-		e.receive(q, "").want(200).hasHeader("Queues-Poll", "short")
 		e.clock.Advance(20 * time.Second)
 		synctest.Wait()
 		e.receive(q, "").fails(429, "throttled").hasHeader("Retry-After", "3")

@@ -219,7 +219,7 @@ paths:
       requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Receive'}}}}
       responses:
         '200':
-          description: The received messages, possibly none. `Queues-Poll` is `short` if the receive could not wait.
+          description: The received messages, possibly none. `Queues-Poll` is `short` if the receive could not wait for its full time.
           content: {application/json: {schema: {$ref: '#/components/schemas/ReceiveResult'}}}
         default: {$ref: '#/components/responses/Error'}
   /v1/projects/{project}/queues/{queue}/messages/acknowledge:

@@ -20,12 +20,11 @@ import (
 )
 
 const (
-	// pollCount receives wait at once, slightly more than pollLimit allows.
+	// pollCount receives wait at once.
 	pollCount = 10_000
-	pollLimit = 9_500
 	// connLimit is the connection limit in the attack on connections.
 	connLimit = 500
-	// connSpare is the number of additional connections that the server accepts only to reject them.
+	// connSpare is the number of additional connections that the server accepts for one request each.
 	connSpare = 64
 )
 
@@ -124,9 +123,8 @@ func neverRead(ctx context.Context, o *overload) error {
 	return nil
 }
 
-// excessLongPolls starts more long polls than the limit allows. The excess ones return
-// at once, the others when a message arrives.
-func excessLongPolls(ctx context.Context, o *overload) error {
+// manyLongPolls starts many long polls, and wakes one poll of each queue.
+func manyLongPolls(ctx context.Context, o *overload) error {
 	const queues = 100
 	for i := range queues {
 		if err := o.create(ctx, fmt.Sprintf("idle-%d", i)); err != nil {
@@ -139,13 +137,11 @@ func excessLongPolls(ctx context.Context, o *overload) error {
 	}
 	defer func() { _ = closeAll(all) }() // at the end of everything
 	var group sync.WaitGroup
-	var atOnce, empty, woken, failed atomic.Int64
+	var empty, woken, failed atomic.Int64
 	begun := time.Now()
-	var parked, sentAt atomic.Int64
 	for i, c := range all {
 		group.Go(func() {
 			_ = c.SetDeadline(begun.Add(time.Minute)) // fails only if it is closed
-			parked.Add(1)
 			_, err := io.WriteString(c, request("ReceiveMessage", fmt.Sprintf(`{"QueueUrl":%q,"WaitTimeSeconds":20}`, wire.QueueURL(fmt.Sprintf("idle-%d", i%queues)))))
 			if err != nil {
 				failed.Add(1)
@@ -157,24 +153,19 @@ func excessLongPolls(ctx context.Context, o *overload) error {
 				failed.Add(1)
 			case strings.Contains(body, "ReceiptHandle"):
 				woken.Add(1)
-			case sentAt.Load() == 0:
-				atOnce.Add(1)
 			default:
 				empty.Add(1)
 			}
 		})
 	}
-	// All polls have arrived once the excess ones have been turned away.
-	for atOnce.Load() < pollCount-pollLimit && time.Since(begun) < 15*time.Second {
-		if err := pause(ctx, 20*time.Millisecond); err != nil {
+	for u := (usage{}); u.requests < pollCount && time.Since(begun) < 15*time.Second; {
+		if err := pause(ctx, 200*time.Millisecond); err != nil {
+			return err
+		}
+		if u, err = o.server.usage(ctx, o.data); err != nil {
 			return err
 		}
 	}
-	settled := time.Since(begun)
-	if err := pause(ctx, time.Second); err != nil {
-		return err
-	}
-	sentAt.Store(1)
 	for i := range queues {
 		a := o.client.Call(ctx, "SendMessage", wire.Args{"QueueUrl": wire.QueueURL(fmt.Sprintf("idle-%d", i)), "MessageBody": "wake"})
 		if a.Outcome != history.Done {
@@ -182,11 +173,10 @@ func excessLongPolls(ctx context.Context, o *overload) error {
 		}
 	}
 	group.Wait()
-	o.reportf("overload: waiting receives: %d concurrent: %d returned immediately (after %v), %d woken by %d messages, %d returned empty, %d failed",
-		pollCount, atOnce.Load(), settled.Round(10*time.Millisecond), woken.Load(), queues, empty.Load(), failed.Load())
-	if woken.Load() != queues || failed.Load() != 0 || atOnce.Load() < pollCount-pollLimit {
-		o.violated("overload: of %d receives, %d were woken by %d messages, %d failed and %d returned immediately",
-			pollCount, woken.Load(), queues, failed.Load(), atOnce.Load())
+	o.reportf("overload: waiting receives: %d concurrent: %d woken by %d messages, %d returned empty, %d failed",
+		pollCount, woken.Load(), queues, empty.Load(), failed.Load())
+	if woken.Load() != queues || failed.Load() != 0 {
+		o.violated("overload: of %d receives, %d were woken by %d messages and %d failed", pollCount, woken.Load(), queues, failed.Load())
 	}
 	return nil
 }

@@ -19,7 +19,8 @@
 //     parts with rotating encryption keys and bodies of several MiB, including interrupted uploads. Bodies
 //     must be complete, orphaned chunks must be swept, and no file or log may contain plaintext.
 //   - overload: exceeds the server's limits with many clients, large messages and slow connections. A
-//     well-behaved client must still be served, and memory and the WAL must stay bounded.
+//     well-behaved client must still be served, and memory and the WAL must stay bounded. Thousands of
+//     workers that use the AWS SDK must run each job once, also with fewer connections than workers.
 //   - surroundings: combines environment failures, such as a blocked log reader, a full or frozen disk, a
 //     locked database, 256 MiB of memory and few file descriptors. No message may be lost, deletes must
 //     work on a full disk, and readiness must reflect each outage and recovery within five seconds.

@@ -39,6 +39,8 @@ type attack struct {
 	name string
 	// args are flags of the server, for limits that are soon reached.
 	args []string
+	// env has additional environment variables of the server.
+	env []string
 	// memory and log bound the resident memory and the write-ahead log, in
 	// bytes.
 	memory, log int64
@@ -58,8 +60,11 @@ var attacks = []attack{
 	{name: "slow clients", args: nil, memory: 300e6, log: walBound, run: slowClients},
 	{name: "clients that never read", args: []string{"--max-memory=128MiB"}, memory: withBudget(128 << 20), log: walBound, run: neverRead},
 	{name: "the largest messages", args: []string{"--max-memory=256MiB"}, memory: withBudget(256 << 20), log: walBound, run: largestMessages},
-	{name: "waiting receives", args: []string{"--max-connections=" + fmt.Sprint(pollLimit)}, memory: pollCount*40<<10 + 100e6, log: walBound, run: excessLongPolls},
+	{name: "waiting receives", args: []string{"--max-connections=" + fmt.Sprint(pollCount+100)}, memory: pollCount*40<<10 + 100e6, log: walBound, run: manyLongPolls},
 	{name: "connections", args: []string{"--max-connections=" + fmt.Sprint(connLimit)}, memory: 200e6, log: walBound, run: excessConnections},
+	workersAttack(1000, chartConnections),
+	workersAttack(3000, chartConnections),
+	workersAttack(3000, 2048),
 }
 
 // overloading runs the "overload" part.
@@ -81,14 +86,15 @@ func overloading(ctx context.Context, t *torture) error {
 	return nil
 }
 
-// needFiles is how many files this program and the server open at most.
-const needFiles = pollCount + 2000
+// needFiles is how many files this program and the server open at most. The server reserves a quarter
+// of its limit for outgoing connections.
+const needFiles = pollCount * 3 / 2
 
 // attack runs one attack against a new server, and checks its resource use and the latency of a
 // well-behaved client.
 func (t *torture) attack(ctx context.Context, a attack, data string) (err error) {
 	o := &overload{torture: t, data: data, client: wire.New()}
-	if o.server, err = startServer(t.server, data, nil, append([]string{"--admin=localhost:0"}, a.args...)...); err != nil {
+	if o.server, err = startServer(t.server, data, a.env, append([]string{"--admin=localhost:0"}, a.args...)...); err != nil {
 		return err
 	}
 	defer func() { o.server.Kill() }()

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"queues/engine/base/system"
+	"queues/engine/upstream"
 	"queues/gateway"
 	"queues/gateway/admin"
 )
@@ -99,13 +100,22 @@ const (
 )
 
 // connectionsByFiles returns how many API connections fit the open file limit. It
-// reserves descriptors for the store, the spare connections, and the admin port, so
-// that health checks always work.
+// reserves descriptors for the store, the spare connections, the admin port, pushes
+// and upstream polls, so that all of them still work at the connection limit.
 func (m machine) connectionsByFiles() int {
 	if m.files == 0 {
 		return math.MaxInt
 	}
-	return max(1, m.files-storeFiles-m.adminConnections()-gateway.SpareConnections)
+	outgoing := m.pushConnections() + m.upstreamPolls()
+	return max(1, m.files-storeFiles-m.adminConnections()-gateway.SpareConnections-outgoing)
+}
+
+// upstreamPolls returns the limit on concurrent polls of upstream queues.
+func (m machine) upstreamPolls() int {
+	if m.files == 0 {
+		return upstream.MaxPolls
+	}
+	return min(upstream.MaxPolls, m.files/8)
 }
 
 // adminConnections returns the admin port's connection limit. Each open console needs a few connections,
@@ -117,11 +127,12 @@ func (m machine) adminConnections() int {
 	return 256
 }
 
-// connections returns the default of --max-connections.
+// connections returns the default of --max-connections. Connections may use a third of the heap, which
+// fits beside the three fifths of --max-memory.
 func (m machine) connections() int {
 	limit := m.connectionsByFiles()
 	if m.memory > 0 {
-		limit = min(limit, int(m.memory/8/connectionBytes))
+		limit = min(limit, int(m.heap()/3/connectionBytes))
 	}
 	return min(limit, maxConnections)
 }

@@ -17,11 +17,11 @@ func TestDefaultsFitTheMachine(t *testing.T) {
 	}{
 		"Unknown":       {machine{}, 512 << 20, 16384},
 		"Plenty":        {machine{memory: 24 << 30, files: 1 << 20}, 512 << 20, 16384},
-		"Container512":  {machine{memory: 512 << 20, inContainer: true, files: 1 << 20}, 220 << 20, 2048},
-		"Container256":  {machine{memory: 256 << 20, inContainer: true, files: 1 << 20}, 96 << 20, 1024},
-		"Container128":  {machine{memory: 128 << 20, inContainer: true, files: 1 << 20}, 38 << 20, 512},
-		"TooLittle":     {machine{memory: 64 << 20, inContainer: true, files: 1 << 20}, 38 << 20, 256},
-		"FewFiles":      {machine{memory: 24 << 30, files: 300}, 512 << 20, 140},
+		"Container512":  {machine{memory: 512 << 20, inContainer: true, files: 1 << 20}, 220 << 20, 3925},
+		"Container256":  {machine{memory: 256 << 20, inContainer: true, files: 1 << 20}, 96 << 20, 1706},
+		"Container128":  {machine{memory: 128 << 20, inContainer: true, files: 1 << 20}, 38 << 20, 682},
+		"TooLittle":     {machine{memory: 64 << 20, inContainer: true, files: 1 << 20}, 38 << 20, 682},
+		"FewFiles":      {machine{memory: 24 << 30, files: 300}, 512 << 20, 66},
 		"HardlyAnyFile": {machine{memory: 24 << 30, files: 100}, 512 << 20, 1},
 	} {
 		if got := test.machine.budget(); got != test.budget {
@@ -54,7 +54,7 @@ func TestWarnings(t *testing.T) {
 		"TooManyConnections": {
 			machine{memory: 24 << 30, files: 300},
 			Config{MaxMemory: 512 << 20, MaxConnections: 1000},
-			"--max-connections is more than the limit of open files allows", 140,
+			"--max-connections is more than the limit of open files allows", 66,
 		},
 		"TooFewFiles": {machine{memory: 24 << 30, files: 200}, Config{MaxMemory: 512 << 20, MaxConnections: 1}, "the open file limit is low", 1},
 	} {

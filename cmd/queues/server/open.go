@@ -172,6 +172,8 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 		StrictTLS:      c.Strict,
 		Drain:          s.drain,
 		Busy:           s.store.Busy,
+		Settles:        settles,
+		LimitLog:       s.engine.LimitLog(),
 		LockWait:       lockWait,
 		Nodes:          s.nodes,
 		RateShares:     &s.rateShares,

@@ -16,6 +16,7 @@ func (s *Server) newPusher() (*push.Pusher, error) {
 		return nil, err
 	}
 	o.Own = s.ownAddresses
+	o.LimitLog = s.engine.LimitLog()
 	return push.New(o), nil
 }
 

@@ -3,9 +3,12 @@ package server
 import (
 	"cmp"
 	"errors"
+	"net/http"
 
 	"queues/engine"
 	"queues/engine/auth/keyring"
+	"queues/gateway/awsapi"
+	"queues/gateway/rest"
 )
 
 // validateRates checks the rate limit flags.
@@ -27,3 +30,6 @@ func (c *Config) rateOf(k *keyring.Key) engine.Rate {
 	}
 	return engine.Rate{PerSecond: c.KeyRate}
 }
+
+// settles reports whether a request to the API port deletes received messages or changes their visibility.
+func settles(r *http.Request, body []byte) bool { return awsapi.Settles(r, body) || rest.Settles(r) }

@@ -15,6 +15,7 @@ func (s *Server) status() monitor.ServerStatus {
 		Audit:         s.audit.Status(),
 		Migration:     s.account.Problems(),
 		DeletedTopics: s.topics.DeletedTopics(),
+		Limits:        s.engine.LimitLog().Reached(),
 	}
 	if s.config.Hooks.Notice != nil {
 		status.TestBench = s.config.Hooks.Notice()

@@ -27,6 +27,7 @@ func (s *Server) newUpstreams() *upstream.Service {
 		Waits:         upstreamWaits(),
 		Memory:        gatewayMemory{s},
 		Unprotected:   s.config.Insecure && s.credentials.keys == nil,
+		MaxPolls:      thisMachine().upstreamPolls(),
 	}
 	if s.config.Dev {
 		o.OnlyProxy = "it is for development, and may lose its data"

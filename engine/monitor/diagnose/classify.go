@@ -147,7 +147,15 @@ func failing(q Queue, _ time.Time) *Notice {
 	if q.DeadLetteredLastHour > 1 && !q.DeadLetteredSince.IsZero() {
 		text += fmt.Sprintf(" %s were moved to the dead-letter queue since %s.", Number(q.DeadLetteredLastHour), timestamp(q.DeadLetteredSince, q.ClockAhead))
 	}
-	return &Notice{Code: Failing, Text: text}
+	return &Notice{Code: Failing, Text: withServerLimit(q, text)}
+}
+
+// withServerLimit adds to the text of a notice about missing or late deletes that the server may be the cause.
+func withServerLimit(q Queue, text string) string {
+	if q.ServerLimit == "" {
+		return text
+	}
+	return text + " The cause may be the server instead of the consumers. " + q.ServerLimit
 }
 
 func deadLetters(q Queue, now time.Time) *Notice {

@@ -62,6 +62,7 @@ const (
 	Migration           Code = "migration"
 	Undelivered         Code = "undelivered"
 	DeletedTopic        Code = "deleted_topic"
+	ServerLimit         Code = "limit_reached"
 	TestBench           Code = "test_bench"
 )
 

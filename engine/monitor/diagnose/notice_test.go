@@ -33,6 +33,10 @@ func TestClassify(t *testing.T) {
 		text   string
 	}{
 		"nothing wrong": {func(*Queue) {}, "", ""},
+		"failing at a limit of the server": {func(q *Queue) {
+			q.Minute = Activity{Received: 50, Returned: 50}
+			q.ServerLimit = "Raise the limit."
+		}, Failing, "Messages are failing: 50 of the last 50 receives timed out without a delete. The cause may be the server instead of the consumers. Raise the limit."},
 		"room for more": {func(q *Queue) {
 			q.Bytes = 900
 			q.MaxBytes = 1000

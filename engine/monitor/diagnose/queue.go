@@ -29,6 +29,9 @@ type Queue struct {
 	Retention, Delay  time.Duration
 	VisibilityTimeout time.Duration
 	LateDeletes       LateDeleteCount
+	// ServerLimit describes a limit that the server has reached and that can delay deletes. It is empty if
+	// there is none.
+	ServerLimit string
 	// LastReceive is when a message was last received, zero for never.
 	LastReceive time.Time
 	// Minute is what happened in the last minute, and DeadLetteredLastHour how many messages

@@ -150,7 +150,7 @@ func (d *driver) limitedBy(semaphore chan struct{}) connector {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-after(operationTimeout):
-			return &engine.Error{Code: engine.Overloaded, Text: "too many large bodies wait for the database; nothing was done, try again"}
+			return &engine.Error{Code: engine.Overloaded, Limit: engine.LimitPendingWrites, Text: "too many large bodies wait for the database; nothing was done, try again"}
 		}
 	}
 }

@@ -203,6 +203,7 @@ func addWorker(r *request, spec consumer.Spec, pool *consumer.Workers, in relay.
 		return nil
 	}
 	if err := s.checkCapacity(key, r.operator); err != nil {
+		r.api.engine.LimitLog().Record(engine.LimitWorkers)
 		return err
 	}
 	if s.all == nil {

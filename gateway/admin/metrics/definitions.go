@@ -188,6 +188,10 @@ var serverMetrics = Group{Metrics: []Definition{
 		Name: "queues_file_failing", Type: "gauge", Labels: []string{"file"},
 		Help: "1 while the latest version of a watched file cannot be applied: keys, encryption_keys, certificate or queues.",
 	},
+	{
+		Name: "queues_limit_reached", Type: "gauge", Labels: []string{"limit"},
+		Help: "1 if a limit, such as connections or memory, has delayed or rejected a call in the last five minutes.",
+	},
 	{Name: "queues_migration_problems", Type: "gauge", Help: "Problems with the attached AWS account that need attention."},
 	{Name: "queues_certificate_expiring", Type: "gauge", Help: "1 while the TLS certificate is about to expire or has expired."},
 	{Name: "queues_certificate_expiry_timestamp_seconds", Type: "gauge", Help: "Unix time at which the TLS certificate expires, or 0 without TLS."},

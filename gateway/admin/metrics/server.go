@@ -3,6 +3,7 @@ package metrics
 import (
 	"cmp"
 	"runtime"
+	"slices"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -31,6 +32,10 @@ func (o *Options) server(s sink) {
 		copies(float64(n), string(result))
 	}
 	s.metric("queues_store_undelivered_messages")(float64(status.Undelivered))
+	reached := s.metric("queues_limit_reached")
+	for limit := engine.LimitConnections; limit < engine.LimitEnd; limit++ {
+		reached(oneIf(slices.Contains(node.Limits, limit)), limit.String())
+	}
 	audited := node.Audit
 	s.metric("queues_audit_log_failing")(oneIf(audited.Err != nil))
 	s.metric("queues_audit_lines_lost_total")(float64(audited.Lost))

@@ -138,7 +138,7 @@ func FromRejection(r *gateway.Rejection) *Error {
 		return as(r.Status, "internal")
 	case gateway.Stopping, gateway.SlowBody, gateway.Unavailable:
 		return as(r.Status, "unavailable")
-	case gateway.TooManyConnections, gateway.NoMemory, gateway.Busy:
+	case gateway.NoMemory, gateway.Busy:
 		if r.RetryAfter > 0 { // only rate limits set it
 			return as(r.Status, "throttled")
 		}

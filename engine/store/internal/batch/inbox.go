@@ -52,6 +52,10 @@ type Request interface{ ticket() *Ticket }
 
 // Ticket tracks the phase of a request, and carries its outcome from the worker to the caller.
 type Ticket struct {
+	// Settles marks a request that finishes or returns received messages. It is accepted until the inbox
+	// holds twice its usual limit, because rejecting it would make consumers repeat their work.
+	Settles bool
+
 	bytes int
 	phase atomic.Int32
 	err   error
@@ -138,7 +142,7 @@ func (b *Inbox[R]) PutBack(r R) {
 
 func (b *Inbox[R]) add(r R, size int) error {
 	b.mu.Lock()
-	if err := b.checkCapacity(size); err != nil {
+	if err := b.checkCapacity(size, r.ticket().Settles); err != nil {
 		b.mu.Unlock()
 		return err
 	}
@@ -152,17 +156,20 @@ func (b *Inbox[R]) add(r R, size int) error {
 
 // checkCapacity returns an error if the inbox is closed or too full for a request of the given size. b.mu must
 // be held.
-func (b *Inbox[R]) checkCapacity(size int) error {
+func (b *Inbox[R]) checkCapacity(size int, settles bool) error {
 	large := b.large.bytes
 	bytes := b.small.bytes + large
 	tooManyBytes := bytes > 0 && bytes+size > maxWaitingBytes
 	tooManyLargeBytes := b.classOf(size) == &b.large && large > 0 && large+size > maxLargeWaitingBytes
 	full := b.count() >= maxWaiting || tooManyBytes || tooManyLargeBytes
+	if settles {
+		full = b.count() >= 2*maxWaiting
+	}
 	switch {
 	case b.closed != nil:
 		return b.closed
 	case full:
-		return &engine.Error{Code: engine.Overloaded, Text: "too many requests are waiting for the disk; nothing was done, try again"}
+		return &engine.Error{Code: engine.Overloaded, Limit: engine.LimitPendingWrites, Text: "too many requests are waiting for the disk; nothing was done, try again"}
 	}
 	return nil
 }
@@ -180,7 +187,7 @@ func (b *Inbox[R]) classOf(size int) *sizeClass[R] {
 func (b *Inbox[R]) Busy(bytes int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.closed == nil && b.checkCapacity(int(min(bytes, maxCountedBytes))) != nil
+	return b.closed == nil && b.checkCapacity(int(min(bytes, maxCountedBytes)), false) != nil
 }
 
 func (b *Inbox[R]) notify() {

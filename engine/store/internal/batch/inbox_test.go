@@ -69,6 +69,20 @@ func TestFullInboxRejectsRequests(t *testing.T) {
 	}
 }
 
+func TestFullInboxAcceptsRequestsThatSettle(t *testing.T) {
+	t.Parallel()
+	b := New[*Ticket]()
+	putMany(t, b, maxWaiting, 0)
+	for range maxWaiting {
+		if err := b.Put(&Ticket{Settles: true}, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := engine.LimitOf(b.Put(&Ticket{Settles: true}, 0)); got != engine.LimitPendingWrites {
+		t.Errorf("beyond twice the limit: got the limit %q, want pending_writes", got)
+	}
+}
+
 // TestSmallRequestsOvertakeLarge checks that small requests do not wait behind large ones,
 // and that neither kind starves.
 func TestSmallRequestsOvertakeLarge(t *testing.T) {
