@@ -27,7 +27,8 @@ type Config struct {
 	BadDay   BadDay `group:"Tests" embed:""`
 	SkipTime bool   `group:"Tests" env:"QUEUES_SKIP_TIME" help:"Skip ahead over message delays when clients are only waiting and no message is in flight."`
 
-	// IsProject is true if ConfigFile is the argument of "queues dev". It then needs Trust even in our own format.
+	// IsProject is true if ConfigFile is the argument of "queues dev", or another tool's file. It then needs Trust
+	// even in our own format.
 	IsProject bool `kong:"-"`
 	// FunctionRunner is set by --run-functions.
 	FunctionRunner FunctionRunner `kong:"-"`

@@ -66,6 +66,11 @@ func TestServeRejectsWhatOnlyDevLoads(t *testing.T) {
 	for _, path := range []string{dir, filepath.Join(dir, "template.yaml")} {
 		wantExit(t, exitFailed, "queues config convert", "serve", "--dry-run", "--config", path)
 	}
+	// The advised command must not overwrite a file, or build ARNs for another account.
+	t.Chdir(mounted(t, "queues.yaml", "queues: {jobs: }"))
+	wantExit(t, exitFailed, "pass --config queues.yaml", "serve", "--dry-run", "--config", ".")
+	wantExit(t, exitFailed, "--account 123456789012 --region eu-west-1 > queues-2.yaml",
+		"serve", "--dry-run", "--config", dir, "--account", "123456789012", "--region", "eu-west-1")
 	wantExit(t, 2, "unknown flag --trust", "serve", "--trust")
 	wantExit(t, exitOK, "LOCALSTACK_HOST is ignored", "serve", "--dry-run", "--like", "localstack")
 	for like, path := range map[awsapi.Like]string{awsapi.LocalStack: "/etc/localstack/init/ready.d/a.sh", awsapi.ElasticMQ: "/opt/elasticmq.conf"} {

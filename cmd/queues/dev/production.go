@@ -1,6 +1,7 @@
 package dev
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -14,15 +15,18 @@ import (
 // environment variable of the replaced emulator that the server ignores.
 func (c Config) CheckProduction() (warnings []string, err error) {
 	if c.ConfigFile != "" {
-		if err := project.CheckOwnFormat(c.ConfigFile); err != nil {
+		if err := c.checkOwnFormat(); err != nil {
 			return nil, fmt.Errorf("--config: %w", err)
 		}
 	}
 	switch c.like() {
 	case awsapi.ElasticMQ:
-		const text = `"queues serve" does not read ElasticMQ's configuration: run "queues config convert elasticmq.conf > queues.yaml", and pass the result to --config. ` +
-			"For development, use the development image instead. %s"
-		return nil, require(c.ConfigFile != "" || !c.isElasticMQContainer(), text, project.ImageChange)
+		if c.ConfigFile != "" || !c.isElasticMQContainer() {
+			return nil, nil
+		}
+		c.findElasticMQConfiguration()
+		return nil, fmt.Errorf("\"queues serve\" does not read ElasticMQ's configuration: %s\nFor development, use the development image instead. %s",
+			c.conversionAdvice(cmp.Or(c.ConfigFile, "elasticmq.conf")), project.ImageChange)
 	case awsapi.LocalStack:
 		// Applying the settings to this copy of the configuration shows which variables would have an effect.
 		c.adoptLocalStack(func(name string) string {
@@ -35,4 +39,40 @@ func (c Config) CheckProduction() (warnings []string, err error) {
 		return warnings, c.checkHooks()
 	}
 	return nil, nil
+}
+
+// checkOwnFormat returns an error with advice unless --config names a file in our own format.
+func (c *Config) checkOwnFormat() error {
+	found, err := project.Detect(c.ConfigFile, project.Options{})
+	if err != nil {
+		return err
+	}
+	isOwn, err := project.IsOwnFormat(found.Chosen.Path)
+	switch {
+	case err != nil:
+		return err
+	case !isOwn:
+		return fmt.Errorf("%s is in another tool's format: %s", found.Chosen.Path, c.conversionAdvice(c.ConfigFile))
+	case found.Chosen.Path != c.ConfigFile:
+		return fmt.Errorf("%s is a directory: pass --config %s", c.ConfigFile, found.Chosen.Path)
+	}
+	return nil
+}
+
+// conversionAdvice says how to convert a project for this server. The command names the server's account and
+// region, because the ARNs in converted policies contain them, and it never overwrites a file.
+func (c *Config) conversionAdvice(path string) string {
+	output := "queues.yaml"
+	for n := 2; ; n++ {
+		if _, err := os.Lstat(output); err != nil {
+			break
+		}
+		output = fmt.Sprintf("queues-%d.yaml", n)
+	}
+	defaults := c.WithDefaults()
+	const advice = `run
+  queues config convert %s --account %s --region %s > %s
+with a --parameter flag for each parameter of the project. Review the result, and pass it to --config.
+If it names another account or region, also pass those to the server with --account and --region.`
+	return fmt.Sprintf(advice, path, defaults.Account, defaults.Region, output)
 }

@@ -21,6 +21,9 @@ func (c *Config) adoptProject() (err error) {
 		return err
 	}
 	c.ConfigFile = c.project.Chosen.Path
+	if isOwn, _ := project.IsOwnFormat(c.ConfigFile); !isOwn { // readSource reports the error
+		c.IsProject = true // a later edit must not make the file trusted by changing its format
+	}
 	r, err := c.readSource()
 	if err != nil {
 		return c.project.Explain(err)
@@ -80,7 +83,7 @@ func (s *session) projectDetails() (lines []string) {
 		lines = append(lines, fmt.Sprintf("Skipped %d resources of other services (details: --log-level debug)", n))
 	}
 	if len(s.source.first.Undelivered) > 0 {
-		lines = append(lines, "Nothing is delivered to the project's URLs. If you trust the project, pass --trust")
+		lines = append(lines, "Skipped the project's deliveries to URLs. If you trust the project, pass --trust")
 	}
 	if others := s.config.project.Unused(s.source.first); len(others) > 0 {
 		lines = append(lines, "Also found, but not loaded: "+others.String())

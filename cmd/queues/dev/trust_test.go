@@ -110,7 +110,7 @@ namespaces:
 					t.Errorf("%s with Trust=%t: the server has\n%s", path, trust, exported)
 				}
 				if !trust {
-					r.waitOutput(t, "Nothing is delivered to the project's URLs")
+					r.waitOutput(t, "Skipped the project's deliveries to URLs")
 					wantExit(t, exitFailed, "pass --trust", "config", "apply", filepath.Dir(file), "--server", r.AdminAddr())
 				}
 			}

@@ -94,18 +94,11 @@ func Read(path string, o Options) (r Result, err error) {
 	return r, err
 }
 
-// CheckOwnFormat returns an error with advice unless path is a file in our own format. It does not parse
-// the file.
-func CheckOwnFormat(path string) error {
-	const advice = `run "queues config convert %s > queues.yaml", review the result, and pass that file to --config`
-	if draft.IsDir(path) {
-		return fmt.Errorf("%s is a directory: name the configuration file, or "+advice, path, path)
-	}
+// IsOwnFormat reports whether the file at path is in our own format, without parsing it. It returns an
+// error if the file cannot be read, or has a format that [Read] rejects.
+func IsOwnFormat(path string) (bool, error) {
 	s, err := openSource(path, Options{}, newAccess(path, Options{}))
-	if err == nil && s.kind != ownFile {
-		return fmt.Errorf("%s is another tool's file: "+advice, path, path)
-	}
-	return err
+	return s.kind == ownFile && err == nil, err
 }
 
 func openSource(path string, o Options, access *Access) (s source, err error) {
