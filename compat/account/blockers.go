@@ -82,29 +82,30 @@ func (s *Service) revertIfBlocked(ctx context.Context, name topic.Name) error {
 	return err
 }
 
-// deliveryGaps returns a clause that says why AWS would not deliver a topic's messages to all its
-// local subscribers, or "". It uses the results of the last sync.
-func (s *Service) deliveryGaps(ctx context.Context, name topic.Name) (string, error) {
-	for _, state := range s.attachment.WithRemovals() {
-		harmless := missingRedrive
-		if state.Type == upstream.TopicResource {
-			harmless = missingPolicy
-		}
-		missing := slices.DeleteFunc(slices.Clone(state.Missing), func(m string) bool { return m == harmless })
-		if len(missing) == 0 {
-			continue
-		}
-		affectsTopic := state.ResourceName == topicResource(name.Name)
-		if state.Type == upstream.QueueResource {
-			t, err := s.findTopic(ctx, name)
-			if err != nil || t.Topic == nil {
-				return "", err
-			}
-			affectsTopic = slices.ContainsFunc(t.Subscriptions(), func(sub *topic.Subscription) bool { return sub.Queue.Name == state.Name })
-		}
-		if affectsTopic {
-			return fmt.Sprintf("a part of the %s was removed on AWS: %s", state.ResourceName, strings.Join(missing, ", ")), nil
+// keptQueues returns the subscribed queues to which AWS no longer delivers, because the last sync has
+// found that their subscription, their policy or the queue itself was removed. It maps each queue to
+// whether it still exists on AWS.
+func (s *Service) keptQueues(ctx context.Context, name topic.Name, state upstream.Resource) (*topic.Topic, map[engine.QueueName]bool, error) {
+	missingOf := map[string][]string{}
+	for _, other := range s.attachment.WithRemovals() {
+		if other.Type == upstream.QueueResource {
+			missingOf[other.Name] = other.Missing
 		}
 	}
-	return "", nil
+	if len(state.Missing)+len(missingOf) == 0 {
+		return nil, nil, nil
+	}
+	t, err := s.findTopic(ctx, name)
+	if err != nil || t.Topic == nil {
+		return nil, nil, err
+	}
+	kept := map[engine.QueueName]bool{}
+	for _, sub := range t.Subscriptions() {
+		missing := missingOf[sub.Queue.Name]
+		isDeleted := slices.Contains(missing, missingQueue)
+		if isDeleted || slices.Contains(missing, missingPolicy) || slices.Contains(state.Missing, missingSubscription(sub.Queue)) {
+			kept[sub.Queue] = !isDeleted
+		}
+	}
+	return t.Topic, kept, nil
 }

@@ -3,13 +3,17 @@ package account
 import (
 	"context"
 	"errors"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/google/uuid"
 
 	"queues/compat"
+	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/topic"
+	"queues/engine/upstream"
 	"queues/protocol"
 	"queues/protocol/sns"
 )
@@ -17,7 +21,7 @@ import (
 var errTopicInProxy error = &engine.Error{Code: engine.NotLocal, Text: "the topic is in the stage proxy"}
 
 // publish handles a Publish or PublishBatch call locally, or forwards it to AWS if the topic or a
-// subscribed queue has not been migrated to this server. It never splits a call between the two.
+// subscribed queue has not been migrated to this server.
 func (r *topicRequest) publish(ctx context.Context) (compat.Result, error) {
 	result, err := r.tryLocally(ctx)
 	if !engine.HasCode(err, engine.NotLocal) {
@@ -27,8 +31,8 @@ func (r *topicRequest) publish(ctx context.Context) (compat.Result, error) {
 }
 
 // forwardPublish forwards an authorized Publish or PublishBatch call to AWS. Unless wasInProxy says that
-// the topic was already forwarding, it first calls [Service.revertIfBlocked]. For a local or reverted
-// topic, it returns a retryable error instead if AWS would not deliver to every subscriber.
+// the topic was already forwarding, it first calls [Service.revertIfBlocked]. The subscriptions that
+// only this server still has get their copies afterwards.
 func (r *topicRequest) forwardPublish(ctx context.Context, wasInProxy bool) (compat.Result, error) {
 	if !wasInProxy {
 		// The stage changes first, so that no later publish is stored locally and overtakes this publish.
@@ -40,23 +44,77 @@ func (r *topicRequest) forwardPublish(ctx context.Context, wasInProxy bool) (com
 	if err != nil {
 		return compat.Result{}, err
 	}
-	if state.IsLocal || state.Reverted != "" {
-		gaps, err := r.deliveryGaps(ctx, r.name)
-		if err != nil {
-			return compat.Result{}, err
-		}
-		if gaps != "" {
-			return compat.Result{}, unavailable(`AWS would drop this message, because %s. See "queues migrate status"`, gaps)
-		}
+	if slices.Contains(state.Missing, missingTopic) {
+		return compat.Result{}, unavailable(`the topic %s is in the stage proxy, but was deleted on AWS. See "queues migrate status"`, r.name.Name)
+	}
+	t, kept, err := r.keptQueues(ctx, r.name, state)
+	if err != nil {
+		return compat.Result{}, err
+	}
+	if len(kept) > 0 { // a caller that disconnects must not leave some subscribers without the message
+		var cancel context.CancelFunc
+		ctx, cancel = engine.Detach(ctx)
+		defer cancel()
 	}
 	result, err := r.forward(ctx)
+	r.recordPublish(ctx, state, err)
 	if denied, ok := errors.AsType[*DeniedError](err); ok {
 		return result, unavailable("%v", denied) // publishers must retry, as senders do
 	}
 	if batch, ok := result.Output.(*sns.PublishBatchOutput); ok {
 		completeBatch(batch)
 	}
+	if err == nil && len(kept) > 0 {
+		err = r.copyToKept(ctx, t, kept, result.Output)
+	}
 	return result, err
+}
+
+// recordPublish stores whether AWS denies the publishes of a topic, so that the status reports it on every node.
+func (s *Service) recordPublish(ctx context.Context, state upstream.Resource, publishErr error) {
+	text := ""
+	if denied, ok := errors.AsType[*DeniedError](publishErr); ok {
+		text = denied.Error()
+	} else if publishErr != nil {
+		return
+	}
+	if text != state.PublishError {
+		// If this fails, the next publish tries again.
+		_, _ = s.attachment.UpdateResource(ctx, state.ResourceName, func(state *upstream.Resource) { state.PublishError = text })
+	}
+}
+
+// copyToKept delivers the messages that AWS has accepted to the queues of [Service.keptQueues]. It follows
+// the call to AWS, so that the copies have AWS's message IDs, and a rejected message reaches nobody.
+func (r *topicRequest) copyToKept(ctx context.Context, t *topic.Topic, kept map[engine.QueueName]bool, output any) error {
+	deliver := func(in *sns.PublishInput, id, sequence *string) error {
+		m, err := topics.ReadMessage(topics.Caller{Caller: r.caller}, t, in)
+		if err != nil {
+			return err
+		}
+		// The copy is needed even if another server than AWS has chosen other formats.
+		parsed, _ := uuid.Parse(deref(id))
+		number, _ := strconv.ParseUint(strings.TrimPrefix(deref(sequence), "1"), 10, 64)
+		return r.o.Topics.CopyForwarded(ctx, t, topic.Forwarded{Message: m, ID: engine.MessageID(parsed), Sequence: number}, kept)
+	}
+	if out, ok := output.(*sns.PublishOutput); ok {
+		return deliver(r.call.Input.(*sns.PublishInput), out.MessageID, out.SequenceNumber)
+	}
+	accepted := output.(*sns.PublishBatchOutput).Successful
+	for _, e := range r.call.Input.(*sns.PublishBatchInput).Entries {
+		i := slices.IndexFunc(accepted, func(a sns.PublishBatchResultEntry) bool { return deref(a.ID) == deref(e.ID) })
+		if i < 0 {
+			continue
+		}
+		in := &sns.PublishInput{
+			Message: e.Message, Subject: e.Subject, MessageStructure: e.MessageStructure, MessageAttributes: e.MessageAttributes,
+			MessageGroupID: e.MessageGroupID, MessageDeduplicationID: e.MessageDeduplicationID,
+		}
+		if err := deliver(in, accepted[i].MessageID, accepted[i].SequenceNumber); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // completeBatch replaces nil lists, error codes and error messages in a PublishBatch response from AWS

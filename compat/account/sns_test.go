@@ -104,31 +104,64 @@ func TestPublishDetectsARollback(t *testing.T) {
 	})
 }
 
-func TestPublishFailsIfAWSWouldDropIt(t *testing.T) {
+func TestForwardedPublishReachesKeptSubscriptions(t *testing.T) {
+	unsubscribe := func(w *world) { w.direct.must("sns:Unsubscribe {'SubscriptionArn':'" + w.subscription + "'}") }
 	for missing, remove := range map[string]func(*world){
-		"the subscription of jobs": func(w *world) { w.direct.must("sns:Unsubscribe {'SubscriptionArn':'" + w.subscription + "'}") },
-		"its policy":               func(w *world) { w.direct.must(setOnJobs("'Policy':''")) },
+		"the subscription of jobs": unsubscribe,
+		"the queue itself":         func(w *world) { w.direct.must("sqs:DeleteQueue {'QueueUrl':'jobs'}") },
+		"on AWS: the subscription": func(w *world) { // the topic has already returned to proxy
+			w.awaitSync()
+			unsubscribe(w)
+		},
 	} {
 		t.Run(missing, func(t *testing.T) {
 			attached(t, func(w *world) {
 				w.goLocal()
+				w.direct.must("sqs:CreateQueue {'QueueName':'renamed'}")
+				w.direct.subscribe("news", "renamed")
 				remove(w)
 				w.awaitSync()
-				w.app.must(publish("local"))
-				w.wantText(w.switchTopic("news", upstream.Proxy), missing)
-				w.must(w.switchQueue("jobs", upstream.Proxy))
-				w.awaitSync()
-				w.app.fails(publish("rejected"), "503", missing)
-				w.wantOnlyReads()
+				w.wantText(w.Problems(), missing)
+				w.app.must(publish("1"))
+				w.app.must("sns:PublishBatch {'TopicArn':'$T:news','PublishBatchRequestEntries':[{'Id':'a','Message':''},{'Id':'b','Message':'2'}]}")
+				w.fail(errDown, sns.Publish)
+				w.app.fails(publish("rejected"), "503")
+				w.aws.SetHook(nil)
+				w.app.wantMessages("jobs", "1", "2")
 
-				w.direct.subscribe("news", "jobs")
-				w.direct.must(setOnJobs(admitsTopics))
-				w.awaitSync()
-				w.app.must(publish("forwarded"))
-				w.app.wantMessages("jobs", "local", "forwarded")
+				w.must(w.switchQueue("jobs", upstream.Proxy))
+				w.app.must(publish("3"))
+				w.app.must("sqs:ReceiveMessage {'QueueUrl':'jobs','WaitTimeSeconds':20}", "'Body':'3'")
+				w.direct.wantMessages("renamed", "1", "2", "3")
 			})
 		})
 	}
+}
+
+func TestKeptSubscriptionEndsWhenTheRemovalIsAccepted(t *testing.T) {
+	attached(t, func(w *world) {
+		w.goLocal()
+		w.direct.must("sns:Unsubscribe {'SubscriptionArn':'" + w.subscription + "'}")
+		w.awaitSync()
+		w.must(w.switchQueue("jobs", upstream.Proxy))
+		w.awaitSync()
+		w.app.must(publish("kept"))
+		w.wantText(w.status().Topics[0].Next, "--to proxy")
+		w.must(w.switchTopic("news", upstream.Proxy))
+		w.app.must(publish("removed"))
+		w.direct.wantMessages("jobs", "kept")
+	})
+}
+
+func TestPublishFailsIfAWSLacksTheTopic(t *testing.T) {
+	attached(t, func(w *world) {
+		w.goLocal()
+		w.direct.must("sns:DeleteTopic {'TopicArn':'$T:news'}")
+		w.awaitSync()
+		w.wantText(w.switchTopic("news", upstream.Proxy), "deleted on AWS")
+		w.must(w.switchQueue("jobs", upstream.Proxy))
+		w.app.fails(publish("m"), "503", "deleted on AWS")
+	})
 }
 
 func TestDeniedPublishIsRetryable(t *testing.T) {
@@ -136,6 +169,11 @@ func TestDeniedPublishIsRetryable(t *testing.T) {
 		w.fail(&account.DeniedError{})
 		w.app.fails(publish("m"), "503", "sns:Publish")
 		w.app.fails("sns:DeleteTopic {'TopicArn':'$T:news'}", "403 AuthorizationError", "sns:DeleteTopic")
+		w.aws.SetHook(nil)
+		w.awaitSync()
+		w.wantText(w.status().Topics[0].Blockers, "AWS denied sns:Publish")
+		w.app.must(publish("m"))
+		w.wantNoProblems()
 	})
 }
 

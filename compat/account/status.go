@@ -288,8 +288,11 @@ func syncProblems(state upstream.Resource) (problems []string) {
 		problems = append(problems, fmt.Sprintf("The %s cannot be imported from AWS: %s.", state.ResourceName, state.Error))
 	}
 	if len(state.Missing) > 0 {
-		const text = "This server has kept what was removed from the %s on AWS: %s. Restore it on AWS, or repeat the last switch to accept the removal."
+		const text = "This server has kept what was removed from the %s on AWS: %s. Restore it on AWS, or accept the removal by switching the %[1]s to its current stage again."
 		problems = append(problems, fmt.Sprintf(text, state.ResourceName, strings.Join(state.Missing, ", ")))
+	}
+	if state.PublishError != "" {
+		problems = append(problems, fmt.Sprintf("Publishes to the %s fail: %s.", state.ResourceName, state.PublishError))
 	}
 	return problems
 }

@@ -147,6 +147,9 @@ func (r *topicRequest) mirrorSubscription(ctx context.Context, made remoteSubscr
 	err = r.markChanged(ctx, func(state *upstream.Resource) {
 		state.Unsubscribed = slices.DeleteFunc(state.Unsubscribed, func(id string) bool { return id == made.id })
 		addAWSOnly(state, awsOnly)
+		if queue, _ := compat.ParseQueueARN(made.Endpoint); sub != nil { // AWS delivers to the queue again
+			state.Missing = slices.DeleteFunc(state.Missing, func(m string) bool { return m == missingSubscription(queue) })
+		}
 	})
 	if err == nil && sub != nil {
 		err = r.importTopic(ctx, r.name, t.Topic, func(d *topic.Definition) { putSubscription(d, sub) })

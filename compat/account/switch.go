@@ -125,8 +125,8 @@ type TopicSwitched struct {
 // SwitchTopic sets whether publishes to a topic of the attached account are forwarded to AWS (Proxy) or
 // served by this server (Local). If the switch is blocked, it returns InvalidUpstream with the reasons.
 //
-// p.Force confirms that the publishers of a FIFO topic are paused, or rolls back although AWS would drop
-// messages. Repeating a switch applies the deletions on AWS that a sync has reported.
+// p.Force confirms that the publishers of a FIFO topic are paused, or rolls back although the topic was deleted
+// on AWS. Repeating a switch applies the deletions on AWS that a sync has reported.
 func (s *Service) SwitchTopic(ctx context.Context, who engine.Principal, name topic.Name, p upstream.SwitchParams) (done TopicSwitched, _ error) {
 	a, err := s.requireAttached(ctx, who)
 	switch {
@@ -166,6 +166,7 @@ func (s *Service) SwitchTopic(ctx context.Context, who engine.Principal, name to
 	after, err := s.setTopicStage(ctx, name, func(state *upstream.Resource) {
 		state.IsLocal = p.To == upstream.Local && len(state.AWSOnly) == 0
 		state.Reverted = ""
+		state.PublishError = ""
 	})
 	if err == nil && stageOf(after) != p.To {
 		err = invalid("the topic %s got a new subscriber during the switch, and stays in proxy", name.Name)
@@ -179,11 +180,10 @@ func (s *Service) checkTopicSwitch(ctx context.Context, t topic.Grant, p upstrea
 		return err
 	}
 	if p.To == upstream.Proxy {
-		gaps, err := s.deliveryGaps(ctx, t.Name)
-		if gaps != "" && !p.Force {
-			return invalid("AWS would drop messages of the topic %s, because %s. Restore that on AWS, or use --force", t.Name.Name, gaps)
+		if slices.Contains(state.Missing, missingTopic) && !p.Force {
+			return invalid("every publish would fail, because the topic %s was deleted on AWS. Restore it on AWS, or use --force", t.Name.Name)
 		}
-		return err
+		return nil
 	}
 	blockers, err := s.topicBlockers(ctx, t, state)
 	if t.Name.FIFO() && !state.IsLocal && !p.Force {

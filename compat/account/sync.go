@@ -37,6 +37,8 @@ const (
 	missingRedrive = "its redrive policy"
 )
 
+func missingSubscription(queue engine.QueueName) string { return "the subscription of " + queue.Name }
+
 // resourceSync is one sync of one resource.
 type resourceSync struct {
 	*connection

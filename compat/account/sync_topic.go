@@ -59,7 +59,7 @@ func (s resourceSync) applyTopic(ctx context.Context, name topic.Name, local *to
 		if s.changedRecently(state) {
 			remote.addNewSubscriptions(d, state.Unsubscribed)
 		} else {
-			missing = remote.overwrite(d, s.keepsRemoved(state, state.IsLocal))
+			missing = remote.overwrite(d, s.keepsRemoved(state, isSwitched(state)))
 		}
 	})
 	awsOnly := remote.awsOnly
@@ -75,6 +75,10 @@ func (s resourceSync) applyTopic(ctx context.Context, name topic.Name, local *to
 	}
 	return errors.Join(importErr, s.revertIfBlocked(ctx, name))
 }
+
+// isSwitched reports whether the operator has switched a topic to Local, even if the server has reverted it
+// since. A removal is then kept, whether the sync sees it before or after the change that reverts the topic.
+func isSwitched(state *upstream.Resource) bool { return state.IsLocal || state.Reverted != "" }
 
 // unsupportedTopicCodes are the errors for a configuration that AWS accepts and this server does not.
 var unsupportedTopicCodes = []engine.Code{engine.InvalidTopic, engine.StrictViolation, engine.TooManyFilters, engine.TooManySubscriptions}
@@ -111,7 +115,7 @@ func (t *remoteTopic) overwrite(d *topic.Definition, keepsRemoved bool) (missing
 			kept = append(kept, sub)
 		case keepsRemoved:
 			kept = append(kept, sub)
-			missing = append(missing, "the subscription of "+sub.Queue.Name)
+			missing = append(missing, missingSubscription(sub.Queue))
 		}
 	}
 	d.Subscriptions = kept
@@ -128,7 +132,7 @@ func (s *Service) importTopic(ctx context.Context, name topic.Name, before *topi
 // must accept the deletion first, it only records the topic as missing. local is nil if this server lacks
 // the topic too.
 func (s resourceSync) removeTopic(ctx context.Context, local *topic.Topic, state *upstream.Resource) error {
-	if local != nil && s.keepsRemoved(state, state.IsLocal) {
+	if local != nil && s.keepsRemoved(state, isSwitched(state)) {
 		return s.finish(ctx, []string{missingTopic}, nil)
 	}
 	_, err := s.attachment.UpdateResource(ctx, s.resource, func(state *upstream.Resource) {

@@ -21,6 +21,55 @@ type Upstream interface {
 // request if an account can be attached.
 func (s *Service) SetUpstream(u Upstream) { s.upstream = u }
 
+// Forwarded is a message that AWS has accepted for a topic of an attached account.
+type Forwarded struct {
+	Message
+	// ID and Sequence are AWS's. Sequence is zero for a standard topic.
+	ID       engine.MessageID
+	Sequence uint64
+}
+
+// CopyForwarded gives a forwarded message to the subscriptions of some queues, because AWS no longer
+// delivers to them. It checks no permission of the publisher. queues maps each queue to whether it still
+// exists on AWS. If it does, the copy goes where the queue's stage directs any other send, which keeps FIFO order.
+//
+// Unlike a publish, it is not atomic, so some queues may have their copy after an error.
+func (s *Service) CopyForwarded(ctx context.Context, t *Topic, m Forwarded, queues map[engine.QueueName]bool) error {
+	recipients, err := s.recipients(ctx, t, &m.Message)
+	if err != nil {
+		return err
+	}
+	out := &outgoing{Message: &m.Message, id: m.ID, at: s.now()}
+	r := router{service: s, topic: t}
+	for _, sub := range recipients {
+		existsOnAWS, needsCopy := queues[sub.Queue]
+		if !needsCopy {
+			continue
+		}
+		c, outcome, err := r.copyFor(ctx, out, sub)
+		if err == nil && c.Queue != nil {
+			err = s.sendCopy(ctx, c.Queue, c.Final(m.Sequence), existsOnAWS)
+		}
+		if err != nil {
+			return err
+		}
+		s.recordOutcome(t, outcome)
+	}
+	return nil
+}
+
+func (s *Service) sendCopy(ctx context.Context, q *engine.Queue, m engine.NewMessage, existsOnAWS bool) error {
+	if !existsOnAWS {
+		_, err := s.engine.Local(q).Store(ctx, []engine.NewMessage{m}, nil)
+		return engine.RejectedBy(q, err)
+	}
+	g, err := s.engine.Reopen(ctx, engine.ActionSend, q.Name, q.ID)
+	if err == nil {
+		_, err = g.WithoutSizeLimit().Send(ctx, []engine.NewMessage{m})
+	}
+	return engine.RejectedBy(q, err)
+}
+
 // ErrImportOutdated reports that a topic has changed since the caller of [Service.Import] read it.
 var ErrImportOutdated = errors.New("the topic was changed during its import")
 

@@ -56,6 +56,8 @@ type Resource struct {
 	IsLocal bool `json:"local,omitempty"`
 	// Reverted is why the server moved the topic back to Proxy. A switch clears it.
 	Reverted string `json:"reverted,omitempty"`
+	// PublishError is why AWS denies the server's publishes. A forwarded publish or a check that succeeds clears it.
+	PublishError string `json:"publishError,omitempty"`
 	// AWSOnly lists the subscriptions and features that this server cannot take over.
 	AWSOnly []AWSOnly `json:"awsOnly,omitempty"`
 	// Unsubscribed has the IDs of the subscriptions that forwarded calls have ended recently, which

@@ -275,7 +275,7 @@ paths:
               required: [to]
               properties:
                 to: {type: string, enum: [proxy, local]}
-                force: {type: boolean, description: "Confirm that the publishers of a FIFO topic are paused, or roll back although AWS would drop messages."}
+                force: {type: boolean, description: "Confirm that the publishers of a FIFO topic are paused, or roll back although the topic was deleted on AWS."}
                 dryRun: {type: boolean}
       responses:
         '200':
