@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
 
 	"queues/engine"
 	"queues/protocol"
@@ -14,6 +17,10 @@ import (
 
 // WireError converts an error of the engine to an SQS error. An SQS error is returned unchanged.
 func WireError(err error) *protocol.Error { return translate(err, errorContext{}) }
+
+// ErrPolicyDiffers is the cause of the error for an authorized CreateQueue or CreateTopic whose policy
+// differs from the existing resource's. AWS rewrites the policies that it stores, so it may accept the call.
+var ErrPolicyDiffers = errors.New("the policy differs from the stored policy")
 
 // ImportedQueue returns the queue that the output of GetQueueAttributes describes. It ignores
 // attributes that cannot be set, and does not look for the dead-letter queue.
@@ -41,6 +48,9 @@ func ImportedQueue(name engine.QueueName, shown, tags map[string]string, enforce
 		q.Redrive = &redrive
 	}
 	q, err := WithAttributes(q, settable, enforcePolicies)
+	if err != nil && err.Cause != nil { // AWS's text names only the attribute
+		return nil, fmt.Errorf("%s: %w", strings.TrimSuffix(err.Message, "."), err.Cause)
+	}
 	if err != nil {
 		return nil, err
 	}

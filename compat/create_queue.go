@@ -62,7 +62,11 @@ func (s *Service) createQueue(ctx context.Context, c Caller, in *sqs.CreateQueue
 	}
 	if !res.Created {
 		if attr := edit.firstDifference(res.Queue); attr != "" {
-			return Result{}, sqs.QueueNameExists.New("A queue already exists with the same name and a different value for attribute " + attr)
+			exists := sqs.QueueNameExists.New("A queue already exists with the same name and a different value for attribute " + attr)
+			if attr == attrPolicy {
+				exists.Cause = ErrPolicyDiffers
+			}
+			return Result{}, exists
 		}
 	}
 	result := createQueueResult(c, name)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/engine/auth"
 	"queues/engine/auth/policy"
 	"queues/protocol"
 	"queues/protocol/sqs"
@@ -43,7 +44,9 @@ func parsePolicy(r *attributeReader, value string) (setter, *protocol.Error) {
 		if err != nil {
 			return nil, causedBy(err, badAttribute(attrPolicy))
 		}
-		r.warn(strings.Join(compiled.Warnings(), "; "))
+		if r.service != nil { // an import reports no warnings
+			r.warn(strings.Join(compiled.Warnings(auth.StatedKeys(r.service.engine)), "; "))
+		}
 	}
 	return setExtra(attrPolicy, p.document), nil
 }

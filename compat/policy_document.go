@@ -62,6 +62,21 @@ func openPolicy(q *engine.Queue) (PolicyDocument, error) {
 	return p, nil
 }
 
+// policyWithTopic returns a queue's policy with a statement that lets a topic send to the queue.
+func policyWithTopic(q *engine.Queue, topicARN string) string {
+	source, _ := json.Marshal(topicARN) // a string always encodes
+	statement := `{"Effect":"Allow","Principal":{"Service":"sns.amazonaws.com"},"Action":"sqs:SendMessage","Resource":"` + QueueARN(q.Name) +
+		`","Condition":{"ArnEquals":{"aws:SourceArn":` + string(source) + `}}}`
+	p, ok := SplitPolicy(PolicyOf(q))
+	if !ok { // a stored policy is valid, so there are no statements to keep
+		p = PolicyDocument{version: json.RawMessage(`"2012-10-17"`)}
+	}
+	if !slices.ContainsFunc(p.statements, func(s json.RawMessage) bool { return SameJSON(string(s), statement) }) {
+		p.statements = append(p.statements, json.RawMessage(statement))
+	}
+	return p.String()
+}
+
 // SplitPolicy splits a compact JSON policy into its statements. It returns false unless the policy is an
 // object with at least one statement, and every statement is an object.
 func SplitPolicy(text string) (PolicyDocument, bool) {

@@ -22,6 +22,9 @@ type Update struct {
 	Paused      *bool
 	// Key replaces the queue's encryption key unless it is nil. Empty means the server's own key.
 	Key *string
+	// AllowTopic is the ARN of a topic that the queue's policy must let send, or empty. The statement is
+	// appended inside the transaction, so that concurrent updates keep each other's statements.
+	AllowTopic string
 	// Verify, unless nil, applies an API's stricter rules to the changed queue inside the transaction.
 	Verify func(*engine.Queue) error
 	// DryRun checks everything and stores nothing.
@@ -30,7 +33,7 @@ type Update struct {
 
 // hasSettings reports whether the update sets anything other than tags and the paused state.
 func (u *Update) hasSettings() bool {
-	return len(u.Attributes) > 0 || u.Values != Values{} || u.SetsRedrive || u.Key != nil
+	return len(u.Attributes) > 0 || u.Values != Values{} || u.SetsRedrive || u.Key != nil || u.AllowTopic != ""
 }
 
 // check validates Values and the redrive policy's maxReceiveCount. It does not check the dead-letter
@@ -114,6 +117,13 @@ func (s *Service) UpdateOpened(ctx context.Context, g engine.Grant, u Update) (b
 			return err
 		}
 		u.Apply(&q.Settings)
+		if u.AllowTopic != "" {
+			set, err := parsePolicy(reader, policyWithTopic(q, u.AllowTopic))
+			if err != nil {
+				return err
+			}
+			set(&q.Settings)
+		}
 		if u.Paused != nil {
 			q.Paused = *u.Paused
 		}

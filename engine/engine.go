@@ -123,6 +123,9 @@ func (e *Engine) Health(ctx context.Context) error { return e.store.Health(ctx) 
 // HasAuthorizer reports whether an [Authorizer] is configured. Without an authorizer, every action is allowed.
 func (e *Engine) HasAuthorizer() bool { return e.options.Authorizer != nil }
 
+// Authorizer returns the configured [Authorizer], or nil.
+func (e *Engine) Authorizer() Authorizer { return e.options.Authorizer }
+
 // Encrypts reports whether new messages in the queue are encrypted. It returns an error if the queue's
 // encryption key cannot be used.
 func (e *Engine) Encrypts(q *Queue) (bool, error) {

@@ -47,6 +47,10 @@ func (s *Service) Attach(ctx context.Context, who engine.Principal, address upst
 		return invalid(`this server cannot attach an AWS account, because %s and its callers could change or delete resources on AWS. `+
 			`Use "queues serve" with access keys, or attach a single queue`, s.o.Forbidden)
 	}
+	// An account that is already attached stays usable, because refusing it would stop the application.
+	if !s.engine.HasAuthorizer() && !old.Exists() {
+		return invalid(`this server has no access keys, so anyone who reaches it could change or delete resources on AWS. Run "queues key create", and start the server with --keys`)
+	}
 	if address.Namespace() != s.o.Home {
 		const text = "only the server's own account and region (%s, %s) can be attached, but the request is for %s in %s. " +
 			"Pass --account %[1]s --region %[2]s to this command, or start the server with --account %[3]s --region %[4]s"

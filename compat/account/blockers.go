@@ -1,6 +1,7 @@
 package account
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -51,11 +52,17 @@ func (s *Service) topicBlockers(ctx context.Context, t topic.Grant, state upstre
 			blockers = append(blockers, fmt.Sprintf("This server cannot encrypt the messages of the queue %s: %s.", name.Name, textOf(keyErr)))
 		case !state.IsLocal && !s.o.Topics.QueueAllows(ctx, t.Name, q):
 			// A local topic is not reverted for this reason: it reports dropped copies, and AWS would not.
-			const text = "The policy of the queue %s does not allow this topic to send to it. Allow sqs:SendMessage for sns.amazonaws.com in the queue's policy on AWS."
-			blockers = append(blockers, fmt.Sprintf(text, name.Name))
+			blockers = append(blockers, s.policyBlocker(ctx, t, name))
 		}
 	}
 	return blockers, nil
+}
+
+// policyBlocker returns sentences about a queue whose policy rejects a topic of this server.
+func (s *Service) policyBlocker(ctx context.Context, t topic.Grant, queue engine.QueueName) string {
+	reason, _ := s.o.Topics.QueueRejection(ctx, t.Topic, queue) // the caller already knows that the policy rejects the topic
+	reason = cmp.Or(reason, "the policy of the queue "+queue.Name+" rejects it")
+	return "The topic cannot deliver in the stage local, because " + reason + ". To change that policy, use AWS."
 }
 
 // revertIfBlocked switches a locally served topic back to forwarding publishes to AWS if a local publish

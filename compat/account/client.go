@@ -30,6 +30,9 @@ type Client interface {
 	SQSEndpoint() string
 }
 
+// UnknownErrorCode is the code of a [Client]'s error for a response that has none.
+const UnknownErrorCode = "UnknownError"
+
 // DeniedError reports that the server's credentials lack a permission on AWS.
 type DeniedError struct {
 	// Permission is an IAM action such as "sqs:TagQueue". A [Client] leaves it empty if AWS names none.
@@ -102,6 +105,9 @@ func read[Output any](ctx context.Context, c *connection, service *protocol.Serv
 		if mustPause && !c.attachment.Sleep(ctx, readPause) {
 			return nil, ctx.Err()
 		}
+		if wait := c.quotaWait(op); wait > 0 && !c.attachment.Sleep(ctx, wait) {
+			return nil, ctx.Err()
+		}
 		output, err := c.do(ctx, service, protocol.Call{Operation: op, Input: input}, "")
 		if err == nil {
 			return output.(*Output), nil
@@ -110,6 +116,34 @@ func read[Output any](ctx context.Context, c *connection, service *protocol.Serv
 			return nil, err
 		}
 	}
+}
+
+// readQuotas has the calls per second that a parallel import may make, for the operations that AWS limits
+// most. They leave some of the account's quota to other callers.
+//
+// https://docs.aws.amazon.com/general/latest/gr/sns.html
+var readQuotas = map[protocol.Operation]int{sns.ListSubscriptionsByTopic: 25, sns.ListTagsForResource: 9}
+
+// quotaWait reserves a call of an operation, and returns how long to wait before making it.
+func (c *connection) quotaWait(op protocol.Operation) time.Duration {
+	quota := readQuotas[op]
+	if quota == 0 {
+		return 0
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := c.attachment.Now()
+	at := now
+	recent := c.recentReads[op]
+	if len(recent) == quota {
+		at = engine.Latest(now, recent[0].Add(time.Second))
+		recent = recent[1:]
+	}
+	if c.recentReads == nil {
+		c.recentReads = map[protocol.Operation][]time.Time{}
+	}
+	c.recentReads[op] = append(recent, at)
+	return at.Sub(now)
 }
 
 // maxPages stops a list whose pages never end.

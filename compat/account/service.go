@@ -25,11 +25,14 @@ import (
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/auth"
+	"queues/engine/auth/keyring"
+	"queues/engine/auth/policy"
 	"queues/engine/topic"
 	"queues/engine/upstream"
+	"queues/protocol"
 )
 
-// Options configure a [Service]. All but Forbidden are required.
+// Options configure a [Service]. All but Forbidden, Principals, Accounts and HasTLS are required.
 type Options struct {
 	Engine    *engine.Engine
 	Topics    *topic.Service
@@ -44,6 +47,11 @@ type Options struct {
 	// Forbidden says why this server must not use an attached account, such as "it runs with
 	// --insecure". It is empty if the server may.
 	Forbidden string
+	// Principals and Accounts return the current content of the keys file, for [Service.Check].
+	Principals func() []*keyring.Principal
+	Accounts   func() policy.Accounts
+	// HasTLS is true if requests can arrive over TLS, directly or through a trusted proxy.
+	HasTLS bool
 }
 
 // Service manages the attached account on one node. It is safe for concurrent use.
@@ -124,6 +132,8 @@ type connection struct {
 	aws     Client
 	// isPaced limits the rate of reads. Such a connection is used by only one goroutine.
 	isPaced bool
+	// recentReads has the times of the latest calls of each operation in readQuotas. Service.mu guards it.
+	recentReads map[protocol.Operation][]time.Time
 }
 
 func queueResource(name string) upstream.ResourceName {

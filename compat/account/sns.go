@@ -34,8 +34,11 @@ func (a SNS) route(ctx context.Context, c topics.Caller, call protocol.Call) (co
 	}
 	name, ok := c.TopicOf(call)
 	serve := topicCalls[call.Operation]
-	if !ok || serve == nil || !s.engine.IsAttached(name.Namespace) {
+	if serve == nil || (!ok && name.Name == "") {
 		return s.o.SNS.Do(ctx, c, call)
+	}
+	if !ok || !s.engine.IsAttached(name.Namespace) {
+		return s.serveOutside(ctx, c.Caller, call.Operation, engine.QueueName(name), func() (compat.Result, *protocol.Error) { return s.o.SNS.Do(ctx, c, call) })
 	}
 	isAnonymous := s.engine.HasAuthorizer() && c.Identity == nil
 	// AWS would see the server's signature, and end a subscription that a link may not end.
@@ -122,6 +125,9 @@ func (r *topicRequest) authorize(ctx context.Context, action engine.Action) (top
 // configure validates a change locally, forwards it to AWS, and then applies it locally.
 func (r *topicRequest) configure(ctx context.Context) (compat.Result, error) {
 	result, localErr := r.tryLocally(ctx)
+	if errors.Is(localErr, compat.ErrPolicyDiffers) {
+		return r.forward(ctx) // only AWS knows which spellings of a policy it treats as equal
+	}
 	if !isApproved(localErr) {
 		return result, localErr
 	}

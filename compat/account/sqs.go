@@ -33,8 +33,11 @@ func (a SQS) route(ctx context.Context, c compat.Caller, call protocol.Call) (co
 		return compat.Result{}, errLoop()
 	}
 	name, ok := c.QueueIn(call)
+	if !ok {
+		name = engine.QueueName{Namespace: engine.Namespace{Account: c.Account, Region: c.Region}}
+	}
 	if !ok || !s.engine.IsAttached(name.Namespace) {
-		return s.sqs.Do(ctx, c, call)
+		return s.serveOutside(ctx, c, call.Operation, name, func() (compat.Result, *protocol.Error) { return s.sqs.Do(ctx, c, call) })
 	}
 	c.Lenient = false // AWS must get what the caller asked for, not a repaired call
 	r := &queueRequest{name: name, request: request{
@@ -110,6 +113,9 @@ func (r *queueRequest) mayBeOutdated(err error) bool {
 // configure validates a change locally, forwards it to AWS, and then applies it locally.
 func (r *queueRequest) configure(ctx context.Context) (compat.Result, error) {
 	result, localErr := r.tryLocally(ctx)
+	if errors.Is(localErr, compat.ErrPolicyDiffers) {
+		return r.forward(ctx) // only AWS knows which spellings of a policy it treats as equal
+	}
 	if !isApproved(localErr) {
 		return result, localErr
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"queues/compat"
 	"queues/engine"
 	"queues/engine/topic"
 	"queues/engine/upstream"
@@ -128,7 +129,7 @@ func (b *statusBuilder) addTopic(ctx context.Context, name topic.Name) error {
 			advice.Next += " --force"
 		}
 	}
-	if len(state.AWSOnly) > 0 {
+	if slices.ContainsFunc(state.AWSOnly, func(a upstream.AWSOnly) bool { return !a.IsTemporary }) {
 		b.stayOnAWS = append(b.stayOnAWS, name.Name)
 	} else if !state.IsLocal {
 		b.hasWorkLeft = true
@@ -159,7 +160,7 @@ func (b *statusBuilder) addQueues(ctx context.Context, space engine.Namespace) e
 		}
 	}
 	for q, u := range upstreams {
-		facts, err := b.proxyFactsOf(ctx, q, u)
+		facts, err := b.queueFactsOf(ctx, q, u)
 		if err != nil {
 			return err
 		}
@@ -170,21 +171,29 @@ func (b *statusBuilder) addQueues(ctx context.Context, space engine.Namespace) e
 	return nil
 }
 
-// proxyFacts are the stored facts on which the advice for a queue in Proxy depends. They are zero in other stages.
-type proxyFacts struct {
+// queueFacts are the stored facts on which the advice for a queue depends.
+type queueFacts struct {
+	// localMessages and risks are set only in Proxy.
 	localMessages int64
 	risks         []string
+	// senders is set only in Local.
+	senders []string
 }
 
-func (b *statusBuilder) proxyFactsOf(ctx context.Context, q *engine.Queue, u upstream.Status) (facts proxyFacts, err error) {
+func (b *statusBuilder) queueFactsOf(ctx context.Context, q *engine.Queue, u upstream.Status) (facts queueFacts, err error) {
+	if u.Stage == upstream.Local && !b.status.Account.Exists() {
+		facts.senders, err = b.o.Upstreams.RemainingSenders(ctx, q, compat.PolicyOf(q))
+	}
 	if u.Stage != upstream.Proxy {
-		return facts, nil
+		return facts, err
 	}
 	counts, err := b.engine.Local(q).Counts(ctx)
 	facts.localMessages = counts.Visible + counts.InFlight + counts.Delayed
 	if err == nil {
 		facts.risks, err = b.o.Upstreams.SwitchRisks(ctx, q)
 	}
+	encrypts, _ := b.engine.Encrypts(q) // CannotPull reports an error
+	facts.risks = append(facts.risks, upstream.EncryptionRisks(q, encrypts)...)
 	if engine.HasCode(err, engine.QueueNotFound) { // deleted just now
 		return facts, nil
 	}
@@ -194,7 +203,7 @@ func (b *statusBuilder) proxyFactsOf(ctx context.Context, q *engine.Queue, u ups
 // queueAdvice returns what blocks a queue's migration from AWS, and the "queues migrate" command to run
 // next. It suggests no new stage if followsSource is true, because a dead-letter queue is switched with
 // its source queues.
-func (b *statusBuilder) queueAdvice(q *engine.Queue, u upstream.Status, facts proxyFacts, followsSource bool) Advice {
+func (b *statusBuilder) queueAdvice(q *engine.Queue, u upstream.Status, facts queueFacts, followsSource bool) Advice {
 	name := q.Name.Name
 	isAttached := b.status.Account.Exists()
 	state := b.states[queueResource(name)]
@@ -237,6 +246,8 @@ func (b *statusBuilder) queueAdvice(q *engine.Queue, u upstream.Status, facts pr
 		}
 	case u.Stage == upstream.Local && isAttached:
 		return advice
+	case len(facts.senders) > 0:
+		block("Keep its upstream for as long as these send to it: " + strings.Join(facts.senders, ", ") + ".")
 	case u.Stage == upstream.Local && u.RemovalWait > 0:
 		block(fmt.Sprintf("Its upstream was in use recently, and can be detached after %s without new messages.", u.RemovalWait))
 	case u.Stage == upstream.Local:

@@ -77,6 +77,7 @@ func (s resourceSync) keepsRemoved(state *upstream.Resource, isSwitched bool) bo
 func (s resourceSync) finish(ctx context.Context, missing []string, awsOnly []upstream.AWSOnly) error {
 	_, err := s.attachment.UpdateResource(ctx, s.resource, func(state *upstream.Resource) {
 		state.Error = ""
+		state.AWSOnly = slices.DeleteFunc(state.AWSOnly, func(a upstream.AWSOnly) bool { return a.IsTemporary })
 		if !s.changedRecently(state) {
 			state.Changed = time.Time{}
 			state.Unsubscribed = nil
@@ -163,12 +164,17 @@ func (c *connection) syncEach(ctx context.Context, names []upstream.ResourceName
 	if c.isPaced {
 		workers = 1
 	}
+	return inParallel(workers, len(names), func(i int) error { return c.syncAndReport(ctx, names[i]) })
+}
+
+// inParallel calls do with each index below n. A worker stops at its first error.
+func inParallel(workers, n int, do func(i int) error) error {
 	errs := make([]error, workers)
 	var running sync.WaitGroup
 	for worker := range workers {
 		running.Go(func() {
-			for i := worker; i < len(names) && errs[worker] == nil; i += workers {
-				errs[worker] = c.syncAndReport(ctx, names[i])
+			for i := worker; i < n && errs[worker] == nil; i += workers {
+				errs[worker] = do(i)
 			}
 		})
 	}

@@ -46,7 +46,7 @@ func TestOneNodeSyncsAtFiveCallsPerSecond(t *testing.T) {
 			last = time.Now()
 			return nil
 		})
-		const callsPerSync = 2 + 2*2 + 4
+		const callsPerSync = 2 + 2*2 + 5
 		time.Sleep(90 * time.Second)
 		if got := len(w.aws.TakeCalls()); got != callsPerSync {
 			w.Errorf("got %d calls, want %d", got, callsPerSync)

@@ -10,6 +10,7 @@ import (
 	"queues/engine"
 	"queues/engine/topic"
 	"queues/engine/upstream"
+	"queues/protocol"
 	"queues/protocol/sns"
 )
 
@@ -17,6 +18,8 @@ import (
 type remoteTopic struct {
 	topic.Definition
 	awsOnly []upstream.AWSOnly
+	// protectionErr is why it is unknown whether the topic has a data protection policy, or nil.
+	protectionErr error
 }
 
 func (s resourceSync) syncTopic(ctx context.Context, name topic.Name) error {
@@ -63,6 +66,9 @@ func (s resourceSync) applyTopic(ctx context.Context, name topic.Name, local *to
 		}
 	})
 	awsOnly := remote.awsOnly
+	if remote.protectionErr != nil && !state.IsLocal { // a failed read is no reason to revert a topic
+		awsOnly = append(awsOnly, upstream.AWSOnly{Text: "Its data protection policy cannot be read: " + textOf(remote.protectionErr) + ".", IsTemporary: true})
+	}
 	if importErr != nil {
 		if !slices.Contains(unsupportedTopicCodes, engine.ErrorCode(importErr)) {
 			return importErr
@@ -168,6 +174,10 @@ func (c *connection) readTopic(ctx context.Context, name topic.Name) (*remoteTop
 		return nil, err
 	}
 	t := &remoteTopic{Definition: topic.Definition{Attributes: attributes, Tags: map[string]string{}}}
+	var isProtected bool
+	if isProtected, t.protectionErr = c.hasDataProtection(ctx, name); isProtected {
+		unsupported = append(unsupported, "DataProtectionPolicy")
+	}
 	for _, attribute := range unsupported {
 		t.awsOnly = append(t.awsOnly, upstream.AWSOnly{Text: "This server does not support its " + attribute + "."})
 	}
@@ -196,6 +206,24 @@ func (c *connection) readTopic(ctx context.Context, name topic.Name) (*remoteTop
 		return nil, err
 	}
 	return t, nil
+}
+
+// hasDataProtection reports whether a topic has a data protection policy, which GetTopicAttributes omits.
+func (c *connection) hasDataProtection(ctx context.Context, name topic.Name) (bool, error) {
+	if name.FIFO() { // only standard topics can have one
+		return false, nil
+	}
+	in := &sns.GetDataProtectionPolicyInput{ResourceARN: new(name.ARN())}
+	out, err := read[sns.GetDataProtectionPolicyOutput](ctx, c, sns.Service, sns.GetDataProtectionPolicy, in)
+	if err == nil {
+		return deref(out.DataProtectionPolicy) != "", nil
+	}
+	// A region or a server without the feature rejects the action. moto responds with a bare 500.
+	e, isResponse := errors.AsType[*protocol.Error](err)
+	if isResponse && (IsPermanent(err) || (c.account.Endpoint != "" && e.Kind.QueryCode == UnknownErrorCode)) {
+		return false, nil
+	}
+	return false, err
 }
 
 // deliveryAttributes are the attributes of a queue subscription that affect its messages.

@@ -17,6 +17,7 @@ import (
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/auth"
+	"queues/engine/auth/keyring"
 	"queues/engine/auth/policy"
 	"queues/engine/enginetest"
 	"queues/engine/store/storetest"
@@ -62,6 +63,8 @@ type world struct {
 	// options and forbidden apply to new nodes.
 	options   engine.Options
 	forbidden string
+	// principals stand for the keys file in a check.
+	principals []*keyring.Principal
 }
 
 type node struct {
@@ -116,6 +119,7 @@ func (w *world) start() *node {
 	n.Service, err = account.New(w.Context(), account.Options{
 		Engine: n.engine, Topics: n.topics, SNS: topics.New(n.topics, topics.Options{HasAuthorizer: true}), Upstreams: n.upstreams,
 		Connect: w.aws.Connect, IsOperator: isOperator, Log: parts.Log, Home: home, Forbidden: w.forbidden,
+		Principals: func() []*keyring.Principal { return w.principals }, Accounts: func() policy.Accounts { return nil },
 	})
 	w.must(err)
 	n.app = n.client(w.T, w.user(`{'Effect':'Allow','Action':'*','Resource':'*'}`))

@@ -42,7 +42,11 @@ func (s *Service) createTopic(ctx context.Context, c Caller, in *sns.CreateTopic
 	}
 	for attribute := range given {
 		if t.Attributes[attribute] != a.attributes[attribute] {
-			return none, sns.Invalid(attributesPrefix + "Topic already exists with different attributes")
+			exists := sns.Invalid(attributesPrefix + "Topic already exists with different attributes")
+			if attribute == topic.Policy {
+				exists.Cause = compat.ErrPolicyDiffers
+			}
+			return none, exists
 		}
 	}
 	for key, value := range tags {

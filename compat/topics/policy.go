@@ -54,7 +54,7 @@ func (a *attributeChange) readPolicy(value string) (string, error) {
 		if err != nil {
 			return "", rejection("Policy Error: " + clip(err.Error()))
 		}
-		a.warning = strings.Join(compiled.Warnings(), "; ")
+		a.warning = strings.Join(compiled.Warnings(a.IsStated), "; ")
 	}
 	return compact, nil
 }

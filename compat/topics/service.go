@@ -14,6 +14,8 @@ import (
 type Options struct {
 	// HasAuthorizer is true if the server has access keys.
 	HasAuthorizer bool
+	// IsStated reports whether the keys file states a condition key, which then causes no warning. It may be nil.
+	IsStated func(key string) bool
 	// Lenient accepts and stores archive, replay and data protection policies, although this server does
 	// not implement them. Otherwise they are rejected.
 	Lenient bool

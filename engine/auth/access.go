@@ -28,6 +28,8 @@ type Identity struct {
 type Authorizer struct {
 	// Accounts returns the current facts about accounts. It may be nil, and must be set before the first use.
 	Accounts func() policy.Accounts
+	// States reports whether the keys file states a condition key. It may be nil, and must be set before the first use.
+	States func(key string) bool
 
 	log      *slog.Logger
 	compiled policyCache
@@ -187,4 +189,12 @@ func (z *Authorizer) logDecision(ctx context.Context, r *policy.Request, d polic
 	z.log.LogAttrs(ctx, slog.LevelDebug, "access", slog.Bool("allowed", d.Allowed), slog.String("principal", r.Principal.ARN),
 		slog.String("permission", d.Action.String()), slog.String("resource", r.Resource.ARN()),
 		slog.String("reason", d.Reason.StringFor(r.Resource.Service)), slog.String("statement", statement))
+}
+
+// StatedKeys returns the argument of [policy.Policy.Warnings] for the policies of an engine, or nil.
+func StatedKeys(e *engine.Engine) func(key string) bool {
+	if z, ok := e.Authorizer().(*Authorizer); ok {
+		return z.States
+	}
+	return nil
 }

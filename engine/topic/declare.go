@@ -38,6 +38,12 @@ func (s *Service) QueueAllows(ctx context.Context, name Name, q *engine.Queue) b
 	return s.engine.May(ctx, engine.Principal{ID: senderID, Identity: snsIdentity, Request: from}, engine.ActionSend, q)
 }
 
+// QueueRejection returns a clause that says why a topic cannot send to a queue, or "" if it can.
+func (s *Service) QueueRejection(ctx context.Context, t *Topic, queue engine.QueueName) (string, error) {
+	to, err := s.openQueue(ctx, t, &Subscription{}, queue)
+	return to.rejection, err
+}
+
 // SubscriptionOf returns the existing subscription, in any state, that Subscribe would reuse for this
 // account and endpoint, or nil. An HTTP endpoint must be the full URL.
 func (g Grant) SubscriptionOf(account string, protocol Protocol, endpoint string) *Subscription {

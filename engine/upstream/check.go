@@ -1,15 +1,17 @@
 package upstream
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
 	"queues/engine"
 	"queues/engine/auth/policy"
+	"queues/engine/base/arn"
 )
 
 // Level is the severity of a [Finding].
@@ -41,6 +43,8 @@ type Subject struct {
 	Risks []string
 	// Force turns Risks and the [PullRisks] from stops into notes.
 	Force bool
+	// Encrypts is true if this server encrypts the queue's messages.
+	Encrypts bool
 	// IsAttached is true if the queue belongs to the attached account, whose topics can migrate too.
 	IsAttached bool
 }
@@ -78,7 +82,7 @@ func Check(ctx context.Context, client Client, s Subject) []Finding {
 			f.add(Stop, "%s Change that setting where the queue is defined, or accept the risk with --force.", risk)
 		}
 	}
-	for _, risk := range s.Risks {
+	for _, risk := range append(EncryptionRisks(&d.Queue, s.Encrypts), s.Risks...) {
 		if s.Force {
 			f.add(Note, "%s", risk)
 		} else {
@@ -91,7 +95,7 @@ func Check(ctx context.Context, client Client, s Subject) []Finding {
 		f.add(Stop, "At an estimated 1 KiB per message, the backlog exceeds this server's storage limit. Raise --max-queue-bytes and --max-account-bytes, or let the backlog shrink.")
 	}
 	f.noteSettings(s.Queue, &d.Queue)
-	f.notePolicy(d.Policy, s.IsAttached)
+	f.notePolicy(d.Policy, s)
 	f.noteTopics(s.Topics)
 	if s.Queue.Kind == engine.FIFO {
 		f.noteOrder(ctx, client)
@@ -134,6 +138,17 @@ func PullRisks(q *engine.Queue) (risks []string) {
 	return risks
 }
 
+// EncryptionRisks returns a sentence with a remedy if an upstream queue has a KMS key, but this server does not
+// encrypt the local queue. A switch out of Proxy must be forced to accept that.
+func EncryptionRisks(remote *engine.Queue, encrypts bool) []string {
+	key := remote.Extra[engine.ExtraKey]
+	if encrypts || key == "" || key == engine.ServerKey {
+		return nil
+	}
+	const text = "AWS encrypts its messages under the KMS key %s, but this server would store them in plain text. Start the server with --encryption-keys and a key of that name."
+	return []string{fmt.Sprintf(text, key)}
+}
+
 // checkPermissions adds a finding for each message action that the server's credentials may not call.
 func (f *findings) checkPermissions(ctx context.Context, client Client) {
 	for _, action := range []Action{ActionReceive, ActionDelete, ActionChangeVisibility, ActionSend} {
@@ -164,50 +179,75 @@ func (f *findings) noteTopics(topics []string) {
 
 // notePolicy adds notes about the services and principals that the upstream's policy allows, because they
 // may still use the upstream.
-func (f *findings) notePolicy(text string, isAttached bool) {
-	services, others := principalsOf(text)
-	services = slices.DeleteFunc(services, func(name string) bool { return policy.IsSNS(name) && isAttached })
-	if len(services) > 0 {
-		f.add(Note, "%s may send to the upstream. AWS services cannot send to this server, so keep the upstream for them.", strings.Join(services, ", "))
+func (f *findings) notePolicy(text string, s Subject) {
+	senders, others := callersOf(text)
+	if s.IsAttached {
+		senders = slices.DeleteFunc(senders, func(sender string) bool {
+			return policy.IsSNS(sender) || coversTopic(sender, s.Queue.Name.Namespace, "")
+		})
+	}
+	if len(senders) > 0 {
+		f.add(Note, "%s may send to the upstream. AWS services cannot send to this server, so keep the upstream for them.", strings.Join(senders, ", "))
 	}
 	if others != nil {
 		f.add(Note, "The upstream's policy allows %s. Each needs this server's endpoint and a key, or stays on the upstream.", strings.Join(others, ", "))
 	}
 }
 
-// principalsOf returns the AWS services and the other principals in the Allow statements of a JSON policy.
-func principalsOf(text string) (services, others []string) {
-	var policy struct{ Statement any }
-	_ = json.Unmarshal([]byte(text), &policy) // an empty or invalid policy has no statements
-	for _, item := range listOf(policy.Statement) {
-		statement, _ := item.(map[string]any)
-		if statement["Effect"] != "Allow" {
+// callersOf returns whom the Allow statements of a JSON policy admit. senders has the ARNs of AWS resources
+// such as buckets and topics, or the names of services where a statement names no resource. others has the
+// remaining principals.
+func callersOf(text string) (senders, others []string) {
+	statements, _ := policy.Parse(text) // an empty or invalid policy has no statements
+	for _, statement := range statements {
+		if !statement.Allow {
 			continue
 		}
-		principals, isNamed := statement["Principal"].(map[string]any)
-		if !isNamed {
-			principals = map[string]any{"AWS": statement["Principal"]}
-		}
-		for kind, names := range principals {
-			for _, name := range listOf(names) {
-				if kind == "Service" {
-					services = append(services, fmt.Sprint(name))
-				} else {
-					others = append(others, fmt.Sprint(name))
+		var sources []string
+		for _, c := range statement.Conditions {
+			if strings.EqualFold(c.Key, "aws:SourceArn") && !strings.Contains(c.Operator, "Not") {
+				for _, value := range c.Values {
+					sources = append(sources, fmt.Sprint(value))
 				}
 			}
 		}
+		for kind, names := range statement.Principal {
+			switch {
+			case sources != nil:
+				senders = append(senders, sources...)
+			case kind == "Service":
+				senders = append(senders, names...)
+			default:
+				others = append(others, names...)
+			}
+		}
 	}
-	slices.Sort(services)
+	// A source queue sends its dead letters on the server that holds them.
+	senders = slices.DeleteFunc(senders, func(sender string) bool { return strings.Contains(sender, ":sqs:") })
+	slices.Sort(senders)
 	slices.Sort(others)
-	return slices.Compact(services), slices.Compact(others)
+	return slices.Compact(senders), slices.Compact(others)
 }
 
-func listOf(value any) []any {
-	if list, isList := value.([]any); isList || value == nil {
-		return list
+// coversTopic reports whether an ARN, which may have wildcards, covers a topic of a namespace. An empty name
+// stands for any topic.
+func coversTopic(pattern string, space engine.Namespace, name string) bool {
+	name = cmp.Or(name, pattern[strings.LastIndex(pattern, ":")+1:])
+	matches, _ := path.Match(pattern, arn.New("sns", space.Region, space.Account, name).String()) // a malformed pattern matches nothing
+	return matches
+}
+
+// RemainingSenders returns the AWS resources and services that a policy lets send to q's upstream, other than
+// the topics that this server has taken over. Their messages would stay on AWS if the upstream were removed.
+func (s *Service) RemainingSenders(ctx context.Context, q *engine.Queue, document string) (_ []string, err error) {
+	var topics []string
+	if s.o.Topics != nil {
+		topics, err = s.o.Topics(ctx, q.Name)
 	}
-	return []any{value}
+	senders, _ := callersOf(document)
+	return slices.DeleteFunc(senders, func(sender string) bool {
+		return slices.ContainsFunc(topics, func(topic string) bool { return policy.IsSNS(sender) || coversTopic(sender, q.Name.Namespace, topic) })
+	}), err
 }
 
 // noteOrder adds notes about what could break the order of a FIFO queue during its migration.
@@ -274,6 +314,7 @@ func (s *Service) check(ctx context.Context, q *engine.Queue, client Client, for
 	}
 	dead, err := s.deadLetterLink(ctx, q)
 	subject := Subject{Queue: q, DeadLetterQueueHasUpstream: dead != nil, Force: force, IsAttached: s.engine.IsAttached(q.Name.Namespace)}
+	subject.Encrypts, _ = s.engine.Encrypts(q) // CannotPull has reported an error
 	for _, limit := range []int64{s.engine.MaxBytes().Queue, s.engine.MaxBytes().Account} {
 		if limit > 0 && (subject.MaxBytes == 0 || limit < subject.MaxBytes) {
 			subject.MaxBytes = limit

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"strings"
 	"time"
 
 	"queues/engine"
@@ -218,7 +219,12 @@ func (l *link) checkRemoval(ctx context.Context) error {
 	case wait > 0:
 		return invalid("the upstream of %s was in use recently: try again after %s without new messages", name, wait)
 	}
-	return nil
+	senders, err := l.RemainingSenders(ctx, l.currentQueue(), d.Policy)
+	if err == nil && len(senders) > 0 {
+		const text = "the policy of the upstream of %s lets %s send to it, and those messages would stay on AWS: remove that permission on AWS, or use --force if it is unused"
+		err = invalid(text, name, strings.Join(senders, ", "))
+	}
+	return err
 }
 
 // removalWait returns how much longer the upstream of a Local queue must stay unused before it can be

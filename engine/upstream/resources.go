@@ -71,6 +71,8 @@ type AWSOnly struct {
 	SubscriptionID string `json:"subscriptionId,omitempty"`
 	// Text is a sentence for operators. It contains no path or password of a URL.
 	Text string `json:"text"`
+	// IsTemporary is true for a failed read, which the next successful sync clears.
+	IsTemporary bool `json:"temporary,omitempty"`
 }
 
 var resources = engine.Records[Resource]{Kind: engine.UpstreamResourceRecord, Decode: func(record engine.Record) (r Resource) {

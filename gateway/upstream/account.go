@@ -146,7 +146,7 @@ func (c *accountClient) convertError(service *protocol.Service, err error) error
 		return unreachable(err)
 	}
 	status := response.HTTPStatusCode()
-	code := "UnknownError"
+	code := account.UnknownErrorCode
 	message := fmt.Sprintf("The upstream responded with status %d.", status)
 	if api, ok := errors.AsType[smithy.APIError](err); ok && api.ErrorCode() != code {
 		code = protocol.Clip(api.ErrorCode(), 80)

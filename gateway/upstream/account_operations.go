@@ -41,6 +41,7 @@ func operationsOf(queues *awssqs.Client, topics *awssns.Client) map[*protocol.Se
 			sns.ConfirmSubscription:       withOutput[sns.ConfirmSubscriptionOutput](topics.ConfirmSubscription),
 			sns.CreateTopic:               withOutput[sns.CreateTopicOutput](topics.CreateTopic),
 			sns.DeleteTopic:               withoutOutput(topics.DeleteTopic),
+			sns.GetDataProtectionPolicy:   withOutput[sns.GetDataProtectionPolicyOutput](topics.GetDataProtectionPolicy),
 			sns.ListSubscriptions:         withOutput[sns.ListSubscriptionsOutput](topics.ListSubscriptions),
 			sns.ListSubscriptionsByTopic:  withOutput[sns.ListSubscriptionsByTopicOutput](topics.ListSubscriptionsByTopic),
 			sns.ListTagsForResource:       withOutput[sns.ListTagsForResourceOutput](topics.ListTagsForResource),

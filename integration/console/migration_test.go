@@ -4,10 +4,14 @@ package console
 
 import (
 	"errors"
-	"fmt"
+	"os/exec"
+	"path/filepath"
+	"strings"
 	"testing"
 
+	"queues/engine/auth/keyring"
 	"queues/gateway/admin/apitypes"
+	"queues/integration/internal/harness"
 )
 
 func TestMigrationOfAnAttachedAccount(t *testing.T) {
@@ -17,10 +21,25 @@ func TestMigrationOfAnAttachedAccount(t *testing.T) {
 	aws.create("billing")
 	aws.send("billing", "first", "second")
 	aws.createTopic("orders", apitypes.NewTopicSubscription{Queue: "billing"})
-	s := startWithEnv(t, []string{"AWS_ACCESS_KEY_ID=server", "AWS_SECRET_ACCESS_KEY=any"}, t.TempDir())
+	env := []string{"AWS_ACCESS_KEY_ID=server", "AWS_SECRET_ACCESS_KEY=any"}
+	s := startWithEnv(t, env, t.TempDir())
 	p := open(t, s.console, "/migration")
 	p.see("No migration in progress")
-	s.admin("PUT", "/migration/account", fmt.Sprintf(`{"endpoint": %q}`, aws.Endpoint), &struct{}{})
+	// Only the attach needs access keys, so the pages below need no sign-in.
+	restart := func(args ...string) {
+		s.Kill()
+		*s = *startWithEnv(t, env, s.data, append(args, "--admin="+strings.TrimPrefix(s.console, "http://"))...)
+	}
+	keys := filepath.Join(t.TempDir(), "keys.yaml")
+	operator, err := keyring.Issue(keys, keyring.Request{Account: "000000000000", Name: "operator", Token: true, Roles: keyring.Roles{Names: []string{"operator"}}})
+	check(t, err)
+	restart("--keys=" + keys)
+	attach := exec.CommandContext(t.Context(), *binary, "migrate", "attach", "--server", s.console, "--endpoint", aws.Endpoint)
+	attach.Env = append(harness.Environ(), "QUEUES_TOKEN="+operator.Secret.Reveal())
+	if out, err := attach.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	restart()
 	s.receive("billing", 1, 0) // a switch needs a consumer
 
 	p.visit("/")

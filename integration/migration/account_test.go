@@ -151,7 +151,9 @@ func newOperator(t testing.TB, a *account, overPostgres bool) *operator {
 		return strings.TrimSpace(run(t, append(o.argumentsOf(line), "--keys", o.keys)...))
 	}
 	o.token = createKey("queues key create operator --account 123456789012 --role operator --token")
-	o.endpointToken = createKey("queues key create shop --account 123456789012 --role admin --endpoint-token --from 10.0.0.0/16")
+	const policy = `{"Version": "2012-10-17", "Statement": {"Effect": "Allow", "Action": ["sqs:*", "sns:*"], "Resource": "*"}}`
+	check(t, os.WriteFile(o.keys+".shop.json", []byte(policy), 0o600))
+	o.endpointToken = createKey("queues key create shop --account 123456789012 --policy shop.json --endpoint-token --from 10.0.0.0/16")
 	o.args = append(o.args, "--account", a.id, "--region", a.direct.Region)
 	o.encrypt()
 	o.start()
@@ -166,7 +168,7 @@ func (o *operator) argumentsOf(line string) []string {
 	}
 	line = strings.NewReplacer("123456789012", o.account.id, "10.0.0.0/16", "127.0.0.0/8", "'", "").Replace(line)
 	line = regexp.MustCompile(`billing|shipping|orders|ledger|payments`).ReplaceAllString(line, o.prefix+"$0")
-	return strings.Fields(line)[1:]
+	return strings.Fields(strings.Replace(line, "shop.json", o.keys+".shop.json", 1))[1:]
 }
 
 func (o *operator) try(line string, extraArgs ...string) error {

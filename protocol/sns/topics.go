@@ -1,5 +1,7 @@
 package sns
 
+import "queues/protocol"
+
 // CreateTopicInput is the request of CreateTopic.
 type CreateTopicInput struct {
 	Name                 *string           `json:"Name"`
@@ -70,4 +72,17 @@ type AddPermissionInput struct {
 type RemovePermissionInput struct {
 	TopicARN *string `json:"TopicArn"`
 	Label    *string `json:"Label"`
+}
+
+// GetDataProtectionPolicy is an action that this server calls on AWS during a migration, but does not serve.
+const GetDataProtectionPolicy protocol.Operation = "GetDataProtectionPolicy"
+
+// GetDataProtectionPolicyInput is the request of GetDataProtectionPolicy.
+type GetDataProtectionPolicyInput struct {
+	ResourceARN *string `json:"ResourceArn"`
+}
+
+// GetDataProtectionPolicyOutput is the response of GetDataProtectionPolicy.
+type GetDataProtectionPolicyOutput struct {
+	DataProtectionPolicy *string `json:"DataProtectionPolicy"`
 }

@@ -41,6 +41,8 @@ type fixture struct {
 	proxy  *httptest.Server
 	// modify, if set, changes responses in transit.
 	modify atomic.Pointer[func(*http.Response)]
+	// token and sqsPath authenticate commands and SQS calls. They are empty without access keys.
+	token, sqsPath string
 }
 
 func newFixture(t *testing.T, c server.Config, queues ...string) *fixture {
@@ -63,7 +65,12 @@ func startFixture(t *testing.T, c server.Config, queues ...string) *fixture {
 	w.config = c
 	w.start()
 	w.proxy = httptest.NewServer(&httputil.ReverseProxy{
-		Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(&url.URL{Scheme: "http", Host: "localhost"}) },
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.SetURL(&url.URL{Scheme: "http", Host: "localhost"})
+			if w.token != "" {
+				r.Out.Header.Set("Authorization", "Bearer "+w.token)
+			}
+		},
 		Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(context.Context, string, string) (net.Conn, error) {
 			if a := w.app.Load(); a != nil {
 				return net.Dial("tcp", a.AdminAddr())
@@ -118,7 +125,7 @@ type received struct {
 // sqs calls the SQS API, and returns the messages of its response.
 func (w *fixture) sqs(action, format string, args ...any) []received {
 	w.t.Helper()
-	req, err := http.NewRequest(http.MethodPost, "http://"+w.app.Load().Addr(), strings.NewReader(fmt.Sprintf(format, args...)))
+	req, err := http.NewRequest(http.MethodPost, "http://"+w.app.Load().Addr()+w.sqsPath, strings.NewReader(fmt.Sprintf(format, args...)))
 	w.must(err)
 	req.Close = true
 	req.Header = http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + action}}

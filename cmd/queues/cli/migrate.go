@@ -20,7 +20,7 @@ import (
 // migrateCommand is "queues migrate".
 type migrateCommand struct {
 	Status migrateStatusCommand `cmd:"" default:"withargs" suggest:"list" help:"Show each queue's and topic's stage, blockers and next command."`
-	Check  migrateCheckCommand  `cmd:"" help:"Check whether queues can be migrated, without changing anything."`
+	Check  migrateCheckCommand  `cmd:"" help:"Check whether the application will work through this server, without changing anything."`
 	Attach migrateAttachCommand `cmd:"" suggest:"create" help:"Attach an AWS account, or a single SQS queue."`
 	Switch migrateSwitchCommand `cmd:"" suggest:"cutover" help:"Switch a queue or a topic from AWS to this server, or back."`
 	Return migrateReturnCommand `cmd:"" suggest:"rollback" help:"Move the local messages and dead letters of rolled-back queues to AWS."`

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -13,38 +14,83 @@ import (
 // migrateCheckCommand is "queues migrate check".
 type migrateCheckCommand struct {
 	Flags
-	Name string `arg:"" optional:"" queue:"" name:"queue" help:"Queue to check (default: every queue that has an upstream)."`
+	Name string `arg:"" optional:"" queue:"" name:"queue" help:"Queue to check (default: every queue that has an upstream, and the topics of an attached account)."`
 }
 
 func (*migrateCheckCommand) Help() string {
-	return "The server compares each queue with its upstream, and tests its own permissions without sending or receiving a message." +
+	return "The server compares each queue with its upstream, and tests its own permissions without sending or receiving a message. " +
+		"For an attached account, it also evaluates the imported policies for each principal in the keys file." +
 		examples("queues migrate check", "queues migrate check orders")
 }
 
-// checked is the JSON output for one finding.
+// checked is the JSON output for one finding. It has neither a queue nor a topic if it concerns the whole account.
 type checked struct {
-	Queue string `json:"queue"`
+	Queue string `json:"queue,omitempty"`
+	Topic string `json:"topic,omitempty"`
 	upstream.Finding
 }
 
+func (c checked) subject() string {
+	if c.Topic != "" {
+		return "topic " + c.Topic
+	}
+	return cmp.Or(c.Queue, "(account)")
+}
+
 func (c *migrateCheckCommand) Run(ctx context.Context, s *session) error {
-	names, err := s.migratingQueues(ctx, c.Name, "*")
-	if err != nil {
+	var m apitypes.Migration
+	if err := s.Get(ctx, migrationPath, nil, &m); err != nil {
 		return err
 	}
 	var all []checked
+	var names []string
+	var err error
+	if m.Account != nil {
+		all, err = c.checkAccount(ctx, s)
+	}
+	isOnlyAccount := m.Account != nil && len(m.Queues) == 0 && c.Name == ""
+	if err == nil && !isOnlyAccount {
+		names, err = s.migratingQueues(ctx, c.Name, "*")
+	}
+	if err != nil {
+		return err
+	}
 	for _, name := range names {
 		var got apitypes.Findings
-		if err := s.Post(ctx, upstreamPath(name)+"/check", struct{}{}, &got); err != nil {
+		err := s.Post(ctx, upstreamPath(name)+"/check", struct{}{}, &got)
+		// The account's findings may explain why the queue is missing or denies the operator.
+		if err != nil && !hasStop(all, name) {
 			return err
 		}
 		all = append(all, findingsOf(name, got.Findings)...)
 	}
-	s.printFindings(s.out, all)
+	// "ok" must not appear beside "stop".
+	shown := slices.DeleteFunc(slices.Clone(all), func(c checked) bool { return c.Level == upstream.OK && hasStop(all, c.subject()) })
+	slices.SortStableFunc(shown, func(a, b checked) int { return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Queue, b.Queue)) })
+	s.printFindings(s.out, shown)
 	if slices.ContainsFunc(all, func(c checked) bool { return c.Level == upstream.Stop }) {
-		return errors.New(`the queues marked "stop" must stay in stage proxy until those problems are fixed`)
+		return errors.New(`fix the problems marked "stop" before you continue`)
 	}
 	return nil
+}
+
+func hasStop(all []checked, subject string) bool {
+	return slices.ContainsFunc(all, func(c checked) bool { return c.Level == upstream.Stop && c.subject() == subject })
+}
+
+// checkAccount returns the findings about the attached account, and about the resources that the command selects.
+func (c *migrateCheckCommand) checkAccount(ctx context.Context, s *session) (all []checked, _ error) {
+	var got apitypes.AccountFindings
+	err := s.Post(ctx, accountPath+"/check", struct{}{}, &got)
+	for _, f := range got.Findings {
+		switch {
+		case f.Type == upstream.TopicResource && c.Name == "":
+			all = append(all, checked{Topic: f.Name, Finding: f.Finding})
+		case f.Type != upstream.TopicResource && (c.Name == "" || f.Name == "" || f.Name == c.Name):
+			all = append(all, checked{Queue: f.Name, Finding: f.Finding})
+		}
+	}
+	return all, err
 }
 
 func findingsOf(queue string, findings []upstream.Finding) (all []checked) {
@@ -57,14 +103,14 @@ func findingsOf(queue string, findings []upstream.Finding) (all []checked) {
 func (s *session) printFindings(to *terminal.Screen, all []checked) {
 	width := 0
 	for _, c := range all {
-		width = max(width, len(c.Queue))
+		width = max(width, len(c.subject()))
 	}
 	for _, c := range all {
 		style := map[upstream.Level]terminal.Style{upstream.Stop: terminal.Alert}[c.Level]
 		if s.json && to == s.out {
 			to.JSON(c)
 		} else {
-			to.Say(style, "%-*s  %-4s  %s", width, c.Queue, c.Level, c.Text)
+			to.Say(style, "%-*s  %-4s  %s", width, c.subject(), c.Level, c.Text)
 		}
 	}
 }

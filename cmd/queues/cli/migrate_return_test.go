@@ -7,7 +7,7 @@ import (
 )
 
 func TestReturnMovesMessagesAndDeadLettersToAWS(t *testing.T) {
-	m := newMove(t)
+	m := newMoveWithKeys(t)
 	m.aws.applyConfig("queues: {dead: , jobs: {attributes: {MaximumMessageSize: 2048}, redrive: {deadLetterQueue: dead, maxReceiveCount: 3}}}").ends(0)
 	m.run(typed(""), "migrate attach --profile work --endpoint http://"+m.aws.app.Load().Addr()).ends(0)
 	m.run(typed(""), "migrate switch jobs --to local --yes --force").ends(0)

@@ -7,11 +7,13 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"queues/cmd/queues/cli"
 	"queues/cmd/queues/server"
+	"queues/engine/auth/keyring"
 )
 
 // move is a server and another that stands for AWS. Both have the same queues. It sets
@@ -31,6 +33,25 @@ func newMove(t *testing.T, queues ...string) move {
 			side.run(piped(""), "create "+name).ends(0)
 		}
 	}
+	return m
+}
+
+// newMoveWithKeys returns empty servers, of which the first has the access keys that attaching an account requires.
+func newMoveWithKeys(t *testing.T) move {
+	t.Helper()
+	m := move{aws: newFixture(t, server.Config{})}
+	keys := filepath.Join(t.TempDir(), "keys.yaml")
+	issue := func(r keyring.Request, role string) string {
+		r.Account, r.Roles.Names = "000000000000", []string{role}
+		issued, err := keyring.Issue(keys, r)
+		m.aws.must(err)
+		return issued.Secret.Reveal()
+	}
+	token := issue(keyring.Request{Name: "operator", Token: true}, "operator")
+	endpointToken := issue(keyring.Request{Name: "shop", EndpointToken: true, From: []string{"127.0.0.0/8"}}, "admin")
+	m.fixture = startFixture(t, server.Config{Sync: "off", Keys: keys})
+	m.token, m.sqsPath = token, "/t/"+endpointToken
+	cli.UseAWSProfile(t, "http://"+m.aws.app.Load().Addr())
 	return m
 }
 
@@ -142,7 +163,7 @@ func TestSwitch(t *testing.T) {
 }
 
 func TestQueueWithoutAKnownConsumerStaysInProxy(t *testing.T) {
-	m := newMove(t)
+	m := newMoveWithKeys(t)
 	m.aws.applyConfig("queues: {dead: , pushed: , jobs: {redrive: {deadLetterQueue: dead, maxReceiveCount: 3}}}").ends(0)
 	m.run(typed(""), "migrate attach --profile work --endpoint http://"+m.aws.app.Load().Addr()).ends(0)
 	m.applyConfig("queues: {pushed: {consumer: {endpoint: 'http://127.0.0.1:1/'}}}").ends(0)
@@ -172,8 +193,9 @@ func TestRedriveReportsTheDeadLettersThatStayUpstream(t *testing.T) {
 
 // newAccountMove returns an empty server, and an account with the queue jobs, which is subscribed to the topic news.
 func newAccountMove(t *testing.T) (m move, attach string) {
-	m = newMove(t)
+	m = newMoveWithKeys(t)
 	m.aws.applyConfig("{queues: {jobs: }, topics: {news: {subscribers: [{queue: jobs}]}}}").ends(0)
+	m.aws.run(typed(""), "topic subscribe news jobs --update-policy").ends(0)
 	return m, "migrate attach --profile work --endpoint http://" + m.aws.app.Load().Addr()
 }
 
@@ -225,12 +247,35 @@ func TestCommandsAndFilesCannotChangeAttachedResources(t *testing.T) {
 
 func TestUnsafeAttachIsRejected(t *testing.T) {
 	m, attach := newAccountMove(t)
-	loop := httptest.NewServer(httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: m.app.Load().Addr()}))
+	loop := httptest.NewServer(httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: m.app.Load().Addr(), Path: m.sqsPath}))
 	defer loop.Close()
 	m.run(typed(""), "migrate attach --profile work --endpoint "+loop.URL).ends(1, "cannot be an upstream")
 	m.run(typed(""), "migrate status").ends(0, "Nothing in this account")
 	newFixture(t, server.Config{}).run(typed(""), attach).ends(1, "development")
 	startFixture(t, server.Config{Sync: "off", Insecure: true}).run(typed(""), attach).ends(1, "--insecure")
+	startFixture(t, server.Config{Sync: "off"}).run(typed(""), attach).ends(1, "no access keys")
+}
+
+func TestCheckLeadsThroughAPolicyForAVPCEndpoint(t *testing.T) {
+	m, attach := newAccountMove(t)
+	const policy = `{"Statement":{"Effect":"Deny","Principal":"*","Action":"sqs:*","Condition":{"StringNotEquals":{"aws:SourceVpce":"vpce-1"}}}}`
+	m.aws.sqs("CreateQueue", `{"QueueName":"private","Attributes":{"Policy":%q}}`, policy)
+	m.run(typed(""), attach).ends(0)
+	m.poll("jobs")
+	stopped := m.run(typed(""), "migrate check").ends(1, "aws:SourceVpce", "by operator")
+	stopped.wantRow("private stop For sqs:SendMessage by shop")
+	stopped.wantRow("topic news ok")
+	m.run(typed(""), "migrate check private").ends(1, "aws:SourceVpce")
+	m.run(typed(""), "migrate check jobs").ends(0)
+
+	keys, err := os.ReadFile(m.config.Keys)
+	m.must(err)
+	stated := regexp.MustCompile(`(?m)^( *)role: \w+$`).ReplaceAll(keys, []byte("$0\n${1}facts: {aws:SourceVpce: vpce-1}"))
+	m.stop()
+	m.must(os.WriteFile(m.config.Keys, stated, 0o600))
+	m.start()
+	m.poll("private")
+	m.run(typed(""), "migrate check").ends(0, "states aws:SourceVpce for shop").wantRow("private ok")
 }
 
 // restore replaces the server by a server with a backup of its data, and returns the output of the restore.

@@ -76,6 +76,25 @@ func TestEndpointsAndFunctionsSubscribeToATopic(t *testing.T) {
 	w.run(typed(""), "topic show orders").ends(0, "No subscribers")
 }
 
+func TestConcurrentSubscribesKeepAllStatements(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	topics := []string{"a", "b", "c", "d"}
+	for _, name := range topics {
+		w.run(typed(""), "topic create "+name).ends(0)
+	}
+	var running []*process
+	for _, name := range topics {
+		running = append(running, w.run(typed(""), "topic subscribe "+name+" jobs --update-policy"))
+	}
+	for _, p := range running {
+		p.ends(0)
+	}
+	if got := w.request("GET", w.proxy.URL+"/api/policy?arn=arn:aws:sqs:us-east-1:000000000000:jobs", ""); strings.Count(got, "Effect") != len(topics) {
+		t.Errorf("got %s, want a statement for each topic", got)
+	}
+}
+
 func TestSubscribeAddsOneStatementToThePolicy(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{}, "jobs", "dead")

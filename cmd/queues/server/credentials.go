@@ -51,6 +51,7 @@ func (c *credentials) openKeys() (err error) {
 	c.keys, err = keyring.Open(o)
 	c.authorizer = auth.New(c.log)
 	c.authorizer.Accounts = c.accounts
+	c.authorizer.States = c.keys.States
 	c.authorizer.SetCacheBytes(c.config.memoryShare(16))
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"queues/compat/topics"
+	"queues/engine/auth"
 	"queues/engine/topic"
 )
 
@@ -38,5 +39,7 @@ func (s *Server) openTopics() {
 		MaxMemory:          int64(c.MaxMemory),
 	})
 	s.stopOnClose(s.topics.Close)
-	s.sns = topics.New(s.topics, topics.Options{HasAuthorizer: s.engine.HasAuthorizer(), Lenient: c.Dev, CreateOnSubscribe: beforeLocalStack41.MatchString(c.likeVersion)})
+	s.sns = topics.New(s.topics, topics.Options{
+		HasAuthorizer: s.engine.HasAuthorizer(), IsStated: auth.StatedKeys(s.engine), Lenient: c.Dev, CreateOnSubscribe: beforeLocalStack41.MatchString(c.likeVersion),
+	})
 }

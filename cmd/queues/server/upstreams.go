@@ -64,6 +64,7 @@ func (s *Server) openAccount(ctx context.Context) (err error) {
 		Engine: s.engine, Topics: s.topics, SNS: s.sns, Upstreams: s.upstreams,
 		Connect:    sqsclient.AccountConnector(s.pusher.UpstreamTransport, &s.awsProfiles),
 		IsOperator: s.credentials.isOperator, Log: s.log, Home: s.Home(),
+		Principals: s.credentials.principals, Accounts: s.credentials.accounts, HasTLS: s.config.TLSCert != "" || len(s.config.TrustedProxies) > 0,
 	}
 	switch {
 	case s.config.Dev || s.config.TestBench:

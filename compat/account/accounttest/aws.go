@@ -23,6 +23,9 @@ type Hook func(call protocol.Call, isResponse bool) error
 
 // AWS serves SQS and SNS from a second engine. It implements [account.Client].
 type AWS struct {
+	// DataProtection maps the ARNs of topics to their data protection policies, as strings.
+	DataProtection sync.Map
+
 	caller compat.Caller
 	sqs    *compat.Service
 	sns    *topics.Service
@@ -106,6 +109,11 @@ func (a *AWS) Do(ctx context.Context, service *protocol.Service, call protocol.C
 func (a *AWS) Direct(ctx context.Context, service *protocol.Service, call protocol.Call) (any, error) {
 	var result compat.Result
 	var err *protocol.Error
+	if in, ok := call.Input.(*sns.GetDataProtectionPolicyInput); ok {
+		policy, _ := a.DataProtection.Load(*in.ResourceARN)
+		text, _ := policy.(string)
+		return &sns.GetDataProtectionPolicyOutput{DataProtectionPolicy: &text}, nil
+	}
 	if service == sns.Service {
 		result, err = a.sns.Do(ctx, topics.Caller{Caller: a.caller}, call)
 	} else {

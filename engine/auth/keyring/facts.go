@@ -6,6 +6,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"queues/engine/auth/policy"
+	"queues/engine/base/configfile"
 )
 
 // The forms of an account's facts:
@@ -17,6 +18,23 @@ var (
 
 // Accounts returns the facts that the keys file states about accounts. The result must not be modified.
 func (k *Keyring) Accounts() policy.Accounts { return k.snapshot.Load().accounts }
+
+// States reports whether the keys file states a condition key for any account or principal.
+func (k *Keyring) States(key string) bool {
+	s := k.snapshot.Load()
+	return states(key, s.accounts, s.principals...)
+}
+
+func states(key string, accounts policy.Accounts, principals ...*Principal) bool {
+	for _, p := range principals {
+		for stated := range p.Who.Facts {
+			if strings.EqualFold(stated, key) {
+				return true
+			}
+		}
+	}
+	return accounts.States(key)
+}
 
 // ListAccounts reads a keys file and returns the facts that it states about accounts.
 func ListAccounts(path string) (policy.Accounts, error) {
@@ -52,6 +70,33 @@ func (r *reader) facts(n *yaml.Node) policy.Facts {
 	}
 	if facts.OrganizationPath != "" && !strings.HasPrefix(facts.OrganizationPath, facts.OrganizationID+"/") {
 		r.Fail(fields["organization_path"], "the organization_path must start with the organization_id")
+	}
+	return facts
+}
+
+// principalFacts parses the "facts" of a principal, which map condition keys to values. The field may be absent.
+func (r *reader) principalFacts(n *yaml.Node) map[string]string {
+	if n == nil {
+		return nil
+	}
+	if n.Kind != yaml.MappingNode {
+		r.Fail(n, `expected condition keys and their values, as lines such as "aws:SourceVpce: vpce-1a2b3c4d"`)
+	}
+	facts := map[string]string{}
+	seen := map[string]bool{}
+	for name, value := range configfile.Fields(n) {
+		key, ok := policy.PrincipalKey(name.Value)
+		switch {
+		case !ok:
+			r.Fail(name, `a principal cannot state this key: use one such as aws:SourceVpce or aws:PrincipalTag/NAME, and state organizations under "accounts:"`)
+		case seen[strings.ToLower(key)]:
+			r.Fail(name, "%s appears twice", key)
+		case value.Tag == "!!null":
+			r.Fail(name, `%s needs a value: write "" if the principal's requests to AWS lack this key`, key)
+		default:
+			seen[strings.ToLower(key)] = true
+			facts[key] = r.Scalar(value, configfile.Form{})
+		}
 	}
 	return facts
 }

@@ -74,7 +74,7 @@ func Issue(path string, request Request) (Issued, error) {
 	if err := request.Validate(); err != nil {
 		return Issued{}, err
 	}
-	policy, warnings, err := request.readPolicy()
+	policy, warnings, err := request.readPolicy(path)
 	if err != nil {
 		return Issued{}, err
 	}
@@ -158,7 +158,7 @@ func (r *Request) newPrincipal(policy *yaml.Node) *yaml.Node {
 }
 
 // readPolicy checks the policy file, and returns it in block style. Without a file it returns nil.
-func (r *Request) readPolicy() (policy *yaml.Node, warnings []string, err error) {
+func (r *Request) readPolicy(keysFile string) (policy *yaml.Node, warnings []string, err error) {
 	if r.PolicyFile == "" {
 		return nil, nil, nil
 	}
@@ -167,6 +167,7 @@ func (r *Request) readPolicy() (policy *yaml.Node, warnings []string, err error)
 		return nil, nil, err
 	}
 	file := newReader(r.PolicyFile)
+	file.accounts, _ = ListAccounts(keysFile) // only for warnings, and the keys file may not exist yet
 	document, err := file.load(data)
 	if err != nil {
 		return nil, nil, err

@@ -102,12 +102,13 @@ func (r *reader) read(data []byte) (*yaml.Node, error) {
 func (r *reader) principal(n *yaml.Node) {
 	before := r.Failures()
 	fields := r.Mapping(n, "a principal",
-		"account", "expires", "id", "keys", "limit", "max_session_duration", "name", "policies", "queues", "role", "tokens", "topics", "trust")
+		"account", "expires", "facts", "id", "keys", "limit", "max_session_duration", "name", "policies", "queues", "role", "tokens", "topics", "trust")
 	name := r.Scalar(fields["name"], nameForm)
 	account := r.Scalar(fields["account"], accountForm)
 	id := r.Scalar(fields["id"], idForm)
 	policies := r.List(fields["policies"])
 	p := &Principal{Who: identity(account, name, id), Expires: r.date(fields["expires"]), Limit: r.limit(fields["limit"])}
+	p.Who.Facts = r.principalFacts(fields["facts"])
 	for _, item := range r.List(fields["keys"]) {
 		r.key(item, p)
 	}
@@ -167,7 +168,7 @@ func (r *reader) policy(n *yaml.Node, p *Principal) {
 		r.Fail(n, "policy of %s: %s", p.Name(), strings.ReplaceAll(err.Error(), "\n", "; "))
 		return
 	}
-	for _, warning := range compiled.Warnings() {
+	for _, warning := range compiled.Warnings(func(key string) bool { return states(key, r.accounts, p) }) {
 		r.warn(n, "policy of %s: %s", p.Name(), warning)
 	}
 	p.Policies = append(p.Policies, compiled)

@@ -56,7 +56,7 @@ func TestInvalidFiles(t *testing.T) {
 		"OtherEncoding":    {"principals: # \xff", "UTF-8"},
 		"UnknownAlias":     {root + "    keys: *SECRET", ":5: this is not YAML: an alias"},
 		"Alias":            {"principals: &SECRET []\nmore: *SECRET", ":2: aliases"},
-		"UnknownField":     {root + "    SECRET: x", ":5: unknown field: a principal has account, expires, id, keys, limit, max_session_duration, name, policies, queues"},
+		"UnknownField":     {root + "    SECRET: x", ":5: unknown field: a principal has account, expires, facts, id, keys, limit, max_session_duration, name, policies, queues"},
 		"UnknownTopField":  {root + "SECRET: x", ":5: unknown field: the file has accounts, issuers, principals, session_secret_file"},
 		"FieldIsList":      {root + "    [SECRET]: x", ":5: unknown field"},
 		"FieldTwice":       {root + "    name: SECRET", ":5: name appears twice"},
@@ -138,6 +138,26 @@ func TestAccountFacts(t *testing.T) {
 	want := policy.Facts{OrganizationID: "o-1", OrganizationPath: "o-1/r-1/ou-1-a/"}
 	if err != nil || len(accounts) != 1 || accounts["000000000000"] != want {
 		t.Errorf("got %v, %v, want %v", accounts, err, want)
+	}
+}
+
+func TestPrincipalFacts(t *testing.T) {
+	t.Parallel()
+	const start = "principals:\n- name: shop\n  id: shop\n  account: \"000000000000\"\n  facts: "
+	const conditions = "{StringEquals: {aws:SourceVpce: vpce-1, aws:PrincipalOrgID: o-1}}"
+	const rest = "\n  policies: [{Statement: {Effect: Allow, Action: 'sqs:*', Resource: '*', Condition: " + conditions + "}}]\naccounts:" + organized
+	principals, warnings, err := keyring.List(write(t, start+"{aws:sourcevpce: vpce-1}"+rest))
+	if err != nil || warnings != nil || principals[0].AsRole("s").Facts["aws:SourceVpce"] != "vpce-1" {
+		t.Errorf("got %v, %q, %v, want the fact and no warning", principals, warnings, err)
+	}
+	for facts, want := range map[string]string{
+		"{aws:SourceArn: a}": "cannot state", "{aws:SecureTransport: 'true'}": "cannot state", "{aws:PrincipalOrgID: o-1}": "cannot state",
+		"{aws:ResourceTag/a: b}": "cannot state", "[a]": "expected condition keys", "{aws:SourceVpc: null}": "needs a value",
+		"{aws:PrincipalTag/a: b, aws:PrincipalTag/A: c}": "twice",
+	} {
+		if _, _, err := keyring.List(write(t, start+facts+"\n")); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", facts, err, want)
+		}
 	}
 }
 

@@ -113,7 +113,7 @@ func (p *Principal) RoleARN() string {
 func (p *Principal) AsRole(sessionName string) policy.Principal {
 	return policy.Principal{
 		Kind: policy.Session, Account: p.Who.Account, Name: p.Name(), Role: p.RoleARN(), ID: p.Who.ID + ":" + sessionName,
-		ARN: arn.New("sts", "", p.Who.Account, "assumed-role/"+p.Name()+"/"+sessionName).String(),
+		ARN: arn.New("sts", "", p.Who.Account, "assumed-role/"+p.Name()+"/"+sessionName).String(), Facts: p.Who.Facts,
 	}
 }
 

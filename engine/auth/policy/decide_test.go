@@ -94,7 +94,7 @@ func (c decision) request(t *testing.T) (r *policy.Request, refused bool) {
 	rest := values{}
 	r.Values = rest
 	r.Tags = map[string]string{}
-	r.Principal.Tags = map[string]string{}
+	r.Principal.Facts = map[string]string{}
 	r.Resource.Tags = map[string]string{}
 	for k, v := range c.Values {
 		text, _ := v.(string)
@@ -110,7 +110,7 @@ func (c decision) request(t *testing.T) (r *policy.Request, refused bool) {
 		case "aws:userid":
 			r.Principal.ID = text
 		case "aws:PrincipalTag":
-			r.Principal.Tags[tag] = text
+			r.Principal.Facts["aws:PrincipalTag/"+tag] = text
 		case "aws:RequestTag":
 			r.Tags[tag] = text
 		case "aws:ResourceTag":

@@ -85,7 +85,7 @@ func TestInvalidPoliciesAreRejectedAndFailClosed(t *testing.T) {
 				if err == nil || !strings.Contains(err.Error(), c.want) {
 					t.Errorf("%s: got the error %v, want one with %q", effect, err, c.want)
 				}
-				if w := p.Warnings(); w != nil {
+				if w := p.Warnings(nil); w != nil {
 					t.Errorf("%s: got the warnings %q beside the error", effect, w)
 				}
 				want := policy.NoIdentityAllows
@@ -197,7 +197,7 @@ func TestWarnings(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := p.Warnings()
+			got := p.Warnings(nil)
 			for i, want := range c.want {
 				if len(got) != len(c.want) || !strings.Contains(got[i], want) {
 					t.Fatalf("got %q, want %q", got, c.want)
@@ -221,7 +221,7 @@ func FuzzCompile(f *testing.F) {
 		for _, compile := range []func(string) (*policy.Policy, error){policy.CompileQueue, policy.CompileIdentity} {
 			p, err := compile(document)
 			again, _ := compile(document)
-			p.Warnings()
+			p.Warnings(nil)
 			r := sending(t)
 			r.Identity = []*policy.Policy{p}
 			r.Queue = p

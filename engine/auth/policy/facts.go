@@ -2,10 +2,12 @@ package policy
 
 import (
 	"cmp"
+	"iter"
+	"slices"
 	"strings"
 )
 
-// Facts are what AWS knows by itself, but this server knows only if the operator states them in the keys
+// Facts are what AWS knows about an account by itself, but this server knows only if the operator states them in the keys
 // file. They never come from a request. An empty field is unknown.
 type Facts struct {
 	// OrganizationID is the ID of an organization in AWS Organizations, such as "o-a1b2c3d4e5".
@@ -18,11 +20,57 @@ type Facts struct {
 // Accounts maps 12-digit account IDs to their facts.
 type Accounts map[string]Facts
 
-// MissingKey is a condition key for which the server has no value. The zero value means none.
+// States reports whether any account has a value for a condition key.
+func (all Accounts) States(key string) bool {
+	for _, facts := range all {
+		if facts.value(key) != "" {
+			return true
+		}
+	}
+	return false
+}
+
+func (f Facts) value(key string) string {
+	switch {
+	case strings.HasPrefix(key, "aws:Vpce"): // the endpoint's organization is a fact of the principal
+		return ""
+	case strings.HasSuffix(key, "OrgPaths"):
+		return f.OrganizationPath
+	case strings.HasSuffix(key, "OrgID"):
+		return f.OrganizationID
+	}
+	return ""
+}
+
+var (
+	// changedKeys have other values in a request to this server than in the same caller's request to AWS.
+	changedKeys = []string{"aws:SourceIp", "aws:TokenIssueTime", "aws:userid"}
+	// nameKeys have the same values as on AWS if the principal has the name and the type of its IAM identity.
+	nameKeys = []string{"aws:PrincipalArn", "aws:PrincipalType", "aws:username"}
+)
+
+// needsFact reports whether only the operator can supply the key.
+func (k key) needsFact() bool {
+	return k.trait == absent || k.trait == stated || k.name == "aws:PrincipalTag/"
+}
+
+// PrincipalKey returns AWS's spelling of a condition key, and reports whether [Principal].Facts may state it.
+func PrincipalKey(name string) (string, bool) {
+	k, err := findKey(name, 0)
+	isStatable := (k.needsFact() && k.trait != stated) || slices.Contains(changedKeys, k.name) || slices.Contains(nameKeys, k.name)
+	return k.name + k.tag, err == nil && isStatable
+}
+
+// IsNetworkKey reports whether a condition key, in AWS's spelling, describes the network that a request comes from.
+func IsNetworkKey(name string) bool {
+	return !strings.Contains(name, "/") && (strings.Contains(name, "Vpc") || name == "aws:SourceIp" || name == "aws:Ec2InstanceSourcePrivateIPv4")
+}
+
+// MissingKey is a condition key whose value on AWS the server does not know. The zero value means none.
 type MissingKey struct {
 	// Name is the key's name, such as "aws:SourceOrgID".
 	Name string
-	// Account is the account whose [Facts] would supply the value. It is empty if no facts would.
+	// Account is the account whose [Facts] would supply the value. It is empty if no account's would.
 	Account string
 }
 
@@ -35,38 +83,51 @@ func (r *Request) fact(k key) (string, bool) {
 	case "aws:ResourceOrgID", "aws:ResourceOrgPaths":
 		account = r.Resource.Account
 	case "aws:SourceOrgID", "aws:SourceOrgPaths":
+		if r.Principal.Kind != Service { // only a service acts for a source, on AWS too
+			return "", false
+		}
 		account, _ = r.supplied("aws:SourceAccount")
 	}
-	value := r.Accounts[account].OrganizationID
-	if strings.HasSuffix(k.name, "Paths") {
-		value = r.Accounts[account].OrganizationPath
-	}
+	value := r.Accounts[account].value(k.name)
 	if value == "" && r.missed != nil {
 		*r.missed = MissingKey{Name: k.name + k.tag, Account: account}
 	}
 	return value, value != ""
 }
 
-// DependsOnMissingKey returns a condition key without which the queue's policy rejects the action, although
-// some values of the missing keys might make the policy allow it. It returns zero if the policy allows the
-// action, or rejects it whatever those values are.
-func DependsOnMissingKey(r *Request, a Actions) MissingKey {
-	if r.Queue == nil {
-		return MissingKey{}
+// statements yields the statements of the principal's policies, and of the queue's policy if it applies to the action.
+func (r *Request) statements(a Actions) iter.Seq[*Statement] {
+	policies := r.Identity
+	if r.Queue != nil && a&withoutQueue == 0 {
+		policies = append(slices.Clip(policies), r.Queue)
 	}
+	return func(yield func(*Statement) bool) {
+		for _, p := range policies {
+			for i := range p.statements {
+				if !yield(&p.statements[i]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// DependsOnMissingKey returns a condition key without which the policies reject the action, although
+// some values of the missing keys might make them allow it. It returns zero if they allow the
+// action, or reject it whatever those values are. The principal must be a service, or belong to the queue's account.
+func DependsOnMissingKey(r *Request, a Actions) MissingKey {
 	var none, denying, allowing MissingKey
-	allowed := false
-	for i := range r.Queue.statements {
-		s := &r.Queue.statements[i]
+	allowed := r.Principal.Kind == Root
+	for s := range r.statements(a) {
 		switch v, _ := s.evaluate(r, a); {
 		case v == Applies && s.Deny:
-			if denying = s.missingKey(r); denying == none {
+			if denying = s.missingKey(r, true); denying == none {
 				return none
 			}
 		case v == Applies:
 			allowed = true
 		case v == ConditionFails && !s.Deny:
-			allowing = cmp.Or(allowing, s.missingKey(r))
+			allowing = cmp.Or(allowing, s.missingKey(r, false))
 		}
 	}
 	switch {
@@ -78,18 +139,37 @@ func DependsOnMissingKey(r *Request, a Actions) MissingKey {
 	return cmp.Or(denying, allowing)
 }
 
-// missingKey returns the first missing key that works against the caller: its condition holds in a Deny, or
-// fails in an Allow. It returns zero if there is none, or if a condition fails although its keys are known.
-func (s *Statement) missingKey(r *Request) (first MissingKey) {
+// UnenforcedDenial returns a Deny statement that does not apply to the action only because a key is
+// missing, and that key. It returns nil if there is none.
+func UnenforcedDenial(r *Request, a Actions) (*Statement, MissingKey) {
+	for s := range r.statements(a) {
+		if v, _ := s.evaluate(r, a); v == ConditionFails && s.Deny {
+			if key := s.missingKey(r, false); key.Name != "" {
+				return s, key
+			}
+		}
+	}
+	return nil, MissingKey{}
+}
+
+// ExemptsByName reports whether the statement is a Deny that spares the callers that it names.
+func (s *Statement) ExemptsByName() bool {
+	return s.Deny && (s.exceptPrincipals || slices.ContainsFunc(s.conditions, func(c condition) bool { return c.negated && slices.Contains(nameKeys, c.key.name) }))
+}
+
+// missingKey returns the first missing key whose condition has the given result. It returns zero if there
+// is none, or if a condition fails although its keys are known.
+func (s *Statement) missingKey(r *Request, result bool) (first MissingKey) {
 	for i := range s.conditions {
 		var missed MissingKey
 		probe := *r
 		probe.missed = &missed
+		probe.comparedBytes = 0
 		holds := s.conditions[i].holds(&probe)
 		if !holds && missed.Name == "" {
 			return MissingKey{}
 		}
-		if holds == s.Deny {
+		if holds == result {
 			first = cmp.Or(first, missed)
 		}
 	}

@@ -38,7 +38,7 @@ const (
 	caller       // identifies the caller or its origin, so it can restrict a public statement
 	tagged       // is a prefix that a tag name follows
 	stated       // has a value only for an account whose [Facts] the operator has stated
-	absent       // is valid on AWS, but never present in a request to this server
+	absent       // is valid on AWS, but has a value only in a principal's facts
 )
 
 // keys are the condition keys that apply to SQS and SNS.
@@ -122,10 +122,18 @@ func findKey(name string, s syntax) (key, error) {
 
 // value returns the value of a single-valued condition key, and reports whether the request has that key.
 func (r *Request) value(k key) (string, bool) {
-	if k.trait == absent || k.trait == stated {
+	who := &r.Principal
+	if len(who.Facts) > 0 {
+		if value, ok := findTag(who.Facts, k.name+k.tag); ok {
+			return value, value != ""
+		}
+	}
+	if k.needsFact() {
 		return r.fact(k)
 	}
-	who := &r.Principal
+	if r.missed != nil && who.Kind != Service && slices.Contains(changedKeys, k.name) {
+		*r.missed = MissingKey{Name: k.name}
+	}
 	signed := who.Kind != Anonymous
 	switch k.name {
 	case "aws:CurrentTime":
@@ -143,8 +151,6 @@ func (r *Request) value(k key) (string, bool) {
 		return strconv.FormatBool(who.Kind == Service), signed
 	case "aws:PrincipalServiceName":
 		return who.Name, who.Kind == Service
-	case "aws:PrincipalTag/":
-		return findTag(who.Tags, k.tag)
 	case "aws:PrincipalType":
 		return principalTypes[who.Kind], who.Kind != Service
 	case "aws:userid":

@@ -35,12 +35,14 @@ type Principal struct {
 	// Role is the ARN of a session's role, with its path.
 	Role string
 	// ID is stable and never reused.
-	ID   string
-	Tags map[string]string
+	ID string
+	// Facts maps condition keys to the values that the operator has stated for this principal. An empty
+	// value states that its requests lack the key on AWS too. See [PrincipalKey] for the keys.
+	Facts map[string]string
 }
 
 // ParsePrincipal parses an ARN, a service name or "anonymous". The result has
-// no ID and no tags, and a role has no path: a session's ARN does not include
+// no ID and no facts, and a role has no path: a session's ARN does not include
 // it.
 func ParsePrincipal(text string) (Principal, error) {
 	if text == "anonymous" {

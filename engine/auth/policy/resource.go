@@ -108,3 +108,21 @@ func cutAtColon(text string, s syntax) (before, after string, found bool) {
 	}
 	return text, "", false
 }
+
+// AllowsOutside returns the account and region of the first resource in an Allow statement that is outside
+// the given account and region, as a phrase. It returns "" if there is none.
+func (p *Policy) AllowsOutside(account, region string) string {
+	readable := strings.NewReplacer(anyText, "*", anyOne, "?").Replace
+	for i := range p.statements {
+		s := &p.statements[i]
+		if s.Deny || s.exceptResources {
+			continue
+		}
+		for _, resource := range s.resources {
+			if !match(resource.account.text, account) || !match(resource.region.text, region) {
+				return readable("account " + resource.account.text + ", region " + resource.region.text)
+			}
+		}
+	}
+	return ""
+}

@@ -7,8 +7,10 @@ import (
 )
 
 // Warnings describes likely mistakes in a valid policy, such as statements that make a queue public, lock
-// everybody out or never apply.
-func (p *Policy) Warnings() []string {
+// everybody out or never apply. isStated reports whether the keys file states a condition key for any account
+// or principal. Nil means that it states none.
+func (p *Policy) Warnings(isStated func(key string) bool) []string {
+	isMissing := func(k key) bool { return k.needsFact() && (isStated == nil || !isStated(k.name+k.tag)) }
 	var all []string
 	public := p.Public()
 	for i := range p.statements {
@@ -16,7 +18,7 @@ func (p *Policy) Warnings() []string {
 		if s.invalid {
 			continue
 		}
-		for _, w := range s.warnings(slices.Contains(public, s)) {
+		for _, w := range s.warnings(slices.Contains(public, s), isMissing) {
 			all = append(all, s.String()+": "+w)
 		}
 	}
@@ -26,7 +28,7 @@ func (p *Policy) Warnings() []string {
 // userPath matches the ARN of an IAM user that has a path.
 var userPath = regexp.MustCompile(`:user/.+/`)
 
-func (s *Statement) warnings(isPublic bool) []string {
+func (s *Statement) warnings(isPublic bool, isMissing func(key) bool) []string {
 	var all []string
 	warn := func(format string, a ...any) { all = append(all, fmt.Sprintf(format, a...)) }
 	if s.actions == 0 {
@@ -44,7 +46,7 @@ func (s *Statement) warnings(isPublic bool) []string {
 	if slices.ContainsFunc(s.principals, func(w principalPattern) bool { return w.kind == onePrincipal && userPath.MatchString(w.name) }) {
 		warn("it names a user by a path, but users on this server have no path")
 	}
-	never := func(c condition) bool { return c.key.trait == absent && !c.holdsForPresence(false) }
+	never := func(c condition) bool { return c.key.trait == absent && isMissing(c.key) && !c.holdsForPresence(false) }
 	if i := slices.IndexFunc(s.conditions, never); i >= 0 {
 		warn("no request to this server has %s, so it never applies", s.conditions[i].key.name)
 		return all
@@ -55,11 +57,11 @@ func (s *Statement) warnings(isPublic bool) []string {
 	for i := range s.conditions {
 		c := &s.conditions[i]
 		switch {
-		case c.key.trait == absent && s.Deny:
+		case c.key.trait == absent && isMissing(c.key) && s.Deny:
 			warn("no request to this server has %s, so it denies even the callers that it should exempt", c.key.name)
-		case c.key.trait == absent:
+		case c.key.trait == absent && isMissing(c.key):
 			warn("no request to this server has %s, so the condition keeps nobody out", c.key.name)
-		case c.key.trait == stated:
+		case c.key.trait == stated && isMissing(c.key):
 			warn(`%s has a value only if the keys file states the account's organization under "accounts:"`, c.key.name)
 		case c.key.list && c.each == single && !c.null:
 			warn("%s has several values and needs ForAllValues or ForAnyValue", c.key.name)

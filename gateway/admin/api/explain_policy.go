@@ -4,6 +4,7 @@ import (
 	"queues/compat"
 	"queues/compat/explain"
 	"queues/engine"
+	"queues/engine/auth"
 	"queues/engine/auth/keyring"
 	"queues/engine/auth/policy"
 	"queues/engine/base/arn"
@@ -61,7 +62,7 @@ func explainPolicy(r *request, resource policy.Resource, document string) (any, 
 		if err != nil && in.Policy != nil { // a stored policy applies even if it has errors
 			return nil, jsonapi.Invalid("The policy is not valid: %.500s.", err)
 		}
-		out.Warnings = asked.Queue.Warnings()
+		out.Warnings = asked.Queue.Warnings(auth.StatedKeys(r.api.engine))
 	}
 	out.Decision = explain.Decide(asked)
 	return out, nil

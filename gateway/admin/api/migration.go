@@ -94,6 +94,19 @@ func resumeAccount(r *request) (any, error) {
 	return nil, r.api.o.Account.Resume(r.ctx, r.who)
 }
 
+func checkAccount(r *request) (any, error) {
+	if err := r.decode(&struct{}{}); err != nil {
+		return nil, err
+	}
+	r.markUnchanged()
+	findings, err := r.api.o.Account.Check(r.ctx, r.who)
+	out := apitypes.AccountFindings{Findings: []apitypes.AccountFinding{}}
+	for _, f := range findings {
+		out.Findings = append(out.Findings, apitypes.AccountFinding{Type: f.Type, Name: f.Name, Finding: f.Finding})
+	}
+	return out, err
+}
+
 func switchTopic(r *request) (any, error) {
 	var in apitypes.Switch
 	if err := r.decode(&in); err != nil {

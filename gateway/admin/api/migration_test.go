@@ -24,7 +24,7 @@ func (e *env) attachAccount() {
 
 func TestAttachedResourcesCannotBeChanged(t *testing.T) {
 	t.Parallel()
-	e := newEnv(t)
+	e := setup{keys: true}.start(t).as("*", "queue:Operate")
 	e.attachAccount()
 	e.awsAccount.TakeCalls()
 	for _, call := range [][3]string{

@@ -257,6 +257,41 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         '413': {$ref: '#/components/responses/TooLarge'}
         <<: *errors
+  /api/migration/account/check:
+    parameters: [{$ref: '#/components/parameters/in'}]
+    post:
+      operationId: checkAccount
+      summary: Check where calls through this server would differ from direct calls to the attached account
+      description: >-
+        It evaluates the imported policies for the principals of the keys file, and tests the permission to publish. checkUpstream has the remaining checks of a queue.
+        It changes nothing on AWS. Requires queue:Operate.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, additionalProperties: false}}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [findings]
+                properties:
+                  findings:
+                    type: array
+                    items:
+                      type: object
+                      additionalProperties: false
+                      required: [level, text]
+                      properties:
+                        type: {type: string, enum: [queue, topic], description: Absent for a finding about the whole account.}
+                        name: {type: string}
+                        level: {type: string, enum: [ok, note, stop]}
+                        text: {type: string}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
   /api/topics/{topic}/upstream/switch:
     parameters: [{$ref: '#/components/parameters/topic'}, {$ref: '#/components/parameters/in'}]
     post:
@@ -2152,6 +2187,7 @@ components:
       properties:
         settings: {$ref: '#/components/schemas/Settings'}
         attributes: {type: object, additionalProperties: {type: string}, description: "SQS attributes, as in SetQueueAttributes. `settings` take precedence."}
+        allowTopic: {type: string, description: "A topic's ARN. It appends a statement that lets the topic send to the queue's policy, unless the policy has that statement."}
         tags: {type: object, additionalProperties: {type: string, nullable: true}, description: Null removes a tag.}
         paused: {type: boolean}
         dryRun: {type: boolean}

@@ -111,6 +111,7 @@ var matrix = map[string]struct{ request, needs string }{
 	"getMigration":   {"GET /migration", "sqs:ListQueues"},
 	"attachAccount":  {"PUT /migration/account?" + inAttachable + " {}", "queue:Operate sqs:ListQueues"},
 	"detachAccount":  {"DELETE /migration/account?force=true", "queue:Operate"},
+	"checkAccount":   {"POST /migration/account/check {}", "queue:Operate"},
 	"resumeAccount":  {"POST /migration/account/resume {}", "queue:Operate"},
 	"switchTopic":    {"POST /topics/news/upstream/switch?" + inAttachable + ` {"to":"local"}`, "queue:Operate sns:SetTopicAttributes@news"},
 	"getUpstream":    {"GET /queues/moved/upstream", "sqs:GetQueueAttributes@moved"},

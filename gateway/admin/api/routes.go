@@ -98,6 +98,7 @@ var handlers = map[string]handler{
 	"attachAccount":  forOperators(attachAccount),
 	"detachAccount":  forOperators(detachAccount),
 	"resumeAccount":  forOperators(resumeAccount),
+	"checkAccount":   forOperators(checkAccount),
 	"switchTopic":    forOperators(switchTopic),
 	"getUpstream":    getUpstream,
 	"putUpstream":    putUpstream,

@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"queues/compat"
+	"queues/compat/topics"
 	"queues/engine"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
 )
 
 func inSeconds(d time.Duration) *int { return new(int(d / time.Second)) }
@@ -55,6 +57,10 @@ func updateQueue(r *request) (any, error) {
 	u.Paused = in.Paused
 	u.DryRun = in.DryRun
 	u.Attributes = in.Attributes
+	u.AllowTopic = in.AllowTopic
+	if _, ok := topics.ParseTopicARN(in.AllowTopic); !ok && in.AllowTopic != "" {
+		return nil, jsonapi.Invalid("The field allowTopic must be the ARN of a topic.")
+	}
 	u.Tags, u.Untag = splitTags(in.Tags)
 	stats, err := g.Stats(r.ctx)
 	if err != nil {

@@ -42,6 +42,18 @@ type NotImported struct {
 	Error string `json:"error"`
 }
 
+// AccountFindings are the result of the attached account's check.
+type AccountFindings struct {
+	Findings []AccountFinding `json:"findings"`
+}
+
+// AccountFinding is a finding about a queue or a topic. Type and Name are empty if it concerns the whole account.
+type AccountFinding struct {
+	Type upstream.ResourceType `json:"type,omitempty"`
+	Name string                `json:"name,omitempty"`
+	upstream.Finding
+}
+
 // AttachAccount is the request to attach an account.
 type AttachAccount struct {
 	Profile  string `json:"profile,omitempty"`

@@ -117,6 +117,8 @@ type QueueUpdate struct {
 	Tags       map[string]*string `json:"tags,omitempty"`
 	Paused     *bool              `json:"paused,omitempty"`
 	DryRun     bool               `json:"dryRun,omitempty"`
+	// AllowTopic is the ARN of a topic. The queue's policy gets a statement that lets the topic send, unless it has that statement.
+	AllowTopic string `json:"allowTopic,omitempty"`
 }
 
 // QueueUpdated says what an update has changed, or would change.

@@ -1,0 +1,162 @@
+package account
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/engine/auth/policy"
+	"queues/engine/topic"
+	"queues/engine/upstream"
+	"queues/protocol"
+	"queues/protocol/sns"
+)
+
+// Finding is a result of [Service.Check]. Its resource name is zero if it concerns the whole account.
+type Finding struct {
+	upstream.ResourceName
+	upstream.Finding
+}
+
+// findings collects the results for one resource.
+type findings []upstream.Finding
+
+// add appends a finding, unless it is a repetition.
+func (f *findings) add(level upstream.Level, format string, args ...any) {
+	if found := (upstream.Finding{Level: level, Text: fmt.Sprintf(format, args...)}); !slices.Contains(*f, found) {
+		*f = append(*f, found)
+	}
+}
+
+func (f findings) of(resource upstream.ResourceName) (all []Finding) {
+	for _, one := range f {
+		all = append(all, Finding{ResourceName: resource, Finding: one})
+	}
+	return all
+}
+
+// Check reports where calls through this server would behave differently from direct calls to the attached
+// account, judging by the last sync and the keys file. It covers all queues and topics, including those that
+// a policy hides from who, so it requires queue:Operate. It changes nothing on AWS.
+// [upstream.Service.CheckQueue] has the checks that also apply to a queue without an attached account.
+func (s *Service) Check(ctx context.Context, who engine.Principal) ([]Finding, error) {
+	a, err := s.requireAttached(ctx, who)
+	if err != nil {
+		return nil, err
+	}
+	queues, topics, err := s.localResources(ctx, a.Namespace())
+	if err != nil {
+		return nil, err
+	}
+	access := s.newAccessCheck(a.Namespace())
+	general := s.checkAccount(a, queues)
+	access.checkPrincipals(&general)
+	all := general.of(upstream.ResourceName{})
+	for _, state := range s.attachment.CachedResources() {
+		var f findings
+		if state.Error != "" {
+			const text = `It cannot be imported: %s. Correct that on AWS, and run "queues migrate attach" again.`
+			f.add(upstream.Stop, text, state.Error)
+		}
+		all = append(all, f.of(state.ResourceName)...)
+	}
+	for _, q := range queues {
+		var f findings
+		access.checkResource(&f, policy.SQS, q.Name.Name, q.Tags, compat.PolicyOf(q))
+		all = append(all, f.of(queueResource(q.Name.Name))...)
+	}
+	c, err := s.connect()
+	if err != nil {
+		return all, nil //nolint:nilerr // the account's findings have the reason
+	}
+	defer waitForAWS(who.Request)()
+	ctx, cancel := context.WithTimeout(ctx, operatorWait)
+	defer cancel()
+	ofTopics := make([]findings, len(topics))
+	err = inParallel(parallelImports, len(topics), func(i int) error {
+		t := topics[i]
+		access.checkResource(&ofTopics[i], policy.SNS, t.Name.Name, t.Tags, t.Attributes[topic.Policy])
+		return c.checkTopic(ctx, &ofTopics[i], t.Name)
+	})
+	for i, t := range topics {
+		all = append(all, ofTopics[i].of(topicResource(t.Name.Name))...)
+	}
+	return all, err
+}
+
+func (s *Service) checkAccount(a upstream.Account, queues []*engine.Queue) (f findings) {
+	if problem := s.accountProblem(a); problem != "" {
+		f.add(upstream.Stop, "%s", problem)
+	}
+	switch {
+	case a.TopicsError == (&DeniedError{Permission: "sns:ListTopics"}).Error():
+		f.add(upstream.Stop, "Topics cannot be imported: %s.", a.TopicsError)
+	case a.TopicsError != "":
+		f.add(upstream.Note, "Topics cannot be imported, so the application must not call SNS through this server: %s.", a.TopicsError)
+	}
+	if !s.engine.HasAuthorizer() {
+		f.add(upstream.Stop, "This server has no access keys, so anyone who reaches it can change or delete resources on AWS. Start it with --keys.")
+	}
+	isPlain := func(q *engine.Queue) bool {
+		encrypts, err := s.engine.Encrypts(q)
+		return !encrypts && err == nil
+	}
+	if slices.ContainsFunc(queues, isPlain) {
+		f.add(upstream.Note, "Unlike SQS by default, this server stores the messages of some queues in plain text. See --encryption-keys.")
+	}
+	return f
+}
+
+// checkTopic checks that the server can forward a topic's publishes, and could deliver them itself.
+func (c *connection) checkTopic(ctx context.Context, f *findings, name topic.Name) error {
+	t, err := c.findTopic(ctx, name)
+	if err != nil || t.Topic == nil {
+		return err
+	}
+	state, err := c.attachment.Resource(ctx, topicResource(name.Name))
+	if err != nil {
+		return err
+	}
+	// An empty batch is invalid, so it tests the permission without publishing.
+	in := &sns.PublishBatchInput{TopicARN: &t.ARN, Entries: []sns.PublishBatchRequestEntry{}}
+	_, err = read[sns.PublishBatchOutput](ctx, c, sns.Service, sns.PublishBatch, in)
+	denied, isDenied := errors.AsType[*DeniedError](err)
+	switch {
+	case isDenied:
+		f.add(upstream.Stop, "%v, and make sure that the topic's policy admits that role.", denied)
+	case err == nil || IsPermanent(err):
+		err = nil
+		f.add(upstream.OK, "Subscribed queues: %d.", len(t.Subscriptions()))
+	default:
+		f.add(upstream.Stop, "It is unknown whether the server may publish on AWS: %s. Repeat the check.", textOf(err))
+	}
+	c.recordPublish(ctx, state, err)
+	if key := t.Attributes[topic.KMSMasterKeyID]; key != "" {
+		f.add(upstream.Note, "It is encrypted under %s, so the server's credentials need kms:Decrypt and kms:GenerateDataKey.", protocol.Clip(key, 200))
+	}
+	for _, reason := range state.AWSOnly {
+		level := upstream.Note
+		if reason.IsTemporary {
+			level = upstream.Stop
+		}
+		f.add(level, "It stays in proxy. %s", reason.Text)
+	}
+	if len(state.AWSOnly) > 0 {
+		return nil
+	}
+	for _, queue := range queuesOf(t) {
+		q, err := c.findQueue(ctx, queue)
+		switch {
+		case err != nil:
+			return err
+		case q == nil:
+			f.add(upstream.Note, "It stays in proxy, because its queue %s does not exist or has not been imported.", queue.Name)
+		case !c.o.Topics.QueueAllows(ctx, name, q):
+			f.add(upstream.Stop, "%s", c.policyBlocker(ctx, t, queue))
+		}
+	}
+	return nil
+}

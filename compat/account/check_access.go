@@ -1,0 +1,179 @@
+package account
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"queues/engine"
+	"queues/engine/auth/keyring"
+	"queues/engine/auth/policy"
+	"queues/engine/base/arn"
+	"queues/engine/upstream"
+)
+
+const (
+	// messageActions are the actions without which an application cannot use a queue or a topic.
+	messageActions = policy.SendMessage | policy.ReceiveMessage | policy.DeleteMessage | policy.ChangeMessageVisibility |
+		policy.GetQueueAttributes | policy.GetQueueURL | policy.Publish
+	// switchActions are what an operator needs to switch a queue or a topic.
+	switchActions = policy.GetQueueAttributes | policy.SetQueueAttributes | policy.SetTopicAttributes
+)
+
+// checkedActions has the actions of each service that name a resource, with the most important first.
+var checkedActions = map[policy.ServiceID][]policy.Actions{
+	policy.SQS: {
+		policy.SendMessage, policy.ReceiveMessage, policy.DeleteMessage, policy.ChangeMessageVisibility, policy.GetQueueAttributes, policy.GetQueueURL,
+		policy.CreateQueue, policy.SetQueueAttributes, policy.PurgeQueue, policy.DeleteQueue, policy.ListQueueTags, policy.TagQueue, policy.UntagQueue,
+		policy.AddPermission, policy.RemovePermission, policy.ListDeadLetterSourceQueues,
+		policy.StartMessageMoveTask, policy.CancelMessageMoveTask, policy.ListMessageMoveTasks,
+	},
+	policy.SNS: {
+		policy.Publish, policy.Subscribe, policy.GetTopicAttributes, policy.CreateTopic, policy.SetTopicAttributes, policy.DeleteTopic,
+		policy.ListSubscriptionsByTopic, policy.Unsubscribe, policy.GetSubscriptionAttributes, policy.SetSubscriptionAttributes,
+		policy.ListTopicTags, policy.TagTopic, policy.UntagTopic, policy.AddTopicPermission, policy.RemoveTopicPermission,
+	},
+}
+
+// checkedCaller is one identity with which a principal of the keys file makes requests.
+type checkedCaller struct {
+	*keyring.Principal
+	who policy.Principal
+	// onlySwitches is true for an operator who has no credentials for the SQS and SNS APIs.
+	onlySwitches bool
+}
+
+// accessCheck finds the calls that AWS may allow, but that this server denies under the same policies.
+type accessCheck struct {
+	space    engine.Namespace
+	callers  []checkedCaller
+	accounts policy.Accounts
+	hasTLS   bool
+	now      time.Time
+}
+
+func (s *Service) newAccessCheck(space engine.Namespace) *accessCheck {
+	c := &accessCheck{space: space, hasTLS: s.o.HasTLS, now: s.attachment.Now()}
+	if s.o.Principals == nil {
+		return c
+	}
+	c.accounts = s.o.Accounts()
+	for _, p := range s.o.Principals() {
+		if p.Who.Account != space.Account {
+			continue
+		}
+		hasSessions := len(p.Trust) > 0 || slices.ContainsFunc(p.Tokens, (*keyring.Token).IsForEndpoint)
+		if hasSessions {
+			c.callers = append(c.callers, checkedCaller{Principal: p, who: p.AsRole("endpoint")})
+		}
+		if len(p.Keys) > 0 || slices.Contains(p.Roles.Names, "operator") {
+			c.callers = append(c.callers, checkedCaller{Principal: p, who: p.Who, onlySwitches: len(p.Keys) == 0})
+		}
+	}
+	return c
+}
+
+func (c *accessCheck) checkPrincipals(f *findings) {
+	for _, caller := range c.callers {
+		for _, key := range slices.Sorted(maps.Keys(caller.who.Facts)) {
+			if policy.IsNetworkKey(key) && caller.who.Facts[key] != "" {
+				const text = "The keys file states %s for %s, so that condition no longer restricts the network from which it calls. Use a firewall, or --from for an endpoint token."
+				f.add(upstream.Note, text, key, caller.Name())
+			}
+		}
+		for _, p := range caller.Policies {
+			if outside := p.AllowsOutside(c.space.Account, c.space.Region); outside != "" {
+				const text = "The policy of %s names a resource in %s, but this server forwards only the calls for account %s in %s. " +
+					"Give the application a separate client that calls AWS for that resource, and remove it from the policy in the keys file."
+				f.add(upstream.Stop, text, caller.Name(), outside, c.space.Account, c.space.Region)
+			}
+		}
+	}
+}
+
+// transport supplies aws:SecureTransport.
+type transport struct{ isSecure bool }
+
+func (t transport) Value(key string) (string, bool) {
+	return strconv.FormatBool(t.isSecure), key == "aws:SecureTransport"
+}
+
+// checkResource evaluates the policies for each caller and action on a queue or topic. document is the
+// resource's policy, or empty.
+func (c *accessCheck) checkResource(f *findings, service policy.ServiceID, name string, tags map[string]string, document string) {
+	r := policy.Request{Time: c.now, Accounts: c.accounts, Resource: policy.Resource{
+		Service: service, Partition: arn.Partition(c.space.Region), Region: c.space.Region, Account: c.space.Account, Name: name, Tags: tags,
+	}}
+	if document != "" {
+		r.Queue, _ = policy.CompileQueue(document) // a stored policy applies even if it has errors
+	}
+	// Each cause is reported once per principal, with the first action that it affects.
+	reported := map[string]bool{}
+	for _, action := range checkedActions[service] {
+		r.Actions = action
+		report := func(level upstream.Level, caller checkedCaller, cause, remedy string) {
+			if id := string(level) + caller.Name() + cause; !reported[id] {
+				reported[id] = true
+				f.add(level, "For %s by %s, %s. %s", action, caller.Name(), cause, remedy)
+			}
+		}
+		c.checkAction(r, report)
+	}
+}
+
+func (c *accessCheck) checkAction(r policy.Request, report func(level upstream.Level, caller checkedCaller, cause, remedy string)) {
+	type denial struct {
+		caller    checkedCaller
+		statement *policy.Statement
+	}
+	var byName []denial
+	isUsable := false
+	for _, caller := range c.callers {
+		if caller.onlySwitches && r.Actions&switchActions == 0 {
+			continue
+		}
+		r.Principal = caller.who
+		r.Identity = caller.Policies
+		r.Values = transport{isSecure: c.hasTLS}
+		plain := policy.Decide(&r)
+		r.Values = transport{isSecure: true}
+		d := policy.Decide(&r)
+		withoutResourcePolicy := r
+		withoutResourcePolicy.Queue = nil
+		switch key := policy.DependsOnMissingKey(&r, r.Actions); {
+		case d.Allowed && !plain.Allowed:
+			report(upstream.Stop, caller, "a policy requires aws:SecureTransport, but this server has no TLS", "Start it with --tls-cert, or with --trusted-proxies behind a proxy that has TLS.")
+		case d.Allowed:
+			isUsable = isUsable || !caller.onlySwitches
+			if statement, key := policy.UnenforcedDenial(&r, r.Actions); statement != nil {
+				report(upstream.Note, caller, "a Deny that AWS may apply has no effect without the value of "+key.Name, remedyFor(key))
+			}
+		case key.Name != "":
+			report(upstream.Stop, caller, "this server denies the call, because it does not know the value that "+key.Name+" has on AWS", remedyFor(key))
+		case d.Reason == policy.QueueDenies && d.Statement.ExemptsByName() && policy.Decide(&withoutResourcePolicy).Allowed:
+			byName = append(byName, denial{caller, d.Statement})
+		}
+	}
+	// Such a denial is probably intended if it exempts another principal, or does not affect messages.
+	for _, d := range byName {
+		level := upstream.Note
+		if (!isUsable && r.Actions&messageActions != 0) || d.caller.onlySwitches {
+			level = upstream.Stop
+		}
+		report(level, d.caller, d.statement.String()+" of the resource's policy denies the call, because it does not exempt "+d.caller.who.ARN,
+			`If it exempts the caller's IAM identity, give the principal that name or state aws:PrincipalArn under its "facts:" in the keys file. `+
+				"Otherwise exempt the principal in the policy on AWS, or remove its permission.")
+	}
+}
+
+// remedyFor returns a sentence that says how to supply a missing key.
+func remedyFor(key policy.MissingKey) string {
+	if key.Account != "" {
+		return "State the organization of account " + key.Account + ` under "accounts:" in the keys file.`
+	}
+	if _, ok := policy.PrincipalKey(key.Name); ok {
+		return `State it under the principal's "facts:" in the keys file, as "" if it has none.`
+	}
+	return "Remove that condition from the policy on AWS."
+}
