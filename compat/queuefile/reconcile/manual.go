@@ -37,7 +37,7 @@ func (p *planner) changedByHand(r *resource, key string, declared settings) bool
 // file, they exclude the settings that were changed by hand, because such a change may be what keeps
 // messages from being lost, and nobody has asked to revert it.
 func (p *planner) withoutManualChanges(r *resource, diffs []Difference, declared settings) []Difference {
-	if p.request.manualChanges != keepManual {
+	if p.request.manualChanges == revertSafely {
 		return diffs
 	}
 	return slices.DeleteFunc(diffs, func(d Difference) bool {

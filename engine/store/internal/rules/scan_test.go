@@ -120,7 +120,9 @@ func TestOverdueMessageGetsItsTurn(t *testing.T) {
 		"behind many that have just failed": {[]row{{n: 3 * rules.MaxLateSkips, receives: late, age: time.Hour, justReceived: true}, overdue, {n: 50}}, 3*rules.MaxLateSkips + 1},
 		"that was parked":                   {[]row{{receives: late, age: time.Hour, key: 7, parked: true}, {n: 50}}, 1},
 		"of a noisy group, behind quiet poison": {[]row{
-			{receives: late, age: time.Hour, group: "noisy"}, {receives: late}, {n: 50, group: "noisy"},
+			{receives: late, age: time.Hour, group: "noisy"},
+			{receives: late},
+			{n: 50, group: "noisy"},
 			{n: rules.NoisyInFlight, group: "noisy", inFlight: time.Hour},
 		}, 1},
 	} {

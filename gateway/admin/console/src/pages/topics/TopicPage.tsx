@@ -108,7 +108,7 @@ function Published({ topic: { history, createdAt } }: { topic: Topic }) {
 /** Shows the topic's notice, unless the row of a subscription already shows it. */
 function TopicNotice({ topic: { name, can, notice, subscriptions } }: { topic: Topic }) {
   const { run, error } = useAction()
-  if (!notice || subscriptions.some((s) => s.notice?.text === notice.text)) return null
+  if (!notice || subscriptions.some(s => s.notice?.text === notice.text)) return null
   const dismiss = () =>
     run(async () => {
       await api('post', '/api/topics/{topic}/dismiss', { topic: name, body: {} })
