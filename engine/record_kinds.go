@@ -17,6 +17,7 @@ const (
 	HandleKeysRecord       = "handle-keys"
 	KeyUseRecord           = "key-use"
 	SignedOutRecord        = "signed-out"
+	StoreIdentityRecord    = "store-identity"
 	SubscriptionRecord     = "subscription"
 	TopicDropsRecord       = "topic-drops"
 	TopicEndpointRecord    = "topic-endpoint"
@@ -69,6 +70,7 @@ var recordKinds = map[string]RecordKind{
 	DeclaredRecord:         {},
 	KeyUseRecord:           {},
 	SignedOutRecord:        {},
+	StoreIdentityRecord:    {},
 	TopicDropsRecord:       {},
 	UpstreamRecord:         {},
 	UpstreamPulledRecord:   {},

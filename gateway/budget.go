@@ -53,5 +53,8 @@ func (s *Server) ReserveMemory(bytes int64) bool {
 	return s.memory.reserveWithin(s.memory.limit/2, bytes)
 }
 
-// ReleaseMemory frees bytes that ReserveMemory has reserved.
+// ForceMemory is like ReserveMemory for bytes that are already allocated, so it counts them even if they do not fit.
+func (s *Server) ForceMemory(bytes int64) { s.memory.force(bytes) }
+
+// ReleaseMemory frees bytes that ReserveMemory or ForceMemory has reserved.
 func (s *Server) ReleaseMemory(bytes int64) { s.memory.release(bytes) }

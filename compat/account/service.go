@@ -98,7 +98,7 @@ func (s *Service) unusable(a upstream.Account) string {
 	case s.o.Forbidden != "":
 		return "this server does not call the attached AWS account, because " + s.o.Forbidden
 	case a.Paused:
-		return `the attached AWS account is paused because the data was restored. If this server replaces the original, run "queues migrate resume"`
+		return `the attached AWS account is paused because the data was copied or restored. If this server replaces the original, run "queues migrate resume"`
 	case a.Detaching:
 		return `the AWS account is being detached. If that was interrupted, run "queues migrate detach" again`
 	}

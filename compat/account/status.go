@@ -216,7 +216,7 @@ func (b *statusBuilder) queueAdvice(q *engine.Queue, u upstream.Status, facts qu
 	cannotPull := b.o.Upstreams.CannotPull(q)
 	switch {
 	case u.Paused:
-		block("Its upstream is paused because the data was restored.")
+		block("Its upstream is paused because the data was copied or restored.")
 		advice.Next = "queues migrate resume"
 		if !isAttached {
 			advice.Next += " " + name

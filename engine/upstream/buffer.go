@@ -117,11 +117,16 @@ func (l *link) buffer(ctx context.Context, a pollResult) {
 		l.o.Memory.Release(size)
 		return
 	}
+	l.unfinished.begin()
 	l.buffered.add(b)
-	l.group.Go(func(ctx context.Context) {
+	isStarted := l.group.Go(func(ctx context.Context) {
+		defer l.unfinished.end()
 		defer l.o.Memory.Release(size)
 		l.expireBuffered(ctx, b, expires)
 	})
+	if !isStarted {
+		l.unfinished.end()
+	}
 }
 
 // expireBuffered waits until expires, and then makes the rest of a buffered batch visible upstream again.
@@ -183,14 +188,17 @@ func sizeOf(messages []Received) (bytes int64) {
 	return bytes
 }
 
-// Memory is the budget that buffered messages count against. It must be safe for concurrent use.
+// Memory is the budget that pulled and buffered messages count against. It must be safe for concurrent use.
 type Memory interface {
 	// Reserve takes bytes from the budget, and reports whether they fit.
 	Reserve(bytes int64) bool
+	// Force takes bytes even if they do not fit, for messages that are in memory already.
+	Force(bytes int64)
 	Release(bytes int64)
 }
 
 type unlimitedMemory struct{}
 
 func (unlimitedMemory) Reserve(int64) bool { return true }
+func (unlimitedMemory) Force(int64)        {}
 func (unlimitedMemory) Release(int64)      {}

@@ -132,7 +132,7 @@ func PullRisks(q *engine.Queue) (risks []string) {
 		risks = append(risks, "It is a FIFO queue with a delay, so pulled messages can be delayed twice, and the switch to local must be forced.")
 	}
 	if q.Redrive != nil && q.Redrive.MaxReceives < minReceives {
-		const text = "Its maxReceiveCount is %d. With less than %d, a restart of this server can dead-letter a batch that no consumer has seen."
+		const text = "Its maxReceiveCount is %d. With less than %d, a crash of this server can dead-letter a batch that no consumer has seen."
 		risks = append(risks, fmt.Sprintf(text, q.Redrive.MaxReceives, minReceives))
 	}
 	return risks
@@ -330,7 +330,7 @@ func (s *Service) check(ctx context.Context, q *engine.Queue, client Client, for
 		f.add(Stop, "This server cannot read its own queues: %s.", textOf(err))
 		return f
 	}
-	return Check(ctx, client, subject)
+	return Check(ctx, retryingClient{client}, subject)
 }
 
 // CheckQueue returns the obstacles and warnings for pulling a queue's messages from its upstream to this

@@ -47,6 +47,15 @@ func (l *link) setVisibility(ctx context.Context, messages []Received, timeout t
 	return retryEntries(ctx, l.Service, changes, l.remote().ChangeVisibility)
 }
 
+// deleteMessages deletes messages upstream, with retries. It returns one error or nil per message.
+func (l *link) deleteMessages(messages []Received) []error {
+	handles := make([]string, len(messages))
+	for i := range messages {
+		handles[i] = messages[i].Handle
+	}
+	return retryEntries(l.finishing, l.Service, handles, l.remote().Delete)
+}
+
 // extendClaim restarts the upstream visibility timeout of a batch, and updates its claimEnds.
 func (l *link) extendClaim(ctx context.Context, b *batch) error {
 	asked := l.clock.Now()
@@ -210,25 +219,26 @@ func (k *committer) toLocalMessage(m Received, waited time.Duration) engine.NewM
 	}
 }
 
-// deleteUpstream deletes a committed batch from the upstream, and reports whether all its messages are
-// certainly gone. Any remaining message is redelivered and then skipped.
-func (k *committer) deleteUpstream(b *batch) (allGone bool) {
-	handles := make([]string, len(b.messages))
-	for i := range b.messages {
-		handles[i] = b.messages[i].Handle
-	}
-	outcomes := retryEntries(k.finishing, k.Service, handles, k.remote().Delete)
+// deleteUpstream deletes a committed batch from the upstream. It returns the messages for which another attempt
+// may succeed, and reports whether all messages are certainly gone. A redelivered message is skipped.
+func (k *committer) deleteUpstream(b *batch) (failed []Received, allGone bool) {
+	outcomes := k.deleteMessages(b.messages)
 	// After the claim expires, SQS may acknowledge a delete and still redeliver the message.
-	if !k.clock.Now().Before(b.claimEnds) {
-		return false
-	}
-	k.noteOutcome(stepDelete, cmp.Or(outcomes...))
+	isClaimed := k.clock.Now().Before(b.claimEnds)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for i, outcome := range outcomes {
-		if outcome == nil {
+		switch {
+		case outcome == nil && isClaimed:
 			k.deleted[b.messages[i].ID] = true
+		case isTransient(outcome), errors.Is(outcome, ErrDenied):
+			failed = append(failed, b.messages[i])
 		}
 	}
-	return cmp.Or(outcomes...) == nil
+	err := cmp.Or(outcomes...)
+	if !isClaimed && failed == nil { // the upstream may reject expired handles
+		err = nil
+	}
+	k.noteOutcome(stepDelete, err)
+	return failed, isClaimed && err == nil
 }

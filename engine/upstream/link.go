@@ -127,7 +127,7 @@ func (l *link) checkUsable(s state) error {
 	case s.unreadable:
 		return &engine.Error{Code: engine.UpstreamFailed, Text: errUnreadable.Text}
 	case s.Paused:
-		const text = `the upstream is paused, because the data was restored. If this server replaces the original, run "`
+		const text = `the upstream is paused, because the data was copied or restored. If this server replaces the original, run "`
 		command := "queues migrate resume"
 		if !l.engine.IsAttached(l.name.Namespace) { // naming the queue would leave its account paused
 			command += " " + l.name.Name

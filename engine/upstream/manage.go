@@ -209,7 +209,7 @@ func (l *link) checkRemoval(ctx context.Context) error {
 	if known.Stage != Local {
 		return invalid("the queue %s is in the stage %s: switch it to local or proxy first", name, known.Stage)
 	}
-	d, err := l.remote().Describe(ctx)
+	d, err := retryingClient{l.remote()}.Describe(ctx)
 	wait := l.removalWait(known)
 	switch {
 	case err != nil:

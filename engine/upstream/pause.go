@@ -40,12 +40,26 @@ func PauseRestored(ctx context.Context, store engine.RecordStore) (int, error) {
 	return len(records), nil
 }
 
-// KeepCurrent returns a snapshot's records with their upstream states replaced by the store's current
-// states, so that restoring the snapshot neither adds nor removes an upstream.
+// AnyStored reports whether a store has an upstream or an attached account. It needs no running engine.
+func AnyStored(ctx context.Context, store engine.RecordStore) (bool, error) {
+	account, err := accounts.Get(ctx, store, accountKey)
+	if err != nil || account.Exists() {
+		return account.Exists(), err
+	}
+	first, err := store.Records(ctx, engine.ListRecordsParams{Kind: stateKind, Limit: 1})
+	return len(first) > 0, err
+}
+
+// KeepCurrent returns a snapshot's records with the upstream states and the store's identity replaced by the
+// current records, so that restoring the snapshot does not add, remove or pause an upstream.
 func KeepCurrent(ctx context.Context, store engine.RecordStore, saved []engine.Record) ([]engine.Record, error) {
 	current, err := engine.AllRecords(ctx, store, stateKind)
-	others := slices.DeleteFunc(slices.Clone(saved), func(r engine.Record) bool { return r.Kind == stateKind })
-	return append(others, current...), err
+	if err != nil {
+		return nil, err
+	}
+	identity, err := engine.AllRecords(ctx, store, engine.StoreIdentityRecord)
+	others := slices.DeleteFunc(slices.Clone(saved), func(r engine.Record) bool { return r.Kind == stateKind || r.Kind == engine.StoreIdentityRecord })
+	return slices.Concat(others, current, identity), err
 }
 
 // Resume reactivates a queue's upstream after a restore has paused it.

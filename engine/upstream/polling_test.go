@@ -174,6 +174,7 @@ type budget struct {
 	used  atomic.Int64
 }
 
+func (b *budget) Force(bytes int64)   { b.used.Add(bytes) }
 func (b *budget) Release(bytes int64) { b.used.Add(-bytes) }
 
 func (b *budget) Reserve(bytes int64) bool {

@@ -23,25 +23,30 @@ type pollResult struct {
 	err         error
 }
 
-// startPoll starts a background ReceiveMessage call to the upstream for w. It returns Overloaded if too
-// many polls are open, or Closed at shutdown. The poll continues if the client leaves, because AWS may
-// still hand messages to a canceled poll, which would hide them for their whole visibility timeout.
-func (l *link) startPoll(w *waiter) error {
+// startPoll starts a background ReceiveMessage call to the upstream for w, unless the server is shutting
+// down. It returns Overloaded if too many polls are open. The poll continues if the client leaves, because
+// AWS may still hand messages to a canceled poll, which would hide them for their whole visibility timeout.
+func (l *link) startPoll(w *waiter) (isStarted bool, _ error) {
 	select {
 	case l.proxyPolls <- struct{}{}:
 	default:
-		return &engine.Error{Code: engine.Overloaded, Limit: engine.LimitUpstreamPolls, Text: "too many receives wait for upstreams"}
+		return false, &engine.Error{Code: engine.Overloaded, Limit: engine.LimitUpstreamPolls, Text: "too many receives wait for upstreams"}
 	}
+	l.unfinished.begin()
 	open := l.polls.add(w)
-	started := l.group.Go(func(ctx context.Context) {
-		defer func() { <-l.proxyPolls }()
-		defer l.polls.remove(open)
+	end := func() {
+		l.polls.remove(open)
+		l.unfinished.end()
+		<-l.proxyPolls
+	}
+	isStarted = l.polling.Err() == nil && l.group.Go(func(ctx context.Context) {
+		defer end()
 		l.runPoll(ctx, open)
 	})
-	if !started {
-		return &engine.Error{Code: engine.Closed, Text: "the server is shutting down"}
+	if !isStarted {
+		end()
 	}
-	return nil
+	return isStarted, nil
 }
 
 // runPoll calls the upstream, and gives the result to the poll's waiter or else to the buffer.
@@ -142,7 +147,7 @@ func (l *link) withoutPulled(ctx context.Context, messages []Received) ([]Receiv
 	repeated := slices.DeleteFunc(slices.Clone(messages), isNew)
 	if len(repeated) > 0 {
 		l.count(func(t *Totals) { t.Suppressed += int64(len(repeated)) })
-		l.committer.deleteUpstream(&batch{messages: repeated})
+		l.deleteMessages(repeated)
 	}
 	return slices.DeleteFunc(messages, func(m Received) bool { return !isNew(m) }), nil
 }

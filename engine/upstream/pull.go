@@ -44,10 +44,12 @@ type puller struct {
 	// it.
 	self         string
 	isIdentified bool
+	// deleting has the batches that are committed locally and are being deleted upstream.
+	deleting map[*batch]bool
 }
 
 func (l *link) startPuller(term context.Context) *puller {
-	p := &puller{link: l, term: term, extra: make(chan struct{}, maxPolls-1), lastBacklog: l.clock.Now()}
+	p := &puller{link: l, term: term, extra: make(chan struct{}, maxPolls-1), lastBacklog: l.clock.Now(), deleting: map[*batch]bool{}}
 	l.group.Go(p.pollLoop)
 	if l.isFIFO {
 		l.group.Go(p.advanceToLocal)
@@ -73,7 +75,7 @@ func (p *puller) pollLoop(ctx context.Context) {
 		var n int
 		err := errNotReady
 		if isReady {
-			n, err = p.poll(ctx, p.o.Waits.Poll)
+			n, err = p.poll(ctx, p.o.Waits.Poll, 0) // an idle queue must not tie up memory
 		}
 		isFailing := err != nil
 		if isFailing != wasFailing && p.term.Err() == nil {
@@ -109,7 +111,10 @@ func (p *puller) logPulling(err error) {
 	p.logEvent(slog.LevelInfo, "pulling from an upstream again")
 }
 
-var errNotReady = errors.New("the store cannot accept messages")
+var (
+	errNotReady = errors.New("the store cannot accept messages")
+	errNoMemory = errors.New("there is not enough memory for more messages: raise --max-memory if this continues")
+)
 
 func (p *puller) canStore(ctx context.Context) bool {
 	err := p.engine.Health(ctx)
@@ -137,7 +142,7 @@ func (p *puller) identity() (self string, isIdentified bool) {
 
 // addPoll starts one more poller, which stops at its first empty response. The size of a batch says
 // nothing about the backlog, because SQS returns partial batches even from a full queue.
-func (p *puller) addPoll() {
+func (p *puller) addPoll(expectedBytes int64) {
 	select {
 	case p.extra <- struct{}{}:
 	default:
@@ -147,7 +152,7 @@ func (p *puller) addPoll() {
 		defer func() { <-p.extra }()
 		defer p.clearFailuresIfStopped()
 		for p.term.Err() == nil {
-			n, err := p.poll(ctx, extraPollWait)
+			n, err := p.poll(ctx, extraPollWait, expectedBytes)
 			if err != nil {
 				p.noteBacklog()
 			}
@@ -158,8 +163,21 @@ func (p *puller) addPoll() {
 	})
 }
 
-// poll moves one batch to the local queue, and returns its number of messages.
-func (p *puller) poll(ctx context.Context, wait time.Duration) (int, error) {
+// poll moves one batch to the local queue, and returns its number of messages. It receives nothing unless
+// expectedBytes fit in memory, because rejecting a batch afterwards would use up a receive.
+func (p *puller) poll(ctx context.Context, wait time.Duration, expectedBytes int64) (int, error) {
+	for p.hasOverdueDelete() && p.sleep(p.term, minRetryDelay) {
+		p.noteBacklog()
+	}
+	p.unfinished.begin()
+	defer p.unfinished.end()
+	if p.term.Err() != nil {
+		return 0, nil //nolint:nilerr // the end of the lease is no failure
+	}
+	if !p.o.Memory.Reserve(expectedBytes) {
+		return 0, errNoMemory
+	}
+	defer p.o.Memory.Release(expectedBytes)
 	p.polls.Add(1)
 	defer p.polls.Add(-1)
 	w := p.o.Waits
@@ -168,6 +186,9 @@ func (p *puller) poll(ctx context.Context, wait time.Duration) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+	unexpectedBytes := max(0, sizeOf(messages)-expectedBytes)
+	p.o.Memory.Force(unexpectedBytes)
+	defer p.o.Memory.Release(unexpectedBytes)
 	b := &batch{messages: messages, receivedAt: p.clock.Now(), claimEnds: asked.Add(w.Claim)}
 	var oldest time.Duration
 	for i := range messages {
@@ -233,15 +254,58 @@ func (p *puller) commitAndDelete(ctx context.Context, b *batch) error {
 		p.bufferOrRelease(ctx, b)
 		return err
 	}
-	p.addPoll()
-	allGone := p.committer.deleteUpstream(b)
-	if err := p.noteSenders(ctx, b); err != nil {
-		return err
+	p.addPoll(sizeOf(b.messages))
+	p.deleteWithRetries(ctx, b)
+	return p.noteSenders(ctx, b)
+}
+
+// deleteWithRetries deletes a committed batch upstream. It retries until that succeeds, the upstream rejects the
+// receipt handles, or the lease ends. It keeps the batch hidden meanwhile, so that the handles stay valid.
+func (p *puller) deleteWithRetries(ctx context.Context, b *batch) {
+	rest := &batch{messages: b.messages, receivedAt: b.receivedAt, claimEnds: b.claimEnds}
+	p.mu.Lock()
+	p.deleting[rest] = true
+	p.mu.Unlock()
+	defer func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		delete(p.deleting, rest)
+	}()
+	failed, allGone := p.committer.deleteUpstream(rest)
+	if allGone {
+		return
 	}
-	if !allGone { // undeleted messages block their FIFO groups until the claim expires
+	defer p.noteBacklog() // undeleted messages have blocked their FIFO groups
+	for delay := minRetryDelay; len(failed) > 0; delay = min(2*delay, p.o.Waits.Claim/4) {
 		p.noteBacklog()
+		rest.messages = failed
+		if !p.sleepWithClaim(ctx, rest, delay) {
+			return
+		}
+		failed, _ = p.committer.deleteUpstream(rest)
 	}
-	return nil
+}
+
+// hasOverdueDelete reports whether a batch that arrived more than [Waits].Arrival ago is still being deleted. No poll
+// may start then, because it could still be open when the batch's claim expires, and receive the batch again.
+func (p *puller) hasOverdueDelete() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for b := range p.deleting {
+		if p.clock.Now().Sub(b.receivedAt) > p.o.Waits.Arrival {
+			return true
+		}
+	}
+	return false
+}
+
+// sleepWithClaim extends a batch's claim if half of it has passed, and then waits for d. It returns false if the
+// lease has ended, after which the next puller assumes that no batch stays hidden for long.
+func (p *puller) sleepWithClaim(ctx context.Context, b *batch, d time.Duration) bool {
+	if p.term.Err() == nil && b.claimEnds.Sub(p.clock.Now()) < p.o.Waits.Claim/2 {
+		_ = p.extendClaim(ctx, b) // the next attempt finds out if the claim has ended
+	}
+	return p.sleep(p.term, d)
 }
 
 // commitWithRetries retries a commit until it succeeds, the claim expires or the lease ends. It keeps the batch
@@ -255,11 +319,8 @@ func (p *puller) commitWithRetries(ctx context.Context, b *batch) error {
 		}
 		p.noteBacklog()
 		p.commitIndividually(ctx, b)
-		if !p.sleep(p.term, delay) {
+		if !p.sleepWithClaim(ctx, b, delay) {
 			return err
-		}
-		if b.claimEnds.Sub(p.clock.Now()) < p.o.Waits.Claim/2 {
-			_ = p.extendClaim(ctx, b) // the next commit finds out if the claim has ended
 		}
 	}
 }
@@ -272,7 +333,7 @@ func (p *puller) commitIndividually(ctx context.Context, b *batch) {
 		if p.committer.commit(ctx, first) != nil {
 			return
 		}
-		p.committer.deleteUpstream(first)
+		p.deleteWithRetries(ctx, first)
 		b.messages = b.messages[1:]
 		b.stored = append(b.stored, first.stored...)
 	}

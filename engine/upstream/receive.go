@@ -176,20 +176,24 @@ func (r *receiver) receiveUpstream(ctx, stage context.Context, arrivals <-chan s
 	}
 	w := &waiter{wants: poll, results: make(chan pollResult), left: make(chan struct{})}
 	defer close(w.left)
+	hasOwnPoll := false
+	if hasTakenOver := poll.Wait > 0 && r.polls.takeOver(w); !hasTakenOver {
+		hasOwnPoll, err = r.startPoll(w)
+		if err != nil || !hasOwnPoll && poll.Wait == 0 {
+			return res, false, err
+		}
+	}
 	var deadline <-chan struct{}
-	hasTakenOver := poll.Wait > 0 && r.polls.takeOver(w)
-	if hasTakenOver {
+	if !hasOwnPoll {
 		timer := r.clock.NewTimer(r.ends)
 		defer timer.Stop()
 		deadline = timer.C()
-	} else if err := r.startPoll(w); err != nil {
-		return res, false, err
 	}
 	defer r.markWaiting()()
 	for err == nil && len(res.Messages) == 0 {
 		select {
 		case a := <-w.results:
-			if hasTakenOver && len(a.messages) == 0 {
+			if !hasOwnPoll && len(a.messages) == 0 {
 				return res, true, nil
 			}
 			res, err = r.deliver(a)

@@ -87,7 +87,7 @@ func (l *link) setPulling(wanted bool, from Address) {
 	if l.stopPulling != nil || !wanted {
 		return
 	}
-	ctx, cancel := context.WithCancel(l.group.Context())
+	ctx, cancel := context.WithCancel(l.polling)
 	l.stopPulling = cancel
 	l.pullsFrom = from
 	l.group.GoActor(func(context.Context) { l.pullWhileLeased(ctx) })

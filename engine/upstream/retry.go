@@ -60,3 +60,16 @@ func retryEntries[T any](ctx context.Context, s *Service, entries []T, call func
 	})
 	return outcomes
 }
+
+// retryingClient retries Describe, so that a single failed read does not fail an operator's command. It does not
+// back off, because the operator is waiting and the call is rare.
+type retryingClient struct{ Client }
+
+func (c retryingClient) Describe(ctx context.Context) (Description, error) {
+	for attempt := 1; ; attempt++ {
+		d, err := c.Client.Describe(ctx)
+		if !isTransient(err) || attempt == maxAttempts || ctx.Err() != nil {
+			return d, err
+		}
+	}
+}

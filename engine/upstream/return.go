@@ -199,7 +199,7 @@ func (r *returnStep) moveExclusively(ctx context.Context, known state) error {
 
 // begin checks that a FIFO queue will keep its order, and then keeps consumers from the local messages.
 func (r *returnStep) begin(ctx context.Context, known state) error {
-	d, err := r.remote().Describe(ctx)
+	d, err := retryingClient{r.remote()}.Describe(ctx)
 	if err != nil {
 		return invalid("the upstream cannot be read: %s", textOf(err))
 	}

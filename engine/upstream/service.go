@@ -45,7 +45,7 @@ type Options struct {
 	// MaxPolls limits the concurrent upstream polls that a node makes in Proxy, including abandoned polls.
 	// An eighth of them is reserved for short polls. Zero means [MaxPolls].
 	MaxPolls int
-	// Memory bounds the messages that are buffered in Proxy. Nil means no limit.
+	// Memory bounds the messages that are being pulled, or are buffered in Proxy. Nil means no limit.
 	Memory Memory
 }
 
@@ -67,6 +67,11 @@ type Service struct {
 	links map[engine.QueueID]*link
 
 	group *background.Group
+	// polling ends when no more polls may start. unfinished counts the open polls and the buffered batches. A poll
+	// is counted before it checks polling, so that Drain cannot miss it.
+	polling     context.Context
+	stopPolling context.CancelFunc
+	unfinished  workCounter
 	// finishing is the context for deletes and releases. It outlives the group's context by up to
 	// closeGrace.
 	finishing context.Context
@@ -84,6 +89,7 @@ func New(e *engine.Engine, o Options) *Service {
 		group: background.NewGroup(e.Clock()),
 	}
 	s.finishing, s.abort = context.WithCancel(context.Background())
+	s.polling, s.stopPolling = context.WithCancel(s.group.Context())
 	s.reconciler = s.newReconciler()
 	s.attachment = newAttachment(s)
 	e.SetUpstreams(s)

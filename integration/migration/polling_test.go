@@ -22,17 +22,18 @@ import (
 // scenario is one queue with a dead-letter queue, on a server with the waits of production.
 type scenario struct {
 	*load
-	cluster *cluster
-	fake    *fakeaws.AWS
-	name    string
+	cluster     *cluster
+	fake        *fakeaws.AWS
+	name        string
+	upstreamURL string
 }
 
 func newScenario(t testing.TB, isFIFO bool, maxReceiveCount int) *scenario {
 	c := newCluster(t, startFake(t, fakeaws.Realistic()), false)
 	c.useRealWaits()
-	name, _ := c.declareWithDeadLetters(isFIFO, maxReceiveCount)
+	name, url := c.declareWithDeadLetters(isFIFO, maxReceiveCount)
 	c.start()
-	return &scenario{load: c.origin.newLoad(t, c.sdkClient(name)), cluster: c, fake: c.origin.fake, name: name}
+	return &scenario{load: c.origin.newLoad(t, c.sdkClient(name)), cluster: c, fake: c.origin.fake, name: name, upstreamURL: url}
 }
 
 func (s *scenario) switchTo(stage upstream.Stage) {
@@ -106,6 +107,28 @@ func TestConsumersRestartInProxy(t *testing.T) {
 		s.verify()
 		s.wantNoStall()
 	})
+}
+
+func TestGracefulRestartInProxy(t *testing.T) {
+	t.Parallel()
+	s := newScenario(t, false, 1)
+	s.callsMayFail = true
+	s.waitSeconds = 5
+	stopConsuming := s.consume(4)
+	wantEqual(t, "four polls are open", await(15*time.Second, func() bool { return s.fake.Calls()["ReceiveMessage"] >= 4 }), true)
+	node := s.cluster.anyNode()
+	stopped := make(chan error, 1)
+	go func() { stopped <- node.Stop() }()
+	eventually(t, "the server is stopping", func() bool { return strings.Contains(node.Log(), `"stopping"`) })
+	direct := sdkClient{s.cluster.origin.sdk, s.upstreamURL}
+	m := upstreamtest.Message{Group: "g", N: 1}
+	id, err := direct.send(t.Context(), m.Body(), nil, nil)
+	check(t, err)
+	s.ledger.Sent(m, id)
+	check(t, <-stopped)
+	stopConsuming()
+	wantEqual(t, "messages that no consumer has seen", s.ledger.Summary().Missing, 0)
+	wantEqual(t, "messages upstream", countMessages(t, direct.sdk, direct.url), 0)
 }
 
 func TestRepeatedRollbacksFromPull(t *testing.T) {

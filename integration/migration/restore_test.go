@@ -92,18 +92,20 @@ func (c strictCluster) command(line string, extraArgs ...string) string {
 	return string(out)
 }
 
+// runPostgresTool runs pg_dump or psql on the test database, with file as its output or input.
+func (c *cluster) runPostgresTool(tool, file string, args ...string) {
+	path := filepath.Join(os.Getenv("QUEUES_TEST_POSTGRES_BIN"), tool)
+	check(c.t, exec.CommandContext(c.t.Context(), path, append(args, "--file", file, pgtest.URL(c.t))...).Run())
+}
+
 // stopAndRestore stops the nodes, and replaces their store with its backup. It returns the content of the
 // backup and the logs.
 func (c strictCluster) stopAndRestore() string {
 	file := filepath.Join(c.t.TempDir(), "backup")
-	postgres := func(tool string, args ...string) {
-		path := filepath.Join(os.Getenv("QUEUES_TEST_POSTGRES_BIN"), tool)
-		check(c.t, exec.CommandContext(c.t.Context(), path, append(args, "--file", file, pgtest.URL(c.t))...).Run())
-	}
 	if c.schema == "" {
 		c.command("backup create", file)
 	} else {
-		postgres("pg_dump", "--schema", c.schema)
+		c.runPostgresTool("pg_dump", file, "--schema", c.schema)
 	}
 	content, err := os.ReadFile(file)
 	check(c.t, err)
@@ -116,7 +118,7 @@ func (c strictCluster) stopAndRestore() string {
 		c.command("backup restore", file, "--data", data)
 		c.setFlag("--data", data)
 	} else {
-		postgres("psql", "--set=ON_ERROR_STOP=1", "--command", "drop schema "+c.schema+" cascade")
+		c.runPostgresTool("psql", file, "--set=ON_ERROR_STOP=1", "--command", "drop schema "+c.schema+" cascade")
 		c.command("admin postgres renew", "--store", pgtest.URL(c.t), "--store-schema", c.schema)
 	}
 	return string(content)

@@ -39,9 +39,8 @@ type switchTest struct {
 	firstFailure            atomic.Pointer[error]
 }
 
-// switchTestMaxReceiveCount allows for the receives that kills and injected faults use up. On a busy machine,
-// deletes also miss the pull's shortened claim of 2 s. The scenarios with the real waits test lower limits.
-const switchTestMaxReceiveCount = 10
+// switchTestMaxReceiveCount is the lowest limit that a switch accepts without --force.
+const switchTestMaxReceiveCount = 3
 
 // switchTestBehavior also hides messages from long polls, and shortens the lag of the counts like the waits.
 func switchTestBehavior() fakeaws.Behavior {

@@ -59,24 +59,20 @@ func (c postgresRenewCommand) Run(ctx context.Context, env Env) error {
 	if err := postgres.Renew(ctx, o); err != nil {
 		return fmt.Errorf("%s: %w", c.Database, err)
 	}
-	paused, err := c.pause(ctx, o)
+	paused, err := c.prepare(ctx, o)
 	if err != nil {
-		return fmt.Errorf("%s: cannot pause the subscriptions; run this command again before starting a node: %w", c.Database, err)
+		return fmt.Errorf("%s: cannot prepare the subscriptions and migrations; run this command again before starting a node: %w", c.Database, err)
 	}
 	return c.report(env.Out, map[string]any{"store": c.Database.String(), "paused": paused}, "%s: marked as restored\n%s", c.Database, pausedLine(paused, c.Resume))
 }
 
-// pause opens the database and pauses its outgoing deliveries and SQS migrations with [pauseRestored], and
-// returns how many it paused. It does nothing if --resume is set.
-func (c postgresRenewCommand) pause(ctx context.Context, o postgres.Options) (none pausedCounts, _ error) {
-	if c.Resume {
-		return none, nil
-	}
+// prepare opens the database and calls [server.PrepareRestored].
+func (c postgresRenewCommand) prepare(ctx context.Context, o postgres.Options) (none server.PausedCounts, _ error) {
 	o.ExpiryGrace = server.ExpiryGrace // as at the start of a node
 	store, err := postgres.Open(ctx, o)
 	if err != nil {
 		return none, err
 	}
-	paused, err := pauseRestored(ctx, store, store.Clock().Now())
+	paused, err := server.PrepareRestored(ctx, store, store.Clock().Now(), c.Resume)
 	return paused, errors.Join(err, store.Close())
 }

@@ -1,25 +1,17 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"sync/atomic"
-	"time"
 
 	"queues/cmd/queues/backup"
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/cmd/queues/server"
 	"queues/engine"
-	"queues/engine/consumer"
-	"queues/engine/consumer/subscription"
-	"queues/engine/monitor/alarm"
 	"queues/engine/store/sqlite"
-	"queues/engine/topic"
-	"queues/engine/upstream"
 )
 
 // backupRestoreCommand is "queues backup restore".
@@ -54,12 +46,10 @@ func (c backupRestoreCommand) Run(ctx context.Context, env Env) error {
 		}
 	}
 	o := sqlite.Options{Dir: c.Data, Clock: engine.NewSystemClock(), Log: commandLog(env.Err)}
-	var paused pausedCounts
-	if !c.Resume {
-		o.OnRestore = func(ctx context.Context, records engine.RecordStore) (err error) {
-			paused, err = pauseRestored(ctx, records, o.Clock.Now())
-			return err
-		}
+	var paused server.PausedCounts
+	o.OnRestore = func(ctx context.Context, records engine.RecordStore) (err error) {
+		paused, err = server.PrepareRestored(ctx, records, o.Clock.Now(), c.Resume)
+		return err
 	}
 	if err := c.restore(ctx, env, o); err != nil {
 		return err
@@ -68,31 +58,8 @@ func (c backupRestoreCommand) Run(ctx context.Context, env Env) error {
 		"restored %s into %s; start the server with --data %s\n%s", c.File, c.Data, quote(c.Data), pausedLine(paused, c.Resume))
 }
 
-// pausedCounts counts the subscriptions and upstreams that were paused after a restore.
-type pausedCounts struct {
-	Subscriptions int `json:"subscriptions"`
-	Upstreams     int `json:"upstreams"`
-}
-
-// pauseRestored pauses the push subscriptions and upstreams of queues, the endpoints and functions of
-// topics, and the channels of alarms.
-func pauseRestored(ctx context.Context, store engine.RecordStore, now time.Time) (paused pausedCounts, err error) {
-	ofQueues, queuesErr := subscription.RestoredConsumers(ctx, store)
-	ofTopics, topicsErr := topic.RestoredConsumers(ctx, store)
-	ofAlarms, alarmsErr := alarm.RestoredConsumers(ctx, store)
-	if err := cmp.Or(queuesErr, topicsErr, alarmsErr); err != nil {
-		return paused, err
-	}
-	paused.Upstreams, err = upstream.PauseRestored(ctx, store)
-	if err != nil {
-		return paused, err
-	}
-	paused.Subscriptions, err = consumer.PauseRestored(ctx, store, slices.Concat(ofQueues, ofTopics, ofAlarms), now)
-	return paused, err
-}
-
 // pausedLine returns the text that says what a restore paused and how to resume it, or "" with --resume.
-func pausedLine(paused pausedCounts, resume bool) string {
+func pausedLine(paused server.PausedCounts, resume bool) string {
 	if resume {
 		return ""
 	}

@@ -39,6 +39,8 @@ type fixture struct {
 	app    atomic.Pointer[server.Server]
 	stop   func()
 	proxy  *httptest.Server
+	// pollsUpstreams makes stop abort the server, because a graceful stop would wait for its open polls.
+	pollsUpstreams bool
 	// modify, if set, changes responses in transit.
 	modify atomic.Pointer[func(*http.Response)]
 	// token and sqsPath authenticate commands and SQS calls. They are empty without access keys.
@@ -113,6 +115,9 @@ func (w *fixture) start() {
 	w.stop = sync.OnceFunc(func() {
 		w.app.Store(nil)
 		cancel()
+		if w.pollsUpstreams {
+			w.must(a.Close())
+		}
 		w.must(<-ended)
 	})
 }

@@ -27,6 +27,7 @@ func newMove(t *testing.T, queues ...string) move {
 	t.Helper()
 	m := move{aws: newFixture(t, server.Config{})}
 	m.fixture = startFixture(t, server.Config{Sync: "off"})
+	m.pollsUpstreams = true
 	cli.UseAWSProfile(t, "http://"+m.aws.app.Load().Addr())
 	for _, name := range queues {
 		for _, side := range []*fixture{m.aws, m.fixture} {
@@ -51,6 +52,7 @@ func newMoveWithKeys(t *testing.T) move {
 	endpointToken := issue(keyring.Request{Name: "shop", EndpointToken: true, From: []string{"127.0.0.0/8"}}, "admin")
 	m.fixture = startFixture(t, server.Config{Sync: "off", Keys: keys})
 	m.token, m.sqsPath = token, "/t/"+endpointToken
+	m.pollsUpstreams = true
 	cli.UseAWSProfile(t, "http://"+m.aws.app.Load().Addr())
 	return m
 }

@@ -200,7 +200,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The consumer of {{ $labels.queue }} is paused."
-          description: "Its endpoint answered 410 or failed for too long, or the data was restored. Send a test from the console, and resume."
+          description: "Its endpoint answered 410 or failed for too long, or the data was copied or restored. Send a test from the console, and resume."
 
       - alert: QueueConsumerFailing
         expr: queues_notice{code="consumer_failing"}

@@ -49,6 +49,9 @@ func (s *Server) openParts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := s.pauseIfCopied(ctx); err != nil {
+		return err
+	}
 	s.credentials.openFederation(s.store)
 	if err := s.openEncryption(ctx, wakeups); err != nil {
 		return err

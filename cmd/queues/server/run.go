@@ -20,6 +20,7 @@ func (s *Server) Run(ctx context.Context) error {
 	noteStop := recordUptime(ctx, s.engine, s.log)
 	stopRecording := s.credentials.recordUses(s.engine)
 	stopFollowing := s.credentials.followSignOuts(ctx)
+	stopFollowingIdentity := s.followIdentity(ctx)
 	s.triage.Start()
 	stopRetrying := s.startConsumers(ctx)
 	ended := make(chan error, 2)
@@ -41,6 +42,7 @@ func (s *Server) Run(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		s.log.LogAttrs(ctx, slog.LevelInfo, "stopping")
+		s.upstreams.Drain() // first, because its last messages need consumers, and their deletes need the port
 	case err = <-ended:
 		running--
 	case fatal := <-s.fatal:
@@ -56,6 +58,7 @@ func (s *Server) Run(ctx context.Context) error {
 	}
 	stopRecording()
 	stopFollowing()
+	stopFollowingIdentity()
 	noteStop()
 	err = errors.Join(err, stopped, s.Close())
 	for range running {

@@ -31,6 +31,8 @@ type store interface {
 	Status() engine.StoreStatus
 	// Busy reports whether a call with this many body bytes would be rejected now.
 	Busy(bytes int64) bool
+	// Identity returns a text that differs between the data and a copy of it, or "" if that cannot be told reliably.
+	Identity(context.Context) (string, error)
 }
 
 // validateStore checks the storage flags.

@@ -56,6 +56,7 @@ func (m gatewayMemory) Reserve(bytes int64) bool {
 	return m.server.gateway != nil && m.server.gateway.ReserveMemory(bytes)
 }
 
+func (m gatewayMemory) Force(bytes int64)   { m.server.gateway.ForceMemory(bytes) }
 func (m gatewayMemory) Release(bytes int64) { m.server.gateway.ReleaseMemory(bytes) }
 
 // openAccount loads the attached AWS account. It must run before anything can change a queue or a topic.

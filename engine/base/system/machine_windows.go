@@ -46,6 +46,9 @@ func Networked(dir string) bool {
 	return err == nil && windows.GetDriveType(root) == windows.DRIVE_REMOTE
 }
 
+// FileIdentity returns "", because a file's identity is not determined on Windows.
+func FileIdentity(string) string { return "" }
+
 // Columns returns the width of a console and enables ANSI escape sequences on it. It returns zero if file
 // is not a console or does not support them.
 func Columns(file *os.File) int {

@@ -1,6 +1,7 @@
 package system
 
 import (
+	"fmt"
 	"os"
 	"strconv"
 	"strings"
@@ -38,6 +39,30 @@ func Networked(dir string) bool {
 		return true
 	}
 	return false
+}
+
+// zfsMagic is the type of ZFS, which package unix lacks.
+const zfsMagic = 0x2fc12fc1
+
+// FileIdentity returns a text that stays the same for the life of a file, through renames, reboots and other
+// mounts, and that differs for a copy. It returns "" unless the file system is known to guarantee that. For
+// example, overlayfs replaces a file at its first write, and NFS and FUSE depend on their server.
+func FileIdentity(path string) string {
+	var fs unix.Statfs_t
+	var stat unix.Statx_t
+	if unix.Statfs(path, &fs) != nil || unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_INO|unix.STATX_BTIME, &stat) != nil {
+		return ""
+	}
+	switch uint32(fs.Type) {
+	case unix.EXT4_SUPER_MAGIC, unix.XFS_SUPER_MAGIC, unix.TMPFS_MAGIC, zfsMagic:
+		// The inode number would add nothing, and shrinking ext4 can change it.
+		if stat.Mask&unix.STATX_BTIME != 0 && stat.Btime.Sec != 0 {
+			return fmt.Sprintf("created %d.%09d", stat.Btime.Sec, stat.Btime.Nsec)
+		}
+	case unix.BTRFS_SUPER_MAGIC: // its birth time may not survive the recovery from a power loss
+		return fmt.Sprint("inode ", stat.Ino)
+	}
+	return ""
 }
 
 // PeerClosed reports whether the peer has closed its side or the connection is broken,

@@ -86,7 +86,7 @@ func (s *Service) StatusOf(c Channel) (ChannelState, *diagnose.Notice) {
 	subject := "Notifications do not reach the channel " + c.Name.Name + ": "
 	switch {
 	case s.paused():
-		notice.Text = subject + `it is paused because the data was restored from a backup. If this server replaces the original, run "queues admin resume".`
+		notice.Text = subject + `it is paused because the data was copied or restored from a backup. If this server replaces the original, run "queues admin resume".`
 		return ChannelPaused, notice
 	case c.unreadable():
 		notice.Text = subject + unreadableChannel + ". Start the server with the correct --encryption-keys file, or set the channel again."

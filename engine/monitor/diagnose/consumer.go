@@ -62,7 +62,7 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 	case c.Condition == PausedManually:
 		return nil
 	case c.Condition == PausedAsRestored:
-		return say(ConsumerPaused, c.Since, `is paused, because the data was restored from a backup. Nothing is delivered until you resume it. %s. Run "queues admin resume" to resume all consumers.`, availableClause(q.Visible))
+		return say(ConsumerPaused, c.Since, `is paused, because the data was copied or restored from a backup. Nothing is delivered until you resume it. %s. Run "queues admin resume" to resume all consumers.`, availableClause(q.Visible))
 	case c.Condition == PausedAsUnreadable:
 		return say(ConsumerPaused, c.Since, "is not delivering because this node cannot read its settings. The node may need a key in --encryption-keys or a newer version. %s.", availableClause(q.Visible))
 	case c.Condition == PausedAsGone:

@@ -42,7 +42,7 @@ func OfUpstream(u Upstream, now time.Time) *Notice {
 	case u.Failure != "" && now.Sub(u.FailingSince) >= upstreamGrace:
 		return &Notice{Code: UpstreamFailing, Since: u.FailingSince, Text: "Requests to the upstream are failing: " + u.Failure + "."}
 	case u.Paused:
-		return &Notice{Code: UpstreamFailing, Text: `The upstream is paused because the data was restored from a backup. If this server replaces the original, run "queues migrate resume ` + u.Queue + `". Omit the queue name if its account is attached.`}
+		return &Notice{Code: UpstreamFailing, Text: `The upstream is paused because the data was copied or restored from a backup. If this server replaces the original, run "queues migrate resume ` + u.Queue + `". Omit the queue name if its account is attached.`}
 	case u.Lag >= LongWait:
 		return &Notice{Code: UpstreamBehind, Text: fmt.Sprintf("Pulling is falling behind: messages arriving from the upstream are %s old.", Age(u.Lag))}
 	case u.WaitsFor != "" && now.Sub(u.SwitchRequested) >= longSwitch:

@@ -26,9 +26,14 @@ func TestFailoverKeepsMessagesAndHandles(t *testing.T) {
 	held := p.sendAndReceive(q, "a")
 	waiting := p.poll(other)
 	p.check(p.trySend(q, "b"))
+	identity, err := p.Identity(t.Context())
+	p.check(err)
 	p.check(primary.Kill())
 	p.check(standby.Promote(t.Context()))
 	p.awaitReady()
+	if got, err := p.Identity(t.Context()); got != identity || got == "" || err != nil {
+		t.Errorf("the identity was %q, and is %q after the failover, %v", identity, got, err)
+	}
 	p.check(p.tryDelete(q, held))
 	p.takeOnly(q, "b")
 	p.check(p.trySend(other, "c"))

@@ -2,10 +2,18 @@ package sqlite
 
 import (
 	"cmp"
+	"context"
 	"os"
 
 	"queues/engine"
+	"queues/engine/base/system"
 )
+
+// Identity returns a text that differs between the data file and a copy of it, or "" if the file system
+// cannot tell them apart reliably. A volume snapshot has the identity of its original. The error is always nil.
+func (s *Store) Identity(context.Context) (string, error) {
+	return system.FileIdentity(s.file.Path()), nil
+}
 
 // Status returns the store's sizes and any known error. Unlike Health it writes nothing
 // and never waits for the writer.

@@ -13,8 +13,8 @@ metadata:
 spec:
   serviceAccountName: {{ include "queues.serviceAccount" . | quote }}
   enableServiceLinks: false
-  # The preStop hook takes 10 seconds, and the server's shutdown takes up to 20.
-  terminationGracePeriodSeconds: 40
+  # The preStop hook takes 10 seconds, and the server's shutdown takes up to 20, or 45 during a migration from AWS.
+  terminationGracePeriodSeconds: 70
   securityContext:
     runAsNonRoot: true
     runAsUser: 65532

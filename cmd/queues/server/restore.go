@@ -1,0 +1,156 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/consumer/subscription"
+	"queues/engine/monitor/alarm"
+	"queues/engine/topic"
+	"queues/engine/upstream"
+)
+
+// PausedCounts counts the subscriptions and upstreams that were paused after a restore.
+type PausedCounts struct {
+	Subscriptions int `json:"subscriptions"`
+	Upstreams     int `json:"upstreams"`
+}
+
+// PrepareRestored prepares restored data for its first start. Unless resume is set, it pauses everything that
+// calls other systems. It removes the recorded identity, so that the server does not treat the data as a copy.
+func PrepareRestored(ctx context.Context, records engine.RecordStore, now time.Time, resume bool) (paused PausedCounts, err error) {
+	if !resume {
+		if paused, err = pauseRestored(ctx, records, now); err != nil {
+			return paused, err
+		}
+	}
+	return paused, engine.DeleteRecord(ctx, records, identities.Kind, identityKey)
+}
+
+// pauseRestored pauses the push subscriptions and upstreams of queues, the endpoints and functions of
+// topics, and the channels of alarms.
+func pauseRestored(ctx context.Context, records engine.RecordStore, now time.Time) (paused PausedCounts, err error) {
+	ofQueues, queuesErr := subscription.RestoredConsumers(ctx, records)
+	ofTopics, topicsErr := topic.RestoredConsumers(ctx, records)
+	ofAlarms, alarmsErr := alarm.RestoredConsumers(ctx, records)
+	if err := cmp.Or(queuesErr, topicsErr, alarmsErr); err != nil {
+		return paused, err
+	}
+	paused.Upstreams, err = upstream.PauseRestored(ctx, records)
+	if err != nil {
+		return paused, err
+	}
+	paused.Subscriptions, err = consumer.PauseRestored(ctx, records, slices.Concat(ofQueues, ofTopics, ofAlarms), now)
+	return paused, err
+}
+
+// storeIdentity says in which file or database the data was last served.
+type storeIdentity struct {
+	IsDatabase bool `json:"isDatabase"`
+	// ID is empty if the identity is unknown.
+	ID string `json:"id"`
+}
+
+const identityKey = "served"
+
+var identities = engine.Records[storeIdentity]{Kind: engine.StoreIdentityRecord, Decode: func(r engine.Record) (id storeIdentity) {
+	_ = json.Unmarshal(r.Value, &id) // a missing or corrupt record is an unknown identity
+	return id
+}}
+
+// isCopyOf reports whether both identities are known and differ. Data gets from a file into a database only
+// through "queues admin postgres move", which retires the file.
+func (id storeIdentity) isCopyOf(recorded storeIdentity) bool {
+	return id.ID != "" && recorded.ID != "" && id.IsDatabase == recorded.IsDatabase && id.ID != recorded.ID
+}
+
+func (s *Server) currentIdentity(ctx context.Context) (storeIdentity, error) {
+	id, err := s.store.Identity(ctx)
+	return storeIdentity{IsDatabase: s.config.Database.Given(), ID: id}, err
+}
+
+// recordIdentity stores an identity, unless it is unknown or already stored.
+func (s *Server) recordIdentity(ctx context.Context, id storeIdentity) error {
+	if id.ID == "" {
+		return nil
+	}
+	_, err := identities.Update(ctx, s.store, identityKey, func(storeIdentity) (*storeIdentity, error) { return &id, nil })
+	return err
+}
+
+// pauseIfCopied treats a copy of data that has an upstream like a restored backup, because the copy would take
+// the original's messages from AWS. It must run before anything reads the upstreams or the consumers.
+func (s *Server) pauseIfCopied(ctx context.Context) error {
+	ctx, cancel := engine.Detach(ctx) // a shutdown during startup must not be reported as a failure
+	defer cancel()
+	current, identityErr := s.currentIdentity(ctx)
+	recorded, recordErr := identities.Get(ctx, s.store, identityKey)
+	isMigrating, upstreamErr := upstream.AnyStored(ctx, s.store)
+	if err := cmp.Or(identityErr, recordErr, upstreamErr); err != nil {
+		return fmt.Errorf("cannot check whether the data in %s is a copy: %w", s.dataLocation(), err)
+	}
+	if !isMigrating || !current.isCopyOf(recorded) {
+		if err := s.recordIdentity(ctx, current); err != nil { // the server must start even on a full disk
+			s.log.LogAttrs(ctx, slog.LevelWarn, "cannot record the identity of the data", slog.Any("error", err))
+		}
+		return nil
+	}
+	// The identity is recorded last, so that the next start repeats an interrupted pause.
+	_, err := pauseRestored(ctx, s.store, s.config.Clock.Now())
+	if err == nil {
+		err = s.recordIdentity(ctx, current)
+	}
+	if err != nil {
+		return fmt.Errorf("the data in %s is a copy, and its migration from AWS cannot be paused: %w", s.dataLocation(), err)
+	}
+	s.log.LogAttrs(ctx, slog.LevelWarn, `the data is a copy, so the migration, push subscriptions and alarm channels are paused; `+
+		`if this server replaces the original, run "queues migrate resume" and "queues admin resume"`,
+		slog.String("original", recorded.ID), slog.String("copy", current.ID))
+	return nil
+}
+
+// identityInterval is how often a migrating node checks whether its database has a new identity.
+const identityInterval = 5 * time.Second
+
+// followIdentity keeps the recorded identity up to date until stop is called. A database can be replaced under
+// running nodes, for example by pg_upgrade. Those nodes are the originals, so their next restart must not pause.
+func (s *Server) followIdentity(ctx context.Context) (stop func()) {
+	if !s.config.Database.Given() {
+		return func() {}
+	}
+	update := func() {
+		if len(s.upstreams.All()) == 0 && !s.upstreams.Attachment().Cached().Exists() {
+			return
+		}
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+		defer cancel()
+		if current, err := s.currentIdentity(ctx); err == nil {
+			_ = s.recordIdentity(ctx, current) // the next update tries again, and the store reports outages
+		}
+	}
+	stopped := make(chan struct{})
+	var following sync.WaitGroup
+	following.Go(func() {
+		for {
+			select {
+			case <-time.After(identityInterval):
+				update()
+			case <-stopped:
+				update()
+				return
+			}
+		}
+	})
+	return func() {
+		close(stopped)
+		following.Wait()
+	}
+}
