@@ -152,6 +152,17 @@ func TestFilter(t *testing.T) {
 	}
 }
 
+func TestMessagesThatAListenerFiltersAreCountedAfterItEnds(t *testing.T) {
+	run(t, setup{kind: engine.FIFO}, func(r *rig) {
+		settings := consumer.Settings{Filter: func(_ context.Context, d *engine.Delivery) (bool, error) { return d.Body != "a2", nil }}
+		e := r.put(consumer.Spec{ID: "q", Kind: consumer.KindListener, Queue: named("q"), Settings: settings}, accept)
+		r.send("a1", "a2", "a3")
+		e.wantBatches("0s a1 a3")
+		r.Remove("q")
+		r.equal("filtered", r.FilteredByListeners(), int64(1))
+	})
+}
+
 func TestFilteredMessageThatIsLeftNeverBecomesADeadLetter(t *testing.T) {
 	run(t, setup{maxReceives: 3}, func(r *rig) {
 		r.consume(consumer.Settings{Filter: func(context.Context, *engine.Delivery) (bool, error) { return false, nil }, Filtered: consumer.FilteredLeave}, accept)

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -55,6 +56,8 @@ type Registry struct {
 	running, helpers sync.WaitGroup
 	// recordLock serializes record reads and writes, so that states is updated in order.
 	recordLock background.Semaphore
+	// filteredByListeners outlives the listeners, whose own totals end with them.
+	filteredByListeners atomic.Int64
 
 	mu        sync.Mutex
 	started   bool
@@ -200,6 +203,10 @@ func (r *Registry) List() []Status {
 	}
 	return list
 }
+
+// FilteredByListeners returns the number of messages that the filters of all current and former listeners
+// have deleted on this node.
+func (r *Registry) FilteredByListeners() int64 { return r.filteredByListeners.Load() }
 
 // Status returns the status of a consumer without reading the store. It reports false if no consumer has
 // the ID.

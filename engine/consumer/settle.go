@@ -176,6 +176,9 @@ func (s *settlement) acknowledge(ctx context.Context) error {
 	now := s.clock.Now()
 	for i, failure := range results {
 		if failure == nil || engine.HasCode(failure, engine.MessageGone) { // the handler may have deleted it
+			if undelivered && s.config.Kind == KindListener {
+				s.registry.filteredByListeners.Add(1)
+			}
 			s.tally.Acked++
 			s.lagSeconds += max(0, now.Sub(s.ack[i].Sent.Add(s.ack[i].Ahead)).Seconds())
 		}

@@ -140,10 +140,14 @@ func (s ServerStatus) Notices() []ServerNotice {
 		const text = "Messages sent in SQL could not be added to their queues. Rows in the table undelivered: %d. Read their reasons, and send them again or delete them."
 		add(ServerNotice{Code: diagnose.Undelivered, Text: fmt.Sprintf(text, n)})
 	}
+	waiting := ""
+	if d := s.DeletedTopics; d.Waiting > 0 {
+		waiting = fmt.Sprintf(" Messages still awaiting delivery: %d.%s", d.Waiting, d.Advice)
+	}
 	if d := s.DeletedTopics.Drops; d.Count+d.DeadLetters > 0 {
 		add(ServerNotice{
 			Code: diagnose.DeletedTopic, Text: "Topics were deleted before their subscribers had received all messages, and some messages could not be delivered.",
-			Detail: fmt.Sprintf("%s The latest topic is %s.", d.Sentence(), d.Topic.ARN()),
+			Detail: fmt.Sprintf("%s The latest topic is %s.%s", d.Sentence(), d.Topic.ARN(), waiting),
 		})
 	}
 	if s.TestBench != "" {
@@ -153,9 +157,9 @@ func (s ServerStatus) Notices() []ServerNotice {
 		text := "A server started more than an hour after the last write, so no message expires for now, in case the clock is wrong. " + s.clockAdvice()
 		add(ServerNotice{Code: diagnose.Clock, Text: text, Informational: true})
 	}
-	if n := s.DeletedTopics.Waiting; n > 0 {
-		const text = "Topics were deleted before their subscribers had received all messages. Messages still awaiting delivery: %d."
-		add(ServerNotice{Code: diagnose.DeletedTopic, Text: fmt.Sprintf(text, n), Informational: true})
+	if waiting != "" {
+		const text = "Topics were deleted before their subscribers had received all messages."
+		add(ServerNotice{Code: diagnose.DeletedTopic, Text: text + waiting, Informational: true})
 	}
 	if s.Audit.Lost > 0 && s.Audit.Err == nil {
 		const text = `The audit log works, but has gaps. Lines lost since this node started: %d. The event "lost" marks each gap.`

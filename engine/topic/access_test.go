@@ -208,6 +208,19 @@ func TestPolicyTestsProtocolAndEndpoint(t *testing.T) {
 	})
 }
 
+func TestOnlyTheTopicsAccountStopsDeliveries(t *testing.T) {
+	inFakeTime(t, func(t *testing.T) {
+		n := start(t, withAuthorizer)
+		for who, want := range map[*engine.Principal]engine.Code{
+			new(user(stranger, "sns:*", "")):          engine.AccessDenied,
+			new(user(account, "sns:Publish", "")):     engine.AccessDenied,
+			new(user(account, "sns:Unsubscribe", "")): engine.TopicSubscriptionNotFound,
+		} {
+			equal(t, engine.HasCode(n.StopDeliveries(n.ctx(), *who, orders, "id"), want), true)
+		}
+	})
+}
+
 func TestSubscriptionBelongsToItsSubscriber(t *testing.T) {
 	inFakeTime(t, func(t *testing.T) {
 		n := start(t, withAuthorizer)

@@ -33,6 +33,8 @@ type endpoint struct {
 	// URL is the full endpoint URL or the function's ARN. It is encrypted at rest if the server has a key
 	// file.
 	URL string `json:"url,omitempty"`
+	// Sealed holds the encrypted URL if this node lacks the key, so that rewriting the record keeps it.
+	Sealed json.RawMessage `json:"sealed,omitempty"`
 	// Trusted is true if an operator subscribed the URL, which lifts the restrictions on private
 	// addresses.
 	Trusted bool `json:"trusted,omitempty"`
@@ -48,11 +50,14 @@ type endpoint struct {
 
 // address returns the endpoint in the form of [Subscription].Endpoint, which holds no secret.
 func (e endpoint) address() string {
-	if e.Protocol.IsHTTP() {
+	if e.Protocol.IsHTTP() && e.URL != "" {
 		return consumer.Origin(e.URL)
 	}
 	return e.URL
 }
+
+// corrupt reports whether the record is absent or corrupt, so that no key would make it usable.
+func (e endpoint) corrupt() bool { return e.URL == "" && (e.Sealed == nil || e.TopicID == uuid.Nil) }
 
 // endpoints accesses the endpoint records. A record that is absent, corrupt or cannot be decrypted has an
 // empty URL.
@@ -62,6 +67,7 @@ var endpoints = engine.Records[endpoint]{
 		e := endpoint{id: r.Key, version: r.Version}
 		if json.Unmarshal(r.Value, &e) != nil {
 			e.URL = ""
+			e.Sealed = nil
 		}
 		return e
 	},

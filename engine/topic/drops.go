@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -69,25 +70,26 @@ type Drops struct {
 	DeadLetters      int64     `json:"deadLetters,omitempty"`
 	DeadLetterReason string    `json:"deadLetterReason,omitempty"`
 	DeadLetterAt     time.Time `json:"deadLetterAt,omitzero"`
-	// Topic is set only for removed subscriptions.
+	// Topic is zero if only confirmations were dropped, and in the records of v1.0.0-rc.2.
 	Topic Name `json:"topic,omitzero"`
+	// CarriedAt is when a subscription with drops, or the topic, was last removed.
+	CarriedAt time.Time `json:"carriedAt,omitzero"`
 
 	key string
 }
 
-func (d Drops) ofRemoved() bool { return d.Topic != Name{} }
-
-// plus returns the sums of the counts, with the reasons and times of later if it has any.
+// plus returns the sums of the counts, with the most recent reasons and times.
 func (d Drops) plus(later Drops) Drops {
-	if later.Count > 0 {
+	if later.Count > 0 && !later.At.Before(d.At) {
 		d.Reason, d.At = later.Reason, later.At
 	}
-	if later.DeadLetters > 0 {
+	if later.DeadLetters > 0 && !later.DeadLetterAt.Before(d.DeadLetterAt) {
 		d.DeadLetterReason, d.DeadLetterAt = later.DeadLetterReason, later.DeadLetterAt
 	}
 	if later.Count > 0 || d.Count == 0 {
-		d.Topic = later.Topic
+		d.Topic = cmp.Or(later.Topic, d.Topic)
 	}
+	d.CarriedAt = engine.Latest(d.CarriedAt, later.CarriedAt)
 	d.Count += later.Count
 	d.DeadLetters += later.DeadLetters
 	return d
@@ -97,7 +99,20 @@ func (d Drops) plus(later Drops) Drops {
 // because a topic's name can be longer than a record's key.
 func removedKey(topic Name) string {
 	digest := sha256.Sum256([]byte(topic.ARN()))
-	return "removed/" + hex.EncodeToString(digest[:])
+	return removedPrefix + hex.EncodeToString(digest[:])
+}
+
+const removedPrefix = "removed/"
+
+func isRemovedKey(key string) bool { return strings.HasPrefix(key, removedPrefix) }
+
+// reportedTopic returns the topic that reports a subscription's drops after its removal. It is zero for a
+// pending subscription, whose drops are only confirmations.
+func (s *Subscription) reportedTopic() Name {
+	if s.State == Pending {
+		return Name{}
+	}
+	return s.Topic
 }
 
 // dropRecords accesses the stored [Drops], keyed by subscription ID or [removedKey].
@@ -159,10 +174,15 @@ func (d *dropTracker) recordDeadLetter(t *Topic, sub *Subscription, reason strin
 // add buffers more drops of a subscription, and schedules them to be stored.
 func (d *dropTracker) add(t *Topic, sub *Subscription, more Drops) {
 	key := sub.ID
+	more.Topic = sub.reportedTopic()
 	if sub.removed {
 		key = removedKey(t.Name)
 		more.Topic = t.Name
 	}
+	d.buffer(key, more)
+}
+
+func (d *dropTracker) buffer(key string, more Drops) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.buffered[key] = d.buffered[key].plus(more)
@@ -279,13 +299,39 @@ func (d *dropTracker) forget(ctx context.Context, ids []string) error {
 	})
 }
 
+// carryOver moves the drops with the given key to the buffered drops of their topic's removed subscriptions.
+// If they name no topic, it uses fallback, or discards them if that is zero too. It deletes their record
+// first, so that nodes which compete for it count them once.
+func (d *dropTracker) carryOver(ctx context.Context, key string, fallback Name) error {
+	return d.lock.With(ctx, func() error {
+		var moved Drops
+		_, err := dropRecords.Update(ctx, d.engine, key, func(stored Drops) (*Drops, error) {
+			moved = stored
+			return nil, nil
+		})
+		if err != nil {
+			return err
+		}
+		d.mu.Lock()
+		moved = moved.plus(d.buffered[key])
+		delete(d.buffered, key)
+		d.mu.Unlock()
+		moved.Topic = cmp.Or(moved.Topic, fallback)
+		moved.CarriedAt = d.engine.Clock().Now().UTC()
+		if moved.Topic != (Name{}) && moved.Count+moved.DeadLetters > 0 {
+			d.buffer(removedKey(moved.Topic), moved)
+		}
+		return nil
+	})
+}
+
 // deletedTopicNoticePeriod is how long the drops of a deleted topic are reported. Nobody can dismiss them,
 // unless the topic is created again.
 const deletedTopicNoticePeriod = 24 * time.Hour
 
 // reviewDrops returns the sum of the recent drops of deleted topics, and deletes their older drops. It also
-// deletes the drops of subscriptions that no longer exist, which remain when a subscription expires, or is
-// deleted before another node stores its count. It keeps those drops while any topic is corrupt.
+// carries over the drops of subscriptions that no longer exist, which remain when a subscription expires, or
+// is deleted before another node stores its count. It leaves those drops while any topic is corrupt.
 func (s *Service) reviewDrops(ctx context.Context) (ofDeletedTopics Drops, _ error) {
 	drops, err := s.drops.all(ctx) // read before the topics, so that no new subscription is missed
 	if err != nil || len(drops) == 0 {
@@ -303,17 +349,22 @@ func (s *Service) reviewDrops(ctx context.Context) (ofDeletedTopics Drops, _ err
 		}
 	}
 	anyCorrupt := slices.ContainsFunc(topics, (*Topic).Corrupt)
-	var orphans []string
+	var lapsed []string
 	oldestFirst := func(a, b string) int { return drops[a].At.Compare(drops[b].At) }
 	for _, key := range slices.SortedFunc(maps.Keys(drops), oldestFirst) {
 		d := drops[key]
-		isRecent := now.Sub(engine.Latest(d.At, d.DeadLetterAt)) < deletedTopicNoticePeriod
+		isRecent := now.Sub(engine.Latest(engine.Latest(d.At, d.DeadLetterAt), d.CarriedAt)) < deletedTopicNoticePeriod
 		switch {
-		case d.ofRemoved() && isRecent:
+		case isRemovedKey(key) && isRecent:
 			ofDeletedTopics = ofDeletedTopics.plus(d)
-		case d.ofRemoved() || !anyCorrupt:
-			orphans = append(orphans, key)
+		case isRemovedKey(key):
+			lapsed = append(lapsed, key)
+		case !anyCorrupt:
+			if err := s.drops.carryOver(ctx, key, Name{}); err != nil {
+				return Drops{}, err
+			}
+			s.supervisor.wake() // the next pass reports them if their topic is gone
 		}
 	}
-	return ofDeletedTopics, s.drops.forget(ctx, orphans)
+	return ofDeletedTopics, s.drops.forget(ctx, lapsed)
 }

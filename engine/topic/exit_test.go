@@ -123,6 +123,64 @@ func TestLossesOfRemovedSubscriptionsAreReported(t *testing.T) {
 	})
 }
 
+func TestEarlierDropsSurviveARedeployment(t *testing.T) {
+	inFakeTime(t, func(t *testing.T) {
+		n := start(t, unsigned)
+		other := start(t, n.sameData)
+		lose := func() *Subscription {
+			sub := n.subscribeFunction()
+			n.publish("m")
+			advanceTime(backlogRetention + 2*deletedTopicNoticePeriod)
+			return sub
+		}
+		check(t, n.unsubscribe(owner, lose()))
+		equal(t, n.topicStatus().Removed.Lost, true)
+
+		lose()
+		n.deleteTopic()
+		advanceTime(time.Minute)
+		equal(t, n.DeletedTopics().Drops.Count, 2)
+		n.topic(orders)
+		equal(t, other.topicStatus().Removed.Drops.Count, 2)
+	})
+}
+
+func TestLostConfirmationEndsWithItsSubscription(t *testing.T) {
+	inFakeTime(t, func(t *testing.T) {
+		n := start(t)
+		n.hook.status = 404
+		sub := n.subscribeHook()
+		n.posted()
+		equal(t, n.status(sub).Lost, true)
+		check(t, n.unsubscribe(owner, sub))
+		equal(t, n.topicStatus().Removed.Health, Health{})
+	})
+}
+
+func TestStopDeliveries(t *testing.T) {
+	for redrive, want := range map[string]Counts{"": {Dropped: 1}, redriveTo("dead"): {DeadLettered: 1}} {
+		t.Run(fmt.Sprint(want), func(t *testing.T) {
+			inFakeTime(t, func(t *testing.T) {
+				n := start(t, unsigned)
+				n.queue("dead")
+				sub := n.subscribeFunction(RedrivePolicy, redrive)
+				n.publish("m")
+				stop := func(topic Name) error { return n.StopDeliveries(n.ctx(), owner, topic, sub.ID) }
+				equal(t, engine.HasCode(stop(orders), engine.TopicSubscriptionNotFound), true)
+
+				n.deleteTopic()
+				advanceTime(time.Minute)
+				contains(t, n.DeletedTopics().Advice, `the function fn, run "queues topic unsubscribe `+orders.ARN()+" --id "+sub.ID)
+				equal(t, engine.HasCode(stop(Name{Namespace: orders.Namespace, Name: "other"}), engine.TopicSubscriptionNotFound), true)
+				check(t, stop(orders))
+				equal(t, n.DeletedTopics().Counts, want)
+				equal(t, int64(len(n.receive("dead"))), want.DeadLettered)
+				n.wantEndpoints(0)
+			})
+		})
+	}
+}
+
 func TestRemovalFailsUnlessTheSettingsAreSaved(t *testing.T) {
 	inFakeTime(t, func(t *testing.T) {
 		n := start(t)
@@ -160,7 +218,7 @@ func TestEndpointThatUsedItsLinkGetsNoMoreCopies(t *testing.T) {
 	}
 }
 
-func TestRemovingAnUnreadableEndpointDeadLettersItsCopies(t *testing.T) {
+func TestRemovingACorruptEndpointDeadLettersItsCopies(t *testing.T) {
 	inFakeTime(t, func(t *testing.T) {
 		n := start(t, unsigned)
 		n.queue("dead")

@@ -169,6 +169,10 @@ func (s *Service) delete(ctx context.Context, t *Topic) error {
 		if err := s.prepareRemoval(ctx, t, t.subscriptions); err != nil {
 			return err
 		}
+		// This starts the period for which older drops are still reported.
+		if err := s.drops.carryOver(ctx, removedKey(t.Name), t.Name); err != nil {
+			return err
+		}
 		return s.hidden.Delete(ctx, t.ID)
 	})
 	if err != nil {

@@ -3,10 +3,13 @@ package topic
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"math"
 	"slices"
 	"time"
+
+	"github.com/google/uuid"
 
 	"queues/engine"
 )
@@ -33,22 +36,21 @@ func (s *Service) prepareRemoval(ctx context.Context, t *Topic, subscriptions []
 			r.Attributes[name] = sub.Attributes[name]
 		}
 		_, err := endpoints.Update(ctx, s.engine, sub.ID, func(e endpoint) (*endpoint, error) {
-			if e.URL == "" {
-				return nil, errUnreadableEndpoint
+			if e.corrupt() {
+				return nil, errCorruptEndpoint
 			}
 			e.Removal = r
 			e.Created = time.Time{}
 			return &e, nil
 		})
-		if err != nil && !errors.Is(err, errUnreadableEndpoint) { // see [Service.cleanUpBacklog]
+		if err != nil && !errors.Is(err, errCorruptEndpoint) { // see [Service.cleanUpBacklog]
 			return err
 		}
 	}
 	return nil
 }
 
-// errUnreadableEndpoint prevents rewriting an endpoint record, which would lose its encrypted URL.
-var errUnreadableEndpoint = errors.New("the endpoint is missing or cannot be read")
+var errCorruptEndpoint = errors.New("the endpoint is missing or corrupt")
 
 // subscriptionsMissingFrom returns the subscriptions of t that a later snapshot does not have.
 func (t *Topic) subscriptionsMissingFrom(later *Topic) []*Subscription {
@@ -108,18 +110,21 @@ func (s *Service) formerTopic(ctx context.Context, name Name) *Topic {
 	return t
 }
 
-// cleanUp removes the drop records of removed subscriptions, and their backlogs if they are empty. It only
-// logs failures, because the removal is already committed and the supervisor removes leftovers.
+// cleanUp carries over the drops of removed subscriptions, and removes their backlogs if they are empty. It
+// only logs failures, because the removal is already committed and the supervisor removes leftovers.
 func (s *Service) cleanUp(ctx context.Context, removed ...*Subscription) {
 	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
-	var failures []error
+	drops, err := s.drops.all(ctx)
+	failures := []error{err}
 	for _, sub := range removed {
+		if _, has := drops[sub.ID]; has {
+			failures = append(failures, s.drops.carryOver(ctx, sub.ID, sub.reportedTopic()))
+		}
 		if sub.Protocol.hasBacklog() {
 			failures = append(failures, s.cleanUpBacklog(ctx, sub))
 		}
 	}
-	failures = append(failures, s.drops.forget(ctx, idsOf(removed)))
 	if err := errors.Join(failures...); err != nil {
 		s.o.Log.Info("cannot clean up after a deleted topic subscription; cleanup will be retried", slog.Any("error", err))
 	}
@@ -131,25 +136,85 @@ func (s *Service) cleanUpBacklog(ctx context.Context, sub *Subscription) error {
 	if err != nil {
 		return err
 	}
-	// Removing a subscription is how an operator recovers from a lost encryption key, so an unreadable
-	// endpoint must not stay.
-	t, sub := s.formerTopic(ctx, sub.Topic), sub.asRemoved()
-	reason := "the subscription was removed while its endpoint could not be read"
-	undeliverable := e.URL == ""
-	if !undeliverable {
-		if t, sub, err = s.subscriptionOf(ctx, e); err != nil {
-			return err
-		}
-		reason = reasonUnsubscribed
-		undeliverable = sub.removed && sub.State != Confirmed
+	if e.corrupt() {
+		return s.endBacklog(ctx, s.formerTopic(ctx, sub.Topic), sub.asRemoved(), "the subscription was removed while its endpoint was missing or corrupt")
 	}
-	for more := undeliverable; more; {
+	t, sub, err := s.subscriptionOf(ctx, e)
+	if err != nil {
+		return err
+	}
+	if sub.removed && sub.State != Confirmed {
+		return s.endBacklog(ctx, t, sub, reasonUnsubscribed)
+	}
+	_, err = s.removeBacklogIfEmpty(ctx, sub.Topic, sub.ID)
+	return err
+}
+
+// endBacklog gives up on all messages in the backlog of a removed subscription, and removes the backlog.
+func (s *Service) endBacklog(ctx context.Context, t *Topic, sub *Subscription, reason string) (err error) {
+	for more := true; more; {
 		if more, err = s.evict(ctx, t, sub, anyAge, reason); err != nil {
 			return err
 		}
 	}
 	_, err = s.removeBacklogIfEmpty(ctx, sub.Topic, sub.ID)
 	return err
+}
+
+// StopDeliveries dead-letters or drops the copies that wait for a removed subscription. The principal needs
+// permission to unsubscribe in the topic's account, and the topic may have been deleted. It returns
+// TopicSubscriptionNotFound unless the subscription was removed and still has a backlog.
+func (s *Service) StopDeliveries(ctx context.Context, who engine.Principal, topic Name, id string) error {
+	_, err := s.OpenWith(ctx, engine.Access{Who: who, Action: engine.ActionUnsubscribe, Name: engine.QueueName(topic), Owner: topic.Account})
+	if err != nil && !engine.HasCode(err, engine.TopicNotFound) {
+		return err
+	}
+	if uuid.Validate(id) != nil {
+		return errNoSubscription()
+	}
+	e, err := endpoints.Get(ctx, s.engine, id)
+	if err != nil {
+		return err
+	}
+	if e.Topic != topic {
+		return errNoSubscription()
+	}
+	t, sub, err := s.subscriptionOf(ctx, e)
+	if err != nil {
+		return err
+	}
+	if !sub.removed {
+		return errNoSubscription()
+	}
+	defer s.supervisor.wake()
+	return s.endBacklog(ctx, t, sub, "an operator stopped the deliveries to "+sub.subscriber())
+}
+
+// DeadLetterQueuesOfRemoved returns the dead-letter queues of the removed subscriptions that still have a
+// backlog, each with the name of one such topic. It checks no permissions.
+func (s *Service) DeadLetterQueuesOfRemoved(ctx context.Context) (map[engine.QueueName]Name, error) {
+	stored, err := endpoints.List(ctx, s.engine)
+	queues := map[engine.QueueName]Name{}
+	for _, e := range stored {
+		if e.Removal == nil {
+			continue
+		}
+		_, _, notFound := s.findSubscription(ctx, e.Topic, e.id) // the removal may have failed
+		if queue, _ := deadLetterQueueOf(e.Removal.Attributes[RedrivePolicy]); notFound != nil && queue != (engine.QueueName{}) {
+			queues[queue] = e.Topic
+		}
+	}
+	return queues, err
+}
+
+// stopAdvice names the subscribers of the first few removed subscriptions, and says how to end their backlogs.
+func stopAdvice(removed []*Subscription) (advice string) {
+	const maxNamed = 3
+	for _, sub := range sortedByARN(slices.Clone(removed))[:min(len(removed), maxNamed)] {
+		const format = ` To dead-letter or drop those for %s, run "queues topic unsubscribe %s --id %s".`
+		advice += fmt.Sprintf(format, sub.subscriber(), sub.Topic.ARN(), sub.ID)
+	}
+	return advice
 }
 
 // anyAge makes [Service.evict] take all messages, including those in flight.
@@ -186,6 +251,8 @@ type DeletedTopics struct {
 	Counts Counts
 	// Waiting is how many are still in a backlog. It may lag on nodes that do not deliver them.
 	Waiting int64
+	// Advice has sentences that name their subscribers and say how to end them, each after a space.
+	Advice string
 	// Drops has the copies that were dropped or dead-lettered, until a topic has had none for 24 hours. Its
 	// Topic and reasons describe the topic with the most recent drop.
 	Drops Drops
@@ -223,7 +290,7 @@ func (s *Service) resetRemoved(ctx context.Context, matches func(Name) bool) err
 	drops, err := s.drops.all(ctx)
 	var keys []string
 	for key, d := range drops {
-		if d.ofRemoved() && matches(d.Topic) {
+		if isRemovedKey(key) && matches(d.Topic) {
 			keys = append(keys, key)
 		}
 	}

@@ -136,8 +136,9 @@ func (r *statusReader) topic(ctx context.Context, t *Topic) (status Status, err 
 }
 
 func (r *statusReader) removed(ctx context.Context, t *Topic) (status RemovedStatus, _ error) {
-	for _, id := range r.service.supervisor.leftovers.Load().byTopic[t.Name] {
-		err := r.service.withBacklog(ctx, backlogOf(t.Name, id), func(q *engine.Queue) error {
+	removed := r.service.supervisor.leftovers.Load().byTopic[t.Name]
+	for _, sub := range removed {
+		err := r.service.withBacklog(ctx, backlogOf(t.Name, sub.ID), func(q *engine.Queue) error {
 			backlog, err := r.statsOf(ctx, q.ID)
 			status.Waiting += backlog.Messages()
 			return err
@@ -147,7 +148,7 @@ func (r *statusReader) removed(ctx context.Context, t *Topic) (status RemovedSta
 		}
 	}
 	if status.Waiting > 0 {
-		status.Notice = fmt.Sprintf("Messages still awaiting delivery: %d.", status.Waiting)
+		status.Notice = fmt.Sprintf("Messages still awaiting delivery: %d.%s", status.Waiting, stopAdvice(removed))
 	}
 	if len(r.drops) > 0 {
 		status.Drops = r.drops[removedKey(t.Name)]

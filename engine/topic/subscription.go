@@ -146,10 +146,12 @@ func (s *Subscription) canReuse(existing *Subscription) bool {
 
 // subscriber describes the endpoint for notices, such as "the queue orders".
 func (s *Subscription) subscriber() string {
-	switch s.Protocol {
-	case SQS:
+	switch {
+	case s.Endpoint == "": // it was removed, and this node lacks the key
+		return "the encrypted endpoint"
+	case s.Protocol == SQS:
 		return "the queue " + s.Queue.Name
-	case Lambda:
+	case s.Protocol == Lambda:
 		return "the function " + FunctionOf(s.Endpoint)
 	}
 	return "the endpoint " + s.Endpoint

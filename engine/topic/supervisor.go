@@ -66,15 +66,18 @@ type supervisor struct {
 
 // leftovers describes what removed subscriptions have left behind.
 type leftovers struct {
-	// byTopic and ids both have the IDs of the removed subscriptions that still have a backlog.
-	byTopic map[Name][]string
+	// byTopic and ids both have the removed subscriptions that still have a backlog.
+	byTopic map[Name][]*Subscription
 	ids     map[string]bool
 	// deleted has no Counts.
 	deleted DeletedTopics
 }
 
 type backlogState struct {
-	topic Name
+	topic    Name
+	protocol Protocol
+	// address is the result of [endpoint.address].
+	address string
 	// version is the version of the endpoint record that the consumer uses; zero without a consumer.
 	version int64
 	// orphanAt is when the backlog may be removed if it is empty; zero for never.
@@ -129,6 +132,8 @@ func (s *supervisor) apply(ctx context.Context, r engine.Record) (err error) {
 	e := endpoints.Decode(r)
 	b := s.backlogs[e.id]
 	b.topic = e.Topic
+	b.protocol = e.Protocol
+	b.address = e.address()
 	b.orphanAt, err = s.orphanAt(ctx, e)
 	now := s.service.now()
 	if b.orphanedAt(now) || !now.Before(b.checkAt) {
@@ -212,26 +217,30 @@ func (s *supervisor) inspect(ctx context.Context, e endpoint) (stats engine.Queu
 func (s *supervisor) afterPass(ctx context.Context) (due time.Time, err error) {
 	now := s.service.now()
 	old := s.leftovers.Load()
-	left := &leftovers{byTopic: map[Name][]string{}, ids: map[string]bool{}}
+	left := &leftovers{byTopic: map[Name][]*Subscription{}, ids: map[string]bool{}}
+	var ofDeletedTopics []*Subscription
 	for id, b := range s.backlogs {
 		due = engine.Earliest(due, b.checkAt)
 		if !b.orphanedAt(now) {
 			due = engine.Earliest(due, b.orphanAt)
 			continue
 		}
-		left.byTopic[b.topic] = append(left.byTopic[b.topic], id)
+		sub := &Subscription{ID: id, ARN: b.topic.ARN() + ":" + id, Topic: b.topic, Protocol: b.protocol, Endpoint: b.address}
+		left.byTopic[b.topic] = append(left.byTopic[b.topic], sub)
 		left.ids[id] = true
 		if _, err := s.service.find(ctx, b.topic); engine.HasCode(err, engine.TopicNotFound) {
 			left.deleted.Waiting += b.waiting
+			ofDeletedTopics = append(ofDeletedTopics, sub)
 		}
 		if !old.ids[id] { // afterDelivery did not know of it, and its last delivery may just have ended
 			s.wake()
 		}
 	}
+	left.deleted.Advice = stopAdvice(ofDeletedTopics)
 	if left.deleted.Drops, err = s.service.reviewDrops(ctx); err != nil {
 		left.deleted.Drops = old.deleted.Drops
 	}
-	if left.deleted.Drops.ofRemoved() { // they lapse, or their topic is created again
+	if left.deleted.Drops != (Drops{}) { // they lapse, or their topic is created again
 		due = engine.Earliest(due, now.Add(orphanAge))
 	}
 	s.leftovers.Store(left)

@@ -56,9 +56,11 @@ func TestRemovingASubscriptionCleansUpItsState(t *testing.T) {
 				logged := n.log.String()
 				check(t, end(n, sub))
 				n.wantEndpoints(0)
-				for _, kind := range []string{dropRecords.Kind, consumer.RecordKind} {
-					equal(t, len(must(engine.AllRecords(n.ctx(), n.model, kind))), 0)
-				}
+				equal(t, len(must(engine.AllRecords(n.ctx(), n.model, consumer.RecordKind))), 0)
+				advanceTime(time.Minute)
+				drops := must(n.drops.all(n.ctx()))
+				equal(t, drops[sub.ID], Drops{})
+				equal(t, drops[removedKey(orders)].Count > 0, name != "Reset")
 				equal(t, n.log.String(), logged)
 			})
 		})

@@ -77,7 +77,13 @@ var troubles = map[string]incident{
 	"VacuumBlocked": {alerts: []string{"QueuesVacuumBlocked"}, cause: func(*testServer) {}, series: map[string]float64{
 		`queues_store_vacuum_blocked_seconds{kind="transaction",who="process 7"}`: 90,
 	}},
-	"BackupFails": {alerts: []string{"QueuesBackupFailing"}, cause: func(*testServer) {}, series: map[string]float64{"queues_backup_consecutive_failures": 1}},
+	"DeletedTopicDrops": {alerts: []string{"QueuesDeletedTopicCopiesLost"}, cause: func(*testServer) {}, series: map[string]float64{
+		`queues_deleted_topic_copies_total{outcome="dropped"}`: 1,
+	}},
+	"Undelivered":  {alerts: []string{"QueuesMessagesUndelivered"}, cause: func(*testServer) {}, series: map[string]float64{"queues_store_undelivered_messages": 1}},
+	"LimitReached": {alerts: []string{"QueuesLimitReached"}, cause: func(*testServer) {}, series: map[string]float64{`queues_limit_reached{limit="memory"}`: 1}},
+	"QuotaReached": {cause: func(*testServer) {}, series: map[string]float64{`queues_limit_reached{limit="key_rate"}`: 1}},
+	"BackupFails":  {alerts: []string{"QueuesBackupFailing"}, cause: func(*testServer) {}, series: map[string]float64{"queues_backup_consecutive_failures": 1}},
 	// The time of a replay starts at 0, which is that of the last copy.
 	"BackupOld":   {alerts: []string{"QueuesBackupOld"}, cause: func(*testServer) {}, series: backupScrape(time.Minute).values()},
 	"BackupFresh": {cause: func(*testServer) {}, series: backupScrape(time.Hour).values()},

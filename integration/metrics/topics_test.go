@@ -94,7 +94,8 @@ func TestCopiesOfRemovedSubscriptionsAreMeasured(t *testing.T) {
 		}
 	}
 	await("/topics/stays", `"not_delivering".*awaiting delivery: 1`)
-	await("/server", `"deleted_topic".*awaiting delivery: 1`)
+	await("/server", `"deleted_topic".*awaiting delivery: 1.*the function fn, run .*:goes --id`)
+	s.scrape().has(t, map[string]float64{"queues_deleted_topic_backlog_copies": 1})
 
 	s.clock.Advance(15 * 24 * time.Hour)
 	await("/topics/stays", `"copies_lost".*1 message was dropped`)

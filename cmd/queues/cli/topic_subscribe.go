@@ -191,6 +191,8 @@ type topicUnsubscribeCommand struct {
 
 func (*topicUnsubscribeCommand) Help() string {
 	return "A queue keeps its messages. Messages that are still waiting for an HTTP endpoint or a function are delivered or dead-lettered as usual. " +
+		"To stop that, run the command again with the --id of the removed subscription, even if the topic is deleted. " +
+		"The waiting messages then go to the subscription's dead-letter queue, or are dropped if there is none. " +
 		`Write a URL as "queues topic show" prints it, without credentials or a query.` +
 		examples("queues topic unsubscribe orders billing", "queues topic unsubscribe orders --function resize --yes")
 }
@@ -202,10 +204,15 @@ func (c *topicUnsubscribeCommand) Run(ctx context.Context, s *session) error {
 		return err
 	}
 	var t apitypes.TopicDetail
-	if err := s.Get(ctx, topicPath(c.Topic), nil, &t); err != nil {
-		return err
+	var sub *apitypes.TopicSubscription
+	err := s.Get(ctx, topicPath(c.Topic), nil, &t)
+	mayBeRemoved := c.ID != "" && (err == nil || adminclient.CodeOf(err) == "topic_not_found")
+	if err == nil {
+		sub, err = c.findOne(&t)
 	}
-	sub, err := c.findOne(&t)
+	if err != nil && mayBeRemoved {
+		return c.stopDeliveries(ctx, s, err)
+	}
 	if err != nil {
 		return err
 	}
@@ -217,5 +224,27 @@ func (c *topicUnsubscribeCommand) Run(ctx context.Context, s *session) error {
 		return err
 	}
 	s.done(map[string]any{"topic": t.Name, "subscription": sub.ID, "deleted": true}, "Unsubscribed %s from topic %s.", subscriptionTitle(sub), t.Name)
+	if sub.Waiting > 0 {
+		s.errOut.Say(terminal.Warn, `To dead-letter or drop its waiting messages, run "queues topic unsubscribe %s --id %s".`, t.ARN, sub.ID)
+	}
+	return nil
+}
+
+// stopDeliveries ends the backlog of the removed subscription c.ID. It returns notFound if there is none.
+func (c *topicUnsubscribeCommand) stopDeliveries(ctx context.Context, s *session, notFound error) error {
+	id := c.ID[strings.LastIndexByte(c.ID, ':')+1:] // it may be an ARN
+	question := fmt.Sprintf("Topic %s no longer has this subscription. Dead-letter or drop the messages that still wait for it?", c.Topic)
+	if err := c.confirm(s.streams, question); err != nil {
+		return err
+	}
+	err := s.Call(ctx, http.MethodDelete, topicSubscriptionPath(c.Topic, id), url.Values{"confirm": {c.Topic}}, nil, nil)
+	if adminclient.CodeOf(err) == "topic_subscription_not_found" {
+		return notFound
+	}
+	if err != nil {
+		return err
+	}
+	s.done(map[string]any{"topic": c.Topic, "subscription": id, "deleted": true},
+		"Stopped the deliveries. The waiting messages were moved to the subscription's dead-letter queue, or dropped if it has none.")
 	return nil
 }

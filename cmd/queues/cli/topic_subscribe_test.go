@@ -95,6 +95,24 @@ func TestConcurrentSubscribesKeepAllStatements(t *testing.T) {
 	}
 }
 
+func TestUnsubscribeStopsTheDeliveriesOfADeletedTopic(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "dead")
+	w.run(typed(""), "topic create orders").ends(0)
+	var orders apitypes.TopicDetail
+	w.run(piped(""), "topic subscribe orders --function resize --dlq dead").ends(0).decode(&orders)
+	w.run(typed(""), "topic publish orders m").ends(0)
+	stop := "topic unsubscribe " + orders.ARN + " --id " + orders.Subscriptions[0].ID
+	w.run(typed("y\n"), "topic unsubscribe orders --function resize").ends(0, orders.Subscriptions[0].ID)
+	w.run(piped(""), "topic unsubscribe orders --function resize --yes").ends(1, "no subscriptions")
+	w.run(typed("y\n"), "topic delete orders").ends(0)
+	w.run(typed("n\n"), stop).ends(1, "nothing was changed")
+	w.wantVisible("dead", 0)
+	w.run(typed("y\n"), stop).ends(0, "Stopped the deliveries")
+	w.wantVisible("dead", 1)
+	w.run(typed("y\n"), stop).ends(1, "no topic orders")
+}
+
 func TestSubscribeAddsOneStatementToThePolicy(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{}, "jobs", "dead")

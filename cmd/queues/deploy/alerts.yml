@@ -115,6 +115,22 @@ groups:
           summary: "{{ $labels.instance }} has met an encrypted message that is damaged."
           description: "No consumer gets it. The log has its id. Check the disk, then delete the message or restore a backup."
 
+      - alert: QueuesLimitReached
+        expr: queues_limit_reached{limit=~"connections|memory|pending_writes|upstream_polls|pushes|topic_work"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps reaching its limit on {{ $labels.limit }}, so calls wait or are throttled."
+          description: "queues status says which flag raises the limit, or whether to add nodes."
+
+      - alert: QueuesMessagesUndelivered
+        expr: max without (instance) (queues_store_undelivered_messages) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} messages that were sent in SQL could not be added to their queues."
+          description: "Read their reasons in the table queues.undelivered, and send them again or delete them."
+
       - alert: QueuesLeftOut
         expr: queues_queues_left_out > 0
         for: 15m
@@ -316,6 +332,13 @@ groups:
         annotations:
           summary: "The topic {{ $labels.topic }} has dropped copies, and they are lost."
           description: "queues topic show {{ $labels.topic }} names the subscriber and the reason. Fix that, then dismiss the notice."
+
+      - alert: QueuesDeletedTopicCopiesLost
+        expr: increase(queues_deleted_topic_copies_total{outcome="dropped"}[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped copies of a deleted topic, and they are lost."
+          description: "queues status names the topic and the reason for 24 hours."
 
       - alert: TopicNotDelivering
         expr: queues_topic_notice{code="not_delivering"}

@@ -21,6 +21,6 @@ func (s *Server) metrics() http.Handler {
 	return metrics.New(metrics.Options{
 		Monitor: s.monitor, MaxQueues: s.config.MetricsQueues, Gateway: s.gateway, Calls: s.calls,
 		Status: s.status, Commits: s.commits, Version: Version(), Log: s.log,
-		Encryption: s.encrypted.Status, Upstreams: s.upstreams, Alarms: s.alarms,
+		Encryption: s.encrypted.Status, Upstreams: s.upstreams, Alarms: s.alarms, FilteredByListeners: s.consumers.FilteredByListeners,
 	})
 }

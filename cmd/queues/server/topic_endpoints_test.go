@@ -293,6 +293,38 @@ func TestTopicsWithEncryptionAndABackup(t *testing.T) {
 	r.want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "confidential")
 }
 
+func TestDeletingATopicWithoutTheKeyFileKeepsItsCopies(t *testing.T) {
+	t.Parallel()
+	c := keyed(t)
+	r := run(t, c)
+	sns := snsCaller{t: t, r: r}
+	r.want(t, "CreateQueue", `{"QueueName":"dead"}`, 200, "")
+	sns.want("CreateTopic&Name=orders", 200, "")
+	subscribe := func(function, attributes string) (arn string) {
+		answer := sns.want("Subscribe&Protocol=lambda&Endpoint=arn:aws:lambda:us-east-1:000000000000:function:"+function+onOrders+attributes, 200, "")
+		return regexp.MustCompile(ordersARN + ":[^<]+").FindString(answer)
+	}
+	stop := func(arn string) {
+		wantExit(t, exitOK, `"deleted":true`, "topic", "unsubscribe", "orders", "--yes", "--id", arn, "--server", r.AdminAddr())
+	}
+	kept := subscribe("kept", `&Attributes.entry.1.key=RedrivePolicy&Attributes.entry.1.value={"deadLetterTargetArn":"`+queueARNs+`dead"}`)
+	abandoned := subscribe("abandoned", "")
+	sns.want("Publish&Message=confidential"+onOrders, 200, "")
+	noErrors(t, r.end(t))
+
+	keyless := c
+	keyless.EncryptionKeys = ""
+	r = run(t, keyless)
+	snsCaller{t: t, r: r}.want("DeleteTopic"+onOrders, 200, "")
+	stop(abandoned)
+	noErrors(t, r.end(t))
+
+	r = run(t, c)
+	r.ask(t, "GET /api/server", "", 200, "the function kept")
+	stop(kept)
+	r.want(t, "ReceiveMessage", `{"QueueUrl":"dead"}`, 200, "confidential")
+}
+
 func TestDeadLetterOfAnEndpointKeepsItsKey(t *testing.T) {
 	t.Parallel()
 	c := keyed(t)

@@ -132,6 +132,9 @@ func (p *planner) droppedSubscriber(ctx context.Context, t *topic.Topic, sub *to
 			if err == nil {
 				err = g.Unsubscribe(ctx)
 			}
+			if err == nil && p.request.DeleteMessages {
+				err = p.Topics.StopDeliveries(ctx, p.principalIn(t.Name.Account), t.Name, sub.ID)
+			}
 			return ignoreTopicNotFound(err)
 		},
 	}, nil

@@ -69,7 +69,8 @@ func (p *planner) subscriberReferences(subscriber resourceKey, queues ...engine.
 
 // addSubscriptionReferences records the queues and dead-letter queues of confirmed SNS subscriptions as in
 // use, so that the plan cannot delete them. That means reading every topic, so it does nothing unless the
-// plan deletes a queue.
+// plan deletes a queue. Unless the request may delete messages, that includes the dead-letter queues of
+// removed subscriptions whose messages are still waiting.
 func (p *planner) addSubscriptionReferences(ctx context.Context) error {
 	if !slices.ContainsFunc(p.pruned, func(d *droppedResource) bool { return d.kind == ofQueue }) {
 		return nil
@@ -88,6 +89,14 @@ func (p *planner) addSubscriptionReferences(ctx context.Context) error {
 				p.addStoredReferences(p.subscriberReferences(subscriberKey(t.Name, sub.ID), sub.Queue, sub.DeadLetterQueue)...)
 			}
 		}
+	}
+	if err != nil || p.request.DeleteMessages {
+		return err
+	}
+	queues, err := p.Topics.DeadLetterQueuesOfRemoved(ctx)
+	for queue, name := range queues {
+		reason := "a removed subscriber of the topic " + p.topicName(name) + " may still send dead letters to it: wait for its deliveries, or add --force"
+		p.addReferences(reference{to: queueKey(queue), reason: reason})
 	}
 	return err
 }

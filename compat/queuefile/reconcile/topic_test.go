@@ -237,6 +237,21 @@ func TestPruningKeepsBacklogsAndUnownedSubscribers(t *testing.T) {
 	s.want(pruning("{owner: shop}"), "refused", "it still has undelivered messages (1)", "its subscriber queue a is not owned by this file", "the topic u delivers messages to it")
 	s.want(Request{Text: "{owner: shop, queues: {a: }, topics: {u: }}", Prune: true, DeleteMessages: true}, "delete subscriber function f of topic t, delete topic t")
 	s.open(engine.ActionInspect, "again")
+	if left, err := engine.AllRecords(t.Context(), s.Engine, engine.TopicEndpointRecord); err != nil || len(left) > 0 {
+		t.Errorf("after pruning with force: got %d backlogs, %v, want none", len(left), err)
+	}
+}
+
+func TestPruningKeepsTheDeadLetterQueueOfARemovedSubscriber(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, nil)
+	s.want(file("{owner: shop, queues: {dead: }, topics: {t: {subscribers: [{function: f, deadLetterQueue: dead}]}}}"),
+		"create dead, create topic t, create subscriber function f of topic t")
+	_, err := s.open(engine.ActionSend, "t").Publish(t.Context(), []topic.Message{{Body: "m"}}, nil)
+	s.must(err)
+	s.must(s.open(engine.ActionDelete, "t").Delete(t.Context()))
+	s.want(pruning("{owner: shop}"), "refused", "a removed subscriber of the topic t may still send dead letters to it")
+	s.want(Request{Text: "{owner: shop}", Prune: true, DeleteMessages: true}, "delete dead")
 }
 
 func TestRejectedTopicsChangeNothing(t *testing.T) {

@@ -96,7 +96,8 @@ func (s *Store) replaceLostCommonKey(ctx context.Context) error {
 			case engine.AlarmChannelRecord:
 				example = "the alarm channel"
 			}
-			const text = "%v Subscriptions need it, such as %s %s. Put it back, or delete them and rewrap again."
+			const text = "%v Subscriptions need it, such as %s %s. Put it back, or delete them and rewrap again. " +
+				`If a deleted topic subscription still has messages, "queues topic unsubscribe TOPIC --id ID" ends them.`
 			return keyError(engine.KeyInvalid, text, d.err, example, sub.Key)
 		}
 	}

@@ -63,9 +63,10 @@ func (k *dataKey) sealFields(kind string, value []byte) ([]byte, bool) {
 	return must(json.Marshal(fields)), true
 }
 
-// PutRecord stores a record with its secret fields encrypted. Removing a record needs no key.
+// PutRecord stores a record with its secret fields encrypted. Removing a record needs no key, and neither
+// does rewriting one whose secret fields are all still encrypted.
 func (s *Store) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
-	if r.Value == nil {
+	if r.Value == nil || isStillSealed(r) {
 		return s.Store.PutRecord(ctx, r)
 	}
 	seal, err := s.sealerOfRecords(ctx, r.Kind)
@@ -78,6 +79,14 @@ func (s *Store) PutRecord(ctx context.Context, r engine.Record) (engine.Record, 
 		r.Value = plain
 	}
 	return r, err
+}
+
+func isStillSealed(r engine.Record) bool {
+	if !engine.RecordKindOf(r.Kind).HasSecrets() || !r.Sealed() {
+		return false
+	}
+	_, hasPlainSecrets := (&dataKey{err: errNoFile}).sealFields(r.Kind, r.Value)
+	return !hasPlainSecrets
 }
 
 // sealRecord changes p so that the record stored with the edits has its secret fields encrypted.

@@ -1344,6 +1344,10 @@ paths:
       summary: Delete a topic subscription
       description: >-
         Pending deliveries to its HTTP endpoint or function continue. Requires sns:Unsubscribe and the permissions of getTopic.
+        With confirm, it instead dead-letters or drops the pending deliveries of a subscription that is already deleted, even if the topic is too.
+        That requires only sns:Unsubscribe in the topic's account.
+      parameters:
+        - {name: confirm, in: query, schema: {type: string}, description: "The topic's name."}
       responses:
         '204': {description: Done.}
         '404': {$ref: '#/components/responses/NotFound'}

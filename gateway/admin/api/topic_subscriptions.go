@@ -91,8 +91,16 @@ func subscriptionAttributes(r *request, in apitypes.TopicSubscriptionSettings) m
 }
 
 // unsubscribeFromTopic deletes a topic subscription. Unlike SNS, it also deletes subscriptions that are
-// pending confirmation.
+// pending confirmation. With confirm, it instead stops the deliveries to a subscription that is already
+// deleted, so that a repeated request loses no messages.
 func unsubscribeFromTopic(r *request) (any, error) {
+	if confirm := r.query.Get("confirm"); confirm != "" {
+		if confirm != r.topic().Name {
+			return nil, errNotConfirmed("topic")
+		}
+		r.audit("waiting messages of the subscription %.40q", r.vars["subscription"])
+		return nil, r.api.o.Topics.StopDeliveries(r.ctx, r.who, r.topic(), r.vars["subscription"])
+	}
 	if err := r.maySeeTopic(); err != nil {
 		return nil, err
 	}

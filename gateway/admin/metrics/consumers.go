@@ -9,7 +9,7 @@ import (
 
 // consumers collects the consumer metrics of the queues. Cardinality is bounded: a queue
 // has at most one subscription, and only the operator creates functions. Listeners have no
-// metrics, because their names change.
+// series of their own, because their names change.
 func consumers(s sink, queues []queue) {
 	state := s.metric("queues_consumer_state")
 	batches := s.metric("queues_consumer_batches_total")

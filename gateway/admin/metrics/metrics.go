@@ -37,6 +37,8 @@ type Options struct {
 	Version    string
 	Log        *slog.Logger
 	Encryption func() encryption.Status
+	// FilteredByListeners is the registry's method of that name.
+	FilteredByListeners func() int64
 	// Upstreams and Alarms may be nil.
 	Upstreams *upstream.Service
 	Alarms    *alarm.Service

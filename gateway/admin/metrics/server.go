@@ -31,6 +31,8 @@ func (o *Options) server(s sink) {
 	for result, n := range byOutcome(node.DeletedTopics.Counts) {
 		copies(float64(n), string(result))
 	}
+	s.metric("queues_deleted_topic_backlog_copies")(float64(node.DeletedTopics.Waiting))
+	s.metric("queues_run_messages_filtered_total")(float64(o.FilteredByListeners()))
 	s.metric("queues_store_undelivered_messages")(float64(status.Undelivered))
 	reached := s.metric("queues_limit_reached")
 	for limit := engine.LimitConnections; limit < engine.LimitEnd; limit++ {
