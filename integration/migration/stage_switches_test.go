@@ -42,6 +42,11 @@ type switchTest struct {
 // switchTestMaxReceiveCount is the lowest limit that a switch accepts without --force.
 const switchTestMaxReceiveCount = 3
 
+// killTestMaxReceiveCount allows for a message that several kills hit. A kill uses up a receive of every message in flight,
+// and the test's kills are aimed at such messages and can follow each other within one visibility timeout. Three kills in
+// ten seconds have led to five receives of one message.
+const killTestMaxReceiveCount = 8
+
 // switchTestBehavior also hides messages from long polls, and shortens the lag of the counts like the waits.
 func switchTestBehavior() fakeaws.Behavior {
 	b := fakeaws.Realistic()
@@ -52,10 +57,13 @@ func switchTestBehavior() fakeaws.Behavior {
 
 func (c *cluster) newSwitchTest(isFIFO bool) *switchTest {
 	var name, url string
-	if c.origin.fake != nil {
-		name, url = c.declareWithDeadLetters(isFIFO, switchTestMaxReceiveCount)
-	} else {
+	switch {
+	case c.origin.fake == nil:
 		name, url = c.declare(isFIFO)
+	case c.killsNodes:
+		name, url = c.declareWithDeadLetters(isFIFO, killTestMaxReceiveCount)
+	default:
+		name, url = c.declareWithDeadLetters(isFIFO, switchTestMaxReceiveCount)
 	}
 	return &switchTest{
 		cluster: c, name: name, isFIFO: isFIFO, direct: sdkClient{c.origin.sdk, url},
