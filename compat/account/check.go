@@ -70,7 +70,7 @@ func (s *Service) Check(ctx context.Context, who engine.Principal) ([]Finding, e
 	}
 	c, err := s.connect()
 	if err != nil {
-		return all, nil //nolint:nilerr // the account's findings have the reason
+		return all, nil // the account's findings have the reason
 	}
 	defer waitForAWS(who.Request)()
 	ctx, cancel := context.WithTimeout(ctx, operatorWait)

@@ -124,8 +124,8 @@ func TestReceiveOverThePollLimitStillGetsMessages(t *testing.T) {
 		}
 		time.AfterFunc(3*time.Second, func() { there.send("a") })
 		here.expectFirstReceive(longPoll, "a")
-		if got := fmt.Sprint(n.engine.LimitLog().Reached()); got != "[upstream_polls]" {
-			w.Errorf("the limits %s were reached, want upstream_polls", got)
+		if got := n.engine.LimitLog().Reached(); len(got) != 1 || got[0] != engine.LimitUpstreamPolls {
+			w.Errorf("the limits %v were reached, want upstream_polls", got)
 		}
 		receives.Wait()
 	})

@@ -172,7 +172,7 @@ func (p *puller) poll(ctx context.Context, wait time.Duration, expectedBytes int
 	p.unfinished.begin()
 	defer p.unfinished.end()
 	if p.term.Err() != nil {
-		return 0, nil //nolint:nilerr // the end of the lease is no failure
+		return 0, nil // the end of the lease is no failure
 	}
 	if !p.o.Memory.Reserve(expectedBytes) {
 		return 0, errNoMemory

@@ -67,6 +67,9 @@ func TestForwardingPreservesEveryMember(t *testing.T) {
 		codec := protocol.Codec{Service: service, Format: format}
 		for op := range c.operations[service] {
 			call := protocol.Call{Operation: op, Input: service.NewInput(op)}
+			if op == sns.GetDataProtectionPolicy {
+				continue // only the server calls it, so there is no client's request to preserve
+			}
 			fill(reflect.ValueOf(call.Input), "")
 			respondWith := func(output any) any {
 				r.respondWith(http.StatusOK, string(codec.EncodeOutput(op, output, "id").Body))

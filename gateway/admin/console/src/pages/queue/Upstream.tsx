@@ -45,8 +45,8 @@ export function Upstream({ queue: { name, stage, can } }: { queue: Queue }) {
       {upstream?.paused && (
         <div class="note above-2 remedies">
           <p>
-            The upstream was paused when a backup was restored. Do not resume it if the restore is only a
-            test.
+            The upstream was paused because the data was copied or restored. Resume it only if this server
+            replaces the original.
           </p>
           {canChange && <button onClick={resume}>Resume</button>}
         </div>
