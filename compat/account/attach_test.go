@@ -218,9 +218,16 @@ func TestUnusableKeyPreventsTheSwitchToLocal(t *testing.T) {
 		w.wantText(w.switchQueue("jobs", upstream.Local), "cannot encrypt")
 		isDisabled.Store(false)
 		w.must(w.switchQueue("jobs", upstream.Local))
+		w.goLocal()
 		isDisabled.Store(true)
+		w.app.must(publish("m"))
+		w.wantText(w.status().Topics[0].Stage, "proxy")
+		w.wantText(w.status().Queues, "switch jobs --to proxy")
+		w.awaitSync()
+		w.wantText(w.Problems(), "queue jobs can fail. This server cannot encrypt")
 		w.wantText(w.switchTopic("news", upstream.Local), "cannot encrypt")
 		w.must(w.switchQueue("jobs", upstream.Proxy))
+		w.app.must("sqs:ReceiveMessage {'QueueUrl':'jobs','WaitTimeSeconds':20}", "'Body':'m'")
 	})
 }
 

@@ -47,11 +47,9 @@ func (s *Service) topicBlockers(ctx context.Context, t topic.Grant, state upstre
 			return nil, err
 		case u.Stage != upstream.Local:
 			blockers = append(blockers, fmt.Sprintf("The queue %s is not local.", name.Name))
-		case !state.IsLocal && keyErr != nil:
-			// A local topic is not reverted for this reason, because only this node may lack the key.
-			blockers = append(blockers, fmt.Sprintf("This server cannot encrypt the messages of the queue %s: %s.", name.Name, textOf(keyErr)))
-		case !state.IsLocal && !s.o.Topics.QueueAllows(ctx, t.Name, q):
-			// A local topic is not reverted for this reason: it reports dropped copies, and AWS would not.
+		case keyErr != nil:
+			blockers = append(blockers, fmt.Sprintf("Messages for the queue %s wait on AWS. %s", name.Name, s.o.Upstreams.CannotPull(q)))
+		case !s.o.Topics.QueueAllows(ctx, t.Name, q):
 			blockers = append(blockers, s.policyBlocker(ctx, t, name))
 		}
 	}

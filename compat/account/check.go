@@ -31,6 +31,16 @@ func (f *findings) add(level upstream.Level, format string, args ...any) {
 	}
 }
 
+// stops returns the texts of the findings that have the level Stop.
+func (f findings) stops() (texts []string) {
+	for _, one := range f {
+		if one.Level == upstream.Stop {
+			texts = append(texts, one.Text)
+		}
+	}
+	return texts
+}
+
 func (f findings) of(resource upstream.ResourceName) (all []Finding) {
 	for _, one := range f {
 		all = append(all, Finding{ResourceName: resource, Finding: one})
@@ -65,7 +75,7 @@ func (s *Service) Check(ctx context.Context, who engine.Principal) ([]Finding, e
 	}
 	for _, q := range queues {
 		var f findings
-		access.checkResource(&f, policy.SQS, q.Name.Name, q.Tags, compat.PolicyOf(q))
+		access.checkResource(&f, allActions, policy.SQS, q.Name.Name, q.Tags, compat.PolicyOf(q))
 		all = append(all, f.of(queueResource(q.Name.Name))...)
 	}
 	c, err := s.connect()
@@ -78,7 +88,7 @@ func (s *Service) Check(ctx context.Context, who engine.Principal) ([]Finding, e
 	ofTopics := make([]findings, len(topics))
 	err = inParallel(parallelImports, len(topics), func(i int) error {
 		t := topics[i]
-		access.checkResource(&ofTopics[i], policy.SNS, t.Name.Name, t.Tags, t.Attributes[topic.Policy])
+		access.checkResource(&ofTopics[i], allActions, policy.SNS, t.Name.Name, t.Tags, t.Attributes[topic.Policy])
 		return c.checkTopic(ctx, &ofTopics[i], t.Name)
 	})
 	for i, t := range topics {

@@ -6,14 +6,17 @@ import (
 	"strconv"
 	"time"
 
+	"queues/compat"
 	"queues/engine"
 	"queues/engine/auth/keyring"
 	"queues/engine/auth/policy"
 	"queues/engine/base/arn"
+	"queues/engine/topic"
 	"queues/engine/upstream"
 )
 
 const (
+	allActions = ^policy.Actions(0)
 	// messageActions are the actions without which an application cannot use a queue or a topic.
 	messageActions = policy.SendMessage | policy.ReceiveMessage | policy.DeleteMessage | policy.ChangeMessageVisibility |
 		policy.GetQueueAttributes | policy.GetQueueURL | policy.Publish
@@ -99,9 +102,23 @@ func (t transport) Value(key string) (string, bool) {
 	return strconv.FormatBool(t.isSecure), key == "aws:SecureTransport"
 }
 
-// checkResource evaluates the policies for each caller and action on a queue or topic. document is the
-// resource's policy, or empty.
-func (c *accessCheck) checkResource(f *findings, service policy.ServiceID, name string, tags map[string]string, document string) {
+// queueDenials returns sentences about the message calls on a queue that this server denies and AWS may allow.
+func (c *accessCheck) queueDenials(q *engine.Queue) []string {
+	var f findings
+	c.checkResource(&f, messageActions, policy.SQS, q.Name.Name, q.Tags, compat.PolicyOf(q))
+	return f.stops()
+}
+
+// topicDenials is [accessCheck.queueDenials] for a topic.
+func (c *accessCheck) topicDenials(t *topic.Topic) []string {
+	var f findings
+	c.checkResource(&f, messageActions, policy.SNS, t.Name.Name, t.Tags, t.Attributes[topic.Policy])
+	return f.stops()
+}
+
+// checkResource evaluates the policies for each caller and each of the actions on a queue or topic. document
+// is the resource's policy, or empty.
+func (c *accessCheck) checkResource(f *findings, actions policy.Actions, service policy.ServiceID, name string, tags map[string]string, document string) {
 	r := policy.Request{Time: c.now, Accounts: c.accounts, Resource: policy.Resource{
 		Service: service, Partition: arn.Partition(c.space.Region), Region: c.space.Region, Account: c.space.Account, Name: name, Tags: tags,
 	}}
@@ -111,6 +128,9 @@ func (c *accessCheck) checkResource(f *findings, service policy.ServiceID, name 
 	// Each cause is reported once per principal, with the first action that it affects.
 	reported := map[string]bool{}
 	for _, action := range checkedActions[service] {
+		if action&actions == 0 {
+			continue
+		}
 		r.Actions = action
 		report := func(level upstream.Level, caller checkedCaller, cause, remedy string) {
 			if id := string(level) + caller.Name() + cause; !reported[id] {

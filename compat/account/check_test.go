@@ -66,6 +66,10 @@ func TestCheckNamesTheKeyThatAFactSupplies(t *testing.T) {
 			denies(`'StringEquals':{'aws:SourceAccount':'222222222222'}`),
 			`{'Effect':'Allow','Action':'sqs:*','Resource':'$Q:dead','Condition':{'StringEquals':{'aws:SourceIdentity':'a'}}}`, "a",
 		},
+		"aws:PrincipalTag/queue": {
+			denies(`'StringEquals':{'aws:SourceAccount':'222222222222'}`),
+			`{'Effect':'Allow','Action':'sqs:*','Resource':'$Q:${aws:PrincipalTag/queue}ad'}`, "de",
+		},
 	} {
 		t.Run(key, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -78,6 +82,41 @@ func TestCheckNamesTheKeyThatAFactSupplies(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestCheckAsksForThePathOfAPrincipal(t *testing.T) {
+	attached(t, func(w *world) {
+		const identity, user = `{'Effect':'Allow','Action':'sns:*','Resource':'*'}`, "arn:aws:iam::111111111111:user/team/"
+		allow := func(name string) {
+			statement := strings.Replace(denies(`'ArnLike':{'aws:PrincipalArn':'`+user+name+`'}`), "Deny", "Allow", 1)
+			w.app.must("sqs:SetQueueAttributes {'QueueUrl':'dead','Attributes':{" + policyOf(statement) + "}}")
+		}
+		allow("other")
+		w.addPrincipal(identity, nil)
+		w.wantFindings(upstream.Stop, "")
+		allow("app")
+		w.wantFindings(upstream.Stop, "aws:PrincipalArn")
+		w.addPrincipal(identity, map[string]string{"aws:PrincipalArn": user + "app"}).must(send("dead", "m"))
+		w.wantFindings(upstream.Stop, "")
+	})
+}
+
+func TestStatusNamesAKeyThatANewPolicyNeeds(t *testing.T) {
+	attached(t, func(w *world) {
+		w.addPrincipal(allowsAll, nil)
+		denial := denies(`'StringNotEquals':{'aws:SourceVpce':'vpce-1'}`)
+		w.direct.must("sqs:SetQueueAttributes {'QueueUrl':'dead','Attributes':{" + policyOf(denial) + "}}")
+		w.direct.must("sns:SetTopicAttributes {'TopicArn':'$T:news','AttributeName':'Policy'," +
+			strings.NewReplacer("Policy", "AttributeValue", "sqs:SendMessage", "sns:Publish").Replace(policyOf(denial)) + "}")
+		w.awaitSync()
+		w.wantText(w.status().Queues, "aws:SourceVpce")
+		w.wantText(w.status().Topics[0].Blockers, "aws:SourceVpce")
+		w.wantText(w.Problems(), "queue dead can fail. For sqs:SendMessage by app")
+		w.wantText(w.Problems(), "topic news can fail. For sns:Publish by app")
+		w.addPrincipal(allowsAll, map[string]string{"aws:SourceVpce": "vpce-1"}).must(publish("m"))
+		w.awaitSync()
+		w.wantNoProblems()
+	})
 }
 
 func TestCheckStops(t *testing.T) {

@@ -1,7 +1,9 @@
 package account_test
 
 import (
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"queues/compat/account"
@@ -73,6 +75,16 @@ func TestTopicReturnsToProxy(t *testing.T) {
 			w.direct.must(subscribeFunction)
 			w.awaitSync()
 		},
+		"UnknownConditionKey": func(w *world) { // no sync runs before the publish
+			w.app.must(setOnJobs(strings.Replace(admitsTopics, "SourceAccount", "SourceOrgID", 1)))
+		},
+		"FailedImport": func(w *world) {
+			denial := strings.Replace(denies(`'Bool':{'aws:New':'false'}`), "sqs:SendMessage", "sns:Publish", 1)
+			w.direct.must("sns:SetTopicAttributes {'TopicArn':'$T:news','AttributeName':'Policy'," + strings.Replace(policyOf(denial), "Policy", "AttributeValue", 1) + "}")
+			w.awaitSync()
+			w.direct.must("sns:SetTopicAttributes {'TopicArn':'$T:news','AttributeName':'Policy','AttributeValue':'" + publicPolicy + "'}")
+			w.awaitSync()
+		},
 		"Rollback": func(w *world) { w.must(w.switchQueue("jobs", upstream.Proxy)) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -83,6 +95,7 @@ func TestTopicReturnsToProxy(t *testing.T) {
 				w.aws.TakeCalls()
 				other.app.must(publish("m"))
 				w.wantCalls(sns.Publish)
+				synctest.Wait()
 				w.wantText(w.Problems(), "The topic news has returned to proxy")
 				w.must(w.switchTopic("news", upstream.Proxy))
 				w.wantNoProblems()

@@ -53,6 +53,7 @@ func (s *Service) Status(ctx context.Context, space engine.Namespace) (Status, e
 	b.status.Queues = map[engine.QueueID]Advice{}
 	if a.Namespace() == space {
 		b.status.Account = a
+		b.access = s.newAccessCheck(space)
 		if err := b.addAttached(ctx); err != nil {
 			return Status{}, err
 		}
@@ -69,6 +70,8 @@ func (s *Service) Status(ctx context.Context, space engine.Namespace) (Status, e
 type statusBuilder struct {
 	*Service
 	status Status
+	// access is nil unless the namespace is attached.
+	access *accessCheck
 	states map[upstream.ResourceName]upstream.Resource
 	// pausedWithTopic has the queues of FIFO topics in Proxy, which must be switched together with their topic.
 	pausedWithTopic map[engine.QueueName]bool
@@ -117,7 +120,7 @@ func (b *statusBuilder) addTopic(ctx context.Context, name topic.Name) error {
 	if err != nil {
 		return err
 	}
-	advice := Advice{Blockers: slices.Concat(syncProblems(state), blockers)}
+	advice := Advice{Blockers: slices.Concat(syncProblems(state), b.access.topicDenials(t.Topic), blockers)}
 	command := "queues migrate switch --topic " + name.Name + " --to "
 	switch {
 	case len(state.Missing) > 0:
@@ -131,7 +134,7 @@ func (b *statusBuilder) addTopic(ctx context.Context, name topic.Name) error {
 	}
 	if slices.ContainsFunc(state.AWSOnly, func(a upstream.AWSOnly) bool { return !a.IsTemporary }) {
 		b.stayOnAWS = append(b.stayOnAWS, name.Name)
-	} else if !state.IsLocal {
+	} else if !state.IsLocal || len(blockers) > 0 {
 		b.hasWorkLeft = true
 	}
 	if name.FIFO() && !state.IsLocal {
@@ -166,7 +169,7 @@ func (b *statusBuilder) addQueues(ctx context.Context, space engine.Namespace) e
 		}
 		// Queues with their own redrive policy keep their command, because they may form a cycle.
 		b.status.Queues[u.QueueID] = b.queueAdvice(q, u, facts, followsSource[q.Name] && q.Redrive == nil)
-		b.hasWorkLeft = b.hasWorkLeft || u.Stage != upstream.Local
+		b.hasWorkLeft = b.hasWorkLeft || u.Stage != upstream.Local || b.o.Upstreams.CannotPull(q) != ""
 	}
 	return nil
 }
@@ -209,6 +212,9 @@ func (b *statusBuilder) queueAdvice(q *engine.Queue, u upstream.Status, facts qu
 	state := b.states[queueResource(name)]
 	advice := Advice{Blockers: syncProblems(state)}
 	block := func(text string) { advice.Blockers = append(advice.Blockers, text) }
+	if isAttached {
+		advice.Blockers = append(advice.Blockers, b.access.queueDenials(q)...)
+	}
 	if u.Failure != nil {
 		block("Calls to its upstream fail: " + u.Failure.Text + ".")
 	}
@@ -229,6 +235,9 @@ func (b *statusBuilder) queueAdvice(q *engine.Queue, u upstream.Status, facts qu
 	case facts.localMessages > 0:
 		block(fmt.Sprintf("Local messages: %d. Consumers of the upstream do not get them.", facts.localMessages))
 		advice.Next = "queues migrate return " + name
+	case cannotPull != "" && u.Stage != upstream.Proxy:
+		block(cannotPull)
+		advice.Next = command + "proxy"
 	case followsSource:
 		return advice
 	case cannotPull != "":
@@ -320,6 +329,9 @@ func (s *Service) Problems() (problems []string) {
 	}
 	for _, state := range s.attachment.CachedResources() {
 		problems = append(problems, syncProblems(state)...)
+		if state.CallError != "" {
+			problems = append(problems, fmt.Sprintf("Calls to the %s can fail. %s", state.ResourceName, state.CallError))
+		}
 		if state.Reverted != "" {
 			problems = append(problems, fmt.Sprintf("The topic %s has returned to proxy until it is switched again. %s", state.Name, state.Reverted))
 		}

@@ -72,11 +72,16 @@ func (s resourceSync) keepsRemoved(state *upstream.Resource, isSwitched bool) bo
 	return s.mode != acceptingRemovals && (isSwitched || len(state.Missing) > 0)
 }
 
-// finish clears the resource's stored sync error. It records the features that only AWS can serve
+// finish clears the resource's stored sync error, and updates its CallError. It records the features that only AWS can serve
 // (awsOnly) and, unless the resource changed recently, what was deleted on AWS but kept locally (missing).
 func (s resourceSync) finish(ctx context.Context, missing []string, awsOnly []upstream.AWSOnly) error {
-	_, err := s.attachment.UpdateResource(ctx, s.resource, func(state *upstream.Resource) {
+	callError, err := s.callError(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = s.attachment.UpdateResource(ctx, s.resource, func(state *upstream.Resource) {
 		state.Error = ""
+		state.CallError = callError
 		state.AWSOnly = slices.DeleteFunc(state.AWSOnly, func(a upstream.AWSOnly) bool { return a.IsTemporary })
 		if !s.changedRecently(state) {
 			state.Changed = time.Time{}
@@ -87,6 +92,29 @@ func (s resourceSync) finish(ctx context.Context, missing []string, awsOnly []up
 		addAWSOnly(state, awsOnly)
 	})
 	return err
+}
+
+// callError returns the value of [upstream.Resource].CallError for the local queue or topic.
+func (s resourceSync) callError(ctx context.Context) (string, error) {
+	name := engine.QueueName{Namespace: s.account.Namespace(), Name: s.resource.Name}
+	access := s.newAccessCheck(name.Namespace)
+	if s.resource.Type == upstream.TopicResource {
+		t, err := s.findTopic(ctx, topic.Name(name))
+		if err != nil || t.Topic == nil {
+			return "", err
+		}
+		return cmp.Or(access.topicDenials(t.Topic)...), nil
+	}
+	q, err := s.findQueue(ctx, name)
+	if err != nil || q == nil {
+		return "", err
+	}
+	problems := access.queueDenials(q)
+	isProxy, err := s.o.Upstreams.IsProxy(ctx, q)
+	if !isProxy {
+		problems = append(problems, s.o.Upstreams.CannotPull(q))
+	}
+	return cmp.Or(problems...), err
 }
 
 // dropSystemTags removes the tags that only AWS may set, such as CloudFormation's.

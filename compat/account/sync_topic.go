@@ -1,6 +1,7 @@
 package account
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -22,12 +23,23 @@ type remoteTopic struct {
 	protectionErr error
 }
 
+// attributesError reports that this server rejects the attributes that a topic has on AWS.
+type attributesError struct{ error }
+
+func (e attributesError) Unwrap() error { return e.error }
+
 func (s resourceSync) syncTopic(ctx context.Context, name topic.Name) error {
 	before, err := s.findTopic(ctx, name)
 	if err != nil {
 		return err
 	}
 	remote, err := s.readTopic(ctx, name)
+	if _, ok := errors.AsType[attributesError](err); ok {
+		// Until that is corrected, no sync imports new subscribers, so the local copy must not get publishes.
+		reason := upstream.AWSOnly{Text: "Its configuration cannot be imported: " + textOf(err) + ".", IsTemporary: true}
+		_, updateErr := s.attachment.UpdateResource(ctx, s.resource, func(state *upstream.Resource) { addAWSOnly(state, []upstream.AWSOnly{reason}) })
+		return cmp.Or(updateErr, s.revertIfBlocked(ctx, name), err)
+	}
 	if err != nil && !isNotFound(err) {
 		return err
 	}
@@ -171,7 +183,7 @@ func (c *connection) readTopic(ctx context.Context, name topic.Name) (*remoteTop
 	}
 	attributes, unsupported, err := c.o.SNS.ImportedAttributes(name, attributeMap(shown.Attributes))
 	if err != nil {
-		return nil, err
+		return nil, attributesError{err}
 	}
 	t := &remoteTopic{Definition: topic.Definition{Attributes: attributes, Tags: map[string]string{}}}
 	var isProtected bool

@@ -131,7 +131,7 @@ func (w *world) start() *node {
 // user returns a caller whose identity policy has the statements.
 func (w *world) user(statements string) compat.Caller {
 	who, _ := policy.ParsePrincipal("arn:aws:iam::" + home.Account + ":user/app")
-	compiled, err := policy.CompileIdentity(expand(`{'Statement':[` + statements + `]}`))
+	compiled, err := policy.CompileIdentity(expand(`{'Version':'2012-10-17','Statement':[` + statements + `]}`))
 	w.must(err)
 	identity := &auth.Identity{Who: who, Policies: []*policy.Policy{compiled}}
 	return compat.Caller{Account: home.Account, Region: home.Region, BaseURL: "http://queues", Identity: identity}

@@ -21,6 +21,19 @@ type Upstream interface {
 // request if an account can be attached.
 func (s *Service) SetUpstream(u Upstream) { s.upstream = u }
 
+// errMustForward leaves the decision about a copy to AWS, which may deliver what this server cannot: it knows
+// more condition keys and encryption keys, and its configuration may be newer.
+var errMustForward error = &engine.Error{Code: engine.NotLocal, Text: "a subscribed queue cannot take the message on this server"}
+
+// isUsable reports whether a destination admits the topic, and can store messages.
+func (s *Service) isUsable(to destination) bool {
+	if to.rejection != "" {
+		return false
+	}
+	_, err := s.engine.Encrypts(to.Queue)
+	return err == nil
+}
+
 // Forwarded is a message that AWS has accepted for a topic of an attached account.
 type Forwarded struct {
 	Message

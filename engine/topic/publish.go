@@ -163,7 +163,7 @@ func (s *Service) tryPublish(ctx context.Context, t *Topic, messages []*outgoing
 	}
 	defer end()
 	budget.used = 0
-	r := router{service: s, topic: t, budget: budget}
+	r := router{service: s, topic: t, budget: budget, mayForward: s.engine.IsAttached(t.Name.Namespace)}
 	p := engine.PublishParams{Topic: t.ID, Version: t.queue.Extra[engine.ExtraVersion], Messages: make([]engine.Publication, len(messages))}
 	outcomes := make([][]Outcome, len(messages))
 	for i, m := range messages {
@@ -174,6 +174,9 @@ func (s *Service) tryPublish(ctx context.Context, t *Topic, messages []*outgoing
 		rejected := slices.ContainsFunc(matched, func(o Outcome) bool { return o.Result != Delivered })
 		if rejected && !current { // another node may have just created the queue or changed its policy
 			return nil, engine.ErrTopicChanged
+		}
+		if r.mustForward {
+			return nil, errMustForward
 		}
 		outcomes[i] = matched
 		p.Messages[i] = engine.Publication{ID: m.id, Copies: copies}

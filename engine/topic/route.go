@@ -112,6 +112,8 @@ type router struct {
 	budget  *budget
 	// dryRun is true if the copies will not be stored, and need no signature.
 	dryRun bool
+	// mayForward is true if AWS can take the publish. mustForward is then set once a queue cannot take its copy.
+	mayForward, mustForward bool
 }
 
 // route builds a copy of a published message for each matching subscription, and charges the copies to the
@@ -153,6 +155,7 @@ func (r *router) copyFor(ctx context.Context, m *outgoing, sub *Subscription) (n
 	if err != nil {
 		return none, outcome, err
 	}
+	r.mustForward = r.mustForward || (r.mayForward && !s.isUsable(to))
 	outcome.Reason = to.rejectionReason(&c.Message)
 	if len(c.Attributes) > maxRawAttributes { // unlike on AWS, the dead-letter queue still accepts the copy
 		outcome.Reason = fmt.Sprintf("a raw message for a queue can have at most %d attributes", maxRawAttributes)

@@ -256,6 +256,10 @@ func (s *Service) publishNotice(ctx context.Context, t *Topic, sub *Subscription
 	}
 	notice := ""
 	receiver := sub.subscriber()
+	if s.engine.IsAttached(t.Name.Namespace) && !s.isUsable(to) {
+		reason := cmp.Or(to.rejection, "it cannot use the encryption key of "+receiver)
+		return fmt.Sprintf("Only AWS can deliver messages. This server cannot, because %s.", reason), nil
+	}
 	if to.rejection != "" {
 		sample := engine.Message{Body: "any"}
 		if t.Name.FIFO() {

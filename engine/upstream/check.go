@@ -269,7 +269,8 @@ func (s *Service) CannotPull(q *engine.Queue) string {
 		return fmt.Sprintf(`This server must not take messages from an upstream, because %s. Use "queues serve".`, s.o.OnlyProxy)
 	}
 	if _, err := s.engine.Encrypts(q); err != nil {
-		return "This server cannot encrypt its messages: " + strings.TrimSuffix(textOf(err), ".") + "."
+		const text = `This server cannot encrypt its messages: %s. Add or enable the key on every node (see "queues admin encryption"), or keep the queue in proxy.`
+		return fmt.Sprintf(text, strings.TrimSuffix(textOf(err), "."))
 	}
 	return ""
 }

@@ -49,6 +49,8 @@ type Resource struct {
 	Error string `json:"error,omitempty"`
 	// Missing names what was removed on AWS and kept locally, such as "its policy".
 	Missing []string `json:"missing,omitempty"`
+	// CallError is why this server rejects message calls that AWS may accept, as of the last sync. It consists of sentences.
+	CallError string `json:"callError,omitempty"`
 
 	// The remaining fields apply only to topics.
 

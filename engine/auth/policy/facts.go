@@ -126,7 +126,7 @@ func DependsOnMissingKey(r *Request, a Actions) MissingKey {
 			}
 		case v == Applies:
 			allowed = true
-		case v == ConditionFails && !s.Deny:
+		case (v == ConditionFails || v == OtherResource) && !s.Deny:
 			allowing = cmp.Or(allowing, s.missingKey(r, false))
 		}
 	}
@@ -143,7 +143,7 @@ func DependsOnMissingKey(r *Request, a Actions) MissingKey {
 // missing, and that key. It returns nil if there is none.
 func UnenforcedDenial(r *Request, a Actions) (*Statement, MissingKey) {
 	for s := range r.statements(a) {
-		if v, _ := s.evaluate(r, a); v == ConditionFails && s.Deny {
+		if v, _ := s.evaluate(r, a); (v == ConditionFails || v == OtherResource) && s.Deny {
 			if key := s.missingKey(r, false); key.Name != "" {
 				return s, key
 			}
@@ -157,15 +157,28 @@ func (s *Statement) ExemptsByName() bool {
 	return s.Deny && (s.exceptPrincipals || slices.ContainsFunc(s.conditions, func(c condition) bool { return c.negated && slices.Contains(nameKeys, c.key.name) }))
 }
 
-// missingKey returns the first missing key whose condition has the given result. It returns zero if there
-// is none, or if a condition fails although its keys are known.
+// missingKey returns the first missing key whose condition has the given result, where the statement's resources
+// count as a condition. It returns zero if there is none, or if a condition fails although its keys are known.
 func (s *Statement) missingKey(r *Request, result bool) (first MissingKey) {
+	if s.resources != nil {
+		covers, missed := s.probeResources(*r)
+		holds := covers != s.exceptResources
+		if !holds && missed.Name == "" {
+			return MissingKey{}
+		}
+		if holds == result {
+			first = missed
+		}
+	}
 	for i := range s.conditions {
 		var missed MissingKey
 		probe := *r
 		probe.missed = &missed
 		probe.comparedBytes = 0
 		holds := s.conditions[i].holds(&probe)
+		if !holds && s.conditions[i].mayHoldWithPath(&probe) {
+			missed = MissingKey{Name: s.conditions[i].key.name}
+		}
 		if !holds && missed.Name == "" {
 			return MissingKey{}
 		}
@@ -174,4 +187,53 @@ func (s *Statement) missingKey(r *Request, result bool) (first MissingKey) {
 		}
 	}
 	return first
+}
+
+// anyValue widens a pattern so that it matches whatever its variables are. It also replaces each ?, which is
+// allowed between two * only in short patterns.
+var anyValue = strings.NewReplacer(variable, anyText, anyOne, anyText)
+
+// probeResources reports whether one of the statement's resources covers the request's. If not, it returns a missing
+// key whose value in a policy variable could change that.
+func (s *Statement) probeResources(r Request) (covers bool, first MissingKey) {
+	r.comparedBytes = 0
+	for _, p := range s.resources {
+		var missed MissingKey
+		r.missed = &missed
+		if p.covers(&r) {
+			return true, MissingKey{}
+		}
+		p.name = pattern{text: anyValue.Replace(p.name.text)}
+		if missed.Name != "" && p.covers(&r) {
+			first = cmp.Or(first, missed)
+		}
+	}
+	return false, first
+}
+
+// mayHoldWithPath reports whether a condition on aws:PrincipalArn would hold if the principal had the IAM path that
+// the condition names, such as /service-role/. The server knows the path only if the key is stated.
+func (c *condition) mayHoldWithPath(r *Request) bool {
+	if _, isStated := findTag(r.Principal.Facts, c.key.name); isStated || c.negated || c.key.name != "aws:PrincipalArn" {
+		return false
+	}
+	own, _ := r.value(c.key)
+	prefix, _, hasName := strings.Cut(own, "/")
+	return hasName && slices.ContainsFunc(c.values, func(v operand) bool {
+		var text string
+		switch v := v.(type) {
+		case exact:
+			text = v.text
+		case folded:
+			text = v.text
+		case like:
+			text = v.text
+		case arnLike:
+			if v.parts != nil {
+				text = v.parts[len(v.parts)-1].text
+			}
+		}
+		_, name, _ := strings.Cut(text, "/")
+		return matchesOperand(r, v, prefix+"/"+strings.TrimSuffix(name, baseName(name))+baseName(own))
+	})
 }
