@@ -1,6 +1,7 @@
 package account
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -155,11 +156,11 @@ func (s *Service) Resume(ctx context.Context, who engine.Principal) error {
 	if err != nil {
 		return err
 	}
+	var firstErr error // a queue that denies who must not keep the others paused
 	for _, u := range s.o.Upstreams.All() {
 		if u.Paused && u.Queue.Namespace == a.Namespace() {
-			if _, err := s.o.Upstreams.Resume(ctx, who, u.Queue); err != nil {
-				return err
-			}
+			_, err := s.o.Upstreams.Resume(ctx, who, u.Queue)
+			firstErr = cmp.Or(firstErr, err)
 		}
 	}
 	// The backup may lack subscriptions that local topics need.
@@ -170,10 +171,10 @@ func (s *Service) Resume(ctx context.Context, who engine.Principal) error {
 	ctx, cancel := context.WithTimeout(ctx, operatorWait)
 	defer cancel()
 	defer waitForAWS(who.Request)()
-	if err := c.syncAll(ctx); err != nil {
+	if err := c.syncAll(ctx); err != nil && firstErr == nil {
 		return unavailable("the AWS account is resumed, but the sync is incomplete and continues in the background: %s", textOf(err))
 	}
-	return nil
+	return firstErr
 }
 
 // Detach stops synchronizing queue and topic configuration with the attached AWS account, without calling

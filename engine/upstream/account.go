@@ -127,6 +127,9 @@ func (a *Attachment) Load(ctx context.Context) (Account, error) {
 func (a *Attachment) Update(ctx context.Context, change func(*Account) error) error {
 	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
+	if err := a.s.pauseIfCopied(ctx); err != nil {
+		return err
+	}
 	var before Account
 	after, err := accounts.Update(ctx, a.s.engine, accountKey, func(account Account) (*Account, error) {
 		before = account
@@ -166,8 +169,15 @@ func (a *Attachment) Sleep(ctx context.Context, d time.Duration) bool { return a
 
 // followAccount applies a new version of the account record on this node, and starts or stops the periodic
 // sync.
-func (a *Attachment) followAccount(_ context.Context, r engine.Record) error {
+func (a *Attachment) followAccount(ctx context.Context, r engine.Record) error {
 	account := accounts.Decode(r)
+	if known := a.Cached(); (!known.Exists() || known.Paused) && account.Exists() && !account.Paused {
+		confirmed, err := a.s.confirmUnpaused(ctx, r)
+		if err != nil {
+			return err
+		}
+		account = accounts.Decode(confirmed)
+	}
 	a.mu.Lock()
 	a.account = account
 	a.mu.Unlock()
@@ -181,9 +191,9 @@ func (a *Attachment) followAccount(_ context.Context, r engine.Record) error {
 	}
 	a.s.engine.SetAttached(new(account.Namespace()))
 	if a.stopSyncing == nil && a.Sync != nil && a.s.isStarted.Load() {
-		ctx, cancel := context.WithCancel(a.s.group.Context())
+		syncing, cancel := context.WithCancel(a.s.group.Context())
 		a.stopSyncing = cancel
-		a.s.group.GoActor(func(context.Context) { a.syncWhileLeased(ctx) })
+		a.s.group.GoActor(func(context.Context) { a.syncWhileLeased(syncing) })
 	}
 	return nil
 }

@@ -336,13 +336,20 @@ func (s *Service) check(ctx context.Context, q *engine.Queue, client Client, for
 
 // CheckQueue returns the obstacles and warnings for pulling a queue's messages from its upstream to this
 // server (see [Check]). It fails if the queue has no upstream or the principal may not change the
-// upstream.
+// upstream. A paused upstream is not called, and gets a Stop.
 func (s *Service) CheckQueue(ctx context.Context, who engine.Principal, name engine.QueueName) ([]Finding, error) {
 	l, err := s.find(ctx, who, name)
 	if err != nil {
 		return nil, err
 	}
-	return s.check(ctx, l.currentQueue(), l.remote(), false), nil
+	known, _ := l.cached()
+	var f findings
+	if reason := l.checkUsable(known); reason != nil {
+		f.add(Stop, "It cannot be checked: %s.", textOf(reason))
+	} else {
+		f = s.check(ctx, l.currentQueue(), l.remote(), false)
+	}
+	return f, nil
 }
 
 // stopError returns InvalidUpstream with the texts of all Stop findings, or nil if there are none.

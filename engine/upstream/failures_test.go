@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -113,12 +114,51 @@ func TestRestorePausesUpstream(t *testing.T) {
 		_, err := here.trySend("b")
 		w.wantError(err, engine.UpstreamFailed, "queues migrate resume q")
 		n.pair("new", nil)
+		found, err := n.CheckQueue(w.Context(), anybody, here.name)
+		if err != nil || len(found) != 1 || found[0].Level != upstream.Stop || !strings.Contains(found[0].Text, "paused") {
+			w.Errorf("the check found %v, %v, want a stop that names the pause", found, err)
+		}
 		if got := n.status("q").Requests; len(got) > 0 || !n.status("new").Paused {
 			w.Errorf("it made %v, and a new upstream has %+v", got, n.status("new"))
 		}
 		_, err = n.Resume(w.Context(), anybody, here.name)
 		w.must(err)
 		here.drain("a")
+	})
+}
+
+func TestPauseOutlastsAReplacedStore(t *testing.T) {
+	inWorld(t, func(w *world) {
+		var isCopy atomic.Bool
+		w.options.PauseIfCopied = func(ctx context.Context) (err error) {
+			if isCopy.Swap(false) {
+				_, err = upstream.PauseRestored(ctx, w.model)
+			}
+			return err
+		}
+		n := w.start()
+		here, there := n.pair("q.fifo", nil)
+		original, err := n.engine.Record(w.Context(), "upstream", here.open(engine.ActionSend).ID.String())
+		w.must(err)
+		_, err = upstream.PauseRestored(w.Context(), w.model)
+		w.must(err)
+		_, err = n.StatusOf(w.Context(), here.open(engine.ActionInspect).Queue)
+		w.must(err)
+
+		paused, err := n.engine.Record(w.Context(), original.Kind, original.Key)
+		w.must(err)
+		paused.Value = original.Value
+		isCopy.Store(true)
+		_, err = w.model.PutRecord(w.Context(), paused) // the node gets no notification
+		w.must(err)
+		_, err = here.trySend("a")
+		w.wantError(err, engine.UpstreamFailed, "paused")
+
+		isCopy.Store(true)
+		_, err = n.Resume(w.Context(), anybody, here.name)
+		w.must(err)
+		here.send("b")
+		there.drain("b")
 	})
 }
 

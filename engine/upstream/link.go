@@ -77,6 +77,11 @@ func (l *link) cached() (state, context.Context) {
 	return l.known, l.stage
 }
 
+func (l *link) isPaused() bool {
+	known, _ := l.cached()
+	return known.Paused
+}
+
 // isReturning reports whether consumers must get no local messages, because of a return to the upstream.
 func (l *link) isReturning() bool {
 	known, _ := l.cached()
@@ -87,7 +92,12 @@ func (l *link) isReturning() bool {
 // cache, because ordering requires all nodes to agree.
 func (l *link) current(ctx context.Context) (state, error) {
 	if l.isFIFO {
-		return states.Get(ctx, l.engine, l.id.String())
+		if !l.isPaused() {
+			return states.Get(ctx, l.engine, l.id.String())
+		}
+		if _, err := l.refresh(ctx, l.id); err != nil { // only the reconciler may end a pause
+			return state{}, err
+		}
 	}
 	known, _ := l.cached()
 	return known, nil

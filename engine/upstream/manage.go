@@ -115,6 +115,9 @@ func (s *Service) create(ctx context.Context, q *engine.Queue, a Address, first 
 	if !first.IsTarget() {
 		return errInvalidTarget(first)
 	}
+	if err := s.pauseIfCopied(ctx); err != nil {
+		return err
+	}
 	local := s.engine.Local(q)
 	counts, err := local.Counts(ctx)
 	switch {

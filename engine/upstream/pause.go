@@ -50,6 +50,36 @@ func AnyStored(ctx context.Context, store engine.RecordStore) (bool, error) {
 	return len(first) > 0, err
 }
 
+// IsActive reports whether this node has an attached account that is not paused, or else has upstreams of which
+// none is paused. It reads only memory.
+func (s *Service) IsActive() bool {
+	if account := s.attachment.Cached(); account.Exists() {
+		return !account.Paused && !account.Unreadable
+	}
+	links := s.allLinks()
+	return len(links) > 0 && !slices.ContainsFunc(links, (*link).isPaused)
+}
+
+// pauseIfCopied must precede every change that could make this node active, because its database may have been
+// replaced by a copy of another server's data since it started.
+func (s *Service) pauseIfCopied(ctx context.Context) error {
+	if s.o.PauseIfCopied == nil || s.IsActive() {
+		return nil
+	}
+	return s.o.PauseIfCopied(ctx)
+}
+
+// confirmUnpaused returns the record that this node may apply instead of r, which would let it start calling AWS.
+func (s *Service) confirmUnpaused(ctx context.Context, r engine.Record) (engine.Record, error) {
+	if s.o.PauseIfCopied == nil {
+		return r, nil
+	}
+	if err := s.pauseIfCopied(ctx); err != nil {
+		return r, err
+	}
+	return s.engine.Record(ctx, r.Kind, r.Key) // this node or another may have paused it
+}
+
 // KeepCurrent returns a snapshot's records with the upstream states and the store's identity replaced by the
 // current records, so that restoring the snapshot does not add, remove or pause an upstream.
 func KeepCurrent(ctx context.Context, store engine.RecordStore, saved []engine.Record) ([]engine.Record, error) {
@@ -65,6 +95,9 @@ func KeepCurrent(ctx context.Context, store engine.RecordStore, saved []engine.R
 // Resume reactivates a queue's upstream after a restore has paused it.
 func (s *Service) Resume(ctx context.Context, who engine.Principal, name engine.QueueName) (Status, error) {
 	l, err := s.find(ctx, who, name)
+	if err == nil {
+		err = s.pauseIfCopied(ctx)
+	}
 	if err != nil {
 		return Status{}, err
 	}

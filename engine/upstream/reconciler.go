@@ -20,8 +20,13 @@ func (s *Service) refresh(ctx context.Context, id engine.QueueID) (*link, error)
 
 // follow creates, updates or removes a queue's link to match its stored record, and starts or stops
 // pulling.
-func (s *Service) follow(ctx context.Context, id engine.QueueID, r engine.Record) error {
+func (s *Service) follow(ctx context.Context, id engine.QueueID, r engine.Record) (err error) {
 	defer s.followed.notify()
+	if l := s.knownLink(id); (l == nil || l.isPaused()) && r.Version != 0 && !decodeState(r).Paused {
+		if r, err = s.confirmUnpaused(ctx, r); err != nil {
+			return err
+		}
+	}
 	if r.Version == 0 {
 		s.unlink(id)
 		return nil

@@ -51,7 +51,11 @@ func (c *cluster) copyData() {
 	}
 	file := filepath.Join(c.t.TempDir(), "dump")
 	c.runPostgresTool("pg_dump", file, "--schema", c.schema)
-	c.runPostgresTool("psql", file, "--set=ON_ERROR_STOP=1", "--single-transaction", "--command", "drop schema "+c.schema+" cascade")
+	c.replaceSchema(file)
+}
+
+func (c *cluster) replaceSchema(dump string) {
+	c.runPostgresTool("psql", dump, "--set=ON_ERROR_STOP=1", "--single-transaction", "--command", "drop schema "+c.schema+" cascade")
 }
 
 func (c strictCluster) status(queue string) (u apitypes.Upstream, err error) {
@@ -140,4 +144,24 @@ func TestCopyLeavesAWSAloneUntilResumed(t *testing.T) {
 		awaitMessage(t, c.sdk, queue, "production")
 		wantEqual(t, "paused again", strings.Contains(c.nodes[0].Load().Log(), "is a copy"), false)
 	})
+}
+
+func TestCopyStaysPausedWhenItsDatabaseIsReplaced(t *testing.T) {
+	c, queue := startPulling(t, true)
+	dump := filepath.Join(t.TempDir(), "dump")
+	var before string
+	c.restartAfter(func() {
+		c.runPostgresTool("pg_dump", dump, "--schema", c.schema)
+		c.replaceSchema(dump)
+		before = fmt.Sprint(c.origin.fake.Calls())
+	})
+	c.replaceSchema(dump)
+	eventually(t, "the nodes serve the new schema", func() bool {
+		_, err := c.status(queue)
+		return err == nil
+	})
+	c.wantPaused(queue, "replacing the database of a copy", true)
+	c.restartAfter(func() {})
+	c.wantPaused(queue, "the next restart", true)
+	wantEqual(t, "calls to AWS", fmt.Sprint(c.origin.fake.Calls()), before)
 }

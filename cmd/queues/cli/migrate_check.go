@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/engine/upstream"
 	"queues/gateway/admin/apitypes"
@@ -58,8 +59,11 @@ func (c *migrateCheckCommand) Run(ctx context.Context, s *session) error {
 	for _, name := range names {
 		var got apitypes.Findings
 		err := s.Post(ctx, upstreamPath(name)+"/check", struct{}{}, &got)
-		// The account's findings may explain why the queue is missing or denies the operator.
-		if err != nil && !hasStop(all, name) {
+		denial, isRejected := errors.AsType[*adminclient.Error](err)
+		switch {
+		case isRejected && denial.Code == "access_denied" && c.Name == "": // the other queues must still be checked
+			got.Findings = []upstream.Finding{{Level: upstream.Stop, Text: denial.Text}}
+		case err != nil && !hasStop(all, name): // the account's findings may explain why the queue is missing or denies the operator
 			return err
 		}
 		all = append(all, findingsOf(name, got.Findings)...)

@@ -81,6 +81,7 @@ func (c *migrateSwitchCommand) Run(ctx context.Context, s *session) error {
 	if err := c.confirm(ctx, s, names, before); err != nil {
 		return err
 	}
+	var switching []string
 	for _, name := range names {
 		done, err := c.post(ctx, s, name, false)
 		if err != nil {
@@ -88,11 +89,12 @@ func (c *migrateSwitchCommand) Run(ctx context.Context, s *session) error {
 		}
 		if done.Removed {
 			s.done(done, "Removed %s from this server, because it was deleted on AWS.", name)
-			return nil
+			continue
 		}
+		switching = append(switching, name)
 		s.narration().Say(terminal.Plain, "Switching %s to %s%s.", name, c.To, deadLetterClause(done))
 	}
-	for _, name := range names {
+	for _, name := range switching {
 		if err := c.follow(ctx, s, name, before[name]); err != nil {
 			return err
 		}

@@ -87,7 +87,8 @@ func (s *Server) recordIdentity(ctx context.Context, id storeIdentity) error {
 }
 
 // pauseIfCopied treats a copy of data that has an upstream like a restored backup, because the copy would take
-// the original's messages from AWS. It must run before anything reads the upstreams or the consumers.
+// the original's messages from AWS. It runs before anything reads the upstreams or the consumers, and again as
+// [upstream.Options].PauseIfCopied.
 func (s *Server) pauseIfCopied(ctx context.Context) error {
 	ctx, cancel := engine.Detach(ctx) // a shutdown during startup must not be reported as a failure
 	defer cancel()
@@ -121,13 +122,14 @@ func (s *Server) pauseIfCopied(ctx context.Context) error {
 const identityInterval = 5 * time.Second
 
 // followIdentity keeps the recorded identity up to date until stop is called. A database can be replaced under
-// running nodes, for example by pg_upgrade. Those nodes are the originals, so their next restart must not pause.
+// running nodes, for example by pg_upgrade. Nodes that were already calling AWS are the originals, so their next
+// restart must not pause.
 func (s *Server) followIdentity(ctx context.Context) (stop func()) {
 	if !s.config.Database.Given() {
 		return func() {}
 	}
 	update := func() {
-		if len(s.upstreams.All()) == 0 && !s.upstreams.Attachment().Cached().Exists() {
+		if !s.upstreams.IsActive() {
 			return
 		}
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)

@@ -29,6 +29,9 @@ func (s *Server) newUpstreams() *upstream.Service {
 		Unprotected:   s.config.Insecure && s.credentials.keys == nil,
 		MaxPolls:      thisMachine().upstreamPolls(),
 	}
+	if s.config.Database.Given() {
+		o.PauseIfCopied = s.pauseIfCopied
+	}
 	if s.config.Dev {
 		o.OnlyProxy = "it is for development, and may lose its data"
 	}

@@ -2,8 +2,10 @@ package api
 
 import (
 	"cmp"
+	"errors"
 
 	"queues/engine"
+	"queues/engine/auth"
 	"queues/engine/upstream"
 	"queues/gateway/admin/apitypes"
 )
@@ -16,8 +18,9 @@ func getMigration(r *request) (any, error) {
 }
 
 // currentMigration returns the progress of the migration from AWS for the queues and topics that the
-// caller may see, after refreshing the upstream message counts. Only operators get the AWS account's
-// problems, which can name any resource.
+// caller may see, after refreshing the upstream message counts. Operators get all of them, because a rollback
+// that skipped a queue would strand its messages. Only operators get the AWS account's problems, which can name
+// any resource.
 func currentMigration(r *request) (any, error) {
 	s, err := viewFor(r, 0)
 	if err != nil {
@@ -26,6 +29,11 @@ func currentMigration(r *request) (any, error) {
 	seen := map[engine.QueueID]bool{}
 	for _, q := range s.queues() {
 		seen[q.Queue.ID] = true
+	}
+	if r.operator {
+		for _, u := range r.api.o.Upstreams.All() {
+			seen[u.QueueID] = u.Queue.Namespace == r.space
+		}
 	}
 	measureUpstreams(r, func(id engine.QueueID) bool { return seen[id] })
 	status, err := r.api.o.Account.Status(r.ctx, r.space)
@@ -37,13 +45,18 @@ func currentMigration(r *request) (any, error) {
 		if seen[u.QueueID] {
 			row := upstreamOf(s, u)
 			row.Advice = apitypes.Advice(status.Queues[u.QueueID])
+			if q := s.view.Find(u.Queue); q != nil {
+				r.noteDenial(&row.Advice, r.api.engine.May(r.ctx, r.who, engine.ActionInspect, q.Queue) && r.api.engine.May(r.ctx, r.who, engine.ActionConfigure, q.Queue))
+			}
 			out.Queues = append(out.Queues, row)
 		}
 	}
 	listsTopics := len(status.Topics) > 0 && r.mayListTopics(r.space) == nil
 	for _, t := range status.Topics {
-		if listsTopics && r.seesTopic(t.Topic) {
-			out.Topics = append(out.Topics, apitypes.MigratingTopic{Topic: t.Topic.Name.Name, Stage: t.Stage, Reverted: t.Reverted, Advice: apitypes.Advice(t.Advice)})
+		if r.operator || listsTopics && r.seesTopic(t.Topic) {
+			row := apitypes.MigratingTopic{Topic: t.Topic.Name.Name, Stage: t.Stage, Reverted: t.Reverted, Advice: apitypes.Advice(t.Advice)}
+			r.noteDenial(&row.Advice, r.api.o.Topics.May(r.ctx, r.who, engine.ActionConfigure, t.Topic))
+			out.Topics = append(out.Topics, row)
 		}
 	}
 	a := status.Account
@@ -59,6 +72,30 @@ func currentMigration(r *request) (any, error) {
 		}
 	}
 	return out, nil
+}
+
+// denialRemedy is for an operator whom the policy of a migrating queue or topic denies.
+const denialRemedy = `Meet the policy's condition, by using TLS or by stating its key under the operator's "facts:" in the keys file. ` +
+	`Or change the policy. If the account is attached, do that on AWS, and then repeat "queues migrate attach".`
+
+// noteDenial adds a blocker if the caller is an operator who may not switch a queue or topic.
+func (r *request) noteDenial(advice *apitypes.Advice, maySwitch bool) {
+	if r.operator && !r.readOnly && !maySwitch {
+		advice.Blockers = append([]string{"A policy prevents you from switching it or rolling it back. " + denialRemedy}, advice.Blockers...)
+	}
+}
+
+// withDenialRemedy adds denialRemedy to the error that an operator gets if a policy denies the request.
+func withDenialRemedy(handle func(*request) (any, error)) func(*request) (any, error) {
+	return func(r *request) (any, error) {
+		out, err := handle(r)
+		if _, isDenied := errors.AsType[*auth.DeniedError](err); isDenied && r.operator {
+			explained := translate(err)
+			explained.Message += " " + denialRemedy
+			return nil, errors.Join(explained, err)
+		}
+		return out, err
+	}
 }
 
 func attachAccount(r *request) (any, error) {

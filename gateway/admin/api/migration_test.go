@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"fmt"
 	"testing"
 
 	"queues/protocol"
@@ -42,5 +43,29 @@ func TestAttachedResourcesCannotBeChanged(t *testing.T) {
 	}
 	if calls := e.awsAccount.TakeCalls(); calls != nil {
 		t.Errorf("got the calls %v to AWS, want none", calls)
+	}
+}
+
+func TestOperatorLearnsOfResourcesThatDenyThem(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t).as("*", "queue:Operate")
+	denying := func(service, name string) map[string]string {
+		const text = `{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":"*","Action":["%[1]s:Get%[3]sAttributes","%[1]s:Set%[3]sAttributes"],` +
+			`"Resource":"arn:aws:%[1]s:eu-west-1:111111111111:%[2]s"}]}`
+		return map[string]string{"Policy": fmt.Sprintf(text, service, name, map[string]string{"sqs": "Queue", "sns": "Topic"}[service])}
+	}
+	queue := &sqs.CreateQueueInput{QueueName: new("private"), Attributes: denying("sqs", "private")}
+	_, err := e.awsAccount.Direct(t.Context(), sqs.Service, protocol.Call{Operation: sqs.CreateQueue, Input: queue})
+	e.must(err)
+	topic := &sns.CreateTopicInput{Name: new("secret"), Attributes: denying("sns", "secret")}
+	_, err = e.awsAccount.Direct(t.Context(), sns.Service, protocol.Call{Operation: sns.CreateTopic, Input: topic})
+	e.must(err)
+	e.attachAccount()
+
+	status := e.get("/api/migration?" + inAttachable)
+	status.has("queues.*.queue", "[jobs private]", "topics.*.topic", "[news secret]")
+	status.mentions("A policy prevents you")
+	for _, path := range []string{"/api/queues/private", "/api/topics/secret"} {
+		e.do("POST", path+"/upstream/switch?"+inAttachable, `{"to":"proxy"}`).status(403).mentions("queues migrate attach")
 	}
 }

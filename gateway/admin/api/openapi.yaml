@@ -196,7 +196,8 @@ paths:
       operationId: getMigration
       summary: Show the stage, the blockers and the next command of each migrating queue and topic
       description: >-
-        Requires the same permissions as listQueues, and those of listTopics for the topics. It asks each upstream for its sizes, at most once in 5 seconds.
+        Requires the same permissions as listQueues, and those of listTopics for the topics. Operators also get the queues and topics that a policy hides from them.
+        It asks each upstream for its sizes, at most once in 5 seconds.
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Migration'}}}}
         <<: *errors
