@@ -14,6 +14,7 @@ import (
 // stop shuts a node down in the same order as the server.
 func (n *node) stop() {
 	n.Drain()
+	time.Sleep(100 * time.Millisecond) // the server also lets its running requests finish
 	n.kill()
 }
 
