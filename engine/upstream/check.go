@@ -349,6 +349,9 @@ func (s *Service) CheckQueue(ctx context.Context, who engine.Principal, name eng
 	} else {
 		f = s.check(ctx, l.currentQueue(), l.remote(), false)
 	}
+	if known.Stage == Proxy {
+		f = append(f, s.consumerNotes(name)...)
+	}
 	return f, nil
 }
 

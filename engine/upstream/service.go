@@ -32,6 +32,8 @@ type Options struct {
 	Unprotected bool
 	// Topics returns the names of the topics that deliver to a queue. It may be nil.
 	Topics func(context.Context, engine.QueueName) ([]string, error)
+	// HasConsumer reports whether a queue has a push subscription, or a function on this node. It may be nil.
+	HasConsumer func(engine.QueueName) bool
 	// NeedsReceives reports whether only receives can show that a queue's consumers use this server. That is false
 	// if the queue has a function or a push subscription, or is a topic's dead-letter queue. Nil disables that check.
 	NeedsReceives func(context.Context, engine.QueueName) (bool, error)

@@ -84,8 +84,8 @@ func (s *Service) Switch(ctx context.Context, who engine.Principal, name engine.
 }
 
 // rollbackNotes returns warnings for an operator who switches the queue back to proxying: about messages
-// that remain local, FIFO deduplication, and local topics that deliver to the queue. It ignores store
-// errors, because nothing may block a rollback.
+// that remain local, functions, FIFO deduplication, and local topics that deliver to the queue. It ignores
+// store errors, because nothing may block a rollback.
 func (l *link) rollbackNotes(ctx context.Context) []Finding {
 	var f findings
 	const text = `Local messages: %d. Only consumers of this server get them, unless you run "queues migrate return %s".`
@@ -93,12 +93,24 @@ func (l *link) rollbackNotes(ctx context.Context) []Finding {
 	if err == nil && total(counts) > 0 {
 		f.add(Note, text, total(counts), l.name.Name)
 	}
+	f = append(f, l.consumerNotes(l.name)...)
 	if l.isFIFO {
 		f.add(Note, "Keep the producers on this server for 5 more minutes: the upstream would treat a retry of a local send as a new message.")
 	}
 	if l.o.Topics != nil && !l.engine.IsAttached(l.name.Namespace) {
 		topics, _ := l.o.Topics(ctx, l.name)
 		f.noteTopics(topics)
+	}
+	return f
+}
+
+// consumerNotes returns a warning if a queue has a function or a push subscription, which never receive from
+// an upstream.
+func (s *Service) consumerNotes(queue engine.QueueName) []Finding {
+	var f findings
+	if s.o.HasConsumer != nil && s.o.HasConsumer(queue) {
+		f.add(Note, "In proxy, its function or push subscription on this server gets no new messages. "+
+			"They wait on the upstream unless it has a consumer, such as an enabled Lambda trigger.")
 	}
 	return f
 }

@@ -101,7 +101,7 @@ func (c *migrateReturnCommand) returnAll(ctx context.Context, s *session, names 
 	for _, name := range names {
 		include(name)
 	}
-	var moved int64
+	var moved, movedAtLastCheck int64
 	for slices.ContainsFunc(all, (*queueReturn).isRunning) {
 		movedBefore := moved
 		for _, q := range all {
@@ -117,8 +117,16 @@ func (c *migrateReturnCommand) returnAll(ctx context.Context, s *session, names 
 			}
 			s.showReturnProgress(all, moved)
 		}
-		if moved == movedBefore && slices.ContainsFunc(all, (*queueReturn).isRunning) {
+		isRunning := slices.ContainsFunc(all, (*queueReturn).isRunning)
+		switch {
+		case isRunning && moved == movedBefore:
 			sleep(ctx, switchPollInterval)
+		case !isRunning && moved > movedAtLastCheck:
+			// A redrive may have moved messages into a queue that had already finished.
+			movedAtLastCheck = moved
+			for _, q := range all {
+				include(q.Queue)
+			}
 		}
 	}
 	return all, nil

@@ -35,3 +35,13 @@ func TestReturnMovesMessagesAndDeadLettersToAWS(t *testing.T) {
 	m.aws.wantVisible("jobs", 2)
 	m.aws.wantVisible("dead", 1)
 }
+
+func TestRollbackWarnsThatAPushSubscriptionStops(t *testing.T) {
+	m := newMoveWithKeys(t)
+	m.aws.applyConfig("queues: {jobs: }").ends(0)
+	m.run(typed(""), "migrate attach --profile work --endpoint http://"+m.aws.app.Load().Addr()).ends(0)
+	m.run(typed(""), "migrate switch jobs --to local --yes --force").ends(0)
+	m.run(typed(""), "consumer create jobs --url http://127.0.0.1:1/jobs").ends(0)
+	m.run(typed(""), "migrate switch jobs --to proxy").ends(0, "gets no new messages")
+	m.run(typed(""), "migrate check jobs").ends(0, "gets no new messages")
+}

@@ -22,6 +22,7 @@ func (s *Server) newUpstreams() *upstream.Service {
 		IsOperator:    s.credentials.isOperator,
 		Log:           s.log,
 		Topics:        s.topics.DeliveringTo,
+		HasConsumer:   s.hasConsumer,
 		NeedsReceives: s.needsReceives,
 		StartsPaused:  func(ctx context.Context) (bool, error) { return consumer.IsRestored(ctx, s.engine) },
 		Waits:         upstreamWaits(),
@@ -42,9 +43,14 @@ func (s *Server) newUpstreams() *upstream.Service {
 	return upstream.New(s.engine, o)
 }
 
+// hasConsumer implements [upstream.Options].HasConsumer.
+func (s *Server) hasConsumer(queue engine.QueueName) bool {
+	return slices.ContainsFunc(s.consumers.List(), func(c consumer.Status) bool { return c.Queue == queue })
+}
+
 // needsReceives implements [upstream.Options].NeedsReceives.
 func (s *Server) needsReceives(ctx context.Context, queue engine.QueueName) (bool, error) {
-	if slices.ContainsFunc(s.consumers.List(), func(c consumer.Status) bool { return c.Queue == queue }) {
+	if s.hasConsumer(queue) {
 		return false, nil
 	}
 	isDeadLetterQueue, err := s.topics.DeadLetterQueues(ctx)
