@@ -133,8 +133,9 @@ func (g Grant) sendUpstream(ctx context.Context, messages []NewMessage) ([]Sent,
 }
 
 // receiveWithUpstream receives from a queue that has an upstream, letting [Upstreams] choose between local
-// and upstream messages. It is a separate function to
-// keep the stack of local receives small.
+// and upstream messages. It is a separate function to keep the stack of local receives small.
+//
+//go:noinline
 func (g Grant) receiveWithUpstream(ctx context.Context, p *ReceiveParams) (ReceiveResult, error) {
 	return g.engine.upstreams.Receive(ctx, g.Queue, *p)
 }

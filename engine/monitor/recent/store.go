@@ -106,19 +106,25 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 	if err == nil {
 		s.recordPoll(&p, len(res.Messages))
 	}
-	for _, d := range res.Messages {
+	s.recordDeliveries(ctx, p.Queue, begun, res.Messages)
+	return res, err
+}
+
+// recordDeliveries adds an event for each received message. It is a separate function to keep the stack of
+// a long poll small.
+func (s *Store) recordDeliveries(ctx context.Context, queue engine.QueueID, begun uint64, messages []engine.Delivery) {
+	for _, d := range messages {
 		e := s.event(Received).withMessage(&d.Message)
 		e.begun = begun
 		e.ref = d.Ref
 		e.sequence = d.Sequence
 		e.sent = d.Sent.Add(d.Ahead)
 		e.Receives = d.Receives
-		s.ring.add(p.Queue, e)
+		s.ring.add(queue, e)
 		if d.Source.Name != "" {
-			s.addDeadLetter(ctx, d.Source, d.ID, Outcome{Status: StatusDeadLettered, Target: s.nameOf(ctx, p.Queue)})
+			s.addDeadLetter(ctx, d.Source, d.ID, Outcome{Status: StatusDeadLettered, Target: s.nameOf(ctx, queue)})
 		}
 	}
-	return res, err
 }
 
 // Release calls the underlying store and records that the deliveries were undone.
