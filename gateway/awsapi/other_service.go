@@ -71,11 +71,11 @@ type otherServiceAPI struct {
 // Serve responds that the service is not supported, with status 400 so that SDKs do not retry.
 func (a otherServiceAPI) Serve(x *gateway.Exchange) {
 	x.DiscardBody(maxSkipped)
-	text := "This is Queues, which serves SQS and SNS, and not " + a.service + ". " +
-		"Set AWS_ENDPOINT_URL_SQS and AWS_ENDPOINT_URL_SNS instead of AWS_ENDPOINT_URL, so that other clients keep their endpoints."
-	if a.canForward {
-		text += fmt.Sprintf(` Or start "queues dev --forward %s=URL". See "queues help from-localstack".`, a.service)
+	advice := "Set AWS_ENDPOINT_URL_SQS and AWS_ENDPOINT_URL_SNS instead of AWS_ENDPOINT_URL, so that other clients keep their endpoints."
+	if a.canForward { // "queues env" and "queues run" set AWS_ENDPOINT_URL themselves
+		advice = fmt.Sprintf(`Start "queues dev --forward %s=URL" with the URL of an emulator for that service, or %s.`, a.service, ImageAdvice)
 	}
+	text := "This is Queues, which serves SQS and SNS, and not " + a.service + ". " + advice
 	const code = "UnsupportedService"
 	x.Entry.Code = code
 	x.Entry.Text = text

@@ -162,8 +162,25 @@ func TestProject(t *testing.T) {
 		dev.says("Forward | handled hello for "+dev.URL()+"/000000000000/Mails", "Mail    | handled hello")
 	})
 
-	// These need the project's esbuild, which Node finds in a parent directory.
-	for name, c := range typeScriptCases {
+	t.Run("EsbuildInPath", func(t *testing.T) {
+		t.Parallel()
+		executables, _ := filepath.Glob(filepath.Join(project, "node_modules/@esbuild/*/bin/esbuild"))
+		standalone := t.TempDir()
+		if err := os.CopyFS(standalone, os.DirFS(filepath.Dir(executables[0]))); err != nil {
+			t.Fatal(err)
+		}
+		for queue, directory := range map[string]string{"package": filepath.Join(project, "node_modules/.bin"), "standalone": standalone} {
+			folder := t.TempDir()
+			writeFiles(t, folder, map[string]string{"index.ts": `const n: number = await 1; export const handler = async () => n;`})
+			server.call(t, "CreateQueue", request.Args{"QueueName": queue})
+			server.send(t, queue, "hello")
+			path := []string{"PATH=" + directory + ":" + os.Getenv("PATH")}
+			startWith(t, folder, path, "run", queue, "--table", "--server", server.Addresses().Admin, "--handler", "index.handler").says("1 processed")
+		}
+	})
+
+	// Node finds the project's packages in a parent directory.
+	for name, c := range packageCases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c.check(t, server, filepath.Join(project, name))

@@ -107,6 +107,19 @@ exports.handler = (event, context, callback) => {
 		files: map[string]string{"index.mjs": `import "left-out";`},
 		want:  []string{"run npm install", "left-out"},
 	},
+	"NoSDK": {
+		handler: "index.handler", cannotLoad: true,
+		files: map[string]string{"index.js": `require("aws-sdk/clients/sqs");`},
+		want:  []string{"Lambda provides the AWS SDK", `"npm install --save-dev aws-sdk"`},
+	},
+	"FetchFromAWS": {
+		handler: "index.handler",
+		files: map[string]string{"index.mjs": `export async function handler() {
+  const response = await fetch("https://sqs.eu-west-1.amazonaws.com/", { method: "POST", body: new URLSearchParams({ Action: "ListQueues" }) });
+  console.log(await response.text());
+}`},
+		want: []string{"Requests for sqs.eu-west-1.amazonaws.com go to http://127.0.0.1:", "<ListQueuesResult", "1 processed"},
+	},
 	"SyntaxErrorInAnImport": {
 		handler: "index.handler", cannotLoad: true,
 		files: map[string]string{"index.mjs": `import "./lib.mjs";`, "lib.mjs": "\nconst = 1;"},
@@ -129,6 +142,11 @@ def handler(event, context):
 		handler: "app.handler",
 		files:   map[string]string{"app.py": "def handler(event, context):\n    raise KeyError('customer')\n"},
 		want:    []string{`app.py", line 2, in handler`, "(receive 1): KeyError: 'customer'"},
+	},
+	"PythonCallsAWS": {
+		handler: "app.handler",
+		files:   map[string]string{"app.py": "import http.client\ndef handler(event, context):\n    http.client.HTTPSConnection('sns.eu-west-1.amazonaws.com').connect()\n"},
+		want:    []string{"a function cannot call sns.eu-west-1.amazonaws.com"},
 	},
 	"PythonSpawns": {
 		handler: "app.handler",
@@ -158,7 +176,31 @@ def handler(event, context):
 	},
 }
 
-var typeScriptCases = map[string]runtimeCase{
+// packageCases need the packages of the directory project.
+var packageCases = map[string]runtimeCase{
+	"SDK2": {
+		handler: "index.handler",
+		files: map[string]string{"index.cjs": `const AWS = require("aws-sdk");
+exports.handler = async () => {
+  const { TopicArn } = await new AWS.SNS().createTopic({ Name: "news" }).promise();
+  await new AWS.SNS().publish({ TopicArn, Message: "hello" }).promise();
+  const { QueueUrl } = await new AWS.SQS().getQueueUrl({ QueueName: "forwarded" }).promise();
+  await new AWS.SQS().sendMessage({ QueueUrl, MessageBody: "hello" }).promise();
+  await new AWS.DynamoDB().listTables().promise().catch((error) => console.log(error.message));
+};`},
+		want: []string{"--forward dynamodb=URL", "1 processed"},
+	},
+	"SDK3WithAQueueURLOfAWS": {
+		handler: "index.handler",
+		files: map[string]string{"index.mjs": `import { SQS } from "@aws-sdk/client-sqs";
+export const handler = () => new SQS().sendMessage({ QueueUrl: "https://sqs.eu-west-1.amazonaws.com/000000000000/forwarded", MessageBody: "hello" });`},
+		want: []string{"1 processed"},
+	},
+	"NoSDKInTypeScript": {
+		handler: "index.handler", cannotLoad: true,
+		files: map[string]string{"index.ts": `export * from "@aws-sdk/client-s3"; export * from "@aws-sdk/client-sns";`},
+		want:  []string{`"npm install --save-dev @aws-sdk/client-s3 @aws-sdk/client-sns"`},
+	},
 	"SourceMap": {
 		handler: "index.handler",
 		files: map[string]string{

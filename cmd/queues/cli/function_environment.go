@@ -175,6 +175,7 @@ func (v variableSet) redirectFromAWS(endpoint string) {
 		v[name] = awsQueueURL.ReplaceAllLiteralString(value, endpoint)
 	}
 	v[defaultEndpointVariable] = endpoint
+	v["_QUEUES_DEV_ENDPOINT"] = endpoint // makes our runtimes intercept the requests that ignore these variables
 	v["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"] = "false"
 }
 

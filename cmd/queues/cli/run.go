@@ -36,7 +36,7 @@ func (*runCommand) Help() string {
 	return "Messages are deleted when they are processed successfully, and retried otherwise. " +
 		"The command runs until you press Ctrl-C, and reconnects if the server restarts.\n\n" +
 		"A handler or command runs in a Lambda-compatible environment, and is restarted if it exits or times out. " +
-		"Handlers need node or python3, and TypeScript also needs the project's esbuild. " +
+		"Handlers need node or python3, and TypeScript also needs esbuild. " +
 		"A function that is declared on the server uses the server's batch, retry and filter settings. A minimal index.mjs is:\n\n" +
 		"\texport const handler = async (event) => console.log(event.Records);\n\n" +
 		"With --url, batches are posted from this machine in the format of a push subscription. " +

@@ -317,6 +317,7 @@ func TestOtherServicesGetAnErrorInTheirFormat(t *testing.T) {
 	s.expect(`{"__type":"UnsupportedService","message":"This is Queues`, "POST / {}", signedFor("dynamodb"), "X-Amz-Target: DynamoDB_20120810.ListTables")
 	s.expect("<ErrorResponse><Error><Type>Sender</Type><Code>UnsupportedService", "POST / Action=ListUsers", signedFor("iam"), form)
 	s.expect("--forward lambda=URL", "GET /2015-03-31/functions", signedFor("lambda"))
+	s.expect("or use the queues-dev image", "GET /2015-03-31/functions", signedFor("lambda"))
 	s.expect("<ListQueuesResult", "POST / Action=ListQueues", signedFor("localhost"), form) // a guess from the host
 	s.waitOutput(t, "and not s3")
 }

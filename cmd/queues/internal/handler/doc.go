@@ -9,6 +9,9 @@
 // SQS event, so the server needs no special case. As a result, a Lambda handler cannot be named queue, and
 // a batch with retries makes extra calls to the API port.
 //
+// If _QUEUES_DEV_ENDPOINT is set to a server's URL, the Node runtime sends HTTP requests for AWS's hosts to
+// that server, and the Python runtime fails them.
+//
 // Each process gets a private temporary directory with a copy of the runtime. The runtime's arguments are
 // the handler's file and export name. If loading the handler fails with an error that the user must fix,
 // the runtime writes the reason to the file load-error and exits.

@@ -1,10 +1,11 @@
-// Bundles a handler with the project's own esbuild into one file in this runtime's directory. Installed
-// packages are not bundled, so that native modules keep working.
-import { existsSync, readFileSync } from "node:fs";
+// Bundles a handler with the user's own esbuild into one file in this runtime's directory. If possible,
+// installed packages are not bundled, so that native modules keep working.
+import { spawnSync } from "node:child_process";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { createRequire } from "node:module";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { LoadError } from "./errors.mjs";
+import { LoadError, missingSDKAdvice } from "./errors.mjs";
 
 // Returns the path of the built file.
 export async function bundle(file) {
@@ -12,7 +13,7 @@ export async function bundle(file) {
   const esbuild = findEsbuild(path, file);
   try {
     return await build(esbuild, path, formatOf(path)).catch((error) => {
-      if (error.errors?.some(({ text }) => text.startsWith("Top-level await"))) {
+      if (error.errors?.some(({ text }) => text.includes("Top-level await"))) {
         return build(esbuild, path, "esm");
       }
       throw error;
@@ -21,21 +22,49 @@ export async function bundle(file) {
     if (!error.errors) {
       throw error;
     }
-    const messages = await esbuild.formatMessages(error.errors, { kind: "error" });
-    throw new LoadError(`${file} cannot be built:\n${messages.join("")}`);
+    const report = (await esbuild.formatMessages(error.errors, { kind: "error" })).join("");
+    throw new LoadError(`${file} cannot be built:\n${report}${missingSDKAdvice(report)}`);
   } finally {
     await esbuild.stop?.();
   }
 }
 
+// Returns the API of the project's esbuild, or else of the esbuild in PATH, which SAM recommends.
 function findEsbuild(path, file) {
-  const require = createRequire(path);
-  try {
-    require.resolve("esbuild");
-  } catch {
-    throw new LoadError(`${file} needs esbuild, which is not installed in the project: run npm install --save-dev esbuild`);
+  const name = process.platform === "win32" ? "esbuild.cmd" : "esbuild";
+  const directories = (process.env.PATH ?? "").split(delimiter).filter(Boolean);
+  const executable = directories.map((directory) => resolve(directory, name)).find(existsSync);
+  // An executable from "npm install --global" belongs to a package with the API.
+  for (const origin of executable ? [path, realpathSync(executable)] : [path]) {
+    const require = createRequire(origin);
+    try {
+      require.resolve("esbuild");
+    } catch {
+      continue;
+    }
+    return require("esbuild");
   }
-  return require("esbuild");
+  if (!executable) {
+    throw new LoadError(`${file} needs esbuild, which is neither in the project nor in PATH: run npm install --save-dev esbuild`);
+  }
+  return adaptExecutable(executable);
+}
+
+// Imitates the API with an esbuild that has none, such as Homebrew's. It cannot run plugins, so it bundles
+// installed packages too, as "sam build" does.
+function adaptExecutable(executable) {
+  return {
+    async build({ entryPoints, outfile, format, target, define }) {
+      const flags = ["--bundle", "--platform=node", "--sourcemap=inline", "--sources-content=false", "--log-level=error"];
+      flags.push(`--outfile=${outfile}`, `--format=${format}`, `--target=${target}`);
+      flags.push(...Object.entries(define).map(([name, value]) => `--define:${name}=${value}`));
+      const { status, stderr, error } = spawnSync(executable, [...entryPoints, ...flags], { encoding: "utf8" });
+      if (status !== 0) {
+        throw Object.assign(new Error("esbuild failed"), { errors: [{ text: stderr || `${executable} failed: ${error?.message ?? status}` }] });
+      }
+    },
+    formatMessages: (errors) => errors.map(({ text }) => text),
+  };
 }
 
 // Returns "esm" or "cjs" by TypeScript's rule: the extension decides, or else the nearest package.json.

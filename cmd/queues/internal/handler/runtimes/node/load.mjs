@@ -4,7 +4,7 @@ import { createRequire } from "node:module";
 import { dirname, join, resolve, sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import { bundle } from "./bundle.mjs";
-import { describe, LoadError } from "./errors.mjs";
+import { describe, LoadError, missingSDKAdvice } from "./errors.mjs";
 
 const missingModule = ["ERR_MODULE_NOT_FOUND", "MODULE_NOT_FOUND"];
 
@@ -16,7 +16,7 @@ export async function load(file, needsBundle) {
   } catch (error) {
     if (missingModule.includes(error?.code)) {
       const [reason] = error.message.split("\n");
-      throw new LoadError(`${file} cannot be loaded: ${reason}: run npm install, or correct the import`);
+      throw new LoadError(`${file} cannot be loaded: ${reason}: ${missingSDKAdvice(reason) || "run npm install, or correct the import"}`);
     }
     if (error instanceof SyntaxError) {
       throw new LoadError(`${file} cannot be loaded:\n${describe(error).includes("^") ? describe(error) : describeSyntaxError(path, error)}`);

@@ -5,9 +5,13 @@ import { nextInvocation, postError, postResponse } from "./api.mjs";
 import { describe, LoadError } from "./errors.mjs";
 import { handlerOf } from "./handler.mjs";
 import { load } from "./load.mjs";
+import { redirectFromAWS } from "./redirect.mjs";
 
 const [file, exportName, build] = process.argv.splice(2);
 process.env.AWS_EXECUTION_ENV ??= `AWS_Lambda_nodejs${parseInt(process.versions.node)}.x`;
+if (process.env._QUEUES_DEV_ENDPOINT) {
+  redirectFromAWS(process.env._QUEUES_DEV_ENDPOINT);
+}
 
 // The request ID of the current invocation, if any.
 let running;

@@ -6,12 +6,15 @@ import importlib
 import json
 import logging
 import os
+import re
+import socket
 import sys
 import time
 import traceback
 import types
 
 RUNTIMES = os.path.dirname(os.path.dirname(__file__))
+AWS_HOST = re.compile(r"\.(amazonaws\.com(\.cn)?|api\.aws|on\.aws)\.?$", re.IGNORECASE)
 
 
 class LoadError(Exception):
@@ -82,6 +85,33 @@ def describe(error):
     return "".join(report.format())
 
 
+def install_advice(module_name):
+    if module_name not in ("boto3", "botocore"):
+        return f"Install it for {sys.executable}, or activate the virtual environment that has it."
+    if sys.prefix != sys.base_prefix:
+        command = f"{sys.executable} -m pip install boto3"
+    else:  # many systems do not let pip change their own Python
+        command = "python3 -m venv .venv && .venv/bin/pip install boto3"
+    return f'Lambda provides boto3, but Queues does not: run "{command}" in the project.'
+
+
+def block_aws():
+    """Fails HTTP requests for AWS's hosts, unless an endpoint variable names the host."""
+    resolve = socket.getaddrinfo
+
+    def getaddrinfo(host, port, *args, **kwargs):
+        if AWS_HOST.search(str(host)) and str(port) in ("80", "443"):
+            endpoints = [url for name, url in os.environ.items() if name.startswith("AWS_ENDPOINT_URL_")]
+            if not any(f"//{host}" in url for url in endpoints):
+                raise RuntimeError(
+                    f'under "queues dev", a function cannot call {host}: use boto3 1.28 or newer without endpoint_url, '
+                    "or send the request to the URL in AWS_ENDPOINT_URL"
+                )
+        return resolve(host, port, *args, **kwargs)
+
+    socket.getaddrinfo = getaddrinfo
+
+
 def load(file, name):
     module_name = os.path.normpath(file).removesuffix(".py").replace(os.sep, ".").removesuffix(".__init__")
     if module_name.startswith("."):
@@ -91,8 +121,7 @@ def load(file, name):
     try:
         module = importlib.import_module(module_name)
     except ModuleNotFoundError as error:
-        remedy = f"Install it for {sys.executable}, or activate the virtual environment that has it."
-        raise LoadError(f"{file} cannot be loaded:\n{describe(error)}{remedy}") from None
+        raise LoadError(f"{file} cannot be loaded:\n{describe(error)}{install_advice(error.name)}") from None
     except SyntaxError as error:
         raise LoadError(f"{file} cannot be loaded:\n{describe(error)}") from None
     handler = getattr(module, name, None)
@@ -146,6 +175,8 @@ def main():
     del sys.argv[1:]
     sys.path[:] = [os.getcwd()] + [path for path in sys.path if not path.startswith(os.path.realpath(RUNTIMES))]
     os.environ.setdefault("AWS_EXECUTION_ENV", f"AWS_Lambda_python{sys.version_info.major}.{sys.version_info.minor}")
+    if os.environ.get("_QUEUES_DEV_ENDPOINT"):
+        block_aws()
     log = configure_logging()
     handler = start(file, name)
     api = RuntimeAPI()
