@@ -47,7 +47,7 @@ func TestWorkOfFiltersIsBounded(t *testing.T) {
 		{"many prefixes for a long string", list(`{"prefix":"b"}`, 200), long, nil},
 		{"few values for a long array", list(`"a"`, 10), list(`"order-1"`, 10_000), nil},
 	} {
-		criteria, err := newCriteria(engine.QueueName{}, slices.Repeat([]string{`{"body":{"k":` + c.allowed + `}}`}, maxFilters))
+		criteria, err := newCriteria(engine.QueueName{}, slices.Repeat([]string{`{"body":{"k":` + c.allowed + `}}`}, MaxFilters))
 		if err != nil {
 			t.Fatalf("%s: %v", c.name, err)
 		}

@@ -20,11 +20,15 @@ const (
 	// MaxTimeout is the maximum time that a function may take to process a batch.
 	MaxTimeout = 15 * time.Minute
 	// MaxConcurrency is the maximum number of batches that a function may process concurrently.
-	MaxConcurrency  = 1000
-	maxBatchTimeout = 5 * time.Minute
-	maxFilters      = 10
-	// defaultBatchSize is also the maximum for FIFO queues and for functions without a batch timeout.
-	defaultBatchSize = 10
+	MaxConcurrency = 1000
+	// MaxBatchSize is the maximum number of messages in an event.
+	MaxBatchSize = consumer.MaxBatchSize
+	// MaxBatchTimeout is the longest batching window.
+	MaxBatchTimeout = 5 * time.Minute
+	// MaxFilters is the maximum number of filter patterns of a function.
+	MaxFilters = 10
+	// DefaultBatchSize is also the maximum for FIFO queues and for functions without a batch timeout.
+	DefaultBatchSize = 10
 	// defaultTimeout equals the default visibility timeout. AWS allows no longer timeout on
 	// such a queue.
 	defaultTimeout = 30 * time.Second
@@ -103,9 +107,9 @@ func (f Function) ValidateSettings() error {
 func (f Function) invalidSetting() (setting, text string) {
 	fifo := strings.HasSuffix(f.Queue.Name, ".fifo")
 	switch {
-	case f.BatchSize < 0 || f.BatchSize > consumer.MaxBatchSize:
+	case f.BatchSize < 0 || f.BatchSize > MaxBatchSize:
 		return "batch-size", "use 1 to 10000"
-	case f.BatchTimeout < 0 || f.BatchTimeout > maxBatchTimeout:
+	case f.BatchTimeout < 0 || f.BatchTimeout > MaxBatchTimeout:
 		return "batch-timeout", "use 0 to 300 seconds"
 	case f.RequestTimeout != 0 && f.RequestTimeout < time.Second, f.RequestTimeout > MaxTimeout:
 		return "timeout", "use 1 to 900 seconds"
@@ -113,13 +117,13 @@ func (f Function) invalidSetting() (setting, text string) {
 		return "max-concurrency", "use 1 to 1000"
 	case fifo && f.BatchTimeout > 0:
 		return "batch-timeout", "Batching window is not supported for FIFO queues"
-	case fifo && f.BatchSize > defaultBatchSize:
+	case fifo && f.BatchSize > DefaultBatchSize:
 		return "batch-size", "use 1 to 10 for a FIFO queue"
-	case f.BatchSize > defaultBatchSize && f.BatchTimeout == 0:
+	case f.BatchSize > DefaultBatchSize && f.BatchTimeout == 0:
 		return "batch-timeout", "Maximum batch window in seconds must be greater than 0 if maximum batch size is greater than 10"
 	case f.StopGroupAfter < 0, f.StopGroupAfter > 0 && !fifo:
 		return "stop-group-after", "use 1 or more, on a FIFO queue"
-	case len(f.Filters) > maxFilters:
+	case len(f.Filters) > MaxFilters:
 		return "filter", "use at most 10"
 	}
 	return "", ""
@@ -149,7 +153,7 @@ func (f Function) ConsumerSettings() (consumer.Settings, error) {
 	long := strings.Repeat("x", 80)
 	largest := &engine.Queue{Kind: engine.FIFO, Name: engine.QueueName{Namespace: engine.Namespace{Account: long[:12], Region: long}, Name: long}}
 	s := consumer.Settings{
-		BatchSize: cmp.Or(f.BatchSize, defaultBatchSize), BatchTimeout: f.BatchTimeout, BatchBytes: MaxBytes, MaxBytes: MaxBytes,
+		BatchSize: cmp.Or(f.BatchSize, DefaultBatchSize), BatchTimeout: f.BatchTimeout, BatchBytes: MaxBytes, MaxBytes: MaxBytes,
 		Size:           func(d *engine.Delivery) int { return Size(largest, d) },
 		MaxConcurrency: cmp.Or(f.MaxConcurrency, MaxConcurrency), FixedConcurrency: true,
 		RequestTimeout: cmp.Or(f.RequestTimeout, defaultTimeout), RetryAfterVisibility: true, BlameMessages: true,

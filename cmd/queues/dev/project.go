@@ -43,7 +43,7 @@ func (c *Config) importOptions() project.Options {
 	defaults := c.WithDefaults()
 	o := project.Options{
 		Account: defaults.Account, Region: defaults.Region, Parameters: c.Parameter, Properties: c.emulated.properties,
-		Directory: c.project.Directory, ConfineOwnFormat: c.IsProject,
+		Directory: c.project.Directory, ConfineOwnFormat: c.IsProject, SkipInvalidPolicies: !c.hasAccessKeys(),
 	}
 	if c.ConfigFile == "" {
 		o.Text = c.DeclaredText()

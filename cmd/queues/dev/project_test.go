@@ -140,3 +140,22 @@ func TestProjectArgumentTakesParameters(t *testing.T) {
 	dir := mounted(t, "template.yaml", "Parameters: {Name: {Type: String}}\nResources: {Q: {Type: 'AWS::SQS::Queue', Properties: {QueueName: !Ref Name}}}")
 	wantExit(t, exitOK, "no problems found", "dev", dir, "--parameter", "Name=jobs", "--dry-run", "--skip-time")
 }
+
+func TestInvalidPolicyIsSkippedOnlyWithoutAccessKeys(t *testing.T) {
+	t.Parallel()
+	dir := mounted(t, "template.yaml", `Resources:
+  Jobs: {Type: AWS::SQS::Queue}
+  News: {Type: AWS::SNS::Topic}
+  A: {Type: AWS::SQS::QueuePolicy, Properties: {Queues: [!Ref Jobs], PolicyDocument: {Statement: [{Effect: Allow, Principal: "*", Action: "logs:PutLogEvents"}]}}}
+  B: {Type: AWS::SNS::TopicPolicy, Properties: {Topics: [!Ref News], PolicyDocument: {Version: "2012-10-17"}}}`)
+	text := startupOutput(t, dir)
+	if strings.Count(text, "skipped the policy of") != 2 || !strings.Contains(text, "logs:PutLogEvents") {
+		t.Errorf("want a warning for each policy:\n%s", text)
+	}
+	c := devLike(t, "")
+	c.ConfigFile = dir
+	c.KeyInEnvironment = true
+	if _, err := c.Build(); err == nil || !strings.Contains(err.Error(), "logs:PutLogEvents") {
+		t.Errorf("with access keys, got %v, want the policy's error", err)
+	}
+}

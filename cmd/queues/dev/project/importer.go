@@ -51,6 +51,9 @@ type Options struct {
 	// ConfineOwnFormat applies the scope [Project] to a file in our own format that the user has named.
 	// Otherwise such a file is trusted, like the configuration of a production server.
 	ConfineOwnFormat bool
+	// SkipInvalidPolicies omits the invalid policies in another tool's file, with a warning. Set it only for a
+	// server that enforces no policies.
+	SkipInvalidPolicies bool
 }
 
 // Result is the outcome of an import.
@@ -177,6 +180,7 @@ func (s source) siblingTemplates(access *Access) []string {
 // confinedDraft returns a draft that reads files and environment variables through access.
 func (o Options) confinedDraft(access *Access) *draft.Draft {
 	d := &draft.Draft{Account: cmp.Or(o.Account, "000000000000"), Region: cmp.Or(o.Region, "us-east-1")}
+	d.SkipsInvalidPolicies = o.SkipInvalidPolicies
 	d.LookupEnv = access.LookupEnv
 	d.ReadFile = access.readFile
 	d.ReadManifest = access.readManifest

@@ -95,6 +95,27 @@ func TestUnusedParameterOfAServiceIsNamed(t *testing.T) {
 	}
 }
 
+func TestUnsetVariablesOfDotEnvAreReported(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"serverless.yml": "service: a\nprovider: {name: aws}\nresources: {Resources: {Q: {Type: 'AWS::SQS::Queue', Properties: {QueueName: '${env:NAME}'}}}}",
+		".env":           "BASE=jobs\nPASSWORD=a$secret\nLITERAL='$b'\nOPTIONAL=${C:-}",
+		".env.dev":       "NAME=${BASE}-${STAGE}${SUFFIX}",
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r, err := Read(filepath.Join(dir, "serverless.yml"), options())
+	if err != nil || r.File.Queues["jobs-qa"] == nil {
+		t.Fatalf("got %v, %v; want the queue jobs-qa", r.File, err)
+	}
+	notes := fmt.Sprint(r.Notes)
+	if len(r.Notes) != 2 || !strings.Contains(notes, "${SUFFIX} has no value") || !strings.Contains(notes, "PASSWORD is") || strings.Contains(notes, "secret") {
+		t.Errorf("got the notes %s, want SUFFIX and PASSWORD without its value", notes)
+	}
+}
+
 func TestBrokenAndEndlessSources(t *testing.T) {
 	const limit = "the input is too complex"
 	for _, c := range []struct{ name, source, want string }{

@@ -146,16 +146,27 @@ func (t *template) mapping(id, properties *yaml.Node) error {
 	if isFalse(s.Enabled) {
 		return errors.New("it is not enabled")
 	}
+	if n := len(s.FilterCriteria.Filters); n > eventsource.MaxFilters { // omitting a filter would delete its messages
+		return fmt.Errorf("it has %d filters, and this server supports %d", n, eventsource.MaxFilters)
+	}
 	f := t.findFunction(s.FunctionName)
 	if f.resource == nil {
 		t.Note(t.at(id), "the function %q is not in this template: its timeout is unknown", f.name)
 	}
-	out, err := f.settings(s.ScalingConfig.MaximumConcurrency)
+	out, err := f.settings(atMost(t, eventsource.MaxConcurrency, id, "MaximumConcurrency", s.ScalingConfig.MaximumConcurrency))
 	if err != nil {
 		return err
 	}
-	out.BatchSize = s.BatchSize
-	out.BatchTimeoutSeconds = float64(s.MaximumBatchingWindowInSeconds)
+	maxWindow, maxBatchSize := int(eventsource.MaxBatchTimeout.Seconds()), eventsource.MaxBatchSize
+	if strings.HasSuffix(q.Name, ".fifo") {
+		maxWindow = 0
+	}
+	window := atMost(t, maxWindow, id, "MaximumBatchingWindowInSeconds", s.MaximumBatchingWindowInSeconds)
+	if window == 0 {
+		maxBatchSize = eventsource.DefaultBatchSize
+	}
+	out.BatchSize = atMost(t, maxBatchSize, id, "BatchSize", s.BatchSize)
+	out.BatchTimeoutSeconds = float64(window)
 	out.ItemFailures = new(slices.Contains(s.FunctionResponseTypes, "ReportBatchItemFailures"))
 	for _, filter := range s.FilterCriteria.Filters {
 		if !json.Valid([]byte(filter.Pattern)) {
@@ -174,6 +185,15 @@ func (t *template) mapping(id, properties *yaml.Node) error {
 	return nil
 }
 
+// atMost returns the value of a function's setting. It reduces a value above the server's limit, with a
+// warning instead of an error, because Lambda's quotas change and the queues are useful either way.
+func atMost[N int | float64](t *template, limit N, at *yaml.Node, setting string, value N) N {
+	if value > limit {
+		t.Note(t.at(at), "%s is reduced from %v to %v, the most that this server supports for this function", setting, value, limit)
+	}
+	return min(value, limit)
+}
+
 // settings returns the function's timeout and concurrency. limit is the concurrency of its event source, or zero.
 func (f *function) settings(limit int) (out queuefile.Function, err error) {
 	t := f.stack
@@ -184,6 +204,7 @@ func (f *function) settings(limit int) (out queuefile.Function, err error) {
 		} else if out.RequestTimeoutSeconds, err = timeout.Float64(); err != nil {
 			return out, err
 		}
+		out.RequestTimeoutSeconds = atMost(t, eventsource.MaxTimeout.Seconds(), f.resource, "the Timeout of "+f.name, out.RequestTimeoutSeconds)
 	}
 	out.MaxConcurrency, err = t.concurrency(f.resource, limit)
 	return out, err

@@ -56,6 +56,8 @@ type Draft struct {
 	// ReadManifest is ReadFile with a higher size limit, for the manifests of a CDK cloud assembly.
 	// It defaults to ReadFile.
 	ReadManifest func(string) ([]byte, error)
+	// SkipsInvalidPolicies turns an invalid policy of a queue or topic from an error into a warning.
+	SkipsInvalidPolicies bool
 	// Skipped counts the resources and events of services other than SQS and SNS.
 	Skipped int
 

@@ -1,6 +1,7 @@
 package draft
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -22,6 +23,9 @@ func (d *Draft) Finish() (*queuefile.File, []configfile.Problem, error) {
 	}
 	file := d.emptyFile()
 	for _, q := range slices.SortedFunc(maps.Values(d.queues), func(a, b *Queue) int { return strings.Compare(a.ARN, b.ARN) }) {
+		if _, err := compat.CheckPolicy(q.attributes["Policy"], false); err != nil {
+			d.skipPolicy(&q.resource, q.Name, cmp.Or[error](err.Cause, errors.New(err.Message)))
+		}
 		out := d.convert(q)
 		d.check(q, out)
 		queues := d.section(file, q.Namespace).Queues
@@ -44,6 +48,15 @@ func (d *Draft) Finish() (*queuefile.File, []configfile.Problem, error) {
 		return nil, d.notes.Sorted(), problems
 	}
 	return file, d.notes.Sorted(), nil
+}
+
+// skipPolicy removes the invalid policy of a queue or topic if [Draft.SkipsInvalidPolicies] is set. Otherwise
+// the later validation reports it.
+func (d *Draft) skipPolicy(r *resource, name string, reason error) {
+	if d.SkipsInvalidPolicies {
+		d.Note(r.places["Policy"], "skipped the policy of %q, which a server without access keys does not need, because it is invalid: %v", name, reason)
+		delete(r.attributes, "Policy")
+	}
 }
 
 func (d *Draft) emptyFile() *queuefile.File { return &queuefile.File{Namespace: emptySection(d.Home)} }

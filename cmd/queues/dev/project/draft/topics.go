@@ -73,6 +73,11 @@ func (d *Draft) addTopics(file *queuefile.File) {
 		if fifo, given := t.attributes["FifoTopic"]; given && strings.EqualFold(fifo, "true") != t.Name.FIFO() {
 			d.Fail(t.places["FifoTopic"], "topic %q: the name must end in .fifo if and only if FifoTopic is true", t.Name.Name)
 		}
+		if policy := t.attributes[topic.Policy]; policy != "" {
+			if err := (topics.Options{}).SetAttribute(t.Name, map[string]string{}, topic.Policy, policy); err != nil {
+				d.skipPolicy(&t.resource, t.Name.Name, err)
+			}
+		}
 		out, unknown := queuefile.FromTopicAttributes(t.Name, t.attributes, t.Tags)
 		for _, name := range unknown {
 			d.Fail(t.places[name], "topic %q: %s is unknown, or not JSON", t.Name.Name, name)

@@ -10,6 +10,7 @@ package serverless
 import (
 	"cmp"
 	"maps"
+	"strings"
 
 	"go.yaml.in/yaml/v4"
 
@@ -47,9 +48,11 @@ func Read(d *draft.Draft, path string, data []byte, options map[string]string) {
 			d.Fail(top, "the Serverless Framework requires the property %q", name)
 		}
 	}
-	s.dotEnv = d.ReadVariables(top.Beside(".env"))
+	s.dotEnv = map[string]string{}
+	d.ReadVariables(top.Beside(".env"), s.dotEnv)
 	stage := s.stage()
-	maps.Copy(s.dotEnv, d.ReadVariables(top.Beside(".env."+stage)))
+	d.ReadVariables(top.Beside(".env."+stage), s.dotEnv)
+	s.notePlugins()
 	d.Home.Region = cmp.Or(options["region"], s.text("provider", "region"))
 	d.Region = cmp.Or(d.Home.Region, d.Region)
 	stack := s.name() + "-" + stage
@@ -75,6 +78,20 @@ func Read(d *draft.Draft, path string, data []byte, options map[string]string) {
 }
 
 func (s *service) at(n *yaml.Node) draft.Place { return draft.Place{File: s.path, Line: n.Line} }
+
+// notePlugins lists the service's plugins in one warning, except the plugins that this package imitates.
+func (s *service) notePlugins() {
+	plugins := s.section("plugins")
+	var names []string
+	for _, plugin := range configfile.Items(cmp.Or(configfile.Field(plugins, "modules"), plugins)) {
+		if !isUnknown(plugin) && plugin.Value != "serverless-lift" && plugin.Value != "serverless-pseudo-parameters" {
+			names = append(names, plugin.Value)
+		}
+	}
+	if len(names) > 0 {
+		s.Note(s.at(plugins), "plugins are not run, so any variables, resources and build steps that these add are missing: %s", strings.Join(names, ", "))
+	}
+}
 
 func (s *service) stage() string {
 	if stage := s.options["stage"]; stage != "" {
