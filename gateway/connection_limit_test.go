@@ -115,29 +115,29 @@ func TestClientsWaitForASpareConnection(t *testing.T) {
 	})
 }
 
-// On a server that is full of real clients, slow new clients do not evict each other.
+// Slow new clients do not evict each other, whether the server is full of real clients or they all connect at once.
 func TestNewConnectionsGetTimeForTheirRequest(t *testing.T) {
 	const limit = 200
-	inBubbleWith(t, gatewaytest.Options{Service: poller, Limits: gateway.Limits{MaxConnections: limit}}, func(t *testing.T, l *pipeListener) {
-		var all sync.WaitGroup
-		start := func(delay time.Duration) {
-			c := l.dial()
-			all.Go(func() {
-				time.Sleep(delay)
-				if got := outcomeOf(c, receiveOfSize(pollBytes, "")); !strings.HasPrefix(got, "200") {
-					t.Errorf("got %s, want 200", got)
+	for name, established := range map[string]int{"FullServer": limit * 3 / 4, "EmptyServer": 0} {
+		t.Run(name, func(t *testing.T) {
+			inBubbleWith(t, gatewaytest.Options{Service: poller, Limits: gateway.Limits{MaxConnections: limit}}, func(t *testing.T, l *pipeListener) {
+				var all sync.WaitGroup
+				for i := range limit * 7 / 4 {
+					c := l.dial()
+					all.Go(func() {
+						if i >= established {
+							time.Sleep(500 * time.Millisecond)
+						}
+						if got := outcomeOf(c, receiveOfSize(pollBytes, "")); !strings.HasPrefix(got, "200") {
+							t.Errorf("got %s, want 200", got)
+						}
+					})
+					time.Sleep(time.Microsecond)
 				}
+				all.Wait()
 			})
-			time.Sleep(time.Microsecond)
-		}
-		for range limit * 3 / 4 {
-			start(0)
-		}
-		for range limit {
-			start(500 * time.Millisecond)
-		}
-		all.Wait()
-	})
+		})
+	}
 }
 
 // A function's worker is idle while it runs a batch, and would count as crashed if it lost its connection.

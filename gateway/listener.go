@@ -145,13 +145,17 @@ func (c *connections) givesWayToSpare(conn *countedConn, idle time.Duration) boo
 
 // isStalled reports whether a connection has had its chance to present a verified caller. c.mu must be held.
 //
-// If most connections are unknown, they crowd out real clients, and get no time at all. Otherwise the server
-// is full of real clients, and a new connection needs time for its handshake: evicting it would only make
-// its client reconnect and evict the next. That time shrinks when the backlog grows very long.
+// A new connection needs time for its handshake: evicting it would only make its client reconnect and evict
+// the next. If most connections are unknown, they are either a flood or real clients that have all connected
+// at once. They then get as much time as lets the backlog be accepted within [admissionTime]. Otherwise the
+// server is full of real clients, and the time shrinks only when the backlog grows very long.
 func (c *connections) isStalled(conn *countedConn, idle time.Duration) bool {
 	unknown := int64(len(c.all)) - c.known
-	isFlood := unknown > max(c.spare, c.known) && !conn.isKnown.Load()
-	return conn.isUnverified() && (isFlood || idle >= min(minIdle, 16*c.pause()))
+	grace := min(minIdle, 16*c.pause())
+	if unknown > max(c.spare, c.known) && !conn.isKnown.Load() {
+		grace = admissionTime * time.Duration(unknown) / time.Duration(unknown+c.backlog.Load())
+	}
+	return conn.isUnverified() && idle >= grace
 }
 
 // evictionSample is the number of connections that are compared to choose one for eviction. Scanning all

@@ -167,8 +167,8 @@ func TestVerificationReleasesTheUnverifiedBudget(t *testing.T) {
 	})
 }
 
-// However many connections have no verified caller, and however new they are, valid calls
-// get every place.
+// However many connections have no verified caller, valid calls are served. A call's connection is closed
+// afterwards if the others are too new to be told from real clients.
 func TestUnverifiedConnectionsAreEvicted(t *testing.T) {
 	t.Parallel()
 	const places = 8
@@ -189,7 +189,7 @@ func TestUnverifiedConnectionsAreEvicted(t *testing.T) {
 					}
 					c := s.dial()
 					all.Go(func() {
-						if got := outcomeOf(c, request); got != "200 after 5s" {
+						if got := outcomeOf(c, request); !strings.HasPrefix(got, "200 after 5s") {
 							t.Errorf("a valid call: got %s, want 200 after 5s", got)
 						}
 					})
